@@ -268,23 +268,21 @@ http_server_take(struct http_server *s, int fd,
 		 const struct http_access *access)
 {
 	const bool is_user = access->origin == HTTP_FROM_SSH;
-	uint32_t *limit = is_user ? &s->user_count
-			  : access->only != 0 || access->role != 0
-				  ? &s->guest_count
-				  : NULL;
+	const bool is_limited =
+		is_user || access->only != 0 || access->role != 0;
+	uint32_t *count = is_user ? &s->user_count : &s->guest_count;
 	struct conn *c;
 
-	if ((limit != NULL &&
-	     *limit >= (is_user ? HTTP_USERS_MAX : HTTP_GUESTS_MAX)) ||
+	if ((is_limited &&
+	     *count >= (is_user ? HTTP_USERS_MAX : HTTP_GUESTS_MAX)) ||
 	    !room_for_conn(s)) {
 		close(fd);
 		return;
 	}
 	c = add_conn(s, fd);
 	c->access = *access;
-	c->limit = limit;
-	if (limit != NULL)
-		++*limit;
+	c->limit = is_limited ? count : NULL;
+	*count += is_limited;
 }
 
 void

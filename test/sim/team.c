@@ -158,10 +158,11 @@ judge_records(struct world *w)
 		const uint64_t removals =
 			count_records(user_tables(w), "user rm", name);
 
-		if (adds > 1 || adds < m->is_added ||
-		    removals < m->is_removed ||
-		    adds - removals !=
-			    (user_find(w, OBJECT_USER, name) != NULL))
+		if (adds > 1 || (m->is_added && adds == 0) ||
+		    (m->is_removed && removals == 0) ||
+		    adds != removals + (user_find(w, OBJECT_USER, name) != NULL
+						? 1
+						: 0))
 			return FORMAT(w, "the audit is wrong about %s", name);
 	}
 	return NULL;

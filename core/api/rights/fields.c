@@ -90,8 +90,8 @@ clear(const struct type *t, char *record, const char *path)
 	const struct field *f = t->fields;
 	LIST_OF(char) inner = { .count = 1 };
 
-	while (strlen(f->name) != len || memcmp(f->name, path, len) != 0)
-		check(++f < t->fields + t->field_count);
+	for (; strlen(f->name) != len || memcmp(f->name, path, len) != 0; f++)
+		check(f + 1 < t->fields + t->field_count);
 	if (path[len] == '\0') {
 		memset(record + f->offset, 0, size_of(f));
 		return;

@@ -41,8 +41,8 @@ renamed(const struct comparison *w, const char *name)
 
 /* The client or the managers set these by the stack's name and folder. */
 static const char *const own_labels[] = {
-	"com.docker.compose.", LABEL_PROJECT_FOLDER,  LABEL_PROJECT_NODE,
-	LABEL_PREVIEW,	       LABEL_SCHEDULE_PAUSED, LABEL_ROUTES,
+	"com.docker.compose.", LABEL_PROJECT_FOLDER,	LABEL_PROJECT_NODE,
+	LABEL_PREVIEW,	       (LABEL_SCHEDULE_PAUSED), LABEL_ROUTES,
 	LABEL_CONTAINER_NAME,
 };
 

@@ -46,11 +46,12 @@ is_own_task(const struct holder *h, const struct json_t *row)
 {
 	const struct task *t = state_get(h->state, OBJECT_TASK,
 					 str_or(json_pick_text(row, "ID"), ""));
+	const char *own = json_pick_text(row, "Labels/" STACK_LABEL);
 	const char *said =
 		json_pick_text(row, "Spec/ContainerSpec/Labels/" STACK_LABEL);
 
-	said = json_pick_text(row, "Labels/" STACK_LABEL) ?: said;
-	return holder_has_stack(h, t != NULL ? task_stack(t) : said);
+	return holder_has_stack(h,
+				t != NULL ? task_stack(t) : str_or(own, said));
 }
 
 static bool
