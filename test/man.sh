@@ -4,7 +4,7 @@
 # a page, ".Ss create, update: health" is about these commands; the flags of its
 # .It lines are theirs. Files and functions that man/internals names exist.
 # With a directory (and the table's rows, a file) it reads one page; without,
-# all, and then it plants faults, and wants to see each found.
+# all. In make test-long it then plants faults, and wants to see each found.
 set -u
 cd "$(dirname "$0")/.." || exit 1
 man=${1:-man}
@@ -324,7 +324,7 @@ fi
 all
 if [ $# -eq 0 ]; then
 	helps
-	plants
+	[ -z "${TEST_LONG:-}" ] || plants
 fi
 echo "man: $passed passed, $failed failed"
 [ $failed -eq 0 ]
