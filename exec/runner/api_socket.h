@@ -39,7 +39,7 @@ bool api_socket_wanted(const struct mount *m, const struct order *o,
  * RUN/swarm.sock. Returns the descriptor. */
 int api_socket_make(const char *dir, const char *name, const char *run,
 		    struct err *e);
-/* What the name of the socket says, through which a connection came. */
+/* The rights of a connection, by the name of its socket. */
 struct api_socket_kind {
 	enum op only; /* 0: all operations */
 	bool only_reads, has_cluster;

@@ -6,7 +6,7 @@
 
 /* ---- table.c ---- */
 
-/* What the target of an operation must be. */
+/* The condition on the target of an operation. */
 enum subject {
 	OF_ANY = 1,
 	OF_ALL_STACKS, /* its answer cannot be cut down to some */
