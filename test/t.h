@@ -60,7 +60,7 @@ void t_unshare(int flags);
 #ifdef SWARM_EMULATED
 #define T_TRIES(n) ((n) / 50 + 2)
 #elif defined(SWARM_SANITIZED)
-#define T_TRIES(n) ((n) / 15 + 2)
+#define T_TRIES(n) ((n) / 5)
 #else
 #define T_TRIES(n) (n)
 #endif
