@@ -120,6 +120,8 @@ def test_a_removed_stack_comes_back_from_its_point():
         check_in("restore points stay",
                  s.m.swarm("stack", "rm", "--detach=false", "shop", stderr=True))
         s.m.swarm("volume", "rm", "shop_rows", "shop_files")
+        wait_for("the leader has heard of that",
+                 lambda: not s.m.ask("GET", "/swarm/volumes").json()["Volumes"])
         s.back("--to", "1.1")
         s.expect("kept", 1)
         check(s.sh("shop_web", "cat /run/secrets/key") == "old", "the secret is lost")
@@ -200,6 +202,8 @@ def test_power_cuts_never_leave_a_mixture():
             print(f"# after the cut of {host}: version {has}")
             wait_for("the stack runs", lambda: "running" not in s.history()[-1], 120)
             c.wait_converged()
+            for name in ("shop_db", "shop_web"):  # after a boot, a task restarts in its place
+                wait_for(name, lambda n=name: s.m.swarm("exec", n, "echo", "up", ok=None) == "up\n")
             s.expect(str(has), has)
 
 
