@@ -140,9 +140,11 @@ ports_judge(struct port_histories *all, const struct host_check_result *r,
 		is_lost = p->peer == SIGHTING_NONE && peer_has_sent &&
 			  h->peer_has_worked;
 		h->peer_has_worked |= p->peer == SIGHTING_ANSWERED;
-		changed |= take_sighting(h, CALLER_OWN, p->own, p->has_visitor);
+		changed |= take_sighting(h, CALLER_OWN, (enum sighting)p->own,
+					 p->has_visitor);
 		changed |= take_sighting(h, CALLER_PEER,
-					 is_lost ? SIGHTING_DROPPED : p->peer,
+					 is_lost ? SIGHTING_DROPPED
+						 : (enum sighting)p->peer,
 					 p->has_visitor);
 		if (h->misses[CALLER_OWN] ||
 		    (h->misses[CALLER_PEER] && !is_lost))

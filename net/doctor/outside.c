@@ -244,7 +244,7 @@ send_own(const struct outside *x, struct nl *host,
 		uint8_t packet[SYN_BYTES];
 
 		s.to = usual;
-		s.flags = flag;
+		s.flags = (uint8_t)flag;
 		s.seq += flag == SEGMENT_RST;
 		if (str_empty(o->ports.v[i].address)
 			    ? k == o->addresses.count
