@@ -148,5 +148,7 @@ def test_the_guide_about_pipelines():
         pc.commit({"Dockerfile": DOCKERFILE + 'CMD ["cat", "/none"]'})
         pc.do("KEY=$(cat ~/deploy) sh pipeline.sh deploy", 1)
         pc.do("KEY=$(cat ~/preview) sh pipeline.sh deploy", 1)
+        wait_for("it is a problem", lambda: "shop_web" in m.swarm("problems", ok=None))
+        m.swarm("stack", "rollback", "shop")  # the new version has had the volume
         wait_for("the last version runs",
                  lambda: routes.curl(m, "https://shop.test/") == "gitlab merged")
