@@ -109,7 +109,7 @@ by_latest_change(const void *x, const void *y)
 	return a->head.made > b->head.made ? -1 : a->head.made < b->head.made;
 }
 
-/* Makes room for one more among those that have ended. */
+/* Makes room for one more among the ended one-off tasks. */
 static void
 remove_oldest(struct control *c, const char *stack)
 {

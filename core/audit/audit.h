@@ -1,5 +1,5 @@
 /*
- * audit.h - keeps the records of who did what (core/model/team/audit.h).
+ * audit.h - keeps the records of users' actions (core/model/team/audit.h).
  *
  * 1. A change of the tables has its record in the same transaction.
  * 2. The node that answers any other audited request, or refuses one, sends the

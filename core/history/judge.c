@@ -83,7 +83,7 @@ judge_service(struct controllers *m, struct plan *p,
 	return ret;
 }
 
-/* A rollback must not take such an entry for one that has worked. */
+/* A rollback must not choose an entry whose version has not run. */
 static struct verdict_of_entry
 judge_stopped(struct controllers *m, struct plan *p,
 	      const struct stack_entry *e)

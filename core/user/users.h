@@ -14,7 +14,7 @@ extern const struct feature user_feature;
 
 extern const struct control_handler user_handlers[];
 
-/* Returns what the leader knows of a manager's logins; it points into m. */
+/* Returns the state of a manager's logins; it points into m. */
 struct manager_login users_login_on(const struct state *s,
 				    const struct controllers *m,
 				    const struct node_object *n);

@@ -278,7 +278,7 @@ confine_calls_but_devices(struct err *e)
 	return filter_calls(DEVICES, e);
 }
 
-/* ---- a list of what is allowed ------------------------------------------- */
+/* ---- a list of allowed system calls -------------------------------------- */
 
 /* clang-format off */
 static const uint16_t on_descriptors[] = {

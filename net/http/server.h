@@ -35,7 +35,7 @@ enum http_origin {
 	HTTP_FROM_SSH, /* it begins with a line: core/protocol/user_keys.h */
 };
 
-/* Where a client is from, and what limits it. */
+/* A client's origin and limits. */
 struct http_access {
 	enum http_origin origin;
 	enum op only; /* there is no such page as the others; 0: all */

@@ -1,5 +1,5 @@
 /*
- * rights.h - what a request may do and see if it does not come from an admin.
+ * rights.h - the limits of requests and answers for other roles than admin.
  *
  * 1. One table (table.c) names the operations of each role. All others are for
  *    admins. rights_admit() applies it before any handler, and again on the

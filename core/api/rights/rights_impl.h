@@ -53,7 +53,7 @@ extern const struct sight sight_of_info, sight_of_events, sight_of_nodes,
 	sight_of_problems, sight_of_routes, sight_of_history, sight_of_points,
 	sight_of_drills, sight_of_volumes, sight_of_runs;
 
-/* ---- own.c: what belongs to a user ---- */
+/* ---- own.c: the stacks and objects of a user ---- */
 
 struct holder {
 	const struct state *state;

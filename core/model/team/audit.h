@@ -1,5 +1,5 @@
 /*
- * audit.h - records of who did what. No member ever has the value of a secret,
+ * audit.h - records of users' actions. No member has the value of a secret,
  * a variable or an argument. core/audit keeps them in pages.
  */
 #ifndef CORE_MODEL_TEAM_AUDIT_H

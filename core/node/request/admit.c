@@ -1,4 +1,4 @@
-/* admit.c - gives core/api/rights what this node knows about a request. */
+/* admit.c - gives core/api/rights this node's facts about a request. */
 #include <errno.h>
 
 #include "core/api/rights/rights.h"

@@ -105,7 +105,7 @@ struct standby_status {
 	int64_t checked_at;
 	const char *damage; /* that this has found in the live copy; or empty */
 	/* All promises to the home have run out. loss_ms is the time from the
-	 * copy's state to the first request for one that has not come. */
+	 * copy's state to the first request for a lease that has not come. */
 	bool lapsed;
 	uint64_t loss_ms;
 	bool is_final; /* it has the last sync of a home that has shut down */

@@ -1,5 +1,5 @@
 /* one_off.c - swarm stack run and exec: a command in a new container with the
- * settings of a service, or in one that runs. */
+ * settings of a service, or in a running replica. */
 #include "core/protocol/one_off.h"
 
 #include <errno.h>
@@ -213,8 +213,8 @@ cmd_stack_run(struct cli *cli, const struct parsed *p)
 
 /* ---- exec ------------------------------------------------------------ */
 
-/* Returns 0 if no command can run in the task. One that is not healthy yet is
- * the second choice. */
+/* Returns 0 if no command can run in the task. A task that is not healthy yet
+ * is the second choice. */
 static int
 fitness_of(const json_t *t)
 {

@@ -1,4 +1,4 @@
-/* cmd_audit.c - swarm audit: who did what. Docker has no such command. */
+/* cmd_audit.c - swarm audit lists its records. Docker has no such command. */
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "net/cli/format.h"

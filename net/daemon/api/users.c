@@ -37,7 +37,7 @@ api_users_open(struct daemon *d, struct err *e)
 
 	if (d->users_socket != NULL)
 		return 0;
-	(void)unlink(path); /* bind() reports one that stays */
+	(void)unlink(path); /* bind() reports a socket that stays */
 	fd = fs_mkdirs(dir, 0700, e)
 		     ?: api_socket_make(dir, USERS_SOCKET_NAME, d->options.run,
 					e);

@@ -29,7 +29,7 @@
 	"{ adduser -S -D -H -h %s -s /bin/sh " USER_ACCOUNT                    \
 	" && echo '" USER_ACCOUNT ":*' | chpasswd -e; }"
 
-/* Returns what the script prints, or NULL if it fails. */
+/* Returns the script's output, or NULL if it fails. */
 static const char *
 run_script(const char *script, struct arena *a)
 {

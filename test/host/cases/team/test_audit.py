@@ -1,4 +1,4 @@
-"""swarm audit: what is recorded, and that it lasts."""
+"""swarm audit: its records, and that they last."""
 from node import check, check_in, long, wait_for
 from team import IMAGE, Team, service, tar
 

@@ -64,7 +64,7 @@ struct world {
 	struct control_reply reply; /* of the last request */
 	struct changes changes; /* of the last request that changed something */
 	char id[ID_LEN + 1];	/* of the last object created */
-	const char *user_id;	/* who asks; NULL: root */
+	const char *user_id;	/* of the caller; NULL: root */
 };
 
 static inline void
