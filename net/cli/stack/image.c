@@ -5,6 +5,7 @@
 
 #include "core/base/str.h"
 #include "core/compose/build.h"
+#include "core/model/naming.h"
 #include "core/model/team/user.h"
 #include "net/cli/service/image.h"
 #include "net/cli/stack/stack.h"
@@ -48,6 +49,14 @@ static bool
 is_pinned(const struct service_spec *s)
 {
 	return strchr(str_or(s->task.container->image, ""), '@') != NULL;
+}
+
+/* old may be NULL. */
+static bool
+has_same_image(const struct service_spec *old, const struct service_spec *s)
+{
+	return old != NULL &&
+	       str_eq(old->task.container->image, s->task.container->image);
 }
 
 /* Returns the daemon's image with the digest of a pinned spec, or NULL. */
@@ -100,7 +109,7 @@ keep_later_load(struct cli *cli, struct service_spec *s,
 	json_auto_t *was = NULL, *is = NULL;
 
 	if (old == NULL || strchr(written(s), '@') != NULL ||
-	    str_eq(s->task.container->image, old->task.container->image))
+	    has_same_image(old, s))
 		return;
 	was = ask_image(cli, old);
 	is = was != NULL ? ask_image(cli, s) : NULL;
@@ -163,20 +172,50 @@ may_pin(struct cli *cli, enum image_source source, struct stack_service *s)
 	return !s->local_image;
 }
 
-/* A deployer may not have the right to all services that name the image. */
 static bool
-has_kept_load(struct cli *cli, const struct stack_files *f,
-	      const struct service_spec *s, struct arena *a)
+has_repository(const char *image, const struct image_ref *want, struct arena *a)
 {
-	const struct service_spec *old =
-		same_before(&f->in.project->deployed, s);
-	json_auto_t *image = NULL;
+	struct image_ref is;
+	struct err ignored;
 
-	if (old == NULL ||
-	    !str_eq(old->task.container->image, s->task.container->image))
+	return image_ref_parse(str_or(image, ""), a, &is, &ignored) == 0 &&
+	       str_eq(is.domain, want->domain) && str_eq(is.path, want->path);
+}
+
+/* Returns whether the pinned image of s is known to be a version of the file's
+ * repository, and no load of a deployer. */
+static bool
+is_of_repository(struct cli *cli, const struct service_spec *s, struct arena *a)
+{
+	json_auto_t *image = ask_image(cli, s);
+	const json_t *names = tree_get(image, "RepoDigests");
+	struct container_spec asked = { .image = s->task.container->image };
+	struct image_ref ref;
+	struct err ignored;
+
+	if (!is_pinned(s) ||
+	    image_ref_parse(written(s), a, &ref, &ignored) < 0 ||
+	    !has_repository(asked.image, &ref, a) ||
+	    loader_of(image, a) != NULL)
 		return false;
-	image = ask_image(cli, s);
-	return loader_of(image, a) != NULL;
+	for (size_t i = 0; i < json_array_size(names); i++)
+		if (has_repository(json_string_value(json_array_get(names, i)),
+				   &ref, a))
+			return true;
+	return image == NULL &&
+	       image_pin(cli, &(struct task_spec){ .container = &asked },
+			 &ignored) == 0;
+}
+
+/* A version that a service has only kept may be a deployer's choice, and the
+ * deployer may not have the right to all services that name the image. */
+static bool
+may_share(struct cli *cli, const struct stack_files *f,
+	  const struct service_spec *s, struct arena *a)
+{
+	return !has_same_image(same_before(&f->in.project->deployed, s), s) ||
+	       str_eq(s->task.container->image, written(s)) ||
+	       is_of_repository(cli, s, a);
 }
 
 static void
@@ -197,7 +236,8 @@ pin_service(struct cli *cli, const char *when, struct stack_files *f,
 	if (old != NULL &&
 	    (!renews || (first != &s->spec && !is_pinned(first))))
 		copy_image(&old->task, &s->spec.task, a);
-	else if (first != &s->spec && !has_kept_load(cli, f, first, a))
+	else if (first != &s->spec &&
+		 (has_same_image(old, first) || may_share(cli, f, first, a)))
 		copy_image(&first->task, &s->spec.task, a);
 	else if (may_pin(cli, source, s) && !str_eq(when, "never"))
 		pin(cli, &s->spec, old, a);

@@ -407,6 +407,34 @@ def test_a_deployers_image_reaches_no_other_service():
 
 
 @long
+def test_a_version_that_a_deployer_chose_is_not_passed_on():
+    """The asked manager lacks the deployer's load, or the image is no load."""
+    def version(name):
+        return m.swarm("exec", f"shop-{name}-1", "cat", "/version")
+
+    on_first = {"placement": {"constraints": ["node.hostname==h1"]}}
+    strong = service(volumes=["/etc:/host:ro"], deploy=on_first)
+    shop = {"services": {"a": service(deploy=on_first), "b": strong,
+                         "other": service(image="localhost/other:1", deploy=on_first)}}
+    with Team(managers=2) as c:
+        m, ci = c.hosts[0], c.user("ci", "deployer", "--stack", "shop")
+        c.load(IMAGE, "admin")
+        c.load("localhost/other:1", "other")
+        c.deploy(shop)
+        ci.ssh("image load", stdin=image(IMAGE, "ci"))
+        ci.deploy(shop, "--only a shop")
+        c.hosts[1].swarm("stack", "deploy", "--archive", "-", "shop",
+                         stdin=tar({"compose.yaml": json.dumps(shop)}))
+        check((version("a"), version("b")) == ("ci", "admin"), "b has the deployer's load")
+        other = json.loads(m.swarm("image", "inspect", "localhost/other:1"))[0]["Id"]
+        for name, chosen in ("c", "localhost/other:1"), ("d", f"{IMAGE}@{other}"):
+            ci.ssh(f"service update --image {chosen} shop_a")
+            shop["services"][name] = strong
+            c.deploy(shop, "shop", "--resolve-image", "changed")
+            check((version("a"), version(name)) == ("other", "admin"), f"{name} has {chosen}")
+
+
+@long
 def test_a_preview_stays_within_itself():
     def shop(host, **more):
         web = service("echo ok >/tmp/index.html; exec busybox httpd -f -h /tmp", volumes=["data:/data"],
