@@ -218,6 +218,13 @@ look_at(const struct service *s, const struct group *g, struct arena *a,
 }
 
 static bool
+is_starting(const struct task *t)
+{
+	return t->desired_state == TASK_RUNNING &&
+	       t->status.state < TASK_RUNNING && !task_is_unreachable(t);
+}
+
+static bool
 is_old(const struct service *s, const struct group *g)
 {
 	const struct task *ended = &g->v[0];
@@ -274,6 +281,9 @@ outcome_of(const struct service *s, struct task *tasks, uint32_t count,
 		put_replacement_first(&tasks[i], g.count);
 		why = look_at(s, &g, a, ret);
 		ret_why = is_old(s, &g) ? &ret->old_failure : &ret->failure;
+		if (why != NULL && ret->failure == NULL &&
+		    ret->old_failure == NULL && is_starting(&tasks[i]))
+			ret->attempt_at = tasks[i].head.created_at;
 		if (*ret_why == NULL)
 			*ret_why = why;
 		i += g.count;

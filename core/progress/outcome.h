@@ -21,6 +21,9 @@ struct outcome {
 	 * service. If they are of an earlier try of the same update, they are
 	 * replaced soon. */
 	const char *old_failure;
+	/* The time of creation of a task that is starting after these failures,
+	 * or 0. */
+	int64_t attempt_at;
 	/* Why a task has no node yet, or none that is up; NULL: all have one.
 	 */
 	const char *waiting;

@@ -257,13 +257,16 @@ hopeless(struct progress_clock *c, const struct progress_view *v, int64_t now,
 	 struct arena *a)
 {
 	const char *failed = failed_update(v);
+	/* The cause of the earlier failures may have been mended before it. */
+	const bool is_first_attempt =
+		c->attempt_at != 0 && c->attempt_at == v->outcome.attempt_at;
 
 	if (failed != NULL)
 		return arena_printf(a, "%s: %s", failed,
 				    str_or(v->update_message, ""));
-	if (has_failed(c, v))
+	if (!is_first_attempt && has_failed(c, v))
 		return v->outcome.failure;
-	if (is_given_up(c, v, now))
+	if (!is_first_attempt && is_given_up(c, v, now))
 		return v->outcome.old_failure;
 	if (is_stuck(c, v, now))
 		return str_or(v->outcome.waiting,
@@ -281,6 +284,7 @@ progress_judge(struct progress_clock *c, const struct progress_view *v,
 	if (c->version == 0) {
 		c->version = v->version;
 		c->wanted = v->is_per_node ? 0 : v->wanted;
+		c->attempt_at = v->outcome.attempt_at;
 	}
 	if (!converged(v))
 		c->stable_since = 0;

@@ -60,6 +60,7 @@ struct progress_clock {
 	uint64_t running;	  /* number of running tasks at stuck_since */
 	bool saw_failure;	  /* in the look before */
 	uint64_t version, wanted; /* at the first look */
+	int64_t attempt_at;	  /* the outcome's, at the first look */
 };
 
 enum progress_state {

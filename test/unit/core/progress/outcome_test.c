@@ -149,6 +149,23 @@ T(a_failure_from_before_a_change_is_told_apart)
 	arena_fini(&a);
 }
 
+T(a_task_that_starts_after_failures_is_an_attempt)
+{
+	const struct service s = { .spec.name = "web" };
+	struct container_status exits[TASKS_MAX] = { 0 };
+	owned(arena_fini) struct arena a = { 0 };
+	struct task v[TASKS_MAX];
+	const uint32_t count = tasks_of("pfff", v, exits);
+	struct outcome o;
+
+	outcome_of(&s, v, count, &a, &o);
+	EQ(o.attempt_at, 0); /* it waits for its restart delay */
+	v[0].desired_state = TASK_RUNNING;
+	outcome_of(&s, v, count, &a, &o);
+	OK(o.failure != NULL);
+	EQ(o.attempt_at, v[0].head.created_at);
+}
+
 T(distant_failures_are_not_a_series)
 {
 	const struct service s = { .spec.name = "web" };

@@ -273,3 +273,20 @@ T(a_failure_during_an_update_counts_when_it_is_seen_twice)
 	EQ(progress_judge(&c, &v, 2, &a, &text, &why), PROGRESS_FAILED);
 	EQ_STR(why, "it has ended");
 }
+
+T(an_attempt_that_began_before_the_wait_is_awaited)
+{
+	struct progress_view v = { .wanted = 1,
+				   .version = 1,
+				   .outcome.failure = "it has ended",
+				   .outcome.attempt_at = 7 };
+	owned(arena_fini) struct arena a = { 0 };
+	struct progress_clock c = { 0 };
+	const char *text, *why;
+
+	for (int64_t now = 1; now < 4; now++)
+		EQ(progress_judge(&c, &v, now, &a, &text, &why),
+		   PROGRESS_WAITS);
+	v.outcome.attempt_at = 8;
+	EQ(progress_judge(&c, &v, 4, &a, &text, &why), PROGRESS_FAILED);
+}
