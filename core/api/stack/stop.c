@@ -182,16 +182,23 @@ control_stack_stop(struct control *c)
 
 /* ---- start and restart --------------------------------------------------- */
 
-/* Failed tasks are tried again, as by a deployment. */
+/* Failed tasks are tried again, as by a deployment. A restart that has failed
+ * ends, so that its failure is not taken for one of this start. */
 static struct service *
 start(struct control *c, const struct service *s)
 {
+	const bool ends_restart = s->moving.count > 0 && update_is_paused(s);
 	struct service *to;
 
-	if (s->stopped_at == 0 && control_count_failing(c->env->state, s) == 0)
+	if (s->stopped_at == 0 && !ends_restart &&
+	    control_count_failing(c->env->state, s) == 0)
 		return NULL;
 	to = object_clone(s);
 	to->stopped_at = 0;
+	if (ends_restart) {
+		to->moving = (struct strings){ 0 };
+		to->update_status = NULL;
+	}
 	if (s->stopped_at != 0)
 		return to;
 	to->spec_version = s->head.version.index;

@@ -135,17 +135,12 @@ name_awaited(const char *text, struct arena *a)
 static const struct member *
 awaited_by(const struct stack_watch *w, const struct member *m)
 {
-	const char *name = strstr(m->err, WAITS_FOR);
-	size_t len;
+	owned(arena_fini) struct arena a = { 0 };
+	const char *name = name_awaited(m->err, &a);
 
-	if (name == NULL)
-		return NULL;
-	name += strlen(WAITS_FOR);
-	len = strcspn(name, " ,:");
-	for (uint32_t i = 0; i < w->count; i++)
+	for (uint32_t i = 0; name != NULL && i < w->count; i++)
 		if (w->v[i].state != PROGRESS_DONE &&
-		    strlen(w->v[i].name) == len &&
-		    strncmp(w->v[i].name, name, len) == 0)
+		    str_eq(w->v[i].name, name))
 			return &w->v[i];
 	return NULL;
 }

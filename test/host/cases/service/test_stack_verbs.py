@@ -437,6 +437,25 @@ def test_stop_and_start_keep_the_order_and_say_what_does_not_run():
 
 
 @long
+def test_start_succeeds_after_the_repair_of_a_failed_restart():
+    web = service(0, "rows:/d", start="test ! -e /d/bad || exit 1",
+                  deploy={"update_config": {"monitor": "2s"}})
+    with Cluster(1) as c:
+        f = Folder(c)
+        f.deploy({"web": web})
+        for stops in (True, False):
+            f.stack("exec", "web", "sh", "-c", ": >/d/bad")
+            f.stack("restart", status=1)
+            if stops:
+                f.stack("stop")
+            f.stack("start", status=1)
+            f.stack("run", "--entrypoint", "busybox", "web", "rm", "/d/bad")
+            f.stack("start")
+            equal(f.replicas(), {"shop_web": "1/1"})
+            check("paused" not in f.m.swarm("problems", ok=None), "the restart is still a problem")
+
+
+@long
 def test_a_version_that_has_not_run_is_not_taken_for_a_good_one():
     def shop(version, migration="true"):
         return {"migrate": {"image": IMAGE, "command": migration, "restart": "no"},
