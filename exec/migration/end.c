@@ -31,8 +31,7 @@ struct serving {
 	int dir;	    /* of the copy; -1: none */
 	bool is_complete;   /* its last round was final */
 	struct arena arena; /* for one order */
-	const struct migration_message *order;
-	struct migration_message answer;
+	struct migration_message order, answer;
 };
 
 static int
@@ -101,9 +100,9 @@ static int
 try_port(struct serving *s, struct err *e)
 {
 	const struct sockaddr_in any = {
-		AF_INET, .sin_port = htons((uint16_t)s->order->number)
+		AF_INET, .sin_port = htons((uint16_t)s->order.number)
 	};
-	const bool is_udp = str_eq(s->order->text, "udp");
+	const bool is_udp = str_eq(s->order.text, "udp");
 	own_fd int fd = socket(
 		AF_INET, (is_udp ? SOCK_DGRAM : SOCK_STREAM) | SOCK_CLOEXEC, 0);
 
@@ -121,7 +120,7 @@ static int
 read_of_process(struct serving *s, struct err *e)
 {
 	owned(buf_fini) struct buf data = { .secret = true };
-	const char *path = str_or(s->order->text, "");
+	const char *path = str_or(s->order.text, "");
 	own_fd int root = -1;
 	own_fd int fd = -1;
 	int r;
@@ -129,7 +128,7 @@ read_of_process(struct serving *s, struct err *e)
 	if (!s->end.reads_processes)
 		return err_set(e, -EPERM, "a node reads no process's files");
 	root = open(arena_printf(&s->arena, "/proc/%llu/root",
-				 (unsigned long long)s->order->number),
+				 (unsigned long long)s->order.number),
 		    O_PATH | O_DIRECTORY | O_CLOEXEC);
 	fd = root < 0 ? -errno : rootfs_open(root, path, O_RDONLY);
 	if (fd < 0)
@@ -194,15 +193,15 @@ receive_round(struct serving *s, struct err *e)
 		r = s->end.import != NULL ? begin_volume(s, e)
 					  : begin_beside(s, s->beside, e);
 	if (r == 0)
-		r = round_receive(&s->end, s->dir, s->order, e);
-	s->is_complete = r == 0 && s->order->is_final;
+		r = round_receive(&s->end, s->dir, &s->order, e);
+	s->is_complete = r == 0 && s->order.is_final;
 	return r;
 }
 
 static int
 retire(struct serving *s, struct err *e)
 {
-	const char *path = s->end.path, *end = str_or(s->order->text, "/");
+	const char *path = s->end.path, *end = str_or(s->order.text, "/");
 	const char *aside = arena_printf(&s->arena, "%s%s", path, end);
 
 	if (strchr(end, '/') != NULL)
@@ -256,22 +255,19 @@ static const struct {
 static bool
 serve_one(struct serving *s)
 {
-	struct migration_message order;
 	struct err e, ignored;
 
-	if (migration_read(s->end.in, &s->arena, &order, &e) < 0 ||
-	    orders[order.kind].obey == NULL)
+	if (migration_read(s->end.in, &s->arena, &s->order, &e) < 0 ||
+	    orders[s->order.kind].obey == NULL)
 		return false;
-	s->order = &order;
 	s->answer = (struct migration_message){ .kind = MIGRATION_DONE };
-	if (orders[order.kind].copies && s->end.refusal != NULL)
+	if (orders[s->order.kind].copies && s->end.refusal != NULL)
 		s->answer.text = s->end.refusal;
-	else if (orders[order.kind].obey(s, &e) < 0)
+	else if (orders[s->order.kind].obey(s, &e) < 0)
 		s->answer.text = e.msg;
-	s->order = NULL;
 	/* Tasks wait for a volume's lock, whatever becomes of the client. */
 	return migration_write(s->end.out, &s->answer, &ignored) == 0 &&
-	       order.kind != MIGRATION_COMMIT;
+	       s->order.kind != MIGRATION_COMMIT;
 }
 
 void

@@ -317,13 +317,13 @@ follow(struct taking *t)
 	struct migration *m = &t->m;
 	const bool was_moved = m->next.phase != PHASE_COPYING;
 	struct err e;
-	int rc = CLI_OK;
+	int stored = CLI_OK, rc;
 
 	copy_close(m);
 	m->next.phase = PHASE_MOVED;
 	if (record_store(m, &e) < 0)
-		rc = cli_fail(m->cli, "%s: repeat the command", e.msg);
-	rc = stack_follow(m->cli, m->p, m->stack, &t->body) ?: rc;
+		stored = cli_fail(m->cli, "%s: repeat the command", e.msg);
+	rc = stack_follow(m->cli, m->p, m->stack, &t->body) ?: stored;
 	if (rc != CLI_FAILED)
 		return rc;
 	if (!was_moved && !has_started(m) && ours_remove_stack(m, &e) == 0)
