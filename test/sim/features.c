@@ -98,7 +98,8 @@ unsigned
 features_of(uint64_t seed)
 {
 	if (seed >= POINT_SEEDS)
-		return draw(seed, point_draws, ARRAY_LEN(point_draws));
+		return draw(seed, point_draws, ARRAY_LEN(point_draws)) |
+		       (seed >= COPY_SEEDS ? WITH_COPIES : 0);
 	if (seed >= ROLLOUT_SEEDS)
 		return draw(seed, rollout_draws, ARRAY_LEN(rollout_draws));
 	if (seed >= EDGE_SEEDS)

@@ -23,6 +23,8 @@
 #define ROLLOUT_SEEDS UINT64_C(40000000000)
 /* Mixed seeds whose data is a stack with restore points. */
 #define POINT_SEEDS UINT64_C(45000000000)
+/* The same, and the data is cloned for volumes and previews. */
+#define COPY_SEEDS UINT64_C(50000000000)
 
 enum seed_feature {
 	WITH_ROUTES = 1 << 0,	 /* routes.c */
@@ -46,6 +48,7 @@ enum seed_feature {
 	WITH_POINTS = 1 << 15,	  /* point/point.h */
 	WITH_STOPS = 1 << 25,	  /* stack.c stops, starts and restarts */
 	WITH_USERS = 1 << 26,	  /* team.c */
+	WITH_COPIES = 1 << 27,	  /* point/copies.c */
 };
 
 unsigned features_of(uint64_t seed);

@@ -60,7 +60,8 @@ claimer(const struct rest *r, const struct volume_object *o, uint32_t at)
 	const struct service *s =
 		state_named(r->st, OBJECT_SERVICE, c->service);
 
-	if (s == NULL || !services_mounts(s, c->slot, o->name) ||
+	if (s == NULL || services_find(c->service) == NULL ||
+	    !services_mounts(s, c->slot, o->name) ||
 	    c->slot > max_u64(stay_replicas(s), 1))
 		return NULL;
 	return s;

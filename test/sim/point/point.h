@@ -34,11 +34,17 @@ struct point_model {
 	LIST_OF(struct point_record) points;
 	LIST_OF(struct snapshot_record) snapshots;
 	LIST_OF(struct promised_files) promised;
-	uint64_t returned_index, returns;
+	uint64_t returned_index, returns, copies;
 };
 
 /* Returns NULL if the point was never in the tables. */
 struct point_record *point_record_of(struct world *w, const char *id);
+/* Returns a point of the stack, or NULL if it has none. */
+const struct point *point_some(struct world *w);
+/* Returns NULL if its disk was lost. */
+const struct files *point_files_of(struct world *w, const struct snapshot *s);
+/* For a clone or a preview that has succeeded. */
+void point_check_copy(struct world *w, const struct fill *f);
 
 /* These do nothing in a cluster without points. */
 void point_check_changes(struct host *h, uint64_t index,

@@ -69,9 +69,8 @@ point_note_snapshot(struct world *w, const struct copy *c)
 			(struct snapshot_record){ c->fact.id, c->files };
 }
 
-/* Returns NULL if its disk was lost. */
-static const struct files *
-files_of(struct world *w, const struct snapshot *s)
+const struct files *
+point_files_of(struct world *w, const struct snapshot *s)
 {
 	const struct point_model *m = w->points;
 	const struct copy *former;
@@ -97,7 +96,7 @@ fill_committed(struct world *w, const struct fill *f, uint64_t index,
 	m->promised.count = 0;
 	for (uint32_t i = 0; i < f->items.count; i++) {
 		const struct fill_item *item = &f->items.v[i];
-		const struct files *then = files_of(w, &item->from);
+		const struct files *then = point_files_of(w, &item->from);
 
 		rules_turns(w, item->name)->by_user = index;
 		if (then != NULL)
@@ -218,15 +217,21 @@ point_check_changes(struct host *h, uint64_t index, const struct changes *all)
 
 		if (c->type == OBJECT_POINT)
 			point_changed(w, c->before, c->after);
-		if (c->type == OBJECT_ENTRY && c->before == NULL)
+		if (c->type == OBJECT_ENTRY && c->before == NULL &&
+		    str_eq(((const struct stack_entry *)c->after)->stack,
+			   POINT_STACK))
 			entry_added(w, c->after, specs);
 		if (c->type != OBJECT_FILL || y == NULL)
 			continue;
 		world_trace(w, "fill %.5s: %s %s", y->head.id,
 			    enum_name(&fill_phase_names, y->phase),
 			    str_or(y->err, str_or(y->waits, "")));
-		if (y->phase == FILL_ARRIVING && x->phase != FILL_ARRIVING)
+		if (y->purpose == FILL_RETURN && y->phase == FILL_ARRIVING &&
+		    x->phase != FILL_ARRIVING)
 			fill_committed(w, y, index, specs);
+		if (y->purpose != FILL_RETURN && y->phase == FILL_ENDED &&
+		    str_empty(y->err))
+			point_check_copy(w, y);
 	}
 	if (specs != NULL)
 		w->points->specs = specs;

@@ -30,8 +30,8 @@ point_labels(struct world *w, const char *labels, struct arena *a)
 				 : "");
 }
 
-static const struct point *
-some_point(struct world *w)
+const struct point *
+point_some(struct world *w)
 {
 	const struct points all =
 		take_list(user_tables(w), POINT_STACK, &w->arena);
@@ -48,7 +48,7 @@ take(struct world *w)
 static void
 remove_one(struct world *w)
 {
-	const struct point *p = some_point(w);
+	const struct point *p = point_some(w);
 
 	if (p == NULL)
 		return;
@@ -70,7 +70,7 @@ ask_to(struct world *w, enum op op, const char *to)
 static void
 go_back(struct world *w)
 {
-	const struct point *p = some_point(w);
+	const struct point *p = point_some(w);
 
 	if (p != NULL)
 		ask_to(w, OP_STACK_RESTORE, point_name(p, &w->arena));
