@@ -2,6 +2,7 @@
 -- request runs none of them, unless its service has forward auth.
 local HOLD_MS, HOLD_STEP_MS = 30000, 25
 local ASK_S, ANSWER_BYTES_MAX, ANSWER_HEADERS_MAX = 40, 16384, 100
+local TAKEN_BYTES_MAX = 12288
 local DECODINGS_MAX, HOPS_MAX, UNKNOWN = 3, 32, "0.0.0.0"
 -- The fields of a route.
 local FLAGS, USERS, BODY, DROPPED, ASK, PAGE, RETRY = 2, 4, 5, 6, 7, 11, 13
@@ -290,6 +291,22 @@ local function read_head(socket)
 	end
 end
 
+-- HAProxy silently leaves out an added header for which it has no room.
+local function fits(headers, names)
+	local size = 0
+
+	for _, h in ipairs(headers) do
+		if names[plain(h[1])] or h[1] == "set-cookie" then
+			size = size + #h[1] + #h[2]
+		end
+	end
+	if size > TAKEN_BYTES_MAX then
+		core.Warning("forward auth has set more than 12 KiB of cookies " ..
+			"and headers, so the request is refused: set fewer")
+	end
+	return size <= TAKEN_BYTES_MAX
+end
+
 local function take_headers(txn, headers, names)
 	local cookies = {}
 
@@ -331,8 +348,12 @@ core.register_action("ask", { "http-req" }, function(txn)
 		return txn:done(reply)
 	end
 	socket:close()
-	take_headers(txn, headers or {}, set_of(plain(list)))
-	txn:set_var("txn.allowed", status ~= nil)
+	local names = set_of(plain(list))
+
+	if status and fits(headers, names) then
+		take_headers(txn, headers, names)
+		txn:set_var("txn.allowed", true)
+	end
 end)
 
 -- The service may have renewed the session. No shared cache may keep that.

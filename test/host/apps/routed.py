@@ -51,9 +51,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
                 b ^ head[2 + i % 4] for i, b in enumerate(text)]))
 
     def verify(self):
-        if self.headers["Cookie"] == "old":
+        if names := {"old": "abc", "huge": "abcd"}.get(self.headers["Cookie"]):
             self.send_response(200)
-            for name in "ab":
+            for name in names:
                 self.send_header("Set-Cookie", name + "=" + "x" * 4000)
             self.send_header("Content-Length", 0)
             return self.end_headers()

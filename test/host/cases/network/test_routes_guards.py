@@ -238,10 +238,11 @@ def check_passwords(m):
 def check_forward_auth(m):
     a = get(m, "https://c.test/x//y", {"Host": "C.test:8443"})
     equal(a.headers["Location"], "/login?to=GETc.test:8443/x/y")
-    for size in 1, 1 << 20:
+    equal(get(m, "https://c.test/", {"Cookie": "huge"}).status, 503)
+    for size in 1, *[1 << 20] * 20:  # a body may have filled the proxy's buffer
         a = get(m, f"https://c.test/text/{size}", {"Cookie": "old"})
         equal(([len(x) for x in a.headers.get_all("Set-Cookie")],
-               a.headers["Cache-Control"], len(a.body)), ([4002] * 2, "private", size))
+               a.headers["Cache-Control"], len(a.body)), ([4002] * 3, "private", size))
 
 
 @long
