@@ -176,9 +176,14 @@ static void
 order_tracking(struct writer *w, const struct volume_object *o,
 	       const char *node_id)
 {
-	const struct tracked t = { o->name, o->head.id, o->epoch, o->lineage,
-				   .is_open = w->awaits_nodes &&
-					      !str_empty(o->lineage) };
+	const struct tracked t = {
+		o->name,
+		o->head.id,
+		o->epoch,
+		o->lineage,
+		.is_open = w->awaits_nodes && !str_empty(o->lineage),
+		.is_elsewhere = !str_eq(node_id, o->node_id)
+	};
 	struct volume_orders *to;
 
 	if (!homes_marks(&w->view, node_id) || !is_tracked(w, o))
@@ -186,6 +191,24 @@ order_tracking(struct writer *w, const struct volume_object *o,
 	to = &w->by_slot[sched_nodes_get(&w->view.m->nodes, node_id)->slot];
 	to->incarnation = w->incarnation;
 	model_copy(&tracked_type, &t, w->a, array_push(&to->tracked, w->a));
+}
+
+/* Such a node may be the home, which has joined again with a disk that was set
+ * back. A global task could start there before the node has reported. */
+static bool
+is_homes_namesake(const struct volume_object *o, const struct node_object *n)
+{
+	return n != NULL && o->kind == VOLUME_PLAIN && !str_empty(o->lineage) &&
+	       str_eq(node_name(n), o->hostname) &&
+	       !str_eq(n->head.id, o->node_id);
+}
+
+static void
+order_namesakes(struct writer *w, const struct volume_object *o)
+{
+	state_each (struct node_object, n, w->view.state, OBJECT_NODE)
+		if (is_homes_namesake(o, n))
+			order_tracking(w, o, n->head.id);
 }
 
 static void
@@ -263,7 +286,8 @@ keep_unadopted(struct writer *w, const char *node_id,
 
 		if (is_marked || str_empty(f->id))
 			order_keep(w, all.v[i], node_id);
-		if (is_marked)
+		if (is_marked &&
+		    !is_homes_namesake(all.v[i], homes_node(&w->view, node_id)))
 			order_tracking(w, all.v[i], node_id);
 	}
 }
@@ -500,6 +524,7 @@ write_all(struct writer *w)
 		if (v->volumes != v->state)
 			continue;
 		order_tracking(w, all.v[i], all.v[i]->node_id);
+		order_namesakes(w, all.v[i]);
 		order_standbys(w, all.v[i]);
 	}
 	state_each (struct volume_move, m, v->volumes, OBJECT_MOVE)

@@ -21,6 +21,8 @@ standing_of(const struct tracked *t, const struct volume_fact *f)
 {
 	if (f == NULL)
 		return STANDING_GOOD; /* see tracking_is_missing() */
+	if (t->is_elsewhere && !volume_fact_is(f, t->id, t->epoch))
+		return STANDING_GOOD;
 	/* A mount point without its disk has neither a mark nor files. */
 	if (str_empty(f->id) && f->is_replaced && !str_empty(t->lineage))
 		return STANDING_REPLACED;
@@ -68,7 +70,8 @@ tracking_is_missing(const struct tracked *t, const struct volume_report *r)
 {
 	const struct volume_fact *f = volume_report_live(r, t->name);
 
-	return !tracking_is_folder(t) && !str_empty(t->lineage) && !r->cut &&
+	return !tracking_is_folder(t) && !t->is_elsewhere &&
+	       !str_empty(t->lineage) && !r->cut &&
 	       (f == NULL || (!str_empty(f->id) && !str_eq(f->id, t->id)));
 }
 

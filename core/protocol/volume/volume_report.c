@@ -136,6 +136,7 @@ TYPE(tracked, "Tracked",
 	U64(epoch, "Epoch", 3, 0),
 	STRING(lineage, "Lineage", 4, 0),
 	BOOL(is_open, "Open", 5, 0),
+	BOOL(is_elsewhere, "Elsewhere", 9, 0),
 	BOOL(is_in_use, "InUse", 8, 0),
 	BOOL(is_written, "Written", 6, 0),
 	U64(activity, "Activity", 7, 0));

@@ -187,6 +187,7 @@ struct tracked {
 	uint64_t epoch;
 	const char *lineage; /* the newest that the leader knows */
 	bool is_open;	     /* the leader may yet hear of a newer one */
+	bool is_elsewhere;   /* the tables give it another home */
 	/* The node adds these for a job: */
 	bool is_written, is_in_use;
 	uint64_t activity; /* of a folder, at the last look */
