@@ -12,7 +12,7 @@ import subprocess
 import tempfile
 import time
 
-from node import Failed, wait_for
+from node import Failed, Gone, wait_for
 
 PROGRAM = shutil.which("chromium")
 FLAGS = ["--headless=new", "--no-sandbox", "--disable-gpu", "--no-first-run",
@@ -109,7 +109,8 @@ class Browser:
             got = self.message()
             if got.get("id") == self.count:
                 if "error" in got:
-                    raise Failed(f"{method}: {got['error']['message']}")
+                    why = got["error"]["message"]
+                    raise (Gone if "navigated" in why else Failed)(f"{method}: {why}")
                 return got["result"]
             self.events.append(got)
 

@@ -45,3 +45,12 @@ def cluster(c, managers, workers=()):
         h.join(m, "manager" if i < len(managers) else "worker")
     c.wait_ready()
     return m
+
+
+def upgraded(c, managers=1):
+    """Starts a cluster that still admits managers of earlier releases. One that
+    this release has created does not."""
+    m = cluster(c, [OLDEST] * managers)
+    for h in c.hosts:
+        change(c, h)
+    return m

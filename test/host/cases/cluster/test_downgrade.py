@@ -37,14 +37,6 @@ def refuses(c, h, version, needs):
     check(h.supervisors() == running, "tasks were replaced")
 
 
-def upgraded(c, managers=1):
-    """A cluster that this release has created cannot go back at all."""
-    m = releases.cluster(c, [OLDEST] * managers)
-    for h in c.hosts:
-        releases.change(c, h)
-    return m
-
-
 def private_port(m):
     m.create("--name", "private", "--mode", "global", "-p", "127.0.0.1:8081:80",
              "swarm/whoami", wait=False)
@@ -53,7 +45,7 @@ def private_port(m):
 @long
 def test_a_store_is_refused_only_for_what_it_has():
     with Cluster() as c:
-        m = upgraded(c)
+        m = releases.upgraded(c)
         data.load(c)
         m.create("--name", "web", "-p", "8080:80", "swarm/whoami")
         running = m.supervisors()
@@ -108,7 +100,7 @@ def test_the_store_of_a_worker():
 @long
 def test_an_old_node_becomes_no_manager():
     with Cluster() as c:
-        m = upgraded(c)
+        m = releases.upgraded(c)
         private_port(m)
         m.swarm("service", "rm", "private")  # the log still has it
         for version in (OLDEST, OLD):
@@ -124,7 +116,7 @@ def test_an_old_node_becomes_no_manager():
 @long
 def test_a_manager_that_comes_back_downgraded():
     with Cluster() as c:
-        m = upgraded(c, 3)
+        m = releases.upgraded(c, 3)
         away = c.hosts[2]
         away.stop()
         private_port(m)
@@ -136,7 +128,7 @@ def test_a_manager_that_comes_back_downgraded():
 @long
 def test_a_downgraded_manager_gets_no_snapshot():
     with Cluster() as c:
-        m = upgraded(c, 3)
+        m = releases.upgraded(c, 3)
         away = c.hosts[2]
         away.stop()
         private_port(m)

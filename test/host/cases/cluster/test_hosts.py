@@ -249,7 +249,7 @@ def test_a_context_outlives_managers():
         check(laptop.type("swarm info -f {{.Name}}") == "b\n", "a is tried again")
         a.boot()
         laptop.cluster.cut([b], [a, c])
-        wait_for("b has no leader", lambda: b.info()["Error"] and a.nodes())
+        wait_for("b has no leader", lambda: "not have a leader" in b.info()["Error"] and a.nodes())
         check_in("b has no leader", laptop.type("swarm network create two"))
         laptop.cluster.heal()
         a.stop()

@@ -7,7 +7,7 @@ import shutil
 
 import backups
 from cluster import Cluster, run
-from data import home, keeper, load, log, path, put, says
+from data import home, keeper, load, log, path, put, says, standby
 from node import check, check_in, long, wait_for
 
 STANDBY = "db,volume-label=swarm.standby=1,volume-label=swarm.standby.every=10s"
@@ -101,7 +101,7 @@ def test_a_standby_shows_that_the_only_manager_was_set_back():
         m, w = c.hosts
         load(c)
         keeper(c, "db", volume=STANDBY, on=m)
-        wait_for("there is a standby", lambda: has(w, "standby", "log"))
+        standby(c, "db")
         go_back = snapshot(c, m)
         put(path(m, "db", "friday"), b"")
         wait_for("it is synced", lambda: has(w, "standby", "friday"))

@@ -412,7 +412,8 @@ def test_folders_and_replicas_come_back_in_a_rehearsal():
         check_in("volume extra", m.swarm("volume", "backup", "/mnt/site/"))
         m.swarm("volume", "backup", "many")
         check_in("--on", m.swarm("volume", "restore", "many", ok=False))
-        check_in("site.former-", m.swarm("volume", "restore", "/mnt/site"))
+        check_in("--alone", m.swarm("volume", "restore", "/mnt/site", ok=False))
+        check_in("site.former-", m.swarm("volume", "restore", "--alone", "/mnt/site"))
         says(m, "start\nstart\n", "exec", "site", "cat", "/d/log")
         check(worker.inside("sh", "-c", "cat /mnt/site.former-*/log") == "start\nstop\n",
               "the former files are kept")

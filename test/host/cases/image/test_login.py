@@ -349,12 +349,9 @@ def test_a_login_of_the_whole_swarm():
 @long
 def test_managers_of_0_1_are_upgraded_first():
     """They would stop at a log entry that has the login."""
-    program = releases.program("0.1.0")
-    with Private() as r, cluster.Cluster(managers=1) as c:
-        old = c.host(boot=False)
-        old.program = program
-        old.boot()
-        leader = c.hosts[0]
+    with Private() as r, cluster.Cluster() as c:
+        leader = releases.upgraded(c)
+        old = releases.boot(c, releases.OLDEST)
         old.join(leader, "manager")
         wait_for("it is a manager", lambda: old.nodes())
         add = ("registry", "add", "-u", mock_registry.USER, "--password-stdin",

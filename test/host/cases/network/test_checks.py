@@ -146,7 +146,8 @@ def test_a_proxy_that_hangs_is_replaced():
         routes.wait_ready(m)
         first = routes.proxy_of(m)
         stop_haproxy(m)
-        check_in("HAProxy hangs", problem(m, "proxy-failing")["Cause"])
+        wait_for("it is said to hang",  # a change may have failed before that
+                 lambda: "HAProxy hangs" in problem(m, "proxy-failing")["Cause"])
         wait_for("another proxy runs", lambda: routes.proxy_of(m) not in (first, ""))
         routes.wait_status(m, URL)
         wait_well(m)

@@ -168,8 +168,8 @@ def test_private_ports_and_an_old_release():
     and gets no task that has one. While it is there, no new one is accepted,
     nor by a leader of that release."""
     program = releases.program("0.2.0")
-    with Cluster(1, 0) as c:
-        m = c.hosts[0]
+    with Cluster() as c:
+        m = releases.upgraded(c)
         m.create("--name", "a", "-p", "127.0.0.1:8080:80", "-p", "8081:80",
                  "swarm/whoami")
         m.create("--name", "g", "--mode", "global", "-p",
