@@ -65,14 +65,30 @@ task_waits_for_service(const struct task *t)
 	return text_waits_for_service(t->status.err);
 }
 
-bool
-task_waits_for_move(const struct task *t)
+static bool
+text_waits_for_move(const char *why)
 {
-	const char *why = str_or(t->status.err, "");
-
 	return str_starts(why, TASK_AWAITS_COPY) ||
 	       (str_starts(why, "waiting for volume ") &&
 		str_ends(why, " to move"));
+}
+
+bool
+task_waits_for_move(const struct task *t)
+{
+	return text_waits_for_move(str_or(t->status.err, ""));
+}
+
+bool
+update_is_stranded(const struct service *s)
+{
+	const struct update_status *u = s->update_status;
+
+	return u != NULL && u->state == UPDATE_UPDATING && s->stopped_at == 0 &&
+	       !str_empty(u->message) &&
+	       !str_ends(u->message, " in progress") &&
+	       !text_waits_for_service(u->message) &&
+	       !text_waits_for_move(u->message);
 }
 
 bool

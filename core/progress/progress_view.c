@@ -79,6 +79,21 @@ look_at_update(const struct service *s, struct progress_view *v)
 	v->undone = update_was_undone(s);
 }
 
+/* Returns NULL if no update waits, or only for something that is on its way. */
+static const char *
+why_held(const struct service *s, const struct progress_view *v,
+	 struct arena *a)
+{
+	const char *text = is_updating(v) ? str_or(v->update_message, "") : "";
+
+	if (!update_is_stranded(s) && !str_ends(text, UPDATE_DEPENDENCY_FAILED))
+		return NULL;
+	return arena_printf(a, "%s %s %s; see: swarm problems", s->spec.name,
+			    str_starts(text, "waiting ") ? "is still"
+							 : "cannot be updated:",
+			    text);
+}
+
 static uint64_t
 wanted_of(const struct service *s, const struct progress_view *v)
 {
@@ -154,13 +169,8 @@ progress_look(const struct service *s, struct task_list *tasks, struct arena *a,
 	outcome_of(s, tasks->v, tasks->count, a, &v->outcome);
 	if (updater_decides(s))
 		v->outcome.failure = NULL;
-	if (is_updating(v) && v->outcome.waiting == NULL &&
-	    (str_ends(str_or(v->update_message, ""),
-		      UPDATE_DEPENDENCY_FAILED) ||
-	     str_ends(str_or(v->update_message, ""), DEPENDENCY_STOPPED)))
-		v->outcome.waiting =
-			arena_printf(a, "%s is still %s; see: swarm problems",
-				     s->spec.name, v->update_message);
+	if (v->outcome.waiting == NULL)
+		v->outcome.waiting = why_held(s, v, a);
 	if (is_updating(v))
 		v->outcome.old_failure = NULL;
 	if (v->is_job)

@@ -396,6 +396,23 @@ find_job_failed(const struct search *s, const void *object, struct problem *ret)
 			ret);
 }
 
+/* No new task is made while it could not have its data, for example. */
+static bool
+find_update_held(const struct search *s, const struct service *service,
+		 struct problem *ret)
+{
+	if (!update_is_stranded(service) ||
+	    age_ns(s, service->head.updated_at) < START_NS)
+		return false;
+	ret->since = service->head.updated_at;
+	ret->cause = arena_printf(s->a, "the old version still runs: %s",
+				  service->update_status->message);
+	ret->remedy = arena_printf(
+		s->a, "correct that, or go back: swarm service rollback %s",
+		service->spec.name);
+	return true;
+}
+
 bool
 find_update_stuck(const struct search *s, const void *object,
 		  struct problem *ret)
@@ -407,7 +424,7 @@ find_update_stuck(const struct search *s, const void *object,
 		v = count_lacking(s, service, LACK_OUTDATED, LACK_OUTDATED)
 			    .first;
 	if (v.task == NULL)
-		return false;
+		return find_update_held(s, service, ret);
 	ret->since = v.since;
 	ret->cause = arena_printf(
 		s->a,

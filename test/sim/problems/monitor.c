@@ -121,6 +121,10 @@ lacks_containers(struct world *w, const struct service *s)
 static bool
 service_has(struct world *w, const struct service *s, const char *kind)
 {
+	if (str_eq(kind, "update-stuck") && s->update_status != NULL &&
+	    s->update_status->state == UPDATE_UPDATING &&
+	    !str_ends(str_or(s->update_status->message, ""), " in progress"))
+		return true;
 	if (str_eq(kind, "too-few-replicas") || str_eq(kind, "update-stuck"))
 		return lacks_containers(w, s) || census_of(w, s).idle > 0;
 	if (str_eq(kind, "update-paused"))

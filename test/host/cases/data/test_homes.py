@@ -199,6 +199,23 @@ def test_services_that_share_data_stay_and_move_together():
                  m.swarm("volume", "move", "/mnt/site", m.name, ok=False))
 
 
+@long
+def test_an_update_that_cannot_have_its_data_fails_and_is_a_problem():
+    with Cluster(1, 1) as c:
+        m, w = c.hosts
+        load(c)
+        keeper(c, "db", on=m)
+        keeper(c, "other", on=w)
+        with Background(m, "service", "update", "--mount-add", "source=other,target=/o", "db") as b:
+            check(b.process.wait(150) == 1, "the update has not failed")
+            b.says("db cannot be updated: volume")
+        says(m, "update-stuck", "problems")
+        check_in("bring them together", m.swarm("problems", ok=False))
+        log(m, "db", "start")
+        m.swarm("service", "rollback", "db")
+        says(m, "No problems", "problems")
+
+
 def test_any_manager_reaches_the_volumes_of_all_hosts():
     with Cluster(managers=1, workers=2) as c:
         m, one, two = c.hosts
