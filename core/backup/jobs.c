@@ -296,8 +296,7 @@ check_volume(struct job_turn *t)
 
 	if ((t->o != NULL ? t->o->epoch : 0) != t->j->epoch ||
 	    (m != NULL && m->phase != MOVE_COPYING))
-		jobs_fail(t, "it was moved, replaced or removed meanwhile: try "
-			     "again");
+		jobs_fail(t, BACKUP_MOVED);
 	else if (t->j->verb == BACKUP_SAVE && t->o != NULL &&
 		 homes_is_missing(t->v, t->o))
 		jobs_fail(t, "it is missing on %s: see \"swarm problems\"",

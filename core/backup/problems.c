@@ -2,10 +2,14 @@
  * restores that are still to come. */
 #include "core/backup/backups.h"
 
+#include <stdlib.h>
+
 #include "core/api/problems/finders.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/protocol/backup/catalog.h"
+
+#define REPEAT_NS (180 * NS_PER_S)
 
 static const char *
 remedy_of(const struct search *s, const struct backup_series *x)
@@ -71,6 +75,15 @@ find_backup_of_other_data(const struct search *s, const void *object,
 	return true;
 }
 
+/* A drain may interrupt any backup, and the next attempt follows a minute
+ * later. */
+static bool
+is_repeated_after_move(const struct search *s, const struct backup_series *x)
+{
+	return x->failures == 1 && str_eq(x->err, BACKUP_MOVED) &&
+	       llabs(s->env->now.wall_ns - x->tried_at) < REPEAT_NS;
+}
+
 /* Without a schedule, the user has seen the command fail. */
 static bool
 find_backup_failed(const struct search *s, const void *object,
@@ -79,7 +92,7 @@ find_backup_failed(const struct search *s, const void *object,
 	const struct backup_series *x = object;
 
 	if (x->failures == 0 || x->scheduled_at == 0 || x->is_lost ||
-	    str_eq(x->err, BACKUP_CANCELLED))
+	    str_eq(x->err, BACKUP_CANCELLED) || is_repeated_after_move(s, x))
 		return false;
 	ret->cause =
 		arena_printf(s->a, "the last backup of %s failed: %s",

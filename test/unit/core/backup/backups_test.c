@@ -249,6 +249,25 @@ T(failures_are_repeated_ever_more_rarely_and_become_too_old)
 	OK(!has_problem(&c, "backup-"));
 }
 
+T(a_backup_that_a_move_has_ended_is_a_problem_only_after_a_while)
+{
+	owned(ct_fini) struct cluster_test c;
+	struct backup_series *x;
+
+	begin(&c, "live", NULL);
+	(void)backups_within(&c, 5, TASK_COMPLETE);
+	x = object_clone(
+		series_of_volume(c.state, state_at(c.state, OBJECT_VOLUME, 0)));
+	x->failures = 1;
+	x->err = BACKUP_MOVED;
+	x->tried_at = c.now.wall_ns;
+	ct_put(&c, x, TX_ANY);
+	ct_wait_ms(&c, 2 * MINUTE_MS);
+	OK(!has_problem(&c, "backup-failed"));
+	ct_wait_ms(&c, MINUTE_MS);
+	OK(has_problem(&c, "backup-failed"));
+}
+
 T(only_the_schedule_stops_a_service)
 {
 	owned(ct_fini) struct cluster_test c;
