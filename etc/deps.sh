@@ -364,7 +364,7 @@ case " $* " in
 	npm_packages test/host/npm $deps/npm
 	npm_packages test/js $deps/js
 	[ -d $deps/haproxy13 ] || [ ! -e $keyring ] || haproxy_of_13
-	[ -s $deps/debs/Packages ] || debs_for_hosts
+	grep -qsx 'Package: opendoas' $deps/debs/Packages || debs_for_hosts
 	# Debian's rclone serves no S3. This restic is that of the default image.
 	[ -x $deps/conda/bin/rclone ] || conda_packages conda 'rclone>=1.65' restic=0.18.1
 	[ -x $deps/actionlint/bin/actionlint ] || there actionlint ||
