@@ -267,7 +267,7 @@ hopeless(struct progress_clock *c, const struct progress_view *v, int64_t now,
 	 struct arena *a)
 {
 	const char *failed = failed_update(v);
-	/* The cause of the earlier failures may have been mended before it. */
+	/* A task that was starting at the first look may follow a repair. */
 	const bool is_first_attempt =
 		c->attempt_at != 0 && c->attempt_at == v->outcome.attempt_at;
 

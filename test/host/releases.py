@@ -48,8 +48,8 @@ def cluster(c, managers, workers=()):
 
 
 def upgraded(c, managers=1):
-    """Starts a cluster that still admits managers of earlier releases. One that
-    this release has created does not."""
+    """Starts a cluster that still admits managers of earlier releases. A new
+    cluster of this release does not."""
     m = cluster(c, [OLDEST] * managers)
     for h in c.hosts:
         change(c, h)

@@ -396,7 +396,7 @@ find_job_failed(const struct search *s, const void *object, struct problem *ret)
 			ret);
 }
 
-/* No new task is made while it could not have its data, for example. */
+/* The update makes no new task, as when its volumes are on two hosts. */
 static bool
 find_update_held(const struct search *s, const struct service *service,
 		 struct problem *ret)

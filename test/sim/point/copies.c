@@ -1,7 +1,7 @@
 /*
- * copies.c - a second user, who clones the stack's volumes, deploys a preview
- * on its data and removes that, and takes the last deployment back. A copy has
- * the files of its snapshot. The rules of data/data.h watch over the source.
+ * copies.c - commands that clone the stack's volumes, deploy and remove a
+ * preview, and take the last deployment back. Each copy must have the files of
+ * its snapshot. The rules of data/data.h check the source.
  */
 #include "core/model/naming.h"
 #include "core/point/points.h"
@@ -107,7 +107,7 @@ take_back(struct world *w)
 	send(w, &(struct question){ OP_STACK_RESTORE, .target = POINT_STACK });
 }
 
-/* As a command does that shows the progress. */
+/* Asks for the progress of a copy, or else for the points. */
 static void
 look(struct world *w)
 {
