@@ -2,15 +2,19 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "core/base/mem.h"
+#include "exec/os/spawn.h"
 #include "store/store_impl.h"
 
 #define ROOM_MIN (256 << 10) /* bytes needed for the first files */
+#define PID_TEXT_MAX 24
+#define KILLED_WAIT_MS 60000
 
 char *
 store_path(const char *dir, const char *name)
@@ -98,18 +102,30 @@ lock_refused(int fd, const char *dir, struct err *e)
 static int
 write_pid(int fd, const char *path, struct err *e)
 {
-	char text[24];
+	char text[PID_TEXT_MAX];
 	int len = snprintf(text, sizeof(text), "%ld\n", (long)getpid());
 
 	ssize_t n = pwrite(fd, text, (size_t)len, 0);
 
-	/* The PID is only informative, so a full disk does not prevent the
+	/* The lock works without the PID, so a full disk does not prevent the
 	 * start. */
 	if (n < 0 && (errno == ENOSPC || errno == EDQUOT))
 		return 0;
 	if (n != len || ftruncate(fd, len) < 0)
 		return store_file_error(e, "write", path);
 	return 0;
+}
+
+/* A killed daemon ends only when its system calls return, which can take
+ * seconds. A script that starts the next one at once must not fail. */
+static void
+wait_for_killed_daemon(int fd)
+{
+	char text[PID_TEXT_MAX] = "";
+
+	if (pread(fd, text, sizeof(text) - 1, 0) > 0)
+		spawn_wait_if_killed((pid_t)strtol(text, NULL, 10),
+				     KILLED_WAIT_MS);
 }
 
 int
@@ -122,6 +138,7 @@ store_lock(const char *dir, int *ret_fd, struct err *e)
 
 	if (fd < 0)
 		return store_file_error(e, "open", path);
+	wait_for_killed_daemon(fd);
 	if (lock_whole(fd, F_SETLK, &lock) < 0)
 		r = errno == EAGAIN || errno == EACCES
 			    ? lock_refused(fd, dir, e)

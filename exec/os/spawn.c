@@ -3,8 +3,10 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <pthread.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
@@ -14,10 +16,12 @@
 #include <sys/auxv.h>
 #include <sys/mman.h>
 
+#include "exec/os/fs.h"
 #include "exec/os/signals.h"
 #include "core/base/str.h"
 
 #define FDS 4
+#define STATUS_MAX (1 << 20) /* bytes of /proc/PID/status */
 
 #define CLEAN_PATH                                                             \
 	"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
@@ -191,4 +195,31 @@ int
 spawn_pidfd(pid_t pid)
 {
 	return (int)syscall(SYS_pidfd_open, pid, 0);
+}
+
+static bool
+is_killed(pid_t pid)
+{
+	static const char pending[] = "\nShdPnd:";
+	owned(buf_fini) struct buf status = { 0 };
+	const char *line;
+	struct err ignored;
+	char path[32];
+
+	snprintf(path, sizeof(path), "/proc/%d/status", (int)pid);
+	if (fs_read(path, STATUS_MAX, &status, &ignored) < 0)
+		return false;
+	line = strstr(buf_cstr(&status), pending);
+	return line && (strtoull(line + strlen(pending), NULL, 16) &
+			1U << (SIGKILL - 1));
+}
+
+void
+spawn_wait_if_killed(pid_t pid, int limit_ms)
+{
+	own_fd int fd = spawn_pidfd(pid);
+	struct pollfd end = { .fd = fd, .events = POLLIN };
+
+	if (fd >= 0 && is_killed(pid))
+		(void)poll(&end, 1, limit_ms);
 }

@@ -44,5 +44,8 @@ int spawn_code(int wait_status);
 /* Returns a descriptor that is readable once the process has ended, or -1 and
  * errno. */
 int spawn_pidfd(pid_t pid);
+/* If any process with this PID has received SIGKILL, waits until it has ended,
+ * at most limit_ms. Until then it keeps its locks and sockets. */
+void spawn_wait_if_killed(pid_t pid, int limit_ms);
 
 #endif

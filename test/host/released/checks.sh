@@ -13,7 +13,7 @@ not_so() { # WHAT WHY
 }
 
 finish() {
-	[ $bad = 0 ] || grep -shE ' (warn|error): ' /run/*/log |
+	[ $bad = 0 ] || grep -shE ' (warn|error): |^swarm daemon: ' /run/*/*log |
 		cut -d' ' -f2- | sort | uniq -c | head -5
 	echo "$count checks, $bad do not hold"
 	[ $bad = 0 ] && [ $count -gt 0 ]

@@ -8,6 +8,7 @@
 #include <stdatomic.h>
 #include <stdio.h>
 #include <sys/mount.h>
+#include <sys/ptrace.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -157,6 +158,48 @@ T(a_second_daemon_is_refused_with_the_pid_of_the_first)
 	EQ(waitpid(child, &status, 0), child);
 	EQ(status, 0);
 	store_close(s);
+}
+
+/* Returns a killed daemon that keeps the store until PTRACE_DETACH. */
+static pid_t
+killed_daemon(void)
+{
+	struct stored got = { 0 };
+	pid_t pid = fork();
+	int status;
+
+	if (pid == 0) {
+		open_root(on_done, &got);
+		_exit(raise(SIGSTOP));
+	}
+	EQ(waitpid(pid, &status, WUNTRACED), pid);
+	EQ(ptrace(PTRACE_SEIZE, pid, 0L, (long)PTRACE_O_TRACEEXIT), 0);
+	EQ(kill(pid, SIGKILL), 0);
+	do
+		EQ(waitpid(pid, &status, 0), pid);
+	while (status >> 16 == PTRACE_EVENT_STOP);
+	EQ(status >> 16, PTRACE_EVENT_EXIT);
+	return pid;
+}
+
+T(the_next_daemon_waits_for_the_end_of_a_killed_one)
+{
+	const struct timespec a_while = { 0, 300000000 };
+	struct stored got = { 0 };
+	pid_t killed, next;
+	int status;
+
+	make_root();
+	killed = killed_daemon();
+	next = fork();
+	if (next == 0)
+		_exit(open_root(on_done, &got) == NULL);
+	nanosleep(&a_while, NULL);
+	EQ(waitpid(next, &status, WNOHANG), 0);
+	EQ(ptrace(PTRACE_DETACH, killed, 0L, 0L), 0);
+	EQ(waitpid(next, &status, 0), next);
+	EQ(status, 0);
+	EQ(waitpid(killed, &status, 0), killed);
 }
 
 T(a_child_of_a_dead_daemon_does_not_hold_the_store)
