@@ -76,11 +76,12 @@ find_backup_of_other_data(const struct search *s, const void *object,
 }
 
 /* A drain may interrupt any backup, and the next attempt follows a minute
- * later. */
+ * later, unless it would stop a service. */
 static bool
 is_repeated_after_move(const struct search *s, const struct backup_series *x)
 {
 	return x->failures == 1 && str_eq(x->err, BACKUP_MOVED) &&
+	       series_policy(s->homes, &x->of).mode != BACKUP_STOP &&
 	       llabs(s->env->now.wall_ns - x->tried_at) < REPEAT_NS;
 }
 

@@ -249,19 +249,35 @@ T(failures_are_repeated_ever_more_rarely_and_become_too_old)
 	OK(!has_problem(&c, "backup-"));
 }
 
+static void
+fail_by_a_move(struct cluster_test *c)
+{
+	struct backup_series *x;
+
+	(void)backups_within(c, 5, TASK_COMPLETE);
+	x = object_clone(series_of_volume(
+		c->state, state_at(c->state, OBJECT_VOLUME, 0)));
+	x->failures = 1;
+	x->err = BACKUP_MOVED;
+	x->tried_at = c->now.wall_ns;
+	ct_put(c, x, TX_ANY);
+}
+
+T(a_backup_that_is_not_repeated_after_a_move_is_a_problem_at_once)
+{
+	owned(ct_fini) struct cluster_test c;
+
+	begin(&c, "stop", NULL);
+	fail_by_a_move(&c);
+	OK(has_problem(&c, "backup-failed"));
+}
+
 T(a_backup_that_a_move_has_ended_is_a_problem_only_after_a_while)
 {
 	owned(ct_fini) struct cluster_test c;
-	struct backup_series *x;
 
 	begin(&c, "live", NULL);
-	(void)backups_within(&c, 5, TASK_COMPLETE);
-	x = object_clone(
-		series_of_volume(c.state, state_at(c.state, OBJECT_VOLUME, 0)));
-	x->failures = 1;
-	x->err = BACKUP_MOVED;
-	x->tried_at = c.now.wall_ns;
-	ct_put(&c, x, TX_ANY);
+	fail_by_a_move(&c);
 	ct_wait_ms(&c, 2 * MINUTE_MS);
 	OK(!has_problem(&c, "backup-failed"));
 	ct_wait_ms(&c, MINUTE_MS);
