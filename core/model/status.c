@@ -79,16 +79,29 @@ task_waits_for_move(const struct task *t)
 	return text_waits_for_move(str_or(t->status.err, ""));
 }
 
+const char *
+update_wait(const struct service *s)
+{
+	const char *text;
+
+	if (state_of(s) == 0 || str_empty(s->update_status->message))
+		return NULL;
+	text = s->update_status->message;
+	if (state_of(s) == UPDATE_UPDATING)
+		return str_ends(text, " in progress") ? NULL : text;
+	text = strstr(text, ROLLBACK_WAITS);
+	return text != NULL && state_of(s) == UPDATE_ROLLBACK_STARTED
+		       ? text + strlen(ROLLBACK_WAITS)
+		       : NULL;
+}
+
 bool
 update_is_stranded(const struct service *s)
 {
-	const struct update_status *u = s->update_status;
+	const char *why = update_wait(s);
 
-	return u != NULL && u->state == UPDATE_UPDATING && s->stopped_at == 0 &&
-	       !str_empty(u->message) &&
-	       !str_ends(u->message, " in progress") &&
-	       !text_waits_for_service(u->message) &&
-	       !text_waits_for_move(u->message);
+	return why != NULL && s->stopped_at == 0 &&
+	       !text_waits_for_service(why) && !text_waits_for_move(why);
 }
 
 bool

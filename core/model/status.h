@@ -11,8 +11,13 @@ bool update_is_paused(const struct service *s);
 /* Returns whether the managers have rolled back a failed update. */
 bool update_was_undone(const struct service *s);
 
-/* Returns whether an update keeps the old tasks for a cause that may never end,
- * unlike another service, which reports its own failures, or a move. */
+/* In the message of a rollback, between its cause and what it waits for. */
+#define ROLLBACK_WAITS "; the rollback waits: "
+/* Returns what an update or rollback waits for, or NULL. */
+const char *update_wait(const struct service *s);
+/* Returns whether an update or rollback keeps the old tasks for a cause that
+ * may never end, unlike another service, which reports its own failures, or a
+ * move. */
 bool update_is_stranded(const struct service *s);
 /* The end of an update's message while it waits for such a service. */
 #define UPDATE_DEPENDENCY_FAILED ", whose update has failed"

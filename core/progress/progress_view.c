@@ -84,13 +84,15 @@ static const char *
 why_held(const struct service *s, const struct progress_view *v,
 	 struct arena *a)
 {
-	const char *text = is_updating(v) ? str_or(v->update_message, "") : "";
+	const char *text = str_or(update_wait(s), "");
+	const char *cannot = v->update_state == UPDATE_UPDATING
+				     ? "cannot be updated:"
+				     : "cannot be rolled back:";
 
 	if (!update_is_stranded(s) && !str_ends(text, UPDATE_DEPENDENCY_FAILED))
 		return NULL;
 	return arena_printf(a, "%s %s %s; see: swarm problems", s->spec.name,
-			    str_starts(text, "waiting ") ? "is still"
-							 : "cannot be updated:",
+			    str_starts(text, "waiting ") ? "is still" : cannot,
 			    text);
 }
 

@@ -405,8 +405,14 @@ find_update_held(const struct search *s, const struct service *service,
 	    age_ns(s, service->head.updated_at) < START_NS)
 		return false;
 	ret->since = service->head.updated_at;
+	if (service->update_status->state == UPDATE_ROLLBACK_STARTED) {
+		ret->cause = arena_printf(s->a, "it cannot be rolled back: %s",
+					  update_wait(service));
+		ret->remedy = "correct that, and the rollback continues";
+		return true;
+	}
 	ret->cause = arena_printf(s->a, "the old version still runs: %s",
-				  service->update_status->message);
+				  update_wait(service));
 	ret->remedy = arena_printf(
 		s->a, "correct that, or go back: swarm service rollback %s",
 		service->spec.name);

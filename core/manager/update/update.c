@@ -8,6 +8,8 @@
  * (flights) and their deadlines are kept in memory.
  */
 
+#include <string.h>
+
 #include "core/base/check.h"
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
@@ -74,16 +76,44 @@ begin(struct work *k)
 	s->update_status->message = arena_strdup(a, IN_PROGRESS);
 }
 
-/* Shows what the update waits for. */
+/* Returns the message of a rollback without what it waits for. */
+static const char *
+cause_of_rollback(const struct service *s, struct arena *a)
+{
+	const char *text = str_or(s->update_status->message, "");
+	const char *why = update_wait(s);
+
+	if (why == NULL)
+		return text;
+	return arena_strndup(a, text,
+			     (size_t)(why - text) - strlen(ROLLBACK_WAITS));
+}
+
+static const char *
+message_of(struct work *k, const struct service *s)
+{
+	struct arena *a = &k->p->arena;
+
+	if (state_of(s) == UPDATE_UPDATING)
+		return k->held != NULL ? k->held : IN_PROGRESS;
+	if (k->held == NULL)
+		return cause_of_rollback(s, a);
+	return arena_printf(a, "%s" ROLLBACK_WAITS "%s",
+			    cause_of_rollback(s, a), k->held);
+}
+
+/* Shows what the update or rollback waits for. */
 static void
 explain_wait(struct work *k)
 {
 	const struct service *s = plan_service(k->p, k->s);
-	const char *text = k->held != NULL ? k->held : IN_PROGRESS;
 	struct service *next;
+	const char *text;
 
-	if (state_of(s) != UPDATE_UPDATING || s->moving.count > 0 ||
-	    str_eq(s->update_status->message, text))
+	if (!update_is_active(s) || s->moving.count > 0)
+		return;
+	text = message_of(k, s);
+	if (str_eq(str_or(s->update_status->message, ""), text))
 		return;
 	next = plan_service_edit(k->p, k->s);
 	next->update_status->message = arena_strdup(object_arena(next), text);
@@ -96,7 +126,7 @@ end_of_rollback(const struct service *s, struct arena *a)
 	if (s->previous_spec != NULL)
 		return "rollback completed";
 	return arena_printf(a, "rollback completed: %s",
-			    str_or(s->update_status->message, ""));
+			    cause_of_rollback(s, a));
 }
 
 static void

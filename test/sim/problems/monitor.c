@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "core/codec/fields.h"
+#include "core/manager/controllers.h"
 #include "core/model/naming.h"
 #include "core/model/status.h"
 #include "test/sim/problems/problems.h"
@@ -86,6 +87,7 @@ is_listed(const struct world *w, const char *kind, const char *name)
 
 struct census {
 	uint64_t running, idle; /* wanted tasks with and without a container */
+	uint64_t outdated;	/* wanted tasks of another spec */
 	bool waits_for_service;
 };
 
@@ -106,6 +108,8 @@ census_of(struct world *w, const struct service *s)
 					       all.v[i]->head.id) != 0;
 		c.running += runs;
 		c.idle += !runs;
+		c.outdated +=
+			!controllers_is_current(user_tables(w), s, all.v[i]);
 		c.waits_for_service |= task_waits_for_service(all.v[i]);
 	}
 	return c;
@@ -121,9 +125,7 @@ lacks_containers(struct world *w, const struct service *s)
 static bool
 service_has(struct world *w, const struct service *s, const char *kind)
 {
-	if (str_eq(kind, "update-stuck") && s->update_status != NULL &&
-	    s->update_status->state == UPDATE_UPDATING &&
-	    !str_ends(str_or(s->update_status->message, ""), " in progress"))
+	if (str_eq(kind, "update-stuck") && census_of(w, s).outdated > 0)
 		return true;
 	if (str_eq(kind, "too-few-replicas") || str_eq(kind, "update-stuck"))
 		return lacks_containers(w, s) || census_of(w, s).idle > 0;

@@ -216,6 +216,25 @@ def test_an_update_that_cannot_have_its_data_fails_and_is_a_problem():
         says(m, "No problems", "problems")
 
 
+@long
+def test_a_rollback_that_cannot_have_its_data_fails_and_is_a_problem():
+    with Cluster(1, 1) as c:
+        m, w = c.hosts
+        load(c)
+        keeper(c, "db", on=m)
+        m.swarm("service", "update", "--mount-add", "source=other,target=/o", "db")
+        m.swarm("service", "update", "--mount-rm", "/o", "db")
+        m.swarm("volume", "move", "other", w.name)
+        with Background(m, "service", "rollback", "db") as b:
+            check(b.process.wait(150) == 1, "the rollback has not failed")
+            b.says("db cannot be rolled back: volume")
+        says(m, "update-stuck", "problems")
+        check_in("it cannot be rolled back: volume", m.swarm("problems", ok=False))
+        m.swarm("volume", "move", "other", m.name)
+        says(m, "rollback completed", "service", "inspect", "db")
+        says(m, "No problems", "problems")
+
+
 def test_any_manager_reaches_the_volumes_of_all_hosts():
     with Cluster(managers=1, workers=2) as c:
         m, one, two = c.hosts
