@@ -147,7 +147,7 @@ request_lost(struct node *n, struct proposal *p, bool made)
 static bool
 has_lost_race(const struct proposal *p, int result)
 {
-	return result == -ECANCELED || result == -ESTALE ||
+	return result == -ECANCELED || result == -ESTALE || result == -ENOENT ||
 	       (result == -EEXIST && p->again != NULL &&
 		p->again->request.op == OP_BACKUP_JOB_NEW);
 }
@@ -161,8 +161,8 @@ request_done(struct node *n, struct proposal *p, int result, const char *why)
 		effect_reply(n, p->request_id, p->status, &p->body);
 		return;
 	}
-	/* The object changed, so decide again. A request that names an old
-	 * version is refused then if the spec has changed since. */
+	/* An object was changed or removed, so decide again. A request that
+	 * names that object, or an old version of its spec, is refused then. */
 	if (has_lost_race(p, result)) {
 		request_lost(n, p, false);
 		return;
