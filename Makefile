@@ -114,8 +114,8 @@ HARDEN_amd64 = -fcf-protection=full
 HARDEN_arm64 = -mbranch-protection=standard
 # Sanitized, compiling takes longer than running. What may be cut off is then
 # guessed wrongly, and left to the other build.
-DEBUG ?= -g
-CFLAGS ?= $(if $(SAN),-O0 -g1 -Wno-format-truncation,-O2 $(DEBUG))
+DEBUG_INFO ?= -g
+CFLAGS ?= $(if $(SAN),-O0 -g1 -Wno-format-truncation,-O2 $(DEBUG_INFO))
 override CFLAGS += -std=gnu17 $(WARN) -fno-common -fno-strict-aliasing \
 	-ffunction-sections -fdata-sections -pthread -pipe
 override CFLAGS += $(if $(CROSS),-DSWARM_EMULATED)
@@ -352,7 +352,7 @@ BEGAN := $(shell date +%s)
 # The program is compiled meanwhile; the stage "build" shows its errors.
 # Debug information beyond that for backtraces would cost a minute, and UBSan's
 # messages two. Without them, it stops with SIGILL and a backtrace.
-test: export DEBUG = -g1
+test: export DEBUG_INFO = -g1
 test: export TRAPS = -fsanitize-undefined-trap-on-error
 test: export ASAN_OPTIONS := handle_sigill=1:$(ASAN_OPTIONS)
 test: $(DEPS)/ready
@@ -461,7 +461,7 @@ release:
 	rm -rf build/release build/release-*
 	+@for a in arm64 amd64; do b=build/release-$$a; \
 		env -u CFLAGS -u CPPFLAGS -u LDFLAGS -u SAN -u FUZZ LC_ALL=C \
-		$(MAKE) --no-print-directory package ARCH=$$a B=$$b DEBUG= \
+		$(MAKE) --no-print-directory package ARCH=$$a B=$$b DEBUG_INFO= \
 		PROGRAM=$$b/program PACKAGES=build/release-files \
 		VERSION=$(RELEASE) FORMATS='program deb rpm tar.gz' || exit; done
 	cd build/release-files && LC_ALL=C sh -c 'sha256sum swarm_*' >SHA256SUMS

@@ -26,7 +26,7 @@ first() (
 second() (
 	umask 077
 	clone "$two" && find "$two" -type f -exec touch -d 2001-02-03 {} + &&
-		LC_ALL=C.UTF-8 TZ=XXX-13 CFLAGS=-O1 DEBUG=-g \
+		LC_ALL=C.UTF-8 TZ=XXX-13 CFLAGS=-O1 DEBUG_INFO=-g \
 			make -s -C "$two" -j$(($(nproc) + 1)) release
 )
 ok 'the first clone builds' first
