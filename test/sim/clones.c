@@ -8,7 +8,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/node/node_impl.h"
-#include "test/sim/sim.h"
+#include "test/sim/models.h"
 
 #define VERDICT_S 40
 
@@ -93,13 +93,21 @@ boot(struct world *w, const struct host *of)
 		world_fail(w, "clones: the copy of %s is not named", of->name);
 }
 
+/* The copy's certificate would be refused afterwards, so that it reaches no
+ * manager and counts as cut off. */
+static bool
+is_rotating_root(struct world *w)
+{
+	return state_cluster(user_tables(w))->rotation != NULL;
+}
+
 bool
 clones_try(struct world *w)
 {
 	const struct host *of = &w->hosts[dice(w, (uint64_t)w->host_count)];
 
 	if (of->node == NULL || !session_is_open(of->node) ||
-	    w->host_count == HOSTS_MAX)
+	    w->host_count == HOSTS_MAX || is_rotating_root(w))
 		return false;
 	world_run(w, w->us + US_PER_S); /* its rows reach the disk */
 	make_copy(w, of);

@@ -91,6 +91,34 @@ add_size(const struct node_volumes *v, struct volume_fact *f)
 		};
 }
 
+static bool
+is_ordered(const struct volume_orders *orders, const struct volume_work *w)
+{
+	for (uint32_t i = 0; i < orders->all.count; i++) {
+		const struct volume_order *o = &orders->all.v[i];
+
+		if (str_eq(str_or(o->move, ""), str_or(w->move, "")) &&
+		    str_eq(str_or(o->id, o->was_id), w->what))
+			return true;
+	}
+	return false;
+}
+
+/* An order that failed after it had its effect is never tried again. Its
+ * failure ends when the leader withdraws it. */
+static void
+report_failures(struct node *n, struct volume_report *r)
+{
+	const struct volume_gate *g = &n->volumes.gate;
+
+	r->work.v = NULL;
+	r->work.count = 0;
+	for (uint32_t i = 0; i < g->report.work.count; i++)
+		if (is_ordered(&g->orders, &g->report.work.v[i]))
+			*array_add(&r->work, &n->step.arena) =
+				g->report.work.v[i];
+}
+
 struct volume_report *
 volumes_report(struct node *n)
 {
@@ -107,6 +135,7 @@ volumes_report(struct node *n)
 				  sizeof(*own->facts.v));
 	for (uint32_t i = 0; i < r->facts.count; i++)
 		add_size(&n->volumes, &r->facts.v[i]);
+	report_failures(n, r);
 	transfers_report(n, r);
 	lease_report(n, r);
 	mirrors_report(n, r);

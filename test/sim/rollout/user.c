@@ -187,6 +187,17 @@ availability_of(struct world *w, int i)
 	return n != NULL ? n->spec.availability : 0;
 }
 
+/* A drained host keeps a task that has no other place. A forced reboot ends it,
+ * and then rightly fails. */
+static bool
+drain_keeps_task(struct world *w)
+{
+	state_each (struct task, t, user_tables(w), OBJECT_TASK)
+		if (t->relieved != 0 && task_is_wanted(t))
+			return true;
+	return false;
+}
+
 static void
 try_reboot(struct world *w)
 {
@@ -214,7 +225,7 @@ try_reboot(struct world *w)
 static void
 trial(struct world *w)
 {
-	if (dice(w, 2) == 0)
+	if (dice(w, 2) == 0 || drain_keeps_task(w))
 		try_upgrade(w);
 	else
 		try_reboot(w);
