@@ -165,6 +165,15 @@ volume_add_copy(struct volume_object *v, const char *node_id, uint64_t epoch,
 }
 
 void
+volume_remove_copy(struct volume_object *v, const char *node_id, uint64_t epoch)
+{
+	struct volume_copy *c = volume_copy_on(v, node_id, epoch);
+
+	if (c != NULL)
+		*c = v->copies.v[--v->copies.count];
+}
+
+void
 volume_add_standby(struct volume_object *v, const char *node_id, uint64_t epoch)
 {
 	if (volume_standby_on(v, node_id) == NULL)

@@ -170,6 +170,8 @@ const struct move_item *move_item_of(const struct volume_move *m,
 struct volume_copy *volume_add_copy(struct volume_object *v,
 				    const char *node_id, uint64_t epoch,
 				    int64_t now_ns);
+void volume_remove_copy(struct volume_object *v, const char *node_id,
+			uint64_t epoch); /* if there is one */
 /* Does nothing if the node has one. */
 void volume_add_standby(struct volume_object *v, const char *node_id,
 			uint64_t epoch);

@@ -562,7 +562,6 @@ promote_former(struct asked *q, struct former f)
 	const char *why =
 		n != NULL ? why_not_revived(q, f, n) : "it was removed";
 	struct volume_object *to;
-	struct volume_copy *c;
 	char age[TIME_TEXT_MAX];
 
 	if (why != NULL)
@@ -583,8 +582,7 @@ promote_former(struct asked *q, struct former f)
 				       "%s; what they wrote since stays on %s, "
 				       "as a former copy",
 				       q->text, to->news.from);
-	c = volume_copy_on(to, n->head.id, f.copy->epoch);
-	*c = to->copies.v[--to->copies.count];
+	volume_remove_copy(to, n->head.id, f.copy->epoch);
 	volume_set_home(to, n, VOLUME_ARRIVING);
 	to->was_epoch = f.copy->epoch;
 	to->claimed_at = q->v.now.wall_ns;

@@ -86,6 +86,10 @@ follow_host(struct homes_view *v, const struct volume_object *o)
 		return;
 	to = homes_edit(v, o);
 	volume_set_home(to, n, o->state);
+	/* What is to become the live copy may have been noted as a former one
+	 * meanwhile, which the node would be ordered to retire again. */
+	if (o->state == VOLUME_ARRIVING)
+		volume_remove_copy(to, n->head.id, o->was_epoch);
 	/* A new installation has the folder, but not its lineage. */
 	if (o->kind == VOLUME_FOLDER &&
 	    !volume_report_path(r, o->name)->is_empty &&
