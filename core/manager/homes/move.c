@@ -160,7 +160,8 @@ leave_source(const struct homes_view *v, const struct volume_move *m,
 		c->superseded = true;
 }
 
-/* A standby that may be newer than the promoted standby stays behind. */
+/* A standby that may be newer than the promoted standby stays behind. So does
+ * a standby on the new home that the move has not used. */
 static void
 take_standbys_along(const struct homes_view *v, const struct volume_move *m,
 		    struct volume_object *o, uint64_t epoch)
@@ -173,10 +174,11 @@ take_standbys_along(const struct homes_view *v, const struct volume_move *m,
 			m->way != MOVE_TAKEOVER ||
 			(f != NULL && f->as_of <= m->as_of && n != NULL &&
 			 n->status.state == NODE_READY);
+		const bool is_home = str_eq(s->node_id, m->to);
 
-		if (m->way > MOVE_BY_COPY && str_eq(s->node_id, m->to))
+		if (m->way > MOVE_BY_COPY && is_home)
 			*s = o->standbys.v[--o->standbys.count];
-		else if (volume_standby_follows(o, s) && is_older)
+		else if (volume_standby_follows(o, s) && is_older && !is_home)
 			*s = (struct volume_standby){ s->node_id,
 						      .epoch = epoch };
 	}
