@@ -11,9 +11,9 @@ bool update_is_paused(const struct service *s);
 /* Returns whether the managers have rolled back a failed update. */
 bool update_was_undone(const struct service *s);
 
-/* In the message of a rollback, between its cause and what it waits for. */
+/* In the message of a rollback, between its cause and the reason of a wait. */
 #define ROLLBACK_WAITS "; the rollback waits: "
-/* Returns what an update or rollback waits for, or NULL. */
+/* Returns why an update or rollback waits, or NULL. */
 const char *update_wait(const struct service *s);
 /* Returns whether an update or rollback keeps the old tasks for a cause that
  * may never end, unlike another service, which reports its own failures, or a

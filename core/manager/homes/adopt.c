@@ -86,7 +86,7 @@ follow_host(struct homes_view *v, const struct volume_object *o)
 		return;
 	to = homes_edit(v, o);
 	volume_set_home(to, n, o->state);
-	/* What is to become the live copy may have been noted as a former one
+	/* The arriving copy may have been noted as a former copy
 	 * meanwhile, which the node would be ordered to retire again. */
 	if (o->state == VOLUME_ARRIVING)
 		volume_remove_copy(to, n->head.id, o->was_epoch);

@@ -76,7 +76,7 @@ begin(struct work *k)
 	s->update_status->message = arena_strdup(a, IN_PROGRESS);
 }
 
-/* Returns the message of a rollback without what it waits for. */
+/* Returns the message of a rollback without the reason of its wait. */
 static const char *
 cause_of_rollback(const struct service *s, struct arena *a)
 {
@@ -102,7 +102,7 @@ message_of(struct work *k, const struct service *s)
 			    cause_of_rollback(s, a), k->held);
 }
 
-/* Shows what the update or rollback waits for. */
+/* Shows why the update or rollback waits. */
 static void
 explain_wait(struct work *k)
 {
