@@ -125,7 +125,8 @@ lacks_containers(struct world *w, const struct service *s)
 static bool
 service_has(struct world *w, const struct service *s, const char *kind)
 {
-	if (str_eq(kind, "update-stuck") && census_of(w, s).outdated > 0)
+	if (str_eq(kind, "update-stuck") && update_wait(s) != NULL &&
+	    census_of(w, s).outdated > 0)
 		return true;
 	if (str_eq(kind, "too-few-replicas") || str_eq(kind, "update-stuck"))
 		return lacks_containers(w, s) || census_of(w, s).idle > 0;
