@@ -116,6 +116,8 @@ volume_next_epoch(const struct volume_object *v)
 
 	for (uint32_t i = 0; i < v->copies.count; i++)
 		most = max_u64(most, v->copies.v[i].epoch);
+	for (uint32_t i = 0; i < v->standbys.count; i++)
+		most = max_u64(most, v->standbys.v[i].epoch);
 	return most + 1;
 }
 

@@ -58,7 +58,8 @@ struct volume_copy {
 struct volume_standby {
 	const char *node_id;
 	/* That of the volume, as long as the live copy continues the data that
-	 * this one follows. Otherwise it is to become a former copy. */
+	 * this one follows. Otherwise it is to become a former copy: with this
+	 * epoch if that is above the volume's, else with its own. */
 	uint64_t epoch;
 	bool expired; /* its node is to delete it */
 	/* The home is to write only while this node promises not to take over.
@@ -156,7 +157,7 @@ extern const struct type volume_object_type, volume_move_type;
 extern const struct enum_names volume_kind_names, volume_turn_names,
 	move_phase_names, move_way_names;
 
-/* Returns a number above the epochs of all its copies. */
+/* Returns a number above the epochs of all its copies and standbys. */
 uint64_t volume_next_epoch(const struct volume_object *v);
 /* Returns NULL if there is none. */
 struct volume_copy *volume_copy_on(const struct volume_object *v,

@@ -9,8 +9,12 @@
 #include "core/manager/homes/identity.h"
 #include "core/manager/homes/standbys.h"
 #include "core/manager/homes/stay.h"
+#include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 #include "core/protocol/volume.h"
+
+/* A move may hold a volume's next epoch, and a restore the epoch after that. */
+#define EPOCHS_IN_FLIGHT 2
 
 /* After the first task has run on the new copy. */
 #define SUPERSEDED_KEPT_NS (24 * 3600 * NS_PER_S)
@@ -598,6 +602,22 @@ homes_age_copy(struct controllers *m, struct homes_view *v,
 		to->copies.v[at].expired = true;
 }
 
+/* Returns whether f cannot become a former copy, because its node has another
+ * with that epoch and with writes that f lacks. */
+static bool
+needs_new_epoch(const struct homes_view *v, const struct volume_object *o,
+		const struct volume_standby *s, const struct volume_fact *f)
+{
+	const struct volume_fact *former;
+
+	if (f == NULL || !f->complete || s->expired || s->epoch >= o->epoch)
+		return false;
+	former = volume_report_copy(homes_report(v, s->node_id), COPY_FORMER,
+				    o->head.id, f->epoch);
+	return former != NULL && !tracking_may_replace(f, former) &&
+	       upgrade_allows(v->state, RELEASE_0_4);
+}
+
 /* A standby stops following if no home is left, or if it is ahead of tables
  * that were restored. */
 static void
@@ -620,6 +640,10 @@ check_standbys(struct homes_view *v, const struct volume_object *o)
 				       (f != NULL && f->epoch > o->epoch))) {
 			o = to = homes_edit(v, o);
 			to->standbys.v[i - 1].epoch = 0;
+		} else if (needs_new_epoch(v, o, s, f)) {
+			o = to = homes_edit(v, o);
+			to->standbys.v[i - 1].epoch =
+				volume_next_epoch(o) + EPOCHS_IN_FLIGHT;
 		}
 	}
 }

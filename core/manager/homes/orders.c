@@ -464,6 +464,8 @@ order_standby(struct writer *w, const struct volume_object *o,
 		x.verb = VOLUME_SEAL;
 		x.move = m->head.id;
 	}
+	if (s->epoch > o->epoch)
+		x.epoch = s->epoch;
 	order(w, s->node_id, x);
 }
 

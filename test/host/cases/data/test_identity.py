@@ -115,6 +115,34 @@ def test_a_standby_shows_that_the_only_manager_was_set_back():
         wait_for("the old data stays", lambda: has(m, "former", "log"))
 
 
+@long
+def test_a_standby_that_loses_stays_beside_a_former_copy_of_its_epoch():
+    with Cluster(1, 1) as c:
+        m, w = c.hosts
+        load(c)
+        keeper(c, "db", volume=STANDBY, on=m)
+        standby(c, "db")
+        mark = glob.glob(m.root + "/volumes/db/copy.*")[0].split("/copy.")[1]
+        os.makedirs(c.dir + "/copy/_data")
+        put(c.dir + "/copy/_data/monday", b"")
+        os.rename(c.dir + "/copy", f"{w.root}/volumes/~former.{mark}")
+        go_back = snapshot(c, m)
+        put(path(m, "db", "friday"), b"")
+        wait_for("it is synced", lambda: has(w, "standby", "friday"))
+        advances(m)
+        go_back()
+        says(m, "data-wrong-copy", "problems")
+        m.swarm("volume", "promote", "db", "--on", m.name)
+        wait_for("both are listed",
+                 lambda: m.swarm("volume", "ls").count("former") == 2)
+        check(has(w, "former", "monday"), "the first former copy stays")
+        newer = glob.glob(w.root + "/volumes/~former.*/_data/friday")[0]
+        m.swarm("volume", "promote", "db", "--on", w.name, "--epoch",
+                newer.split("/")[-3].rsplit(".", 1)[1])
+        wait_for("the newer data is live",
+                 lambda: os.path.exists(path(w, "db", "friday")))
+
+
 def waits_for_its_disk(c, mount_point, text, create):
     """The host boots without the disk at mount_point, and gets it later."""
     m = c.hosts[0]

@@ -180,3 +180,57 @@ T(deleting_an_outdated_copy_keeps_its_standby)
 		ct_fini(&c);
 	}
 }
+
+/* Returns the epoch with which node2 is told to retire its standby. */
+static uint64_t
+retired_as(struct cluster_test *c)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const struct node_orders_list all =
+		controllers_volume_orders(c->controllers, c->now, &a);
+
+	for (uint32_t i = 0; i < all.count; i++)
+		for (uint32_t k = 0; k < all.v[i].orders->all.count; k++) {
+			const struct volume_order *o =
+				&all.v[i].orders->all.v[k];
+
+			if (o->verb == VOLUME_RETIRE && o->role == COPY_STANDBY)
+				return o->epoch ?: o->was_epoch;
+		}
+	return 0;
+}
+
+T(a_standby_is_retired_beside_a_former_copy_with_other_writes)
+{
+	static const struct {
+		uint64_t former_epoch;
+		const char *former_lineage;
+		uint64_t retired_as;
+	} rows[] = {
+		{ 2, "1_e-9", 3 },
+		{ 3, "1_d-8", 3 }, /* the standby has all its writes */
+		{ 3, "1_e-9", 8 },
+		{ 3, NULL, 8 },
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		struct volume_fact both[] = {
+			{ COPY_FORMER, "db", ID, rows[i].former_epoch,
+			  .kind = VOLUME_PLAIN,
+			  .lineage = rows[i].former_lineage },
+			{ COPY_STANDBY, "db", ID, 3, .complete = true,
+			  .kind = VOLUME_PLAIN, .lineage = "1_d-9" },
+		};
+		struct cluster_test c;
+
+		begin(&c);
+		controllers_volumes(
+			c.controllers, "node2",
+			&(struct volume_report){ .facts = { both, 2 } });
+		ct_settle(&c);
+		EQ(retired_as(&c), rows[i].retired_as);
+		OK(volume_next_epoch(volume(&c)) > rows[i].retired_as);
+		EQ(volume(&c)->epoch, 5);
+		ct_fini(&c);
+	}
+}
