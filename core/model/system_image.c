@@ -19,7 +19,8 @@ TYPE(system_image, "SystemImage",
 	PTR(next, "Next", 8, 0, image_pin),
 	STRING(failure, "Failure", 9, 0),
 	TIME(failed_at, "FailedAt", 10, 0),
-	TIME(retry_at, "RetryAt", 11, 0));
+	TIME(retry_at, "RetryAt", 11, 0),
+	TIME(paused_at, "PausedAt", 12, 0));
 #undef THIS
 /* clang-format on */
 

@@ -18,7 +18,8 @@ struct system_image {
 	const char *tried;
 	struct image_pin *next; /* what its tag means now; or NULL */
 	const char *failure;
-	int64_t failed_at, retry_at; /* the second is 0 if next was given up */
+	int64_t failed_at, paused_at; /* of the first and the last failure */
+	int64_t retry_at;	      /* 0 if next was given up */
 };
 extern const struct type system_image_type;
 

@@ -82,16 +82,14 @@ system_confirm(struct plan *p, const char *feature, const struct task *t,
 	x->next = NULL;
 }
 
-/* A time too far ahead was stored by a wrong clock. */
+/* A pause that begins in the future was stored by a wrong clock. */
 bool
 system_may_try(struct plan *p, const char *feature)
 {
 	const struct system_image x =
 		system_image_of(state_cluster(p->m->state), feature);
-	const int64_t left_ns = x.retry_at - p->now.wall_ns;
 
-	if (left_ns <= 0 || left_ns > RETRY_MAX_NS ||
-	    (left_ns > RETRY_NS && left_ns > p->now.wall_ns - x.failed_at))
+	if (p->now.wall_ns >= x.retry_at || p->now.wall_ns < x.paused_at)
 		return true;
 	plan_wake_at(p, x.retry_at);
 	return false;
@@ -157,6 +155,7 @@ system_fail(struct plan *p, const char *feature, const struct task *t)
 				  failure_of(t, &p->arena));
 	if (x->failed_at == 0)
 		x->failed_at = p->now.wall_ns;
+	x->paused_at = p->now.wall_ns;
 	x->retry_at =
 		x->next != NULL
 			? 0
