@@ -400,6 +400,10 @@ void allocator_end(struct controllers *m, struct plan *p); /* after a step */
 bool allocator_is_due(const struct controllers *m);
 /* Notifies the allocator of a change, after the ledger and the nodes. */
 void allocator_changed(struct controllers *m, const struct change *c);
+/* Returns whether t lacks only addresses in full networks, and old has one in
+ * each of them. */
+bool allocator_needs_room_of(const struct controllers *m, const struct task *t,
+			     const struct task *old);
 /* Return reasons as sentences. */
 const char *allocator_no_subnet(const struct controllers *m,
 				const char *network_id, struct arena *a);

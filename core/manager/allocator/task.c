@@ -197,6 +197,35 @@ allocator_can_connect(const struct controllers *m,
 	return w.pool != NULL && has_room(m, &w, &ignored);
 }
 
+static bool
+fills(const struct task *t, const struct pool *p)
+{
+	for (uint32_t i = 0; i < t->networks.count; i++)
+		if (str_eq(t->networks.v[i].network_id, p->network_id))
+			return numbers_free(&p->numbers) == 0;
+	return false;
+}
+
+bool
+allocator_needs_room_of(const struct controllers *m, const struct task *t,
+			const struct task *old)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct need *v =
+		arena_array(&a, t->spec.networks.count + 1, sizeof(*v));
+	struct err ignored;
+	const int count = needs_of(m, t, v, &a, &ignored);
+	bool lacks = false;
+
+	for (int i = 0; i < count; i++) {
+		if (fills(old, v[i].pool))
+			lacks = true;
+		else if (!has_room(m, &v[i], &ignored))
+			return false;
+	}
+	return lacks;
+}
+
 void
 allocator_connect(struct controllers *m,
 		  const struct network_attachment_config *c, struct arena *a,

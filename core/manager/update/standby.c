@@ -68,19 +68,6 @@ standby_is_possible(const struct work *k, const struct task *old)
 }
 
 static bool
-fills_network(const struct work *k, const struct task *old)
-{
-	for (uint32_t i = 0; i < old->networks.count; i++) {
-		const struct pool *p = ledger_pool(
-			&k->m->ledger, old->networks.v[i].network_id);
-
-		if (p != NULL && numbers_free(&p->numbers) == 0)
-			return true;
-	}
-	return false;
-}
-
-static bool
 is_port_awaited(const struct state *state, const struct task *t, uint32_t key)
 {
 	state_each (struct task, o, state, OBJECT_TASK)
@@ -116,7 +103,8 @@ standby_is_ready(const struct work *k, const struct slot *slot,
 	if (old == NULL)
 		return false;
 	if (t->status.state == TASK_NEW && !str_empty(t->status.err))
-		return k->w->endpoint_why == NULL && fills_network(k, old);
+		return k->w->endpoint_why == NULL &&
+		       allocator_needs_room_of(k->m, t, old);
 	if (t->status.state == TASK_PENDING && !str_empty(t->status.err))
 		return swaps_port(k, t, old);
 	return t->status.state == TASK_READY && n != NULL &&

@@ -566,6 +566,31 @@ T(tasks_wait_for_a_full_network_until_an_address_is_free)
 	ct_fini(&c);
 }
 
+T(an_update_stops_a_task_first_only_if_that_frees_what_the_next_lacks)
+{
+	for (int both_are_full = 0; both_are_full < 2; both_are_full++) {
+		struct cluster_test c;
+		struct service *s;
+
+		nt_init(&c, 1);
+		nt_network_put(&c, nt_network_new("net", "10.9.0.0/29"));
+		nt_network_put(&c, nt_network_new("more", "10.8.0.0/29"));
+		s = ct_service_new("web", 3);
+		nt_join(s, "net");
+		ct_service_put(&c, s);
+		s = ct_service_new("other", both_are_full ? 2 : 1);
+		nt_join(s, "more");
+		ct_service_put(&c, s);
+		ct_work(&c);
+		s = ct_service_edit(&c, "web");
+		nt_join(s, "more"); /* its virtual IP takes an address */
+		ct_service_put(&c, s);
+		EQ(ct_count(&c, "web", TASK_RUNNING, TASK_RUNNING),
+		   both_are_full ? 3 : 2);
+		ct_fini(&c);
+	}
+}
+
 T(a_node_gets_no_task_if_it_can_get_no_address)
 {
 	struct cluster_test c;
