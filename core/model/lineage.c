@@ -140,6 +140,18 @@ lineage_advance(const char *lineage, struct lineage_step step, struct arena *a)
 	return print(&h, a);
 }
 
+const char *
+lineage_keep_fork(const char *x, const char *y, struct arena *a)
+{
+	const struct history all = parse(x), other = parse(y);
+	struct history kept = { .incarnation = all.incarnation };
+
+	for (size_t i = 0; i < all.length; i++)
+		if (i == 0 || count_in(&other, all.periods[i].id) != 0)
+			kept.periods[kept.length++] = all.periods[i];
+	return kept.length < all.length ? print(&kept, a) : x;
+}
+
 bool
 lineage_is_news(const char *x, const char *y)
 {

@@ -50,6 +50,9 @@ struct lineage_step {
  * incarnation begins one; otherwise the result for no lineage is NULL. */
 const char *lineage_advance(const char *lineage, struct lineage_step step,
 			    struct arena *a);
+/* Returns x with only its newest period and those that y knows. Without this,
+ * restarts would make an outdated x forget its past, and pass for far ahead. */
+const char *lineage_keep_fork(const char *x, const char *y, struct arena *a);
 /* Returns whether x continues y by more than being copied. The tables record
  * only that, so the syncs of an idle volume do not reach the log. */
 bool lineage_is_news(const char *x, const char *y);

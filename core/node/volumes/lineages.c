@@ -114,8 +114,13 @@ lineages_take_orders(struct node *n)
 		const struct volume_fact *f = volume_report_live(r, t->name);
 		const struct path_fact *p =
 			volume_report_path(r, str_or(t->name, ""));
+		const enum copy_standing standing = tracking_judge(t, r);
 
-		if (tracking_judge(t, r) != STANDING_GOOD)
+		if (standing == STANDING_OUTDATED && tracking_is_folder(t))
+			v->paths.due_ms = 0;
+		else if (standing == STANDING_OUTDATED)
+			v->change.due_ms = 0;
+		if (standing != STANDING_GOOD)
 			continue;
 		if (volume_fact_is(f, t->id, t->epoch) &&
 		    lineage_incarnation(f->lineage) != all->incarnation)

@@ -150,6 +150,10 @@ tracking_follow(const struct volume_orders *job, const struct tracked *t,
 		.incarnation = (uint32_t)job->incarnation
 	};
 
+	if (standing_of(t, f) == STANDING_OUTDATED)
+		return lineage_keep_fork(
+			tracking_step(job, f, LINEAGE_OPENED, a), t->lineage,
+			a);
 	if (!volume_fact_is(f, t->id, t->epoch) ||
 	    standing_of(t, f) != STANDING_GOOD)
 		return tracking_step(job, f, LINEAGE_OPENED, a);

@@ -76,6 +76,24 @@ def test_a_host_that_was_set_back_waits_for_a_word():
 
 
 @long
+def test_restarts_do_not_make_an_outdated_copy_forget_its_past():
+    with Cluster(1, 1) as c:
+        m, w = c.hosts
+        load(c)
+        keeper(c, "db", on=w)
+        go_back = snapshot(c, w)
+        first_period = lineage(w).split("_")[-1].split("-")[0]
+        start_again(c, w)
+        m.swarm("service", "update", "--force", "db")
+        go_back()
+        for _ in range(11):
+            start_again(c, w)
+            wait_for("it has only two periods", lambda: lineage(w).count("_") == 2)
+        check_in(first_period, lineage(w))
+        says(m, "data-wrong-copy", "problems")
+
+
+@long
 def test_writes_to_a_folder_show_that_its_host_was_set_back():
     with Cluster(1, 1) as c:
         m, w = c.hosts

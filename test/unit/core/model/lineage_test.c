@@ -86,6 +86,20 @@ T(restarts_neither_lose_the_past_nor_make_up_for_writes)
 	EQ(strlen(copy), 228); /* the longest */
 }
 
+T(restarts_do_not_make_up_for_a_sync)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const char *copy = "1_a-5_9-4", *const lost = "1_a-6_9-4";
+
+	for (uint32_t i = 0; i < 100; i++) {
+		copy = after(copy, LINEAGE_OPENED, 0xb + i, &a);
+		EQ(lineage_compare(copy, lost), LINEAGE_DIVERGED);
+		copy = lineage_keep_fork(copy, lost, &a);
+	}
+	EQ_STR(copy, "1_6e-69_a-5_9-4");
+	EQ(lineage_keep_fork(NULL, lost, &a) == NULL, true);
+}
+
 T(being_copied_is_no_news)
 {
 	owned(arena_fini) struct arena a = { 0 };
