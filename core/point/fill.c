@@ -55,6 +55,7 @@ fill_add(struct homes_view *v, struct fill *f, const struct snapshot *from,
 	struct fill_item *item = array_add(&f->items, object_arena(f));
 
 	if (o != NULL) {
+		(void)homes_edit(v, o); /* so that two cannot begin at once */
 		like.volume_id = o->head.id;
 		like.epoch = o->epoch;
 		like.next_epoch = volume_next_epoch(o) + 1;

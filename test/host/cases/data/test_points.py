@@ -5,7 +5,7 @@ import time
 
 from cluster import Cluster, DiskCluster
 from data import IMAGE, copies, describe, path, says
-from node import Background, check, check_in, long, seed, wait_for
+from node import Background, Unix, check, check_in, long, seed, wait_for
 from shop import Shop, on, service
 
 ON_DEPLOY = {"swarm.point.on-deploy": "true"}
@@ -225,6 +225,25 @@ def test_a_rollback_can_be_cancelled_while_it_copies():
         s.expect("noon")
         check(s.m.live("shop_web")[0]["ID"] == task, "a task was replaced")
         wait_for("no copy is left", lambda: not any(copies(h, "incoming") for h in c.hosts))
+
+
+@long
+def test_of_two_rollbacks_at_once_one_is_refused():
+    with Cluster(1) as c:
+        s = Shop(c)
+        s.version(1)
+        s.write("morning")
+        s.point()
+        s.write("noon")
+        both = [Unix(s.m.sock), Unix(s.m.sock)]
+        s.m.pause()
+        for one in both:
+            one.request("POST", "/stacks/shop/restore?to=1.1")
+        s.m.go_on()
+        answers = sorted(one.getresponse().status for one in both)
+        check(answers == [200, 409], answers)
+        wait_for("the rollback has ended", lambda: len(s.history()) == 2)
+        s.expect("morning", 1)
 
 
 # ---- previews and clones ----
