@@ -10,6 +10,7 @@
 #include "core/model/naming.h"
 #include "core/manager/upgrade.h"
 #include "core/model/disk_space.h"
+#include "core/model/status.h"
 
 #define REASONS_MAX 3 /* nodes that a message names */
 
@@ -472,6 +473,49 @@ cargo_rank(const struct homes_view *v, const struct cargo *c,
 	       sched_nodes_get(&v->m->nodes, n->head.id)->tasks;
 }
 
+/* Returns a volume on another node that an update has given x; or NULL. */
+static const struct volume_object *
+volume_apart(struct homes_view *v, const struct cargo *c,
+	     const struct passenger *x)
+{
+	struct stay st = { x->s, &x->s->spec.task, .slot = x->slot };
+
+	if (!update_is_active(x->s))
+		return NULL;
+	stay_find(v, &st);
+	for (uint32_t i = 0; i < st.ties.count; i++) {
+		const struct volume_object *o = st.ties.v[i].volume;
+
+		if (o != NULL && !str_empty(o->node_id) &&
+		    !str_eq(o->node_id, c->from->head.id))
+			return o;
+	}
+	return NULL;
+}
+
+/* Returns why neither version of a service could run on n; or NULL. */
+static const char *
+strands(struct homes_view *v, const struct cargo *c,
+	const struct node_object *n)
+{
+	for (uint32_t i = 0; i < c->passengers.count; i++) {
+		const struct passenger *x = &c->passengers.v[i];
+		const struct volume_object *o = volume_apart(v, c, x);
+		const struct task *t = claim_task(v->state, x->s, x->slot);
+
+		if (o != NULL && !str_eq(o->node_id, n->head.id) && t != NULL &&
+		    !stay_suits(&t->spec, n))
+			return arena_printf(&v->arena,
+					    "the old version of %s may not run "
+					    "there, and the new one needs %s "
+					    "on %s",
+					    x->s->spec.name,
+					    stay_word(o->name, &v->arena),
+					    o->hostname);
+	}
+	return NULL;
+}
+
 static uint64_t
 rank_of(const struct homes_view *v, const struct cargo *c,
 	const struct node_object *n, const char *last_choice)
@@ -495,7 +539,7 @@ cargo_target(struct homes_view *v, const struct cargo *c,
 		    (best != NULL && rank_of(v, c, best, last_choice) <=
 					     rank_of(v, c, n, last_choice)))
 			continue;
-		why = cargo_refusal(v, c, n);
+		why = cargo_refusal(v, c, n) ?: strands(v, c, n);
 		if (why == NULL)
 			best = n;
 		else if (named++ < REASONS_MAX)

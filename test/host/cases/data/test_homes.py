@@ -235,6 +235,25 @@ def test_a_rollback_that_cannot_have_its_data_fails_and_is_a_problem():
         says(m, "No problems", "problems")
 
 
+@long
+def test_a_drain_moves_no_data_to_where_neither_version_can_run():
+    with Cluster(1, 2) as c:
+        m, one, two = c.hosts
+        load(c)
+        not_on_m = "node.hostname!=" + m.name
+        keeper(c, "db", "--constraint", not_on_m, on=one)
+        keeper(c, "other", on=two)
+        m.swarm("service", "update", "-d", "--constraint-rm", not_on_m,
+                "--mount-add", "source=other,target=/o", "db")
+        says(m, "bring them together", "service", "inspect", "db")
+        m.swarm("node", "update", "--availability", "pause", two.name)
+        with Background(m, "node", "drain", one.name) as b:
+            b.says("the old version of db may not run there")
+        check(home(c, "db") is one, "the old version has stopped")
+        m.swarm("node", "update", "--availability", "active", two.name)
+        log(two, "db", "start stop start")
+
+
 def test_any_manager_reaches_the_volumes_of_all_hosts():
     with Cluster(managers=1, workers=2) as c:
         m, one, two = c.hosts
