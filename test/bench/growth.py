@@ -4,7 +4,7 @@ the work: services in a stack, runs of a job, and rejected tasks.
 Each measurement has a new daemon with one node, in a network namespace of its
 own. The manager's time is that of the daemon's threads, which includes its part
 as the worker; the containers and their supervisors are left out."""
-import glob
+import ctypes
 import os
 import resource
 import statistics
@@ -21,11 +21,11 @@ IMAGE = "swarm/whoami"
 
 
 def daemon_s(n):
-    total = 0
-    for path in glob.glob(f"/proc/{n.process.pid}/task/*/schedstat"):
-        with open(path) as f:
-            total += int(f.read().split()[0])
-    return total / 1e9
+    """The clock of the process also counts the threads that have ended."""
+    clock = ctypes.c_int()
+    node.check(ctypes.CDLL(None).clock_getcpuclockid(
+        n.process.pid, ctypes.byref(clock)) == 0, "the daemon has ended")
+    return time.clock_gettime(clock.value)
 
 
 def children_s():

@@ -216,7 +216,8 @@ def activity(pid, seconds):
     def look():
         switches = 0
         for t in os.listdir(f"/proc/{pid}/task"):
-            with open(f"/proc/{pid}/task/{t}/status") as f:
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError), \
+                    open(f"/proc/{pid}/task/{t}/status") as f:
                 for line in f:
                     if line.startswith("voluntary_ctxt"):
                         switches += int(line.split()[1])
