@@ -162,7 +162,7 @@ $(PROGRAM): $(B)/swarm
 	cp -f $(B)/stripped $@
 
 SKEWED = $(B)/test/host/skewed
-$(B)/swarm $(SKEWED): $(B)/swarm.o $(call libs,$(FOLDERS)) etc/layout.ld
+$(B)/swarm $(SKEWED): $(B)/swarm.o $(call libs,$(FOLDERS)) $(wildcard etc/*.ld)
 	$(call say,ld $@)
 	$(Q)$(CC) $(CFLAGS) $(LDMODE) $(LAYOUT) -o $@ $(filter %.o,$^) \
 		$(LDFLAGS) -Wl,--start-group $(filter %.a,$^) -Wl,--end-group \
@@ -383,6 +383,8 @@ bench: deps-test
 	@B=$(B) test/bench/run $(PARTS)
 bench-docs:
 	@QUICK= python3 -B test/bench/results.py man/guide/performance.md
+idle-code: swarm
+	@B=$(B) test/bench/idle_code.py etc/idle.ld
 bench-tools: $(patsubst %,$(B)/test/bench/%,load workers wire balance \
 	copier sched dns yaml)
 
@@ -474,6 +476,6 @@ test-release:
 .PHONY: build-tools release test-release shim-tables \
 	all deps deps-test unit build-unit build-host lint lint-c print-uses \
 	clean sim sim-planted guards fuzz build-fuzz build-vm check test \
-	test-long test-vm demo bench bench-docs bench-tools \
+	test-long test-vm demo bench bench-docs bench-tools idle-code \
 	install package docs sim-coverage
 -include $(shell find $(B) -name '*.d' 2>/dev/null)

@@ -23,8 +23,9 @@ SECTIONS
 INSERT BEFORE .data.rel.ro;
 
 /*
- * The kernel maps code in pieces of 64 KiB. Each turn of an idle daemon asks all
- * parts for their deadlines, so those functions stand together.
+ * The kernel maps code in pieces of 64 KiB or more, so the functions that an idle
+ * daemon runs stand together. The patterns take new ones that each turn calls.
+ * A list that is out of date costs only memory: "make idle-code" writes it anew.
  */
 SECTIONS
 {
@@ -32,6 +33,7 @@ SECTIONS
 	{
 		*(.text.*_deadline .text.*_is_due .text.on_turn .text.on_timer)
 		*(.text.inbox_* .text.mailbox_* .text.mem_* .text.buf_*)
+		INCLUDE etc/idle.ld
 	}
 }
 INSERT BEFORE .text;

@@ -2,8 +2,9 @@
 import os
 import shutil
 import signal
+import time
 
-from node import DEADLINE, SANITIZED, Gone, Node, Skipped, check, processes, wait_for
+from node import DEADLINE, SANITIZED, Gone, Node, Skipped, check, long, processes, wait_for
 
 
 def of_process(pid, name, word):
@@ -122,3 +123,19 @@ def test_one_node_stays_small():
         check(len(shims) == 50 and sum(shims) < 50 * 140, shims)
         threads = os.listdir(f"/proc/{pid}/task")
         check(len(threads) <= 5, threads)
+
+
+@long
+def test_the_timers_of_an_idle_daemon_map_little_code():
+    """The test above sees the moment after a trim. This one takes the peak."""
+    if SANITIZED:
+        raise Skipped("sanitizers take more")
+    with Node() as n:
+        n.init()
+        n.create("--replicas", "50", "swarm/whoami")
+        time.sleep(15)
+        peak = 0
+        for _ in range(35):
+            peak = max(peak, int(of_process(n.process.pid, "smaps_rollup", "Pss:")[1]))
+            time.sleep(1)
+        check(peak < 3200, f"it has had {peak} kB: run make idle-code")
