@@ -23,11 +23,11 @@ import node  # noqa: E402
 from stack_speed import INIT, OWN_NETWORK  # noqa: E402
 
 BUILD = os.path.join(hosts.ROOT, os.environ.get("B", "build/gcc"))
-SETTLE_S, WATCH_S = 15, 65  # the slowest timer has a minute
+SETTLE_S, WATCH_S = 15, 65
 HEAD = "/* idle.ld - make idle-code writes this; see layout.ld. */\n"
 
 PEEKUSER, POKEUSER, CONT, SEIZE = 3, 6, 7, 0x4206
-FOLLOW_VFORK_AND_CLONE = 0x4 | 0x8  # both share the breakpoints
+FOLLOW_VFORK_AND_CLONE = 0x4 | 0x8  # such children share the breakpoints
 ALL_THREADS = 0x40000000
 RIP = 16 * 8
 BREAKPOINT = b"\xcc"

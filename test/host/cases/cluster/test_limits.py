@@ -127,7 +127,7 @@ def test_one_node_stays_small():
 
 @long
 def test_the_timers_of_an_idle_daemon_map_little_code():
-    """The test above sees the moment after a trim. This one takes the peak."""
+    """Takes the peak between trims, which a wait for a low value would miss."""
     if SANITIZED:
         raise Skipped("sanitizers take more")
     with Node() as n:
