@@ -118,7 +118,7 @@ make_room(struct tail *t, size_t len)
 		fatal("not enough memory for the store's tail");
 }
 
-/* Frees the buffer after an unusually large record. */
+/* Frees the buffer after an unusually large read or write. */
 static void
 less_room(struct tail *t)
 {
@@ -214,6 +214,7 @@ write_zeros(struct tail *t, size_t from, size_t to, struct err *e)
 		r = write_at(t, min_u64(CHUNK_LEN, to - from), from, e);
 	if (r == 0 && fsync(t->fd) < 0)
 		r = store_file_error(e, "sync", t->path);
+	less_room(t);
 	return r;
 }
 

@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <lmdb.h>
+#include <malloc.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -674,4 +675,41 @@ T(a_small_change_writes_one_block)
 	EQ(ops[0].len, 4096);
 	EQ(ops[1].sync, true);
 	store_close(s);
+}
+
+/* ---- memory ---------------------------------------------------------- */
+
+#ifdef SWARM_SANITIZED
+size_t heap_bytes(void) __asm__("__sanitizer_get_current_allocated_bytes");
+#else
+static size_t
+heap_bytes(void)
+{
+	const struct mallinfo2 m = mallinfo2();
+
+	return m.uordblks + m.hblkhd;
+}
+#endif
+
+/* An idle store appends nothing afterwards, so no later call would free it. */
+T(the_buffer_of_zeros_is_freed_at_once)
+{
+	const size_t kept_max = 4096;
+	struct tail *t;
+	struct err e;
+	size_t before;
+	char dir[100];
+
+	make_root();
+	path_of("", dir, sizeof(dir));
+	EQ(mkdir(dir, 0700), 0);
+	EQ(tail_make(dir, &e), 0);
+	EQ(tail_open(dir, 0, &t, &e), 0);
+	tail_reset(t);
+	before = heap_bytes();
+	EQ(tail_grow(t, &e), 0);
+	OK(heap_bytes() < before + kept_max);
+	EQ(tail_blank(t, &e), 0);
+	OK(heap_bytes() < before + kept_max);
+	tail_close(t);
 }
