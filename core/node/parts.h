@@ -250,9 +250,10 @@ struct node_containers {
 	size_t count;
 };
 
+/* A past event. Packed, it takes half the memory of a copy. */
 struct recent {
-	struct arena arena;
-	struct api_event notice;
+	uint8_t *packed; /* owned */
+	size_t len;
 };
 
 /* Event streams and followed logs: watch.c. */

@@ -88,10 +88,14 @@ send_past(struct node *n, const struct watcher *w, int64_t since, int64_t until)
 				 : 0;
 
 	for (uint64_t i = first; i < n->watch.recent_count; i++) {
-		const struct api_event *e =
-			&n->watch.recent[i % RECENT_MAX].notice;
+		const struct recent *x = &n->watch.recent[i % RECENT_MAX];
+		owned(arena_fini) struct arena a = { 0 };
+		const struct api_event *e = model_unpacked(
+			&api_event_type, (struct bytes){ x->packed, x->len },
+			&a, &(struct err){ 0 });
 
-		if (e->time_ns >= since && (until == 0 || e->time_ns <= until))
+		if (e != NULL && e->time_ns >= since &&
+		    (until == 0 || e->time_ns <= until))
 			send_event(n, w, e);
 	}
 }
@@ -200,10 +204,12 @@ static void
 remember(struct node *n, const struct api_event *e)
 {
 	struct recent *x = &n->watch.recent[n->watch.recent_count % RECENT_MAX];
+	owned(buf_fini) struct buf packed = { 0 };
 
 	n->watch.recent_count++;
-	arena_fini(&x->arena);
-	model_copy(&api_event_type, e, &x->arena, &x->notice);
+	model_pack(&api_event_type, e, &packed);
+	mem_free(x->packed);
+	*x = (struct recent){ mem_dup(packed.p, packed.len), packed.len };
 }
 
 static void
@@ -618,5 +624,5 @@ watch_fini(struct node *n)
 	list_each_safe (it, tmp, &n->watch.list)
 		watcher_free(n, container_of(it, struct watcher, link));
 	for (size_t i = 0; i < RECENT_MAX; i++)
-		arena_fini(&n->watch.recent[i].arena);
+		mem_free(n->watch.recent[i].packed);
 }
