@@ -8,7 +8,7 @@
 #include "net/daemon/host_usage.h"
 
 #define QUIET_S 2.
-#define IDLE_LOOKS 5 /* for each trim: the next timers map their code again */
+#define TRIM_LOOKS 5 /* for each trim: the next timers map their code again */
 /* All threads share one arena, since only the loop allocates much. */
 #define ARENAS 1
 /* Blocks of this size are mapped separately, so freeing them returns them to
@@ -22,7 +22,8 @@ struct idle_trim {
 	struct daemon *d;
 	ev_timer timer;
 	uint64_t persisted; /* the store's last batch at the last look */
-	unsigned quiet;	    /* looks in a row that found no writes */
+	bool wrote;	    /* the last look found writes */
+	unsigned looks;	    /* since the last trim or busy look */
 };
 
 static void
@@ -30,21 +31,24 @@ on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	struct idle_trim *t = container_of(w, struct idle_trim, timer);
 	uint64_t batches = atomic_load(&t->d->mailbox.persisted) - t->persisted;
+	const bool is_busy = batches >= BUSY_BATCHES;
+	const bool has_ended = t->wrote && batches == 0;
 
 	(void)loop, (void)revents;
+	if (t->wrote)
+		(void)mallopt(M_MMAP_THRESHOLD,
+			      is_busy ? LARGE_BUSY_BYTES : LARGE_BYTES);
 	t->persisted += batches;
-	if (t->quiet == 0)
-		(void)mallopt(M_MMAP_THRESHOLD, batches >= BUSY_BATCHES
-							? LARGE_BUSY_BYTES
-							: LARGE_BYTES);
-	/* Also without writes before: a long answer or a reading of the
-	 * kernel's networks uses free pages again. */
-	t->quiet = batches == 0 ? t->quiet + 1 : 0;
-	if (t->quiet % IDLE_LOOKS == 1) {
-		(void)malloc_trim(0);
-		if (!host_usage_memory_is_short())
-			mem_trim_code();
-	}
+	t->wrote = batches > 0;
+	t->looks = is_busy ? 0 : t->looks + 1;
+	/* Also at intervals: reads use free pages too, and a few writes may go
+	 * on for good, as those for a task that keeps failing. */
+	if (!has_ended && t->looks < TRIM_LOOKS)
+		return;
+	t->looks = 0;
+	(void)malloc_trim(0);
+	if (!host_usage_memory_is_short())
+		mem_trim_code();
 }
 
 void
@@ -53,6 +57,7 @@ idle_trim_open(struct daemon *d)
 	struct idle_trim *t = arena_alloc(&d->arena, sizeof(*t));
 
 	t->d = d;
+	t->wrote = true; /* the start is a burst too */
 	mem_lock_code();
 	(void)mallopt(M_ARENA_MAX, ARENAS);
 	(void)mallopt(M_MMAP_THRESHOLD, LARGE_BYTES);

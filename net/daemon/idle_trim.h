@@ -1,5 +1,5 @@
 /*
- * idle_trim.h - returns memory to the kernel after a burst of work.
+ * idle_trim.h - returns memory to the kernel, unless the daemon is busy.
  *
  * When many small blocks are allocated and freed together, free memory remains
  * between the blocks that are kept. Bursts and timers also map code that rarely

@@ -139,3 +139,21 @@ def test_the_timers_of_an_idle_daemon_map_little_code():
             peak = max(peak, int(of_process(n.process.pid, "smaps_rollup", "Pss:")[1]))
             time.sleep(1)
         check(peak < 3200, f"it has had {peak} kB: run make idle-code")
+
+
+@long
+def test_a_write_each_second_does_not_keep_the_daemon_large():
+    """A task that keeps failing causes such writes."""
+    if SANITIZED:
+        raise Skipped("sanitizers take more")
+    with Node() as n:
+        n.init()
+        n.create("--replicas", "50", "swarm/whoami")
+        me = n.swarm("node", "ls", "--quiet").strip()
+        sizes = []
+        for second in range(30):
+            n.swarm("node", "update", "--label-add", f"second={second}", me)
+            for _ in range(20):
+                time.sleep(0.05)
+                sizes.append(int(of_process(n.process.pid, "smaps_rollup", "Pss:")[1]))
+        check(min(sizes) < 3200, f"it has always had {min(sizes)} kB or more")
