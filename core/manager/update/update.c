@@ -447,7 +447,49 @@ slot_finish(struct work *k, struct slot *slot, const struct finding *f)
 	return true;
 }
 
-/* Stops the old task if the one that stands by is ready. */
+/* The order in which slots get their turns. */
+enum urgency { NOTHING_RUNS, UNPROVED_RUNS, PROVED_RUNS, URGENCIES };
+
+static enum urgency
+urgency_of(const struct work *k, const struct slot *slot)
+{
+	enum urgency u = NOTHING_RUNS;
+
+	for (size_t i = 0; i < slot->count; i++) {
+		const struct task *t = draft_task(slot->v[i]);
+
+		if (slot->v[i]->deleted || !task_is_wanted(t) ||
+		    t->status.state != TASK_RUNNING)
+			continue;
+		if (k->s->fallback == NULL || fallback_has(k->s, t))
+			return PROVED_RUNS;
+		u = t->update_failed ? NOTHING_RUNS : UNPROVED_RUNS;
+	}
+	return u;
+}
+
+/* Returns whether a task of an abandoned version runs in a slot that only lacks
+ * a turn. */
+static bool
+unproved_waits(const struct work *k)
+{
+	for (size_t i = 0; i < k->slots.count; i++) {
+		const struct slot *slot = k->slots.v[i];
+		struct finding f;
+
+		if (urgency_of(k, slot) != UNPROVED_RUNS)
+			continue;
+		f = flight_inspect(k, slot);
+		if (f.dirty && f.clean == NULL && restart_slot_is_held(slot) &&
+		    restart_place_takes_more(k, slot) &&
+		    gave_up(k, slot) == NULL)
+			return true;
+	}
+	return false;
+}
+
+/* Stops the old task if the one that stands by is ready. A slot that came first
+ * because nothing ran in it gives its turn back if a proved task runs now. */
 static void
 hand_over(struct work *k, struct slot *slot, const struct task *t)
 {
@@ -455,6 +497,10 @@ hand_over(struct work *k, struct slot *slot, const struct task *t)
 
 	if (!standby_is_ready(k, slot, t) || !(has_turn || has_room(k)))
 		return;
+	if (urgency_of(k, slot) == PROVED_RUNS && unproved_waits(k)) {
+		standby_cancel(k, slot);
+		return;
+	}
 	retire_dirty(k, slot);
 	k->busy += !has_turn;
 }
@@ -490,27 +536,6 @@ slot_update(struct work *k, struct slot *slot, bool paused)
 	    flight_of(k->w, slot) == NULL && !plan_is_full(k->p))
 		slot_start(k, slot, old, !is_free);
 	return true;
-}
-
-/* The order in which slots get their turns. */
-enum urgency { NOTHING_RUNS, UNPROVED_RUNS, PROVED_RUNS, URGENCIES };
-
-static enum urgency
-urgency_of(const struct work *k, const struct slot *slot)
-{
-	enum urgency u = NOTHING_RUNS;
-
-	for (size_t i = 0; i < slot->count; i++) {
-		const struct task *t = draft_task(slot->v[i]);
-
-		if (slot->v[i]->deleted || !task_is_wanted(t) ||
-		    t->status.state != TASK_RUNNING)
-			continue;
-		if (k->s->fallback == NULL || fallback_has(k->s, t))
-			return PROVED_RUNS;
-		u = t->update_failed ? NOTHING_RUNS : UNPROVED_RUNS;
-	}
-	return u;
 }
 
 /* Returns true if any slot needs more work. */

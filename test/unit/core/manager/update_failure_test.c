@@ -2,6 +2,7 @@
  * update_failure_test.c - updates whose tasks fail: paused, rolled back or
  * continued.
  */
+#include "core/manager/update/fallback.h"
 #include "test/unit/core/manager/cluster.h"
 
 static struct service *
@@ -73,10 +74,10 @@ says(struct cluster_test *c, const char *what)
 	return strstr(message, what) != NULL;
 }
 
-/* A live task with the image reports that it ended. Returns false if there is
+/* A live task with the image reports this state. Returns false if there is
  * none. */
 static bool
-fail_one(struct cluster_test *c, const char *image, int how)
+report_one(struct cluster_test *c, const char *image, int how)
 {
 	struct task_span all = ct_tasks(c, "web");
 
@@ -118,7 +119,7 @@ T(the_first_failure_pauses_an_update_by_default)
 		EQ(count(&c, "bad", false), 1);
 		if (rows[i].runs_first)
 			ct_work(&c);
-		OK(fail_one(&c, "bad", rows[i].ends));
+		OK(report_one(&c, "bad", rows[i].ends));
 		EQ(state(&c), UPDATE_PAUSED);
 		OK(says(&c, "update paused due to failure or early termination "
 			    "of task "));
@@ -151,7 +152,7 @@ T(the_first_new_task_must_last_before_the_next_slot_starts)
 	ct_work(&c);
 	EQ(count(&c, "bad", true), 1);
 	ct_wait_ms(&c, 900);
-	OK(fail_one(&c, "bad", TASK_FAILED));
+	OK(report_one(&c, "bad", TASK_FAILED));
 	EQ(state(&c), UPDATE_PAUSED);
 	EQ(count(&c, "whoami", true), 1);
 	ct_fini(&c);
@@ -219,7 +220,7 @@ T(unrelated_failures_do_not_count_against_an_update)
 
 	start(&c, 2, &u);
 	update(&c, "v2");
-	OK(fail_one(&c, "whoami", TASK_FAILED)); /* an old task */
+	OK(report_one(&c, "whoami", TASK_FAILED)); /* an old task */
 	EQ(state(&c), UPDATE_UPDATING);
 	ct_work(&c);
 	ct_wait_ms(&c, 1000);
@@ -234,7 +235,7 @@ T(unrelated_failures_do_not_count_against_an_update)
 	EQ(state(&c), UPDATE_UPDATING);
 	ct_wait_ms(&c, 2000);
 	EQ(state(&c), UPDATE_COMPLETED);
-	OK(fail_one(&c, "v2", TASK_FAILED)); /* a task that ran long enough */
+	OK(report_one(&c, "v2", TASK_FAILED)); /* a task that ran long enough */
 	EQ(state(&c), UPDATE_COMPLETED);
 	ct_fini(&c);
 }
@@ -279,7 +280,7 @@ T(a_failed_update_is_rolled_back)
 		T_ROW(fresh ? "new leaders" : "one leader");
 		start(&c, 4, &u);
 		update(&c, "bad");
-		OK(fail_one(&c, "bad", TASK_REJECTED));
+		OK(report_one(&c, "bad", TASK_REJECTED));
 		if (fresh)
 			ct_new_leader(&c);
 		EQ(state(&c), UPDATE_ROLLBACK_STARTED);
@@ -316,7 +317,7 @@ T(a_failed_rollback_is_paused)
 	ct_service_put(&c, s);
 	ct_wait_ms(&c, 1);
 	ct_prepare(&c);
-	OK(fail_one(&c, "bad", TASK_FAILED));
+	OK(report_one(&c, "bad", TASK_FAILED));
 	EQ(state(&c), UPDATE_ROLLBACK_STARTED);
 	ct_wait_ms(&c, 1);
 	for (uint64_t slot = 1; slot <= 3; slot++)
@@ -340,7 +341,7 @@ T(an_update_that_cannot_be_rolled_back_is_paused_and_says_why)
 	s->previous_spec = NULL;
 	ct_service_put(&c, s);
 	ct_wait_ms(&c, 1);
-	OK(fail_one(&c, "bad", TASK_FAILED));
+	OK(report_one(&c, "bad", TASK_FAILED));
 	EQ(state(&c), UPDATE_PAUSED);
 	OK(says(&c, "; there is no earlier spec to roll back to"));
 	s = new_spec(&c, "worse");
@@ -350,7 +351,7 @@ T(an_update_that_cannot_be_rolled_back_is_paused_and_says_why)
 	s->previous_spec->task.networks.count = 1;
 	ct_service_put(&c, s);
 	ct_wait_ms(&c, 1);
-	OK(fail_one(&c, "worse", TASK_FAILED));
+	OK(report_one(&c, "worse", TASK_FAILED));
 	EQ(state(&c), UPDATE_PAUSED);
 	OK(says(&c, "; it cannot be rolled back: "));
 	ct_fini(&c);
@@ -463,5 +464,37 @@ T(tasks_that_never_ran_are_replaced_at_once)
 	EQ(count(&c, "good", false), 5);
 	ct_work(&c);
 	EQ(count(&c, "good", true), 5);
+	ct_fini(&c);
+}
+
+/* The second slot comes first while its task of the first version restarts. */
+T(an_abandoned_version_is_replaced_before_a_task_that_has_recovered)
+{
+	const struct update_config u = { .parallelism = 1,
+					 .delay_ns = 60 * NS_PER_S };
+	struct cluster_test c;
+	struct service *s;
+
+	start(&c, 2, &u);
+	s = new_spec(&c, "abandoned");
+	fallback_choose(c.state, ct_service(&c, "web"), s);
+	ct_service_put(&c, s);
+	ct_work(&c);
+	OK(report_one(&c, "whoami", TASK_FAILED));
+	ct_wait_ms(&c, 5000);
+	update(&c, "good");
+	OK(ct_task(&c, "web", 2)->stands_by);
+	OK(report_one(&c, "whoami", TASK_RUNNING));
+	ct_prepare(&c);
+	EQ(count(&c, "whoami", true), 1);
+	ct_work(&c);
+	EQ(count(&c, "abandoned", false), 0);
+	EQ(count(&c, "whoami", true), 1);
+	for (int slot = 0; slot < 3; slot++) {
+		ct_wait_ms(&c, 60000);
+		ct_work(&c);
+	}
+	EQ(count(&c, "good", true), 2);
+	EQ(state(&c), UPDATE_COMPLETED);
 	ct_fini(&c);
 }
