@@ -143,8 +143,6 @@ time_text(int64_t ns, char ret[TIME_TEXT_MAX])
 	return ret;
 }
 
-/* The short error fits in a column of "service ps"; the message has the
- * rest. */
 /* The tables may not have volumes yet. */
 static const char *
 away_text(const struct state *state, const struct hold *h,
@@ -160,25 +158,53 @@ away_text(const struct state *state, const struct hold *h,
 		a);
 }
 
+static const char *
+held_text(const struct node_object *n, struct arena *a)
+{
+	return arena_printf(a,
+			    "waiting for node %s, where the job may still run: "
+			    "it is down; start it, or give it up by \"swarm "
+			    "node drain %s\"",
+			    node_name(n), node_name(n));
+}
+
+/* Returns the task that holds t's job: t itself, the one before it in its slot,
+ * or NULL. */
+static const struct task *
+holder_of_job(const struct state *state, const struct task *t)
+{
+	struct task_span all;
+
+	if (node_grace_holds_job(state, t))
+		return t;
+	if (t->job_iteration == NULL || t->desired_state != TASK_READY)
+		return NULL;
+	all = slot_tasks_with(state, t);
+	for (size_t i = 0; i < all.count; i++)
+		if (str_eq(all.v[i]->service_id, t->service_id) &&
+		    node_grace_holds_job(state, all.v[i]))
+			return all.v[i];
+	return NULL;
+}
+
+/* The short error fits in a column of "service ps"; the message has the
+ * rest. */
 void
 node_grace_show_task(const struct state *state, struct now now, struct arena *a,
 		     struct task *t)
 {
 	int64_t end = node_grace_end_ns(state, t, now);
 	char since[TIME_TEXT_MAX], until[TIME_TEXT_MAX];
+	const struct task *holder = holder_of_job(state, t);
 	const struct node_object *n =
 		state_get(state, OBJECT_NODE, str_or(t->node_id, ""));
 
 	if (task_occupies_node(t) && task_is_wanted(t) &&
 	    waits_for_data(state, t))
 		t->status.err = away_text(state, &t->holds.v[0], n, a);
-	else if (node_grace_holds_job(state, t))
-		t->status.err = arena_printf(
-			a,
-			"waiting for node %s, where the job may still run: it "
-			"is down; start it, or give it up by \"swarm node "
-			"drain %s\"",
-			node_name(n), node_name(n));
+	else if (holder != NULL)
+		t->status.err = held_text(
+			state_get(state, OBJECT_NODE, holder->node_id), a);
 	if (end == 0)
 		return;
 	t->status.err =

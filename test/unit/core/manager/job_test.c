@@ -195,6 +195,23 @@ T(a_job_waits_for_a_silent_node_until_a_user_gives_it_up)
 	ct_fini(&c);
 }
 
+/* A job gets such a task when a user gives up the volume of the silent node. */
+T(a_replacement_says_that_it_waits_for_a_silent_node)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct cluster_test c;
+	struct task next;
+
+	(void)lose_node(&c, job_new("job", 1, 1));
+	next = *ct_task(&c, "job", 1);
+	next.node_id = NULL;
+	next.desired_state = TASK_READY;
+	next.status = (struct task_status){ .state = TASK_NEW };
+	node_grace_show_task(c.state, c.now, &a, &next);
+	OK(strstr(str_or(next.status.err, ""), "swarm node drain") != NULL);
+	ct_fini(&c);
+}
+
 T(the_next_run_waits_for_a_silent_node_too)
 {
 	struct cluster_test c;
