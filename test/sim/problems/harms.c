@@ -14,7 +14,7 @@
 
 /* ---- hosts --------------------------------------------------------------- */
 
-/* Switches off so many managers, if the cluster has three. */
+/* Switches off so many managers, if the cluster has three that stay. */
 static const char *
 lose_managers(struct world *w, int count)
 {
@@ -22,7 +22,8 @@ lose_managers(struct world *w, int count)
 	int managers = 0;
 
 	for (int i = 0; i < w->host_count; i++)
-		managers += admin_is_manager(&w->hosts[i]);
+		managers += admin_is_manager(&w->hosts[i]) &&
+			    !w->hosts[i].told_to_leave;
 	if (managers != 3)
 		return NULL;
 	for (int i = 0; i < w->host_count; i++) {
