@@ -123,7 +123,7 @@ def test_a_move_goes_on_over_restarts_and_a_change_of_leader():
             slow(one, None)
             wait_for("it ends", move.has_ended)
             if move.process.wait() != 0:  # a restart took too long
-                check_in("as before", move.text())
+                check_in(f"has left the data on {one.name}", move.text())
                 m.swarm("volume", "move", "db", two.name)
         check(home(c, "db", m) is two, "the task follows")
         check(describe(path(two, "db"))["big"] == was, "the data")

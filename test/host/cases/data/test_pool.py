@@ -150,7 +150,9 @@ def test_the_pool_works_on_a_full_disk_and_takes_none_that_is_in_use():
                  "count=100", "conv=fsync")
         before = describe(pool.path(m, "db"))
         pool.down(m)
-        check_in("No space", pool.command(m, "rm", ok=False))
+        refusal = pool.command(m, "rm", ok=False)
+        # The daemon's end may free a block, so that the copy gets to its own check.
+        check("No space" in refusal or "make room there" in refusal, refusal)
         m.power_off()
         m.boot()
         check(describe(pool.path(m, "db"))["more"] == before["more"], "it differs")

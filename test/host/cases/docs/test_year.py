@@ -115,6 +115,8 @@ class Year(guide.LaptopReader):
         self.customers.url = "https://" + NAME
         self.records("host1 host2 host3")
         self.customers.excuse(self.since)
+        for host in self.members()[1:]:  # with internet, they would pull it
+            backups.load(self.c, host)
 
     def pipeline(self, name):
         self.on(name)

@@ -288,6 +288,7 @@ def a_lifecycle_rule_empties_the_bucket(s):
     shutil.rmtree(bucket)
     shutil.move(kept, bucket)
     s.bucket.start()
+    s.swarm("backup", "create")  # the remedy; the next retry may be minutes away
 
 
 @fault(OUTSIDE, says("cert", r"port 80\b|:80\b|firewall|http://shop"),
