@@ -168,7 +168,7 @@ held_text(const struct node_object *n, struct arena *a)
 			    node_name(n), node_name(n));
 }
 
-/* Returns the task that holds t's job: t itself, the one before it in its slot,
+/* Returns the task that holds t's job: t itself, an earlier task of its slot,
  * or NULL. */
 static const struct task *
 holder_of_job(const struct state *state, const struct task *t)

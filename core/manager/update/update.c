@@ -488,8 +488,8 @@ unproved_waits(const struct work *k)
 	return false;
 }
 
-/* Stops the old task if the one that stands by is ready. A slot that came first
- * because nothing ran in it gives its turn back if a proved task runs now. */
+/* Stops the old task if its successor t is ready. If the old task is proved,
+ * and a task of an abandoned version still runs, t gives its turn back. */
 static void
 hand_over(struct work *k, struct slot *slot, const struct task *t)
 {
