@@ -1,4 +1,5 @@
 """Resources that containers inherit, and the daemon's own limits."""
+import contextlib
 import os
 import shutil
 import signal
@@ -95,20 +96,27 @@ def test_the_daemon_ends_at_once():
         n.wait_running("b", 20)
 
 
-def test_one_node_stays_small():
-    """Without other nodes, the daemon has at most five threads (the loop, the
-    store, the one that signed certificates, and with tasks the networks and
-    their DNS) and none for links. With 50 tasks it has less than 4 MB, and the
-    supervisors have given back what they need only to start."""
+def kb(pid, word):
+    return int(of_process(pid, "smaps_rollup", word)[1])
+
+
+@contextlib.contextmanager
+def fifty_tasks():
     if SANITIZED:
         raise Skipped("sanitizers take more")
     with Node() as n:
         n.init()
         n.create("--replicas", "50", "swarm/whoami")
-        pid = n.process.pid
+        yield n
 
-        def kb(of, word):
-            return int(of_process(of, "smaps_rollup", word)[1])
+
+def test_one_node_stays_small():
+    """Without other nodes, the daemon has at most five threads (the loop, the
+    store, the one that signed certificates, and with tasks the networks and
+    their DNS) and none for links. With 50 tasks it has less than 4 MB, and the
+    supervisors have given back what they need only to start."""
+    with fifty_tasks() as n:
+        pid = n.process.pid
 
         def is_small():
             # Rss would depend on the page cache: if that has the program in
@@ -128,15 +136,11 @@ def test_one_node_stays_small():
 @long
 def test_the_timers_of_an_idle_daemon_map_little_code():
     """Takes the peak between trims, which a wait for a low value would miss."""
-    if SANITIZED:
-        raise Skipped("sanitizers take more")
-    with Node() as n:
-        n.init()
-        n.create("--replicas", "50", "swarm/whoami")
+    with fifty_tasks() as n:
         time.sleep(15)
         peak = 0
         for _ in range(35):
-            peak = max(peak, int(of_process(n.process.pid, "smaps_rollup", "Pss:")[1]))
+            peak = max(peak, kb(n.process.pid, "Pss:"))
             time.sleep(1)
         check(peak < 3200, f"it has had {peak} kB: run make idle-code")
 
@@ -144,16 +148,12 @@ def test_the_timers_of_an_idle_daemon_map_little_code():
 @long
 def test_a_write_each_second_does_not_keep_the_daemon_large():
     """A task that keeps failing causes such writes."""
-    if SANITIZED:
-        raise Skipped("sanitizers take more")
-    with Node() as n:
-        n.init()
-        n.create("--replicas", "50", "swarm/whoami")
+    with fifty_tasks() as n:
         me = n.swarm("node", "ls", "--quiet").strip()
         sizes = []
         for second in range(30):
             n.swarm("node", "update", "--label-add", f"second={second}", me)
             for _ in range(20):
                 time.sleep(0.05)
-                sizes.append(int(of_process(n.process.pid, "smaps_rollup", "Pss:")[1]))
+                sizes.append(kb(n.process.pid, "Pss:"))
         check(min(sizes) < 3200, f"it has always had {min(sizes)} kB or more")
