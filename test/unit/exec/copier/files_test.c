@@ -64,7 +64,7 @@ static const char *const changes[] = {
 	"fallocate -p -o 0 -l 1M file",
 	"cp -p file t && printf x 1<>file && touch -r t file && rm t",
 	"head -c 100000 /dev/zero >t && touch -r file t && mv t file",
-	"chown 1:2 file link null dir .",
+	"chown -h 1:2 file link null dir .",
 	"chmod 644 file fifo dir .",
 	"touch -h -d 1960-01-01T00:00:00.123456789 file link dir .",
 	"touch -h -d 2400-01-01 file link dir .",
