@@ -27,6 +27,7 @@
 /* "xz -9" needs 65 MiB for decompression. */
 #define UNZIP_XZ_MEMORY_MAX (UINT64_C(128) << 20)
 #define UNZIP_MAGIC_MAX 6
+#define UNZIP_PADDING_MAX (1U << 20)
 
 /* A compression format. read() decodes at most cap bytes to p. */
 struct codec {
@@ -527,6 +528,28 @@ count_out(struct decompress *u, const void *p, size_t len, struct err *e)
 	return 0;
 }
 
+/* bsdtar fills its output to a pipe with zeros, up to a whole block. No stream
+ * begins with a zero. */
+static int
+skip_padding(struct decompress *u, struct err *e)
+{
+	int r = 0;
+
+	for (size_t n = 0; r == 0 && u->in_pos < u->in_len; n++) {
+		if (u->in[u->in_pos++] != 0 || n == UNZIP_PADDING_MAX)
+			return damaged(u, "there is data after its end", e);
+		r = fill(u, e);
+	}
+	return r;
+}
+
+static bool
+is_at_padding(const struct decompress *u)
+{
+	return u->codec->magic_len > 0 && !u->in_frame &&
+	       u->in_pos < u->in_len && u->in[u->in_pos] == 0;
+}
+
 /*
  * A decoder may still hold output when the input has ended, so call it until it
  * returns nothing.
@@ -543,6 +566,8 @@ decompress_read(struct decompress *u, void *p, size_t cap, size_t *ret_len,
 		r = read_input(u, p, cap, &len, e);
 	while (r == 0 && len == 0) {
 		r = fill(u, e);
+		if (r == 0 && is_at_padding(u))
+			r = skip_padding(u, e);
 		if (r < 0)
 			return r;
 		if (u->in_pos == u->in_len && !u->in_frame)

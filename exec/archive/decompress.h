@@ -37,8 +37,8 @@ void decompress_hash(struct decompress *u, struct hasher *h);
 
 /*
  * Returns at most cap bytes; *ret_len is 0 only at the end. Fails with -EPROTO
- * if the data is damaged, truncated or followed by other data, and with -EFBIG
- * if it exceeds a limit.
+ * if the data is damaged, truncated or followed by more than zeros, and with
+ * -EFBIG if it exceeds a limit.
  */
 int decompress_read(struct decompress *u, void *p, size_t cap, size_t *ret_len,
 		    struct err *e);

@@ -15,13 +15,14 @@
 
 #define TAR_BLOCK 262144 /* large writes cost the kernel less per byte */
 #define TAR_RECORD 512
+#define ZIP_MAGIC "PK\3\4"
 
 struct tar {
 	struct decompress *u;
 	struct tar_split_writer *record; /* may be NULL */
 	struct archive *a;
 	struct archive_entry *at;
-	bool opened, filled;
+	bool opened, filled, is_zip;
 	uint64_t read_bytes;  /* of the stream so far */
 	uint64_t content_end; /* in the stream, of the last entry */
 	struct err why;	      /* error of the underlying stream */
@@ -80,6 +81,8 @@ on_read(struct archive *a, void *ctx, const void **ret)
 		archive_set_error(a, EIO, "see below");
 		return -1;
 	}
+	if (t->read_bytes == 0 && len >= strlen(ZIP_MAGIC))
+		t->is_zip = memcmp(t->block, ZIP_MAGIC, strlen(ZIP_MAGIC)) == 0;
 	t->read_bytes += len;
 	if (len == 0) {
 		len = missing_zeros(t);
@@ -124,6 +127,11 @@ failed(struct tar *t, struct err *e)
 		*e = t->why;
 		return t->why_code;
 	}
+	if (t->is_zip)
+		return err_set(
+			e, -EPROTO,
+			"it is a zip, not a tar: unpack it, and pack the "
+			"files with \"tar -czf\"");
 	return err_set(e, -EPROTO, "the tar archive is damaged: %s",
 		       why ? why : "unknown error");
 }

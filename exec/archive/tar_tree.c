@@ -21,6 +21,7 @@ struct tar_tree {
 	struct map nodes; /* by key_of() */
 	struct tar_node *top;
 	size_t count, bytes;
+	size_t entries; /* which may all have one name */
 };
 
 /* Returns false if the name is too long. */
@@ -115,7 +116,7 @@ static int
 charge(struct tar_tree *t, size_t bytes, struct err *e)
 {
 	t->bytes += bytes;
-	if (t->count <= TAR_TREE_FILES_MAX &&
+	if (max_u64(t->count, t->entries) <= TAR_TREE_FILES_MAX &&
 	    t->bytes <= (size_t)TAR_TREE_MIB_MAX << 20)
 		return 0;
 	return err_set(e, -EFBIG,
@@ -195,6 +196,9 @@ add_entry(struct tar_tree *t, struct tar *in, const struct tar_entry *en,
 
 	if (to == NULL)
 		return -EINVAL;
+	t->entries++;
+	if (charge(t, 0, e) < 0)
+		return -EFBIG;
 	if (en->hard && tar_tree_find(t, en->link, TAR_NO_FOLLOW, &same) < 0)
 		return err_set(e, -EINVAL, "its link %.200s leads to no file",
 			       en->name);

@@ -25,7 +25,7 @@ pem_put(const char *label, const void *p, size_t len, struct buf *out)
 	buf_printf(out, END "%s" DASHES "\n", label);
 }
 
-/* Reads "-----BEGIN X-----" at the start of a line and moves *at behind it. */
+/* Reads "-----BEGIN X-----" and moves *at behind it. */
 static bool
 read_begin(const char **at, char ret_label[PEM_LABEL_MAX])
 {
@@ -93,7 +93,10 @@ pem_next(const char **at, size_t max, char ret_label[PEM_LABEL_MAX],
 	const char *s = *at;
 	int r;
 
-	for (; strncmp(s, BEGIN, strlen(BEGIN)) != 0; s++) {
+	for (;; s++) {
+		s += strspn(s, " \t"); /* as it is copied from YAML */
+		if (strncmp(s, BEGIN, strlen(BEGIN)) == 0)
+			break;
 		s = strchr(s, '\n');
 		if (s == NULL)
 			return 0;

@@ -12,6 +12,8 @@
 #define BLANKS " \t\r"
 #define KEY_TEXT_MAX 4096 /* RSA with 16384 bits has 2772 */
 #define PARTS_MAX 4
+#define BLOCK_BEGIN "---- BEGIN SSH2 PUBLIC KEY ----"
+#define BLOCK_END "---- END SSH2 PUBLIC KEY ----"
 
 static const struct key_type {
 	const char *name;
@@ -36,8 +38,6 @@ static const struct {
 	  "it is a private key: give the file that ends in .pub" },
 	{ "PuTTY-User-Key-File",
 	  "it is a private key: export the public one, by \"puttygen -L\"" },
-	{ "BEGIN SSH2 PUBLIC KEY",
-	  "it has the format of RFC 4716: convert it by \"ssh-keygen -i\"" },
 	{ "BEGIN PUBLIC KEY",
 	  "it is PEM: convert it by \"ssh-keygen -i -m PKCS8\"" },
 	{ "-cert-v01@openssh.com ",
@@ -133,7 +133,6 @@ add_key(const char *line, struct arena *a, struct user_keys *all, struct err *e)
 {
 	struct user_key key = { 0 };
 
-	line += strspn(line, BLANKS);
 	if (*line == '\0' || *line == '#')
 		return 0;
 	if (read_key(line, a, &key, e) < 0)
@@ -146,6 +145,45 @@ add_key(const char *line, struct arena *a, struct user_keys *all, struct err *e)
 			       SSH_KEYS_MAX);
 	*array_push(all, a) = key;
 	return 0;
+}
+
+static const char *
+next_line(const char **text, struct arena *a)
+{
+	const char *line = *text + strspn(*text, BLANKS);
+	size_t len = strcspn(line, "\n");
+
+	*text = line + len + (line[len] == '\n');
+	while (len > 0 && strchr(BLANKS, line[len - 1]) != NULL)
+		len--;
+	return arena_strndup(a, line, len);
+}
+
+/* Reads the rest of a block of RFC 4716, which PuTTYgen saves, and returns it
+ * as a line of OpenSSH. A header has a colon, and a backslash continues it. */
+static const char *
+block_as_line(const char **text, unsigned *number, struct arena *a)
+{
+	owned(buf_fini) struct buf digits = { 0 }, data = { 0 };
+	struct bytes parts[PARTS_MAX] = { 0 };
+	bool continues = false;
+
+	while (**text != '\0') {
+		const char *line = next_line(text, a);
+
+		++*number;
+		if (str_eq(line, BLOCK_END))
+			break;
+		if (continues || strchr(line, ':') != NULL)
+			continues = str_ends(line, "\\");
+		else
+			buf_puts(&digits, line);
+	}
+	if (!base64_read(buf_cstr(&digits), digits.len, &data) ||
+	    split_parts(&data, parts) == 0)
+		return types[0].name; /* a key that is cut off */
+	return arena_printf(a, "%.*s %s", (int)parts[0].len,
+			    (const char *)parts[0].p, buf_cstr(&digits));
 }
 
 int
@@ -161,11 +199,12 @@ ssh_keys_read(const char *text, struct arena *a, struct user_keys *ret,
 		if (strstr(text, mistakes[i].sign) != NULL)
 			return err_set(e, -EINVAL, "%s", mistakes[i].why);
 	for (unsigned number = 1; *text != '\0'; number++) {
-		const size_t len = strcspn(text, "\n");
+		const char *line = next_line(&text, a);
 
-		if (add_key(arena_strndup(a, text, len), a, &all, e) < 0)
+		if (str_eq(line, BLOCK_BEGIN))
+			line = block_as_line(&text, &number, a);
+		if (add_key(line, a, &all, e) < 0)
 			return err_wrap(e, -EINVAL, "line %u", number);
-		text += len + (text[len] == '\n');
 	}
 	if (all.count == 0)
 		return err_set(e, -EINVAL, "it has no key");

@@ -75,6 +75,24 @@ T(a_key_loses_its_comment_and_its_repeats)
 	       "SHA256:eYIBXiQ3dp/qZWwHvNJl+SZERbTL19jaHxkZOU/toDE");
 }
 
+T(a_key_is_read_as_puttygen_saves_it)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct user_keys keys;
+	struct err e;
+
+	EQ(ssh_keys_read(
+		   "---- BEGIN SSH2 PUBLIC KEY ----\r\n"
+		   "Comment: \"a long \\\r\none\"\r\n"
+		   "AAAAC3NzaC1lZDI1NTE5AAAAIAGfidlv0h1UraScHO1lUHA4C6rB\r\n"
+		   "Y0OKK3RsoEKRD2wO\r\n"
+		   "---- END SSH2 PUBLIC KEY ----\r\n",
+		   &a, &keys, &e),
+	   0);
+	EQ(keys.count, 1);
+	EQ_STR(keys.v[0].text, KEY);
+}
+
 T(other_texts_than_a_public_key_are_named)
 {
 	static const char *const rows[][2] = {
@@ -85,7 +103,7 @@ T(other_texts_than_a_public_key_are_named)
 		{ KEY "AAAA", "damaged" },
 		{ RSA_1024, "too short" },
 		{ "ssh-ed25519-cert-v01@openssh.com AAAA", "a certificate" },
-		{ "---- BEGIN SSH2 PUBLIC KEY ----", "ssh-keygen -i" },
+		{ "---- BEGIN SSH2 PUBLIC KEY ----", "cut off" },
 		{ "PuTTY-User-Key-File-3: ssh-ed25519", "puttygen" },
 	};
 	owned(arena_fini) struct arena a = { 0 };

@@ -96,3 +96,61 @@ T(a_name_may_not_leave_the_top)
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
 		OK(tree_of(rows[i], PLAIN, 0) == NULL);
 }
+
+static int
+read_all(const struct buf *file, struct err *e)
+{
+	struct bytes left = { (const uint8_t *)file->p, file->len };
+	struct tar_tree *t = NULL;
+	const int r = tar_tree_read(read_bytes, &left, &t, e);
+
+	tar_tree_free(t);
+	return r;
+}
+
+T(only_zeros_may_follow_a_compressed_archive)
+{
+	for (enum packing p = GZIP; p <= ZSTD; p++) {
+		owned(buf_fini) struct buf tar = { 0 };
+		struct err e;
+
+		layer_make(&tar, p, project);
+		while (tar.len < 102400)
+			buf_putc(&tar, '\0');
+		EQ(read_all(&tar, &e), 0);
+		buf_putc(&tar, 'x');
+		EQ(read_all(&tar, &e), -EPROTO);
+	}
+}
+
+T(a_zip_is_named)
+{
+	owned(buf_fini) struct buf zip = { 0 };
+	struct err e;
+
+	buf_puts(&zip, "PK\3\4 and so on");
+	EQ(read_all(&zip, &e), -EPROTO);
+	OK(strstr(e.msg, "it is a zip") != NULL);
+}
+
+static int
+repeat_header(void *header, void *p, size_t cap, size_t *ret_len, struct err *e)
+{
+	(void)e;
+	*ret_len = min_u64(cap, 512);
+	memcpy(p, header, *ret_len);
+	return 0;
+}
+
+T(an_endless_archive_of_one_empty_file_is_refused)
+{
+	static const struct entry empty[] = { { "a", S_IFREG, .text = "" },
+					      { 0 } };
+	owned(buf_fini) struct buf tar = { 0 };
+	struct tar_tree *t;
+	struct err e;
+
+	layer_make(&tar, PLAIN, empty);
+	EQ(tar_tree_read(repeat_header, tar.p, &t, &e), -EFBIG);
+	OK(strstr(e.msg, "files") != NULL);
+}
