@@ -10,6 +10,7 @@
 #include "core/model/naming.h"
 #include "core/model/text.h"
 #include "core/protocol/volume/tracking.h"
+#include "core/protocol/volume/verbs.h"
 
 /* A wait is an error if only a user can end it. */
 struct wait {
@@ -78,7 +79,7 @@ order_for(const struct volume_gate *g, const struct hold *h)
 	for (uint32_t i = 0; i < g->orders.all.count; i++) {
 		const struct volume_order *o = &g->orders.all.v[i];
 
-		if (o->verb <= VOLUME_REVIVE && o->epoch == h->epoch &&
+		if (verb_of(o)->gives_mark && o->epoch == h->epoch &&
 		    str_eq(o->id, h->id))
 			return o;
 	}

@@ -189,8 +189,6 @@ void control_stack_run(struct control *c);
  */
 void control_one_off_add(struct control *c, struct service_spec *spec,
 			 struct image_pin *pin, const struct strings *warnings);
-/* Returns a one-off task of the stack that has not ended, or NULL. */
-const struct task *control_one_off_of(const struct state *s, const char *stack);
 /* Removes the one-off tasks of a stack. */
 void control_one_offs_remove(struct control *c, const char *stack);
 /* Returns the warning for a change of a service that is stopped. */

@@ -4,9 +4,11 @@
  * host keeps both, but a user may be about to discard that host.
  */
 #include "core/api/control_impl.h"
+#include "core/api/volume/volume.h"
 #include "core/base/json.h"
 #include "core/base/name_list.h"
 #include "core/base/str.h"
+#include "core/manager/homes/dependents.h"
 #include "core/manager/node_grace.h"
 #include "core/manager/scheduler/image_gc.h"
 #include "core/manager/upgrade.h"
@@ -66,16 +68,42 @@ images_lost(struct control *c, const struct node_object *n)
 		object_name(n, c->a), name_list_text(&names, c->a));
 }
 
+static const char *
+points_lost(struct control *c, const struct node_object *n)
+{
+	struct name_list names = { 0 };
+	struct dependents all;
+	struct homes_view v;
+
+	control_view(c->env, &v);
+	all = dependents_of(&v, (struct copy_place){ .node_id = n->head.id },
+			    DEPENDS_POINT);
+	for (uint32_t i = 0; i < all.count; i++)
+		name_list_add(&names, c->a,
+			      arena_printf(c->a, "%s of %s", all.v[i].name,
+					   str_or(all.v[i].stack, "no stack")));
+	homes_view_end(&v, NULL);
+	if (names.count == 0)
+		return NULL;
+	return arena_printf(c->a,
+			    "%s has the data of restore points, which cannot "
+			    "be used unless that host joins again: %s",
+			    object_name(n, c->a), name_list_text(&names, c->a));
+}
+
+/* Only the first two need --force: the points stay on the host's disk. */
 const char *
 control_node_loss(struct control *c, const struct node_object *n)
 {
-	const char *const lost[] = { containers_lost(c, n), images_lost(c, n) };
+	const char *const lost[] = { containers_lost(c, n), images_lost(c, n),
+				     points_lost(c, n) };
 	owned(buf_fini) struct buf body = { 0 };
 	struct json w = { .out = &body };
 
-	if (lost[0] == NULL && lost[1] == NULL)
+	if (lost[0] == NULL && lost[1] == NULL && lost[2] == NULL)
 		return "";
-	if (!request_query_bool(c->r, "force")) {
+	if ((lost[0] != NULL || lost[1] != NULL) &&
+	    !request_query_bool(c->r, "force")) {
 		control_error_text(
 			c->ret, 400,
 			arena_printf(c->a,

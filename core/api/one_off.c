@@ -67,18 +67,6 @@ is_of_stack(const struct task *t, const char *stack)
 	       str_eq(kvs_get(&t->service_labels, STACK_LABEL), stack);
 }
 
-const struct task *
-control_one_off_of(const struct state *s, const char *stack)
-{
-	const struct task_span all = state_tasks_of_service(s, "");
-
-	for (size_t i = 0; i < all.count; i++)
-		if (is_of_stack(all.v[i], stack) &&
-		    !task_state_ended(all.v[i]->status.state))
-			return all.v[i];
-	return NULL;
-}
-
 static void
 remove_task(struct control *c, const struct task *t)
 {

@@ -7,6 +7,7 @@
 #include "core/manager/grants.h"
 #include "core/manager/node_grace.h"
 #include "core/model/lineage.h"
+#include "core/model/system_image.h"
 #include "core/model/volumes.h"
 
 /* No cluster averages as many entries in a second, or more than one term. So
@@ -143,8 +144,7 @@ backup_revive(struct backup *b, const struct tx *fresh,
 	}
 	drop_for_features(b->state, identity, &tx);
 	grants_end_counted(c);
-	c->system_pins = (struct kvs){ 0 };
-	c->system_images.count = 0;
+	system_images_reset(c);
 	c->former_incarnation = cluster_incarnation(old);
 	c->incarnation = lineage_id_of(
 		((const struct object *)find_put(fresh, OBJECT_NODE))->id);

@@ -34,6 +34,8 @@ void jobs_fail(struct job_turn *t, const char *fmt, ...) printf_like(2, 3);
 void jobs_wait(struct job_turn *t, const char *what, int64_t limit_ns);
 /* Returns why t->task has failed; "" if it has not, NULL while it runs. */
 const char *jobs_outcome(struct job_turn *t);
+/* Returns the other job on its volume for which j has to wait, or NULL. */
+const char *jobs_awaited(struct homes_view *v, const struct backup_job *j);
 bool jobs_node_is_up(const struct homes_view *v, const char *node_id);
 
 /* The phases: capture.c, restic.c, restore.c */

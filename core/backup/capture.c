@@ -4,10 +4,10 @@
 
 #include "core/backup/backups_impl.h"
 #include "core/base/str.h"
+#include "core/manager/homes/snapshot.h"
 #include "core/manager/system/system.h"
 #include "core/model/naming.h"
 #include "core/protocol/stack.h"
-#include "core/protocol/volume/protection.h"
 
 #define OTHERS "the other volumes of its tasks"
 #define TASK_NS (10 * MINUTE_NS) /* for a task to start or to stop */
@@ -231,41 +231,43 @@ await_stop(struct job_turn *t)
 	jobs_go_on(t);
 }
 
+static struct snapshot_wish
+wish_of(const struct backup_job *j)
+{
+	return (struct snapshot_wish){ j->run,	   j->node_id, j->of.volume_id,
+				       j->of.name, j->epoch,   NULL };
+}
+
+static bool
+needs_snapshot(const struct backup_job *j)
+{
+	return j->phase == BACKUP_CAPTURE && j->policy.mode == BACKUP_PAUSE;
+}
+
 /* The node would begin anew if the orders of a run changed half-way. */
 static bool
-has_all_copies(const struct job_turn *t, const struct volume_report *r)
+has_all_copies(const struct job_turn *t)
 {
-	state_each (struct backup_job, j, t->v->state, OBJECT_BACKUP_JOB) {
-		const struct volume_fact *f;
-
-		if (j->phase != BACKUP_CAPTURE ||
-		    j->policy.mode != BACKUP_PAUSE ||
-		    !str_eq(j->run, t->j->run) ||
-		    !str_eq(j->node_id, t->j->node_id))
-			continue;
-		f = volume_report_copy(r, COPY_STILL, j->of.volume_id, 0);
-		if (f == NULL || !f->complete || !str_eq(f->move, j->run))
+	state_each (struct backup_job, j, t->v->state, OBJECT_BACKUP_JOB)
+		if (needs_snapshot(j) && str_eq(j->run, t->j->run) &&
+		    str_eq(j->node_id, t->j->node_id) &&
+		    !snapshot_is_taken(t->v, wish_of(j)))
 			return false;
-	}
 	return true;
 }
 
 static void
 await_copy(struct job_turn *t)
 {
-	const struct backup_job *j = t->j;
-	const struct volume_report *r = homes_report(t->v, j->node_id);
-	const struct volume_work *w =
-		r != NULL ? volume_report_work(r, j->run, j->of.volume_id)
-			  : NULL;
+	const char *why = snapshot_failure(t->v, wish_of(t->j));
 
-	if (r != NULL && has_all_copies(t, r))
+	if (has_all_copies(t))
 		jobs_go_on(t);
-	else if (w != NULL && !str_empty(w->err))
+	else if (why != NULL)
 		jobs_fail(t,
 			  "cannot make a consistent copy: %s; the modes stop "
 			  "and live need none",
-			  w->err);
+			  why);
 	else
 		jobs_wait(t, "a consistent copy", COPY_NS);
 }
@@ -301,47 +303,11 @@ is_needed(struct homes_view *v, const char *node_id,
 	       series_policy(v, &s->of).mode == BACKUP_PAUSE;
 }
 
-static void
-order_drops(struct homes_view *v, const char *node_id,
-	    struct addressed_orders *to)
-{
-	const struct volume_report *r = homes_report(v, node_id);
-
-	for (uint32_t i = 0; r != NULL && i < r->facts.count; i++) {
-		const struct volume_fact *f = &r->facts.v[i];
-
-		if (f->role == COPY_STILL && !is_needed(v, node_id, f))
-			*array_push(&to->all, &v->arena) =
-				(struct addressed_order){
-					node_id,
-					{ VOLUME_DROP, f->name, f->role, f->id,
-					  f->epoch, .move = f->move }
-				};
-	}
-}
-
 void
 capture_orders(struct homes_view *v, struct addressed_orders *to)
 {
-	for (size_t i = 0; i < v->m->nodes.count; i++)
-		order_drops(v, v->m->nodes.v[i]->id, to);
-	state_each (struct backup_job, j, v->state, OBJECT_BACKUP_JOB) {
-		const struct volume_object *o =
-			homes_get(v, OBJECT_VOLUME, j->of.volume_id);
-
-		if (o != NULL && j->phase == BACKUP_CAPTURE &&
-		    j->policy.mode == BACKUP_PAUSE &&
-		    capture_is_due(v->state, j))
-			*array_push(&to->all,
-				    &v->arena) = (struct addressed_order){
-				j->node_id,
-				{ VOLUME_STILL, j->of.name,
-				  .id = j->of.volume_id, .epoch = j->epoch,
-				  .move = j->run,
-				  .pause_ms =
-					  (uint64_t)(protection_of(&o->labels)
-							     .max_pause_ns /
-						     NS_PER_MS) }
-			};
-	}
+	snapshot_drop_all_but(v, COPY_STILL, is_needed, to);
+	state_each (struct backup_job, j, v->state, OBJECT_BACKUP_JOB)
+		if (needs_snapshot(j) && capture_is_due(v->state, j))
+			snapshot_order(v, wish_of(j), to);
 }

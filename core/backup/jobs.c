@@ -8,16 +8,19 @@
 #include "core/backup/backups_impl.h"
 #include "core/base/check.h"
 #include "core/base/str.h"
+#include "core/manager/homes/jobs.h"
+#include "core/manager/homes/replace.h"
 #include "core/manager/system/system.h"
 #include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 
 #define KEPT_NS (5 * MINUTE_NS)	      /* a job that has ended, with its log */
 #define FAILED_KEPT_NS (24 * HOUR_NS) /* unless there are .. */
+#define EARLIER "an earlier job"
+#define TO_MOVE "the volume to move"
 #define MANY_JOBS 50
-#define REPORTS_NS (5 * NS_PER_S)  /* for nodes to list their volumes */
-#define SILENCE_NS (30 * NS_PER_S) /* a daemon's restart ends no job */
-#define START_NS (30 * MINUTE_NS)  /* includes the pull of the image */
+#define REPORTS_NS (5 * NS_PER_S) /* for nodes to list their volumes */
+#define START_NS (30 * MINUTE_NS) /* includes the pull of the image */
 
 struct backup_job *
 jobs_edit(struct job_turn *t)
@@ -45,23 +48,14 @@ jobs_fail(struct job_turn *t, const char *fmt, ...)
 	va_end(ap);
 }
 
-/* Asks for a step at the end of the span. */
-static bool
-has_lasted(struct job_turn *t, int64_t since, int64_t span_ns)
-{
-	if (llabs(t->v->now.wall_ns - since) >= span_ns)
-		return true;
-	plan_wake_at(t->p, since + span_ns);
-	return false;
-}
-
 void
 jobs_wait(struct job_turn *t, const char *what, int64_t limit_ns)
 {
 	if (!str_eq(t->j->waits, what)) {
 		jobs_edit(t)->waits = jobs_copy(t, what);
 		jobs_edit(t)->phase_at = t->v->now.wall_ns;
-	} else if (limit_ns != 0 && has_lasted(t, t->j->phase_at, limit_ns)) {
+	} else if (limit_ns != 0 &&
+		   plan_has_lasted(t->p, t->j->phase_at, limit_ns)) {
 		jobs_fail(t, "it has waited for %s for %d minutes", what,
 			  (int)(limit_ns / MINUTE_NS));
 	}
@@ -86,7 +80,8 @@ jobs_outcome(struct job_turn *t)
 		return "";
 	if (task_state_ended(s->state))
 		return task_reason(str_or(s->err, "its task was stopped"));
-	if (s->state < TASK_RUNNING && has_lasted(t, t->j->phase_at, START_NS))
+	if (s->state < TASK_RUNNING &&
+	    plan_has_lasted(t->p, t->j->phase_at, START_NS))
 		jobs_fail(t, "its task did not start: %s",
 			  str_or(s->err, str_or(s->message, "")));
 	return NULL;
@@ -164,23 +159,58 @@ waits_for(const struct backup_job *j, const struct backup_job *other)
 	return j->of.kind == BACKUP_OF_STATE && str_eq(j->run, other->run);
 }
 
+static enum job_kind
+kind_of(const struct backup_job *j)
+{
+	return j->verb == BACKUP_SAVE ? JOB_BACKUP : JOB_RESTORE;
+}
+
+const char *
+jobs_awaited(struct homes_view *v, const struct backup_job *j)
+{
+	static const char *const words[JOB_KIND_COUNT] = {
+		[JOB_BACKUP] = EARLIER,
+		[JOB_RESTORE] = EARLIER,
+		[JOB_SNAPSHOT] = "a restore point or a copy",
+		[JOB_ROLLBACK] = "a rollback",
+	};
+	const struct job *other =
+		jobs_conflict(jobs_on_volume(v, j->of.volume_id), kind_of(j),
+			      j->head.id)
+			.job;
+
+	return other != NULL ? str_or(words[other->kind], TO_MOVE) : NULL;
+}
+
+/* Until the state is stored, the target may be that of another cluster. */
+static bool
+awaits_first_state(const struct job_turn *t, const struct backup_job *other)
+{
+	const struct backup_series *s = series_get(t->v, &series_state);
+
+	return t->j->of.kind == BACKUP_OF_VOLUME && t->j->verb == BACKUP_SAVE &&
+	       other->of.kind == BACKUP_OF_STATE &&
+	       other->verb == BACKUP_SAVE && other->phase != BACKUP_ENDED &&
+	       !str_eq(other->run, t->j->run) &&
+	       (other->phase != BACKUP_QUEUED || goes_first(other, t->j)) &&
+	       (s == NULL || s->good_at < backups_target(t->v->state)->set_at);
+}
+
 static const char *
 obstacle(struct job_turn *t)
 {
 	state_each (struct backup_job, j, t->v->state, OBJECT_BACKUP_JOB)
-		if (waits_for(t->j, j))
-			return "an earlier job";
+		if (waits_for(t->j, j) || awaits_first_state(t, j))
+			return EARLIER;
 	if (t->o == NULL || t->j->verb == BACKUP_LIST)
 		return NULL;
 	if (jobs_node_is_up(t->v, t->o->node_id) &&
 	    homes_report(t->v, t->o->node_id) == NULL)
 		return "its node to list its volumes";
-	return homes_move_of(t->v, t->o->head.id) != NULL ||
-			       (t->o->state == VOLUME_ARRIVING &&
-				!homes_is_missing(t->v, t->o) &&
-				jobs_node_is_up(t->v, t->o->node_id))
-		       ? "the volume to move"
-		       : NULL;
+	if (t->o->state == VOLUME_ARRIVING && !homes_is_missing(t->v, t->o) &&
+	    jobs_node_is_up(t->v, t->o->node_id))
+		return TO_MOVE;
+	return jobs_awaited(t->v, t->j);
 }
 
 /* The node of the last backup has restic's cache, and the repository itself if
@@ -217,7 +247,6 @@ is_file(const struct job_turn *t)
 	return f != NULL && f->is_file;
 }
 
-/* A restore skips the epoch that a move or a failover would take meanwhile. */
 static void
 begin_on(struct job_turn *t, const struct node_object *n)
 {
@@ -228,7 +257,7 @@ begin_on(struct job_turn *t, const struct node_object *n)
 		j->policy.mode = BACKUP_LIVE; /* only directories are copied */
 	j->started_at = t->v->now.wall_ns;
 	j->epoch = t->o != NULL ? t->o->epoch : 0;
-	j->next_epoch = t->o != NULL ? volume_next_epoch(t->o) + 1 : 1;
+	j->next_epoch = replace_reserve(t->o);
 	if (t->o != NULL && j->verb == BACKUP_SAVE && evidence_is_given(t))
 		j->lineage = jobs_copy(t, t->o->lineage);
 	jobs_go_on(t);
@@ -247,7 +276,7 @@ await_node(struct job_turn *t)
 
 	jobs_wait(t, "a node", 0);
 	if (from == NULL || from->failures > 0 ||
-	    !has_lasted(t, t->j->phase_at, REPORTS_NS))
+	    !plan_has_lasted(t->p, t->j->phase_at, REPORTS_NS))
 		return;
 	s = homes_edit(t->v, from);
 	s->failures = 1;
@@ -284,18 +313,17 @@ has_lost_node(struct job_turn *t)
 	const struct node_object *n = homes_node(t->v, t->j->node_id);
 
 	return t->j->phase != BACKUP_QUEUED &&
-	       (n == NULL || (n->status.state == NODE_DOWN &&
-			      has_lasted(t, n->down_since, SILENCE_NS)));
+	       (n == NULL ||
+		(n->status.state == NODE_DOWN &&
+		 plan_has_lasted(t->p, n->down_since, JOB_SILENCE_NS)));
 }
 
 /* A move does not wait for restic, because its service is stopped. */
 static void
 check_volume(struct job_turn *t)
 {
-	const struct volume_move *m = homes_move_of(t->v, t->j->of.volume_id);
-
 	if ((t->o != NULL ? t->o->epoch : 0) != t->j->epoch ||
-	    (m != NULL && m->phase != MOVE_COPYING))
+	    jobs_end(jobs_on_volume(t->v, t->j->of.volume_id), kind_of(t->j)))
 		jobs_fail(t, BACKUP_MOVED);
 	else if (t->j->verb == BACKUP_SAVE && t->o != NULL &&
 		 homes_is_missing(t->v, t->o))
@@ -343,14 +371,15 @@ expire(struct job_turn *t)
 	struct object_span all = state_all(t->v->state, OBJECT_BACKUP_JOB);
 	bool is_short = str_empty(t->j->err) || all.count > MANY_JOBS;
 
-	if (!has_lasted(t, t->j->phase_at, is_short ? KEPT_NS : FAILED_KEPT_NS))
+	if (!plan_has_lasted(t->p, t->j->phase_at,
+			     is_short ? KEPT_NS : FAILED_KEPT_NS))
 		return;
 	for (size_t i = 0; i < all.count; i++) {
 		const struct backup_job *x = all.v[i];
 
 		if (str_eq(x->run, t->j->run) &&
 		    (x->phase != BACKUP_ENDED ||
-		     !has_lasted(t, x->phase_at, KEPT_NS)))
+		     !plan_has_lasted(t->p, x->phase_at, KEPT_NS)))
 			return;
 	}
 	homes_delete(t->v, t->j);

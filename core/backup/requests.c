@@ -84,6 +84,36 @@ save_volumes(struct wish *w, struct err *e)
 				   w->word, str_or(w->r.on, "any node"));
 }
 
+static bool
+is_written(struct homes_view *v, const struct volume_object *o)
+{
+	for (uint32_t i = 0; i < o->claims.count; i++) {
+		const struct source *src = claim_source(v, o, &o->claims.v[i]);
+
+		if (src != NULL && src->writes && !str_ends(o->name, ".sock"))
+			return true;
+	}
+	return series_global_user(v, o) != NULL;
+}
+
+/* All that services write to or that has a schedule, unless its label says no.
+ */
+static void
+save_all_volumes(struct wish *w)
+{
+	const struct volumes all = homes_all(&w->v);
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct volume_object *o = all.v[i];
+
+		if (!str_empty(o->node_id) && o->state != VOLUME_NEW &&
+		    backup_is_possible(o) && !backups_are_declined(o) &&
+		    (is_written(&w->v, o) ||
+		     series_volume_policy(&w->v, o).schedule != NULL))
+			add_run(w, &series_need(&w->v, o)->of);
+	}
+}
+
 /* Images share their tags. */
 static void
 mark_by_hand(struct wish *w)
@@ -110,6 +140,8 @@ save(struct wish *w, struct err *e)
 		return err_set(e, -EPERM,
 			       "a rehearsal only reads the real cluster's "
 			       "target: to make backups, set another one");
+	if (w->r.all)
+		save_all_volumes(w);
 	if (!str_empty(w->r.volume))
 		r = save_volumes(w, e);
 	else
@@ -240,13 +272,27 @@ place(struct wish *w, const struct volume_object *o, struct backup_job *j,
 }
 
 static int
+check_not_undone(struct wish *w, const struct backup_job *j, struct err *e)
+{
+	const struct backup_series *s = series_get(&w->v, &j->of);
+
+	if (!str_empty(w->r.as) || !str_empty(j->snapshot) || j->at != 0 ||
+	    s == NULL || !series_is_undone(&w->v, s))
+		return 0;
+	return err_set(e, -EEXIST,
+		       "the latest backup of %s has what a rollback has "
+		       "undone: give --at an ID of \"swarm volume backups %s\"",
+		       w->word, j->of.name);
+}
+
+static int
 plan_restore(struct wish *w, struct backup_job *j, struct err *e)
 {
 	const struct volume_object *o = NULL;
 	int r;
 
 	j->as = str_or(w->r.as, w->r.volume);
-	r = find_replaced(w, j, &o, e);
+	r = check_not_undone(w, j, e) ?: find_replaced(w, j, &o, e);
 	return r < 0 ? r : place(w, o, j, e);
 }
 

@@ -323,6 +323,27 @@ facts_of(struct job_turn *t)
 }
 
 /* A backup is good even if older ones could not be deleted afterwards. */
+/* The name is more likely to be wrong than the target, if the cluster knows no
+ * backup of it either. */
+static const char *
+blame_name(struct job_turn *t, const char *err)
+{
+	const char *suffix = arena_printf(t->a, "_%s", t->j->of.name);
+	const struct volumes all = homes_all(t->v);
+
+	if (t->j->of.kind != BACKUP_OF_VOLUME ||
+	    series_get(t->v, &t->j->of) != NULL ||
+	    strstr(err, BACKUP_NO_REPOSITORY) == NULL)
+		return err;
+	for (uint32_t i = 0; i < all.count; i++)
+		if (str_ends(all.v[i]->name, suffix))
+			return arena_printf(
+				t->a, "it has no backup: did you mean %s?",
+				all.v[i]->name);
+	return "it has no backup: \"swarm backup ls --all\" lists those that "
+	       "the cluster knows";
+}
+
 static void
 finish(struct job_turn *t, const char *why)
 {
@@ -335,7 +356,8 @@ finish(struct job_turn *t, const char *why)
 		j->result = jobs_copy(t, done + len + (done[len] == ' '));
 	if (*why != '\0')
 		jobs_fail(t, "%s",
-			  str_or(said(t, BACKUP_SAYS_ERROR), explain(t, why)));
+			  blame_name(t, str_or(said(t, BACKUP_SAYS_ERROR),
+					       explain(t, why))));
 	else if (j->data_at == 0)
 		jobs_fail(t, NO_RESULT);
 	else

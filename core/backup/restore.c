@@ -1,14 +1,11 @@
 /*
  * restore.c - chooses the node for a restored volume, and makes the copy that
- * restic has filled the live one.
- *
- * That copy is an incoming one, with the job's ID in the place of a move's. So
- * it arrives as after a move. If the job fails, it is deleted as that of an
- * unknown move.
+ * restic has filled the live one (core/manager/homes/replace.h).
  */
 #include "core/backup/backups_impl.h"
 #include "core/base/str.h"
 #include "core/manager/homes/cargo.h"
+#include "core/manager/homes/replace.h"
 #include "core/manager/homes/stay.h"
 #include "core/model/disk_space.h"
 #include "core/model/naming.h"
@@ -146,21 +143,23 @@ is_folder(const struct backup_job *j)
 	return j->as[0] == '/';
 }
 
+static struct replacement
+replacement_of(const struct backup_job *j)
+{
+	return (struct replacement){ j->head.id, j->node_id, j->of.volume_id,
+				     j->as, j->next_epoch };
+}
+
 /* Otherwise the volume would count as missing. */
 bool
 restore_is_reported(const struct homes_view *v, const struct backup_job *j)
 {
 	const struct volume_report *r = homes_report(v, j->node_id);
-	const struct volume_fact *f;
-	const struct path_fact *path;
+	const struct path_fact *path =
+		r != NULL ? volume_report_path(r, j->as) : NULL;
 
-	if (r == NULL)
-		return false;
-	path = volume_report_path(r, j->as);
-	f = volume_report_copy(r, COPY_INCOMING, j->of.volume_id,
-			       j->next_epoch);
 	return is_folder(j) ? path != NULL && path->exists
-			    : f != NULL && str_eq(f->move, j->head.id);
+			    : replace_copy(v, replacement_of(j)) != NULL;
 }
 
 static void
@@ -169,14 +168,9 @@ switch_over(struct job_turn *t)
 	const struct backup_job *j = t->j;
 	const struct backup_series *s = series_get(t->v, &j->of);
 	struct volume_object *o =
-		t->o != NULL ? homes_edit(t->v, t->o)
-			     : homes_new_volume(t->v, j->of.volume_id, j->as,
-						VOLUME_PLAIN);
+		replace_commit(t->v, replacement_of(j), j->data_at);
 
 	homes_restore_labels(t->v, o, s);
-	volume_take_filled(o, homes_node(t->v, j->node_id), j->next_epoch,
-			   t->v->now.wall_ns);
-	o->news.as_of = j->data_at;
 	if (j->recovers && !str_empty(j->made_by)) {
 		struct backup_series *to = homes_edit(t->v, s);
 
@@ -206,8 +200,8 @@ restore_commit(struct job_turn *t)
 			  "node %s has got another %s meanwhile: restore it by "
 			  "another name, with --as",
 			  there->hostname, stay_word(j->as, t->a));
-	} else if (homes_move_of(t->v, j->of.volume_id) != NULL) {
-		jobs_fail(t, "the volume is moving: try again afterwards");
+	} else if (jobs_awaited(t->v, j) != NULL) {
+		jobs_wait(t, jobs_awaited(t->v, j), 0);
 	} else if (!restore_is_reported(t->v, j)) {
 		jobs_wait(t, "its node to report the new copy", REPORT_NS);
 	} else {
@@ -219,23 +213,17 @@ restore_commit(struct job_turn *t)
 void
 restore_arrive(struct job_turn *t)
 {
-	const struct volume_object *o = t->o;
-	bool stays = o != NULL && str_eq(o->node_id, t->j->node_id) &&
-		     homes_node(t->v, o->node_id) != NULL &&
-		     !homes_is_missing(t->v, o) &&
-		     !volume_report_is_spoilt(homes_report(t->v, o->node_id),
-					      t->j->head.id, o->head.id,
-					      t->j->next_epoch);
+	const enum arrival is = replace_arrival(t->v, replacement_of(t->j));
 
-	if (stays && o->state == VOLUME_ARRIVING) {
+	if (is == ARRIVAL_AWAITED) {
 		jobs_wait(t,
-			  jobs_node_is_up(t->v, o->node_id)
+			  jobs_node_is_up(t->v, t->j->node_id)
 				  ? "the containers on the former copy to stop"
 				  : "its node, which is down",
 			  0);
 		return;
 	}
-	if (!stays && !is_folder(t->j))
+	if (is == ARRIVAL_LOST && !is_folder(t->j))
 		jobs_fail(t, "the new copy was lost or given up: try again");
 	if (t->j->is_partial)
 		jobs_fail(t, "only a part was %s",
@@ -246,14 +234,8 @@ restore_arrive(struct job_turn *t)
 void
 restore_orders(struct homes_view *v, struct addressed_orders *to)
 {
-	state_each (struct backup_job, j, v->state, OBJECT_BACKUP_JOB) {
+	state_each (struct backup_job, j, v->state, OBJECT_BACKUP_JOB)
 		if (j->phase == BACKUP_ARRIVE && !is_folder(j))
-			*array_push(&to->all,
-				    &v->arena) = (struct addressed_order){
-				j->node_id,
-				{ VOLUME_RETIRE, j->as, COPY_INCOMING,
-				  j->of.volume_id, j->next_epoch,
-				  .move = j->head.id, .last = !j->marks_copy }
-			};
-	}
+			*array_push(&to->all, &v->arena) =
+				replace_order(replacement_of(j), j->marks_copy);
 }

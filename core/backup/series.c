@@ -407,16 +407,22 @@ is_ahead_of_state(const struct homes_view *v, const struct backup_series *s)
 }
 
 /* A restored cluster brings back only the series in its state. So the state
- * follows each first backup. */
+ * follows each first backup, and each from a new home: with an earlier home in
+ * the tables, that host's older copy would pass for the live one. */
 static void
 note_good(struct job_turn *t, struct backup_series *s)
 {
 	const struct node_object *n = homes_node(t->v, t->j->node_id);
 
 	if ((s->good_at == 0 && s->of.kind != BACKUP_OF_STATE) ||
+	    (s->of.kind == BACKUP_OF_VOLUME &&
+	     (!str_eq(s->node_id, t->j->node_id) ||
+	      (s->good_epoch != 0 && s->good_epoch != t->j->epoch))) ||
 	    is_ahead_of_state(t->v, s))
 		due_add_run(t->v, t->m->rand_state, &series_state, t->j->run);
 	s->good_at = t->j->started_at;
+	s->good_epoch = t->j->epoch;
+	s->good_index = t->j->head.version.index;
 	s->node_id = arena_strdup(object_arena(s), t->j->node_id);
 	s->hostname =
 		arena_strdup(object_arena(s), n != NULL ? node_name(n) : "");

@@ -79,7 +79,7 @@ together_obstacle(struct job_turn *t, bool *ret_waits)
 		*ret_waits |= x->phase < BACKUP_COMMIT ||
 			      (x->phase == BACKUP_COMMIT &&
 			       (!restore_is_reported(t->v, x) ||
-				homes_move_of(t->v, x->of.volume_id) != NULL));
+				jobs_awaited(t->v, x) != NULL));
 	}
 	return NULL;
 }

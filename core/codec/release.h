@@ -6,8 +6,14 @@
 #ifndef CORE_CODEC_RELEASE_H
 #define CORE_CODEC_RELEASE_H
 
-enum swarm_release { RELEASE_0_1 = 1, RELEASE_0_2, RELEASE_0_3, RELEASE_0_4 };
-#define RELEASE_THIS RELEASE_0_4
+enum swarm_release {
+	RELEASE_0_1 = 1,
+	RELEASE_0_2,
+	RELEASE_0_3,
+	RELEASE_0_4,
+	RELEASE_0_5,
+};
+#define RELEASE_THIS RELEASE_0_5
 
 /* An empty version counts as the first release, a later one as this. */
 enum swarm_release release_of_version(const char *version);

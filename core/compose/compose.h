@@ -53,6 +53,8 @@ struct compose_input {
 	/* Returns the services of a stack, in a. May be NULL. */
 	struct service_list (*deployed)(void *ctx, const char *stack,
 					struct arena *a);
+	/* Returns whether volumes of a stack exist. May be NULL. */
+	bool (*has_volumes)(void *ctx, const char *stack);
 	/* Fills ret, in a. NULL: bind mounts stay as they are written. */
 	int (*site)(void *ctx, const char *stack, struct arena *a,
 		    struct site *ret, struct err *e);

@@ -351,6 +351,9 @@ static const struct key keys[] = {
 	REFUSED("services.post_start",
 		"run the command in the entrypoint, or as a service that "
 		"depends on this one"),
+	REFUSED("services.pre_start",
+		"make each step a service, and name it in depends_on with "
+		"condition: service_completed_successfully"),
 	REFUSED("services.pre_stop",
 		"let the entrypoint run the command at its stop signal"),
 	SILENT(ANY, "services.pull_refresh_after"),

@@ -165,6 +165,18 @@ apply_state(const struct node_edit *edit, struct node_object *o, struct now now)
 	o->status.message = arena_strdup(a, edit->message);
 }
 
+/* For core/rollout/changes.h. */
+static void
+note_upgrade(struct node_object *o, const char *version)
+{
+	const char *was = o->description.engine.version;
+
+	if (o->role == ROLE_MANAGER && str_empty(o->upgraded_from) &&
+	    !str_empty(was) &&
+	    release_of_version(was) < release_of_version(version))
+		o->upgraded_from = was;
+}
+
 static void
 apply_edit(const struct node_edit *edit, struct node_object *o, struct now now)
 {
@@ -189,6 +201,7 @@ apply_edit(const struct node_edit *edit, struct node_object *o, struct now now)
 	o->esp_epoch = edit->esp_epoch;
 	o->load_balancer = arena_strdup(a, edit->load_balancer);
 	o->used_subnets = strings_copy(&edit->used_subnets, a);
+	note_upgrade(o, edit->description.engine.version);
 	model_copy(&node_description_type, &edit->description, a,
 		   &o->description);
 }

@@ -36,7 +36,7 @@ steps_fail(struct drill *d, const char *why)
 /* ---- the start ----------------------------------------------------------- */
 
 /* The copy has one replica of each service, and of a global one the first that
- * is found. */
+ * is found. The volumes of the others are only restored. */
 static bool
 is_of_first_replica(const struct drill *d, const struct snapshot *s)
 {
@@ -49,12 +49,20 @@ is_of_first_replica(const struct drill *d, const struct snapshot *s)
 	return ret;
 }
 
+static const struct backup_series *
+backups_of(const struct homes_view *v, const struct snapshot *s)
+{
+	const struct backup_series *series = series_of_volume(
+		v->state, homes_get(v, OBJECT_VOLUME, s->volume_id));
+
+	return series != NULL && series->good_at != 0 ? series : NULL;
+}
+
 static void
 add_volume(struct homes_view *v, struct drill *d, const struct snapshot *s,
 	   const char *run)
 {
-	const struct backup_series *series = series_of_volume(
-		v->state, homes_get(v, OBJECT_VOLUME, s->volume_id));
+	const struct backup_series *series = backups_of(v, s);
 	struct arena *a = object_arena(d);
 	struct drill_volume *to = array_add(&d->volumes, a);
 	struct backup_job j = { .verb = BACKUP_RESTORE,
@@ -66,7 +74,7 @@ add_volume(struct homes_view *v, struct drill *d, const struct snapshot *s,
 	to->name = arena_printf(a, "%s_%.8s",
 				drill_stack_name(d->stack, &v->arena),
 				to->volume_id);
-	if (series == NULL || series->good_at == 0) {
+	if (series == NULL) {
 		note(d, arena_printf(&v->arena,
 				     "%s has no backup, so it began empty",
 				     stay_word(s->name, &v->arena)));
@@ -92,7 +100,7 @@ check_room(struct homes_view *v, const struct snapshots *all, struct err *e)
 				       all->v[i].hostname,
 				       stay_word(all->v[i].name, &v->arena));
 	}
-	return data_check_copies(v, all, e);
+	return data_check_restores(v, all, e);
 }
 
 static int
@@ -100,14 +108,17 @@ check_premises(struct homes_view *v, const struct drill *d,
 	       const struct stack_data *data, struct err *e)
 {
 	const char *name = drill_stack_name(d->stack, &v->arena);
+	const struct snapshot *unsaved = NULL;
 	bool has_backup = false;
 
 	for (uint32_t i = 0; i < data->snapshots.count; i++) {
-		const struct backup_series *s = series_of_volume(
-			v->state, homes_get(v, OBJECT_VOLUME,
-					    data->snapshots.v[i].volume_id));
+		const struct snapshot *s = &data->snapshots.v[i];
 
-		has_backup |= s != NULL && s->good_at != 0;
+		if (backups_of(v, s) != NULL)
+			has_backup = true;
+		else if (!backups_are_declined(
+				 homes_get(v, OBJECT_VOLUME, s->volume_id)))
+			unsaved = s;
 	}
 	if (backups_target(v->state) == NULL)
 		return err_set(e, -EBUSY,
@@ -119,6 +130,14 @@ check_premises(struct homes_view *v, const struct drill *d,
 			"no volume of stack %s has a backup: make one by "
 			"\"swarm volume backup\"",
 			d->stack);
+	if (unsaved != NULL)
+		return err_set(e, -EBUSY,
+			       "%s on %s has no backup, so the stack would "
+			       "start without it: run \"swarm volume backup "
+			       "%s\", or give it the label " LABEL_BACKUP
+			       "=off",
+			       stay_word(unsaved->name, &v->arena),
+			       unsaved->hostname, unsaved->name);
 	if (controllers_has_stack(v->state, name))
 		return err_set(e, -EEXIST,
 			       "a drill needs the name %s, which a stack has: "
@@ -132,6 +151,7 @@ int
 steps_begin(struct homes_view *v, struct drill *d, struct err *e)
 {
 	const struct stack_data data = data_of_stack(v, d->stack);
+	struct snapshots further = { 0 };
 	struct stack ignored;
 	struct kvs pins;
 	const char *run;
@@ -154,12 +174,15 @@ steps_begin(struct homes_view *v, struct drill *d, struct err *e)
 		if (is_of_first_replica(d, &data.snapshots.v[i]))
 			add_volume(v, d, &data.snapshots.v[i], run);
 		else
-			note(d, arena_printf(&v->arena,
-					     "%s on %s was not tried, since it "
-					     "is of a further replica",
-					     stay_word(data.snapshots.v[i].name,
-						       &v->arena),
-					     data.snapshots.v[i].hostname));
+			*array_push(&further, &v->arena) = data.snapshots.v[i];
+	for (uint32_t i = 0; i < further.count; i++) {
+		add_volume(v, d, &further.v[i], run);
+		note(d, arena_printf(&v->arena,
+				     "no task was started on %s of %s, which "
+				     "is of a further replica",
+				     stay_word(further.v[i].name, &v->arena),
+				     further.v[i].hostname));
+	}
 	for (uint32_t i = 0; i < data.uncovered.count; i++)
 		note(d, arena_printf(&v->arena, "%s was left out",
 				     data.uncovered.v[i]));
@@ -210,15 +233,6 @@ await_restores(struct plan *p, const struct drill *d)
 	to->data_at = oldest;
 }
 
-static bool
-is_late(struct plan *p, int64_t since, int64_t span_ns)
-{
-	if (llabs(p->now.wall_ns - since) >= span_ns)
-		return true;
-	plan_wake_at(p, since + span_ns);
-	return false;
-}
-
 /* The services are gone when a user reads this, and their logs stay. */
 static const char *
 with_logs(struct homes_view *v, const struct drill *d, const char *why)
@@ -250,7 +264,7 @@ await_health(struct plan *p, const struct drill *d)
 		to->healthy_at = v->now.wall_ns;
 	} else if (e->result != ENTRY_RUNNING) {
 		steps_fail(homes_edit(v, d), with_logs(v, d, e->why));
-	} else if (is_late(p, d->restored_at, STARTING_NS)) {
+	} else if (plan_has_lasted(p, d->restored_at, STARTING_NS)) {
 		steps_fail(homes_edit(v, d),
 			   with_logs(v, d,
 				     "its services were not healthy after 30 "
@@ -331,7 +345,7 @@ run_checks(struct plan *p, const struct drill *d)
 	    (t == NULL || state_task_is_lost(v->state, t))) {
 		steps_fail(homes_edit(v, d), "the node of its check went down");
 	} else if (t != NULL && !task_state_ended(t->status.state)) {
-		if (is_late(p, d->healthy_at, CHECKING_NS))
+		if (plan_has_lasted(p, d->healthy_at, CHECKING_NS))
 			steps_fail(homes_edit(v, d),
 				   "its checks took more than an hour");
 	} else if (t != NULL && t->status.state != TASK_COMPLETE) {

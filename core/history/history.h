@@ -10,7 +10,7 @@
  *     from the tables alone (rollback.c).
  *
  * While a manager may have release 0.3.0, core/api/stack/undo.c notes one step
- * instead.
+ * instead. That step becomes entry 0 when the history begins.
  */
 #ifndef CORE_HISTORY_HISTORY_H
 #define CORE_HISTORY_HISTORY_H
@@ -45,6 +45,10 @@ const char *history_author(const struct control *c);
  * from outside. The result is in a, and points into the tables. */
 struct stack_state capture_stack(const struct state *s, const char *stack,
 				 struct arena *a);
+/* Returns the stack as it would be after a rollback by these notes. The result
+ * is in a, and points into both. */
+struct stack_state capture_before(const struct stack_state *now,
+				  const struct stack_undo *u, struct arena *a);
 /* Returns whether all its services have proved to work. */
 bool capture_is_settled(const struct state *s, const struct stack_state *now);
 /* Returns whether the state names other data for o than o has now. */

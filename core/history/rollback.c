@@ -2,6 +2,7 @@
  * differs from it. core/api/stack/rollback.c makes that a transaction. */
 #include "core/api/secret.h"
 #include "core/api/stack/stack.h"
+#include "core/base/name_list.h"
 #include "core/base/str.h"
 #include "core/history/history.h"
 #include "core/manager/controllers.h"
@@ -134,7 +135,7 @@ owners_to_restore(struct way *w, enum object_type type)
 
 static void
 go_back(struct control *c, const struct stack_state *to,
-	const struct stack_state *only)
+	const struct stack_state *only, const char *warning)
 {
 	struct way w = { c, c->r->target, .only = only };
 
@@ -144,20 +145,20 @@ go_back(struct control *c, const struct stack_state *to,
 	w.undo.was.networks = w.to.networks;
 	add_services(&w);
 	add_newcomers(&w);
-	stack_return(c, &w.undo);
+	stack_return(c, &w.undo, warning);
 }
 
 void
 rollback_to_state(struct control *c, const struct stack_state *to)
 {
-	go_back(c, to, NULL);
+	go_back(c, to, NULL, NULL);
 }
 
 /* ---- which entry --------------------------------------------------------- */
 
 static void
 return_to_entry(struct control *c, const struct stack_entry *e,
-		const struct stack_state *only)
+		const struct stack_state *only, const char *warning)
 {
 	const bool is_newest =
 		e->number == history_newest(c->env->state, e->stack);
@@ -180,18 +181,18 @@ return_to_entry(struct control *c, const struct stack_entry *e,
 				   arena_printf(c->a, "back to %llu",
 						(unsigned long long)e->number));
 	named.r = &r;
-	go_back(&named, is_newest ? &now : e->state, only);
+	go_back(&named, is_newest ? &now : e->state, only, warning);
 }
 
 static void
 return_to_number(struct control *c, struct entries all, const char *text)
 {
 	uint64_t number = 0;
+	const bool is_number = str_to_u64(text, &number);
 
-	(void)str_to_u64(text, &number); /* no entry has 0 */
-	for (uint32_t i = 0; i < all.count; i++)
+	for (uint32_t i = 0; is_number && i < all.count; i++)
 		if (all.v[i]->number == number) {
-			return_to_entry(c, all.v[i], NULL);
+			return_to_entry(c, all.v[i], NULL, NULL);
 			return;
 		}
 	control_error(
@@ -229,6 +230,50 @@ rollback_target(struct entries all)
 		       : NULL;
 }
 
+/* Returns the index of the newest deployment; all.count if there is none, or if
+ * a rollback came after it. */
+static uint32_t
+last_deployment(struct entries all)
+{
+	for (uint32_t i = all.count; i > 0; i--) {
+		const int kind = all.v[i - 1]->kind;
+
+		if (kind == ENTRY_DEPLOY || kind == ENTRY_FOUND)
+			return i - 1;
+		if (kind == ENTRY_ROLLBACK)
+			break;
+	}
+	return all.count;
+}
+
+/* A user may mean the last deployment, which release 0.3.0 took back. Returns
+ * NULL unless a rollback to this entry leaves that in effect. */
+static const char *
+what_stays(struct entries all, const struct stack_entry *to, struct arena *a)
+{
+	const struct stack_entry *last = all.v[rollback_last_change(all)];
+	const uint32_t at = last_deployment(all);
+	const struct stack_entry *before;
+	struct name_list names = { 0 };
+
+	if (at == all.count || all.v[at]->number > to->number)
+		return NULL;
+	before = rollback_target((struct entries){ all.v, at + 1 });
+	if (before == NULL)
+		return NULL;
+	for (uint32_t i = 0; i < last->changes.count; i++)
+		name_list_add(&names, a, last->changes.v[i].name);
+	return arena_printf(
+		a,
+		"This undoes entry %llu, a change of %s. The deployment of "
+		"entry %llu still runs; to undo that, too: swarm stack "
+		"rollback "
+		"--to %llu %s",
+		(unsigned long long)last->number, name_list_text(&names, a),
+		(unsigned long long)all.v[at]->number,
+		(unsigned long long)before->number, to->stack);
+}
+
 /* Services that the changes since have not touched stay as they were scaled. */
 static void
 take_last_back(struct control *c, struct entries all)
@@ -236,7 +281,8 @@ take_last_back(struct control *c, struct entries all)
 	const struct stack_entry *to = rollback_target(all);
 
 	if (to != NULL)
-		return_to_entry(c, to, all.v[rollback_last_change(all)]->state);
+		return_to_entry(c, to, all.v[rollback_last_change(all)]->state,
+				what_stays(all, to, c->a));
 	else
 		control_error(c->ret, 409,
 			      "stack %s has no earlier version to return to: "

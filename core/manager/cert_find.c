@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 
 #define MARGIN_NS (300 * NS_PER_S) /* for clients whose clocks are ahead */
 
@@ -63,6 +64,25 @@ better(const struct cert_finder *f, const struct site_cert *first,
 	return y > x ? second : first;
 }
 
+static const struct site_cert *
+named(const struct cert_finder *f, const char *name)
+{
+	return f->state != NULL ? state_named(f->state, OBJECT_CERT, name)
+				: map_get(f->by_name, name);
+}
+
+/* A wildcard in a certificate for another host may be there by chance, and only
+ * a CDN may trust it. So it yields to what a user has added for this host. */
+static bool
+yields(const struct cert_finder *f, const struct site_cert *c, const char *host)
+{
+	const struct site_cert *own = named(f, host);
+
+	return own != NULL && own != c && own->kept &&
+	       !strings_has(&c->pair.hosts, host) &&
+	       (own->source != CERT_USER || grade_of(f, own) == GOOD);
+}
+
 const struct site_cert *
 cert_of_user(const struct cert_finder *f, const char *host)
 {
@@ -72,17 +92,11 @@ cert_of_user(const struct cert_finder *f, const char *host)
 		const struct site_cert *c = f->of_users.v[i];
 
 		if (c->source == CERT_USER && key_pair_covers(&c->pair, host) &&
+		    !yields(f, c, host) &&
 		    (best == NULL || c->pair.not_after > best->pair.not_after))
 			best = c;
 	}
 	return best;
-}
-
-static const struct site_cert *
-named(const struct cert_finder *f, const char *name)
-{
-	return f->state != NULL ? state_named(f->state, OBJECT_CERT, name)
-				: map_get(f->by_name, name);
 }
 
 const struct site_cert *

@@ -20,7 +20,7 @@ struct cert_finder cert_finder(const struct state *s, int64_t now_ns,
 /* In all of these, host is in lower case, and the result may be NULL. */
 
 /* Returns the user's certificate for the host; of several, the last to expire.
- */
+ * Their wildcards yield to a certificate that was added by the host's name. */
 const struct site_cert *cert_of_user(const struct cert_finder *f,
 				     const char *host);
 /*

@@ -83,6 +83,8 @@ const char *plan_new_id(struct plan *p);
 /* Give the feature its next step within ms, or by a time of the wall clock. */
 void plan_wake_in(struct plan *p, uint64_t ms);
 void plan_wake_at(struct plan *p, int64_t wall_ns);
+/* If the span has not passed yet, the feature gets a step at its end. */
+bool plan_has_lasted(struct plan *p, int64_t since_ns, int64_t span_ns);
 uint64_t plan_ms_until(struct now now, int64_t wall_ns); /* at most an hour */
 
 static inline const struct task *

@@ -1,4 +1,5 @@
 /* plan.c - the drafts of one step, and the transaction made of them. */
+#include <stdlib.h>
 
 #include "core/base/check.h"
 #include "core/base/mem.h"
@@ -203,4 +204,13 @@ void
 plan_wake_at(struct plan *p, int64_t wall_ns)
 {
 	plan_wake_in(p, plan_ms_until(p->now, wall_ns));
+}
+
+bool
+plan_has_lasted(struct plan *p, int64_t since_ns, int64_t span_ns)
+{
+	if (llabs(p->now.wall_ns - since_ns) >= span_ns)
+		return true;
+	plan_wake_at(p, since_ns + span_ns);
+	return false;
 }

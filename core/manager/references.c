@@ -127,8 +127,9 @@ of_task(struct reference_list *l, const void *object)
 static const char *
 value_of(const struct cluster *c, const struct setting *s)
 {
-	if ((c->proxy != NULL && str_eq(s->label, LABEL_PROXY_IMAGE)) ||
-	    (c->backup_target != NULL && str_eq(s->label, LABEL_BACKUP_IMAGE)))
+	if (c->proxy != NULL && str_eq(s->label, LABEL_PROXY_IMAGE))
+		return proxy_image_of(c);
+	if (c->backup_target != NULL && str_eq(s->label, LABEL_BACKUP_IMAGE))
 		return settings_text(&c->spec.labels, s->label);
 	return kvs_get(&c->spec.labels, s->label);
 }

@@ -71,6 +71,8 @@ TYPE(backup_series, "BackupSeries",
 	STRING(err, "Err", 10, OMIT),
 	BOOL(is_lost, "Lost", 11, OMIT),
 	STRING(new_home, "NewHome", 12, INTERNAL),
+	U64(good_epoch, "GoodEpoch", 13, OMIT | INTERNAL),
+	U64(good_index, "GoodIndex", 14, OMIT | INTERNAL),
 	STRING(restored_run, "RestoredRun", 150, LATE | INTERNAL),
 	STRUCT(known, "Known", 75, 0, backup_evidence));
 #undef THIS

@@ -63,6 +63,9 @@ struct backup_series {
 	bool is_lost;
 	const char *new_home;
 	struct backup_evidence known;
+	/* Of the last good backup: its volume's epoch, and the index of the log
+	 * at its end. 0: an earlier release has made it. */
+	uint64_t good_epoch, good_index;
 	const char *restored_run; /* that has made the backup which came back */
 };
 

@@ -689,6 +689,7 @@ TYPE(node_usage, "NodeUsage",
 	U64(memory_bytes, "MemoryBytes", 2, 0),
 	U64(tasks, "Tasks", 3, 0),
 	STRUCT(disk, "Disk", 4, 0, disk_space),
+	BOOL(has_pool, "HasPool", 7, INTERNAL),
 	STRUCT(volumes, "Volumes", 5, OMIT | SINCE(RELEASE_0_4), disk_space),
 	ENUM(volumes_level, "VolumesLevel", 6, OMIT | SINCE(RELEASE_0_4),
 	     volumes_level));
@@ -725,7 +726,8 @@ TYPE(node, "Node",
 	BOOL(keeps_volumes, "KeepsVolumes", 30, OMIT),
 	LIST(left, "Left", 31, INTERNAL, left_slot),
 	BOOL(brings_back, "BringsBack", 32, OMIT),
-	LIST(failed_checks, "FailedChecks", 33, INTERNAL, check_verdict));
+	LIST(failed_checks, "FailedChecks", 33, INTERNAL, check_verdict),
+	STRING(upgraded_from, "UpgradedFrom", 34, OMIT));
 #undef THIS
 
 /* ---- network ----------------------------------------------------------- */

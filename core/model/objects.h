@@ -445,7 +445,9 @@ struct node_usage {
 	struct disk_space disk;
 	struct disk_space volumes; /* all 0: they are on that disk */
 	int volumes_level;	   /* enum volumes_level */
+	bool has_pool;		   /* a snapshot of a volume takes no room */
 };
+
 struct left_slot { /* ran on a node when it was drained */
 	const char *service_id;
 	uint64_t slot;
@@ -478,6 +480,9 @@ struct node_object {
 	LIST_OF(struct left_slot) left;
 	bool brings_back; /* those slots return to it */
 	LIST_OF(struct check_verdict) failed_checks; /* see evidence.h */
+	/* Of a manager: its earlier version, while what the upgrade has changed
+	 * is not accepted. */
+	const char *upgraded_from;
 };
 
 /* ---- cluster ----------------------------------------------------------- */

@@ -38,7 +38,8 @@ struct snapshot {
 	 * path. */
 	const char *id, *path;
 	LIST_OF(struct snapshot_use) uses;
-	int64_t as_of; /* by its node's clock */
+	int64_t as_of;	 /* by its node's clock */
+	bool is_damaged; /* a fill has found that */
 	/* Computed for the API, never stored: */
 	uint64_t size_bytes, done_bytes;
 	const char *trouble; /* why it cannot be used now */

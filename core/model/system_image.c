@@ -41,8 +41,8 @@ system_image_is_used(const struct cluster *c, const char *feature)
 				 c->backup_target != NULL;
 }
 
-static struct system_image *
-find(const struct cluster *c, const char *feature)
+struct system_image *
+system_image_find(const struct cluster *c, const char *feature)
 {
 	for (uint32_t i = 0; i < c->system_images.count; i++)
 		if (str_eq(c->system_images.v[i].feature, feature))
@@ -53,7 +53,7 @@ find(const struct cluster *c, const char *feature)
 struct system_image
 system_image_of(const struct cluster *c, const char *feature)
 {
-	const struct system_image *stored = find(c, feature);
+	const struct system_image *stored = system_image_find(c, feature);
 	struct system_image x = { .feature = feature };
 
 	if (stored != NULL)
@@ -71,7 +71,7 @@ struct system_image *
 system_image_edit(struct cluster *c, const char *feature)
 {
 	const struct system_image x = system_image_of(c, feature);
-	struct system_image *to = find(c, feature);
+	struct system_image *to = system_image_find(c, feature);
 	struct arena *a = object_arena(c);
 
 	if (to == NULL)
@@ -80,4 +80,17 @@ system_image_edit(struct cluster *c, const char *feature)
 	to->feature = arena_strdup(a, x.feature);
 	to->tried = arena_strdup(a, x.tried);
 	return to;
+}
+
+void
+system_images_reset(struct cluster *c)
+{
+	c->system_pins = (struct kvs){ 0 };
+	for (uint32_t i = 0; i < c->system_images.count; i++) {
+		struct system_image *x = &c->system_images.v[i];
+
+		*x = (struct system_image){
+			x->feature, .tried = str_or(x->image, x->tried)
+		};
+	}
 }

@@ -26,10 +26,15 @@ extern const struct type system_image_type;
 /* Returns the image that the feature's setting names; NULL for other words. */
 const char *system_image_name(const struct cluster *c, const char *feature);
 bool system_image_is_used(const struct cluster *c, const char *feature);
+/* Returns the record as it is stored, or NULL. */
+struct system_image *system_image_find(const struct cluster *c,
+				       const char *feature);
 /* Returns a copy without what no longer holds. It points into c. */
 struct system_image system_image_of(const struct cluster *c,
 				    const char *feature);
 /* Returns the same within the draft c. */
 struct system_image *system_image_edit(struct cluster *c, const char *feature);
+/* Keeps only the names of the images, in the draft c. */
+void system_images_reset(struct cluster *c);
 
 #endif

@@ -1,6 +1,7 @@
 /* volumes.c - see volumes.h. */
 #include "core/model/volumes.h"
 
+#include "core/base/check.h"
 #include "core/base/str.h"
 #include "core/codec/fields.h"
 #include "core/model/lineage.h"
@@ -80,6 +81,8 @@ TYPE(volume_object, "Volume",
 	LIST(standbys, "Standbys", 16, OMIT, volume_standby),
 	STRING(lineage, "Lineage", 70, OMIT | SINCE(RELEASE_0_4)),
 	STRING(cloned_for, "ClonedFor", 150, OMIT | SINCE(RELEASE_0_4)),
+	U64(back_epoch, "BackEpoch", 18, OMIT | INTERNAL),
+	U64(back_index, "BackIndex", 19, OMIT | INTERNAL),
 	U64(last_guard, "LastGuard", 17, INTERNAL));
 #undef THIS
 
@@ -195,15 +198,6 @@ volume_has_standby(const struct volume_object *v)
 }
 
 void
-volume_set_home(struct volume_object *v, const struct node_object *n,
-		enum volume_state state)
-{
-	v->node_id = arena_strdup(object_arena(v), n->head.id);
-	v->hostname = arena_strdup(object_arena(v), node_name(n));
-	v->state = state;
-}
-
-void
 volume_set_lineage(struct volume_object *v, const char *lineage)
 {
 	v->lineage = lineage_is_valid(lineage)
@@ -221,6 +215,136 @@ volume_keep_copies(struct volume_object *v)
 	}
 }
 
+/* ---- the transitions ----------------------------------------------------- */
+
+static bool
+has_home(const struct volume_object *v)
+{
+	return !str_empty(v->node_id);
+}
+
+static void
+raise_epoch(struct volume_object *v, uint64_t epoch)
+{
+	check(epoch > v->epoch);
+	v->epoch = epoch;
+}
+
+void
+volume_begin(struct volume_object *v, const char *name, enum volume_kind kind,
+	     uint64_t epoch)
+{
+	check(v->epoch == 0 && !has_home(v));
+	v->name = arena_strdup(object_arena(v), name);
+	v->kind = kind;
+	v->state = VOLUME_NEW;
+	raise_epoch(v, epoch);
+}
+
+void
+volume_set_home(struct volume_object *v, const struct node_object *n,
+		enum volume_state state)
+{
+	check(!str_empty(n->head.id));
+	v->node_id = arena_strdup(object_arena(v), n->head.id);
+	v->hostname = arena_strdup(object_arena(v), node_name(n));
+	v->state = state;
+}
+
+void
+volume_take_found(struct volume_object *v)
+{
+	check(v->state == VOLUME_NEW && has_home(v));
+	v->state = VOLUME_FOUND;
+}
+
+void
+volume_set_folder(struct volume_object *v, bool exists)
+{
+	check(v->kind == VOLUME_FOLDER && has_home(v));
+	v->state = exists ? VOLUME_THERE : VOLUME_NEW;
+}
+
+void
+volume_accept(struct volume_object *v, uint64_t its_epoch)
+{
+	check(has_home(v));
+	if (v->kind != VOLUME_FOLDER) {
+		v->state = its_epoch == 0 ? VOLUME_FOUND : VOLUME_ARRIVING;
+		v->was_epoch = its_epoch;
+	}
+	volume_keep_copies(v);
+	raise_epoch(v, volume_next_epoch(v));
+}
+
+/* An epoch above that of the tables means that they were restored from a
+ * backup, and the volume has moved since. A copy with a lower one is marked
+ * anew. */
+struct volume_copy *
+volume_adopt(struct volume_object *v, const struct node_object *n,
+	     uint64_t its_epoch, int64_t now_ns)
+{
+	struct volume_copy *loser = NULL;
+
+	check(its_epoch > 0);
+	if (its_epoch > v->epoch && !str_eq(v->node_id, n->head.id))
+		loser = volume_leave_home(v, VOLUME_PROMOTED, now_ns);
+	if (its_epoch != v->epoch)
+		v->lineage = NULL;
+	v->was_epoch = its_epoch < v->epoch ? its_epoch : 0;
+	if (its_epoch > v->epoch)
+		raise_epoch(v, its_epoch);
+	volume_set_home(v, n,
+			v->was_epoch != 0 ? VOLUME_ARRIVING : VOLUME_THERE);
+	return loser;
+}
+
+void
+volume_move_home(struct volume_object *v, const struct volume_move *m,
+		 const char *hostname)
+{
+	const struct move_item *item = move_item_of(m, v->head.id);
+
+	check(item != NULL && item->epoch == v->epoch);
+	check(volume_copy_on(v, m->from, v->epoch) != NULL);
+	v->node_id = arena_strdup(object_arena(v), m->to);
+	v->hostname = arena_strdup(object_arena(v), hostname);
+	v->state = VOLUME_ARRIVING;
+	raise_epoch(v, item->next_epoch);
+	v->was_epoch = v->epoch;
+}
+
+bool
+volume_promote(struct volume_object *v, const struct node_object *n,
+	       uint64_t epoch, int64_t now_ns)
+{
+	bool has_loser;
+
+	check(volume_copy_on(v, n->head.id, epoch) != NULL);
+	has_loser = volume_leave_home(v, VOLUME_PROMOTED, now_ns) != NULL;
+	volume_remove_copy(v, n->head.id, epoch);
+	volume_set_home(v, n, VOLUME_ARRIVING);
+	v->was_epoch = epoch;
+	return has_loser;
+}
+
+static void
+end_home(struct volume_object *v)
+{
+	raise_epoch(v, volume_next_epoch(v));
+	v->node_id = v->hostname = NULL;
+	v->was_epoch = 0;
+	v->state = VOLUME_NEW;
+}
+
+void
+volume_forget_home(struct volume_object *v)
+{
+	check(has_home(v));
+	v->claims.count = 0;
+	end_home(v);
+}
+
 struct volume_copy *
 volume_leave_home(struct volume_object *v, enum volume_turn turn,
 		  int64_t now_ns)
@@ -229,14 +353,13 @@ volume_leave_home(struct volume_object *v, enum volume_turn turn,
 	struct volume_copy *c = NULL;
 
 	volume_keep_copies(v);
-	if (v->kind == VOLUME_PLAIN && !str_empty(v->node_id))
+	if (v->kind == VOLUME_PLAIN && has_home(v))
 		c = volume_add_copy(v, v->node_id, epoch, now_ns);
 	v->news = (struct volume_news){ turn, now_ns, .from = v->hostname };
-	v->epoch = volume_next_epoch(v);
-	v->node_id = v->hostname = v->lineage = NULL;
+	v->lineage = NULL;
 	v->loss = NULL;
-	v->was_epoch = 0;
-	v->state = VOLUME_NEW;
+	v->back_epoch = v->back_index = 0;
+	end_home(v);
 	return c;
 }
 
@@ -248,7 +371,8 @@ volume_take_filled(struct volume_object *v, const struct node_object *n,
 
 	(void)volume_leave_home(v, VOLUME_RESTORED, now_ns);
 	volume_set_home(v, n, is_folder ? VOLUME_THERE : VOLUME_ARRIVING);
-	v->epoch = max_u64(v->epoch, next_epoch);
+	if (next_epoch > v->epoch)
+		raise_epoch(v, next_epoch);
 	v->was_epoch = is_folder ? 0 : next_epoch;
 }
 

@@ -112,6 +112,10 @@ struct volume_object {
 	/* The newest that is known of its data (lineage.h); or empty. */
 	const char *lineage;
 	const char *cloned_for; /* a preview, which may delete it; or empty */
+	/* The last rollback gave it this epoch, and the data that it had at
+	 * this index of the log. 0: there was none, or other data has replaced
+	 * that. */
+	uint64_t back_epoch, back_index;
 };
 
 /*
@@ -176,13 +180,47 @@ void volume_remove_copy(struct volume_object *v, const char *node_id,
 /* Does nothing if the node has one. */
 void volume_add_standby(struct volume_object *v, const char *node_id,
 			uint64_t epoch);
-void volume_set_home(struct volume_object *v, const struct node_object *n,
-		     enum volume_state state);
 /* An invalid lineage counts as none. */
 void volume_set_lineage(struct volume_object *v, const char *lineage);
 /* Keeps the sources of finished moves until a user removes them, because the
  * copy that took their data along may be lost. */
 void volume_keep_copies(struct volume_object *v);
+
+/*
+ * The transitions. Nothing else changes a volume's epoch, state or home. They
+ * assert their premises, so check what a node reports first.
+ *
+ * The epoch never falls. It rises whenever another copy becomes the live one,
+ * and the copy that loses is recorded.
+ */
+
+/* A volume without a home, whose copies on the disks are of this epoch. */
+void volume_begin(struct volume_object *v, const char *name,
+		  enum volume_kind kind, uint64_t epoch);
+/* n is to make it, or has it: also the same host under a new name or ID. */
+void volume_set_home(struct volume_object *v, const struct node_object *n,
+		     enum volume_state state);
+/* Its home has something of its name already, which is to get its mark. */
+void volume_take_found(struct volume_object *v);
+/* Of a folder: its home has it, or is to make it anew. */
+void volume_set_folder(struct volume_object *v, bool exists);
+/* Makes the directory at its home the live copy. its_epoch is that of the
+ * directory's mark, or 0 without one. A folder keeps its state. */
+void volume_accept(struct volume_object *v, uint64_t its_epoch);
+/* n has a live copy with its ID and this epoch. Returns the copy that loses, or
+ * NULL. */
+struct volume_copy *volume_adopt(struct volume_object *v,
+				 const struct node_object *n,
+				 uint64_t its_epoch, int64_t now_ns);
+/* The commit of a move, whose source must be recorded as a copy. */
+void volume_move_home(struct volume_object *v, const struct volume_move *m,
+		      const char *hostname);
+/* The former copy of this epoch on n becomes the live one. Returns whether
+ * another gives way. */
+bool volume_promote(struct volume_object *v, const struct node_object *n,
+		    uint64_t epoch, int64_t now_ns);
+/* Its home has no copy any more, and no slot keeps its claim. */
+void volume_forget_home(struct volume_object *v);
 /* Makes the live copy a former one, raises the epoch, and leaves the volume
  * without a home. Returns that copy, or NULL if there is none. */
 struct volume_copy *volume_leave_home(struct volume_object *v,

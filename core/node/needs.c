@@ -32,6 +32,7 @@ static const struct mark {
 			  OBJECT_CONTENT },
 	[RELEASE_0_3] = { KEY("0.3.0"), empty_map, 1, OBJECT_STACK },
 	[RELEASE_0_4] = { KEY("0.4.0"), empty_map, 1, TX_MARK(RELEASE_0_4) },
+	[RELEASE_0_5] = { KEY("0.5.0"), empty_map, 1, TX_MARK(RELEASE_0_5) },
 };
 _Static_assert(ARRAY_LEN(marks) == RELEASE_THIS + 1, "a release has no mark");
 

@@ -192,6 +192,7 @@ on_measured(struct node *n, const struct event *ev)
 		n->host.usage.cpu_permille = ev->usage->cpu_permille;
 		n->host.usage.memory_bytes = ev->usage->memory_bytes;
 		n->host.usage.volumes = ev->usage->volumes;
+		n->host.usage.has_pool = ev->usage->has_pool;
 		n->host.usage.volumes_level = volumes_level_next(
 			n->host.usage.volumes_level, &ev->usage->volumes);
 	}

@@ -160,6 +160,12 @@ is_there(struct desk *d, const struct problem *p, int64_t after_ns,
 	describe(x, p, now);
 	x->seen_ms = now.mono_ms;
 	x->kept_until_ms = now.mono_ms + (uint64_t)(after_ns / NS_PER_MS);
+	if (p->is_event && x->notice.state != 0 && p->since > x->notice.since) {
+		x->notice.since = p->since;
+		x->notice.until = 0;
+		x->sent_as = 0;
+		move(d, x, NOTICE_NEW);
+	}
 	/* The receiver may have got the end already. */
 	if (x->notice.state == NOTICE_OVER) {
 		x->notice.until = 0;

@@ -1,6 +1,7 @@
 /* commit.c - the leader's own changes of a stack: the commit of a return, and
  * the end of a deployment whose point has failed. They are decided like
  * requests. */
+#include "core/api/stack/stack.h"
 #include "core/api/state_backup.h"
 #include "core/api/volume/volume.h"
 #include "core/base/str.h"
@@ -151,6 +152,32 @@ begin_afresh(const struct tx *tx, const char *stack)
 	return entry;
 }
 
+/* A service that has returned to this version by itself is not changed, but its
+ * failure is over, too. */
+static void
+forget_failures(struct homes_view *v, const struct tx *tx, const char *stack)
+{
+	state_each (struct service, s, v->state, OBJECT_SERVICE) {
+		bool is_changed = false;
+
+		if (s->update_status == NULL ||
+		    !str_eq(stack_of(&s->head), stack))
+			continue;
+		for (size_t i = 0; i < tx->count; i++) {
+			const struct object *o = tx->ops[i].object;
+
+			is_changed |= str_eq(o != NULL ? o->id : tx->ops[i].id,
+					     s->head.id);
+		}
+		if (!is_changed) {
+			struct service *to = homes_edit(v, s);
+
+			to->fallback = NULL;
+			to->update_status = NULL;
+		}
+	}
+}
+
 static void
 commit(struct feature_node *n, const struct fill *f, const struct point *p)
 {
@@ -176,6 +203,7 @@ commit(struct feature_node *n, const struct fill *f, const struct point *p)
 		to->entry = begin_afresh(&reply.tx, f->stack);
 		to->undo = undo != NULL ? point_name(undo, object_arena(to))
 					: NULL;
+		forget_failures(&v, &reply.tx, f->stack);
 		fill_switch(&v, f);
 	}
 	homes_view_end(&v, &reply.tx);

@@ -281,6 +281,8 @@ data_trouble(struct homes_view *v, const struct snapshot *s)
 {
 	const struct node_object *n = homes_node(v, s->node_id);
 
+	if (s->is_damaged)
+		return SNAPSHOT_DAMAGED;
 	if (n == NULL)
 		return arena_printf(&v->arena, "its node %s was removed",
 				    s->hostname);
@@ -340,18 +342,44 @@ data_check_room(struct homes_view *v, const char *node_id, uint64_t bytes,
 		need, node_name(n), lack);
 }
 
-int
-data_check_copies(struct homes_view *v, const struct snapshots *all,
-		  struct err *e)
+/* In a pool, a copy shares its blocks with the volume. */
+static bool
+takes_room(const struct homes_view *v, const struct snapshot *s)
+{
+	struct node_usage u = { 0 };
+
+	(void)controllers_usage_of(v->m, s->node_id,
+				   &u); /* or it has no pool */
+	return !u.has_pool || source_is_path(s->name);
+}
+
+static int
+check_room_for(struct homes_view *v, const struct snapshots *all,
+	       bool are_restored, struct err *e)
 {
 	for (uint32_t i = 0; i < all->count; i++) {
 		uint64_t bytes = 0;
 
 		for (uint32_t k = 0; k < all->count; k++)
-			if (str_eq(all->v[k].node_id, all->v[i].node_id))
+			if (str_eq(all->v[k].node_id, all->v[i].node_id) &&
+			    (are_restored || takes_room(v, &all->v[k])))
 				bytes += data_size(v, &all->v[k]);
 		if (data_check_room(v, all->v[i].node_id, bytes, e) < 0)
 			return -ENOSPC;
 	}
 	return 0;
+}
+
+int
+data_check_copies(struct homes_view *v, const struct snapshots *all,
+		  struct err *e)
+{
+	return check_room_for(v, all, false, e);
+}
+
+int
+data_check_restores(struct homes_view *v, const struct snapshots *all,
+		    struct err *e)
+{
+	return check_room_for(v, all, true, e);
 }

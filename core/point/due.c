@@ -152,11 +152,33 @@ static bool
 is_changing(struct homes_view *v, const char *stack)
 {
 	const struct entries all = history_entries(v->state, stack, &v->arena);
-	struct err ignored;
 
 	return (all.count > 0 &&
 		all.v[all.count - 1]->result == ENTRY_RUNNING) ||
-	       take_check_idle(v->state, stack, &ignored) < 0;
+	       jobs_conflict(jobs_on_stack(v, stack), JOB_POINT, NULL).job !=
+		       NULL;
+}
+
+/* A point from before a volume is made would return to nothing. */
+static bool
+awaits_data(struct homes_view *v, const char *stack)
+{
+	homes_find_users(v);
+	for (uint32_t i = 0; i < v->users.count; i++) {
+		const struct user *u = v->users.v[i];
+
+		for (uint32_t k = 0; k < u->sources.count; k++)
+			if (u->sources.v[k].writes && !u->sources.v[k].folder &&
+			    str_eq(stack_of(&u->s->head), stack)) {
+				const struct stack_data data =
+					data_of_stack(v, stack);
+
+				return data.snapshots.count +
+					       data.uncovered.count ==
+				       0;
+			}
+	}
+	return false;
 }
 
 static void
@@ -174,6 +196,8 @@ follow_schedule(struct controllers *m, struct plan *p, const char *stack)
 		return;
 	if (at > v->now.wall_ns)
 		plan_wake_at(p, at);
+	else if (awaits_data(v, stack))
+		return;
 	else if (take_stack(v, m->rand_state, &like, &made, &e) < 0)
 		take_fail(made != NULL ? made : take_new(v, &like), e.msg);
 }

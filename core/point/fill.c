@@ -1,25 +1,31 @@
 /*
- * fill.c - takes each fill through its phases (core/model/point.h).
- *
- * A volume gets an incoming copy, with the job's ID in the place of a move's.
- * So it arrives as after a move; if the job fails, it is deleted as that of an
- * unknown move.
+ * fill.c - takes each fill through its phases (core/model/point.h). Each of its
+ * items is a replacement (core/manager/homes/replace.h).
  */
 #include <stdlib.h>
+#include <string.h>
 
 #include "core/api/stack/stack.h"
 #include "core/base/str.h"
+#include "core/manager/homes/replace.h"
 #include "core/manager/homes/stay.h"
 #include "core/model/naming.h"
 #include "core/point/points.h"
 
-#define KEPT_NS (600 * NS_PER_S)   /* after its end, for a client that waits */
-#define SILENCE_NS (30 * NS_PER_S) /* a daemon's restart ends no job */
+#define KEPT_NS (600 * NS_PER_S) /* after its end, for a client that waits */
 
 static bool
 is_folder(const struct fill_item *item)
 {
 	return source_is_path(item->name);
+}
+
+static struct replacement
+replacement_of(const struct fill *f, const struct fill_item *item)
+{
+	return (struct replacement){ f->head.id, item->from.node_id,
+				     item->volume_id, item->name,
+				     item->next_epoch };
 }
 
 /* ---- the job ------------------------------------------------------------- */
@@ -46,19 +52,18 @@ fill_new(struct homes_view *v, uint64_t *rand_state, const struct fill *like)
 	return f;
 }
 
-/* It skips the epoch that a move or a failover would take meanwhile. */
 struct fill_item *
 fill_add(struct homes_view *v, struct fill *f, const struct snapshot *from,
 	 const char *name, const struct volume_object *o)
 {
-	struct fill_item like = { *from, name, .next_epoch = 1 };
+	struct fill_item like = { *from, name,
+				  .next_epoch = replace_reserve(o) };
 	struct fill_item *item = array_add(&f->items, object_arena(f));
 
 	if (o != NULL) {
 		(void)homes_edit(v, o); /* so that two cannot begin at once */
 		like.volume_id = o->head.id;
 		like.epoch = o->epoch;
-		like.next_epoch = volume_next_epoch(o) + 1;
 	} else {
 		like.volume_id = homes_new_id(v, v->m->rand_state);
 	}
@@ -115,14 +120,20 @@ is_filled(const struct homes_view *v, const struct fill *f,
 	  const struct fill_item *item)
 {
 	const struct volume_work *w = work_of(v, f, item, VOLUME_FILL);
-	const struct volume_fact *copy;
+	const struct volume_fact *copy =
+		replace_copy(v, replacement_of(f, item));
 
-	if (w == NULL || !w->ready || is_folder(item))
-		return w != NULL && w->ready;
-	copy = volume_report_copy(homes_report(v, item->from.node_id),
-				  COPY_INCOMING, item->volume_id,
-				  item->next_epoch);
-	return copy != NULL && copy->complete && str_eq(copy->move, f->head.id);
+	return w != NULL && w->ready &&
+	       (is_folder(item) || (copy != NULL && copy->complete));
+}
+
+/* A clone or a preview fills a new volume, on which there are no other jobs. */
+static struct conflict
+conflict_of(struct homes_view *v, const struct fill *f,
+	    const struct fill_item *item)
+{
+	return jobs_conflict(jobs_on_volume(v, item->volume_id), JOB_ROLLBACK,
+			     f->head.id);
 }
 
 static const char *
@@ -136,14 +147,16 @@ item_obstacle(struct homes_view *v, const struct fill *f,
 		homes_at(v, item->name, item->from.node_id);
 	const struct volume_work *w = work_of(v, f, item, VOLUME_FILL);
 
-	if (n == NULL || (n->status.state == NODE_DOWN &&
-			  llabs(v->now.wall_ns - n->down_since) >= SILENCE_NS))
+	if (n == NULL ||
+	    (n->status.state == NODE_DOWN &&
+	     llabs(v->now.wall_ns - n->down_since) >= JOB_SILENCE_NS))
 		return "its node is down";
 	if (w != NULL && !str_empty(w->err))
 		return w->err;
-	if ((o != NULL ? o->epoch : 0) != item->epoch ||
-	    homes_move_of(v, item->volume_id) != NULL)
-		return "it is moving, or was replaced meanwhile: try again";
+	if (conflict_of(v, f, item).is_refused)
+		return job_refusal(conflict_of(v, f, item).job, &v->arena);
+	if ((o != NULL ? o->epoch : 0) != item->epoch)
+		return "it was moved or replaced meanwhile: try again";
 	if (there != NULL && !str_eq(there->head.id, item->volume_id))
 		return "the node has another volume of that name: remove that";
 	return NULL;
@@ -174,11 +187,13 @@ fill_obstacle(struct homes_view *v, const struct fill *f)
 	return NULL;
 }
 
+/* Returns whether all copies are complete, and no other job is to go first. */
 static bool
-are_filled(const struct homes_view *v, const struct fill *f)
+are_ready(struct homes_view *v, const struct fill *f)
 {
 	for (uint32_t i = 0; i < f->items.count; i++)
-		if (!is_filled(v, f, &f->items.v[i]))
+		if (!is_filled(v, f, &f->items.v[i]) ||
+		    conflict_of(v, f, &f->items.v[i]).job != NULL)
 			return false;
 	return true;
 }
@@ -201,17 +216,14 @@ static void
 switch_item(struct homes_view *v, const struct fill *f,
 	    const struct fill_item *item)
 {
-	const struct volume_object *had =
-		homes_get(v, OBJECT_VOLUME, item->volume_id);
+	const struct point *p = state_get(v->state, OBJECT_POINT, f->point_id);
 	struct volume_object *o =
-		had != NULL ? homes_edit(v, had)
-			    : homes_new_volume(v, item->volume_id, item->name,
-					       is_folder(item) ? VOLUME_FOLDER
-							       : VOLUME_PLAIN);
+		replace_commit(v, replacement_of(f, item), item->from.as_of);
 
-	volume_take_filled(o, homes_node(v, item->from.node_id),
-			   item->next_epoch, v->now.wall_ns);
-	o->news.as_of = item->from.as_of;
+	if (f->purpose == FILL_RETURN && p != NULL) {
+		o->back_epoch = o->epoch;
+		o->back_index = p->head.made;
+	}
 	if (f->purpose == FILL_PREVIEW)
 		o->cloned_for = arena_strdup(object_arena(o), f->stack);
 	for (uint32_t i = 0; i < item->from.uses.count; i++)
@@ -354,7 +366,7 @@ await_point(struct plan *p, const struct fill *f)
 static void
 await_copies(struct plan *p, const struct fill *f)
 {
-	if (!are_filled(&p->homes, f))
+	if (!are_ready(&p->homes, f))
 		return;
 	if (f->purpose == FILL_RETURN)
 		go_on(&p->homes, f, FILL_STOPPING);
@@ -365,7 +377,7 @@ await_copies(struct plan *p, const struct fill *f)
 static void
 await_stop(struct plan *p, const struct fill *f)
 {
-	if (stop_stack(p, f) && are_filled(&p->homes, f) &&
+	if (stop_stack(p, f) && are_ready(&p->homes, f) &&
 	    f->phase == FILL_STOPPING)
 		go_on(&p->homes, f, FILL_COMMITTING);
 }
@@ -375,8 +387,7 @@ static const char *
 arrive(struct homes_view *v, const struct fill *f, uint32_t at)
 {
 	const struct fill_item *item = &f->items.v[at];
-	const struct volume_object *o =
-		homes_get(v, OBJECT_VOLUME, item->volume_id);
+	const enum arrival is = replace_arrival(v, replacement_of(f, item));
 	const struct volume_work *w = work_of(v, f, item, VOLUME_SWAP);
 	const struct node_object *n = homes_node(v, item->from.node_id);
 	const char *word = stay_word(item->name, &v->arena);
@@ -391,17 +402,11 @@ arrive(struct homes_view *v, const struct fill *f, uint32_t at)
 				    node_name(n),
 				    str_or(w != NULL ? w->err : NULL,
 					   "its node to replace it"));
-	if (n != NULL && o != NULL && str_eq(o->node_id, n->head.id) &&
-	    !homes_is_missing(v, o) &&
-	    !volume_report_is_spoilt(homes_report(v, o->node_id), f->head.id,
-				     o->head.id, item->next_epoch))
-		return o->state != VOLUME_ARRIVING
-			       ? NULL
-			       : arena_printf(
-					 &v->arena,
-					 "%s to be free of containers on %s",
-					 word, node_name(n));
-	if (!str_empty(f->err))
+	if (is == ARRIVAL_AWAITED)
+		return arena_printf(&v->arena,
+				    "%s to be free of containers on %s", word,
+				    node_name(n));
+	if (is == ARRIVAL_DONE || !str_empty(f->err))
 		return NULL;
 	to = homes_edit(v, f);
 	to->err = arena_printf(
@@ -466,8 +471,25 @@ watch_nodes(struct plan *p, const struct fill *f)
 			homes_node(&p->homes, f->items.v[i].from.node_id);
 
 		if (n != NULL && n->status.state == NODE_DOWN)
-			plan_wake_at(p, n->down_since + SILENCE_NS);
+			plan_wake_at(p, n->down_since + JOB_SILENCE_NS);
 	}
+}
+
+static void
+note_damage(struct homes_view *v, const struct fill *f,
+	    const struct fill_item *item)
+{
+	const struct volume_work *w = work_of(v, f, item, VOLUME_FILL);
+	const struct point *p = homes_get(v, OBJECT_POINT, f->point_id);
+
+	if (p == NULL || w == NULL ||
+	    strstr(str_or(w->err, ""), SNAPSHOT_DAMAGED) == NULL)
+		return;
+	for (uint32_t i = 0; i < p->snapshots.count; i++)
+		if (str_eq(p->snapshots.v[i].id, item->from.id))
+			((struct point *)homes_edit(v, p))
+				->snapshots.v[i]
+				.is_damaged = true;
 }
 
 void
@@ -487,6 +509,8 @@ fill_step(struct controllers *m, struct plan *p)
 		const bool may_fail = f->phase < FILL_ARRIVING;
 		const char *why = may_fail ? fill_obstacle(&p->homes, f) : NULL;
 
+		for (uint32_t i = 0; why != NULL && i < f->items.count; i++)
+			note_damage(&p->homes, f, &f->items.v[i]);
 		if (why != NULL)
 			fill_fail(homes_edit(&p->homes, f), why);
 		else if (f->phase >= FILL_WAITING)
@@ -510,38 +534,35 @@ uses_up(const struct homes_view *v, const struct fill *f,
 	return p != NULL && p->origin == POINT_FOR_COPY && readers == 1;
 }
 
+static struct copy_name
+name_of_snapshot(const struct snapshot *s)
+{
+	const enum copy_role role = !str_empty(s->id)	 ? COPY_POINT
+				    : str_empty(s->path) ? COPY_FORMER
+							 : 0;
+
+	return (struct copy_name){ role, .id = str_or(s->id, s->volume_id),
+				   .epoch = s->epoch };
+}
+
 /* The verb is 0 if the item needs no order. */
 static struct volume_order
 order_for(struct homes_view *v, const struct fill *f,
 	  const struct fill_item *item)
 {
-	const struct snapshot *s = &item->from;
-	struct volume_order o = { .name = item->name,
-				  .id = item->volume_id,
-				  .epoch = item->next_epoch,
-				  .move = f->head.id };
+	const struct replacement r = replacement_of(f, item);
 
-	if (f->phase >= FILL_COPYING && f->phase <= FILL_COMMITTING) {
-		o.verb = VOLUME_FILL;
-		o.role = !str_empty(s->id)    ? COPY_POINT
-			 : str_empty(s->path) ? COPY_FORMER
-					      : 0;
-		o.was_id = str_or(s->id, s->volume_id);
-		o.was_epoch = s->epoch;
-		o.text = s->path;
-		o.last = uses_up(v, f, item);
-	} else if (f->phase == FILL_ARRIVING && !is_folder(item)) {
-		o = (struct volume_order){
-			VOLUME_RETIRE,	 item->name,	   COPY_INCOMING,
-			item->volume_id, item->next_epoch, .move = f->head.id
-		};
-	} else if (f->phase == FILL_ARRIVING && !item->is_swapped) {
-		o.verb = VOLUME_SWAP;
-		o.text = item->aside;
-	} else if (f->phase == FILL_CLEANING && is_folder(item)) {
-		o.verb = VOLUME_UNFILL;
-	}
-	return o;
+	if (f->phase >= FILL_COPYING && f->phase <= FILL_COMMITTING)
+		return order_fill(replace_name(r),
+				  name_of_snapshot(&item->from),
+				  item->from.path, uses_up(v, f, item));
+	if (f->phase == FILL_ARRIVING && !is_folder(item))
+		return replace_order(r, true).order;
+	if (f->phase == FILL_ARRIVING && !item->is_swapped)
+		return order_swap(replace_name(r), item->aside);
+	if (f->phase == FILL_CLEANING && is_folder(item))
+		return order_unfill(replace_name(r));
+	return (struct volume_order){ 0 };
 }
 
 void

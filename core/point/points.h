@@ -17,6 +17,7 @@
 
 #include "core/history/history.h"
 #include "core/manager/controllers_impl.h"
+#include "core/manager/homes/jobs.h"
 #include "core/model/point.h"
 
 extern const struct feature point_feature;
@@ -49,6 +50,9 @@ int data_check_room(struct homes_view *v, const char *node_id, uint64_t bytes,
 /* The same for a copy of each snapshot. */
 int data_check_copies(struct homes_view *v, const struct snapshots *all,
 		      struct err *e);
+/* The same for a restore of each from its backup. */
+int data_check_restores(struct homes_view *v, const struct snapshots *all,
+			struct err *e);
 /* Returns the name of the volume that a slot of s has at the path, or NULL. */
 const char *data_name_at(struct homes_view *v, const struct service *s,
 			 const struct snapshot_use *use, const char *node_id);
@@ -73,8 +77,6 @@ int take_begin(struct homes_view *v, uint64_t *rand_state, struct point *p,
 /* Does both for like->stack, unless it is busy. */
 int take_stack(struct homes_view *v, uint64_t *rand_state,
 	       const struct point *like, struct point **ret, struct err *e);
-/* Fails with -EBUSY while a point of the stack is taken, or its data filled. */
-int take_check_idle(const struct state *s, const char *stack, struct err *e);
 void take_fail(struct point *p, const char *why);
 void take_delete(struct homes_view *v, const struct point *p);
 void take_step(struct controllers *m, struct plan *p);
@@ -142,6 +144,8 @@ int point_find(struct homes_view *v, const char *stack, const char *name,
 /* Sets the reply for an error of this folder. */
 void point_refuse(struct control *c, int code, const struct err *e);
 void return_request(struct control *c);
+/* Refuses a change of a stack that its rollback would undo, or wait for. */
+void return_guard(struct control *c);
 int preview_complete(struct control *c, struct service_spec *spec,
 		     struct err *e);
 void preview_amend(struct control *c, struct stack_answer *said);

@@ -2,14 +2,17 @@
  * data. It checks all that it can, says what will be lost, and starts a fill.
  */
 #include <errno.h>
+#include <string.h>
 
 #include "core/api/stack/stack.h"
 #include "core/api/volume/volume.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/codec/strings.h"
+#include "core/manager/homes/dependents.h"
 #include "core/manager/homes/stay.h"
 #include "core/manager/update/revision.h"
+#include "core/model/status.h"
 #include "core/point/points.h"
 
 struct planning {
@@ -18,6 +21,7 @@ struct planning {
 	const struct point *p;
 	const struct point *later; /* that the default passes over, or NULL */
 	struct stack_data now;
+	struct strings spared; /* volumes of other stacks */
 	struct fill *f;
 	struct stack_answer answer; /* its texts are in c->a */
 };
@@ -186,22 +190,63 @@ check_namesakes(struct planning *w, const struct snapshot *s,
 	return 0;
 }
 
+static struct dependents
+strangers_of(struct planning *w, const struct volume_object *o)
+{
+	const struct dependents all = dependents_of(
+		&w->v, place_of_live(o), DEPENDS_SERVICE | DEPENDS_TASK);
+	struct dependents ret = { 0 };
+
+	for (uint32_t i = 0; i < all.count; i++)
+		if (!str_eq(all.v[i].stack, w->p->stack))
+			*array_push(&ret, w->c->a) = all.v[i];
+	return ret;
+}
+
+static bool
+is_named_after(const char *name, const char *stack)
+{
+	return stack != NULL && str_starts(name, stack) &&
+	       name[strlen(stack)] == '_';
+}
+
+/* A stack that only mounts another one's volume does not set it back. */
+static bool
+belongs_to_stranger(struct planning *w, const struct volume_object *o)
+{
+	const struct dependents all = strangers_of(w, o);
+	const size_t own =
+		is_named_after(o->name, w->p->stack) ? strlen(w->p->stack) : 0;
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		if (!is_named_after(o->name, all.v[i].stack) ||
+		    strlen(all.v[i].stack) <= own)
+			continue;
+		warn(w, arena_printf(w->c->a,
+				     "Volume %s is not set back: it belongs to "
+				     "stack %s, and %s uses it.",
+				     o->name, all.v[i].stack, all.v[i].name));
+		*array_push(&w->spared, w->c->a) = o->name;
+		return true;
+	}
+	return false;
+}
+
 static void
 warn_of_users(struct planning *w, const struct volume_object *o)
 {
-	for (uint32_t i = 0; i < o->claims.count; i++) {
-		const struct service *s =
-			claim_current(&w->v, o, &o->claims.v[i]);
+	const struct dependents all = strangers_of(w, o);
 
-		if (s != NULL && !str_eq(stack_of(&s->head), w->p->stack))
-			warn(w,
-			     arena_printf(
-				     w->c->a,
-				     "Service %s is not of this stack, but "
-				     "uses %s, too, and gets the older data.",
-				     s->spec.name,
-				     stay_word(o->name, w->c->a)));
-	}
+	for (uint32_t i = 0; i < all.count; i++)
+		warn(w,
+		     arena_printf(w->c->a,
+				  "%s %s is not of this stack, but uses %s, "
+				  "too, and gets the older data.",
+				  state_named(w->v.state, OBJECT_SERVICE,
+					      all.v[i].name) != NULL
+					  ? "Service"
+					  : "Container",
+				  all.v[i].name, stay_word(o->name, w->c->a)));
 }
 
 /* A folder may lie within another service's, or contain it. */
@@ -212,11 +257,33 @@ warn_of_strangers(struct planning *w, const struct snapshot *s,
 	const struct volumes all = homes_all(&w->v);
 
 	for (uint32_t i = 0; i < all.count; i++)
-		if (all.v[i] == o || (source_is_path(s->name) &&
-				      source_is_path(all.v[i]->name) &&
-				      str_eq(all.v[i]->node_id, s->node_id) &&
-				      source_overlaps(all.v[i]->name, s->name)))
+		if ((o != NULL && str_eq(all.v[i]->head.id, o->head.id)) ||
+		    (source_is_path(s->name) &&
+		     source_is_path(all.v[i]->name) &&
+		     str_eq(all.v[i]->node_id, s->node_id) &&
+		     source_overlaps(all.v[i]->name, s->name)))
 			warn_of_users(w, all.v[i]);
+}
+
+static void
+warn_of_protection(struct planning *w, const struct volume_object *o)
+{
+	const struct dependents all = dependents_of(
+		&w->v, place_of_live(o), DEPENDS_STANDBY | DEPENDS_BACKUP);
+
+	for (uint32_t i = 0; i < all.count; i++)
+		warn(w,
+		     all.v[i].kind == DEPENDS_BACKUP
+			     ? arena_printf(
+				       w->c->a,
+				       "The backup of %s that is under way is "
+				       "ended, unless it is quicker.",
+				       o->name)
+			     : arena_printf(
+				       w->c->a,
+				       "The standby of %s on %s begins anew.",
+				       o->name,
+				       control_host(&w->v, all.v[i].name)));
 }
 
 static int
@@ -226,6 +293,8 @@ add_snapshot(struct planning *w, const struct snapshot *s, struct err *e)
 	char when[TIME_TEXT_MAX], age[TIME_TEXT_MAX];
 	struct fill_item *item;
 
+	if (o != NULL && belongs_to_stranger(w, o))
+		return 0;
 	if (check_snapshot(w, s, e) < 0 || check_namesakes(w, s, o, e) < 0)
 		return -EBUSY;
 	item = fill_add(&w->v, w->f, s, s->name, o);
@@ -241,6 +310,8 @@ add_snapshot(struct planning *w, const struct snapshot *s, struct err *e)
 			  "the last %s.",
 			  stay_word(s->name, w->c->a), s->hostname, when, age));
 	warn_of_strangers(w, s, o);
+	if (o != NULL)
+		warn_of_protection(w, o);
 	return 0;
 }
 
@@ -250,7 +321,8 @@ warn_of_the_rest(struct planning *w)
 	struct strings rest = strings_copy(&w->p->uncovered, w->c->a);
 
 	for (uint32_t i = 0; i < w->now.snapshots.count; i++) {
-		bool is_filled = false;
+		bool is_filled =
+			strings_has(&w->spared, w->now.snapshots.v[i].name);
 
 		for (uint32_t k = 0; k < w->f->items.count; k++)
 			is_filled |= str_eq(w->f->items.v[k].volume_id,
@@ -317,7 +389,8 @@ plan_return(struct planning *w, struct err *e)
 {
 	struct control *c = w->c;
 	const char *why;
-	int r = take_check_idle(w->v.state, c->r->target, e);
+	int r = jobs_check(&w->v, jobs_on_stack(&w->v, c->r->target),
+			   JOB_ROLLBACK, e);
 
 	if (r == 0)
 		r = choose_point(w, e) ?: try_specs(w, e) ?: check_places(w, e);
@@ -344,20 +417,6 @@ plan_return(struct planning *w, struct err *e)
 	return r ?: data_check_copies(&w->v, &w->p->snapshots, e);
 }
 
-/* The stack would be down until that task has let go of its volumes. */
-static int
-check_one_offs(const struct control *c, struct err *e)
-{
-	const struct task *t = control_one_off_of(c->env->state, c->r->target);
-
-	if (t == NULL)
-		return 0;
-	return err_set(e, -EBUSY,
-		       "the one-off task %s still runs: wait for its end, or "
-		       "end it with \"swarm stop %s\"",
-		       t->name, t->name);
-}
-
 void
 return_request(struct control *c)
 {
@@ -370,7 +429,7 @@ return_request(struct control *c)
 	if (!stack_check_message(c))
 		return;
 	control_view(c->env, &w.v);
-	r = check_one_offs(c, &e) ?: plan_return(&w, &e);
+	r = plan_return(&w, &e);
 	if (r == 0) {
 		w.answer.point = point_name(w.p, c->a);
 		w.answer.fill = dry_run ? NULL : w.f->head.id;
@@ -384,4 +443,48 @@ return_request(struct control *c)
 		control_reply_text(c, buf_cstr(&text));
 	else
 		control_propose(c, 200, buf_cstr(&text));
+}
+
+/* Returns the stack in which the change deploys or runs something, or NULL. */
+static const char *
+stack_at_work(const struct control *c, size_t at, enum job_kind *ret_kind)
+{
+	const enum op op = c->r->op;
+	const struct object *o = c->ret->tx.ops[at].object;
+	const struct task *t = c->ret->tx.ops[at].object;
+
+	*ret_kind =
+		o != NULL && o->type == OBJECT_TASK ? JOB_ONE_OFF : JOB_DEPLOY;
+	if (*ret_kind == JOB_ONE_OFF)
+		return o->made == 0 && task_is_one_off(t)
+			       ? kvs_get(&t->service_labels, STACK_LABEL)
+			       : NULL;
+	return o != NULL && o->type == OBJECT_SERVICE &&
+			       (op == OP_STACK_DEPLOY ||
+				op == OP_STACK_ROLLBACK ||
+				op == OP_SERVICE_CREATE ||
+				op == OP_SERVICE_UPDATE)
+		       ? stack_of(o)
+		       : NULL;
+}
+
+void
+return_guard(struct control *c)
+{
+	struct homes_view v;
+	struct err e;
+	int r = 0;
+
+	if (state_count(c->env->state, OBJECT_FILL) == 0)
+		return;
+	control_view(c->env, &v);
+	for (size_t i = 0; i < c->ret->tx.count && r == 0; i++) {
+		enum job_kind kind;
+		const char *stack = stack_at_work(c, i, &kind);
+
+		r = jobs_check(&v, jobs_on_stack(&v, stack), kind, &e);
+	}
+	homes_view_end(&v, NULL);
+	if (r < 0)
+		point_refuse(c, r, &e);
 }

@@ -7,14 +7,13 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/manager/homes/identity.h"
+#include "core/manager/homes/snapshot.h"
 #include "core/manager/homes/stay.h"
 #include "core/manager/update/revision.h"
 #include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 #include "core/point/points.h"
-#include "core/protocol/volume/protection.h"
 
-#define SILENCE_NS (30 * NS_PER_S)	/* a daemon's restart ends no point */
 #define FAILED_KEPT_NS (600 * NS_PER_S) /* of a point that is made by hand */
 
 /* ---- the start ----------------------------------------------------------- */
@@ -39,28 +38,6 @@ take_list(const struct state *s, const char *stack, struct arena *a)
 	if (ret.count > 1)
 		qsort(ret.v, ret.count, sizeof(const void *), by_age);
 	return ret;
-}
-
-int
-take_check_idle(const struct state *s, const char *stack, struct err *e)
-{
-	owned(arena_fini) struct arena a = { 0 };
-
-	state_each (struct point, p, s, OBJECT_POINT)
-		if (p->phase == POINT_TAKING && str_eq(p->stack, stack) &&
-		    p->origin != POINT_FOR_COPY)
-			return err_set(
-				e, -EBUSY,
-				"restore point %s of stack %s is being "
-				"taken: wait, or end that by \"swarm stack "
-				"point rm\"",
-				point_name(p, &a), stack);
-	if (fill_of(s, stack) != NULL)
-		return err_set(e, -EBUSY,
-			       "stack %s is getting the data of a restore "
-			       "point: wait until that has ended",
-			       stack);
-	return 0;
 }
 
 /* A stack that is older than its history gets the entry 1 with its next change.
@@ -103,10 +80,10 @@ obstacle(struct homes_view *v, const struct snapshot *s)
 {
 	const struct volume_object *o =
 		homes_get(v, OBJECT_VOLUME, s->volume_id);
-	const struct volume_move *m = homes_move_of(v, s->volume_id);
 
 	if (o == NULL || o->epoch != s->epoch ||
-	    (m != NULL && m->phase != MOVE_COPYING))
+	    jobs_conflict(jobs_on_volume(v, s->volume_id), JOB_SNAPSHOT, NULL)
+		    .is_refused)
 		return "is being moved or replaced: try again afterwards";
 	if (homes_node(v, s->node_id) == NULL || homes_is_missing(v, o) ||
 	    homes_is_on_failed_disk(v, o) || identity_is_wrong(v, o))
@@ -170,7 +147,7 @@ take_stack(struct homes_view *v, uint64_t *rand_state, const struct point *like,
 	int r = upgrade_check(v->state, OBJECT_POINT, e);
 
 	if (r == 0 && like->origin != POINT_FOR_COPY)
-		r = take_check_idle(v->state, like->stack, e);
+		r = jobs_check(v, jobs_on_stack(v, like->stack), JOB_POINT, e);
 	if (r == 0 &&
 	    take_list(v->state, like->stack, &v->arena).count >= POINTS_MAX)
 		r = err_set(
@@ -218,27 +195,30 @@ take_delete(struct homes_view *v, const struct point *p)
 	}
 }
 
+static struct snapshot_wish
+wish_of(const struct point *p, const struct snapshot *s)
+{
+	return (struct snapshot_wish){ p->head.id, s->node_id, s->volume_id,
+				       s->name,	   s->epoch,   s->id };
+}
+
 static const char *
 failure_of(struct plan *plan, const struct point *p, const struct snapshot *s)
 {
 	struct homes_view *v = &plan->homes;
 	const struct node_object *n = homes_node(v, s->node_id);
-	const struct volume_report *r = homes_report(v, s->node_id);
-	const struct volume_work *w =
-		r != NULL ? volume_report_work(r, p->head.id, s->id) : NULL;
+	const char *failure = snapshot_failure(v, wish_of(p, s));
 	const char *word = stay_word(s->name, &v->arena), *why = obstacle(v, s);
 
 	if (why != NULL)
 		return arena_printf(&v->arena, "%s %s", word, why);
-	if (w != NULL && !str_empty(w->err))
+	if (failure != NULL)
 		return arena_printf(&v->arena, "cannot copy %s on %s: %s", word,
-				    s->hostname, w->err);
-	if (n->status.state != NODE_DOWN)
-		return NULL;
-	if (llabs(v->now.wall_ns - n->down_since) >= SILENCE_NS)
+				    s->hostname, failure);
+	if (n->status.state == NODE_DOWN &&
+	    plan_has_lasted(plan, n->down_since, JOB_SILENCE_NS))
 		return arena_printf(&v->arena, "%s went down, with %s",
 				    s->hostname, word);
-	plan_wake_at(plan, n->down_since + SILENCE_NS);
 	return NULL;
 }
 
@@ -256,7 +236,8 @@ advance(struct plan *plan, const struct point *p)
 			take_fail(homes_edit(v, p), why);
 			return;
 		}
-		is_whole &= data_fact(v, &p->snapshots.v[i]) != NULL;
+		is_whole &=
+			snapshot_is_taken(v, wish_of(p, &p->snapshots.v[i]));
 	}
 	if (!is_whole)
 		return;
@@ -380,55 +361,25 @@ take_step(struct controllers *m, struct plan *p)
 
 /* ---- orders and holds ---------------------------------------------------- */
 
-static void
-order_drops(struct homes_view *v, const char *node_id,
-	    struct addressed_orders *to)
+/* One that no point has is adopted, if it is complete. */
+static bool
+is_needed(struct homes_view *v, const char *node_id,
+	  const struct volume_fact *f)
 {
-	const struct volume_report *r = homes_report(v, node_id);
+	const struct point *p = owner_of(v->state, f).p;
 
-	for (uint32_t i = 0; r != NULL && i < r->facts.count; i++) {
-		const struct volume_fact *f = &r->facts.v[i];
-		const struct point *p =
-			f->role == COPY_POINT ? owner_of(v->state, f).p : NULL;
-
-		if (f->role == COPY_POINT &&
-		    (p != NULL ? p->phase >= POINT_FAILED : !f->complete))
-			*array_push(&to->all, &v->arena) =
-				(struct addressed_order){
-					node_id,
-					{ VOLUME_DROP, f->name, f->role, f->id,
-					  f->epoch, .move = f->move }
-				};
-	}
-}
-
-static void
-order_snapshot(struct homes_view *v, const struct point *p,
-	       const struct snapshot *s, struct addressed_orders *to)
-{
-	const struct volume_object *o =
-		homes_get(v, OBJECT_VOLUME, s->volume_id);
-
-	if (o != NULL)
-		*array_push(&to->all, &v->arena) = (struct addressed_order){
-			s->node_id,
-			{ VOLUME_STILL, s->name, COPY_POINT, s->volume_id,
-			  s->epoch, s->id, 1, p->head.id,
-			  .pause_ms = (uint64_t)(protection_of(&o->labels)
-							 .max_pause_ns /
-						 NS_PER_MS) }
-		};
+	(void)node_id;
+	return p != NULL ? p->phase < POINT_FAILED : f->complete;
 }
 
 void
 take_orders(struct homes_view *v, struct addressed_orders *to)
 {
-	for (size_t i = 0; i < v->m->nodes.count; i++)
-		order_drops(v, v->m->nodes.v[i]->id, to);
+	snapshot_drop_all_but(v, COPY_POINT, is_needed, to);
 	state_each (struct point, p, v->state, OBJECT_POINT)
 		for (uint32_t i = 0;
 		     p->phase == POINT_TAKING && i < p->snapshots.count; i++)
-			order_snapshot(v, p, &p->snapshots.v[i], to);
+			snapshot_order(v, wish_of(p, &p->snapshots.v[i]), to);
 }
 
 static bool

@@ -1,8 +1,11 @@
 /* stack.c - see stack.h. */
 #include "core/protocol/stack.h"
 
+#include <errno.h>
+
 #include "core/base/str.h"
 #include "core/codec/fields.h"
+#include "core/protocol/request.h"
 
 /* clang-format off */
 #define THIS struct stack_service
@@ -71,4 +74,16 @@ stack_service_in(const struct stack *s, const char *name)
 			if (str_eq(s->services.v[i].spec.name, names[k]))
 				return &s->services.v[i];
 	return NULL;
+}
+
+int
+stack_check_size(const struct stack *s, size_t json_len, struct err *e)
+{
+	if (json_len <= REQUEST_BODY_MAX)
+		return 0;
+	return err_set(e, -EFBIG,
+		       "stack %.80s has %zu bytes with its %u services, and %d "
+		       "can be sent at once: split the stack, or move large "
+		       "configs to a volume",
+		       s->name, json_len, s->services.count, REQUEST_BODY_MAX);
 }

@@ -93,4 +93,7 @@ struct stack_refusal {
 
 extern const struct type stack_type, stack_answer_type, stack_refusal_type;
 
+/* Fails with -EFBIG if the stack's JSON is too long for a request. */
+int stack_check_size(const struct stack *s, size_t json_len, struct err *e);
+
 #endif

@@ -199,6 +199,12 @@ struct source {
 	struct arena *a;
 };
 
+bool
+proxy_takes_nameless(const struct proxy_table *t)
+{
+	return t->settings->trusted.count > 0;
+}
+
 static void
 put_config(const struct source *s, struct buf *out)
 {
@@ -215,12 +221,13 @@ put_config(const struct source *s, struct buf *out)
 		   "\tsetenv SWARM_RAW_URLS %d\n"
 		   "\tsetenv SWARM_LOG_ALL %d\n"
 		   "\tsetenv SWARM_METRICS %d\n"
-		   "\tsetenv SWARM_TLS 'ssl strict-sni alpn h2,http/1.1 "
+		   "\tsetenv SWARM_TLS 'ssl %salpn h2,http/1.1 "
 		   "crt-list %s tls-ticket-keys %s'\n%s",
 		   s->h->mark, !s->h->is_former, s->h->has_ipv6,
 		   s->t->has_passthrough, set->expects_proxy_protocol,
 		   set->trusted.count > 0, set->takes_raw_urls, set->logs_all,
 		   s->h->is_former ? 0 : (uint16_t)set->metrics_port,
+		   proxy_takes_nameless(s->t) ? "" : "strict-sni ",
 		   PROXY_DIR "/" PROXY_CERTS, PROXY_DIR "/" PROXY_TICKETS,
 		   proxy_cfg_text);
 	for (uint32_t i = 0; i < s->t->users.count; i++)
@@ -251,9 +258,13 @@ is_listed(const struct proxy_cert *c, const struct proxy_host *h)
 	return h->only_loaded ? c->is_loaded : c->refusal == NULL;
 }
 
+/* The first one is HAProxy's default, which it cannot delete while it runs. */
 static void
 put_certs(const struct source *s, struct buf *out)
 {
+	if (proxy_takes_nameless(s->t))
+		buf_puts(out, PROXY_DIR "/" PROXY_NAMELESS " " PROXY_CHECK_HOST
+					"\n");
 	for (uint32_t i = 0; i < s->t->certs.count; i++)
 		if (is_listed(s->t->certs.v[i], s->h))
 			buf_printf(out, PROXY_DIR "/%s %s\n",

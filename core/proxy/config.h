@@ -14,6 +14,7 @@
 #define PROXY_SPARES 128 /* without guards, and as many with them */
 #define PROXY_MAP "routes.map"
 #define PROXY_PEERS "peers.map"
+#define PROXY_NAMELESS "nameless.pem"
 #define PROXY_CERTS "certs.list"
 #define PROXY_TICKETS "tickets"
 
@@ -54,5 +55,9 @@ void proxy_change(struct proxy_table *t, const struct proxy_table *from,
 		  struct arena *a, struct proxy_change *ret);
 /* Returns whether this is an answer to such a command that had its effect. */
 bool proxy_is_done(const char *answer);
+
+/* Many load balancers send no name by SNI, and check no certificate. Returns
+ * whether they get PROXY_NAMELESS, which the caller then has to write. */
+bool proxy_takes_nameless(const struct proxy_table *t);
 
 #endif

@@ -610,5 +610,6 @@ const struct finder proxy_problems[] = {
 	{ 250, "route-broken", OBJECT_SERVICE, find_route_broken },
 	{ 252, "task-unreachable", OBJECT_SERVICE, find_task_unreachable },
 	{ 254, "route-failing", OBJECT_SERVICE, find_route_failing },
+	{ 256, "proxy-crashed", OBJECT_NODE, find_proxy_crashed },
 	{ 0 },
 };

@@ -130,7 +130,8 @@ replace_ended(struct plan *p, const struct node_object *n, const struct task *t)
 		plan_wake_at(p, at);
 		return;
 	}
-	plan_delete(p, plan_track(p, t));
+	if (!has_served || !proxy_keep_crashed(p, t))
+		plan_delete(p, plan_track(p, t));
 	if (changes)
 		start(p, n->head.id, proxy_image_of(state_cluster(s)),
 		      system_wanted_pin(s, SYSTEM_IMAGE_PROXY, &p->arena));
@@ -285,6 +286,8 @@ proxies_step(struct controllers *m, struct plan *p)
 	} else if (c->proxy == NULL ||
 		   !model_equal(&proxy_shared_type, c->proxy, &shared)) {
 		to = edits_change(&p->edits, c);
+		if (c->proxy == NULL) /* see proxy_image_of() */
+			(void)system_image_edit(to, SYSTEM_IMAGE_PROXY);
 		to->proxy = arena_alloc(object_arena(to), sizeof(shared));
 		model_copy(&proxy_shared_type, &shared, object_arena(to),
 			   to->proxy);

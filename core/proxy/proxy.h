@@ -7,6 +7,7 @@
 #define CORE_PROXY_PROXY_H
 
 #include "core/api/feature_node.h"
+#include "core/api/problems/finders.h"
 #include "core/manager/system/system.h"
 #include "core/model/proxy/proxy.h"
 #include "core/state/state.h"
@@ -38,7 +39,7 @@ bool proxy_trial_step(struct plan *p, const char *node_id);
 /* Returns the node's task of this kind that tries the image, or NULL. */
 const struct task *proxy_trial_on(const struct state *s, const char *node_id,
 				  const char *feature);
-void proxy_trials_sweep(struct plan *p); /* also successors and former ones */
+void proxy_trials_sweep(struct plan *p); /* and all other side tasks */
 
 /* Returns whether n's release lets a successor take the proxy's sockets. */
 bool proxy_hands_over(const struct state *s, const struct node_object *n);
@@ -47,6 +48,19 @@ bool proxy_former_stays(struct plan *p, const struct task *t);
 /* Replaces t, which serves. Begins only unless *replacing, which it sets. */
 void proxy_successor_step(struct plan *p, const struct task *t,
 			  bool *replacing);
+
+/* Gives t another feature, and returns its draft. */
+struct task *proxy_make_into(struct plan *p, const struct task *t,
+			     const char *feature);
+
+/* ---- crash.c ------------------------------------------------------------- */
+
+/* t has served and ended. Returns whether it has crashed, and is kept for that.
+ */
+bool proxy_keep_crashed(struct plan *p, const struct task *t);
+/* Returns whether the crashed proxy t is still kept; wakes at the end. */
+bool proxy_crashed_stays(struct plan *p, const struct task *t);
+find_fn find_proxy_crashed;
 
 /* ---- readiness.c --------------------------------------------------------- */
 

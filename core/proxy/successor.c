@@ -56,8 +56,8 @@ start(struct plan *p, const char *node_id)
 	(void)system_start(p, &next);
 }
 
-static struct task *
-make_into(struct plan *p, const struct task *t, const char *feature)
+struct task *
+proxy_make_into(struct plan *p, const struct task *t, const char *feature)
 {
 	struct task *to = plan_edit(p, plan_track(p, t));
 
@@ -73,11 +73,12 @@ static void
 promote(struct plan *p, const struct task *old, const struct task *next)
 {
 	const struct system_task plain = proxy_describe("", "", &p->arena);
-	struct task *to = make_into(p, next, PROXY_FEATURE);
+	struct task *to = proxy_make_into(p, next, PROXY_FEATURE);
 
 	to->spec.container->command =
 		strings_copy(&plain.container.command, object_arena(to));
-	make_into(p, old, PROXY_FORMER)->status.applied_at = p->now.wall_ns;
+	proxy_make_into(p, old, PROXY_FORMER)->status.applied_at =
+		p->now.wall_ns;
 	system_pass(p, SYSTEM_IMAGE_PROXY);
 	system_confirm(p, SYSTEM_IMAGE_PROXY, next,
 		       next->status.proxy->version);

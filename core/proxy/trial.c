@@ -87,5 +87,8 @@ proxy_trials_sweep(struct plan *p)
 		if (str_eq(t->system, PROXY_FORMER) &&
 		    !proxy_former_stays(p, t))
 			plan_desire(p, plan_track(p, t), TASK_REMOVE);
+		if (str_eq(t->system, PROXY_CRASHED) &&
+		    !proxy_crashed_stays(p, t))
+			plan_desire(p, plan_track(p, t), TASK_REMOVE);
 	}
 }

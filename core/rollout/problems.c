@@ -1,7 +1,11 @@
-/* problems.c - an upgrade or a reboot that a host has stopped. */
+/* problems.c - an upgrade or a reboot that a host has stopped, and the changes
+ * of an upgrade that no user has accepted. */
 #include "core/api/problems/finders.h"
 #include "core/base/str.h"
-#include "core/model/rollout.h"
+#include "core/manager/controllers_impl.h"
+#include "core/model/backup_job.h"
+#include "core/rollout/advance.h"
+#include "core/rollout/changes.h"
 #include "core/rollout/rollouts.h"
 
 static bool
@@ -25,7 +29,70 @@ find_rollout_stopped(const struct search *s, const void *object,
 	return !str_empty(r->failure);
 }
 
+/* Returns NULL if no change that is not accepted acts silently. */
+static const char *
+silent_changes(const struct state *s, struct arena *a)
+{
+	const struct cluster *c = state_cluster(s);
+	const struct holdings h = {
+		&c->spec.labels,
+		c->backup_target != NULL ? c->backup_target->repository : NULL,
+		state_all(s, OBJECT_NODE),
+		state_all(s, OBJECT_SERVICE),
+		state_all(s, OBJECT_VOLUME),
+		state_all(s, OBJECT_CERT),
+		state_all(s, OBJECT_RECEIVER),
+		state_all(s, OBJECT_REGISTRY),
+	};
+	const struct changed_list all =
+		changes_since(changes_unaccepted(h.nodes), &h, a);
+	const char *text = NULL;
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		struct name_list names = { 0 };
+
+		if (!all.v[i].is_silent)
+			continue;
+		for (uint32_t k = 0; k < all.v[i].objects.count; k++)
+			name_list_add(&names, a, all.v[i].objects.v[k]);
+		text = arena_printf(a, "%s%s %s (%s)",
+				    str_or(text, "since the upgrade,"),
+				    text != NULL ? ";" : "", all.v[i].what,
+				    name_list_text(&names, a));
+	}
+	return text;
+}
+
+static bool
+find_changed(const struct search *s, const void *object, struct problem *ret)
+{
+	(void)object;
+	ret->cause = silent_changes(s->env->state, s->a);
+	ret->remedy = "see all changes with their remedies, and accept them: "
+		      "swarm upgrade finish";
+	return ret->cause != NULL;
+}
+
+/* Otherwise a route that is added much later would count as changed. An open
+ * upgrade keeps the notes, so that its finish asks. */
+bool
+rollout_drop_notes(struct plan *p, const struct state *s)
+{
+	const struct rollout *r = rollout_of(s, ROLLOUT_UPGRADE);
+	const enum swarm_release from =
+		changes_unaccepted(state_all(s, OBJECT_NODE));
+
+	if (changes_exist(from) && ((r != NULL && !r->is_finished) ||
+				    silent_changes(s, &p->arena) != NULL))
+		return false;
+	state_each (struct node_object, n, s, OBJECT_NODE)
+		if (!str_empty(n->upgraded_from))
+			plan_node_edit(p, n)->upgraded_from = NULL;
+	return true;
+}
+
 const struct finder rollout_problems[] = {
 	{ 440, "rollout-stopped", OBJECT_ROLLOUT, find_rollout_stopped },
+	{ 445, "changed-by-upgrade", OBJECT_CLUSTER, find_changed },
 	{ 0 },
 };

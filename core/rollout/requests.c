@@ -247,12 +247,40 @@ control_rollout_back(struct control *c)
 		begin(c, ROLLOUT_UPGRADE, &r->spec)->goes_back = true;
 }
 
+/* Returns false if there is nothing to accept. */
+static bool
+accept_changes(struct control *c)
+{
+	const size_t before = c->ret->tx.count;
+
+	if (!str_eq(c->r->target, "upgrade") ||
+	    !request_query_bool(c->r, "accept-changes"))
+		return false;
+	state_each (struct node_object, n, c->env->state, OBJECT_NODE) {
+		struct node_object *to;
+
+		if (str_empty(n->upgraded_from))
+			continue;
+		to = object_clone(n);
+		to->upgraded_from = NULL;
+		tx_put(&c->ret->tx, to, n->head.version.index);
+	}
+	return c->ret->tx.count > before;
+}
+
+/* An upgrade by hand has no object. */
 static void
 control_rollout_finish(struct control *c)
 {
-	const struct rollout *old = find(c, c->r->target);
+	const struct rollout *old;
 	struct rollout *r;
 
+	if (rollout_of(c->env->state, ROLLOUT_UPGRADE) == NULL &&
+	    accept_changes(c)) {
+		control_propose(c, 200, "");
+		return;
+	}
+	old = find(c, c->r->target);
 	if (old == NULL)
 		return;
 	if (old->state == ROLLOUT_RUNNING &&
@@ -263,6 +291,7 @@ control_rollout_finish(struct control *c)
 			      c->r->target);
 		return;
 	}
+	(void)accept_changes(c); /* there may be none */
 	r = object_clone(old);
 	r->is_finished = true;
 	r->failure = NULL;

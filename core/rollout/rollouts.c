@@ -1,6 +1,8 @@
 /* rollouts.c - see rollouts.h. */
 #include "core/rollout/rollouts.h"
 
+#include "core/base/str.h"
+#include "core/manager/controllers_impl.h"
 #include "core/manager/references.h"
 #include "core/rollout/advance.h"
 #include "core/rollout/upkeep.h"
@@ -17,6 +19,7 @@ struct rollouts {
 	uint64_t look_ms;
 	bool is_writing;
 	uint64_t withheld_at; /* the version of a rollout that had to pause */
+	bool has_notes;	      /* see rollout_drop_notes() */
 };
 
 /* Returns NULL unless this node leads. */
@@ -156,6 +159,25 @@ deadline(const struct feature_node *n)
 }
 
 static void
+look_at_notes(struct controllers *m, struct plan *p)
+{
+	struct rollouts *all = feature_state(m, &rollout_feature);
+
+	all->has_notes = !rollout_drop_notes(p, m->state);
+}
+
+static bool
+concerns_notes(struct controllers *m, const struct change *c)
+{
+	const struct rollouts *all = feature_state(m, &rollout_feature);
+	const struct node_object *n = c->after;
+
+	if (c->type == OBJECT_NODE)
+		return n != NULL && !str_empty(n->upgraded_from);
+	return all->has_notes && c->type != OBJECT_TASK;
+}
+
+static void
 of_rollout(struct reference_list *l, const void *object)
 {
 	const struct rollout *r = object;
@@ -191,6 +213,8 @@ const struct feature rollout_feature = {
 	.handlers = rollout_handlers,
 	.problems = rollout_problems,
 	.size = sizeof(struct rollouts),
+	.changed = concerns_notes,
+	.step = look_at_notes,
 	.part = &part,
 	.since = RELEASE_0_3,
 	.orders = &upkeep_orders_type,

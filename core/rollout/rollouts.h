@@ -1,7 +1,7 @@
 /*
  * rollouts.h - the leader's part in upgrades and reboots: it collects the
  * nodes' reports, and proposes what core/rollout/advance.h decides.
- * It is no step of the controllers, because it needs the state of Raft, and
+ * That is no step of the controllers, because it needs the state of Raft, and
  * must go on while managers have earlier releases.
  */
 #ifndef CORE_ROLLOUT_ROLLOUTS_H
@@ -12,5 +12,9 @@
 extern const struct feature rollout_feature;
 extern const struct control_handler rollout_handlers[];
 extern const struct finder rollout_problems[];
+
+/* Forgets the versions that managers had before an upgrade (changes.h), unless
+ * a user has yet to accept its changes. Returns false then. */
+bool rollout_drop_notes(struct plan *p, const struct state *s);
 
 #endif

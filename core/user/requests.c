@@ -157,7 +157,7 @@ check_stacks(struct user_spec *s, struct arena *a, struct strings *ret,
 			return -EINVAL;
 	}
 	for (uint32_t i = 0; i < ret->count; i++)
-		if (validate_name(ret->v[i], e) < 0)
+		if (validate_stack_name(ret->v[i], e) < 0)
 			return err_wrap(e, -EINVAL, "stack \"%.80s\"",
 					ret->v[i]);
 	return 0;

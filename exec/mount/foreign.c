@@ -113,6 +113,25 @@ list_volumes(const char *path, struct arena *a, struct volume_report *ret)
 		closedir(dir);
 }
 
+/* With userns-remap, Docker uses a folder UID.GID in its root. */
+static void
+add_root(const char *root, struct arena *a, struct strings *ret)
+{
+	const char *path = arena_printf(a, "%s/volumes", root);
+	DIR *dir = fs_open_dir(AT_FDCWD, root);
+	const struct dirent *d;
+
+	if (fs_exists(path))
+		strings_add(ret, a, path);
+	while (dir != NULL && (d = readdir(dir)) != NULL) {
+		path = arena_printf(a, "%s/%s/volumes", root, d->d_name);
+		if (strspn(d->d_name, "0123456789") > 0 && fs_exists(path))
+			strings_add(ret, a, path);
+	}
+	if (dir != NULL)
+		closedir(dir);
+}
+
 /* Returns the directories of volumes that exist. */
 static struct strings
 find_dockers(struct arena *a)
@@ -125,11 +144,9 @@ find_dockers(struct arena *a)
 				? flagged_root(a)
 				: configured_root(dockers[i].config,
 						  dockers[i].root, a);
-		const char *path =
-			arena_printf(a, "%s/volumes", str_or(root, ""));
 
-		if (root != NULL && fs_exists(path))
-			strings_add(&all, a, path);
+		if (root != NULL)
+			add_root(root, a, &all);
 	}
 	return all;
 }

@@ -212,7 +212,7 @@ remove_volume(const struct volumes_host *h, const struct request *r,
 	if (users != NULL)
 		return image_reply_error(
 			body, -EBUSY,
-			arena_printf(a, "remove %s: volume is in use - [%s]",
+			arena_printf(a, "remove %s: " VOLUME_IN_USE "%s]",
 				     v.name, users));
 	code = take_out(h, &v, a, &w, &e);
 	if (code < 0)

@@ -16,11 +16,13 @@
 #include "core/model/disk_space.h"
 #include "core/protocol/volume/protection.h"
 #include "core/protocol/volume/tracking.h"
+#include "core/protocol/volume/verbs.h"
 #include "exec/copier/mirror/mirror.h"
 #include "exec/copier/mirror/watch.h"
 #include "exec/host/host.h"
 #include "exec/mount/folders.h"
 #include "exec/mount/lineage_file.h"
+#include "exec/mount/manifest.h"
 #include "exec/mount/volumes_copies.h"
 #include "exec/mount/volumes_dir.h"
 #include "exec/mount/volumes_remove.h"
@@ -259,33 +261,12 @@ static int (*const verbs[VOLUME_UNSEAL + 1])(struct change *c,
 
 /* ---- orders -------------------------------------------------------------- */
 
-static bool
-is_id_or_empty(const char *id)
-{
-	return str_empty(id) || id_valid(id);
-}
-
-/* Its texts become parts of paths. */
 static int
 check_order(const struct volume_order *o, struct err *e)
 {
-	bool names = (o->role == COPY_LIVE && o->verb != VOLUME_STILL) ||
-		     o->verb == VOLUME_REVIVE;
-	bool marks = o->verb == VOLUME_MAKE || o->verb == VOLUME_MARK ||
-		     o->verb == VOLUME_REVIVE || o->verb == VOLUME_RECEIVE ||
-		     o->verb >= VOLUME_STANDBY;
-
-	if (o->verb < VOLUME_MAKE ||
-	    (o->role < COPY_LIVE && o->verb < VOLUME_STANDBY) ||
-	    (names && !volume_name_valid(str_or(o->name, ""))) ||
-	    !is_id_or_empty(o->id) || !is_id_or_empty(o->was_id) ||
-	    !is_id_or_empty(o->move) || !is_id_or_empty(o->peer) ||
-	    (marks && (str_empty(o->id) || o->epoch == 0)) ||
-	    ((o->verb == VOLUME_SEAL || o->verb == VOLUME_RECEIVE ||
-	      o->verb == VOLUME_FILL) &&
-	     str_empty(o->move)))
-		return err_set(e, -EINVAL, "the leader's order is invalid");
-	return 0;
+	return order_is_valid(o)
+		       ? 0
+		       : err_set(e, -EINVAL, "the leader's order is invalid");
 }
 
 static void
@@ -479,7 +460,7 @@ begin_with_former(struct change *c, const char *to, struct err *e)
 	c->copy = (struct volume_fact){ COPY_FORMER, .id = c->o->id,
 					.epoch = c->o->was_epoch };
 	c->path = copies_path(c->dir, &c->copy, &c->arena);
-	if (c->o->verb < VOLUME_STILL)
+	if (c->o->verb == VOLUME_RECEIVE || c->o->verb == VOLUME_STANDBY)
 		c->fd = open(c->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (c->fd < 0)
 		return volume_dir_make_data(to, e);
@@ -546,6 +527,7 @@ use_up(struct change *c, struct err *e)
 		return failed(e, "open", c->path);
 	r = remove_past(c, e)
 		    ?: remove_marks(c->fd, c->path, LINEAGE_FILE, NULL, e);
+	r = r ?: remove_marks(c->fd, c->path, MANIFEST_FILE, NULL, e);
 	return r ?: remove_marks(c->fd, c->path, VOLUME_DESCRIPTION, NULL, e);
 }
 
@@ -582,7 +564,7 @@ static int
 check_unsealed(struct change *c, struct err *e)
 {
 	c->path = copies_path(c->dir, &c->copy, &c->arena);
-	if (c->copy.role >= COPY_STILL)
+	if (role_of(c->copy.role)->is_snapshot)
 		return unseal(c, e);
 	if (copies_read(c->dir, strrchr(c->path, '/') + 1, &c->arena,
 			&c->copy) &&

@@ -10,6 +10,7 @@
 #include "core/base/id.h"
 #include "core/base/str.h"
 #include "core/protocol/volume/protection.h"
+#include "core/protocol/volume/verbs.h"
 #include "exec/copier/mirror/mirror.h"
 #include "exec/mount/folders.h"
 #include "exec/mount/lineage_file.h"
@@ -31,7 +32,7 @@ copies_path(const char *dir, const struct volume_fact *f, struct arena *a)
 
 	if (f->role == COPY_LIVE)
 		return arena_printf(a, "%s/%s", dir, f->name);
-	if (f->role >= COPY_STANDBY)
+	if (role_of(f->role)->is_mirror)
 		return arena_printf(a, "%s/%s%s", dir, prefixes[f->role],
 				    f->id);
 	return arena_printf(a, "%s/%s%s.%llu%s%s", dir, prefixes[f->role],
@@ -140,11 +141,11 @@ read_state(const char *path, struct volume_fact *to)
 static bool
 read_name(const char *entry, struct arena *a, struct volume_fact *to)
 {
-	for (int role = COPY_INCOMING; role <= COPY_POINT; role++) {
+	for (int role = COPY_INCOMING; role < COPY_ROLES; role++) {
 		if (!str_starts(entry, prefixes[role]))
 			continue;
 		to->role = role;
-		if (role >= COPY_STANDBY) {
+		if (role_of(role)->is_mirror) {
 			to->id =
 				arena_strdup(a, entry + strlen(prefixes[role]));
 			to->epoch = 1; /* until it has a state */
@@ -231,9 +232,9 @@ copies_read(const char *dir, const char *entry, struct arena *a,
 	if (ret->role == COPY_INCOMING)
 		ret->complete = fs_exists(
 			arena_printf(&own, "%s/" COPY_COMPLETE, path));
-	if (ret->role == COPY_LIVE || ret->role >= COPY_STANDBY)
+	if (ret->role == COPY_LIVE || role_of(ret->role)->is_mirror)
 		read_marks(path, a, ret);
-	if (ret->role >= COPY_FORMER)
+	if (role_of(ret->role)->has_state)
 		read_state(path, ret);
 	ret->lineage = lineage_file_read(AT_FDCWD, path, a);
 	if (ret->role != COPY_LIVE)

@@ -160,6 +160,25 @@ runtime_cause(const char *message)
 	return *at != '\0' ? at : message;
 }
 
+/* Clients choose the status 126 or 127 by runc's words, so translate crun's. */
+static const char *
+in_words_of_runc(const char *cause, struct arena *a)
+{
+	const char *name = strchr(cause, '`');
+
+	if (str_starts(cause, "executable file `") &&
+	    strstr(cause, "` not found") != NULL)
+		return arena_printf(
+			a, "exec: \"%.*s\": executable file not found in $PATH",
+			(int)strcspn(name + 1, "`"), name + 1);
+	if ((str_starts(cause, "open executable: ") ||
+	     str_starts(cause, "the path `")) &&
+	    (str_ends(cause, ": Permission denied") ||
+	     str_ends(cause, ": Operation not permitted")))
+		return arena_printf(a, "exec: permission denied (%s)", cause);
+	return cause;
+}
+
 int
 runtime_failed(const struct runtime *rt, const char *verb, struct err *e)
 {
@@ -174,7 +193,8 @@ runtime_failed(const struct runtime *rt, const char *verb, struct err *e)
 	    fs_read(path, LOG_BYTES_MAX, &text, e) == 0)
 		why = last_error(&text, &a);
 	if (why != NULL)
-		r = err_set(e, r, "%s", runtime_cause(why));
+		r = err_set(e, r, "%s",
+			    in_words_of_runc(runtime_cause(why), &a));
 	else
 		r = err_set(e, r,
 			    "cannot %s the container: %s was killed or could "

@@ -6,6 +6,7 @@
 #include <linux/loop.h>
 #include <poll.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/ioctl.h>
@@ -17,6 +18,7 @@
 
 #define BLOCK_BYTES 4096 /* direct I/O needs at least that of the disk */
 #define TRIES 200
+#define RENEW_TRIES 40
 #define AGAIN_MS 25
 
 static int
@@ -70,13 +72,20 @@ refuse_discards(const struct loop_device *l)
 	(void)!write(fd, "0", 1); /* /sys may be read-only */
 }
 
-/* Another program may take the free device first. */
+/*
+ * Another program may take the free device first.
+ *
+ * Older kernels discard despite a limit of 0. Up to 5.15, they do not on a
+ * device with a key, even without a cipher (loop_config_discard() in
+ * drivers/block/loop.c). Later ones ignore the key.
+ */
 static int
 attach(int file, struct loop_device *ret)
 {
 	const struct loop_config config = {
 		(uint32_t)file, BLOCK_BYTES,
-		.info.lo_flags = LO_FLAGS_AUTOCLEAR | LO_FLAGS_DIRECT_IO
+		.info.lo_flags = LO_FLAGS_AUTOCLEAR | LO_FLAGS_DIRECT_IO,
+		.info.lo_encrypt_key_size = 1
 	};
 	own_fd int control = open("/dev/loop-control", O_RDWR | O_CLOEXEC);
 	const int number = control < 0 ? -1 : ioctl(control, LOOP_CTL_GET_FREE);
@@ -120,6 +129,25 @@ loop_grow(const struct loop_device *l, struct err *e)
 		return err_set(e, -errno, "cannot enlarge %s: %s", l->path,
 			       strerror(errno));
 	return 0;
+}
+
+/* Newer kernels keep the limit of discards for the next file, and may refuse to
+ * raise it from 0. They remove only an unused device. */
+void
+loop_give_up(struct loop_device *l)
+{
+	own_fd int control = open("/dev/loop-control", O_RDWR | O_CLOEXEC);
+	const long number = strtol(l->path + strlen("/dev/loop"), NULL, 10);
+
+	loop_close(l);
+	for (int i = 0; control >= 0 && i < RENEW_TRIES; i++) {
+		if (ioctl(control, LOOP_CTL_REMOVE, number) >= 0) {
+			/* If this fails, the next user creates it. */
+			(void)ioctl(control, LOOP_CTL_ADD, number);
+			return;
+		}
+		(void)poll(NULL, 0, AGAIN_MS);
+	}
 }
 
 void

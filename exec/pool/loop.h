@@ -14,6 +14,8 @@ struct loop_device {
 int loop_open(int file, struct loop_device *ret, struct err *e);
 /* Call this when the file has grown. */
 int loop_grow(const struct loop_device *l, struct err *e);
+/* Closes the device of a deleted file, and renews it for its next user. */
+void loop_give_up(struct loop_device *l);
 void loop_close(struct loop_device *l);
 
 #endif

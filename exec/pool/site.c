@@ -193,10 +193,16 @@ site_open(struct site *s, const char *root, struct err *e)
 void
 site_close(struct site *s)
 {
-	int *const fds[] = { &s->inside, &s->outside, &s->mounts, &s->loop.fd,
+	int *const fds[] = { &s->inside, &s->outside, &s->mounts,
 			     &s->file,	 &s->gate,    &s->busy };
+	struct stat st;
+	const bool is_gone =
+		s->loop.fd >= 0 && fstat(s->file, &st) == 0 && st.st_nlink == 0;
 
 	for (size_t i = 0; i < ARRAY_LEN(fds); i++)
 		fs_closep(fds[i]);
+	if (is_gone)
+		loop_give_up(&s->loop);
+	loop_close(&s->loop);
 	arena_fini(&s->arena);
 }

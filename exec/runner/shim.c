@@ -691,13 +691,38 @@ release(struct shim *s)
 		cleanup_release(&rt);
 }
 
+/* A copy waits for a word from each writer, while the others are frozen. So
+ * each request for a hold gets one, or its sender gets an error. */
+static void
+refuse_holds(struct shim *s, int conn)
+{
+	struct shim_request q;
+	int fds[2] = { -1, -1 };
+	size_t count;
+	ssize_t n;
+
+	if (conn < 0 || shutdown(conn, SHUT_RD) < 0)
+		return;
+	while ((n = fd_receive(conn, &q, sizeof(q), fds, ARRAY_LEN(fds),
+			       &count)) > 0) {
+		if (shim_request_valid(&q, (size_t)n) && q.verb == SHIM_HOLD)
+			shim_halt_hold(s, &fds[0], 0);
+		fs_closep(&fds[0]);
+		fs_closep(&fds[1]);
+	}
+}
+
 static void
 tear_down(struct shim *s)
 {
 	/* First: a client that tries again must not reach this process. */
 	fs_closep(&s->listen_fd);
-	for (int i = 0; i < SHIM_CONNS_MAX; i++)
+	for (int i = 0; i < SHIM_CONNS_MAX; i++) {
+		refuse_holds(s, s->conns[i]);
 		fs_closep(&s->conns[i]);
+	}
+	for (int i = 0; i < SHIM_HOLDS_MAX; i++)
+		shim_halt_release(&s->halt.holds[i], HOLD_BROKEN);
 	for (int i = 0; i < SHIM_PROBES_MAX; i++) {
 		if (!s->probes[i].used)
 			continue;

@@ -12,6 +12,7 @@
 #include "exec/runner/shim_impl.h"
 
 #define LOOK_MS 1    /* until the kernel has halted all processes */
+#define STUCK_MS 50  /* for the first try of that; the next ones get longer */
 #define TURN_SHARE 4 /* of a hold may pass while commands start */
 /* poll() does not count the time in which the host is suspended. */
 #define LEASE_LOOK_MS 1000
@@ -82,7 +83,18 @@ shim_halt_signalled(struct shim *s, int number)
 		(void)cgroup_kill(s->dir);
 }
 
-/* In cgroup v1, a freeze that is stuck has to be asked for again. */
+static bool
+has_halted(const struct shim *s)
+{
+	for (int i = 0; i < SHIM_HOLDS_MAX; i++)
+		if (s->halt.holds[i].fd >= 0 && s->halt.holds[i].halted)
+			return true;
+	return false;
+}
+
+/* In cgroup v1, a freeze that is stuck has to be asked for again. It also needs
+ * a thaw if a process is in its exec, and waits for its frozen threads to end:
+ * so does runc's, at each start. */
 static void
 try_hold(struct shim *s, struct shim_hold *h, uint64_t now)
 {
@@ -93,6 +105,14 @@ try_hold(struct shim *s, struct shim_hold *h, uint64_t now)
 	if (s->halt.turn < 0 &&
 	    now - h->began_ms < (h->until_ms - h->began_ms) / TURN_SHARE)
 		return;
+	if (h->thaw_ms != 0 && now >= h->thaw_ms && !cgroup_is_frozen(s->dir) &&
+	    !has_halted(s)) {
+		(void)halt_end(s->dir, HALT_COPY, &e); /* the next try tells */
+		h->thaw_ms = 0;
+		return;
+	}
+	if (h->thaw_ms == 0)
+		h->thaw_ms = now + max_u64(now - h->began_ms, STUCK_MS);
 	s->halt.for_copy = true;
 	h->halted = halt_begin(s->dir, HALT_COPY, &e) == 0 &&
 		    cgroup_is_frozen(s->dir);

@@ -46,6 +46,7 @@ struct shim_hold {
 	int fd; /* -1: none */
 	uint64_t began_ms, until_ms;
 	bool halted;
+	uint64_t thaw_ms; /* when to begin anew, unless it has halted */
 };
 struct shim_halt {
 	struct shim_hold holds[SHIM_HOLDS_MAX];

@@ -1,6 +1,7 @@
 /* host_usage.c - see host_usage.h. */
 #include "net/daemon/host_usage.h"
 
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -13,6 +14,7 @@
 #include "exec/host/host.h"
 #include "exec/os/clock.h"
 #include "exec/os/fs.h"
+#include "exec/os/subvolume.h"
 #include "net/daemon/cdi_watch.h"
 #include "net/daemon/daemon.h"
 #include "net/daemon/log_tidy.h"
@@ -92,17 +94,19 @@ host_usage_memory_is_short(void)
 	return memory_used() + SPARE_MEMORY_BYTES > all;
 }
 
-/* Stays 0 if the volumes are on the disk of ROOT. */
+/* Their space stays 0 if they are on the disk of ROOT. */
 static void
-measure_volumes(const char *root, struct disk_space *ret)
+measure_volumes(const char *root, struct node_usage *ret)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	const char *dir = arena_printf(&a, "%s/volumes", root);
+	own_fd int fd = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
 	struct stat own, above;
 
+	ret->has_pool = fd >= 0 && subvolume_is_possible(fd);
 	if (stat(dir, &own) == 0 && stat(root, &above) == 0 &&
 	    own.st_dev != above.st_dev)
-		(void)host_disk_space(dir, ret);
+		(void)host_disk_space(dir, &ret->volumes);
 }
 
 /* The first time, it has the average since the host's start. */
@@ -122,7 +126,7 @@ measure_load(struct host_usage *u)
 		min_u64(1000,
 			(now.idle > last.idle ? now.idle - last.idle : 0) *
 				1000 / (now.all - last.all));
-	measure_volumes(u->d->options.root, &usage.volumes);
+	measure_volumes(u->d->options.root, &usage);
 	inbox_add(&u->d->inbox, EVENT_USAGE, .usage = &usage);
 }
 

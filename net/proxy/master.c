@@ -17,6 +17,8 @@
 #include "core/model/proxy/proxy.h"
 #include "exec/os/clock.h"
 #include "exec/os/fs.h"
+#include "net/tls/cert.h"
+#include "net/tls/pem.h"
 
 #define ANSWER_MAX (32U << 20)
 #define ANSWER_S 5
@@ -81,13 +83,32 @@ write_file(int dir, const char *name, const char *text, struct err *e)
 		     : 0;
 }
 
+/* The certificate names no site, and nobody trusts its issuer. */
+static int
+write_nameless(int dir, struct err *e)
+{
+	owned(buf_fini) struct buf root = { 0 }, der = { .secret = true },
+				   pem = { .secret = true };
+	owned(cert_key_wipe) struct cert_key key;
+	const struct cert_site site = { &key, PROXY_CHECK_HOST,
+					clock_wall_ns() };
+	int r;
+
+	cert_key_make(&key);
+	cert_make_site_root(&key, "swarm proxy", site.now_ns, &root);
+	r = cert_sign_site(&key, buf_cstr(&root), &site, &pem, e);
+	cert_key_write(&key, &der);
+	pem_put("EC PRIVATE KEY", der.p, der.len, &pem);
+	return r ?: write_file(dir, PROXY_NAMELESS, buf_cstr(&pem), e);
+}
+
 int
 master_write_all(int dir, const struct proxy_table *t,
 		 const struct proxy_host *h, struct err *e)
 {
 	owned(arena_wipe) struct arena a = { 0 };
 	const struct kvs files = proxy_files(t, h, &a);
-	int r = 0;
+	int r = proxy_takes_nameless(t) ? write_nameless(dir, e) : 0;
 
 	for (uint32_t i = 0; r == 0 && i < t->certs.count; i++)
 		r = write_file(dir, t->certs.v[i]->file, t->certs.v[i]->pem, e);

@@ -347,7 +347,7 @@ static const struct reason {
 	  "check whether it is full or read-only" },
 	{ RESTIC_MISSING,
 	  { "unable to open config file", "repository does not exist" },
-	  "the target has no such repository",
+	  BACKUP_NO_REPOSITORY,
 	  "check the name, and that its disk is mounted; \"swarm backup target "
 	  "set\" lets backups begin anew" },
 };

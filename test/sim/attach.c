@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/model/proxy/proxy.h"
 #include "core/node/node_impl.h"
 #include "test/sim/sim.h"
 
@@ -132,6 +133,8 @@ attach_rest(struct world *w, const struct state *st, char *why, size_t size)
 		    (str_eq(t->system, "address") &&
 		     state_count(st, OBJECT_ADDRESS) > 0))
 			continue; /* it stays with its job or address */
+		if (str_eq(t->system, PROXY_CRASHED))
+			continue; /* it stays for an hour */
 		for (int k = 0; k < w->host_count && t->standalone == NULL;
 		     k++) {
 			const struct host *h = &w->hosts[k];

@@ -74,6 +74,8 @@ static const struct draw point_draws[] = {
 	{ WITH_POINTS, 100, 0, 0 },
 	{ WITH_DATA, 100, 0, 0 },
 	{ WITH_STANDBYS, 15, WITH_DATA, 0 },
+	{ WITH_BACKUPS, 30, WITH_DATA, 0 },
+	{ WITH_SNAPSHOTS, 15, WITH_DATA, 0 },
 };
 
 /* Each feature has a die of its own, so a new row changes only the seeds that

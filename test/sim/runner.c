@@ -376,6 +376,7 @@ end_run(struct host *h, struct container *c, int64_t code)
 	c->phase = RUNNER_PHASE_EXITED;
 	c->finished_at = host_now(h).wall_ns;
 	c->exit_code = code;
+	h->had_crash |= code != 0 && !c->stopping;
 	c->exit_us = UINT64_MAX;
 }
 

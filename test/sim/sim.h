@@ -244,6 +244,7 @@ struct host {
 
 	struct kernel kernel;
 	enum proxy_fault proxy_fault;
+	bool had_crash; /* a container has failed without being stopped */
 	enum host_fault fault;
 	struct proxy_table *proxy; /* as last ordered; or NULL */
 	struct raft_view *view;	   /* of check_raft.c */

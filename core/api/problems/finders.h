@@ -80,6 +80,10 @@ bool standby_blocks_proved(const struct search *s, const void *object,
 /* Returns how to go on with a standby of o, or NULL. */
 const char *problem_standby_advice(const struct search *s,
 				   const struct volume_object *o);
+/* Returns the commands that move a node's volumes to their standbys, or NULL.
+ */
+const char *problem_moves_to_standbys(const struct search *s,
+				      const struct node_object *home);
 /* updates.c */
 find_fn find_update_paused, find_update_rolled_back;
 

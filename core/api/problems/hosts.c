@@ -261,7 +261,20 @@ find_disk(const struct search *s, const struct node_object *n,
 bool
 find_disk_full(const struct search *s, const void *object, struct problem *ret)
 {
-	return find_disk(s, object, DISK_FULL, ret);
+	const struct node_object *n = object;
+	const char *moves;
+
+	if (!find_disk(s, n, DISK_FULL, ret))
+		return false;
+	moves = disk_level_of_volumes(&n->status) == DISK_FULL
+			? problem_moves_to_standbys(s, n)
+			: NULL;
+	if (moves != NULL)
+		ret->remedy = arena_printf(
+			s->a,
+			"to go on with the standby, without loss: %s; or %s",
+			moves, ret->remedy);
+	return true;
 }
 
 bool

@@ -25,6 +25,7 @@ struct problem {
 	/* These may quote programs, and name paths and sizes. So they are only
 	 * for clients with access to the API. */
 	const char *cause, *remedy;
+	bool is_event; /* with a later since, it has happened again */
 };
 extern const struct type problem_type;
 

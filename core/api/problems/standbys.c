@@ -3,11 +3,13 @@
 #include "core/api/problems/finders.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
+#include "core/codec/strings.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/standbys.h"
 #include "core/model/naming.h"
 
 #define UNCHECKED_NS (2 * STANDBY_CHECK_NS)
+#define MOVES_NAMED 3
 #define FAILED_OVER_NS (24 * 3600 * NS_PER_S)
 
 static const char *
@@ -44,6 +46,35 @@ problem_standby_advice(const struct search *s, const struct volume_object *o)
 		why = "the standby takes over by itself when the lease has run "
 		      "out";
 	return arena_printf(s->a, "%s; %s", why, advice);
+}
+
+const char *
+problem_moves_to_standbys(const struct search *s,
+			  const struct node_object *home)
+{
+	const struct volumes all = homes_all(s->homes);
+	struct strings groups = { 0 };
+	const char *text = NULL, *why;
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct volume_object *o = all.v[i];
+		struct standby_group g;
+		struct standby_look l;
+
+		if (!str_eq(o->node_id, home->head.id) ||
+		    !standbys_group(s->homes, o, &g) ||
+		    cargo_fixture(s->homes, &g.cargo) != NULL)
+			continue;
+		l = takeover_choose(s->homes, &g, TAKEOVER_BY_USER, NULL, &why);
+		if (l.n != NULL && groups.count < MOVES_NAMED &&
+		    !strings_has(&groups, g.id))
+			text = arena_printf(s->a, "%s%sswarm volume move %s %s",
+					    str_or(text, ""),
+					    text != NULL ? " && " : "", o->name,
+					    node_name(l.n));
+		strings_add(&groups, s->a, g.id);
+	}
+	return text;
 }
 
 /* The volumes with the label speak for their group. A lost home is a problem of
@@ -254,6 +285,14 @@ why_unarmed(const struct search *s, const struct standby_group *g)
 			  "other by UDP on the port of gossip, and tasks from "
 			  "an earlier release must be replaced";
 
+	if (g->wants.fails_over &&
+	    protection_least_loss_ns(g->wants) > g->wants.max_loss_ns)
+		return arena_printf(
+			s->a,
+			"a takeover may lose %s, which is more "
+			"than " LABEL_MAX_LOSS,
+			seconds(s, protection_least_loss_ns(g->wants) +
+					   NS_PER_S - 1));
 	state_each (struct node_object, n, s->homes->state, OBJECT_NODE) {
 		const struct standby_look l =
 			standbys_look(s->homes, &g->volumes, n);
@@ -336,6 +375,7 @@ find_failed_over(const struct search *s, const void *object,
 		return false;
 	}
 	ret->since = loss.at;
+	ret->is_event = true;
 	ret->cause =
 		arena_printf(s->a,
 			     "its tasks went on with a standby, without the "

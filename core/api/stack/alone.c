@@ -118,6 +118,7 @@ control_stack_check(const struct stack *stack, const char *version,
 			     .target = stack->name,
 			     .api_minor = API_MINOR_MAX };
 	struct stack own;
+	struct err e;
 
 	model_copy(&stack_type, stack, &a, &own);
 	drop_external(&own);
@@ -126,7 +127,10 @@ control_stack_check(const struct stack *stack, const char *version,
 	r.body = buf_cstr(&body);
 	r.body_len = body.len;
 	env.state = state;
-	control_request(&env, &r, ret);
+	if (stack_check_size(stack, body.len, &e) < 0)
+		control_error(ret, 413, "%s", e.msg);
+	else
+		control_request(&env, &r, ret);
 	mem_wipe(body.p, body.len); /* contains the secrets */
 	arena_wipe(&a);
 	state_free(state);

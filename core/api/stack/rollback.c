@@ -261,7 +261,7 @@ restore_services(struct stack_work *w, const struct stack_undo *u)
 }
 
 void
-stack_return(struct control *c, const struct stack_undo *u)
+stack_return(struct control *c, const struct stack_undo *u, const char *warning)
 {
 	const char *plan = stack_plan(c, u);
 	struct stack want = { 0 };
@@ -271,6 +271,8 @@ stack_return(struct control *c, const struct stack_undo *u)
 		return;
 	stack_begin(&w, c, &want);
 	w.plan = plan;
+	if (warning != NULL)
+		strings_add(&w.warnings, c->a, warning);
 	remove_new(&w, OBJECT_SERVICE, &u->new_services);
 	remove_new(&w, OBJECT_NETWORK, &u->new_networks);
 	restore_networks(&w, u);
@@ -302,5 +304,5 @@ control_stack_undo(struct control *c)
 			name);
 		return;
 	}
-	stack_return(c, u);
+	stack_return(c, u, NULL);
 }

@@ -460,7 +460,8 @@ is_valid(struct control *c, const struct stack *s)
 	if (!str_eq(s->name, c->r->target))
 		err_set(&e, -EINVAL, "the body has the stack \"%.80s\"",
 			str_or(s->name, ""));
-	else if (validate_name(s->name, &e) == 0 && depends_check(s, &e) == 0)
+	else if (validate_stack_name(s->name, &e) == 0 &&
+		 depends_check(s, &e) == 0)
 		return true;
 	control_error(c->ret, 400, "stack %s: %s", c->r->target, e.msg);
 	return false;

@@ -14,8 +14,10 @@ const char *stack_of(const struct object *o);
 bool stack_check_message(struct control *c);
 /* Returns whether the service's present version has not proved to work. */
 bool stack_service_is_unsettled(const struct state *state, const char *service);
-/* rollback.c: decides c as the request to apply these notes. */
-void stack_return(struct control *c, const struct stack_undo *u);
+/* rollback.c: decides c as the request to apply these notes. warning may be
+ * NULL. */
+void stack_return(struct control *c, const struct stack_undo *u,
+		  const char *warning);
 
 /* A stack that is being deployed or removed. Its objects are decided one by
  * one, like single requests, but against a branch of the tables that has what

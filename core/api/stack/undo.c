@@ -214,9 +214,11 @@ stack_undo_note(struct stack_work *w)
 	const struct tx *tx = &w->c->ret->tx;
 	struct err e;
 
+	/* The first entry of the history takes the notes over. */
+	if (upgrade_allows(state, RELEASE_0_4))
+		return;
 	if (!controllers_has_stack(state, w->name) ||
-	    upgrade_check(state, OBJECT_STACK, &e) < 0 ||
-	    upgrade_allows(state, RELEASE_0_4)) {
+	    upgrade_check(state, OBJECT_STACK, &e) < 0) {
 		stack_undo_drop(w);
 		return;
 	}

@@ -7,6 +7,7 @@
 #include "core/codec/fields.h"
 #include "core/codec/strings.h"
 #include "core/manager/homes/backed_up.h"
+#include "core/manager/homes/dependents.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/identity.h"
 #include "core/manager/homes/standbys.h"
@@ -37,6 +38,8 @@ struct row {
 	int64_t left_at, until; /* of a former copy */
 	struct strings claims;	/* of a folder: also removed services */
 	int64_t claimed_at;
+	const char *stack; /* of its services, or of its point */
+	const char *point; /* whose snapshot a former copy is */
 };
 struct rows {
 	struct row *v;
@@ -78,6 +81,8 @@ LOCAL_TYPE(row, "Volume",
 	LIST(standbys, "Standbys", 15, OMIT, standby_row),
 	STRINGS(claims, "Claims", 26, OMIT),
 	TIME(claimed_at, "ClaimedAt", 27, OMIT),
+	STRING(stack, "Stack", 28, OMIT),
+	STRING(point, "Point", 29, OMIT),
 	TIME(left_at, "LeftAt", 13, OMIT),
 	TIME(until, "Until", 14, OMIT));
 #undef THIS
@@ -110,40 +115,16 @@ add_row(struct homes_view *v, struct rows *to, const struct volume_object *o,
 	return r;
 }
 
-static bool
-mounts(const struct task *t, const char *name)
-{
-	const struct container_spec *c = t->spec.container;
-
-	for (uint32_t i = 0; t->slot == 0 && i < t->holds.count; i++)
-		if (str_eq(t->holds.v[i].name, name))
-			return true;
-	for (uint32_t i = 0; c != NULL && i < c->mounts.count; i++)
-		if (str_eq(c->mounts.v[i].source, name))
-			return true;
-	return false;
-}
-
-/* Global services and single containers have no claims. */
 struct strings
 control_volume_users(struct homes_view *v, const struct volume_object *o)
 {
-	struct task_span tasks = state_tasks_of_node(v->state, o->node_id);
-	struct strings all = { 0 };
+	const struct dependents all = dependents_of(
+		v, place_of_live(o), DEPENDS_SERVICE | DEPENDS_TASK);
+	struct strings names = { 0 };
 
-	for (uint32_t i = 0; i < o->claims.count; i++)
-		if (claim_current(v, o, &o->claims.v[i]) != NULL)
-			strings_add(&all, &v->arena, o->claims.v[i].service);
-	for (size_t i = 0; i < tasks.count; i++) {
-		const struct task *t = tasks.v[i];
-
-		if ((t->standalone != NULL || task_occupies_node(t)) &&
-		    mounts(t, o->name))
-			strings_add(
-				&all, &v->arena,
-				str_or(t->service_name, str_or(t->name, "")));
-	}
-	return all;
+	for (uint32_t i = 0; i < all.count; i++)
+		strings_add(&names, &v->arena, all.v[i].name);
+	return names;
 }
 
 /* The tables have only a hash of a volume's options; the mounts have the path.
@@ -221,6 +202,7 @@ add_live(struct homes_view *v, const struct volume_object *o, struct answer *to)
 			add_standby(v, o,
 				    homes_node(v, o->standbys.v[i].node_id), r);
 	r->node = o->hostname;
+	r->stack = claims_stack(v, o);
 	r->backup = (struct backup_series *)series_of_volume(
 		v->state, control_volume_data(v, o));
 	r->epoch = o->epoch;
@@ -243,6 +225,8 @@ add_former(struct homes_view *v, const struct volume_object *o,
 		report != NULL ? volume_report_copy(report, COPY_FORMER,
 						    o->head.id, c->epoch)
 			       : NULL;
+	const struct dependents points =
+		dependents_of(v, place_of_former(o, c), DEPENDS_POINT);
 	struct row *r = add_row(v, &to->former, o, c->node_id);
 
 	r->epoch = c->epoch;
@@ -251,6 +235,10 @@ add_former(struct homes_view *v, const struct volume_object *o,
 				   : "former";
 	r->left_at = c->left_at;
 	r->until = c->until;
+	if (points.count > 0) {
+		r->point = points.v[0].name;
+		r->stack = points.v[0].stack;
+	}
 	if (f != NULL)
 		r->size_bytes = f->size_bytes;
 }

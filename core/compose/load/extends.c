@@ -39,28 +39,6 @@ other_file(struct loader *l, const struct source *s, const struct doc *file,
 	return 0;
 }
 
-/* Merges service over a copy of base. */
-static int
-put_over(struct loader *l, const struct doc *base, struct doc *service)
-{
-	struct doc below, over = *service;
-	struct doc lower = { DOC_MAP, .key = "services", .v = &below,
-			     .count = 1 };
-	struct doc upper = { DOC_MAP, .key = "services", .v = &over,
-			     .count = 1 };
-	struct doc file = { DOC_MAP, .v = &lower, .count = 1 };
-	struct doc over_file = { DOC_MAP, .v = &upper, .count = 1 };
-
-	doc_copy(base, l->a, &below);
-	below.key = service->key;
-	if (load_merge(l, &file, &over_file) < 0)
-		return -EINVAL;
-	service->kind = DOC_MAP;
-	service->v = file.v->v->v;
-	service->count = file.v->v->count;
-	return 0;
-}
-
 /* Replaces "extends" of a service with what it means. The recursion is limited
  * by LOAD_DEPTH_MAX. */
 static int
@@ -93,7 +71,7 @@ extend(struct loader *l, const struct source *s, struct doc *services,
 	if (extend(l, &other, services, base, &chain) < 0)
 		return -EINVAL;
 	doc_drop(service, "extends");
-	return put_over(l, base, service);
+	return load_put_over(l, "services", base, service);
 }
 
 int

@@ -11,21 +11,28 @@ is_empty(const struct doc *d)
 	return d->kind == DOC_NULL || (d->kind == DOC_MAP && d->count == 0);
 }
 
-/* Both files may describe the same thing, but not differently. */
+/* The including file overrides, and so does an earlier included one. The env
+ * files of an included service have become its environment, which would win. */
 static int
 add_member(struct loader *l, struct doc *section, const struct doc *member)
 {
-	const struct doc *own = doc_get(section, member->key);
+	struct doc *own = doc_get(section, member->key);
 
-	if (own != NULL && !is_empty(own) && !is_empty(member) &&
-	    !doc_equal(own, member))
-		return err_set(l->e, -EINVAL,
-			       "%.150s:%u: %.20s.%.100s: %.150s:%u has it, too",
-			       own->file, own->line, section->key, own->key,
-			       member->file, member->line);
-	if (own == NULL || is_empty(own))
+	if (own == NULL || (is_empty(own) && own->tag == DOC_MERGE)) {
 		doc_put(section, member, l->a);
-	return 0;
+		return 0;
+	}
+	if (is_empty(member) || own->tag != DOC_MERGE || doc_equal(own, member))
+		return 0;
+	if (doc_get(own, "env_file") != NULL &&
+	    doc_get(member, "environment") != NULL)
+		return err_set(l->e, -EINVAL,
+			       "%.150s:%u: services.%.100s.env_file: it cannot "
+			       "change the variables of %.150s:%u; write them "
+			       "below environment",
+			       own->file, own->line, own->key, member->file,
+			       member->line);
+	return load_put_over(l, section->key, member, own);
 }
 
 static int

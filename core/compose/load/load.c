@@ -229,6 +229,26 @@ load_merge(struct loader *l, struct doc *base, struct doc *over)
 			    : 0;
 }
 
+int
+load_put_over(struct loader *l, const char *section, const struct doc *base,
+	      struct doc *member)
+{
+	struct doc below, over = *member;
+	struct doc lower = { DOC_MAP, .key = section, .v = &below, .count = 1 };
+	struct doc upper = { DOC_MAP, .key = section, .v = &over, .count = 1 };
+	struct doc file = { DOC_MAP, .v = &lower, .count = 1 };
+	struct doc over_file = { DOC_MAP, .v = &upper, .count = 1 };
+
+	doc_copy(base, l->a, &below);
+	below.key = member->key;
+	if (load_merge(l, &file, &over_file) < 0)
+		return -EINVAL;
+	member->kind = DOC_MAP;
+	member->v = file.v->v->v;
+	member->count = file.v->v->count;
+	return 0;
+}
+
 /* ---- all files ---- */
 
 /* Names the variables that became empty texts. */

@@ -60,6 +60,9 @@ int load_file(struct loader *l, const struct source *s, const struct doc *by,
 /* Merges over into base, also by the tags of its members. base is NULL for the
  * first file. */
 int load_merge(struct loader *l, struct doc *base, struct doc *over);
+/* Merges a member of a section, such as a service, over a copy of base. */
+int load_put_over(struct loader *l, const char *section, const struct doc *base,
+		  struct doc *member);
 
 /* ---- the others ---------------------------------------------------------- */
 

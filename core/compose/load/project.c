@@ -66,8 +66,6 @@ folder_name(const struct loader *l)
 		    (end > name && (c == '_' || c == '-')))
 			*end++ = c;
 	}
-	while (end > name && (end[-1] == '_' || end[-1] == '-'))
-		*--end = '\0';
 	return name;
 }
 
@@ -98,6 +96,28 @@ ask(const struct loader *l, const char *name)
 	return l->in->deployed(l->in->ctx, name, l->a);
 }
 
+static bool
+exists(const struct loader *l, const char *name)
+{
+	return ask(l, name).count > 0 || (l->in->has_volumes != NULL &&
+					  l->in->has_volumes(l->in->ctx, name));
+}
+
+/* Releases before 0.5.0 cut "_" and "-" from the end of a folder's name. Such a
+ * stack keeps its name, and so its volumes. */
+static const char *
+name_by_folder(const struct loader *l)
+{
+	const char *name = folder_name(l), *cut;
+	size_t len = strlen(name);
+
+	while (len > 0 && (name[len - 1] == '_' || name[len - 1] == '-'))
+		len--;
+	cut = arena_strndup(l->a, name, len);
+	return name[len] != '\0' && !exists(l, name) && exists(l, cut) ? cut
+								       : name;
+}
+
 /*
  * A stack file's "name:" wins over the variable and the override file if that
  * stack runs: under another name, its services would get empty volumes.
@@ -115,7 +135,7 @@ choose_name(struct loader *l, struct vars *v, const struct documents *all)
 	if (str_empty(name))
 		name = written_name(all->v, all->count, v);
 	if (str_empty(name))
-		name = folder_name(l);
+		name = name_by_folder(l);
 	*p = (struct compose_project){ name, .deployed = ask(l, name) };
 	if (p->deployed.count > 0 || !str_empty(l->in->stack) ||
 	    str_eq(own, name))

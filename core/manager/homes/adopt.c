@@ -5,13 +5,16 @@
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/homes/backed_up.h"
+#include "core/manager/homes/dependents.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/identity.h"
+#include "core/manager/homes/replace.h"
 #include "core/manager/homes/standbys.h"
 #include "core/manager/homes/stay.h"
 #include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 #include "core/protocol/volume.h"
+#include "core/protocol/volume/verbs.h"
 
 /* A move may hold a volume's next epoch, and a restore the epoch after that. */
 #define EPOCHS_IN_FLIGHT 2
@@ -130,15 +133,15 @@ describe(struct homes_view *v, const struct volume_object *o,
 	to->options = f->options;
 }
 
-static struct volume_object *
+static void
 adopt_as(struct survey *s, const struct volume_fact *f, const char *id,
-	 enum volume_state state)
+	 enum volume_state state, uint64_t epoch)
 {
-	struct volume_object *o = homes_new_volume(s->v, id, f->name, f->kind);
+	struct volume_object *o =
+		homes_new_volume(s->v, id, f->name, f->kind, epoch);
 
 	o->options = f->options;
 	volume_set_home(o, s->n, state);
-	return o;
 }
 
 /* Returns the volume that is to mark f as its own, or NULL. */
@@ -155,34 +158,23 @@ taker_of(struct survey *s, const struct volume_fact *f)
 	return NULL;
 }
 
-/* A user has put another copy in the place of a missing one. That one may
- * return, and must not pass for its successor. */
-static void
-replace_missing(struct homes_view *v, const struct volume_object *o)
-{
-	struct volume_object *to = homes_edit(v, o);
-
-	volume_keep_copies(to);
-	to->epoch = volume_next_epoch(to);
-	to->state = VOLUME_FOUND;
-}
-
-/* f has no ID, or that of another node's volume. */
+/* f has no ID, or that of another node's volume. A user may have put it in the
+ * place of a missing copy, which must not pass for its successor if it returns.
+ */
 static void
 adopt_unmarked(struct survey *s, const struct volume_fact *f)
 {
 	const struct volume_object *o = taker_of(s, f);
 
 	if (o == NULL)
-		(void)adopt_as(s, f, homes_new_id(s->v, s->m->rand_state),
-			       VOLUME_FOUND);
+		adopt_as(s, f, homes_new_id(s->v, s->m->rand_state),
+			 VOLUME_FOUND, 1);
 	else if (o->state == VOLUME_NEW)
-		((struct volume_object *)homes_edit(s->v, o))->state =
-			VOLUME_FOUND;
+		volume_take_found(homes_edit(s->v, o));
 	else if (o->state == VOLUME_THERE && homes_marks(s->v, o->node_id) &&
 		 homes_move_of(s->v, o->head.id) == NULL &&
 		 !identity_is_wrong(s->v, o))
-		replace_missing(s->v, o);
+		volume_accept(homes_edit(s->v, o), 0);
 }
 
 static void
@@ -229,29 +221,17 @@ is_back(const struct survey *s, const struct volume_object *o,
 		lineage_continues(f->lineage, o->lineage));
 }
 
-/* An epoch above that of the tables means that they were restored from a
- * backup, and the volume has moved since. A copy with a lower one is marked
- * anew, since the epoch never falls. */
 static void
 take_as_home(struct survey *s, const struct volume_object *o,
 	     const struct volume_fact *f)
 {
 	const bool has_gone_on = homes_fact(s->v, o) != NULL &&
 				 !lineage_continues(f->lineage, o->lineage);
-	struct volume_object *to = homes_edit(s->v, o);
-	struct volume_copy *left = NULL;
+	struct volume_copy *left = volume_adopt(homes_edit(s->v, o), s->n,
+						f->epoch, s->v->now.wall_ns);
 
-	if (f->epoch > to->epoch && !str_eq(to->node_id, s->n->head.id))
-		left = volume_leave_home(to, VOLUME_PROMOTED,
-					 s->v->now.wall_ns);
 	if (left != NULL)
 		left->is_rival = has_gone_on;
-	if (f->epoch != to->epoch)
-		to->lineage = NULL;
-	to->was_epoch = f->epoch < to->epoch ? f->epoch : 0;
-	to->epoch = max_u64(to->epoch, f->epoch);
-	volume_set_home(to, s->n,
-			to->was_epoch != 0 ? VOLUME_ARRIVING : VOLUME_THERE);
 }
 
 /* Returns whether f may have writes that the tables know nothing of, and yet is
@@ -339,21 +319,17 @@ adopt_live(struct survey *s, const struct volume_fact *f)
 	else if (o != NULL || str_empty(f->id) || taker_of(s, f) != NULL)
 		adopt_unmarked(s, f);
 	else
-		adopt_as(s, f, f->id, VOLUME_THERE)->epoch = f->epoch;
+		adopt_as(s, f, f->id, VOLUME_THERE, f->epoch);
 }
 
 static const struct volume_object *
 find_or_add(struct survey *s, const struct volume_fact *f)
 {
 	const struct volume_object *o = homes_get(s->v, OBJECT_VOLUME, f->id);
-	struct volume_object *made;
 
-	if (o != NULL)
-		return o;
-	made = homes_new_volume(s->v, f->id, str_or(f->name, f->id),
-				VOLUME_PLAIN);
-	made->epoch = f->epoch + 1;
-	return made;
+	return o
+		       ?: homes_new_volume(s->v, f->id, str_or(f->name, f->id),
+					   VOLUME_PLAIN, f->epoch + 1);
 }
 
 /* One of another epoch than the volume's is kept as a former copy. */
@@ -373,7 +349,7 @@ static void
 adopt_move(struct survey *s, const char *id)
 {
 	if (homes_get(s->v, OBJECT_MOVE, id) == NULL &&
-	    !backups_fill(s->v->state, id))
+	    !replace_is_under_way(s->v->state, id))
 		move_end(homes_new_move(s->v, id),
 			 "the managers did not know it", s->v->now.wall_ns);
 }
@@ -394,7 +370,7 @@ adopt_facts(struct survey *s, struct plan *p)
 			note_copy(s, find_or_add(s, f), f);
 		if (f->role == COPY_STANDBY && str_empty(f->move))
 			adopt_standby(s, f);
-		if (!str_empty(f->move) && f->role < COPY_STILL)
+		if (!str_empty(f->move) && !role_of(f->role)->is_snapshot)
 			adopt_move(s, f->move);
 	}
 	return true;
@@ -426,11 +402,7 @@ forget_home(struct homes_view *v, const struct volume_object *o)
 			to->standbys.v[i].expired =
 				was_deleted(v, o) &&
 				!homes_deleted_outdated(v, o);
-	to->node_id = to->hostname = NULL;
-	to->claims.count = 0;
-	to->state = VOLUME_NEW;
-	to->was_epoch = 0;
-	to->epoch = volume_next_epoch(to);
+	volume_forget_home(to);
 }
 
 /* A user has removed a new volume while the order to make it still stood. */
@@ -469,8 +441,7 @@ check_folder(struct homes_view *v, const struct volume_object *o)
 		r != NULL ? volume_report_path(r, o->name) : NULL;
 
 	if (f != NULL && f->exists && o->state != VOLUME_THERE)
-		((struct volume_object *)homes_edit(v, o))->state =
-			VOLUME_THERE;
+		volume_set_folder(homes_edit(v, o), true);
 }
 
 /* A user may create a volume while one of that name arrives. It becomes a
@@ -593,7 +564,8 @@ homes_age_copy(struct controllers *m, struct homes_view *v,
 		homes_wake_at(m, v->now, c->until);
 		return;
 	}
-	if (!removed && !is_proven(v, o))
+	if ((!removed && !is_proven(v, o)) ||
+	    dependents_of(v, place_of_former(o, c), DEPENDS_POINT).count > 0)
 		return;
 	to = homes_edit(v, o);
 	if (c->until == 0)

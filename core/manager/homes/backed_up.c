@@ -84,12 +84,24 @@ series_is_configuration(struct homes_view *v, const struct volume_object *o)
 }
 
 bool
+series_is_undone(const struct homes_view *v, const struct backup_series *s)
+{
+	const struct volume_object *o =
+		homes_get(v, OBJECT_VOLUME, s->of.volume_id);
+
+	return o != NULL && s->good_at != 0 && s->good_epoch < o->back_epoch &&
+	       s->good_index > o->back_index;
+}
+
+bool
 series_is_of_other_data(const struct homes_view *v,
 			const struct backup_series *s)
 {
 	const struct volume_object *o =
 		homes_get(v, OBJECT_VOLUME, s->of.volume_id);
 
+	if (series_is_undone(v, s))
+		return true;
 	if (o == NULL || o->news.as_of == 0 || o->news.lost_ns != 0 ||
 	    o->news.at <= s->good_at || o->news.at > v->now.wall_ns)
 		return false;
@@ -168,14 +180,4 @@ backups_hold_volume(struct homes_view *v, const struct volume_object *o)
 	return arena_printf(&v->arena, "waiting for the %s of %s",
 			    s->is_lost ? "restore" : "backup",
 			    stay_word(o->name, &v->arena));
-}
-
-bool
-backups_fill(const struct state *s, const char *id)
-{
-	const struct backup_job *j = state_get(s, OBJECT_BACKUP_JOB, id);
-	const struct fill *f = state_get(s, OBJECT_FILL, id);
-
-	return (j != NULL && j->phase != BACKUP_ENDED) ||
-	       (f != NULL && f->phase < FILL_CLEANING);
 }

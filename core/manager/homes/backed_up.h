@@ -23,6 +23,9 @@ const struct service *series_global_user(struct homes_view *v,
 /* Returns whether o lies beside a compose file, and tasks only read it. */
 bool series_is_configuration(struct homes_view *v,
 			     const struct volume_object *o);
+/* Returns whether the last backup has writes that a rollback has undone. */
+bool series_is_undone(const struct homes_view *v,
+		      const struct backup_series *s);
 /* Returns whether a user has returned to data that the last backup is not of. A
  * restore would undo that choice. */
 bool series_is_of_other_data(const struct homes_view *v,
@@ -44,8 +47,5 @@ bool backups_stopped_slot(const struct state *s, const struct task *t,
 /* Returns why no task may run on the volume for now, or NULL. */
 const char *backups_hold_volume(struct homes_view *v,
 				const struct volume_object *o);
-/* Returns whether the ID in an incoming copy's name is that of a restore, or of
- * a fill from a restore point. */
-bool backups_fill(const struct state *s, const char *id);
 
 #endif

@@ -241,6 +241,18 @@ cargo_obstacle(struct homes_view *v, const struct cargo *c)
 	return why;
 }
 
+const struct job *
+cargo_awaits(struct homes_view *v, const struct cargo *c, enum job_kind kind)
+{
+	const struct job *j = NULL;
+
+	for (uint32_t i = 0; i < c->volumes.count && j == NULL; i++)
+		j = jobs_conflict(jobs_on_volume(v, c->volumes.v[i]->head.id),
+				  kind, NULL)
+			    .job;
+	return j;
+}
+
 bool
 cargo_suits(const struct cargo *c, const struct node_object *n)
 {

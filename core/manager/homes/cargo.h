@@ -5,6 +5,7 @@
 #ifndef CORE_MANAGER_HOMES_CARGO_H
 #define CORE_MANAGER_HOMES_CARGO_H
 
+#include "core/manager/homes/jobs.h"
 #include "core/manager/homes/view.h"
 
 struct passenger {
@@ -32,6 +33,10 @@ bool cargo_of_move(struct homes_view *v, const struct volume_move *m,
 const char *cargo_obstacle(struct homes_view *v, const struct cargo *c);
 const char *cargo_refusal(struct homes_view *v, const struct cargo *c,
 			  const struct node_object *to);
+/* Returns a job on one of its volumes that keeps this kind from beginning, or
+ * NULL. */
+const struct job *cargo_awaits(struct homes_view *v, const struct cargo *c,
+			       enum job_kind kind);
 /* Returns why one of its volumes can never leave its node, or NULL. */
 const char *cargo_fixture(struct homes_view *v, const struct cargo *c);
 /* Returns the name of one of its volumes that the node has, too; or NULL. The

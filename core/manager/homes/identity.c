@@ -35,12 +35,7 @@ identity_accept(struct homes_view *v, const struct volume_object *o)
 		volume_report_live(homes_report(v, o->node_id), o->name);
 	struct volume_object *to = homes_edit(v, o);
 
-	if (f != NULL) {
-		to->state = str_empty(f->id) ? VOLUME_FOUND : VOLUME_ARRIVING;
-		to->was_epoch = f->epoch;
-	}
-	volume_keep_copies(to);
-	to->epoch = volume_next_epoch(to);
+	volume_accept(to, f != NULL ? f->epoch : 0);
 	to->lineage = NULL;
 }
 

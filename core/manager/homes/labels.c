@@ -8,6 +8,8 @@
 #include "core/base/str.h"
 #include "core/manager/homes/backed_up.h"
 #include "core/manager/homes/homes.h"
+#include "core/model/point.h"
+#include "core/protocol/stack.h"
 #include "core/protocol/volume.h"
 #include "core/protocol/volume/protection.h"
 
@@ -118,4 +120,14 @@ homes_restore_labels(struct homes_view *v, struct volume_object *o,
 	if (s != NULL && str_eq(s->of.name, o->name))
 		own = merge(own, &s->labels, &v->arena);
 	o->own_labels = copy_for(o, &own);
+}
+
+void
+homes_note_preview(struct volume_object *o, const struct service *s)
+{
+	const char *stack = kvs_get(&s->spec.labels, STACK_LABEL);
+
+	if (o->head.made == 0 && o->kind == VOLUME_PLAIN && stack != NULL &&
+	    kvs_get(&s->spec.labels, LABEL_PREVIEW) != NULL)
+		o->cloned_for = arena_strdup(object_arena(o), stack);
 }

@@ -203,13 +203,9 @@ follow_commit(struct homes_view *v, const struct volume_move *m)
 		to = homes_edit(v, o);
 		leave_source(v, m, to);
 		take_standbys_along(v, m, to, item->next_epoch);
-		to->node_id = arena_strdup(object_arena(to), m->to);
-		to->hostname = arena_strdup(object_arena(to),
-					    n != NULL ? node_name(n) : m->to);
+		volume_move_home(to, m, n != NULL ? node_name(n) : m->to);
 		if (!str_empty(to->lineage))
 			volume_set_lineage(to, f != NULL ? f->lineage : NULL);
-		to->state = VOLUME_ARRIVING;
-		to->epoch = to->was_epoch = item->next_epoch;
 		any = true;
 	}
 	return any;
@@ -266,8 +262,10 @@ advance(struct homes_view *v, const struct volume_move *m)
 	}
 	if (homes_report(v, m->from) == NULL || homes_report(v, m->to) == NULL)
 		return;
-	goes_on = m->phase == MOVE_COPYING ? may_stop(v, m, &c)
-					   : move_has_arrived(v, m);
+	goes_on = m->phase == MOVE_COPYING
+			  ? may_stop(v, m, &c) &&
+				    cargo_awaits(v, &c, JOB_SWITCH) == NULL
+			  : move_has_arrived(v, m);
 	why = cargo_obstacle(v, &c);
 	if (why == NULL && (goes_on || cargo_namesake(v, &c, m->to) != NULL)) {
 		why = cargo_refusal(v, &c, homes_node(v, m->to));
@@ -448,7 +446,8 @@ evacuate(struct mover *w, const struct cargo *c)
 	const char *why = cargo_obstacle(v, c);
 	const struct node_object *to = NULL;
 
-	if (is_settling(v, c) || !has_turn(w, c)) {
+	if (is_settling(v, c) || !has_turn(w, c) ||
+	    cargo_awaits(v, c, JOB_MOVE) != NULL) {
 		judge(w, c, VERDICT_MOVES, NULL);
 		return;
 	}
@@ -501,7 +500,7 @@ static void
 bring_back(struct mover *w, const struct cargo *c, const struct node_object *to)
 {
 	if (to->status.state != NODE_READY || is_settling(w->v, c) ||
-	    !has_turn(w, c))
+	    !has_turn(w, c) || cargo_awaits(w->v, c, JOB_MOVE) != NULL)
 		return;
 	end_return(w, c, to);
 	if (cargo_obstacle(w->v, c) == NULL && cargo_suits(c, to) &&

@@ -18,6 +18,7 @@
 #include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 #include "core/protocol/volume/protection.h"
+#include "core/protocol/volume/verbs.h"
 
 struct writer {
 	struct homes_view view;
@@ -38,13 +39,6 @@ order(struct writer *w, const char *node_id, struct volume_order o)
 		return;
 	to = &w->by_slot[sched_nodes_get(&w->view.m->nodes, node_id)->slot];
 	model_copy(&volume_order_type, &o, w->a, array_push(&to->all, w->a));
-}
-
-static struct volume_order
-about(enum volume_verb verb, const struct volume_fact *f)
-{
-	return (struct volume_order){ verb,  f->name,  f->role,
-				      f->id, f->epoch, .move = f->move };
 }
 
 /* ---- volumes ------------------------------------------------------------- */
@@ -76,7 +70,8 @@ find_named(struct writer *w)
 }
 
 static void
-order_keep(struct writer *w, const struct volume_object *o, const char *node_id)
+keep_for_users(struct writer *w, const struct volume_object *o,
+	       const char *node_id)
 {
 	const struct service *s = claims_waiting(&w->view, o);
 	bool waits = s != NULL;
@@ -87,10 +82,7 @@ order_keep(struct writer *w, const struct volume_object *o, const char *node_id)
 	if (s == NULL && o->kind != VOLUME_FOLDER)
 		s = map_get(&w->named, o->name);
 	if (s != NULL)
-		order(w, node_id,
-		      (struct volume_order){ VOLUME_KEEP, o->name,
-					     .last = waits,
-					     .text = s->spec.name });
+		order(w, node_id, order_keep(o->name, s->spec.name, waits));
 }
 
 static void
@@ -123,40 +115,27 @@ static void
 order_live(struct writer *w, const struct volume_object *o)
 {
 	const struct volume_fact *f = homes_fact(&w->view, o);
-	struct volume_order x = { .name = o->name,
-				  .role = COPY_LIVE,
-				  .was_id = o->head.id,
-				  .was_epoch = o->was_epoch,
-				  .id = o->head.id,
-				  .epoch = o->epoch };
+	struct kvs labels = { 0 };
 
 	if (homes_is_missing(&w->view, o))
 		return;
 	if (o->state == VOLUME_ARRIVING) {
-		x.verb = VOLUME_MARK;
 		if (o->was_epoch != o->epoch)
-			order(w, o->node_id, x);
-		x.verb = VOLUME_REVIVE;
-		x.labels = o->own_labels;
-		x.role = COPY_FORMER;
-		order(w, o->node_id, x);
+			order(w, o->node_id,
+			      order_mark(o, o->head.id, o->was_epoch));
+		order(w, o->node_id, order_revive(o));
 		return;
 	}
-	x.verb = VOLUME_MAKE;
 	/* Without settings, the first task describes it, and may give options.
 	 */
 	if (protection_remove(&o->own_labels, &w->view.arena).count <
 	    o->own_labels.count)
-		x.labels = o->own_labels;
+		labels = o->own_labels;
 	if (o->state == VOLUME_NEW)
-		order(w, o->node_id, x);
-	if (f == NULL || o->state == VOLUME_THERE ||
-	    str_eq(f->id, o->head.id) || !may_take(w, o, f))
-		return;
-	x.verb = VOLUME_MARK;
-	x.was_id = f->id;
-	x.was_epoch = f->epoch;
-	order(w, o->node_id, x);
+		order(w, o->node_id, order_make(o, labels));
+	if (f != NULL && o->state != VOLUME_THERE &&
+	    !str_eq(f->id, o->head.id) && may_take(w, o, f))
+		order(w, o->node_id, order_mark(o, f->id, f->epoch));
 }
 
 /* A rehearsal makes a look-alike of any volume with backups. */
@@ -214,20 +193,19 @@ order_namesakes(struct writer *w, const struct volume_object *o)
 static void
 order_volume(struct writer *w, const struct volume_object *o)
 {
-	order_keep(w, o, o->node_id);
+	keep_for_users(w, o, o->node_id);
 	order_protection(w, o);
 	if (o->kind == VOLUME_FOLDER || w->view.volumes != w->view.state)
 		return;
 	for (uint32_t i = 0; i < o->copies.count; i++) {
 		const struct volume_copy *c = &o->copies.v[i];
-		struct volume_order x = { VOLUME_RETIRE, o->name, COPY_LIVE,
-					  o->head.id, .was_epoch = c->epoch };
+		struct copy_name loser = copy_name_live(o);
 
-		order(w, c->node_id, x);
-		x.verb = VOLUME_DROP;
-		x.role = COPY_FORMER;
+		loser.epoch = c->epoch;
+		order(w, c->node_id, order_retire(loser, 0));
+		loser.role = COPY_FORMER;
 		if (c->expired)
-			order(w, c->node_id, x);
+			order(w, c->node_id, order_drop(loser));
 	}
 	order_live(w, o);
 }
@@ -247,25 +225,23 @@ static void
 order_fact(struct writer *w, const char *node_id, const struct volume_fact *f)
 {
 	const struct volume_move *m = homes_get(&w->view, OBJECT_MOVE, f->move);
+	const struct copy_name copy = copy_name_of(f);
 	const struct volume_object *o;
 
 	if (f->role == COPY_DELETED) {
 		o = homes_get(&w->view, OBJECT_VOLUME, f->id);
 		if (o == NULL || !str_eq(o->node_id, node_id) ||
 		    !homes_is_missing(&w->view, o))
-			order(w, node_id, about(VOLUME_DROP, f));
+			order(w, node_id, order_drop(copy));
 	} else if (m != NULL &&
 		   (m->phase == MOVE_FAILED || is_spoilt(w, node_id, f, m))) {
 		order(w, node_id,
-		      about(f->role == COPY_INCOMING ? VOLUME_DROP
-						     : VOLUME_UNSEAL,
-			    f));
+		      f->role == COPY_INCOMING ? order_drop(copy)
+					       : order_unseal(copy));
 	} else if (m != NULL && m->phase >= MOVE_COMMITTED &&
 		   f->role != COPY_LIVE && move_item_of(m, f->id) != NULL) {
-		struct volume_order x = about(VOLUME_RETIRE, f);
-
-		x.epoch = move_item_of(m, f->id)->next_epoch;
-		order(w, node_id, x);
+		order(w, node_id,
+		      order_retire(copy, move_item_of(m, f->id)->next_epoch));
 	}
 }
 
@@ -285,7 +261,7 @@ keep_unadopted(struct writer *w, const char *node_id,
 			volume_fact_is(f, all.v[i]->head.id, all.v[i]->epoch);
 
 		if (is_marked || str_empty(f->id))
-			order_keep(w, all.v[i], node_id);
+			keep_for_users(w, all.v[i], node_id);
 		if (is_marked &&
 		    !is_homes_namesake(all.v[i], homes_node(&w->view, node_id)))
 			order_tracking(w, all.v[i], node_id);
@@ -336,27 +312,22 @@ static void
 order_item(struct writer *w, const struct volume_move *m,
 	   const struct move_item *item, const char *addr)
 {
-	struct volume_order x = { VOLUME_OFFER, item->name,  COPY_LIVE,
-				  item->id,	item->epoch, .move = m->head.id,
-				  .peer = m->to };
+	const struct copy_name live = { COPY_LIVE, item->name, item->id,
+					item->epoch, m->head.id };
+	const struct copy_name incoming = { COPY_INCOMING, item->name, item->id,
+					    item->next_epoch, m->head.id };
+	const struct copy_source from = {
+		m->from, addr, is_sealed(w, m, item),
+		.base_epoch = base_epoch(
+			homes_get(&w->view, OBJECT_VOLUME, item->id), m->to)
+	};
 
 	if (m->way != MOVE_BY_STANDBY)
-		order(w, m->from, x);
-	x.verb = VOLUME_SEAL;
+		order(w, m->from, order_offer(live, m->to, 0));
 	if (m->phase == MOVE_STOPPING)
-		order(w, m->from, x);
-	if (m->way == MOVE_BY_STANDBY)
-		return;
-	x.verb = VOLUME_RECEIVE;
-	x.role = COPY_FORMER;
-	x.was_epoch =
-		base_epoch(homes_get(&w->view, OBJECT_VOLUME, item->id), m->to);
-	x.id = item->id;
-	x.epoch = item->next_epoch;
-	x.peer = m->from;
-	x.addr = addr;
-	x.last = is_sealed(w, m, item);
-	order(w, m->to, x);
+		order(w, m->from, order_seal(live, m->head.id));
+	if (m->way != MOVE_BY_STANDBY)
+		order(w, m->to, order_receive(incoming, from));
 }
 
 static void
@@ -371,11 +342,11 @@ order_images(struct writer *w, const struct cargo *c, const char *node_id,
 
 		if (image != NULL)
 			order(w, node_id,
-			      (struct volume_order){
-				      VOLUME_PULL, image, .move = move,
-				      .text = pull_auth_for(v->state, image,
-							    x->s->registry_auth,
-							    &v->arena) });
+			      order_pull(image,
+					 pull_auth_for(v->state, image,
+						       x->s->registry_auth,
+						       &v->arena),
+					 move));
 	}
 }
 
@@ -405,68 +376,56 @@ order_rounds(struct writer *w, const struct volume_object *o,
 {
 	const struct volume_copy *base =
 		volume_copy_on(o, node_id, base_epoch(o, node_id));
-	struct volume_order x = {
-		VOLUME_OFFER,	o->name,  COPY_LIVE,
-		o->head.id,	o->epoch, .move = m != NULL ? m->head.id : NULL,
-		.peer = node_id
-	};
 	char addr[NODE_ADDR_MAX] = "";
+	struct copy_source from = { o->node_id, addr, .is_sealed = m != NULL };
+	struct copy_name live = copy_name_live(o);
 	struct standby_group g;
 
 	if (!standbys_group(&w->view, o, &g))
 		return;
-	x.pause_ms = (uint64_t)(g.wants.max_pause_ns / NS_PER_MS);
-	order(w, o->node_id, x);
+	live.job_id = m != NULL ? m->head.id : NULL;
+	order(w, o->node_id,
+	      order_offer(live, node_id,
+			  (uint64_t)(g.wants.max_pause_ns / NS_PER_MS)));
 	(void)node_gossip_addr(g.cargo.from, addr);
-	x = (struct volume_order){
-		VOLUME_STANDBY,
-		o->name,
-		.id = o->head.id,
-		.epoch = o->epoch,
-		.move = x.move,
-		.peer = o->node_id,
-		.addr = addr,
-		.last = m != NULL,
-		.group = g.id,
-		.every_ms = (uint64_t)(g.wants.every_ns / NS_PER_MS),
-		.lease_ms = (uint64_t)(g.wants.lease_ns / NS_PER_MS)
-	};
 	for (uint32_t i = 0; m != NULL && i < m->items.count; i++)
-		x.last &= is_sealed(w, m, &m->items.v[i]);
+		from.is_sealed &= is_sealed(w, m, &m->items.v[i]);
 	if (base != NULL) {
-		x.was_epoch = base->epoch;
-		x.as_of = base->left_at;
+		from.base_epoch = base->epoch;
+		from.base_as_of = base->left_at;
 	}
-	order(w, node_id, x);
+	order(w, node_id,
+	      order_standby(
+		      live, from,
+		      (struct standby_pace){
+			      g.id, (uint64_t)(g.wants.every_ns / NS_PER_MS),
+			      (uint64_t)(g.wants.lease_ns / NS_PER_MS) }));
 	if (str_eq(g.id, o->head.id))
 		order_images(w, &g.cargo, node_id, NULL);
 }
 
 static void
-order_standby(struct writer *w, const struct volume_object *o,
-	      const struct volume_standby *s)
+direct_standby(struct writer *w, const struct volume_object *o,
+	       const struct volume_standby *s)
 {
 	const struct volume_fact *f = standbys_fact(&w->view, o, s->node_id);
 	const struct volume_move *m = homes_move_of(&w->view, o->head.id);
 	const bool is_target = m != NULL && str_eq(m->to, s->node_id);
 	const bool follows = volume_standby_follows(o, s);
-	struct volume_order x;
 
 	if (follows &&
 	    (is_target ? m->way == MOVE_BY_STANDBY : o->state == VOLUME_THERE))
 		order_rounds(w, o, s->node_id, is_target ? m : NULL);
 	if (f == NULL || !str_empty(f->move))
 		return;
-	x = about(s->expired || !f->complete ? VOLUME_DROP : VOLUME_RETIRE, f);
-	if (follows && (!is_target || m->way != MOVE_TAKEOVER))
-		return;
-	if (follows) {
-		x.verb = VOLUME_SEAL;
-		x.move = m->head.id;
-	}
-	if (s->epoch > o->epoch)
-		x.epoch = s->epoch;
-	order(w, s->node_id, x);
+	if (!follows && (s->expired || !f->complete))
+		order(w, s->node_id, order_drop(copy_name_of(f)));
+	else if (!follows)
+		order(w, s->node_id,
+		      order_retire(copy_name_of(f),
+				   s->epoch > o->epoch ? s->epoch : 0));
+	else if (is_target && m->way == MOVE_TAKEOVER)
+		order(w, s->node_id, order_seal(copy_name_of(f), m->head.id));
 }
 
 /* A guard that these tables do not know may be from a later leader. */
@@ -474,28 +433,23 @@ static void
 order_standbys(struct writer *w, const struct volume_object *o)
 {
 	const struct volume_fact *f = homes_fact(&w->view, o);
-	struct volume_order x = { VOLUME_GUARD, o->name, COPY_LIVE, o->head.id,
-				  .was_epoch = o->epoch };
 
 	for (uint32_t i = 0; i < o->standbys.count; i++) {
 		const struct volume_standby *s = &o->standbys.v[i];
 
-		order_standby(w, o, s);
-		x.peer = s->node_id;
-		x.guard = s->guard;
+		direct_standby(w, o, s);
 		if (s->guard != 0 && volume_standby_follows(o, s))
-			order(w, o->node_id, x);
+			order(w, o->node_id,
+			      order_guard(o, s->node_id, s->guard));
 	}
-	x.verb = VOLUME_UNGUARD;
 	for (uint32_t i = 0; f != NULL && i < f->guards.count; i++) {
-		const struct volume_standby *s =
-			volume_standby_on(o, f->guards.v[i].peer);
+		const struct volume_guard *g = &f->guards.v[i];
+		const struct volume_standby *s = volume_standby_on(o, g->peer);
 
-		x.peer = f->guards.v[i].peer;
-		x.guard = f->guards.v[i].number;
-		if (x.guard <= o->last_guard &&
-		    (s == NULL || s->guard != x.guard))
-			order(w, o->node_id, x);
+		if (g->number <= o->last_guard &&
+		    (s == NULL || s->guard != g->number))
+			order(w, o->node_id,
+			      order_unguard(o, g->peer, g->number));
 	}
 }
 

@@ -124,10 +124,11 @@ settle(struct placing *w, const struct tie *t, const struct node_object *n)
 			return NULL;
 		o = homes_new_volume(
 			w->v, homes_new_id(w->v, w->m->rand_state), name,
-			t->src->folder ? VOLUME_FOLDER : VOLUME_PLAIN);
+			t->src->folder ? VOLUME_FOLDER : VOLUME_PLAIN, 1);
 	}
 	to = homes_edit(w->v, o);
 	volume_set_home(to, n, VOLUME_NEW);
+	homes_note_preview(to, w->stay.s);
 	claims_drop_apart(w->v, to, w->stay.s);
 	return to;
 }
@@ -181,7 +182,7 @@ take_tie(struct placing *w, struct tie *t, const struct node_object *n)
 		return;
 	if (folder_may_begin_anew(w->v, &w->stay, t)) {
 		to = homes_edit(w->v, o);
-		to->state = VOLUME_NEW;
+		volume_set_folder(to, false);
 		to->claimed_at = w->p->now.wall_ns;
 	}
 	claim_add(w->v, o, w->stay.s->spec.name, t->slot);

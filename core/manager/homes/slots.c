@@ -59,7 +59,7 @@ used_by(struct work *k, const struct task *t, const struct source *src,
 	    (!task_occupies_node(t) && !src->folder && r != NULL && !r->cut))
 		return o;
 	made = homes_new_volume(v, homes_new_id(v, k->m->rand_state), name,
-				src->folder ? VOLUME_FOLDER : VOLUME_PLAIN);
+				src->folder ? VOLUME_FOLDER : VOLUME_PLAIN, 1);
 	volume_set_home(made, homes_node(v, t->node_id),
 			had_container(t) ? VOLUME_FOUND : VOLUME_NEW);
 	return made;

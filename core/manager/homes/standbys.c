@@ -7,6 +7,7 @@
 #include "core/manager/controllers_impl.h"
 #include "core/manager/homes/homes.h"
 #include "core/model/compose_names.h"
+#include "core/model/disk_space.h"
 #include "core/model/naming.h"
 
 /* A standby whose node is down for longer is replaced. */
@@ -176,6 +177,7 @@ add_status(struct standby_look *l, const struct standby_status *s)
 	to->pause_ms = s->pause_ms;
 	to->done_bytes = s->done_bytes;
 	to->loss_ms = max_u64(to->loss_ms, s->loss_ms);
+	to->tail_ms = max_u64(to->tail_ms, s->tail_ms);
 }
 
 struct standby_look
@@ -257,6 +259,9 @@ refusal_of(struct homes_view *v, const struct standby_group *g,
 		    (s != NULL || standbys_fact(v, o, n->head.id) != NULL))
 			return "it still has an earlier standby";
 	}
+	if (!standbys_look(v, &g->volumes, n).follows &&
+	    disk_level_of_volumes(&n->status) == DISK_FULL)
+		return "its disk is full";
 	/* The data is worth a copy even if a folder holds its tasks. */
 	if (cargo_fixture(v, &g->cargo) != NULL)
 		return cargo_refusal(

@@ -78,7 +78,8 @@ struct standby_look takeover_choose(struct homes_view *v,
 				    enum takeover_by by,
 				    const struct node_object *on,
 				    const char **ret_why);
-/* Returns the span of writes that the standby lacks, in whole seconds. */
+/* Returns a bound of the span of writes that the standby lacks, in whole
+ * seconds. */
 int64_t takeover_loss_ns(const struct homes_view *v,
 			 const struct standby_group *g,
 			 const struct standby_look *l);

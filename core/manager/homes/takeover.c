@@ -21,21 +21,24 @@ takeover_is_due(const struct homes_view *v, const struct standby_group *g)
 	return homes_is_lost(v, g->cargo.from);
 }
 
-/* The home asks an armed standby for promises as long as its tasks run. */
+/* A home that is silent may still confirm writes: until its lease ends, or
+ * without one, until now. */
 int64_t
 takeover_loss_ns(const struct homes_view *v, const struct standby_group *g,
 		 const struct standby_look *l)
 {
-	const struct node_object *home = g->cargo.from;
+	const uint64_t tail_ms =
+		l->status.tail_ms
+			?: (uint64_t)(g->wants.lease_ns / NS_PER_MS) *
+				   LEASE_PROMISE_MS / LEASE_MS;
 	int64_t ns = v->now.wall_ns - l->as_of;
 
 	if (l->is_armed && l->status.is_final)
 		return 0;
 	if (l->is_armed && l->status.lapsed)
-		ns = (int64_t)min_u64(l->status.loss_ms, LOSS_MAX_MS) *
+		ns = (int64_t)(min_u64(l->status.loss_ms, LOSS_MAX_MS) +
+			       min_u64(tail_ms, LOSS_MAX_MS)) *
 		     NS_PER_MS;
-	else if (home->status.state == NODE_DOWN && home->down_since > l->as_of)
-		ns = home->down_since - l->as_of;
 	return ns < 0 ? NS_PER_S : (ns / NS_PER_S + 1) * NS_PER_S;
 }
 

@@ -68,15 +68,12 @@ homes_new_move(struct homes_view *v, const char *id)
 
 struct volume_object *
 homes_new_volume(struct homes_view *v, const char *id, const char *name,
-		 enum volume_kind kind)
+		 enum volume_kind kind, uint64_t epoch)
 {
 	struct volume_object *o = homes_new(v, OBJECT_VOLUME, id);
 	struct volumes *same = map_get(&v->created, name);
 
-	o->name = arena_strdup(object_arena(o), name);
-	o->kind = kind;
-	o->state = VOLUME_NEW;
-	o->epoch = 1;
+	volume_begin(o, name, kind, epoch);
 	if (same == NULL) {
 		same = arena_alloc(&v->arena, sizeof(*same));
 		(void)map_put(&v->created, o->name, same);

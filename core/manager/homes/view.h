@@ -8,8 +8,13 @@
 #include "core/base/base.h"
 #include "core/base/map.h"
 #include "core/manager/homes/source.h"
+#include "core/protocol/volume/verbs.h"
 #include "core/protocol/volume/volume_report.h"
 #include "core/state/edits.h"
+
+/* For so long, a node may be down before its jobs fail: a daemon's restart ends
+ * none. */
+#define JOB_SILENCE_NS (30 * NS_PER_S)
 
 struct backup_series;
 struct controllers;
@@ -53,9 +58,10 @@ void *homes_edit(struct homes_view *v, const void *object);
 void homes_delete(struct homes_view *v, const void *object);
 void *homes_new(struct homes_view *v, enum object_type type, const char *id);
 struct volume_move *homes_new_move(struct homes_view *v, const char *id);
-/* It has epoch 1, and no home yet. */
+/* It has no home yet. */
 struct volume_object *homes_new_volume(struct homes_view *v, const char *id,
-				       const char *name, enum volume_kind kind);
+				       const char *name, enum volume_kind kind,
+				       uint64_t epoch);
 
 struct volumes homes_all(struct homes_view *v);
 struct volumes homes_named(struct homes_view *v, const char *name);
@@ -100,6 +106,8 @@ bool homes_fails_over(const struct volume_object *o);
 
 /* labels.c: brings the volume's settings up to date. */
 void homes_update_labels(struct homes_view *v, const struct volume_object *o);
+/* For a volume that is made empty for s: a preview may delete its own. */
+void homes_note_preview(struct volume_object *o, const struct service *s);
 /* For a volume that is restored from the series, which may be NULL. */
 void homes_restore_labels(struct homes_view *v, struct volume_object *o,
 			  const struct backup_series *s);

@@ -47,6 +47,18 @@ validate_name(const char *name, struct err *e)
 }
 
 int
+validate_stack_name(const char *name, struct err *e)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	char *copy = arena_strdup(&a, str_or(name, ""));
+	const size_t len = strlen(copy);
+
+	if (len > 1 && strchr("-_", copy[len - 1]) != NULL)
+		copy[len - 1] = 'x';
+	return validate_name(copy, e);
+}
+
+int
 validate_name_in_stack(const char *name, struct err *e)
 {
 	return check_name(name, "-_.", 2 * SERVICE_NAME_MAX + 1, e);

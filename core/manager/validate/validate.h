@@ -54,6 +54,8 @@ int validate_network(const struct state *state, const struct network *n,
 /* Checks a name that DNS has to carry: letters and digits, with '-' and '_'
  * inside. */
 int validate_name(const char *name, struct err *e);
+/* That of a stack begins other names, so it may also end with those two. */
+int validate_stack_name(const char *name, struct err *e);
 /* In a stack, the DNS carries the name without the stack's, so it may be twice
  * as long. It may also have dots, as in Compose. */
 int validate_name_in_stack(const char *name, struct err *e);

@@ -13,6 +13,7 @@
 #include "core/model/naming.h"
 #include "core/model/net_item.h"
 #include "core/model/port.h"
+#include "core/model/system_image.h"
 #include "core/model/text.h"
 
 /* clang-format off */
@@ -103,11 +104,22 @@ proxy_status_of(const struct task *t)
 		       : NULL;
 }
 
+/* Since 0.5.0, a cluster notes the image with which its proxies begin. */
+static bool
+has_former_default(const struct cluster *c)
+{
+	const struct system_image *x = system_image_find(c, SYSTEM_IMAGE_PROXY);
+
+	return x != NULL ? str_eq(str_or(x->image, x->tried), PROXY_IMAGE_MUSL)
+			 : c->proxy != NULL;
+}
+
 const char *
 proxy_image_of(const struct cluster *c)
 {
 	return str_or(kvs_get(&c->spec.labels, LABEL_PROXY_IMAGE),
-		      PROXY_IMAGE_DEFAULT);
+		      has_former_default(c) ? PROXY_IMAGE_MUSL
+					    : PROXY_IMAGE_DEFAULT);
 }
 
 struct strings
@@ -273,6 +285,7 @@ make_cert(const void *object, const char *network_id, struct arena *a,
 	const struct site_cert part = { .head.version = c->head.version,
 					.name = c->name,
 					.source = c->source,
+					.kept = c->kept,
 					.pair = c->pair,
 					.directory = c->directory,
 					.interim = c->interim,

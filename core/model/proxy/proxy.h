@@ -15,6 +15,7 @@
  * it: see core/proxy/successor.c. */
 #define PROXY_NEXT "proxy-next"
 #define PROXY_FORMER "proxy-former"
+#define PROXY_CRASHED "proxy-crashed" /* see core/proxy/crash.c */
 #define PROXY_NETWORK "proxy"
 #define PROXY_DIR "/proxy"    /* a tmpfs in its container */
 #define PROXY_MASTER "master" /* the socket of HAProxy's master, in there */
@@ -24,7 +25,10 @@
 #define PROXY_HTTP_PORT 80
 #define PROXY_HTTPS_PORT 443
 #define PROXY_PORT_TAKEN " is in use by " /* in the failure of a proxy */
-#define PROXY_IMAGE_DEFAULT "haproxy:3.0-alpine"
+/* With musl, HAProxy's threads spin on one lock to hash passwords, until its
+ * watchdog ends them. A cluster that has begun with that image keeps it. */
+#define PROXY_IMAGE_DEFAULT "haproxy:3.0"
+#define PROXY_IMAGE_MUSL "haproxy:3.0-alpine"
 
 /* Labels of the cluster. Lists have commas. */
 #define LABEL_PROXY_IMAGE "swarm.proxy-image"

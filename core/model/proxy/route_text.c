@@ -362,11 +362,14 @@ int
 route_page_read(struct bytes file, struct arena *a, const char **ret,
 		struct err *e)
 {
-	char *text;
+	char *text = NULL;
 
-	if (file.len > ROUTE_PAGE_BYTES_MAX ||
-	    text_decode("", (const char *)file.p, file.len, a, &text, e) < 0 ||
-	    *text == '\0' || strlen(text) > ROUTE_PAGE_BYTES_MAX)
+	if (file.len <= ROUTE_PAGE_BYTES_MAX &&
+	    text_decode("page", (const char *)file.p, file.len, a, &text, e) <
+		    0)
+		return -EINVAL;
+	if (text == NULL || *text == '\0' ||
+	    strlen(text) > ROUTE_PAGE_BYTES_MAX)
 		return err_set(e, -EINVAL,
 			       "a page must be text of 1 to %d bytes: link to "
 			       "images and styles on another host",
@@ -410,10 +413,12 @@ route_users_read(struct bytes file, struct arena *a, struct kvs *ret,
 	char *text;
 
 	*ret = (struct kvs){ 0 };
-	if (file.len == 0 || file.len > ROUTE_USERS_BYTES_MAX ||
-	    text_decode("", (const char *)file.p, file.len, a, &text, e) < 0)
+	if (file.len == 0 || file.len > ROUTE_USERS_BYTES_MAX)
 		return err_set(e, -EINVAL, "it is no text of 1 to %d bytes",
 			       ROUTE_USERS_BYTES_MAX);
+	if (text_decode("users", (const char *)file.p, file.len, a, &text, e) <
+	    0)
+		return -EINVAL;
 	for (unsigned number = 1; *text != '\0'; number++) {
 		char *user = trimmed(text, strcspn(text, "\n"), a);
 		char *hash = strchr(user, ':');

@@ -351,16 +351,19 @@ lease_report(struct node *n, struct volume_report *to)
 		}
 	for (uint32_t i = 0; i < all->promises.count; i++) {
 		const struct promise *p = &all->promises.v[i];
-		/* The home may have run until its next request was due. */
-		const int64_t loss_ms = (int64_t)p->asked_ms +
-					LEASE_MS / ASKS_PER_LEASE - p->as_of_ms;
+		const uint64_t due_ms = p->asked_ms + LEASE_MS / ASKS_PER_LEASE;
+		const int64_t loss_ms = (int64_t)due_ms - p->as_of_ms;
 
 		*array_add(&to->standbys,
 			   &n->step.arena) = (struct standby_status){
 			p->id, .lapsed = p->lapsed,
 			.is_final = p->lapsed && p->final_nonce != 0,
-			.loss_ms =
-				p->lapsed && loss_ms > 0 ? (uint64_t)loss_ms : 0
+			.loss_ms = p->lapsed && loss_ms > 0 ? (uint64_t)loss_ms
+							    : 0,
+			.tail_ms = p->lapsed
+					   ? max_u64(p->until_ms, due_ms + 1) -
+						     due_ms
+					   : 0
 		};
 	}
 }

@@ -15,11 +15,8 @@
 #ifndef CORE_NODE_VOLUMES_LEASE_H
 #define CORE_NODE_VOLUMES_LEASE_H
 
+#include "core/protocol/volume/protection.h"
 #include "core/protocol/volume/volume_report.h"
-
-#define LEASE_MS 15000
-/* Each clock may run fast or slow by a tenth: chrony slews by a twelfth. */
-#define LEASE_PROMISE_MS 18500
 
 struct gossip_packet;
 struct lease;

@@ -7,6 +7,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/node/node_impl.h"
+#include "core/protocol/volume/verbs.h"
 
 #define RUNNING_MAX 4	/* rounds at once */
 #define PROGRESS_MS 500 /* between two reports to the leader */
@@ -170,13 +171,13 @@ transfers_step(struct node *n)
 		struct transfer *t;
 
 		if (o->verb != VOLUME_RECEIVE && o->verb != VOLUME_PULL &&
-		    o->verb < VOLUME_FILL)
+		    !verb_of(o)->is_of_fill)
 			continue;
 		t = find_or_add(n, o);
 		t->wanted = true;
 		if (o->verb == VOLUME_RECEIVE)
 			receive(n, t, o);
-		else if (o->verb >= VOLUME_FILL)
+		else if (verb_of(o)->is_of_fill)
 			fill(n, t, o);
 		else if (t->due_ms <= n->now.mono_ms)
 			pull(n, t, o);

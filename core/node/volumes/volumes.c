@@ -11,6 +11,7 @@
 #include "core/protocol/volume/protection.h"
 #include "core/node/needs.h"
 #include "core/protocol/volume/tracking.h"
+#include "core/protocol/volume/verbs.h"
 
 #define SETTLE_MS 20 /* after a change of the disk: others may follow */
 #define SCAN_MS 60000
@@ -473,7 +474,7 @@ change(struct node *n)
 		const struct volume_order *o = &all->all.v[i];
 		const char *name = str_or(o->name, o->was_id);
 
-		if (o->verb > VOLUME_UNSEAL ||
+		if (verb_of(o)->class != VERB_CHANGES_DISK ||
 		    !(volume_order_applies(o, &v->gate.report) ||
 		      strings_has(&v->gate.busy, name)) ||
 		    is_in_use(n, o))

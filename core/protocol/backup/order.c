@@ -27,6 +27,7 @@ TYPE(backup_request, "BackupRequest",
 	TIME(at, "At", 7, OMIT),
 	BOOL(together, "Together", 76, OMIT | SINCE(RELEASE_0_4)),
 	BOOL(alone, "Alone", 77, OMIT),
+	BOOL(all, "All", 78, OMIT | SINCE(RELEASE_0_5)),
 	STRUCT(options, "Options", 75, OMIT, backup_options));
 #undef THIS
 
@@ -129,15 +130,18 @@ unquoted(const char *value, struct arena *a)
 	return arena_strndup(a, begin, len);
 }
 
-/* OpenSSH refuses a key with carriage returns, or without its last newline. */
+/* A secret keeps its line ends, which may be CRLF or CR. OpenSSH refuses a key
+ * with those, or without its last newline. */
 static const char *
-as_lines(const char *text, const char *end, struct arena *a)
+as_lines(const char *text, struct arena *a)
 {
-	char *ret = arena_alloc(a, (size_t)(end - text) + 2), *to = ret;
+	char *ret = arena_alloc(a, strlen(text) + 2), *to = ret;
 
-	for (; text < end; text++)
+	for (; *text != '\0'; text++)
 		if (*text != '\r')
 			*to++ = *text;
+		else if (text[1] != '\r' && text[1] != '\n')
+			*to++ = '\n';
 	if (to > ret && to[-1] != '\n')
 		*to = '\n';
 	return ret;
@@ -182,7 +186,8 @@ add_file(const char *text, struct arena *a, struct backup_credentials *to)
 	name = arena_strndup(a, name, len);
 	end = end != NULL ? end + 1 : body + strlen(body);
 	*array_push(&to->files, a) =
-		(struct kv){ name, as_lines(body + 1, end, a) };
+		(struct kv){ name, arena_strndup(a, body + 1,
+						 (size_t)(end - body - 1)) };
 	return strstr(name, "..") == NULL ? end : NULL;
 }
 
@@ -196,9 +201,10 @@ backup_credentials_read(const char *text, struct arena *a,
 		return err_set(e, -EINVAL,
 			       "the credentials have more than %d bytes",
 			       CREDENTIALS_MAX);
+	text = as_lines(text, a);
 	for (unsigned n = 1; *text != '\0' && !str_starts(text, "[~/"); n++) {
-		if (add_variable(arena_strndup(a, text, strcspn(text, "\r\n")),
-				 a, &c, e) < 0)
+		if (add_variable(arena_strndup(a, text, strcspn(text, "\n")), a,
+				 &c, e) < 0)
 			return err_wrap(e, -EINVAL,
 					"line %u of the credentials", n);
 		text += strcspn(text, "\n");

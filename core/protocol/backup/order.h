@@ -17,7 +17,9 @@ struct backup_request {
 	struct backup_options options;
 	/* RESTORE of a volume that is backed up at one instant with others: */
 	bool together, alone;
+	bool all; /* SAVE of the state: all data, too */
 };
+#define BACKUP_NO_REPOSITORY "the target has no such repository"
 #define BACKUP_PART_NEEDS_NAME                                                 \
 	"a part of a backup cannot replace a volume: give --as a new name"
 

@@ -11,12 +11,14 @@
 #include "core/protocol/volume/untie.h"
 
 #define PREFIX "swarm."
+#define LEASE_LEAST_NS (5 * NS_PER_S) /* as for the label */
 #define OTHERS_BYTES_MAX 512 /* a report may have thousands of volumes */
 
+/* A lease gets half of what max-loss leaves; a slow sync needs the rest. */
 struct protection
 protection_of(const struct kvs *labels)
 {
-	return (struct protection){
+	struct protection p = {
 		.standbys = settings_number(labels, LABEL_STANDBY),
 		.every_ns = settings_number(labels, LABEL_STANDBY_EVERY),
 		.fails_over = str_eq(kvs_get(labels, LABEL_ON_LOSS), "standby"),
@@ -24,6 +26,18 @@ protection_of(const struct kvs *labels)
 		.lease_ns = settings_number(labels, LABEL_LEASE),
 		.max_pause_ns = settings_number(labels, LABEL_MAX_PAUSE),
 	};
+	const int64_t fits_ns = (p.max_loss_ns - p.every_ns) / 2;
+
+	if (p.fails_over && fits_ns < p.lease_ns)
+		p.lease_ns =
+			fits_ns > LEASE_LEAST_NS ? fits_ns : LEASE_LEAST_NS;
+	return p;
+}
+
+int64_t
+protection_least_loss_ns(struct protection p)
+{
+	return p.every_ns + p.lease_ns / LEASE_MS * LEASE_PROMISE_MS + NS_PER_S;
 }
 
 struct kvs

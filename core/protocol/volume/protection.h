@@ -16,17 +16,24 @@
 /* Each block of a standby is compared once in this time. */
 #define STANDBY_CHECK_NS (7 * 24 * 3600 * NS_PER_S)
 
+#define LEASE_MS 15000
+/* Each clock may run fast or slow by a tenth: chrony slews by a twelfth. */
+#define LEASE_PROMISE_MS 18500
+
 struct protection {
 	uint64_t standbys;
 	int64_t every_ns;
 	bool fails_over; /* to a standby that has lost at most max_loss_ns */
 	int64_t max_loss_ns;
-	int64_t lease_ns;
+	int64_t lease_ns; /* shorter than its label if max_loss_ns needs that */
 	int64_t max_pause_ns; /* of the tasks, for one consistent copy */
 };
 
 /* Fills in the defaults, also for labels that are invalid. */
 struct protection protection_of(const struct kvs *labels);
+/* Returns what a takeover may lose although no sync was late: the tasks write
+ * until their lease ends. */
+int64_t protection_least_loss_ns(struct protection p);
 /* Returns onto, with those of labels that begin with "swarm."; in a. */
 struct kvs protection_merge(struct kvs onto, const struct kvs *labels,
 			    struct arena *a);

@@ -9,6 +9,7 @@
 #include "core/base/str.h"
 #include "core/codec/fields.h"
 #include "core/protocol/volume.h"
+#include "core/protocol/volume/verbs.h"
 
 static const char *const role_words[] = { NULL,	    "live",    "incoming",
 					  "former", "deleted", "standby",
@@ -89,6 +90,7 @@ LOCAL_TYPE(standby_status, "StandbyStatus",
 	STRING(damage, "Damage", 102, 0),
 	BOOL(is_overdue, "IsOverdue", 103, 0),
 	BOOL(freezes_much, "FreezesMuch", 104, 0),
+	U64(tail_ms, "TailMs", 105, OMIT),
 	BOOL(lapsed, "Lapsed", 5, 0),
 	U64(loss_ms, "LossMs", 6, 0));
 #undef THIS
@@ -304,7 +306,7 @@ volume_order_applies(const struct volume_order *o,
 
 	if (o->verb == VOLUME_MAKE)
 		return live == NULL;
-	if (o->verb > VOLUME_UNSEAL ||
+	if (verb_of(o)->class != VERB_CHANGES_DISK ||
 	    !volume_fact_is(f, o->was_id, o->was_epoch))
 		return false;
 	if (o->verb == VOLUME_SEAL)

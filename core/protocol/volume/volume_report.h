@@ -23,6 +23,7 @@ enum copy_role {
 	COPY_STANDBY, /* a recent state of another node's live copy */
 	COPY_STILL,   /* a state of this node's live copy, for a backup */
 	COPY_POINT,   /* the same for a restore point, with an ID of its own */
+	COPY_ROLES
 };
 
 /* Containers write to a live copy only while peer promises not to take over. */
@@ -33,6 +34,9 @@ struct volume_guard {
 	bool enforced;	 /* all supervisors obey */
 	bool unanswered; /* the containers will soon be halted */
 };
+
+/* In the failure of a fill. */
+#define SNAPSHOT_DAMAGED "its snapshot has lost files, or they were changed"
 
 #define COPY_COMPLETE "complete" /* a file beside a copy's data */
 
@@ -105,9 +109,11 @@ struct standby_status {
 	int64_t checked_at;
 	const char *damage; /* that this has found in the live copy; or empty */
 	/* All promises to the home have run out. loss_ms is the time from the
-	 * copy's state to the first request for a lease that has not come. */
+	 * copy's state to the first request for a lease that has not come. The
+	 * tasks may have written for tail_ms more; 0: an earlier release does
+	 * not say. */
 	bool lapsed;
-	uint64_t loss_ms;
+	uint64_t loss_ms, tail_ms;
 	bool is_final; /* it has the last sync of a home that has shut down */
 };
 
@@ -147,8 +153,10 @@ enum volume_verb {
 	VOLUME_FILL,   /* make an incoming copy, or a folder beside the path */
 	VOLUME_SWAP,   /* put that folder in the place of the path */
 	VOLUME_UNFILL, /* delete that folder */
+	VOLUME_VERBS
 };
 
+/* verbs.h makes these. */
 struct volume_order {
 	int verb;	  /* enum volume_verb */
 	const char *name; /* of the volume; PULL: of the image */

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "core/base/hash.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/protocol/http_text.h"
@@ -14,6 +15,7 @@
 #define SEE "swarm backup jobs"
 #define LOOK_MS 50
 #define LOOKS_PER_SHOW 10
+#define LOOKS_PER_LINE 200
 
 /* ---- words --------------------------------------------------------------- */
 
@@ -140,7 +142,8 @@ struct waiting {
 	const char *path;  /* the route that is polled */
 	const char *shown; /* the path of the jobs to show; or NULL */
 	json_t *answer;	   /* the last one */
-	unsigned looks;
+	unsigned looks, shown_at;
+	uint64_t words; /* a hash of what was shown then, without its numbers */
 };
 
 static void
@@ -155,6 +158,23 @@ refresh(struct waiting *w, struct err *e)
 	json_decref(w->answer);
 	w->answer = NULL;
 	return cli_get(w->wait.cli, w->path, &w->answer, e);
+}
+
+/* Without a terminal each is a new line, so new numbers alone wait longer. */
+static bool
+is_worth_showing(struct waiting *w, const char *text)
+{
+	uint64_t words = HASH_BEGIN;
+
+	for (; *text != '\0'; text++)
+		if (strchr("0123456789.", *text) == NULL)
+			words = hash_add(words, text, 1);
+	if (!w->wait.cli->out_tty && words == w->words &&
+	    w->looks - w->shown_at < LOOKS_PER_LINE)
+		return false;
+	w->words = words;
+	w->shown_at = w->looks;
+	return true;
 }
 
 /* Returns WAIT_RUNNING. */
@@ -176,8 +196,10 @@ show(struct waiting *w)
 			buf_printf(&text, "%s: %s\n", backup_word(cli, j),
 				   backup_status(cli, j));
 	}
-	screen_show(&w->wait.screen, cli_clean(&cli->arena, buf_cstr(&text)),
-		    &cli->arena);
+	if (is_worth_showing(w, buf_cstr(&text)))
+		screen_show(&w->wait.screen,
+			    cli_clean(&cli->arena, buf_cstr(&text)),
+			    &cli->arena);
 	return WAIT_RUNNING;
 }
 

@@ -1,5 +1,6 @@
 /* list.c - swarm backup ls, backup jobs, and volume backups. */
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "core/base/str.h"
@@ -79,10 +80,31 @@ print(struct table *t, const struct parsed *p)
 
 /* ---- backups ------------------------------------------------------------- */
 
+/* The last two are only for --all. */
+static const struct column backup_columns[] = {
+	{ "ID", "ID", NULL, 0 },
+	{ "Time", "TIME", NULL, 0 },
+	{ "Age", "AGE", NULL, 0 },
+	{ "Cluster", "CLUSTER", NULL, COLUMN_EXTRA },
+	{ "Stack", "STACK", NULL, 0 },
+	{ "Of", "OF", NULL, 0 },
+};
+#define COLUMNS_OF_ONE 4
+
+struct subject {
+	const char *stack, *word;
+	struct backup_request request;
+};
+
+struct subjects {
+	struct subject *v;
+	uint32_t count;
+};
+
 /* line is "ID TIME". */
 static void
 add_backup(struct table *t, const struct parsed *p, const char *line,
-	   const char *origin)
+	   const char *origin, const struct subject *of)
 {
 	struct arena *a = &t->cli->arena;
 	char *when = arena_alloc(a, TIME_TEXT_MAX);
@@ -98,44 +120,135 @@ add_backup(struct table *t, const struct parsed *p, const char *line,
 	cell[1] = when;
 	cell[2] = text_ago(t->cli, ns);
 	cell[3] = origin;
+	if (t->column_count > COLUMNS_OF_ONE) {
+		cell[4] = of->stack;
+		cell[5] = of->word;
+	}
 	if (str_eq(origin, "other"))
 		cell[2] = arena_printf(a, "%s, by another cluster", cell[2]);
 }
 
 static int
-list(struct cli *cli, const struct parsed *p, const struct backup_request *r)
+add_backups(struct table *t, const struct parsed *p, const struct subject *of,
+	    struct err *e)
 {
-	static const struct column columns[] = {
-		{ "ID", "ID", NULL, 0 },
-		{ "Time", "TIME", NULL, 0 },
-		{ "Age", "AGE", NULL, 0 },
-		{ "Cluster", "CLUSTER", NULL, COLUMN_EXTRA },
-	};
 	struct strings lines = { 0 };
 	const char *origin = "";
-	struct table t;
-	struct err e;
+	const int r = backup_query(t->cli, &of->request, "", &lines, e);
 
-	if (backup_check_keys(p, "id=, time=", &e) < 0 ||
-	    backup_query(cli, r, "", &lines, &e) < 0)
-		return cli_fail_err(cli, &e);
-	table_init(&t, cli, columns, ARRAY_LEN(columns));
-	for (uint32_t i = lines.count; i > 0; i--) {
+	for (uint32_t i = lines.count; r == 0 && i > 0; i--) {
 		const char *line = lines.v[i - 1];
 
 		if (str_starts(line, BACKUP_SAYS_ORIGIN))
 			origin = line + strlen(BACKUP_SAYS_ORIGIN);
 		else if (str_starts(line, BACKUP_SAYS_SNAPSHOT))
-			add_backup(&t, p, line + strlen(BACKUP_SAYS_SNAPSHOT),
-				   origin);
+			add_backup(t, p, line + strlen(BACKUP_SAYS_SNAPSHOT),
+				   origin, of);
 	}
-	return print(&t, p);
+	return r;
+}
+
+static int
+list(struct cli *cli, const struct parsed *p, const struct backup_request *r)
+{
+	struct table t;
+	struct err e;
+
+	table_init(&t, cli, backup_columns, COLUMNS_OF_ONE);
+	if (backup_check_keys(p, "id=, time=", &e) == 0 &&
+	    add_backups(&t, p, &(struct subject){ .request = *r }, &e) == 0)
+		return print(&t, p);
+	table_fini(&t);
+	return cli_fail_err(cli, &e);
+}
+
+static const char *
+stack_of_series(const json_t *series, const json_t *volumes)
+{
+	const json_t *lists[] = { tree_get(volumes, "Volumes"),
+				  tree_get(volumes, "Folders") };
+
+	for (size_t i = 0; i < ARRAY_LEN(lists); i++)
+		for (size_t k = 0; k < json_array_size(lists[i]); k++)
+			if (str_eq(tree_str(json_array_get(lists[i], k), "ID"),
+				   tree_str(series, "Of.VolumeID")))
+				return tree_str(json_array_get(lists[i], k),
+						"Stack");
+	return "";
+}
+
+static int
+by_stack(const void *x, const void *y)
+{
+	const struct subject *a = x, *b = y;
+
+	return str_cmp_natural(a->stack, b->stack)
+		       ?: str_cmp_natural(a->word, b->word);
+}
+
+/* Those of the state, and of each volume and folder, also if it was removed. */
+static int
+find_subjects(struct cli *cli, const struct parsed *p, struct subjects *ret,
+	      struct err *e)
+{
+	json_auto_t *target = NULL, *volumes = NULL;
+	const int r = cli_get(cli, "/backups/target", &target, e)
+			      ?: cli_get(cli, "/swarm/volumes", &volumes, e);
+	const json_t *all = tree_get(target, "Series");
+	struct arena *a = &cli->arena;
+
+	for (size_t i = 0; r == 0 && i < json_array_size(all); i++) {
+		const json_t *s = json_array_get(all, i);
+		struct subject x = { arena_strdup(a,
+						  stack_of_series(s, volumes)),
+				     backup_word(cli, s),
+				     { .verb = BACKUP_LIST } };
+
+		if (str_eq(tree_str(s, "Of.Kind"), "image") ||
+		    str_empty(tree_str(s, "NodeID")) ||
+		    !backup_passes(p, "stack=", x.stack))
+			continue;
+		if (str_eq(tree_str(s, "Of.Kind"), "volume")) {
+			x.request.volume =
+				arena_strdup(a, tree_str(s, "Of.Name"));
+			x.request.on =
+				arena_strdup(a, tree_str(s, "Of.Repository"));
+		}
+		*array_push(ret, a) = x;
+	}
+	if (ret->count > 1)
+		qsort(ret->v, ret->count, sizeof(*ret->v), by_stack);
+	return r;
+}
+
+/* A repository that cannot be read does not hide the others. */
+static int
+list_all(struct cli *cli, const struct parsed *p)
+{
+	struct subjects all = { 0 };
+	struct table t;
+	struct err e;
+	int rc = CLI_OK, r = 0;
+
+	if (backup_check_keys(p, "id=, stack=, time=", &e) < 0 ||
+	    find_subjects(cli, p, &all, &e) < 0)
+		return cli_fail_err(cli, &e);
+	table_init(&t, cli, backup_columns, ARRAY_LEN(backup_columns));
+	for (uint32_t i = 0; i < all.count && r != -EINTR; i++) {
+		r = add_backups(&t, p, &all.v[i], &e);
+		if (r < 0)
+			rc = cli_fail_err(cli, &e);
+	}
+	return print(&t, p) ?: rc;
 }
 
 static int
 cmd_backup_ls(struct cli *cli, const struct parsed *p)
 {
-	return list(cli, p, &(struct backup_request){ .verb = BACKUP_LIST });
+	return flag_bool(p, "all")
+		       ? list_all(cli, p)
+		       : list(cli, p,
+			      &(struct backup_request){ .verb = BACKUP_LIST });
 }
 
 static int
@@ -228,8 +341,11 @@ const struct command backup_list_commands[] = {
 	  cmd_backup_jobs },
 	{ "backup ls", "backup list", "[OPTIONS]",
 	  "List the backups of the cluster's state in the target",
-	  "swarm backup ls",
-	  FLAGS(FILTER('f', "id and time"), LIST_FORMAT, IDS_ONLY), 0, 0, 0,
-	  cmd_backup_ls },
+	  "swarm backup ls --all",
+	  FLAGS(FLAG("all", 'a', FLAG_BOOL,
+		     "Also those of all volumes and folders, by stack"),
+		FILTER('f', "id and time; with --all also stack"), LIST_FORMAT,
+		IDS_ONLY),
+	  0, 0, 0, cmd_backup_ls },
 	{ 0 },
 };

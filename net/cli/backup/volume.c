@@ -7,14 +7,19 @@
 static int
 cmd_volume_backup(struct cli *cli, const struct parsed *p)
 {
-	if (str_empty(p->args.v[0]))
-		return cli_fail(cli, BACKUP_NO_NAME);
-	return backup_do(cli, p,
-			 &(struct backup_request){
-				 BACKUP_SAVE, p->args.v[0],
-				 .on = flag_str(p, "on"),
-				 .options.accepts = flag_bool(p, "accept"),
-				 .options.repairs = flag_bool(p, "repair") });
+	struct backup_request r = { BACKUP_SAVE, .on = flag_str(p, "on"),
+				    .options.accepts = flag_bool(p, "accept"),
+				    .options.repairs = flag_bool(p, "repair") };
+	int rc = CLI_OK;
+
+	for (uint32_t i = 0; i < p->args.count; i++)
+		if (str_empty(p->args.v[i]))
+			return cli_fail(cli, BACKUP_NO_NAME);
+	for (uint32_t i = 0; i < p->args.count && rc == CLI_OK; i++) {
+		r.volume = p->args.v[i];
+		rc = backup_do(cli, p, &r);
+	}
+	return rc;
 }
 
 static int
@@ -83,10 +88,10 @@ static const struct flag restore_flags[] = {
 };
 
 const struct command volume_backup_commands[] = {
-	{ "volume backup", NULL, "[OPTIONS] VOLUME|FOLDER",
+	{ "volume backup", NULL, "[OPTIONS] VOLUME|FOLDER...",
 	  "Store a consistent copy in the target of backups now",
-	  "swarm volume backup shop_db", FLAG_ARRAY(backup_flags), 1, 1, 0,
-	  cmd_volume_backup },
+	  "swarm volume backup shop_db", FLAG_ARRAY(backup_flags), 1, ARGS_MANY,
+	  0, cmd_volume_backup },
 	{ "volume restore", NULL, "[OPTIONS] VOLUME|FOLDER",
 	  "Bring back a volume from a backup, and keep its present data",
 	  "swarm volume restore --at 24h --as yesterday shop_db",

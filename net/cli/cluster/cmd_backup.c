@@ -17,6 +17,7 @@
 #include "net/cli/format.h"
 #include "net/cli/output.h"
 #include "net/cli/rows.h"
+#include "net/cli/service/release.h"
 #include "net/cli/text_file.h"
 #include "net/cli/tree.h"
 #include "net/tls/backup_file.h"
@@ -204,15 +205,25 @@ write_file(struct cli *cli, const struct parsed *p, const char *path)
 static int
 cmd_backup_create(struct cli *cli, const struct parsed *p)
 {
-	if (flag_given(p, "output") && flag_bool(p, "repair"))
-		return cli_fail(cli,
-				"--repair is for the target: omit --output");
+	const struct backup_request r = { BACKUP_SAVE,
+					  .options.repairs =
+						  flag_bool(p, "repair"),
+					  .all = flag_bool(p, "all") };
+	struct err e;
+	int rc;
+
+	if (flag_given(p, "output") && (r.options.repairs || r.all))
+		return cli_fail(cli, "--%s is for the target: omit --output",
+				r.all ? "all" : "repair");
 	if (flag_given(p, "output"))
 		return write_file(cli, p, flag_str(p, "output"));
-	return backup_do(cli, p,
-			 &(struct backup_request){
-				 BACKUP_SAVE,
-				 .options.repairs = flag_bool(p, "repair") });
+	if (r.all && release_check(cli, &backup_request_type, &r, &e) < 0)
+		return cli_fail_err(cli, &e);
+	rc = backup_do(cli, p, &r);
+	if (rc == CLI_OK && !r.all && !flag_bool(p, "quiet") &&
+	    !flag_bool(p, "detach"))
+		fputs("This has saved no volume: --all does.\n", cli->err);
+	return rc;
 }
 
 static int
@@ -348,6 +359,8 @@ cmd_backup_show(struct cli *cli, const struct parsed *p)
 	      NULL)
 
 static const struct flag backup_create_flags[] = {
+	FLAG("all", 'a', FLAG_BOOL,
+	     "Also back up each volume and folder that a service writes to"),
 	DETACH("it is in the target"),
 	FLAG("output", 'o', FLAG_STRING,
 	     "Write to this file instead of the target, or with - to standard "
@@ -369,9 +382,9 @@ const struct command backup_commands[] = {
 	GROUP("backup", "Save the cluster's state and data while it runs",
 	      "swarm backup create -o cluster.backup"),
 	{ "backup create", NULL, "[OPTIONS]",
-	  "Write the cluster's state, sealed with the recovery key",
-	  "swarm backup create -o cluster.backup",
-	  FLAG_ARRAY(backup_create_flags), 0, 0, 0, cmd_backup_create },
+	  "Save the cluster's state now, and with --all its data",
+	  "swarm backup create --all", FLAG_ARRAY(backup_create_flags), 0, 0, 0,
+	  cmd_backup_create },
 	{ "backup key", NULL, "[OPTIONS]",
 	  "Print the recovery key, which is made at the first call",
 	  "swarm backup key",

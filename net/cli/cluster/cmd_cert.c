@@ -115,6 +115,28 @@ lacks_issuer(const char *chain)
 	return count == 1 && roots == 0;
 }
 
+/* A CDN's certificate for one site often has a wildcard, too. */
+static void
+warn_of_wildcard(struct cli *cli, const char *name)
+{
+	json_auto_t *c = NULL;
+	struct err ignored; /* the certificate has been added */
+	const json_t *host;
+	size_t i;
+
+	if (name[0] == '*' ||
+	    cli_get(cli, path_of(cli, name, ""), &c, &ignored) < 0)
+		return;
+	json_array_foreach(
+		json_object_get(c, "Hosts"), i,
+		host) if (str_starts(str_or(json_string_value(host), ""), "*"))
+		fprintf(cli->err,
+			"Warning: it also serves all routes of %s; if "
+			"browsers do not trust it, give such a host its "
+			"own: swarm cert add HOST\n",
+			cli_clean(&cli->arena, json_string_value(host)));
+}
+
 static int
 cmd_cert_add(struct cli *cli, const struct parsed *p)
 {
@@ -137,6 +159,8 @@ cmd_cert_add(struct cli *cli, const struct parsed *p)
 		return cli_fail_err(cli, &e);
 	model_json_write(&cert_create_type, &want, &body);
 	r = post_and_wait(cli, p, "/certs/create", buf_cstr(&body));
+	if (r == CLI_OK && want.chain != NULL)
+		warn_of_wildcard(cli, want.name);
 	if (r == CLI_OK && lacks_issuer(str_or(want.chain, "")))
 		fputs("Warning: the file has no certificate of the issuer, so "
 		      "clients refuse it unless they trust that issuer itself: "

@@ -19,6 +19,7 @@ struct docker {
 	const char *id, *name, *arch;
 	const char *node_id; /* in its swarm; or "" */
 	bool is_manager, has_helper;
+	bool remaps_users;
 	json_t *containers; /* all, as inspected; owned */
 };
 
@@ -237,6 +238,8 @@ int externals_create(struct migration *m, const struct stack *s, struct err *e);
 int externals_label_nodes(struct migration *m, const struct stack *s,
 			  bool dry_run, struct err *e);
 
+/* Fails if Docker has lost the image of a container. */
+int images_check(struct migration *m, struct stack_files *f, struct err *e);
 /* Loads the images that Docker runs, and pins the services to them. */
 int images_bring(struct migration *m, struct stack_files *f, struct err *e);
 

@@ -50,38 +50,89 @@ runner_of(struct migration *m, struct stack_files *f, uint32_t i)
 	return found;
 }
 
-static int
-id_in_docker(struct migration *m, const struct docker *d, const char *image,
-	     const char **ret, struct err *e)
-{
-	const char *const *ask =
-		WORDS("image", "inspect", "--format={{.Id}}", image);
-	struct strings ids;
-	int r = docker_list(d, ask, m->a, &ids, e);
+/* An image in Docker. */
+struct source {
+	const struct docker *docker;
+	const char *name;
+	const char
+		*platform; /* the flag that selects it in an index; or NULL */
+	json_t *json;	   /* as inspected; NULL: Docker lacks it */
+};
 
-	if (r < 0) {
-		fprintf(m->cli->err, "Pulling %s\n", cli_clean(m->a, image));
-		r = docker_do(d, WORDS("pull", "--quiet", image), e)
-			    ?: docker_list(d, ask, m->a, &ids, e);
-	}
-	*ret = ids.count > 0 ? ids.v[0] : image;
+static void
+source_fini(struct source *s)
+{
+	json_decref(s->json);
+}
+
+static int
+inspect(struct source *s, const char *name, struct err *e)
+{
+	int r;
+
+	json_decref(s->json);
+	r = docker_json(s->docker,
+			WORDS("image", "inspect", "--format={{json .}}", name,
+			      s->platform),
+			&s->json, e);
+	/* With a platform, the ID is that of a manifest, which names no image.
+	 */
+	s->name = s->platform != NULL ? name : tree_str(s->json, "Id");
 	return r;
 }
 
-static bool
-is_loaded(struct migration *m, const char *name, const char *id)
+/* With containerd's store, each build makes a new index, and Docker forgets the
+ * old one. Compose keeps a container whose manifest is in the new index, too.
+ */
+static int
+find_running(struct migration *m, const struct member *c, struct source *ret,
+	     struct err *e)
 {
-	json_auto_t *image = NULL;
-	struct err ignored;
+	const json_t *manifest = tree_get(c->json, "ImageManifestDescriptor");
+	const char *variant = tree_str(manifest, "platform.variant");
+	int r;
 
-	return cli_get(m->cli, arena_printf(m->a, "/images/%s/json", name),
-		       &image, &ignored) == 0 &&
-	       str_eq(tree_str(image, "Id"), id);
+	ret->docker = c->docker;
+	r = inspect(ret, tree_str(c->json, "Image"), e);
+	if (tree_get(manifest, "platform") == NULL)
+		return r;
+	ret->platform =
+		arena_printf(m->a, "--platform=linux/%s%s%s",
+			     tree_str(manifest, "platform.architecture"),
+			     *variant != '\0' ? "/" : "", variant);
+	if (r == 0 ||
+	    (inspect(ret, tree_str(c->json, "Config.Image"), e) == 0 &&
+	     str_eq(tree_str(ret->json, "Id"), tree_str(manifest, "digest"))))
+		return 0;
+	return err_set(
+		e, -ENOENT,
+		"Docker no longer has the image that %s runs: recreate "
+		"that container with \"docker compose up -d\", or deploy "
+		"with --build",
+		c->name);
+}
+
+/* For a service without a container. Leaves ret->json NULL if only the cluster
+ * has the image. */
+static int
+find_named(struct migration *m, const char *image, struct source *ret,
+	   struct err *e)
+{
+	json_auto_t *own = NULL;
+
+	ret->docker = &m->dockers.v[0];
+	if (inspect(ret, image, e) == 0 ||
+	    cli_get(m->cli, arena_printf(m->a, "/images/%s/json", image), &own,
+		    e) == 0)
+		return 0;
+	fprintf(m->cli->err, "Pulling %s\n", cli_clean(m->a, image));
+	return docker_do(ret->docker, WORDS("pull", "--quiet", image), e)
+		       ?: inspect(ret, image, e);
 }
 
 static int
-load(struct migration *m, const struct docker *d, const char *id,
-     const char *name, struct err *e)
+load(struct migration *m, const struct source *s, const char *name,
+     struct err *e)
 {
 	own_fd int fd = stack_open_scratch(m->a, e);
 	struct saved_result sent;
@@ -89,7 +140,8 @@ load(struct migration *m, const struct docker *d, const char *id,
 	fprintf(m->cli->err, "Copying image %s\n", cli_clean(m->a, name));
 	if (fd < 0)
 		return fd;
-	return docker_run(d, WORDS("save", id), (int[]){ -1, fd }, e)
+	return docker_run(s->docker, WORDS("save", s->name, s->platform),
+			  (int[]){ -1, fd }, e)
 		       ?: saved_load(m->cli, fd, name, &sent, e);
 }
 
@@ -98,25 +150,31 @@ bring(struct migration *m, struct stack_files *f, uint32_t i, struct err *e)
 {
 	struct task_spec *t = &f->stack.services.v[i].spec.task;
 	const struct member *c = runner_of(m, f, i);
-	const struct docker *d = c != NULL ? c->docker : &m->dockers.v[0];
 	const char *name = tagged(t->container->image, m->a);
-	const char *id = c != NULL ? tree_str(c->json, "Image") : NULL;
-	json_auto_t *own = NULL;
-	struct err ignored;
+	owned(source_fini) struct source s = { 0 };
+	int r = c != NULL ? find_running(m, c, &s, e)
+			  : find_named(m, t->container->image, &s, e);
+
+	if (r < 0 || s.json == NULL)
+		return r;
+	if (!saved_is_loaded(m->cli, name, s.json))
+		r = load(m, &s, name, e);
+	return r ?: stack_pin_loaded(m->cli, name, t, m->a, e);
+}
+
+int
+images_check(struct migration *m, struct stack_files *f, struct err *e)
+{
 	int r = 0;
 
-	if (c == NULL &&
-	    cli_get(m->cli,
-		    arena_printf(m->a, "/images/%s/json", t->container->image),
-		    &own, &ignored) == 0 &&
-	    docker_do(d, WORDS("image", "inspect", t->container->image),
-		      &ignored) < 0)
-		return 0; /* only the cluster has it */
-	if (c == NULL)
-		r = id_in_docker(m, d, t->container->image, &id, e);
-	if (r == 0 && !is_loaded(m, name, id))
-		r = load(m, d, id, name, e);
-	return r ?: stack_pin_loaded(m->cli, name, t, m->a, e);
+	for (uint32_t i = 0; r == 0 && i < f->stack.services.count; i++) {
+		const struct member *c = runner_of(m, f, i);
+		owned(source_fini) struct source s = { 0 };
+
+		if (c != NULL)
+			r = find_running(m, c, &s, e);
+	}
+	return r;
 }
 
 int

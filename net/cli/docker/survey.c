@@ -205,6 +205,7 @@ add_docker(struct migration *m, const char *host, struct err *e)
 {
 	struct docker d = { .host = host }, *to;
 	json_auto_t *info = NULL;
+	const json_t *options;
 	struct strings kind;
 	int r = docker_list(
 		&d, WORDS("version", "--format={{.Server.Platform.Name}}"),
@@ -226,6 +227,11 @@ add_docker(struct migration *m, const char *host, struct err *e)
 	d.arch = arena_strdup(m->a, arch_name(tree_str(info, "Architecture")));
 	d.node_id = arena_strdup(m->a, tree_str(info, "Swarm.NodeID"));
 	d.is_manager = tree_bool(info, "Swarm.ControlAvailable");
+	options = tree_get(info, "SecurityOptions");
+	for (size_t i = 0; i < json_array_size(options); i++)
+		d.remaps_users |=
+			str_eq(json_string_value(json_array_get(options, i)),
+			       "name=userns");
 	for (uint32_t i = 0; i < m->dockers.count; i++)
 		if (str_eq(m->dockers.v[i].id, d.id))
 			return 0;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "core/model/naming.h"
 #include "core/protocol/socket_scope.h"
 #include "net/cli/docker/docker_impl.h"
@@ -97,12 +98,37 @@ give_own_socket(struct stack *s, struct arena *a)
 	}
 }
 
+/* Returns the names of the volumes that get Docker's data, between commas. */
+static const char *
+filled_volumes(const struct migration *m)
+{
+	struct strings names = { 0 };
+
+	for (uint32_t i = 0; i < m->next.pairs.count; i++)
+		if (m->next.pairs.v[i].ours[0] != '/')
+			strings_add(&names, m->a, m->next.pairs.v[i].ours);
+	return str_or(stack_join(&names, m->a), "");
+}
+
+/* The managers must not report that the filled volumes would begin empty. */
 static int
-try_deployment(struct taking *t, struct err *e)
+try_deployment(struct taking *t, const char *filled, struct err *e)
 {
 	struct stack_files trial = t->f;
+	struct stack *s = &trial.stack;
+	struct arena *a = t->m.a;
 
-	trial.stack = externals_foresee(&t->m, &t->f.stack);
+	*s = externals_foresee(&t->m, &t->f.stack);
+	s->services.v = arena_dup(a, s->services.v,
+				  s->services.count * sizeof(*s->services.v));
+	for (uint32_t i = 0; i < s->services.count; i++) {
+		struct kvs *labels = &s->services.v[i].spec.labels;
+		const char *had = kvs_get(labels, LABEL_IGNORE_DOCKER);
+
+		*labels = kvs_with(
+			labels, a, LABEL_IGNORE_DOCKER,
+			arena_printf(a, "%s,%s", filled, str_or(had, "")));
+	}
 	return stack_send(t->m.cli, t->m.p, &trial, true, &t->body, e)
 		       ?: model_json_read(&stack_answer_type, t->body.p,
 					  t->body.len, t->m.a, &t->trial, e);
@@ -164,21 +190,42 @@ put_plan(struct migration *m, FILE *out)
 	}
 }
 
+static int
+check_owners(const struct migration *m, struct err *e)
+{
+	for (uint32_t i = 0; i < m->dockers.count; i++)
+		if (m->dockers.v[i].remaps_users)
+			return err_set(
+				e, -ENOTSUP,
+				"Docker on %s runs with userns-remap, so the "
+				"services could not use their files: stop the "
+				"project, copy each volume with \"docker run "
+				"--rm -v VOLUME:/d busybox tar -cC /d . | "
+				"swarm volume import VOLUME -\", and deploy "
+				"with --ignore-docker",
+				m->dockers.v[i].name);
+	return 0;
+}
+
 /* Changes nothing but the labels of nodes. */
 static int
 check_all(struct taking *t, struct err *e)
 {
 	struct migration *m = &t->m;
 	struct stack *s = &t->f.stack;
-	int r = check_services(m, s, e);
+	int r = check_owners(m, e) ?: check_services(m, s, e);
 
+	if (r == 0 && (t->dry_run || !flag_bool(m->p, "build")))
+		r = images_check(m, &t->f, e);
 	r = r ?: externals_label_nodes(m, s, t->dry_run, e);
 	if (r > 0 && t->dry_run) /* the rest depends on them */
-		return try_deployment(t, e);
-	r = r < 0 ? r : try_deployment(t, e);
+		return try_deployment(t, "all", e);
+	r = r < 0 ? r : try_deployment(t, "all", e);
 	r = r ?: plan_pairs(m, s, &t->trial, e);
 	r = r ?: check_ports(m, s, &t->trial, e);
 	r = r ?: check_pairs(m, s, e);
+	if (r == 0 && t->dry_run)
+		r = try_deployment(t, filled_volumes(m), e);
 	if (r == 0 && m->members.count == 0 && m->services == NULL &&
 	    m->next.pairs.count == 0)
 		return err_set(e, -ENOENT,

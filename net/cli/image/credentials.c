@@ -11,6 +11,7 @@
 #include "core/base/buf.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "net/cli/image/credential_helper.h"
 #include "net/cli/image/docker_config.h"
 
@@ -43,17 +44,35 @@ helper_of(const json_t *config, const char *registry)
 
 /* ---- the file -------------------------------------------------------- */
 
-static const char *
-find_key(const json_t *auths, const char *registry, struct arena *a)
+/* Returns each spelling of the registry, such as "https://HOST/v1/". */
+static struct strings
+find_keys(const json_t *auths, const char *registry, struct arena *a)
 {
+	struct strings all = { 0 };
 	const char *key;
 	json_t *entry;
 
 	json_object_foreach((json_t *)auths, key, entry)
 	{
 		if (str_eq(registry_host(key, a), registry))
-			return key;
+			*array_push(&all, a) = arena_strdup(a, key);
 	}
+	return all;
+}
+
+/* Returns the key of the login, or NULL. "docker login" by the browser also
+ * stores two tokens, which no registry accepts. */
+static const char *
+find_key(const json_t *auths, const char *registry, struct arena *a)
+{
+	const struct strings all = find_keys(auths, registry, a);
+
+	if (strings_has(&all, key_of(registry)))
+		return key_of(registry);
+	for (uint32_t i = 0; i < all.count; i++)
+		if (!str_eq(all.v[i], HUB_KEY "access-token") &&
+		    !str_eq(all.v[i], HUB_KEY "refresh-token"))
+			return all.v[i];
 	return NULL;
 }
 
@@ -104,10 +123,9 @@ make_entry(const struct registry_auth *login, struct arena *a)
 	return entry;
 }
 
-/* Sets the registry's entry, or removes it if entry is NULL. */
 static int
-change_entry(json_t *config, const char *path, const char *registry,
-	     json_t *entry, struct err *e)
+set_entry(json_t *config, const char *path, const char *registry, json_t *entry,
+	  struct err *e)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	json_t *auths = json_object_get(config, "auths");
@@ -117,11 +135,7 @@ change_entry(json_t *config, const char *path, const char *registry,
 		auths = json_object();
 		(void)json_object_set_new(config, "auths", auths);
 	}
-	if (entry != NULL)
-		(void)json_object_set_new(
-			auths, key != NULL ? key : key_of(registry), entry);
-	else if (key != NULL)
-		(void)json_object_del(auths, key);
+	(void)json_object_set_new(auths, str_or(key, key_of(registry)), entry);
 	return docker_config_write(path, config, e);
 }
 
@@ -239,10 +253,10 @@ credentials_store(const char *registry, const struct registry_auth *login,
 		r = tell_helper(helper, registry, login, e);
 	/* With a helper, an empty entry says that there is a login. */
 	if (r == 0)
-		r = change_entry(config, path, registry,
-				 helper == NULL ? make_entry(login, a)
-						: json_object(),
-				 e);
+		r = set_entry(config, path, registry,
+			      helper == NULL ? make_entry(login, a)
+					     : json_object(),
+			      e);
 	json_decref(config);
 	return r;
 }
@@ -251,21 +265,28 @@ int
 credentials_erase(const char *registry, struct arena *a, struct err *e)
 {
 	struct buf ignored = { 0 };
-	json_t *config = NULL;
+	json_t *config = NULL, *auths;
 	const char *path, *helper;
-	bool had;
+	struct strings keys;
 	int r = docker_config_read(a, &path, &config, e);
 
 	if (r < 0)
 		return r;
 	helper = helper_of(config, registry);
-	had = find_key(json_object_get(config, "auths"), registry, a) != NULL;
-	if (helper != NULL && had)
-		r = credential_helper(helper, "erase", key_of(registry),
-				      &ignored, e);
-	if ((r == 0 || r == -ENOENT) && had)
-		r = change_entry(config, path, registry, NULL, e);
+	auths = json_object_get(config, "auths");
+	keys = find_keys(auths, registry, a);
+	if (keys.count > 0)
+		strings_add(&keys, a, key_of(registry));
+	for (uint32_t i = 0; r == 0 && i < keys.count; i++) {
+		if (helper != NULL)
+			r = credential_helper(helper, "erase", keys.v[i],
+					      &ignored, e);
+		r = r == -ENOENT ? 0 : r;
+		(void)json_object_del(auths, keys.v[i]);
+	}
+	if (r == 0 && keys.count > 0)
+		r = docker_config_write(path, config, e);
 	buf_fini(&ignored);
 	json_decref(config);
-	return r < 0 ? r : had;
+	return r < 0 ? r : keys.count > 0;
 }

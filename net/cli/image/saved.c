@@ -6,6 +6,7 @@
 #include "net/cli/image/saved.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -160,6 +161,48 @@ find_known(struct saved *s)
 		json_decref(one);
 	}
 	json_decref(all);
+}
+
+/* ---- the daemon's image -------------------------------------------------- */
+
+static bool
+read_config(const json_t *image, struct arena *a, struct oci_config *ret)
+{
+	char *text = json_dumps(tree_get(image, "Config"), JSON_COMPACT);
+	struct err ignored;
+	const bool ok =
+		text != NULL &&
+		model_json_read_loose(&oci_config_type, text, strlen(text), a,
+				      ret, &ignored) == 0;
+
+	free(text);
+	return ok;
+}
+
+/* With containerd's store, Docker's ID is the digest of an index, which changes
+ * with each build. Docker then does not tell the digest of the configuration.
+ */
+bool
+saved_is_loaded(struct cli *cli, const char *name, const json_t *theirs)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	json_auto_t *ours = NULL;
+	struct oci_config x, y;
+	struct err ignored;
+
+	if (theirs == NULL ||
+	    cli_get(cli, arena_printf(&a, "/images/%s/json", name), &ours,
+		    &ignored) < 0)
+		return false;
+	if (tree_get(theirs, "Descriptor") == NULL)
+		return str_eq(tree_str(ours, "Id"), tree_str(theirs, "Id"));
+	return tree_time(ours, "Created") == tree_time(theirs, "Created") &&
+	       str_eq(tree_str(ours, "Architecture"),
+		      tree_str(theirs, "Architecture")) &&
+	       json_equal(tree_get(ours, "RootFS"),
+			  tree_get(theirs, "RootFS")) &&
+	       read_config(ours, &a, &x) && read_config(theirs, &a, &y) &&
+	       model_equal(&oci_config_type, &x, &y);
 }
 
 /* ---- the new archive ----------------------------------------------------- */

@@ -3,6 +3,8 @@
 #ifndef NET_CLI_IMAGE_SAVED_H
 #define NET_CLI_IMAGE_SAVED_H
 
+#include <jansson.h>
+
 #include "net/cli/command.h"
 
 struct saved_result {
@@ -14,6 +16,10 @@ struct saved_result {
  * name, which has a tag. */
 int saved_load(struct cli *cli, int fd, const char *name,
 	       struct saved_result *ret, struct err *e);
+
+/* Returns whether the daemon's image of that name is the one that "docker image
+ * inspect" has described. */
+bool saved_is_loaded(struct cli *cli, const char *name, const json_t *theirs);
 
 /* load.c: sends an archive to the daemon, and prints nothing. */
 int image_load_stream(struct cli *cli,

@@ -29,12 +29,14 @@ static int
 start(struct cli *cli, const struct parsed *p, struct package *all)
 {
 	struct rollout_spec spec = { .timeout_ns = flag_ns(p, "timeout") };
+	bool changes = false;
 	struct err e;
 
 	for (uint32_t i = 0; i < p->args.count; i++)
 		if (add_file(cli, p->args.v[i], &all[i], &spec) != CLI_OK)
 			return CLI_FAILED;
-	if (rollout_post(cli, "/rollouts/upgrade?dry-run=1", &spec) != CLI_OK)
+	if (rollout_post(cli, "/rollouts/upgrade?dry-run=1", &spec) != CLI_OK ||
+	    rollout_show_changes(cli, true, &changes) != CLI_OK)
 		return CLI_FAILED;
 	if (flag_bool(p, "dry-run")) {
 		fputs("There is a file for each node, and the upgrade can "
@@ -42,6 +44,8 @@ start(struct cli *cli, const struct parsed *p, struct package *all)
 		      cli->out);
 		return CLI_OK;
 	}
+	if (changes && rollout_ask(cli, p) != CLI_OK)
+		return CLI_FAILED;
 	for (uint32_t i = 0; i < spec.files.count; i++)
 		if (rollout_send(cli, &all[i].file, spec.files.v[i].digest,
 				 &e) < 0)
@@ -80,9 +84,16 @@ cmd_upgrade_rollback(struct cli *cli, const struct parsed *p)
 static int
 cmd_upgrade_finish(struct cli *cli, const struct parsed *p)
 {
+	bool changes = false;
+
+	if (rollout_show_changes(cli, false, &changes) != CLI_OK ||
+	    (changes && rollout_ask(cli, p) != CLI_OK))
+		return CLI_FAILED;
 	return rollout_post(cli,
 			    cli_path(cli, "/rollouts/upgrade/finish", "force",
-				     flag_bool(p, "force") ? "1" : NULL, NULL),
+				     flag_bool(p, "force") ? "1" : NULL,
+				     "accept-changes", changes ? "1" : NULL,
+				     NULL),
 			    NULL);
 }
 
@@ -129,11 +140,15 @@ static const struct flag reboot_flags[] = {
 	     "15m)"),
 };
 
+#define ACCEPT_CHANGES                                                         \
+	FLAG("accept-changes", 0, FLAG_BOOL,                                   \
+	     "Do not ask about what the release changes for this cluster")
+
 static const struct flag start_flags[] = {
+	ACCEPT_CHANGES,
 	DETACH("all nodes are upgraded"),
 	FLAG("dry-run", 0, FLAG_BOOL,
-	     "Only check that there is a file for each node, and that an "
-	     "upgrade can begin"),
+	     "Only check that an upgrade can begin, and show what it changes"),
 	NO_PROGRESS,
 	FLAG("timeout", 0, FLAG_DURATION,
 	     "A node goes back if its new daemon is not in the cluster after "
@@ -152,7 +167,8 @@ const struct command rollout_commands[] = {
 	{ "upgrade finish", NULL, "[OPTIONS]",
 	  "Give up the way back, and allow the release's new features",
 	  "swarm upgrade finish",
-	  FLAGS(FLAG("force", 'f', FLAG_BOOL,
+	  FLAGS(ACCEPT_CHANGES,
+		FLAG("force", 'f', FLAG_BOOL,
 		     "Also stop an upgrade that is under way; each node keeps "
 		     "what it has")),
 	  0, 0, 0, cmd_upgrade_finish },

@@ -14,6 +14,11 @@ int rollout_watch(struct cli *cli, const struct parsed *p, const char *kind);
 /* p has the flags of a list, or is NULL. */
 int rollout_print(struct cli *cli, const struct parsed *p, const char *kind);
 
+/* changes.c. These return enum cli_exit. The first prints what this release
+ * changes: for the nodes as they are, or else since their upgrade. */
+int rollout_show_changes(struct cli *cli, bool is_ahead, bool *ret_any);
+int rollout_ask(struct cli *cli, const struct parsed *p);
+
 /* send.c: gives the daemon a file as an image, which other nodes can get. */
 int rollout_send(struct cli *cli, const struct buf *file, const char *digest,
 		 struct err *e);

@@ -21,12 +21,12 @@
 #include "net/cli/stack/stack.h"
 #include "net/cli/tree.h"
 
-#define ANSWER_MAX 4096 /* bytes that a question to a builder prints */
-#define IMAGE "IMAGE"	/* stands for the image's name */
+#define ANSWER_MAX (1U << 20) /* bytes that a question to a builder prints */
+#define IMAGE "IMAGE"	      /* stands for the image's name */
 
 /* Docker's format keeps a HEALTHCHECK, and with it the ID stays the same when
  * the image is saved. --layers is the cache that makes an unchanged build give
- * the same image. */
+ * the same image. id prints the image's ID, or all about it as JSON. */
 static const struct builder {
 	const char *name;
 	const char *probe[4], *build[6], *id[6], *save[5];
@@ -34,7 +34,7 @@ static const struct builder {
 	{ "docker",
 	  { "version", "--format={{.Server.Platform.Name}}" },
 	  { "build", "--tag", IMAGE },
-	  { "image", "inspect", "--format={{.Id}}", IMAGE },
+	  { "image", "inspect", "--format={{json .}}", IMAGE },
 	  { "save", IMAGE } },
 	{ "podman",
 	  { "--version" },
@@ -186,18 +186,29 @@ choose_platform(const struct building *b, const char *service)
 
 /* ---- one image ----------------------------------------------------------- */
 
+/* Other builders of buildx than Docker's own keep their result without --load,
+ * and Docker's old image would be deployed. Without buildx, there is no such
+ * flag. */
+static bool
+needs_load(const struct building *b)
+{
+	return str_eq(b->builder->name, "docker") &&
+	       ask(b, (const char *[]){ "build", "--load", "--help", NULL }) !=
+		       NULL;
+}
+
 static int
 build(const struct building *b, struct build plan, struct err *e)
 {
+	const char *context = plan.words.v[--plan.words.count];
 	own_fd int in = -1;
 
-	if (plan.platform != NULL) {
-		const char *context = plan.words.v[--plan.words.count];
-
+	if (plan.platform != NULL)
 		*array_push(&plan.words, b->a) =
 			arena_printf(b->a, "--platform=%s", plan.platform);
-		*array_push(&plan.words, b->a) = context;
-	}
+	if (needs_load(b))
+		*array_push(&plan.words, b->a) = "--load";
+	*array_push(&plan.words, b->a) = context;
 	if (plan.dockerfile != NULL) {
 		in = memfd_create("Dockerfile", MFD_CLOEXEC);
 		if (in < 0 || fs_write_all_at(in, plan.dockerfile,
@@ -222,13 +233,13 @@ static bool
 is_loaded(const struct building *b)
 {
 	const char *id = ask(b, b->builder->id);
-	json_t *image = NULL;
+	json_auto_t *image = json_loads(str_or(id, ""), 0, NULL);
 	struct err ignored;
-	bool same = !str_empty(id) && inspect(b, &image, &ignored) == 0 &&
-		    str_ends(tree_str(image, "Id"), id);
 
-	json_decref(image);
-	return same;
+	if (image != NULL)
+		return saved_is_loaded(b->cli, b->image, image);
+	return !str_empty(id) && inspect(b, &image, &ignored) == 0 &&
+	       str_ends(tree_str(image, "Id"), id);
 }
 
 static int

@@ -81,7 +81,8 @@ send_stack(struct cli *cli, const struct parsed *p, const struct stack_files *f,
 			flag_given(p, "from-docker") ? "true" : NULL, "only",
 			stack_join(&only, &cli->arena), NULL);
 	model_json_write(&stack_type, s, &body);
-	r = cli_ask(cli, "POST", path, buf_cstr(&body), ret_body, e);
+	r = stack_check_size(s, body.len, e)
+		    ?: cli_ask(cli, "POST", path, buf_cstr(&body), ret_body, e);
 	mem_wipe(body.p, body.len); /* contains the secrets */
 	buf_fini(&body);
 	return r;

@@ -79,11 +79,12 @@ is_of_project(const char *name)
 {
 	return !str_eq(name, ".") && !str_eq(name, "..") &&
 	       !str_eq(name, ".git") && !str_eq(name, ".DS_Store") &&
-	       !str_starts(name, "._");
+	       !str_eq(name, "__MACOSX") && !str_starts(name, "._");
 }
 
-void
-files_unwrap(struct tar_tree *t)
+/* Returns NULL unless the top has one folder, and nothing else. */
+static const struct tar_node *
+only_folder(const struct tar_tree *t)
 {
 	const struct tar_node *only = NULL;
 	unsigned count = 0;
@@ -92,8 +93,14 @@ files_unwrap(struct tar_tree *t)
 	     n = n->next)
 		if (is_of_project(n->name) && count++ == 0)
 			only = n;
-	if (count == 1 && S_ISDIR(only->mode))
-		tar_tree_descend(t, only);
+	return count == 1 && S_ISDIR(only->mode) ? only : NULL;
+}
+
+void
+files_unwrap(struct tar_tree *t)
+{
+	for (const struct tar_node *n; (n = only_folder(t)) != NULL;)
+		tar_tree_descend(t, n);
 }
 
 static int

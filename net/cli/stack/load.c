@@ -10,6 +10,7 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "net/cli/service/edit.h"
+#include "net/cli/tree.h"
 #include "net/cli/stack/stack.h"
 
 #define PIECE 65536
@@ -124,31 +125,52 @@ read_file(void *ctx, const char *path, struct arena *a, struct bytes *ret,
 	return r;
 }
 
-/* For compose_input. A failure is reported after the mistakes of the files. */
+/* Returns NULL after a failure, which is reported after the mistakes of the
+ * files. */
+static const char *
+path_for_stack(struct loading *l, const char *list, const char *stack)
+{
+	const struct strings none = { 0 };
+	const char *filters = NULL;
+
+	if (l->asked_rc == 0)
+		l->asked_rc =
+			cli_filters(l->cli, stack_filters(l->cli, &none, stack),
+				    &filters, &l->asked);
+	return l->asked_rc == 0
+		       ? cli_path(l->cli, list, "filters", filters, NULL)
+		       : NULL;
+}
+
+/* For compose_input. */
 static struct service_list
 ask_services(void *ctx, const char *stack, struct arena *a)
 {
 	struct loading *l = ctx;
-	struct cli *cli = l->cli;
+	const char *path = path_for_stack(l, "/services", stack);
 	owned(buf_fini) struct buf body = { 0 };
-	const struct strings none = { 0 };
 	struct service_list ret = { 0 };
-	const char *filters = NULL;
-	int r = l->asked_rc;
 
-	if (r == 0)
-		r = cli_filters(cli, stack_filters(cli, &none, stack), &filters,
-				&l->asked);
-	if (r == 0)
-		r = cli_ask(
-			cli, "GET",
-			cli_path(cli, "/services", "filters", filters, NULL),
-			NULL, &body, &l->asked);
-	if (r == 0)
-		r = model_json_read_list(&service_type, body.p, body.len, a,
-					 &ret, &l->asked);
-	l->asked_rc = r;
-	return r == 0 ? ret : (struct service_list){ 0 };
+	if (path != NULL)
+		l->asked_rc =
+			cli_ask(l->cli, "GET", path, NULL, &body, &l->asked)
+				?: model_json_read_list(&service_type, body.p,
+							body.len, a, &ret,
+							&l->asked);
+	return l->asked_rc == 0 ? ret : (struct service_list){ 0 };
+}
+
+/* For compose_input. */
+static bool
+has_volumes(void *ctx, const char *stack)
+{
+	struct loading *l = ctx;
+	const char *path = path_for_stack(l, "/volumes", stack);
+	json_auto_t *all = NULL;
+
+	if (path != NULL)
+		l->asked_rc = cli_get(l->cli, path, &all, &l->asked);
+	return json_array_size(json_object_get(all, "Volumes")) > 0;
 }
 
 static int
@@ -203,6 +225,7 @@ new_input(struct cli *cli, struct arena *a)
 		.env = client_environment(a),
 		.read = read_file,
 		.deployed = ask_services,
+		.has_volumes = has_volumes,
 		.ctx = l,
 		.project = &l->project,
 	};

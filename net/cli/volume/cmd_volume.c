@@ -4,6 +4,7 @@
 
 #include "core/base/str.h"
 #include "core/model/settings.h"
+#include "core/protocol/volume.h"
 #include "net/cli/cluster/cluster.h"
 #include "net/cli/format.h"
 #include "net/cli/rows.h"
@@ -268,6 +269,21 @@ remove_former(struct cli *cli, const struct parsed *p, const char *name,
 	return r == -ENOENT && flag_bool(p, "force") ? 0 : r;
 }
 
+/* A task that has ended keeps its container, and with that its volumes. */
+static int
+advise_on_users(struct cli *cli, const struct volume_place *v, int code,
+		struct err *e)
+{
+	const char *had = arena_strdup(&cli->arena, e->msg);
+	const char *first = strstr(had, VOLUME_IN_USE) + strlen(VOLUME_IN_USE);
+
+	return err_set(e, code,
+		       "%s\nIf no service needs that container any more: swarm "
+		       "rm %.*s%s",
+		       had, (int)strcspn(first, ",]"), first,
+		       v->node_id != NULL ? ", on the volume's host" : "");
+}
+
 static int
 remove_at(struct cli *cli, const struct parsed *p, const struct volume_place *v,
 	  struct err *e)
@@ -282,6 +298,8 @@ remove_at(struct cli *cli, const struct parsed *p, const struct volume_place *v,
 
 	if (r == 0 && body.len > 0)
 		put_kept(cli, v->name);
+	if (r < 0 && strstr(e->msg, VOLUME_IN_USE) != NULL)
+		return advise_on_users(cli, v, r, e);
 	return r;
 }
 

@@ -37,6 +37,11 @@ status_of(struct cli *cli, const json_t *v)
 		   *users = volume_users(v, &cli->arena);
 	struct arena *a = &cli->arena;
 
+	if (tree_get(v, "Point") != NULL)
+		return arena_printf(
+			a, "%s copy of epoch %lld: restore point %s of %s",
+			state, (long long)tree_i64(v, "Epoch"),
+			tree_str(v, "Point"), tree_str(v, "Stack"));
 	if (tree_get(v, "LeftAt") != NULL)
 		return arena_printf(
 			a, "%s copy of epoch %lld, left %s", state,

@@ -3,6 +3,7 @@
  * host for the next daemon: networks, ended containers, the relay and the run
  * directory. Run after "swarm host-down" when the program is removed.
  */
+#include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -57,6 +58,23 @@ remove_overlay(const char *run, const char *bridge, struct err *e)
 	return r;
 }
 
+/* If it is a file system of its own, it stays, empty. */
+static int
+remove_run(const char *run, struct err *e)
+{
+	int r = fs_remove_tree(run, e);
+	DIR *dir = r == -EBUSY ? opendir(run) : NULL;
+	const struct dirent *d;
+
+	if (dir == NULL)
+		return r;
+	for (r = 0; r == 0 && (d = readdir(dir)) != NULL;)
+		if (strcmp(d->d_name, ".") != 0 && strcmp(d->d_name, "..") != 0)
+			r = fs_remove_at(dirfd(dir), d->d_name, NULL);
+	(void)closedir(dir);
+	return r; /* e has the first failure */
+}
+
 static int
 clean(const char *run, struct err *e)
 {
@@ -84,7 +102,7 @@ clean(const char *run, struct err *e)
 		r = egress_wipe(bridge, e);
 	if (r == 0)
 		r = floating_wipe(e);
-	return r < 0 ? r : fs_remove_tree(run, e);
+	return r < 0 ? r : remove_run(run, e);
 }
 
 int

@@ -19,6 +19,7 @@
 #include "core/base/str.h"
 #include "exec/copier/copier.h"
 #include "exec/mount/folders.h"
+#include "exec/mount/manifest.h"
 #include "exec/mount/volumes_copies.h"
 #include "exec/os/fs.h"
 #include "exec/os/message.h"
@@ -57,6 +58,20 @@ on_progress(void *ctx, const struct copier_progress *p)
 }
 
 static int
+check_files(const char *path, struct err *e)
+{
+	own_fd int copy = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	const int r =
+		copy < 0 ? cannot(e, "open", path) : manifest_check(copy, e);
+
+	return r != -EBADMSG ? r
+			     : err_set(e, r,
+				       SNAPSHOT_DAMAGED
+				       "; what is left lies in %s/_data",
+				       path);
+}
+
+static int
 open_snapshot(const struct filling *f, struct err *e)
 {
 	const struct volume_order *o = f->o;
@@ -75,6 +90,9 @@ open_snapshot(const struct filling *f, struct err *e)
 		    (o->role == COPY_POINT && !is.complete))
 			return err_set(e, -ENOENT, "its snapshot is gone");
 	}
+	if (o->role == COPY_POINT &&
+	    check_files(copies_path(f->dir, &named, f->a), e) < 0)
+		return -EIO;
 	fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	return fd >= 0 ? fd : cannot(e, "open", path);
 }
@@ -95,7 +113,7 @@ copy_into(struct filling *f, int data, int to, struct err *e)
 static bool
 clone_into(int data, int to)
 {
-	return subvolume_can_snapshot(data, to) &&
+	return data >= 0 && subvolume_can_snapshot(data, to) &&
 	       fs_remove_at(to, "_data", NULL) == 0 &&
 	       subvolume_snapshot(data, to, "_data", false) == 0;
 }

@@ -24,6 +24,7 @@
 #include "net/remote/peer_client.h"
 #include "net/remote/peer_server.h"
 #include "exec/copier/copier.h"
+#include "exec/mount/manifest.h"
 
 #define ANSWER_MS 15000
 #define UNANSWERED_MS 60000 /* by the source's kernel */
@@ -314,6 +315,9 @@ run_mirror(struct round *w, const char *dir, struct volume_result *ret,
 		r = mirror_receive(&c, &result, e);
 	for (size_t i = 0; r == 0 && i < c.count; i++)
 		r = take_lineage(w, i, c.dirs[i], e);
+	for (size_t i = 0; r == 0 && i < c.count; i++)
+		if (w->o[i].role == COPY_POINT)
+			r = manifest_write(c.dirs[i], e);
 	for (size_t i = 0; r == 0 && i < c.count; i++)
 		if (is_still || w->o[i].last)
 			r = copies_seal(c.dirs[i], str_or(w->o[i].move, ""), e);

@@ -13,7 +13,7 @@
 #include "test/sim/sim.h"
 
 #define SLOTS_MAX 3 /* of a service */
-#define MAX_LOSS_S 25
+#define MAX_LOSS_S 42
 #define DATA_FOLDER "/srv/data"
 
 /* ---- services.c: what the user may deploy -------------------------------- */

@@ -15,8 +15,7 @@ standbys_is_halted(const struct host *h, const struct container *c)
 	return c->lease_ms != 0 && c->lease_ms <= host_now(h).mono_ms;
 }
 
-/* The loss is counted up to the home's last sign of life, by a clock that may
- * be slow. After that, the tasks run for one more lease. */
+/* What is told is a bound, by a clock that may be slow. */
 static void
 check_loss(struct world *w, const struct volume_move *m,
 	   const struct copy *from, const struct copy *to)
@@ -27,9 +26,7 @@ check_loss(struct world *w, const struct volume_move *m,
 		world_fail(w, "last sync: %s is said to lose nothing",
 			   from->fact.name);
 	if (from->state_us >
-	    to->state_us + (min_u64(said_us, MAX_LOSS_S * US_PER_S) +
-			    LEASE_MS * US_PER_MS) *
-				   10 / 9)
+	    to->state_us + min_u64(said_us, MAX_LOSS_S * US_PER_S) * 10 / 9)
 		world_fail(w,
 			   "max-loss: %s loses %d ms, and is said to lose %d",
 			   from->fact.name,

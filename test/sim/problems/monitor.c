@@ -145,10 +145,14 @@ has_reason(struct world *w, const struct problem *p)
 
 	if (s != NULL)
 		return service_has(w, s, p->kind);
-	for (int i = 0; i < w->host_count; i++)
-		if (str_eq(p->name, w->hosts[i].name) &&
-		    str_eq(p->kind, PROBLEM_DISK_NEARLY_FULL))
+	for (int i = 0; i < w->host_count; i++) {
+		if (!str_eq(p->name, w->hosts[i].name))
+			continue;
+		if (str_eq(p->kind, PROBLEM_DISK_NEARLY_FULL))
 			return w->hosts[i].is_crowded;
+		if (str_eq(p->kind, "proxy-crashed"))
+			return w->hosts[i].had_crash;
+	}
 	return str_eq(p->type, object_type_name(OBJECT_VOLUME)) ||
 	       str_eq(p->type, object_type_name(OBJECT_SERIES));
 }

@@ -679,17 +679,16 @@ T(a_small_change_writes_one_block)
 
 /* ---- memory ---------------------------------------------------------- */
 
-#ifdef SWARM_SANITIZED
-size_t heap_bytes(void) __asm__("__sanitizer_get_current_allocated_bytes");
-#else
+size_t sanitizer_bytes(void) __asm__("__sanitizer_get_current_allocated_bytes")
+	__attribute__((weak));
+
 static size_t
 heap_bytes(void)
 {
 	const struct mallinfo2 m = mallinfo2();
 
-	return m.uordblks + m.hblkhd;
+	return t_is_sanitized() ? sanitizer_bytes() : m.uordblks + m.hblkhd;
 }
-#endif
 
 /* An idle store appends nothing afterwards, so no later call would free it. */
 T(the_buffer_of_zeros_is_freed_at_once)

@@ -233,6 +233,16 @@ T(files_are_included)
 		  "volumes:{v:{name:\"w\"}} "
 		  "configs:{c:{file:\"/home/x/d/c.txt\"}}}",
 		  NULL },
+		{ "the including file overrides",
+		  { { "a.yml",
+		      "include: [d/b.yml]\nservices:\n"
+		      "  b: {image: a, dns: !reset [], volumes: [./y:/y]}\n" },
+		    { "d/b.yml",
+		      "services:\n  b: {image: b, user: u, dns: [1.1.1.1], "
+		      "volumes: [./x:/x]}\n" } },
+		  "{services:{b:{image:\"a\" user:\"u\" "
+		  "volumes:[\"/home/x/d/x:/x\" \"/home/x/y:/y\"]}}}",
+		  NULL },
 		{ "with a volume that binds a folder",
 		  { { "a.yml", "include: [d/b.yml]\n" },
 		    { "d/b.yml", "services: {b: {image: b}}\nvolumes:\n"
@@ -345,10 +355,12 @@ T(mistakes_between_files_are_named)
 		  { { "a.yml", "services:\n  a: {extends: c}\n" } },
 		  "a.yml:2: services.a.extends: there is no service c",
 		  NULL },
-		{ "two services with one name",
-		  { { "a.yml", "include: b.yml\nservices:\n  a: {image: a}\n" },
-		    { "b.yml", "services:\n  a: {image: b}\n" } },
-		  "a.yml:3: services.a: b.yml:2 has it, too",
+		{ "an env file that an included service would hide",
+		  { { "a.yml",
+		      "include: b.yml\nservices:\n  a: {env_file: e}\n" },
+		    { "b.yml", "services:\n  a: {environment: [A=1]}\n" } },
+		  "a.yml:3: services.a.env_file: it cannot change the "
+		  "variables of b.yml:2; write them below environment",
 		  NULL },
 		{ "a service that needs one that is left out",
 		  { { "a.yml", "services:\n  a: {image: a, depends_on: [b]}\n"

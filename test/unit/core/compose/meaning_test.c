@@ -364,6 +364,8 @@ T(keys_of_compose_work_or_are_refused)
 		ONE("a container's name", "a.yml", WEB "container_name: www", "[\"web\",\"www\"]"),
 		ONE("none in a stack file", "a.yml", STACK WEB "container_name: www", "!www",
 		    "a.yml:5: services.web.container_name: in a stack file"),
+		ONE("a step", "a.yml", WEB "pre_start: [{command: x}]",
+		    "services.web.pre_start: not supported", "depends_on"),
 		ONE("a hook", "a.yml", WEB "post_start: [{command: x}]",
 		    "a.yml:4: services.web.post_start: not supported"),
 		ONE("keys that do not matter", "a.yml",
@@ -460,3 +462,41 @@ T(labels_stand_for_our_keys)
 	CHECK_ROWS(rows);
 }
 /* clang-format on */
+
+static bool
+has_volumes(void *ctx, const char *stack)
+{
+	return str_eq(((const struct row *)ctx)->name, stack);
+}
+
+T(a_folder_keeps_its_last_dash_unless_its_stack_exists_without)
+{
+	/* A row is named by the stack that has volumes. */
+	static const struct row rows[] = {
+		{ "none", { { "a.yml", WEB } }, .want = { "old_-" } },
+		{ "none",
+		  { { "a.yml", WEB } },
+		  { "old" },
+		  .deployed = MEANING_STACK },
+		{ "old", { { "a.yml", WEB } }, .want = { "old" } },
+		{ "old_-",
+		  { { "a.yml", WEB } },
+		  { "old_-" },
+		  .deployed = MEANING_STACK },
+	};
+	owned(arena_fini) struct arena a = { 0 };
+	struct compose_project project;
+	struct err e;
+
+	for (const struct row *r = rows; r < rows + ARRAY_LEN(rows); r++) {
+		const struct compose_input in = {
+			&r->files[0].path,	     1,
+			.folder = "/srv/_Old_-",     .read = read_file,
+			.deployed = deployed,	     .has_volumes = has_volumes,
+			.ctx = (void *)(uintptr_t)r, .project = &project
+		};
+
+		EQ(compose_name(&in, &a, &e), 0);
+		EQ_STR(project.name, r->want[0]);
+	}
+}

@@ -13,11 +13,7 @@
 
 static const int sizes[] = { 2, 3, 4, 5, 6, 7, 8, 9, 10, 13, 20, 31, 50 };
 
-#ifdef SWARM_SANITIZED
-#define SEEDS 3
-#else
-#define SEEDS 40
-#endif
+#define SEEDS (t_is_thorough() ? 40U : 3U)
 
 struct tally {
 	uint64_t min, max, sum, count;
@@ -441,11 +437,7 @@ T(a_new_address_in_the_member_list_is_used_at_once)
 
 T(the_traffic_per_member_does_not_grow_with_the_cluster)
 {
-#ifdef SWARM_SANITIZED
-	static const int counts[] = { 50, 100 };
-#else
-	static const int counts[] = { 50, 1000 };
-#endif
+	const int counts[] = { 50, t_is_thorough() ? 1000 : 100 };
 	uint64_t packets[2], bytes[2];
 
 	for (int i = 0; i < 2; i++) {

@@ -1,7 +1,9 @@
-/* system_images_test.c - the pause after a failed trial of a new image. */
+/* system_images_test.c - the default image, and the pause after a failed trial.
+ */
 #include "core/manager/system/images.h"
 
 #include "core/manager/controllers_impl.h"
+#include "core/model/proxy/proxy.h"
 #include "test/unit/core/manager/cluster.h"
 
 static struct now
@@ -67,4 +69,21 @@ T(a_wrong_clock_does_not_lengthen_the_pause)
 		EQ(may_try_at(&c, rows[i].now_s), rows[i].may_try);
 		ct_fini(&c);
 	}
+}
+
+T(a_cluster_keeps_the_default_with_which_its_proxies_began)
+{
+	struct cluster *c = object_new(OBJECT_CLUSTER);
+	struct proxy_shared shared = { 0 };
+
+	EQ_STR(proxy_image_of(c), "haproxy:3.0");
+	c->proxy = &shared; /* of 0.3.0, which noted no image */
+	EQ_STR(proxy_image_of(c), "haproxy:3.0-alpine");
+	system_image_edit(c, SYSTEM_IMAGE_PROXY)->image = PROXY_IMAGE_MUSL;
+	system_images_reset(c);
+	EQ_STR(proxy_image_of(c), "haproxy:3.0-alpine");
+	system_image_edit(c, SYSTEM_IMAGE_PROXY)->image = PROXY_IMAGE_DEFAULT;
+	system_images_reset(c);
+	EQ_STR(proxy_image_of(c), "haproxy:3.0");
+	object_unref(c);
 }

@@ -236,6 +236,19 @@ static const char *const of_0_4[] = {
 	"",
 };
 
+/* Added by 0.5.0, each below its reason. */
+static const char *const of_0_5[] = {
+	/* An earlier leader lists no such problem. */
+	"Node.UpgradedFrom",
+	/* The leader takes the lease that it has ordered. */
+	"StandbyStatus.TailMs",
+	/* A point needs the room of a whole copy. */
+	"NodeUsage.HasPool",
+	/* The clocks tell whether a backup is of data that was undone. */
+	"Volume.BackEpoch", "Volume.BackIndex", "BackupSeries.GoodEpoch",
+	"BackupSeries.GoodIndex",
+};
+
 /* Earlier releases refuse an object or message with a word that they lack. */
 static const char *const words[] = {
 	"bind volume tmpfs npipe cluster image",
@@ -349,7 +362,8 @@ find_undecided(const struct type *t, struct buf *out)
 		const struct field *f = &t->fields[i];
 		const char *name = name_of(t, f, &a);
 
-		if (field_since(f) == RELEASE_THIS || IS_IN(of_0_4, name))
+		if (field_since(f) >= RELEASE_0_4 || IS_IN(of_0_4, name) ||
+		    IS_IN(of_0_5, name))
 			continue;
 		if (f->tag > last && field_since(f) == RELEASE_0_1 &&
 		    !IS_IN(of_0_2, name) && !IS_IN(of_0_3, name))

@@ -69,6 +69,25 @@ T(there_is_one_reminder_a_day_for_all_problems)
 	desk_fini(&d);
 }
 
+T(a_loss_that_happens_again_is_told_again)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct problem p = problem("k", 1, "c", &a);
+	const struct problems one = { &p, 1 };
+	struct desk d;
+
+	ops.spec.format = RECEIVER_NTFY;
+	desk_init(&d);
+	p.since = at(0).wall_ns;
+	OK(sent(&d, one, 1000, &a) != NULL);
+	p.since = at(2000).wall_ns;
+	OK(sent(&d, one, 3000, &a) == NULL);
+	p.is_event = true;
+	OK(str_starts(sent(&d, one, 4000, &a), "PROBLEM: web1"));
+	OK(sent(&d, one, 5000, &a) == NULL);
+	desk_fini(&d);
+}
+
 T(a_problem_that_returns_while_its_end_is_sent_is_told_again)
 {
 	owned(arena_fini) struct arena a = { 0 };

@@ -86,6 +86,33 @@ T(a_handshake_gets_the_best_certificate)
 	}
 }
 
+T(a_wildcard_yields_to_what_was_added_for_the_host)
+{
+	static const struct {
+		struct held own;
+		const char *served;
+	} added[] = {
+		{ { HOST, CA, -1, 9 }, HOST " key" },
+		{ { HOST, NULL, -1, 9 }, HOST " key" },
+		{ { HOST, NULL, -9, -1 }, WILD " key" },
+		{ { HOST, CA, 0, 0 }, WILD " key" },
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(added); i++) {
+		struct world w;
+
+		world_init(&w);
+		*array_add(&w.web.routes, &w.a) =
+			(struct route_spec){ HOST, .port = 80 };
+		hold(&w, &(struct held){ WILD, NULL, -9, 900 })->kept = true;
+		hold(&w, &added[i].own)->kept = true;
+		w.order.at_ns = NOW_NS;
+		w.t = world_table(&w);
+		EQ_STR(w.t->certs.v[0]->pem, added[i].served);
+		world_fini(&w);
+	}
+}
+
 T(a_name_without_a_route_is_served_only_for_its_challenge)
 {
 	struct site_cert *c;

@@ -346,7 +346,8 @@ T(messages_match_docker)
 		{ "volume rm data9", 0, "data9\n", "" },
 		{ "volume rm -f data10", 1, "",
 		  "Error response from daemon: remove data10: volume is in use "
-		  "- [web.1.x]\n" },
+		  "- [web.1.x]\nIf no service needs that container any more: "
+		  "swarm rm web.1.x\n" },
 		{ "system df", 0,
 		  "TYPE            TOTAL     ACTIVE    SIZE      RECLAIMABLE\n"
 		  "Images          2         1         3kB       1kB (33%)\n"

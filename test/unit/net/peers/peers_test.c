@@ -380,8 +380,6 @@ T(a_listener_accepts_both_families_and_can_move)
 
 /* ---- memory use ------------------------------------------------------ */
 
-#ifndef SWARM_SANITIZED
-
 static long
 resident_bytes(void)
 {
@@ -416,8 +414,7 @@ T(an_idle_link_costs_less_than_4_KB)
 		EQ(p.a.downs, 0);
 	}
 	UNTIL(p.b.ups == 504);
-	OK((resident_bytes() - before) / 1000 < 4 * 1024);
+	/* A sanitizer keeps what was freed. */
+	OK(t_is_sanitized() || (resident_bytes() - before) / 1000 < 4 * 1024);
 	pair_close(&p);
 }
-
-#endif

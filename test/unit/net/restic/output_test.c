@@ -173,3 +173,16 @@ T(a_missing_program_names_the_setting)
 	(void)restic_output_explain(&o, &e);
 	OK(strstr(e.msg, "--backup-image") != NULL);
 }
+
+T(lines_of_credentials_may_end_with_cr_alone)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct backup_credentials c;
+	struct err e;
+
+	EQ(backup_credentials_read("A=1\rB=2\r[~/key]\rx\ry", &a, &c, &e), 0);
+	EQ(c.variables.count, 2);
+	EQ_STR(c.variables.v[1].value, "2");
+	EQ(c.files.count, 1);
+	EQ_STR(c.files.v[0].value, "x\ny\n");
+}

@@ -1,0 +1,46 @@
+/*
+ * dependents.h - everything that depends on a copy of a volume, for
+ * commands that delete a copy, replace it or set it back.
+ */
+#ifndef CORE_MANAGER_HOMES_DEPENDENTS_H
+#define CORE_MANAGER_HOMES_DEPENDENTS_H
+
+#include "core/manager/homes/view.h"
+
+enum dependent_kind {
+	DEPENDS_SERVICE = 1, /* a slot of it has claimed the live copy */
+	DEPENDS_TASK = 2,    /* a container, or a task of a global service */
+	DEPENDS_POINT = 4,   /* the copy is its snapshot */
+	DEPENDS_FILL = 8,    /* a rollback, preview or clone that reads it */
+	DEPENDS_STANDBY = 16,
+	DEPENDS_BACKUP = 32, /* that reads it now */
+};
+
+struct dependent {
+	enum dependent_kind kind;
+	/* Of the service, container or point; a standby's node; a job's ID. */
+	const char *name;
+	const char *stack; /* or NULL */
+};
+
+struct dependents {
+	struct dependent *v;
+	uint32_t count;
+};
+
+struct copy_place {
+	const char *node_id;
+	/* NULL: all copies on the node, also its snapshots. */
+	const struct volume_object *o;
+	uint64_t epoch;
+};
+
+struct copy_place place_of_live(const struct volume_object *o);
+struct copy_place place_of_former(const struct volume_object *o,
+				  const struct volume_copy *c);
+
+/* Returns those of these kinds, each once, in the view's arena. */
+struct dependents dependents_of(struct homes_view *v, struct copy_place at,
+				unsigned kinds);
+
+#endif

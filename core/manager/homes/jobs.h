@@ -1,0 +1,81 @@
+/*
+ * jobs.h - all work on the data of a volume or a stack, read from the stored
+ * objects, and the one table of what a new job does beside it. Requests and
+ * controllers both ask that table.
+ */
+#ifndef CORE_MANAGER_HOMES_JOBS_H
+#define CORE_MANAGER_HOMES_JOBS_H
+
+#include "core/manager/homes/view.h"
+
+/*
+ * A row is under way, and a column is the new job; both are in this order.
+ *
+ *   .  It runs beside it.
+ *   w  It waits.
+ *   r  It is refused. If no user has asked for it, it waits.
+ *   c  The same, until that has committed; afterwards it runs beside it.
+ *   e  It ends that job, as soon as it changes the volume.
+ *
+ * The last three take no time. All other work runs beside everything, such as a
+ * drill, which has volumes of its own.
+ */
+/* clang-format off */
+#define JOB_KINDS(ROW) \
+	ROW(JOB_MOVE,     "move",     "r.rww..r.e..r") /* it copies */ \
+	ROW(JOB_SWITCH,   "switch",   "r.rwwr.r....r") /* a move's last part */ \
+	ROW(JOB_TAKEOVER, "takeover", "r.rwwr.r....r") \
+	ROW(JOB_BACKUP,   "backup",   ".eeww..e....e") \
+	ROW(JOB_RESTORE,  "restore",  "reeww..r....e") \
+	ROW(JOB_SNAPSHOT, "snapshot", ".we.w..w....e") /* for a point or copy */ \
+	ROW(JOB_POINT,    "point",    "......rr.....") \
+	ROW(JOB_ROLLBACK, "rollback", "reeww.rr.ccee") /* with data */ \
+	ROW(JOB_PREVIEW,  "preview",  "......rr...e.") /* it gets its data */ \
+	ROW(JOB_ONE_OFF,  "one-off",  "r......r.....") \
+	ROW(JOB_DEPLOY,   "deploy",   ".............") \
+	ROW(JOB_REMOVE,   "stack rm", ".............") \
+	ROW(JOB_CHOICE,   "promote",  ".............") /* or abandon */
+#define AS_JOB_KIND(kind, name, cells) kind,
+enum job_kind { JOB_KINDS(AS_JOB_KIND) JOB_KIND_COUNT };
+/* clang-format on */
+
+struct job {
+	enum job_kind kind;
+	const char *id;
+	const char *name; /* of its volume, point or task */
+	const char *stack;
+	bool has_committed; /* it can no longer be cancelled */
+};
+
+struct jobs {
+	struct job *v;
+	uint32_t count;
+};
+
+/* The results are in the view's arena. A job that has committed and waits for a
+ * node that is down is not on its volume: that must be free to go on elsewhere.
+ */
+struct jobs jobs_on_volume(struct homes_view *v, const char *volume_id);
+struct jobs jobs_on_stack(struct homes_view *v, const char *stack);
+
+struct conflict {
+	const struct job *job; /* NULL: the new one may go on */
+	bool is_refused;       /* otherwise it waits */
+};
+
+/* Returns the job that blocks the start or the commit. own_id may be NULL. */
+struct conflict jobs_conflict(struct jobs all, enum job_kind kind,
+			      const char *own_id);
+/* Returns whether one of them has come so far that it ends a job of this kind.
+ */
+bool jobs_end(struct jobs all, enum job_kind kind);
+
+/* "volume db is moving" */
+const char *job_text(const struct job *j, struct arena *a);
+/* The same, and how to end the job. */
+const char *job_refusal(const struct job *j, struct arena *a);
+/* Fails with -EBUSY and that text if the new job is refused. */
+int jobs_check(struct homes_view *v, struct jobs all, enum job_kind kind,
+	       struct err *e);
+
+#endif

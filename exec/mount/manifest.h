@@ -1,0 +1,19 @@
+/*
+ * manifest.h - tells whether the snapshot of a restore point still has its
+ * files. A digest of their names, types, sizes and times lies beside its _data.
+ * Their contents are not read.
+ */
+#ifndef EXEC_MOUNT_MANIFEST_H
+#define EXEC_MOUNT_MANIFEST_H
+
+#include "core/base/err.h"
+
+#define MANIFEST_FILE "manifest"
+
+/* copy is the directory that has _data. Both work in a confined process. */
+int manifest_write(int copy, struct err *e);
+/* Fails with -EBADMSG if a file was lost, added or changed. A snapshot of
+ * release 0.4.0 has no manifest, and passes. */
+int manifest_check(int copy, struct err *e);
+
+#endif

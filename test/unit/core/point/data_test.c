@@ -1,0 +1,322 @@
+/* data_test.c - what depends on a copy, and what the cluster says about data.
+ */
+#include "test/unit/core/point/shop.h"
+
+#define ROLLBACK "POST /stacks/shop/restore?to=1.1"
+#define DRILL "POST /stacks/shop/drill"
+#define WITH_UPLOADS(labels)                                                   \
+	STACK("shop",                                                          \
+	      SHOP_DB("1") "," SERVICE("shop", "web", "shop_up", labels, "1"))
+#define SAYS(s, part)                                                          \
+	EQ_STR(strstr((s)->answer, part) != NULL ? (part) : (s)->answer, part)
+
+static const struct backup_series *
+series_of(const struct shop *s, const char *name)
+{
+	return series_of_volume(s->c.state, shop_volume(s, name));
+}
+
+T(a_rollback_spares_the_volume_of_another_stack)
+{
+	owned(shop_close) struct shop s;
+	uint64_t epoch;
+
+	shop_open(&s);
+	shop_do(&s, "POST /stacks/reports/deploy",
+		STACK("reports",
+		      SERVICE("reports", "web", "shop_data", "", "1")));
+	shop_do(&s, "POST /stacks/reports/points", NULL);
+	epoch = shop_volume(&s, "shop_data")->epoch;
+	shop_do(&s, "POST /stacks/reports/restore?to=1.1", NULL);
+	SAYS(&s, "it belongs to stack shop, and shop_db uses it");
+	EQ(shop_volume(&s, "shop_data")->epoch, epoch);
+	shop_do(&s, ROLLBACK, NULL);
+	SAYS(&s, "Service reports_web is not of this stack");
+	OK(shop_volume(&s, "shop_data")->epoch > epoch);
+}
+
+T(the_copy_that_undoes_a_rollback_goes_only_with_its_point)
+{
+	owned(shop_close) struct shop s;
+	const struct volume_object *o;
+	const char *which, *home;
+	uint64_t epoch;
+
+	shop_open(&s);
+	epoch = shop_volume(&s, "shop_data")->epoch;
+	shop_do(&s, ROLLBACK, NULL);
+	home = shop_host(&s, shop_volume(&s, "shop_data")->node_id)->id;
+	which = arena_printf(&s.arena, "name=shop_data&on=%s&epoch=%llu", home,
+			     (unsigned long long)epoch);
+	EQ(shop_ask(&s, "GET /swarm/volumes", NULL), 200);
+	SAYS(&s, "\"Stack\":\"shop\",\"Point\":\"1.2\"");
+	EQ(shop_ask(&s,
+		    arena_printf(&s.arena, "POST /swarm/volumes/discard?%s",
+				 which),
+		    NULL),
+	   409);
+	SAYS(&s, "swarm stack point rm shop 1.2");
+	o = shop_volume(&s, "shop_data");
+	OK(!volume_copy_on(o, home, epoch)->expired);
+	shop_do(&s,
+		arena_printf(&s.arena, "POST /swarm/volumes/promote?%s", which),
+		NULL);
+	SAYS(&s, "restore point 1.2 of stack shop was that copy");
+}
+
+T(the_removal_of_a_node_names_the_points_that_it_has)
+{
+	owned(shop_close) struct shop s;
+	struct node_object *n;
+	const char *home;
+
+	shop_open(&s);
+	home = shop_host(&s, shop_volume(&s, "shop_data")->node_id)->id;
+	shop_lose(&s, home);
+	shop_do(&s, "POST /swarm/volumes/promote?name=shop_data", NULL);
+	n = ct_node(&s.c, home);
+	n->role = n->spec.role = ROLE_WORKER;
+	ct_node_put(&s.c, n);
+	EQ(shop_ask(&s, arena_printf(&s.arena, "DELETE /nodes/%s", home), NULL),
+	   200);
+	SAYS(&s, "1.1 of shop");
+}
+
+T(no_restore_brings_back_what_a_rollback_undid_even_within_a_second)
+{
+	owned(shop_close) struct shop s;
+	struct backup_series *x;
+
+	shop_open(&s);
+	shop_do(&s, "POST /backups/jobs", SAVE);
+	x = object_clone(series_of(&s, "shop_data"));
+	x->good_at = WALL_START; /* by a clock that is behind */
+	ct_put(&s.c, x, TX_ANY);
+	shop_do(&s, ROLLBACK, NULL);
+	OK(shop_problem(&s, "backup-of-other-data") != NULL);
+	EQ(shop_ask(&s, "POST /backups/jobs", RESTORE), 409);
+	SAYS(&s, "a rollback has undone");
+	shop_do(&s, "POST /stacks/shop/restore?to=1.2", NULL);
+	OK(shop_problem(&s, "backup-of-other-data") == NULL);
+	shop_do(&s, ROLLBACK, NULL);
+	shop_do(&s, "POST /backups/jobs", SAVE);
+	OK(shop_problem(&s, "backup-of-other-data") == NULL);
+	shop_do(&s, "POST /backups/jobs", RESTORE);
+}
+
+T(a_backup_from_before_the_point_has_nothing_that_was_undone)
+{
+	owned(shop_close) struct shop s;
+
+	shop_open(&s);
+	shop_do(&s, ROLLBACK, NULL);
+	shop_do(&s, "POST /backups/jobs", RESTORE);
+}
+
+T(a_rollback_names_the_protection_that_it_interrupts)
+{
+	owned(shop_close) struct shop s;
+
+	shop_open(&s);
+	EQ(shop_ask(&s, "POST /backups/jobs", SAVE), 201);
+	EQ(shop_ask(&s, ROLLBACK "&dry-run=true", NULL), 200);
+	SAYS(&s, "The standby of shop_data on node");
+	SAYS(&s, "The backup of shop_data that is under way");
+}
+
+static int64_t
+state_saved_at(struct shop *s)
+{
+	const struct object_span all =
+		state_all_named(s->c.state, OBJECT_SERIES, "state");
+
+	return ((const struct backup_series *)all.v[0])->good_at;
+}
+
+T(the_state_follows_a_backup_from_a_new_home)
+{
+	owned(shop_close) struct shop s;
+	int64_t before;
+
+	shop_open(&s);
+	shop_do(&s, "POST /backups/jobs", SAVE);
+	before = state_saved_at(&s);
+	shop_do(&s, "POST /backups/jobs", SAVE);
+	EQ(state_saved_at(&s), before);
+	shop_do(&s,
+		arena_printf(
+			&s.arena,
+			"POST /swarm/volumes/move?name=shop_data&to=%s",
+			shop_volume(&s, "shop_data")->standbys.v[0].node_id),
+		NULL);
+	shop_do(&s, "POST /backups/jobs", SAVE);
+	OK(state_saved_at(&s) > before);
+}
+
+T(a_drill_needs_a_backup_of_each_volume_and_one_command_makes_all)
+{
+	owned(shop_close) struct shop s;
+	const struct drill *d;
+
+	shop_open(&s);
+	shop_do(&s, "POST /stacks/shop/deploy", WITH_UPLOADS(""));
+	EQ(shop_ask(&s, DRILL, NULL), 409);
+	SAYS(&s, "swarm volume backup shop_up");
+	shop_do(&s, "POST /backups/jobs", "{\"Verb\":\"backup\",\"All\":true}");
+	OK(state_saved_at(&s) >= series_of(&s, "shop_up")->good_at);
+	shop_do(&s, DRILL, NULL);
+	shop_run(&s);
+	d = state_at(s.c.state, OBJECT_DRILL, 0);
+	OK(d->good_at != 0 && str_empty(d->err) && d->notes.count == 0);
+}
+
+T(a_volume_that_declines_backups_is_left_out)
+{
+	owned(shop_close) struct shop s;
+
+	shop_open(&s);
+	shop_do(&s, "POST /stacks/shop/deploy",
+		WITH_UPLOADS("\"swarm.backup\":\"off\""));
+	shop_do(&s, "POST /backups/jobs", "{\"Verb\":\"backup\",\"All\":true}");
+	OK(series_of(&s, "shop_up") == NULL);
+	shop_do(&s, DRILL, NULL);
+}
+
+T(a_backup_waits_for_the_first_state_in_a_new_target)
+{
+	owned(shop_close) struct shop s;
+	const struct backup_job *data = NULL;
+
+	shop_open(&s);
+	EQ(shop_ask(&s, "POST /backups/target", "{\"Repository\":\"/u\"}"),
+	   200);
+	EQ(shop_ask(&s, "POST /backups/jobs", SAVE), 201);
+	state_each (struct backup_job, j, s.c.state, OBJECT_BACKUP_JOB)
+		if (j->phase != BACKUP_ENDED && j->of.kind == BACKUP_OF_VOLUME)
+			data = j;
+	OK(data != NULL && data->phase == BACKUP_QUEUED);
+	shop_run(&s);
+	OK(series_of(&s, "shop_data")->good_at != 0);
+}
+
+T(a_volume_that_only_a_preview_has_made_goes_with_it)
+{
+	owned(shop_close) struct shop s;
+
+	shop_open(&s);
+	shop_do(&s, "POST /stacks/pr/deploy?data-from=shop",
+		STACK("pr", SERVICE("pr", "db", "pr_data", "", "1") "," SERVICE(
+				    "pr", "search", "pr_index", "", "1")));
+	EQ_STR(shop_volume(&s, "pr_index")->cloned_for, "pr");
+	shop_do(&s, "DELETE /stacks/pr?volumes=true", NULL);
+	EQ(state_all_named(s.c.state, OBJECT_VOLUME, "pr_index").count, 0);
+}
+
+T(a_rollback_ends_the_failure_of_a_service_that_has_returned_by_itself)
+{
+	owned(shop_close) struct shop s;
+	struct service *db;
+
+	shop_open(&s);
+	db = object_clone(state_named(s.c.state, OBJECT_SERVICE, "shop_db"));
+	db->update_status = arena_dup(
+		object_arena(db),
+		&(struct update_status){ .state = UPDATE_ROLLBACK_COMPLETED },
+		sizeof(*db->update_status));
+	ct_put(&s.c, db, TX_ANY);
+	shop_do(&s, ROLLBACK, NULL);
+	OK(((const struct service *)state_named(s.c.state, OBJECT_SERVICE,
+						"shop_db"))
+		   ->update_status == NULL);
+}
+
+static void
+fill_disk(struct shop *s, const char *node_id)
+{
+	struct node_object *n = ct_node(&s->c, node_id);
+
+	n->status.disk = DISK_FULL;
+	ct_node_put(&s->c, n);
+}
+
+T(the_standby_is_the_remedy_for_a_full_disk_and_gets_no_new_one_there)
+{
+	owned(shop_close) struct shop s;
+	const char *home, *standby;
+
+	shop_open(&s);
+	home = shop_host(&s, shop_volume(&s, "shop_data")->node_id)->id;
+	standby = shop_host(&s,
+			    shop_volume(&s, "shop_data")->standbys.v[0].node_id)
+			  ->id;
+	fill_disk(&s, home);
+	s.answer = shop_problem(&s, "disk-full")->remedy;
+	SAYS(&s, arena_printf(&s.arena, "swarm volume move shop_data %s;",
+			      standby));
+	shop_do(&s,
+		arena_printf(&s.arena,
+			     "POST /swarm/volumes/move?name=shop_data&to=%s",
+			     standby),
+		NULL);
+	OK(volume_has_standby(shop_volume(&s, "shop_data")));
+	OK(volume_standby_on(shop_volume(&s, "shop_data"), home) == NULL);
+}
+
+T(in_a_pool_a_point_needs_no_room_for_a_copy)
+{
+	struct node_usage u = { .memory_bytes = 1,
+				.disk = { 100 << 20, 60 << 20, 40 << 20, 1000,
+					  1000 } };
+	owned(shop_close) struct shop s;
+	struct shop_host *h;
+
+	shop_open(&s);
+	h = shop_host(&s, shop_volume(&s, "shop_data")->node_id);
+	for (uint32_t i = 0; i < h->facts.count; i++)
+		h->facts.v[i].size_bytes = (struct opt_u64){ true, 39 << 20 };
+	shop_round(&s);
+	controllers_usage(s.c.controllers, h->id, &u, s.c.now);
+	EQ(shop_ask(&s, ROLLBACK, NULL), 409);
+	SAYS(&s, "nearly full");
+	u.has_pool = true;
+	controllers_usage(s.c.controllers, h->id, &u, s.c.now);
+	EQ(shop_ask(&s, DRILL, NULL), 409);
+	shop_do(&s, ROLLBACK, NULL);
+}
+
+T(a_loss_counts_until_the_lease_ends_and_without_one_until_now)
+{
+	const struct standby_group g = { .wants.lease_ns = 15 * NS_PER_S };
+	struct standby_look l = {
+		.is_armed = true,
+		.as_of = WALL_START,
+		.status = { .lapsed = true, .loss_ms = 2500, .tail_ms = 5100 }
+	};
+	const struct homes_view v = { .now.wall_ns =
+					      WALL_START + 100 * NS_PER_S };
+
+	EQ(takeover_loss_ns(&v, &g, &l), 8 * NS_PER_S);
+	l.status.tail_ms = 0; /* from an earlier release */
+	EQ(takeover_loss_ns(&v, &g, &l), 22 * NS_PER_S);
+	l.is_armed = false;
+	EQ(takeover_loss_ns(&v, &g, &l), 101 * NS_PER_S);
+}
+
+T(a_schedule_makes_no_point_before_the_data_exists)
+{
+	owned(shop_close) struct shop s;
+	struct service *db;
+
+	shop_open(&s);
+	for (int i = 0; i < HOSTS; i++)
+		shop_lose(&s, s.hosts[i].id);
+	shop_do(&s, "POST /stacks/blog/deploy",
+		STACK("blog", SERVICE("blog", "db", "blog_data", "", "1")));
+	shop_do(&s, "POST /stacks/blog/stop", NULL);
+	db = object_clone(state_named(s.c.state, OBJECT_SERVICE, "blog_db"));
+	db->spec.labels = kvs_with(&db->spec.labels, object_arena(db),
+				   LABEL_POINT, "@daily");
+	ct_put(&s.c, db, TX_ANY);
+	shop_run(&s);
+	EQ(take_list(s.c.state, "blog", &s.arena).count, 0);
+}

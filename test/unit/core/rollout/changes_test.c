@@ -1,0 +1,128 @@
+/* changes_test.c - the objects that each change of a release concerns. */
+#include "core/rollout/changes.h"
+
+#include <string.h>
+
+#include "core/base/str.h"
+#include "core/model/cert.h"
+#include "core/model/receiver.h"
+#include "core/model/volumes.h"
+#include "test/t.h"
+
+#define SERVICE(labels, container, more)                                       \
+	&service_type, "{\"Spec\":{\"Name\":\"web\",\"Labels\":{" labels       \
+		       "},\"TaskTemplate\":{\"ContainerSpec\":{" container     \
+		       "}}" more "}}"
+#define ROUTE(keys)                                                            \
+	SERVICE("", "",                                                        \
+		",\"EndpointSpec\":{\"Routes\":[{\"Host\":\"a.test\"," keys    \
+		"}]}")
+#define COMPOSE "\"swarm.meaning\":\"compose\""
+#define TWO ",\"Mode\":{\"Replicated\":{\"Replicas\":2}}"
+#define MOUNT(type, source)                                                    \
+	"\"Mounts\":[{\"Type\":\"" type "\",\"Source\":\"" source "\"}]"
+#define VOLUME(hook)                                                           \
+	&volume_object_type, "{\"Name\":\"db\",\"Node\":\"h\",\"Labels\":{"    \
+			     "\"swarm.backup.before\":\"" hook "\"}}"
+#define CERT(name)                                                             \
+	&site_cert_type, "{\"Name\":\"" name "\",\"Source\":\"user\"}"
+#define CLUSTER(keys) &cluster_type, "{\"Spec\":{\"Labels\":{" keys "}}}"
+
+/* clang-format off */
+static const struct example {
+	const char *change, *object; /* NULL: it concerns none */
+	const struct type *type;
+	const char *json, *target;
+} examples[] = {
+	{ "Authorization", "route a.test", ROUTE("\"Users\":\"s\""), NULL },
+	{ "Authorization", NULL, ROUTE("\"Users\":\"s\",\"KeepPassword\":true"), NULL },
+	{ "in allow", "route a.test", ROUTE("\"Allow\":[\"10.1.0.0/16\"]"), NULL },
+	{ "in allow", "route a.test", ROUTE("\"Allow\":[\"172.20.0.0/16\"]"), NULL },
+	{ "in allow", NULL, ROUTE("\"Allow\":[\"10.1.0.1\",\"10.2.0.0/16\"]"), NULL },
+	{ "in allow", NULL, ROUTE("\"Allow\":[\"10.0.0.0/8\"],\"AllowCluster\":true"), NULL },
+	{ "trusted", "setting --trusted-proxy", CLUSTER("\"swarm.trusted-proxy\":\"10.0.0.0/8\""), NULL },
+	{ "trusted", NULL, CLUSTER("\"swarm.trusted-proxy\":\"192.0.2.0/24\""), NULL },
+	{ "public CA", "certificate example.com", CERT("example.com"), NULL },
+	{ "public CA", NULL, CERT("wiki.internal"), NULL },
+	{ "CF-", "route a.test", ROUTE("\"Port\":80"), NULL },
+	{ "not answer", "route a.test", ROUTE("\"Port\":80"), NULL },
+	{ "not answer", NULL, ROUTE("\"Redirect\":\"b.test\""), NULL },
+	{ "unnamed", "service web", SERVICE(COMPOSE, "", TWO), NULL },
+	{ "unnamed", NULL, SERVICE("", "", TWO), NULL },
+	{ "replicas share", "service web", SERVICE(COMPOSE, MOUNT("volume", "v"), TWO), NULL },
+	{ "replicas share", NULL, SERVICE(COMPOSE, MOUNT("volume", "v{{.Task.Slot}}"), TWO), NULL },
+	{ "Docker", "service web", SERVICE("", MOUNT("bind", "/srv"), ""), NULL },
+	{ "Docker", NULL, SERVICE("", MOUNT("volume", "v"), ""), NULL },
+	{ "65536", "service web", SERVICE("", "", ""), NULL },
+	{ "65536", NULL, SERVICE("", "\"Ulimits\":[{\"Name\":\"nofile\"}]", ""), NULL },
+	{ "btrfs", "node h", VOLUME(""), NULL },
+	{ "pipe", "volume db", VOLUME("dump | gzip"), NULL },
+	{ "pipe", "service web", SERVICE("\"swarm.backup.after\":\"a|b\"", "", ""), NULL },
+	{ "pipe", NULL, VOLUME("dump"), NULL },
+	{ "owner", "the backup target", CLUSTER(""), "s3:localhost/b" },
+	{ "owner", NULL, CLUSTER(""), "/mnt" },
+	{ "directory", "backup target /mnt", CLUSTER(""), "/mnt" },
+	{ "SHA-1", "registry localhost:5000", &registry_login_type, "{\"Host\":\"localhost:5000\"}", NULL },
+	{ "SHA-1", "receiver phone", &receiver_type, "{\"Spec\":{\"Name\":\"phone\"}}", NULL },
+	{ "SHA-1", NULL, CLUSTER("\"swarm.acme-url\":\"off\""), NULL },
+};
+/* clang-format on */
+
+static struct changed_list
+changes_for(const struct example *x, enum swarm_release from, struct arena *a)
+{
+	const struct node_object node = { .status.addr = "10.1.0.1" };
+	const void *const nodes[] = { &node, &node };
+	void *object = arena_alloc(a, x->type->size);
+	const void *const one[] = { object };
+	const struct holdings h = {
+		x->type == &cluster_type
+			? &((struct cluster *)object)->spec.labels
+			: &(struct kvs){ 0 },
+		x->target,
+		{ nodes, 2 },
+		{ one, x->type == &service_type },
+		{ one, x->type == &volume_object_type },
+		{ one, x->type == &site_cert_type },
+		{ one, x->type == &receiver_type },
+		{ one, x->type == &registry_login_type },
+	};
+	struct err e;
+
+	EQ(model_json_read(x->type, x->json, strlen(x->json), a, object, &e),
+	   0);
+	return changes_since(from, &h, a);
+}
+
+T(each_change_names_its_objects)
+{
+	for (size_t i = 0; i < ARRAY_LEN(examples); i++) {
+		owned(arena_fini) struct arena a = { 0 };
+		const struct example *x = &examples[i];
+		const struct changed_list all = changes_for(x, RELEASE_0_3, &a);
+		const char *object = "";
+
+		for (uint32_t k = 0; k < all.count; k++)
+			if (strstr(all.v[k].what, x->change) != NULL)
+				object = all.v[k].objects.v[0];
+		EQ_STR(arena_printf(&a, "%zu %s", i, object),
+		       arena_printf(&a, "%zu %s", i, str_or(x->object, "")));
+		EQ(changes_for(x, RELEASE_0_4, &a).count, 0);
+	}
+}
+
+#define FAILS_OVER(loss)                                                       \
+	"{\"Name\":\"db\",\"Labels\":{\"swarm.standby.every\":\"10s\","        \
+	"\"swarm.on-loss\":\"standby\",\"swarm.max-loss\":\"" loss "\"}}"
+
+T(since_0_4_only_a_small_max_loss_has_changed)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct example x = { .type = &volume_object_type,
+			     .json = FAILS_OVER("39s") };
+
+	EQ_STR(changes_for(&x, RELEASE_0_4, &a).v[0].objects.v[0], "volume db");
+	x.json = FAILS_OVER("40s");
+	EQ(changes_for(&x, RELEASE_0_4, &a).count, 0);
+	OK(!changes_exist(RELEASE_THIS));
+}
