@@ -3,6 +3,7 @@
 # make check      the quick tests of what was changed
 # make test       the tests that each change must pass (as root)
 # make test-long  all other tests (as root)
+# make soak       new seeds of the simulator, until one fails
 # make lint       the rules that a machine can hold
 # make docs       man/md/: the manual as Markdown
 # make package    a .deb and a .tar.gz in build/
@@ -27,6 +28,15 @@ CC = $(if $(FUZZ),clang,$(TOOLS)gcc)
 VARIANT = $(patsubst $(TOOLS)%,%,$(notdir $(CC)))$(CROSS:%=-%)$(if \
 	$(SAN),-$(if $(filter thread,$(SAN)),tsan,san))$(if $(FUZZ),-fuzz)
 B = build/$(VARIANT)
+
+# All processors, unless the caller says how many.
+ifeq ($(MAKELEVEL)$(filter -j%,$(MAKEFLAGS))$(filter clean,$(MAKECMDGOALS)),0)
+MAKEFLAGS += -j$(shell nproc)
+endif
+# With ccache, checkouts share their objects, so none may name its folder.
+CCACHE := $(shell command -v ccache)
+COMPILE = $(CCACHE) $(CC) -fdebug-prefix-map=$(CURDIR)=.
+export CCACHE_DEPEND = 1
 
 # Each folder, with the folders in it, is an archive. Its line names the folders
 # that it may call, which must stand above it; it may also call what they may.
@@ -85,7 +95,7 @@ $(call folder,net/tls,core/model exec/os)
 $(call folder,net/dns,net/socket)
 $(call folder,net/http,net/socket net/tls)
 $(call folder,net/overlay,core/overlay exec/os net/netlink)
-$(call folder,net/proxy,net/socket)
+$(call folder,net/proxy,net/socket net/tls)
 $(call folder,net/relay,net/socket)
 $(call folder,net/restic,net/http)
 $(call folder,net/ui,net/http)
@@ -98,7 +108,7 @@ $(call folder,net/remote,net/fetch)
 $(call folder,net/registry,net/remote)
 $(call folder,net/acme,net/registry)
 $(call folder,net/cli,core/compose core/progress exec/migration exec/pool \
-	net/ui)
+	core/rollout net/ui)
 $(call folder,net/daemon,exec/copier exec/session net/cli net/dns net/doctor \
 	net/egress net/overlay net/peers net/acme net/relay net/restic \
 	net/floating net/proxy store)
@@ -125,6 +135,8 @@ DEPS_LIBS = -lev -llmdb -lbearssl $(MSGPACK) -ljansson -larchive -lz -lbz2 \
 MSGPACK = $(if $(wildcard $(if $(CROSS),$(DEPS)/lib,/usr/lib/*)/libmsgpack-c.a \
 	),-lmsgpack-c,-lmsgpackc)
 
+ASAN = -fsanitize=address,undefined -fno-sanitize-recover=all \
+	-fno-omit-frame-pointer
 ifdef FUZZ
 override CFLAGS += -fsanitize=fuzzer-no-link,address,undefined \
 	-fno-sanitize-recover=all -DSWARM_SANITIZED
@@ -133,8 +145,7 @@ else ifeq ($(SAN),thread)
 override CFLAGS += -fsanitize=thread -DSWARM_SANITIZED
 LDMODE = -fsanitize=thread -fuse-ld=gold $(CPPFLAGS) test/tsan.c
 else ifdef SAN
-override CFLAGS += -fsanitize=address,undefined -fno-sanitize-recover=all \
-	-fno-omit-frame-pointer -DSWARM_SANITIZED $(TRAPS)
+override CFLAGS += $(ASAN) -DSWARM_SANITIZED
 # Half a million relocations would cost each test program a second to link.
 LDMODE = -fsanitize=address,undefined -fuse-ld=lld -Wl,--threads=1 -no-pie
 else
@@ -181,6 +192,9 @@ shim-tables: $(call libs,$(FOLDERS))
 	$(Q)! $(TOOLS)objdump -t $(B)/$@ | grep ' O .data.rel.ro.others'
 build-host: $(if $(LAYOUT),shim-tables)
 
+# These recipes run scripts, which call a make of their own.
+test test-long check guards test-release bench: MAKEFLAGS =
+
 # Short lines; V=1 shows whole commands.
 Q = $(if $(V),,@)
 say = $(if $(V),,@echo "  $(1)")
@@ -191,7 +205,7 @@ $(DEPS)/ready: etc/deps.sh
 $(B)/%.o: %.c | $(DEPS)/ready
 	@mkdir -p $(@D)
 	$(call say,cc $<)
-	$(Q)$(CC) $(CPPFLAGS) $(CFLAGS) -MMD -MP -c -o $@ $<
+	$(Q)$(COMPILE) $(CPPFLAGS) $(CFLAGS) -MMD -MP -c -o $@ $<
 
 # The page is a part of the program, compressed: net/ui/files.c. It loses its
 # indentation and most comments, but keeps the numbers of its lines.
@@ -222,22 +236,52 @@ $(call lib,$(1)): $(call objs,$(1))
 endef
 $(foreach f,$(FOLDERS),$(eval $(call folder_rules,$(f))))
 
-# ---- unit tests: test/unit/FOLDER/x_test.c links FOLDER and what it uses ----
+# ---- unit tests: make unit TESTS='core/raft/ log_test.a_name' ----
+# To compile only some files: make unit UNIT_SRC='test/unit/...'.
+# Each of core, exec, net and store has one program, unit-core and so on. A file
+# that replaces a function cannot be linked with the others: it is named here,
+# and gets unit-FILE.
+UNIT_ALONE = store/env store/lock store/tail
 UNIT_SRC = $(sort $(shell find test/unit -name '*_test.c'))
-UNIT = $(patsubst %.c,$(B)/%,$(UNIT_SRC))
-unit_folder = $(patsubst test/unit/%/,%,$(dir $(1)))
-# Tests of core/ may use all of it.
-unit_uses = $(USES_$(1)) $(if $(filter core/%,$(1)), \
-	$(USES_core/node))
+# These files of the product are compiled with ASan and UBSan, and the others
+# are taken from the program.
+SAN_SRC =
+U = $(B)$(if $(SAN_SRC),/mixed)
+unit_name = $(if $(filter $(1:test/unit/%_test.c=%),$(UNIT_ALONE)),$(notdir \
+	$(1:_test.c=)),$(word 3,$(subst /, ,$(1))))
+unit_objs = $(foreach c,$(UNIT_SRC),$(if $(filter $(1),$(call \
+	unit_name,$(c))),$(B)/$(c:.c=.o)))
+UNIT_NAMES := $(sort $(foreach c,$(UNIT_SRC),$(call unit_name,$(c))))
+UNIT = $(UNIT_NAMES:%=$(U)/unit-%)
+# They take longer to compile than to run. An emulator is the exception.
+ifeq ($(CROSS),)
+$(B)/test/unit/%.o: override CFLAGS += -O0 -g1 -U_FORTIFY_SOURCE \
+	-Wno-format-truncation
+endif
+
+SAN_OBJS = $(SAN_SRC:%.c=$(U)/%.o)
+$(SAN_OBJS): $(U)/%.o: %.c $(B)/%.o
+	@mkdir -p $(@D)
+	$(call say,cc $< with ASan)
+	$(Q)$(COMPILE) $(CPPFLAGS) -Wa,-I$(B)/net/ui/page -std=gnu17 -O0 -g1 \
+		-fno-strict-aliasing $(ASAN) -c -o $@ $<
+# Tests of core/ may use all of it, and the others everything.
+unit_uses = $(foreach o,$(foreach f,$(filter $(if $(filter core,$(1)),core/)%, \
+	$(FOLDERS)),$(call objs,$(f))),$(or $(filter $(o:$(B)/%=$(U)/%), \
+	$(SAN_OBJS)),$(o)))
+# Always linked anew, since the lists above may differ from the last time.
 define unit_rules
-$(patsubst %.c,$(B)/%,$(1)): $(patsubst %.c,$(B)/%.o,$(1)) $(B)/test/t.o \
-	$(call libs,$(call unit_uses,$(call unit_folder,$(1))))
+$(U)/unit-$(1): $(call unit_objs,$(1)) $(B)/test/t.o $(B)/test/t_run.o \
+		$(call unit_uses,$(1)) always
 	$$(call say,ld $$@)
-	$$(Q)$$(CC) $$(CFLAGS) $(if $(SAN)$(CROSS),$$(LDMODE)) -o $$@ \
-		$$(filter %.o,$$^) -Wl,--start-group \
-		$$(filter %.a,$$^) -Wl,--end-group $$(LDLIBS)
+	$$(Q)$(if $(filter $(1),$(notdir $(UNIT_ALONE))),,! nm -Ag --defined-only \
+		$$(filter %_test.o,$$^) | sed -n 's/$$$$/: see UNIT_ALONE/; / T /p' | grep .)
+	$$(Q)rm -f $$@.a && ar qcsT $$@.a $$(filter-out $(B)/test/% always,$$^)
+	$$(Q)$$(CC) $$(CFLAGS) $(if $(SAN)$(CROSS),$$(LDMODE),$(if \
+		$(SAN_SRC),$$(ASAN))) -o $$@ $$(filter $(B)/test/%,$$^) \
+		$$@.a $$(LDLIBS)
 endef
-$(foreach t,$(UNIT_SRC),$(eval $(call unit_rules,$(t))))
+$(foreach name,$(UNIT_NAMES),$(eval $(call unit_rules,$(name))))
 
 # link PROGRAM,FOLDER: a program for tests, with its object and these archives.
 define link
@@ -293,6 +337,10 @@ $(B)/test/sim/sim: $(SIM_OBJS) $(call libs,$(USES_core/node))
 		$(filter %.a,$^) -Wl,--end-group $(LDLIBS)
 sim: $(B)/test/sim/sim
 	test/sim/run $< $(SEEDS) $(FIRST_SEED)
+sim-new: $(B)/test/sim/sim
+	test/sim/run $< --search 900
+soak: $(B)/test/sim/sim
+	test/sim/run $< --search $(or $(SOAK_SECONDS),0)
 sim-planted: $(B)/test/sim/sim
 	$< planted
 # -pthread would make each counter atomic.
@@ -348,29 +396,28 @@ $(B)/%.checked: %.c | $(DEPS)/ready
 	@touch $@
 
 # What deps installs is looked for by a make of its own.
-BEGAN := $(shell date +%s)
 # The program is compiled meanwhile; the stage "build" shows its errors.
-# Debug information beyond that for backtraces would cost a minute, and UBSan's
-# messages two. Without them, it stops with SIGILL and a backtrace.
-test: export DEBUG_INFO = -g1
-test: export TRAPS = -fsanitize-undefined-trap-on-error
-test: export ASAN_OPTIONS := handle_sigill=1:$(ASAN_OPTIONS)
+# Debug information beyond that for backtraces would cost a minute.
+test test-long: export DEBUG_INFO = -g1
 test: $(DEPS)/ready
 	@make -j$$(nproc) swarm >/dev/null 2>&1 & \
 		etc/deps.sh build run test; rc=$$?; wait; exit $$rc
-	@TEST_BEGAN=$(BEGAN) test/run
+	@test/run
 test-long: deps-test
 	@etc/deps.sh bench
 	@test/run --long
 check:
 	@test/check
+# The order in which tests start, from the logs of the last run.
+times:
+	@{ grep '^#' test/times; grep -hv '^#' build/test-logs/slow test/times | \
+		sort -s -u -k 2 | sort -s -rn; } >build/times && mv build/times test/times
 
 # What needs a kernel of its own, in QEMU: IPVS, ESP, clocks that jump.
 test-vm: deps-test
 	@$(MAKE) --no-print-directory build-vm
 	@test/vm/run ./swarm
-build-vm: swarm $(filter $(B)/test/unit/net/netlink/%,$(UNIT)) \
-		$(patsubst %,$(B)/test/unit/net/overlay/%,lb_test lb_facts_test)
+build-vm: swarm $(B)/unit-net
 
 demo: deps
 	@$(MAKE) --no-print-directory swarm
@@ -379,7 +426,7 @@ demo: deps
 # PARTS names some of those in test/bench/run.
 bench: deps-test
 	@etc/deps.sh bench
-	@$(MAKE) --no-print-directory swarm bench-tools
+	@make -j$$(nproc) --no-print-directory swarm bench-tools
 	@B=$(B) test/bench/run $(PARTS)
 bench-docs:
 	@QUICK= python3 -B test/bench/results.py man/guide/performance.md
@@ -473,9 +520,9 @@ release:
 test-release:
 	@test/release.sh
 
-.PHONY: build-tools release test-release shim-tables \
+.PHONY: always build-tools release test-release shim-tables \
 	all deps deps-test unit build-unit build-host lint lint-c print-uses \
-	clean sim sim-planted guards fuzz build-fuzz build-vm check test \
+	clean sim sim-new soak times sim-planted guards fuzz build-fuzz build-vm check test \
 	test-long test-vm demo bench bench-docs bench-tools idle-code \
 	install package docs sim-coverage
 -include $(shell find $(B) -name '*.d' 2>/dev/null)

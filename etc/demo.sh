@@ -2,9 +2,10 @@
 # demo.sh [play] - a cluster of five hosts on this machine (make demo, as root).
 #
 # A host is a set of namespaces: a network with an address on one bridge, a
-# name, a process tree, a /run and a /var/lib of its own. All five live in one
-# more set of namespaces, so that nothing of this machine is touched, and when
-# the script ends, whichever way, the kernel ends them all with it.
+# name, a process tree, an /etc, a /run and a /var/lib of its own. All five live
+# in one more set of namespaces, and within sealed.sh, so that nothing of this
+# machine is touched. When the script ends, whichever way, the kernel ends them
+# all with it.
 #
 # The demo checks what it says: it exits with 1 at the first thing that is not
 # so. "play" makes the hosts and gives a shell instead, with three commands:
@@ -36,6 +37,25 @@ rm_cgroups() {
 	done
 }
 
+# With cgroups v1, a frozen process does not even end by SIGKILL.
+thaw() { # RUN
+	for task in "$1"/tasks/*; do
+		for state in /sys/fs/cgroup/freezer/swarm/"${task##*/}"*/freezer.state; do
+			[ ! -e "$task" ] || [ ! -e "$state" ] ||
+				echo THAWED 2>/dev/null >"$state" || true
+		done
+	done
+}
+
+ends() { # PID RUN... - the first process of a namespace ends after all others
+	first=$1
+	shift
+	for run; do
+		thaw "$run"
+	done
+	! kill -0 "$first" 2>/dev/null
+}
+
 clean_up() {
 	for h in $hosts; do
 		rm_cgroups "$dir/$h/run"
@@ -51,6 +71,9 @@ end_all() {
 	trap - EXIT HUP INT TERM
 	if [ -s "$dir/pid" ]; then
 		kill -9 "$(cat "$dir/pid")" 2>/dev/null || true
+		until ends "$(cat "$dir/pid")" "$dir"/*/run; do
+			sleep 0.03
+		done
 		wait "$inside" 2>/dev/null || true
 	fi
 	clean_up
@@ -79,6 +102,7 @@ enter() {
 if [ "${DEMO_INSIDE:-}" = "" ]; then
 	[ "$(id -u)" = 0 ] || fail "containers need root: sudo make demo"
 	[ -x "$swarm" ] || fail "no $swarm: type make first"
+	[ -n "${SWARM_SEALED:-}" ] || exec "$here/etc/sealed.sh" "$0" "$@"
 	enter "$@"
 fi
 dir=$DEMO_INSIDE
@@ -103,6 +127,15 @@ make_init() {
 		#!/bin/sh
 		read -r pid _ </proc/self/stat
 		mount -t proc none /proc
+		etc=$2/../etc/$1
+		mkdir -p "$etc/upper" "$etc/work" "$etc/all"
+		chmod 755 "$etc/upper"
+		mount -t overlay none "$etc/all" \
+			-o "lowerdir=/etc,upperdir=$etc/upper,workdir=$etc/work" || exit
+		for file in $(findmnt -rno TARGET | grep ^/etc/); do
+			mount --bind "$file" "$etc/all${file#/etc}"
+		done
+		mount --move "$etc/all" /etc
 		mount -t tmpfs -o mode=755 none /run
 		mount -t tmpfs -o mode=755 none /var/lib
 		mkdir /run/swarm /var/lib/swarm
@@ -138,7 +171,7 @@ power_off() { # HOST
 	ip link set "$1" down
 	pid=$(cat "$dir/$1/pid")
 	kill -9 "$pid"
-	wait_for 5 "$1 ends" ends "$pid"
+	wait_for 5 "$1 ends" ends "$pid" "$dir/$1/run"
 	rm_cgroups "$dir/$1/run"
 	rm -rf "$dir/$1/run" "$dir/$1/pid"
 }
@@ -152,8 +185,15 @@ start_daemon() { # HOST
 		</dev/null >>"$log" 2>&1 &
 }
 
-ends() { # PID - its host's first process ends after all others
-	! kill -0 "$1"
+# This script cannot end before their tasks have, which may be frozen.
+end_hosts() {
+	for h in $hosts; do
+		pid=$(cat "$dir/$h/pid" 2>/dev/null) || continue
+		kill -9 "$pid" 2>/dev/null || true
+		until ends "$pid" "$dir/$h/run"; do
+			sleep 0.03
+		done
+	done
 }
 
 # Files, so that "play" has them, too. Outside of the hosts "swarm" would talk to
@@ -513,6 +553,9 @@ esac
 read -r pid _ </proc/self/stat # as it is outside
 echo "$pid" >"$dir/pid"
 mount -t proc none /proc
+mkdir "$dir/etc"
+mount -t tmpfs none "$dir/etc" # what the hosts change in theirs
+trap end_hosts EXIT
 make_init
 make_commands
 make_lan

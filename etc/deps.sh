@@ -1,6 +1,6 @@
 #!/bin/sh
-# deps.sh PART... - install what a part of the work needs, on Debian 12 and 13
-# and Ubuntu 24.04:
+# deps.sh PART... - install what a part of the work needs, on Debian 12 and 13.
+# It is written for Ubuntu 24.04, too, but no test has run there.
 #
 #   build  the compiler and the libraries that ./swarm is made of
 #   run    a container runtime, and the tools of the demo
@@ -34,9 +34,10 @@ c018069b22f5d53ac630bdc360d6c8bc7df78626cfb22276cbfb280aa64ac4b6  libllhttp-dev_
 libraries='libev-dev libyaml-dev libbearssl-dev liblmdb-dev libjansson-dev libarchive-dev
 	zlib1g-dev libbz2-dev liblzma-dev libzstd-dev libxxhash-dev
 	libmsgpack-c-dev|libmsgpack-dev'
-build="gcc:gcc make:make libc6-dev $libraries libmnl-dev libllhttp-dev?"
+build="gcc:gcc make:make libc6-dev $libraries libmnl-dev libllhttp-dev?
+	debian-archive-keyring"
 run='iproute2:ip curl:curl util-linux:nsenter'
-tests='clang:clang clang-format:clang-format binutils:readelf lld:ld.lld
+tests='debian-archive-keyring clang:clang clang-format:clang-format binutils:readelf lld:ld.lld
 	libclang-rt-dev|libclang-rt-14-dev? runc:runc crun:crun ca-certificates
 	git:git jq:jq nftables:nft procps:pgrep psmisc:fuser busybox-static:busybox
 	umoci:umoci strace:strace man-db:man mandoc:mandoc python3:python3
@@ -53,7 +54,7 @@ tests='clang:clang clang-format:clang-format binutils:readelf lld:ld.lld
 	libnghttp2-dev libssl-dev tzdata restic:restic pebble:pebble
 	golang-cfssl:cfssl zsh:zsh fish:fish
 	haproxy:haproxy nghttp2-client:h2load testssl.sh:testssl etcd-server:etcd
-	etcd-client:etcdctl rpm:rpmbuild'
+	etcd-client:etcdctl rpm:rpmbuild ccache:ccache'
 bench='etcd-server:etcd etcd-client:etcdctl libnghttp2-dev libssl-dev
 	openssl:openssl qemu-system-x86:qemu-system-x86_64
 	busybox-static:busybox kmod:modprobe cpio:cpio rsync:rsync
@@ -197,6 +198,7 @@ other_apt() {
 		APT::Architecture "$1";
 		APT::Architectures { "$1"; };
 		APT::Sandbox::User "root";
+		Acquire::Languages "none";
 		Dir::Cache "$tmp/cache";
 		Dir::Etc::SourceList "$tmp/sources.list";
 		Dir::Etc::SourceParts "/dev/null";
@@ -242,10 +244,10 @@ download() { # PACKAGE: into $tmp/root
 	dpkg -x "$tmp"/debs/*.deb "$tmp/root"
 }
 
-# Where Debian's packages are to be had: the first address that apt has.
+# Where Debian's packages are to be had. Ubuntu's mirrors have no Debian.
 mirror() {
-	apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' |
-		grep -v security | head -n 1
+	apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | head -n 1 |
+		grep . || echo http://deb.debian.org/debian
 }
 
 libraries_of_13() { # ARCH PACKAGE...
@@ -273,6 +275,35 @@ haproxy_of_13() {
 	)
 }
 
+# Today's Docker, for test/host/dockerd.py. Debian unstable keeps no old
+# versions, so none is named; remove the folder to get newer ones. The buildx of
+# conda-forge does not know its version, so Compose would refuse it.
+current_docker() {
+	to=$deps/current
+	rm -rf $to
+	conda_packages current/conda docker-cli=29.5.2 docker-compose=5.5.1 runc=1.4.1
+	[ -d $to/conda ] || return 0
+	(
+		other_apt "$(dpkg --print-architecture)" sid "$(mirror)"
+		for package in docker.io containerd docker-buildx; do
+			download $package
+		done
+		rm -rf "$tmp/root/usr/share"
+		mv "$tmp/root" $to/debian
+	)
+	mkdir $to/bin
+	for p in dockerd docker-proxy containerd containerd-shim-runc-v2 docker-buildx; do
+		ln -sr "$(find $to/debian -name $p ! -type d | head -n 1)" $to/bin/$p
+	done
+	for p in docker docker-compose runc; do
+		ln -s ../conda/bin/$p $to/bin/$p
+	done
+	# One day they will need a newer C library than this host has.
+	$to/bin/dockerd --version && $to/bin/containerd --version ||
+		rm $to/bin/dockerd
+	touch $to/ready
+}
+
 # The source of apt for the empty hosts of test/host/machine.py.
 debs_for_hosts() {
 	(
@@ -291,18 +322,12 @@ debs_for_hosts() {
 	)
 }
 
-# Ubuntu's mirrors have no Debian.
-mirror_of_debian() {
-	apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | head -n 1 |
-		grep . || echo http://deb.debian.org/debian
-}
-
 # Nothing of it runs here: its packages are only unpacked.
 arm64_guest() { # FOLDER
 	rm -rf "$1"
 	mmdebstrap --quiet --variant=extract --arch=arm64 \
 		--include="$(echo $in_arm64_guest)" trixie "$1" \
-		"deb $(mirror_of_debian) trixie main" &&
+		"deb $(mirror) trixie main" &&
 		depmod -b "$1" "$(ls "$1/lib/modules")" && touch "$1/ready"
 }
 
@@ -363,7 +388,8 @@ case " $* " in
 *' test '*)
 	npm_packages test/host/npm $deps/npm
 	npm_packages test/js $deps/js
-	[ -d $deps/haproxy13 ] || [ ! -e $keyring ] || haproxy_of_13
+	[ -d $deps/haproxy13 ] || haproxy_of_13
+	[ -e $deps/current/ready ] || current_docker
 	grep -qsx 'Package: opendoas' $deps/debs/Packages || debs_for_hosts
 	# Debian's rclone serves no S3. This restic is that of the default image.
 	[ -x $deps/conda/bin/rclone ] || conda_packages conda 'rclone>=1.65' restic=0.18.1
@@ -374,7 +400,7 @@ esac
 case " $* " in
 *' guests '*)
 	[ -n "$(find $deps/guest/disk -newer test/vm/guests/image 2>/dev/null)" ] ||
-		again test/vm/guests/image $deps/guest "$(mirror_of_debian)"
+		again test/vm/guests/image $deps/guest "$(mirror)"
 	[ -e $deps/guest-arm64/ready ] || again arm64_guest $deps/guest-arm64
 	;;
 esac

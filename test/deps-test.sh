@@ -93,6 +93,28 @@ case $installs in
 *) passed=$((passed + 1)) ;;
 esac
 
+# The apt of this host prints ADDRESS if it is asked for Debian's archive.
+sources_for_libraries() { # ADDRESS
+	host gcc make head mktemp sleep
+	rm "$here/build/deps/lib/libmnl.a.copyright" "$here/bin/head" "$here/bin/ls"
+	ln -s "$(command -v head)" "$here/bin/head"
+	fake mktemp "mkdir $here/tmp; echo $here/tmp"
+	fake apt-get "case \"\$*\" in
+*'Label: Debian') echo $1 ;;
+indextargets*) echo http://ubuntu.test/ubuntu ;;
+*update) cat tmp/sources.list >sources ;;
+*) exit 1 ;;
+esac"
+	HAS=all deps 1 build
+}
+what="Debian's libraries come from the host's mirror of Debian"
+sources_for_libraries http://debian.test/debian
+is "$(cat "$here/sources")" 'deb * http://debian.test/debian trixie main'
+
+what="they are not looked for in Ubuntu's archive"
+sources_for_libraries ''
+is "$(cat "$here/sources")" 'deb * http://deb.debian.org/debian trixie main'
+
 # An apt that enables and starts a service as Debian's packages do, and then runs
 # COMMAND. The user has enabled another service.
 host_with_services() { # COMMAND

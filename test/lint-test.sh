@@ -85,6 +85,7 @@ plant long_function 'lines (70)' core/base/mem.c \
 plant format 'run clang-format' core/base/mem.c 'int   x  ;\n'
 plant banned 'banned' core/base/mem.c 'int y = sprintf (x);\n'
 plant own_clock 'use exec/os' core/base/mem.c 'int y = clock_gettime(x);\n'
+plant own_transition 'use a transition' core/base/mem.c 'int y = (o->epoch = 2);\n'
 plant leftover 'leftover' core/base/mem.c '/* TODO: later */\n'
 plant citation 'not in the repository' core/base/mem.c '/* facts 3.4 */\n'
 plant document 'not in the repository' core/base/mem.c '/* See design.md. */\n'

@@ -215,6 +215,12 @@ grep -nE '\b(posix_spawnp?|vfork|exec[lv]p?e?|clock_gettime|getrandom)\([^0-9]' 
 	$(echo "$sources" | grep -v -e '^exec/os/' -e '^exec/runner/init.c') /dev/null |
 	sed 's/^/lint: use exec\/os: /' | grep . && bad=1
 
+# Only core/model/volumes.c changes the state, the epoch or the home of a volume.
+grep -nE -e '->(state = VOLUME_|was_epoch = )' \
+	-e '(\b(o|to|made)|\))->epoch( \+?= |\+\+)' \
+	$(echo "$sources" | grep '^core/' | grep -v '^core/model/volumes.c') /dev/null |
+	sed 's/^/lint: use a transition of core\/model\/volumes.h: /' | grep . && bad=1
+
 # A comment gives the fact in place: it cites no document that is not here, and
 # names no source file that is gone.
 {

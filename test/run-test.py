@@ -10,13 +10,13 @@ import traceback
 
 REPO = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 COPIED = ("test/run", "test/changed", "test/tidy", "test/run-unit",
-          "test/host/run")
-DAY_S = 86400
+          "test/passwd", "test/times", "test/host/run")
 
 
 def sh(line, status=0, **env):
     done = subprocess.run(line, shell=True, text=True, capture_output=True,
-                          env={"PATH": os.environ["PATH"], **env}, check=False)
+                          env={"PATH": os.environ["PATH"], "SWARM_SEALED": "1", **env},
+                          check=False)
     assert done.returncode == status, (line, done.stdout, done.stderr)
     return done.stdout
 
@@ -32,25 +32,29 @@ def write(path, text):
         f.write(text)
 
 
-def commit(name, day):
+def link(sources):
+    sh(f"cc -D_GNU_SOURCE -I{REPO} -o x {sources} {REPO}/test/t.c "
+       f"{REPO}/test/t_run.c")
+
+
+def commit(name):
     write(name, name)
-    sh(f"git add . && git -c user.name=t -c user.email=t@localhost commit -qm {name}",
-       GIT_COMMITTER_DATE=f"{int((20000 + day) * DAY_S)} +0000")
+    sh(f"git add . && git -c user.name=t -c user.email=t@localhost commit -qm {name}")
 
 
 def test_the_change_has_a_base_in_any_checkout():
-    has(sh("test/changed"), "test/run\n")
+    assert sh("test/changed") == ""
     sh("git init -q")
-    for name, day in ("a", 0), ("b", 5), ("c", 5.5):
-        commit(name, day)
-    assert sh("test/changed") == "b\nc\n"
+    for name in "abc":
+        commit(name)
+    assert sh("test/changed") == ""
     assert sh("test/changed", BASE="HEAD~") == sh("test/changed --last") == "c\n"
     has(sh("test/changed", BASE="0" * 40), "a\nb\nc\n")
     sh("git clone -q . full && git clone -q --depth 1 file://$PWD shallow")
-    has(sh("shallow/test/changed"), "a\nb\nc\n")
+    assert sh("shallow/test/changed") == sh("full/test/changed") == ""
+    has(sh("shallow/test/changed", BASE="HEAD~"), "a\nb\nc\n")
     os.chdir("full")
-    assert sh("test/changed") == "b\nc\n"
-    commit("d", 5.6)
+    commit("d")
     assert sh("mv a e && test/changed") == "a\nd\ne\n"
 
 
@@ -61,7 +65,7 @@ def test_a_header_touches_the_files_that_include_it():
     sh("touch core/b.h core/c.c core/d.c")
     line = "printf '%s\\n' core/b.h core/d.c core/gone.c | test/tidy"
     assert sh(line) == sh(line, 1, FAIL="1") == "core/d.c core/a.c\n"
-    has(sh(line, TEST_UNTIL="1"), "not run core/a.c")
+    assert sh(line, TEST_UNTIL="1") == "core/d.c core/a.c\n"
     has(sh("echo .clang-tidy | test/tidy"), "core/c.c")
 
 
@@ -70,19 +74,60 @@ def test_the_summary_says_what_was_not_tested():
           'T(b) { t_needs_program("no-such"); }\nT_LONG(c) {}\n')
     write("Makefile", "build-unit:\nunit:\n\ttest/run-unit ./x\n"
           "lint-c:\n\techo 9 passed, 0 failed\n")
-    sh(f"cc -D_GNU_SOURCE -I{REPO} -o x x.c {REPO}/test/t.c")
+    link("x.c")
     said = sh("test/run unit tidy")
     has(said, "1 skipped: no-such is not installed\n    x.b", "1 long tests")
     assert said.endswith("\n1 passed, 0 failed, 1 skipped\n"), said
     has(sh("test/run unit", 1, FAIL="1"), "\n0 passed, 1 failed, 1 skipped\n")
-    has(sh("test/run tidy", TEST_BEGAN="1"), "1 not run", "x.c", "BUDGET=0")
-    assert "not run" not in sh("test/run tidy", TEST_BEGAN="1", BUDGET="0")
 
 
-def host_tests(text, retried="", features=""):
+def test_a_crash_names_its_file_and_stops_no_other():
+    write("a.c", '#include <signal.h>\n#include <unistd.h>\n#include "test/t.h"\n'
+          "T(a) { kill(getppid(), SIGKILL); }\n")
+    write("b.c", '#include "test/t.h"\nT(a) { abort(); }\nT(b) {}\n')
+    link("a.c b.c")
+    has(sh("test/run-unit ./x 2>&1", 1), "not ok a: its process crashed",
+        "not ok b.a\n", "1 passed, 2 failed")
+    has(sh("test/run-unit ./x", TESTS="b.b"), "1 passed, 0 failed")
+    has(sh("test/run-unit ./x", 1, TESTS="none"), "0 passed, 0 failed")
+    has(sh("test/run-unit ./x ./none 2>&1", 1, TESTS="b.b"), "1 passed, 1 failed")
+
+
+def test_a_passwd_that_was_given_away_is_named():
+    assert sh("touch passwd && test/passwd passwd") == ""
+    has(sh("chown 1:2 passwd && test/passwd passwd"), "sudo chown root:root passwd")
+
+
+def test_what_is_sealed_cannot_change_the_machine():
+    name = f"sealed-test-{os.getpid()}"
+    paths = [f"{top}/{name}" for top in ("/etc", "/run", "/var/lib", "/home")]
+    sealed = f"env -u SWARM_SEALED {REPO}/etc/sealed.sh "
+    before = os.stat("/etc/passwd").st_ctime_ns
+    try:
+        sh(sealed + f"sh -ec 'touch /etc/passwd {' '.join(paths)} here'")
+        has(sh(sealed + f"touch /usr/{name} 2>&1", 1), "Read-only")
+        assert os.path.exists("here") and not any(map(os.path.exists, paths))
+        assert os.stat("/etc/passwd").st_ctime_ns == before
+    finally:
+        sh(f"rm -f {' '.join(paths)}; ! test -e /usr/{name} || rm /usr/{name}")
+
+
+def test_each_runner_seals_its_tests():
+    """Each calls etc/sealed.sh before anything else."""
+    write("etc/sealed.sh", "#!/bin/sh\necho sealed\n")
+    write("x.c", '#include "test/t.h"\nT(a) {}\n')
+    link("x.c")
+    sh(f"chmod +x etc/sealed.sh && cp {REPO}/etc/demo.sh etc && "
+       f"cp -r {REPO}/test/bench {REPO}/test/host test")
+    for runner in "./x", "test/host/run", "test/bench/run", "etc/demo.sh":
+        assert sh("env -u SWARM_SEALED " + runner, SWARM="/bin/true") == "sealed\n"
+
+
+def host_tests(text, retried="", features="", always=""):
     write("test/host/node.py", "class Skipped(Exception): pass\n")
     write("test/host/cases/retried", retried)
     write("test/host/cases/features", features)
+    write("test/host/cases/always", always)
     write("test/host/cases/c/test_x.py", "import os, signal\n" + text)
 
 
@@ -109,6 +154,18 @@ def test_a_changed_feature_adds_its_long_tests_while_there_is_time():
         "not run x.a", "not run x.b", "0 passed, 0 failed")
     has(sh(line % "b/f.c", TEST_UNTIL=str(time.time() + 1)),
         "not run x.b", "0 passed, 0 failed")
+
+
+def test_the_tables_cover_each_folder_and_what_always_runs():
+    tests = "def test_a(): pass\ndef test_b(): pass\ntest_b.long = True\n"
+    write("core/a/b/f.c", "")
+    for lacking in "", "core/a/b/f: x.b\n", "core/a/:\n":
+        host_tests(tests, features=lacking)
+        has(sh("test/host/run 2>&1", 1), "core/a/b/ has no row")
+    host_tests(tests, features="core/a/: (a reason)\n", always="a move: x.a\n")
+    has(sh("test/host/run"), "1 passed")
+    host_tests(tests, features="core/: x.b\n", always="a move: x.b\n")
+    has(sh("test/host/run 2>&1", 1), "x.b, for a move, is no test of the gate")
 
 
 def main():

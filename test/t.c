@@ -1,34 +1,12 @@
-/*
- * t.c - see t.h. Each test runs in a child, so that one that aborts fails
- * alone. Ends with "N passed, N failed, N skipped"; exits 1 if any failed. With
- * words as arguments only tests whose names contain one of them run; T_FORK=0
- * runs them in this process, for a debugger.
- */
+/* t.c - the assertions of t.h. */
 #include "test/t.h"
 
 #include <errno.h>
 #include <netinet/in.h>
 #include <sched.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
-#define EXIT_SKIPPED 77
-
-enum outcome { PASSED, FAILED, SKIPPED, LEFT, OUTCOMES };
-
-static struct t *all;
-static const struct t *current;
 static const char *row = "";
-
-void
-t_add(struct t *t)
-{
-	struct t **at = &all;
-
-	while (*at != NULL)
-		at = &(*at)->next;
-	*at = t;
-}
 
 _Noreturn void
 check_failed(const char *file, int line, const char *what)
@@ -89,12 +67,20 @@ t_row(const char *name)
 	row = name;
 }
 
-_Noreturn void
-t_skip(const char *why)
+/* Of the program, which may have plain objects, too. */
+extern void asan_init(void) __asm__("__asan_init") __attribute__((weak));
+extern void tsan_init(void) __asm__("__tsan_init") __attribute__((weak));
+
+bool
+t_is_sanitized(void)
 {
-	printf("skipped %s.%s: %s\n", program_invocation_short_name,
-	       current->name, why);
-	exit(EXIT_SKIPPED);
+	return asan_init != NULL || tsan_init != NULL;
+}
+
+bool
+t_is_thorough(void)
+{
+	return getenv("TEST_LONG") != NULL && !t_is_sanitized();
 }
 
 void
@@ -135,63 +121,4 @@ t_unshare(int flags)
 		return;
 	EQ(errno, EPERM);
 	T_SKIP("it needs root");
-}
-
-static enum outcome
-run(const struct t *t)
-{
-	const char *no_fork = getenv("T_FORK");
-	int status = 0;
-	pid_t pid;
-
-	if (t->is_long && getenv("TEST_LONG") == NULL)
-		return LEFT;
-	current = t;
-	if (no_fork != NULL && *no_fork == '0') {
-		t->run();
-		return PASSED;
-	}
-	fflush(NULL);
-	pid = fork();
-	if (pid == 0) {
-		alarm(600);
-		t->run();
-		exit(0);
-	}
-	if (pid < 0 || waitpid(pid, &status, 0) != pid)
-		return FAILED;
-	if (WIFEXITED(status) && WEXITSTATUS(status) == EXIT_SKIPPED)
-		return SKIPPED;
-	return status == 0 ? PASSED : FAILED;
-}
-
-static int
-wanted(const struct t *t, int argc, char **argv)
-{
-	for (int i = 1; i < argc; i++)
-		if (strstr(t->name, argv[i]) != NULL)
-			return 1;
-	return argc < 2;
-}
-
-int
-main(int argc, char **argv)
-{
-	int count[OUTCOMES] = { 0 };
-
-	for (struct t *t = all; t != NULL; t = t->next) {
-		enum outcome outcome;
-
-		if (!wanted(t, argc, argv))
-			continue;
-		outcome = run(t);
-		count[outcome]++;
-		if (outcome == FAILED)
-			fprintf(stderr, "not ok %s\n", t->name);
-	}
-	if (count[LEFT] > 0)
-		printf("left %d long tests\n", count[LEFT]);
-	printf("%d passed, %d failed, %d skipped\n", count[PASSED],
-	       count[FAILED], count[SKIPPED]);
-	return count[FAILED] != 0 || count[PASSED] + count[SKIPPED] == 0;
 }

@@ -1,4 +1,4 @@
-/* t.h - the whole test harness: T(name) { ... } and one main. */
+/* t.h - the whole test harness: T(name) { ... }. t_run.c has main(). */
 #ifndef TEST_T_H
 #define TEST_T_H
 
@@ -16,7 +16,7 @@ struct t {
 	struct t *next;
 };
 
-void t_add(struct t *t);
+void t_add(struct t *t, const char *path);
 
 /* Names are sentences that are true: T(final_states_have_no_way_out). */
 #define T(id) T_ADD(id, false)
@@ -28,7 +28,7 @@ void t_add(struct t *t);
 	__attribute__((constructor)) static void t_add_##id(void)              \
 	{                                                                      \
 		static struct t t = { #id, t_##id, is_long, NULL };            \
-		t_add(&t);                                                     \
+		t_add(&t, __BASE_FILE__);                                      \
 	}                                                                      \
 	static void t_##id(void)
 
@@ -55,14 +55,16 @@ void t_needs_ipv6(void);
 /* Calls unshare(2), and skips the test if that is not permitted. */
 void t_unshare(int flags);
 
-/* How often to try what chance picks: slow under sanitizers, slower in an
- * emulator, and seen soon. */
+bool t_is_sanitized(void);
+/* Whether there is time for large sizes: in make test-long, and not under a
+ * sanitizer. */
+bool t_is_thorough(void);
+
+/* How often to try what chance picks. Most faults are seen soon. */
 #ifdef SWARM_EMULATED
 #define T_TRIES(n) ((n) / 50 + 2)
-#elif defined(SWARM_SANITIZED)
-#define T_TRIES(n) ((n) / 5)
 #else
-#define T_TRIES(n) (n)
+#define T_TRIES(n) (t_is_thorough() ? (n) : (n) / 5)
 #endif
 
 #ifdef __SANITIZE_THREAD__

@@ -8,17 +8,18 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
+    timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
         with:
           fetch-depth: 0 # the tests build earlier releases from the history
           persist-credentials: false
-      - run: sudo make test BUDGET=0 BASE="$BASE"
+      - uses: ./.github/actions/caches
+      - run: sudo --preserve-env=XDG_CACHE_HOME make test BASE="$BASE"
         env:
           BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v6
         with:
           name: test-logs
           path: build/test-logs

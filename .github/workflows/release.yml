@@ -10,25 +10,27 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
         with:
           fetch-depth: 0 # the tests build earlier releases from the history
           persist-credentials: false
-      - run: sudo make test BUDGET=0
+      - uses: ./.github/actions/caches
+      - run: sudo --preserve-env=XDG_CACHE_HOME make test BUDGET=0
   package:
     needs: test
     runs-on: ubuntu-24.04
     container: debian:12 # etc/deps.sh takes the libraries for arm64 from Debian
-    timeout-minutes: 60
+    timeout-minutes: 120
     permissions:
       contents: write
     steps:
       - run: apt-get update && apt-get install -y ca-certificates gh git make
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
         with:
           persist-credentials: false
       - run: git config --global --add safe.directory "$PWD"
-      - run: make -j"$(nproc)" release VERSION="${GITHUB_REF_NAME#v}"
+      - run: make test-release
+      - run: make release VERSION="${GITHUB_REF_NAME#v}"
       - run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --generate-notes build/release/*
         env:
           GH_TOKEN: ${{ github.token }}

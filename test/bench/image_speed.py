@@ -181,7 +181,7 @@ class Both:
         self.stack = contextlib.ExitStack()
         try:
             self.swarm = self.stack.enter_context(node.Node())
-            self.docker = self.stack.enter_context(dockerd.Dockerd())
+            self.docker = self.stack.enter_context(dockerd.Dockerd(debians=True))
         except BaseException:
             self.stack.close()
             raise

@@ -119,7 +119,7 @@ def database():
 
 
 def from_docker():
-    with beside.Beside(managers=1) as c:
+    with beside.BesideDebians(managers=1) as c:
         m = c.hosts[0]
         beside.with_docker(m, PROJECT)
         m.swarm("image", "load", "-i", images.postgres(c.dir))

@@ -70,7 +70,7 @@ https://:10443 {{
 
 
 def serve(c):
-    m = routes.prepare(c)
+    m = routes.prepare(c, newer=False)
     m.create("--name", "web", "--route", "a.test:80", "swarm/whoami")
     for h in c.hosts:
         routes.wait_status(h, "https://a.test")
@@ -154,7 +154,7 @@ def transfers():
         say("routes: Caddy and Traefik need micromamba", "skipped")
         return
     with Cluster(managers=1) as c:
-        m = routes.prepare(c)
+        m = routes.prepare(c, newer=False)
         routes.app(m, "web", "a.test:8000")
         routes.wait_status(m, "https://a.test")
         write_peers(c, m)

@@ -116,7 +116,7 @@ class Way:
 def ways(scratch):
     ours = node.Node()
     ours.wrap = OWN_NETWORK
-    with ours, Docker() as theirs:
+    with ours, Docker(debians=True) as theirs:
         command(node.SWARM, "-H", "unix://" + ours.sock, *INIT[1:])
         command("docker", "-H", "unix://" + theirs.sock, *INIT)
         command("docker", "-H", "unix://" + theirs.sock, "import", "--change",

@@ -122,12 +122,15 @@ def own_folder(host, name):
     host.inside("sh", "-c", f"mount -t tmpfs none /mnt && mkdir /mnt/{name}")
 
 
+def limit(device, rate):
+    """Returns the command that limits what a device sends; None ends that."""
+    return ["tc", "qdisc", *(["replace", "dev", device, "root", "tbf", "rate", rate,
+                              "burst", "64k", "latency", "20ms"] if rate else
+                             ["del", "dev", device, "root"])]
+
+
 def slow(host, rate):
-    """Limits what the host sends; None ends that."""
-    host.inside("tc", "qdisc", *(["replace", "dev", "eth0", "root", "tbf",
-                                  "rate", rate, "burst", "64k", "latency",
-                                  "20ms"] if rate else
-                                 ["del", "dev", "eth0", "root"]))
+    host.inside(*limit("eth0", rate))
 
 
 def with_standby(name, *labels):

@@ -1,5 +1,6 @@
 """dockerd.py - runs a real dockerd in a scratch directory. It has the methods
-of node.Node that the comparison needs."""
+of node.Node that the comparison needs. It is today's, which etc/deps.sh unpacks,
+unless a test asks for Debian's."""
 import contextlib
 import glob
 import os
@@ -8,19 +9,46 @@ import signal
 import subprocess
 import tempfile
 
-from node import CGROUP, Failed, processes, wait_for
+from node import CGROUP, REPO, Failed, Skipped, processes, wait_for
 
 READY_S = 60
+CURRENT = REPO + "/build/deps/current/bin"
+CONTAINERD_STORE = "--feature=containerd-snapshotter=true"  # the default of Docker 29
 
 
-def installed():
-    return all(shutil.which(name) for name in ("dockerd", "containerd"))
+def use_current():
+    """From here on, this test finds today's dockerd, client, Compose and runc."""
+    if not os.path.exists(CURRENT + "/dockerd"):
+        raise Skipped('it needs the Docker that "make deps-test" unpacks with micromamba')
+    os.environ["PATH"] = CURRENT + ":" + os.environ["PATH"]
+
+
+def use_debians():
+    if not all(shutil.which(name) for name in ("dockerd", "containerd")):
+        raise Skipped("dockerd is not installed")
+
+
+def add_plugins(config):
+    """Gives the client with this DOCKER_CONFIG today's buildx and Compose."""
+    if not os.path.exists(config + "/cli-plugins"):
+        os.makedirs(config + "/cli-plugins")
+        for name in "docker-buildx", "docker-compose":
+            os.symlink(f"{CURRENT}/{name}", f"{config}/cli-plugins/{name}")
 
 
 class Dockerd:
-    """A dockerd. Use it as a context manager."""
+    """A dockerd. Use it as a context manager. With classic, it keeps its images
+    itself, as swarm does, and not in containerd's store."""
 
-    def __init__(self):
+    def __init__(self, debians=False, classic=False):
+        (use_debians if debians else use_current)()
+        self.flags = [] if debians else ["--ip6tables=false"]
+        if not debians and not classic:
+            self.flags.append(CONTAINERD_STORE)
+            # dockerd would keep its images in the machine's containerd.
+            if os.path.exists("/run/containerd/containerd.sock"):
+                subprocess.run(["mount", "-t", "tmpfs", "none", "/run/containerd"],
+                               check=True)
         self.dir = tempfile.mkdtemp(prefix="swarm-dd-")
         self.sock = os.path.join(self.dir, "docker.sock")
         self.log_path = os.path.join(self.dir, "daemon.log")
@@ -32,7 +60,7 @@ class Dockerd:
             self.process = subprocess.Popen(
                 ["dockerd", "--data-root", self.dir + "/dd",
                  "--exec-root", self.dir + "/dx", "-p", self.dir + "/pid",
-                 "-H", "unix://" + self.sock, "--iptables=false"],
+                 "-H", "unix://" + self.sock, "--iptables=false", *self.flags],
                 stdout=log, stderr=log, stdin=subprocess.DEVNULL)
         try:
             wait_for("dockerd answers", self.answers, READY_S)

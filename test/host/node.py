@@ -231,7 +231,7 @@ class Node:
         self.log_path = os.path.join(self.dir, "daemon.log")
         self.args = list(args) + (["--runtime", runtime] if runtime else [])
         # Mounts only one version of cgroups for this daemon.
-        mount = {"v1": f"umount {CGROUP}/unified 2>/dev/null;",
+        mount = {"v1": f"mount -t tmpfs none {CGROUP}/unified 2>/dev/null;",
                  "v2": f"mount -t cgroup2 none {CGROUP} &&"}.get(cgroup)
         self.wrap = ["unshare", "-m", "sh", "-c", mount + ' exec "$@"',
                      "sh"] if mount else []

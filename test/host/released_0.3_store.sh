@@ -8,29 +8,14 @@ set -u
 # shellcheck source=test/host/released/0.3.0_hosts.sh
 . "$released/0.3.0_hosts.sh"
 
-cd $root || exit 2
-tar --xattrs --xattrs-include='*' --numeric-owner --warning=no-timestamp \
-	-xJf "$released/0.3.0.tar.xz" || exit 2
+unpack 0.3.0
 cp -a target untouched
 
 start_hosts
 soon 'a volume' newest rows shop_db || finish
 soon 'a folder' saved-files rows shop_files
 soon 'a volume that was moved and restored' saved-moved rows shop_moved
-
-# ---- each value that the API showed is still there, and each field has its type
-compare() { # PATH LINE
-	get "$1" | jq "$(jq -r .filter <<<"$2")" >/run/answer &&
-		jq -r --slurpfile got /run/answer "$differences" <<<"$2"
-}
-while read -r path line; do
-	same "$path" '' compare "$path" "$line"
-done < <(jq -r '"\(.path) \(tojson)"' expected/answers.jsonl)
-lost_fields() {
-	cut -d' ' -f1 expected/shapes.txt | uniq | while read -r path; do shape "$path"; done |
-		grep -vxFf - expected/shapes.txt
-}
-soon 'the fields of the answers' '' lost_fields
+answers_as_before
 
 # ---- the work goes on
 write shop_db later

@@ -32,7 +32,7 @@ has_flag() {
 ask() { # METHOD PATH
 	local path=${2/\{id\}/absent} how=(-X "$1" -H 'Content-Type: application/json' -d '{')
 	case $1 in HEAD) how=(-I) ;; GET | DELETE) how=(-X "$1") ;; esac
-	case $path in /events) path+='?until=1' ;; esac
+	case $path in /events | /watch) path+='?until=1' ;; esac
 	: >answer
 	curl -s -m 120 -o answer -w '%{http_code} ' --unix-socket $sock "${how[@]}" \
 		"http://localhost/v1.50${path/\{name\}/127.0.0.1:1/absent}"

@@ -1,13 +1,15 @@
 """releases.py - the programs of earlier releases, for tests of mixed clusters."""
 import os
+import shutil
 
 from node import REPO, SWARM, Skipped, wait_for
 
-OLDEST, OLD, LAST, NOW = "0.1.0", "0.2.0", "0.3.0", None
+ALL = "0.1.0", "0.2.0", "0.3.0", "0.4.0"
+OLDEST, OLD, LAST, NOW = ALL[0], ALL[1], ALL[-1], None
 
 
 def program(version):
-    """Returns the path of a released program, which make test-long builds."""
+    """Returns the path of a released program. The gate builds only the last."""
     path = os.path.join(REPO, "build/released", version, "swarm")
     if not os.access(path, os.X_OK):
         raise Skipped(f"release {version} is not built: test/host/released/"
@@ -31,7 +33,7 @@ def change(c, host, version=None):
     def is_known():
         engine = c.leader().node(host)["Description"]["Engine"]
         shown = engine["EngineVersion"]
-        return shown == version if version else shown not in (OLDEST, OLD, LAST)
+        return shown == version if version else shown not in ALL
     wait_for(f"the leader knows the release of {host.name}", is_known)
     c.wait_ready()
 
@@ -53,4 +55,17 @@ def upgraded(c, managers=1):
     m = cluster(c, [OLDEST] * managers)
     for h in c.hosts:
         change(c, h)
+    return m
+
+
+def installed(c, version, workers=1):
+    """Starts an OwnCluster whose hosts have this release installed."""
+    for _ in range(1 + workers):
+        h = c.host(boot=False)
+        shutil.copy(program(version), h.program)
+        h.boot()
+    m = c.hosts[0].init()
+    for h in c.hosts[1:]:
+        h.join(m, "worker")
+    c.wait_ready()
     return m

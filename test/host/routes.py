@@ -55,10 +55,10 @@ def fill_newer(top):
     images.sh("cp", "-a", NEWER + "/usr", top)
 
 
-def prepare(c, newer=False):
-    """With newer or HAPROXY=13, the proxies are those of Debian 13."""
-    load(c, IMAGE, fill_newer if newer or os.environ.get("HAPROXY") == "13"
-         else images.fill_package([], ["/usr/sbin/haproxy"]))
+def prepare(c, newer=True):
+    """The proxies are of the default image's branch, 3.0. Without newer, they are this
+    host's: Debian 12 has 2.6, the oldest that the manual promises."""
+    load(c, IMAGE, fill_newer if newer else images.fill_package([], ["/usr/sbin/haproxy"]))
     load(c, HOST_IMAGE, lambda top: images.sh(
         "cp", REPO + "/test/host/apps/routed.py", top))
     c.hosts[0].swarm("update", "--proxy-image", IMAGE)

@@ -19,18 +19,18 @@ echo 'root:x:0:0:root:/root:/bin/sh' >"$root/etc/passwd"
 echo 'root:x:0:' >"$root/etc/group"
 echo hello >"$root/data/file"
 
-failed=0
+failed=0 unified=/sys/fs/cgroup/unified
 for name in runc crun; do
 	if ! runtime=$(command -v "$name"); then
 		echo "skipped runner.$name: $name is not installed"
 		continue
 	fi
-	if [ "$name" = crun ] && [ -d /sys/fs/cgroup/unified ]; then
-		echo "skipped runner.crun: crun refuses cgroups of both versions"
-		continue
-	fi
 	echo "# $name"
-	"$build/test/host/runner_test" "$root" "$runtime" "$scratch/$name" all ||
+	# crun refuses a host with cgroups of both versions.
+	hide=
+	[ "$name" != crun ] || [ ! -d $unified ] || hide="mount -t tmpfs none $unified &&"
+	unshare -m sh -c "$hide"' exec "$@"' sh \
+		"$build/test/host/runner_test" "$root" "$runtime" "$scratch/$name" all ||
 		failed=1
 done
 exit $failed

@@ -439,7 +439,10 @@ nothing_is_left(void)
 		OK(!in_cgroups("", d.ids[i]));
 		OK(!in_cgroups("/pids", d.ids[i]));
 		OK(!in_cgroups("/memory", d.ids[i]));
-		OK(!in_cgroups("/unified", d.ids[i]));
+		/* runner.sh covers it for crun, which makes plain files there.
+		 */
+		if (fs_exists("/sys/fs/cgroup/unified/cgroup.controllers"))
+			OK(!in_cgroups("/unified", d.ids[i]));
 	}
 }
 

@@ -1,8 +1,8 @@
 """Tests the guest itself: a stock kernel with all features that the network
 tests need. Also runs the unit tests that the host's kernel skips in part; here
 none may be skipped."""
-import glob
 import os
+import re
 import subprocess
 import tempfile
 import time
@@ -20,29 +20,28 @@ def test_modules():
 
 
 def unit(name, **env):
-    """Runs a unit test's program."""
-    path = os.path.join(REPO, "build/gcc/test/unit", name)
+    """Runs the unit tests whose names contain this one."""
+    path = os.path.join(REPO, "build/gcc/unit-net")
     if not os.path.exists(path):
         raise Skipped(f"{path} is not built (make test-vm does)")
-    done = subprocess.run([path], cwd=REPO, env={**os.environ, **env},
-                          check=False, text=True, stdout=subprocess.PIPE,
-                          stderr=subprocess.STDOUT)
-    check(done.returncode == 0 and ", 0 skipped" in done.stdout, done.stdout)
+    # The guest's changes end with it.
+    env = {**os.environ, **env, "SWARM_SEALED": "1"}
+    done = subprocess.run([path, name], cwd=REPO, env=env, check=False, text=True,
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+    check(re.search(r"^[1-9]\d* passed, 0 failed, 0 skipped$", done.stdout, re.M),
+          done.stdout)
 
 
 def test_balancers():
     """Tests IPVS and nftables, with SCTP. There are no time limits, since KVM
     may be missing."""
-    unit("net/overlay/lb_test")
-    unit("net/overlay/lb_facts_test", LB_SLOW="1", LB_TIMES="1")
+    unit("net/overlay/lb_test.")
+    unit("net/overlay/lb_facts_test.", LB_SLOW="1", LB_TIMES="1")
 
 
 def test_netlink():
     """Tests netlink with a second, older kernel."""
-    sources = glob.glob(os.path.join(REPO, "test/unit/net/netlink/*_test.c"))
-    check(sources, "there are none")
-    for source in sources:
-        unit("net/netlink/" + os.path.basename(source)[:-2])
+    unit("net/netlink/")
 
 
 def test_changes_stay_in_the_guest():

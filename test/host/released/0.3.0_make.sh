@@ -76,10 +76,6 @@ eventually swarm image rm "$restic"
 eventually worker image rm "$restic"
 
 # ---- what the release reports
-keep() { # PATH JQ
-	get "$1" | jq -ce --arg p "$1" --arg f "$2" "{path: \$p, filter: \$f, answer: ($2)}" \
-		>>$root/expected/answers.jsonl
-}
 keep /swarm 'del(.Version, .UpdatedAt)'
 keep /swarm/local-ca .
 keep /swarm/volumes '.Volumes + .Folders | map(select(.Name | test("web") | not) | {Name, ID, NodeID, Epoch}) | sort_by(.Name)'
@@ -93,10 +89,4 @@ for s in $(swarm service ls --format '{{.Name}}'); do keep "/services/$s" '{ID, 
 for p in /swarm/{volumes,problems} /backups/target /{receivers,routes,certs} /services/{report/runs,shop_db/ties}; do
 	shape $p
 done | grep -vE 'Until|Since|Err|Done' >$root/expected/shapes.txt # these come and go
-
-kill $worker_pid $locked_pid
-wait $worker_pid $locked_pid
-kill -9 $manager_pid
-wait $manager_pid || true
-tar -C "$DIR/kept" --xattrs --xattrs-include='*' --numeric-owner --sparse --sort=name \
-	--exclude ./locked --exclude './*/cache/backup/*' -I 'xz -9e' -cf "$2" .
+pack "$2"

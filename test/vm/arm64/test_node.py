@@ -31,7 +31,7 @@ def test_a_backup():
 def test_a_service_and_a_route():
     check(platform.machine() == "aarch64", "this is no ARM")
     with Cluster(managers=1) as c:
-        m = routes.prepare(c)
+        m = routes.prepare(c, newer=False)
         check_in("aarch64", m.swarm("node", "inspect", "self"))
         m.create("--name", "web", "-p", "8080:80", "--route", "shop.localhost:80",
                  "swarm/whoami")

@@ -6,6 +6,7 @@ import os
 import subprocess
 import tempfile
 
+import dockerd
 import images
 from cluster import Cluster
 from node import REPO, Node, Skipped, check, check_in, long
@@ -191,9 +192,7 @@ def test_ansible():
                 "ansible_python_interpreter=/usr/bin/python3", play.name)
 
 
-@long
-def test_docker_compose():
-    """A project on one host, with its own network."""
+def check_compose(program):
     with Node() as n:
         n.init()
         n.swarm("image", "load", "-i", images.busybox(n.dir))
@@ -203,7 +202,7 @@ def test_docker_compose():
             f.write(COMPOSE)
 
         def compose(*args):
-            return run(n, "docker-compose", "-f", f.name, *args)
+            return run(n, program, "-f", f.name, *args)
 
         compose("up", "-d")
         check_in("GET / HTTP/1.1", compose(
@@ -217,6 +216,18 @@ def test_docker_compose():
         compose("down", "-v")
         check(n.docker("ps", "-aq") == "", "containers")
         check("shop" not in n.docker("network", "ls"), "networks")
+
+
+@long
+def test_docker_compose():
+    """A project on one host, with its own network."""
+    dockerd.use_current()
+    check_compose(dockerd.CURRENT + "/docker-compose")
+
+
+@long
+def test_debians_docker_compose():
+    check_compose("docker-compose")
 
 
 def test_prometheus_finds_the_tasks():
@@ -247,6 +258,7 @@ volumes: {data: {}}
 @long
 def test_docker_compose_beside_a_stack():
     """It runs a command, but starts no second database, and leaves no volume."""
+    dockerd.use_current()
     with Cluster(1, 1) as c:
         m, h = c.hosts
         image = images.busybox(c.dir)

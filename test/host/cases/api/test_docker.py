@@ -13,7 +13,7 @@ import urllib.parse
 
 import compare
 import dockerd
-from node import Failed, Node, Skipped, Unix, long, wait_for
+from node import Failed, Node, Unix, long, wait_for
 from registry import Image, Registry
 
 API = "1.41"  # the real dockerd's version, which both support
@@ -596,13 +596,11 @@ def differences(theirs, ours, real_names, our_names, free):
 def test_docker_prints_what_it_prints_against_dockerd():
     """Each row gives the same output with both daemons; with ours also in the
     newest version of the API."""
-    if not dockerd.installed():
-        raise Skipped("no dockerd")
     with tempfile.TemporaryDirectory(prefix="swarm-diff-") as directory, \
             Registry([OLD, NEW]):
         OLD.save(directory + "/1.tar")
         NEW.save(directory + "/2.tar")
-        with dockerd.Dockerd() as real:
+        with dockerd.Dockerd(debians=True) as real:
             theirs = run_all(real, directory)
         for api in (API, None):
             with Node() as node:

@@ -132,20 +132,45 @@ def test_the_demo_fails_when_the_cluster_does():
         check_in("not so within its time: ", d.out())
 
 
-def test_hosts_to_play_with():
-    """In play mode, commands without a host do nothing, the directory is kept
-    between commands, and a restarted host is back in its swarm."""
+def play(script):
+    """Returns the play, which has ended with 0 and left nothing."""
     with tempfile.TemporaryDirectory(prefix="swarm-demo-test-") as d:
         done = subprocess.run(
             [DEMO, "play"], env={**os.environ, "TMPDIR": d, "SWARM": SWARM},
             capture_output=True, text=True, timeout=SECONDS, check=False,
-            input="swarm init; echo it gives $?\ncd /usr/share\n"
-            "on worker1 pwd\non worker1 swarm init >/dev/null\noff worker1\n"
-            "boot worker1\nn=0\n"
-            "until on worker1 swarm node ls 2>/dev/null; do\n"
-            "n=$((n + 1)); [ $n -lt 600 ] || exit 9; sleep 0.1; done\n")
+            input=script)
         check(done.returncode == 0, done.stdout + done.stderr)
-        check_in("on manager1 swarm init", done.stderr)
-        check_in("it gives 1\n/usr/share\n", done.stdout)
-        check_in("Ready", done.stdout)
         check(not os.listdir(d), "something is left")
+        return done
+
+
+def test_hosts_to_play_with():
+    """In play mode, commands without a host do nothing, the directory is kept
+    between commands, and a restarted host is back in its swarm, with an /etc
+    that is its own."""
+    done = play("swarm init; echo it gives $?\ncd /usr/share\n"
+                "on worker1 pwd\non worker1 swarm init >/dev/null\n"
+                "on worker1 touch /etc/of-worker1\noff worker1\n"
+                "boot worker1\nn=0\n"
+                "until on worker1 swarm node ls 2>/dev/null; do\n"
+                "n=$((n + 1)); [ $n -lt 600 ] || exit 9; sleep 0.1; done\n"
+                "on worker1 test -e /etc/of-worker1 || exit 7\n"
+                "on worker2 test ! -e /etc/of-worker1 || exit 8\n")
+    check_in("on manager1 swarm init", done.stderr)
+    check_in("it gives 1\n/usr/share\n", done.stdout)
+    check_in("Ready", done.stdout)
+    check(not os.path.exists("/etc/of-worker1"), "the play changed /etc")
+
+
+def test_a_play_ends_with_frozen_tasks():
+    """One loses its power, the other is there at the end."""
+    play("set -e\nfor h in worker1 worker2; do on $h sh -ec '"
+         "swarm init; swarm run -d --name web swarm/whoami; swarm pause web' "
+         "</dev/null; done\noff worker1\n")
+
+
+def test_a_host_to_play_with_is_cleaned_although_its_run_is_a_mount():
+    """So "pool create" works there, which restarts everything."""
+    done = play("on worker1 sh -ec 'swarm init >/dev/null; swarm host-down; "
+                "swarm host-clean; echo left: $(ls -A /run/swarm).' </dev/null\n")
+    check_in("left: .", done.stdout)

@@ -93,8 +93,10 @@ def test_the_store_of_a_worker():
         data.load(c)
         data.keeper(c, "db", on=w)
         for h in c.hosts:
-            for version in (OLD, LAST):
+            for version in (OLD, "0.3.0"):
                 refuses(c, h, version, "0.4.0")
+            for version in (LAST, NOW):
+                releases.change(c, h, version)
 
 
 @long

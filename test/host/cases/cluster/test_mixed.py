@@ -126,6 +126,11 @@ def test_a_worker_of_0_3():
 
 
 @long
+def test_a_worker_of_0_4():
+    try_with("0.4.0", {1})
+
+
+@long
 def test_a_manager_of_0_1():
     """With workers of both versions."""
     try_with("0.1.0", {0, 1})
@@ -144,6 +149,12 @@ def test_a_manager_of_0_3():
 
 
 @long
+def test_a_manager_of_0_4():
+    """With workers of both versions."""
+    try_with("0.4.0", {0, 1})
+
+
+@long
 def test_an_upgrade_from_0_1():
     upgrade_from("0.1.0")
 
@@ -158,12 +169,17 @@ def test_an_upgrade_from_0_3():
     upgrade_from("0.3.0")
 
 
-def topics_with(old):
+@long
+def test_an_upgrade_from_0_4():
+    upgrade_from("0.4.0")
+
+
+def topics_with(version, old):
     """Orders and reports of each topic pass between a leader and a worker.
-    The host with the number old has release 0.3.0."""
+    The host with the number old has that release."""
     with OwnCluster() as c:
         m, w = c.host(boot=False), c.host(boot=False)
-        shutil.copy(releases.program("0.3.0"), c.hosts[old].program)
+        shutil.copy(releases.program(version), c.hosts[old].program)
         m.boot().init()
         w.boot().join(m)
         c.wait_ready()
@@ -179,15 +195,25 @@ def topics_with(old):
         data.log(w, "db", "start")
         m.swarm("volume", "move", "db", m.name)
         data.log(m, "db", "start stop start")
-        check_in("done on 2 of 2", m.swarm("upgrade", SWARM))
+        check_in("done on 2 of 2", m.swarm("upgrade", "--accept-changes", SWARM))
         c.wait_running(SWARM)
 
 
 @long
 def test_topics_with_a_leader_of_0_3():
-    topics_with(0)
+    topics_with("0.3.0", 0)
 
 
 @long
 def test_topics_with_a_worker_of_0_3():
-    topics_with(1)
+    topics_with("0.3.0", 1)
+
+
+@long
+def test_topics_with_a_leader_of_0_4():
+    topics_with("0.4.0", 0)
+
+
+@long
+def test_topics_with_a_worker_of_0_4():
+    topics_with("0.4.0", 1)

@@ -1,5 +1,5 @@
-"""Data, its standbys and its backups across an upgrade from the last release."""
-import shutil
+"""Data, its standbys and its backups across an upgrade from a release."""
+import subprocess
 import time
 
 import backups
@@ -7,7 +7,7 @@ import releases
 from cluster import Cluster
 from data import (compose_file, copies, deploy, home, keeper, load,
                   load_declaring, log, path, put, says, standby, with_standby)
-from node import SWARM, check, check_in, long
+from node import REPO, SWARM, check, check_in, long
 from releases import LAST
 from rollouts import OwnCluster, wait_end
 from test_downgrade import refuses
@@ -47,9 +47,9 @@ def keeps_the_unnamed_volume(c):
     says(m, "before\nafter", "exec", "shop_db", "cat", "/d/rows")
 
 
-def by_hand(order):
+def by_hand(version, order):
     with Cluster() as c:
-        m = releases.cluster(c, [LAST], [LAST])
+        m = releases.cluster(c, [version], [version])
         fill(c)
         running = tasks(m)
         is_protected(c, "old")
@@ -62,44 +62,78 @@ def by_hand(order):
         m.swarm("volume", "restore", "--at", first, "--as", "then", "--to",
                 m.name, "db")
         with open(path(m, "then", "word")) as f:
-            check(f.read() == "old", "the last release's backup is restored")
+            check(f.read() == "old", "the release's backup is restored")
         keeps_the_unnamed_volume(c)
         backups.settle(m)
-        refuses(c, m, LAST, "0.4.0")
+        refuses(c, m, "0.3.0", "0.4.0")
 
 
 @long
 def test_the_manager_first():
-    by_hand([0, 1])
+    by_hand("0.3.0", [0, 1])
 
 
 @long
 def test_the_worker_first():
-    by_hand([1, 0])
+    by_hand("0.3.0", [1, 0])
+
+
+@long
+def test_the_manager_of_the_last_release_first():
+    by_hand(LAST, [0, 1])
+
+
+@long
+def test_the_worker_of_the_last_release_first():
+    by_hand(LAST, [1, 0])
+
+
+def test_the_store_of_0_4():
+    done = subprocess.run([REPO + "/test/host/released/0.4.0_store.sh", SWARM],
+                          capture_output=True, text=True, check=False)
+    check(done.returncode == 0, done.stdout + done.stderr)
+
+
+def test_from_the_last_release():
+    """Its own command upgrades it, and back again. No task is replaced, also
+    not by the next deployment, and nothing is asked."""
+    last = releases.program(LAST)
+    with OwnCluster() as c:
+        m = releases.installed(c, LAST)
+        load(c)
+        load_declaring(c, "/d")
+        keeper(c, "db", on=c.hosts[1])
+        deploy(m, compose_file())
+        m.swarm("exec", "shop_db", "sh", "-c", "echo before >/d/rows")
+        running = tasks(m)
+        for word, program in ((SWARM, SWARM), ("rollback", last), (SWARM, SWARM)):
+            m.command([m.program, "-H", m.host, "upgrade", word, "-d"])
+            c.wait_running(program)
+            wait_end(m)
+        m.swarm("upgrade", "finish")
+        deploy(m, compose_file())
+        check(tasks(m) == running, "tasks were replaced")
+        says(m, "before", "exec", "shop_db", "cat", "/d/rows")
+        log(c.hosts[1], "db", "start")
+        says(m, "No problems", "problems")
 
 
 @long
 def test_a_rollback_works_until_the_upgrade_is_finished():
-    last = releases.program(LAST)
+    last = releases.program("0.3.0")
     with OwnCluster() as c:
-        for _ in range(2):
-            h = c.host(boot=False)
-            shutil.copy(last, h.program)
-            h.boot()
-        m = c.hosts[0].init()
-        c.hosts[1].join(m, "worker")
-        c.wait_ready()
+        m = releases.installed(c, "0.3.0")
         fill(c)
         running = tasks(m)
         for step, (word, program) in enumerate(
                 [(SWARM, SWARM), ("rollback", last), (SWARM, SWARM)]):
-            m.swarm("upgrade", word, "-d")
+            m.command([m.program, "-H", m.host, "upgrade", word, "-d"])
             c.wait_running(program)
             wait_end(m)
             is_protected(c, str(step))
         check_in("shop_db.1:/d", m.swarm("volume", "risks", "-qf",
                                          "lost-with=task"))
-        m.swarm("upgrade", "finish")
+        m.swarm("upgrade", "finish", "--accept-changes")
         is_protected(c, "finished")
         check(tasks(m) == running, "tasks were replaced")
         keeps_the_unnamed_volume(c)

@@ -9,7 +9,7 @@ import tarfile
 import dockerd
 import images
 from cluster import Cluster
-from node import SWARM, Node, Skipped, check, check_in, long, wait_for
+from node import SWARM, Node, check, check_in, long, wait_for
 from test_exec import container
 
 CLIENTS = (SWARM, "docker")
@@ -257,8 +257,6 @@ def import_busybox(d):
 def test_the_rules_of_dockers_cp():
     """Our client and daemon make the same files of the same paths as Docker's.
     """
-    if not dockerd.installed():
-        raise Skipped("no dockerd")
     cases = [((), *c) for c in itertools.product(SOURCES, ("e", "new"))]
     cases += [((), *c) for c in itertools.product(("f", "d", "d/."), TARGETS)]
     cases += [(("-L",), *c) for c in itertools.product(("ld", "lf", "lx"),

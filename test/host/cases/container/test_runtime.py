@@ -1,11 +1,12 @@
 """Hosts whose container runtime changes, or that lack a controller of cgroups."""
 import os
 import shutil
+import subprocess
 
 import backups
 import images
 from cluster import Cluster
-from node import Node, Skipped, check, check_in, long, wait_for
+from node import SWARM, Node, Skipped, check, check_in, long, wait_for
 
 OWN_USR = """mkdir /run/upper /run/work
 mount -t overlay none /usr -o lowerdir=/usr,upperdir=/run/upper,workdir=/run/work
@@ -85,10 +86,38 @@ def test_without_the_memory_controller():
         check_in("cgroup_enable=memory", m.swarm("doctor", ok=False))
 
 
+def each_runtime():
+    """Yields a Node for each. crun refuses cgroups of both versions."""
+    for runtime in filter(None, map(shutil.which, ("runc", "crun"))):
+        yield Node(runtime=runtime, cgroup="v1")
+
+
+def test_a_command_that_cannot_run_has_the_status_of_a_shell():
+    for node in each_runtime():
+        check_statuses(node)
+
+
+def check_statuses(node):
+    with node as n:
+        n.init()
+        n.swarm("image", "load", "-i", images.busybox(n.dir))
+        n.swarm("run", "-d", "--init", "--name", "box", "busybox", "sleep", "1000")
+        for verb in ("run", "--rm", "busybox"), ("exec", "box"):
+            for command, status in ("nosuch", 127), ("/etc/hostname", 126), ("/etc", 126):
+                done = subprocess.run([SWARM, "-H", n.host, *verb, command],
+                                      capture_output=True, check=False)
+                check(done.returncode == status, done)
+
+
 @long
 def test_a_tmpfs_inside_a_volume_has_its_mode():
     """Also at the second start, which finds its mount point in the volume."""
-    with Node() as n:
+    for node in each_runtime():
+        check_tmpfs(node)
+
+
+def check_tmpfs(node):
+    with node as n:
         n.init()
         n.swarm("image", "load", "-i", images.busybox(n.dir))
         look = ["busybox", "busybox", "stat", "-c", "%a", "/data/a", "/data/b"]
@@ -97,4 +126,4 @@ def test_a_tmpfs_inside_a_volume_has_its_mode():
                            "--tmpfs", "/data/b:mode=770", *look)
             check(seen.split() == ["1777", "770"], seen)
         seen = n.swarm("run", "--rm", "-v", "data:/data", *look)
-        check(seen.split() == ["755", "755"], seen)
+        check(set(seen.split()) in ({"755"}, {"1755"}), seen)  # crun sets the sticky bit

@@ -10,7 +10,7 @@ import subprocess
 import dockerd
 import registry
 from cluster import Cluster, cgroups_of, die_with_parent, run
-from node import CGROUP, DEADLINE, SWARM, Failed, Meanwhile, Skipped, check, wait_for
+from node import CGROUP, DEADLINE, SWARM, Failed, Meanwhile, check, wait_for
 
 IMAGE = "localhost/shop:1"
 PORT = 7000
@@ -41,10 +41,10 @@ DIRS = ("/named", "/unnamed", "/folder")
 
 class DockerHosts(Cluster):
     """Its hosts can run dockerd. bin is first in the PATH of sh()."""
+    debians = False  # Docker and Compose are not today's, but Debian's
 
     def __init__(self, **how):
-        if not dockerd.installed():
-            raise Skipped("dockerd is not installed")
+        (dockerd.use_debians if self.debians else dockerd.use_current)()
         super().__init__(**how)
         self.cgroup = "/" + os.path.basename(self.dir)
         self.bin = self.dir + "/bin"
@@ -83,6 +83,10 @@ class Beside(DockerHosts):
         os.chmod(f.name, 0o755)
 
 
+class BesideDebians(Beside):
+    debians = True
+
+
 def argv(host, command, folder="/srv"):
     return ["nsenter", "-t", str(host.inner), "-n", "-m", "-u", "-i", "-p", "env", "-C",
             folder, f"PATH={host.cluster.bin}:{os.environ['PATH']}",
@@ -112,11 +116,14 @@ def furnish(host):
     c.script("swarm", f'exec {SWARM} -H "${{TO:-{c.hosts[0].host}}}" "$@"')
 
 
-def start_dockerd(host):
+def start_dockerd(host, *flags):
+    if not host.cluster.debians:
+        dockerd.add_plugins(host.dir + "/.docker")
+        flags = flags or [dockerd.CONTAINERD_STORE]
     with open(host.dir + "/dockerd.log", "a") as log:
         host.dockerd = subprocess.Popen(
             argv(host, "DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=1 exec dockerd "
-                 f"--cgroup-parent {host.cluster.cgroup}"),
+                 f"--cgroup-parent {host.cluster.cgroup} {' '.join(flags)}"),
             stdin=subprocess.DEVNULL, stdout=log, stderr=log, preexec_fn=die_with_parent)
     wait_for("dockerd answers", lambda: "Server:" in sh(host, "docker version", None))
 
@@ -139,10 +146,10 @@ def load_layout(host, layout, name):
     sh(host, f"tar -cC {layout} . | docker load")
 
 
-def with_docker(host, file=SHOP):
+def with_docker(host, file=SHOP, flags=()):
     """Gives the host dockerd, the shop's image and its file."""
     furnish(host)
-    start_dockerd(host)
+    start_dockerd(host, *flags)
     with open(host.dir + "/layer.tar", "wb") as f:
         f.write(registry.layer([("etc/take", TAKE)]))
     sh(host, f"docker import -c 'VOLUME /unnamed' {f.name} {IMAGE}")

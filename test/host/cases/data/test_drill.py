@@ -15,8 +15,7 @@ def backed_up(c, labels=None):
         "update_config": {"monitor": "1s"}}),
         "web": service(1, "files:/d", secrets=["key"], ports=["8080:80"], labels=labels)})
     s.write("saved")
-    s.m.swarm("volume", "backup", "shop_rows")
-    s.m.swarm("volume", "backup", "shop_files")
+    s.m.swarm("volume", "backup", "shop_rows", "shop_files")
     return s
 
 
@@ -95,3 +94,21 @@ def test_a_drill_leaves_production_its_memory():
         s.m.swarm("service", "update", "--limit-memory", "4000g", "shop_web")
         check_in("of free memory", s.m.swarm("backup", "drill", "shop", ok=False))
         is_tidy(s)
+
+
+@long
+def test_one_command_saves_all_and_one_list_shows_it():
+    with Cluster(1) as c:
+        s = Shop(c)
+        backups.to_directory(c)
+        s.version(1)
+        s.write("saved")
+        check_in("saved no volume", s.m.swarm("backup", "create", stderr=True))
+        s.m.swarm("volume", "backup", "shop_files")
+        check_in("shop_rows", s.m.swarm("backup", "drill", "shop", ok=False))
+        check_in("did you mean shop_rows", s.m.swarm("volume", "backups", "rows", ok=False))
+        s.m.swarm("backup", "create", "--all")
+        rows = s.m.swarm("backup", "ls", "--all", "--format", "{{.Stack}}:{{.Of}}")
+        check(list(dict.fromkeys(rows.splitlines())) ==
+              [":state", "shop:volume shop_files", "shop:volume shop_rows"], rows)
+        check_in("starts on its backup", s.m.swarm("backup", "drill", "shop"))

@@ -5,11 +5,11 @@ import subprocess
 import time
 
 import data
-from beside import (IMAGE, SHOP, Beside, Customer, argv, furnish, old_host, order, sh,
-                    start_dockerd, stop_dockerd, with_docker, write)
+from beside import (IMAGE, SHOP, Beside, BesideDebians, Customer, argv, furnish, old_host,
+                    order, sh, start_dockerd, stop_dockerd, with_docker, write)
 from node import check, check_in, long, seed, wait_for
 
-IN_DOCKER = "docker exec $(docker ps -qf name=shop_db)"
+IN_DOCKER = "docker exec $(docker ps -qf name=shop.db)"
 IN_SWARM = "swarm exec shop_db"
 TAKE = "swarm stack deploy --from-docker"
 SWARM_STACK = """version: "3.8"
@@ -86,7 +86,7 @@ def test_no_second_writer_and_no_empty_twin():
         sh(w, "docker-compose start")
         check_in("--shared-writes second", data.says(m, "second-writer", "problems",
                                                      "--format", "json"))
-        sh(w, "docker exec -d shop_db_1 sh -c 'exec sleep 1000 >>/folder/journal'")
+        sh(w, "docker exec -d shop-db-1 sh -c 'exec sleep 1000 >>/folder/journal'")
         m.swarm("service", "update", "-d", "--force", "second")
         data.says(m, "of another program writes to", "service", "ps", "--no-trunc", "second")
         m.swarm("service", "rm", "second")
@@ -151,7 +151,7 @@ def test_a_project_moves_in_and_out():
         with Customer(m) as customer:
             plan = sh(m, "swarm stack diff --from-docker", 2)
             for line in ("volume shop_data on h1 gets Docker's volume shop_data",
-                         "/srv/shop/folder on h1 is used as it is", "shop_db_1 on h1"):
+                         "/srv/shop/folder on h1 is used as it is", "shop-db-1 on h1"):
                 check_in(line, plan)
             customer.check(m, IN_DOCKER)
             sh(m, TAKE)
@@ -167,7 +167,7 @@ def test_a_project_moves_in_and_out():
             check(sh(m, "docker ps -q") == "", "Docker has started a second writer")
             check_in("keeps the earlier files", sh(m, "swarm stack rm --to-docker shop"))
             later.check(m, IN_DOCKER)
-            check_in("unless-stopped", sh(m, "docker inspect shop_db_1"))
+            check_in("unless-stopped", sh(m, "docker inspect shop-db-1"))
             sh(m, "docker-compose stop")
             check_in("--from-docker", sh(m, "swarm stack deploy", 1))
             up(m)
@@ -179,11 +179,8 @@ def test_a_project_moves_in_and_out():
         check_in("has run since it was taken over", sh(m, "swarm stack deploy", 1))
 
 
-@long
-def test_a_project_with_only_a_volume():
-    """The command's first connection then carries the copy. Docker's container gets
-    the data back, although the volume has got another name."""
-    with Beside(managers=1) as c:
+def check_only_a_volume(hosts):
+    with hosts(managers=1) as c:
         m = c.hosts[0]
         with_docker(m, SHOP.replace(', "./folder:/folder"', "")
                     .replace('ports: ["7000:7000"]', ""))
@@ -193,6 +190,72 @@ def test_a_project_with_only_a_volume():
         sh(m, f"sed -i s/data:/other:/g compose.yml && swarm stack deploy && {IN_SWARM} "
            "sh -c 'echo 2 >/named/rows' && swarm stack rm --to-docker shop")
         check(sh(m, IN_DOCKER + " cat /named/rows") == "2\n", "Docker has old rows")
+
+
+def test_a_project_with_only_a_volume():
+    """The command's first connection then carries the copy. Docker's container gets
+    the data back, although the volume has got another name."""
+    check_only_a_volume(Beside)
+
+
+@long
+def test_a_project_of_debians_docker_and_compose():
+    check_only_a_volume(BesideDebians)
+
+
+def wait_until_seen(m):
+    """Nodes look at Docker's volumes from time to time."""
+    m.swarm("service", "create", "-d", "--no-resolve-image", "--name", "probe", "--constraint",
+            "node.role==worker", "--mount", "src=shop_data,dst=/d", IMAGE)
+    data.says(m, "would begin empty", "service", "ps", "--no-trunc", "probe")
+    m.swarm("service", "rm", "probe")
+
+
+@long
+def test_a_project_that_was_built_again():
+    """Docker then forgets the image of the container. Its tag is taken only if that
+    has the same files. The diff does not warn of the volumes that it fills."""
+    with Beside(managers=1) as c:
+        m = c.hosts[0]
+        with_docker(m, SHOP.replace(f"image: {IMAGE}", "build: ."))
+        write(m, f"FROM {IMAGE}\nCOPY version /\n", "Dockerfile")
+        sh(m, "echo 1 >version && docker compose up -d --build")
+        wait_for("Docker's shop answers", lambda: order(m.ip, 0))
+        sh(m, "echo 2 >version && docker compose build")
+        sh(m, "docker image inspect $(docker inspect -f {{.Image}} shop-db-1)", 1)
+        for command in "swarm stack diff --from-docker", TAKE:
+            check_in('"docker compose up -d"', sh(m, command, 1))
+        sh(m, "echo 1 >version && docker compose build")
+        wait_until_seen(m)
+        plan = sh(m, "swarm stack diff --from-docker", 2)
+        check("gets Docker's volume" in plan and "begin empty" not in plan, plan)
+        sh(m, TAKE)
+        check(sh(m, IN_SWARM + " cat /version /named/rows") == "1\n0\n", "other files")
+
+
+@long
+def test_a_docker_with_other_user_ids_is_refused():
+    """With userns-remap, its volumes are guarded, too, and the advice works."""
+    with Beside(managers=1) as c:
+        m = c.hosts[0]
+        m.inside("sh", "-ec", "echo nobody:100000:65536 >/run/ids; "
+                 "mount --bind /run/ids /etc/subuid; mount --bind /run/ids /etc/subgid")
+        for folder in c.dir, m.dir:
+            os.chmod(folder, 0o755)
+        with_docker(m, SHOP.replace(', "./folder:/folder"', ""),
+                    ["--userns-remap=nobody:nogroup"])
+        sh(m, f"docker compose up -d && {IN_DOCKER} sh -c "
+           "'echo 1 >/named/rows; busybox chown -R 7:8 /named'")
+        for command in "swarm stack diff --from-docker", TAKE:
+            said = sh(m, command, 1)
+            check("userns-remap" in said and "--ignore-docker" in said, said)
+        check(sh(m, "docker ps -q"), "the project was stopped")
+        wait_until_seen(m)
+        load(m)
+        sh(m, f"docker compose stop && docker run --rm -v shop_data:/d {IMAGE} busybox tar -cC "
+           "/d . | swarm volume import shop_data - && swarm stack deploy --ignore-docker")
+        owners = sh(m, IN_SWARM + " busybox stat -c %u:%g /named /named/rows")
+        check(owners == "7:8\n7:8\n", owners)
 
 
 @long
@@ -263,7 +326,7 @@ def test_a_failure_leaves_the_project_in_docker():
         m = c.hosts[0]
         with_docker(m)
         up(m)
-        started = "docker inspect -f '{{.State.StartedAt}}' shop_db_1"
+        started = "docker inspect -f '{{.State.StartedAt}}' shop-db-1"
         before = sh(m, started)
         sh(m, f"docker run -d --name port -p 7001:1 {IMAGE} sleep 1000")
         for was, now, why in (
@@ -299,8 +362,8 @@ def test_a_failure_leaves_the_project_in_docker():
             sh(m, TAKE)
             customer.check(m, IN_SWARM)
         write(m, "#!/bin/sh\nexit 3", "fail")
-        sh(m, "chmod +x fail; docker cp fail shop_db_1:/bin/busybox")
-        check_in("shop_db_1 has failed", sh(m, "swarm stack rm --to-docker shop", 1))
+        sh(m, "chmod +x fail; docker cp fail shop-db-1:/bin/busybox")
+        check_in("shop-db-1 has failed", sh(m, "swarm stack rm --to-docker shop", 1))
 
 
 @long

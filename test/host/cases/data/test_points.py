@@ -1,11 +1,12 @@
 """Restore points: a stack goes back with its data."""
+import glob
 import os
 import random
 import time
 
 from cluster import Cluster, DiskCluster
 from data import IMAGE, copies, describe, path, says
-from node import Background, Unix, check, check_in, long, seed, wait_for
+from node import Background, Meanwhile, Unix, check, check_in, long, seed, wait_for
 from shop import Shop, on, service
 
 ON_DEPLOY = {"swarm.point.on-deploy": "true"}
@@ -349,3 +350,46 @@ def test_a_rollback_says_what_else_it_touches_and_what_it_lacks():
         s.deploy({**stack, "db": service(0, "rows:/d")})
         m.swarm("node", "drain", w.name)
         check_in("no node that is ready and active", s.back("--to", "1.1", ok=False))
+
+
+def test_a_point_that_has_lost_a_file_replaces_nothing():
+    with Cluster(1) as c:
+        s = Shop(c)
+        s.version(1)
+        s.write("morning")
+        s.point()
+        s.write("noon")
+        os.remove(glob.glob(os.path.dirname(os.path.dirname(path(s.m, "shop_rows")))
+                            + "/~point.*/_data/f")[0])
+        check_in("has lost files", s.back("--to", "1.1", ok=False))
+        s.expect("noon", 1)
+        says(s.m, "unusable", "stack", "point", "ls")
+
+
+class OneOffs(Meanwhile):
+    """Runs one short command after the other on the database's volume."""
+
+    def __init__(self, m):
+        super().__init__()
+        self.m, self.count = m, 0
+
+    def run(self):
+        while not self.done.is_set():
+            self.m.swarm("stack", "run", "-T", "--rm", "--stack", "shop", "--entrypoint", "sh",
+                         "db", "-c", ":")
+            self.count += 1
+
+
+@long
+def test_tasks_that_start_and_end_hold_up_no_pause():
+    """A point may fail because they keep changing, but not after all of
+    swarm.max-pause, for which the database was frozen."""
+    with Cluster(1) as c:
+        s = Shop(c)
+        s.version(1)
+        with OneOffs(s.m) as runs, OneOffs(s.m):
+            while runs.count < 60:
+                check(runs.is_alive(), "a one-off task has failed")
+                said = s.m.swarm("stack", "point", "create", "-q", "shop", ok=None)
+                check("did not pause" not in said, said)
+                s.m.swarm("stack", "point", "rm", "shop", *s.points(), ok=None)

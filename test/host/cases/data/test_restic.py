@@ -363,7 +363,7 @@ def test_restores_by_time_by_name_and_after_a_removal():
             check(os.listdir(path(m, name)) == ["log"], "it is the first")
         check_in("exists", m.swarm(*restore, "--as", "by-id", ok=False))
         check_in("the oldest is " + first, m.swarm(*restore, "--at", "24h", ok=False))
-        check_in("no such repository", m.swarm("volume", "restore", "bd", ok=False))
+        check_in("it has no backup", m.swarm("volume", "restore", "bd", ok=False))
         check_in("would be full", m.swarm(*restore, "--as", "big", "--to", small.name, ok=False))
         wait_for("nothing is left", lambda: not any(
             glob.glob(h.root + "/volumes/~incoming*") for h in c.hosts))

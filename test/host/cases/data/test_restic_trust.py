@@ -5,7 +5,7 @@ import os
 import backups
 from backups import S3, settle, to_directory
 from cluster import Cluster, run
-from data import IMAGE, keeper, load, log, own_folder, path, put, says, slow
+from data import IMAGE, keeper, limit, load, log, own_folder, path, put, says, slow
 from node import Background, check, check_in, long, wait_for
 from test_restic import ids, labels, one_volume
 
@@ -216,10 +216,12 @@ def test_an_outage_of_the_target_ends_no_backup_and_no_restore():
         put(path(m, "db", "big"), os.urandom(20 << 20))
         for verb, doing in ("backup", "storing"), ("restore", "restoring"):
             slow(m, "200kbit")
+            run(*limit("sw-" + m.name, "1mbit"))  # or a restore ends before the outage
             with Background(m, "volume", verb, "db") as command:
                 command.says(doing)
                 s3.stop()
                 slow(m, "10gbit")
+                run(*limit("sw-" + m.name, None))
                 wait_for("restic gives up", lambda: "waiting for the target" in command.text(), 400)
                 s3.start()
                 check(command.process.wait(120) == 0, command.text())

@@ -39,7 +39,7 @@ def say(text):
 
 
 class Site(Machines, beside.DockerHosts):
-    pass
+    debians = True  # as the machines install it
 
 
 class Year(guide.LaptopReader):

@@ -235,6 +235,27 @@ esac
 """
 
 
+def test_a_logout_removes_each_spelling_and_the_tokens():
+    """Docker's login by the browser stores these tokens. No registry is asked."""
+    hub, entry = "https://index.docker.io/v1/", {"auth": mock_registry.BASIC.split()[1]}
+    keys = [hub + "access-token", hub + "refresh-token", "docker.io", hub]
+    with Node() as n, tempfile.TemporaryDirectory() as where:
+        env = {"DOCKER_CONFIG": where, "PATH": f"{where}:{os.environ['PATH']}"}
+        with open(where + "/docker-credential-fake", "w") as f:
+            f.write(f'#!/bin/sh\necho "$1 $(cat)" >>{where}/asked\n')
+        os.chmod(f.name, 0o755)
+        for store in "", "fake":
+            with open(where + "/config.json", "w") as f:
+                json.dump({"auths": dict.fromkeys([*keys, "other.test"], entry),
+                           "credsStore": store}, f)
+            check_in("Removing login", n.swarm("logout", env=env))
+            with open(f.name) as f:
+                check(list(json.load(f)["auths"]) == ["other.test"], "an entry stays")
+            check_in("Not logged in", n.swarm("logout", env=env))
+        with open(where + "/asked") as f:
+            check(f.read().splitlines() == ["erase " + k for k in keys], "one is kept")
+
+
 def test_logins_are_kept_as_docker_does():
     """In config.json, whose other contents stay, or by a credential helper.
     Docker's client finds ours, and we find its."""

@@ -11,8 +11,8 @@ import archives
 import images
 import mock_registry
 from archives import member, tar
-from dockerd import Dockerd, installed
-from node import Node, Skipped, check, check_in
+from dockerd import Dockerd
+from node import Node, check, check_in
 from test_pull import login
 
 
@@ -75,9 +75,7 @@ def test_a_pushed_image_can_be_pulled():
 
 def test_pushing_looks_like_dockers():
     """The lines of "docker push" are those of dockerd."""
-    if not installed():
-        raise Skipped("there is no dockerd")
-    with Node() as n, Dockerd() as d, mock_registry.Real(n.dir) as r:
+    with Node() as n, Dockerd(classic=True) as d, mock_registry.Real(n.dir) as r:
         env = login(n, r.host)
         theirs = ["docker", "-H", "unix://" + d.sock]
         n.swarm("image", "load", "-i", images.busybox(n.dir))

@@ -12,8 +12,8 @@ import tempfile
 import archives
 import images
 from archives import folder, link, member, tar
-from dockerd import Dockerd, installed
-from node import (SANITIZED, SWARM, Node, Skipped, Unix, check, check_in,
+from dockerd import Dockerd
+from node import (SANITIZED, SWARM, Node, Unix, check, check_in,
                   processes, wait_for)
 
 
@@ -111,10 +111,17 @@ def test_a_saved_image_is_what_was_loaded():
                   "another host writes another archive")
 
 
-def test_dockerd_loads_a_saved_image():
-    if not installed():
-        raise Skipped("there is no dockerd")
+def test_dockerd_loads_a_saved_image_into_containerds_store():
     with Node() as n, Dockerd() as d:
+        n.swarm("image", "load", "-i", images.busybox(n.dir))
+        docker = ["docker", "-H", "unix://" + d.sock]
+        n.command([*docker, "load"], stdin=saved(n, "busybox"))
+        show = ("image", "inspect", "--format", "{{.RootFS.Layers}} {{.Config.Cmd}}", "busybox")
+        check(n.command([*docker, *show]) == n.docker(*show), "it is another image")
+
+
+def test_dockerd_loads_a_saved_image():
+    with Node() as n, Dockerd(classic=True) as d:
         n.swarm("image", "load", "-i", images.busybox(n.dir))
         data = saved(n, "busybox")
         docker = ["docker", "-H", "unix://" + d.sock]

@@ -47,8 +47,11 @@ def test_a_users_certificate_is_checked_and_its_key_stays_secret():
         with open(f"{n.dir}/all.pem", "w", newline="\r\n") as f:
             f.write("\ufeffBag Attributes\n" +
                     "\n".join(open(p).read() for p in (key, crt, ca)))
-        for _ in range(2):
-            n.swarm("cert", "add", "--cert", f.name, "--key", f.name, HOST)
+        with open(f"{n.dir}/pasted.pem", "w", encoding="cp1252") as pasted:
+            pasted.write("friendlyName: B\xfcro\n" + "".join(
+                "  " + line for p in (key, crt, ca) for line in open(p)))
+        for name in f.name, pasted.name:
+            n.swarm("cert", "add", "--cert", name, "--key", name, HOST)
         check(cert(n, HOST)["Chain"] == open(crt).read() + open(ca).read(),
               "another chain")
         check_in("replace it", n.swarm("cert", "renew", HOST, ok=False))

@@ -150,7 +150,8 @@ def test_a_proxy_that_hangs_is_replaced():
                  lambda: "HAProxy hangs" in problem(m, "proxy-failing")["Cause"])
         wait_for("another proxy runs", lambda: routes.proxy_of(m) not in (first, ""))
         routes.wait_status(m, URL)
-        wait_well(m)
+        wait_for("only its end is a problem", lambda: m.swarm(
+            "problems", "-q", ok=None).split() == [f"proxy-crashed/{m.id}"])
 
 
 @long

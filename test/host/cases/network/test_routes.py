@@ -142,12 +142,12 @@ def check_rules(newer):
 
 
 def test_the_rules_hold():
-    check_rules(newer=False)
+    check_rules(newer=True)
 
 
 @long
-def test_the_rules_hold_with_the_newer_haproxy():
-    check_rules(newer=True)
+def test_the_rules_hold_with_the_oldest_haproxy():
+    check_rules(newer=False)
 
 
 @long

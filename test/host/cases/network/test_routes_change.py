@@ -26,7 +26,6 @@ def wait_everywhere(c, url, status=200):
         wait_status(h, url, status)
 
 
-@long
 def test_no_request_is_lost():
     with Cluster(1, 1) as c:
         m, w = prepare(c), c.hosts[1]
@@ -145,10 +144,37 @@ def test_sessions_are_valid_on_all_hosts():
         check(get(w, URL, cookie).headers["Set-Cookie"], "no new cookie")
 
 
+def test_a_crash_is_a_problem_and_a_stop_is_none():
+    def end(how):
+        old = proxy_of(m)
+        how(old)
+        wait_for("another proxy runs", lambda: proxy_of(m) not in ("", old))
+        wait_ready(m)
+
+    def crashes():
+        return [p for p in m.ask("GET", "/swarm/problems").json() if p["Kind"] == "proxy-crashed"]
+
+    with Cluster(1) as c:
+        m = prepare(c)
+        app(m, "web", "a.test:8000")
+        wait_ready(m)
+        for name in "USR1", "TERM":
+            end(lambda proxy: m.swarm("kill", "-s", name, proxy))
+            check(not crashes(), f"{name} is a crash")
+        for name, code in ("-9", "(137)"), ("-ABRT", "(134)"):
+            end(lambda _: m.inside("kill", name, *workers(m)))
+            problem, = crashes()
+            check_in(code, problem["Cause"])
+        ended = problem["Remedy"].split()[-1]
+        check_in("exited with code 134", m.swarm("logs", ended, stderr=True))
+        m.swarm("service", "rm", "web")
+        wait_for("the problem has ended", lambda: not crashes())
+
+
 @long
 def test_proxies_outlast_crashes_and_boots():
     with DiskCluster(1, 1) as c:
-        m, w = prepare(c), c.hosts[1]
+        m, w = prepare(c, newer=False), c.hosts[1]
         app(m, "web", "a.test:8000", flags=("--mode", "global"), count=2)
         wait_everywhere(c, URL)
         old = proxy_of(w)
@@ -177,6 +203,8 @@ def test_proxies_outlast_crashes_and_boots():
         wait_status(w, URL)
         m.boot()
         wait_everywhere(c, URL)
+        check(f"proxy-crashed/{m.id}" not in m.swarm("problems", "-q", ok=None),
+              "a boot is a crash")
 
 
 @long

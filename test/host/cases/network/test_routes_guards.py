@@ -109,10 +109,13 @@ def check_raw_urls(m):
     m.swarm("update", "--proxy-raw-urls", "on")
     wait_for("the URL is taken", lambda: ask_path(m, "a.test", "/?q=é")[0] == 200)
     for head in ("GET /x#y HTTP/1.1", "GET / HTTP/1.1\r\nA: \0",
-                 "GET / HTTP/1.1\r\nTransfer-Encoding : chunked",
                  "GET http://open.test/kiss HTTP/1.1"):
         status = raw(m, f"{head}\r\nHost: a.test\r\n\r\n".encode())[0]
         check(status in (400, 403), f"{head}: {status}")
+    # Newer releases of HAProxy drop such a header, and do not refuse the request.
+    status, body = raw(m, b"GET / HTTP/1.1\r\nTransfer-Encoding : chunked\r\n"
+                       b"Host: a.test\r\n\r\n")
+    check(status in (400, 403) or status == 200 and b"chunked" not in body, (status, body))
     check_spellings(m)
 
 
@@ -204,12 +207,12 @@ def check_clients(newer):
 
 @long
 def test_no_client_gets_around_a_guard():
-    check_clients(newer=False)
+    check_clients(newer=True)
 
 
 @long
-def test_no_client_gets_around_a_guard_with_the_newer_haproxy():
-    check_clients(newer=True)
+def test_no_client_gets_around_a_guard_with_the_oldest_haproxy():
+    check_clients(newer=False)
 
 
 def check_passwords(m):

@@ -7,7 +7,7 @@ import shutil
 
 import backups
 import images
-from cluster import Cluster, run
+from cluster import Cluster
 from node import Background, Meanwhile, check, check_in, long, wait_for
 from routes import (IMAGE, Client, Load, WebSocket, app, fill_newer, get, load,
                     prepare, proxy_of, seen, wait_ready, wait_status)
@@ -37,7 +37,9 @@ class Visitors(Meanwhile):
 def fill(edition, script=None):
     """Returns a function that makes an image. script replaces its HAProxy."""
     def make(top):
-        images.fill_package([], ["/usr/sbin/haproxy", "/usr/bin/dash"])(top)
+        fill_newer(top)
+        os.makedirs(top + "/usr/bin", exist_ok=True)
+        shutil.copy("/usr/bin/dash", top + "/usr/bin")
         with open(top + "/edition", "w") as f:
             f.write(edition)
         if script:
@@ -69,8 +71,8 @@ def row(m, name="proxy"):
                               "name=" + name))
 
 
-def serve(c):
-    m = prepare(c)
+def serve(c, newer=True):
+    m = prepare(c, newer)
     app(m, "web", "a.test:8000", "plain.test:8000,tls=off",
         "sso.test:8000,forward=http://web:8000/verify")
     for h in c.hosts:
@@ -93,7 +95,7 @@ def change_under_load(c, change):
 
 
 def follows_its_tag(c):
-    m = serve(c)
+    m = serve(c, newer=False)
     wait_for("the version", lambda: row(m)["Version"])
     before, old = row(m), [proxy_of(h) for h in c.hosts]
     check_in("is up to date", m.swarm("system-image", "update"))
@@ -132,7 +134,7 @@ def follows_its_tag(c):
 def test_one_host_follows_the_tag():
     with Cluster(1) as c:
         m = follows_its_tag(c)
-        check(row(m)["Version"] in run("haproxy", "-v"), row(m))
+        check(row(m)["Version"].startswith("3.0."), row(m))
         old = proxy_of(m).split()
         m.swarm("kill", *old)
         wait_for("another runs", lambda: set(proxy_of(m).split()) - set(old))

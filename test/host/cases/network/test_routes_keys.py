@@ -46,6 +46,7 @@ def check_error_pages(m):
     check_in("in use", m.swarm("config", "rm", "s_page", ok=False))
     check_in("reads its page from s_page: a page must be", m.swarm(
         "config", "update", "s_page", "-", stdin=PAGE + b"x", ok=False))
+    check_in("not UTF-8", m.swarm("config", "update", "s_page", "-", stdin=b"\xfc", ok=False))
     m.swarm("config", "update", "s_page", "-", stdin=b"new")
     wait_for("the new page", lambda: get(m, "http://a.test/denied").body == b"new")
 
@@ -107,12 +108,12 @@ def check_keys(newer):
 
 @long
 def test_each_key_has_its_effect():
-    check_keys(newer=False)
+    check_keys(newer=True)
 
 
 @long
-def test_each_key_has_its_effect_with_the_newer_haproxy():
-    check_keys(newer=True)
+def test_each_key_has_its_effect_with_the_oldest_haproxy():
+    check_keys(newer=False)
 
 
 def states(m):

@@ -81,12 +81,12 @@ def check_once(newer):
 
 @long
 def test_a_request_runs_once():
-    check_once(newer=False)
+    check_once(newer=True)
 
 
 @long
-def test_a_request_runs_once_with_the_newer_haproxy():
-    check_once(newer=True)
+def test_a_request_runs_once_with_the_oldest_haproxy():
+    check_once(newer=False)
 
 
 @long

@@ -1,5 +1,8 @@
 """Routes by HTTPS, from a stack file, and with other programs at both ends."""
+import contextlib
+import http.client
 import json
+import socket
 import ssl
 import subprocess
 
@@ -66,6 +69,46 @@ def test_a_stack_is_served_on_all_hosts():
         m.swarm("stack", "rm", "shop")
 
 
+def shown(host, name):
+    """Returns the certificate that a client gets for a name, or for none."""
+    with Client(host, "https://x").tls.wrap_socket(
+            socket.create_connection((host.ip, 443), 30), server_hostname=name) as sock:
+        return ssl.DER_cert_to_PEM_cert(sock.getpeercert(True))
+
+
+def comes_true(what, fn):
+    def attempt():
+        with contextlib.suppress(OSError, http.client.HTTPException):
+            return fn()
+    wait_for(what, attempt)
+
+
+def test_a_trusted_load_balancer_needs_no_sni():
+    with Cluster(1) as c:
+        m = prepare(c)
+        m.swarm("update", "--trusted-proxy", NET + "254")
+        app(m, "web", "shop.test:8000")
+        wait_status(m, "https://shop.test")
+        check(get(m, "https://" + m.ip, {"Host": "shop.test"}).status == 200, "no answer")
+        check(shown(m, None) != shown(m, "shop.test"), "a site is given away")
+
+
+def test_a_site_gets_its_certificate_back_from_a_wildcard():
+    with Cluster(1) as c:
+        m = prepare(c)
+        app(m, "web", "shop.a.test:8000", "git.a.test:8000")
+        wait_status(m, "https://git.a.test")
+        own, origin = shown(m, "git.a.test"), make_cert(c, "*.a.test")
+        check_in("also serves all routes of *.a.test", m.swarm(
+            "cert", "add", "--cert", c.dir + "/cert", "--key", c.dir + "/key",
+            "shop.a.test", stderr=True))
+        comes_true("it is displaced", lambda: shown(m, "git.a.test") != own)
+        m.swarm("cert", "add", "git.a.test")
+        root = m.swarm("cert", "root")
+        comes_true("it is back", lambda: get(m, "https://git.a.test", root=root))
+        check(shown(m, "shop.a.test").split() == origin.split(), "another one")
+
+
 @long
 def test_tls_reaches_tasks():
     with Cluster(1) as c:
@@ -102,7 +145,7 @@ def test_tls_reaches_tasks():
 @long
 def test_a_refused_certificate_harms_no_other():
     with Cluster(1) as c:
-        m = prepare(c, newer=True)
+        m = prepare(c)
         issuer = make_cert(c, "issuer", "-newkey", "rsa:768")
         run("openssl", "req", "-x509", "-nodes", "-subj", "/CN=weak", "-addext",
             "subjectAltName=DNS:weak.test", "-keyout", c.dir + "/own", "-CA",

@@ -4,6 +4,7 @@ import os
 import re
 import shutil
 import subprocess
+import sys
 import tempfile
 
 import archives
@@ -97,6 +98,28 @@ def test_a_deployed_stack_keeps_its_meaning():
         check_in("Env[A]", stack(n, n.dir, "diff", *flags, ok=False))
 
 
+def test_a_folder_names_its_stack_unless_that_leaves_volumes_behind():
+    files = {"compose.yml": "services: {a: {image: localhost/a, scale: 0}}\n"}
+    with Node() as n:
+        n.init()
+        n.swarm("volume", "create", "--label", "com.docker.stack.namespace=old", "old_data")
+        for name in "new-", "old_":
+            write(f"{n.dir}/{name}", files)
+            stack(n, f"{n.dir}/{name}", "deploy", "--detach", "--resolve-image", "never")
+        names = n.swarm("service", "ls", "--format", "{{.Name}}").split()
+        check(names == ["new-_a", "old_a"], names)
+
+
+def test_a_stack_that_is_too_large_is_told_to_split():
+    with Node() as n:
+        n.init()
+        write(n.dir, {"stack.yml": "services:\n" + "".join(
+            f"  s{i}: {{image: a, command: {'x' * 50000}}}\n" for i in range(100))})
+        for words in ["config"], ["deploy", "--resolve-image", "never", "big"]:
+            check_in("100 services, and 4194304 can be sent at once: split",
+                     stack(n, n.dir, *words, ok=False))
+
+
 def test_config_refuses_what_the_managers_refuse():
     """Without a daemon, and with no false problem after a refused network."""
     text = """services:
@@ -184,6 +207,9 @@ def builds(hosts, env, *build):
         said = deploy(*flags)
         check("Updating" not in said and "Loaded" not in said, said)
 
+    recipe = "web/Web.Dockerfile"
+    write(folder, {recipe: BUILT[recipe] + "LABEL only=this\n"})
+    check_in("0 of its 2 layers sent", deploy(*build))
     write(folder, {"web/page": "two\n"})
     check_in("1 of its 2 layers sent", deploy(*build))
     serves("two")
@@ -226,13 +252,48 @@ def test_podman_builds():
                "--build")
 
 
+def client_of(real):
+    dockerd.add_plugins(real.dir + "/client")
+    return {"DOCKER_HOST": "unix://" + real.sock, "DOCKER_CONFIG": real.dir + "/client"}
+
+
 @long
 def test_docker_builds():
-    if not dockerd.installed():
-        raise Skipped("no dockerd")
     with dockerd.Dockerd() as real, Node() as n:
         n.init()
-        builds([n], {"DOCKER_HOST": "unix://" + real.sock}, "--build")
+        builds([n], client_of(real), "--build")
+
+
+@long
+def test_debians_docker_builds_without_buildx():
+    with dockerd.Dockerd(debians=True) as real, Node() as n:
+        n.init()
+        builds([n], {"DOCKER_HOST": "unix://" + real.sock, "DOCKER_BUILDKIT": "0"}, "--build")
+
+
+# Offers dockerd's own BuildKit at a socket.
+BUILDER = """import socket, subprocess, sys
+s = socket.create_server(sys.argv[1], family=socket.AF_UNIX)
+while c := s.accept()[0]:
+    subprocess.Popen("docker buildx --builder default dial-stdio".split(), stdin=c, stdout=c)
+    c.close()"""
+
+
+@long
+def test_another_builder_of_buildx_builds():
+    """Such a builder keeps its result unless it is told otherwise."""
+    with dockerd.Dockerd() as real, Node() as n:
+        n.init()
+        env, path = client_of(real), real.dir + "/builder.sock"
+        with subprocess.Popen([sys.executable, "-c", BUILDER, path],
+                              env={**os.environ, **env}) as builder:
+            try:
+                wait_for("the builder listens", lambda: os.path.exists(path))
+                n.command(["docker", "buildx", "create", "--name", "other", "--driver",
+                           "remote", "unix://" + path], env=env)
+                builds([n], {**env, "BUILDX_BUILDER": "other"}, "--build")
+            finally:
+                builder.kill()
 
 
 def test_a_built_image_must_be_on_some_host():

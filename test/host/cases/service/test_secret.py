@@ -5,7 +5,7 @@ import tempfile
 import time
 
 import dockerd
-from node import Failed, Node, Skipped, check, check_in, long, wait_for
+from node import Failed, Node, check, check_in, long, wait_for
 from test_docker import API, Row, differences, run
 from test_secret_files import read, root_of
 
@@ -83,8 +83,6 @@ def run_all(d, words, api):
 def test_docker_prints_what_it_prints_against_dockerd_for_secrets():
     """Each row gives the same output with both daemons; with ours also in the
     newest version of the API."""
-    if not dockerd.installed():
-        raise Skipped("no dockerd")
     with tempfile.NamedTemporaryFile() as file, \
             tempfile.NamedTemporaryFile() as big:
         file.write(b"hello")
@@ -92,7 +90,7 @@ def test_docker_prints_what_it_prints_against_dockerd_for_secrets():
         big.write(b"x" * 1024000)
         big.flush()
         words = {"file": file.name, "big": big.name}
-        with dockerd.Dockerd() as real:
+        with dockerd.Dockerd(classic=True) as real:
             theirs = run_all(real, words, API)
         for api in (API, None):
             with Node() as node:

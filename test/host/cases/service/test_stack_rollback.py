@@ -2,7 +2,7 @@
 import json
 import os
 
-from node import check, check_in, long, wait_for
+from node import SWARM, check, check_in, long, wait_for
 from test_jobs import Shell
 
 QUICK = {"monitor": "100ms", "parallelism": 0}
@@ -62,6 +62,25 @@ def test_a_rollback_undoes_what_one_deployment_did():
         check_in("10.77.1.", n.swarm("exec", "s_web", "busybox", "ip", "addr"))
         check(n.deploy(first, "--dry-run") == "", "it matches the earlier file")
         check_in("no earlier version", n.swarm("stack", "rollback", "s", ok=False))
+
+
+def test_a_rollback_names_the_deployment_that_it_leaves():
+    with Shop() as n:
+        def roll_back(*flags):
+            return n.command(["sh", "-c", '"$@" 2>&1', "sh", SWARM, "-H", n.host,
+                              "stack", "rollback", "-q", *flags, "s"])
+        n.deploy({"web": runs(1), "db": runs(0)})
+        first = n.specs()
+        n.deploy({"web": runs(2), "db": runs(0)})
+        second = n.specs()
+        n.swarm("service", "update", "-q", "--env-add", "A=1", "s_db")
+        check_in("entry 3, a change of s_db. The deployment of entry 2 still runs; "
+                 "to undo that, too: swarm stack rollback --to 1 s", roll_back())
+        check(n.specs() == second, n.specs())
+        roll_back("--to", "1")
+        check(n.specs() == first, n.specs())
+        n.deploy({"web": runs(3), "db": runs(0)})
+        check("still runs" not in roll_back(), "it has undone the deployment")
 
 
 @long

@@ -13,7 +13,7 @@ import dockerd
 import routes
 from cluster import NET, Cluster
 from data import IMAGE
-from node import DEADLINE, SWARM, Background, Skipped, check, check_in, long, wait_for
+from node import DEADLINE, SWARM, Background, check, check_in, long, wait_for
 from odd_registry import Odd
 from project import Project, own_disks
 from routes import equal
@@ -120,8 +120,6 @@ def test_a_run_has_the_data_and_the_status_of_its_service():
 
 @long
 def test_a_run_is_like_that_of_compose():
-    if not dockerd.installed():
-        raise Skipped("dockerd is not installed")
     script = ("busybox env | busybox grep -v ^HOSTNAME= | busybox sort; busybox id; pwd; "
               "cat /run/secrets/key /etc/a.conf; busybox awk "
               "'$2 ~ /^.(d|ro|scratch)$/ { print $2, substr($4, 1, 2) }' /proc/mounts | busybox sort")

@@ -72,7 +72,7 @@ def test_an_update_goes_on_after_tolerated_failures():
     monitoring time."""
     with Updates() as n:
         n.service("all", "--replicas", "2", "--update-failure-action",
-                  "continue", "--update-monitor", "1s")
+                  "continue", "--update-monitor", "20s")
         n.service("half", "--replicas", "2", "--update-max-failure-ratio",
                   "0.5")
         n.service("late", "--update-monitor", "1s")
@@ -80,7 +80,10 @@ def test_an_update_goes_on_after_tolerated_failures():
         out = n.update("half", ok=False)
         check_in("service update paused: ", out)
         check(n.old("half") == 0, "one of two was not too many")
-        n.update("late", "--args", "sh -c 'sleep 5; exit 3'")
+        n.update("late", "--args", "sleep 1d")
+        first = n.live("late")[0]
+        n.swarm("kill", first["Status"]["ContainerStatus"]["ContainerID"])
+        wait_for("it is replaced", lambda: any(t["ID"] != first["ID"] for t in n.live("late")))
         check(n.status("late")["State"] == "completed", "it ran for a second")
         wait_for("the update ends",
                  lambda: n.status("all")["State"] == "completed")

@@ -9,7 +9,7 @@ import archives
 import guide
 import routes
 from cluster import run
-from dockerd import Dockerd
+from dockerd import Dockerd, add_plugins
 from node import REPO, check, check_in, long, wait_for
 from team import Team, service
 
@@ -88,21 +88,24 @@ def github_jobs(pc):
         variables = "".join(f'export {k}="{v}"; ' for k, v in job["env"].items())
         variables = re.sub(r"\$\{\{ \S+\.(\w+) }}", r"$\1", variables)
         for step in job["steps"][1:]:
-            ret[re.search(r"(\S+ \S+)$", step["if"])[1]] = variables + step["run"]
+            when = re.search(r"(\S+ \S+)$", step["if"])[1] if "if" in step else "sweep"
+            ret[when] = variables + step["run"]
     return {"push": ret["== 'push'"], "night": ret["== 'schedule'"],
-            "open": ret["!= 'closed'"], "close": ret["== 'closed'"]}
+            "open": ret["!= 'closed'"], "close": ret["== 'closed'"],
+            "sweep": 'gh() { [ "$3" = 7 ] && echo "$STATE" | grep .; }; ' + ret["sweep"]}
 
 
 def gitlab_jobs(pc):
     jobs = pc.read_yaml(".gitlab-ci.yml")
+    check("environment" in jobs["deploy"], "GitLab would deploy outdated commits")
     return {event: jobs[name]["script"] for event, name in
             {"push": "deploy", "night": "check", "open": "preview", "close": "remove"}.items()}
 
 
 def play(c, pc, name, jobs):
-    def happen(event, status=0):
+    def happen(event, status=0, state=""):
         pc.do("export DEPLOY_KEY=$(cat ~/deploy) PREVIEW_KEY=$(cat ~/preview) number=7 "
-              "CI_MERGE_REQUEST_IID=7; " + jobs[event], status)
+              f"CI_MERGE_REQUEST_IID=7 STATE={state}; " + jobs[event], status)
 
     def wait_page(host, text):
         wait_for(f"{host} shows {text}", lambda: routes.curl(m, f"https://{host}/") == text)
@@ -117,9 +120,16 @@ def play(c, pc, name, jobs):
     pc.commit({"index.html": name + " merged"})
     happen("open")
     wait_page("7.preview.test", name + " merged")
-    happen("close")
+    if "sweep" in jobs:
+        happen("sweep", 1)  # GitHub does not answer
+        happen("sweep", state="OPEN")
+        check_in("shop-preview-7", m.swarm("stack", "ls"))
+        happen("sweep", state="CLOSED")
+    else:
+        happen("close")
     wait_for("the preview has left nothing",
              lambda: "preview" not in m.swarm("service", "ls") + m.swarm("volume", "ls", "-q"))
+    happen("close")
     happen("push")
     wait_page("shop.test", name + " merged")
     happen("night")
@@ -133,6 +143,7 @@ def play(c, pc, name, jobs):
 def test_the_guide_about_pipelines():
     with Team() as c, Dockerd() as docker:
         m, pc = routes.prepare(c), Computer(c, "unix://" + docker.sock)
+        add_plugins(pc.tools + "/.docker")
         with open(pc.home + "/busybox", "wb") as f:
             f.write(archives.BUSYBOX)
         os.chmod(pc.home + "/busybox", 0o755)

@@ -292,7 +292,6 @@ def test_no_marker_reaches_a_viewer_or_the_audit():
                 check(at < 0, f"{text[:60]} ... {text[max(0, at - 200):at + 60]}")
 
 
-@long
 def test_a_deployer_reaches_no_host_and_no_other_stack():
     powers = {"path": {"volumes": ["/etc:/host:ro"]}, "root": {"privileged": True},
               "net": {"network_mode": "host"}, "caps": {"cap_add": ["SYS_ADMIN"]},

@@ -30,8 +30,9 @@ def test_the_same_folder_gives_the_same_stack():
         check(m.swarm("exec", "shop-web-1", "sh", "-c",
                       "echo $TAG $HOME $A; cat /conf/link /data/seed") == "a b none 1\nas",
               "the container has other files or variables")
-        mac = {"shop/" + k: v for k, v in FILES.items()} | {
-            "._shop": "x", "shop/conf/.DS_Store": "x", "shop/conf/._a.conf": "x"}
+        mac = {"a/shop/" + k: v for k, v in FILES.items()} | {
+            "._a": "x", "__MACOSX/a/._shop": "x", "a/shop/conf/.DS_Store": "x",
+            "a/shop/conf/._a.conf": "x"}
         boss.ssh("TAG='a b' stack diff --archive - shop", stdin=gzip.compress(tar(mac)))
         boss.run(["env", "-u", "HOME", "TAG=a b", SWARM, "-H", boss.url, "stack", "diff", "shop"],
                  cwd=folder)
