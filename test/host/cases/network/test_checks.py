@@ -9,7 +9,7 @@ import net
 import routes
 from cluster import NET, Cluster
 from node import Failed, check, check_in, in_time, long, timed, wait_for
-from test_address import IP, create, holder
+from test_address import IP, create, holder, listed
 
 URL = "https://shop.localhost/"
 WALL = "add table inet wall; add chain inet wall {0} {{ type filter hook {0} " \
@@ -122,8 +122,7 @@ def test_a_host_that_cannot_serve_gives_up_the_address():
                 "a firewall of the address": wall("input", f"ip daddr {IP} drop"),
                 "no way to the tasks": wall("input", 'iifname "swarm*" drop'),
                 "no VXLAN": wall("input", "udp dport 4789 drop")}.items():
-            wait_for("it can take the address", lambda: "2/2" in m.swarm(
-                "address", "ls", "--format", "{{.Candidates}}"))
+            listed(m, "Candidates", "2/2")
             m.swarm("address", "move", "web", w.name)
             routes.wait_status(IP, URL)
             undo, began = harm(w), time.monotonic()
@@ -133,6 +132,8 @@ def test_a_host_that_cannot_serve_gives_up_the_address():
                 raise Failed(f"{name}: {e}") from e
             took = time.monotonic() - began
             routes.wait_status(IP, URL)
+            # The address moves without the leader, which hears of it later.
+            listed(m, "Candidates", "1/2")
             undo()
             print(f"# {name}: {took:.1f} s")
             check(in_time(took, 3), f"{name}: {took:.1f} s")
