@@ -43,9 +43,14 @@ add_directory(int parent, const char *name, uint64_t hash, unsigned depth,
 	if (dir == NULL)
 		return -errno;
 	(void)fs_take(&fd);
-	while (r == 0 && (d = readdir(dir)) != NULL) {
+	while (r == 0) {
 		uint64_t own;
 
+		errno = 0;
+		d = readdir(dir);
+		r = -errno;
+		if (d == NULL)
+			break;
 		if (strcmp(d->d_name, ".") == 0 || strcmp(d->d_name, "..") == 0)
 			continue;
 		if (fstatat(dirfd(dir), d->d_name, &st, AT_SYMLINK_NOFOLLOW) <

@@ -285,6 +285,9 @@ copies_list(const char *dir, bool sizes, struct arena *a,
 			break;
 		if (copies_read(dir, d->d_name, a, &f))
 			*array_push(&ret->facts, a) = f;
+		else if (volumes_is_stuck(d->d_name))
+			ret->undeleted =
+				arena_printf(a, "%s/%s", dir, d->d_name);
 	}
 	if (all != NULL)
 		closedir(all);

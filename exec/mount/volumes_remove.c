@@ -23,7 +23,8 @@
 #include "exec/os/signals.h"
 
 #define GONE "~removed" /* volume names cannot contain "~" */
-#define DRAFT_S 3600	/* then its process has died */
+#define STUCK GONE "-stuck"
+#define DRAFT_S 3600 /* then its process has died */
 
 struct tree_measure
 volumes_measure(const char *dir)
@@ -67,6 +68,29 @@ is_garbage(DIR *dir, const char *name)
 		st.st_mtime + DRAFT_S < clock_wall_ns() / NS_PER_S);
 }
 
+bool
+volumes_is_stuck(const char *name)
+{
+	return str_starts(name, STUCK);
+}
+
+/* If it fails, the next sweep tries again. Another sweep that is at work in the
+ * same tree is no reason to tell a user. */
+static void
+delete_entry(DIR *dir, const char *name, const char *path)
+{
+	char stuck[sizeof(STUCK) + 17];
+	struct err e;
+	const int r = fs_remove_tree(path, &e);
+
+	if (r == 0 || r == -ENOENT || r == -ENOTEMPTY || volumes_is_stuck(name))
+		return;
+	snprintf(stuck, sizeof(stuck), STUCK ".%016llx",
+		 (unsigned long long)random_u64());
+	/* If this fails, too, the disk is reported as failed or full. */
+	(void)renameat(dirfd(dir), name, dirfd(dir), stuck);
+}
+
 /* Also deletes volumes that a previous daemon did not finish. */
 static void *
 sweep(void *arg)
@@ -80,8 +104,7 @@ sweep(void *arg)
 		if (is_garbage(dir, d->d_name) &&
 		    fs_path(path, sizeof(path), &e, "%s/%s", where,
 			    d->d_name) == 0)
-			/* if it fails, the next sweep tries again */
-			(void)fs_remove_tree(path, &e);
+			delete_entry(dir, d->d_name, path);
 	if (dir != NULL)
 		closedir(dir);
 	mem_free(where);

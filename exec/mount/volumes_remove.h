@@ -12,6 +12,8 @@ int volume_set_aside(const char *path, struct arena *a, const char **ret,
 		     struct err *e);
 /* Returns whether such an entry was removed, or has never been completed. */
 bool volumes_is_garbage(const char *name);
+/* Returns whether a sweep has failed to delete such an entry. */
+bool volumes_is_stuck(const char *name);
 /* Starts a thread that deletes the files of removed volumes. */
 void volumes_sweep(const char *root);
 /* Does both for these names. Volumes that are missing are not an error. */

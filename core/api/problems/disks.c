@@ -1,7 +1,13 @@
 /* disks.c - disks of volumes that have failed, while their hosts are up. */
+#include <string.h>
+
 #include "core/api/problems/finders.h"
+#include "core/base/str.h"
 #include "core/manager/homes/backed_up.h"
 #include "core/model/naming.h"
+
+#define PATH_CHARS                                                             \
+	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_./~-"
 
 /* Returns NULL if the node is down, which is a problem of its own. */
 static const char *
@@ -52,5 +58,36 @@ find_data_on_failed_disk(const struct search *s, const void *object,
 		ret->remedy = arena_printf(
 			s->a, "%s; with a backup: swarm volume restore %s",
 			ret->remedy, o->name);
+	return true;
+}
+
+/* The path is a node's word, and stands in a command that deletes. */
+static bool
+is_plain(const char *path)
+{
+	return path[strspn(path, PATH_CHARS)] == '\0' &&
+	       strstr(path, "..") == NULL && strstr(path, "/volumes/~") != NULL;
+}
+
+bool
+find_data_undeleted(const struct search *s, const void *object,
+		    struct problem *ret)
+{
+	const struct node_object *n = object;
+	const struct volume_report *r = homes_report(s->homes, n->head.id);
+
+	if (r == NULL || str_empty(r->undeleted) || homes_is_lost(s->homes, n))
+		return false;
+	ret->cause = arena_printf(s->a,
+				  "it cannot delete %s, which has files of a "
+				  "removed volume, copy or restore point",
+				  r->undeleted);
+	ret->remedy = is_plain(r->undeleted)
+			      ? arena_printf(s->a,
+					     "on that host: chattr -Rf -ia %s; "
+					     "rm -r --one-file-system %s",
+					     r->undeleted, r->undeleted)
+			      : "delete that folder on the host, after "
+				"\"chattr -R -ia\"";
 	return true;
 }

@@ -63,7 +63,7 @@ find_fn find_data_away, find_data_missing, find_data_emptied, find_data_split,
 const char *problem_going_on(const struct search *s,
 			     const struct volume_object *o);
 /* disks.c; the second is a part of find_data_away() */
-find_fn find_disk_failed, find_data_on_failed_disk;
+find_fn find_disk_failed, find_data_on_failed_disk, find_data_undeleted;
 /* identity.c */
 find_fn find_data_wrong, find_data_diverged, find_folder_swapped,
 	find_second_writer;

@@ -59,6 +59,7 @@ static const struct finder finders[] = {
 	{ 395, "often-frozen", OBJECT_VOLUME, find_often_frozen },
 	{ 400, "no-failover", OBJECT_VOLUME, find_no_failover },
 	{ 420, "data-cannot-move", OBJECT_VOLUME, find_data_stuck },
+	{ 425, "data-undeleted", OBJECT_NODE, find_data_undeleted },
 	{ 430, "host-cloned", OBJECT_NODE, find_host_cloned },
 	{ 450, "update-paused", OBJECT_SERVICE, find_update_paused },
 	{ 460, "update-stuck", OBJECT_SERVICE, find_update_stuck },

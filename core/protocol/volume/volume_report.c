@@ -103,6 +103,7 @@ TYPE(volume_report, "VolumeReport",
 	BOOL(has_docker, "HasDocker", 101, OMIT | SINCE(RELEASE_0_4)),
 	STRINGS(docker_volumes, "DockerVolumes", 102,
 		OMIT | SINCE(RELEASE_0_4)),
+	STRING(undeleted, "Undeleted", 103, OMIT),
 	LIST(paths, "Paths", 3, 0, path_fact),
 	LIST(work, "Work", 4, 0, volume_work),
 	LIST(standbys, "Standbys", 5, 0, standby_status));

@@ -125,7 +125,8 @@ struct volume_report {
 	LIST_OF(struct standby_status) standbys;
 	/* Why the disk is of no use, or empty. The facts may be old then. */
 	const char *disk_fault;
-	bool has_docker;	       /* or its directory of volumes */
+	const char *undeleted; /* the path of a removed copy whose files stay */
+	bool has_docker;       /* or its directory of volumes */
 	struct strings docker_volumes; /* those with a name and with files */
 };
 
