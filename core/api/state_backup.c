@@ -136,10 +136,22 @@ hold_is_on(const struct state *s)
 	return c != NULL && c->held_since != 0;
 }
 
+static bool
+ends_hold(const struct tx *tx)
+{
+	for (size_t i = 0; i < tx->count; i++) {
+		const struct cluster *c = tx->ops[i].object;
+
+		if (tx->ops[i].type == OBJECT_CLUSTER && c != NULL)
+			return c->held_since == 0;
+	}
+	return false;
+}
+
 void
 hold_check(const struct state *s, struct control_reply *reply)
 {
-	if (!reply->propose || !hold_is_on(s))
+	if (!reply->propose || !hold_is_on(s) || ends_hold(&reply->tx))
 		return;
 	for (size_t i = 0; i < reply->tx.count; i++) {
 		const struct tx_op *op = &reply->tx.ops[i];

@@ -62,11 +62,17 @@ hold_global(const struct state *state, const struct service *s, struct arena *a)
 	state_each (struct backup_series, x, state, OBJECT_SERIES) {
 		const struct volume_object *o = state_get(
 			state, OBJECT_VOLUME, str_or(x->of.volume_id, ""));
+		const char *why = NULL;
 
-		if (o != NULL && is_recovering(state, x) &&
-		    series_is_of_global(state, s, o, a))
-			return arena_printf(a, "waiting for the restore of %s",
-					    stay_word(o->name, a));
+		if (o != NULL)
+			why = is_recovering(state, x)
+				      ? arena_printf(
+						a,
+						"waiting for the restore of %s",
+						stay_word(o->name, a))
+				      : series_doubt(state, x, a);
+		if (why != NULL && series_is_of_global(state, s, o, a))
+			return why;
 	}
 	return NULL;
 }

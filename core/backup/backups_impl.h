@@ -50,6 +50,9 @@ void restore_orders(struct homes_view *v, struct addressed_orders *to);
 /* Returns whether the job's node has listed the copy that restic has filled. */
 bool restore_is_reported(const struct homes_view *v,
 			 const struct backup_job *j);
+/* Returns whether it would bring back unasked what a rollback has undone. */
+bool restore_is_of_undone(const struct homes_view *v,
+			  const struct backup_job *j);
 /* Returns the node to which a lost volume goes, or NULL. */
 const struct node_object *restore_new_home(struct job_turn *t);
 
@@ -66,6 +69,17 @@ bool together_follow(struct job_turn *t);
 bool evidence_is_given(const struct job_turn *t);
 void evidence_describe(struct job_turn *t, struct backup_order *o);
 void evidence_note(struct job_turn *t, const struct backup_facts *f);
+
+/* inquiry.c */
+/* The cluster was restored, and resumes. */
+void inquiry_doubt(struct homes_view *v, uint64_t *rand_state,
+		   const struct backup_series *s);
+/* Starts the job, unless the target has answered. s may be NULL. */
+void inquiry_begin(struct homes_view *v, uint64_t *rand_state,
+		   const struct backup_series *s);
+/* For each step of that job, and for its end. */
+void inquiry_watch(struct job_turn *t);
+void inquiry_note(struct job_turn *t, const struct backup_facts *f);
 
 /* series.c */
 void series_step(struct plan *p);

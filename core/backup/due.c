@@ -147,6 +147,7 @@ add_save(struct homes_view *v, uint64_t *rand_state,
 		if (is_queued(edits_new_at(v->edits, OBJECT_BACKUP_JOB, i), of,
 			      run))
 			return NULL;
+	inquiry_begin(v, rand_state, series_get(v, of));
 	return due_add_job(
 		v, rand_state,
 		&(struct backup_job){ .verb = BACKUP_SAVE,

@@ -77,6 +77,21 @@ adapt_to_old_node(struct job_turn *t, struct backup_order *o)
 		o->forget.count = 0;
 }
 
+/* The tables learn of writes late, but a snapshot has its exact lineage. */
+static const char *
+lineage_of(const struct job_turn *t)
+{
+	const struct volume_report *r = homes_report(t->v, t->j->node_id);
+	const struct volume_fact *f = NULL;
+
+	if (r != NULL && !str_empty(t->j->lineage) &&
+	    t->j->policy.mode == BACKUP_PAUSE)
+		f = volume_report_copy(r, COPY_STILL, t->j->of.volume_id, 0);
+	return f != NULL && lineage_continues(f->lineage, t->j->lineage)
+		       ? f->lineage
+		       : t->j->lineage;
+}
+
 void
 evidence_describe(struct job_turn *t, struct backup_order *o)
 {
@@ -96,7 +111,7 @@ evidence_describe(struct job_turn *t, struct backup_order *o)
 	    o->kind != BACKUP_OF_STATE &&
 	    (state == NULL || state->good_at == 0))
 		o->claim = 1;
-	o->lineage = t->j->lineage;
+	o->lineage = lineage_of(t);
 	if (o->kind == BACKUP_OF_VOLUME)
 		o->run = o->verb == BACKUP_SAVE ? t->j->run : t->j->made_by;
 	o->copy = arena_printf(t->a, "%s.%llu", str_or(t->j->of.volume_id, ""),

@@ -4,7 +4,7 @@
 #include "core/api/control_impl.h"
 #include "core/api/state_backup.h"
 #include "core/api/volume/volume.h"
-#include "core/backup/backups.h"
+#include "core/backup/backups_impl.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/codec/fields.h"
@@ -183,6 +183,9 @@ series_outlook(const struct control *c, const struct backup_series *s)
 		text = arena_printf(c->a,
 				    "is restored from its last backup until %s",
 				    when);
+	else if (series_is_gone(&v, s) && series_is_undone(&v, s))
+		text = "waits for your choice of a backup, since the latest "
+		       "has what a rollback has undone";
 	else if (series_is_gone(&v, s))
 		text = "is restored from its latest backup";
 	else if (series_is_left(&v, s))
@@ -215,17 +218,20 @@ add_restores(struct control *c, struct hold_report *to)
 static void
 mark_lost(struct control *c)
 {
-	state_each (struct backup_series, x, c->env->state, OBJECT_SERIES) {
-		struct backup_series *s;
+	struct homes_view v;
 
-		if (!is_restored(c, x) && str_empty(x->restored_run))
-			continue;
-		s = object_clone(x);
-		s->is_lost = is_restored(c, x);
-		s->new_home = s->restored_run = NULL;
-		s->failures = 0;
-		tx_put(&c->ret->tx, s, s->head.version.index);
+	control_view(c->env, &v);
+	state_each (struct backup_series, x, c->env->state, OBJECT_SERIES) {
+		if (series_is_gone(&v, x) || !str_empty(x->restored_run)) {
+			struct backup_series *s = homes_edit(&v, x);
+
+			s->is_lost = series_is_gone(&v, x);
+			s->new_home = s->restored_run = NULL;
+			s->failures = 0;
+		}
+		inquiry_doubt(&v, c->env->rand_state, x);
 	}
+	homes_view_end(&v, &c->ret->tx);
 }
 
 /* Returns NULL after a reply. */

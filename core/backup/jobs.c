@@ -151,6 +151,12 @@ goes_first(const struct backup_job *x, const struct backup_job *y)
 static bool
 waits_for(const struct backup_job *j, const struct backup_job *other)
 {
+	/* Each inquiry runs restic, so they take turns. */
+	if (other->inquires && other->phase != BACKUP_ENDED)
+		return j->inquires ? goes_first(other, j)
+				   : j->verb == BACKUP_SAVE &&
+					     str_eq(j->of.repository,
+						    other->of.repository);
 	if (other->phase >= BACKUP_ARRIVE || other->verb == BACKUP_LIST ||
 	    j->verb == BACKUP_LIST)
 		return false;
@@ -340,10 +346,14 @@ check_premises(struct job_turn *t)
 
 	if (target == NULL || (target->read_only && j->verb == BACKUP_SAVE))
 		jobs_fail(t, BACKUP_NO_TARGET);
+	if (j->inquires)
+		inquiry_watch(t);
 	if (j->of.kind != BACKUP_OF_VOLUME || j->verb == BACKUP_LIST)
 		return;
 	if (j->recovers && (s == NULL || !s->is_lost))
 		jobs_fail(t, "it is no longer needed");
+	else if (restore_is_of_undone(t->v, j))
+		jobs_fail(t, "%s", series_undone_text(s, t->a));
 	if (j->phase != BACKUP_QUEUED)
 		check_volume(t);
 }

@@ -4,7 +4,9 @@
 
 #include "core/api/volume/volume.h"
 #include "core/backup/backups.h"
+#include "core/base/json.h"
 #include "core/base/str.h"
+#include "core/manager/homes/dependents.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/stay.h"
 #include "core/manager/upgrade.h"
@@ -22,6 +24,7 @@ struct wish {
 	struct backup_request r;
 	const char *run;
 	const char *word; /* "volume data" */
+	struct strings warnings;
 };
 
 static bool
@@ -238,6 +241,17 @@ node_named(const struct wish *w, const char *ref)
 	return NULL;
 }
 
+static void
+warn_of_users(struct wish *w, const struct volume_object *o)
+{
+	const char *users = o != NULL ? dependents_if_shared(&w->v, o) : NULL;
+
+	if (users != NULL)
+		*array_push(&w->warnings, w->c->a) = arena_printf(
+			w->c->a, "%s is shared: %s get the restored data",
+			w->word, users);
+}
+
 static int
 place(struct wish *w, const struct volume_object *o, struct backup_job *j,
       struct err *e)
@@ -264,6 +278,7 @@ place(struct wish *w, const struct volume_object *o, struct backup_job *j,
 			       "no active node suits the services of %s and "
 			       "lacks that name: choose one by --to",
 			       w->word);
+	warn_of_users(w, o);
 	j->node_id = n != NULL ? n->head.id : NULL;
 	j->of.volume_id = o != NULL
 				  ? o->head.id
@@ -276,13 +291,10 @@ check_not_undone(struct wish *w, const struct backup_job *j, struct err *e)
 {
 	const struct backup_series *s = series_get(&w->v, &j->of);
 
-	if (!str_empty(w->r.as) || !str_empty(j->snapshot) || j->at != 0 ||
+	if (!str_empty(w->r.as) || !str_empty(w->r.snapshot) || w->r.at != 0 ||
 	    s == NULL || !series_is_undone(&w->v, s))
 		return 0;
-	return err_set(e, -EEXIST,
-		       "the latest backup of %s has what a rollback has "
-		       "undone: give --at an ID of \"swarm volume backups %s\"",
-		       w->word, j->of.name);
+	return err_set(e, -EEXIST, "%s", series_undone_text(s, w->c->a));
 }
 
 static int
@@ -328,7 +340,7 @@ add_follower(struct wish *w, const struct volume_object *o, struct err *e)
 
 	w->word = stay_word(o->name, w->c->a);
 	w->r.to = NULL;
-	r = place(w, o, &j, e);
+	r = check_not_undone(w, &j, e) ?: place(w, o, &j, e);
 	if (r == 0)
 		(void)due_add_job(&w->v, w->c->env->rand_state, &j);
 	return r;
@@ -436,6 +448,26 @@ decide(struct wish *w, struct err *e)
 }
 
 static void
+propose(struct wish *w)
+{
+	owned(buf_fini) struct buf body = { 0 };
+	struct json out = { .out = &body };
+
+	json_open(&out, '{');
+	json_put_str(&out, "Run", w->run);
+	if (w->warnings.count > 0) {
+		json_key(&out, "Warnings");
+		json_open(&out, '[');
+		for (uint32_t i = 0; i < w->warnings.count; i++)
+			json_str(&out, w->warnings.v[i]);
+		json_close(&out, ']');
+	}
+	json_close(&out, '}');
+	buf_putc(&body, '\n');
+	control_propose(w->c, 201, buf_cstr(&body));
+}
+
+static void
 control_backup_job_new(struct control *c)
 {
 	struct wish w = { .c = c };
@@ -449,9 +481,7 @@ control_backup_job_new(struct control *c)
 	r = decide(&w, &e);
 	homes_view_end(&w.v, r == 0 ? &c->ret->tx : NULL);
 	if (r == 0)
-		control_propose(
-			c, 201,
-			arena_printf(c->a, "{\"Run\":\"%s\"}\n", w.run));
+		propose(&w);
 	else
 		control_error(c->ret,
 			      r == -EINVAL   ? 400

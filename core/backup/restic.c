@@ -322,7 +322,6 @@ facts_of(struct job_turn *t)
 	return f;
 }
 
-/* A backup is good even if older ones could not be deleted afterwards. */
 /* The name is more likely to be wrong than the target, if the cluster knows no
  * backup of it either. */
 static const char *
@@ -344,6 +343,7 @@ blame_name(struct job_turn *t, const char *err)
 	       "the cluster knows";
 }
 
+/* A backup is good even if older ones could not be deleted afterwards. */
 static void
 finish(struct job_turn *t, const char *why)
 {
@@ -368,6 +368,8 @@ finish(struct job_turn *t, const char *why)
 		j->result = NULL;
 	}
 	evidence_note(t, &facts);
+	if (j->inquires)
+		inquiry_note(t, &facts);
 	if (j->verb == BACKUP_RESTORE && id_valid(str_or(facts.run, "")))
 		j->made_by = jobs_copy(t, facts.run);
 	if (j->probes && str_empty(j->err)) {

@@ -150,6 +150,18 @@ replacement_of(const struct backup_job *j)
 				     j->as, j->next_epoch };
 }
 
+/* A rollback may also come between the request and the job. */
+bool
+restore_is_of_undone(const struct homes_view *v, const struct backup_job *j)
+{
+	const struct backup_series *s = series_get(v, &j->of);
+
+	return j->verb == BACKUP_RESTORE && j->at == 0 &&
+	       str_empty(j->snapshot) && !j->follows && s != NULL &&
+	       str_eq(s->of.volume_id, j->of.volume_id) &&
+	       series_is_undone(v, s);
+}
+
 /* Otherwise the volume would count as missing. */
 bool
 restore_is_reported(const struct homes_view *v, const struct backup_job *j)
@@ -171,6 +183,11 @@ switch_over(struct job_turn *t)
 		replace_commit(t->v, replacement_of(j), j->data_at);
 
 	homes_restore_labels(t->v, o, s);
+	series_note_choice(
+		t->v, o,
+		s != NULL &&
+			(j->follows || j->at != 0 || !str_empty(j->snapshot)) &&
+			!str_eq(j->made_by, s->good_run));
 	if (j->recovers && !str_empty(j->made_by)) {
 		struct backup_series *to = homes_edit(t->v, s);
 

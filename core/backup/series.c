@@ -12,6 +12,8 @@
 #include "core/manager/references.h"
 #include "core/model/naming.h"
 
+/* The volumes of a rollback share one backup of the state. */
+#define ROLLBACK_RUN "rollback"
 #define REPOSITORY_CHARS                                                       \
 	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.-"
 
@@ -156,6 +158,7 @@ begin_anew(struct homes_view *v, const struct backup_series *s,
 	to->began_at =
 		o->news.at > v->now.wall_ns ? o->news.at : v->now.wall_ns;
 	to->scheduled_at = to->good_at = 0;
+	to->good_epoch = 0;
 	to->known.usual_bytes = 0;
 	to->known.has_shrunk = false;
 }
@@ -327,6 +330,21 @@ series_is_gone(struct homes_view *v, const struct backup_series *s)
 	return is_away(v, o) && !is_spare(v, o) && !has_standby(v, o);
 }
 
+/* A cluster that is restored must know that it may not use that backup. */
+static void
+save_rollback(struct homes_view *v, const struct backup_series *s)
+{
+	const struct volume_object *o =
+		homes_get(v, OBJECT_VOLUME, s->of.volume_id);
+	const struct backup_target *target = backups_target(v->state);
+	const uint64_t epoch = series_is_undone(v, s) ? o->back_epoch : 0;
+
+	if (epoch == s->undone_epoch || target == NULL || target->read_only)
+		return;
+	((struct backup_series *)homes_edit(v, s))->undone_epoch = epoch;
+	due_add_run(v, v->m->rand_state, &series_state, ROLLBACK_RUN);
+}
+
 static void
 tend(struct homes_view *v, const struct backup_series *s)
 {
@@ -344,7 +362,9 @@ tend(struct homes_view *v, const struct backup_series *s)
 		to = homes_edit(v, s);
 		to->is_lost = false;
 		to->failures = 0;
+		inquiry_begin(v, v->m->rand_state, to);
 	}
+	save_rollback(v, s);
 	follow_volume(v, s);
 }
 
@@ -423,6 +443,9 @@ note_good(struct job_turn *t, struct backup_series *s)
 	s->good_at = t->j->started_at;
 	s->good_epoch = t->j->epoch;
 	s->good_index = t->j->head.version.index;
+	s->good_run = arena_strdup(object_arena(s), t->j->run);
+	s->is_passed_over = false;
+	s->undone_epoch = s->doubted_epoch = 0;
 	s->node_id = arena_strdup(object_arena(s), t->j->node_id);
 	s->hostname =
 		arena_strdup(object_arena(s), n != NULL ? node_name(n) : "");

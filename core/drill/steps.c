@@ -358,6 +358,16 @@ run_checks(struct plan *p, const struct drill *d)
 	}
 }
 
+/* A volume that a user has abandoned has no home, but still its copy. */
+static bool
+is_given_up(const struct volume_object *o)
+{
+	for (uint32_t i = 0; i < o->copies.count; i++)
+		if (!o->copies.v[i].expired)
+			return false;
+	return str_empty(o->node_id);
+}
+
 /* Returns whether the volume is gone, or on a node that is down. */
 static bool
 delete_volume(struct homes_view *v, const struct drill_volume *x)
@@ -375,7 +385,7 @@ delete_volume(struct homes_view *v, const struct drill_volume *x)
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct volume_object *o = all.v[i];
 
-		if (!str_empty(o->node_id)) {
+		if (!is_given_up(o)) {
 			volume_give_up(homes_edit(v, o), v->now.wall_ns);
 			is_gone = false;
 		}

@@ -66,6 +66,16 @@ struct backup_series {
 	/* Of the last good backup: its volume's epoch, and the index of the log
 	 * at its end. 0: an earlier release has made it. */
 	uint64_t good_epoch, good_index;
+	const char *good_run;
+	/* A user has since restored another backup, or promoted an earlier
+	 * copy. */
+	bool is_passed_over;
+	/* Of the rollback that has undone it, once the state is to tell of
+	 * that. */
+	uint64_t undone_epoch;
+	/* The target may have newer data than the volume's copy of this epoch.
+	 */
+	uint64_t doubted_epoch;
 	const char *restored_run; /* that has made the backup which came back */
 };
 
@@ -120,6 +130,7 @@ struct backup_job {
 	int64_t at;	      /* the last one until then; 0: the latest */
 	uint64_t next_epoch;
 	bool recovers; /* it was started because of is_lost */
+	bool inquires; /* LIST: it was started because of doubted_epoch */
 
 	int phase; /* enum backup_phase */
 	int64_t started_at;

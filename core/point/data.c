@@ -209,6 +209,27 @@ add_uncovered_unnamed(struct homes_view *v, const struct service *s,
 	}
 }
 
+/* A node makes a folder for its first task, and reports it seconds later. */
+static bool
+exists(struct homes_view *v, const struct volume_object *o)
+{
+	if (str_empty(o->node_id))
+		return false;
+	for (uint32_t i = 0; o->state == VOLUME_NEW &&
+			     o->kind == VOLUME_FOLDER && i < o->claims.count;
+	     i++) {
+		const struct volume_claim *c = &o->claims.v[i];
+		const struct service *s = claim_current(v, o, c);
+		const struct task *t =
+			s != NULL ? claim_task(v->state, s, c->slot) : NULL;
+
+		if (t != NULL && t->running_at != 0 &&
+		    str_eq(t->node_id, o->node_id))
+			return true;
+	}
+	return o->state != VOLUME_NEW;
+}
+
 struct stack_data
 data_of_stack(struct homes_view *v, const char *stack)
 {
@@ -220,8 +241,7 @@ data_of_stack(struct homes_view *v, const char *stack)
 		const struct volume_object *o = all.v[i];
 		struct snapshot s = data_of_volume(o);
 
-		if (str_empty(o->node_id) || o->state == VOLUME_NEW ||
-		    !find_uses(v, stack, o, &s))
+		if (!exists(v, o) || !find_uses(v, stack, o, &s))
 			continue;
 		if (can_be_copied(v, o))
 			*array_push(&ret.snapshots, &v->arena) = s;

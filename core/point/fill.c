@@ -7,6 +7,7 @@
 
 #include "core/api/stack/stack.h"
 #include "core/base/str.h"
+#include "core/manager/homes/backed_up.h"
 #include "core/manager/homes/replace.h"
 #include "core/manager/homes/stay.h"
 #include "core/model/naming.h"
@@ -223,6 +224,7 @@ switch_item(struct homes_view *v, const struct fill *f,
 	if (f->purpose == FILL_RETURN && p != NULL) {
 		o->back_epoch = o->epoch;
 		o->back_index = p->head.made;
+		series_note_return(v, o, item->from.epoch);
 	}
 	if (f->purpose == FILL_PREVIEW)
 		o->cloned_for = arena_strdup(object_arena(o), f->stack);

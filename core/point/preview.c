@@ -11,6 +11,7 @@
 #include "core/api/volume/volume.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/manager/homes/dependents.h"
 #include "core/manager/homes/stay.h"
 #include "core/manager/upgrade.h"
 #include "core/model/backup_policy.h"
@@ -335,6 +336,14 @@ choose_snapshots(struct copying *w, const struct snapshots *all)
 	return ret;
 }
 
+static void
+warn_of_uncovered(struct copying *w, const struct strings *names)
+{
+	for (uint32_t i = 0; i < names->count; i++)
+		warn(w, arena_printf(w->c->a, "The preview gets no copy of %s.",
+				     names->v[i]));
+}
+
 static int
 find_point(struct copying *w, const struct point **ret,
 	   struct snapshots *ret_needed, struct err *e)
@@ -346,11 +355,13 @@ find_point(struct copying *w, const struct point **ret,
 	if (at != NULL && point_find(&w->v, w->source, at + 1, ret, e) < 0)
 		return -ENOENT;
 	if (at != NULL) {
+		warn_of_uncovered(w, &(*ret)->uncovered);
 		*ret_needed = choose_snapshots(w, &(*ret)->snapshots);
 		return data_check_copies(&w->v, ret_needed, e);
 	}
 
 	data = data_of_stack(&w->v, w->source);
+	warn_of_uncovered(w, &data.uncovered);
 	data.snapshots = choose_snapshots(w, &data.snapshots);
 	if (data.snapshots.count == 0)
 		return 0;
@@ -528,6 +539,16 @@ check_stacks(struct copying *w, struct err *e)
 
 /* ---- its end ------------------------------------------------------------- */
 
+/* Returns a service or container that needs o after the preview, or NULL. */
+static const char *
+heir_of(struct copying *w, const struct volume_object *o)
+{
+	const struct dependents all = dependents_outside(&w->v, o, w->stack);
+
+	return all.count > 0 ? all.v[0].name
+			     : other_user(w->v.state, o->name, w->stack);
+}
+
 static int
 delete_clones(struct copying *w, struct err *e)
 {
@@ -546,7 +567,7 @@ delete_clones(struct copying *w, struct err *e)
 		const struct volume_object *o = all.v[i];
 
 		if (!str_eq(o->cloned_for, w->stack) || str_empty(o->node_id) ||
-		    other_user(w->v.state, o->name, w->stack) != NULL)
+		    heir_of(w, o) != NULL)
 			continue;
 		volume_give_up(homes_edit(&w->v, o), w->v.now.wall_ns);
 		*array_add(&w->said->changes, w->c->a) =
@@ -556,7 +577,7 @@ delete_clones(struct copying *w, struct err *e)
 	for (uint32_t i = 0; i < own.snapshots.count; i++) {
 		const struct volume_object *o = homes_get(
 			&w->v, OBJECT_VOLUME, own.snapshots.v[i].volume_id);
-		const char *user = other_user(w->v.state, o->name, w->stack);
+		const char *user = str_empty(o->node_id) ? NULL : heir_of(w, o);
 
 		if (!str_empty(o->node_id))
 			warn(w, arena_printf(w->c->a, "Volume %s stays: %s %s.",

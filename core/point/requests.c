@@ -79,8 +79,10 @@ shown(struct homes_view *v, const struct point *p)
 		const struct volume_work *w =
 			r != NULL ? volume_report_work(r, p->head.id, s->id)
 				  : NULL;
+		const struct volume_fact *f = data_fact(v, s);
 
-		s->size_bytes = data_size(v, s);
+		/* The volume's last size is only good for showing progress. */
+		s->size_bytes = f != NULL ? f->size_bytes.v : data_size(v, s);
 		s->done_bytes = w != NULL ? w->done_bytes : 0;
 		s->trouble =
 			p->phase == POINT_READY ? data_trouble(v, s) : NULL;

@@ -190,19 +190,6 @@ check_namesakes(struct planning *w, const struct snapshot *s,
 	return 0;
 }
 
-static struct dependents
-strangers_of(struct planning *w, const struct volume_object *o)
-{
-	const struct dependents all = dependents_of(
-		&w->v, place_of_live(o), DEPENDS_SERVICE | DEPENDS_TASK);
-	struct dependents ret = { 0 };
-
-	for (uint32_t i = 0; i < all.count; i++)
-		if (!str_eq(all.v[i].stack, w->p->stack))
-			*array_push(&ret, w->c->a) = all.v[i];
-	return ret;
-}
-
 static bool
 is_named_after(const char *name, const char *stack)
 {
@@ -214,7 +201,7 @@ is_named_after(const char *name, const char *stack)
 static bool
 belongs_to_stranger(struct planning *w, const struct volume_object *o)
 {
-	const struct dependents all = strangers_of(w, o);
+	const struct dependents all = dependents_outside(&w->v, o, w->p->stack);
 	const size_t own =
 		is_named_after(o->name, w->p->stack) ? strlen(w->p->stack) : 0;
 
@@ -235,7 +222,7 @@ belongs_to_stranger(struct planning *w, const struct volume_object *o)
 static void
 warn_of_users(struct planning *w, const struct volume_object *o)
 {
-	const struct dependents all = strangers_of(w, o);
+	const struct dependents all = dependents_outside(&w->v, o, w->p->stack);
 
 	for (uint32_t i = 0; i < all.count; i++)
 		warn(w,

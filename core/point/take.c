@@ -190,8 +190,8 @@ take_delete(struct homes_view *v, const struct point *p)
 
 		if (str_empty(s->id) && o != NULL &&
 		    volume_copy_on(o, s->node_id, s->epoch) != NULL)
-			volume_copy_on(homes_edit(v, o), s->node_id, s->epoch)
-				->expired = true;
+			identity_discard(
+				v, o, volume_copy_on(o, s->node_id, s->epoch));
 	}
 }
 

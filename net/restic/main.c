@@ -82,14 +82,15 @@ prepare(struct restic *r, struct err *e)
 	return code;
 }
 
+/* The leader gets only short lines, and joins them. */
 static void
-say_error(const char *text)
+say_in_pieces(const char *prefix, const char *text)
 {
 	while (*text != '\0') {
 		size_t len = max_u64(
 			str_utf8_whole(text, strnlen(text, PIECE_MAX)), 1);
 
-		printf(BACKUP_SAYS_ERROR "%.*s\n", (int)len, text);
+		printf("%s%.*s\n", prefix, (int)len, text);
 		text += len;
 	}
 }
@@ -101,7 +102,7 @@ say_outcome(const struct restic *r)
 	char when[TIME_TEXT_MAX];
 
 	model_json_write(&backup_facts_type, &r->facts, &facts);
-	printf(BACKUP_SAYS_FACTS "%s\n", buf_cstr(&facts));
+	say_in_pieces(BACKUP_SAYS_FACTS, buf_cstr(&facts));
 	time_format(r->data_at, when);
 	if (r->data_at != 0)
 		printf(BACKUP_SAYS_DONE "%s %s\n", when, r->result);
@@ -125,7 +126,7 @@ restic_main(int argc, char **argv)
 		code = restic_list(&r, &e);
 	say_outcome(&r);
 	if (code < 0)
-		say_error(e.msg);
+		say_in_pieces(BACKUP_SAYS_ERROR, e.msg);
 	restic_output_fini(&r.said);
 	arena_wipe(&r.arena);
 	return code < 0;

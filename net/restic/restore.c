@@ -37,6 +37,7 @@ restic_list(struct restic *r, struct err *e)
 		printf(BACKUP_SAYS_SNAPSHOT "%s %s\n" BACKUP_SAYS_ORIGIN "%s\n",
 		       s->id, when, catalog_origin(&r->catalog, s));
 	}
+	r->facts.lineage = catalog_lineage(&r->catalog);
 	r->data_at = clock_wall_ns();
 	restic_note(r, "listed");
 	return 0;

@@ -3,19 +3,27 @@
 
 #include "core/api/problems/finders.h"
 #include "core/base/str.h"
+#include "core/manager/homes/backed_up.h"
 
 bool
 find_data_wrong(const struct search *s, const void *object, struct problem *ret)
 {
 	const struct volume_object *o = object;
 	const enum copy_standing is = identity_standing(s->homes, o);
+	const struct backup_series *backups;
 	const char *standby;
 
 	if (is < STANDING_OUTDATED)
 		return false;
+	backups = series_of_volume(s->homes->state, o);
 	standby = problem_standby_advice(s, o);
 	ret->cause = tracking_cause(is, o->name, o->hostname, s->a);
 	ret->remedy = tracking_remedy(is, o->name, o->hostname, s->a);
+	if (is == STANDING_OUTDATED && backups != NULL && backups->good_at != 0)
+		ret->remedy = arena_printf(s->a,
+					   "for its latest backup: swarm "
+					   "volume restore %s --on %s; else %s",
+					   o->name, o->hostname, ret->remedy);
 	if (standby != NULL)
 		ret->remedy =
 			arena_printf(s->a, "%s; else %s", standby, ret->remedy);

@@ -156,6 +156,16 @@ asked_may_begin(struct asked *q, const struct volume_object *o,
 	return q->c->ret->status == 0;
 }
 
+const char *
+asked_users(struct asked *q, const struct volume_object *o)
+{
+	const char *names = dependents_if_shared(&q->v, o);
+
+	return names != NULL
+		       ? arena_printf(q->c->a, "; it is shared by %s", names)
+		       : "";
+}
+
 /* ---- move ---------------------------------------------------------------- */
 
 static void
@@ -327,8 +337,8 @@ abandon(struct asked *q)
 			"; its data stays there, and \"swarm volume "
 			"promote %s --on %s\" returns to it",
 			o->name, o->hostname);
-	q->text = arena_printf(q->c->a, "services go on without %s of %s%s", it,
-			       o->hostname, rest);
+	q->text = arena_printf(q->c->a, "services go on without %s of %s%s%s",
+			       it, o->hostname, rest, asked_users(q, o));
 	(void)volume_leave_home(homes_edit(&q->v, o), VOLUME_ABANDONED,
 				q->v.now.wall_ns);
 }

@@ -2,6 +2,7 @@
 #include "core/api/volume/asked.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
+#include "core/manager/homes/backed_up.h"
 #include "core/manager/homes/dependents.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/identity.h"
@@ -146,9 +147,9 @@ promote_former(struct asked *q, struct former f)
 	duration_format((q->v.now.wall_ns - f.copy->left_at) / NS_PER_S *
 				NS_PER_S,
 			age);
-	q->text = arena_printf(q->c->a,
-			       "services use volume %s of %s, as it was %s ago",
-			       q->name, node_name(n), age);
+	q->text = arena_printf(
+		q->c->a, "services use volume %s of %s, as it was %s ago%s",
+		q->name, node_name(n), age, asked_users(q, f.o));
 	if (!note_points(q, f))
 		return;
 	if (volume_promote(to, n, f.copy->epoch, q->v.now.wall_ns))
@@ -158,6 +159,7 @@ promote_former(struct asked *q, struct former f)
 				       q->text, to->news.from);
 	to->claimed_at = q->v.now.wall_ns;
 	to->news.as_of = f.copy->left_at;
+	series_note_return(&q->v, to, f.copy->epoch);
 }
 
 /* Leaves out the volumes of which the newest standby of o has no state. Their

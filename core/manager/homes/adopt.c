@@ -550,25 +550,47 @@ is_proven(struct homes_view *v, const struct volume_object *o)
 	return true;
 }
 
+/* Returns whether each standby has had a sync from this very live copy. */
+static bool
+is_mirrored(const struct homes_view *v, const struct volume_object *o)
+{
+	for (uint32_t i = 0; i < o->standbys.count; i++) {
+		const struct volume_standby *s = &o->standbys.v[i];
+		const struct node_object *n = homes_node(v, s->node_id);
+		const struct volume_fact *f = standbys_fact(v, o, s->node_id);
+
+		if (volume_standby_follows(o, s) &&
+		    (n == NULL || homes_is_lost(v, n) || f == NULL ||
+		     !f->complete || f->epoch != o->epoch ||
+		     standbys_damage(v, o, &n) != NULL))
+			return false;
+	}
+	return volume_has_standby(o);
+}
+
 void
 homes_age_copy(struct controllers *m, struct homes_view *v,
 	       const struct volume_object *o, uint32_t at)
 {
 	const struct volume_copy *c = &o->copies.v[at];
 	bool removed = str_empty(o->node_id) && o->claims.count == 0;
+	const bool is_spare =
+		!c->is_deleted && !c->was_synced && is_mirrored(v, o);
 	struct volume_object *to;
 
 	if (c->expired)
 		return;
-	if (c->until > v->now.wall_ns) {
+	if (c->until > v->now.wall_ns && !is_spare) {
 		homes_wake_at(m, v->now, c->until);
 		return;
 	}
 	if ((!removed && !is_proven(v, o)) ||
-	    dependents_of(v, place_of_former(o, c), DEPENDS_POINT).count > 0)
+	    dependents_of(v, place_of_former(o, c),
+			  DEPENDS_POINT | DEPENDS_FILL)
+			    .count > 0)
 		return;
 	to = homes_edit(v, o);
-	if (c->until == 0)
+	if (c->until == 0 && !is_spare)
 		to->copies.v[at].until = v->now.wall_ns + SUPERSEDED_KEPT_NS;
 	else
 		to->copies.v[at].expired = true;

@@ -93,6 +93,37 @@ series_is_undone(const struct homes_view *v, const struct backup_series *s)
 	       s->good_index > o->back_index;
 }
 
+const char *
+series_undone_text(const struct backup_series *s, struct arena *a)
+{
+	return arena_printf(a,
+			    "the latest backup of %s has what a rollback has "
+			    "undone: choose one of \"swarm volume backups %s\" "
+			    "for \"swarm volume restore %s --at ID\"",
+			    stay_word(s->of.name, a), s->of.name, s->of.name);
+}
+
+void
+series_note_choice(struct homes_view *v, const struct volume_object *o,
+		   bool passes_over_last)
+{
+	const struct backup_series *s = series_of_volume(v->state, o);
+
+	if (s != NULL && s->is_passed_over != passes_over_last)
+		((struct backup_series *)homes_edit(v, s))->is_passed_over =
+			passes_over_last;
+}
+
+void
+series_note_return(struct homes_view *v, const struct volume_object *o,
+		   uint64_t epoch)
+{
+	const struct backup_series *s = series_of_volume(v->state, o);
+
+	series_note_choice(v, o, s != NULL && epoch < s->good_epoch);
+}
+
+/* Of a backup that an earlier release has made, only the time is known. */
 bool
 series_is_of_other_data(const struct homes_view *v,
 			const struct backup_series *s)
@@ -102,6 +133,8 @@ series_is_of_other_data(const struct homes_view *v,
 
 	if (series_is_undone(v, s))
 		return true;
+	if (o != NULL && s->good_epoch != 0)
+		return s->is_passed_over;
 	if (o == NULL || o->news.as_of == 0 || o->news.lost_ns != 0 ||
 	    o->news.at <= s->good_at || o->news.at > v->now.wall_ns)
 		return false;
@@ -170,13 +203,30 @@ backups_stopped_slot(const struct state *s, const struct task *t,
 }
 
 const char *
+series_doubt(const struct state *state, const struct backup_series *s,
+	     struct arena *a)
+{
+	if (s->doubted_epoch == 0)
+		return NULL;
+	state_each (struct backup_job, j, state, OBJECT_BACKUP_JOB)
+		if (j->inquires && j->phase != BACKUP_ENDED &&
+		    str_eq(j->of.volume_id, s->of.volume_id))
+			return arena_printf(a,
+					    "waiting until %s is compared with "
+					    "its latest backup",
+					    stay_word(s->of.name, a));
+	return NULL;
+}
+
+const char *
 backups_hold_volume(struct homes_view *v, const struct volume_object *o)
 {
 	const struct backup_series *s = series_of_volume(v->state, o);
 
-	if (s == NULL ||
-	    !(s->is_lost || backups_stop_users(v->state, o->head.id)))
+	if (s == NULL)
 		return NULL;
+	if (!s->is_lost && !backups_stop_users(v->state, o->head.id))
+		return series_doubt(v->state, s, &v->arena);
 	return arena_printf(&v->arena, "waiting for the %s of %s",
 			    s->is_lost ? "restore" : "backup",
 			    stay_word(o->name, &v->arena));

@@ -1,5 +1,5 @@
-/* backed_up.h - queries about the backups of volumes. They read only the
- * tables, which core/backup writes. */
+/* backed_up.h - what the tables say about the backups of volumes, which
+ * core/backup makes. */
 #ifndef CORE_MANAGER_HOMES_BACKED_UP_H
 #define CORE_MANAGER_HOMES_BACKED_UP_H
 
@@ -26,6 +26,14 @@ bool series_is_configuration(struct homes_view *v,
 /* Returns whether the last backup has writes that a rollback has undone. */
 bool series_is_undone(const struct homes_view *v,
 		      const struct backup_series *s);
+/* Says so, and how to choose a backup. */
+const char *series_undone_text(const struct backup_series *s, struct arena *a);
+/* A user has replaced the data of o: by a backup, or by a copy of this epoch.
+ */
+void series_note_choice(struct homes_view *v, const struct volume_object *o,
+			bool passes_over_last);
+void series_note_return(struct homes_view *v, const struct volume_object *o,
+			uint64_t epoch);
 /* Returns whether a user has returned to data that the last backup is not of. A
  * restore would undo that choice. */
 bool series_is_of_other_data(const struct homes_view *v,
@@ -44,6 +52,10 @@ bool backups_stop_users(const struct state *s, const char *volume_id);
 /* Returns whether a backup keeps t's slot stopped, or did so after since_ns. */
 bool backups_stopped_slot(const struct state *s, const struct task *t,
 			  int64_t since_ns);
+/* Returns why tasks wait while a job asks the target for newer data, or NULL.
+ */
+const char *series_doubt(const struct state *state,
+			 const struct backup_series *s, struct arena *a);
 /* Returns why no task may run on the volume for now, or NULL. */
 const char *backups_hold_volume(struct homes_view *v,
 				const struct volume_object *o);

@@ -2,6 +2,7 @@
 #include "core/manager/homes/dependents.h"
 
 #include "core/base/str.h"
+#include "core/base/name_list.h"
 #include "core/manager/homes/jobs.h"
 #include "core/manager/scheduler/node.h"
 #include "core/model/point.h"
@@ -143,9 +144,44 @@ dependents_of(struct homes_view *v, struct copy_place at, unsigned kinds)
 
 	if (at.o == NULL)
 		add_of_node(&q);
-	else if (str_eq(at.node_id, at.o->node_id) && at.epoch == at.o->epoch)
+	else if (!str_empty(at.node_id) && str_eq(at.node_id, at.o->node_id) &&
+		 at.epoch == at.o->epoch)
 		add_of_live(&q, at.o);
 	if (kinds & (DEPENDS_POINT | DEPENDS_FILL))
 		add_readers(&q);
 	return q.all;
+}
+
+/* A service with a running task is found twice. */
+struct dependents
+dependents_outside(struct homes_view *v, const struct volume_object *o,
+		   const char *stack)
+{
+	const struct dependents all = dependents_of(
+		v, place_of_live(o), DEPENDS_SERVICE | DEPENDS_TASK);
+	struct dependents ret = { 0 };
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		bool is_new = stack == NULL || !str_eq(all.v[i].stack, stack);
+
+		for (uint32_t k = 0; k < ret.count; k++)
+			is_new &= !str_eq(ret.v[k].name, all.v[i].name);
+		if (is_new)
+			*array_push(&ret, &v->arena) = all.v[i];
+	}
+	return ret;
+}
+
+const char *
+dependents_if_shared(struct homes_view *v, const struct volume_object *o)
+{
+	const struct dependents all = dependents_outside(v, o, NULL);
+	struct name_list names = { 0 };
+
+	if (all.count < 2 ||
+	    dependents_outside(v, o, all.v[0].stack).count == 0)
+		return NULL;
+	for (uint32_t i = 0; i < all.count; i++)
+		name_list_add(&names, &v->arena, all.v[i].name);
+	return name_list_text(&names, &v->arena);
 }

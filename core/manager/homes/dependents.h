@@ -42,5 +42,14 @@ struct copy_place place_of_former(const struct volume_object *o,
 /* Returns those of these kinds, each once, in the view's arena. */
 struct dependents dependents_of(struct homes_view *v, struct copy_place at,
 				unsigned kinds);
+/* Returns the services and containers on the live copy that are not of this
+ * stack, which may be NULL. */
+struct dependents dependents_outside(struct homes_view *v,
+				     const struct volume_object *o,
+				     const char *stack);
+/* Returns the names of all users of the live copy if they are of more than one
+ * stack, or of none and more than one; otherwise NULL. */
+const char *dependents_if_shared(struct homes_view *v,
+				 const struct volume_object *o);
 
 #endif

@@ -159,8 +159,8 @@ void homes_wake_at(struct controllers *m, struct now now, int64_t wall_ns);
 const char *homes_new_id(struct homes_view *v, uint64_t *rand_state);
 /* Returns false if the plan is full. */
 bool homes_adopt(struct controllers *m, struct plan *p);
-/* Has the former copy at this index deleted a day after the live one has run.
- */
+/* Another copy has all writes of the former one at this index. Has that deleted
+ * a day after the live one has run, or as soon as this has its standbys. */
 void homes_age_copy(struct controllers *m, struct homes_view *v,
 		    const struct volume_object *o, uint32_t at);
 void homes_move(struct controllers *m, struct plan *p);

@@ -3,6 +3,7 @@
 
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
+#include "core/manager/homes/dependents.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/standbys.h"
 #include "core/manager/upgrade.h"
@@ -26,6 +27,20 @@ bool
 identity_is_wrong(const struct homes_view *v, const struct volume_object *o)
 {
 	return identity_standing(v, o) >= STANDING_OUTDATED;
+}
+
+/* A lineage that the node could not read is no reason to stop a service. */
+bool
+identity_is_behind(const struct homes_view *v, const struct volume_object *o)
+{
+	const struct volume_report *r = homes_report(v, o->node_id);
+
+	if (identity_standing(v, o) != STANDING_OUTDATED)
+		return false;
+	return lineage_is_valid(
+		source_is_path(o->name)
+			? volume_report_path(r, o->name)->lineage
+			: volume_report_live(r, o->name)->lineage);
 }
 
 void
@@ -216,6 +231,27 @@ has_descendant(const struct homes_view *v, const struct volume_object *o,
 	return lineage_compare(own, live_lineage(v, o)) == LINEAGE_ANCESTOR;
 }
 
+void
+identity_discard(struct homes_view *v, const struct volume_object *o,
+		 const struct volume_copy *c)
+{
+	const char *own = former_lineage(v, o, c);
+	struct volume_object *to = homes_edit(v, o);
+
+	for (uint32_t i = 0; i < to->copies.count; i++) {
+		struct volume_copy *x = &to->copies.v[i];
+
+		if (x->epoch != c->epoch)
+			continue;
+		x->expired |= str_eq(x->node_id, c->node_id) ||
+			      (lineage_compare(former_lineage(v, to, x), own) ==
+				       LINEAGE_ANCESTOR &&
+			       dependents_of(v, place_of_former(to, x),
+					     DEPENDS_POINT | DEPENDS_FILL)
+					       .count == 0);
+	}
+}
+
 /* A former copy ages only while another one is seen to have all its writes. */
 static void
 age_ancestor(struct controllers *m, struct homes_view *v,
@@ -236,6 +272,7 @@ identity_step(struct controllers *m, struct homes_view *v, const char *id)
 	o = homes_get(v, OBJECT_VOLUME, id);
 	if (str_empty(o->lineage))
 		return;
+	m->homes.users_changed |= identity_is_behind(v, o);
 	if (m->now_ms < m->homes.since_ms + NODES_MS)
 		homes_wake_in(m, m->homes.since_ms + NODES_MS - m->now_ms);
 	for (uint32_t i = 0; i < o->standbys.count; i++)

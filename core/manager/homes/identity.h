@@ -15,9 +15,18 @@ enum copy_standing identity_standing(const struct homes_view *v,
 				     const struct volume_object *o);
 bool identity_is_wrong(const struct homes_view *v,
 		       const struct volume_object *o);
+/* Returns whether its lineage proves that it lacks writes. Its tasks stop then.
+ */
+bool identity_is_behind(const struct homes_view *v,
+			const struct volume_object *o);
 /* A user's word: the services go on with what the home has. All other copies
  * stay as former ones. */
 void identity_accept(struct homes_view *v, const struct volume_object *o);
+
+/* A user's word: the former copy c is deleted, and so are those that were its
+ * standbys and have nothing else. */
+void identity_discard(struct homes_view *v, const struct volume_object *o,
+		      const struct volume_copy *c);
 
 /* Records the lineage, and compares the standbys and former copies with it. */
 void identity_step(struct controllers *m, struct homes_view *v, const char *id);

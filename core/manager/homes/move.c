@@ -9,6 +9,7 @@
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/standbys.h"
 #include "core/manager/homes/stay.h"
+#include "core/model/lineage.h"
 #include "core/model/naming.h"
 #include "core/manager/depends.h"
 
@@ -160,6 +161,17 @@ leave_source(const struct homes_view *v, const struct volume_move *m,
 		c->superseded = true;
 }
 
+/* Clocks decide only between copies of releases without lineages. */
+static bool
+is_behind(const struct volume_move *m, const struct volume_fact *promoted,
+	  const struct volume_fact *f)
+{
+	if (promoted == NULL || str_empty(promoted->lineage) ||
+	    str_empty(f->lineage))
+		return f->as_of <= m->as_of;
+	return lineage_continues(promoted->lineage, f->lineage);
+}
+
 /* A standby that may be newer than the promoted standby stays behind. So does
  * a standby on the new home that the move has not used. */
 static void
@@ -172,8 +184,9 @@ take_standbys_along(const struct homes_view *v, const struct volume_move *m,
 		const struct node_object *n = homes_node(v, s->node_id);
 		const bool is_older =
 			m->way != MOVE_TAKEOVER ||
-			(f != NULL && f->as_of <= m->as_of && n != NULL &&
-			 n->status.state == NODE_READY);
+			(f != NULL &&
+			 is_behind(m, standbys_fact(v, o, m->to), f) &&
+			 n != NULL && n->status.state == NODE_READY);
 		const bool is_home = str_eq(s->node_id, m->to);
 
 		if (m->way > MOVE_BY_COPY && is_home)

@@ -7,6 +7,7 @@
 #include "core/manager/homes/backed_up.h"
 #include "core/manager/homes/follow.h"
 #include "core/manager/homes/homes.h"
+#include "core/manager/homes/identity.h"
 #include "core/manager/homes/stay.h"
 #include "core/manager/update/standby.h"
 #include "core/manager/upgrade.h"
@@ -215,6 +216,20 @@ has_lost_copy(struct homes_view *v, const struct task *t)
 	return false;
 }
 
+/* It has started before the leader could know better. */
+static bool
+runs_on_old_data(struct homes_view *v, const struct task *t)
+{
+	for (uint32_t i = 0;
+	     t->status.state == TASK_RUNNING && i < t->holds.count; i++) {
+		const struct volume_object *o = volume_of(v, t, &t->holds.v[i]);
+
+		if (o != NULL && identity_is_behind(v, o))
+			return true;
+	}
+	return false;
+}
+
 static bool
 has_to_stop(struct homes_view *v, const struct task *t)
 {
@@ -273,8 +288,9 @@ stop_for_data(struct work *k, const struct slot *slot)
 		     (t->status.state < TASK_STARTING && waits_for(t, newest))))
 			plan_desire(k->p, d, TASK_SHUTDOWN);
 		else if (!t->follows_data &&
-			 (is_global(k) ? has_lost_copy(&k->p->homes, t)
-				       : has_to_stop(&k->p->homes, t)))
+			 (runs_on_old_data(&k->p->homes, t) ||
+			  (is_global(k) ? has_lost_copy(&k->p->homes, t)
+					: has_to_stop(&k->p->homes, t))))
 			plan_edit(k->p, d)->follows_data = true;
 		if (newest == NULL && !waits)
 			newest = t;

@@ -86,6 +86,7 @@ add_size(const struct node_volumes *v, struct volume_fact *f)
 		f->role == COPY_LIVE ? 0 : f->epoch);
 
 	if (measured != NULL && measured->size_bytes.set &&
+	    (f->role != COPY_POINT || measured->complete) &&
 	    (str_empty(measured->id) || str_eq(measured->id, f->id)))
 		f->size_bytes = (struct opt_u64){
 			true, three_digits(measured->size_bytes.v)
@@ -201,14 +202,13 @@ keep(struct volume_chore *c, const struct volume_report *r)
 }
 
 static bool
-lacks_size(const struct node_volumes *v)
+lacks_size(const struct node_volumes *v, enum copy_role role)
 {
 	for (uint32_t i = 0; i < v->gate.report.facts.count; i++) {
 		struct volume_fact f = v->gate.report.facts.v[i];
 
 		add_size(v, &f);
-		if ((f.role == COPY_LIVE ||
-		     (f.role == COPY_POINT && f.complete)) &&
+		if (f.role == (int)role && (role == COPY_LIVE || f.complete) &&
 		    f.kind == VOLUME_PLAIN && !f.size_bytes.set)
 			return true;
 	}
@@ -225,7 +225,9 @@ take_facts(struct node *n, struct volume_report r)
 	v->gate.report = keep(&v->change, &r);
 	v->gate.report.paths = had.paths;
 	lease_take_facts(n);
-	if (lacks_size(v))
+	if (lacks_size(v, COPY_POINT))
+		due_in(n, &v->measure, 0);
+	else if (lacks_size(v, COPY_LIVE))
 		due_in(n, &v->measure, MEASURE_MS / 10);
 }
 

@@ -428,6 +428,27 @@ catalog_choose(const struct catalog *c, struct err *e)
 }
 
 const char *
+catalog_lineage(const struct catalog *c)
+{
+	const struct backup_snapshot *s = catalog_latest(c);
+	const char *own = str_or(c->order->copy, "");
+	const char *its = text_of(s, TAG_COPY);
+	const size_t id_len = strcspn(own, ".");
+	uint64_t own_epoch, its_epoch;
+
+	if (s == NULL || catalog_is_own(c, s) ||
+	    distance(c, writer_of(s), c->order->cluster) == STRANGER)
+		return NULL;
+	if (own[id_len] != '.' || strncmp(own, its, id_len + 1) != 0 ||
+	    !str_to_u64(own + id_len + 1, &own_epoch) ||
+	    !str_to_u64(its + id_len + 1, &its_epoch) || its_epoch < own_epoch)
+		return NULL;
+	return lineage_is_valid(text_of(s, TAG_LINEAGE))
+		       ? text_of(s, TAG_LINEAGE)
+		       : NULL;
+}
+
+const char *
 catalog_origin(const struct catalog *c, const struct backup_snapshot *s)
 {
 	if (catalog_is_own(c, s))

@@ -75,6 +75,9 @@ const struct backup_snapshot *catalog_latest(const struct catalog *c);
 /* The same, but returns NULL and says why if a user has to choose. */
 const struct backup_snapshot *catalog_choose(const struct catalog *c,
 					     struct err *e);
+/* Returns the lineage of the latest backup, if an ancestor of this cluster has
+ * made that of the order's copy or of a later one; otherwise NULL. */
+const char *catalog_lineage(const struct catalog *c);
 /* Returns "this", "earlier" or "other", for the cluster that wrote s. */
 const char *catalog_origin(const struct catalog *c,
 			   const struct backup_snapshot *s);

@@ -75,6 +75,7 @@ TYPE(backup_facts, "BackupFacts",
 	BOOL(is_damaged, "Damaged", 7, OMIT),
 	BOOL(is_partial, "Partial", 8, OMIT),
 	STRING(run, "Run", 10, OMIT),
+	STRING(lineage, "Lineage", 11, OMIT),
 	STRING(version, "Version", 9, OMIT));
 #undef THIS
 /* clang-format on */

@@ -39,7 +39,7 @@ struct backup_request {
 #define BACKUP_SAYS_DATA "data: "	  /* base64 */
 #define BACKUP_SAYS_DONE "done: "	  /* TIME TEXT */
 #define BACKUP_SAYS_ERROR "error: "	  /* a piece of the message */
-#define BACKUP_SAYS_FACTS "facts: "	  /* JSON; before those two */
+#define BACKUP_SAYS_FACTS "facts: " /* a piece of JSON; before those two */
 
 #define BACKUP_OWNER "owner" /* the repository of claims */
 #define BACKUP_KEEP_IMAGES "--keep-within=7m"
@@ -88,6 +88,7 @@ struct backup_facts {
 	bool is_taken, is_damaged, is_partial;
 	const char *version; /* of restic */
 	const char *run;     /* of the backup that it has restored */
+	const char *lineage; /* LIST: see catalog_lineage() */
 };
 extern const struct type backup_request_type, backup_order_type,
 	backup_facts_type;

@@ -304,6 +304,7 @@ backup_post(struct cli *cli, const char *path, const char *body,
 
 	if (r == 0)
 		*ret_run = arena_strdup(&cli->arena, tree_str(tree, "Run"));
+	cli_put_warnings(cli, tree);
 	json_decref(tree);
 	return r;
 }

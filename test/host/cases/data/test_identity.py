@@ -244,6 +244,7 @@ def test_a_folder_may_be_checked_out_anew():
         os.mkdir(folder)
         load(c)
         keeper(c, "web", volume=folder + ",type=bind")
+        wait_for("the folder has a file", lambda: os.listdir(folder))
         os.rename(folder, folder + ".old")
         shutil.copytree(folder + ".old", folder)
         c.hosts[0].swarm("service", "update", "--force", "web")
@@ -353,3 +354,34 @@ def test_an_empty_directory_is_in_the_place_of_a_volume():
         check(os.listdir(path(m, "db")) == [], "no task has started")
         m.swarm("volume", "promote", "db", "--on", m.name)
         log(m, "db", "start")
+
+
+@long
+def test_a_restored_cluster_finds_that_a_host_has_less_than_its_backup():
+    """The restored tables know only the first of two backups."""
+    with Cluster(1, 1) as c:
+        m, w = c.hosts
+        target = backups.to_directory(c)
+        load(c)
+        keeper(c, "db", on=w, volume="db,volume-label=swarm.backup=@yearly")
+        log(w, "db", "start")
+        m.swarm("backup", "create", "--all")
+        go_back = snapshot(c, w)
+        put(path(w, "db", "evening"), b"")
+        states = set(glob.glob(target + "/state/snapshots/*"))
+        m.swarm("volume", "backup", "db")
+        for later in set(glob.glob(target + "/state/snapshots/*")) - states:
+            os.remove(later)
+        m.power_off()
+        go_back()
+        new = c.host()
+        backups.load(c, new)
+        new.init(*backups.restore_flags(c, target))
+        w.swarm("join", "--rejoin", new.ip)
+        c.wait_ready()
+        new.swarm("update", "--resume")
+        remedy = says(new, "data-wrong-copy", "problems").split("latest backup: swarm ")[1]
+        new.wait_running("db", 0)
+        new.swarm(*remedy.split(";")[0].split())
+        new.wait_running("db", 1)
+        check(os.path.exists(path(w, "db", "evening")), "the newer data is not back")

@@ -5,7 +5,7 @@ import random
 import time
 
 from cluster import Cluster, DiskCluster
-from data import IMAGE, copies, describe, path, says
+from data import IMAGE, copies, describe, path, put, says, standby
 from node import Background, Meanwhile, Unix, check, check_in, long, seed, wait_for
 from shop import Shop, on, service
 
@@ -393,3 +393,47 @@ def test_tasks_that_start_and_end_hold_up_no_pause():
                 said = s.m.swarm("stack", "point", "create", "-q", "shop", ok=None)
                 check("did not pause" not in said, said)
                 s.m.swarm("stack", "point", "rm", "shop", *s.points(), ok=None)
+
+
+def test_the_first_point_has_a_new_folder_and_never_an_old_size():
+    with Cluster(1) as c:
+        s = Shop(c)
+        folder = {"type": "bind", "source": c.dir + "/new", "target": "/d",
+                  "bind": {"create_host_path": True}}
+        s.deploy({"db": service(0, "rows:/d"), "web": service(1, folder)})
+        s.point()
+        check_in("/new", s.points("Volumes")[0])
+        s.write("x")
+        says(s.m, "2B", "volume", "ls")
+        put(path(s.m, "shop_rows", "f"), b"x" * 5000000)
+        s.point()
+        check(wait_for("it has a size", lambda: s.points("Size")[1]) == "5MB", s.points("Size"))
+
+
+def test_files_that_cannot_be_deleted_are_a_problem():
+    with DiskCluster(1) as c:
+        s = Shop(c)
+        s.version(1)
+        s.write("morning")
+        point = s.point()
+        s.m.inside("chattr", "+i", copies(s.m, "point")[0] + "/f")
+        s.m.swarm("stack", "point", "rm", "shop", point)
+        remedy = says(s.m, "data-undeleted", "problems").split("on that host: ")[1]
+        s.m.inside("sh", "-c", remedy.splitlines()[0])
+        says(s.m, "No problems", "problems")
+        s.has_only("shop_files", "shop_rows")
+
+
+def test_a_rollback_leaves_nothing_on_the_host_of_the_standby():
+    with Cluster(1, 1) as c:
+        s = Shop(c)
+        s.deploy({"db": service(0, "rows:/d")},
+                 volumes={"rows": {"labels": {"swarm.standby": "1"}}})
+        other = standby(c, "shop_rows")
+        for is_removed in False, True:
+            s.back("--to", s.point())
+            if is_removed:
+                s.m.swarm("stack", "point", "rm", "shop", *s.points())
+            standby(c, "shop_rows")
+            wait_for("its old standby is gone", lambda: not copies(other, "former"))
+            check(any(copies(h, "former") for h in c.hosts) or is_removed, "no way back")

@@ -3,6 +3,9 @@
 #include "test/unit/core/point/shop.h"
 
 #define ROLLBACK "POST /stacks/shop/restore?to=1.1"
+#define RESTORE_NAMED                                                          \
+	"{\"Verb\":\"restore\",\"Volume\":\"shop_data\",\"Snapshot\":"         \
+	"\"abcd\"}"
 #define DRILL "POST /stacks/shop/drill"
 #define WITH_UPLOADS(labels)                                                   \
 	STACK("shop",                                                          \
@@ -319,4 +322,112 @@ T(a_schedule_makes_no_point_before_the_data_exists)
 	ct_put(&s.c, db, TX_ANY);
 	shop_run(&s);
 	EQ(take_list(s.c.state, "blog", &s.arena).count, 0);
+}
+
+/* As if the cluster had been restored from the present tables. */
+static void
+hold(struct shop *s)
+{
+	struct cluster *c = object_clone(state_cluster(s->c.state));
+
+	c->held_since = s->c.now.wall_ns;
+	ct_put(&s->c, c, TX_ANY);
+}
+
+T(a_restored_cluster_does_not_bring_back_what_a_rollback_undid)
+{
+	owned(shop_close) struct shop s;
+	uint64_t epoch;
+	int64_t before;
+
+	shop_open(&s);
+	shop_do(&s, "POST /backups/jobs", SAVE);
+	before = state_saved_at(&s);
+	shop_do(&s, ROLLBACK, NULL);
+	OK(state_saved_at(&s) > before);
+	epoch = shop_volume(&s, "shop_data")->epoch;
+	hold(&s);
+	shop_lose(&s, shop_volume(&s, "shop_data")->standbys.v[0].node_id);
+	shop_lose(&s, shop_volume(&s, "shop_data")->node_id);
+	EQ(shop_ask(&s, "GET /swarm/hold", NULL), 200);
+	SAYS(&s, "waits for your choice of a backup");
+	shop_do(&s, "DELETE /swarm/hold", NULL);
+	EQ(shop_volume(&s, "shop_data")->epoch, epoch);
+	s.answer = shop_problem(&s, "restore-pending")->cause;
+	SAYS(&s, "swarm volume restore shop_data --at ID");
+	shop_do(&s, "POST /backups/jobs", RESTORE_NAMED);
+	OK(shop_volume(&s, "shop_data")->epoch > epoch);
+	OK(shop_problem(&s, "restore-pending") == NULL);
+}
+
+T(a_restore_that_has_waited_for_a_rollback_does_not_undo_it)
+{
+	owned(shop_close) struct shop s;
+
+	shop_open(&s);
+	shop_do(&s, "POST /backups/jobs", SAVE);
+	EQ(shop_ask(&s, ROLLBACK, NULL), 200);
+	shop_do(&s, "POST /backups/jobs", RESTORE);
+	EQ(shop_volume(&s, "shop_data")->epoch,
+	   shop_volume(&s, "shop_data")->back_epoch);
+}
+
+static void
+move_to_third(struct shop *s)
+{
+	const struct volume_object *o = shop_volume(s, "shop_data");
+	const struct shop_host *to = s->hosts;
+
+	while (str_eq(to->id, o->node_id) ||
+	       volume_standby_on(o, to->id) != NULL)
+		to++;
+	shop_do(s,
+		arena_printf(&s->arena,
+			     "POST /swarm/volumes/move?name=shop_data&to=%s",
+			     to->id),
+		NULL);
+}
+
+T(the_choice_of_an_earlier_backup_needs_no_clock_and_outlasts_a_move)
+{
+	owned(shop_close) struct shop s;
+
+	shop_open(&s);
+	OK(shop_problem(&s, "backup-of-other-data") == NULL);
+	shop_do(&s, "POST /backups/jobs", RESTORE_NAMED);
+	move_to_third(&s);
+	OK(shop_problem(&s, "backup-of-other-data") != NULL);
+	shop_do(&s, "POST /backups/jobs", RESTORE);
+	OK(shop_problem(&s, "backup-of-other-data") == NULL);
+}
+
+T(the_source_of_a_move_goes_once_a_standby_follows_the_new_home)
+{
+	owned(shop_close) struct shop s;
+	uint32_t unique;
+
+	shop_open(&s);
+	unique = shop_volume(&s, "shop_data")->copies.count;
+	move_to_third(&s);
+	EQ(shop_volume(&s, "shop_data")->copies.count, unique);
+	shop_host(&s, shop_volume(&s, "shop_data")->standbys.v[0].node_id)
+		->is_down = true;
+	move_to_third(&s);
+	EQ(shop_volume(&s, "shop_data")->copies.count, unique + 1);
+}
+
+T(a_command_that_replaces_a_shared_volume_names_its_users)
+{
+	owned(shop_close) struct shop s;
+
+	shop_open(&s);
+	shop_do(&s, "POST /backups/jobs", RESTORE);
+	OK(strstr(s.answer, "shared") == NULL);
+	shop_do(&s, "POST /stacks/reports/deploy",
+		STACK("reports",
+		      SERVICE("reports", "web", "shop_data", "", "1")));
+	shop_do(&s, "POST /backups/jobs", RESTORE);
+	SAYS(&s, "reports_web");
+	shop_do(&s, "POST /swarm/volumes/abandon?name=shop_data", NULL);
+	SAYS(&s, "reports_web");
 }
