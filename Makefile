@@ -324,7 +324,8 @@ SIM_WRAP += controllers_step standby_is_possible slot_newest_wanted \
 	fallback_is_due revision_earlier revision_needs_network \
 	controllers_is_current spec_change_next history_take feature_changed
 SIM_WRAP += capture_step restic_step series_is_gone settings_update \
-	due_too_old_at catalog_right
+	due_too_old_at catalog_right catalog_lineage series_is_undone \
+	backups_are_declined
 SIM_WRAP += times_next election_step find_too_few_replicas find_host_down \
 	desk_load desk_message
 SIM_WRAP += rollout_advance rollout_must_pause maintenance_resume

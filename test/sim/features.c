@@ -35,6 +35,7 @@ static const struct draw mixed_draws[] = {
 	{ WITH_LAPSE, 25, WITH_BACKUPS, 0 },
 	{ WITH_REHEARSAL, 25, WITH_BACKUPS, 0 },
 	{ WITH_DISASTER, 30, WITH_BACKUPS, 0 },
+	{ WITH_STALE, 50, WITH_DISASTER, 0 },
 	{ WITH_SNAPSHOTS, 25, WITH_DATA, 0 },
 	{ WITH_HARM, 15, WITH_DATA, 0 },
 	{ WITH_SCHEDULE, 10, 0, 0 },
@@ -99,6 +100,10 @@ draw(uint64_t seed, const struct draw *draws, size_t count)
 unsigned
 features_of(uint64_t seed)
 {
+	if (seed >= DRILL_SEEDS)
+		return WITH_DATA | WITH_POINTS | WITH_COPIES | WITH_DRILLS |
+		       WITH_BACKUPS | WITH_STANDBYS | WITH_SNAPSHOTS |
+		       WITH_HARM;
 	if (seed >= POINT_SEEDS)
 		return draw(seed, point_draws, ARRAY_LEN(point_draws)) |
 		       (seed >= COPY_SEEDS ? WITH_COPIES : 0);

@@ -25,6 +25,9 @@
 #define POINT_SEEDS UINT64_C(45000000000)
 /* The same, and the data is cloned for volumes and previews. */
 #define COPY_SEEDS UINT64_C(50000000000)
+/* The same, always with drills, backups, standbys and disks that are set back.
+ */
+#define DRILL_SEEDS UINT64_C(55000000000)
 
 enum seed_feature {
 	WITH_ROUTES = 1 << 0,	 /* routes.c */
@@ -49,6 +52,8 @@ enum seed_feature {
 	WITH_STOPS = 1 << 25,	  /* stack.c stops, starts and restarts */
 	WITH_USERS = 1 << 26,	  /* team.c */
 	WITH_COPIES = 1 << 27,	  /* point/copies.c */
+	WITH_DRILLS = 1 << 28,	  /* point/drills.c */
+	WITH_STALE = 1 << 29,	  /* backup/stale.c */
 };
 
 unsigned features_of(uint64_t seed);

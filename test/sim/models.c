@@ -2,9 +2,9 @@
 #include "test/sim/models.h"
 
 static const struct model *const models[] = {
-	&cert_model,   &address_model, &problem_model,
-	&notify_model, &rollout_model, &point_model,
-	&stop_model,   &team_model,    &copy_model,
+	&cert_model,	&address_model, &problem_model, &notify_model,
+	&rollout_model, &point_model,	&stop_model,	&team_model,
+	&copy_model,	&drill_model,
 };
 
 const struct model *

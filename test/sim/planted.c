@@ -72,6 +72,8 @@ static const char *const names[BUGS] = {
 	[BUG_NO_WAIT] = "two hosts: a takeover does not wait for the promise",
 	[BUG_UNARMED] = "two hosts: a standby without a guard takes over",
 	[BUG_ANY_AGE] = "max-loss: a standby of any age takes over",
+	[BUG_NO_TAIL] =
+		"max-loss: the writes during the last lease are not told",
 	[BUG_DEAD_DISK] = "outage: a host with a dead disk is not lost",
 	[BUG_NO_LAST_SYNC] = "last sync: a shutdown sends none",
 	[BUG_NO_PAUSE] = "rule 6: a standby is made without a pause",
@@ -86,6 +88,8 @@ static const char *const names[BUGS] = {
 	[BUG_ANY_PLACE] = "good backup: any directory counts as the target",
 	[BUG_ANY_CLAIM] = "one cluster: another cluster's claim is ignored",
 	[BUG_NO_RECOVERY] = "recovery: no volume counts as lost",
+	[BUG_NO_INQUIRY] =
+		"outdated: the lineage of the latest backup is not read",
 	[BUG_SETTINGS_GO] = "lapse: an update drops the settings that it omits",
 	[BUG_NEVER_OLD] = "lapse: no backup is ever too old",
 	[BUG_SLEEPS] = "waking: features miss the changes of tasks",
@@ -107,6 +111,8 @@ static const char *const names[BUGS] = {
 	[BUG_DATA_ALONE] = "specs: a return leaves them as they are",
 	[BUG_SPECS_ALONE] = "files: a return leaves them as they are",
 	[BUG_ANY_POINT_GOES] = "kept: retention deletes a user's point",
+	[BUG_UNDONE] = "undone: a restore forgets the rollback",
+	[BUG_HALF_DRILL] = "drill: a volume without a backup is left out",
 };
 
 const char *

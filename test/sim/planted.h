@@ -57,6 +57,7 @@ enum bug {
 	BUG_NO_WAIT,
 	BUG_UNARMED,
 	BUG_ANY_AGE,
+	BUG_NO_TAIL,
 	BUG_DEAD_DISK,
 	BUG_NO_LAST_SYNC,
 	BUG_NO_PAUSE,
@@ -74,6 +75,7 @@ enum bug {
 	BUG_ANY_PLACE,
 	BUG_ANY_CLAIM,
 	BUG_NO_RECOVERY,
+	BUG_NO_INQUIRY,
 	BUG_SETTINGS_GO,
 	BUG_NEVER_OLD,
 	BUG_SLEEPS,
@@ -96,6 +98,9 @@ enum bug {
 	BUG_DATA_ALONE,
 	BUG_SPECS_ALONE,
 	BUG_ANY_POINT_GOES,
+	/* in clusters with drills */
+	BUG_UNDONE,
+	BUG_HALF_DRILL,
 	BUGS,
 };
 /* Declares the original, and begins the function that replaces it. */

@@ -438,7 +438,8 @@ find_bug(enum bug b)
 				: b < BUG_NO_RENEWAL ? MIXED_SEEDS
 				: b < BUG_LATE_ORDER ? EDGE_SEEDS
 				: b < BUG_DATA_ALONE ? ROLLOUT_SEEDS
-						     : POINT_SEEDS;
+				: b < BUG_UNDONE     ? POINT_SEEDS
+						     : DRILL_SEEDS;
 		bool fine = true;
 
 		planted_bug = b;

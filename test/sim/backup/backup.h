@@ -14,6 +14,10 @@
  *               problems say so. They call no recent one too old.
  *  recovery     After the loss of all hosts, each sound backup comes back, and
  *               no task runs without it.
+ *  undone       Unless a user names it, no backup is restored that has writes
+ *               which the last rollback has undone.
+ *  outdated     A restored cluster that can read its target runs no task on a
+ *               copy that has less than the latest backup.
  *
  * A rehearsal is a world of its own, which shares only the targets. When its
  * host joins the real cluster, the rules of ../data watch the real data.
@@ -43,7 +47,8 @@ struct snapshot {
 	bool is_damaged, is_deleted;
 	bool is_repaired; /* its damaged data is cut out */
 	uint64_t cluster;
-	bool is_trial; /* a rehearsal has made it */
+	uint64_t good_in; /* the index of the log that has said so */
+	bool is_trial;	  /* a rehearsal has made it */
 };
 struct repository {
 	const char *name;
@@ -122,14 +127,22 @@ void backup_check_lapse(struct world *w, int64_t since);
 int backup_ask(struct host *h, struct question q);
 void backup_set_schedule(struct world *w, const char *schedule);
 const char *backup_target_body(struct world *w);
-/* Lets the world run until no job does. */
-void backup_await_jobs(struct world *w);
 
 /* Returns whether the target has a sound backup of the state. */
 bool restore_is_possible(struct world *w);
 /* "swarm init --restore", and "swarm update --resume". */
 void restore_cluster(struct host *h, bool new_identity);
 void restore_resume(struct host *h);
+
+/* ---- stale.c ------------------------------------------------------------- */
+
+struct stale {
+	struct host *host; /* that is to be set back; NULL: none suits */
+	struct volume_fact copy;
+	uint64_t serial; /* later backups have more than the copy */
+};
+void stale_prepare(struct world *w, struct stale *ret);
+void stale_check(struct world *w, const struct stale *x);
 
 /* ---- all ----------------------------------------------------------------- */
 

@@ -15,6 +15,10 @@ void backup_check_change(struct host *h, const struct change *c);
 void backup_check_start(struct host *h, const struct container *c,
 			const char *name);
 const char *backup_rest(struct world *w);
+/* Lets the world run until no job does. */
+void backup_await_jobs(struct world *w);
+/* In ../point/drills.c: a backup of this volume has arrived under a name. */
+void point_note_restored(struct world *w, const char *name, const char *as);
 
 /* After the faults. These return whether the cluster has to come to rest
  * again. */

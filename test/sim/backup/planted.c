@@ -52,3 +52,19 @@ WRAP(enum catalog_right, catalog_right, const struct catalog *c, struct err *e)
 		return CATALOG_OWNED;
 	return right;
 }
+
+WRAP(const char *, catalog_lineage, const struct catalog *c)
+{
+	return planted_bug == BUG_NO_INQUIRY ? NULL : __real_catalog_lineage(c);
+}
+
+WRAP(bool, series_is_undone, const struct homes_view *v,
+     const struct backup_series *s)
+{
+	return planted_bug != BUG_UNDONE && __real_series_is_undone(v, s);
+}
+
+WRAP(bool, backups_are_declined, const struct volume_object *o)
+{
+	return planted_bug == BUG_HALF_DRILL || __real_backups_are_declined(o);
+}

@@ -60,7 +60,7 @@ program_note_task(struct host *h, struct container *c, const struct task *t)
 	struct program *p;
 	struct arena *a;
 
-	if (!str_eq(t->system, "backup"))
+	if (!str_eq(t->system, "backup") && !str_eq(t->system, "drill"))
 		return;
 	a = backup_arena(h->w);
 	p = c->program = arena_alloc(a, sizeof(*p));

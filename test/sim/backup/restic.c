@@ -286,6 +286,7 @@ carry_out(struct restic *r)
 		return r->o->probes ? probe(r) : save(r);
 	if (r->o->verb == BACKUP_RESTORE)
 		return restore(r);
+	r->facts.lineage = catalog_lineage(&r->catalog);
 	r->data_at = r->p->began_at;
 	return 0;
 }

@@ -206,8 +206,11 @@ backup_try_disaster(struct world *w)
 	const bool is_total = dice(w, 2) == 0;
 	struct host *first = admin_leader(w);
 	bool survives[HOSTS_MAX] = { 0 };
+	struct stale stale = { 0 };
 
-	if (first != NULL && dice(w, 2) == 0) {
+	if (!is_total && sim_has(w, WITH_STALE)) {
+		stale_prepare(w, &stale);
+	} else if (first != NULL && dice(w, 2) == 0) {
 		(void)backup_ask(
 			first,
 			(struct question){ OP_BACKUP_JOB_NEW,
@@ -224,6 +227,10 @@ backup_try_disaster(struct world *w)
 		if (!survives[i])
 			burn(&w->hosts[i]);
 	}
+	if (stale.host != NULL) {
+		snapshots_go_back(stale.host);
+		host_power_on(stale.host);
+	}
 	restore_cluster(first, false);
 	if (is_total && !w->failed)
 		expect_backups(w, node_state(first->node));
@@ -237,6 +244,8 @@ backup_try_disaster(struct world *w)
 	backup_await_jobs(w);
 	if (!w->failed)
 		check_recovered(w, node_state(admin_leader(w)->node));
+	if (stale.host != NULL && !w->failed)
+		stale_check(w, &stale);
 	w->recovers = false;
 	return !w->failed;
 }

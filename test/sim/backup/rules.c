@@ -78,10 +78,24 @@ check_good(struct world *w, const struct backup_job *j)
 		return;
 	}
 	p->snapshot->is_good = w->original == NULL;
+	p->snapshot->good_in = w->data->index;
 	p->snapshot->volume_id = arena_strdup(backup_arena(w), j->of.volume_id);
 	w->backups->is_tested |= j->of.kind == BACKUP_OF_STATE &&
 				 str_eq(p->where, w->backups->where) &&
 				 j->head.made >= w->backups->set_in;
+}
+
+static bool
+is_undone(struct world *w, const struct backup_job *j, const struct snapshot *s)
+{
+	const struct turns *t = rules_turns(w, j->as);
+
+	return t->returned_in != 0 && t->returned_in == t->by_user &&
+	       s->is_good && s->good_in < t->returned_in && j->at == 0 &&
+	       str_empty(j->snapshot) &&
+	       str_eq(s->volume_id, j->of.volume_id) && !t->is_set_back &&
+	       copies_contain(w, s->files, t->returned_to) &&
+	       !copies_contain(w, t->returned_to, s->files);
 }
 
 /* A disk that was lost since has no copy. */
@@ -93,7 +107,11 @@ check_restored(struct world *w, const struct state *st,
 	const struct snapshot *s = p != NULL ? p->snapshot : NULL;
 	const struct copy *c = s != NULL ? copies_get(p->host, p->inode) : NULL;
 
+	if (s != NULL && is_undone(w, j, s))
+		world_fail(w, "undone: %s gets back what a rollback has undone",
+			   j->as);
 	rules_turns(w, j->as)->by_user = w->data->index;
+	point_note_restored(w, j->of.name, j->as);
 	if (s == NULL || (c != NULL && c->files.torn) ||
 	    (s->is_damaged && s->is_repaired && !j->is_partial))
 		world_fail(w, "good backup: %s is restored only in part",

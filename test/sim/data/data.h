@@ -175,6 +175,9 @@ struct turns {
 	/* Indexes of the log: when a user last gave the data up, and when the
 	 * cluster last did, with an event. */
 	uint64_t by_user, by_event;
+	/* A rollback has set the volume back to these files, at this index. */
+	struct files returned_to;
+	uint64_t returned_in;
 	bool awaits_restore; /* all hosts were lost, and it has a backup */
 	bool is_set_back;    /* a disk with a copy was: lineages.c has the rule
 				then */

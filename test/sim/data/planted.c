@@ -201,6 +201,8 @@ WRAP(struct standby_look, standbys_look, const struct homes_view *v,
 	l.is_armed |= planted_bug == BUG_UNARMED && l.follows;
 	if (planted_bug == BUG_ANY_AGE)
 		l.status.loss_ms = 0;
+	if (planted_bug == BUG_NO_TAIL)
+		l.status.tail_ms = 1;
 	return l;
 }
 

@@ -35,6 +35,7 @@ struct point_model {
 	LIST_OF(struct snapshot_record) snapshots;
 	LIST_OF(struct promised_files) promised;
 	uint64_t returned_index, returns, copies;
+	struct strings unrestored; /* volumes that the drill still needs */
 };
 
 /* Returns NULL if the point was never in the tables. */
@@ -45,6 +46,8 @@ const struct point *point_some(struct world *w);
 const struct files *point_files_of(struct world *w, const struct snapshot *s);
 /* For a clone or a preview that has succeeded. */
 void point_check_copy(struct world *w, const struct fill *f);
+void point_check_drill(struct world *w, const struct state *st,
+		       const struct change *c);
 
 /* These do nothing in a cluster without points. */
 void point_check_changes(struct host *h, uint64_t index,

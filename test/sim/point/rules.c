@@ -97,13 +97,16 @@ fill_committed(struct world *w, const struct fill *f, uint64_t index,
 	for (uint32_t i = 0; i < f->items.count; i++) {
 		const struct fill_item *item = &f->items.v[i];
 		const struct files *then = point_files_of(w, &item->from);
+		struct turns *turns = rules_turns(w, item->name);
 
-		rules_turns(w, item->name)->by_user = index;
-		if (then != NULL)
-			*array_add(&m->promised,
-				   &w->arena) = (struct promised_files){
-				data_keep(w, item->volume_id), *then, index
-			};
+		turns->by_user = index;
+		if (then == NULL)
+			continue;
+		turns->returned_in = index;
+		turns->returned_to = *then;
+		*array_add(&m->promised, &w->arena) =
+			(struct promised_files){ data_keep(w, item->volume_id),
+						 *then, index };
 	}
 }
 
@@ -217,6 +220,8 @@ point_check_changes(struct host *h, uint64_t index, const struct changes *all)
 
 		if (c->type == OBJECT_POINT)
 			point_changed(w, c->before, c->after);
+		if (c->type == OBJECT_DRILL)
+			point_check_drill(w, node_state(h->node), c);
 		if (c->type == OBJECT_ENTRY && c->before == NULL &&
 		    str_eq(((const struct stack_entry *)c->after)->stack,
 			   POINT_STACK))

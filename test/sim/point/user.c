@@ -1,5 +1,6 @@
 /* user.c - a user who takes points, deletes them, and returns to points and to
  * entries, whatever else goes on. */
+#include "core/model/drill.h"
 #include "core/model/naming.h"
 #include "core/point/points.h"
 #include "test/sim/point/point.h"
@@ -19,6 +20,13 @@ point_labels(struct world *w, const char *labels, struct arena *a)
 {
 	if (!sim_has(w, WITH_POINTS))
 		return labels;
+	if (sim_has(w, WITH_DRILLS))
+		labels = arena_printf(a,
+				      "%s%s\"" LABEL_DRILL_CHECK
+				      "\":\"check\",\"" LABEL_DRILL "\":\"%s\"",
+				      labels, *labels != '\0' ? "," : "",
+				      w->seed % 4 == 0 ? "@every 2m"
+						       : "@weekly");
 	return arena_printf(
 		a, "%s%s\"" STACK_LABEL "\":\"" POINT_STACK "\"%s%s", labels,
 		*labels != '\0' ? "," : "",
