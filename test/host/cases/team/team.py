@@ -178,8 +178,8 @@ class Team(Cluster):
     """Its first host has IMAGE."""
     host_type = TeamHost
 
-    def __init__(self, managers=1, workers=0):
-        super().__init__(managers, workers, init=("--node-grace", "1m"))
+    def __init__(self, managers=1, workers=0, init=("--node-grace", "1m")):
+        super().__init__(managers, workers, init)
         self.users, self.program = [], self.dir + "/swarm"
         shutil.copy(SWARM, self.program)
         make_key(self.dir + "/host_key")

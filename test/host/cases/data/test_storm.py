@@ -1,0 +1,102 @@
+"""Five storms (storm.py) of MINUTES each. A seed fixes the choices, but not their
+timing. Afterwards the shop serves by itself, each lost row was announced, nobody
+has suffered for a minute without a problem, and no copy is left without a reason."""
+import functools
+import os
+import random
+import time
+
+import storm
+from node import check, long, wait_for
+
+MINUTES = float(os.environ.get("MINUTES", "10"))
+SILENCE_S = 60
+RECOVERY_S = 240
+# These wait for a person, or for their next turn.
+WAITING = {"data-failed-over", "update-rolled-back", "update-paused", "drill-failed",
+           "point-failed", "backup-failed", "backup-too-old", "backup-of-other-data"}
+
+
+def check_loss(s, loss, told):
+    """The rows that no rollback has announced span at most the told seconds."""
+    last_sent = loss.lost[-1][0]
+    undone_from = min((r.to for r in s.rollbacks
+                       if last_sent - storm.COMMAND_S < r.began < loss.seen_at),
+                      default=loss.seen_at)
+    rows = [(sent, confirmed) for sent, confirmed in loss.lost if confirmed < undone_from]
+    if not rows:
+        return
+    span = rows[-1][0] - rows[0][1]
+    said = sum(seconds for at, seconds in told.items() if last_sent < at < loss.seen_at)
+    print(f"# {len(rows)} rows of {span:.0f} s were lost, and {said} s were told")
+    check(said > 0 and span <= said, f"the loss at {loss.seen_at - s.began:.0f} was not told")
+
+
+def check_silence(s, witness, operator):
+    signs = [at for at, is_served in witness.seen if is_served]
+    signs = sorted(signs + [at for at, kinds in operator.seen if kinds - WAITING])
+    for begin, end in zip(signs, signs[1:]):
+        check(end - begin < SILENCE_S, f"the {type(witness).__name__} has suffered from "
+              f"{begin - s.began:.0f} to {end - s.began:.0f} without a problem")
+
+
+def check_copies(s, losses):
+    """The copy that undoes a rollback is a restore point."""
+    def is_tidy():
+        time.sleep(1)
+        listed = s.get("/swarm/volumes")
+        return listed and {v["Name"] for v in listed["Volumes"]} == {"shop_data"} and \
+            sum("Point" not in copy for copy in listed["Former"]) <= losses
+    wait_for(f"at most {losses} former copies are left", is_tidy, RECOVERY_S)
+
+
+def recover(s, dice, callers, operator):
+    def is_well():
+        time.sleep(1)
+        lately = time.time() - 5
+        return all(set(w.since(lately)) == {True} for w in callers) and \
+            operator.seen[-1][1] <= WAITING
+    s.wait_ready()
+    for h in s.hosts:
+        s.hosts[0].swarm("node", "update", "--availability", "active", h.name)
+    for name in list(s.previews):
+        storm.remove_preview(s, name)
+    wait_for("the shop serves by itself", is_well, RECOVERY_S)
+    for work in storm.deploy, storm.back_up, storm.drill:
+        check(work(s, dice), f"{work.__name__} fails after the storm")
+    wait_for("the shop still serves", is_well, RECOVERY_S)
+
+
+def weather(s, seed):
+    dice = random.Random(seed)
+    with storm.Writer(s) as writer, storm.Visitor(s) as visitor, storm.Operator(s) as operator:
+        with storm.Colleague(s, dice.random()), storm.Colleague(s, dice.random()):
+            end = time.monotonic() + 60 * MINUTES
+            while time.monotonic() < end:
+                time.sleep(dice.uniform(10, 40))
+                storm.strike(s, dice)
+        recover(s, dice, (writer, visitor), operator)
+    print(f"# {len(writer.kept)} rows are kept, after {dict(s.done)}")
+    check(not s.wrong, s.wrong)
+    check(all(h.is_up() for h in s.hosts), "a daemon has ended by itself")
+    check(max(operator.told.values(), default=0) <= storm.MAX_LOSS_S, operator.told)
+    for loss in writer.losses:
+        check_loss(s, loss, operator.told)
+    for witness in writer, visitor:
+        check_silence(s, witness, operator)
+    check_copies(s, len(operator.told))
+
+
+def run(seed):
+    with storm.Shop() as s:
+        try:
+            s.open()
+            weather(s, seed)
+        except BaseException:
+            print(*s.log, sep="\n")
+            for line in "problems", "volume ls --all", "stack point ls":
+                print(s.manager().swarm(*line.split(), ok=None))
+            raise
+
+
+globals().update({f"test_seed_{n}": long(functools.partial(run, n)) for n in range(1, 6)})
