@@ -141,7 +141,9 @@ def wait_for(what, fn, seconds=None):
             return got
         if late:
             raise Failed(f"not within {seconds} s: {what}{why}")
-        time.sleep(0.02)
+        # A long wait leaves the processors to other tests.
+        waited = time.monotonic() - (end - seconds)
+        time.sleep(min(max(waited / 50, 0.02), 0.5))
 
 
 def processes(word):
