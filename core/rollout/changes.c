@@ -13,6 +13,7 @@
 #include "core/model/port.h"
 #include "core/model/proxy/proxy.h"
 #include "core/model/receiver.h"
+#include "core/protocol/stack.h"
 #include "core/protocol/volume/protection.h"
 
 #define ADDRESS_BITS 128
@@ -283,6 +284,28 @@ find_tight_losses(struct look *l)
 	}
 }
 
+static void
+find_wrong_copies(struct look *l)
+{
+	for (uint32_t i = 0; i < l->h->wrong_copies.count; i++)
+		found(l, "volume", l->h->wrong_copies.v[i]);
+}
+
+static void
+find_empty_drills(struct look *l)
+{
+	for (size_t i = 0; i < l->h->services.count; i++) {
+		const struct service *s = l->h->services.v[i];
+		const char *stack = kvs_get(&s->spec.labels, STACK_LABEL);
+
+		if (stack != NULL &&
+		    strings_has(&l->h->drilled_stacks, stack) &&
+		    strings_has(&l->h->unsaved_users, s->spec.name) &&
+		    !str_eq(kvs_get(&s->spec.labels, LABEL_BACKUP), "off"))
+			found(l, "service", s->spec.name);
+	}
+}
+
 /* The address of a server may have a password. */
 static void
 find_remote_target(struct look *l)
@@ -383,6 +406,13 @@ static const struct row {
 			 "shorter, or no standby takes over by itself",
 	  "raise it to 30s more than " LABEL_STANDBY_EVERY,
 	  .service = gives_tight_loss, .find = find_tight_losses },
+	{ RELEASE_0_5,
+	  "a task is stopped if its copy lacks writes that it once had",
+	  "first choose its data, as \"swarm problems\" says",
+	  .find = find_wrong_copies },
+	{ RELEASE_0_5, "a drill fails if a volume of its stack has no backup",
+	  "give each volume a schedule by " LABEL_BACKUP ", or the value off",
+	  .find = find_empty_drills },
 };
 
 static void

@@ -19,6 +19,11 @@ struct holdings {
 	const char *target; /* of backups; or empty */
 	struct object_span nodes, services, volumes, certs, receivers,
 		registries;
+	/* Only the client gives these: */
+	struct strings wrong_copies; /* volumes in that state */
+	struct strings
+		unsaved_users; /* services with a volume without backup */
+	struct strings drilled_stacks; /* on a schedule */
 };
 
 struct changed {

@@ -42,7 +42,7 @@ silent_changes(const struct state *s, struct arena *a)
 		state_all(s, OBJECT_VOLUME),
 		state_all(s, OBJECT_CERT),
 		state_all(s, OBJECT_RECEIVER),
-		state_all(s, OBJECT_REGISTRY),
+		.registries = state_all(s, OBJECT_REGISTRY),
 	};
 	const struct changed_list all =
 		changes_since(changes_unaccepted(h.nodes), &h, a);

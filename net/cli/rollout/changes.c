@@ -6,6 +6,8 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/base/time_text.h"
+#include "core/model/backup_policy.h"
 #include "core/model/cert.h"
 #include "core/model/receiver.h"
 #include "core/model/volumes.h"
@@ -62,6 +64,46 @@ volume_of(struct cli *cli, const json_t *row)
 			 tree_get(own, "Labels"));
 }
 
+static void
+add_name(struct cli *cli, struct strings *to, const char *name)
+{
+	*array_push(to, &cli->arena) =
+		arena_strdup(&cli->arena, str_or(name, ""));
+}
+
+/* volume has the labels, and may be NULL. */
+static void
+note_state(struct cli *cli, const json_t *row, const json_t *volume,
+	   struct holdings *h)
+{
+	const json_t *users = tree_get(row, "Services");
+	const json_t *label =
+		json_object_get(tree_get(volume, "Labels"), LABEL_BACKUP);
+
+	if (str_eq(tree_str(row, "State"), "wrong-copy"))
+		add_name(cli, &h->wrong_copies, tree_str(row, "Name"));
+	if (tree_time(row, "Backup.GoodAt") != TIME_ZERO ||
+	    str_eq(json_string_value(label), "off"))
+		return;
+	for (size_t i = 0; i < json_array_size(users); i++)
+		add_name(cli, &h->unsaved_users,
+			 json_string_value(json_array_get(users, i)));
+}
+
+static int
+get_drills(struct cli *cli, struct holdings *h, struct err *e)
+{
+	json_auto_t *all = NULL;
+	const int r = cli_get(cli, "/drills", &all, e);
+
+	for (size_t i = 0; i < json_array_size(all); i++)
+		if (tree_time(json_array_get(all, i), "ScheduledAt") !=
+		    TIME_ZERO)
+			add_name(cli, &h->drilled_stacks,
+				 tree_str(json_array_get(all, i), "Stack"));
+	return r;
+}
+
 static int
 get_data(struct cli *cli, struct holdings *h, struct err *e)
 {
@@ -76,9 +118,15 @@ get_data(struct cli *cli, struct holdings *h, struct err *e)
 	h->target = arena_strdup(&cli->arena,
 				 tree_str(target, "Target.Repository"));
 	rows = tree_get(all, "Volumes");
+	for (size_t i = 0; i < json_array_size(rows); i++) {
+		json_t *volume = volume_of(cli, json_array_get(rows, i));
+
+		note_state(cli, json_array_get(rows, i), volume, h);
+		(void)json_array_append_new(volumes, volume);
+	}
+	rows = tree_get(all, "Folders");
 	for (size_t i = 0; i < json_array_size(rows); i++)
-		(void)json_array_append_new(
-			volumes, volume_of(cli, json_array_get(rows, i)));
+		note_state(cli, json_array_get(rows, i), NULL, h);
 	return read_objects(cli, volumes, &volume_object_type, &h->volumes, e);
 }
 
@@ -108,6 +156,8 @@ find(struct cli *cli, bool is_ahead, struct changed_list *ret, struct err *e)
 	if (!changes_exist(from))
 		return 0;
 	r = get_settings(cli, &h, e) ?: get_data(cli, &h, e);
+	if (r == 0 && from >= RELEASE_0_4)
+		r = get_drills(cli, &h, e);
 	r = r ?: get_objects(cli, "/services", &service_type, &h.services, e);
 	r = r ?: get_objects(cli, "/certs", &site_cert_type, &h.certs, e);
 	r = r

@@ -1,4 +1,4 @@
-"""An upgrade from 0.3.0 changes nothing unasked."""
+"""An upgrade changes nothing unasked."""
 import os
 
 import data
@@ -6,6 +6,7 @@ import releases
 from cluster import NET, Cluster
 from node import SWARM, check, check_in, long, wait_for
 from rollouts import OwnCluster, wait_end
+from test_identity import snapshot, start_again
 
 VERSION = "0.3.0"
 USERS = b"ann:$6$salt$" + b"x" * 86 + b"\n"
@@ -145,3 +146,19 @@ def test_files_beside_a_standby_travel_with_the_next_image():
         data.put(path, text.replace("db:1", "db:2").encode())
         m.swarm("stack", "deploy", "-q", "-c", path, "shop")
         check_in("shop_conf-", m.swarm("secret", "ls"))
+
+
+@long
+def test_the_upgrade_from_0_4_names_empty_drills_and_old_copies():
+    with OwnCluster() as c:
+        m, w = releases.installed(c, "0.4.0"), c.hosts[1]
+        data.load(c)
+        data.keeper(c, "db", "--label", "com.docker.stack.namespace=shop", on=w)
+        check("Concerns" not in m.swarm("upgrade", "--dry-run", SWARM), "a needless question")
+        m.swarm("service", "update", "--label-add", "swarm.drill=@yearly", "db")
+        data.says(m, "no backup\n  Concerns: service db\n", "upgrade", "--dry-run", SWARM)
+        go_back = snapshot(c, w)
+        start_again(c, w)
+        m.swarm("service", "update", "--force", "db")
+        go_back()
+        data.says(m, "once had\n  Concerns: volume db\n", "upgrade", "--dry-run", SWARM)

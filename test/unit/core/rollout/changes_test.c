@@ -85,7 +85,7 @@ changes_for(const struct example *x, enum swarm_release from, struct arena *a)
 		{ one, x->type == &volume_object_type },
 		{ one, x->type == &site_cert_type },
 		{ one, x->type == &receiver_type },
-		{ one, x->type == &registry_login_type },
+		.registries = { one, x->type == &registry_login_type },
 	};
 	struct err e;
 
@@ -115,7 +115,7 @@ T(each_change_names_its_objects)
 	"{\"Name\":\"db\",\"Labels\":{\"swarm.standby.every\":\"10s\","        \
 	"\"swarm.on-loss\":\"standby\",\"swarm.max-loss\":\"" loss "\"}}"
 
-T(since_0_4_only_a_small_max_loss_has_changed)
+T(since_0_4_a_small_max_loss_has_changed)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	struct example x = { .type = &volume_object_type,
