@@ -193,7 +193,7 @@ desk_look(struct desk *d, const struct receiver *r, struct problems all,
 	  struct now now)
 {
 	for (size_t i = 0; i < all.count; i++)
-		if (!str_eq(all.v[i].id, r->head.id))
+		if (!str_eq(all.v[i].id, r->head.id) && !all.v[i].is_routine)
 			is_there(d, &all.v[i], r->spec.after_ns.v, now);
 	list_each_safe (it, tmp, &d->entries) {
 		struct entry *x = container_of(it, struct entry, link);

@@ -25,7 +25,9 @@ struct problem {
 	/* These may quote programs, and name paths and sizes. So they are only
 	 * for clients with access to the API. */
 	const char *cause, *remedy;
-	bool is_event; /* with a later since, it has happened again */
+	bool is_event;	 /* with a later since, it has happened again */
+	bool is_routine; /* a passing step of ordinary work: nobody is notified
+			  */
 };
 extern const struct type problem_type;
 

@@ -9,6 +9,7 @@
 #include "core/model/naming.h"
 
 #define UNCHECKED_NS (2 * STANDBY_CHECK_NS)
+#define NO_STATE "has no complete state yet"
 #define MOVES_NAMED 3
 #define FAILED_OVER_NS (24 * 3600 * NS_PER_S)
 
@@ -94,7 +95,7 @@ fault_of(const struct search *s, const struct standby_group *g,
 	 const struct standby_look *l)
 {
 	const int64_t age_ns = s->env->now.wall_ns - l->as_of;
-	const char *fault = "has no complete state yet";
+	const char *fault = NO_STATE;
 
 	if (l->n->status.state == NODE_DOWN)
 		return "is down with its host";
@@ -171,6 +172,16 @@ find_standby_missing(const struct search *s, const void *object,
 	return true;
 }
 
+/* A move uses the standby up, and the next one needs a moment. */
+static bool
+has_just_moved(const struct search *s, const struct volume_object *o)
+{
+	const int64_t age_ns = s->env->now.wall_ns - o->news.at;
+
+	return o->news.turn == VOLUME_MOVED && age_ns >= 0 &&
+	       age_ns < STANDBY_SLACK_NS;
+}
+
 bool
 find_standby_old(const struct search *s, const void *object,
 		 struct problem *ret)
@@ -183,6 +194,8 @@ find_standby_old(const struct search *s, const void *object,
 	c = count_standbys(s, &g);
 	if (c.recent >= g.wants.standbys || c.faulty == NULL)
 		return false;
+	ret->is_routine =
+		str_eq(c.fault, NO_STATE) && has_just_moved(s, object);
 	ret->cause = arena_printf(s->a, "its standby on %s %s",
 				  node_name(c.faulty), c.fault);
 	ret->remedy = arena_printf(

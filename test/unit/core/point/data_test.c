@@ -431,3 +431,30 @@ T(a_command_that_replaces_a_shared_volume_names_its_users)
 	shop_do(&s, "POST /swarm/volumes/abandon?name=shop_data", NULL);
 	SAYS(&s, "reports_web");
 }
+
+T(the_first_sync_after_a_move_is_routine_for_half_a_minute)
+{
+	owned(shop_close) struct shop s;
+	const char *to;
+
+	shop_open(&s);
+	to = shop_host(&s, shop_volume(&s, "shop_data")->standbys.v[0].node_id)
+		     ->id;
+	EQ(shop_ask(
+		   &s,
+		   arena_printf(&s.arena,
+				"POST /swarm/volumes/move?name=shop_data&to=%s",
+				to),
+		   NULL),
+	   200);
+	for (int i = 0;
+	     i < ROUNDS && !str_eq(shop_volume(&s, "shop_data")->node_id, to);
+	     i++)
+		shop_round(&s);
+	for (int i = 0; i < HOSTS; i++)
+		s.hosts[i].is_down = !str_eq(s.hosts[i].id, to);
+	shop_run(&s);
+	OK(shop_problem(&s, "standby-too-old")->is_routine);
+	shop_run(&s);
+	OK(!shop_problem(&s, "standby-too-old")->is_routine);
+}
