@@ -153,7 +153,8 @@ left_behind(const struct homes_view *v, const struct volume_object *o)
 		const struct task *t = all.v[i];
 
 		if (task_is_wanted(t) && !task_state_ended(t->status.state) &&
-		    mounts(t, o->name) && !holds_by_id(t, o->name))
+		    mounts(t, o->name) &&
+		    (t->standalone != NULL || !holds_by_id(t, o->name)))
 			return t;
 	}
 	return NULL;

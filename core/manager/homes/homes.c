@@ -438,6 +438,7 @@ homes_step(struct controllers *m, struct plan *p)
 	h->watches_tasks = drain_returns(m, p);
 	homes_move(m, p);
 	standbys_step(m, p);
+	one_off_step(p);
 	feature_wake_on(m, ON_VOLUMES);
 	if (h->users_changed || h->verdicts.count > 0 || h->put_off)
 		mark_users(m);

@@ -223,6 +223,8 @@ assign(struct placing *w, struct sched_node *n, const char *message)
 
 		t->owner_id = arena_strdup(object_arena(t), w->owner->head.id);
 	}
+	if (task_is_one_off(draft_task(w->d)))
+		one_off_hold(w->v, plan_edit(w->p, w->d), &w->stay);
 	if (s == NULL)
 		return;
 	if (mode_is_per_node(mode_of(&s->spec)))

@@ -46,6 +46,12 @@ void stay_find(struct homes_view *v, struct stay *st);
  * claims nothing. Returns false if t is none, or there is no such place. */
 bool stay_of_one_off(struct homes_view *v, const struct task *t,
 		     struct stay *ret);
+/* Notes those volumes in t, which has got its node. So the node never gives it
+ * an old copy, or a new and empty one. */
+void one_off_hold(struct homes_view *v, struct task *t, const struct stay *st);
+/* Ends the one-off tasks whose volume was replaced before their start. */
+struct plan;
+void one_off_step(struct plan *p);
 /* Returns a volume that the same slot of a relative (follow.h) must use, or
  * NULL. */
 const struct volume_object *

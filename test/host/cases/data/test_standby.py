@@ -8,7 +8,7 @@ import time
 from cluster import Cluster, DiskCluster
 from data import (IMAGE, copies, describe, home, keeper, load, log, only_on,
                   path, put, says, standby, standbys, with_standby)
-from node import check, check_in, in_time, long, processes, timed, wait_for
+from node import Background, check, check_in, in_time, long, processes, timed, wait_for
 
 MB = 1 << 20
 WORKERS = ["--constraint", "node.role==worker"]
@@ -367,3 +367,27 @@ def test_many_files_on_xfs_are_followed_by_watchers_that_end_with_the_daemon():
         for host in (w, m):
             host.stop()
             wait_for("its watcher ends", lambda: watchers(host) == "0")
+
+
+@long
+def test_a_run_whose_host_comes_back_after_a_takeover_gets_no_empty_volume():
+    with Cluster(1, 1) as c:
+        m, w = c.hosts
+        load(c)
+        keeper(c, "shop_db", "--label", "com.docker.stack.namespace=shop", on=w,
+               volume=with_standby("db"))
+        standby(c, "db")
+        w.pause()
+        with Background(m, "stack", "run", "-T", "--stack", "shop", "--entrypoint", "true",
+                        "db") as command:
+            says(m, "Assigned", "stack", "ps", "shop")
+            w.power_off()
+            says(m, "away", "volume", "ls")
+            m.swarm("volume", "promote", "db")
+            w.boot()
+            wait_for("the command ends", command.has_ended)
+            check_in("run it again", command.text())
+            check(command.process.returncode != 0, command.text())
+        wait_for("the old copy is set aside", lambda: copies(w, "former"))
+        standby(c, "db")
+        check(not os.path.exists(path(w, "db")), "the host has made the volume anew")
