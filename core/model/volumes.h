@@ -47,7 +47,8 @@ struct volume_copy {
 	/* A standby took over by itself, without this span of its writes. */
 	int64_t lost_ns;
 	/* A standby took over with all of them, but its blocks were not all
-	 * checked. The next such copy supersedes this one. */
+	 * checked. It stays until a new standby has read them all, or until
+	 * the next such copy supersedes it. */
 	bool was_synced;
 	bool is_deleted; /* by a user, who can still undo that */
 	/* It was live without the tables knowing it. A user is to choose. */

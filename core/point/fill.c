@@ -213,6 +213,25 @@ take_claim(struct homes_view *v, const struct volume_object *o,
 	claim_add(v, o, use->service, use->slot);
 }
 
+/* The copy that gives way stays as a point, and has all their writes. */
+static void
+keep_synced(const struct homes_view *v, struct volume_object *o)
+{
+	const struct volume_object *had =
+		state_get(v->state, OBJECT_VOLUME, o->head.id);
+
+	if (had == NULL || had->state != VOLUME_THERE ||
+	    homes_fact(v, had) == NULL)
+		return;
+	for (uint32_t i = 0; i < o->copies.count; i++) {
+		struct volume_copy *c = &o->copies.v[i];
+		const struct volume_copy *was =
+			volume_copy_on(had, c->node_id, c->epoch);
+
+		c->was_synced = was != NULL && was->was_synced;
+	}
+}
+
 static void
 switch_item(struct homes_view *v, const struct fill *f,
 	    const struct fill_item *item)
@@ -225,6 +244,7 @@ switch_item(struct homes_view *v, const struct fill *f,
 		o->back_epoch = o->epoch;
 		o->back_index = p->head.made;
 		series_note_return(v, o, item->from.epoch);
+		keep_synced(v, o);
 	}
 	if (f->purpose == FILL_PREVIEW)
 		o->cloned_for = arena_strdup(object_arena(o), f->stack);

@@ -574,8 +574,7 @@ homes_age_copy(struct controllers *m, struct homes_view *v,
 {
 	const struct volume_copy *c = &o->copies.v[at];
 	bool removed = str_empty(o->node_id) && o->claims.count == 0;
-	const bool is_spare =
-		!c->is_deleted && !c->was_synced && is_mirrored(v, o);
+	const bool is_spare = !c->is_deleted && is_mirrored(v, o);
 	struct volume_object *to;
 
 	if (c->expired)
@@ -651,7 +650,9 @@ check_copies(struct controllers *m, struct homes_view *v, const char *id)
 		struct volume_object *to;
 
 		if (!is_gone(v, o, &o->copies.v[i - 1])) {
-			if (o->copies.v[i - 1].superseded)
+			if (o->copies.v[i - 1].superseded ||
+			    (o->copies.v[i - 1].was_synced &&
+			     is_mirrored(v, o)))
 				homes_age_copy(m, v, o, i - 1);
 			o = homes_get(v, OBJECT_VOLUME, id);
 			continue;

@@ -25,10 +25,11 @@ from test_databases import client
 ADDRESS, SITE = NET + "50", "shop.localhost"
 MAX_LOSS_S = 60
 COMMAND_S = 240
+ORPHAN_S = 60
 PSQL = "psql -h /tmp -U postgres -c"
 # lost has the times at which each row was sent and confirmed.
 Loss = collections.namedtuple("Loss", "lost seen_at")
-Rollback = collections.namedtuple("Rollback", "to began")
+Rollback = collections.namedtuple("Rollback", "to began ended")
 
 
 def project(web, db, is_bad=False, is_preview=False):
@@ -221,9 +222,12 @@ def roll_back_data(s, _):
         return False
     p = max(points, key=lambda p: (p["Entry"], p["Number"]))
     as_of = datetime.fromisoformat(p["Snapshots"][0]["AsOf"]).timestamp()
-    s.rollbacks.append(Rollback(as_of, time.time()))
-    return s.type(s.deployer,
-                  f"stack rollback --with-data -f --to {p['Entry']}.{p['Number']} shop")
+    began = time.time()
+    is_done = s.type(s.deployer,
+                     f"stack rollback --with-data -f --to {p['Entry']}.{p['Number']} shop")
+    # It may go on without a client that has lost its manager.
+    s.rollbacks.append(Rollback(as_of, began, time.time() + (0 if is_done else ORPHAN_S)))
+    return is_done
 
 
 def remove_preview(s, name):

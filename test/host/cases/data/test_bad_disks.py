@@ -161,9 +161,8 @@ def test_a_shutdown_loses_no_write():
         standby(c, "db", time.time(), armed=True)
         shut_down(two)
         log(one, "db", "start stop start stop start stop start")
-        wait_for("the older former copy is to go", lambda: [
-            f["Node"] for f in m.ask("GET", "/swarm/volumes").json()["Former"]
-            if "Until" in f] == [one.name])
+        wait_for("only the copy without a new standby stays", lambda: [
+            f["Node"] for f in m.ask("GET", "/swarm/volumes").json()["Former"]] == [two.name])
 
 
 @long

@@ -6,6 +6,7 @@ import os
 import random
 import time
 
+import data
 import storm
 from node import check, long, wait_for
 
@@ -21,8 +22,7 @@ def check_loss(s, loss, told):
     """The rows that no rollback has announced span at most the told seconds."""
     last_sent = loss.lost[-1][0]
     undone_from = min((r.to for r in s.rollbacks
-                       if last_sent - storm.COMMAND_S < r.began < loss.seen_at),
-                      default=loss.seen_at)
+                       if last_sent < r.ended and r.began < loss.seen_at), default=loss.seen_at)
     rows = [(sent, confirmed) for sent, confirmed in loss.lost if confirmed < undone_from]
     if not rows:
         return
@@ -67,16 +67,29 @@ def recover(s, dice, callers, operator):
     wait_for("the shop still serves", is_well, RECOVERY_S)
 
 
+def fail_over(s, fault, writer):
+    """So each storm has one loss that no rollback can explain."""
+    h = data.home(s, "shop_db")
+    data.standby(s, "shop_data", time.time(), armed=True)
+    count = len(writer.kept)
+    wait_for("the standby lacks rows", lambda: len(writer.kept) > count + 2)
+    s.harmed.add(h)
+    for _ in fault(s, h):
+        wait_for("the standby takes over", lambda: writer.losses, RECOVERY_S)
+    s.harmed.remove(h)
+
+
 def weather(s, seed):
     dice = random.Random(seed)
     with storm.Writer(s) as writer, storm.Visitor(s) as visitor, storm.Operator(s) as operator:
+        end = time.monotonic() + 60 * MINUTES
+        fail_over(s, (storm.power_cut, storm.dead_daemon, storm.partition)[seed % 3], writer)
         with storm.Colleague(s, dice.random()), storm.Colleague(s, dice.random()):
-            end = time.monotonic() + 60 * MINUTES
             while time.monotonic() < end:
                 time.sleep(dice.uniform(10, 40))
                 storm.strike(s, dice)
         recover(s, dice, (writer, visitor), operator)
-    print(f"# {len(writer.kept)} rows are kept, after {dict(s.done)}")
+    print(f"# {len(writer.kept)} rows are kept, after {len(operator.told)} takeovers and {dict(s.done)}")
     check(not s.wrong, s.wrong)
     check(all(h.is_up() for h in s.hosts), "a daemon has ended by itself")
     check(max(operator.told.values(), default=0) <= storm.MAX_LOSS_S, operator.told)
