@@ -165,6 +165,19 @@ is_in_cargo(const struct cargo *c, const struct volume_object *o)
 	return false;
 }
 
+/* Volumes without a schedule belong together once one run has saved both. */
+static bool
+were_saved_together(const struct homes_view *v, const struct volume_object *x,
+		    const struct volume_object *y)
+{
+	const struct backup_series *of_x = series_of_volume(v->state, x);
+	const struct backup_series *of_y = series_of_volume(v->state, y);
+
+	return of_x != NULL && of_y != NULL && !str_eq(x->name, y->name) &&
+	       !backups_are_declined(y) && !str_empty(of_x->good_run) &&
+	       str_eq(of_x->good_run, of_y->good_run);
+}
+
 /* A backup of one service must not stop another, so those of a stack are only
  * partners in the mode pause. */
 struct volumes
@@ -175,8 +188,7 @@ due_partners(struct homes_view *v, const struct volume_object *o)
 	struct volumes all, ret = { 0 };
 	struct cargo c;
 
-	if (own.schedule == NULL || v->m == NULL ||
-	    homes_node(v, o->node_id) == NULL)
+	if (v->m == NULL || homes_node(v, o->node_id) == NULL)
 		return ret;
 	cargo_find(v, o, &c);
 	all = stack != NULL && own.mode == BACKUP_PAUSE ? homes_all(v)
@@ -190,7 +202,10 @@ due_partners(struct homes_view *v, const struct volume_object *o)
 		    (!is_near && !str_eq(claims_stack(v, x), stack)))
 			continue;
 		p = series_volume_policy(v, x);
-		if (str_eq(p.schedule, own.schedule) &&
+		if ((own.schedule != NULL
+			     ? str_eq(p.schedule, own.schedule)
+			     : p.schedule == NULL &&
+				       were_saved_together(v, o, x)) &&
 		    (is_near || p.mode == BACKUP_PAUSE))
 			*array_push(&ret, &v->arena) = x;
 	}

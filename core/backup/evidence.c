@@ -1,5 +1,7 @@
 /* evidence.c - what the cluster knows of its target: it goes into each order,
  * and comes back as the facts of a job. */
+#include <string.h>
+
 #include "core/backup/backups_impl.h"
 #include "core/base/str.h"
 #include "core/manager/upgrade.h"
@@ -198,6 +200,27 @@ note_size(struct job_turn *t, uint64_t size, struct backup_evidence *known)
 				size == 0 ? "is empty" : "has shrunk by half"));
 }
 
+/* Only the node that has made a backup is sure to see the same directory. */
+static void
+note_absence(struct job_turn *t, const struct backup_series *s,
+	     const struct backup_facts *f)
+{
+	const struct backup_target *target = backups_target(t->v->state);
+	const bool is_missing =
+		f->lacks_last ||
+		strstr(str_or(t->j->err, ""), BACKUP_NO_REPOSITORY) != NULL;
+
+	if (is_missing == s->is_missing || s->good_at == 0 ||
+	    s->good_index > t->j->head.made ||
+	    series_is_unconfirmed(t->v->state, s))
+		return;
+	if (is_missing ? backup_is_remote(target->repository) ||
+				 str_eq(t->j->node_id, s->node_id)
+		       : str_empty(t->j->err))
+		((struct backup_series *)homes_edit(t->v, s))->is_missing =
+			is_missing;
+}
+
 void
 evidence_note(struct job_turn *t, const struct backup_facts *f)
 {
@@ -209,6 +232,9 @@ evidence_note(struct job_turn *t, const struct backup_facts *f)
 	note_claim(t, f);
 	jobs_edit(t)->is_partial = f->is_partial;
 	s = series_get(t->v, &t->j->of);
+	if (s != NULL && t->j->verb != BACKUP_SAVE &&
+	    s->of.kind != BACKUP_OF_IMAGE)
+		note_absence(t, s, f);
 	if (s == NULL || (t->j->verb != BACKUP_SAVE && !f->is_damaged))
 		return;
 	known = edit(t, s);

@@ -183,9 +183,9 @@ series_outlook(const struct control *c, const struct backup_series *s)
 		text = arena_printf(c->a,
 				    "is restored from its last backup until %s",
 				    when);
-	else if (series_is_gone(&v, s) && series_is_undone(&v, s))
+	else if (series_is_gone(&v, s) && series_is_unwanted(&v, s))
 		text = "waits for your choice of a backup, since the latest "
-		       "has what a rollback has undone";
+		       "has what a user has undone";
 	else if (series_is_gone(&v, s))
 		text = "is restored from its latest backup";
 	else if (series_is_left(&v, s))

@@ -155,6 +155,26 @@ find_backup_damaged(const struct search *s, const void *object,
 }
 
 static bool
+find_backup_missing(const struct search *s, const void *object,
+		    struct problem *ret)
+{
+	const struct backup_series *x = object;
+
+	if (!x->is_missing || backup_with(s, x, "") == NULL)
+		return false;
+	ret->cause = arena_printf(s->a,
+				  "the last backup of %s is no longer in the "
+				  "target's repository %s",
+				  series_word(&x->of, s->a), x->of.repository);
+	ret->remedy =
+		arena_printf(s->a,
+			     "mount the right disk, or go on with what is "
+			     "there by \"swarm backup target set\"; %s%s",
+			     x->failures > 0 ? "" : "then: ", remedy_of(s, x));
+	return true;
+}
+
+static bool
 find_backup_shrunk(const struct search *s, const void *object,
 		   struct problem *ret)
 {
@@ -199,6 +219,7 @@ const struct finder backup_problems[] = {
 	{ 260, "restore-pending", OBJECT_SERIES, find_restore_pending },
 	{ 270, "backup-target-taken", OBJECT_SERIES, find_backup_target_taken },
 	{ 280, "backup-damaged", OBJECT_SERIES, find_backup_damaged },
+	{ 285, "backup-missing", OBJECT_SERIES, find_backup_missing },
 	{ 290, "backup-shrunk", OBJECT_SERIES, find_backup_shrunk },
 	{ 300, "backup-too-old", OBJECT_SERIES, find_backup_too_old },
 	{ 310, "backup-of-other-data", OBJECT_SERIES,
@@ -232,7 +253,7 @@ const struct promise backup_promises[] = {
 	{ "backup", OBJECT_SERIES, "a recent backup is in the target",
 	  "a backup, and a sample of it read back", backup_proved,
 	  { "backup-target-taken", "backup-too-old", "backup-failed",
-	    "backup-shrunk", "backup-of-other-data" } },
+	    "backup-shrunk", "backup-of-other-data", "backup-missing" } },
 	{ "backup-read", OBJECT_SERIES, "its backups can be restored",
 	  "the whole repository read, in turn", repository_proved,
 	  { "backup-damaged" } },

@@ -87,8 +87,9 @@ save_volumes(struct wish *w, struct err *e)
 				   w->word, str_or(w->r.on, "any node"));
 }
 
+/* A folder that tasks only read may be anything of its host. */
 static bool
-is_written(struct homes_view *v, const struct volume_object *o)
+is_data(struct homes_view *v, const struct volume_object *o)
 {
 	for (uint32_t i = 0; i < o->claims.count; i++) {
 		const struct source *src = claim_source(v, o, &o->claims.v[i]);
@@ -96,11 +97,45 @@ is_written(struct homes_view *v, const struct volume_object *o)
 		if (src != NULL && src->writes && !str_ends(o->name, ".sock"))
 			return true;
 	}
-	return series_global_user(v, o) != NULL;
+	return series_global_user(v, o) != NULL ||
+	       (o->kind == VOLUME_PLAIN &&
+		dependents_outside(v, o, NULL).count > 0);
 }
 
-/* All that services write to or that has a schedule, unless its label says no.
- */
+static void
+warn_of_volume(struct wish *w, const struct volume_object *o)
+{
+	const struct volume_fact *f = homes_fact(&w->v, o);
+
+	if (o->kind == VOLUME_PLAIN && (f == NULL || !f->empty))
+		*array_push(&w->warnings, w->c->a) = arena_printf(
+			w->c->a,
+			"volume %s is left out, since nothing uses it; to save "
+			"it: swarm volume backup %s --on %s",
+			o->name, o->name, o->hostname);
+}
+
+static void
+warn_of_folders(struct wish *w, const struct service *s)
+{
+	const struct container_spec *c = s->spec.task.container;
+
+	for (uint32_t i = 0; c != NULL && i < c->mounts.count; i++) {
+		const struct mount *m = &c->mounts.v[i];
+		const char *path = path_clean(str_or(m->source, ""), w->c->a);
+
+		if (m->type == MOUNT_BIND && !m->read_only && path != NULL &&
+		    !str_ends(path, ".sock") &&
+		    homes_named(&w->v, path).count == 0)
+			*array_push(&w->warnings, w->c->a) = arena_printf(
+				w->c->a,
+				"folder %s of service %s is left out, since it "
+				"does not hold the service on one host",
+				path, s->spec.name);
+	}
+}
+
+/* All that is in use or has a schedule, unless its label says no. */
 static void
 save_all_volumes(struct wish *w)
 {
@@ -109,12 +144,17 @@ save_all_volumes(struct wish *w)
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct volume_object *o = all.v[i];
 
-		if (!str_empty(o->node_id) && o->state != VOLUME_NEW &&
-		    backup_is_possible(o) && !backups_are_declined(o) &&
-		    (is_written(&w->v, o) ||
-		     series_volume_policy(&w->v, o).schedule != NULL))
+		if (str_empty(o->node_id) || o->state == VOLUME_NEW ||
+		    !backup_is_possible(o) || backups_are_declined(o))
+			continue;
+		if (is_data(&w->v, o) ||
+		    series_volume_policy(&w->v, o).schedule != NULL)
 			add_run(w, &series_need(&w->v, o)->of);
+		else
+			warn_of_volume(w, o);
 	}
+	state_each (struct service, s, w->v.state, OBJECT_SERVICE)
+		warn_of_folders(w, s);
 }
 
 /* Images share their tags. */

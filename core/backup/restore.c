@@ -159,7 +159,8 @@ restore_is_of_undone(const struct homes_view *v, const struct backup_job *j)
 	return j->verb == BACKUP_RESTORE && j->at == 0 &&
 	       str_empty(j->snapshot) && !j->follows && s != NULL &&
 	       str_eq(s->of.volume_id, j->of.volume_id) &&
-	       series_is_undone(v, s);
+	       (j->recovers ? series_is_unwanted(v, s)
+			    : series_is_undone(v, s));
 }
 
 /* Otherwise the volume would count as missing. */

@@ -13,7 +13,7 @@
 #include "core/model/naming.h"
 
 /* The volumes of a rollback share one backup of the state. */
-#define ROLLBACK_RUN "rollback"
+#define CHOICE_RUN "choice"
 #define REPOSITORY_CHARS                                                       \
 	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.-"
 
@@ -149,16 +149,29 @@ is_free_for(const struct homes_view *v, const struct backup_series *s,
 }
 
 static void
+save_state(struct homes_view *v)
+{
+	const struct backup_target *target = backups_target(v->state);
+
+	if (target != NULL && !target->read_only)
+		due_add_run(v, v->m->rand_state, &series_state, CHOICE_RUN);
+}
+
+/* A restored cluster must not take the earlier backups for those of o. */
+static void
 begin_anew(struct homes_view *v, const struct backup_series *s,
 	   const struct volume_object *o)
 {
 	struct backup_series *to = homes_edit(v, s);
 
+	if (to->good_at != 0)
+		save_state(v);
 	to->of.volume_id = arena_strdup(object_arena(to), o->head.id);
 	to->began_at =
 		o->news.at > v->now.wall_ns ? o->news.at : v->now.wall_ns;
 	to->scheduled_at = to->good_at = 0;
 	to->good_epoch = 0;
+	to->is_passed_over = to->is_missing = false;
 	to->known.usual_bytes = 0;
 	to->known.has_shrunk = false;
 }
@@ -332,17 +345,14 @@ series_is_gone(struct homes_view *v, const struct backup_series *s)
 
 /* A cluster that is restored must know that it may not use that backup. */
 static void
-save_rollback(struct homes_view *v, const struct backup_series *s)
+save_choice(struct homes_view *v, const struct backup_series *s)
 {
-	const struct volume_object *o =
-		homes_get(v, OBJECT_VOLUME, s->of.volume_id);
-	const struct backup_target *target = backups_target(v->state);
-	const uint64_t epoch = series_is_undone(v, s) ? o->back_epoch : 0;
+	const bool is_unwanted = series_is_unwanted(v, s);
 
-	if (epoch == s->undone_epoch || target == NULL || target->read_only)
+	if (is_unwanted == s->was_unwanted)
 		return;
-	((struct backup_series *)homes_edit(v, s))->undone_epoch = epoch;
-	due_add_run(v, v->m->rand_state, &series_state, ROLLBACK_RUN);
+	((struct backup_series *)homes_edit(v, s))->was_unwanted = is_unwanted;
+	save_state(v);
 }
 
 static void
@@ -364,7 +374,7 @@ tend(struct homes_view *v, const struct backup_series *s)
 		to->failures = 0;
 		inquiry_begin(v, v->m->rand_state, to);
 	}
-	save_rollback(v, s);
+	save_choice(v, s);
 	follow_volume(v, s);
 }
 
@@ -444,8 +454,8 @@ note_good(struct job_turn *t, struct backup_series *s)
 	s->good_epoch = t->j->epoch;
 	s->good_index = t->j->head.version.index;
 	s->good_run = arena_strdup(object_arena(s), t->j->run);
-	s->is_passed_over = false;
-	s->undone_epoch = s->doubted_epoch = 0;
+	s->is_passed_over = s->was_unwanted = s->is_missing = false;
+	s->doubted_epoch = 0;
 	s->node_id = arena_strdup(object_arena(s), t->j->node_id);
 	s->hostname =
 		arena_strdup(object_arena(s), n != NULL ? node_name(n) : "");

@@ -70,9 +70,8 @@ struct backup_series {
 	/* A user has since restored another backup, or promoted an earlier
 	 * copy. */
 	bool is_passed_over;
-	/* Of the rollback that has undone it, once the state is to tell of
-	 * that. */
-	uint64_t undone_epoch;
+	bool was_unwanted; /* series_is_unwanted(), at the last step */
+	bool is_missing;   /* a job has not found it in the target */
 	/* The target may have newer data than the volume's copy of this epoch.
 	 */
 	uint64_t doubted_epoch;

@@ -17,6 +17,7 @@ read_catalog(struct restic *r, struct err *e)
 {
 	int code = restic_read_backups(r, e);
 
+	r->facts.lacks_last = code == 0 && catalog_lacks_last(&r->catalog);
 	return code < 0 || !str_empty(r->order.snapshot)
 		       ? code
 		       : restic_read_claims(r, e);

@@ -4,6 +4,7 @@
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/codec/strings.h"
+#include "core/manager/homes/backed_up.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/standbys.h"
 #include "core/model/naming.h"
@@ -34,12 +35,13 @@ problem_standby_advice(const struct search *s, const struct volume_object *o)
 	l = takeover_choose(s->homes, &g, TAKEOVER_BY_USER, NULL, &why);
 	if (l.n == NULL)
 		return NULL;
-	advice = arena_printf(s->a,
-			      "to go on with the standby on %s, which lacks "
-			      "the last %s: swarm volume promote %s",
-			      node_name(l.n),
-			      seconds(s, takeover_loss_ns(s->homes, &g, &l)),
-			      o->name);
+	advice = arena_printf(
+		s->a,
+		"to go on with the standby on %s, which lacks "
+		"the last %s%s: swarm volume promote %s",
+		node_name(l.n), seconds(s, takeover_loss_ns(s->homes, &g, &l)),
+		series_newer_text(s->homes, o, l.as_of, o->epoch, s->a),
+		o->name);
 	if (!g.wants.fails_over)
 		return advice;
 	if (takeover_choose(s->homes, &g, TAKEOVER_BY_LABEL, NULL, &why).n !=
@@ -389,11 +391,15 @@ find_failed_over(const struct search *s, const void *object,
 	}
 	ret->since = loss.at;
 	ret->is_event = true;
-	ret->cause =
-		arena_printf(s->a,
-			     "its tasks went on with a standby, without the "
-			     "last %s of what they wrote on %s",
-			     seconds(s, loss.lost_ns), str_or(loss.from, ""));
+	ret->cause = arena_printf(
+		s->a,
+		"its tasks went on with a standby, without the "
+		"last %s of what they wrote on %s%s",
+		seconds(s, loss.lost_ns), str_or(loss.from, ""),
+		loser != NULL && o->loss != NULL
+			? series_newer_text(s->homes, o, o->loss->as_of,
+					    loser->epoch, s->a)
+			: "");
 	return true;
 }
 

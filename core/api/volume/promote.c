@@ -225,10 +225,13 @@ take_over(struct asked *q, const struct volume_object *o,
 		return;
 	}
 	duration_format(takeover_loss_ns(&q->v, g, &l), loss);
-	q->text = arena_printf(q->c->a,
-			       "the standby on %s lacks the last %s of volume "
-			       "%s; what %s has stays there, as a former copy",
-			       node_name(l.n), loss, o->name, o->hostname);
+	q->text = arena_printf(
+		q->c->a,
+		"the standby on %s lacks the last %s of volume "
+		"%s%s; what %s has stays there, as a former copy",
+		node_name(l.n), loss, o->name,
+		series_newer_text(&q->v, o, l.as_of, o->epoch, q->c->a),
+		o->hostname);
 	if (request_query_bool(q->c->r, "dry"))
 		return;
 	m = takeover_begin(&q->v, g, l.n, q->c->env->rand_state);

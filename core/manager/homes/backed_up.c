@@ -93,14 +93,23 @@ series_is_undone(const struct homes_view *v, const struct backup_series *s)
 	       s->good_index > o->back_index;
 }
 
+bool
+series_is_unwanted(const struct homes_view *v, const struct backup_series *s)
+{
+	return (s->is_passed_over && s->good_at != 0) || series_is_undone(v, s);
+}
+
 const char *
 series_undone_text(const struct backup_series *s, struct arena *a)
 {
 	return arena_printf(a,
-			    "the latest backup of %s has what a rollback has "
+			    "the latest backup of %s has what a %s has "
 			    "undone: choose one of \"swarm volume backups %s\" "
 			    "for \"swarm volume restore %s --at ID\"",
-			    stay_word(s->of.name, a), s->of.name, s->of.name);
+			    stay_word(s->of.name, a),
+			    s->is_passed_over ? "return to earlier data"
+					      : "rollback",
+			    s->of.name, s->of.name);
 }
 
 void
@@ -157,9 +166,25 @@ bool
 series_protects(const struct homes_view *v, const struct backup_series *s)
 {
 	return backups_target(v->state) != NULL && s != NULL &&
-	       s->good_at != 0 && !s->known.is_damaged &&
+	       s->good_at != 0 && !s->known.is_damaged && !s->is_missing &&
 	       s->good_at >= s->began_at && !series_is_of_other_data(v, s) &&
 	       !series_is_unconfirmed(v->state, s);
+}
+
+/* It is only advice, so the clocks will do. */
+const char *
+series_newer_text(const struct homes_view *v, const struct volume_object *o,
+		  int64_t as_of, uint64_t epoch, struct arena *a)
+{
+	const struct backup_series *s = series_of_volume(v->state, o);
+
+	if (!series_protects(v, s) || s->good_epoch != epoch ||
+	    s->good_at <= as_of)
+		return "";
+	return arena_printf(a,
+			    " (its backup is newer than the standby, and "
+			    "\"swarm volume restore %s\" brings that back)",
+			    o->name);
 }
 
 bool

@@ -26,6 +26,10 @@ bool series_is_configuration(struct homes_view *v,
 /* Returns whether the last backup has writes that a rollback has undone. */
 bool series_is_undone(const struct homes_view *v,
 		      const struct backup_series *s);
+/* Returns whether that is so, or a user has chosen earlier data in another way.
+ */
+bool series_is_unwanted(const struct homes_view *v,
+			const struct backup_series *s);
 /* Says so, and how to choose a backup. */
 const char *series_undone_text(const struct backup_series *s, struct arena *a);
 /* A user has replaced the data of o: by a backup, or by a copy of this epoch.
@@ -45,6 +49,12 @@ bool series_is_unconfirmed(const struct state *state,
 /* Returns whether the target has a sound backup of the volume's present data. s
  * may be NULL. */
 bool series_protects(const struct homes_view *v, const struct backup_series *s);
+
+/* Returns a clause that names the backup of o if that is newer than a standby
+ * of this time and epoch; otherwise "". */
+const char *series_newer_text(const struct homes_view *v,
+			      const struct volume_object *o, int64_t as_of,
+			      uint64_t epoch, struct arena *a);
 
 /* Returns whether all volumes of the run have had their first hook. */
 bool capture_is_due(const struct state *s, const struct backup_job *j);

@@ -239,14 +239,20 @@ is_set_back(const struct catalog *c, const struct backup_snapshot *s)
 		       LINEAGE_DIVERGED;
 }
 
+bool
+catalog_lacks_last(const struct catalog *c)
+{
+	return catalog_number(last_of(&c->backups)) < c->order->number &&
+	       !c->has_unreadable;
+}
+
 int
 catalog_check(const struct catalog *c, struct err *e)
 {
 	const struct backup_order *o = c->order;
 	const struct backup_snapshot *latest = catalog_latest(c);
 
-	if (catalog_number(last_of(&c->backups)) < o->number &&
-	    !c->has_unreadable && !o->options.repairs &&
+	if (catalog_lacks_last(c) && !o->options.repairs &&
 	    (!o->may_create || right_of(c) == CATALOG_UNKNOWN))
 		return err_set(e, -ESTALE,
 			       "the target lacks the last backup, so it was "

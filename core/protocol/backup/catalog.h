@@ -54,6 +54,8 @@ enum catalog_right {
 };
 /* Needs only the claims. For the last three, e has the reason. */
 enum catalog_right catalog_right(const struct catalog *c, struct err *e);
+/* Returns whether the last backup that the cluster knows is gone. */
+bool catalog_lacks_last(const struct catalog *c);
 /* Fails if the repository or the volume is older than it should be. */
 int catalog_check(const struct catalog *c, struct err *e);
 /* These return the tags of the next snapshot, with commas between them. */

@@ -76,6 +76,7 @@ TYPE(backup_facts, "BackupFacts",
 	BOOL(is_partial, "Partial", 8, OMIT),
 	STRING(run, "Run", 10, OMIT),
 	STRING(lineage, "Lineage", 11, OMIT),
+	BOOL(lacks_last, "LacksLast", 12, OMIT),
 	STRING(version, "Version", 9, OMIT));
 #undef THIS
 /* clang-format on */

@@ -88,6 +88,7 @@ struct backup_facts {
 	bool is_taken, is_damaged, is_partial;
 	const char *version; /* of restic */
 	const char *run;     /* of the backup that it has restored */
+	bool lacks_last;     /* LIST, RESTORE: see catalog_lacks_last() */
 	const char *lineage; /* LIST: see catalog_lineage() */
 };
 extern const struct type backup_request_type, backup_order_type,

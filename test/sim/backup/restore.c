@@ -168,7 +168,8 @@ is_needed(const struct state *st, const struct volume_object *o)
 	return false;
 }
 
-/* Only damage in the target keeps a needed volume away, and that is listed. */
+/* Only damage in the target, or a user's return to earlier data, keeps a needed
+ * volume away. Both are listed. */
 static void
 check_recovered(struct world *w, const struct state *st)
 {
@@ -181,7 +182,8 @@ check_recovered(struct world *w, const struct state *st)
 		const char *why = s != NULL && s->is_lost ? s->err : NULL;
 
 		if (t->awaits_restore && t->by_user == 0 && is_needed(st, o) &&
-		    strstr(str_or(why, ""), "damage") == NULL)
+		    strstr(str_or(why, ""), "damage") == NULL &&
+		    strstr(str_or(why, ""), "has undone") == NULL)
 			world_fail(w, "recovery: %s has not come back: %s",
 				   o->name, str_or(why, "no reason"));
 	}

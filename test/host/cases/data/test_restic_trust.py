@@ -241,3 +241,21 @@ def test_a_hook_that_hangs_holds_up_no_other_volume():
         check_in("sleep 9999", m.swarm("container", "top", "wiki"))
         m.swarm("backup", "cancel", *m.swarm("backup", "jobs", "-q", "-f", "name=wiki").split())
         wait_for("the hook ends", lambda: "9999" not in m.swarm("container", "top", "wiki"))
+
+
+@long
+def test_a_backup_that_a_listing_misses_is_no_protection():
+    with Cluster(managers=1) as c:
+        target = to_directory(c)
+        m = one_volume(c)
+        for _ in range(2):
+            m.swarm("volume", "backup", "db")
+        last, = glob.glob(f"{target}/volume-db/snapshots/{ids(m, 'db')[0]}*")
+        for lost in last, target + "/volume-db":
+            os.rename(lost, c.dir + "/aside")
+            m.swarm("volume", "backups", "db", ok=None)
+            problem(m, "backup-missing")
+            check_in("everything", m.swarm("volume", "risks"))
+            os.rename(c.dir + "/aside", lost)
+            m.swarm("volume", "backups", "db")
+            m.swarm("problems")

@@ -324,14 +324,17 @@ T(a_schedule_makes_no_point_before_the_data_exists)
 	EQ(take_list(s.c.state, "blog", &s.arena).count, 0);
 }
 
-/* As if the cluster had been restored from the present tables. */
+/* As if the cluster had been restored from the present tables, without its
+ * data. */
 static void
-hold(struct shop *s)
+burn_and_hold(struct shop *s)
 {
 	struct cluster *c = object_clone(state_cluster(s->c.state));
 
 	c->held_since = s->c.now.wall_ns;
 	ct_put(&s->c, c, TX_ANY);
+	shop_lose(s, shop_volume(s, "shop_data")->standbys.v[0].node_id);
+	shop_lose(s, shop_volume(s, "shop_data")->node_id);
 }
 
 T(a_restored_cluster_does_not_bring_back_what_a_rollback_undid)
@@ -346,9 +349,7 @@ T(a_restored_cluster_does_not_bring_back_what_a_rollback_undid)
 	shop_do(&s, ROLLBACK, NULL);
 	OK(state_saved_at(&s) > before);
 	epoch = shop_volume(&s, "shop_data")->epoch;
-	hold(&s);
-	shop_lose(&s, shop_volume(&s, "shop_data")->standbys.v[0].node_id);
-	shop_lose(&s, shop_volume(&s, "shop_data")->node_id);
+	burn_and_hold(&s);
 	EQ(shop_ask(&s, "GET /swarm/hold", NULL), 200);
 	SAYS(&s, "waits for your choice of a backup");
 	shop_do(&s, "DELETE /swarm/hold", NULL);
@@ -457,4 +458,56 @@ T(the_first_sync_after_a_move_is_routine_for_half_a_minute)
 	OK(shop_problem(&s, "standby-too-old")->is_routine);
 	shop_run(&s);
 	OK(!shop_problem(&s, "standby-too-old")->is_routine);
+}
+
+T(volumes_that_were_saved_together_stay_together_without_a_schedule)
+{
+	owned(shop_close) struct shop s;
+
+	shop_open(&s);
+	shop_do(&s, "POST /stacks/blog/deploy",
+		STACK("blog",
+		      SERVICE("blog", "db", "blog_rows", "", "1") "," SERVICE(
+			      "blog", "web", "blog_files", "", "1")));
+	shop_do(&s, "POST /backups/jobs", "{\"Verb\":\"backup\",\"All\":true}");
+	shop_do(&s, "POST /backups/jobs",
+		"{\"Verb\":\"backup\",\"Volume\":\"blog_rows\"}");
+	EQ_STR(series_of(&s, "blog_files")->good_run,
+	       series_of(&s, "blog_rows")->good_run);
+	EQ(shop_ask(&s, "POST /backups/jobs",
+		    "{\"Verb\":\"restore\",\"Volume\":\"blog_rows\"}"),
+	   409);
+	SAYS(&s, "--together");
+	shop_do(&s, "DELETE /stacks/blog", NULL);
+	shop_do(&s, "POST /backups/jobs", "{\"Verb\":\"backup\",\"All\":true}");
+	SAYS(&s, "swarm volume backup blog_rows --on");
+}
+
+T(a_restored_cluster_does_not_undo_the_choice_of_an_earlier_backup)
+{
+	owned(shop_close) struct shop s;
+	int64_t before;
+
+	shop_open(&s);
+	before = state_saved_at(&s);
+	shop_do(&s, "POST /backups/jobs", RESTORE_NAMED);
+	OK(state_saved_at(&s) > before);
+	burn_and_hold(&s);
+	shop_do(&s, "DELETE /swarm/hold", NULL);
+	s.answer = shop_problem(&s, "restore-pending")->cause;
+	SAYS(&s, "--at ID");
+}
+
+T(a_backup_that_is_newer_than_the_standby_is_named)
+{
+	owned(shop_close) struct shop s;
+
+	shop_open(&s);
+	shop_do(&s, "POST /backups/jobs", SAVE);
+	shop_lose(&s, shop_volume(&s, "shop_data")->node_id);
+	shop_run(&s);
+	s.answer = shop_problem(&s, "data-away")->remedy;
+	SAYS(&s, "swarm volume restore shop_data");
+	shop_do(&s, "POST /swarm/volumes/promote?name=shop_data", NULL);
+	SAYS(&s, "its backup is newer");
 }
