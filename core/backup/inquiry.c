@@ -63,6 +63,18 @@ inquiry_watch(struct job_turn *t)
 			     "asked again before the next backup");
 }
 
+/* On a host that was installed anew, a folder begins another lineage without
+ * another epoch, also if its files have just come from the backup. */
+static bool
+has_more(const char *backup, const struct volume_object *o)
+{
+	if (o->kind == VOLUME_FOLDER &&
+	    lineage_compare(backup, o->lineage) == LINEAGE_FOREIGN)
+		return false;
+	return lineage_is_valid(backup) &&
+	       !lineage_continues(o->lineage, backup);
+}
+
 void
 inquiry_note(struct job_turn *t, const struct backup_facts *f)
 {
@@ -71,7 +83,6 @@ inquiry_note(struct job_turn *t, const struct backup_facts *f)
 	if (!str_empty(t->j->err) || !is_open(t->v, s))
 		return;
 	((struct backup_series *)homes_edit(t->v, s))->doubted_epoch = 0;
-	if (t->o != NULL && lineage_is_valid(f->lineage) &&
-	    !lineage_continues(t->o->lineage, f->lineage))
+	if (t->o != NULL && has_more(f->lineage, t->o))
 		volume_set_lineage(homes_edit(t->v, t->o), f->lineage);
 }
