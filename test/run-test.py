@@ -10,7 +10,7 @@ import traceback
 
 REPO = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 COPIED = ("test/run", "test/changed", "test/tidy", "test/run-unit",
-          "test/passwd", "test/times", "test/host/run")
+          "test/passwd", "test/times", "test/host/run", "test/host/disk.py")
 
 
 def sh(line, status=0, **env):
@@ -81,6 +81,16 @@ def test_the_summary_says_what_was_not_tested():
     has(sh("test/run unit", 1, FAIL="1"), "\n0 passed, 1 failed, 1 skipped\n")
 
 
+def test_a_long_stage_that_runs_beside_the_others_counts():
+    write("Makefile", "guards:\n\tnice >niceness; echo 2 passed, $(BAD) failed\n"
+          "%:\n\techo 3 passed, 0 failed\n")
+    sh("""sed -i "/^jobs=/a long_stages=unit computing_stages=guards
+        s/^[a-z]*_stages=/unused=/; /^\tstep build$/d" test/run""")
+    has(sh("test/run --long", BAD="0"), "\n5 passed, 0 failed, 0 skipped\n")
+    has(sh("test/run --long", 1, BAD="1"), "\n5 passed, 1 failed, 0 skipped\n")
+    assert sh("cat niceness") == "19\n"
+
+
 def test_a_crash_names_its_file_and_stops_no_other():
     write("a.c", '#include <signal.h>\n#include <unistd.h>\n#include "test/t.h"\n'
           "T(a) { kill(getppid(), SIGKILL); }\n")
@@ -124,7 +134,7 @@ def test_each_runner_seals_its_tests():
 
 
 def host_tests(text, retried="", features="", always=""):
-    write("test/host/node.py", "class Skipped(Exception): pass\n")
+    write("test/host/node.py", "class Skipped(Exception): pass\ncheck = wait_for = None\n")
     write("test/host/cases/retried", retried)
     write("test/host/cases/features", features)
     write("test/host/cases/always", always)

@@ -1,5 +1,7 @@
 """disk.py - a file system in a file, which can fail as a disk does."""
+import contextlib
 import fcntl
+import glob
 import os
 import struct
 import subprocess
@@ -8,6 +10,32 @@ from node import check, wait_for
 
 SHUTDOWN, NO_LOG_FLUSH = 0x8004587D, 2  # FS_IOC_SHUTDOWN and its flag
 FREEZE, THAW = 0xC0045877, 0xC0045878
+LOOP_ADD, LOOP_REMOVE = 0x4C80, 0x4C81
+
+
+def loops_without_discard():
+    """Returns the numbers of the loop devices whose limit was set to 0."""
+    found = set()
+    for queue in glob.glob("/sys/block/loop*/queue"):
+        with contextlib.suppress(OSError), open(queue + "/discard_max_bytes") as limit, \
+                open(queue + "/discard_max_hw_bytes") as most:
+            if int(limit.read()) == 0 < int(most.read()):
+                found.add(int(queue.split("/")[3].removeprefix("loop")))
+    return found
+
+
+@contextlib.contextmanager
+def loops_renewed():
+    """A pool sets that limit, and the kernel keeps it if the pool's host loses its
+    power. Only a new device has the default again. One that is in use stays."""
+    before = loops_without_discard()
+    try:
+        yield
+    finally:
+        for number in loops_without_discard() - before:
+            with contextlib.suppress(OSError), open("/dev/loop-control") as control:
+                fcntl.ioctl(control, LOOP_REMOVE, number)
+                fcntl.ioctl(control, LOOP_ADD, number)
 
 
 class Disk:
