@@ -113,9 +113,10 @@ def test_followers_without_managers():
     """A host restarts both by itself, in one namespace, also after a reboot."""
     with DiskCluster(1, 1) as c:
         m, h = c.hosts
-        data.only_on(c, h, lambda: deploy(c, COMPOSE.format(n=1).replace(
-            "condition: none", "delay: 100ms")))
+        m.swarm("node", "pause", m.name)
+        deploy(c, COMPOSE.format(n=1).replace("condition: none", "delay: 100ms"))
         old = pairs(c, 1)[0]
+        m.swarm("node", "activate", m.name)
 
         def serves():
             r = net.reaches(None, h.ip, 8080)

@@ -52,7 +52,8 @@ def test_traefik_loses_no_request_in_an_update_or_a_renewal():
                 if t["Status"]["State"] == "running"}
 
     def are_replaced():
-        check(answers(), "a request has failed during the renewal")
+        status = routes.get(m, URL, root=root).status
+        check(status == 200, f"a request has got {status} during the renewal")
         return not old & proxies()
 
     if not os.path.exists(TRAEFIK):
