@@ -175,6 +175,16 @@ restore_is_reported(const struct homes_view *v, const struct backup_job *j)
 			    : replace_copy(v, replacement_of(j)) != NULL;
 }
 
+/* A restored cluster may not know its last backup. s may be NULL. */
+static bool
+passes_over_last(const struct backup_job *j, const struct backup_series *s)
+{
+	if (s == NULL || j->recovers || s->doubted_epoch != 0)
+		return false;
+	return (j->follows || j->at != 0 || !str_empty(j->snapshot)) &&
+	       !str_eq(j->made_by, s->good_run);
+}
+
 static void
 switch_over(struct job_turn *t)
 {
@@ -184,11 +194,7 @@ switch_over(struct job_turn *t)
 		replace_commit(t->v, replacement_of(j), j->data_at);
 
 	homes_restore_labels(t->v, o, s);
-	series_note_choice(
-		t->v, o,
-		s != NULL &&
-			(j->follows || j->at != 0 || !str_empty(j->snapshot)) &&
-			!str_eq(j->made_by, s->good_run));
+	series_note_choice(t->v, o, passes_over_last(j, s));
 	if (j->recovers && !str_empty(j->made_by)) {
 		struct backup_series *to = homes_edit(t->v, s);
 
