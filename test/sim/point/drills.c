@@ -11,6 +11,7 @@
 
 #define COPY "drill-" POINT_STACK
 #define TRIAL_S 90
+#define SERVICES_ASKED 6 /* those that a stack may have */
 
 static void
 init(struct world *w)
@@ -33,10 +34,14 @@ cancel(struct world *w)
 static void
 look(struct world *w)
 {
-	static const enum op ops[] = { OP_DRILL_LIST, OP_SWARM_PROBLEMS,
-				       OP_PROMISE_LIST };
+	static const enum op ops[] = { OP_DRILL_LIST,	OP_SWARM_PROBLEMS,
+				       OP_PROMISE_LIST, OP_SWARM_VOLUMES,
+				       OP_DATA_LIST,	OP_DATA_WARNINGS,
+				       OP_SERVICE_TIES };
+	const uint64_t at = dice(w, ARRAY_LEN(ops) * SERVICES_ASKED);
 
-	user_send(w, ops[dice(w, ARRAY_LEN(ops))], NULL, NULL);
+	user_send(w, ops[at / SERVICES_ASKED],
+		  data_services[at % SERVICES_ASKED].name, NULL);
 }
 
 static void
