@@ -70,6 +70,8 @@ def recover(s, dice, callers, operator):
 def fail_over(s, fault, writer):
     """So each storm has one loss that no rollback can explain."""
     h = data.home(s, "shop_db")
+    # A host that is cut off would keep the address.
+    s.manager().swarm("address", "move", "web", next(x for x in s.hosts if x is not h).name)
     data.standby(s, "shop_data", time.time(), armed=True)
     count = len(writer.kept)
     wait_for("the standby lacks rows", lambda: len(writer.kept) > count + 2)
