@@ -372,12 +372,12 @@ class Node:
         http_.close()
         return answer
 
-    def command(self, argv, ok=True, stdin=None, env=None, stderr=False):
+    def command(self, argv, ok=True, stdin=None, env=None, stderr=False, timeout=120):
         """ok: True expects exit code 0, False expects another one, None
         accepts any. Returns stdout, and stderr if wanted or if ok is not
         True."""
         done = subprocess.run(argv, input=stdin, capture_output=True,
-                              timeout=max(120, DEADLINE), check=False,
+                              timeout=max(timeout, DEADLINE), check=False,
                               env={**os.environ, **(env or {})})
         out = done.stdout.decode(errors="replace")
         err = done.stderr.decode(errors="replace")

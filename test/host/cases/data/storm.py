@@ -93,7 +93,7 @@ class Shop(Team, DiskCluster):
         wait_for("the shop has its table", lambda: sql(
             "create table if not exists t (n int primary key); select 1"))
         data.standby(self, "shop_data", time.time(), armed=True)
-        m.swarm("backup", "create", "--all")
+        m.swarm("backup", "create", "--all", timeout=600)  # the first one has the images
 
     def say(self, *words):
         self.log.append(" ".join([f"{time.time() - self.began:6.1f}", *map(str, words)]))
