@@ -239,7 +239,7 @@ static const char *const of_0_4[] = {
 /* Added by 0.5.0, each below its reason. */
 static const char *const of_0_5[] = {
 	/* An earlier leader lists no such problem. */
-	"Node.UpgradedFrom",
+	"Node.UpgradedFrom", "BackupSeries.Missing", "VolumeReport.Undeleted",
 	/* The leader takes the lease that it has ordered. */
 	"StandbyStatus.TailMs",
 	/* A point needs the room of a whole copy. */
@@ -247,6 +247,10 @@ static const char *const of_0_5[] = {
 	/* The clocks tell whether a backup is of data that was undone. */
 	"Volume.BackEpoch", "Volume.BackIndex", "BackupSeries.GoodEpoch",
 	"BackupSeries.GoodIndex",
+	/* A recovery takes the latest backup, as in 0.4.0. */
+	"BackupSeries.GoodRun", "BackupSeries.PassedOver", "BackupSeries.Unwanted",
+	/* The job only lists backups, and no task waits for it. */
+	"BackupSeries.DoubtedEpoch", "BackupJob.Inquires",
 };
 
 /* Earlier releases refuse an object or message with a word that they lack. */
