@@ -35,7 +35,7 @@ inquiry_begin(struct homes_view *v, uint64_t *rand_state,
 					  .inquires = true });
 }
 
-/* A user who has restored the cluster to a time wants no later data. */
+/* After a restore of the cluster with --at, later data is not wanted. */
 void
 inquiry_doubt(struct homes_view *v, uint64_t *rand_state,
 	      const struct backup_series *s)

@@ -29,7 +29,7 @@ crashed_on(const struct state *s, const char *node_id)
 	return NULL;
 }
 
-/* A host that shuts down kills what is left, and loses the proxy's status. */
+/* A shutdown of the host kills the proxy and loses its status: no crash. */
 static bool
 has_crashed(const struct task *t)
 {

@@ -26,8 +26,7 @@ struct problem {
 	 * for clients with access to the API. */
 	const char *cause, *remedy;
 	bool is_event;	 /* with a later since, it has happened again */
-	bool is_routine; /* a passing step of ordinary work: nobody is notified
-			  */
+	bool is_routine; /* a step of ordinary work: sends no notification */
 };
 extern const struct type problem_type;
 

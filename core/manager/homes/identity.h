@@ -23,8 +23,8 @@ bool identity_is_behind(const struct homes_view *v,
  * stay as former ones. */
 void identity_accept(struct homes_view *v, const struct volume_object *o);
 
-/* A user's word: the former copy c is deleted, and so are those that were its
- * standbys and have nothing else. */
+/* At a user's request, deletes the former copy c, and its former standbys
+ * unless they have other data. */
 void identity_discard(struct homes_view *v, const struct volume_object *o,
 		      const struct volume_copy *c);
 

@@ -143,7 +143,7 @@ struct waiting {
 	const char *shown; /* the path of the jobs to show; or NULL */
 	json_t *answer;	   /* the last one */
 	unsigned looks, shown_at;
-	uint64_t words; /* a hash of what was shown then, without its numbers */
+	uint64_t words; /* a hash of the text shown then, without numbers */
 };
 
 static void
