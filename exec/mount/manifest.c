@@ -4,17 +4,28 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <unistd.h>
 
 #include "core/base/hash.h"
+#include "core/base/mem.h"
+#include "exec/copier/piece.h"
 #include "exec/os/fs.h"
 
 /* Each level takes a descriptor. Deeper directories are skipped. */
 #define DEPTH_MAX 200
 #define DIGEST_LEN 16
+#define BLOCK_LEN 4096
+
+struct sums {
+	uint64_t names, contents;
+	uint8_t *buffer; /* of PIECE_SPAN_MAX bytes; NULL: no file is read */
+	struct piece_secret secret;
+};
 
 static uint64_t
 hash_entry(uint64_t parent, const char *name, const struct stat *st)
@@ -28,10 +39,39 @@ hash_entry(uint64_t parent, const char *name, const struct stat *st)
 			sizeof(facts));
 }
 
+/* Zeros count like holes, because a move to another disk may exchange them. */
+static int
+add_contents(int dir, const char *name, uint64_t hash, struct sums *sum)
+{
+	static const uint8_t zeros[BLOCK_LEN];
+	own_fd int fd = openat(dir, name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+	off_t at = 0;
+
+	while (fd >= 0 && (at = lseek(fd, at, SEEK_DATA)) >= 0) {
+		ssize_t n;
+
+		at -= at % BLOCK_LEN;
+		n = pread(fd, sum->buffer, PIECE_SPAN_MAX, at);
+		if (n <= 0)
+			return n < 0 ? -errno : 0;
+		for (size_t i = 0; i < (size_t)n;
+		     i += BLOCK_LEN, at += BLOCK_LEN) {
+			const size_t len = min_u64(BLOCK_LEN, (size_t)n - i);
+			const uint8_t *p = sum->buffer + i;
+
+			if (memcmp(p, zeros, len) != 0)
+				sum->contents += hash_mix(
+					hash_add(hash, &at, sizeof(at)) ^
+					piece_hash(&sum->secret, p, len).low);
+		}
+	}
+	return errno == ENXIO ? 0 : -errno;
+}
+
 /* A sum does not depend on the order in which a directory lists its names. */
 static int
 add_directory(int parent, const char *name, uint64_t hash, unsigned depth,
-	      uint64_t *sum)
+	      struct sums *sum)
 {
 	own_fd int fd = openat(parent, name,
 			       O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
@@ -59,7 +99,9 @@ add_directory(int parent, const char *name, uint64_t hash, unsigned depth,
 			break;
 		}
 		own = hash_entry(hash, d->d_name, &st);
-		*sum += own;
+		sum->names += own;
+		if (S_ISREG(st.st_mode) && sum->buffer != NULL)
+			r = add_contents(dirfd(dir), d->d_name, own, sum);
 		if (S_ISDIR(st.st_mode) && depth < DEPTH_MAX)
 			r = add_directory(dirfd(dir), d->d_name, own, depth + 1,
 					  sum);
@@ -69,14 +111,23 @@ add_directory(int parent, const char *name, uint64_t hash, unsigned depth,
 }
 
 static int
-digest_of(int copy, char ret[DIGEST_LEN + 1], struct err *e)
+digest_of(int copy, size_t len, char *ret, struct err *e)
 {
-	uint64_t sum = 0;
-	const int r = add_directory(copy, "_data", HASH_BEGIN, 0, &sum);
+	struct sums sum = { .buffer = len > DIGEST_LEN
+					      ? mem_new_array(PIECE_SPAN_MAX, 1)
+					      : NULL };
+	int r;
 
-	snprintf(ret, DIGEST_LEN + 1, "%016llx", (unsigned long long)sum);
+	for (size_t i = 0; i < sizeof(sum.secret.bytes); i++)
+		sum.secret.bytes[i] = (uint8_t)hash_mix(HASH_BEGIN + i);
+	r = add_directory(copy, "_data", HASH_BEGIN, 0, &sum);
+	mem_free(sum.buffer);
+	snprintf(ret, 2 * DIGEST_LEN + 1, "%016llx%016llx",
+		 (unsigned long long)sum.names,
+		 (unsigned long long)sum.contents);
+	ret[len > DIGEST_LEN ? 2 * DIGEST_LEN : DIGEST_LEN] = '\0';
 	return r < 0 ? err_set(e, r,
-			       "cannot list the files of the snapshot: %s",
+			       "cannot read the files of the snapshot: %s",
 			       strerror(-r))
 		     : 0;
 }
@@ -84,28 +135,33 @@ digest_of(int copy, char ret[DIGEST_LEN + 1], struct err *e)
 int
 manifest_write(int copy, struct err *e)
 {
-	char digest[DIGEST_LEN + 1];
+	struct statfs fs;
+	const bool shares_blocks =
+		fstatfs(copy, &fs) == 0 && (fs.f_type == BTRFS_SUPER_MAGIC ||
+					    fs.f_type == XFS_SUPER_MAGIC);
+	const size_t len = shares_blocks ? DIGEST_LEN : 2 * DIGEST_LEN;
+	char digest[2 * DIGEST_LEN + 1];
 
 	(void)unlinkat(copy, MANIFEST_FILE, 0); /* of an earlier attempt */
-	return digest_of(copy, digest, e)
-		       ?: fs_write_synced_at(copy, MANIFEST_FILE, digest,
-					     DIGEST_LEN, e);
+	return digest_of(copy, len, digest, e)
+		       ?: fs_write_synced_at(copy, MANIFEST_FILE, digest, len,
+					     e);
 }
 
 int
 manifest_check(int copy, struct err *e)
 {
 	own_fd int fd = openat(copy, MANIFEST_FILE, O_RDONLY | O_CLOEXEC);
-	char had[DIGEST_LEN + 1] = "", has[DIGEST_LEN + 1];
+	char had[2 * DIGEST_LEN + 1] = "", has[sizeof(had)];
 	int r;
 
 	if (fd < 0 && errno == ENOENT)
 		return 0;
-	if (fd < 0 || read(fd, had, DIGEST_LEN) < 0)
+	if (fd < 0 || read(fd, had, sizeof(had) - 1) < 0)
 		return err_set(e, -errno,
 			       "cannot read the manifest of the snapshot: %s",
 			       strerror(errno));
-	r = digest_of(copy, has, e);
+	r = digest_of(copy, strlen(had), has, e);
 	return r < 0 || strcmp(had, has) == 0
 		       ? r
 		       : err_set(e, -EBADMSG,

@@ -1,7 +1,8 @@
 /*
  * manifest.h - tells whether the snapshot of a restore point still has its
  * files. A digest of their names, types, sizes and times lies beside its _data.
- * Their contents are not read.
+ * A second one has their contents, except on btrfs, which has checksums, and on
+ * XFS, where a snapshot reads no data either.
  */
 #ifndef EXEC_MOUNT_MANIFEST_H
 #define EXEC_MOUNT_MANIFEST_H

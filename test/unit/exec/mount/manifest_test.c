@@ -50,3 +50,26 @@ T(a_file_that_is_cut_short_is_noticed)
 	EQ(ftruncate(rows, 1), 0);
 	EQ(manifest_check(copy, &e), -EBADMSG);
 }
+
+T(a_changed_byte_is_noticed_but_not_a_filled_hole)
+{
+	owned(scratch_close) struct scratch s;
+	own_fd int copy = make_snapshot(&s);
+	own_fd int rows = openat(copy, "_data/base/rows", O_WRONLY | O_CLOEXEC);
+	const struct timespec times[2] = { { 1, 0 }, { 1, 0 } };
+	struct stat manifest;
+	struct err e;
+
+	EQ(pwrite(rows, "4", 1, 1000000), 1);
+	EQ(futimens(rows, times), 0);
+	EQ(manifest_write(copy, &e), 0);
+	EQ(fstatat(copy, MANIFEST_FILE, &manifest, 0), 0);
+	if (manifest.st_size == 16)
+		T_SKIP("the temporary folder is on btrfs or XFS");
+	EQ(pwrite(rows, "", 1, 500000), 1);
+	EQ(futimens(rows, times), 0);
+	EQ(manifest_check(copy, &e), 0);
+	EQ(pwrite(rows, "5", 1, 1000000), 1);
+	EQ(futimens(rows, times), 0);
+	EQ(manifest_check(copy, &e), -EBADMSG);
+}
