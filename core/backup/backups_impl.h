@@ -67,6 +67,8 @@ bool together_follow(struct job_turn *t);
 /* Returns whether the job's node reports facts, and the tables may have them.
  */
 bool evidence_is_given(const struct job_turn *t);
+/* Returns the lineage of the data that the job saves. */
+const char *evidence_lineage(const struct job_turn *t);
 void evidence_describe(struct job_turn *t, struct backup_order *o);
 void evidence_note(struct job_turn *t, const struct backup_facts *f);
 

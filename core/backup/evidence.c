@@ -80,8 +80,8 @@ adapt_to_old_node(struct job_turn *t, struct backup_order *o)
 }
 
 /* The tables learn of writes late, but a snapshot has its exact lineage. */
-static const char *
-lineage_of(const struct job_turn *t)
+const char *
+evidence_lineage(const struct job_turn *t)
 {
 	const struct volume_report *r = homes_report(t->v, t->j->node_id);
 	const struct volume_fact *f = NULL;
@@ -113,7 +113,7 @@ evidence_describe(struct job_turn *t, struct backup_order *o)
 	    o->kind != BACKUP_OF_STATE &&
 	    (state == NULL || state->good_at == 0))
 		o->claim = 1;
-	o->lineage = lineage_of(t);
+	o->lineage = evidence_lineage(t);
 	if (o->kind == BACKUP_OF_VOLUME)
 		o->run = o->verb == BACKUP_SAVE ? t->j->run : t->j->made_by;
 	o->copy = arena_printf(t->a, "%s.%llu", str_or(t->j->of.volume_id, ""),

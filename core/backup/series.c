@@ -454,6 +454,7 @@ note_good(struct job_turn *t, struct backup_series *s)
 	s->good_epoch = t->j->epoch;
 	s->good_index = t->j->head.version.index;
 	s->good_run = arena_strdup(object_arena(s), t->j->run);
+	s->good_lineage = arena_strdup(object_arena(s), evidence_lineage(t));
 	s->is_passed_over = s->was_unwanted = s->is_missing = false;
 	s->doubted_epoch = 0;
 	s->node_id = arena_strdup(object_arena(s), t->j->node_id);

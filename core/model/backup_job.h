@@ -66,7 +66,7 @@ struct backup_series {
 	/* Of the last good backup: its volume's epoch, and the index of the log
 	 * at its end. 0: an earlier release has made it. */
 	uint64_t good_epoch, good_index;
-	const char *good_run;
+	const char *good_run, *good_lineage;
 	/* A user has since restored another backup, or promoted an earlier
 	 * copy. */
 	bool is_passed_over;

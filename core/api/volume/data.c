@@ -110,7 +110,8 @@ add_backup(struct homes_view *v, const struct volume_object *o, struct row *r)
 		return;
 	r->backup_at = s->good_at;
 	r->backup_is_local = str_starts(str_or(target->repository, ""), "/");
-	/* A standby takes over even if the backup is newer. */
+	/* An earlier leader lets a standby take over even if the backup is
+	 * newer. */
 	if (r->standbys.count == 0 || !homes_fails_over(o))
 		lower_loss(v, s->good_at, &r->loss_ns[WITH_HOST]);
 	lower_loss(v, s->good_at, &r->loss_ns[WITH_ALL_HOSTS]);

@@ -3,6 +3,7 @@
 
 #include "core/base/str.h"
 #include "core/manager/homes/stay.h"
+#include "core/model/lineage.h"
 #include "core/model/naming.h"
 #include "core/model/point.h"
 
@@ -169,6 +170,16 @@ series_protects(const struct homes_view *v, const struct backup_series *s)
 	       s->good_at != 0 && !s->known.is_damaged && !s->is_missing &&
 	       s->good_at >= s->began_at && !series_is_of_other_data(v, s) &&
 	       !series_is_unconfirmed(v->state, s);
+}
+
+bool
+series_is_ahead_of(const struct homes_view *v, const struct volume_object *o,
+		   const char *lineage)
+{
+	const struct backup_series *s = series_of_volume(v->state, o);
+
+	return series_protects(v, s) && s->good_epoch == o->epoch &&
+	       lineage_compare(s->good_lineage, lineage) == LINEAGE_DESCENDANT;
 }
 
 /* It is only advice, so the clocks will do. */

@@ -50,6 +50,9 @@ bool series_is_unconfirmed(const struct state *state,
  * may be NULL. */
 bool series_protects(const struct homes_view *v, const struct backup_series *s);
 
+/* Returns whether the backup of o was taken after a copy with this lineage. */
+bool series_is_ahead_of(const struct homes_view *v,
+			const struct volume_object *o, const char *lineage);
 /* Returns a clause that names the backup of o if that is newer than a standby
  * of this time and epoch; otherwise "". */
 const char *series_newer_text(const struct homes_view *v,

@@ -2,6 +2,7 @@
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/manager/controllers_impl.h"
+#include "core/manager/homes/backed_up.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/standbys.h"
 #include "core/model/lineage.h"
@@ -52,6 +53,15 @@ why_only_by_user(struct homes_view *v, const struct standby_group *g,
 		return "nothing makes sure that the tasks have stopped";
 	if (!l->is_one_state)
 		return "its volumes are not of one instant";
+	for (uint32_t i = 0; i < g->volumes.count && !l->status.is_final; i++) {
+		const struct volume_object *o = g->volumes.v[i];
+
+		if (series_is_ahead_of(
+			    v, o, standbys_fact(v, o, l->n->head.id)->lineage))
+			return arena_printf(&v->arena,
+					    "the backup of %s is newer",
+					    o->name);
+	}
 	if (!l->status.lapsed ||
 	    takeover_loss_ns(v, g, l) <= g->wants.max_loss_ns)
 		return standbys_no_failover(v, g);

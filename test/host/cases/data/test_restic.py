@@ -500,6 +500,24 @@ def test_a_disk_without_room_for_the_copy_is_told():
 
 
 @long
+def test_a_standby_that_is_older_than_the_backup_waits_for_a_user():
+    with Cluster(managers=1, workers=1) as c:
+        m, worker = c.hosts
+        to_directory(c)
+        load(c)
+        keeper(c, "db", on=worker, volume=labels("db") + "".join(
+            ",volume-label=swarm." + x
+            for x in ("standby=1", "standby.every=4m", "on-loss=standby")))
+        says(m, "armed", "volume", "ls")
+        put(path(worker, "db", "newer"), b"")
+        m.swarm("volume", "backup", "db")
+        worker.power_off()
+        says(m, "the backup of db is newer", "problems")
+        m.swarm("volume", "restore", "db")
+        check(os.path.exists(path(m, "db", "newer")), "the backup is not back")
+
+
+@long
 def test_a_standby_follows_a_restore_and_goes_before_a_backup():
     with Cluster(managers=1, workers=1) as c:
         m, worker = c.hosts

@@ -249,6 +249,8 @@ static const char *const of_0_5[] = {
 	"BackupSeries.GoodIndex",
 	/* A recovery takes the latest backup, as in 0.4.0. */
 	"BackupSeries.GoodRun", "BackupSeries.PassedOver", "BackupSeries.Unwanted",
+	/* A standby takes over although the backup is newer. */
+	"BackupSeries.GoodLineage",
 	/* The job only lists backups, and no task waits for it. */
 	"BackupSeries.DoubtedEpoch", "BackupJob.Inquires",
 };
