@@ -556,7 +556,10 @@ grow_branch(struct group *g, uint32_t self, const struct leaf *v, size_t count,
 		kid = branch_add(g, end - i);
 		below = grow_branch(g, kid, v + i, end - i, depth + 1);
 		tasks += below;
-		heap_add(&g->branches[self].heap, below, kid, kid);
+		/* Of two with as many tasks, the one with more nodes is first.
+		 */
+		heap_add(&g->branches[self].heap, below,
+			 (uint32_t)((count - (end - i)) * count + i), kid);
 	}
 	heap_make(&g->branches[self].heap);
 	return tasks;
