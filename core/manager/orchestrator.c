@@ -295,6 +295,16 @@ has_data(const struct work *k)
 	return false;
 }
 
+/* So does one whose tasks know each other by their numbers. */
+static bool
+has_numbers(const struct container_spec *c)
+{
+	for (uint32_t i = 0; i < c->env.count; i++)
+		if (strstr(str_or(c->env.v[i], ""), ".Task.Slot") != NULL)
+			return true;
+	return strstr(str_or(c->hostname, ""), ".Task.Slot") != NULL;
+}
+
 static void
 scale_down(struct work *k, struct slot *const *held, size_t count, size_t keep)
 {
@@ -303,7 +313,8 @@ scale_down(struct work *k, struct slot *const *held, size_t count, size_t keep)
 	check(keep < count);
 	for (size_t i = 0; i < count; i++)
 		v[i] = rank_of(held[i]);
-	if (!has_data(k) && !follow_is_tied(&k->p->homes, k->s->spec.name)) {
+	if (!has_data(k) && !has_numbers(k->s->spec.task.container) &&
+	    !follow_is_tied(&k->p->homes, k->s->spec.name)) {
 		qsort(v, count, sizeof(struct rank), by_running);
 		rank_count(v, count);
 		qsort(v, count, sizeof(struct rank), by_nth);

@@ -246,3 +246,23 @@ T(a_paused_node_keeps_its_global_task_but_gets_no_other)
 	EQ(ct_task(&c, "mon", 0)->desired_state, TASK_SHUTDOWN);
 	ct_fini(&c);
 }
+
+T(tasks_that_know_their_numbers_keep_the_first_slots)
+{
+	struct cluster_test c;
+	struct service *s = ct_service_new("web", 3);
+
+	s->spec.task.container->hostname = "web{{.Task.Slot}}";
+	ct_init(&c, 1);
+	ct_service_put(&c, s);
+	ct_work(&c);
+	ct_put(&c, ct_node_new("node2"), TX_ABSENT);
+	ct_settle(&c);
+	scale(&c, "web", 4);
+	ct_work(&c);
+	scale(&c, "web", 2);
+	ct_work(&c);
+	EQ(ct_tasks(&c, "web").count, 2);
+	EQ(ct_tasks(&c, "web").v[0]->slot + ct_tasks(&c, "web").v[1]->slot, 3);
+	ct_fini(&c);
+}
