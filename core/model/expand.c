@@ -209,10 +209,18 @@ int
 expand_container(struct container_spec *s, const struct expand_names *n,
 		 struct arena *a, struct err *e)
 {
-	int r = expand_text(s->hostname, n, a, &s->hostname, e);
+	enum { KERNEL_HOSTNAME_MAX = 64 };
+	const char *pattern = s->hostname;
+	int r = expand_text(pattern, n, a, &s->hostname, e);
 
 	if (r < 0)
 		return err_wrap(e, r, "expanding hostname failed");
+	if (strlen(str_or(s->hostname, "")) > KERNEL_HOSTNAME_MAX &&
+	    strstr(pattern, "{{") != NULL)
+		return err_set(e, -EINVAL,
+			       "the host name %.100s has more than %d "
+			       "characters: shorten its template",
+			       s->hostname, KERNEL_HOSTNAME_MAX);
 	for (uint32_t i = 0; i < s->env.count && r == 0; i++)
 		r = expand_env(&s->env.v[i], n, a, e);
 	for (uint32_t i = 0; i < s->mounts.count && r == 0; i++)
