@@ -313,7 +313,7 @@ SIM_WRAP = raft_new raft_propose raft_msg_next raft_send_held raft_on_vote \
 	agent_contents node_images_used image_gc_elsewhere kept_is_due
 SIM_WRAP += state_apply gate_lets_prepare gate_lets_start agent_uses_volume \
 	node_volume_is_needed stay_is_spread homes_view_end volume_next_epoch \
-	volume_leave_home cargo_find volume_report_copy control_node_may_go \
+	volume_leave_home cargo_find volume_report_copy impact_allows \
 	cargo_of_move drain_displaces node_grace_holds_job node_grace_is_endless
 SIM_WRAP += writers_lacks_lease agent_writers lease_take_packet standbys_look
 SIM_WRAP += homes_is_lost last_sync_begin

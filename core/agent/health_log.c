@@ -1,6 +1,7 @@
 /* health_log.c - see health_log.h. */
 #include "core/agent/health_log.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "core/base/json.h"
@@ -75,4 +76,7 @@ health_log_complaint(const struct health_log *l, char ret[HEALTH_COMPLAINT_MAX])
 	for (char *p = ret; *p != '\0'; p++)
 		if ((unsigned char)*p < ' ' || *p == 127)
 			*p = ' ';
+	if (len == 0 && l->count > 0)
+		snprintf(ret, HEALTH_COMPLAINT_MAX, HEALTH_SILENT "%lld",
+			 (long long)l->v[l->count - 1].exit_code);
 }

@@ -112,7 +112,9 @@ say_exit(const struct local_task *lt, bool oom, char *out, size_t len)
 	char head[48] = "task";
 
 	if (lt->r.unhealthy && !str_empty(lt->r.complaint)) {
-		cause = ": unhealthy: ";
+		cause = str_starts(lt->r.complaint, HEALTH_SILENT)
+				? ": unhealthy container: "
+				: ": unhealthy: ";
 		complaint = lt->r.complaint;
 	} else if (lt->r.unhealthy) {
 		cause = ": unhealthy container";

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "core/api/control_impl.h"
+#include "core/api/impact/impact.h"
 #include "core/api/rights/rights.h"
 #include "core/base/check.h"
 #include "core/base/mem.h"
@@ -17,6 +18,7 @@
 #include "core/manager/feature.h"
 #include "core/model/naming.h"
 #include "core/protocol/http_text.h"
+#include "core/protocol/stack.h"
 
 #define NOT_A_MANAGER                                                          \
 	"This node is not a swarm manager. Use \"swarm init\" or \"swarm "     \
@@ -490,6 +492,7 @@ static void (*const handlers[OP_END])(struct control *c) = {
 	[OP_TOKEN_CREATE] = control_token_create,
 	[OP_SWARM_OVERVIEW] = control_overview,
 	[OP_SWARM_PROBLEMS] = control_problem_list,
+	[OP_PROBLEM_ACKNOWLEDGE] = control_problem_acknowledge,
 	[OP_PROMISE_LIST] = control_promise_list,
 	[OP_NODE_LIST] = control_node_list,
 	[OP_NODE_INSPECT] = control_node_inspect,
@@ -565,11 +568,19 @@ feature_handler(enum op op)
 void
 control_amend(struct control *c, struct stack_answer *said)
 {
+	struct impacts own = { 0 },
+		       *impacts = said != NULL ? &said->impacts : &own;
+
 	if (c->ret->is_amended)
 		return;
 	c->ret->is_amended = true;
 	if (!rights_allow_change(c))
 		return;
+	impact_of(c, impacts);
+	if (!impact_allows(c, impacts))
+		return;
+	if (c->r->op != OP_STACK_RESTORE) /* its answer has them */
+		impact_warn(c, &own);
 	feature_each (f, amend)
 		if (c->ret->status < 400)
 			(*f)->amend(c, said);

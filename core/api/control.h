@@ -120,6 +120,8 @@ struct control_reply {
 	/* Not empty: decide it again when the host has read this time zone. */
 	char zone[ZONE_NAME_MAX + 1];
 	struct tx tx;
+	/* Of a deployment or rollback, while it is decided; NULL: they stay. */
+	const struct variables *variables;
 	int status;
 	struct buf body;
 	char *why; /* of a refusal: its message, without the words of gRPC */

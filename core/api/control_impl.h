@@ -99,7 +99,8 @@ void control_reply_text(struct control *c, const char *body);
 /* Proposes ret->tx; status and body are sent once it is applied. */
 void control_propose(struct control *c, int status, const char *body);
 
-/* Has the features add to the transaction, once: see struct feature. */
+/* Checks the rights for the transaction and its impact, and has the features
+ * add to it, once: see struct feature. */
 struct stack_answer;
 void control_amend(struct control *c, struct stack_answer *said);
 
@@ -116,6 +117,7 @@ void control_swarm_inspect(struct control *c);
 void control_swarm_update(struct control *c);
 void control_overview(struct control *c);
 void control_problem_list(struct control *c);
+void control_problem_acknowledge(struct control *c);
 void control_promise_list(struct control *c);
 void control_node_list(struct control *c);
 void control_node_inspect(struct control *c);
@@ -232,10 +234,6 @@ void control_keep_spelling(struct control *c, const struct service_spec *from,
 void control_node_shown(struct control *c, const struct node_object *n,
 			struct node_object *ret,
 			struct manager_status *manager);
-/* For the removal of n: returns the body of the answer, which warns of what the
- * cluster loses with it. Without "force" that is refused: returns NULL and sets
- * the reply. */
-const char *control_node_loss(struct control *c, const struct node_object *n);
 /* Returns the address at which other nodes reach a manager, ADDR:2377. */
 const char *control_manager_addr(const struct node_object *n, struct arena *a);
 /* Returns t with the details of its networks, as the API shows it; allocated in

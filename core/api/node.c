@@ -250,7 +250,6 @@ control_node_remove(struct control *c)
 {
 	const struct node_object *n =
 		control_find(c, OBJECT_NODE, c->r->target);
-	const char *warnings;
 
 	if (!n)
 		return;
@@ -266,19 +265,14 @@ control_node_remove(struct control *c)
 				      n->head.updated_at) < DEMOTION_NS;
 		return;
 	}
-	warnings = control_node_loss(c, n);
-	if (warnings == NULL)
-		return;
-	if (n->status.state == NODE_READY &&
-	    !request_query_bool(c->r, "force")) {
+	ca_delete_node(state_cluster(c->env->state), n, c->env->now,
+		       &c->ret->tx);
+	control_propose(c, 200, "");
+	/* A user must know what --force would lose before being told of it. */
+	control_amend(c, NULL);
+	if (c->ret->propose && n->status.state == NODE_READY &&
+	    !request_query_bool(c->r, "force"))
 		control_rpc_error(c->ret, RPC_FAILED_PRECONDITION,
 				  "node %s is not down and can't be removed",
 				  n->head.id);
-		return;
-	}
-	if (!control_node_may_go(c, n))
-		return;
-	ca_delete_node(state_cluster(c->env->state), n, c->env->now,
-		       &c->ret->tx);
-	control_propose(c, 200, warnings);
 }

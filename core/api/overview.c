@@ -353,6 +353,8 @@ put_problems(struct overview *o)
 		if (str_eq(p->type, object_type_name(OBJECT_NODE)) ||
 		    str_eq(p->type, object_type_name(OBJECT_SERVICE)))
 			json_put_str(&o->w, "Name", p->name);
+		if (problem_follows(p))
+			json_put_bool(&o->w, "Follows", true);
 		put_number(&o->w, "SinceMs", (uint64_t)(p->since / NS_PER_MS));
 		json_close(&o->w, '}');
 	}

@@ -3,6 +3,7 @@
 
 #include "core/api/control_impl.h"
 #include "core/api/cronjob.h"
+#include "core/api/impact/impact.h"
 #include "core/api/network/keep.h"
 #include "core/api/volume/volume.h"
 #include "core/base/id.h"
@@ -496,6 +497,7 @@ control_service_update(struct control *c)
 {
 	const char *rollback = request_query(c->r, "rollback");
 	const struct service *s = control_find(c, OBJECT_SERVICE, c->r->target);
+	struct impacts kept = { 0 };
 	struct service_spec spec;
 
 	if (!s || !control_knows_spec(c, &s->head, s->spec_version))
@@ -511,7 +513,10 @@ control_service_update(struct control *c)
 			      rollback);
 		return;
 	}
-	if (!control_service_spec(c, &s->spec, &spec) ||
+	if (!control_body(c, &service_spec_type, &spec))
+		return;
+	impact_keep_replicas(c, &spec, &kept);
+	if (!control_service_complete(c, &s->spec, &spec) ||
 	    !control_take_cronjob(c, s, &spec))
 		return;
 	if (!request_query_bool(c->r, "complete")) {
@@ -521,6 +526,8 @@ control_service_update(struct control *c)
 	}
 	if (keep_label_forms(c, &s->spec, &spec))
 		control_service_change(c, s, &spec);
+	if (c->ret->status < 400)
+		impact_warn(c, &kept);
 }
 
 void

@@ -114,8 +114,15 @@ find_restore_pending(const struct search *s, const void *object,
 				  series_word(&x->of, s->a),
 				  x->failures > 0 ? ": " : "",
 				  x->failures > 0 ? str_or(x->err, "") : "");
-	ret->remedy = "see: swarm backup jobs; to give it up: swarm backup "
-		      "cancel JOB";
+	ret->remedy = "see: swarm backup jobs";
+	state_each (struct backup_job, j, s->env->state, OBJECT_BACKUP_JOB)
+		if (j->recovers && j->phase != BACKUP_ENDED &&
+		    str_eq(j->of.repository, x->of.repository))
+			ret->remedy =
+				arena_printf(s->a,
+					     "see: swarm backup jobs; to give "
+					     "it up: swarm backup cancel %.12s",
+					     j->head.id);
 	return true;
 }
 

@@ -281,17 +281,6 @@ node_named(const struct wish *w, const char *ref)
 	return NULL;
 }
 
-static void
-warn_of_users(struct wish *w, const struct volume_object *o)
-{
-	const char *users = o != NULL ? dependents_if_shared(&w->v, o) : NULL;
-
-	if (users != NULL)
-		*array_push(&w->warnings, w->c->a) = arena_printf(
-			w->c->a, "%s is shared: %s get the restored data",
-			w->word, users);
-}
-
 static int
 place(struct wish *w, const struct volume_object *o, struct backup_job *j,
       struct err *e)
@@ -318,7 +307,6 @@ place(struct wish *w, const struct volume_object *o, struct backup_job *j,
 			       "no active node suits the services of %s and "
 			       "lacks that name: choose one by --to",
 			       w->word);
-	warn_of_users(w, o);
 	j->node_id = n != NULL ? n->head.id : NULL;
 	j->of.volume_id = o != NULL
 				  ? o->head.id

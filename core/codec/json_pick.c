@@ -8,6 +8,7 @@
 
 #include "core/base/json.h"
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 
 #define SEGMENT_MAX 128
 
@@ -189,4 +190,31 @@ json_pick_text(const json_t *row, const char *path)
 		path += len + (path[len] == '/');
 	}
 	return json_string_value(row);
+}
+
+void
+json_pick_append(struct buf *body, const char *name,
+		 const struct strings *texts)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const char *was = arena_strdup(&a, str_or(buf_cstr(body), "{}\n"));
+	const char *key = arena_printf(&a, "\"%s\":", name);
+	const char *at = strstr(was, key), *rest = was + 1;
+
+	if (*was != '{')
+		return;
+	buf_clear(body);
+	buf_printf(body, "%.*s%s", at != NULL ? (int)(at - was) : 1, was, key);
+	strings_json(&(struct json){ .out = body }, texts);
+	if (at != NULL)
+		rest = at + strlen(key);
+	if (*rest == '[') {
+		body->len--;
+		buf_puts(body, *++rest != ']' ? "," : "");
+	} else if (at != NULL) {
+		rest += strlen("null");
+	} else if (*rest != '}') {
+		buf_putc(body, ',');
+	}
+	buf_puts(body, rest);
 }

@@ -32,4 +32,9 @@ int json_pick(const struct json_pick *p, struct bytes text, struct buf *out);
  */
 const char *json_pick_text(const struct json_t *row, const char *path);
 
+/* Adds one or more texts to a list of the JSON object in body. The list may be
+ * null or absent, and body may be empty. */
+void json_pick_append(struct buf *body, const char *name,
+		      const struct strings *texts);
+
 #endif

@@ -26,6 +26,7 @@ struct compose_project {
 	const char *name;	/* of the stack; empty: there is none */
 	struct reading reading; /* compose_convert() adds to it */
 	struct service_list deployed;
+	struct variables variables; /* that the files use */
 };
 
 struct compose_input {
@@ -53,6 +54,10 @@ struct compose_input {
 	/* Returns the services of a stack, in a. May be NULL. */
 	struct service_list (*deployed)(void *ctx, const char *stack,
 					struct arena *a);
+	/* Returns the variables that a stack keeps, in a, or NULL. May be NULL.
+	 */
+	const struct variables *(*variables)(void *ctx, const char *stack,
+					     struct arena *a);
 	/* Returns whether volumes of a stack exist. May be NULL. */
 	bool (*has_volumes)(void *ctx, const char *stack);
 	/* Fills ret, in a. NULL: bind mounts stay as they are written. */

@@ -175,6 +175,8 @@ compose_convert(const struct compose_input *in, const struct doc *d,
 	convert_one_host(&c);
 	if (convert_binds(&c) < 0)
 		return -EINVAL;
+	if (in->project != NULL && in->variables != NULL)
+		stack.variables = &in->project->variables;
 	*ret = stack;
 	return 0;
 }

@@ -259,6 +259,11 @@ set_health(const struct convert *c, const struct cursor *p,
 	    fill_value(&health, "disable", c->a, &at, &off, c->e) < 0)
 		return -EINVAL;
 	/* The label of the meaning tells the node. */
+	if (doc_get(health.d, "start_period") == NULL &&
+	    fill_get(&health, "start_interval", &at))
+		convert_notice(c, &at,
+			       "it holds only during the start period: also "
+			       "set start_period, unless the image has one");
 	if (off.number == 0 && doc_get(health.d, "start_period") == NULL)
 		(void)convert_as_compose(c, &health, DIFFERENCE_FIRST_HEALTH);
 	if (off.number == 0)

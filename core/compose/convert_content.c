@@ -115,6 +115,20 @@ read_variable(const struct convert *c, const char *name, const char **ret)
 	return rc < 0 ? rc : *ret != NULL;
 }
 
+/* The managers leave the data as it is if a deployment brings none. */
+static bool
+keeps_data(const struct convert *c, const struct cursor *p, const char *name)
+{
+	if (c->in->variables == NULL || c->in->project->deployed.count == 0)
+		return false;
+	convert_notice(c, p,
+		       "the variable %s is not set here, so it keeps its "
+		       "deployed value",
+		       name);
+	return true;
+}
+
+/* Returns 1 if the deployed data stays. */
 static int
 read_data(const struct convert *c, const struct cursor *p, struct bytes *ret)
 {
@@ -133,6 +147,8 @@ read_data(const struct convert *c, const struct cursor *p, struct bytes *ret)
 
 		if (rc < 0)
 			return rc;
+		if (rc == 0 && keeps_data(c, p, name))
+			return 1;
 		if (rc == 0)
 			return cursor_fail(p, c->e,
 					   "the variable %s is not set", name);

@@ -90,16 +90,31 @@ has_replicas(const struct doc *service)
 	return str_to_u64(str_or(text, ""), &count) && count > 1;
 }
 
+static const struct service_spec *
+deployed_spec(const struct convert *c, const struct cursor *p)
+{
+	return c->in->project != NULL
+		       ? deployed_service(&c->in->project->deployed,
+					  convert_name(c, p->d->key))
+		       : NULL;
+}
+
+/* A second replica must not replace the first one by changing its policy. */
+static bool
+runs_on_failure(const struct convert *c, const struct cursor *p)
+{
+	const struct service_spec *old = deployed_spec(c, p);
+
+	return old != NULL &&
+	       restart_condition_of(&old->task) == RESTART_ON_FAILURE;
+}
+
 /* Earlier releases gave no policy to a service with "deploy". That service may
  * rely on its restarts. */
 static bool
 runs_without_policy(const struct convert *c, const struct cursor *p)
 {
-	const struct service_spec *old =
-		c->in->project != NULL
-			? deployed_service(&c->in->project->deployed,
-					   convert_name(c, p->d->key))
-			: NULL;
+	const struct service_spec *old = deployed_spec(c, p);
 
 	return old != NULL && old->task.restart == NULL &&
 	       doc_get(p->d, "deploy") != NULL;
@@ -127,7 +142,8 @@ convert_restart(const struct convert *c, const struct cursor *p,
 	if (r.condition == 0 &&
 	    doc_get(doc_get(p->d, "deploy"), "mode") == NULL &&
 	    (is_awaited(c, p) ||
-	     (!has_replicas(p->d) && !runs_without_policy(c, p) &&
+	     ((!has_replicas(p->d) || runs_on_failure(c, p)) &&
+	      !runs_without_policy(c, p) &&
 	      convert_as_compose(c, p, DIFFERENCE_RESTART))))
 		r.condition = RESTART_ON_FAILURE;
 	if (r.condition != 0)

@@ -76,6 +76,26 @@ put_names(const struct cursor *p, char *text, size_t size)
 	}
 }
 
+/* A message that quotes the text gets it as it is written. It may have cut it.
+ */
+static void
+hide_value(const struct doc *d, struct err *e)
+{
+	const struct err was = *e;
+	const char *at = was.msg;
+
+	while (d->written != NULL && d->text != NULL &&
+	       (at = strchr(at, '"')) != NULL) {
+		const size_t len = strcspn(++at, "\"");
+
+		if (len == 0 || strncmp(at, d->text, len) != 0)
+			continue;
+		(void)err_set(e, -EINVAL, "%.*s%.100s%s", (int)(at - was.msg),
+			      was.msg, d->written, at + len);
+		return;
+	}
+}
+
 int
 cursor_fail(const struct cursor *p, struct err *e, const char *fmt, ...)
 {
@@ -85,6 +105,7 @@ cursor_fail(const struct cursor *p, struct err *e, const char *fmt, ...)
 	va_start(ap, fmt);
 	(void)vsnprintf(e->msg, sizeof(e->msg), fmt, ap); /* may be cut off */
 	va_end(ap);
+	hide_value(p->d, e);
 	put_names(p, names, sizeof(names));
 	return err_wrap(e, -EINVAL, "%s:%u%s%s", p->d->file, p->d->line,
 			names[0] != '\0' ? ": " : "", names);

@@ -50,6 +50,7 @@ struct doc {
 	const char *file; /* as the user named it */
 	uint32_t line;	  /* from 1 */
 	enum doc_anchor anchor;
+	const char *written; /* the text with its variables; or NULL */
 };
 
 /*

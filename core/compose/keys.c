@@ -447,3 +447,17 @@ key_home(const char *parent, const char *name, struct arena *a)
 	}
 	return ret;
 }
+
+const struct key *
+key_of_field(const char *prefix, const char *field)
+{
+	const struct key *best = NULL;
+
+	for (const struct key *k = keys; k < keys + ARRAY_LEN(keys); k++)
+		if (k->fate == KEY_USED && k->to != NULL &&
+		    str_starts(k->path, prefix) && str_starts(field, k->to) &&
+		    strchr(".[", field[strlen(k->to)]) != NULL &&
+		    (best == NULL || strlen(k->to) > strlen(best->to)))
+			best = k;
+	return best;
+}

@@ -69,6 +69,9 @@ struct key {
 
 /* Returns the key with this name below parent (NULL: the top), or NULL. */
 const struct key *key_below(const struct key *parent, const char *name);
+/* Returns the key with this prefix whose field is the longest beginning of a
+ * path such as "UpdateConfig.Delay", or NULL. */
+const struct key *key_of_field(const char *prefix, const char *field);
 /* Returns the key below parent ("services.deploy"; "": the top) with a similar
  * name, for "did you mean", or NULL. */
 const char *key_near(const char *parent, const char *name);

@@ -10,6 +10,7 @@
 #include "core/checks/checks.h"
 #include "core/floating/floating.h"
 #include "core/floating/link.h"
+#include "core/overlay/view.h"
 #include "core/proxy/proxy.h"
 
 #define FIRST_BYTE 'A' /* of a packet; that of gossip is its version */
@@ -17,6 +18,7 @@
  * first: the connections to published ports would end after a while. */
 #define FIRST_PROXY_MS 30000
 #define FINISH_MS (FLOATING_FINISH_S * UINT64_C(1000))
+#define ISOLATED_MS 8000 /* longer than an election of the managers */
 #define LINGER_MAX_MS UINT64_C(3600000)
 
 struct candidacy {
@@ -25,6 +27,7 @@ struct candidacy {
 	struct floating_news device; /* kind 0: unknown so far */
 	bool is_watched;
 	uint64_t proxy_due_ms;
+	uint64_t yields_ms;		   /* see watch_isolation(); 0: never */
 	struct floating_handover handover; /* as last ordered */
 	struct floating_status status; /* as reported, without its strings */
 	char reason[FLOATING_TROUBLE_MAX];
@@ -252,6 +255,9 @@ judge(const struct feature_node *n, const struct candidacy *c)
 		return judged(FITNESS_STARTING, "stops its daemon");
 	if (n->is_quiet && !c->device.has_address)
 		return judged(FITNESS_UNABLE, "waits for the managers");
+	if (c->yields_ms != 0 && c->yields_ms <= n->now.mono_ms)
+		return judged(FITNESS_UNABLE,
+			      "is cut off from the other hosts");
 	if (!n->has_networks)
 		return judged(FITNESS_STARTING, "sets up its networks");
 	if (self == NULL || self->is_drained)
@@ -314,6 +320,20 @@ may_linger(const struct feature_node *n, const struct candidacy *c)
 			       (lacks_proxy ? FINISH_MS : LINGER_MAX_MS);
 }
 
+/* A holder that is cut off from the cluster and its tasks gives way to a
+ * candidate that it sees on the link. It then stops probing, so the next holder
+ * does not give way in turn. */
+static void
+watch_isolation(const struct feature_node *n, struct candidacy *c)
+{
+	if (n->has_session || n->view == NULL ||
+	    !election_is_isolated(&c->election, n->now.mono_ms))
+		c->yields_ms = 0;
+	else if (c->yields_ms == 0 && c->status.holds &&
+		 view_needs_others(n->view))
+		c->yields_ms = n->now.mono_ms + ISOLATED_MS;
+}
+
 static void
 step(struct feature_node *n, struct candidacy *c)
 {
@@ -332,6 +352,7 @@ step(struct feature_node *n, struct candidacy *c)
 		election_end_lingering(&c->election);
 	elect(n, c, (enum fitness)s.fitness);
 	note(n, c, s);
+	watch_isolation(n, c);
 }
 
 static void

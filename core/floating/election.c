@@ -85,6 +85,15 @@ count_live(const struct election *e, uint64_t now_ms)
 	return count;
 }
 
+bool
+election_is_isolated(const struct election *e, uint64_t now_ms)
+{
+	for (uint32_t i = 0; i < e->peer_count; i++)
+		if (e->peers[i].probes_until_ms > now_ms)
+			return count_live(e, now_ms) == 0;
+	return false;
+}
+
 static bool
 can_take(const struct election_peer *p, uint64_t now_ms)
 {

@@ -97,6 +97,8 @@ void election_init(struct election *e, const char *self);
  * enum election_action. */
 unsigned election_step(struct election *e, uint64_t now_ms);
 uint64_t election_deadline(const struct election *e, uint64_t now_ms);
+/* Returns whether other candidates are seen on the link, but none is heard. */
+bool election_is_isolated(const struct election *e, uint64_t now_ms);
 /* The result points into e. */
 struct election_beat election_beat(const struct election *e);
 /* Returns the host that gets the packets of unknown connections, or zeros. */

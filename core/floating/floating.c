@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/floating/trouble.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/references.h"
 #include "core/manager/scheduler/constraint.h"
@@ -65,7 +66,7 @@ candidate_of(const struct controllers *m, const struct floating *f,
 		s = (struct floating_status){
 			.fitness = FITNESS_UNABLE,
 			.reason = upgrade_is_due(n) ? "has an earlier release"
-						    : "is down",
+						    : FLOATING_IS_DOWN,
 			.mac = s.mac,
 		};
 	s.address_id = NULL;

@@ -21,6 +21,7 @@ find_address_down(const struct search *s, const void *object,
 {
 	const struct floating *f = object;
 
+	ret->node_id = floating_silent(f);
 	ret->cause = floating_outage(f, s->a);
 	ret->since = str_empty(f->holder) ? f->since : 0;
 	ret->remedy =
@@ -46,12 +47,16 @@ find_address_hook_failed(const struct search *s, const void *object,
 			 struct problem *ret)
 {
 	const struct floating *f = object;
+	const char *to = "NODE";
 
+	for (uint32_t i = 0; i < f->candidates.count; i++)
+		if (f->candidates.v[i].status.fitness == FITNESS_READY)
+			to = f->candidates.v[i].hostname;
 	ret->cause = f->failure;
 	ret->remedy = arena_printf(s->a,
 				   "correct its image or secret; to try again "
-				   "at once: swarm address move %s NODE",
-				   f->spec.name);
+				   "at once: swarm address move %s %s",
+				   f->spec.name, to);
 	return !str_empty(f->failure);
 }
 
@@ -68,6 +73,7 @@ find_address_at_risk(const struct search *s, const void *object,
 			return false;
 	ret->cause = arena_printf(s->a, "no other node could take it: %s",
 				  str_or(floating_reasons(f, s->a), ""));
+	ret->node_id = floating_silent(f);
 	ret->remedy = "bring another candidate back";
 	return f->candidates.count > 1 && floating_outage(f, s->a) == NULL;
 }

@@ -44,6 +44,15 @@ floating_reasons(const struct floating *f, struct arena *a)
 }
 
 const char *
+floating_silent(const struct floating *f)
+{
+	for (uint32_t i = 0; i < f->candidates.count; i++)
+		if (str_eq(f->candidates.v[i].status.reason, FLOATING_IS_DOWN))
+			return f->candidates.v[i].node_id;
+	return NULL;
+}
+
+const char *
 floating_outage(const struct floating *f, struct arena *a)
 {
 	const struct floating_candidate *c = floating_candidate(f, f->holder);
@@ -54,7 +63,10 @@ floating_outage(const struct floating *f, struct arena *a)
 		return "no node matches its constraints";
 	if (!str_empty(f->assigns_to))
 		return "its hook is still running";
-	return arena_printf(a, "no node has it: %s",
+	return arena_printf(a, "%s: %s",
+			    floating_silent(f) != NULL
+				    ? "its holder is not known"
+				    : "no node has it",
 			    str_or(floating_reasons(f, a),
 				   "the candidates have not taken it yet"));
 }

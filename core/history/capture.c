@@ -1,5 +1,6 @@
 /* capture.c - takes the state of a stack from the tables, and replaces leaked
  * data in such a state. */
+#include "core/api/impact/impact.h"
 #include "core/api/secret.h"
 #include "core/api/stack/stack.h"
 #include "core/base/str.h"
@@ -33,7 +34,9 @@ struct stack_state
 capture_stack(const struct state *s, const char *stack, struct arena *a)
 {
 	struct reference_list used = { .a = a };
-	struct stack_state ret = { 0 };
+	const struct stack_entry *last = impact_last_entry(s, stack);
+	struct stack_state ret = { .variables = last != NULL ? last->variables
+							     : NULL };
 
 	state_each (struct service, o, s, OBJECT_SERVICE)
 		if (str_eq(stack_of(&o->head), stack))

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/api/impact/impact.h"
 #include "core/base/hash.h"
 #include "core/base/str.h"
 #include "core/manager/controllers.h"
@@ -93,6 +94,18 @@ matches(const struct filters *f, const struct stack_entry *e, struct arena *a)
 		       arena_printf(a, "%llu", (unsigned long long)e->number));
 }
 
+/* A viewer's answer has none of these fields. */
+static void
+list_variables(struct control *c)
+{
+	static const struct variables none;
+	const struct stack_entry *last =
+		impact_last_entry(c->env->state, c->r->target);
+
+	control_reply_object(c, &variables_type,
+			     last != NULL ? last->variables ?: &none : &none);
+}
+
 static void
 list_entries(struct control *c)
 {
@@ -103,6 +116,10 @@ list_entries(struct control *c)
 	struct control_list l;
 	struct filters f;
 
+	if (request_query_bool(c->r, "variables")) {
+		list_variables(c);
+		return;
+	}
 	if (!control_filters(c, allowed, &f))
 		return;
 	if (all.count == 0 &&

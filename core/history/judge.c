@@ -2,10 +2,12 @@
  * Its clocks are in memory, so a new leader watches the services anew. */
 #include "core/api/stack/stack.h"
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "core/history/history.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/update/revision.h"
 #include "core/progress/progress_view.h"
+#include "core/progress/remains.h"
 
 /* A look reads all tasks of the services, so changes share one. */
 #define LOOK_MS 100
@@ -83,13 +85,24 @@ judge_service(struct controllers *m, struct plan *p,
 	return ret;
 }
 
+/* It may have been started before the leader looked. */
+static bool
+was_stopped(const struct stack_entry *e, const struct service *s)
+{
+	for (uint32_t i = 0; i < e->changes.count; i++)
+		if (str_eq(e->changes.v[i].id, s->head.id))
+			return !strings_has(&e->awaited, s->head.id);
+	return false;
+}
+
 /* A rollback must not choose an entry whose version has not run. */
 static struct verdict_of_entry
 judge_stopped(struct controllers *m, struct plan *p,
 	      const struct stack_entry *e)
 {
 	state_each (struct service, s, m->state, OBJECT_SERVICE)
-		if (s->stopped_at != 0 && revision_returns_to_fallback(s) &&
+		if ((s->stopped_at != 0 || was_stopped(e, s)) &&
+		    revision_returns_to_fallback(s) &&
 		    str_eq(stack_of(&s->head), e->stack))
 			return (struct verdict_of_entry){
 				PROGRESS_DONE,
@@ -100,6 +113,24 @@ judge_stopped(struct controllers *m, struct plan *p,
 				.is_untried = true
 			};
 	return (struct verdict_of_entry){ .state = PROGRESS_DONE };
+}
+
+static const char *
+with_remains(const struct state *state, const struct stack_entry *e,
+	     const char *why, struct arena *a)
+{
+	struct remains r = { 0 };
+
+	for (uint32_t i = 0; e->kind == ENTRY_DEPLOY && i < e->changes.count;
+	     i++)
+		remains_add(
+			&r, &e->changes.v[i],
+			state_get(state, OBJECT_SERVICE, e->changes.v[i].id),
+			a);
+	return r.has_earlier && r.names.count > 0
+		       ? arena_printf(a, "%s. %s", why,
+				      remains_text(&r, e->stack, a))
+		       : why;
 }
 
 static struct verdict_of_entry
@@ -123,8 +154,10 @@ judge_entry(struct controllers *m, struct plan *p, const struct stack_entry *e)
 			};
 		if (s != NULL)
 			one = judge_service(m, p, e, s);
-		if (one.state == PROGRESS_FAILED)
+		if (one.state == PROGRESS_FAILED) {
+			one.why = with_remains(m->state, e, one.why, &p->arena);
 			return one;
+		}
 		if (one.state == PROGRESS_WAITS)
 			ret = one;
 	}

@@ -2,12 +2,14 @@
  * adds the entries for that. */
 #include <stdlib.h>
 
+#include "core/api/impact/impact.h"
 #include "core/api/secret.h"
 #include "core/api/stack/stack.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/history/history.h"
 #include "core/manager/controllers.h"
+#include "core/manager/job.h"
 #include "core/manager/update/revision.h"
 #include "core/manager/upgrade.h"
 #include "core/model/image/pin.h"
@@ -234,6 +236,23 @@ has_stopped_service(const struct recording *r)
 	return false;
 }
 
+/* Those of a request for several stacks may be about another one. */
+static void
+add_impacts(const struct recording *r, struct stack_entry *e)
+{
+	struct impacts all = { 0 };
+
+	if (r->said != NULL)
+		all = r->said->impacts;
+	else if (r->c->r->op == OP_SERVICE_UPDATE ||
+		 r->c->r->op == OP_SERVICE_CREATE)
+		impact_of(r->c, &all);
+	for (uint32_t i = 0; i < all.count && e->impacts.count < CHANGES_MAX;
+	     i++)
+		model_copy(&impact_type, &all.v[i], object_arena(e),
+			   array_add(&e->impacts, object_arena(e)));
+}
+
 static void
 add_changes(const struct recording *r, struct stack_entry *e)
 {
@@ -245,6 +264,7 @@ add_changes(const struct recording *r, struct stack_entry *e)
 	for (uint32_t i = 0; r->said == NULL && i < r->steps.count; i++)
 		add_change(r, e,
 			   change_of(r->c->env->state, r->steps.v[i], r->c->a));
+	add_impacts(r, e);
 	if (e->awaited.count > 0 || has_stopped_service(r))
 		return;
 	e->result = ENTRY_SUCCEEDED;
@@ -314,6 +334,7 @@ close_entry(const struct recording *r, struct stack_entry *e)
 	const struct state *s = r->c->env->state;
 	const struct stack_state now = capture_stack(s, r->stack, r->c->a);
 
+	e->variables = NULL;
 	e->was_settled = capture_is_settled(s, &now);
 	if (has_room_for(&r->c->ret->tx, &now, NULL))
 		e->state = model_dup(&stack_state_type, &now, object_arena(e));
@@ -338,6 +359,24 @@ keep_step_back(struct recording *r, const struct stack_entry *found)
 	e->state = model_dup(&stack_state_type, &before, object_arena(e));
 }
 
+/* The leader's verdict comes a while after the last update has completed. */
+static bool
+has_completed(const struct state *state, const struct stack_entry *e)
+{
+	for (uint32_t i = 0; i < e->awaited.count; i++) {
+		const struct service *s =
+			state_get(state, OBJECT_SERVICE, e->awaited.v[i]);
+
+		if (s == NULL ||
+		    (s->job != NULL ? !job_is_complete(state, s)
+				    : s->update_status == NULL ||
+					      s->update_status->state !=
+						      UPDATE_COMPLETED))
+			return false;
+	}
+	return true;
+}
+
 static void
 overtake(const struct recording *r, const struct stack_entry *e,
 	 const struct stack_entry *by)
@@ -350,8 +389,12 @@ overtake(const struct recording *r, const struct stack_entry *e,
 		    !overtakes(r->steps.v[i]))
 			continue;
 		to = edits_change(r->edits, e);
-		to->result = ENTRY_OVERTAKEN;
 		to->ended_at = r->c->env->now.wall_ns;
+		to->result = has_completed(r->c->env->state, e)
+				     ? ENTRY_SUCCEEDED
+				     : ENTRY_OVERTAKEN;
+		if (to->result == ENTRY_SUCCEEDED)
+			return;
 		to->why = arena_printf(
 			object_arena(to),
 			"%s was changed again by %s, in entry %llu",
@@ -374,6 +417,45 @@ first_number(const struct recording *r)
 	return last + 1;
 }
 
+/* Returns NULL if they are unknown. Other files may deploy to the same stack,
+ * so a deployment forgets variables only if it prunes. */
+static const struct variables *
+variables_after(const struct recording *r)
+{
+	const struct variables *kept =
+		r->all.count > 0 ? r->all.v[r->all.count - 1]->variables : NULL;
+	const struct control *c = r->c;
+
+	if (r->said == NULL || c->ret->variables == NULL)
+		return kept;
+	if (c->r->op != OP_STACK_DEPLOY || request_query_bool(c->r, "prune"))
+		kept = NULL;
+	return variables_merge(kept, c->ret->variables, c->a);
+}
+
+static void
+put_variables(struct stack_entry *e, const struct variables *v)
+{
+	e->variables = v != NULL
+			       ? model_dup(&variables_type, v, object_arena(e))
+			       : NULL;
+}
+
+/* For a request that changes no specification, and so makes no entry. */
+static void
+record_variables(struct recording r)
+{
+	static const struct variables none;
+	const struct stack_entry *last;
+
+	r.all = history_entries(r.c->env->state, r.c->r->target, r.c->a);
+	last = r.all.count > 0 ? r.all.v[r.all.count - 1] : NULL;
+	if (last != NULL &&
+	    !model_equal(&variables_type, last->variables ?: &none,
+			 variables_after(&r)))
+		put_variables(edits_change(r.edits, last), variables_after(&r));
+}
+
 static struct stack_entry *
 begin_entry(struct recording *r)
 {
@@ -392,6 +474,8 @@ begin_entry(struct recording *r)
 		      kind_of(r));
 	e->author = arena_strdup(object_arena(e), history_author(r->c));
 	e->caller = q->caller;
+	e->asked_at = impact_asked_at(r->c);
+	put_variables(e, variables_after(r));
 	if (r->said != NULL)
 		e->message = arena_strdup(object_arena(e),
 					  request_query(q, "message"));
@@ -523,7 +607,7 @@ record_changes(struct control *c, struct stack_answer *said)
 	const struct recordings all =
 		find_stacks((struct recording){ c, &edits, .said = said });
 
-	if ((all.count == 0 && leaked == NULL) ||
+	if ((all.count == 0 && leaked == NULL && c->ret->variables == NULL) ||
 	    !upgrade_allows(c->env->state, RELEASE_0_4))
 		return;
 	edits_init(&edits, c->env->state, 0);
@@ -533,6 +617,8 @@ record_changes(struct control *c, struct stack_answer *said)
 		if (all.v[i].said != NULL)
 			said->entry = number;
 	}
+	if (all.count == 0 && said != NULL && c->ret->variables != NULL)
+		record_variables((struct recording){ c, &edits, .said = said });
 	if (leaked != NULL)
 		forget(&edits, leaked);
 	edits_end(&edits, &c->ret->tx);

@@ -143,6 +143,7 @@ go_back(struct control *c, const struct stack_state *to,
 	w.undo.was.secrets = owners_to_restore(&w, OBJECT_SECRET);
 	w.undo.was.configs = owners_to_restore(&w, OBJECT_CONFIG);
 	w.undo.was.networks = w.to.networks;
+	c->ret->variables = w.to.variables;
 	add_services(&w);
 	add_newcomers(&w);
 	stack_return(c, &w.undo, warning);
@@ -283,6 +284,12 @@ take_last_back(struct control *c, struct entries all)
 	if (to != NULL)
 		return_to_entry(c, to, all.v[rollback_last_change(all)]->state,
 				what_stays(all, to, c->a));
+	else if (all.v[rollback_last_change(all)]->kind == ENTRY_ROLLBACK)
+		control_error(c->ret, 409,
+			      "the last change of stack %s was a rollback, so "
+			      "it is not clear which version you mean: give "
+			      "--to a number of \"swarm stack history %s\"",
+			      c->r->target, c->r->target);
 	else
 		control_error(c->ret, 409,
 			      "stack %s has no earlier version to return to: "

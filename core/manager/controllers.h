@@ -117,6 +117,9 @@ void controllers_zone(struct controllers *m, const struct zone_file *f,
 #define OUTDATED_NAMES_MAX 20
 uint64_t controllers_outdated(const struct state *s, const struct service *next,
 			      struct arena *a, struct strings *ret_names);
+/* Returns whether t is one of them. */
+bool controllers_replaces(const struct state *state, const struct service *s,
+			  const struct task *t);
 
 /* Returns whether an update leaves t alone, as task_is_current() does, also if
  * only the placement has changed and t's node satisfies the new one. */

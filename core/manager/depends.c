@@ -110,6 +110,28 @@ depends_names(const struct service *s, struct arena *a)
 	return ret;
 }
 
+bool
+depends_is_awaited(const struct state *state, const struct service *s,
+		   struct arena *a)
+{
+	struct dependencies *d = mem_new(sizeof(*d));
+	bool ret = false;
+
+	state_each (struct service, other, state, OBJECT_SERVICE) {
+		if (!str_eq(service_stack(other), service_stack(s)))
+			continue;
+		d->count = 0;
+		(void)read_all(&other->spec,
+			       d); /* invalid parts have no effect */
+		for (size_t i = 0; i < d->count; i++)
+			ret |= d->v[i].condition == COMPLETED &&
+			       str_eq(whole_name(other, &d->v[i], a),
+				      s->spec.name);
+	}
+	mem_free(d);
+	return ret;
+}
+
 /* ---- conditions ------------------------------------------------------- */
 
 /* A task with a health check is STARTING until it is healthy. */

@@ -38,4 +38,8 @@ const char *depends_wait_after_stop(const struct state *state,
 /* Returns the whole names of the services that s depends on, in a. */
 struct strings depends_names(const struct service *s, struct arena *a);
 
+/* Returns whether another service waits until s has completed. */
+bool depends_is_awaited(const struct state *state, const struct service *s,
+			struct arena *a);
+
 #endif

@@ -506,6 +506,25 @@ takes_over(const struct slot *slot, const struct task *t)
 	return false;
 }
 
+/* Only a node that hangs takes longer. Requests may drain for as long as the
+ * grace period, before that begins. */
+static uint64_t
+patience_ms(const struct work *k, const struct slot *slot)
+{
+	uint64_t ms = OLD_TASK_WAIT_MS;
+
+	for (size_t i = 0; i < slot->count; i++) {
+		const struct task *t = draft_task(slot->v[i]);
+
+		if (!task_is_wanted(t) && !restart_has_stopped(k->m, t))
+			ms = max_u64(ms,
+				     2 * (uint64_t)(stop_grace_ns(&t->spec) /
+						    NS_PER_MS) +
+					     OLD_TASK_WAIT_MS / 2);
+	}
+	return ms;
+}
+
 static void
 start_ready(struct work *k, const struct slot *slot, struct draft *d)
 {
@@ -524,10 +543,10 @@ start_ready(struct work *k, const struct slot *slot, struct draft *d)
 		return;
 	}
 	if (r != NULL &&
-	    (k->s->job != NULL || now < r->due_ms + OLD_TASK_WAIT_MS) &&
+	    (k->s->job != NULL || now < r->due_ms + patience_ms(k, slot)) &&
 	    !old_ones_stopped(k, slot, d)) {
 		if (k->s->job == NULL)
-			watched_wake_at(k->w, r->due_ms + OLD_TASK_WAIT_MS);
+			watched_wake_at(k->w, r->due_ms + patience_ms(k, slot));
 		return;
 	}
 	plan_desire(k->p, d, orchestrator_goal(k->s));

@@ -45,3 +45,9 @@ compose_names_prefer(const struct task *x, const struct task *y)
 		return x->status.state == TASK_RUNNING;
 	return x->head.made > y->head.made;
 }
+
+const char *
+service_stack(const struct service *s)
+{
+	return str_or(kvs_get(&s->spec.labels, STACK_LABEL), "");
+}

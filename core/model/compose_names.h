@@ -12,6 +12,9 @@
 /* Of a container: its container_name. */
 #define LABEL_CONTAINER_NAME "swarm.container-name"
 
+/* Returns "" if s has none. */
+const char *service_stack(const struct service *s);
+
 /* Returns STACK-SERVICE-SLOT, or NULL if t has no stack or no slot. */
 const char *compose_names_generated(const struct task *t, struct arena *a);
 /* Returns whether name is that one, or t's container_name. */

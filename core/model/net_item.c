@@ -11,6 +11,7 @@
 #include "core/codec/fields.h"
 #include "core/model/cert.h"
 #include "core/model/compose_names.h"
+#include "core/model/expand.h"
 #include "core/model/naming.h"
 #include "core/model/port.h"
 #include "core/model/status.h"
@@ -46,7 +47,8 @@ LOCAL_TYPE(net_node, "Node",
 	STRING(addr, "Addr", 1, 0),
 	STRING(data_addr, "DataAddr", 2, 0),
 	U64(mtu, "MTU", 3, 0),
-	U64(esp_epoch, "ESPEpoch", 4, 0));
+	U64(esp_epoch, "ESPEpoch", 4, 0),
+	STRING(hostname, "Hostname", 5, OMIT));
 #undef THIS
 
 #define THIS struct net_service
@@ -58,6 +60,7 @@ LOCAL_TYPE(net_service, "Service",
 	LIST(ports, "Ports", 4, 0, port_config),
 	ENUM(balance, "Balance", 20, OMIT, balance),
 	BOOL(is_compose, "IsCompose", 21, OMIT),
+	STRING(stack, "Stack", 23, OMIT),
 	BOOL(is_single, "IsSingle", 22, OMIT),
 	LIST(limited_ports, "LimitedPorts", 5, OMIT, port_config),
 	LIST(shared_ports, "SharedPorts", 6, OMIT, port_config));
@@ -73,6 +76,7 @@ LOCAL_TYPE(net_task, "Task",
 	STRINGS(names, "Names", 6, 0),
 	LIST(ports, "Ports", 7, 0, port_config),
 	LIST(routes, "Routes", 10, OMIT | SINCE(RELEASE_0_3), route_spec),
+	BOOL(is_starting, "IsStarting", 13, OMIT),
 	BOOL(is_early, "IsEarly", 12, OMIT),
 	BOOL(is_unproved, "IsUnproved", 11, OMIT));
 #undef THIS
@@ -202,6 +206,7 @@ make_node(const void *object, const char *network_id, struct arena *a,
 							     : o->data_addr,
 			.mtu = o->data_mtu,
 			.esp_epoch = o->esp_epoch,
+			.hostname = o->description.hostname,
 		};
 		ret->node = x;
 		return true;
@@ -298,6 +303,7 @@ make_service(const void *object, const char *network_id, struct arena *a,
 		*x = (struct net_service){ .vip = "" };
 	}
 	x->name = s->spec.name;
+	x->stack = service_stack(s);
 	x->is_compose = kvs_get(&s->spec.labels, STACK_MEANING_LABEL) != NULL;
 	x->is_single = x->is_compose && mode_of(&s->spec) == MODE_REPLICATED &&
 		       service_replicas(&s->spec) == 1;
@@ -348,11 +354,10 @@ net_state(const struct task *t)
 }
 
 static bool
-is_early(const struct task *t)
+is_starting(const struct task *t)
 {
 	return t->status.state == TASK_STARTING && !task_node_runs_it(t) &&
-	       task_is_wanted(t) &&
-	       kvs_get(&t->service_labels, STACK_MEANING_LABEL) != NULL;
+	       task_is_wanted(t);
 }
 
 /* The ID becomes a DNS name. Without this check a node could report a name that
@@ -363,12 +368,42 @@ is_container_id(const char *id)
 	return strspn(str_or(id, ""), "0123456789abcdef") > SHORT_ID;
 }
 
+/* Returns NULL if it is no name of the task. A one-off task has the host name
+ * of its service, but must get none of its requests. A template must not take
+ * over the name of the service, or of the node. */
+static const char *
+hostname_of(const struct task *t, struct arena *a)
+{
+	const char *name =
+		t->spec.container != NULL ? t->spec.container->hostname : NULL;
+	struct expand_names names = {
+		t->service_id, t->service_name, t->service_labels,
+		t->node_id,    NET_NODE_MARK,	.task_id = t->head.id
+	};
+	struct err ignored;
+
+	if (str_empty(name) || task_is_one_off(t))
+		return NULL;
+	if (strchr(name, '{') == NULL)
+		return name;
+	names.task_name = task_name(t, a);
+	names.task_slot =
+		t->slot == 0
+			? t->node_id
+			: arena_printf(a, "%llu", (unsigned long long)t->slot);
+	if (expand_text(name, &names, a, &name, &ignored) < 0 ||
+	    str_eq(name, t->service_name) || str_eq(name, NET_NODE_MARK) ||
+	    str_starts(name, NET_NODE_MARK "."))
+		return NULL;
+	return name;
+}
+
 /* The container's short ID arrives with its status, once it runs. */
 static struct strings
 names_of(const struct task *t, const struct network_attachment *at,
 	 struct arena *a)
 {
-	const struct container_spec *c = t->spec.container;
+	const char *hostname = hostname_of(t, a);
 	struct strings s = { .v = arena_array(a, at->aliases.count + 3,
 					      sizeof(*s.v)) };
 	const char *generated = compose_names_generated(t, a);
@@ -381,11 +416,8 @@ names_of(const struct task *t, const struct network_attachment *at,
 	    is_container_id(t->status.container->container_id))
 		s.v[s.count++] = arena_strndup(
 			a, t->status.container->container_id, SHORT_ID);
-	/* Only the task's node expands templates. A one-off task has the host
-	 * name of its service, but must get none of its requests. */
-	if (c != NULL && !str_empty(c->hostname) && !strchr(c->hostname, '{') &&
-	    !task_is_one_off(t))
-		s.v[s.count++] = c->hostname;
+	if (hostname != NULL)
+		s.v[s.count++] = hostname;
 	if (generated != NULL &&
 	    spec_of_network(&t->spec, at->network_id) != NULL)
 		s.v[s.count++] = generated;
@@ -430,7 +462,12 @@ make_task(const void *object, const char *network_id, struct arena *a,
 			.state = state,
 			.name = task_name(t, a),
 			.names = names_of(t, at, a),
-			.is_early = is_early(t),
+			.is_early = is_starting(t) &&
+				    kvs_get(&t->service_labels,
+					    STACK_MEANING_LABEL) != NULL,
+			.is_starting =
+				is_starting(t) &&
+				spec_of_network(&t->spec, network_id) != NULL,
 		};
 		if (t->endpoint != NULL &&
 		    spec_of_network(&t->spec, network_id) == NULL) {

@@ -24,6 +24,7 @@ struct net_node {
 	const char *data_addr; /* for VXLAN */
 	uint64_t mtu;	       /* of its underlay; 0: unknown */
 	uint64_t esp_epoch;    /* of its IPsec security associations; 0: none */
+	const char *hostname;
 };
 struct net_service {
 	const char *name;
@@ -35,9 +36,10 @@ struct net_service {
 	 * services. */
 	LIST_OF(struct port_config) ports, limited_ports, shared_ports;
 	struct proxy_service *routed; /* only on PROXY_NETWORK */
-	int balance;	 /* of these: enum balance; 0: round robin */
-	bool is_compose; /* it has the meaning of Compose */
-	bool is_single;	 /* and one replica */
+	int balance;	   /* of these: enum balance; 0: round robin */
+	bool is_compose;   /* it has the meaning of Compose */
+	bool is_single;	   /* and one replica */
+	const char *stack; /* or empty */
 };
 enum net_task_state {
 	NET_TASK_THERE = 1, /* has an address, gets no connections */
@@ -63,7 +65,10 @@ struct net_task {
 	/* With the meaning of Compose, it has started but is not healthy yet.
 	 * It gets connections while no task of its service is up. */
 	bool is_early;
+	bool is_starting; /* the same in either meaning; only for DNS */
 };
+/* In a name of a task, it stands for the host name of its node. */
+#define NET_NODE_MARK "{}"
 
 struct net_item {
 	int type; /* enum object_type of the source object */

@@ -600,7 +600,8 @@ struct cluster {
 	struct kvs system_pins;	    /* of system tasks, by image_pin_write() */
 	struct proxy_shared *proxy; /* proxy/proxy.h; or NULL */
 	struct route_maintenances maintenances;
-	LIST_OF(struct grant) grants;		    /* oldest first */
+	struct kvs acknowledged;      /* key of a problem -> its since */
+	LIST_OF(struct grant) grants; /* oldest first */
 	LIST_OF(struct system_image) system_images; /* system_image.h */
 };
 

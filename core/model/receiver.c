@@ -1,6 +1,7 @@
 /* receiver.c - see receiver.h. */
 #include "core/model/receiver.h"
 
+#include "core/base/str.h"
 #include "core/codec/fields.h"
 
 NAMES(receiver_format, "json", "slack", "ntfy", "google-chat", "discord",
@@ -28,7 +29,9 @@ TYPE(notice, "Notice",
 	ENUM(state, "State", 8, 0, notice_state),
 	TIME(since, "Since", 9, 0),
 	TIME(until, "Until", 10, OMIT),
-	TIME(told_at, "ToldAt", 11, INTERNAL));
+	TIME(told_at, "ToldAt", 11, INTERNAL),
+	STRING(cause_key, "CauseKey", 12, 0),
+	STRING(effect, "Effect", 13, OMIT));
 #undef THIS
 
 #define THIS struct receiver
@@ -49,3 +52,9 @@ TYPE(receiver_create, "ReceiverCreate",
 	STRING(url, "URL", 2, 0));
 #undef THIS
 /* clang-format on */
+
+bool
+notice_follows(const struct notice *n)
+{
+	return !str_empty(n->cause_key) && !str_eq(n->cause_key, n->key);
+}

@@ -40,8 +40,12 @@ struct notice {
 	int state;	      /* enum notice_state; 0: it has not lasted yet */
 	int64_t since, until; /* wall ns */
 	int64_t told_at;      /* of the last message about it; 0: none */
+	/* As of a problem. With another cause, it shares the state of that one.
+	 */
+	const char *cause_key, *effect;
 };
 extern const struct type notice_type;
+bool notice_follows(const struct notice *n);
 
 struct notices {
 	struct notice *v;

@@ -5,6 +5,7 @@
 #ifndef CORE_MODEL_STACK_ENTRY_H
 #define CORE_MODEL_STACK_ENTRY_H
 
+#include "core/model/impact.h"
 #include "core/model/stack_undo.h"
 
 enum stack_action {
@@ -60,10 +61,13 @@ struct stack_entry {
 	int64_t ended_at;
 	struct stack_changes changes;
 	uint64_t more; /* changes that are not listed */
+	struct impacts impacts;
 
 	/* Internal: */
-	uint64_t caller;	/* see struct request */
-	int64_t changed_at;	/* by the last request that joined it */
+	uint64_t caller;	     /* see struct request */
+	int64_t changed_at;	     /* by the last request that joined it */
+	int64_t asked_at;	     /* its request may have waited since */
+	struct variables *variables; /* of the newest entry; or NULL */
 	struct strings awaited; /* IDs of the services that it has changed */
 	/* The stack as it was when the next entry began, so with the images
 	 * that its tasks had found. NULL: it is the newest entry, and the

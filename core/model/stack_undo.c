@@ -9,7 +9,8 @@ TYPE(stack_state, "StackState",
 	LIST(services, "Services", 1, INTERNAL, revision),
 	LIST(networks, "Networks", 2, INTERNAL, network),
 	LIST_AS(secrets, "Secrets", 3, INTERNAL, content_owner, secret_type),
-	LIST_AS(configs, "Configs", 4, INTERNAL, content_owner, config_type));
+	LIST_AS(configs, "Configs", 4, INTERNAL, content_owner, config_type),
+	PTR(variables, "Variables", 5, INTERNAL, variables));
 #undef THIS
 
 #define THIS struct stack_undo
@@ -22,6 +23,7 @@ TYPE(stack_undo, "StackUndo",
 		secret_type),
 	LIST_AS(was.configs, "Configs", 6, INTERNAL, content_owner,
 		config_type),
+	PTR(was.variables, "Variables", 9, INTERNAL, variables),
 	STRINGS(new_services, "NewServices", 7, INTERNAL),
 	STRINGS(new_networks, "NewNetworks", 8, INTERNAL));
 #undef THIS

@@ -7,6 +7,7 @@
 #define CORE_MODEL_STACK_UNDO_H
 
 #include "core/model/objects.h"
+#include "core/model/variables.h"
 
 struct content_owners {
 	struct content_owner *v;
@@ -18,6 +19,7 @@ struct stack_state {
 	LIST_OF(struct revision) services;
 	LIST_OF(struct network) networks;
 	struct content_owners secrets, configs; /* their contents are kept */
+	struct variables *variables;		/* NULL: unknown */
 };
 
 static inline const struct content_owners *

@@ -5,6 +5,7 @@
 
 #include "core/base/check.h"
 #include "core/base/json.h"
+#include "core/base/name_list.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/codec/fields.h"
@@ -93,25 +94,41 @@ headline(const struct notice *n, int64_t now_ns, struct arena *a)
 	duration_human(end_ns > n->since ? end_ns - n->since : 0, age);
 	if (age[0] >= 'A' && age[0] <= 'Z')
 		age[0] += 'a' - 'A';
-	return arena_printf(a, "%s: %s: %s, %s %s", words[n->state], n->name,
-			    n->kind, n->state == NOTICE_OVER ? "after" : "for",
-			    age);
+	return arena_printf(a, "%s: %s%s: %s, %s %s", words[n->state],
+			    n->state == NOTICE_OVER || str_empty(n->effect)
+				    ? ""
+				    : arena_printf(a, "%s ", n->effect),
+			    n->name, n->kind,
+			    n->state == NOTICE_OVER ? "after" : "for", age);
 }
 
 /* Leaves out the details, or all of it, if the text would get too long. Returns
  * false in the second case. */
 static bool
-put_notice(struct writer *w, const struct notice *n, int64_t now_ns)
+put_notice(struct writer *w, const struct notice *n,
+	   const struct delivery_news *news)
 {
+	struct name_list more = { 0 };
 	owned(arena_fini) struct arena a = { 0 };
 	size_t begin = w->text.len, details;
 
-	put_line(w, headline(n, now_ns, &a));
+	put_line(w, headline(n, news->now_ns, &a));
 	details = w->text.len;
 	if (n->state != NOTICE_OVER || n->told_at == 0)
 		put_line(w, arena_printf(&a, "Cause: %s", n->cause));
 	if (n->state != NOTICE_OVER)
 		put_line(w, arena_printf(&a, "Remedy: %s", n->remedy));
+	for (uint32_t i = 0; i < news->notices.count; i++) {
+		const struct notice *x = &news->notices.v[i];
+
+		if (notice_follows(x) && str_eq(x->cause_key, n->key))
+			name_list_add(
+				&more, &a,
+				arena_printf(&a, "%s (%s)", x->kind, x->name));
+	}
+	if (more.count > 0 && n->state != NOTICE_OVER)
+		put_line(w, arena_printf(&a, "Because of it: %s",
+					 name_list_text(&more, &a)));
 	if (w->text.len > DETAILS_MAX)
 		w->text.len = details;
 	else
@@ -131,9 +148,10 @@ put_text(struct writer *w, const struct delivery_news *news, struct arena *a)
 		put_line(w, "TEST: this cluster's problems will be sent here.");
 	for (int state = NOTICE_NEW; state <= NOTICE_OVER; state++)
 		for (uint32_t i = 0; i < news->notices.count; i++)
-			if (news->notices.v[i].state == state)
+			if (news->notices.v[i].state == state &&
+			    !notice_follows(&news->notices.v[i]))
 				left_out += !put_notice(w, &news->notices.v[i],
-							news->now_ns);
+							news);
 	if (left_out > 0)
 		buf_printf(&w->text, "And %zu more: see \"swarm problems\".\n",
 			   left_out);

@@ -90,18 +90,33 @@ desk_stored(const struct desk *d, struct arena *a)
 
 /* ---- problems ------------------------------------------------------------ */
 
+static struct entry *
+entry_find(const struct desk *d, const char *key, const char *cause_key)
+{
+	list_each_of (struct entry, x, &d->entries)
+		if (str_eq(x->notice.key, key) &&
+		    str_eq(str_or(x->notice.cause_key, key), cause_key))
+			return x;
+	return NULL;
+}
+
 /* Returns NULL if the problem is new, and its kind has no room. */
 static struct entry *
-entry_for(struct desk *d, const struct problem *p, struct now now)
+entry_for(struct desk *d, const struct problem *p, const char *cause_key,
+	  struct now now)
 {
+	struct entry *known = entry_find(d, p->key, cause_key);
 	size_t of_kind = 0;
 
-	list_each_of (struct entry, x, &d->entries) {
-		if (str_eq(x->notice.key, p->key))
-			return x;
+	if (known != NULL)
+		return known;
+	list_each_of (struct entry, x, &d->entries)
 		of_kind += str_eq(x->notice.kind, p->kind);
-	}
-	return of_kind < DESK_KIND_MAX ? entry_new(d, now) : NULL;
+	if (of_kind >= DESK_KIND_MAX)
+		return NULL;
+	known = entry_new(d, now);
+	entry_set(known, (struct notice){ .cause_key = cause_key });
+	return known;
 }
 
 static const char *
@@ -126,6 +141,7 @@ describe(struct entry *x, const struct problem *p, struct now now)
 	n.id = p->id;
 	n.name = p->name;
 	n.cause = clipped(p->cause, &a);
+	n.effect = clipped(str_or(p->effect, ""), &a);
 	n.remedy = clipped(p->remedy, &a);
 	if (n.since == 0)
 		n.since = p->since != 0 && p->since < now.wall_ns ? p->since
@@ -153,7 +169,7 @@ static void
 is_there(struct desk *d, const struct problem *p, int64_t after_ns,
 	 struct now now)
 {
-	struct entry *x = entry_for(d, p, now);
+	struct entry *x = entry_for(d, p, p->key, now);
 
 	if (x == NULL)
 		return;
@@ -188,17 +204,62 @@ is_gone(struct desk *d, struct entry *x, struct now now)
 	}
 }
 
+/* One that was told before its cause was known stays as it is. */
+static bool
+is_told_alone(const struct desk *d, const struct problem *p)
+{
+	const struct entry *x = entry_find(d, p->key, p->key);
+
+	return !problem_follows(p) || p->is_event ||
+	       (x != NULL && x->notice.state != 0);
+}
+
+/* Only the first message about a cause introduces what follows from it. */
+static void
+add_consequence(struct desk *d, const struct problem *p, struct now now)
+{
+	const struct entry *cause = entry_find(d, p->cause_key, p->cause_key);
+	struct entry *x = NULL;
+
+	if (cause != NULL && cause->notice.state == NOTICE_NEW &&
+	    cause->sent_as == 0)
+		x = entry_for(d, p, p->cause_key, now);
+	if (x != NULL)
+		describe(x, p, now);
+}
+
+static void
+follow_cause(struct desk *d, struct entry *x)
+{
+	const struct entry *cause =
+		entry_find(d, x->notice.cause_key, x->notice.cause_key);
+
+	if (cause == NULL) {
+		entry_free(x);
+	} else if (x->notice.state != cause->notice.state) {
+		x->notice.until = cause->notice.until;
+		move(d, x, (enum notice_state)cause->notice.state);
+	}
+}
+
+/* The entry of a cause comes before those that follow from it. */
 void
 desk_look(struct desk *d, const struct receiver *r, struct problems all,
 	  struct now now)
 {
 	for (size_t i = 0; i < all.count; i++)
-		if (!str_eq(all.v[i].id, r->head.id) && !all.v[i].is_routine)
+		if (!str_eq(all.v[i].id, r->head.id) && !all.v[i].is_routine &&
+		    is_told_alone(d, &all.v[i]))
 			is_there(d, &all.v[i], r->spec.after_ns.v, now);
+	for (size_t i = 0; i < all.count; i++)
+		if (!is_told_alone(d, &all.v[i]))
+			add_consequence(d, &all.v[i], now);
 	list_each_safe (it, tmp, &d->entries) {
 		struct entry *x = container_of(it, struct entry, link);
 
-		if (x->kept_until_ms < now.mono_ms)
+		if (notice_follows(&x->notice))
+			follow_cause(d, x);
+		else if (x->kept_until_ms < now.mono_ms)
 			is_gone(d, x, now);
 	}
 }

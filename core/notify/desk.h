@@ -2,7 +2,8 @@
  * desk.h - decides what one receiver has yet to be told. It gets one message
  * when a problem has lasted for its time "after", a reminder each day, and one
  * message when the problem has been gone for as long. So a problem that comes
- * and goes is told once.
+ * and goes is told once. What follows from a problem is told only together with
+ * it, except for a loss.
  *
  * A desk works in memory, which also works on a full disk. Its notices are
  * copied to the tables, from which the next leader goes on. A message may then

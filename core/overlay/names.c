@@ -90,9 +90,24 @@ add(struct names *n, struct names_entry *x, uint32_t ip)
 	x->v[x->count++] = ip;
 }
 
-/* p NULL: the name exists, but gets no address. */
+struct names_entry *
+names_of_stack(struct names_entry *x, const char *stack)
+{
+	while (x != NULL && (str_empty(stack) || !str_eq(x->stack, stack)))
+		x = x->next;
+	return x;
+}
+
 static void
-put(struct names *n, struct names_zone *z, const char *name,
+offer(struct names *n, struct names_entry *x, const struct target *p)
+{
+	if (x != NULL && p != NULL && admit(x, p))
+		add(n, x, p->ip);
+}
+
+/* p NULL: the name exists, but gets no address. stack is in n's arena. */
+static void
+put(struct names *n, struct names_zone *z, const char *stack, const char *name,
     const struct target *p)
 {
 	struct names_entry *x;
@@ -100,8 +115,13 @@ put(struct names *n, struct names_zone *z, const char *name,
 	if (*name == '\0')
 		return;
 	x = entry(n, z, name);
-	if (p != NULL && admit(x, p))
-		add(n, x, p->ip);
+	if (!str_empty(stack) && names_of_stack(x, stack) == NULL)
+		x->next = arena_dup(&n->arena,
+				    &(struct names_entry){ .stack = stack,
+							   .next = x->next },
+				    sizeof(*x));
+	offer(n, x, p);
+	offer(n, names_of_stack(x, stack), p);
 }
 
 /* name is in n's arena. */
@@ -141,8 +161,10 @@ read_v4(const char *text, uint32_t *ret)
 struct service_names {
 	const struct net_service *s;
 	struct names_zone *zone;
-	const char **names; /* in lower case */
-	const char **tasks; /* with the prefix "tasks." */
+	const char *stack;
+	struct names_entry *peers; /* its tasks that run or start */
+	const char **names;	   /* in lower case */
+	const char **tasks;	   /* with the prefix "tasks." */
 	size_t count;
 	bool balanced; /* the names resolve to its VIP */
 	bool runs;     /* one of its tasks does */
@@ -163,6 +185,8 @@ put_service(struct names *n, struct service_names *c)
 	const struct strings *aliases = &c->s->aliases;
 	struct target vip = { 0 };
 
+	c->stack = arena_strdup(&n->arena, c->s->stack);
+	c->peers = arena_alloc(&n->arena, sizeof(*c->peers));
 	c->names = arena_array(&n->arena, aliases->count + 1, sizeof(char *));
 	c->tasks = arena_array(&n->arena, aliases->count + 1, sizeof(char *));
 	if (!str_empty(c->s->name))
@@ -172,11 +196,28 @@ put_service(struct names *n, struct service_names *c)
 			add_service_name(n, c, aliases->v[i]);
 	c->balanced = read_v4(c->s->vip, &vip.ip);
 	for (size_t i = 0; i < c->count; i++) {
-		put(n, c->zone, c->names[i], c->balanced ? &vip : NULL);
-		put(n, c->zone, c->tasks[i], NULL);
+		put(n, c->zone, c->stack, c->names[i],
+		    c->balanced ? &vip : NULL);
+		put(n, c->zone, c->stack, c->tasks[i], NULL);
 	}
 	if (c->balanced && c->count > 0)
 		put_reverse(n, c->zone, c->names[0], vip.ip);
+}
+
+static const char *
+name_at(struct names *n, const struct names_zone *z, const struct net_task *t,
+	uint32_t i)
+{
+	const char *name = str_or(t->names.v[i], ""),
+		   *mark = strstr(name, NET_NODE_MARK);
+
+	if (mark != NULL)
+		name = arena_printf(
+			&n->arena, "%.*s%s%s", (int)(mark - name), name,
+			str_or(map_get(&z->hostnames, str_or(t->node_id, "")),
+			       NET_NODE_MARK),
+			mark + strlen(NET_NODE_MARK));
+	return small(&n->arena, name);
 }
 
 /* c is the task's service, or NULL if that was removed. */
@@ -184,25 +225,34 @@ static void
 put_task(struct names *n, struct names_zone *z, struct service_names *c,
 	 const struct net_task *t, bool doubted)
 {
-	const char *name = small(&n->arena, t->name);
-	struct target at = { .doubted = doubted || t->is_early }, *p = NULL;
+	const char *name = small(&n->arena, t->name),
+		   *stack = c != NULL ? c->stack : NULL;
+	struct target at = { .doubted = doubted || t->state != NET_TASK_UP },
+		      *p = NULL;
 
-	if ((t->state == NET_TASK_UP || t->is_early) &&
+	if ((t->state == NET_TASK_UP || t->is_early || t->is_starting) &&
 	    read_v4(t->addr, &at.ip))
 		p = &at;
-	put(n, z, name, p);
+	put(n, z, NULL, name, p);
+	if (c != NULL && strchr(name, '.') != strrchr(name, '.')) /* web.1 */
+		put(n, z, NULL,
+		    arena_strndup(&n->arena, name,
+				  (size_t)(strrchr(name, '.') - name)),
+		    p);
 	for (uint32_t i = 0; i < t->names.count; i++)
-		put(n, z, small(&n->arena, t->names.v[i]), p);
+		put(n, z, stack, name_at(n, z, t, i), p);
 	if (p == NULL)
 		return;
-	if (c != NULL && !t->is_early)
-		c->runs = true;
 	if (*name != '\0')
 		put_reverse(n, z, name, at.ip);
-	for (size_t i = 0; c != NULL && i < c->count; i++) {
-		put(n, z, c->tasks[i], p);
-		if (!c->balanced)
-			put(n, z, c->names[i], p);
+	if (c == NULL)
+		return;
+	c->runs |= t->state == NET_TASK_UP;
+	offer(n, c->peers, &(struct target){ at.ip, doubted });
+	for (size_t i = 0; i < c->count; i++) {
+		put(n, z, stack, c->tasks[i], p);
+		if (!c->balanced && (t->state == NET_TASK_UP || t->is_early))
+			put(n, z, stack, c->names[i], p);
 	}
 }
 
@@ -224,6 +274,7 @@ make_zones(struct names *n, const struct net_item *const *items, size_t count)
 		map_init(&z->entries, MAP_SEED);
 		map_init(&z->reverse, MAP_SEED);
 		map_init(&z->services, MAP_SEED);
+		map_init(&z->hostnames, MAP_SEED);
 		map_put(&n->zones_by_id, z->id, z);
 		n->zone_count++;
 	}
@@ -238,6 +289,10 @@ put_services(struct names *n, const struct net_item *const *items, size_t count,
 		struct names_zone *z =
 			map_get(&n->zones_by_id, items[i]->network_id);
 
+		if (z != NULL && items[i]->type == OBJECT_NODE &&
+		    !str_empty(items[i]->node->hostname))
+			map_put(&z->hostnames, items[i]->id,
+				(void *)items[i]->node->hostname);
 		if (z == NULL || items[i]->type != OBJECT_SERVICE)
 			continue;
 		all[i] = (struct service_names){ .s = items[i]->service,
@@ -265,10 +320,12 @@ put_tasks(struct names *n, const struct net_item *const *items, size_t count,
 
 static void
 add_own(struct names *n, struct names_member *m, const struct names_zone *z,
-	const char *name, uint32_t ip)
+	const char *name, const struct names_entry *answer)
 {
+	struct names_entry *x = map_get(&z->entries, name);
+
 	*array_push(&m->own, &n->arena) =
-		(struct names_own){ map_get(&z->entries, name), ip };
+		(struct names_own){ names_of_stack(x, m->stack) ?: x, answer };
 }
 
 /* While another task runs, the service's names lead there: a new member of a
@@ -281,24 +338,31 @@ put_own(struct names *n, const struct net_item *item)
 	struct names_member *m = map_get(&n->members_by_id, item->id);
 	const struct net_task *t = item->task;
 	const struct service_names *c;
+	struct names_entry *self;
 	uint32_t ip;
 
 	if (z == NULL || m == NULL || !read_v4(t->addr, &ip))
 		return;
 	c = map_get(&z->services, str_or(t->service_id, ""));
+	for (size_t i = 0;
+	     c != NULL && t->state == NET_TASK_THERE && i < c->count; i++)
+		add_own(n, m, z, c->tasks[i], c->peers);
 	if (c == NULL ||
 	    (!c->s->is_single && (c->runs || t->state != NET_TASK_THERE)))
 		return;
+	self = arena_alloc(&n->arena, sizeof(*self));
+	add(n, self, ip);
 	for (size_t i = 0; i < c->count; i++)
-		add_own(n, m, z, c->names[i], ip);
+		add_own(n, m, z, c->names[i], self);
 	for (uint32_t i = 0; i < t->names.count; i++)
-		add_own(n, m, z, small(&n->arena, t->names.v[i]), ip);
+		add_own(n, m, z, name_at(n, z, t, i), self);
 }
 
 static void
 add_member(struct names *n, struct names_member *m, const struct names_task *t)
 {
 	m->task_id = arena_strdup(&n->arena, t->task_id);
+	m->stack = arena_strdup(&n->arena, t->stack);
 	m->forward = t->forward;
 	m->guest = t->guest;
 	m->nameservers = strings_copy(&t->nameservers, &n->arena);
@@ -338,8 +402,10 @@ names_new(const struct net_item *const *items, size_t item_count,
 	for (size_t i = 0; i < item_count; i++)
 		if (items[i]->type == OBJECT_TASK)
 			put_own(n, items[i]);
-	for (size_t i = 0; i < n->zone_count; i++)
+	for (size_t i = 0; i < n->zone_count; i++) {
 		map_fini(&n->zones[i].services);
+		map_fini(&n->zones[i].hostnames);
+	}
 	mem_free(all);
 	return n;
 }

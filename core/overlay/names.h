@@ -12,6 +12,12 @@
  * are not forwarded: an external server would say that the name does not exist,
  * and the client would cache that.
  *
+ * A name of the task's own stack hides the same name of others, in all
+ * networks.
+ *
+ * A task that is not healthy yet has its own names, if no healthy one has them.
+ * For tasks.SERVICE, it also gets the other tasks of its service that start.
+ *
  * While no task of a service runs, a task that is starting gets its own address
  * for its names and those of the service: its health check may use them. With
  * the meaning of Compose, a single replica always does, and a task that is not
@@ -43,6 +49,7 @@ struct names_task {
 	 * host's.
 	 */
 	bool guest;
+	const char *stack; /* or NULL */
 };
 /* Packet mark of queries to that server: our redirection ignores them. */
 #define NAMES_GUEST_MARK UINT32_C(0x5377d115)

@@ -16,28 +16,37 @@ names_know(const struct names *n, const char *task_id)
 	return map_get(&n->members_by_id, task_id) != NULL;
 }
 
+/* Either may be NULL. */
+static const struct names_entry *
+better(const struct names_entry *first, const struct names_entry *next)
+{
+	return first == NULL || (first->count == 0 && next != NULL &&
+				 next->count > 0)
+		       ? next
+		       : first;
+}
+
 /*
  * Looks a name up in the task's networks, in their order; if zone is set, only
- * in networks with that name. Prefers an entry with addresses. Returns NULL if
- * no network knows the name.
+ * in networks with that name. Prefers an entry of its stack, then one with
+ * addresses. Returns NULL if no network knows the name.
  */
 static const struct names_entry *
 look_up(const struct names_member *m, const char *zone, const char *name)
 {
-	const struct names_entry *known = NULL;
+	const struct names_entry *own = NULL, *any = NULL;
 
 	for (size_t i = 0; i < m->zone_count; i++) {
 		const struct names_zone *z = m->zones[i];
-		const struct names_entry *x;
+		struct names_entry *x;
 
 		if (zone != NULL && !str_eq(z->name, zone))
 			continue;
 		x = map_get(&z->entries, name);
-		if (x != NULL && x->count > 0)
-			return x;
-		known = known != NULL ? known : x;
+		own = better(own, names_of_stack(x, m->stack));
+		any = better(any, x);
 	}
-	return known;
+	return own ?: any;
 }
 
 /* Looks up the whole name, then NAME.NETWORK, split at each dot from the
@@ -104,14 +113,12 @@ static void
 put_addresses(struct dns_writer *w, const struct names_member *m,
 	      const struct names_entry *x, uint64_t *rand_state)
 {
-	size_t from = x->count > 1 ? rand_next(rand_state) % x->count : 0;
+	size_t from;
 
-	for (uint32_t i = 0; i < m->own.count; i++) {
-		if (m->own.v[i].entry != x)
-			continue;
-		dns_put_a(w, m->own.v[i].ip, NAMES_TTL_S);
-		return;
-	}
+	for (uint32_t i = 0; i < m->own.count; i++)
+		if (m->own.v[i].entry == x)
+			x = m->own.v[i].answer;
+	from = x->count > 1 ? rand_next(rand_state) % x->count : 0;
 	for (size_t i = 0; i < x->count && !w->truncated; i++)
 		dns_put_a(w, x->v[(from + i) % x->count], NAMES_TTL_S);
 }

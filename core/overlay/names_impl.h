@@ -16,6 +16,10 @@ struct names_entry {
 	uint32_t *v;
 	size_t count, cap;
 	bool doubted; /* all of them are on unresponsive nodes */
+	/* The first entry of a name has all addresses. Those of each stack
+	 * follow. */
+	const char *stack;
+	struct names_entry *next;
 };
 
 struct names_zone {
@@ -24,16 +28,16 @@ struct names_zone {
 	struct map reverse;    /* names_reverse_key() -> name */
 	/* While names_new() runs: service ID -> struct service_names. */
 	struct map services;
+	struct map hostnames; /* likewise: of nodes, by their IDs */
 };
 
-/* A name that leads a task to itself. */
+/* A name that leads a task to itself, or to its peers. */
 struct names_own {
-	const struct names_entry *entry;
-	uint32_t ip;
+	const struct names_entry *entry, *answer;
 };
 
 struct names_member { /* a task of this node */
-	const char *task_id;
+	const char *task_id, *stack;
 	const struct names_zone **zones;
 	size_t zone_count;
 	bool forward, guest;
@@ -52,6 +56,9 @@ struct names {
 	struct names_member *members;
 	struct map members_by_id;
 };
+
+/* Returns the part of x that is of this stack, or NULL. Both may be NULL. */
+struct names_entry *names_of_stack(struct names_entry *x, const char *stack);
 
 #define NAMES_REVERSE_KEY 9
 void names_reverse_key(uint32_t ip, char ret[NAMES_REVERSE_KEY]);

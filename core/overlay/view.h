@@ -171,6 +171,8 @@ struct view_peers view_peers(struct view *v, struct arena *a);
  * no proxy. */
 struct net_items view_proxy_items(struct view *v, struct arena *a,
 				  struct strings *ret_silent);
+/* Returns whether a service of its networks runs only on other nodes. */
+bool view_needs_others(struct view *v);
 uint32_t view_first_gate(const struct view *v); /* an address: see gate.h */
 /* Returns the subnet from which containers call this host. */
 const char *view_containers(const struct view *v, struct arena *a);

@@ -4,6 +4,7 @@
  */
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/model/compose_names.h"
 #include "core/overlay/names.h"
 #include "core/overlay/view_impl.h"
 
@@ -49,6 +50,7 @@ task_of(const struct view *v, const struct view_local *l, struct arena *a)
 		.networks = named_networks(v, l, a),
 		.forward = view_is_guest(l) || !view_is_internal(v, t),
 		.guest = view_is_guest(l),
+		.stack = kvs_get(&t->service_labels, STACK_LABEL),
 	};
 
 	for (uint32_t i = 0; i < t->spec.networks.count && ret.links.count == 0;

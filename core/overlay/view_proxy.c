@@ -111,3 +111,28 @@ view_proxy_items(struct view *v, struct arena *a, struct strings *ret_silent)
 		*array_push(ret_silent, a) = v->doubted[i].node_id;
 	return ret;
 }
+
+static bool
+runs_here(const struct view *v, const char *service_id)
+{
+	for (size_t i = 0; i < v->local_count; i++)
+		if (str_eq(v->locals[i]->task->service_id, service_id))
+			return true;
+	return false;
+}
+
+bool
+view_needs_others(struct view *v)
+{
+	view_sweep(v);
+	for (size_t i = 0; i < v->count; i++) {
+		const struct net_task *t = v->items[i]->i.task;
+
+		if (t != NULL && t->state == NET_TASK_UP &&
+		    !str_empty(t->service_id) &&
+		    !str_eq(t->node_id, v->node_id) &&
+		    !runs_here(v, t->service_id))
+			return true;
+	}
+	return false;
+}

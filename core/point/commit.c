@@ -1,6 +1,7 @@
 /* commit.c - the leader's own changes of a stack: the commit of a return, and
  * the end of a deployment whose point has failed. They are decided like
  * requests. */
+#include "core/api/impact/impact.h"
 #include "core/api/stack/stack.h"
 #include "core/api/state_backup.h"
 #include "core/api/volume/volume.h"
@@ -82,6 +83,7 @@ set_back(struct feature_node *n, const struct point *p, struct request r,
 	struct control c = { &env, &r, ret, n->arena };
 
 	r.target = p->stack;
+	r.query = kvs_with(&r.query, n->arena, "accept", IMPACT_ACCEPT_ALL);
 	r.api_minor = API_MINOR_MAX;
 	rollback_to_state(&c, &p->state);
 }

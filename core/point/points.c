@@ -82,9 +82,7 @@ amend(struct control *c, struct stack_answer *said)
 		forget(c, leaked);
 	if (c->r->op == OP_STACK_REMOVE && said != NULL)
 		note_removal(c, said);
-	return_guard(c);
-	if (c->ret->status < 400)
-		preview_amend(c, said);
+	preview_amend(c, said);
 	if (c->ret->status < 400)
 		due_points_before(c, said);
 }

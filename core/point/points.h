@@ -144,8 +144,6 @@ int point_find(struct homes_view *v, const char *stack, const char *name,
 /* Sets the reply for an error of this folder. */
 void point_refuse(struct control *c, int code, const struct err *e);
 void return_request(struct control *c);
-/* Refuses a change of a stack that its rollback would undo, or wait for. */
-void return_guard(struct control *c);
 int preview_complete(struct control *c, struct service_spec *spec,
 		     struct err *e);
 void preview_amend(struct control *c, struct stack_answer *said);

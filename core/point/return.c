@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "core/api/impact/impact.h"
 #include "core/api/stack/stack.h"
 #include "core/api/volume/volume.h"
 #include "core/base/str.h"
@@ -220,39 +221,6 @@ belongs_to_stranger(struct planning *w, const struct volume_object *o)
 }
 
 static void
-warn_of_users(struct planning *w, const struct volume_object *o)
-{
-	const struct dependents all = dependents_outside(&w->v, o, w->p->stack);
-
-	for (uint32_t i = 0; i < all.count; i++)
-		warn(w,
-		     arena_printf(w->c->a,
-				  "%s %s is not of this stack, but uses %s, "
-				  "too, and gets the older data.",
-				  state_named(w->v.state, OBJECT_SERVICE,
-					      all.v[i].name) != NULL
-					  ? "Service"
-					  : "Container",
-				  all.v[i].name, stay_word(o->name, w->c->a)));
-}
-
-/* A folder may lie within another service's, or contain it. */
-static void
-warn_of_strangers(struct planning *w, const struct snapshot *s,
-		  const struct volume_object *o)
-{
-	const struct volumes all = homes_all(&w->v);
-
-	for (uint32_t i = 0; i < all.count; i++)
-		if ((o != NULL && str_eq(all.v[i]->head.id, o->head.id)) ||
-		    (source_is_path(s->name) &&
-		     source_is_path(all.v[i]->name) &&
-		     str_eq(all.v[i]->node_id, s->node_id) &&
-		     source_overlaps(all.v[i]->name, s->name)))
-			warn_of_users(w, all.v[i]);
-}
-
-static void
 warn_of_protection(struct planning *w, const struct volume_object *o)
 {
 	const struct dependents all = dependents_of(
@@ -296,7 +264,6 @@ add_snapshot(struct planning *w, const struct snapshot *s, struct err *e)
 			  "The %s on %s goes back to %s, without the writes of "
 			  "the last %s.",
 			  stay_word(s->name, w->c->a), s->hostname, when, age));
-	warn_of_strangers(w, s, o);
 	if (o != NULL)
 		warn_of_protection(w, o);
 	return 0;
@@ -421,57 +388,19 @@ return_request(struct control *c)
 		w.answer.point = point_name(w.p, c->a);
 		w.answer.fill = dry_run ? NULL : w.f->head.id;
 		w.answer.plan = dry_run ? w.answer.plan : NULL;
-		model_json_write(&stack_answer_type, &w.answer, &text);
 	}
-	homes_view_end(&w.v, r == 0 && !dry_run ? &c->ret->tx : NULL);
-	if (r < 0)
+	homes_view_end(&w.v, r == 0 ? &c->ret->tx : NULL);
+	if (r < 0) {
 		point_refuse(c, r, &e);
-	else if (dry_run)
-		control_reply_text(c, buf_cstr(&text));
-	else
-		control_propose(c, 200, buf_cstr(&text));
-}
-
-/* Returns the stack in which the change deploys or runs something, or NULL. */
-static const char *
-stack_at_work(const struct control *c, size_t at, enum job_kind *ret_kind)
-{
-	const enum op op = c->r->op;
-	const struct object *o = c->ret->tx.ops[at].object;
-	const struct task *t = c->ret->tx.ops[at].object;
-
-	*ret_kind =
-		o != NULL && o->type == OBJECT_TASK ? JOB_ONE_OFF : JOB_DEPLOY;
-	if (*ret_kind == JOB_ONE_OFF)
-		return o->made == 0 && task_is_one_off(t)
-			       ? kvs_get(&t->service_labels, STACK_LABEL)
-			       : NULL;
-	return o != NULL && o->type == OBJECT_SERVICE &&
-			       (op == OP_STACK_DEPLOY ||
-				op == OP_STACK_ROLLBACK ||
-				op == OP_SERVICE_CREATE ||
-				op == OP_SERVICE_UPDATE)
-		       ? stack_of(o)
-		       : NULL;
-}
-
-void
-return_guard(struct control *c)
-{
-	struct homes_view v;
-	struct err e;
-	int r = 0;
-
-	if (state_count(c->env->state, OBJECT_FILL) == 0)
 		return;
-	control_view(c->env, &v);
-	for (size_t i = 0; i < c->ret->tx.count && r == 0; i++) {
-		enum job_kind kind;
-		const char *stack = stack_at_work(c, i, &kind);
-
-		r = jobs_check(&v, jobs_on_stack(&v, stack), kind, &e);
 	}
-	homes_view_end(&v, NULL);
-	if (r < 0)
-		point_refuse(c, r, &e);
+	impact_of(c, &w.answer.impacts);
+	model_json_write(&stack_answer_type, &w.answer, &text);
+	if (dry_run) {
+		tx_fini(&c->ret->tx);
+		c->ret->tx = (struct tx){ 0 };
+		control_reply_text(c, buf_cstr(&text));
+	} else if (impact_allows(c, &w.answer.impacts)) {
+		control_propose(c, 200, buf_cstr(&text));
+	}
 }

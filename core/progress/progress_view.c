@@ -179,6 +179,8 @@ progress_look(const struct service *s, struct task_list *tasks, struct arena *a,
 		v->running = 0;
 	v->running += v->outcome.completed;
 	v->wanted = wanted_of(s, v);
+	if (v->wanted == 0 && !v->is_per_node)
+		v->monitor_ns = 0;
 	v->version = version_of(s);
 }
 

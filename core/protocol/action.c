@@ -114,6 +114,8 @@ static const char *const actions[OP_END] = {
 	[OP_EXEC_CREATE] = "exec",
 	[OP_USER_ADD] = "user add",
 	[OP_USER_REMOVE] = "user rm",
+	[OP_USER_UPDATE] = "user update",
+	[OP_PROBLEM_ACKNOWLEDGE] = "problems --acknowledge",
 };
 
 bool

@@ -234,6 +234,8 @@ enum op {
 	/* core/audit. The second has no route, because only daemons ask. */
 	OP_AUDIT_LIST = 188,
 	OP_AUDIT_ADD = 189,
+	OP_PROBLEM_ACKNOWLEDGE = 190,
+	OP_USER_UPDATE = 191,
 	OP_END /* one more than the last operation */
 };
 

@@ -25,7 +25,8 @@ TYPE(stack, "Stack",
 	LIST_AS(secrets, "Secrets", 4, 0, content_spec, secret_spec_type),
 	LIST_AS(configs, "Configs", 5, 0, content_spec, config_spec_type),
 	STRINGS(external_networks, "ExternalNetworks", 6, OMIT),
-	STRINGS(external_volumes, "ExternalVolumes", 7, OMIT));
+	STRINGS(external_volumes, "ExternalVolumes", 7, OMIT),
+	PTR(variables, "Variables", 8, OMIT, variables));
 #undef THIS
 
 #define THIS struct stack_place
@@ -44,7 +45,8 @@ TYPE(stack_answer, "StackAnswer",
 	STRING(point, "Point", 5, OMIT),
 	LIST(places, "Places", 7, OMIT, stack_place),
 	STRING(fill, "Fill", 6, OMIT),
-	STRING(plan, "Plan", 8, OMIT));
+	STRING(plan, "Plan", 8, OMIT),
+	LIST(impacts, "Impacts", 9, OMIT, impact));
 #undef THIS
 
 #define THIS struct stack_problem

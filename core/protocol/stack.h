@@ -55,6 +55,7 @@ struct stack {
 	LIST_OF(struct content_spec) secrets, configs;
 	/* These must exist already. */
 	struct strings external_networks, external_volumes;
+	struct variables *variables; /* NULL: the client does not tell them */
 };
 
 /* Finds a service by its name in the file, or by its whole name; or NULL. */
@@ -78,6 +79,7 @@ struct stack_answer {
 	const char *point, *fill;
 	LIST_OF(struct stack_place) places;
 	const char *plan; /* of a rollback's dry run; else empty */
+	struct impacts impacts;
 };
 
 /* The body of a refusal. */

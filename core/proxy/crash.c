@@ -75,6 +75,7 @@ find_proxy_crashed(const struct search *s, const void *object,
 
 	if (t == NULL)
 		return false;
+	ret->is_event = true;
 	ret->since = t->status.applied_at;
 	ret->cause = arena_printf(s->a,
 				  "its proxy has crashed, which closed the "

@@ -282,6 +282,7 @@ find_proxy_outdated(const struct search *s, const void *object,
 			  rules_on(s->env, n,
 				   rules_wanted(s->env->state, x, s->a)) ==
 				  RULES_OLD;
+	ret->node_id = n->head.id;
 	ret->cause = OLD_RULES ": newer guards do not hold there";
 	ret->remedy = "start its daemon, or shut the host down";
 	return is_old;
@@ -394,6 +395,16 @@ rules_fault(const struct survey *v, const struct service *s,
 	return ret;
 }
 
+static bool
+may_still_listen(const struct survey *v, const struct service *s,
+		 const struct route_spec *r)
+{
+	const struct reach reach = survey_reach(v, s, r->port);
+
+	return reach.ready == 0 && reach.closed > 0 &&
+	       readiness_is_open(v->state, s, v->env->now.wall_ns);
+}
+
 /* Returns why no visitor is served. */
 static struct fault
 outage_of(const struct survey *v, const struct service *s,
@@ -407,7 +418,9 @@ outage_of(const struct survey *v, const struct service *s,
 							   ? ROUTE_WAITS
 							   : ROUTE_FAILS };
 	if (own != NULL)
-		return (struct fault){ own, ROUTE_FAILS };
+		return (struct fault){ own, may_still_listen(v, s, &row->spec)
+						    ? ROUTE_WAITS
+						    : ROUTE_FAILS };
 	if (row->proxies == 0)
 		return (struct fault){ "the proxies are starting",
 				       ROUTE_WAITS };

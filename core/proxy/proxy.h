@@ -65,6 +65,10 @@ find_fn find_proxy_crashed;
 /* ---- readiness.c --------------------------------------------------------- */
 
 bool readiness_wants_proof(const struct state *s, const struct task *t);
+/* Returns whether s has a task that began before any proxy could prove it, and
+ * that still has time to listen. */
+bool readiness_is_open(const struct state *state, const struct service *s,
+		       int64_t now_ns);
 void readiness_step(struct plan *p);
 
 /* ---- check.c: these fail with -EINVAL ------------------------------------ */

@@ -98,6 +98,27 @@ patience_ns(const struct state *s, const struct task *t)
 	return monitor > usual ? monitor : usual;
 }
 
+bool
+readiness_is_open(const struct state *state, const struct service *s,
+		  int64_t now_ns)
+{
+	const struct task_span all = state_tasks_of_service(state, s->head.id);
+	int64_t first_ns = now_ns;
+
+	state_each (struct node_object, n, state, OBJECT_NODE)
+		if (is_witness(state, n) &&
+		    proxy_task_on(state, n->head.id)->running_at < first_ns)
+			first_ns = proxy_task_on(state, n->head.id)->running_at;
+	for (size_t i = 0; i < all.count; i++)
+		if (task_is_wanted(all.v[i]) &&
+		    state_task_runs(state, all.v[i]) &&
+		    all.v[i]->running_at < first_ns + ALL_NS &&
+		    llabs(now_ns - all.v[i]->status.applied_at) <
+			    patience_ns(state, all.v[i]))
+			return true;
+	return false;
+}
+
 static const char *
 complaint(const struct task *t, const struct tally *v, int64_t given_up_ns,
 	  struct arena *a)

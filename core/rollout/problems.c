@@ -68,8 +68,9 @@ find_changed(const struct search *s, const void *object, struct problem *ret)
 {
 	(void)object;
 	ret->cause = silent_changes(s->env->state, s->a);
-	ret->remedy = "see all changes with their remedies, and accept them: "
-		      "swarm upgrade finish";
+	ret->remedy = "see all changes with their remedies: swarm upgrade "
+		      "finish; to accept them without a question: swarm "
+		      "upgrade finish --accept-changes";
 	return ret->cause != NULL;
 }
 

@@ -283,25 +283,64 @@ add_user(struct control *c)
 }
 
 /* A prefix of an ID does not count: "a" may be a misspelt name. */
-static void
-remove_user(struct control *c)
+static const struct team_user *
+find_user(struct control *c)
 {
-	const struct object *u =
+	const struct team_user *u =
 		state_named(c->env->state, OBJECT_USER, c->r->target)
 			?: state_get(c->env->state, OBJECT_USER, c->r->target);
 
-	if (u == NULL) {
+	if (u == NULL)
 		control_error(c->ret, 404,
 			      "there is no user %.100s: see \"swarm user ls\"",
 			      c->r->target);
+	return u;
+}
+
+static void
+update_user(struct control *c)
+{
+	const struct team_user *u = find_user(c);
+	const char *added = request_query(c->r, "trust-add"),
+		   *removed = request_query(c->r, "trust-rm");
+	struct strings stacks = { 0 };
+	struct team_user *to;
+	struct err e;
+
+	if (u == NULL)
 		return;
-	}
-	tx_delete(&c->ret->tx, OBJECT_USER, u->id, TX_PRESENT);
+	to = object_clone(u);
+	tx_put(&c->ret->tx, to, u->head.version.index);
+	if (*added != '\0')
+		strings_add(&to->spec.trusted, object_arena(to), added);
+	if (*removed != '\0' && !strings_remove(&to->spec.trusted, removed))
+		control_error(
+			c->ret, 400,
+			"%s is not trusted with %.100s: see \"swarm user ls\"",
+			u->spec.name, removed);
+	else if (check_user(c, &to->spec, &stacks, &e) < 0)
+		control_error(c->ret, 400, "%s", e.msg);
+	else
+		control_propose(c, 200, answer_for(c, to, &stacks));
+}
+
+static void
+remove_user(struct control *c)
+{
+	const struct team_user *u = find_user(c);
+
+	if (u == NULL)
+		return;
+	tx_delete(&c->ret->tx, OBJECT_USER, u->head.id, TX_PRESENT);
 	control_propose(c, 200, "");
 }
 
 const struct control_handler user_handlers[] = {
-	{ OP_USER_LIST, list_users },	 { OP_USER_ADD, add_user },
-	{ OP_USER_REMOVE, remove_user }, { OP_USER_LOGINS, list_logins },
-	{ OP_USER_SELF, show_self },	 { 0 },
+	{ OP_USER_LIST, list_users },
+	{ OP_USER_ADD, add_user },
+	{ OP_USER_REMOVE, remove_user },
+	{ OP_USER_LOGINS, list_logins },
+	{ OP_USER_SELF, show_self },
+	{ OP_USER_UPDATE, update_user },
+	{ 0 },
 };

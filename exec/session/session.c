@@ -37,6 +37,8 @@ _Static_assert(MARGIN >= OUTPUT_HEAD && MARGIN >= DETACH_KEYS_MAX, "margin");
  * then still gets what the two pipes can hold. */
 #define DRAIN_MS 2000
 #define DRAIN_BYTES (2 << 20)
+#define NESTED_SHELLS 4
+#define SHELL_END_MS 500
 #define HEARD_MS 5000 /* for the daemon to take the exit code */
 
 struct piece { /* data on their way, from offset at */
@@ -101,6 +103,18 @@ close_input(struct session *s)
 		exec_session_end_input(&s->order);
 }
 
+/* The shim keeps the terminal of a container open. Ctrl-U drops a half-typed
+ * line, and Ctrl-D ends a shell, or a few in each other. A migration goes on.
+ */
+static void
+type_end_of_input(const struct session *s)
+{
+	for (int i = 0; i < NESTED_SHELLS && s->command.in >= 0 &&
+			write(s->command.in, "\025\004", 2) == 2;
+	     i++)
+		(void)poll(NULL, 0, SHELL_END_MS);
+}
+
 /* The command goes on, as with Docker, whose client leaves it so if the detach
  * keys are typed. Its output is read and dropped. If the terminal is to hang
  * up, the kernel tells the command, which usually ends then. */
@@ -110,7 +124,9 @@ lose_client(struct session *s)
 	fs_closep(&s->client);
 	s->up.len = s->down.len = 0;
 	close_input(s);
-	if (s->order.config.tty && s->order.config.hang_up) {
+	if (s->order.attach && s->order.config.hang_up) {
+		type_end_of_input(s);
+	} else if (s->order.config.tty && s->order.config.hang_up) {
 		s->command.in = -1; /* the same */
 		fs_closep(&s->command.out[0]);
 	} else if (s->order.config.hang_up && s->pid_fd >= 0 &&
@@ -294,6 +310,7 @@ handle(struct session *s, const struct pollfd v[FDS])
 		read_command(s, 1);
 	if (s->client >= 0 && (v[CLIENT].revents & POLLIN) != 0 &&
 	    read_client(s)) {
+		s->order.config.hang_up &= !s->order.attach;
 		dismiss_client(s);
 		lose_client(s);
 	}

@@ -18,6 +18,7 @@
 #include "core/base/json.h"
 #include "core/base/str.h"
 #include "core/protocol/request.h"
+#include "net/cli/impacts.h"
 #include "net/cli/machine/contexts.h"
 #include "net/cli/tls_flags.h"
 #include "exec/os/clock.h"
@@ -335,7 +336,11 @@ cli_exchange(struct cli *cli, const struct http_exchange *x,
 	int status;
 
 	versioned.path = arena_printf(&cli->arena, "%s%s", API_PREFIX, x->path);
-	status = cli->exchange(cli, &versioned, ret_body, e);
+	if (cli->accepting != NULL && str_eq(x->method, "POST") &&
+	    x->upload == NULL && ret_body != NULL)
+		status = impacts_exchange(cli, &versioned, ret_body, e);
+	else
+		status = cli->exchange(cli, &versioned, ret_body, e);
 	if (status == -EPIPE && x->reader > 0)
 		cli->out_errno = EPIPE;
 	if (status == -ENOENT)
@@ -579,6 +584,19 @@ choose_host(struct cli *cli, const struct parsed *p, struct err *e)
 }
 
 static int
+run_command(struct cli *cli, const struct parsed *p)
+{
+	int rc;
+
+	cli->accepting = flag_exists(p, "accept", FLAG_LIST) ? p : NULL;
+	cli->shows_values = flag_exists(p, "show-values", FLAG_BOOL) &&
+			    flag_bool(p, "show-values");
+	rc = p->command->run(cli, p);
+	cli->accepting = NULL;
+	return rc;
+}
+
+static int
 run_parsed(struct cli *cli, const struct parsed *p, int argc, char **argv)
 {
 	struct err e;
@@ -594,7 +612,7 @@ run_parsed(struct cli *cli, const struct parsed *p, int argc, char **argv)
 	if (choose_host(cli, p, &e) < 0)
 		return cli_fail_err(cli, &e);
 	cli->tls = tls_flags(p, &cli->arena);
-	return p->command->run(cli, p);
+	return run_command(cli, p);
 }
 
 /* The parser overwrites secrets in argv, so a second parser needs this copy. */
@@ -644,7 +662,7 @@ run_words(struct cli *cli, const char *const *words)
 	if (command_parse((int)count + 1, argv, &cli->arena, &p, &message) != 0)
 		return cli_fail(cli, "%s", message);
 	check(p.command != NULL);
-	return p.command->run(cli, &p);
+	return run_command(cli, &p);
 }
 
 /* cli is changed in place, because its client keeps a pointer to it. */

@@ -158,6 +158,7 @@ struct parsed {
 int command_parse(int argc, char **argv, struct arena *a, struct parsed *ret,
 		  const char **ret_message);
 
+bool flag_exists(const struct parsed *p, const char *name, enum flag_kind kind);
 /* Return the value of a flag, which must be in the command's table; otherwise
  * check() fails. */
 bool flag_given(const struct parsed *p, const char *name);
@@ -229,6 +230,8 @@ struct cli {
 	int64_t (*clock_ns)(struct cli *cli); /* wall clock */
 	struct arena arena;		      /* freed when the command ends */
 	const struct cli_hooks *hooks;
+	const struct parsed *accepting; /* NULL: the command lacks --accept */
+	bool shows_values;		/* --show-values */
 	int out_errno; /* why the output could not be written; 0: it could */
 };
 

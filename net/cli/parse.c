@@ -689,3 +689,12 @@ READER(flag_ns, int64_t, text_to_duration, "0s")
 READER(flag_bytes, int64_t, text_to_bytes, "0")
 READER(flag_nano, int64_t, text_to_nano, "0")
 READER(flag_float, double, text_to_float, "0")
+
+bool
+flag_exists(const struct parsed *p, const char *name, enum flag_kind kind)
+{
+	for (size_t i = 0; i < p->command->flag_count; i++)
+		if (str_eq(p->command->flags[i].name, name))
+			return p->command->flags[i].kind == kind;
+	return false;
+}

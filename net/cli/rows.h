@@ -73,6 +73,16 @@
 /* Accepts name=value. */
 int filter_check(const char *value, struct err *e);
 
+int accept_check(const char *value, struct err *e);
+#define ACCEPT                                                                 \
+	TYPED("accept", 0, FLAG_LIST, "impact",                                \
+	      "Go on despite this harm, named as in the refusal: "             \
+	      "data:shop_db",                                                  \
+	      accept_check)
+#define SHOW_VALUES                                                            \
+	FLAG("show-values", 0, FLAG_BOOL,                                      \
+	     "Print changed variables, commands and labels with their values")
+
 #define FILTER(letter, keys)                                                   \
 	TYPED("filter", letter, FLAG_LIST, "filter",                           \
 	      "Select by KEY=VALUE, with the keys " keys, filter_check)

@@ -187,7 +187,7 @@ class Shop:
         self.wait_until("all is well", lambda p: p["Kind"] != "data-failed-over")
         for p in self.problems():
             if p["Kind"] == "data-failed-over":
-                self.swarm(*p["Remedy"].split(": swarm ")[1].split())
+                self.swarm(*p["Remedy"].split(": swarm ")[1].split(";")[0].split())
         self.wait_until("nothing is left", bool)
 
     def notifications(self):

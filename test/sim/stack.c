@@ -27,6 +27,7 @@ on_answer(struct world *w, void *ctx, uint64_t arg, const struct answer *a)
 	if (a->status >= 400 && a->status < 500 &&
 	    memmem(a->body, a->len, "first upgrade", 13) == NULL &&
 	    memmem(a->body, a->len, "no earlier version", 18) == NULL &&
+	    memmem(a->body, a->len, "was a rollback", 14) == NULL &&
 	    memmem(a->body, a->len, "cannot be restarted", 19) == NULL &&
 	    memmem(a->body, a->len, "has no service", 14) == NULL &&
 	    memmem(a->body, a->len, "nothing found", 13) == NULL)

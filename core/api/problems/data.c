@@ -36,7 +36,7 @@ backup_advice(const struct search *s, const struct volume_object *o)
 				    "volume restore %s --on %s; ",
 				    o->name, o->hostname);
 	if (series_is_configuration(s->homes, o))
-		return "or deploy the stack again, on a manager that has its "
+		return "deploy the stack again, on a manager that has its "
 		       "files; ";
 	return o->kind == VOLUME_FOLDER
 		       ? "if you have a copy, put it at that path on another "
@@ -59,6 +59,7 @@ find_data_away(const struct search *s, const void *object, struct problem *ret)
 	const struct node_object *n = homes_node(s->homes, o->node_id);
 	const struct service *user;
 
+	ret->node_id = o->node_id;
 	if (str_empty(o->node_id) ||
 	    (n != NULL && n->status.state != NODE_DOWN))
 		return find_data_on_failed_disk(s, o, ret);
@@ -118,6 +119,7 @@ find_data_emptied(const struct search *s, const void *object,
 		if (o->copies.v[i].given_up) {
 			host = problem_host_name(s, o->copies.v[i].node_id);
 			ret->since = o->copies.v[i].left_at;
+			ret->node_id = o->copies.v[i].node_id;
 		}
 	if (host != NULL) {
 		ret->remedy = arena_printf(
@@ -141,6 +143,7 @@ find_data_emptied(const struct search *s, const void *object,
 				  "because of --reschedule-after, its tasks "
 				  "started without the data on %s",
 				  str_or(host, ""));
+	ret->is_event = true;
 	return host != NULL;
 }
 

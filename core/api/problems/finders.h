@@ -46,6 +46,10 @@ struct promise {
 int64_t promise_time(const struct search *s, const void *report,
 		     uint64_t age_ms);
 
+/* causes.c: sets cause_key and effect. */
+void problems_trace(const struct search *s, struct problems all);
+/* names.c */
+find_fn find_name_ambiguous;
 /* hosts.c */
 find_fn find_no_leader, find_on_hold, find_majority_at_risk, find_host_down;
 find_fn find_disk_full, find_disk_nearly_full, find_node_not_renewed;
@@ -89,6 +93,8 @@ find_fn find_update_paused, find_update_rolled_back;
 
 /* Returns the hostname of a node, or else its ID. */
 const char *problem_host_name(const struct search *s, const char *node_id);
+/* Returns a size for "swarm pool", such as "20G", for twice these bytes. */
+const char *problem_pool_size(const struct search *s, uint64_t bytes);
 /* Returns "web.1", or "web on HOST" for a global service. */
 const char *problem_task_name(const struct search *s, const struct task *t);
 

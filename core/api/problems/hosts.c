@@ -1,15 +1,28 @@
 /* hosts.c - problems of hosts, their disks, and the managers' majority. */
+#include "core/api/impact/impact.h"
 #include "core/api/problems/finders.h"
 #include "core/api/state_backup.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/codec/strings.h"
 #include "core/manager/ca.h"
+#include "core/manager/controllers.h"
 #include "core/manager/node_grace.h"
 #include "core/model/disk_space.h"
 #include "core/model/naming.h"
 
 #define GOSSIP_LAG_NS (15 * NS_PER_S)
+
+/* Returns the hostname, unless another node has it too. */
+static const char *
+argument_for(const struct search *s, const struct node_object *n)
+{
+	state_each (struct node_object, other, s->env->state, OBJECT_NODE)
+		if (other != n && str_eq(other->description.hostname,
+					 n->description.hostname))
+			return n->head.id;
+	return problem_host_name(s, n->head.id);
+}
 
 /* ---- managers ----------------------------------------------------------- */
 
@@ -17,6 +30,7 @@ struct majority {
 	uint32_t voters, answer, needed;
 	struct name_list silent;
 	int64_t since; /* when the last of the silent ones went down */
+	const struct node_object *last; /* that one; or NULL */
 };
 
 static struct majority
@@ -35,8 +49,10 @@ count_managers(const struct search *s)
 			continue;
 		name_list_add(&ret.silent, s->a,
 			      problem_host_name(s, m->node_id));
-		if (n != NULL && n->down_since > ret.since)
+		if (n != NULL && n->down_since >= ret.since) {
 			ret.since = n->down_since;
+			ret.last = n;
+		}
 	}
 	ret.needed = ret.voters / 2 + 1;
 	return ret;
@@ -73,6 +89,22 @@ find_no_leader(const struct search *s, const void *object, struct problem *ret)
 	return true;
 }
 
+static const char *
+manager_replacement(const struct search *s, const struct node_object *lost)
+{
+	state_each (struct node_object, n, s->env->state, OBJECT_NODE)
+		if (n->spec.role == ROLE_WORKER &&
+		    n->status.state == NODE_READY)
+			return arena_printf(
+				s->a,
+				"swarm node demote %s && swarm node promote %s",
+				argument_for(s, lost), argument_for(s, n));
+	return arena_printf(s->a,
+			    "swarm node demote %s; then add a host with "
+			    "\"swarm node add --manager\"",
+			    argument_for(s, lost));
+}
+
 /* One or two managers that all answer are the user's choice. */
 bool
 find_majority_at_risk(const struct search *s, const void *object,
@@ -81,9 +113,10 @@ find_majority_at_risk(const struct search *s, const void *object,
 	struct majority m = count_managers(s);
 
 	(void)object;
-	if (m.silent.count == 0 || m.answer >= m.voters || m.answer > m.needed)
+	if (m.last == NULL || m.answer >= m.voters || m.answer > m.needed)
 		return false;
 	ret->since = m.since;
+	ret->node_id = m.last->head.id;
 	ret->cause = arena_printf(s->a,
 				  "only %u of %u managers answer, so one more "
 				  "loss ends the majority",
@@ -91,9 +124,9 @@ find_majority_at_risk(const struct search *s, const void *object,
 	ret->remedy = arena_printf(
 		s->a,
 		"start, unlock or reconnect %s; to replace a manager that is "
-		"gone for good: swarm node demote LOST && swarm node promote "
-		"WORKER",
-		name_list_text(&m.silent, s->a));
+		"gone for good: %s",
+		name_list_text(&m.silent, s->a),
+		manager_replacement(s, m.last));
 	return true;
 }
 
@@ -117,17 +150,6 @@ tasks_left_on(const struct search *s, const struct node_object *n)
 					      : problem_task_name(s, t));
 	}
 	return ret;
-}
-
-/* Returns the hostname, unless another node has it too. */
-static const char *
-argument_for(const struct search *s, const struct node_object *n)
-{
-	state_each (struct node_object, other, s->env->state, OBJECT_NODE)
-		if (other != n && str_eq(other->description.hostname,
-					 n->description.hostname))
-			return n->head.id;
-	return problem_host_name(s, n->head.id);
 }
 
 /* Gossip needs a moment to notice that a node is dead. */
@@ -160,12 +182,31 @@ blames_clock(const struct search *s, const struct node_object *n,
 	return false;
 }
 
+/* Data goes first: a node is not removed while a service waits for it. */
+static const char *
+going_on_without(const struct search *s, const struct node_object *n)
+{
+	const struct volumes all = homes_all(s->homes);
+	const char *name = argument_for(s, n);
+
+	for (uint32_t i = 0; i < all.count; i++)
+		if (str_eq(all.v[i]->node_id, n->head.id) &&
+		    claims_waiting(s->homes, all.v[i]) != NULL)
+			return arena_printf(s->a, ", %s",
+					    problem_going_on(s, all.v[i]));
+	return arena_printf(
+		s->a, ": %sswarm node rm %s%s",
+		n->spec.role == ROLE_MANAGER
+			? arena_printf(s->a, "swarm node demote %s && ", name)
+			: "",
+		impact_needs_force(s->env, n, s->a) ? "--force " : "", name);
+}
+
 bool
 find_host_down(const struct search *s, const void *object, struct problem *ret)
 {
 	const struct node_object *n = object;
 	struct name_list tasks;
-	const char *name, *removal;
 
 	if (n->status.state != NODE_DOWN)
 		return false;
@@ -173,13 +214,8 @@ find_host_down(const struct search *s, const void *object, struct problem *ret)
 	if (blames_clock(s, n, ret))
 		return true;
 	tasks = tasks_left_on(s, n);
-	name = argument_for(s, n);
-	removal = arena_printf(s->a, "swarm node rm %s", name);
-	if (n->spec.role == ROLE_MANAGER)
-		removal = arena_printf(s->a, "swarm node demote %s && %s", name,
-				       removal);
 	ret->cause = arena_printf(
-		s->a, "%s%s%s%s",
+		s->a, "%s%s%s%s%s",
 		node_grace_is_silent(n)
 			? "it does not answer the managers"
 			: str_or(n->status.message, "it is down"),
@@ -187,14 +223,18 @@ find_host_down(const struct search *s, const void *object, struct problem *ret)
 				   "or from the leader may be dropped"
 				 : "",
 		tasks.count > 0 ? "; waiting for it: " : "",
-		name_list_text(&tasks, s->a));
+		name_list_text(&tasks, s->a),
+		tasks.count > 0 && node_grace_is_silent(n) && !is_cut_off(s, n)
+			? "; if only its daemon has stopped, they run, but "
+			  "without DNS and restarts"
+			: "");
 	ret->remedy = arena_printf(
-		s->a, "%s; if it is gone for good: %s",
+		s->a, "%s; if it is gone for good%s",
 		is_cut_off(s, n) ? "see its firewall and the leader's, and run "
 				   "\"swarm doctor\" there"
 				 : "start the host and its daemon, or run "
 				   "\"swarm doctor\" there",
-		removal);
+		going_on_without(s, n));
 	return true;
 }
 
@@ -224,17 +264,29 @@ static bool
 find_volumes_disk(const struct search *s, const struct node_object *n,
 		  enum disk_level level, struct problem *ret)
 {
+	struct node_usage u = { 0 };
+
+	if (disk_level_of_volumes(&n->status) != level)
+		return false;
+	(void)controllers_usage_of(s->env->controllers, n->head.id,
+				   &u); /* or it has no pool */
 	ret->cause = level == DISK_FULL
 			     ? "the pool or disk of its volumes is full, so "
 			       "its containers cannot write to them"
 			     : "the pool or disk of its volumes is nearly full";
 	ret->remedy = arena_printf(
 		s->a,
-		"on %s, \"swarm pool grow --size SIZE\" enlarges a pool; "
+		"on %s, %s; "
 		"\"swarm stack point ls\" and \"swarm volume ls\" show what "
 		"could go",
-		problem_host_name(s, n->head.id));
-	return disk_level_of_volumes(&n->status) == level;
+		problem_host_name(s, n->head.id),
+		u.has_pool ? arena_printf(s->a,
+					  "\"swarm pool grow --size %s\" "
+					  "enlarges the pool",
+					  problem_pool_size(
+						  s, u.volumes.total_bytes))
+			   : "enlarge that disk");
+	return true;
 }
 
 /* The cause has no figure, so that it does not change with each heartbeat. */

@@ -25,7 +25,9 @@ TYPE(problem, "Problem",
 	STRING(name, "Name", 5, 0),
 	TIME(since, "Since", 6, OMIT),
 	STRING(cause, "Cause", 7, 0),
-	STRING(remedy, "Remedy", 8, 0));
+	STRING(remedy, "Remedy", 8, 0),
+	STRING(cause_key, "CauseKey", 9, 0),
+	STRING(effect, "Effect", 10, 0));
 #undef THIS
 /* clang-format on */
 
@@ -50,6 +52,7 @@ static const struct finder finders[] = {
 	{ 190, "disk-failed", OBJECT_NODE, find_disk_failed },
 	{ 200, PROBLEM_DISK_FULL, OBJECT_NODE, find_disk_full },
 	{ 210, "too-few-replicas", OBJECT_SERVICE, find_too_few_replicas },
+	{ 215, "name-ambiguous", OBJECT_SERVICE, find_name_ambiguous },
 	{ 340, "node-not-renewed", OBJECT_NODE, find_node_not_renewed },
 	{ 350, "job-failed", OBJECT_SERVICE, find_job_failed },
 	{ 360, "job-missed", OBJECT_SERVICE, find_job_missed },
@@ -76,6 +79,13 @@ problem_host_name(const struct search *s, const char *node_id)
 	const struct node_object *n = state_get(s->env->state, OBJECT_NODE, id);
 
 	return n != NULL ? str_or(n->description.hostname, id) : id;
+}
+
+const char *
+problem_pool_size(const struct search *s, uint64_t bytes)
+{
+	return arena_printf(s->a, "%lluG",
+			    (unsigned long long)(bytes >> 29) + 1);
 }
 
 const char *
@@ -126,20 +136,41 @@ by_name(const void *x, const void *y)
 	return r != 0 ? r : strcmp(a->id, b->id);
 }
 
+bool
+problem_follows(const struct problem *p)
+{
+	return !str_empty(p->cause_key) && !str_eq(p->cause_key, p->key);
+}
+
+static const char *
+time_key(const struct problem *p, struct arena *a)
+{
+	return arena_printf(a, "%lld", (long long)p->since);
+}
+
 static void
 add(const struct search *s, const struct finder *f, const struct object *o,
     struct problem *p, struct buf *list)
 {
 	check(!str_empty(p->cause));
 	check(!str_empty(p->remedy));
-	p->key = arena_printf(s->a, "%s/%s", f->kind, o->id);
+	p->key = p->cause_key = arena_printf(s->a, "%s/%s", f->kind, o->id);
 	p->kind = f->kind;
 	p->type = object_type_name(o->type);
 	p->id = o->id;
 	p->name = o->type == OBJECT_CLUSTER
 			  ? "cluster"
 			  : str_or(object_name(o, s->a), o->id);
-	buf_put(list, p, sizeof(*p));
+	if (p->is_event)
+		p->remedy = arena_printf(s->a,
+					 "%s; to acknowledge it: swarm "
+					 "problems --acknowledge %s",
+					 p->remedy, p->name);
+	if (!p->is_event ||
+	    !str_eq(kvs_get(&state_cluster(s->env->state)->acknowledged,
+			    p->key),
+		    time_key(p, s->a)))
+		buf_put(list, p, sizeof(*p));
 }
 
 /* The result of the drill tells of its services. */
@@ -188,16 +219,18 @@ problems_find(const struct control_env *env, struct arena *a)
 	struct finder all[KINDS_MAX];
 	const size_t count = all_finders(all);
 	owned(buf_fini) struct buf list = { 0 };
+	struct problems ret = { 0 };
 
 	check(all[0].find == find_no_leader);
 	homes_view_init(&homes, env->state, env->controllers, env->now);
 	for (size_t i = 0; i < (env->leaderless ? 1 : count); i++)
 		find_kind(&s, &all[i], &list);
+	if (list.len > 0)
+		ret = (struct problems){ arena_dup(a, list.p, list.len),
+					 list.len / sizeof(struct problem) };
+	problems_trace(&s, ret);
 	homes_view_end(&homes, NULL);
-	if (list.len == 0)
-		return (struct problems){ 0 };
-	return (struct problems){ arena_dup(a, list.p, list.len),
-				  list.len / sizeof(struct problem) };
+	return ret;
 }
 
 /* ---- the request -------------------------------------------------------- */
@@ -247,4 +280,54 @@ control_problem_list(struct control *c)
 		if (c->env->leaderless || matches(&f, &all.v[i]))
 			control_list_put(&l, &problem_type, &all.v[i]);
 	control_list_end(&l);
+}
+
+/* Returns the acknowledgements whose volumes and nodes still exist. */
+static struct kvs
+still_needed(const struct state *state, struct arena *a)
+{
+	const struct kvs *all = &state_cluster(state)->acknowledged;
+	struct kvs ret = { 0 };
+
+	for (uint32_t i = 0; i < all->count; i++) {
+		const char *id = str_or(strchr(all->v[i].key, '/'), "/") + 1;
+
+		if (state_get(state, OBJECT_VOLUME, id) != NULL ||
+		    state_get(state, OBJECT_NODE, id) != NULL)
+			ret = kvs_with(&ret, a, arena_strdup(a, all->v[i].key),
+				       arena_strdup(a, all->v[i].value));
+	}
+	return ret;
+}
+
+void
+control_problem_acknowledge(struct control *c)
+{
+	const struct problems all = problems_find(c->env, c->a);
+	const char *name = request_query(c->r, "name");
+	struct cluster *to = object_clone(state_cluster(c->env->state));
+	struct arena *a = object_arena(to);
+	size_t count = 0;
+
+	to->acknowledged = still_needed(c->env->state, a);
+	for (size_t i = 0; i < all.count; i++) {
+		const struct problem *p = &all.v[i];
+
+		if (!p->is_event ||
+		    (!str_eq(p->name, name) && !str_eq(p->key, name)))
+			continue;
+		to->acknowledged =
+			kvs_with(&to->acknowledged, a, arena_strdup(a, p->key),
+				 time_key(p, a));
+		count++;
+	}
+	tx_put(&c->ret->tx, to, to->head.version.index);
+	if (count > 0)
+		control_propose(c, 200, "");
+	else
+		control_error(
+			c->ret, 404,
+			"%.200s has no loss to acknowledge: other problems end "
+			"by their remedies, see \"swarm problems\"",
+			name);
 }

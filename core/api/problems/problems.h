@@ -25,10 +25,18 @@ struct problem {
 	/* These may quote programs, and name paths and sizes. So they are only
 	 * for clients with access to the API. */
 	const char *cause, *remedy;
-	bool is_event;	 /* with a later since, it has happened again */
+	const char *
+		cause_key; /* of the problem that it follows from, or its own */
+	const char *effect;  /* the sites and data that suffer; or NULL */
+	const char *node_id; /* it follows from the loss of this host, if that
+				is lost */
+	bool is_event; /* a loss: a user can acknowledge it; a later since is a
+			  new one */
 	bool is_routine; /* a step of ordinary work: sends no notification */
 };
 extern const struct type problem_type;
+
+bool problem_follows(const struct problem *p);
 
 struct problems {
 	struct problem *v;

@@ -135,6 +135,16 @@ patience_ns(const struct search *s, const struct service *service,
 	return update_is_active(service) ? SLOW_NS : START_NS;
 }
 
+static bool
+is_to_be_replaced(const struct task *t)
+{
+	const struct restart_policy *r = t->spec.restart;
+
+	return t->job_iteration == NULL &&
+	       restart_condition_of(&t->spec) != RESTART_NONE &&
+	       (r == NULL || r->max_attempts.v == 0);
+}
+
 /* The newest task has ended, or was stopped, and gets no successor. */
 static struct finding
 judge_ended(const struct search *s, const struct service *service,
@@ -153,6 +163,8 @@ judge_ended(const struct search *s, const struct service *service,
 	    (!has_failed(t) || !task_is_current(service, t) ||
 	     (n != NULL && n->spec.availability == NODE_DRAIN) ||
 	     state_task_is_lost(s->env->state, t)))
+		return (struct finding){ 0 };
+	if (is_to_be_replaced(t) && age_ns(s, t->head.updated_at) < PLACE_NS)
 		return (struct finding){ 0 };
 	v.lack = LACK_GIVEN_UP;
 	if (v.failures == 0)
@@ -308,6 +320,10 @@ cause_of(const struct search *s, const struct finding *v)
 	const struct task *t = v->task;
 	const char *what = "keeps failing";
 
+	if (v->lack == LACK_GIVEN_UP && is_to_be_replaced(t))
+		return arena_printf(
+			s->a, "%s has ended, and has no successor yet: %s",
+			problem_task_name(s, t), reason_of(t));
 	if (v->lack == LACK_GIVEN_UP && v->failures == 0)
 		return arena_printf(
 			s->a,

@@ -143,6 +143,16 @@ count_standbys(const struct search *s, const struct standby_group *g)
 	return c;
 }
 
+/* Returns a lost node that could otherwise keep a standby, or NULL. */
+static const char *
+missed_node(const struct search *s, const struct standby_group *g)
+{
+	state_each (struct node_object, n, s->homes->state, OBJECT_NODE)
+		if (homes_is_lost(s->homes, n) && cargo_suits(&g->cargo, n))
+			return n->head.id;
+	return NULL;
+}
+
 bool
 find_standby_missing(const struct search *s, const void *object,
 		     struct problem *ret)
@@ -162,6 +172,7 @@ find_standby_missing(const struct search *s, const void *object,
 				       &(struct cargo){ g.cargo.from,
 							.volumes = g.volumes }),
 			"the next one is about to be made");
+	ret->node_id = missed_node(s, &g);
 	ret->cause = arena_printf(s->a, "it has %llu of %llu standbys: %s",
 				  (unsigned long long)c.count,
 				  (unsigned long long)g.wants.standbys, why);
@@ -196,6 +207,7 @@ find_standby_old(const struct search *s, const void *object,
 	c = count_standbys(s, &g);
 	if (c.recent >= g.wants.standbys || c.faulty == NULL)
 		return false;
+	ret->node_id = c.faulty->head.id;
 	ret->is_routine =
 		str_eq(c.fault, NO_STATE) && has_just_moved(s, object);
 	ret->cause = arena_printf(s->a, "its standby on %s %s",
@@ -207,6 +219,17 @@ find_standby_old(const struct search *s, const void *object,
 		"for a standby elsewhere: swarm node drain %s",
 		node_name(c.faulty));
 	return true;
+}
+
+static uint64_t
+bytes_on(const struct search *s, const struct node_object *n)
+{
+	const struct volume_report *r = homes_report(s->homes, n->head.id);
+	uint64_t bytes = 0;
+
+	for (uint32_t i = 0; r != NULL && i < r->facts.count; i++)
+		bytes += r->facts.v[i].size_bytes.v;
+	return bytes;
 }
 
 bool
@@ -236,7 +259,8 @@ find_often_frozen(const struct search *s, const void *object,
 		ret->remedy = arena_printf(
 			s->a,
 			"raise the label " LABEL_STANDBY_EVERY ", or run "
-			"\"swarm pool create --size SIZE\" on %s",
+			"\"swarm pool create --size %s\" on %s",
+			problem_pool_size(s, bytes_on(s, g.cargo.from)),
 			node_name(g.cargo.from));
 		return true;
 	}
@@ -292,13 +316,13 @@ find_data_damaged(const struct search *s, const void *object,
 	return true;
 }
 
+#define NOT_ARMED "no standby is armed yet"
+
 /* Returns NULL if one of them could take over. */
 static const char *
 why_unarmed(const struct search *s, const struct standby_group *g)
 {
-	const char *why = "no standby is armed: the two hosts must reach each "
-			  "other by UDP on the port of gossip, and tasks from "
-			  "an earlier release must be replaced";
+	const char *why = NOT_ARMED;
 
 	if (g->wants.fails_over &&
 	    protection_least_loss_ns(g->wants) > g->wants.max_loss_ns)
@@ -342,7 +366,11 @@ find_no_failover(const struct search *s, const void *object,
 				  "in spite of " LABEL_ON_LOSS
 				  ", its tasks would wait if %s were lost: %s",
 				  o->hostname, str_or(why, ""));
-	ret->remedy = "remove that cause, or the label";
+	ret->remedy = str_eq(why, NOT_ARMED)
+			      ? "if that lasts, let the two hosts reach each "
+				"other by UDP on the port of gossip, and "
+				"replace tasks of an earlier release"
+			      : "remove that cause, or the label";
 	return why != NULL;
 }
 
@@ -372,6 +400,7 @@ find_failed_over(const struct search *s, const void *object,
 		    (loser == NULL || loser->epoch < o->copies.v[i].epoch))
 			loser = &o->copies.v[i];
 	if (loser != NULL) {
+		ret->node_id = loser->node_id;
 		loss.at = loser->left_at;
 		loss.from = problem_host_name(s, loser->node_id);
 		loss.lost_ns = lost_in(s, o, loser);

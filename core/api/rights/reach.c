@@ -157,6 +157,6 @@ reach_check(const struct holder *h, const char *stack, const char *service,
 	return err_set(e, -EACCES,
 		       "service %s has %s, so %s may not change, run or enter "
 		       "it: ask an admin, who can allow that by \"swarm user "
-		       "add --trust %s\"",
-		       service, reach, h->user->name, trusted);
+		       "update --trust-add %s %s\"",
+		       service, reach, h->user->name, trusted, h->user->name);
 }

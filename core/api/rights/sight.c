@@ -179,7 +179,7 @@ const struct sight sight_of_images = {
 	.is_own = is_own_image, .is_whole_for_owners = true };
 const struct sight sight_of_problems = {
 	.fields = "Key Kind Type ID Name Since Cause Remedy Promise Evidence "
-		"State ProvedAt Problem",
+		"State ProvedAt Problem CauseKey Effect",
 	.is_own = is_own_problem };
 const struct sight sight_of_routes = {
 	.fields = "URL Service Spec{" ROUTE "} Tasks Proxies Certificate State "
@@ -189,7 +189,7 @@ const struct sight sight_of_routes = {
 const struct sight sight_of_history = {
 	.fields = HEAD "Stack Number Kind Author Message Result Reason EndedAt "
 		"Changes{Type Name ID Action Fields{Path} Tasks Replaced Runs} "
-		"More",
+		"More Impacts",
 	.is_whole_for_owners = true };
 const struct sight sight_of_points = {
 	.fields = HEAD "Stack Entry Number Origin Author Message Phase Err "

@@ -2,7 +2,10 @@
  * service.c - the services of a stack. All that exist are changed
  * in the branch first, and then checked: so they can exchange their ports.
  */
+#include <string.h>
+
 #include "core/api/cronjob.h"
+#include "core/api/impact/impact.h"
 #include "core/api/rights/rights.h"
 #include "core/api/stack/stack.h"
 #include "core/base/check.h"
@@ -226,6 +229,7 @@ prepare(struct stack_work *w, struct stack_service *x,
 
 	if (lacks_network(w, &x->spec.task))
 		return false;
+	impact_keep_replicas(w->c, &x->spec, &w->impacts);
 	stack_part_begin(w, &p);
 	(void)control_service_complete(&p.c, NULL,
 				       &x->spec); /* the reply says so */
@@ -304,6 +308,22 @@ has_good_id(struct stack_work *w, const struct stack_service *x)
 	return is_good;
 }
 
+/* A renamed service meets its own former ports and routes. */
+static void
+advise_pruning(struct stack_work *w, struct control_reply *r)
+{
+	if (r->status < 400 || !str_empty(request_query(w->c->r, "only")))
+		return;
+	state_each (struct service, s, w->branch, OBJECT_SERVICE)
+		if (str_eq(service_stack(s), w->name) &&
+		    !stack_wants(w, &s->head) &&
+		    strstr(r->why, s->spec.name) != NULL)
+			control_error(r, r->status,
+				      "%s; the files no longer have %s, and "
+				      "--prune removes it",
+				      r->why, s->spec.name);
+}
+
 static void
 decide(struct stack_work *w, struct stack_service *x,
        const struct service *from)
@@ -317,6 +337,7 @@ decide(struct stack_work *w, struct stack_service *x,
 		change(w, &p, from, &x->spec);
 	else
 		control_service_add_as(&p.c, &x->spec, x->id);
+	advise_pruning(w, &p.reply);
 	if (from == NULL && p.reply.propose)
 		made = object_ref(p.reply.tx.ops[0].object);
 	if (made != NULL)

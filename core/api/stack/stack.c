@@ -6,6 +6,7 @@
 #include <stdarg.h>
 #include <string.h>
 
+#include "core/api/impact/impact.h"
 #include "core/api/network/network.h"
 #include "core/api/rights/rights.h"
 #include "core/api/stack/stack.h"
@@ -194,7 +195,8 @@ reply(struct stack_work *w, bool dry_run)
 {
 	struct control_reply *ret = w->c->ret;
 	struct stack_answer answer = { .ties = w->ties,
-				       .warnings = w->warnings };
+				       .warnings = w->warnings,
+				       .impacts = w->impacts };
 	owned(buf_fini) struct buf text = { 0 };
 
 	answer.places.v = w->places.v;
@@ -203,8 +205,8 @@ reply(struct stack_work *w, bool dry_run)
 	answer.changes.count = (uint32_t)w->count;
 	if (!dry_run)
 		control_amend(w->c, &answer);
-	else
-		(void)rights_allow_change(w->c); /* the reply says so */
+	else if (rights_allow_change(w->c))
+		impact_of(w->c, &answer.impacts);
 	if (dry_run)
 		answer.plan = w->plan;
 	if (ret->status >= 400)
@@ -487,6 +489,7 @@ control_stack_deploy(struct control *c)
 	if (!control_body(c, &stack_type, &want) || !is_valid(c, &want) ||
 	    !stack_check_message(c) || !stack_select(c, &want))
 		return;
+	c->ret->variables = want.variables;
 	stack_begin(&w, c, &want);
 	expect_all(&w);
 	if (w.refusal.problems.count == 0) {

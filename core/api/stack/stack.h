@@ -32,6 +32,7 @@ struct stack_work {
 	struct stack_change *changes;
 	size_t count, cap;
 	struct strings ties, warnings;
+	struct impacts impacts; /* those that no transaction shows */
 	LIST_OF(struct stack_place) places;
 	struct stack_refusal refusal;
 	int status;	  /* of the first problem */

@@ -35,7 +35,5 @@ struct former asked_find_former(struct asked *q);
 bool asked_is_one(struct asked *q, struct former f);
 bool asked_may_begin(struct asked *q, const struct volume_object *o,
 		     enum job_kind kind);
-/* Returns a clause that names the users of o if it is shared, or else "". */
-const char *asked_users(struct asked *q, const struct volume_object *o);
 
 #endif

@@ -8,7 +8,6 @@
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/manager/homes/cargo.h"
-#include "core/manager/homes/dependents.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/stay.h"
 #include "core/manager/upgrade.h"
@@ -154,16 +153,6 @@ asked_may_begin(struct asked *q, const struct volume_object *o,
 	if (jobs_check(&q->v, jobs_on_volume(&q->v, o->head.id), kind, &e) < 0)
 		asked_refuse(q, 409, "%s", e.msg);
 	return q->c->ret->status == 0;
-}
-
-const char *
-asked_users(struct asked *q, const struct volume_object *o)
-{
-	const char *names = dependents_if_shared(&q->v, o);
-
-	return names != NULL
-		       ? arena_printf(q->c->a, "; it is shared by %s", names)
-		       : "";
 }
 
 /* ---- move ---------------------------------------------------------------- */
@@ -337,8 +326,8 @@ abandon(struct asked *q)
 			"; its data stays there, and \"swarm volume "
 			"promote %s --on %s\" returns to it",
 			o->name, o->hostname);
-	q->text = arena_printf(q->c->a, "services go on without %s of %s%s%s",
-			       it, o->hostname, rest, asked_users(q, o));
+	q->text = arena_printf(q->c->a, "services go on without %s of %s%s", it,
+			       o->hostname, rest);
 	(void)volume_leave_home(homes_edit(&q->v, o), VOLUME_ABANDONED,
 				q->v.now.wall_ns);
 }
@@ -426,23 +415,6 @@ asked_is_one(struct asked *q, struct former f)
 	return f.count == 1;
 }
 
-/* It may be the only copy of the data from before a rollback. */
-static bool
-is_spare(struct asked *q, struct former f)
-{
-	const struct dependents all = dependents_of(
-		&q->v, place_of_former(f.o, f.copy), DEPENDS_POINT);
-
-	if (all.count > 0)
-		asked_refuse(q, 409,
-			     "that copy of volume %s is restore point %s of "
-			     "stack %s, which undoes a rollback: to delete "
-			     "both, use \"swarm stack point rm %s %s\"",
-			     q->name, all.v[0].name, all.v[0].stack,
-			     all.v[0].stack, all.v[0].name);
-	return all.count == 0;
-}
-
 static void
 discard(struct asked *q)
 {
@@ -450,7 +422,7 @@ discard(struct asked *q)
 	const struct node_object *n;
 	struct volume_copy *c;
 
-	if (!asked_is_one(q, f) || !is_spare(q, f))
+	if (!asked_is_one(q, f))
 		return;
 	c = volume_copy_on(homes_edit(&q->v, f.o), f.copy->node_id,
 			   f.copy->epoch);

@@ -151,53 +151,6 @@ control_volumes_are_here(struct control *c, const struct task_spec *spec,
 /* ---- nodes --------------------------------------------------------------- */
 
 static void
-refuse_removal(struct control *c, const struct node_object *n,
-	       const struct volume_object *o, const struct service *s)
-{
-	const char *host = node_name(n);
-
-	if (volume_has_standby(o) && n->status.state != NODE_READY) {
-		control_rpc_error(c->ret, RPC_FAILED_PRECONDITION,
-				  "node %s has volume %s, which service %s "
-				  "needs: first go on with its standby, by "
-				  "\"swarm volume promote %s\"",
-				  host, o->name, s->spec.name, o->name);
-		return;
-	}
-	control_rpc_error(
-		c->ret, RPC_FAILED_PRECONDITION,
-		"node %s has the only copy of %s, which service %s needs: %s, "
-		"or give the data up with \"swarm volume abandon %s --on %s\"",
-		host, stay_word(o->name, c->a), s->spec.name,
-		o->kind != VOLUME_PLAIN ? "keep the node"
-		: n->status.state == NODE_READY
-			? arena_printf(c->a,
-				       "move it with \"swarm node drain %s\"",
-				       host)
-			: "start the node and drain it",
-		o->name, host);
-}
-
-bool
-control_node_may_go(struct control *c, const struct node_object *n)
-{
-	const struct service *s = NULL;
-	struct homes_view v;
-	struct volumes all;
-
-	control_view(c->env, &v);
-	all = homes_all(&v);
-	for (uint32_t i = 0; i < all.count && s == NULL; i++) {
-		if (str_eq(all.v[i]->node_id, n->head.id))
-			s = claims_waiting(&v, all.v[i]);
-		if (s != NULL)
-			refuse_removal(c, n, all.v[i], s);
-	}
-	homes_view_end(&v, NULL);
-	return s == NULL;
-}
-
-static void
 note_slots(const struct state *state, struct node_object *to)
 {
 	struct task_span all = state_tasks_of_node(state, to->head.id);

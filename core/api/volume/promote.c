@@ -147,9 +147,9 @@ promote_former(struct asked *q, struct former f)
 	duration_format((q->v.now.wall_ns - f.copy->left_at) / NS_PER_S *
 				NS_PER_S,
 			age);
-	q->text = arena_printf(
-		q->c->a, "services use volume %s of %s, as it was %s ago%s",
-		q->name, node_name(n), age, asked_users(q, f.o));
+	q->text = arena_printf(q->c->a,
+			       "services use volume %s of %s, as it was %s ago",
+			       q->name, node_name(n), age);
 	if (!note_points(q, f))
 		return;
 	if (volume_promote(to, n, f.copy->epoch, q->v.now.wall_ns))

@@ -74,7 +74,12 @@ tie_text(struct homes_view *v, const struct stay *st, const struct tie *t,
 		hosts = first_host(v, st);
 	buf_printf(&text, "%s is held on %s by %s", s->spec.name,
 		   str_or(hosts, "the node where it starts"),
-		   stay_word(t->src->text, &v->arena));
+		   stay_word(t->src->per_node ? t->src->text
+					      : source_name(t->src, s, 1, NULL,
+							    &v->arena),
+			     &v->arena));
+	if (t->src->per_slot && stay_replicas(s) > 1)
+		buf_puts(&text, " and those of its other replicas");
 	if (more > 0)
 		buf_printf(&text, " and %u more", more);
 	if (sharer != NULL)
@@ -86,8 +91,6 @@ tie_text(struct homes_view *v, const struct stay *st, const struct tie *t,
 	if (t->src->folder && !t->src->in_project &&
 	    !homes_asks_for(v->m, t->src->text))
 		buf_puts(&text, ", unless that is on a file server");
-	if (t->src->folder)
-		buf_printf(&text, "; the label %s frees it", LABEL_UNTIE);
 	return arena_strdup(&v->arena, buf_cstr(&text));
 }
 

@@ -58,8 +58,6 @@ bool control_options_fit(struct control *c, const struct service_spec *from,
  * is elsewhere. */
 bool control_volumes_are_here(struct control *c, const struct task_spec *spec,
 			      const char *node_id);
-/* The node has data that a service would wait for. */
-bool control_node_may_go(struct control *c, const struct node_object *n);
 /* Returns false if it is certain that no node has the volume. */
 bool control_volume_may_exist(const struct control_env *env, const char *name);
 

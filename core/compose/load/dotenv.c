@@ -203,7 +203,7 @@ dotenv_read_rows(const char *file, const struct bytes *text, struct vars *v,
 		const char *value = map_get(&v->files, name);
 
 		if (value == NULL)
-			value = vars_get(v, name);
+			value = vars_use(v, name, KEPT_PLAIN);
 		if (value != NULL)
 			rows[env->count++] =
 				arena_printf(v->a, "%s=%s", name, value);

@@ -105,17 +105,21 @@ read_file(struct environment *env, const struct cursor *p)
 		       ? compose_path(l->in->folder, l->in->home, path, l->a)
 		       : load_path(l, env->s->folder, path);
 	rc = l->in->read(l->in->ctx, path, l->a, &text, &why);
-	if (rc == -ENOENT && is_optional(d))
+	if (rc == -ENOENT &&
+	    (kept_file(&l->kept, path, &env->rows) || is_optional(d)))
 		return 0;
 	if (rc < 0)
 		return cursor_fail(p, l->e, "%.150s: %s", path, why.msg);
-	return str_empty(format) ? read_text(env, p, path, &text)
-				 : read_raw(env, path, &text, NULL);
+	rc = str_empty(format) ? read_text(env, p, path, &text)
+			       : read_raw(env, path, &text, NULL);
+	kept_note_file(&l->kept, path, &env->rows);
+	return rc;
 }
 
 static int
 read_files(struct environment *env)
 {
+	struct strings rows = { 0 };
 	struct cursor all;
 	int rc = 0;
 
@@ -126,8 +130,12 @@ read_files(struct environment *env)
 	for (uint32_t i = 0; rc == 0 && i < cursor_count(&all); i++) {
 		struct cursor one = cursor_at(&all, i);
 
+		env->rows = (struct strings){ 0 };
 		rc = read_file(env, &one);
+		for (uint32_t k = 0; k < env->rows.count; k++)
+			*array_push(&rows, env->l->a) = env->rows.v[k];
 	}
+	env->rows = rows;
 	env->s->vars->bytes = env->vars.bytes;
 	vars_fini(&env->vars);
 	return rc;
@@ -156,7 +164,7 @@ put(struct environment *env, struct doc d)
 	struct doc *place;
 
 	if (d.kind == DOC_NULL)
-		value = vars_get(env->s->vars, d.key);
+		value = vars_use(env->s->vars, d.key, KEPT_PLAIN);
 	else if (str_empty(d.text) &&
 		 !str_empty(kvs_get(&env->l->in->env, d.key)) &&
 		 !meaning_is_compose_at(&env->l->project->reading, env->service,

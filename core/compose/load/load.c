@@ -47,6 +47,7 @@ read_variables(struct loader *l, const struct source *s, const char *path,
 		return 0;
 	if (rc < 0)
 		return err_set(l->e, -EINVAL, "%.150s: %s", path, why.msg);
+	l->kept.has_dotenv |= s->up == NULL;
 	return dotenv_read(path, text.p, text.len, s->vars, l->e);
 }
 
@@ -306,6 +307,7 @@ load_all(struct loader *l, struct vars *v, struct doc **ret)
 
 	if (rc == 0)
 		rc = load_project(l, v);
+	v->kept = &l->kept;
 	for (uint32_t i = 0; rc == 0 && i < l->in->file_count; i++) {
 		s.path = l->in->files[i];
 		rc = load_file(l, &s, NULL, &base);
@@ -337,7 +339,11 @@ compose_load(const struct compose_input *in, struct arena *a, struct doc **ret,
 	l.project = in->project != NULL ? in->project : &unwanted;
 	map_init(&l.parsed, 0);
 	map_init(&l.extended, 0);
+	l.kept = (struct kept){ in, l.project, .a = a };
+	map_init(&l.kept.places, 0);
 	rc = load_all(&l, &v, ret);
+	kept_tell(&l.kept, notices);
+	map_fini(&l.kept.places);
 	name_unset(&l, &v); /* it may be why a value is refused */
 	map_fini(&l.extended);
 	map_fini(&l.parsed);

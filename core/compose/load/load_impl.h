@@ -22,6 +22,7 @@ struct loader {
 	struct map parsed;
 	uint32_t file_count; /* that were read */
 	uint32_t copied_count;
+	struct kept kept;
 	struct map extended; /* struct doc of files with services to extend */
 };
 

@@ -79,12 +79,17 @@ load_profiles(struct loader *l, const struct vars *v, struct doc *d)
 	const char *names = "";
 	struct doc first = { 0 }; /* of those that are left out */
 	uint32_t kept = 0;
+	bool has_any = false;
 
 	if (services == NULL)
 		return 0;
-	if (selected.count == 0)
+	for (uint32_t i = 0; i < services->count; i++)
+		has_any |= doc_get(&services->v[i], "profiles") != NULL;
+	if (selected.count == 0 && has_any)
 		add_words(&selected, l->a,
-			  str_or(vars_get(v, "COMPOSE_PROFILES"), ""));
+			  str_or(vars_use(v, "COMPOSE_PROFILES",
+					  KEPT_WITH_DEFAULT),
+				 ""));
 	if (selected.count == 0) /* as in Compose */
 		strings_add(&selected, l->a, "");
 	for (uint32_t i = 0; i < services->count; i++) {

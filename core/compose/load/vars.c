@@ -15,7 +15,10 @@ void
 vars_init(struct vars *v, struct vars *up, const struct kvs *client,
 	  struct arena *a)
 {
-	*v = (struct vars){ .a = a, .up = up, .client = client };
+	*v = (struct vars){ .a = a,
+			    .up = up,
+			    .client = client,
+			    .kept = up != NULL ? up->kept : NULL };
 	map_init(&v->files, 0);
 }
 
@@ -37,6 +40,14 @@ vars_get(const struct vars *v, const char *name)
 	if (value == NULL && v->client != NULL)
 		value = kvs_get(v->client, name);
 	return value != NULL ? value : map_get(&v->files, name);
+}
+
+const char *
+vars_use(const struct vars *v, const char *name, enum kept_use use)
+{
+	return v->kept != NULL
+		       ? kept_value(v->kept, name, vars_get(v, name), use)
+		       : vars_get(v, name);
 }
 
 static size_t
@@ -109,7 +120,8 @@ put_braced(struct expansion *x, const char *s, const char *end, uint32_t depth)
 {
 	size_t len = name_len(s);
 	const char *name = arena_strndup(x->v->a, s, len);
-	const char *value = vars_get(x->v, name);
+	const char *value = vars_use(
+		x->v, name, s + len == end ? KEPT_PLAIN : KEPT_WITH_DEFAULT);
 	bool is_set = value != NULL;
 
 	s += len;
@@ -165,7 +177,7 @@ put_variable(struct expansion *x, const char **s, const char *end,
 	}
 	*s = at + len;
 	at = arena_strndup(x->v->a, at, len);
-	return put_value(x, at, vars_get(x->v, at));
+	return put_value(x, at, vars_use(x->v, at, KEPT_PLAIN));
 }
 
 /* The recursion is limited by VARS_DEPTH_MAX. */

@@ -16,6 +16,7 @@
 #include "core/base/map.h"
 #include "core/compose/doc.h"
 #include "core/codec/type.h"
+#include "core/compose/load/kept.h"
 
 #define VARS_DEPTH_MAX 16	   /* texts with variables in each other */
 #define VARS_BYTES_MAX (64U << 20) /* of all texts that have variables */
@@ -38,12 +39,15 @@ struct vars {
 		*unset_at[VARS_NAMED_MAX]; /* where the first ones are used */
 	const char *place; /* of the text that is expanded: "a.yml:3: name" */
 	size_t bytes;
+	struct kept *kept; /* NULL: no value is noted, or taken from there */
 };
 
 void vars_init(struct vars *v, struct vars *up, const struct kvs *client,
 	       struct arena *a);
 void vars_fini(struct vars *v);
 const char *vars_get(const struct vars *v, const char *name); /* or NULL */
+/* The same for a value that gets into the stack: see kept.h. */
+const char *vars_use(const struct vars *v, const char *name, enum kept_use use);
 
 /* Returns text itself if it has no "$". Messages never have a value. */
 int vars_expand(struct vars *v, const char *text, const char **ret,

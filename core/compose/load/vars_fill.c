@@ -4,6 +4,7 @@
 
 #include "core/base/buf.h"
 #include "core/base/check.h"
+#include "core/base/str.h"
 #include "core/compose/mistakes.h"
 #include "core/compose/load/vars.h"
 
@@ -27,6 +28,7 @@ fill_text(struct filler *f, struct doc *d)
 		(void)err_wrap(&e, -EINVAL, "%s", f->v->place);
 		mistakes_add(&f->mistakes, e.msg);
 	} else if (text != d->text) {
+		d->written = d->text;
 		d->text = text;
 		d->filled = true;
 	}
@@ -36,8 +38,13 @@ fill_text(struct filler *f, struct doc *d)
 static void
 fill(struct filler *f, struct doc *d)
 {
+	struct kept *kept = f->v->kept;
 	size_t len = f->path.len;
 
+	/* A deployer can read what is kept, but not the arguments of a build.
+	 */
+	if (d->kind == DOC_MAP && str_eq(d->key, "build"))
+		f->v->kept = NULL;
 	if (d->key != NULL)
 		buf_printf(&f->path, "%s%s", len > 0 ? "." : "", d->key);
 	if (d->kind == DOC_STRING)
@@ -45,6 +52,7 @@ fill(struct filler *f, struct doc *d)
 	for (uint32_t i = 0; i < d->count; i++)
 		fill(f, &d->v[i]);
 	f->path.len = len;
+	f->v->kept = kept;
 }
 
 int

@@ -125,7 +125,12 @@ read_volume(const struct mount *m, struct arena *a, struct source *ret)
 static bool
 read_mount(const struct mount *m, struct arena *a, struct source *ret)
 {
-	*ret = (struct source){ .writes = !m->read_only, .may_tie = true };
+	*ret = (struct source){ .writes = !m->read_only,
+				.may_tie = true,
+				.target = path_clean(str_or(m->target, ""), a),
+				.subpath = m->volume != NULL
+						   ? m->volume->subpath
+						   : NULL };
 	if (str_empty(m->source))
 		return false;
 	if (m->type == MOUNT_VOLUME) {
@@ -197,7 +202,8 @@ add_unnamed(struct sources *all, const struct service *s, const struct mount *m,
 			      .writes = true,
 			      .may_tie = true,
 			      .per_slot = true,
-			      .unnamed = path };
+			      .unnamed = path,
+			      .target = path };
 
 	if ((m != NULL && !unnamed_is_data(m)) ||
 	    unnamed_is_ephemeral(&s->spec.labels, path))

@@ -23,8 +23,9 @@ struct source {
 	bool per_slot, per_node; /* its name depends on these */
 	const char
 		*unnamed; /* its path, if the user gave it no name; or NULL */
-	const struct kvs *options; /* of a volume; or NULL */
-	struct kvs labels;	   /* core/protocol/volume/protection.h */
+	const char *target, *subpath; /* of its first mount; or NULL */
+	const struct kvs *options;    /* of a volume; or NULL */
+	struct kvs labels;	      /* core/protocol/volume/protection.h */
 };
 struct sources {
 	struct source *v;

@@ -24,9 +24,9 @@ still_suits(const struct state *state, const struct service *s,
 		constraints_match(&want->placement->constraints, n));
 }
 
-static bool
-is_outdated(const struct state *state, const struct service *s,
-	    const struct task *t)
+bool
+controllers_replaces(const struct state *state, const struct service *s,
+		     const struct task *t)
 {
 	if (t->spec_version == s->spec_version)
 		return false;
@@ -41,7 +41,7 @@ is_outdated(const struct state *state, const struct service *s,
 bool
 update_is_dirty(const struct work *k, const struct task *t)
 {
-	return is_outdated(k->m->state, k->s, t);
+	return controllers_replaces(k->m->state, k->s, t);
 }
 
 bool
@@ -83,7 +83,8 @@ controllers_outdated(const struct state *s, const struct service *next,
 	for (size_t i = 0; i < span.count; i++) {
 		const struct task *t = span.v[i];
 
-		if (t->desired_state > TASK_RUNNING || !is_outdated(s, next, t))
+		if (t->desired_state > TASK_RUNNING ||
+		    !controllers_replaces(s, next, t))
 			continue;
 		if (++count <= OUTDATED_NAMES_MAX)
 			strings_add(&names, a, place_name(s, next, t, a));

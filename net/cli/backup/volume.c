@@ -67,6 +67,7 @@ static const struct flag backup_flags[] = {
 };
 
 static const struct flag restore_flags[] = {
+	ACCEPT,
 	FLAG("alone", 0, FLAG_BOOL,
 	     "Only this volume, though others are backed up with it"),
 	FLAG("as", 0, FLAG_STRING,

@@ -1,11 +1,27 @@
 /* cmd_problems.c - swarm problems: what is wrong in the cluster now. Docker has
  * no such command. */
+#include <string.h>
+
 #include "core/base/str.h"
 #include "net/cli/format.h"
 #include "net/cli/rows.h"
 #include "net/cli/tree.h"
 
-enum { KEY, KIND, TYPE, ID, NAME, SINCE, AGO, CAUSE, REMEDY };
+enum {
+	KEY,
+	KIND,
+	TYPE,
+	ID,
+	NAME,
+	SINCE,
+	AGO,
+	CAUSE,
+	REMEDY,
+	CAUSE_KEY,
+	EFFECT
+};
+
+#define CONSEQUENCES_MAX 5 /* lines below one cause */
 
 static const struct column columns[] = {
 	[KEY] = { "Key", "KEY", NULL, COLUMN_EXTRA },
@@ -17,6 +33,8 @@ static const struct column columns[] = {
 	[AGO] = { "", "SINCE", NULL, COLUMN_SHOWN },
 	[CAUSE] = { "Cause", "CAUSE", NULL, 0 },
 	[REMEDY] = { "Remedy", "REMEDY", NULL, 0 },
+	[CAUSE_KEY] = { "CauseKey", "CAUSE KEY", NULL, COLUMN_EXTRA },
+	[EFFECT] = { "Effect", "EFFECT", NULL, COLUMN_EXTRA },
 };
 
 static void
@@ -31,25 +49,78 @@ add_problem(struct table *t, const json_t *problem)
 	cell[AGO] = since != 0 ? text_ago(t->cli, since) : "";
 }
 
+static bool
+follows(const char *const *row, const char *const *cause)
+{
+	return row != cause && str_eq(row[CAUSE_KEY], cause[KEY]);
+}
+
+/* A filter may have left its cause out. */
+static bool
+has_cause(const struct table *t, const char *const *row)
+{
+	for (size_t i = 0; i < t->count; i++)
+		if (follows(row, t->rows[i]))
+			return true;
+	return false;
+}
+
+/* Only data needs a decision of its own. */
+static void
+print_consequences(const struct table *t, const char *const *cause)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < t->count; i++) {
+		const char *const *row = t->rows[i];
+		const char *command = strstr(row[REMEDY], "swarm ");
+		const bool has_remedy = str_starts(row[KIND], "data-") &&
+					command != NULL &&
+					strstr(cause[REMEDY], command) == NULL;
+
+		if (follows(row, cause) && ++count <= CONSEQUENCES_MAX)
+			cli_put(t->cli->out,
+				arena_printf(&t->cli->arena,
+					     "  - %s: %s: %s%s%s\n", row[NAME],
+					     row[KIND], row[CAUSE],
+					     has_remedy ? "; " : "",
+					     has_remedy ? row[REMEDY] : ""));
+	}
+	if (count > CONSEQUENCES_MAX)
+		fprintf(t->cli->out,
+			"  - and %zu more: swarm problems --format table\n",
+			count - CONSEQUENCES_MAX);
+}
+
+static void
+print_entry(const struct table *t, const char *const *cell)
+{
+	cli_put(t->cli->out,
+		arena_printf(&t->cli->arena,
+			     "%s%s%s: %s%s%s\n"
+			     "  Cause:  %s\n"
+			     "  Remedy: %s\n",
+			     cell[EFFECT], *cell[EFFECT] != '\0' ? "\n" : "",
+			     cell[NAME], cell[KIND],
+			     *cell[AGO] != '\0' ? ", began " : "", cell[AGO],
+			     cell[CAUSE], cell[REMEDY]));
+	print_consequences(t, cell);
+}
+
 /* Causes and remedies are too long for the columns of a terminal. */
 static void
 print_text(const struct table *t)
 {
-	struct arena *a = &t->cli->arena;
+	size_t count = 0;
 
 	if (t->count == 0)
 		fputs("No problems.\n", t->cli->out);
 	for (size_t i = 0; i < t->count; i++) {
-		const char *const *cell = t->rows[i];
-
-		cli_put(t->cli->out,
-			arena_printf(a,
-				     "%s%s: %s%s%s\n"
-				     "  Cause:  %s\n"
-				     "  Remedy: %s\n",
-				     i > 0 ? "\n" : "", cell[NAME], cell[KIND],
-				     *cell[AGO] != '\0' ? ", began " : "",
-				     cell[AGO], cell[CAUSE], cell[REMEDY]));
+		if (has_cause(t, t->rows[i]))
+			continue;
+		if (count++ > 0)
+			fputc('\n', t->cli->out);
+		print_entry(t, t->rows[i]);
 	}
 }
 
@@ -110,17 +181,43 @@ is_leaderless(const json_t *problems)
 
 /* ---- the command --------------------------------------------------------- */
 
+/* With --all, a filter selects promises, and so the problems that break them.
+ */
 static int
-cmd_problems(struct cli *cli, const struct parsed *p)
+fetch_for_promises(struct cli *cli, const struct parsed *p, json_t **ret,
+		   struct err *e)
+{
+	json_auto_t *rows = NULL;
+	int rc = cli_get(cli, "/swarm/problems", ret, e);
+
+	if (rc != 0 || !flag_given(p, "filter") || is_leaderless(*ret))
+		return rc;
+	rc = table_fetch(cli, p, promises.path, &rows, e);
+	for (size_t i = json_array_size(*ret); i-- > 0;) {
+		bool breaks = false;
+
+		for (size_t k = 0; k < json_array_size(rows); k++)
+			breaks |= str_eq(
+				tree_str(json_array_get(rows, k), "Problem"),
+				tree_str(json_array_get(*ret, i), "Key"));
+		if (!breaks)
+			(void)json_array_remove(*ret, i);
+	}
+	return rc;
+}
+
+static int
+list_problems(struct cli *cli, const struct parsed *p)
 {
 	const char *format = flag_str(p, "format");
 	bool quiet = flag_bool(p, "quiet");
-	json_t *list = NULL, *problem;
+	json_auto_t *list = NULL;
+	json_t *problem;
 	struct err e = { 0 };
 	struct table t;
 	size_t i;
 	const bool all = flag_bool(p, "all");
-	int rc = all ? cli_get(cli, "/swarm/problems", &list, &e)
+	int rc = all ? fetch_for_promises(cli, p, &list, &e)
 		     : table_fetch(cli, p, "/swarm/problems", &list, &e);
 
 	if (rc != 0)
@@ -141,15 +238,32 @@ cmd_problems(struct cli *cli, const struct parsed *p)
 	if (t.count > 0)
 		rc = CLI_FAILED;
 	table_fini(&t);
-	json_decref(list);
 	return rc;
+}
+
+static int
+cmd_problems(struct cli *cli, const struct parsed *p)
+{
+	owned(buf_fini) struct buf body = { 0 };
+	struct err e = { 0 };
+
+	if (!flag_given(p, "acknowledge"))
+		return list_problems(cli, p);
+	return cli_ask(cli, "POST",
+		       cli_path(cli, "/swarm/problems/acknowledge", "name",
+				flag_str(p, "acknowledge"), NULL),
+		       NULL, &body, &e) < 0
+		       ? cli_fail_err(cli, &e)
+		       : CLI_OK;
 }
 
 const struct command problems_commands[] = {
 	{ "problems", NULL, "[OPTIONS]",
 	  "List what is wrong in the cluster now, with causes and remedies",
 	  "swarm problems --filter type=node",
-	  FLAGS(FLAG("all", 'a', FLAG_BOOL,
+	  FLAGS(TYPED("acknowledge", 0, FLAG_STRING, "name",
+		      "No longer list the loss of this volume or host", NULL),
+		FLAG("all", 'a', FLAG_BOOL,
 		     "List each promise, and when it was last proved"),
 		FILTER('f', "kind, type, name and id"),
 		FLAG("format", 0, FLAG_STRING,

@@ -312,6 +312,7 @@ cmd_node_rm(struct cli *cli, const struct parsed *p)
 	     "Stop waiting after this time, and fail (default no limit)")
 
 static const struct flag update_flags[] = {
+	ACCEPT,
 	FLAG("availability", 0, FLAG_STRING,
 	     "\"active\" gets tasks, \"pause\" gets no new ones, \"drain\" "
 	     "also moves its tasks and their volumes away"),
@@ -339,7 +340,8 @@ const struct command node_update_commands[] = {
 	{ "node drain", NULL, "[OPTIONS] NODE",
 	  "Move all tasks and their volumes off a node, and wait for that",
 	  "swarm node drain host2",
-	  FLAGS(FLAG("keep-volumes", 0, FLAG_BOOL,
+	  FLAGS(ACCEPT,
+		FLAG("keep-volumes", 0, FLAG_BOOL,
 		     "For a reboot: tasks with data stop and wait, and their "
 		     "volumes stay"),
 		TIMEOUT),

@@ -336,6 +336,7 @@ static const struct flag ls_flags[] = {
 };
 
 static const struct flag update_flags[] = {
+	ACCEPT,
 	DETACH("the services are updated"),
 	FLAG("forget", 0, FLAG_BOOL,
 	     "Drop its earlier data, so that no rollback brings that back"),

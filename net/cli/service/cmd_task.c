@@ -1,8 +1,10 @@
 /* cmd_task.c - swarm task: ls, inspect and rm. */
 #include <errno.h>
+#include <string.h>
 
 #include "core/base/str.h"
 #include "core/model/objects.h"
+#include "net/cli/container/container.h"
 #include "net/cli/format.h"
 #include "net/cli/rows.h"
 #include "net/cli/service/task.h"
@@ -28,10 +30,23 @@ cmd_task_ls(struct cli *cli, const struct parsed *p)
 	return tasks_print(cli, p, filters, &names);
 }
 
+/* Also takes a name as the lists print it, such as web.2. */
 static const char *
 path_of(struct cli *cli, const char *ref)
 {
-	return arena_printf(&cli->arena, "/tasks/%s", cli_escape(cli, ref));
+	json_auto_t *container = NULL;
+	struct err ignored;
+	const char *id, *dot = NULL;
+
+	if (strchr(ref, '.') != NULL &&
+	    container_named(cli, ref, &id, &ignored) == 0 &&
+	    cli_get(cli,
+		    arena_printf(&cli->arena, "/containers/%s/json",
+				 cli_escape(cli, id)),
+		    &container, &ignored) == 0)
+		dot = strrchr(tree_str(container, "Name"), '.');
+	return arena_printf(&cli->arena, "/tasks/%s",
+			    cli_escape(cli, dot != NULL ? dot + 1 : ref));
 }
 
 static int

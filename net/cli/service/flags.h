@@ -4,7 +4,7 @@
 
 #include "net/cli/rows.h"
 
-#define SERVICE_DETACH DETACH("the tasks run")
+#define SERVICE_CHANGE_FLAGS ACCEPT, DETACH("the tasks run")
 /* clang-format off */
 #define HEALTH_FLAGS \
 	FLAG("health-cmd", 0, FLAG_STRING, \
@@ -93,7 +93,7 @@
 		   "\"pause\", \"continue\" or \"rollback\""), \
 	PACE_FLAGS("rollback", "a rollback", "\"pause\" or \"continue\""), \
 	LATER("credential-spec", 0, FLAG_STRING), \
-	SERVICE_DETACH, \
+	SERVICE_CHANGE_FLAGS, \
 	TYPED("entrypoint", 0, FLAG_STRING, "command", HELP_ENTRYPOINT, \
 	      words_check), \
 	HOSTNAME(0), \

@@ -12,6 +12,8 @@
 #include "net/cli/container/container.h"
 #include "net/cli/format.h"
 #include "net/cli/rows.h"
+#include "net/cli/service/log_details.h"
+#include "net/cli/service/log_tail.h"
 #include "net/cli/service/site_log.h"
 #include "net/cli/service/task.h"
 #include "net/cli/stack/stack.h"
@@ -22,11 +24,11 @@
 #define FRAME_MAX 16777216	/* bytes of a frame */
 #define TASKS_MAX 65536		/* with cached names */
 #define LINE_MAX_BYTES 16777216 /* of a line whose parts are joined */
-#define DETAILS_MAX 256		/* k=v pairs of a line */
 
 /* A task whose lines have appeared. */
 struct speaker {
-	const char *task_id, *node_id, *prefix;
+	const char *task_id, *node_id, *prefix, *replica;
+	uint64_t skips; /* so many of its first lines are not in the tail */
 	/* Of stdout and stderr: the parts of a long line, as it is printed. */
 	struct buf lines[2];
 };
@@ -54,15 +56,9 @@ struct logs {
 	bool earlier;	       /* and removed services of its name */
 	struct site_log *site; /* takes the lines of the proxies; or NULL */
 	bool got;	       /* any piece of the log has arrived */
+	struct log_tail *held; /* or NULL */
 	struct err *e;
 	int rc;
-};
-
-struct details {
-	const char *node_id, *service_id, *task_id;
-	const char *slot; /* LOG_DETAIL_SLOT; or NULL */
-	/* "k=v,k=v" in the original order, which is sorted. */
-	struct buf others;
 };
 
 /* ---- names of tasks -------------------------------------------------- */
@@ -139,75 +135,13 @@ speaker_of(struct logs *l, const struct details *d)
 	s = &l->speakers[l->speaker_count++];
 	*s = (struct speaker){ .task_id = arena_strdup(a, d->task_id) };
 	s->node_id = arena_strdup(a, d->node_id);
+	s->replica = l->held != NULL ? name_of(l, d) : "";
+	if (str_ends(s->replica, ".0"))
+		s->replica = arena_printf(a, "%s %s", s->replica, d->node_id);
 	s->prefix = l->site != NULL ? names_node(&l->names, d->node_id)
 		    : l->raw	    ? NULL
 				    : make_prefix(l, d);
 	return s;
-}
-
-/* ---- details: "k=v,k=v", URL-encoded --------------------------------- */
-
-static int
-hex_digit(char c)
-{
-	if (c >= '0' && c <= '9')
-		return c - '0';
-	c |= 0x20;
-	return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
-
-/* Decodes in place; '+' is a blank. */
-static void
-unescape(char *s)
-{
-	char *to = s;
-
-	for (; *s != '\0'; s++) {
-		if (s[0] == '%' && hex_digit(s[1]) >= 0 &&
-		    hex_digit(s[2]) >= 0) {
-			*to++ = (char)(hex_digit(s[1]) * 16 + hex_digit(s[2]));
-			s += 2;
-			continue;
-		}
-		*to++ = *s == '+' ? ' ' : *s;
-	}
-	*to = '\0';
-}
-
-/* Modifies text. */
-static void
-parse_details(char *text, struct details *ret)
-{
-	char *next;
-
-	*ret = (struct details){ .node_id = "",
-				 .service_id = "",
-				 .task_id = "" };
-	for (int i = 0; text != NULL && *text && i < DETAILS_MAX;
-	     i++, text = next) {
-		char *value;
-
-		next = strchr(text, ',');
-		if (next != NULL)
-			*next++ = '\0';
-		value = strchr(text, '=');
-		if (value == NULL)
-			continue;
-		*value++ = '\0';
-		unescape(text);
-		unescape(value);
-		if (str_eq(text, "com.docker.swarm.node.id"))
-			ret->node_id = value;
-		else if (str_eq(text, "com.docker.swarm.service.id"))
-			ret->service_id = value;
-		else if (str_eq(text, "com.docker.swarm.task.id"))
-			ret->task_id = value;
-		else if (str_eq(text, LOG_DETAIL_SLOT))
-			ret->slot = value;
-		else
-			buf_printf(&ret->others, "%s%s=%s",
-				   ret->others.len ? "," : "", text, value);
-	}
 }
 
 /* ---- lines ----------------------------------------------------------- */
@@ -250,7 +184,7 @@ hear(struct logs *l, struct span details)
 	buf_put(&l->heard, details.p, details.len);
 	buf_put(&text, details.p, details.len - 1);
 	buf_putc(&text, '\0');
-	parse_details(text.p, &d);
+	log_details_read(text.p, &d);
 	l->speaker = speaker_of(l, &d);
 	buf_fini(&l->others);
 	l->others = d.others;
@@ -290,6 +224,24 @@ print_line(struct logs *l, struct buf *line, bool err)
 	buf_fini(line);
 }
 
+static void
+end_line(struct logs *l, struct buf *line, bool err)
+{
+	struct speaker *s = l->speaker;
+
+	if (l->held != NULL && s != &l->anybody) {
+		log_tail_hold(l->held, s->replica,
+			      (struct held_line){ (size_t)(s - l->speakers),
+						  NULL, *line, err });
+		*line = (struct buf){ 0 };
+	} else if (s->skips > 0) {
+		s->skips--;
+		buf_fini(line);
+	} else {
+		print_line(l, line, err);
+	}
+}
+
 static bool
 has_details(const struct logs *l)
 {
@@ -322,7 +274,7 @@ put_line(struct logs *l, bool err, struct span text)
 	buf_put(line, text.p, text.len);
 	if (text.len < LOG_PART_MIN || text.p[text.len - 1] == '\n' ||
 	    line->len >= LINE_MAX_BYTES)
-		print_line(l, line, err);
+		end_line(l, line, err);
 	return 0;
 }
 
@@ -450,18 +402,48 @@ stream(struct logs *l, const struct parsed *p, const char *path)
 				   .reader = fileno(l->cli->out) };
 	int rc;
 
-	x.path = cli_path(
-		l->cli, path, "stdout", "1", "stderr", "1", "since", l->since,
-		"until", l->until, "timestamps", l->timestamps ? "1" : NULL,
-		"follow",
-		flag_bool(p, "follow") && !site_log_holds(l->site) ? "1" : NULL,
-		"tail", l->tail, "details", has_details(l) ? "1" : NULL,
-		"removed", l->of_service ? "1" : NULL, "earlier",
-		l->earlier ? "1" : NULL, "services", l->services, "frames",
-		l->tty && l->by_task ? "1" : NULL, NULL);
+	x.path = cli_path(l->cli, path, "stdout", "1", "stderr", "1", "since",
+			  l->since, "until", l->until, "timestamps",
+			  l->timestamps ? "1" : NULL, "follow",
+			  flag_bool(p, "follow") && l->held == NULL &&
+					  !site_log_holds(l->site)
+				  ? "1"
+				  : NULL,
+			  "tail", l->tail, "details",
+			  has_details(l) ? "1" : NULL, "removed",
+			  l->of_service ? "1" : NULL, "earlier",
+			  l->earlier ? "1" : NULL, "services", l->services,
+			  "frames", l->tty && l->by_task ? "1" : NULL, NULL);
 	rc = cli_exchange(l->cli, &x, &body, l->e);
 	buf_fini(&body);
 	return l->rc != 0 ? l->rc : rc;
+}
+
+/* Before it follows, a first stream only counts what to skip of ended tasks. */
+static int
+stream_tail(struct logs *l, const struct parsed *p, const char *path)
+{
+	owned(log_tail_fini) struct log_tail t = { 0 };
+	const bool follows = flag_bool(p, "follow");
+	int rc;
+
+	if (!l->of_service || !str_to_u64(l->tail, &t.wanted) ||
+	    t.wanted == 0 || t.wanted > LOG_TAIL_MAX)
+		return stream(l, p, path);
+	l->held = &t;
+	rc = stream(l, p, path);
+	l->held = NULL;
+	for (uint32_t i = 0; i < t.lines.count; i++)
+		if (!log_tail_keeps(&t, &t.lines.v[i]))
+			l->speakers[t.lines.v[i].speaker].skips++;
+		else if (!follows)
+			print_line(l, &t.lines.v[i].text,
+				   t.lines.v[i].is_error);
+	if (!follows || l->unframed)
+		return rc;
+	l->rc = 0;
+	buf_clear(&l->in);
+	return stream(l, p, path);
 }
 
 static int
@@ -476,7 +458,7 @@ stream_on(struct logs *l, const struct parsed *p, const char *path)
 	if (rc != 0)
 		return rc;
 	l->tail = l->site != NULL ? "all" : flag_str(p, "tail");
-	rc = stream(l, p, path);
+	rc = stream_tail(l, p, path);
 	if (!l->unframed || !l->by_task)
 		return rc;
 	l->by_task = false;

@@ -186,6 +186,13 @@ poll_service(struct wait *wait, struct err *e)
 		return why != NULL ? cli_fail(cli, "%s", why) : WAIT_RUNNING;
 	if (w->show && !cli->out_tty)
 		fprintf(cli->out, "verify: %s\n", text);
+	if (!v.is_job && v.outcome.completed > 0)
+		fprintf(cli->err,
+			"%s: %llu of its %llu tasks have ended, and its "
+			"restart policy does not start them again\n",
+			cli_clean(a, v.name),
+			(unsigned long long)v.outcome.completed,
+			(unsigned long long)v.wanted);
 	warnings_print(cli, &w->service, NULL);
 	return CLI_OK;
 }

@@ -102,7 +102,7 @@ const struct command rebalance_commands[] = {
 	{ "service rebalance", NULL, "[OPTIONS] SERVICE",
 	  "Move tasks to nodes with fewer tasks",
 	  "swarm service rebalance --dry-run web",
-	  FLAGS(SERVICE_DETACH,
+	  FLAGS(SERVICE_CHANGE_FLAGS,
 		FLAG("dry-run", 0, FLAG_BOOL,
 		     "Only show which tasks would move, and where to"),
 		NO_PROGRESS),

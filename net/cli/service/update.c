@@ -198,6 +198,29 @@ port_remove(struct endpoint_spec *ep, const struct port_config *gone, int mode)
 	return found;
 }
 
+/* Whoever means to close port 8080 must not think that it is closed. */
+static int
+check_is_target(const struct endpoint_spec *ep, const struct port_config *p,
+		struct err *e)
+{
+	for (uint32_t i = 0; p->published_port == 0 && i < ep->ports.count;
+	     i++) {
+		const struct port_config *o = &ep->ports.v[i];
+
+		if (o->published_port == p->target_port &&
+		    o->target_port != p->target_port &&
+		    port_protocol(o) == port_protocol(p))
+			return err_set(
+				e, -EINVAL,
+				"--publish-rm takes the container's port: to "
+				"close port %llu, give %llu:%llu",
+				(unsigned long long)o->published_port,
+				(unsigned long long)o->published_port,
+				(unsigned long long)o->target_port);
+	}
+	return 0;
+}
+
 /* The short form cannot specify the mode, so it also removes ports published on
  * the hosts. */
 static int
@@ -212,8 +235,9 @@ remove_ports(struct endpoint_spec *ep, const char *text, struct arena *a,
 	for (uint32_t i = 0; i < ports.count; i++)
 		if (!port_remove(ep, &ports.v[i],
 				 publish_mode_of(&ports.v[i])) &&
-		    !is_long)
-			(void)port_remove(ep, &ports.v[i], PUBLISH_HOST);
+		    !is_long && !port_remove(ep, &ports.v[i], PUBLISH_HOST) &&
+		    check_is_target(ep, &ports.v[i], e) < 0)
+			return -EINVAL;
 	return 0;
 }
 

@@ -2,7 +2,9 @@
 #include <errno.h>
 
 #include "core/base/str.h"
+#include "core/compose/wording.h"
 #include "net/cli/format.h"
+#include "net/cli/impacts.h"
 #include "net/cli/stack/stack.h"
 
 bool
@@ -60,6 +62,14 @@ values_text(const struct stack_field *f, struct arena *a)
 			    *to != '\0' ? to : "(none)");
 }
 
+static const char *
+hidden_text(const struct stack_field *f)
+{
+	if (str_empty(f->from) == str_empty(f->to))
+		return "changed";
+	return str_empty(f->from) ? "set" : "no longer set";
+}
+
 /* Prints a line for each field that differs, and one for a service's tasks. */
 static void
 put_fields(struct cli *cli, const struct stack_change *c)
@@ -67,11 +77,17 @@ put_fields(struct cli *cli, const struct stack_change *c)
 	struct arena *a = &cli->arena;
 
 	for (uint32_t i = 0; i < c->fields.count; i++) {
-		const struct stack_field *f = &c->fields.v[i];
-		const char *line = arena_printf(a, "%s: %s: %s", c->name,
-						f->path, values_text(f, a));
+		const struct stack_field *raw = &c->fields.v[i];
+		const struct stack_field f =
+			str_eq(c->type, "service") ? wording_of(raw, a) : *raw;
+		const bool is_hidden =
+			wording_is_private(raw) && !cli->shows_values;
 
-		fprintf(cli->out, "%s\n", cli_clean(a, line));
+		if (f.path != NULL)
+			cli_put(cli->out,
+				arena_printf(a, "%s: %s: %s\n", c->name, f.path,
+					     is_hidden ? hidden_text(&f)
+						       : values_text(&f, a)));
 	}
 	if (!str_eq(c->type, "service") && c->fields.count == 0)
 		fprintf(cli->out, "%s: the %s is changed\n",
@@ -174,6 +190,7 @@ complete_tree(const struct buf *body)
 	fill_list(tree, "Changes");
 	fill_list(tree, "Warnings");
 	fill_list(tree, "Ties");
+	fill_list(tree, "Impacts");
 	changes = json_object_get(tree, "Changes");
 	for (size_t i = 0; i < json_array_size(changes); i++) {
 		fill_list(json_array_get(changes, i), "Fields");
@@ -198,11 +215,12 @@ stack_put_answer(struct cli *cli, const struct parsed *p,
 		tree = complete_tree(body);
 		rc = format_value(cli, format, tree);
 		json_decref(tree);
+		impacts_print(cli, cli->err, &answer->impacts);
 		return rc;
 	}
 	for (uint32_t i = 0; i < answer->changes.count; i++)
 		put(cli, &answer->changes.v[i]);
-	(void)fflush(cli->out);
+	impacts_print(cli, cli->err, &answer->impacts);
 	for (uint32_t i = 0; i < answer->ties.count; i++)
 		fprintf(cli->err, "%s\n",
 			cli_clean(&cli->arena, answer->ties.v[i]));

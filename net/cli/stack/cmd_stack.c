@@ -8,6 +8,7 @@
 #include "core/model/naming.h"
 #include "net/cli/docker/docker.h"
 #include "net/cli/format.h"
+#include "net/cli/impacts.h"
 #include "net/cli/rows.h"
 #include "net/cli/service/release.h"
 #include "net/cli/stack/stack.h"
@@ -195,6 +196,7 @@ remove_stack(struct cli *cli, const struct parsed *p, const char *name,
 	for (uint32_t i = 0; i < answer.warnings.count; i++)
 		fprintf(cli->err, "%s\n",
 			cli_clean(&cli->arena, answer.warnings.v[i]));
+	impacts_print(cli, cli->err, &answer.impacts);
 	if (rc != 0)
 		return cli_fail_err(cli, e);
 	return flag_bool(p, "detach")

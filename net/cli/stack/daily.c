@@ -160,12 +160,14 @@ poll_end(struct wait *wait, struct err *e)
 {
 	const struct ending *w = container_of(wait, struct ending, wait);
 	struct cli *cli = wait->cli;
+	const char *with_one_offs = "runtime=container";
+	const struct strings rows = { &with_one_offs, 1 };
 	json_auto_t *tasks = NULL;
 	int rc = w->service_ids != NULL ? check_still_stopped(w, e) : 0;
 
 	if (rc == 0)
 		rc = cli_get(cli,
-			     stack_list_path(cli, "/tasks", w->stack, NULL),
+			     stack_list_path(cli, "/tasks", w->stack, &rows),
 			     &tasks, e);
 	for (size_t i = 0; i < json_array_size(tasks); i++) {
 		const json_t *t = json_array_get(tasks, i);
@@ -283,9 +285,7 @@ cmd_stack_restart(struct cli *cli, const struct parsed *p)
 }
 
 static const struct flag start_flags[] = {
-	DETACH("the services run"),
-	NO_PROGRESS,
-	STACK_FLAG,
+	ACCEPT,	      DETACH("the services run"), NO_PROGRESS, STACK_FLAG,
 	WAIT_TIMEOUT,
 };
 
@@ -301,7 +301,7 @@ const struct command daily_commands[] = {
 	{ "stack stop", NULL, "[OPTIONS] [SERVICE...]",
 	  "Stop a stack's services, and keep their settings and data",
 	  "swarm stack stop web worker",
-	  FLAGS(DETACH("the tasks have ended"), STACK_FLAG), 0, ARGS_MANY, 0,
-	  cmd_stack_stop },
+	  FLAGS(ACCEPT, DETACH("the tasks have ended"), STACK_FLAG), 0,
+	  ARGS_MANY, 0, cmd_stack_stop },
 	{ 0 },
 };

@@ -98,7 +98,8 @@ locate(const struct doc *d, const char *stack, const struct buf *body,
 	struct err ignored;
 
 	if (model_json_read(&stack_refusal_type, body->len > 0 ? body->p : "",
-			    body->len, &a, &r, &ignored) == 0)
+			    body->len, &a, &r, &ignored) == 0 &&
+	    r.problems.count > 0)
 		(void)compose_locate(d, stack, &r, e); /* or e stays */
 }
 
@@ -192,6 +193,8 @@ stack_put_diff(struct cli *cli, const struct parsed *p, const struct buf *body)
 	if (stack_read_answer(cli, body, &answer, &e) < 0)
 		return cli_fail_err(cli, &e);
 	rc = stack_put_answer(cli, p, body, &answer, stack_put_difference);
+	if (!stack_is_changed(&answer) && !flag_given(p, "format"))
+		fputs("No changes.\n", cli->err);
 	return rc == CLI_OK && stack_is_changed(&answer) ? CLI_DIFFERS : rc;
 }
 
@@ -327,8 +330,10 @@ cmd_stack_config(struct cli *cli, const struct parsed *p)
 	     "Make routes of the labels for Traefik or Caddy, and of x-ports")
 
 #define CHANGE_FLAGS \
+	ACCEPT, \
 	FILE_FLAGS, \
 	CHANGE_FORMAT, \
+	SHOW_VALUES, \
 	TYPED("data-from", 0, FLAG_STRING, "stack", \
 	      "Make a preview on a copy of this stack's data, or of that of " \
 	      "STACK@POINT", NULL), \

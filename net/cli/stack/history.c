@@ -10,6 +10,7 @@
 #include "exec/os/fs.h"
 #include "exec/os/spawn.h"
 #include "net/cli/format.h"
+#include "net/cli/impacts.h"
 #include "net/cli/rows.h"
 #include "net/cli/stack/stack.h"
 #include "net/cli/tree.h"
@@ -137,6 +138,7 @@ print_entry(struct cli *cli, const struct parsed *p, const char *stack,
 	if (x.more > 0)
 		fprintf(cli->out, "and %llu more changes\n",
 			(unsigned long long)x.more);
+	impacts_print(cli, cli->out, &x.impacts);
 	return CLI_OK;
 }
 
@@ -221,7 +223,8 @@ const struct command stack_history_commands[] = {
 	{ "stack history", NULL, "[OPTIONS] [STACK] [NUMBER]",
 	  "List the changes of a stack, or show what one of them changed",
 	  "swarm stack history shop 41",
-	  FLAGS(FILTER('f', "author, kind, number and result"), LIST_FORMAT,
+	  FLAGS(SHOW_VALUES, FILTER('f', "author, kind, number and result"),
+		LIST_FORMAT,
 		FLAG("quiet", 'q', FLAG_BOOL, "Print only the numbers")),
 	  0, 2, 0, cmd_stack_history },
 	{ 0 },

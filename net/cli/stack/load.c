@@ -173,6 +173,31 @@ has_volumes(void *ctx, const char *stack)
 	return json_array_size(json_object_get(all, "Volumes")) > 0;
 }
 
+/* For compose_input. An earlier release keeps none: it lists the history, or
+ * lacks that, too. */
+static const struct variables *
+ask_variables(void *ctx, const char *stack, struct arena *a)
+{
+	struct loading *l = ctx;
+	struct variables *ret = arena_alloc(a, sizeof(*ret));
+	owned(buf_fini) struct buf body = { .secret = true };
+	struct err e;
+	const int r =
+		cli_ask(l->cli, "GET",
+			arena_printf(a, "/stacks/%s/history?variables=true",
+				     cli_escape(l->cli, stack)),
+			NULL, &body, &e);
+
+	if (r < 0 && r != -ENOENT && r != -EEXIST) {
+		l->asked_rc = r;
+		l->asked = e;
+	}
+	return r == 0 && model_json_read(&variables_type, body.p, body.len, a,
+					 ret, &e) == 0
+		       ? ret
+		       : NULL;
+}
+
 static int
 check_asked(const struct loading *l, struct err *e)
 {
@@ -259,6 +284,7 @@ read_flags(const struct parsed *p, struct arena *a, struct compose_input *in,
 			     flag_bool(p, "skip-interpolation");
 	if (!str_eq(p->command->path, "stack config")) {
 		in->site = look_at_site;
+		in->variables = ask_variables;
 		((struct loading *)in->ctx)->is_from_docker =
 			flag_given(p, "from-docker");
 	}
@@ -277,10 +303,8 @@ read_flags(const struct parsed *p, struct arena *a, struct compose_input *in,
 static bool
 has_archive(const struct parsed *p)
 {
-	for (size_t i = 0; i < p->command->flag_count; i++)
-		if (str_eq(p->command->flags[i].name, "archive"))
-			return p->flags[i].given;
-	return false;
+	return flag_exists(p, "archive", FLAG_STRING) &&
+	       flag_given(p, "archive");
 }
 
 static int

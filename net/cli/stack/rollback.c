@@ -72,6 +72,9 @@ roll_back(struct cli *cli, const struct parsed *p, const char *name)
 		     ?: stack_put_answer(cli, p, &body, &answer,
 					 dry_run ? stack_put_difference
 						 : stack_put_done);
+	if (rc == CLI_OK && !stack_is_changed(&answer))
+		fputs("No changes: the stack has that version already.\n",
+		      cli->err);
 	if (rc == CLI_OK && dry_run && stack_is_changed(&answer))
 		return stack_put_plan(cli, &answer);
 	if (rc != CLI_OK || dry_run || flag_bool(p, "detach"))
@@ -203,6 +206,8 @@ cmd_stack_rollback(struct cli *cli, const struct parsed *p)
 }
 
 static const struct flag rollback_flags[] = {
+	ACCEPT,
+	SHOW_VALUES,
 	FLAG("cancel", 0, FLAG_BOOL,
 	     "End a rollback that still copies its data"),
 	EXPECT_FLAG,

@@ -9,6 +9,7 @@
 #include "core/base/str.h"
 #include "core/model/status.h"
 #include "core/progress/progress_view.h"
+#include "core/progress/remains.h"
 #include "net/cli/service/route_wait.h"
 #include "net/cli/service/routes.h"
 #include "net/cli/stack/stack.h"
@@ -42,7 +43,8 @@ struct member {
 
 struct stack_watch {
 	struct wait wait;
-	const struct strings *warnings; /* that were printed already */
+	const struct strings *warnings;	      /* that were printed already */
+	const struct stack_changes *deployed; /* NULL: it is no deployment */
 	const char *name;
 	uint64_t entry; /* of the history; 0: there is none */
 	const char *services_path, *tasks_path;
@@ -274,7 +276,9 @@ judge_need(const struct stack_watch *w, const struct member *m,
 		if (!str_eq(s->spec.name, m->needs))
 			continue;
 		progress_look(s, &tasks, a, &v);
-		if (v.outcome.given_up > 0 && v.running == 0)
+		if ((v.outcome.given_up > 0 || v.outcome.failure != NULL ||
+		     v.outcome.old_failure != NULL) &&
+		    v.running == 0)
 			return arena_printf(
 				a,
 				"%s waits for %s, which has failed: deploy the "
@@ -396,6 +400,21 @@ conclude(struct stack_watch *w, const struct member *failed, const char *why,
 			line_of(open, a));
 }
 
+static void
+put_remains(struct stack_watch *w, const struct service_list *services,
+	    struct arena *a)
+{
+	struct remains r = { 0 };
+
+	for (uint32_t i = 0; i < w->deployed->count; i++)
+		remains_add(&r, &w->deployed->v[i],
+			    find_service(services,
+					 str_or(w->deployed->v[i].id, "")),
+			    a);
+	if (r.has_earlier && r.names.count > 0)
+		(void)cli_fail(w->wait.cli, "%s", remains_text(&r, w->name, a));
+}
+
 /* The leader decides, by the same rules. It also knows of other users' changes.
  * verdict is this command's own. */
 static int
@@ -472,6 +491,8 @@ poll_stack(struct wait *wait, struct err *e)
 	}
 	show(w, a);
 	r = conclude(w, failed, first, a);
+	if (r == CLI_FAILED && w->deployed != NULL)
+		put_remains(w, &services, a);
 	if (w->entry != 0 && (r == CLI_OK || r == WAIT_RUNNING))
 		r = poll_entry(w, r, e);
 	if (r == CLI_OK)
@@ -516,6 +537,9 @@ watch(struct cli *cli, const struct parsed *p, const char *name,
 		  arena_printf(&cli->arena, "swarm stack ps %s", name),
 		  .timeout_ns = flag_ns(p, "timeout") },
 		.warnings = &answer->warnings,
+		.deployed = str_eq(p->command->path, "stack deploy")
+				    ? &answer->changes
+				    : NULL,
 		.name = name,
 		.entry = answer->entry,
 		.show = !flag_bool(p, "quiet") &&

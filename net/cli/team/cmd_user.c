@@ -186,6 +186,30 @@ cmd_user_add(struct cli *cli, const struct parsed *p)
 }
 
 static int
+cmd_user_update(struct cli *cli, const struct parsed *p)
+{
+	const char *added = flag_str(p, "trust-add"),
+		   *removed = flag_str(p, "trust-rm");
+	const char *path = arena_printf(&cli->arena, "/users/%s/update",
+					cli_escape(cli, p->args.v[0]));
+	owned(buf_fini) struct buf answer = { 0 };
+	json_auto_t *said = NULL;
+	struct err e = { 0 };
+
+	if (*added == '\0' && *removed == '\0')
+		return cli_fail(cli,
+				"give a service to --trust-add or --trust-rm");
+	if (cli_ask(cli, "POST",
+		    cli_path(cli, path, "trust-add", added, "trust-rm", removed,
+			     NULL),
+		    NULL, &answer, &e) < 0)
+		return cli_fail_err(cli, &e);
+	said = json_loads(buf_cstr(&answer), 0, NULL);
+	cli_put_warnings(cli, said);
+	return CLI_OK;
+}
+
+static int
 cmd_user_rm(struct cli *cli, const struct parsed *p)
 {
 	json_auto_t *self = NULL;
@@ -353,6 +377,15 @@ const struct command user_commands[] = {
 	{ "user rm", "user remove", "NAME [NAME...]",
 	  "Remove users, and end their open sessions", "swarm user rm ann",
 	  NO_FLAGS, 1, ARGS_MANY, 0, cmd_user_rm },
+	{ "user update", NULL, "[OPTIONS] NAME",
+	  "Change which services a deployer is trusted with",
+	  "swarm user update --trust-add shop_db ci",
+	  FLAGS(TYPED("trust-add", 0, FLAG_STRING, "service",
+		      "Let the deployer change, run and enter this service",
+		      NULL),
+		TYPED("trust-rm", 0, FLAG_STRING, "service",
+		      "Take that back, for commands that begin later", NULL)),
+	  1, 1, 0, cmd_user_update },
 	{ "user whoami", NULL, "[OPTIONS]",
 	  "Show the user and the rights of this connection",
 	  "swarm user whoami", FLAGS(LIST_FORMAT), 0, 0, 0, cmd_user_whoami },

@@ -35,6 +35,7 @@ change(struct cli *cli, const struct parsed *p, const char *verb,
 	if (*tree_str(answer, "Message") != '\0')
 		fprintf(cli->out, "%s\n",
 			cli_clean(a, tree_str(answer, "Message")));
+	cli_put_warnings(cli, answer);
 	json_decref(answer);
 	if (*move == '\0')
 		return CLI_OK;
@@ -90,8 +91,8 @@ cmd_volume_undelete(struct cli *cli, const struct parsed *p)
 const struct command volume_change_commands[] = {
 	{ "volume abandon", NULL, "[OPTIONS] VOLUME|FOLDER",
 	  "Let services go on without the data of a node that is lost",
-	  "swarm volume abandon shop_db --on host3", FLAGS(ON_WHICH), 1, 1, 0,
-	  cmd_volume_abandon },
+	  "swarm volume abandon shop_db --on host3", FLAGS(ACCEPT, ON_WHICH), 1,
+	  1, 0, cmd_volume_abandon },
 	{ "volume move", NULL, "[OPTIONS] VOLUME NODE",
 	  "Move a volume to another node, with the tasks that use it",
 	  "swarm volume move shop_db host2",
@@ -104,7 +105,8 @@ const struct command volume_change_commands[] = {
 	{ "volume promote", NULL, "[OPTIONS] VOLUME",
 	  "Let services use a standby or another copy of a volume",
 	  "swarm volume promote shop_db --on host3",
-	  FLAGS(FLAG("dry-run", 0, FLAG_BOOL,
+	  FLAGS(ACCEPT,
+		FLAG("dry-run", 0, FLAG_BOOL,
 		     "Only say how much the standby lacks"),
 		EPOCH,
 		ON("The node whose copy is to be used (default: the newest "

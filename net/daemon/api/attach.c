@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "core/base/str.h"
+#include "core/model/status.h"
 #include "core/protocol/exec.h"
 #include "exec/runner/runner.h"
 #include "net/daemon/api/api.h"
@@ -26,6 +27,7 @@ api_attach(struct daemon *d, const struct request *r, const struct task *t)
 		.stdin_once = t->standalone && t->standalone->stdin_once,
 		.config = {
 			.tty = c->tty,
+			.hang_up = c->tty && task_is_one_off(t),
 			.attach_stdin = request_query_bool(r, "stdin"),
 			.attach_stdout = request_query_bool(r, "stdout"),
 			.attach_stderr = request_query_bool(r, "stderr"),

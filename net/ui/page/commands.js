@@ -282,7 +282,8 @@ async function preview(a) {
 	if (stop.signal.aborted)
 		return;
 	const [, changes = text, plan] = /^(.*\n|)To make exactly these changes: --expect (\w+)\n$/s.exec(text) || [];
-	const { line, why = '' } = a.onlyReads ? {} : confirmedLine(a.line, code, plan);
+	const { line, why = '' } = a.onlyReads ? {} :
+		/^Refused: /m.test(changes) ? { why: 'This change does harm. To accept that, use a terminal.' } : confirmedLine(a.line, code, plan);
 	$('action-changes').replaceChildren(...plain(changes).split('\n').filter(Boolean).map((l) => make('div', {}, l)));
 	tell('warn', why);
 	if (line)

@@ -28,6 +28,9 @@ const serviceNamed = (name) => [...services.values()].find((s) => s.data.Name ==
 const kindText = (p) => p.Kind.replaceAll('-', ' ');
 /** @param {string} type @param {string} name */
 const problemOf = (type, name) => problems.find((p) => p.Type === type && p.Name === name);
+/** @param {Problem} p */
+const consequences = (p) => problems.filter((x) => x !== p && x.CauseKey && x.CauseKey === p.Key);
+const causes = () => problems.filter((x) => !x.Follows && !problems.some((p) => p !== x && p.Key && p.Key === x.CauseKey));
 
 // The managers wait for a second failure before they report a problem. A person
 // who watches a deploy should see the first.
@@ -69,11 +72,13 @@ function problemItem(p) {
 	const s = p.Remedy && p.Remedy.includes('swarm service rollback') && serviceNamed(p.Name);
 	const volume = /swarm volume promote ([\w.-]*\w)(?![\w.-]*\w| --)/.exec(p.Remedy || '')?.[1];
 	return make('li', {},
-		make('div', {}, make('b', { className: 'bad' }, NOUNS[type], name,
+		make('div', {}, make('b', { className: 'bad' }, p.Effect && `${p.Effect} `, NOUNS[type], name,
 			!name ? kindText(p) : HEADLINES[p.Kind] ? ` ${HEADLINES[p.Kind]}` : `: ${kindText(p)}`),
 		since > 0 && remark(`began ${ago(since)}`)),
 		make('div', {}, p.Cause && make('p', {}, p.Cause),
-			p.Remedy && make('p', { className: 'quiet' }, 'To do: ', ...withCommands(p.Remedy))),
+			p.Remedy && make('p', { className: 'quiet' }, 'To do: ', ...withCommands(p.Remedy)),
+			...consequences(p).map((x) => make('p', { className: 'quiet' }, `${x.Name}: ${kindText(x)}: ${x.Cause}`,
+				...x.Remedy && x.Kind.startsWith('data-') ? ['; ', ...withCommands(x.Remedy)] : []))),
 		buttons(s && actionButton(ACTIONS.rollBack, s.data), volume && actionButton(ACTIONS.promote, { Name: volume })));
 }
 
@@ -97,13 +102,14 @@ function drawProblems(here) {
 	const isOwn = (p) => !here.view || p.Type === 'cluster' || VIEW_OF[p.Type ?? ''] === here.view && (!here.name || p.Name === here.name) ||
 		here.view === 'stacks' && here.name && (VIEW_OF[p.Type ?? ''] === 'volumes' ?
 			rowsOf(VOLUMES).some((v) => v.Name === p.Name && isOfStack(v, here.name)) : serviceNamed(p.Name)?.data.Stack === here.name);
-	const first = problems.filter(isOwn).slice(0, FOLDED);
-	const names = [...new Set(problems.map((p) => p.Name || kindText(p)))];
+	const all = causes();
+	const first = all.filter((p) => isOwn(p) || consequences(p).some(isOwn)).slice(0, FOLDED);
+	const names = [...new Set(all.map((p) => p.Name || kindText(p)))];
 	$('wrong').hidden = problems.length === 0;
-	say($('wrong-title'), problems.length === 0 ? '' : `${count(problems.length, 'problem')}: ${names.join(', ')}`);
-	patch($('problems'), (unfolded ? problems : first).map(problemItem));
-	$('unfold').hidden = first.length === problems.length;
-	say($('unfold'), unfolded ? 'Show fewer' : `Show ${problems.length - first.length} more`);
+	say($('wrong-title'), problems.length === 0 ? '' : `${count(all.length, 'problem')}: ${names.join(', ')}`);
+	patch($('problems'), (unfolded ? all : first).map(problemItem));
+	$('unfold').hidden = first.length === all.length;
+	say($('unfold'), unfolded ? 'Show fewer' : `Show ${all.length - first.length} more`);
 	for (const s of services.values())
 		flag(s.row, 'bad', problemOf('service', s.data.Name));
 	drawVerdict();

@@ -53,6 +53,7 @@ interface Task {
 interface Problem {
 	Kind: string; Type?: string; Name?: string; Since?: string; SinceMs?: number;
 	Cause?: string | false; Remedy?: string | false;
+	Key?: string; CauseKey?: string; Effect?: string; Follows?: boolean;
 }
 
 interface Overview {

@@ -324,7 +324,7 @@ function follow(view) {
 
 function drawView() {
 	const view = must(VIEWS.get(here.view)), draw = isOpen(view) ? here.name && view.one || view.all : () => closedView(view);
-	say(must(document.querySelector('title')), (problems.length > 0 ? `(${count(problems.length, 'problem')}) ` : '') +
+	say(must(document.querySelector('title')), (problems.length > 0 ? `(${count(causes().length, 'problem')}) ` : '') +
 		[here.view && (here.name || view.title), session?.Cluster, 'swarm'].filter(Boolean).join(' · '));
 	[...VIEWS.values()].forEach((v, i) => flag($('menu').children[i], 'closed', session && !isOpen(v)));
 	drawProblems(here);

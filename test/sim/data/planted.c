@@ -3,6 +3,7 @@
  * Always: each transaction of the log is checked.
  */
 #include "core/agent/agent_impl.h"
+#include "core/api/impact/impact.h"
 #include "core/api/problems/finders.h"
 #include "core/api/volume/volume.h"
 #include "core/base/str.h"
@@ -142,9 +143,10 @@ WRAP(const struct volume_fact *, volume_report_copy,
 	return f;
 }
 
-WRAP(bool, control_node_may_go, struct control *c, const struct node_object *n)
+WRAP(bool, impact_allows, struct control *c, const struct impacts *all)
 {
-	return planted_bug == BUG_NODE_RM || __real_control_node_may_go(c, n);
+	return (planted_bug == BUG_NODE_RM && c->r->op == OP_NODE_REMOVE) ||
+	       __real_impact_allows(c, all);
 }
 
 WRAP(bool, drain_displaces, const struct controllers *m, const struct task *t)

@@ -20,6 +20,7 @@ struct matter {
 	uint64_t heard_us;
 	bool is_open, is_owed;
 	bool is_unsure;
+	bool follows; /* the message about its cause stands for it */
 	const struct host *reporter; /* of a lack of leader; or NULL */
 	uint64_t daemon, disk_made;  /* that it had then */
 };
@@ -131,8 +132,9 @@ is_sure(const struct matter *m)
 /* ---- the rule ------------------------------------------------------------ */
 
 static void
-sight(struct world *w, const struct receiver *r, struct matter *m)
+sight(struct world *w, const struct receiver *r, const struct problem *p)
 {
+	struct matter *m = matter_of(w, box_at(w, r->url), p->key);
 	const uint64_t long_us =
 		(uint64_t)r->spec.after_ns.v / 1000 + NOTICE_S * US_PER_S;
 	bool can_store = admin_leader(w) != NULL || w->monitor->is_harmed;
@@ -144,6 +146,9 @@ sight(struct world *w, const struct receiver *r, struct matter *m)
 		m->first_us = w->us;
 	m->leader_us = w->leader_us;
 	m->last_us = w->us;
+	m->follows = problem_follows(p);
+	if (m->follows)
+		m->first_us = w->us;
 	m->is_owed |= m->first_us + long_us <= w->us && !m->is_open &&
 		      is_sure(m) && m->heard_us < m->first_us;
 }
@@ -159,9 +164,7 @@ receivers_note_list(struct world *w, const struct state *st)
 		for (uint32_t k = 0; k < l->all.count; k++)
 			if (r->spec.format == RECEIVER_JSON &&
 			    !str_eq(l->all.v[k].id, r->head.id))
-				sight(w, r,
-				      matter_of(w, box_at(w, r->url),
-						l->all.v[k].key));
+				sight(w, r, &l->all.v[k]);
 	}
 }
 
@@ -177,7 +180,8 @@ fault_of(struct world *w, const struct receiver *r)
 		const struct matter *m = &box->matters.v[i];
 		const bool is_listed = m->last_us >= w->monitor->read_us;
 
-		if (m->is_owed || (is_listed && !m->is_open && is_sure(m)))
+		if (m->is_owed ||
+		    (is_listed && !m->follows && !m->is_open && is_sure(m)))
 			return m->key;
 		if (!is_listed && m->is_open && is_sure(m))
 			return FORMAT(w, "the end of %s", m->key);

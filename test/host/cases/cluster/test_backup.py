@@ -4,6 +4,7 @@ import os
 from cluster import Cluster, DiskCluster, port_open
 from data import home, keeper, load, log, path, put, says
 from node import check, check_in, long, wait_for
+from remedies import follow
 
 PASSWORD = b"correct horse"
 
@@ -73,7 +74,7 @@ def test_a_burnt_cluster_comes_back_on_a_new_host():
         check(containers(new) == [], "nothing runs on hold")
 
         load(c, new)
-        new.swarm("update", "--resume")
+        follow(new, "on-hold", "--resume")
         wait_for("web answers", lambda: port_open(new.ip, 8080))
         says(new, "swarm volume abandon db", "problems")
         new.swarm("volume", "import", "--on", new.name, "db", c.dir + "/db.tar")

@@ -3,6 +3,7 @@ import shutil
 
 from cluster import Cluster, run
 from node import check, check_in, long, wait_for
+from remedies import by_hand
 
 
 def copy_disk(of, to):
@@ -26,7 +27,8 @@ def is_kept_out(c, m, original):
                  m.swarm("problems", ok=None))
         check(clone.swarm("ps", "-q") == "", "no container")
     check_in(said, clone.log())
-    clone.swarm("leave")
+    with by_hand(m, "host-cloned", "swarm leave"):
+        clone.swarm("leave")
     check_in("data", clone.swarm("volume", "ls", "-q"))
     clone.join(m)
     c.wait_ready()

@@ -7,6 +7,7 @@ import subprocess
 import archives
 from cluster import Cluster
 from node import Node, Skipped, check, check_in, long, wait_for
+from remedies import by_hand
 
 FILL = ("while :; do cat /dev/zero >>/v/big; echo x >>/v/small; "
         "done 2>/dev/null")
@@ -106,9 +107,10 @@ def a_full_disk_is_not_the_end(kind):
         check("overlayfs" not in said, said)
         check_in("its disk is full", n.swarm("problems", ok=False))
         check_in("its disk is full", n.swarm("node", "ls", stderr=True))
-        n.swarm("service", "rm", "filler")
-        wait_for("its volume is removed", lambda: n.ask(
-            "DELETE", "/volumes/fill").status == 204)
+        with by_hand(n, "disk-full", "swarm df"):
+            n.swarm("service", "rm", "filler")
+            wait_for("its volume is removed", lambda: n.ask(
+                "DELETE", "/volumes/fill").status == 204)
         wait_for("it has space", lambda: disk_of(n) is None)
         service(n, "again")
 

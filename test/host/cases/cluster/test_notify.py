@@ -8,6 +8,7 @@ import mock_registry
 from cluster import NET, DiskCluster
 from node import Node, check, check_in, long, wait_for
 from odd_registry import Odd
+from remedies import follow
 
 PATH = "/hooks/T0/s3cr3t"
 
@@ -120,6 +121,7 @@ def test_a_silent_receiver_holds_up_no_other():
         wait_for("the other is told", lambda: told(r), 90)
         check(told(r) == [("notify-failing", "new")], told(r))
         check_in("does not answer within 15 s", n.swarm("problems", ok=False))
+        follow(n, "notify-failing", "notify rm")
 
 
 @long

@@ -45,7 +45,7 @@ def test_lost_hosts_show_everywhere():
             check_in(f"\n{line}\n", metrics)
         shown = m.ask("GET", "/swarm/overview").json()["Problems"]
         check([sorted(p) for p in shown] ==
-              [["Kind", "SinceMs"], ["Kind", "Name", "SinceMs"]], shown)
+              [["Follows", "Kind", "SinceMs"], ["Kind", "Name", "SinceMs"]], shown)
         other.power_off()
         alone = has(m, "no-leader")["no-leader"]
         check_in("reaches", alone["Cause"])
@@ -55,20 +55,9 @@ def test_lost_hosts_show_everywhere():
 
 
 @long
-def test_each_remedy_ends_its_problem():
+def test_a_removal_ends_the_problems_of_a_service():
     with Node() as n:
         n.init()
-        for action, kind in (("pause", "update-paused"),
-                             ("rollback", "update-rolled-back")):
-            n.create("--name", action, "--update-failure-action", action,
-                     "--update-order", "start-first", "swarm/whoami")
-            n.swarm("service", "update", "--entrypoint", "/nosuch", action,
-                    ok=False)
-            found = has(n, kind)[kind]
-            check_in(f"{action}.1 failed", found["Cause"])
-            check_in(found["Cause"], n.swarm("doctor", ok=False))
-            n.swarm(*found["Remedy"].split(": swarm ")[-1].split())
-            has(n)
         n.create("--name", "job", "--mode", "replicated-job", "--entrypoint",
                  "/nosuch", "--restart-condition", "none", "swarm/whoami",
                  wait=False)

@@ -7,6 +7,7 @@ import data
 import routes
 from cluster import NET
 from node import Background, Meanwhile, check, check_in, long, wait_for
+from remedies import follow
 from rollouts import OwnCluster, wait_end, write
 
 URL = "https://shop.test"
@@ -202,7 +203,7 @@ def test_failures_stop_it():
         check_in("h2: timed out", wait_end(m, "reboot", "stopped")["Error"])
         check_in("rollout-stopped", m.swarm("problems", ok=False))
         check_in("failed", m.swarm("node", "reboot", "--status"))
-        m.swarm("node", "reboot", "--cancel")
+        follow(m, "rollout-stopped", "--cancel")
         m.swarm("problems")
         first.power_off()
         first.boot()

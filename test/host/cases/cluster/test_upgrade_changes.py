@@ -5,6 +5,7 @@ import data
 import releases
 from cluster import NET, Cluster
 from node import SWARM, check, check_in, long, wait_for
+from remedies import follow
 from rollouts import OwnCluster, wait_end
 from test_identity import snapshot, start_again
 
@@ -81,8 +82,7 @@ def test_an_upgrade_by_hand_is_a_problem_until_it_is_accepted():
         m.start()
         c.wait_ready()
         names_the_routes(changed(m))
-        m.swarm("upgrade", "finish", "--accept-changes")
-        check_in("No problems", changed(m))
+        follow(m, "changed-by-upgrade", "--accept-changes")
 
 
 @long

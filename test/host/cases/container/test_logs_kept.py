@@ -90,7 +90,7 @@ def test_earlier_runs_are_found_on_any_host_in_order():
         wait_for("it has all", lambda: boss.swarm(
             "service", "logs", "--raw", "nightly", ok=None).split() == all_words)
         check(words(other, "--since", since, "nightly") == all_words[4:], "since")
-        check(words(other, "--tail", "1", "nightly") == ["b2", "c2", "d2"], "tail")
+        check(words(other, "--tail", "3", "nightly") == all_words[-3:], "tail")
         check_in(f"@{worker.name}    | a1\nnightly.1.",
                  other.swarm("service", "logs", "nightly"))
         check("a1" not in boss.docker("service", "logs", "nightly"), "as ever")

@@ -11,6 +11,7 @@ from data import (IMAGE, copies, keeper, load, log, path, put, says, standby,
                   standbys, with_standby)
 from disk import Disk
 from node import SWARM, check, check_in, long, wait_for
+from remedies import by_hand, follow
 
 WORKERS = ["--constraint", "node.role==worker"]
 
@@ -44,9 +45,10 @@ def test_a_standby_takes_over_from_a_dead_disk_but_not_from_a_full_one():
         one.start()
         check_in(one.data.where, says(m, "disk-failed", "problems"))
         log(two, "db", "start start")
-        one.power_off()
-        one.data.remount()
-        one.boot()
+        with by_hand(m, "disk-failed", "and reboot"):
+            one.power_off()
+            one.data.remount()
+            one.boot()
         wait_for("the loser is kept", lambda: copies(one, "former"))
         m.swarm("problems", "-f", "kind=disk-failed")
         check(os.stat(m.root + "/volumes").st_mtime_ns == idle, "an idle host wrote")
@@ -124,7 +126,7 @@ def test_a_move_keeps_the_good_bytes_whichever_side_has_rotted():
         m.swarm("service", "update", "--mount-add", "target=/d,source=db,volume-label="
                 "swarm.standby=1,volume-label=swarm.standby.every=200h", "db")
         check_in(f"volume move db {one.name}", says(m, 'trust "rows"', "problems"))
-        m.swarm("volume", "move", "db", one.name)
+        follow(m, "data-damaged", "move")
         check(from_disk(path(one, "db", "rows")) == b"good", "the standby's is used")
         m.swarm("problems", "-f", "kind=data-damaged")
 

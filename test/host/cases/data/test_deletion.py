@@ -6,6 +6,7 @@ from cluster import Cluster
 from data import (IMAGE, compose_file, copies, deploy, keeper, load,
                   load_declaring, log, says, standby, with_standby)
 from node import check, check_in, long, wait_for
+from remedies import follow
 
 
 def remove_service(m, name):
@@ -29,8 +30,7 @@ def test_a_volume_with_a_standby_comes_back():
         m.swarm("problems")
 
         keeper(c, "db", volume=with_standby("db"), on=worker)
-        says(m, "data-deleted", "problems")
-        m.swarm("volume", "undelete", "db")
+        follow(m, "data-deleted", "undelete")
         log(m, "db", "start stop start")
         says(m, "No problems", "problems")
 

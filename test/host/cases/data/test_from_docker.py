@@ -8,6 +8,7 @@ import data
 from beside import (IMAGE, SHOP, Beside, BesideDebians, Customer, argv, furnish, old_host,
                     order, sh, start_dockerd, stop_dockerd, with_docker, write)
 from node import check, check_in, long, seed, wait_for
+from remedies import follow
 
 IN_DOCKER = "docker exec $(docker ps -qf name=shop.db)"
 IN_SWARM = "swarm exec shop_db"
@@ -89,6 +90,7 @@ def test_no_second_writer_and_no_empty_twin():
         sh(w, "docker exec -d shop-db-1 sh -c 'exec sleep 1000 >>/folder/journal'")
         m.swarm("service", "update", "-d", "--force", "second")
         data.says(m, "of another program writes to", "service", "ps", "--no-trunc", "second")
+        follow(m, "second-writer", "--shared-writes")
         m.swarm("service", "rm", "second")
         sh(w, "docker-compose stop")
         check_in("volumes without a name", sh(w, "swarm stack deploy", 1))
@@ -187,7 +189,8 @@ def check_only_a_volume(hosts):
         sh(m, f"docker-compose up -d && {IN_DOCKER} sh -c 'echo 1 >/named/rows'")
         sh(m, TAKE + " --timeout 60s")
         check(sh(m, IN_SWARM + " cat /named/rows") == "1\n", "the row is missing")
-        sh(m, f"sed -i s/data:/other:/g compose.yml && swarm stack deploy && {IN_SWARM} "
+        sh(m, "sed -i s/data:/other:/g compose.yml && swarm stack deploy --accept data "
+           f"&& {IN_SWARM} "
            "sh -c 'echo 2 >/named/rows' && swarm stack rm --to-docker shop")
         check(sh(m, IN_DOCKER + " cat /named/rows") == "2\n", "Docker has old rows")
 

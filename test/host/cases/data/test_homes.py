@@ -7,6 +7,7 @@ from cluster import Cluster, DiskCluster
 from data import (IMAGE, home, keeper, load, log, own_folder, path,
                   put, says)
 from node import Background, check, check_in, long, wait_for
+from remedies import follow
 
 
 def ps(service):
@@ -212,7 +213,7 @@ def test_an_update_that_cannot_have_its_data_fails_and_is_a_problem():
         says(m, "update-stuck", "problems")
         check_in("bring them together", m.swarm("problems", ok=False))
         log(m, "db", "start")
-        m.swarm("service", "rollback", "db")
+        follow(m, "update-stuck", "rollback")
         says(m, "No problems", "problems")
 
 

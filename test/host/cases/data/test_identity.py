@@ -9,6 +9,7 @@ import backups
 from cluster import Cluster, run
 from data import home, keeper, load, log, path, put, says, standby
 from node import check, check_in, long, wait_for
+from remedies import follow
 
 STANDBY = "db,volume-label=swarm.standby=1,volume-label=swarm.standby.every=10s"
 
@@ -266,10 +267,10 @@ def test_the_host_of_a_rehearsal_joins():
         log(spare, "db", "start start")
         spare.swarm("leave", "--force")
         spare.join(m)
-        remedy = says(m, "data-diverged", "problems").split("it: swarm ")[1]
+        says(m, "data-diverged", "problems")
         wait_for("its copy is set aside", lambda: has(spare, "former", "log"))
         log(m, "db", "start")
-        m.swarm(*remedy.splitlines()[0].split())
+        follow(m, "data-diverged", "rm --former")
         says(m, "No problems", "problems")
 
 
@@ -305,7 +306,7 @@ def test_a_return_to_earlier_data_needs_a_new_backup():
         check_in("backup-of-other-data", m.swarm("problems", ok=False))
         check_in("everything", m.swarm("volume", "risks"))
         m.wait_running("db", 1)
-        m.swarm("volume", "backup", "db")
+        follow(m, "backup-of-other-data", "backup")
         says(m, "No problems", "problems")
 
 
@@ -332,8 +333,7 @@ def test_a_folder_is_replaced_under_its_task():
         keeper(c, "db", volume=folder + ",type=bind")
         os.rename(folder, folder + ".old")
         shutil.copytree(folder + ".old", folder)
-        says(m, "folder-replaced", "problems")
-        m.swarm("service", "update", "--force", "db")
+        follow(m, "folder-replaced", "--force")
         says(m, "No problems", "problems")
 
 
@@ -352,7 +352,7 @@ def test_an_empty_directory_is_in_the_place_of_a_volume():
         m.swarm("service", "scale", "--detach", "db=1")
         says(m, "data-wrong-copy", "problems")
         check(os.listdir(path(m, "db")) == [], "no task has started")
-        m.swarm("volume", "promote", "db", "--on", m.name)
+        follow(m, "data-wrong-copy", "promote")
         log(m, "db", "start")
 
 

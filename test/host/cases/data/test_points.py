@@ -7,6 +7,7 @@ import time
 from cluster import Cluster, DiskCluster
 from data import IMAGE, copies, describe, path, put, says, standby
 from node import Background, Meanwhile, Unix, check, check_in, long, seed, wait_for
+from remedies import follow
 from shop import Shop, on, service
 
 ON_DEPLOY = {"swarm.point.on-deploy": "true"}
@@ -418,8 +419,7 @@ def test_files_that_cannot_be_deleted_are_a_problem():
         point = s.point()
         s.m.inside("chattr", "+i", copies(s.m, "point")[0] + "/f")
         s.m.swarm("stack", "point", "rm", "shop", point)
-        remedy = says(s.m, "data-undeleted", "problems").split("on that host: ")[1]
-        s.m.inside("sh", "-c", remedy.splitlines()[0])
+        follow(s.m, "data-undeleted", "chattr")
         says(s.m, "No problems", "problems")
         s.has_only("shop_files", "shop_rows")
 

@@ -11,6 +11,7 @@ from cluster import NET, Cluster, DiskCluster, run
 from data import (IMAGE, describe, home, keeper, load, log, own_folder, path,
                   put, says, slow)
 from node import Background, Failed, check, check_in, long, wait_for
+from remedies import by_hand
 from test_databases import BALANCED, Pgbench, Postgres
 
 YEARLY = "volume-label=swarm.backup=@yearly"
@@ -47,8 +48,9 @@ def test_a_volume_goes_back_to_its_backup_and_to_a_new_host():
         fill(path(m, "db", "files"))
         had = describe(path(m, "db", "files"))
         check_in("has no target", says(m, "backup-too-old", "problems"))
-        target = to_directory(c)
-        check_in("volume db: backup", m.swarm("volume", "backup", "db"))
+        with by_hand(m, "backup-too-old", "backup target set"):
+            target = to_directory(c)
+            check_in("volume db: backup", m.swarm("volume", "backup", "db"))
         check_in(" ago", m.swarm("volume", "ls", "--format", "{{.Backup}}"))
         check("swarm-backup" not in m.docker("ps", "-a") + m.swarm("node", "ps"),
               "system tasks are hidden")

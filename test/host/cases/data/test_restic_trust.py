@@ -7,6 +7,7 @@ from backups import S3, settle, to_directory
 from cluster import Cluster, run
 from data import IMAGE, keeper, limit, load, log, own_folder, path, put, says, slow
 from node import Background, check, check_in, long, wait_for
+from remedies import by_hand, follow
 from test_restic import ids, labels, one_volume
 
 
@@ -59,7 +60,7 @@ def test_damage_is_a_problem_until_it_is_repaired():
     with Cluster(managers=1) as c:
         m, target = damage_and_salvage(c, backups.recent())
         repair = "volume", "backup", "--repair", "db", "--on", m.name
-        m.swarm(*repair)
+        follow(m, "backup-damaged", "--repair")
         m.swarm("problems")
         m.swarm("volume", "restore", "--as", "healed", "--at", ids(m, "db")[2], "db")
         for name in "a", "b", "c":
@@ -124,7 +125,7 @@ def test_a_trial_with_the_same_identity_displaces_no_backup():
         check_in("two clusters", third.swarm("init", "--advertise-addr", "eth0", *flags,
                                              ok=False))
         check_in("by another cluster", m.swarm("volume", "backups", "db"))
-        m.swarm("backup", "target", "take-over")
+        follow(m, "backup-target-taken", "take-over")
         trial.swarm("volume", "backup", "db", ok=False)
         third.init(*flags, "--new-identity", "--resume")
         m.swarm("volume", "restore", "db")
@@ -147,7 +148,7 @@ def test_a_failed_dump_or_an_emptied_volume_displaces_no_backup():
             check_in("WARNING", m.swarm("volume", "backup", "db"))
         check_in("--accept db", problem(m, "backup-shrunk"))
         check(len(ids(m, "db")) == 3, "all are kept")
-        m.swarm("volume", "backup", "--accept", "db")
+        follow(m, "backup-shrunk", "--accept")
         m.swarm("volume", "backup", "db")
         m.swarm("problems")
 
@@ -256,6 +257,7 @@ def test_a_backup_that_a_listing_misses_is_no_protection():
             m.swarm("volume", "backups", "db", ok=None)
             problem(m, "backup-missing")
             check_in("everything", m.swarm("volume", "risks"))
-            os.rename(c.dir + "/aside", lost)
-            m.swarm("volume", "backups", "db")
+            with by_hand(m, "backup-missing", "mount the right disk"):
+                os.rename(c.dir + "/aside", lost)
+                m.swarm("volume", "backups", "db")
             m.swarm("problems")

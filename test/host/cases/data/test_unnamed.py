@@ -7,6 +7,7 @@ from cluster import Cluster
 from data import (compose_file, deploy, home, keeper, load, load_declaring,
                   says, standby)
 from node import check, check_in, long, wait_for
+from remedies import follow
 
 
 def risks(m, *flags):
@@ -129,8 +130,7 @@ def test_a_stack_is_told_of_a_hidden_part():
         check(risks(m)["shop_db.1:/d/data"]["LostWithTask"] == "everything",
               risks(m))
         m.swarm("volume", "risks", "-f", "lost-with=hosts", ok=False)
-        m.swarm("service", "update", "-d", "--label-add", "swarm.ephemeral=all",
-                "shop_db")
+        follow(m, "data-not-kept", "ephemeral")
         m.swarm("problems")
 
 

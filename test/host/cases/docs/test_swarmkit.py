@@ -10,6 +10,7 @@ import subprocess
 import archives
 from cluster import NET, Cluster, DiskCluster, die_with_parent, port_open, run
 from node import REPO, SWARM, check, check_in, long, wait_for
+from remedies import by_hand
 
 CA = f"protocol=cfssl,url=https://{NET}254:%d/api/v1/cfssl/sign"
 
@@ -153,7 +154,8 @@ def test_a_cluster_begins_with_cfssl_and_is_restored():
         with socket.create_server((NET + "254", 8888)):  # it never answers
             check_in("external CA", d.join(a, ok=False))
         a.swarm("update", "--cert-expiry", "99999h")
-        check_in("node-not-renewed", a.swarm("problems", "--format=json", ok=False))
+        with by_hand(a, "node-not-renewed", "--cert-expiry"):
+            a.swarm("update", "--cert-expiry", "2160h")
         with cfssl(c, 8889, "-mutual-tls-ca", root, "-mutual-tls-cn", a.id) as strict:
             a.swarm("update", "--external-ca", ca, "--external-ca", strict)
             a.stop()

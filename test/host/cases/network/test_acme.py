@@ -12,6 +12,7 @@ from acme import HERE, A, Zone, cert, cluster_with_ca, use_hook
 from cluster import BRIDGE, NET, run
 from node import check, check_in, long, wait_for
 from odd_registry import Odd
+from remedies import by_hand
 
 HOST = "shop.example.com"
 URL = f"https://{HOST}/"
@@ -137,8 +138,8 @@ def test_a_name_behind_a_cdn_gets_its_certificate_when_the_origin_changes():
         check(serial_at(m, m.swarm("cert", "root")), "no interim certificate")
         check(cert(m, HOST)["State"] == "failed", cert(m, HOST))
         check_in("no certificate yet", m.swarm("route", "ls", "-f", "state=down"))
-        check_in("cert-missing", m.swarm("problems", "-q", ok=False))
-        origin[0] = m.ip
+        with by_hand(m, "cert-missing", "correct"):
+            origin[0] = m.ip
         wait_served(m, [m], ca.root())
         m.swarm("cert", "add", "unrouted.example.com")
         m.swarm("problems")

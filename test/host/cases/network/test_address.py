@@ -15,6 +15,7 @@ import releases
 import routes
 from cluster import BRIDGE, NET, Cluster, DiskCluster, run
 from node import check, check_in, long, wait_for
+from remedies import by_hand
 from test_backup import back_up
 
 IP, IP6 = NET + "50", "fd00:9::50"
@@ -221,7 +222,8 @@ def test_it_says_why_it_does_not_work():
         check_in("02:09:00:00:00:fe",
                  m.swarm("address", "create", "web", IP, ok=False))
         check(has_problem(m, "address-conflict") and not holders(c), "taken")
-        run("ip", "addr", "del", IP + "/32", "dev", BRIDGE)
+        with by_hand(m, "address-conflict", "remove the address"):
+            run("ip", "addr", "del", IP + "/32", "dev", BRIDGE)
         listed(m, "Holder", m.name)
         check(not has_problem(m, "address-conflict"), "the problem stays")
 
@@ -479,7 +481,8 @@ def test_a_providers_address():
         for h in c.hosts:
             h.swarm("image", "prune", "-af")
             check_in("localhost/hook", h.swarm("image", "ls"))
-        set_token(m, "update", "good-token")
+        with by_hand(m, "address-hook-failed", "correct its image or secret"):
+            set_token(m, "update", "good-token")
         listed(m, "Holder", "h")
         m.swarm("address", "move", "web", m.name)
         check_in(m.ip, run("ip", "route", "show", ROUTED))
@@ -489,3 +492,29 @@ def test_a_providers_address():
         other.swarm("address", "rm", "web")
         wait_for("it is gone", lambda: not holders(c, ROUTED, on_lo=True))
         provider.shutdown()
+
+
+@long
+def test_a_holder_that_is_cut_off_from_its_tasks_gives_way():
+    with Cluster(1, 2) as c:
+        m, cut, other = c.hosts
+        m.create("--name", "web", "-p", "8080:80", "--constraint", "node.role==manager",
+                 "swarm/whoami")
+        create(c, IP, to=cut)
+        c.cut([cut], [m, other])
+        stays(c, holder(c, but=cut), 12)
+        answers(IP)
+
+
+@long
+def test_a_holder_without_its_daemon_is_not_said_to_lack_it():
+    with Cluster(1, 1) as c:
+        m, w = c.hosts
+        create(c, IP, to=w)
+        w.kill()
+        with by_hand(m, "address-down", "bring a candidate back") as problem:
+            check_in("its holder is not known", problem["Cause"])
+            w.start()
+        w.power_off()
+        with by_hand(m, "address-at-risk", "bring another candidate back"):
+            w.boot()

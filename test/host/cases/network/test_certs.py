@@ -6,6 +6,7 @@ import mock_registry
 from acme import CNAME, TOKEN, cert, cluster_with_ca, use_hook, verify
 from cluster import run
 from node import Failed, Node, check, check_in, long, wait_for
+from remedies import follow
 
 HOST = "shop.example.com"
 
@@ -174,7 +175,7 @@ def test_an_account_is_bound_changed_and_made_again():
         check_in("cert-not-renewed", m.swarm("problems", "-q", ok=False))
         with ca:
             check_in("not found", m.swarm("cert", "renew", HOST, ok=False))
-            m.swarm("cert", "renew", HOST)
+            follow(m, "cert-not-renewed", "renew")
             verify(m, HOST, ca.root())
 
 

@@ -9,6 +9,7 @@ import net
 import routes
 from cluster import NET, Cluster
 from node import Failed, check, check_in, in_time, long, timed, wait_for
+from remedies import by_hand
 from test_address import IP, create, holder, listed
 
 URL = "https://shop.localhost/"
@@ -167,8 +168,8 @@ def test_a_guard_is_not_called_done_while_a_host_lacks_it():
         w.stop()
         check_in(f"{w}: its daemon is down", m.swarm(*guard, ok=False))
         check(routes.get(w, URL).status == 200, "the host has no old rules")
-        problem(m, "proxy-outdated")
-        w.start()
+        with by_hand(m, "proxy-outdated", "start its daemon"):
+            w.start()
         m.swarm(*guard)
         for h in c.hosts:
             check(routes.get(h, URL).status == 403, f"{h} lets it pass")

@@ -151,3 +151,17 @@ def test_socket_of_a_proxy():
         while "start" not in seen:
             seen.append(json.loads(events.readline())["Action"])
         check(seen[0] == "die", seen)
+
+
+@long
+def test_members_find_each_other_before_they_are_healthy():
+    found = ("[ $$(busybox nslookup -type=a tasks.db | grep -c ': 10[.]') = 2 ] && "
+             "busybox ping -c1 h1-db1 && busybox ping -c1 h1-db2 && busybox touch /joined")
+    with Cluster(1) as c:
+        data.load(c)
+        data.deploy(c.hosts[0], json.dumps({"x-swarm-meaning": "stack", "services": {"db": {
+            "image": data.IMAGE, "entrypoint": "sleep 1000", "init": True,
+            "hostname": "{{.Node.Hostname}}-db{{.Task.Slot}}", "deploy": {"replicas": 2},
+            "healthcheck": {"test": f"test -e /joined || ({found})", "interval": "1s",
+                            "retries": 20}}}}))
+        c.hosts[0].swarm("exec", "shop_db.2", "busybox", "test", "-e", "/joined")

@@ -146,3 +146,13 @@ def test_a_request_to_a_lost_host_gets_an_answer():
             "ss", "-Htn", "state", "established"))
         w.power_off()
         check(order.result(60).status == 502, order.result().status)
+
+
+@long
+def test_the_first_route_of_a_cluster_may_start_slowly():
+    with Cluster(1) as c:
+        m = routes.prepare(c)
+        m.swarm("service", "create", "--name", "web", "-e", "NAME=web", "-e", "DELAY=25",
+                *routes.WITH_USR, "--route=slow.localhost:8000", "--entrypoint",
+                "/usr/bin/python3", routes.HOST_IMAGE, "/routed.py")
+        check(routes.get(m, "https://slow.localhost/").status == 200, "it does not answer")

@@ -6,6 +6,7 @@ import time
 import releases
 from cluster import Cluster, DiskCluster, port_open, run
 from node import check, check_in, long, wait_for
+from remedies import follow
 from routes import (Client, Load, WebSocket, app, fill_newer, get, load,
                     prepare, proxy_of, seen, wait_ready, wait_status)
 
@@ -165,8 +166,11 @@ def test_a_crash_is_a_problem_and_a_stop_is_none():
             end(lambda _: m.inside("kill", name, *workers(m)))
             problem, = crashes()
             check_in(code, problem["Cause"])
-        ended = problem["Remedy"].split()[-1]
+        ended = problem["Remedy"].split("swarm logs ")[1].split(";")[0]
         check_in("exited with code 134", m.swarm("logs", ended, stderr=True))
+        follow(m, "proxy-crashed", "--acknowledge")
+        end(lambda _: m.inside("kill", "-ABRT", *workers(m)))
+        check(crashes(), "a new crash is not listed")
         m.swarm("service", "rm", "web")
         wait_for("the problem has ended", lambda: not crashes())
 

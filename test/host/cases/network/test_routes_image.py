@@ -9,6 +9,7 @@ import backups
 import images
 from cluster import Cluster
 from node import Background, Meanwhile, check, check_in, long, wait_for
+from remedies import by_hand
 from routes import (IMAGE, Client, Load, WebSocket, app, fill_newer, get, load,
                     prepare, proxy_of, seen, wait_ready, wait_status)
 
@@ -191,6 +192,8 @@ def test_an_image_that_fails_leaves_the_old_proxy():
         m.swarm("kill", old[0])
         wait_for("another runs", lambda: old[0] not in proxy_of(m))
         wait_status(m, URL)
+        with by_hand(m, "proxy-not-updated", "--proxy-image"):
+            m.swarm("update", "--proxy-image", IMAGE)
         m.swarm("update", "--proxy-image", "localhost:1/haproxy")
         check_in("cannot find out", m.swarm("system-image", "update", ok=False))
 

@@ -7,6 +7,7 @@ import socket
 import routes
 from cluster import Cluster
 from node import Meanwhile, check, check_in, long, wait_for
+from remedies import by_hand, follow
 from test_checks import problem, wait_well
 
 URL = "https://shop.localhost/"
@@ -70,7 +71,7 @@ def test_errors_are_a_problem_until_requests_succeed():
             with Visits(m, path, 0.5):
                 check_in(cause, problem(m, "route-failing")["Cause"])
             check(rows(m)[URL[:-1]]["State"] == "partial", rows(m))
-            with Visits(m, "", 5):
+            with by_hand(m, "route-failing", "service logs"), Visits(m, "", 5):
                 wait_well(m)
 
 
@@ -87,3 +88,6 @@ def test_a_task_that_hangs_gets_no_requests_until_it_answers():
         check(all(call(m, "", 20) == 200 for _ in range(10)), "it gets requests")
         os.kill(pid, signal.SIGCONT)
         wait_well(m)
+        os.kill(pid, signal.SIGSTOP)
+        with Visits(m, "", 1):
+            follow(m, "task-unreachable", "logs", "--force")

@@ -95,7 +95,7 @@ def test_a_deployed_stack_keeps_its_meaning():
         check_in("because the stack was deployed so",
                  stack(n, n.dir, "diff", *flags))
         write(n.dir, {"compose.yml": "x-swarm-meaning: compose\n" + text})
-        check_in("Env[A]", stack(n, n.dir, "diff", *flags, ok=False))
+        check_in("environment[A]", stack(n, n.dir, "diff", *flags, ok=False))
 
 
 def test_a_folder_names_its_stack_unless_that_leaves_volumes_behind():

@@ -10,6 +10,7 @@ import zoneinfo
 import archives
 from cluster import Cluster
 from node import SWARM, Node, check, check_in, long, wait_for
+from remedies import by_hand
 
 STACK = """
 services:
@@ -126,7 +127,8 @@ def test_a_stack_has_schedules_also_by_the_labels_of_swarm_cronjob():
         check_in("has no schedule", n.swarm("service", "runs", "s_old", ok=False))
         n.swarm("service", "rm", "s_cron")
         check_in("s_old: job-missed", n.swarm("problems", ok=False))
-        deploy(n, STACK % "two")
+        with by_hand(n, "job-missed", "deploy it again"):
+            deploy(n, STACK % "two")
         due = wait_for("it runs", lambda: runs(n, "s_old", "succeeded"))[0]["Due"]
         check(due.endswith("+09:00"), due)
         n.swarm("problems")

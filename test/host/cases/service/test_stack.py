@@ -78,16 +78,16 @@ def deployed_by_both(n, path, env):
     said += n.swarm("stack", "diff", *flags, env=env, ok=None)
     return [l for l in said.splitlines()
             if l.startswith("demo_") and not re.search(
-                " replaced| is held on | runs only on |started again|"
+                " replaced| is held on | is down until | runs only on |started again|"
                 "last run failed", l)] + \
         compare.compare_trees(theirs, specs(n), [], [])
 
 
 # Differences that are wanted: (file, pattern, reason).
 BETTER = [
-    ("laptop-habits", r".*(Mounts|Seccomp|HostConfig).*",
+    ("laptop-habits", r".*(Mounts|Seccomp|HostConfig|tmpfs|seccomp|privileged|devices).*",
      "tmpfs, shm_size, devices, privileged and security_opt have an effect"),
-    ("ports", r".*HostIP.*", "a port is open only at its address"),
+    ("ports", r".*(HostIP|host_ip).*", "a port is open only at its address"),
 ]
 
 
@@ -169,7 +169,7 @@ def test_deploy_waits_and_fails_with_the_reason():
 
         said = n.swarm("stack", "diff", "-c", shop(n, db="exit 3"), "shop",
                        ok=False)
-        check_in("shop_db: TaskTemplate.ContainerSpec.Args", said)
+        check_in("shop_db: command", said)
         check_in("shop_db: 1 task is replaced: shop_db.1\n", said)
         check("shop_web" not in said, said)
         check(ids(n) == before, "diff changes nothing")

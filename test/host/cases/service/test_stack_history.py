@@ -17,7 +17,7 @@ def test_a_stack_returns_to_any_entry_whichever_client_made_it():
         s.version(4, key="new")
         first = json.loads(s.m.swarm("stack", "history", "--format", "json", "shop", "1"))
         check(first["Message"] == "the first" and "root" in first["Author"], first)
-        check_in("Env[A]: (none) -> 1", s.m.swarm("stack", "history", "shop", "3"))
+        check_in("environment[A]: set", s.m.swarm("stack", "history", "shop", "3"))
         s.m.swarm("stack", "rollback", "--to", "3", "shop")
         check(s.sh("shop_web", "echo $A; cat /run/secrets/key") == "1\nnew", "not entry 3")
         s.m.swarm("stack", "rollback", "--to", "1", "shop")

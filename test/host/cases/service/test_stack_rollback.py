@@ -61,7 +61,7 @@ def test_a_rollback_undoes_what_one_deployment_did():
         check_in("blue", n.swarm("exec", "s_web", "cat", "/conf"))
         check_in("10.77.1.", n.swarm("exec", "s_web", "busybox", "ip", "addr"))
         check(n.deploy(first, "--dry-run") == "", "it matches the earlier file")
-        check_in("no earlier version", n.swarm("stack", "rollback", "s", ok=False))
+        check_in("was a rollback", n.swarm("stack", "rollback", "s", ok=False))
 
 
 def test_a_rollback_names_the_deployment_that_it_leaves():

@@ -584,3 +584,39 @@ def test_a_run_has_a_volume_that_fails_over_and_takes_ctrl_c():
         check_in("No problems", f.m.swarm("problems"))
         f.stack("start")
         equal(f.stack("exec", "db", "cat", "/d/starts"), "x\n")
+
+
+@long
+def test_a_shell_ends_with_its_terminal_and_a_removal_waits_for_runs():
+    with Cluster(1) as c:
+        f = Folder(c)
+        f.deploy({"db": {**service(0, "rows:/d"), "stop_grace_period": "4s"}})
+        terminal, slave = pty.openpty()
+        shell, shown = ["--entrypoint", "sh", "db"], b""
+        with subprocess.Popen([SWARM, "-H", f.m.host, "stack", "run", *shell],
+                              cwd=f.path, stdin=slave, stdout=slave, stderr=slave) as p:
+            try:
+                for awaited, typed in ((b"# ", b": >/d/half"), (b"half", b"")):
+                    while awaited not in shown:
+                        check(select.select([terminal], [], [], DEADLINE)[0], shown)
+                        shown += os.read(terminal, 4096)
+                    os.write(terminal, typed)
+            finally:
+                p.kill()
+        f.m.swarm("wait", name_in(shown.decode()))
+        check(not os.path.exists(data.path(f.m, "shop_rows", "half")), "the half line ran")
+        f.stack("run", "-d", *shell, "-c", "trap '' TERM; : >/d/on; sleep 1000")
+        wait_for("it runs", lambda: os.path.exists(data.path(f.m, "shop_rows", "on")))
+        f.stack("rm", "--detach=false", "shop")
+        check("-run-" not in f.m.swarm("ps"), "it still runs")
+
+
+@long
+def test_a_restart_fails_if_its_migration_keeps_failing():
+    with Cluster(1) as c:
+        f = Folder(c)
+        f.deploy({"job": {"image": IMAGE, "entrypoint": "sh -c 'seq 9; false'"}, "web": service(
+            0, depends_on={"job": {"condition": "service_completed_successfully"}})}, status=1)
+        f.stack("restart", "web", status=1)
+        check_in("waits for shop_job, which has failed", f.err)
+        equal(len(f.stack("logs", "--tail", "12", "job").splitlines()), 12)

@@ -314,7 +314,7 @@ def test_a_deployer_reaches_no_host_and_no_other_stack():
                             f"stack exec --stack shop {name} true",
                             f"stack run --stack shop {name} true",
                             f"stack restart --stack shop {name}"):
-                check_in(f"--trust shop_{name}", ci.ssh(command, None))
+                check_in(f"--trust-add shop_{name}", ci.ssh(command, None))
         check_in("--privileged is for admins", ci.ssh("exec --privileged shop-web-1 true", None))
         check_in("--trust", ci.ssh("stack rollback --with-data shop", 1))
         ci.deploy(shop, **{".env": "S=2"})
@@ -397,7 +397,7 @@ def test_a_deployers_image_reaches_no_other_service():
             c.load(IMAGE, "admin")
             c.deploy(shop)
             ci.ssh("image load", stdin=image(IMAGE, "ci"))
-            check_in("--trust shop_", ci.deploy(shop, status=1))
+            check_in("--trust-add shop_", ci.deploy(shop, status=1))
             ci.deploy(shop, f"--only {own} shop")
             check_in(f"shop_{own} keeps the image", c.deploy(shop, ok=None))
             for name in "ab":

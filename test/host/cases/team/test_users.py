@@ -3,6 +3,7 @@ import subprocess
 import time
 
 from node import check, check_in, long, wait_for
+from remedies import by_hand
 from team import Team, make_key, service
 
 
@@ -84,7 +85,8 @@ def test_an_sshd_that_keeps_users_out_is_a_problem():
             m.sh(f"(cat /etc/ssh/good; echo {line}) >/etc/ssh/sshd_config")
             wait_for(why, lambda w=why: w in m.swarm("problems", ok=None))
         check_in("TrustedUserCAKeys none", m.swarm("doctor", ok=False))
-        m.sh("printf 'Match User swarm-api\\nTrustedUserCAKeys none\\n' >>/etc/ssh/sshd_config")
+        with by_hand(m, "logins-failing", "TrustedUserCAKeys none"):
+            m.sh("printf 'Match User swarm-api\\nTrustedUserCAKeys none\\n' >>/etc/ssh/sshd_config")
         wait_for("no problem", lambda: "No problems" in m.swarm("problems", ok=None))
         check_in("ann", ann.ssh("user ls"))
 

@@ -521,7 +521,8 @@ T(a_task_with_a_health_check_is_running_once_healthy)
 	exits(&h, "t1", 143);
 	EQ(status(&h)->state, TASK_FAILED);
 	EQ_STR(status(&h)->err,
-	       "task: non-zero exit (143): unhealthy container");
+	       "task: non-zero exit (143): unhealthy container: its check "
+	       "prints nothing, and fails with status 1");
 	fini(&h);
 }
 

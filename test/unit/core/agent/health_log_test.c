@@ -15,14 +15,15 @@ T(the_complaint_is_the_last_line_of_output)
 		{ "looking...\n 50%\r100%\r\n\tdisk is full \n\n",
 		  "disk is full" },
 		{ "a\033[1mb", "a [1mb" },
-		{ NULL, "" },
-		{ " \n\n", "" },
+		{ NULL, HEALTH_SILENT "22" },
+		{ " \n\n", HEALTH_SILENT "22" },
 	};
 	char got[HEALTH_COMPLAINT_MAX];
 
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
 		struct health_log l = { 0 };
-		const struct health_entry entry = { .output = rows[i].output };
+		const struct health_entry entry = { .output = rows[i].output,
+						    .exit_code = 22 };
 
 		health_log_complaint(&l, got);
 		EQ_STR(got, "");

@@ -19,7 +19,7 @@ struct seen {
 	enum agent_out_type type;
 	enum runner_verb verb;
 	int state;
-	char task[32], message[64], err[96], address[32], hostname[80];
+	char task[32], message[64], err[256], address[32], hostname[80];
 	char name[80], health[16], signal[16], env[96], network[8];
 	char nameserver[32], egress_device[16], overlay_address[32];
 	bool internal, keep_files;

@@ -372,7 +372,7 @@ T(a_host_that_is_down_is_one_problem_with_all_its_tasks)
 	wait_s(&c, 700);
 	OK(str_starts(listed(&c), "host-down/node2 3: it does not answer the "
 				  "managers; waiting for it: web."));
-	OK(str_ends(listed(&c), " and 2 more\n"));
+	OK(strstr(listed(&c), " and 2 more; if only its daemon") != NULL);
 	OK(strchr(listed(&c), '\n')[1] == '\0');
 	control_count_tasks(c.state, ct_service(&c, "web"), &count);
 	EQ(count.running_tasks, 0);

@@ -81,7 +81,7 @@ T(a_service_with_a_path_of_the_host_needs_trust)
 	EQ(update(&w, "shop_web", "",
 		  spec_of(&w, "shop", HOST_PATH ",\"Args\":[\"sh\"]")),
 	   403);
-	OK(strstr(answer(&w), "--trust shop_web") != NULL);
+	OK(strstr(answer(&w), "--trust-add shop_web") != NULL);
 	world_close(&w);
 }
 

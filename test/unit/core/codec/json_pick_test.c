@@ -47,3 +47,25 @@ T(a_row_of_others_is_left_out)
 	check_pick(&p, "{\"L\":[{\"Of\":[\"you\"]},{\"Of\":[\"me\"]}]}",
 		   "{\"L\":[{\"Of\":[\"me\"]}]}\n");
 }
+
+T(a_text_is_added_to_a_list_in_any_form)
+{
+	static const struct kv rows[] = {
+		{ "", "{\"W\":[\"x\"]}\n" },
+		{ "{\"W\":null}", "{\"W\":[\"x\"]}" },
+		{ "{\"W\":[]}", "{\"W\":[\"x\"]}" },
+		{ "{\"A\":1}", "{\"W\":[\"x\"],\"A\":1}" },
+		{ "{\"A\":1,\"W\":[\"y\"]}", "{\"A\":1,\"W\":[\"x\",\"y\"]}" },
+		{ "[1]", "[1]" },
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		owned(buf_fini) struct buf body = { 0 };
+
+		buf_puts(&body, rows[i].key);
+		json_pick_append(
+			&body, "W",
+			&(struct strings){ (const char *[]){ "x" }, 1 });
+		EQ_STR(buf_cstr(&body), rows[i].value);
+	}
+}

@@ -249,6 +249,12 @@ static const char *const of_0_5[] = {
 	"BackupSeries.GoodIndex",
 	/* A recovery takes the latest backup, as in 0.4.0. */
 	"BackupSeries.GoodRun", "BackupSeries.PassedOver", "BackupSeries.Unwanted",
+	/* Each problem is listed and told by itself. */
+	"Cluster.Acknowledged", "Notice.CauseKey", "Notice.Effect",
+	/* The stack keeps no variables. */
+	"StackUndo.Variables",
+	/* That node's DNS answers as before. */
+	"Node.Hostname", "Service.Stack", "Task.IsStarting",
 	/* A standby takes over although the backup is newer. */
 	"BackupSeries.GoodLineage",
 	/* The job only lists backups, and no task waits for it. */

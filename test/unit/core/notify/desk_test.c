@@ -190,3 +190,30 @@ T(ntfy_rings_for_new_problems_only)
 	n.state = NOTICE_OVER;
 	EQ_STR(delivery_write(&ops, &news, &a).url, ops.url);
 }
+
+T(what_follows_from_a_problem_is_told_with_it_unless_it_is_a_loss)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct problem v[] = { problem("first", 1, "c", &a),
+			       problem("cause", 2, "c", &a),
+			       problem("later", 3, "c", &a),
+			       problem("loss", 4, "c", &a) };
+	struct desk d;
+
+	ops.spec.format = RECEIVER_NTFY;
+	v[0].cause_key = v[2].cause_key = v[3].cause_key = v[1].key;
+	v[1].effect = "Sites down: shop.";
+	v[3].is_event = true;
+	desk_init(&d);
+	EQ_STR(sent(&d, (struct problems){ v, 2 }, 0, &a),
+	       "PROBLEM: Sites down: shop. web2: cause, for less than a "
+	       "second\nCause: c\nRemedy: a && b\nBecause of it: first "
+	       "(web1)\n\n(from swarm on m1)");
+	OK(sent(&d, (struct problems){ v + 1, 2 }, 1000, &a) == NULL);
+	OK(str_starts(sent(&d, (struct problems){ v, 4 }, 2000, &a),
+		      "PROBLEM: web4"));
+	EQ_STR(sent(&d, (struct problems){ v + 3, 1 }, 3000, &a),
+	       "OVER: web2: cause, after 2 seconds\n\n(from swarm on m1)");
+	EQ(desk_stored(&d, &a).count, 1);
+	desk_fini(&d);
+}

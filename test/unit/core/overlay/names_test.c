@@ -357,6 +357,29 @@ T(unresponsive_nodes_are_used_only_without_alternative)
 	end();
 }
 
+static void
+world_that_starts(void)
+{
+	world();
+	task("n1", "s1", "ta", "10.1.0.20/24", "", NET_TASK_THERE);
+	w.items[w.item_count - 1]->task->is_starting = true;
+	task("n2", "s3", "tb", "10.2.0.21/24", "", NET_TASK_THERE);
+	w.items[w.item_count - 1]->task->is_starting = true;
+}
+
+T(tasks_that_start_are_used_only_without_alternative)
+{
+	static const struct row rows[] = {
+		{ "one", "tasks.web", "10.1.0.11 10.1.0.12" },
+		{ "both", "tasks.only", "10.2.0.21" },
+		{ "both", "s3.1", "10.2.0.21" },
+	};
+
+	start(world_that_starts);
+	ask_all(rows, ARRAY_LEN(rows));
+	end();
+}
+
 T(answers_contain_only_running_tasks)
 {
 	static const struct row rows[] = {

@@ -112,7 +112,7 @@ static void
 epoch(struct view *v, const char *id, const char *addr, const char *data_addr,
       uint32_t epoch)
 {
-	struct net_node n = { addr, data_addr, 0, epoch };
+	struct net_node n = { addr, data_addr, 0, epoch, NULL };
 	struct net_item i = {
 		.type = OBJECT_NODE, .network_id = "net", .id = id, .node = &n
 	};

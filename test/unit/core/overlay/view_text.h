@@ -33,7 +33,7 @@ static inline void
 node_mtu(struct view *v, const char *net, const char *id, const char *addr,
 	 const char *data_addr, uint64_t mtu)
 {
-	struct net_node n = { addr, data_addr, mtu, strlen(data_addr) };
+	struct net_node n = { addr, data_addr, mtu, strlen(data_addr), NULL };
 	struct net_item i = {
 		.type = OBJECT_NODE, .network_id = net, .id = id, .node = &n
 	};

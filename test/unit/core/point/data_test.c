@@ -33,8 +33,9 @@ T(a_rollback_spares_the_volume_of_another_stack)
 	shop_do(&s, "POST /stacks/reports/restore?to=1.1", NULL);
 	SAYS(&s, "it belongs to stack shop, and shop_db uses it");
 	EQ(shop_volume(&s, "shop_data")->epoch, epoch);
-	shop_do(&s, ROLLBACK, NULL);
-	SAYS(&s, "Service reports_web is not of this stack");
+	EQ(shop_ask(&s, ROLLBACK, NULL), 409);
+	SAYS(&s, "reports_web is not of this stack");
+	shop_do(&s, ROLLBACK "&accept=others:reports_web", NULL);
 	OK(shop_volume(&s, "shop_data")->epoch > epoch);
 }
 
@@ -427,9 +428,11 @@ T(a_command_that_replaces_a_shared_volume_names_its_users)
 	shop_do(&s, "POST /stacks/reports/deploy",
 		STACK("reports",
 		      SERVICE("reports", "web", "shop_data", "", "1")));
-	shop_do(&s, "POST /backups/jobs", RESTORE);
+	EQ(shop_ask(&s, "POST /backups/jobs", RESTORE), 409);
+	shop_do(&s, "POST /backups/jobs?accept=others:shop_data", RESTORE);
 	SAYS(&s, "reports_web");
-	shop_do(&s, "POST /swarm/volumes/abandon?name=shop_data", NULL);
+	EQ(shop_ask(&s, "POST /swarm/volumes/abandon?name=shop_data", NULL),
+	   409);
 	SAYS(&s, "reports_web");
 }
 

@@ -204,6 +204,8 @@ T(numbers_never_change)
 		"GET /swarm/user",
 		"GET /swarm/audit",
 		NULL, /* OP_AUDIT_ADD */
+		"POST /swarm/problems/acknowledge",
+		"POST /users/{id}/update",
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(routes); i++)

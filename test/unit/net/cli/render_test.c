@@ -367,7 +367,9 @@ T(messages_match_docker)
 		  "" },
 		{ "problems -q", 1, "host-down/n2\n", "" },
 		{ "problems --format json", 1,
-		  "{\"Cause\":\"it is silent\",\"ID\":\"n2\",\"Key\":"
+		  "{\"Cause\":\"it is "
+		  "silent\",\"CauseKey\":\"\",\"Effect\":\"\",\"ID\":\"n2\","
+		  "\"Key\":"
 		  "\"host-down/n2\",\"Kind\":\"host-down\",\"Name\":\"h2\","
 		  "\"Remedy\":\"start it\",\"Since\":\"\",\"Type\":\"node\"}\n",
 		  "" },

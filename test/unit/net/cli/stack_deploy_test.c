@@ -93,8 +93,8 @@ T(deploy_and_diff_say_what_changes)
 		  "careful\n" },
 		{ "stack diff -c - shop", 2,
 		  "shop_default: the network is created\n"
-		  "shop_web: Labels.a: (none) -> b\n"
-		  "shop_web: TaskTemplate.ContainerSpec.Image: nginx:1.24 -> "
+		  "shop_web: deploy.labels.a: set\n"
+		  "shop_web: image: nginx:1.24 -> "
 		  "nginx:1.25\n"
 		  "shop_web: 3 tasks are replaced: shop_web.1, shop_web.2, "
 		  "...\n"
@@ -111,10 +111,10 @@ T(deploy_and_diff_say_what_changes)
 		  "{{len~.Warnings}} shop",
 		  2, "Labels.a TaskTemplate.ContainerSpec.Image 1\n",
 		  "careful\n" },
-		{ "stack diff -c - --prune shop", 0, "", "" },
+		{ "stack diff -c - --prune shop", 0, "", "No changes.\n" },
 		{ "stack diff -c - quiet", 2,
 		  "quiet_conf: Data: 6 bytes (the contents differ)\n"
-		  "quiet_web: Labels.a: b -> (none)\n"
+		  "quiet_web: deploy.labels.a: no longer set\n"
 		  "quiet_web: no task is replaced\n",
 		  "" },
 		{ "stack deploy shop.yml", 1, "",

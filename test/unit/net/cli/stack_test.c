@@ -39,9 +39,7 @@ static const struct fake_answer answers[] = {
 	  "\"NodeID\":\"n1\",\"Status\":{\"Timestamp\":\"2023-11-14T22:13:15Z\""
 	  ",\"State\":\"running\"},\"DesiredState\":\"shutdown\"}]",
 	  0 },
-	{ "GET /tasks?" OF_SHOP, 200,
-	  "[{\"ID\":\"task1\",\"Status\":{\"State\":\"running\"}}]", 0 },
-	{ "GET /tasks?" OF_SHOP, 200,
+	{ ALL_TASKS_OF("shop"), 200,
 	  "[{\"ID\":\"task1\",\"Status\":{\"State\":\"complete\"}}]", 0 },
 	{ "GET /services/0123456789ab-shop_web", 200,
 	  SERVICE("shop_web", "shop"), 0 },
@@ -109,8 +107,8 @@ T(rm_waits_for_the_tasks_if_wanted)
 {
 	static const struct fake_row rows[] = {
 		{ "stack rm --detach=false shop", 0,
-		  "DELETE /stacks/shop \nGET /tasks?" OF_SHOP
-		  " \nGET /tasks?" OF_SHOP " \n",
+		  "DELETE /stacks/shop \n" ALL_TASKS_OF(
+			  "shop") " \n" ALL_TASKS_OF("shop") " \n",
 		  "" },
 	};
 

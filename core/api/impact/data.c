@@ -1,0 +1,326 @@
+/* data.c - the impact on data that a service leaves behind, or that is deleted.
+ */
+#include "core/api/impact/impact_impl.h"
+#include "core/base/str.h"
+#include "core/manager/homes/dependents.h"
+#include "core/manager/homes/stay.h"
+#include "core/model/naming.h"
+#include "core/protocol/volume/untie.h"
+
+/* A volume or folder that a service has written to. */
+struct use {
+	const struct service *from, *to; /* to may be NULL */
+	const struct source *src;
+	const struct volume_object *o;
+	uint64_t slot;
+	const char *what; /* "volume db on host1" */
+};
+
+static const char *
+name_in(struct appraisal *w, const struct use *u, const struct service *s,
+	const struct source *src)
+{
+	return source_name(src, s, u->slot, homes_node(&w->v, u->o->node_id),
+			   w->a);
+}
+
+static const struct path_fact *
+path_beside(struct appraisal *w, const struct use *u, const char *path)
+{
+	const struct volume_report *r = homes_report(&w->v, u->o->node_id);
+
+	return r != NULL ? volume_report_path(r, path) : NULL;
+}
+
+/* Returns the source by which s has the data, or NULL. */
+static const struct source *
+source_with(struct appraisal *w, const struct use *u, const struct service *s)
+{
+	const struct sources all = sources_of(s, &s->spec.task, w->a);
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct source *src = &all.v[i];
+		const bool is_same = str_eq(name_in(w, u, s, src), u->o->name);
+
+		if (str_eq(src->target, u->src->target)
+			    ? is_same && str_eq(str_or(src->subpath, ""),
+						str_or(u->src->subpath, ""))
+			    : is_same || (src->may_tie &&
+					  source_overlaps(name_in(w, u, s, src),
+							  u->o->name)))
+			return src;
+	}
+	return NULL;
+}
+
+/* Returns the source that takes its place, or NULL. */
+static const struct source *
+successor_of(struct appraisal *w, const struct use *u)
+{
+	const struct sources all = sources_of(u->to, &u->to->spec.task, w->a);
+
+	for (uint32_t i = 0; i < all.count; i++)
+		if (str_eq(all.v[i].target, u->src->target))
+			return &all.v[i];
+	return NULL;
+}
+
+static bool
+stays_in_use(struct appraisal *w, const struct use *u)
+{
+	const struct service_span all = impact_services(w);
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct source *src = source_with(w, u, all.v[i]);
+
+		if (src != NULL && src->writes)
+			return true;
+	}
+	return false;
+}
+
+enum filling { FILLING_NONE = 1, FILLING_OTHER, FILLING_EARLIER };
+
+/* A user has prepared a file server, and a folder that no node is to make. */
+static enum filling
+filling_of(struct appraisal *w, const struct use *u, const struct source *next)
+{
+	const char *name = name_in(w, u, u->to, next);
+	const struct volumes all = homes_named(&w->v, name);
+	enum filling ret = next->must_exist || !next->may_tie ? FILLING_OTHER
+							      : FILLING_NONE;
+
+	for (uint32_t i = 0; i < all.count && !str_eq(name, u->o->name); i++) {
+		const struct volume_object *o = all.v[i];
+		const struct volume_fact *f = homes_fact(&w->v, o);
+
+		if (str_empty(o->node_id) || (f != NULL && f->empty))
+			continue;
+		if (claim_exists(o, u->from->spec.name, u->slot))
+			return FILLING_EARLIER;
+		ret = FILLING_OTHER;
+	}
+	return ret;
+}
+
+static const char *
+how_to_bring(struct appraisal *w, const struct use *u,
+	     const struct source *next)
+{
+	const char *name = name_in(w, u, u->to, next),
+		   *service = u->from->spec.name;
+	const char *stack = service_stack(u->from);
+
+	if (next->folder || homes_named(&w->v, name).count > 0)
+		return "copy the files there while the service is stopped";
+	return arena_printf(
+		w->a,
+		"to bring it along, first run \"%s && swarm volume clone %s "
+		"%s\", and start it only after this change",
+		*stack != '\0'
+			? arena_printf(w->a, "swarm stack stop --stack %s %s",
+				       stack, service)
+			: arena_printf(w->a, "swarm service scale %s=0",
+				       service),
+		u->o->name, name);
+}
+
+/* A file can lose a mount by mistake. A user's command or label names it. */
+static bool
+is_dropped_on_purpose(const struct appraisal *w, const struct use *u)
+{
+	return u->to == NULL || u->src->unnamed != NULL ||
+	       *service_stack(u->from) == '\0' ||
+	       request_query_bool(w->c->r, "complete");
+}
+
+/* A copy is out of date as long as the service goes on writing. */
+static bool
+is_stale(struct appraisal *w, const struct use *u, const struct source *next)
+{
+	return !next->folder && next->may_tie && !is_dropped_on_purpose(w, u) &&
+	       impact_ends_tasks(w, u->from, NULL);
+}
+
+static void
+judge_successor(struct appraisal *w, const struct use *u,
+		const struct source *next)
+{
+	const char *name = u->from->spec.name;
+	const char *other = stay_word(name_in(w, u, u->to, next), w->a);
+	const enum filling has = filling_of(w, u, next);
+
+	if (has == FILLING_NONE)
+		impact_add(w, IMPACT_REFUSED, name,
+			   "%s starts without its data, which stays in %s, "
+			   "because %s gets another source; %s",
+			   name, u->what, u->src->target,
+			   how_to_bring(w, u, next));
+	else
+		impact_add(w,
+			   has == FILLING_EARLIER || is_stale(w, u, next)
+				   ? IMPACT_REFUSED
+				   : IMPACT_TOLD,
+			   name, "%s %s %s, and its present data stays in %s",
+			   name,
+			   has == FILLING_EARLIER
+				   ? "returns to its earlier data in"
+				   : "gets the files of",
+			   other, u->what);
+}
+
+/* A source knows only the first of its mounts. */
+static bool
+keeps_target(const struct use *u, const struct source *same)
+{
+	const struct container_spec *c = u->to->spec.task.container;
+
+	for (uint32_t i = 0; i < c->mounts.count; i++)
+		if (str_eq(c->mounts.v[i].target, u->src->target) &&
+		    str_eq(c->mounts.v[i].source, u->src->text))
+			return true;
+	return str_eq(same->target, u->src->target);
+}
+
+static void
+judge(struct appraisal *w, const struct use *u)
+{
+	const struct source *same =
+		u->to != NULL ? source_with(w, u, u->to) : NULL;
+	const struct source *next = u->to != NULL ? successor_of(w, u) : NULL;
+	const struct path_fact *path = path_beside(w, u, u->o->name);
+	const char *name = u->from->spec.name;
+	const bool is_gone = same == NULL || !keeps_target(u, same);
+
+	if (path != NULL && (path->is_file || !path->exists))
+		return;
+	if (same != NULL && !same->may_tie &&
+	    !mode_is_per_node(mode_of(&u->from->spec)))
+		impact_add(w, IMPACT_REFUSED, name,
+			   "with the label " LABEL_UNTIE
+			   ", %s can start on another host without its data, "
+			   "which stays in %s",
+			   name, u->what);
+	else if (is_gone && next != NULL)
+		judge_successor(w, u, next);
+	else if (is_gone && (same != NULL ? str_eq(same->text, u->src->text)
+					  : !stays_in_use(w, u)))
+		impact_add(w,
+			   is_dropped_on_purpose(w, u) ? IMPACT_TOLD
+						       : IMPACT_REFUSED,
+			   name,
+			   "%s no longer has its data at %s, which stays in %s",
+			   name, u->src->target, u->what);
+}
+
+static void
+judge_slot(struct appraisal *w, struct use u, const struct sources *all)
+{
+	u.what = arena_printf(w->a, "%s on %s", stay_word(u.o->name, w->a),
+			      u.o->hostname);
+	for (uint32_t i = 0; i < all->count; i++) {
+		u.src = &all->v[i];
+		if (u.src->writes &&
+		    str_eq(name_in(w, &u, u.from, u.src), u.o->name) &&
+		    stay_may_tie(&w->v, u.from, u.src, u.o->name))
+			judge(w, &u);
+	}
+}
+
+static bool
+has_same_sources(const struct sources *x, const struct sources *y)
+{
+	for (uint32_t i = 0; i < x->count; i++)
+		if (i == y->count || !str_eq(x->v[i].text, y->v[i].text) ||
+		    !str_eq(x->v[i].target, y->v[i].target) ||
+		    x->v[i].may_tie != y->v[i].may_tie ||
+		    !str_eq(str_or(x->v[i].subpath, ""),
+			    str_or(y->v[i].subpath, "")))
+			return false;
+	return true;
+}
+
+/* A rollback with data says itself what becomes of each volume. */
+void
+impact_of_mounts(struct appraisal *w, const void *before, const void *after)
+{
+	struct use u = { .from = before, .to = after };
+	struct sources had, has = { 0 };
+	struct volumes all;
+
+	if (before == NULL || impact_is_removal(w) ||
+	    w->c->r->op == OP_STACK_RESTORE)
+		return;
+	had = sources_of(u.from, &u.from->spec.task, w->a);
+	if (after != NULL)
+		has = sources_of(u.to, &u.to->spec.task, w->a);
+	if (has_same_sources(&had, &has))
+		return;
+	all = homes_all(&w->v);
+	for (uint32_t i = 0; i < all.count; i++) {
+		u.o = all.v[i];
+		if (str_empty(u.o->node_id) || u.o->state == VOLUME_NEW)
+			continue;
+		if (mode_is_per_node(mode_of(&u.from->spec)))
+			judge_slot(w, u, &had);
+		for (uint32_t k = 0; k < u.o->claims.count; k++) {
+			if (claim_current(&w->v, u.o, &u.o->claims.v[k]) !=
+			    u.from)
+				continue;
+			u.slot = u.o->claims.v[k].slot;
+			judge_slot(w, u, &had);
+		}
+	}
+}
+
+/* A claim outlasts its service, so "stack rm" is no way past a warning. */
+void
+impact_of_return(struct appraisal *w, const void *before, const void *after)
+{
+	const struct service *s = after;
+	const struct source none = { 0 };
+	struct volumes all;
+
+	if (before != NULL || !sources_any(s, &s->spec.task))
+		return;
+	all = homes_all(&w->v);
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct use u = { .src = &none, .o = all.v[i], .slot = 1 };
+
+		if (claim_exists(u.o, s->spec.name, 1) &&
+		    !str_empty(u.o->node_id) && source_with(w, &u, s) == NULL &&
+		    !claims_name(&w->v, u.o))
+			impact_add(
+				w, IMPACT_TOLD, s->spec.name,
+				"%s starts without the data of an earlier "
+				"service of that name, which stays in %s on %s",
+				s->spec.name, stay_word(u.o->name, w->a),
+				u.o->hostname);
+	}
+}
+
+/* A former copy may be the only one of the data from before a rollback. */
+void
+impact_of_discard(struct appraisal *w, const void *before, const void *after)
+{
+	const struct volume_object *from = before, *to = after;
+
+	if (from == NULL || to == NULL || w->c->r->op != OP_VOLUME_DISCARD)
+		return;
+	for (uint32_t i = 0; i < to->copies.count && i < from->copies.count;
+	     i++) {
+		const struct dependents all = dependents_of(
+			&w->v, place_of_former(from, &from->copies.v[i]),
+			DEPENDS_POINT);
+
+		if (all.count > 0 && to->copies.v[i].expired &&
+		    !from->copies.v[i].expired)
+			impact_add(
+				w, IMPACT_FORBIDDEN, to->name,
+				"that copy of volume %s is restore point %s of "
+				"stack %s, which undoes a rollback: to delete "
+				"both, use \"swarm stack point rm %s %s\"",
+				to->name, all.v[0].name, all.v[0].stack,
+				all.v[0].stack, all.v[0].name);
+	}
+}

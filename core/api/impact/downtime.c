@@ -1,0 +1,101 @@
+/* downtime.c - the impact on a service whose tasks cannot overlap. */
+#include "core/api/impact/impact_impl.h"
+#include "core/base/str.h"
+#include "core/manager/homes/follow.h"
+#include "core/manager/homes/stay.h"
+#include "core/manager/scheduler/constraint.h"
+#include "core/model/naming.h"
+#include "core/model/settings.h"
+
+/* Returns why the order start-first does not hold, or NULL. */
+static const char *
+why_stops_first(struct appraisal *w, const struct service *s)
+{
+	const struct sources all = sources_of(s, &s->spec.task, w->a);
+
+	if (follow_is_tied(&w->v, s->spec.name))
+		return "it shares its network with another service";
+	for (uint32_t i = 0;
+	     i < all.count && !source_writes_shared(&s->spec.labels); i++) {
+		const char *name = source_name(&all.v[i], s, 1, NULL, w->a);
+
+		if (all.v[i].writes && stay_may_tie(&w->v, s, &all.v[i], name))
+			return arena_printf(w->a,
+					    "two tasks would write to %s; if "
+					    "they may, set " LABEL_SHARED_WRITES
+					    "=true in deploy.labels",
+					    stay_word(name, w->a));
+	}
+	return NULL;
+}
+
+/* Other requests keep their output: the user has chosen that order. */
+static bool
+is_announced(const struct request *r)
+{
+	return r->op == OP_STACK_DEPLOY || request_query_bool(r, "dry-run") ||
+	       str_eq(request_query(r, "rollback"), "preview");
+}
+
+/* A user expects a restart or a stop to interrupt. */
+void
+impact_on_uptime(struct appraisal *w, const void *before, const void *after)
+{
+	const struct service *from = before, *to = after;
+	const struct update_config *u;
+	const char *why;
+
+	if (from == NULL || to == NULL ||
+	    mode_of(&from->spec) != MODE_REPLICATED ||
+	    mode_of(&to->spec) != MODE_REPLICATED ||
+	    service_replicas(&from->spec) != 1 ||
+	    service_replicas(&to->spec) != 1 ||
+	    w->c->r->op == OP_STACK_RESTORE ||
+	    model_equal(&service_spec_type, &from->spec, &to->spec) ||
+	    !impact_ends_tasks(w, from, to))
+		return;
+	u = to->update_status != NULL &&
+			    to->update_status->state == UPDATE_ROLLBACK_STARTED
+		    ? to->spec.rollback
+		    : to->spec.update;
+	why = why_stops_first(w, to);
+	if (u != NULL && u->order == ORDER_START_FIRST) {
+		if (why != NULL)
+			impact_add(w, IMPACT_TOLD, to->spec.name,
+				   "%s is down until its new task runs: "
+				   "start-first does not hold, because %s",
+				   to->spec.name, why);
+	} else if (is_announced(w->c->r)) {
+		impact_add(w, IMPACT_TOLD, to->spec.name,
+			   "%s is down until its new task runs, because its "
+			   "only replica stops first",
+			   to->spec.name);
+	}
+}
+
+/* Only the user can say whether the order or the limit is to give way. */
+void
+impact_of_crowding(struct appraisal *w, const void *before, const void *after)
+{
+	const struct service *s = after;
+	const struct placement *p = s != NULL ? s->spec.task.placement : NULL;
+	uint64_t room = 0;
+
+	if (before == NULL || p == NULL || p->max_replicas == 0 ||
+	    s->stopped_at != 0 || mode_of(&s->spec) != MODE_REPLICATED ||
+	    s->spec.update == NULL ||
+	    s->spec.update->order != ORDER_START_FIRST)
+		return;
+	state_each (struct node_object, n, w->v.state, OBJECT_NODE)
+		if (n->status.state == NODE_READY &&
+		    n->spec.availability == NODE_ACTIVE &&
+		    constraints_match(&p->constraints, n))
+			room += min_u64(p->max_replicas, UINT32_MAX);
+	if (room <= service_replicas(&s->spec) &&
+	    impact_ends_tasks(w, before, s) && why_stops_first(w, s) == NULL)
+		impact_add(w, IMPACT_TOLD, s->spec.name,
+			   "the update of %s waits, because start-first needs "
+			   "one more task than its limit per node allows: use "
+			   "stop-first, or raise the limit",
+			   s->spec.name);
+}

@@ -1,0 +1,216 @@
+/* impact.c - see impact.h. */
+#include <stdarg.h>
+#include <string.h>
+
+#include "core/api/impact/impact_impl.h"
+#include "core/api/volume/volume.h"
+#include "core/base/str.h"
+#include "core/codec/json_pick.h"
+
+#define TOLD_MAX 100 /* impacts that stop nothing; more are left out */
+
+static const struct {
+	enum impact_kind kind;
+	enum object_type of;
+	impact_fn *find;
+} finders[] = {
+	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_mounts },
+	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_return },
+	{ IMPACT_DATA, OBJECT_VOLUME, impact_of_discard },
+	{ IMPACT_DATA, OBJECT_NODE, impact_of_node_removal },
+	{ IMPACT_OTHERS, OBJECT_FILL, impact_of_fill },
+	{ IMPACT_OTHERS, OBJECT_BACKUP_JOB, impact_of_restore },
+	{ IMPACT_OTHERS, OBJECT_VOLUME, impact_of_choice },
+	{ IMPACT_OTHERS, OBJECT_SERVICE, impact_of_namesake },
+	{ IMPACT_OTHERS, OBJECT_SERVICE, impact_of_names },
+	{ IMPACT_OTHERS, OBJECT_SERVICE, impact_of_addresses },
+	{ IMPACT_OTHERS, OBJECT_SERVICE, impact_of_reach },
+	{ IMPACT_WORK, OBJECT_SERVICE, impact_on_runs },
+	{ IMPACT_WORK, OBJECT_NODE, impact_of_drain },
+	{ IMPACT_WORK, OBJECT_TASK, impact_of_early_run },
+	{ IMPACT_WORK, OBJECT_SERVICE, impact_on_rollback },
+	{ IMPACT_WORK, OBJECT_TASK, impact_on_rollback },
+	{ IMPACT_VALUE, OBJECT_SERVICE, impact_on_values },
+	{ IMPACT_VALUE, OBJECT_SERVICE, impact_on_replicas },
+	{ IMPACT_DOWNTIME, OBJECT_SERVICE, impact_on_uptime },
+	{ IMPACT_DOWNTIME, OBJECT_SERVICE, impact_of_crowding },
+};
+
+/* ---- for the finders ----------------------------------------------------- */
+
+static bool
+is_accepted(const struct appraisal *w, const char *name)
+{
+	return strstr(arena_printf(w->a, ",%s,",
+				   request_query(w->c->r, "accept")),
+		      arena_printf(w->a, ",%s,", name)) != NULL;
+}
+
+void
+impact_add(struct appraisal *w, enum impact_verdict verdict, const char *object,
+	   const char *fmt, ...)
+{
+	const char *kind = enum_name(&impact_kind_names, (int)w->kind);
+	struct impact x = { (int)w->kind, (int)verdict,
+			    .name = arena_printf(w->a, "%s:%s", kind, object) };
+	va_list ap;
+
+	va_start(ap, fmt);
+	x.text = arena_vprintf(w->a, fmt, ap);
+	va_end(ap);
+	if ((verdict == IMPACT_WAITS || verdict == IMPACT_REFUSED) &&
+	    (is_accepted(w, kind) || is_accepted(w, x.name)))
+		x.verdict = IMPACT_ACCEPTED;
+	for (uint32_t i = 0; i < w->all->count; i++)
+		if (str_eq(w->all->v[i].text, x.text))
+			return;
+	if (w->all->count < TOLD_MAX ||
+	    x.verdict > (int)impacts_verdict(w->all))
+		*array_add(w->all, w->a) = x;
+}
+
+static const char *
+id_of(const struct tx_op *op)
+{
+	return op->object != NULL ? ((const struct object *)op->object)->id
+				  : op->id;
+}
+
+struct service_span
+impact_services(struct appraisal *w)
+{
+	const struct tx *tx = &w->c->ret->tx;
+	struct map changed;
+
+	if (w->after.count > 0)
+		return w->after;
+	map_init(&changed, 0);
+	for (size_t i = 0; i < tx->count; i++) {
+		if (tx->ops[i].type != OBJECT_SERVICE)
+			continue;
+		(void)map_put(&changed, id_of(&tx->ops[i]), w);
+		if (tx->ops[i].object != NULL)
+			*array_push(&w->after, w->a) = tx->ops[i].object;
+	}
+	state_each (struct service, s, w->v.state, OBJECT_SERVICE)
+		if (map_get(&changed, s->head.id) == NULL)
+			*array_push(&w->after, w->a) = s;
+	map_fini(&changed);
+	return w->after;
+}
+
+bool
+impact_is_removal(const struct appraisal *w)
+{
+	return w->c->r->op == OP_STACK_REMOVE ||
+	       w->c->r->op == OP_SERVICE_REMOVE;
+}
+
+const struct stack_entry *
+impact_last_entry(const struct state *s, const char *stack)
+{
+	const struct object_span all = state_all_named(s, OBJECT_ENTRY, stack);
+	const struct stack_entry *last = NULL;
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct stack_entry *e = all.v[i];
+
+		if (str_eq(e->stack, stack) &&
+		    (last == NULL || e->number > last->number))
+			last = e;
+	}
+	return last;
+}
+
+/* ---- requests ------------------------------------------------------------ */
+
+int64_t
+impact_asked_at(const struct control *c)
+{
+	uint64_t ns;
+
+	return str_to_u64(request_query(c->r, "asked"), &ns) &&
+			       ns < (uint64_t)c->env->now.wall_ns
+		       ? (int64_t)ns
+		       : c->env->now.wall_ns;
+}
+
+/* Of two deployments that have waited, the earlier must not replace the later.
+ */
+static void
+check_turn(struct appraisal *w)
+{
+	const struct request *r = w->c->r;
+
+	if (str_empty(request_query(r, "asked")) ||
+	    (r->op != OP_STACK_DEPLOY && r->op != OP_STACK_ROLLBACK &&
+	     r->op != OP_STACK_RESTORE))
+		return;
+	w->kind = IMPACT_WORK;
+	state_each (struct stack_entry, e, w->v.state, OBJECT_ENTRY)
+		if (str_eq(e->stack, r->target) && e->kind != ENTRY_SCALE &&
+		    e->asked_at > impact_asked_at(w->c) &&
+		    e->asked_at <= w->v.now.wall_ns)
+			impact_add(w, IMPACT_FORBIDDEN, e->stack,
+				   "this change was overtaken while it waited: "
+				   "%s has made entry %llu of stack %s; repeat "
+				   "it if you still want it",
+				   e->author, (unsigned long long)e->number,
+				   e->stack);
+}
+
+void
+impact_of(const struct control *c, struct impacts *to)
+{
+	struct appraisal w = { c, c->a, .all = to };
+	const struct tx *tx = &c->ret->tx;
+
+	control_view(c->env, &w.v);
+	for (size_t k = 0; k < ARRAY_LEN(finders); k++)
+		for (size_t i = 0; i < tx->count; i++) {
+			const struct tx_op *op = &tx->ops[i];
+			const void *before;
+
+			if (op->type != finders[k].of)
+				continue;
+			before = state_get(w.v.state, op->type, id_of(op));
+			w.kind = finders[k].kind;
+			if (before != NULL || op->object != NULL)
+				finders[k].find(&w, before, op->object);
+		}
+	check_turn(&w);
+	homes_view_end(&w.v, NULL);
+}
+
+bool
+impact_allows(struct control *c, const struct impacts *all)
+{
+	struct impact_refusal r = { "", .impacts = *all };
+
+	if (impacts_verdict(all) < IMPACT_WAITS)
+		return true;
+	for (uint32_t i = 0; i < all->count; i++)
+		if (all->v[i].verdict >= IMPACT_WAITS)
+			r.message = arena_printf(c->a, "%s%s%s", r.message,
+						 *r.message != '\0' ? "\n" : "",
+						 impact_line(&all->v[i], c->a));
+	r.asked = arena_printf(c->a, "%lld", (long long)impact_asked_at(c));
+	/* Docker answers each refused removal of a node with 400. */
+	control_error_text(c->ret, c->r->op == OP_NODE_REMOVE ? 400 : 409,
+			   r.message);
+	buf_clear(&c->ret->body);
+	model_json_write(&impact_refusal_type, &r, &c->ret->body);
+	buf_putc(&c->ret->body, '\n');
+	return false;
+}
+
+void
+impact_warn(struct control *c, const struct impacts *all)
+{
+	struct strings lines = { 0 };
+
+	for (uint32_t i = 0; i < all->count; i++)
+		*array_push(&lines, c->a) = impact_line(&all->v[i], c->a);
+	if (lines.count > 0 && c->ret->status != 204)
+		json_pick_append(&c->ret->body, "Warnings", &lines);
+}

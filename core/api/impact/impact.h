@@ -1,0 +1,38 @@
+/*
+ * impact.h - what a request does to what is there (core/model/impact.h). It is
+ * read from the request's transaction, so it is the same for each operation and
+ * each client. An ordinary change has none.
+ *
+ * The parameter accept=data:shop_db,work accepts impacts by name or by kind.
+ */
+#ifndef CORE_API_IMPACT_IMPACT_H
+#define CORE_API_IMPACT_IMPACT_H
+
+#include "core/api/control_impl.h"
+#include "core/model/stack_entry.h"
+
+/* For the leader's own requests, which finish what a user has asked for. */
+#define IMPACT_ACCEPT_ALL "data,others,work,value"
+
+/* Adds the impact of c->ret->tx to the list, in c->a. */
+void impact_of(const struct control *c, struct impacts *to);
+/* Returns false after a refusal if one of these stops the request. */
+bool impact_allows(struct control *c, const struct impacts *all);
+/* Adds them to the member Warnings of the reply. */
+void impact_warn(struct control *c, const struct impacts *all);
+
+/* Returns whether the removal of the node needs --force. */
+bool impact_needs_force(const struct control_env *env,
+			const struct node_object *n, struct arena *a);
+/* Returns when the user has asked: earlier than now, if the client has waited.
+ */
+int64_t impact_asked_at(const struct control *c);
+/* Returns the newest entry of the stack's history, or NULL. */
+const struct stack_entry *impact_last_entry(const struct state *s,
+					    const char *stack);
+/* A stack's service keeps the replicas that were set by hand if to, which has
+ * no defaults yet, lacks a number. Adds a line about that to the list. */
+void impact_keep_replicas(const struct control *c, struct service_spec *to,
+			  struct impacts *list);
+
+#endif

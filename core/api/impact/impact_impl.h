@@ -1,0 +1,44 @@
+/* impact_impl.h - the finders of impacts. impact.c has their table. */
+#ifndef CORE_API_IMPACT_IMPACT_IMPL_H
+#define CORE_API_IMPACT_IMPACT_IMPL_H
+
+#include "core/api/impact/impact.h"
+#include "core/manager/homes/view.h"
+#include "core/manager/name_clash.h"
+#include "core/model/compose_names.h"
+
+struct appraisal {
+	const struct control *c;
+	struct arena *a;
+	struct homes_view v; /* of the present */
+	struct impacts *all;
+	enum impact_kind kind;	   /* of the finder that runs */
+	struct service_span after; /* see impact_services() */
+};
+
+/* Looks at one object of the transaction. One of the two may be NULL. */
+typedef void impact_fn(struct appraisal *w, const void *before,
+		       const void *after);
+
+impact_fn impact_of_mounts, impact_of_return, impact_of_discard,
+	impact_of_node_removal;
+impact_fn impact_of_fill, impact_of_restore, impact_of_choice,
+	impact_of_namesake, impact_of_names, impact_of_addresses,
+	impact_of_reach;
+impact_fn impact_on_runs, impact_of_drain, impact_of_early_run,
+	impact_on_rollback;
+impact_fn impact_on_values, impact_on_replicas, impact_on_uptime,
+	impact_of_crowding;
+
+void impact_add(struct appraisal *w, enum impact_verdict verdict,
+		const char *object, const char *fmt, ...) printf_like(4, 5);
+/* Returns all services as they will be. */
+struct service_span impact_services(struct appraisal *w);
+/* Returns whether the user has named what is removed. */
+bool impact_is_removal(const struct appraisal *w);
+/* Returns whether the change stops or replaces a task that runs. to may be
+ * NULL. */
+bool impact_ends_tasks(const struct appraisal *w, const struct service *from,
+		       const struct service *to);
+
+#endif

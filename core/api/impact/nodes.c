@@ -1,0 +1,164 @@
+/*
+ * nodes.c - what the cluster can no longer use if a node is removed: its
+ * containers without a service, loaded images that no other node has, and
+ * restore points. The host keeps them, but a user may be about to discard it.
+ */
+#include "core/api/impact/impact_impl.h"
+#include "core/api/volume/volume.h"
+#include "core/base/name_list.h"
+#include "core/base/str.h"
+#include "core/manager/homes/dependents.h"
+#include "core/manager/homes/stay.h"
+#include "core/manager/node_grace.h"
+#include "core/manager/scheduler/image_gc.h"
+#include "core/manager/upgrade.h"
+#include "core/model/naming.h"
+
+#define FILES_STAY                                                             \
+	"their files stay on that host, for \"swarm cp\" and \"swarm export\""
+#define FILES_GO "its release deletes their files, unless you upgrade it first"
+
+/* A node that has left has told its user of them. */
+static const char *
+containers_lost(const struct control *c, const struct node_object *n)
+{
+	struct task_span tasks = state_tasks_of_node(c->env->state, n->head.id);
+	struct name_list names = { 0 };
+
+	if (n->status.state == NODE_DOWN && !node_grace_is_silent(n))
+		return NULL;
+	for (size_t i = 0; i < tasks.count; i++) {
+		const struct task *t = tasks.v[i];
+
+		if (t->standalone != NULL && task_is_wanted(t) &&
+		    !t->standalone->auto_remove &&
+		    !task_state_ended(t->status.state))
+			name_list_add(&names, c->a, t->name);
+	}
+	if (names.count == 0)
+		return NULL;
+	return arena_printf(c->a,
+			    "%s has containers without a service, which cannot "
+			    "run again after its removal: %s; %s",
+			    object_name(n, c->a), name_list_text(&names, c->a),
+			    upgrade_keeps_containers(n) ? FILES_STAY
+							: FILES_GO);
+}
+
+static const char *
+images_lost(const struct control *c, const struct node_object *n)
+{
+	struct object_span all = state_all(c->env->state, OBJECT_SERVICE);
+	struct name_list names = { 0 };
+
+	for (size_t i = 0; i < all.count && c->env->controllers != NULL; i++) {
+		const struct service *s = all.v[i];
+
+		if (image_gc_is_only_on(c->env->controllers, n->head.id,
+					&s->spec.task))
+			name_list_add(&names, c->a, s->spec.name);
+	}
+	if (names.count == 0)
+		return NULL;
+	return arena_printf(
+		c->a,
+		"%s has the only copy of the loaded image of %s: "
+		"\"swarm image save\" there and \"swarm image load\" "
+		"on another host keep it in the cluster",
+		object_name(n, c->a), name_list_text(&names, c->a));
+}
+
+static const char *
+points_lost(const struct control *c, const struct node_object *n)
+{
+	struct name_list names = { 0 };
+	struct dependents all;
+	struct homes_view v;
+
+	control_view(c->env, &v);
+	all = dependents_of(&v, (struct copy_place){ .node_id = n->head.id },
+			    DEPENDS_POINT);
+	for (uint32_t i = 0; i < all.count; i++)
+		name_list_add(&names, c->a,
+			      arena_printf(c->a, "%s of %s", all.v[i].name,
+					   str_or(all.v[i].stack, "no stack")));
+	homes_view_end(&v, NULL);
+	if (names.count == 0)
+		return NULL;
+	return arena_printf(c->a,
+			    "%s has the data of restore points, which cannot "
+			    "be used unless that host joins again: %s",
+			    object_name(n, c->a), name_list_text(&names, c->a));
+}
+
+bool
+impact_needs_force(const struct control_env *env, const struct node_object *n,
+		   struct arena *a)
+{
+	const struct control c = { env, .a = a };
+
+	return containers_lost(&c, n) != NULL || images_lost(&c, n) != NULL;
+}
+
+static void
+add_needed(struct appraisal *w, const struct node_object *n,
+	   const struct volume_object *o, const struct service *s)
+{
+	const char *host = node_name(n);
+
+	if (volume_has_standby(o) && n->status.state != NODE_READY) {
+		impact_add(w, IMPACT_FORBIDDEN, host,
+			   "node %s has volume %s, which service %s needs: "
+			   "first go on with its standby, by \"swarm volume "
+			   "promote %s\"",
+			   host, o->name, s->spec.name, o->name);
+		return;
+	}
+	impact_add(
+		w, IMPACT_FORBIDDEN, host,
+		"node %s has the only copy of %s, which service %s needs: %s, "
+		"or give the data up with \"swarm volume abandon %s --on %s\"",
+		host, stay_word(o->name, w->a), s->spec.name,
+		o->kind != VOLUME_PLAIN ? "keep the node"
+		: n->status.state == NODE_READY
+			? arena_printf(w->a,
+				       "move it with \"swarm node drain %s\"",
+				       host)
+			: "start the node and drain it",
+		o->name, host);
+}
+
+static void
+add_unless_forced(struct appraisal *w, const struct node_object *n,
+		  const char *loss)
+{
+	if (loss != NULL && request_query_bool(w->c->r, "force"))
+		impact_add(w, IMPACT_TOLD, node_name(n), "%s", loss);
+	else if (loss != NULL)
+		impact_add(w, IMPACT_FORBIDDEN, node_name(n),
+			   "%s. Use --force to remove it anyway.", loss);
+}
+
+/* The points are usable again if the host joins again. */
+void
+impact_of_node_removal(struct appraisal *w, const void *before,
+		       const void *after)
+{
+	const struct node_object *n = before;
+	struct volumes all;
+	const char *points;
+
+	if (after != NULL)
+		return;
+	add_unless_forced(w, n, containers_lost(w->c, n));
+	add_unless_forced(w, n, images_lost(w->c, n));
+	points = points_lost(w->c, n);
+	if (points != NULL)
+		impact_add(w, IMPACT_TOLD, node_name(n), "%s", points);
+	all = homes_all(&w->v);
+	for (uint32_t i = 0; i < all.count; i++)
+		if (str_eq(all.v[i]->node_id, n->head.id) &&
+		    claims_waiting(&w->v, all.v[i]) != NULL)
+			add_needed(w, n, all.v[i],
+				   claims_waiting(&w->v, all.v[i]));
+}

@@ -1,0 +1,248 @@
+/* values.c - the impact on values that a deployment loses without its user's
+ * knowledge: those of variables, and replicas that were set by hand. */
+#include <string.h>
+
+#include "core/api/impact/impact_impl.h"
+#include "core/base/name_list.h"
+#include "core/base/str.h"
+#include "core/model/naming.h"
+
+/* ---- variables ----------------------------------------------------------- */
+
+struct blanking {
+	const struct variables *kept; /* may be NULL */
+	/* Not empty: these were not known to be empty, and are so now. */
+	struct name_list unset;
+	struct name_list emptied; /* variables and env files that had values */
+};
+
+/* Returns whether is remains of was when some of its characters are removed. */
+static bool
+is_rest_of(const char *is, const char *was)
+{
+	const bool is_shorter = strlen(is) < strlen(was);
+
+	for (; *was != '\0'; was++)
+		is += *is == *was;
+	return is_shorter && *is == '\0';
+}
+
+/* Docker's client does not tell its variables, so only an empty value, or the
+ * lack of a kept one, shows that it had none. */
+static bool
+is_blanked(const struct blanking *b, const char *was, const char *is)
+{
+	if (!is_rest_of(is, was))
+		return false;
+	for (uint32_t i = 0; b->kept != NULL && i < b->kept->all.count; i++) {
+		const char *value = str_or(b->kept->all.v[i].value, "");
+
+		if (strlen(value) == strlen(was) - strlen(is) &&
+		    strstr(was, value) != NULL && strstr(is, value) == NULL)
+			return true;
+	}
+	return *is == '\0' || b->unset.count > 0;
+}
+
+static const char *
+joined(const struct container_spec *c, struct arena *a)
+{
+	owned(buf_fini) struct buf text = { .secret = true };
+
+	buf_putc(&text, ' '); /* a command that is removed is not blanked */
+	for (uint32_t i = 0; i < c->command.count; i++)
+		buf_puts(&text, str_or(c->command.v[i], ""));
+	for (uint32_t i = 0; i < c->args.count; i++)
+		buf_puts(&text, str_or(c->args.v[i], ""));
+	return arena_strdup(a, buf_cstr(&text));
+}
+
+static struct name_list
+blanked_in(const struct blanking *b, const struct container_spec *from,
+	   const struct container_spec *to, struct arena *a)
+{
+	struct name_list ret = { 0 };
+	struct map had;
+
+	map_init(&had, 0);
+	for (uint32_t i = 0; i < from->env.count + to->env.count; i++) {
+		const bool is_new = i >= from->env.count;
+		const char *row = str_or(is_new ? to->env.v[i - from->env.count]
+						: from->env.v[i],
+					 "");
+		const size_t len = strcspn(row, "=");
+		const char *name = arena_strndup(a, row, len),
+			   *value = row + len + (row[len] == '=');
+
+		if (!is_new)
+			(void)map_put(&had, name, (void *)value);
+		else if (is_blanked(b, str_or(map_get(&had, name), ""), value))
+			name_list_add(&ret, a, name);
+	}
+	map_fini(&had);
+	if (is_blanked(b, joined(from, a), joined(to, a)))
+		name_list_add(&ret, a, "its command");
+	return ret;
+}
+
+/* Our "service update" changes only what its flags name. */
+static bool
+is_from_file(const struct request *r, const struct service *s)
+{
+	return r->op == OP_STACK_DEPLOY ||
+	       (r->op == OP_SERVICE_UPDATE && *service_stack(s) != '\0' &&
+		!request_query_bool(r, "complete") &&
+		!request_query_bool(r, "rollback"));
+}
+
+static bool
+has_rows(const struct variables *v, const struct variable *file)
+{
+	return file + 1 < v->all.v + v->all.count &&
+	       str_eq(file[1].file, file->file);
+}
+
+static void
+find_empty(struct blanking *b, const struct variables *now, struct arena *a)
+{
+	for (uint32_t i = 0; i < now->all.count; i++) {
+		const struct variable *x = &now->all.v[i];
+		const struct variable *was =
+			variables_find(b->kept, x->file, x->name);
+
+		if (str_empty(x->name)) {
+			if (was != NULL && has_rows(b->kept, was) &&
+			    !has_rows(now, x))
+				name_list_add(&b->emptied, a, x->file);
+		} else if (str_empty(x->value) &&
+			   (was != NULL ? !str_empty(was->value)
+					: !x->is_dropped || b->kept == NULL)) {
+			name_list_add(&b->unset, a, x->name);
+			if (was != NULL && !x->is_dropped)
+				name_list_add(&b->emptied, a, x->name);
+		}
+	}
+}
+
+void
+impact_on_values(struct appraisal *w, const void *before, const void *after)
+{
+	const struct service *from = before, *to = after;
+	const struct variables *now = w->c->ret->variables;
+	const struct stack_entry *last;
+	struct blanking b = { 0 };
+	struct name_list names = { 0 };
+
+	if (from == NULL || to == NULL || !is_from_file(w->c->r, from))
+		return;
+	last = impact_last_entry(w->v.state, service_stack(from));
+	b.kept = last != NULL ? last->variables : NULL;
+	if (now != NULL)
+		find_empty(&b, now, w->a);
+	if (now == NULL || b.unset.count > 0)
+		names = blanked_in(&b, from->spec.task.container,
+				   to->spec.task.container, w->a);
+	if (names.count > 0)
+		impact_add(w, IMPACT_REFUSED, from->spec.name,
+			   "%s loses a value in %s: set %s", from->spec.name,
+			   name_list_text(&names, w->a),
+			   now != NULL ? name_list_text(&b.unset, w->a)
+				       : "the variables of its compose file");
+	else if (b.emptied.count > 0)
+		impact_add(w, IMPACT_REFUSED, from->spec.name,
+			   "%s may lose a value: fill in %s, which was not "
+			   "empty at the last deployment",
+			   from->spec.name, name_list_text(&b.emptied, w->a));
+}
+
+/* ---- replicas ------------------------------------------------------------ */
+
+static bool
+sets_replicas(const struct stack_entry *e, const struct service *s)
+{
+	for (uint32_t i = 0; i < e->changes.count; i++) {
+		const struct stack_change *c = &e->changes.v[i];
+
+		if (!str_eq(c->id, s->head.id))
+			continue;
+		for (uint32_t k = 0; k < c->fields.count; k++)
+			if (str_ends(c->fields.v[k].path, ".Replicas"))
+				return true;
+		return c->action == STACK_CREATE && e->kind == ENTRY_DEPLOY;
+	}
+	return false;
+}
+
+/* Returns NULL if the history does not say where the number comes from. */
+static const struct stack_entry *
+origin_of_replicas(const struct state *state, const struct service *s)
+{
+	const struct object_span all =
+		state_all_named(state, OBJECT_ENTRY, service_stack(s));
+	const struct stack_entry *last = NULL;
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct stack_entry *e = all.v[i];
+
+		if ((last == NULL || e->number > last->number) &&
+		    sets_replicas(e, s))
+			last = e;
+	}
+	return last;
+}
+
+/* A deployment is the usual way to start a service that was scaled to 0. */
+void
+impact_keep_replicas(const struct control *c, struct service_spec *to,
+		     struct impacts *list)
+{
+	const struct service *from = state_named(c->env->state, OBJECT_SERVICE,
+						 str_or(to->name, ""));
+	const struct stack_entry *origin;
+
+	if (from == NULL || *service_stack(from) == '\0' ||
+	    mode_of(&from->spec) != MODE_REPLICATED ||
+	    to->mode.replicated == NULL || to->mode.replicated->replicas.set ||
+	    service_replicas(&from->spec) <= 1)
+		return;
+	origin = origin_of_replicas(c->env->state, from);
+	if (origin != NULL && origin->kind == ENTRY_DEPLOY)
+		return;
+	to->mode.replicated->replicas = from->spec.mode.replicated->replicas;
+	*array_add(list, c->a) = (struct impact){
+		IMPACT_VALUE, IMPACT_TOLD,
+		arena_printf(c->a, "value:%s", to->name),
+		arena_printf(c->a,
+			     "%s keeps its %llu replicas, because its file "
+			     "gives no number",
+			     to->name, (unsigned long long)service_replicas(to))
+	};
+}
+
+void
+impact_on_replicas(struct appraisal *w, const void *before, const void *after)
+{
+	const struct service *from = before, *to = after;
+	const struct stack_entry *origin;
+
+	if (from == NULL || to == NULL || !is_from_file(w->c->r, from) ||
+	    mode_of(&from->spec) != MODE_REPLICATED ||
+	    mode_of(&to->spec) != MODE_REPLICATED ||
+	    service_replicas(&from->spec) == service_replicas(&to->spec))
+		return;
+	/* Docker's "service scale" sends the same request as its deployment. */
+	if (w->c->r->op != OP_STACK_DEPLOY &&
+	    model_equal(&task_spec_type, &from->spec.task, &to->spec.task))
+		return;
+	origin = origin_of_replicas(w->v.state, from);
+	if (origin != NULL &&
+	    (origin->kind == ENTRY_SCALE ||
+	     (origin->kind == ENTRY_CHANGE && w->c->r->op == OP_STACK_DEPLOY)))
+		impact_add(w, IMPACT_TOLD, from->spec.name,
+			   "%s was scaled to %llu replicas by %s, and this "
+			   "change sets that back to %llu",
+			   from->spec.name,
+			   (unsigned long long)service_replicas(&from->spec),
+			   origin->author,
+			   (unsigned long long)service_replicas(&to->spec));
+}

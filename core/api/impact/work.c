@@ -1,0 +1,199 @@
+/* work.c - the impact on work under way: migrations and other jobs, one-off
+ * tasks, and rollbacks with data. */
+#include "core/api/impact/impact_impl.h"
+#include "core/base/str.h"
+#include "core/manager/controllers.h"
+#include "core/manager/depends.h"
+#include "core/manager/homes/jobs.h"
+#include "core/model/naming.h"
+#include "core/model/status.h"
+
+/* A task with a node may have started, although the tables do not know it yet.
+ */
+static bool
+is_at_work(const struct appraisal *w, const struct task *t)
+{
+	return task_is_wanted(t) && t->desired_state >= TASK_RUNNING &&
+	       t->status.state >= TASK_ASSIGNED &&
+	       !task_state_ended(t->status.state) &&
+	       !state_task_is_lost(w->v.state, t) &&
+	       (t->status.state >= TASK_STARTING || str_empty(t->status.err));
+}
+
+bool
+impact_ends_tasks(const struct appraisal *w, const struct service *from,
+		  const struct service *to)
+{
+	const struct task_span all =
+		state_tasks_of_service(w->v.state, from->head.id);
+	bool ends_all = to == NULL || to->stopped_at != 0;
+
+	if (to != NULL && from->job != NULL && to->job != NULL) {
+		if (!ends_all &&
+		    from->job->iteration.index == to->job->iteration.index)
+			return false;
+		ends_all = true;
+	} else if (to != NULL && mode_of(&to->spec) == MODE_REPLICATED) {
+		ends_all |= service_replicas(&to->spec) == 0;
+	}
+	for (size_t i = 0; i < all.count; i++)
+		if (is_at_work(w, all.v[i]) &&
+		    (ends_all ||
+		     controllers_replaces(w->v.state, to, all.v[i])))
+			return true;
+	return false;
+}
+
+/* A removal means all that it names. Outside of stacks, an update is Docker's
+ * way to start a job anew. */
+static enum impact_verdict
+verdict_for(const struct appraisal *w, const struct service *s)
+{
+	return impact_is_removal(w) || *service_stack(s) == '\0' ? IMPACT_TOLD
+								 : IMPACT_WAITS;
+}
+
+/* Few files say that a migration needs the stack's database. */
+static bool
+needs(struct appraisal *w, const struct service *s, const struct service *other)
+{
+	struct sources all;
+
+	if (s == NULL || s == other ||
+	    !str_eq(service_stack(s), service_stack(other)))
+		return false;
+	all = sources_of(other, &other->spec.task, w->a);
+	for (uint32_t i = 0; other->job == NULL && i < all.count; i++)
+		if (all.v[i].writes && all.v[i].may_tie)
+			return true;
+	return name_is_needed(other, s, w->a);
+}
+
+/* Nobody knows when a shell on a terminal ends. */
+static void
+add_one_offs(struct appraisal *w, const struct service *s)
+{
+	const struct task_span all = state_tasks_of_service(w->v.state, "");
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct task *t = all.v[i];
+
+		if (!task_is_one_off(t) || !is_at_work(w, t))
+			continue;
+		if (w->c->r->op == OP_STACK_REMOVE) {
+			if (str_eq(t->service_name, s->spec.name))
+				impact_add(w, IMPACT_TOLD, t->name,
+					   "the one-off task %s still runs, "
+					   "and this change ends it",
+					   t->name);
+		} else if (t->status.state == TASK_RUNNING &&
+			   needs(w,
+				 state_named(w->v.state, OBJECT_SERVICE,
+					     t->service_name),
+				 s)) {
+			impact_add(w,
+				   t->spec.container->tty ? IMPACT_TOLD
+							  : verdict_for(w, s),
+				   t->name,
+				   "the one-off task %s still runs, and this "
+				   "change interrupts %s, which it may need",
+				   t->name, s->spec.name);
+		}
+	}
+}
+
+void
+impact_on_runs(struct appraisal *w, const void *before, const void *after)
+{
+	const struct service *s = before;
+
+	if (s == NULL || w->c->r->op == OP_SERVICE_RUN ||
+	    !impact_ends_tasks(w, s, after))
+		return;
+	if (s->job != NULL || depends_is_awaited(w->v.state, s, w->a))
+		impact_add(w, verdict_for(w, s), s->spec.name,
+			   "the job %s still runs, and this change ends it",
+			   s->spec.name);
+	if (*service_stack(s) == '\0')
+		return;
+	add_one_offs(w, s);
+	state_each (struct service, job, w->v.state, OBJECT_SERVICE)
+		if (job->job != NULL && w->c->r->op != OP_STACK_REMOVE &&
+		    needs(w, job, s) && impact_ends_tasks(w, job, NULL))
+			impact_add(w, verdict_for(w, job), job->spec.name,
+				   "the job %s still runs, and this change "
+				   "interrupts %s, which it may need",
+				   job->spec.name, s->spec.name);
+}
+
+void
+impact_of_drain(struct appraisal *w, const void *before, const void *after)
+{
+	const struct node_object *from = before, *to = after;
+	struct task_span all;
+
+	if (from == NULL || to == NULL ||
+	    from->spec.availability == NODE_DRAIN ||
+	    to->spec.availability != NODE_DRAIN)
+		return;
+	all = state_tasks_of_node(w->v.state, from->head.id);
+	for (size_t i = 0; i < all.count; i++) {
+		const struct service *s =
+			state_get(w->v.state, OBJECT_SERVICE,
+				  str_or(all.v[i]->service_id, ""));
+
+		if (s != NULL && is_at_work(w, all.v[i]))
+			impact_on_runs(w, s, NULL);
+	}
+}
+
+/* A one-off task does not wait: it may be meant to find out what is wrong. */
+void
+impact_of_early_run(struct appraisal *w, const void *before, const void *after)
+{
+	const struct task *t = after;
+	const struct service *s =
+		before == NULL && task_is_one_off(t)
+			? state_named(w->v.state, OBJECT_SERVICE,
+				      t->service_name)
+			: NULL;
+	const char *why = s != NULL ? depends_wait(w->v.state, s, w->a) : NULL;
+
+	if (why != NULL)
+		impact_add(w, IMPACT_TOLD, s->spec.name,
+			   "this task starts now, although %s is still %s",
+			   s->spec.name, why);
+}
+
+/* Returns the stack in which the change deploys or runs something, or NULL. */
+static const char *
+stack_at_work(enum op op, const struct object *o)
+{
+	const struct task *t = (const void *)o;
+
+	if (o->type == OBJECT_TASK)
+		return o->made == 0 && task_is_one_off(t)
+			       ? kvs_get(&t->service_labels, STACK_LABEL)
+			       : NULL;
+	return op == OP_STACK_DEPLOY || op == OP_STACK_ROLLBACK ||
+			       op == OP_SERVICE_CREATE ||
+			       op == OP_SERVICE_UPDATE
+		       ? str_or(service_stack((const void *)o), NULL)
+		       : NULL;
+}
+
+/* The rollback would undo the change, or wait for it. */
+void
+impact_on_rollback(struct appraisal *w, const void *before, const void *after)
+{
+	const struct object *o = after;
+	const char *stack = o != NULL ? stack_at_work(w->c->r->op, o) : NULL;
+	struct err e;
+
+	(void)before;
+	if (stack != NULL && state_count(w->v.state, OBJECT_FILL) > 0 &&
+	    jobs_check(&w->v, jobs_on_stack(&w->v, stack),
+		       o->type == OBJECT_TASK ? JOB_ONE_OFF : JOB_DEPLOY,
+		       &e) < 0)
+		impact_add(w, IMPACT_FORBIDDEN, stack, "%s", e.msg);
+}

@@ -1,0 +1,131 @@
+/* kept.c - see kept.h. */
+#include "core/compose/load/kept.h"
+
+#include <string.h>
+
+#include "core/base/str.h"
+#include "core/codec/strings.h"
+#include "core/compose/path.h"
+
+static const struct variable *
+find(struct kept *k, const char *file, const char *name)
+{
+	if (!k->has_asked && k->in->variables != NULL &&
+	    k->project->deployed.count > 0)
+		k->had = k->in->variables(k->in->ctx, k->project->name, k->a);
+	k->has_asked = true;
+	return variables_find(k->had, file, name);
+}
+
+/* Returns whether the key is new. Included projects may give one name several
+ * values: then none is kept. */
+static bool
+note(struct kept *k, const char *key, struct variable x)
+{
+	struct variables *used = &k->project->variables;
+	const uint32_t *at = map_get(&k->places, key);
+
+	if (at == NULL) {
+		(void)map_put(&k->places, key,
+			      arena_dup(k->a, &used->all.count, sizeof(*at)));
+		*array_push(&used->all, k->a) = x;
+	} else if (used->all.v[*at].is_dropped) {
+		used->all.v[*at] = x;
+	} else if (!x.is_dropped && !str_eq(used->all.v[*at].value, x.value)) {
+		used->all.v[*at].value = "";
+	}
+	return at == NULL;
+}
+
+const char *
+kept_value(struct kept *k, const char *name, const char *value,
+	   enum kept_use use)
+{
+	const struct variable *had = value == NULL ? find(k, "", name) : NULL;
+	const bool had_value = had != NULL && !str_empty(had->value);
+	const struct variable own = {
+		name, str_or(value, ""),
+		.is_from_shell = kvs_get(&k->in->env, name) != NULL,
+		.is_dropped = value == NULL && use == KEPT_WITH_DEFAULT
+	};
+
+	if (had_value &&
+	    (use == KEPT_PLAIN || (!had->is_from_shell && !k->has_dotenv))) {
+		if (note(k, name, *had))
+			name_list_add(&k->taken, k->a, name);
+		return had->value;
+	}
+	if (note(k, name, own) && had_value)
+		name_list_add(&k->defaulted, k->a, name);
+	return value;
+}
+
+/* Returns the same for each checkout of the project. */
+static const char *
+file_key(const struct kept *k, const char *path)
+{
+	const char *whole =
+		compose_path(k->in->folder, k->in->home, path, k->a);
+	const char *top =
+		arena_printf(k->a, "%s/", compose_folder(k->in, k->a));
+
+	return str_starts(whole, top) ? whole + strlen(top) : path;
+}
+
+static bool
+note_file(struct kept *k, const char *file, const struct strings *rows)
+{
+	if (!note(k, arena_printf(k->a, "=%s", file),
+		  (struct variable){ "", "", .file = file }))
+		return false;
+	for (uint32_t i = 0; i < rows->count; i++) {
+		const size_t len = strcspn(rows->v[i], "=");
+
+		*array_push(&k->project->variables.all, k->a) =
+			(struct variable){ arena_strndup(k->a, rows->v[i], len),
+					   rows->v[i] + len + 1, .file = file };
+	}
+	return true;
+}
+
+void
+kept_note_file(struct kept *k, const char *path, const struct strings *rows)
+{
+	(void)note_file(k, file_key(k, path), rows);
+}
+
+bool
+kept_file(struct kept *k, const char *path, struct strings *to)
+{
+	const char *file = file_key(k, path);
+	const struct variable *x = find(k, file, "");
+
+	if (x == NULL)
+		return false;
+	while (++x < k->had->all.v + k->had->all.count && str_eq(x->file, file))
+		*array_push(to, k->a) =
+			arena_printf(k->a, "%s=%s", str_or(x->name, ""),
+				     str_or(x->value, ""));
+	if (note_file(k, file, to))
+		name_list_add(&k->taken, k->a,
+			      arena_printf(k->a, "all of %s", file));
+	return true;
+}
+
+void
+kept_tell(const struct kept *k, struct strings *notices)
+{
+	if (k->taken.count > 0)
+		strings_add(notices, k->a,
+			    arena_printf(k->a,
+					 "These variables are not set here, "
+					 "and keep their deployed values: %s",
+					 name_list_text(&k->taken, k->a)));
+	if (k->defaulted.count > 0)
+		strings_add(notices, k->a,
+			    arena_printf(k->a,
+					 "These variables are no longer set, "
+					 "so the file's defaults replace their "
+					 "deployed values: %s",
+					 name_list_text(&k->defaulted, k->a)));
+}

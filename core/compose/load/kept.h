@@ -1,0 +1,42 @@
+/*
+ * kept.h - notes the variables that the files use, and takes those that this
+ * checkout lacks from the stack's last deployment (core/model/variables.h).
+ *
+ * A user may unset a variable to get the file's default. So a kept value wins
+ * over a default only if it came from an env file, and there is none now.
+ */
+#ifndef CORE_COMPOSE_LOAD_KEPT_H
+#define CORE_COMPOSE_LOAD_KEPT_H
+
+#include "core/base/map.h"
+#include "core/base/name_list.h"
+#include "core/compose/compose.h"
+
+struct kept {
+	const struct compose_input *in;
+	struct compose_project *project;
+	struct arena *a;
+	bool has_dotenv;
+
+	const struct variables *had;
+	bool has_asked;
+	struct map
+		places; /* name -> its uint32_t index in the project's list */
+	struct name_list taken, defaulted;
+};
+
+enum kept_use { KEPT_PLAIN = 1, KEPT_WITH_DEFAULT };
+/* Returns the value to use. Both it and the checkout's value may be NULL. */
+const char *kept_value(struct kept *k, const char *name, const char *value,
+		       enum kept_use use);
+
+/* Notes the rows NAME=VALUE of a service's env_file. */
+void kept_note_file(struct kept *k, const char *path,
+		    const struct strings *rows);
+/* Adds the rows that a missing env_file had. Returns false if none is kept. */
+bool kept_file(struct kept *k, const char *path, struct strings *to);
+
+/* Says which values were not those of this checkout. */
+void kept_tell(const struct kept *k, struct strings *notices);
+
+#endif

@@ -1,0 +1,52 @@
+/* impact.h - one consequence of a request for what the cluster has already.
+ * core/api/impact finds them. */
+#ifndef CORE_MODEL_IMPACT_H
+#define CORE_MODEL_IMPACT_H
+
+#include "core/codec/type.h"
+
+enum impact_kind {
+	IMPACT_DATA = 1, /* is left behind, set back or deleted */
+	IMPACT_OTHERS,	 /* another stack is changed */
+	IMPACT_WORK,	 /* under way is ended */
+	IMPACT_VALUE,	 /* is lost */
+	IMPACT_DOWNTIME,
+};
+
+/* From IMPACT_WAITS on, the request changes nothing. */
+enum impact_verdict {
+	IMPACT_TOLD = 1,
+	IMPACT_ACCEPTED,
+	IMPACT_WAITS, /* the client may ask again */
+	IMPACT_REFUSED,
+	IMPACT_FORBIDDEN, /* a user cannot accept it */
+};
+
+struct impact {
+	int kind;	  /* enum impact_kind */
+	int verdict;	  /* enum impact_verdict */
+	const char *name; /* KIND:OBJECT, by which a user accepts it */
+	const char *text; /* never has the value of a variable */
+};
+struct impacts {
+	struct impact *v;
+	uint32_t count;
+};
+
+/* The body of the answer to a request that its impact has stopped. */
+struct impact_refusal {
+	const char *message;
+	struct impacts impacts;
+	/* A client that waits repeats it as the parameter "asked". */
+	const char *asked;
+};
+
+extern const struct type impact_type, impact_refusal_type;
+extern const struct enum_names impact_kind_names, impact_verdict_names;
+
+/* Returns the gravest one; 0 if there is no impact. */
+enum impact_verdict impacts_verdict(const struct impacts *all);
+/* Returns its text, and how to accept it if that is needed. */
+const char *impact_line(const struct impact *x, struct arena *a);
+
+#endif

@@ -1,0 +1,32 @@
+/* variables.h - the values that a stack's compose files were read with. The
+ * newest entry of its history keeps them for checkouts that lack them. */
+#ifndef CORE_MODEL_VARIABLES_H
+#define CORE_MODEL_VARIABLES_H
+
+#include "core/codec/type.h"
+
+struct variable {
+	const char *name, *value;
+	/* The env_file of a service that has this row, relative to the project.
+	 * Each such file also has a row without a name. Empty: it is used as
+	 * ${NAME}. */
+	const char *file;
+	bool is_from_shell; /* and not from .env or --env-file */
+	bool is_dropped; /* in a request: the file's default took its place */
+};
+struct variables {
+	LIST_OF(struct variable) all;
+};
+extern const struct type variables_type;
+
+/* v is NULL, or a result of variables_merge(). Returns NULL if there is none.
+ */
+const struct variable *variables_find(const struct variables *v,
+				      const char *file, const char *name);
+/* Returns what a stack keeps after a deployment with used. kept may be NULL.
+ * The result is in a, and points into both. */
+struct variables *variables_merge(const struct variables *kept,
+				  const struct variables *used,
+				  struct arena *a);
+
+#endif

@@ -1,0 +1,19 @@
+/* remains.h - the services that a failed deployment has not returned to their
+ * version before. */
+#ifndef CORE_PROGRESS_REMAINS_H
+#define CORE_PROGRESS_REMAINS_H
+
+#include "core/model/stack_entry.h"
+
+struct remains {
+	struct strings names;
+	bool has_earlier; /* it was not the stack's first deployment */
+};
+
+/* s is the service as it is now, or NULL. */
+void remains_add(struct remains *r, const struct stack_change *c,
+		 const struct service *s, struct arena *a);
+const char *remains_text(const struct remains *r, const char *stack,
+			 struct arena *a);
+
+#endif

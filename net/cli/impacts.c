@@ -1,0 +1,148 @@
+/* impacts.c - see impacts.h. */
+#include "net/cli/impacts.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "core/base/str.h"
+#include "net/cli/rows.h"
+#include "net/cli/wait.h"
+
+#define PAUSE_MS 500
+
+struct attempt {
+	struct wait wait;
+	const struct http_exchange *x;
+	struct buf *body;
+	struct arena arena; /* has the next two */
+	const char *accepted;
+	struct impact_refusal last;
+	bool is_stopped;
+};
+
+int
+accept_check(const char *value, struct err *e)
+{
+	owned(arena_fini) struct arena a = { 0 };
+
+	if (enum_from_name(&impact_kind_names,
+			   arena_strndup(&a, value, strcspn(value, ":,"))) > 0)
+		return 0;
+	return err_set(
+		e, -EINVAL,
+		"give the name that the refusal prints, such as data:shop_db");
+}
+
+void
+impacts_print(struct cli *cli, FILE *to, const struct impacts *all)
+{
+	(void)fflush(cli->out);
+	for (uint32_t i = 0; i < all->count; i++)
+		fprintf(to, "%s%s\n",
+			all->v[i].verdict == IMPACT_WAITS  ? "Waits: "
+			: all->v[i].verdict > IMPACT_WAITS ? "Refused: "
+							   : "",
+			cli_clean(&cli->arena,
+				  impact_line(&all->v[i], &cli->arena)));
+}
+
+static void
+add_accepted(struct attempt *t, const char *name)
+{
+	t->accepted = t->accepted == NULL ? name
+					  : arena_printf(&t->arena, "%s,%s",
+							 t->accepted, name);
+}
+
+/* Returns the status. Only an answer that is news is copied. */
+static int
+send_once(struct attempt *t, struct err *e)
+{
+	struct cli *cli = t->wait.cli;
+	struct http_exchange x = *t->x;
+	struct impact_refusal r = { 0 };
+	struct err ignored;
+	int status;
+
+	x.path = cli_path(cli, x.path, "accept", t->accepted, "asked",
+			  t->last.asked, NULL);
+	buf_clear(t->body);
+	status = cli->exchange(cli, &x, t->body, e);
+	t->is_stopped =
+		status >= 400 && t->body->len > 0 &&
+		model_json_read(&impact_refusal_type, t->body->p, t->body->len,
+				&cli->arena, &r, &ignored) == 0 &&
+		r.impacts.count > 0;
+	if (!t->is_stopped || str_eq(r.message, t->last.message))
+		return status;
+	model_copy(&impact_refusal_type, &r, &t->arena, &t->last);
+	if (impacts_verdict(&r.impacts) == IMPACT_WAITS)
+		fprintf(cli->err, "Waiting: %s\n",
+			cli_clean(&cli->arena, str_or(r.message, "")));
+	return status;
+}
+
+static bool
+is_stopped_as(const struct attempt *t, enum impact_verdict verdict)
+{
+	return t->is_stopped && impacts_verdict(&t->last.impacts) == verdict;
+}
+
+static int
+poll_again(struct wait *w, struct err *e)
+{
+	struct attempt *t = container_of(w, struct attempt, wait);
+	const int status = send_once(t, e);
+
+	return is_stopped_as(t, IMPACT_WAITS) && !w->is_late ? WAIT_RUNNING
+							     : status;
+}
+
+static bool
+user_accepts(struct attempt *t)
+{
+	struct cli *cli = t->wait.cli;
+	const char *text = "This change does harm:";
+
+	for (uint32_t i = 0; i < t->last.impacts.count; i++) {
+		const struct impact *x = &t->last.impacts.v[i];
+
+		if (x->verdict != IMPACT_REFUSED)
+			continue;
+		text = arena_printf(&t->arena, "%s\n  %s", text,
+				    str_or(x->text, ""));
+		add_accepted(t, str_or(x->name, ""));
+	}
+	return cli->in_tty && cli->out_tty &&
+	       cli_confirm(cli, cli_clean(&t->arena, text));
+}
+
+int
+impacts_exchange(struct cli *cli, const struct http_exchange *x,
+		 struct buf *ret_body, struct err *e)
+{
+	const struct parsed *p = cli->accepting;
+	const struct strings *names = flag_list(p, "accept");
+	struct attempt t = { { cli, poll_again, .pause_ms = PAUSE_MS },
+			     x,
+			     .body = ret_body };
+	int status;
+
+	for (uint32_t i = 0; i < names->count; i++)
+		add_accepted(&t, names->v[i]);
+	if (flag_exists(p, "timeout", FLAG_DURATION))
+		t.wait.timeout_ns = flag_ns(p, "timeout");
+	status = send_once(&t, e);
+	if (is_stopped_as(&t, IMPACT_REFUSED) && user_accepts(&t))
+		status = send_once(&t, e);
+	if (is_stopped_as(&t, IMPACT_WAITS))
+		status = wait_until(&t.wait, e);
+	if (t.is_stopped && status >= 0) {
+		/* The message may be too long for e. */
+		(void)cli_fail(cli, "Error response from daemon: %s",
+			       str_or(t.last.message, ""));
+		status = err_set(e, -EPERM, "Nothing was changed.");
+	}
+	arena_fini(&t.arena);
+	return status;
+}

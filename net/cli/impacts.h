@@ -1,0 +1,15 @@
+/* impacts.h - how each command deals with a request that its impact stops
+ * (core/model/impact.h): it waits, asks on a terminal, or fails. */
+#ifndef NET_CLI_IMPACTS_H
+#define NET_CLI_IMPACTS_H
+
+#include "core/model/impact.h"
+#include "net/cli/command.h"
+
+/* Like cli->exchange(), for a command with the flag --accept. */
+int impacts_exchange(struct cli *cli, const struct http_exchange *x,
+		     struct buf *ret_body, struct err *e);
+/* Prints a line for each. */
+void impacts_print(struct cli *cli, FILE *to, const struct impacts *all);
+
+#endif

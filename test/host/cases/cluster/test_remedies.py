@@ -1,0 +1,243 @@
+"""The remedies of problems that no test of a feature has, and the list of all."""
+import glob
+import os
+import pathlib
+import re
+import shutil
+
+import backups
+import routes
+from cluster import Cluster, run
+from data import IMAGE, keeper, load, log, path, says, standby, with_standby
+from node import REPO, Node, check, check_in, long, wait_for
+from project import Project, own_disks
+from remedies import by_hand, follow, listed
+from shop import Shop, on, service
+from silence import SKEWED
+
+# silence.py follows the remedies of the faults that have these.
+IN_SILENCE = {"host-unfit", "port-blocked", "visitors-lost", "overlay-broken", "task-stopped",
+              "clock-wrong", "proxy-failing"}
+UNTRIED = {
+    "checks-overdue": "needs a kernel that hangs",
+    "standby-unchecked": "needs two weeks",
+    "often-frozen": "depends on the speed of the disk",
+    "drill-overdue": "a drill that is due begins by itself",
+}
+
+
+def texts(pattern):
+    return "".join(pathlib.Path(p).read_text(encoding="utf-8")
+                   for p in glob.glob(f"{REPO}/{pattern}", recursive=True))
+
+
+def test_a_test_follows_the_remedy_of_each_kind():
+    source = texts("core/**/*.[ch]")
+    macros = dict(re.findall(r'#define (PROBLEM_\w+) "([\w-]+)"', source))
+    kinds = {macros.get(k, k) for k in re.findall(r'\{ \d+, "?([\w-]+)"?,\s+OBJECT_', source)}
+    tried = set(re.findall(r'(?:follow|by_hand)\([\w.]+, "([\w-]+)"', texts("test/host/**/*.py")))
+    known = tried | IN_SILENCE | set(UNTRIED)
+    check(len(kinds) > 40 and kinds <= known, sorted(kinds - known))
+
+
+@long
+def test_a_dead_host_is_one_entry():
+    with Cluster(managers=3) as c:
+        m, lost = routes.prepare(c), c.hosts[1]
+        load(c)
+        keeper(c, "db", volume=with_standby("db"), on=lost)
+        routes.app(m, "web", "shop.localhost:8000",
+                   flags=["--constraint", f"node.hostname=={lost.name}"])
+        standby(c, "db")
+        lost.power_off()
+        lines = says(m, "too-few-replicas", "problems").splitlines()
+        check(len(lines) <= 10 and "" not in lines, lines)
+        check(lines[0].startswith("Sites down: shop.localhost. Data unavailable: db."), lines)
+        check(listed(m, "data-away")[0]["CauseKey"] == "host-down/" + lost.id, lines)
+        check_in("swarm volume promote db", lines[3])
+        follow(m, "data-away", "promote")
+        follow(m, "majority-at-risk", "demote")
+        follow(m, "host-down", "node rm")
+        with by_hand(m, "too-few-replicas", "change the service"):
+            m.swarm("service", "update", "--constraint-rm", f"node.hostname=={lost.name}", "web")
+        c.hosts[2].stop()
+        with by_hand(m, "no-leader", "start"):
+            c.hosts[2].start()
+
+
+@long
+def test_of_standbys():
+    with Cluster(managers=1, workers=2) as c:
+        m, first, second = c.hosts
+        load(c)
+        m.swarm("node", "pause", m.name)
+        keeper(c, "db", volume=with_standby("db", "on-loss=standby", "lease=5s"), on=first)
+        check(standby(c, "db", armed=True) is second, "a worker has the standby")
+        m.swarm("node", "activate", m.name)
+        second.power_off()
+        follow(m, "standby-too-old", "drain")
+        standby(c, "db", armed=True)
+        m.swarm("node", "pause", m.name)
+        with by_hand(m, "no-failover", "remove that cause"):
+            m.swarm("node", "activate", m.name)
+        standby(c, "db", armed=True)
+        first.power_off()
+        follow(m, "data-failed-over", "--acknowledge")
+        with by_hand(m, "standby-missing", "remove that cause"):
+            first.boot()
+        says(m, "former", "volume", "ls")
+        check_in("no loss to acknowledge",
+                 m.swarm("problems", "--acknowledge", second.name, ok=False))
+
+
+@long
+def test_of_volumes_without_copies():
+    with Cluster(managers=1, workers=1) as c:
+        m, w = c.hosts
+        load(c)
+        keeper(c, "db", "--reschedule-after", "1s", on=w)
+        m.swarm("node", "pause", m.name)
+        m.swarm("node", "update", "--availability", "drain", w.name)
+        with by_hand(m, "data-cannot-move", "take back the drain"):
+            m.swarm("node", "activate", w.name)
+        m.swarm("node", "activate", m.name)
+        w.power_off()
+        log(m, "db", "start")
+        w.boot()
+        says(m, "former", "volume", "ls")
+        c.wait_ready()
+        follow(m, "data-emptied", "promote")
+        keeper(c, "gone", on=w)
+        w.power_off()
+        shutil.rmtree(os.path.dirname(path(w, "gone")))
+        w.boot()
+        follow(m, "data-missing", "abandon")
+
+
+@long
+def test_the_folders_of_a_dead_host_are_restored_as_printed():
+    with Cluster(managers=3) as c:
+        m, lost, _ = c.hosts
+        backups.to_directory(c)
+        load(c)
+        own_disks(c)
+        Project("git", {"compose.yaml": "services:\n" + "".join(
+            f"  {name}: {{image: {IMAGE}, init: true, entrypoint: sleep 1000,"
+            f" volumes: [./{name}:/d, ./{name}2:/e]}}\n" for name in ("web", "db"))}, lost).deploy()
+        m.swarm("exec", "git_db", "busybox", "touch", "/d/row")
+        m.swarm("backup", "create", "--all")
+        lost.power_off()
+        wait_for("all folders are away", lambda: len(listed(m, "data-away") or []) == 4)
+        while listed(m, "data-away"):
+            follow(m, "data-away", "restore")
+        m.wait_running("git_db", 1)
+        m.swarm("exec", "git_db", "busybox", "test", "-e", "/d/row")
+
+
+@long
+def test_of_backups_and_drills():
+    with Cluster(managers=1) as c:
+        target, s, m = backups.to_directory(c), Shop(c), c.hosts[0]
+        s.deploy({"db": service(0, "rows:/d")}, volumes={"rows": {}})
+        s.sh("shop_db", "echo row >/d/f")
+        m.swarm("volume", "backup", "shop_rows")
+        os.rename(target, target + ".away")
+        m.swarm("backup", "drill", "shop", ok=False)
+        m.swarm("backup", "create", ok=False)
+        os.rename(target + ".away", target)
+        follow(m, "backup-failed", "backup")
+        follow(m, "drill-failed", "drill")
+
+
+@long
+def test_of_services_and_jobs():
+    with Node() as n:
+        n.init()
+        for name in ("pause", "rollback"):
+            n.create("--name", name, "--update-failure-action", name,
+                     "--update-order", "start-first", "swarm/whoami")
+            n.swarm("service", "update", "--entrypoint", "/nosuch", name, ok=False)
+            check_in(f"{name}.1 failed", says(n, f"{name}.1", "doctor"))
+        follow(n, "update-paused", "rollback")
+        follow(n, "update-rolled-back", "update")
+
+
+@long
+def test_of_tasks_that_fail():
+    with Cluster(managers=1) as c:
+        m = routes.prepare(c)
+        load(c)
+        for name, flags in (("job", ["--mode", "replicated-job"]), ("web", [])):
+            m.create("--name", name, *flags, "--restart-condition", "none", "--init", "--mount",
+                     "src=db,dst=/d", "--entrypoint", "sh", IMAGE, "-c",
+                     f"test -e /d/mended && sleep {0 if flags else 1000}", wait=False)
+        wait_for("both fail", lambda: listed(m, "job-failed") and listed(m, "too-few-replicas"))
+        pathlib.Path(path(m, "db", "mended")).touch()
+        follow(m, "job-failed", "logs", "--force")
+        follow(m, "too-few-replicas", "logs", "--force")
+        routes.app(m, "site", "shop.localhost:8000")
+        m.swarm("update", "--proxy-constraint", "node.labels.edge==true", ok=None)
+        with by_hand(m, "route-broken", "correct that"):
+            m.swarm("node", "update", "--label-add", "edge=true", m.name)
+
+
+@long
+def test_of_two_volumes_with_one_name():
+    with Cluster(managers=1, workers=1) as c:
+        m = c.hosts[0]
+        load(c)
+        for h in c.hosts:
+            m.swarm("node", "update", "--label-add", h.name + "=y", h.name)
+            keeper(c, h.name, "--constraint", f"node.labels.{h.name}==y", volume="db")
+        m.swarm("node", "update", "--label-add", "h1=y", "h2")
+        m.swarm("node", "update", "--label-add", "h2=y", "h1")
+        follow(m, "data-split", "promote")
+
+
+@long
+def test_of_a_restore_that_finds_no_host():
+    with Cluster(managers=1) as c:
+        target, m = backups.to_directory(c), c.hosts[0]
+        load(c)
+        keeper(c, "db", "--constraint", "node.hostname==h1")
+        m.swarm("backup", "create", "--all")
+        m.power_off()
+        new = c.host()
+        backups.load(c, new)
+        new.init(*backups.restore_flags(c, target))
+        new.swarm("update", "--resume", ok=None)
+        says(new, "swarm backup cancel", "problems")
+        follow(new, "restore-pending", "jobs", "cancel")
+
+
+@long
+def test_of_a_small_disk():
+    with Cluster(managers=1) as c:
+        m, small = c.hosts[0], c.host(size="400m")
+        small.join(m)
+        c.wait_ready()
+        s = Shop(c)
+        db = service(1, "rows:/d", deploy=on(small))
+        db["deploy"]["labels"] = {"swarm.point": "* * * * *"}
+        s.deploy({"db": db}, volumes={"rows": {}})
+        s.sh("shop_db", "dd if=/dev/zero of=/d/big bs=1M count=345")
+        with by_hand(m, "disk-nearly-full", "swarm df"):
+            wait_for("a point fails", lambda: listed(m, "point-failed"), 150)
+            s.sh("shop_db", "rm /d/big")
+            follow(m, "point-failed", "point rm")
+
+
+@long
+def test_of_a_certificate_that_has_expired():
+    with Cluster(managers=1) as c:
+        m = c.hosts[0]
+        m.stop()
+        m.program = SKEWED
+        m.start()
+        run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "1", "-subj",
+            "/CN=a.test", "-addext", "subjectAltName=DNS:a.test", "-addext",
+            "basicConstraints=CA:false", "-keyout", c.dir + "/key", "-out", c.dir + "/cert")
+        c.wait_ready()
+        m.swarm("cert", "add", "--cert", c.dir + "/cert", "--key", c.dir + "/key", "a.test")
+        m.inside("sh", "-c", "echo 200000 >/run/skew")
+        follow(m, "cert-expired", "cert rm")
