@@ -203,6 +203,8 @@ send_settings(struct node *n, const struct route *to,
 			     .settings = &b,
 			     .release = RELEASE_THIS };
 
+	if (o->call != 0)
+		logs_new_session(n, s->node->head.id);
 	n->has_held_sessions |= b.on_hold;
 	topics_put_orders(n, s->node->head.id, &m);
 	if (s->cluster != NULL) {

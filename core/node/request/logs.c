@@ -676,8 +676,16 @@ logs_route_down(struct node *n, const struct route *route)
 	}
 }
 
-/* Finds nodes with a new session, which has ended their earlier reads, and asks
- * nodes that are back. */
+void
+logs_new_session(struct node *n, const char *node_id)
+{
+	list_each_of (struct log_read, r, &n->logs.reads)
+		list_each_of (struct log_part, p, &r->parts)
+			if (p->stream != 0 && str_eq(p->node_id, node_id))
+				part_lost(n, p);
+}
+
+/* Finds nodes that have lost their session, and asks nodes that are back. */
 static void
 check_nodes(struct node *n, struct log_read *r)
 {

@@ -35,6 +35,8 @@ void logs_read(struct node *n, const struct request *q,
 	       const struct log_selection *sel,
 	       const struct log_options *options);
 void logs_changes(struct node *n, const struct changes *changes);
+/* A new session ends the reads of the earlier one, also on the same link. */
+void logs_new_session(struct node *n, const char *node_id);
 void logs_route_down(struct node *n, const struct route *r);
 /* The client reads too slowly (room is false), or has caught up. */
 void logs_room(struct node *n, uint64_t request_id, bool room);

@@ -1,6 +1,7 @@
 /* logs_test.c - logs of tasks on several nodes are merged, limited by credit,
  * and ended correctly. The test acts as the drivers. */
 #include "core/base/time_text.h"
+#include "core/node/link/session_impl.h"
 #include "core/node/request/logs_resume.h"
 #include "core/protocol/http_text.h"
 #include "test/unit/core/node/asks.h"
@@ -302,6 +303,24 @@ T(a_followed_node_that_returns_is_read_again)
 	OK(hosts[1].log_id != before);
 	driver_says(1, "again", false);
 	EQ_STR(text_of(a), "again");
+	hosts_end();
+}
+
+T(a_new_session_on_the_same_link_is_read_again)
+{
+	struct answer *a;
+
+	cluster(2);
+	a = logs(0, true);
+	for (size_t i = 0; i < 2; i++) {
+		const uint64_t before = hosts[i].log_id;
+
+		session_again(hosts[i].node);
+		pass(10000);
+		OK(hosts[i].log_id != before);
+		driver_says(i, "x", false);
+	}
+	EQ_STR(text_of(a), "xx");
 	hosts_end();
 }
 
