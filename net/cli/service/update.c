@@ -22,6 +22,17 @@
 
 /* ---- lists of strings ------------------------------------------------ */
 
+static bool
+is_same_but_for_spaces(const char *x, const char *y)
+{
+	for (;; x++, y++) {
+		x += strspn(x, " ");
+		y += strspn(y, " ");
+		if (*x != *y || *x == '\0')
+			return *x == *y;
+	}
+}
+
 /* Applies --NAME-rm, then --NAME-add. */
 static void
 update_list(const struct parsed *p, const char *name, struct strings *list,
@@ -32,7 +43,11 @@ update_list(const struct parsed *p, const char *name, struct strings *list,
 		flag_list(p, arena_printf(a, "%s-add", name));
 
 	for (uint32_t i = 0; i < rm->count; i++)
-		strings_remove(list, rm->v[i]);
+		for (uint32_t k = list->count; k-- > 0;)
+			if (k < list->count &&
+			    is_same_but_for_spaces(str_or(list->v[k], ""),
+						   rm->v[i]))
+				strings_remove(list, list->v[k]);
 	for (uint32_t i = 0; i < add->count; i++)
 		strings_add(list, a, add->v[i]);
 }
@@ -515,11 +530,24 @@ edit_rollback_error(struct cli *cli, const char *service, int r, struct err *e)
 		cli_clean(&cli->arena, service));
 }
 
+static void
+warn_of_idle_removals(struct cli *cli, const struct parsed *p)
+{
+	for (size_t i = 0; i < p->command->flag_count; i++)
+		if (p->flags[i].given &&
+		    str_ends(p->command->flags[i].name, "-rm"))
+			fprintf(cli->err,
+				"--%s changes nothing: see what the service "
+				"has with \"swarm service inspect\"\n",
+				p->command->flags[i].name);
+}
+
 static int
 update_once(struct cli *cli, const struct parsed *p, struct service *s,
 	    struct err *e)
 {
 	const char *query = "";
+	struct service_spec was;
 	int r;
 
 	*s = (struct service){ 0 };
@@ -531,12 +559,15 @@ update_once(struct cli *cli, const struct parsed *p, struct service *s,
 	/* The managers keep such fields for clients that do not know them. */
 	if (model_needs(&service_spec_type, &s->spec).release >= RELEASE_0_3)
 		query = "&complete=1";
+	model_copy(&service_spec_type, &s->spec, &cli->arena, &was);
 	if (r == 0)
 		r = edit_update(p, &s->spec, &cli->arena, e);
 	if (r == 0)
 		r = edit_check(cli, p, &s->spec.task, e);
 	if (r == 0)
 		r = service_network_update(cli, p, &s->spec.task, e);
+	if (r == 0 && model_equal(&service_spec_type, &was, &s->spec))
+		warn_of_idle_removals(cli, p);
 	if (r == 0)
 		service_image_resolve(cli, p, flag_given(p, "image"), &s->spec);
 	return r == 0 ? post_update(cli, p, s, query, e) : r;

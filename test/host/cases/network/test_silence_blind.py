@@ -128,7 +128,7 @@ def dhcp_changes_the_address_of_a_host(s):
     h.renumber(before)
 
 
-@fault(NETWORK, says(HOST, r"\bloss|lossy|packets|unreliable|unstable|flap"),
+@fault(NETWORK, says(HOST, r"(?<!on-)\bloss|lossy|packets|unreliable|unstable|flap"),
        "bad cable")
 def a_bad_cable_loses_packets(s):
     """The link of the database's host loses 40% of the packets that it sends."""

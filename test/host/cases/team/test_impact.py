@@ -289,6 +289,10 @@ def test_a_command_that_cannot_do_what_is_meant_says_why():
         a.m.wait_running("shop_web", 1)
         check_in(a.m.live("shop_web")[0]["ID"], a.run("swarm", "task inspect shop_web.1"))
         check_in("give 8080:80", a.run("swarm", "service update --publish-rm 8080 shop_web", 1))
+        check_in("--env-rm changes nothing", a.run("swarm", "service update -d --env-rm X shop_web"))
+        a.run("swarm", "service update -d --constraint-add node.labels.x==y shop_app")
+        a.run("swarm", "service update -d --constraint-rm 'node.labels.x == y' shop_app")
+        check("node.labels.x" not in str(a.specs()), a.specs())
         check_in("use stop-first", a.run("docker", "service update -d --force shop_web"))
         check_in("shorten its template", a.run(
             "swarm", "service create --restart-condition none --hostname " + "{{.Task.ID}}" * 3 +
