@@ -382,7 +382,7 @@ hostname_of(const struct task *t, struct arena *a)
 	};
 	struct err ignored;
 
-	if (str_empty(name) || task_is_one_off(t))
+	if (name == NULL || *name == '\0' || task_is_one_off(t))
 		return NULL;
 	if (strchr(name, '{') == NULL)
 		return name;

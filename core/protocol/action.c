@@ -196,6 +196,9 @@ action_record(const struct request *r, int status, struct bytes answer,
 	    (!has_reason && (!op_is_audited(r->op) || r->head ||
 			     request_query_bool(r, "dry-run"))))
 		return false;
+	/* A command that waits for a job repeats its request twice a second. */
+	if (status == 409 && !str_empty(request_query(r, "asked")))
+		return false;
 	if (answer.len > 0 && (has_reason || r->op == OP_VOLUME_CREATE))
 		(void)model_json_read(&said_type, (const char *)answer.p,
 				      answer.len, a, &said, &ignored);

@@ -39,7 +39,7 @@ source_with(struct appraisal *w, const struct use *u, const struct service *s)
 	const struct sources all = sources_of(s, &s->spec.task, w->a);
 
 	for (uint32_t i = 0; i < all.count; i++) {
-		const struct source *src = &all.v[i];
+		const struct source *src = all.v + i;
 		const bool is_same = str_eq(name_in(w, u, s, src), u->o->name);
 
 		if (str_eq(src->target, u->src->target)
@@ -61,7 +61,7 @@ successor_of(struct appraisal *w, const struct use *u)
 
 	for (uint32_t i = 0; i < all.count; i++)
 		if (str_eq(all.v[i].target, u->src->target))
-			return &all.v[i];
+			return all.v + i;
 	return NULL;
 }
 

@@ -23,6 +23,33 @@ abandoning(const struct search *s, const struct volume_object *o)
 		o->name, o->hostname);
 }
 
+const char *
+problem_restoring(const struct search *s, const struct volume_object *o)
+{
+	const struct backup_series *own = series_of_volume(s->env->state, o);
+	const char *stack = claims_stack(s->homes, o);
+	const struct volumes all = homes_all(s->homes);
+	bool has_partner = false;
+
+	for (uint32_t i = 0; i < all.count && !has_partner; i++) {
+		const struct backup_series *x =
+			series_of_volume(s->env->state, all.v[i]);
+
+		has_partner =
+			x != NULL && x != own &&
+			str_eq(x->good_run, own->good_run) &&
+			(claims_overlap(o, all.v[i]) ||
+			 (stack != NULL &&
+			  str_eq(stack, claims_stack(s->homes, all.v[i]))));
+	}
+	return arena_printf(
+		s->a,
+		"to go on with its last backup%s: swarm volume restore %s --on "
+		"%s%s",
+		has_partner ? ", and set back all that was saved with it" : "",
+		o->name, o->hostname, has_partner ? " --together" : "");
+}
+
 /* Returns how to get o back from elsewhere, with "; " after it; or "". */
 static const char *
 backup_advice(const struct search *s, const struct volume_object *o)
@@ -31,10 +58,7 @@ backup_advice(const struct search *s, const struct volume_object *o)
 
 	if (x != NULL && x->good_at != 0 &&
 	    backups_target(s->env->state) != NULL)
-		return arena_printf(s->a,
-				    "to go on with its last backup: swarm "
-				    "volume restore %s --on %s; ",
-				    o->name, o->hostname);
+		return arena_printf(s->a, "%s; ", problem_restoring(s, o));
 	if (series_is_configuration(s->homes, o))
 		return "deploy the stack again, on a manager that has its "
 		       "files; ";

@@ -55,9 +55,8 @@ find_data_on_failed_disk(const struct search *s, const void *object,
 	/* Without a standby, that advice names the backup already. */
 	if (problem_standby_advice(s, o) != NULL &&
 	    series_of_volume(s->homes->state, o) != NULL)
-		ret->remedy = arena_printf(
-			s->a, "%s; with a backup: swarm volume restore %s",
-			ret->remedy, o->name);
+		ret->remedy = arena_printf(s->a, "%s; %s", ret->remedy,
+					   problem_restoring(s, o));
 	return true;
 }
 

@@ -66,6 +66,9 @@ find_fn find_data_away, find_data_missing, find_data_emptied, find_data_split,
 /* Returns how to go on without o's home. */
 const char *problem_going_on(const struct search *s,
 			     const struct volume_object *o);
+/* o must have a series of backups. */
+const char *problem_restoring(const struct search *s,
+			      const struct volume_object *o);
 /* disks.c; the second is a part of find_data_away() */
 find_fn find_disk_failed, find_data_on_failed_disk, find_data_undeleted;
 /* identity.c */

@@ -20,10 +20,9 @@ find_data_wrong(const struct search *s, const void *object, struct problem *ret)
 	ret->cause = tracking_cause(is, o->name, o->hostname, s->a);
 	ret->remedy = tracking_remedy(is, o->name, o->hostname, s->a);
 	if (is == STANDING_OUTDATED && backups != NULL && backups->good_at != 0)
-		ret->remedy = arena_printf(s->a,
-					   "for its latest backup: swarm "
-					   "volume restore %s --on %s; else %s",
-					   o->name, o->hostname, ret->remedy);
+		ret->remedy =
+			arena_printf(s->a, "%s; else %s",
+				     problem_restoring(s, o), ret->remedy);
 	if (standby != NULL)
 		ret->remedy =
 			arena_printf(s->a, "%s; else %s", standby, ret->remedy);

@@ -4,11 +4,12 @@ import os
 import pathlib
 import re
 import shutil
+import time
 
 import backups
 import routes
 from cluster import Cluster, run
-from data import IMAGE, keeper, load, log, path, says, standby, with_standby
+from data import IMAGE, home, keeper, load, log, path, says, standby, standbys, with_standby
 from node import REPO, Node, check, check_in, long, wait_for
 from project import Project, own_disks
 from remedies import by_hand, follow, listed
@@ -18,12 +19,6 @@ from silence import SKEWED
 # silence.py follows the remedies of the faults that have these.
 IN_SILENCE = {"host-unfit", "port-blocked", "visitors-lost", "overlay-broken", "task-stopped",
               "clock-wrong", "proxy-failing"}
-UNTRIED = {
-    "checks-overdue": "needs a kernel that hangs",
-    "standby-unchecked": "needs two weeks",
-    "often-frozen": "depends on the speed of the disk",
-    "drill-overdue": "a drill that is due begins by itself",
-}
 
 
 def texts(pattern):
@@ -36,7 +31,7 @@ def test_a_test_follows_the_remedy_of_each_kind():
     macros = dict(re.findall(r'#define (PROBLEM_\w+) "([\w-]+)"', source))
     kinds = {macros.get(k, k) for k in re.findall(r'\{ \d+, "?([\w-]+)"?,\s+OBJECT_', source)}
     tried = set(re.findall(r'(?:follow|by_hand)\([\w.]+, "([\w-]+)"', texts("test/host/**/*.py")))
-    known = tried | IN_SILENCE | set(UNTRIED)
+    known = tried | IN_SILENCE
     check(len(kinds) > 40 and kinds <= known, sorted(kinds - known))
 
 
@@ -68,11 +63,11 @@ def test_a_dead_host_is_one_entry():
 @long
 def test_of_standbys():
     with Cluster(managers=1, workers=2) as c:
-        m, first, second = c.hosts
+        m = c.hosts[0]
         load(c)
         m.swarm("node", "pause", m.name)
-        keeper(c, "db", volume=with_standby("db", "on-loss=standby", "lease=5s"), on=first)
-        check(standby(c, "db", armed=True) is second, "a worker has the standby")
+        keeper(c, "db", volume=with_standby("db", "on-loss=standby", "lease=5s"))
+        first, second = home(c, "db"), standby(c, "db", armed=True)
         m.swarm("node", "activate", m.name)
         second.power_off()
         follow(m, "standby-too-old", "drain")
@@ -128,8 +123,7 @@ def test_the_folders_of_a_dead_host_are_restored_as_printed():
         m.swarm("backup", "create", "--all")
         lost.power_off()
         wait_for("all folders are away", lambda: len(listed(m, "data-away") or []) == 4)
-        while listed(m, "data-away"):
-            follow(m, "data-away", "restore")
+        follow(m, "data-away", "restore")
         m.wait_running("git_db", 1)
         m.swarm("exec", "git_db", "busybox", "test", "-e", "/d/row")
 
@@ -220,7 +214,7 @@ def test_of_a_small_disk():
         db = service(1, "rows:/d", deploy=on(small))
         db["deploy"]["labels"] = {"swarm.point": "* * * * *"}
         s.deploy({"db": db}, volumes={"rows": {}})
-        s.sh("shop_db", "dd if=/dev/zero of=/d/big bs=1M count=345")
+        s.sh("shop_db", "dd if=/dev/zero of=/d/big bs=1M count=365")
         with by_hand(m, "disk-nearly-full", "swarm df"):
             wait_for("a point fails", lambda: listed(m, "point-failed"), 150)
             s.sh("shop_db", "rm /d/big")
@@ -241,3 +235,58 @@ def test_of_a_certificate_that_has_expired():
         m.swarm("cert", "add", "--cert", c.dir + "/cert", "--key", c.dir + "/key", "a.test")
         m.inside("sh", "-c", "echo 200000 >/run/skew")
         follow(m, "cert-expired", "cert rm")
+
+
+@long
+def test_of_a_standby_that_costs_much_or_is_not_compared():
+    with Cluster(managers=1, workers=1) as c:
+        m = c.hosts[0]
+        m.stop()
+        m.program = SKEWED
+        m.start()
+        c.wait_ready()
+        s = Shop(c)
+        busy = "(while sleep 0.02; do echo >>/d/big; done &)"
+        services = {"db": service(0, "rows:/d", start=busy)}
+        labels = {"swarm.standby": "1", "swarm.standby.every": "10s", "swarm.max-pause": "1m"}
+        s.deploy(services, volumes={"rows": {"labels": labels}})
+        for _ in range(8):
+            if any(x.get("Pause", 0) > 350e6 for x in standbys(m, "shop_rows")):
+                break
+            s.sh("shop_db", "dd if=/dev/urandom bs=1M count=500 >>/d/big")
+            standby(c, "shop_rows", time.time())
+        with by_hand(m, "often-frozen", "raise the label swarm.standby.every"):
+            s.deploy(services, volumes={"rows": {"labels": labels | {"swarm.standby.every": "1h"}}})
+        m.inside("sh", "-c", f"echo {16 * 86400} >/run/skew")
+        with by_hand(m, "standby-unchecked", "the clock"):
+            m.inside("rm", "/run/skew")
+
+
+@long
+def test_of_a_drill_that_does_not_end():
+    with Cluster(managers=1) as c:
+        backups.to_directory(c)
+        s = Shop(c)
+        s.deploy({"db": service(0, "rows:/d")}, volumes={"rows": {}})
+        s.sh("shop_db", "echo row >/d/f")
+        s.m.swarm("volume", "backup", "shop_rows")
+        s.m.swarm("service", "update", "--label-add", "swarm.drill=@every 20s", "--label-add",
+                  "swarm.drill.check=until test -e /tmp/go; do sleep 1; done", "shop_db")
+        with by_hand(s.m, "drill-overdue", "swarm backup drills"):
+            says(s.m, "checking", "backup", "drills")
+            s.sh("drill-shop_db", ": >/tmp/go")
+
+
+@long
+def test_of_checks_that_hang():
+    """A pipe without a writer stands for a driver that does not answer."""
+    sysctl = "/proc/sys/net/ipv4/ip_forward"
+    with Cluster(managers=1, workers=1) as c:
+        m, w = c.hosts
+        load(c)
+        keeper(c, "db", on=w)
+        w.inside("sh", "-c", f"mkfifo /run/hangs && mount --bind /run/hangs {sysctl}")
+        with by_hand(m, "checks-overdue", "restart the daemon"):
+            w.inside("umount", "--lazy", sysctl)
+            w.kill()
+            w.start()

@@ -176,9 +176,9 @@ def test_what_cannot_be_saved():
 
 
 def memory(n):
-    """Returns the KiB that the daemon uses."""
+    """Returns the KiB that the daemon uses, without the pages of its program."""
     with open(f"/proc/{n.process.pid}/status") as f:
-        return int(re.search(r"VmRSS:\s*(\d+)", f.read())[1])
+        return int(re.search(r"RssAnon:\s*(\d+)", f.read())[1])
 
 
 def test_a_client_that_does_not_read():

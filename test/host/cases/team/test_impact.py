@@ -149,11 +149,13 @@ def test_no_client_ends_a_migration():
             check_in("--accept work:shop_job", a.deploy(
                 client, with_migration(2), "shop" if client == "docker" else "--timeout 1s shop", 1))
         check(len(a.m.tasks("shop_job")) == 1, "it was replaced")
+        check(sum("ssh" in x and "failed" in x for x in a.run("swarm", "audit").splitlines()) == 1,
+              "waiting fills the audit")
         with open(a.file, "w") as f:
             json.dump(with_migration(2), f)
         with Background(a.m, "stack", "deploy", "-d", "-c", a.file, "shop") as second:
             second.says("Waiting: ")
-            a.m.swarm("exec", "shop_job", "touch", "/go", ok=None)
+            a.m.swarm("exec", a.m.tasks("shop_job")[0]["ID"], "touch", "/go", ok=None)
             second.says("Updating service shop_job")
         check_in("done 1", a.m.logs("shop_job"))
         wait_for("the next one runs", lambda: a.m.logs("shop_job").count("begun") == 2)
