@@ -228,13 +228,15 @@ add_consequence(struct desk *d, const struct problem *p, struct now now)
 		describe(x, p, now);
 }
 
+/* One that outlasts its cause is not over, and is told by itself. */
 static void
 follow_cause(struct desk *d, struct entry *x)
 {
 	const struct entry *cause =
 		entry_find(d, x->notice.cause_key, x->notice.cause_key);
+	const struct entry *own = entry_find(d, x->notice.key, x->notice.key);
 
-	if (cause == NULL) {
+	if (cause == NULL || (own != NULL && own->notice.state != 0)) {
 		entry_free(x);
 	} else if (x->notice.state != cause->notice.state) {
 		x->notice.until = cause->notice.until;
