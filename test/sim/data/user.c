@@ -291,7 +291,9 @@ misses_unmarked(struct host *h, const char *name)
 	for (size_t i = 0; i < all.count; i++) {
 		const struct volume_object *o = all.v[i];
 
-		if (o->state == VOLUME_FOUND && str_eq(o->hostname, h->name))
+		if (str_eq(o->hostname, h->name) &&
+		    (o->state == VOLUME_FOUND ||
+		     rules_turns(h->w, name)->is_set_back))
 			return true;
 	}
 	return false;
