@@ -31,6 +31,7 @@ static const struct {
 	{ IMPACT_WORK, OBJECT_SERVICE, impact_on_rollback },
 	{ IMPACT_WORK, OBJECT_TASK, impact_on_rollback },
 	{ IMPACT_VALUE, OBJECT_SERVICE, impact_on_values },
+	{ IMPACT_VALUE, OBJECT_CONTENT, impact_on_secret },
 	{ IMPACT_VALUE, OBJECT_SERVICE, impact_on_replicas },
 	{ IMPACT_DOWNTIME, OBJECT_SERVICE, impact_on_uptime },
 	{ IMPACT_DOWNTIME, OBJECT_SERVICE, impact_of_crowding },

@@ -27,8 +27,8 @@ impact_fn impact_of_fill, impact_of_restore, impact_of_choice,
 	impact_of_reach;
 impact_fn impact_on_runs, impact_of_drain, impact_of_early_run,
 	impact_on_rollback;
-impact_fn impact_on_values, impact_on_replicas, impact_on_uptime,
-	impact_of_crowding;
+impact_fn impact_on_values, impact_on_secret, impact_on_replicas,
+	impact_on_uptime, impact_of_crowding;
 
 void impact_add(struct appraisal *w, enum impact_verdict verdict,
 		const char *object, const char *fmt, ...) printf_like(4, 5);

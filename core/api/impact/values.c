@@ -155,6 +155,33 @@ impact_on_values(struct appraisal *w, const void *before, const void *after)
 			   from->spec.name, name_list_text(&b.emptied, w->a));
 }
 
+static bool
+is_blank(const struct content *c)
+{
+	for (size_t i = 0; c != NULL && i < c->data.len; i++)
+		if (memchr(" \t\r\n", c->data.p[i], 4) == NULL)
+			return false;
+	return true;
+}
+
+/* As after "echo $PASSWORD >password.txt" without that variable. */
+void
+impact_on_secret(struct appraisal *w, const void *before, const void *after)
+{
+	const struct content *c = after;
+	const struct content_owner *o;
+
+	if (before != NULL || w->c->r->op != OP_STACK_DEPLOY || !is_blank(c))
+		return;
+	o = state_get(w->v.state, OBJECT_SECRET, str_or(c->owner, ""));
+	if (o != NULL && !is_blank(state_get(w->v.state, OBJECT_CONTENT,
+					     str_or(o->content, ""))))
+		impact_add(w, IMPACT_REFUSED, o->spec.name,
+			   "secret %s loses its value, because the new one is "
+			   "only white space",
+			   o->spec.name);
+}
+
 /* ---- replicas ------------------------------------------------------------ */
 
 static bool

@@ -53,6 +53,27 @@ verdict_for(const struct appraisal *w, const struct service *s)
 								 : IMPACT_WAITS;
 }
 
+/* In a Compose file, a migration may be a service like any other. It shows by
+ * having completed before. */
+static bool
+runs_to_an_end(const struct appraisal *w, const struct service *s)
+{
+	const struct task_span all =
+		state_tasks_of_service(w->v.state, s->head.id);
+
+	if (s->job != NULL)
+		return true;
+	if (restart_condition_of(&s->spec.task) != RESTART_NONE ||
+	    *service_stack(s) == '\0' ||
+	    s->endpoint.ports.count + routes_of(s->spec.endpoint).count > 0)
+		return false;
+	for (size_t i = 0; i < all.count; i++)
+		if (all.v[i]->status.state == TASK_COMPLETE &&
+		    !all.v[i]->was_stopped && all.v[i]->holds.count == 0)
+			return true;
+	return false;
+}
+
 /* Few files say that a migration needs the stack's database. */
 static bool
 needs(struct appraisal *w, const struct service *s, const struct service *other)
@@ -110,7 +131,7 @@ impact_on_runs(struct appraisal *w, const void *before, const void *after)
 	if (s == NULL || w->c->r->op == OP_SERVICE_RUN ||
 	    !impact_ends_tasks(w, s, after))
 		return;
-	if (s->job != NULL || depends_is_awaited(w->v.state, s, w->a))
+	if (runs_to_an_end(w, s) || depends_is_awaited(w->v.state, s, w->a))
 		impact_add(w, verdict_for(w, s), s->spec.name,
 			   "the job %s still runs, and this change ends it",
 			   s->spec.name);
@@ -118,7 +139,7 @@ impact_on_runs(struct appraisal *w, const void *before, const void *after)
 		return;
 	add_one_offs(w, s);
 	state_each (struct service, job, w->v.state, OBJECT_SERVICE)
-		if (job->job != NULL && w->c->r->op != OP_STACK_REMOVE &&
+		if (runs_to_an_end(w, job) && w->c->r->op != OP_STACK_REMOVE &&
 		    needs(w, job, s) && impact_ends_tasks(w, job, NULL))
 			impact_add(w, verdict_for(w, job), job->spec.name,
 				   "the job %s still runs, and this change "

@@ -165,6 +165,16 @@ def test_no_client_ends_a_migration():
             early.says("overtaken while it waited")
 
 
+@long
+def test_a_service_that_has_completed_before_counts_as_a_migration():
+    def step(command):
+        return {"x-swarm-meaning": "compose", "services": {"step": service(command, restart="no")}}
+    with Team() as c:
+        c.deploy(step("true"))
+        c.deploy(step("sleep 1000"))
+        check_in("--accept work:shop_step", c.deploy(step("true"), "shop", "--timeout=1s", ok=False))
+
+
 def test_no_client_blanks_a_value_or_prints_one():
     web = service("sleep 1000 # ${PW}", environment={"URL": "db://u:${PW}@db", "A": "${A:-x}"})
     project = {"services": {"web": {**web, "env_file": ["web.env"], "secrets": ["key"]}},
@@ -181,6 +191,7 @@ def test_no_client_blanks_a_value_or_prints_one():
         check_in("No changes.", said)
         said += ci.deploy(project, status=1, **{".env": "PW=\nA=hush"})
         check_in("--accept value:shop_web", said)
+        check_in("value:shop_key", ci.deploy(project, status=1, **{".env": "A=hush\nKEY=' '"}))
         check_in("fill in A,", ci.deploy(project, status=1, **{".env": "A="}))
         check_in("fill in web.env,", ci.deploy(project, status=1, **{"web.env": "# none"}))
         check_in("--accept value:", a.deploy("docker", {"services": {"web": web}}, status=1))
