@@ -76,7 +76,7 @@ def test_a_viewer_sees_its_stack_and_changes_nothing():
             shows(b, "#user", "ann viewer")
             check(tour(b) == {"Changes"}, "a viewer has buttons")
             changes = ask(b, "Changes", "swarm stack history shop 2")
-            check("Env" in changes and MARKER not in changes, changes)
+            check("environment[KEY]" in changes and MARKER not in changes, changes)
             click(b, "the end", "#cancel")
             open_log(b)
             check("Shell" not in text(b, "#tabs"), "a viewer has a shell")
