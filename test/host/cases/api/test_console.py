@@ -197,14 +197,14 @@ def test_a_stack_goes_back_as_it_was_shown():
         shows(b, "#page", EVIL, "succeeded")
         check(not b.run("$('page').querySelectorAll('img').length"), "it stays text")
         b.see("both entries", "document.querySelectorAll('[data-title=Entry]').length == 2")
-        check_in("sleep 1002", ask(b, "Changes", "swarm stack history shop 2"))
+        check_in("entrypoint[2]: changed", ask(b, "Changes", "swarm stack history shop 2"))
         click(b, "the end", "#cancel")
         for version, button, command in (
                 (3, "Roll back", "swarm stack rollback --expect PLAN shop"),
                 (4, "Return", "swarm stack rollback --expect PLAN --to 2 shop"),
                 (5, "Restore", "swarm stack rollback --expect PLAN --with-data --to 1.1 shop")):
             shows(b, "[data-title=Entry]", str(version - 1))
-            check_in(f"sleep 100{version - 1}", ask(b, button, command))
+            check_in("entrypoint[2]: changed", ask(b, button, command))
             s.version(version)
             check_in("has changed since", confirm(b, "failed"))
             s.expect("second", version)

@@ -41,3 +41,12 @@ T(a_field_has_the_key_and_the_unit_of_the_file)
 		       rows[i].want);
 	}
 }
+
+T(only_a_change_between_small_numbers_is_shown_unasked)
+{
+	const char *path = "TaskTemplate.ContainerSpec.Env[A]";
+
+	OK(!wording_is_private(&(struct stack_field){ path, "2", "16" }));
+	OK(wording_is_private(&(struct stack_field){ path, "2", "123" }));
+	OK(wording_is_private(&(struct stack_field){ path, "pw", "1" }));
+}
