@@ -182,6 +182,15 @@ keeps_target(const struct use *u, const struct source *same)
 	return str_eq(same->target, u->src->target);
 }
 
+/* The report may be a minute old, so a warning remains. */
+static bool
+is_empty(struct appraisal *w, const struct use *u)
+{
+	const struct volume_fact *f = homes_fact(&w->v, u->o);
+
+	return f != NULL && f->empty;
+}
+
 static void
 judge(struct appraisal *w, const struct use *u)
 {
@@ -206,8 +215,10 @@ judge(struct appraisal *w, const struct use *u)
 	else if (is_gone && (same != NULL ? str_eq(same->text, u->src->text)
 					  : !stays_in_use(w, u)))
 		impact_add(w,
-			   is_dropped_on_purpose(w, u) ? IMPACT_TOLD
-						       : IMPACT_REFUSED,
+			   is_dropped_on_purpose(w, u) ||
+					   (same == NULL && is_empty(w, u))
+				   ? IMPACT_TOLD
+				   : IMPACT_REFUSED,
 			   name,
 			   "%s no longer has its data at %s, which stays in %s",
 			   name, u->src->target, u->what);

@@ -60,7 +60,6 @@ def test_no_client_leaves_data_behind():
         a.refused("data:shop_db", with_data("new"), [
             "service update -d --mount-add src=other,dst=/data shop_db",
             "service update -d --label-add swarm.untie=shop_old shop_db"])
-        a.refused("data:shop_db", with_data(None))
         check_in("Refused: shop_db starts without", a.deploy(
             "ssh", with_data("new"), "--dry-run shop", 2))
         said = a.deploy("ssh", with_data("new"), "--accept data:shop_web shop", 1)
@@ -69,6 +68,7 @@ def test_no_client_leaves_data_behind():
         a.deploy("ssh", with_data("new"))
         a.run("ssh", "stack start --stack shop")
         a.m.swarm("exec", "shop_db", "test", "-e", "/data/row")
+        a.refused("data:shop_db", with_data(None))
         a.refused("data:shop_db", with_data("old"), ["service rollback -d shop_db"],
                   ["stack rollback shop"])
         a.run("ssh", "stack rollback -d --accept data:shop_db shop")
@@ -84,6 +84,7 @@ def test_data_is_not_left_behind_by_a_detour():
         a.deploy("swarm", with_data("old"), "shop_test")
         a.refused("others:shop_test_db", {**with_data("test_old"), "volumes": {"test_old": {}}})
         a.deploy("swarm", with_data("old"))
+        check_in("no longer has its data", a.deploy("swarm", with_data(None), "shop_test"))
         a.m.swarm("exec", "shop_db", "touch", "/data/row")
         a.refused("data:shop_db", mounts("old:/elsewhere"))
         a.refused("data:shop_db", mounts("old:/before", "new:/data"))
