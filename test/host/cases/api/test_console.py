@@ -215,7 +215,7 @@ def test_a_stack_goes_back_as_it_was_shown():
         s.expect("first", 1)
         visit(b, "services/shop_web", "running")
         command = "swarm service rollback --expect PLAN shop_web"
-        check_in("sleep 1004", ask(b, "Roll back", command))
+        check_in("entrypoint[2]: changed", ask(b, "Roll back", command))
         s.version(6)
         check_in("has changed since", confirm(b, "failed"))
         act(b, "Roll back", command)
