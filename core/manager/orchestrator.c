@@ -295,7 +295,7 @@ has_data(const struct work *k)
 	return false;
 }
 
-/* So does one whose tasks know each other by their numbers. */
+/* A service whose tasks use their slot numbers also keeps its first slots. */
 static bool
 has_numbers(const struct container_spec *c)
 {

@@ -204,7 +204,7 @@ is_gone(struct desk *d, struct entry *x, struct now now)
 	}
 }
 
-/* One that was told before its cause was known stays as it is. */
+/* A problem that was told before its cause was known keeps its own messages. */
 static bool
 is_told_alone(const struct desk *d, const struct problem *p)
 {
@@ -228,7 +228,7 @@ add_consequence(struct desk *d, const struct problem *p, struct now now)
 		describe(x, p, now);
 }
 
-/* One that outlasts its cause is not over, and is told by itself. */
+/* A problem that outlasts its cause is not over, and is told by itself. */
 static void
 follow_cause(struct desk *d, struct entry *x)
 {

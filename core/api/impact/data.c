@@ -251,7 +251,7 @@ has_same_sources(const struct sources *x, const struct sources *y)
 	return true;
 }
 
-/* A rollback with data says itself what becomes of each volume. */
+/* A rollback with data lists its volumes in its own answer. */
 void
 impact_of_mounts(struct appraisal *w, const void *before, const void *after)
 {

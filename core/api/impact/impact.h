@@ -1,7 +1,7 @@
 /*
- * impact.h - what a request does to what is there (core/model/impact.h). It is
- * read from the request's transaction, so it is the same for each operation and
- * each client. An ordinary change has none.
+ * impact.h - the effects of a request on the cluster (core/model/impact.h). It
+ * is read from the request's transaction, so it is the same for each operation
+ * and each client. An ordinary change has none.
  *
  * The parameter accept=data:shop_db,work accepts impacts by name or by kind.
  */

@@ -34,7 +34,7 @@ void impact_add(struct appraisal *w, enum impact_verdict verdict,
 		const char *object, const char *fmt, ...) printf_like(4, 5);
 /* Returns all services as they will be. */
 struct service_span impact_services(struct appraisal *w);
-/* Returns whether the user has named what is removed. */
+/* Returns whether the request removes a stack or service by its name. */
 bool impact_is_removal(const struct appraisal *w);
 /* Returns whether the change stops or replaces a task that runs. to may be
  * NULL. */

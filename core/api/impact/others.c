@@ -148,7 +148,7 @@ has_same_names(const struct service *x, const struct service *y)
 	return a->networks.count == b->networks.count;
 }
 
-/* Each stack behind one proxy may have a "web", which nobody calls by that
+/* Each stack behind one proxy may have a "web", which no service calls by that
  * name. */
 static void
 judge_name(struct appraisal *w, const struct service *s,

@@ -85,7 +85,7 @@ blanked_in(const struct blanking *b, const struct container_spec *from,
 	return ret;
 }
 
-/* Our "service update" changes only what its flags name. */
+/* Our "service update" changes only the fields of its flags. */
 static bool
 is_from_file(const struct request *r, const struct service *s)
 {

@@ -90,7 +90,7 @@ needs(struct appraisal *w, const struct service *s, const struct service *other)
 	return name_is_needed(other, s, w->a);
 }
 
-/* Nobody knows when a shell on a terminal ends. */
+/* A shell on a terminal may stay open for days, so no change waits for it. */
 static void
 add_one_offs(struct appraisal *w, const struct service *s)
 {
@@ -168,7 +168,7 @@ impact_of_drain(struct appraisal *w, const void *before, const void *after)
 	}
 }
 
-/* A one-off task does not wait: it may be meant to find out what is wrong. */
+/* A one-off task does not wait: it may be meant to debug the dependency. */
 void
 impact_of_early_run(struct appraisal *w, const void *before, const void *after)
 {

@@ -213,7 +213,7 @@ port_remove(struct endpoint_spec *ep, const struct port_config *gone, int mode)
 	return found;
 }
 
-/* Whoever means to close port 8080 must not think that it is closed. */
+/* Refuses a published port in place of its target: it would stay open. */
 static int
 check_is_target(const struct endpoint_spec *ep, const struct port_config *p,
 		struct err *e)
