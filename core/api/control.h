@@ -80,6 +80,8 @@ struct control_env {
 	bool path_untested;  /* it is behind NAT, and trouble may follow */
 	const struct control_manager *managers;
 	size_t manager_count;
+	/* The problems are for its user; NULL: for an admin. */
+	const struct request *asker;
 	const struct control_secrets *secrets;
 	struct control_page *page; /* NULL: lists are written in one piece */
 };

@@ -2,6 +2,7 @@
 #include "core/api/pins.h"
 
 #include <string.h>
+#include <errno.h>
 
 #include "core/api/control_impl.h"
 #include "core/base/str.h"
@@ -12,19 +13,30 @@
 #include "core/model/status.h"
 #include "core/protocol/stack.h"
 #include "core/model/naming.h"
+#include "core/api/rights/tags.h"
+#include "core/manager/scheduler/image_gc.h"
 
 static void
-add(const struct service_spec *spec, struct arena *a, struct pins_wanted *ret)
+add(const struct control_env *env, const struct service_spec *spec,
+    struct arena *a, struct pins_wanted *ret)
 {
-	const struct container_spec *c = spec->task.container;
+	const char *image = spec_image(spec);
+	const struct load_record *l;
 
-	if (c != NULL && image_pin_is_wanted(c->image) &&
-	    !strings_has(&ret->images, c->image))
-		strings_add(&ret->images, a, c->image);
+	if (!image_pin_is_wanted(image))
+		return;
+	l = tags_meant(env, image, spec);
+	if (l != NULL)
+		ret->query = image_pin_write(
+			&ret->query, image,
+			&(struct image_pin){ l->digest, l->architecture }, a);
+	else
+		strings_add(&ret->images, a, image);
 }
 
 static void
-find_in_stack(const struct request *r, struct arena *a, struct pins_wanted *ret)
+find_in_stack(const struct control_env *env, const struct request *r,
+	      struct arena *a, struct pins_wanted *ret)
 {
 	struct stack stack;
 	struct err ignored;
@@ -33,7 +45,7 @@ find_in_stack(const struct request *r, struct arena *a, struct pins_wanted *ret)
 			    &stack, &ignored) < 0)
 		return;
 	for (uint32_t i = 0; i < stack.services.count; i++)
-		add(&stack.services.v[i].spec, a, ret);
+		add(env, &stack.services.v[i].spec, a, ret);
 }
 
 /* Clients send the defaults that they have read, as when they scale. */
@@ -52,9 +64,10 @@ starts_tasks(const struct state *state, const struct service *s,
 }
 
 static void
-find_in_service(const struct state *state, const struct request *r,
+find_in_service(const struct control_env *env, const struct request *r,
 		struct arena *a, struct pins_wanted *ret)
 {
+	const struct state *state = env->state;
 	const struct service *s = NULL;
 	struct service_spec spec;
 	struct err ignored;
@@ -64,13 +77,19 @@ find_in_service(const struct state *state, const struct request *r,
 	    model_json_read(&service_spec_type, str_or(r->body, ""),
 			    r->body_len, a, &spec, &ignored) < 0)
 		return;
-	add(&spec, a, ret);
-	if (ret->images.count == 0)
-		return;
 	if (r->op == OP_SERVICE_UPDATE && !str_empty(spec.name))
 		s = state_named(state, OBJECT_SERVICE, spec.name);
-	if (s != NULL && !starts_tasks(state, s, &spec, a))
-		ret->images.count = 0;
+	if (!image_pin_is_wanted(spec_image(&spec)) ||
+	    (s != NULL && !starts_tasks(state, s, &spec, a)))
+		return;
+	add(env, &spec, a, ret);
+	/* Docker's client sends the bare tag if the registry has not answered.
+	 */
+	if (s != NULL && strchr(spec_image(&s->spec), '@') != NULL &&
+	    kvs_get(&r->query, IMAGE_PIN_NEEDED) == NULL &&
+	    str_eq(image_full_tag(spec_image(&s->spec), a),
+		   image_full_tag(spec_image(&spec), a)))
+		ret->query = kvs_with(&ret->query, a, IMAGE_PIN_NEEDED, "1");
 	ret->asks_registry = true;
 	own = r->registry_auth;
 	if (own == NULL && s != NULL && s->spec.task.container != NULL)
@@ -82,44 +101,73 @@ find_in_service(const struct state *state, const struct request *r,
 
 /* Like Docker's "run", it asks no registry. */
 static void
-find_in_task(const struct request *r, struct arena *a, struct pins_wanted *ret)
+find_in_task(const struct control_env *env, const struct request *r,
+	     struct arena *a, struct pins_wanted *ret)
 {
 	struct service_spec spec;
 	struct err ignored;
 
 	if (model_json_read(&service_spec_type, str_or(r->body, ""),
 			    r->body_len, a, &spec, &ignored) == 0)
-		add(&spec, a, ret);
+		add(env, &spec, a, ret);
 }
 
 static void
-find_of_feature(const struct state *state, const char *feature, struct arena *a,
-		struct pins_wanted *ret)
+find_of_feature(const struct control_env *env, const char *feature,
+		struct arena *a, struct pins_wanted *ret)
 {
-	const struct cluster *c = state_cluster(state);
+	const struct cluster *c = state_cluster(env->state);
 	const char *image = c != NULL ? system_image_name(c, feature) : NULL;
 
 	if (image == NULL || !system_image_is_used(c, feature) ||
 	    !image_pin_is_wanted(image))
 		return;
-	strings_add(&ret->images, a, image);
+	add(env,
+	    &(struct service_spec){
+		    .task.container =
+			    &(struct container_spec){ .image = image } },
+	    a, ret);
 	ret->asks_registry = true;
-	ret->registry_auth = pull_auth_for(state, image, NULL, a);
+	ret->registry_auth = pull_auth_for(env->state, image, NULL, a);
 }
 
 void
-pins_find(const struct state *state, const struct request *r, struct arena *a,
-	  struct pins_wanted *ret)
+pins_find(const struct control_env *env, const struct request *r,
+	  struct arena *a, struct pins_wanted *ret)
 {
-	*ret = (struct pins_wanted){ 0 };
+	*ret = (struct pins_wanted){ .query = r->query };
 	if (r->op == OP_STACK_DEPLOY)
-		find_in_stack(r, a, ret);
+		find_in_stack(env, r, a, ret);
 	else if (r->op == OP_SERVICE_CREATE || r->op == OP_SERVICE_UPDATE)
-		find_in_service(state, r, a, ret);
+		find_in_service(env, r, a, ret);
 	else if (r->op == OP_TASK_CREATE)
-		find_in_task(r, a, ret);
+		find_in_task(env, r, a, ret);
 	else if (r->op == OP_SYSTEM_IMAGE_UPDATE)
-		find_of_feature(state, r->target, a, ret);
+		find_of_feature(env, r->target, a, ret);
+}
+
+int
+pins_check_unknown(const struct control_env *env, const struct service *from,
+		   const char *image, const char *why, struct err *e)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const struct controllers *m = env->controllers;
+	const char *tag = image_full_tag(image, &a), *kept = NULL;
+
+	if (str_empty(why) || tag == NULL || m == NULL)
+		return 0;
+	if (from != NULL &&
+	    str_eq(image_full_tag(spec_image(&from->spec), &a), tag))
+		kept = service_digest(from);
+	if (image_gc_is_loaded(m, tag) ||
+	    (kept != NULL ? image_gc_is_loaded(m, kept)
+			  : !image_gc_is_listed(m, tag)))
+		return 0;
+	return err_set(e, -EAGAIN,
+		       "which version %.*s means now is unknown: %.230s; try "
+		       "again, or use the version that the cluster has, by "
+		       "--resolve-image never",
+		       (int)strcspn(image, "@"), image, why);
 }
 
 struct strings

@@ -7,9 +7,11 @@
 
 #include "core/protocol/request.h"
 #include "core/state/state.h"
+#include "core/api/control.h"
 
 struct pins_wanted {
 	struct strings images;
+	struct kvs query; /* of the request, with the pins of recorded loads */
 	/* Of a single service, whose client may not have asked the registry. A
 	 * stack's client has, unless its user forbade it. */
 	bool asks_registry;
@@ -17,10 +19,16 @@ struct pins_wanted {
 };
 
 /* Finds none in a request that is invalid or replaces no task. ret points into
- * a, r and state, which may be somewhat behind the leader's. */
-void pins_find(const struct state *state, const struct request *r,
+ * a, r and the state of env, which may be somewhat behind the leader's. */
+void pins_find(const struct control_env *env, const struct request *r,
 	       struct arena *a, struct pins_wanted *ret);
 
+/* Fails with -EAGAIN if the registry has not said what a tag means, for the
+ * reason why, and the service would get a version that the cluster had before.
+ * from and why may be NULL. */
+int pins_check_unknown(const struct control_env *env,
+		       const struct service *from, const char *image,
+		       const char *why, struct err *e);
 /* Returns the digests in the specs of all services; they point into state. */
 struct strings pins_in_use(const struct state *state, struct arena *a);
 

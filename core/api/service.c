@@ -23,6 +23,9 @@
 #include "core/model/settings.h"
 #include "core/model/status.h"
 #include "core/protocol/registry.h"
+#include "core/api/pins.h"
+#include "core/model/image/load.h"
+#include "core/api/guard_labels.h"
 
 /* ---- reading ------------------------------------------------------------- */
 
@@ -151,6 +154,8 @@ spec_is_valid(struct control *c, const struct service_spec *from,
 	struct err e;
 	int r = validate_service_spec(c->env->state, spec, &e);
 
+	if (r == 0)
+		r = guard_labels_check(from, spec, &e);
 	if (r == 0)
 		r = upgrade_check_spec(c->env->state, from, spec, &e);
 	if (r < 0)
@@ -437,7 +442,14 @@ control_service_change(struct control *c, const struct service *s,
 		       struct service_spec *spec)
 {
 	const char *auth;
+	struct err e;
 
+	if (pins_check_unknown(c->env, s, spec_image(spec),
+			       request_query(c->r, IMAGE_PIN_FAILURE),
+			       &e) < 0) {
+		control_error(c->ret, 409, "%s", e.msg);
+		return;
+	}
 	if (s->stopped_at != 0 &&
 	    str_empty(kvs_get(&spec->labels, STACK_LABEL))) {
 		control_error(c->ret, 409,

@@ -21,6 +21,7 @@
 #include "core/model/naming.h"
 #include "core/model/port.h"
 #include "core/model/status.h"
+#include "core/api/guard_labels.h"
 
 #define SINGLES_MAX 1000 /* per node */
 
@@ -260,6 +261,9 @@ is_fine(struct control *c, const struct service_spec *spec, bool is_one_off)
 				&e, -EINVAL,
 				"only a service can have a virtual address, "
 				"or use the network of another service");
+	/* A one-off task has the labels of a service, but not its ports. */
+	if (r == 0 && !is_one_off)
+		r = guard_labels_check(NULL, spec, &e);
 	/* The container's own host has read these ports, and can open them. */
 	if (c->r->op == OP_CONTAINER_CREATE)
 		checked.endpoint = NULL;

@@ -12,6 +12,11 @@
 #include "core/model/stack_entry.h"
 #include "core/protocol/action.h"
 #include "core/protocol/stack.h"
+#include "core/history/history.h"
+#include "core/model/point.h"
+#include "core/model/team/user.h"
+#include "core/model/status.h"
+#include "core/codec/strings.h"
 
 #define BATCH_MAX 256  /* records of one request */
 #define PAGES_MAX 4096 /* while the controllers rest */
@@ -76,6 +81,36 @@ name_in_record(const struct object *o, struct arena *a)
 		       : str_or(object_name(o, a), o->id);
 }
 
+static void
+put_list(struct buf *to, const char *word, const struct strings *all)
+{
+	for (uint32_t i = 0; i < all->count; i++)
+		buf_printf(to, "%s%s", i == 0 ? word : ",", all->v[i]);
+}
+
+/* The record may be cut, so the role and the first key come first. */
+static const char *
+rights_text(const struct team_user *u, struct arena *a)
+{
+	owned(buf_fini) struct buf text = { 0 };
+	char when[TIME_TEXT_MAX];
+
+	buf_puts(&text, enum_name(&user_role_names, u->spec.role));
+	if (u->keys.count > 0)
+		buf_printf(&text, ", key %s", u->keys.v[0].fingerprint);
+	put_list(&text, ", stacks ", &u->spec.stacks);
+	put_list(&text, ", trust ", &u->spec.trusted);
+	for (uint32_t i = 0; i < u->spec.previews.count; i++)
+		buf_printf(&text, ", previews of %s",
+			   u->spec.previews.v[i].stack);
+	time_format(u->spec.expires_at / NS_PER_S * NS_PER_S, when);
+	if (u->spec.expires_at != 0)
+		buf_printf(&text, ", until %s", when);
+	for (uint32_t i = 1; i < u->keys.count; i++)
+		buf_printf(&text, ", key %s", u->keys.v[i].fingerprint);
+	return arena_strdup(a, buf_cstr(&text));
+}
+
 /* The target may be an ID, and a request that creates an object has none. */
 static void
 describe(const struct control *c, const struct stack_answer *said,
@@ -98,6 +133,16 @@ describe(const struct control *c, const struct stack_answer *said,
 			name_list_add(&names, c->a, name_in_record(o, c->a));
 	}
 	ret->detail = name_list_text(&names, c->a);
+	if (tx->ops[0].type == OBJECT_USER)
+		ret->detail = rights_text(
+			(const void *)named_object(c, &tx->ops[0]), c->a);
+	if (c->r->op == OP_POINT_REMOVE) {
+		const struct point *p =
+			state_get(c->env->state, OBJECT_POINT, c->r->target);
+
+		ret->object = p->stack;
+		ret->detail = point_name(p, c->a);
+	}
 }
 
 /* Returns the entry that the request has added or joined, or NULL. */
@@ -116,12 +161,24 @@ entry_of(const struct tx *tx)
 	return ret != NULL && ret->result == ENTRY_RUNNING ? ret : NULL;
 }
 
+/* "stack run --rm" has its record already. */
+static bool
+is_end_of_run(const struct control *c)
+{
+	const struct task *t =
+		state_get(c->env->state, OBJECT_TASK, str_or(c->r->target, ""));
+
+	return c->r->op == OP_TASK_REMOVE && t != NULL && task_is_one_off(t) &&
+	       task_state_ended(t->status.state);
+}
+
 /* It is the last feature, so the history has added its entry. */
 static void
 record_change(struct control *c, struct stack_answer *said)
 {
 	const struct request *r = c->r;
 	const struct stack_entry *e = entry_of(&c->ret->tx);
+	const struct strings awaited = audit_awaited(c);
 	struct audit_records all = { 0 };
 	struct audit_record x = { .at = c->env->now.wall_ns,
 				  .user = r->login,
@@ -134,7 +191,7 @@ record_change(struct control *c, struct stack_answer *said)
 	struct audit_page *p;
 
 	if (str_empty(r->source) || !op_is_audited(r->op) ||
-	    c->ret->tx.count == 0 || !has_begun(c))
+	    c->ret->tx.count == 0 || !has_begun(c) || is_end_of_run(c))
 		return;
 	x.node = asker_name(c);
 	describe(c, said, &x);
@@ -146,6 +203,8 @@ record_change(struct control *c, struct stack_answer *said)
 	p = add_page(c, all);
 	if (e != NULL)
 		p->entry = arena_strdup(object_arena(p), e->head.id);
+	else
+		p->awaited = strings_copy(&awaited, object_arena(p));
 }
 
 /* ---- records of nodes ---------------------------------------------------- */
@@ -310,6 +369,10 @@ static const struct control_handler handlers[] = {
 const struct feature audit_feature = {
 	.name = "audit",
 	.wakes = ON(AUDIT) | ON(ENTRY),
+	.size = sizeof(struct judge),
+	.init = judge_init,
+	.fini = judge_fini,
+	.changed = audit_results_changed,
 	.step = audit_step,
 	.handlers = handlers,
 	.amend = record_change,

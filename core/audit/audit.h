@@ -14,15 +14,28 @@
 
 #include "core/api/feature_node.h"
 #include "core/model/team/audit.h"
+#include "core/base/str.h"
 
 #define AUDIT_BYTES_MAX 400000
 #define AUDIT_PAGE_BYTES 4000 /* a page with so many gets no further record */
 #define AUDIT_LOOSE_USUAL 32  /* so many loose pages are gathered */
-#define AUDIT_LOOSE_MAX 256   /* then also those that await an entry */
+#define AUDIT_LOOSE_MAX 256   /* then also those that await a result */
 
 extern const struct feature audit_feature;
 
 /* pages.c */
 void audit_step(struct controllers *m, struct plan *p);
+
+static inline bool
+audit_page_waits(const struct audit_page *p)
+{
+	return !str_empty(p->entry) || p->awaited.count > 0;
+}
+
+/* results.c: returns the IDs of the objects whose work the request begins. */
+struct strings audit_awaited(const struct control *c);
+/* Returns whether it has changed a page. */
+bool audit_results_step(struct controllers *m, struct plan *p);
+bool audit_results_changed(struct controllers *m, const struct change *c);
 
 #endif

@@ -1,4 +1,4 @@
-/* pages.c - the leader's controller: enters the results of deployments, gathers
+/* pages.c - the leader's controller: enters results, gathers
  * loose pages, and keeps all within their bound. A step does one of these. */
 #include <stdlib.h>
 #include <string.h>
@@ -11,32 +11,6 @@
 #include "core/model/stack_entry.h"
 
 #define PAGE_COST 200 /* bytes of an object, without its records */
-
-/* ---- results ------------------------------------------------------------- */
-
-static bool
-enter_result(struct plan *p, const struct audit_page *page)
-{
-	static const int results[] = { [ENTRY_RUNNING] = AUDIT_STARTED,
-				       [ENTRY_SUCCEEDED] = AUDIT_DONE,
-				       [ENTRY_FAILED] = AUDIT_FAILED,
-				       [ENTRY_OVERTAKEN] = AUDIT_OVERTAKEN,
-				       [ENTRY_UNTRIED] = AUDIT_DONE };
-	const struct stack_entry *e =
-		state_get(p->m->state, OBJECT_ENTRY, page->entry);
-	struct audit_records all;
-	struct audit_page *to;
-
-	if (e != NULL && e->result == ENTRY_RUNNING)
-		return false;
-	all = audit_unpack(page, &p->arena);
-	for (uint32_t i = 0; e != NULL && i < all.count; i++)
-		all.v[i].result = results[e->result];
-	to = edits_change(&p->edits, page);
-	to->entry = NULL;
-	audit_pack(to, all);
-	return true;
-}
 
 /* ---- gathering ----------------------------------------------------------- */
 
@@ -208,23 +182,21 @@ audit_step(struct controllers *m, struct plan *p)
 {
 	LIST_OF(const struct audit_page *) ready = { 0 }, loose = { 0 };
 	size_t bytes = 0, loose_bytes = 0;
-	bool has_results = false;
 
+	if (audit_results_step(m, p))
+		return;
 	state_each (struct audit_page, x, m->state, OBJECT_AUDIT) {
 		if (!str_empty(x->owner)) {
 			bytes += x->packed.len + PAGE_COST;
 			continue;
 		}
 		*array_push(&loose, &p->arena) = x;
-		if (str_empty(x->entry)) {
+		if (!audit_page_waits(x)) {
 			*array_push(&ready, &p->arena) = x;
 			loose_bytes += x->packed.len;
-		} else {
-			has_results |= enter_result(p, x);
 		}
 	}
-	if (has_results)
-		return;
+
 	if (bytes > AUDIT_BYTES_MAX)
 		drop_page(p);
 	else if (ready.count >= AUDIT_LOOSE_USUAL ||

@@ -89,7 +89,9 @@ backups_hold_service(const struct state *state, const struct service *s,
 	for (size_t i = 0; i < all.count; i++) {
 		const struct backup_series *x = all.v[i];
 
-		if (x->of.kind == BACKUP_OF_IMAGE && x->is_lost)
+		/* After a failure, its tasks may try a registry. */
+		if (x->of.kind == BACKUP_OF_IMAGE && x->is_lost &&
+		    x->failures == 0)
 			return "waiting for the restore of its image";
 	}
 	return mode_is_per_node(mode_of(&s->spec)) ? hold_global(state, s, a)

@@ -15,6 +15,7 @@
 #include "core/model/naming.h"
 #include "core/model/schedule.h"
 #include "core/model/status.h"
+#include "core/model/team/user.h"
 
 struct outlook {
 	const char *type, *name, *text;
@@ -152,6 +153,20 @@ service_outlook(const struct control *c, const void *object)
 	return str_or(text, "has no task to run");
 }
 
+/* The user may have been removed after the backup. */
+static const char *
+user_outlook(const struct control *c, const void *object)
+{
+	const struct user_spec *u = &((const struct team_user *)object)->spec;
+
+	if (user_has_expired(u, c->env->now.wall_ns))
+		return "has expired";
+	return arena_printf(
+		c->a,
+		"gets in as %s, already now; if it has left: swarm user rm %s",
+		enum_name(&user_role_names, u->role), u->name);
+}
+
 static void
 add_all(struct control *c, enum object_type type,
 	const char *(*outlook_of)(const struct control *c, const void *object),
@@ -256,6 +271,7 @@ control_hold_inspect(struct control *c)
 	r.backup_at = cluster->backup_at;
 	add_all(c, OBJECT_NODE, node_outlook, &r);
 	add_all(c, OBJECT_SERVICE, service_outlook, &r);
+	add_all(c, OBJECT_USER, user_outlook, &r);
 	add_restores(c, &r);
 	control_reply_object(c, &hold_report_type, &r);
 }

@@ -199,7 +199,7 @@ awaits_first_state(const struct job_turn *t, const struct backup_job *other)
 	       other->verb == BACKUP_SAVE && other->phase != BACKUP_ENDED &&
 	       !str_eq(other->run, t->j->run) &&
 	       (other->phase != BACKUP_QUEUED || goes_first(other, t->j)) &&
-	       (s == NULL || s->good_at < backups_target(t->v->state)->set_at);
+	       series_is_new_to_target(t->v->state, s);
 }
 
 static const char *

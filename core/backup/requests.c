@@ -53,7 +53,7 @@ save_state(struct wish *w)
 {
 	state_each (struct backup_series, s, w->v.state, OBJECT_SERIES)
 		if (s->of.kind == BACKUP_OF_IMAGE && !s->is_lost &&
-		    (s->good_at < backups_target(w->v.state)->set_at ||
+		    (series_is_new_to_target(w->v.state, s) ||
 		     s->failures > 0 || s->known.is_damaged))
 			add_run(w, &s->of);
 	add_run(w, &series_state);

@@ -82,7 +82,7 @@ describe_save(struct job_turn *t, struct backup_order *o)
 			t->a, "since-%lld%s",
 			s != NULL ? (long long)(s->began_at / NS_PER_MS) : 0,
 			t->j->is_by_hand ? "-by-hand" : "");
-	o->may_create = s == NULL || s->good_at < target->set_at;
+	o->may_create = series_is_new_to_target(t->v->state, s);
 	if (!target->no_prune)
 		o->forget = retention(t, o->tag);
 }

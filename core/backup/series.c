@@ -169,6 +169,7 @@ begin_anew(struct homes_view *v, const struct backup_series *s,
 	to->of.volume_id = arena_strdup(object_arena(to), o->head.id);
 	to->began_at =
 		o->news.at > v->now.wall_ns ? o->news.at : v->now.wall_ns;
+	to->seen_news_at = o->news.at ?: 1;
 	to->scheduled_at = to->good_at = 0;
 	to->good_epoch = 0;
 	to->is_passed_over = to->is_missing = false;
@@ -196,20 +197,27 @@ series_need(struct homes_view *v, const struct volume_object *o)
 	return homes_get(v, OBJECT_SERIES, s->head.id);
 }
 
-/* A volume that is to be made, or was given up, has none of the stored data. */
+/* A volume that is to be made, or was given up, has none of the stored data.
+ * Only for a series of an earlier release, the clock says what is news. */
 static void
 follow_volume(struct homes_view *v, const struct backup_series *s)
 {
 	const struct volume_object *o =
 		homes_get(v, OBJECT_VOLUME, s->of.volume_id);
+	const int64_t news_at = o != NULL ? o->news.at ?: 1 : 0;
+	const bool is_news = s->seen_news_at != 0 ? news_at != s->seen_news_at
+						  : news_at > s->began_at;
 
 	if (o == NULL)
 		return;
 	if ((o->state == VOLUME_NEW && s->good_at != 0 &&
 	     !str_empty(o->node_id)) ||
-	    (o->news.at > s->began_at && (o->news.turn == VOLUME_EMPTIED ||
-					  o->news.turn == VOLUME_ABANDONED)))
+	    (is_news && (o->news.turn == VOLUME_EMPTIED ||
+			 o->news.turn == VOLUME_ABANDONED)))
 		begin_anew(v, s, o);
+	if (s->seen_news_at != news_at)
+		((struct backup_series *)homes_edit(v, s))->seen_news_at =
+			news_at;
 }
 
 /* ---- images -------------------------------------------------------------- */
@@ -355,6 +363,26 @@ save_choice(struct homes_view *v, const struct backup_series *s)
 	save_state(v);
 }
 
+/* A node that has not reported to this leader yet may have the image. */
+static bool
+is_only_in_backup(struct homes_view *v, const struct backup_series *s)
+{
+	uint64_t key;
+
+	if (s->of.kind != BACKUP_OF_IMAGE || !series_is_gone(v, s) ||
+	    str_eq(s->err, BACKUP_CANCELLED) ||
+	    !image_ref_key(s->of.name, &key))
+		return false;
+	for (size_t i = 0; i < v->m->nodes.count; i++) {
+		const struct sched_node *n = v->m->nodes.v[i];
+
+		if (n->object != NULL && n->object->status.state != NODE_DOWN &&
+		    (!n->images_known || sched_node_has_image(n, key)))
+			return false;
+	}
+	return true;
+}
+
 static void
 tend(struct homes_view *v, const struct backup_series *s)
 {
@@ -373,6 +401,10 @@ tend(struct homes_view *v, const struct backup_series *s)
 		to->is_lost = false;
 		to->failures = 0;
 		inquiry_begin(v, v->m->rand_state, to);
+	} else if (!s->is_lost && is_only_in_backup(v, s)) {
+		to = homes_edit(v, s);
+		to->is_lost = true;
+		to->failures = 0;
 	}
 	save_choice(v, s);
 	follow_volume(v, s);

@@ -220,4 +220,7 @@ bool dispatcher_awaits(const struct dispatcher *d, const char *node_id,
 /* For tests. */
 size_t dispatcher_sessions(const struct dispatcher *d);
 
+/* Sends the settings and the changed orders to all sessions. */
+void dispatcher_want_all(struct dispatcher *d);
+
 #endif

@@ -173,8 +173,6 @@ struct dispatcher {
 
 /* dispatcher.c */
 struct worker *dispatcher_worker(const struct dispatcher *d, const char *id);
-void
-dispatcher_want_all(struct dispatcher *d); /* sends settings to all sessions */
 
 /* out.c */
 void dispatcher_out_init(struct dispatcher *d);

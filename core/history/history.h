@@ -19,6 +19,7 @@
 #include "core/base/id.h"
 #include "core/model/stack_entry.h"
 #include "core/protocol/stack.h"
+#include "core/progress/progress_view.h"
 
 extern const struct feature history_feature;
 
@@ -85,6 +86,15 @@ struct judge {
 };
 void judge_step(struct controllers *m, struct plan *p);
 bool judge_changed(struct controllers *m, const struct change *c);
+struct verdict_of_entry {
+	enum progress_state state;
+	const char *why;
+	bool is_overtaken, is_untried;
+};
+/* Judges one service for the object e, which awaits it. */
+struct verdict_of_entry judge_service(struct judge *j, struct plan *p,
+				      const struct object *e,
+				      const struct service *s);
 void judge_init(void *state);
 void judge_fini(void *state);
 

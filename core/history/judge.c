@@ -13,12 +13,6 @@
 #define LOOK_MS 100
 #define SLOW_LOOK_MS 1000
 
-struct verdict_of_entry {
-	enum progress_state state;
-	const char *why;
-	bool is_overtaken, is_untried;
-};
-
 static struct task_list
 current_tasks(const struct state *state, const struct service *s,
 	      struct arena *a)
@@ -40,12 +34,11 @@ current_tasks(const struct state *state, const struct service *s,
 }
 
 static struct progress_clock *
-clock_of(struct judge *j, const struct stack_entry *e, const struct service *s,
+clock_of(struct judge *j, const struct object *e, const struct service *s,
 	 struct arena *a)
 {
-	const char *key =
-		arena_printf(a, "%s/%llu/%s", e->head.id,
-			     (unsigned long long)e->head.made, s->head.id);
+	const char *key = arena_printf(a, "%s/%llu/%s", e->id,
+				       (unsigned long long)e->made, s->head.id);
 	struct progress_clock *c = map_get(&j->clocks, key);
 
 	if (c != NULL)
@@ -55,13 +48,12 @@ clock_of(struct judge *j, const struct stack_entry *e, const struct service *s,
 	return c;
 }
 
-static struct verdict_of_entry
-judge_service(struct controllers *m, struct plan *p,
-	      const struct stack_entry *e, const struct service *s)
+struct verdict_of_entry
+judge_service(struct judge *j, struct plan *p, const struct object *e,
+	      const struct service *s)
 {
-	struct judge *j = feature_state(m, &history_feature);
 	struct progress_clock *c = clock_of(j, e, s, &p->arena);
-	struct task_list tasks = current_tasks(m->state, s, &p->arena);
+	struct task_list tasks = current_tasks(p->m->state, s, &p->arena);
 	struct verdict_of_entry ret = { 0 };
 	struct progress_view v;
 	const char *text;
@@ -153,7 +145,8 @@ judge_entry(struct controllers *m, struct plan *p, const struct stack_entry *e)
 				.is_overtaken = true
 			};
 		if (s != NULL)
-			one = judge_service(m, p, e, s);
+			one = judge_service(feature_state(m, &history_feature),
+					    p, &e->head, s);
 		if (one.state == PROGRESS_FAILED) {
 			one.why = with_remains(m->state, e, one.why, &p->arena);
 			return one;

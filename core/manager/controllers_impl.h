@@ -182,6 +182,7 @@ struct controllers {
 	bool services_may_go; /* some may have nothing left to watch */
 	bool held;	      /* some wait for other services */
 	bool tx_on_its_way;
+	bool has_new_orders; /* of a feature, for the nodes */
 	struct sched_nodes nodes;
 	struct sharing sharing;
 	struct ledger ledger;

@@ -54,6 +54,15 @@ feature_wake_on(struct controllers *m, uint64_t causes)
 		m->features[i].is_due |= (feature_rows[i]->wakes & causes) != 0;
 }
 
+bool
+feature_take_new_orders(struct controllers *m)
+{
+	const bool has = m->has_new_orders;
+
+	m->has_new_orders = false;
+	return has;
+}
+
 /* ---- reports ------------------------------------------------------------- */
 
 static void

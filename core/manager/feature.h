@@ -56,7 +56,8 @@ struct feature {
 	const struct type *report;
 	bool (*report_is_valid)(const void *report);
 	/* The leader's orders for it: core/node/link/topics.h. They are made
-	 * anew after a change of a type in orders_follow. */
+	 * anew after a change of a type in orders_follow, and when its
+	 * controller sets controllers.has_new_orders. */
 	const struct type *orders;
 	uint64_t orders_follow;
 	bool orders_rest;	  /* while a restored cluster is on hold */
@@ -108,7 +109,7 @@ struct feature {
 	void (*rehearse)(const struct cluster *real, struct cluster *to);
 };
 
-#define FEATURES_MAX 16
+#define FEATURES_MAX 17
 extern const struct feature *const feature_rows[]; /* ends with NULL */
 extern const size_t feature_count;
 
@@ -119,6 +120,8 @@ extern const size_t feature_count;
 
 size_t feature_index(const struct feature *f);
 void *feature_state(const struct controllers *m, const struct feature *f);
+/* Returns has_new_orders, and clears it. */
+bool feature_take_new_orders(struct controllers *m);
 void feature_wake(struct controllers *m, const struct feature *f);
 
 /* Keeps a copy in the place of the node's last report. NULL: it has none. */

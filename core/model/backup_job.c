@@ -78,6 +78,7 @@ TYPE(backup_series, "BackupSeries",
 	BOOL(is_passed_over, "PassedOver", 16, OMIT | INTERNAL),
 	BOOL(was_unwanted, "Unwanted", 17, OMIT | INTERNAL),
 	BOOL(is_missing, "Missing", 19, OMIT),
+	I64(seen_news_at, "SeenNewsAt", 21, OMIT | INTERNAL),
 	U64(doubted_epoch, "DoubtedEpoch", 18, OMIT | INTERNAL),
 	STRING(restored_run, "RestoredRun", 150, LATE | INTERNAL),
 	STRUCT(known, "Known", 75, 0, backup_evidence));

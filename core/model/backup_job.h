@@ -53,6 +53,7 @@ struct backup_series {
 	/* When the volume last began empty. Retention leaves earlier backups
 	 * alone, so that empty ones never displace them. */
 	int64_t began_at;
+	int64_t seen_news_at; /* names the volume's last news; 1: none */
 	int64_t scheduled_at; /* since then it has a schedule; 0: it has none */
 	int64_t good_at;      /* the start of the last good backup; 0: none */
 	int64_t tried_at;     /* the end of the last attempt */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/model/point.h"
 
 const char *
 compose_names_generated(const struct task *t, struct arena *a)
@@ -27,7 +28,9 @@ compose_names_has(const struct task *t, const char *name)
 
 	if (c == NULL || str_empty(stack) || str_empty(name))
 		return false;
-	return str_eq(kvs_get(&c->labels, LABEL_CONTAINER_NAME), name) ||
+	/* A preview has the files of its source, which keeps the name. */
+	return (str_eq(kvs_get(&c->labels, LABEL_CONTAINER_NAME), name) &&
+		kvs_get(&t->service_labels, LABEL_PREVIEW) == NULL) ||
 	       (str_starts(name, stack) &&
 		str_eq(compose_names_generated(t, &a), name));
 }

@@ -96,3 +96,29 @@ disk_of_volumes(const struct node_usage *u)
 {
 	return u->volumes.total_bytes > 0 ? &u->volumes : &u->disk;
 }
+
+static uint64_t
+half_beyond(uint64_t free_count, uint64_t kept)
+{
+	return free_count > kept ? (free_count - kept) / 2 : 0;
+}
+
+/* Each file takes a block. */
+struct disk_space
+disk_share(const struct disk_space *d, uint64_t held_bytes)
+{
+	const struct limit *l = &limits[DISK_NEARLY_FULL];
+	struct disk_space ret = { 0 };
+
+	ret.free_bytes = half_beyond(
+		d->free_bytes, held_bytes + limit_of(d->total_bytes, l->percent,
+						     l->bytes_max));
+	ret.free_inodes = ret.free_bytes / 4096;
+	if (d->total_inodes > 0)
+		ret.free_inodes = min_u64(
+			ret.free_inodes,
+			half_beyond(d->free_inodes,
+				    limit_of(d->total_inodes, l->percent,
+					     l->inodes_max)));
+	return ret;
+}

@@ -15,6 +15,10 @@ enum disk_level disk_level_next(enum disk_level was,
 uint64_t disk_lacks_bytes(const struct disk_space *d);
 uint64_t disk_lacks_inodes(const struct disk_space *d); /* the same */
 bool disk_is_short(const struct disk_space *d);		/* it lacks either */
+/* Returns the free bytes and inodes that one load of a deployer may take: half
+ * of those beyond the limit of a nearly full disk, less the bytes that the user
+ * holds already. So each leaves room for the next. */
+struct disk_space disk_share(const struct disk_space *d, uint64_t held_bytes);
 /* As df(1) calculates it: blocks that are reserved for root do not count. */
 unsigned disk_percent_used(const struct disk_space *d);
 

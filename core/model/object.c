@@ -19,6 +19,7 @@
 #include "core/model/team/audit.h"
 #include "core/model/team/user.h"
 #include "core/model/volumes.h"
+#include "core/model/image/load.h"
 
 /* clang-format off */
 #define THIS struct version
@@ -95,6 +96,7 @@ NAME_OF(point, point, stack)
 NAME_OF(fill, fill, stack)
 NAME_OF(drill, drill, stack)
 NAME_OF(user, team_user, spec.name)
+NAME_OF(load, load_record, name)
 
 /* One row per type: the suffix of its enum object_type, its name in messages,
  * its field table, and then further members of struct object_traits. */
@@ -152,7 +154,9 @@ NAME_OF(user, team_user, spec.name)
 	    .is_incidental = true, .since = RELEASE_0_4)		\
 	ROW(USER, "user", &team_user_type, .name = name_of_user,	\
 	    .unique = true, .since = RELEASE_0_4)			\
-	ROW(AUDIT, "audit", &audit_page_type, .since = RELEASE_0_4)
+	ROW(AUDIT, "audit", &audit_page_type, .since = RELEASE_0_4)	\
+	ROW(LOAD, "load", &load_record_type, .name = name_of_load,	\
+	    .indexed = true, .is_incidental = true, .since = RELEASE_0_5)
 
 #define TRAITS(type, ...) [OBJECT_##type] = { __VA_ARGS__ },
 #define WORD(type, word, ...) [OBJECT_##type] = word,

@@ -45,6 +45,7 @@ enum object_type {
 	OBJECT_DRILL = 24,
 	OBJECT_USER = 25,  /* struct team_user */
 	OBJECT_AUDIT = 26, /* struct audit_page */
+	OBJECT_LOAD = 27,  /* struct load_record */
 	OBJECT_TYPE_COUNT, /* greater than all types */
 };
 

@@ -17,6 +17,7 @@
 #define POINTS_MAX 200 /* of one stack */
 /* The managers put this on the services of a preview. It names the source. */
 #define LABEL_PREVIEW "swarm.preview-of"
+#define LABEL_PREVIEW_EXPIRES "swarm.preview-expires"
 
 /* A task that had the data. */
 struct snapshot_use {

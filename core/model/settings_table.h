@@ -150,6 +150,10 @@
 	    .accept = backup_check_text), \
 	ROW(LABEL_PREVIEW, NULL, TEXT, NULL, \
 	    "Set by swarm: the stack whose data this preview has copied"), \
+	ROW(LABEL_PREVIEW_EXPIRES, NULL, DURATION, NULL, \
+	    "How long after its last change a preview is removed with its " \
+	    "volumes; set by stack deploy --expires", \
+	    .least = "1s", .most = "8760h"), \
 	ROW(LABEL_DRILL_OF, NULL, TEXT, NULL, \
 	    "Set by swarm: the stack whose backup this drill tries"), \
 	ROW(LABEL_TOGETHER, NULL, TEXT, NULL, \

@@ -19,26 +19,16 @@
 #include "core/rollout/rollouts.h"
 #include "core/system_image/system_images.h"
 #include "core/user/users.h"
+#include "core/images/images.h"
 
 /* In the order of their steps. The audit reads what the others have amended. */
 const struct feature *const feature_rows[] = {
-	&checks_feature,
-	&proxy_feature,
-	&floating_feature,
-	&cert_feature,
-	&backup_feature,
-	&notify_feature,
-	&rollout_feature,
-	&system_image_feature,
-	&history_feature,
-	&point_feature,
-	&drill_feature,
-	&images_topic,
-	&volumes_topic,
-	&registries_topic,
-	&user_feature,
-	&audit_feature,
-	NULL,
+	&checks_feature,  &proxy_feature,	 &floating_feature,
+	&cert_feature,	  &backup_feature,	 &notify_feature,
+	&rollout_feature, &system_image_feature, &history_feature,
+	&point_feature,	  &drill_feature,	 &images_topic,
+	&volumes_topic,	  &registries_topic,	 &images_feature,
+	&user_feature,	  &audit_feature,	 NULL,
 };
 const size_t feature_count = ARRAY_LEN(feature_rows) - 1;
 _Static_assert(ARRAY_LEN(feature_rows) <= FEATURES_MAX + 1, "raise the limit");
@@ -63,6 +53,8 @@ order(struct feature_node *v, const void *o)
 		effect_add(v->node, EFFECT_FLOATING)->floating = o;
 	} else if (v->feature == &rollout_feature) {
 		effect_add(v->node, EFFECT_UPKEEP)->upkeep = o;
+	} else if (v->feature == &images_feature) {
+		supply_follow(v->node, o);
 	} else if (v->feature == &checks_feature) {
 		effect_add(v->node, EFFECT_HOST_CHECK)->host_check = o;
 	} else {
@@ -88,6 +80,15 @@ features_take_event(struct node *n, const struct event *ev)
 		turn_to(&v, &checks_feature)->take_event(&v, ev->host_check);
 	if (ev->type == EVENT_PROXY)
 		turn_to(&v, &proxy_feature)->take_event(&v, ev->proxy);
+}
+
+void
+features_pulled(struct node *n, const char *image, const char *error)
+{
+	struct feature_node v = view_of(n);
+
+	turn_to(&v, &images_feature)
+		->take_event(&v, &(struct kv){ image, error });
 }
 
 /* ---- the view ------------------------------------------------------------ */

@@ -32,4 +32,7 @@ void *features_report(struct node *n, const struct feature *f);
 void features_take_report(struct node *n, const struct feature *f,
 			  const char *node_id, const void *report);
 
+/* The end of supply_prefetch(). error is empty after a success. */
+void features_pulled(struct node *n, const char *image, const char *error);
+
 #endif

@@ -421,4 +421,7 @@ void node_container_uses(const struct node *n, struct arena *a,
 void node_containers(const struct node *n, const struct request *r,
 		     struct buf *body);
 
+/* Returns whether r only begins a "stack run", which the audit has already. */
+bool node_is_step_of_run(const struct node *n, const struct request *r);
+
 #endif

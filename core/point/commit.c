@@ -267,6 +267,7 @@ step(struct feature_node *n)
 			take_back(n, p);
 			return;
 		}
+	expiry_ask(n);
 }
 
 const struct feature_part commit_part = {

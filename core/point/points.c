@@ -13,6 +13,7 @@ step(struct controllers *m, struct plan *p)
 	take_step(m, p);
 	fill_step(m, p);
 	due_points_step(m, p);
+	expiry_step(m, p);
 }
 
 /* Points and fills decide on the orders for volumes, too. */
@@ -85,6 +86,8 @@ amend(struct control *c, struct stack_answer *said)
 	preview_amend(c, said);
 	if (c->ret->status < 400)
 		due_points_before(c, said);
+	if (c->ret->status < 400 && c->r->op == OP_STACK_DEPLOY)
+		expiry_renew(c);
 }
 
 static uint64_t
@@ -149,6 +152,7 @@ static const struct checklist_item checklist[] = {
 
 const struct feature point_feature = {
 	.name = "point",
+	.size = sizeof(struct expiry),
 	.wakes = ON_VOLUMES | ON(POINT) | ON(FILL) | ON(SERVICE) | ON(ENTRY) |
 		 ON(NODE),
 	.changed = changed,

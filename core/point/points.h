@@ -134,6 +134,17 @@ void asker_proposed(struct feature_node *n, bool is_applied);
 uint64_t asker_deadline(const struct feature_node *n);
 extern const struct feature_part commit_part;
 
+/* ---- expiry.c ------------------------------------------------------------ */
+
+/* The state of the feature's controller. */
+struct expiry {
+	bool is_due; /* a preview has expired */
+};
+void expiry_step(struct controllers *m, struct plan *p);
+/* Has a deployment count for all services, also if it changes nothing. */
+void expiry_renew(struct control *c);
+void expiry_ask(struct feature_node *n);
+
 /* ---- requests.c, return.c, preview.c ------------------------------------- */
 
 extern const struct control_handler point_handlers[];

@@ -21,6 +21,7 @@
 #include "core/model/settings.h"
 #include "core/point/points.h"
 #include "core/protocol/volume/protection.h"
+#include "core/api/rights/rights.h"
 
 #define PARAMETER "data-from" /* STACK, or STACK@POINT */
 
@@ -177,6 +178,61 @@ check_networks(const struct state *s, const struct task_spec *t,
 	return 0;
 }
 
+/* Traefik and Caddy would share the source's visitors among both. */
+static int
+check_sites(const struct kvs *labels, const struct kvs *twins, struct err *e)
+{
+	for (uint32_t i = 0; i < labels->count; i++) {
+		const struct kv *x = &labels->v[i];
+		const bool names_site =
+			str_starts(x->key, "traefik.")
+				? str_ends(x->key, ".rule")
+				: str_starts(x->key, "caddy") &&
+					  strchr(x->key, '.') == NULL;
+
+		if (names_site && !str_empty(x->value) &&
+		    str_eq(kvs_get(twins, x->key), x->value))
+			return err_set(e, -EINVAL,
+				       "a preview cannot have the label %.100s "
+				       "of its source, whose visitors it would "
+				       "get: give it another host name",
+				       x->key);
+	}
+	return 0;
+}
+
+static int
+check_names(const struct control *c, const struct service_spec *spec,
+	    const char *source, struct err *e)
+{
+	const struct service *twin = state_named(
+		c->env->state, OBJECT_SERVICE,
+		data_rename(str_or(spec->name, ""),
+			    kvs_get(&spec->labels, STACK_LABEL), source, c->a));
+
+	if (twin == NULL || !str_eq(stack_of(&twin->head), source))
+		return 0;
+	return check_sites(&spec->labels, &twin->spec.labels, e)
+		       ?: check_sites(&spec->task.container->labels,
+				      &twin->spec.task.container->labels, e);
+}
+
+/* A later deployment keeps the time, unless it names another one. */
+static void
+note_expiry(const struct control *c, struct service_spec *spec,
+	    const char *stack)
+{
+	const char *span =
+		str_or(request_query(c->r, "expires"),
+		       kvs_get(&spec->labels, LABEL_PREVIEW_EXPIRES));
+
+	span = span ?: data_label(c->env->state, stack, LABEL_PREVIEW_EXPIRES);
+	if (span != NULL)
+		spec->labels =
+			kvs_with(&spec->labels, c->a, LABEL_PREVIEW_EXPIRES,
+				 str_eq(span, "never") ? NULL : span);
+}
+
 static int
 check_apart(const struct control *c, const struct service_spec *spec,
 	    const char *stack, struct err *e)
@@ -210,14 +266,20 @@ preview_complete(struct control *c, struct service_spec *spec, struct err *e)
 			       source);
 	if (source == NULL)
 		source = data_label(c->env->state, stack, LABEL_PREVIEW);
+	if (source == NULL && !str_empty(request_query(c->r, "expires")))
+		return err_set(e, -EINVAL,
+			       "only a preview can expire: leave out "
+			       "--expires, or add --data-from");
 	if (source == NULL)
 		return 0;
 	preview_unprotect(spec, c->a);
+	note_expiry(c, spec, stack);
 	spec->labels = kvs_with(&spec->labels, c->a, LABEL_PREVIEW, source);
 	if (kvs_get(&spec->labels, LABEL_SCHEDULE) != NULL)
 		spec->labels = kvs_with(&spec->labels, c->a,
 					LABEL_SCHEDULE_PAUSED, "true");
-	return check_apart(c, spec, stack, e);
+	return check_apart(c, spec, stack, e)
+		       ?: check_names(c, spec, source, e);
 }
 
 /* ---- its data ------------------------------------------------------------ */
@@ -402,6 +464,8 @@ begin_copy(struct copying *w, struct err *e)
 					  ? data_trouble(&w->v, &s)
 					  : NULL;
 
+		if (rights_check_copy(w->c, w->source, &needed.v[i], e) < 0)
+			return -EACCES;
 		if (why != NULL)
 			return err_set(e, -EBUSY, "cannot copy %s: %s",
 				       stay_word(s.name, w->c->a), why);
@@ -611,6 +675,8 @@ preview_amend(struct control *c, struct stack_answer *said)
 	if (r == 0 && !ends)
 		warn_of_secrets(&w);
 	homes_view_end(&w.v, r == 0 ? &c->ret->tx : NULL);
-	if (r < 0)
+	if (r == -EACCES)
+		control_error(c->ret, 403, "%s", e.msg);
+	else if (r < 0)
 		point_refuse(c, r, &e);
 }

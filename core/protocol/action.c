@@ -3,6 +3,7 @@
 
 #include "core/base/str.h"
 #include "core/codec/fields.h"
+#include "core/model/impact.h"
 
 /* The operations that are audited. */
 static const char *const actions[OP_END] = {
@@ -118,6 +119,30 @@ static const char *const actions[OP_END] = {
 	[OP_PROBLEM_ACKNOWLEDGE] = "problems --acknowledge",
 };
 
+/* The operations that only read, and that a role may be refused. */
+static const char *const readings[OP_END] = {
+	[OP_SWARM_INSPECT] = "cluster inspect",
+	[OP_VOLUME_LIST] = "volume ls",
+	[OP_VOLUME_INSPECT] = "volume inspect",
+	[OP_SECRET_LIST] = "secret ls",
+	[OP_SECRET_INSPECT] = "secret inspect",
+	[OP_CONFIG_LIST] = "config ls",
+	[OP_CONFIG_INSPECT] = "config inspect",
+	[OP_SERVICE_INSPECT] = "service inspect",
+	[OP_SERVICE_LOGS] = "service logs",
+	[OP_STACK_LOGS] = "stack logs",
+	[OP_STACK_HISTORY] = "stack history",
+	[OP_CONTAINER_INSPECT] = "inspect",
+	[OP_CONTAINER_LOGS] = "logs",
+	[OP_ROUTE_LOGS] = "route logs",
+	[OP_IMAGE_LIST] = "image ls",
+	[OP_IMAGE_INSPECT] = "image inspect",
+	[OP_REGISTRY_LIST] = "registry ls",
+	[OP_USER_LIST] = "user ls",
+	[OP_AUDIT_LIST] = "audit",
+	[OP_SYSTEM_DF] = "system df",
+};
+
 bool
 op_is_audited(enum op op)
 {
@@ -127,6 +152,8 @@ op_is_audited(enum op op)
 const char *
 op_action(enum op op)
 {
+	if ((size_t)op < ARRAY_LEN(readings) && readings[op] != NULL)
+		return readings[op];
 	return op_is_audited(op) ? actions[op]
 				 : op_row(op)->routes[0] ?: "this request";
 }
@@ -152,6 +179,8 @@ action_goes_on(enum op op)
 const char *
 action_object(const struct request *r)
 {
+	if (r->op == OP_IMAGE_LOAD) /* its name is that of a file */
+		return "";
 	return str_or(r->target, str_or(request_query(r, "name"),
 					request_query(r, "fromImage")));
 }
@@ -167,6 +196,18 @@ LOCAL_TYPE(said, "Answer",
 #undef THIS
 /* clang-format on */
 
+const char *
+action_message(struct bytes answer, struct arena *a)
+{
+	struct said said = { 0 };
+	struct err ignored;
+
+	if (answer.len > 0) /* a failure leaves it empty */
+		(void)model_json_read(&said_type, (const char *)answer.p,
+				      answer.len, a, &said, &ignored);
+	return str_or(said.message, "");
+}
+
 static enum audit_result
 result_of(const struct request *r, int status)
 {
@@ -179,6 +220,18 @@ result_of(const struct request *r, int status)
 	return action_goes_on(r->op) ? AUDIT_STARTED : AUDIT_DONE;
 }
 
+static bool
+is_told_to_wait(struct bytes answer, struct arena *a)
+{
+	struct impact_refusal r;
+	struct err ignored;
+
+	return answer.len > 0 &&
+	       model_json_read(&impact_refusal_type, (const char *)answer.p,
+			       answer.len, a, &r, &ignored) == 0 &&
+	       impacts_verdict(&r.impacts) == IMPACT_WAITS;
+}
+
 /* The messages of core/api/rights have no values. Others may quote any. */
 bool
 action_record(const struct request *r, int status, struct bytes answer,
@@ -189,15 +242,21 @@ action_record(const struct request *r, int status, struct bytes answer,
 		result == AUDIT_REFUSED &&
 		(status == 403 ? r->role != 0 : r->user_id != NULL) &&
 		r->op != OP_AUTH && op_row(r->op)->at != OP_AT_PULL;
+	const bool has_tokens = r->op == OP_SWARM_INSPECT && status == 200 &&
+				r->user_id != NULL;
 	struct said said = { 0 };
 	struct err ignored;
 
-	if (str_empty(r->source) ||
-	    (!has_reason && (!op_is_audited(r->op) || r->head ||
-			     request_query_bool(r, "dry-run"))))
+	if (str_empty(r->source) || (!has_reason && !has_tokens &&
+				     (!op_is_audited(r->op) || r->head ||
+				      request_query_bool(r, "dry-run"))))
 		return false;
 	/* A command that waits for a job repeats its request twice a second. */
-	if (status == 409 && !str_empty(request_query(r, "asked")))
+	if (status == 409 && !str_empty(request_query(r, "asked")) &&
+	    is_told_to_wait(answer, a))
+		return false;
+	/* The client then looks for the service behind a profile. */
+	if (status == 404 && r->op == OP_STACK_RUN)
 		return false;
 	if (answer.len > 0 && (has_reason || r->op == OP_VOLUME_CREATE))
 		(void)model_json_read(&said_type, (const char *)answer.p,
@@ -209,6 +268,8 @@ action_record(const struct request *r, int status, struct bytes answer,
 	ret->result = result;
 	if (has_reason)
 		ret->detail = said.message;
+	else if (has_tokens)
+		ret->detail = "with the join tokens";
 	else if (status >= 400)
 		ret->detail = arena_printf(a, "HTTP status %d", status);
 	else if (r->op == OP_ARCHIVE_READ || r->op == OP_ARCHIVE_WRITE)

@@ -17,6 +17,8 @@ bool action_goes_on(enum op op);
 /* Returns the name that r has for its object, or "". */
 const char *action_object(const struct request *r);
 
+/* Returns the message of a refusal, or "". */
+const char *action_message(struct bytes answer, struct arena *a);
 /* Fills all of a record but its time and node, in a. status is 0 if r got no
  * answer. Returns false if r is not recorded. */
 bool action_record(const struct request *r, int status, struct bytes answer,

@@ -236,6 +236,9 @@ enum op {
 	OP_AUDIT_ADD = 189,
 	OP_PROBLEM_ACKNOWLEDGE = 190,
 	OP_USER_UPDATE = 191,
+	/* core/images. The first has no route, because only managers ask. */
+	OP_IMAGE_RECORD = 192,
+	OP_IMAGE_COPIES = 193,
 	OP_END /* one more than the last operation */
 };
 

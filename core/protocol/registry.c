@@ -48,7 +48,9 @@ TYPE(load_order, "order to load",
 	BOOL(quiet, "quiet", 3, OMIT),
 	BOOL(pulls, "pulls", 4, OMIT),
 	BOOL(queries, "queries", 5, OMIT),
-	STRING(user, "user", 6, OMIT));
+	STRING(user, "user", 6, OMIT),
+	U64(bytes_max, "bytesMax", 7, OMIT),
+	U64(files_max, "filesMax", 8, OMIT));
 #undef THIS
 
 #define THIS struct registry_auth

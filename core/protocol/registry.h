@@ -68,6 +68,7 @@ struct load_order {
 	bool quiet; /* no progress */
 	bool pulls, queries;
 	const char *user; /* a deployer: see user_image_name(); or NULL */
+	uint64_t bytes_max, files_max; /* of a deployer's load */
 };
 
 /* The content of X-Registry-Auth, which is base64url. */

@@ -7,6 +7,8 @@
 #ifndef CORE_PROTOCOL_SOCKET_SCOPE_H
 #define CORE_PROTOCOL_SOCKET_SCOPE_H
 
+#include "core/model/objects.h"
+
 /* A boolean parameter of the two requests. */
 #define SOCKET_SCOPE_CLUSTER "cluster"
 /* A container's label. With the value SOCKET_SCOPE_CLUSTER, all requests
@@ -18,5 +20,9 @@
 #define SOCKET_OWN "swarm"
 #define SOCKET_DOCKER "docker"
 #define SOCKET_READ "read" /* swarm's, with the role USER_READER */
+
+/* Returns whether the container is plainly meant to have the whole API. Others
+ * find only the socket that reads, also in a mount of /run or of /. */
+bool socket_is_meant(const struct container_spec *c);
 
 #endif

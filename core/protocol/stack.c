@@ -6,6 +6,7 @@
 #include "core/base/str.h"
 #include "core/codec/fields.h"
 #include "core/protocol/request.h"
+#include "core/model/naming.h"
 
 /* clang-format off */
 #define THIS struct stack_service
@@ -14,6 +15,8 @@ LOCAL_TYPE(stack_service, "StackService",
 	STRING(registry_auth, "RegistryAuth", 2, OMIT),
 	STRING(id, "ID", 4, OMIT | SINCE(RELEASE_0_4)),
 	STRINGS(unnamed, "Unnamed", 5, OMIT | SINCE(RELEASE_0_4)),
+	BOOL(follows_tag, "FollowsTag", 6, OMIT),
+	STRING(tag_error, "TagError", 7, OMIT),
 	BOOL(local_image, "LocalImage", 3, OMIT));
 #undef THIS
 
@@ -88,4 +91,12 @@ stack_check_size(const struct stack *s, size_t json_len, struct err *e)
 		       "can be sent at once: split the stack, or move large "
 		       "configs to a volume",
 		       s->name, json_len, s->services.count, REQUEST_BODY_MAX);
+}
+
+bool
+spec_names_digest(const struct service_spec *spec, const char *digest)
+{
+	return str_ends(str_or(kvs_get(&spec->labels, STACK_IMAGE_LABEL), ""),
+			digest) ||
+	       str_eq(kvs_get(&spec->labels, LABEL_IMAGE_DIGEST), digest);
 }

@@ -39,10 +39,16 @@
 	":optional" /* a fourth word: required: false                          \
 		     */
 
+/* Returns whether a user has written this digest into the image's name. */
+bool spec_names_digest(const struct service_spec *spec, const char *digest);
+
 struct stack_service {
 	struct service_spec spec;
 	const char *registry_auth; /* X-Registry-Auth; empty: none */
 	bool local_image; /* no registry has the image, so a node must */
+	bool follows_tag; /* the image is to be what its tag means now */
+	const char
+		*tag_error; /* why the client has not learnt that; or empty */
 	/* For a new service whose unnamed volumes exist already: the ID that
 	 * their names are made of, and their paths. */
 	const char *id;

@@ -6,7 +6,8 @@
 /* clang-format off */
 #define THIS struct user_keys_order
 LOCAL_TYPE(user_keys_order, "UserKeysOrder",
-	KVS(keys, "Keys", 1, 0));
+	KVS(keys, "Keys", 1, 0),
+	STRING(tried, "Tried", 2, 0));
 #undef THIS
 
 #define THIS struct user_keys_result

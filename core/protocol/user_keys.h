@@ -18,7 +18,8 @@
 #define USERS_LINE_MAX 128
 
 struct user_keys_order {
-	struct kvs keys; /* "TYPE BASE64" -> the ID of its user */
+	struct kvs keys;   /* "TYPE BASE64" -> the ID of its user */
+	const char *tried; /* one of them, to offer to sshd; or empty */
 };
 struct user_keys_result {
 	const char *cause, *remedy; /* empty: nothing keeps the users out */

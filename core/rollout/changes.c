@@ -15,6 +15,7 @@
 #include "core/model/receiver.h"
 #include "core/protocol/stack.h"
 #include "core/protocol/volume/protection.h"
+#include "core/protocol/socket_scope.h"
 
 #define ADDRESS_BITS 128
 
@@ -321,6 +322,20 @@ find_directory_target(struct look *l)
 		found(l, "backup target", l->h->target);
 }
 
+static bool
+mounts_run(const struct service_spec *s)
+{
+	static const char *const above[] = { "/", "/run", "/run/", "/var/run",
+					     "/var/run/" };
+	const struct container_spec *c = s->task.container;
+	bool does = false;
+
+	for (uint32_t i = 0; i < c->mounts.count; i++)
+		for (size_t k = 0; k < ARRAY_LEN(above); k++)
+			does |= str_eq(c->mounts.v[i].source, above[k]);
+	return does && !socket_is_meant(c);
+}
+
 /* ---- the table ----------------------------------------------------------- */
 
 /* The functions of a row find its objects; each may be NULL. */
@@ -413,6 +428,12 @@ static const struct row {
 	{ RELEASE_0_5, "a drill fails if a volume of its stack has no backup",
 	  "give each volume a schedule by " LABEL_BACKUP ", or the value off",
 	  .find = find_empty_drills },
+	{ RELEASE_0_5,
+	  "in a mount of / or /run, the API's socket only reads; one with ro "
+	  "and rshared is refused",
+	  "if the service needs more, give its container the "
+	  "label " LABEL_SOCKET "=" SOCKET_OWN,
+	  .service = mounts_run },
 };
 
 static void

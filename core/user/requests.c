@@ -1,4 +1,4 @@
-/* requests.c - lists, adds and removes users. */
+/* requests.c - lists, adds, changes and removes users. */
 #include <errno.h>
 #include <string.h>
 
@@ -297,31 +297,120 @@ find_user(struct control *c)
 	return u;
 }
 
+static bool
+remove_preview(struct user_spec *s, const char *stack)
+{
+	const uint32_t count = s->previews.count;
+
+	s->previews.count = 0;
+	for (uint32_t i = 0; i < count; i++)
+		if (!str_eq(s->previews.v[i].stack, stack))
+			s->previews.v[s->previews.count++] = s->previews.v[i];
+	return s->previews.count < count;
+}
+
+/* Returns a name that the user does not have, or NULL. */
+static const char *
+remove_rights(struct user_spec *s, const struct user_spec *gone,
+	      struct arena *a)
+{
+	for (uint32_t i = 0; i < gone->trusted.count; i++)
+		if (!strings_remove(&s->trusted, gone->trusted.v[i]) &&
+		    (s->stacks.count != 1 ||
+		     !strings_remove(&s->trusted,
+				     arena_printf(a, "%s_%s", s->stacks.v[0],
+						  gone->trusted.v[i]))))
+			return gone->trusted.v[i];
+	for (uint32_t i = 0; i < gone->previews.count; i++)
+		if (!remove_preview(s, gone->previews.v[i].stack))
+			return str_or(gone->previews.v[i].stack, "");
+	for (uint32_t i = 0; i < gone->stacks.count; i++)
+		if (!strings_remove(&s->stacks, gone->stacks.v[i]))
+			return gone->stacks.v[i];
+	return NULL;
+}
+
+static void
+keep_trust_within_stacks(struct user_spec *s, struct arena *a)
+{
+	struct strings stacks, kept = { 0 };
+	struct err ignored;
+
+	(void)check_stacks(s, a, &stacks, &ignored); /* they were valid */
+	for (uint32_t i = 0; i < s->trusted.count; i++)
+		for (uint32_t k = 0; k < stacks.count; k++)
+			if (str_starts(s->trusted.v[i],
+				       arena_printf(a, "%s_", stacks.v[k])))
+				strings_add(&kept, a, s->trusted.v[i]);
+	s->trusted = kept;
+}
+
+/* Another role drops the rights that it cannot have. */
+static void
+add_rights(struct user_spec *s, const struct user_spec *more, struct arena *a)
+{
+	s->role = more->role ?: s->role;
+	s->expires_at = more->expires_at ?: s->expires_at;
+	if (s->role != USER_DEPLOYER)
+		s->trusted.count = s->previews.count = 0;
+	if (s->role == USER_ADMIN)
+		s->stacks.count = 0;
+	for (uint32_t i = 0; i < more->stacks.count; i++)
+		strings_add(&s->stacks, a, more->stacks.v[i]);
+	for (uint32_t i = 0; i < more->trusted.count; i++)
+		strings_add(&s->trusted, a, more->trusted.v[i]);
+	for (uint32_t i = 0; i < more->previews.count; i++) {
+		(void)remove_preview(s, more->previews.v[i].stack);
+		*array_add(&s->previews, a) = more->previews.v[i];
+	}
+}
+
+static int
+apply_update(struct user_spec *s, const struct user_update *x, struct arena *a,
+	     struct err *e)
+{
+	const bool was_limited = s->stacks.count + s->previews.count > 0;
+	const char *unknown = remove_rights(s, &x->removed, a);
+
+	if (unknown != NULL)
+		return err_set(
+			e, -ENOENT,
+			"%s has no right to %.100s: see \"swarm user ls\"",
+			s->name, unknown);
+	keep_trust_within_stacks(s, a);
+	add_rights(s, &x->added, a);
+	if (x->never_expires)
+		s->expires_at = 0;
+	if (was_limited && s->role == USER_VIEWER && s->stacks.count == 0)
+		return err_set(e, -EINVAL,
+			       "a viewer without a stack would see all stacks: "
+			       "name one by --stack-add, or remove the user");
+	return 0;
+}
+
 static void
 update_user(struct control *c)
 {
 	const struct team_user *u = find_user(c);
-	const char *added = request_query(c->r, "trust-add"),
-		   *removed = request_query(c->r, "trust-rm");
 	struct strings stacks = { 0 };
+	struct user_update x;
+	struct user_spec next;
 	struct team_user *to;
 	struct err e;
 
-	if (u == NULL)
+	if (u == NULL || !control_body(c, &user_update_type, &x))
 		return;
-	to = object_clone(u);
-	tx_put(&c->ret->tx, to, u->head.version.index);
-	if (*added != '\0')
-		strings_add(&to->spec.trusted, object_arena(to), added);
-	if (*removed != '\0' && !strings_remove(&to->spec.trusted, removed))
-		control_error(
-			c->ret, 400,
-			"%s is not trusted with %.100s: see \"swarm user ls\"",
-			u->spec.name, removed);
-	else if (check_user(c, &to->spec, &stacks, &e) < 0)
+	model_copy(&user_spec_type, &u->spec, c->a, &next);
+	if (apply_update(&next, &x, c->a, &e) < 0 ||
+	    check_user(c, &next, &stacks, &e) < 0) {
 		control_error(c->ret, 400, "%s", e.msg);
-	else
-		control_propose(c, 200, answer_for(c, to, &stacks));
+		return;
+	}
+	keep_trust_within_stacks(&next, c->a); /* each name once */
+	to = object_clone(u);
+	model_copy(&user_spec_type, &next, object_arena(to), &to->spec);
+	tx_put(&c->ret->tx, to, u->head.version.index);
+	control_propose(c, 200, answer_for(c, to, &stacks));
 }
 
 static void

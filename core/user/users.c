@@ -10,10 +10,12 @@
 #include "core/codec/fields.h"
 #include "core/model/naming.h"
 #include "core/protocol/user_keys.h"
+#include "core/base/time_text.h"
 
 /* Between two checks of sshd's settings, which may change at any time. */
 #define CHECK_MS 60000
 #define CHECK_FAILED_MS 5000
+#define SHORT_NS (NS_PER_S * 3600 * 36)
 
 struct logins_report {
 	uint64_t digest; /* of the users whose keys are written */
@@ -29,7 +31,8 @@ LOCAL_TYPE(logins_report, "LoginsReport",
 #undef THIS
 /* clang-format on */
 
-/* A user never changes. Returns 0 if there is none. s may be NULL. */
+/* The keys of a user never change. Returns 0 if there is none. s may be NULL.
+ */
 static uint64_t
 digest_of_users(const struct state *s)
 {
@@ -76,6 +79,18 @@ by_key(const void *x, const void *y)
 	return strcmp(((const struct kv *)x)->key, ((const struct kv *)y)->key);
 }
 
+static const char *
+newest_key(const struct state *s)
+{
+	const struct team_user *newest = NULL;
+
+	state_each (struct team_user, u, s, OBJECT_USER)
+		if (u->keys.count > 0 &&
+		    (newest == NULL || u->head.made > newest->head.made))
+			newest = u;
+	return newest != NULL ? newest->keys.v[0].text : NULL;
+}
+
 static void
 keeper_step(struct feature_node *n)
 {
@@ -98,6 +113,10 @@ keeper_step(struct feature_node *n)
 	}
 	if (o->keys.count > 1)
 		qsort(o->keys.v, o->keys.count, sizeof(*o->keys.v), by_key);
+	/* Each trial is a failed login in the host's log. */
+	if (k->calls_for != 0 &&
+	    (k->calls_for != k->report.digest || !str_empty(k->report.cause)))
+		o->tried = arena_strdup(n->arena, newest_key(n->state));
 	k->call = rand_next(n->rand_state) | 1;
 	n->call(n->node, &(struct call_order){ &user_keys_call, k->call, o,
 					       "sshd or useradd" });
@@ -200,7 +219,31 @@ find_logins_failing(const struct search *s, const void *object,
 	return true;
 }
 
+/* A key for a short time is meant to end, and one that has long ended is known.
+ */
+static bool
+find_user_expiring(const struct search *s, const void *object,
+		   struct problem *ret)
+{
+	const struct team_user *u = object;
+	const int64_t at = u->spec.expires_at, now = s->env->now.wall_ns;
+	char when[TIME_TEXT_MAX];
+
+	if (at - u->head.created_at < SHORT_NS || now < at - USER_WARNING_NS ||
+	    now - USER_WARNING_NS > at)
+		return false;
+	time_format(at / NS_PER_S * NS_PER_S, when);
+	ret->is_event = true;
+	ret->since = at - USER_WARNING_NS;
+	ret->cause = arena_printf(s->a, "its access %s at %s",
+				  now < at ? "ends" : "has ended", when);
+	ret->remedy = arena_printf(s->a, "swarm user update --expires 90d %s",
+				   u->spec.name);
+	return true;
+}
+
 static const struct finder problems[] = {
+	{ 490, "user-expiring", OBJECT_USER, find_user_expiring },
 	{ 485, "logins-failing", OBJECT_NODE, find_logins_failing },
 	{ 0 },
 };

@@ -420,8 +420,9 @@ images_find(struct images *im, const char *ref, struct arena *a,
 
 	if (code == -ENOENT)
 		code = find_digest(im, ref, &r);
-	if (code == -ENOENT)
-		code = find_meant(im, ref, a, &r);
+	/* The tag of a loaded image holds only for its stack. */
+	if (code == -ENOENT && find_meant(im, ref, a, &r) == 0 && r->pulled)
+		code = 0;
 	if (code == 0)
 		code = images_config(im, r, a, &image, e);
 	if (code == 0)
@@ -432,6 +433,34 @@ images_find(struct images *im, const char *ref, struct arena *a,
 	config.reference = reference_of(r, ref, a);
 	*ret = config;
 	return 0;
+}
+
+bool
+images_describe(struct images *im, const char *ref, struct arena *a,
+		struct load_record *ret)
+{
+	const struct image_record *r;
+	struct err ignored;
+
+	if (ref == NULL || images_resolve(im, ref, a, &r, &ignored) < 0)
+		return false;
+	*ret = (struct load_record){
+		.digest = arena_strdup(a, r->id),
+		.manifest = arena_strdup(a, r->manifest_digest),
+		.architecture = arena_strdup(a, r->architecture),
+		.tagged_at = r->tagged_at
+	};
+	return true;
+}
+
+uint64_t
+images_bytes(const struct images *im)
+{
+	uint64_t sum = 0;
+
+	for (uint32_t i = 0; i < im->index.layers.count; i++)
+		sum += (uint64_t)im->index.layers.v[i].size;
+	return sum;
 }
 
 /* ---- loading --------------------------------------------------------- */

@@ -20,6 +20,7 @@
 #include "core/base/buf.h"
 #include "core/base/err.h"
 #include "core/model/objects.h"
+#include "core/model/image/load.h"
 
 struct images;
 
@@ -120,6 +121,15 @@ enum image_origin images_origin(struct images *im, const char *ref);
 size_t images_add_loaded(struct images *im, const struct bytes *needed,
 			 struct arena *a, struct strings *ids);
 
+/* Fills what the store knows of a load. Returns false if the image is not here,
+ * or ref is NULL. */
+bool images_describe(struct images *im, const char *ref, struct arena *a,
+		     struct load_record *ret);
+uint64_t images_bytes(const struct images *im); /* of all layers */
+/* Follows the drops of the orders, but keeps the images with an ID in in_use.
+ * Returns the number of changes, or an error. */
+int images_drop(struct images *im, const struct load_orders *o,
+		const struct strings *in_use, struct err *e);
 /* Remembers that a task was started from the image. */
 void images_touch(struct images *im, const char *id);
 

@@ -456,3 +456,34 @@ images_collect(struct images *im, const struct spare_rule *rule, int64_t bytes,
 	end(&x);
 	return r;
 }
+
+static void
+drop_load(struct removal *x, const struct load_drop *d,
+	  const struct strings *in_use)
+{
+	struct image_record *r = index_image(&x->index, str_or(d->digest, ""));
+
+	if (r == NULL || r->tagged_at > d->tagged_at ||
+	    strings_has(in_use, r->id))
+		return;
+	x->changes += strings_remove(&r->tags, str_or(d->tag, ""));
+	if (r->tags.count == 0 && !r->pulled)
+		drop_image(x, r->id);
+}
+
+int
+images_drop(struct images *im, const struct load_orders *o,
+	    const struct strings *in_use, struct err *e)
+{
+	owned(buf_fini) struct buf list = { 0 };
+	struct removal x;
+	int r = begin(&x, im, &list, e);
+
+	json_open(&x.w, '[');
+	for (uint32_t i = 0; r == 0 && i < o->drops.count; i++)
+		drop_load(&x, &o->drops.v[i], in_use);
+	if (x.changes > 0)
+		r = commit(&x, e);
+	end(&x);
+	return r < 0 ? r : (int)x.changes;
+}

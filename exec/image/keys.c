@@ -38,7 +38,7 @@ add_image(struct keys *k, const struct image_record *r)
 	add(k, r->manifest_digest);
 	for (uint32_t i = 0; i < r->tags.count; i++)
 		add(k, r->tags.v[i]);
-	for (uint32_t i = 0; i < r->meant.count; i++)
+	for (uint32_t i = 0; r->pulled && i < r->meant.count; i++)
 		add(k, r->meant.v[i]);
 	for (uint32_t i = 0; i < r->digests.count; i++) {
 		const char *at = strchr(r->digests.v[i], '@');
@@ -71,6 +71,22 @@ put_sorted(struct keys *k, struct buf *ret)
 	mem_free(k->v);
 }
 
+/* The leader checks by these that a digest is of the repository before it. */
+static void
+add_repositories(struct keys *k, const struct image_record *r)
+{
+	owned(arena_fini) struct arena a = { 0 };
+
+	for (uint32_t i = 0;
+	     i < r->digests.count && k->count + 2 <= IMAGE_KEYS_MAX; i++) {
+		const char *name = r->digests.v[i];
+
+		add(k, name);
+		add(k, arena_printf(&a, "%.*s@%s", (int)strcspn(name, "@"),
+				    name, r->id));
+	}
+}
+
 void
 images_keys(struct images *im, struct buf *ret)
 {
@@ -78,6 +94,8 @@ images_keys(struct images *im, struct buf *ret)
 
 	for (size_t i = 0; i < images_total(im); i++)
 		add_image(&k, images_at(im, i));
+	for (size_t i = images_total(im); i-- > 0;)
+		add_repositories(&k, images_at(im, i));
 	put_sorted(&k, ret);
 }
 

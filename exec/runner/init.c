@@ -42,7 +42,13 @@ run(char **argv, const sigset_t *mask)
 	signals_reset(); /* main() ignores SIGPIPE */
 	(void)sigprocmask(SIG_SETMASK, mask, NULL);
 	(void)execvp(argv[0], argv);
-	fprintf(stderr, "exec %s failed: %s\n", argv[0], strerror(errno));
+	/* A whole command line in the place of a program may have a password.
+	 */
+	fprintf(stderr, "exec %.*s%s failed: %s\n", (int)strcspn(argv[0], " "),
+		argv[0],
+		strchr(argv[0], ' ') != NULL ? " ... (one name with blanks)"
+					     : "",
+		strerror(errno));
 	_exit(errno == ENOENT ? NOT_FOUND : CANNOT_RUN);
 }
 

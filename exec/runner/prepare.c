@@ -678,6 +678,8 @@ prepare_rest(struct work *w, struct err *e)
 	if (r == 0)
 		r = prepare_contents(w, e);
 	if (r == 0)
+		r = prepare_covers(w, e);
+	if (r == 0)
 		r = make_network(w, e);
 	if (r == 0)
 		r = write_etc_files(w, hostname_of(w), e);

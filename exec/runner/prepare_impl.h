@@ -43,4 +43,7 @@ int prepare_contents(struct work *w, struct err *e);
 bool prepare_is_system_mount(const struct work *w, uint32_t at);
 int prepare_system_mount(struct work *w, uint32_t at, struct err *e);
 
+/* prepare_cover.c: may add mounts to the spec, and change sources. */
+int prepare_covers(struct work *w, struct err *e);
+
 #endif

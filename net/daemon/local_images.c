@@ -54,3 +54,17 @@ local_images_collect(struct daemon *d, const struct supply_order *o)
 	if (count > 0)
 		local_images_report(d);
 }
+
+void
+local_images_drop(struct daemon *d, const struct supply_order *o)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const struct strings in_use = images_ids(d->images, &o->used, &a);
+	struct err e;
+	const int changes = images_drop(d->images, o->loads, &in_use, &e);
+
+	if (changes < 0)
+		log_print(LOG_WARN, "cannot remove unused loads: %s", e.msg);
+	if (changes > 0)
+		local_images_report(d);
+}

@@ -10,6 +10,7 @@
 struct daemon;
 
 void local_images_report(struct daemon *d);
+void local_images_drop(struct daemon *d, const struct supply_order *o);
 void local_images_collect(struct daemon *d, const struct supply_order *o);
 
 #endif

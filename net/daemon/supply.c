@@ -90,6 +90,9 @@ supply_carry_out(struct daemon *d, const struct supply_order *o)
 	case SUPPLY_TIDY:
 		secret_files_tidy(d->options.run, &o->used);
 		return;
+	case SUPPLY_DROP:
+		local_images_drop(d, o);
+		return;
 	case SUPPLY_COLLECT:
 		local_images_collect(d, o);
 		return;

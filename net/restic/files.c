@@ -163,9 +163,9 @@ static int
 load_image(struct transfer *t, struct err *e)
 {
 	int code = ask(t,
-		       (struct http_exchange){ "POST", "/images/load?quiet=1",
-					       "application/x-tar",
-					       .upload = read_piece },
+		       (struct http_exchange){
+			       "POST", "/images/load?quiet=1&restored=1",
+			       "application/x-tar", .upload = read_piece },
 		       e);
 	const char *why = strstr(buf_cstr(&t->answer), "\"error\":");
 

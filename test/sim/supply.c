@@ -102,7 +102,7 @@ supply_given(const struct host *h, uint64_t keys[GIVEN_MAX], struct bytes *ret)
 static void
 pull(struct host *h, const struct supply_order *o)
 {
-	int image = o->name[strlen("img:")] - '0', running = 0;
+	int image = strstr(o->name, "img:")[strlen("img:")] - '0', running = 0;
 
 	for (size_t i = 0; i < ARRAY_LEN(h->supply); i++) {
 		const struct supply_work *x = &h->supply[i];

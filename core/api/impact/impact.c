@@ -6,6 +6,7 @@
 #include "core/api/volume/volume.h"
 #include "core/base/str.h"
 #include "core/codec/json_pick.h"
+#include "core/api/rights/rights.h"
 
 #define TOLD_MAX 100 /* impacts that stop nothing; more are left out */
 
@@ -47,6 +48,14 @@ is_accepted(const struct appraisal *w, const char *name)
 		      arena_printf(w->a, ",%s,", name)) != NULL;
 }
 
+/* A deployer cannot speak for another team. */
+static bool
+may_accept(const struct appraisal *w, const char *service)
+{
+	return rights_see(w->v.state, w->c->r,
+			  state_named(w->v.state, OBJECT_SERVICE, service));
+}
+
 void
 impact_add(struct appraisal *w, enum impact_verdict verdict, const char *object,
 	   const char *fmt, ...)
@@ -59,8 +68,11 @@ impact_add(struct appraisal *w, enum impact_verdict verdict, const char *object,
 	va_start(ap, fmt);
 	x.text = arena_vprintf(w->a, fmt, ap);
 	va_end(ap);
-	if ((verdict == IMPACT_WAITS || verdict == IMPACT_REFUSED) &&
-	    (is_accepted(w, kind) || is_accepted(w, x.name)))
+	if (verdict == IMPACT_REFUSED && w->kind == IMPACT_OTHERS &&
+	    !may_accept(w, object))
+		x.verdict = IMPACT_FORBIDDEN;
+	else if ((verdict == IMPACT_WAITS || verdict == IMPACT_REFUSED) &&
+		 (is_accepted(w, kind) || is_accepted(w, x.name)))
 		x.verdict = IMPACT_ACCEPTED;
 	for (uint32_t i = 0; i < w->all->count; i++)
 		if (str_eq(w->all->v[i].text, x.text))

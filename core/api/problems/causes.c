@@ -71,7 +71,8 @@ find_hit(struct outage *o)
 		    claims_waiting(o->s->homes, x) == NULL ||
 		    (!is_down && !homes_is_on_failed_disk(o->s->homes, x)))
 			continue;
-		name_list_add(&o->volumes, o->s->a, x->name);
+		if (problem_may_name(o->s, x))
+			name_list_add(&o->volumes, o->s->a, x->name);
 		for (uint32_t k = 0; k < x->claims.count; k++)
 			add_hit(o,
 				claim_current(o->s->homes, x, &x->claims.v[k]));
@@ -154,6 +155,8 @@ describe(const struct outage *o, struct problem *p)
 		const struct service *lack =
 			site != NULL ? lack_of(o, s, true) : NULL;
 
+		if (!problem_may_name(o->s, s))
+			continue;
 		if ((is_hit(o, s) || lack != NULL) && is_down(o->s, s))
 			name_list_add(site != NULL ? &sites : &others, a,
 				      site ?: s->spec.name);
@@ -213,7 +216,9 @@ trace_outage(const struct search *s, struct problems all, struct problem *root)
 		if (p == root || problem_follows(p) || !follows(&o, p))
 			continue;
 		p->cause_key = root->key;
-		if (p->is_event)
+		if (p->is_event &&
+		    problem_may_name(
+			    s, state_get(s->env->state, OBJECT_VOLUME, p->id)))
 			name_list_add(&lost, s->a, p->name);
 	}
 	add_effect(root, "Writes lost", &lost, s->a);

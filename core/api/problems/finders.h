@@ -101,4 +101,9 @@ const char *problem_pool_size(const struct search *s, uint64_t bytes);
 /* Returns "web.1", or "web on HOST" for a global service. */
 const char *problem_task_name(const struct search *s, const struct task *t);
 
+find_fn find_guard_ignored;
+
+/* Returns whether the texts of problems may name the object. */
+bool problem_may_name(const struct search *s, const void *object);
+
 #endif

@@ -143,7 +143,9 @@ tasks_left_on(const struct search *s, const struct node_object *n)
 		const struct task *t = tasks.v[i];
 
 		if (t->spec.container != NULL && task_is_wanted(t) &&
-		    str_empty(t->system) && !task_state_ended(t->status.state))
+		    str_empty(t->system) &&
+		    !task_state_ended(t->status.state) &&
+		    problem_may_name(s, t))
 			name_list_add(&ret, s->a,
 				      t->slot == 0 && t->standalone == NULL
 					      ? t->service_name

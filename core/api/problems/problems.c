@@ -12,6 +12,7 @@
 #include "core/manager/feature.h"
 #include "core/model/drill.h"
 #include "core/model/naming.h"
+#include "core/api/rights/rights.h"
 
 #define KINDS_MAX 96
 
@@ -52,6 +53,7 @@ static const struct finder finders[] = {
 	{ 190, "disk-failed", OBJECT_NODE, find_disk_failed },
 	{ 200, PROBLEM_DISK_FULL, OBJECT_NODE, find_disk_full },
 	{ 210, "too-few-replicas", OBJECT_SERVICE, find_too_few_replicas },
+	{ 216, "guard-ignored", OBJECT_SERVICE, find_guard_ignored },
 	{ 215, "name-ambiguous", OBJECT_SERVICE, find_name_ambiguous },
 	{ 340, "node-not-renewed", OBJECT_NODE, find_node_not_renewed },
 	{ 350, "job-failed", OBJECT_SERVICE, find_job_failed },
@@ -233,6 +235,52 @@ problems_find(const struct control_env *env, struct arena *a)
 	return ret;
 }
 
+bool
+problem_may_name(const struct search *s, const void *object)
+{
+	return s->env->asker == NULL ||
+	       rights_see(s->env->state, s->env->asker, object);
+}
+
+/* A problem of a host or of the cluster may name any stack's objects. */
+static bool
+may_name_others(const struct problem *p)
+{
+	static const char *const types[] = { "node", "cluster", "rollout",
+					     "address", "receiver" };
+	static const char *const plain[] = {
+		"no-leader",	   "on-hold",	  "majority-at-risk",
+		PROBLEM_HOST_DOWN, "clock-wrong", "logins-failing"
+	};
+	bool may = false;
+
+	for (size_t i = 0; i < ARRAY_LEN(types); i++)
+		may |= str_eq(p->type, types[i]);
+	for (size_t i = 0; i < ARRAY_LEN(plain); i++)
+		may &= !str_eq(p->kind, plain[i]);
+	return may;
+}
+
+struct problems
+problems_for(const struct control *c)
+{
+	const bool has_all_stacks = rights_see(c->env->state, c->r, NULL);
+	struct control_env env = *c->env;
+	struct problems all;
+
+	env.asker = c->r;
+	all = problems_find(&env, c->a);
+	for (size_t i = 0; !has_all_stacks && i < all.count; i++) {
+		if (may_name_others(&all.v[i]))
+			all.v[i].cause = "it concerns all stacks, so only an "
+					 "admin sees the details";
+		if (may_name_others(&all.v[i]) ||
+		    str_eq(all.v[i].kind, PROBLEM_HOST_DOWN))
+			all.v[i].remedy = "tell an admin";
+	}
+	return all;
+}
+
 /* ---- the request -------------------------------------------------------- */
 
 static bool
@@ -273,7 +321,7 @@ control_problem_list(struct control *c)
 
 	if (!read_filters(c, &f))
 		return;
-	all = problems_find(c->env, c->a);
+	all = problems_for(c);
 	control_list_begin(c, (struct object_span){ 0 }, &l);
 	/* No filter hides the lack of a leader: other problems are unknown. */
 	for (size_t i = 0; i < all.count; i++)

@@ -48,4 +48,8 @@ struct problems {
  * its tables may be old. */
 struct problems problems_find(const struct control_env *env, struct arena *a);
 
+/* The same with only such texts as the user of the request may read. */
+struct control;
+struct problems problems_for(const struct control *c);
+
 #endif

@@ -119,7 +119,7 @@ control_promise_list(struct control *c)
 
 	if (!control_filters(c, allowed, &l.filters))
 		return;
-	l.problems = problems_find(c->env, c->a);
+	l.problems = problems_for(c);
 	homes_view_init(&homes, c->env->state, c->env->controllers,
 			c->env->now);
 	control_list_begin(c, (struct object_span){ 0 }, &l.out);

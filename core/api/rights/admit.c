@@ -11,6 +11,7 @@
 #include "core/protocol/action.h"
 #include "core/protocol/exec.h"
 #include "core/protocol/volume/seed.h"
+#include "core/api/rights/tags.h"
 
 /* These functions return 0, or the HTTP status of a refusal. */
 #define DENY(e, status, ...) (err_set(e, -1, __VA_ARGS__), status)
@@ -36,7 +37,7 @@ rights_identify(const struct control_env *env, struct request *r, struct err *e)
 			    "the user of this key was removed: ask an admin");
 	r->login = u->spec.name;
 	r->role = u->spec.role;
-	if (u->spec.expires_at == 0 || env->now.wall_ns < u->spec.expires_at)
+	if (!user_has_expired(&u->spec, env->now.wall_ns))
 		return 0;
 	time_format(u->spec.expires_at / NS_PER_S * NS_PER_S, when);
 	return DENY(e, 401, "the user %s expired at %s: ask an admin",
@@ -196,10 +197,25 @@ admit_one_off(const struct admission *w, struct err *e)
 }
 
 static int
+admit_new_one_off(const struct admission *w, struct err *e)
+{
+	return request_query_bool(w->r, "one-off")
+		       ? 0
+		       : DENY(e, 403,
+			      "%s is a deployer, and \"run\" is for admins: "
+			      "use \"swarm stack run\"",
+			      w->r->login);
+}
+
+static int
 admit_image(const struct admission *w, struct err *e)
 {
-	return image_check_name(&w->h, w->r->target, w->target->has_image, e) <
-			       0
+	const struct load_record *l = tags_asked(w->env, w->r);
+
+	if (l != NULL && !str_empty(l->user_id))
+		return 0;
+	return image_check_name(&w->h, w->r->target,
+				w->target->has_image || l != NULL, e) < 0
 		       ? 403
 		       : 0;
 }
@@ -294,6 +310,7 @@ static int (*const subjects[])(const struct admission *w, struct err *e) = {
 	[OF_ONE_OFF_CONTAINER] = admit_one_off_container,
 	[OF_IMAGE] = admit_image,
 	[OF_FOLDER] = admit_folder,
+	[OF_NEW_ONE_OFF] = admit_new_one_off,
 };
 
 static int

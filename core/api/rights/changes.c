@@ -5,7 +5,6 @@
 #include "core/api/rights/rights_impl.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
-#include "core/manager/references.h"
 #include "core/model/compose_names.h"
 #include "core/model/point.h"
 #include "core/model/status.h"
@@ -106,7 +105,7 @@ check_fields(const struct review *w, const char *stack, struct err *e)
 			     : NULL;
 
 	if (from != NULL && fields == NULL)
-		return 0;
+		return contents_check_uses(&w->h, &from->spec, &to->spec, e);
 	if (holder_preview(&w->h, stack) != NULL)
 		return check_room(w, stack, e)
 			       ?: preview_check_service(&w->h, &w->c->ret->tx,
@@ -126,18 +125,21 @@ check_service(const struct review *w, struct err *e)
 	if (check_stack(w, from != NULL ? &from->spec.labels : NULL,
 			to != NULL ? &to->spec.labels : NULL, e) < 0)
 		return -EACCES;
-	if (to == NULL || is_left_alone(w))
+	/* A restart runs only what the service runs now. */
+	if (to == NULL || is_left_alone(w) ||
+	    (w->c->r->op == OP_STACK_RESTART && from->stopped_at == 0 &&
+	     from->job == NULL))
 		return 0;
 	stack = kvs_get(&to->spec.labels, STACK_LABEL);
 	if (check_fields(w, stack, e) < 0 ||
 	    reach_check(&w->h, stack, to->spec.name, &to->spec.task, e) < 0)
 		return -EACCES;
-	if (image_check_change(&w->h, w->c->env->controllers, from, to, e) < 0)
+	if (image_check_change(&w->h, w->c->env, from, to, e) < 0)
 		return err_wrap(e, -EACCES, "service %s", to->spec.name);
 	return 0;
 }
 
-/* The leader has copied its spec from the service. */
+/* The leader has copied its spec from the service, if that is deployed. */
 static int
 check_task(const struct review *w, struct err *e)
 {
@@ -147,6 +149,9 @@ check_task(const struct review *w, struct err *e)
 		return refuse(w, "change", e);
 	if (w->to == NULL) /* it has ended, and makes room for a new one */
 		return 0;
+	if (w->c->r->op == OP_TASK_CREATE &&
+	    one_off_check(&w->h, w->c, t, e) < 0)
+		return -EACCES;
 	return reach_check(&w->h, task_stack(t), t->service_name, &t->spec, e);
 }
 
@@ -172,44 +177,26 @@ check_network(const struct review *w, struct err *e)
 		       : refuse(w, "change", e);
 }
 
-/* A route or a setting reads the new data without a change of any service. */
-static int
-check_readers(const struct review *w, struct err *e)
-{
-	struct reference_walk walk = { w->h.state,
-				       .needs = NEED_SERVICE | NEED_FEATURE };
-	const struct content_owner *o = w->from;
-	const struct reference *r;
-	int code = 0;
-
-	while ((r = references_next(&walk)) != NULL)
-		if (references_name(r, o) &&
-		    (r->need != NEED_SERVICE ||
-		     !holder_has(&w->h, state_named(w->h.state, OBJECT_SERVICE,
-						    r->user))))
-			code = err_set(e, -EACCES,
-				       "the %s %s is also used outside of the "
-				       "stacks of %s, by %s: have an admin "
-				       "change it",
-				       object_type_name(o->head.type),
-				       o->spec.name, w->h.user->name, r->user);
-	return code;
-}
-
+/* A secret without a stack is of the stacks whose services use it. */
 static int
 check_owner(const struct review *w, struct err *e)
 {
-	const struct content_owner *from = w->from, *to = w->to;
+	const struct content_owner *from = w->from, *to = w->to,
+				   *o = from ?: to;
+	const bool is_external =
+		from != NULL && to != NULL &&
+		kvs_get(&from->spec.labels, STACK_LABEL) == NULL &&
+		holder_has(&w->h, from);
 
-	if (check_stack(w, from != NULL ? &from->spec.labels : NULL,
-			to != NULL ? &to->spec.labels : NULL, e) < 0)
+	if (!is_external &&
+	    check_stack(w, &o->spec.labels, &(to ?: o)->spec.labels, e) < 0)
 		return -EACCES;
-	if (from == NULL)
-		return preview_check_content(&w->h, to, e);
-	if (to != NULL &&
+	if (from == NULL && preview_check_content(&w->h, to, e) < 0)
+		return -EACCES;
+	if (from != NULL && to != NULL &&
 	    !model_equal(&secret_spec_type, &from->spec, &to->spec))
 		return refuse(w, "change more than the data of", e);
-	return check_readers(w, e);
+	return contents_check_readers(&w->h, o, e);
 }
 
 /* ---- maintenance --------------------------------------------------------- */
@@ -279,6 +266,24 @@ check_own(const struct review *w, struct err *e)
 	return holder_has(&w->h, w->to ?: w->from) ? 0 : refuse(w, "change", e);
 }
 
+/* The points of others may be what saves the stack from this user. */
+static int
+check_point(const struct review *w, struct err *e)
+{
+	const struct point *p = w->from;
+
+	if (w->c->r->op == OP_POINT_REMOVE &&
+	    (p->origin != POINT_BY_HAND ||
+	     !str_starts(str_or(p->author, ""),
+			 arena_printf(w->h.a, "%s@", w->h.user->name))))
+		return err_set(e, -EACCES,
+			       "%s is a deployer, and may remove only the "
+			       "restore points that it has made by \"swarm "
+			       "stack point create\": ask an admin",
+			       w->h.user->name);
+	return check_own(w, e);
+}
+
 /* The data of a secret counts only through its owner. */
 static int
 check_content(const struct review *w, struct err *e)
@@ -292,7 +297,7 @@ static int (*const checks[OBJECT_TYPE_COUNT])(const struct review *w,
 	[OBJECT_NETWORK] = check_network, [OBJECT_SECRET] = check_owner,
 	[OBJECT_CONFIG] = check_owner,	  [OBJECT_CONTENT] = check_content,
 	[OBJECT_CLUSTER] = check_cluster, [OBJECT_STACK] = check_own,
-	[OBJECT_POINT] = check_own,	  [OBJECT_FILL] = check_own,
+	[OBJECT_POINT] = check_point,	  [OBJECT_FILL] = check_own,
 	[OBJECT_VOLUME] = check_own,	  [OBJECT_ENTRY] = check_own,
 };
 
@@ -316,5 +321,7 @@ rights_allow_change(struct control *c)
 			continue;
 		return control_refuse(c, 403, e.msg);
 	}
+	if (w.h.user != NULL && reserves_check(&w.h, c, &e) < 0)
+		return control_refuse(c, 403, e.msg);
 	return true;
 }

@@ -34,8 +34,8 @@ static const char *const listed[] = {
 	"UpdateConfig",
 	"RollbackConfig",
 	"TaskTemplate.ForceUpdate",
-	CONTAINER "Secrets.Content",
-	CONTAINER "Configs.Content",
+	CONTAINER "Secrets", /* contents.c checks which */
+	CONTAINER "Configs",
 	CONTAINER "Certs.Content",
 	NULL,
 };
@@ -46,8 +46,6 @@ static const char *const of_a_preview[] = {
 	"Labels",
 	CONTAINER "Labels",
 	CONTAINER "Mounts",
-	CONTAINER "Secrets",
-	CONTAINER "Configs",
 	CONTAINER "Certs",
 	"TaskTemplate.Networks",
 	"EndpointSpec.Ports",
@@ -55,11 +53,54 @@ static const char *const of_a_preview[] = {
 	NULL,
 };
 
+/* A command or "stack run" sets these, or one_off.c checks them. */
+static const char *const of_a_one_off[] = {
+	CONTAINER "Labels",
+	CONTAINER "Mounts",
+	CONTAINER "User",
+	CONTAINER "Dir",
+	CONTAINER "TTY",
+	CONTAINER "OpenStdin",
+	CONTAINER "StopGracePeriod",
+	CONTAINER "StopSignal",
+	"TaskTemplate.Networks",
+	"TaskTemplate.RestartPolicy",
+	"TaskTemplate.Placement.MaxReplicas",
+	NULL,
+};
+
+/* Beginnings of our labels, and of those by which a proxy or another program
+ * with the API's socket would act for the deployer. */
+static const char *const guarded[] = {
+	"swarm",
+	"com.docker.",
+	"traefik",
+	"caddy",
+	"com.df.",
+	"com.github.nginx-proxy.",
+	"easyhaproxy.",
+	"ofelia.",
+	"chadburn.",
+	"docker-volume-backup.",
+	"com.centurylinklabs.",
+	"prometheus",
+	"io.portainer.",
+};
+
 bool
 fields_have_label(const char *key)
 {
-	return str_eq(key, STACK_IMAGE_LABEL) ||
-	       str_eq(key, LABEL_IMAGE_DIGEST);
+	owned(arena_fini) struct arena a = { 0 };
+
+	if (str_eq(key, STACK_IMAGE_LABEL) || str_eq(key, LABEL_IMAGE_DIGEST))
+		return true;
+	for (size_t i = 0; i < ARRAY_LEN(guarded); i++)
+		if (str_cmp_nocase(
+			    arena_strndup(&a, key,
+					  strnlen(key, strlen(guarded[i]))),
+			    guarded[i]) == 0)
+			return false;
+	return true;
 }
 
 /* ---- records, by their field tables -------------------------------------- */
@@ -69,6 +110,7 @@ size_of(const struct field *f)
 {
 	static const size_t sizes[] = {
 		[FIELD_STRING] = sizeof(const char *),
+		[FIELD_BOOL] = sizeof(bool),
 		[FIELD_I64] = sizeof(int64_t),
 		[FIELD_U64] = sizeof(uint64_t),
 		[FIELD_OPT_I64] = sizeof(struct opt_i64),
@@ -131,6 +173,17 @@ by_target(const void *x, const void *y)
 		      str_or(((const struct mount *)y)->target, ""));
 }
 
+static struct kvs
+guarded_labels(const struct kvs *all, struct arena *a)
+{
+	struct kvs ret = { 0 };
+
+	for (uint32_t i = 0; i < all->count; i++)
+		if (!fields_have_label(all->v[i].key))
+			*array_push(&ret, a) = all->v[i];
+	return ret;
+}
+
 /* Docker's client sorts the mounts whenever it updates a service. */
 static struct service_spec
 rest_of(const struct service_spec *spec, const char *const *more,
@@ -144,10 +197,9 @@ rest_of(const struct service_spec *spec, const char *const *more,
 	if (c != NULL && c->mounts.count > 1)
 		qsort(c->mounts.v, c->mounts.count, sizeof(*c->mounts.v),
 		      by_target);
-	for (uint32_t i = 0; i < spec->labels.count; i++)
-		if (fields_have_label(spec->labels.v[i].key))
-			ret.labels = kvs_with(&ret.labels, a,
-					      spec->labels.v[i].key, NULL);
+	ret.labels = guarded_labels(&spec->labels, a);
+	if (c != NULL)
+		c->labels = guarded_labels(&c->labels, a);
 	for (const char *const *path = listed; *path != NULL; path++)
 		clear(&service_spec_type, (char *)&ret, *path);
 	for (; more != NULL && *more != NULL; more++)
@@ -198,11 +250,72 @@ differences(const struct service_spec *from, const struct service_spec *to,
 	return str_or(name_list_text(&names, a), "the kind of a secret's data");
 }
 
+static bool
+has_file_at(const struct container_spec *c, const char *path)
+{
+	for (uint32_t i = 0; i < c->secrets.count; i++)
+		if (c->secrets.v[i].file != NULL &&
+		    str_eq(c->secrets.v[i].file->name, path))
+			return true;
+	return false;
+}
+
+/* A file of the project is a bind mount if it is deployed on its host, and
+ * travels as a copy otherwise. Returns from without the mounts that to copies.
+ */
+static struct service_spec
+without_copied(const struct service_spec *from, const struct service_spec *to,
+	       struct arena *a)
+{
+	static const char *const labels[] = { LABEL_PROJECT_FOLDER,
+					      LABEL_PROJECT_NODE };
+	struct service_spec ret;
+	struct container_spec *c;
+	bool has_binds = false;
+	uint32_t kept = 0;
+
+	model_copy(&service_spec_type, from, a, &ret);
+	c = ret.task.container;
+	if (c == NULL || to->task.container == NULL)
+		return ret;
+	for (uint32_t i = 0; i < c->mounts.count; i++) {
+		const struct mount m = c->mounts.v[i];
+
+		if (m.type == MOUNT_BIND && m.read_only &&
+		    !str_ends(m.source, ".sock") &&
+		    has_file_at(to->task.container, m.target) &&
+		    !has_file_at(c, m.target))
+			continue;
+		has_binds |= m.type == MOUNT_BIND;
+		c->mounts.v[kept++] = m;
+	}
+	c->mounts.count = kept;
+	for (size_t i = 0; !has_binds && i < ARRAY_LEN(labels); i++)
+		if (kvs_get(&to->labels, labels[i]) == NULL)
+			ret.labels = kvs_with(&ret.labels, a, labels[i], NULL);
+	return ret;
+}
+
 const char *
 fields_unlisted(const struct service_spec *from, const struct service_spec *to,
 		struct arena *a)
 {
-	return differences(from, to, NULL, a);
+	const struct service_spec was = without_copied(from, to, a);
+
+	return differences(&was, to, NULL, a);
+}
+
+const char *
+fields_unlike_sibling(const struct task_spec *sibling,
+		      const struct task_spec *to, struct arena *a)
+{
+	struct service_spec x = { .task = *sibling };
+	struct container_spec c = *sibling->container;
+
+	c.init = to->container->init;
+	x.task.container = &c;
+	return differences(&x, &(struct service_spec){ .task = *to },
+			   of_a_one_off, a);
 }
 
 const char *

@@ -13,14 +13,9 @@
 #include "core/model/image/pin.h"
 #include "core/model/naming.h"
 #include "core/model/stack_entry.h"
-
-static const char *
-image_of(const struct service_spec *spec)
-{
-	return spec != NULL && spec->task.container != NULL
-		       ? str_or(spec->task.container->image, "")
-		       : "";
-}
+#include "core/api/rights/tags.h"
+#include "core/manager/references.h"
+#include "core/model/point.h"
 
 /* An ID has no repository, and stands for itself. */
 static const char *
@@ -40,7 +35,7 @@ has_repository(const struct service_spec *spec, const char *repository,
 	       struct arena *a)
 {
 	return spec != NULL &&
-	       str_eq(repository_of(image_of(spec), a), repository);
+	       str_eq(repository_of(spec_image(spec), a), repository);
 }
 
 /* The source of a preview gives it its images. */
@@ -95,6 +90,31 @@ has_login(const struct holder *h, const char *repository)
 	return login != NULL && !str_empty(login->registry_auth);
 }
 
+/* Returns whether the holder's services, and no others, have images of the same
+ * folder of a registry, such as "ghcr.io/shop/". */
+static bool
+is_in_own_folder(const struct holder *h, const char *repository)
+{
+	const char *end = strrchr(repository, '/');
+	bool is_own = false;
+	const char *folder;
+
+	if (end == strchr(repository, '/'))
+		return false;
+	folder =
+		arena_strndup(h->a, repository, (size_t)(end + 1 - repository));
+	state_each (struct service, s, h->state, OBJECT_SERVICE) {
+		if (!str_starts(repository_of(spec_image(&s->spec), h->a),
+				folder))
+			continue;
+		if (!is_lender(h, s) &&
+		    !lends_images(h, kvs_get(&s->spec.labels, LABEL_PREVIEW)))
+			return false;
+		is_own = true;
+	}
+	return is_own;
+}
+
 static int
 refuse(const struct holder *h, const char *why, struct err *e)
 {
@@ -116,64 +136,144 @@ image_check_name(const struct holder *h, const char *image, bool is_on_a_node,
 	state_each (struct service, s, h->state, OBJECT_SERVICE)
 		if (has_repository(&s->spec, repository, h->a))
 			return refuse(h, "another stack runs it", e);
-	if (has_login(h, repository))
+	if (has_login(h, repository) && !is_in_own_folder(h, repository))
 		return refuse(h, "the cluster has a login for its registry", e);
 	return is_on_a_node ? refuse(h, "a node has it already", e) : 0;
-}
-
-static const char *
-digest_of_service(const struct service *s)
-{
-	const char *at = strchr(image_of(&s->spec), '@');
-
-	if (at != NULL)
-		return at + 1;
-	return s->pin != NULL ? s->pin->digest : image_of(&s->spec);
 }
 
 bool
 image_runs_for_holder(const struct holder *h, const char *id)
 {
 	state_each (struct service, s, h->state, OBJECT_SERVICE)
-		if (str_eq(digest_of_service(s), id) && holder_has(h, s))
+		if (id != NULL && str_eq(service_digest(s), id) &&
+		    holder_has(h, s))
 			return true;
 	return false;
 }
 
-/* A node finds an image by its digest, under any name. */
+/* ---- digests ------------------------------------------------------------- */
+
 static bool
-has_digest_of_stranger(const struct holder *h, const struct service *to)
+names_digest(const void *object, const char *digest, struct arena *a)
 {
-	const char *digest = digest_of_service(to);
-	bool is_strangers = false;
+	const struct references all = references_of(object, a);
+
+	for (uint32_t i = 0; i < all.count; i++)
+		if (all.v[i].kind == REF_IMAGE &&
+		    str_eq(image_digest(all.v[i].name, all.v[i].pin), digest))
+			return true;
+	return false;
+}
+
+static bool
+was_deployed(const struct holder *h, const char *digest)
+{
+	state_each (struct service, s, h->state, OBJECT_SERVICE)
+		if (is_lender(h, s) && names_digest(s, digest, h->a))
+			return true;
+	state_each (struct stack_entry, x, h->state, OBJECT_ENTRY)
+		if (lends_images(h, x->stack) && names_digest(x, digest, h->a))
+			return true;
+	return false;
+}
+
+/* A node finds an image by its digest, under any name. So the digest counts
+ * only under a name that the image has had for a node or for a service. */
+static bool
+is_misnamed(const struct holder *h, const struct controllers *m,
+	    const char *image, const char *digest)
+{
+	const char *repository = repository_of(image, h->a);
+	const char *own = user_image_name(h->user->name, repository, h->a);
+	bool is_known = m == NULL || image_gc_is_listed(m, digest);
 
 	state_each (struct service, s, h->state, OBJECT_SERVICE) {
-		if (!str_eq(digest_of_service(s), digest))
-			continue;
-		if (image_is_holders(h, image_of(&s->spec)))
+		if (str_eq(service_digest(s), digest) &&
+		    has_repository(&s->spec, repository, h->a))
 			return false;
-		is_strangers = true;
+		is_known |= names_digest(s, digest, h->a);
 	}
-	return is_strangers;
+	for (int i = 0; m != NULL && i < 1 + (own != NULL); i++)
+		if (image_gc_is_listed(
+			    m, arena_printf(h->a, "%s@%s",
+					    i == 0 ? repository
+						   : repository_of(own, h->a),
+					    digest)))
+			return false;
+	return is_known;
+}
+
+enum loader { BY_NOBODY, BY_STRANGER, BY_ADMIN, BY_TEAM };
+
+/* An admin's load is for all users that may name its repository. */
+static enum loader
+loader_of(const struct holder *h, const struct control_env *env,
+	  const struct service *to)
+{
+	enum loader ret = BY_NOBODY;
+
+	state_each (struct load_record, l, h->state, OBJECT_LOAD) {
+		if (!load_has_digest(l, service_digest(to)))
+			continue;
+		if (!str_empty(l->user_id) && tags_allow(env, l, &to->spec))
+			return BY_TEAM;
+		if (str_empty(l->user_id) &&
+		    has_repository(&to->spec, repository_of(l->name, h->a),
+				   h->a))
+			ret = BY_ADMIN;
+		else if (ret == BY_NOBODY)
+			ret = BY_STRANGER;
+	}
+	return ret;
+}
+
+/* ---- changes ------------------------------------------------------------- */
+
+/* A name that is chosen freely must not make a private repository the
+ * holder's own. */
+static int
+check_repository(const struct holder *h, const struct controllers *m,
+		 const struct service *from, const struct service *to,
+		 struct err *e)
+{
+	const char *image = spec_image(&to->spec);
+	const char *name = arena_strndup(h->a, image, strcspn(image, "@"));
+
+	if (from != NULL && !str_empty(from->registry_auth) &&
+	    str_eq(from->registry_auth, to->registry_auth) &&
+	    !image_is_holders(h, image) &&
+	    !is_in_own_folder(h, repository_of(image, h->a)))
+		return refuse(h, "the service has a login for its registry", e);
+	state_each (struct load_record, l, h->state, OBJECT_LOAD)
+		if (str_empty(l->user_id) &&
+		    has_repository(&to->spec, repository_of(l->name, h->a),
+				   h->a))
+			return image_check_name(h, image, true, e);
+	return image_check_name(h, image,
+				m == NULL || !image_gc_is_nowhere(m, name), e);
 }
 
 int
-image_check_change(const struct holder *h, const struct controllers *m,
+image_check_change(const struct holder *h, const struct control_env *env,
 		   const struct service *from, const struct service *to,
 		   struct err *e)
 {
-	const char *image = image_of(&to->spec);
-	const char *name = arena_strndup(h->a, image, strcspn(image, "@"));
+	const char *image = spec_image(&to->spec), *digest = service_digest(to);
+	enum loader by;
 
-	if (from != NULL && str_eq(image, image_of(&from->spec)) &&
-	    str_eq(digest_of_service(from), digest_of_service(to)))
+	if (from != NULL && str_eq(image, spec_image(&from->spec)) &&
+	    str_eq(service_digest(from), digest))
 		return 0;
-	if (has_digest_of_stranger(h, to))
-		return refuse(h, "another stack runs it", e);
-	if (from != NULL && !str_empty(from->registry_auth) &&
-	    str_eq(from->registry_auth, to->registry_auth) &&
-	    !image_is_holders(h, image))
-		return refuse(h, "the service has a login for its registry", e);
-	return image_check_name(h, image,
-				m == NULL || !image_gc_is_nowhere(m, name), e);
+	if (check_repository(h, env->controllers, from, to, e) < 0)
+		return -EACCES;
+	by = loader_of(h, env, to);
+	if (digest == NULL || by >= BY_ADMIN || was_deployed(h, digest) ||
+	    (by == BY_NOBODY &&
+	     !is_misnamed(h, env->controllers, image, digest)))
+		return 0;
+	return err_set(e, -EACCES,
+		       "the digest is of an image that the stacks of %s have "
+		       "not used, and that may be private to another stack: "
+		       "have an admin deploy it once",
+		       h->user->name);
 }

@@ -43,7 +43,7 @@ renamed(const struct comparison *w, const char *name)
 static const char *const own_labels[] = {
 	"com.docker.compose.", LABEL_PROJECT_FOLDER,	LABEL_PROJECT_NODE,
 	LABEL_PREVIEW,	       (LABEL_SCHEDULE_PAUSED), LABEL_ROUTES,
-	LABEL_CONTAINER_NAME,
+	LABEL_CONTAINER_NAME,  LABEL_PREVIEW_EXPIRES,
 };
 
 static bool
@@ -326,7 +326,7 @@ preview_check_content(const struct holder *h, const struct content_owner *o,
 						  PARCEL_NAME_PART_MAX, stack)))
 		return 0;
 	return err_set(e, -EACCES,
-		       "the %s %s of a preview cannot have a fixed name: leave "
-		       "out \"name\"",
+		       "a deployer cannot create the %s %s with a fixed name: "
+		       "leave out \"name\"",
 		       object_type_name(o->head.type), o->spec.name);
 }

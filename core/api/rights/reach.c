@@ -8,6 +8,9 @@
 #include "core/model/compose_names.h"
 #include "core/model/text.h"
 #include "core/model/volumes.h"
+#include "core/base/check.h"
+#include "core/model/point.h"
+#include "core/model/naming.h"
 
 /* Many files mount these to get the host's time zone. */
 static const char *const public_files[] = { "/etc/localtime", "/etc/timezone" };
@@ -159,4 +162,45 @@ reach_check(const struct holder *h, const char *stack, const char *service,
 		       "it: ask an admin, who can allow that by \"swarm user "
 		       "update --trust-add %s %s\"",
 		       service, reach, h->user->name, trusted, h->user->name);
+}
+
+/* The folders of its project are data of the stack, too. */
+static bool
+is_data_of(const struct holder *h, const char *service, const char *name)
+{
+	const struct service *s =
+		state_named(h->state, OBJECT_SERVICE, service);
+	const char *project =
+		s != NULL ? kvs_get(&s->spec.labels, LABEL_PROJECT_FOLDER)
+			  : NULL;
+
+	return !is_shared(h, "", name) &&
+	       (*name != '/' ||
+		(!str_empty(project) && path_is_within(name, project)));
+}
+
+int
+rights_check_copy(const struct control *c, const char *source,
+		  const struct snapshot *s, struct err *e)
+{
+	struct holder h = holder_of(c->env->state, c->r, c->a);
+	struct user_spec owner;
+
+	if (h.user == NULL)
+		return 0;
+	owner = *h.user;
+	strings_add(&owner.stacks, c->a, source);
+	h.user = &owner;
+	for (uint32_t i = 0; i < s->uses.count; i++)
+		if (strings_has(&owner.trusted, s->uses.v[i].service) ||
+		    is_data_of(&h, s->uses.v[i].service, s->name))
+			return 0;
+	check(s->uses.count > 0);
+	return err_set(
+		e, -EACCES,
+		"the data of %s at %s is also that of another stack or of its "
+		"host, so %s gets no copy: leave that mount out, or have an "
+		"admin allow it by \"swarm user update --trust-add %s %s\"",
+		s->uses.v[0].service, s->uses.v[0].target, owner.name,
+		s->uses.v[0].service, owner.name);
 }

@@ -39,6 +39,11 @@ int rights_admit(const struct control_env *env, const struct request *r,
 /* Returns false after a reply if c may not make its transaction. */
 bool rights_allow_change(struct control *c);
 
+/* Fails with -EACCES if the snapshot, of a preview's source, has data that a
+ * deployer of that stack could not read. */
+struct snapshot;
+int rights_check_copy(const struct control *c, const char *source,
+		      const struct snapshot *s, struct err *e);
 /* Cuts down the successful answer to r, or a piece of its stream. state may be
  * NULL. Returns 0, or -EINVAL if nothing can be shown. */
 int rights_filter(const struct state *state, const struct request *r,

@@ -22,6 +22,7 @@ enum subject {
 	OF_ONE_OFF_CONTAINER,
 	OF_IMAGE,
 	OF_FOLDER,
+	OF_NEW_ONE_OFF,
 };
 
 struct json_t;
@@ -93,7 +94,7 @@ bool image_runs_for_holder(const struct holder *h, const char *id);
 int image_check_name(const struct holder *h, const char *image,
 		     bool is_on_a_node, struct err *e);
 /* The same for the image that a service gets. from may be NULL. */
-int image_check_change(const struct holder *h, const struct controllers *m,
+int image_check_change(const struct holder *h, const struct control_env *env,
 		       const struct service *from, const struct service *to,
 		       struct err *e);
 
@@ -106,7 +107,32 @@ const char *fields_unlisted(const struct service_spec *from,
 /* The same without the fields that preview_check_service() looks at. */
 const char *fields_unlike_twin(const struct service_spec *twin,
 			       const struct service_spec *to, struct arena *a);
+/* The same for a task without a service, and without the fields that
+ * one_off.c looks at. */
+const char *fields_unlike_sibling(const struct task_spec *sibling,
+				  const struct task_spec *to, struct arena *a);
 bool fields_have_label(const char *key); /* a deployer may change it */
+
+/* ---- reserves.c, contents.c, one_off.c: these fail with -EACCES ---- */
+
+int reserves_check(const struct holder *h, const struct control *c,
+		   struct err *e);
+/* Checks the secrets and configs that to has, and from, which may be NULL, has
+ * not. */
+int contents_check_uses(const struct holder *h, const struct service_spec *from,
+			const struct service_spec *to, struct err *e);
+/* Checks that only services of the holder read the secret or config. */
+int contents_check_readers(const struct holder *h,
+			   const struct content_owner *o, struct err *e);
+/* Checks a one-off task whose service is not deployed. */
+int one_off_check(const struct holder *h, const struct control *c,
+		  const struct task *t, struct err *e);
+
+/* ---- site_log.c ---- */
+
+/* Appends the frames of the proxies' log that are about the holder's routes. */
+void site_log_filter(const struct holder *h, const struct request *r,
+		     struct bytes frames, struct buf *out);
 
 /* ---- preview.c: these fail with -EACCES ---- */
 

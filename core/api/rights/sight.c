@@ -225,20 +225,29 @@ static const char *const attributes[] = {
 };
 /* clang-format on */
 
+/* After each of these, the next quote or ": " begins a program's output, its
+ * command or one of its variables. */
 size_t
 rights_public_len(const char *text)
 {
-	static const char *const before[] = { "unhealthy: ",
-					      "not healthy yet: ",
-					      "exec_create: ", "exec_start: " };
+	static const char *const marks[] = {
+		"unhealthy: ",	    "not healthy yet: ",
+		"exec_create: ",    "exec_start: ",
+		"exec: ",	    "non-zero exit (",
+		"it was stopped: ", "environment variable",
+		"template: ",	    "the hook failed: "
+	};
 	size_t len = strlen(text);
 
-	for (size_t i = 0; i < ARRAY_LEN(before); i++) {
-		const char *at = strstr(text, before[i]);
+	for (size_t i = 0; i < ARRAY_LEN(marks); i++) {
+		const char *at = strstr(text, marks[i]);
 
+		for (; at != NULL && *at != '\0' && *at != '"' &&
+		       !str_starts(at, ": ");
+		     at++)
+			;
 		if (at != NULL)
-			len = min_u64(len, (size_t)(at - text) +
-						   strlen(before[i]) - 2);
+			len = min_u64(len, (size_t)(at - text));
 	}
 	return len;
 }
@@ -282,7 +291,8 @@ keeps_member(const struct json_pick *p, const char *parent, const char *name)
 bool
 rights_need_filter(const struct request *r)
 {
-	return rights_are_limited(r) && right_of(r->op)->sight != NULL;
+	return rights_are_limited(r) &&
+	       (right_of(r->op)->sight != NULL || r->op == OP_ROUTE_LOGS);
 }
 
 int
@@ -291,9 +301,14 @@ rights_filter(const struct state *state, const struct request *r,
 {
 	owned(arena_fini) struct arena a = { 0 };
 	const struct sight *sight = right_of(r->op)->sight;
-	struct filtering f = { { .has_lists = sight->has_lists },
-			       holder_of(state, r, &a),
-			       sight };
+	struct filtering f = { .holder = holder_of(state, r, &a),
+			       .sight = sight };
+
+	if (r->op == OP_ROUTE_LOGS) {
+		site_log_filter(&f.holder, r, answer, out);
+		return 0;
+	}
+	f.pick.has_lists = sight->has_lists;
 
 	if (f.holder.user != NULL && sight->is_own != NULL)
 		f.pick.keeps_row = keeps_row;

@@ -12,6 +12,7 @@
 #include "core/model/naming.h"
 #include "core/model/status.h"
 #include "core/protocol/one_off.h"
+#include "core/api/rights/tags.h"
 
 /* A task that is wanted may start at any moment. */
 static bool
@@ -104,6 +105,22 @@ stopped_needs(struct control *c, const struct service *s)
 	return ret;
 }
 
+static void
+warn_of_later_load(const struct control *c, const struct service *s,
+		   struct strings *to)
+{
+	const struct load_record *l =
+		tags_meant(c->env, spec_image(&s->spec), &s->spec);
+
+	if (l != NULL && service_digest(s) != NULL &&
+	    !load_has_digest(l, service_digest(s)))
+		strings_add(to, c->a,
+			    arena_printf(c->a,
+					 "This runs the deployed image of %s, "
+					 "and not the later load of %s.",
+					 s->spec.name, l->name));
+}
+
 void
 control_stack_run(struct control *c)
 {
@@ -123,6 +140,7 @@ control_stack_run(struct control *c)
 	one_off_apply(&o, spec.task.container, c->a);
 	name_mounts(c, s, spec.task.container);
 	warnings = stopped_needs(c, s);
+	warn_of_later_load(c, s, &warnings);
 	if (revision_returns_to_fallback(s))
 		strings_add(
 			&warnings, c->a,

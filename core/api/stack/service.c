@@ -13,7 +13,6 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/manager/job.h"
-#include "core/manager/scheduler/image_gc.h"
 #include "core/manager/spec_change.h"
 #include "core/model/naming.h"
 #include "core/model/schedule.h"
@@ -239,9 +238,11 @@ prepare(struct stack_work *w, struct stack_service *x,
 		return false;
 	*from = found;
 	if (*from == NULL)
-		return true;
+		return stack_image(w, x, NULL);
 	control_keep_spelling(w->c, &(*from)->spec, &x->spec);
 	keep_digest(w, &(*from)->spec, &x->spec);
+	if (!stack_image(w, x, *from))
+		return false;
 	keep_order((*from)->spec.endpoint, x->spec.endpoint);
 	x->spec.task.force_update = (*from)->spec.task.force_update;
 	stack_service_foresee(w, *from, &x->spec);
@@ -264,25 +265,6 @@ change(struct stack_work *w, struct stack_part *p, const struct service *from,
 	if (from->job == NULL && p->reply.propose)
 		((struct service *)p->reply.tx.ops[0].object)->retry_at =
 			w->env.now.wall_ns;
-}
-
-/* Returns false if the service was refused. */
-static bool
-has_image(struct stack_work *w, const struct stack_service *x)
-{
-	const struct controllers *m = w->c->env->controllers;
-	const char *image = x->spec.task.container->image;
-
-	if (!x->local_image || m == NULL ||
-	    !image_gc_is_nowhere(m, str_or(image, "")))
-		return true;
-	stack_problem(
-		w, OBJECT_SERVICE, x->spec.name, 404,
-		"no node has the image %.200s: build it with \"swarm stack "
-		"deploy --build\", or load it with \"docker save %.200s | "
-		"swarm image load\"",
-		image, image);
-	return false;
 }
 
 /* Returns false if the service was refused. */
@@ -365,7 +347,6 @@ stack_services(struct stack_work *w)
 	for (uint32_t i = 0; i < s->services.count; i++)
 		ready[i] = prepare(w, &s->services.v[i], &from[i]);
 	for (uint32_t i = 0; i < s->services.count; i++)
-		if (ready[i] && has_image(w, &s->services.v[i]) &&
-		    has_good_id(w, &s->services.v[i]))
+		if (ready[i] && has_good_id(w, &s->services.v[i]))
 			decide(w, &s->services.v[i], from[i]);
 }

@@ -126,6 +126,9 @@ void stack_networks(struct stack_work *w);
 void stack_secrets(struct stack_work *w); /* and configs */
 /* Checks new data against its readers, also those outside of the stack. */
 void stack_check_contents(struct stack_work *w);
+/* image.c. Returns false if the service was refused. from may be NULL. */
+bool stack_image(struct stack_work *w, struct stack_service *x,
+		 const struct service *from);
 void stack_services(struct stack_work *w);
 void stack_volumes(struct stack_work *w); /* after the services */
 /* Removes the attachments to these networks. */

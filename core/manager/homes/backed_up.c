@@ -164,11 +164,30 @@ series_is_unconfirmed(const struct state *state, const struct backup_series *s)
 }
 
 bool
+series_is_new_to_target(const struct state *state,
+			const struct backup_series *s)
+{
+	return s == NULL || series_is_unconfirmed(state, s) ||
+	       s->good_at < backups_target(state)->set_at;
+}
+
+/* The clock may have been set back since the volume began. */
+static bool
+follows_beginning(const struct homes_view *v, const struct backup_series *s)
+{
+	const struct volume_object *o =
+		homes_get(v, OBJECT_VOLUME, s->of.volume_id);
+
+	return s->good_at >= s->began_at ||
+	       (o != NULL && s->good_epoch != 0 && s->good_epoch == o->epoch);
+}
+
+bool
 series_protects(const struct homes_view *v, const struct backup_series *s)
 {
 	return backups_target(v->state) != NULL && s != NULL &&
 	       s->good_at != 0 && !s->known.is_damaged && !s->is_missing &&
-	       s->good_at >= s->began_at && !series_is_of_other_data(v, s) &&
+	       follows_beginning(v, s) && !series_is_of_other_data(v, s) &&
 	       !series_is_unconfirmed(v->state, s);
 }
 

@@ -73,4 +73,9 @@ const char *series_doubt(const struct state *state,
 const char *backups_hold_volume(struct homes_view *v,
 				const struct volume_object *o);
 
+/* Returns whether the present target may lack the repository of s, which may be
+ * NULL. There must be a target. */
+bool series_is_new_to_target(const struct state *state,
+			     const struct backup_series *s);
+
 #endif

@@ -9,6 +9,7 @@
 #include "core/manager/controllers_impl.h"
 #include "core/manager/references.h"
 #include "core/model/naming.h"
+#include "core/model/image/load.h"
 
 /* ---- the limits ------------------------------------------------------ */
 
@@ -58,6 +59,14 @@ image_gc_needed(const struct state *state, struct buf *ret)
 			continue;
 		key = image_key(str_or(r->pin->digest, ""));
 		buf_put(ret, &key, sizeof(key));
+	}
+	/* A pipeline is about to deploy these; otherwise they go by themselves.
+	 */
+	state_each (struct load_record, l, state, OBJECT_LOAD) {
+		key = image_key(l->digest);
+		if (!str_empty(l->user_id) && l->state == LOAD_CURRENT &&
+		    !l->was_used && l->dropped_at == 0)
+			buf_put(ret, &key, sizeof(key));
 	}
 	sort_unique(ret);
 }
@@ -135,4 +144,26 @@ image_gc_is_nowhere(const struct controllers *m, const char *image)
 			return false;
 	}
 	return true;
+}
+
+bool
+image_gc_is_listed(const struct controllers *m, const char *text)
+{
+	for (size_t i = 0; i < m->nodes.count; i++)
+		if (sched_node_has_image(m->nodes.v[i], image_key(text)))
+			return true;
+	return false;
+}
+
+bool
+image_gc_is_loaded(const struct controllers *m, const char *image)
+{
+	uint64_t key;
+
+	if (!image_ref_key(image, &key))
+		return false;
+	for (size_t i = 0; i < m->nodes.count; i++)
+		if (sched_node_gives(m->nodes.v[i], image_key_loaded(key)))
+			return true;
+	return false;
 }

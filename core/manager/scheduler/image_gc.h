@@ -35,4 +35,9 @@ bool image_gc_is_only_on(const struct controllers *m, const char *node_id,
  * which they have. */
 bool image_gc_is_nowhere(const struct controllers *m, const char *image);
 
+/* Returns whether a node has reported this digest, tag or REPOSITORY@DIGEST. */
+bool image_gc_is_listed(const struct controllers *m, const char *text);
+/* Returns whether a node has the image by a load. */
+bool image_gc_is_loaded(const struct controllers *m, const char *image);
+
 #endif

@@ -16,6 +16,8 @@
 #define IMAGE_PIN_PARAMETER "pin:"
 /* This one says why the registry has given none. */
 #define IMAGE_PIN_FAILURE "pin-failure"
+/* With this one, a client wants no older version in the place of an answer. */
+#define IMAGE_PIN_NEEDED "current"
 
 /* Returns whether the image is a name without a digest. */
 bool image_pin_is_wanted(const char *image);

@@ -135,3 +135,31 @@ routes_same_ports(const struct endpoint_spec *x, const struct endpoint_spec *y)
 	}
 	return false;
 }
+
+bool
+route_host_matches(const char *pattern, const char *host)
+{
+	return str_eq(pattern, host) ||
+	       (*pattern == '*' && str_eq(pattern + 1, strchr(host, '.')));
+}
+
+/* A request is CLIENT HOST METHOD "PATH" and more. */
+bool
+route_of_log_line(const char *line, struct arena *a, struct route_spec *ret)
+{
+	const char *words[4];
+
+	for (size_t i = 0; i < ARRAY_LEN(words); i++) {
+		const size_t len = strcspn(line, " ");
+
+		words[i] = arena_strndup(a, line, len);
+		line += len + (line[len] == ' ');
+	}
+	if (*words[3] != '"')
+		return false;
+	*ret = (struct route_spec){ .host = words[1],
+				    .path = arena_strndup(
+					    a, words[3] + 1,
+					    strcspn(words[3] + 1, "\"")) };
+	return true;
+}

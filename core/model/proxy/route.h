@@ -60,6 +60,12 @@ struct route_specs routes_of(const struct endpoint_spec *e);
 /* Returns whether the proxies need a certificate for its host. */
 bool route_needs_cert(const struct route_spec *r);
 bool route_is_redirect(const struct route_spec *r);
+/* Returns whether host is the one of a route, which may begin with "*.". */
+bool route_host_matches(const char *pattern, const char *host);
+/* Reads the host and the path of a request from a line of a proxy's log, whose
+ * format is in core/proxy/haproxy.cfg. Returns false for other lines. */
+bool route_of_log_line(const char *line, struct arena *a,
+		       struct route_spec *ret);
 /* Returns whether path, which may be NULL, is top or lies below it. */
 bool route_path_within(const char *path, const char *top);
 /* Returns "shop.example.com/admin", which no other route has. */

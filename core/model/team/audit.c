@@ -38,7 +38,8 @@ TYPE(audit_page, "AuditPage",
 	STRING(owner, "Owner", 3, INTERNAL),
 	U64(number, "Number", 4, INTERNAL),
 	U64(dropped, "Dropped", 5, INTERNAL),
-	STRING(entry, "Entry", 6, INTERNAL));
+	STRING(entry, "Entry", 6, INTERNAL),
+	STRINGS(awaited, "Awaited", 7, INTERNAL));
 #undef THIS
 /* clang-format on */
 

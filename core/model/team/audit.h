@@ -44,10 +44,11 @@ struct audit_page {
 	struct bytes packed; /* a struct audit_batch */
 	/* A page begins loose, with the records of one request. The leader
 	 * gathers those of each owner: a user's deeds, or its failures. */
-	const char *owner; /* empty: loose */
-	uint64_t number;   /* rises among the owner's pages */
-	uint64_t dropped;  /* records of the owner's earlier pages */
-	const char *entry; /* ID of the entry whose result is awaited */
+	const char *owner;	/* empty: loose */
+	uint64_t number;	/* rises among the owner's pages */
+	uint64_t dropped;	/* records of the owner's earlier pages */
+	const char *entry;	/* ID of the entry whose result is awaited */
+	struct strings awaited; /* else the IDs of other such objects */
 };
 extern const struct type audit_record_type, audit_batch_type, audit_page_type;
 extern const struct enum_names audit_result_names;

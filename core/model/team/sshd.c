@@ -6,6 +6,7 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/model/team/user.h"
+#include "core/model/text.h"
 
 #define LOCKED_OUT "no user can log in: "
 #define MATCH                                                                  \
@@ -84,6 +85,19 @@ any_fits(const struct strings *patterns, const struct strings *names)
 	return false;
 }
 
+/* A line that keeps out only some addresses keeps out no user for sure. */
+static struct strings
+for_all_addresses(struct strings patterns, struct arena *a)
+{
+	struct strings ret = { 0 };
+
+	for (uint32_t i = 0; i < patterns.count; i++)
+		if (strchr(patterns.v[i], '@') == NULL ||
+		    str_ends(patterns.v[i], "@*"))
+			*array_push(&ret, a) = patterns.v[i];
+	return ret;
+}
+
 /* kind is "users" or "groups". */
 static bool
 is_listed(const struct sshd_facts *f, const char *kind, const char *text,
@@ -91,8 +105,8 @@ is_listed(const struct sshd_facts *f, const char *kind, const char *text,
 {
 	const struct strings allowed =
 		values_of(f, arena_printf(a, "allow%s", kind), a);
-	const struct strings denied =
-		values_of(f, arena_printf(a, "deny%s", kind), a);
+	const struct strings denied = for_all_addresses(
+		values_of(f, arena_printf(a, "deny%s", kind), a), a);
 	struct strings names = { 0 };
 
 	if (text == NULL)
@@ -114,6 +128,94 @@ reads_keys(const struct sshd_facts *f, struct arena *a)
 			   a))
 			return true;
 	return false;
+}
+
+/* Only root can write to the account's home. */
+static bool
+reads_other_keys(const struct sshd_facts *f, struct arena *a)
+{
+	const struct strings all = values_of(f, "authorizedkeysfile", a);
+
+	for (uint32_t i = 0; i < all.count; i++)
+		if (all.v[i][0] == '/' && strstr(all.v[i], "%u") == NULL &&
+		    strstr(all.v[i], "%U") == NULL &&
+		    !path_is_within(all.v[i], f->home))
+			return true;
+	return false;
+}
+
+/* Returns the type of a key that sshd does not take, or NULL. */
+static const char *
+refused_type(const struct sshd_facts *f, struct arena *a)
+{
+	const struct strings lists =
+		values_of(f, "pubkeyacceptedalgorithms", a);
+	const char *all =
+		lists.count > 0 ? arena_printf(a, ",%s,", lists.v[0]) : NULL;
+
+	for (uint32_t i = 0; all != NULL && i < f->keys.count; i++) {
+		const char *type = arena_strndup(a, f->keys.v[i],
+						 strcspn(f->keys.v[i], " "));
+
+		if (strstr(all, arena_printf(a, ",%s,", type)) == NULL &&
+		    !(str_eq(type, "ssh-rsa") &&
+		      strstr(all, ",rsa-sha2-") != NULL))
+			return type;
+	}
+	return NULL;
+}
+
+/* The trial comes from this host, which a rule for addresses may keep out. */
+static bool
+has_failed_trial(const struct sshd_facts *f, struct arena *a)
+{
+	const struct strings rules[] = { values_of(f, "allowusers", a),
+					 values_of(f, "denyusers", a) };
+
+	for (size_t i = 0; i < ARRAY_LEN(rules); i++)
+		if (for_all_addresses(rules[i], a).count < rules[i].count)
+			return false;
+	return f->trial != NULL &&
+	       strstr(f->trial, "Offering public key") != NULL &&
+	       strstr(f->trial, "Permission denied") != NULL &&
+	       strstr(f->trial, "Server accepts key") == NULL;
+}
+
+static const char *
+check_entry(const struct sshd_facts *f, struct arena *a,
+	    const char **ret_remedy)
+{
+	const struct {
+		bool holds;
+		const char *cause, *remedy;
+	} rows[] = {
+		{ reads_other_keys(f, a),
+		  "a second AuthorizedKeysFile gives other keys a shell "
+		  "as " USER_ACCOUNT ", and so the rights of any user",
+		  MATCH "\"AuthorizedKeysFile .ssh/authorized_keys\"" RELOAD },
+		{ f->has_expired,
+		  LOCKED_OUT "the account " USER_ACCOUNT " has expired",
+		  "usermod --expiredate '' " USER_ACCOUNT },
+		{ f->is_absent, LOCKED_OUT "sshd does not run",
+		  "start OpenSSH's server" },
+		{ refused_type(f, a) != NULL,
+		  arena_printf(
+			  a,
+			  "sshd takes no key of the type %s, which a user has",
+			  str_or(refused_type(f, a), "")),
+		  "add the user again with another key, or name that type in "
+		  "PubkeyAcceptedAlgorithms of sshd_config" RELOAD },
+		{ has_failed_trial(f, a),
+		  "sshd has refused the key of the newest user in a trial",
+		  "reload sshd, or see the reason in its log" },
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
+		if (rows[i].holds) {
+			*ret_remedy = rows[i].remedy;
+			return rows[i].cause;
+		}
+	return NULL;
 }
 
 /* The account needs one of these values. */
@@ -190,7 +292,19 @@ sshd_trouble(const struct sshd_facts *f, struct arena *a,
 		return LOCKED_OUT "sshd looks for keys in another place";
 	}
 	if (check_password(f, a) == NULL)
-		return check_needs(f, a, ret_remedy);
+		return check_needs(f, a, ret_remedy)
+			       ?: check_entry(f, a, ret_remedy);
 	*ret_remedy = "usermod --password '*' " USER_ACCOUNT;
 	return check_password(f, a);
+}
+
+const char *
+sshd_address(const struct sshd_facts *f, struct arena *a)
+{
+	const struct strings all = values_of(f, "listenaddress", a);
+
+	for (uint32_t i = 0; i < all.count; i++)
+		if (all.v[i][0] != '[') /* the host may lack IPv6 */
+			return all.v[i];
+	return all.count > 0 ? all.v[0] : NULL;
 }

@@ -6,6 +6,7 @@
 #include "core/base/str.h"
 #include "core/codec/fields.h"
 #include "core/model/naming.h"
+#include "core/codec/strings.h"
 
 #define IMAGE_DOMAIN "users.invalid/" /* no registry can have this name */
 
@@ -40,6 +41,13 @@ TYPE(team_user, "User",
 	EMBED(head, "head", 1, object, object_head_type),
 	STRUCT(spec, "Spec", 2, 0, user_spec),
 	LIST(keys, "Keys", 3, 0, user_key));
+#undef THIS
+
+#define THIS struct user_update
+TYPE(user_update, "UserUpdate",
+	STRUCT(added, "Added", 1, 0, user_spec),
+	STRUCT(removed, "Removed", 2, 0, user_spec),
+	BOOL(never_expires, "NeverExpires", 3, OMIT));
 #undef THIS
 
 #define THIS struct user_create
@@ -92,4 +100,30 @@ user_of_image_name(const char *image, struct arena *a)
 		return NULL;
 	image += strlen(IMAGE_DOMAIN);
 	return arena_strndup(a, image, strcspn(image, "/"));
+}
+
+static bool
+has_all(const struct strings *all, const struct strings *some)
+{
+	for (uint32_t i = 0; i < some->count; i++)
+		if (!strings_has(all, some->v[i]))
+			return false;
+	return true;
+}
+
+bool
+user_has_lost_rights(const struct user_spec *was, const struct user_spec *is)
+{
+	bool has_lost = is->role != was->role ||
+			!has_all(&is->stacks, &was->stacks) ||
+			!has_all(&is->trusted, &was->trusted) ||
+			(was->role == USER_VIEWER && was->stacks.count == 0 &&
+			 is->stacks.count > 0);
+
+	/* New ones are added at the end. */
+	for (uint32_t i = 0; i < was->previews.count; i++)
+		has_lost |= i >= is->previews.count ||
+			    !str_eq(was->previews.v[i].stack,
+				    is->previews.v[i].stack);
+	return has_lost && is->role != USER_ADMIN;
 }

@@ -14,6 +14,9 @@
 /* Previews of "shop" by a deployer are called "shop-preview-NAME". */
 #define USER_PREVIEW_INFIX "-preview-"
 
+/* So long before a user expires, it and the admins are told. */
+#define USER_WARNING_NS (NS_PER_S * 3600 * 24 * 7)
+
 /* Each role has the operations of those before it. */
 enum user_role {
 	USER_READER = 1, /* of a container's socket; no user has it */
@@ -53,6 +56,24 @@ struct team_user {
 	struct user_keys keys;
 };
 extern const struct type team_user_type, user_spec_type, user_key_type;
+
+static inline bool
+user_has_expired(const struct user_spec *s, int64_t now_ns)
+{
+	return s->expires_at != 0 && s->expires_at <= now_ns;
+}
+
+/* Returns whether the user has lost a right by a change from was to is. */
+bool user_has_lost_rights(const struct user_spec *was,
+			  const struct user_spec *is);
+
+/* The body of the request that changes a user. A role or a time in added takes
+ * the place of the present one. */
+struct user_update {
+	struct user_spec added, removed;
+	bool never_expires;
+};
+extern const struct type user_update_type;
 
 /* The body of the request that creates a user. */
 struct user_create {

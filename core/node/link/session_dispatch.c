@@ -414,6 +414,8 @@ dispatch_step(struct node *n)
 		end_held_sessions(n);
 		topics_order_volumes(n);
 	}
+	if (feature_take_new_orders(n->controllers))
+		dispatcher_want_all(n->dispatcher);
 	while (dispatcher_next(n->dispatcher, n->now, &o))
 		send_out(n, &o);
 	work_drain(n);

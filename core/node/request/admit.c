@@ -4,6 +4,7 @@
 #include "core/api/rights/rights.h"
 #include "core/base/str.h"
 #include "core/node/request/request.h"
+#include "core/model/status.h"
 
 static struct control_env
 env_of(const struct node *n, struct now now)
@@ -109,4 +110,16 @@ node_target_name(const struct node *n, const struct request *r,
 			return str_or(object_name(o, a), otherwise);
 	}
 	return otherwise;
+}
+
+bool
+node_is_step_of_run(const struct node *n, const struct request *r)
+{
+	const struct task *t = NULL;
+	const char *id;
+
+	if (r->op == OP_CONTAINER_START || r->op == OP_CONTAINER_ATTACH)
+		t = locate_container(n, r->target, &id);
+	return t != NULL && task_is_one_off(t) &&
+	       (r->op == OP_CONTAINER_START || t->status.state < TASK_RUNNING);
 }

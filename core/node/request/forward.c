@@ -248,7 +248,9 @@ refuse_if_too_new(struct node *n, struct waiter *w, const struct peer_link *l)
 	    upgrade_check_leader(&w->request, l->release,
 				 str_or(name, "the leader"), &e) == 0)
 		return false;
-	effect_error(n, w->request.id, 503, "%s", e.msg);
+	/* Such a leader copies no images, so a command has none to wait for. */
+	effect_error(n, w->request.id,
+		     w->request.op == OP_IMAGE_COPIES ? 404 : 503, "%s", e.msg);
 	waiter_free(n, w);
 	return true;
 }

@@ -5,12 +5,13 @@
  *    PULL     -> PROGRESS, any number; then DONE | FAILED
  *    CANCEL                            (the pull still reports its end)
  *    KEEP     -> DONE | FAILED
- *    TIDY, COLLECT
+ *    TIDY, COLLECT, DROP
  */
 #ifndef CORE_NODE_SUPPLY_ORDER_H
 #define CORE_NODE_SUPPLY_ORDER_H
 
 #include "core/codec/type.h"
+#include "core/model/image/load.h"
 
 #define SUPPLY_PULLS_MAX 3 /* at once; others wait */
 
@@ -20,6 +21,7 @@ enum supply_verb {
 	SUPPLY_KEEP,	/* a content, in memory only */
 	SUPPLY_TIDY,	/* remove all contents but the used ones */
 	SUPPLY_COLLECT, /* remove images; see core/agent/spare_images.h */
+	SUPPLY_DROP,	/* remove loads that nothing needs */
 };
 struct supply_order {
 	enum supply_verb verb;
@@ -30,8 +32,9 @@ struct supply_order {
 	 * cluster needs, as sorted uint64_t. */
 	struct bytes data;
 	struct bytes elsewhere; /* COLLECT: see struct spare_rule */
-	struct strings used;	/* TIDY: contents; COLLECT: names of images */
-	unsigned disk_goal;	/* COLLECT: in per cent */
+	struct strings used;	/* TIDY: contents; else names of images */
+	const struct load_orders *loads; /* DROP */
+	unsigned disk_goal;		 /* COLLECT: in per cent */
 };
 
 enum supply_event { SUPPLY_PROGRESS = 1, SUPPLY_DONE, SUPPLY_FAILED };

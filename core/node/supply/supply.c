@@ -183,8 +183,10 @@ supply_end(struct node *n, struct supply_job *j, const char *pull_error)
 		}
 		wait_free(w);
 	}
-	if (j->for_move)
+	if (j->is_ahead) {
 		transfers_pulled(n, j->name, pull_error);
+		features_pulled(n, j->name, pull_error);
+	}
 	job_free(n, j);
 }
 
@@ -194,8 +196,8 @@ supply_prefetch(struct node *n, const char *image, const char *auth)
 	struct supply_job *j =
 		find_or_add(n, &n->supply.pulls, image, str_or(auth, ""));
 
-	j->waiting += !j->for_move;
-	j->for_move = true;
+	j->waiting += !j->is_ahead;
+	j->is_ahead = true;
 }
 
 static void
@@ -279,6 +281,22 @@ supply_collect(struct node *n, unsigned disk_goal, struct bytes needed,
 	o->elsewhere = (struct bytes){ arena_dup(&n->step.arena, elsewhere.p,
 						 elsewhere.len),
 				       elsewhere.len };
+	node_images_used(n, &n->step.arena, &o->used);
+}
+
+void
+supply_follow(struct node *n, const struct load_orders *orders)
+{
+	struct supply_order *o;
+
+	for (uint32_t i = 0; i < orders->copies.count; i++)
+		supply_prefetch(n, orders->copies.v[i], NULL);
+	if (orders->copies.count > 0)
+		supply_pull_step(n);
+	if (orders->drops.count == 0)
+		return;
+	o = supply_order(n, SUPPLY_DROP, NULL);
+	o->loads = model_dup(&load_orders_type, orders, &n->step.arena);
 	node_images_used(n, &n->step.arena, &o->used);
 }
 

@@ -31,7 +31,7 @@ struct supply_job {
 	char *auth;	 /* pull: X-Registry-Auth; wiped */
 	size_t waiting;	 /* tasks */
 	bool ordered;	 /* the driver is going to report its end */
-	bool for_move;	 /* pull: no task waits for it yet */
+	bool is_ahead;	 /* pull: no task waits for it yet */
 	bool cancelled;	 /* pull: and no task may wait for it */
 	uint64_t due_ms; /* fetch: the next request; pull: the next status */
 	uint64_t call;	 /* fetch: the request to the leader; 0: none */
@@ -51,6 +51,8 @@ void supply_tidy_soon(struct node *n);
 void supply_report(struct node *n, const struct supply_report *r);
 /* Pulls an image for tasks that are to come; see transfers_pulled(). */
 void supply_prefetch(struct node *n, const char *image, const char *auth);
+/* Gets and removes loaded images: see core/images. */
+void supply_follow(struct node *n, const struct load_orders *orders);
 /* The leader found this host's disk too full. */
 void supply_collect(struct node *n, unsigned disk_goal, struct bytes needed,
 		    struct bytes elsewhere);

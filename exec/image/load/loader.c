@@ -20,6 +20,8 @@
 #include "exec/os/fs.h"
 #include "exec/os/random.h"
 #include "exec/os/message.h"
+#include "core/model/team/user.h"
+#include "core/base/str.h"
 
 #define GIB (UINT64_C(1) << 30)
 #define TMP_TRIES 10
@@ -236,12 +238,41 @@ read_images(struct loader *l, struct err *e)
 						     &l->a, &l->plan, e);
 }
 
+static bool
+is_users_layer(struct loader *l, const char *hex)
+{
+	for (uint32_t i = 0; i < l->index.images.count; i++) {
+		const struct image_record *r = &l->index.images.v[i];
+
+		for (uint32_t k = 0; k < r->digests.count; k++)
+			if (strings_has(&r->layers, hex) &&
+			    str_eq(user_of_image_name(r->digests.v[k], &l->a),
+				   l->config->order.user))
+				return true;
+	}
+	return false;
+}
+
+/* A deployer must bring each layer once: to know its digest is not enough. */
+static void
+hide_others_layers(struct loader *l)
+{
+	uint32_t kept = 0;
+
+	for (uint32_t i = 0; i < l->index.layers.count; i++)
+		if (is_users_layer(l, l->index.layers.v[i].id))
+			l->index.layers.v[kept++] = l->index.layers.v[i];
+	l->index.layers.count = kept;
+}
+
 static int
 load(struct loader *l, struct err *e)
 {
 	bool imports = l->config->order.import != NULL;
 	int r = index_read(l->config->dir, &l->a, &l->index, e);
 
+	if (r == 0 && !str_empty(l->config->order.user))
+		hide_others_layers(l);
 	if (r == 0)
 		r = imports ? loader_import(l, e) : read_images(l, e);
 	if (r == 0)
@@ -335,6 +366,16 @@ loader_run(const struct loader_config *config, struct err *e)
 	r = make_tmp(&l, e);
 	if (r == 0)
 		r = load(&l, e);
+	if (r == -EFBIG && config->archive.bytes == config->order.bytes_max)
+		err_set(e, r,
+			"the archive is larger than the %llu MB and %llu files "
+			"that %s may load here now, because the rest of this "
+			"manager's disk is kept for others: remove unused "
+			"loads by \"swarm image rm\", or have an admin make "
+			"room",
+			(unsigned long long)config->order.bytes_max / 1000000,
+			(unsigned long long)config->unpacked_entries,
+			config->order.user);
 	if (!end_source(&l, e) && r < 0)
 		report_text(&l, NEWS_FAILED, NULL, e->msg);
 	if (l.tmp >= 0) /* the next start removes leftovers */

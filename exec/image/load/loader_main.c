@@ -34,6 +34,15 @@ prepare(struct loader_config *c, const struct puller *pull, struct err *e)
 	return confine_to(c->dir, e);
 }
 
+static void
+limit(struct loader_config *c)
+{
+	c->archive.bytes = min_u64(c->archive.bytes, c->order.bytes_max);
+	c->layer.bytes = min_u64(c->layer.bytes, c->order.bytes_max);
+	c->unpacked_bytes = min_u64(c->unpacked_bytes, c->order.bytes_max);
+	c->unpacked_entries = min_u64(c->unpacked_entries, c->order.files_max);
+}
+
 static int
 load(const char *path, const struct puller *source, struct err *e)
 {
@@ -41,6 +50,8 @@ load(const char *path, const struct puller *source, struct err *e)
 	struct arena a = { 0 };
 	int r = message_receive(MESSAGE_FD, &load_order_type, &a, &c.order, e);
 
+	if (c.order.bytes_max != 0)
+		limit(&c);
 	c.in_fd = CHILD_EXTRA;
 	c.report_fd = MESSAGE_FD;
 	c.dir = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);

@@ -11,6 +11,8 @@
 #include "net/cli/image/credentials.h"
 #include "net/cli/service/release.h"
 #include "core/protocol/stack.h"
+#include "core/model/image/load.h"
+#include "core/model/image/pin.h"
 
 /* Reads the platforms for the scheduler's filter. */
 static void
@@ -43,14 +45,21 @@ read_platforms(const json_t *list, struct task_spec *t, struct arena *a)
 
 /* Asks the daemon, with the user's login, what the registry says. */
 static int
-api_registry_query(struct cli *cli, const struct image_ref *ref, json_t **ret,
-		   struct err *e)
+api_registry_query(struct cli *cli, const struct image_ref *ref,
+		   const struct image_question *q, json_t **ret, struct err *e)
 {
 	struct http_exchange x = {
 		.method = "GET",
-		.path = arena_printf(
-			&cli->arena, "/distribution/%s/json",
-			image_ref_familiar(ref, &cli->arena, true)),
+		.path = cli_path(
+			cli,
+			arena_printf(
+				&cli->arena, "/distribution/%s/json",
+				image_ref_familiar(ref, &cli->arena, true)),
+			"service", str_or(q->spec->name, "-"), "stack",
+			kvs_get(&q->spec->labels, STACK_LABEL),
+			IMAGE_PIN_NEEDED,
+			q->needs_registry && ref->digest == NULL ? "1" : NULL,
+			NULL),
 		.registry_auth = credentials_for(ref->domain, &cli->arena),
 	};
 	struct buf body = { 0 };
@@ -63,16 +72,19 @@ api_registry_query(struct cli *cli, const struct image_ref *ref, json_t **ret,
 }
 
 int
-image_pin(struct cli *cli, struct task_spec *t, struct err *e)
+image_pin(struct cli *cli, struct image_question *q, struct err *e)
 {
-	struct image_ref ref;
+	struct task_spec *t = &q->spec->task;
+	struct image_ref ref = { 0 };
 	const char *digest;
 	json_t *root = NULL;
 	int r = image_ref_parse(str_or(t->container->image, ""), &cli->arena,
 				&ref, e);
 
 	if (r == 0)
-		r = api_registry_query(cli, &ref, &root, e);
+		r = api_registry_query(cli, &ref, q, &root, e);
+	if (r < 0 && ref.digest == NULL)
+		q->error = arena_strdup(&cli->arena, image_pin_error(e));
 	if (r < 0)
 		return r;
 	digest = json_string_value(
@@ -83,6 +95,7 @@ image_pin(struct cli *cli, struct task_spec *t, struct err *e)
 			image_ref_familiar(&ref, &cli->arena, true);
 	}
 	read_platforms(json_object_get(root, "Platforms"), t, &cli->arena);
+	q->is_recorded = json_is_true(json_object_get(root, "Recorded"));
 	json_decref(root);
 	return 0;
 }
@@ -96,8 +109,9 @@ image_pin_error(const struct err *e)
 }
 
 static void
-resolve(struct cli *cli, struct task_spec *t)
+resolve(struct cli *cli, struct image_question *q)
 {
+	const struct task_spec *t = &q->spec->task;
 	const char *image = t->container->image;
 	struct image_ref ref;
 	struct err e;
@@ -106,7 +120,7 @@ resolve(struct cli *cli, struct task_spec *t)
 	if (str_empty(image) ||
 	    image_ref_parse(image, &cli->arena, &ref, &e) < 0)
 		return; /* the following request reports the error */
-	r = image_pin(cli, t, &e);
+	r = image_pin(cli, q, &e);
 	if (r < 0 && r != -ECONNREFUSED)
 		fprintf(cli->err, IMAGE_NOT_PINNED,
 			cli_clean(&cli->arena, image),
@@ -115,8 +129,9 @@ resolve(struct cli *cli, struct task_spec *t)
 
 /* The service keeps its version if the registry does not answer. */
 static void
-resolve_again(struct cli *cli, struct task_spec *t)
+resolve_again(struct cli *cli, struct image_question *q)
 {
+	struct task_spec *t = &q->spec->task;
 	const char *was = str_or(t->container->image, "");
 	struct image_ref ref;
 	struct err e;
@@ -125,7 +140,7 @@ resolve_again(struct cli *cli, struct task_spec *t)
 	if (image_ref_parse(was, &cli->arena, &ref, &e) < 0 || ref.tag == NULL)
 		return;
 	t->container->image = image_ref_familiar(&ref, &cli->arena, false);
-	r = image_pin(cli, t, &e);
+	r = image_pin(cli, q, &e);
 	if (r < 0 && r != -ECONNREFUSED)
 		fprintf(cli->err,
 			"Whether there is a newer version of the image %s is "
@@ -141,12 +156,9 @@ resolve_again(struct cli *cli, struct task_spec *t)
 static bool
 follows_tag(const struct service_spec *s)
 {
-	const char *digest = strchr(str_or(s->task.container->image, ""), '@');
+	const char *at = strchr(spec_image(s), '@');
 
-	return digest != NULL &&
-	       !str_ends(str_or(kvs_get(&s->labels, STACK_IMAGE_LABEL), ""),
-			 digest) &&
-	       !str_eq(kvs_get(&s->labels, LABEL_IMAGE_DIGEST), digest + 1);
+	return at != NULL && !spec_names_digest(s, at + 1);
 }
 
 static void
@@ -170,21 +182,25 @@ resolve_check(const char *value, struct err *e)
 	return err_set(e, -EINVAL, "want always, changed or never");
 }
 
-void
+const char *
 service_image_resolve(struct cli *cli, const struct parsed *p, bool changed,
 		      struct service_spec *s)
 {
 	const char *when = flag_str(p, "resolve-image");
+	struct image_question q = { s, .needs_registry =
+					       str_eq(p->command->path,
+						      "service update") };
 
 	if (changed)
 		note_digest(s, &cli->arena);
 	if (flag_bool(p, "no-resolve-image") || str_eq(when, "never"))
-		return;
+		return NULL;
 	if (changed)
-		resolve(cli, &s->task);
+		resolve(cli, &q);
 	else if (str_eq(when, "always") ||
 		 (flag_bool(p, "force") && follows_tag(s)))
-		resolve_again(cli, &s->task);
+		resolve_again(cli, &q);
+	return changed || str_eq(when, "always") ? q.error : NULL;
 }
 
 int

@@ -6,7 +6,6 @@
 #include "net/cli/command.h"
 
 struct service_spec;
-struct task_spec;
 
 /*
  * Asks the daemon which digest and platforms the image has in its registry, and
@@ -14,14 +13,23 @@ struct task_spec;
  * If that fails, the name stays unchanged and a warning is printed on stderr.
  * changed says whether the command names an image; a forced update asks, too.
  * The flags resolve-image and no-resolve-image of p can demand or forbid the
- * question.
+ * question. Returns why a version that the user has asked for is unknown, or
+ * NULL.
  */
-void service_image_resolve(struct cli *cli, const struct parsed *p,
-			   bool changed, struct service_spec *s);
+const char *service_image_resolve(struct cli *cli, const struct parsed *p,
+				  bool changed, struct service_spec *s);
+
+struct image_question {
+	struct service_spec *spec;
+	bool needs_registry; /* the daemon's earlier pull is no answer */
+	/* Results: */
+	bool is_recorded;  /* the tag means a load in the cluster's tables */
+	const char *error; /* why the meaning of the tag is unknown; or NULL */
+};
 
 /* The same for one image. Returns 0, or -errno with the reason; the name then
  * is unchanged. */
-int image_pin(struct cli *cli, struct task_spec *t, struct err *e);
+int image_pin(struct cli *cli, struct image_question *q, struct err *e);
 /* Returns the reason without the words that precede each of the daemon's. */
 const char *image_pin_error(const struct err *e);
 /* The warning if an image cannot be pinned: its name, and the reason. */

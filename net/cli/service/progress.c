@@ -14,6 +14,7 @@
 #include "net/cli/service/route_wait.h"
 #include "net/cli/service/runs.h"
 #include "net/cli/volume/warnings.h"
+#include "net/cli/service/image_wait.h"
 
 #define BARS_MAX 20 /* with more tasks, only the total is shown */
 #define BAR_WIDTH 50
@@ -61,6 +62,7 @@ struct watch {
 	bool show;
 	struct progress_clock clock;
 	struct route_wait routes;
+	struct image_wait images;
 };
 
 /* ---- output ---------------------------------------------------------- */
@@ -169,7 +171,11 @@ poll_service(struct wait *wait, struct err *e)
 			cli_clean(a, v.name));
 		return CLI_OK;
 	}
-	if (state == PROGRESS_DONE &&
+	if (state == PROGRESS_DONE)
+		r = image_wait_poll(&w->images, wait,
+				    &(struct strings){ &w->service.head.id, 1 },
+				    e);
+	if (state == PROGRESS_DONE && r == CLI_OK &&
 	    routes_of(w->service.spec.endpoint).count > 0)
 		r = route_wait_poll(
 			&w->routes, wait,

@@ -1,4 +1,4 @@
-/* site_log.c - see site_log.h. core/proxy/haproxy.cfg has the format. */
+/* site_log.c - see site_log.h. */
 #include "net/cli/service/site_log.h"
 
 #include <errno.h>
@@ -11,13 +11,6 @@
 
 #define TAIL_MAX 1000000
 
-static bool
-is_host_of(const char *pattern, const char *host)
-{
-	return str_eq(pattern, host) ||
-	       (*pattern == '*' && str_eq(pattern + 1, strchr(host, '.')));
-}
-
 static int
 check_site(struct site_log *s, struct err *e)
 {
@@ -26,7 +19,7 @@ check_site(struct site_log *s, struct err *e)
 	int rc = cli_get(s->cli, "/routes", &rows, e);
 
 	for (size_t i = 0; i < json_array_size(rows); i++)
-		found |= is_host_of(
+		found |= route_host_matches(
 			tree_str(json_array_get(rows, i), "Spec.Host"),
 			s->site.host);
 	json_decref(rows);
@@ -41,12 +34,19 @@ check_site(struct site_log *s, struct err *e)
 static int
 tell_level(struct cli *cli, struct err *e)
 {
+	json_auto_t *self = NULL;
 	json_t *cluster = NULL;
-	int rc = cli_get(cli, "/swarm", &cluster, e);
+	const bool is_deployer = cli_get(cli, "/swarm/user", &self, e) == 0 &&
+				 str_eq(tree_str(self, "Role"), "deployer");
+	int rc = is_deployer ? 0 : cli_get(cli, "/swarm", &cluster, e);
 	const char *level = json_string_value(json_object_get(
 		tree_get(cluster, "Spec.Labels"), LABEL_PROXY_LOG));
 
-	if (rc == 0 && !str_eq(level, "all"))
+	if (is_deployer)
+		fputs("The proxies log only requests that fail or are refused, "
+		      "unless an admin has set --proxy-log all.\n",
+		      cli->err);
+	else if (rc == 0 && !str_eq(level, "all"))
 		fputs("The proxies log only requests that fail or are refused. "
 		      "To log all from now on: swarm update --proxy-log all\n",
 		      cli->err);
@@ -89,22 +89,14 @@ site_log_fini(struct site_log *s)
 	s->held = NULL;
 }
 
-/* A request is CLIENT HOST METHOD "PATH" and more. */
 static bool
 is_of_site(const struct site_log *s, const char *line, struct arena *a)
 {
-	const char *words[4];
+	struct route_spec asked;
 
-	for (size_t i = 0; i < ARRAY_LEN(words); i++) {
-		size_t len = strcspn(line, " ");
-
-		words[i] = arena_strndup(a, line, len);
-		line += len + (line[len] == ' ');
-	}
-	return is_host_of(s->site.host, words[1]) && *words[3] == '"' &&
-	       route_path_within(arena_strndup(a, words[3] + 1,
-					       strcspn(words[3] + 1, "\"")),
-				 s->site.path);
+	return route_of_log_line(line, a, &asked) &&
+	       route_host_matches(s->site.host, asked.host) &&
+	       route_path_within(asked.path, s->site.path);
 }
 
 void

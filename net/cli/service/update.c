@@ -19,6 +19,7 @@
 #include "net/cli/service/network.h"
 #include "net/cli/service/text.h"
 #include "net/cli/tree.h"
+#include "core/model/image/pin.h"
 
 /* ---- lists of strings ------------------------------------------------ */
 
@@ -546,7 +547,7 @@ static int
 update_once(struct cli *cli, const struct parsed *p, struct service *s,
 	    struct err *e)
 {
-	const char *query = "";
+	const char *query = "", *doubt = NULL;
 	struct service_spec was;
 	int r;
 
@@ -569,7 +570,16 @@ update_once(struct cli *cli, const struct parsed *p, struct service *s,
 	if (r == 0 && model_equal(&service_spec_type, &was, &s->spec))
 		warn_of_idle_removals(cli, p);
 	if (r == 0)
-		service_image_resolve(cli, p, flag_given(p, "image"), &s->spec);
+		doubt = service_image_resolve(cli, p, flag_given(p, "image"),
+					      &s->spec);
+	/* The user wants no registry asked, or it has failed just now. */
+	if (r == 0 && flag_given(p, "image") &&
+	    image_pin_is_wanted(s->spec.task.container->image))
+		query = arena_printf(&cli->arena, "%s&" IMAGE_PIN_NEEDED "=0",
+				     query);
+	if (doubt != NULL)
+		query = arena_printf(&cli->arena, "%s&" IMAGE_PIN_FAILURE "=%s",
+				     query, cli_escape(cli, doubt));
 	return r == 0 ? post_update(cli, p, s, query, e) : r;
 }
 

@@ -242,6 +242,18 @@ is_loaded(const struct building *b)
 	       str_ends(tree_str(image, "Id"), id);
 }
 
+/* The tag may have moved on since this manager got the image. */
+static bool
+is_meant(const struct building *b, const struct service_spec *spec)
+{
+	const char *digest = stack_recorded_image(b->cli, spec);
+	json_auto_t *image = NULL;
+	struct err ignored;
+
+	return digest == NULL || (inspect(b, &image, &ignored) == 0 &&
+				  str_eq(tree_str(image, "Id"), digest));
+}
+
 static int
 load(const struct building *b, struct err *e)
 {
@@ -311,7 +323,7 @@ build_service(struct building *b, struct stack *s,
 	fprintf(b->cli->err, "Building %s with %s\n", b->image,
 		b->builder->name);
 	r = build(b, plan, e);
-	if (r == 0 && !is_loaded(b))
+	if (r == 0 && !(is_loaded(b) && is_meant(b, spec)))
 		r = load(b, e);
 	if (r == 0)
 		r = pin(b, s, e);

@@ -13,6 +13,7 @@
 #include "net/cli/volume/copy_wait.h"
 #include "net/cli/stack/stack.h"
 #include "net/cli/volume/warnings.h"
+#include "net/cli/time_flag.h"
 
 #define NEEDS_FOLDER                                                           \
 	"%s runs programs on the project's folder, so it takes no --archive"
@@ -44,6 +45,31 @@ snapshot_asked(const struct parsed *p)
 }
 
 static int
+expiry_check(const char *value, struct err *e)
+{
+	int64_t ns;
+
+	return str_eq(value, "never") ||
+			       (time_flag_span(value, &ns) && ns >= NS_PER_S)
+		       ? 0
+		       : err_set(e, -EINVAL,
+				 "want a duration such as 7d or 12h, or never");
+}
+
+/* The label knows no days. */
+static const char *
+expiry_asked(const struct parsed *p, struct arena *a)
+{
+	const char *text = flag_str(p, "expires");
+	int64_t ns;
+
+	if (str_ends(text, "d") && time_flag_span(text, &ns))
+		return arena_printf(a, "%lldh",
+				    (long long)(ns / NS_PER_S / 3600));
+	return str_or(text, NULL);
+}
+
+static int
 check_data_flags(struct cli *cli, const struct parsed *p, struct err *e)
 {
 	if (flag_given(p, "data-from") && str_empty(flag_str(p, "data-from")))
@@ -52,6 +78,8 @@ check_data_flags(struct cli *cli, const struct parsed *p, struct err *e)
 	if (flag_given(p, "only") &&
 	    release_check_flag(cli, "--only", RELEASE_0_4, e) < 0)
 		return -EINVAL;
+	if (flag_given(p, "expires"))
+		return release_check_flag(cli, "--expires", RELEASE_0_5, e);
 	if (flag_given(p, "data-from"))
 		return release_check_flag(cli, "--data-from", RELEASE_0_4, e);
 	return flag_bool(p, "snapshot")
@@ -79,7 +107,8 @@ send_stack(struct cli *cli, const struct parsed *p, const struct stack_files *f,
 			"snapshot", snapshot_asked(p), "data-from",
 			str_or(flag_str(p, "data-from"), NULL), "from-docker",
 			flag_given(p, "from-docker") ? "true" : NULL, "only",
-			stack_join(&only, &cli->arena), NULL);
+			stack_join(&only, &cli->arena), "expires",
+			expiry_asked(p, &cli->arena), NULL);
 	model_json_write(&stack_type, s, &body);
 	r = stack_check_size(s, body.len, e)
 		    ?: cli_ask(cli, "POST", path, buf_cstr(&body), ret_body, e);
@@ -173,6 +202,8 @@ deploy(struct cli *cli, const struct parsed *p, bool dry_run,
 				   &f, &a, e);
 	if (r == 0)
 		r = stack_send(cli, p, &f, dry_run, ret_body, e);
+	if (r == 0)
+		stack_warn_of_images(cli, &f);
 	if (r == 0 && !dry_run && flag_bool(p, "detach"))
 		for (uint32_t i = 0; i < s->services.count; i++)
 			warnings_print_of_image(cli, &s->services.v[i].spec);
@@ -337,6 +368,9 @@ cmd_stack_config(struct cli *cli, const struct parsed *p)
 	TYPED("data-from", 0, FLAG_STRING, "stack", \
 	      "Make a preview on a copy of this stack's data, or of that of " \
 	      "STACK@POINT", NULL), \
+	TYPED("expires", 0, FLAG_STRING, "time", \
+	      "Remove a preview with its volumes this long after its last " \
+	      "change, such as 7d (default never)", expiry_check), \
 	ALONE("from-docker", "[=hosts]", \
 	      "Take over the project of this name from Docker, with its " \
 	      "images and data: here, or on ssh://HOST,..."), \

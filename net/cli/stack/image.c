@@ -10,6 +10,7 @@
 #include "net/cli/service/image.h"
 #include "net/cli/stack/stack.h"
 #include "net/cli/tree.h"
+#include "core/model/image/load.h"
 
 /* Returns the image as the compose file has it. */
 static const char *
@@ -100,8 +101,23 @@ is_earlier(const json_t *x, const json_t *y)
 	return tree_time(x, time) < tree_time(y, time);
 }
 
-/* A deployer's load moves only its own tag. So a tag may mean an earlier
- * version for one client than another has deployed. The last load counts. */
+const char *
+stack_recorded_image(struct cli *cli, const struct service_spec *s)
+{
+	struct container_spec c = { .image = written(s) };
+	struct service_spec asked = { .name = s->name,
+				      .labels = s->labels,
+				      .task.container = &c };
+	struct image_question q = { .spec = &asked };
+	struct err ignored;
+
+	return image_pin(cli, &q, &ignored) == 0 && q.is_recorded
+		       ? image_digest(c.image, NULL)
+		       : NULL;
+}
+
+/* Release 0.4.0 has recorded no loads. So their tag may mean an earlier version
+ * for one client than another has deployed. The last load counts. */
 static void
 keep_later_load(struct cli *cli, struct service_spec *s,
 		const struct service_spec *old, struct arena *a)
@@ -114,7 +130,8 @@ keep_later_load(struct cli *cli, struct service_spec *s,
 	was = ask_image(cli, old);
 	is = was != NULL ? ask_image(cli, s) : NULL;
 	if (is == NULL || !is_earlier(is, was) ||
-	    str_eq(str_or(loader_of(was, a), ""), str_or(loader_of(is, a), "")))
+	    str_eq(loader_of(was, a), loader_of(is, a)) ||
+	    stack_recorded_image(cli, s) != NULL)
 		return;
 	copy_image(&old->task, &s->task, a);
 	fprintf(cli->err,
@@ -124,34 +141,28 @@ keep_later_load(struct cli *cli, struct service_spec *s,
 		cli_clean(a, str_or(loader_of(was, a), "an admin")));
 }
 
-/* Asks the registry. If it fails, a service keeps the version that it has, so
- * that a registry's failure does not restart its tasks. */
+/* Asks the daemon. If that fails, the leader decides whether the service may go
+ * on with the version that it has. */
 static void
-pin(struct cli *cli, struct service_spec *s, const struct service_spec *old,
+pin(struct cli *cli, struct stack_service *x, const struct service_spec *old,
     struct arena *a)
 {
+	struct service_spec *s = &x->spec;
+	struct image_question q = { s, .needs_registry = true };
 	struct placement file = { 0 };
 	struct err e;
 	int r;
 
 	if (s->task.placement != NULL)
 		file = *s->task.placement;
-	r = image_pin(cli, &s->task, &e);
+	r = image_pin(cli, &q, &e);
 	if (file.platforms.count > 0)
 		s->task.placement->platforms = file.platforms;
 	if (r == 0 || r == -ECONNREFUSED)
 		return; /* the following request reports the latter */
-	if (old == NULL) {
-		fprintf(cli->err, IMAGE_NOT_PINNED, cli_clean(a, written(s)),
-			cli_clean(a, image_pin_error(&e)));
-		return;
-	}
-	copy_image(&old->task, &s->task, a);
-	fprintf(cli->err,
-		"Whether there is a newer version of the image %s is unknown, "
-		"so the service %s keeps its own: %s\n",
-		cli_clean(a, written(s)), cli_clean(a, s->name),
-		cli_clean(a, image_pin_error(&e)));
+	x->tag_error = q.error;
+	if (old != NULL)
+		copy_image(&old->task, &s->task, a);
 }
 
 /* An image that no registry has is pinned only if this host has it. Else the
@@ -190,6 +201,8 @@ is_of_repository(struct cli *cli, const struct service_spec *s, struct arena *a)
 	json_auto_t *image = ask_image(cli, s);
 	const json_t *names = tree_get(image, "RepoDigests");
 	struct container_spec asked = { .image = s->task.container->image };
+	struct service_spec spec = { .name = s->name,
+				     .task.container = &asked };
 	struct image_ref ref;
 	struct err ignored;
 
@@ -203,7 +216,7 @@ is_of_repository(struct cli *cli, const struct service_spec *s, struct arena *a)
 				   &ref, a))
 			return true;
 	return image == NULL &&
-	       image_pin(cli, &(struct task_spec){ .container = &asked },
+	       image_pin(cli, &(struct image_question){ .spec = &spec },
 			 &ignored) == 0;
 }
 
@@ -240,7 +253,11 @@ pin_service(struct cli *cli, const char *when, struct stack_files *f,
 		 (has_same_image(old, first) || may_share(cli, f, first, a)))
 		copy_image(&first->task, &s->spec.task, a);
 	else if (may_pin(cli, source, s) && !str_eq(when, "never"))
-		pin(cli, &s->spec, old, a);
+		pin(cli, s, old, a);
+	s->follows_tag = (old == NULL || renews) && !str_eq(when, "never") &&
+			 strchr(written(&s->spec), '@') == NULL;
+	if (source == SOURCE_ONCE) /* any version will do */
+		s->follows_tag &= s->tag_error == NULL;
 }
 
 void
@@ -259,5 +276,29 @@ stack_pin_images(struct cli *cli, const char *when, struct stack_files *f,
 
 		keep_later_load(cli, s,
 				same_before(&f->in.project->deployed, s), a);
+	}
+}
+
+void
+stack_warn_of_images(struct cli *cli, const struct stack_files *f)
+{
+	struct arena *a = &cli->arena;
+
+	for (uint32_t i = 0; i < f->stack.services.count; i++) {
+		const struct stack_service *x = &f->stack.services.v[i];
+		const char *image = cli_clean(a, written(&x->spec));
+
+		if (x->tag_error == NULL)
+			continue;
+		if (same_before(&f->in.project->deployed, &x->spec) == NULL)
+			fprintf(cli->err, IMAGE_NOT_PINNED, image,
+				cli_clean(a, x->tag_error));
+		else
+			fprintf(cli->err,
+				"Whether there is a newer version of the image "
+				"%s is unknown, so the service %s keeps its "
+				"own: %s\n",
+				image, cli_clean(a, x->spec.name),
+				cli_clean(a, x->tag_error));
 	}
 }

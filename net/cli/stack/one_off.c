@@ -49,7 +49,9 @@ read_process(struct cli *cli, const struct parsed *p, struct one_off *ret,
 		.command = { p->args.v + 1, p->args.count - 1 },
 		.user = flag_str(p, "user"),
 		.dir = flag_str(p, "workdir"),
-		.open_stdin = !detach && flag_bool(p, "interactive"),
+		.open_stdin = !detach && flag_bool(p, "interactive") &&
+			      !(flag_exists(p, "archive", FLAG_STRING) &&
+				str_eq(flag_str(p, "archive"), "-")),
 		.tty = flag_given(p, "tty")
 			       ? flag_bool(p, "tty")
 			       : !detach && cli->in_tty && cli->out_tty,
@@ -64,7 +66,7 @@ read_process(struct cli *cli, const struct parsed *p, struct one_off *ret,
 
 struct asking {
 	struct cli *cli;
-	const char *stack, *service;
+	const char *stack, *service, *archive;
 	struct one_off changes;
 	struct buf answer;
 };
@@ -106,18 +108,85 @@ ask_for_deployed(struct asking *q, struct err *e)
 
 /* Reads the files as a deployment with all profiles would. */
 static int
-read_files(struct cli *cli, struct arena *a, struct stack_files *ret,
+read_files(const struct asking *q, struct arena *a, struct stack_files *ret,
 	   struct err *e)
 {
-	char *argv[] = { arena_strdup(a, "swarm"), arena_strdup(a, "stack"),
+	char *argv[] = { arena_strdup(a, "swarm"),
+			 arena_strdup(a, "stack"),
 			 arena_strdup(a, "deploy"),
-			 arena_strdup(a, "--profile=*"), NULL };
+			 arena_strdup(a, "--profile=*"),
+			 arena_printf(a, "--archive=%s", q->archive),
+			 arena_strdup(a, q->stack),
+			 NULL };
+	const int count =
+		(int)ARRAY_LEN(argv) - (str_empty(q->archive) ? 3 : 1);
 	const char *message = "";
 	struct parsed p;
 
-	if (command_parse((int)ARRAY_LEN(argv) - 1, argv, a, &p, &message) != 0)
+	argv[count] = NULL;
+	if (command_parse(count, argv, a, &p, &message) != 0)
 		return err_set(e, -EINVAL, "%s", message);
-	return stack_read(cli, &p, a, ret, e) ?: stack_check_deployed(ret, e);
+	return stack_read(q->cli, &p, a, ret, e)
+		       ?: stack_check_deployed(ret, e);
+}
+
+static bool
+is_named(const struct content_ref *v, uint32_t count, const char *name)
+{
+	for (uint32_t i = 0; i < count; i++)
+		if (str_eq(v[i].name, name))
+			return true;
+	return false;
+}
+
+static struct stack
+files_of(const struct stack *all, const struct container_spec *c,
+	 struct arena *a)
+{
+	struct stack ret = { .name = all->name };
+
+	for (uint32_t i = 0; i < all->secrets.count; i++)
+		if (is_named(c->secrets.v, c->secrets.count,
+			     all->secrets.v[i].name))
+			*array_push(&ret.secrets, a) = all->secrets.v[i];
+	for (uint32_t i = 0; i < all->configs.count; i++)
+		if (is_named(c->configs.v, c->configs.count,
+			     all->configs.v[i].name))
+			*array_push(&ret.configs, a) = all->configs.v[i];
+	return ret;
+}
+
+/* Deploys the secrets, configs and files that the run needs, unless that would
+ * change a deployed service. */
+static int
+send_files(struct asking *q, struct stack files, struct err *e)
+{
+	struct cli *cli = q->cli;
+	const char *path = arena_printf(&cli->arena, "/stacks/%s/deploy",
+					cli_escape(cli, q->stack));
+	struct stack_answer answer = { 0 };
+	int r;
+
+	if (files.secrets.count + files.configs.count == 0)
+		return 0;
+	r = send_record(q, cli_path(cli, path, "dry-run", "true", NULL),
+			&stack_type, &files, e)
+		    ?: stack_read_answer(cli, &q->answer, &answer, e);
+	if (r < 0 || !stack_is_changed(&answer))
+		return r;
+	for (uint32_t i = 0; i < answer.changes.count; i++)
+		if (str_eq(answer.changes.v[i].type, "service"))
+			return err_set(
+				e, -EBUSY,
+				"%s shares a file with %s, which has another "
+				"version of it: deploy the stack first",
+				q->service, answer.changes.v[i].name);
+	return send_record(q,
+			   cli_path(cli, path, "message",
+				    arena_printf(&cli->arena, "the files of %s",
+						 q->service),
+				    NULL),
+			   &stack_type, &files, e);
 }
 
 /* The leader has no such service, as e says. One behind a profile comes from
@@ -131,7 +200,7 @@ ask_for_profile(struct asking *q, struct err *e)
 	struct service_spec spec;
 	struct stack_files f;
 	struct err unread;
-	int r = read_files(q->cli, &a, &f, &unread);
+	int r = read_files(q, &a, &f, &unread);
 
 	if (r < 0) {
 		const struct err unknown = *e;
@@ -147,17 +216,16 @@ ask_for_profile(struct asking *q, struct err *e)
 	spec.labels = kvs_with(&spec.labels, &a, STACK_LABEL, q->stack);
 	one_off_apply(&q->changes, spec.task.container, &a);
 	r = release_check_flag(q->cli, "stack run", RELEASE_0_4, e)
-		    ?: send_record(q, "/tasks/create?one-off=true",
-				   &service_spec_type, &spec, e);
+		    ?: send_files(q,
+				  files_of(&f.stack, spec.task.container, &a),
+				  e);
+	if (r == 0)
+		r = send_record(q, "/tasks/create?one-off=true",
+				&service_spec_type, &spec, e);
 	if (r == -ENOENT)
 		return err_wrap(e, r,
 				"service %s needs an object that only a "
 				"deployment with its --profile creates",
-				q->service);
-	if (r == -EPROTO)
-		return err_wrap(e, r,
-				"service %s is behind a profile, so it needs a "
-				"deployment with that --profile, or an admin",
 				q->service);
 	return r;
 }
@@ -174,7 +242,8 @@ create(struct asking *q, const struct parsed *p, struct one_off_answer *ret,
 	if (r < 0)
 		return r;
 	r = ask_for_deployed(q, e);
-	if (r == -ENOENT && !flag_given(p, "stack"))
+	if (r == -ENOENT &&
+	    (!flag_given(p, "stack") || flag_given(p, "archive")))
 		r = ask_for_profile(q, e);
 	return r
 		       ?: model_json_read(&one_off_answer_type, q->answer.p,
@@ -184,7 +253,8 @@ create(struct asking *q, const struct parsed *p, struct one_off_answer *ret,
 static int
 cmd_stack_run(struct cli *cli, const struct parsed *p)
 {
-	struct asking q = { cli, .service = p->args.v[0] };
+	struct asking q = { cli, .service = p->args.v[0],
+			    .archive = flag_str(p, "archive") };
 	struct one_off_answer made = { 0 };
 	const char *rows[] = { "runtime=container", NULL };
 	struct arena *a = &cli->arena;
@@ -349,7 +419,11 @@ const struct command one_off_commands[] = {
 	{ "stack run", NULL, "[OPTIONS] SERVICE [COMMAND] [ARG...]",
 	  "Run a command in a new container with a service's settings",
 	  "swarm stack run web rails db:migrate",
-	  FLAGS(FLAG("detach", 'd', FLAG_BOOL,
+	  FLAGS(TYPED("archive", 0, FLAG_STRING, "file",
+		      "Take a service that is behind a profile from this tar "
+		      "of the project; - is standard input",
+		      NULL),
+		FLAG("detach", 'd', FLAG_BOOL,
 		     "Print the container's name and return, instead of "
 		     "showing its output"),
 		TYPED("entrypoint", 0, FLAG_STRING, NULL, HELP_ENTRYPOINT,

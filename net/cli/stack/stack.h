@@ -178,4 +178,9 @@ int stack_wait(struct cli *cli, const struct parsed *p, const char *name,
 int stack_wait_started(struct cli *cli, const struct parsed *p,
 		       const char *name, const struct stack_answer *answer);
 
+/* image.c: returns the digest of the load that the tag of s means, or NULL. */
+const char *stack_recorded_image(struct cli *cli, const struct service_spec *s);
+/* Names the images that stack_pin_images() could not pin. */
+void stack_warn_of_images(struct cli *cli, const struct stack_files *f);
+
 #endif

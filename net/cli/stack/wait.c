@@ -16,6 +16,7 @@
 #include "net/cli/service/runs.h"
 #include "net/cli/volume/warnings.h"
 #include "net/cli/wait.h"
+#include "net/cli/service/image_wait.h"
 
 /* How long an error may last, such as a network without a subnet, before it is
  * shown. */
@@ -51,6 +52,7 @@ struct stack_watch {
 	struct member *v;
 	uint32_t count;
 	struct route_wait routes;
+	struct image_wait images;
 	bool show;
 	bool is_start; /* no spec was changed, and no service may be stopped */
 };
@@ -460,6 +462,16 @@ poll_routes(struct stack_watch *w, const struct service_list *services,
 }
 
 static int
+poll_images(struct stack_watch *w, struct err *e)
+{
+	struct strings ids = { 0 };
+
+	for (uint32_t i = 0; i < w->count; i++)
+		*array_push(&ids, &w->wait.cli->arena) = w->v[i].id;
+	return image_wait_poll(&w->images, &w->wait, &ids, e);
+}
+
+static int
 poll_stack(struct wait *wait, struct err *e)
 {
 	struct stack_watch *w = container_of(wait, struct stack_watch, wait);
@@ -495,6 +507,8 @@ poll_stack(struct wait *wait, struct err *e)
 		put_remains(w, &services, a);
 	if (w->entry != 0 && (r == CLI_OK || r == WAIT_RUNNING))
 		r = poll_entry(w, r, e);
+	if (r == CLI_OK && !w->is_start)
+		r = poll_images(w, e);
 	if (r == CLI_OK)
 		r = poll_routes(w, &services, e);
 	if (r < 0)

@@ -1,4 +1,5 @@
-/* cmd_user.c - swarm user add, ls, rm, whoami. Docker has no such command. */
+/* cmd_user.c - swarm user add, ls, rm, update, whoami. Docker has no such
+ * command. */
 #include <errno.h>
 #include <poll.h>
 #include <string.h>
@@ -128,36 +129,53 @@ read_expiry(struct cli *cli, const char *text, int64_t *ret, struct err *e)
 		       "date such as 2030-01-31");
 }
 
-static int
-read_user(struct cli *cli, const struct parsed *p, struct user_spec *ret,
-	  struct err *e)
+/* The names of the flags end with suffix. */
+static struct user_spec
+read_rights(const struct parsed *p, const char *suffix, struct arena *a)
 {
-	struct arena *a = &cli->arena;
-	const struct strings previews = flag_fields(p, "preview", a);
-
-	*ret = (struct user_spec){
+	const struct strings previews =
+		flag_fields(p, arena_printf(a, "preview%s", suffix), a);
+	struct user_spec ret = {
 		.name = p->args.v[0],
-		.role = enum_from_name(&user_role_names, flag_str(p, "role")),
-		.stacks = flag_fields(p, "stack", a),
-		.trusted = flag_fields(p, "trust", a),
+		.stacks = flag_fields(p, arena_printf(a, "stack%s", suffix), a),
+		.trusted =
+			flag_fields(p, arena_printf(a, "trust%s", suffix), a),
 	};
-	/* An empty variable must not give a viewer all stacks. */
-	if (flag_given(p, "stack") &&
-	    (ret->stacks.count == 0 || strings_has(&ret->stacks, "")))
-		return err_set(e, -EINVAL, "--stack needs the name of a stack");
+
 	for (uint32_t i = 0; i < previews.count; i++) {
 		const char *text = previews.v[i];
 		const size_t len = strcspn(text, "=");
 
-		*array_push(&ret->previews, a) =
+		*array_push(&ret.previews, a) =
 			(struct user_preview){ arena_strndup(a, text, len),
 					       text + len +
 						       (text[len] == '=') };
 	}
-	if (ret->role < USER_VIEWER)
-		return err_set(e, -EINVAL,
-			       "--role must be viewer, deployer or admin");
-	return flag_given(p, "expires")
+	return ret;
+}
+
+static int
+read_user(struct cli *cli, const struct parsed *p, const char *suffix,
+	  struct user_spec *ret, struct err *e)
+{
+	const char *stack = arena_printf(&cli->arena, "stack%s", suffix);
+
+	*ret = read_rights(p, suffix, &cli->arena);
+	/* An empty variable must not give a viewer all stacks. */
+	if (flag_given(p, stack) &&
+	    (ret->stacks.count == 0 || strings_has(&ret->stacks, "")))
+		return err_set(e, -EINVAL, "--%s needs the name of a stack",
+			       stack);
+	if (*suffix == '\0' || flag_given(p, "role")) {
+		ret->role =
+			enum_from_name(&user_role_names, flag_str(p, "role"));
+		if (ret->role < USER_VIEWER)
+			return err_set(
+				e, -EINVAL,
+				"--role must be viewer, deployer or admin");
+	}
+	return flag_given(p, "expires") &&
+			       !str_eq(flag_str(p, "expires"), "never")
 		       ? read_expiry(cli, flag_str(p, "expires"),
 				     &ret->expires_at, e)
 		       : 0;
@@ -172,7 +190,7 @@ cmd_user_add(struct cli *cli, const struct parsed *p)
 	json_auto_t *said = NULL;
 	struct err e = { 0 };
 
-	if (read_user(cli, p, &want.spec, &e) < 0 ||
+	if (read_user(cli, p, "", &want.spec, &e) < 0 ||
 	    read_keys(cli, flag_str(p, "key"), &a, &want.keys, &e) < 0)
 		return cli_fail_err(cli, &e);
 	model_json_write(&user_create_type, &want, &body);
@@ -188,21 +206,25 @@ cmd_user_add(struct cli *cli, const struct parsed *p)
 static int
 cmd_user_update(struct cli *cli, const struct parsed *p)
 {
-	const char *added = flag_str(p, "trust-add"),
-		   *removed = flag_str(p, "trust-rm");
 	const char *path = arena_printf(&cli->arena, "/users/%s/update",
 					cli_escape(cli, p->args.v[0]));
-	owned(buf_fini) struct buf answer = { 0 };
+	const struct user_update none = { { .name = p->args.v[0] },
+					  { .name = p->args.v[0] },
+					  false };
+	struct user_update x = { .removed = read_rights(p, "-rm", &cli->arena),
+				 .never_expires = str_eq(flag_str(p, "expires"),
+							 "never") };
+	owned(buf_fini) struct buf body = { 0 }, answer = { 0 };
 	json_auto_t *said = NULL;
 	struct err e = { 0 };
 
-	if (*added == '\0' && *removed == '\0')
-		return cli_fail(cli,
-				"give a service to --trust-add or --trust-rm");
-	if (cli_ask(cli, "POST",
-		    cli_path(cli, path, "trust-add", added, "trust-rm", removed,
-			     NULL),
-		    NULL, &answer, &e) < 0)
+	if (read_user(cli, p, "-add", &x.added, &e) < 0)
+		return cli_fail_err(cli, &e);
+	if (model_equal(&user_update_type, &x, &none))
+		return cli_fail(cli, "nothing would change: see \"swarm user "
+				     "update --help\"");
+	model_json_write(&user_update_type, &x, &body);
+	if (cli_ask(cli, "POST", path, buf_cstr(&body), &answer, &e) < 0)
 		return cli_fail_err(cli, &e);
 	said = json_loads(buf_cstr(&answer), 0, NULL);
 	cli_put_warnings(cli, said);
@@ -361,6 +383,29 @@ static const struct flag user_add_flags[] = {
 	      fields_check),
 };
 
+static const struct flag user_update_flags[] = {
+	TYPED("expires", 0, FLAG_STRING, "time",
+	      "End the user's access after a duration such as 90d, at a date, "
+	      "or never",
+	      NULL),
+	TYPED("preview-add", 0, FLAG_LIST, "stack",
+	      "Let the deployer make previews of STACK or STACK=DOMAIN",
+	      fields_check),
+	TYPED("preview-rm", 0, FLAG_LIST, "stack",
+	      "End the right to previews of this stack", fields_check),
+	FLAG("role", 0, FLAG_STRING,
+	     "What the user may do: \"viewer\", \"deployer\" or \"admin\""),
+	TYPED("stack-add", 0, FLAG_LIST, "stack", "Give the user this stack",
+	      fields_check),
+	TYPED("stack-rm", 0, FLAG_LIST, "stack",
+	      "Take this stack from the user", fields_check),
+	TYPED("trust-add", 0, FLAG_LIST, "service",
+	      "Let the deployer change, run and enter this service",
+	      fields_check),
+	TYPED("trust-rm", 0, FLAG_LIST, "service",
+	      "End the trust in this service", fields_check),
+};
+
 const struct command user_commands[] = {
 	GROUP("user", "Give people and pipelines ssh keys with a role",
 	      "swarm user add --key ci.pub --role deployer --stack shop ci"),
@@ -378,14 +423,9 @@ const struct command user_commands[] = {
 	  "Remove users, and end their open sessions", "swarm user rm ann",
 	  NO_FLAGS, 1, ARGS_MANY, 0, cmd_user_rm },
 	{ "user update", NULL, "[OPTIONS] NAME",
-	  "Change which services a deployer is trusted with",
+	  "Change the role, the rights or the expiry of a user",
 	  "swarm user update --trust-add shop_db ci",
-	  FLAGS(TYPED("trust-add", 0, FLAG_STRING, "service",
-		      "Let the deployer change, run and enter this service",
-		      NULL),
-		TYPED("trust-rm", 0, FLAG_STRING, "service",
-		      "Take that back, for commands that begin later", NULL)),
-	  1, 1, 0, cmd_user_update },
+	  FLAG_ARRAY(user_update_flags), 1, 1, 0, cmd_user_update },
 	{ "user whoami", NULL, "[OPTIONS]",
 	  "Show the user and the rights of this connection",
 	  "swarm user whoami", FLAGS(LIST_FORMAT), 0, 0, 0, cmd_user_whoami },

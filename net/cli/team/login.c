@@ -28,11 +28,15 @@
 #include "net/cli/rows.h"
 #include "net/cli/team/login.h"
 #include "net/cli/tree.h"
+#include "core/base/time_text.h"
 
 #define PARENT_FD 3
 /* A session outlasts an election, and a restart of the daemon. */
 #define ABSENCE_MS 10000
 #define ANSWER_MS 5000
+#define BRIEF_NS                                                               \
+	(NS_PER_S * 3600) /* such a key is for one job, and needs no warning   \
+			   */
 #define MEMORY_MAX (UINT64_C(512) << 20) /* of a command */
 
 /* ---- the parent ---------------------------------------------------------- */
@@ -42,7 +46,9 @@ struct login {
 	const char *line; /* with which each connection begins */
 	struct http_client *watch;
 	uint64_t confirmed_ms;
-	struct err why; /* the last check has failed */
+	struct arena *a;
+	struct user_spec user; /* as of the last answer, in a */
+	struct err why;	       /* the last check has failed */
 };
 
 static int
@@ -57,6 +63,27 @@ connect_as_user(void *ctx, const char *host, struct err *e)
 	return fs_take(&fd);
 }
 
+/* A shell or a log that is open would outlast the right to it. */
+static bool
+keeps_rights(struct login *l, struct buf *answer)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct user_spec now;
+
+	if (model_json_read(&user_spec_type, buf_cstr(answer), answer->len, &a,
+			    &now, &l->why) < 0)
+		return false;
+	if (l->user.role != 0 && user_has_lost_rights(&l->user, &now)) {
+		err_set(&l->why, -EACCES,
+			"The rights of %s have changed: run the command again.",
+			now.name);
+		return false;
+	}
+	if (!model_equal(&user_spec_type, &l->user, &now))
+		model_copy(&user_spec_type, &now, l->a, &l->user);
+	return true;
+}
+
 /* Returns the HTTP status, or -errno. */
 static int
 ask_for_user(struct login *l)
@@ -67,6 +94,8 @@ ask_for_user(struct login *l)
 	const int status = http_exchange(l->watch, &x, &body, &l->why);
 	json_auto_t *said = json_loads(buf_cstr(&body), 0, NULL);
 
+	if (status == 200 && !keeps_rights(l, &body))
+		return 401;
 	if (status == 200)
 		l->confirmed_ms = clock_mono_ms();
 	else if (status > 0)
@@ -149,6 +178,20 @@ run_confined(struct cli *cli, struct login *l)
 	return cli_fail_err(cli, &l->why);
 }
 
+static void
+warn_of_expiry(struct cli *cli, const struct user_spec *u)
+{
+	char when[TIME_TEXT_MAX];
+
+	time_format(u->expires_at / NS_PER_S * NS_PER_S, when);
+	if (user_has_expired(u, clock_wall_ns() + USER_WARNING_NS) &&
+	    !user_has_expired(u, clock_wall_ns() + BRIEF_NS))
+		fprintf(cli->err,
+			"The access of %s ends at %s: an admin can extend it "
+			"by \"swarm user update --expires 90d %s\".\n",
+			u->name, when, u->name);
+}
+
 static int
 cmd_login(struct cli *cli, const struct parsed *p)
 {
@@ -156,7 +199,7 @@ cmd_login(struct cli *cli, const struct parsed *p)
 	struct login l = { *cli,
 			   arena_printf(&cli->arena, "%s %.*s\n", p->args.v[0],
 					(int)strcspn(from, " \n"), from),
-			   .confirmed_ms = clock_mono_ms() };
+			   .confirmed_ms = clock_mono_ms(), .a = &cli->arena };
 	int status, rc;
 
 	if (http_client_new(USER_ACCOUNT,
@@ -166,6 +209,7 @@ cmd_login(struct cli *cli, const struct parsed *p)
 	while ((status = ask_for_user(&l)) != 200 && status != 401 &&
 	       clock_mono_ms() - l.confirmed_ms < ANSWER_MS)
 		(void)poll(NULL, 0, LOGIN_CHECK_MS);
+	warn_of_expiry(cli, &l.user);
 	rc = status == 200 ? run_confined(cli, &l) : cli_fail_err(cli, &l.why);
 	http_client_free(l.watch);
 	return rc;

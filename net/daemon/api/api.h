@@ -85,6 +85,12 @@ void api_audit_end(struct daemon *d, struct audit_later *l, int result);
 /* Returns the name of the caller's own image with this tag, or else image. */
 const char *api_image_meant(struct daemon *d, const struct request *r,
 			    const char *image, struct arena *a);
+/* Fails with -EBUSY if this host has an outdated image under that tag. */
+int api_check_tag(struct daemon *d, const struct request *r, const char *image,
+		  struct err *e);
+/* See tags_asked(). */
+const struct load_record *api_load_asked(struct daemon *d,
+					 const struct request *r);
 void api_users_close(struct daemon *d);
 void api_audit_close(struct daemon *d);
 

@@ -151,7 +151,8 @@ names_to_save(struct daemon *d, const struct request *r, struct arena *a,
 		next = strchr(names, ',');
 		if (next != NULL)
 			*next++ = '\0';
-		code = images_to_send(d->images, names, a, order, e);
+		code = api_check_tag(d, r, names, e)
+			       ?: images_to_send(d->images, names, a, order, e);
 	}
 	return code;
 }
@@ -172,7 +173,8 @@ start_push(struct daemon *d, const struct request *r)
 	struct image_ref ref = { 0 };
 	struct err e;
 
-	if (image_ref_parse(name, &a, &ref, &e) < 0 || ref.digest != NULL) {
+	if (image_ref_parse(name, &a, &ref, &e) < 0 || ref.digest != NULL ||
+	    api_check_tag(d, r, name, &e) < 0) {
 		api_refuse(d, r->id, 400, "%s",
 			   ref.digest != NULL ? "cannot push a digest reference"
 					      : e.msg);

@@ -12,14 +12,24 @@
 #include "net/daemon/api/api.h"
 #include "net/daemon/api/pending.h"
 #include "net/daemon/image_load.h"
+#include "net/daemon/api/image_record.h"
+#include "exec/image/image.h"
+#include "exec/host/host.h"
+#include "core/model/disk_space.h"
+#include "core/state/state.h"
+#include "core/codec/strings.h"
 
 #define IMPORTED "Imported from -" /* as Docker says it */
+#define NAMES_MAX 1024		   /* of one archive, that are recorded */
 
 struct upload {
 	struct pending request;
 	struct image_load *load;
-	struct audit_later *audit;
-	bool is_refused;
+	struct image_recording *record;
+	struct strings names; /* in its arena: the tags that change */
+	uint64_t bytes_before, bytes_max;
+	bool is_restored; /* from a backup, so it is no new version */
+	bool is_pull, is_refused;
 	bool begun;    /* the client has a line, so it gets no other status */
 	bool answered; /* with a status */
 };
@@ -31,8 +41,13 @@ on_report(void *ctx, const struct image_report *r)
 {
 	struct upload *u = ctx;
 
-	if (r->news == NEWS_LOADED || r->news == NEWS_IMPORTED)
-		api_audit_name(u->audit, str_or(r->text, str_or(r->id, "")));
+	if (r->news == NEWS_LOADED || r->news == NEWS_IMPORTED) {
+		const char *name = str_or(r->text, str_or(r->id, ""));
+
+		api_audit_name(u->record->audit, name);
+		if (!u->is_restored && u->names.count < NAMES_MAX)
+			strings_add(&u->names, &u->record->arena, name);
+	}
 	if (u->answered)
 		return;
 	u->answered = !u->begun && r->news == NEWS_FAILED && r->status != 0;
@@ -55,17 +70,38 @@ on_room(void *ctx)
 }
 
 static void
+record_names(struct upload *u)
+{
+	const uint64_t bytes = images_bytes(u->request.d->images);
+	struct load_change *c = &u->record->change;
+
+	for (uint32_t i = 0; i < u->names.count; i++)
+		image_record_name(u->record, u->names.v[i]);
+	for (uint32_t i = 0; i < c->loaded.count && bytes > u->bytes_before;
+	     i++)
+		c->loaded.v[i].added_bytes =
+			(bytes - u->bytes_before) / c->loaded.count;
+	/* A pull may get another node's copy of a load. */
+	if (u->is_pull)
+		c->loaded.count = 0;
+	image_record_end(u->record);
+}
+
+static void
 on_ended(void *ctx, bool loaded)
 {
 	struct upload *u = ctx;
 
-	api_audit_end(u->request.d, u->audit,
-		      u->is_refused ? 0
-		      : loaded	    ? AUDIT_DONE
-				    : AUDIT_FAILED);
-	if (!u->answered)
-		http_stream_end(u->request.d->http, u->request.id);
 	pending_remove(&u->request);
+	if (loaded) {
+		record_names(u);
+	} else {
+		api_audit_end(u->request.d, u->record->audit,
+			      u->is_refused ? 0 : AUDIT_FAILED);
+		image_record_free(u->record);
+		if (!u->answered)
+			http_stream_end(u->request.d->http, u->request.id);
+	}
 	mem_free(u);
 }
 
@@ -85,12 +121,14 @@ on_gone(struct pending *p)
 	image_load_cancel(u->load);
 }
 
+static const struct pending_ops ops = { .body = on_body, .gone = on_gone };
+
 static void
 start(struct daemon *d, const struct request *r,
       struct image_load_config *config)
 {
-	static const struct pending_ops ops = { .body = on_body,
-						.gone = on_gone };
+	const char *name = config->order.import != NULL ? config->order.name
+							: config->pull.image;
 	struct upload *u = mem_new(sizeof(*u));
 	struct err e;
 
@@ -99,7 +137,15 @@ start(struct daemon *d, const struct request *r,
 	config->ended = on_ended;
 	config->ctx = u;
 	if (image_load_start(d, config, &u->load, &e) == 0) {
-		u->audit = api_audit_begin(r);
+		u->record = image_record_begin(d, r);
+		u->record->audit = api_audit_begin(r);
+		u->bytes_before = images_bytes(d->images);
+		u->bytes_max = config->order.bytes_max;
+		u->is_pull = config->order.pulls;
+		u->is_restored =
+			r->user_id == NULL && request_query_bool(r, "restored");
+		if (!str_empty(name) && strchr(name, '@') == NULL)
+			strings_add(&u->names, &u->record->arena, name);
 		pending_add(d, &u->request, r->id, &ops);
 		return;
 	}
@@ -183,6 +229,32 @@ import_order(const struct request *r, struct arena *a, struct load_order *ret,
 	return 0;
 }
 
+/* The user holds the loads that it has not deployed, and those under way. */
+static void
+limit_deployer(struct daemon *d, const char *user_id, struct load_order *o)
+{
+	struct disk_space disk;
+	uint64_t held = 0;
+
+	state_each (struct load_record, l, node_state(d->node), OBJECT_LOAD)
+		if (str_eq(l->user_id, user_id) && !l->was_used &&
+		    l->dropped_at == 0)
+			held += l->added_bytes;
+	list_each_of (struct pending, p, &d->pending) {
+		const struct upload *u =
+			container_of(p, struct upload, request);
+
+		if (p->ops == &ops &&
+		    str_eq(u->record->change.user_id, user_id))
+			held += u->bytes_max;
+	}
+	if (!host_disk_space(images_path(d->images), &disk))
+		return;
+	disk = disk_share(&disk, held);
+	o->bytes_max = max_u64(disk.free_bytes, 1);
+	o->files_max = disk.free_inodes;
+}
+
 void
 api_image_upload(struct daemon *d, const struct request *r)
 {
@@ -194,6 +266,8 @@ api_image_upload(struct daemon *d, const struct request *r)
 	owned(arena_fini) struct arena a = { 0 };
 	struct err e;
 
+	if (r->role == USER_DEPLOYER)
+		limit_deployer(d, r->user_id, &c.order);
 	if (r->op == OP_IMAGE_IMPORT && import_order(r, &a, &c.order, &e) < 0)
 		api_refuse(d, r->id, 400, "%s", e.msg);
 	else

@@ -14,6 +14,9 @@
 #include "net/daemon/api/pending.h"
 #include "net/daemon/image_load.h"
 #include "net/daemon/local_images.h"
+#include "net/daemon/api/image_record.h"
+#include "core/state/state.h"
+#include "core/model/team/user.h"
 
 #define UNASKED                                                                \
 	",\"Warnings\":[\"loaded images were kept, because no leader said "    \
@@ -27,24 +30,46 @@ struct prune {
 	struct request request;
 };
 
-/* needed has the images that must stay besides those of this node's tasks. */
-static int
-answer(struct daemon *d, const struct request *r, const struct strings *needed,
-       struct buf *body)
+/* Notes the tag that a request has made, or those that it has removed. */
+static void
+note_tags(struct image_recording *x, const struct request *r,
+	  const struct strings *held)
 {
-	owned(arena_fini) struct arena a = { 0 };
-	struct strings used = { 0 };
-	int status;
+	const struct strings left = image_record_held(x);
+	const char *tag = request_query(r, "tag");
 
-	node_images_used(d->node, &a, &used);
+	if (r->op == OP_IMAGE_TAG)
+		image_record_name(x,
+				  arena_printf(&x->arena, "%s%s%s",
+					       request_query(r, "repo"),
+					       *tag != '\0' ? ":" : "", tag));
+	for (uint32_t i = 0; r->op != OP_IMAGE_TAG && i < held->count; i++)
+		if (!strings_has(&left, held->v[i]))
+			*array_push(&x->change.removed, &x->arena) = held->v[i];
+}
+
+/* needed has the images that must stay besides those of this node's tasks. The
+ * result is for image_record_end(). */
+static struct image_recording *
+answer(struct daemon *d, const struct request *r, const struct strings *needed)
+{
+	const bool changes = op_row(r->op)->changes == OP_CHANGES_HOST;
+	struct image_recording *x = image_record_begin(d, r);
+	struct strings used = { 0 }, held = { 0 };
+
+	node_images_used(d->node, &x->arena, &used);
 	for (uint32_t i = 0; i < needed->count; i++)
-		strings_add(&used, &a, needed->v[i]);
-	status = images_answer(d->images, r, &used, body);
-	if (op_row(r->op)->changes == OP_CHANGES_HOST)
+		strings_add(&used, &x->arena, needed->v[i]);
+	if (changes)
+		held = image_record_held(x);
+	x->status = images_answer(d->images, r, &used, &x->body);
+	if (changes)
 		local_images_report(d);
-	if (r->op == OP_IMAGE_TAG && status == 201)
+	if (changes && x->status < 300)
+		note_tags(x, r, &held);
+	if (r->op == OP_IMAGE_TAG && x->status == 201)
 		event_emit_tag(d, r);
-	return status;
+	return x;
 }
 
 static void
@@ -62,7 +87,6 @@ static void
 prune_now(struct pending *p, const struct effect *f)
 {
 	struct prune *x = container_of(p, struct prune, question);
-	owned(buf_fini) struct buf body = { 0 };
 	struct strings needed = { 0 };
 	struct share_answer leader;
 	struct err ignored;
@@ -72,14 +96,13 @@ prune_now(struct pending *p, const struct effect *f)
 	size_t kept =
 		images_add_loaded(p->d->images, known ? &leader.needed : NULL,
 				  &x->arena, &needed);
-	int status = answer(p->d, &x->request, &needed, &body);
+	struct image_recording *done = answer(p->d, &x->request, &needed);
 
-	if (status == 200 && !known && kept > 0) {
-		body.len -= strlen("}\n");
-		buf_puts(&body, UNASKED);
+	if (done->status == 200 && !known && kept > 0) {
+		done->body.len -= strlen("}\n");
+		buf_puts(&done->body, UNASKED);
 	}
-	http_reply(p->d->http, x->request.id, status, HTTP_JSON, body.p,
-		   body.len);
+	image_record_end(done);
 	prune_free(p);
 }
 
@@ -138,10 +161,11 @@ remove_now(struct pending *p, const struct effect *f)
 			status =
 				refuse(&leader.features.v[i], &x->arena, &body);
 	if (status == 0)
-		status = answer(p->d, &x->request, &(struct strings){ 0 },
-				&body);
-	http_reply(p->d->http, x->request.id, status, HTTP_JSON, body.p,
-		   body.len);
+		image_record_end(
+			answer(p->d, &x->request, &(struct strings){ 0 }));
+	else
+		http_reply(p->d->http, x->request.id, status, HTTP_JSON, body.p,
+			   body.len);
 	prune_free(p);
 }
 
@@ -161,19 +185,59 @@ ask_leader(struct daemon *d, const struct request *r)
 			   &(struct share_ask){ .about = SHARE_NEEDED });
 }
 
+/* A deployer removes only the record; the leader has the nodes do the rest. */
+static void
+remove_own(struct daemon *d, const struct request *r)
+{
+	struct image_recording *x = image_record_begin(d, r);
+	struct arena *a = &x->arena;
+	const char *tag = str_or(image_full_tag(r->target, a), r->target);
+	struct json w = { .out = &x->body };
+
+	json_open(&w, '[');
+	state_each (struct load_record, l, node_state(d->node), OBJECT_LOAD) {
+		const bool has_tag = str_eq(l->name, tag) ||
+				     str_eq(load_local_tag(l, a), tag);
+		const bool has_id = strlen(r->target) >= PULL_ID_LEN &&
+				    strstr(l->digest, r->target) != NULL;
+
+		if (!str_eq(l->user_id, r->user_id) ||
+		    l->state == LOAD_REMOVED || !(has_id || has_tag))
+			continue;
+		strings_add(&x->change.removed, a, l->head.id);
+		json_open(&w, '{');
+		json_put_str(&w, "Untagged",
+			     arena_printf(a, "%s@%s", l->name, l->digest));
+		json_close(&w, '}');
+	}
+	json_close(&w, ']');
+	x->status = x->change.removed.count > 0 ? 200 : 403;
+	if (x->status != 200) {
+		buf_clear(&x->body);
+		http_put_message(
+			&x->body,
+			arena_printf(a,
+				     "%s is a deployer, and may remove only "
+				     "its own loads: see \"swarm image ls\"",
+				     r->login));
+	}
+	image_record_end(x);
+}
+
 void
 api_images(struct daemon *d, const struct request *r)
 {
-	owned(buf_fini) struct buf body = { 0 };
-	int status;
+	struct err e;
 
-	if (node_id(d->node) != NULL &&
-	    (r->op == OP_IMAGE_PRUNE ||
-	     (r->op == OP_IMAGE_REMOVE && !request_query_bool(r, "force")))) {
+	if (r->op == OP_IMAGE_REMOVE && r->role == USER_DEPLOYER)
+		remove_own(d, r);
+	else if (r->op == OP_IMAGE_TAG &&
+		 api_check_tag(d, r, r->target, &e) < 0)
+		api_refuse(d, r->id, 409, "%s", e.msg);
+	else if (node_id(d->node) != NULL &&
+		 (r->op == OP_IMAGE_PRUNE || (r->op == OP_IMAGE_REMOVE &&
+					      !request_query_bool(r, "force"))))
 		ask_leader(d, r);
-		return;
-	}
-	status = answer(d, r, &(struct strings){ 0 }, &body);
-	/* http_reply() frees the request. */
-	http_reply(d->http, r->id, status, HTTP_JSON, body.p, body.len);
+	else
+		image_record_end(answer(d, r, &(struct strings){ 0 }));
 }

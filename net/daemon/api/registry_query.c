@@ -19,6 +19,9 @@
 #include "core/model/image/pin.h"
 #include "core/protocol/oci.h"
 #include "core/manager/upgrade.h"
+#include "core/api/rights/tags.h"
+#include "core/manager/pull_auth.h"
+#include "exec/os/clock.h"
 
 #define QUESTIONS_MAX 16 /* at once */
 /* Clients ask before they create a service, and should not wait long for a
@@ -32,6 +35,7 @@ struct query {
 	struct child *child;
 	char *image; /* NULL: this host does not have it */
 	ev_timer timer;
+	bool is_needed; /* the version that this host has is no answer */
 	struct arena arena;
 	struct request *next;	/* goes on with the answer; or NULL */
 	const char *next_image; /* what it names */
@@ -82,6 +86,30 @@ answer_from_here(struct daemon *d, uint64_t request_id, const char *image)
 	http_reply(d->http, request_id, status, HTTP_JSON, body.p, body.len);
 }
 
+/* Answers GET /distribution from the tables. */
+static void
+answer_load(struct daemon *d, const struct request *r,
+	    const struct load_record *l)
+{
+	owned(buf_fini) struct buf body = { 0 };
+	struct oci_platform only = { .architecture = l->architecture,
+				     .os = "linux" };
+	const struct oci_distribution elsewhere = {
+		{ .media_type = OCI_MEDIA_CONFIG, .digest = l->digest },
+		{ &only, 1 }
+	};
+
+	if (images_origin(d->images, l->digest) == IMAGE_ABSENT)
+		model_json_write(&oci_distribution_type, &elsewhere, &body);
+	else
+		(void)describe(d, l->digest, &body); /* it is here */
+	if (!str_empty(request_query(r, "service"))) {
+		body.len = (size_t)(strrchr(buf_cstr(&body), '}') - body.p);
+		buf_puts(&body, ",\"Recorded\":true}\n");
+	}
+	http_reply(d->http, r->id, 200, HTTP_JSON, body.p, body.len);
+}
+
 static void
 on_gone(struct pending *p)
 {
@@ -103,7 +131,7 @@ fail(struct query *q, uint64_t status, const char *why)
 {
 	struct pending *p = &q->request;
 
-	if (q->next != NULL && q->next->op == OP_SYSTEM_IMAGE_UPDATE)
+	if (q->next != NULL && q->is_needed)
 		q->next->query = kvs_with(&q->next->query, &q->arena,
 					  IMAGE_PIN_FAILURE, why);
 	if (q->next != NULL)
@@ -168,6 +196,19 @@ is_busy(const struct daemon *d)
 	return count >= QUESTIONS_MAX;
 }
 
+/* A registry may never have had a tag that a user has given here. */
+static bool
+is_needed(struct daemon *d, const struct request *r, const char *image)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct load_record here;
+
+	return r->op == OP_SYSTEM_IMAGE_UPDATE ||
+	       (request_query_bool(r, IMAGE_PIN_NEEDED) &&
+		!(images_describe(d->images, image, &a, &here) &&
+		  here.tagged_at != 0));
+}
+
 /* here: this host has the image, if the order is about one. */
 static void
 ask(struct daemon *d, const struct request *r, struct pull_order *order,
@@ -192,7 +233,8 @@ ask(struct daemon *d, const struct request *r, struct pull_order *order,
 		return;
 	}
 	config.ctx = q = mem_new(sizeof(*q));
-	q->image = here ? mem_strdup(order->image) : NULL;
+	q->is_needed = is_needed(d, r, order->image);
+	q->image = here && !q->is_needed ? mem_strdup(order->image) : NULL;
 	if (op_row(r->op)->at != OP_AT_REGISTRY) {
 		q->next = arena_alloc(&q->arena, sizeof(*q->next));
 		request_copy(r, &q->arena, q->next);
@@ -200,9 +242,9 @@ ask(struct daemon *d, const struct request *r, struct pull_order *order,
 	}
 	pending_add(d, &q->request, r->id, &ops);
 	ev_timer_init(&q->timer, on_timeout,
-		      r->op == OP_SYSTEM_IMAGE_UPDATE ? NEEDED_S
-		      : here			      ? HERE_S
-						      : ELSEWHERE_S,
+		      q->is_needed ? NEEDED_S
+		      : here	   ? HERE_S
+				   : ELSEWHERE_S,
 		      0);
 	ev_timer_start(d->loop, &q->timer);
 	if (order->server == NULL)
@@ -222,20 +264,40 @@ is_name(const char *image, struct err *e)
 	return image_ref_parse(image, &a, &ref, e) == 0;
 }
 
+/* A pipeline has no login, so that of its service stands in. */
+static const char *
+login_for(struct daemon *d, const struct request *r, struct arena *a)
+{
+	const struct state *state = node_state(d->node);
+	const struct service *s = tags_asked_service(state, r);
+	struct registry_auth sent;
+
+	if (s == NULL || (registry_auth_read(r->registry_auth, a, &sent) &&
+			  registry_auth_has_login(&sent)))
+		return node_registry_auth(d->node, r->target, r->registry_auth,
+					  a);
+	return pull_auth_for(
+		state, r->target,
+		registry_auth_bind(s->registry_auth, spec_image(&s->spec), a),
+		a);
+}
+
 static void
 find_digest(struct daemon *d, const struct request *r)
 {
 	owned(arena_wipe) struct arena a = { 0 };
 	struct pull_order order = {
 		.image = r->target,
-		.auth = node_registry_auth(d->node, r->target, r->registry_auth,
-					   &a),
+		.auth = login_for(d, r, &a),
 	};
 	enum image_origin origin = images_origin(d->images, r->target);
 	struct err e;
 	bool named = is_name(r->target, &e);
+	const struct load_record *l = api_load_asked(d, r);
 
-	if (origin == IMAGE_MADE || (origin == IMAGE_PULLED && !named))
+	if (l != NULL)
+		answer_load(d, r, l);
+	else if (origin == IMAGE_MADE || (origin == IMAGE_PULLED && !named))
 		answer_from_here(d, r->id, r->target);
 	else if (!named)
 		api_refuse(d, r->id, 400, "%s", e.msg);
@@ -292,11 +354,13 @@ api_pin_first(struct daemon *d, const struct request *r)
 {
 	const struct state *state = node_state(d->node);
 	owned(arena_wipe) struct arena a = { 0 };
-	struct pins_wanted want = { 0 };
+	struct pins_wanted want = { .query = r->query };
 	struct request next = *r;
 
 	if (state != NULL)
-		pins_find(state, r, &a, &want);
+		pins_find(&(struct control_env){ state, .now = clock_now() }, r,
+			  &a, &want);
+	next.query = want.query;
 	for (uint32_t i = 0; i < want.images.count; i++) {
 		struct pull_order order = { .image = want.images.v[i],
 					    .auth = want.registry_auth };
@@ -305,7 +369,7 @@ api_pin_first(struct daemon *d, const struct request *r)
 		owned(buf_fini) struct buf answer = { 0 };
 
 		if (origin != IMAGE_MADE && want.asks_registry && !is_busy(d)) {
-			ask(d, r, &order, origin == IMAGE_PULLED);
+			ask(d, &next, &order, origin == IMAGE_PULLED);
 			return;
 		}
 		if (origin == IMAGE_MADE && describe(d, meant, &answer) == 200)

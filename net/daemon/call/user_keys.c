@@ -182,11 +182,53 @@ prepare_account(const struct call_run *x, const char *home)
 	return (struct user_keys_result){ 0 };
 }
 
+/* sshd may have another port than its file says, or be started by systemd. */
+#define SSHD_RUNS                                                              \
+	"grep -qs ':%04X [0:]* 0A' /proc/net/tcp /proc/net/tcp6 && exit; "     \
+	"for c in $(grep -lsx -e sshd -e dropbear /proc/[0-9]*/comm); do "     \
+	"[ ${c%%comm}ns/net -ef /proc/self/ns/net ] && exit; done; "           \
+	"systemctl -q is-active ssh.socket sshd.socket"
+/* sshd tells whether it would take a key before it asks for a signature. */
+#define SSH_OFFERS                                                             \
+	"timeout 10 ssh -v -F none -o BatchMode=yes -o IdentitiesOnly=yes "    \
+	"-o IdentityAgent=none -o StrictHostKeyChecking=no "                   \
+	"-o UserKnownHostsFile=/dev/null -o "                                  \
+	"PreferredAuthentications=publickey "                                  \
+	"-i %s -p %u -l " USER_ACCOUNT " %s true 2>&1; true"
+
+static void
+try_sshd(const struct call_run *x, struct sshd_facts *f)
+{
+	const struct user_keys_order *o = x->request;
+	const char *path = arena_printf(x->a, "%s/tried.pub", f->home);
+	const char *address = str_or(sshd_address(f, x->a), ""), *host;
+	struct err ignored;
+	uint64_t port;
+
+	if (strchr(address, ':') == NULL ||
+	    !str_to_u64(strrchr(address, ':') + 1, &port))
+		return;
+	f->is_absent = run_script(arena_printf(x->a, SSHD_RUNS, (unsigned)port),
+				  x->a) == NULL;
+	host = *address == '['
+		       ? arena_strndup(x->a, address + 1,
+				       strcspn(address + 1, "]"))
+		       : arena_strndup(x->a, address, strcspn(address, ":"));
+	if (f->is_absent || str_empty(o->tried) ||
+	    fs_write(path, o->tried, strlen(o->tried), 0600, &ignored) < 0)
+		return;
+	f->trial = run_script(
+		arena_printf(x->a, SSH_OFFERS, path, (unsigned)port, host),
+		x->a);
+	(void)unlink(path); /* it is public */
+}
+
 /* A check that cannot be run says nothing: "sshd -T" needs the host's keys. */
 static struct user_keys_result
 check_sshd(const struct call_run *x, const char *home)
 {
-	const struct sshd_facts facts = {
+	const struct user_keys_order *o = x->request;
+	struct sshd_facts facts = {
 		run_script("sshd -T -C user=" USER_ACCOUNT
 			   ",host=localhost,addr=127.0.0.1",
 			   x->a),
@@ -195,9 +237,19 @@ check_sshd(const struct call_run *x, const char *home)
 			   "/etc/shadow",
 			   x->a),
 		home,
+		.has_expired =
+			run_script(
+				"d=$(grep '^" USER_ACCOUNT
+				":' /etc/shadow | cut -d: -f8); [ \"$d\" -ge 0 "
+				"] && [ $d -le $(($(date +%s) / 86400)) ]",
+				x->a) != NULL,
 	};
 	struct user_keys_result ret = { 0 };
 
+	for (uint32_t i = 0; i < o->keys.count; i++)
+		*array_push(&facts.keys, x->a) = o->keys.v[i].key;
+	if (facts.settings != NULL)
+		try_sshd(x, &facts);
 	if (facts.settings != NULL)
 		ret.cause = sshd_trouble(&facts, x->a, &ret.remedy);
 	else if (run_script("command -v sshd || command -v dropbear", x->a) ==

@@ -186,7 +186,8 @@ class Team(Cluster):
 
     def build(self, managers, workers, init=()):
         super().build(managers, workers, init)
-        self.load(IMAGE)
+        if managers:
+            self.load(IMAGE)
 
     def load(self, *made):
         self.hosts[0].swarm("image", "load", stdin=image(*made))

@@ -71,5 +71,26 @@ def test_a_flood_pushes_out_only_its_own_refusals():
         wait_for("they are recorded", lambda: any(r["Repeats"] == "49" for r in c.audit()))
         m.stop()
         m.start()
-        check([r["Repeats"] for r in c.audit() if r["Action"] == "GET /swarm"] == ["49"],
+        check([r["Repeats"] for r in c.audit() if r["Action"] == "cluster inspect"] == ["49"],
               "repeats are not counted")
+
+
+@long
+def test_work_that_goes_on_gets_its_final_result():
+    web = service("test ! -e /data/broken && sleep 1000", volumes=["data:/data"], deploy={
+        "restart_policy": {"delay": "100ms"}, "update_config": {"monitor": "2s"}})
+    with Team() as c:
+        m, ci = c.hosts[0], c.user("ci", "deployer", "--stack", "shop")
+        c.deploy({"services": {"web": web}, "volumes": {"data": {}}})
+        for words, status in [("restart --stack shop", 0),
+                              ("run --rm --stack shop web touch /data/broken", 0),
+                              ("run --rm --stack shop web false", 1), ("restart --stack shop", 1),
+                              ("stop --stack shop", 0), ("start --stack shop", 1)]:
+            ci.ssh("stack " + words, status)
+            c.recorded(Action="stack " + words.split()[0], Result="failed" if status else "done")
+        m.swarm("service", "create", "--name", "bad", "--restart-delay", "100ms", web["image"],
+                "redis --password hunter2", ok=False)
+        c.recorded(Action="service create", Object="bad", Result="failed")
+        ann = c.user("ann", "viewer")
+        for command in "service ps --no-trunc bad", "problems", "events --since 10m --until 0s":
+            check("hunter2" not in ann.ssh(command, None), "a viewer reads a command in: " + command)

@@ -1,12 +1,15 @@
-"""The real Traefik and Prometheus on a socket that only reads."""
+"""The socket that only reads, also with the real Traefik and Prometheus."""
 import json
 import os
 import urllib.request
 
 import images
+import releases
 import routes
-from node import REPO, Skipped, check, check_in, long, wait_for
-from team import Team, service
+from cluster import Cluster
+from node import REPO, Skipped, Unix, check, check_in, long, wait_for
+from remedies import by_hand
+from team import IMAGE, Team, service
 
 TRAEFIK = os.path.realpath(REPO + "/build/deps/traefik/bin/traefik")
 PAGE = "echo a_metric 1 >/tmp/metrics; exec httpd -f -h /tmp"
@@ -77,3 +80,44 @@ def test_prometheus_finds_its_targets():
         check_in("__meta_dockerswarm_service_label_prometheus_job",
                  json.dumps(wait_for("each job has targets", targets)))
         check_no_refusal(c)
+
+
+def status_at(m, name, path, request):
+    pid = m.outer_pid(m.live(name)[0]["Status"]["ContainerStatus"]["PID"])
+    http = Unix(f"/proc/{pid}/root{path}")
+    http.request("GET", request)
+    status = http.getresponse().status
+    http.close()
+    return status
+
+
+def test_the_socket_is_full_access_only_where_that_is_meant():
+    read, full = {"swarm.socket": "read"}, {"swarm.socket": "swarm"}
+    with Team() as c:
+        m = c.hosts[0]
+        run = m.dir + "/run"
+        cases = {"root": ("/:/m:ro", {}, f"/m{run}/swarm.sock", 403),
+                 "above": (f"{m.dir}:/m:ro", {}, "/m/run/swarm.sock", 403),
+                 "folder": (f"{run}:/m:ro", read, "/m/swarm.sock", 403),
+                 "file": (f"{run}/swarm.sock:/m", read, "/m", 403),
+                 "named": (f"{run}/swarm.sock:/m", {}, "/m", 200),
+                 "meant": (f"{m.dir}:/m:ro", full, "/m/run/swarm.sock", 200)}
+        c.deploy({"services": {name: service(volumes=[x[0]], labels=x[1]) for name, x in cases.items()}})
+        for name, (_, _, path, status) in cases.items():
+            check(status_at(m, "shop_" + name, path, "/swarm") == status, name)
+            check(status_at(m, "shop_" + name, path, "/services") == 200, name)
+        for wrong in ({"deploy": {"labels": read}}, {"labels": {"swarm.socket": "ro"}},
+                      {"labels": {"swarm.soket": "read"}}, {"labels": {"swarm.alow.80": "10.0.0.0/8"}}):
+            check_in("would limit nothing", c.deploy({"services": {"a": service(**wrong)}}, "new", ok=False))
+        check_in("would limit nothing", m.swarm("run", "-l", "swarm.socket=ro", IMAGE, "true", ok=False))
+
+
+@long
+def test_a_label_that_an_earlier_release_took_is_a_problem():
+    with Cluster() as c:
+        m = releases.cluster(c, ["0.4.0"], [])
+        m.swarm("service", "create", "-d", "--name", "proxy", "--label", "swarm.socket=read", "swarm/whoami")
+        releases.change(c, m)
+        m.swarm("service", "scale", "-d", "proxy=2")
+        with by_hand(m, "guard-ignored", "correct the label"):
+            m.swarm("service", "update", "-d", "--container-label-add", "swarm.socket=read", "proxy")

@@ -146,3 +146,23 @@ def test_keys_follow_the_managers():
         first.swarm("node", "demote", "h4")
         wait_for("h4 has no keys", lambda: "ssh-ed" not in worker.sh(
             "cat /run/swarm/users/.ssh/authorized_keys"))
+
+
+@long
+def test_user_add_fails_unless_its_key_gets_in():
+    reload = "; kill -HUP $(cat /run/sshd.pid); until ssh-keyscan 127.0.0.1 | grep -q .; do :; done"
+    with Team() as c:
+        m = c.hosts[0]
+        c.user("first", "viewer")
+        m.sh("cp /etc/ssh/sshd_config /etc/ssh/good")
+        for i, (line, script, why) in enumerate([
+                ("DenyUsers *@192.0.2.*", "true", None),
+                ("AuthorizedKeysFile .ssh/authorized_keys /etc/ssh/staff", "true", "a second"),
+                ("PubkeyAcceptedAlgorithms rsa-sha2-512", "true", "no key of the type ssh-ed25519"),
+                ("RevokedKeys {key}", "true", "in a trial"),
+                ("", "usermod --expiredate 1 swarm-api", "has expired"),
+                ("", "usermod --expiredate '' swarm-api; kill $(cat /run/sshd.pid)", "does not run")]):
+            u = c.key(f"u{i}")
+            m.sh(f"(cat /etc/ssh/good; echo '{line.format(key=u.key)}') >/etc/ssh/sshd_config" + reload)
+            m.sh(script)
+            check_in(why or u.name, m.swarm("user", "add", u.name, "--role=viewer", "--key", u.key, ok=not why))

@@ -388,3 +388,26 @@ T(alerts_and_the_heartbeat_each_need_a_receiver_outside)
 	EQ_STR(said(&c, "heartbeat"), NONE);
 	end(&c);
 }
+
+T(a_backup_does_not_cover_a_volume_that_began_empty_by_a_clock_that_is_behind)
+{
+	struct volume_object *o;
+	struct backup_series *x;
+	struct cluster_test c;
+
+	run_shop(&c, LABEL_BACKUP, "@daily");
+	set_target(&c, (struct backup_target){ .repository = "b2:x" });
+	ct_settle(&c);
+	x = edit_series(&c);
+	x->good_at = c.now.wall_ns;
+	o = object_clone(state_get(c.state, OBJECT_VOLUME, x->of.volume_id));
+	o->news = (struct volume_news){ VOLUME_EMPTIED,
+					.at = x->began_at - NS_PER_S };
+	ct_put(&c, x, TX_ANY);
+	ct_settle(&c);
+	EQ_STR(said(&c, "backups"), NONE);
+	ct_put(&c, o, TX_ANY);
+	ct_settle(&c);
+	SAYS(&c, "backups", "no backup yet");
+	end(&c);
+}

@@ -113,6 +113,7 @@ T(types_keep_their_numbers_and_names)
 		{ 24, OBJECT_DRILL, "drill" },
 		{ 25, OBJECT_USER, "user" },
 		{ 26, OBJECT_AUDIT, "audit" },
+		{ OBJECT_LOAD, 27, "load" },
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {

@@ -117,7 +117,7 @@ T(other_texts_than_a_public_key_are_named)
 	}
 }
 
-#define KEYS "authorizedkeysfile /etc/keys .ssh/authorized_keys\n"
+#define KEYS "authorizedkeysfile /etc/keys/%u .ssh/authorized_keys\n"
 
 T(an_sshd_must_admit_the_keys_and_nothing_else)
 {
@@ -131,6 +131,10 @@ T(an_sshd_must_admit_the_keys_and_nothing_else)
 		{ KEYS "allowusers ann\nallowusers sw?rm-*@10.*", "x*", NULL },
 		{ KEYS "allowusers ann swarm", "x*", "does not admit" },
 		{ KEYS "denyusers *", "x*", "does not admit" },
+		{ KEYS "denyusers *@192.0.2.*", "x*", NULL },
+		{ KEYS "denyusers swarm-api@*", "x*", "does not admit" },
+		{ "authorizedkeysfile .ssh/authorized_keys /etc/staff", "x*",
+		  "a second" },
 		{ KEYS "allowgroups staff", "x*", NULL },
 		{ KEYS "allowgroups wheel", "x*", "does not admit" },
 		{ KEYS "pubkeyauthentication no", "x*", "takes no keys" },
@@ -148,7 +152,8 @@ T(an_sshd_must_admit_the_keys_and_nothing_else)
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
 		const struct sshd_facts f = { rows[i].settings,
 					      "swarm-api staff\n",
-					      rows[i].password, "/home" };
+					      rows[i].password,
+					      .home = "/home" };
 		const char *remedy = NULL;
 		const char *cause = sshd_trouble(&f, &a, &remedy);
 

@@ -238,6 +238,10 @@ static const char *const of_0_4[] = {
 
 /* Added by 0.5.0, each below its reason. */
 static const char *const of_0_5[] = {
+	/* An earlier node does not get this topic. */
+	"CopyFailures.All", "LoadOrders.Copies", "LoadOrders.Drops",
+	/* The clocks tell whether a volume has begun empty since. */
+	"BackupSeries.SeenNewsAt",
 	/* An earlier leader lists no such problem. */
 	"Node.UpgradedFrom", "BackupSeries.Missing", "VolumeReport.Undeleted",
 	/* The leader takes the lease that it has ordered. */
@@ -276,7 +280,7 @@ static const char *const words[] = {
 	/* Items of later types go only to nodes with a proxy. */
 	("cluster node service task network receipt registry secret config "
 	 "content volume move stack receiver backup job certificate issuer "
-	 "address rollout entry point fill drill user audit"),
+	 "address rollout entry point fill drill user audit load"),
 	"active pause drain",
 	"unknown down ready disconnected",
 	"unknown unreachable reachable",
@@ -406,10 +410,10 @@ T(each_field_has_a_decision)
 T(each_type_names_the_release_that_brought_it)
 {
 	for (enum object_type t = OBJECT_REGISTRY; t < OBJECT_TYPE_COUNT; t++)
-		EQ(object_traits(t)->since, t <= OBJECT_CONTENT ? RELEASE_0_2
-					    : t <= OBJECT_ROLLOUT
-						    ? RELEASE_0_3
-						    : RELEASE_0_4);
+		EQ(object_traits(t)->since, t <= OBJECT_CONTENT	  ? RELEASE_0_2
+					    : t <= OBJECT_ROLLOUT ? RELEASE_0_3
+					    : t <= OBJECT_AUDIT	  ? RELEASE_0_4
+								: RELEASE_0_5);
 }
 
 T(a_field_without_a_decision_is_found)

@@ -206,6 +206,8 @@ T(numbers_never_change)
 		NULL, /* OP_AUDIT_ADD */
 		"POST /swarm/problems/acknowledge",
 		"POST /users/{id}/update",
+		NULL, /* OP_IMAGE_RECORD */
+		"GET /swarm/image-copies",
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(routes); i++)
@@ -288,7 +290,7 @@ T(the_columns_of_a_row_agree)
 
 		if (op == OP_NOT_SUPPORTED || op == OP_IMAGE_SOURCES ||
 		    op == OP_CONTENT || op == OP_IMAGE_IMPORT ||
-		    op == OP_AUDIT_ADD)
+		    op == OP_AUDIT_ADD || op == OP_IMAGE_RECORD)
 			continue;
 		OK(row->routes[0] != NULL);
 		T_ROW(row->routes[0]);

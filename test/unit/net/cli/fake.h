@@ -95,6 +95,11 @@ fake_exchange(struct cli *cli, const struct http_exchange *x,
 		}
 		return a->status;
 	}
+	/* Each wait for services ends with this question. */
+	if (strcmp(request, "GET /swarm/image-copies") == 0) {
+		buf_puts(ret_body, "[]");
+		return 200;
+	}
 	return err_set(e, -ECONNREFUSED, "nobody answers %s", request);
 }
 

@@ -18,6 +18,8 @@
 #define PINNED "nginx:1.25@sha256:" DIGITS DIGITS DIGITS DIGITS
 #define DIGITS "0123456789abcdef"
 
+#define ASKED "?service=shop_web&stack=shop&current=1"
+
 static const char file[] = "services:\n"
 			   "  web:\n"
 			   "    image: nginx:1.25\n"
@@ -54,7 +56,7 @@ run(struct fake *f, const struct fake_answer *answers, const char *line)
 
 static const struct fake_answer answers[] = {
 	{ SERVICES, 200, "[]", 0 },
-	{ "GET /distribution/nginx:1.25/json", 200,
+	{ "GET /distribution/nginx:1.25/json" ASKED, 200,
 	  "{\"Descriptor\":{\"digest\":\"sha256:" DIGITS DIGITS DIGITS DIGITS
 	  "\"},\"Platforms\":[]}",
 	  0 },
@@ -144,11 +146,11 @@ T(each_image_is_looked_up_once)
 	struct fake f;
 
 	EQ(run(&f, answers, "stack diff -c - shop"), 2);
-	EQ(fake_count(&f, "GET /distribution/nginx:1.25/json"), 1);
+	EQ(fake_count(&f, "GET /distribution/nginx:1.25/json" ASKED), 1);
 	OK(strstr(buf_cstr(&f.sent), PINNED) != NULL);
 	fake_fini(&f);
 	EQ(run(&f, answers, "stack diff -c - --resolve-image never shop"), 2);
-	EQ(fake_count(&f, "GET /distribution/nginx:1.25/json"), 0);
+	EQ(fake_count(&f, "GET /distribution/nginx:1.25/json" ASKED), 0);
 	OK(strstr(buf_cstr(&f.sent), "@sha256") == NULL);
 	fake_fini(&f);
 }
@@ -162,7 +164,7 @@ T(services_keep_their_version_if_the_registry_fails)
 		  "\"com.docker.stack.image\":\"nginx:1.25\"},\"TaskTemplate\":"
 		  "{\"ContainerSpec\":{\"Image\":\"" PINNED "\"}}}}]",
 		  0 },
-		{ "GET /distribution/nginx:1.25/json", 503,
+		{ "GET /distribution/nginx:1.25/json" ASKED, 503,
 		  "{\"message\":\"no route\"}", 0 },
 		{ "POST /stacks/shop/deploy?dry-run=true", 200, CHANGES, 0 },
 		{ NULL, 0, NULL, 0 },

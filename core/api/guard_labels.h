@@ -1,0 +1,14 @@
+/* guard_labels.h - the labels that limit access. One that is misplaced or
+ * misspelt would leave the access open, so it is refused. */
+#ifndef CORE_API_GUARD_LABELS_H
+#define CORE_API_GUARD_LABELS_H
+
+#include "core/base/err.h"
+#include "core/model/objects.h"
+
+/* Fails with -EINVAL. A mistake that from has, too, passes: the service must
+ * stay changeable, and has a problem. from may be NULL. */
+int guard_labels_check(const struct service_spec *from,
+		       const struct service_spec *spec, struct err *e);
+
+#endif

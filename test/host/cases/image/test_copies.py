@@ -1,0 +1,66 @@
+"""An image that no registry has outlasts the loss of a host."""
+import backups
+from cluster import Cluster
+from node import check, check_in, long, wait_for
+from remedies import by_hand
+from team import IMAGE, image
+
+QUICK = ("--node-grace", "1s", "--answer-timeout", "2s")
+
+
+def load(host):
+    """Returns the image's ID."""
+    host.swarm("image", "load", stdin=image(IMAGE, "only here"))
+    return host.swarm("image", "ls", "-q", "--no-trunc", IMAGE).strip()
+
+
+def holders(hosts, image_id):
+    return [h for h in hosts if image_id in h.swarm("image", "ls", "-q", "--no-trunc")]
+
+
+def create(m, *flags, ok=True):
+    return m.swarm("service", "create", "--name", "app", "--init", "--update-monitor", "100ms",
+                   *flags, IMAGE, "sleep", "1000", ok=ok)
+
+
+def test_an_image_is_on_two_hosts_and_again_after_a_loss():
+    with Cluster(1, 2, init=QUICK) as c:
+        m = c.hosts[0]
+        loaded = load(m)
+        create(m, "--replicas", "0")
+        second, = holders(c.hosts[1:], loaded)
+        second.power_off()
+        wait_for("another copy", lambda: holders([h for h in c.hosts[1:] if h != second], loaded), 60)
+
+
+@long
+def test_a_copy_that_fails_is_a_problem_and_fails_the_command():
+    with Cluster(1, 1) as c:
+        m = c.hosts[0]
+        m.inside("nft", "add table ip wall; add chain ip wall in { type filter hook input priority 0; }; "
+                 "add rule ip wall in tcp dport 7946 reject with tcp reset")
+        load(m)
+        check_in("cannot copy it", create(m, "--constraint", "node.role==manager", ok=False))
+        backups.load(c, m)
+        m.swarm("update", "--backup-image", backups.IMAGE)
+        with by_hand(m, "image-at-risk", "swarm doctor"), by_hand(m, "system-image-at-risk"):
+            m.inside("nft", "delete table ip wall")
+
+
+@long
+def test_an_image_comes_back_from_its_backup():
+    with Cluster(1, 2, init=QUICK) as c:
+        m, *workers = c.hosts
+        backups.to_directory(c)
+        backups.settle(m)
+        m.swarm("node", "pause", m.name)
+        loaded = load(workers[0])
+        create(m, "--replicas", "2")
+        m.swarm("backup", "create")
+        backups.settle(m)
+        check(holders(c.hosts, loaded) == workers, "the manager has a copy")
+        for h in workers:
+            h.power_off()
+        m.swarm("node", "activate", m.name)
+        wait_for("the image is back", lambda: holders([m], loaded), 120)
+        wait_for("its tasks run", lambda: len(m.swarm("ps", "-q", "-f", "name=app").split()) == 2)
