@@ -127,8 +127,8 @@ check_service(const struct review *w, struct err *e)
 		return -EACCES;
 	/* A restart runs only what the service runs now. */
 	if (to == NULL || is_left_alone(w) ||
-	    (w->c->r->op == OP_STACK_RESTART && from->stopped_at == 0 &&
-	     from->job == NULL))
+	    (w->c->r->op == OP_STACK_RESTART && from != NULL &&
+	     from->stopped_at == 0 && from->job == NULL))
 		return 0;
 	stack = kvs_get(&to->spec.labels, STACK_LABEL);
 	if (check_fields(w, stack, e) < 0 ||

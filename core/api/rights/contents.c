@@ -36,7 +36,7 @@ readers_of(const struct holder *h, const struct content_owner *o,
 		s = r->need == NEED_SERVICE
 			    ? state_named(h->state, OBJECT_SERVICE, r->user)
 			    : NULL;
-		if (!holder_has(h, s))
+		if (s == NULL || !holder_has(h, s))
 			ret.stranger = arena_strdup(h->a, r->user);
 		else if (r->id != NULL && str_eq(service_stack(s), stack))
 			ret.has_sibling |=

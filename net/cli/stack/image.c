@@ -90,15 +90,24 @@ loader_of(const json_t *image, struct arena *a)
 	return ret;
 }
 
-/* A copy from another node has no time of its load. */
+/* Returns whether another user's load, or one on another host, has replaced the
+ * load is. A copy from another node has no time of its load, so that of its
+ * deployment counts. was may be NULL. */
 static bool
-is_earlier(const json_t *x, const json_t *y)
+is_replaced(const json_t *is, const json_t *was, const struct service *s,
+	    struct arena *a)
 {
-	const char *time = "Metadata.LastTagTime";
+	const int64_t is_at = tree_time(is, "Metadata.LastTagTime"),
+		      was_at = tree_time(was, "Metadata.LastTagTime");
 
-	if (tree_time(x, time) <= 0 || tree_time(y, time) <= 0)
-		time = "Created";
-	return tree_time(x, time) < tree_time(y, time);
+	if (was_at > 0)
+		return (is_at > 0 ? is_at < was_at
+				  : tree_time(is, "Created") <
+					    tree_time(was, "Created")) &&
+		       !str_eq(loader_of(was, a), loader_of(is, a));
+	return is_at > 0 &&
+	       is_at < (s->update_status != NULL ? s->update_status->started_at
+						 : s->head.created_at);
 }
 
 const char *
@@ -128,17 +137,16 @@ keep_later_load(struct cli *cli, struct service_spec *s,
 	    has_same_image(old, s))
 		return;
 	was = ask_image(cli, old);
-	is = was != NULL ? ask_image(cli, s) : NULL;
-	if (is == NULL || !is_earlier(is, was) ||
-	    str_eq(loader_of(was, a), loader_of(is, a)) ||
+	is = ask_image(cli, s);
+	if (is == NULL || !is_pinned(old) ||
+	    !is_replaced(is, was, container_of(old, struct service, spec), a) ||
 	    stack_recorded_image(cli, s) != NULL)
 		return;
 	copy_image(&old->task, &s->task, a);
 	fprintf(cli->err,
-		"The service %s keeps the image %s that %s loaded, because "
-		"yours is from before: to deploy that, load it again.\n",
-		cli_clean(a, s->name), cli_clean(a, written(s)),
-		cli_clean(a, str_or(loader_of(was, a), "an admin")));
+		"The service %s keeps its image %s, because yours is from "
+		"before: to deploy that, load it again.\n",
+		cli_clean(a, s->name), cli_clean(a, written(s)));
 }
 
 /* Asks the daemon. If that fails, the leader decides whether the service may go

@@ -4,6 +4,8 @@ import os
 
 import archives
 import registry
+import releases
+from cluster import Cluster
 from node import check, check_in, long, wait_for
 from team import IMAGE, Team, image, service, tar
 from test_share import reachable
@@ -86,6 +88,25 @@ def test_a_load_counts_for_the_stacks_that_its_user_had():
         m.swarm("user", "rm", "ci")
         c.deploy(SHOP)
         check((version(c), version(c, "bank")) == ("ci", ""), "a stack has the other image")
+
+
+@long
+def test_an_upgraded_cluster_keeps_what_it_runs():
+    def ships(host, word=None):
+        if word:
+            host.swarm("image", "load", stdin=image(IMAGE, word))
+        host.swarm("stack", "deploy", "--archive", "-", "shop", stdin=tar({"compose.yaml": json.dumps(SHOP)}))
+        return version(c)
+
+    with Cluster() as c:
+        releases.cluster(c, ["0.4.0"] * 3, [])
+        ships(c.hosts[0], "first")
+        ships(c.hosts[1], "second")
+        for h in c.hosts:
+            releases.change(c, h)
+        check([ships(h) for h in c.hosts] == ["second"] * 3, "a manager's stale tag was deployed")
+        ships(c.hosts[0], "first")
+        check(ships(c.hosts[1]) == "first", "a new load of the earlier image does not count")
 
 
 @long
