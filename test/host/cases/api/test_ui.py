@@ -207,7 +207,7 @@ def test_tasks_leave_a_lost_host():
             b.see("why", "$('view').innerText.includes('no suitable node')")
             click(b, "another check", "#again:enabled")
             b.see("the lost host, and its remedy", f"""$('problems').innerText
-                .includes('swarm node rm --force {lost.name}')""")
+                .includes('swarm node rm {lost.name}')""")
             b.see("the check says it once", f"""$('doctor').textContent
                 .includes('{lost.name} is down') &&
                 !$('findings').innerText.includes('problem')""")

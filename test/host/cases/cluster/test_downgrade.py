@@ -92,11 +92,12 @@ def test_the_store_of_a_worker():
         check(len(m.tasks("a")) == 1, "its task was replaced")
         data.load(c)
         data.keeper(c, "db", on=w)
-        for h in c.hosts:
-            for version in (OLD, "0.3.0"):
-                refuses(c, h, version, "0.4.0")
-            for version in (LAST, NOW):
-                releases.change(c, h, version)
+        for version in (OLD, "0.3.0"):
+            refuses(c, w, version, "0.4.0")
+        for version in (LAST, NOW):
+            releases.change(c, w, version)
+        for version in (OLD, LAST):
+            refuses(c, m, version, "0.5.0")  # it has the record of a load
 
 
 @long

@@ -380,7 +380,9 @@ def test_a_restored_cluster_finds_that_a_host_has_less_than_its_backup():
         w.swarm("join", "--rejoin", new.ip)
         c.wait_ready()
         new.swarm("update", "--resume")
-        remedy = says(new, "data-wrong-copy", "problems").split("latest backup: swarm ")[1]
+        said = says(new, "data-wrong-copy", "problems")
+        check_in("last backup: swarm ", said)
+        remedy = said.split("last backup: swarm ")[1]
         new.wait_running("db", 0)
         new.swarm(*remedy.split(";")[0].split())
         new.wait_running("db", 1)
