@@ -153,6 +153,23 @@ on_gone(struct pending *p)
 	image_record_free(x);
 }
 
+/* A record closes the way back to earlier releases. An upgraded cluster without
+ * an audit has no user, so with one manager its tags have one meaning anyway.
+ */
+static bool
+takes_records(const struct state *state)
+{
+	size_t managers = 0;
+
+	state_each (struct node_object, n, state, OBJECT_NODE)
+		managers += n->raft_id != 0;
+	return upgrade_allows(state, RELEASE_0_5) &&
+	       (managers > 1 ||
+		state_count(state, OBJECT_AUDIT) +
+				state_count(state, OBJECT_LOAD) >
+			0);
+}
+
 void
 image_record_end(struct image_recording *x)
 {
@@ -164,7 +181,7 @@ image_record_end(struct image_recording *x)
 	owned(buf_fini) struct buf body = { 0 };
 
 	if (c->loaded.count + c->removed.count + c->pulled.count == 0 ||
-	    state == NULL || !upgrade_allows(state, RELEASE_0_5)) {
+	    state == NULL || !takes_records(state)) {
 		answer(x, 200, NULL);
 		return;
 	}
