@@ -16,7 +16,11 @@ LLVMFuzzerTestOneInput(const uint8_t *p, size_t len)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	const char *text = arena_strndup(&a, (const char *)p, len);
-	const struct sshd_facts facts = { text, "a b", "x*", "/home" };
+	const struct sshd_facts facts = {
+		text,	       "a b",
+		"x*",	       "/home",
+		.trial = text, .keys = { &(const char *){ "ssh-rsa AAAA" }, 1 }
+	};
 	struct user_keys keys = { 0 }, again;
 	const char *remedy = NULL;
 	struct err e;
