@@ -114,8 +114,9 @@ int
 one_off_check(const struct holder *h, const struct control *c,
 	      const struct task *t, struct err *e)
 {
-	const struct service like = { .spec = { t->service_name,
-						t->service_labels, t->spec },
+	const struct service like = { .spec = { .name = t->service_name,
+						.labels = t->service_labels,
+						.task = t->spec },
 				      .pin = t->pin };
 	const char *odd = first_oddity(h, t);
 
