@@ -1,5 +1,5 @@
-/* guard_labels.h - the labels that limit access. One that is misplaced or
- * misspelt would leave the access open, so it is refused. */
+/* guard_labels.h - the labels that limit access. A misplaced or misspelt
+ * label would leave the access open, so it is refused. */
 #ifndef CORE_API_GUARD_LABELS_H
 #define CORE_API_GUARD_LABELS_H
 

@@ -198,7 +198,7 @@ series_need(struct homes_view *v, const struct volume_object *o)
 }
 
 /* A volume that is to be made, or was given up, has none of the stored data.
- * Only for a series of an earlier release, the clock says what is news. */
+ * Only a series of an earlier release is compared by the clock. */
 static void
 follow_volume(struct homes_view *v, const struct backup_series *s)
 {

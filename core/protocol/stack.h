@@ -46,7 +46,7 @@ struct stack_service {
 	struct service_spec spec;
 	const char *registry_auth; /* X-Registry-Auth; empty: none */
 	bool local_image; /* no registry has the image, so a node must */
-	bool follows_tag; /* the image is to be what its tag means now */
+	bool follows_tag; /* use the tag's current image */
 	const char
 		*tag_error; /* why the client has not learnt that; or empty */
 	/* For a new service whose unnamed volumes exist already: the ID that

@@ -219,8 +219,7 @@ find_logins_failing(const struct search *s, const void *object,
 	return true;
 }
 
-/* A key for a short time is meant to end, and one that has long ended is known.
- */
+/* Short-lived keys and long-expired keys need no warning. */
 static bool
 find_user_expiring(const struct search *s, const void *object,
 		   struct problem *ret)

@@ -266,7 +266,7 @@ check_own(const struct review *w, struct err *e)
 	return holder_has(&w->h, w->to ?: w->from) ? 0 : refuse(w, "change", e);
 }
 
-/* The points of others may be what saves the stack from this user. */
+/* Another user's point may be needed to undo this user's changes. */
 static int
 check_point(const struct review *w, struct err *e)
 {

@@ -17,7 +17,7 @@
 #define TASKS_MAX 1000 /* of all stacks of the user */
 #define CONTENTS_MAX 1000
 #define CONTENT_BYTES_MAX (UINT64_C(32) << 20)
-#define KEPT_PART 4 /* a quarter of what others share stays free */
+#define KEPT_PART 4 /* a quarter of each shared resource stays free */
 
 /* Returns how much of something one task takes. */
 typedef uint64_t take_fn(const struct task_spec *t, const char *network_id);

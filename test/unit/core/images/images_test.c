@@ -1,5 +1,4 @@
-/* images_test.c - what a tag means, who keeps a second copy, and which loads
- * go. */
+/* images_test.c - tag resolution, second copies and the removal of loads. */
 #include "core/api/rights/tags.h"
 #include "core/images/images_impl.h"
 #include "core/model/team/user.h"
