@@ -182,14 +182,14 @@ static int
 check_owner(const struct review *w, struct err *e)
 {
 	const struct content_owner *from = w->from, *to = w->to,
-				   *o = from ?: to;
+				   *o = from ?: to, *after = to ?: from;
 	const bool is_external =
 		from != NULL && to != NULL &&
 		kvs_get(&from->spec.labels, STACK_LABEL) == NULL &&
 		holder_has(&w->h, from);
 
 	if (!is_external &&
-	    check_stack(w, &o->spec.labels, &(to ?: o)->spec.labels, e) < 0)
+	    check_stack(w, &o->spec.labels, &after->spec.labels, e) < 0)
 		return -EACCES;
 	if (from == NULL && preview_check_content(&w->h, to, e) < 0)
 		return -EACCES;
