@@ -50,6 +50,8 @@ add_passenger(struct homes_view *v, struct cargo *c, struct passenger x)
 	}
 }
 
+/* One without replicas counts as in claim_current(), so that each volume of a
+ * cargo leads to all others. */
 static void
 add_relatives(struct homes_view *v, struct cargo *c, struct passenger x)
 {
@@ -57,7 +59,7 @@ add_relatives(struct homes_view *v, struct cargo *c, struct passenger x)
 		const struct service *s = v->users.v[i]->s;
 
 		if (v->users.v[i]->is_tied && follow_are_relatives(x.s, s) &&
-		    x.slot <= stay_replicas(s))
+		    x.slot <= max_u64(stay_replicas(s), 1))
 			add_passenger(v, c, (struct passenger){ s, x.slot });
 	}
 }
