@@ -12,6 +12,7 @@
 #include "core/manager/homes/stay.h"
 #include "core/model/naming.h"
 #include "core/point/points.h"
+#include "core/model/compose_names.h"
 
 #define KEPT_NS (600 * NS_PER_S) /* after its end, for a client that waits */
 
@@ -199,17 +200,47 @@ are_ready(struct homes_view *v, const struct fill *f)
 	return true;
 }
 
-/* The slot may have gone on with another volume of that name. */
+/* Returns whether the service has no data of its own after the fill. */
+static bool
+is_absent(struct homes_view *v, const struct fill *f,
+	  const struct volume_object *o, const struct volume_claim *c)
+{
+	const struct service *s = claim_current(v, o, c);
+
+	for (uint32_t i = 0; i < f->items.count; i++)
+		for (uint32_t k = 0; k < f->items.v[i].from.uses.count; k++)
+			if (str_eq(f->items.v[i].name, o->name) &&
+			    str_eq(f->items.v[i].from.uses.v[k].service,
+				   c->service))
+				return false;
+	return s == NULL ||
+	       str_eq(kvs_get(&s->spec.labels, STACK_LABEL), f->stack);
+}
+
+/* The slot may have gone on with another volume of that name. Absent services
+ * that shared this come along, so that they share one when they return. */
 static void
-take_claim(struct homes_view *v, const struct volume_object *o,
-	   const struct snapshot_use *use)
+take_claim(struct homes_view *v, const struct fill *f,
+	   const struct volume_object *o, const struct snapshot_use *use)
 {
 	const struct volumes all = homes_named(v, o->name);
 
-	for (uint32_t i = 0; i < all.count; i++)
-		if (!str_eq(all.v[i]->head.id, o->head.id) &&
-		    claim_exists(all.v[i], use->service, use->slot))
-			claim_drop(v, all.v[i], use->service, use->slot);
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct volume_object *other = all.v[i];
+
+		if (str_eq(other->head.id, o->head.id) ||
+		    !claim_exists(other, use->service, use->slot))
+			continue;
+		for (uint32_t k = other->claims.count; k > 0; k--) {
+			const struct volume_claim c = other->claims.v[k - 1];
+
+			if (!is_absent(v, f, other, &c))
+				continue;
+			claim_add(v, o, c.service, c.slot);
+			claim_drop(v, other, c.service, c.slot);
+		}
+		claim_drop(v, other, use->service, use->slot);
+	}
 	claim_add(v, o, use->service, use->slot);
 }
 
@@ -250,7 +281,7 @@ switch_item(struct homes_view *v, const struct fill *f,
 		o->cloned_for = arena_strdup(object_arena(o), f->stack);
 	for (uint32_t i = 0; i < item->from.uses.count; i++)
 		if (!item->from.uses.v[i].is_global)
-			take_claim(v, o, &item->from.uses.v[i]);
+			take_claim(v, f, o, &item->from.uses.v[i]);
 }
 
 /* A folder gets its epoch after the swap: the node records which directory the
