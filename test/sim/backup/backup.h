@@ -139,7 +139,8 @@ void restore_resume(struct host *h);
 struct stale {
 	struct host *host; /* that is to be set back; NULL: none suits */
 	struct volume_fact copy;
-	uint64_t serial; /* later backups have more than the copy */
+	/* The backups between these serials have more than the copy. */
+	uint64_t after, until;
 };
 void stale_prepare(struct world *w, struct stale *ret);
 void stale_check(struct world *w, const struct stale *x);

@@ -64,8 +64,10 @@ stale_prepare(struct world *w, struct stale *ret)
 	world_run(w, w->us + NOTICE_S * US_PER_S);
 	if (!lineages_lacks_known(w, &old))
 		return;
-	*ret = (struct stale){ h, old.fact, w->backups->targets->last_serial };
+	*ret = (struct stale){ h, old.fact,
+			       .after = w->backups->targets->last_serial };
 	save(w, old.fact.name);
+	ret->until = w->backups->targets->last_serial;
 }
 
 static bool
@@ -75,17 +77,23 @@ could_know(struct world *w, const struct state *st, const struct stale *x)
 		state_get(st, OBJECT_VOLUME, x->copy.id);
 	const struct backup_series *s =
 		o != NULL ? series_of_volume(st, o) : NULL;
-	const struct snapshot *last;
+	const struct repository *r;
 
 	if (s == NULL || s->good_at == 0 || o->epoch != x->copy.epoch)
 		return false;
 	state_each (struct backup_job, j, st, OBJECT_BACKUP_JOB)
 		if (j->verb == BACKUP_LIST && !str_empty(j->err))
 			return false;
-	last = target_last_good(target_repository(
-		target_named(w, w->backups->where), s->of.repository));
-	return last != NULL && last->serial > x->serial &&
-	       str_eq(last->volume_id, x->copy.id);
+	r = target_repository(target_named(w, w->backups->where),
+			      s->of.repository);
+	for (uint32_t i = 0; r != NULL && i < r->snapshots.count; i++) {
+		const struct snapshot *b = r->snapshots.v[i];
+
+		if (b->is_good && b->serial > x->after &&
+		    b->serial <= x->until && str_eq(b->volume_id, x->copy.id))
+			return true;
+	}
+	return false;
 }
 
 void
