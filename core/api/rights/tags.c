@@ -12,6 +12,7 @@
 #include "core/model/compose_names.h"
 #include "core/codec/strings.h"
 #include "core/manager/controllers.h"
+#include "core/model/drill.h"
 
 struct loads {
 	const struct load_record **v;
@@ -116,11 +117,27 @@ is_deployed(const struct state *state, const struct load_record *l,
 	       !controllers_has_stack(state, stack) && may_change(&h, spec);
 }
 
+/* A drill runs what its stack runs, with less access. */
+static bool
+is_drilled(const struct state *state, const struct load_record *l,
+	   const struct service_spec *spec)
+{
+	const char *stack = kvs_get(&spec->labels, LABEL_DRILL_OF);
+
+	if (str_empty(stack))
+		return false;
+	state_each (struct service, s, state, OBJECT_SERVICE)
+		if (load_has_digest(l, service_digest(s)) &&
+		    str_eq(service_stack(s), stack))
+			return true;
+	return false;
+}
+
 bool
 tags_allow(const struct control_env *env, const struct load_record *l,
 	   const struct service_spec *spec)
 {
-	return is_by_right(env, l, spec) ||
+	return is_by_right(env, l, spec) || is_drilled(env->state, l, spec) ||
 	       is_deployed(env->state, l, spec, STACK_LABEL) ||
 	       is_deployed(env->state, l, spec, LABEL_PREVIEW);
 }
