@@ -183,7 +183,8 @@ check_reservations(const struct holder *h, const struct tx *tx, struct err *e)
 	uint64_t memory = 0, cpu = 0;
 
 	state_each (struct node_object, n, h->state, OBJECT_NODE) {
-		if (n->spec.availability > NODE_ACTIVE)
+		if (n->spec.availability > NODE_ACTIVE ||
+		    n->status.state == NODE_DOWN)
 			continue;
 		memory += (uint64_t)n->description.resources.memory_bytes >> 20;
 		cpu += (uint64_t)n->description.resources.nano_cpus / 1000000;

@@ -102,3 +102,39 @@ T(a_rollback_does_not_bring_back_what_an_admin_has_removed)
 	EQ(ask(&w, "GET", "/services", NULL), 401);
 	world_close(&w);
 }
+
+static int
+reserve_gb(struct world *w, const char *stack, long long gb)
+{
+	return update(w, arena_printf(&w->arena, "%s_web", stack), "",
+		      spec_of(w, stack,
+			      arena_printf(&w->arena,
+					   "},\"Resources\":{\"Reservations\":{"
+					   "\"MemoryBytes\":%lld}",
+					   gb << 30)));
+}
+
+/* The host has 8 GB. */
+T(a_deployer_leaves_a_quarter_of_the_hosts_that_are_up)
+{
+	struct node_object *n;
+	struct tx tx = { 0 };
+	const char *user_id;
+	struct world w;
+
+	open_with_user(&w, "");
+	user_id = w.user_id;
+	w.user_id = NULL;
+	EQ(reserve_gb(&w, "bank", 2), 200);
+	w.user_id = user_id;
+	EQ(reserve_gb(&w, "shop", 5), 403);
+	EQ(reserve_gb(&w, "shop", 4), 200);
+	n = object_clone(state_get(w.state, OBJECT_NODE, WORLD_NODE));
+	n->status.state = NODE_DOWN;
+	tx_put(&tx, n, TX_ANY);
+	world_apply(&w, &tx);
+	tx_fini(&tx);
+	EQ(reserve_gb(&w, "shop", 3), 200);
+	EQ(reserve_gb(&w, "shop", 4), 403);
+	world_close(&w);
+}
