@@ -13,14 +13,17 @@
 #include "net/daemon/api/api.h"
 #include "net/daemon/api/event_emit.h"
 #include "net/daemon/api/pending.h"
+#include "core/model/team/audit.h"
 
 #define QUEUE_MAX 262144 /* bytes for a client that reads slowly */
 
 struct sending {
 	struct pending request;
 	struct child *child;
-	char *repository; /* of a push; NULL: a save */
-	struct err why;	  /* a save has failed before its first byte */
+	bool has_failed;
+	char *repository;	   /* of a push; NULL: a save */
+	struct audit_later *audit; /* of a push, for its result */
+	struct err why;		   /* a save has failed before its first byte */
 };
 
 static bool
@@ -33,8 +36,12 @@ on_piece(void *ctx, const void *p, size_t len)
 }
 
 static void
-sending_free(struct sending *s)
+sending_free(struct sending *s, bool has_ended)
 {
+	if (s->audit != NULL)
+		api_audit_end(s->request.d, s->audit,
+			      has_ended && !s->has_failed ? AUDIT_DONE
+							  : AUDIT_FAILED);
 	mem_free(s->repository);
 	mem_free(s);
 }
@@ -54,6 +61,7 @@ on_report(void *ctx, const void *report)
 	const struct image_report *r = report;
 	struct sending *s = ctx;
 
+	s->has_failed |= r->news == NEWS_FAILED;
 	if (s->repository != NULL && r->news == NEWS_PUSHED)
 		announce(s, str_or(r->id, ""));
 	if (s->repository != NULL)
@@ -89,7 +97,7 @@ on_ended(void *ctx, int code)
 			   str_or(s->why.msg,
 				  "the process that saves images was killed"));
 	pending_remove(&s->request);
-	sending_free(s);
+	sending_free(s, code == 0);
 }
 
 static void
@@ -104,11 +112,11 @@ on_gone(struct pending *p)
 	struct sending *s = container_of(p, struct sending, request);
 
 	child_kill(s->child);
-	sending_free(s);
+	sending_free(s, false);
 }
 
 static void
-start(struct daemon *d, uint64_t request_id, const struct send_order *order,
+start(struct daemon *d, const struct request *r, const struct send_order *order,
       const char *repository)
 {
 	static const struct pending_ops ops = { .drained = on_drained,
@@ -129,11 +137,12 @@ start(struct daemon *d, uint64_t request_id, const struct send_order *order,
 
 	s->repository = repository != NULL ? mem_strdup(repository) : NULL;
 	if (child_start(&d->children, &config, &s->child, &e) == 0) {
-		pending_add(d, &s->request, request_id, &ops);
+		s->audit = repository != NULL ? api_audit_begin(r) : NULL;
+		pending_add(d, &s->request, r->id, &ops);
 		return;
 	}
-	api_refuse(d, request_id, 500, "%s", e.msg);
-	sending_free(s);
+	api_refuse(d, r->id, 500, "%s", e.msg);
+	sending_free(s, false);
 }
 
 /* GET /images/NAME/get, or /images/get?names=NAME&names=NAME */
@@ -189,10 +198,11 @@ start_push(struct daemon *d, const struct request *r)
 				ref.domain, ref.path) });
 	if (images_to_send(d->images, name, &a, &order, &e) == 0 &&
 	    order.images.v[0].names.count > 0) {
-		start(d, r->id, &order,
+		start(d, r, &order,
 		      arena_printf(&a, "%s/%s", ref.domain, ref.path));
 		return;
 	}
+	api_audit_end(d, api_audit_begin(r), AUDIT_FAILED);
 	fail_push(d, r->id,
 		  arena_printf(&a,
 			       "An image does not exist locally with the tag: "
@@ -216,5 +226,5 @@ api_image_send(struct daemon *d, const struct request *r)
 	if (code < 0)
 		api_refuse(d, r->id, code == -ENOENT ? 404 : 400, "%s", e.msg);
 	else
-		start(d, r->id, &order, NULL);
+		start(d, r, &order, NULL);
 }

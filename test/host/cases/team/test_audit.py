@@ -91,6 +91,8 @@ def test_work_that_goes_on_gets_its_final_result():
         m.swarm("service", "create", "--name", "bad", "--restart-delay", "100ms", web["image"],
                 "redis --password hunter2", ok=False)
         c.recorded(Action="service create", Object="bad", Result="failed")
+        m.swarm("image", "push", web["image"], ok=False)
+        c.recorded(Action="image push", Result="failed")
         ann = c.user("ann", "viewer")
         for command in "service ps --no-trunc bad", "problems", "events --since 10m --until 0s":
             check("hunter2" not in ann.ssh(command, None), "a viewer reads a command in: " + command)
