@@ -67,6 +67,7 @@ $(call folder,core/floating,core/proxy)
 $(call folder,core/history,core/api core/progress)
 $(call folder,core/point,core/backup core/history)
 $(call folder,core/drill,core/point)
+$(call folder,core/protect,core/point)
 $(call folder,core/notify,core/api)
 $(call folder,core/rollout,core/api)
 $(call folder,core/user,core/api)
@@ -75,7 +76,8 @@ $(call folder,core/images,core/api)
 $(call folder,core/system_image,core/proxy)
 $(call folder,core/node,core/agent core/dispatcher core/gossip core/raft \
 	core/backup core/cert core/floating core/notify core/proxy core/rollout \
-	core/drill core/system_image core/user core/audit core/images)
+	core/drill core/system_image core/user core/audit core/images \
+	core/protect)
 $(call folder,exec/os,core/codec)
 $(call folder,exec/archive,exec/os)
 $(call folder,exec/copier,core/protocol exec/os)
@@ -330,7 +332,7 @@ SIM_WRAP += capture_step restic_step series_is_gone settings_update \
 SIM_WRAP += times_next election_step find_too_few_replicas find_host_down \
 	desk_load desk_message
 SIM_WRAP += rollout_advance rollout_must_pause maintenance_resume
-SIM_WRAP += rollback_to_state fill_switch due_points_step
+SIM_WRAP += rollback_to_state fill_switch due_points_step carry_delays
 SIM_OBJS = $(patsubst %.c,$(B)/%.o,$(wildcard test/sim/*.c test/sim/*/*.c))
 $(B)/test/sim/sim: $(SIM_OBJS) $(call libs,$(USES_core/node))
 	$(call say,ld $@)

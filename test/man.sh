@@ -110,20 +110,12 @@ compare() { # PATH
 	done
 }
 
-# A command has its section, or its line in swarm(8); a group has its page. A
-# refused command is under NOT YET.
+# A command has its section, or its line in swarm(8); a group has its page.
 told() { # PATH KIND
 	words=$(echo "$1" | tr _ ' ')
 	set -- "$1" "$2" $(place "$1")
 	case $1-$2 in
 	*-hidden) return ;;
-	*-later)
-		is_read "$3" || return
-		sed -n '/^\.Sh NOT YET/,/^\.Sh [^N]/p' "$man/$3.8" |
-			grep -Eq "^\.(It )?Ic (.* )?\"?$words\"?( [,.]|\$)" && ok ||
-			not_ok "$3(8), NOT YET: the command $words is missing"
-		return
-		;;
 	service_* | node_* | image_* | network_* | registry_* | secret_* | config_* | \
 		task_* | cluster_* | pool_* | user_* | \
 		stack_* | volume_* | notify_* | cert_* | system-image_* | route_* | address_* | upgrade_* | context_* | backup_* | login-* | logout-*)

@@ -52,8 +52,6 @@ put_flags(const char *path, const struct flag *flags, size_t count)
 static const char *
 command_kind(const struct command *c)
 {
-	if (c->marks & COMMAND_NOT_YET)
-		return "later";
 	if (c->marks & COMMAND_HIDDEN)
 		return "hidden";
 	return c->marks & COMMAND_GROUP ? "group" : "here";

@@ -235,7 +235,7 @@ static struct snapshot_wish
 wish_of(const struct backup_job *j)
 {
 	return (struct snapshot_wish){ j->run,	   j->node_id, j->of.volume_id,
-				       j->of.name, j->epoch,   NULL };
+				       j->of.name, j->epoch,   .id = NULL };
 }
 
 static bool

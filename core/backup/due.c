@@ -7,10 +7,13 @@
 #include "core/base/str.h"
 #include "core/calendar/cron.h"
 #include "core/manager/homes/cargo.h"
+#include "core/model/stack/protect.h"
 
 #define GRACE_MAX_NS (6 * HOUR_NS)
 #define MONTH_NS (HOUR_NS * 24 * 30)
 #define YIELD_NS (20 * NS_PER_S)
+/* Before its first backup, a new database has this time to make its files. */
+#define INFANCY_NS MINUTE_NS
 #define DOUBLINGS_MAX 6
 #define RESTORES_MAX 4 /* lost volumes and images restored at once */
 
@@ -41,8 +44,16 @@ static int64_t
 first_missed(const struct homes_view *v, const struct backup_series *s,
 	     const char *schedule)
 {
+	const struct volume_object *o =
+		homes_get(v, OBJECT_VOLUME, s->of.volume_id);
+
 	if (s->scheduled_at == 0)
 		return BACKUP_NEVER;
+	if (s->good_at == 0 && o != NULL && protect_is_on(&o->labels) &&
+	    backup_policy_of(state_cluster(v->state), o).mode != BACKUP_STOP)
+		return (int64_t)max_u64(past(v, s->scheduled_at),
+					past(v, o->head.created_at) +
+						INFANCY_NS);
 	if (s->good_at == 0 && s->of.kind != BACKUP_OF_VOLUME)
 		return past(v, s->scheduled_at);
 	return due_next(schedule, past(v, s->good_at != 0 ? s->good_at

@@ -58,6 +58,11 @@ struct compose_input {
 	 */
 	const struct variables *(*variables)(void *ctx, const char *stack,
 					     struct arena *a);
+	/* Returns the level that a stack without services is to have if its
+	 * files name none, or NULL. May be NULL. */
+	const char *(*level)(void *ctx, const char *stack, struct arena *a);
+	bool is_compose; /* unless the files or the deployed stack say otherwise
+			  */
 	/* Returns whether volumes of a stack exist. May be NULL. */
 	bool (*has_volumes)(void *ctx, const char *stack);
 	/* Fills ret, in a. NULL: bind mounts stay as they are written. */

@@ -136,7 +136,7 @@ may_run_elsewhere(const struct project *p, const struct bind *b)
 		       service_replicas(b->s) > 1 ||
 		       (has_standby(b->s) && !waits_for_image(b));
 
-	if (!home_is_here(p))
+	if (!home_is_here(p) || p->c->level >= PROTECT_ON)
 		return true;
 	if (!p->as_compose)
 		return several;
@@ -222,6 +222,13 @@ deliver(struct project *p, const struct bind *b, enum delivery how,
 	return 0;
 }
 
+int
+binds_add_seed(struct project *p, const struct bind *b, struct parcel *ret,
+	       struct err *e)
+{
+	return deliver(p, b, AS_SEED, ret, e);
+}
+
 /* ---- paths at the home --------------------------------------------------- */
 
 /* "swarm cp" cannot replace a file that is a mount point. */
@@ -235,13 +242,12 @@ copy_command(const struct project *p, const struct bind *b)
 			    b->s->name, b->m->target, b->shown);
 }
 
-static void
-say_what_is_kept(const struct project *p, const struct bind *b,
-		 const struct parcel *files)
+void
+binds_compare(const struct project *p, const struct bind *b,
+	      const struct site_folder *f, const struct parcel *files)
 {
 	struct convert *c = p->c;
 	const char *path = b->m->source, *file = NULL;
-	const struct site_folder *f = home_folder_at(p, path);
 	const struct parcel digests = seed_digests(files, c->a);
 	struct err why;
 
@@ -285,7 +291,7 @@ sow(struct project *p, const struct bind *b, struct err *e)
 			       "follows your changes until a container changes "
 			       "it",
 			       b->shown, b->m->source);
-	say_what_is_kept(p, b, &files);
+	binds_compare(p, b, home_folder_at(p, b->m->source), &files);
 	return 0;
 }
 
@@ -518,6 +524,7 @@ convert_binds(struct convert *c)
 		add_binds(&p, &at, &s->services.v[i].spec);
 	}
 	find_written(&p);
+	convert_paths(&p);
 	if (home_find(&p) < 0)
 		return -EINVAL;
 	for (uint32_t i = 0; i < p.binds.count; i++)

@@ -7,6 +7,7 @@
 #include "core/compose/compose.h"
 #include "core/compose/fill.h"
 #include "core/model/text.h"
+#include "core/model/stack/protect.h"
 
 struct convert {
 	const struct compose_input *in;
@@ -16,6 +17,8 @@ struct convert {
 	struct strings *notices;
 	struct err *e;
 	struct reading *reading;
+	/* Both are 0 if the stack has no level. */
+	enum protect_level level, deployed_level;
 	struct map awaited; /* keys of services that others want completed */
 	/* Keys of the networks that a service uses: only these are created. */
 	struct strings networks;
@@ -109,5 +112,7 @@ int convert_read_file(const struct convert *c, const struct cursor *p,
 void convert_one_host(const struct convert *c);
 /* Last: decides where the sources of bind mounts are. */
 int convert_binds(struct convert *c);
+/* Gives all services the level of the stack. Comes before convert_binds(). */
+int convert_level(struct convert *c);
 
 #endif

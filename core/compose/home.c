@@ -272,6 +272,22 @@ recall(const struct project *p, const struct bind *b)
 	return found != NULL ? found->path : NULL;
 }
 
+const struct site_folder *
+home_left_for(const struct project *p, const struct bind *b)
+{
+	for (uint32_t i = 0; i < p->site.deployed.count; i++) {
+		const char *home = kvs_get(&p->site.deployed.v[i].spec.labels,
+					   LABEL_PROJECT_FOLDER);
+		const struct site_folder *f = home_folder_at(
+			p, arena_printf(p->c->a, "%s%s", str_or(home, "-"),
+					b->tail));
+
+		if (f != NULL && f->claims.count > 0)
+			return f;
+	}
+	return home_folder_at(p, recall(p, b));
+}
+
 static void
 find_formers(struct project *p, bool has_data)
 {

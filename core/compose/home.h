@@ -48,6 +48,9 @@ bool home_is_here(const struct project *p);
 /* Returns the folder of the cluster with this path, or NULL. */
 const struct site_folder *home_folder_at(const struct project *p,
 					 const char *path);
+/* Returns a folder for b that a service of the stack has or had, or NULL. */
+const struct site_folder *home_left_for(const struct project *p,
+					const struct bind *b);
 /* Fails with a message that b has files, but the stack's data is elsewhere. */
 int home_refuse(const struct project *p, const struct bind *b);
 
@@ -56,6 +59,22 @@ const char *home_source_of(const struct mount *m, struct arena *a);
 /* Returns whether s mounts a path of the folder; if written, writable. */
 bool home_is_mounted(const struct service_spec *s, const char *folder,
 		     bool written, struct arena *a);
+
+/* ---- convert_binds.c ---- */
+
+/* Gives the service of b the client's files at b->path as a seed, which are in
+ * *ret then. */
+int binds_add_seed(struct project *p, const struct bind *b, struct parcel *ret,
+		   struct err *e);
+/* Adds a notice if the place f keeps its own files. f may be NULL. */
+void binds_compare(const struct project *p, const struct bind *b,
+		   const struct site_folder *f, const struct parcel *files);
+
+/* ---- convert_paths.c ---- */
+
+/* Makes volumes of the paths that a protected stack writes to, and takes them
+ * out of p->binds. */
+void convert_paths(struct project *p);
 
 static inline bool
 home_contains(const struct bind *b)

@@ -78,6 +78,7 @@ static const struct key keys[] = {
 	SILENT(TEXT, "version"),
 	READ(TEXT, "name"),
 	READ(ANY, "include"),
+	READ(ANY, "x-protect"),
 	READ(NAMED, "services"),
 	REFUSED("models", "swarm runs containers only"),
 
@@ -235,6 +236,7 @@ static const struct key keys[] = {
 	CONTENT_FILE("services.secrets"),
 	CONTENT_FILE("services.configs"),
 
+	REFUSED("services.x-protect", "write it at the top of the file"),
 	REFUSED("services.x-balance", "set swarm.balance in deploy.labels"),
 	REFUSED("services.x-allow", "write it in the long form of each port"),
 	READ(TEXT, "services.network_mode"),

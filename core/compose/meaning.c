@@ -70,9 +70,11 @@ static const struct sign {
 	{ MEANING_STACK, { "services", "*", "deploy", "rollback_config" }, NULL, PLAIN },
 	{ MEANING_STACK, { "services", "*", "deploy", "endpoint_mode" }, NULL, PLAIN },
 	{ MEANING_STACK, { "services", "*", "deploy", "labels" }, NULL, PLAIN },
+	{ MEANING_STACK, { "services", "*", "deploy", "labels" }, NULL, WEAK },
 	{ MEANING_STACK, { "networks", "*", "driver" }, "overlay", PLAIN },
 	{ MEANING_COMPOSE, { "name" }, NULL, PLAIN },
 	{ MEANING_COMPOSE, { "include" }, NULL, PLAIN },
+	{ MEANING_COMPOSE, { "x-protect" }, NULL, STRONG },
 	{ MEANING_COMPOSE, { "services", "*", "build" }, NULL, STRONG },
 	{ MEANING_COMPOSE, { "services", "*", "container_name" }, NULL, STRONG },
 	{ MEANING_COMPOSE, { "services", "*", "network_mode" }, NULL, PLAIN },
@@ -99,6 +101,20 @@ meaning_of(const struct doc *d)
 
 /* ---- the rule ------------------------------------------------------------ */
 
+/* Docker has no use for the labels that this program asks for. */
+static bool
+are_our_labels(const struct doc *d)
+{
+	for (uint32_t i = 0; i < d->count; i++)
+		if (!str_starts(str_or(d->kind == DOC_MAP
+					       ? d->v[i].key
+					       : scalar_text(&d->v[i]),
+				       ""),
+				"swarm."))
+			return false;
+	return d->count > 0;
+}
+
 /* Returns the value that shows the sign, or NULL. The recursion ends with the
  * path. */
 static const struct doc *
@@ -107,6 +123,9 @@ find_sign(const struct doc *d, const struct sign *s, size_t depth)
 	const struct doc *found = NULL;
 
 	if (d == NULL || d->kind == DOC_NULL)
+		return NULL;
+	if (depth == ARRAY_LEN(s->path) && str_eq(s->path[3], "labels") &&
+	    s->weight == PLAIN && are_our_labels(d))
 		return NULL;
 	if (depth == ARRAY_LEN(s->path) || s->path[depth] == NULL)
 		return s->value == NULL || str_eq(scalar_text(d), s->value)

@@ -26,6 +26,7 @@ struct site {
 	const char *node_id; /* of the client's host; empty: another computer */
 	LIST_OF(struct service) deployed;    /* the services of the stack */
 	LIST_OF(struct site_folder) folders; /* of the cluster */
+	LIST_OF(struct site_folder) volumes; /* their names are the paths */
 	/* The nodes' folder for projects from other computers. NULL: the
 	 * managers' release has neither that nor seeds. */
 	const char *projects;

@@ -11,8 +11,10 @@
 #include "core/manager/system/system.h"
 #include "core/manager/upgrade.h"
 #include "core/model/settings.h"
+#include "core/model/stack/protect.h"
 
 #define RETRY_NS (3600 * NS_PER_S)
+#define LOOK_NS (60 * NS_PER_S)
 #define RECENT_DAYS 31 /* a drill without a schedule counts so long */
 
 const char *
@@ -69,6 +71,14 @@ has_scheduled_backups(struct homes_view *v, const char *stack)
 	return false;
 }
 
+static bool
+is_implied(const struct state *s, const char *stack)
+{
+	return data_is_protected(s, stack) &&
+	       data_label(s, stack, LABEL_DRILL) == NULL &&
+	       kvs_get(&state_cluster(s)->spec.labels, LABEL_DRILL) == NULL;
+}
+
 /* The cluster's setting is for the stacks that have backups. */
 static const char *
 schedule_of_stack(struct homes_view *v, const char *stack)
@@ -78,6 +88,8 @@ schedule_of_stack(struct homes_view *v, const char *stack)
 		str_or(own, settings_text(&state_cluster(v->state)->spec.labels,
 					  LABEL_DRILL));
 
+	if (is_implied(v->state, stack))
+		text = PROTECT_DRILLS;
 	return str_eq(text, "off") ||
 			       (own == NULL && !has_scheduled_backups(v, stack))
 		       ? NULL
@@ -108,6 +120,23 @@ due_at(const struct drill *d, const char *schedule, int64_t now_ns)
 	return next < d->ended_at + RETRY_NS ? next : d->ended_at + RETRY_NS;
 }
 
+/* The first implied drill is due at once. One that cannot begin waits, and so
+ * raises no alarm. */
+static int64_t
+implied_at(struct homes_view *v, const struct drill *d, int64_t due_ns)
+{
+	struct stack_state now;
+	struct err ignored;
+
+	if (d->started_at != 0 && due_ns > v->now.wall_ns)
+		return due_ns;
+	now = capture_stack(v->state, d->stack, &v->arena);
+	return capture_is_settled(v->state, &now) &&
+			       steps_check(v, d, &ignored) == 0
+		       ? 0
+		       : v->now.wall_ns + LOOK_NS;
+}
+
 /* Returns whether it has begun a drill. */
 static bool
 follow_schedule(struct plan *p, const char *stack, bool may_begin)
@@ -124,6 +153,8 @@ follow_schedule(struct plan *p, const char *stack, bool may_begin)
 	d = drill_of(v, stack);
 	at = schedule != NULL && may_begin ? due_at(d, schedule, v->now.wall_ns)
 					   : BACKUP_NEVER;
+	if (at != BACKUP_NEVER && is_implied(v->state, stack))
+		at = implied_at(v, d, at);
 	if (at > v->now.wall_ns) {
 		if (at != BACKUP_NEVER)
 			plan_wake_at(p, at);
@@ -145,8 +176,13 @@ step(struct controllers *m, struct plan *p)
 	struct strings stacks =
 		data_stacks(m->state, for_all ? NULL : LABEL_DRILL, &p->arena);
 	struct strings tasks = { 0 };
+	const struct strings leveled =
+		data_stacks(m->state, LABEL_PROTECT, &p->arena);
 	bool may_begin = true;
 
+	for (uint32_t i = 0;
+	     backups_target(m->state) != NULL && i < leveled.count; i++)
+		strings_add(&stacks, &p->arena, leveled.v[i]);
 	state_each (struct drill, d, m->state, OBJECT_DRILL) {
 		*array_push(&tasks, &p->arena) = str_or(d->task_id, "");
 		may_begin &= d->phase == DRILL_ENDED;
@@ -189,6 +225,7 @@ find_overdue(const struct search *s, const void *object, struct problem *ret)
 	const char *schedule = schedule_of_stack(s->homes, d->stack);
 
 	if (schedule == NULL || d->scheduled_at == 0 ||
+	    (d->phase == DRILL_ENDED && is_implied(s->env->state, d->stack)) ||
 	    find_failed(s, d, &(struct problem){ 0 }))
 		return false;
 	ret->since = due_late_at(schedule, first_missed(d, schedule));
@@ -223,7 +260,8 @@ is_unproved(const struct audit *au, const char *stack)
 	    (d != NULL && checklist_has_problem(au, &d->head)))
 		return false;
 	return d == NULL || d->good_at == 0 ||
-	       (schedule_of_stack(au->homes, stack) == NULL &&
+	       ((schedule_of_stack(au->homes, stack) == NULL ||
+		 is_implied(au->env->state, stack)) &&
 		au->env->now.wall_ns - d->good_at >
 			RECENT_DAYS * (24 * 3600 * NS_PER_S));
 }

@@ -27,6 +27,8 @@ const char *drill_failure(const struct drill *d);
 
 /* ---- steps.c ------------------------------------------------------------- */
 
+/* Fails with the reason why no drill can begin. */
+int steps_check(struct homes_view *v, const struct drill *d, struct err *e);
 /* Begins a drill. After a failure, d must be dropped or ended. */
 int steps_begin(struct homes_view *v, struct drill *d, struct err *e);
 /* The first reason stays. */

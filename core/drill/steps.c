@@ -148,12 +148,21 @@ check_premises(struct homes_view *v, const struct drill *d,
 }
 
 int
+steps_check(struct homes_view *v, const struct drill *d, struct err *e)
+{
+	const struct stack_data data = data_of_stack(v, d->stack);
+	struct stack ignored;
+	struct kvs pins;
+
+	return check_premises(v, d, &data, e)
+		       ?: copy_make(v, d, &ignored, &pins, e);
+}
+
+int
 steps_begin(struct homes_view *v, struct drill *d, struct err *e)
 {
 	const struct stack_data data = data_of_stack(v, d->stack);
 	struct snapshots further = { 0 };
-	struct stack ignored;
-	struct kvs pins;
 	const char *run;
 	int r;
 
@@ -165,8 +174,7 @@ steps_begin(struct homes_view *v, struct drill *d, struct err *e)
 			     .scheduled_at = d->scheduled_at,
 			     .last_err = drill_failure(d),
 			     .failing_since = d->failing_since };
-	r = check_premises(v, d, &data, e)
-		    ?: copy_make(v, d, &ignored, &pins, e);
+	r = steps_check(v, d, e);
 	if (r < 0)
 		return r;
 	run = homes_new_id(v, v->m->rand_state);

@@ -9,7 +9,7 @@
 #include "core/manager/controllers_impl.h"
 #include "core/manager/references.h"
 #include "core/model/naming.h"
-#include "core/model/stack_undo.h"
+#include "core/model/stack/stack_undo.h"
 #include "core/protocol/stack.h"
 
 /* A sweep reads all tasks, so changes that come together share one. */

@@ -8,7 +8,7 @@
 #include "core/model/naming.h"
 #include "core/model/proxy/proxy.h"
 #include "core/model/settings.h"
-#include "core/model/stack_undo.h"
+#include "core/model/stack/stack_undo.h"
 
 void
 references_add(struct reference_list *l, struct reference r)

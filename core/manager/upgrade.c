@@ -14,6 +14,7 @@
 #include "core/protocol/registry.h"
 #include "core/protocol/socket_scope.h"
 #include "core/protocol/stack.h"
+#include "core/model/stack/protect.h"
 
 /* Operations are numbered in the order of their releases. */
 static const enum op last_ops[] = {
@@ -108,6 +109,8 @@ spec_needs(const struct service_spec *spec)
 		r = release_later(r, RELEASE_0_3);
 	if (endpoint_routes_to_host(spec->endpoint, &spec->task))
 		r = release_later(r, RELEASE_0_4);
+	if (protect_level_of(&spec->labels) >= PROTECT_ON)
+		r = release_later(r, RELEASE_0_5);
 	if (handles_failures(spec->update) || handles_failures(spec->rollback))
 		r = release_later(r, RELEASE_0_2);
 	return r;

@@ -10,6 +10,8 @@
 #include "core/codec/fields.h"
 #include "core/model/naming.h"
 #include "core/model/settings.h"
+#include "core/model/stack/protect.h"
+#include "core/model/backup_job.h"
 
 #define OFF "off"
 #define KEEP_MAX 100000
@@ -43,6 +45,14 @@ backup_can_be_scheduled(const struct volume_object *o)
 	       !str_empty(o->node_id);
 }
 
+static bool
+backup_is_implied(const struct cluster *c, const struct volume_object *o)
+{
+	return c->backup_target != NULL && !c->backup_target->read_only &&
+	       protect_is_on(&o->labels) &&
+	       str_empty(setting(c, o, LABEL_BACKUP));
+}
+
 struct backup_policy
 backup_policy_of(const struct cluster *c, const struct volume_object *o)
 {
@@ -57,6 +67,8 @@ backup_policy_of(const struct cluster *c, const struct volume_object *o)
 		kvs_get(&o->labels, LABEL_BACKUP_SERVICE),
 	};
 
+	if (backup_is_implied(c, o))
+		p.schedule = PROTECT_BACKUPS;
 	if (str_eq(str_or(p.schedule, OFF), OFF) || !backup_can_be_scheduled(o))
 		p.schedule = NULL;
 	if (p.mode <= 0)

@@ -10,7 +10,7 @@ NAMES(fill_phase, "waiting", "copying", "stopping", "committing", "arriving",
       "cleaning", "ended");
 
 static const char *const purpose_words[] = { NULL, "rollback", "clone",
-					     "preview" };
+					     "preview", "carry" };
 static const struct enum_names fill_purpose_names = { purpose_words,
 						      ARRAY_LEN(purpose_words),
 						      0 };
@@ -55,6 +55,7 @@ TYPE(point, "Point",
 	STRING(err, "Err", 9, OMIT),
 	LIST(snapshots, "Snapshots", 10, 0, snapshot),
 	STRINGS(uncovered, "Uncovered", 11, OMIT),
+	BOOL(is_optional, "Optional", 15, OMIT | SINCE(RELEASE_0_5)),
 	STRUCT(state, "State", 12, INTERNAL, stack_state),
 	BOOL(has_worked, "HasWorked", 13, INTERNAL),
 	BOOL(stops_deploy, "StopsDeploy", 14, INTERNAL));

@@ -8,12 +8,13 @@
 #ifndef CORE_MODEL_POINT_H
 #define CORE_MODEL_POINT_H
 
-#include "core/model/stack_undo.h"
+#include "core/model/stack/stack_undo.h"
 
 /* Labels of any service of a stack. */
 #define LABEL_POINT "swarm.point" /* a schedule */
 #define LABEL_POINT_KEEP LABEL_POINT ".keep"
 #define LABEL_POINT_ON_DEPLOY LABEL_POINT ".on-deploy"
+#define POINT_OMITTED "This deployment has no restore point: "
 #define POINTS_MAX 200 /* of one stack */
 /* The managers put this on the services of a preview. It names the source. */
 #define LABEL_PREVIEW "swarm.preview-of"
@@ -75,6 +76,7 @@ struct point {
 	const char *err;
 	struct snapshots snapshots;
 	struct strings uncovered; /* data of which it has no snapshot */
+	bool is_optional;	  /* its deployment goes on if it fails */
 	/* Internal: */
 	struct stack_state state;
 	bool has_worked;   /* its version of the stack had succeeded */
@@ -85,6 +87,7 @@ struct point {
  *   WAITING -> COPYING -> STOPPING -> COMMITTING -> ARRIVING -> ENDED
  *                 `-- without a stack to set back -----^
  *
+ * A carry begins with STOPPING, and goes on with WAITING.
  * Until the commit, a failure leads to CLEANING, and changes nothing.
  */
 enum fill_phase {
@@ -96,7 +99,7 @@ enum fill_phase {
 	FILL_CLEANING,
 	FILL_ENDED,
 };
-enum fill_purpose { FILL_RETURN = 1, FILL_CLONE, FILL_PREVIEW };
+enum fill_purpose { FILL_RETURN = 1, FILL_CLONE, FILL_PREVIEW, FILL_CARRY };
 
 struct fill_item {
 	struct snapshot from; /* with the uses of the volume that it fills */

@@ -10,6 +10,7 @@
 #include "core/codec/strings.h"
 #include "core/model/image/limits.h"
 #include "core/model/settings_table.h"
+#include "core/model/stack/protect.h"
 
 #define OF_ANY (OF_CLUSTER | OF_SERVICE | OF_VOLUME)
 #define TYPOS_MAX 2

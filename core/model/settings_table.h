@@ -143,6 +143,10 @@
 	ROW(LABEL_POINT_KEEP, NULL, COUNT, "3", \
 	    "How many of these points are kept", \
 	    .least = "1", .most = "100", .needs = LABEL_POINT), \
+	ROW(LABEL_PROTECT, NULL, WORD, NULL, \
+	    "The level of its stack, as the key x-protect of a compose file " \
+	    "has it", \
+	    .words = "false, true or failover"), \
 	ROW(LABEL_POINT_ON_DEPLOY, NULL, BOOL, "false", \
 	    "Make a restore point of its stack before each deployment"), \
 	ROW(LABEL_DRILL_CHECK, NULL, TEXT, NULL, \

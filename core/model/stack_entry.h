@@ -6,7 +6,7 @@
 #define CORE_MODEL_STACK_ENTRY_H
 
 #include "core/model/impact.h"
-#include "core/model/stack_undo.h"
+#include "core/model/stack/stack_undo.h"
 
 enum stack_action {
 	STACK_UNCHANGED = 1,

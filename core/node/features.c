@@ -20,15 +20,29 @@
 #include "core/system_image/system_images.h"
 #include "core/user/users.h"
 #include "core/images/images.h"
+#include "core/protect/protect.h"
 
 /* In the order of their steps. The audit reads what the others have amended. */
 const struct feature *const feature_rows[] = {
-	&checks_feature,  &proxy_feature,	 &floating_feature,
-	&cert_feature,	  &backup_feature,	 &notify_feature,
-	&rollout_feature, &system_image_feature, &history_feature,
-	&point_feature,	  &drill_feature,	 &images_topic,
-	&volumes_topic,	  &registries_topic,	 &images_feature,
-	&user_feature,	  &audit_feature,	 NULL,
+	&checks_feature,
+	&proxy_feature,
+	&floating_feature,
+	&cert_feature,
+	&backup_feature,
+	&notify_feature,
+	&rollout_feature,
+	&system_image_feature,
+	&history_feature,
+	&point_feature,
+	&drill_feature,
+	&images_topic,
+	&volumes_topic,
+	&registries_topic,
+	&images_feature,
+	&protect_feature,
+	&user_feature,
+	&audit_feature,
+	NULL,
 };
 const size_t feature_count = ARRAY_LEN(feature_rows) - 1;
 _Static_assert(ARRAY_LEN(feature_rows) <= FEATURES_MAX + 1, "raise the limit");

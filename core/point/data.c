@@ -13,6 +13,7 @@
 #include "core/model/text.h"
 #include "core/point/points.h"
 #include "core/protocol/volume/unnamed.h"
+#include "core/model/stack/protect.h"
 
 /* ---- stacks -------------------------------------------------------------- */
 
@@ -28,6 +29,16 @@ data_label(const struct state *s, const char *stack, const char *key)
 		     strcmp(o->spec.name, first->spec.name) < 0))
 			first = o;
 	return first != NULL ? kvs_get(&first->spec.labels, key) : NULL;
+}
+
+bool
+data_is_protected(const struct state *s, const char *stack)
+{
+	state_each (struct service, o, s, OBJECT_SERVICE)
+		if (protect_is_on(&o->spec.labels) &&
+		    str_eq(stack_of(&o->head), stack))
+			return true;
+	return false;
 }
 
 struct strings

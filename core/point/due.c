@@ -13,6 +13,7 @@
 #include "core/model/naming.h"
 #include "core/model/settings.h"
 #include "core/point/points.h"
+#include "core/model/stack/protect.h"
 
 #define RETRY_NS (300 * NS_PER_S)
 #define DEPLOYS_KEPT 2
@@ -231,7 +232,7 @@ find_point_failed(const struct search *s, const void *object,
 {
 	const struct point *p = object;
 
-	if (p->phase != POINT_FAILED || !is_automatic(p) ||
+	if (p->phase != POINT_FAILED || !is_automatic(p) || p->is_optional ||
 	    (p->origin == POINT_BY_SCHEDULE &&
 	     schedule_of_stack(s->env->state, p->stack) == NULL))
 		return false;
@@ -270,55 +271,76 @@ starts_new_version(const struct state *state, const struct service *to)
 	return !revision_same_tasks(&was, &is);
 }
 
-/* The labels count as they are after the request. */
-static bool
-asks_for_point(const struct control *c, const char *stack)
+/* In the order of their weight. */
+enum wish { WISH_NONE, WISH_IMPLIED, WISH_DECLINED, WISH_STATED };
+
+static enum wish
+wish_of(const struct service *s, const char *stack)
+{
+	if (s == NULL || !str_eq(stack_of(&s->head), stack))
+		return WISH_NONE;
+	if (kvs_get(&s->spec.labels, LABEL_POINT_ON_DEPLOY) != NULL)
+		return settings_number(&s->spec.labels, LABEL_POINT_ON_DEPLOY)
+			       ? WISH_STATED
+			       : WISH_DECLINED;
+	return protect_is_on(&s->spec.labels) ? WISH_IMPLIED : WISH_NONE;
+}
+
+/* The labels count as they are after the request. A carry has its point. */
+static enum wish
+wish_for_point(const struct control *c, const char *stack)
 {
 	const struct tx *tx = &c->ret->tx;
 	struct strings changed = { 0 };
-	bool asks = false;
+	enum wish wish = WISH_NONE;
 
-	if (!str_empty(request_query(c->r, "snapshot")))
-		return request_query_bool(c->r, "snapshot");
 	for (size_t i = 0; i < tx->count; i++) {
 		const struct service *s = put_by(tx, i);
+		const struct fill *f = tx->ops[i].object;
 
+		if (tx->ops[i].type == OBJECT_FILL && f != NULL &&
+		    f->purpose == FILL_CARRY)
+			return WISH_DECLINED;
 		if (tx->ops[i].type != OBJECT_SERVICE)
 			continue;
 		*array_push(&changed, c->a) =
 			s != NULL ? s->head.id : tx->ops[i].id;
-		asks |= s != NULL && str_eq(stack_of(&s->head), stack) &&
-			settings_number(&s->spec.labels, LABEL_POINT_ON_DEPLOY);
+		wish = max_u64(wish, wish_of(s, stack));
 	}
+	if (!str_empty(request_query(c->r, "snapshot")))
+		return request_query_bool(c->r, "snapshot") ? WISH_STATED
+							    : WISH_DECLINED;
 	state_each (struct service, s, c->env->state, OBJECT_SERVICE)
-		asks |= kvs_get(&s->spec.labels, LABEL_POINT_ON_DEPLOY) !=
-				NULL &&
-			settings_number(&s->spec.labels,
-					LABEL_POINT_ON_DEPLOY) &&
-			str_eq(stack_of(&s->head), stack) &&
-			!strings_has(&changed, s->head.id);
-	return asks;
+		if (wish_of(s, stack) > wish &&
+		    !strings_has(&changed, s->head.id))
+			wish = wish_of(s, stack);
+	return wish;
 }
 
 /* Its failure has to stop the deployment, too. */
 static void
-join_point(struct control *c, const struct point *p, struct stack_answer *said)
+join_point(struct control *c, const struct point *p, bool is_optional,
+	   struct stack_answer *said)
 {
 	struct point *to;
 
 	if (said != NULL)
 		said->point = p->head.id;
-	if (p->origin == POINT_BEFORE_DEPLOY)
+	if (p->origin == POINT_BEFORE_DEPLOY &&
+	    (is_optional || !p->is_optional))
 		return;
 	to = object_clone(p);
 	to->origin = POINT_BEFORE_DEPLOY;
+	to->is_optional = is_optional;
 	tx_put(&c->ret->tx, to, p->head.version.index);
 }
 
 /* Docker's client deploys service by service, and gets one point for all. */
 static bool
-has_point(struct control *c, const char *stack, struct stack_answer *said)
+has_point(struct control *c, const struct point *like,
+	  struct stack_answer *said)
 {
+	const char *stack = like->stack;
 	const struct entries history =
 		history_entries(c->env->state, stack, c->a);
 	const struct points all = take_list(c->env->state, stack, c->a);
@@ -327,7 +349,7 @@ has_point(struct control *c, const char *stack, struct stack_answer *said)
 	if (p == NULL || !is_automatic(p))
 		return false;
 	if (p->phase == POINT_TAKING) {
-		join_point(c, p, said);
+		join_point(c, p, like->is_optional, said);
 		return true;
 	}
 	return said == NULL && p->origin == POINT_BEFORE_DEPLOY &&
@@ -337,23 +359,44 @@ has_point(struct control *c, const char *stack, struct stack_answer *said)
 }
 
 static int
-point_before(struct control *c, const char *stack, struct stack_answer *said,
-	     struct err *e)
+point_before(struct control *c, const struct point *like,
+	     struct stack_answer *said, struct err *e)
 {
-	const struct point like = { .stack = stack,
-				    .origin = POINT_BEFORE_DEPLOY,
-				    .author = history_author(c) };
 	struct point *made = NULL;
 	struct homes_view v;
 	int r = 0;
 
 	control_view(c->env, &v);
-	if (data_of_stack(&v, stack).snapshots.count > 0)
-		r = take_stack(&v, c->env->rand_state, &like, &made, e);
+	if (data_of_stack(&v, like->stack).snapshots.count > 0)
+		r = take_stack(&v, c->env->rand_state, like, &made, e);
 	if (r == 0 && made != NULL && said != NULL)
 		said->point = arena_strdup(c->a, made->head.id);
 	homes_view_end(&v, r == 0 ? &c->ret->tx : NULL);
 	return r;
+}
+
+static void
+follow_wish(struct control *c, const char *stack, struct stack_answer *said)
+{
+	const enum wish wish = wish_for_point(c, stack);
+	const struct point like = { .stack = stack,
+				    .origin = POINT_BEFORE_DEPLOY,
+				    .author = history_author(c),
+				    .is_optional = wish == WISH_IMPLIED };
+	struct err e;
+
+	if (wish == WISH_NONE || wish == WISH_DECLINED ||
+	    has_point(c, &like, said) || point_before(c, &like, said, &e) == 0)
+		return;
+	if (!like.is_optional)
+		control_error(
+			c->ret, 409,
+			"nothing was deployed, because no restore point can be "
+			"made first (--snapshot=false goes without): %s",
+			e.msg);
+	else if (said != NULL)
+		strings_add(&said->warnings, c->a,
+			    arena_printf(c->a, POINT_OMITTED "%s", e.msg));
 }
 
 /* A rollback has to be quick, and gets no point. */
@@ -365,7 +408,6 @@ due_points_before(struct control *c, struct stack_answer *said)
 		op == OP_STACK_DEPLOY && request_query_bool(c->r, "snapshot")
 			? c->r->target
 			: NULL;
-	struct err e;
 
 	if ((op != OP_STACK_DEPLOY && op != OP_SERVICE_CREATE &&
 	     op != OP_SERVICE_UPDATE) ||
@@ -378,12 +420,6 @@ due_points_before(struct control *c, struct stack_answer *said)
 		    (said == NULL || str_eq(stack_of(&s->head), c->r->target)))
 			stack = stack_of(&s->head);
 	}
-	if (stack == NULL || !asks_for_point(c, stack) ||
-	    has_point(c, stack, said) || point_before(c, stack, said, &e) == 0)
-		return;
-	control_error(
-		c->ret, 409,
-		"nothing was deployed, because no restore point can be made "
-		"first (--snapshot=false goes without): %s",
-		e.msg);
+	if (stack != NULL)
+		follow_wish(c, stack, said);
 }

@@ -155,6 +155,9 @@ item_obstacle(struct homes_view *v, const struct fill *f,
 		return "its node is down";
 	if (w != NULL && !str_empty(w->err))
 		return w->err;
+	if (f->purpose == FILL_CARRY && f->head.made != 0 &&
+	    !carry_is_wanted(v, item))
+		return "its service was removed";
 	if (conflict_of(v, f, item).is_refused)
 		return job_refusal(conflict_of(v, f, item).job, &v->arena);
 	if ((o != NULL ? o->epoch : 0) != item->epoch)
@@ -167,7 +170,7 @@ item_obstacle(struct homes_view *v, const struct fill *f,
 const char *
 fill_obstacle(struct homes_view *v, const struct fill *f)
 {
-	const struct point *p = state_get(v->state, OBJECT_POINT, f->point_id);
+	const struct point *p = homes_get(v, OBJECT_POINT, f->point_id);
 
 	if (p == NULL || p->phase == POINT_DELETING)
 		return "its restore point was deleted";
@@ -277,6 +280,11 @@ switch_item(struct homes_view *v, const struct fill *f,
 		series_note_return(v, o, item->from.epoch);
 		keep_synced(v, o);
 	}
+	if (f->purpose == FILL_CARRY)
+		carry_switch(v, item);
+	if (o->claims.count >
+	    0) /* of a folder and its volume, the later counts */
+		o->claimed_at = v->now.wall_ns;
 	if (f->purpose == FILL_PREVIEW)
 		o->cloned_for = arena_strdup(object_arena(o), f->stack);
 	for (uint32_t i = 0; i < item->from.uses.count; i++)
@@ -364,7 +372,7 @@ stop_stack(struct plan *p, const struct fill *f)
 	bool is_still = true;
 
 	state_each (struct service, s, p->m->state, OBJECT_SERVICE)
-		if (f->purpose == FILL_RETURN &&
+		if ((f->purpose == FILL_RETURN || f->purpose == FILL_CARRY) &&
 		    str_eq(stack_of(&s->head), f->stack))
 			is_still &= stop_tasks(p, s);
 	return is_still;
@@ -375,6 +383,8 @@ holds(const struct fill *f)
 {
 	if (f->purpose == FILL_PREVIEW)
 		return f->phase != FILL_ENDED || !str_empty(f->err);
+	if (f->purpose == FILL_CARRY)
+		return f->phase != FILL_ENDED;
 	return f->phase >= FILL_STOPPING && f->phase <= FILL_ARRIVING;
 }
 
@@ -386,7 +396,7 @@ fill_hold(const struct state *state, const struct service *s, struct arena *a)
 	state_each (struct fill, f, state, OBJECT_FILL) {
 		if (stack == NULL || !str_eq(f->stack, stack) || !holds(f))
 			continue;
-		if (str_empty(f->err))
+		if (str_empty(f->err) || f->purpose == FILL_CARRY)
 			return TASK_AWAITS_COPY "that of a restore point";
 		return arena_printf(
 			a, "the data for this preview is missing: %s", f->err);
@@ -430,8 +440,11 @@ await_copies(struct plan *p, const struct fill *f)
 static void
 await_stop(struct plan *p, const struct fill *f)
 {
-	if (stop_stack(p, f) && are_ready(&p->homes, f) &&
-	    f->phase == FILL_STOPPING)
+	if (!stop_stack(p, f) || f->phase != FILL_STOPPING)
+		return;
+	if (f->purpose == FILL_CARRY && carry_may_copy(&p->homes, f))
+		go_on(&p->homes, f, FILL_WAITING);
+	else if (f->purpose != FILL_CARRY && are_ready(&p->homes, f))
 		go_on(&p->homes, f, FILL_COMMITTING);
 }
 
@@ -494,6 +507,8 @@ await_cleaning(struct plan *p, const struct fill *f)
 		    work_of(&p->homes, f, item, VOLUME_UNFILL) == NULL)
 			return;
 	}
+	if (f->purpose == FILL_CARRY)
+		carry_give_up(&p->homes, f);
 	go_on(&p->homes, f, FILL_ENDED);
 }
 
@@ -605,7 +620,9 @@ order_for(struct homes_view *v, const struct fill *f,
 {
 	const struct replacement r = replacement_of(f, item);
 
-	if (f->phase >= FILL_COPYING && f->phase <= FILL_COMMITTING)
+	if (f->phase >= FILL_COPYING &&
+	    f->phase <=
+		    (f->purpose == FILL_CARRY ? FILL_COPYING : FILL_COMMITTING))
 		return order_fill(replace_name(r),
 				  name_of_snapshot(&item->from),
 				  item->from.path, uses_up(v, f, item));

@@ -85,6 +85,8 @@ amend(struct control *c, struct stack_answer *said)
 		note_removal(c, said);
 	preview_amend(c, said);
 	if (c->ret->status < 400)
+		carry_amend(c, said);
+	if (c->ret->status < 400)
 		due_points_before(c, said);
 	if (c->ret->status < 400 && c->r->op == OP_STACK_DEPLOY)
 		expiry_renew(c);
@@ -126,7 +128,7 @@ lacks_points(const struct audit *au, struct lack *ret)
 	for (uint32_t i = 0; i < data.count; i++) {
 		const char *stack = claims_stack(au->homes, data.v[i]);
 
-		if (stack == NULL ||
+		if (stack == NULL || data_is_protected(state, stack) ||
 		    data_label(state, stack, LABEL_POINT_ON_DEPLOY) != NULL ||
 		    data_label(state, stack, LABEL_POINT) != NULL)
 			continue;

@@ -1,8 +1,8 @@
 /*
  * points.h - restore points of stacks (core/model/point.h): takes them
  * (take.c), also when they are due (due.c), and fills volumes from them
- * (fill.c), to return to one (commit.c), for a clone, or for a preview
- * (preview.c).
+ * (fill.c), to return to one (commit.c), for a clone, for a preview
+ * (preview.c), or when a folder of a project becomes a volume (carry.c).
  *
  *  1. While a point is taken, no task of another version of its stack starts.
  *  2. A snapshot is deleted only with its point. A point that a user has made,
@@ -34,6 +34,7 @@ struct snapshot data_of_volume(const struct volume_object *o);
 /* Returns a label of the first of the stack's services that has it, or NULL. */
 const char *data_label(const struct state *s, const char *stack,
 		       const char *key);
+bool data_is_protected(const struct state *s, const char *stack);
 /* Returns the stacks of the services with this label; with NULL, all. */
 struct strings data_stacks(const struct state *s, const char *key,
 			   struct arena *a);
@@ -113,6 +114,23 @@ void fill_step(struct controllers *m, struct plan *p);
 void fill_orders(struct homes_view *v, struct addressed_orders *to);
 const char *fill_hold(const struct state *state, const struct service *s,
 		      struct arena *a);
+
+/* ---- carry.c ------------------------------------------------------------- */
+
+void carry_amend(struct control *c, struct stack_answer *said);
+/* Returns whether p is for a carry whose tasks may still write. Makes w
+ * final if its data is carried. */
+struct snapshot_wish;
+bool carry_delays(const struct state *s, const struct point *p,
+		  struct snapshot_wish *w);
+/* Returns whether a service still mounts the new place. */
+bool carry_is_wanted(struct homes_view *v, const struct fill_item *item);
+/* Returns whether the nodes have reported the end of all writers. */
+bool carry_may_copy(const struct homes_view *v, const struct fill *f);
+/* The source of the item stays, but is no longer that of any service. */
+void carry_switch(struct homes_view *v, const struct fill_item *item);
+/* Has the change taken back for which f has failed. */
+void carry_give_up(struct homes_view *v, const struct fill *f);
 
 /* ---- commit.c ------------------------------------------------------------ */
 

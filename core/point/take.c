@@ -170,7 +170,7 @@ take_fail(struct point *p, const char *why)
 {
 	p->phase = POINT_FAILED;
 	p->err = arena_strdup(object_arena(p), why);
-	p->stops_deploy = p->origin == POINT_BEFORE_DEPLOY;
+	p->stops_deploy = p->origin == POINT_BEFORE_DEPLOY && !p->is_optional;
 	if (!p->stops_deploy)
 		p->state = (struct stack_state){ 0 };
 }
@@ -199,7 +199,7 @@ static struct snapshot_wish
 wish_of(const struct point *p, const struct snapshot *s)
 {
 	return (struct snapshot_wish){ p->head.id, s->node_id, s->volume_id,
-				       s->name,	   s->epoch,   s->id };
+				       s->name,	   s->epoch,   .id = s->id };
 }
 
 static const char *
@@ -378,8 +378,12 @@ take_orders(struct homes_view *v, struct addressed_orders *to)
 	snapshot_drop_all_but(v, COPY_POINT, is_needed, to);
 	state_each (struct point, p, v->state, OBJECT_POINT)
 		for (uint32_t i = 0;
-		     p->phase == POINT_TAKING && i < p->snapshots.count; i++)
-			snapshot_order(v, wish_of(p, &p->snapshots.v[i]), to);
+		     p->phase == POINT_TAKING && i < p->snapshots.count; i++) {
+			struct snapshot_wish w = wish_of(p, &p->snapshots.v[i]);
+
+			if (!carry_delays(v->state, p, &w))
+				snapshot_order(v, w, to);
+		}
 }
 
 static bool

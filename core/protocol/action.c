@@ -131,6 +131,7 @@ static const char *const readings[OP_END] = {
 	[OP_SERVICE_INSPECT] = "service inspect",
 	[OP_SERVICE_LOGS] = "service logs",
 	[OP_STACK_LOGS] = "stack logs",
+	[OP_STACK_RISKS] = "status",
 	[OP_STACK_HISTORY] = "stack history",
 	[OP_CONTAINER_INSPECT] = "inspect",
 	[OP_CONTAINER_LOGS] = "logs",

@@ -302,6 +302,8 @@ static const struct op_row rows[] = {
 	[OP_STACK_ROLLBACK] = { ROUTES("POST /stacks/{id}/rollback"),
 		ROW(CONTROL, LEADER, SWARM, REQUEST, REFUSED),
 		STRICT("dry-run"), PARTS(USES_AND_REMOVES) },
+	[OP_STACK_RISKS] = { ROUTES("GET /stacks/{id}/risks"),
+		ROW(CONTROL, LEADER, NOTHING, REQUEST, REFUSED) },
 	[OP_STACK_HISTORY] = { ROUTES("GET /stacks/{id}/history"),
 		ROW(CONTROL, LEADER, NOTHING, REQUEST, REFUSED) },
 	[OP_STACK_STOP] = { ROUTES("POST /stacks/{id}/stop"),

@@ -239,6 +239,8 @@ enum op {
 	/* core/images. The first has no route, because only managers ask. */
 	OP_IMAGE_RECORD = 192,
 	OP_IMAGE_COPIES = 193,
+	/* core/protect */
+	OP_STACK_RISKS = 194,
 	OP_END /* one more than the last operation */
 };
 

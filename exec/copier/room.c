@@ -6,6 +6,7 @@
 
 #include "core/base/time_text.h"
 #include "exec/copier/subpath.h"
+#include "core/model/disk_space.h"
 
 #define SPARE_BYTES_MAX (UINT64_C(1) << 30)
 
@@ -20,7 +21,7 @@ lacks_room(uint64_t bytes, uint64_t free_bytes, uint64_t spare_bytes,
 	size_human(spare_bytes, spare);
 	return err_set(e, -ENOSPC,
 		       "the copy needs %s more, but its disk has %s free, of "
-		       "which %s must stay free; make room there",
+		       "which %s must stay free; " COPY_NEEDS_ROOM,
 		       needed, left, spare);
 }
 
@@ -42,7 +43,7 @@ room_check(int fd, uint64_t bytes, uint64_t inodes, struct err *e)
 	if (fs.f_files > 0 && inodes > fs.f_favail)
 		return err_set(e, -ENOSPC,
 			       "the copy needs %llu more files, but its disk "
-			       "has only %llu free inodes; make room there",
+			       "has only %llu free inodes; " COPY_NEEDS_ROOM,
 			       (unsigned long long)inodes,
 			       (unsigned long long)fs.f_favail);
 	return 0;

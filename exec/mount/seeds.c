@@ -14,8 +14,12 @@
 #include "exec/mount/allowed.h"
 #include "exec/mount/folders.h"
 #include "exec/os/fs.h"
+#include "core/model/stack/protect.h"
+#include "exec/mount/volumes_dir.h"
 
 #define RECORD "seed"
+/* In the volume, so that it is in each copy of the files that it describes. */
+#define VOLUME_RECORD ".swarm-seeded"
 #define UNFINISHED ".swarm-seed"
 
 struct plot {
@@ -107,20 +111,20 @@ look_at(struct plot *p, const char *file, size_t *bytes)
 	*array_push(&p->found.files, p->a) = seed_digest(&f, p->a);
 }
 
+/* The record is the file with that name in the folder dir. */
 static struct plot
-survey(const char *root, const char *path, const struct parcel *digests,
-       struct arena *a)
+survey(int dir, const char *record, const char *path,
+       const struct parcel *digests, struct arena *a)
 {
 	owned(buf_fini) struct buf packed = { 0 };
 	const char *name = strrchr(path, '/') + 1;
-	const char *record =
-		arena_printf(a, "%s/" RECORD, folders_record(root, path, a));
 	struct plot p = { arena_strndup(a, path, (size_t)(name - path)), name,
 			  .next = *digests, .a = a };
+	own_fd int fd = open_file(&p, dir, record, O_RDONLY);
 	struct err ignored; /* without a record, no file is replaced */
 	size_t bytes = 0;
 
-	if (fs_read(record, FS_FILE_MAX, &packed, &ignored) == 0)
+	if (fd >= 0 && fs_read_fd(fd, FS_FILE_MAX, &packed, &ignored) == 0)
 		(void)parcel_unpack(
 			(struct bytes){ (const uint8_t *)packed.p, packed.len },
 			a, &p.last, &ignored);
@@ -132,11 +136,32 @@ survey(const char *root, const char *path, const struct parcel *digests,
 	return p;
 }
 
-const char *
-seeds_compare(const char *root, const char *path, const struct parcel *digests,
-	      struct arena *a)
+static const char *
+data_of(const char *root, const char *volume, struct arena *a)
 {
-	const struct plot p = survey(root, path, digests, a);
+	return arena_printf(a, "%s/volumes/%s/_data", root, volume);
+}
+
+static const char *
+path_in(const char *root, const char *volume, struct arena *a)
+{
+	return arena_printf(a, "%s%s", data_of(root, volume, a),
+			    path_volume_kind(volume) == PATH_FILE
+				    ? "/" PATH_VOLUME_FILE
+				    : "");
+}
+
+const char *
+seeds_compare(const char *root, const char *source,
+	      const struct parcel *digests, struct arena *a)
+{
+	const bool is_path = source[0] == '/';
+	own_fd int dir = open(is_path ? folders_record(root, source, a)
+				      : data_of(root, source, a),
+			      O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	const struct plot p =
+		survey(dir, is_path ? RECORD : VOLUME_RECORD,
+		       is_path ? source : path_in(root, source, a), digests, a);
 
 	return seed_conflict(&p.last, &p.next, &p.found);
 }
@@ -268,18 +293,26 @@ write_entry(const struct plot *p, struct parcel_file f,
 }
 
 static int
-write_record(int dir, const struct parcel *digests, struct err *e)
+write_record(const struct plot *p, int dir, const char *record, struct err *e)
 {
 	owned(buf_fini) struct buf packed = { 0 };
+	const char *draft = arena_printf(p->a, "%s.new", record);
 	int r;
 
-	parcel_pack(digests, &packed);
-	r = fs_write_synced_at(dir, RECORD ".new", packed.p, packed.len, e);
-	if (r == 0 &&
-	    (renameat(dir, RECORD ".new", dir, RECORD) < 0 || fsync(dir) < 0))
-		r = err_set(e, -errno, "cannot record the files: %s",
-			    strerror(errno));
-	return r;
+	parcel_pack(&p->next, &packed);
+	(void)unlinkat(dir, draft, 0); /* of an interrupted attempt */
+	r = make_file(
+		p, dir, draft,
+		&(struct parcel_file){
+			.mode = 0600,
+			.uid = geteuid(),
+			.gid = getegid(),
+			.data = { (const uint8_t *)packed.p, packed.len } });
+	if (r == 0 && (renameat(dir, draft, dir, record) < 0 || fsync(dir) < 0))
+		r = -errno;
+	return r < 0 ? err_set(e, r, "cannot record the files: %s",
+			       strerror(-r))
+		     : 0;
 }
 
 static bool
@@ -292,6 +325,29 @@ is_written(const struct plot *p)
 		    !seed_same(&p->last.files.v[i], &p->next.files.v[i]))
 			return false;
 	return p->last.files.count == p->next.files.count;
+}
+
+/* Returns 1 if the files were written. */
+static int
+write_all(const struct plot *p, const struct parcel *seed,
+	  const struct user_ids *user, struct err *e)
+{
+	int r;
+
+	if (is_written(p) ||
+	    seed_conflict(&p->last, &p->next, &p->found) != NULL)
+		return 0;
+	r = fs_mkdirs(p->above, 0755, e);
+	for (uint32_t i = p->last.files.count; r == 0 && i > 0; i--)
+		remove_outdated(p, &p->last.files.v[i - 1]);
+	for (uint32_t i = 0; r == 0 && i < seed->files.count; i++) {
+		r = write_entry(p, seed->files.v[i], user);
+		if (r < 0)
+			return err_set(e, r, "cannot write %s%s%s: %s",
+				       p->above, p->name, seed->files.v[i].path,
+				       strerror(-r));
+	}
+	return r < 0 ? r : 1;
 }
 
 int
@@ -309,18 +365,68 @@ seeds_write(const struct order *o, const char *path, const struct parcel *seed,
 			       path, strerror(-record));
 	if (!fs_exists(path) && unlinkat(record, RECORD, 0) == 0)
 		(void)fsync(record); /* it begins anew */
-	p = survey(o->root, path, &digests, &a);
+	p = survey(record, RECORD, path, &digests, &a);
 	p.is_confined = allowed_is_limited(o->policy);
-	if (is_written(&p) || seed_conflict(&p.last, &p.next, &p.found) != NULL)
-		return 0;
-	r = fs_mkdirs(p.above, 0755, e);
-	for (uint32_t i = p.last.files.count; r == 0 && i > 0; i--)
-		remove_outdated(&p, &p.last.files.v[i - 1]);
-	for (uint32_t i = 0; r == 0 && i < seed->files.count; i++) {
-		r = write_entry(&p, seed->files.v[i], user);
-		if (r < 0)
-			return err_set(e, r, "cannot write %s%s: %s", path,
-				       seed->files.v[i].path, strerror(-r));
+	r = write_all(&p, seed, user, e);
+	return r <= 0 ? r : write_record(&p, record, RECORD, e);
+}
+
+/* ---- volumes that stand for paths ---------------------------------------- */
+
+static int
+make_folder(const struct plot *p, const char *path, const struct user_ids *user)
+{
+	const char *name;
+	own_fd int dir = open_above(p, path, &name);
+
+	return dir < 0 ? dir
+		       : make(p, dir, name,
+			      &(struct parcel_file){ .kind = PARCEL_FOLDER,
+						     .mode = 0755,
+						     .uid = user->uid,
+						     .gid = user->gid });
+}
+
+/* As for a bind mount, a missing folder is made. The mount reports a failure.
+ */
+static void
+make_part(const struct plot *p, const char *part, const struct user_ids *user)
+{
+	for (const char *end = part; *end != '\0'; end += *end == '/') {
+		end += strcspn(end, "/");
+		(void)make_folder(
+			p, arena_printf(p->a, "/%.*s", (int)(end - part), part),
+			user);
 	}
-	return r < 0 ? r : write_record(record, &digests, e);
+}
+
+int
+seeds_fill_volume(const char *root, const struct mount *m,
+		  const struct parcel *seed, const struct user_ids *user,
+		  struct err *e)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const struct parcel digests = seed_digests(seed, &a);
+	const char *path = data_of(root, m->source, &a);
+	own_fd int lock = volume_dir_lock(arena_printf(&a, "%s/..", path), e);
+	own_fd int data = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	struct plot p;
+	int r = 0;
+
+	if (lock < 0)
+		return lock;
+	if (data < 0 ||
+	    (user->uid != 0 && !m->read_only && fs_is_empty(data, ".") &&
+	     fchown(data, user->uid, user->gid) < 0))
+		return err_set(e, -errno, "cannot prepare volume %s: %s",
+			       m->source, strerror(errno));
+	p = survey(data, VOLUME_RECORD, path_in(root, m->source, &a), &digests,
+		   &a);
+	if (seed->files.count > 0)
+		r = write_all(&p, seed, user, e);
+	if (r > 0)
+		r = write_record(&p, data, VOLUME_RECORD, e);
+	if (r == 0 && path_volume_kind(m->source) == PATH_FOLDER)
+		make_part(&p, str_or(m->volume->subpath, ""), user);
+	return r;
 }

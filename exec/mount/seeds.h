@@ -16,8 +16,14 @@
 int seeds_write(const struct order *o, const char *path,
 		const struct parcel *seed, const struct user_ids *user,
 		struct err *e);
-/* Returns the result of seed_conflict() for a seed with these digests. */
-const char *seeds_compare(const char *root, const char *path,
+/* The same for a volume that stands for a path (core/model/stack/protect.h).
+ * Also makes the part of it that m mounts. seed may have no files. */
+int seeds_fill_volume(const char *root, const struct mount *m,
+		      const struct parcel *seed, const struct user_ids *user,
+		      struct err *e);
+/* Returns the result of seed_conflict() for a seed with these digests, at a
+ * path or in such a volume. */
+const char *seeds_compare(const char *root, const char *source,
 			  const struct parcel *digests, struct arena *a);
 
 #endif

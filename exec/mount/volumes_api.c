@@ -22,6 +22,7 @@
 #include "core/base/id.h"
 #include "exec/os/random.h"
 #include "exec/mount/volumes_copies.h"
+#include "core/model/stack/protect.h"
 
 #define VOLUMES_MAX 100000 /* maximal number in a list */
 
@@ -454,9 +455,12 @@ compare_folder(const struct volumes_host *h, const struct request *r,
 			    r->body_len, a, &q, &e) < 0 ||
 	    parcel_unpack(q.digests, a, &digests, &e) < 0)
 		return image_reply_error(body, -EINVAL, e.msg);
-	if (!str_starts(str_or(q.path, ""), "/"))
+	if (!str_starts(str_or(q.path, ""), "/") &&
+	    (path_volume_kind(q.path) == 0 ||
+	     volume_check_name(q.path, &e) < 0))
 		return image_reply_error(body, -EINVAL, "Path is not absolute");
-	conflict = seeds_compare(h->root, path_clean(q.path, a), &digests, a);
+	conflict = seeds_compare(h->root, path_clean(q.path, a) ?: q.path,
+				 &digests, a);
 	json_open(&w, '{');
 	if (conflict != NULL)
 		json_put_str(&w, "Conflict", conflict);

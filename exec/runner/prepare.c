@@ -104,7 +104,9 @@ use_volumes(struct work *w, struct err *e)
 		if (q.spec->type == MOUNT_BIND)
 			w->sources[i] = q.spec->source;
 		if (q.spec->type == MOUNT_VOLUME)
-			r = volume_use(&q, &w->arena, &w->sources[i], e);
+			r = prepare_path_volume(w, q.spec, e)
+				    ?: volume_use(&q, &w->arena, &w->sources[i],
+						  e);
 	}
 	return r;
 }

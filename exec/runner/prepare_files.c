@@ -8,6 +8,7 @@
 #include "exec/mount/seeds.h"
 #include "exec/os/fs.h"
 #include "exec/runner/prepare_impl.h"
+#include "core/model/stack/protect.h"
 
 static int
 find_owner(struct work *w, struct user_ids *ret, struct err *e)
@@ -45,6 +46,35 @@ write_seed(struct work *w, const struct mount *m, const struct content_ref *ref,
 	r = parcel_unpack(c->data, &a, &seed, e)
 		    ?: seeds_write(&w->order, path, &seed, &user, e);
 	secret_files_free(c);
+	return r;
+}
+
+int
+prepare_path_volume(struct work *w, const struct mount *m, struct err *e)
+{
+	const struct container_spec *c = w->order.spec.container;
+	owned(arena_wipe) struct arena a = { 0 };
+	struct content *packed = NULL;
+	struct parcel seed = { 0 };
+	struct user_ids user;
+	int r;
+
+	if (path_volume_mounted(m) == 0)
+		return 0;
+	r = find_owner(w, &user, e);
+	for (uint32_t i = 0; r == 0 && packed == NULL && i < c->secrets.count;
+	     i++)
+		if (c->secrets.v[i].is_seed &&
+		    str_eq(c->secrets.v[i].file->name, m->target))
+			r = secret_files_read(w->order.run,
+					      c->secrets.v[i].content, &packed,
+					      e);
+	if (r == 0 && packed != NULL)
+		r = parcel_unpack(packed->data, &a, &seed, e);
+	if (r == 0)
+		r = seeds_fill_volume(w->order.root, m, &seed, &user, e);
+	if (packed != NULL)
+		secret_files_free(packed);
 	return r;
 }
 

@@ -34,6 +34,8 @@ int prepare_write_bundle(struct work *w, struct err *e);
 /* Gives each tmpfs inside another mount its mode, in the created container. */
 void prepare_nested_tmpfs(struct work *w);
 
+/* prepare_files.c: comes before the use of a volume. */
+int prepare_path_volume(struct work *w, const struct mount *m, struct err *e);
 /* prepare_files.c: the first comes before the check of the bind mounts. The
  * second fills w->files. */
 int prepare_seeds(struct work *w, struct err *e);

@@ -23,6 +23,7 @@
 #include "net/cli/tls_flags.h"
 #include "exec/os/clock.h"
 #include "exec/os/random.h"
+#include "net/cli/stack/project.h"
 
 #define API_PREFIX "/v1.50"
 #define DEFAULT_HOST "unix:///run/swarm/swarm.sock"
@@ -603,6 +604,10 @@ run_parsed(struct cli *cli, const struct parsed *p, int argc, char **argv)
 
 	if (p->command == NULL && !p->help && flag_bool(p, "version"))
 		return print_version(cli);
+	if (p->lists_all) {
+		help_print_all(cli->out, cli->width);
+		return CLI_OK;
+	}
 	if (p->help || p->command == NULL) {
 		help_print(cli->out, p->command, cli->width);
 		return CLI_OK;
@@ -612,7 +617,7 @@ run_parsed(struct cli *cli, const struct parsed *p, int argc, char **argv)
 	if (choose_host(cli, p, &e) < 0)
 		return cli_fail_err(cli, &e);
 	cli->tls = tls_flags(p, &cli->arena);
-	return run_command(cli, p);
+	return project_complete_name(cli, p) ?: run_command(cli, p);
 }
 
 /* The parser overwrites secrets in argv, so a second parser needs this copy. */

@@ -76,8 +76,6 @@ struct flag {
 enum command_mark {
 	COMMAND_FLAGS_FIRST = 1, /* flags must precede the arguments */
 	COMMAND_HIDDEN = 2,
-	/* In Docker but not supported here: refused by name. */
-	COMMAND_NOT_YET = 4,
 	COMMAND_GROUP = 8, /* "service": prints the group's help */
 	/* Run by swarm.c instead of a client function (see cli_hooks). */
 	COMMAND_HOOK = 16,
@@ -128,7 +126,11 @@ struct other_name {
 	const char *theirs, *ours;
 	bool is_same; /* it takes the same values, and is accepted */
 };
-/* Returns NULL if SwarmKit has no flag of this name. */
+/* Returns a sentence about what to type for a command that does not exist, or
+ * NULL. group is "" for the program. */
+const char *other_command_hint(const char *group, const char *word,
+			       struct arena *a);
+/* Returns NULL if neither SwarmKit nor Compose has a flag of this name. */
 const struct other_name *other_name_find(const char *command, const char *name);
 
 /* ---- parsed arguments ------------------------------------------------ */
@@ -148,6 +150,8 @@ struct parsed {
 	struct strings args;	       /* the arguments that are not flags */
 	/* --help was given: print the help instead. */
 	bool help;
+	bool lists_all; /* with --all: the help of the program has all commands
+			 */
 };
 
 /*
@@ -334,6 +338,7 @@ int cli_run_into(struct cli *cli, const char *const *words, FILE *out);
 
 /* help.c: prints the help of a command, or of the program if c is NULL. */
 void help_print(FILE *out, const struct command *c, int width);
+void help_print_all(FILE *out, int width);
 /* Returns the word by which a group lists the command, or NULL if it does not.
  * The group "" is the program. */
 const char *help_word_in(const char *group, const struct command *c,

@@ -7,6 +7,12 @@
 #include "core/base/check.h"
 #include "core/base/str.h"
 
+#define PROGRAM_HEAD                                                           \
+	"Usage:  swarm [OPTIONS] COMMAND\n\n"                                  \
+	"Run services in containers on one host or many\n"
+#define PROGRAM_FOOT                                                           \
+	"'swarm COMMAND --help' shows a command's options and an example.\n"   \
+	"'man swarm' is the manual.\n"
 #define FLAGS_MAX 256  /* per command */
 #define NAME_COLUMN 12 /* width of the names in a list of commands */
 /* Columns by which a short last word may exceed the line. */
@@ -253,7 +259,7 @@ help_word_in(const char *group, const struct command *c, struct arena *a)
 		alias += strcspn(alias, ",");
 		alias += strspn(alias, ", ");
 	}
-	return c->marks & (COMMAND_HIDDEN | COMMAND_NOT_YET) ? NULL : word;
+	return c->marks & COMMAND_HIDDEN ? NULL : word;
 }
 
 /* Returns "" if the group does not list the command. */
@@ -298,19 +304,40 @@ put_table(FILE *out, const struct command_table *t)
 }
 
 static void
-program_page(FILE *out, int width)
+program_page(FILE *out)
 {
-	fputs("Usage:  swarm [OPTIONS] COMMAND\n\n"
-	      "Run services in containers on one host or many\n",
+	static const struct {
+		const char *title, *commands[7];
+	} topics[] = {
+		{ "In the folder of a compose file",
+		  { "up", "status", "logs", "exec", "rollback", "down" } },
+		{ "Set up a cluster",
+		  { "init", "node", "backup", "notify", "user" } },
+		{ "Keep it running",
+		  { "ui", "problems", "doctor", "volume", "upgrade" } },
+	};
+
+	fputs(PROGRAM_HEAD, out);
+	for (size_t i = 0; i < ARRAY_LEN(topics); i++) {
+		fprintf(out, "\n%s:\n", topics[i].title);
+		for (const char *const *c = topics[i].commands; *c != NULL; c++)
+			fprintf(out, "  %-*s %s\n", NAME_COLUMN, *c,
+				command_find(*c)->help);
+	}
+	fputs("\n'swarm --help --all' lists all commands, among them "
+	      "Docker's.\n" PROGRAM_FOOT,
 	      out);
+}
+
+void
+help_print_all(FILE *out, int width)
+{
+	fputs(PROGRAM_HEAD, out);
 	for (size_t i = 0; command_tables[i].rows != NULL; i++)
 		put_table(out, &command_tables[i]);
 	put_flags(out, "Global Options", global_flags, global_flag_count,
 		  width);
-	fputs("\n'swarm COMMAND --help' shows a command's options and an "
-	      "example.\n"
-	      "'man swarm' is the manual.\n",
-	      out);
+	fputs("\n" PROGRAM_FOOT, out);
 }
 
 /* Prints the path and its aliases as whole commands: "swarm a b, swarm c". */
@@ -345,7 +372,7 @@ void
 help_print(FILE *out, const struct command *c, int width)
 {
 	if (c == NULL) {
-		program_page(out, width);
+		program_page(out);
 		return;
 	}
 	if (c->marks & COMMAND_GROUP)

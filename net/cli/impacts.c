@@ -113,6 +113,9 @@ user_accepts(struct attempt *t)
 				    str_or(x->text, ""));
 		add_accepted(t, str_or(x->name, ""));
 	}
+	if (flag_exists(cli->accepting, "yes", FLAG_BOOL) &&
+	    flag_bool(cli->accepting, "yes"))
+		return true;
 	return cli->in_tty && cli->out_tty &&
 	       cli_confirm(cli, cli_clean(&t->arena, text));
 }

@@ -1,5 +1,8 @@
-/* other_names.c - SwarmKit's names for our flags. */
+/* other_names.c - the names that SwarmKit, Docker and Compose have for our
+ * flags and commands. */
 #include "core/base/str.h"
+
+#include <string.h>
 #include "net/cli/command.h"
 
 static const struct other_name rows[] = {
@@ -22,6 +25,11 @@ static const struct other_name rows[] = {
 	{ "service ", "memory-limit", "limit-memory", true },
 	{ "service ", "memory-reservation", "reserve-memory", true },
 	{ "service ", "update-on-failure", "update-failure-action", true },
+	{ "stack config", "f", "compose-file", false },
+	{ "stack deploy", "f", "compose-file", false },
+	{ "stack deploy", "file", "compose-file", false },
+	{ "stack deploy", "remove-orphans", "prune", false },
+	{ "stack diff", "f", "compose-file", false },
 	{ "update", "certexpiry", "cert-expiry", true },
 	{ "update", "heartbeatperiod", "dispatcher-heartbeat", true },
 	{ "update", "taskhistory", "task-history-limit", true },
@@ -35,4 +43,78 @@ other_name_find(const char *command, const char *name)
 		    str_eq(name, rows[i].theirs))
 			return &rows[i];
 	return NULL;
+}
+
+#define BUILDS                                                                 \
+	"\"swarm up --build\" builds a project's images; \"swarm image "       \
+	"load\" takes others."
+#define RESTORES                                                               \
+	"Use \"swarm volume restore\" for data, or \"swarm init --restore\" "  \
+	"for a cluster."
+
+static const struct {
+	const char *paths; /* each between commas */
+	const char *hint;
+} hints[] = {
+	{ ",build,builder,buildx,bake,image build,stack build,", BUILDS },
+	{ ",compose,",
+	  "Leave out \"compose\": swarm up, down, logs, exec. The others are "
+	  "below \"swarm stack\", such as \"swarm stack deploy\"." },
+	{ ",deploy,apply,watch,",
+	  "Use \"swarm up\", or \"swarm stack deploy\" for Docker's rules." },
+	{ ",restore,backup restore,stack restore,", RESTORES },
+	{ ",stack backup,", "Use \"swarm volume backup VOLUME\", or \"swarm "
+			    "backup create --all\"." },
+	{ ",scale,stack scale,",
+	  "Use \"swarm service scale STACK_SERVICE=N\", or deploy.replicas." },
+	{ ",stack status,", "Use \"swarm status\"." },
+	{ ",stack pull,", "Each \"swarm up\" looks for newer images." },
+	{ ",ls,list,", "Use \"swarm stack ls\", or \"swarm status\"." },
+	{ ",host,hosts,", "Use \"swarm node ls\"." },
+	{ ",commit,container commit,",
+	  "Use \"swarm export\" for a container's files." },
+	{ ",container update,", "Use \"swarm service update\"." },
+	{ ",volume update,",
+	  "Set its labels in the compose file, then: swarm up" },
+	{ ",plugin,", "swarm has no plugins: see swarm-docker(7)." },
+	{ ",search,manifest,scout,trust,",
+	  "Use Docker's client for that; it needs no cluster." },
+};
+
+/* Returns the command of the group that word is a typing error of, or NULL. */
+static const char *
+nearest(const char *group, const char *word, struct arena *a)
+{
+	size_t least = strlen(word) > 5 ? 3 : strlen(word) > 2 ? 2 : 0;
+	const struct command *c;
+	const char *ret = NULL;
+
+	for (size_t i = 0; (c = command_at(i)) != NULL; i++) {
+		const char *own = help_word_in(group, c, a);
+
+		if (own == NULL || str_typos(own, word, least) >= least)
+			continue;
+		least = str_typos(own, word, least);
+		ret = own;
+	}
+	return ret;
+}
+
+const char *
+other_command_hint(const char *group, const char *word, struct arena *a)
+{
+	const char *begin = *group != '\0' ? arena_printf(a, "%s ", group) : "";
+	const char *key = arena_printf(a, ",%s%s,", begin, word);
+	const char *near = nearest(group, word, a);
+
+	for (size_t i = 0; i < ARRAY_LEN(hints); i++)
+		if (strstr(hints[i].paths, key) != NULL)
+			return hints[i].hint;
+	if (near == NULL)
+		return NULL;
+	/* "nodes" means their list. */
+	if (str_eq(word, arena_printf(a, "%ss", near)) &&
+	    command_find(arena_printf(a, "%s%s ls", begin, near)) != NULL)
+		near = arena_printf(a, "%s ls", near);
+	return arena_printf(a, "Did you mean \"swarm %s%s\"?", begin, near);
 }

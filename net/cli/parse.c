@@ -208,6 +208,10 @@ read_long(struct reader *r, const char *word)
 	if (len == 0)
 		return usage_error(
 			r, arena_printf(r->arena, "bad flag syntax: %s", word));
+	if (r->command == NULL && str_eq(name, "all")) {
+		r->parsed->help = r->parsed->lists_all = true;
+		return 0;
+	}
 	if (f == NULL && len == 4 && memcmp(name, "help", 4) == 0) {
 		r->parsed->help = true;
 		return 0;
@@ -238,8 +242,16 @@ static int
 read_letter(struct reader *r, const char *cluster, bool *ret_done)
 {
 	const struct flag *f = flag_by_letter(r, cluster[0]);
+	const struct other_name *other = other_name_find(
+		command_path(r), arena_strndup(r->arena, cluster, 1));
 
 	*ret_done = false;
+	if (f == NULL && other != NULL)
+		return usage_error(
+			r,
+			arena_printf(r->arena,
+				     "unknown shorthand flag: '%c'; use --%s",
+				     cluster[0], other->ours));
 	if (f == NULL && cluster[0] == 'h') {
 		r->parsed->help = true;
 		return 0;
@@ -324,7 +336,13 @@ command_find(const char *path)
 static int
 unknown_command(struct reader *r, const char *word)
 {
-	if (r->command == NULL)
+	const char *hint = other_command_hint(command_path(r), word, r->arena);
+
+	if (hint != NULL)
+		r->message = arena_printf(r->arena,
+					  "swarm: unknown command: %s %s\n%s\n",
+					  full_path(r), word, hint);
+	else if (r->command == NULL)
 		r->message = arena_printf(
 			r->arena,
 			"swarm: unknown command: swarm %s\n\n"
@@ -418,6 +436,8 @@ read_command(struct reader *r)
 		r->at++;
 	}
 	skip_group_of_docker(r);
+	if (r->at < r->argc && str_eq(r->argv[r->at], "--all"))
+		return read_flag(r);
 	if (r->at < r->argc && str_eq(r->argv[r->at], "--help")) {
 		r->parsed->help = true;
 		return 0;
@@ -552,14 +572,6 @@ read_global(struct reader *r)
 }
 
 static int
-not_yet(struct reader *r)
-{
-	r->message = arena_printf(r->arena, "%s is not supported yet\n",
-				  full_path(r));
-	return CLI_FAILED;
-}
-
-static int
 read_all(struct reader *r)
 {
 	int rc;
@@ -580,8 +592,6 @@ read_all(struct reader *r)
 	r->parsed->command = r->command;
 	if (r->command == NULL)
 		return 0;
-	if (r->command->marks & COMMAND_NOT_YET)
-		return not_yet(r);
 	r->flags = r->command->flags;
 	r->flag_count = r->command->flag_count;
 	r->values =

@@ -41,12 +41,6 @@ const size_t global_flag_count = ARRAY_LEN(global_flags);
 		path, NULL, "", help, example, NO_FLAGS, 0, 0,                 \
 			COMMAND_GROUP | COMMAND_HIDDEN, NULL                   \
 	}
-/* A command of Docker that is refused by name. */
-#define NOT_YET(path, aliases)                                                 \
-	{                                                                      \
-		path, aliases, "", "", NULL, NO_FLAGS, 0, ARGS_MANY,           \
-			COMMAND_NOT_YET, NULL                                  \
-	}
 
 const struct command unlisted_commands[] = {
 	ALIAS_GROUP("container",
@@ -55,16 +49,6 @@ const struct command unlisted_commands[] = {
 	ALIAS_GROUP("system",
 		    "Docker's longer names of the commands for this node",
 		    "swarm system df"),
-	NOT_YET("build", NULL),
-	NOT_YET("builder", NULL),
-	NOT_YET("buildx", NULL),
-	NOT_YET("commit", "container commit"),
-	NOT_YET("compose", NULL),
-	NOT_YET("container update", NULL),
-	NOT_YET("image build", NULL),
-	NOT_YET("plugin", NULL),
-	NOT_YET("search", NULL),
-	NOT_YET("volume update", NULL),
 	{ 0 },
 };
 
@@ -76,7 +60,7 @@ const struct command unlisted_commands[] = {
 	X(swarm) X(join_token) X(cluster) X(daemon) X(completion) X(node) \
 	X(node_update) X(node_add) X(context) X(ssh) X(address) X(rollout) \
 	TOPIC("Deploy applications") \
-	X(stack) X(deploy) X(daily) X(one_off) \
+	X(project) X(stack) X(deploy) X(daily) X(one_off) \
 	X(stack_history) X(point) X(rollback) \
 	X(service) X(service_create) X(rebalance) \
 	X(runs) X(service_update) X(usage) X(task) X(secret) X(network) \

@@ -43,15 +43,18 @@ class Project:
             return f.read()
 
     def stack(self, *args, ok=True):
-        """Runs swarm stack in the folder, and returns all that it says."""
+        return self.swarm("stack", *args, ok=ok)
+
+    def swarm(self, *args, ok=True):
+        """Runs swarm in the folder, and returns all that it says."""
         enter = ["nsenter", "-t", str(self.host.inner), "-n", "-m", "-u", "-i",
                  "-p"] if self.host else []
         done = subprocess.run(
-            [*enter, "env", "-C", self.folder, SWARM, "-H", self.door, "stack",
+            [*enter, "env", "-C", self.folder, SWARM, "-H", self.door,
              *args], stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
             stdin=subprocess.DEVNULL, text=True, timeout=300, check=False)
         if ok is not None and (done.returncode == 0) != ok:
-            raise Failed(f"stack {args}: exit {done.returncode}\n{done.stdout}")
+            raise Failed(f"swarm {args}: exit {done.returncode}\n{done.stdout}")
         return done.stdout
 
     def deploy(self, *args, **kw):

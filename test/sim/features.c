@@ -100,10 +100,12 @@ draw(uint64_t seed, const struct draw *draws, size_t count)
 unsigned
 features_of(uint64_t seed)
 {
+	if (seed >= CARRY_SEEDS)
+		return WITH_DATA | WITH_CARRY;
 	if (seed >= DRILL_SEEDS)
 		return WITH_DATA | WITH_POINTS | WITH_COPIES | WITH_DRILLS |
 		       WITH_BACKUPS | WITH_STANDBYS | WITH_SNAPSHOTS |
-		       WITH_HARM;
+		       WITH_HARM | (seed >= LEVEL_SEEDS ? WITH_LEVELS : 0);
 	if (seed >= POINT_SEEDS)
 		return draw(seed, point_draws, ARRAY_LEN(point_draws)) |
 		       (seed >= COPY_SEEDS ? WITH_COPIES : 0);

@@ -28,6 +28,10 @@
 /* The same, always with drills, backups, standbys and disks that are set back.
  */
 #define DRILL_SEEDS UINT64_C(55000000000)
+/* The same, and the services have levels of protection, which change. */
+#define LEVEL_SEEDS UINT64_C(60000000000)
+/* The folder of a project becomes a volume. */
+#define CARRY_SEEDS UINT64_C(65000000000)
 
 enum seed_feature {
 	WITH_ROUTES = 1 << 0,	 /* routes.c */
@@ -54,6 +58,8 @@ enum seed_feature {
 	WITH_COPIES = 1 << 27,	  /* point/copies.c */
 	WITH_DRILLS = 1 << 28,	  /* point/drills.c */
 	WITH_STALE = 1 << 29,	  /* backup/stale.c */
+	WITH_LEVELS = 1 << 30,
+	WITH_CARRY = 1 << 18,
 };
 
 unsigned features_of(uint64_t seed);

@@ -110,6 +110,7 @@ static const char *const names[BUGS] = {
 		"one boot: a host does not notice that it has booted",
 	[BUG_DATA_ALONE] = "specs: a return leaves them as they are",
 	[BUG_SPECS_ALONE] = "files: a return leaves them as they are",
+	[BUG_EARLY_CARRY] = "rule 3: a folder is carried while tasks write",
 	[BUG_ANY_POINT_GOES] = "kept: retention deletes a user's point",
 	[BUG_UNDONE] = "undone: a restore forgets the rollback",
 	[BUG_HALF_DRILL] = "drill: a volume without a backup is left out",

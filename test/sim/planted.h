@@ -101,6 +101,8 @@ enum bug {
 	/* in clusters with drills */
 	BUG_UNDONE,
 	BUG_HALF_DRILL,
+	/* in clusters whose folder becomes a volume */
+	BUG_EARLY_CARRY,
 	BUGS,
 };
 /* Declares the original, and begins the function that replaces it. */

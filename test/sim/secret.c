@@ -8,7 +8,7 @@
 #include "core/base/str.h"
 #include "core/model/naming.h"
 #include "core/model/secret_data.h"
-#include "core/model/stack_undo.h"
+#include "core/model/stack/stack_undo.h"
 #include "core/node/node_impl.h"
 #include "core/model/stack_entry.h"
 #include "test/sim/sim.h"

@@ -428,18 +428,19 @@ find_bug(enum bug b)
 	child = fork();
 	if (child == 0) {
 		struct sums unused = { 0 };
-		uint64_t base = b < BUG_ANY_TOKEN    ? 0
-				: b < BUG_NO_STANDBY ? CLONE_SEEDS
-				: b < BUG_OLD_COPY   ? DEPLOY_SEEDS
-				: b < BUG_NO_LEASE   ? DATA_SEEDS
-				: b < BUG_SET_BACK   ? STANDBY_SEEDS
-				: b < BUG_DUE_TWICE  ? SNAPSHOT_SEEDS
-				: b < BUG_NO_STOP    ? SCHEDULE_SEEDS
-				: b < BUG_NO_RENEWAL ? MIXED_SEEDS
-				: b < BUG_LATE_ORDER ? EDGE_SEEDS
-				: b < BUG_DATA_ALONE ? ROLLOUT_SEEDS
-				: b < BUG_UNDONE     ? POINT_SEEDS
-						     : DRILL_SEEDS;
+		uint64_t base = b < BUG_ANY_TOKEN     ? 0
+				: b < BUG_NO_STANDBY  ? CLONE_SEEDS
+				: b < BUG_OLD_COPY    ? DEPLOY_SEEDS
+				: b < BUG_NO_LEASE    ? DATA_SEEDS
+				: b < BUG_SET_BACK    ? STANDBY_SEEDS
+				: b < BUG_DUE_TWICE   ? SNAPSHOT_SEEDS
+				: b < BUG_NO_STOP     ? SCHEDULE_SEEDS
+				: b < BUG_NO_RENEWAL  ? MIXED_SEEDS
+				: b < BUG_LATE_ORDER  ? EDGE_SEEDS
+				: b < BUG_DATA_ALONE  ? ROLLOUT_SEEDS
+				: b < BUG_UNDONE      ? POINT_SEEDS
+				: b < BUG_EARLY_CARRY ? DRILL_SEEDS
+						      : CARRY_SEEDS;
 		bool fine = true;
 
 		planted_bug = b;

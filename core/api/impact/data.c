@@ -6,6 +6,7 @@
 #include "core/manager/homes/stay.h"
 #include "core/model/naming.h"
 #include "core/protocol/volume/untie.h"
+#include "core/model/stack/protect.h"
 
 /* A volume or folder that a service has written to. */
 struct use {
@@ -203,6 +204,10 @@ judge(struct appraisal *w, const struct use *u)
 
 	if (path != NULL && (path->is_file || !path->exists))
 		return;
+	if (u->to != NULL &&
+	    path_volume_changes(&u->from->spec, &u->to->spec, u->src->target,
+				w->a, &(struct path_change){ 0 }))
+		return; /* core/point/carry.c brings it along, or refuses */
 	if (same != NULL && !same->may_tie &&
 	    !mode_is_per_node(mode_of(&u->from->spec)))
 		impact_add(w, IMPACT_REFUSED, name,

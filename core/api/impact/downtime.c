@@ -6,6 +6,7 @@
 #include "core/manager/scheduler/constraint.h"
 #include "core/model/naming.h"
 #include "core/model/settings.h"
+#include "core/model/stack/protect.h"
 
 /* Returns why the order start-first does not hold, or NULL. */
 static const char *
@@ -37,6 +38,28 @@ is_announced(const struct request *r)
 	       str_eq(request_query(r, "rollback"), "preview");
 }
 
+/* Returns whether data is carried between a folder and its volume. */
+static bool
+add_carries(struct appraisal *w, const struct service *from,
+	    const struct service *to)
+{
+	const struct sources all = sources_of(from, &from->spec.task, w->a);
+	struct path_change x;
+	bool any = false;
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		if (!path_volume_changes(&from->spec, &to->spec,
+					 all.v[i].target, w->a, &x))
+			continue;
+		impact_add(w, IMPACT_TOLD, to->spec.name,
+			   "the stack is down while %s is copied to %s; the "
+			   "original stays, and is no longer used",
+			   stay_word(x.from, w->a), stay_word(x.to, w->a));
+		any = true;
+	}
+	return any;
+}
+
 /* A user expects a restart or a stop to interrupt. */
 void
 impact_on_uptime(struct appraisal *w, const void *before, const void *after)
@@ -45,12 +68,12 @@ impact_on_uptime(struct appraisal *w, const void *before, const void *after)
 	const struct update_config *u;
 	const char *why;
 
-	if (from == NULL || to == NULL ||
+	if (from == NULL || to == NULL || w->c->r->op == OP_STACK_RESTORE ||
+	    add_carries(w, from, to) ||
 	    mode_of(&from->spec) != MODE_REPLICATED ||
 	    mode_of(&to->spec) != MODE_REPLICATED ||
 	    service_replicas(&from->spec) != 1 ||
 	    service_replicas(&to->spec) != 1 ||
-	    w->c->r->op == OP_STACK_RESTORE ||
 	    model_equal(&service_spec_type, &from->spec, &to->spec) ||
 	    !impact_ends_tasks(w, from, to))
 		return;

@@ -68,6 +68,9 @@ impact_add(struct appraisal *w, enum impact_verdict verdict, const char *object,
 	va_start(ap, fmt);
 	x.text = arena_vprintf(w->a, fmt, ap);
 	va_end(ap);
+	if (verdict == IMPACT_TOLD && w->kind == IMPACT_DATA &&
+	    request_query_bool(w->c->r, "strict"))
+		x.verdict = verdict = IMPACT_REFUSED;
 	if (verdict == IMPACT_REFUSED && w->kind == IMPACT_OTHERS &&
 	    !may_accept(w, object))
 		x.verdict = IMPACT_FORBIDDEN;

@@ -6,6 +6,7 @@
 #include "core/model/compose_names.h"
 #include "core/model/follower.h"
 #include "core/model/naming.h"
+#include "core/model/stack/protect.h"
 
 #define MANAGERS_MIN 3
 
@@ -172,15 +173,32 @@ lacks_memory_limits(const struct audit *au, struct lack *ret)
 
 /* ---- standbys ------------------------------------------------------------ */
 
+static bool
+is_of_project(struct homes_view *v, const struct volume_object *o)
+{
+	for (uint32_t i = 0; i < o->claims.count; i++) {
+		const struct source *src = claim_source(v, o, &o->claims.v[i]);
+
+		if (src != NULL && src->in_project && src->writes)
+			return true;
+	}
+	return false;
+}
+
 /* A standby that a label asks for and that does not exist is a problem. */
 static bool
-wants_no_standby(struct homes_view *v, const struct volume_object *o)
+lacks_standby(struct homes_view *v, const struct volume_object *o)
 {
 	struct standby_group g;
+	const char *why;
 
-	return o->kind == VOLUME_PLAIN &&
-	       kvs_get(&o->labels, LABEL_STANDBY) == NULL &&
-	       !(standbys_group(v, o, &g) && g.wants.standbys > 0);
+	if (o->kind != VOLUME_PLAIN)
+		return o->kind == VOLUME_FOLDER && is_of_project(v, o);
+	if (kvs_get(&o->labels, LABEL_STANDBY) != NULL)
+		return false;
+	return !standbys_group(v, o, &g) || g.wants.standbys == 0 ||
+	       (g.wants.is_implied &&
+		takeover_choose(v, &g, TAKEOVER_BY_USER, NULL, &why).n == NULL);
 }
 
 bool
@@ -193,7 +211,7 @@ lacks_standbys(const struct audit *au, struct lack *ret)
 	for (uint32_t i = 0; i < data.count; i++) {
 		const struct service *s = claims_waiting(au->homes, data.v[i]);
 
-		if (s == NULL || !wants_no_standby(au->homes, data.v[i]))
+		if (s == NULL || !lacks_standby(au->homes, data.v[i]))
 			continue;
 		checklist_add(au, &names, data.v[i]->name);
 		checklist_add(au, &services, s->spec.name);
@@ -204,8 +222,9 @@ lacks_standbys(const struct audit *au, struct lack *ret)
 				 "the host is away",
 				 checklist_subject(au, "volume", &names));
 	ret->remedy =
-		in_stack ? "give each the label " LABEL_STANDBY
-			   "=1 in the compose file, then: swarm stack deploy"
+		in_stack ? "write \"" PROTECT_KEY
+			   ": true\" in the compose file, then: swarm up; it "
+			   "says what is in the way"
 			 : arena_printf(
 				   au->a,
 				   "swarm service update --mount-add "

@@ -1,6 +1,8 @@
 /* standbys.c - volumes that are less protected than their labels say, or have
  * gone on with a standby. */
 #include "core/api/problems/finders.h"
+
+#include <string.h>
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/codec/strings.h"
@@ -8,6 +10,8 @@
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/standbys.h"
 #include "core/model/naming.h"
+#include "core/model/stack/protect.h"
+#include "core/model/disk_space.h"
 
 #define UNCHECKED_NS (2 * STANDBY_CHECK_NS)
 #define NO_STATE "has no complete state yet"
@@ -91,6 +95,21 @@ is_protected(const struct search *s, const struct volume_object *o,
 	       !takeover_is_due(s->homes, ret);
 }
 
+/* What the level "true" cannot do is in the stack's summary, and no alarm. */
+static bool
+is_excused(const struct standby_group *g, const struct standby_look *l)
+{
+	const char *err = str_or(l->status.err, "");
+
+	if (!g->wants.is_implied)
+		return false;
+	if (*err == '\0')
+		return l->as_of == 0 &&
+		       (!l->status.is_overdue || l->status.done_bytes > 0);
+	return !g->wants.fails_over && (strstr(err, LABEL_MAX_PAUSE) != NULL ||
+					strstr(err, COPY_NEEDS_ROOM) != NULL);
+}
+
 /* Returns NULL if the standby is recent. */
 static const char *
 fault_of(const struct search *s, const struct standby_group *g,
@@ -103,9 +122,9 @@ fault_of(const struct search *s, const struct standby_group *g,
 		return "is down with its host";
 	if (homes_is_lost(s->homes, l->n))
 		return "is on a disk that has failed";
-	if (homes_awaits_report(s->homes, l->n->head.id) ||
+	if (homes_awaits_report(s->homes, l->n->head.id) || is_excused(g, l) ||
 	    (!l->status.is_overdue &&
-	     age_ns <= 2 * g->wants.every_ns + STANDBY_SLACK_NS &&
+	     age_ns <= 2 * standbys_interval_ns(g, l) + STANDBY_SLACK_NS &&
 	     (!g->wants.fails_over || age_ns <= g->wants.max_loss_ns)))
 		return NULL;
 	if (l->status.is_overdue && age_ns <= 2 * g->wants.every_ns)
@@ -118,7 +137,7 @@ fault_of(const struct search *s, const struct standby_group *g,
 }
 
 struct census {
-	uint64_t count, recent;
+	uint64_t count, recent, early; /* the last are among the recent */
 	const struct node_object *faulty;
 	const char *fault;
 };
@@ -135,6 +154,7 @@ count_standbys(const struct search *s, const struct standby_group *g)
 
 		c.count += l.follows;
 		c.recent += l.follows && fault == NULL;
+		c.early += l.follows && is_excused(g, &l);
 		if (fault != NULL) {
 			c.faulty = l.n;
 			c.fault = fault;
@@ -153,6 +173,18 @@ missed_node(const struct search *s, const struct standby_group *g)
 	return NULL;
 }
 
+/* Only "failover" promises a standby, and not on a single host. */
+static bool
+may_lack(const struct search *s, const struct standby_group *g)
+{
+	const char *why;
+
+	return g->wants.is_implied && missed_node(s, g) == NULL &&
+	       (!g->wants.fails_over ||
+		state_count(s->homes->state, OBJECT_NODE) == 1 ||
+		standbys_choose(s->homes, g, &why) != NULL);
+}
+
 bool
 find_standby_missing(const struct search *s, const void *object,
 		     struct problem *ret)
@@ -164,7 +196,7 @@ find_standby_missing(const struct search *s, const void *object,
 	if (!is_protected(s, object, &g))
 		return false;
 	c = count_standbys(s, &g);
-	if (c.count >= g.wants.standbys)
+	if (c.count >= g.wants.standbys || may_lack(s, &g))
 		return false;
 	if (standbys_choose(s->homes, &g, &why) != NULL)
 		why = str_or(
@@ -357,15 +389,21 @@ find_no_failover(const struct search *s, const void *object,
 	const struct volume_object *o = object;
 	struct standby_group g;
 	const char *why;
+	struct census c;
 
 	if (!protection_of(&o->labels).fails_over || !is_protected(s, o, &g) ||
-	    g.cargo.passengers.count == 0 || count_standbys(s, &g).recent == 0)
+	    g.cargo.passengers.count == 0)
+		return false;
+	c = count_standbys(s, &g);
+	if (c.recent <= c.early)
 		return false;
 	why = why_unarmed(s, &g);
-	ret->cause = arena_printf(s->a,
-				  "in spite of " LABEL_ON_LOSS
-				  ", its tasks would wait if %s were lost: %s",
-				  o->hostname, str_or(why, ""));
+	ret->cause = arena_printf(
+		s->a,
+		"in spite of %s, its tasks would wait if %s were lost: %s",
+		kvs_get(&o->labels, LABEL_ON_LOSS) != NULL ? LABEL_ON_LOSS
+							   : PROTECT_KEY,
+		o->hostname, str_or(why, ""));
 	ret->remedy = str_eq(why, NOT_ARMED)
 			      ? "if that lasts, let the two hosts reach each "
 				"other by UDP on the port of gossip, and "

@@ -123,6 +123,16 @@ odd_mount(const struct comparison *w)
 }
 
 static bool
+has_bind_at(const struct container_spec *c, const struct content_file *f)
+{
+	for (uint32_t i = 0; f != NULL && i < c->mounts.count; i++)
+		if (c->mounts.v[i].type == MOUNT_BIND &&
+		    str_eq(c->mounts.v[i].target, f->name))
+			return true;
+	return false;
+}
+
+static bool
 is_own_content(const struct comparison *w, enum object_type type,
 	       const char *id)
 {
@@ -150,7 +160,8 @@ odd_content(const struct comparison *w, enum object_type type)
 		const struct content_owner *config =
 			state_get(w->h->state, OBJECT_CONFIG, id);
 
-		if (all.v[i].is_seed ||
+		if ((all.v[i].is_seed &&
+		     has_bind_at(w->spec->task.container, all.v[i].file)) ||
 		    (!is_own_content(w, type, id) &&
 		     (config == NULL ||
 		      kvs_get(&config->spec.labels, STACK_LABEL) != NULL ||

@@ -9,6 +9,7 @@
 #include "core/model/drill.h"
 #include "core/model/schedule.h"
 #include "core/protocol/one_off.h"
+#include "core/model/stack/protect.h"
 
 #define TAGS_MAX 64 /* of an image, that are looked at */
 
@@ -213,7 +214,7 @@ const struct sight sight_of_runs = {
 static const char *const plain_labels[] = {
 	"com.docker.stack.", "com.docker.swarm.", "com.docker.compose.",
 	LABEL_SCHEDULE, LABEL_PREVIEW, LABEL_DRILL_OF, LABEL_CONTAINER_NAME,
-	STACK_MEANING_LABEL, LABEL_ONE_OFF,
+	STACK_MEANING_LABEL, LABEL_ONE_OFF, LABEL_PROTECT,
 };
 /* Of events, which have a container's labels among these. */
 static const char *const attributes[] = {

@@ -10,7 +10,7 @@
 #include "core/base/str.h"
 #include "core/manager/spec_change.h"
 #include "core/manager/update/revision.h"
-#include "core/model/stack_undo.h"
+#include "core/model/stack/stack_undo.h"
 
 static uint64_t
 add_record(uint64_t h, const struct type *type, const void *record)

@@ -16,7 +16,7 @@
 #include "core/model/image/pin.h"
 #include "core/model/naming.h"
 #include "core/model/schedule.h"
-#include "core/model/stack_undo.h"
+#include "core/model/stack/stack_undo.h"
 
 /* ---- networks, secrets and configs --------------------------------------- */
 

@@ -1,11 +1,11 @@
 /*
- * undo.c - notes how to undo a deployment (core/model/stack_undo.h). It is
- * read from the deployment's transaction, and becomes a part of it. Release
+ * undo.c - notes how to undo a deployment (core/model/stack/stack_undo.h). It
+ * is read from the deployment's transaction, and becomes a part of it. Release
  * 0.3.0 knows these notes, and no history; so they are written only while a
  * manager may have that release.
  */
 #include "core/manager/controllers.h"
-#include "core/model/stack_undo.h"
+#include "core/model/stack/stack_undo.h"
 
 #include "core/api/stack/stack.h"
 #include "core/base/id.h"

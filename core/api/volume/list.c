@@ -14,6 +14,7 @@
 #include "core/manager/scheduler/node.h"
 #include "core/model/naming.h"
 #include "core/protocol/volume.h"
+#include "core/model/stack/protect.h"
 
 struct standby_row {
 	const char *node_id, *node;
@@ -36,7 +37,7 @@ struct row {
 	struct move_shown *move;
 	LIST_OF(struct standby_row) standbys;
 	int64_t left_at, until; /* of a former copy */
-	struct strings claims;	/* of a folder: also removed services */
+	struct strings claims;	/* of a path: also removed services */
 	int64_t claimed_at;
 	const char *stack; /* of its services, or of its point */
 	const char *point; /* whose snapshot a former copy is */
@@ -209,7 +210,9 @@ add_live(struct homes_view *v, const struct volume_object *o, struct answer *to)
 	r->services = control_volume_users(v, o);
 	r->move = m != NULL ? control_move_shown(v, m) : NULL;
 	r->state = state_of(v, o, r);
-	for (uint32_t i = 0; o->kind == VOLUME_FOLDER && i < o->claims.count;
+	for (uint32_t i = 0;
+	     (o->kind == VOLUME_FOLDER || path_volume_kind(o->name) != 0) &&
+	     i < o->claims.count;
 	     i++)
 		strings_add(&r->claims, &v->arena, o->claims.v[i].service);
 	if (f != NULL)

@@ -161,6 +161,12 @@ load_project(struct loader *l, struct vars *v)
 	choose_name(l, v, &all);
 	before = deployed_meaning(&l->project->deployed);
 	v->project = l->project->name;
-	return meaning_choose(all.v, all.count, before, l->a,
-			      &l->project->reading, l->e);
+	if (before == 0 && l->in->is_compose)
+		before = MEANING_COMPOSE;
+	if (meaning_choose(all.v, all.count, before, l->a, &l->project->reading,
+			   l->e) < 0)
+		return -EINVAL;
+	if (l->in->is_compose && before == MEANING_COMPOSE)
+		l->project->reading.needs_notice = false;
+	return 0;
 }

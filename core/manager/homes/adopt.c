@@ -15,6 +15,7 @@
 #include "core/model/naming.h"
 #include "core/protocol/volume.h"
 #include "core/protocol/volume/verbs.h"
+#include "core/manager/homes/jobs.h"
 
 /* A move may hold a volume's next epoch, and a restore the epoch after that. */
 #define EPOCHS_IN_FLIGHT 2
@@ -510,7 +511,9 @@ check_home(struct homes_view *v, const struct volume_object *o)
 	else if (is_displaced(v, o))
 		(void)volume_leave_home(homes_edit(v, o), 0, v->now.wall_ns);
 	else if (o->state == VOLUME_NEW && !claims_name(v, o) &&
-		 homes_report(v, o->node_id) != NULL)
+		 homes_report(v, o->node_id) != NULL &&
+		 (o->kind != VOLUME_FOLDER ||
+		  jobs_on_volume(v, o->head.id).count == 0))
 		forget_home(v, o);
 }
 

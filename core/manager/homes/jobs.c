@@ -84,8 +84,10 @@ add_snapshots(struct homes_view *v, const char *volume_id, struct jobs *to)
 static struct job
 job_of_fill(const struct fill *f)
 {
-	return (struct job){ f->purpose == FILL_RETURN ? JOB_ROLLBACK
-						       : JOB_PREVIEW,
+	return (struct job){ f->purpose == FILL_RETURN ||
+					     f->purpose == FILL_CARRY
+				     ? JOB_ROLLBACK
+				     : JOB_PREVIEW,
 			     f->head.id, f->stack, f->stack,
 			     f->phase >= FILL_ARRIVING };
 }

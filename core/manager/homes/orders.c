@@ -395,11 +395,15 @@ order_rounds(struct writer *w, const struct volume_object *o,
 		from.base_as_of = base->left_at;
 	}
 	order(w, node_id,
-	      order_standby(
-		      live, from,
-		      (struct standby_pace){
-			      g.id, (uint64_t)(g.wants.every_ns / NS_PER_MS),
-			      (uint64_t)(g.wants.lease_ns / NS_PER_MS) }));
+	      order_standby(live, from,
+			    (struct standby_pace){
+				    g.id,
+				    (uint64_t)(g.wants.every_ns / NS_PER_MS),
+				    (uint64_t)(g.wants.lease_ns / NS_PER_MS),
+				    g.wants.is_implied
+					    ? (uint64_t)(g.wants.max_pause_ns /
+							 NS_PER_MS)
+					    : 0 }));
 	if (str_eq(g.id, o->head.id))
 		order_images(w, &g.cargo, node_id, NULL);
 }

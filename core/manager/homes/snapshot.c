@@ -24,6 +24,7 @@ snapshot_order(struct homes_view *v, struct snapshot_wish w,
 				   ? order_point_snapshot(live, w.id, pause_ms)
 				   : order_backup_snapshot(live, pause_ms)
 	};
+	to->all.v[to->all.count - 1].order.last = w.is_final;
 }
 
 bool

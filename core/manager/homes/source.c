@@ -13,6 +13,7 @@
 #include "core/protocol/volume/protection.h"
 #include "core/protocol/volume/unnamed.h"
 #include "core/protocol/volume/untie.h"
+#include "core/model/stack/protect.h"
 
 /* What belongs to a host's system, with everything below it. Each host has its
  * own, and no service keeps its data there. */
@@ -214,6 +215,7 @@ add_unnamed(struct sources *all, const struct service *s, const struct mount *m,
 		src.labels =
 			protection_merge(src.labels, &m->volume->labels, a);
 	src.labels = backup_inherit(src.labels, &s->spec.labels, a);
+	src.labels = protect_inherit(src.labels, &s->spec.labels, a);
 	add(all, &src, a);
 }
 
@@ -237,6 +239,10 @@ sources_of(const struct service *s, const struct task_spec *spec,
 		src.in_project = src.may_tie && !str_empty(project) &&
 				 path_is_within(src.text, project);
 		src.labels = backup_inherit(src.labels, labels, a);
+		/* Other folders of a host may have any size, and any owner. */
+		if (src.may_tie &&
+		    (!src.folder || (src.in_project && src.writes)))
+			src.labels = protect_inherit(src.labels, labels, a);
 		add(&all, &src, a);
 	}
 	for (uint32_t i = 0; s != NULL && i < s->unnamed.count; i++)

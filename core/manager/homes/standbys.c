@@ -23,13 +23,14 @@ shorter(int64_t x_ns, int64_t y_ns)
 	return x_ns < y_ns ? x_ns : y_ns;
 }
 
-/* The pause has to be long enough for each volume. */
+/* The pause has to be long enough for each volume. Labels override a level. */
 static void
 add_wishes(struct protection *to, struct protection p)
 {
-	if (to->standbys == 0)
+	if (to->standbys == 0 ||
+	    (to->is_implied && !p.is_implied && p.standbys > 0))
 		*to = p;
-	if (p.standbys == 0)
+	if (p.standbys == 0 || p.is_implied != to->is_implied)
 		return;
 	to->standbys = max_u64(to->standbys, p.standbys);
 	to->every_ns = shorter(to->every_ns, p.every_ns);
@@ -211,6 +212,19 @@ standbys_look(const struct homes_view *v, const struct volumes *all,
 	return l;
 }
 
+int64_t
+standbys_interval_ns(const struct standby_group *g,
+		     const struct standby_look *l)
+{
+	const int64_t rest_ns =
+		(int64_t)min_u64(l->status.pause_ms, INT32_MAX) *
+		IMPLIED_PAUSE_PART * NS_PER_MS;
+
+	return g->wants.is_implied && rest_ns > g->wants.every_ns
+		       ? rest_ns
+		       : g->wants.every_ns;
+}
+
 const char *
 standbys_damage(const struct homes_view *v, const struct volume_object *o,
 		const struct node_object **ret_standby)
@@ -262,6 +276,9 @@ refusal_of(struct homes_view *v, const struct standby_group *g,
 	if (!standbys_look(v, &g->volumes, n).follows &&
 	    disk_level_of_volumes(&n->status) == DISK_FULL)
 		return "its disk is full";
+	if (g->wants.is_implied && !standbys_look(v, &g->volumes, n).follows &&
+	    disk_level_of_volumes(&n->status) != DISK_FINE)
+		return "its disk is nearly full";
 	/* The data is worth a copy even if a folder holds its tasks. */
 	if (cargo_fixture(v, &g->cargo) != NULL)
 		return cargo_refusal(

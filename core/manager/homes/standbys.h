@@ -48,6 +48,9 @@ struct standby_look {
 struct standby_look standbys_look(const struct homes_view *v,
 				  const struct volumes *all,
 				  const struct node_object *n);
+/* Returns the longest time between two syncs that is meant. */
+int64_t standbys_interval_ns(const struct standby_group *g,
+			     const struct standby_look *l);
 /* Returns what a standby has found damaged in the live copy, or NULL. */
 const char *standbys_damage(const struct homes_view *v,
 			    const struct volume_object *o,

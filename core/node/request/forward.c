@@ -250,7 +250,11 @@ refuse_if_too_new(struct node *n, struct waiter *w, const struct peer_link *l)
 		return false;
 	/* Such a leader copies no images, so a command has none to wait for. */
 	effect_error(n, w->request.id,
-		     w->request.op == OP_IMAGE_COPIES ? 404 : 503, "%s", e.msg);
+		     w->request.op == OP_IMAGE_COPIES ||
+				     w->request.op == OP_STACK_RISKS
+			     ? 404
+			     : 503,
+		     "%s", e.msg);
 	waiter_free(n, w);
 	return true;
 }

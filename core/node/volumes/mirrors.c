@@ -3,9 +3,12 @@
  * one job for all volumes of a group.
  */
 #include "core/base/mem.h"
+
+#include <string.h>
 #include "core/base/str.h"
 #include "core/node/node_impl.h"
 #include "core/protocol/volume/protection.h"
+#include "core/model/settings.h"
 
 #define RUNNING_MAX 8 /* rounds at once; half of them may be first ones */
 #define PROGRESS_MS 1000
@@ -17,6 +20,7 @@
 #define RETRY_MS UINT64_C(10000)
 #define RETRY_DOUBLINGS_MAX 5
 #define BEHIND_MS 300000
+#define AVERAGE_MS 300000 /* over which the share of pauses is taken */
 /* For a move: the first copy, a repair, and the proof of that. */
 #define CHECKS_MAX 3
 
@@ -36,6 +40,7 @@ struct mirror {
 	char *err;
 	uint64_t done_bytes, pause_ms;
 	unsigned long_pauses; /* in a row */
+	uint64_t paid_ms;     /* see ration() */
 	struct arena found_arena;
 	struct volume_report found; /* by the last round: see volume_result */
 	/* For the move of its orders: */
@@ -171,7 +176,9 @@ is_in_the_way(const struct node *n, const struct mirror *m)
 			volume_report_copy(r, volume_order_mirror(o), o->id, 0);
 		const bool sealed = f != NULL && !str_empty(f->move);
 
-		if (is_still && !volumes_is_good(n, o->name))
+		if (is_still &&
+		    (!volumes_is_good(n, o->name) ||
+		     (o->last && node_volume_is_mounted(n, o->name))))
 			return true;
 		if (!is_still && ((live != NULL && str_eq(live->id, o->id)) ||
 				  (f != NULL && f->epoch > o->epoch) ||
@@ -217,6 +224,9 @@ begin(struct node *n, struct mirror *m)
 							   : JOB_STANDBY);
 
 	model_copy(&volume_orders_type, &m->orders, &n->step.arena, &j->orders);
+	/* To the copier, this would mean a sealed source. */
+	for (uint32_t i = 0; i < j->orders.all.count; i++)
+		j->orders.all.v[i].last &= j->kind != JOB_STILL;
 	j->orders.writer = n->volumes.writer;
 	j->is_behind = m->good_ms == 0 || m->err != NULL ||
 		       (m->nonce != 0 && !m->is_ready) ||
@@ -228,10 +238,34 @@ begin(struct node *n, struct mirror *m)
 }
 
 static uint64_t
+rested_ms(const struct mirror *m)
+{
+	return m->paid_ms > AVERAGE_MS ? m->paid_ms - AVERAGE_MS : 0;
+}
+
+/* Delays the next round if the tasks were frozen too much. paid_ms is when
+ * they will have run long enough for all pauses so far. */
+static void
+ration(const struct node *n, struct mirror *m, const struct volume_result *r)
+{
+	const struct volume_order *o = m->orders.all.v;
+	const bool was_cut =
+		strstr(str_or(r->err, ""), LABEL_MAX_PAUSE) != NULL;
+
+	if (o->verb != VOLUME_STANDBY || o->pause_ms == 0 ||
+	    !str_empty(o->move))
+		return;
+	m->paid_ms = max_u64(m->paid_ms, n->now.mono_ms) +
+		     IMPLIED_PAUSE_PART * (was_cut ? o->pause_ms : r->pause_ms);
+	m->due_ms = max_u64(m->due_ms, rested_ms(m));
+}
+
+static uint64_t
 overdue_ms(const struct mirror *m)
 {
 	return m->is_overdue ? UINT64_MAX
-			     : m->fresh_ms + 2 * m->orders.all.v[0].every_ms +
+			     : max_u64(m->fresh_ms, rested_ms(m)) +
+				       2 * m->orders.all.v[0].every_ms +
 				       STANDBY_SLACK_NS / NS_PER_MS;
 }
 
@@ -400,6 +434,7 @@ ended(struct node *n, struct mirror *m, const struct volume_result *r)
 		take_check(n, m, r);
 	else
 		succeeded(n, m, r);
+	ration(n, m, r);
 }
 
 bool

@@ -9,10 +9,28 @@
 #include "core/model/backup_policy.h"
 #include "core/model/naming.h"
 #include "core/protocol/volume/untie.h"
+#include "core/model/stack/protect.h"
 
+#define IMPLIED_EVERY_NS (10 * NS_PER_S)
 #define PREFIX "swarm."
 #define LEASE_LEAST_NS (5 * NS_PER_S) /* as for the label */
 #define OTHERS_BYTES_MAX 512 /* a report may have thousands of volumes */
+
+static void
+apply_level(const struct kvs *labels, struct protection *p)
+{
+	const bool has_count = kvs_get(labels, LABEL_STANDBY) != NULL;
+
+	if (!has_count)
+		p->standbys = 1;
+	if (kvs_get(labels, LABEL_ON_LOSS) == NULL)
+		p->fails_over = p->standbys > 0 &&
+				protect_level_of(labels) == PROTECT_FAILOVER;
+	p->is_implied =
+		!has_count && kvs_get(labels, LABEL_STANDBY_EVERY) == NULL;
+	if (p->is_implied)
+		p->every_ns = IMPLIED_EVERY_NS;
+}
 
 /* A lease gets half of what max-loss leaves; a slow sync needs the rest. */
 struct protection
@@ -26,8 +44,11 @@ protection_of(const struct kvs *labels)
 		.lease_ns = settings_number(labels, LABEL_LEASE),
 		.max_pause_ns = settings_number(labels, LABEL_MAX_PAUSE),
 	};
-	const int64_t fits_ns = (p.max_loss_ns - p.every_ns) / 2;
+	int64_t fits_ns;
 
+	if (protect_is_on(labels))
+		apply_level(labels, &p);
+	fits_ns = (p.max_loss_ns - p.every_ns) / 2;
 	if (p.fails_over && fits_ns < p.lease_ns)
 		p.lease_ns =
 			fits_ns > LEASE_LEAST_NS ? fits_ns : LEASE_LEAST_NS;

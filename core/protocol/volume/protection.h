@@ -9,6 +9,8 @@
 
 /* A standby is too old after two intervals and this. */
 #define STANDBY_SLACK_NS (30 * NS_PER_S)
+/* An implied standby freezes the tasks for one part in so many of the time. */
+#define IMPLIED_PAUSE_PART 100
 /* Tasks are frozen too much if so many syncs in a row take this share of their
  * time. */
 #define FROZEN_PERCENT 2
@@ -27,6 +29,7 @@ struct protection {
 	int64_t max_loss_ns;
 	int64_t lease_ns; /* shorter than its label if max_loss_ns needs that */
 	int64_t max_pause_ns; /* of the tasks, for one consistent copy */
+	bool is_implied;      /* only by the level of its stack */
 };
 
 /* Fills in the defaults, also for labels that are invalid. */

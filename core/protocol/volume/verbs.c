@@ -289,6 +289,7 @@ order_standby(struct copy_name live, struct copy_source from,
 
 	x.group = pace.group;
 	x.every_ms = pace.every_ms;
+	x.pause_ms = pace.pause_ms;
 	x.lease_ms = pace.lease_ms;
 	return x;
 }

@@ -175,7 +175,8 @@ struct volume_order {
 	const char *peer, *addr; /* a node's ID; RECEIVE: its "ip:port" */
 	/* RECEIVE: the source is sealed. KEEP: its tasks would wait for it.
 	 * RETIRE: a restore has filled the incoming copy, but not marked it.
-	 * FILL: the snapshot itself becomes the copy. */
+	 * FILL: the snapshot itself becomes the copy. STILL: it waits until no
+	 * container has the source. */
 	bool last;
 	/* KEEP: the service. PULL: X-Registry-Auth. FILL: the path of a
 	 * snapshot without a role. SWAP: the path for the folder that gives
@@ -185,9 +186,11 @@ struct volume_order {
 	/* STANDBY: */
 	const char *group;
 	uint64_t every_ms, lease_ms;
-	int64_t as_of;	   /* of the former copy to begin with */
-	uint64_t pause_ms; /* OFFER, STILL: the longest pause of the tasks */
-	uint64_t guard;	   /* GUARD, UNGUARD: its number */
+	int64_t as_of; /* of the former copy to begin with */
+	/* OFFER, STILL: the longest pause of the tasks. So also for a STANDBY
+	 * that has to keep to IMPLIED_PAUSE_PART. */
+	uint64_t pause_ms;
+	uint64_t guard; /* GUARD, UNGUARD: its number */
 };
 
 /* A live copy or a folder whose home keeps a lineage; see tracking.h. */

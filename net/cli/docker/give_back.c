@@ -7,6 +7,7 @@
 #include "net/cli/docker/docker_impl.h"
 #include "net/cli/service/release.h"
 #include "net/cli/tree.h"
+#include "core/model/stack/protect.h"
 
 static bool
 is_used_by(const json_t *row, const json_t *services)
@@ -203,6 +204,31 @@ start_docker(struct migration *m, struct err *e)
 	return r < 0 ? err_wrap(e, r, "the data is back in Docker") : 0;
 }
 
+/* Docker would get the folder from before it became a volume. */
+static int
+check_paths(const json_t *services, struct err *e)
+{
+	for (size_t i = 0; i < json_array_size(services); i++) {
+		const json_t *all =
+			tree_get(json_array_get(services, i),
+				 "Spec.TaskTemplate.ContainerSpec.Mounts");
+
+		for (size_t k = 0; k < json_array_size(all); k++) {
+			const json_t *m = json_array_get(all, k);
+
+			if (tree_bool(m, "VolumeOptions.NoCopy") &&
+			    path_volume_kind(tree_str(m, "Source")) != 0)
+				return err_set(
+					e, -EBUSY,
+					"a path of the project is volume %s: "
+					"first deploy with \"" PROTECT_KEY
+					": false\"",
+					tree_str(m, "Source"));
+		}
+	}
+	return 0;
+}
+
 static int
 give(struct migration *m, struct err *e)
 {
@@ -221,6 +247,7 @@ give(struct migration *m, struct err *e)
 			       cli_path(m->cli, "/services", "filters", filters,
 					NULL),
 			       &services, e);
+	r = r ?: check_paths(services, e);
 	r = r ?: ours_has_run(m, &m->found, &has_run, e);
 	has_run |= json_array_size(services) > 0;
 	if (r < 0)

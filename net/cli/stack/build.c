@@ -334,6 +334,18 @@ build_service(struct building *b, struct stack *s,
 		     : 0;
 }
 
+/* An archive has no folder to build in. */
+static bool
+is_to_build(struct cli *cli, const struct parsed *p,
+	    const struct stack_files *f, uint32_t service)
+{
+	return flag_bool(p, "build") ||
+	       (doc_get(&doc_get(f->doc, "services")->v[service], "build") !=
+			NULL &&
+		!flag_given(p, "archive") &&
+		!stack_has_image(cli, f, &f->stack.services.v[service].spec));
+}
+
 int
 stack_build(struct cli *cli, const struct parsed *p, struct stack_files *f,
 	    struct arena *a, struct err *e)
@@ -345,7 +357,7 @@ stack_build(struct cli *cli, const struct parsed *p, struct stack_files *f,
 	int count = 0, r = 0;
 
 	for (uint32_t i = 0; r >= 0 && i < s->services.count; i++) {
-		if (!stack_is_chosen(p, s, i))
+		if (!stack_is_chosen(p, s, i) || !is_to_build(cli, p, f, i))
 			continue;
 		r = compose_build(&f->in, f->doc, i, a, &plans[i], e);
 		count += r > 0;

@@ -14,9 +14,17 @@
 #include "net/cli/stack/stack.h"
 #include "net/cli/volume/warnings.h"
 #include "net/cli/time_flag.h"
+#include "core/model/stack/protect.h"
+#include "net/cli/stack/project.h"
 
 #define NEEDS_FOLDER                                                           \
 	"%s runs programs on the project's folder, so it takes no --archive"
+
+bool
+stack_is_up(const struct parsed *p)
+{
+	return str_eq(p->command->path, "up");
+}
 
 /* ---- the request ----------------------------------------------------- */
 
@@ -99,9 +107,13 @@ send_stack(struct cli *cli, const struct parsed *p, const struct stack_files *f,
 	int r = release_check(cli, &stack_type, s, e)
 			?: check_data_flags(cli, p, e);
 
+	if (r == 0 &&
+	    protect_level_of(&s->services.v[0].spec.labels) >= PROTECT_ON)
+		r = release_check_flag(cli, PROTECT_KEY, RELEASE_0_5, e);
 	if (r < 0)
 		return r;
-	path = cli_path(cli, path, "dry-run", dry_run ? "true" : NULL, "prune",
+	path = cli_path(cli, path, "strict", stack_is_up(p) ? "true" : NULL,
+			"dry-run", dry_run ? "true" : NULL, "prune",
 			flag_bool(p, "prune") ? "true" : NULL, "message",
 			dry_run ? NULL : stack_message(p, f, &cli->arena),
 			"snapshot", snapshot_asked(p), "data-from",
@@ -169,11 +181,11 @@ prepare_images(struct cli *cli, const struct parsed *p, bool builds,
 {
 	int r = stack_check_deployed(f, e);
 
-	if (r == 0)
+	if (r == 0 && !stack_is_up(p))
 		r = stack_check_service_name(cli, p, f, e);
 	if (r == 0)
 		r = docker_check_beside(cli, p, f, a, e);
-	if (r == 0 && builds)
+	if (r == 0 && builds && flag_bool(p, "build"))
 		r = check_alone(cli, f, e);
 	if (r == 0 && builds)
 		r = stack_build(cli, p, f, a, e);
@@ -198,8 +210,10 @@ deploy(struct cli *cli, const struct parsed *p, bool dry_run,
 	if (r == 0)
 		r = stack_check_name(s->name, e);
 	if (r == 0)
-		r = prepare_images(cli, p, !dry_run && flag_bool(p, "build"),
-				   &f, &a, e);
+		r = prepare_images(
+			cli, p,
+			!dry_run && (flag_bool(p, "build") || stack_is_up(p)),
+			&f, &a, e);
 	if (r == 0)
 		r = stack_send(cli, p, &f, dry_run, ret_body, e);
 	if (r == 0)
@@ -265,13 +279,19 @@ await_copies(struct cli *cli, const struct parsed *p, const char *name,
 	const int rc =
 		str_empty(w.id) ? CLI_OK : copy_await_point(cli, &w, &made);
 
+	if (!str_empty(made.err))
+		fprintf(cli->err, POINT_OMITTED "%s\n",
+			cli_clean(&cli->arena, made.err));
 	if (made.phase == POINT_READY)
 		stack_put_point(cli, &made);
 	if (made.phase == POINT_READY && !w.is_quiet)
 		fprintf(cli->out, "Restore point %s has the stack as it was\n",
 			point_name(&made, &cli->arena));
 	w.id = answer->fill;
-	w.failed = "the preview has not got its data";
+	w.failed = flag_given(p, "data-from")
+			   ? "the preview has not got its data"
+			   : "the deployment is taken back, because its data "
+			     "cannot come along";
 	return rc != CLI_OK || str_empty(w.id)
 		       ? rc
 		       : copy_await_fill(cli, &w, &filled);
@@ -318,9 +338,11 @@ cmd_stack_deploy(struct cli *cli, const struct parsed *p)
 		return cmd_stack_diff(cli, p);
 	if (flag_given(p, "from-docker"))
 		return docker_take_over(cli, p, false);
-	return deploy(cli, p, false, &name, &body, &e) < 0
-		       ? cli_fail_err(cli, &e)
-		       : stack_follow(cli, p, name, &body);
+	if (deploy(cli, p, false, &name, &body, &e) < 0)
+		return cli_fail_err(cli, &e);
+	rc = stack_follow(cli, p, name, &body);
+	return rc == CLI_OK && stack_is_up(p) ? project_conclude(cli, p, name)
+					      : rc;
 }
 
 static int
@@ -341,24 +363,7 @@ cmd_stack_config(struct cli *cli, const struct parsed *p)
 }
 
 /* clang-format off */
-#define FILE_FLAGS \
-	TYPED("archive", 0, FLAG_STRING, "file", \
-	      "Take the project's files from this tar, and no others; - is " \
-	      "standard input", \
-	      NULL), \
-	TYPED("compose-file", 'c', FLAG_LIST, "strings", \
-	      "Compose file, or - for standard input; a later one overrides " \
-	      "an earlier one (default compose.yaml, " \
-	      "docker-compose.yml or stack.yml, with its override file)", \
-	      fields_check), \
-	FLAG("env-file", 0, FLAG_LIST, \
-	     "File with values for the variables (default .env beside the " \
-	     "first compose file)"), \
-	FLAG("profile", 0, FLAG_LIST, \
-	     "Include the services of this profile (default " \
-	     "$COMPOSE_PROFILES)"), \
-	FLAG("routes-from-labels", 0, FLAG_BOOL, \
-	     "Make routes of the labels for Traefik or Caddy, and of x-ports")
+#define FILE_FLAGS COMPOSE_FILES("compose-file", 'c'), PROJECT_FLAGS
 
 #define CHANGE_FLAGS \
 	ACCEPT, \
@@ -381,9 +386,7 @@ cmd_stack_config(struct cli *cli, const struct parsed *p)
 	TYPED("only", 0, FLAG_LIST, "services", \
 	      "Change only these services, and what only they use", \
 	      stack_only_check), \
-	FLAG("prune", 0, FLAG_BOOL, \
-	     "Remove the services, networks, secrets and configs that the " \
-	     "files no longer have"), \
+	PRUNE_FLAG("prune"), \
 	{ "resolve-image", 0, FLAG_STRING, NULL, "always", \
 	  "When to pin images to the digest that their tag has now: " \
 	  "\"always\", if the name \"changed\", or \"never\"", \
@@ -391,22 +394,12 @@ cmd_stack_config(struct cli *cli, const struct parsed *p)
 	FLAG("snapshot", 0, FLAG_BOOL, \
 	     "Make a restore point before any task changes (default the " \
 	     "label swarm.point.on-deploy)"), \
-	FLAG("with-registry-auth", 0, FLAG_BOOL, \
-	     "Store your registry logins with the services, for the nodes " \
-	     "that pull their images")
+	REGISTRY_AUTH_FLAG
 /* clang-format on */
 
 static const struct flag deploy_flags[] = {
 	CHANGE_FLAGS,
-	FLAG("build", 0, FLAG_BOOL,
-	     "Build the images of services with \"build\" on this computer, "
-	     "and load them into the cluster"),
-	TYPED("builder", 0, FLAG_STRING, "program",
-	      "What --build runs: docker, podman or buildah (default the first "
-	      "one that works)",
-	      stack_builder_check),
-	FLAG("message", 'm', FLAG_STRING,
-	     "Text for the stack's history (default git's commit and subject)"),
+	BUILD_FLAGS,
 	WAIT_FLAGS,
 };
 

@@ -110,6 +110,21 @@ is_replaced(const json_t *is, const json_t *was, const struct service *s,
 						 : s->head.created_at);
 }
 
+bool
+stack_has_image(struct cli *cli, const struct stack_files *f,
+		const struct service_spec *s)
+{
+	struct container_spec c = { .image = written(s) };
+	struct service_spec asked = { .name = s->name,
+				      .labels = s->labels,
+				      .task.container = &c };
+	struct err ignored;
+
+	return same_before(&f->in.project->deployed, s) != NULL ||
+	       image_pin(cli, &(struct image_question){ .spec = &asked },
+			 &ignored) == 0;
+}
+
 const char *
 stack_recorded_image(struct cli *cli, const struct service_spec *s)
 {

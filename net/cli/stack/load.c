@@ -12,6 +12,7 @@
 #include "net/cli/service/edit.h"
 #include "net/cli/tree.h"
 #include "net/cli/stack/stack.h"
+#include "net/cli/stack/project.h"
 
 #define PIECE 65536
 
@@ -31,6 +32,7 @@ struct loading {
 		       */
 	struct err asked;
 	bool is_from_docker;
+	const char *source; /* of a preview, or NULL */
 };
 
 static int
@@ -198,6 +200,23 @@ ask_variables(void *ctx, const char *stack, struct arena *a)
 		       : NULL;
 }
 
+/* For compose_input. A preview has the level of its source. */
+static const char *
+ask_level(void *ctx, const char *stack, struct arena *a)
+{
+	struct loading *l = ctx;
+	json_auto_t *risks = NULL;
+	struct err e;
+	const int r = project_ask_risks(l->cli, l->source ?: stack, &risks, &e);
+
+	if (r < 0 && r != -ENOENT && l->source == NULL) {
+		l->asked_rc = r;
+		l->asked = e;
+	}
+	return str_or(arena_strdup(a, tree_str(risks, "Protect")),
+		      l->source == NULL ? "true" : NULL);
+}
+
 static int
 check_asked(const struct loading *l, struct err *e)
 {
@@ -267,6 +286,21 @@ put_notices(struct cli *cli, const struct strings *notices, struct arena *a)
 		fprintf(cli->err, "%s\n", cli_clean(a, notices->v[i]));
 }
 
+static void
+read_level_flags(const struct parsed *p, struct arena *a,
+		 struct compose_input *in)
+{
+	const char *source = flag_exists(p, "data-from", FLAG_STRING)
+				     ? flag_str(p, "data-from")
+				     : "";
+	struct loading *l = in->ctx;
+
+	l->source =
+		str_or(arena_strndup(a, source, strcspn(source, "@")), NULL);
+	in->is_compose = stack_is_up(p);
+	in->level = stack_is_up(p) || l->source != NULL ? ask_level : NULL;
+}
+
 static int
 read_flags(const struct parsed *p, struct arena *a, struct compose_input *in,
 	   struct strings *notices, struct err *e)
@@ -288,6 +322,7 @@ read_flags(const struct parsed *p, struct arena *a, struct compose_input *in,
 		((struct loading *)in->ctx)->is_from_docker =
 			flag_given(p, "from-docker");
 	}
+	read_level_flags(p, a, in);
 	if (in->stack != NULL && stack_check_name(in->stack, e) < 0)
 		return -EINVAL;
 	if (files.count > 0)
@@ -322,8 +357,9 @@ choose_files(struct cli *cli, const struct parsed *p, struct stack_files *f,
 					 "the "
 					 "project, as in \"git archive HEAD | "
 					 "ssh "
-					 "... %s --archive - STACK\"",
-					 p->command->path);
+					 "... %s --archive - %sSTACK\"",
+					 p->command->path,
+					 stack_is_up(p) ? "-p " : "");
 	if (strings_has(files, "-"))
 		return err_set(e, -EINVAL,
 			       "with --archive, -c names files in it");
@@ -343,10 +379,9 @@ check_named(const struct parsed *p, const struct stack_files *f, struct err *e)
 	if (f->archive.tree == NULL || p->args.count > 0 ||
 	    !str_eq(f->in.project->name, &FILES_FOLDER[1]))
 		return 0;
-	return err_set(
-		e, -EINVAL,
-		"the archive does not name the stack: give its name as the "
-		"last argument");
+	return err_set(e, -EINVAL,
+		       "the archive does not name the stack: give its name %s",
+		       stack_is_up(p) ? "by -p" : "as the last argument");
 }
 
 int

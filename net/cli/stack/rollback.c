@@ -228,7 +228,7 @@ static const struct flag rollback_flags[] = {
 };
 
 const struct command rollback_commands[] = {
-	{ "stack rollback", NULL, "[OPTIONS] [STACK]",
+	{ "stack rollback", "rollback", "[OPTIONS] [STACK]",
 	  "Return a stack to an earlier version, and wait until it runs",
 	  "swarm stack rollback --to 41 shop", FLAG_ARRAY(rollback_flags), 0, 1,
 	  0, cmd_stack_rollback },

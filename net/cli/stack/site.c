@@ -220,11 +220,12 @@ LOCAL_TYPE(site_folder, "Folder",
 #undef THIS
 
 struct folder_list {
-	LIST_OF(struct site_folder) all;
+	LIST_OF(struct site_folder) all, volumes;
 };
 #define THIS struct folder_list
 LOCAL_TYPE(folder_list, "Volumes",
-	LIST(all, "Folders", 1, 0, site_folder));
+	LIST(all, "Folders", 1, 0, site_folder),
+	LIST(volumes, "Volumes", 2, 0, site_folder));
 #undef THIS
 /* clang-format on */
 
@@ -270,6 +271,8 @@ ask_folders(struct cli *cli, struct arena *a, struct site *s, struct err *e)
 		return r;
 	s->folders.v = list.all.v;
 	s->folders.count = list.all.count;
+	s->volumes.v = list.volumes.v;
+	s->volumes.count = list.volumes.count;
 	return 0;
 }
 

@@ -23,6 +23,43 @@ int stack_read_answer(struct cli *cli, const struct buf *body,
 	     "Print the changes as json or by a Go template (default lines " \
 	     "of text)")
 
+#define COMPOSE_FILES(name, letter) \
+	TYPED(name, letter, FLAG_LIST, "strings", \
+	      "Compose file, or - for standard input; a later one overrides " \
+	      "an earlier one (default compose.yaml, " \
+	      "docker-compose.yml or stack.yml, with its override file)", \
+	      fields_check)
+#define PROJECT_FLAGS \
+	TYPED("archive", 0, FLAG_STRING, "file", \
+	      "Take the project's files from this tar, and no others; - is " \
+	      "standard input", \
+	      NULL), \
+	FLAG("env-file", 0, FLAG_LIST, \
+	     "File with values for the variables (default .env beside the " \
+	     "first compose file)"), \
+	FLAG("profile", 0, FLAG_LIST, \
+	     "Include the services of this profile (default " \
+	     "$COMPOSE_PROFILES)"), \
+	FLAG("routes-from-labels", 0, FLAG_BOOL, \
+	     "Make routes of the labels for Traefik or Caddy, and of x-ports")
+#define PRUNE_FLAG(name) \
+	FLAG(name, 0, FLAG_BOOL, \
+	     "Remove the services, networks, secrets and configs that the " \
+	     "files no longer have")
+#define REGISTRY_AUTH_FLAG \
+	FLAG("with-registry-auth", 0, FLAG_BOOL, \
+	     "Store your registry logins with the services, for the nodes " \
+	     "that pull their images")
+#define BUILD_FLAGS \
+	FLAG("build", 0, FLAG_BOOL, \
+	     "Build the images of services with \"build\" on this computer, " \
+	     "and load them into the cluster"), \
+	TYPED("builder", 0, FLAG_STRING, "program", \
+	      "What --build runs: docker, podman or buildah (default the first " \
+	      "one that works)", \
+	      stack_builder_check), \
+	FLAG("message", 'm', FLAG_STRING, \
+	     "Text for the stack's history (default git's commit and subject)")
 #define EXPECT_FLAG \
 	TYPED("expect", 0, FLAG_STRING, "plan", \
 	      "Fail unless the changes are those that --dry-run showed with " \
@@ -93,6 +130,8 @@ int stack_check_service_name(struct cli *cli, const struct parsed *p,
 
 /* ---- deploy.c ---- */
 
+/* "swarm up" runs the command "stack deploy" under its own name. */
+bool stack_is_up(const struct parsed *p);
 /* Sends the stack. A refusal names the places in the files. */
 int stack_send(struct cli *cli, const struct parsed *p, struct stack_files *f,
 	       bool dry_run, struct buf *ret_body, struct err *e);
@@ -157,7 +196,7 @@ void stack_pin_images(struct cli *cli, const char *when, struct stack_files *f,
 /* ---- build.c ---- */
 
 /* Builds and loads the images of the services with "build", and pins the
- * services to them. */
+ * services to them. Without the flag build, only those that are missing. */
 int stack_build(struct cli *cli, const struct parsed *p, struct stack_files *f,
 		struct arena *a, struct err *e);
 /* Pins the task to the image that the daemon has under this name. */
@@ -178,6 +217,9 @@ int stack_wait(struct cli *cli, const struct parsed *p, const char *name,
 int stack_wait_started(struct cli *cli, const struct parsed *p,
 		       const char *name, const struct stack_answer *answer);
 
+/* image.c: returns whether the cluster or a registry has the image of s. */
+bool stack_has_image(struct cli *cli, const struct stack_files *f,
+		     const struct service_spec *s);
 /* image.c: returns the digest of the load that the tag of s means, or NULL. */
 const char *stack_recorded_image(struct cli *cli, const struct service_spec *s);
 /* Names the images that stack_pin_images() could not pin. */

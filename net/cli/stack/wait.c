@@ -40,6 +40,7 @@ struct member {
 	const char *needs; /* in this look: the service it waits for, or NULL */
 	const char *said;  /* the last line about it */
 	int64_t said_at;
+	const char *done_word;
 };
 
 struct stack_watch {
@@ -55,6 +56,7 @@ struct stack_watch {
 	struct image_wait images;
 	bool show;
 	bool is_start; /* no spec was changed, and no service may be stopped */
+	bool is_up;    /* its summary has the routes */
 };
 
 /* ---- requests -------------------------------------------------------- */
@@ -304,7 +306,7 @@ line_of(const struct member *m, struct arena *a)
 	if (m->next != NULL)
 		return arena_printf(a, "%s: %s", m->name, m->next);
 	if (m->state == PROGRESS_DONE)
-		what = "converged";
+		what = m->done_word;
 	else if (!str_empty(m->err))
 		what = m->err;
 	else if (m->clock.stable_since != 0)
@@ -515,7 +517,8 @@ poll_stack(struct wait *wait, struct err *e)
 		return r;
 	for (uint32_t i = 0; i < services.count; i++)
 		warnings_print(w->wait.cli, &services.v[i], w->warnings);
-	for (uint32_t i = 0; w->show && r == CLI_OK && i < w->count; i++)
+	for (uint32_t i = 0;
+	     w->show && !w->is_up && r == CLI_OK && i < w->count; i++)
 		routes_print(w->wait.cli,
 			     &find_service(&services, w->v[i].id)->spec);
 	return r;
@@ -536,6 +539,7 @@ choose_members(struct stack_watch *w, const struct stack_answer *answer)
 				.name = cli_clean(a, c->name),
 				.changed = c->action != STACK_UNCHANGED,
 				.err = "",
+				.done_word = w->is_up ? "ready" : "converged",
 			};
 	}
 }
@@ -551,7 +555,8 @@ watch(struct cli *cli, const struct parsed *p, const char *name,
 		  arena_printf(&cli->arena, "swarm stack ps %s", name),
 		  .timeout_ns = flag_ns(p, "timeout") },
 		.warnings = &answer->warnings,
-		.deployed = str_eq(p->command->path, "stack deploy")
+		.deployed = str_eq(p->command->path, "stack deploy") ||
+					    stack_is_up(p)
 				    ? &answer->changes
 				    : NULL,
 		.name = name,
@@ -559,6 +564,7 @@ watch(struct cli *cli, const struct parsed *p, const char *name,
 		.show = !flag_bool(p, "quiet") &&
 			(is_start || !flag_given(p, "format")),
 		.is_start = is_start,
+		.is_up = stack_is_up(p),
 	};
 	struct err e;
 

@@ -103,7 +103,8 @@ poll_point(struct wait *wait, struct err *e)
 			"see \"%s\"",
 			w->of->see);
 	if (all.v->phase != POINT_TAKING)
-		return conclude(w, &point_type, all.v, all.v->err, e);
+		return conclude(w, &point_type, all.v,
+				all.v->is_optional ? NULL : all.v->err, e);
 	for (uint32_t i = 0; i < all.v->snapshots.count; i++) {
 		done += all.v->snapshots.v[i].done_bytes;
 		total += all.v->snapshots.v[i].size_bytes;

@@ -192,6 +192,9 @@ fill_folder(struct filling *f, struct err *e)
 			       f->path);
 	if (is_filled(f, f->data))
 		return 0;
+	/* Above a folder that has had data, a disk may just not be mounted. */
+	if (f->o->epoch == 1 && fs_mkdirs(f->parent, 0755, e) < 0)
+		return -EIO;
 	if (fs_mkdir_at(AT_FDCWD, f->beside, 0700, e) < 0 ||
 	    fs_mkdir_at(AT_FDCWD, f->data, 0700, e) < 0 ||
 	    fs_sync_dir(f->parent, e) < 0)

@@ -19,7 +19,10 @@ def output(*words):
 def from_help(*words):
     name, title = " ".join(("swarm", *words)), ""
     yield f"command {name}"
-    for line in output(PROGRAM, *words, "--help").splitlines():
+    page = output(PROGRAM, *words, "--help")
+    if "--help --all" in page:
+        page = output(PROGRAM, "--help", "--all")
+    for line in page.splitlines():
         if not line.startswith(" "):
             title = line
         elif title == "Aliases:":

@@ -15,6 +15,7 @@
 #define SLOTS_MAX 3 /* of a service */
 #define MAX_LOSS_S 42
 #define DATA_FOLDER "/srv/data"
+#define CARRIED_VOLUME "app_data.dir" /* takes its place, WITH_CARRY */
 
 /* ---- services.c: what the user may deploy -------------------------------- */
 

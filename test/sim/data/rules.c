@@ -11,12 +11,20 @@
 #include "test/sim/point/point.h"
 #include "core/codec/strings.h"
 
+/* The rules go on through a carry. */
+static const char *
+place_of(const char *name)
+{
+	return str_eq(name, CARRIED_VOLUME) ? DATA_FOLDER : name;
+}
+
 struct turns *
 rules_turns(struct world *w, const char *name)
 {
 	struct data *d = w->data;
 	struct turns *t;
 
+	name = place_of(name);
 	for (uint32_t i = 0; i < d->turns.count; i++)
 		if (str_eq(d->turns.v[i]->name, name))
 			return d->turns.v[i];
@@ -31,6 +39,7 @@ rules_trail(struct world *w, const char *name, uint64_t slot)
 	struct data *d = w->data;
 	struct trail *l;
 
+	name = place_of(name);
 	for (uint32_t i = 0; i < d->trails.count; i++)
 		if (d->trails.v[i]->slot == slot &&
 		    str_eq(d->trails.v[i]->name, name))

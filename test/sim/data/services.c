@@ -7,6 +7,9 @@
 #include "test/sim/backup/hooks.h"
 #include "test/sim/data/data.h"
 #include "test/sim/point/point.h"
+#include "core/model/stack/protect.h"
+#include "test/sim/models.h"
+#include "core/model/compose_names.h"
 
 #define SLOT_TEMPLATE "{{.Task.Slot}}"
 #define ONE_HOME 6 /* the first ones, whose volumes exist once */
@@ -54,6 +57,8 @@ services_any(struct world *w)
 {
 	size_t plain = data_service_count - RELATED;
 
+	if (sim_has(w, WITH_CARRY))
+		return services_find("files");
 	if (sim_has(w, WITH_POINTS))
 		return &data_services[dice(w, ONE_HOME)];
 	if (sim_has(w, WITH_FOLLOWERS) && dice(w, 4) != 0)
@@ -110,7 +115,13 @@ labels_text(struct world *w, struct arena *a)
 {
 	const int count = dice(w, 4) == 0 ? 2 : 1;
 
-	if (dice(w, 10) == 0)
+	if (sim_has(w, WITH_LEVELS) && dice(w, 4) != 0)
+		return arena_printf(
+			a,
+			",\"VolumeOptions\":{\"Labels\":{\"" LABEL_MAX_LOSS
+			"\":\"%ds\"}}",
+			MAX_LOSS_S);
+	if (!sim_has(w, WITH_LEVELS) && dice(w, 10) == 0)
 		return "";
 	return arena_printf(
 		a,
@@ -122,6 +133,20 @@ labels_text(struct world *w, struct arena *a)
 		w->seed % 3 == 0 && w->us % 4 != 0 ? 5 : 15);
 }
 
+/* As core/compose/convert_paths.c: the form changes only while it is deployed.
+ */
+static bool
+is_carried(struct world *w, const struct data_service *d)
+{
+	const struct service *s = user_find(w, OBJECT_SERVICE, d->name);
+
+	if (s == NULL)
+		return state_all_named(user_tables(w), OBJECT_VOLUME,
+				       CARRIED_VOLUME)
+			       .count > 0;
+	return services_mounts(s, 1, CARRIED_VOLUME) || dice(w, 2) == 0;
+}
+
 static const char *
 mount_text(struct world *w, const struct data_service *d, int number,
 	   struct arena *a)
@@ -130,6 +155,10 @@ mount_text(struct world *w, const struct data_service *d, int number,
 	const bool protects = sim_has(w, WITH_STANDBYS) && source[0] != '/' &&
 			      d->habit != HABIT_GLOBAL;
 
+	if (sim_has(w, WITH_CARRY) && number == 0 && is_carried(w, d))
+		return "{\"Type\":\"volume\",\"Source\":\"" CARRIED_VOLUME
+		       "\",\"Target\":\"/"
+		       "0\",\"VolumeOptions\":{\"NoCopy\":true}}";
 	return arena_printf(
 		a, "{\"Type\":\"%s\",\"Source\":\"%s\",\"Target\":\"/%d\"%s}",
 		source[0] == '/' ? "bind" : "volume", source, number,
@@ -206,6 +235,14 @@ services_spec(struct world *w, const struct data_service *d, struct arena *a)
 
 	if (d->habit != HABIT_GLOBAL)
 		labels = point_labels(w, backup_labels(w, labels, a), a);
+	if (sim_has(w, WITH_CARRY))
+		labels = "\"" STACK_LABEL "\":\"app\",\"" LABEL_PROJECT_FOLDER
+			 "\":\"/srv\"";
+	if (sim_has(w, WITH_LEVELS) && dice(w, 3) != 0)
+		labels = arena_printf(a, "%s,\"" LABEL_PROTECT "\":\"%s\"",
+				      labels,
+				      enum_name(&protect_level_names,
+						PROTECT_OFF + (int)dice(w, 3)));
 	return arena_printf(
 		a,
 		"{\"Name\":\"%s\",\"Labels\":{%s},\"TaskTemplate\":{"

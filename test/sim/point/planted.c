@@ -28,3 +28,9 @@ WRAP(void, due_points_step, struct controllers *m, struct plan *p)
 		take_delete(&p->homes, all.v[0]);
 	__real_due_points_step(m, p);
 }
+
+WRAP(bool, carry_delays, const struct state *s, const struct point *p,
+     struct snapshot_wish *w)
+{
+	return planted_bug != BUG_EARLY_CARRY && __real_carry_delays(s, p, w);
+}

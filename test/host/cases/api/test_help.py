@@ -13,7 +13,8 @@ FLAG = re.compile(r"^ {2,6}(?:-\w, )?--[\w-]+(?: \S+)?  +(.*(?:\n {8,}.*)*)",
 
 
 def help_of(program, path):
-    return subprocess.run([program, *path, "--help"], capture_output=True,
+    more = ["--all"] if program == SWARM and not path else []
+    return subprocess.run([program, *path, "--help", *more], capture_output=True,
                           stdin=subprocess.DEVNULL, text=True, timeout=60,
                           check=False).stdout
 

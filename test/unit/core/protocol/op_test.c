@@ -208,6 +208,7 @@ T(numbers_never_change)
 		"POST /users/{id}/update",
 		NULL, /* OP_IMAGE_RECORD */
 		"GET /swarm/image-copies",
+		"GET /stacks/{id}/risks",
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(routes); i++)

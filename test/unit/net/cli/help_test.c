@@ -46,20 +46,32 @@ T(a_page_has_the_defaults_and_units_of_its_flags)
 	fake_fini(&f);
 }
 
-T(the_first_page_lists_each_command_under_its_topic)
+T(the_first_page_has_at_most_30_lines)
+{
+	unsigned lines = 0;
+	struct fake f;
+
+	EQ(fake_run(&f, none, "--help"), 0);
+	for (const char *at = f.out; *at != '\0'; at++)
+		lines += *at == '\n';
+	OK(lines <= 30);
+	OK(strstr(f.out, "\n  up ") != NULL);
+	fake_fini(&f);
+}
+
+T(the_whole_list_has_each_command_under_its_topic)
 {
 	const struct command *c;
 	struct fake f;
 
-	EQ(fake_run(&f, none, "--help"), 0);
+	EQ(fake_run(&f, none, "--help --all"), 0);
 	OK(strstr(f.out, "\nSet up a cluster:\n  init ") != NULL);
-	OK(strstr(f.out, "\nDeploy applications:\n  stack ") != NULL);
+	OK(strstr(f.out, "\nDeploy applications:\n  up ") != NULL);
 	for (size_t i = 0; (c = command_at(i)) != NULL; i++) {
 		const char *line =
 			arena_printf(&f.cli.arena, "\n  %s ", c->path);
-		bool listed =
-			!(c->marks & (COMMAND_HIDDEN | COMMAND_NOT_YET)) &&
-			strchr(c->path, ' ') == NULL;
+		bool listed = !(c->marks & COMMAND_HIDDEN) &&
+			      strchr(c->path, ' ') == NULL;
 
 		t_row(c->path);
 		EQ(strstr(f.out, line) != NULL, listed);
@@ -87,8 +99,6 @@ T(every_page_fits_a_terminal_and_ends_with_its_example)
 	for (size_t i = 0; (c = command_at(i)) != NULL; i++) {
 		char line[WIDTH];
 
-		if (c->marks & COMMAND_NOT_YET)
-			continue;
 		t_row(c->path);
 		OK(!str_empty(c->example));
 		snprintf(line, sizeof(line), "help %s", c->path);
@@ -127,8 +137,6 @@ T(every_example_is_a_valid_line_for_its_command)
 		struct strings words;
 		struct parsed p;
 
-		if (c->marks & COMMAND_NOT_YET)
-			continue;
 		t_row(c->path);
 		OK(!str_empty(c->example));
 		words = words_of(c->example, &a);

@@ -97,7 +97,15 @@ T(unsupported_features_are_refused_by_name)
 	static const struct fake_row rows[] = {
 		{ "--tls ps", 1, "", "--tls is not supported yet\n" },
 		{ "container commit web", 1, "",
-		  "swarm commit is not supported yet\n" },
+		  "swarm: unknown command: swarm container commit\nUse \"swarm "
+		  "export\" "
+		  "for a container's files.\n" },
+		{ "nodes", 1, "",
+		  "swarm: unknown command: swarm nodes\nDid you mean \"swarm "
+		  "node ls\"?\n" },
+		{ "stack delpoy", 1, "",
+		  "swarm: unknown command: swarm stack delpoy\nDid you mean "
+		  "\"swarm stack deploy\"?\n" },
 	};
 
 	fake_rows(none, rows, ARRAY_LEN(rows));
@@ -235,7 +243,7 @@ T(every_command_has_help_and_a_function)
 	const struct command *c;
 
 	for (size_t i = 0; (c = command_at(i)) != NULL; i++) {
-		unsigned inert = COMMAND_GROUP | COMMAND_HOOK | COMMAND_NOT_YET;
+		unsigned inert = COMMAND_GROUP | COMMAND_HOOK;
 
 		t_row(c->path);
 		OK((c->run != NULL) == !(c->marks & inert));

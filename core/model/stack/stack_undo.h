@@ -3,8 +3,8 @@
  * they changed or removed, as they were before, and the names of those that
  * they added. core/api/stack/rollback.c uses it. It is stored only by undo.c.
  */
-#ifndef CORE_MODEL_STACK_UNDO_H
-#define CORE_MODEL_STACK_UNDO_H
+#ifndef CORE_MODEL_STACK_STACK_UNDO_H
+#define CORE_MODEL_STACK_STACK_UNDO_H
 
 #include "core/model/objects.h"
 #include "core/model/variables.h"

@@ -1,5 +1,5 @@
 /* stack_undo.c - see stack_undo.h. */
-#include "core/model/stack_undo.h"
+#include "core/model/stack/stack_undo.h"
 
 #include "core/codec/fields.h"
 

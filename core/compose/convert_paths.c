@@ -1,0 +1,227 @@
+/*
+ * convert_paths.c - in a protected stack, each outermost path of the project
+ * that a service writes to is a volume (core/model/stack/protect.h).
+ *
+ * The leader carries the data between a folder and its volume only while a
+ * deployed service mounts it (core/point/carry.c), and never a single file. All
+ * other paths therefore keep the form that has their data.
+ */
+#include <string.h>
+
+#include "core/base/str.h"
+#include "core/compose/home.h"
+#include "core/model/naming.h"
+#include "core/codec/strings.h"
+
+/* A path with all mounts within it. */
+struct tree {
+	struct bind top;
+	enum path_kind kind;
+	const struct site_folder *volume; /* that has its data, or NULL */
+	bool is_written, is_global;
+	bool runs_as_folder, runs_as_volume;
+};
+
+/* Returns the volume that the stack's services have used for a tail, or NULL.
+ */
+static const struct site_folder *
+volume_for(const struct project *p, const char *tail)
+{
+	for (enum path_kind k = PATH_FOLDER; k <= PATH_FILE; k++) {
+		const char *name =
+			path_volume_name(p->c->stack->name, tail, k, p->c->a);
+
+		for (uint32_t i = 0; i < p->site.volumes.count; i++)
+			if (p->site.volumes.v[i].claims.count > 0 &&
+			    str_eq(p->site.volumes.v[i].path, name))
+				return &p->site.volumes.v[i];
+	}
+	return NULL;
+}
+
+static bool
+is_within(const struct bind *b, const char *tail)
+{
+	return home_contains(b) && path_is_within(b->tail, tail);
+}
+
+/* The mount of the outermost path may be gone, or behind a profile. */
+static const char *
+outermost(const struct project *p, const struct bind *b)
+{
+	for (size_t len = 0; b->tail[len] != '\0';
+	     len += 1 + strcspn(b->tail + len + 1, "/")) {
+		const char *tail = arena_strndup(p->c->a, b->tail, len);
+
+		if (volume_for(p, tail) != NULL)
+			return tail;
+		for (uint32_t i = 0; i < p->binds.count; i++)
+			if (p->binds.v[i].is_data &&
+			    home_contains(&p->binds.v[i]) &&
+			    str_eq(p->binds.v[i].tail, tail))
+				return tail;
+	}
+	return b->tail;
+}
+
+static void
+add_mount(const struct bind *b, struct tree *to)
+{
+	const struct container_spec *c = b->old ? b->old->task.container : NULL;
+
+	to->is_written |= !b->m->read_only;
+	to->is_global |= mode_is_per_node(mode_of(b->s));
+	for (uint32_t i = 0; c != NULL && i < c->mounts.count; i++) {
+		const struct mount *had = &c->mounts.v[i];
+
+		if (!str_eq(had->target, b->m->target))
+			continue;
+		to->runs_as_folder |= had->type == MOUNT_BIND;
+		to->runs_as_volume |= path_volume_mounted(had) != 0;
+	}
+}
+
+static struct tree
+tree_of(const struct project *p, const struct bind *b)
+{
+	const char *tail = outermost(p, b);
+	struct tree t = { *b, PATH_FOLDER, .volume = volume_for(p, tail) };
+
+	t.top.tail = tail;
+	t.top.path = arena_printf(p->c->a, "%s%s", p->folder, tail);
+	t.top.shown = arena_printf(p->c->a, ".%s", tail);
+	if (t.volume != NULL)
+		t.kind = path_volume_kind(t.volume->path);
+	else if (p->site.look(p->site.ctx, t.top.path) != SIGHT_MISSING &&
+		 !p->site.is_folder(p->site.ctx, t.top.path))
+		t.kind = PATH_FILE;
+	for (uint32_t i = 0; i < p->binds.count; i++)
+		if (is_within(&p->binds.v[i], tail))
+			add_mount(&p->binds.v[i], &t);
+	return t;
+}
+
+/* ---- folder or volume ---------------------------------------------------- */
+
+static bool
+stays(const struct project *p, const struct tree *t, const char *why)
+{
+	convert_notice(p->c, &t->top.place,
+		       "%s stays on one host, without a standby, because %s",
+		       t->top.shown, why);
+	return false;
+}
+
+/* Large files do not reach a volume. So only a user's change of the level ends
+ * the use of a folder that has them. */
+static bool
+may_begin(const struct project *p, const struct tree *t)
+{
+	const enum sight sight = p->site.look(p->site.ctx, t->top.path);
+	struct parcel ignored;
+	struct err why;
+
+	if (!t->is_written || t->is_global || sight == SIGHT_SHARED ||
+	    p->site.copies_folders)
+		return false;
+	if (t->runs_as_folder && t->kind == PATH_FILE)
+		return stays(p, t,
+			     "it is a single file that is in use: add :ro, or "
+			     "mount its folder");
+	if (sight != SIGHT_FILLED ||
+	    (t->runs_as_folder && p->c->level != p->c->deployed_level))
+		return true;
+	return p->site.gather(p->site.ctx, t->top.path, p->c->a, &ignored,
+			      &why) == 0 ||
+	       stays(p, t, why.msg);
+}
+
+static bool
+is_to_be_volume(const struct project *p, const struct tree *t)
+{
+	const bool is_protected = p->c->level >= PROTECT_ON;
+	const struct site_folder *left;
+
+	if (t->runs_as_volume)
+		return is_protected || t->kind == PATH_FILE;
+	if (t->runs_as_folder)
+		return is_protected && may_begin(p, t);
+	left = home_left_for(p, &t->top);
+	if (t->volume != NULL &&
+	    (left == NULL || left->claimed_at < t->volume->claimed_at))
+		return true;
+	if (left != NULL && is_protected)
+		return stays(p, t,
+			     "it has data from before: deploy once more to "
+			     "make it a volume");
+	return is_protected && may_begin(p, t);
+}
+
+/* ---- the mounts ---------------------------------------------------------- */
+
+/* Each service has the whole seed, since any of them may start first. */
+static void
+use_volume(struct project *p, const struct tree *t, const struct bind *b)
+{
+	struct convert *c = p->c;
+	const char *part = b->tail + strlen(t->top.tail);
+	struct volume_options *o = arena_alloc(c->a, sizeof(*o));
+	struct bind whole = t->top;
+	struct parcel files;
+	struct err why;
+
+	o->no_copy = true;
+	o->subpath = t->kind == PATH_FILE ? PATH_VOLUME_FILE
+		     : *part != '\0'	  ? part + 1
+					  : NULL;
+	convert_label(c, &o->labels);
+	*b->m = (struct mount){
+		MOUNT_VOLUME,
+		path_volume_name(c->stack->name, t->top.tail, t->kind, c->a),
+		b->m->target, .read_only = b->m->read_only, .volume = o
+	};
+	whole.s = b->s;
+	whole.m = b->m;
+	if (p->site.look(p->site.ctx, whole.path) < SIGHT_FILLED)
+		return;
+	if (binds_add_seed(p, &whole, &files, &why) == 0) {
+		if (t->volume != NULL && *part == '\0')
+			binds_compare(p, &whole, t->volume, &files);
+	} else if (!t->runs_as_folder) {
+		convert_notice(c, &whole.place,
+			       "%s is not copied, because %s; the service uses "
+			       "volume %s as it is",
+			       whole.shown, why.msg, b->m->source);
+	}
+}
+
+void
+convert_paths(struct project *p)
+{
+	struct strings seen = { 0 };
+	bool has_volumes =
+		p->c->level >= PROTECT_ON || p->c->deployed_level >= PROTECT_ON;
+	uint32_t kept = 0;
+
+	for (uint32_t i = 0; i < p->site.volumes.count; i++)
+		has_volumes |= p->site.volumes.v[i].claims.count > 0;
+	for (uint32_t i = 0; has_volumes && p->as_compose && i < p->binds.count;
+	     i++) {
+		struct tree t;
+
+		if (!home_contains(&p->binds.v[i]) ||
+		    strings_has(&seen, outermost(p, &p->binds.v[i])))
+			continue;
+		t = tree_of(p, &p->binds.v[i]);
+		strings_add(&seen, p->c->a, t.top.tail);
+		if (!is_to_be_volume(p, &t))
+			continue;
+		for (uint32_t k = 0; k < p->binds.count; k++)
+			if (is_within(&p->binds.v[k], t.top.tail))
+				use_volume(p, &t, &p->binds.v[k]);
+	}
+	for (uint32_t i = 0; i < p->binds.count; i++)
+		if (p->binds.v[i].m->type == MOUNT_BIND)
+			p->binds.v[kept++] = p->binds.v[i];
+	p->binds.count = kept;
+}

@@ -1,0 +1,229 @@
+/* host_loss.c - what becomes of a stack's services if a host dies. */
+#include <string.h>
+
+#include "core/base/name_list.h"
+#include "core/base/str.h"
+#include "core/codec/strings.h"
+#include "core/manager/homes/standbys.h"
+#include "core/manager/homes/stay.h"
+#include "core/model/compose_names.h"
+#include "core/model/naming.h"
+#include "core/protect/protect.h"
+
+#define SYNC_NS (2 * NS_PER_S) /* for which the state before still counts */
+
+static const char *
+short_name(const struct service *s, const char *stack)
+{
+	const size_t len = strlen(stack);
+
+	return s->spec.name +
+	       (str_starts(s->spec.name, stack) && s->spec.name[len] == '_'
+			? len + 1
+			: 0);
+}
+
+/* Returns "db", or "web, db". */
+static const char *
+users_of(struct homes_view *v, const struct cargo *c, const char *stack)
+{
+	struct strings seen = { 0 };
+	struct name_list names = { 0 };
+
+	for (uint32_t i = 0; i < c->passengers.count; i++)
+		if (str_eq(service_stack(c->passengers.v[i].s), stack))
+			strings_add(&seen, &v->arena,
+				    short_name(c->passengers.v[i].s, stack));
+	for (uint32_t i = 0; i < seen.count; i++)
+		name_list_add(&names, &v->arena, seen.v[i]);
+	return str_or(name_list_text(&names, &v->arena), stack);
+}
+
+/* ---- services with data -------------------------------------------------- */
+
+static const char *
+why_no_standby(struct homes_view *v, const struct standby_group *g,
+	       struct summary *to)
+{
+	const char *why;
+
+	state_each (struct node_object, n, v->state, OBJECT_NODE) {
+		const struct standby_look l = standbys_look(v, &g->volumes, n);
+
+		if (!l.follows)
+			continue;
+		why = cargo_refusal(v, &g->cargo, n) ?: l.status.err;
+		to->is_pending |= why == NULL;
+		return arena_printf(
+			&v->arena, "the standby on %s is not ready: %.400s",
+			node_name(n), why ?: "its first copy is under way");
+	}
+	if (standbys_choose(v, g, &why) == NULL)
+		return arena_printf(&v->arena, "there is no standby: %s", why);
+	to->is_pending = true;
+	return "the standby is about to be made";
+}
+
+/* A host that is only cut off writes on until its lease ends. */
+static int64_t
+loss_ns(const struct homes_view *v, const struct standby_group *g,
+	const struct standby_look *l)
+{
+	struct protection p = g->wants;
+	const int64_t age_ns = v->now.wall_ns - l->as_of;
+
+	p.every_ns = standbys_interval_ns(g, l);
+	p.every_ns = (age_ns > p.every_ns ? age_ns : p.every_ns) + SYNC_NS;
+	return p.fails_over ? protection_least_loss_ns(p) : p.every_ns;
+}
+
+static const char *
+fate_with_standby(struct homes_view *v, const struct standby_group *g,
+		  struct summary *to)
+{
+	struct arena *a = &v->arena;
+	const char *why, *how = "by itself";
+	const struct standby_look l =
+		takeover_choose(v, g, TAKEOVER_BY_USER, NULL, &why);
+
+	if (l.n == NULL || cargo_refusal(v, &g->cargo, l.n) != NULL)
+		return arena_printf(a, "waits for %s; %s",
+				    node_name(g->cargo.from),
+				    why_no_standby(v, g, to));
+	to->is_pending |= g->wants.fails_over && !l.is_armed;
+	if (takeover_choose(v, g, TAKEOVER_BY_LABEL, l.n, &why).n == NULL ||
+	    loss_ns(v, g, &l) > g->wants.max_loss_ns)
+		how = arena_printf(a, "after \"swarm volume promote %s\"",
+				   g->volumes.v[0]->name);
+	return arena_printf(a, "goes on %s, without its last %s%s%.400s", how,
+			    summary_span(loss_ns(v, g, &l), a),
+			    l.status.err != NULL ? "; syncs fail: " : "",
+			    str_or(l.status.err, ""));
+}
+
+static const char *
+fate_of(struct homes_view *v, const struct volume_object *o,
+	const struct standby_group *g, struct summary *to)
+{
+	const char *why = cargo_fixture(v, &g->cargo);
+
+	if (homes_is_lost(v, g->cargo.from) || homes_is_missing(v, o))
+		return arena_printf(
+			&v->arena,
+			"has lost its data on %s: see \"swarm problems\"",
+			o->hostname);
+	if (why == NULL && g->wants.standbys > 0)
+		return fate_with_standby(v, g, to);
+	if (!data_is_protected(v->state, to->stack))
+		why = "for a standby, write \"" PROTECT_KEY ": true\"";
+	return arena_printf(&v->arena, "waits for %s; %s", o->hostname,
+			    why ?: "its labels decline a standby");
+}
+
+/* A volume without a standby of its own may be in the group of another. */
+static struct standby_group
+group_with(struct homes_view *v, const struct volume_object *o)
+{
+	struct standby_group g = { 0 };
+
+	cargo_find(v, o, &g.cargo);
+	for (uint32_t i = 0; i < g.cargo.volumes.count; i++)
+		if (standbys_group(v, g.cargo.volumes.v[i], &g))
+			break;
+	return g;
+}
+
+static void
+add_data(struct homes_view *v, struct volumes data, struct summary *to,
+	 struct strings *told)
+{
+	struct strings seen = { 0 };
+	struct arena *a = &v->arena;
+
+	for (uint32_t i = 0; i < data.count; i++) {
+		const struct volume_object *o = data.v[i];
+		struct standby_group g;
+
+		if (strings_has(&seen, o->head.id))
+			continue;
+		if (homes_node(v, o->node_id) == NULL) {
+			strings_add(&to->host, a,
+				    arena_printf(a,
+						 "%s has no host: see \"swarm "
+						 "problems\"",
+						 stay_word(o->name, a)));
+			continue;
+		}
+		g = group_with(v, o);
+		for (uint32_t k = 0; k < g.cargo.volumes.count; k++)
+			strings_add(&seen, a, g.cargo.volumes.v[k]->head.id);
+		for (uint32_t k = 0; k < g.cargo.passengers.count; k++)
+			strings_add(told, a,
+				    g.cargo.passengers.v[k].s->head.id);
+		strings_add(&to->host, a,
+			    arena_printf(a, "%s: %s",
+					 users_of(v, &g.cargo, to->stack),
+					 fate_of(v, o, &g, to)));
+	}
+}
+
+/* ---- the others, and the managers ---------------------------------------- */
+
+static bool
+has_other_host(const struct homes_view *v, const struct service *s)
+{
+	unsigned count = 0;
+
+	state_each (struct node_object, n, v->state, OBJECT_NODE)
+		count += n->status.state == NODE_READY &&
+			 n->spec.availability <= NODE_ACTIVE &&
+			 stay_suits(&s->spec.task, n);
+	return count > 1;
+}
+
+/* Returns NULL if the managers keep a majority without any one of them. */
+static const char *
+managers_text(const struct homes_view *v)
+{
+	unsigned all = 0, ready = 0;
+
+	state_each (struct node_object, n, v->state, OBJECT_NODE) {
+		all += n->role == ROLE_MANAGER;
+		ready += n->role == ROLE_MANAGER &&
+			 n->status.state == NODE_READY;
+	}
+	if (ready > all / 2 + 1)
+		return NULL;
+	return ready < all ? "if it is another manager, nothing moves: see "
+			     "\"swarm problems\""
+			   : "if it is a manager, nothing moves; have three: "
+			     "swarm node add --manager HOST";
+}
+
+void
+host_loss_describe(struct homes_view *v, struct volumes data,
+		   struct summary *to)
+{
+	struct strings told = { 0 };
+	struct arena *a = &v->arena;
+
+	if (state_count(v->state, OBJECT_NODE) == 1) {
+		strings_add(&to->host, a,
+			    "the stack waits for it; to add two: swarm node "
+			    "add --manager HOST HOST");
+		return;
+	}
+	add_data(v, data, to, &told);
+	state_each (struct service, s, v->state, OBJECT_SERVICE)
+		if (str_eq(service_stack(s), to->stack) &&
+		    !strings_has(&told, s->head.id) && !has_other_host(v, s))
+			strings_add(&to->host, a,
+				    arena_printf(a,
+						 "%s: waits, because no other "
+						 "host suits it",
+						 short_name(s, to->stack)));
+	if (to->host.count == 0)
+		strings_add(&to->host, a, "its tasks start on the other hosts");
+	if (managers_text(v) != NULL)
+		strings_add(&to->host, a, managers_text(v));
+}

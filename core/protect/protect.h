@@ -1,0 +1,34 @@
+/*
+ * protect.h - a stack keeps its level (core/model/stack/protect.h), whichever
+ * client changes it; and its summary says what a failure would lose. The
+ * features of standbys, points, backups and drills read the level themselves.
+ */
+#ifndef CORE_PROTECT_PROTECT_H
+#define CORE_PROTECT_PROTECT_H
+
+#include "core/model/stack/protect.h"
+#include "core/point/points.h"
+
+extern const struct feature protect_feature;
+
+/* Returns NULL if the stack has never had a level. */
+const char *protect_remembered(const struct state *s, const char *stack);
+
+/* ---- summary.c, host_loss.c ---- */
+
+/* Only copies that exist count. The texts are in the view's arena. */
+struct summary {
+	const char *stack, *level;
+	struct strings sites;
+	struct strings host, version, all_hosts; /* a sentence each */
+	bool is_pending; /* a standby is about to be ready */
+};
+
+void summary_request(struct control *c);
+/* data has the volumes and folders that hold the stack's tasks. */
+void host_loss_describe(struct homes_view *v, struct volumes data,
+			struct summary *to);
+/* Returns a span that is rounded up: "32s", "5m", "24h". */
+const char *summary_span(int64_t ns, struct arena *a);
+
+#endif

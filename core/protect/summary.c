@@ -1,0 +1,240 @@
+/* summary.c - GET /stacks/NAME/risks: what a failure would lose, in sentences.
+ */
+#include "core/api/volume/volume.h"
+#include "core/backup/backups.h"
+#include "core/base/name_list.h"
+#include "core/base/str.h"
+#include "core/codec/fields.h"
+#include "core/codec/strings.h"
+#include "core/manager/homes/backed_up.h"
+#include "core/manager/homes/stay.h"
+#include "core/model/compose_names.h"
+#include "core/protect/protect.h"
+
+/* clang-format off */
+#define THIS struct summary
+LOCAL_TYPE(summary, "StackRisks",
+	STRING(stack, "Stack", 1, 0),
+	STRING(level, "Protect", 2, 0),
+	STRINGS(sites, "Sites", 3, OMIT),
+	STRINGS(host, "IfHostDies", 4, OMIT),
+	STRINGS(version, "IfVersionIsBad", 5, OMIT),
+	STRINGS(all_hosts, "IfAllHostsAreLost", 6, OMIT),
+	BOOL(is_pending, "Pending", 7, 0));
+#undef THIS
+/* clang-format on */
+
+const char *
+summary_span(int64_t ns, struct arena *a)
+{
+	const long long s = (ns + NS_PER_S - 1) / NS_PER_S;
+
+	if (s <= 120)
+		return arena_printf(a, "%llds", s);
+	return s <= 7200 ? arena_printf(a, "%lldm", (s + 59) / 60)
+			 : arena_printf(a, "%lldh", (s + 3599) / 3600);
+}
+
+static struct volumes
+held_by(struct homes_view *v, const char *stack)
+{
+	const struct volumes all = homes_all(v);
+	struct volumes ret = { 0 };
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct volume_object *o = all.v[i];
+		bool is_held = false;
+
+		for (uint32_t k = 0; k < o->claims.count; k++) {
+			const struct service *s =
+				claim_current(v, o, &o->claims.v[k]);
+
+			is_held |= s != NULL && str_eq(service_stack(s), stack);
+		}
+		if (is_held)
+			*array_push(&ret, &v->arena) = o;
+	}
+	return ret;
+}
+
+static void
+add_sites(struct homes_view *v, struct summary *to)
+{
+	state_each (struct service, s, v->state, OBJECT_SERVICE) {
+		const struct route_specs all = routes_of(s->spec.endpoint);
+
+		for (uint32_t i = 0;
+		     i < all.count && str_eq(service_stack(s), to->stack); i++)
+			strings_add(&to->sites, &v->arena,
+				    route_url(&all.v[i], &v->arena));
+	}
+}
+
+/* ---- a bad version ------------------------------------------------------- */
+
+static const char *
+version_text(struct homes_view *v, const char *stack, bool has_data)
+{
+	struct arena *a = &v->arena;
+	const struct stack_entry *good =
+		rollback_target(history_entries(v->state, stack, a));
+	const char *why = NULL;
+	const struct point *p;
+	struct err ignored;
+
+	if (good == NULL)
+		return "there is no earlier one to return to";
+	if (!has_data)
+		return "swarm rollback";
+	if (point_find(
+		    v, stack,
+		    arena_printf(a, "%llu", (unsigned long long)good->number),
+		    &p, &ignored) < 0)
+		return "swarm rollback, without the data: there is no restore "
+		       "point from before it";
+	for (uint32_t i = 0; why == NULL && i < p->snapshots.count; i++)
+		why = data_trouble(v, &p->snapshots.v[i]);
+	return why == NULL ? "swarm rollback; with --with-data, the data goes "
+			     "back, too"
+			   : arena_printf(a,
+					  "swarm rollback, without the data of "
+					  "restore point %s: %s",
+					  point_name(p, a), why);
+}
+
+/* ---- all hosts ----------------------------------------------------------- */
+
+struct coverage {
+	struct name_list awaited, failing, unscheduled;
+	int64_t oldest_at; /* of the backups that exist; 0: none does */
+};
+
+static void
+cover(struct homes_view *v, const struct volume_object *o, struct coverage *to)
+{
+	const struct backup_series *s = series_of_volume(v->state, o);
+	struct name_list *list = &to->awaited;
+
+	if (series_protects(v, s)) {
+		to->oldest_at = (int64_t)min_u64(to->oldest_at ?: INT64_MAX,
+						 s->good_at);
+		return;
+	}
+	if (s != NULL && (s->failures > 0 || s->good_at != 0))
+		list = &to->failing;
+	else if (series_volume_policy(v, o).schedule == NULL)
+		list = &to->unscheduled;
+	name_list_add(list, &v->arena, o->name);
+}
+
+static void
+add_lack(struct homes_view *v, const struct name_list *names,
+	 const char *remedy, struct summary *to)
+{
+	const char *text = name_list_text(names, &v->arena);
+
+	if (!str_empty(text))
+		strings_add(&to->all_hosts, &v->arena,
+			    arena_printf(&v->arena, "no backup has %s%s", text,
+					 remedy));
+}
+
+static void
+add_backups(struct homes_view *v, struct volumes data, struct summary *to)
+{
+	const struct backup_target *t = backups_target(v->state);
+	struct coverage x = { 0 };
+	struct arena *a = &v->arena;
+
+	if (t == NULL) {
+		strings_add(&to->all_hosts, a,
+			    "so is the data: swarm backup target set "
+			    "s3:https://HOST/BUCKET --credentials FILE");
+		return;
+	}
+	for (uint32_t i = 0; i < data.count; i++)
+		cover(v, data.v[i], &x);
+	add_lack(v, &x.awaited, " yet; the first one is made by itself", to);
+	add_lack(v, &x.failing, " now: see \"swarm backup ls\"", to);
+	add_lack(v, &x.unscheduled, ": swarm update --backup-volumes @daily",
+		 to);
+	if (x.oldest_at != 0)
+		strings_add(
+			&to->all_hosts, a,
+			arena_printf(
+				a,
+				"\"swarm init --restore\" brings back the data "
+				"of %s ago",
+				summary_span(v->now.wall_ns - x.oldest_at, a)));
+	if (str_starts(str_or(t->repository, ""), "/"))
+		strings_add(&to->all_hosts, a,
+			    "the backups are in a directory of the hosts, and "
+			    "may be lost with them");
+}
+
+/* ---- the request --------------------------------------------------------- */
+
+/* Global services claim no volumes, and a new volume has no snapshot yet. */
+static struct volumes
+written_by(struct homes_view *v, struct volumes held,
+	   const struct stack_data *data)
+{
+	struct volumes ret = { 0 };
+
+	for (uint32_t i = 0; i < data->snapshots.count; i++)
+		*array_push(&ret, &v->arena) = homes_get(
+			v, OBJECT_VOLUME, data->snapshots.v[i].volume_id);
+	for (uint32_t i = 0; i < held.count; i++)
+		if (held.v[i]->kind == VOLUME_PLAIN &&
+		    held.v[i]->state == VOLUME_NEW)
+			*array_push(&ret, &v->arena) = held.v[i];
+	return ret;
+}
+
+static void
+describe(struct homes_view *v, struct summary *to)
+{
+	const struct stack_data data = data_of_stack(v, to->stack);
+	const struct volumes held = held_by(v, to->stack);
+	const struct volumes written = written_by(v, held, &data);
+	struct arena *a = &v->arena;
+
+	add_sites(v, to);
+	host_loss_describe(v, held, to);
+	for (uint32_t i = 0; i < data.snapshots.count; i++)
+		if (data.snapshots.v[i].uses.v[0].is_global)
+			strings_add(
+				&to->host, a,
+				arena_printf(a,
+					     "its volume %s has no standby, "
+					     "because the service is global",
+					     data.snapshots.v[i].name));
+	strings_add(&to->version, a,
+		    version_text(v, to->stack, written.count > 0));
+	if (written.count > 0)
+		add_backups(v, written, to);
+	for (uint32_t i = 0; i < data.uncovered.count; i++)
+		strings_add(
+			&to->all_hosts, a,
+			arena_printf(
+				a, "%s may be lost: see \"swarm volume risks\"",
+				data.uncovered.v[i]));
+	if (to->all_hosts.count == 0)
+		strings_add(&to->all_hosts, a, "it has no data: swarm up");
+}
+
+/* A stack without services has only its level. */
+void
+summary_request(struct control *c)
+{
+	struct summary s = { c->r->target,
+			     .level = protect_remembered(c->env->state,
+							 c->r->target) };
+	struct homes_view v;
+
+	control_view(c->env, &v);
+	if (controllers_has_stack(v.state, s.stack))
+		describe(&v, &s);
+	control_reply_object(c, &summary_type, &s);
+	homes_view_end(&v, NULL);
+}

@@ -1,0 +1,303 @@
+/* project.c - see project.h. */
+#include "net/cli/stack/project.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "core/base/str.h"
+#include "net/cli/format.h"
+#include "net/cli/rows.h"
+#include "net/cli/stack/stack.h"
+#include "net/cli/tree.h"
+#include "net/cli/wait.h"
+
+/* The summary tells of a standby that takes longer. */
+#define STANDBY_WAIT_NS (20 * NS_PER_S)
+#define TITLE_WIDTH 24
+
+/* ---- the summary --------------------------------------------------------- */
+
+int
+project_ask_risks(struct cli *cli, const char *stack, json_t **ret,
+		  struct err *e)
+{
+	return cli_get(cli,
+		       arena_printf(&cli->arena, "/stacks/%s/risks",
+				    cli_escape(cli, stack)),
+		       ret, e);
+}
+
+static const char *
+text_at(const json_t *list, size_t at)
+{
+	return str_or(json_string_value(json_array_get(list, at)), "");
+}
+
+static void
+put_risks(struct cli *cli, const json_t *risks)
+{
+	static const struct {
+		const char *field, *title;
+	} rows[] = {
+		{ "IfHostDies", "If a host dies" },
+		{ "IfVersionIsBad", "If this version is bad" },
+		{ "IfAllHostsAreLost", "If all hosts are lost" },
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		const json_t *lines = tree_get(risks, rows[i].field);
+
+		for (size_t k = 0; k < json_array_size(lines); k++)
+			cli_put(cli->out,
+				arena_printf(&cli->arena, "%-*s%s\n",
+					     TITLE_WIDTH,
+					     k == 0 ? rows[i].title : "",
+					     text_at(lines, k)));
+	}
+}
+
+struct conclusion {
+	struct wait wait;
+	const char *stack;
+};
+
+static int
+poll_risks(struct wait *w, struct err *e)
+{
+	const char *stack = container_of(w, struct conclusion, wait)->stack;
+	struct cli *cli = w->cli;
+	json_auto_t *risks = NULL;
+	const int r = project_ask_risks(cli, stack, &risks, e);
+	const json_t *sites = tree_get(risks, "Sites");
+
+	if (r < 0)
+		return r == -ENOENT ? CLI_OK : r;
+	if (tree_bool(risks, "Pending") &&
+	    w->now_ns - w->began_ns < STANDBY_WAIT_NS)
+		return WAIT_RUNNING;
+	fprintf(cli->out, "%s is deployed", cli_clean(&cli->arena, stack));
+	for (size_t i = 0; i < json_array_size(sites); i++)
+		cli_put(cli->out,
+			arena_printf(&cli->arena, "%s %s", i == 0 ? ":" : ",",
+				     text_at(sites, i)));
+	fputs("\n\n", cli->out);
+	put_risks(cli, risks);
+	return CLI_OK;
+}
+
+int
+project_conclude(struct cli *cli, const struct parsed *p, const char *stack)
+{
+	struct conclusion c = {
+		{ cli, poll_risks, "swarm status", .pause_ms = 200 }, stack
+	};
+
+	if (!flag_bool(p, "detach"))
+		return wait_run(&c.wait, WAIT_BY_SIGNAL);
+	fputs("With -d, a failure goes unnoticed: see \"swarm status\".\n",
+	      cli->out);
+	return CLI_OK;
+}
+
+/* ---- names --------------------------------------------------------------- */
+
+static bool
+is_named(struct cli *cli, const char *kind, const char *name)
+{
+	const bool is_service = str_eq(kind, "services");
+	json_auto_t *found = NULL;
+	struct err ignored;
+	const char *own;
+
+	(void)cli_get(cli,
+		      arena_printf(&cli->arena, "/%s/%s%s", kind,
+				   cli_escape(cli, name),
+				   is_service ? "" : "/json"),
+		      &found, &ignored); /* or it has no name */
+	own = tree_str(found, is_service ? "Spec.Name" : "Name");
+	return str_eq(own + (*own == '/'), name);
+}
+
+int
+project_complete_name(struct cli *cli, const struct parsed *p)
+{
+	struct arena *a = &cli->arena;
+	const char *key = arena_printf(a, ",%s,", p->command->path);
+	const bool is_of_stack = strstr(",restart,start,stop,", key) != NULL;
+	const char *stack, *whole,
+		*given = p->args.count > 0 ? p->args.v[0] : "";
+	struct err ignored;
+
+	if ((!is_of_stack &&
+	     strstr(",exec,logs,service logs,service ps,", key) == NULL) ||
+	    *given == '\0' || cli->connect != NULL ||
+	    stack_name(cli, &(struct parsed){ 0 }, &stack, &ignored) < 0)
+		return CLI_OK;
+	whole = arena_printf(a, "%s_%s", stack, given);
+	if (!is_named(cli, "services", whole) ||
+	    is_named(cli, "services", given) ||
+	    is_named(cli, "containers", given))
+		return CLI_OK;
+	if (is_of_stack)
+		return cli_fail(cli,
+				"%s is a service, not a container: use \"swarm "
+				"stack %s %s\"",
+				given, p->command->path, given);
+	p->args.v[0] = whole;
+	return CLI_OK;
+}
+
+/* ---- commands ------------------------------------------------------------ */
+
+static struct flag_value *
+value_of(const struct parsed *p, const char *name)
+{
+	for (size_t i = 0; i < p->command->flag_count; i++)
+		if (str_eq(p->command->flags[i].name, name))
+			return &p->flags[i];
+	return NULL;
+}
+
+static struct strings
+named_project(const struct parsed *p)
+{
+	const struct strings all = value_of(p, "project-name")->values;
+
+	return all.count > 0 ? (struct strings){ &all.v[all.count - 1], 1 }
+			     : all;
+}
+
+static int
+cmd_up(struct cli *cli, const struct parsed *p)
+{
+	struct command c = *command_find("stack deploy");
+	const struct parsed q = { &c, p->global,
+				  arena_array(&cli->arena, c.flag_count,
+					      sizeof(*q.flags)),
+				  .args = named_project(p) };
+	struct err e;
+
+	c.path = p->command->path;
+	for (uint32_t i = 0; i < p->args.count; i++)
+		if (stack_only_check(p->args.v[i], &e) < 0)
+			return cli_fail_err(cli, &e);
+	for (size_t i = 0; i < c.flag_count; i++)
+		if (value_of(p, c.flags[i].name) != NULL)
+			q.flags[i] = *value_of(p, c.flags[i].name);
+	*value_of(&q, "compose-file") = *value_of(p, "file");
+	*value_of(&q, "prune") = *value_of(p, "remove-orphans");
+	*value_of(&q, "only") =
+		(struct flag_value){ p->args.count > 0, p->args };
+	if (flag_bool(p, "wait"))
+		*value_of(&q, "detach") = (struct flag_value){ 0 };
+	return c.run(cli, &q);
+}
+
+/* Runs another command with its defaults, for a stack or for NULL. */
+static int
+run_plain(struct cli *cli, const struct parsed *p, const char *path,
+	  const char *stack)
+{
+	const struct command *c = command_find(path);
+
+	return c->run(cli,
+		      &(struct parsed){ c, p->global,
+					arena_array(&cli->arena, c->flag_count,
+						    sizeof(*p->flags)),
+					.args = { &stack, stack != NULL } });
+}
+
+/* Fails with -ENOENT outside of a project. */
+static int
+find_project(struct cli *cli, const struct parsed *p, const char **ret,
+	     struct err *e)
+{
+	const int r = stack_name(
+		cli, &(struct parsed){ .args = named_project(p) }, ret, e);
+
+	return r == -ENOENT ? err_set(e, r,
+				      "this folder has no compose file: name "
+				      "the stack by -p")
+			    : r;
+}
+
+static int
+cmd_status(struct cli *cli, const struct parsed *p)
+{
+	json_auto_t *risks = NULL;
+	const char *stack = NULL;
+	struct err e;
+	int rc = find_project(cli, p, &stack, &e);
+
+	if (rc == 0)
+		rc = project_ask_risks(cli, stack, &risks, &e);
+	if (rc < 0 && (rc != -ENOENT || flag_given(p, "format")))
+		return cli_fail_err(cli, &e);
+	if (risks != NULL && tree_get(risks, "IfHostDies") == NULL)
+		return cli_fail(cli, "%s is not deployed: run \"swarm up\"",
+				stack);
+	if (flag_given(p, "format"))
+		return format_value(cli, flag_str(p, "format"), risks);
+	rc = run_plain(cli, p, stack != NULL ? "stack services" : "stack ls",
+		       stack);
+	if (rc != CLI_OK)
+		return rc;
+	fputc('\n', cli->out);
+	put_risks(cli, risks);
+	fputs(risks != NULL ? "\n" : "", cli->out);
+	return run_plain(cli, p, "problems", NULL);
+}
+
+static int
+cmd_down(struct cli *cli, const struct parsed *p)
+{
+	const char *stack;
+	struct err e;
+
+	if (flag_bool(p, "volumes"))
+		return cli_fail(cli, "down keeps the data: leave out "
+				     "--volumes, then use \"swarm volume rm\"");
+	if (find_project(cli, p, &stack, &e) < 0)
+		return cli_fail_err(cli, &e);
+	return run_plain(cli, p, "stack rm", stack)
+		       ?: stack_await_end(cli, stack, NULL, "removed");
+}
+
+#define PROJECT_NAME                                                           \
+	TYPED("project-name", 'p', FLAG_STRING, "name",                        \
+	      "The stack (default that of the compose file)", NULL)
+
+static const struct flag up_flags[] = {
+	ACCEPT,
+	PROJECT_FLAGS,
+	BUILD_FLAGS,
+	COMPOSE_FILES("file", 'f'),
+	PROJECT_NAME,
+	PRUNE_FLAG("remove-orphans"),
+	REGISTRY_AUTH_FLAG,
+	SHOW_VALUES,
+	WAIT_FLAGS,
+	FLAG("wait", 0, FLAG_BOOL, "Wait until the services run, despite -d"),
+	FLAG("yes", 'y', FLAG_BOOL,
+	     "Accept the harm that it would ask about, such as data left "
+	     "behind"),
+};
+
+const struct command project_commands[] = {
+	{ "up", NULL, "[OPTIONS] [SERVICE...]",
+	  "Deploy the project, and say what a failure would lose",
+	  "swarm up --build", FLAG_ARRAY(up_flags), 0, ARGS_MANY, 0, cmd_up },
+	{ "status", NULL, "[OPTIONS]",
+	  "Show the project's services and risks, and all problems",
+	  "swarm status -p shop",
+	  FLAGS(FLAG("format", 0, FLAG_STRING,
+		     "Print only the risks, as json or by a Go template"),
+		PROJECT_NAME),
+	  0, 0, 0, cmd_status },
+	{ "down", NULL, "[OPTIONS]",
+	  "Remove the project's services, and keep its data", "swarm down",
+	  FLAGS(PROJECT_NAME, { "volumes", 'v', FLAG_BOOL, NULL, NULL, "",
+				FLAG_HIDDEN, NULL }),
+	  0, 0, 0, cmd_down },
+	{ 0 },
+};

@@ -1,0 +1,209 @@
+"""swarm up, and the levels of x-protect."""
+import json
+import os
+import re
+import time
+
+import backups
+from cluster import Cluster
+from data import IMAGE, home, load, says
+from node import check, check_in, long, wait_for
+from project import Project, own_disks
+from team import Team, tar
+from team import service as team_service
+
+
+def service(*volumes, **keys):
+    return {"image": IMAGE, "entrypoint": ["sleep", "1000"], "stop_grace_period": "0s",
+            "restart": "always", "volumes": list(volumes),
+            "deploy": {"update_config": {"monitor": "100ms"}}, **keys}
+
+
+def write(p, level=None, **services):
+    top = {"x-swarm-meaning": "compose"} | ({} if level is None else {"x-protect": level})
+    p.put("compose.yml", json.dumps({**top, "services": services}))
+
+
+def shop(c, files=(), host=None):
+    own_disks(c)
+    load(c)
+    return Project("shop", dict(files), host or c.hosts[0])
+
+
+def sh(p, name, script):
+    return p.swarm("exec", name, "sh", "-c", script).strip()
+
+
+def mount_types(m, name):
+    spec = m.ask("GET", "/services/" + name).json()["Spec"]
+    return {x["Type"] for x in spec["TaskTemplate"]["ContainerSpec"]["Mounts"]}
+
+
+def test_a_project_on_one_host():
+    with Cluster(managers=1) as c:
+        p = shop(c)
+        p.put("compose.yml", json.dumps({"services": {"db": service("./data:/d", user="7")}}))
+        check_in("is not deployed", p.swarm("status", ok=False))
+        said = p.swarm("up")
+        for text in ("the stack waits for it", "no earlier one", "so is the data"):
+            check_in(text, said)
+        check(not re.search("held|converged|armed|epoch|is read as", said), said)
+        sh(p, "db", "echo good >/d/rows")
+        check(not os.path.exists(p.path("data")), "the project's folder is unchanged")
+        check_in("No problems", p.swarm("status"))
+        p.swarm("logs", "db")
+        check_in("swarm stack restart db", p.swarm("restart", "db", ok=False))
+
+        write(p, db=service("./data:/d", user="7", environment={"VERSION": "2"}))
+        check_in("--with-data", p.swarm("up"))
+        sh(p, "db", "echo bad >/d/rows")
+        p.swarm("rollback", "--with-data")
+        check(sh(p, "db", "cat /d/rows") == "good", "the rows are back")
+
+        check_in("keeps the data", p.swarm("down", "-v", ok=False))
+        p.swarm("down")
+        p.deploy()
+        check(sh(p, "db", "cat /d/rows") == "good", "any command finds the data")
+        check(p.swarm("status", "--format", "{{.Protect}}") == "true\n", "and the level")
+        p.swarm("down")
+        write(p, db=service("./other:/d"))
+        check_in("starts without the data", p.swarm("up", ok=False))
+        p.swarm("up", "--yes")
+
+
+@long
+def test_a_folder_becomes_a_volume_with_each_row_and_goes_back():
+    counts = ["sh", "-c", "trap exit TERM; while :; do echo x >>/d/log; usleep 20000; done"]
+    services = {"db": service("./data:/d", entrypoint=counts, stop_grace_period="5s"),
+                "web": service("./data/public:/www:ro")}
+    with Cluster(managers=1, workers=1) as c:
+        m, worker = c.hosts
+        p = shop(c, {"data/large": "x" * 600000, "data/public/page": "hello"})
+        write(p, **services)
+        p.deploy()
+        check_in('write "x-protect: true"', p.swarm("up"))
+        write(p, True, **services)
+        check_in("shop_web would go on", p.swarm("up", "db", ok=False))
+        check_in("swarm volume promote shop_data.dir", p.swarm("up"))
+        check(mount_types(m, "shop_db") == mount_types(m, "shop_web") == {"volume"}, "volumes")
+        original = p.get("data/log")
+        point = p.stack("point", "ls", "-q").split()[-1]
+        m.swarm("volume", "clone", "--point", point, "/mnt/shop/data", "carried")
+        with open(f"{m.root}/volumes/carried/_data/log") as f:
+            check(f.read() == original, "the copy is from after the last write")
+        check(sh(p, "web", "cat /www/page") == "hello", "a path within it")
+
+        sh(p, "db", "echo new >/d/rows")
+        p.swarm("rollback")
+        check(mount_types(m, "shop_db") == {"bind"} and p.get("data/rows") == "new\n", "carried back")
+        sh(p, "db", "echo newer >/d/rows")
+        p.swarm("up")
+        m.swarm("volume", "move", "shop_data.dir", worker.name)
+        write(p, False, **services)
+        p.swarm("up")
+        check(home(c, "shop_db") is worker and mount_types(m, "shop_db") == {"bind"}, "a folder")
+        check(sh(p, "db", "cat /d/rows") == "newer", "on the host that had the volume")
+        check(home(c, "shop_web") is worker, "with the path within it")
+        says(m, "No problems", "problems")
+
+
+@long
+def test_a_carry_that_fails_takes_the_change_back():
+    db = service("./data:/d", stop_grace_period="10s",
+                 entrypoint=["sh", "-c", "trap '' TERM; while :; do sleep 1; done"])
+    with Cluster(managers=1) as c:
+        m, p = c.hosts[0], shop(c)
+        write(p, db=db)
+        p.deploy()
+        sh(p, "db", "echo kept >/d/rows")
+        write(p, True, db=db)
+        p.swarm("up", "-d")
+        p.swarm("rollback", "--cancel")
+        wait_for("the folder is in use", lambda: mount_types(m, "shop_db") == {"bind"})
+        m.wait_running("shop_db", 1)
+        check(sh(p, "db", "cat /d/rows") == "kept", "its rows")
+        check("shop_data.dir" not in m.swarm("volume", "ls"), "no empty volume was made")
+        p.swarm("down")
+        check_in("deploy once more", p.swarm("up"))
+        check(sh(p, "db", "cat /d/rows") == "kept", "a removed stack finds its folder")
+
+
+@long
+def test_a_dead_host_loses_no_more_than_the_summary_says():
+    stamps = ["sh", "-c", "while :; do date +%s >>/d/log; sleep 1; done"]
+    with Cluster(managers=3) as c:
+        files = {"conf/a": "one", "app.ini": "one", "site/page": "one"}
+        p = shop(c, files)
+        write(p, "failover", db=service("./data:/d", "./conf:/conf", "./app.ini:/app.ini",
+                                        "./site:/site:ro", entrypoint=stamps))
+        p.swarm("up")
+        told = wait_for("a standby", lambda: re.search(
+            r"db: goes on by itself, without its last (\d+)s", p.swarm("status", ok=None)))
+        dead = home(c, "shop_db")
+        m = next(h for h in c.hosts if h is not dead)
+        q = Project("shop", {"compose.yml": p.get("compose.yml"), **dict.fromkeys(files, "two")}, m)
+        wait_for("rows", lambda: int(sh(q, "db", "wc -l </d/log")) > 20)
+        dead.power_off()
+        died = time.time()
+        c.leader([h for h in c.hosts if h is not dead])
+        wait_for("the takeover", lambda: [t for t in m.live("shop_db") if t["NodeID"] != dead.id], 120)
+        last = max(t for t in map(int, sh(q, "db", "cat /d/log").split()) if t <= died)
+        check(died - last <= int(told[1]), f"{died - last} s are lost; it said: {told[0]}")
+        q.swarm("up")
+        check(sh(q, "db", "cat /conf/a /app.ini /site/page") == "two" * 3, "changes arrive there")
+        sh(q, "db", "echo own >/conf/a")
+        q.put("conf/a", "three")
+        check_in("./conf is not copied", q.swarm("up"))
+        check(sh(q, "db", "cat /conf/a") == "own", "what a container wrote stays")
+
+
+@long
+def test_a_target_gives_a_backup_and_a_drill():
+    with Cluster(managers=1, workers=1) as c:
+        m, p = c.hosts[0], shop(c)
+        write(p, db=service("./data:/d", "/mnt/media:/media"))
+        p.swarm("up")
+        check_in("folder /mnt/media belongs to the host", p.swarm("status"))
+        write(p, db=service("./data:/d"))
+        p.swarm("up", "--yes")
+        sh(p, "db", "echo saved >/d/rows")
+        backups.to_directory(c)
+        wait_for("a drill", lambda: any("GoodAt" in d for d in m.ask("GET", "/drills").json()), 240)
+        check_in("brings back the data of", p.swarm("status"))
+        lacks = set(re.findall(r"production/([\w-]+)", m.swarm("doctor", "--production", ok=False)))
+        check(not lacks & {"backups", "drills", "standbys", "restore-points"}, str(lacks))
+
+
+@long
+def test_a_restore_point_that_cannot_be_made_stops_no_deployment():
+    with Cluster(managers=1, workers=1) as c:
+        p, worker = shop(c), c.hosts[1]
+        db = service("./data:/d")
+        db["deploy"]["placement"] = {"constraints": ["node.role==worker"]}
+        write(p, db=db, web=service())
+        check_in("there is no standby", p.swarm("up"))
+        check_in("No problems", p.swarm("status"))
+        worker.power_off()
+        says(c.hosts[0], "Down", "node", "ls")
+        write(p, db=db, web=service(environment={"VERSION": "2"}))
+        said = p.swarm("up", "web")
+        check_in("has no restore point", said)
+        check_in("without the data", said)
+
+
+@long
+def test_a_deployer_ships_and_previews_a_project_with_paths():
+    def archive(text):
+        return tar({"conf/a": text, "compose.yaml": json.dumps({
+            "x-swarm-meaning": "compose",
+            "services": {"db": team_service(volumes=["./data:/d", "./conf:/conf"])}})})
+
+    with Team() as c:
+        m, ci = c.hosts[0], c.user("ci", "deployer", "--stack", "shop", "--preview", "shop")
+        m.swarm("up", "--archive", "-", "-p", "shop", stdin=archive("one"))
+        m.swarm("exec", "shop_db", "sh", "-c", "printf rows >/d/rows")
+        check_in("If a host dies", ci.ssh("up --archive - -p shop", stdin=archive("two")))
+        ci.ssh("stack deploy --archive - --data-from shop shop-preview-1", stdin=archive("three"))
+        for name, want in (("shop_db", "rowstwo"), ("shop-preview-1_db", "rowsthree")):
+            check(m.swarm("exec", name, "cat", "/d/rows", "/conf/a") == want, name)
+        ci.ssh("status -p bank", 1)
