@@ -424,12 +424,13 @@ def sent(server, program, words, cwd):
 def by_id(asked):
     """Adapts requests of our client: it leaves looking up a service's networks,
     secrets and configs to the daemon, and sends the name of a new cluster that
-    the daemon would choose."""
+    the daemon would choose. It also says whether a tag must be looked up."""
     ids = {s["Spec"]["Name"]: s["ID"] for s in SECRETS}
     for request in asked.values():
         body = request.get("body") if isinstance(request, dict) else None
         if not isinstance(body, dict):
             continue
+        (request["query"] or {}).pop("current", None)
         task = body.get("TaskTemplate", {})
         for net in task.get("Networks", []):
             if net["Target"] == NETWORK["Name"]:
