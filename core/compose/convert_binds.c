@@ -242,28 +242,30 @@ copy_command(const struct project *p, const struct bind *b)
 			    b->s->name, b->m->target, b->shown);
 }
 
-void
-binds_compare(const struct project *p, const struct bind *b,
-	      const struct site_folder *f, const struct parcel *files)
+static void
+say_what_is_kept(const struct project *p, const struct bind *b,
+		 const struct parcel *files)
 {
 	struct convert *c = p->c;
-	const char *path = b->m->source, *file = NULL;
+	const char *path = b->m->source;
+	const struct site_folder *f = home_folder_at(p, path);
+	struct seed_answer found = { 0 };
 	const struct parcel digests = seed_digests(files, c->a);
 	struct err why;
 
 	if (f == NULL && !path_is_within(path, p->site.projects))
 		return;
-	if (p->site.compare(p->site.ctx, f, path, &digests, &file, &why) < 0)
+	if (p->site.compare(p->site.ctx, f, path, &digests, &found, &why) < 0)
 		convert_notice(c, &b->place,
 			       "%s is copied to %s only if no container has "
 			       "changed that, which is not known: %s",
 			       b->shown, path, why.msg);
-	else if (file != NULL)
+	else if (found.conflict != NULL)
 		convert_notice(c, &b->place,
 			       "%s%s differs from %s%s, which was changed on "
 			       "%s, so %s is not copied; to replace the files "
 			       "there: %s",
-			       b->shown, file, path, file,
+			       b->shown, found.conflict, path, found.conflict,
 			       f != NULL ? f->node : "the node", b->shown,
 			       copy_command(p, b));
 }
@@ -291,7 +293,7 @@ sow(struct project *p, const struct bind *b, struct err *e)
 			       "follows your changes until a container changes "
 			       "it",
 			       b->shown, b->m->source);
-	binds_compare(p, b, home_folder_at(p, b->m->source), &files);
+	say_what_is_kept(p, b, &files);
 	return 0;
 }
 
@@ -524,8 +526,7 @@ convert_binds(struct convert *c)
 		add_binds(&p, &at, &s->services.v[i].spec);
 	}
 	find_written(&p);
-	convert_paths(&p);
-	if (home_find(&p) < 0)
+	if (convert_paths(&p) < 0 || home_find(&p) < 0)
 		return -EINVAL;
 	for (uint32_t i = 0; i < p.binds.count; i++)
 		if (decide(&p, &p.binds.v[i]) < 0)

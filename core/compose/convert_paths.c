@@ -7,6 +7,7 @@
  * other paths therefore keep the form that has their data.
  */
 #include <string.h>
+#include <errno.h>
 
 #include "core/base/str.h"
 #include "core/compose/home.h"
@@ -18,6 +19,7 @@ struct tree {
 	struct bind top;
 	enum path_kind kind;
 	const struct site_folder *volume; /* that has its data, or NULL */
+	const struct bind *inner;	  /* has a volume of its own; or NULL */
 	bool is_written, is_global;
 	bool runs_as_folder, runs_as_volume;
 };
@@ -95,9 +97,15 @@ tree_of(const struct project *p, const struct bind *b)
 	else if (p->site.look(p->site.ctx, t.top.path) != SIGHT_MISSING &&
 		 !p->site.is_folder(p->site.ctx, t.top.path))
 		t.kind = PATH_FILE;
-	for (uint32_t i = 0; i < p->binds.count; i++)
-		if (is_within(&p->binds.v[i], tail))
-			add_mount(&p->binds.v[i], &t);
+	for (uint32_t i = 0; i < p->binds.count; i++) {
+		const struct bind *x = &p->binds.v[i];
+
+		if (!is_within(x, tail))
+			continue;
+		add_mount(x, &t);
+		if (!str_eq(x->tail, tail) && volume_for(p, x->tail) != NULL)
+			t.inner = x;
+	}
 	return t;
 }
 
@@ -139,11 +147,11 @@ may_begin(const struct project *p, const struct tree *t)
 static bool
 is_to_be_volume(const struct project *p, const struct tree *t)
 {
-	const bool is_protected = p->c->level >= PROTECT_ON;
+	const bool is_protected = p->as_compose && p->c->level >= PROTECT_ON;
 	const struct site_folder *left;
 
 	if (t->runs_as_volume)
-		return is_protected || t->kind == PATH_FILE;
+		return is_protected || !p->as_compose || t->kind == PATH_FILE;
 	if (t->runs_as_folder)
 		return is_protected && may_begin(p, t);
 	left = home_left_for(p, &t->top);
@@ -159,12 +167,51 @@ is_to_be_volume(const struct project *p, const struct tree *t)
 
 /* ---- the mounts ---------------------------------------------------------- */
 
+/* An edit that does not arrive must not pass for deployed. */
+static int
+check_arrival(const struct project *p, const struct tree *t,
+	      const struct parcel *files)
+{
+	const struct parcel digests = seed_digests(files, p->c->a);
+	const struct bind *b = &t->top;
+	struct seed_answer found = { 0 };
+	struct err why;
+
+	if (p->site.compare(p->site.ctx, t->volume, t->volume->path, &digests,
+			    &found, &why) < 0)
+		convert_notice(p->c, &b->place,
+			       "changes of %s arrive only if no service has "
+			       "changed its files, which is not known: %s",
+			       b->shown, why.msg);
+	else if (found.conflict != NULL && !p->site.may_skip_files)
+		return cursor_fail(
+			&b->place, p->c->e,
+			"your changes of %s cannot be copied, because a "
+			"service has changed %s%s: mount the files that you "
+			"edit apart, with :ro, or go on without the changes by "
+			"--accept " SITE_SKIP_FILES,
+			b->shown, b->shown, found.conflict);
+	else if (found.conflict != NULL)
+		convert_notice(
+			p->c, &b->place,
+			"%s is not copied, because a service has changed %s%s",
+			b->shown, b->shown, found.conflict);
+	else if (found.kept != NULL)
+		convert_notice(p->c, &b->place,
+			       "files that you lack, such as %s%s, stay in "
+			       "volume %s: delete them by \"swarm exec\"",
+			       b->shown, found.kept, t->volume->path);
+	return 0;
+}
+
 /* Each service has the whole seed, since any of them may start first. */
-static void
+static int
 use_volume(struct project *p, const struct tree *t, const struct bind *b)
 {
 	struct convert *c = p->c;
 	const char *part = b->tail + strlen(t->top.tail);
+	const char *name =
+		path_volume_name(c->stack->name, t->top.tail, t->kind, c->a);
 	struct volume_options *o = arena_alloc(c->a, sizeof(*o));
 	struct bind whole = t->top;
 	struct parcel files;
@@ -175,27 +222,48 @@ use_volume(struct project *p, const struct tree *t, const struct bind *b)
 		     : *part != '\0'	  ? part + 1
 					  : NULL;
 	convert_label(c, &o->labels);
-	*b->m = (struct mount){
-		MOUNT_VOLUME,
-		path_volume_name(c->stack->name, t->top.tail, t->kind, c->a),
-		b->m->target, .read_only = b->m->read_only, .volume = o
-	};
+	*b->m = (struct mount){ MOUNT_VOLUME, name, b->m->target,
+				.read_only = b->m->read_only, .volume = o };
 	whole.s = b->s;
 	whole.m = b->m;
+	if (t->volume == NULL && !t->runs_as_folder && !t->runs_as_volume)
+		convert_notice(c, &whole.place,
+			       "%s is kept in the cluster, as volume %s",
+			       whole.shown, name);
 	if (p->site.look(p->site.ctx, whole.path) < SIGHT_FILLED)
-		return;
-	if (binds_add_seed(p, &whole, &files, &why) == 0) {
-		if (t->volume != NULL && *part == '\0')
-			binds_compare(p, &whole, t->volume, &files);
-	} else if (!t->runs_as_folder) {
+		return 0;
+	if (binds_add_seed(p, &whole, &files, &why) == 0)
+		return t->volume != NULL && !t->runs_as_folder &&
+				       b->m == t->top.m
+			       ? check_arrival(p, t, &files)
+			       : 0;
+	if (!t->runs_as_folder)
 		convert_notice(c, &whole.place,
 			       "%s is not copied, because %s; the service uses "
 			       "volume %s as it is",
-			       whole.shown, why.msg, b->m->source);
-	}
+			       whole.shown, why.msg, name);
+	return 0;
 }
 
-void
+static int
+convert_tree(struct project *p, const struct tree *t)
+{
+	if (t->inner != NULL && t->volume == NULL)
+		return cursor_fail(
+			&t->top.place, p->c->e,
+			"a mount of %s would lack the data of %s, which is a "
+			"volume of its own: mount that path instead",
+			t->top.shown, t->inner->shown);
+	if (!is_to_be_volume(p, t))
+		return 0;
+	for (uint32_t i = 0; i < p->binds.count; i++)
+		if (is_within(&p->binds.v[i], t->top.tail) &&
+		    use_volume(p, t, &p->binds.v[i]) < 0)
+			return -EINVAL;
+	return 0;
+}
+
+int
 convert_paths(struct project *p)
 {
 	struct strings seen = { 0 };
@@ -205,8 +273,7 @@ convert_paths(struct project *p)
 
 	for (uint32_t i = 0; i < p->site.volumes.count; i++)
 		has_volumes |= p->site.volumes.v[i].claims.count > 0;
-	for (uint32_t i = 0; has_volumes && p->as_compose && i < p->binds.count;
-	     i++) {
+	for (uint32_t i = 0; has_volumes && i < p->binds.count; i++) {
 		struct tree t;
 
 		if (!home_contains(&p->binds.v[i]) ||
@@ -214,14 +281,12 @@ convert_paths(struct project *p)
 			continue;
 		t = tree_of(p, &p->binds.v[i]);
 		strings_add(&seen, p->c->a, t.top.tail);
-		if (!is_to_be_volume(p, &t))
-			continue;
-		for (uint32_t k = 0; k < p->binds.count; k++)
-			if (is_within(&p->binds.v[k], t.top.tail))
-				use_volume(p, &t, &p->binds.v[k]);
+		if (convert_tree(p, &t) < 0)
+			return -EINVAL;
 	}
 	for (uint32_t i = 0; i < p->binds.count; i++)
 		if (p->binds.v[i].m->type == MOUNT_BIND)
 			p->binds.v[kept++] = p->binds.v[i];
 	p->binds.count = kept;
+	return 0;
 }

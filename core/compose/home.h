@@ -66,15 +66,12 @@ bool home_is_mounted(const struct service_spec *s, const char *folder,
  * *ret then. */
 int binds_add_seed(struct project *p, const struct bind *b, struct parcel *ret,
 		   struct err *e);
-/* Adds a notice if the place f keeps its own files. f may be NULL. */
-void binds_compare(const struct project *p, const struct bind *b,
-		   const struct site_folder *f, const struct parcel *files);
 
 /* ---- convert_paths.c ---- */
 
 /* Makes volumes of the paths that a protected stack writes to, and takes them
  * out of p->binds. */
-void convert_paths(struct project *p);
+int convert_paths(struct project *p);
 
 static inline bool
 home_contains(const struct bind *b)

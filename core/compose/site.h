@@ -6,6 +6,9 @@
 #define CORE_COMPOSE_SITE_H
 
 #include "core/protocol/volume/parcel.h"
+#include "core/protocol/volume/seed.h"
+
+#define SITE_SKIP_FILES "data:files" /* for --accept */
 
 enum sight {
 	SIGHT_MISSING = 1,
@@ -31,6 +34,7 @@ struct site {
 	 * managers' release has neither that nor seeds. */
 	const char *projects;
 	bool copies_folders; /* from Docker, whatever their size */
+	bool may_skip_files; /* which a volume cannot take */
 	bool is_archive;     /* the project's paths exist on no computer */
 	enum sight (*look)(void *ctx, const char *path);
 	bool (*is_folder)(void *ctx, const char *path);
@@ -41,7 +45,7 @@ struct site {
 	/* Asks the node of f, or else the connected node, for the result of
 	 * seed_conflict() at path. */
 	int (*compare)(void *ctx, const struct site_folder *f, const char *path,
-		       const struct parcel *digests, const char **ret,
+		       const struct parcel *digests, struct seed_answer *ret,
 		       struct err *e);
 	void *ctx;
 };

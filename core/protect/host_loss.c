@@ -110,7 +110,7 @@ fate_of(struct homes_view *v, const struct volume_object *o,
 	if (homes_is_lost(v, g->cargo.from) || homes_is_missing(v, o))
 		return arena_printf(
 			&v->arena,
-			"has lost its data on %s: see \"swarm problems\"",
+			"cannot reach its data on %s: see \"swarm problems\"",
 			o->hostname);
 	if (why == NULL && g->wants.standbys > 0)
 		return fate_with_standby(v, g, to);

@@ -174,20 +174,22 @@ add_backups(struct homes_view *v, struct volumes data, struct summary *to)
 
 /* ---- the request --------------------------------------------------------- */
 
-/* Global services claim no volumes, and a new volume has no snapshot yet. */
+/* Global services claim no volumes. Folders that are only read are no data. */
 static struct volumes
-written_by(struct homes_view *v, struct volumes held,
+data_among(struct homes_view *v, struct volumes held,
 	   const struct stack_data *data)
 {
+	struct strings ids = { 0 };
 	struct volumes ret = { 0 };
 
 	for (uint32_t i = 0; i < data->snapshots.count; i++)
-		*array_push(&ret, &v->arena) = homes_get(
-			v, OBJECT_VOLUME, data->snapshots.v[i].volume_id);
+		strings_add(&ids, &v->arena, data->snapshots.v[i].volume_id);
 	for (uint32_t i = 0; i < held.count; i++)
-		if (held.v[i]->kind == VOLUME_PLAIN &&
-		    held.v[i]->state == VOLUME_NEW)
-			*array_push(&ret, &v->arena) = held.v[i];
+		if (held.v[i]->kind == VOLUME_PLAIN)
+			strings_add(&ids, &v->arena, held.v[i]->head.id);
+	for (uint32_t i = 0; i < ids.count; i++)
+		*array_push(&ret, &v->arena) =
+			homes_get(v, OBJECT_VOLUME, ids.v[i]);
 	return ret;
 }
 
@@ -196,7 +198,7 @@ describe(struct homes_view *v, struct summary *to)
 {
 	const struct stack_data data = data_of_stack(v, to->stack);
 	const struct volumes held = held_by(v, to->stack);
-	const struct volumes written = written_by(v, held, &data);
+	const struct volumes written = data_among(v, held, &data);
 	struct arena *a = &v->arena;
 
 	add_sites(v, to);
@@ -220,7 +222,8 @@ describe(struct homes_view *v, struct summary *to)
 				a, "%s may be lost: see \"swarm volume risks\"",
 				data.uncovered.v[i]));
 	if (to->all_hosts.count == 0)
-		strings_add(&to->all_hosts, a, "it has no data: swarm up");
+		strings_add(&to->all_hosts, a,
+			    "its tasks have used no data: swarm up");
 }
 
 /* A stack without services has only its level. */

@@ -28,6 +28,7 @@ struct plot {
 	/* The host limits bind mounts, and a link above could lead past that.
 	 */
 	bool is_confined;
+	bool is_volume;
 	struct arena *a;
 };
 
@@ -151,7 +152,19 @@ path_in(const char *root, const char *volume, struct arena *a)
 				    : "");
 }
 
-const char *
+static bool
+is_written(const struct plot *p)
+{
+	for (uint32_t i = 0; i < p->next.files.count; i++)
+		if (i == p->last.files.count ||
+		    !str_eq(p->last.files.v[i].path, p->next.files.v[i].path) ||
+		    p->last.files.v[i].mode != p->next.files.v[i].mode ||
+		    !seed_same(&p->last.files.v[i], &p->next.files.v[i]))
+			return false;
+	return p->last.files.count == p->next.files.count;
+}
+
+struct seed_answer
 seeds_compare(const char *root, const char *source,
 	      const struct parcel *digests, struct arena *a)
 {
@@ -162,8 +175,14 @@ seeds_compare(const char *root, const char *source,
 	const struct plot p =
 		survey(dir, is_path ? RECORD : VOLUME_RECORD,
 		       is_path ? source : path_in(root, source, a), digests, a);
+	struct seed_answer ret = { 0 };
 
-	return seed_conflict(&p.last, &p.next, &p.found);
+	if (is_path || !is_written(&p))
+		ret.conflict = seed_conflict(&p.last, &p.next, &p.found);
+	for (uint32_t i = 0; !is_path && i < p.found.files.count; i++)
+		if (seed_find(&p.next, p.found.files.v[i].path) == NULL)
+			ret.kept = p.found.files.v[i].path;
+	return ret;
 }
 
 /* ---- changes: all of these return 0 or -errno ---------------------------- */
@@ -177,7 +196,7 @@ remove_outdated(const struct plot *p, const struct parcel_file *was)
 	own_fd int dir = open_above(p, was->path, &name);
 
 	if (dir < 0 || !seed_same(was, seed_find(&p->found, was->path)) ||
-	    seed_same(was, next) ||
+	    seed_same(was, next) || (p->is_volume && next == NULL) ||
 	    (was->kind == PARCEL_FILE && next != NULL &&
 	     next->kind == PARCEL_FILE))
 		return;
@@ -315,18 +334,6 @@ write_record(const struct plot *p, int dir, const char *record, struct err *e)
 		     : 0;
 }
 
-static bool
-is_written(const struct plot *p)
-{
-	for (uint32_t i = 0; i < p->next.files.count; i++)
-		if (i == p->last.files.count ||
-		    !str_eq(p->last.files.v[i].path, p->next.files.v[i].path) ||
-		    p->last.files.v[i].mode != p->next.files.v[i].mode ||
-		    !seed_same(&p->last.files.v[i], &p->next.files.v[i]))
-			return false;
-	return p->last.files.count == p->next.files.count;
-}
-
 /* Returns 1 if the files were written. */
 static int
 write_all(const struct plot *p, const struct parcel *seed,
@@ -422,9 +429,12 @@ seeds_fill_volume(const char *root, const struct mount *m,
 			       m->source, strerror(errno));
 	p = survey(data, VOLUME_RECORD, path_in(root, m->source, &a), &digests,
 		   &a);
+	p.is_volume = true;
 	if (seed->files.count > 0)
 		r = write_all(&p, seed, user, e);
-	if (r > 0)
+	/* Carried data may be newer than its first seed. */
+	if (r > 0 ||
+	    (r == 0 && p.last.files.count == 0 && seed->files.count > 0))
 		r = write_record(&p, data, VOLUME_RECORD, e);
 	if (r == 0 && path_volume_kind(m->source) == PATH_FOLDER)
 		make_part(&p, str_or(m->volume->subpath, ""), user);

@@ -21,9 +21,9 @@ int seeds_write(const struct order *o, const char *path,
 int seeds_fill_volume(const char *root, const struct mount *m,
 		      const struct parcel *seed, const struct user_ids *user,
 		      struct err *e);
-/* Returns the result of seed_conflict() for a seed with these digests, at a
+/* Returns what would become of a seed with these digests, at a
  * path or in such a volume. */
-const char *seeds_compare(const char *root, const char *source,
-			  const struct parcel *digests, struct arena *a);
+struct seed_answer seeds_compare(const char *root, const char *source,
+				 const struct parcel *digests, struct arena *a);
 
 #endif

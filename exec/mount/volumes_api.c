@@ -448,7 +448,7 @@ compare_folder(const struct volumes_host *h, const struct request *r,
 	struct json w = { .out = body };
 	struct seed_question q;
 	struct parcel digests;
-	const char *conflict;
+	struct seed_answer found;
 	struct err e;
 
 	if (model_json_read(&seed_question_type, str_or(r->body, ""),
@@ -459,11 +459,13 @@ compare_folder(const struct volumes_host *h, const struct request *r,
 	    (path_volume_kind(q.path) == 0 ||
 	     volume_check_name(q.path, &e) < 0))
 		return image_reply_error(body, -EINVAL, "Path is not absolute");
-	conflict = seeds_compare(h->root, path_clean(q.path, a) ?: q.path,
-				 &digests, a);
+	found = seeds_compare(h->root, path_clean(q.path, a) ?: q.path,
+			      &digests, a);
 	json_open(&w, '{');
-	if (conflict != NULL)
-		json_put_str(&w, "Conflict", conflict);
+	if (found.conflict != NULL)
+		json_put_str(&w, "Conflict", found.conflict);
+	if (found.kept != NULL)
+		json_put_str(&w, "Kept", found.kept);
 	json_close(&w, '}');
 	buf_putc(body, '\n');
 	return 200;

@@ -289,6 +289,34 @@ impact_of_mounts(struct appraisal *w, const void *before, const void *after)
 	}
 }
 
+/* Only the node knows whether it can set these files back. */
+void
+impact_of_seeds(struct appraisal *w, const void *before, const void *after)
+{
+	const struct service *from = before, *to = after;
+	const struct container_spec *was, *is;
+
+	if (from == NULL || to == NULL || w->c->r->op != OP_STACK_ROLLBACK ||
+	    !protect_is_on(&to->spec.labels))
+		return;
+	was = from->spec.task.container;
+	is = to->spec.task.container;
+	for (uint32_t i = 0; i < is->secrets.count; i++)
+		for (uint32_t k = 0; k < was->secrets.count; k++)
+			if (is->secrets.v[i].is_seed &&
+			    str_eq(is->secrets.v[i].name,
+				   was->secrets.v[k].name) &&
+			    !str_eq(is->secrets.v[i].content,
+				    was->secrets.v[k].content))
+				impact_add(w, IMPACT_TOLD, to->spec.name,
+					   "the project's files at %s of %s go "
+					   "back only if the service has "
+					   "changed none of them; with "
+					   "--with-data, all do",
+					   is->secrets.v[i].file->name,
+					   to->spec.name);
+}
+
 /* A claim outlasts its service, so "stack rm" is no way past a warning. */
 void
 impact_of_return(struct appraisal *w, const void *before, const void *after)
@@ -297,7 +325,9 @@ impact_of_return(struct appraisal *w, const void *before, const void *after)
 	const struct source none = { 0 };
 	struct volumes all;
 
-	if (before != NULL || !sources_any(s, &s->spec.task))
+	/* A new service does not know its unnamed volumes yet. */
+	if (before != NULL || !(sources_any(s, &s->spec.task) ||
+				request_query_bool(w->c->r, "strict")))
 		return;
 	all = homes_all(&w->v);
 	for (uint32_t i = 0; i < all.count; i++) {

@@ -17,6 +17,7 @@ static const struct {
 } finders[] = {
 	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_mounts },
 	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_return },
+	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_seeds },
 	{ IMPACT_DATA, OBJECT_VOLUME, impact_of_discard },
 	{ IMPACT_DATA, OBJECT_NODE, impact_of_node_removal },
 	{ IMPACT_OTHERS, OBJECT_FILL, impact_of_fill },

@@ -7,17 +7,23 @@
  * A later seed replaces the files of the one before, all of them or none. It
  * replaces none if a container has changed one, or has made a file that the new
  * seed has, too: the files of a database must not be mixed.
+ *
+ * In a volume, a seed deletes nothing: the first one may have had the data of
+ * users, which the next checkout lacks.
  */
 #ifndef CORE_PROTOCOL_VOLUME_SEED_H
 #define CORE_PROTOCOL_VOLUME_SEED_H
 
 #include "core/protocol/volume/parcel.h"
 
-/* The body of OP_FOLDER_COMPARE. Its answer has "Conflict", unless
- * seed_conflict() finds none. */
+/* The body of OP_FOLDER_COMPARE. */
 struct seed_question {
 	const char *path;
 	struct bytes digests; /* a packed parcel */
+};
+struct seed_answer {
+	const char *conflict; /* of seed_conflict() */
+	const char *kept; /* a file of a volume that the seed no longer has */
 };
 extern const struct type seed_question_type;
 

@@ -225,6 +225,15 @@ check_asked(const struct loading *l, struct err *e)
 	return l->asked_rc;
 }
 
+/* p is NULL for a command that deploys nothing. */
+static bool
+may_skip_files(const struct parsed *p)
+{
+	return p == NULL ||
+	       strings_has(flag_list(p, "accept"), SITE_SKIP_FILES) ||
+	       (flag_exists(p, "yes", FLAG_BOOL) && flag_bool(p, "yes"));
+}
+
 /* For compose_input. */
 static int
 look_at_site(void *ctx, const char *stack, struct arena *a, struct site *ret,
@@ -236,6 +245,7 @@ look_at_site(void *ctx, const char *stack, struct arena *a, struct site *ret,
 	(void)stack;
 	r = r ?: stack_site(l->cli, l->files, a, ret, e);
 	ret->copies_folders = l->is_from_docker;
+	ret->may_skip_files = may_skip_files(l->cli->accepting);
 	return r;
 }
 
@@ -446,6 +456,25 @@ stack_check_service_name(struct cli *cli, const struct parsed *p,
 		       "second stack on the same folders: leave out the name "
 		       "to deploy %s, or choose another one",
 		       name, own.name, own.name);
+}
+
+int
+stack_check_same_project(const struct parsed *p, const struct stack_files *f,
+			 struct err *e)
+{
+	const struct service_list *all = &f->in.project->deployed;
+
+	for (uint32_t i = 0; i < f->stack.services.count; i++)
+		if (deployed_service(all, f->stack.services.v[i].spec.name) !=
+		    NULL)
+			return 0;
+	if (all->count == 0 || p->args.count > 0)
+		return 0;
+	return err_set(e, -EEXIST,
+		       "the stack %s has none of these services, and may be "
+		       "another project with other data: give this one a "
+		       "\"name:\", or confirm it by -p %s",
+		       f->stack.name, f->stack.name);
 }
 
 int

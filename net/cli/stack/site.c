@@ -231,7 +231,7 @@ LOCAL_TYPE(folder_list, "Volumes",
 
 static int
 compare(void *ctx, const struct site_folder *f, const char *path,
-	const struct parcel *digests, const char **ret, struct err *e)
+	const struct parcel *digests, struct seed_answer *ret, struct err *e)
 {
 	struct cli *cli = ((const struct client *)ctx)->cli;
 	owned(buf_fini) struct buf packed = { 0 }, body = { 0 }, answer = { 0 };
@@ -251,9 +251,12 @@ compare(void *ctx, const struct site_folder *f, const char *path,
 	if (r < 0)
 		return r;
 	tree = json_loads(buf_cstr(&answer), 0, NULL);
-	*ret = tree_get(tree, "Conflict") != NULL
-		       ? arena_strdup(&cli->arena, tree_str(tree, "Conflict"))
-		       : NULL;
+	ret->kept =
+		str_or(arena_strdup(&cli->arena, tree_str(tree, "Kept")), NULL);
+	ret->conflict =
+		tree_get(tree, "Conflict") != NULL
+			? arena_strdup(&cli->arena, tree_str(tree, "Conflict"))
+			: NULL;
 	json_decref(tree);
 	return 0;
 }

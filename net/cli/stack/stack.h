@@ -128,6 +128,10 @@ int stack_name(struct cli *cli, const struct parsed *p, const char **ret,
 int stack_check_service_name(struct cli *cli, const struct parsed *p,
 			     const struct stack_files *f, struct err *e);
 
+/* Fails if a stack of that name has only other services, and was not named. */
+int stack_check_same_project(const struct parsed *p,
+			     const struct stack_files *f, struct err *e);
+
 /* ---- deploy.c ---- */
 
 /* "swarm up" runs the command "stack deploy" under its own name. */

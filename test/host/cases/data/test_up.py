@@ -153,7 +153,8 @@ def test_a_dead_host_loses_no_more_than_the_summary_says():
         check(sh(q, "db", "cat /conf/a /app.ini /site/page") == "two" * 3, "changes arrive there")
         sh(q, "db", "echo own >/conf/a")
         q.put("conf/a", "three")
-        check_in("./conf is not copied", q.swarm("up"))
+        check_in("a service has changed ./conf/a", q.swarm("up", ok=False))
+        check_in("./conf is not copied", q.swarm("up", "--accept", "data:files"))
         check(sh(q, "db", "cat /conf/a") == "own", "what a container wrote stays")
 
 
@@ -207,3 +208,26 @@ def test_a_deployer_ships_and_previews_a_project_with_paths():
         for name, want in (("shop_db", "rowstwo"), ("shop-preview-1_db", "rowsthree")):
             check(m.swarm("exec", name, "cat", "/d/rows", "/conf/a") == want, name)
         ci.ssh("status -p bank", 1)
+
+
+@long
+def test_no_other_checkout_or_command_takes_data_away():
+    db = service("./data/db:/d")
+    with Cluster(managers=1) as c:
+        p = shop(c, {"data/db/README": "one", "data/db/photo": "a customer"})
+        p.put("compose.yml", json.dumps({"services": {"db": db}}))
+        p.swarm("up")
+        os.remove(p.path("data/db/photo"))
+        check_in("./data/db/photo, stay", p.swarm("up"))
+        check(sh(p, "db", "cat /d/photo") == "a customer", "a file that the checkout lacks")
+        check_in("go back only if", p.swarm("rollback"))
+        p.swarm("up")
+        sh(p, "db", "echo own >/d/README")
+        check("README" not in p.swarm("up"), "without an edit, there is no conflict")
+        p.swarm("down")
+        check_in('read as by "docker stack deploy"', p.deploy())
+        check(sh(p, "db", "cat /d/README") == "own", "a stack file finds the volume")
+        write(p, db=db, dump=service("./data:/all:ro"))
+        check_in("would lack the data of ./data/db", p.swarm("up", ok=False))
+        write(p, wiki=db)
+        check_in("may be another project", p.swarm("up", ok=False))

@@ -56,13 +56,13 @@ is_folder(void *ctx, const char *path)
 
 static int
 compare(void *ctx, const struct site_folder *f, const char *path,
-	const struct parcel *digests, const char **ret, struct err *e)
+	const struct parcel *digests, struct seed_answer *ret, struct err *e)
 {
 	(void)f;
 	(void)path;
 	(void)e;
 	EQ(digests->files.count, 1);
-	*ret = ((const struct client *)ctx)->conflict;
+	ret->conflict = ((const struct client *)ctx)->conflict;
 	return 0;
 }
 

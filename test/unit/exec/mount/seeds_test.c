@@ -65,7 +65,8 @@ sow(struct host *h, const char *text)
 {
 	const struct parcel p = seed_of(h, text);
 	const struct parcel digests = seed_digests(&p, &h->a);
-	const char *conflict = seeds_compare(h->root, h->path, &digests, &h->a);
+	const char *conflict =
+		seeds_compare(h->root, h->path, &digests, &h->a).conflict;
 	const struct user_ids user = { geteuid(), .gid = getegid() };
 	struct err e;
 
