@@ -62,9 +62,9 @@ convert_level(struct convert *c)
 	if (read_level(c) < 0)
 		return -EINVAL;
 	for (uint32_t i = 0; i < deployed.count; i++)
-		c->deployed_level =
-			max_u64(c->deployed_level,
-				protect_level_of(&deployed.v[i].spec.labels));
+		c->deployed_level = (enum protect_level)max_u64(
+			c->deployed_level,
+			protect_level_of(&deployed.v[i].spec.labels));
 	if (c->level == 0 && deployed.count == 0 && in->level != NULL)
 		c->level = level_named(in->level(in->ctx, c->stack->name, c->a),
 				       c->a);

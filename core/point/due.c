@@ -305,7 +305,7 @@ wish_for_point(const struct control *c, const char *stack)
 			continue;
 		*array_push(&changed, c->a) =
 			s != NULL ? s->head.id : tx->ops[i].id;
-		wish = max_u64(wish, wish_of(s, stack));
+		wish = (enum wish)max_u64(wish, wish_of(s, stack));
 	}
 	if (!str_empty(request_query(c->r, "snapshot")))
 		return request_query_bool(c->r, "snapshot") ? WISH_STATED

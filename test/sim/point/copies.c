@@ -85,11 +85,12 @@ deploy_preview(struct world *w)
 		FORMAT(w, "{\"Name\":\"" PREVIEW "\",\"Services\":[%s]}",
 		       twin_text(w, services_some(w)));
 
-	send(w, &(struct question){ OP_STACK_DEPLOY,
-				    PREVIEW,
-				    { { "data-from", from } },
-				    .query_count = 1,
-				    .body = body });
+	send(w,
+	     &(struct question){ OP_STACK_DEPLOY,
+				 PREVIEW,
+				 { { "data-from", from }, { "expires", "5s" } },
+				 .query_count = sim_has(w, WITH_LEVELS) ? 2 : 1,
+				 .body = body });
 }
 
 static void
@@ -118,6 +119,8 @@ look(struct world *w)
 
 	user_send(w, f != NULL ? OP_FILL_INSPECT : OP_POINT_LIST,
 		  f != NULL ? data_keep(w, f->head.id) : NULL, NULL);
+	if (sim_has(w, WITH_LEVELS))
+		user_send(w, OP_STACK_RISKS, POINT_STACK, NULL);
 }
 
 /* Nothing writes to a copy. */
@@ -145,6 +148,15 @@ point_check_copy(struct world *w, const struct fill *f)
 			check_item(&w->hosts[k], &f->items.v[i]);
 }
 
+static const char *
+rest(struct world *w)
+{
+	return sim_has(w, WITH_LEVELS) &&
+			       controllers_has_stack(user_tables(w), PREVIEW)
+		       ? "the preview has not expired"
+		       : NULL;
+}
+
 /* Without faults, a clone that has begun is made. */
 static void
 trial(struct world *w)
@@ -170,5 +182,7 @@ static void (*const commands[])(struct world *w) = {
 	take_back,	look,		NULL
 };
 
-const struct model copy_model = { WITH_COPIES, init, commands, .every_ms = 1500,
-				  .trial = trial };
+const struct model copy_model = {
+	WITH_COPIES,	  init,		commands,
+	.every_ms = 1500, .rest = rest, .trial = trial
+};

@@ -20,7 +20,8 @@ point_labels(struct world *w, const char *labels, struct arena *a)
 {
 	if (!sim_has(w, WITH_POINTS))
 		return labels;
-	if (sim_has(w, WITH_DRILLS))
+	if (sim_has(w, WITH_DRILLS) &&
+	    !(sim_has(w, WITH_LEVELS) && w->seed % 2 == 1))
 		labels = arena_printf(a,
 				      "%s%s\"" LABEL_DRILL_CHECK
 				      "\":\"check\",\"" LABEL_DRILL "\":\"%s\"",
