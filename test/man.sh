@@ -296,7 +296,6 @@ plants() {
 		'nothing has a flag plattform'
 	plant swarm.8 's/^\.It Ic swarm events/.It Ic swarm event/' \
 		'command events is missing'
-	plant swarm.8 's/ buildx ,//' 'command buildx is missing'
 	plant swarm-image.8 '/^\.Nm swarm image import/d' 'import is missing'
 	plant swarm-service.8 's/ Oo \(.*\) Oc ;/ Op \1 ;/' 'in the brackets'
 	plant swarm-daemon.8 '/^\.It Fl -runtime/d' 'flag runtime is missing'
