@@ -7,20 +7,35 @@
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/standbys.h"
 #include "core/manager/upgrade.h"
+#include "core/manager/homes/backed_up.h"
 
 #define NODES_MS 12000 /* longer than a worker waits between two attempts */
 
 /* ---- the live copy ------------------------------------------------------- */
 
+/* If nothing else has its data, a user may have put the files in its place. */
+bool
+identity_needs_mark(const struct homes_view *v, const struct volume_object *o)
+{
+	return o->kind == VOLUME_PLAIN && o->state == VOLUME_THERE &&
+	       (o->standbys.count > 0 || o->news.turn == VOLUME_RESTORED ||
+		series_protects(v, series_of_volume(v->state, o)));
+}
+
 enum copy_standing
 identity_standing(const struct homes_view *v, const struct volume_object *o)
 {
-	const struct tracked t = { o->name, o->head.id, o->epoch,
-				   .lineage = o->lineage };
+	const struct volume_report *r = homes_report(v, o->node_id);
+	struct tracked t = { o->name, o->head.id, o->epoch,
+			     .lineage = o->lineage };
+	const struct volume_fact *f;
 
 	if (o->state != VOLUME_THERE || !homes_marks(v, o->node_id))
 		return STANDING_OPEN;
-	return tracking_judge(&t, homes_report(v, o->node_id));
+	f = volume_report_live(r, o->name);
+	t.needs_mark =
+		f != NULL && str_empty(f->id) && identity_needs_mark(v, o);
+	return tracking_judge(&t, r);
 }
 
 bool

@@ -45,4 +45,8 @@ bool identity_is_foreign(const struct homes_view *v,
 			 const struct volume_object *o,
 			 const struct volume_fact *f);
 
+/* See struct tracked. */
+bool identity_needs_mark(const struct homes_view *v,
+			 const struct volume_object *o);
+
 #endif

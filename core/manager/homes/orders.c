@@ -161,7 +161,8 @@ order_tracking(struct writer *w, const struct volume_object *o,
 		o->epoch,
 		o->lineage,
 		.is_open = w->awaits_nodes && !str_empty(o->lineage),
-		.is_elsewhere = !str_eq(node_id, o->node_id)
+		.is_elsewhere = !str_eq(node_id, o->node_id),
+		.needs_mark = identity_needs_mark(&w->view, o)
 	};
 	struct volume_orders *to;
 

@@ -26,6 +26,8 @@ standing_of(const struct tracked *t, const struct volume_fact *f)
 	/* A mount point without its disk has neither a mark nor files. */
 	if (str_empty(f->id) && f->is_replaced && !str_empty(t->lineage))
 		return STANDING_REPLACED;
+	if (str_empty(f->id) && !f->empty && t->needs_mark)
+		return STANDING_OUTDATED;
 	if (str_eq(f->id, t->id) && f->epoch != t->epoch)
 		return STANDING_OPEN; /* it gets a new mark, or is set aside */
 	if (!volume_fact_is(f, t->id, t->epoch))

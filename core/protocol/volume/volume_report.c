@@ -140,6 +140,7 @@ TYPE(tracked, "Tracked",
 	STRING(lineage, "Lineage", 4, 0),
 	BOOL(is_open, "Open", 5, 0),
 	BOOL(is_elsewhere, "Elsewhere", 9, 0),
+	BOOL(needs_mark, "NeedsMark", 10, OMIT),
 	BOOL(is_in_use, "InUse", 8, 0),
 	BOOL(is_written, "Written", 6, 0),
 	U64(activity, "Activity", 7, 0));

@@ -148,13 +148,20 @@ point_check_copy(struct world *w, const struct fill *f)
 			check_item(&w->hosts[k], &f->items.v[i]);
 }
 
+/* A clock that was ahead may have dated its last change. */
 static const char *
 rest(struct world *w)
 {
-	return sim_has(w, WITH_LEVELS) &&
-			       controllers_has_stack(user_tables(w), PREVIEW)
-		       ? "the preview has not expired"
-		       : NULL;
+	const int64_t due_ns =
+		host_now(admin_leader(w)).wall_ns - 10 * NS_PER_S;
+	bool is_due = sim_has(w, WITH_LEVELS) &&
+		      controllers_has_stack(user_tables(w), PREVIEW);
+
+	state_each (struct stack_entry, e, user_tables(w), OBJECT_ENTRY)
+		is_due &= e->head.created_at < due_ns;
+	state_each (struct service, s, user_tables(w), OBJECT_SERVICE)
+		is_due &= s->head.updated_at < due_ns;
+	return is_due ? "the preview has not expired" : NULL;
 }
 
 /* Without faults, a clone that has begun is made. */

@@ -55,6 +55,25 @@ def start_again(c, host):
     c.wait_ready()
 
 
+@long
+def test_files_from_before_the_cluster_do_not_replace_a_standby():
+    with Cluster(1, 1) as c:
+        m, w = c.hosts
+        load(c)
+        keeper(c, "db", volume=STANDBY, on=w)
+        standby(c, "db")
+        w.power_off()
+        shutil.rmtree(w.root + "/volumes/db")
+        os.makedirs(path(w, "db"))
+        put(path(w, "db", "log"), b"old\n")
+        w.boot()
+        says(m, "data-wrong-copy", "problems")
+        says(m, "lacks writes", "service", "ps", "--no-trunc", "db")
+        log(w, "db", "old")
+        m.swarm("volume", "promote", "db", "--on", w.name)
+        log(w, "db", "old start")
+
+
 def test_a_host_that_was_set_back_waits_for_a_word():
     with Cluster(1, 1) as c:
         m, w = c.hosts

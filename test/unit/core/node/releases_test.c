@@ -246,6 +246,8 @@ static const char *const of_0_5[] = {
 	"Node.UpgradedFrom", "BackupSeries.Missing", "VolumeReport.Undeleted",
 	/* The leader takes the lease that it has ordered. */
 	"StandbyStatus.TailMs",
+	/* An earlier node takes files without a mark for the volume. */
+	"Tracked.NeedsMark",
 	/* A point needs the room of a whole copy. */
 	"NodeUsage.HasPool",
 	/* The clocks tell whether a backup is of data that was undone. */
