@@ -120,8 +120,8 @@ due_at(const struct drill *d, const char *schedule, int64_t now_ns)
 	return next < d->ended_at + RETRY_NS ? next : d->ended_at + RETRY_NS;
 }
 
-/* The first implied drill is due at once. One that cannot begin waits, and so
- * raises no alarm. */
+/* The first implied drill is due at once. A drill that cannot begin waits, and
+ * so raises no alarm. */
 static int64_t
 implied_at(struct homes_view *v, const struct drill *d, int64_t due_ns)
 {

@@ -282,8 +282,8 @@ switch_item(struct homes_view *v, const struct fill *f,
 	}
 	if (f->purpose == FILL_CARRY)
 		carry_switch(v, item);
-	if (o->claims.count >
-	    0) /* of a folder and its volume, the later counts */
+	/* A folder and its volume: the later claim has the data. */
+	if (o->claims.count > 0)
 		o->claimed_at = v->now.wall_ns;
 	if (f->purpose == FILL_PREVIEW)
 		o->cloned_for = arena_strdup(object_arena(o), f->stack);

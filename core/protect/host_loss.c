@@ -1,4 +1,4 @@
-/* host_loss.c - what becomes of a stack's services if a host dies. */
+/* host_loss.c - the effect of a host's loss on the services of a stack. */
 #include <string.h>
 
 #include "core/base/name_list.h"

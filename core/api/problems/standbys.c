@@ -95,7 +95,7 @@ is_protected(const struct search *s, const struct volume_object *o,
 	       !takeover_is_due(s->homes, ret);
 }
 
-/* What the level "true" cannot do is in the stack's summary, and no alarm. */
+/* The limits of the level "true" go into the summary, and raise no alarm. */
 static bool
 is_excused(const struct standby_group *g, const struct standby_look *l)
 {

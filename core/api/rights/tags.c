@@ -117,7 +117,7 @@ is_deployed(const struct state *state, const struct load_record *l,
 	       !controllers_has_stack(state, stack) && may_change(&h, spec);
 }
 
-/* A drill runs what its stack runs, with less access. */
+/* A drill runs the images of its stack, with less access. */
 static bool
 is_drilled(const struct state *state, const struct load_record *l,
 	   const struct service_spec *spec)

@@ -50,8 +50,8 @@ add_passenger(struct homes_view *v, struct cargo *c, struct passenger x)
 	}
 }
 
-/* One without replicas counts as in claim_current(), so that each volume of a
- * cargo leads to all others. */
+/* A service without replicas counts as in claim_current(), so that each volume
+ * of a cargo leads to all others. */
 static void
 add_relatives(struct homes_view *v, struct cargo *c, struct passenger x)
 {

@@ -200,7 +200,7 @@ void stack_pin_images(struct cli *cli, const char *when, struct stack_files *f,
 /* ---- build.c ---- */
 
 /* Builds and loads the images of the services with "build", and pins the
- * services to them. Without the flag build, only those that are missing. */
+ * services to them. Without the flag build, it builds only missing images. */
 int stack_build(struct cli *cli, const struct parsed *p, struct stack_files *f,
 		struct arena *a, struct err *e);
 /* Pins the task to the image that the daemon has under this name. */
