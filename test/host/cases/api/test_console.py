@@ -51,7 +51,10 @@ def shows(b, selector, *words):
 
 
 def visit(b, address, *words):
-    b.run(f"location.hash = '#/{address}'")
+    b.run(f"""location.hash === '#/{address}' || new Promise((opened) => {{
+        addEventListener('hashchange', () => opened(), {{ once: true }});
+        location.hash = '#/{address}';
+    }})""")
     shows(b, "#page", *words)
     shot(b, address.replace("/", "-"))
 

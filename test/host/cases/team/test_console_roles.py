@@ -14,7 +14,7 @@ VIEWS = (("stacks", "db, job, web"), ("services", "https://shop.localhost"),
          ("hosts", "Memory"), ("hosts/h1", "shop_db.1", " free"),
          ("volumes", "used by shop_db"), ("routes", "ready"), ("jobs", "No runs yet"),
          ("events", "service create"), ("checks", "proved"),
-         ("stacks/shop", "second", "1.1", "No drill", "used by shop_db"))
+         ("stacks/shop", "new prices", "1.1", "No drill", "used by shop_db"))
 
 
 def project(version):
@@ -31,7 +31,7 @@ def open_shop(c):
     c.deploy({"services": {"vault": service()}}, "bank")
     c.deploy(project(1))
     m.swarm("stack", "point", "create", "shop")
-    c.deploy(project(2), "shop", "-m", "second")
+    c.deploy(project(2), "shop", "-m", "new prices")
     routes.wait_ready(m)
 
 
@@ -41,6 +41,7 @@ def tour(b):
     for view, *words in VIEWS:
         visit(b, view, *words)
         b.see("all lists", "[...lists].every(([line, l]) => !may(line) || l.rows || l.error)")
+        b.run("drawView()")  # a list is drawn a frame after its answer
         check(not b.run("document.querySelectorAll('#page p.warn').length") and
               "bank" not in text(b, "body"), text(b, "body"))
         found.update(b.run("[...document.querySelectorAll('.act')].filter("
