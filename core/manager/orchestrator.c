@@ -201,6 +201,9 @@ orchestrator_remove(struct work *k, struct task_span tasks)
 
 		if (t->status.state <= TASK_RUNNING || is_time_to_delete(k))
 			orchestrator_remove_task(k, plan_track(k->p, t));
+		else if (t->desired_state !=
+			 TASK_REMOVE) /* frees its volumes */
+			plan_desire(k->p, plan_track(k->p, t), TASK_REMOVE);
 	}
 	if (k->w->delete_ms <= k->p->now.mono_ms && !plan_is_full(k->p))
 		k->w->delete_ms = 0;

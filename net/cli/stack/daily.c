@@ -116,7 +116,8 @@ struct ending {
 	const struct strings *service_ids;
 };
 
-/* A task without a node never gets a state that has ended. */
+/* A task without a node never gets a state that has ended. One that ended
+ * earlier holds its volumes until it is to be removed. */
 static bool
 is_awaited(const struct ending *w, const json_t *t)
 {
@@ -126,7 +127,9 @@ is_awaited(const struct ending *w, const json_t *t)
 		enum_from_name(&task_state_names, tree_str(t, "DesiredState"));
 
 	if (w->service_ids == NULL)
-		return !task_state_ended(state);
+		return !task_state_ended(state) ||
+		       (desired != TASK_REMOVE &&
+			!str_empty(tree_str(t, "ServiceID")));
 	if (!strings_has(w->service_ids, tree_str(t, "ServiceID")))
 		return false;
 	return task_state_ended(state)

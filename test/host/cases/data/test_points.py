@@ -437,3 +437,16 @@ def test_a_rollback_leaves_nothing_on_the_host_of_the_standby():
             standby(c, "shop_rows")
             wait_for("its old standby is gone", lambda: not copies(other, "former"))
             check(any(copies(h, "former") for h in c.hosts) or is_removed, "no way back")
+
+
+def test_volumes_are_free_when_the_removal_of_their_stack_has_ended():
+    """Also from the tasks that had ended before."""
+    with Cluster(1) as c:
+        s = Shop(c)
+        for is_stopped in (False, True):
+            s.version(1)
+            s.version(2)
+            if is_stopped:
+                s.m.swarm("stack", "stop", "--stack", "shop")
+            s.m.swarm("stack", "rm", "--detach=false", "shop")
+            s.m.swarm("volume", "rm", "shop_files", "shop_rows")
