@@ -15,6 +15,7 @@
 #include "core/manager/update/revision.h"
 #include "core/manager/upgrade.h"
 #include "core/model/expand.h"
+#include "core/model/drill.h"
 
 #define LABELS_MAX 1000
 
@@ -198,7 +199,7 @@ control_secret_pin(struct service_spec *spec, const struct content_owner *o,
 }
 
 /* Gives the services that use owner a spec with the content. A job gets it at
- * its next run. */
+ * its next run. A drill keeps the content that it began with. */
 static void
 spread(const struct state *s, const struct content_owner *owner,
        const char *content, struct tx *tx)
@@ -208,7 +209,8 @@ spread(const struct state *s, const struct content_owner *owner,
 		struct service *next;
 		struct arena a;
 
-		if (!control_secret_is_used(&v->spec, owner))
+		if (!control_secret_is_used(&v->spec, owner) ||
+		    service_is_of_drill(v))
 			continue;
 		arena_init(&a);
 		to = revision_pinned(s, v);

@@ -8,6 +8,7 @@
 #include "core/manager/controllers.h"
 #include "core/manager/update/revision.h"
 #include "core/model/image/pin.h"
+#include "core/model/drill.h"
 
 struct way {
 	struct control *c;
@@ -78,6 +79,7 @@ add_readers(struct way *w, const struct content_owner *was)
 		struct revision *r;
 
 		if (str_eq(stack_of(&s->head), w->stack) ||
+		    service_is_of_drill(s) ||
 		    !control_secret_is_outdated(&s->spec, was))
 			continue;
 		r = (struct revision *)service_in(&w->undo.was, s->spec.name);

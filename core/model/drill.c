@@ -2,6 +2,7 @@
 #include "core/model/drill.h"
 
 #include "core/codec/fields.h"
+#include "core/model/objects.h"
 
 NAMES(drill_phase, "restoring", "deploying", "starting", "checking", "removing",
       "ended");
@@ -37,3 +38,9 @@ TYPE(drill, "Drill",
 	STRING(task_id, "TaskID", 17, INTERNAL));
 #undef THIS
 /* clang-format on */
+
+bool
+service_is_of_drill(const struct service *s)
+{
+	return kvs_get(&s->spec.labels, LABEL_DRILL_OF) != NULL;
+}

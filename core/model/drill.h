@@ -49,6 +49,10 @@ struct drill {
 	const char *task_id;	/* of the check that runs */
 };
 
+struct service;
+
+bool service_is_of_drill(const struct service *s);
+
 extern const struct type drill_type;
 extern const struct enum_names drill_phase_names;
 

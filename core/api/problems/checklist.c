@@ -105,7 +105,7 @@ checklist_has_problem(const struct audit *au, const struct object *o)
 bool
 checklist_counts(const struct service *s)
 {
-	return kvs_get(&s->spec.labels, LABEL_DRILL_OF) == NULL &&
+	return !service_is_of_drill(s) &&
 	       kvs_get(&s->spec.labels, LABEL_PREVIEW) == NULL;
 }
 

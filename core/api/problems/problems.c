@@ -180,8 +180,7 @@ static bool
 is_of_drill(const struct object *o)
 {
 	return o->type == OBJECT_SERVICE &&
-	       kvs_get(&((const struct service *)o)->spec.labels,
-		       LABEL_DRILL_OF) != NULL;
+	       service_is_of_drill((const void *)o);
 }
 
 /* Nothing is expected of a stopped service, but its data stays at risk. */

@@ -79,6 +79,18 @@ def test_the_copy_has_no_way_out_and_goes_after_a_crash():
 
 
 @long
+def test_a_deployment_with_a_new_secret_leaves_a_drill_alone():
+    with Cluster(1) as c:
+        s = backed_up(c, {"swarm.drill.check": "until test -e /tmp/go; do sleep 0.1; done"})
+        s.m.swarm("backup", "drill", "--detach", "shop")
+        says(s.m, "checking", "backup", "drills")
+        check("drill" not in s.version(2, key="new"), "the copy is updated")
+        check(s.sh("drill-shop_web", "cat /run/secrets/key") == "old", "its secret changed")
+        s.m.swarm("exec", "drill-shop_web", "sh", "-c", ": >/tmp/go", ok=None)
+        says(s.m, "passed", "backup", "drills")
+
+
+@long
 def test_one_setting_repeats_the_drill():
     with Cluster(1) as c:
         s = backed_up(c, {"swarm.drill": "@every 5s"})
