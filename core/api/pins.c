@@ -170,6 +170,20 @@ pins_check_unknown(const struct control_env *env, const struct service *from,
 		       (int)strcspn(image, "@"), image, why);
 }
 
+bool
+pins_follow_tag(const struct state *state, const char *image)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const char *tag = image_full_tag(image, &a);
+
+	if (state == NULL || tag == NULL || !image_pin_is_wanted(image))
+		return false;
+	state_each (struct service, s, state, OBJECT_SERVICE)
+		if (str_eq(image_full_tag(spec_image(&s->spec), &a), tag))
+			return true;
+	return false;
+}
+
 struct strings
 pins_in_use(const struct state *state, struct arena *a)
 {

@@ -31,5 +31,7 @@ int pins_check_unknown(const struct control_env *env,
 		       const char *why, struct err *e);
 /* Returns the digests in the specs of all services; they point into state. */
 struct strings pins_in_use(const struct state *state, struct arena *a);
+/* Returns whether image is a tag that a service runs. state may be NULL. */
+bool pins_follow_tag(const struct state *state, const char *image);
 
 #endif

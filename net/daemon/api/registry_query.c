@@ -196,6 +196,15 @@ is_busy(const struct daemon *d)
 	return count >= QUESTIONS_MAX;
 }
 
+/* Docker's client does not say for which service it asks. */
+static bool
+may_be_for_update(struct daemon *d, const struct request *r, const char *image)
+{
+	return r->op == OP_DISTRIBUTION &&
+	       str_empty(request_query(r, "service")) &&
+	       pins_follow_tag(node_state(d->node), image);
+}
+
 /* A registry may never have had a tag that a user has given here. */
 static bool
 is_needed(struct daemon *d, const struct request *r, const char *image)
@@ -204,7 +213,8 @@ is_needed(struct daemon *d, const struct request *r, const char *image)
 	struct load_record here;
 
 	return r->op == OP_SYSTEM_IMAGE_UPDATE ||
-	       (request_query_bool(r, IMAGE_PIN_NEEDED) &&
+	       ((request_query_bool(r, IMAGE_PIN_NEEDED) ||
+		 may_be_for_update(d, r, image)) &&
 		!(images_describe(d->images, image, &a, &here) &&
 		  here.tagged_at != 0));
 }

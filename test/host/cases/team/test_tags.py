@@ -163,6 +163,7 @@ def test_a_deployment_fails_if_its_registry_does_not_answer():
         r.answers["/v2/box/manifests/1"] = (403, {}, b"")
         for said in (c.deploy(shop, ok=False), c.deploy(shop, "shop", "--dry-run", ok=False),
                      c.deploy(shop, "new", ok=False),
+                     ci.docker("service", "update", "--image", name, "shop_web", status=1),
                      m.swarm("service", "update", "--image", name, "shop_web", ok=False)):
             check_in("means now is unknown", said)
             check_in("--resolve-image never", said)
