@@ -103,6 +103,16 @@ half_beyond(uint64_t free_count, uint64_t kept)
 	return free_count > kept ? (free_count - kept) / 2 : 0;
 }
 
+uint64_t
+disk_room(const struct disk_space *d)
+{
+	const struct limit *l = &limits[DISK_FULL];
+
+	return d->free_bytes -
+	       min_u64(d->free_bytes,
+		       2 * limit_of(d->total_bytes, l->percent, l->bytes_max));
+}
+
 /* Each file takes a block. */
 struct disk_space
 disk_share(const struct disk_space *d, uint64_t held_bytes)

@@ -19,6 +19,9 @@ bool disk_is_short(const struct disk_space *d);		/* it lacks either */
  * of those beyond the limit of a nearly full disk, less the bytes that the user
  * holds already. So each leaves room for the next. */
 struct disk_space disk_share(const struct disk_space *d, uint64_t held_bytes);
+/* Returns the bytes that the image of a task may take, so that the disk stays
+ * well short of full. */
+uint64_t disk_room(const struct disk_space *d);
 /* As df(1) calculates it: blocks that are reserved for root do not count. */
 unsigned disk_percent_used(const struct disk_space *d);
 

@@ -68,7 +68,9 @@ struct load_order {
 	bool quiet; /* no progress */
 	bool pulls, queries;
 	const char *user; /* a deployer: see user_image_name(); or NULL */
-	uint64_t bytes_max, files_max; /* of a deployer's load */
+	/* Of a deployer's load; the first also of a task's pull. 0: no limit.
+	 */
+	uint64_t bytes_max, files_max;
 };
 
 /* The content of X-Registry-Auth, which is base64url. */

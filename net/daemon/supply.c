@@ -9,6 +9,9 @@
 #include "core/base/str.h"
 #include "net/daemon/local_images.h"
 #include "net/daemon/image_load.h"
+#include "core/model/disk_space.h"
+#include "exec/host/host.h"
+#include "exec/image/image.h"
 
 struct task_pull {
 	struct list link;
@@ -48,12 +51,22 @@ on_ended(void *ctx, bool loaded)
 	mem_free(p);
 }
 
+static uint64_t
+room_for_pull(const struct daemon *d)
+{
+	struct disk_space disk;
+
+	return host_disk_space(images_path(d->images), &disk)
+		       ? max_u64(disk_room(&disk), 1)
+		       : 0;
+}
+
 static void
 pull(struct daemon *d, const struct supply_order *o)
 {
 	struct task_pull *p = mem_new(sizeof(*p));
 	const struct image_load_config config = {
-		.order = { .pulls = true },
+		.order = { .pulls = true, .bytes_max = room_for_pull(d) },
 		.pull = { .image = o->name, .auth = o->auth, .for_task = true },
 		.report = on_report,
 		.ended = on_ended,

@@ -351,6 +351,26 @@ end_source(const struct loader *l, struct err *e)
 	return puller_failed(c->source, e);
 }
 
+static void
+explain_limit(const struct loader_config *config, struct err *e)
+{
+	if (config->archive.bytes == config->order.bytes_max)
+		err_set(e, -EFBIG,
+			"the archive is larger than the %llu MB and %llu files "
+			"that %s may load here now, because the rest of this "
+			"manager's disk is kept for others: remove unused "
+			"loads by \"swarm image rm\", or have an admin make "
+			"room",
+			(unsigned long long)config->order.bytes_max / 1000000,
+			(unsigned long long)config->unpacked_entries,
+			config->order.user);
+	else if (config->unpacked_bytes == config->order.bytes_max)
+		err_wrap(e, -EFBIG,
+			 "this host has room for an image of %llu MB, and "
+			 "keeps the rest of its disk for running services",
+			 (unsigned long long)config->order.bytes_max / 1000000);
+}
+
 int
 loader_run(const struct loader_config *config, struct err *e)
 {
@@ -366,16 +386,8 @@ loader_run(const struct loader_config *config, struct err *e)
 	r = make_tmp(&l, e);
 	if (r == 0)
 		r = load(&l, e);
-	if (r == -EFBIG && config->archive.bytes == config->order.bytes_max)
-		err_set(e, r,
-			"the archive is larger than the %llu MB and %llu files "
-			"that %s may load here now, because the rest of this "
-			"manager's disk is kept for others: remove unused "
-			"loads by \"swarm image rm\", or have an admin make "
-			"room",
-			(unsigned long long)config->order.bytes_max / 1000000,
-			(unsigned long long)config->unpacked_entries,
-			config->order.user);
+	if (r == -EFBIG)
+		explain_limit(config, e);
 	if (!end_source(&l, e) && r < 0)
 		report_text(&l, NEWS_FAILED, NULL, e->msg);
 	if (l.tmp >= 0) /* the next start removes leftovers */

@@ -37,9 +37,11 @@ prepare(struct loader_config *c, const struct puller *pull, struct err *e)
 static void
 limit(struct loader_config *c)
 {
+	c->unpacked_bytes = min_u64(c->unpacked_bytes, c->order.bytes_max);
+	if (c->order.pulls)
+		return;
 	c->archive.bytes = min_u64(c->archive.bytes, c->order.bytes_max);
 	c->layer.bytes = min_u64(c->layer.bytes, c->order.bytes_max);
-	c->unpacked_bytes = min_u64(c->unpacked_bytes, c->order.bytes_max);
 	c->unpacked_entries = min_u64(c->unpacked_entries, c->order.files_max);
 }
 

@@ -488,6 +488,19 @@ def test_unused_images_leave_a_full_disk():
 
 
 @long
+def test_the_image_of_a_task_leaves_room_on_the_disk():
+    with Small("128m") as s, Mock() as m:
+        s.n.init()
+        m.add("1", registry.Image(files=[("data", b"x" * (20 << 20))]))
+        s.fill(keep_pages=24 << 8)
+        s.n.swarm("service", "create", "-d", "--name", "big", f"{m.host}/box:1", "sleep", "1000")
+        wait_for("the refusal", lambda: "keeps the rest of its disk" in
+                 s.n.swarm("service", "ps", "--no-trunc", "big"))
+        s.free()
+        s.n.wait_running("big", 1)
+
+
+@long
 def test_a_full_disk_ends_a_pull_and_nothing_stays():
     """The pull says why, leaves no half image and no file, and succeeds once
     there is room."""
