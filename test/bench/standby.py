@@ -3,6 +3,7 @@
 cost              a round after 500 transactions, both sides with TLS, beside
                   rsync through pipes and restic to a directory
 ext4, xfs, btrfs  the pause of the task in a cluster, under pgbench
+sizes             that pause on ext4, for larger tables
 """
 import contextlib
 import os
@@ -153,6 +154,13 @@ def reading():
         f"{statistics.median(x for x, _ in runs):.3f} s")
     say("standby: pause on ext4, time / one read of the changed files",
         f"{statistics.median(x / y for x, y in runs):.2f}", "at most 1.5")
+
+
+def sizes():
+    for size, scale in ("1 GB", "67"), ("3 GB", "200"):
+        runs = [x for x, _ in on_own_disk("ext4", hosts.size(scale, "1"))]
+        say(f"standby: pause on ext4, {size}", f"{statistics.median(runs):.2f} s")
+        say(f"standby: pause on ext4, {size}, the longest", f"{max(runs):.2f} s")
 
 
 def cloning(kind):
