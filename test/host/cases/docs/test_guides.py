@@ -12,7 +12,7 @@ import guide
 from node import REPO, SWARM, Failed, check, check_in, long
 
 SKIPPED_MAX = 5  # blocks of one page
-# Docker documents these. All other routes belong in api.md.
+# Docker documents these. All other routes belong in swarm-api(7).
 DOCKERS_ROUTES = re.compile(r"""GET\ /tasks(/{id}(/logs)?)? | \w+\ /(
     _ping | version | info | events | system/df | auth | commit | plugins |
     build(/prune)? | distribution/{name}/json | exec/{id}/(start|resize|json) |
@@ -77,23 +77,29 @@ def test_links_lead_somewhere():
         check_in(f"]({name})", read("README.md"))
 
 
+def check_commands(name, spans, empty):
+    """A last flag that needs a value takes the first --help."""
+    for span in set(spans):
+        done = subprocess.run(
+            [SWARM, "-H", f"unix://{empty}/none", *shlex.split(span), "--help", "--help"],
+            stdin=subprocess.DEVNULL, capture_output=True, check=False)
+        check(done.returncode == 0, f"{name}: swarm {span}: {done.stderr}")
+
+
 def test_what_is_not_run_exists():
     """Commands in sentences have only flags that exist. Targets of make and
     files of the source tree exist, also in blocks that are skipped."""
     targets = read("Makefile").split(".PHONY:")[1].split()
     with tempfile.TemporaryDirectory() as empty:
+        for name in files("man/*.7"):
+            check_commands(name, re.findall(r'Ic "swarm ([^"]*)"', read(name)), empty)
         for name in PAGES:
             text = read(name)
             check(text.count("<!-- test: skip") <= SKIPPED_MAX,
                   f"{name} skips too many blocks")
             check(not re.search(r"\n\n {4}| ```", prose(name)),
                   f"{name} has an indented block, which no test would run")
-            for span in set(re.findall(r"`swarm ([^`]*)`", prose(name))):
-                done = subprocess.run(
-                    [SWARM, "-H", f"unix://{empty}/none", *shlex.split(span),
-                     "--help"], stdin=subprocess.DEVNULL, capture_output=True,
-                    check=False)
-                check(done.returncode == 0, f"{name}: swarm {span}: {done.stderr}")
+            check_commands(name, re.findall(r"`swarm ([^`]*)`", prose(name)), empty)
             for target in re.findall(
                     r"(?:`|^|sudo |&& )make (?:\w+=\w+ )?([a-z-]+)(?=`| &&|$|  )",
                     text, re.M):
@@ -103,15 +109,15 @@ def test_what_is_not_run_exists():
                 check(os.path.exists(os.path.join(REPO, path)), f"{name}: no {path}")
 
 
-def test_the_api_guide_has_the_programs_routes_and_metrics():
-    text = read("man/guide/api.md")
+def test_the_api_pages_have_the_programs_routes_and_metrics():
     route = r"((?:GET|HEAD|POST|PUT|DELETE) /[\w/{}-]*)"
-    cells = " ".join(re.findall(r"^\|([^|]*)", text, re.M))
-    listed = set(re.findall(f"`{route}`", cells))
+    items = " ".join(re.findall(r"^\.It .*", read("man/swarm-api.7"), re.M))
+    listed = set(re.findall(f'"{route}"', items))
     served = set(re.findall(f'"{route}"', read("core/protocol/op.c")))
     served = {r for r in served if not DOCKERS_ROUTES.fullmatch(r)}
     check(served and listed == served, f"only in one of them: {listed ^ served}")
-    listed = set(re.findall(r"^\| `(swarm_\w+)` \| (\w+)", text, re.M))
+    listed = set(re.findall(r"^\.It Li (swarm_\w+)\nType: (\w+)",
+                            read("man/swarm-metrics.7"), re.M))
     served = set(re.findall(r'\{ "(swarm_\w+)", "(\w+)"',
                             read("core/node/request/metrics.c")))
     check(served and listed == served, f"only in one of them: {listed ^ served}")
