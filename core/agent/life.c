@@ -512,7 +512,9 @@ lacks(struct agent *a, struct local_task *lt, const struct runner_report *r)
 	if (lt->lacks)
 		return;
 	(void)err_set(&e, -ENOENT, "No such image: %s%s%s%s%s",
-		      str_or(lt->task->spec.container->image, ""),
+		      r->files.count > 0
+			      ? r->files.v[0]
+			      : str_or(lt->task->spec.container->image, ""),
 		      str_empty(host) ? "" : " on ", str_or(host, ""),
 		      *lt->pull_error != '\0' ? ": " : "", lt->pull_error);
 	fail_and_stop(a, lt, e.msg);

@@ -73,6 +73,7 @@ runner_report_copy(const struct runner_report *r, struct arena *a,
 	ret->contents = (struct strings){ 0 };
 	for (uint32_t i = 0; i < r->contents.count; i++)
 		strings_add(&ret->contents, a, r->contents.v[i]);
+	ret->files = strings_copy(&r->files, a);
 	ret->last_lines = strings_copy(&r->last_lines, a);
 	if (r->image_healthcheck != NULL) {
 		struct healthcheck *h = arena_alloc(a, sizeof(*h));

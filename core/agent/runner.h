@@ -189,8 +189,10 @@ struct runner_report {
 	/* PROBED */
 	uint64_t probe_id;
 	bool timed_out; /* if false, exit_code is the probe's */
-	/* LACKS: the IDs of contents. If there are none, it lacks the image. */
-	struct strings contents;
+	/* LACKS: the IDs of contents. If there are none, the images of large
+	 * parcels, and whether it has the task's own. */
+	struct strings contents, files;
+	bool has_image;
 	/* FOUND */
 	enum runner_phase phase;
 	bool has_lease, has_record;

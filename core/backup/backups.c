@@ -4,6 +4,7 @@
 #include "core/backup/backups_impl.h"
 #include "core/base/str.h"
 #include "core/manager/homes/stay.h"
+#include "core/model/secret_data.h"
 
 static void
 backups_step(struct controllers *m, struct plan *p)
@@ -77,23 +78,38 @@ hold_global(const struct state *state, const struct service *s, struct arena *a)
 	return NULL;
 }
 
+/* After a failure, its tasks may try a registry. */
+static bool
+is_being_restored(const struct state *state, const char *image)
+{
+	const struct object_span all =
+		state_all_named(state, OBJECT_SERIES, image);
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct backup_series *x = all.v[i];
+
+		if (x->of.kind == BACKUP_OF_IMAGE && x->is_lost &&
+		    x->failures == 0)
+			return true;
+	}
+	return false;
+}
+
 static const char *
 backups_hold_service(const struct state *state, const struct service *s,
 		     struct arena *a)
 {
-	struct object_span all;
+	struct strings files = { 0 };
 
 	if (backups_target(state) == NULL)
 		return NULL;
-	all = state_all_named(state, OBJECT_SERIES, series_image(s, a));
-	for (size_t i = 0; i < all.count; i++) {
-		const struct backup_series *x = all.v[i];
-
-		/* After a failure, its tasks may try a registry. */
-		if (x->of.kind == BACKUP_OF_IMAGE && x->is_lost &&
-		    x->failures == 0)
-			return "waiting for the restore of its image";
-	}
+	if (is_being_restored(state, series_image(s, a)))
+		return "waiting for the restore of its image";
+	if (s->spec.task.container != NULL)
+		files = secret_data_images(s->spec.task.container, a);
+	for (uint32_t i = 0; i < files.count; i++)
+		if (is_being_restored(state, files.v[i]))
+			return "waiting for the restore of its files";
 	return mode_is_per_node(mode_of(&s->spec)) ? hold_global(state, s, a)
 						   : NULL;
 }

@@ -120,13 +120,13 @@ stays(const struct project *p, const struct tree *t, const char *why)
 	return false;
 }
 
-/* Large files do not reach a volume. So only a user's change of the level ends
- * the use of a folder that has them. */
+/* If its files cannot be sent, only a user's change of the level ends the use
+ * of a folder. */
 static bool
 may_begin(const struct project *p, const struct tree *t)
 {
 	const enum sight sight = p->site.look(p->site.ctx, t->top.path);
-	struct parcel ignored;
+	struct parcel files;
 	struct err why;
 
 	if (!t->is_written || t->is_global || sight == SIGHT_SHARED ||
@@ -139,8 +139,9 @@ may_begin(const struct project *p, const struct tree *t)
 	if (sight != SIGHT_FILLED ||
 	    (t->runs_as_folder && p->c->level != p->c->deployed_level))
 		return true;
-	return p->site.gather(p->site.ctx, t->top.path, p->c->a, &ignored,
-			      &why) == 0 ||
+	return (p->site.gather(p->site.ctx, t->top.path, p->c->a, &files,
+			       &why) == 0 &&
+		binds_check_room(p, &files, &why) == 0) ||
 	       stays(p, t, why.msg);
 }
 
@@ -204,6 +205,32 @@ check_arrival(const struct project *p, const struct tree *t,
 	return 0;
 }
 
+/* Returns whether the client has a large copy of data that the volume has got
+ * otherwise, as from the folder that it was before. The names show that, so
+ * gigabytes need not be read at each deployment. */
+static bool
+is_original(const struct project *p, const struct tree *t)
+{
+	struct seed_answer found = { 0 };
+	struct parcel files;
+	struct err ignored;
+
+	if (t->volume == NULL || !t->runs_as_volume ||
+	    binds_have_seed(p, &t->top) ||
+	    p->site.gather(p->site.ctx, t->top.path, p->c->a, &files,
+			   &ignored) < 0 ||
+	    !files.is_large)
+		return false;
+	files.files.count =
+		(uint32_t)min_u64(files.files.count, PARCEL_SMALL_FILES_MAX);
+	for (uint32_t i = 0; i < files.files.count; i++)
+		files.files.v[i].size = 0;
+	files = seed_digests(&files, p->c->a);
+	return p->site.compare(p->site.ctx, t->volume, t->volume->path, &files,
+			       &found, &ignored) < 0 ||
+	       found.conflict != NULL;
+}
+
 /* Each service has the whole seed, since any of them may start first. */
 static int
 use_volume(struct project *p, const struct tree *t, const struct bind *b)
@@ -232,11 +259,21 @@ use_volume(struct project *p, const struct tree *t, const struct bind *b)
 			       whole.shown, name);
 	if (p->site.look(p->site.ctx, whole.path) < SIGHT_FILLED)
 		return 0;
-	if (binds_add_seed(p, &whole, &files, &why) == 0)
+	if (is_original(p, t))
+		err_set(&why, -EEXIST,
+			"the cluster has its own version of these files");
+	else if (binds_add_seed(p, &whole, &files, &why) == 0)
 		return t->volume != NULL && !t->runs_as_folder &&
 				       b->m == t->top.m
 			       ? check_arrival(p, t, &files)
 			       : 0;
+	else if (!t->runs_as_folder && !p->site.may_skip_files &&
+		 (t->volume == NULL || binds_have_seed(p, &whole)))
+		return cursor_fail(
+			&whole.place, c->e,
+			"%s cannot be copied, because %s: correct that, or go "
+			"on without its files by --accept " SITE_SKIP_FILES,
+			whole.shown, why.msg);
 	if (!t->runs_as_folder)
 		convert_notice(c, &whole.place,
 			       "%s is not copied, because %s; the service uses "

@@ -28,6 +28,12 @@ struct bind {
 	bool is_recalled; /* no deployed service mounts that folder */
 };
 
+/* The files of a secret. */
+struct packed {
+	const char *name;
+	struct parcel files;
+};
+
 struct project {
 	struct convert *c;
 	struct site site;
@@ -35,6 +41,7 @@ struct project {
 	const char *folder; /* on the client */
 	const char *home_folder, *home_node;
 	LIST_OF(struct bind) binds;
+	LIST_OF(struct packed) parcels;
 	size_t travel_bytes;
 };
 
@@ -62,6 +69,10 @@ bool home_is_mounted(const struct service_spec *s, const char *folder,
 
 /* ---- convert_binds.c ---- */
 
+int binds_check_room(const struct project *p, const struct parcel *files,
+		     struct err *e);
+/* Returns whether a deployed service has a seed of b->path. */
+bool binds_have_seed(const struct project *p, const struct bind *b);
 /* Gives the service of b the client's files at b->path as a seed, which are in
  * *ret then. */
 int binds_add_seed(struct project *p, const struct bind *b, struct parcel *ret,

@@ -33,15 +33,21 @@ struct site {
 	/* The nodes' folder for projects from other computers. NULL: the
 	 * managers' release has neither that nor seeds. */
 	const char *projects;
+	uint64_t room; /* bytes of a mount that the client's node can take again
+			*/
 	bool copies_folders; /* from Docker, whatever their size */
 	bool may_skip_files; /* which a volume cannot take */
 	bool is_archive;     /* the project's paths exist on no computer */
 	enum sight (*look)(void *ctx, const char *path);
 	bool (*is_folder)(void *ctx, const char *path);
-	/* Reads a file or folder of the project into a. Fails if it does not
-	 * fit a parcel, with a reason that has no path. */
+	/* Reads a file or folder of the project into a; of a large one, only
+	 * the names and sizes. Fails with a reason that has no path. */
 	int (*gather)(void *ctx, const char *path, struct arena *a,
 		      struct parcel *ret, struct err *e);
+	/* Makes a large parcel of the files that were gathered at path, for the
+	 * secret with this name. NULL: the cluster's release has none. */
+	int (*make_image)(void *ctx, const char *path, const char *name,
+			  struct parcel *files, struct err *e);
 	/* Asks the node of f, or else the connected node, for the result of
 	 * seed_conflict() at path. */
 	int (*compare)(void *ctx, const struct site_folder *f, const char *path,

@@ -14,6 +14,7 @@
 #include "core/model/naming.h"
 #include "core/model/schedule.h"
 #include "core/model/text.h"
+#include "core/model/secret_data.h"
 
 #define MEMORY_MIN (INT64_C(128) << 20) /* of a service without a limit */
 #define MEMORY_SPARED_PERCENT 10
@@ -280,6 +281,9 @@ add_service(struct maker *w, const struct service *real)
 		arena_dup(w->a, &(struct driver){ .name = "json-file" },
 			  sizeof(struct driver));
 	c->labels = stack_label(w, &(struct kvs){ 0 });
+	c->labels = kvs_with(
+		&c->labels, w->a, LABEL_FILES,
+		kvs_get(&real->spec.task.container->labels, LABEL_FILES));
 	c->oom_score_adj = OOM_SCORE;
 	c->host = arena_dup(
 		w->a,

@@ -164,6 +164,24 @@ lack_text(const struct lack *l, const char *image, struct arena *a)
 		l->next != NULL ? "" : l->error);
 }
 
+static struct lack
+first_lack(const struct controllers *m, const struct service *s,
+	   struct arena *a, const char **ret_image)
+{
+	const struct references all = references_of(&s->head, a);
+	struct lack l = { 0 };
+
+	for (uint32_t i = 0; i < all.count && l.holder == NULL; i++) {
+		const struct reference *r = &all.v[i];
+
+		if (r->kind != REF_IMAGE || r->need != NEED_SERVICE)
+			continue;
+		l = lack_of(m, need_of(m, r->name, r->pin, a));
+		*ret_image = r->name;
+	}
+	return l;
+}
+
 void
 image_copies_list(struct control *c)
 {
@@ -172,9 +190,8 @@ image_copies_list(struct control *c)
 
 	control_list_begin(c, (struct object_span){ 0 }, &out);
 	state_each (struct service, s, c->env->state, OBJECT_SERVICE) {
-		const char *image = spec_image(&s->spec);
-		const struct lack l =
-			lack_of(m, need_of(m, image, s->pin, c->a));
+		const char *image = NULL;
+		const struct lack l = first_lack(m, s, c->a, &image);
 		struct json w = { 0 };
 
 		if (l.holder == NULL || !rights_see(c->env->state, c->r, s))

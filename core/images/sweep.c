@@ -7,6 +7,7 @@
  *   after ten later loads.
  * - A deployer's load that was never deployed goes after a week, or with the
  *   user's role.
+ * - A copy of a project's files is outdated once nothing needs it.
  * - Any other load stays.
  */
 #include <stdlib.h>
@@ -16,6 +17,7 @@
 #include "core/images/images_impl.h"
 #include "core/model/naming.h"
 #include "core/model/team/user.h"
+#include "core/model/secret_data.h"
 
 #define KEEP_NS (NS_PER_S * 3600 * 24 * 7)
 #define KEEP_COUNT 10
@@ -67,8 +69,9 @@ is_spare(struct plan *p, const struct load_record *l,
 {
 	const struct team_user *u =
 		state_get(p->m->state, OBJECT_USER, str_or(l->user_id, ""));
-	const bool is_outdated =
-		l->state != LOAD_CURRENT || (l->was_used && later->is_needed);
+	const bool is_outdated = l->state != LOAD_CURRENT ||
+				 (l->was_used && later->is_needed) ||
+				 str_starts(l->name, FILES_REPOSITORY);
 
 	if (l->was_used && !is_outdated)
 		return false;

@@ -9,6 +9,7 @@
 #include "core/model/proxy/proxy.h"
 #include "core/model/settings.h"
 #include "core/model/stack/stack_undo.h"
+#include "core/model/secret_data.h"
 
 void
 references_add(struct reference_list *l, struct reference r)
@@ -36,10 +37,16 @@ static void
 add_container(struct reference_list *l, const struct container_spec *c,
 	      const struct image_pin *pin)
 {
+	struct strings files;
+
 	if (c == NULL)
 		return;
 	references_add(l, (struct reference){ REF_IMAGE, .name = c->image,
 					      .pin = pin });
+	files = secret_data_images(c, l->a);
+	for (uint32_t i = 0; i < files.count; i++)
+		references_add(
+			l, (struct reference){ REF_IMAGE, .name = files.v[i] });
 	add_files(l, REF_SECRET, c->secrets.v, c->secrets.count);
 	add_files(l, REF_SECRET, c->certs.v, c->certs.count);
 	add_files(l, REF_CONFIG, c->configs.v, c->configs.count);

@@ -1,6 +1,8 @@
 /* secret_data.c - see secret_data.h. */
 #include "core/model/secret_data.h"
 
+#include <string.h>
+
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 
@@ -52,4 +54,16 @@ secret_data_list(const struct container_spec *c, struct arena *a,
 
 	for (uint32_t i = 0; (ref = secret_data_at(c, i, &secret)) != NULL; i++)
 		strings_add(ret, a, ref->content);
+}
+
+struct strings
+secret_data_images(const struct container_spec *c, struct arena *a)
+{
+	char *rest = arena_strdup(a, kvs_get(&c->labels, LABEL_FILES));
+	struct strings ret = { 0 };
+
+	for (const char *name; (name = strsep(&rest, ",")) != NULL;)
+		if (str_starts(name, FILES_REPOSITORY))
+			*array_push(&ret, a) = name;
+	return ret;
 }

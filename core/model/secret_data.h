@@ -27,4 +27,12 @@ bool secret_data_is_used(const struct container_spec *c,
 void secret_data_list(const struct container_spec *c, struct arena *a,
 		      struct strings *ret);
 
+/* Of a container: the images that have the files of its large parcels
+ * (core/protocol/volume/parcel.h), between commas. */
+#define LABEL_FILES "swarm.files"
+#define FILES_REPOSITORY "files.invalid/" /* their names begin with this */
+
+struct strings secret_data_images(const struct container_spec *c,
+				  struct arena *a);
+
 #endif

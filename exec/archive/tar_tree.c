@@ -20,6 +20,7 @@ struct tar_tree {
 	struct arena a;
 	struct map nodes; /* by key_of() */
 	struct tar_node *top;
+	struct tar_spare spare; /* what is left of it */
 	size_t count, bytes;
 	size_t entries; /* which may all have one name */
 };
@@ -163,19 +164,38 @@ make_node(struct tar_tree *t, const char *name, struct err *e)
 	return at;
 }
 
+/* Small files may be secrets, so they stay off the spare memory while they can.
+ */
+static int
+find_room(struct tar_tree *t, uint64_t size, uint8_t **ret, struct err *e)
+{
+	const bool is_small = size <= TAR_TREE_FILE_BYTES_MAX;
+
+	if (size < t->spare.size &&
+	    (!is_small || t->bytes > (size_t)TAR_TREE_MIB_MAX << 19)) {
+		*ret = t->spare.p;
+		t->spare =
+			(struct tar_spare){ *ret + size, t->spare.size - size };
+	} else if (is_small) {
+		if (charge(t, size, e) < 0)
+			return -EFBIG;
+		*ret = arena_alloc(&t->a, size + 1);
+	}
+	return 0;
+}
+
 static int
 read_data(struct tar_tree *t, struct tar *in, struct tar_node *to,
 	  struct err *e)
 {
 	uint64_t offset;
 	const void *p;
-	uint8_t *data;
+	uint8_t *data = NULL;
 	size_t len;
-	int r = charge(t, to->size, e);
+	int r = find_room(t, to->size, &data, e);
 
-	if (r < 0)
+	if (r < 0 || data == NULL)
 		return r;
-	data = arena_alloc(&t->a, to->size + 1);
 	while ((r = tar_piece(in, &p, &len, &offset, e)) > 0) {
 		if (offset > to->size || len > to->size - offset)
 			return err_set(e, -EPROTO,
@@ -216,15 +236,12 @@ add_entry(struct tar_tree *t, struct tar *in, const struct tar_entry *en,
 					   strlen(target) };
 		return charge(t, to->data.len, e);
 	}
-	return same == NULL && S_ISREG(to->mode) &&
-			       to->size <= TAR_TREE_FILE_BYTES_MAX
-		       ? read_data(t, in, to, e)
-		       : 0;
+	return same == NULL && S_ISREG(to->mode) ? read_data(t, in, to, e) : 0;
 }
 
 int
-tar_tree_read(decompress_read_fn *read, void *ctx, struct tar_tree **ret,
-	      struct err *e)
+tar_tree_read(decompress_read_fn *read, void *ctx, struct tar_spare spare,
+	      struct tar_tree **ret, struct err *e)
 {
 	static const struct decompress_limits limits = { UINT64_C(16) << 30,
 							 2000,
@@ -235,6 +252,7 @@ tar_tree_read(decompress_read_fn *read, void *ctx, struct tar_tree **ret,
 	struct tar_entry en;
 	int r;
 
+	t->spare = spare;
 	map_init(&t->nodes, 0);
 	t->top = arena_alloc(&t->a, sizeof(*t->top));
 	*t->top = (struct tar_node){ "", .mode = S_IFDIR | 0755 };

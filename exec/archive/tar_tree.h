@@ -11,9 +11,10 @@
 #include "exec/archive/decompress.h"
 
 #define TAR_TREE_FILES_MAX 200000
-/* A larger file is listed without its data. No config may have so much. */
+/* A larger file is kept in the spare memory, or else listed without its data.
+ * No config may have so much. */
 #define TAR_TREE_FILE_BYTES_MAX (1U << 20)
-#define TAR_TREE_MIB_MAX 256 /* of all that is kept */
+#define TAR_TREE_MIB_MAX 256 /* without the spare memory */
 
 struct tar_node {
 	const char *name; /* in its folder */
@@ -26,10 +27,16 @@ struct tar_node {
 
 struct tar_tree;
 
+/* Zeroed memory, such as a mapped file, which outlasts the tree. */
+struct tar_spare {
+	uint8_t *p;
+	uint64_t size;
+};
+
 /* Reads a whole tar, which may be compressed. Fails if it is cut off, or if a
  * name leaves its top. */
-int tar_tree_read(decompress_read_fn *read, void *ctx, struct tar_tree **ret,
-		  struct err *e);
+int tar_tree_read(decompress_read_fn *read, void *ctx, struct tar_spare spare,
+		  struct tar_tree **ret, struct err *e);
 void tar_tree_free(struct tar_tree *t); /* wipes the data; t may be NULL */
 
 const struct tar_node *tar_tree_top(const struct tar_tree *t);

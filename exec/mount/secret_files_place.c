@@ -13,8 +13,16 @@
 #include "exec/mount/secret_files.h"
 #include "exec/os/fs.h"
 #include "core/protocol/volume/parcel.h"
+#include "exec/mount/parcels.h"
 
 #define SECRETS_DIR "/run/secrets"
+
+struct placing {
+	const struct order *o;
+	const char *label;
+	struct arena *a;
+	const struct secret_files *files;
+};
 
 static int
 mount_tmpfs(const char *path, unsigned long flags, const char *label,
@@ -101,7 +109,7 @@ make_file(const char *path, const struct parcel_file *f, struct arena *a)
 			       ? -errno
 			       : 0;
 	fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	return fd < 0 ? -errno : fs_write_all(fd, f->data.p, f->data.len);
+	return fd < 0 ? -errno : parcels_copy(f, fd);
 }
 
 /* The user gets only files that others cannot read: programs such as sshd want
@@ -115,20 +123,35 @@ set_owner(const char *path, const struct parcel_file *f,
 	return lchown(path, (uid_t)f->uid, (gid_t)f->gid);
 }
 
+/* Returns whether path is now another name of the file in the image. Programs
+ * tell its versions apart by the time, which it lacks at first. */
+static bool
+link_file(const struct placing *w, const char *path,
+	  const struct parcel_file *f)
+{
+	struct stat st;
+
+	if (f->source == NULL || w->label != NULL || f->uid != 0 ||
+	    f->gid != 0 || (f->is_users && (f->mode & S_IROTH) == 0) ||
+	    link(f->source, path) < 0)
+		return false;
+	if (lstat(path, &st) == 0 && st.st_mtime == 0)
+		(void)utimensat(AT_FDCWD, path, NULL, 0);
+	return true;
+}
+
 static int
-write_parcel(const char *top, struct bytes data,
-	     const struct secret_files *user, struct err *e)
+write_parcel(const struct placing *w, const char *top, const struct parcel *p,
+	     struct err *e)
 {
 	owned(arena_wipe) struct arena a = { 0 };
-	struct parcel p;
-	int r = parcel_unpack(data, &a, &p, e);
 
-	for (uint32_t i = 0; r == 0 && i < p.files.count; i++) {
-		const struct parcel_file *f = &p.files.v[i];
+	for (uint32_t i = 0; i < p->files.count; i++) {
+		const struct parcel_file *f = &p->files.v[i];
 		const char *path = arena_printf(&a, "%s%s", top, f->path);
+		int r = link_file(w, path, f) ? 0 : make_file(path, f, &a);
 
-		r = make_file(path, f, &a);
-		if (r == 0 && (set_owner(path, f, user) < 0 ||
+		if (r == 0 && (set_owner(path, f, w->files) < 0 ||
 			       (f->kind != PARCEL_LINK &&
 				chmod(path, (mode_t)f->mode & 0777) < 0)))
 			r = -errno;
@@ -136,27 +159,33 @@ write_parcel(const char *top, struct bytes data,
 			return err_set(e, r, "cannot write %s: %s", path,
 				       strerror(-r));
 	}
-	return r;
+	return 0;
 }
 
 /* ---- all files ----------------------------------------------------------- */
 
-struct placing {
-	const struct order *o;
-	const char *label;
-	struct arena *a;
-	const struct secret_files *files;
-};
-
-/* A parcel may have programs, so it gets a tmpfs that allows them. */
+/* A parcel may have programs, so it gets a tmpfs that allows them. A large one
+ * is among the container's files. */
 static int
 place_parcel(const struct placing *w, struct bytes data, struct plan_volume *f,
 	     struct err *e)
 {
-	int r = mount_tmpfs(f->source, 0, w->label, w->a, e);
+	owned(arena_wipe) struct arena a = { 0 };
+	struct parcel p;
+	int r = parcels_open(w->o, data, &a, &p, e);
 
-	f->source = arena_printf(w->a, "%s/files", f->source);
-	return r < 0 ? r : write_parcel(f->source, data, w->files, e);
+	if (r < 0)
+		return r;
+	if (p.is_large) {
+		f->source = arena_printf(w->a, "%s/containers/%s/files.%u",
+					 w->o->root, w->o->task_id,
+					 w->files->count);
+		r = fs_remove_tree(f->source, e); /* of an earlier start */
+	} else {
+		r = mount_tmpfs(f->source, 0, w->label, w->a, e);
+		f->source = arena_printf(w->a, "%s/files", f->source);
+	}
+	return r < 0 ? r : write_parcel(w, f->source, &p, e);
 }
 
 static int

@@ -16,7 +16,10 @@
 #include "exec/os/fs.h"
 #include "core/model/stack/protect.h"
 #include "exec/mount/volumes_dir.h"
+#include "exec/mount/parcels.h"
+#include "core/base/sha256.h"
 
+#define PIECE 32768
 #define RECORD "seed"
 /* In the volume, so that it is in each copy of the files that it describes. */
 #define VOLUME_RECORD ".swarm-seeded"
@@ -74,42 +77,72 @@ open_file(const struct plot *p, int dir, const char *name, int flags)
 
 /* ---- the host's files ---------------------------------------------------- */
 
-/* Returns 0 for a file that no seed can have. */
-static int
-read_entry(const struct plot *p, int dir, const char *name, struct buf *data)
+static bool
+has_size(const struct parcel_file *f, uint64_t size)
 {
-	own_fd int fd = open_file(p, dir, name, O_RDONLY);
-	const ssize_t len = readlinkat(
-		dir, name, buf_room(data, PARCEL_PATH_MAX), PARCEL_PATH_MAX);
-	struct err ignored;
+	return f != NULL &&
+	       (f->size > 0 ? f->size == size : size < SECRET_BYTES_MAX);
+}
 
-	data->len = len > 0 ? (size_t)len : 0;
-	if (len > 0)
-		return PARCEL_LINK;
-	return fd >= 0 && fs_read_fd(fd, SECRET_BYTES_MAX, data, &ignored) == 0
-		       ? PARCEL_FILE
-		       : 0;
+/* A file that no seed can have gets no kind. */
+static void
+read_file(const struct plot *p, int fd, uint64_t size, struct parcel_file *f)
+{
+	uint8_t *digest = arena_alloc(p->a, SHA256_LEN), piece[PIECE];
+	struct sha256 s;
+	ssize_t n;
+
+	if (!has_size(seed_find(&p->next, f->path), size) &&
+	    !has_size(seed_find(&p->last, f->path), size))
+		return;
+	sha256_init(&s);
+	while ((n = read(fd, piece, sizeof(piece))) > 0 &&
+	       (uint64_t)n <= size) {
+		sha256_put(&s, piece, (size_t)n);
+		size -= (uint64_t)n;
+	}
+	sha256_get(&s, digest);
+	f->kind = n == 0 ? PARCEL_FILE : 0;
+	f->data = (struct bytes){ digest, SHA256_LEN };
 }
 
 static void
-look_at(struct plot *p, const char *file, size_t *bytes)
+look_at(struct plot *p, const char *file)
 {
-	owned(buf_fini) struct buf data = { .secret = true };
 	struct parcel_file f = { .path = file };
+	char target[PARCEL_PATH_MAX];
 	const char *name;
 	own_fd int dir = open_above(p, file, &name);
+	own_fd int fd = -1;
 	struct stat st;
+	ssize_t len;
 
 	if (dir < 0 || fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) < 0)
 		return;
-	/* Files of two seeds have no more bytes than that. */
-	if (S_ISDIR(st.st_mode))
-		f.kind = PARCEL_FOLDER;
-	else if (*bytes < 2 * (size_t)SECRET_BYTES_MAX)
-		f.kind = read_entry(p, dir, name, &data);
-	*bytes += data.len;
-	f.data = (struct bytes){ (const uint8_t *)data.p, data.len };
-	*array_push(&p->found.files, p->a) = seed_digest(&f, p->a);
+	len = readlinkat(dir, name, target, sizeof(target));
+	if (len > 0)
+		f.data = (struct bytes){ (const uint8_t *)target, (size_t)len };
+	f.kind = S_ISDIR(st.st_mode) ? PARCEL_FOLDER
+		 : len > 0	     ? PARCEL_LINK
+				     : 0;
+	f.uid = st.st_uid;
+	f.gid = st.st_gid;
+	f = seed_digest(&f, p->a);
+	fd = open_file(p, dir, name, O_RDONLY);
+	if (fd >= 0)
+		read_file(p, fd, (uint64_t)st.st_size, &f);
+	*array_push(&p->found.files, p->a) = f;
+}
+
+static void
+look_at_all(struct plot *p)
+{
+	for (uint32_t i = 0; i < p->next.files.count; i++)
+		look_at(p, p->next.files.v[i].path);
+	for (uint32_t i = 0; i < p->last.files.count; i++)
+		if (seed_find(&p->next, p->last.files.v[i].path) == NULL)
+			look_at(p, p->last.files.v[i].path);
+	seed_sort(&p->found, p->a);
 }
 
 /* The record is the file with that name in the folder dir. */
@@ -123,17 +156,14 @@ survey(int dir, const char *record, const char *path,
 			  .next = *digests, .a = a };
 	own_fd int fd = open_file(&p, dir, record, O_RDONLY);
 	struct err ignored; /* without a record, no file is replaced */
-	size_t bytes = 0;
 
-	if (fd >= 0 && fs_read_fd(fd, FS_FILE_MAX, &packed, &ignored) == 0)
+	if (fd >= 0 &&
+	    fs_read_fd(fd, PARCEL_INDEX_BYTES_MAX, &packed, &ignored) == 0)
 		(void)parcel_unpack(
 			(struct bytes){ (const uint8_t *)packed.p, packed.len },
 			a, &p.last, &ignored);
-	for (uint32_t i = 0; i < p.next.files.count; i++)
-		look_at(&p, p.next.files.v[i].path, &bytes);
-	for (uint32_t i = 0; i < p.last.files.count; i++)
-		if (seed_find(&p.next, p.last.files.v[i].path) == NULL)
-			look_at(&p, p.last.files.v[i].path, &bytes);
+	seed_sort(&p.last, a);
+	seed_sort(&p.next, a);
 	return p;
 }
 
@@ -172,13 +202,15 @@ seeds_compare(const char *root, const char *source,
 	own_fd int dir = open(is_path ? folders_record(root, source, a)
 				      : data_of(root, source, a),
 			      O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	const struct plot p =
+	struct plot p =
 		survey(dir, is_path ? RECORD : VOLUME_RECORD,
 		       is_path ? source : path_in(root, source, a), digests, a);
 	struct seed_answer ret = { 0 };
 
-	if (is_path || !is_written(&p))
-		ret.conflict = seed_conflict(&p.last, &p.next, &p.found);
+	if (!is_path && is_written(&p))
+		return ret;
+	look_at_all(&p);
+	ret.conflict = seed_conflict(&p.last, &p.next, &p.found);
 	for (uint32_t i = 0; !is_path && i < p.found.files.count; i++)
 		if (seed_find(&p.next, p.found.files.v[i].path) == NULL)
 			ret.kept = p.found.files.v[i].path;
@@ -208,12 +240,13 @@ remove_outdated(const struct plot *p, const struct parcel_file *was)
 static int
 fill(int fd, const struct parcel_file *f)
 {
-	const int r = fs_write_all(fd, f->data.p, f->data.len);
+	const int r = parcels_copy(f, fd);
 
 	if (r < 0)
 		return r;
-	return ftruncate(fd, (off_t)f->data.len) < 0 || fsync(fd) < 0 ? -errno
-								      : 0;
+	return ftruncate(fd, lseek(fd, 0, SEEK_CUR)) < 0 || fsync(fd) < 0
+		       ? -errno
+		       : 0;
 }
 
 static int
@@ -227,7 +260,7 @@ adopt(int fd, const struct parcel_file *f)
 
 /* The file gets its name when it is complete. */
 static int
-make_file(const struct plot *p, int dir, const char *name,
+make_file(const struct plot *p, int dir, const char *name, bool replaces,
 	  const struct parcel_file *f)
 {
 	const char *draft = arena_printf(p->a, UNFINISHED "-%d", getpid());
@@ -237,7 +270,8 @@ make_file(const struct plot *p, int dir, const char *name,
 	(void)unlinkat(dir, draft, 0); /* of an interrupted attempt */
 	fd = openat(dir, draft, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	r = adopt(fd, f) ?: fill(fd, f);
-	if (r == 0 && linkat(dir, draft, dir, name, 0) < 0)
+	if (r == 0 && (replaces ? renameat(dir, draft, dir, name)
+				: linkat(dir, draft, dir, name, 0)) < 0)
 		r = -errno;
 	(void)unlinkat(dir, draft, 0);
 	return r;
@@ -250,7 +284,7 @@ make(const struct plot *p, int dir, const char *name,
 	own_fd int fd = -1;
 
 	if (f->kind == PARCEL_FILE)
-		return make_file(p, dir, name, f);
+		return make_file(p, dir, name, false, f);
 	if (f->kind == PARCEL_LINK)
 		return symlinkat(arena_strndup(p->a,
 					       f->data.len > 0
@@ -288,6 +322,18 @@ renew(const struct plot *p, int dir, const char *name,
 	return is_current ? 0 : fill(fd, f);
 }
 
+/* A large file that was left half written would pass for a container's change.
+ */
+static int
+replace(const struct plot *p, int dir, const char *name, struct parcel_file f)
+{
+	const struct parcel_file *is = seed_find(&p->found, f.path);
+
+	f.uid = is != NULL ? is->uid : 0;
+	f.gid = is != NULL ? is->gid : 0;
+	return make_file(p, dir, name, true, &f) ?: fsync(dir) < 0 ? -errno : 0;
+}
+
 static int
 write_entry(const struct plot *p, struct parcel_file f,
 	    const struct user_ids *user)
@@ -300,7 +346,9 @@ write_entry(const struct plot *p, struct parcel_file f,
 	if (dir < 0)
 		return dir;
 	if (is != NULL && is->kind == PARCEL_FILE && f.kind == PARCEL_FILE)
-		return renew(p, dir, name, &f);
+		return f.size >= SECRET_BYTES_MAX && !seed_same(is, &f)
+			       ? replace(p, dir, name, f)
+			       : renew(p, dir, name, &f);
 	if (seed_same(is, seed_find(&p->next, f.path)))
 		return 0;
 	f.uid = f.is_users ? user->uid : f.uid;
@@ -321,7 +369,7 @@ write_record(const struct plot *p, int dir, const char *record, struct err *e)
 	parcel_pack(&p->next, &packed);
 	(void)unlinkat(dir, draft, 0); /* of an interrupted attempt */
 	r = make_file(
-		p, dir, draft,
+		p, dir, draft, false,
 		&(struct parcel_file){
 			.mode = 0600,
 			.uid = geteuid(),
@@ -336,13 +384,15 @@ write_record(const struct plot *p, int dir, const char *record, struct err *e)
 
 /* Returns 1 if the files were written. */
 static int
-write_all(const struct plot *p, const struct parcel *seed,
+write_all(struct plot *p, const struct parcel *seed,
 	  const struct user_ids *user, struct err *e)
 {
 	int r;
 
-	if (is_written(p) ||
-	    seed_conflict(&p->last, &p->next, &p->found) != NULL)
+	if (is_written(p))
+		return 0;
+	look_at_all(p);
+	if (seed_conflict(&p->last, &p->next, &p->found) != NULL)
 		return 0;
 	r = fs_mkdirs(p->above, 0755, e);
 	for (uint32_t i = p->last.files.count; r == 0 && i > 0; i--)

@@ -76,6 +76,7 @@ static const struct field order_fields[] = {
 	FT(O, spec, 14, FIELD_STRUCT, &task_spec_type),
 	FT(O, log_driver, 15, FIELD_PTR, &driver_type_here),
 	FT(O, image, 16, FIELD_STRUCT, &image_type),
+	FT(O, files, 91, FIELD_LIST, &image_type),
 	F(O, device, 17, FIELD_STRING),
 	F(O, internal, 18, FIELD_BOOL),
 	F(O, overlay_address, 19, FIELD_STRING),

@@ -53,6 +53,7 @@ struct order {
 	struct task_spec spec;
 	struct driver *log_driver;
 	struct order_image image;
+	LIST_OF(struct order_image) files; /* of LABEL_FILES */
 	struct expand_names names; /* for templates of secrets and configs */
 	/* The volumes that the image declares stay when the container is
 	 * removed: it belongs to no service. */

@@ -9,6 +9,7 @@
 #include "exec/os/fs.h"
 #include "exec/runner/prepare_impl.h"
 #include "core/model/stack/protect.h"
+#include "exec/mount/parcels.h"
 
 static int
 find_owner(struct work *w, struct user_ids *ret, struct err *e)
@@ -43,7 +44,7 @@ write_seed(struct work *w, const struct mount *m, const struct content_ref *ref,
 		r = secret_files_read(w->order.run, ref->content, &c, e);
 	if (r < 0)
 		return r;
-	r = parcel_unpack(c->data, &a, &seed, e)
+	r = parcels_open(&w->order, c->data, &a, &seed, e)
 		    ?: seeds_write(&w->order, path, &seed, &user, e);
 	secret_files_free(c);
 	return r;
@@ -70,7 +71,7 @@ prepare_path_volume(struct work *w, const struct mount *m, struct err *e)
 					      c->secrets.v[i].content, &packed,
 					      e);
 	if (r == 0 && packed != NULL)
-		r = parcel_unpack(packed->data, &a, &seed, e);
+		r = parcels_open(&w->order, packed->data, &a, &seed, e);
 	if (r == 0)
 		r = seeds_fill_volume(w->order.root, m, &seed, &user, e);
 	if (packed != NULL)

@@ -96,6 +96,25 @@ network_of(const struct runner_order *o)
 }
 
 static int
+add_files(struct images *im, struct arena *a, struct order *to, struct err *e)
+{
+	const struct strings all = secret_data_images(to->spec.container, a);
+	struct image_config image;
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const int r = images_find(im, all.v[i], a, &image, e);
+
+		if (r < 0)
+			return r;
+		images_touch(im, image.id);
+		*array_push(&to->files, a) =
+			(struct order_image){ .reference = all.v[i],
+					      .layers = image.layers };
+	}
+	return 0;
+}
+
+static int
 write_order(struct runner_task *t, const struct runner_order *o,
 	    struct arena *a, struct err *e)
 {
@@ -143,7 +162,18 @@ write_order(struct runner_task *t, const struct runner_order *o,
 		return r;
 	images_touch(c->images, image.id);
 	image_to_order(&image, &out.image);
-	return order_write(arena_printf(a, "%s/order", t->dir), &out, e);
+	return add_files(c->images, a, &out, e)
+		       ?: order_write(arena_printf(a, "%s/order", t->dir), &out,
+				      e);
+}
+
+static bool
+has_image(struct runner *r, const char *name, struct arena *a)
+{
+	struct image_config image;
+	struct err ignored;
+
+	return images_find(r->c.images, name, a, &image, &ignored) != -ENOENT;
 }
 
 /* Returns false if the host has all that the container needs. */
@@ -154,9 +184,7 @@ report_lacks(struct runner *r, const struct runner_order *o)
 					.task_id = o->task_id };
 	const struct container_spec *c = o->task->spec.container;
 	owned(arena_fini) struct arena a = { 0 };
-	struct strings used = { 0 };
-	struct image_config image;
-	struct err e;
+	struct strings used = { 0 }, files;
 
 	if (c == NULL)
 		return false;
@@ -164,9 +192,13 @@ report_lacks(struct runner *r, const struct runner_order *o)
 	for (uint32_t i = 0; i < used.count; i++)
 		if (!secret_files_has(r->c.run, used.v[i]))
 			strings_add(&report.contents, &a, used.v[i]);
-	if (report.contents.count == 0 &&
-	    images_find(r->c.images, str_or(c->image, ""), &a, &image, &e) !=
-		    -ENOENT)
+	files = secret_data_images(c, &a);
+	for (uint32_t i = 0; i < files.count && report.contents.count == 0; i++)
+		if (!has_image(r, files.v[i], &a))
+			strings_add(&report.files, &a, files.v[i]);
+	report.has_image = report.contents.count == 0 &&
+			   has_image(r, str_or(c->image, ""), &a);
+	if (report.has_image && report.files.count == 0)
 		return false;
 	report_later(r, &report);
 	return true;

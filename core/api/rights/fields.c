@@ -9,6 +9,7 @@
 #include "core/base/str.h"
 #include "core/model/naming.h"
 #include "core/protocol/diff.h"
+#include "core/model/secret_data.h"
 
 #define CONTAINER "TaskTemplate.ContainerSpec."
 #define RESOURCES "TaskTemplate.Resources."
@@ -92,7 +93,8 @@ fields_have_label(const char *key)
 {
 	owned(arena_fini) struct arena a = { 0 };
 
-	if (str_eq(key, STACK_IMAGE_LABEL) || str_eq(key, LABEL_IMAGE_DIGEST))
+	if (str_eq(key, STACK_IMAGE_LABEL) || str_eq(key, LABEL_IMAGE_DIGEST) ||
+	    str_eq(key, LABEL_FILES))
 		return true;
 	for (size_t i = 0; i < ARRAY_LEN(guarded); i++)
 		if (str_cmp_nocase(

@@ -16,6 +16,7 @@
 #include "core/api/rights/tags.h"
 #include "core/manager/references.h"
 #include "core/model/point.h"
+#include "core/model/secret_data.h"
 
 /* An ID has no repository, and stands for itself. */
 static const char *
@@ -253,6 +254,49 @@ check_repository(const struct holder *h, const struct controllers *m,
 				m == NULL || !image_gc_is_nowhere(m, name), e);
 }
 
+static bool
+has_loaded(const struct holder *h, const char *digest)
+{
+	state_each (struct load_record, l, h->state, OBJECT_LOAD)
+		if (str_eq(l->user, h->user->name) &&
+		    str_eq(l->digest, digest) &&
+		    state_get(h->state, OBJECT_USER, l->user_id) != NULL)
+			return true;
+	return false;
+}
+
+static bool
+is_unknown(const struct control_env *env, const char *digest)
+{
+	state_each (struct load_record, l, env->state, OBJECT_LOAD)
+		if (load_has_digest(l, digest))
+			return false;
+	return env->controllers != NULL &&
+	       !image_gc_is_listed(env->controllers, digest);
+}
+
+/* A dry run sends no files, so a digest that no node has is allowed. */
+static int
+check_files(const struct holder *h, const struct control_env *env,
+	    const struct container_spec *c, struct err *e)
+{
+	const struct strings all = secret_data_images(c, h->a);
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const char *digest = image_digest(all.v[i], NULL);
+
+		if (digest == NULL ||
+		    !(has_loaded(h, digest) || was_deployed(h, digest) ||
+		      is_unknown(env, digest)))
+			return err_set(e, -EACCES,
+				       "the label " LABEL_FILES
+				       " names files that %s has not sent: "
+				       "deploy from the project's folder",
+				       h->user->name);
+	}
+	return 0;
+}
+
 int
 image_check_change(const struct holder *h, const struct control_env *env,
 		   const struct service *from, const struct service *to,
@@ -261,6 +305,9 @@ image_check_change(const struct holder *h, const struct control_env *env,
 	const char *image = spec_image(&to->spec), *digest = service_digest(to);
 	enum loader by;
 
+	if (to->spec.task.container != NULL &&
+	    check_files(h, env, to->spec.task.container, e) < 0)
+		return -EACCES;
 	if (from != NULL && str_eq(image, spec_image(&from->spec)) &&
 	    str_eq(service_digest(from), digest))
 		return 0;

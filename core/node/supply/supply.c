@@ -201,8 +201,9 @@ supply_prefetch(struct node *n, const char *image, const char *auth)
 }
 
 static void
-lacks(struct node *n, const struct task *t, const struct strings *contents)
+lacks(struct node *n, const struct task *t, const struct runner_report *r)
 {
+	const struct strings *contents = &r->contents;
 	const char *id = t->head.id;
 	const char *image = agent_image_of(n->agent, t, &n->step.arena);
 	struct node_supply *s = &n->supply;
@@ -212,7 +213,9 @@ lacks(struct node *n, const struct task *t, const struct strings *contents)
 	for (uint32_t i = 0; i < contents->count; i++)
 		wait_for(n, id,
 			 find_or_add(n, &s->fetches, contents->v[i], NULL));
-	if (contents->count > 0)
+	for (uint32_t i = 0; i < r->files.count; i++)
+		wait_for(n, id, find_or_add(n, &s->pulls, r->files.v[i], ""));
+	if (contents->count > 0 || r->has_image)
 		return;
 	if (image_ref_parse(image, &n->step.arena, &ref, &ignored) == 0)
 		wait_for(n, id,
@@ -240,7 +243,7 @@ supply_runner(struct node *n, const struct runner_report *r)
 
 	if (t != NULL) {
 		work_drain(n);
-		lacks(n, t, &r->contents);
+		lacks(n, t, r);
 	}
 	if (r->event == RUNNER_EXITED || r->event == RUNNER_FAILED ||
 	    r->event == RUNNER_REMOVED || r->event == RUNNER_SCANNED)

@@ -7,6 +7,7 @@
 #include "core/base/map.h"
 #include "core/base/str.h"
 #include "core/codec/fields.h"
+#include "core/base/sha256.h"
 
 /* With its NUL. */
 static const char magic[] = "\177swarm parcel 1";
@@ -25,12 +26,15 @@ LOCAL_TYPE(parcel_file, "ParcelFile",
 	U64(uid, "UID", 4, 0),
 	U64(gid, "GID", 5, 0),
 	BYTES(data, "Data", 6, 0),
-	BOOL(is_users, "IsUsers", 7, OMIT));
+	BOOL(is_users, "IsUsers", 7, OMIT),
+	U64(size, "Size", 8, OMIT),
+	U64(layer, "Layer", 9, OMIT));
 #undef THIS
 
 #define THIS struct parcel
 LOCAL_TYPE(parcel, "Parcel",
-	LIST(files, "Files", 1, 0, parcel_file));
+	LIST(files, "Files", 1, 0, parcel_file),
+	STRING(image, "Image", 2, OMIT));
 #undef THIS
 /* clang-format on */
 
@@ -106,6 +110,21 @@ parcel_unpack(struct bytes data, struct arena *a, struct parcel *ret,
 	return 0;
 }
 
+/* A node links to this file, so another mode needs another one. */
+const char *
+parcel_member(const struct parcel_file *f, struct arena *a)
+{
+	uint8_t digest[SHA256_LEN];
+	char hex[2 * SHA256_LEN + 1];
+	struct sha256 s;
+
+	sha256_init(&s);
+	sha256_put(&s, f->path, strlen(f->path));
+	sha256_get(&s, digest);
+	str_hex(digest, sizeof(digest), hex);
+	return arena_printf(a, "%s-%o", hex, (unsigned)f->mode & 0777);
+}
+
 static bool
 is_same_file(struct parcel_file was, const struct parcel_file *is)
 {
@@ -113,9 +132,9 @@ is_same_file(struct parcel_file was, const struct parcel_file *is)
 		return false;
 	if (is->is_users && ((was.mode ^ is->mode) & 0100) == 0 &&
 	    ((was.mode & 044) == 0) == ((is->mode & 044) == 0))
-		was = (struct parcel_file){ was.path, was.kind, is->mode,
-					    is->uid,  is->gid,	was.data,
-					    true };
+		was = (struct parcel_file){ was.path,	     was.kind, is->mode,
+					    is->uid,	     is->gid,  was.data,
+					    .is_users = true };
 	return model_equal(&parcel_file_type, &was, is);
 }
 
@@ -128,8 +147,8 @@ parcel_is_earlier_form(struct bytes old, struct bytes now)
 	bool is_same = parcel_is(old) && parcel_is(now) &&
 		       parcel_unpack(old, &a, &was, &ignored) == 0 &&
 		       parcel_unpack(now, &a, &is, &ignored) == 0 &&
-		       was.is_seed == is.is_seed &&
-		       was.files.count == is.files.count;
+		       was.is_seed == is.is_seed && str_empty(was.image) &&
+		       str_empty(is.image) && was.files.count == is.files.count;
 
 	for (uint32_t i = 0; is_same && i < is.files.count; i++)
 		is_same = is_same_file(was.files.v[i], &is.files.v[i]);

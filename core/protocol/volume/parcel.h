@@ -2,18 +2,23 @@
  * parcel.h - a file or a small folder as the data of a secret. This is how the
  * read-only files of a project reach all nodes. A parcel has no times, so the
  * same files give the same bytes.
+ *
+ * A large parcel is an image, which the cluster keeps, copies and backs up like
+ * any load. Its secret only names that. The top layer has the parcel as the
+ * file PARCEL_INDEX, and each other layer has the contents of some files.
  */
 #ifndef CORE_PROTOCOL_VOLUME_PARCEL_H
 #define CORE_PROTOCOL_VOLUME_PARCEL_H
 
 #include "core/model/objects.h"
 
-#define PARCEL_FILES_MAX 2000
+#define PARCEL_FILES_MAX MODEL_COUNT_MAX
+#define PARCEL_SMALL_FILES_MAX 2000
+#define PARCEL_INDEX "index"
+#define PARCEL_INDEX_BYTES_MAX (64U << 20)
 #define PARCEL_PATH_MAX 1024
 /* A parcel's name has so much of the stack's name, and of the file's. */
 #define PARCEL_NAME_PART_MAX 22
-/* The reason for one of SECRET_BYTES_MAX or more. */
-#define PARCEL_TOO_LARGE "it has more than 500 kB"
 
 enum parcel_kind { PARCEL_FILE = 1, PARCEL_FOLDER, PARCEL_LINK };
 struct parcel_file {
@@ -23,11 +28,20 @@ struct parcel_file {
 	struct bytes data; /* of a link: its target */
 	/* It belongs to the user of the container, whatever uid says. */
 	bool is_users;
+	/* Not 0: the content is in this layer of a large parcel. data is then
+	 * its SHA-256 in a seed, and otherwise empty. */
+	uint64_t size, layer;
+	const char
+		*source; /* not packed: where this computer has that content */
 };
 /* A folder comes before the files in it. */
 struct parcel {
 	LIST_OF(struct parcel_file) files;
+	const char *image; /* of a large one: NAME@ID */
+	/* Not packed: */
 	bool is_seed; /* see seed.h */
+	bool is_large;
+	const struct parcel_file **sorted; /* by seed_sort(); or NULL */
 };
 
 bool parcel_is(struct bytes data); /* also true for a seed */
@@ -37,6 +51,8 @@ void parcel_pack(const struct parcel *p, struct buf *out);
  * none can be written through a link. ret is in a. */
 int parcel_unpack(struct bytes data, struct arena *a, struct parcel *ret,
 		  struct err *e);
+/* Returns the name of a file's content in its layer. */
+const char *parcel_member(const struct parcel_file *f, struct arena *a);
 /* Returns whether old has the same files as now, with the client's owners and
  * modes, as releases before 0.4.0 have packed them. */
 bool parcel_is_earlier_form(struct bytes old, struct bytes now);

@@ -2,10 +2,12 @@
 #include "core/protocol/volume/seed.h"
 
 #include <string.h>
+#include <stdlib.h>
 
 #include "core/base/sha256.h"
 #include "core/base/str.h"
 #include "core/codec/fields.h"
+#include "core/base/check.h"
 
 /* clang-format off */
 #define THIS struct seed_question
@@ -22,6 +24,8 @@ seed_digest(const struct parcel_file *f, struct arena *a)
 	struct parcel_file ret = *f;
 	struct sha256 s;
 
+	if (f->size > 0)
+		return ret;
 	sha256_init(&s);
 	if (f->data.len > 0)
 		sha256_put(&s, f->data.p, f->data.len);
@@ -40,13 +44,32 @@ seed_digests(const struct parcel *p, struct arena *a)
 	return ret;
 }
 
+static int
+by_path(const void *x, const void *y)
+{
+	return strcmp((*(const struct parcel_file *const *)x)->path,
+		      (*(const struct parcel_file *const *)y)->path);
+}
+
+void
+seed_sort(struct parcel *p, struct arena *a)
+{
+	p->sorted = arena_array(a, p->files.count + 1, sizeof(void *));
+	for (uint32_t i = 0; i < p->files.count; i++)
+		p->sorted[i] = &p->files.v[i];
+	qsort(p->sorted, p->files.count, sizeof(void *), by_path);
+}
+
 const struct parcel_file *
 seed_find(const struct parcel *p, const char *path)
 {
-	for (uint32_t i = 0; i < p->files.count; i++)
-		if (strcmp(p->files.v[i].path, path) == 0)
-			return &p->files.v[i];
-	return NULL;
+	const struct parcel_file *key = &(struct parcel_file){ .path = path };
+	const struct parcel_file *const *found;
+
+	check(p->sorted != NULL);
+	found = bsearch(&key, p->sorted, p->files.count, sizeof(void *),
+			by_path);
+	return found != NULL ? *found : NULL;
 }
 
 bool

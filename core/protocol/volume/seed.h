@@ -31,6 +31,8 @@ extern const struct type seed_question_type;
 struct parcel_file seed_digest(const struct parcel_file *f, struct arena *a);
 struct parcel seed_digests(const struct parcel *p, struct arena *a);
 
+/* Prepares p for seed_find() and seed_conflict(), once it has all its files. */
+void seed_sort(struct parcel *p, struct arena *a);
 /* Returns NULL if p has no such file. */
 const struct parcel_file *seed_find(const struct parcel *p, const char *path);
 /* Compares kinds and data. NULL is a file that does not exist. */

@@ -134,7 +134,7 @@ static int
 load(struct migration *m, const struct source *s, const char *name,
      struct err *e)
 {
-	own_fd int fd = stack_open_scratch(m->a, e);
+	own_fd int fd = files_open_scratch(m->a, e);
 	struct saved_result sent;
 
 	fprintf(m->cli->err, "Copying image %s\n", cli_clean(m->a, name));

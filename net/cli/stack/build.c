@@ -59,25 +59,6 @@ struct building {
 
 /* ---- programs ------------------------------------------------------------ */
 
-int
-stack_open_scratch(struct arena *a, struct err *e)
-{
-	const char *folder = getenv("TMPDIR");
-	char *path;
-	int fd;
-
-	folder = str_empty(folder) ? "/var/tmp" : folder;
-	path = arena_printf(a, "%s/swarm-build-XXXXXX", folder);
-	fd = mkostemp(path, O_CLOEXEC);
-	if (fd < 0)
-		return err_set(e, -errno,
-			       "cannot write to %s: %s; set TMPDIR to another "
-			       "folder",
-			       folder, strerror(errno));
-	(void)unlink(path); /* the folder was just written to */
-	return fd;
-}
-
 /* more are further arguments, or NULL. */
 static int
 run(const struct building *b, const char *const *words,
@@ -257,7 +238,7 @@ is_meant(const struct building *b, const struct service_spec *spec)
 static int
 load(const struct building *b, struct err *e)
 {
-	own_fd int fd = stack_open_scratch(b->a, e);
+	own_fd int fd = files_open_scratch(b->a, e);
 	struct saved_result sent;
 	int r = fd < 0 ? fd
 		       : run(b, b->builder->save, NULL,

@@ -6,15 +6,70 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include <sys/mman.h>
 
 #include "core/base/str.h"
 #include "core/model/text.h"
 #include "exec/os/fs.h"
+#include "core/model/disk_space.h"
+#include "exec/host/host.h"
 
 /* git puts this into the archive's first header, with the commit's ID. */
 #define COMMIT_MARK "comment="
 #define HEAD_BYTES 1024
 #define COMMIT_SHOWN 7
+#define SPARE_BYTES_MAX (UINT64_C(16) << 30)
+
+/* ---- scratch files ------------------------------------------------------- */
+
+const char *
+files_scratch_folder(void)
+{
+	return str_or(getenv("TMPDIR"), "/var/tmp");
+}
+
+int
+files_open_scratch(struct arena *a, struct err *e)
+{
+	const char *folder = files_scratch_folder();
+	char *path;
+	int fd;
+
+	path = arena_printf(a, "%s/swarm-build-XXXXXX", folder);
+	fd = mkostemp(path, O_CLOEXEC);
+	if (fd < 0)
+		return err_set(e, -errno,
+			       "cannot write to %s: %s; set TMPDIR to another "
+			       "folder",
+			       folder, strerror(errno));
+	(void)unlink(path); /* the folder was just written to */
+	return fd;
+}
+
+static struct tar_spare spare; /* until an archive takes it */
+
+/* The file takes space only where it is written. Without it, only a project
+ * that needs its large files fails. */
+void
+files_prepare_archive(void)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct disk_space disk;
+	struct err ignored;
+	own_fd int fd = spare.p == NULL ? files_open_scratch(&a, &ignored) : -1;
+	uint64_t size;
+	void *p;
+
+	if (fd < 0 || !host_disk_space(files_scratch_folder(), &disk))
+		return;
+	size = min_u64(disk_share(&disk, 0).free_bytes, SPARE_BYTES_MAX);
+	p = ftruncate(fd, (off_t)size) == 0
+		    ? mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_SHARED, fd,
+			   0)
+		    : MAP_FAILED;
+	if (p != MAP_FAILED)
+		spare = (struct tar_spare){ p, size };
+}
 
 /* ---- an archive ---------------------------------------------------------- */
 
@@ -68,7 +123,9 @@ files_read_archive(struct cli *cli, const char *path, struct files_archive *ret,
 			"--archive - reads a tar, but standard input is a "
 			"terminal: pipe \"git archive HEAD\" into it, and "
 			"give ssh no -t");
-	r = tar_tree_read(read_source, &s, &ret->tree, e);
+	files_prepare_archive();
+	r = tar_tree_read(read_source, &s, spare, &ret->tree, e);
+	spare = (struct tar_spare){ 0 };
 	ret->commit = commit_in(&s.head, &cli->arena);
 	buf_fini(&s.head);
 	return r < 0 ? err_wrap(e, r, "cannot read the archive") : 0;
@@ -113,6 +170,15 @@ find(const struct tar_tree *t, const char *path, enum tar_last_link last,
 		       ? tar_tree_find(t, path + strlen(FILES_FOLDER), last,
 				       ret)
 		       : -EXDEV;
+}
+
+const char *
+files_data(const struct tar_tree *t, const char *path)
+{
+	const struct tar_node *n;
+
+	return find(t, path, TAR_FOLLOW, &n) == 0 ? (const char *)n->data.p
+						  : NULL;
 }
 
 /* ---- both kinds ---------------------------------------------------------- */

@@ -19,11 +19,21 @@ struct files_archive {
 	struct tar_tree *tree; /* free it with tar_tree_free() */
 	const char *commit;    /* that "git archive" names; or NULL */
 };
+const char *files_scratch_folder(void);
+/* Returns a file there without a name, so that an interrupt leaves nothing. */
+int files_open_scratch(struct arena *a, struct err *e);
+/* Makes room there for an archive's large files. A process that gives up its
+ * access to files calls this first. */
+void files_prepare_archive(void);
+
 /* Reads a tar from path, or from standard input if that is "-". */
 int files_read_archive(struct cli *cli, const char *path,
 		       struct files_archive *ret, struct err *e);
 /* If all is in one folder, as after "tar c shop", that becomes the top. */
 void files_unwrap(struct tar_tree *t);
+/* Returns the content of a file of the archive, or NULL if there was no room.
+ */
+const char *files_data(const struct tar_tree *t, const char *path);
 
 /* The files of an archive belong to the caller. */
 int files_stat(const struct tar_tree *t, const char *path,

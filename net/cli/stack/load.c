@@ -13,6 +13,7 @@
 #include "net/cli/tree.h"
 #include "net/cli/stack/stack.h"
 #include "net/cli/stack/project.h"
+#include "net/cli/stack/large.h"
 
 #define PIECE 65536
 
@@ -25,7 +26,7 @@ struct piped {
 /* The context of compose_input. */
 struct loading {
 	struct cli *cli;
-	const struct stack_files *files; /* NULL: only the name is read */
+	struct stack_files *files; /* NULL: only the name is read */
 	struct compose_project project;
 	LIST_OF(struct piped) pipes; /* they can be read only once */
 	int asked_rc; /* why the stack's services are unknown; 0: they are known
@@ -93,9 +94,7 @@ read_member(const struct tar_tree *t, const char *path, struct arena *a,
 				       : -ENOENT,
 			       "it is outside of the archive");
 	if (r == -EFBIG)
-		return err_set(
-			e, r,
-			"in an archive, it must be a file of at most 1 MB");
+		return err_set(e, r, "it is too large");
 	if (r < 0)
 		return err_set(e, r, "%s",
 			       r == -ENOENT ? "the archive lacks it"
@@ -394,6 +393,12 @@ check_named(const struct parsed *p, const struct stack_files *f, struct err *e)
 		       stack_is_up(p) ? "by -p" : "as the last argument");
 }
 
+static bool
+deploys(const struct parsed *p)
+{
+	return flag_exists(p, "dry-run", FLAG_BOOL) && !flag_bool(p, "dry-run");
+}
+
 int
 stack_read(struct cli *cli, const struct parsed *p, struct arena *a,
 	   struct stack_files *ret, struct err *e)
@@ -416,6 +421,8 @@ stack_read(struct cli *cli, const struct parsed *p, struct arena *a,
 	if (meaning != NULL)
 		strings_add(&notices, a, meaning);
 	put_notices(cli, &notices, a);
+	for (uint32_t i = 0; r == 0 && i < ret->large.count && deploys(p); i++)
+		r = large_send(cli, &ret->large.v[i], e);
 	tar_tree_free(ret->archive.tree);
 	ret->archive.tree = NULL;
 	((struct loading *)in->ctx)->files = NULL;

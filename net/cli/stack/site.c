@@ -16,6 +16,11 @@
 #include "net/cli/tree.h"
 #include "core/protocol/volume.h"
 #include "exec/mount/foreign.h"
+#include "net/cli/stack/large.h"
+#include "core/model/disk_space.h"
+#include "exec/host/host.h"
+
+#define GB_MAX 20 /* of a mount; an image has no more */
 
 /* The context of struct site. */
 struct client {
@@ -23,6 +28,8 @@ struct client {
 	const struct tar_tree
 		*archive; /* NULL: the files are this computer's */
 	const char *project;
+	struct stack_files *files;
+	struct arena *a;
 };
 
 static bool
@@ -78,7 +85,7 @@ struct gathering {
 	const char *top;
 	struct arena *a;
 	struct parcel parcel;
-	size_t bytes;
+	uint64_t bytes;
 	uid_t owner; /* of the project's folder */
 };
 
@@ -145,13 +152,14 @@ add_file(struct gathering *g, const char *below, struct err *e)
 				       : 0;
 	if (f.kind == 0)
 		return err_set(e, -EINVAL, "it has a socket, pipe or device");
-	g->bytes += f.kind == PARCEL_FILE ? (size_t)st.st_size : 0;
-	if (g->bytes >= SECRET_BYTES_MAX)
-		return err_set(e, -EFBIG, PARCEL_TOO_LARGE);
+	f.size = f.kind == PARCEL_FILE ? (uint64_t)st.st_size : 0;
+	g->bytes += f.size;
+	if (g->bytes / 1000000000 >= GB_MAX)
+		return err_set(e, -EFBIG, "it has more than %d GB", GB_MAX);
 	if (g->parcel.files.count == PARCEL_FILES_MAX)
 		return err_set(e, -EFBIG, "it has more than %d files",
 			       PARCEL_FILES_MAX);
-	r = f.kind != PARCEL_FOLDER ? read_data(g, path, &f) : 0;
+	r = f.kind == PARCEL_LINK ? read_data(g, path, &f) : 0;
 	if (r < 0)
 		return unreadable(below, r, e);
 	set_access(g, &st, &f);
@@ -173,6 +181,25 @@ add_contents(struct gathering *g, const char *below, struct err *e)
 		r = add_file(g, arena_printf(g->a, "%s/%s", below, names.v[i]),
 			     e);
 	return r;
+}
+
+static int
+read_all(struct gathering *g, struct err *e)
+{
+	for (uint32_t i = 0; i < g->parcel.files.count; i++) {
+		struct parcel_file *f = &g->parcel.files.v[i];
+		const int r = f->kind == PARCEL_FILE
+				      ? read_data(g,
+						  arena_printf(g->a, "%s%s",
+							       g->top, f->path),
+						  f)
+				      : 0;
+
+		if (r < 0)
+			return unreadable(f->path, r, e);
+		f->size = 0;
+	}
+	return 0;
 }
 
 static const char *
@@ -201,9 +228,49 @@ gather(void *ctx, const char *path, struct arena *a, struct parcel *ret,
 	for (uint32_t i = 0; r == 0 && i < g.parcel.files.count; i++)
 		if (g.parcel.files.v[i].kind == PARCEL_FOLDER)
 			r = add_contents(&g, g.parcel.files.v[i].path, e);
+	g.parcel.is_large = g.bytes >= SECRET_BYTES_MAX ||
+			    g.parcel.files.count > PARCEL_SMALL_FILES_MAX;
+	if (r == 0 && !g.parcel.is_large)
+		r = read_all(&g, e);
 	if (r == 0)
 		*ret = g.parcel;
 	return r;
+}
+
+static int
+make_image(void *ctx, const char *path, const char *name, struct parcel *files,
+	   struct err *e)
+{
+	const struct client *c = ctx;
+	struct piece *contents =
+		arena_array(c->a, files->files.count, sizeof(*contents));
+	struct large_parcel made;
+
+	for (uint32_t i = 0; i < files->files.count; i++) {
+		const struct parcel_file *f = &files->files.v[i];
+		struct piece *to = &contents[i];
+
+		if (f->kind != PARCEL_FILE)
+			continue;
+		to->path = arena_printf(c->a, "%s%s", path, f->path);
+		to->size = f->size ?: f->data.len;
+		to->p = c->archive != NULL ? files_data(c->archive, to->path)
+					   : (const char *)f->data.p;
+		if (c->archive != NULL && to->p == NULL)
+			return err_set(e, -ENOSPC,
+				       "%s lacks the room for the archive's "
+				       "large files",
+				       files_scratch_folder());
+	}
+	if (large_make(name, files, contents, c->a, &made, e) < 0)
+		return -EIO;
+	made.upload.shown = cli_clean(
+		c->a,
+		path_is_within(path, c->project)
+			? arena_printf(c->a, ".%s", path + strlen(c->project))
+			: path);
+	*array_push(&c->files->large, c->a) = made;
+	return 0;
 }
 
 /* ---- the site ------------------------------------------------------------ */
@@ -279,27 +346,42 @@ ask_folders(struct cli *cli, struct arena *a, struct site *s, struct err *e)
 	return 0;
 }
 
+/* The image and a volume each take a copy. */
+static uint64_t
+room_at(const char *root)
+{
+	struct disk_space disk;
+
+	return host_disk_space(root, &disk)
+		       ? disk_share(&disk, 0).free_bytes / 2
+		       : UINT64_MAX;
+}
+
 int
-stack_site(struct cli *cli, const struct stack_files *f, struct arena *a,
+stack_site(struct cli *cli, struct stack_files *f, struct arena *a,
 	   struct site *ret, struct err *e)
 {
 	const struct service_list *before = &f->in.project->deployed;
 	const struct client c = { cli, f->archive.tree,
-				  compose_folder(&f->in, a) };
-	bool is_older = false;
+				  compose_folder(&f->in, a), f, a };
+	bool is_older = false, lacks_large = false;
 	json_t *info = NULL;
 	int r = cli_get(cli, "/info", &info, e)
-			?: release_is_older(cli, RELEASE_0_4, &is_older, e);
+			?: release_is_older(cli, RELEASE_0_4, &is_older, e) ?: release_is_older(cli, RELEASE_0_5, &lacks_large, e);
 
 	*ret = (struct site){ .deployed = { before->v, before->count },
 			      .is_archive = c.archive != NULL,
 			      .look = look,
 			      .is_folder = is_folder,
 			      .gather = gather,
+			      .make_image = lacks_large ? NULL : make_image,
 			      .compare = compare,
 			      .ctx = arena_dup(a, &c, sizeof(c)) };
 	if (r == 0 && str_starts(cli->host, "unix://") && c.archive == NULL)
 		ret->node_id = arena_strdup(a, tree_str(info, "Swarm.NodeID"));
+	ret->room = ret->node_id != NULL
+			    ? room_at(tree_str(info, "DockerRootDir"))
+			    : UINT64_MAX;
 	if (r == 0 && !is_older) {
 		ret->projects = path_clean(
 			arena_printf(a, "/%s/projects",

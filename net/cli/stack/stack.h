@@ -109,6 +109,7 @@ struct stack_files {
 	struct doc *doc;
 	struct stack stack;	      /* its images are not pinned yet */
 	struct files_archive archive; /* only commit outlasts stack_read() */
+	LIST_OF(struct large_parcel) large; /* which stack_read() sends */
 };
 
 /* Reads the compose files that the flags name, or else those of the project in
@@ -187,7 +188,7 @@ void stack_put_point(struct cli *cli, const struct point *p);
 /* ---- site.c ---- */
 
 /* Describes this computer and the stack's services for compose_input. */
-int stack_site(struct cli *cli, const struct stack_files *f, struct arena *a,
+int stack_site(struct cli *cli, struct stack_files *f, struct arena *a,
 	       struct site *ret, struct err *e);
 
 /* ---- image.c ---- */
@@ -206,8 +207,6 @@ int stack_build(struct cli *cli, const struct parsed *p, struct stack_files *f,
 /* Pins the task to the image that the daemon has under this name. */
 int stack_pin_loaded(struct cli *cli, const char *name, struct task_spec *t,
 		     struct arena *a, struct err *e);
-/* Returns a file without a name, so that an interrupt leaves nothing. */
-int stack_open_scratch(struct arena *a, struct err *e);
 int stack_builder_check(const char *value, struct err *e); /* of --builder */
 
 /* ---- wait.c ---- */

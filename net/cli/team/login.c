@@ -29,6 +29,7 @@
 #include "net/cli/team/login.h"
 #include "net/cli/tree.h"
 #include "core/base/time_text.h"
+#include "net/cli/stack/files.h"
 
 #define PARENT_FD 3
 /* A session outlasts an election, and a restart of the daemon. */
@@ -278,6 +279,8 @@ cmd_confined(struct cli *cli, const struct parsed *p)
 	struct err e;
 
 	(void)p;
+	if (strstr(text, "--archive") != NULL)
+		files_prepare_archive();
 	if (confine(&e) < 0)
 		return cli_fail_err(cli, &e);
 	if (ssh_command_read(text, &cli->arena, &c, &e) < 0)

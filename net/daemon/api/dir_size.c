@@ -4,49 +4,34 @@
 #include "core/agent/agent.h"
 #include "core/base/mem.h"
 #include "exec/mount/volumes_remove.h"
-#include "exec/os/signals.h"
+#include "net/daemon/api/background.h"
 #include "net/daemon/daemon.h"
 #include "exec/image/image.h"
 
 struct measure {
-	struct daemon *d;
 	struct strings dirs;
 	int64_t *sizes; /* in the order of dirs */
 	dir_size_done done;
 	void *ctx;
-	pthread_t thread;
-	ev_async counted;
 };
 
-/* Runs on the thread. Nothing else uses the struct in the meantime. */
-static void *
+static void
 count(void *arg)
 {
 	struct measure *m = arg;
 
 	for (uint32_t i = 0; i < m->dirs.count; i++)
 		m->sizes[i] = volumes_measure(m->dirs.v[i]).size_bytes;
-	ev_async_send(m->d->loop, &m->counted);
-	return NULL;
 }
 
 static void
-end(struct measure *m)
+end(void *arg)
 {
+	struct measure *m = arg;
+
 	m->done(m->ctx, m->sizes);
 	mem_free(m->sizes);
 	mem_free(m);
-}
-
-static void
-on_counted(struct ev_loop *loop, ev_async *w, int revents)
-{
-	struct measure *m = container_of(w, struct measure, counted);
-
-	(void)revents;
-	(void)pthread_join(m->thread, NULL); /* the thread has finished */
-	ev_async_stop(loop, w);
-	end(m);
 }
 
 void
@@ -55,15 +40,10 @@ dir_size_measure(struct daemon *d, const struct strings *dirs,
 {
 	struct measure *m = mem_new(sizeof(*m));
 
-	*m = (struct measure){ .d = d, .dirs = *dirs, .done = done };
+	*m = (struct measure){ .dirs = *dirs, .done = done };
 	m->ctx = ctx;
 	m->sizes = mem_new_array(dirs->count + 1u, sizeof(*m->sizes));
-	ev_async_init(&m->counted, on_counted);
-	ev_async_start(d->loop, &m->counted);
-	if (signals_start_thread(&m->thread, 0, count, m) != 0) {
-		ev_async_stop(d->loop, &m->counted);
-		end(m); /* without the sizes */
-	}
+	background_run(d, count, end, m);
 }
 
 const char *

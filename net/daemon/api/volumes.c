@@ -5,6 +5,8 @@
 #include "exec/mount/volumes_api.h"
 #include "net/daemon/api/api.h"
 #include "core/base/str.h"
+#include "net/daemon/api/background.h"
+#include "core/base/mem.h"
 
 static bool
 is_needed(void *ctx, const char *name)
@@ -92,6 +94,51 @@ api_volume_archive(struct daemon *d, const struct request *r, struct arena *a,
 	return code == 0;
 }
 
+/* A comparison may read gigabytes. */
+struct comparison {
+	struct daemon *d;
+	struct arena arena;
+	struct request request;
+	struct buf body;
+	int status; /* 0: there was no thread */
+};
+
+static void
+compare(void *ctx)
+{
+	struct comparison *c = ctx;
+
+	c->status = volumes_answer(
+		&(struct volumes_host){ .root = c->d->options.root },
+		&c->request, &c->body);
+}
+
+static void
+on_compared(void *ctx)
+{
+	struct comparison *c = ctx;
+
+	if (c->status == 0)
+		api_refuse(c->d, c->request.id, 503,
+			   "the daemon cannot start a thread: try again");
+	else
+		http_reply(c->d->http, c->request.id, c->status, HTTP_JSON,
+			   c->body.p, c->body.len);
+	buf_fini(&c->body);
+	arena_fini(&c->arena);
+	mem_free(c);
+}
+
+static void
+start_comparison(struct daemon *d, const struct request *r)
+{
+	struct comparison *c = mem_new(sizeof(*c));
+
+	c->d = d;
+	request_copy(r, &c->arena, &c->request);
+	background_run(d, compare, on_compared, c);
+}
+
 void
 api_volumes(struct daemon *d, const struct request *r)
 {
@@ -106,6 +153,10 @@ api_volumes(struct daemon *d, const struct request *r)
 	}
 	if (!is_for_here(d, r))
 		return;
+	if (r->op == OP_FOLDER_COMPARE) {
+		start_comparison(d, r);
+		return;
+	}
 	h = api_volumes_host(d, &a);
 	status = volumes_answer(&h, r, &body);
 	http_reply(d->http, r->id, status, body.len > 0 ? HTTP_JSON : NULL,

@@ -27,7 +27,8 @@ LLVMFuzzerTestOneInput(const uint8_t *p, size_t len)
 	struct tar_tree *t;
 	struct err e;
 
-	if (tar_tree_read(read_bytes, &left, &t, &e) < 0)
+	if (tar_tree_read(read_bytes, &left, (struct tar_spare){ 0 }, &t, &e) <
+	    0)
 		return 0;
 	for (const struct tar_node *n = tar_tree_top(t)->in; n != NULL;
 	     n = n->next) {

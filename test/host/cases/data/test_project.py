@@ -120,8 +120,8 @@ def test_two_laptops_deploy_one_project():
         m.swarm("service", "rollback", "-q", "shop_web")
         check(pages(m) == ["one"] * 2, "the old page")
         other.put("site/film", "x" * 600000)
-        check_in("./site no longer travels with the stack, because it has "
-                 "more than 500 kB", other.deploy(ok=False))
+        check_in("Sent ./site", other.deploy())
+        check(pages(m) == ["two"] * 2, "the page of a folder that has grown")
 
 
 FILES = {

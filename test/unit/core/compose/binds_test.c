@@ -40,7 +40,7 @@ gather(void *ctx, const char *path, struct arena *a, struct parcel *ret,
 {
 	(void)ctx;
 	if (str_ends(path, "/big"))
-		return err_set(e, -EFBIG, PARCEL_TOO_LARGE);
+		return err_set(e, -EFBIG, "it has more than 500 kB");
 	*ret = (struct parcel){ 0 };
 	*array_add(&ret->files, a) =
 		(struct parcel_file){ "", .kind = PARCEL_FILE };

@@ -28,7 +28,10 @@ tree_of(const struct entry *entries, enum packing packing, size_t cut)
 
 	layer_make(&tar, packing, entries);
 	left = (struct bytes){ (const uint8_t *)tar.p, tar.len - cut };
-	return tar_tree_read(read_bytes, &left, &t, &e) == 0 ? t : NULL;
+	return tar_tree_read(read_bytes, &left, (struct tar_spare){ 0 }, &t,
+			     &e) == 0
+		       ? t
+		       : NULL;
 }
 
 static const struct entry project[] = {
@@ -102,7 +105,8 @@ read_all(const struct buf *file, struct err *e)
 {
 	struct bytes left = { (const uint8_t *)file->p, file->len };
 	struct tar_tree *t = NULL;
-	const int r = tar_tree_read(read_bytes, &left, &t, e);
+	const int r = tar_tree_read(read_bytes, &left, (struct tar_spare){ 0 },
+				    &t, e);
 
 	tar_tree_free(t);
 	return r;
@@ -151,6 +155,7 @@ T(an_endless_archive_of_one_empty_file_is_refused)
 	struct err e;
 
 	layer_make(&tar, PLAIN, empty);
-	EQ(tar_tree_read(repeat_header, tar.p, &t, &e), -EFBIG);
+	EQ(tar_tree_read(repeat_header, tar.p, (struct tar_spare){ 0 }, &t, &e),
+	   -EFBIG);
 	OK(strstr(e.msg, "files") != NULL);
 }

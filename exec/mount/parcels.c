@@ -1,0 +1,91 @@
+/* parcels.c - see parcels.h. A client has made the image, so no name in it is
+ * taken for a file unseen. */
+#include "exec/mount/parcels.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/sendfile.h>
+#include <sys/stat.h>
+
+#include "core/base/str.h"
+#include "exec/os/fs.h"
+
+#define PIECE (1U << 30)
+
+static int
+damaged(struct err *e)
+{
+	return err_set(e, -EINVAL,
+		       "the image of its files does not fit them: deploy the "
+		       "stack again");
+}
+
+/* Returns -1 unless it is a regular file. */
+static int64_t
+size_of(const char *path)
+{
+	struct stat st;
+
+	return lstat(path, &st) == 0 && S_ISREG(st.st_mode) ? st.st_size : -1;
+}
+
+static int
+read_index(const struct strings *layers, struct arena *a, struct parcel *ret,
+	   struct err *e)
+{
+	const char *path = arena_printf(a, "%s/" PARCEL_INDEX,
+					layers->v[layers->count - 1]);
+	owned(buf_fini) struct buf packed = { 0 };
+	int r = size_of(path) < 0
+			? damaged(e)
+			: fs_read(path, PARCEL_INDEX_BYTES_MAX, &packed, e);
+
+	if (r == 0)
+		r = parcel_unpack(
+			(struct bytes){ (const uint8_t *)packed.p, packed.len },
+			a, ret, e);
+	for (uint32_t i = 0; r == 0 && i < ret->files.count; i++) {
+		struct parcel_file *f = &ret->files.v[i];
+
+		if (f->size == 0)
+			continue;
+		if (f->layer >= layers->count || f->size > INT64_MAX ||
+		    f->kind != PARCEL_FILE)
+			return damaged(e);
+		f->source = arena_printf(a, "%s/%s", layers->v[f->layer],
+					 parcel_member(f, a));
+		if (size_of(f->source) != (int64_t)f->size)
+			return damaged(e);
+	}
+	ret->is_large = true;
+	return r;
+}
+
+int
+parcels_open(const struct order *o, struct bytes secret, struct arena *a,
+	     struct parcel *ret, struct err *e)
+{
+	const int r = parcel_unpack(secret, a, ret, e);
+
+	if (r < 0 || str_empty(ret->image))
+		return r;
+	for (uint32_t i = 0; i < o->files.count; i++)
+		if (str_eq(o->files.v[i].reference, ret->image) &&
+		    o->files.v[i].layers.count > 0)
+			return read_index(&o->files.v[i].layers, a, ret, e);
+	return damaged(e);
+}
+
+int
+parcels_copy(const struct parcel_file *f, int fd)
+{
+	own_fd int from = -1;
+	ssize_t n = -1;
+
+	if (f->source == NULL)
+		return fs_write_all(fd, f->data.p, f->data.len);
+	from = open(f->source, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+	while (from >= 0 && (n = sendfile(fd, from, NULL, PIECE)) > 0)
+		;
+	return n < 0 ? -errno : 0;
+}

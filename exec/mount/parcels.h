@@ -1,0 +1,16 @@
+/* parcels.h - reads the files of a parcel, from its secret or from its image.
+ */
+#ifndef EXEC_MOUNT_PARCELS_H
+#define EXEC_MOUNT_PARCELS_H
+
+#include "core/protocol/volume/parcel.h"
+#include "exec/oci/order.h"
+
+/* Like parcel_unpack(), but for a large parcel it returns the index, with the
+ * source of each content. */
+int parcels_open(const struct order *o, struct bytes secret, struct arena *a,
+		 struct parcel *ret, struct err *e);
+/* Writes the content of f to fd. Returns 0 or -errno. */
+int parcels_copy(const struct parcel_file *f, int fd);
+
+#endif
