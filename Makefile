@@ -35,7 +35,9 @@ MAKEFLAGS += -j$(shell nproc)
 endif
 # With ccache, checkouts share their objects, so none may name its folder.
 CCACHE := $(shell command -v ccache)
-COMPILE = $(CCACHE) $(CC) -fdebug-prefix-map=$(CURDIR)=.
+# It would miss a change of a file that the assembler embeds.
+embeds = $(findstring .incbin,$(file <$<))$(findstring EMBED_TEXT,$(file <$<))
+COMPILE = $(if $(embeds),,$(CCACHE)) $(CC) -fdebug-prefix-map=$(CURDIR)=.
 export CCACHE_DEPEND = 1
 
 # Each folder, with the folders in it, is an archive. Its line names the folders
