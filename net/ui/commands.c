@@ -24,6 +24,7 @@ static const struct {
 	{ "route ls --format json", OP_ROUTE_LIST },
 	{ "route maintenance off *", OP_ROUTE_MAINTENANCE_OFF },
 	{ "route maintenance on *", OP_ROUTE_MAINTENANCE_ON },
+	{ "service inspect --format json *", OP_SERVICE_INSPECT },
 	{ "service rollback --dry-run *", OP_SERVICE_UPDATE },
 	{ "service rollback --expect * *", OP_SERVICE_UPDATE },
 	{ "service run *", OP_SERVICE_RUN },

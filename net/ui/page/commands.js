@@ -30,6 +30,7 @@ async function readSession() {
 	const { Name, Role, Stacks } = session.User;
 	allowed = new RegExp(`^(${session.May.join('|').replace(/[*#]/g, '.+')})$`);
 	say($('cluster'), session.Cluster || 'swarm');
+	flag($('cluster'), 'named', session.Cluster);
 	$('user').replaceChildren(Name && make('b', {}, `${Name} `), Role);
 	$('user').title = Stacks.length > 0 ? `Stacks: ${Stacks.join(', ')}` : 'All stacks';
 	$('user').hidden = false;
@@ -63,7 +64,7 @@ async function run(line, put, signal) {
 /** @type {Map<string, Listing>} */
 const lists = new Map(); // of this view, by command line
 /** @param {string} text */
-const jsonLines = (text) => text.split('\n').filter((l) => l.startsWith('{')).map((l) => JSON.parse(l));
+const jsonLines = (text) => text.split('\n').filter((l) => /^\[?{/.test(l)).flatMap((l) => JSON.parse(l));
 
 function forgetLists() {
 	lists.forEach((l) => l.stop?.abort());
@@ -174,10 +175,10 @@ const ACTIONS = {
 	/** @type {ActionOn<Named>} */
 	start: (d) => ({ verb: 'Start', line: `stack start --stack ${d.Name}`, effect: 'Starts the services that are stopped.' }),
 	/** @type {ActionOn<Version>} */
-	returnTo: (d) => ({ verb: 'Return', title: `Return ${d.Name} to entry ${d.To}`, line: `stack rollback --dry-run --to ${d.To} ${d.Name}`,
+	returnTo: (d) => ({ verb: 'Roll back', title: `Roll ${d.Name} back to entry ${d.To}`, line: `stack rollback --dry-run --to ${d.To} ${d.Name}`,
 		interrupts: true, effect: 'Undoes all later changes, and replaces the tasks that have them. Data stays as it is.' }),
 	/** @type {ActionOn<Version>} */
-	restore: (d) => ({ verb: 'Restore', title: `Restore ${d.Name} to point ${d.To}`, line: `stack rollback --dry-run --with-data --to ${d.To} ${d.Name}`,
+	restore: (d) => ({ verb: 'Roll back with data', title: `Roll ${d.Name} back to point ${d.To}`, line: `stack rollback --dry-run --with-data --to ${d.To} ${d.Name}`,
 		interrupts: true, effect: 'Stops the stack, and sets its services and its data back.' }),
 	/** @type {ActionOn<Version>} */
 	changes: (d) => ({ verb: 'Changes', title: `Entry ${d.To} of ${d.Name}`, line: `stack history ${d.Name} ${d.To}`, onlyReads: true, effect: '' }),
@@ -208,7 +209,7 @@ const ACTIONS = {
 		effect: 'Stores a copy in the target of backups. Tasks that use the data may be paused for a moment.' }),
 	/** @type {ActionOn<Words>} */
 	backups: (v) => ({ verb: 'List backups', title: `Backups of ${v.Name}`, line: `volume backups --on ${v.Node} ${v.Name}`,
-		effect: 'Starts a task that reads the list from the target of backups.' }),
+		effect: `Reads the list from the target of backups. To return to one: swarm volume restore --at ID ${v.Name}` }),
 	backUpCluster: () => ({ verb: 'Back up the cluster', line: 'backup create',
 		effect: 'Stores services, networks and secrets in the target of backups. Volumes have backups of their own.' }),
 };

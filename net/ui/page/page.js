@@ -361,7 +361,9 @@ function drawServices() {
 	}
 	for (const s of services.values())
 		drawService(s);
-	say($('sum'), [bad > 0 && `${bad} failing`, count(nodes.size, 'host'), `${running} running`].filter(Boolean).join(' · '));
+	const down = dataOf(nodes).filter((d) => d.State === 'down').length;
+	const hosts = down > 0 ? `${down} of ${count(nodes.size, 'host')} down` : count(nodes.size, 'host');
+	say($('sum'), [bad > 0 && `${bad} failing`, hosts, `${running} running`].filter(Boolean).join(' · '));
 	$('none').hidden = services.size > 0;
 }
 

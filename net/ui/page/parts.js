@@ -143,7 +143,7 @@ function graph(title, points, text, least) {
 	});
 	return make('figure', {},
 		make('figcaption', {}, make('span', {}, `${title} `, make('b', {}, now === null ? '–' : text(now))),
-			toned('quiet', bars.length > 0 ? `at most ${text(peak)}` : 'no task was measured')),
+			toned('quiet', bars.length > 0 ? `peak ${text(peak)}` : 'no task was measured')),
 		svg('svg', { viewBox: `0 0 ${points.length} 100`, preserveAspectRatio: 'none', 'aria-hidden': true }, ...bars),
 		make('footer', {}, toned('', '1 hour ago'), toned('', 'now')));
 }

@@ -95,11 +95,11 @@ function drawVerdict() {
 		said.join(' · ') + (busy.length > FOLDED ? ` · ${busy.length - FOLDED} more` : ''));
 }
 
-// A view shows its own problems and the cluster's in full, and names the others.
+// A view shows its own problems, those of the cluster and dead hosts in full, and names the others.
 /** @param {{ view: string, name: string }} here */
 function drawProblems(here) {
 	/** @param {Problem} p */
-	const isOwn = (p) => !here.view || p.Type === 'cluster' || VIEW_OF[p.Type ?? ''] === here.view && (!here.name || p.Name === here.name) ||
+	const isOwn = (p) => !here.view || p.Type === 'cluster' || p.Kind === 'host-down' || VIEW_OF[p.Type ?? ''] === here.view && (!here.name || p.Name === here.name) ||
 		here.view === 'stacks' && here.name && (VIEW_OF[p.Type ?? ''] === 'volumes' ?
 			rowsOf(VOLUMES).some((v) => v.Name === p.Name && isOfStack(v, here.name)) : serviceNamed(p.Name)?.data.Stack === here.name);
 	const all = causes();

@@ -44,22 +44,27 @@ const isFormer = (v) => v.Status.includes(' copy of epoch ');
 /** @param {Words} v @param {string} stack */
 const isOfStack = (v, stack) => v.Labels.split(',').includes(`com.docker.stack.namespace=${stack}`) ||
 	membersOf(stack).some((d) => v.Status.split(/[ ,;]+/).some((word) => word.replace(/\.\d+$/, '') === d.Name));
-// The managers refuse a standby while the volume's own host has it.
 /** @param {Words} v */
-const needsStandby = (v) => v.Standby &&
-	(problemOf('volume', v.Name) || !dataOf(nodes).some((d) => d.Name === v.Node && d.State === 'ready'));
+const isReachable = (v) => dataOf(nodes).some((d) => d.Name === v.Node && d.State === 'ready');
+// The managers refuse a standby while the volume's own host has it. Only a
+// complete standby whose host is up has an age.
+/** @param {Words} v */
+const needsStandby = (v) => v.Standby.includes(' old') &&
+	(!isReachable(v) || problems.some((p) => p.Name === v.Name && p.Remedy && p.Remedy.includes('volume promote')));
+/** @param {string} stack */
+const volumesOf = (stack) => rowsOf(VOLUMES).filter((v) => !isFormer(v) && isOfStack(v, stack));
 
 /** @type {Columns<Words>} */
 const VOLUME_COLUMNS = {
 	Volume: (v) => link('volumes', v.Name),
 	Host: (v) => v.Node && link('hosts', v.Node),
 	Size: (v) => v.Size.replace('N/A', ''),
-	Status: (v) => toned(isFormer(v) ? 'quiet' : problemOf('volume', v.Name) && 'bad', v.Status),
-	Standbys: (v) => alarming(v.Standby) || toned('quiet', 'none'),
+	Status: (v) => toned(isFormer(v) ? 'quiet' : problemOf('volume', v.Name) && 'bad', v.Status.replace(' of epoch', '')),
+	Standbys: (v) => alarming(v.Standby.replaceAll(', armed', ', takes over by itself')) || toned('quiet', 'none'),
 	'Last backup': (v) => v.Backup && problemOf('backup', v.Name) ? toned('bad', v.Backup) : alarming(v.Backup) || toned('quiet', 'none'),
 	'': (v) => !isFormer(v) && buttons(needsStandby(v) && actionButton(ACTIONS.promote, v),
 		here.view === 'volumes' && v.Backup && actionButton(ACTIONS.backups, v),
-		here.view === 'volumes' && actionButton(ACTIONS.backUp, v)),
+		here.view === 'volumes' && isReachable(v) && actionButton(ACTIONS.backUp, v)),
 };
 
 /** @param {(v: Words) => boolean} test */
@@ -68,7 +73,9 @@ const volumeSummary = (test) => summary('Volumes', VOLUMES, (v) => !isFormer(v) 
 // ---- history ------------------------------------------------------------
 
 /** @param {string} stack */
-const historySection = (stack) => listSection('History', `stack history --format json ${stack}`, (list) => table([...list].reverse(), {
+const historyLine = (stack) => `stack history --format json ${stack}`;
+/** @param {string} stack */
+const historySection = (stack) => listSection('History', historyLine(stack), (list) => table([...list].reverse(), {
 	Entry: (x) => x.Number,
 	When: (x) => moment(x.CreatedAt),
 	By: (x) => x.Author,
@@ -90,7 +97,7 @@ const pointSection = (stack) => listSection('Restore points', `stack point ls --
 	Message: (p) => brief(p.Message),
 	Without: (p) => p.Uncovered && toned('warn', p.Uncovered),
 	'': (p) => buttons(p.Status === 'ready' && actionButton(ACTIONS.restore, { Name: stack, To: p.Name })),
-}, 'None yet.'), actionButton(ACTIONS.makePoint, { Name: stack }));
+}, 'None yet.'), volumesOf(stack).every(isReachable) && actionButton(ACTIONS.makePoint, { Name: stack }));
 
 /** @param {string} stack */
 const drillSection = (stack) => listSection('Last drill', 'backup drills --format json', (list) => table(list.filter((d) => d.Stack === stack), {
@@ -100,4 +107,4 @@ const drillSection = (stack) => listSection('Last drill', 'backup drills --forma
 	Start: (d) => d.Start,
 	Check: (d) => d.Check,
 	'Last passed': (d) => d.GoodAt ? moment(d.GoodAt) : 'never',
-}, 'No drill has proved yet that this stack starts on its backups.'), actionButton(ACTIONS.drill, { Name: stack }));
+}, 'No drill has proved yet that this stack starts on its backups.'), volumesOf(stack).some((v) => v.Backup.includes(' ago')) && actionButton(ACTIONS.drill, { Name: stack }));

@@ -44,6 +44,13 @@ interface Service extends Named {
 	Stack?: string; Image?: string; Update?: { State: string }; Stopped?: boolean;
 }
 
+interface Amounts { MemoryBytes?: number; NanoCPUs?: number; Pids?: number }
+interface ContainerSpec {
+	Env?: string[]; Mounts?: { Type: string; Source?: string; Target: string; ReadOnly?: boolean }[];
+	Secrets?: { File?: Named }[]; Configs?: { File?: Named }[];
+}
+interface Inspected { Spec: { TaskTemplate: { ContainerSpec: ContainerSpec; Resources?: { Limits?: Amounts; Reservations?: Amounts } } } }
+
 interface Task {
 	ID: string; State: string; Wanted: boolean; Current: boolean; Made: number; SinceMs: number;
 	Service?: string; Name?: string; Slot?: number; Node?: string; Image?: string;

@@ -85,24 +85,62 @@ const runTable = (d) => listed(`service runs --format json ${d.Name}`, (list) =>
 		remark(`No schedule. Tasks of the last run that are complete: ${must(services.get(d.ID)).count.textContent}.`),
 });
 
+/** @param {Service} d */
+const specLine = (d) => `service inspect --format json ${d.ID}`;
+
+/** @param {Amounts} [r] */
+const amounts = (r) => [r?.MemoryBytes && `${bytesText(r.MemoryBytes)} of memory`, r?.NanoCPUs && count(r.NanoCPUs / 1e9, 'CPU'),
+	r?.Pids && `${r.Pids} processes`].filter(Boolean).join(', ');
+
+// A check may be the image's, so the tasks tell whether there is one.
+/** @param {Service} d */
+function healthOf(d) {
+	const live = where(tasks, (t) => t.Service === d.ID && t.Wanted && !FINAL.has(t.State)), checkedOnes = live.filter((t) => t.Health);
+	const good = checkedOnes.filter((t) => taskState(t) === 'running').length;
+	if (checkedOnes.length === 0)
+		return toned('quiet', live.some((t) => taskState(t) === 'running') ? 'no health check' : 'no task runs');
+	return toned(good === live.length ? 'good' : 'bad', `${good} of ${live.length} healthy`);
+}
+
+// Values of variables may be passwords, so only their names are shown.
+/** @param {Service} d */
+const settings = (d) => listed(specLine(d), (/** @type {Inspected[]} */ [{ Spec: { TaskTemplate: { ContainerSpec: c, Resources: r } } }]) => rows([
+	['Variables', c.Env?.map((v) => v.split('=')[0]).join(', ') || toned('quiet', session?.User.Role === 'viewer' ? 'hidden from viewers' : 'none')],
+	['Mounts', lines((c.Mounts ?? []).map((m) => make('span', {}, `${m.Target} ← `,
+		m.Type === 'volume' && m.Source ? link('volumes', m.Source) : m.Source || m.Type, m.ReadOnly && ' (read-only)'))) || toned('quiet', 'none')],
+	['Files', [...c.Secrets ?? [], ...c.Configs ?? []].map((f) => f.File?.Name).filter(Boolean).join(', ')],
+	['Limits', amounts(r?.Limits) || toned('quiet', 'none')],
+	['Reserved', amounts(r?.Reservations)],
+]));
+
+/** @param {Service} d */
+function serviceActions(d) {
+	const reachable = where(tasks, (t) => t.Service === d.ID && isShown(t) && taskState(t) !== 'unreachable');
+	if (d.Stopped || isJob(d))
+		return [!d.Stopped && ACTIONS.run];
+	return [d.Mode === 'replicated' && ACTIONS.scale, reachable.length > 0 && ACTIONS.restart,
+		rowsOf(specLine(d)).some((x) => x.PreviousSpec) && ACTIONS.rollBack];
+}
+
 /** @param {string} name */
 function serviceView(name) {
 	const s = serviceNamed(name);
 	if (!s)
 		return missing('service', name);
 	const d = s.data;
-	const actions = d.Stopped ? [] : isJob(d) ? [ACTIONS.run] : [d.Mode === 'replicated' && ACTIONS.scale, ACTIONS.restart, ACTIONS.rollBack];
 	return [
-		heading(name, ...actions.map((a) => a && actionButton(a, d))),
+		heading(name, ...serviceActions(d).map((a) => a && actionButton(a, d))),
 		make('div', { className: 'summary' }, rows([
 			['State', serviceState(d)],
 			['Tasks', d.Stopped ? d.Mode : `${s.count.textContent}, ${d.Mode}`],
+			['Health', !isJob(d) && healthOf(d)],
 			['Image', image(d)],
 			['Stack', d.Stack && link('stacks', d.Stack)],
 			['URLs', urlsOf(d)],
 			['Ports', d.Ports.map((p) => `${portText(p)}${p.Mode === 'host' ? ' (host)' : ''}`).join(', ')],
 			['Update', d.Update && d.Update.State.replace('_', ' ')],
 		]), graphs(d)),
+		may(specLine(d)) && section('Settings', settings(d)),
 		isJob(d) && may(`service runs --format json ${name}`) && section('Runs', runTable(d)),
 		section('Tasks', taskTable(where(tasks, (t) => t.Service === d.ID))),
 	];
@@ -155,7 +193,7 @@ const stacksView = () => [heading('Stacks'),
 /** @param {string} name */
 const stackView = (name) => membersOf(name).length === 0 ? missing('stack', name) : [
 	heading(name, ...[membersOf(name).some((d) => d.Stopped) && ACTIONS.start, membersOf(name).some((d) => !d.Stopped) && ACTIONS.stop,
-		ACTIONS.rollBackStack].map((a) => a && actionButton(a, { Name: name }))),
+		rowsOf(historyLine(name)).length > 1 && ACTIONS.rollBackStack].map((a) => a && actionButton(a, { Name: name }))),
 	serviceTable(membersOf(name)),
 	routeSummary((r) => serviceNamed(r.Service)?.data.Stack === name),
 	volumeSummary((v) => isOfStack(v, name)),
@@ -189,7 +227,7 @@ function hostView(name) {
 		return d ? hostsView() : missing('host', name);
 	return [
 		heading(d.Name, d.Availability !== 'active' && actionButton(ACTIONS.activate, d),
-			d.Availability !== 'drain' && actionButton(ACTIONS.drain, d)),
+			d.Availability !== 'drain' && d.State === 'ready' && actionButton(ACTIONS.drain, d)),
 		rows([
 			['State', hostState(d)],
 			['Reason', d.Message],
@@ -240,10 +278,10 @@ const CHECKS = 'problems --all --format json';
 const checksView = () => [
 	heading('Checks'),
 	listed(CHECKS, (list) => table(list, {
-		Of: (p) => VIEW_OF[p.Type] ? link(VIEW_OF[p.Type], p.Name) : p.Name,
-		Promise: (p) => p.Promise,
+		Of: (p) => VIEW_OF[p.Type] && !p.Name.includes('@') ? link(VIEW_OF[p.Type], p.Name) : p.Name.replace(/@sha256:.*/, ''),
+		Check: (p) => p.Promise,
 		State: (p) => toned({ proved: 'good', unproved: 'warn' }[p.State] || 'bad', p.State),
-		'Last proved': (p) => p.ProvedAt ? clock(Date.parse(p.ProvedAt)) : 'never',
+		'Last passed': (p) => p.ProvedAt ? clock(Date.parse(p.ProvedAt)) : 'never',
 		By: (p) => p.Evidence,
 	}, 'Nothing was checked yet.')),
 ];
@@ -259,7 +297,7 @@ function eventDetails(e) {
 	const said = e.Actor.Attributes || {};
 	return Object.entries(said).filter(([k]) => !/^(name|node|service|replaced)$|\.old$/.test(k)).map(([k, v]) => {
 		const key = k.replace(/\.new$/, ''), old = said[`${key}.old`];
-		return `${key}: ${old && old !== v ? `${old} → ` : ''}${v}`;
+		return `${key.replace('updatestate', 'update').replaceAll('.', ' ')}: ${old && old !== v ? `${old} → ` : ''}${v}`;
 	}).join(', ');
 }
 

@@ -202,18 +202,19 @@ def test_a_stack_goes_back_as_it_was_shown():
         b.see("both entries", "document.querySelectorAll('[data-title=Entry]').length == 2")
         check_in("entrypoint[2]: changed", ask(b, "Changes", "swarm stack history shop 2"))
         click(b, "the end", "#cancel")
-        for version, button, command in (
-                (3, "Roll back", "swarm stack rollback --expect PLAN shop"),
-                (4, "Return", "swarm stack rollback --expect PLAN --to 2 shop"),
-                (5, "Restore", "swarm stack rollback --expect PLAN --with-data --to 1.1 shop")):
+        for version, within, button, command in (
+                (3, "#page", "Roll back", "swarm stack rollback --expect PLAN shop"),
+                (4, "#page td", "Roll back", "swarm stack rollback --expect PLAN --to 2 shop"),
+                (5, "#page", "Roll back with data",
+                 "swarm stack rollback --expect PLAN --with-data --to 1.1 shop")):
             shows(b, "[data-title=Entry]", str(version - 1))
-            check_in("entrypoint[2]: changed", ask(b, button, command))
+            check_in("entrypoint[2]: changed", ask(b, button, command, within))
             s.version(version)
             check_in("has changed since", confirm(b, "failed"))
             s.expect("second", version)
         act(b, "Roll back", "swarm stack rollback --expect PLAN shop")
         s.expect("second", 4)
-        check_in("without the writes", ask(b, "Restore", command))
+        check_in("without the writes", ask(b, "Roll back with data", command))
         confirm(b)
         s.expect("first", 1)
         visit(b, "services/shop_web", "running")
@@ -442,3 +443,32 @@ def test_it_outlasts_its_leader_beside_old_and_full_hosts():
             shows(b, "#wrong", "no leader")
             leader.boot()
             wait_for("a leader", lambda: "no leader" not in text(b, "#wrong"), 60)
+
+
+@long
+def test_a_service_shows_its_settings_and_only_actions_that_fit():
+    def buttons():
+        return b.run("[...document.querySelectorAll('#page .act')].map((e) => e.innerText.slice(0, -2))")
+    with Cluster(1, 1) as c, Ui(c.hosts[0].host, "--no-open") as ui, Browser(1280, 900) as b:
+        Shop(c).deploy({"db": service(
+            0, "rows:/d", environment={"PASSWORD": "not-shown"}, secrets=["key"],
+            healthcheck={"test": ["CMD", "sh", "-c", ":"], "interval": "1s"},
+            deploy={"resources": {"limits": {"memory": "64M", "cpus": "0.5"}},
+                    "placement": {"constraints": ["node.role==worker"]}})})
+        b.open(ui.address)
+        visit(b, "services/shop_db", "PASSWORD", "/d ← shop_rows", "64 MiB of memory, 0.5 CPUs", "1 of 1 healthy")
+        check("not-shown" not in text(b, "body") and buttons() == ["Scale", "Restart"], text(b, "body"))
+        visit(b, "stacks/shop", "used by shop_db", "succeeded")
+        check(buttons() == ["Stop", "Changes", "Make a point"], buttons())
+        c.hosts[1].power_off()
+        shows(b, "body", "1 of 2 hosts down")
+        wait_for("no point can be made", lambda: buttons() == ["Stop", "Changes"])
+        visit(b, "hosts/h2", "down")
+        check(buttons() == [], buttons())
+        visit(b, "volumes/shop_rows", "h2")
+        check(buttons() == [], buttons())
+        b.run("go('services', 'shop_db')")
+        shows(b, "#page", "PASSWORD", "0 of 1 healthy")
+        shows(b, "#problems", "h2 is down")
+        check(buttons() == ["Scale"], buttons())
+        shot(b, "service-of-a-dead-host")

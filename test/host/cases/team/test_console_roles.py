@@ -98,11 +98,11 @@ def test_a_deployer_changes_its_stack_and_no_host():
             shows(b, "#user", "ci deployer")
             found = tour(b)
             check(found == {"Begin maintenance", "Changes", "Make a point", "Restart",
-                            "Restore", "Return", "Roll back", "Run", "Scale", "Stop"}, found)
+                            "Roll back", "Roll back with data", "Run", "Scale", "Stop"}, found)
             act(b, "Begin maintenance", "swarm route maintenance on shop.localhost")
             act(b, "End maintenance", "swarm route maintenance off shop.localhost")
             act(b, "Roll back", "swarm stack rollback --expect PLAN shop")
-            act(b, "Restore", "swarm stack rollback --expect PLAN --with-data --to 1.1 shop")
+            act(b, "Roll back with data", "swarm stack rollback --expect PLAN --with-data --to 1.1 shop")
             act(b, "Make a point", "swarm stack point create shop")
             act(b, "Stop", "swarm stack stop --stack shop")
             act(b, "Start", "swarm stack start --stack shop")
