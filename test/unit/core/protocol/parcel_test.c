@@ -74,7 +74,7 @@ T(the_files_of_an_earlier_release_are_recognized)
 					   1000,
 					   1000,
 					   { (const uint8_t *)rows[i].data, 1 },
-					   rows[i].is_users };
+					   .is_users = rows[i].is_users };
 		struct parcel_file is = { "", PARCEL_FILE, 0644,
 					  .data = { (const uint8_t *)"a", 1 },
 					  .is_users = true };
