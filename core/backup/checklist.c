@@ -71,8 +71,10 @@ lacks_backups(const struct audit *au, struct lack *ret)
 	}
 	ret->text = arena_printf(au->a, "%s no backup yet",
 				 checklist_subject(au, "volume", &unsaved));
-	ret->remedy = arena_printf(au->a, "swarm volume backup %s",
-				   checklist_argument(&unsaved, "VOLUME"));
+	ret->remedy = unsaved.count == 1
+			      ? arena_printf(au->a, "swarm volume backup %s",
+					     unsaved.v[0])
+			      : "swarm backup create --all";
 	return unsaved.count > 0;
 }
 

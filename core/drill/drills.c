@@ -288,6 +288,12 @@ lacks_drills(const struct audit *au, struct lack *ret)
 				   "swarm backup drill %s; to repeat it: swarm "
 				   "update --backup-drill @weekly",
 				   checklist_argument(&stacks, "STACK"));
+	if (stacks.count == 1 && is_implied(au->env->state, stacks.v[0]))
+		ret->remedy = arena_printf(
+			au->a,
+			"a drill follows the first backup by itself; to run "
+			"one now: swarm backup drill %s",
+			stacks.v[0]);
 	return stacks.count > 0;
 }
 

@@ -21,7 +21,7 @@ static const struct sentence sentences[FINDING_KIND_COUNT] = {
 	[FINDING_NO_IPVS] = { DOCTOR_NOTE, "kernel",
 		"the kernel of {0} has no IPVS: nftables balances the load "
 		"there",
-		"Nothing needs to be done. To use IPVS, load its module "
+		FINDING_NEEDS_NOTHING " To use IPVS, load its module "
 		"(modprobe ip_vs) and restart the daemon" },
 	[FINDING_NO_ESP] = { DOCTOR_NOTE, "kernel",
 		"the kernel of {0} has no ESP ({2}): it cannot take part in "

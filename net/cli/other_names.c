@@ -76,8 +76,12 @@ static const struct {
 	{ ",container update,", "Use \"swarm service update\"." },
 	{ ",volume update,",
 	  "Set its labels in the compose file, then: swarm up" },
+	{ ",checkpoint,",
+	  "Use \"swarm stack point create\" for a copy of the data." },
+	{ ",context inspect,context export,", "Use \"swarm context ls\"." },
+	{ ",context update,context import,", "Use \"swarm context create\"." },
 	{ ",plugin,", "swarm has no plugins: see swarm-docker(7)." },
-	{ ",search,manifest,scout,trust,",
+	{ ",search,manifest,scout,trust,bridge,publish,",
 	  "Use Docker's client for that; it needs no cluster." },
 };
 

@@ -348,7 +348,7 @@ find_data_damaged(const struct search *s, const void *object,
 	return true;
 }
 
-#define NOT_ARMED "no standby is armed yet"
+#define NOT_ARMED "no standby is ready to take over yet"
 
 /* Returns NULL if one of them could take over. */
 static const char *

@@ -313,11 +313,10 @@ abandon(struct asked *q)
 	}
 	if (o->claims.count == 0 && homes_fact(&q->v, o) != NULL &&
 	    homes_node(&q->v, o->node_id)->status.state == NODE_READY) {
-		asked_refuse(
-			q, 409,
-			"no service is held by %s on %s: to delete it, use "
-			"\"swarm volume rm\"",
-			it, o->hostname);
+		asked_refuse(q, 409,
+			     "no service needs %s on %s: to delete it, use "
+			     "\"swarm volume rm\"",
+			     it, o->hostname);
 		return;
 	}
 	if (o->kind == VOLUME_PLAIN && !homes_is_missing(&q->v, o))

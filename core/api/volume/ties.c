@@ -72,7 +72,7 @@ tie_text(struct homes_view *v, const struct stay *st, const struct tie *t,
 
 	if (*hosts == '\0')
 		hosts = first_host(v, st);
-	buf_printf(&text, "%s is held on %s by %s", s->spec.name,
+	buf_printf(&text, "%s stays on %s with %s", s->spec.name,
 		   str_or(hosts, "the node where it starts"),
 		   stay_word(t->src->per_node ? t->src->text
 					      : source_name(t->src, s, 1, NULL,

@@ -11,13 +11,14 @@
 #include "net/cli/lines.h"
 #include "net/cli/rows.h"
 #include "net/cli/tree.h"
+#include "core/protocol/finding.h"
 
 #define LEVEL_WIDTH 9
 
 struct doctor {
 	struct cli *cli;
 	struct lines lines;
-	bool json, quiet;
+	bool json, quiet, all;
 	bool strict; /* --production: a lack counts like a problem */
 	bool has_checklist;
 	bool over;     /* the summary was received */
@@ -66,6 +67,9 @@ put_line(struct doctor *d, const json_t *line)
 	const char *advice = tree_str(line, "Advice");
 	FILE *out = d->cli->out;
 
+	if (!d->all &&
+	    (str_eq(level, "ok") || str_starts(advice, FINDING_NEEDS_NOTHING)))
+		return;
 	if (d->quiet && strcmp(level, "problem") != 0 &&
 	    !(d->strict && str_starts(tree_str(line, "Check"), "production/")))
 		return;
@@ -183,6 +187,7 @@ cmd_doctor(struct cli *cli, const struct parsed *p)
 	const char *format = flag_str(p, "format");
 	struct doctor d = { .cli = cli,
 			    .quiet = flag_bool(p, "quiet"),
+			    .all = flag_bool(p, "all"),
 			    .strict = flag_bool(p, "production") };
 	int rc;
 
@@ -205,7 +210,9 @@ cmd_doctor(struct cli *cli, const struct parsed *p)
 const struct command doctor_commands[] = {
 	{ "doctor", NULL, "[OPTIONS] [HOST[:PORT]]",
 	  "Test the hosts and the network between them", "swarm doctor --quiet",
-	  FLAGS(FLAG("format", 0, FLAG_STRING,
+	  FLAGS(FLAG("all", 'a', FLAG_BOOL,
+		     "Also print what needs no attention"),
+		FLAG("format", 0, FLAG_STRING,
 		     "With json, print one object per line (default text)"),
 		FLAG("node", 0, FLAG_STRING,
 		     "Test only this node and its connections to the others"),

@@ -102,8 +102,9 @@ print_entry(const struct table *t, const char *const *cell)
 			     "  Remedy: %s\n",
 			     cell[EFFECT], *cell[EFFECT] != '\0' ? "\n" : "",
 			     cell[NAME], cell[KIND],
-			     *cell[AGO] != '\0' ? ", began " : "", cell[AGO],
-			     cell[CAUSE], cell[REMEDY]));
+			     *cell[AGO] != '\0' ? ", began " : "",
+			     text_lower(cell[AGO], &t->cli->arena), cell[CAUSE],
+			     cell[REMEDY]));
 	print_consequences(t, cell);
 }
 
@@ -264,7 +265,7 @@ const struct command problems_commands[] = {
 	  FLAGS(TYPED("acknowledge", 0, FLAG_STRING, "name",
 		      "No longer list the loss of this volume or host", NULL),
 		FLAG("all", 'a', FLAG_BOOL,
-		     "List each promise, and when it was last proved"),
+		     "List each check, and when it last passed"),
 		FILTER('f', "kind, type, name and id"),
 		FLAG("format", 0, FLAG_STRING,
 		     "Print a table, or each problem as json or by a Go "

@@ -191,9 +191,11 @@ start_daemon(const char *host, struct err *e)
 			       "daemon --root DIR --run DIR\" first",
 			       host);
 	if (geteuid() != 0)
-		return err_set(e, -EPERM,
-			       "no daemon is running, and starting one needs "
-			       "root: try sudo");
+		return err_set(
+			e, -EPERM,
+			"no daemon is running, and starting one needs "
+			"root: try sudo for this computer; for other hosts, "
+			"use \"swarm init --install\" or \"swarm node add\"");
 	if (init != NULL) {
 		int r = start_by(init, e);
 

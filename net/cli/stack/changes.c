@@ -221,7 +221,9 @@ stack_put_answer(struct cli *cli, const struct parsed *p,
 	for (uint32_t i = 0; i < answer->changes.count; i++)
 		put(cli, &answer->changes.v[i]);
 	impacts_print(cli, cli->err, &answer->impacts);
-	for (uint32_t i = 0; i < answer->ties.count && !stack_is_up(p); i++)
+	for (uint32_t i = 0; i < answer->ties.count && !stack_is_up(p) &&
+			     stack_is_changed(answer);
+	     i++)
 		fprintf(cli->err, "%s\n",
 			cli_clean(&cli->arena, answer->ties.v[i]));
 	return CLI_OK;

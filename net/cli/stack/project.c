@@ -118,6 +118,16 @@ is_named(struct cli *cli, const char *kind, const char *name)
 	return str_eq(own + (*own == '/'), name);
 }
 
+bool
+project_is_here(struct cli *cli)
+{
+	struct err ignored;
+	const char *stack;
+
+	return cli->connect == NULL &&
+	       stack_name(cli, &(struct parsed){ 0 }, &stack, &ignored) == 0;
+}
+
 int
 project_complete_name(struct cli *cli, const struct parsed *p)
 {

@@ -398,10 +398,9 @@ conclude(struct stack_watch *w, const struct member *failed, const char *why,
 		return CLI_OK;
 	if (!w->wait.is_late)
 		return WAIT_RUNNING;
-	return cli_fail(w->wait.cli,
-			"the stack has not converged within %lld seconds: %s",
-			(long long)(w->wait.timeout_ns / NS_PER_S),
-			line_of(open, a));
+	return cli_fail(
+		w->wait.cli, "the stack is not ready after %lld seconds: %s",
+		(long long)(w->wait.timeout_ns / NS_PER_S), line_of(open, a));
 }
 
 static void
@@ -539,7 +538,9 @@ choose_members(struct stack_watch *w, const struct stack_answer *answer)
 				.name = cli_clean(a, c->name),
 				.changed = c->action != STACK_UNCHANGED,
 				.err = "",
-				.done_word = w->is_up ? "ready" : "converged",
+				.done_word = w->is_up || w->wait.cli->out_tty
+						     ? "ready"
+						     : "converged",
 			};
 	}
 }

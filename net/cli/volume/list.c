@@ -94,7 +94,7 @@ standbys_of(struct cli *cli, const json_t *all)
 	return text;
 }
 
-static void
+static const char **
 add_volume(struct table *t, const json_t *volume)
 {
 	struct arena *a = &t->cli->arena;
@@ -113,7 +113,7 @@ add_volume(struct table *t, const json_t *volume)
 			(long long)tree_i64(volume, "UsageData.RefCount"));
 	}
 	if (t->column_count == LOCAL_COLUMNS)
-		return;
+		return cell;
 	if (tree_get(volume, "Size") != NULL)
 		cell[6] = text_size(a, tree_i64(volume, "Size"));
 	if (str_eq(tree_str(volume, "Kind"), "folder"))
@@ -127,6 +127,23 @@ add_volume(struct table *t, const json_t *volume)
 	cell[13] = standbys_of(t->cli, tree_get(volume, "Standbys"));
 	cell[12] =
 		arena_printf(a, "%lld", (long long)tree_i64(volume, "Epoch"));
+	return cell;
+}
+
+/* Scripts look for the words of the API, so only people get the plain ones. */
+static const char *
+in_plain_words(const char *text, struct arena *a)
+{
+	static const struct kv words[] = {
+		{ " of epoch", "" }, { ", armed", ", takes over by itself" }
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(words); i++)
+		for (const char *at; (at = strstr(text, words[i].key)) != NULL;)
+			text = arena_printf(a, "%.*s%s%s", (int)(at - text),
+					    text, words[i].value,
+					    at + strlen(words[i].key));
+	return text;
 }
 
 static int
@@ -204,8 +221,14 @@ cmd_volume_ls(struct cli *cli, const struct parsed *p)
 	add_others(p, answer);
 	table_init(&t, cli, columns, all ? ARRAY_LEN(columns) : LOCAL_COLUMNS);
 	sorted = tree_sorted(tree_get(answer, "Volumes"), &count, cmp_volumes);
-	for (size_t i = 0; i < count; i++)
-		add_volume(&t, sorted[i]);
+	for (size_t i = 0; i < count; i++) {
+		const char **cell = add_volume(&t, sorted[i]);
+
+		if (!all || !cli->out_tty || flag_given(p, "format"))
+			continue;
+		cell[10] = in_plain_words(cell[10], &cli->arena);
+		cell[13] = in_plain_words(cell[13], &cli->arena);
+	}
 	rc = table_print(&t, flag_str(p, "format"), flag_bool(p, "quiet"));
 	table_fini(&t);
 	mem_free(sorted);
@@ -221,7 +244,7 @@ volumes_print(struct cli *cli, const json_t *list, const char *format)
 
 	table_init(&t, cli, columns, LOCAL_COLUMNS);
 	for (size_t i = 0; i < json_array_size(list); i++)
-		add_volume(&t, json_array_get(list, i));
+		(void)add_volume(&t, json_array_get(list, i));
 	rc = table_print(&t, format, false);
 	table_fini(&t);
 	return rc;

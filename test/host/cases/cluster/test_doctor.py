@@ -85,6 +85,7 @@ def test_each_cause_is_named_and_nothing_else():
                 check([x for x in lines if x["Level"] == "ok" and
                        x["Check"] == kind], f"{kind}: {lines}")
         text = h1.swarm("doctor")
+        check("\nok " not in text and "\nok " in h1.swarm("doctor", "--all"), text)
         check_in("3 of 3 hosts examined, 0 problems; the cluster lacks 4", text)
         check(h1.swarm("doctor", "--quiet") == "", "quiet without problems")
 

@@ -190,7 +190,7 @@ def test_services_that_share_data_stay_and_move_together():
               m.tasks("s_folder"))
         check(len({t["NodeID"] for t in m.wait_running("s_clock")}) == 3,
               "spread")
-        check_in(f"s_folder is held on {has.name} by folder /mnt/site",
+        check_in(f"s_folder stays on {has.name} with folder /mnt/site",
                  m.swarm(*ps("s_folder"), stderr=True))
         to = next(h for h in c.hosts if h is not first)
         check_in("volumes s_x, s_y: moved", m.swarm("volume", "move", "s_x",

@@ -345,7 +345,7 @@ T(a_timeout_names_the_service_that_is_late)
 	f.cli.clock_ns = clock_that_leaps;
 	EQ(wait_in(&f, STACK_CREATE, "--timeout=2m"), 1);
 	fclose(f.cli.err);
-	EQ_STR(f.err, "the stack has not converged within 120 seconds: "
+	EQ_STR(f.err, "the stack is not ready after 120 seconds: "
 		      "shop_db: 0/1 waiting for tasks to run\n");
 	fake_fini(&f);
 }
