@@ -22,6 +22,7 @@
 #include "core/model/naming.h"
 #include "core/model/settings.h"
 #include "core/model/status.h"
+#include "core/progress/outcome.h"
 #include "core/protocol/registry.h"
 #include "core/api/pins.h"
 #include "core/model/image/load.h"
@@ -130,6 +131,32 @@ control_service_list(struct control *c)
 	control_list_end(&l);
 }
 
+/* Docker's client waits for a job until it completes, or until an update is
+ * paused. Returns such a status if the job has given up, or else NULL. */
+static struct update_status *
+failure_as_pause(struct control *c, const struct service *s)
+{
+	const struct task_span all =
+		state_tasks_of_service(c->env->state, s->head.id);
+	struct update_status u = { UPDATE_PAUSED,
+				   .started_at = s->head.updated_at };
+	LIST_OF(struct task) run = { 0 };
+	struct outcome o;
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct task *t = all.v[i];
+
+		if (!task_state_ended(t->status.state))
+			return NULL;
+		if (t->job_iteration != NULL &&
+		    t->job_iteration->index == s->job->iteration.index)
+			*array_push(&run, c->a) = *t;
+	}
+	outcome_of(s, run.v, run.count, c->a, &o);
+	u.message = o.failure ?: o.old_failure;
+	return o.given_up > 0 ? arena_dup(c->a, &u, sizeof(u)) : NULL;
+}
+
 void
 control_service_inspect(struct control *c)
 {
@@ -141,6 +168,9 @@ control_service_inspect(struct control *c)
 	shown = *s;
 	if (request_query_bool(c->r, "insertDefaults"))
 		service_spec_with_defaults(&s->spec, c->a, &shown.spec);
+	else if (s->job != NULL && s->job->runs == NULL && s->stopped_at == 0 &&
+		 s->update_status == NULL)
+		shown.update_status = failure_as_pause(c, s);
 	control_reply_object(c, &service_type, &shown);
 }
 

@@ -123,6 +123,8 @@ get_view(struct watch *w, struct arena *a, struct progress_view *v,
 			      ",\"_up-to-date\":{\"true\":true}", a, &tasks, e);
 	if (r < 0)
 		return r;
+	if (w->service.job != NULL) /* its pause is meant for Docker's client */
+		w->service.update_status = NULL;
 	progress_look(&w->service, &tasks, a, v);
 	if (!progress_is_partial(v))
 		return 0;

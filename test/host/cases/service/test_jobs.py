@@ -78,6 +78,22 @@ def test_dockers_client_runs_jobs():
                  lambda: "(3/3 completed)" in n.docker("service", "ls"))
 
 
+def test_dockers_client_stops_waiting_for_a_job_that_gives_up():
+    with Shell() as n:
+        for name, policy, count in (("once", "--restart-condition=none", 1),
+                                    ("twice", "--restart-max-attempts=1", 2)):
+            out = n.docker("service", "create", "--name", name, "--mode",
+                           "replicated-job", policy, "--restart-delay=1s",
+                           "sh:1", "sh", "-c", "exit 3", ok=False)
+            check_in(name + ".1 ended with status 3", out)
+            check([t["Status"]["State"] for t in n.tasks(name)]
+                  == ["failed"] * count, "it has waited for each attempt")
+        check("paused" not in n.docker("service", "inspect", "once"), "inspect")
+        out = n.swarm("service", "update", "--force", "once", ok=False)
+        check("paused" not in out, out)
+        n.docker("service", "update", "--args", "true", "once")
+
+
 def test_a_service_waits_for_what_it_depends_on():
     """Tasks say what they wait for, and start when it is there."""
     label = "com.docker.compose.depends_on="
