@@ -8,6 +8,9 @@
 #include "core/model/naming.h"
 #include "core/model/status.h"
 
+/* A service that has run for longer is taken for no migration. */
+#define FIRST_RUN_MAX_NS (24 * 3600 * NS_PER_S)
+
 /* A task with a node may have started, although the tables do not know it yet.
  */
 static bool
@@ -53,6 +56,33 @@ verdict_for(const struct appraisal *w, const struct service *s)
 								 : IMPACT_WAITS;
 }
 
+static bool
+runs_once(const struct service *s)
+{
+	return restart_condition_of(&s->spec.task) == RESTART_NONE &&
+	       *service_stack(s) != '\0' &&
+	       s->endpoint.ports.count + routes_of(s->spec.endpoint).count == 0;
+}
+
+/* A first run cannot be told from a server, for which a change would wait for
+ * ever. So its end is only announced. */
+static bool
+may_be_migration(const struct appraisal *w, const struct service *s)
+{
+	const struct task_span all =
+		state_tasks_of_service(w->v.state, s->head.id);
+
+	if (!runs_once(s) || impact_is_removal(w))
+		return false;
+	for (size_t i = 0; i < all.count; i++)
+		if (is_at_work(w, all.v[i]) &&
+		    !str_eq(all.v[i]->status.health, "healthy") &&
+		    w->v.now.wall_ns - all.v[i]->head.created_at <
+			    FIRST_RUN_MAX_NS)
+			return true;
+	return false;
+}
+
 /* In a Compose file, a migration may be a service like any other. It shows by
  * having completed before. */
 static bool
@@ -63,9 +93,7 @@ runs_to_an_end(const struct appraisal *w, const struct service *s)
 
 	if (s->job != NULL)
 		return true;
-	if (restart_condition_of(&s->spec.task) != RESTART_NONE ||
-	    *service_stack(s) == '\0' ||
-	    s->endpoint.ports.count + routes_of(s->spec.endpoint).count > 0)
+	if (!runs_once(s))
 		return false;
 	for (size_t i = 0; i < all.count; i++)
 		if (all.v[i]->status.state == TASK_COMPLETE &&
@@ -135,6 +163,12 @@ impact_on_runs(struct appraisal *w, const void *before, const void *after)
 		impact_add(w, verdict_for(w, s), s->spec.name,
 			   "the job %s still runs, and this change ends it",
 			   s->spec.name);
+	else if (may_be_migration(w, s))
+		impact_add(w, IMPACT_TOLD, s->spec.name,
+			   "%s still runs, and this change ends it; if it is a "
+			   "migration, changes wait for it once a service "
+			   "depends on it by service_completed_successfully",
+			   s->spec.name);
 	if (*service_stack(s) == '\0')
 		return;
 	add_one_offs(w, s);
@@ -144,6 +178,11 @@ impact_on_runs(struct appraisal *w, const void *before, const void *after)
 			impact_add(w, verdict_for(w, job), job->spec.name,
 				   "the job %s still runs, and this change "
 				   "interrupts %s, which it may need",
+				   job->spec.name, s->spec.name);
+		else if (may_be_migration(w, job) && needs(w, job, s))
+			impact_add(w, IMPACT_TOLD, job->spec.name,
+				   "%s still runs and may be a migration, and "
+				   "this change interrupts %s",
 				   job->spec.name, s->spec.name);
 }
 

@@ -176,6 +176,21 @@ def test_a_service_that_has_completed_before_counts_as_a_migration():
         check_in("--accept work:shop_step", c.deploy(step("true"), "shop", "--timeout=1s", ok=False))
 
 
+def test_the_end_of_a_first_run_is_announced():
+    def project(step, db):
+        return {"x-swarm-meaning": "compose", "volumes": {"rows": {}}, "services": {
+            "step": service(f"sleep 100{step}", restart="no"),
+            "db": service(f"sleep 100{db}", volumes=["rows:/data"])}}
+    with Team() as c:
+        a = Admin(c)
+        a.deploy("swarm", project(1, 1))
+        check("still runs" not in a.deploy("swarm", project(1, 1)), "nothing ends")
+        said = a.deploy("swarm", project(1, 2))
+        check_in("may be a migration, and this change interrupts shop_db", said)
+        check("shop_db still runs" not in said, said)
+        check_in("shop_step still runs, and this change ends it", a.deploy("swarm", project(2, 2)))
+
+
 def test_no_client_blanks_a_value_or_prints_one():
     web = service("sleep 1000 # ${PW}", environment={"URL": "db://u:${PW}@db", "A": "${A:-x}"})
     project = {"services": {"web": {**web, "env_file": ["web.env"], "secrets": ["key"]}},
