@@ -64,6 +64,8 @@ work_report(struct node *n, const struct runner_report *r)
 		return;
 	agent_report(n->agent, r, n->now);
 	supply_runner(n, r);
+	if (r->event == RUNNER_PREPARED)
+		volumes_seek_folders(n);
 	if (r->event == RUNNER_FAILED)
 		volumes_doubt(n);
 	if (r->event != RUNNER_SCANNED)

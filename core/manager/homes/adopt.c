@@ -483,6 +483,21 @@ is_displaced(const struct homes_view *v, const struct volume_object *o)
 	       homes_is_neighbour(v, o, f);
 }
 
+/* The task of a removed service may have made the folder since its node's last
+ * report. */
+static bool
+may_get_files(struct homes_view *v, const struct volume_object *o)
+{
+	const struct task_span all = state_tasks_of_node(v->state, o->node_id);
+
+	for (size_t i = 0; i < all.count; i++)
+		for (uint32_t k = 0; k < all.v[i]->holds.count; k++)
+			if (str_eq(all.v[i]->holds.v[k].id, o->head.id) &&
+			    !task_state_ended(all.v[i]->status.state))
+				return true;
+	return jobs_on_volume(v, o->head.id).count > 0;
+}
+
 static void
 check_home(struct homes_view *v, const struct volume_object *o)
 {
@@ -512,8 +527,7 @@ check_home(struct homes_view *v, const struct volume_object *o)
 		(void)volume_leave_home(homes_edit(v, o), 0, v->now.wall_ns);
 	else if (o->state == VOLUME_NEW && !claims_name(v, o) &&
 		 homes_report(v, o->node_id) != NULL &&
-		 (o->kind != VOLUME_FOLDER ||
-		  jobs_on_volume(v, o->head.id).count == 0))
+		 (o->kind != VOLUME_FOLDER || !may_get_files(v, o)))
 		forget_home(v, o);
 }
 

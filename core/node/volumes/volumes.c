@@ -396,6 +396,16 @@ volumes_doubt(struct node *n)
 	due_in(n, &n->volumes.paths, SETTLE_MS);
 }
 
+void
+volumes_seek_folders(struct node *n)
+{
+	const struct volume_report *r = &n->volumes.gate.report;
+
+	for (uint32_t i = 0; i < r->paths.count; i++)
+		if (!r->paths.v[i].exists)
+			due_in(n, &n->volumes.paths, 0);
+}
+
 /* ---- orders -------------------------------------------------------------- */
 
 static bool

@@ -58,6 +58,8 @@ void volumes_take_orders(struct node *n, const struct volume_orders *orders);
 void volumes_take_result(struct node *n, const struct volume_result *r);
 /* A task has failed, perhaps because something changed on the disk. */
 void volumes_doubt(struct node *n);
+/* A task was prepared, which may have made folders that were missing. */
+void volumes_seek_folders(struct node *n);
 /* Returns whether a live copy or a folder may be copied. */
 bool volumes_is_good(const struct node *n, const char *name);
 /* Both are valid for this step. The report is NULL until the disk was read. The

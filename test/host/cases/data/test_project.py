@@ -252,3 +252,19 @@ def test_an_external_volume_that_no_host_has_is_named():
             "diff", "--resolve-image", "never", ok=False))
         p.put("compose.yml", text + "stack")
         check_in("dtaa is declared as external", p.deploy("-d"))
+
+
+def test_a_folder_is_remembered_after_the_shortest_run():
+    text = f"services:\n  db:{SERVICE}\n    volumes: [./data:/d]"
+    with Cluster(managers=1) as c:
+        m = c.hosts[0]
+        own_disks(c)
+        load(c)
+        first = Project("ann/shop", {"compose.yml": text}, m)
+        first.deploy("-d")
+        m.wait_running("shop_db", 1)
+        first.put("data/rows", "kept")
+        first.swarm("down")
+        Project("bob/shop", {"compose.yml": text}, m).deploy("-d")
+        m.wait_running("shop_db", 1)
+        check_in("kept", m.swarm("exec", "shop_db", "cat", "/d/rows"))
