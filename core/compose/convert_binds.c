@@ -12,6 +12,7 @@
 
 #include "core/base/hash.h"
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "core/compose/home.h"
 #include "core/compose/path.h"
 #include "core/model/naming.h"
@@ -412,6 +413,32 @@ say_it_stays(const struct project *p, const struct bind *b, const char *why)
 		       f != NULL ? f->node : "HOST", b->m->source);
 }
 
+/* A node accepts a new checkout in the place of a folder. Its report may be a
+ * minute old, so the leader cannot tell of this. */
+static void
+say_if_replaced(const struct project *p, const struct bind *b)
+{
+	const struct site_folder *f = home_folder_at(p, b->m->source);
+	struct parcel_file top = { "", .kind = PARCEL_FOLDER };
+	const struct parcel bare =
+		seed_digests(&(struct parcel){ .files = { &top, 1 } }, p->c->a);
+	struct seed_answer found = { 0 };
+	struct err ignored;
+
+	if (f != NULL && strings_has(&f->users, b->s->name) &&
+	    p->site.is_folder(p->site.ctx, f->path) &&
+	    p->site.compare(p->site.ctx, f, f->path, &bare, &found, &ignored) ==
+		    0 &&
+	    found.conflict != NULL && *found.conflict == '\0')
+		convert_notice(
+			p->c, &b->place,
+			"%s was replaced, as by a new checkout, so the next "
+			"task of %s lacks what was written to the old folder; "
+			"\"x-protect: true\" keeps data outside of the "
+			"checkout",
+			b->shown, b->s->name);
+}
+
 /* why: the reason that a path which is only read does not travel. */
 static int
 use_home(struct project *p, const struct bind *b, struct err *why)
@@ -425,6 +452,8 @@ use_home(struct project *p, const struct bind *b, struct err *why)
 		convert_notice(p->c, &b->place,
 			       "%s is %s, as before the service was removed",
 			       b->shown, b->m->source);
+	if (is_here && !b->m->read_only)
+		say_if_replaced(p, b);
 	if (sight < SIGHT_FILLED)
 		return 0;
 	if (is_here && str_eq(b->m->source, b->path)) {

@@ -143,6 +143,16 @@ read_place(int dir, struct arena *a)
 	return p;
 }
 
+bool
+folders_is_other(const char *root, const char *path, struct arena *a)
+{
+	own_fd int dir = open(folders_record(root, path, a),
+			      O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	const uint64_t had = read_place(dir, a).directory;
+
+	return had != 0 && had != folders_identify(path);
+}
+
 /* After a failure, the next look at the folder tries again. */
 static void
 write_place(int dir, const struct place *p)

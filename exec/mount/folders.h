@@ -25,6 +25,8 @@ int folders_open_record(const char *root, const char *path, struct arena *a);
 
 /* Returns a number that a directory keeps across boots; 0: it is none. */
 uint64_t folders_identify(const char *path);
+/* Returns whether path is another directory than the recorded one. */
+bool folders_is_other(const char *root, const char *path, struct arena *a);
 /* Fails with -ESTALE if another directory is in the place of a folder of the
  * task. Otherwise records those that exist. */
 int folders_check(const struct order *o, struct err *e);

@@ -207,6 +207,10 @@ seeds_compare(const char *root, const char *source,
 		       is_path ? source : path_in(root, source, a), digests, a);
 	struct seed_answer ret = { 0 };
 
+	if (is_path && digests->files.count == 1 &&
+	    digests->files.v[0].kind == PARCEL_FOLDER &&
+	    folders_is_other(root, source, a))
+		return (struct seed_answer){ .conflict = "" };
 	if (!is_path && is_written(&p))
 		return ret;
 	look_at_all(&p);

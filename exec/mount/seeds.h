@@ -22,7 +22,8 @@ int seeds_fill_volume(const char *root, const struct mount *m,
 		      const struct parcel *seed, const struct user_ids *user,
 		      struct err *e);
 /* Returns what would become of a seed with these digests, at a
- * path or in such a volume. */
+ * path or in such a volume. For a folder without files, the conflict is "" if
+ * another directory has taken the place of the one that the tasks use. */
 struct seed_answer seeds_compare(const char *root, const char *source,
 				 const struct parcel *digests, struct arena *a);
 

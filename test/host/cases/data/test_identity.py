@@ -7,8 +7,9 @@ import shutil
 
 import backups
 from cluster import Cluster, run
-from data import home, keeper, load, log, path, put, says, standby
+from data import IMAGE, home, keeper, load, log, path, put, says, standby
 from node import check, check_in, long, wait_for
+from project import Project
 from remedies import follow
 
 STANDBY = "db,volume-label=swarm.standby=1,volume-label=swarm.standby.every=10s"
@@ -269,6 +270,32 @@ def test_a_folder_may_be_checked_out_anew():
         shutil.copytree(folder + ".old", folder)
         c.hosts[0].swarm("service", "update", "--force", "web")
         says(c.hosts[0], "No problems", "problems")
+
+
+def test_a_deployment_notices_a_folder_that_was_made_again():
+    with Cluster(1) as c:
+        m = c.hosts[0]
+        load(c)
+        p = Project("shop", {}, m)
+        p.folder = os.path.join(c.dir, "shop")  # a tmpfs has no lasting inodes
+
+        def deploy(version):
+            p.put("compose.yml", f"""services:
+              db: {{image: "{IMAGE}", entrypoint: [sleep, "100{version}"], restart: always,
+                   stop_grace_period: 0s, volumes: ["./data:/d"]}}""")
+            return p.deploy("-d")
+
+        deploy(1)
+        m.wait_running("shop_db", 1)
+        p.put("data/rows", "written")
+        said = deploy(1)
+        check("was replaced" not in said, said)
+        shutil.rmtree(p.path("data"))
+        p.put("data/.gitkeep", "")
+        check_in("./data was replaced", deploy(1))
+        os.remove(p.path("data/.gitkeep"))
+        check_in("./data was replaced", deploy(2))
+        says(m, "data-wrong-copy", "problems")
 
 
 @long
