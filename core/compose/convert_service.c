@@ -169,6 +169,30 @@ set_order(const struct convert *c, const struct doc *list,
 				     buf_cstr(&b));
 }
 
+/* Many expect a list to wait for health checks. "swarm up" says once that it
+ * does not. */
+static void
+say_health_is_ignored(const struct convert *c, const struct cursor *list,
+		      const struct service_spec *s)
+{
+	if (!c->in->is_compose || c->in->project == NULL ||
+	    deployed_service(&c->in->project->deployed, s->name) != NULL)
+		return;
+	for (uint32_t i = 0; i < list->d->count; i++) {
+		const char *name = str_or(scalar_text(&list->d->v[i]), "");
+		const struct doc *other =
+			doc_get(doc_get(c->top.d, "services"), name);
+
+		if (doc_get(doc_get(other, "healthcheck"), "test") != NULL)
+			convert_notice(
+				c, list,
+				"a list does not wait until %s is healthy: "
+				"for that, write \"%s: {condition: "
+				"service_healthy}\"",
+				name, name);
+	}
+}
+
 static int
 set_depends(const struct convert *c, const struct cursor *p,
 	    struct service_spec *s)
@@ -186,6 +210,7 @@ set_depends(const struct convert *c, const struct cursor *p,
 		return 0;
 	if (all.d->kind != DOC_MAP) {
 		set_order(c, all.d, s);
+		say_health_is_ignored(c, &all, s);
 		return 0;
 	}
 	members = sorted(all.d, c->a);

@@ -232,3 +232,15 @@ def test_no_other_checkout_or_command_takes_data_away():
         check_in("would lack the data of ./data/db", p.swarm("up", ok=False))
         write(p, wiki=db)
         check_in("may be another project", p.swarm("up", ok=False))
+
+
+def test_up_says_once_that_a_list_does_not_wait_for_health():
+    sick = service(healthcheck={"test": "exit 1", "start_period": "1h"})
+    with Cluster(managers=1) as c:
+        p = shop(c)
+        write(p, queue=sick, cache=service(), web=service(depends_on=["queue", "cache"]))
+        said = p.swarm("up", "-d")
+        check_in("does not wait until queue is healthy", said)
+        check("until cache" not in said, said)
+        c.hosts[0].wait_running("shop_web", 1)
+        check("does not wait" not in p.swarm("up", "-d"), "it is said again")
