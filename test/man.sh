@@ -66,6 +66,7 @@ place() { # PATH -> PAGE SECTION
 	daemon) echo swarm-daemon DESCRIPTION ;;
 	-) echo swarm Options ;;
 	login | logout) echo "swarm-registry $1" ;;
+	rollback) echo swarm-stack rollback ;;
 	container_prune) echo swarm-container prune ;;
 	attach | commit | container_* | cp | create | exec | export | inspect | \
 		kill | pause | port | port-forward | rename | restart | rm | run | \

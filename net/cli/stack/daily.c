@@ -223,6 +223,9 @@ ask(struct cli *cli, const struct parsed *p, const char *doing,
 	owned(buf_fini) struct buf body = { 0 };
 	int r = check_names(&p->args, e) ?: stack_meant(cli, p, &ret->stack, e);
 
+	if (r == 0 && !flag_given(p, "stack"))
+		r = stack_check_folder(
+			cli, &(struct parsed){ .command = p->command }, e);
 	if (r == 0)
 		r = cli_ask(cli, "POST",
 			    cli_path(cli,

@@ -182,8 +182,9 @@ prepare_images(struct cli *cli, const struct parsed *p, bool builds,
 	int r = stack_check_deployed(f, e);
 
 	if (r == 0)
-		r = stack_is_up(p) ? stack_check_same_project(p, f, e)
-				   : stack_check_service_name(cli, p, f, e);
+		r = stack_check_same_project(cli, p, f, e);
+	if (r == 0 && !stack_is_up(p))
+		r = stack_check_service_name(cli, p, f, e);
 	if (r == 0)
 		r = docker_check_beside(cli, p, f, a, e);
 	if (r == 0 && builds && flag_bool(p, "build"))

@@ -9,6 +9,8 @@
 
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/compose/value.h"
+#include "core/model/compose_names.h"
 #include "net/cli/service/edit.h"
 #include "net/cli/tree.h"
 #include "net/cli/stack/stack.h"
@@ -465,23 +467,65 @@ stack_check_service_name(struct cli *cli, const struct parsed *p,
 		       name, own.name, own.name);
 }
 
-int
-stack_check_same_project(const struct parsed *p, const struct stack_files *f,
-			 struct err *e)
+/* Many projects have a "db". Two values of container_name tell them apart. */
+static bool
+is_deployed(const struct compose_project *own, const struct doc *service,
+	    struct arena *a)
 {
-	const struct service_list *all = &f->in.project->deployed;
+	const struct service_spec *s = deployed_service(
+		&own->deployed,
+		arena_printf(a, "%s_%s", own->name, service->key));
+	const char *is = scalar_text(doc_get(service, "container_name")), *was;
 
-	for (uint32_t i = 0; i < f->stack.services.count; i++)
-		if (deployed_service(all, f->stack.services.v[i].spec.name) !=
-		    NULL)
-			return 0;
-	if (all->count == 0 || p->args.count > 0)
+	if (s == NULL || s->task.container == NULL)
+		return false;
+	was = kvs_get(&s->task.container->labels, LABEL_CONTAINER_NAME);
+	return str_empty(was) || str_empty(is) || str_eq(was, is);
+}
+
+int
+stack_check_same_project(struct cli *cli, const struct parsed *p,
+			 const struct stack_files *f, struct err *e)
+{
+	const struct compose_project *own = f->in.project;
+	const struct doc *all = doc_get(f->doc, "services");
+	const char *path = p->command->path, *doubt;
+
+	if (own->deployed.count == 0 || p->args.count > 0)
 		return 0;
-	return err_set(e, -EEXIST,
-		       "the stack %s has none of these services, and may be "
-		       "another project with other data: give this one a "
-		       "\"name:\", or confirm it by -p %s",
-		       f->stack.name, f->stack.name);
+	for (uint32_t i = 0; all != NULL && i < all->count; i++)
+		if (is_deployed(own, &all->v[i], &cli->arena))
+			return 0;
+	doubt = arena_printf(&cli->arena,
+			     "the stack %s has none of these services or "
+			     "container names, and may be "
+			     "another project with other data: give this one a "
+			     "\"name:\"",
+			     own->name);
+	if (!str_starts(path, "stack "))
+		return err_set(e, -EEXIST,
+			       "%s, or confirm it by \"swarm %s %s%s\"", doubt,
+			       path, str_eq(path, "rollback") ? "" : "-p ",
+			       own->name);
+	fprintf(cli->err, "%s\n", cli_clean(&cli->arena, doubt));
+	return 0;
+}
+
+int
+stack_check_folder(struct cli *cli, const struct parsed *p, struct err *e)
+{
+	struct arena *a = &cli->arena;
+	struct stack_files f = { .in = new_input(cli, a) };
+	struct strings notices = { 0 };
+	struct err ignored;
+
+	strings_add(&f.in.profiles, a, "*");
+	f.in.variables = ask_variables;
+	if (p->args.count > 0 ||
+	    compose_find(&f.in, a, &notices, &ignored) < 0 ||
+	    compose_load(&f.in, a, &f.doc, &notices, &ignored) < 0)
+		return 0;
+	return stack_check_same_project(cli, p, &f, e);
 }
 
 int

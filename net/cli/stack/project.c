@@ -267,7 +267,11 @@ cmd_down(struct cli *cli, const struct parsed *p)
 	if (flag_bool(p, "volumes"))
 		return cli_fail(cli, "down keeps the data: leave out "
 				     "--volumes, then use \"swarm volume rm\"");
-	if (find_project(cli, p, &stack, &e) < 0)
+	if (find_project(cli, p, &stack, &e) < 0 ||
+	    stack_check_folder(
+		    cli,
+		    &(struct parsed){ p->command, .args = named_project(p) },
+		    &e) < 0)
 		return cli_fail_err(cli, &e);
 	return run_plain(cli, p, "stack rm", stack)
 		       ?: stack_await_end(cli, stack, NULL, "removed");

@@ -196,7 +196,8 @@ cmd_stack_rollback(struct cli *cli, const struct parsed *p)
 	if (flag_given(p, "to") && str_empty(flag_str(p, "to")))
 		return cli_fail(
 			cli, "--to needs a number of \"swarm stack history\"");
-	if (stack_name(cli, p, &name, &e) < 0)
+	if (stack_name(cli, p, &name, &e) < 0 ||
+	    stack_check_folder(cli, p, &e) < 0)
 		return cli_fail_err(cli, &e);
 	if (flag_bool(p, "cancel"))
 		return cancel(cli, name);
@@ -228,9 +229,13 @@ static const struct flag rollback_flags[] = {
 };
 
 const struct command rollback_commands[] = {
-	{ "stack rollback", "rollback", "[OPTIONS] [STACK]",
+	{ "stack rollback", NULL, "[OPTIONS] [STACK]",
 	  "Return a stack to an earlier version, and wait until it runs",
 	  "swarm stack rollback --to 41 shop", FLAG_ARRAY(rollback_flags), 0, 1,
 	  0, cmd_stack_rollback },
+	{ "rollback", NULL, "[OPTIONS] [STACK]",
+	  "Return a stack to an earlier version, and wait until it runs",
+	  "swarm rollback --with-data", FLAG_ARRAY(rollback_flags), 0, 1, 0,
+	  cmd_stack_rollback },
 	{ 0 },
 };

@@ -129,9 +129,13 @@ int stack_name(struct cli *cli, const struct parsed *p, const char **ret,
 int stack_check_service_name(struct cli *cli, const struct parsed *p,
 			     const struct stack_files *f, struct err *e);
 
-/* Fails if a stack of that name has only other services, and was not named. */
-int stack_check_same_project(const struct parsed *p,
+/* Fails if a stack of that name has only other services, and was not named.
+ * The commands below "stack" only warn: scripts may rely on them. */
+int stack_check_same_project(struct cli *cli, const struct parsed *p,
 			     const struct stack_files *f, struct err *e);
+/* The same for the project in this folder. Files with mistakes pass, so that
+ * they prevent no rollback. */
+int stack_check_folder(struct cli *cli, const struct parsed *p, struct err *e);
 
 /* ---- deploy.c ---- */
 

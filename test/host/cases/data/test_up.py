@@ -72,6 +72,25 @@ def test_a_project_on_one_host():
         p.swarm("up", "--yes")
 
 
+def test_another_project_of_the_same_name_is_left_alone():
+    with Cluster(managers=1) as c:
+        p = shop(c)
+        other = Project("other/shop", {}, c.hosts[0])
+        for version in "12":
+            write(p, db=service(container_name="a", profiles=["all"], environment={"V": version}))
+            p.swarm("up", "--profile", "all")
+        for services in ({"wiki": service()}, {"db": service(container_name="b")}):
+            write(other, **services)
+            for command in ("up", "down", "rollback"):
+                check_in("may be another project", other.swarm(command, ok=False))
+        check(sh(p, "db", "echo $V") == "2", "the stack is unchanged")
+        check("another project" not in p.swarm("rollback"), "its own folder")
+        for command in ("start", "deploy"):
+            check_in("may be another project", other.stack(command, "-d"))
+        check_in("may be another project", p.stack("rollback", "-d", "--to", "1"))
+        other.swarm("down", "-p", "shop")
+
+
 @long
 def test_a_folder_becomes_a_volume_with_each_row_and_goes_back():
     counts = ["sh", "-c", "trap exit TERM; while :; do echo x >>/d/log; usleep 20000; done"]
