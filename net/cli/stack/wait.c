@@ -57,6 +57,7 @@ struct stack_watch {
 	bool show;
 	bool is_start; /* no spec was changed, and no service may be stopped */
 	bool is_up;    /* its summary has the routes */
+	bool is_plain; /* no script waits for the word "converged" */
 };
 
 /* ---- requests -------------------------------------------------------- */
@@ -538,9 +539,8 @@ choose_members(struct stack_watch *w, const struct stack_answer *answer)
 				.name = cli_clean(a, c->name),
 				.changed = c->action != STACK_UNCHANGED,
 				.err = "",
-				.done_word = w->is_up || w->wait.cli->out_tty
-						     ? "ready"
-						     : "converged",
+				.done_word =
+					w->is_plain ? "ready" : "converged",
 			};
 	}
 }
@@ -566,6 +566,8 @@ watch(struct cli *cli, const struct parsed *p, const char *name,
 			(is_start || !flag_given(p, "format")),
 		.is_start = is_start,
 		.is_up = stack_is_up(p),
+		.is_plain =
+			cli->out_tty || !str_starts(p->command->path, "stack "),
 	};
 	struct err e;
 
