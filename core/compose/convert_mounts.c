@@ -207,12 +207,7 @@ check_target(const struct convert *c, const struct cursor *p,
 struct mount *
 convert_add_mount(const struct convert *c, struct container_spec *s)
 {
-	struct mount *v = arena_array(c->a, s->mounts.count + 1, sizeof(*v));
-
-	if (s->mounts.count > 0)
-		memcpy(v, s->mounts.v, s->mounts.count * sizeof(*v));
-	s->mounts.v = v;
-	return &v[s->mounts.count++];
+	return array_push(&s->mounts, c->a);
 }
 
 int
