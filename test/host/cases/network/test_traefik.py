@@ -10,6 +10,9 @@ from node import REPO, Skipped, check, check_in, long, wait_for
 
 TRAEFIK = os.path.realpath(REPO + "/build/deps/traefik/bin/traefik")
 URL = "https://shop.test/"
+# As on a busy host, Traefik reads the labels only after its first health check.
+LATE = ('(busybox sleep 6; busybox ln -s /var/run/docker.sock /late) & '
+        'exec traefik "$$@" --providers.swarm.endpoint=unix:///late')
 with open(REPO + "/man/guide/traefik.md") as page:
     LABELS, KEPT = re.findall(r"```yaml\n(.*?)```", page.read(), re.S)
 
@@ -64,8 +67,9 @@ def test_traefik_loses_no_request_in_an_update_or_a_renewal():
                     lambda top: images.libraries("/bin/true", top))
         deploy(m, KEPT.replace(
             "traefik:v3", "localhost/traefik:1\n    entrypoint: "
-            "[traefik, --global.checknewversion=false]").replace(
-                "volumes: [", f"volumes: [{TRAEFIK}:/usr/sbin/traefik:ro, "))
+            f"[busybox, sh, -c, '{LATE}', traefik, --global.checknewversion=false]").replace(
+                "volumes: [", f"volumes: [{TRAEFIK}:/usr/sbin/traefik:ro, "
+                "/bin/busybox:/usr/sbin/busybox:ro, "))
         root = m.swarm("cert", "root")
         wait_for("both answer", lambda: all(answers() for _ in range(4)), 60)
         with routes.Load(c.hosts, URL) as load:
