@@ -40,6 +40,8 @@ PATIENCE_S = 60
 CALM_S = 12  # without a failed order: the suffering has ended
 RECOVERY_S = 240
 SKEWED = f"{REPO}/{os.environ.get('B', 'build/gcc')}/test/host/skewed"
+# A health check must find a database that hangs within PATIENCE_S. With the default
+# timeout, its three tries take two minutes.
 STACK = f"""
 services:
   web:
@@ -56,7 +58,7 @@ services:
     image: localhost/postgres:1
     volumes: ["data:/data"]
     healthcheck:
-      {{test: psql -h /tmp -U postgres -c 'select 1', interval: 10s, start_period: 1m}}
+      {{test: psql -h /tmp -U postgres -c 'select 1', interval: 5s, timeout: 5s, start_period: 1m}}
 volumes:
   data:
     labels: {{swarm.standby: "1", swarm.standby.every: 10s, swarm.on-loss: standby}}

@@ -288,7 +288,9 @@ def a_lifecycle_rule_empties_the_bucket(s):
     shutil.rmtree(bucket)
     shutil.move(kept, bucket)
     s.bucket.start()
-    s.swarm("backup", "create")  # the remedy; the next retry may be minutes away
+    # The next retry may be minutes away. A volume's backup that was under way has seen
+    # its repository damaged, and needs one, too.
+    s.swarm("backup", "create", "--all")
 
 
 @fault(OUTSIDE, says("cert", r"port 80\b|:80\b|firewall|http://shop"),
