@@ -115,13 +115,8 @@ static void
 append(struct doc *list, const struct doc *more, uint32_t count,
        struct arena *a)
 {
-	struct doc *v = arena_array(a, (size_t)list->count + count, sizeof(*v));
-
-	for (uint32_t i = 0; i < list->count; i++)
-		v[i] = list->v[i];
 	for (uint32_t i = 0; i < count; i++)
-		v[list->count++] = more[i];
-	list->v = v;
+		*array_push(list, a) = more[i];
 }
 
 static struct doc
