@@ -59,11 +59,15 @@ secret_data_list(const struct container_spec *c, struct arena *a,
 struct strings
 secret_data_images(const struct container_spec *c, struct arena *a)
 {
-	char *rest = arena_strdup(a, kvs_get(&c->labels, LABEL_FILES));
 	struct strings ret = { 0 };
 
-	for (const char *name; (name = strsep(&rest, ",")) != NULL;)
-		if (str_starts(name, FILES_REPOSITORY))
-			*array_push(&ret, a) = name;
+	for (const char *at = kvs_get(&c->labels, LABEL_FILES); !str_empty(at);
+	     at += *at == ',') {
+		const size_t len = strcspn(at, ",");
+
+		if (str_starts(at, FILES_REPOSITORY))
+			*array_push(&ret, a) = arena_strndup(a, at, len);
+		at += len;
+	}
 	return ret;
 }

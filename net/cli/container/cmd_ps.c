@@ -9,7 +9,6 @@
 #include "net/cli/format.h"
 #include "net/cli/rows.h"
 #include "net/cli/tree.h"
-#include "net/cli/stack/project.h"
 
 #define COMMAND_WIDTH 20
 /* The table of -s. */
@@ -259,11 +258,6 @@ cmd_ps(struct cli *cli, const struct parsed *p)
 		format = WITH_SIZE;
 	rc = containers_print(cli, list, format, !flag_bool(p, "no-trunc"),
 			      flag_bool(p, "quiet"));
-	if (*format == '\0' && !flag_bool(p, "quiet") &&
-	    json_array_size(list) == 0 && project_is_here(cli))
-		fputs("This lists the containers of one host. For the project, "
-		      "use \"swarm status\" or \"swarm stack ps\".\n",
-		      cli->err);
 	json_decref(list);
 	return rc;
 }

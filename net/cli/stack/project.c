@@ -118,14 +118,19 @@ is_named(struct cli *cli, const char *kind, const char *name)
 	return str_eq(own + (*own == '/'), name);
 }
 
-bool
-project_is_here(struct cli *cli)
+/* Users of Compose expect the project's containers. */
+static void
+explain_ps(struct cli *cli, const struct parsed *p)
 {
 	struct err ignored;
 	const char *stack;
 
-	return cli->connect == NULL &&
-	       stack_name(cli, &(struct parsed){ 0 }, &stack, &ignored) == 0;
+	if (cli->connect == NULL && !flag_given(p, "format") &&
+	    !flag_bool(p, "quiet") &&
+	    stack_name(cli, &(struct parsed){ 0 }, &stack, &ignored) == 0)
+		fputs("These are the containers of one host. For the project, "
+		      "use \"swarm status\" or \"swarm stack ps\".\n",
+		      cli->err);
 }
 
 int
@@ -138,6 +143,8 @@ project_complete_name(struct cli *cli, const struct parsed *p)
 		*given = p->args.count > 0 ? p->args.v[0] : "";
 	struct err ignored;
 
+	if (str_eq(p->command->path, "ps"))
+		explain_ps(cli, p);
 	if ((!is_of_stack &&
 	     strstr(",exec,logs,service logs,service ps,", key) == NULL) ||
 	    *given == '\0' || cli->connect != NULL ||

@@ -14,7 +14,5 @@ int project_conclude(struct cli *cli, const struct parsed *p,
 /* Replaces the first argument of "logs", "exec" and the like, if it names only
  * a service of the project. */
 int project_complete_name(struct cli *cli, const struct parsed *p);
-/* Returns whether the working directory belongs to a project. */
-bool project_is_here(struct cli *cli);
 
 #endif

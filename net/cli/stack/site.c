@@ -367,8 +367,9 @@ stack_site(struct cli *cli, struct stack_files *f, struct arena *a,
 	bool is_older = false, lacks_large = false;
 	json_t *info = NULL;
 	int r = cli_get(cli, "/info", &info, e)
-			?: release_is_older(cli, RELEASE_0_4, &is_older, e) ?: release_is_older(cli, RELEASE_0_5, &lacks_large, e);
+			?: release_is_older(cli, RELEASE_0_4, &is_older, e);
 
+	r = r ?: release_is_older(cli, RELEASE_0_5, &lacks_large, e);
 	*ret = (struct site){ .deployed = { before->v, before->count },
 			      .is_archive = c.archive != NULL,
 			      .look = look,
