@@ -417,6 +417,7 @@ agent_images(const struct agent *a, struct arena *arena, struct strings *ret)
 	for (size_t i = 0; i < a->count; i++) {
 		const struct local_task *lt = a->tasks[i];
 		bool ended = task_state_ended(lt->r.status.state);
+		struct strings files;
 
 		if (lt->task == NULL || lt->task->spec.container == NULL ||
 		    (ended && !kept_is_due(lt)))
@@ -424,6 +425,9 @@ agent_images(const struct agent *a, struct arena *arena, struct strings *ret)
 		if (!ended)
 			strings_add(ret, arena,
 				    agent_image_of(a, lt->task, arena));
+		files = secret_data_images(lt->task->spec.container, arena);
+		for (uint32_t k = 0; k < files.count; k++)
+			strings_add(ret, arena, files.v[k]);
 		/* The image's name may have moved to a newer image since. */
 		if (lt->r.image != NULL && !str_empty(lt->r.image->id))
 			strings_add(ret, arena, lt->r.image->id);

@@ -492,6 +492,43 @@ use_path(struct project *p, const struct bind *b, struct err *why)
 				     : "it has no files");
 }
 
+/* A protected stack does not go on without its files unasked. */
+static bool
+insists(const struct project *p)
+{
+	return p->c->level >= PROTECT_ON && !p->site.may_skip_files;
+}
+
+/* A new checkout lacks the files that were built. */
+static int
+check_not_gone(const struct project *p, const struct bind *b)
+{
+	const char *text = arena_printf(
+		p->c->a,
+		"%s is missing or empty here, so %s loses its files at %s",
+		b->shown, b->s->name, b->m->target);
+
+	if (p->site.look(p->site.ctx, b->path) >= SIGHT_FILLED)
+		return 0;
+	if (insists(p))
+		return cursor_fail(&b->place, p->c->e,
+				   "%s: bring them back, or go on by "
+				   "--accept " SITE_SKIP_FILES,
+				   text);
+	convert_notice(p->c, &b->place, "%s", text);
+	return 0;
+}
+
+int
+binds_refuse(const struct project *p, const struct bind *b, const char *why)
+{
+	return cursor_fail(
+		&b->place, p->c->e,
+		"%s cannot be copied, because %s: correct that, or go on "
+		"without its files by --accept " SITE_SKIP_FILES,
+		b->shown, why);
+}
+
 /* A mount that has become a parcel loses its type. */
 static int
 decide(struct project *p, const struct bind *b)
@@ -501,6 +538,8 @@ decide(struct project *p, const struct bind *b)
 	struct err why;
 
 	err_set(&why, -EINVAL, "it is no part of the project");
+	if (had && check_not_gone(p, b) < 0)
+		return -EINVAL;
 	if (!is_to_travel(p, b))
 		return use_path(p, b, &why);
 	if (deliver(p, b, AS_COPY, &files, &why) == 0) {
@@ -518,6 +557,10 @@ decide(struct project *p, const struct bind *b)
 				   "because %s: put it into the image, or onto "
 				   "the nodes",
 				   b->shown, why.msg);
+	if (insists(p) && !home_is_here(p) && !runs_with_folder(b) &&
+	    p->site.look(p->site.ctx, b->path) == SIGHT_FILLED &&
+	    !p->site.copies_folders)
+		return binds_refuse(p, b, why.msg);
 	if (home_is_here(p))
 		convert_notice(p->c, &b->place,
 			       "%s does not travel with the stack, because %s",

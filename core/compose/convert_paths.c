@@ -137,6 +137,7 @@ may_begin(const struct project *p, const struct tree *t)
 			     "it is a single file that is in use: add :ro, or "
 			     "mount its folder");
 	if (sight != SIGHT_FILLED ||
+	    (str_empty(p->site.node_id) && !t->runs_as_folder) ||
 	    (t->runs_as_folder && p->c->level != p->c->deployed_level))
 		return true;
 	return (p->site.gather(p->site.ctx, t->top.path, p->c->a, &files,
@@ -159,7 +160,7 @@ is_to_be_volume(const struct project *p, const struct tree *t)
 	if (t->volume != NULL &&
 	    (left == NULL || left->claimed_at < t->volume->claimed_at))
 		return true;
-	if (left != NULL && is_protected)
+	if (left != NULL && is_protected && t->is_written)
 		return stays(p, t,
 			     "it has data from before: deploy once more to "
 			     "make it a volume");
@@ -269,11 +270,7 @@ use_volume(struct project *p, const struct tree *t, const struct bind *b)
 			       : 0;
 	else if (!t->runs_as_folder && !p->site.may_skip_files &&
 		 (t->volume == NULL || binds_have_seed(p, &whole)))
-		return cursor_fail(
-			&whole.place, c->e,
-			"%s cannot be copied, because %s: correct that, or go "
-			"on without its files by --accept " SITE_SKIP_FILES,
-			whole.shown, why.msg);
+		return binds_refuse(p, &whole, why.msg);
 	if (!t->runs_as_folder)
 		convert_notice(c, &whole.place,
 			       "%s is not copied, because %s; the service uses "

@@ -69,6 +69,8 @@ bool home_is_mounted(const struct service_spec *s, const char *folder,
 
 /* ---- convert_binds.c ---- */
 
+int binds_refuse(const struct project *p, const struct bind *b,
+		 const char *why);
 int binds_check_room(const struct project *p, const struct parcel *files,
 		     struct err *e);
 /* Returns whether a deployed service has a seed of b->path. */

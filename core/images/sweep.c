@@ -7,7 +7,8 @@
  *   after ten later loads.
  * - A deployer's load that was never deployed goes after a week, or with the
  *   user's role.
- * - A copy of a project's files is outdated once nothing needs it.
+ * - A copy of a project's files goes once nothing needs it any more, or after a
+ * week if it was never deployed.
  * - Any other load stays.
  */
 #include <stdlib.h>
@@ -75,6 +76,8 @@ is_spare(struct plan *p, const struct load_record *l,
 
 	if (l->was_used && !is_outdated)
 		return false;
+	if (l->was_used && str_starts(l->name, FILES_REPOSITORY))
+		return true;
 	if (!str_empty(l->user_id) &&
 	    (u == NULL || u->spec.role < USER_DEPLOYER ||
 	     l->state == LOAD_REMOVED))

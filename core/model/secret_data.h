@@ -30,7 +30,8 @@ void secret_data_list(const struct container_spec *c, struct arena *a,
 /* Of a container: the images that have the files of its large parcels
  * (core/protocol/volume/parcel.h), between commas. */
 #define LABEL_FILES "swarm.files"
-#define FILES_REPOSITORY "files.invalid/" /* their names begin with this */
+#define FILES_DOMAIN "files.invalid"
+#define FILES_REPOSITORY FILES_DOMAIN "/" /* begins their names */
 
 struct strings secret_data_images(const struct container_spec *c,
 				  struct arena *a);

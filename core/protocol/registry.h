@@ -68,7 +68,8 @@ struct load_order {
 	bool quiet; /* no progress */
 	bool pulls, queries;
 	const char *user; /* a deployer: see user_image_name(); or NULL */
-	/* Of a deployer's load; the first also of a task's pull. 0: no limit.
+	/* Of a deployer's load or a project's files; the first also of a task's
+	 * pull. 0: no limit.
 	 */
 	uint64_t bytes_max, files_max;
 };

@@ -14,6 +14,8 @@
 #include "exec/os/fs.h"
 #include "core/protocol/volume/parcel.h"
 #include "exec/mount/parcels.h"
+#include "exec/oci/rootfs.h"
+#include "core/model/stack/protect.h"
 
 #define SECRETS_DIR "/run/secrets"
 
@@ -164,6 +166,26 @@ write_parcel(const struct placing *w, const char *top, const struct parcel *p,
 
 /* ---- all files ----------------------------------------------------------- */
 
+/* The runtime cannot make one in a read-only mount, and reports a missing one.
+ */
+static void
+make_mount_points(const struct placing *w, const struct plan_volume *f)
+{
+	const struct container_spec *c = w->o->spec.container;
+	own_fd int top = open(f->source, O_PATH | O_DIRECTORY | O_CLOEXEC);
+
+	for (uint32_t i = 0; top >= 0 && i < c->mounts.count; i++) {
+		const struct mount *m = &c->mounts.v[i];
+		const char *target = path_clean(str_or(m->target, ""), w->a);
+
+		if (m->type != MOUNT_BIND &&
+		    path_volume_mounted(m) != PATH_FILE && target != NULL &&
+		    path_is_within(target, f->destination))
+			(void)rootfs_mkdirs(
+				top, target + strlen(f->destination), 0755);
+	}
+}
+
 /* A parcel may have programs, so it gets a tmpfs that allows them. A large one
  * is among the container's files. */
 static int
@@ -185,7 +207,10 @@ place_parcel(const struct placing *w, struct bytes data, struct plan_volume *f,
 		r = mount_tmpfs(f->source, 0, w->label, w->a, e);
 		f->source = arena_printf(w->a, "%s/files", f->source);
 	}
-	return r < 0 ? r : write_parcel(w, f->source, &p, e);
+	r = r ?: write_parcel(w, f->source, &p, e);
+	if (r == 0)
+		make_mount_points(w, f);
+	return r;
 }
 
 static int

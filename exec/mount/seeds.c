@@ -338,6 +338,22 @@ replace(const struct plot *p, int dir, const char *name, struct parcel_file f)
 	return make_file(p, dir, name, true, &f) ?: fsync(dir) < 0 ? -errno : 0;
 }
 
+/* A folder in the place of a file or link may have the only copy of its files.
+ */
+static int
+set_aside(const struct plot *p, int dir, const char *name)
+{
+	for (unsigned i = 1;; i++) {
+		if (renameat2(dir, name, dir,
+			      arena_printf(p->a, "%s.replaced-%u", name, i),
+			      RENAME_NOREPLACE) == 0 ||
+		    errno == ENOENT)
+			return 0;
+		if (errno != EEXIST)
+			return -errno;
+	}
+}
+
 static int
 write_entry(const struct plot *p, struct parcel_file f,
 	    const struct user_ids *user)
@@ -355,6 +371,11 @@ write_entry(const struct plot *p, struct parcel_file f,
 			       : renew(p, dir, name, &f);
 	if (seed_same(is, seed_find(&p->next, f.path)))
 		return 0;
+	r = is != NULL && is->kind == PARCEL_FOLDER && *f.path != '\0'
+		    ? set_aside(p, dir, name)
+		    : 0;
+	if (r < 0)
+		return r;
 	f.uid = f.is_users ? user->uid : f.uid;
 	f.gid = f.is_users ? user->gid : f.gid;
 	r = make(p, dir, name, &f);

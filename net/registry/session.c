@@ -11,6 +11,7 @@
 #include "net/registry/answers.h"
 #include "net/registry/mirror.h"
 #include "net/registry/registry_impl.h"
+#include "core/model/secret_data.h"
 
 #define CHALLENGES_MAX 2  /* of one host: a token may expire meanwhile */
 #define WAIT_MS 1000	  /* if the registry names no time */
@@ -356,7 +357,10 @@ session_get(struct registry *r, const struct session_ask *ask,
 	    struct fetch **ret, struct err *e)
 {
 	bool reads = ask->method == NULL && ask->url == NULL;
-	int code = reads ? ask_mirrors(r, ask, ret, e) : 1;
+	int code;
 
+	if (!r->is_node && str_eq(r->host, FILES_DOMAIN))
+		return err_set(e, -ENOENT, "no other host has given them");
+	code = reads ? ask_mirrors(r, ask, ret, e) : 1;
 	return code == 1 ? get_with_any_login(r, ask, ret, e) : code;
 }

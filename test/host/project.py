@@ -52,7 +52,7 @@ class Project:
         done = subprocess.run(
             [*enter, "env", "-C", self.folder, SWARM, "-H", self.door,
              *args], stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-            stdin=subprocess.DEVNULL, text=True, timeout=300, check=False)
+            stdin=subprocess.DEVNULL, text=True, errors="replace", timeout=300, check=False)
         if ok is not None and (done.returncode == 0) != ok:
             raise Failed(f"swarm {args}: exit {done.returncode}\n{done.stdout}")
         return done.stdout

@@ -141,6 +141,6 @@ stack_check_others(struct stack_work *w, const struct tx *tx,
 		stack_problem(w, changed->type, object_name(changed, w->c->a),
 			      409,
 			      "it has changed, which would also restart %s: "
-			      "add them to --only, or deploy the whole stack",
+			      "name them, too, or deploy the whole stack",
 			      buf_cstr(&names));
 }

@@ -354,7 +354,8 @@ end_source(const struct loader *l, struct err *e)
 static void
 explain_limit(const struct loader_config *config, struct err *e)
 {
-	if (config->archive.bytes == config->order.bytes_max)
+	if (config->archive.bytes == config->order.bytes_max &&
+	    !str_empty(config->order.user))
 		err_set(e, -EFBIG,
 			"the archive is larger than the %llu MB and %llu files "
 			"that %s may load here now, because the rest of this "
@@ -366,8 +367,9 @@ explain_limit(const struct loader_config *config, struct err *e)
 			config->order.user);
 	else if (config->unpacked_bytes == config->order.bytes_max)
 		err_wrap(e, -EFBIG,
-			 "this host has room for an image of %llu MB, and "
-			 "keeps the rest of its disk for running services",
+			 "this host has room for %llu MB more, and keeps the "
+			 "rest of its disk for running services (see \"swarm "
+			 "df\")",
 			 (unsigned long long)config->order.bytes_max / 1000000);
 }
 

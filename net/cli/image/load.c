@@ -215,7 +215,7 @@ cmd_image_load(struct cli *cli, const struct parsed *p)
 }
 
 int
-image_load_stream(struct cli *cli,
+image_load_stream(struct cli *cli, const char *name,
 		  ssize_t (*source)(void *ctx, void *p, size_t cap,
 				    struct err *e),
 		  void *ctx, struct err *e)
@@ -225,7 +225,10 @@ image_load_stream(struct cli *cli,
 
 	l.bar.out = cli->out;
 	l.lines = (struct lines){ .object = on_object, .ctx = &l };
-	rc = send(&l, "/images/load?quiet=1", "the image");
+	rc = send(
+		&l,
+		cli_path(cli, "/images/load", "quiet", "1", "name", name, NULL),
+		"the image");
 	lines_fini(&l.lines);
 	if (rc < 0)
 		*e = l.e;

@@ -21,8 +21,9 @@ int saved_load(struct cli *cli, int fd, const char *name,
  * inspect" has described. */
 bool saved_is_loaded(struct cli *cli, const char *name, const json_t *theirs);
 
-/* load.c: sends an archive to the daemon, and prints nothing. */
-int image_load_stream(struct cli *cli,
+/* load.c: sends an archive to the daemon, and prints nothing. name is that of
+ * its image, or NULL. */
+int image_load_stream(struct cli *cli, const char *name,
 		      ssize_t (*source)(void *ctx, void *p, size_t cap,
 					struct err *e),
 		      void *ctx, struct err *e);

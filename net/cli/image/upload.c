@@ -238,7 +238,7 @@ send_archive(struct sending *s, struct err *e)
 			(struct piece){ text.p, .size = text.len }, &s->a);
 	pieces_end(&s->archive, &s->a);
 	s->reader = (struct reader){ s->archive, .fd = -1 };
-	r = image_load_stream(s->cli, read_archive, s, e);
+	r = image_load_stream(s->cli, s->u->name, read_archive, s, e);
 	fs_closep(&s->reader.fd);
 	if (s->cli->err_tty)
 		fputs("\x1b[K", s->cli->err);

@@ -61,7 +61,7 @@ rollout_send(struct cli *cli, const struct buf *file, const char *digest,
 	put_member(&tar, "config.json", config, strlen(config));
 	put_member(&tar, "layer.tar", layer.p, layer.len);
 	put_zeros(&tar, (size_t)2 * USTAR_BLOCK);
-	return image_load_stream(cli, read_some,
+	return image_load_stream(cli, NULL, read_some,
 				 &(struct bytes){ (uint8_t *)tar.p, tar.len },
 				 e);
 }

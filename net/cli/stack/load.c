@@ -16,6 +16,8 @@
 #include "net/cli/stack/stack.h"
 #include "net/cli/stack/project.h"
 #include "net/cli/stack/large.h"
+#include "core/model/stack/protect.h"
+#include "core/model/naming.h"
 
 #define PIECE 65536
 
@@ -297,6 +299,15 @@ put_notices(struct cli *cli, const struct strings *notices, struct arena *a)
 		fprintf(cli->err, "%s\n", cli_clean(a, notices->v[i]));
 }
 
+static bool
+is_protected_project(struct loading *l, const char *stack, struct arena *a)
+{
+	const struct service_list all = ask_services(l, stack, a);
+
+	return all.count > 0 && protect_is_on(&all.v[0].spec.labels) &&
+	       kvs_get(&all.v[0].spec.labels, STACK_MEANING_LABEL) != NULL;
+}
+
 static void
 read_level_flags(const struct parsed *p, struct arena *a,
 		 struct compose_input *in)
@@ -308,7 +319,9 @@ read_level_flags(const struct parsed *p, struct arena *a,
 
 	l->source =
 		str_or(arena_strndup(a, source, strcspn(source, "@")), NULL);
-	in->is_compose = stack_is_up(p);
+	in->is_compose =
+		stack_is_up(p) ||
+		(l->source != NULL && is_protected_project(l, l->source, a));
 	in->level = stack_is_up(p) || l->source != NULL ? ask_level : NULL;
 }
 

@@ -237,6 +237,15 @@ gather(void *ctx, const char *path, struct arena *a, struct parcel *ret,
 	return r;
 }
 
+static bool
+is_utf8(const char *s)
+{
+	for (size_t len; *s != '\0'; s += len)
+		if ((len = str_utf8_len(s, strnlen(s, 4))) == 0)
+			return false;
+	return true;
+}
+
 static int
 make_image(void *ctx, const char *path, const char *name, struct parcel *files,
 	   struct err *e)
@@ -250,6 +259,9 @@ make_image(void *ctx, const char *path, const char *name, struct parcel *files,
 		const struct parcel_file *f = &files->files.v[i];
 		struct piece *to = &contents[i];
 
+		if (!is_utf8(f->path))
+			return err_set(e, -EILSEQ, "the name %s is not UTF-8",
+				       f->path + 1);
 		if (f->kind != PARCEL_FILE)
 			continue;
 		to->path = arena_printf(c->a, "%s%s", path, f->path);

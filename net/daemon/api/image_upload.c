@@ -18,6 +18,7 @@
 #include "core/model/disk_space.h"
 #include "core/state/state.h"
 #include "core/codec/strings.h"
+#include "core/model/secret_data.h"
 
 #define IMPORTED "Imported from -" /* as Docker says it */
 #define NAMES_MAX 1024		   /* of one archive, that are recorded */
@@ -229,16 +230,17 @@ import_order(const struct request *r, struct arena *a, struct load_order *ret,
 	return 0;
 }
 
-/* The user holds the loads that it has not deployed, and those under way. */
+/* A deployer holds the loads that it has not deployed, and those under way.
+ * user_id is NULL for an admin. */
 static void
-limit_deployer(struct daemon *d, const char *user_id, struct load_order *o)
+limit_load(struct daemon *d, const char *user_id, struct load_order *o)
 {
 	struct disk_space disk;
 	uint64_t held = 0;
 
 	state_each (struct load_record, l, node_state(d->node), OBJECT_LOAD)
-		if (str_eq(l->user_id, user_id) && !l->was_used &&
-		    l->dropped_at == 0)
+		if (user_id != NULL && str_eq(l->user_id, user_id) &&
+		    !l->was_used && l->dropped_at == 0)
 			held += l->added_bytes;
 	list_each_of (struct pending, p, &d->pending) {
 		const struct upload *u =
@@ -267,7 +269,10 @@ api_image_upload(struct daemon *d, const struct request *r)
 	struct err e;
 
 	if (r->role == USER_DEPLOYER)
-		limit_deployer(d, r->user_id, &c.order);
+		limit_load(d, r->user_id, &c.order);
+	else if (str_starts(c.order.name, FILES_REPOSITORY) &&
+		 node_state(d->node) != NULL)
+		limit_load(d, NULL, &c.order);
 	if (r->op == OP_IMAGE_IMPORT && import_order(r, &a, &c.order, &e) < 0)
 		api_refuse(d, r->id, 400, "%s", e.msg);
 	else

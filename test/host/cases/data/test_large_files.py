@@ -3,6 +3,7 @@ import hashlib
 import json
 import os
 import re
+import shutil
 
 import backups
 from cluster import Cluster
@@ -11,6 +12,7 @@ from node import SWARM, check, check_in, long, wait_for
 from project import Project, own_disks
 from team import Team, tar
 from team import service as team_service
+from test_disk import Small
 from test_remote_api import sshd
 from test_up import service, sh, shop, write
 from test_volumes import own_run
@@ -133,3 +135,41 @@ def test_a_deployer_sends_large_files_in_an_archive_and_gets_no_others():
         theirs = m.ask("GET", "/services/bank_web").json()["Spec"]["TaskTemplate"]["ContainerSpec"]["Labels"]
         check_in("has not sent", ci.ssh("up --archive - -p shop", 1, archive(
             film, labels={"swarm.files": theirs["swarm.files"]})))
+
+
+@long
+def test_a_deployment_does_not_go_on_without_its_files():
+    with own_run(), Cluster(managers=1) as c, sshd(c.hosts[0]) as commands:
+        os.symlink(SWARM, commands + "/swarm")
+        own_disks(c)
+        load(c)
+        p = Project("shop", {"dist/app": noise(1), "data/cur/f": "old", "data/new/f": "new"}, door="ssh://box")
+        p.put("compose.yml", json.dumps({"services": {
+            "web": service("./dist:/app:ro", "/app/node_modules", "./data:/d")}}))
+        for odd, make, why in (("data/pipe", os.mkfifo, "socket, pipe or device"),
+                               ("dist/caf\udce9", os.mkdir, "is not UTF-8")):
+            make(p.path(odd))
+            check_in(why, p.swarm("up", ok=False))
+            os.rename(p.path(odd), "/mnt/" + why)
+        p.swarm("up")
+        sh(p, "web", ": >/app/node_modules/own")
+        image = re.search(r"files.invalid/\S+", p.swarm("image", "ls"))[0]
+        p.swarm("image", "rm", image, ok=False)
+
+        shutil.rmtree(p.path("data/cur"))
+        os.symlink("new", p.path("data/cur"))
+        p.swarm("up")
+        check(sh(p, "web", "cat /d/cur/f /d/cur.replaced-1/f") == "newold", "the link, and the folder")
+        p.stack("deploy", "--data-from", "shop", "preview")
+        shutil.rmtree(p.path("dist"))
+        check_in("./dist is missing or empty here", p.swarm("up", ok=False))
+
+
+@long
+def test_large_files_leave_room_on_the_disk():
+    web = {"image": "swarm/whoami", "volumes": ["./site:/site:ro"]}
+    with Small("64m") as s:
+        s.n.init()
+        check_in("keeps the rest of its disk", s.n.swarm("up", "--archive", "-", "-p", "shop", ok=False, stdin=tar(
+            {"site/film": noise(40), "compose.yaml": json.dumps({"services": {"web": web}})})))
+        check("files.invalid" not in s.n.swarm("image", "ls"), "they have stayed")
