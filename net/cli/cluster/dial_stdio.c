@@ -5,11 +5,12 @@
 #include <pthread.h>
 #include <sys/socket.h>
 #include <unistd.h>
+#include <fcntl.h>
 
 #include "core/base/mem.h"
 #include "net/cli/rows.h"
 
-#define PIECE_MAX 65536
+#define PIECE_MAX 262144
 
 /* Returns false at the end, or if one side has gone away. */
 static bool
@@ -34,6 +35,7 @@ send_all(void *ctx)
 	const int *daemon_fd = ctx;
 	char *piece = mem_new(PIECE_MAX);
 
+	(void)fcntl(STDIN_FILENO, F_SETPIPE_SZ, PIECE_MAX); /* for uploads */
 	while (pass(STDIN_FILENO, *daemon_fd, piece))
 		;
 	(void)shutdown(*daemon_fd, SHUT_WR);

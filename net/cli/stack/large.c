@@ -7,17 +7,20 @@
 #include <ctype.h>
 #include <errno.h>
 #include <string.h>
+#include <stdatomic.h>
 
 #include "core/base/hash.h"
 #include "core/base/str.h"
 #include "core/model/secret_data.h"
 #include "exec/archive/digest.h"
 #include "net/cli/format.h"
+#include "exec/os/signals.h"
 
 #define LARGE_FILE_BYTES (1U << 20)
 #define SMALL_LAYER_BYTES (4U << 20)
 #define SMALL_LAYERS_MAX 64
 #define LARGE_LAYERS 128
+#define HELPERS 3 /* threads beside the first */
 #define GROUPS (SMALL_LAYERS_MAX + LARGE_LAYERS)
 
 /* A power of 4, so that it seldom changes: all small files travel then. */
@@ -44,20 +47,55 @@ group_of(const struct parcel_file *f, uint64_t small_layers)
 					  : SMALL_LAYERS_MAX + h % LARGE_LAYERS;
 }
 
-static int
-add_layer(struct upload *to, struct pieces *tar, struct arena *a, struct err *e)
-{
-	char hex[DIGEST_HEX_LEN + 1];
-	struct digest d;
+/* The threads take one layer after the other. */
+struct hashing {
+	const struct upload *u;
+	char (*ids)[DIGEST_TEXT_LEN + 1];
+	_Atomic uint32_t next;
+	_Atomic bool has_failed;
+	struct err *e; /* of the first failure */
+};
 
+static void *
+hash_some(void *ctx)
+{
+	struct hashing *h = ctx;
+	struct digest d;
+	struct err e;
+
+	for (uint32_t i;
+	     !h->has_failed && (i = h->next++) < h->u->layers.count;) {
+		if (pieces_hash(&h->u->layers.v[i].tar, &d.sha, &e) < 0 &&
+		    !atomic_exchange(&h->has_failed, true))
+			*h->e = e;
+		digest_hex(&d, stpcpy(h->ids[i], DIGEST_PREFIX));
+		h->u->layers.v[i].id = h->ids[i];
+	}
+	return NULL;
+}
+
+static int
+hash_layers(const struct upload *u, struct arena *a, struct err *e)
+{
+	struct hashing h = { u, arena_array(a, u->layers.count, sizeof(*h.ids)),
+			     .e = e };
+	pthread_t threads[HELPERS];
+	size_t count = 0;
+
+	while (count < HELPERS &&
+	       signals_start_thread(&threads[count], 0, hash_some, &h) == 0)
+		count++;
+	(void)hash_some(&h);
+	while (count > 0)
+		(void)pthread_join(threads[--count], NULL);
+	return h.has_failed ? -EIO : 0;
+}
+
+static void
+add_layer(struct upload *to, struct pieces *tar, struct arena *a)
+{
 	pieces_end(tar, a);
-	if (pieces_hash(tar, &d.sha, e) < 0)
-		return -EIO;
-	digest_hex(&d, hex);
-	*array_push(&to->layers, a) =
-		(struct upload_layer){ arena_printf(a, DIGEST_PREFIX "%s", hex),
-				       *tar };
-	return 0;
+	array_push(&to->layers, a)->tar = *tar;
 }
 
 static int
@@ -96,8 +134,8 @@ add_contents(struct upload *to, struct parcel *p, struct piece *contents,
 	}
 	for (size_t i = 0; i < GROUPS; i++) {
 		layer_of[i] = to->layers.count;
-		if (groups[i].count > 0 && add_layer(to, &groups[i], a, e) < 0)
-			return -EIO;
+		if (groups[i].count > 0)
+			add_layer(to, &groups[i], a);
 	}
 	for (uint32_t i = 0; i < p->files.count; i++)
 		p->files.v[i].layer = layer_of[p->files.v[i].layer];
@@ -123,7 +161,8 @@ add_index(struct upload *to, const struct parcel *p, struct arena *a,
 			       "the names of its files have more than %u MB",
 			       PARCEL_INDEX_BYTES_MAX >> 20);
 	pieces_add_file(&tar, PARCEL_INDEX, piece_of(&packed, a), a);
-	return add_layer(to, &tar, a, e);
+	add_layer(to, &tar, a);
+	return 0;
 }
 
 /* Without an architecture, it suits all nodes. */
@@ -167,7 +206,7 @@ large_make(const char *secret, struct parcel *files, struct piece *contents,
 		ret->bytes += contents[i].size;
 	}
 	if (add_contents(u, files, contents, a, e) < 0 ||
-	    add_index(u, files, a, e) < 0)
+	    add_index(u, files, a, e) < 0 || hash_layers(u, a, e) < 0)
 		return -EIO;
 	u->config = config_of(u, a);
 	digest_of(u->config.p, u->config.size, hex);
