@@ -6,6 +6,7 @@
 #include "core/manager/feature.h"
 #include "core/manager/grants.h"
 #include "core/manager/node_grace.h"
+#include "core/model/drill.h"
 #include "core/model/lineage.h"
 #include "core/model/system_image.h"
 #include "core/model/volumes.h"
@@ -109,6 +110,23 @@ disarm_standbys(const struct state *s, struct tx *tx)
 	}
 }
 
+/* Their jobs and hosts are gone, which says nothing about the backups. */
+static void
+interrupt_drills(const struct state *s, struct tx *tx)
+{
+	state_each (struct drill, d, s, OBJECT_DRILL) {
+		struct drill *to;
+
+		if (d->phase >= DRILL_REMOVING)
+			continue;
+		to = object_clone(d);
+		to->phase = DRILL_REMOVING;
+		to->err = DRILL_INTERRUPTED;
+		to->task_id = NULL;
+		tx_put(tx, to, TX_ANY);
+	}
+}
+
 /* A node may have a later version, in which its proxy has been retired. */
 static void
 renew_system_tasks(const struct state *s, uint64_t version, struct tx *tx)
@@ -154,6 +172,7 @@ backup_revive(struct backup *b, const struct tx *fresh,
 							   : b->restore_to;
 	tx_put(&tx, c, TX_ANY);
 	disarm_standbys(b->state, &tx);
+	interrupt_drills(b->state, &tx);
 	renew_system_tasks(b->state, now_s * ENTRIES_PER_S, &tx);
 	state_each (struct node_object, n, b->state, OBJECT_NODE)
 		put_lost(n, identity, &tx);

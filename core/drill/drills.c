@@ -50,9 +50,10 @@ drill_edit(struct homes_view *v, const char *stack)
 const char *
 drill_failure(const struct drill *d)
 {
-	return str_empty(d->err) || str_eq(d->err, BACKUP_CANCELLED)
-		       ? str_or(d->last_err, NULL)
-		       : d->err;
+	if (str_empty(d->err) || str_eq(d->err, BACKUP_CANCELLED) ||
+	    str_eq(d->err, DRILL_INTERRUPTED))
+		return str_or(d->last_err, NULL);
+	return d->err;
 }
 
 /* ---- the schedule -------------------------------------------------------- */

@@ -11,6 +11,9 @@
 /* The managers put this on the services of a drill. It names the real stack. */
 #define LABEL_DRILL_OF "swarm.drill-of"
 
+/* The error of a drill that was under way in a restored backup. */
+#define DRILL_INTERRUPTED "the cluster was restored before it ended"
+
 /* A failure leads to REMOVING. */
 enum drill_phase {
 	DRILL_RESTORING = 1,

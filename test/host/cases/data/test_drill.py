@@ -91,6 +91,23 @@ def test_a_deployment_with_a_new_secret_leaves_a_drill_alone():
 
 
 @long
+def test_a_drill_in_a_restored_state_is_no_problem():
+    with Cluster(1) as c:
+        s = backed_up(c, {"swarm.drill.check": "sleep 1000"})
+        s.m.swarm("backup", "drill", "--detach", "shop")
+        says(s.m, "checking", "backup", "drills")
+        s.m.swarm("backup", "create")
+        s.m.power_off()
+        new = c.host()
+        backups.load(c, new)
+        new.init(*backups.restore_flags(c, c.dir + "/target"), "--resume")
+        wait_for("the drill has ended",
+                 lambda: new.ask("GET", "/drills").json()[0]["Phase"] == "ended")
+        said = new.swarm("problems", ok=None) + new.swarm("stack", "ls")
+        check("drill" not in said, said)
+
+
+@long
 def test_one_setting_repeats_the_drill():
     with Cluster(1) as c:
         s = backed_up(c, {"swarm.drill": "@every 5s"})
