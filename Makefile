@@ -410,7 +410,7 @@ test: $(DEPS)/ready
 		etc/deps.sh build run test; rc=$$?; wait; exit $$rc
 	@test/run
 test-long: deps-test
-	@etc/deps.sh bench guests arm64
+	@etc/deps.sh apps bench guests arm64
 	@test/run --long
 check:
 	@test/check

@@ -5,6 +5,7 @@
 #   build  the compiler and the libraries that ./swarm is made of
 #   run    a container runtime, and the tools of the demo
 #   test   other programs that the tests compare with, feed and look with
+#   apps   WordPress and Gitea, below build/deps, for the tests of the tutorial
 #   vm     QEMU, for the tests that need a kernel of their own
 #   guests the same, and two systems of Debian 13 for it, below build/deps: the
 #          disk of a host, and the files of an arm64 machine
@@ -55,6 +56,7 @@ tests='debian-archive-keyring clang:clang clang-format:clang-format binutils:rea
 	golang-cfssl:cfssl zsh:zsh fish:fish
 	haproxy:haproxy nghttp2-client:h2load testssl.sh:testssl etcd-server:etcd
 	etcd-client:etcdctl rpm:rpmbuild ccache:ccache'
+apps='php-cli:php php-mysql'
 bench='etcd-server:etcd etcd-client:etcdctl libnghttp2-dev libssl-dev
 	openssl:openssl qemu-system-x86:qemu-system-x86_64
 	busybox-static:busybox kmod:modprobe cpio:cpio rsync:rsync
@@ -275,6 +277,17 @@ haproxy_of_13() {
 	)
 }
 
+# Installing WordPress would also install a web server.
+unpack_wordpress() {
+	(
+		tmp=$(mktemp -d)
+		trap 'rm -rf "$tmp"' EXIT
+		download wordpress
+		download wordpress-theme-twentytwentythree
+		mv "$tmp/root/usr/share/wordpress" $deps/wordpress
+	)
+}
+
 # Today's Docker, for test/host/dockerd.py. Debian unstable keeps no old
 # versions, so none is named; remove the folder to get newer ones. The buildx of
 # conda-forge does not know its version, so Compose would refuse it.
@@ -352,12 +365,13 @@ for part in "${@:-build}"; do
 		there runc || there crun || words="$words runc:runc"
 		;;
 	test) words="$words $tests" ;;
+	apps) words="$words $apps" ;;
 	vm) words="$words $vm" ;;
 	guests) words="$words $vm $guests" ;;
 	bench) words="$words $bench" ;;
 	arm64) words="$words $arm64" ;;
 	release) words="$words $release" ;;
-	*) fail "there is no part $part: build, run, test, vm, guests, bench, arm64, release" ;;
+	*) fail "there is no part $part: build, run, test, apps, vm, guests, bench, arm64, release" ;;
 	esac
 done
 there apt-get || fail "this is neither Debian nor Ubuntu; needed are:" $words
@@ -395,6 +409,13 @@ case " $* " in
 	[ -x $deps/conda/bin/rclone ] || conda_packages conda 'rclone>=1.65' restic=0.18.1
 	[ -x $deps/actionlint/bin/actionlint ] || there actionlint ||
 		conda_packages actionlint actionlint=1.7.12
+	;;
+esac
+case " $* " in
+*' apps '*)
+	mkdir -p $deps
+	[ -d $deps/wordpress ] || unpack_wordpress
+	[ -x $deps/gitea/bin/gitea ] || conda_packages gitea --no-deps gitea=1.25.5
 	;;
 esac
 case " $* " in
