@@ -11,7 +11,6 @@ import time
 import routes
 from node import check, wait_for
 
-CUSTOMERS = 3
 PATIENCE_S = 240
 # status is 200, another status, or an exception.
 Order = collections.namedtuple("Order", "number ip sent_at ended_at status")
@@ -23,12 +22,13 @@ class Customers:
 
     Each failed request and each confirmed order that the shop lacks fails the
     test, unless excuse() or write_off() has accepted it."""
+    at_once, pause_s = 3, 0.1
 
     def __init__(self, ips, url):
         self.ips, self.url, self.root = ips, url, None
-        self.numbers, self.orders, self.under_way = itertools.count(), [], set()
+        self.numbers, self.orders, self.under_way = itertools.count(1), [], set()
         self.excused, self.written_off = set(), set()
-        for _ in range(CUSTOMERS):
+        for _ in range(self.at_once):
             threading.Thread(target=self.order, daemon=True).start()
 
     def connect(self, client, ips):
@@ -50,12 +50,15 @@ class Customers:
             return
         raise OSError("no address answers")
 
+    def send(self, client, method):
+        return client.ask(method=method)
+
     def ask(self, method, path="", ips=None):
         """Returns the address, the status and the words of the answer."""
         client = routes.Client(None, f"{self.url}/{path}", self.root)
         try:
             self.connect(client, ips or self.ips)
-            answer = client.ask(method=method)
+            answer = self.send(client, method)
             return client.ip, answer.status, answer.body.decode().split()
         except (OSError, http.client.HTTPException) as e:
             return client.ip, e, []
@@ -64,7 +67,7 @@ class Customers:
 
     def order(self):
         while True:
-            time.sleep(0.1)
+            time.sleep(self.pause_s)
             number, sent_at = next(self.numbers), time.time()
             self.under_way.add(number)
             ip, status, _ = self.ask("POST", number)
