@@ -182,17 +182,17 @@ def test_a_dead_host_loses_no_more_than_the_summary_says():
 def test_a_target_gives_a_backup_and_a_drill():
     with Cluster(managers=1, workers=1) as c:
         m, p = c.hosts[0], shop(c)
-        write(p, db=service("./data:/d", "/mnt/media:/media"))
-        p.swarm("up")
-        check_in("folder /mnt/media belongs to the host", p.swarm("status"))
         write(p, db=service("./data:/d"))
-        p.swarm("up", "--yes")
+        p.swarm("up")
         sh(p, "db", "echo saved >/d/rows")
         backups.to_directory(c)
         wait_for("a drill", lambda: any("GoodAt" in d for d in m.ask("GET", "/drills").json()), 240)
         check_in("brings back the data of", p.swarm("status"))
         lacks = set(re.findall(r"production/([\w-]+)", m.swarm("doctor", "--production", ok=False)))
         check(not lacks & {"backups", "drills", "standbys", "restore-points"}, str(lacks))
+        write(p, db=service("./data:/d", "/mnt/media:/media"))
+        p.swarm("up")
+        check_in("folder /mnt/media belongs to the host", p.swarm("status"))
 
 
 @long
