@@ -272,6 +272,7 @@ lacks_drills(const struct audit *au, struct lack *ret)
 {
 	const struct volumes data = checklist_data(au);
 	struct strings stacks = { 0 };
+	const struct drill *d;
 
 	for (uint32_t i = 0; i < data.count; i++) {
 		const char *stack = claims_stack(au->homes, data.v[i]);
@@ -289,7 +290,10 @@ lacks_drills(const struct audit *au, struct lack *ret)
 				   "swarm backup drill %s; to repeat it: swarm "
 				   "update --backup-drill @weekly",
 				   checklist_argument(&stacks, "STACK"));
-	if (stacks.count == 1 && is_implied(au->env->state, stacks.v[0]))
+	d = stacks.count == 1 ? drill_of(au->homes, stacks.v[0]) : NULL;
+	if (d != NULL && d->phase != DRILL_ENDED)
+		ret->remedy = "a drill is under way: swarm backup drills";
+	else if (stacks.count == 1 && is_implied(au->env->state, stacks.v[0]))
 		ret->remedy = arena_printf(
 			au->a,
 			"a drill follows the first backup by itself; to run "

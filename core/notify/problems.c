@@ -69,7 +69,8 @@ lacks_heartbeat(const struct audit *au, struct lack *ret)
 		return false;
 	ret->text = arena_printf(au->a,
 				 "%s gets a heartbeat: the failure of all "
-				 "hosts would go unnoticed",
+				 "hosts would go unnoticed without an outside "
+				 "monitor, such as Healthchecks",
 				 lack);
 	ret->remedy = "swarm notify add --heartbeat 1m --url-file FILE NAME";
 	return true;

@@ -194,7 +194,8 @@ managers_text(const struct homes_view *v)
 	}
 	if (ready > all / 2 + 1)
 		return NULL;
-	return ready < all ? "if it is another manager, nothing moves: see "
+	return ready < all ? "but a manager is down, and nothing moves if "
+			     "another one dies: see "
 			     "\"swarm problems\""
 			   : "if it is a manager, nothing moves; have three: "
 			     "swarm node add --manager HOST";

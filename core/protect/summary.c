@@ -83,7 +83,10 @@ version_text(struct homes_view *v, const char *stack, bool has_data)
 	struct err ignored;
 
 	if (good == NULL)
-		return "there is no earlier one to return to";
+		return has_data && data_is_protected(v->state, stack)
+			       ? "there is no earlier one; the next deployment "
+				 "takes a snapshot first"
+			       : "there is no earlier one to return to";
 	if (!has_data)
 		return "swarm rollback";
 	if (point_find(

@@ -21,13 +21,13 @@ static const struct sentence sentences[FINDING_KIND_COUNT] = {
 	[FINDING_NO_IPVS] = { DOCTOR_NOTE, "kernel",
 		"the kernel of {0} has no IPVS: nftables balances the load "
 		"there",
-		FINDING_NEEDS_NOTHING " To use IPVS, load its module "
+		FINDING_NEEDS_NOTHING ". To use IPVS, load its module "
 		"(modprobe ip_vs) and restart the daemon" },
 	[FINDING_NO_ESP] = { DOCTOR_NOTE, "kernel",
 		"the kernel of {0} has no ESP ({2}): it cannot take part in "
 		"encrypted networks",
-		"Load the modules xfrm_user and esp4 before such a network "
-		"is created" },
+		FINDING_NEEDS_NOTHING " without such a network. For one, "
+		"load the modules xfrm_user and esp4" },
 	[FINDING_NO_CHECK] = { DOCTOR_NOTE, "host",
 		"{1} of {0} could not be checked: {2}",
 		"" },

@@ -165,7 +165,7 @@ add(const struct search *s, const struct finder *f, const struct object *o,
 			  : str_or(object_name(o, s->a), o->id);
 	if (p->is_event)
 		p->remedy = arena_printf(s->a,
-					 "%s; to acknowledge it: swarm "
+					 "%s; or only acknowledge it: swarm "
 					 "problems --acknowledge %s",
 					 p->remedy, p->name);
 	if (!p->is_event ||

@@ -444,7 +444,9 @@ find_failed_over(const struct search *s, const void *object,
 		loss.lost_ns = lost_in(s, o, loser);
 		ret->remedy = arena_printf(
 			s->a,
-			"take what you need from the former copy, and then "
+			"take what you need from the former copy, in "
+			"volumes/~former.* of that host's data folder, and "
+			"then "
 			"delete it: swarm volume rm --former %s --on %s "
 			"--epoch %llu",
 			o->name, loss.from, (unsigned long long)loser->epoch);

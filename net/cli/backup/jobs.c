@@ -160,7 +160,8 @@ refresh(struct waiting *w, struct err *e)
 	return cli_get(w->wait.cli, w->path, &w->answer, e);
 }
 
-/* Without a terminal each is a new line, so new numbers alone wait longer. */
+/* Without a terminal each is a new line, so it waits; for new numbers alone,
+ * longer. */
 static bool
 is_worth_showing(struct waiting *w, const char *text)
 {
@@ -169,8 +170,9 @@ is_worth_showing(struct waiting *w, const char *text)
 	for (; *text != '\0'; text++)
 		if (strchr("0123456789.", *text) == NULL)
 			words = hash_add(words, text, 1);
-	if (!w->wait.cli->out_tty && words == w->words &&
-	    w->looks - w->shown_at < LOOKS_PER_LINE)
+	if (!w->wait.cli->out_tty && w->shown_at != 0 &&
+	    w->looks - w->shown_at <
+		    (words == w->words ? LOOKS_PER_LINE : LOOKS_PER_LINE / 2))
 		return false;
 	w->words = words;
 	w->shown_at = w->looks;

@@ -67,8 +67,9 @@ put_line(struct doctor *d, const json_t *line)
 	const char *advice = tree_str(line, "Advice");
 	FILE *out = d->cli->out;
 
-	if (!d->all &&
-	    (str_eq(level, "ok") || str_starts(advice, FINDING_NEEDS_NOTHING)))
+	if (!d->all && (str_eq(level, "ok") ||
+			(str_eq(level, "note") &&
+			 str_starts(advice, FINDING_NEEDS_NOTHING))))
 		return;
 	if (d->quiet && strcmp(level, "problem") != 0 &&
 	    !(d->strict && str_starts(tree_str(line, "Check"), "production/")))

@@ -80,6 +80,11 @@ cmd_notify_add(struct cli *cli, const struct parsed *p)
 	if (r != 0)
 		return cli_fail_err(cli, &e);
 	fprintf(cli->out, "%s\n", want.spec.name);
+	if (want.spec.heartbeat_ns == 0 && !want.spec.after_ns.set)
+		fprintf(cli->err,
+			"It hears of each problem that lasts two minutes. To "
+			"try it: swarm notify test %s\n",
+			want.spec.name);
 	return CLI_OK;
 }
 
