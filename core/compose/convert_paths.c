@@ -216,7 +216,7 @@ is_original(const struct project *p, const struct tree *t)
 	struct parcel files;
 	struct err ignored;
 
-	if (t->volume == NULL || !t->runs_as_volume ||
+	if (t->volume == NULL || t->runs_as_folder ||
 	    binds_have_seed(p, &t->top) ||
 	    p->site.gather(p->site.ctx, t->top.path, p->c->a, &files,
 			   &ignored) < 0 ||

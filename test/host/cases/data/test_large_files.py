@@ -173,3 +173,17 @@ def test_large_files_leave_room_on_the_disk():
         check_in("keeps the rest of its disk", s.n.swarm("up", "--archive", "-", "-p", "shop", ok=False, stdin=tar(
             {"site/film": noise(40), "compose.yaml": json.dumps({"services": {"web": web}})})))
         check("files.invalid" not in s.n.swarm("image", "ls"), "they have stayed")
+
+
+@long
+def test_the_originals_of_a_carried_folder_do_not_come_back():
+    with Cluster(managers=1) as c:
+        p = shop(c, {"data/kept": noise(1), "data/deleted": "private"})
+        write(p, db=service("./data:/d"))
+        p.deploy()
+        write(p, True, db=service("./data:/d"))
+        p.swarm("up")
+        sh(p, "db", "rm /d/deleted")
+        for command in "up", "down", "up":
+            check("Sent" not in p.swarm(command), "the originals have travelled")
+        check(sh(p, "db", "ls /d") == "kept", "a deleted file is back")
