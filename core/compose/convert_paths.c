@@ -263,7 +263,7 @@ use_volume(struct project *p, const struct tree *t, const struct bind *b)
 	if (is_original(p, t))
 		err_set(&why, -EEXIST,
 			"the cluster has its own version of these files");
-	else if (binds_add_seed(p, &whole, &files, &why) == 0)
+	else if (binds_deliver(p, &whole, AS_SEED, &files, &why) == 0)
 		return t->volume != NULL && !t->runs_as_folder &&
 				       b->m == t->top.m
 			       ? check_arrival(p, t, &files)

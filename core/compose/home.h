@@ -67,18 +67,25 @@ const char *home_source_of(const struct mount *m, struct arena *a);
 bool home_is_mounted(const struct service_spec *s, const char *folder,
 		     bool written, struct arena *a);
 
-/* ---- convert_binds.c ---- */
+/* ---- convert_parcels.c ---- */
 
-int binds_refuse(const struct project *p, const struct bind *b,
-		 const char *why);
+enum delivery { AS_COPY = 1, AS_SEED };
+
+/* Gives the service of b the client's files at b->path, which are in *ret then.
+ */
+int binds_deliver(struct project *p, const struct bind *b, enum delivery how,
+		  struct parcel *ret, struct err *e);
+/* These two are about the service of b as it is deployed. */
+bool binds_has_travelled(const struct project *p, const struct bind *b,
+			 enum delivery how);
+bool binds_runs_with_folder(const struct bind *b);
+/* Returns whether any deployed service has a seed of b->path. */
+bool binds_have_seed(const struct project *p, const struct bind *b);
 int binds_check_room(const struct project *p, const struct parcel *files,
 		     struct err *e);
-/* Returns whether a deployed service has a seed of b->path. */
-bool binds_have_seed(const struct project *p, const struct bind *b);
-/* Gives the service of b the client's files at b->path as a seed, which are in
- * *ret then. */
-int binds_add_seed(struct project *p, const struct bind *b, struct parcel *ret,
-		   struct err *e);
+/* Fails with a message that the files of b cannot be copied. */
+int binds_refuse(const struct project *p, const struct bind *b,
+		 const char *why);
 
 /* ---- convert_paths.c ---- */
 

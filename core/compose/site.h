@@ -33,8 +33,7 @@ struct site {
 	/* The nodes' folder for projects from other computers. NULL: the
 	 * managers' release has neither that nor seeds. */
 	const char *projects;
-	uint64_t room; /* bytes of a mount that the client's node can take again
-			*/
+	uint64_t room;	     /* for a copy of a mount on the client's node */
 	bool copies_folders; /* from Docker, whatever their size */
 	bool may_skip_files; /* which a volume cannot take */
 	bool is_archive;     /* the project's paths exist on no computer */
