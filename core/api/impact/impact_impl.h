@@ -14,6 +14,9 @@ struct appraisal {
 	struct impacts *all;
 	enum impact_kind kind;	   /* of the finder that runs */
 	struct service_span after; /* see impact_services() */
+	/* Of these, the ones outside of a stack; see others.c. */
+	const char *stack;
+	struct service_span outside;
 };
 
 /* Looks at one object of the transaction. One of the two may be NULL. */

@@ -177,17 +177,30 @@ judge_name(struct appraisal *w, const struct service *s,
 			   caller->spec.name, s->spec.name, name);
 }
 
-static void
-judge_callers(struct appraisal *w, const struct service *s)
+/* A deployment asks this for each of its services. */
+static struct service_span
+services_outside(struct appraisal *w, const char *stack)
 {
 	const struct service_span all = impact_services(w);
 
-	for (uint32_t i = 0; s != NULL && i < all.count; i++) {
-		struct strings names;
+	if (w->stack != NULL && str_eq(w->stack, stack))
+		return w->outside;
+	w->stack = stack;
+	w->outside = (struct service_span){ 0 };
+	for (uint32_t i = 0; i < all.count; i++)
+		if (!str_eq(stack, service_stack(all.v[i])))
+			*array_push(&w->outside, w->a) = all.v[i];
+	return w->outside;
+}
 
-		if (str_eq(service_stack(s), service_stack(all.v[i])))
-			continue;
-		names = name_all_for(s, all.v[i], w->a);
+static void
+judge_callers(struct appraisal *w, const struct service *s)
+{
+	const struct service_span all = services_outside(w, service_stack(s));
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct strings names = name_all_for(s, all.v[i], w->a);
+
 		for (uint32_t k = 0; k < names.count; k++)
 			if (*service_stack(s) != '\0' ||
 			    name_is_called(all.v[i], names.v[k]))
@@ -200,8 +213,10 @@ impact_of_names(struct appraisal *w, const void *before, const void *after)
 {
 	if (before != NULL && after != NULL && has_same_names(before, after))
 		return;
-	judge_callers(w, before);
-	judge_callers(w, after);
+	if (before != NULL)
+		judge_callers(w, before);
+	if (after != NULL)
+		judge_callers(w, after);
 }
 
 /* ---- addresses ----------------------------------------------------------- */
