@@ -201,7 +201,7 @@ def test_tasks_leave_a_lost_host():
                 .length === 6""")
             b.see("what finds no host", "Boolean(document.querySelector("
                   "'.host.queue .task'))")
-            check_in("3 hosts · 6 running", text(b, "#sum"))
+            check_in("1 of 3 hosts down · 6 running", text(b, "#sum"))
             check_in("?", text(b, ".away:not(.queue) .task"))
             click(b, "it", ".queue .task", "box.1")
             b.see("why", "$('view').innerText.includes('no suitable node')")
