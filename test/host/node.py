@@ -427,7 +427,8 @@ class Node:
                                 self.live(service)))
         except Failed as e:
             rows = [(t["Status"]["State"], t["DesiredState"],
-                     t["Status"].get("Err")) for t in self.tasks(service)]
+                     t["Status"].get("Err") or t["Status"].get("Message"))
+                    for t in self.tasks(service)]
             raise Failed(f"{e}; tasks: {rows}") from None
 
     def logs(self, ref):

@@ -377,7 +377,7 @@ def test_a_shop_that_works_and_breaks():
             b.run("location.hash = ''")
             shows(b, "#wrong", "h3 is down", "swarm node rm h3")
             shot(b, "broken")
-            visit(b, "checks", "Last proved", "broken")
+            visit(b, "checks", "Last passed", "broken")
             on_a_phone(b)
             act(b, "Roll back", "swarm service rollback --expect PLAN shop_api",
                 within="#wrong")

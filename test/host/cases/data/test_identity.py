@@ -186,10 +186,13 @@ def waits_for_its_disk(c, mount_point, text, create):
     """The host boots without the disk at mount_point, and gets it later."""
     m = c.hosts[0]
     disk = os.path.join(c.dir, "disk")
+    m.stop()  # it would see the volume deleted
     os.makedirs(mount_point, exist_ok=True)
     run("cp", "-a", mount_point, disk)
     run("find", mount_point, "-mindepth", "1", "-delete")
     m.inside("mount", "--bind", disk, mount_point)
+    m.start()
+    c.wait_ready()
     load(c)
     create()
     m.power_off()
