@@ -194,6 +194,8 @@ step(struct controllers *m, struct plan *p)
 		else if (!strings_has(&stacks, d->stack))
 			strings_add(&stacks, &p->arena, d->stack);
 	}
+	if (may_begin && tasks.count > 0)
+		steps_remove_returned(&p->homes);
 	for (uint32_t i = 0;
 	     i < stacks.count && upgrade_allows(m->state, RELEASE_0_4); i++)
 		may_begin &= !follow_schedule(p, stacks.v[i], may_begin);

@@ -34,6 +34,9 @@ int steps_begin(struct homes_view *v, struct drill *d, struct err *e);
 /* The first reason stays. */
 void steps_fail(struct drill *d, const char *why);
 void steps_take(struct plan *p, const struct drill *d);
+/* Deletes the volumes of ended drills, which a host brings along if it was
+ * removed during one and joins again. No drill may be under way. */
+void steps_remove_returned(struct homes_view *v);
 
 /* ---- copy.c -------------------------------------------------------------- */
 

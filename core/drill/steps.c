@@ -12,6 +12,7 @@
 #include "core/manager/system/system.h"
 #include "core/manager/upgrade.h"
 #include "core/model/naming.h"
+#include "core/manager/homes/dependents.h"
 
 #define STARTING_NS (1800 * NS_PER_S) /* for all services to be healthy */
 #define CHECKING_NS (3600 * NS_PER_S)
@@ -58,6 +59,12 @@ backups_of(const struct homes_view *v, const struct snapshot *s)
 	return series != NULL && series->good_at != 0 ? series : NULL;
 }
 
+static const char *
+name_suffix(const char *volume_id, struct arena *a)
+{
+	return arena_printf(a, "_%.8s", volume_id);
+}
+
 static void
 add_volume(struct homes_view *v, struct drill *d, const struct snapshot *s,
 	   const char *run)
@@ -71,9 +78,9 @@ add_volume(struct homes_view *v, struct drill *d, const struct snapshot *s,
 
 	model_copy(&snapshot_type, s, a, &to->of);
 	to->volume_id = arena_strdup(a, homes_new_id(v, v->m->rand_state));
-	to->name = arena_printf(a, "%s_%.8s",
-				drill_stack_name(d->stack, &v->arena),
-				to->volume_id);
+	to->name =
+		arena_printf(a, "%s%s", drill_stack_name(d->stack, &v->arena),
+			     name_suffix(to->volume_id, &v->arena));
 	if (series == NULL) {
 		note(d, arena_printf(&v->arena,
 				     "%s has no backup, so it began empty",
@@ -431,6 +438,20 @@ remove_all(struct plan *p, const struct drill *d)
 	to->good_at = to->ended_at;
 	to->last_err = NULL;
 	to->failing_since = 0;
+}
+
+/* No user's volume is named after its own ID. */
+void
+steps_remove_returned(struct homes_view *v)
+{
+	const char *prefix = drill_stack_name("", &v->arena);
+
+	state_each (struct volume_object, o, v->volumes, OBJECT_VOLUME)
+		if (str_starts(o->name, prefix) && !is_given_up(o) &&
+		    str_eq(str_or(strrchr(o->name, '_'), ""),
+			   name_suffix(o->head.id, &v->arena)) &&
+		    dependents_outside(v, o, NULL).count == 0)
+			volume_give_up(homes_edit(v, o), v->now.wall_ns);
 }
 
 void

@@ -57,13 +57,22 @@ note_service(struct carrying *w, const struct service *from, struct service *to)
 	}
 }
 
+static bool
+is_taken(const struct fill *f, const struct volume_object *o)
+{
+	for (uint32_t i = 0; i < f->items.count; i++)
+		if (str_eq(f->items.v[i].from.node_id, o->node_id) &&
+		    path_is_within(o->name, f->items.v[i].from.name))
+			return true;
+	return false;
+}
+
 /* Fails unless the fill takes all that the users of o have. */
 static int
 check_carried(struct carrying *w, const struct fill *f,
 	      const struct volume_object *o, struct err *e)
 {
 	const struct strings users = control_volume_users(&w->v, o);
-	bool is_taken = users.count == 0;
 
 	for (uint32_t i = 0; i < users.count; i++)
 		if (!strings_has(&w->services, users.v[i]))
@@ -71,15 +80,13 @@ check_carried(struct carrying *w, const struct fill *f,
 				       "%s would go on with %s: change or "
 				       "remove it, too",
 				       users.v[i], stay_word(o->name, w->c->a));
-	for (uint32_t i = 0; i < f->items.count; i++)
-		is_taken |= str_eq(f->items.v[i].from.node_id, o->node_id) &&
-			    path_is_within(o->name, f->items.v[i].from.name);
-	return is_taken ? 0
-			: err_set(e, -EBUSY,
-				  "%s on %s is a single file, or has not been "
-				  "written to yet: see \"swarm volume ls "
-				  "--all\"",
-				  stay_word(o->name, w->c->a), o->hostname);
+	return users.count == 0 || is_taken(f, o)
+		       ? 0
+		       : err_set(e, -EBUSY,
+				 "%s on %s is a single file, or has not been "
+				 "written to yet: see \"swarm volume ls "
+				 "--all\"",
+				 stay_word(o->name, w->c->a), o->hostname);
 }
 
 /* An earlier carry may have left a volume of that name, on any node. */
@@ -234,6 +241,62 @@ carry_is_wanted(struct homes_view *v, const struct fill_item *item)
 				return true;
 	}
 	return false;
+}
+
+static bool
+leaves(const struct service_spec *from, const struct service_spec *to,
+       const char *name, struct arena *a)
+{
+	const struct container_spec *c = to->task.container;
+	struct path_change x;
+
+	for (uint32_t i = 0; c != NULL && i < c->mounts.count; i++)
+		if (path_volume_changes(
+			    from, to,
+			    path_clean(str_or(c->mounts.v[i].target, ""), a), a,
+			    &x) &&
+		    path_is_within(name, x.from))
+			return true;
+	return false;
+}
+
+static bool
+is_left(struct homes_view *v, const struct service_spec *from,
+	const struct volume_object *o)
+{
+	const struct service *s =
+		state_named(v->state, OBJECT_SERVICE, from->name);
+
+	for (uint32_t i = 0; s != NULL && i < o->claims.count; i++)
+		if (str_eq(o->claims.v[i].service, from->name) &&
+		    o->claims.v[i].slot <= max_u64(service_replicas(from), 1))
+			return leaves(from, &s->spec, o->name, &v->arena);
+	return false;
+}
+
+/* A task may get its first node while the request is on its way into the log.
+ */
+const char *
+carry_obstacle(struct homes_view *v, const struct fill *f,
+	       const struct point *p)
+{
+	const struct volumes all = homes_all(v);
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct volume_object *o = all.v[i];
+
+		if (str_empty(o->node_id) || is_taken(f, o))
+			continue;
+		for (uint32_t k = 0; k < p->state.services.count; k++)
+			if (is_left(v, &p->state.services.v[k].spec, o))
+				return arena_printf(
+					&v->arena,
+					"%s on %s came into use meanwhile: try "
+					"again",
+					stay_word(o->name, &v->arena),
+					o->hostname);
+	}
+	return NULL;
 }
 
 static bool

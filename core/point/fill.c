@@ -189,7 +189,7 @@ fill_obstacle(struct homes_view *v, const struct fill *f)
 					    stay_word(item->name, &v->arena),
 					    item->from.hostname, why);
 	}
-	return NULL;
+	return f->purpose == FILL_CARRY ? carry_obstacle(v, f, p) : NULL;
 }
 
 /* Returns whether all copies are complete, and no other job is to go first. */

@@ -125,6 +125,9 @@ bool carry_delays(const struct state *s, const struct point *p,
 		  struct snapshot_wish *w);
 /* Returns whether a service still mounts the new place. */
 bool carry_is_wanted(struct homes_view *v, const struct fill_item *item);
+/* Names data that f, whose point is p, would leave behind; NULL if none. */
+const char *carry_obstacle(struct homes_view *v, const struct fill *f,
+			   const struct point *p);
 /* Returns whether the nodes have reported the end of all writers. */
 bool carry_may_copy(const struct homes_view *v, const struct fill *f);
 /* The source of the item stays, but is no longer that of any service. */
