@@ -508,6 +508,16 @@ give_node_up(struct command *c)
 	}
 }
 
+/* "node rm" refuses until the node's only copies are abandoned. */
+static void
+abandon_lost(struct command *c)
+{
+	state_each (struct volume_object, o, c->st, OBJECT_VOLUME)
+		if (c->q.op == 0 && o->claims.count > 0 &&
+		    !str_empty(o->node_id) && is_lost(c, o))
+			send_about(c, OP_VOLUME_ABANDON, o->name, o->hostname);
+}
+
 /* The user abandons data that is lost, or that stands in the way of the
  * constraints, but no other. A volume has to follow its own service unasked,
  * but not back to the fallback of a paused update. */
@@ -516,14 +526,18 @@ user_follow_advice(struct world *w, const struct service *s, const char *error)
 {
 	const char *advice = strstr(str_or(error, ""), "\"swarm volume ");
 	bool of_job = strstr(str_or(error, ""), "\"swarm node drain ") != NULL;
+	bool of_node = advice == NULL &&
+		       strstr(str_or(error, ""), "\"swarm node rm ") != NULL;
 	struct command c = { w, .st = node_state(admin_leader(w)->node) };
 	char verb[16] = "", name[32] = "", on[32] = "";
 
-	if ((advice == NULL && !of_job) ||
+	if ((advice == NULL && !of_job && !of_node) ||
 	    w->us < w->data->advice_us + ADVICE_US)
 		return;
 	if (of_job)
 		give_node_up(&c);
+	else if (of_node)
+		abandon_lost(&c);
 	else if (sscanf(advice, "\"swarm volume %15s %31[^ \"] --on %31[^\"]",
 			verb, name, on) == 2)
 		(void)sscanf(advice, "\"swarm volume move %*s %31[^\"]", on);
