@@ -58,13 +58,15 @@ can_copy(const struct sched_node *n, const struct sched_node *holder)
 }
 
 /* The lowest is the best. All versions of a repository go to one host, where
- * they share their layers. */
+ * they share their layers. A copy on a host that does not list its images
+ * would never count. */
 static uint64_t
 rank_of(const struct sched_node *n, const struct image_need *x)
 {
 	const uint64_t h = hash_add(HASH_BEGIN, n->id, strlen(n->id));
 
-	return max_u64(n->object->spec.availability, NODE_ACTIVE) << 32 |
+	return (uint64_t)!n->images_known << 40 |
+	       max_u64(n->object->spec.availability, NODE_ACTIVE) << 32 |
 	       (uint32_t)hash_add(h, x->name, strcspn(x->name, "@"));
 }
 
