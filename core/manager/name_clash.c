@@ -148,6 +148,30 @@ name_all_called(const struct service *s, struct arena *a)
 	return ret;
 }
 
+struct strings
+name_all_checked(const struct service *s, struct arena *a)
+{
+	const struct container_spec *c = s->spec.task.container;
+	const struct healthcheck *h = c != NULL ? c->healthcheck : NULL;
+	struct strings ret = { 0 };
+
+	for (uint32_t i = 0; h != NULL && i < h->test.count; i++)
+		add_hosts(str_or(h->test.v[i], ""), a, &ret);
+	return ret;
+}
+
+bool
+name_is_among(const struct service *s, const struct service *caller,
+	      struct strings names)
+{
+	for (uint32_t i = 0; i < names.count; i++)
+		if (answers(s, caller, names.v[i]) &&
+		    (str_eq(service_stack(s), service_stack(caller)) ||
+		     str_eq(names.v[i], s->spec.name)))
+			return true;
+	return false;
+}
+
 bool
 name_is_called(const struct service *s, const char *name)
 {
@@ -162,12 +186,7 @@ name_is_needed(const struct service *s, const struct service *caller,
 	       struct arena *a)
 {
 	const struct strings declared = depends_names(caller, a);
-	const struct strings names = name_all_for(s, caller, a);
 
-	for (uint32_t i = 0; i < names.count; i++)
-		if (name_is_called(caller, names.v[i]) &&
-		    (str_eq(service_stack(s), service_stack(caller)) ||
-		     str_eq(names.v[i], s->spec.name)))
-			return true;
-	return strings_has(&declared, s->spec.name);
+	return name_is_among(s, caller, name_all_called(caller, a)) ||
+	       strings_has(&declared, s->spec.name);
 }

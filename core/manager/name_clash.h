@@ -28,6 +28,11 @@ struct name_owners name_owners(struct service_span all,
 /* Returns the names of hosts in the variables and the command of s. Its files
  * are not known. */
 struct strings name_all_called(const struct service *s, struct arena *a);
+/* The same for its health check. */
+struct strings name_all_checked(const struct service *s, struct arena *a);
+/* Returns whether one of the names leads from caller to s. */
+bool name_is_among(const struct service *s, const struct service *caller,
+		   struct strings names);
 bool name_is_called(const struct service *s, const char *name);
 /* Returns whether caller calls s by a name, or depends on it. */
 bool name_is_needed(const struct service *s, const struct service *caller,

@@ -183,13 +183,17 @@ keeps_target(const struct use *u, const struct source *same)
 	return str_eq(same->target, u->src->target);
 }
 
-/* The report may be a minute old, so a warning remains. */
-static bool
-is_empty(struct appraisal *w, const struct use *u)
+/* The report that a volume is empty may be a minute old. */
+static enum impact_verdict
+verdict_of_drop(struct appraisal *w, const struct use *u, bool is_elsewhere)
 {
 	const struct volume_fact *f = homes_fact(&w->v, u->o);
 
-	return f != NULL && f->empty;
+	if (is_dropped_on_purpose(w, u))
+		return IMPACT_TOLD;
+	return !is_elsewhere && f != NULL && f->empty
+		       ? impact_in_doubt(w, u->from)
+		       : IMPACT_REFUSED;
 }
 
 static void
@@ -219,12 +223,7 @@ judge(struct appraisal *w, const struct use *u)
 		judge_successor(w, u, next);
 	else if (is_gone && (same != NULL ? str_eq(same->text, u->src->text)
 					  : !stays_in_use(w, u)))
-		impact_add(w,
-			   is_dropped_on_purpose(w, u) ||
-					   (same == NULL && is_empty(w, u))
-				   ? IMPACT_TOLD
-				   : IMPACT_REFUSED,
-			   name,
+		impact_add(w, verdict_of_drop(w, u, same != NULL), name,
 			   "%s no longer has its data at %s, which stays in %s",
 			   name, u->src->target, u->what);
 }
@@ -327,7 +326,7 @@ impact_of_return(struct appraisal *w, const void *before, const void *after)
 
 	/* A new service does not know its unnamed volumes yet. */
 	if (before != NULL || !(sources_any(s, &s->spec.task) ||
-				request_query_bool(w->c->r, "strict")))
+				impact_in_doubt(w, s) != IMPACT_TOLD))
 		return;
 	all = homes_all(&w->v);
 	for (uint32_t i = 0; i < all.count; i++) {
@@ -337,7 +336,7 @@ impact_of_return(struct appraisal *w, const void *before, const void *after)
 		    !str_empty(u.o->node_id) && source_with(w, &u, s) == NULL &&
 		    !claims_name(&w->v, u.o))
 			impact_add(
-				w, IMPACT_TOLD, s->spec.name,
+				w, impact_in_doubt(w, s), s->spec.name,
 				"%s starts without the data of an earlier "
 				"service of that name, which stays in %s on %s",
 				s->spec.name, stay_word(u.o->name, w->a),

@@ -7,6 +7,7 @@
 #include "core/model/naming.h"
 #include "core/model/settings.h"
 #include "core/model/stack/protect.h"
+#include "core/codec/strings.h"
 
 /* Returns why the order start-first does not hold, or NULL. */
 static const char *
@@ -121,4 +122,42 @@ impact_of_crowding(struct appraisal *w, const void *before, const void *after)
 			   "one more task than its limit per node allows: use "
 			   "stop-first, or raise the limit",
 			   s->spec.name);
+}
+
+/* Only with the meaning of Compose does a service's name lead to a task that is
+ * not healthy yet. A task's own host name always leads to itself. */
+static struct strings
+awaited_by_check(struct appraisal *w, const struct service *s)
+{
+	struct strings ret = { 0 };
+
+	if (s != NULL && kvs_get(&s->spec.labels, STACK_MEANING_LABEL) == NULL)
+		ret = name_all_checked(s, w->a);
+	if (ret.count > 0) {
+		(void)strings_remove(&ret, "localhost"); /* if it is there */
+		(void)strings_remove(
+			&ret, str_or(s->spec.task.container->hostname, ""));
+	}
+	return ret;
+}
+
+void
+impact_of_checks(struct appraisal *w, const void *before, const void *after)
+{
+	const struct service *s = after;
+	const struct strings names = awaited_by_check(w, s);
+	struct service_span all = { 0 };
+
+	(void)before;
+	if (names.count > 0)
+		all = impact_services(w);
+	for (uint32_t i = 0; i < all.count; i++)
+		if (name_is_among(all.v[i], s, names) &&
+		    name_is_among(s, all.v[i], awaited_by_check(w, all.v[i])))
+			impact_add(w, IMPACT_TOLD, s->spec.name,
+				   "%s may never become healthy: its health "
+				   "check calls %s, which answers only after "
+				   "that; call tasks.%s instead",
+				   s->spec.name, all.v[i]->spec.name,
+				   all.v[i]->spec.name);
 }

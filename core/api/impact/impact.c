@@ -7,6 +7,7 @@
 #include "core/base/str.h"
 #include "core/codec/json_pick.h"
 #include "core/api/rights/rights.h"
+#include "core/model/stack/protect.h"
 
 #define TOLD_MAX 100 /* impacts that stop nothing; more are left out */
 
@@ -37,6 +38,7 @@ static const struct {
 	{ IMPACT_VALUE, OBJECT_SERVICE, impact_on_replicas },
 	{ IMPACT_DOWNTIME, OBJECT_SERVICE, impact_on_uptime },
 	{ IMPACT_DOWNTIME, OBJECT_SERVICE, impact_of_crowding },
+	{ IMPACT_DOWNTIME, OBJECT_SERVICE, impact_of_checks },
 };
 
 /* ---- for the finders ----------------------------------------------------- */
@@ -84,6 +86,15 @@ impact_add(struct appraisal *w, enum impact_verdict verdict, const char *object,
 	if (w->all->count < TOLD_MAX ||
 	    x.verdict > (int)impacts_verdict(w->all))
 		*array_add(w->all, w->a) = x;
+}
+
+enum impact_verdict
+impact_in_doubt(const struct appraisal *w, const struct service *s)
+{
+	return request_query_bool(w->c->r, "strict") ||
+			       protect_is_on(&s->spec.labels)
+		       ? IMPACT_REFUSED
+		       : IMPACT_TOLD;
 }
 
 static const char *

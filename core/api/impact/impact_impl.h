@@ -31,17 +31,27 @@ impact_fn impact_of_fill, impact_of_restore, impact_of_choice,
 impact_fn impact_on_runs, impact_of_drain, impact_of_early_run,
 	impact_on_rollback;
 impact_fn impact_on_values, impact_on_secret, impact_on_replicas,
-	impact_on_uptime, impact_of_crowding;
+	impact_on_uptime, impact_of_crowding, impact_of_checks;
 
 void impact_add(struct appraisal *w, enum impact_verdict verdict,
 		const char *object, const char *fmt, ...) printf_like(4, 5);
+/* Returns the verdict for a harm to s that is not certain. A script of an
+ * earlier release may mean it, but has neither "up" nor a protected stack. */
+enum impact_verdict impact_in_doubt(const struct appraisal *w,
+				    const struct service *s);
 /* Returns all services as they will be. */
 struct service_span impact_services(struct appraisal *w);
 /* Returns whether the request removes a stack or service by its name. */
 bool impact_is_removal(const struct appraisal *w);
+/* A task with a node may have started, although the tables do not know it. */
+bool impact_is_at_work(const struct appraisal *w, const struct task *t);
 /* Returns whether the change stops or replaces a task that runs. to may be
  * NULL. */
 bool impact_ends_tasks(const struct appraisal *w, const struct service *from,
 		       const struct service *to);
+
+/* Whether the tasks of a service do some work and then end. */
+enum ending { ENDING_NO = 1, ENDING_PERHAPS, ENDING_YES };
+enum ending impact_ending(struct appraisal *w, const struct service *s);
 
 #endif

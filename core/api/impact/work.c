@@ -8,13 +8,8 @@
 #include "core/model/naming.h"
 #include "core/model/status.h"
 
-/* A service that has run for longer is taken for no migration. */
-#define FIRST_RUN_MAX_NS (24 * 3600 * NS_PER_S)
-
-/* A task with a node may have started, although the tables do not know it yet.
- */
-static bool
-is_at_work(const struct appraisal *w, const struct task *t)
+bool
+impact_is_at_work(const struct appraisal *w, const struct task *t)
 {
 	return task_is_wanted(t) && t->desired_state >= TASK_RUNNING &&
 	       t->status.state >= TASK_ASSIGNED &&
@@ -40,7 +35,7 @@ impact_ends_tasks(const struct appraisal *w, const struct service *from,
 		ends_all |= service_replicas(&to->spec) == 0;
 	}
 	for (size_t i = 0; i < all.count; i++)
-		if (is_at_work(w, all.v[i]) &&
+		if (impact_is_at_work(w, all.v[i]) &&
 		    (ends_all ||
 		     controllers_replaces(w->v.state, to, all.v[i])))
 			return true;
@@ -54,52 +49,6 @@ verdict_for(const struct appraisal *w, const struct service *s)
 {
 	return impact_is_removal(w) || *service_stack(s) == '\0' ? IMPACT_TOLD
 								 : IMPACT_WAITS;
-}
-
-static bool
-runs_once(const struct service *s)
-{
-	return restart_condition_of(&s->spec.task) == RESTART_NONE &&
-	       *service_stack(s) != '\0' &&
-	       s->endpoint.ports.count + routes_of(s->spec.endpoint).count == 0;
-}
-
-/* A first run cannot be told from a server, for which a change would wait for
- * ever. So its end is only announced. */
-static bool
-may_be_migration(const struct appraisal *w, const struct service *s)
-{
-	const struct task_span all =
-		state_tasks_of_service(w->v.state, s->head.id);
-
-	if (!runs_once(s) || impact_is_removal(w))
-		return false;
-	for (size_t i = 0; i < all.count; i++)
-		if (is_at_work(w, all.v[i]) &&
-		    !str_eq(all.v[i]->status.health, "healthy") &&
-		    w->v.now.wall_ns - all.v[i]->head.created_at <
-			    FIRST_RUN_MAX_NS)
-			return true;
-	return false;
-}
-
-/* In a Compose file, a migration may be a service like any other. It shows by
- * having completed before. */
-static bool
-runs_to_an_end(const struct appraisal *w, const struct service *s)
-{
-	const struct task_span all =
-		state_tasks_of_service(w->v.state, s->head.id);
-
-	if (s->job != NULL)
-		return true;
-	if (!runs_once(s))
-		return false;
-	for (size_t i = 0; i < all.count; i++)
-		if (all.v[i]->status.state == TASK_COMPLETE &&
-		    !all.v[i]->was_stopped && all.v[i]->holds.count == 0)
-			return true;
-	return false;
 }
 
 /* Few files say that a migration needs the stack's database. */
@@ -127,7 +76,7 @@ add_one_offs(struct appraisal *w, const struct service *s)
 	for (size_t i = 0; i < all.count; i++) {
 		const struct task *t = all.v[i];
 
-		if (!task_is_one_off(t) || !is_at_work(w, t))
+		if (!task_is_one_off(t) || !impact_is_at_work(w, t))
 			continue;
 		if (w->c->r->op == OP_STACK_REMOVE) {
 			if (str_eq(t->service_name, s->spec.name))
@@ -151,39 +100,62 @@ add_one_offs(struct appraisal *w, const struct service *s)
 	}
 }
 
+static void
+add_own_run(struct appraisal *w, const struct service *s)
+{
+	const enum ending ends = impact_ending(w, s);
+
+	if (ends == ENDING_YES || depends_is_awaited(w->v.state, s, w->a))
+		impact_add(w, verdict_for(w, s), s->spec.name,
+			   "the job %s still runs, and this change ends it",
+			   s->spec.name);
+	else if (ends == ENDING_PERHAPS && !impact_is_removal(w))
+		impact_add(w, impact_in_doubt(w, s), s->spec.name,
+			   "%s still runs, and this change ends it; if it is "
+			   "no migration, give it \"restart: always\"",
+			   s->spec.name);
+}
+
+static void
+add_dependent_run(struct appraisal *w, const struct service *job,
+		  const struct service *s)
+{
+	const enum ending ends = impact_ending(w, job);
+
+	if (ends == ENDING_NO || !needs(w, job, s) ||
+	    !impact_ends_tasks(w, job, NULL))
+		return;
+	if (ends == ENDING_YES)
+		impact_add(w, verdict_for(w, job), job->spec.name,
+			   "the job %s still runs, and this change interrupts "
+			   "%s, which it may need",
+			   job->spec.name, s->spec.name);
+	else if (!impact_is_removal(w))
+		impact_add(w, impact_in_doubt(w, job), job->spec.name,
+			   "%s still runs and may be a migration, and this "
+			   "change interrupts %s",
+			   job->spec.name, s->spec.name);
+}
+
 void
 impact_on_runs(struct appraisal *w, const void *before, const void *after)
 {
 	const struct service *s = before;
+	const char *stack;
 
 	if (s == NULL || w->c->r->op == OP_SERVICE_RUN ||
 	    !impact_ends_tasks(w, s, after))
 		return;
-	if (runs_to_an_end(w, s) || depends_is_awaited(w->v.state, s, w->a))
-		impact_add(w, verdict_for(w, s), s->spec.name,
-			   "the job %s still runs, and this change ends it",
-			   s->spec.name);
-	else if (may_be_migration(w, s))
-		impact_add(w, IMPACT_TOLD, s->spec.name,
-			   "%s still runs, and this change ends it; if it is a "
-			   "migration, changes wait for it once a service "
-			   "depends on it by service_completed_successfully",
-			   s->spec.name);
-	if (*service_stack(s) == '\0')
+	add_own_run(w, s);
+	stack = service_stack(s);
+	if (*stack == '\0')
 		return;
 	add_one_offs(w, s);
+	if (w->c->r->op == OP_STACK_REMOVE)
+		return;
 	state_each (struct service, job, w->v.state, OBJECT_SERVICE)
-		if (runs_to_an_end(w, job) && w->c->r->op != OP_STACK_REMOVE &&
-		    needs(w, job, s) && impact_ends_tasks(w, job, NULL))
-			impact_add(w, verdict_for(w, job), job->spec.name,
-				   "the job %s still runs, and this change "
-				   "interrupts %s, which it may need",
-				   job->spec.name, s->spec.name);
-		else if (may_be_migration(w, job) && needs(w, job, s))
-			impact_add(w, IMPACT_TOLD, job->spec.name,
-				   "%s still runs and may be a migration, and "
-				   "this change interrupts %s",
-				   job->spec.name, s->spec.name);
+		if (str_eq(service_stack(job), stack))
+			add_dependent_run(w, job, s);
 }
 
 void
@@ -202,7 +174,7 @@ impact_of_drain(struct appraisal *w, const void *before, const void *after)
 			state_get(w->v.state, OBJECT_SERVICE,
 				  str_or(all.v[i]->service_id, ""));
 
-		if (s != NULL && is_at_work(w, all.v[i]))
+		if (s != NULL && impact_is_at_work(w, all.v[i]))
 			impact_on_runs(w, s, NULL);
 	}
 }

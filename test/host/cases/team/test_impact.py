@@ -167,13 +167,52 @@ def test_no_client_ends_a_migration():
 
 
 @long
-def test_a_service_that_has_completed_before_counts_as_a_migration():
-    def step(command):
-        return {"x-swarm-meaning": "compose", "services": {"step": service(command, restart="no")}}
+def test_a_migration_is_known_by_its_name_or_by_an_earlier_end():
+    def steps(command, first):
+        return {"x-swarm-meaning": "compose", "services": {
+            "never": service(command, restart="no"), "plain": service(command),
+            "db-migrate": service(first), "immigration": service(first)}}
     with Team() as c:
-        c.deploy(step("true"))
-        c.deploy(step("sleep 1000"))
-        check_in("--accept work:shop_step", c.deploy(step("true"), "shop", "--timeout=1s", ok=False))
+        c.deploy(steps("true", "sleep 1000"))
+        for name in "shop_never", "shop_plain":
+            wait_for("it has completed", lambda n=name: "Complete" in c.hosts[0].swarm("service", "ps", n))
+        c.deploy(steps("sleep 1000", "sleep 1000"))
+        said = c.deploy(steps("true", "true"), "shop", "--timeout=1s", ok=False)
+        check(set(re.findall(r"work:shop_(\S+)", said)) == {"never", "plain", "db-migrate"}, said)
+
+
+@long
+def test_a_protected_stack_refuses_a_harm_that_is_not_certain():
+    def project(step, source="old"):
+        made = {"x-swarm-meaning": "compose", "x-protect": True, **with_data(source)}
+        made["services"]["step"] = service(f"sleep 100{step}", restart="no")
+        return made
+    with Team() as c:
+        a = Admin(c)
+        c.deploy(project(1))
+        check_in("--accept work:shop_step", c.deploy(project(2), ok=False))
+        a.refused("work:shop_step", lines=["service update -d --force shop_step"])
+        c.deploy(project(2), "shop", "--accept", "work:shop_step")
+        check("still runs" not in a.deploy("swarm", project(3)), "a server is questioned again")
+        check_in("--accept data:shop_db", c.deploy(project(3, None), ok=False))
+        a.run("swarm", "stack rm --detach=false shop")
+        check_in("--accept data:shop_db", c.deploy(project(3, "new"), ok=False))
+
+
+@long
+def test_health_checks_that_wait_for_each_other_are_named():
+    def project(prefix):
+        return {"services": {name: service(
+            "echo >/tmp/index.html; busybox httpd -f -h /tmp",
+            healthcheck={"test": f"busybox wget -qO- http://{prefix}{other}/", "interval": "1s",
+                         "timeout": "1s", "start_period": "1m"})
+            for name, other in ("ab", "ba", "ca", "dd")}}
+    with Team() as c:
+        a = Admin(c)
+        said = a.deploy("swarm", project(""), "-d shop")
+        check(re.findall(r"shop_(.) may never .* call tasks.shop_(.)", said) ==
+              [("a", "b"), ("b", "a"), ("d", "d")], said)
+        check("may never" not in a.deploy("swarm", project("tasks.shop_")), "the advice is wrong")
 
 
 def test_the_end_of_a_first_run_is_announced():
