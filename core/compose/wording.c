@@ -155,14 +155,6 @@ wording_of(const struct stack_field *f, struct arena *a)
 	return ret;
 }
 
-/* Such as a count of workers, which can be no password. */
-static bool
-is_small_number(const char *value)
-{
-	return !str_empty(value) && strlen(value) <= 2 &&
-	       value[strspn(value, "0123456789")] == '\0';
-}
-
 /* A list whose order has changed comes whole. */
 bool
 wording_is_private(const struct stack_field *f)
@@ -173,8 +165,6 @@ wording_is_private(const struct stack_field *f)
 	};
 	const char *path = str_or(f->path, "");
 
-	if (is_small_number(f->from) && is_small_number(f->to))
-		return false;
 	if (strstr(path, "Labels[com.docker.") != NULL ||
 	    (strstr(path, "Labels[swarm.") != NULL &&
 	     strstr(path, "before") == NULL && strstr(path, "after") == NULL &&

@@ -42,11 +42,8 @@ T(a_field_has_the_key_and_the_unit_of_the_file)
 	}
 }
 
-T(only_a_change_between_small_numbers_is_shown_unasked)
+T(a_short_value_is_private_too)
 {
-	const char *path = "TaskTemplate.ContainerSpec.Env[A]";
-
-	OK(!wording_is_private(&(struct stack_field){ path, "2", "16" }));
-	OK(wording_is_private(&(struct stack_field){ path, "2", "123" }));
-	OK(wording_is_private(&(struct stack_field){ path, "pw", "1" }));
+	OK(wording_is_private(&(struct stack_field){
+		"TaskTemplate.ContainerSpec.Env[A]", "2", "1" }));
 }
