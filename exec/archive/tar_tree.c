@@ -20,7 +20,7 @@ struct tar_tree {
 	struct arena a;
 	struct map nodes; /* by key_of() */
 	struct tar_node *top;
-	struct tar_spare spare; /* what is left of it */
+	struct tar_spare spare; /* the part that is still free */
 	size_t count, bytes;
 	size_t entries; /* which may all have one name */
 };

@@ -85,7 +85,7 @@ read_chosen(struct control *c, const struct stack *want, struct strings *ret)
 
 		if (s == NULL) {
 			control_error(c->ret, 404,
-				      "--only: the files have no service "
+				      "the files have no service "
 				      "\"%.80s\", or no --profile selects it",
 				      names.v[i]);
 			return false;

@@ -54,12 +54,18 @@ def test_a_drill_finds_a_backup_that_does_not_start():
         check("proved" not in s.m.swarm("problems", ok=None), "the problem stays")
 
 
+def in_its_check(c):
+    """Returns a shop whose drill waits for the file /tmp/go."""
+    s = backed_up(c, {"swarm.drill.check": "until test -e /tmp/go; do sleep 0.1; done"})
+    s.m.swarm("backup", "drill", "--detach", "shop")
+    says(s.m, "checking", "backup", "drills")
+    return s
+
+
 @long
 def test_the_copy_has_no_way_out_and_goes_after_a_crash():
     with Cluster(1) as c:
-        s = backed_up(c, {"swarm.drill.check": "until test -e /tmp/go; do sleep 0.1; done"})
-        s.m.swarm("backup", "drill", "--detach", "shop")
-        says(s.m, "checking", "backup", "drills")
+        s = in_its_check(c)
         reach = "busybox ping -c1 -W1 %s >/dev/null && echo yes || echo no"
         check(s.sh("shop_web", reach % (NET + "254")) == "yes", "ping cannot tell")
         check(s.sh("drill-shop_web", reach % (NET + "254")) == "no", "it has a way out")
@@ -81,9 +87,7 @@ def test_the_copy_has_no_way_out_and_goes_after_a_crash():
 @long
 def test_a_deployment_with_a_new_secret_leaves_a_drill_alone():
     with Cluster(1) as c:
-        s = backed_up(c, {"swarm.drill.check": "until test -e /tmp/go; do sleep 0.1; done"})
-        s.m.swarm("backup", "drill", "--detach", "shop")
-        says(s.m, "checking", "backup", "drills")
+        s = in_its_check(c)
         check("drill" not in s.version(2, key="new"), "the copy is updated")
         check(s.sh("drill-shop_web", "cat /run/secrets/key") == "old", "its secret changed")
         s.m.swarm("exec", "drill-shop_web", "sh", "-c", ": >/tmp/go", ok=None)
