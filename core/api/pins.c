@@ -15,6 +15,7 @@
 #include "core/model/naming.h"
 #include "core/api/rights/tags.h"
 #include "core/manager/scheduler/image_gc.h"
+#include "core/manager/controllers_impl.h"
 
 static void
 add(const struct control_env *env, const struct service_spec *spec,
@@ -77,6 +78,8 @@ find_in_service(const struct control_env *env, const struct request *r,
 	    model_json_read(&service_spec_type, str_or(r->body, ""),
 			    r->body_len, a, &spec, &ignored) < 0)
 		return;
+	if (r->op == OP_SERVICE_CREATE)
+		ret->new_image = spec_image(&spec);
 	if (r->op == OP_SERVICE_UPDATE && !str_empty(spec.name))
 		s = state_named(state, OBJECT_SERVICE, spec.name);
 	if (!image_pin_is_wanted(spec_image(&spec)) ||
@@ -168,6 +171,57 @@ pins_check_unknown(const struct control_env *env, const struct service *from,
 		       "again, or use the version that the cluster has, by "
 		       "--resolve-image never",
 		       (int)strcspn(image, "@"), image, why);
+}
+
+static bool
+has_loaded(const struct sched_node *n, const char *tag, const char *digest)
+{
+	owned(arena_fini) struct arena a = { 0 };
+
+	return sched_node_has_image(
+		n, image_key(arena_printf(&a, "%s@%s", tag, digest)));
+}
+
+/* As on a former manager. */
+static bool
+has_recorded_load(const struct state *state, const struct sched_node *n,
+		  const char *tag)
+{
+	const struct object_span all = state_all_named(state, OBJECT_LOAD, tag);
+
+	for (size_t i = 0; i < all.count; i++)
+		if (has_loaded(n, tag,
+			       ((const struct load_record *)all.v[i])->digest))
+			return true;
+	return false;
+}
+
+void
+pins_warn_of_workers(const struct control *c, const char *image,
+		     const struct image_pin *pin, struct strings *warnings)
+{
+	const struct controllers *m = c->env->controllers;
+	const char *tag = image_full_tag(image, c->a),
+		   *digest = image_digest(image, pin);
+
+	if (m == NULL || tag == NULL || digest == NULL)
+		return;
+	for (size_t i = 0; i < m->nodes.count; i++) {
+		const struct sched_node *n = m->nodes.v[i];
+
+		if (n->object == NULL || n->object->raft_id != 0 ||
+		    !has_loaded(n, tag, "") || has_loaded(n, tag, digest) ||
+		    has_recorded_load(c->env->state, n, tag))
+			continue;
+		strings_add(warnings, c->a,
+			    arena_printf(c->a,
+					 "the version of %.*s that was loaded "
+					 "on the worker %s is not deployed: "
+					 "load it on a manager, or remove it "
+					 "by \"swarm image rm\" on that worker",
+					 (int)strcspn(image, "@"), image,
+					 node_name(n->object)));
+	}
 }
 
 bool

@@ -9,6 +9,8 @@
 #include "core/state/state.h"
 #include "core/api/control.h"
 
+struct control;
+
 struct pins_wanted {
 	struct strings images;
 	struct kvs query; /* of the request, with the pins of recorded loads */
@@ -16,6 +18,7 @@ struct pins_wanted {
 	 * stack's client has, unless its user forbade it. */
 	bool asks_registry;
 	const char *registry_auth; /* or NULL */
+	const char *new_image; /* of a service that is being created; or NULL */
 };
 
 /* Finds none in a request that is invalid or replaces no task. ret points into
@@ -29,6 +32,13 @@ void pins_find(const struct control_env *env, const struct request *r,
 int pins_check_unknown(const struct control_env *env,
 		       const struct service *from, const char *image,
 		       const char *why, struct err *e);
+/* Adds a warning if a worker has a load of the image's tag that the service
+ * does not get. A worker must not decide what other hosts run. pin may be NULL.
+ */
+void pins_warn_of_workers(const struct control *c, const char *image,
+			  const struct image_pin *pin,
+			  struct strings *warnings);
+
 /* Returns the digests in the specs of all services; they point into state. */
 struct strings pins_in_use(const struct state *state, struct arena *a);
 /* Returns whether image is a tag that a service runs. state may be NULL. */

@@ -27,6 +27,7 @@
 #include "core/api/pins.h"
 #include "core/model/image/load.h"
 #include "core/api/guard_labels.h"
+#include "core/protocol/stack.h"
 
 /* ---- reading ------------------------------------------------------------- */
 
@@ -217,6 +218,14 @@ control_stopped_text(const struct service *s, struct arena *a)
 			    s->spec.name, stack, s->spec.name);
 }
 
+static int
+check_tag(const struct control *c, const struct service *from,
+	  const struct service_spec *spec, struct err *e)
+{
+	return pins_check_unknown(c->env, from, spec_image(spec),
+				  request_query(c->r, IMAGE_PIN_FAILURE), e);
+}
+
 /* id is NULL for an update. */
 static const char *
 answer_for(struct control *c, const char *id, const struct service_spec *spec)
@@ -226,8 +235,18 @@ answer_for(struct control *c, const char *id, const struct service_spec *spec)
 	const struct service *s =
 		state_named(c->env->state, OBJECT_SERVICE, spec->name);
 	struct strings warnings = { 0 };
+	struct err e;
 
 	settings_warn_service(spec, c->a, &warnings);
+	pins_warn_of_workers(c, spec_image(spec), NULL, &warnings);
+	if (id != NULL && check_tag(c, NULL, spec, &e) < 0)
+		strings_add(
+			&warnings, c->a,
+			arena_printf(c->a,
+				     "%s gets a version of its image that was "
+				     "pulled earlier, because its registry has "
+				     "not said which is the latest",
+				     spec->name));
 	if (s != NULL && s->stopped_at != 0)
 		strings_add(&warnings, c->a, control_stopped_text(s, c->a));
 	if (id == NULL && warnings.count == 0)
@@ -335,12 +354,24 @@ control_service_add(struct control *c, struct service_spec *spec)
 	control_service_add_as(c, spec, NULL);
 }
 
+/* Docker's client deploys a stack by this request. Any other service may begin
+ * with an earlier pull, as a container does. */
+static bool
+has_known_image(struct control *c, const struct service_spec *spec)
+{
+	struct err e;
+
+	return kvs_get(&spec->labels, STACK_IMAGE_LABEL) == NULL ||
+	       check_tag(c, NULL, spec, &e) == 0 ||
+	       control_refuse(c, 409, e.msg);
+}
+
 void
 control_service_create(struct control *c)
 {
 	struct service_spec spec;
 
-	if (control_service_spec(c, NULL, &spec) &&
+	if (control_service_spec(c, NULL, &spec) && has_known_image(c, &spec) &&
 	    control_take_cronjob(c, NULL, &spec) &&
 	    keep_label_forms(c, NULL, &spec))
 		control_service_add(c, &spec);
@@ -474,9 +505,7 @@ control_service_change(struct control *c, const struct service *s,
 	const char *auth;
 	struct err e;
 
-	if (pins_check_unknown(c->env, s, spec_image(spec),
-			       request_query(c->r, IMAGE_PIN_FAILURE),
-			       &e) < 0) {
+	if (check_tag(c, s, spec, &e) < 0) {
 		control_error(c->ret, 409, "%s", e.msg);
 		return;
 	}

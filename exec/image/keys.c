@@ -87,6 +87,23 @@ add_repositories(struct keys *k, const struct image_record *r)
 	}
 }
 
+/* "TAG@" says that a user has given the tag here, and "TAG@DIGEST" to what. */
+static void
+add_meanings(struct keys *k, const struct image_record *r)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const char *digests[] = { "", r->id, str_or(r->manifest_digest, "") };
+
+	if (r->pulled || r->tagged_at == 0)
+		return;
+	for (uint32_t i = 0; i < r->tags.count &&
+			     k->count + ARRAY_LEN(digests) <= IMAGE_KEYS_MAX;
+	     i++)
+		for (size_t n = 0; n < ARRAY_LEN(digests); n++)
+			add(k, arena_printf(&a, "%s@%s", r->tags.v[i],
+					    digests[n]));
+}
+
 void
 images_keys(struct images *im, struct buf *ret)
 {
@@ -96,6 +113,8 @@ images_keys(struct images *im, struct buf *ret)
 		add_image(&k, images_at(im, i));
 	for (size_t i = images_total(im); i-- > 0;)
 		add_repositories(&k, images_at(im, i));
+	for (size_t i = images_total(im); i-- > 0;)
+		add_meanings(&k, images_at(im, i));
 	put_sorted(&k, ret);
 }
 

@@ -50,6 +50,11 @@ struct daemon {
 	struct audit_outbox *audit;
 	uint16_t gossip_port; /* UDP, and TCP for images */
 	struct volume_jobs *volume_jobs;
+	/* api/registry_query.c: the last tags for which a registry has failed
+	 */
+	struct unanswered {
+		uint64_t key, until_ms;
+	} unanswered[16];
 	struct list supply, pending, exec, tcp_listener;
 };
 

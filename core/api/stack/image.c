@@ -117,6 +117,12 @@ stack_image(struct stack_work *w, struct stack_service *x,
 		return false;
 	}
 	image = spec_image(&x->spec);
+	pins_warn_of_workers(
+		w->c, image,
+		from != NULL && str_eq(spec_image(&from->spec), image)
+			? from->pin
+			: NULL,
+		&w->warnings);
 	if (!x->local_image || m == NULL || !image_gc_is_nowhere(m, image))
 		return true;
 	image = arena_strndup(w->c->a, image, strcspn(image, "@"));

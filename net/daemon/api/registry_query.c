@@ -29,13 +29,16 @@
 #define HERE_S 3.0
 #define ELSEWHERE_S 8.0
 #define NEEDED_S 25.0 /* for a request that fails without the answer */
+#define REMEMBERED_MS                                                          \
+	2000 /* from a failed question to the request that follows */
 
 struct query {
 	struct pending request;
 	struct child *child;
 	char *image; /* NULL: this host does not have it */
 	ev_timer timer;
-	bool is_needed; /* the version that this host has is no answer */
+	bool is_needed;	  /* the version that this host has is no answer */
+	uint64_t tag_key; /* of a question whose failure is remembered; or 0 */
 	struct arena arena;
 	struct request *next;	/* goes on with the answer; or NULL */
 	const char *next_image; /* what it names */
@@ -125,12 +128,47 @@ on_gone(struct pending *p)
 
 static const struct pending_ops ops = { .gone = on_gone };
 
+static uint64_t
+key_of_tag(const char *image)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const char *tag = image_full_tag(str_or(image, ""), &a);
+
+	return tag != NULL ? image_key(tag) : 0;
+}
+
+/* A client creates its service whatever the answer was, and Docker's does not
+ * say that it has asked. */
+static void
+remember_failure(struct daemon *d, uint64_t key)
+{
+	memmove(d->unanswered + 1, d->unanswered,
+		sizeof(d->unanswered) - sizeof(*d->unanswered));
+	d->unanswered[0] =
+		(struct unanswered){ key, clock_now().mono_ms + REMEMBERED_MS };
+}
+
+/* Returns whether a question for the tag has just failed, and forgets that. */
+static bool
+take_failure(struct daemon *d, uint64_t key)
+{
+	for (size_t i = 0; i < ARRAY_LEN(d->unanswered); i++)
+		if (d->unanswered[i].key == key &&
+		    d->unanswered[i].until_ms > clock_now().mono_ms) {
+			d->unanswered[i].until_ms = 0;
+			return true;
+		}
+	return false;
+}
+
 /* Frees q. */
 static void
 fail(struct query *q, uint64_t status, const char *why)
 {
 	struct pending *p = &q->request;
 
+	if (q->tag_key != 0)
+		remember_failure(p->d, q->tag_key);
 	if (q->next != NULL && q->is_needed)
 		q->next->query = kvs_with(&q->next->query, &q->arena,
 					  IMAGE_PIN_FAILURE, why);
@@ -198,25 +236,31 @@ is_busy(const struct daemon *d)
 
 /* Docker's client does not say for which service it asks. */
 static bool
-may_be_for_update(struct daemon *d, const struct request *r, const char *image)
+is_from_docker(const struct request *r)
 {
 	return r->op == OP_DISTRIBUTION &&
-	       str_empty(request_query(r, "service")) &&
-	       pins_follow_tag(node_state(d->node), image);
+	       str_empty(request_query(r, "service"));
 }
 
 /* A registry may never have had a tag that a user has given here. */
 static bool
-is_needed(struct daemon *d, const struct request *r, const char *image)
+is_tagged_here(struct daemon *d, const char *image)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	struct load_record here;
 
+	return images_describe(d->images, image, &a, &here) &&
+	       here.tagged_at != 0;
+}
+
+static bool
+is_needed(struct daemon *d, const struct request *r, const char *image)
+{
 	return r->op == OP_SYSTEM_IMAGE_UPDATE ||
 	       ((request_query_bool(r, IMAGE_PIN_NEEDED) ||
-		 may_be_for_update(d, r, image)) &&
-		!(images_describe(d->images, image, &a, &here) &&
-		  here.tagged_at != 0));
+		 (is_from_docker(r) &&
+		  pins_follow_tag(node_state(d->node), image))) &&
+		!is_tagged_here(d, image));
 }
 
 /* here: this host has the image, if the order is about one. */
@@ -245,6 +289,11 @@ ask(struct daemon *d, const struct request *r, struct pull_order *order,
 	config.ctx = q = mem_new(sizeof(*q));
 	q->is_needed = is_needed(d, r, order->image);
 	q->image = here && !q->is_needed ? mem_strdup(order->image) : NULL;
+	if (r->op == OP_DISTRIBUTION &&
+	    !request_query_bool(r, IMAGE_PIN_NEEDED) &&
+	    image_pin_is_wanted(order->image) &&
+	    !is_tagged_here(d, order->image))
+		q->tag_key = key_of_tag(order->image);
 	if (op_row(r->op)->at != OP_AT_REGISTRY) {
 		q->next = arena_alloc(&q->arena, sizeof(*q->next));
 		request_copy(r, &q->arena, q->next);
@@ -252,9 +301,9 @@ ask(struct daemon *d, const struct request *r, struct pull_order *order,
 	}
 	pending_add(d, &q->request, r->id, &ops);
 	ev_timer_init(&q->timer, on_timeout,
-		      q->is_needed ? NEEDED_S
-		      : here	   ? HERE_S
-				   : ELSEWHERE_S,
+		      q->is_needed		   ? NEEDED_S
+		      : here && !is_from_docker(r) ? HERE_S
+						   : ELSEWHERE_S,
 		      0);
 	ev_timer_start(d->loop, &q->timer);
 	if (order->server == NULL)
@@ -371,6 +420,9 @@ api_pin_first(struct daemon *d, const struct request *r)
 		pins_find(&(struct control_env){ state, .now = clock_now() }, r,
 			  &a, &want);
 	next.query = want.query;
+	if (take_failure(d, key_of_tag(want.new_image)))
+		next.query = kvs_with(&next.query, &a, IMAGE_PIN_FAILURE,
+				      "its registry has not answered");
 	for (uint32_t i = 0; i < want.images.count; i++) {
 		struct pull_order order = { .image = want.images.v[i],
 					    .auth = want.registry_auth };

@@ -175,6 +175,41 @@ def test_a_deployment_fails_if_its_registry_does_not_answer():
 
 
 @long
+def test_a_new_service_gets_no_earlier_pull_without_a_word():
+    with Team(managers=0) as c, reachable(c.dir) as r:
+        c.build(1, 0)
+        m, name, boss = c.hosts[0], r.host + "/box:1", c.user("boss", "admin")
+        text = json.dumps({"version": "3.9", "services": {"web": service(image=name)}}).encode()
+        r.add("1", registry.Image("1"))
+        m.swarm("registry", "add", "--ca", f"/etc/docker/certs.d/{r.host}/ca.crt", r.host)
+        m.swarm("image", "pull", name)
+        r.answers["/v2/box/manifests/1"] = (403, {}, b"")
+        for stack in "first", "second":
+            deploy = ("stack", "deploy", "-c", "-", stack)
+            check_in("means now is unknown", boss.docker(*deploy, stdin=text, status=1))
+            boss.docker(*deploy, "--resolve-image", "never", stdin=text)
+        for client in boss.swarm, boss.docker:
+            check_in("was pulled earlier", client("service", "create", "-d", name))
+
+
+@long
+def test_a_deployment_names_a_load_on_a_worker_that_it_does_not_take():
+    with Team(workers=1) as c:
+        (m, worker), boss = c.hosts, c.user("boss", "admin")
+        for name in IMAGE, "localhost/unrecorded:1":
+            shop = {"services": {"web": service(image=name)}}
+            worker.swarm("image", "load", stdin=image(name))
+            for _ in range(2):
+                check("not deployed" not in boss.deploy(shop), "the same image is named")
+            later = image(name, "later " + name)
+            worker.swarm("image", "load", stdin=later)
+            check_in(f"on the worker {worker.name} is not deployed", boss.deploy(shop))
+            m.swarm("image", "load", stdin=later)
+            check("not deployed" not in boss.deploy(shop), "the advice is wrong")
+            check(version(c) == "later " + name, version(c))
+
+
+@long
 def test_loads_leave_room_for_other_teams():
     def big(tag):
         return archives.old_save([([f"localhost/app:{tag}"], [
