@@ -337,7 +337,7 @@ T(a_silent_server_is_asked_last_until_it_answers)
 	put_to(first, &m, &from);
 	nanosleep(&(struct timespec){ 0, 50000000 }, NULL);
 	is_served(fd, 5, first);
-	OK(!readable(second, 0));
+	IN_TIME(!readable(second, 0)); /* it is asked after next_ms */
 	close(first);
 	close(second);
 	close(fd);
