@@ -354,7 +354,7 @@ child_start(struct children *all, const struct child_config *config,
 	    struct child **ret, struct err *e)
 {
 	const char *argv[] = { "swarm", config->command, config->argument,
-			       NULL };
+			       config->second_argument, NULL };
 	struct child *c = child_new(all, config);
 	own_fd int socket = connect_to(&c->socket, open_messages, EV_READ);
 	own_fd int out = -1, in = -1;

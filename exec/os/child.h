@@ -36,6 +36,7 @@ void children_fini(struct children *all);
 /* All callbacks may be NULL. */
 struct child_config {
 	const char *command, *argument; /* argument may be NULL */
+	const char *second_argument;	/* or NULL */
 	const struct type *order_type;
 	const void *order;
 	int out_fd, extra_fd; /* borrowed; 0: none */

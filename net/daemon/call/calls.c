@@ -97,11 +97,12 @@ calls_main(int argc, char **argv)
 	struct err e;
 
 	(void)prctl(PR_SET_DUMPABLE, 0, 0, 0, 0); /* it gets secrets */
-	if (argc != 2 ||
+	if (argc != 3 ||
 	    message_receive(MESSAGE_FD, k->request, &a, request, &e) < 0)
 		return 2;
 	(void)alarm(k->limit_s); /* ends the process without an answer */
-	answer = carry_out(k, (struct call_run){ request, NULL, argv[1], &a });
+	answer = carry_out(
+		k, (struct call_run){ request, NULL, argv[1], &a, argv[2] });
 	return message_send(MESSAGE_FD, &answer_type, &answer) < 0;
 }
 
@@ -148,11 +149,13 @@ void
 calls_start(struct daemon *d, const struct call_order *o, call_done_fn *done)
 {
 	owned(arena_wipe) struct arena a = { 0 };
-	const struct call_run x = { o->request, NULL, d->options.run, &a };
+	const struct call_run x = { o->request, NULL, d->options.run, &a,
+				    d->self };
 	struct running *r = mem_new(sizeof(*r));
 	const struct child_config config = {
 		.command = o->kind->command,
 		.argument = x.run,
+		.second_argument = x.program,
 		.order_type = o->kind->request,
 		.order = x.request,
 		.report_type = &answer_type,

@@ -27,6 +27,9 @@ struct call_run {
 	void *result;	 /* zeroed */
 	const char *run; /* the daemon's directory */
 	struct arena *a; /* for the result; it is wiped */
+	/* The installed program. During an upgrade, the daemon runs another
+	 * file. */
+	const char *program;
 };
 typedef int call_fn(const struct call_run *x, struct err *e);
 call_fn deliver_run, errand_run, external_ca_run, user_keys_run;

@@ -71,20 +71,15 @@ is_for_all(const char *path, struct arena *a)
 	return *path == '/' && is_plain_path(path);
 }
 
-/* During an upgrade, the daemon runs a file that only root can read. */
 static const char *
-find_program(struct arena *a)
+find_program(const struct call_run *x)
 {
-	char self[PATH_MAX] = "";
-	const char *const paths[] = { self, "/usr/local/bin/swarm",
+	const char *const paths[] = { x->program, "/usr/local/bin/swarm",
 				      "/usr/bin/swarm" };
 
-	if (readlink(SPAWN_SELF, self, sizeof(self) - 1) > 0 &&
-	    str_ends(self, " (deleted)"))
-		*strrchr(self, ' ') = '\0';
 	for (size_t i = 0; i < ARRAY_LEN(paths); i++)
-		if (is_for_all(paths[i], a))
-			return arena_strdup(a, paths[i]);
+		if (is_for_all(paths[i], x->a))
+			return paths[i];
 	return NULL;
 }
 
@@ -266,7 +261,7 @@ user_keys_run(const struct call_run *x, struct err *e)
 {
 	const struct user_keys_order *o = x->request;
 	const char *home = arena_printf(x->a, "%s/" USERS_HOME, x->run);
-	const char *program = is_plain_path(x->run) ? find_program(x->a) : NULL;
+	const char *program = is_plain_path(x->run) ? find_program(x) : NULL;
 	struct user_keys_result *ret = x->result;
 	const int r = write_keys(x, home, program, e);
 

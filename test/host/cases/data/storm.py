@@ -32,7 +32,7 @@ Loss = collections.namedtuple("Loss", "lost seen_at")
 Rollback = collections.namedtuple("Rollback", "to began ended")
 
 
-def project(web, db, is_bad=False, is_preview=False):
+def project(s, web, db, is_bad=False, is_preview=False):
     update = {"monitor": "2s", "failure_action": "rollback"}
     serve = "echo ok >/tmp/index.html; exec busybox httpd -f -p 8000 -h /tmp"
     services = {
@@ -49,6 +49,11 @@ def project(web, db, is_bad=False, is_preview=False):
     if not is_preview:
         services["web"]["x-routes"] = [SITE + ":8000"]
         services["db"]["ports"] = ["5432:5432"]
+    if s.is_protected:
+        del services["db"]["deploy"]["labels"]["swarm.point.on-deploy"]
+        return tar({"compose.yaml": json.dumps({
+            "x-protect": not is_preview and "failover", "services": services,
+            "volumes": {"data": {"labels": {"swarm.max-loss": f"{MAX_LOSS_S}s"}}}})})
     labels = {"swarm.standby": "1", "swarm.standby.every": "15s", "swarm.on-loss": "standby",
               "swarm.max-loss": f"{MAX_LOSS_S}s", "swarm.backup": "*/4 * * * *"}
     return tar({"compose.yaml": json.dumps(
@@ -67,10 +72,12 @@ class StormHost(TeamHost, DiskHost):
 
 
 class Shop(Team, DiskCluster):
+    """A protected shop has x-protect in the place of most labels."""
     host_type = StormHost
 
-    def __init__(self):
+    def __init__(self, is_protected=False):
         super().__init__(3, 1, init=())
+        self.is_protected = is_protected
         self.began, self.versions, self.db_version = time.time(), itertools.count(2), 1
         self.harmed, self.previews = set(), set()
         self.rollbacks, self.wrong, self.log = [], [], []
@@ -87,13 +94,12 @@ class Shop(Team, DiskCluster):
             h.swarm("image", "load", "-i", layout)
             h.swarm("image", "tag", "postgres", "localhost/postgres:1")
         m.swarm("address", "create", "web", ADDRESS)
-        m.swarm("stack", "deploy", "--archive", "-", "shop", stdin=project(1, 1))
+        m.swarm("stack", "deploy", "--archive", "-", "shop", stdin=project(self, 1, 1))
         self.admin, self.viewer = self.user("ann", "admin"), self.user("vic", "viewer")
         self.deployer = self.user("ci", "deployer", "--stack", "shop")
         wait_for("the shop has its table", lambda: sql(
             "create table if not exists t (n int primary key); select 1"))
         data.standby(self, "shop_data", time.time(), armed=True)
-        m.swarm("backup", "create", "--all", timeout=600)  # the first one has the images
 
     def say(self, *words):
         self.log.append(" ".join([f"{time.time() - self.began:6.1f}", *map(str, words)]))
@@ -193,7 +199,7 @@ def deploy(s, dice, is_bad=False):
     if not is_bad and dice.random() < 0.3:
         s.db_version = version
     return s.type(s.deployer, "stack deploy -q --timeout 150s --archive - shop",
-                  project(version, s.db_version, is_bad))
+                  project(s, version, s.db_version, is_bad))
 
 
 def deploy_a_crash(s, dice):
@@ -239,7 +245,7 @@ def preview(s, _):
     name = f"pr{next(s.versions)}"
     s.previews.add(name)
     runs = s.type(s.admin, f"stack deploy -q --timeout 90s --data-from shop --archive - {name}",
-                  project(1, 1, is_preview=True))
+                  project(s, 1, 1, is_preview=True))
     remove_preview(s, name)
     return runs
 

@@ -1,5 +1,7 @@
-"""Five storms (storm.py) of MINUTES each. A seed fixes the choices, but not their
-timing. Afterwards the shop serves by itself, each lost row was announced, nobody
+"""A storm (storm.py) of MINUTES for each of SEEDS. From seed 6 on, the shop is
+protected. A seed fixes the choices, but not their timing.
+
+Afterwards the shop serves by itself, each lost row was announced, nobody
 has suffered for a minute without a problem, and no copy is left without a reason."""
 import functools
 import os
@@ -11,6 +13,7 @@ import storm
 from node import check, long, wait_for
 
 MINUTES = float(os.environ.get("MINUTES", "10"))
+SEEDS = map(int, os.environ.get("SEEDS", "1 2 3 4 5 6").split())
 SILENCE_S = 60
 RECOVERY_S = 240
 # These wait for a person, or for their next turn.
@@ -103,9 +106,10 @@ def weather(s, seed):
 
 
 def run(seed):
-    with storm.Shop() as s:
+    with storm.Shop(is_protected=seed >= 6) as s:
         try:
             s.open()
+            s.manager().swarm("backup", "create", "--all", timeout=600)  # it has the images
             weather(s, seed)
         except BaseException:
             print(*s.log, sep="\n")
@@ -114,4 +118,4 @@ def run(seed):
             raise
 
 
-globals().update({f"test_seed_{n}": long(functools.partial(run, n)) for n in range(1, 6)})
+globals().update({f"test_seed_{n}": long(functools.partial(run, n)) for n in SEEDS})

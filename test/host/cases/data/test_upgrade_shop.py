@@ -1,0 +1,46 @@
+"""The storm's shop is upgraded from the last release while it serves."""
+import random
+import shutil
+
+import releases
+import storm
+from node import SWARM, check, check_in, long, wait_for
+
+
+class OldHost(storm.StormHost):
+    """It has its own copy of the last release."""
+
+    def __init__(self, cluster, number, args=()):
+        super().__init__(cluster, number, args)
+        self.program = shutil.copy(releases.program(releases.LAST), f"{cluster.dir}/swarm{number}")
+
+
+class OldShop(storm.Shop):
+    host_type = OldHost
+
+
+@long
+def test_no_request_row_point_or_user_is_lost():
+    dice = random.Random(1)
+    with OldShop() as s:
+        s.open()
+        m, writer, visitor = s.hosts[0], storm.Writer(s), storm.Visitor(s)
+        storm.sql("insert into t values (-1)")
+        m.swarm("stack", "point", "create", "shop")
+        wait_for("the site answers", visitor.look)
+        tasks = [t["ID"] for name in ("shop_db", "shop_web") for t in m.live(name)]
+        writer.pause_s = visitor.pause_s = 0.02
+        with writer, visitor:
+            m.swarm("upgrade", SWARM, timeout=600)
+            m.swarm("upgrade", "finish")
+            count = len(writer.seen)
+            wait_for("more rows", lambda: len(writer.seen) > count + 20)
+        print(f"# {len(visitor.seen)} requests and {len(writer.seen)} rows")
+        check(all(writer.since(0) + visitor.since(0)) and not writer.losses, "\n".join(s.log))
+        check(releases.LAST not in m.swarm("node", "ls"), "a host has the former release")
+        check(tasks == [t["ID"] for name in ("shop_db", "shop_web") for t in m.live(name)],
+              "a task was replaced")
+        check_in("shop_db", s.viewer.ssh("service ls"))
+        check(storm.deploy(s, dice), s.log[-1])
+        s.deployer.ssh("stack rollback --with-data -f --to 1.1 shop")
+        wait_for("the rows of the point", lambda: storm.sql("select n from t") == [-1])
