@@ -19,6 +19,7 @@ static const struct {
 	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_mounts },
 	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_return },
 	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_seeds },
+	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_originals },
 	{ IMPACT_DATA, OBJECT_VOLUME, impact_of_discard },
 	{ IMPACT_DATA, OBJECT_NODE, impact_of_node_removal },
 	{ IMPACT_OTHERS, OBJECT_FILL, impact_of_fill },

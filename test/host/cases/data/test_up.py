@@ -263,3 +263,19 @@ def test_up_says_once_that_a_list_does_not_wait_for_health():
         check("until cache" not in said, said)
         c.hosts[0].wait_running("shop_web", 1)
         check("does not wait" not in p.swarm("up", "-d"), "it is said again")
+
+
+@long
+def test_another_project_is_sent_from_a_folder_to_its_volume():
+    with Cluster(managers=1) as c:
+        p, other = shop(c), Project("report", {}, c.hosts[0])
+        write(p, db=service("./data:/d"))
+        p.swarm("up")
+        sh(p, "db", "echo row >/d/rows")
+        for mount in "../shop/data:/d", "../shop/data/part:/d:ro", p.path("data") + ":/d":
+            write(other, app=service(mount))
+            check_in("mount the external volume shop_data.dir", other.swarm("up", ok=False))
+        other.put("compose.yml", json.dumps({"services": {"app": service("shop_data.dir:/d:ro")},
+                                             "volumes": {"shop_data.dir": {"external": True}}}))
+        other.swarm("up")
+        check(sh(other, "app", "cat /d/rows") == "row", "the advice is wrong")
