@@ -136,9 +136,26 @@ check_failover(struct protection p, struct err *e)
 		       every, loss);
 }
 
-int
-protection_check(const struct kvs *labels, const struct kvs *options,
-		 struct err *e)
+/* A level stands for the labels that the finer ones need. It may be NULL. */
+static int
+check_values(const struct kvs *labels, const char *level, struct err *e)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct kvs all = level != NULL
+				 ? kvs_with(labels, &a, LABEL_PROTECT, level)
+				 : *labels;
+	const struct protection p = protection_of(&all);
+
+	if (p.standbys > 0 && kvs_get(&all, LABEL_STANDBY) == NULL)
+		all = kvs_with(&all, &a, LABEL_STANDBY, "1");
+	if (p.fails_over)
+		all = kvs_with(&all, &a, LABEL_ON_LOSS, "standby");
+	return settings_check(OF_VOLUME, &all, e) ?: check_failover(p, e);
+}
+
+static int
+check_labels(const struct kvs *labels, const char *level,
+	     const struct kvs *options, struct err *e)
 {
 	for (uint32_t i = 0; i < labels->count; i++)
 		if (str_starts(labels->v[i].key, PREFIX) &&
@@ -148,14 +165,21 @@ protection_check(const struct kvs *labels, const struct kvs *options,
 				"unknown label %.80s: swarm-settings(7) lists "
 				"those that begin with \"" PREFIX "\"",
 				labels->v[i].key);
-	if (settings_check(OF_VOLUME, labels, e) < 0)
+	if (check_values(labels, level, e) < 0)
 		return -EINVAL;
 	if (options->count > 0 && first_of_ours(labels) != NULL)
 		return err_set(e, -EINVAL,
 			       "swarm does not copy what a volume's options "
 			       "mount: remove the label %s",
 			       first_of_ours(labels));
-	return check_failover(protection_of(labels), e);
+	return 0;
+}
+
+int
+protection_check(const struct kvs *labels, const struct kvs *options,
+		 struct err *e)
+{
+	return check_labels(labels, NULL, options, e);
 }
 
 /* Returns why no slot of the service keeps the volume, or NULL. */
@@ -180,9 +204,9 @@ check_mount(const struct service_spec *spec, const struct mount *m,
 	const struct volume_options *o = m->volume;
 	const struct kvs none = { 0 };
 
-	if (protection_check(&o->labels,
-			     o->driver != NULL ? &o->driver->options : &none,
-			     e) < 0)
+	if (check_labels(&o->labels, kvs_get(&spec->labels, LABEL_PROTECT),
+			 o->driver != NULL ? &o->driver->options : &none,
+			 e) < 0)
 		return -EINVAL;
 	if (protection_of(&o->labels).standbys == 0 ||
 	    why_unclaimed(spec, m) == NULL)

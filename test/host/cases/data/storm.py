@@ -52,7 +52,7 @@ def project(s, web, db, is_bad=False, is_preview=False):
     if s.is_protected:
         del services["db"]["deploy"]["labels"]["swarm.point.on-deploy"]
         return tar({"compose.yaml": json.dumps({
-            "x-protect": not is_preview and "failover", "services": services,
+            "x-protect": "failover", "services": services,
             "volumes": {"data": {"labels": {"swarm.max-loss": f"{MAX_LOSS_S}s"}}}})})
     labels = {"swarm.standby": "1", "swarm.standby.every": "15s", "swarm.on-loss": "standby",
               "swarm.max-loss": f"{MAX_LOSS_S}s", "swarm.backup": "*/4 * * * *"}

@@ -279,3 +279,18 @@ def test_another_project_is_sent_from_a_folder_to_its_volume():
                                              "volumes": {"shop_data.dir": {"external": True}}}))
         other.swarm("up")
         check(sh(other, "app", "cat /d/rows") == "row", "the advice is wrong")
+
+
+def test_a_level_stands_for_the_labels_that_others_need():
+    with Cluster(managers=1) as c:
+        p = shop(c)
+        for level, label, value, refusal in [
+                ("failover", "max-loss", "40s", ""), ("failover", "lease", "5s", ""),
+                (True, "standby.every", "30s", ""), (True, "on-loss", "standby", ""),
+                (True, "max-loss", "40s", "no effect alone"),
+                ("failover", "standby.every", "1h", "gets older"),
+                (False, "standby.every", "30s", "no effect alone")]:
+            p.put("compose.yml", json.dumps({
+                "x-protect": level, "services": {"db": service("rows:/d")},
+                "volumes": {"rows": {"labels": {"swarm." + label: value}}}}))
+            check_in(refusal or "is created", p.swarm("up", "--dry-run", ok=False))
