@@ -300,6 +300,13 @@ void agent_container_uses(const struct agent *a, struct arena *arena,
 struct agent_tasks agent_unwanted(const struct agent *a, const char *service,
 				  struct arena *arena);
 
+/* The tasks of services that have a container, and the one-off tasks that run.
+ */
+struct agent_tasks agent_evictable(const struct agent *a, struct arena *arena);
+/* Fails such a task, because it fills the disk. That of a service also loses
+ * its container. */
+void agent_evict(struct agent *a, const char *task_id, struct now now);
+
 /* Stops and removes all tasks, for "swarm leave". agent_is_empty() returns true
  * when none is left but those that are kept. */
 void agent_leave(struct agent *a, struct now now);

@@ -110,6 +110,7 @@ struct local_task {
 	bool stop_asked;    /* RUNNING: a client stops it */
 	bool restart_asked; /* the same, and its service shall start another */
 	bool oom_told;	    /* by an event, since the container's start */
+	bool is_evicted;    /* it is being stopped by agent_evict() */
 	bool discarded;	    /* after its end, a client removes its container */
 	/* The runner's answers to FREEZE: their number, and the last error. */
 	uint64_t freezes;

@@ -657,7 +657,7 @@ life_report(struct agent *a, struct local_task *lt,
 		if (!local_task_is_live(lt))
 			break;
 		event_emit(a, lt, "start");
-		lt->oom_told = false;
+		lt->oom_told = lt->is_evicted = false;
 		life_runs(a, lt, r->pid, r->started_at);
 		break;
 	case RUNNER_EXITED:

@@ -134,6 +134,12 @@ status_end(struct agent *a, struct local_task *lt)
 {
 	char why[HEALTH_COMPLAINT_MAX + 80];
 
+	if (lt->is_evicted) {
+		status_fail(a, lt,
+			    "evicted: its files outside of volumes were "
+			    "filling a disk that other stacks need");
+		return;
+	}
 	if (lt->r.container.exit_code != 0 || lt->r.unhealthy) {
 		say_exit(lt, lt->r.oom_killed, why, sizeof(why));
 		status_fail(a, lt, why);

@@ -11,6 +11,7 @@
 #include "core/manager/feature.h"
 #include "core/protocol/call.h"
 
+struct disk_space;
 struct evidence;
 struct node;
 
@@ -24,7 +25,9 @@ struct feature_node {
 	struct arena *arena; /* lasts until the step's effects are done */
 	uint64_t *rand_state;
 	const char *node_id, *cluster_id, *hostname;
-	const char *default_addr;	 /* of the host; or NULL */
+	const char *default_addr; /* of the host; or NULL */
+	const char *root_dir;
+	const struct disk_space *space;	 /* of that */
 	const struct evidence *disk;	 /* of the volumes */
 	bool can_check;			 /* see struct node_config */
 	const struct state *state;	 /* NULL unless it is a manager */

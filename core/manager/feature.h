@@ -109,7 +109,7 @@ struct feature {
 	void (*rehearse)(const struct cluster *real, struct cluster *to);
 };
 
-#define FEATURES_MAX 18
+#define FEATURES_MAX 19
 extern const struct feature *const feature_rows[]; /* ends with NULL */
 extern const size_t feature_count;
 

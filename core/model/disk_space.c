@@ -132,3 +132,18 @@ disk_share(const struct disk_space *d, uint64_t held_bytes)
 					     l->inodes_max)));
 	return ret;
 }
+
+struct disk_scratch
+disk_scratch_max(const struct disk_space *d)
+{
+	const struct limit *l = &limits[DISK_NEARLY_FULL];
+	const uint64_t bytes =
+		limit_of(d->total_bytes, l->percent, l->bytes_max);
+	const uint64_t inodes =
+		limit_of(d->total_inodes, l->percent, l->inodes_max);
+
+	return (struct disk_scratch){
+		d->free_bytes < bytes / 2 ? bytes : UINT64_MAX,
+		d->free_inodes < inodes / 2 ? inodes : UINT64_MAX
+	};
+}

@@ -22,6 +22,14 @@ struct disk_space disk_share(const struct disk_space *d, uint64_t held_bytes);
 /* Returns the bytes that the image of a task may take, so that the disk stays
  * well short of full. */
 uint64_t disk_room(const struct disk_space *d);
+/* What the containers of a deployer's stack may hold outside of volumes: as
+ * much as the limit of a nearly full disk, once half of that is left. Until
+ * then, UINT64_MAX. */
+struct disk_scratch {
+	uint64_t bytes, inodes;
+};
+struct disk_scratch disk_scratch_max(const struct disk_space *d);
+
 /* As df(1) calculates it: blocks that are reserved for root do not count. */
 unsigned disk_percent_used(const struct disk_space *d);
 

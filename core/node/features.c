@@ -10,6 +10,7 @@
 #include "core/cert/certs.h"
 #include "core/checks/checks.h"
 #include "core/drill/drills.h"
+#include "core/evict/evict.h"
 #include "core/floating/floating.h"
 #include "core/history/history.h"
 #include "core/node/request/request.h"
@@ -24,25 +25,16 @@
 
 /* In the order of their steps. The audit reads what the others have amended. */
 const struct feature *const feature_rows[] = {
-	&checks_feature,
-	&proxy_feature,
-	&floating_feature,
-	&cert_feature,
-	&backup_feature,
-	&notify_feature,
-	&rollout_feature,
-	&system_image_feature,
-	&history_feature,
-	&point_feature,
-	&drill_feature,
-	&images_topic,
-	&volumes_topic,
-	&registries_topic,
-	&images_feature,
-	&protect_feature,
-	&user_feature,
-	&audit_feature,
-	NULL,
+	&checks_feature,   &proxy_feature,
+	&floating_feature, &cert_feature,
+	&backup_feature,   &notify_feature,
+	&rollout_feature,  &system_image_feature,
+	&history_feature,  &point_feature,
+	&drill_feature,	   &images_topic,
+	&volumes_topic,	   &registries_topic,
+	&images_feature,   &protect_feature,
+	&user_feature,	   &evict_feature,
+	&audit_feature,	   NULL,
 };
 const size_t feature_count = ARRAY_LEN(feature_rows) - 1;
 _Static_assert(ARRAY_LEN(feature_rows) <= FEATURES_MAX + 1, "raise the limit");
@@ -163,6 +155,8 @@ view_of(struct node *n)
 		.hostname = n->host.description.hostname,
 		.default_addr = n->host.default_addr,
 		.disk = &n->volumes.probe.write.evidence,
+		.root_dir = n->host.root_dir,
+		.space = &n->host.usage.disk,
 		.can_check = n->host.can_check,
 		.state = n->state,
 		.controllers = n->controllers,

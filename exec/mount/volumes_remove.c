@@ -26,6 +26,16 @@
 #define STUCK GONE "-stuck"
 #define DRAFT_S 3600 /* then its process has died */
 
+static void
+add_room(const struct stat *st, struct tree_measure *to)
+{
+	const uint64_t names =
+		S_ISDIR(st->st_mode) ? 1 : max_u64(st->st_nlink, 1);
+
+	to->inodes++;
+	to->disk_bytes += (uint64_t)st->st_blocks * 512 / names;
+}
+
 struct tree_measure
 volumes_measure(const char *dir)
 {
@@ -41,10 +51,13 @@ volumes_measure(const char *dir)
 		if (it->fts_info == FTS_F || it->fts_info == FTS_D)
 			m.activity +=
 				(uint64_t)t->tv_sec + (uint64_t)t->tv_nsec;
+		if (it->fts_info == FTS_F || it->fts_info == FTS_D ||
+		    it->fts_info == FTS_SL || it->fts_info == FTS_DEFAULT)
+			add_room(it->fts_statp, &m);
 		/* a file with several hard links counts once in total */
 		if (it->fts_info == FTS_F)
 			m.size_bytes += it->fts_statp->st_size /
-					(int64_t)it->fts_statp->st_nlink;
+					(int64_t)(it->fts_statp->st_nlink ?: 1);
 	}
 	if (tree != NULL)
 		(void)fts_close(tree); /* cannot fail after reading */

@@ -23,7 +23,8 @@ void volumes_drop(const char *root, const struct strings *names);
  * Slow. */
 struct tree_measure {
 	int64_t size_bytes;
-	uint64_t activity; /* changes with any file */
+	uint64_t activity;	     /* changes with any file */
+	uint64_t disk_bytes, inodes; /* that the files take there */
 };
 struct tree_measure volumes_measure(const char *dir);
 

@@ -11,6 +11,7 @@
 #include "core/protocol/errand.h"
 #include "core/protocol/user_keys.h"
 #include "test/sim/models.h"
+#include "core/evict/evict.h"
 
 #define TZIF_BLOCK_LEN 50
 #define TZIF_KINDS_AT 39
@@ -42,12 +43,22 @@ read_zone(struct host *h, const void *request, void *result)
 	return NULL;
 }
 
+/* The simulated containers write only to volumes. */
+static const char *
+measure_scratches(struct host *h, const void *request, void *result)
+{
+	(void)h;
+	*(struct scratches *)result = *(const struct scratches *)request;
+	return NULL;
+}
+
 static const struct {
 	const struct call_kind *kind;
 	call_fn *answer;
 } kinds[] = {
 	{ &errand_call, ca_answer },
 	{ &delivery_call, receivers_answer },
+	{ &scratch_call, measure_scratches },
 	{ &zone_call, read_zone },
 	{ &user_keys_call, team_write_keys },
 };

@@ -47,11 +47,9 @@ dir_size_measure(struct daemon *d, const struct strings *dirs,
 }
 
 const char *
-dir_size_container(struct daemon *d, const struct container_use *c,
-		   struct arena *a)
+dir_size_container(const char *root, const char *task_id, struct arena *a)
 {
-	return arena_printf(a, "%s/containers/%s/upper", d->options.root,
-			    c->task_id);
+	return arena_printf(a, "%s/containers/%s/upper", root, task_id);
 }
 
 /* ---- requests for containers -------------------------------------------- */
@@ -120,6 +118,7 @@ dir_size_first(struct daemon *d, const struct request *r)
 			     sizeof(*dirs.v));
 	for (; dirs.count < s->containers.count; dirs.count++)
 		dirs.v[dirs.count] = dir_size_container(
-			d, &s->containers.v[dirs.count], &s->arena);
+			d->options.root, s->containers.v[dirs.count].task_id,
+			&s->arena);
 	dir_size_measure(d, &dirs, on_sized, s);
 }

@@ -17,7 +17,7 @@ void dir_size_measure(struct daemon *d, const struct strings *dirs,
 		      dir_size_done done, void *ctx);
 /* The directory with a container's own files; and what the containers take,
  * from the sizes of these directories. In a. */
-const char *dir_size_container(struct daemon *d, const struct container_use *c,
+const char *dir_size_container(const char *root, const char *task_id,
 			       struct arena *a);
 struct container_sizes dir_size_result(struct daemon *d,
 				       const struct container_uses *of,

@@ -270,7 +270,8 @@ dirs_of(struct usage *u)
 
 	for (uint32_t i = 0; i < u->containers.count; i++)
 		ret.v[ret.count++] = dir_size_container(
-			u->d, &u->containers.v[i], &u->arena);
+			u->d->options.root, u->containers.v[i].task_id,
+			&u->arena);
 	for (uint32_t i = 0; i < volumes->count; i++)
 		ret.v[ret.count++] =
 			arena_printf(&u->arena, "%s/volumes/%s/_data",

@@ -17,7 +17,7 @@ void calls_start(struct daemon *d, const struct call_order *o,
 		 call_done_fn *done);
 call_done_fn calls_tell_node;
 
-/* The child: "swarm COMMAND RUN". */
+/* The child: "swarm COMMAND RUN PROGRAM". */
 bool calls_have(const char *command);
 int calls_main(int argc, char **argv);
 

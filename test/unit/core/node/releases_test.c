@@ -240,6 +240,7 @@ static const char *const of_0_4[] = {
 static const char *const of_0_5[] = {
 	/* An earlier node does not get this topic. */
 	"CopyFailures.All", "LoadOrders.Copies", "LoadOrders.Drops",
+	"LimitedStacks.Stacks", "LimitedStacks.Sources",
 	/* The clocks tell whether a volume has begun empty since. */
 	"BackupSeries.SeenNewsAt",
 	/* An earlier leader lists no such problem. */
