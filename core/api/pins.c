@@ -16,6 +16,7 @@
 #include "core/api/rights/tags.h"
 #include "core/manager/scheduler/image_gc.h"
 #include "core/manager/controllers_impl.h"
+#include "core/base/name_list.h"
 
 static void
 add(const struct control_env *env, const struct service_spec *spec,
@@ -196,32 +197,36 @@ has_recorded_load(const struct state *state, const struct sched_node *n,
 	return false;
 }
 
-void
-pins_warn_of_workers(const struct control *c, const char *image,
-		     const struct image_pin *pin, struct strings *warnings)
+const char *
+pins_doubt_of_workers(const struct control *c, const char *image,
+		      const struct image_pin *pin)
 {
+	struct name_list hosts = { 0 };
 	const struct controllers *m = c->env->controllers;
 	const char *tag = image_full_tag(image, c->a),
 		   *digest = image_digest(image, pin);
 
-	if (m == NULL || tag == NULL || digest == NULL)
-		return;
-	for (size_t i = 0; i < m->nodes.count; i++) {
+	for (size_t i = 0; m != NULL && tag != NULL && i < m->nodes.count;
+	     i++) {
 		const struct sched_node *n = m->nodes.v[i];
 
-		if (n->object == NULL || n->object->raft_id != 0 ||
-		    !has_loaded(n, tag, "") || has_loaded(n, tag, digest) ||
-		    has_recorded_load(c->env->state, n, tag))
-			continue;
-		strings_add(warnings, c->a,
-			    arena_printf(c->a,
-					 "the version of %.*s that was loaded "
-					 "on the worker %s is not deployed: "
-					 "load it on a manager, or remove it "
-					 "by \"swarm image rm\" on that worker",
-					 (int)strcspn(image, "@"), image,
-					 node_name(n->object)));
+		if (n->object != NULL && n->object->raft_id == 0 &&
+		    n->object->status.state == NODE_READY &&
+		    has_loaded(n, tag, "") &&
+		    (digest == NULL || !has_loaded(n, tag, digest)) &&
+		    !has_recorded_load(c->env->state, n, tag))
+			name_list_add(&hosts, c->a, node_name(n->object));
 	}
+	if (hosts.count < (digest != NULL ? 1 : 2))
+		return NULL;
+	return arena_printf(
+		c->a,
+		"%.*s was loaded on %s, and %s: load it on a manager, and "
+		"remove other versions from workers by \"swarm image rm\"",
+		(int)strcspn(image, "@"), image, name_list_text(&hosts, c->a),
+		digest != NULL
+			? "the cluster does not take that version from a worker"
+			: "these workers may run different versions");
 }
 
 bool

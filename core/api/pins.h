@@ -32,12 +32,11 @@ void pins_find(const struct control_env *env, const struct request *r,
 int pins_check_unknown(const struct control_env *env,
 		       const struct service *from, const char *image,
 		       const char *why, struct err *e);
-/* Adds a warning if a worker has a load of the image's tag that the service
- * does not get. A worker must not decide what other hosts run. pin may be NULL.
- */
-void pins_warn_of_workers(const struct control *c, const char *image,
-			  const struct image_pin *pin,
-			  struct strings *warnings);
+/* Returns a sentence if a worker has a load of the image's tag that the service
+ * may not get, or NULL. A worker must not decide what other hosts run. pin may
+ * be NULL. */
+const char *pins_doubt_of_workers(const struct control *c, const char *image,
+				  const struct image_pin *pin);
 
 /* Returns the digests in the specs of all services; they point into state. */
 struct strings pins_in_use(const struct state *state, struct arena *a);

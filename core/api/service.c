@@ -234,11 +234,13 @@ answer_for(struct control *c, const char *id, const struct service_spec *spec)
 	struct json w = { .out = &body };
 	const struct service *s =
 		state_named(c->env->state, OBJECT_SERVICE, spec->name);
+	const char *doubt = pins_doubt_of_workers(c, spec_image(spec), NULL);
 	struct strings warnings = { 0 };
 	struct err e;
 
 	settings_warn_service(spec, c->a, &warnings);
-	pins_warn_of_workers(c, spec_image(spec), NULL, &warnings);
+	if (doubt != NULL)
+		strings_add(&warnings, c->a, doubt);
 	if (id != NULL && check_tag(c, NULL, spec, &e) < 0)
 		strings_add(
 			&warnings, c->a,

@@ -125,6 +125,15 @@ size_t images_add_loaded(struct images *im, const struct bytes *needed,
  * or ref is NULL. */
 bool images_describe(struct images *im, const char *ref, struct arena *a,
 		     struct load_record *ret);
+/* Where a tag of this host is from. Its registry may never have had one that a
+ * user has given. */
+enum tag_source {
+	TAG_PULLED = 1, /* or it is not here */
+	TAG_UNCLEAR, /* a user has tagged the image, but that repository has had
+			it */
+	TAG_GIVEN,
+};
+enum tag_source images_tag_source(struct images *im, const char *ref);
 uint64_t images_bytes(const struct images *im); /* of all layers */
 /* Follows the drops of the orders, but keeps the images with an ID in in_use.
  * Returns the number of changes, or an error. */

@@ -87,6 +87,32 @@ add_repositories(struct keys *k, const struct image_record *r)
 	}
 }
 
+static enum tag_source
+source_of(const struct image_record *r, const char *tag)
+{
+	const char *colon = strrchr(tag, ':');
+
+	if (r->tagged_at == 0 || colon == NULL)
+		return TAG_PULLED;
+	for (uint32_t i = 0; r->pulled && i < r->digests.count; i++)
+		if (strncmp(r->digests.v[i], tag, (size_t)(colon - tag)) == 0 &&
+		    r->digests.v[i][colon - tag] == '@')
+			return TAG_UNCLEAR;
+	return TAG_GIVEN;
+}
+
+enum tag_source
+images_tag_source(struct images *im, const char *ref)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const struct image_record *r;
+	struct err ignored;
+
+	if (ref == NULL || images_resolve(im, ref, &a, &r, &ignored) < 0)
+		return TAG_PULLED;
+	return source_of(r, str_or(image_full_tag(ref, &a), ""));
+}
+
 /* "TAG@" says that a user has given the tag here, and "TAG@DIGEST" to what. */
 static void
 add_meanings(struct keys *k, const struct image_record *r)
@@ -94,12 +120,12 @@ add_meanings(struct keys *k, const struct image_record *r)
 	owned(arena_fini) struct arena a = { 0 };
 	const char *digests[] = { "", r->id, str_or(r->manifest_digest, "") };
 
-	if (r->pulled || r->tagged_at == 0)
-		return;
 	for (uint32_t i = 0; i < r->tags.count &&
 			     k->count + ARRAY_LEN(digests) <= IMAGE_KEYS_MAX;
 	     i++)
-		for (size_t n = 0; n < ARRAY_LEN(digests); n++)
+		for (size_t n = 0; n < ARRAY_LEN(digests) &&
+				   source_of(r, r->tags.v[i]) == TAG_GIVEN;
+		     n++)
 			add(k, arena_printf(&a, "%s@%s", r->tags.v[i],
 					    digests[n]));
 }

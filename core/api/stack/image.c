@@ -102,6 +102,28 @@ follow_tag(struct stack_work *w, struct stack_service *x,
 	return 0;
 }
 
+/* An earlier load on a worker must not keep a new version from being deployed.
+ */
+static int
+check_workers(struct stack_work *w, const struct stack_service *x,
+	      const struct service *from, struct err *e)
+{
+	const char *image = spec_image(&x->spec);
+	const struct image_pin *pin =
+		from != NULL && str_eq(spec_image(&from->spec), image)
+			? from->pin
+			: NULL;
+	const char *doubt = pins_doubt_of_workers(w->c, image, pin);
+
+	if (doubt == NULL)
+		return 0;
+	if (x->follows_tag && request_query_bool(w->c->r, "strict") &&
+	    str_eq(image_digest(image, pin), service_digest(from)))
+		return err_set(e, -EEXIST, "%s", doubt);
+	strings_add(&w->warnings, w->c->a, doubt);
+	return 0;
+}
+
 bool
 stack_image(struct stack_work *w, struct stack_service *x,
 	    const struct service *from)
@@ -109,7 +131,8 @@ stack_image(struct stack_work *w, struct stack_service *x,
 	const struct controllers *m = w->c->env->controllers;
 	const char *image;
 	struct err e;
-	const int r = x->follows_tag ? follow_tag(w, x, from, &e) : 0;
+	const int r = (x->follows_tag ? follow_tag(w, x, from, &e) : 0)
+			      ?: check_workers(w, x, from, &e);
 
 	if (r < 0) {
 		stack_problem(w, OBJECT_SERVICE, x->spec.name,
@@ -117,12 +140,6 @@ stack_image(struct stack_work *w, struct stack_service *x,
 		return false;
 	}
 	image = spec_image(&x->spec);
-	pins_warn_of_workers(
-		w->c, image,
-		from != NULL && str_eq(spec_image(&from->spec), image)
-			? from->pin
-			: NULL,
-		&w->warnings);
 	if (!x->local_image || m == NULL || !image_gc_is_nowhere(m, image))
 		return true;
 	image = arena_strndup(w->c->a, image, strcspn(image, "@"));

@@ -389,10 +389,7 @@ cmd_stack_config(struct cli *cli, const struct parsed *p)
 	      "Change only these services, and what only they use", \
 	      stack_only_check), \
 	PRUNE_FLAG("prune"), \
-	{ "resolve-image", 0, FLAG_STRING, NULL, "always", \
-	  "When to pin images to the digest that their tag has now: " \
-	  "\"always\", if the name \"changed\", or \"never\"", \
-	  0, resolve_check }, \
+	RESOLVE_FLAG, \
 	FLAG("snapshot", 0, FLAG_BOOL, \
 	     "Make a restore point before any task changes (default the " \
 	     "label swarm.point.on-deploy)"), \

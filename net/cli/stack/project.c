@@ -10,6 +10,7 @@
 #include "net/cli/stack/stack.h"
 #include "net/cli/tree.h"
 #include "net/cli/wait.h"
+#include "net/cli/service/image.h"
 
 /* The summary tells of a standby that takes longer. */
 #define STANDBY_WAIT_NS (20 * NS_PER_S)
@@ -296,6 +297,7 @@ static const struct flag up_flags[] = {
 	PROJECT_NAME,
 	PRUNE_FLAG("remove-orphans"),
 	REGISTRY_AUTH_FLAG,
+	RESOLVE_FLAG,
 	SHOW_VALUES,
 	WAIT_FLAGS,
 	FLAG("wait", 0, FLAG_BOOL, "Wait until the services run, despite -d"),

@@ -46,6 +46,11 @@ int stack_read_answer(struct cli *cli, const struct buf *body,
 	FLAG(name, 0, FLAG_BOOL, \
 	     "Remove the services, networks, secrets and configs that the " \
 	     "files no longer have")
+#define RESOLVE_FLAG \
+	{ "resolve-image", 0, FLAG_STRING, NULL, "always", \
+	  "When to pin images to the digest that their tag has now: " \
+	  "\"always\", if the name \"changed\", or \"never\"", \
+	  0, resolve_check }
 #define REGISTRY_AUTH_FLAG \
 	FLAG("with-registry-auth", 0, FLAG_BOOL, \
 	     "Store your registry logins with the services, for the nodes " \

@@ -37,7 +37,8 @@ struct query {
 	struct child *child;
 	char *image; /* NULL: this host does not have it */
 	ev_timer timer;
-	bool is_needed;	  /* the version that this host has is no answer */
+	bool is_needed; /* the version that this host has is no answer */
+	enum tag_source source;
 	uint64_t tag_key; /* of a question whose failure is remembered; or 0 */
 	struct arena arena;
 	struct request *next;	/* goes on with the answer; or NULL */
@@ -167,14 +168,16 @@ fail(struct query *q, uint64_t status, const char *why)
 {
 	struct pending *p = &q->request;
 
-	if (q->tag_key != 0)
+	if (q->source == TAG_UNCLEAR && status == 404)
+		q->is_needed = false; /* the tag is only here */
+	else if (q->tag_key != 0)
 		remember_failure(p->d, q->tag_key);
 	if (q->next != NULL && q->is_needed)
 		q->next->query = kvs_with(&q->next->query, &q->arena,
 					  IMAGE_PIN_FAILURE, why);
 	if (q->next != NULL)
 		inbox_add(&p->d->inbox, EVENT_REQUEST, .request = q->next);
-	else if (q->image != NULL)
+	else if (q->image != NULL && !q->is_needed)
 		answer_from_here(p->d, p->id, q->image);
 	else
 		api_refuse(p->d, p->id,
@@ -242,25 +245,30 @@ is_from_docker(const struct request *r)
 	       str_empty(request_query(r, "service"));
 }
 
-/* A registry may never have had a tag that a user has given here. */
-static bool
-is_tagged_here(struct daemon *d, const char *image)
-{
-	owned(arena_fini) struct arena a = { 0 };
-	struct load_record here;
-
-	return images_describe(d->images, image, &a, &here) &&
-	       here.tagged_at != 0;
-}
-
 static bool
 is_needed(struct daemon *d, const struct request *r, const char *image)
 {
 	return r->op == OP_SYSTEM_IMAGE_UPDATE ||
-	       ((request_query_bool(r, IMAGE_PIN_NEEDED) ||
-		 (is_from_docker(r) &&
-		  pins_follow_tag(node_state(d->node), image))) &&
-		!is_tagged_here(d, image));
+	       request_query_bool(r, IMAGE_PIN_NEEDED) ||
+	       (is_from_docker(r) &&
+		pins_follow_tag(node_state(d->node), image));
+}
+
+/* Decides whether this host's version will do if the registry fails. */
+static void
+prepare_failure(struct daemon *d, const struct request *r, const char *image,
+		struct query *q)
+{
+	q->source = r->op != OP_SYSTEM_IMAGE_UPDATE
+			    ? images_tag_source(d->images, image)
+			    : TAG_PULLED;
+	if (q->source == TAG_GIVEN)
+		return;
+	q->is_needed = is_needed(d, r, image);
+	if (r->op == OP_DISTRIBUTION &&
+	    !request_query_bool(r, IMAGE_PIN_NEEDED) &&
+	    image_pin_is_wanted(image))
+		q->tag_key = key_of_tag(image);
 }
 
 /* here: this host has the image, if the order is about one. */
@@ -287,13 +295,8 @@ ask(struct daemon *d, const struct request *r, struct pull_order *order,
 		return;
 	}
 	config.ctx = q = mem_new(sizeof(*q));
-	q->is_needed = is_needed(d, r, order->image);
-	q->image = here && !q->is_needed ? mem_strdup(order->image) : NULL;
-	if (r->op == OP_DISTRIBUTION &&
-	    !request_query_bool(r, IMAGE_PIN_NEEDED) &&
-	    image_pin_is_wanted(order->image) &&
-	    !is_tagged_here(d, order->image))
-		q->tag_key = key_of_tag(order->image);
+	prepare_failure(d, r, order->image, q);
+	q->image = here ? mem_strdup(order->image) : NULL;
 	if (op_row(r->op)->at != OP_AT_REGISTRY) {
 		q->next = arena_alloc(&q->arena, sizeof(*q->next));
 		request_copy(r, &q->arena, q->next);

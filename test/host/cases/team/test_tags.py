@@ -183,11 +183,16 @@ def test_a_new_service_gets_no_earlier_pull_without_a_word():
         r.add("1", registry.Image("1"))
         m.swarm("registry", "add", "--ca", f"/etc/docker/certs.d/{r.host}/ca.crt", r.host)
         m.swarm("image", "pull", name)
+        m.swarm("image", "tag", name, name + "-mine")
+        c.deploy({"services": {"web": service(image=name + "-mine")}}, "mine")
         r.answers["/v2/box/manifests/1"] = (403, {}, b"")
+        archive = tar({"compose.yaml": text.decode()})
+        check_in("means now is unknown", boss.ssh("up -p third --archive -", 1, archive))
         for stack in "first", "second":
             deploy = ("stack", "deploy", "-c", "-", stack)
             check_in("means now is unknown", boss.docker(*deploy, stdin=text, status=1))
             boss.docker(*deploy, "--resolve-image", "never", stdin=text)
+        boss.ssh("up -p third --archive - --resolve-image never", stdin=archive)
         for client in boss.swarm, boss.docker:
             check_in("was pulled earlier", client("service", "create", "-d", name))
 
@@ -200,12 +205,14 @@ def test_a_deployment_names_a_load_on_a_worker_that_it_does_not_take():
             shop = {"services": {"web": service(image=name)}}
             worker.swarm("image", "load", stdin=image(name))
             for _ in range(2):
-                check("not deployed" not in boss.deploy(shop), "the same image is named")
+                check("was loaded on" not in boss.deploy(shop), "the same image is named")
             later = image(name, "later " + name)
             worker.swarm("image", "load", stdin=later)
-            check_in(f"on the worker {worker.name} is not deployed", boss.deploy(shop))
+            for words, status in ("stack deploy shop", 0), ("up -p shop", 1):
+                check_in("was loaded on " + worker.name, boss.ssh(
+                    words + " --archive -", status, tar({"compose.yaml": json.dumps(shop)})))
             m.swarm("image", "load", stdin=later)
-            check("not deployed" not in boss.deploy(shop), "the advice is wrong")
+            check("was loaded on" not in boss.deploy(shop), "the advice is wrong")
             check(version(c) == "later " + name, version(c))
 
 
