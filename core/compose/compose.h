@@ -45,8 +45,9 @@ struct compose_input {
 	const char *const *env_files;
 	uint32_t env_file_count;
 	struct strings profiles;
-	const char *stack;   /* name; NULL: the project has its own */
-	bool keep_variables; /* leave ${...} as it is, for stack config */
+	struct strings named; /* services whose profiles are selected, too */
+	const char *stack;    /* name; NULL: the project has its own */
+	bool keep_variables;  /* leave ${...} as it is, for stack config */
 	/* Reads a whole file into a. Returns 0, or -errno with a message that
 	 * has no path. */
 	int (*read)(void *ctx, const char *path, struct arena *a,

@@ -173,7 +173,10 @@ compose_convert(const struct compose_input *in, const struct doc *d,
 	    convert_networks(&c) < 0 || convert_contents(&c) < 0)
 		return -EINVAL;
 	convert_one_host(&c);
-	if (convert_level(&c) < 0 || convert_binds(&c) < 0)
+	if (convert_level(&c) < 0)
+		return -EINVAL;
+	convert_migrations(&c);
+	if (convert_binds(&c) < 0)
 		return -EINVAL;
 	if (in->project != NULL && in->variables != NULL)
 		stack.variables = &in->project->variables;

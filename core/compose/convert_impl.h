@@ -114,5 +114,8 @@ void convert_one_host(const struct convert *c);
 int convert_binds(struct convert *c);
 /* Gives all services the level of the stack. Comes before convert_binds(). */
 int convert_level(struct convert *c);
+/* In a protected stack, a new service with the name of a migration becomes a
+ * job, so that a deployment waits for its result. */
+void convert_migrations(struct convert *c);
 
 #endif

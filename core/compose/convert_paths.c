@@ -24,18 +24,28 @@ struct tree {
 	bool runs_as_folder, runs_as_volume;
 };
 
-/* Returns the volume that the stack's services have used for a tail, or NULL.
- */
+static bool
+is_file(const struct project *p, const char *tail)
+{
+	const char *path = arena_printf(p->c->a, "%s%s", p->folder, tail);
+
+	return p->site.look(p->site.ctx, path) != SIGHT_MISSING &&
+	       !p->site.is_folder(p->site.ctx, path);
+}
+
+/* Returns the volume that the stack's services have used for a tail, or NULL. A
+ * file that was missing at first has got a folder, which gives way to it. */
 static const struct site_folder *
 volume_for(const struct project *p, const char *tail)
 {
-	for (enum path_kind k = PATH_FOLDER; k <= PATH_FILE; k++) {
+	for (enum path_kind k = PATH_FILE; k >= PATH_FOLDER; k--) {
 		const char *name =
 			path_volume_name(p->c->stack->name, tail, k, p->c->a);
 
 		for (uint32_t i = 0; i < p->site.volumes.count; i++)
 			if (p->site.volumes.v[i].claims.count > 0 &&
-			    str_eq(p->site.volumes.v[i].path, name))
+			    str_eq(p->site.volumes.v[i].path, name) &&
+			    (k == PATH_FILE || !is_file(p, tail)))
 				return &p->site.volumes.v[i];
 	}
 	return NULL;
@@ -94,8 +104,7 @@ tree_of(const struct project *p, const struct bind *b)
 	t.top.shown = arena_printf(p->c->a, ".%s", tail);
 	if (t.volume != NULL)
 		t.kind = path_volume_kind(t.volume->path);
-	else if (p->site.look(p->site.ctx, t.top.path) != SIGHT_MISSING &&
-		 !p->site.is_folder(p->site.ctx, t.top.path))
+	else if (is_file(p, tail))
 		t.kind = PATH_FILE;
 	for (uint32_t i = 0; i < p->binds.count; i++) {
 		const struct bind *x = &p->binds.v[i];

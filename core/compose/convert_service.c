@@ -12,6 +12,7 @@
 #include "core/compose/convert_impl.h"
 #include "core/model/cert_labels.h"
 #include "core/model/naming.h"
+#include "core/model/stack/step.h"
 
 /* ---- image --------------------------------------------------------------- */
 
@@ -120,6 +121,42 @@ set_mode(const struct convert *c, const struct cursor *p,
 			enum_name(&mode_names, mode));
 	make_mode(mode, replicas, c->a, &s->mode);
 	return 0;
+}
+
+static bool
+is_new_migration(const struct convert *c, const struct doc *d,
+		 const struct service_spec *s)
+{
+	static const char *const of_servers[] = { "deploy",	 "expose",
+						  "healthcheck", "network_mode",
+						  "ports",	 "scale",
+						  "tty",	 "x-routes" };
+
+	for (size_t i = 0; i < ARRAY_LEN(of_servers); i++)
+		if (doc_get(d, of_servers[i]) != NULL)
+			return false;
+	return step_by_name(s->name) == ENDING_YES &&
+	       restart_condition_of(&s->task) != RESTART_ANY &&
+	       s->update == NULL && s->rollback == NULL &&
+	       (c->in->project == NULL ||
+		deployed_service(&c->in->project->deployed, s->name) == NULL);
+}
+
+void
+convert_migrations(struct convert *c)
+{
+	const struct doc *all = doc_get(c->top.d, "services");
+
+	for (uint32_t i = 0;
+	     c->level >= PROTECT_ON && i < c->stack->services.count; i++) {
+		struct service_spec *s = &c->stack->services.v[i].spec;
+
+		if (!is_new_migration(c, &all->v[i], s))
+			continue;
+		s->mode.replicated = NULL;
+		make_mode(MODE_REPLICATED_JOB, (struct opt_u64){ 0 }, c->a,
+			  &s->mode);
+	}
 }
 
 /* ---- dependencies -------------------------------------------------------- */

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+#include <dirent.h>
 
 #include "core/base/str.h"
 #include "exec/mount/allowed.h"
@@ -18,11 +19,14 @@
 #include "exec/mount/volumes_dir.h"
 #include "exec/mount/parcels.h"
 #include "core/base/sha256.h"
+#include "exec/os/random.h"
 
 #define PIECE 32768
 #define RECORD "seed"
-/* In the volume, so that it is in each copy of the files that it describes. */
-#define VOLUME_RECORD ".swarm-seeded"
+/* In the volume, so that it is in each copy of the files that it describes. A
+ * web server may serve that folder, so its name has a random end. */
+#define VOLUME_RECORD ".swarm-seeded-"
+#define RANDOM_LEN 16
 #define UNFINISHED ".swarm-seed"
 
 struct plot {
@@ -182,6 +186,25 @@ path_in(const char *root, const char *volume, struct arena *a)
 				    : "");
 }
 
+/* Returns the name that the record of a volume has, or is to get. */
+static const char *
+record_in(int data, struct arena *a)
+{
+	DIR *all = fs_open_dir(data, ".");
+	const char *ret = NULL;
+	char end[RANDOM_LEN + 1];
+
+	for (const struct dirent *it;
+	     all != NULL && ret == NULL && (it = readdir(all)) != NULL;)
+		if (str_starts(it->d_name, VOLUME_RECORD) &&
+		    strlen(it->d_name) == strlen(VOLUME_RECORD) + RANDOM_LEN)
+			ret = arena_strdup(a, it->d_name);
+	if (all != NULL)
+		closedir(all);
+	random_hex(end, sizeof(end));
+	return ret ?: arena_printf(a, VOLUME_RECORD "%s", end);
+}
+
 static bool
 is_written(const struct plot *p)
 {
@@ -203,7 +226,7 @@ seeds_compare(const char *root, const char *source,
 				      : data_of(root, source, a),
 			      O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	struct plot p =
-		survey(dir, is_path ? RECORD : VOLUME_RECORD,
+		survey(dir, is_path ? RECORD : record_in(dir, a),
 		       is_path ? source : path_in(root, source, a), digests, a);
 	struct seed_answer ret = { 0 };
 
@@ -492,6 +515,7 @@ seeds_fill_volume(const char *root, const struct mount *m,
 	const char *path = data_of(root, m->source, &a);
 	own_fd int lock = volume_dir_lock(arena_printf(&a, "%s/..", path), e);
 	own_fd int data = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	const char *record;
 	struct plot p;
 	int r = 0;
 
@@ -502,15 +526,15 @@ seeds_fill_volume(const char *root, const struct mount *m,
 	     fchown(data, user->uid, user->gid) < 0))
 		return err_set(e, -errno, "cannot prepare volume %s: %s",
 			       m->source, strerror(errno));
-	p = survey(data, VOLUME_RECORD, path_in(root, m->source, &a), &digests,
-		   &a);
+	record = seed->files.count > 0 ? record_in(data, &a) : "";
+	p = survey(data, record, path_in(root, m->source, &a), &digests, &a);
 	p.is_volume = true;
 	if (seed->files.count > 0)
 		r = write_all(&p, seed, user, e);
 	/* Carried data may be newer than its first seed. */
 	if (r > 0 ||
 	    (r == 0 && p.last.files.count == 0 && seed->files.count > 0))
-		r = write_record(&p, data, VOLUME_RECORD, e);
+		r = write_record(&p, data, record, e);
 	if (r == 0 && path_volume_kind(m->source) == PATH_FOLDER)
 		make_part(&p, str_or(m->volume->subpath, ""), user);
 	return r;

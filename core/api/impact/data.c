@@ -112,6 +112,9 @@ how_to_bring(struct appraisal *w, const struct use *u,
 		   *service = u->from->spec.name;
 	const char *stack = service_stack(u->from);
 
+	if (path_volume_kind(u->o->name) == PATH_FOLDER &&
+	    path_volume_kind(name) == PATH_FILE)
+		return "that was a folder, and is a file now";
 	if (next->folder || homes_named(&w->v, name).count > 0)
 		return "copy the files there while the service is stopped";
 	return arena_printf(
@@ -143,6 +146,25 @@ is_stale(struct appraisal *w, const struct use *u, const struct source *next)
 	       impact_ends_tasks(w, u->from, NULL);
 }
 
+/* "swarm up" also asks about data that a user seems to leave on purpose. */
+static enum impact_verdict
+verdict_if_meant(const struct appraisal *w)
+{
+	return request_query_bool(w->c->r, "strict") ? IMPACT_REFUSED
+						     : IMPACT_TOLD;
+}
+
+/* A volume for a stopped service is the way that how_to_bring() advises. */
+static enum impact_verdict
+verdict_of_copy(struct appraisal *w, const struct use *u,
+		const struct source *next)
+{
+	if (is_stale(w, u, next))
+		return IMPACT_REFUSED;
+	return u->from->stopped_at != 0 && !next->folder ? IMPACT_TOLD
+							 : verdict_if_meant(w);
+}
+
 static void
 judge_successor(struct appraisal *w, const struct use *u,
 		const struct source *next)
@@ -159,9 +181,8 @@ judge_successor(struct appraisal *w, const struct use *u,
 			   how_to_bring(w, u, next));
 	else
 		impact_add(w,
-			   has == FILLING_EARLIER || is_stale(w, u, next)
-				   ? IMPACT_REFUSED
-				   : IMPACT_TOLD,
+			   has == FILLING_EARLIER ? IMPACT_REFUSED
+						  : verdict_of_copy(w, u, next),
 			   name, "%s %s %s, and its present data stays in %s",
 			   name,
 			   has == FILLING_EARLIER
@@ -190,7 +211,7 @@ verdict_of_drop(struct appraisal *w, const struct use *u, bool is_elsewhere)
 	const struct volume_fact *f = homes_fact(&w->v, u->o);
 
 	if (is_dropped_on_purpose(w, u))
-		return IMPACT_TOLD;
+		return verdict_if_meant(w);
 	return !is_elsewhere && f != NULL && f->empty
 		       ? impact_in_doubt(w, u->from)
 		       : IMPACT_REFUSED;
@@ -338,9 +359,13 @@ impact_of_return(struct appraisal *w, const void *before, const void *after)
 			impact_add(
 				w, impact_in_doubt(w, s), s->spec.name,
 				"%s starts without the data of an earlier "
-				"service of that name, which stays in %s on %s",
+				"service of that name, which stays in %s on "
+				"%s; to use it, mount it%s",
 				s->spec.name, stay_word(u.o->name, w->a),
-				u.o->hostname);
+				u.o->hostname,
+				*u.o->name != '/'
+					? " by that name, as an external volume"
+					: "");
 	}
 }
 

@@ -2,8 +2,6 @@
  * ever. In a Compose file, both may be plain services. */
 #include "core/api/impact/impact_impl.h"
 
-#include <string.h>
-
 #include "core/base/str.h"
 #include "core/model/naming.h"
 #include "core/model/status.h"
@@ -13,8 +11,9 @@
 
 /* What the tasks of a service show. */
 struct past {
-	bool has_completed; /* by itself, and without data */
-	bool was_stopped;
+	/* When the last such task was made; or 0. */
+	uint64_t completed; /* by itself, and without data */
+	uint64_t stopped;
 	bool is_young; /* a task is at work, and is not healthy */
 };
 
@@ -28,34 +27,18 @@ past_of(const struct appraisal *w, const struct service *s)
 	for (size_t i = 0; i < all.count; i++) {
 		const struct task *t = all.v[i];
 
-		p.has_completed |= t->status.state == TASK_COMPLETE &&
-				   !t->was_stopped && t->holds.count == 0;
-		p.was_stopped |=
-			t->was_stopped || t->status.state == TASK_SHUTDOWN;
+		if (t->was_stopped || (t->status.state == TASK_SHUTDOWN &&
+				       t->status.container != NULL))
+			p.stopped = max_u64(p.stopped, t->head.made);
+		else if (t->status.state == TASK_COMPLETE &&
+			 t->holds.count == 0)
+			p.completed = max_u64(p.completed, t->head.made);
 		p.is_young |=
 			impact_is_at_work(w, t) &&
 			!str_eq(t->status.health, "healthy") &&
 			w->v.now.wall_ns - t->head.created_at < RUN_MAX_NS;
 	}
 	return p;
-}
-
-/* The command is no sign, because many servers begin with a migration. */
-static bool
-is_named_so(const struct service *s)
-{
-	static const char *const ends[] = { "migrate",	  "migration",
-					    "migrations", "migrator",
-					    "alembic",	  "dbmate",
-					    "flyway",	  "liquibase" };
-	const char *name = s->spec.name;
-
-	for (size_t i = 0; i < ARRAY_LEN(ends); i++)
-		if (str_ends(name, ends[i]) && strlen(name) > strlen(ends[i]) &&
-		    strchr("_-", name[strlen(name) - strlen(ends[i]) - 1]) !=
-			    NULL)
-			return true;
-	return strstr(name, "_migrate-") != NULL;
 }
 
 static bool
@@ -70,12 +53,13 @@ is_called(struct appraisal *w, const struct service *s)
 	return false;
 }
 
-/* A service that was stopped before and has never completed is a server. */
+/* One stop makes it a server, so that a user has to accept that only once. */
 enum ending
 impact_ending(struct appraisal *w, const struct service *s)
 {
 	const enum restart_condition restart =
 		restart_condition_of(&s->spec.task);
+	enum ending named;
 	struct past p;
 
 	if (s->job != NULL)
@@ -84,12 +68,18 @@ impact_ending(struct appraisal *w, const struct service *s)
 	    s->endpoint.ports.count + routes_of(s->spec.endpoint).count > 0)
 		return ENDING_NO;
 	p = past_of(w, s);
-	if (p.has_completed && restart == RESTART_NONE)
+	named = step_by_name(s->spec.name);
+	if (p.completed > p.stopped && restart == RESTART_NONE)
 		return ENDING_YES;
-	if (!p.is_young || (p.was_stopped && !p.has_completed))
+	if (!p.is_young ||
+	    (p.completed == 0 && named == ENDING_NO &&
+	     restart != RESTART_NONE) ||
+	    is_called(w, s))
 		return ENDING_NO;
-	if (p.has_completed || is_named_so(s))
-		return is_called(w, s) ? ENDING_NO : ENDING_YES;
-	return restart == RESTART_NONE && !is_called(w, s) ? ENDING_PERHAPS
-							   : ENDING_NO;
+	if (p.completed > (named == ENDING_NO ? p.stopped : 0))
+		return ENDING_YES;
+	if (p.stopped != 0)
+		return ENDING_NO;
+	return named == ENDING_NO && restart == RESTART_NONE ? ENDING_PERHAPS
+							     : named;
 }

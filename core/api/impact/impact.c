@@ -20,6 +20,7 @@ static const struct {
 	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_return },
 	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_seeds },
 	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_originals },
+	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_renaming },
 	{ IMPACT_DATA, OBJECT_VOLUME, impact_of_discard },
 	{ IMPACT_DATA, OBJECT_NODE, impact_of_node_removal },
 	{ IMPACT_OTHERS, OBJECT_FILL, impact_of_fill },
@@ -35,6 +36,7 @@ static const struct {
 	{ IMPACT_WORK, OBJECT_SERVICE, impact_on_rollback },
 	{ IMPACT_WORK, OBJECT_TASK, impact_on_rollback },
 	{ IMPACT_VALUE, OBJECT_SERVICE, impact_on_values },
+	{ IMPACT_VALUE, OBJECT_SERVICE, impact_on_unnamed },
 	{ IMPACT_VALUE, OBJECT_CONTENT, impact_on_secret },
 	{ IMPACT_VALUE, OBJECT_SERVICE, impact_on_replicas },
 	{ IMPACT_DOWNTIME, OBJECT_SERVICE, impact_on_uptime },
@@ -72,9 +74,6 @@ impact_add(struct appraisal *w, enum impact_verdict verdict, const char *object,
 	va_start(ap, fmt);
 	x.text = arena_vprintf(w->a, fmt, ap);
 	va_end(ap);
-	if (verdict == IMPACT_TOLD && w->kind == IMPACT_DATA &&
-	    request_query_bool(w->c->r, "strict"))
-		x.verdict = verdict = IMPACT_REFUSED;
 	if (verdict == IMPACT_REFUSED && w->kind == IMPACT_OTHERS &&
 	    !may_accept(w, object))
 		x.verdict = IMPACT_FORBIDDEN;

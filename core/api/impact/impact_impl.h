@@ -6,6 +6,7 @@
 #include "core/manager/homes/view.h"
 #include "core/manager/name_clash.h"
 #include "core/model/compose_names.h"
+#include "core/model/stack/step.h"
 
 struct appraisal {
 	const struct control *c;
@@ -24,14 +25,16 @@ typedef void impact_fn(struct appraisal *w, const void *before,
 		       const void *after);
 
 impact_fn impact_of_mounts, impact_of_return, impact_of_seeds,
-	impact_of_originals, impact_of_discard, impact_of_node_removal;
+	impact_of_originals, impact_of_renaming, impact_of_discard,
+	impact_of_node_removal;
 impact_fn impact_of_fill, impact_of_restore, impact_of_choice,
 	impact_of_namesake, impact_of_names, impact_of_addresses,
 	impact_of_reach;
 impact_fn impact_on_runs, impact_of_drain, impact_of_early_run,
 	impact_on_rollback;
-impact_fn impact_on_values, impact_on_secret, impact_on_replicas,
-	impact_on_uptime, impact_of_crowding, impact_of_checks;
+impact_fn impact_on_values, impact_on_unnamed, impact_on_secret,
+	impact_on_replicas, impact_on_uptime, impact_of_crowding,
+	impact_of_checks;
 
 void impact_add(struct appraisal *w, enum impact_verdict verdict,
 		const char *object, const char *fmt, ...) printf_like(4, 5);
@@ -51,7 +54,6 @@ bool impact_ends_tasks(const struct appraisal *w, const struct service *from,
 		       const struct service *to);
 
 /* Whether the tasks of a service do some work and then end. */
-enum ending { ENDING_NO = 1, ENDING_PERHAPS, ENDING_YES };
 enum ending impact_ending(struct appraisal *w, const struct service *s);
 
 #endif

@@ -1,6 +1,6 @@
-/* originals.c - the impact of a mount such as ../shop/data, whose data a
- * protected stack keeps in a volume. The tables lack the folder of such a
- * project, so it is known only if it has the name of its stack. */
+/* originals.c - the impact on a service that looks in a project's folder for
+ * data which a protected stack keeps in a volume. The tables lack the folders
+ * of such projects, so only names tell of that. */
 #include "core/api/impact/impact_impl.h"
 
 #include <string.h>
@@ -10,8 +10,13 @@
 #include "core/manager/homes/source.h"
 #include "core/model/naming.h"
 #include "core/model/stack/protect.h"
+#include "core/model/image/load.h"
+#include "core/manager/controllers.h"
+#include "core/model/team/user.h"
 
 #define DEPTH_MAX 16 /* of a project's folder, and of a path within it */
+
+/* ---- a mount such as ../shop/data ---------------------------------------- */
 
 static bool
 is_in_use(struct appraisal *w, const char *volume)
@@ -82,4 +87,88 @@ impact_of_originals(struct appraisal *w, const void *before, const void *after)
 	for (uint32_t i = 0; i < has.count; i++)
 		if (has.v[i].folder && !has_source(&had, has.v[i].text))
 			judge_path(w, to, has.v[i].text);
+}
+
+/* ---- a project whose folder, and so its stack, has got another name ------ */
+
+/* Returns whether the other stack is gone, or has each new service with its
+ * image. */
+static bool
+is_alike(struct appraisal *w, const char *stack, const char *other)
+{
+	const struct tx *tx = &w->c->ret->tx;
+
+	for (size_t i = 0; i < tx->count; i++) {
+		const struct service *s = tx->ops[i].object, *twin;
+
+		if (tx->ops[i].type != OBJECT_SERVICE || s == NULL ||
+		    !str_starts(s->spec.name, stack))
+			continue;
+		twin = state_named(w->v.state, OBJECT_SERVICE,
+				   arena_printf(w->a, "%s%s", other,
+						s->spec.name + strlen(stack)));
+		if (twin == NULL ||
+		    (!str_eq(image_full_tag(spec_image(&s->spec), w->a),
+			     image_full_tag(spec_image(&twin->spec), w->a)) &&
+		     kvs_get(&s->spec.labels, LABEL_BUILD) == NULL))
+			return !controllers_has_stack(w->v.state, other);
+	}
+	return true;
+}
+
+/* Returns the same path's volume of a stack that is like that of s, or NULL. */
+static const struct volume_object *
+twin_of(struct appraisal *w, const struct service *s, const char *volume)
+{
+	const char *stack = service_stack(s);
+
+	state_each (struct volume_object, o, w->v.state, OBJECT_VOLUME) {
+		const char *other;
+
+		if (!str_ends(o->name, volume + strlen(stack)))
+			continue;
+		other = arena_strndup(w->a, o->name,
+				      strlen(o->name) -
+					      strlen(volume + strlen(stack)));
+		if (str_eq(other, kvs_get(&o->labels, LABEL_PROTECT_STACK)) &&
+		    claim_exists(o,
+				 arena_printf(w->a, "%s%s", other,
+					      s->spec.name + strlen(stack)),
+				 1) &&
+		    is_alike(w, stack, other))
+			return o;
+	}
+	return NULL;
+}
+
+/* It may as well be a second instance, so nothing is refused. */
+void
+impact_of_renaming(struct appraisal *w, const void *before, const void *after)
+{
+	const struct service *s = after;
+	struct sources all = { 0 };
+
+	if (before == NULL && protect_is_on(&s->spec.labels) &&
+	    w->c->r->role != USER_DEPLOYER &&
+	    str_starts(s->spec.name, service_stack(s)) &&
+	    impact_last_entry(w->v.state, service_stack(s)) == NULL)
+		all = sources_of(s, &s->spec.task, w->a);
+	for (uint32_t i = 0; i < all.count; i++) {
+		const char *name = all.v[i].text, *other;
+		const struct volume_object *o =
+			path_volume_kind(name) != 0 &&
+					str_starts(name, service_stack(s)) &&
+					homes_named(&w->v, name).count == 0
+				? twin_of(w, s, name)
+				: NULL;
+
+		if (o == NULL)
+			continue;
+		other = kvs_get(&o->labels, LABEL_PROTECT_STACK);
+		impact_add(w, IMPACT_TOLD, service_stack(s),
+			   "%s is a new stack, without the data of %s; if you "
+			   "have only renamed that project's folder, run "
+			   "\"swarm down\", and add \"name: %s\" to its file",
+			   service_stack(s), other, other);
+	}
 }

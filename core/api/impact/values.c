@@ -6,6 +6,9 @@
 #include "core/base/name_list.h"
 #include "core/base/str.h"
 #include "core/model/naming.h"
+#include "core/model/image/load.h"
+#include "core/protocol/volume/unnamed.h"
+#include "core/model/text.h"
 
 /* ---- variables ----------------------------------------------------------- */
 
@@ -180,6 +183,46 @@ impact_on_secret(struct appraisal *w, const void *before, const void *after)
 			   "secret %s loses its value, because the new one is "
 			   "only white space",
 			   o->spec.name);
+}
+
+/* ---- files of an image --------------------------------------------------- */
+
+static bool
+is_within_a_mount(const struct container_spec *c, const struct mount *m)
+{
+	for (uint32_t i = 0; i < c->mounts.count; i++)
+		if (&c->mounts.v[i] != m &&
+		    path_is_within(m->target,
+				   str_or(c->mounts.v[i].target, "")))
+			return true;
+	return false;
+}
+
+/* A mount such as /app/node_modules is there to let the image's files through.
+ */
+void
+impact_on_unnamed(struct appraisal *w, const void *before, const void *after)
+{
+	const struct service *from = before, *to = after;
+
+	if (from == NULL || to == NULL ||
+	    str_eq(service_digest(from), service_digest(to)))
+		return;
+	for (uint32_t i = 0; i < from->unnamed.count; i++) {
+		const char *path = from->unnamed.v[i];
+		const struct mount *m =
+			unnamed_mount_at(to->spec.task.container, path);
+
+		if (m != NULL && unnamed_is_data(m) &&
+		    !unnamed_is_ephemeral(&to->spec.labels, path) &&
+		    is_within_a_mount(to->spec.task.container, m))
+			impact_add(
+				w, IMPACT_TOLD, to->spec.name,
+				"%s keeps its earlier files at %s; for those "
+				"of the new image, set " LABEL_EPHEMERAL
+				"=%s in deploy.labels, and restart it",
+				to->spec.name, path, path);
+	}
 }
 
 /* ---- replicas ------------------------------------------------------------ */

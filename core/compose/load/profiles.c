@@ -71,10 +71,24 @@ check_needs(struct loader *l, const struct strings *left_out,
 	return 0;
 }
 
+static void
+add_named(struct loader *l, const struct doc *services, struct strings *to)
+{
+	for (uint32_t i = 0; i < l->in->named.count; i++) {
+		const struct doc *d = doc_get(
+			doc_get(services, l->in->named.v[i]), "profiles");
+
+		for (uint32_t k = 0;
+		     d != NULL && d->kind == DOC_LIST && k < d->count; k++)
+			strings_add(to, l->a, str_or(d->v[k].text, ""));
+	}
+}
+
 int
 load_profiles(struct loader *l, const struct vars *v, struct doc *d)
 {
-	struct strings selected = l->in->profiles, left_out = { 0 };
+	struct strings selected = strings_copy(&l->in->profiles, l->a),
+		       left_out = { 0 };
 	struct doc *services = doc_get(d, "services");
 	const char *names = "";
 	struct doc first = { 0 }; /* of those that are left out */
@@ -92,6 +106,7 @@ load_profiles(struct loader *l, const struct vars *v, struct doc *d)
 				 ""));
 	if (selected.count == 0) /* as in Compose */
 		strings_add(&selected, l->a, "");
+	add_named(l, services, &selected);
 	for (uint32_t i = 0; i < services->count; i++) {
 		struct doc *service = &services->v[i];
 

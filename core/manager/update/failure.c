@@ -12,6 +12,7 @@
 #include "core/manager/update/fallback.h"
 #include "core/manager/update/revision.h"
 #include "core/model/naming.h"
+#include "core/model/stack/step.h"
 
 /* How long a task that is left running although it is unhealthy may take. */
 #define STALL_NS (60 * NS_PER_S)
@@ -73,11 +74,14 @@ ended_early(const struct work *k, const struct task *t)
 	return delay >= monitor ? ran - NS_PER_S <= delay : ran <= monitor;
 }
 
-/* Returns whether t has done its work, like the tasks before it. */
+/* Returns whether t has done its work, like the tasks before it, or as its name
+ * suggests. */
 static bool
 is_done(const struct work *k, const struct slot *slot, const struct task *t)
 {
-	if (t->status.state != TASK_COMPLETE || k->s->fallback != NULL ||
+	if (t->status.state != TASK_COMPLETE ||
+	    (k->s->fallback != NULL &&
+	     step_by_name(k->s->spec.name) == ENDING_NO) ||
 	    restart_condition_of(&t->spec) == RESTART_ANY)
 		return false;
 	for (size_t i = 0; i < slot->count; i++)

@@ -65,7 +65,8 @@ def recover(s, dice, callers, operator):
     for name in list(s.previews):
         storm.remove_preview(s, name)
     wait_for("the shop serves by itself", is_well, RECOVERY_S)
-    for work in storm.deploy, storm.back_up, storm.drill:
+    undo = (storm.deploy, storm.roll_back_data) if s.is_protected else ()
+    for work in storm.deploy, *undo, storm.back_up, storm.drill:
         check(work(s, dice), f"{work.__name__} fails after the storm")
     wait_for("the shop still serves", is_well, RECOVERY_S)
 

@@ -179,6 +179,8 @@ def test_a_migration_is_known_by_its_name_or_by_an_earlier_end():
         c.deploy(steps("sleep 1000", "sleep 1000"))
         said = c.deploy(steps("true", "true"), "shop", "--timeout=1s", ok=False)
         check(set(re.findall(r"work:shop_(\S+)", said)) == {"never", "plain", "db-migrate"}, said)
+        for command, flags in ("sleep 999", ["--accept=work"]), ("sleep 998", []):
+            c.deploy(steps(command, command), "shop", "--timeout=1m", *flags)
 
 
 @long
