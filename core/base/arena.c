@@ -9,6 +9,7 @@
 
 #define BLOCK_MIN 480
 #define BLOCK_MAX 65536
+#define SHORT_MAX 256 /* a longer text is formatted twice */
 #define ALIGN _Alignof(max_align_t)
 
 struct arena_block {
@@ -74,13 +75,12 @@ arena_reserve(struct arena *a, size_t size)
 void *
 arena_alloc(struct arena *a, size_t size)
 {
-	size_t cap = next_cap(a);
 	void *p;
 
 	check(size <= SIZE_MAX - ALIGN);
 	size = (size + ALIGN - 1) / ALIGN * ALIGN;
 	if (a->blocks == NULL || a->blocks->cap - a->used < size)
-		add_block(a, cap < size ? size : cap);
+		add_block(a, max_u64(next_cap(a), size));
 	p = a->blocks->data + a->used;
 	a->used += size;
 	a->total_bytes += size;
@@ -144,16 +144,21 @@ arena_strndup(struct arena *a, const char *s, size_t len)
 char *
 arena_vprintf(struct arena *a, const char *fmt, va_list ap)
 {
+	char text[SHORT_MAX];
 	va_list again;
 	char *s;
 	int len;
 
 	va_copy(again, ap);
-	len = vsnprintf(NULL, 0, fmt, again);
+	len = vsnprintf(text, sizeof(text), fmt, again);
 	va_end(again);
 	check(len >= 0);
 	s = arena_alloc(a, (size_t)len + 1);
-	vsnprintf(s, (size_t)len + 1, fmt, ap);
+	if (len < SHORT_MAX)
+		memcpy(s, text, (size_t)len);
+	else
+		vsnprintf(s, (size_t)len + 1, fmt, ap);
+	mem_wipe(text, sizeof(text)); /* it may be a secret */
 	return s;
 }
 

@@ -8,6 +8,9 @@
 #include "core/base/check.h"
 #include "core/base/mem.h"
 
+#define CACHED_MAX 1024 /* bytes of a block that malloc(3) caches */
+#define SHORT_MAX 256	/* a longer text is formatted twice */
+
 void
 buf_fini(struct buf *b)
 {
@@ -28,10 +31,11 @@ resize(struct buf *b, size_t cap)
 {
 	char *old = b->p;
 
-	if (b->secret && old != NULL) { /* realloc(3) may leave a copy */
+	/* realloc(3) may leave a copy, and does not use the thread's cache. */
+	if (old != NULL && (b->secret || cap <= CACHED_MAX)) {
 		b->p = mem_resize(NULL, cap);
-		memcpy(b->p, old, b->len);
-		mem_wipe(old, b->cap);
+		memcpy(b->p, old, max_u64(b->len, b->cap));
+		mem_wipe(old, b->secret ? b->cap : 0);
 		mem_free(old);
 	} else {
 		b->p = mem_resize(old, cap);
@@ -61,12 +65,19 @@ fits(struct buf *b, size_t len)
 	return false;
 }
 
+/* Whether len more bytes need neither memory nor a look at the limit. */
+static bool
+has_room(const struct buf *b, size_t len)
+{
+	return b->max == 0 && b->cap > b->len && len < b->cap - b->len;
+}
+
 void
 buf_put(struct buf *b, const void *p, size_t len)
 {
 	if (len == 0 || !fits(b, len))
 		return;
-	memcpy(buf_room(b, len), p, len);
+	memcpy(has_room(b, len) ? b->p + b->len : buf_room(b, len), p, len);
 	b->len += len;
 }
 
@@ -79,25 +90,35 @@ buf_puts(struct buf *b, const char *s)
 void
 buf_putc(struct buf *b, char c)
 {
-	buf_put(b, &c, 1);
+	if (has_room(b, 1))
+		b->p[b->len++] = c;
+	else
+		buf_put(b, &c, 1);
 }
 
 void
 buf_printf(struct buf *b, const char *fmt, ...)
 {
+	char text[SHORT_MAX];
 	va_list ap;
 	int len;
 
 	va_start(ap, fmt);
-	len = vsnprintf(NULL, 0, fmt, ap);
+	len = vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
 	check(len >= 0);
-	if (!fits(b, (size_t)len))
-		return;
-	va_start(ap, fmt);
-	vsnprintf(buf_room(b, (size_t)len + 1), (size_t)len + 1, fmt, ap);
-	va_end(ap);
-	b->len += (size_t)len;
+	if (fits(b, (size_t)len)) {
+		char *to = buf_room(b, (size_t)len + 1);
+
+		va_start(ap, fmt);
+		if (len < SHORT_MAX)
+			memcpy(to, text, (size_t)len + 1);
+		else
+			vsnprintf(to, (size_t)len + 1, fmt, ap);
+		va_end(ap);
+		b->len += (size_t)len;
+	}
+	mem_wipe(text, sizeof(text)); /* it may be a secret */
 }
 
 void

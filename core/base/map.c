@@ -26,10 +26,19 @@ map_fini(struct map *m)
 	map_init(m, m->seed);
 }
 
-static uint64_t
+static inline uint64_t
 hash_of(const struct map *m, const char *key)
 {
-	return hash_mix(hash_add(m->seed ^ HASH_BEGIN, key, strlen(key)));
+	uint64_t h = m->seed ^ HASH_BEGIN, word;
+	size_t len = strlen(key);
+
+	for (; len >= sizeof(word); len -= sizeof(word), key += sizeof(word)) {
+		memcpy(&word, key, sizeof(word));
+		/* One round passes a change of the top bit on, whatever the
+		 * seed. */
+		h = hash_mix(hash_mix(h ^ word));
+	}
+	return hash_mix(hash_add(h, key, len));
 }
 
 /* Returns the slot of key, or the free slot where it belongs. */

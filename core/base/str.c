@@ -195,14 +195,20 @@ str_typos(const char *a, const char *b, size_t limit)
 
 	if (n > TYPOS_LEN_MAX || m >= n + limit || n >= m + limit)
 		return limit;
-	for (size_t k = 0; k <= n; k++)
+	memset(rows, 0, sizeof(rows));
+	for (size_t k = 0; k <= min_u64(n, limit); k++)
 		rows[0][k] = k;
 	for (size_t i = 1; i <= m; i++) {
 		const size_t *above = rows[(i - 1) % 3];
 		size_t *row = rows[i % 3], least = i;
+		/* Cells further from the diagonal have at least the limit. */
+		const size_t first = i > limit ? i - limit + 1 : 1;
+		const size_t last = min_u64(n, i + limit - 1);
 
-		row[0] = i;
-		for (size_t k = 1; k <= n; k++) {
+		row[first - 1] = i;
+		if (last < n)
+			row[last + 1] = limit;
+		for (size_t k = first; k <= last; k++) {
 			const bool differs = lower(a[i - 1]) != lower(b[k - 1]);
 
 			row[k] = min_u64(min_u64(row[k - 1], above[k]) + 1,

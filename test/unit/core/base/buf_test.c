@@ -1,6 +1,7 @@
 /* buf_test.c - buffers, compared with a plain array. */
 #include "core/base/buf.h"
 
+#include "core/base/arena.h"
 #include "core/base/mem.h"
 #include "core/base/rand.h"
 #include "test/t.h"
@@ -77,4 +78,17 @@ T(printf_appends_and_clear_keeps_the_memory)
 	EQ_STR(s, "xyz");
 	EQ(b.len, 0);
 	mem_free(s);
+}
+
+T(printf_writes_texts_of_any_length)
+{
+	for (int len = 1; len < 600; len++) {
+		owned(arena_fini) struct arena a = { 0 };
+		owned(buf_fini) struct buf b = { 0 };
+
+		buf_printf(&b, "%*d", len, 7);
+		EQ(b.len, len);
+		EQ(b.p[len - 1], '7');
+		EQ_STR(arena_printf(&a, "%*d", len, 7), buf_cstr(&b));
+	}
 }

@@ -237,3 +237,21 @@ T(an_incomplete_last_character_is_dropped)
 		}
 	}
 }
+
+T(a_limit_only_cuts_the_number_of_typos)
+{
+	static const char *const words[] = { "",       "a",	"ba",
+					     "abc",    "bca",	"xabc",
+					     "acbd",   "xyabc", "abcxy",
+					     "badcfe", "abcdef" };
+	const size_t count = ARRAY_LEN(words);
+
+	EQ(str_typos("badcfe", "abcdef", 20), 3);
+	for (size_t i = 0; i < count * count; i++) {
+		const char *a = words[i / count], *b = words[i % count];
+
+		for (size_t limit = 0; limit < 6; limit++)
+			EQ(str_typos(a, b, limit),
+			   min_u64(str_typos(a, b, 20), limit));
+	}
+}
