@@ -11,10 +11,12 @@
 #include "core/base/check.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
+#include "core/codec/json_plain.h"
 #include "core/codec/type_impl.h"
 
 /* values per text; each takes about 130 bytes */
 #define VALUES_MAX 1048576
+#define CASE_BIT 0x20 /* of a letter in ASCII */
 
 struct reader {
 	struct arena *a;
@@ -474,7 +476,8 @@ find_field(const struct type *t, const char *name, void **obj)
 			*obj = inner;
 			return found;
 		}
-		if (str_cmp_nocase(f->name, name) == 0)
+		if ((*f->name | CASE_BIT) == (*name | CASE_BIT) &&
+		    str_cmp_nocase(f->name, name) == 0)
 			return f;
 	}
 	return NULL;
@@ -564,7 +567,7 @@ parse(const char *text, size_t len, struct err *e)
 
 	if (check_limits(text, len, e) < 0)
 		return NULL;
-	v = json_loadb(text, len, 0, &why);
+	v = json_plain_load(text, len) ?: json_loadb(text, len, 0, &why);
 	if (v == NULL)
 		err_set(e, -EINVAL, "not JSON: %s, line %d column %d", why.text,
 			why.line, why.column);

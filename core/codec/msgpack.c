@@ -24,7 +24,7 @@ pack_string(msgpack_packer *pk, const char *s)
 	size_t len = strlen(str_or(s, "")), from = 0, n;
 
 	msgpack_pack_str(pk, len);
-	for (size_t i = 0; i < len; i += n) {
+	for (size_t i = type_ascii_len(s, len); i < len; i += n) {
 		n = (uint8_t)s[i] < 0x80 ? 1 : str_utf8_len(s + i, len - i);
 		if (n > 0)
 			continue;
@@ -139,19 +139,23 @@ pack_value(msgpack_packer *pk, const struct field *f, const void *p)
 static void
 pack_struct(msgpack_packer *pk, const struct type *t, const void *obj)
 {
+	uint64_t zeros = 0; /* a bit for each of the first fields */
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < t->field_count; i++) {
 		const struct field *f = &t->fields[i];
 
-		count += !field_is_zero(f, field_at(f, obj));
+		if (!field_is_zero(f, field_at(f, obj)))
+			count++;
+		else if (i < 64)
+			zeros |= UINT64_C(1) << i;
 	}
 	msgpack_pack_map(pk, count);
 	for (uint32_t i = 0; i < t->field_count; i++) {
 		const struct field *f = &t->fields[i];
 		const void *p = field_at(f, obj);
 
-		if (field_is_zero(f, p))
+		if (i < 64 ? zeros >> i & 1 : field_is_zero(f, p))
 			continue;
 		msgpack_pack_uint32(pk, f->tag);
 		pack_value(pk, f, p);

@@ -293,12 +293,12 @@ take_float(struct cursor *c, const struct where *w, double *ret)
 static bool
 is_text(const char *s, size_t len)
 {
-	for (size_t i = 0, n; i < len; i += n) {
-		n = str_utf8_len(s + i, len - i);
-		if (n == 0 || s[i] == '\0')
+	for (size_t i = type_ascii_len(s, len), n; i < len; i += n) {
+		n = (uint8_t)s[i] < 0x80 ? 1 : str_utf8_len(s + i, len - i);
+		if (n == 0)
 			return false;
 	}
-	return true;
+	return memchr(s, 0, len) == NULL;
 }
 
 static int

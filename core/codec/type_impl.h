@@ -45,4 +45,18 @@ struct where {
 int where_fail(const struct where *w, struct err *e, const char *fmt, ...)
 	printf_like(3, 4);
 
+/* Returns the length of a prefix that is ASCII, not always of the longest. */
+static inline size_t
+type_ascii_len(const char *s, size_t len)
+{
+	size_t at = 0;
+
+	for (uint64_t word; at + sizeof(word) <= len; at += sizeof(word)) {
+		__builtin_memcpy(&word, s + at, sizeof(word));
+		if ((word & UINT64_C(0x8080808080808080)) != 0)
+			break;
+	}
+	return at;
+}
+
 #endif
