@@ -1,5 +1,6 @@
 /* pages.c - the leader's controller: enters results, gathers
- * loose pages, and keeps all within their bound. A step does one of these. */
+ * loose pages, and keeps all within their bound. Hundreds of requests may come
+ * between two steps. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -36,12 +37,13 @@ owner_of(const struct audit_record *r, struct arena *a)
 
 static const struct audit_page *
 page_at_end(const struct state *s, const char *owner, int direction,
-	    const struct audit_page *except)
+	    const struct audit_page *after)
 {
 	const struct audit_page *ret = NULL;
 
 	state_each (struct audit_page, x, s, OBJECT_AUDIT)
-		if (x != except && str_eq(x->owner, owner) &&
+		if ((after == NULL || x->number > after->number) &&
+		    str_eq(x->owner, owner) &&
 		    (ret == NULL ||
 		     (x->number > ret->number) == (direction > 0)))
 			ret = x;
@@ -137,12 +139,13 @@ gather(struct plan *p, const struct audit_page **loose, uint32_t count)
 
 /* ---- the bound ----------------------------------------------------------- */
 
+/* The lead is the number of bytes that it has more than any other. */
 static const char *
-largest_owner(struct plan *p)
+largest_owner(struct plan *p, size_t *ret_lead)
 {
 	const char *ret = NULL;
 	struct map sums;
-	size_t most = 0;
+	size_t most = 0, second = 0;
 
 	map_init(&sums, 0);
 	state_each (struct audit_page, x, p->m->state, OBJECT_AUDIT) {
@@ -154,27 +157,40 @@ largest_owner(struct plan *p)
 			      ?: arena_alloc(&p->arena, sizeof(*sum));
 		(void)map_put(&sums, x->owner, sum);
 		*sum += x->packed.len + PAGE_COST;
+		if (!str_eq(x->owner, ret))
+			second = max_u64(second, min_u64(most, *sum));
 		ret = *sum > most ? x->owner : ret;
 		most = max_u64(most, *sum);
 	}
 	map_fini(&sums);
+	*ret_lead = most - second;
 	return ret;
 }
 
-static void
-drop_page(struct plan *p)
+/* Returns false if it has dropped an owner's last page, which gather() would
+ * fill. */
+static bool
+drop_pages(struct plan *p, size_t excess)
 {
 	const struct state *s = p->m->state;
-	const char *owner = largest_owner(p);
-	const struct audit_page *first = page_at_end(s, owner, -1, NULL);
-	const struct audit_page *next = page_at_end(s, owner, -1, first);
+	size_t lead, freed = 0;
+	const char *owner = largest_owner(p, &lead);
+	const struct audit_page *x = page_at_end(s, owner, -1, NULL);
+	uint64_t dropped = x->dropped;
 	struct audit_page *to;
 
-	edits_delete(&p->edits, first);
-	if (next == NULL)
-		return;
-	to = edits_change(&p->edits, next);
-	to->dropped = first->dropped + audit_unpack(first, &p->arena).count;
+	do {
+		dropped += audit_unpack(x, &p->arena).count;
+		freed += x->packed.len + PAGE_COST;
+		edits_delete(&p->edits, x);
+		x = page_at_end(s, owner, -1, x);
+	} while (x != NULL && freed < min_u64(excess, lead) &&
+		 !plan_is_full(p));
+	if (x == NULL)
+		return false;
+	to = edits_change(&p->edits, x);
+	to->dropped = dropped;
+	return true;
 }
 
 void
@@ -197,10 +213,10 @@ audit_step(struct controllers *m, struct plan *p)
 		}
 	}
 
-	if (bytes > AUDIT_BYTES_MAX)
-		drop_page(p);
-	else if (ready.count >= AUDIT_LOOSE_USUAL ||
-		 loose_bytes >= (size_t)4 * AUDIT_PAGE_BYTES)
+	if (bytes > AUDIT_BYTES_MAX && !drop_pages(p, bytes - AUDIT_BYTES_MAX))
+		return;
+	if (ready.count >= AUDIT_LOOSE_USUAL ||
+	    loose_bytes >= (size_t)4 * AUDIT_PAGE_BYTES)
 		gather(p, ready.v, ready.count);
 	else if (loose.count >= AUDIT_LOOSE_MAX)
 		gather(p, loose.v, loose.count);

@@ -62,7 +62,12 @@ plain(const char *text, struct arena *a)
 {
 	owned(buf_fini) struct buf out = { 0 };
 	const char *s = str_or(text, "");
+	size_t ascii = 0;
 
+	while (s[ascii] >= ' ' && s[ascii] <= '~' && ascii < AUDIT_TEXT_MAX)
+		ascii++;
+	if (s[ascii] == '\0')
+		return s;
 	for (size_t left = strlen(s); left > 0;) {
 		const size_t len = str_utf8_len(s, left);
 

@@ -168,6 +168,8 @@ record(struct daemon *d, const struct audit_record *x, bool is_for_leader,
 	owned(arena_fini) struct arena a = { 0 };
 	struct audit_records one = { 0 };
 
+	if (!is_for_leader && !is_of_user)
+		return;
 	audit_append(&one, x, &a);
 	if ((is_for_leader && !queue(d, one.v)) || is_of_user)
 		write_to_log(one.v);

@@ -75,3 +75,22 @@ T(records_of_single_requests_are_gathered)
 	EQ(count_records("ann", "done"), 2 * AUDIT_LOOSE_USUAL);
 	end();
 }
+
+/* With a step for each page, it would fall behind many clients. */
+T(one_step_drops_all_pages_beyond_the_bound)
+{
+	const unsigned count = AUDIT_BYTES_MAX / (200 * BATCH) + 1;
+	uint64_t gathered = 0, changed = 0, dropped = 0;
+
+	begin();
+	for (unsigned i = 0; i < count; i++)
+		add_records("ci", AUDIT_DONE, BATCH);
+	state_each (struct audit_page, p, node_state(node), OBJECT_AUDIT) {
+		gathered = max_u64(gathered, p->head.made);
+		changed = max_u64(changed, p->head.version.index);
+		dropped += p->dropped;
+	}
+	EQ(changed, gathered + 1);
+	EQ(dropped + count_records("ci", "done"), count * BATCH);
+	end();
+}
