@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -15,7 +16,6 @@
 #include "exec/os/fs.h"
 
 #define PASSWD_BYTES_MAX (4U << 20)
-#define LOGIN_MAX 64
 
 /* The login UID stays the same through sudo and su. */
 static unsigned long
@@ -25,8 +25,8 @@ login_uid_of(const struct ucred *who, struct arena *a)
 	struct err ignored;
 	uint64_t uid;
 
-	if (fs_read(arena_printf(a, "/proc/%d/loginuid", who->pid), LOGIN_MAX,
-		    &text, &ignored) < 0 ||
+	if (fs_read(arena_printf(a, "/proc/%d/loginuid", who->pid),
+		    CALLER_LOGIN_MAX, &text, &ignored) < 0 ||
 	    !str_to_u64(buf_cstr(&text), &uid) || uid == UINT32_MAX)
 		return who->uid;
 	return uid;
@@ -45,7 +45,7 @@ name_of(unsigned long uid, struct arena *a)
 		const size_t len = strcspn(line, ":\n");
 		const char *rest = line + len + (line[len] == ':');
 
-		if (len > 0 && len <= LOGIN_MAX &&
+		if (len > 0 && len <= CALLER_LOGIN_MAX &&
 		    str_starts(rest + strcspn(rest, ":\n"), number))
 			return arena_strndup(a, line, len);
 		line = strchrnul(line, '\n');
@@ -76,15 +76,19 @@ caller_read_line(const char *p, size_t len, struct caller_line *ret)
 }
 
 static void
-identify_local(int fd, struct arena *a, struct request *r)
+identify_local(const struct caller *c, struct arena *a, struct request *r)
 {
 	struct ucred who = { 0 };
 	socklen_t len = sizeof(who);
 
-	(void)getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &who, &len);
+	(void)getsockopt(c->fd, SOL_SOCKET, SO_PEERCRED, &who, &len);
 	r->caller = who.pid > 0 ? (uint64_t)who.pid : (uint64_t)getpid();
-	if (r->login == NULL)
-		r->login = name_of(login_uid_of(&who, a), a);
+	if (r->login != NULL)
+		return;
+	if (*c->login == '\0')
+		snprintf(c->login, CALLER_LOGIN_MAX + 1, "%s",
+			 name_of(login_uid_of(&who, a), a));
+	r->login = arena_strdup(a, c->login);
 }
 
 static void
@@ -121,7 +125,7 @@ caller_identify(const struct caller *c, struct arena *a, struct request *r)
 		/* A system task has a socket for one operation. */
 		r->source =
 			c->access->only == 0 ? origins[origin].source : NULL;
-		identify_local(c->fd, a, r);
+		identify_local(c, a, r);
 	}
 }
 

@@ -9,6 +9,7 @@
 /* A manager that passes a request on adds parameters with this prefix. They
  * count only on its connections. */
 #define CALLER_PARAMETER "caller-"
+#define CALLER_LOGIN_MAX 64
 
 /* The first line on a user's connection. */
 struct caller_line {
@@ -21,6 +22,8 @@ struct caller {
 	int fd;
 	const struct http_access *access;
 	const struct caller_line *user;
+	char *login; /* kept for the next requests of the connection; "" at
+			first */
 };
 /* Sets the login, source, user, role and caller of r, in a. */
 void caller_identify(const struct caller *c, struct arena *a,

@@ -252,7 +252,8 @@ route(struct conn *c, const struct http_head *h)
 	c->request.upgrade = str_cmp_nocase(h->upgrade, "tcp") == 0;
 	if (code == 0) {
 		take_key(c, h->key);
-		caller_identify(&(struct caller){ c->fd, &c->access, &c->user },
+		caller_identify(&(struct caller){ c->fd, &c->access, &c->user,
+						  c->login },
 				&c->arena, &c->request);
 		if (*h->registry_auth != '\0')
 			c->request.registry_auth =

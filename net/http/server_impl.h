@@ -54,7 +54,8 @@ struct conn {
 	ev_timer timer;
 	enum conn_phase phase;
 	struct http_access access;
-	struct caller_line user;   /* of HTTP_FROM_SSH */
+	struct caller_line user; /* of HTTP_FROM_SSH */
+	char login[CALLER_LOGIN_MAX + 1];
 	uint32_t *limit;	   /* the server's count that has it; or NULL */
 	struct door_caller caller; /* if it came by TCP */
 	struct http_parser *parser;
