@@ -420,6 +420,12 @@ find_by(const struct control *c, enum object_type type, const char *text,
 	size_t count = state_count(c->env->state, type);
 	struct found f = { 0 };
 
+	if (by_name && type == OBJECT_SERVICE) {
+		const void *s = state_named(c->env->state, type, text);
+
+		if (s != NULL && str_eq(object_name(s, c->a), text))
+			return (struct found){ s, 1 };
+	}
 	for (size_t i = 0; i < count; i++) {
 		const struct object *o = state_at(c->env->state, type, i);
 		bool hit = by_name ? str_eq(object_name(o, c->a), text)

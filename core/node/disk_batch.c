@@ -42,11 +42,14 @@ rows_free(struct batch_row *rows, size_t count)
 void
 batch_free(const struct batch *b)
 {
+	struct batch *own = (struct batch *)(uintptr_t)b;
+
 	if (b == NULL)
 		return;
 	entries_free(b->entries, b->entry_count);
+	batch_replace_rows(own); /* leaves the rows that are on the heap */
 	rows_free(b->rows, b->row_count);
-	mem_free((void *)(uintptr_t)b);
+	mem_free(own);
 }
 
 bool
@@ -90,13 +93,23 @@ add_row(struct batch *b, const struct batch_row *row)
 	b->rows[b->row_count++] = *row;
 }
 
+/* Objects are many, and another thread frees them: with a block for each, the
+ * threads would wait for malloc's lock. */
+static char *
+copy_for(struct batch *b, int table, const void *p, size_t len)
+{
+	return table > TABLE_OBJECT_LAST ? mem_dup(p, len)
+					 : arena_dup(&b->objects, p, len);
+}
+
 void
 batch_row_put(struct batch *b, int table, const char *key, const void *value,
 	      size_t len)
 {
 	struct batch_row row = { .table = table,
-				 .key = mem_strdup(key),
-				 .value = mem_dup(value, len),
+				 .key = copy_for(b, table, key,
+						 strlen(key) + 1),
+				 .value = copy_for(b, table, value, len),
 				 .len = len };
 
 	add_row(b, &row);
@@ -119,16 +132,10 @@ batch_replace_rows(struct batch *b)
 {
 	size_t kept = 0;
 
-	for (size_t i = 0; i < b->row_count; i++) {
-		struct batch_row *row = &b->rows[i];
-
-		if (row->table > TABLE_OBJECT_LAST) {
-			b->rows[kept++] = *row;
-			continue;
-		}
-		mem_free(row->key);
-		mem_free(row->value);
-	}
+	for (size_t i = 0; i < b->row_count; i++)
+		if (b->rows[i].table > TABLE_OBJECT_LAST)
+			b->rows[kept++] = b->rows[i];
+	arena_fini(&b->objects);
 	b->row_count = kept;
 	b->rows_replace = true;
 }
@@ -136,7 +143,9 @@ batch_replace_rows(struct batch *b)
 void
 batch_row_delete(struct batch *b, int table, const char *key)
 {
-	struct batch_row row = { .table = table, .key = mem_strdup(key) };
+	struct batch_row row = {
+		.table = table, .key = copy_for(b, table, key, strlen(key) + 1)
+	};
 
 	add_row(b, &row);
 }

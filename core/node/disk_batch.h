@@ -48,6 +48,7 @@ struct batch {
 	bool rows_replace; /* first delete all rows of the object tables */
 	struct batch_row *rows;
 	size_t row_count, row_cap;
+	struct arena objects; /* the keys and values of their rows */
 	uint64_t applied; /* index up to which rows are applied; 0: unchanged */
 };
 

@@ -196,8 +196,10 @@ services_outside(struct appraisal *w, const char *stack)
 static void
 judge_callers(struct appraisal *w, const struct service *s)
 {
-	const struct service_span all = services_outside(w, service_stack(s));
+	struct service_span all = { 0 };
 
+	if (s->spec.task.networks.count > 0)
+		all = services_outside(w, service_stack(s));
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct strings names = name_all_for(s, all.v[i], w->a);
 

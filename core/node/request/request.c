@@ -325,11 +325,13 @@ crosses_another(const struct node *n, enum op op)
 	unsigned both = OP_USES_AND_REMOVES_PARTS;
 	unsigned parts = op_row(op)->parts, other;
 
+	if (parts == 0)
+		return false;
 	list_each_of (const struct proposal, p, &n->changes.list) {
 		if (p->kind != PROPOSAL_REQUEST)
 			continue;
 		other = op_row(p->op)->parts;
-		if (parts != 0 && other != 0 && (parts | other) == both)
+		if (other != 0 && (parts | other) == both)
 			return true;
 	}
 	return false;
