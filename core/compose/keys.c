@@ -396,17 +396,22 @@ key_below(const struct key *parent, const char *name)
 {
 	size_t at = parent != NULL ? parent->len + 1u : 0;
 	size_t len = at + strlen(name);
+	/* Most keys stand soon after their parent. */
+	const struct key *const first = parent != NULL ? parent : keys,
+				*k = first;
 
 	if (strchr(name, '.') != NULL)
 		return NULL;
-	for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
-		const char *path = keys[i].path;
+	do {
+		const char *path = k->path;
 
-		if (keys[i].len == len && strcmp(path + at, name) == 0 &&
+		if (k->len == len && path[at] == *name &&
+		    strcmp(path + at, name) == 0 &&
 		    (at == 0 || (path[at - 1] == '.' &&
 				 strncmp(path, parent->path, at - 1) == 0)))
-			return &keys[i];
-	}
+			return k;
+		k = k + 1 < keys + ARRAY_LEN(keys) ? k + 1 : keys;
+	} while (k != first);
 	return NULL;
 }
 

@@ -73,11 +73,14 @@ cli_clean(struct arena *a, const char *s)
 void
 cli_put(FILE *to, const char *s)
 {
-	for (; *s != '\0'; s++) {
-		if (may_show(s))
-			fputc(*s, to);
-		else if ((unsigned char)*s == 0xc2 && s[1] != '\0')
-			s++;
+	while (*s != '\0') {
+		size_t len = 0;
+
+		while (may_show(s + len))
+			len++;
+		fwrite(s, 1, len, to);
+		s += len;
+		s += strnlen(s, (unsigned char)*s == 0xc2 ? 2 : 1);
 	}
 }
 

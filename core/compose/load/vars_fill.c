@@ -45,8 +45,9 @@ fill(struct filler *f, struct doc *d)
 	 */
 	if (d->kind == DOC_MAP && str_eq(d->key, "build"))
 		f->v->kept = NULL;
-	if (d->key != NULL)
-		buf_printf(&f->path, "%s%s", len > 0 ? "." : "", d->key);
+	if (d->key != NULL && len > 0)
+		buf_putc(&f->path, '.');
+	buf_puts(&f->path, str_or(d->key, ""));
 	if (d->kind == DOC_STRING)
 		fill_text(f, d);
 	for (uint32_t i = 0; i < d->count; i++)

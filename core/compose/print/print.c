@@ -62,6 +62,8 @@ is_special(uint32_t c)
 static bool
 is_printable(const char *s)
 {
+	while (*s >= ' ' && *s <= '~')
+		s++;
 	while (*s != '\0') {
 		uint32_t c = next_character(&s);
 
