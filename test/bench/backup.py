@@ -64,4 +64,4 @@ def volume():
             say(f"backup, {mode}: time / restic backup alone",
                 f"{statistics.median(x / y for x, y, _ in rows):.2f}")
             say(f"backup, {mode}: time / restic's three commands",
-                f"{statistics.median(x / (y + z) for x, y, z in rows):.2f}", "at most 1.2")
+                f"{statistics.median(x / (y + z) for x, y, z in rows):.2f}", "at most 1.1")

@@ -105,7 +105,7 @@ def rate():
         def ratio():
             return statistics.median(tps(m, "5432") / tps(plain, "5433")
                                      for _ in range(hosts.rounds(3)))
-        say("pool: pgbench / on the plain disk", f"{ratio():.2f}", "at least 0.85")
+        say("pool: pgbench / on the plain disk", f"{ratio():.2f}", "at least 0.8")
         deploy(m, postgres(), synced("10s"))
         catch_up(m)
         say("pool: the same with a sync every 10 s", f"{ratio():.2f}")

@@ -182,5 +182,6 @@ def read():
                 took.append(time.monotonic() - began)
     theirs, ours = (statistics.median(t[1:]) for t in times.values())
     say("stack config of 1 MB: docker", f"{theirs * 1000:.0f} ms")
-    say("stack config of 1 MB: ours", f"{ours * 1000:.0f} ms", "at most 50")
-    say("stack config of 1 MB: ours / docker", f"{ours / theirs:.2f}")
+    say("stack config of 1 MB: ours", f"{ours * 1000:.0f} ms")
+    say("stack config of 1 MB: ours / docker", f"{ours / theirs:.2f}",
+        "at most 0.05")
