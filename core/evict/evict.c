@@ -14,9 +14,7 @@
 #include "core/model/compose_names.h"
 #include "core/model/point.h"
 
-/* Between two measurements: while the disk fills, and otherwise. */
-#define PAUSE_MS 1000
-#define LONG_PAUSE_MS 60000
+#define PAUSE_MS 1000  /* between two measurements */
 #define PAUSE_FACTOR 4 /* of the time that the last one took */
 
 /* The leader's orders: the stacks of deployers, and the sources of their
@@ -43,50 +41,91 @@ LOCAL_TYPE(scratch, "Scratch",
 #define THIS struct scratches
 LOCAL_TYPE(scratches, "Scratches",
 	STRING(root, "Root", 1, 0),
-	LIST(all, "All", 2, 0, scratch));
+	LIST(all, "All", 2, 0, scratch),
+	U64(space.total_bytes, "TotalBytes", 3, 0),
+	U64(space.free_bytes, "FreeBytes", 4, 0),
+	U64(space.total_inodes, "TotalInodes", 5, 0),
+	U64(space.free_inodes, "FreeInodes", 6, 0));
 #undef THIS
 /* clang-format on */
 
 const struct call_kind scratch_call = { "scratch-sizes", &scratches_type,
 					&scratches_type, 120 };
 
-const struct scratch *
-evict_choose(const struct scratches *found, const struct disk_space *d)
+/* ---- who has filled the disk --------------------------------------------- */
+
+enum unit { UNIT_BYTES, UNIT_INODES };
+
+static uint64_t
+held_by(const struct scratch *x, enum unit u)
 {
-	const struct disk_scratch most = disk_scratch_max(d);
+	return u == UNIT_BYTES ? x->bytes : x->inodes;
+}
+
+static uint64_t
+room_of(const struct disk_space *d, enum unit u)
+{
+	return u == UNIT_BYTES ? d->free_bytes : d->free_inodes;
+}
+
+static uint64_t
+growth_of(const struct scratches *before, const struct scratch *x, enum unit u)
+{
+	const uint64_t has = held_by(x, u);
+
+	for (uint32_t i = 0; i < before->all.count; i++)
+		if (str_eq(before->all.v[i].task_id, x->task_id))
+			return has -
+			       min_u64(has, held_by(&before->all.v[i], u));
+	return has;
+}
+
+static const struct scratch *
+choose_by(const struct scratches *before, const struct scratches *now,
+	  enum unit u, uint64_t share)
+{
+	const uint64_t had = room_of(&before->space, u),
+		       left = room_of(&now->space, u);
 	const struct scratch *ret = NULL;
-	double largest = 0;
+	uint64_t most = 0;
 
-	for (uint32_t i = 0; i < found->all.count; i++) {
-		const struct scratch *x = &found->all.v[i];
-		const double part = (double)x->bytes / (double)most.bytes +
-				    (double)x->inodes / (double)most.inodes;
-		struct disk_scratch sum = { 0 };
+	for (uint32_t i = 0; left < had / 2 && i < now->all.count; i++) {
+		const struct scratch *x = &now->all.v[i];
+		const uint64_t own = growth_of(before, x, u);
+		uint64_t held = 0, grown = 0;
 
-		for (uint32_t k = 0; part > largest && k < found->all.count;
-		     k++)
-			if (str_eq(found->all.v[k].stack, x->stack)) {
-				sum.bytes += found->all.v[k].bytes;
-				sum.inodes += found->all.v[k].inodes;
+		for (uint32_t k = 0; own > most && k < now->all.count; k++)
+			if (str_eq(now->all.v[k].stack, x->stack)) {
+				held += held_by(&now->all.v[k], u);
+				grown += growth_of(before, &now->all.v[k], u);
 			}
-		if (sum.bytes > most.bytes || sum.inodes > most.inodes) {
+		if (held > share && grown > (had - left) / 2) {
 			ret = x;
-			largest = part;
+			most = own;
 		}
 	}
 	return ret;
 }
 
+const struct scratch *
+evict_choose(const struct scratches *before, const struct scratches *now)
+{
+	const struct disk_scratch share = disk_scratch_max(&now->space);
+
+	return choose_by(before, now, UNIT_BYTES, share.bytes)
+		       ?: choose_by(before, now, UNIT_INODES, share.inodes);
+}
+
 /* ---- on each node -------------------------------------------------------- */
 
 struct evictor {
-	struct arena arena;
+	struct arena orders_arena, arena;
 	struct limited orders;
-	uint64_t call; /* the ID of the open one, or 0 */
+	/* The last measurement with enough room, or else that with the most. */
+	struct scratches before;
+	struct disk_space seen; /* when the last one began */
+	uint64_t call;		/* the ID of the open one, or 0 */
 	uint64_t began_ms, due_ms;
-	/* The most room since the last measurement; no total if that ended a
-	 * task. */
-	struct disk_space seen;
 };
 
 static void
@@ -95,28 +134,39 @@ evictor_take_orders(struct feature_node *n, const void *orders)
 	static const struct limited none;
 	struct evictor *f = n->self;
 
-	arena_fini(&f->arena);
-	model_copy(&limited_type, orders ?: &none, &f->arena, &f->orders);
+	if (model_equal(&limited_type, orders ?: &none, &f->orders))
+		return;
+	arena_fini(&f->orders_arena);
+	model_copy(&limited_type, orders ?: &none, &f->orders_arena,
+		   &f->orders);
+	f->before.space = f->seen = (struct disk_space){ 0 };
+	f->call = 0;
+}
+
+/* Returns whether the room differs by an eighth, and by more than a few files.
+ */
+static bool
+has_changed(const struct disk_space *x, const struct disk_space *y, enum unit u)
+{
+	const uint64_t more = max_u64(room_of(x, u), room_of(y, u));
+
+	return more - min_u64(room_of(x, u), room_of(y, u)) >
+	       more / 8 + (u == UNIT_BYTES ? 1U << 20 : 100);
 }
 
 static uint64_t
 evictor_deadline(const struct feature_node *n)
 {
 	const struct evictor *f = n->self;
-	struct disk_scratch most;
 
 	if (f->orders.stacks.count + f->orders.sources.count == 0 ||
 	    f->call != 0 || !n->is_member || !n->has_containers ||
 	    n->agent == NULL || n->stops)
 		return UINT64_MAX;
-	most = disk_scratch_max(n->space);
-	if (most.bytes == UINT64_MAX && most.inodes == UINT64_MAX)
-		return UINT64_MAX;
-	/* An eighth of the room has gone since. */
-	if (n->space->free_bytes < f->seen.free_bytes / 8 * 7 ||
-	    n->space->free_inodes < f->seen.free_inodes / 8 * 7)
-		return f->due_ms;
-	return f->due_ms + (f->seen.total_bytes != 0 ? LONG_PAUSE_MS : 0);
+	return has_changed(&f->seen, n->space, UNIT_BYTES) ||
+			       has_changed(&f->seen, n->space, UNIT_INODES)
+		       ? f->due_ms
+		       : UINT64_MAX;
 }
 
 static const char *
@@ -156,14 +206,10 @@ evictor_step(struct feature_node *n)
 	struct agent_tasks here;
 	struct scratches *ask;
 
-	f->seen.free_bytes = max_u64(f->seen.free_bytes, n->space->free_bytes);
-	f->seen.free_inodes =
-		max_u64(f->seen.free_inodes, n->space->free_inodes);
 	if (evictor_deadline(n) > n->now.mono_ms)
 		return;
 	f->seen = *n->space;
 	f->began_ms = n->now.mono_ms;
-	f->due_ms = f->began_ms + PAUSE_MS;
 	here = agent_evictable(n->agent, n->arena);
 	ask = arena_alloc(n->arena, sizeof(*ask));
 	ask->root = n->root_dir;
@@ -175,11 +221,22 @@ evictor_step(struct feature_node *n)
 				.stack = arena_strdup(n->arena,
 						      stack_of(here.v[i]))
 			};
-	if (ask->all.count == 0 || !is_shared(n, here))
-		return;
 	f->call = rand_next(n->rand_state) | 1;
 	n->call(n->node, &(struct call_order){ &scratch_call, f->call, ask,
 					       "the disk" });
+}
+
+static void
+remember(struct evictor *f, const struct scratches *now)
+{
+	const enum unit u =
+		disk_lacks_bytes(&now->space) > 0 ? UNIT_BYTES : UNIT_INODES;
+
+	if (disk_is_short(&now->space) &&
+	    room_of(&now->space, u) <= room_of(&f->before.space, u))
+		return;
+	arena_fini(&f->arena);
+	model_copy(&scratches_type, now, &f->arena, &f->before);
 }
 
 static void
@@ -194,10 +251,14 @@ evictor_take_result(struct feature_node *n, const struct call_result *r)
 	f->due_ms = n->now.mono_ms +
 		    max_u64(PAUSE_MS,
 			    PAUSE_FACTOR * (n->now.mono_ms - f->began_ms));
-	x = r->record != NULL ? evict_choose(r->record, n->space) : NULL;
-	if (x == NULL || n->agent == NULL)
+	if (r->record == NULL || n->agent == NULL)
 		return;
-	f->seen = (struct disk_space){ 0 };
+	remember(f, r->record);
+	x = evict_choose(&f->before, r->record);
+	if (x == NULL || !is_shared(n, agent_evictable(n->agent, n->arena)))
+		return;
+	f->seen = (struct disk_space){ .free_bytes =
+					       UINT64_MAX }; /* look again */
 	n->say(n->node, true,
 	       "stack %s fills the disk: its task %s has to go, with %llu MB "
 	       "in %llu files outside of volumes",
@@ -209,7 +270,10 @@ evictor_take_result(struct feature_node *n, const struct call_result *r)
 static void
 evictor_fini(void *self)
 {
-	arena_fini(&((struct evictor *)self)->arena);
+	struct evictor *f = self;
+
+	arena_fini(&f->orders_arena);
+	arena_fini(&f->arena);
 }
 
 /* ---- on the leader ------------------------------------------------------- */

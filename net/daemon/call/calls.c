@@ -16,8 +16,6 @@
 #include "net/daemon/api/api.h"
 #include "net/daemon/daemon.h"
 #include "core/evict/evict.h"
-#include "exec/mount/volumes_remove.h"
-#include "net/daemon/api/dir_size.h"
 
 static int
 read_zone(const struct call_run *x, struct err *e)
@@ -32,34 +30,13 @@ read_zone(const struct call_run *x, struct err *e)
 	return 0;
 }
 
-static int
-measure_scratches(const struct call_run *x, struct err *e)
-{
-	struct scratches *found = x->result;
-
-	(void)e;
-	*found = *(const struct scratches *)x->request;
-	for (uint32_t i = 0; i < found->all.count; i++) {
-		struct scratch *it = &found->all.v[i];
-		const struct tree_measure m = volumes_measure(
-			dir_size_container(found->root, it->task_id, x->a));
-
-		it->bytes = m.disk_bytes;
-		it->inodes = m.inodes;
-	}
-	return 0;
-}
-
 static const struct row {
 	const struct call_kind *kind;
 	call_fn *run;
 } rows[] = {
-	{ &delivery_call, deliver_run },
-	{ &errand_call, errand_run },
-	{ &external_ca_call, external_ca_run },
-	{ &scratch_call, measure_scratches },
-	{ &user_keys_call, user_keys_run },
-	{ &zone_call, read_zone },
+	{ &delivery_call, deliver_run },	{ &errand_call, errand_run },
+	{ &external_ca_call, external_ca_run }, { &scratch_call, scratch_run },
+	{ &user_keys_call, user_keys_run },	{ &zone_call, read_zone },
 };
 
 struct answer {
