@@ -12,6 +12,7 @@
 #include "net/cli/tree.h"
 #include "net/cli/service/edit.h"
 #include "net/cli/volume/steps.h"
+#include "net/cli/wait.h"
 
 /* ---- requests -------------------------------------------------------- */
 
@@ -216,6 +217,47 @@ cmd_node_pause(struct cli *cli, const struct parsed *p)
 
 /* ---- promote, demote ------------------------------------------------- */
 
+#define ROLE_WAIT_NS (10 * NS_PER_S)
+
+struct role_change {
+	struct wait wait;
+	const char *id, *role;
+};
+
+/* A manager that has demoted itself answers with an error. */
+static int
+poll_role(struct wait *w, struct err *e)
+{
+	const struct role_change *c = container_of(w, struct role_change, wait);
+	json_auto_t *node = NULL;
+
+	if (read_node(w->cli, c->id, &node, e) < 0 ||
+	    !str_eq(tree_str(node, "Spec.Role"), c->role) ||
+	    str_eq(tree_str(node, "ManagerStatus.Reachability"),
+		   str_eq(c->role, "manager") ? "reachable" : ""))
+		return CLI_OK;
+	return str_eq(tree_str(node, "Status.State"), "down") &&
+			       str_eq(c->role, "manager")
+		       ? WAIT_FAILED
+		       : WAIT_RUNNING;
+}
+
+/* The next command may stop a host, so the majority has to be as it is told. */
+static void
+await_role(struct cli *cli, const char *ref, const char *id, const char *role)
+{
+	struct role_change c = { { cli, poll_role, .timeout_ns = ROLE_WAIT_NS },
+				 id,
+				 role };
+	struct err ignored = { 0 };
+
+	if (wait_until(&c.wait, &ignored) != CLI_OK)
+		fprintf(cli->err,
+			"%s does not count as a %s yet: see \"swarm node ls\" "
+			"before you stop a manager.\n",
+			cli_clean(&cli->arena, ref), role);
+}
+
 /* done is the confirmation to print, before and after the name. */
 static int
 change_role(struct cli *cli, const char *ref, const char *role,
@@ -231,9 +273,11 @@ change_role(struct cli *cli, const char *ref, const char *role,
 	} else if (rc == 0) {
 		tree_set(node, "Spec.Role", json_string(role));
 		rc = send_node(cli, node, "", e);
-		if (rc == 0)
+		if (rc == 0) {
+			await_role(cli, ref, tree_str(node, "ID"), role);
 			fprintf(cli->out, "%s %s %s.\n", done[0],
 				cli_clean(a, ref), done[1]);
+		}
 	}
 	json_decref(node);
 	return rc;

@@ -220,3 +220,12 @@ def test_managers_that_are_seen_by_ipv6():
             c.wait_ready()
             first.kill()
             check(c.leader(others) in others, "one of the others leads")
+
+
+def test_a_role_holds_when_its_command_ends():
+    with Cluster(2, 1) as c:
+        m, _, h = c.hosts
+        m.swarm("node", "promote", h.name)
+        check(m.node(h)["ManagerStatus"]["Reachability"] == "reachable", "it has no vote")
+        m.swarm("node", "demote", h.name)
+        check("ManagerStatus" not in m.node(h), "it still has a vote")

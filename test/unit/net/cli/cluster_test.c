@@ -344,12 +344,14 @@ T(node_update_sends_the_whole_spec)
 		{ "node promote two", 0,
 		  "GET /nodes/two \nPOST /nodes/" ID2
 		  "/update?version=9 " NODE_SPEC("\"a.b\":\"c\"", "manager",
-						 "active"),
+						 "active") "GET /nodes/" ID2
+							   " \n",
 		  "" },
 		{ "node demote one", 0,
 		  "GET /nodes/one \nPOST /nodes/" ID
 		  "/update?version=9 " NODE_SPEC("\"a.b\":\"c\"", "worker",
-						 "active"),
+						 "active") "GET /nodes/" ID
+							   " \n",
 		  "" },
 		{ "node rm --force one", 0, "DELETE /nodes/one?force=true \n",
 		  "" },
