@@ -329,14 +329,49 @@ wait_for_all(const struct state *state, const struct service *s,
 	return why;
 }
 
+static bool
+is_restarting(const struct service *s)
+{
+	return s != NULL && s->moving.count > 0 && update_is_active(s);
+}
+
+/* Of the services that one command restarts, those that must be healthy go
+ * first. */
+static const char *
+wait_in_restart(const struct state *state, const struct service *s,
+		struct arena *a)
+{
+	struct dependencies *d = mem_new(sizeof(*d));
+	const char *why = NULL;
+
+	(void)read_all(&s->spec, d); /* invalid parts have no effect */
+	for (size_t i = 0; i < d->count && why == NULL; i++) {
+		const struct service *to = state_named(
+			state, OBJECT_SERVICE, whole_name(s, &d->v[i], a));
+
+		if (d->v[i].condition == HEALTHY && is_restarting(to) &&
+		    to != s &&
+		    to->update_status->started_at ==
+			    s->update_status->started_at &&
+		    !is_hopeless(state, to, HEALTHY))
+			why = arena_printf(
+				a, "waiting for service %s to be updated",
+				to->spec.name);
+	}
+	mem_free(d);
+	return why;
+}
+
 /* A rollback must not wait for the migration that has failed. */
 const char *
 depends_wait(const struct state *state, const struct service *s,
 	     struct arena *a)
 {
 	if (str_empty(kvs_get(&s->spec.labels, STACK_DEPENDS_LABEL)) ||
-	    is_rolled_back(s) || has_run_once(state, s))
+	    is_rolled_back(s))
 		return NULL;
+	if (has_run_once(state, s))
+		return is_restarting(s) ? wait_in_restart(state, s, a) : NULL;
 	return wait_for_all(state, s, false, a);
 }
 

@@ -10,6 +10,7 @@
 #include "core/manager/homes/stay.h"
 #include "core/model/compose_names.h"
 #include "core/protect/protect.h"
+#include "core/api/rights/rights.h"
 
 /* clang-format off */
 #define THIS struct summary
@@ -229,13 +230,25 @@ describe(struct homes_view *v, struct summary *to)
 			    "its tasks have used no data: swarm up");
 }
 
+/* A preview has the level of its source, of which its deployer may know no
+ * more. */
+static const char *
+level_asked(const struct control *c)
+{
+	const char *source = request_query(c->r, "data-from");
+
+	if (*source == '\0' ||
+	    (rights_are_limited(c->r) &&
+	     !str_starts(c->r->target, arena_printf(c->a, "%s-", source))))
+		source = c->r->target;
+	return protect_remembered(c->env->state, source);
+}
+
 /* A stack without services has only its level. */
 void
 summary_request(struct control *c)
 {
-	struct summary s = { c->r->target,
-			     .level = protect_remembered(c->env->state,
-							 c->r->target) };
+	struct summary s = { c->r->target, .level = level_asked(c) };
 	struct homes_view v;
 
 	control_view(c->env, &v);

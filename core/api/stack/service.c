@@ -18,6 +18,8 @@
 #include "core/model/schedule.h"
 #include "core/model/status.h"
 #include "core/protocol/volume/unnamed.h"
+#include "core/model/stack/step.h"
+#include "core/manager/depends.h"
 
 /* ---- specs --------------------------------------------------------------- */
 
@@ -88,6 +90,44 @@ keeps_port(const struct endpoint_spec *s, const struct port_config *port)
 	return false;
 }
 
+static bool
+has_same_mounts(const struct service_spec *x, const struct service_spec *y)
+{
+	const struct container_spec *p = x->task.container,
+				    *q = y->task.container;
+
+	if (q == NULL || p->mounts.count != q->mounts.count)
+		return false;
+	for (uint32_t i = 0; i < p->mounts.count; i++)
+		if (!str_eq(p->mounts.v[i].source, q->mounts.v[i].source))
+			return false;
+	return true;
+}
+
+/* "swarm up" runs a job that it names, and a migration whose database may have
+ * other data. */
+static bool
+is_due_by_up(const struct stack_work *w, const struct service *job)
+{
+	struct strings needs = { 0 };
+
+	if (!request_query_bool(w->c->r, "strict"))
+		return false;
+	if (step_by_name(job->spec.name) == ENDING_YES)
+		needs = depends_names(job, w->c->a);
+	for (uint32_t i = 0; i < needs.count; i++) {
+		const struct service *was = state_named(
+			w->c->env->state, OBJECT_SERVICE, needs.v[i]);
+		const struct stack_service *is =
+			stack_service_in(w->want, needs.v[i]);
+
+		if (was != NULL && is != NULL &&
+		    !has_same_mounts(&was->spec, &is->spec))
+			return true;
+	}
+	return !str_empty(request_query(w->c->r, "only"));
+}
+
 /* A job runs again if its work changes, or if its last run has failed. */
 static bool
 runs_again(const struct stack_work *w, const struct service *from,
@@ -96,7 +136,8 @@ runs_again(const struct stack_work *w, const struct service *from,
 	return from->job != NULL && !schedule_of(to, NULL) &&
 	       (!model_equal(&task_spec_type, &from->spec.task, &to->task) ||
 		job_completions(&from->spec) != job_completions(to) ||
-		job_run_of(w->c->env->state, from) == JOB_GIVEN_UP);
+		job_run_of(w->c->env->state, from) == JOB_GIVEN_UP ||
+		is_due_by_up(w, from));
 }
 
 void

@@ -18,6 +18,7 @@
 #include "core/manager/references.h"
 #include "core/manager/validate/validate.h"
 #include "core/model/settings.h"
+#include "core/codec/strings.h"
 
 #define PROBLEMS_MAX 50 /* in one message */
 #define ENTRY_ROOM 1024 /* bytes for what comes with a transaction */
@@ -376,6 +377,21 @@ prune_all(struct stack_work *w)
 	prune(w, OBJECT_NETWORK);
 }
 
+static void
+warn_of_orphans(struct stack_work *w)
+{
+	state_each (struct service, s, w->c->env->state, OBJECT_SERVICE)
+		if (s->job == NULL && is_ours(w, &s->spec.labels) &&
+		    !stack_wants(w, &s->head))
+			strings_add(
+				&w->warnings, w->c->a,
+				arena_printf(
+					w->c->a,
+					"%s stays, although this deployment "
+					"lacks it: --remove-orphans removes it",
+					s->spec.name));
+}
+
 /* Returns the reason against the removal, or NULL. */
 static const char *
 users_of(struct stack_work *w, const struct object *o)
@@ -495,6 +511,9 @@ control_stack_deploy(struct control *c)
 	if (w.refusal.problems.count == 0) {
 		if (request_query_bool(c->r, "prune"))
 			prune_all(&w);
+		else if (request_query_bool(c->r, "strict") &&
+			 str_empty(request_query(c->r, "only")))
+			warn_of_orphans(&w);
 		stack_networks(&w);
 		stack_secrets(&w);
 		stack_services(&w);

@@ -14,6 +14,7 @@
 #include "net/cli/stack/stack.h"
 #include "net/cli/service/task.h"
 #include "net/cli/tree.h"
+#include "net/cli/stack/project.h"
 
 static const struct column columns[] = {
 	{ "Name", "NAME", NULL, 0 },
@@ -166,6 +167,22 @@ stack_read_answer(struct cli *cli, const struct buf *body,
 	return rc == 0 ? 0 : err_wrap(e, -EPROTO, "The daemon's answer");
 }
 
+/* A removed stack has its level only by its volumes. */
+static int
+check_no_data(struct cli *cli, const char *name)
+{
+	json_auto_t *risks = NULL;
+	struct err ignored;
+
+	if (project_ask_risks(cli, name, &risks, &ignored) < 0 ||
+	    *tree_str(risks, "Protect") == '\0')
+		return CLI_OK;
+	return cli_fail(cli,
+			"the volumes of %s stay, because it is no preview: "
+			"delete them by \"swarm volume rm\"",
+			name);
+}
+
 static int
 remove_stack(struct cli *cli, const struct parsed *p, const char *name,
 	     struct err *e)
@@ -188,7 +205,8 @@ remove_stack(struct cli *cli, const struct parsed *p, const char *name,
 	if (rc == -ENOENT || (rc == 0 && answer.changes.count == 0)) {
 		fprintf(cli->err, "Nothing found in stack: %s\n",
 			cli_clean(&cli->arena, name));
-		return 0;
+		return flag_bool(p, "volumes") ? check_no_data(cli, name)
+					       : CLI_OK;
 	}
 	for (uint32_t i = 0; i < answer.changes.count; i++)
 		fprintf(cli->out, "Removing %s %s\n", answer.changes.v[i].type,

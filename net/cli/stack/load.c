@@ -210,7 +210,12 @@ ask_level(void *ctx, const char *stack, struct arena *a)
 	struct loading *l = ctx;
 	json_auto_t *risks = NULL;
 	struct err e;
-	const int r = project_ask_risks(l->cli, l->source ?: stack, &risks, &e);
+	const int r = cli_get(l->cli,
+			      cli_path(l->cli,
+				       arena_printf(a, "/stacks/%s/risks",
+						    cli_escape(l->cli, stack)),
+				       "data-from", l->source, NULL),
+			      &risks, &e);
 
 	if (r < 0 && r != -ENOENT && l->source == NULL) {
 		l->asked_rc = r;

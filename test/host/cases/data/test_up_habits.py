@@ -6,8 +6,13 @@ from cluster import Cluster
 from data import IMAGE
 from node import check, check_in, long
 from project import Project
-from team import image
+from team import Team, image, tar
+from team import service as team_service
 from test_up import service, sh, shop, write
+
+
+def step(script, **keys):
+    return {"image": IMAGE, "entrypoint": ["sh", "-c", script], "stop_grace_period": "0s", **keys}
 
 
 @long
@@ -79,8 +84,6 @@ def test_the_advice_for_an_unnamed_volume_works():
 
 @long
 def test_steps_without_a_word_about_restarts():
-    def step(script, **keys):
-        return {"image": IMAGE, "entrypoint": ["sh", "-c", script], "stop_grace_period": "0s", **keys}
     with Cluster(managers=1) as c:
         p = shop(c)
         write(p, schema=step("sleep 1000"))
@@ -92,3 +95,46 @@ def test_steps_without_a_word_about_restarts():
         write(p, schema=step("true"), migrate=step("true"))
         for _ in range(2):
             p.swarm("up")
+
+
+@long
+def test_a_migration_runs_when_it_is_needed_and_only_then():
+    with Cluster(managers=1) as c:
+        p = shop(c)
+        for folder, script, words, runs in [("a", "false", "", 1), ("a", "true", "", 2), ("a", "true", "", 2),
+                                            ("a", "true", "migrate", 3), ("b", "true", "--yes", 4)]:
+            write(p, db=service(f"./{folder}:/d"), migrate=step("echo ran; " + script, depends_on=["db"]))
+            p.swarm("up", *words.split(), ok=script == "true")
+            check(c.hosts[0].logs("shop_migrate").count("ran") == runs, (folder, script, words))
+        write(p, migrate=step("true"))
+        check_in("shop_db stays", p.swarm("up"))
+        p.swarm("down")
+        check_in("volume rm", p.swarm("stack", "rm", "--volumes", "shop", ok=False))
+
+
+@long
+def test_a_deployers_preview_has_the_level_that_up_has_given():
+    project = {"x-swarm-meaning": "compose", "services": {
+        "db": team_service(volumes=["./data:/d"]),
+        "migrate": {"image": team_service()["image"], "entrypoint": ["true"]}}}
+    with Team() as c:
+        m = c.hosts[0]
+        m.swarm("up", "-p", "shop", "--archive", "-", stdin=tar({"compose.yaml": json.dumps(project)}))
+        m.swarm("exec", "shop_db", "touch", "/d/row")
+        c.user("ci", "deployer", "--preview", "shop").deploy(project, "--data-from shop shop-preview-1")
+        m.swarm("exec", "shop-preview-1_db", "test", "-e", "/d/row")
+
+
+@long
+def test_a_restart_waits_for_a_dependency_that_must_be_healthy():
+    db = step("rm -f /d/ready; sleep 3; : >/d/ready; sleep 1000", volumes=["./d:/d"], healthcheck={
+        "test": "test -e /d/ready", "interval": "1s", "start_period": "1m"})
+    app = step("sleep 1; ls /d/ready; sleep 1000", volumes=["./d:/d:ro"],
+               depends_on={"db": {"condition": "service_healthy"}})
+    with Cluster(managers=1) as c:
+        p = shop(c)
+        write(p, db=db, app=app)
+        p.swarm("up")
+        p.swarm("stack", "restart")
+        said = c.hosts[0].logs("shop_app")
+        check(said.split() == ["/d/ready"] * 2, said)
