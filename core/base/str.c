@@ -18,7 +18,9 @@ str_or(const char *s, const char *otherwise)
 bool
 str_eq(const char *a, const char *b)
 {
-	return strcmp(str_or(a, ""), str_or(b, "")) == 0;
+	a = a ?: "";
+	b = b ?: "";
+	return *a == *b && strcmp(a, b) == 0;
 }
 
 bool
@@ -44,7 +46,7 @@ lower(char c)
 int
 str_cmp_nocase(const char *a, const char *b)
 {
-	while (*a != '\0' && lower(*a) == lower(*b)) {
+	while (*a != '\0' && (*a == *b || lower(*a) == lower(*b))) {
 		a++;
 		b++;
 	}
