@@ -53,6 +53,7 @@ state_branch(const struct state *s)
 	check(!s->is_branch);
 	*branch = *s;
 	branch->is_branch = true;
+	tags_unshare(branch);
 	for (int t = OBJECT_CLUSTER; t < OBJECT_TYPE_COUNT; t++)
 		if (state_owns(branch, (enum object_type)t))
 			copy_table(branch, (enum object_type)t);

@@ -131,3 +131,11 @@ edits_new_at(const struct edits *e, enum object_type type, uint32_t i)
 
 	return d->type == type && d->base == NULL ? d->next : NULL;
 }
+
+const void *
+edits_changed_at(const struct edits *e, enum object_type type, uint32_t i)
+{
+	const struct edit *d = e->all.v[i];
+
+	return d->type == type && d->base != NULL ? d->next : NULL;
+}

@@ -31,5 +31,8 @@ void *edits_new(struct edits *e, enum object_type type, const char *id);
 /* Returns the object of all.v[i] if it is new and of this type, or NULL. */
 const void *edits_new_at(const struct edits *e, enum object_type type,
 			 uint32_t i);
+/* The same for an object that was changed, and is not new. */
+const void *edits_changed_at(const struct edits *e, enum object_type type,
+			     uint32_t i);
 
 #endif

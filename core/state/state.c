@@ -51,6 +51,7 @@ state_free(struct state *s)
 			object_unref(s->all[t].v[i]);
 		index_fini(&s->all[t]);
 	}
+	tags_fini(s);
 	mem_free(s);
 }
 
@@ -61,6 +62,7 @@ change_indexes(struct state *s, enum object_type type, const void *before,
 	       const void *after)
 {
 	index_change(&s->all[type], before, after);
+	tags_change(s, before, after);
 	if (object_traits(type)->unique || object_traits(type)->indexed)
 		index_change(&s->names[type], before, after);
 	if (type == OBJECT_TASK) {
@@ -273,10 +275,11 @@ state_all_named(const struct state *s, enum object_type type, const char *name)
 {
 	const struct index *x = &s->names[type];
 	size_t at = sorted_place(x->count, i, compare_name(x->v[i], name) < 0);
-	size_t end =
-		sorted_place(x->count, i, compare_name(x->v[i], name) <= 0);
+	size_t end = at;
 
 	check(object_traits(type)->indexed);
+	while (end < x->count && compare_name(x->v[end], name) == 0)
+		end++;
 	return (struct object_span){ at < end ? x->v + at : NULL, end - at };
 }
 
@@ -322,12 +325,12 @@ static struct task_span
 span(const struct index *x, const struct task *probe,
      const char *(*key)(const struct task *), const char *want)
 {
-	size_t first = index_find(x, probe), end = first;
+	const size_t first = index_find(x, probe);
+	const size_t end = sorted_place(
+		x->count, i, i < first || str_eq(key(x->v[i]), want));
 
 	if (x->count == 0)
 		return (struct task_span){ 0 };
-	while (end < x->count && str_eq(key(x->v[end]), want))
-		end++;
 	return (struct task_span){ (const struct task *const *)(x->v + first),
 				   end - first };
 }

@@ -4,6 +4,7 @@
 
 #include "core/base/map.h"
 #include "core/state/state.h"
+#include "core/state/tags.h"
 
 /*
  * Objects sorted by some key; borrowed from their table. There is free space at
@@ -31,11 +32,24 @@ int index_by_name(const void *a, const void *b);
 int index_by_service(const void *a, const void *b);
 int index_by_node(const void *a, const void *b);
 
+/* Pairs of a key and an object that has it, sorted by key and ID. */
+struct tag_index {
+	const char **keys;
+	const void **objects;
+	size_t count, cap;
+};
+
+/* Either object may be NULL. */
+void tags_change(struct state *s, const void *before, const void *after);
+void tags_unshare(struct state *branch);
+void tags_fini(struct state *s);
+
 struct state {
 	struct index all[OBJECT_TYPE_COUNT]; /* sorted by ID or age */
 	struct map ids[OBJECT_TYPE_COUNT];
 	struct index names[OBJECT_TYPE_COUNT]; /* of types with unique names */
 	struct index service_tasks, node_tasks;
+	struct tag_index tags[TAG_COUNT];
 	bool is_branch;
 };
 

@@ -2,6 +2,7 @@
  * state_test.c - the tables: single rules, then random operations compared with
  * a simple model.
  */
+#include "core/model/compose_names.h"
 #include "core/state/state.h"
 
 #include <errno.h>
@@ -11,6 +12,7 @@
 #include "core/base/mem.h"
 #include "core/base/rand.h"
 #include "core/base/str.h"
+#include "core/state/tags.h"
 #include "test/t.h"
 
 static void *
@@ -403,5 +405,78 @@ T(random_transactions_agree_with_a_simple_model)
 		compare(s, rows);
 	}
 	OK(refused > 100 && refused < 3900);
+	state_free(s);
+}
+
+static const char *const words[] = { "", "a", "ab", "b" };
+
+/* Its two mounts may have one source. */
+static void *
+tagged_service(const char *id, uint64_t *seed)
+{
+	struct service *s = service(id, id);
+	struct arena *a = object_arena(s);
+	struct container_spec *c = arena_alloc(a, sizeof(*c));
+
+	s->spec.labels = kvs_with(&s->spec.labels, a, STACK_LABEL,
+				  words[rand_next(seed) % 4]);
+	for (int i = 0; i < 2; i++)
+		array_push(&c->mounts, a)->source =
+			arena_strdup(a, words[rand_next(seed) % 4]);
+	s->spec.task.container = c;
+	return s;
+}
+
+static void
+compare_tags(const struct state *s, const char *key)
+{
+	const struct object_span stack = tags_find(s, SERVICES_OF_STACK, key);
+	const struct object_span mounting =
+		tags_find(s, SERVICES_MOUNTING, key);
+	size_t i = 0, k = 0;
+
+	state_each (struct service, o, s, OBJECT_SERVICE) {
+		const struct mount *m = o->spec.task.container->mounts.v;
+
+		if (str_eq(kvs_get(&o->spec.labels, STACK_LABEL), key))
+			OK(i < stack.count && stack.v[i++] == o);
+		if (str_eq(m[0].source, key) || str_eq(m[1].source, key))
+			OK(k < mounting.count && mounting.v[k++] == o);
+	}
+	EQ(i, stack.count);
+	EQ(k, mounting.count);
+}
+
+/* Some transactions are undone, because they take a name twice. */
+static void
+change_tagged(struct state *s, uint64_t *seed, uint64_t index)
+{
+	const char id[] = { (char)('a' + rand_next(seed) % 12), '\0' };
+	const uint64_t kind = rand_next(seed) % 4;
+	struct tx tx = { 0 };
+
+	if (kind == 0)
+		tx_delete(&tx, OBJECT_SERVICE, id, TX_ANY);
+	else
+		tx_put(&tx, tagged_service(id, seed), TX_ANY);
+	if (kind == 1)
+		tx_put(&tx, service("other", id), TX_ANY);
+	EQ(apply(s, &tx, index, NULL), kind == 1 ? -EEXIST : 0);
+	for (size_t i = 0; i < ARRAY_LEN(words); i++)
+		compare_tags(s, words[i]);
+}
+
+T(tags_find_what_a_walk_finds)
+{
+	struct state *s = state_new(1);
+	uint64_t seed = 1;
+
+	for (uint64_t index = 1; index < 500; index++) {
+		struct state *branch = state_branch(s);
+
+		change_tagged(branch, &seed, index);
+		state_free(branch);
+		change_tagged(s, &seed, index);
+	}
 	state_free(s);
 }

@@ -1,0 +1,38 @@
+/*
+ * tags.h - finds the objects that name something, without a walk over their
+ * table. The tables keep these indexes up to date, also in a branch.
+ */
+#ifndef CORE_STATE_TAGS_H
+#define CORE_STATE_TAGS_H
+
+#include "core/state/state.h"
+
+enum tag {
+	SERVICES_OF_STACK,  /* "": those outside of all stacks */
+	SERVICES_MOUNTING,  /* this source, as their spec or fallback has it */
+	SERVICES_FOLLOWING, /* the service of this name: see follower.h */
+	SERVICES_LABELED,   /* with this key, which begins with "swarm." */
+	VOLUMES_CLAIMED_BY, /* the service of this name */
+	POINTS_OF_STACK,
+	TAG_COUNT,
+};
+
+/* Returns each such object once, sorted by ID. A key of NULL is "". */
+struct object_span tags_find(const struct state *s, enum tag tag,
+			     const char *key);
+
+/* Has o be each of them. The tables must not change meanwhile. */
+#define tags_each(c_type, o, s, tag, key)                                      \
+	for (const c_type *o,                                                  \
+		     *const *o##_end,                                          \
+			     *const *o##_at = ({                               \
+				     const struct object_span all_ =           \
+					     tags_find(s, tag, key);           \
+                                                                               \
+				     o##_end = (const void *)(all_.v +         \
+							      all_.count);     \
+				     (const void *)all_.v;                     \
+			     });                                               \
+	     o##_at != o##_end && (o = *o##_at, true); o##_at++)
+
+#endif
