@@ -11,6 +11,8 @@
 #include "core/base/check.h"
 #include "core/base/mem.h"
 
+#define BLOCK_BYTES ((size_t)512 << 10)
+
 enum item {
 	ITEM_HARD = 'h',
 	ITEM_CUT = 'c',
@@ -291,15 +293,35 @@ add_item(struct fold *f, struct reader *in)
 	}
 }
 
+/* Small texts share large blocks. Else they would lie between the daemon's
+ * lasting objects, and the heap could not shrink after a checkpoint. */
+static const char *
+keep_text(struct fold *f, struct buf *packed)
+{
+	struct buf *last =
+		f->text_count > 0 ? &f->texts[f->text_count - 1] : NULL;
+	const size_t len = packed->len;
+
+	if (last == NULL || last->cap - last->len < len) {
+		const size_t cap = max_u64(len, BLOCK_BYTES);
+
+		f->texts = mem_grow(f->texts, f->text_count, &f->text_cap,
+				    sizeof(*f->texts));
+		last = &f->texts[f->text_count++];
+		*last = (struct buf){ .p = mem_resize(NULL, cap), .cap = cap };
+	}
+	buf_put(last, packed->p, len);
+	mem_wipe(packed->p, len);
+	buf_fini(packed);
+	return last->p + last->len - len;
+}
+
 int
 fold_add(struct fold *f, struct buf *packed, struct err *e)
 {
-	struct reader in = { packed->p, packed->len, false };
+	const size_t len = packed->len;
+	struct reader in = { keep_text(f, packed), len, false };
 
-	f->texts = mem_grow(f->texts, f->text_count, &f->text_cap,
-			    sizeof(*f->texts));
-	f->texts[f->text_count++] = *packed;
-	*packed = (struct buf){ 0 };
 	while (in.left > 0 && !in.bad)
 		add_item(f, &in);
 	return in.bad ? err_set(e, -EIO, "its contents are malformed") : 0;
