@@ -1,6 +1,7 @@
 /* local.c - passes this node's items to its proxy, and the answers to the
  * agent. */
 #include "core/agent/agent.h"
+#include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/checks/checks.h"
 #include "core/manager/cert_find.h"
@@ -9,12 +10,14 @@
 #include "core/proxy/proxy.h"
 #include "core/proxy/table.h"
 
-#define TRAFFIC_MS 9000 /* between reports that have counters */
+#define GROWTH_BYTES 4096 /* of an order, with a few more tasks */
+#define TRAFFIC_MS 9000	  /* between reports that have counters */
 
 struct node_proxy {
 	bool is_wanted;
 	/* Of the last order; its hash is 0 if it was to end. */
 	uint64_t generation, hash;
+	size_t len;
 	int64_t pid, next_pid, former_pid;
 	uint64_t dismissals;
 	struct cert_period period; /* for which its certificates are chosen */
@@ -33,7 +36,11 @@ send_order(struct feature_node *n, const struct proxy_order *o)
 	struct bytes order;
 	uint64_t hash;
 
+	/* A secret buffer is copied and wiped each time that it grows. */
+	packed.cap = self->len + GROWTH_BYTES;
+	packed.p = mem_resize(NULL, packed.cap);
 	model_pack(&proxy_order_type, o, &packed);
+	self->len = packed.len;
 	hash = o->pid != 0 ? net_item_hash(packed.p, packed.len) : 0;
 	if (hash == self->hash)
 		return;

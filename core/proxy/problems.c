@@ -594,8 +594,10 @@ control_route_list(struct control *c)
 		struct route_specs all = routes_of(s->spec.endpoint);
 		struct fault rules = { 0 };
 
-		if (all.count > 0)
-			rules = rules_fault(&v, s, &shared);
+		if (all.count == 0 ||
+		    !control_filter_prefix(&f, "service", s->spec.name))
+			continue;
+		rules = rules_fault(&v, s, &shared);
 		for (uint32_t i = 0; i < all.count; i++) {
 			struct route_row row = row_of(c, &certs, &v, &all.v[i]);
 

@@ -7,6 +7,7 @@
 #include "net/cli/tree.h"
 
 /* For a fault to pass, such as a certificate that is still being ordered. */
+#define FILTERED_MAX 16 /* services in one URL */
 #define SETTLE_NS (5 * NS_PER_S)
 #define SAY_NS (2 * NS_PER_S)
 /* The proxies' image may have to be pulled. */
@@ -81,6 +82,24 @@ judge(struct route_wait *r, struct wait *w, const json_t *list,
 	return CLI_OK;
 }
 
+/* The filter spares the leader the routes of all other services. */
+static const char *
+path_for(struct cli *cli, const struct strings *services)
+{
+	struct strings rows = { 0 };
+	const char *filters;
+	struct err e;
+
+	if (services == NULL || services->count > FILTERED_MAX)
+		return "/routes";
+	for (uint32_t i = 0; i < services->count; i++)
+		*array_push(&rows, &cli->arena) =
+			arena_printf(&cli->arena, "service=%s", services->v[i]);
+	return cli_filters(cli, &rows, &filters, &e) == 0
+		       ? cli_path(cli, "/routes", "filters", filters, NULL)
+		       : "/routes";
+}
+
 int
 route_wait_poll(struct route_wait *r, struct wait *w,
 		const struct strings *services, struct err *e)
@@ -92,7 +111,7 @@ route_wait_poll(struct route_wait *r, struct wait *w,
 		return CLI_OK;
 	if (r->began_ns == 0)
 		r->began_ns = w->now_ns;
-	rc = cli_get(w->cli, "/routes", &list, e);
+	rc = cli_get(w->cli, path_for(w->cli, services), &list, e);
 	if (rc == 0)
 		rc = judge(r, w, list, services);
 	json_decref(list);
