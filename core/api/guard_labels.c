@@ -49,11 +49,12 @@ check_label(const struct service_spec *spec, const struct kv *label,
 			: "";
 	const char *name = arena_strndup(&a, label->key,
 					 strlen(label->key) - strlen(port));
-	const char *meant = arena_printf(&a, "%s%s", g->label, port);
-	const char *value = kvs_get(labels_at(spec, g->place), meant);
+	const char *meant, *value;
 
 	if (str_typos(name, g->label, TYPOS_MAX + 1) > TYPOS_MAX)
 		return 0;
+	meant = arena_printf(&a, "%s%s", g->label, port);
+	value = kvs_get(labels_at(spec, g->place), meant);
 	if (value == NULL || !str_eq(value, label->value))
 		return err_set(
 			e, -EINVAL,

@@ -64,8 +64,8 @@ find_backup_of_other_data(const struct search *s, const void *object,
 {
 	const struct backup_series *x = object;
 
-	if (x->scheduled_at == 0 || is_too_old(s, x) ||
-	    !series_is_of_other_data(s->homes, x))
+	if (x->scheduled_at == 0 || !series_is_of_other_data(s->homes, x) ||
+	    is_too_old(s, x))
 		return false;
 	ret->cause = arena_printf(s->a,
 				  "%s has returned to earlier data, which a "

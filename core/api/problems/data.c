@@ -163,12 +163,14 @@ find_data_emptied(const struct search *s, const void *object,
 				     "swarm volume promote %s --on %s",
 				     o->name, host, o->name, o->hostname);
 	}
+	if (host == NULL)
+		return false;
 	ret->cause = arena_printf(s->a,
 				  "because of --reschedule-after, its tasks "
 				  "started without the data on %s",
-				  str_or(host, ""));
+				  host);
 	ret->is_event = true;
-	return host != NULL;
+	return true;
 }
 
 /* Returns a service that shares o with one of its users, but has its own. */
@@ -176,10 +178,10 @@ static const struct volume_object *
 rival_of(struct homes_view *v, const struct volume_object *o,
 	 const struct volume_claim *c)
 {
-	const struct service *s = claim_current(v, o, c);
+	const struct volumes all = homes_named(v, o->name);
+	const struct service *s = all.count > 1 ? claim_current(v, o, c) : NULL;
 	const struct service *sharer =
 		s != NULL ? stay_sharer(v, s, claim_source(v, o, c)) : NULL;
-	struct volumes all = homes_named(v, o->name);
 
 	for (uint32_t i = 0; i < all.count && sharer != NULL; i++)
 		if (all.v[i] != o && !str_empty(all.v[i]->node_id) &&

@@ -90,7 +90,7 @@ static bool
 is_protected(const struct search *s, const struct volume_object *o,
 	     struct standby_group *ret)
 {
-	return protection_of(&o->labels).standbys > 0 &&
+	return o->labels.count > 0 && protection_of(&o->labels).standbys > 0 &&
 	       standbys_group(s->homes, o, ret) &&
 	       !takeover_is_due(s->homes, ret);
 }
