@@ -8,6 +8,7 @@
 #include "core/history/history.h"
 #include "core/manager/references.h"
 #include "core/manager/update/revision.h"
+#include "core/state/tags.h"
 
 static bool
 is_used(const struct references *used, const struct content_owner *o)
@@ -38,9 +39,8 @@ capture_stack(const struct state *s, const char *stack, struct arena *a)
 	struct stack_state ret = { .variables = last != NULL ? last->variables
 							     : NULL };
 
-	state_each (struct service, o, s, OBJECT_SERVICE)
-		if (str_eq(stack_of(&o->head), stack))
-			*array_push(&ret.services, a) = revision_pinned(s, o);
+	tags_each (struct service, o, s, SERVICES_OF_STACK, stack)
+		*array_push(&ret.services, a) = revision_pinned(s, o);
 	state_each (struct network, o, s, OBJECT_NETWORK)
 		if (str_eq(stack_of(&o->head), stack))
 			*array_push(&ret.networks, a) = *o;

@@ -82,7 +82,8 @@ struct judge {
 	struct map clocks; /* "ENTRY/SERVICE" -> struct progress_clock */
 	struct arena arena;
 	uint64_t next_ms;
-	bool is_busy; /* an entry was running at the last look */
+	uint64_t slow_ms; /* the next look at large entries that are starting */
+	bool is_busy;	  /* an entry was running at the last look */
 };
 void judge_step(struct controllers *m, struct plan *p);
 bool judge_changed(struct controllers *m, const struct change *c);

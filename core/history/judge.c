@@ -12,6 +12,7 @@
 /* A look reads all tasks of the services, so changes share one. */
 #define LOOK_MS 100
 #define SLOW_LOOK_MS 1000
+#define FEW_SERVICES 32
 
 static struct task_list
 current_tasks(const struct state *state, const struct service *s,
@@ -172,16 +173,37 @@ end_entry(struct plan *p, const struct stack_entry *e,
 	to->ended_at = p->now.wall_ns;
 }
 
+/* Such an entry cannot succeed yet, and its failure may be seen a second late.
+ */
+static bool
+is_large_and_starting(const struct state *s, const struct stack_entry *e)
+{
+	for (uint32_t i = 0;
+	     e->awaited.count > FEW_SERVICES && i < e->awaited.count; i++) {
+		const struct task_span all =
+			state_tasks_of_service(s, e->awaited.v[i]);
+
+		for (size_t k = 0; k < all.count; k++)
+			if (all.v[k]->desired_state == TASK_RUNNING &&
+			    all.v[k]->status.state < TASK_RUNNING)
+				return true;
+	}
+	return false;
+}
+
 void
 judge_step(struct controllers *m, struct plan *p)
 {
 	struct judge *j = feature_state(m, &history_feature);
+	const bool looks_at_all = p->now.mono_ms >= j->slow_ms;
 
 	if (j->is_busy && p->now.mono_ms < j->next_ms) {
 		plan_wake_in(p, j->next_ms - p->now.mono_ms);
 		return;
 	}
 	j->next_ms = p->now.mono_ms + LOOK_MS;
+	if (looks_at_all)
+		j->slow_ms = p->now.mono_ms + SLOW_LOOK_MS;
 	j->is_busy = false;
 	state_each (struct stack_entry, e, m->state, OBJECT_ENTRY) {
 		struct verdict_of_entry v;
@@ -189,6 +211,10 @@ judge_step(struct controllers *m, struct plan *p)
 		if (e->result != ENTRY_RUNNING)
 			continue;
 		j->is_busy = true;
+		if (!looks_at_all && is_large_and_starting(m->state, e)) {
+			plan_wake_in(p, j->slow_ms - p->now.mono_ms);
+			continue;
+		}
 		v = judge_entry(m, p, e);
 		if (v.state == PROGRESS_WAITS)
 			continue;
