@@ -4,6 +4,7 @@
 
 #include "core/manager/controllers_impl.h"
 #include "core/manager/feature.h"
+#include "core/manager/homes/standbys.h"
 
 /* Timers may be this late while the wall clock drifts. */
 #define IDLE_MARGIN_MS 1010
@@ -31,6 +32,23 @@ idle_has_work(struct controllers *m, const struct feature *f, struct now now)
 	return ret;
 }
 
+/* Stands in for a step of the controller of volumes with a wide focus. */
+static void
+idle_volumes_step(struct controllers *m, struct plan *p)
+{
+	const struct homes was = m->homes;
+
+	arena_init(&m->homes.arena);
+	map_init(&m->homes.verdicts, 0);
+	(void)homes_adopt(m, p);
+	homes_move(m, p);
+	standbys_step(m, p);
+	p->ops += m->homes.verdicts.count;
+	map_fini(&m->homes.verdicts);
+	arena_fini(&m->homes.arena);
+	m->homes = was;
+}
+
 /* For the end of a step without a transaction. Gives each feature a step that
  * it has not asked for. Returns the name of a feature that had work, or NULL.
  */
@@ -41,6 +59,11 @@ idle_feature_with_work(struct controllers *m, struct now now)
 	    state_cluster(m->state) == NULL ||
 	    feature_deadline(m) <= now.mono_ms + IDLE_MARGIN_MS)
 		return NULL;
+	if (m->homes.has_stepped && !m->homes.watches_tasks &&
+	    m->homes.at_ms > now.mono_ms + IDLE_MARGIN_MS &&
+	    idle_has_work(m, &(struct feature){ .step = idle_volumes_step },
+			  now))
+		return "volumes";
 	feature_each (f, step)
 		if (idle_has_work(m, *f, now))
 			return (*f)->name;

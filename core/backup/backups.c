@@ -140,6 +140,7 @@ const struct feature backup_feature = {
 	.wakes = ON_VOLUMES | ON_IMAGES | ON_SYSTEM_TASKS,
 	.changed = backups_changed,
 	.step = backups_step,
+	.uses_focus = true,
 	.volume_orders = backups_orders,
 	.holds_service = backups_hold_service,
 	.releases = ON(SERIES) | ON(BACKUP_JOB),

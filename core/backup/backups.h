@@ -61,7 +61,8 @@ bool series_is_left(struct homes_view *v, const struct backup_series *s);
 
 /* ---- due.c --------------------------------------------------------------- */
 
-/* Returns from when the last good backup is too old, or BACKUP_NEVER. */
+/* Returns from when the last good backup is too old; BACKUP_NEVER while the
+ * next one is not due. */
 int64_t due_too_old_at(struct homes_view *v, const struct backup_series *s);
 /* Adds a copy of like, with a new ID. */
 struct backup_job *due_add_job(struct homes_view *v, uint64_t *rand_state,

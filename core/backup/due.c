@@ -76,8 +76,10 @@ int64_t
 due_too_old_at(struct homes_view *v, const struct backup_series *s)
 {
 	const char *schedule = series_policy(v, &s->of).schedule;
+	const int64_t due_ns = first_missed(v, s, schedule);
 
-	return due_late_at(schedule, first_missed(v, s, schedule));
+	return due_ns > v->now.wall_ns ? BACKUP_NEVER
+				       : due_late_at(schedule, due_ns);
 }
 
 uint64_t
@@ -342,7 +344,8 @@ due_step(struct controllers *m, struct plan *p)
 	for (size_t i = 0; i < all.count && backups_target(m->state) != NULL;
 	     i++) {
 		const struct backup_series *s = all.v[i];
-		int64_t at = due_at(v, s);
+		int64_t at =
+			series_is_in_focus(v, s) ? due_at(v, s) : BACKUP_NEVER;
 
 		if (at >= first_at ||
 		    homes_get(v, OBJECT_SERIES, s->head.id) != s ||

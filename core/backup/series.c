@@ -6,7 +6,6 @@
 #include "core/base/id.h"
 #include "core/base/sha256.h"
 #include "core/base/str.h"
-#include "core/codec/strings.h"
 #include "core/manager/homes/standbys.h"
 #include "core/manager/homes/stay.h"
 #include "core/manager/references.h"
@@ -255,30 +254,28 @@ series_image_node(const struct homes_view *v, const char *image)
 	return NULL;
 }
 
-/* Returns the images of all services, proxies and hooks. */
-static struct strings
-add_images(struct homes_view *v)
+/* Puts the images of all services, proxies and hooks into used. */
+static void
+add_images(struct homes_view *v, struct map *used)
 {
 	struct reference_walk w = { v->state,
 				    .needs = NEED_SERVICE | NEED_FEATURE };
-	struct strings used = { 0 };
 	const struct reference *r;
 
-	/* A restored cluster has no pins for system tasks. */
-	while ((r = references_next(&w)) != NULL)
-		if (r->kind == REF_IMAGE)
-			*array_push(&used, &v->arena) =
-				pinned(r->name,
-				       r->need == NEED_SERVICE ? r->pin : NULL,
-				       &v->arena);
-	for (uint32_t i = 0; i < used.count; i++) {
-		const struct backup_subject of = { BACKUP_OF_IMAGE, used.v[i],
-						   "images", NULL };
+	while ((r = references_next(&w)) != NULL) {
+		struct backup_subject of = { BACKUP_OF_IMAGE,
+					     .repository = "images" };
 
-		if (series_image_node(v, of.name) != NULL)
+		if (r->kind != REF_IMAGE)
+			continue;
+		/* A restored cluster has no pins for system tasks. */
+		of.name =
+			pinned(r->name, r->need == NEED_SERVICE ? r->pin : NULL,
+			       &v->arena);
+		if (map_put(used, str_or(of.name, ""), v) == NULL &&
+		    series_image_node(v, of.name) != NULL)
 			(void)find_or_add(v, &of);
 	}
-	return used;
 }
 
 /* ---- all series ---------------------------------------------------------- */
@@ -412,12 +409,21 @@ tend(struct homes_view *v, const struct backup_series *s)
 
 static bool
 is_obsolete(const struct homes_view *v, const struct backup_series *s,
-	    const struct strings *images)
+	    const struct map *images)
 {
 	if (s->of.kind == BACKUP_OF_IMAGE)
-		return !strings_has(images, s->of.name);
+		return map_get(images, str_or(s->of.name, "")) == NULL;
 	return s->of.kind == BACKUP_OF_VOLUME && str_empty(s->node_id) &&
 	       homes_get(v, OBJECT_VOLUME, s->of.volume_id) == NULL;
+}
+
+bool
+series_is_in_focus(const struct homes_view *v, const struct backup_series *s)
+{
+	if (s->of.kind == BACKUP_OF_IMAGE)
+		return focus_has_images(v->focus);
+	return s->of.kind != BACKUP_OF_VOLUME || s->is_lost ||
+	       focus_has(v->focus, FOCUS_VOLUME, s->of.name);
 }
 
 void
@@ -426,19 +432,22 @@ series_step(struct plan *p)
 	struct homes_view *v = &p->homes;
 	struct object_span all = state_all(v->state, OBJECT_SERIES);
 	const struct cluster *c = state_cluster(v->state);
-	struct volumes volumes = homes_all(v);
-	struct strings images = { 0 };
+	struct volumes volumes = homes_in_focus(v);
+	owned(map_fini) struct map images = { .seed = p->m->index.seed };
 
 	for (uint32_t i = 0; i < volumes.count && !plan_is_full(p); i++)
 		if (series_volume_policy(v, volumes.v[i]).schedule != NULL)
 			(void)series_need(v, volumes.v[i]);
 	if (c->backup_target != NULL) {
 		(void)find_or_add(v, &series_state);
-		images = add_images(v);
+		if (focus_has_images(v->focus))
+			add_images(v, &images);
 	}
 	for (size_t i = 0; i < all.count && !plan_is_full(p); i++) {
 		const struct backup_series *s = all.v[i];
 
+		if (!series_is_in_focus(v, s))
+			continue;
 		s = homes_get(v, OBJECT_SERIES, s->head.id);
 		if (is_obsolete(v, s, &images))
 			homes_delete(v, s);

@@ -61,12 +61,14 @@ drill_failure(const struct drill *d)
 static bool
 has_scheduled_backups(struct homes_view *v, const char *stack)
 {
-	state_each (struct backup_series, s, v->state, OBJECT_SERIES) {
-		const struct volume_object *o =
-			homes_get(v, OBJECT_VOLUME, s->of.volume_id);
+	const struct volumes all = homes_of_stack(v, stack);
 
-		if (o != NULL && s->scheduled_at != 0 && s->good_at != 0 &&
-		    str_eq(claims_stack(v, o), stack))
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct backup_series *s =
+			series_of_volume(v->state, all.v[i]);
+
+		if (s != NULL && s->scheduled_at != 0 && s->good_at != 0 &&
+		    str_eq(claims_stack(v, all.v[i]), stack))
 			return true;
 	}
 	return false;
@@ -175,10 +177,9 @@ step(struct controllers *m, struct plan *p)
 	const bool for_all = kvs_get(&state_cluster(m->state)->spec.labels,
 				     LABEL_DRILL) != NULL;
 	struct strings stacks =
-		data_stacks(m->state, for_all ? NULL : LABEL_DRILL, &p->arena);
+		data_stacks(&p->homes, for_all ? NULL : LABEL_DRILL);
 	struct strings tasks = { 0 };
-	const struct strings leveled =
-		data_stacks(m->state, LABEL_PROTECT, &p->arena);
+	const struct strings leveled = data_stacks(&p->homes, LABEL_PROTECT);
 	bool may_begin = true;
 
 	for (uint32_t i = 0;
@@ -188,6 +189,8 @@ step(struct controllers *m, struct plan *p)
 		*array_push(&tasks, &p->arena) = str_or(d->task_id, "");
 		may_begin &= d->phase == DRILL_ENDED;
 		steps_take(p, d);
+		if (!focus_has(p->homes.focus, FOCUS_STACK, d->stack))
+			continue;
 		if (d->phase == DRILL_ENDED &&
 		    !controllers_has_stack(m->state, d->stack))
 			homes_delete(&p->homes, d);
@@ -408,6 +411,7 @@ const struct feature drill_feature = {
 		 ON(ENTRY) | ON(BACKUP_JOB) | ON(SERIES) | ON(CLUSTER) |
 		 ON(NODE),
 	.step = step,
+	.uses_focus = true,
 	.part = &copy_part,
 	.handlers = handlers,
 	.problems = problems,

@@ -542,6 +542,9 @@ controllers_images(struct controllers *m, const char *node_id,
 		   const struct bytes *keys)
 {
 	sched_nodes_images(&m->nodes, node_id, keys);
+	m->homes.focus.has_images = true;
+	/* A standby is ordered to pull what it lacks. */
+	m->homes.orders_focus.is_wide = true;
 	m->schedule = true;
 }
 
@@ -555,6 +558,7 @@ controllers_given(struct controllers *m, const char *node_id,
 	n = sched_nodes_get(&m->nodes, node_id);
 	if (n != NULL)
 		sharing_given(&m->sharing, n);
+	m->homes.focus.has_images = true;
 	feature_wake_on(m, ON_IMAGES);
 	m->schedule = true;
 }

@@ -13,6 +13,7 @@
 struct feature_controller {
 	void *state;
 	bool is_due;
+	bool is_wide; /* its next step looks at everything */
 	uint64_t wake_ms;
 	int64_t lead_ms; /* of the wall clock, when wake_ms was set */
 	struct list heard;
@@ -173,6 +174,26 @@ due_ms(const struct controllers *m, size_t i)
 	return m->features[i].is_due ? 0 : m->features[i].wake_ms;
 }
 
+static void
+step_one(struct controllers *m, struct plan *p, size_t i)
+{
+	struct feature_controller *k = &m->features[i];
+	const size_t writes = p->ops + p->edits.writes;
+	const struct focus *focus = p->homes.focus;
+
+	k->is_wide |= !feature_rows[i]->uses_focus || focus_is_wide(focus) ||
+		      k->wake_ms <= p->now.mono_ms;
+	p->wake_ms = k->is_wide ? MONO_NEVER : k->wake_ms;
+	p->homes.focus = k->is_wide ? NULL : focus;
+	if (state_cluster(m->state) != NULL)
+		feature_rows[i]->step(m, p);
+	p->homes.focus = focus;
+	k->wake_ms = p->wake_ms;
+	/* The transaction may be refused. */
+	k->is_due = p->ops + p->edits.writes > writes || plan_is_full(p);
+	k->is_wide &= k->is_due;
+}
+
 /* Features wait until the tables have all volumes that the nodes report. */
 void
 feature_step_all(struct controllers *m, struct plan *p)
@@ -182,19 +203,13 @@ feature_step_all(struct controllers *m, struct plan *p)
 
 	for (size_t i = 0; i < feature_count && !m->homes.due; i++) {
 		struct feature_controller *k = &m->features[i];
-		const size_t writes = p->ops + p->edits.writes;
 
-		k->is_due |= llabs(lead_ms - k->lead_ms) > CLOCK_SLACK_MS;
+		if (llabs(lead_ms - k->lead_ms) > CLOCK_SLACK_MS)
+			k->is_due = k->is_wide = true;
 		if (due_ms(m, i) > p->now.mono_ms)
 			continue;
-		p->wake_ms = MONO_NEVER;
-		if (state_cluster(m->state) != NULL)
-			feature_rows[i]->step(m, p);
-		k->wake_ms = p->wake_ms;
+		step_one(m, p, i);
 		k->lead_ms = lead_ms;
-		/* The transaction may be refused. */
-		k->is_due =
-			p->ops + p->edits.writes > writes || plan_is_full(p);
 	}
 }
 

@@ -11,6 +11,7 @@
 #include "core/model/naming.h"
 #include "core/model/stack/stack_undo.h"
 #include "core/protocol/stack.h"
+#include "core/state/tags.h"
 
 /* A sweep reads all tasks, so changes that come together share one. */
 #define SWEEP_MS 10000
@@ -70,10 +71,7 @@ keep_used(struct sweep *w)
 bool
 controllers_has_stack(const struct state *s, const char *name)
 {
-	state_each (struct service, o, s, OBJECT_SERVICE)
-		if (str_eq(kvs_get(&o->spec.labels, STACK_LABEL), name))
-			return true;
-	return false;
+	return tags_find(s, SERVICES_OF_STACK, name).count > 0;
 }
 
 /* Docker's client removes a stack piece by piece, and leaves its notes. Their

@@ -14,6 +14,7 @@
 #include "core/point/points.h"
 #include "core/protocol/volume/unnamed.h"
 #include "core/model/stack/protect.h"
+#include "core/state/tags.h"
 
 /* ---- stacks -------------------------------------------------------------- */
 
@@ -22,9 +23,8 @@ data_label(const struct state *s, const char *stack, const char *key)
 {
 	const struct service *first = NULL;
 
-	state_each (struct service, o, s, OBJECT_SERVICE)
+	tags_each (struct service, o, s, SERVICES_OF_STACK, stack)
 		if (!str_empty(kvs_get(&o->spec.labels, key)) &&
-		    str_eq(stack_of(&o->head), stack) &&
 		    (first == NULL ||
 		     strcmp(o->spec.name, first->spec.name) < 0))
 			first = o;
@@ -34,23 +34,44 @@ data_label(const struct state *s, const char *stack, const char *key)
 bool
 data_is_protected(const struct state *s, const char *stack)
 {
-	state_each (struct service, o, s, OBJECT_SERVICE)
-		if (protect_is_on(&o->spec.labels) &&
-		    str_eq(stack_of(&o->head), stack))
+	tags_each (struct service, o, s, SERVICES_OF_STACK, stack)
+		if (protect_is_on(&o->spec.labels))
 			return true;
 	return false;
 }
 
-struct strings
-data_stacks(const struct state *s, const char *key, struct arena *a)
+static const struct service *
+first_labeled(const struct state *s, const char *stack, const char *key)
 {
+	tags_each (struct service, o, s, SERVICES_OF_STACK, stack)
+		if (key == NULL || kvs_get(&o->spec.labels, key) != NULL)
+			return o;
+	return NULL;
+}
+
+struct strings
+data_stacks(struct homes_view *v, const char *key)
+{
+	const struct object_span all =
+		key != NULL ? tags_find(v->state, SERVICES_LABELED, key)
+			    : state_all(v->state, OBJECT_SERVICE);
 	struct strings ret = { 0 };
 
-	state_each (struct service, o, s, OBJECT_SERVICE)
-		if ((key == NULL || kvs_get(&o->spec.labels, key) != NULL) &&
-		    stack_of(&o->head) != NULL &&
-		    !strings_has(&ret, stack_of(&o->head)))
-			*array_push(&ret, a) = stack_of(&o->head);
+	if (!focus_is_wide(v->focus)) {
+		const struct strings *names = &v->focus->names[FOCUS_STACK];
+
+		for (uint32_t i = 0; i < names->count && all.count > 0; i++)
+			if (first_labeled(v->state, names->v[i], key) != NULL)
+				*array_push(&ret, &v->arena) = names->v[i];
+		return ret;
+	}
+	for (size_t i = 0; i < all.count; i++) {
+		const char *stack = stack_of(all.v[i]);
+
+		if (stack != NULL &&
+		    first_labeled(v->state, stack, key) == all.v[i])
+			*array_push(&ret, &v->arena) = stack;
+	}
 	return ret;
 }
 
@@ -132,11 +153,10 @@ find_uses(struct homes_view *v, const char *stack,
 		add_use(v, to, s, src, c->slot);
 		writes |= src->writes;
 	}
-	for (uint32_t i = 0; i < v->users.count; i++) {
-		const struct user *u = v->users.v[i];
-		const struct source *src = str_eq(stack_of(&u->s->head), stack)
-						   ? global_source(v, u, o)
-						   : NULL;
+	tags_each (struct service, s, v->state, SERVICES_OF_STACK, stack) {
+		const struct user *u = homes_user(v, s->spec.name);
+		const struct source *src =
+			u != NULL ? global_source(v, u, o) : NULL;
 
 		if (src == NULL)
 			continue;
@@ -241,13 +261,22 @@ exists(struct homes_view *v, const struct volume_object *o)
 	return o->state != VOLUME_NEW;
 }
 
+/* A global service claims nothing. */
+static struct volumes
+candidates(struct homes_view *v, const char *stack)
+{
+	tags_each (struct service, s, v->state, SERVICES_OF_STACK, stack)
+		if (mode_is_per_node(mode_of(&s->spec)))
+			return homes_all(v);
+	return homes_of_stack(v, stack);
+}
+
 struct stack_data
 data_of_stack(struct homes_view *v, const char *stack)
 {
-	const struct volumes all = homes_all(v);
+	const struct volumes all = candidates(v, stack);
 	struct stack_data ret = { 0 };
 
-	homes_find_users(v);
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct volume_object *o = all.v[i];
 		struct snapshot s = data_of_volume(o);
@@ -260,12 +289,12 @@ data_of_stack(struct homes_view *v, const char *stack)
 			*array_push(&ret.uncovered, &v->arena) = o->name;
 	}
 	ret.snapshots = outermost(v, ret.snapshots);
-	for (uint32_t i = 0; i < v->users.count; i++)
-		if (str_eq(stack_of(&v->users.v[i]->s->head), stack))
-			add_uncovered_folders(v, v->users.v[i], &ret);
-	state_each (struct service, s, v->state, OBJECT_SERVICE)
-		if (str_eq(stack_of(&s->head), stack))
-			add_uncovered_unnamed(v, s, &ret);
+	tags_each (struct service, s, v->state, SERVICES_OF_STACK, stack)
+		if (homes_user(v, s->spec.name) != NULL)
+			add_uncovered_folders(v, homes_user(v, s->spec.name),
+					      &ret);
+	tags_each (struct service, s, v->state, SERVICES_OF_STACK, stack)
+		add_uncovered_unnamed(v, s, &ret);
 	return ret;
 }
 

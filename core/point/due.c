@@ -14,6 +14,7 @@
 #include "core/model/settings.h"
 #include "core/point/points.h"
 #include "core/model/stack/protect.h"
+#include "core/state/tags.h"
 
 #define RETRY_NS (300 * NS_PER_S)
 #define DEPLOYS_KEPT 2
@@ -207,12 +208,13 @@ void
 due_points_step(struct controllers *m, struct plan *p)
 {
 	struct homes_view *v = &p->homes;
-	const struct strings scheduled =
-		data_stacks(m->state, LABEL_POINT, &v->arena);
+	const struct strings scheduled = data_stacks(v, LABEL_POINT);
 	struct strings seen = { 0 };
 
 	state_each (struct point, o, m->state, OBJECT_POINT) {
-		if (!is_automatic(o) || strings_has(&seen, o->stack))
+		if (!is_automatic(o) ||
+		    !focus_has(v->focus, FOCUS_STACK, o->stack) ||
+		    strings_has(&seen, o->stack))
 			continue;
 		*array_push(&seen, &v->arena) = o->stack;
 		retain(v, o->stack);
@@ -310,7 +312,7 @@ wish_for_point(const struct control *c, const char *stack)
 	if (!str_empty(request_query(c->r, "snapshot")))
 		return request_query_bool(c->r, "snapshot") ? WISH_STATED
 							    : WISH_DECLINED;
-	state_each (struct service, s, c->env->state, OBJECT_SERVICE)
+	tags_each (struct service, s, c->env->state, SERVICES_OF_STACK, stack)
 		if (wish_of(s, stack) > wish &&
 		    !strings_has(&changed, s->head.id))
 			wish = wish_of(s, stack);

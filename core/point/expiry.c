@@ -5,6 +5,7 @@
 #include "core/codec/strings.h"
 #include "core/model/settings.h"
 #include "core/point/points.h"
+#include "core/state/tags.h"
 
 /* Returns 0 if the stack of s does not expire. */
 static int64_t
@@ -42,9 +43,9 @@ is_in_transaction(const struct tx *tx, const char *id)
 void
 expiry_renew(struct control *c)
 {
-	state_each (struct service, s, c->env->state, OBJECT_SERVICE)
-		if (str_eq(stack_of(&s->head), c->r->target) &&
-		    end_of(c->env->state, s) != 0 &&
+	tags_each (struct service, s, c->env->state, SERVICES_OF_STACK,
+		   c->r->target)
+		if (end_of(c->env->state, s) != 0 &&
 		    !is_in_transaction(&c->ret->tx, s->head.id))
 			tx_put(&c->ret->tx, object_clone(s),
 			       s->head.version.index);
@@ -56,7 +57,8 @@ expiry_step(struct controllers *m, struct plan *p)
 	struct expiry *x = feature_state(m, &point_feature);
 
 	x->is_due = false;
-	state_each (struct service, s, m->state, OBJECT_SERVICE) {
+	tags_each (struct service, s, m->state, SERVICES_LABELED,
+		   LABEL_PREVIEW) {
 		const int64_t at = end_of(m->state, s);
 
 		x->is_due |= at != 0 && at <= p->now.wall_ns;

@@ -159,6 +159,7 @@ const struct feature point_feature = {
 		 ON(NODE),
 	.changed = changed,
 	.step = step,
+	.uses_focus = true,
 	.volume_orders = orders,
 	.part = &commit_part,
 	.handlers = point_handlers,

@@ -35,9 +35,9 @@ struct snapshot data_of_volume(const struct volume_object *o);
 const char *data_label(const struct state *s, const char *stack,
 		       const char *key);
 bool data_is_protected(const struct state *s, const char *stack);
-/* Returns the stacks of the services with this label; with NULL, all. */
-struct strings data_stacks(const struct state *s, const char *key,
-			   struct arena *a);
+/* Returns the stacks in focus with a service that has this label; with NULL,
+ * with any service. */
+struct strings data_stacks(struct homes_view *v, const char *key);
 /* Returns the node's report of the snapshot if that is complete, or NULL. */
 const struct volume_fact *data_fact(const struct homes_view *v,
 				    const struct snapshot *s);

@@ -13,6 +13,7 @@
 #include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 #include "core/point/points.h"
+#include "core/state/tags.h"
 
 #define FAILED_KEPT_NS (600 * NS_PER_S) /* of a point that is made by hand */
 
@@ -32,8 +33,8 @@ take_list(const struct state *s, const char *stack, struct arena *a)
 {
 	struct points ret = { 0 };
 
-	state_each (struct point, p, s, OBJECT_POINT)
-		if (str_eq(p->stack, stack) && p->origin != POINT_FOR_COPY)
+	tags_each (struct point, p, s, POINTS_OF_STACK, stack)
+		if (p->origin != POINT_FOR_COPY)
 			*array_push(&ret, a) = p;
 	if (ret.count > 1)
 		qsort(ret.v, ret.count, sizeof(const void *), by_age);
@@ -403,10 +404,9 @@ take_hold(const struct state *state, const struct service *s, struct arena *a)
 {
 	const char *stack = stack_of(&s->head);
 
-	state_each (struct point, p, state, OBJECT_POINT)
+	tags_each (struct point, p, state, POINTS_OF_STACK, stack)
 		if ((p->phase == POINT_TAKING || p->stops_deploy) &&
-		    stack != NULL && str_eq(p->stack, stack) &&
-		    !has_version(p, s))
+		    stack != NULL && !has_version(p, s))
 			return arena_printf(a,
 					    TASK_AWAITS_COPY "restore point %s",
 					    point_name(p, a));

@@ -79,6 +79,8 @@ enum bug {
 	BUG_SETTINGS_GO,
 	BUG_NEVER_OLD,
 	BUG_SLEEPS,
+	BUG_NARROW_STEP,
+	BUG_NARROW_ORDERS,
 	/* in clusters that face the outside */
 	BUG_NO_RENEWAL,
 	BUG_NO_RETRY,

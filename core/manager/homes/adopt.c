@@ -363,6 +363,9 @@ adopt_facts(struct survey *s, struct plan *p)
 	for (uint32_t i = 0; r != NULL && i < r->facts.count; i++) {
 		const struct volume_fact *f = &r->facts.v[i];
 
+		if (f->role == COPY_LIVE &&
+		    !focus_has(s->v->focus, FOCUS_VOLUME, f->name))
+			continue;
 		if (plan_is_full(p))
 			return false;
 		if (f->role == COPY_LIVE && !may_have_rejoined(s, f))
@@ -685,7 +688,7 @@ check_copies(struct controllers *m, struct homes_view *v, const char *id)
 bool
 homes_adopt(struct controllers *m, struct plan *p)
 {
-	struct volumes all = homes_all(&p->homes);
+	struct volumes all = homes_in_focus(&p->homes);
 
 	for (uint32_t i = 0; i < all.count && !plan_is_full(p); i++)
 		follow_host(&p->homes, all.v[i]);
@@ -695,7 +698,7 @@ homes_adopt(struct controllers *m, struct plan *p)
 		if (s.n->status.state != NODE_DOWN && !adopt_facts(&s, p))
 			return false;
 	}
-	all = homes_all(&p->homes);
+	all = homes_in_focus(&p->homes);
 	for (uint32_t i = 0; i < all.count; i++) {
 		if (plan_is_full(p))
 			return false;

@@ -16,8 +16,8 @@ homes_is_protected(const struct homes_view *v, const struct volume_object *o)
 
 	return o->kind == VOLUME_PLAIN &&
 	       (volume_has_standby(o) ||
-		protection_of(&o->labels).standbys > 0 ||
-		(s != NULL && (s->good_at != 0 || s->scheduled_at != 0)));
+		(s != NULL && (s->good_at != 0 || s->scheduled_at != 0)) ||
+		protection_of(&o->labels).standbys > 0);
 }
 
 void

@@ -20,6 +20,9 @@
 #define SLOT_PATHS_MAX 256 /* of one path with a template */
 #define REPORTS_MS 5000	   /* for all nodes to find a new leader */
 
+/* A step over all volumes follows each narrow one within this time. */
+#define WIDE_MS 60000
+
 void
 homes_init(struct controllers *m)
 {
@@ -28,6 +31,9 @@ homes_init(struct controllers *m)
 				   .since_ms = m->now_ms };
 	map_init(&m->homes.verdicts, m->index.seed);
 	map_init(&m->homes.asked, m->index.seed);
+	map_init(&m->homes.hashes, m->index.seed);
+	focus_init(&m->homes.focus, m->state, m->index.seed);
+	focus_init(&m->homes.orders_focus, m->state, m->index.seed);
 }
 
 static void
@@ -48,6 +54,10 @@ void
 homes_fini(struct controllers *m)
 {
 	forget_step(m);
+	focus_clear(&m->homes.focus);
+	focus_clear(&m->homes.orders_focus);
+	map_fini(&m->homes.hashes);
+	arena_fini(&m->homes.hashes_arena);
 	state_free(m->homes.scratch);
 }
 
@@ -107,6 +117,12 @@ homes_deadline(const struct controllers *m)
 /* ---- events -------------------------------------------------------------- */
 
 static void
+widen(struct homes *h)
+{
+	h->focus.is_wide = h->orders_focus.is_wide = true;
+}
+
+static void
 mark_users(struct controllers *m)
 {
 	state_each (struct service, s, m->state, OBJECT_SERVICE)
@@ -142,6 +158,25 @@ has_sources(const struct service *s)
 			     follower_owner(&s->spec.task) != NULL);
 }
 
+/* Returns whether s may concern others than those that name its volumes: paths
+ * overlap, and a template stands for many names. */
+static bool
+reaches_far(const struct controllers *m, const struct service *s)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct sources all;
+
+	if (s == NULL)
+		return false;
+	all = sources_of(s, &s->spec.task, &a);
+	for (uint32_t i = 0; i < all.count; i++)
+		if (all.v[i].folder || all.v[i].unnamed != NULL ||
+		    strstr(all.v[i].text, "{{") != NULL)
+			return true;
+	return follower_owner(&s->spec.task) != NULL ||
+	       strings_has(&m->homes.owners, s->spec.name);
+}
+
 /* Returns whether t belongs to no service, and needs a node with a device. */
 static bool
 seeks_devices(const struct task *t)
@@ -156,8 +191,6 @@ task_matters(const struct controllers *m, const struct task *x,
 {
 	const struct task *t = y != NULL ? y : x;
 
-	if (seeks_devices(x) != seeks_devices(y))
-		return true;
 	if (strings_has(&m->homes.owners, str_or(t->service_name, "")))
 		return x == NULL || y == NULL ||
 		       x->desired_state != y->desired_state ||
@@ -190,10 +223,11 @@ service_changed(struct controllers *m, const struct service *x,
 		return;
 	}
 	m->homes.due |= m->homes.watches_tasks || m->homes.has_followers;
+	if (reaches_far(m, x) || reaches_far(m, y))
+		widen(&m->homes);
 	if (!has_sources(x) && !has_sources(y))
 		return;
-	m->homes.due = true;
-	m->homes.users_changed = true;
+	m->homes.due = m->homes.specs_changed = true;
 	if (x != NULL && follower_owner(&x->spec.task) != NULL)
 		mark_named(m, follower_owner(&x->spec.task)); /* for its hold */
 }
@@ -209,7 +243,11 @@ comes_or_goes(const struct node_object *x, const struct node_object *y)
 void
 homes_changed(struct controllers *m, const struct change *c)
 {
+	focus_on_change(&m->homes.focus, c);
+	focus_on_change(&m->homes.orders_focus, c);
 	if (c->type == OBJECT_TASK) {
+		if (seeks_devices(c->before) != seeks_devices(c->after))
+			widen(&m->homes);
 		m->homes.due |= task_matters(m, c->before, c->after);
 	} else if (c->type == OBJECT_SERVICE) {
 		service_changed(m, c->before, c->after);
@@ -226,6 +264,7 @@ homes_changed(struct controllers *m, const struct change *c)
 		m->homes.due = true;
 		m->homes.users_changed |= comes_or_goes(c->before, c->after);
 	}
+	m->homes.due |= m->homes.focus.is_wide;
 }
 
 void
@@ -264,6 +303,12 @@ take_report(struct controllers *m, const char *node_id,
 		old == NULL || !same_paths(&old->report, &h->report) ||
 		!str_eq(old->report.disk_fault, h->report.disk_fault);
 	m->homes.due = m->schedule = true;
+	if (old == NULL || old->marks != marks) {
+		widen(&m->homes);
+	} else {
+		focus_on_report(&m->homes.focus, &old->report, &h->report);
+		focus_join(&m->homes.orders_focus, &m->homes.focus);
+	}
 	homes_host_free(old);
 }
 
@@ -299,7 +344,7 @@ controllers_volume_session(struct controllers *m, const char *node_id)
 
 	if (n != NULL && n->volumes != NULL)
 		n->volumes->sent_hash = 0;
-	m->homes.orders_due = true;
+	m->homes.orders_due = m->homes.orders_focus.is_wide = true;
 }
 
 /* ---- the paths that nodes are asked about -------------------------------- */
@@ -412,6 +457,36 @@ choose_tables(struct controllers *m)
 	state_free(h->scratch);
 	h->scratch = known ? NULL : state_new(m->index.seed);
 	h->users_changed = true;
+	widen(h);
+}
+
+static void
+begin_wide(struct controllers *m, struct homes_view *v)
+{
+	widen(&m->homes);
+	m->homes.at_ms = MONO_NEVER;
+	m->homes.users_changed |= m->homes.specs_changed;
+	forget_step(m);
+	ask_paths(m, v);
+	mark_relatives(m, v);
+}
+
+/* The paths, the owners and the timer of the last wide step still hold. */
+static void
+begin_narrow(struct controllers *m, struct homes_view *v)
+{
+	const struct homes *h = &m->homes;
+	const struct strings *names = &h->focus.names[FOCUS_SERVICE];
+
+	if (state_count(m->state, OBJECT_VOLUME) > 0)
+		homes_wake_in(m, WIDE_MS);
+	for (uint32_t i = 0; i < names->count; i++) {
+		const struct user *u = homes_user(v, names->v[i]);
+
+		if (u != NULL && (u->is_tied || h->specs_changed))
+			controllers_mark(m, u->s->head.id);
+	}
+	m->schedule |= h->has_followers || h->specs_changed;
 }
 
 void
@@ -425,12 +500,16 @@ homes_step(struct controllers *m, struct plan *p)
 	homes_view_init(&p->homes, m->state, m, p->now);
 	if (h->scratch == NULL)
 		p->homes.edits = &p->edits;
+	p->homes.focus = &h->focus;
+	h->has_stepped = h->due;
 	if (!h->due)
 		return;
-	h->at_ms = MONO_NEVER;
-	forget_step(m);
-	ask_paths(m, &p->homes);
-	mark_relatives(m, &p->homes);
+	/* Volumes that leave a node take turns, so each concerns the others. */
+	if (h->focus.is_wide || h->at_ms <= m->now_ms || h->watches_tasks ||
+	    h->scratch != NULL)
+		begin_wide(m, &p->homes);
+	else
+		begin_narrow(m, &p->homes);
 	h->due = !homes_adopt(m, p);
 	h->orders_due = true;
 	if (h->due)
@@ -442,7 +521,7 @@ homes_step(struct controllers *m, struct plan *p)
 	feature_wake_on(m, ON_VOLUMES);
 	if (h->users_changed || h->verdicts.count > 0 || h->put_off)
 		mark_users(m);
-	h->users_changed = h->put_off = false;
+	h->users_changed = h->specs_changed = h->put_off = false;
 }
 
 static void
@@ -468,6 +547,9 @@ homes_finish(struct controllers *m, struct plan *p)
 	/* The transaction may be refused. */
 	m->homes.in_flight = p->homes.has_edits ||
 			     (m->homes.watches_tasks && plan_size(p) > 0);
+	if (m->homes.has_stepped && !m->homes.due && !m->homes.in_flight &&
+	    !plan_is_full(p))
+		focus_clear(&m->homes.focus);
 	homes_view_end(&p->homes, &own);
 	if (own.count > 0)
 		apply_to_scratch(m, &own);

@@ -59,7 +59,14 @@ struct homes {
 	bool put_off;	    /* a task was not placed because of due */
 	uint64_t at_ms;	    /* due at this time, too */
 	uint64_t since_ms;  /* this leader's start */
-	/* From the last step: */
+	/* What has changed since the last step, and since the last orders. */
+	struct focus focus, orders_focus;
+	bool has_stepped;   /* in this plan */
+	bool specs_changed; /* the services in focus need a step */
+	/* Hashes of the last orders: see orders.c. */
+	struct arena hashes_arena;
+	struct map hashes;
+	/* From the last step with a wide focus, and from those after it: */
 	struct arena arena;
 	struct map verdicts; /* by the volume's ID */
 	struct map asked;    /* has the paths */
@@ -153,7 +160,8 @@ const struct volume_move *move_last_of(const struct homes_view *v,
 
 /* ---- for the files of this folder ---------------------------------------- */
 
-/* Has the next step come within ms, or by a time of the wall clock. */
+/* Has a step with a wide focus come within ms, or by a time of the wall clock.
+ */
 void homes_wake_in(struct controllers *m, uint64_t ms);
 void homes_wake_at(struct controllers *m, struct now now, int64_t wall_ns);
 const char *homes_new_id(struct homes_view *v, uint64_t *rand_state);

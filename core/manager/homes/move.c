@@ -587,7 +587,7 @@ homes_move(struct controllers *m, struct plan *p)
 		step_move(m, w.v, move);
 		note_moving(&w, homes_get(w.v, OBJECT_MOVE, move->head.id));
 	}
-	all = homes_all(w.v);
+	all = homes_in_focus(w.v);
 	for (uint32_t i = 0; i < all.count; i++)
 		consider(&w, all.v[i]);
 }

@@ -19,6 +19,9 @@
 #include "core/model/naming.h"
 #include "core/protocol/volume/protection.h"
 #include "core/protocol/volume/verbs.h"
+#include "core/state/tags.h"
+
+#define SPARE_HASHES_MAX 256
 
 struct writer {
 	struct homes_view view;
@@ -55,15 +58,21 @@ add_named(struct writer *w, const struct service *s, struct sources sources)
 
 /* A failed update returns to the volumes of the last version that worked. */
 static void
+add_fallback(struct writer *w, const struct service *s)
+{
+	if (s->fallback != NULL)
+		add_named(
+			w, s,
+			sources_of(s, &s->fallback->spec.task, &w->view.arena));
+}
+
+static void
 find_named(struct writer *w)
 {
 	struct homes_view *v = &w->view;
 
 	state_each (struct service, s, v->state, OBJECT_SERVICE)
-		if (s->fallback != NULL)
-			add_named(w, s,
-				  sources_of(s, &s->fallback->spec.task,
-					     &v->arena));
+		add_fallback(w, s);
 	homes_find_users(v);
 	for (uint32_t i = 0; i < v->users.count; i++)
 		add_named(w, v->users.v[i]->s, v->users.v[i]->sources);
@@ -133,8 +142,7 @@ order_live(struct writer *w, const struct volume_object *o)
 		labels = o->own_labels;
 	if (o->state == VOLUME_NEW)
 		order(w, o->node_id, order_make(o, labels));
-	if (f != NULL && o->state != VOLUME_THERE &&
-	    !str_eq(f->id, o->head.id) && may_take(w, o, f))
+	if (f != NULL && !str_eq(f->id, o->head.id) && may_take(w, o, f))
 		order(w, o->node_id, order_mark(o, f->id, f->epoch));
 }
 
@@ -208,7 +216,8 @@ order_volume(struct writer *w, const struct volume_object *o)
 		if (c->expired)
 			order(w, c->node_id, order_drop(loser));
 	}
-	order_live(w, o);
+	if (o->state != VOLUME_THERE)
+		order_live(w, o);
 }
 
 /* ---- what moves and removals have left ----------------------------------- */
@@ -253,10 +262,15 @@ static void
 keep_unadopted(struct writer *w, const char *node_id,
 	       const struct volume_fact *f)
 {
-	struct volumes all = homes_named(&w->view, f->name);
+	const struct volume_object *o =
+		homes_get(&w->view, OBJECT_VOLUME, f->id);
+	struct volumes all;
 
-	if (homes_at(&w->view, f->name, node_id) != NULL)
+	if ((o != NULL && str_eq(o->node_id, node_id) &&
+	     str_eq(o->name, f->name)) ||
+	    homes_at(&w->view, f->name, node_id) != NULL)
 		return;
+	all = homes_named(&w->view, f->name);
 	for (uint32_t i = 0; i < all.count; i++) {
 		const bool is_marked =
 			volume_fact_is(f, all.v[i]->head.id, all.v[i]->epoch);
@@ -269,8 +283,12 @@ keep_unadopted(struct writer *w, const char *node_id,
 	}
 }
 
+typedef void fact_fn(struct writer *w, const char *node_id,
+		     const struct volume_fact *f);
+
+/* on_live may be NULL. */
 static void
-order_facts(struct writer *w, const char *node_id)
+order_facts(struct writer *w, const char *node_id, fact_fn *on_live)
 {
 	const struct volume_report *r = homes_report(&w->view, node_id);
 
@@ -279,8 +297,8 @@ order_facts(struct writer *w, const char *node_id)
 
 		if (f->role == COPY_DELETED || !str_empty(f->move))
 			order_fact(w, node_id, f);
-		if (f->role == COPY_LIVE)
-			keep_unadopted(w, node_id, f);
+		if (f->role == COPY_LIVE && on_live != NULL)
+			on_live(w, node_id, f);
 	}
 }
 
@@ -437,7 +455,8 @@ direct_standby(struct writer *w, const struct volume_object *o,
 static void
 order_standbys(struct writer *w, const struct volume_object *o)
 {
-	const struct volume_fact *f = homes_fact(&w->view, o);
+	const struct volume_fact *f =
+		o->last_guard != 0 ? homes_fact(&w->view, o) : NULL;
 
 	for (uint32_t i = 0; i < o->standbys.count; i++) {
 		const struct volume_standby *s = &o->standbys.v[i];
@@ -460,36 +479,127 @@ order_standbys(struct writer *w, const struct volume_object *o)
 
 /* ---- all nodes ----------------------------------------------------------- */
 
+static void
+order_features(struct writer *w)
+{
+	struct addressed_orders more = { 0 };
+
+	feature_each (f, volume_orders)
+		(*f)->volume_orders(&w->view, &more);
+	for (uint32_t i = 0; i < more.all.count; i++)
+		order(w, more.all.v[i].node_id, more.all.v[i].order);
+}
+
+static void
+order_volumes(struct writer *w, struct volumes all)
+{
+	for (uint32_t i = 0; i < all.count; i++) {
+		order_volume(w, all.v[i]);
+		if (w->view.volumes != w->view.state)
+			continue;
+		order_tracking(w, all.v[i], all.v[i]->node_id);
+		order_namesakes(w, all.v[i]);
+		order_standbys(w, all.v[i]);
+	}
+}
+
+static void
+order_moves(struct writer *w)
+{
+	state_each (struct volume_move, m, w->view.volumes, OBJECT_MOVE)
+		order_move(w, m);
+}
+
 /* A node carries out its orders in this sequence, so a copy is renamed before
  * another order needs it. */
 static void
 write_all(struct writer *w)
 {
 	struct homes_view *v = &w->view;
-	struct volumes all = homes_all(v);
-	struct addressed_orders more = { 0 };
 
-	if (state_cluster(v->state) != NULL &&
-	    upgrade_allows(v->state, RELEASE_0_4))
-		w->incarnation = cluster_incarnation(state_cluster(v->state));
-	w->awaits_nodes = identity_awaits_nodes(v);
 	find_named(w);
-	feature_each (f, volume_orders)
-		(*f)->volume_orders(v, &more);
-	for (uint32_t i = 0; i < more.all.count; i++)
-		order(w, more.all.v[i].node_id, more.all.v[i].order);
+	order_features(w);
 	for (size_t i = 0; i < v->m->nodes.count; i++)
-		order_facts(w, v->m->nodes.v[i]->id);
-	for (uint32_t i = 0; i < all.count; i++) {
-		order_volume(w, all.v[i]);
-		if (v->volumes != v->state)
+		order_facts(w, v->m->nodes.v[i]->id, keep_unadopted);
+	order_volumes(w, homes_all(v));
+	order_moves(w);
+}
+
+/* ---- whether any order has changed --------------------------------------- */
+
+/* Takes the orders that w has so far, and remembers their hash under this key.
+ * Returns whether it differs from the last one. */
+static bool
+part_differs(struct homes *h, struct writer *w, const char *key)
+{
+	uint64_t hash = HASH_BEGIN;
+	const struct sched_nodes *nodes = &w->view.m->nodes;
+	uint64_t *kept = map_get(&h->hashes, key);
+
+	for (size_t i = 0; i < nodes->count; i++) {
+		struct volume_orders *o = &w->by_slot[nodes->v[i]->slot];
+		struct bytes packed;
+
+		if (o->all.count + o->tracked.count + o->protected.count == 0)
 			continue;
-		order_tracking(w, all.v[i], all.v[i]->node_id);
-		order_namesakes(w, all.v[i]);
-		order_standbys(w, all.v[i]);
+		packed = model_packed(&volume_orders_type, o, w->a);
+		hash = hash_add(hash, nodes->v[i]->id, strlen(nodes->v[i]->id));
+		hash = hash_add(hash, packed.p, packed.len);
+		*o = (struct volume_orders){ 0 };
 	}
-	state_each (struct volume_move, m, v->volumes, OBJECT_MOVE)
-		order_move(w, m);
+	if (kept != NULL && *kept == hash)
+		return false;
+	if (kept == NULL) {
+		kept = arena_alloc(&h->hashes_arena, sizeof(*kept));
+		(void)map_put(&h->hashes, arena_strdup(&h->hashes_arena, key),
+			      kept);
+	}
+	*kept = hash;
+	return true;
+}
+
+/* Writes the orders for the volumes of one name. No index has the services that
+ * name them by a template, so one is assumed. */
+static void
+write_name(struct writer *w, const char *name)
+{
+	static const struct service any;
+	struct homes_view *v = &w->view;
+
+	(void)map_put(&w->named, name, (void *)(uintptr_t)&any);
+	tags_each (struct service, s, v->state, SERVICES_MOUNTING, name)
+		add_fallback(w, s);
+	tags_each (struct service, s, v->state, SERVICES_MOUNTING, name)
+		add_named(w, s, sources_of(s, &s->spec.task, &v->arena));
+	for (size_t i = 0; i < v->m->nodes.count; i++) {
+		const char *id = v->m->nodes.v[i]->id;
+		const struct volume_report *r = homes_report(v, id);
+
+		if (r != NULL && volume_report_live(r, name) != NULL)
+			keep_unadopted(w, id, volume_report_live(r, name));
+	}
+	order_volumes(w, homes_named(v, name));
+	map_fini(&w->named);
+}
+
+/* Most changes leave all orders as they are. This finds that out from the
+ * orders for the names in focus, and from those that belong to no name. */
+static bool
+focus_has_news(struct homes *h, struct writer *w)
+{
+	const struct strings *names = &h->orders_focus.names[FOCUS_VOLUME];
+	bool ret;
+
+	order_features(w);
+	for (size_t i = 0; i < w->view.m->nodes.count; i++)
+		order_facts(w, w->view.m->nodes.v[i]->id, NULL);
+	order_moves(w);
+	ret = part_differs(h, w, "");
+	for (uint32_t i = 0; i < names->count; i++) {
+		write_name(w, names->v[i]);
+		ret |= part_differs(h, w, names->v[i]);
+	}
+	return ret;
 }
 
 static bool
@@ -503,31 +613,55 @@ is_news(struct host_volumes *h, const struct volume_orders *o)
 	return h->sent_hash != was;
 }
 
+static struct node_orders_list
+new_orders(struct controllers *m, struct writer *w)
+{
+	const bool keeps_unnamed = upgrade_allows(m->state, RELEASE_0_4);
+	struct node_orders_list ret = { 0 };
+
+	write_all(w);
+	for (size_t i = 0; i < m->nodes.count; i++) {
+		const struct sched_node *n = m->nodes.v[i];
+		struct volume_orders *o = &w->by_slot[n->slot];
+
+		o->paths = m->homes.paths;
+		o->keeps_unnamed = keeps_unnamed;
+		if (homes_marks(&w->view, n->id) && is_news(n->volumes, o))
+			*array_push(&ret, w->a) =
+				(struct node_orders){ n->id, o };
+	}
+	return ret;
+}
+
 struct node_orders_list
 controllers_volume_orders(struct controllers *m, struct now now,
 			  struct arena *a)
 {
 	struct node_orders_list ret = { 0 };
+	struct homes *h = &m->homes;
 	struct writer w = { .a = a };
-	bool keeps_unnamed;
 
-	if (!m->homes.orders_due || backups_only_fetch(m->state))
+	if (!h->orders_due || backups_only_fetch(m->state))
 		return ret;
-	m->homes.orders_due = false;
+	h->orders_due = false;
 	homes_view_init(&w.view, m->state, m, now);
 	map_init(&w.named, m->index.seed);
 	w.by_slot = arena_array(a, m->nodes.slot_cap, sizeof(*w.by_slot));
-	write_all(&w);
-	keeps_unnamed = upgrade_allows(m->state, RELEASE_0_4);
-	for (size_t i = 0; i < m->nodes.count; i++) {
-		const struct sched_node *n = m->nodes.v[i];
-		struct volume_orders *o = &w.by_slot[n->slot];
-
-		o->paths = m->homes.paths;
-		o->keeps_unnamed = keeps_unnamed;
-		if (homes_marks(&w.view, n->id) && is_news(n->volumes, o))
-			*array_push(&ret, a) = (struct node_orders){ n->id, o };
+	if (state_cluster(m->state) != NULL &&
+	    upgrade_allows(m->state, RELEASE_0_4))
+		w.incarnation = cluster_incarnation(state_cluster(m->state));
+	w.awaits_nodes = identity_awaits_nodes(&w.view);
+	if (h->orders_focus.is_wide || focus_has_news(h, &w))
+		ret = new_orders(m, &w);
+	/* It is not known which hashes are outdated, or which names are gone.
+	 */
+	if ((h->orders_focus.is_wide && ret.count > 0) ||
+	    h->hashes.count >
+		    state_count(m->state, OBJECT_VOLUME) + SPARE_HASHES_MAX) {
+		map_fini(&h->hashes);
+		arena_fini(&h->hashes_arena);
 	}
+	focus_clear(&h->orders_focus);
 	map_fini(&w.named);
 	homes_view_end(&w.view, NULL);
 	return ret;

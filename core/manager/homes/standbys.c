@@ -45,7 +45,8 @@ static bool
 has_wishes(const struct homes_view *v, const struct volume_object *o)
 {
 	return (o->standbys.count > 0 ||
-		protection_of(&o->labels).standbys > 0) &&
+		(o->labels.count > 0 &&
+		 protection_of(&o->labels).standbys > 0)) &&
 	       o->kind == VOLUME_PLAIN && homes_node(v, o->node_id) != NULL;
 }
 
@@ -112,8 +113,8 @@ static void
 add_stack(struct homes_view *v, struct standby_group *g)
 {
 	const char *stack = stack_of_group(v, g);
-	const struct volumes all =
-		stack != NULL ? homes_all(v) : (struct volumes){ 0 };
+	const struct volumes all = stack != NULL ? homes_of_stack(v, stack)
+						 : (struct volumes){ 0 };
 	struct cargo whole = { .from = g->cargo.from };
 
 	for (uint32_t i = 0; i < all.count; i++) {
@@ -482,7 +483,7 @@ void
 standbys_step(struct controllers *m, struct plan *p)
 {
 	struct homes_view *v = &p->homes;
-	struct volumes all = homes_all(v);
+	struct volumes all = homes_in_focus(v);
 	struct standby_group g;
 	struct map seen;
 

@@ -1,11 +1,16 @@
 /* view.c - see view.h. */
 #include "core/manager/homes/view.h"
 
+#include <stdlib.h>
+#include <string.h>
+
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/homes/identity.h"
+#include "core/model/compose_names.h"
 #include "core/model/follower.h"
 #include "core/protocol/volume/protection.h"
+#include "core/state/tags.h"
 
 void
 homes_view_init(struct homes_view *v, const struct state *state,
@@ -93,20 +98,102 @@ add_current(struct homes_view *v, const struct volume_object *o,
 		*array_push(to, &v->arena) = o;
 }
 
+static void
+add_new(struct homes_view *v, struct volumes *to)
+{
+	for (uint32_t i = 0; i < v->edits->all.count; i++) {
+		const void *o = edits_new_at(v->edits, OBJECT_VOLUME, i);
+
+		if (o != NULL)
+			add_current(v, o, to);
+	}
+}
+
 struct volumes
 homes_all(struct homes_view *v)
 {
 	struct volumes ret = { 0 };
 
-	state_each (struct volume_object, volume, v->volumes, OBJECT_VOLUME)
-		add_current(v, volume, &ret);
-	for (uint32_t i = 0; i < v->edits->all.count; i++) {
-		const void *o = edits_new_at(v->edits, OBJECT_VOLUME, i);
-
-		if (o != NULL)
+	state_each (struct volume_object, o, v->volumes, OBJECT_VOLUME)
+		if (v->edits->all.count > 0)
 			add_current(v, o, &ret);
-	}
+		else
+			*array_push(&ret, &v->arena) = o;
+	add_new(v, &ret);
 	return ret;
+}
+
+static int
+by_id(const void *x, const void *y)
+{
+	return strcmp((*(const struct object *const *)x)->id,
+		      (*(const struct object *const *)y)->id);
+}
+
+static bool
+is_claimed_in(struct homes_view *v, const struct volume_object *o,
+	      const char *stack)
+{
+	for (uint32_t i = 0; i < o->claims.count; i++) {
+		const struct user *u = homes_user(v, o->claims.v[i].service);
+
+		if (u != NULL &&
+		    str_eq(kvs_get(&u->s->spec.labels, STACK_LABEL), stack))
+			return true;
+	}
+	return false;
+}
+
+/* Returns these volumes, those that the view has made, and those of the stack
+ * that it has changed. A stack of NULL stands for all. */
+static struct volumes
+with_edited(struct homes_view *v, struct volumes some, const char *stack)
+{
+	struct volumes ret = { 0 };
+
+	for (uint32_t i = 0; i < v->edits->all.count; i++) {
+		const void *o = edits_changed_at(v->edits, OBJECT_VOLUME, i);
+
+		if (o != NULL && (stack == NULL || is_claimed_in(v, o, stack)))
+			*array_push(&some, &v->arena) = o;
+	}
+	if (some.count > 1)
+		qsort(some.v, some.count, sizeof(const void *), by_id);
+	for (uint32_t i = 0; i < some.count; i++)
+		if (i == 0 || by_id(&some.v[i - 1], &some.v[i]) != 0)
+			add_current(v, some.v[i], &ret);
+	add_new(v, &ret);
+	return ret;
+}
+
+struct volumes
+homes_in_focus(struct homes_view *v)
+{
+	struct volumes some = { 0 };
+
+	if (focus_is_wide(v->focus))
+		return homes_all(v);
+	for (uint32_t i = 0; i < v->focus->names[FOCUS_VOLUME].count; i++) {
+		const struct object_span all =
+			state_all_named(v->volumes, OBJECT_VOLUME,
+					v->focus->names[FOCUS_VOLUME].v[i]);
+
+		for (size_t k = 0; k < all.count; k++)
+			*array_push(&some, &v->arena) = all.v[k];
+	}
+	return with_edited(v, some, NULL);
+}
+
+struct volumes
+homes_of_stack(struct homes_view *v, const char *stack)
+{
+	struct volumes some = { 0 };
+
+	tags_each (struct service, s, v->state, SERVICES_OF_STACK, stack)
+		tags_each (struct volume_object, o, v->volumes,
+			   VOLUMES_CLAIMED_BY, s->spec.name)
+			*array_push(&some, &v->arena) = o;
+	return with_edited(v, some, stack);
 }
 
 struct volumes
@@ -295,7 +382,7 @@ homes_fails_over(const struct volume_object *o)
 /* ---- services ------------------------------------------------------------ */
 
 static struct user *
-add_user(struct homes_view *v, const struct service *s)
+user_of(struct homes_view *v, const struct service *s)
 {
 	struct user *u = map_get(&v->user_index, str_or(s->spec.name, ""));
 
@@ -304,8 +391,18 @@ add_user(struct homes_view *v, const struct service *s)
 	u = arena_alloc(&v->arena, sizeof(*u));
 	*u = (struct user){ s, .sources = sources_of(s, &s->spec.task,
 						     &v->arena) };
-	*array_push(&v->users, &v->arena) = u;
 	(void)map_put(&v->user_index, str_or(s->spec.name, ""), u);
+	return u;
+}
+
+static struct user *
+add_user(struct homes_view *v, const struct service *s)
+{
+	struct user *u = user_of(v, s);
+
+	if (!u->is_listed)
+		*array_push(&v->users, &v->arena) = u;
+	u->is_listed = true;
 	return u;
 }
 
@@ -333,6 +430,19 @@ homes_find_users(struct homes_view *v)
 const struct user *
 homes_user(struct homes_view *v, const char *service_name)
 {
-	homes_find_users(v);
-	return map_get(&v->user_index, str_or(service_name, ""));
+	const struct user *u =
+		map_get(&v->user_index, str_or(service_name, ""));
+	const struct service *s;
+
+	if (u != NULL || v->has_users)
+		return u;
+	s = state_named(v->state, OBJECT_SERVICE, service_name);
+	if (s == NULL || !str_eq(s->spec.name, service_name))
+		return NULL;
+	if (follower_owner(&s->spec.task) != NULL ||
+	    tags_find(v->state, SERVICES_FOLLOWING, service_name).count > 0)
+		homes_find_users(v);
+	else if (!sources_any(s, &s->spec.task))
+		return NULL;
+	return user_of(v, s);
 }

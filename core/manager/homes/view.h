@@ -7,6 +7,7 @@
 
 #include "core/base/base.h"
 #include "core/base/map.h"
+#include "core/manager/homes/focus.h"
 #include "core/manager/homes/source.h"
 #include "core/protocol/volume/verbs.h"
 #include "core/protocol/volume/volume_report.h"
@@ -23,7 +24,8 @@ struct controllers;
 struct user {
 	const struct service *s;
 	struct sources sources;
-	bool is_tied; /* it is a follower or an owner */
+	bool is_tied;	/* it is a follower or an owner */
+	bool is_listed; /* in homes_view.users */
 };
 
 struct homes_view {
@@ -32,8 +34,9 @@ struct homes_view {
 	const struct state *volumes;
 	const struct controllers *m; /* NULL: no node has reported */
 	struct now now;
-	struct arena arena;	  /* has all results */
-	struct edits *edits, own; /* those of the plan, or else own */
+	struct arena arena;	   /* has all results */
+	struct edits *edits, own;  /* those of the plan, or else own */
+	const struct focus *focus; /* of a step; NULL: everything */
 	bool has_edits;
 	struct map created;
 	struct map user_index;
@@ -64,6 +67,10 @@ struct volume_object *homes_new_volume(struct homes_view *v, const char *id,
 				       uint64_t epoch);
 
 struct volumes homes_all(struct homes_view *v);
+/* These two return a part of them, in the same order. That of a stack has at
+ * least the volumes that its services claim and name. */
+struct volumes homes_in_focus(struct homes_view *v);
+struct volumes homes_of_stack(struct homes_view *v, const char *stack);
 struct volumes homes_named(struct homes_view *v, const char *name);
 /* Returns the volume of this name whose home the node is, or NULL. */
 const struct volume_object *homes_at(struct homes_view *v, const char *name,
@@ -114,7 +121,8 @@ void homes_restore_labels(struct homes_view *v, struct volume_object *o,
 
 /* Fills in v->users. */
 void homes_find_users(struct homes_view *v);
-/* Returns NULL if there is no such service, or it is no user. */
+/* Returns NULL if there is no such service, or it is no user. Fills in
+ * v->users only if the service is tied. */
 const struct user *homes_user(struct homes_view *v, const char *service_name);
 
 /* ---- claims.c ------------------------------------------------------------ */

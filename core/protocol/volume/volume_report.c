@@ -80,7 +80,7 @@ LOCAL_TYPE(volume_work, "VolumeWork",
 #undef THIS
 
 #define THIS struct standby_status
-LOCAL_TYPE(standby_status, "StandbyStatus",
+TYPE(standby_status, "StandbyStatus",
 	STRING(id, "ID", 1, 0),
 	STRING(err, "Err", 2, 0),
 	U64(pause_ms, "PauseMs", 3, 0),
@@ -168,8 +168,8 @@ compare(const struct volume_fact *f, int role, const char *key)
 		      str_or(key, ""));
 }
 
-static int
-by_key(const void *x, const void *y)
+int
+volume_fact_compare(const void *x, const void *y)
 {
 	const struct volume_fact *a = x, *b = y;
 	int r = compare(a, b->role, b->role == COPY_LIVE ? b->name : b->id);
@@ -201,6 +201,15 @@ is_valid(const struct volume_fact *f)
 	return id_valid(f->id) && f->epoch > 0 && f->epoch < VOLUME_EPOCH_MAX;
 }
 
+static bool
+is_sorted(const struct volume_report *r)
+{
+	for (uint32_t i = 1; i < r->facts.count; i++)
+		if (volume_fact_compare(&r->facts.v[i - 1], &r->facts.v[i]) > 0)
+			return false;
+	return true;
+}
+
 void
 volume_report_tidy(struct volume_report *r)
 {
@@ -215,8 +224,9 @@ volume_report_tidy(struct volume_report *r)
 	r->cut |= facts > VOLUME_FACTS_MAX;
 	r->facts.count = facts = (uint32_t)min_u64(facts, VOLUME_FACTS_MAX);
 	r->paths.count = paths;
-	if (facts > 1)
-		qsort(r->facts.v, facts, sizeof(*r->facts.v), by_key);
+	if (!is_sorted(r))
+		qsort(r->facts.v, facts, sizeof(*r->facts.v),
+		      volume_fact_compare);
 	if (paths > 1)
 		qsort(r->paths.v, paths, sizeof(*r->paths.v), by_path);
 }

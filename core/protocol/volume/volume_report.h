@@ -218,11 +218,14 @@ struct volume_orders {
 };
 
 extern const struct type volume_fact_type, volume_report_type,
-	volume_order_type, volume_orders_type, tracked_type;
+	volume_order_type, volume_orders_type, tracked_type,
+	standby_status_type;
 
 /* Sorts the facts and paths, and drops those that are invalid. The functions
  * below need a sorted report. */
 void volume_report_tidy(struct volume_report *r);
+/* Compares two facts in that order. */
+int volume_fact_compare(const void *x, const void *y);
 /* These return NULL if there is none. */
 const struct volume_fact *volume_report_live(const struct volume_report *r,
 					     const char *name);

@@ -24,6 +24,38 @@ WRAP(void, controllers_step, struct controllers *m, struct now now,
 			idle);
 }
 
+WRAP(struct node_orders_list, controllers_volume_orders, struct controllers *m,
+     struct now now, struct arena *a)
+{
+	const bool is_narrow = m->homes.orders_due &&
+			       !m->homes.orders_focus.is_wide &&
+			       m->homes.at_ms > now.mono_ms;
+	const struct node_orders_list ret =
+		__real_controllers_volume_orders(m, now, a);
+
+	if (!is_narrow || ret.count > 0)
+		return ret;
+	m->homes.orders_due = m->homes.orders_focus.is_wide = true;
+	if (__real_controllers_volume_orders(m, now, a).count > 0)
+		world_fail(planted_stepped()->w,
+			   "waking: an order for volumes has changed outside "
+			   "of the focus");
+	return ret;
+}
+
+WRAP(void, focus_on_report, struct focus *f, const struct volume_report *before,
+     const struct volume_report *after)
+{
+	if (planted_bug != BUG_NARROW_STEP)
+		__real_focus_on_report(f, before, after);
+}
+
+WRAP(void, focus_join, struct focus *f, const struct focus *other)
+{
+	if (planted_bug != BUG_NARROW_ORDERS)
+		__real_focus_join(f, other);
+}
+
 WRAP(bool, feature_changed, struct controllers *m, const struct change *c)
 {
 	return (planted_bug != BUG_SLEEPS || c->type != OBJECT_TASK) &&
