@@ -95,7 +95,7 @@ def compare(name, work, count):
         say(f"few {name}: {who}", f"{small[i]:.3f} s")
         say(f"many {name}: {who}", f"{large[i]:.3f} s")
         say(f"ten times the {name}: {who}", f"{large[i] / small[i]:.1f} times",
-            "at most 12")
+            "at most 11")
 
 
 def measure():
