@@ -191,6 +191,7 @@ task_matters(const struct controllers *m, const struct task *x,
 {
 	const struct task *t = y != NULL ? y : x;
 
+	check(t != NULL);
 	if (strings_has(&m->homes.owners, str_or(t->service_name, "")))
 		return x == NULL || y == NULL ||
 		       x->desired_state != y->desired_state ||
