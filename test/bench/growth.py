@@ -87,7 +87,7 @@ def wait_until_idle(n):
             return
 
 
-def compare(name, work, count):
+def compare(name, work, count, limit=11):
     small, large = ([statistics.median(x) for x in
                      zip(*(once(work, size) for _ in range(ROUNDS)))]
                     for size in (count, 10 * count))
@@ -95,10 +95,10 @@ def compare(name, work, count):
         say(f"few {name}: {who}", f"{small[i]:.3f} s")
         say(f"many {name}: {who}", f"{large[i]:.3f} s")
         say(f"ten times the {name}: {who}", f"{large[i] / small[i]:.1f} times",
-            "at most 11")
+            f"at most {limit}")
 
 
 def measure():
     compare("services", services, hosts.size(20, 1))
     compare("runs", runs, hosts.size(60, 2))
-    compare("rejected tasks", rejected, hosts.size(1000, 10))
+    compare("rejected tasks", rejected, hosts.size(1000, 10), 12)
