@@ -21,11 +21,27 @@ struct certs {
 	uint64_t until_ms; /* the next round does not begin before */
 };
 
+/* A mounted certificate also follows the service's updates. */
+static bool
+needs_same_certs(const struct service *x, const struct service *y)
+{
+	const struct service_spec a = { .name = x->spec.name,
+					.endpoint = x->spec.endpoint };
+	const struct service_spec b = { .name = y->spec.name,
+					.endpoint = y->spec.endpoint };
+
+	return cert_mounts_host(x, 0) == NULL &&
+	       cert_mounts_host(y, 0) == NULL &&
+	       model_equal(&service_spec_type, &a, &b);
+}
+
 static bool
 certs_changed(struct controllers *m, const struct change *c)
 {
 	const struct service *s = c->type == OBJECT_SERVICE ? c->after : NULL;
 
+	if (s != NULL && c->before != NULL && needs_same_certs(c->before, s))
+		return false;
 	if (state_count(m->state, OBJECT_CERT) > 0)
 		return TYPE_BIT(c->type) &
 		       (ON(CLUSTER) | ON(NODE) | ON(SERVICE) | ON(SECRET) |

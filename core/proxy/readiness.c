@@ -187,19 +187,17 @@ judge(struct plan *p, const struct task *t)
 void
 readiness_step(struct plan *p)
 {
-	state_each (struct service, s, p->m->state, OBJECT_SERVICE) {
-		struct task_span all =
-			state_tasks_of_service(p->m->state, s->head.id);
+	state_each (struct task, t, p->m->state, OBJECT_TASK) {
+		const struct draft *d;
 
-		for (size_t i = 0; i < all.count && !plan_is_full(p); i++) {
-			const struct task *t = all.v[i];
-			const struct draft *d = map_get(&p->index, t->head.id);
-
-			if (t->status.is_unproved && task_node_runs_it(t) &&
-			    task_is_wanted(t) && (d == NULL || !d->deleted) &&
-			    (d == NULL ||
-			     draft_task(d)->status.state == TASK_STARTING))
-				judge(p, t);
-		}
+		if (!t->status.is_unproved || plan_is_full(p) ||
+		    state_get(p->m->state, OBJECT_SERVICE, t->service_id) ==
+			    NULL)
+			continue;
+		d = map_get(&p->index, t->head.id);
+		if (task_node_runs_it(t) && task_is_wanted(t) &&
+		    (d == NULL || (!d->deleted && draft_task(d)->status.state ==
+							  TASK_STARTING)))
+			judge(p, t);
 	}
 }

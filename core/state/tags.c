@@ -6,6 +6,7 @@
 #include "core/base/mem.h"
 #include "core/base/sorted.h"
 #include "core/base/str.h"
+#include "core/model/backup_job.h"
 #include "core/model/compose_names.h"
 #include "core/model/follower.h"
 #include "core/model/point.h"
@@ -110,6 +111,9 @@ visit(struct tag_index *all, const void *object, tag_fn *f)
 	else if (type == OBJECT_POINT)
 		f(&all[POINTS_OF_STACK], ((const struct point *)object)->stack,
 		  object);
+	else if (type == OBJECT_SERIES)
+		f(&all[SERIES_OF_VOLUME],
+		  ((const struct backup_series *)object)->of.volume_id, object);
 }
 
 void
@@ -150,9 +154,10 @@ tags_find(const struct state *s, enum tag tag, const char *key)
 	const struct tag_index *x = &s->tags[tag];
 	const char *k = str_or(key, "");
 	const size_t at = sorted_place(x->count, i, strcmp(x->keys[i], k) < 0);
-	const size_t end =
-		sorted_place(x->count, i, strcmp(x->keys[i], k) <= 0);
+	size_t end = at;
 
+	while (end < x->count && strcmp(x->keys[end], k) == 0)
+		end++;
 	return (struct object_span){ at < end ? x->objects + at : none,
 				     end - at };
 }

@@ -14,6 +14,7 @@ enum tag {
 	SERVICES_LABELED,   /* with this key, which begins with "swarm." */
 	VOLUMES_CLAIMED_BY, /* the service of this name */
 	POINTS_OF_STACK,
+	SERIES_OF_VOLUME, /* with this ID */
 	TAG_COUNT,
 };
 

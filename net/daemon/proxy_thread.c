@@ -2,6 +2,7 @@
 #include "net/daemon/proxy_thread.h"
 
 #include "core/base/check.h"
+#include "core/base/mem.h"
 #include "exec/os/clock.h"
 #include "exec/os/signals.h"
 #include "net/daemon/daemon.h"
@@ -90,9 +91,10 @@ proxy_thread_order(struct daemon *d, const void *order, size_t len)
 
 	d->proxy_thread = x;
 	pthread_mutex_lock(&x->mutex);
-	buf_clear(&x->order);
-	x->order.secret = true;
-	buf_put(&x->order, order, len);
+	buf_fini(&x->order);
+	x->order = (struct buf){
+		.p = mem_dup(order, len), .len = len, .cap = len, .secret = true
+	};
 	pthread_cond_signal(&x->changed);
 	pthread_mutex_unlock(&x->mutex);
 }

@@ -6,6 +6,7 @@
 #include "core/model/lineage.h"
 #include "core/model/naming.h"
 #include "core/model/point.h"
+#include "core/state/tags.h"
 
 #define SKEW_NS (2 * NS_PER_S) /* between the leader and a node */
 
@@ -29,14 +30,9 @@ backups_only_fetch(const struct state *s)
 const struct backup_series *
 series_of_volume(const struct state *s, const struct volume_object *o)
 {
-	struct object_span all = state_all_named(s, OBJECT_SERIES, o->name);
-
-	for (size_t i = 0; i < all.count; i++) {
-		const struct backup_series *x = all.v[i];
-
-		if (str_eq(x->of.volume_id, o->head.id))
+	tags_each (struct backup_series, x, s, SERIES_OF_VOLUME, o->head.id)
+		if (str_cmp_nocase(str_or(x->of.name, ""), o->name) == 0)
 			return x;
-	}
 	return NULL;
 }
 

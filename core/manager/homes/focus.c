@@ -210,10 +210,22 @@ add_object(struct focus *f, enum object_type type, const void *o)
 		f->is_wide = true;
 }
 
+static bool
+keeps_images(const struct service *x, const struct service *y)
+{
+	if (x == NULL || y == NULL ||
+	    !model_equal(&task_spec_type, &x->spec.task, &y->spec.task))
+		return false;
+	return x->pin != NULL && y->pin != NULL
+		       ? model_equal(&image_pin_type, x->pin, y->pin)
+		       : x->pin == y->pin;
+}
+
 void
 focus_on_change(struct focus *f, const struct change *c)
 {
-	f->has_images |= c->type == OBJECT_SERVICE;
+	f->has_images |=
+		c->type == OBJECT_SERVICE && !keeps_images(c->before, c->after);
 	add_object(f, c->type, c->before);
 	add_object(f, c->type, c->after);
 	add_relatives(f);
