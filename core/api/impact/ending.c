@@ -5,6 +5,7 @@
 #include "core/base/str.h"
 #include "core/model/naming.h"
 #include "core/model/status.h"
+#include "core/state/tags.h"
 
 /* A plain service that has run for longer is taken for no migration. */
 #define RUN_MAX_NS (24 * 3600 * NS_PER_S)
@@ -44,11 +45,9 @@ past_of(const struct appraisal *w, const struct service *s)
 static bool
 is_called(struct appraisal *w, const struct service *s)
 {
-	const char *stack = service_stack(s);
-
-	state_each (struct service, caller, w->v.state, OBJECT_SERVICE)
-		if (str_eq(service_stack(caller), stack) &&
-		    name_is_among(s, caller, name_all_called(caller, w->a)))
+	tags_each (struct service, caller, w->v.state, SERVICES_OF_STACK,
+		   service_stack(s))
+		if (name_is_among(s, caller, name_all_called(caller, w->a)))
 			return true;
 	return false;
 }

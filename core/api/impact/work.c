@@ -7,6 +7,7 @@
 #include "core/manager/homes/jobs.h"
 #include "core/model/naming.h"
 #include "core/model/status.h"
+#include "core/state/tags.h"
 
 bool
 impact_is_at_work(const struct appraisal *w, const struct task *t)
@@ -153,9 +154,8 @@ impact_on_runs(struct appraisal *w, const void *before, const void *after)
 	add_one_offs(w, s);
 	if (w->c->r->op == OP_STACK_REMOVE)
 		return;
-	state_each (struct service, job, w->v.state, OBJECT_SERVICE)
-		if (str_eq(service_stack(job), stack))
-			add_dependent_run(w, job, s);
+	tags_each (struct service, job, w->v.state, SERVICES_OF_STACK, stack)
+		add_dependent_run(w, job, s);
 }
 
 void

@@ -19,6 +19,7 @@
 #include "core/manager/validate/validate.h"
 #include "core/model/settings.h"
 #include "core/codec/strings.h"
+#include "core/state/tags.h"
 
 #define PROBLEMS_MAX 50 /* in one message */
 #define ENTRY_ROOM 1024 /* bytes for what comes with a transaction */
@@ -380,9 +381,9 @@ prune_all(struct stack_work *w)
 static void
 warn_of_orphans(struct stack_work *w)
 {
-	state_each (struct service, s, w->c->env->state, OBJECT_SERVICE)
-		if (s->job == NULL && is_ours(w, &s->spec.labels) &&
-		    !stack_wants(w, &s->head))
+	tags_each (struct service, s, w->c->env->state, SERVICES_OF_STACK,
+		   w->name)
+		if (s->job == NULL && !stack_wants(w, &s->head))
 			strings_add(
 				&w->warnings, w->c->a,
 				arena_printf(
