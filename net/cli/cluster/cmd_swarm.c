@@ -1,6 +1,7 @@
 /* cmd_swarm.c - swarm init, join, leave, update. */
 #include <errno.h>
 #include <string.h>
+#include <stdlib.h>
 
 #include "core/base/str.h"
 #include "core/model/log_limits.h"
@@ -11,6 +12,7 @@
 #include "net/cli/service/route_wait.h"
 #include "net/cli/tree.h"
 #include "net/cli/wait.h"
+#include "net/cli/machine/contexts.h"
 
 /* ---- init ------------------------------------------------------------ */
 
@@ -184,11 +186,35 @@ cluster_create(struct cli *cli, const struct parsed *p)
 		       : rc;
 }
 
+/* The advice to use --force-new-cluster may have come through a context, which
+ * "init" does not follow. */
+static bool
+is_meant_for_context(struct cli *cli)
+{
+	owned(contexts_fini) struct contexts c = { 0 };
+	json_auto_t *info = NULL;
+	struct err ignored;
+	const char *name;
+
+	if (cli->host_is_named || contexts_read(&c, &ignored) < 0)
+		return false;
+	name = str_or(getenv("SWARM_CONTEXT"), tree_str(c.file, "Current"));
+	return *name != '\0' && !str_eq(name, CONTEXT_DEFAULT) &&
+	       (cli_get(cli, "/info", &info, &ignored) < 0 ||
+		str_eq(tree_str(info, "Swarm.LocalNodeState"), "inactive"));
+}
+
 static int
 cmd_init(struct cli *cli, const struct parsed *p)
 {
 	if (flag_given(p, "install"))
 		return cmd_init_install(cli, p);
+	if (flag_bool(p, "force-new-cluster") && is_meant_for_context(cli))
+		return cli_fail(
+			cli,
+			"no manager runs on this computer, and init does not "
+			"follow its context: name the remaining one by \"swarm "
+			"-H ssh://HOST init --force-new-cluster\"");
 	if (flag_given(p, "package") || flag_given(p, "skip-checks"))
 		return cli_fail(cli,
 				"--package and --skip-checks need --install");

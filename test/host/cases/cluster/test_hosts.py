@@ -276,6 +276,7 @@ def test_a_context_outlives_managers():
                 ("context create default b", 1, "invalid context name"),
                 ("context create shop me@b", 0, "shop"),
                 ("context use shop", 0, "shop"),
+                ("init --force-new-cluster", 1, "does not follow its context"),
                 ("context ls -f name=s --format json", 0, '"Current":true'),
                 ("ssh a -- uname -sn", 0, "Linux a")):
             check_in(part, laptop.type("swarm " + command, status))
