@@ -531,6 +531,28 @@ stack_check_same_project(struct cli *cli, const struct parsed *p,
 	return 0;
 }
 
+/* They may be those of another file with the same "name:". */
+static int
+check_no_others(const struct stack_files *f, struct err *e)
+{
+	const struct compose_project *own = f->in.project;
+	const size_t len = strlen(own->name);
+
+	for (uint32_t i = 0; i < own->deployed.count; i++) {
+		const char *name = own->deployed.v[i].spec.name;
+
+		if (strlen(name) <= len || doc_get(doc_get(f->doc, "services"),
+						   name + len + 1) == NULL)
+			return err_set(
+				e, -EEXIST,
+				"%s would go, too, although this file lacks "
+				"it: confirm that by \"swarm down -p %s\", or "
+				"remove single ones by \"swarm service rm\"",
+				name, own->name);
+	}
+	return 0;
+}
+
 int
 stack_check_folder(struct cli *cli, const struct parsed *p, struct err *e)
 {
@@ -545,7 +567,10 @@ stack_check_folder(struct cli *cli, const struct parsed *p, struct err *e)
 	    compose_find(&f.in, a, &notices, &ignored) < 0 ||
 	    compose_load(&f.in, a, &f.doc, &notices, &ignored) < 0)
 		return 0;
-	return stack_check_same_project(cli, p, &f, e);
+	return stack_check_same_project(cli, p, &f, e)
+		       ?: str_eq(p->command->path, "down")
+			  ? check_no_others(&f, e)
+			  : 0;
 }
 
 int

@@ -281,6 +281,7 @@ cmd_down(struct cli *cli, const struct parsed *p)
 		    &(struct parsed){ p->command, .args = named_project(p) },
 		    &e) < 0)
 		return cli_fail_err(cli, &e);
+	stack_stop_first(cli, stack);
 	return run_plain(cli, p, "stack rm", stack)
 		       ?: stack_await_end(cli, stack, NULL, "removed");
 }

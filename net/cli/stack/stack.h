@@ -174,6 +174,9 @@ const char *stack_join(const struct strings *names, struct arena *a);
  * with NULL, all. done is for a message: "removed". Returns enum cli_exit. */
 int stack_await_end(struct cli *cli, const char *stack,
 		    const struct strings *service_ids, const char *done);
+/* Before its removal, stops a stack in the order of its dependencies, as far as
+ * that is allowed. */
+void stack_stop_first(struct cli *cli, const char *stack);
 int stack_only_check(const char *value, struct err *e); /* of --only */
 /* Returns whether the flag only, if it is given, names service i. */
 bool stack_is_chosen(const struct parsed *p, const struct stack *s, uint32_t i);

@@ -108,7 +108,8 @@ def test_a_migration_runs_when_it_is_needed_and_only_then():
             check(c.hosts[0].logs("shop_migrate").count("ran") == runs, (folder, script, words))
         write(p, migrate=step("true"))
         check_in("shop_db stays", p.swarm("up"))
-        p.swarm("down")
+        check_in("shop_db would go, too", p.swarm("down", ok=False))
+        p.swarm("down", "-p", "shop")
         check_in("volume rm", p.swarm("stack", "rm", "--volumes", "shop", ok=False))
 
 
@@ -116,10 +117,11 @@ def test_a_migration_runs_when_it_is_needed_and_only_then():
 def test_a_deployers_preview_has_the_level_that_up_has_given():
     project = {"x-swarm-meaning": "compose", "services": {
         "db": team_service(volumes=["./data:/d"]),
-        "migrate": {"image": team_service()["image"], "entrypoint": ["true"]}}}
+        "migrate": {"image": team_service()["image"], "entrypoint": ["true"], "depends_on": ["db"]}}}
     with Team() as c:
         m = c.hosts[0]
         m.swarm("up", "-p", "shop", "--archive", "-", stdin=tar({"compose.yaml": json.dumps(project)}))
+        c.user("bob", "deployer", "--stack", "shop").swarm("down", "-p", "shop", status=1)
         m.swarm("exec", "shop_db", "touch", "/d/row")
         c.user("ci", "deployer", "--preview", "shop").deploy(project, "--data-from shop shop-preview-1")
         m.swarm("exec", "shop-preview-1_db", "test", "-e", "/d/row")
@@ -138,3 +140,15 @@ def test_a_restart_waits_for_a_dependency_that_must_be_healthy():
         p.swarm("stack", "restart")
         said = c.hosts[0].logs("shop_app")
         check(said.split() == ["/d/ready"] * 2, said)
+
+
+@long
+def test_down_lets_an_application_save_to_its_database():
+    app = step("trap 'sleep 1; busybox wget -qO /d/saved db; exit' TERM; sleep 1000 & wait",
+               volumes=["./d:/d"], depends_on=["db"], stop_grace_period="20s")
+    with Cluster(managers=1) as c:
+        p = shop(c)
+        write(p, db=step("echo yes >/index.html; busybox httpd -f -h /"), app=app)
+        for word in "up", "down", "up":
+            p.swarm(word)
+        check(sh(p, "app", "cat /d/saved") == "yes", "the database has gone first")
