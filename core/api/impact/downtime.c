@@ -1,5 +1,8 @@
-/* downtime.c - the impact on a service whose tasks cannot overlap. */
+/* downtime.c - the impact on a service whose tasks cannot overlap, or cannot
+ * work. */
 #include "core/api/impact/impact_impl.h"
+
+#include <string.h>
 #include "core/base/str.h"
 #include "core/manager/homes/follow.h"
 #include "core/manager/homes/stay.h"
@@ -160,4 +163,42 @@ impact_of_checks(struct appraisal *w, const void *before, const void *after)
 				   "that; call tasks.%s instead",
 				   s->spec.name, all.v[i]->spec.name,
 				   all.v[i]->spec.name);
+}
+
+/* Only the image knows the numbers of a name, and the group of a user. */
+static bool
+is_closed_to(const struct content_file *f, const struct container_spec *c,
+	     struct arena *a)
+{
+	const char *user = str_or(c->user, ""), *group = strchr(user, ':');
+	uint64_t uid, gid;
+
+	if (f == NULL || (f->mode & 04) != 0 ||
+	    !str_to_u64(arena_strndup(a, user, strcspn(user, ":")), &uid) ||
+	    uid == 0 || !str_eq(str_or(f->uid, "0"), "0"))
+		return false;
+	return (f->mode & 040) == 0 ||
+	       (group != NULL && c->groups.count == 0 &&
+		str_to_u64(group + 1, &gid) &&
+		!str_eq(group + 1, str_or(f->gid, "0")));
+}
+
+void
+impact_of_modes(struct appraisal *w, const void *before, const void *after)
+{
+	const struct service *s = after;
+	const struct container_spec *c =
+		s != NULL ? s->spec.task.container : NULL;
+
+	(void)before;
+	for (uint32_t i = 0; c != NULL && w->c->r->op == OP_STACK_DEPLOY &&
+			     i < c->secrets.count;
+	     i++)
+		if (!c->secrets.v[i].is_parcel &&
+		    is_closed_to(c->secrets.v[i].file, c, w->a))
+			impact_add(
+				w, IMPACT_TOLD, s->spec.name,
+				"%s cannot read its secret %s, which belongs "
+				"to root: set its uid beside its mode",
+				s->spec.name, c->secrets.v[i].name);
 }

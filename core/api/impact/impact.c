@@ -42,6 +42,7 @@ static const struct {
 	{ IMPACT_DOWNTIME, OBJECT_SERVICE, impact_on_uptime },
 	{ IMPACT_DOWNTIME, OBJECT_SERVICE, impact_of_crowding },
 	{ IMPACT_DOWNTIME, OBJECT_SERVICE, impact_of_checks },
+	{ IMPACT_DOWNTIME, OBJECT_SERVICE, impact_of_modes },
 };
 
 /* ---- for the finders ----------------------------------------------------- */

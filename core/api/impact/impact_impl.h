@@ -34,7 +34,7 @@ impact_fn impact_on_runs, impact_of_drain, impact_of_early_run,
 	impact_on_rollback;
 impact_fn impact_on_values, impact_on_unnamed, impact_on_secret,
 	impact_on_replicas, impact_on_uptime, impact_of_crowding,
-	impact_of_checks;
+	impact_of_checks, impact_of_modes;
 
 void impact_add(struct appraisal *w, enum impact_verdict verdict,
 		const char *object, const char *fmt, ...) printf_like(4, 5);

@@ -204,6 +204,49 @@ going_on_without(const struct search *s, const struct node_object *n)
 		impact_needs_force(s->env, n, s->a) ? "--force " : "", name);
 }
 
+/* Returns the node that the host has become by joining again, or NULL. */
+static const struct node_object *
+successor_of(const struct search *s, const struct node_object *n)
+{
+	state_each (struct node_object, x, s->env->state, OBJECT_NODE)
+		if (x->status.state == NODE_READY &&
+		    x->head.made > n->head.made &&
+		    str_eq(x->status.addr, n->status.addr) &&
+		    str_eq(node_name(x), node_name(n)))
+			return x;
+	return NULL;
+}
+
+/* A new node gets no labels by itself, because they may stand for trust. */
+static bool
+blames_joining(const struct search *s, const struct node_object *n,
+	       struct problem *ret)
+{
+	const struct node_object *next = successor_of(s, n);
+	struct name_list lacks = { 0 };
+
+	for (uint32_t i = 0; next != NULL && i < n->spec.labels.count; i++)
+		if (kvs_get(&next->spec.labels, n->spec.labels.v[i].key) ==
+			    NULL &&
+		    !str_starts(n->spec.labels.v[i].key, "swarm."))
+			name_list_add(
+				&lacks, s->a,
+				arena_printf(
+					s->a, "%s=%s", n->spec.labels.v[i].key,
+					str_or(n->spec.labels.v[i].value, "")));
+	if (lacks.count == 0)
+		return false;
+	ret->cause = arena_printf(
+		s->a,
+		"the host has joined again as node %s, without its labels %s",
+		next->head.id, name_list_text(&lacks, s->a));
+	ret->remedy = arena_printf(s->a,
+				   "add each by \"swarm node update %s "
+				   "--label-add\"; then, for the old node%s",
+				   next->head.id, going_on_without(s, n));
+	return true;
+}
+
 bool
 find_host_down(const struct search *s, const void *object, struct problem *ret)
 {
@@ -213,7 +256,7 @@ find_host_down(const struct search *s, const void *object, struct problem *ret)
 	if (n->status.state != NODE_DOWN)
 		return false;
 	ret->since = n->down_since;
-	if (blames_clock(s, n, ret))
+	if (blames_clock(s, n, ret) || blames_joining(s, n, ret))
 		return true;
 	tasks = tasks_left_on(s, n);
 	ret->cause = arena_printf(

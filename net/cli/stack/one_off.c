@@ -210,8 +210,13 @@ ask_for_profile(struct asking *q, struct err *e)
 	s = stack_service_in(&f.stack, q->service);
 	profiles = doc_get(doc_get(doc_get(f.doc, "services"), q->service),
 			   "profiles");
-	if (s == NULL || profiles == NULL)
+	if (s == NULL)
 		return -ENOENT;
+	if (profiles == NULL)
+		return err_set(e, -ENOENT,
+			       "stack %s has no service \"%s\" yet: deploy it "
+			       "first, by \"swarm up\"",
+			       q->stack, q->service);
 	spec = (struct service_spec){ s->spec.name, .task = s->spec.task };
 	spec.labels = kvs_with(&spec.labels, &a, STACK_LABEL, q->stack);
 	one_off_apply(&q->changes, spec.task.container, &a);

@@ -195,6 +195,10 @@ cmd_up(struct cli *cli, const struct parsed *p)
 				  .args = named_project(p) };
 	struct err e;
 
+	if (flag_given(p, "wait-timeout"))
+		return cli_fail(
+			cli, "write --timeout %llus instead of --wait-timeout",
+			(unsigned long long)flag_u64(p, "wait-timeout"));
 	c.path = p->command->path;
 	for (uint32_t i = 0; i < p->args.count; i++)
 		if (stack_only_check(p->args.v[i], &e) < 0)
@@ -302,6 +306,7 @@ static const struct flag up_flags[] = {
 	SHOW_VALUES,
 	WAIT_FLAGS,
 	FLAG("wait", 0, FLAG_BOOL, "Wait until the services run, despite -d"),
+	{ "wait-timeout", 0, FLAG_U64, NULL, NULL, "", FLAG_HIDDEN, NULL },
 	FLAG("yes", 'y', FLAG_BOOL,
 	     "Accept the harm that it would ask about, such as data left "
 	     "behind"),

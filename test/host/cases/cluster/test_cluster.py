@@ -229,3 +229,12 @@ def test_a_role_holds_when_its_command_ends():
         check(m.node(h)["ManagerStatus"]["Reachability"] == "reachable", "it has no vote")
         m.swarm("node", "demote", h.name)
         check("ManagerStatus" not in m.node(h), "it still has a vote")
+
+
+def test_a_host_that_joins_again_is_told_of_its_labels():
+    with Cluster(1, 1) as c:
+        m, h = c.hosts
+        m.swarm("node", "update", "--label-add", "db=1", h.name)
+        h.swarm("leave")
+        h.join(m)
+        wait_for("the problem", lambda: "without its labels db=1" in m.swarm("problems", ok=None))

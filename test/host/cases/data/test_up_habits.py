@@ -152,3 +152,16 @@ def test_down_lets_an_application_save_to_its_database():
         for word in "up", "down", "up":
             p.swarm(word)
         check(sh(p, "app", "cat /d/saved") == "yes", "the database has gone first")
+
+
+@long
+def test_what_does_not_work_as_in_compose_says_what_does():
+    with Cluster(managers=1) as c:
+        p = shop(c, {"key": "hush", "conf": "plain"})
+        for owner in {}, {"uid": "7"}:
+            app = service("./conf:/conf:ro", user="7:7", secrets=[{"source": "key", "mode": 0o440, **owner}])
+            p.put("compose.yml", json.dumps({"services": {"app": app}, "secrets": {"key": {"file": "key"}}}))
+            said = p.swarm("up", "--dry-run", ok=False)
+            check(("cannot read its secret" in said) == (not owner), said)
+        check_in("deploy it first", p.swarm("stack", "run", "app", ok=False))
+        check_in("--timeout 9s", p.swarm("up", "--wait-timeout", "9", ok=False))
