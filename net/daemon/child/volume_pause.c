@@ -15,6 +15,7 @@
 #include "net/daemon/child/volume_link.h"
 
 #define ANSWER_MS 1000 /* for a shim, after the pause is over */
+#define LOOK_MS 200    /* between two questions for the writers */
 
 static int
 ask_daemon(struct pausing *p, uint64_t needs_ms, struct volume_pause *ret,
@@ -46,22 +47,48 @@ expired(const struct pausing *p, enum shim_hold_word wanted, struct err *e)
 }
 
 static int
-hear_all(const struct pausing *p, enum shim_hold_word wanted, struct err *e)
+check_writers(struct pausing *p, struct err *e)
 {
-	for (uint32_t i = 0; i < p->pause.tasks.count; i++) {
-		const uint64_t left_ms =
-			p->until_ms - min_u64(clock_mono_ms(), p->until_ms);
-		struct pollfd f = { CHILD_EXTRA, POLLIN, 0 };
-		char word = HOLD_BROKEN;
+	struct volume_pause now = { 0 };
+	const int r = ask_daemon(p, 0, &now, e);
 
-		if (poll(&f, 1, (int)min_u64(left_ms + ANSWER_MS, INT32_MAX)) !=
-			    1 ||
-		    (read(f.fd, &word, 1) == 1 && word == HOLD_EXPIRED))
-			return expired(p, wanted, e);
-		if (word != (char)wanted)
-			return err_set(e, -EAGAIN, VOLUME_PAUSE_BROKEN);
+	return r == 0 && now.hash != p->pause.hash
+		       ? err_set(e, -EAGAIN, VOLUME_PAUSE_BROKEN)
+		       : r;
+}
+
+/* The other writers are frozen meanwhile, so it must not wait for a shim that
+ * has ended without a word. */
+static int
+hear_one(struct pausing *p, enum shim_hold_word wanted, struct err *e)
+{
+	const uint64_t until_ms =
+		max_u64(p->until_ms, clock_mono_ms()) + ANSWER_MS;
+	struct pollfd f = { CHILD_EXTRA, POLLIN, 0 };
+	char word = HOLD_BROKEN;
+
+	while (poll(&f, 1, LOOK_MS) != 1) {
+		const int r = clock_mono_ms() >= until_ms
+				      ? expired(p, wanted, e)
+				      : check_writers(p, e);
+
+		if (r < 0)
+			return r;
 	}
-	return 0;
+	if (read(f.fd, &word, 1) == 1 && word == HOLD_EXPIRED)
+		return expired(p, wanted, e);
+	return word == (char)wanted ? 0
+				    : err_set(e, -EAGAIN, VOLUME_PAUSE_BROKEN);
+}
+
+static int
+hear_all(struct pausing *p, enum shim_hold_word wanted, struct err *e)
+{
+	int r = 0;
+
+	for (uint32_t i = 0; r == 0 && i < p->pause.tasks.count; i++)
+		r = hear_one(p, wanted, e);
+	return r;
 }
 
 int
@@ -86,16 +113,9 @@ int
 volume_resume(void *pausing, struct err *e)
 {
 	struct pausing *p = pausing;
-	struct volume_pause now = { 0 };
-	int r;
 
 	(void)shutdown(CHILD_EXTRA, SHUT_WR); /* else the pause expires */
 	if (clock_mono_ms() > p->until_ms)
 		return expired(p, HOLD_KEPT, e);
-	r = hear_all(p, HOLD_KEPT, e);
-	if (r == 0)
-		r = ask_daemon(p, 0, &now, e);
-	if (r == 0 && now.hash != p->pause.hash)
-		r = err_set(e, -EAGAIN, VOLUME_PAUSE_BROKEN);
-	return r;
+	return hear_all(p, HOLD_KEPT, e) ?: check_writers(p, e);
 }

@@ -2,10 +2,12 @@
 import glob
 import os
 import random
+import signal
+import threading
 import time
 
 from cluster import Cluster, DiskCluster
-from data import IMAGE, copies, describe, path, put, says, standby
+from data import IMAGE, copies, describe, load, path, put, says, standby
 from node import Background, Meanwhile, Unix, check, check_in, long, seed, wait_for
 from remedies import follow
 from shop import Shop, on, service
@@ -450,3 +452,18 @@ def test_volumes_are_free_when_the_removal_of_their_stack_has_ended():
                 s.m.swarm("stack", "stop", "--stack", "shop")
             s.m.swarm("stack", "rm", "--detach=false", "shop")
             s.m.swarm("volume", "rm", "shop_files", "shop_rows")
+
+
+@long
+def test_no_writer_stays_frozen_for_a_supervisor_that_has_ended_without_a_word():
+    with Cluster(1) as c:
+        m = c.hosts[0]
+        load(c)
+        for name in "db", "other":
+            m.create("--name", "shop_" + name, "--label", "com.docker.stack.namespace=shop",
+                     "--mount", "src=rows,dst=/d,volume-label=swarm.max-pause=20s",
+                     "--restart-condition", "none", "--init", "--entrypoint", "sleep", IMAGE, "1000")
+        silent = int(m.supervisors()[m.live("shop_other")[0]["ID"]])
+        os.kill(silent, signal.SIGSTOP)
+        threading.Timer(3, os.kill, (silent, signal.SIGKILL)).start()
+        m.swarm("stack", "point", "create", "shop")
