@@ -138,7 +138,7 @@ def test_storm():
                 load.prove(m)
             print(f"# storm: seed {seed}, {len(nemesis.did)} faults, "
                   f"{load.summary()}")
-            check(load.acknowledged() > 20 * SECONDS / SLOW, load.summary())
+            check(node.in_time(SECONDS / load.acknowledged(), SLOW / 20), load.summary())
         except BaseException:
             print(f"seed {seed}; {load.summary()}", *nemesis.did, sep="\n")
             raise

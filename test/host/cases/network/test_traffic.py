@@ -5,7 +5,7 @@ import signal
 import socket
 
 import routes
-from cluster import Cluster
+from cluster import Cluster, run
 from node import Meanwhile, check, check_in, long, wait_for
 from remedies import by_hand, follow
 from test_checks import problem, wait_well
@@ -82,6 +82,7 @@ def test_a_task_that_hangs_gets_no_requests_until_it_answers():
         routes.app(m, "web", "shop.localhost:8000", flags=("--replicas", "2"), count=2)
         routes.wait_ready(m)
         pid = m.outer_pid(int(m.inside("pgrep", "-n", "-x", "python3")))
+        wait_for("it listens", lambda: ":8000" in run("nsenter", "-n", "-t", str(pid), "ss", "-ltn"))
         os.kill(pid, signal.SIGSTOP)
         with Visits(m, "", 1):
             check_in("answers no request", problem(m, "task-unreachable")["Cause"])
