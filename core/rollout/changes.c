@@ -16,6 +16,7 @@
 #include "core/protocol/stack.h"
 #include "core/protocol/volume/protection.h"
 #include "core/protocol/socket_scope.h"
+#include "core/model/team/user.h"
 
 #define ADDRESS_BITS 128
 
@@ -285,6 +286,25 @@ find_tight_losses(struct look *l)
 	}
 }
 
+/* A stack that is alone in its cluster harms no other. */
+static void
+find_evictable(struct look *l)
+{
+	struct strings stacks = { 0 };
+
+	for (size_t i = 0; i < l->h->services.count; i++)
+		strings_add(&stacks, l->a, service_stack(l->h->services.v[i]));
+	for (size_t i = 0; stacks.count > 1 && i < l->h->users.count; i++) {
+		const struct user_spec *u =
+			&((const struct team_user *)l->h->users.v[i])->spec;
+
+		for (uint32_t k = 0;
+		     u->role == USER_DEPLOYER && k < u->stacks.count; k++)
+			if (strings_has(&stacks, u->stacks.v[k]))
+				found(l, "stack", u->stacks.v[k]);
+	}
+}
+
 static void
 find_wrong_copies(struct look *l)
 {
@@ -434,6 +454,11 @@ static const struct row {
 	  "if the service needs more, give its container the "
 	  "label " LABEL_SOCKET "=" SOCKET_OWN,
 	  .service = mounts_run },
+	{ RELEASE_0_5,
+	  "a deployer's task that fills a shared disk is ended, and loses its "
+	  "files outside of volumes",
+	  "if it writes large files that you need, give them a volume",
+	  .find = find_evictable },
 };
 
 static void

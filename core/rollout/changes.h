@@ -20,6 +20,7 @@ struct holdings {
 	struct object_span nodes, services, volumes, certs, receivers,
 		registries;
 	/* Only the client gives these: */
+	struct object_span users;
 	struct strings wrong_copies; /* volumes in that state */
 	struct strings
 		unsaved_users; /* services with a volume without backup */

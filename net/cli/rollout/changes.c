@@ -13,6 +13,7 @@
 #include "core/model/volumes.h"
 #include "net/cli/rollout/rollout.h"
 #include "net/cli/tree.h"
+#include "core/model/team/user.h"
 
 static int
 read_objects(struct cli *cli, const json_t *array, const struct type *t,
@@ -157,7 +158,9 @@ find(struct cli *cli, bool is_ahead, struct changed_list *ret, struct err *e)
 		return 0;
 	r = get_settings(cli, &h, e) ?: get_data(cli, &h, e);
 	if (r == 0 && from >= RELEASE_0_4)
-		r = get_drills(cli, &h, e);
+		r = get_drills(cli, &h, e)
+			    ?: get_objects(cli, "/users", &team_user_type,
+					   &h.users, e);
 	r = r ?: get_objects(cli, "/services", &service_type, &h.services, e);
 	r = r ?: get_objects(cli, "/certs", &site_cert_type, &h.certs, e);
 	r = r
