@@ -303,7 +303,7 @@ struct agent_tasks agent_unwanted(const struct agent *a, const char *service,
 /* The tasks of services that have a container, and the one-off tasks that run.
  */
 struct agent_tasks agent_evictable(const struct agent *a, struct arena *arena);
-/* Fails such a task, because it fills the disk. That of a service also loses
+/* Fails such a task, because it fills the disk. A service's task also loses
  * its container. */
 void agent_evict(struct agent *a, const char *task_id, struct now now);
 

@@ -52,7 +52,7 @@ LOCAL_TYPE(scratches, "Scratches",
 const struct call_kind scratch_call = { "scratch-sizes", &scratches_type,
 					&scratches_type, 120 };
 
-/* ---- who has filled the disk --------------------------------------------- */
+/* ---- the container that has filled the disk ------------------------------ */
 
 enum unit { UNIT_BYTES, UNIT_INODES };
 

@@ -47,9 +47,9 @@ struct feature {
 	uint64_t wakes;
 	bool (*changed)(struct controllers *m, const struct change *c);
 	void (*step)(struct controllers *m, struct plan *p);
-	/* The step may skip what is outside of the focus of p->homes, and needs
-	 * ON_VOLUMES for that. The focus is wide at the time of plan_wake_at(),
-	 * which a narrow step does not postpone. */
+	/* The step may skip the objects outside of the focus of p->homes, and
+	 * needs ON_VOLUMES for that. The focus is wide at the time of
+	 * plan_wake_at(), which a narrow step does not postpone. */
 	bool uses_focus;
 	void (*volume_orders)(struct homes_view *v,
 			      struct addressed_orders *to);

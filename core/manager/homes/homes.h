@@ -59,7 +59,7 @@ struct homes {
 	bool put_off;	    /* a task was not placed because of due */
 	uint64_t at_ms;	    /* due at this time, too */
 	uint64_t since_ms;  /* this leader's start */
-	/* What has changed since the last step, and since the last orders. */
+	/* The changes since the last step, and since the last orders. */
 	struct focus focus, orders_focus;
 	bool has_stepped;   /* in this plan */
 	bool specs_changed; /* the services in focus need a step */

@@ -531,7 +531,8 @@ stack_check_same_project(struct cli *cli, const struct parsed *p,
 	return 0;
 }
 
-/* They may be those of another file with the same "name:". */
+/* Services that the file lacks may be from another file with the same "name:".
+ */
 static int
 check_no_others(const struct stack_files *f, struct err *e)
 {
