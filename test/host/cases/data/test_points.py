@@ -467,3 +467,18 @@ def test_no_writer_stays_frozen_for_a_supervisor_that_has_ended_without_a_word()
         os.kill(silent, signal.SIGSTOP)
         threading.Timer(3, os.kill, (silent, signal.SIGKILL)).start()
         m.swarm("stack", "point", "create", "shop")
+
+
+@long
+def test_a_rollback_names_a_home_whose_tasks_it_cannot_stop():
+    with Cluster(1, 1) as c:
+        s, worker = Shop(c), c.hosts[1]
+        s.m.swarm("node", "pause", worker.name)
+        s.version(1)
+        s.point()
+        s.m.swarm("node", "activate", worker.name)
+        s.m.swarm("volume", "move", "shop_rows", worker.name)
+        plan = ("stack", "rollback", "--with-data", "--dry-run", "--to", "1.1", "shop")
+        check("cannot be stopped" not in s.m.swarm(*plan, ok=False), "a needless warning")
+        worker.kill()
+        wait_for("the warning", lambda: "confirm writes to shop_rows" in s.m.swarm(*plan, ok=False))
