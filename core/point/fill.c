@@ -138,6 +138,20 @@ conflict_of(struct homes_view *v, const struct fill *f,
 			     f->head.id);
 }
 
+const struct node_object *
+fill_lost_home(const struct homes_view *v, const struct fill_item *item)
+{
+	const struct volume_object *o =
+		state_get(v->state, OBJECT_VOLUME, item->volume_id);
+	const struct node_object *n =
+		o != NULL ? homes_node(v, o->node_id) : NULL;
+
+	return n != NULL && n->status.state == NODE_DOWN &&
+			       !str_eq(n->head.id, item->from.node_id)
+		       ? n
+		       : NULL;
+}
+
 static const char *
 item_obstacle(struct homes_view *v, const struct fill *f,
 	      const struct fill_item *item)
@@ -148,11 +162,20 @@ item_obstacle(struct homes_view *v, const struct fill *f,
 	const struct volume_object *there =
 		homes_at(v, item->name, item->from.node_id);
 	const struct volume_work *w = work_of(v, f, item, VOLUME_FILL);
+	const struct node_object *lost = fill_lost_home(v, item);
 
 	if (n == NULL ||
 	    (n->status.state == NODE_DOWN &&
 	     llabs(v->now.wall_ns - n->down_since) >= JOB_SILENCE_NS))
 		return "its node is down";
+	/* An earlier loss was an impact of the request. */
+	if (lost != NULL && f->head.made != 0 &&
+	    lost->down_since > f->head.created_at)
+		return arena_printf(&v->arena,
+				    "%s has gone down meanwhile, and its tasks "
+				    "may still write to it: bring that host "
+				    "back or switch it off, and try again",
+				    node_name(lost));
 	if (w != NULL && !str_empty(w->err))
 		return w->err;
 	if (f->purpose == FILL_CARRY && f->head.made != 0 &&

@@ -15,7 +15,6 @@
 #include "core/manager/update/revision.h"
 #include "core/model/status.h"
 #include "core/point/points.h"
-#include "core/model/naming.h"
 
 struct planning {
 	struct control *c;
@@ -270,28 +269,6 @@ add_snapshot(struct planning *w, const struct snapshot *s, struct err *e)
 	return 0;
 }
 
-/* A rollback does not wait for a host that is down, which may only be cut off.
- */
-static void
-warn_of_lost_writers(struct planning *w)
-{
-	for (uint32_t i = 0; i < w->f->items.count; i++) {
-		const struct volume_object *o =
-			state_get(w->v.state, OBJECT_VOLUME,
-				  str_or(w->f->items.v[i].volume_id, ""));
-		const struct node_object *n =
-			o != NULL ? homes_node(&w->v, o->node_id) : NULL;
-
-		if (n != NULL && n->status.state == NODE_DOWN)
-			warn(w, arena_printf(w->c->a,
-					     "%s is down, so its tasks cannot "
-					     "be stopped. Unless it is off, "
-					     "they may confirm writes to %s "
-					     "that the stack will lack.",
-					     node_name(n), o->name));
-	}
-}
-
 static void
 warn_of_the_rest(struct planning *w)
 {
@@ -390,7 +367,6 @@ plan_return(struct planning *w, struct err *e)
 	why = r == 0 ? fill_obstacle(&w->v, w->f) : NULL;
 	if (why != NULL)
 		return err_set(e, -EBUSY, "%s", why);
-	warn_of_lost_writers(w);
 	warn_of_the_rest(w);
 	return r ?: data_check_copies(&w->v, &w->p->snapshots, e);
 }

@@ -7,6 +7,7 @@
 #include "core/model/naming.h"
 #include "core/protocol/volume/untie.h"
 #include "core/model/stack/protect.h"
+#include "core/point/points.h"
 
 /* A volume or folder that a service has written to. */
 struct use {
@@ -392,5 +393,32 @@ impact_of_discard(struct appraisal *w, const void *before, const void *after)
 				"both, use \"swarm stack point rm %s %s\"",
 				to->name, all.v[0].name, all.v[0].stack,
 				all.v[0].stack, all.v[0].name);
+	}
+}
+
+/* A host that is down may only be cut off, or lack its daemon. */
+void
+impact_of_lost_writers(struct appraisal *w, const void *before,
+		       const void *after)
+{
+	const struct fill *f = after;
+
+	for (uint32_t i = 0; before == NULL && i < f->items.count; i++) {
+		const struct fill_item *item = &f->items.v[i];
+		const struct node_object *n = fill_lost_home(&w->v, item);
+		const struct service *s =
+			n != NULL
+				? claims_current(&w->v,
+						 homes_get(&w->v, OBJECT_VOLUME,
+							   item->volume_id))
+				: NULL;
+
+		if (s != NULL)
+			impact_add(
+				w, impact_in_doubt(w, s), item->name,
+				"%s is down, so its tasks cannot be stopped: "
+				"unless it is switched off, they may confirm "
+				"writes to %s that the stack will lack",
+				node_name(n), item->name);
 	}
 }

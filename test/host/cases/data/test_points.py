@@ -1,5 +1,6 @@
 """Restore points: a stack goes back with its data."""
 import glob
+import json
 import os
 import random
 import signal
@@ -470,15 +471,23 @@ def test_no_writer_stays_frozen_for_a_supervisor_that_has_ended_without_a_word()
 
 
 @long
-def test_a_rollback_names_a_home_whose_tasks_it_cannot_stop():
+def test_a_rollback_makes_no_second_writer_beside_a_host_that_is_down():
+    """Its daemon dies, and its containers run on."""
     with Cluster(1, 1) as c:
         s, worker = Shop(c), c.hosts[1]
         s.m.swarm("node", "pause", worker.name)
-        s.version(1)
-        s.point()
+        s.m.swarm("stack", "deploy", "-c", "-", "shop", stdin=json.dumps({
+            "x-protect": True, "services": {"db": service(0, "rows:/d")},
+            "volumes": {"rows": {"labels": {"swarm.standby": "0"}}}}).encode())
+        point = s.point()
         s.m.swarm("node", "activate", worker.name)
         s.m.swarm("volume", "move", "shop_rows", worker.name)
-        plan = ("stack", "rollback", "--with-data", "--dry-run", "--to", "1.1", "shop")
-        check("cannot be stopped" not in s.m.swarm(*plan, ok=False), "a needless warning")
-        worker.kill()
-        wait_for("the warning", lambda: "confirm writes to shop_rows" in s.m.swarm(*plan, ok=False))
+        s.m.wait_running("shop_db", 1)
+        s.m.swarm("update", "--node-grace", "3s")
+        check("is down" not in s.back("--dry-run", "--to", point, ok=False), "a needless impact")
+        worker.pause()
+        check_in("has gone down meanwhile", s.back("--to", point, ok=False))
+        check_in("--accept data:shop_rows", s.back("--to", point, ok=False))
+        check(all(t["NodeID"] != s.m.id for t in s.m.live("shop_db") if "NodeID" in t),
+              "a second database was started")
+        check_in("Accepted", s.back("--to", point, "--accept", "data:shop_rows"))
