@@ -11,6 +11,10 @@
 #include "core/node/node_impl.h"
 #include "core/overlay/names.h"
 
+#define FACTS_PER_MS 8 /* of the pause that an order earns */
+#define PAUSE_MAX_MS 100
+#define CREDIT_MS 1000 /* of pauses that need not be taken */
+
 /* A node may join one cluster after another. Each has a new view, which counts
  * its generations from one. Generations for the kernel always increase. */
 uint64_t
@@ -54,6 +58,14 @@ make_wanted(struct node *n)
 	return w;
 }
 
+/* An order costs by the size of the view. So a long run of changes is sent in
+ * batches that grow with it, and costs by its length. A few go out at once. */
+static uint64_t
+rested_ms(const struct node *n)
+{
+	return max_u64(n->network.paid_ms, CREDIT_MS) - CREDIT_MS;
+}
+
 /*
  * Sends one order per step, whatever changed. Computing the DNS names of a
  * large cluster takes long. After a small change that concerns no local task,
@@ -65,11 +77,18 @@ network_step(struct node *n)
 	struct network_wanted *w = NULL;
 	struct names *names = NULL;
 
+	n->network.is_resting = false;
 	if (may_speak(n) && is_out(n) && !view_is_empty(n->network.view))
 		view_clear(n->network.view);
 	if (may_speak(n) && view_changed(n->network.view)) {
+		n->network.is_resting = n->now.mono_ms < rested_ms(n);
+		if (n->network.is_resting)
+			return;
 		alive_check_doubted(n);
 		w = make_wanted(n);
+		n->network.paid_ms =
+			max_u64(n->network.paid_ms, n->now.mono_ms) +
+			min_u64(w->fact_count / FACTS_PER_MS, PAUSE_MAX_MS);
 	}
 	n->network.names_owed =
 		!n->network.names_owed && w != NULL && w->changes != NULL;
@@ -88,6 +107,8 @@ network_step(struct node *n)
 uint64_t
 network_deadline(const struct node *n)
 {
+	if (n->network.is_resting)
+		return rested_ms(n);
 	return n->network.names_owed ? n->now.mono_ms : UINT64_MAX;
 }
 

@@ -124,6 +124,8 @@ struct node_network {
 	uint64_t kernel_generation;
 	bool paths_tested;  /* see struct network_progress */
 	bool names_owed;    /* DNS names follow in the next step */
+	bool is_resting;    /* the view has changes that wait */
+	uint64_t paid_ms;   /* see rested_ms() */
 	uint64_t esp_order; /* pending order for IPsec keys; 0: none */
 };
 

@@ -104,6 +104,8 @@ void view_task_remove(struct view *v, const char *task_id);
 bool view_changed(const struct view *v);
 /* The facts that the kernel must hold, sorted. Valid until the next call. */
 const struct fact *view_facts(struct view *v, size_t *ret_count);
+/* Returns what view_facts() did, whatever has changed since. */
+const struct fact *view_last_facts(const struct view *v, size_t *ret_count);
 /* The difference from the previous facts. Returns false if it is not known.
  * Valid as long as the facts. */
 bool view_changes(const struct view *v, struct fact_changes *ret);

@@ -704,6 +704,12 @@ view_facts(struct view *v, size_t *ret_count)
 		v->changed = false;
 		v->generation++;
 	}
+	return view_last_facts(v, ret_count);
+}
+
+const struct fact *
+view_last_facts(const struct view *v, size_t *ret_count)
+{
 	*ret_count = v->facts.count;
 	return v->facts.v;
 }

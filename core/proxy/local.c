@@ -111,7 +111,7 @@ proxy_step(struct feature_node *n)
 		return;
 	}
 	if (view_changed(n->view))
-		return; /* the kernel gets the change first, in the next step */
+		return; /* the kernel gets the change first */
 	if (n->view_generation != self->generation ||
 	    n->now.wall_ns < self->period.from ||
 	    n->now.wall_ns >= self->period.until ||
@@ -126,7 +126,8 @@ proxy_deadline(const struct feature_node *n)
 {
 	const struct node_proxy *self = n->self;
 
-	if (!self->is_wanted || self->period.until == INT64_MAX)
+	if (!self->is_wanted || self->period.until == INT64_MAX ||
+	    (n->view != NULL && view_changed(n->view)))
 		return UINT64_MAX;
 	return n->now.mono_ms + plan_ms_until(n->now, self->period.until);
 }

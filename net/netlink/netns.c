@@ -92,20 +92,18 @@ sysctl_set(const char *name, const char *value, struct err *e)
 {
 	char path[NL_PATH_MAX];
 	int fd, code = 0;
-	bool there;
 
 	check(snprintf(path, sizeof(path), "/proc/sys/%s", name) <
 	      (int)sizeof(path));
-	/* If the value is set already, a read-only /proc/sys does not
-	 * matter. */
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	there = fd >= 0 && has_value(fd, value);
-	if (fd >= 0)
-		close(fd);
-	if (there)
-		return 0;
-	fd = open(path, O_WRONLY | O_CLOEXEC);
-	if (fd < 0 || write(fd, value, strlen(value)) < 0)
+	/* It is opened once: a lookup takes longer with each namespace. */
+	fd = open(path, O_RDWR | O_CLOEXEC);
+	if (fd < 0) { /* read-only, which is fine if it has the value */
+		code = -errno;
+		fd = open(path, O_RDONLY | O_CLOEXEC);
+	}
+	if (fd >= 0 && has_value(fd, value))
+		code = 0;
+	else if (code == 0 && pwrite(fd, value, strlen(value), 0) < 0)
 		code = -errno;
 	if (fd >= 0)
 		close(fd);

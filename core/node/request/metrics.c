@@ -162,13 +162,13 @@ links(const struct scrape *s)
 static void
 balancer(struct scrape *s)
 {
-	struct view *view = s->n->network.view;
+	const struct view *view = s->n->network.view;
 	size_t count = 0, backends = 0;
 	const struct fact *facts;
 
-	if (view == NULL || view_changed(view))
-		return; /* the next step makes the facts */
-	facts = view_facts(view, &count);
+	if (view == NULL)
+		return;
+	facts = view_last_facts(view, &count);
 	for (size_t i = 0; i < count; i++)
 		backends += facts[i].key.kind == FACT_BACKEND &&
 			    facts[i].value.weight > 0;
