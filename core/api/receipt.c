@@ -123,11 +123,20 @@ void
 receipt_prune(const struct state *s, struct now now, uint64_t old_index,
 	      struct tx *tx)
 {
-	size_t go = count_to_go(s, now, old_index);
+	const size_t count = state_count(s, OBJECT_RECEIPT);
+	const size_t oldest = count_to_go(s, now, old_index);
 
-	for (size_t i = 0; i < go; i++) {
+	for (size_t i = 0, gone = 0; i < count && gone < RECEIPTS_PRUNE_MAX;
+	     i++) {
 		const struct receipt *o = state_at(s, OBJECT_RECEIPT, i);
 
+		if (i >= oldest &&
+		    (i + RECEIPTS_FEW >= count ||
+		     o->head.created_at > now.wall_ns - RECEIPT_BRIEF_NS))
+			return;
+		if (i >= oldest && !str_starts(o->head.id, REQUEST_BRIEF_KEY))
+			continue;
 		tx_delete(tx, OBJECT_RECEIPT, o->head.id, TX_ANY);
+		gone++;
 	}
 }

@@ -7,6 +7,8 @@
  * Receipts are kept for RECEIPT_KEEP_NS. If there are more than RECEIPTS_MAX,
  * the oldest are deleted earlier, but not before RECEIPT_LEAST_NS, in which a
  * client may still retry, unless there are RECEIPTS_TOO_MANY.
+ * Those of brief keys (core/protocol/request.h) last for RECEIPT_BRIEF_NS, and
+ * longer while they are among the newest RECEIPTS_FEW.
  */
 #ifndef CORE_API_RECEIPT_H
 #define CORE_API_RECEIPT_H
@@ -16,6 +18,8 @@
 
 #define RECEIPT_KEEP_NS (600 * NS_PER_S)
 #define RECEIPT_LEAST_NS (30 * NS_PER_S)
+#define RECEIPT_BRIEF_NS (REQUEST_BRIEF_MS * NS_PER_MS + RECEIPT_LEAST_NS)
+#define RECEIPTS_FEW 128
 #define RECEIPTS_MAX 4096
 #define RECEIPTS_TOO_MANY 65536
 #define RECEIPTS_PRUNE_MAX 500 /* per transaction, to keep it short */

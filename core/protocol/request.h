@@ -17,6 +17,11 @@
 #define REQUEST_BODY_MAX 4194304 /* bytes; image load streams instead */
 #define REQUEST_CHUNKED UINT64_MAX
 #define REQUEST_KEY_MAX 128 /* bytes of an Idempotency-Key */
+/* A client that begins its key so repeats the request only within this time. */
+#define REQUEST_BRIEF_KEY "swarm-brief-"
+#define REQUEST_BRIEF_KEY_SIZE                                                 \
+	(sizeof(REQUEST_BRIEF_KEY) + 32) /* with hex digits */
+#define REQUEST_BRIEF_MS 30000
 
 /* The bytes that a container takes on its host's disk. */
 struct container_size {

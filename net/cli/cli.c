@@ -33,7 +33,6 @@
 #define FILTERS_MAX 1000 /* --filter flags on a command line */
 #define AGAIN_MS 5000	 /* wait for a daemon that closed the connection */
 #define AGAIN_STEP_MS 100
-#define KEY_BYTES 16 /* random bytes of an Idempotency-Key */
 
 /* ---- text ------------------------------------------------------------ */
 
@@ -460,11 +459,14 @@ static int
 exchange_twice(struct cli *cli, const struct http_exchange *x,
 	       struct buf *ret_body, struct err *e)
 {
+	/* The wall clock also counts the time in which a laptop sleeps. */
+	const int64_t until =
+		clock_wall_ns() + (REQUEST_BRIEF_MS - AGAIN_MS) * NS_PER_MS;
 	int rc = http_exchange(cli->http, x, ret_body, e);
 
 	if (rc != -ECONNRESET)
 		return rc;
-	if (may_ask_twice(x))
+	if (may_ask_twice(x) && (!is_write(x) || clock_wall_ns() < until))
 		rc = ask_again(cli, x, ret_body, e);
 	if (rc >= 0 || !is_write(x))
 		return rc;
@@ -480,7 +482,7 @@ real_exchange(struct cli *cli, const struct http_exchange *x,
 	      struct buf *ret_body, struct err *e)
 {
 	struct http_exchange keyed = *x;
-	char key[KEY_BYTES * 2 + 1];
+	char key[REQUEST_BRIEF_KEY_SIZE] = REQUEST_BRIEF_KEY;
 	int rc = 0;
 
 	keyed.silence_ms = is_write(x) ? 0 : cli->silence_ms;
@@ -488,7 +490,7 @@ real_exchange(struct cli *cli, const struct http_exchange *x,
 		return nested_exchange(cli, &keyed, ret_body, e);
 	if (cli->http == NULL)
 		rc = cli_client(cli, &cli->http, e);
-	random_hex(key, sizeof(key));
+	random_hex(key + strlen(key), sizeof(key) - strlen(key));
 	if (rc != 0)
 		return rc;
 	if (is_write(x) && x->upload == NULL)

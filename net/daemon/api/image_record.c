@@ -14,6 +14,7 @@
 #include "exec/image/image.h"
 #include "core/protocol/action.h"
 #include "core/codec/strings.h"
+#include "exec/os/random.h"
 
 struct image_recording *
 image_record_begin(struct daemon *d, const struct request *r)
@@ -178,6 +179,7 @@ image_record_end(struct image_recording *x)
 	struct daemon *d = x->question.d;
 	const struct state *state = node_state(d->node);
 	const struct load_change *c = &x->change;
+	char key[REQUEST_BRIEF_KEY_SIZE] = REQUEST_BRIEF_KEY;
 	owned(buf_fini) struct buf body = { 0 };
 
 	if (c->loaded.count + c->removed.count + c->pulled.count == 0 ||
@@ -185,11 +187,13 @@ image_record_end(struct image_recording *x)
 		answer(x, 200, NULL);
 		return;
 	}
+	random_hex(key + strlen(key), sizeof(key) - strlen(key));
 	model_json_write(&load_change_type, c, &body);
 	image_question_add(d, &x->question, &ops);
 	inbox_add(&d->inbox, EVENT_REQUEST,
 		  .request = &(struct request){ .id = x->question.id,
 						.op = OP_IMAGE_RECORD,
+						.key = key,
 						.target = "",
 						.body = buf_cstr(&body),
 						.body_len = body.len });
