@@ -225,6 +225,9 @@ begin_program(struct program *p)
 static void
 write_program(struct program *p, enum allowed allowed)
 {
+	/* This keeps the kernel from working out the verdict of every call
+	 * beforehand, which takes longer than many helpers' work. */
+	load(p, offsetof(struct seccomp_data, instruction_pointer));
 	begin_program(p);
 	for (size_t i = 0; i < ARRAY_LEN(refused); i++)
 		refuse(p, refused[i]);

@@ -9,6 +9,8 @@
 
 #define QUIET_S 2.
 #define TRIM_LOOKS 5 /* for each trim: the next timers map their code again */
+/* Code is trimmed less often once the writes have ended for this many trims. */
+#define CODE_TRIMS 6
 /* All threads share one arena, since only the loop allocates much. */
 #define ARENAS 1
 /* Blocks of this size are mapped separately, so freeing them returns them to
@@ -23,6 +25,7 @@ struct idle_trim {
 	ev_timer timer;
 	uint64_t persisted; /* the store's last batch at the last look */
 	bool wrote;	    /* the last look found writes */
+	unsigned trims;	    /* since the last write */
 	unsigned looks;	    /* since the last trim or busy look */
 };
 
@@ -40,6 +43,7 @@ on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 			      is_busy ? LARGE_BUSY_BYTES : LARGE_BYTES);
 	t->persisted += batches;
 	t->wrote = batches > 0;
+	t->trims = t->wrote ? 0 : t->trims;
 	t->looks = is_busy ? 0 : t->looks + 1;
 	/* Also at intervals: reads use free pages too, and a few writes may go
 	 * on for good, as those for a task that keeps failing. */
@@ -47,7 +51,9 @@ on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 		return;
 	t->looks = 0;
 	(void)malloc_trim(0);
-	if (!host_usage_memory_is_short())
+	t->trims++;
+	if ((t->trims < CODE_TRIMS || t->trims % CODE_TRIMS == 0) &&
+	    !host_usage_memory_is_short())
 		mem_trim_code();
 }
 

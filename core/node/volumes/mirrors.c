@@ -19,6 +19,7 @@
 /* Other failures may have paused the tasks in vain, so the wait doubles. */
 #define RETRY_MS UINT64_C(10000)
 #define RETRY_DOUBLINGS_MAX 5
+#define SCAN_DELAY_MS 300 /* see join_the_idle() */
 #define BEHIND_MS 300000
 #define AVERAGE_MS 300000 /* over which the share of pauses is taken */
 /* For a move: the first copy, a repair, and the proof of that. */
@@ -417,12 +418,37 @@ take_findings(struct node *n, struct mirror *m, const struct volume_result *r)
 	model_copy(&volume_report_type, &r->report, &m->found_arena, &m->found);
 }
 
+/* Standbys of data at rest begin their rounds together, and share the scan that
+ * finds their new state. None begins later for that. */
+static void
+join_the_idle(struct node *n, struct mirror *m)
+{
+	const uint64_t at = m->due_ms - m->due_ms % m->orders.all.v[0].every_ms;
+
+	if (at >= n->now.mono_ms + GAP_MS)
+		m->due_ms = at;
+}
+
+static bool
+was_idle(const struct mirror *m, const struct volume_result *r)
+{
+	const struct volume_order *o = m->orders.all.v;
+
+	return check_of(m) == CHECK_DUE && m->is_ready && m->err == NULL &&
+	       str_empty(r->err) && r->differed_bytes == 0 &&
+	       r->pause_ms == 0 && o->every_ms > 2 * GAP_MS;
+}
+
 /* It goes to the end of the list, so that all get their turn. */
 static void
 ended(struct node *n, struct mirror *m, const struct volume_result *r)
 {
+	const bool is_idle = was_idle(m, r);
+
 	m->job = m->done_bytes = 0;
-	n->volumes.change.due_ms = 0; /* to find the new state */
+	n->volumes.change.due_ms =
+		min_u64(n->volumes.change.due_ms,
+			is_idle ? n->now.mono_ms + SCAN_DELAY_MS : 0);
 	list_remove(&m->link);
 	list_append(&n->volumes.mirrors, &m->link);
 	take_findings(n, m, r);
@@ -434,6 +460,8 @@ ended(struct node *n, struct mirror *m, const struct volume_result *r)
 		take_check(n, m, r);
 	else
 		succeeded(n, m, r);
+	if (is_idle)
+		join_the_idle(n, m);
 	ration(n, m, r);
 }
 
