@@ -14,6 +14,8 @@
 #define YIELD_NS (20 * NS_PER_S)
 /* Before its first backup, a new database has this time to make its files. */
 #define INFANCY_NS MINUTE_NS
+#define RUSH_JOBS 8 /* recent backups of images; further ones wait that long   \
+		     */
 #define DOUBLINGS_MAX 6
 #define RESTORES_MAX 4 /* lost volumes and images restored at once */
 
@@ -40,6 +42,18 @@ past(const struct homes_view *v, int64_t ns)
 	return ns > v->now.wall_ns + HOUR_NS ? 0 : ns;
 }
 
+/* In a run of deployments, most images are replaced before long. */
+static bool
+images_are_rushing(const struct state *state)
+{
+	unsigned count = 0;
+
+	state_each (struct backup_job, j, state, OBJECT_BACKUP_JOB)
+		count +=
+			j->of.kind == BACKUP_OF_IMAGE && j->verb == BACKUP_SAVE;
+	return count >= RUSH_JOBS;
+}
+
 static int64_t
 first_missed(const struct homes_view *v, const struct backup_series *s,
 	     const char *schedule)
@@ -54,6 +68,9 @@ first_missed(const struct homes_view *v, const struct backup_series *s,
 		return (int64_t)max_u64(past(v, s->scheduled_at),
 					past(v, o->head.created_at) +
 						INFANCY_NS);
+	if (s->good_at == 0 && s->of.kind == BACKUP_OF_IMAGE &&
+	    images_are_rushing(v->state))
+		return past(v, s->scheduled_at) + INFANCY_NS;
 	if (s->good_at == 0 && s->of.kind != BACKUP_OF_VOLUME)
 		return past(v, s->scheduled_at);
 	return due_next(schedule, past(v, s->good_at != 0 ? s->good_at
