@@ -35,3 +35,11 @@ random_hex(char *ret, size_t size)
 		ret[i] = "0123456789abcdef"[ret[i] & 15];
 	ret[size - 1] = '\0';
 }
+
+void
+random_with(const char *prefix, char *ret, size_t size)
+{
+	random_hex(ret, size);
+	for (size_t i = 0; prefix[i] != '\0'; i++)
+		ret[i] = prefix[i];
+}

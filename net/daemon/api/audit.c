@@ -19,16 +19,16 @@
 #define WAITING_MAX 200 /* records; at most half are no deeds */
 #define PAUSE_S 0.2	/* between two batches */
 #define RETRY_S 2.0
-#define KEY_LEN 32
 
 struct audit_outbox {
 	struct daemon *d;
 	struct arena arena;
 	struct audit_records waiting;
 	uint64_t lost;
-	/* The batch that is being sent. Its key makes a retry harmless. */
+	/* The batch that is being sent. Its key makes an early retry harmless.
+	 * A late one may add the records twice, which is better than never. */
 	struct buf body;
-	char key[KEY_LEN + 1];
+	char key[REQUEST_BRIEF_KEY_SIZE];
 	struct pending question;
 	bool is_asking;
 	ev_timer timer;
@@ -76,7 +76,7 @@ close_batch(struct audit_outbox *o)
 			&o->arena);
 	model_json_write(&audit_batch_type, &(struct audit_batch){ o->waiting },
 			 &o->body);
-	random_hex(o->key, sizeof(o->key));
+	random_with(REQUEST_BRIEF_KEY, o->key, sizeof(o->key));
 	arena_fini(&o->arena);
 	o->waiting = (struct audit_records){ 0 };
 	o->lost = 0;

@@ -179,7 +179,7 @@ image_record_end(struct image_recording *x)
 	struct daemon *d = x->question.d;
 	const struct state *state = node_state(d->node);
 	const struct load_change *c = &x->change;
-	char key[REQUEST_BRIEF_KEY_SIZE] = REQUEST_BRIEF_KEY;
+	char key[REQUEST_BRIEF_KEY_SIZE];
 	owned(buf_fini) struct buf body = { 0 };
 
 	if (c->loaded.count + c->removed.count + c->pulled.count == 0 ||
@@ -187,7 +187,7 @@ image_record_end(struct image_recording *x)
 		answer(x, 200, NULL);
 		return;
 	}
-	random_hex(key + strlen(key), sizeof(key) - strlen(key));
+	random_with(REQUEST_BRIEF_KEY, key, sizeof(key));
 	model_json_write(&load_change_type, c, &body);
 	image_question_add(d, &x->question, &ops);
 	inbox_add(&d->inbox, EVENT_REQUEST,

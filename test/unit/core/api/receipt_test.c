@@ -111,6 +111,24 @@ T(old_receipts_are_deleted_and_the_oldest_if_there_are_many)
 	state_free(state);
 }
 
+T(only_brief_keys_go_early_and_not_the_newest)
+{
+	const struct request brief = { .op = OP_SERVICE_CREATE,
+				       .key = REQUEST_BRIEF_KEY "1" };
+	const int64_t t = 1000 * NS_PER_S;
+
+	state = state_new(1);
+	put_many(3, t);
+	EQ(put(&brief, 200, "", t), 0);
+	put_many(RECEIPTS_FEW - 1, t);
+	EQ(prune(t + RECEIPT_BRIEF_NS), 0);
+	put_many(1, t);
+	EQ(prune(t + RECEIPT_BRIEF_NS - 1), 0);
+	EQ(prune(t + RECEIPT_BRIEF_NS), 1);
+	OK(receipt_find(state, &brief) == NULL);
+	state_free(state);
+}
+
 T(a_receipt_younger_than_its_date_stays)
 {
 	int64_t t = 1000 * NS_PER_S;
