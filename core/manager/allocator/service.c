@@ -6,12 +6,20 @@
  * one cannot be allocated, it is left out, and the service's new tasks wait and
  * say why. So two services can exchange their ports.
  */
+#include <string.h>
+
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/manager/allocator/allocator.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/upgrade.h"
 #include "core/model/net_item.h"
+#include "core/base/hash.h"
+#include "core/model/stack/protect.h"
+#include "core/model/compose_names.h"
+#include "core/model/naming.h"
+
+#define USUAL_RANGE 250 /* addresses; see give_usual_vip() */
 
 /* Compares what a service should have with what it has. */
 struct fit {
@@ -291,6 +299,27 @@ give_vip(struct fit *f, const struct network *n, struct pool *pool,
 	return NULL;
 }
 
+/* A proxy of another stack may remember an address through "swarm down" and
+ * "up". So it follows from the service's name, unless it is taken. Returns NULL
+ * then. It is in the upper half of the first /24, which tasks reach last. */
+static const char *
+give_usual_vip(struct fit *f, struct pool *pool)
+{
+	const char *name = f->s->spec.name;
+	const uint32_t half =
+		(uint32_t)min_u64(pool->numbers.count, USUAL_RANGE) / 2;
+	const uint32_t usual =
+		pool->numbers.first + half +
+		(uint32_t)(hash_add(HASH_BEGIN, name, strlen(name)) %
+			   max_u64(half, 1));
+
+	if (pool->ingress || !protect_is_on(&f->s->spec.labels) ||
+	    ledger_is_wished(&f->m->ledger, pool, usual) ||
+	    !ledger_give_at(&f->m->ledger, pool, usual))
+		return NULL;
+	return pool_text(pool, usual, &f->p->arena);
+}
+
 /* fixed is the address that the spec asks for, or NULL. */
 static void
 fit_vip(struct fit *f, const struct network *n, const char *fixed)
@@ -309,6 +338,9 @@ fit_vip(struct fit *f, const struct network *n, const char *fixed)
 	if (ip_parse(fixed, &ip) && ip_is_v4(&ip))
 		wish = ip_v4(&ip);
 	addr = kept_vip(f, pool, wish);
+	if (addr == NULL && wish == 0 &&
+	    !str_eq(kvs_get(&n->labels, STACK_LABEL), service_stack(f->s)))
+		addr = give_usual_vip(f, pool);
 	if (addr == NULL)
 		addr = give_vip(f, n, pool, wish);
 	if (addr != NULL)
