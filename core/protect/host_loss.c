@@ -9,6 +9,7 @@
 #include "core/model/compose_names.h"
 #include "core/model/naming.h"
 #include "core/protect/protect.h"
+#include "core/model/status.h"
 
 #define SYNC_NS (2 * NS_PER_S) /* for which the state before still counts */
 
@@ -181,6 +182,48 @@ has_other_host(const struct homes_view *v, const struct service *s)
 	return count > 1;
 }
 
+/* Returns the host of all replicas, if there are several; or NULL. */
+static const struct node_object *
+only_host(const struct homes_view *v, const struct service *s)
+{
+	const struct task_span all =
+		state_tasks_of_service(v->state, s->head.id);
+	const char *id = NULL;
+	unsigned count = 0;
+
+	for (size_t i = 0; i < all.count; i++) {
+		if (!task_is_wanted(all.v[i]) ||
+		    !state_task_runs(v->state, all.v[i]))
+			continue;
+		if (count++ > 0 && !str_eq(id, all.v[i]->node_id))
+			return NULL;
+		id = all.v[i]->node_id;
+	}
+	return count > 1 && s->job == NULL ? homes_node(v, id) : NULL;
+}
+
+static void
+add_stateless(struct homes_view *v, const struct service *s, struct summary *to)
+{
+	const char *name = short_name(s, to->stack);
+	const struct node_object *n = only_host(v, s);
+	struct arena *a = &v->arena;
+
+	if (!has_other_host(v, s))
+		strings_add(&to->host, a,
+			    arena_printf(
+				    a,
+				    "%s: waits, because no other host suits it",
+				    name));
+	else if (n != NULL)
+		strings_add(
+			&to->host, a,
+			arena_printf(a,
+				     "%s: all replicas are on %s; to spread "
+				     "them: swarm service rebalance %s",
+				     name, node_name(n), s->spec.name));
+}
+
 /* Returns NULL if the managers keep a majority without any one of them. */
 static const char *
 managers_text(const struct homes_view *v)
@@ -217,12 +260,8 @@ host_loss_describe(struct homes_view *v, struct volumes data,
 	add_data(v, data, to, &told);
 	state_each (struct service, s, v->state, OBJECT_SERVICE)
 		if (str_eq(service_stack(s), to->stack) &&
-		    !strings_has(&told, s->head.id) && !has_other_host(v, s))
-			strings_add(&to->host, a,
-				    arena_printf(a,
-						 "%s: waits, because no other "
-						 "host suits it",
-						 short_name(s, to->stack)));
+		    !strings_has(&told, s->head.id))
+			add_stateless(v, s, to);
 	if (to->host.count == 0)
 		strings_add(&to->host, a, "its tasks start on the other hosts");
 	if (managers_text(v) != NULL)
