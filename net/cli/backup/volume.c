@@ -3,6 +3,12 @@
 #include "net/cli/backup/jobs.h"
 #include "net/cli/rows.h"
 #include "net/cli/service/release.h"
+#include "net/cli/volume/place.h"
+#include "net/cli/wait.h"
+#include "net/cli/tree.h"
+#include "core/model/stack/protect.h"
+
+#define COMEBACK_NS (20 * NS_PER_S)
 
 static int
 cmd_volume_backup(struct cli *cli, const struct parsed *p)
@@ -19,6 +25,71 @@ cmd_volume_backup(struct cli *cli, const struct parsed *p)
 		r.volume = p->args.v[i];
 		rc = backup_do(cli, p, &r);
 	}
+	return rc;
+}
+
+struct comeback {
+	struct wait wait;
+	const json_t *names; /* of the services that use the volume */
+};
+
+static bool
+is_awaited(const struct comeback *c, const json_t *s)
+{
+	bool uses = false;
+
+	for (size_t i = 0; i < json_array_size(c->names); i++)
+		uses |= str_eq(json_string_value(json_array_get(c->names, i)),
+			       tree_str(s, "Spec.Name"));
+	return uses && tree_get(s, "StoppedAt") == NULL &&
+	       tree_get(s, "JobStatus") == NULL &&
+	       tree_i64(s, "ServiceStatus.RunningTasks") <
+		       tree_i64(s, "ServiceStatus.DesiredTasks");
+}
+
+/* A service may lack another volume, too. That is no failure of this restore.
+ */
+static int
+poll_comeback(struct wait *w, struct err *e)
+{
+	json_auto_t *all = NULL;
+	const int r = cli_get(
+		w->cli,
+		cli_path(w->cli, "/services", "status", "true", "filters",
+			 "{\"label\":[\"" LABEL_PROTECT "\"]}", NULL),
+		&all, e);
+
+	for (size_t i = 0; i < json_array_size(all); i++) {
+		const json_t *s = json_array_get(all, i);
+
+		if (!is_awaited(container_of(w, struct comeback, wait), s))
+			continue;
+		if (w->now_ns - w->began_ns < COMEBACK_NS)
+			return WAIT_RUNNING;
+		fprintf(w->cli->err,
+			"%s does not run yet: see \"swarm status\"\n",
+			cli_clean(&w->cli->arena, tree_str(s, "Spec.Name")));
+	}
+	return r;
+}
+
+/* Waits for the services of protected stacks that use the restored volume. */
+static int
+await_services(struct cli *cli, const struct parsed *p)
+{
+	struct comeback c = { .wait = { cli, poll_comeback, "swarm status",
+					.pause_ms = 200 } };
+	struct volume_place v = { 0 };
+	struct err ignored;
+	int rc = CLI_OK;
+
+	if (flag_bool(p, "detach") || flag_given(p, "as"))
+		return CLI_OK;
+	(void)volume_find(cli, p->args.v[0], "", CHOOSE_USED, &v, &ignored);
+	c.names = tree_get(v.row, "Services");
+	if (c.names != NULL)
+		rc = wait_run(&c.wait, WAIT_BY_SIGNAL);
+	json_decref(v.row);
 	return rc;
 }
 
@@ -53,7 +124,7 @@ cmd_volume_restore(struct cli *cli, const struct parsed *p)
 			 "Its tasks will restart with the data of the backup. "
 			 "The present data is kept as a former copy."))
 		return cli_fail(cli, "Nothing was changed.");
-	return backup_do(cli, p, &r);
+	return backup_do(cli, p, &r) ?: await_services(cli, p);
 }
 
 static const struct flag backup_flags[] = {
