@@ -307,6 +307,14 @@ struct agent_tasks agent_evictable(const struct agent *a, struct arena *arena);
  * its container. */
 void agent_evict(struct agent *a, const char *task_id, struct now now);
 
+/* Counts the containers of protected stacks that were started or adopted. */
+uint64_t agent_protected_starts(const struct agent *a);
+/* The tasks of such services that have not ended. */
+struct agent_tasks agent_protected(const struct agent *a, struct arena *arena);
+/* Sets task_status.strays of such a task. */
+void agent_strays(struct agent *a, const char *task_id,
+		  const struct strings *folders, struct now now);
+
 /* Stops and removes all tasks, for "swarm leave". agent_is_empty() returns true
  * when none is left but those that are kept. */
 void agent_leave(struct agent *a, struct now now);

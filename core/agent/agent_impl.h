@@ -135,10 +135,11 @@ struct local_task {
 	 */
 	uint64_t generation, plug_failed_ms;
 	const char *plug_error;
-	int32_t ns_pid;	   /* a process in its network namespace, */
-	uint64_t ns_born;  /* and the start time of that */
-	bool lets_go;	   /* RUNNING: it waits for its followers to stop */
-	bool drained;	   /* no node sends it new connections */
+	int32_t ns_pid;	       /* a process in its network namespace, */
+	uint64_t ns_born;      /* and the start time of that */
+	bool lets_go;	       /* RUNNING: it waits for its followers to stop */
+	bool drained;	       /* no node sends it new connections */
+	uint8_t stray_changes; /* each has taken room in the arena */
 	uint64_t drain_ms; /* RUNNING: stop it then; UINT64_MAX: not draining */
 	/* tasks that the runner found when the daemon started */
 	enum runner_phase found;
@@ -170,8 +171,9 @@ struct agent {
 	bool gated;	       /* a task may be waiting there */
 	uint64_t mesh_version; /* of the last mesh ports that were put out */
 	bool scanned, leaving, alone;
-	bool networked;	 /* agent_networks() was called */
-	struct now now;	 /* time of the current call */
+	uint64_t protected_starts; /* see agent_protected_starts() */
+	bool networked;		   /* agent_networks() was called */
+	struct now now;		   /* time of the current call */
 	uint64_t due_ms; /* agent_deadline(); 0: a call may have changed it */
 	uint64_t last_probe;
 	struct out_item *out;

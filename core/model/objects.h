@@ -224,6 +224,7 @@ struct task_status {
 	 * see core/protocol/volume/unnamed.h. */
 	struct strings unnamed;
 	bool keeps_unnamed;
+	struct strings strays; /* folders: see core/protect/strays.h */
 	/* Set by the leader: its node says that it runs, but it is STARTING
 	 * until a feature has evidence that it works. */
 	bool is_unproved;

@@ -83,6 +83,8 @@ TYPE(volume_object, "Volume",
 	STRING(cloned_for, "ClonedFor", 150, OMIT | SINCE(RELEASE_0_4)),
 	U64(back_epoch, "BackEpoch", 18, OMIT | INTERNAL),
 	U64(back_index, "BackIndex", 19, OMIT | INTERNAL),
+	STRING(unnamed_of, "UnnamedOf", 20, INTERNAL),
+	STRING(unnamed_at, "UnnamedAt", 21, INTERNAL),
 	U64(last_guard, "LastGuard", 17, INTERNAL));
 #undef THIS
 

@@ -113,6 +113,9 @@ struct volume_object {
 	/* The newest that is known of its data (lineage.h); or empty. */
 	const char *lineage;
 	const char *cloned_for; /* a preview, which may delete it; or empty */
+	/* Of an unnamed volume in a protected stack: its service's ID, and its
+	 * path there. Else empty. */
+	const char *unnamed_of, *unnamed_at;
 	/* The last rollback gave it this epoch, and the data that it had at
 	 * this index of the log. 0: there was none, or other data has replaced
 	 * that. */

@@ -339,7 +339,9 @@ cli_exchange(struct cli *cli, const struct http_exchange *x,
 	int status;
 
 	versioned.path = arena_printf(&cli->arena, "%s%s", API_PREFIX, x->path);
-	if (cli->accepting != NULL && str_eq(x->method, "POST") &&
+	if (cli->accepting != NULL &&
+	    (str_eq(x->method, "POST") || (str_eq(x->method, "DELETE") &&
+					   str_starts(x->path, "/stacks/"))) &&
 	    x->upload == NULL && ret_body != NULL)
 		status = impacts_exchange(cli, &versioned, ret_body, e);
 	else
@@ -482,7 +484,7 @@ real_exchange(struct cli *cli, const struct http_exchange *x,
 	      struct buf *ret_body, struct err *e)
 {
 	struct http_exchange keyed = *x;
-	char key[REQUEST_BRIEF_KEY_SIZE] = REQUEST_BRIEF_KEY;
+	char key[REQUEST_BRIEF_KEY_SIZE];
 	int rc = 0;
 
 	keyed.silence_ms = is_write(x) ? 0 : cli->silence_ms;
@@ -490,7 +492,7 @@ real_exchange(struct cli *cli, const struct http_exchange *x,
 		return nested_exchange(cli, &keyed, ret_body, e);
 	if (cli->http == NULL)
 		rc = cli_client(cli, &cli->http, e);
-	random_hex(key + strlen(key), sizeof(key) - strlen(key));
+	random_with(REQUEST_BRIEF_KEY, key, sizeof(key));
 	if (rc != 0)
 		return rc;
 	if (is_write(x) && x->upload == NULL)

@@ -12,6 +12,7 @@
 #include "core/protocol/user_keys.h"
 #include "test/sim/models.h"
 #include "core/evict/evict.h"
+#include "core/protect/strays.h"
 
 #define TZIF_BLOCK_LEN 50
 #define TZIF_KINDS_AT 39
@@ -52,6 +53,14 @@ measure_scratches(struct host *h, const void *request, void *result)
 	return NULL;
 }
 
+static const char *
+find_strays(struct host *h, const void *request, void *result)
+{
+	(void)h;
+	*(struct strays *)result = *(const struct strays *)request;
+	return NULL;
+}
+
 static const struct {
 	const struct call_kind *kind;
 	call_fn *answer;
@@ -59,6 +68,7 @@ static const struct {
 	{ &errand_call, ca_answer },
 	{ &delivery_call, receivers_answer },
 	{ &scratch_call, measure_scratches },
+	{ &strays_call, find_strays },
 	{ &zone_call, read_zone },
 	{ &user_keys_call, team_write_keys },
 };

@@ -21,6 +21,7 @@ static const struct {
 	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_seeds },
 	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_originals },
 	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_renaming },
+	{ IMPACT_DATA, OBJECT_SERVICE, impact_on_strays },
 	{ IMPACT_DATA, OBJECT_VOLUME, impact_of_discard },
 	{ IMPACT_DATA, OBJECT_FILL, impact_of_lost_writers },
 	{ IMPACT_DATA, OBJECT_NODE, impact_of_node_removal },

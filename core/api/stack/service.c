@@ -20,6 +20,8 @@
 #include "core/protocol/volume/unnamed.h"
 #include "core/model/stack/step.h"
 #include "core/manager/depends.h"
+#include "core/manager/homes/view.h"
+#include "core/model/stack/protect.h"
 
 /* ---- specs --------------------------------------------------------------- */
 
@@ -331,6 +333,50 @@ has_good_id(struct stack_work *w, const struct stack_service *x)
 	return is_good;
 }
 
+static bool
+was_left_by(const struct stack_work *w, const struct volume_object *o,
+	    const struct service_spec *spec)
+{
+	return !str_empty(o->unnamed_of) && !str_empty(o->node_id) &&
+	       claim_exists(o, spec->name, 1) &&
+	       str_eq(kvs_get(&o->labels, LABEL_PROTECT_STACK), w->name);
+}
+
+/* The tasks of a removed service stay for a while after their end. */
+static bool
+is_vacant(const struct stack_work *w, const char *id)
+{
+	const struct task_span all = state_tasks_of_service(w->branch, id);
+
+	for (size_t i = 0; i < all.count; i++)
+		if (all.v[i]->desired_state != TASK_REMOVE ||
+		    !task_state_ended(all.v[i]->status.state))
+			return false;
+	return state_get(w->branch, OBJECT_SERVICE, id) == NULL;
+}
+
+/* A new service takes the ID of a removed one with its name, and so the unnamed
+ * volumes of that. */
+static void
+inherit_unnamed(struct stack_work *w, struct stack_service *x)
+{
+	const struct volume_object *last = NULL;
+
+	if (!str_empty(x->id) || mode_of(&x->spec) != MODE_REPLICATED ||
+	    kvs_get(&x->spec.labels, STACK_MEANING_LABEL) == NULL)
+		return;
+	state_each (struct volume_object, o, w->branch, OBJECT_VOLUME)
+		if (was_left_by(w, o, &x->spec) &&
+		    (last == NULL || o->head.made > last->head.made))
+			last = o;
+	if (last == NULL || !is_vacant(w, last->unnamed_of))
+		return;
+	x->id = last->unnamed_of;
+	state_each (struct volume_object, o, w->branch, OBJECT_VOLUME)
+		if (was_left_by(w, o, &x->spec) && str_eq(o->unnamed_of, x->id))
+			strings_add(&x->unnamed, w->c->a, o->unnamed_at);
+}
+
 /* A renamed service meets its own former ports and routes. */
 static void
 advise_pruning(struct stack_work *w, struct control_reply *r)
@@ -354,6 +400,8 @@ decide(struct stack_work *w, struct stack_service *x,
 	struct service *made = NULL;
 	struct stack_part p;
 
+	if (from == NULL)
+		inherit_unnamed(w, x);
 	stack_part_begin(w, &p);
 	p.r.registry_auth = x->registry_auth;
 	if (from != NULL)

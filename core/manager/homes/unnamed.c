@@ -7,6 +7,7 @@
 #include "core/manager/homes/homes.h"
 #include "core/model/naming.h"
 #include "core/protocol/stack.h"
+#include "core/model/stack/protect.h"
 
 static bool
 may_keep(const struct service *s)
@@ -38,6 +39,20 @@ homes_unnamed_of(struct homes_view *v, const struct task *t, const char *path)
 	return homes_at(v, unnamed_name(&names, path, &v->arena), t->node_id);
 }
 
+/* So the service gets it back after "swarm down". */
+static void
+note_origin(struct work *k, const struct task *t, const char *path)
+{
+	const struct volume_object *o = homes_unnamed_of(&k->p->homes, t, path);
+	struct volume_object *to;
+
+	if (o == NULL || !str_empty(o->unnamed_of) || plan_is_full(k->p))
+		return;
+	to = homes_edit(&k->p->homes, o);
+	to->unnamed_of = arena_strdup(object_arena(to), t->service_id);
+	to->unnamed_at = arena_strdup(object_arena(to), path);
+}
+
 /* A task waits until its volumes are adopted. If the service's labels have
  * changed meanwhile, that never happens, so another task takes its place. */
 static void
@@ -48,6 +63,8 @@ add_paths(struct work *k, const struct task *t, struct strings *to)
 
 		if (!keeps(t, path))
 			continue;
+		if (protect_is_on(&k->s->spec.labels))
+			note_origin(k, t, path);
 		if (may_keep(k->s) &&
 		    !unnamed_is_ephemeral(&k->s->spec.labels, path)) {
 			if (to->count < 2 * UNNAMED_MAX) /* of two versions */

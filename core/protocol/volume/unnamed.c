@@ -9,6 +9,7 @@
 #include "core/model/text.h"
 #include "core/protocol/stack.h"
 #include "core/protocol/volume/untie.h"
+#include "core/model/stack/protect.h"
 
 #define WORD_CHARS "abcdefghijklmnopqrstuvwxyz0123456789_.-"
 #define WORD_MAX 24
@@ -39,6 +40,27 @@ unnamed_is_ephemeral(const struct kvs *labels, const char *path)
 
 	return untie_list_names(kvs_get(labels, LABEL_EPHEMERAL), &m, &a) ||
 	       untie_names(labels, &m, &a);
+}
+
+const char *
+unnamed_stray(const struct task *t, const struct kvs *labels)
+{
+	for (uint32_t i = 0;
+	     i < t->status.strays.count && protect_is_on(labels); i++)
+		if (!unnamed_is_ephemeral(labels, t->status.strays.v[i]))
+			return t->status.strays.v[i];
+	return NULL;
+}
+
+const char *
+unnamed_stray_remedy(const struct task *t, const char *folder, struct arena *a)
+{
+	return arena_printf(
+		a,
+		"while nobody writes to it, save it by \"swarm cp %s:%s "
+		"saved\", and add \"./saved:%s\" to the service's volumes; if "
+		"it may be lost, set " LABEL_EPHEMERAL "=%s in deploy.labels",
+		task_name(t, a), folder, folder, folder);
 }
 
 /* Volumes on disks have these names, so the function must never change. */

@@ -28,6 +28,11 @@ bool unnamed_may_last(const struct task *t);
 bool unnamed_is_data(const struct mount *m);
 /* Returns whether a service's labels say that the path need not be kept. */
 bool unnamed_is_ephemeral(const struct kvs *labels, const char *path);
+/* Returns a folder of t with a database that ends with t, although these labels
+ * of its service ask for protection; or NULL. */
+const char *unnamed_stray(const struct task *t, const struct kvs *labels);
+const char *unnamed_stray_remedy(const struct task *t, const char *folder,
+				 struct arena *a);
 
 /* Returns a name such as "shop_db.1.data-3f2a91c0", in a. It needs the
  * service's name and ID, and the slot. */

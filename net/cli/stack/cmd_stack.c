@@ -253,7 +253,8 @@ const struct command stack_commands[] = {
 	{ "stack rm", "stack remove, stack down", "[OPTIONS] STACK [STACK...]",
 	  "Remove everything that stacks consist of, except volumes",
 	  "swarm stack rm --detach=false shop",
-	  FLAGS(PRESET("detach", 'd', FLAG_BOOL, "true",
+	  FLAGS(ACCEPT,
+		PRESET("detach", 'd', FLAG_BOOL, "true",
 		       "Return at once; =false waits until the tasks have "
 		       "ended"),
 		ALONE("to-docker", "[=hosts]",

@@ -134,27 +134,58 @@ explain_ps(struct cli *cli, const struct parsed *p)
 		      cli->err);
 }
 
+/* Returns "shop_web" if "web" can only mean that; or NULL. */
+static const char *
+whole_name(struct cli *cli, const char *given)
+{
+	const char *stack, *whole;
+	struct err ignored;
+
+	if (*given == '\0' || cli->connect != NULL ||
+	    stack_name(cli, &(struct parsed){ 0 }, &stack, &ignored) < 0)
+		return NULL;
+	whole = arena_printf(&cli->arena, "%s_%s", stack, given);
+	return is_named(cli, "services", whole) &&
+			       !is_named(cli, "services", given) &&
+			       !is_named(cli, "containers", given)
+		       ? whole
+		       : NULL;
+}
+
+static void
+complete_places(struct cli *cli, const struct strings *args)
+{
+	for (uint32_t i = 0; i < args->count; i++) {
+		const size_t len = strcspn(args->v[i], ":/");
+		const char *whole =
+			args->v[i][len] == ':'
+				? whole_name(cli,
+					     arena_strndup(&cli->arena,
+							   args->v[i], len))
+				: NULL;
+
+		if (whole != NULL)
+			args->v[i] = arena_printf(&cli->arena, "%s%s", whole,
+						  args->v[i] + len);
+	}
+}
+
 int
 project_complete_name(struct cli *cli, const struct parsed *p)
 {
-	struct arena *a = &cli->arena;
-	const char *key = arena_printf(a, ",%s,", p->command->path);
+	const char *key = arena_printf(&cli->arena, ",%s,", p->command->path);
 	const bool is_of_stack = strstr(",restart,start,stop,", key) != NULL;
-	const char *stack, *whole,
-		*given = p->args.count > 0 ? p->args.v[0] : "";
-	struct err ignored;
+	const char *whole = NULL,
+		   *given = p->args.count > 0 ? p->args.v[0] : "";
 
 	if (str_eq(p->command->path, "ps"))
 		explain_ps(cli, p);
-	if ((!is_of_stack &&
-	     strstr(",exec,logs,service logs,service ps,", key) == NULL) ||
-	    *given == '\0' || cli->connect != NULL ||
-	    stack_name(cli, &(struct parsed){ 0 }, &stack, &ignored) < 0)
-		return CLI_OK;
-	whole = arena_printf(a, "%s_%s", stack, given);
-	if (!is_named(cli, "services", whole) ||
-	    is_named(cli, "services", given) ||
-	    is_named(cli, "containers", given))
+	if (str_eq(p->command->path, "cp"))
+		complete_places(cli, &p->args);
+	if (is_of_stack ||
+	    strstr(",exec,logs,service logs,service ps,", key) != NULL)
+		whole = whole_name(cli, given);
+	if (whole == NULL)
 		return CLI_OK;
 	if (is_of_stack)
 		return cli_fail(cli,
@@ -285,7 +316,9 @@ cmd_down(struct cli *cli, const struct parsed *p)
 		    &(struct parsed){ p->command, .args = named_project(p) },
 		    &e) < 0)
 		return cli_fail_err(cli, &e);
+	cli->accepting = NULL; /* only the removal asks the user */
 	stack_stop_first(cli, stack);
+	cli->accepting = p;
 	return run_plain(cli, p, "stack rm", stack)
 		       ?: stack_await_end(cli, stack, NULL, "removed");
 }
@@ -325,8 +358,9 @@ const struct command project_commands[] = {
 	  0, 0, 0, cmd_status },
 	{ "down", NULL, "[OPTIONS]",
 	  "Remove the project's services, and keep its data", "swarm down",
-	  FLAGS(PROJECT_NAME, { "volumes", 'v', FLAG_BOOL, NULL, NULL, "",
-				FLAG_HIDDEN, NULL }),
+	  FLAGS(ACCEPT, PROJECT_NAME,
+		{ "volumes", 'v', FLAG_BOOL, NULL, NULL, "", FLAG_HIDDEN,
+		  NULL }),
 	  0, 0, 0, cmd_down },
 	{ 0 },
 };

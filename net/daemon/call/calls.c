@@ -16,6 +16,7 @@
 #include "net/daemon/api/api.h"
 #include "net/daemon/daemon.h"
 #include "core/evict/evict.h"
+#include "core/protect/strays.h"
 
 static int
 read_zone(const struct call_run *x, struct err *e)
@@ -34,9 +35,13 @@ static const struct row {
 	const struct call_kind *kind;
 	call_fn *run;
 } rows[] = {
-	{ &delivery_call, deliver_run },	{ &errand_call, errand_run },
-	{ &external_ca_call, external_ca_run }, { &scratch_call, scratch_run },
-	{ &user_keys_call, user_keys_run },	{ &zone_call, read_zone },
+	{ &delivery_call, deliver_run },
+	{ &errand_call, errand_run },
+	{ &external_ca_call, external_ca_run },
+	{ &scratch_call, scratch_run },
+	{ &strays_call, strays_run },
+	{ &user_keys_call, user_keys_run },
+	{ &zone_call, read_zone },
 };
 
 struct answer {

@@ -2,9 +2,10 @@
 import json
 import re
 
+import backups
 from cluster import Cluster
 from data import IMAGE
-from node import check, check_in, long
+from node import check, check_in, long, wait_for
 from project import Project
 from team import Team, image, tar
 from team import service as team_service
@@ -165,3 +166,75 @@ def test_what_does_not_work_as_in_compose_says_what_does():
             check(("cannot read its secret" in said) == (not owner), said)
         check_in("deploy it first", p.swarm("stack", "run", "app", ok=False))
         check_in("--timeout 9s", p.swarm("up", "--wait-timeout", "9", ok=False))
+
+
+@long
+def test_a_database_outside_of_volumes_is_not_lost_unasked():
+    with Cluster(managers=1) as c:
+        p, app = shop(c), service("./data:/wrong")
+        write(p, app=app, web=service())
+        p.swarm("up")
+        sh(p, "web", "mkdir -p /tmp /a/.cache; echo x >/tmp/a.db; echo x >/a/.cache/a.db; : >/a/b.db")
+        sh(p, "app", "mkdir /right; echo rows >/right/app.sqlite")
+        wait_for("the problem", lambda: "data-not-kept" in p.swarm("problems", ok=None), 90)
+        said = p.swarm("problems", ok=False)
+        check("shop_web" not in said, said)
+        p.swarm("up")
+        write(p, app={**app, "environment": ["A=1"]}, web=service())
+        for words in "up", "down", "stack stop", "stack restart", "stack rm shop":
+            check_in("loses its database in /right", p.swarm(*words.split(), ok=False))
+        command, mount = re.findall(r'"(.*?)"', said)
+        p.swarm(*command.split()[1:])
+        write(p, app=service("./data:/wrong", mount), web=service())
+        p.swarm("up", "--accept", "data:shop_app")
+        check(sh(p, "app", "cat /right/app.sqlite") == "rows", "the advice is wrong")
+        p.swarm("problems")
+        sh(p, "web", "echo x >/a/b.db")
+        wait_for("the next one", lambda: "data-not-kept" in p.swarm("problems", ok=None), 90)
+        p.swarm("down", "--accept", "data:shop_web")
+
+
+@long
+def test_down_and_up_keep_unnamed_volumes_and_shared_addresses():
+    with Cluster(managers=1, workers=1) as c:
+        p, m = shop(c), c.hosts[0]
+        m.swarm("network", "create", "-d", "overlay", "edge")
+        p.put("compose.yml", json.dumps({"networks": {"edge": {"external": True}}, "services": {
+            name: {**service("/d"), "networks": ["edge"]} for name in ("db", "web")}}))
+        addresses = set()
+        for count in range(1, 4):
+            p.swarm("up")
+            check(sh(p, "db", "echo -n x >>/d/f; cat /d/f") == "x" * count, "it begins empty")
+            addresses.add(m.swarm("service", "inspect", "-f", "{{.Endpoint.VirtualIPs}}", "shop_web"))
+            p.swarm("down")
+            m.swarm("service", "create", "-d", "--network", "edge", "--entrypoint", "sleep 1d", IMAGE)
+        check(len(addresses) == 1, addresses)
+
+
+@long
+def test_a_restore_ends_when_its_service_runs():
+    with Cluster(managers=1) as c:
+        p = shop(c, {"rows": "monday"})
+        write(p, db=service("./data:/d", healthcheck={"test": "sleep 2", "interval": "1s"}))
+        p.swarm("up")
+        backups.to_directory(c)
+        p.swarm("cp", "rows", "db:/d")
+        volume = p.swarm("volume", "ls", "-q").strip()
+        p.swarm("volume", "backup", volume)
+        sh(p, "db", "rm /d/rows")
+        p.swarm("volume", "restore", volume)
+        check_in("1/1", p.swarm("service", "ls"))
+        check(sh(p, "db", "cat /d/rows") == "monday", "it is not restored")
+
+
+@long
+def test_status_names_replicas_that_share_a_host():
+    with Cluster(managers=1, workers=1) as c:
+        p, web = shop(c), service()
+        web["deploy"]["replicas"] = 2
+        write(p, web=web)
+        p.swarm("node", "pause", c.hosts[1].name)
+        p.swarm("up")
+        p.swarm("node", "activate", c.hosts[1].name)
+        p.swarm(*re.search("to spread them: swarm (.*)", p.swarm("status"))[1].split())
+        check("spread" not in p.swarm("status"), "the advice is wrong")
