@@ -63,16 +63,16 @@ record_seal(const uint8_t secret[RECORD_KEY_LEN],
 	    struct buf *out)
 {
 	uint8_t tag[RECORD_TAG_LEN];
-	struct buf where = { 0 }, text = { 0 };
+	struct buf where = { 0 }, text;
 
 	check(plain->len <= RECORD_MAX);
 	put_place(place, &where);
-	buf_put(&text, plain->p, plain->len);
-	run_aead(secret, nonce, &text, &where, tag, 1);
+	(void)buf_room(out, plain->len + RECORD_OVERHEAD); /* text stays put */
 	buf_put(out, nonce, RECORD_NONCE_LEN);
-	buf_put(out, text.p, text.len);
+	text = (struct buf){ out->p + out->len, .len = plain->len };
+	buf_put(out, plain->p, plain->len);
+	run_aead(secret, nonce, &text, &where, tag, 1);
 	buf_put(out, tag, sizeof(tag));
-	buf_fini(&text);
 	buf_fini(&where);
 }
 
