@@ -14,8 +14,8 @@
 #define YIELD_NS (20 * NS_PER_S)
 /* Before its first backup, a new database has this time to make its files. */
 #define INFANCY_NS MINUTE_NS
-#define RUSH_JOBS 8 /* recent backups of images; further ones wait that long   \
-		     */
+/* After so many recent backups of images, a new image waits as long. */
+#define RUSH_JOBS 8
 #define DOUBLINGS_MAX 6
 #define RESTORES_MAX 4 /* lost volumes and images restored at once */
 

@@ -138,20 +138,6 @@ conflict_of(struct homes_view *v, const struct fill *f,
 			     f->head.id);
 }
 
-const struct node_object *
-fill_lost_home(const struct homes_view *v, const struct fill_item *item)
-{
-	const struct volume_object *o =
-		state_get(v->state, OBJECT_VOLUME, item->volume_id);
-	const struct node_object *n =
-		o != NULL ? homes_node(v, o->node_id) : NULL;
-
-	return n != NULL && n->status.state == NODE_DOWN &&
-			       !str_eq(n->head.id, item->from.node_id)
-		       ? n
-		       : NULL;
-}
-
 static const char *
 item_obstacle(struct homes_view *v, const struct fill *f,
 	      const struct fill_item *item)
@@ -162,7 +148,8 @@ item_obstacle(struct homes_view *v, const struct fill *f,
 	const struct volume_object *there =
 		homes_at(v, item->name, item->from.node_id);
 	const struct volume_work *w = work_of(v, f, item, VOLUME_FILL);
-	const struct node_object *lost = fill_lost_home(v, item);
+	const struct node_object *lost =
+		replace_lost_home(v, item->volume_id, item->from.node_id);
 
 	if (n == NULL ||
 	    (n->status.state == NODE_DOWN &&

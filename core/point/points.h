@@ -106,9 +106,6 @@ struct fill_item *fill_add(struct homes_view *v, struct fill *f,
 void fill_switch(struct homes_view *v, const struct fill *f);
 /* Returns why f cannot be committed, or NULL. */
 const char *fill_obstacle(struct homes_view *v, const struct fill *f);
-/* Returns the host that the item takes its volume from, if that is down. */
-const struct node_object *fill_lost_home(const struct homes_view *v,
-					 const struct fill_item *item);
 /* Returns where the folder of an item goes when it is replaced. */
 const char *fill_aside(struct homes_view *v, const struct fill *f,
 		       const struct fill_item *item);

@@ -7,8 +7,10 @@
 #include "core/model/naming.h"
 #include "core/protocol/volume/untie.h"
 #include "core/model/stack/protect.h"
-#include "core/point/points.h"
+#include "core/manager/homes/replace.h"
+#include "core/model/point.h"
 #include "core/protocol/volume/unnamed.h"
+#include "core/state/tags.h"
 
 /* A volume or folder that a service has written to. */
 struct use {
@@ -406,7 +408,8 @@ impact_of_lost_writers(struct appraisal *w, const void *before,
 
 	for (uint32_t i = 0; before == NULL && i < f->items.count; i++) {
 		const struct fill_item *item = &f->items.v[i];
-		const struct node_object *n = fill_lost_home(&w->v, item);
+		const struct node_object *n = replace_lost_home(
+			&w->v, item->volume_id, item->from.node_id);
 		const struct service *s =
 			n != NULL
 				? claims_current(&w->v,
@@ -435,8 +438,9 @@ impact_on_strays(struct appraisal *w, const void *before, const void *after)
 		return;
 	all = state_tasks_of_service(w->v.state, from->head.id);
 	for (size_t i = 0; i < all.count; i++) {
-		const char *folder =
-			unnamed_stray(all.v[i], &(to ?: from)->spec.labels);
+		const char *folder = unnamed_stray(
+			all.v[i],
+			to != NULL ? &to->spec.labels : &from->spec.labels);
 
 		if (folder == NULL || !impact_is_at_work(w, all.v[i]))
 			continue;
@@ -459,4 +463,17 @@ impact_on_strays(struct appraisal *w, const void *before, const void *after)
 							       w->a));
 		return;
 	}
+}
+
+/* Such a fill also restarts the services that do not change. */
+void
+impact_of_restart(struct appraisal *w, const void *before, const void *after)
+{
+	const struct fill *f = after;
+
+	if (before == NULL &&
+	    (f->purpose == FILL_RETURN || f->purpose == FILL_CARRY))
+		tags_each (struct service, s, w->v.state, SERVICES_OF_STACK,
+			   f->stack)
+			impact_on_strays(w, s, NULL);
 }

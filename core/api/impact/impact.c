@@ -24,6 +24,7 @@ static const struct {
 	{ IMPACT_DATA, OBJECT_SERVICE, impact_on_strays },
 	{ IMPACT_DATA, OBJECT_VOLUME, impact_of_discard },
 	{ IMPACT_DATA, OBJECT_FILL, impact_of_lost_writers },
+	{ IMPACT_DATA, OBJECT_FILL, impact_of_restart },
 	{ IMPACT_DATA, OBJECT_NODE, impact_of_node_removal },
 	{ IMPACT_OTHERS, OBJECT_FILL, impact_of_fill },
 	{ IMPACT_OTHERS, OBJECT_BACKUP_JOB, impact_of_restore },

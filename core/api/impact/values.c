@@ -9,6 +9,7 @@
 #include "core/model/image/load.h"
 #include "core/protocol/volume/unnamed.h"
 #include "core/model/text.h"
+#include "core/model/stack/protect.h"
 
 /* ---- variables ----------------------------------------------------------- */
 
@@ -205,11 +206,12 @@ impact_on_unnamed(struct appraisal *w, const void *before, const void *after)
 {
 	const struct service *from = before, *to = after;
 
-	if (from == NULL || to == NULL ||
-	    str_eq(service_digest(from), service_digest(to)))
+	if (to == NULL ||
+	    (from != NULL ? str_eq(service_digest(from), service_digest(to))
+			  : !protect_is_on(&to->spec.labels)))
 		return;
-	for (uint32_t i = 0; i < from->unnamed.count; i++) {
-		const char *path = from->unnamed.v[i];
+	for (uint32_t i = 0; i < to->unnamed.count; i++) {
+		const char *path = to->unnamed.v[i];
 		const struct mount *m =
 			unnamed_mount_at(to->spec.task.container, path);
 

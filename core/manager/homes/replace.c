@@ -31,6 +31,21 @@ replace_copy(const struct homes_view *v, struct replacement r)
 	return f != NULL && str_eq(f->move, r.job_id) ? f : NULL;
 }
 
+const struct node_object *
+replace_lost_home(const struct homes_view *v, const char *volume_id,
+		  const char *node_id)
+{
+	const struct volume_object *o =
+		state_get(v->state, OBJECT_VOLUME, volume_id);
+	const struct node_object *n =
+		o != NULL ? homes_node(v, o->node_id) : NULL;
+
+	return n != NULL && n->status.state == NODE_DOWN &&
+			       !str_eq(n->head.id, node_id)
+		       ? n
+		       : NULL;
+}
+
 struct volume_object *
 replace_commit(struct homes_view *v, struct replacement r, int64_t as_of)
 {

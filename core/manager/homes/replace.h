@@ -31,6 +31,11 @@ struct copy_name replace_name(struct replacement r);
 /* Returns the node's report of the new copy, or NULL. */
 const struct volume_fact *replace_copy(const struct homes_view *v,
 				       struct replacement r);
+/* Returns the volume's home if that is down, and is not the node that is to get
+ * it; or NULL. Tasks may still write there. */
+const struct node_object *replace_lost_home(const struct homes_view *v,
+					    const char *volume_id,
+					    const char *node_id);
 /* Returns the volume, which is made if necessary. The data is of as_of. */
 struct volume_object *replace_commit(struct homes_view *v, struct replacement r,
 				     int64_t as_of);

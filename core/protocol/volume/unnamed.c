@@ -58,8 +58,9 @@ unnamed_stray_remedy(const struct task *t, const char *folder, struct arena *a)
 	return arena_printf(
 		a,
 		"while nobody writes to it, save it by \"swarm cp %s:%s "
-		"saved\", and add \"./saved:%s\" to the service's volumes; if "
-		"it may be lost, set " LABEL_EPHEMERAL "=%s in deploy.labels",
+		"saved\", and give it a volume, such as \"./saved:%s\" if that "
+		"folder has no code; if it may be lost, set " LABEL_EPHEMERAL
+		"=%s in deploy.labels",
 		task_name(t, a), folder, folder, folder);
 }
 

@@ -3,7 +3,6 @@
 #include "net/cli/backup/jobs.h"
 #include "net/cli/rows.h"
 #include "net/cli/service/release.h"
-#include "net/cli/volume/place.h"
 #include "net/cli/wait.h"
 #include "net/cli/tree.h"
 #include "core/model/stack/protect.h"
@@ -77,20 +76,25 @@ poll_comeback(struct wait *w, struct err *e)
 static int
 await_services(struct cli *cli, const struct parsed *p)
 {
-	struct comeback c = { .wait = { cli, poll_comeback, "swarm status",
-					.pause_ms = 200 } };
-	struct volume_place v = { 0 };
+	json_auto_t *found = NULL, *names = json_array();
+	struct comeback c = {
+		{ cli, poll_comeback, "swarm status", .pause_ms = 200 }, names
+	};
+	const json_t *rows;
 	struct err ignored;
-	int rc = CLI_OK;
 
-	if (flag_bool(p, "detach") || flag_given(p, "as"))
+	if (flag_bool(p, "detach") || flag_given(p, "as") ||
+	    cli_get(cli,
+		    cli_path(cli, "/swarm/volumes", "name", p->args.v[0], NULL),
+		    &found, &ignored) < 0)
 		return CLI_OK;
-	(void)volume_find(cli, p->args.v[0], "", CHOOSE_USED, &v, &ignored);
-	c.names = tree_get(v.row, "Services");
-	if (c.names != NULL)
-		rc = wait_run(&c.wait, WAIT_BY_SIGNAL);
-	json_decref(v.row);
-	return rc;
+	rows = tree_get(found, "Volumes");
+	for (size_t i = 0; i < json_array_size(rows); i++)
+		(void)json_array_extend(
+			names, tree_get(json_array_get(rows, i),
+					"Services")); /* or it has none */
+	return json_array_size(names) > 0 ? wait_run(&c.wait, WAIT_BY_SIGNAL)
+					  : CLI_OK;
 }
 
 static int

@@ -40,6 +40,8 @@ def test_modules_of_an_earlier_image_are_named():
               "a visitor can guess the name of the list of files")
         sh(p, "app", ": >/app/modules/old")
         c.hosts[0].swarm("image", "load", stdin=image(IMAGE, "2"))
+        check_in("keeps its earlier files", p.swarm("up"))
+        p.swarm("down")
         said = p.swarm("up")
         check_in("keeps its earlier files", said)
         app["deploy"]["labels"] = re.findall(r"swarm.ephemeral=\S+", said)
@@ -73,6 +75,7 @@ def test_the_advice_for_an_unnamed_volume_works():
         p.swarm("up")
         sh(p, "db", "echo row >/d/rows")
         p.swarm("down")
+        mount("empty")
         mount(re.search(r"in volume (\S+) .* external", p.swarm("up", ok=False))[1], external=True)
         p.swarm("up")
         mount("named")
@@ -181,7 +184,9 @@ def test_a_database_outside_of_volumes_is_not_lost_unasked():
         check("shop_web" not in said, said)
         p.swarm("up")
         write(p, app={**app, "environment": ["A=1"]}, web=service())
-        for words in "up", "down", "stack stop", "stack restart", "stack rm shop":
+        point = p.swarm("stack", "point", "create", "shop").split()[-1]
+        for words in ("up", "down", "stack stop", "stack restart", "stack rm shop",
+                      "rollback --with-data --to " + point):
             check_in("loses its database in /right", p.swarm(*words.split(), ok=False))
         command, mount = re.findall(r'"(.*?)"', said)
         p.swarm(*command.split()[1:])
