@@ -183,11 +183,13 @@ def year():
                 continue
             backups.settle(m)
             time.sleep(6)
+            data_mb = pss_kib(m.pid, "Pss_Anon:") / 1024
             rows.append((pss_kib(m.pid) / 1024, int(hosts.command(
                 "du", "-skx", m.root, check=False).split()[0]) / 1024,
                 statistics.mean(last_ms)))
             when = f"after {len(rows)},000 deployments"
             say(f"{when}: memory", f"{rows[-1][0]:.1f} MB", "at most 6")
+            say(f"{when}: memory without the program's file", f"{data_mb:.1f} MB")
             say(f"{when}: disk", f"{rows[-1][1]:.0f} MB")
             say(f"{when}: a deployment", f"{rows[-1][2]:.1f} ms")
     for name, first, last in zip(("memory", "disk", "a deployment"), rows[0], rows[2]):

@@ -110,10 +110,10 @@ class Engine:
         self.process.wait(60)
 
 
-def pss_kib(pid):
+def pss_kib(pid, key="Pss:"):
     with open(f"/proc/{pid}/smaps_rollup") as f:
         for line in f:
-            if line.startswith("Pss:"):
+            if line.startswith(key):
                 return int(line.split()[1])
     return 0
 

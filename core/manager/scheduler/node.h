@@ -21,6 +21,7 @@
 #define SCHED_FAILURE_MS 300000	 /* failures older than this are forgotten */
 #define SCHED_FAILURES_MAX 4096	 /* per service */
 #define SCHED_RULES_MAX 1024	 /* if there are more, all are dropped */
+#define SCHED_IMAGE_RULES_MAX 64 /* the same; each new image leaves some */
 #define SCHED_ORPHAN_MS 86400000 /* after 24 h down a node loses its tasks */
 
 /* A network that a node is attached to or has tasks of. */

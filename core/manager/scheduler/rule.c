@@ -198,7 +198,12 @@ rules_fini(struct sched_nodes *nodes)
 void
 sched_nodes_trim(struct sched_nodes *nodes)
 {
-	if (nodes->rule_count > SCHED_RULES_MAX)
+	size_t of_images = 0;
+
+	for (size_t i = 0; i < nodes->rule_count; i++)
+		of_images += nodes->rules[i]->text[0] == IMAGE_MARK;
+	if (nodes->rule_count > SCHED_RULES_MAX ||
+	    of_images > SCHED_IMAGE_RULES_MAX)
 		rules_fini(nodes);
 }
 
