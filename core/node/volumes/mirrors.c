@@ -1,6 +1,7 @@
 /*
  * mirrors.c - runs the rounds for the standbys and still copies on this node:
- * one job for all volumes of a group.
+ * one job for all volumes of a group. Groups at rest with the same home share a
+ * job that only looks, since processes and TLS cost more than that look.
  */
 #include "core/base/mem.h"
 
@@ -20,6 +21,9 @@
 #define RETRY_MS UINT64_C(10000)
 #define RETRY_DOUBLINGS_MAX 5
 #define SCAN_DELAY_MS 300 /* see join_the_idle() */
+#define RESTS_MIN 3	  /* rounds at rest, before a job only looks */
+#define LOOKED_MAX 32	  /* volumes of such a job */
+#define LOOK_MS 1000	  /* a slower group would delay the others */
 #define BEHIND_MS 300000
 #define AVERAGE_MS 300000 /* over which the share of pauses is taken */
 /* For a move: the first copy, a repair, and the proof of that. */
@@ -37,6 +41,8 @@ struct mirror {
 	uint64_t good_ms;  /* when the last good round began; 0: none has */
 	uint64_t fresh_ms; /* when it ended, or else the first order came */
 	bool is_overdue;
+	bool only_looks; /* as its job */
+	unsigned rests;	 /* rounds at rest, in a row */
 	unsigned failures, doublings;
 	char *err;
 	uint64_t done_bytes, pause_ms;
@@ -70,6 +76,23 @@ mirror_free(struct mirror *m)
 	mem_free(m);
 }
 
+static struct mirror *
+with_job(const struct node *n, uint64_t job)
+{
+	list_each_of (struct mirror, m, &n->volumes.mirrors)
+		if (job != 0 && m->job == job)
+			return m;
+	return NULL;
+}
+
+static void
+cancel(struct node *n, uint64_t job)
+{
+	volumes_cancel(n, job);
+	for (struct mirror *m; (m = with_job(n, job)) != NULL;)
+		m->job = m->rests = 0;
+}
+
 /* ---- orders -------------------------------------------------------------- */
 
 static bool
@@ -90,7 +113,7 @@ renew(struct mirror *m)
 {
 	m->is_stale = m->job != 0;
 	m->is_ready = false;
-	m->due_ms = m->failures = 0;
+	m->due_ms = m->failures = m->rests = 0;
 	mem_free(m->err);
 	m->err = NULL;
 }
@@ -102,8 +125,8 @@ take_group(struct node *n, struct mirror *m, const struct volume_orders *group)
 	if (model_equal(&volume_orders_type, &m->orders, group))
 		return;
 	if (!same_source(&m->orders, group)) {
-		volumes_cancel(n, m->job);
-		m->job = m->good_ms = 0;
+		cancel(n, m->job);
+		m->good_ms = 0;
 	}
 	if (m->orders.all.count > 0 &&
 	    !str_eq(m->orders.all.v[0].move, group->all.v[0].move)) {
@@ -155,7 +178,7 @@ mirrors_take_orders(struct node *n)
 			MIRROR(it)->wanted = false;
 			continue;
 		}
-		volumes_cancel(n, MIRROR(it)->job);
+		cancel(n, MIRROR(it)->job);
 		mirror_free(MIRROR(it));
 	}
 }
@@ -196,7 +219,7 @@ has_turn(const struct node *n, const struct mirror *m)
 	unsigned all = 0, firsts = 0;
 
 	list_each (it, &n->volumes.mirrors) {
-		all += MIRROR(it)->job != 0;
+		all += MIRROR(it)->job != 0 && !MIRROR(it)->only_looks;
 		firsts += MIRROR(it)->job != 0 && MIRROR(it)->good_ms == 0;
 	}
 	return all < RUNNING_MAX &&
@@ -218,24 +241,51 @@ check_of(const struct mirror *m)
 }
 
 static void
+take_part(struct node *n, struct mirror *m, struct volume_job *j)
+{
+	struct volume_orders own;
+
+	model_copy(&volume_orders_type, &m->orders, &n->step.arena, &own);
+	for (uint32_t i = 0; i < own.all.count; i++) {
+		/* To the copier, this would mean a sealed source. */
+		own.all.v[i].last &= j->kind != JOB_STILL;
+		*array_push(&j->orders.all, &n->step.arena) = own.all.v[i];
+	}
+	m->job = j->id;
+	m->only_looks = j->only_looks;
+	m->began_ms = m->shown_ms = n->now.mono_ms;
+	m->due_ms = 0;
+	m->is_stale = false;
+}
+
+static bool
+may_join(const struct node *n, const struct mirror *m,
+	 const struct volume_job *j)
+{
+	return j->only_looks && m->rests >= RESTS_MIN && m->job == 0 &&
+	       m->due_ms <= n->now.mono_ms &&
+	       str_eq(m->orders.all.v[0].peer, j->orders.all.v[0].peer) &&
+	       j->orders.all.count + m->orders.all.count <= LOOKED_MAX &&
+	       !is_in_the_way(n, m);
+}
+
+static void
 begin(struct node *n, struct mirror *m)
 {
 	struct volume_job *j = volumes_job(
 		n, m->orders.all.v[0].verb == VOLUME_STILL ? JOB_STILL
 							   : JOB_STANDBY);
 
-	model_copy(&volume_orders_type, &m->orders, &n->step.arena, &j->orders);
-	/* To the copier, this would mean a sealed source. */
-	for (uint32_t i = 0; i < j->orders.all.count; i++)
-		j->orders.all.v[i].last &= j->kind != JOB_STILL;
 	j->orders.writer = n->volumes.writer;
 	j->is_behind = m->good_ms == 0 || m->err != NULL ||
 		       (m->nonce != 0 && !m->is_ready) ||
 		       n->now.mono_ms - m->good_ms > BEHIND_MS;
 	j->check = check_of(m);
-	m->job = j->id;
-	m->began_ms = m->shown_ms = n->now.mono_ms;
-	m->is_stale = false;
+	j->only_looks = m->rests >= RESTS_MIN && !j->is_behind;
+	take_part(n, m, j);
+	list_each_of (struct mirror, other, &n->volumes.mirrors)
+		if (may_join(n, other, j))
+			take_part(n, other, j);
 }
 
 static uint64_t
@@ -439,22 +489,41 @@ was_idle(const struct mirror *m, const struct volume_result *r)
 	       r->pause_ms == 0 && o->every_ms > 2 * GAP_MS;
 }
 
+/* After a scrub, or a look that another group has spoilt, one round at rest is
+ * enough. */
+static void
+count_rest(const struct node *n, struct mirror *m,
+	   const struct volume_result *r)
+{
+	if (!was_idle(m, r) && !m->only_looks)
+		m->rests = 0;
+	else if (!was_idle(m, r) || !r->is_at_rest)
+		m->rests = (unsigned)min_u64(m->rests, RESTS_MIN - 1);
+	else if (m->rests < RESTS_MIN && n->now.mono_ms - m->began_ms < LOOK_MS)
+		m->rests++;
+}
+
 /* It goes to the end of the list, so that all get their turn. */
 static void
-ended(struct node *n, struct mirror *m, const struct volume_result *r)
+ended(struct node *n, struct mirror *m, const struct volume_result *r,
+      bool needs_scan)
 {
 	const bool is_idle = was_idle(m, r);
 
+	count_rest(n, m, r);
 	m->job = m->done_bytes = 0;
-	n->volumes.change.due_ms =
-		min_u64(n->volumes.change.due_ms,
-			is_idle ? n->now.mono_ms + SCAN_DELAY_MS : 0);
+	if (needs_scan)
+		n->volumes.change.due_ms =
+			min_u64(n->volumes.change.due_ms,
+				is_idle ? n->now.mono_ms + SCAN_DELAY_MS : 0);
 	list_remove(&m->link);
 	list_append(&n->volumes.mirrors, &m->link);
 	take_findings(n, m, r);
 	if (m->is_stale)
 		return;
-	if (!str_empty(r->err))
+	if (m->only_looks && !str_empty(r->err))
+		m->due_ms = 0; /* for a round of its own */
+	else if (!str_empty(r->err))
 		failed(n, m, r);
 	else if (check_of(m) >= CHECK_ALL)
 		take_check(n, m, r);
@@ -465,23 +534,40 @@ ended(struct node *n, struct mirror *m, const struct volume_result *r)
 	ration(n, m, r);
 }
 
+static bool
+take_look(struct node *n, const struct volume_result *r)
+{
+	struct volume_orders all = { 0 };
+	bool is_stale = false;
+
+	list_each_of (struct mirror, m, &n->volumes.mirrors)
+		for (uint32_t i = 0;
+		     m->job == r->job && i < m->orders.all.count; i++) {
+			*array_push(&all.all, &n->step.arena) =
+				m->orders.all.v[i];
+			is_stale |= m->is_stale;
+		}
+	return !is_stale && str_empty(r->err) &&
+	       volumes_take_look(n, &all, &r->report);
+}
+
 bool
 mirrors_result(struct node *n, const struct volume_result *r)
 {
-	list_each (it, &n->volumes.mirrors) {
-		struct mirror *m = MIRROR(it);
+	struct mirror *m = with_job(n, r->job);
 
-		if (m->job != r->job || m->job == 0)
-			continue;
-		if (r->kind == RESULT_DONE) {
-			ended(n, m, r);
-		} else if (n->now.mono_ms >= m->shown_ms + PROGRESS_MS) {
-			m->shown_ms = n->now.mono_ms;
-			m->done_bytes = r->done_bytes;
-		}
-		return true;
+	if (m == NULL)
+		return false;
+	if (r->kind == RESULT_DONE) {
+		const bool needs_scan = !m->only_looks || !take_look(n, r);
+
+		for (; m != NULL; m = with_job(n, r->job))
+			ended(n, m, r, needs_scan);
+	} else if (n->now.mono_ms >= m->shown_ms + PROGRESS_MS) {
+		m->shown_ms = n->now.mono_ms;
+		m->done_bytes = r->done_bytes;
 	}
-	return false;
+	return true;
 }
 
 static void

@@ -350,6 +350,34 @@ edited(struct node *n, const struct volume_fact *f, bool created)
 	n->volumes.outdated = n->volumes.change.job != 0;
 }
 
+bool
+volumes_take_look(struct node *n, const struct volume_orders *of,
+		  const struct volume_report *found)
+{
+	struct volume_report r = n->volumes.gate.report;
+
+	r.facts.v = arena_dup(&n->step.arena, r.facts.v,
+			      r.facts.count * sizeof(*r.facts.v));
+	for (uint32_t i = 0; i < of->all.count; i++) {
+		const struct volume_order *o = &of->all.v[i];
+		const struct volume_fact *had =
+			volume_report_copy(&r, COPY_STANDBY, o->id, 0);
+		const struct volume_fact *now = NULL;
+
+		for (uint32_t k = 0; k < found->facts.count; k++)
+			if (str_eq(found->facts.v[k].id, o->id))
+				now = &found->facts.v[k];
+		if (n->volumes.change.job != 0 || now == NULL ||
+		    now->as_of <= 0 || had == NULL || !had->complete ||
+		    had->epoch != o->epoch)
+			return false;
+		r.facts.v[had - r.facts.v].as_of = now->as_of;
+		r.facts.v[had - r.facts.v].lineage = now->lineage;
+	}
+	take_facts(n, r);
+	return true;
+}
+
 static bool
 ends(struct volume_chore *c, const struct volume_result *r)
 {

@@ -71,6 +71,10 @@ struct bytes volumes_as_names(struct node *n);
  * arena. */
 struct volume_job *volumes_job(struct node *n, enum volume_job_kind kind);
 void volumes_cancel(struct node *n, uint64_t job);
+/* Enters the new times and lineages after a job that only looked. Returns false
+ * if it takes a scan to learn them. */
+bool volumes_take_look(struct node *n, const struct volume_orders *of,
+		       const struct volume_report *found);
 
 /* ---- lineages.c ---------------------------------------------------------- */
 

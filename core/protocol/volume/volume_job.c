@@ -11,6 +11,7 @@ TYPE(volume_job, "VolumeJob",
 	STRUCT(orders, "Orders", 3, 0, volume_orders),
 	STRUCT(identity, "Identity", 4, 0, share_identity),
 	U64(check, "Check", 100, 0),
+	BOOL(only_looks, "OnlyLooks", 101, 0),
 	BOOL(is_behind, "IsBehind", 5, 0));
 #undef THIS
 
@@ -27,6 +28,7 @@ TYPE(volume_result, "VolumeResult",
 	BOOL(disk_failed, "DiskFailed", 100, 0),
 	BOOL(is_checked, "IsChecked", 101, 0),
 	BOOL(was_repaired, "WasRepaired", 102, 0),
+	BOOL(is_at_rest, "IsAtRest", 103, 0),
 	BOOL(again, "Again", 8, 0));
 #undef THIS
 

@@ -43,6 +43,9 @@ struct volume_job {
 	/* STANDBY: the last round has failed or is long ago, or the home shuts
 	 * down. The round then looks at all files before its pause. */
 	bool is_behind;
+	/* STANDBY: it may have several groups. It gives their copies a new time
+	 * if all are at rest, and fails otherwise. It never pauses a task. */
+	bool only_looks;
 	uint64_t check; /* enum volume_check */
 };
 
@@ -61,12 +64,14 @@ struct volume_result {
 	uint64_t kind; /* enum volume_result_kind */
 	uint64_t job;
 	/* work has the orders of a CHANGE that failed. standbys has checked_at
-	 * and damage for each order of a STANDBY that could open its copies. */
+	 * and damage for each order of a STANDBY that could open its copies.
+	 * After a look, facts has their id, as_of and lineage. */
 	struct volume_report report;
 	/* Of a round: */
 	uint64_t done_bytes, total_bytes, differed_bytes, pause_ms;
 	/* STANDBY: all blocks were compared and right; some were wrong. */
 	bool is_checked, was_repaired;
+	bool is_at_rest;  /* STANDBY: only_looks would have done */
 	const char *err;  /* the whole job failed; or empty */
 	bool again;	  /* it was the connection that failed */
 	bool disk_failed; /* CHANGE, PROBE: it was the disk */

@@ -80,6 +80,8 @@ take_changed(struct capture *c, const struct walk_entry *n,
 	int r = origin_read(&c->walk.origin, subpath_name(n->path), n->path, &a,
 			    &f.inode);
 
+	if (c->c.pass == PASS_LOOK)
+		return err_set(c->e, -EAGAIN, MIRROR_NOT_AT_REST);
 	c->changes++;
 	if (r == 0 && (f.inode.number != n->inode.number ||
 		       ((f.inode.mode ^ n->inode.mode) & S_IFMT) != 0))

@@ -23,6 +23,8 @@
 #include "exec/copier/copier.h"
 
 #define MIRROR_VOLUMES_MAX 64 /* of one round */
+#define MIRROR_STILL_BUSY "its last round has not ended yet"
+#define MIRROR_NOT_AT_REST "a volume needs a round of its own"
 
 /* The last two need subvolume_can_snapshot(). */
 enum mirror_way {
@@ -69,6 +71,11 @@ struct mirror_receiver {
 	/* Much may have changed, so busy files are also sent before the pause.
 	 */
 	bool is_behind;
+	bool only_looks; /* as in struct volume_job */
+	/* For a look: from this copy on, the state is another file. A later
+	 * round of one group must not touch that of another: see
+	 * survey_is_due(). */
+	bool begins_group[MIRROR_VOLUMES_MAX];
 	enum volume_check check;
 	uint64_t every_ms; /* between two rounds, for CHECK_DUE */
 	void (*progress)(void *ctx, uint64_t bytes); /* may be NULL */
@@ -77,7 +84,8 @@ struct mirror_receiver {
 struct mirror_result {
 	uint64_t bytes_differed, bytes_on_wire;
 	uint64_t pause_ms;
-	bool is_checked, was_repaired; /* as in struct volume_result */
+	/* As in struct volume_result: */
+	bool is_checked, was_repaired, is_at_rest;
 };
 /* Returns whether an earlier round has had to look at many names. */
 bool mirror_copy_wants_watcher(int dir);

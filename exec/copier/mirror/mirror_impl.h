@@ -38,6 +38,8 @@ enum mirror_pass {
 	PASS_QUICK = 1, /* leaves out files that are being changed */
 	PASS_THOROUGH,
 	PASS_PAUSED,
+	/* Fails at a changed file. Before 0.5.0 it is a thorough one. */
+	PASS_LOOK,
 };
 
 /* ---- capture.c: one pass over one volume --------------------------------- */

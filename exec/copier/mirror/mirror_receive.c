@@ -19,7 +19,7 @@ struct receiver {
 	bool in_place[MIRROR_VOLUMES_MAX];
 	bool surveyed, has_survey[MIRROR_VOLUMES_MAX];
 	size_t scrubbed; /* copies */
-	bool is_damaged;
+	bool is_damaged, has_worked;
 	bool was_torn; /* an interrupted round may have left anything unsynced
 			*/
 	int journal;   /* gets all that is read; -1: none */
@@ -47,6 +47,16 @@ write_all(void *ctx, const void *p, size_t len)
 	const struct receiver *r = ctx;
 
 	return r->config->stream.write(r->config->stream.ctx, p, len);
+}
+
+/* Call this before any work beyond a look at the names. */
+static int
+leave_rest(struct receiver *r)
+{
+	r->has_worked = true;
+	return r->config->only_looks
+		       ? err_set(r->e, -EAGAIN, MIRROR_NOT_AT_REST)
+		       : 0;
 }
 
 static int
@@ -84,7 +94,8 @@ ask_and_scrub(struct receiver *r, int dir, struct copier_record *state)
 		state->stamp = 0;
 	state->from = slices.first;
 	state->len = slices.count;
-	code = ask(r, state);
+	code = state->stamp == 0 || state->len > 0 ? leave_rest(r) : 0;
+	code = code ?: ask(r, state);
 	if (code < 0 || state->len == 0)
 		return code;
 	code = take_secret(r, state, &secret)
@@ -137,7 +148,7 @@ agree_on_state(struct receiver *r, size_t i)
 			       "file " MIRROR_DAMAGE
 			       " beside the standby's " MIRROR_DATA);
 	r->surveyed = r->has_survey[i] = true;
-	return take_secret(r, &state, &secret)
+	return leave_rest(r) ?: take_secret(r, &state, &secret)
 		       ?: survey_send(dir, &secret, r->wire, r->e);
 }
 
@@ -150,6 +161,8 @@ next_record(void *ctx, struct copier_record *ret, struct err *e)
 	int code = wire_next(r->wire, ret, e);
 	uint64_t bytes;
 
+	if (code == 0 && (ret->kind != COPIER_END || ret->len > 0))
+		code = leave_rest(r);
 	if (code < 0)
 		return code;
 	if (ret->kind == COPIER_END) {
@@ -199,8 +212,13 @@ take_pass(struct receiver *r, enum mirror_pass pass)
 	for (size_t i = 0; code == 0 && i < r->config->count; i++) {
 		const int dir = r->config->dirs[i];
 
-		code = r->in_place[i] ? patch_apply(dir, next_record, r, r->e)
-				      : fill_journal(r, dir);
+		if (pass == PASS_LOOK)
+			code = next_record(r, &(struct copier_record){ 0 },
+					   r->e);
+		else if (r->in_place[i])
+			code = patch_apply(dir, next_record, r, r->e);
+		else
+			code = fill_journal(r, dir);
 	}
 	r->passes++;
 	return code;
@@ -215,6 +233,8 @@ take_passes(struct receiver *r, int64_t *ret_as_of)
 					? PASS_THOROUGH
 					: PASS_QUICK;
 
+	if (r->config->only_looks)
+		pass = PASS_LOOK;
 	for (uint64_t before_ms = UINT64_MAX;;) {
 		const struct now began = clock_now();
 		const uint64_t had = r->bytes_differed;
@@ -289,6 +309,10 @@ mirror_receive(const struct mirror_receiver *config, struct mirror_result *ret,
 	ret->is_checked = config->check == CHECK_ANEW ||
 			  (config->check == CHECK_ALL &&
 			   r.scrubbed == config->count && !r.is_damaged);
+	/* A watcher would end with each look that fails. */
+	ret->is_at_rest = code == 0 && !r.has_worked;
+	for (size_t i = 0; i < config->count; i++)
+		ret->is_at_rest &= config->watchers[i] == 0;
 	wire_free(r.wire);
 	return code;
 }

@@ -94,8 +94,7 @@ open_volume(struct sender *s)
 	if (r < 0)
 		return r;
 	if (flock(s->config->catalogs[i], LOCK_EX | LOCK_NB) < 0)
-		return err_set(s->e, -EBUSY,
-			       "its last round has not ended yet");
+		return err_set(s->e, -EBUSY, MIRROR_STILL_BUSY);
 	s->opened++;
 	s->is_first |= state.stamp == 0;
 	r = recall(s, i, state.stamp);
@@ -292,8 +291,9 @@ serve_passes(struct sender *s)
 	for (int i = 0; r == 0 && q.kind == COPIER_PASS &&
 			q.pass != PASS_PAUSED && i < MIRROR_PASSES_MAX;
 	     i++)
-		r = live_pass(s,
-			      q.pass == PASS_QUICK ? PASS_QUICK : PASS_THOROUGH)
+		r = live_pass(s, q.pass == PASS_QUICK || q.pass == PASS_LOOK
+					 ? (enum mirror_pass)q.pass
+					 : PASS_THOROUGH)
 			    ?: wire_next(s->wire, &q, s->e);
 	if (r == 0 && q.kind == COPIER_PASS)
 		r = paused_pass(s) ?: wire_next(s->wire, &q, s->e);

@@ -276,6 +276,8 @@ open_mirrors(struct round *w, const char *dir, struct mirror_receiver *c,
 		r = c->dirs[i] = copies_open_mirror(dir, &w->o[i], e);
 		if (r >= 0 && !c->in_place)
 			read_standby(w, dir, i);
+		c->begins_group[i] = c->only_looks && i > 0 &&
+				     !str_eq(w->o[i].group, w->o[i - 1].group);
 		c->label = copies_label(c->label, str_or(w->o[i].id, ""),
 					w->o[i].epoch, &w->arena);
 	}
@@ -289,6 +291,24 @@ open_mirrors(struct round *w, const char *dir, struct mirror_receiver *c,
 	return r < 0 ? r : confine_mirror_receiver(c->dirs, c->count, e);
 }
 
+static void
+report_copy(struct round *w, size_t at, int dir, struct volume_report *to)
+{
+	struct arena *a = &w->arena;
+
+	if (w->job->only_looks)
+		*array_push(&to->facts, a) = (struct volume_fact){
+			COPY_STANDBY, .id = w->o[at].id,
+			.as_of = mirror_state_of(dir, a).as_of,
+			.lineage = lineage_file_read(dir, ".", a)
+		};
+	else
+		*array_push(&to->standbys, a) = (struct standby_status){
+			w->o[at].id, .checked_at = scrub_checked_at(dir),
+			.damage = scrub_damage(dir, a)
+		};
+}
+
 static int
 run_mirror(struct round *w, const char *dir, struct volume_result *ret,
 	   struct err *e)
@@ -299,6 +319,7 @@ run_mirror(struct round *w, const char *dir, struct volume_result *ret,
 				     .label = "",
 				     .in_place = is_still,
 				     .is_behind = is_still || w->job->is_behind,
+				     .only_looks = w->job->only_looks,
 				     .check = (enum volume_check)w->job->check,
 				     .every_ms = w->o->every_ms,
 				     .progress = on_bytes,
@@ -324,13 +345,10 @@ run_mirror(struct round *w, const char *dir, struct volume_result *ret,
 	ret->differed_bytes = result.bytes_differed;
 	ret->pause_ms = result.pause_ms;
 	ret->is_checked = result.is_checked;
+	ret->is_at_rest = result.is_at_rest;
 	ret->was_repaired = result.was_repaired;
 	for (size_t i = 0; is_open && i < c.count; i++)
-		*array_push(&ret->report.standbys,
-			    &w->arena) = (struct standby_status){
-			w->o[i].id, .checked_at = scrub_checked_at(c.dirs[i]),
-			.damage = scrub_damage(c.dirs[i], &w->arena)
-		};
+		report_copy(w, i, c.dirs[i], &ret->report);
 	return r;
 }
 
@@ -349,7 +367,8 @@ volume_receive(const char *dir, const struct volume_job *job,
 	w.stream = (struct stream){ -1, MESSAGE_FD, PEER_CONNECT_MS, NULL };
 	r = (job->kind == JOB_RECEIVE ? run_move : run_mirror)(&w, dir, ret, e);
 	ret->again = w.broke || r == -EBUSY ||
-		     (r == -EREMOTE && str_ends(e->msg, VOLUME_PAUSE_BROKEN));
+		     (r == -EREMOTE && (str_ends(e->msg, VOLUME_PAUSE_BROKEN) ||
+					str_ends(e->msg, MIRROR_STILL_BUSY)));
 	if (r < 0 && job->kind == JOB_RECEIVE)
 		return err_wrap(e, r, "volume %s", str_or(w.o->name, ""));
 	return r;

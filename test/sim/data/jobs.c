@@ -324,6 +324,8 @@ seal_standby(struct job *j)
 static void
 commit_standbys(struct job *j)
 {
+	bool differs = false;
+
 	for (uint32_t i = 0; i < j->job.orders.all.count; i++) {
 		const struct volume_order *o = &j->job.orders.all.v[i];
 		const struct copy *to = copies_get(j->h, j->next[i].inode);
@@ -338,7 +340,14 @@ commit_standbys(struct job *j)
 			fail(j, TRACKING_STANDBY_IS_AHEAD, false);
 			return;
 		}
+		differs |= to->files.lineage != j->next[i].files.lineage ||
+			   to->files.writes != j->next[i].files.writes;
 	}
+	if (differs && j->job.only_looks) {
+		fail(j, "it is not at rest", false);
+		return;
+	}
+	j->result.is_at_rest = !differs;
 	for (uint32_t i = 0; i < j->job.orders.all.count; i++) {
 		struct copy *to = copies_get(j->h, j->next[i].inode);
 
@@ -350,6 +359,9 @@ commit_standbys(struct job *j)
 		to->state_us = j->next[i].state_us;
 		to->fact.as_of = j->next[i].fact.as_of;
 		to->fact.epoch = j->job.orders.all.v[i].epoch;
+		if (j->job.only_looks)
+			*array_push(&j->result.report.facts, &j->arena) =
+				to->fact;
 		to->fact.complete = true;
 		world_trace(j->h->w, "%s: disk: standby of %s: files %d+%d",
 			    j->h->name, to->fact.name, (int)to->files.lineage,

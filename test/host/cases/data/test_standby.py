@@ -391,3 +391,26 @@ def test_a_run_whose_host_comes_back_after_a_takeover_gets_no_empty_volume():
         wait_for("the old copy is set aside", lambda: copies(w, "former"))
         standby(c, "db")
         check(not os.path.exists(path(w, "db")), "the host has made the volume anew")
+
+
+@long
+def test_standbys_at_rest_share_a_look_until_one_changes():
+    def share():
+        return len({standbys(m, name)[0]["AsOf"] for name in names}) == 1
+    with Cluster(managers=1, workers=1) as c:
+        (m, other), names = c.hosts, ("one", "two", "three")
+        load(c)
+        for name in names:
+            keeper(c, name, volume=with_standby(name), on=m)
+        for name in names:
+            standby(c, name)
+        wait_for("they have one time", share, 180)
+        check(all(os.stat(x + "/../state").st_nlink == 1 for x in copies(other, "standby")),
+              "a sync of one would hide a user's change of another")
+        put(path(m, "two", "new"), b"rows")
+        written = time.time()
+        for name in names:
+            standby(c, name, written)
+        check(any(describe(x) == describe(path(m, "two")) for x in copies(other, "standby")),
+              "the change has not arrived")
+        m.swarm("problems")

@@ -23,7 +23,7 @@
 static void (*at_pause)(void), (*at_resume)(void);
 static uint64_t until_ms = UINT64_MAX, limit_ms;
 static enum volume_check checking;
-static bool has_rotted, is_eager;
+static bool has_rotted, is_eager, only_looks;
 
 static uint64_t bytes_at_pause;
 
@@ -144,6 +144,7 @@ receive_both(struct round *r, struct side *s)
 		.stream = { side_read, side_write, s },
 		.label = "both",
 		.check = checking,
+		.only_looks = only_looks,
 		.every_ms = 12 * 3600 * 1000,
 	};
 	struct mirror_result result = { 0 };
@@ -312,6 +313,44 @@ T(only_differences_are_sent_and_a_quiet_volume_is_not_paused)
 	OK(!r.progress.listed);
 	OK(r.receiver.bytes < KIB);
 	OK(r.sender.disk_read_bytes < MIB);
+}
+
+static void
+look_around_changes(void)
+{
+	static const char *const changes[] = {
+		"echo more >>" SOURCE "/big", "mkdir " SOURCE2 "/new",
+		"chmod 711 " SOURCE2 "/new",  "rmdir " SOURCE2 "/new",
+		"echo more >>" COPY "/big",   "rm -r a/catalog2",
+	};
+
+	write_at(SOURCE "/big", 0, MIB, 1);
+	for (size_t i = 0; i < ARRAY_LEN(changes); i++) {
+		struct round r;
+		int64_t as_of;
+
+		only_looks = false;
+		exact_mirror();
+		settle();
+		exact_mirror();
+		as_of = settle_both();
+		only_looks = true;
+		exact_mirror();
+		OK(settle_both() > as_of);
+		as_of = settle_both();
+		settle();
+		sh("%s", changes[i]);
+		r = try_mirror((struct round){ 0 });
+		OK(strstr(r.receiver.e.msg, MIRROR_NOT_AT_REST) != NULL);
+		OK(!r.progress.listed);
+		EQ(settle_both(), as_of);
+	}
+}
+
+T(a_look_renews_the_state_only_if_nothing_has_changed)
+{
+	two_hosts();
+	look_around_changes();
 }
 
 /* Single blocks, a run across two stretches, a hole, and a longer end. */
@@ -672,6 +711,12 @@ T(each_round_of_a_random_history_with_snapshots_is_exact)
 	history();
 	exact_mirror();
 	has_one_snapshot();
+}
+
+T(a_look_at_snapshots_finds_each_change)
+{
+	two_hosts_with_snapshots();
+	look_around_changes();
 }
 
 T(a_snapshot_arrives_as_it_was_in_the_pause)
