@@ -160,7 +160,7 @@ carry_out(struct daemon *d, const struct effect *f)
 		volume_jobs_start(d, f->volume_job);
 		break;
 	case EFFECT_PROXY:
-		proxy_thread_order(d, f->body, f->body_len);
+		proxy_thread_order(d, f->proxy);
 		break;
 	case EFFECT_CALL:
 		calls_start(d, f->call, calls_tell_node);

@@ -64,12 +64,8 @@ order(struct feature_node *v, const void *o)
 	} else if (v->feature == &checks_feature) {
 		effect_add(v->node, EFFECT_HOST_CHECK)->host_check = o;
 	} else {
-		struct effect *e = effect_add(v->node, EFFECT_PROXY);
-		const struct bytes *packed = o;
-
 		check(v->feature == &proxy_feature);
-		e->body = (const char *)packed->p;
-		e->body_len = packed->len;
+		effect_add(v->node, EFFECT_PROXY)->proxy = o;
 	}
 }
 

@@ -29,6 +29,7 @@ struct floating_news;
 struct floating_order;
 struct api_event;
 struct names;
+struct proxy_parcel;
 struct node;
 
 /* The addresses of this host's interfaces, including loopback. */
@@ -183,7 +184,7 @@ enum effect_type {
 	EFFECT_SUPPLY,	   /* order for secrets, configs and images */
 	EFFECT_VOLUMES,	   /* a job on volumes or paths */
 	EFFECT_CALL,	   /* core/protocol/call.h */
-	EFFECT_PROXY,	   /* body: a packed struct proxy_order */
+	EFFECT_PROXY,	   /* the driver owns a reference to its base */
 	EFFECT_HOST_CHECK, /* core/protocol/host_check.h; one run at a time */
 	EFFECT_UPKEEP,	   /* a job of an upgrade or a reboot */
 };
@@ -272,6 +273,7 @@ struct effect {
 	const uint8_t *unlock_key;		      /* UNLOCK: 32 bytes */
 	const struct network_wanted *network;	      /* NETWORK */
 	const struct floating_order *floating;	      /* FLOATING */
+	const struct proxy_parcel *proxy;	      /* PROXY */
 	struct names *names;			      /* NAMES */
 	const struct doctor_check_body *doctor_check; /* DOCTOR_CHECK */
 	const struct supply_order *supply;	      /* SUPPLY */

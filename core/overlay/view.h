@@ -168,11 +168,14 @@ struct view_peers {
 };
 struct view_peers view_peers(struct view *v, struct arena *a);
 
-/* Returns the items of PROXY_NETWORK, of nodes and of the running tasks with
- * routes, and the IDs of the nodes in doubt; all borrowed. None: this node has
- * no proxy. */
-struct net_items view_proxy_items(struct view *v, struct arena *a,
-				  struct strings *ret_silent);
+/* All is borrowed, and empty if this node has no proxy. */
+struct view_proxy_items {
+	struct net_items tasks;	 /* that run and have routes, and nodes */
+	struct net_items others; /* of PROXY_NETWORK */
+	uint64_t hash;		 /* of the others */
+	struct strings silent;	 /* the IDs of the nodes in doubt */
+};
+struct view_proxy_items view_proxy_items(struct view *v, struct arena *a);
 /* Returns whether a service of its networks runs only on other nodes. */
 bool view_needs_others(struct view *v);
 uint32_t view_first_gate(const struct view *v); /* an address: see gate.h */

@@ -14,6 +14,7 @@ struct view_item {
 	/* NODE: of its load balancer; TASK: its own; SERVICE: the VIP */
 	struct ip_net addr;
 	struct ip vtep; /* NODE */
+	uint64_t hash;	/* of i; 0 until it is needed */
 	bool has_addr, has_vtep;
 	bool gone; /* to be freed by the next sweep */
 	/* SERVICE: it was removed, but some of its tasks are still ending. */

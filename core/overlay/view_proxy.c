@@ -88,27 +88,42 @@ view_gates(const struct view *v, uint32_t vni, const struct view_item *task,
 	}
 }
 
-struct net_items
-view_proxy_items(struct view *v, struct arena *a, struct strings *ret_silent)
+static uint64_t
+hash_of(struct view_item *x)
 {
-	struct net_items ret = { 0 };
+	owned(buf_fini) struct buf packed = { .secret = true };
 
-	*ret_silent = (struct strings){ 0 };
+	if (x->hash == 0) {
+		model_pack(&net_item_type, &x->i, &packed);
+		x->hash = net_item_hash(packed.p, packed.len);
+	}
+	return x->hash;
+}
+
+struct view_proxy_items
+view_proxy_items(struct view *v, struct arena *a)
+{
+	struct view_proxy_items ret = { 0 };
+
 	view_sweep(v);
 	if (!has_proxy(v))
 		return ret;
 	for (size_t i = 0; i < v->count; i++) {
 		const struct net_item *x = &v->items[i]->i;
 
-		if (x->type == OBJECT_TASK
-			    ? x->task->routes.count > 0 &&
-				      x->task->state >= NET_TASK_UP
-			    : x->type == OBJECT_NODE ||
-				      str_eq(x->network_id, PROXY_NETWORK))
-			*array_push(&ret, a) = *x;
+		if (x->type == OBJECT_TASK) {
+			if (x->task->routes.count > 0 &&
+			    x->task->state >= NET_TASK_UP)
+				*array_push(&ret.tasks, a) = *x;
+		} else if (x->type == OBJECT_NODE) {
+			*array_push(&ret.tasks, a) = *x;
+		} else if (str_eq(x->network_id, PROXY_NETWORK)) {
+			*array_push(&ret.others, a) = *x;
+			ret.hash += hash_of(v->items[i]);
+		}
 	}
 	for (size_t i = 0; i < v->doubted_count; i++)
-		*array_push(ret_silent, a) = v->doubted[i].node_id;
+		*array_push(&ret.silent, a) = v->doubted[i].node_id;
 	return ret;
 }
 

@@ -10,14 +10,14 @@
 #include "core/proxy/proxy.h"
 #include "core/proxy/table.h"
 
-#define GROWTH_BYTES 4096 /* of an order, with a few more tasks */
-#define TRAFFIC_MS 9000	  /* between reports that have counters */
+#define TRAFFIC_MS 9000 /* between reports that have counters */
 
 struct node_proxy {
 	bool is_wanted;
 	/* Of the last order; its hash is 0 if it was to end. */
 	uint64_t generation, hash;
-	size_t len;
+	struct proxy_base *base; /* a reference, or NULL */
+	uint64_t base_hash;
 	int64_t pid, next_pid, former_pid;
 	uint64_t dismissals;
 	struct cert_period period; /* for which its certificates are chosen */
@@ -27,27 +27,32 @@ struct node_proxy {
 	uint64_t reported_ms;
 };
 
+static void
+proxy_fini(void *state)
+{
+	struct node_proxy *self = state;
+
+	proxy_base_unref(self->base);
+	arena_fini(&self->arena);
+}
+
 /* An empty order makes the driver forget the proxy. */
 static void
 send_order(struct feature_node *n, const struct proxy_order *o)
 {
 	struct node_proxy *self = n->self;
-	owned(buf_fini) struct buf packed = { .secret = true };
-	struct bytes order;
-	uint64_t hash;
+	struct proxy_parcel p = { 0 };
+	uint64_t hash = 0;
 
-	/* A secret buffer is copied and wiped each time that it grows. */
-	packed.cap = self->len + GROWTH_BYTES;
-	packed.p = mem_resize(NULL, packed.cap);
-	model_pack(&proxy_order_type, o, &packed);
-	self->len = packed.len;
-	hash = o->pid != 0 ? net_item_hash(packed.p, packed.len) : 0;
+	p.order = model_packed(&proxy_order_type, o, n->arena);
+	if (o->pid != 0)
+		hash = net_item_hash(p.order.p, p.order.len) ^ self->base_hash;
 	if (hash == self->hash)
 		return;
 	self->hash = hash;
-	order = (struct bytes){ arena_dup(n->arena, packed.p, packed.len),
-				packed.len };
-	n->order(n, &order);
+	if (o->pid != 0)
+		p.base = proxy_base_ref(self->base);
+	n->order(n, arena_dup(n->arena, &p, sizeof(p)));
 }
 
 static struct cert_period
@@ -69,12 +74,19 @@ renew(struct feature_node *n)
 	struct proxy_order o = { .first_gate = view_first_gate(n->view),
 				 .dismissals = self->dismissals };
 	struct agent_proxy container = { 0 };
+	const struct view_proxy_items all = view_proxy_items(n->view, &a);
 
 	o.is_urgent = self->is_urgent = checks_are_urgent(n);
-	o.items = view_proxy_items(n->view, &a, &o.silent);
+	o.items = all.tasks;
+	o.silent = all.silent;
+	if (all.hash != self->base_hash) {
+		proxy_base_unref(self->base);
+		self->base = proxy_base_new(all.others);
+		self->base_hash = all.hash;
+	}
 	o.containers = view_containers(n->view, &a);
-	self->is_wanted = o.items.count > 0;
-	self->period = period_of(o.items, n->now.wall_ns);
+	self->is_wanted = all.others.count > 0;
+	self->period = period_of(all.others, n->now.wall_ns);
 	o.at_ns = self->period.from;
 	if (self->is_wanted)
 		container = agent_proxy(n->agent);
@@ -106,7 +118,7 @@ proxy_step(struct feature_node *n)
 	if (n->view == NULL || n->agent == NULL || !n->has_containers) {
 		if (self->hash != 0)
 			send_order(n, &(struct proxy_order){ 0 });
-		arena_fini(&self->arena);
+		proxy_fini(self);
 		*self = (struct node_proxy){ 0 };
 		return;
 	}
@@ -198,12 +210,6 @@ proxy_make_report(struct feature_node *n)
 	return !str_empty(news.task_id)
 		       ? model_dup(&proxy_news_type, &news, n->arena)
 		       : NULL;
-}
-
-static void
-proxy_fini(void *self)
-{
-	arena_fini(&((struct node_proxy *)self)->arena);
 }
 
 const struct feature_part proxy_part = {

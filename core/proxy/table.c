@@ -175,10 +175,26 @@ take_task(struct build *b, const struct net_item *i)
 	}
 }
 
+static struct net_items
+join_items(struct proxy_table *t)
+{
+	struct net_items all = { 0 }, own = t->order.items;
+
+	if (t->base == NULL)
+		return own;
+	all.v = arena_array(&t->arena, t->base->items.count + own.count,
+			    sizeof(*all.v));
+	for (uint32_t i = 0; i < t->base->items.count; i++)
+		all.v[all.count++] = t->base->items.v[i];
+	for (uint32_t i = 0; i < own.count; i++)
+		all.v[all.count++] = own.v[i];
+	return all;
+}
+
 static bool
 take_items(struct build *b)
 {
-	const struct net_items all = b->t->order.items;
+	const struct net_items all = b->t->order.items = join_items(b->t);
 	struct err ignored;
 
 	b->finder.now_ns = b->t->order.at_ns;
@@ -422,6 +438,12 @@ find_guards(struct build *b, const struct routed *x, const struct route_spec *r,
 
 /* ---- routes -------------------------------------------------------------- */
 
+const char *
+proxy_cert_pem(const struct proxy_cert *c, struct arena *a)
+{
+	return arena_printf(a, "%s%s", c->pair->chain, c->pair->key);
+}
+
 /* from may be NULL. */
 static void
 add_cert(struct build *b, const char *host, const struct site_cert *from)
@@ -435,7 +457,7 @@ add_cert(struct build *b, const char *host, const struct site_cert *from)
 		return;
 	c = arena_alloc(b->a, sizeof(*c));
 	c->host = host;
-	c->pem = arena_printf(b->a, "%s%s", p->chain, p->key);
+	c->pair = p;
 	c->file = arena_printf(
 		b->a, "%s-%llx.pem", table_name(b->t, host, strlen(host)),
 		(unsigned long long)net_item_hash(p->chain, strlen(p->chain)));
@@ -611,16 +633,18 @@ by_key(const void *x, const void *y)
 }
 
 struct proxy_table *
-proxy_table_new(struct bytes order)
+proxy_table_new(struct proxy_parcel from)
 {
 	struct proxy_table *t = mem_new(sizeof(*t));
 	struct build b = { t, &t->arena,
 			   .finder = { .a = &t->arena, .by_name = &b.certs } };
 	struct err ignored;
-	bool valid = model_unpack(&proxy_order_type, order.p, order.len, b.a,
-				  &t->order, &ignored) == 0 &&
-		     take_items(&b);
+	bool valid =
+		model_unpack(&proxy_order_type, from.order.p, from.order.len,
+			     b.a, &t->order, &ignored) == 0;
 
+	t->base = from.base;
+	valid = valid && take_items(&b);
 	if (b.services.count > 0)
 		qsort(b.services.v, b.services.count, sizeof(struct routed *),
 		      newest_first);
@@ -657,6 +681,7 @@ proxy_table_free(struct proxy_table *t)
 	map_fini(&t->backend_index);
 	map_fini(&t->gate_index);
 	map_fini(&t->cert_index);
+	proxy_base_unref(t->base);
 	arena_wipe(&t->arena);
 	mem_free(t);
 }

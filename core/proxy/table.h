@@ -14,6 +14,7 @@
 #include "core/model/evidence.h"
 #include "core/model/net_item.h"
 #include "core/model/proxy/proxy.h"
+#include "core/proxy/base.h"
 
 /* From the node to the thread that talks to HAProxy, and back. */
 struct proxy_order {
@@ -107,7 +108,8 @@ struct proxy_users {
 };
 
 struct proxy_cert {
-	const char *file, *host, *pem;
+	const char *file, *host;
+	const struct key_pair *pair;
 	/* Set by the caller: the running worker has it, or why it has not. */
 	bool is_loaded;
 	const char *refusal;
@@ -115,7 +117,8 @@ struct proxy_cert {
 
 struct proxy_table {
 	struct arena arena;
-	struct proxy_order order;
+	struct proxy_base *base;
+	struct proxy_order order; /* with the items of base */
 	const struct proxy_settings *settings;
 	bool has_passthrough;
 	uint64_t cert_version;
@@ -134,9 +137,11 @@ struct proxy_table {
 	uint32_t spares_used[2]; /* of the running worker, by is_guarded */
 };
 
-/* Takes a packed struct proxy_order. Returns NULL if it is invalid. */
-struct proxy_table *proxy_table_new(struct bytes order);
+/* Takes over the reference to the base. Returns NULL if the order is invalid.
+ */
+struct proxy_table *proxy_table_new(struct proxy_parcel from);
 void proxy_table_free(struct proxy_table *t); /* t may be NULL */
+const char *proxy_cert_pem(const struct proxy_cert *c, struct arena *a);
 bool proxy_table_has_users(const struct proxy_table *t, const char *name);
 
 #endif

@@ -8,24 +8,36 @@
 #include "net/daemon/daemon.h"
 #include "net/proxy/driver.h"
 
+struct order {
+	struct buf packed; /* empty: there is none */
+	struct proxy_base *base;
+};
+
 struct proxy_thread {
 	struct mailbox *mailbox;
 	pthread_t thread;
 	pthread_cond_t changed;
 	pthread_mutex_t mutex; /* protects the rest */
-	struct buf order;
+	struct order order;
 	bool stops;
 };
 
+static void
+order_fini(struct order *o)
+{
+	buf_fini(&o->packed);
+	proxy_base_unref(o->base);
+}
+
 /* Returns false if the thread is to end. */
 static bool
-wait_until(struct proxy_thread *x, uint64_t at_ms, struct buf *ret_order)
+wait_until(struct proxy_thread *x, uint64_t at_ms, struct order *ret_order)
 {
 	uint64_t now_ms;
 	bool stops;
 
 	pthread_mutex_lock(&x->mutex);
-	while (!x->stops && x->order.len == 0 &&
+	while (!x->stops && x->order.packed.len == 0 &&
 	       (now_ms = clock_mono_ms()) < at_ms) {
 		struct timespec until =
 			clock_after_ms(min_u64(at_ms - now_ms, INT32_MAX));
@@ -34,7 +46,7 @@ wait_until(struct proxy_thread *x, uint64_t at_ms, struct buf *ret_order)
 					     CLOCK_MONOTONIC, &until);
 	}
 	*ret_order = x->order;
-	x->order = (struct buf){ 0 };
+	x->order = (struct order){ 0 };
 	stops = x->stops;
 	pthread_mutex_unlock(&x->mutex);
 	return !stops;
@@ -46,17 +58,19 @@ run(void *ctx)
 	struct proxy_driver *driver = proxy_driver_new();
 	struct proxy_thread *x = ctx;
 	uint64_t at_ms = UINT64_MAX;
-	struct buf order;
+	struct order order;
 
 	while (wait_until(x, at_ms, &order)) {
 		owned(arena_wipe) struct arena a = { 0 };
 		struct proxy_report report;
 
-		if (order.len > 0)
-			proxy_driver_order(driver,
-					   (struct bytes){ (uint8_t *)order.p,
-							   order.len });
-		buf_fini(&order);
+		if (order.packed.len > 0)
+			proxy_driver_order(
+				driver, (struct proxy_parcel){
+						{ (uint8_t *)order.packed.p,
+						  order.packed.len },
+						proxy_base_ref(order.base) });
+		order_fini(&order);
 		at_ms = proxy_driver_step(driver, &a, &report);
 		if (report.task_id == NULL)
 			continue;
@@ -64,7 +78,7 @@ run(void *ctx)
 			  .proxy = &report);
 		mailbox_unlock(x->mailbox);
 	}
-	buf_fini(&order);
+	order_fini(&order);
 	proxy_driver_free(driver);
 	return NULL;
 }
@@ -84,17 +98,16 @@ start(struct daemon *d)
 }
 
 void
-proxy_thread_order(struct daemon *d, const void *order, size_t len)
+proxy_thread_order(struct daemon *d, const struct proxy_parcel *p)
 {
 	struct proxy_thread *x =
 		d->proxy_thread != NULL ? d->proxy_thread : start(d);
 
 	d->proxy_thread = x;
 	pthread_mutex_lock(&x->mutex);
-	buf_fini(&x->order);
-	x->order = (struct buf){
-		.p = mem_dup(order, len), .len = len, .cap = len, .secret = true
-	};
+	order_fini(&x->order);
+	x->order = (struct order){ .base = p->base };
+	buf_put(&x->order.packed, p->order.p, p->order.len);
 	pthread_cond_signal(&x->changed);
 	pthread_mutex_unlock(&x->mutex);
 }

@@ -2,12 +2,13 @@
 #ifndef NET_DAEMON_PROXY_THREAD_H
 #define NET_DAEMON_PROXY_THREAD_H
 
-#include <stddef.h>
+#include "core/proxy/base.h"
 
 struct daemon;
 
-/* Copies the order. It replaces one that the thread has not begun. */
-void proxy_thread_order(struct daemon *d, const void *order, size_t len);
+/* Copies the order, and takes over its base. It replaces one that the thread
+ * has not begun. */
+void proxy_thread_order(struct daemon *d, const struct proxy_parcel *p);
 void proxy_thread_close(struct daemon *d);
 
 #endif

@@ -99,7 +99,7 @@ proxy_driver_free(struct proxy_driver *d)
 }
 
 void
-proxy_driver_order(struct proxy_driver *d, struct bytes order)
+proxy_driver_order(struct proxy_driver *d, struct proxy_parcel order)
 {
 	struct proxy_table *t = proxy_table_new(order);
 
@@ -156,11 +156,12 @@ static const char *
 send_cert(int dir, const struct proxy_cert *c, struct arena *a)
 {
 	const char *path = arena_printf(a, PROXY_DIR "/%s", c->file), *answer;
+	const char *pem = proxy_cert_pem(c, a);
 
-	if (strlen(c->pem) > PEM_MAX || strstr(c->pem, "\n\n") != NULL)
+	if (strlen(pem) > PEM_MAX || strstr(pem, "\n\n") != NULL)
 		return "its chain is too long, or has an empty line";
 	(void)master_ask(dir, a, "@1 new ssl cert %s", path);
-	answer = master_ask(dir, a, "@1 set ssl cert %s <<\n%s", path, c->pem);
+	answer = master_ask(dir, a, "@1 set ssl cert %s <<\n%s", path, pem);
 	if (strstr(answer, "Transaction ") != NULL)
 		answer = master_ask(dir, a, "@1 commit ssl cert %s", path);
 	if (strstr(answer, "Success!") != NULL)

@@ -6,13 +6,14 @@
 #define NET_PROXY_DRIVER_H
 
 #include "core/proxy/table.h"
+#include "core/proxy/base.h"
 
 struct proxy_driver;
 
 struct proxy_driver *proxy_driver_new(void);
 void proxy_driver_free(struct proxy_driver *d);
-/* Takes a packed struct proxy_order. */
-void proxy_driver_order(struct proxy_driver *d, struct bytes order);
+/* Takes over the reference to the base. */
+void proxy_driver_order(struct proxy_driver *d, struct proxy_parcel order);
 /* Returns when to call it again, or UINT64_MAX. ret is valid as long as a and
  * until the next call; it has no task_id if there is nothing to report. */
 uint64_t proxy_driver_step(struct proxy_driver *d, struct arena *a,

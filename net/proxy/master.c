@@ -111,7 +111,8 @@ master_write_all(int dir, const struct proxy_table *t,
 	int r = proxy_takes_nameless(t) ? write_nameless(dir, e) : 0;
 
 	for (uint32_t i = 0; r == 0 && i < t->certs.count; i++)
-		r = write_file(dir, t->certs.v[i]->file, t->certs.v[i]->pem, e);
+		r = write_file(dir, t->certs.v[i]->file,
+			       proxy_cert_pem(t->certs.v[i], &a), e);
 	for (uint32_t i = 0; r == 0 && i < files.count; i++)
 		r = write_file(dir, files.v[i].key, files.v[i].value, e);
 	return r;

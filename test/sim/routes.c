@@ -189,8 +189,7 @@ routes_take_order(struct host *h, const struct effect *e)
 		world_at(h->w, h, h->w->us + EVIDENCE_REPORT_MS * US_PER_MS,
 			 on_checked, h, 0);
 	routes_forget(h);
-	h->proxy = proxy_table_new(
-		(struct bytes){ (const uint8_t *)e->body, e->body_len });
+	h->proxy = proxy_table_new(*e->proxy);
 	world_at(h->w, h, h->w->us + dice(h->w, 300 * US_PER_MS), on_applied, h,
 		 0);
 }

@@ -138,10 +138,13 @@ look(struct world *w)
 static bool
 proxy_has(struct host *h, const char *host)
 {
+	owned(arena_fini) struct arena a = { 0 };
+
 	for (uint32_t i = 0; h->proxy != NULL && i < h->proxy->certs.count; i++)
 		if (str_eq(h->proxy->certs.v[i]->host, host))
-			return ca_accepts(h->w, h->proxy->certs.v[i]->pem,
-					  host);
+			return ca_accepts(
+				h->w, proxy_cert_pem(h->proxy->certs.v[i], &a),
+				host);
 	return false;
 }
 

@@ -7,6 +7,7 @@
 #define TEST_UNIT_CORE_NODE_HOSTS_H
 
 #include "test/unit/core/node/wires.h"
+#include "core/proxy/base.h"
 
 /* ---- effects ------------------------------------------------------------ */
 
@@ -257,10 +258,12 @@ take_effect(struct host *h, const struct effect *e)
 	case EFFECT_UPKEEP:
 		take_job(h, e);
 		return;
+	case EFFECT_PROXY:
+		proxy_base_unref(e->proxy->base);
+		return;
 	case EFFECT_VOLUMES:
 	case EFFECT_FLOATING:
 	case EFFECT_HOST_CHECK:
-	case EFFECT_PROXY:
 	case EFFECT_STOPPED:
 		return;
 	}

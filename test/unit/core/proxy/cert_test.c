@@ -80,7 +80,7 @@ T(a_handshake_gets_the_best_certificate)
 		w.order.at_ns = period.from;
 		w.t = world_table(&w);
 		EQ(w.t->certs.count, 1);
-		EQ_STR(w.t->certs.v[0]->pem,
+		EQ_STR(proxy_cert_pem(w.t->certs.v[0], &w.a),
 		       arena_printf(&w.a, "%s key", r->all[0].name));
 		world_fini(&w);
 	}
@@ -108,7 +108,7 @@ T(a_wildcard_yields_to_what_was_added_for_the_host)
 		hold(&w, &added[i].own)->kept = true;
 		w.order.at_ns = NOW_NS;
 		w.t = world_table(&w);
-		EQ_STR(w.t->certs.v[0]->pem, added[i].served);
+		EQ_STR(proxy_cert_pem(w.t->certs.v[0], &w.a), added[i].served);
 		world_fini(&w);
 	}
 }
