@@ -249,6 +249,8 @@ void agent_contents(const struct agent *a, struct arena *arena,
 /* Lists the volumes of all containers of this host, ended ones too. Each key is
  * a volume, its value the names of the containers that use it. In arena. */
 void agent_volumes(const struct agent *a, struct arena *arena, struct kvs *ret);
+/* Returns whether only ended tasks of services have this volume. */
+bool agent_volume_is_history(const struct agent *a, const char *name);
 /* What the files of a container consist of, besides its own layer. In arena. */
 struct container_files {
 	const char *image_id; /* or NULL */

@@ -303,6 +303,8 @@ void volumes_forget(struct agent *a, struct local_task *lt);
 bool unnamed_are_wanted(const struct agent *a, const struct local_task *lt);
 /* Puts their paths into the status. The image must be known. */
 void unnamed_report(struct local_task *lt);
+/* After that, returns why it must not start; or NULL. */
+const char *unnamed_refusal(const struct local_task *lt, struct arena *a);
 /* Takes them out of a container that was started before they were to last. */
 void unnamed_rescue(struct agent *a, struct local_task *lt);
 /* Returns the name of one that the leader has yet to adopt, or NULL. */

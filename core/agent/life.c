@@ -345,14 +345,35 @@ ready(struct agent *a, struct local_task *lt)
 	life_enter(a, lt, PHASE_READY);
 }
 
+/* The task has failed, but its container may exist or still appear. Stops it;
+ * the task keeps its address until that is done. */
+static void
+fail_and_stop(struct agent *a, struct local_task *lt, const char *why)
+{
+	if (standalone_fails(a, lt, why))
+		return;
+	status_fail(a, lt, why);
+	if (lt->r.ports.count > 0)
+		out_ports(a);
+	life_order_stop(a, lt);
+}
+
 static void
 prepared(struct agent *a, struct local_task *lt, const struct runner_report *r)
 {
+	const char *refusal;
+
 	if (lt->r.phase != PHASE_PREPARING)
 		return;
 	keep_image(lt, r);
 	status_pin(a, lt);
 	unnamed_report(lt);
+	refusal = unnamed_refusal(lt, &a->out_arena);
+	if (refusal != NULL) {
+		lt->r.status.unnamed = (struct strings){ 0 }; /* unused */
+		fail_and_stop(a, lt, refusal);
+		return;
+	}
 	if (r->pid != 0 && !lt->comes_back)
 		event_emit(a, lt, "create");
 	lt->comes_back = false;
@@ -442,19 +463,6 @@ life_exited(struct agent *a, struct local_task *lt,
 		status_last_lines(lt, &r->last_lines);
 	}
 	life_end(a, lt);
-}
-
-/* The task has failed, but its container may exist or still appear. Stops it;
- * the task keeps its address until that is done. */
-static void
-fail_and_stop(struct agent *a, struct local_task *lt, const char *why)
-{
-	if (standalone_fails(a, lt, why))
-		return;
-	status_fail(a, lt, why);
-	if (lt->r.ports.count > 0)
-		out_ports(a);
-	life_order_stop(a, lt);
 }
 
 /*

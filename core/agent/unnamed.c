@@ -7,6 +7,7 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/model/text.h"
+#include "core/model/naming.h"
 
 /* The leader ignores a status that is too long. */
 #define PATHS_BYTES_MAX 32768
@@ -65,6 +66,25 @@ unnamed_report(struct local_task *lt)
 			strings_add(&lt->r.status.unnamed, &lt->arena,
 				    all.v[i].key);
 	}
+}
+
+const char *
+unnamed_refusal(const struct local_task *lt, struct arena *a)
+{
+	for (uint32_t i = 0; i < lt->task->needs_unnamed.count; i++) {
+		const char *path = lt->task->needs_unnamed.v[i];
+
+		if (!strings_has(&lt->r.status.unnamed, path))
+			return arena_printf(
+				a,
+				"it would start without its data at %s, where "
+				"its image and file no longer have a volume: "
+				"add that path to its \"volumes:\", or leave "
+				"the data behind by " LABEL_EPHEMERAL
+				"=%s in deploy.labels",
+				path, path);
+	}
+	return NULL;
 }
 
 /* Returns NULL if the path is ephemeral. */

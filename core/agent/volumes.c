@@ -93,14 +93,20 @@ volumes_mounts(const struct agent *a, const struct local_task *lt,
 	return ret;
 }
 
+static bool
+is_history(const struct local_task *lt)
+{
+	return !standalone_is(lt) && lt->r.phase >= PHASE_ENDED &&
+	       lt->r.phase != PHASE_WAITING &&
+	       task_state_ended(lt->r.status.state);
+}
+
 /* A service's container that has ended goes with its task. The managers may
  * have deleted that a moment before this node hears of it. */
 static bool
 keeps_container(const struct local_task *lt)
 {
-	if (standalone_is(lt) || lt->r.phase < PHASE_ENDED ||
-	    lt->r.phase == PHASE_WAITING ||
-	    !task_state_ended(lt->r.status.state))
+	if (!is_history(lt))
 		return true;
 	return lt->r.ordered && lt->assigned && !lt->discarded &&
 	       lt->task->desired_state != TASK_REMOVE;
@@ -128,6 +134,23 @@ agent_volumes(const struct agent *a, struct arena *arena, struct kvs *ret)
 					     str_or(lt->r.name, lt->id)));
 		}
 	}
+}
+
+bool
+agent_volume_is_history(const struct agent *a, const char *name)
+{
+	owned(arena_fini) struct arena arena = { 0 };
+
+	for (size_t i = 0; i < a->count; i++) {
+		const struct mounts all =
+			volumes_mounts(a, a->tasks[i], &arena);
+
+		for (uint32_t k = 0; k < all.count; k++)
+			if (str_eq(all.v[k].source, name) &&
+			    !is_history(a->tasks[i]))
+				return false;
+	}
+	return true;
 }
 
 const char *

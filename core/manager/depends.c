@@ -376,6 +376,13 @@ depends_wait(const struct state *state, const struct service *s,
 }
 
 const char *
+depends_wait_if_coming(const struct state *state, const struct service *s,
+		       struct arena *a)
+{
+	return wait_for_all(state, s, true, a);
+}
+
+const char *
 depends_wait_after_stop(const struct state *state, const struct service *s,
 			struct arena *a)
 {

@@ -35,6 +35,10 @@ const char *depends_wait(const struct state *state, const struct service *s,
 const char *depends_wait_after_stop(const struct state *state,
 				    const struct service *s, struct arena *a);
 
+/* The same at any time, for a one-off task. */
+const char *depends_wait_if_coming(const struct state *state,
+				   const struct service *s, struct arena *a);
+
 /* Returns the whole names of the services that s depends on, in a. */
 struct strings depends_names(const struct service *s, struct arena *a);
 

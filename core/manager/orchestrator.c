@@ -110,6 +110,7 @@ make_task(struct work *k, struct slot *slot, const struct revision *of,
 					     sizeof(*t->job_iteration));
 	t->keeps_unnamed =
 		unnamed_may_last(t) && upgrade_allows(k->m->state, RELEASE_0_4);
+	homes_demand_unnamed(k, t);
 	d = plan_add(k->p, t);
 	plan_status(k->p, d, TASK_NEW, "created", "");
 	slot_append(slot, d);

@@ -595,6 +595,8 @@ TYPE(task, "Task",
 	BOOL(is_ahead, "IsAhead", 51, INTERNAL),
 	PTR(pin, "Pin", 52, INTERNAL, image_pin),
 	BOOL(keeps_unnamed, "KeepsUnnamed", 90, INTERNAL),
+	STRINGS(needs_unnamed, "NeedsUnnamed", 92,
+		INTERNAL | SINCE(RELEASE_0_5)),
 	BOOL(follows_data, "FollowsData", 31, INTERNAL),
 	U64(relieved, "Relieved", 32, INTERNAL),
 	BOOL(relieves, "Relieves", 33, INTERNAL),
@@ -761,40 +763,4 @@ TYPE(network, "Network",
 	BOOL(leaving, "Leaving", 15, INTERNAL),
 	STRING(node_id, "NodeID", 16, INTERNAL),
 	STRING(unique_name, "UniqueName", 17, INTERNAL));
-#undef THIS
-
-/* ---- secrets and configs ----------------------------------------------- */
-
-#define THIS struct content_spec
-TYPE(secret_spec, "SecretSpec",
-	STRING(name, "Name", 1, 0),
-	KVS(labels, "Labels", 2, 0),
-	BYTES(data, "Data", 3, OMIT),
-	PTR(driver, "Driver", 4, OMIT, driver),
-	PTR(templating, "Templating", 5, OMIT, driver));
-TYPE(config_spec, "ConfigSpec",
-	STRING(name, "Name", 1, 0),
-	KVS(labels, "Labels", 2, 0),
-	BYTES(data, "Data", 3, OMIT),
-	PTR(driver, "Driver", 4, INTERNAL, driver),
-	PTR(templating, "Templating", 5, OMIT, driver));
-#undef THIS
-
-#define THIS struct content_owner
-TYPE(secret, "Secret",
-	EMBED(head, "head", 1, object, object_head_type),
-	ROW(spec, "Spec", 2, FIELD_STRUCT, 0, true, &secret_spec_type, NULL),
-	STRING(content, "Content", 3, INTERNAL));
-TYPE(config, "Config",
-	EMBED(head, "head", 1, object, object_head_type),
-	ROW(spec, "Spec", 2, FIELD_STRUCT, 0, true, &config_spec_type, NULL),
-	STRING(content, "Content", 3, INTERNAL));
-#undef THIS
-
-#define THIS struct content
-TYPE(content, "Content",
-	EMBED(head, "head", 1, object, object_head_type),
-	STRING(owner, "Owner", 2, INTERNAL),
-	BOOL(is_template, "IsTemplate", 3, INTERNAL),
-	BYTES(data, "Data", 4, INTERNAL));
 #undef THIS

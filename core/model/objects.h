@@ -356,6 +356,7 @@ struct task {
 	 * core/manager/homes/follow.h. */
 	const char *owner_id;
 	bool keeps_unnamed; /* its node is to keep its unnamed volumes */
+	struct strings needs_unnamed; /* paths; it fails if it lacks one */
 	/* The feature whose system task it is: core/manager/system. */
 	const char *system;
 	/* It was the last of its slot when its service was stopped. Another one

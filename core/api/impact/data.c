@@ -9,8 +9,6 @@
 #include "core/model/stack/protect.h"
 #include "core/manager/homes/replace.h"
 #include "core/model/point.h"
-#include "core/protocol/volume/unnamed.h"
-#include "core/state/tags.h"
 
 /* A volume or folder that a service has written to. */
 struct use {
@@ -425,55 +423,4 @@ impact_of_lost_writers(struct appraisal *w, const void *before,
 				"writes to %s that the stack will lack",
 				node_name(n), item->name);
 	}
-}
-
-/* "service rm" cannot accept an impact. */
-void
-impact_on_strays(struct appraisal *w, const void *before, const void *after)
-{
-	const struct service *from = before, *to = after;
-	struct task_span all;
-
-	if (from == NULL || from->job != NULL)
-		return;
-	all = state_tasks_of_service(w->v.state, from->head.id);
-	for (size_t i = 0; i < all.count; i++) {
-		const char *folder = unnamed_stray(
-			all.v[i],
-			to != NULL ? &to->spec.labels : &from->spec.labels);
-
-		if (folder == NULL || !impact_is_at_work(w, all.v[i]))
-			continue;
-		if (impact_ends_tasks(w, from, to))
-			impact_add(
-				w,
-				w->c->r->op == OP_SERVICE_REMOVE
-					? IMPACT_TOLD
-					: IMPACT_REFUSED,
-				from->spec.name,
-				"%s loses its database in %s, which is in no "
-				"volume; %s",
-				from->spec.name, folder,
-				to != NULL && unnamed_mount_at(
-						      to->spec.task.container,
-						      folder) != NULL
-					? "the new mount has only what you "
-					  "have copied to it"
-					: unnamed_stray_remedy(all.v[i], folder,
-							       w->a));
-		return;
-	}
-}
-
-/* Such a fill also restarts the services that do not change. */
-void
-impact_of_restart(struct appraisal *w, const void *before, const void *after)
-{
-	const struct fill *f = after;
-
-	if (before == NULL &&
-	    (f->purpose == FILL_RETURN || f->purpose == FILL_CARRY))
-		tags_each (struct service, s, w->v.state, SERVICES_OF_STACK,
-			   f->stack)
-			impact_on_strays(w, s, NULL);
 }

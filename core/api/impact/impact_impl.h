@@ -26,8 +26,9 @@ typedef void impact_fn(struct appraisal *w, const void *before,
 
 impact_fn impact_of_mounts, impact_of_return, impact_of_seeds,
 	impact_of_originals, impact_of_renaming, impact_of_discard,
-	impact_of_lost_writers, impact_on_strays, impact_of_restart,
-	impact_of_node_removal;
+	impact_of_lost_writers, impact_of_node_removal;
+impact_fn impact_on_strays, impact_of_fill_on_strays, impact_of_drain_on_strays,
+	impact_of_move_on_strays, impact_of_restore_on_strays;
 impact_fn impact_of_fill, impact_of_restore, impact_of_choice,
 	impact_of_namesake, impact_of_names, impact_of_addresses,
 	impact_of_reach;
@@ -56,5 +57,9 @@ bool impact_ends_tasks(const struct appraisal *w, const struct service *from,
 
 /* Whether the tasks of a service do some work and then end. */
 enum ending impact_ending(struct appraisal *w, const struct service *s);
+/* Returns the tasks of a node that the change begins to drain. */
+struct task_span impact_drained(const struct appraisal *w,
+				const struct node_object *from,
+				const struct node_object *to);
 
 #endif

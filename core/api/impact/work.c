@@ -8,6 +8,7 @@
 #include "core/model/naming.h"
 #include "core/model/status.h"
 #include "core/state/tags.h"
+#include "core/model/stack/protect.h"
 
 bool
 impact_is_at_work(const struct appraisal *w, const struct task *t)
@@ -158,17 +159,22 @@ impact_on_runs(struct appraisal *w, const void *before, const void *after)
 		add_dependent_run(w, job, s);
 }
 
-void
-impact_of_drain(struct appraisal *w, const void *before, const void *after)
+struct task_span
+impact_drained(const struct appraisal *w, const struct node_object *from,
+	       const struct node_object *to)
 {
-	const struct node_object *from = before, *to = after;
-	struct task_span all;
-
 	if (from == NULL || to == NULL ||
 	    from->spec.availability == NODE_DRAIN ||
 	    to->spec.availability != NODE_DRAIN)
-		return;
-	all = state_tasks_of_node(w->v.state, from->head.id);
+		return (struct task_span){ 0 };
+	return state_tasks_of_node(w->v.state, from->head.id);
+}
+
+void
+impact_of_drain(struct appraisal *w, const void *before, const void *after)
+{
+	const struct task_span all = impact_drained(w, before, after);
+
 	for (size_t i = 0; i < all.count; i++) {
 		const struct service *s =
 			state_get(w->v.state, OBJECT_SERVICE,
@@ -179,7 +185,8 @@ impact_of_drain(struct appraisal *w, const void *before, const void *after)
 	}
 }
 
-/* A one-off task does not wait: it may be meant to debug the dependency. */
+/* A one-off task never waits for a dependency that has failed: it may be meant
+ * to debug that. */
 void
 impact_of_early_run(struct appraisal *w, const void *before, const void *after)
 {
@@ -190,8 +197,15 @@ impact_of_early_run(struct appraisal *w, const void *before, const void *after)
 				      t->service_name)
 			: NULL;
 	const char *why = s != NULL ? depends_wait(w->v.state, s, w->a) : NULL;
+	const char *coming =
+		s != NULL && protect_is_on(&s->spec.labels)
+			? depends_wait_if_coming(w->v.state, s, w->a)
+			: NULL;
 
-	if (why != NULL)
+	if (coming != NULL)
+		impact_add(w, IMPACT_WAITS, s->spec.name, "this task is %s",
+			   coming);
+	else if (why != NULL)
 		impact_add(w, IMPACT_TOLD, s->spec.name,
 			   "this task starts now, although %s is still %s",
 			   s->spec.name, why);

@@ -127,6 +127,8 @@ const struct verdict *homes_verdict_of(struct homes_view *v,
 
 /* Notes in the service the paths of the unnamed volumes that nodes keep. */
 void homes_learn_unnamed(struct work *k);
+/* Sets needs_unnamed of a new task. */
+void homes_demand_unnamed(struct work *k, struct task *t);
 /* Returns the volume that t has at such a path. NULL: the files end with the
  * task, or its node has not listed the volume yet. */
 const struct volume_object *

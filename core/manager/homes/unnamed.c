@@ -107,3 +107,44 @@ homes_learn_unnamed(struct work *k)
 	to = plan_service_edit(k->p, k->s);
 	to->unnamed = strings_copy(&paths, object_arena(to));
 }
+
+/* Returns the paths of the version that ran last, or NULL if that is the
+ * present one. */
+static const struct strings *
+earlier_paths(const struct work *k)
+{
+	const struct task_span all =
+		state_tasks_of_service(k->m->state, k->s->head.id);
+	const struct task *last = NULL;
+
+	for (size_t i = 0; i < all.count; i++)
+		if (all.v[i]->running_at != 0 &&
+		    all.v[i]->desired_state != TASK_REMOVE &&
+		    (last == NULL || all.v[i]->running_at > last->running_at))
+			last = all.v[i];
+	if (last == NULL)
+		return &k->s->unnamed;
+	return task_is_current(k->s, last) ? NULL : &last->status.unnamed;
+}
+
+/* The report that a volume is empty may be a minute old, so it does not count.
+ * A rollback must be able to leave the paths of a later image. */
+void
+homes_demand_unnamed(struct work *k, struct task *t)
+{
+	const struct service *s = k->s;
+	const struct strings *had;
+
+	if (s->unnamed.count == 0 || !protect_is_on(&s->spec.labels) ||
+	    t->spec_version != s->spec_version ||
+	    (s->update_status != NULL &&
+	     s->update_status->state >= UPDATE_ROLLBACK_STARTED))
+		return;
+	had = earlier_paths(k);
+	for (uint32_t i = 0; had != NULL && i < had->count; i++)
+		if (strings_has(&s->unnamed, had->v[i]) &&
+		    !unnamed_is_ephemeral(&s->spec.labels, had->v[i]) &&
+		    unnamed_mount_at(t->spec.container, had->v[i]) == NULL)
+			strings_add(&t->needs_unnamed, object_arena(t),
+				    had->v[i]);
+}

@@ -707,6 +707,14 @@ node_volume_pause(const struct node *n, const struct volume_report *names,
 	return p;
 }
 
+bool
+node_volume_is_history(const struct node *n, const char *name)
+{
+	return n->agent != NULL && node_volume_is_protected(n, name) &&
+	       !node_volume_is_needed(n, name) &&
+	       agent_volume_is_history(n->agent, name);
+}
+
 void
 node_volumes_used(const struct node *n, struct arena *a, struct kvs *ret)
 {

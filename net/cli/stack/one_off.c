@@ -424,7 +424,8 @@ const struct command one_off_commands[] = {
 	{ "stack run", NULL, "[OPTIONS] SERVICE [COMMAND] [ARG...]",
 	  "Run a command in a new container with a service's settings",
 	  "swarm stack run web rails db:migrate",
-	  FLAGS(TYPED("archive", 0, FLAG_STRING, "file",
+	  FLAGS(ACCEPT,
+		TYPED("archive", 0, FLAG_STRING, "file",
 		      "Take a service that is behind a profile from this tar "
 		      "of the project; - is standard input",
 		      NULL),

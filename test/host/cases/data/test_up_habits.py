@@ -4,7 +4,7 @@ import re
 
 import backups
 from cluster import Cluster
-from data import IMAGE
+from data import IMAGE, home, load_declaring, standby
 from node import check, check_in, long, wait_for
 from project import Project
 from team import Team, image, tar
@@ -200,6 +200,58 @@ def test_a_database_outside_of_volumes_is_not_lost_unasked():
 
 
 @long
+def test_nor_is_it_lost_by_a_drain_a_move_a_restore_or_fewer_replicas():
+    with Cluster(managers=1, workers=1) as c:
+        p = shop(c)
+        backups.to_directory(c)
+        write(p, app=service("./data:/wrong"))
+        p.swarm("up")
+        sh(p, "app", "mkdir /right; echo rows >/right/app.sqlite; echo x >/wrong/x")
+        volume, here = p.swarm("volume", "risks", "-q").split()[0], home(c, "shop_app")
+        move = f"volume move {volume} {next(h.name for h in c.hosts if h is not here)}"
+        p.swarm("volume", "backup", volume)
+        p.swarm("service", "scale", "shop_app=2")
+        wait_for("the problem", lambda: "data-not-kept" in p.swarm("problems", ok=None), 90)
+        for words in ("service scale shop_app=1", "node drain " + here.name, move,
+                      "volume restore -f " + volume):
+            check_in("loses its database in /right", p.swarm(*words.split(), ok=False))
+        p.swarm("volume", "restore", "--as", "copy", volume)
+        p.swarm(*move.split(), "--accept", "data:shop_app")
+
+
+@long
+def test_a_run_waits_for_a_dependency_that_starts():
+    with Cluster(managers=1) as c:
+        p = shop(c)
+        write(p, db=service(healthcheck={"test": "sleep 6", "interval": "1s"}),
+              web=service(depends_on={"db": {"condition": "service_healthy"}}))
+        p.swarm("up", "--detach")
+        run = ("stack", "run", "-T", "--entrypoint", "true", "web")
+        check_in("Waiting", p.swarm(*run))
+        check(c.hosts[0].live("shop_db"), "it has not waited")
+        p.swarm("stack", "stop", "db")
+        check("Waiting" not in p.swarm(*run), "it waits in vain")
+
+
+@long
+def test_ended_tasks_do_not_keep_a_volume_that_can_be_undeleted():
+    with Cluster(managers=1, workers=1) as c:
+        p = shop(c)
+        write(p, db=service("./data:/d"))
+        p.swarm("up")
+        sh(p, "db", "echo row >/d/rows")
+        volume = p.swarm("volume", "risks", "-q").split()[0]
+        standby(c, volume)
+        p.swarm("stack", "stop")
+        p.swarm("volume", "rm", volume, ok=False)
+        p.swarm("stack", "start")
+        write(p, db=service())
+        p.swarm("up", "--yes")
+        check_in("in use", p.swarm("volume", "rm", "--purge", volume, ok=False))
+        wait_for("it is removed", lambda: "undelete" in p.swarm("volume", "rm", volume, ok=None), 15)
+
+
+@long
 def test_down_and_up_keep_unnamed_volumes_and_shared_addresses():
     with Cluster(managers=1, workers=1) as c:
         p, m = shop(c), c.hosts[0]
@@ -214,6 +266,30 @@ def test_down_and_up_keep_unnamed_volumes_and_shared_addresses():
             p.swarm("down")
             m.swarm("service", "create", "-d", "--network", "edge", "--entrypoint", "sleep 1d", IMAGE)
         check(len(addresses) == 1, addresses)
+
+
+@long
+def test_an_image_that_drops_its_volume_does_not_start_empty():
+    with Cluster(managers=1) as c:
+        p, db = shop(c), {**service(), "image": "localhost/db:1"}
+        load_declaring(c, "/old")
+        write(p, db=db)
+        p.swarm("up")
+        sh(p, "db", "echo row >/old/rows")
+        load_declaring(c, "/new")
+        check_in("without its data at /old", p.swarm("up", ok=False))
+        check(sh(p, "db", "cat /old/rows") == "row", "the old version is gone")
+        p.swarm("down")
+        check_in("without its data at /old", p.swarm("up", ok=False))
+        write(p, db={**db, "volumes": ["/old"]})
+        p.swarm("up")
+        check(sh(p, "db", "cat /old/rows") == "row", "the advice is wrong")
+        write(p, db={**db, "volumes": ["/old", "/more"]})
+        p.swarm("up")
+        p.swarm("stack", "rollback", "shop")
+        db["deploy"]["labels"] = ["swarm.ephemeral=/old"]
+        write(p, db=db)
+        p.swarm("up", "--yes", "--accept", "data:shop_db")
 
 
 @long
