@@ -7,6 +7,7 @@
 #include "core/model/naming.h"
 #include "core/model/net_item.h"
 #include "core/model/schedule.h"
+#include "core/manager/homes/homes.h"
 
 /* The orchestrator sets the time. */
 void
@@ -79,6 +80,7 @@ next_of(const struct state *state, const struct service *from,
 	s->previous_registry_auth = s->registry_auth;
 	s->previous_pin = image_pin_copy(revision_pinned(state, from).pin, a);
 	put_revision(s, to);
+	homes_recall_unnamed(state, s);
 	s->update_status = NULL;
 	s->moving = (struct strings){ 0 }; /* the update replaces a rebalance */
 	fallback_choose(state, from, s);

@@ -79,6 +79,19 @@ warn_of_deleted(struct homes_view *v, const struct service *s, const char *name,
 				     s->spec.name, name, how));
 }
 
+static bool
+returns_to(const struct service *s, const struct volume_object *o)
+{
+	const struct mount *m =
+		str_eq(o->unnamed_of, s->head.id)
+			? unnamed_mount_at(s->spec.task.container,
+					   o->unnamed_at)
+			: NULL;
+
+	return m != NULL && unnamed_is_data(m) &&
+	       !unnamed_is_ephemeral(&s->spec.labels, o->unnamed_at);
+}
+
 /* Those of a removed service of the same name are not used again. */
 static void
 warn_of_unnamed(struct homes_view *v, const struct service *s, struct arena *a,
@@ -91,7 +104,8 @@ warn_of_unnamed(struct homes_view *v, const struct service *s, struct arena *a,
 		const struct volume_object *o = all.v[i];
 
 		if (str_starts(o->name, prefix) && !str_empty(o->node_id) &&
-		    claim_exists(o, s->spec.name, 1) && !claims_name(v, o))
+		    claim_exists(o, s->spec.name, 1) && !claims_name(v, o) &&
+		    !returns_to(s, o))
 			strings_add(
 				to, a,
 				arena_printf(a,

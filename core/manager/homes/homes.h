@@ -127,6 +127,9 @@ const struct verdict *homes_verdict_of(struct homes_view *v,
 
 /* Notes in the service the paths of the unnamed volumes that nodes keep. */
 void homes_learn_unnamed(struct work *k);
+/* For a new spec: a mount that returns must tie the service to its earlier
+ * volume before a task is placed. */
+void homes_recall_unnamed(const struct state *state, struct service *s);
 /* Sets needs_unnamed of a new task. */
 void homes_demand_unnamed(struct work *k, struct task *t);
 /* Returns the volume that t has at such a path. NULL: the files end with the

@@ -8,6 +8,7 @@
 #include "core/model/naming.h"
 #include "core/protocol/stack.h"
 #include "core/model/stack/protect.h"
+#include "core/model/text.h"
 
 static bool
 may_keep(const struct service *s)
@@ -77,6 +78,28 @@ add_paths(struct work *k, const struct task *t, struct strings *to)
 	}
 }
 
+void
+homes_recall_unnamed(const struct state *state, struct service *s)
+{
+	const struct container_spec *c = s->spec.task.container;
+	const struct expand_names names = { s->head.id, s->spec.name,
+					    .task_slot = "1" };
+	owned(arena_fini) struct arena a = { 0 };
+
+	for (uint32_t i = 0; c != NULL && may_keep(s) && i < c->mounts.count;
+	     i++) {
+		const struct mount *m = &c->mounts.v[i];
+
+		if (unnamed_is_data(m) &&
+		    !unnamed_is_ephemeral(&s->spec.labels, m->target) &&
+		    state_all_named(state, OBJECT_VOLUME,
+				    unnamed_name(&names, m->target, &a))
+				    .count > 0)
+			strings_add(&s->unnamed, object_arena(s),
+				    path_clean(m->target, &a));
+	}
+}
+
 /* A path is forgotten when the service works without it, and no task of its
  * history has it, to which a rollback might return. */
 void
@@ -108,27 +131,37 @@ homes_learn_unnamed(struct work *k)
 	to->unnamed = strings_copy(&paths, object_arena(to));
 }
 
-/* Returns the paths of the version that ran last, or NULL if that is the
- * present one. */
+/* Returns the paths that the present version must have, or NULL. A rollback may
+ * leave those of a later image, unless it leads to a version that was refused.
+ */
 static const struct strings *
 earlier_paths(const struct work *k)
 {
+	const struct service *s = k->s;
 	const struct task_span all =
-		state_tasks_of_service(k->m->state, k->s->head.id);
+		state_tasks_of_service(k->m->state, s->head.id);
+	bool goes_back = s->update_status != NULL &&
+			 s->update_status->state >= UPDATE_ROLLBACK_STARTED;
 	const struct task *last = NULL;
 
-	for (size_t i = 0; i < all.count; i++)
-		if (all.v[i]->running_at != 0 &&
-		    all.v[i]->desired_state != TASK_REMOVE &&
-		    (last == NULL || all.v[i]->running_at > last->running_at))
-			last = all.v[i];
+	for (size_t i = 0; i < all.count; i++) {
+		const struct task *t = all.v[i];
+
+		if (str_starts(str_or(t->status.err, ""), UNNAMED_REFUSAL) &&
+		    task_is_current(s, t))
+			goes_back = false;
+		if (t->running_at != 0 && t->desired_state != TASK_REMOVE &&
+		    (last == NULL || t->running_at > last->running_at))
+			last = t;
+	}
 	if (last == NULL)
-		return &k->s->unnamed;
-	return task_is_current(k->s, last) ? NULL : &last->status.unnamed;
+		return goes_back && s->fallback != NULL ? NULL : &s->unnamed;
+	return goes_back || task_is_current(s, last) ? NULL
+						     : &last->status.unnamed;
 }
 
 /* The report that a volume is empty may be a minute old, so it does not count.
- * A rollback must be able to leave the paths of a later image. */
+ */
 void
 homes_demand_unnamed(struct work *k, struct task *t)
 {
@@ -136,9 +169,7 @@ homes_demand_unnamed(struct work *k, struct task *t)
 	const struct strings *had;
 
 	if (s->unnamed.count == 0 || !protect_is_on(&s->spec.labels) ||
-	    t->spec_version != s->spec_version ||
-	    (s->update_status != NULL &&
-	     s->update_status->state >= UPDATE_ROLLBACK_STARTED))
+	    t->spec_version != s->spec_version)
 		return;
 	had = earlier_paths(k);
 	for (uint32_t i = 0; had != NULL && i < had->count; i++)

@@ -1,6 +1,7 @@
 """What users of Compose are used to doing, done with swarm up."""
 import json
 import re
+import time
 
 import backups
 from cluster import Cluster
@@ -279,17 +280,43 @@ def test_an_image_that_drops_its_volume_does_not_start_empty():
         load_declaring(c, "/new")
         check_in("without its data at /old", p.swarm("up", ok=False))
         check(sh(p, "db", "cat /old/rows") == "row", "the old version is gone")
+        p.swarm("stack", "rollback", "shop")
+        p.swarm("service", "rollback", "shop_db", ok=False)
         p.swarm("down")
         check_in("without its data at /old", p.swarm("up", ok=False))
+        p.swarm("service", "update", "--force", "shop_db", ok=False)
+        p.swarm("service", "rollback", "shop_db", ok=False)
         write(p, db={**db, "volumes": ["/old"]})
         p.swarm("up")
         check(sh(p, "db", "cat /old/rows") == "row", "the advice is wrong")
+        p.swarm("service", "rollback", "shop_db", ok=False)
+        p.swarm("up")
         write(p, db={**db, "volumes": ["/old", "/more"]})
         p.swarm("up")
         p.swarm("stack", "rollback", "shop")
         db["deploy"]["labels"] = ["swarm.ephemeral=/old"]
         write(p, db=db)
         p.swarm("up", "--yes", "--accept", "data:shop_db")
+
+
+@long
+def test_an_unnamed_mount_that_returns_finds_its_volume():
+    with Cluster(managers=1, workers=1) as c:
+        p = shop(c)
+        c.hosts[0].swarm("update", "--task-history-limit", "0")
+        write(p, db=service("/d"))
+        p.swarm("up")
+        sh(p, "db", "echo row >/d/rows")
+        was, db = home(c, "shop_db"), service()
+        db["deploy"]["labels"] = ["swarm.ephemeral=/d"]
+        write(p, db=db)
+        p.swarm("up", "--yes")
+        crowd = ("--replicas", "3", "--constraint", "node.id==" + was.id)
+        p.swarm("service", "create", *crowd, "--entrypoint", "sleep 1d", IMAGE)
+        time.sleep(12)  # the earlier version is no fallback any more
+        write(p, db=service("/d"))
+        check("no longer uses" not in p.swarm("up"), "it advises to remove live data")
+        check(sh(p, "db", "cat /d/rows") == "row", "it has begun anew")
 
 
 @long
