@@ -15,14 +15,12 @@ has(const struct cron *c, enum cron_field f, int64_t value)
 }
 
 static bool
-has_day(const struct cron *c, int64_t days)
+has_day(const struct cron *c, struct date d, int64_t days)
 {
-	struct date d = date_of_days(days);
 	bool day = has(c, CRON_DAY, d.day);
 	bool weekday = has(c, CRON_WEEKDAY, date_weekday(days));
 
-	return has(c, CRON_MONTH, d.month) &&
-	       (c->either_day ? day || weekday : day && weekday);
+	return c->either_day ? day || weekday : day && weekday;
 }
 
 /* Returns the first second of a day that matches, from s on, or NO_TIME. */
@@ -49,7 +47,13 @@ first_local(const struct cron *c, int64_t from)
 	int64_t s = from % S_PER_DAY;
 
 	for (int64_t days = from / S_PER_DAY;; days++, s = 0) {
-		s = has_day(c, days) ? first_in_day(c, s) : NO_TIME;
+		const struct date d = date_of_days(days);
+
+		if (!has(c, CRON_MONTH, d.month)) {
+			days += date_month_len(d.year, d.month) - d.day;
+			continue;
+		}
+		s = has_day(c, d, days) ? first_in_day(c, s) : NO_TIME;
 		if (s != NO_TIME)
 			return days * S_PER_DAY + s;
 	}
