@@ -182,7 +182,8 @@ class Shop:
         try:
             wait_for(what, lambda: not wrong(), RECOVERY_S)
         except Failed as e:
-            raise Failed(f"{e}: {wrong()}") from None
+            jobs = self.swarm("backup", "jobs", ok=None)
+            raise Failed(f"{e}: {wrong()}\nall: {self.problems()}\n{jobs}") from None
 
     def wait_well(self):
         """Gives up the copies that a failover has left behind."""

@@ -63,12 +63,13 @@ def test_none_is_lost_while_the_daemon_is_slow():
 
 
 def test_the_third_interrupt_leaves_the_container():
-    with box() as n, running(n, "echo up; exec sleep 1000") as p:
+    """Until its exec, the shell would end by SIGINT, even as process 1."""
+    with box() as n, running(n, "trap '' INT; echo up; exec sleep 1000") as p:
         check(p.stdout.readline() == b"up\n", "it runs")
         for _ in range(3):
             send(p, signal.SIGINT)
         check_in(b"ignores the signal", p.communicate(timeout=DEADLINE)[1])
-        check_in("Up ", n.swarm("ps", "--filter", "name=box"))
+        wait_for("it is listed", lambda: "Up " in n.swarm("ps", "--filter", "name=box"))
 
 
 def test_one_does_not_cut_output_that_waits_for_its_reader():
