@@ -78,10 +78,9 @@ unnamed_refusal(const struct local_task *lt, struct arena *a)
 			return arena_printf(
 				a,
 				UNNAMED_REFUSAL
-				"%s, where "
-				"its image and file no longer have a volume: "
-				"add that path to its \"volumes:\", or leave "
-				"the data behind by " LABEL_EPHEMERAL
+				"%s, where its image and file no longer have a "
+				"volume: add that path to its \"volumes:\", or "
+				"leave the data behind by " LABEL_EPHEMERAL
 				"=%s in deploy.labels",
 				path, path);
 	}

@@ -559,14 +559,15 @@ part_differs(struct homes *h, struct writer *w, const char *key)
 }
 
 /* Writes the orders for the volumes of one name. No index has the services that
- * name them by a template, so one is assumed. */
+ * name them by a template, so one may be assumed. */
 static void
-write_name(struct writer *w, const char *name)
+write_name(struct writer *w, const char *name, bool assumes_user)
 {
 	static const struct service any;
 	struct homes_view *v = &w->view;
 
-	(void)map_put(&w->named, name, (void *)(uintptr_t)&any);
+	if (assumes_user)
+		(void)map_put(&w->named, name, (void *)(uintptr_t)&any);
 	tags_each (struct service, s, v->state, SERVICES_MOUNTING, name)
 		add_fallback(w, s);
 	tags_each (struct service, s, v->state, SERVICES_MOUNTING, name)
@@ -596,7 +597,8 @@ focus_has_news(struct homes *h, struct writer *w)
 	order_moves(w);
 	ret = part_differs(h, w, "");
 	for (uint32_t i = 0; i < names->count; i++) {
-		write_name(w, names->v[i]);
+		write_name(w, names->v[i], false);
+		write_name(w, names->v[i], true);
 		ret |= part_differs(h, w, names->v[i]);
 	}
 	return ret;
