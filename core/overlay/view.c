@@ -14,6 +14,7 @@
 #include "core/codec/strings.h"
 #include "core/model/naming.h"
 #include "core/overlay/view_impl.h"
+#include "core/model/proxy/proxy.h"
 
 #define VNI_MAX 0xffffff
 #define SWEEP_MIN 64
@@ -160,6 +161,7 @@ put(struct view *v, const struct net_item *i)
 	model_copy(&net_item_type, i, &x->arena, &x->i);
 	net_item_key(&x->i, x->key);
 	read_addresses(x);
+	x->is_for_proxy = str_eq(i->network_id, PROXY_NETWORK);
 	old = map_put(&v->by_key, x->key, x);
 	v->changed = v->renamed = true;
 	if (view_swap(v, old, x))

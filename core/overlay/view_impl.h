@@ -16,7 +16,8 @@ struct view_item {
 	struct ip vtep; /* NODE */
 	uint64_t hash;	/* of i; 0 until it is needed */
 	bool has_addr, has_vtep;
-	bool gone; /* to be freed by the next sweep */
+	bool is_for_proxy; /* it is of PROXY_NETWORK */
+	bool gone;	   /* to be freed by the next sweep */
 	/* SERVICE: it was removed, but some of its tasks are still ending. */
 	bool left;
 };

@@ -85,7 +85,7 @@ view_names(struct view *v)
 	items = arena_array(&a, v->count, sizeof(*items));
 	doubted = arena_array(&a, v->count, sizeof(*doubted));
 	for (size_t i = 0; i < v->count; i++) {
-		if (v->items[i]->left)
+		if (v->items[i]->left || v->items[i]->is_for_proxy)
 			continue;
 		items[count] = &v->items[i]->i;
 		doubted[count] = is_doubted(v, items[count]);

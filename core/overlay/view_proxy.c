@@ -117,7 +117,7 @@ view_proxy_items(struct view *v, struct arena *a)
 				*array_push(&ret.tasks, a) = *x;
 		} else if (x->type == OBJECT_NODE) {
 			*array_push(&ret.tasks, a) = *x;
-		} else if (str_eq(x->network_id, PROXY_NETWORK)) {
+		} else if (v->items[i]->is_for_proxy) {
 			*array_push(&ret.others, a) = *x;
 			ret.hash += hash_of(v->items[i]);
 		}

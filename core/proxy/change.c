@@ -194,7 +194,8 @@ proxy_change(struct proxy_table *t, const struct proxy_table *from,
 	change_peers(&s, "add", t, from);
 	for (uint32_t i = 0; i < t->backends.count; i++)
 		add_servers(&s, t->backends.v[i]);
-	change_map(&s);
+	if (t->layout != from->layout)
+		change_map(&s);
 	for (uint32_t i = 0; i < from->backends.count; i++)
 		remove_servers(&s, from->backends.v[i]);
 	for (uint32_t i = 0; i < t->gates.count; i++)

@@ -84,6 +84,8 @@ struct proxy_backend {
 	bool is_asked;		 /* by forward auth, not by clients */
 	struct kvs pages;	 /* a status -> the text of its page */
 	LIST_OF(struct proxy_gate *) gates;
+	const struct routed *of; /* its service */
+	const char *host;	 /* of its first route */
 	const char *site; /* the first route that has it: see route_name() */
 	bool is_resting;  /* a route of it answers 503 on purpose */
 };
@@ -117,11 +119,12 @@ struct proxy_cert {
 
 struct proxy_table {
 	struct arena arena;
-	struct proxy_base *base;
-	struct proxy_order order; /* with the items of base */
+	struct proxy_table *layout; /* see table_impl.h */
+	struct proxy_order order;
 	const struct proxy_settings *settings;
 	bool has_passthrough;
 	uint64_t cert_version;
+	struct bytes rules;		       /* see rules.h */
 	LIST_OF(struct proxy_entry *) entries; /* sorted by key */
 	LIST_OF(struct proxy_backend *) backends;
 	LIST_OF(struct proxy_gate *) gates;
@@ -135,11 +138,18 @@ struct proxy_table {
 	/* By key, name, key and file. */
 	struct map entry_index, backend_index, gate_index, cert_index;
 	uint32_t spares_used[2]; /* of the running worker, by is_guarded */
+	/* Only of a layout: */
+	unsigned sharers; /* its tables, minus one */
+	struct proxy_base *base;
+	struct proxy_order source; /* order, without the items of base */
+	struct map service_index, host_index; /* by ID */
+	uint32_t service_count;
 };
 
 /* Takes over the reference to the base. Returns NULL if the order is invalid.
- */
-struct proxy_table *proxy_table_new(struct proxy_parcel from);
+ * last may be NULL; it saves work if only tasks have changed since. */
+struct proxy_table *proxy_table_new(struct proxy_parcel from,
+				    const struct proxy_table *last);
 void proxy_table_free(struct proxy_table *t); /* t may be NULL */
 const char *proxy_cert_pem(const struct proxy_cert *c, struct arena *a);
 bool proxy_table_has_users(const struct proxy_table *t, const char *name);

@@ -1,9 +1,24 @@
-/* table_impl.h - what table.c and guards.c share while a table is made. */
+/*
+ * table_impl.h - how a table is made. Its layout is a table without tasks. That
+ * takes most of the work and never changes, so successive tables share it.
+ */
 #ifndef CORE_PROXY_TABLE_IMPL_H
 #define CORE_PROXY_TABLE_IMPL_H
 
 #include "core/proxy/table.h"
 
+/* ---- layout.c ------------------------------------------------------------ */
+
+struct routed {
+	const struct proxy_service *s;
+	uint32_t number; /* below service_count */
+	struct route_specs ports;
+	const char *dropped;
+};
+
+/* Fills in a layout that has its order and base. Returns false if they are
+ * invalid. */
+bool table_lay_out(struct proxy_table *t);
 /* Returns a hash of the bytes that only the cluster can make. */
 const char *table_name(struct proxy_table *t, const void *p, size_t len);
 /* Returns the entry that has the key already, if there is one. */

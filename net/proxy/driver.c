@@ -15,7 +15,6 @@
 #include "core/codec/strings.h"
 #include "core/proxy/config.h"
 #include "core/proxy/gates.h"
-#include "core/proxy/rules.h"
 #include "core/proxy/traffic.h"
 #include "exec/os/clock.h"
 #include "exec/os/fs.h"
@@ -53,9 +52,8 @@ struct proxy_driver {
 	struct pulse pulse;
 	struct questions questions;
 	struct traffic traffic;
-	uint64_t count_ms;  /* when the requests are to be counted next */
-	uint64_t apply_ms;  /* when the worker is to be changed next */
-	struct bytes rules; /* of wanted, in its arena */
+	uint64_t count_ms; /* when the requests are to be counted next */
+	uint64_t apply_ms; /* when the worker is to be changed next */
 	uint64_t told_ms, told_hash; /* of the last report */
 };
 
@@ -101,7 +99,7 @@ proxy_driver_free(struct proxy_driver *d)
 void
 proxy_driver_order(struct proxy_driver *d, struct proxy_parcel order)
 {
-	struct proxy_table *t = proxy_table_new(order);
+	struct proxy_table *t = proxy_table_new(order, d->wanted);
 
 	if (t == NULL || d->wanted == NULL ||
 	    t->order.pid != d->wanted->order.pid ||
@@ -113,8 +111,6 @@ proxy_driver_order(struct proxy_driver *d, struct proxy_parcel order)
 		proxy_table_free(d->wanted);
 	d->wanted = t;
 	d->apply_ms = d->told_ms = 0;
-	if (t != NULL)
-		d->rules = rules_of_items(t->order.items, &t->arena);
 }
 
 static void
@@ -446,7 +442,7 @@ describe(struct proxy_driver *d, struct arena *a, struct proxy_report *r)
 				kvs_with(&s->refused, a, t->certs.v[i]->host,
 					 t->certs.v[i]->refusal);
 	if (t == d->wanted)
-		r->news.rules = d->rules;
+		r->news.rules = t->rules;
 	wake_at(d, gates_describe(t, clock_mono_ms(), a, r));
 }
 

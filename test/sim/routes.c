@@ -146,7 +146,7 @@ on_applied(struct world *w, void *ctx, uint64_t arg)
 			*array_push(&r.status.closed, &a) =
 				arena_strdup(&a, h->proxy->gates.v[i]->key);
 	r.news.task_id = r.task_id;
-	r.news.rules = rules_of_items(h->proxy->order.items, &a);
+	r.news.rules = h->proxy->rules;
 	if (h->proxy_fault != PROXY_IS_REFUSED)
 		r.news.reached = strings_copy(&h->proxy->unproved, &a);
 	host_give(h, &(struct event){ EVENT_PROXY, .proxy = &r });
@@ -185,11 +185,13 @@ routes_forget(struct host *h)
 void
 routes_take_order(struct host *h, const struct effect *e)
 {
+	struct proxy_table *t = proxy_table_new(*e->proxy, h->proxy);
+
 	if (h->proxy == NULL)
 		world_at(h->w, h, h->w->us + EVIDENCE_REPORT_MS * US_PER_MS,
 			 on_checked, h, 0);
 	routes_forget(h);
-	h->proxy = proxy_table_new(*e->proxy);
+	h->proxy = t;
 	world_at(h->w, h, h->w->us + dice(h->w, 300 * US_PER_MS), on_applied, h,
 		 0);
 }

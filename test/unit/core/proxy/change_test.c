@@ -248,3 +248,24 @@ T(a_challenge_is_answered_before_there_is_a_certificate)
 	EQ_STR(step(&w), "add" MAP "acme:t/ t.k\n");
 	EQ(w.t->cert_version, 7);
 }
+
+T(tables_that_differ_only_in_tasks_share_their_layout)
+{
+	struct proxy_table *t;
+	struct world w;
+
+	begin(&w);
+	route(&w, "a.example:80");
+	step(&w);
+	task(&w, "2");
+	t = world_table(&w);
+	OK(t->layout == w.t->layout);
+	EQ(t->backends.v[0]->gates.count, 1);
+	EQ(w.t->backends.v[0]->gates.count, 0);
+	proxy_table_free(t);
+	route(&w, "b.example:80");
+	t = world_table(&w);
+	OK(t->layout != w.t->layout);
+	proxy_table_free(t);
+	world_fini(&w);
+}

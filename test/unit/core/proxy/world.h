@@ -47,8 +47,10 @@ world_table(const struct world *w)
 	owned(buf_fini) struct buf packed = { 0 };
 
 	model_pack(&proxy_order_type, &w->order, &packed);
-	return proxy_table_new((struct proxy_parcel){
-		.order = { (uint8_t *)packed.p, packed.len } });
+	return proxy_table_new(
+		(struct proxy_parcel){
+			.order = { (uint8_t *)packed.p, packed.len } },
+		w->t);
 }
 
 #endif
