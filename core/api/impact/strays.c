@@ -9,6 +9,8 @@
 #include "core/model/stack/protect.h"
 #include "core/protocol/volume/unnamed.h"
 #include "core/state/tags.h"
+#include "core/manager/homes/backed_up.h"
+#include "core/model/follower.h"
 
 /* t ends; s is its service after the change. "service rm" cannot accept an
  * impact. */
@@ -32,30 +34,52 @@ judge_task(struct appraisal *w, const struct service *s, const struct task *t)
 			   : unnamed_stray_remedy(t, folder, w->a));
 }
 
-/* node_id is NULL for all tasks. */
 static void
-judge_service(struct appraisal *w, const struct service *s, const char *node_id)
+judge_service(struct appraisal *w, const struct service *s)
 {
 	const struct task_span all =
 		state_tasks_of_service(w->v.state, s->head.id);
 
 	for (size_t i = 0; i < all.count; i++)
-		if (node_id == NULL || str_eq(all.v[i]->node_id, node_id))
-			judge_task(w, s, all.v[i]);
+		judge_task(w, s, all.v[i]);
 }
 
+static const struct service *
+service_of(const struct appraisal *w, const struct task *t)
+{
+	return state_get(w->v.state, OBJECT_SERVICE, str_or(t->service_id, ""));
+}
+
+/* s may be NULL. */
+static bool
+uses(struct appraisal *w, const struct service *s,
+     const struct volume_object *o)
+{
+	for (uint32_t i = 0; s != NULL && i < o->claims.count; i++)
+		if (claim_current(&w->v, o, &o->claims.v[i]) == s)
+			return true;
+	return s != NULL && series_is_of_global(w->v.state, s, o, w->a);
+}
+
+/* Followers end with their owner. */
 static void
 judge_users(struct appraisal *w, const char *volume_id)
 {
 	const struct volume_object *o =
 		homes_get(&w->v, OBJECT_VOLUME, volume_id);
+	struct task_span all;
 
-	for (uint32_t i = 0; o != NULL && i < o->claims.count; i++) {
-		const struct service *s =
-			claim_current(&w->v, o, &o->claims.v[i]);
+	if (o == NULL || str_empty(o->node_id))
+		return;
+	all = state_tasks_of_node(w->v.state, o->node_id);
+	for (size_t i = 0; i < all.count; i++) {
+		const struct service *s = service_of(w, all.v[i]);
+		const struct service *owner = state_named(
+			w->v.state, OBJECT_SERVICE,
+			str_or(follower_owner(&all.v[i]->spec), ""));
 
-		if (s != NULL)
-			judge_service(w, s, o->node_id);
+		if (uses(w, s, o) || uses(w, owner, o))
+			judge_task(w, s, all.v[i]);
 	}
 }
 
@@ -71,8 +95,12 @@ impact_on_strays(struct appraisal *w, const void *before, const void *after)
 	if (impact_ends_tasks(w, from, to) ||
 	    (to != NULL && mode_of(&to->spec) == MODE_REPLICATED &&
 	     mode_of(&from->spec) == MODE_REPLICATED &&
-	     service_replicas(&to->spec) < service_replicas(&from->spec)))
-		judge_service(w, to ?: from, NULL);
+	     service_replicas(&to->spec) < service_replicas(&from->spec))) {
+		judge_service(w, to ?: from);
+		tags_each (struct service, s, w->v.state, SERVICES_FOLLOWING,
+			   from->spec.name)
+			judge_service(w, s);
+	}
 }
 
 /* Such a fill also restarts the services that do not change. */
@@ -86,7 +114,7 @@ impact_of_fill_on_strays(struct appraisal *w, const void *before,
 	    (f->purpose == FILL_RETURN || f->purpose == FILL_CARRY))
 		tags_each (struct service, s, w->v.state, SERVICES_OF_STACK,
 			   f->stack)
-			judge_service(w, s, NULL);
+			judge_service(w, s);
 }
 
 void
@@ -96,10 +124,7 @@ impact_of_drain_on_strays(struct appraisal *w, const void *before,
 	const struct task_span all = impact_drained(w, before, after);
 
 	for (size_t i = 0; i < all.count; i++)
-		judge_task(w,
-			   state_get(w->v.state, OBJECT_SERVICE,
-				     str_or(all.v[i]->service_id, "")),
-			   all.v[i]);
+		judge_task(w, service_of(w, all.v[i]), all.v[i]);
 }
 
 void

@@ -11,6 +11,7 @@
 #include "core/manager/homes/stay.h"
 #include "core/model/naming.h"
 #include "core/protocol/volume/unnamed.h"
+#include "core/model/text.h"
 
 static void
 warn_of_hidden(const struct service *s, const struct task *t, struct arena *a,
@@ -80,16 +81,23 @@ warn_of_deleted(struct homes_view *v, const struct service *s, const char *name,
 }
 
 static bool
-returns_to(const struct service *s, const struct volume_object *o)
+returns_to(const struct service *s, const struct volume_object *o,
+	   struct arena *a)
 {
-	const struct mount *m =
-		str_eq(o->unnamed_of, s->head.id)
-			? unnamed_mount_at(s->spec.task.container,
-					   o->unnamed_at)
-			: NULL;
+	const struct expand_names names = { s->head.id, s->spec.name,
+					    .task_slot = "1" };
+	const struct container_spec *c = s->spec.task.container;
 
-	return m != NULL && unnamed_is_data(m) &&
-	       !unnamed_is_ephemeral(&s->spec.labels, o->unnamed_at);
+	for (uint32_t i = 0; c != NULL && i < c->mounts.count; i++) {
+		const char *path =
+			path_clean(str_or(c->mounts.v[i].target, ""), a);
+
+		if (unnamed_is_data(&c->mounts.v[i]) &&
+		    !unnamed_is_ephemeral(&s->spec.labels, path) &&
+		    str_eq(unnamed_name(&names, path, a), o->name))
+			return true;
+	}
+	return false;
 }
 
 /* Those of a removed service of the same name are not used again. */
@@ -105,7 +113,7 @@ warn_of_unnamed(struct homes_view *v, const struct service *s, struct arena *a,
 
 		if (str_starts(o->name, prefix) && !str_empty(o->node_id) &&
 		    claim_exists(o, s->spec.name, 1) && !claims_name(v, o) &&
-		    !returns_to(s, o))
+		    !returns_to(s, o, a))
 			strings_add(
 				to, a,
 				arena_printf(a,

@@ -147,3 +147,18 @@ def test_replicas_share_a_named_volume_or_are_told():
         keeper(c, "web")
         check_in("do not share volume web",
                  m.swarm("service", "scale", "web=2", ok=None))
+
+
+@long
+def test_a_mount_that_returns_is_not_called_unused():
+    with Cluster(managers=1) as c:
+        m = c.hosts[0]
+        load_declaring(c, "/other")
+        m.swarm("update", "--task-history-limit", "0")
+        deploy(m, compose_file("volumes: [/d/data]"))
+        write(m, "orders")
+        deploy(m, compose_file("deploy: {labels: [swarm.ephemeral=/d/data]}"))
+        time.sleep(12)  # the earlier version is no fallback any more
+        said = deploy(m, compose_file("volumes: [/d/data]"))
+        check("no longer uses" not in said, said)
+        has(m, "orders")

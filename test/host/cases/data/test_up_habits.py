@@ -221,6 +221,26 @@ def test_nor_is_it_lost_by_a_drain_a_move_a_restore_or_fewer_replicas():
 
 
 @long
+def test_nor_is_that_of_a_follower_or_of_a_rebalanced_task():
+    with Cluster(managers=1, workers=1) as c:
+        p, (_, other) = shop(c), c.hosts
+        others = {"side": service(network_mode="service:app"), "web": service(scale=2)}
+        write(p, app=service("./data:/d"), **others)
+        p.swarm("node", "pause", other.name)
+        p.swarm("up")
+        p.swarm("node", "activate", other.name)
+        for task in "side", "web.1":
+            p.swarm("exec", "shop_" + task, "sh", "-c", "mkdir /a; echo rows >/a/b.sqlite")
+        wait_for("both problems", lambda: all(
+            x in p.swarm("problems", ok=None) for x in ("shop_side", "shop_web")), 90)
+        volume = next(x for x in p.swarm("volume", "ls", "-q").split() if "data" in x)
+        for words in f"volume move {volume} {other.name}", "service update --force shop_app":
+            check_in("shop_side loses its database", p.swarm(*words.split(), ok=False))
+        check_in("shop_web loses its database", p.swarm("service", "rebalance", "shop_web", ok=False))
+        p.swarm("service", "rebalance", "--accept", "data:shop_web", "shop_web")
+
+
+@long
 def test_a_run_waits_for_a_dependency_that_starts():
     with Cluster(managers=1) as c:
         p = shop(c)
