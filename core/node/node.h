@@ -367,9 +367,9 @@ void node_images_used(const struct node *n, struct arena *a,
 /* The volumes of the containers on this host, each with its containers;
  * allocated in a. */
 void node_volumes_used(const struct node *n, struct arena *a, struct kvs *ret);
-/* Returns whether its users do not stand in the way of a removal that can be
- * undone: they have ended, and their services no longer mount it. */
-bool node_volume_is_history(const struct node *n, const char *name);
+/* Returns whether r is a removal that can be undone, of a volume whose tasks
+ * have ended, and whose services no longer mount it. */
+bool node_volume_ignores_history(const struct node *n, const struct request *r);
 /* Returns whether a service names the volume, or may: no manager is in reach.
  */
 bool node_volume_is_needed(const struct node *n, const char *name);

@@ -707,12 +707,15 @@ node_volume_pause(const struct node *n, const struct volume_report *names,
 	return p;
 }
 
+/* Docker's clients rely on the refusal, and do not ask for a report. */
 bool
-node_volume_is_history(const struct node *n, const char *name)
+node_volume_ignores_history(const struct node *n, const struct request *r)
 {
-	return n->agent != NULL && node_volume_is_protected(n, name) &&
-	       !node_volume_is_needed(n, name) &&
-	       agent_volume_is_history(n->agent, name);
+	return r->op == OP_VOLUME_REMOVE && request_query_bool(r, "report") &&
+	       !request_query_bool(r, "purge") && n->agent != NULL &&
+	       node_volume_is_protected(n, r->target) &&
+	       !node_volume_is_needed(n, r->target) &&
+	       agent_volume_is_history(n->agent, r->target);
 }
 
 void

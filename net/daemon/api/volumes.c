@@ -158,10 +158,7 @@ api_volumes(struct daemon *d, const struct request *r)
 		return;
 	}
 	h = api_volumes_host(d, &a);
-	/* Docker's clients rely on the refusal, and send no such parameter. */
-	if (r->op == OP_VOLUME_REMOVE && request_query_bool(r, "report") &&
-	    !request_query_bool(r, "purge") &&
-	    node_volume_is_history(d->node, r->target))
+	if (node_volume_ignores_history(d->node, r))
 		h.used = (struct kvs){ 0 };
 	status = volumes_answer(&h, r, &body);
 	http_reply(d->http, r->id, status, body.len > 0 ? HTTP_JSON : NULL,
