@@ -475,8 +475,7 @@ join_the_idle(struct node *n, struct mirror *m)
 {
 	const uint64_t at = m->due_ms - m->due_ms % m->orders.all.v[0].every_ms;
 
-	if (at >= n->now.mono_ms + GAP_MS)
-		m->due_ms = at;
+	m->due_ms = min_u64(m->due_ms, max_u64(at, n->now.mono_ms + GAP_MS));
 }
 
 static bool
