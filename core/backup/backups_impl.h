@@ -86,8 +86,7 @@ void inquiry_note(struct job_turn *t, const struct backup_facts *f);
 /* series.c */
 void series_step(struct plan *p);
 /* That of the state always is, and so are those of lost volumes. */
-bool series_is_in_focus(const struct homes_view *v,
-			const struct backup_series *s);
+struct object_span series_in_focus(struct homes_view *v);
 /* Records the end of a job. */
 void series_note(struct job_turn *t);
 const char *series_image(const struct service *s, struct arena *a);

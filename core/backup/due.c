@@ -353,7 +353,7 @@ start(struct controllers *m, struct homes_view *v,
 void
 due_step(struct controllers *m, struct plan *p)
 {
-	struct object_span all = state_all(m->state, OBJECT_SERIES);
+	const struct object_span all = series_in_focus(&p->homes);
 	const struct backup_series *first = NULL;
 	struct homes_view *v = &p->homes;
 	int64_t first_at = BACKUP_NEVER;
@@ -361,8 +361,7 @@ due_step(struct controllers *m, struct plan *p)
 	for (size_t i = 0; i < all.count && backups_target(m->state) != NULL;
 	     i++) {
 		const struct backup_series *s = all.v[i];
-		int64_t at =
-			series_is_in_focus(v, s) ? due_at(v, s) : BACKUP_NEVER;
+		const int64_t at = due_at(v, s);
 
 		if (at >= first_at ||
 		    homes_get(v, OBJECT_SERIES, s->head.id) != s ||

@@ -10,6 +10,7 @@
 #include "core/manager/homes/stay.h"
 #include "core/manager/references.h"
 #include "core/model/naming.h"
+#include "core/state/tags.h"
 
 /* The volumes of a rollback share one backup of the state. */
 #define CHOICE_RUN "choice"
@@ -417,20 +418,28 @@ is_obsolete(const struct homes_view *v, const struct backup_series *s,
 	       homes_get(v, OBJECT_VOLUME, s->of.volume_id) == NULL;
 }
 
-bool
-series_is_in_focus(const struct homes_view *v, const struct backup_series *s)
+struct object_span
+series_in_focus(struct homes_view *v)
 {
-	if (s->of.kind == BACKUP_OF_IMAGE)
-		return focus_has_images(v->focus);
-	return s->of.kind != BACKUP_OF_VOLUME || s->is_lost ||
-	       focus_has(v->focus, FOCUS_VOLUME, s->of.name);
+	LIST_OF(const void *) some = { 0 };
+
+	if (focus_is_wide(v->focus))
+		return state_all(v->state, OBJECT_SERIES);
+	tags_each (struct backup_series, s, v->state, SERIES_NAMED, "")
+		if (s->of.kind != BACKUP_OF_IMAGE || focus_has_images(v->focus))
+			*array_push(&some, &v->arena) = s;
+	for (uint32_t i = 0; i < v->focus->names[FOCUS_VOLUME].count; i++)
+		tags_each (struct backup_series, s, v->state, SERIES_NAMED,
+			   v->focus->names[FOCUS_VOLUME].v[i])
+			*array_push(&some, &v->arena) = s;
+	return (struct object_span){ some.v, some.count };
 }
 
 void
 series_step(struct plan *p)
 {
 	struct homes_view *v = &p->homes;
-	struct object_span all = state_all(v->state, OBJECT_SERIES);
+	const struct object_span all = series_in_focus(v);
 	const struct cluster *c = state_cluster(v->state);
 	struct volumes volumes = homes_in_focus(v);
 	owned(map_fini) struct map images = { .seed = p->m->index.seed };
@@ -446,8 +455,6 @@ series_step(struct plan *p)
 	for (size_t i = 0; i < all.count && !plan_is_full(p); i++) {
 		const struct backup_series *s = all.v[i];
 
-		if (!series_is_in_focus(v, s))
-			continue;
 		s = homes_get(v, OBJECT_SERIES, s->head.id);
 		if (is_obsolete(v, s, &images))
 			homes_delete(v, s);

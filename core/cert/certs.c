@@ -8,6 +8,7 @@
 #include "core/cert/mounts.h"
 #include "core/cert/uses.h"
 #include "core/model/proxy/route.h"
+#include "core/state/tags.h"
 
 #define ATTEMPTS_MAX 8 /* with an ACME server */
 #define LOOKS_MAX 16
@@ -42,10 +43,13 @@ certs_changed(struct controllers *m, const struct change *c)
 
 	if (s != NULL && c->before != NULL && needs_same_certs(c->before, s))
 		return false;
+	if (c->type == OBJECT_CONTENT)
+		return tags_find(m->state, SERVICES_LABELED, LABEL_CERTS)
+			       .count > 0;
 	if (state_count(m->state, OBJECT_CERT) > 0)
 		return TYPE_BIT(c->type) &
 		       (ON(CLUSTER) | ON(NODE) | ON(SERVICE) | ON(SECRET) |
-			ON(CONFIG) | ON(CONTENT));
+			ON(CONFIG));
 	return s != NULL && (routes_of(s->spec.endpoint).count > 0 ||
 			     cert_mounts_host(s, 0) != NULL);
 }

@@ -55,7 +55,7 @@ void controllers_volume_names(struct controllers *m, const char *node_id,
 /* The node has a new session, and needs its orders again. */
 void controllers_volume_session(struct controllers *m, const char *node_id);
 /* Returns the orders of the nodes for which they have changed since the last
- * call. They are in a, and valid until the next step. */
+ * call. They are valid until a ends, the next step, or the next call. */
 struct node_orders {
 	const char *node_id;
 	struct volume_orders *orders;

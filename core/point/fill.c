@@ -473,6 +473,13 @@ arrive(struct homes_view *v, const struct fill *f, uint32_t at)
 		return NULL;
 	if (n != NULL && is_folder(item) && w != NULL && w->ready)
 		take_swapped(v, f, at);
+	if (n != NULL && n->status.state == NODE_DOWN &&
+	    (is_folder(item) || is == ARRIVAL_AWAITED))
+		return arena_printf(
+			&v->arena,
+			"node %s, which is down and has the new copy of %s: "
+			"start it, or remove it with \"swarm node rm %s\"",
+			node_name(n), word, n->head.id);
 	if (n != NULL && is_folder(item))
 		return arena_printf(&v->arena, "%s on %s: %s", word,
 				    node_name(n),

@@ -100,6 +100,14 @@ visit_volume(struct tag_index *all, const struct volume_object *o, tag_fn *f)
 }
 
 static void
+visit_series(struct tag_index *all, const struct backup_series *s, tag_fn *f)
+{
+	f(&all[SERIES_OF_VOLUME], s->of.volume_id, s);
+	f(&all[SERIES_NAMED],
+	  s->of.kind == BACKUP_OF_VOLUME && !s->is_lost ? s->of.name : NULL, s);
+}
+
+static void
 visit(struct tag_index *all, const void *object, tag_fn *f)
 {
 	const enum object_type type = ((const struct object *)object)->type;
@@ -112,8 +120,7 @@ visit(struct tag_index *all, const void *object, tag_fn *f)
 		f(&all[POINTS_OF_STACK], ((const struct point *)object)->stack,
 		  object);
 	else if (type == OBJECT_SERIES)
-		f(&all[SERIES_OF_VOLUME],
-		  ((const struct backup_series *)object)->of.volume_id, object);
+		visit_series(all, object, f);
 }
 
 void

@@ -15,6 +15,8 @@ enum tag {
 	VOLUMES_CLAIMED_BY, /* the service of this name */
 	POINTS_OF_STACK,
 	SERIES_OF_VOLUME, /* with this ID */
+	SERIES_NAMED, /* as this volume; "": those of lost volumes, and of none
+		       */
 	TAG_COUNT,
 };
 

@@ -84,15 +84,17 @@ problem_moves_to_standbys(const struct search *s,
 	return text;
 }
 
-/* The volumes with the label speak for their group. A lost home is a problem of
- * its own. */
+/* The volumes with the label speak for their group. A lost home or volume is a
+ * problem of its own, but does not tell that the rest of its group lacks syncs.
+ */
 static bool
 is_protected(const struct search *s, const struct volume_object *o,
 	     struct standby_group *ret)
 {
 	return o->labels.count > 0 && protection_of(&o->labels).standbys > 0 &&
 	       standbys_group(s->homes, o, ret) &&
-	       !takeover_is_due(s->homes, ret);
+	       !homes_is_missing(s->homes, o) &&
+	       !homes_is_lost(s->homes, ret->cargo.from);
 }
 
 /* The limits of the level "true" go into the summary, and raise no alarm. */

@@ -58,6 +58,7 @@ homes_fini(struct controllers *m)
 	focus_clear(&m->homes.orders_focus);
 	map_fini(&m->homes.hashes);
 	arena_fini(&m->homes.hashes_arena);
+	arena_wipe(&m->homes.standing_arena);
 	state_free(m->homes.scratch);
 }
 
@@ -299,7 +300,8 @@ take_report(struct controllers *m, const char *node_id,
 	model_copy(&volume_report_type, report, &h->arena, &h->report);
 	volume_report_tidy(&h->report);
 	h->marks = marks;
-	h->sent_hash = old != NULL ? old->sent_hash : 0;
+	if (old != NULL)
+		h->orders = old->orders;
 	m->homes.users_changed |=
 		old == NULL || !same_paths(&old->report, &h->report) ||
 		!str_eq(old->report.disk_fault, h->report.disk_fault);
@@ -344,7 +346,7 @@ controllers_volume_session(struct controllers *m, const char *node_id)
 	struct sched_node *n = sched_nodes_get(&m->nodes, node_id);
 
 	if (n != NULL && n->volumes != NULL)
-		n->volumes->sent_hash = 0;
+		n->volumes->orders.sent_hash = 0;
 	m->homes.orders_due = m->homes.orders_focus.is_wide = true;
 }
 

@@ -32,8 +32,13 @@ struct work;
 struct host_volumes {
 	struct arena arena;
 	struct volume_report report;
-	bool marks;	    /* see homes_marks() */
-	uint64_t sent_hash; /* of its last orders; 0: none were sent */
+	bool marks; /* see homes_marks() */
+	struct host_orders {
+		uint64_t sent_hash; /* 0: none were sent */
+		struct volume_orders
+			standing; /* in the standing_arena of homes */
+		uint64_t standing_hash;
+	} orders;
 };
 
 /* What becomes of a volume whose tasks have to leave its home. */
@@ -63,8 +68,8 @@ struct homes {
 	struct focus focus, orders_focus;
 	bool has_stepped;   /* in this plan */
 	bool specs_changed; /* the services in focus need a step */
-	/* Hashes of the last orders: see orders.c. */
-	struct arena hashes_arena;
+	/* The standing orders, and their hashes by name: see orders.c. */
+	struct arena standing_arena, hashes_arena;
 	struct map hashes;
 	/* From the last step with a wide focus, and from those after it: */
 	struct arena arena;

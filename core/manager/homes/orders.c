@@ -231,6 +231,20 @@ is_spoilt(const struct writer *w, const char *node_id,
 				       f->id, f->epoch);
 }
 
+/* A disk that was set back may bring a deleted volume back, as the source of a
+ * move that has ended. */
+static bool
+was_adopted_sealed(const struct writer *w, const char *node_id,
+		   const struct volume_fact *f, const struct volume_move *m)
+{
+	const struct volume_object *o =
+		homes_get(&w->view, OBJECT_VOLUME, f->id);
+
+	return m->phase == MOVE_DONE && f->role == COPY_LIVE && o != NULL &&
+	       o->state == VOLUME_THERE && o->epoch == f->epoch &&
+	       str_eq(o->node_id, node_id);
+}
+
 static void
 order_fact(struct writer *w, const char *node_id, const struct volume_fact *f)
 {
@@ -244,7 +258,8 @@ order_fact(struct writer *w, const char *node_id, const struct volume_fact *f)
 		    !homes_is_missing(&w->view, o))
 			order(w, node_id, order_drop(copy));
 	} else if (m != NULL &&
-		   (m->phase == MOVE_FAILED || is_spoilt(w, node_id, f, m))) {
+		   (m->phase == MOVE_FAILED || is_spoilt(w, node_id, f, m) ||
+		    was_adopted_sealed(w, node_id, f, m))) {
 		order(w, node_id,
 		      f->role == COPY_INCOMING ? order_drop(copy)
 					       : order_unseal(copy));
@@ -283,23 +298,25 @@ keep_unadopted(struct writer *w, const char *node_id,
 	}
 }
 
-typedef void fact_fn(struct writer *w, const char *node_id,
-		     const struct volume_fact *f);
-
-/* on_live may be NULL. */
 static void
-order_facts(struct writer *w, const char *node_id, fact_fn *on_live)
+order_leftovers(struct writer *w, const char *node_id)
 {
 	const struct volume_report *r = homes_report(&w->view, node_id);
 
-	for (uint32_t i = 0; r != NULL && i < r->facts.count; i++) {
-		const struct volume_fact *f = &r->facts.v[i];
+	for (uint32_t i = 0; r != NULL && i < r->facts.count; i++)
+		if (r->facts.v[i].role == COPY_DELETED ||
+		    !str_empty(r->facts.v[i].move))
+			order_fact(w, node_id, &r->facts.v[i]);
+}
 
-		if (f->role == COPY_DELETED || !str_empty(f->move))
-			order_fact(w, node_id, f);
-		if (f->role == COPY_LIVE && on_live != NULL)
-			on_live(w, node_id, f);
-	}
+static void
+keep_all_unadopted(struct writer *w, const char *node_id)
+{
+	const struct volume_report *r = homes_report(&w->view, node_id);
+
+	for (uint32_t i = 0; r != NULL && i < r->facts.count; i++)
+		if (r->facts.v[i].role == COPY_LIVE)
+			keep_unadopted(w, node_id, &r->facts.v[i]);
 }
 
 /* ---- moves --------------------------------------------------------------- */
@@ -510,22 +527,42 @@ order_moves(struct writer *w)
 		order_move(w, m);
 }
 
-/* A node carries out its orders in this sequence, so a copy is renamed before
- * another order needs it. */
-static void
-write_all(struct writer *w)
+static uint64_t
+hash_orders(uint64_t hash, const struct volume_orders *o)
 {
-	struct homes_view *v = &w->view;
+	owned(buf_fini) struct buf packed = { .secret = true };
 
-	find_named(w);
-	order_features(w);
-	for (size_t i = 0; i < v->m->nodes.count; i++)
-		order_facts(w, v->m->nodes.v[i]->id, keep_unadopted);
-	order_volumes(w, homes_all(v));
-	order_moves(w);
+	model_pack(&volume_orders_type, o, &packed);
+	return hash_add(hash, packed.p, packed.len);
 }
 
-/* ---- whether any order has changed --------------------------------------- */
+/* The orders for all volumes are many and rarely change, so they are kept. */
+static void
+write_standing(struct homes *h, struct writer *w)
+{
+	const struct sched_nodes *nodes = &w->view.m->nodes;
+	struct arena *a = w->a;
+
+	arena_wipe(&h->standing_arena);
+	w->a = &h->standing_arena;
+	find_named(w);
+	for (size_t i = 0; i < nodes->count; i++)
+		keep_all_unadopted(w, nodes->v[i]->id);
+	order_volumes(w, homes_all(&w->view));
+	w->a = a;
+	for (size_t i = 0; i < nodes->count; i++) {
+		struct volume_orders *o = &w->by_slot[nodes->v[i]->slot];
+		struct host_volumes *host = nodes->v[i]->volumes;
+
+		if (host == NULL)
+			continue;
+		host->orders.standing = *o;
+		host->orders.standing_hash = hash_orders(HASH_BEGIN, o);
+		*o = (struct volume_orders){ 0 };
+	}
+}
+
+/* ---- whether a standing order has changed -------------------------------- */
 
 /* Takes the orders that w has so far, and remembers their hash under this key.
  * Returns whether it differs from the last one. */
@@ -538,13 +575,11 @@ part_differs(struct homes *h, struct writer *w, const char *key)
 
 	for (size_t i = 0; i < nodes->count; i++) {
 		struct volume_orders *o = &w->by_slot[nodes->v[i]->slot];
-		struct bytes packed;
 
 		if (o->all.count + o->tracked.count + o->protected.count == 0)
 			continue;
-		packed = model_packed(&volume_orders_type, o, w->a);
 		hash = hash_add(hash, nodes->v[i]->id, strlen(nodes->v[i]->id));
-		hash = hash_add(hash, packed.p, packed.len);
+		hash = hash_orders(hash, o);
 		*o = (struct volume_orders){ 0 };
 	}
 	if (kept != NULL && *kept == hash)
@@ -583,19 +618,12 @@ write_name(struct writer *w, const char *name, bool assumes_user)
 	map_fini(&w->named);
 }
 
-/* Most changes leave all orders as they are. This finds that out from the
- * orders for the names in focus, and from those that belong to no name. */
 static bool
 focus_has_news(struct homes *h, struct writer *w)
 {
 	const struct strings *names = &h->orders_focus.names[FOCUS_VOLUME];
-	bool ret;
+	bool ret = false;
 
-	order_features(w);
-	for (size_t i = 0; i < w->view.m->nodes.count; i++)
-		order_facts(w, w->view.m->nodes.v[i]->id, NULL);
-	order_moves(w);
-	ret = part_differs(h, w, "");
 	for (uint32_t i = 0; i < names->count; i++) {
 		write_name(w, names->v[i], false);
 		write_name(w, names->v[i], true);
@@ -604,33 +632,64 @@ focus_has_news(struct homes *h, struct writer *w)
 	return ret;
 }
 
-static bool
-is_news(struct host_volumes *h, const struct volume_orders *o)
-{
-	owned(buf_fini) struct buf packed = { .secret = true };
-	uint64_t was = h->sent_hash;
+/* ---- what is sent -------------------------------------------------------- */
 
-	model_pack(&volume_orders_type, o, &packed);
-	h->sent_hash = hash_add(HASH_BEGIN, packed.p, packed.len);
+static bool
+is_news(struct host_orders *h, const struct volume_orders *o)
+{
+	const uint64_t was = h->sent_hash;
+
+	h->sent_hash = hash_orders(h->standing_hash, o);
 	return h->sent_hash != was;
 }
 
+static void
+insert_standing(struct volume_orders *o, uint32_t at,
+		const struct volume_orders *standing, struct arena *a)
+{
+	const uint32_t count = standing->all.count;
+	struct volume_order *v =
+		arena_array(a, o->all.count + count, sizeof(*v));
+
+	for (uint32_t i = 0; i < o->all.count; i++)
+		v[i < at ? i : i + count] = o->all.v[i];
+	for (uint32_t i = 0; i < count; i++)
+		v[at + i] = standing->all.v[i];
+	o->all.v = v;
+	o->all.count += count;
+	o->protected = standing->protected;
+	o->tracked = standing->tracked;
+	o->incarnation = standing->incarnation;
+}
+
+/* A node carries out its orders in sequence: those of features, for leftovers,
+ * the standing ones, those of moves. So a copy is renamed before it is needed.
+ */
 static struct node_orders_list
 new_orders(struct controllers *m, struct writer *w)
 {
 	const bool keeps_unnamed = upgrade_allows(m->state, RELEASE_0_4);
+	uint32_t *firsts = arena_array(w->a, m->nodes.count, sizeof(*firsts));
 	struct node_orders_list ret = { 0 };
 
-	write_all(w);
+	order_features(w);
+	for (size_t i = 0; i < m->nodes.count; i++) {
+		order_leftovers(w, m->nodes.v[i]->id);
+		firsts[i] = w->by_slot[m->nodes.v[i]->slot].all.count;
+	}
+	order_moves(w);
 	for (size_t i = 0; i < m->nodes.count; i++) {
 		const struct sched_node *n = m->nodes.v[i];
 		struct volume_orders *o = &w->by_slot[n->slot];
 
 		o->paths = m->homes.paths;
 		o->keeps_unnamed = keeps_unnamed;
-		if (homes_marks(&w->view, n->id) && is_news(n->volumes, o))
-			*array_push(&ret, w->a) =
-				(struct node_orders){ n->id, o };
+		if (!homes_marks(&w->view, n->id) ||
+		    !is_news(&n->volumes->orders, o))
+			continue;
+		insert_standing(o, firsts[i], &n->volumes->orders.standing,
+				w->a);
+		*array_push(&ret, w->a) = (struct node_orders){ n->id, o };
 	}
 	return ret;
 }
@@ -654,7 +713,8 @@ controllers_volume_orders(struct controllers *m, struct now now,
 		w.incarnation = cluster_incarnation(state_cluster(m->state));
 	w.awaits_nodes = identity_awaits_nodes(&w.view);
 	if (h->orders_focus.is_wide || focus_has_news(h, &w))
-		ret = new_orders(m, &w);
+		write_standing(h, &w);
+	ret = new_orders(m, &w);
 	/* It is not known which hashes are outdated, or which names are gone.
 	 */
 	if ((h->orders_focus.is_wide && ret.count > 0) ||

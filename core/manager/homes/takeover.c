@@ -155,10 +155,17 @@ is_halted(const struct homes_view *v, const struct standby_group *g)
 		if (l.is_armed &&
 		    (l.misses_request ||
 		     (l.n->status.state == NODE_DOWN &&
-		      v->now.wall_ns > l.n->down_since + DOWN_NS)))
+		      v->now.wall_ns >= l.n->down_since + DOWN_NS)))
 			return true;
 	}
 	return false;
+}
+
+static void
+await(struct controllers *m, const struct homes_view *v, int64_t at_ns)
+{
+	if (at_ns > v->now.wall_ns)
+		homes_wake_at(m, v->now, at_ns);
 }
 
 void
@@ -171,6 +178,10 @@ takeover_consider(struct controllers *m, struct homes_view *v,
 		takeover_choose(v, g, TAKEOVER_BY_LABEL, NULL, &why);
 
 	homes_wake_in(m, LOOK_MS);
+	await(m, v, last != NULL ? last->retry_at : 0);
+	state_each (struct node_object, n, v->state, OBJECT_NODE)
+		if (n->status.state == NODE_DOWN)
+			await(m, v, n->down_since + DOWN_NS);
 	if (last != NULL && last->way == MOVE_TAKEOVER &&
 	    move_is_too_early(v, last) && !str_eq(last->why, HOME_IS_BACK))
 		return;

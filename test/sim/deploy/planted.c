@@ -33,8 +33,14 @@ WRAP(struct node_orders_list, controllers_volume_orders, struct controllers *m,
 	const struct node_orders_list ret =
 		__real_controllers_volume_orders(m, now, a);
 
-	if (!is_narrow || ret.count > 0)
+	if (!is_narrow)
 		return ret;
+	for (uint32_t i = 0; i < ret.count; i++) {
+		struct volume_orders *own = arena_alloc(a, sizeof(*own));
+
+		model_copy(&volume_orders_type, ret.v[i].orders, a, own);
+		ret.v[i].orders = own;
+	}
 	m->homes.orders_due = m->homes.orders_focus.is_wide = true;
 	if (__real_controllers_volume_orders(m, now, a).count > 0)
 		world_fail(planted_stepped()->w,

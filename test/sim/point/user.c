@@ -117,10 +117,12 @@ rest(struct world *w)
 	const struct entries all = history_entries(st, POINT_STACK, &w->arena);
 
 	state_each (struct fill, f, st, OBJECT_FILL)
-		if (f->phase != FILL_ENDED)
+		if (f->phase != FILL_ENDED) {
+			user_follow_advice(w, NULL, f->waits);
 			return FORMAT(w, "a return is %s: %s",
 				      enum_name(&fill_phase_names, f->phase),
 				      str_or(f->waits, ""));
+		}
 	state_each (struct point, p, st, OBJECT_POINT) {
 		const struct node_object *n =
 			p->snapshots.count > 0

@@ -187,13 +187,15 @@ availability_of(struct world *w, int i)
 	return n != NULL ? n->spec.availability : 0;
 }
 
-/* A drained host keeps a task that has no other place. A forced reboot ends it,
- * and then rightly fails. */
+/* A drain or an update keeps a task while its successor has no place. A forced
+ * reboot ends it, and then rightly fails. */
 static bool
-drain_keeps_task(struct world *w)
+has_kept_task(struct world *w)
 {
 	state_each (struct task, t, user_tables(w), OBJECT_TASK)
-		if (t->relieved != 0 && task_is_wanted(t))
+		if ((t->relieved != 0 ||
+		     (t->stands_by && str_empty(t->node_id))) &&
+		    task_is_wanted(t))
 			return true;
 	return false;
 }
@@ -225,7 +227,7 @@ try_reboot(struct world *w)
 static void
 trial(struct world *w)
 {
-	if (dice(w, 2) == 0 || drain_keeps_task(w))
+	if (dice(w, 2) == 0 || has_kept_task(w))
 		try_upgrade(w);
 	else
 		try_reboot(w);
