@@ -367,6 +367,7 @@ prepared(struct agent *a, struct local_task *lt, const struct runner_report *r)
 		return;
 	keep_image(lt, r);
 	status_pin(a, lt);
+	lt->r.status.outdated = arena_strdup(&lt->arena, r->outdated);
 	unnamed_report(lt);
 	refusal = unnamed_refusal(lt, &a->out_arena);
 	if (refusal != NULL) {

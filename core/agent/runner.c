@@ -68,6 +68,7 @@ runner_report_copy(const struct runner_report *r, struct arena *a,
 	*ret = *r;
 	ret->task_id = arena_strdup(a, r->task_id);
 	ret->err = arena_strdup(a, r->err);
+	ret->outdated = arena_strdup(a, r->outdated);
 	if (r->record.len > 0)
 		ret->record.p = arena_dup(a, r->record.p, r->record.len);
 	ret->contents = (struct strings){ 0 };

@@ -164,7 +164,8 @@ struct runner_report {
 	const char *task_id;
 	/* PREPARED, FOUND: from the image, for what the spec leaves out */
 	const struct healthcheck *image_healthcheck; /* or NULL */
-	const struct runner_image *image;	     /* NULL: not known */
+	const char *outdated;		  /* as in struct task_status */
+	const struct runner_image *image; /* NULL: not known */
 	/*
 	 * PREPARED, STARTED, EXITED, FOUND: the container's init process, whose
 	 * namespaces are the container's. 0 in PREPARED: it could not be

@@ -491,6 +491,7 @@ TYPE(task_status, "TaskStatus",
 	BOOL(keeps_unnamed, "KeepsUnnamed", 91, INTERNAL),
 	BOOL(is_unproved, "IsUnproved", 92, INTERNAL),
 	STRINGS(strays, "Strays", 93, INTERNAL),
+	STRING(outdated, "Outdated", 94, INTERNAL),
 	BOOL(lost, "Lost", 11, OMIT),
 	STRINGS(last_lines, "LastLines", 12, OMIT));
 #undef THIS

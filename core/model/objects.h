@@ -225,6 +225,8 @@ struct task_status {
 	struct strings unnamed;
 	bool keeps_unnamed;
 	struct strings strays; /* folders: see core/protect/strays.h */
+	const char *outdated;  /* a file that is older in a volume than in the
+				  image */
 	/* Set by the leader: its node says that it runs, but it is STARTING
 	 * until a feature has evidence that it works. */
 	bool is_unproved;

@@ -40,6 +40,8 @@
 #include "exec/mount/volumes.h"
 #include "exec/os/spawn.h"
 #include "exec/runner/prepare_impl.h"
+#include "exec/mount/outdated.h"
+#include "core/model/stack/protect.h"
 
 #define ETC_BYTES_MAX (256U << 10)
 
@@ -89,6 +91,22 @@ open_volumes(struct work *w, struct err *e)
 	return r;
 }
 
+static void
+note_outdated(struct work *w, const struct mount *m, const char *data)
+{
+	const char *path;
+	struct err ignored;
+
+	if (!protect_is_on(&w->order.names.service_labels) ||
+	    (m->volume != NULL && m->volume->no_copy))
+		return;
+	path = outdated_find(w->root_fd, m->target, data, &w->arena);
+	if (path != NULL)
+		(void)fs_write(
+			arena_printf(&w->arena, "%s/" OUTDATED_FILE, w->p->dir),
+			path, strlen(path), 0600, &ignored);
+}
+
 static int
 use_volumes(struct work *w, struct err *e)
 {
@@ -107,6 +125,8 @@ use_volumes(struct work *w, struct err *e)
 			r = prepare_path_volume(w, q.spec, e)
 				    ?: volume_use(&q, &w->arena, &w->sources[i],
 						  e);
+		if (q.spec->type == MOUNT_VOLUME && r == 0)
+			note_outdated(w, q.spec, w->sources[i]);
 	}
 	return r;
 }

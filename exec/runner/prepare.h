@@ -37,6 +37,8 @@ struct prepared {
 
 /* In the directory of a task whose network namespace another one uses. */
 #define FOLLOWED_FILE "followed"
+/* There, too: it has the result of outdated_find(). */
+#define OUTDATED_FILE "outdated"
 
 struct prepare {
 	const char *dir; /* RUN/tasks/ID */

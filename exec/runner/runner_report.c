@@ -7,6 +7,7 @@
 #include "exec/os/fs.h"
 #include "exec/oci/order.h"
 #include "exec/runner/runner_impl.h"
+#include "exec/runner/prepare.h"
 
 struct kept_report {
 	struct list node;
@@ -55,6 +56,22 @@ add_image(const struct runner_task *t, struct arena *a,
 	ret->image_healthcheck = o.image.healthcheck;
 }
 
+static const char *
+read_outdated(const struct runner_task *t, struct arena *a)
+{
+	owned(buf_fini) struct buf path = { 0 };
+	struct err ignored;
+
+	if (fs_read(arena_printf(a, "%s/" OUTDATED_FILE, t->dir),
+		    PREPARE_PATH_MAX, &path, &ignored) < 0)
+		return NULL;
+	for (size_t i = 0; i < path.len;
+	     i += str_utf8_len(path.p + i, path.len - i))
+		if (str_utf8_len(path.p + i, path.len - i) == 0)
+			path.p[i] = '?';
+	return arena_strdup(a, buf_cstr(&path));
+}
+
 static bool
 is_system(const struct runner_task *t, struct arena *a)
 {
@@ -92,8 +109,10 @@ report_state(struct runner_task *t, enum runner_event event,
 	struct arena a;
 
 	arena_init(&a);
-	if (event == RUNNER_PREPARED)
+	if (event == RUNNER_PREPARED) {
 		add_image(t, &a, &report);
+		report.outdated = read_outdated(t, &a);
+	}
 	if (event == RUNNER_EXITED)
 		add_last_lines(t, s, &a, &report);
 	t->r->c.report(t->r->c.ctx, &report);

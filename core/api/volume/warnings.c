@@ -17,6 +17,16 @@ static void
 warn_of_hidden(const struct service *s, const struct task *t, struct arena *a,
 	       struct strings *to)
 {
+	if (!str_empty(t->status.outdated))
+		strings_add(
+			to, a,
+			arena_printf(a,
+				     "%s sees an older %s than its image has, "
+				     "since a volume gets an image's files "
+				     "only once: have the service copy them "
+				     "there at each start, or mount it with "
+				     "\"nocopy\" if that is intended",
+				     s->spec.name, t->status.outdated));
 	for (uint32_t i = 0; i < t->status.unnamed.count; i++) {
 		const char *path = str_or(t->status.unnamed.v[i], "");
 		const char *text = unnamed_hidden_text(&s->spec, path, a);

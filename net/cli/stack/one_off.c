@@ -246,6 +246,11 @@ create(struct asking *q, const struct parsed *p, struct one_off_answer *ret,
 
 	if (r < 0)
 		return r;
+	if (flag_bool(p, "use-aliases"))
+		return err_set(e, -EINVAL,
+			       "--use-aliases would send the service's clients "
+			       "to this container: reach it by its own name, "
+			       "or use \"swarm stack exec\"");
 	r = ask_for_deployed(q, e);
 	if (r == -ENOENT &&
 	    (!flag_given(p, "stack") || flag_given(p, "archive")))
@@ -437,6 +442,8 @@ const struct command one_off_commands[] = {
 		FLAG("rm", 0, FLAG_BOOL,
 		     "Delete the container and its log once you have its exit "
 		     "status (default after a day)"),
+		{ "use-aliases", 0, FLAG_BOOL, NULL, NULL, "", FLAG_HIDDEN,
+		  NULL },
 		ONE_OFF_FLAGS),
 	  1, ARGS_MANY, COMMAND_FLAGS_FIRST, cmd_stack_run },
 	{ 0 },

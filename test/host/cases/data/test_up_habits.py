@@ -1,9 +1,12 @@
 """What users of Compose are used to doing, done with swarm up."""
 import json
 import re
+import tarfile
 import time
 
+import archives
 import backups
+import registry
 from cluster import Cluster
 from data import IMAGE, home, load_declaring, standby
 from node import check, check_in, long, wait_for
@@ -169,6 +172,7 @@ def test_what_does_not_work_as_in_compose_says_what_does():
             said = p.swarm("up", "--dry-run", ok=False)
             check(("cannot read its secret" in said) == (not owner), said)
         check_in("deploy it first", p.swarm("stack", "run", "app", ok=False))
+        check_in("its own name", p.swarm("stack", "run", "--use-aliases", "app", ok=False))
         check_in("--timeout 9s", p.swarm("up", "--wait-timeout", "9", ok=False))
 
 
@@ -366,3 +370,22 @@ def test_status_names_replicas_that_share_a_host():
         p.swarm("node", "activate", c.hosts[1].name)
         p.swarm(*re.search("to spread them: swarm (.*)", p.swarm("status"))[1].split())
         check("spread" not in p.swarm("status"), "the advice is wrong")
+
+
+@long
+def test_it_tells_when_a_volume_hides_the_files_of_a_new_image():
+    def up(page, built_at, mount="site:/www"):
+        info = tarfile.TarInfo("www/a/page")
+        info.size, info.mtime = len(page), built_at
+        c.hosts[0].swarm("image", "load", "-q", stdin=archives.old_save(
+            [(["localhost/site:1"], [registry.layer(), archives.tar([(info, page)])])]))
+        p.put("compose.yml", json.dumps({"volumes": {"site": {}}, "services": {
+            "web": {**service(mount), "image": "localhost/site:1"}}}))
+        return "sees an older /www/a/page" in p.swarm("up")
+    with Cluster(managers=1) as c:
+        p = shop(c)
+        check(not up(b"one", 1000) and not up(b"one", 2000), "the file is the same")
+        check(up(b"two", 1000) and up(b"three", 3000), "it is silent")
+        check(not up(b"three", 3000, "site:/www:nocopy"), "the advice does not work")
+        sh(p, "web", "echo own >/www/a/page")
+        check(not up(b"four", 4000), "the service has written it since")

@@ -250,7 +250,8 @@ static const char *const of_0_5[] = {
 	/* An earlier node takes files without a mark for the volume. */
 	"Tracked.NeedsMark",
 	/* Only protected stacks have these, and they need 0.5.0. */
-	"TaskStatus.Strays", "Volume.UnnamedOf", "Volume.UnnamedAt",
+	"TaskStatus.Strays", "TaskStatus.Outdated",
+	"Volume.UnnamedOf", "Volume.UnnamedAt",
 	/* A point needs the room of a whole copy. */
 	"NodeUsage.HasPool",
 	/* The clocks tell whether a backup is of data that was undone. */
