@@ -154,6 +154,10 @@ static const struct sentence sentences[FINDING_KIND_COUNT] = {
 		"Its clock must be right (timedatectl set-ntp true), and most "
 		"managers must run; \"swarm doctor MANAGER\" tests the way to "
 		"one" },
+	[FINDING_ROOT_REPLACED] = { DOCTOR_PROBLEM, "storage",
+		"{1} on {0} was mounted or unmounted after the daemon's start",
+		"With the right disk there, restart the daemon; list that disk "
+		"in /etc/fstab, so that the daemon waits for it" },
 };
 /* clang-format on */
 

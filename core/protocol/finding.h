@@ -45,6 +45,7 @@ enum finding_kind {
 	FINDING_NO_LOCAL_PORTS,	       /* why: net.ipv4.ip_local_port_range */
 	FINDING_RUNTIME_FAILS,	       /* what: its path; why */
 	FINDING_NO_SESSION,	       /* why */
+	FINDING_ROOT_REPLACED,	       /* what: the directory */
 	FINDING_KIND_COUNT,
 };
 

@@ -6,6 +6,7 @@
 #define NET_DAEMON_DAEMON_H
 
 #include <ev.h>
+#include <sys/stat.h>
 
 #include "core/node/inbox.h"
 #include "exec/os/child.h"
@@ -28,6 +29,7 @@ struct daemon {
 	/* Each of these is NULL until it is open. */
 	struct node *node;
 	struct store *store;
+	struct stat root; /* of --root, when the store was opened */
 	struct images *images;
 	struct egress *egress;
 	struct floating_io *floating;

@@ -10,7 +10,7 @@
 
 /* Returns the findings after those of the published ports that failed: a thread
  * cannot check these, because the daemon itself holds the ports. The mailbox
- * must be locked. The caller frees the array. */
+ * must be locked. The caller frees the array, which has room for one more. */
 static struct finding *
 with_refused_ports(const struct daemon *d, const struct finding *v,
 		   uint32_t *count)
@@ -28,16 +28,30 @@ with_refused_ports(const struct daemon *d, const struct finding *v,
 	return all;
 }
 
+static bool
+has_other_root(const struct daemon *d)
+{
+	struct stat now;
+
+	return stat(d->options.root, &now) == 0 &&
+	       (now.st_dev != d->root.st_dev || now.st_ino != d->root.st_ino);
+}
+
 /* Called on the doctor's thread. */
 static void
 on_done(void *ctx, const struct findings_body *found)
 {
 	struct daemon *d = ctx;
+	const bool is_replaced = has_other_root(d);
 	struct inbox *inbox = mailbox_lock(&d->mailbox);
 	struct findings_body all = *found;
 
 	all.findings.v =
 		with_refused_ports(d, all.findings.v, &all.findings.count);
+	if (is_replaced)
+		all.findings.v[all.findings.count++] =
+			(struct finding){ FINDING_ROOT_REPLACED,
+					  .what = d->options.root };
 	inbox_add(inbox, EVENT_DOCTOR_CHECKED, .findings = &all);
 	mailbox_unlock(&d->mailbox);
 	mem_free(all.findings.v);

@@ -330,6 +330,8 @@ open_store(struct daemon *d, struct stored *ret_stored, struct err *e)
 		r = host_make_dir(d->options.root, 0711, e);
 	if (r == 0)
 		r = host_make_dir(d->options.run, 0711, e);
+	(void)stat(d->options.root,
+		   &d->root); /* store_open() tells a failure */
 	if (r == 0)
 		r = store_open(d->options.root, on_store_done, d, &d->store,
 			       ret_stored, e);

@@ -324,3 +324,13 @@ def test_firewalld():
             for h in c.hosts:
                 check(net.reaches(None, h.ip, 8080), f"{h.name}'s port")
                 check(net.reaches(ns[h.name], vip), f"the VIP from {h.name}")
+
+
+def test_a_disk_that_is_mounted_after_the_start():
+    with Cluster(managers=0) as c:
+        h = c.host()
+        h.inside("mount", "-t", "tmpfs", "none", h.root)
+        said = h.swarm("doctor", ok=False)
+        h.inside("umount", h.root)
+        check_in("after the daemon's start", said)
+        h.swarm("doctor")
