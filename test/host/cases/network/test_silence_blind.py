@@ -6,6 +6,7 @@ import os
 import shutil
 import subprocess
 
+import backups
 import data
 import silence
 from cluster import BRIDGE, NET, die_with_parent, port_open, run
@@ -133,6 +134,9 @@ def dhcp_changes_the_address_of_a_host(s):
 def a_bad_cable_loses_packets(s):
     """The link of the database's host loses 40% of the packets that it sends."""
     h = s.db_host()
+    # BBR takes the loss for a rate limit, and slows a backup for minutes after its end.
+    h.inside("sysctl", "-w", "net.ipv4.tcp_congestion_control=reno")
+    backups.settle(h)
     with switch_drops([h], "numgen random mod 100 < 40"):
         yield h
 
