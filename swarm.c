@@ -347,7 +347,7 @@ main(int argc, char **argv)
 	fill_standard_fds();
 	spawn_name_self();
 	if (!str_empty(getenv("SWARM_NO_SHA")))
-		(void)sha256_choose(SHA256_AVX2);
+		(void)sha256_choose(SHA256_AVX512);
 	for (size_t i = 0; argc > 1 && i < ARRAY_LEN(commands); i++)
 		if (str_eq(argv[1], commands[i].name))
 			return commands[i].main(argc - 1, argv + 1);

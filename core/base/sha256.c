@@ -103,7 +103,8 @@ compress(uint32_t state[8], const union lanes w[ROUNDS], size_t lane)
 }
 
 INLINED void
-by_lanes(uint32_t state[8], const uint8_t *p, size_t blocks)
+by_lanes(uint32_t state[8], const uint8_t *p, size_t blocks,
+	 __typeof__(compress) *rounds)
 {
 	for (size_t at = 0; at < blocks; at += LANES) {
 		size_t count = min_u64(LANES, blocks - at);
@@ -112,14 +113,14 @@ by_lanes(uint32_t state[8], const uint8_t *p, size_t blocks)
 		load(w, p + at * SHA256_BLOCK, count);
 		expand(w);
 		for (size_t lane = 0; lane < count; lane++)
-			compress(state, w, lane);
+			rounds(state, w, lane);
 	}
 }
 
 static void
 by_vectors(uint32_t state[8], const uint8_t *p, size_t blocks)
 {
-	by_lanes(state, p, blocks);
+	by_lanes(state, p, blocks, compress);
 }
 
 /* ---- with instructions that only some processors have ---------------- */
@@ -129,25 +130,91 @@ by_vectors(uint32_t state[8], const uint8_t *p, size_t blocks)
 #include <immintrin.h>
 
 #define XCR0_AVX 6 /* the kernel saves the registers of SSE and AVX */
+#define XCR0_AVX512 0xe6
+#define WITH_AVX512 __attribute__((target("avx2,avx512f,avx512vl")))
 
 __attribute__((target("avx2,bmi,bmi2"))) static void
 by_avx2(uint32_t state[8], const uint8_t *p, size_t blocks)
 {
-	by_lanes(state, p, blocks);
+	by_lanes(state, p, blocks, compress);
 }
 
 static bool
-has_avx2(void)
+has_vectors(unsigned saved, unsigned needed)
 {
-	const unsigned needed = bit_AVX2 | bit_BMI | bit_BMI2;
 	unsigned a, b, c, d;
 
 	if (!__get_cpuid(1, &a, &b, &c, &d) || (c & bit_OSXSAVE) == 0)
 		return false;
 	__asm__ volatile("xgetbv" : "=a"(a), "=d"(d) : "c"(0));
-	return (a & XCR0_AVX) == XCR0_AVX &&
+	return (a & saved) == saved &&
 	       __get_cpuid_count(7, 0, &a, &b, &c, &d) &&
 	       (b & needed) == needed;
+}
+
+static bool
+has_avx2(void)
+{
+	return has_vectors(XCR0_AVX, bit_AVX2 | bit_BMI | bit_BMI2);
+}
+
+/*
+ * Both halves of a round at once: a vector has the word e, and the word a of
+ * two rounds earlier. With that lag, neither waits for the other. x[0] is the
+ * last such pair, and the three before it precede it.
+ */
+enum { LANE_E = 1, LANE_A = 2, XOR = 0x96, CHOICE = 0xca, MAJORITY = 0xe8 };
+#define PAIR(e, a) _mm_set_epi32(0, 0, (int)(a), (int)(e))
+
+WITH_AVX512 INLINED __m128i
+next_pair(const __m128i *x, uint32_t w)
+{
+	const __m128i sigma =
+		_mm_ternarylogic_epi32(_mm_rorv_epi32(*x, PAIR(6, 2)),
+				       _mm_rorv_epi32(*x, PAIR(11, 13)),
+				       _mm_rorv_epi32(*x, PAIR(25, 22)), XOR);
+	__m128i mix =
+		_mm_mask_ternarylogic_epi32(*x, LANE_E, x[-1], x[-2], CHOICE);
+	__m128i sum = _mm_add_epi32(_mm_shuffle_epi32(x[-1], 1),
+				    _mm_sign_epi32(x[-3], PAIR(1, -1)));
+
+	mix = _mm_mask_ternarylogic_epi32(mix, LANE_A, x[-1], x[-2], MAJORITY);
+	sum = _mm_mask_add_epi32(sum, LANE_E, sum, _mm_set1_epi32((int)w));
+	return _mm_add_epi32(_mm_add_epi32(sum, mix), sigma);
+}
+
+WITH_AVX512 INLINED void
+compress_pairs(uint32_t s[8], const union lanes w[ROUNDS], size_t lane)
+{
+	__m128i all[3 + ROUNDS + 3], *x = all + 3;
+
+	x[-3] = PAIR(s[7], 0);
+	x[-2] = PAIR(s[6], 0);
+	x[-1] = PAIR(s[5], s[3]);
+	x[0] = PAIR(s[4], s[2]);
+#pragma GCC unroll 66
+	for (int i = 0; i < ROUNDS + 2; i++) {
+		x[i + 1] = next_pair(x + i, w[i % ROUNDS].of[lane]);
+		if (i < 2)
+			x[i + 1] = _mm_insert_epi32(x[i + 1], (int)s[1 - i], 1);
+	}
+#pragma GCC unroll 4
+	for (int i = 0; i < 4; i++) {
+		s[i] += (uint32_t)_mm_extract_epi32(x[ROUNDS + 2 - i], 1);
+		s[4 + i] += (uint32_t)_mm_cvtsi128_si32(x[ROUNDS - i]);
+	}
+}
+
+WITH_AVX512 static void
+by_avx512(uint32_t state[8], const uint8_t *p, size_t blocks)
+{
+	by_lanes(state, p, blocks, compress_pairs);
+}
+
+static bool
+has_avx512(void)
+{
+	return has_vectors(XCR0_AVX512, bit_AVX2 | bit_AVX512F | bit_AVX512VL);
 }
 
 /* The instructions want the state as ABEF and CDGH. */
@@ -207,6 +274,7 @@ has_instructions(void)
 static const struct way ways[SHA256_WAYS] = {
 	[SHA256_VECTORS] = { by_vectors, NULL },
 	[SHA256_AVX2] = { by_avx2, has_avx2 },
+	[SHA256_AVX512] = { by_avx512, has_avx512 },
 	[SHA256_INSTRUCTIONS] = { by_instructions, has_instructions },
 };
 

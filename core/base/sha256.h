@@ -27,6 +27,7 @@ void sha256_get(const struct sha256 *s, uint8_t ret[SHA256_LEN]);
 enum sha256_way {
 	SHA256_VECTORS, /* those that all processors have: SSE2, NEON */
 	SHA256_AVX2,
+	SHA256_AVX512,
 	SHA256_INSTRUCTIONS,
 	SHA256_WAYS,
 };

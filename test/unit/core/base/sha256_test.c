@@ -116,5 +116,5 @@ T(each_way_agrees_with_bearssl_at_all_lengths_and_splits)
 T(the_instructions_can_be_switched_off)
 {
 	EQ(sha256_choose(SHA256_VECTORS), SHA256_VECTORS);
-	EQ(sha256_choose(SHA256_AVX2) == SHA256_INSTRUCTIONS, false);
+	EQ(sha256_choose(SHA256_AVX512) == SHA256_INSTRUCTIONS, false);
 }
