@@ -41,4 +41,11 @@ struct now {
 	int64_t wall_ns;  /* since 1970, UTC; may jump */
 };
 
+/* This changes when the wall clock is set, or drifts. */
+static inline int64_t
+now_lead_ms(struct now now)
+{
+	return now.wall_ns / NS_PER_MS - (int64_t)now.mono_ms;
+}
+
 #endif

@@ -480,7 +480,7 @@ checks_step(struct feature_node *n)
 {
 	struct node_checks *self = n->self;
 	const uint64_t now_ms = n->now.mono_ms;
-	const int64_t lead_ms = n->now.wall_ns / NS_PER_MS - (int64_t)now_ms;
+	const int64_t lead_ms = now_lead_ms(n->now);
 
 	if (!is_on(n))
 		return;

@@ -7,6 +7,8 @@
  */
 #include "core/manager/controllers.h"
 
+#include <stdlib.h>
+
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/rand.h"
@@ -18,6 +20,8 @@
 #include "core/manager/runs/runs.h"
 #include "core/manager/update/standby.h"
 #include "core/model/naming.h"
+
+#define CLOCK_SLACK_MS 1000
 
 /* ---- watched services ------------------------------------------------- */
 
@@ -516,6 +520,11 @@ controllers_step(struct controllers *m, struct now now, struct tx *tx)
 	}
 	if (runs_clock_was_set(m, now))
 		runs_mark(m);
+	if (llabs(now_lead_ms(now) - m->timers_lead_ms) > CLOCK_SLACK_MS) {
+		m->timers_lead_ms = now_lead_ms(now);
+		m->homes.at_ms = 0;
+		feature_expire_timers(m);
+	}
 	allocator_begin(m, m->tx_on_its_way);
 	remark(m);
 	unwatch_gone(m);

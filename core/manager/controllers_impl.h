@@ -191,7 +191,8 @@ struct controllers {
 	struct feature_controller *features; /* one for each row */
 	/* The wall clock minus the monotonic one, while a schedule waits. */
 	struct opt_i64 wall_lead_ms;
-	bool networks_due; /* some may need a subnet */
+	int64_t timers_lead_ms; /* the same for volumes and features */
+	bool networks_due;	/* some may need a subnet */
 	bool networks_in_flight;
 	bool ingress_is_stuck; /* it cannot grow, or is growing */
 	bool endpoints_due;    /* of at least one service */
@@ -422,6 +423,7 @@ void feature_wake_on(struct controllers *m, uint64_t causes);
 /* Returns whether the change may release a service that a feature holds. */
 bool feature_changed(struct controllers *m, const struct change *c);
 void feature_step_all(struct controllers *m, struct plan *p);
+void feature_expire_timers(struct controllers *m);
 uint64_t feature_deadline(const struct controllers *m);
 
 void scheduler_run(struct controllers *m, struct plan *p);

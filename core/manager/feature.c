@@ -1,21 +1,16 @@
 /* feature.c - runs the controllers of features; see feature.h. */
 #include "core/manager/feature.h"
 
-#include <stdlib.h>
-
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
-
-#define CLOCK_SLACK_MS 1000
 
 struct feature_controller {
 	void *state;
 	bool is_due;
 	bool is_wide; /* its next step looks at everything */
 	uint64_t wake_ms;
-	int64_t lead_ms; /* of the wall clock, at the last wide step */
 	struct list heard;
 	struct map reports; /* node ID -> record of struct heard */
 };
@@ -174,12 +169,6 @@ due_ms(const struct controllers *m, size_t i)
 	return m->features[i].is_due ? 0 : m->features[i].wake_ms;
 }
 
-static int64_t
-lead_ms(struct now now)
-{
-	return now.wall_ns / NS_PER_MS - (int64_t)now.mono_ms;
-}
-
 static void
 step_one(struct controllers *m, struct plan *p, size_t i)
 {
@@ -191,8 +180,6 @@ step_one(struct controllers *m, struct plan *p, size_t i)
 		      k->wake_ms <= p->now.mono_ms;
 	p->wake_ms = k->is_wide ? MONO_NEVER : k->wake_ms;
 	p->homes.focus = k->is_wide ? NULL : focus;
-	if (k->is_wide)
-		k->lead_ms = lead_ms(p->now);
 	if (state_cluster(m->state) != NULL)
 		feature_rows[i]->step(m, p);
 	p->homes.focus = focus;
@@ -206,14 +193,16 @@ step_one(struct controllers *m, struct plan *p, size_t i)
 void
 feature_step_all(struct controllers *m, struct plan *p)
 {
-	for (size_t i = 0; i < feature_count && !m->homes.due; i++) {
-		struct feature_controller *k = &m->features[i];
-
-		if (llabs(lead_ms(p->now) - k->lead_ms) > CLOCK_SLACK_MS)
-			k->is_due = k->is_wide = true;
+	for (size_t i = 0; i < feature_count && !m->homes.due; i++)
 		if (due_ms(m, i) <= p->now.mono_ms)
 			step_one(m, p, i);
-	}
+}
+
+void
+feature_expire_timers(struct controllers *m)
+{
+	for (size_t i = 0; i < feature_count; i++)
+		m->features[i].wake_ms = 0;
 }
 
 uint64_t

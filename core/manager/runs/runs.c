@@ -36,17 +36,11 @@ edit(const struct turn *t)
 
 /* ---- clocks -------------------------------------------------------------- */
 
-static int64_t
-lead_ms(struct now now)
-{
-	return now.wall_ns / NS_PER_MS - (int64_t)now.mono_ms;
-}
-
 bool
 runs_clock_was_set(const struct controllers *m, struct now now)
 {
 	return m->wall_lead_ms.set &&
-	       llabs(lead_ms(now) - m->wall_lead_ms.v) > CLOCK_SLACK_MS;
+	       llabs(now_lead_ms(now) - m->wall_lead_ms.v) > CLOCK_SLACK_MS;
 }
 
 void
@@ -67,7 +61,7 @@ wake_in(const struct turn *t, int64_t ns)
 			k->p->now.mono_ms + (uint64_t)(ns / NS_PER_MS) + 1);
 	if (!k->m->wall_lead_ms.set)
 		k->m->wall_lead_ms =
-			(struct opt_i64){ true, lead_ms(k->p->now) };
+			(struct opt_i64){ true, now_lead_ms(k->p->now) };
 }
 
 /* ---- the zone ------------------------------------------------------------ */

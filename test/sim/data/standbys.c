@@ -132,6 +132,26 @@ check_none_halted(struct world *w, bool has_leader)
 	}
 }
 
+/* A disk that has become read-only can still be backed up. The user then
+ * chooses between that backup and the standby. */
+static bool
+has_newer_backup(const struct host *leader, const char *id)
+{
+	const char *why = "";
+	struct standby_group g;
+	struct homes_view v;
+	bool ret;
+
+	homes_view_init(&v, leader->node->state, leader->node->controllers,
+			host_now(leader));
+	ret = standbys_group(&v, homes_get(&v, OBJECT_VOLUME, id), &g) &&
+	      takeover_choose(&v, &g, TAKEOVER_BY_LABEL, NULL, &why).n ==
+		      NULL &&
+	      str_ends(why, " is newer");
+	homes_view_end(&v, NULL);
+	return ret;
+}
+
 static void
 check_taken_over(struct world *w, const char *id, uint64_t epoch)
 {
@@ -243,7 +263,9 @@ data_try_outage(struct world *w)
 	victim = tables_host(w, leader->node->state,
 			     kind == 0 ? o->node_id : o->standbys.v[0].node_id);
 	if (kind == 0 && dice(w, 3) == 0) {
-		if (dead_disks_outage(victim, OUTAGE_S))
+		if (dead_disks_outage(victim, OUTAGE_S) &&
+		    (admin_leader(w) == NULL ||
+		     !has_newer_backup(admin_leader(w), id)))
 			check_taken_over(w, id, epoch);
 		return !w->failed;
 	}
