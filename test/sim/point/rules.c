@@ -119,6 +119,10 @@ point_check_start(struct host *h, const struct container *c,
 	const struct turns *turns = rules_turns(h->w, m->name);
 	const struct files found = copies_get(h, m->inode)->files;
 
+	/* A disk from before the volume's mark and first write looks as if a
+	 * user had made the volume anew. */
+	if (turns->is_set_back && found.lineage == 0)
+		return;
 	for (uint32_t i = 0; model != NULL && i < model->promised.count; i++) {
 		struct promised_files *p = &model->promised.v[i];
 

@@ -123,6 +123,7 @@ T(a_name_without_a_route_is_served_only_for_its_challenge)
 	w.t = world_table(&w);
 	EQ(w.t->certs.count, 0);
 	proxy_table_free(w.t);
+	w.t = NULL;
 	c->http = (struct http_challenge){ "token", "answer" };
 	w.t = world_table(&w);
 	EQ(w.t->certs.count, 1);
