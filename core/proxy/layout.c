@@ -407,7 +407,7 @@ note_path(struct build *b, const struct routed *x, const struct route_spec *r)
 								 : "p"));
 }
 
-/* Returns what follows the backend in the line of r, up to its flags. */
+/* Returns the text of r's line after the backend, to the end of its flags. */
 static const char *
 flags_of(struct build *b, const struct route_spec *r, bool waits)
 {

@@ -102,7 +102,7 @@ returns_to(const struct service *s, const struct volume_object *o,
 		const char *path =
 			path_clean(str_or(c->mounts.v[i].target, ""), a);
 
-		if (unnamed_is_data(&c->mounts.v[i]) &&
+		if (path != NULL && unnamed_is_data(&c->mounts.v[i]) &&
 		    !unnamed_is_ephemeral(&s->spec.labels, path) &&
 		    str_eq(unnamed_name(&names, path, a), o->name))
 			return true;

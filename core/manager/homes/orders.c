@@ -632,7 +632,7 @@ focus_has_news(struct homes *h, struct writer *w)
 	return ret;
 }
 
-/* ---- what is sent -------------------------------------------------------- */
+/* ---- the orders of each node --------------------------------------------- */
 
 static bool
 is_news(struct host_orders *h, const struct volume_orders *o)
