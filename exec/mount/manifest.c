@@ -15,6 +15,7 @@
 #include "core/base/mem.h"
 #include "exec/copier/piece.h"
 #include "exec/os/fs.h"
+#include "exec/os/subvolume.h"
 
 /* Each level takes a descriptor. Deeper directories are skipped. */
 #define DEPTH_MAX 200
@@ -132,6 +133,27 @@ digest_of(int copy, size_t len, char *ret, struct err *e)
 		     : 0;
 }
 
+static int
+set_read_only(int copy, bool is_read_only)
+{
+	own_fd int data = openat(
+		copy, "_data", O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+
+	return data < 0 ? -errno : subvolume_set_read_only(data, is_read_only);
+}
+
+int
+manifest_remove(int copy, struct err *e)
+{
+	int r = set_read_only(copy, false);
+
+	if (r == 0 || r == -ENOTSUP || r == -ENOENT)
+		r = fs_remove_at(copy, MANIFEST_FILE, NULL);
+	return r < 0 ? err_set(e, r, "cannot make the snapshot writable: %s",
+			       strerror(-r))
+		     : 0;
+}
+
 int
 manifest_write(int copy, struct err *e)
 {
@@ -142,7 +164,8 @@ manifest_write(int copy, struct err *e)
 	const size_t len = shares_blocks ? DIGEST_LEN : 2 * DIGEST_LEN;
 	char digest[2 * DIGEST_LEN + 1];
 
-	(void)unlinkat(copy, MANIFEST_FILE, 0); /* of an earlier attempt */
+	if (set_read_only(copy, true) == 0)
+		return 0;
 	return digest_of(copy, len, digest, e)
 		       ?: fs_write_synced_at(copy, MANIFEST_FILE, digest, len,
 					     e);

@@ -2,7 +2,8 @@
  * manifest.h - tells whether the snapshot of a restore point still has its
  * files. A digest of their names, types, sizes and times lies beside its _data.
  * A second one has their contents, except on btrfs, which has checksums, and on
- * XFS, where a snapshot reads no data either.
+ * XFS, where a snapshot reads no data either. A subvolume is made read-only
+ * instead, in a time that does not depend on its files.
  */
 #ifndef EXEC_MOUNT_MANIFEST_H
 #define EXEC_MOUNT_MANIFEST_H
@@ -11,8 +12,10 @@
 
 #define MANIFEST_FILE "manifest"
 
-/* copy is the directory that has _data. Both work in a confined process. */
+/* copy is the directory that has _data. All work in a confined process. */
 int manifest_write(int copy, struct err *e);
+/* Undoes that, so that the files may change again. */
+int manifest_remove(int copy, struct err *e);
 /* Fails with -EBADMSG if a file was lost, added or changed. A snapshot of
  * release 0.4.0 has no manifest, and passes. */
 int manifest_check(int copy, struct err *e);

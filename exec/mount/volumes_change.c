@@ -527,7 +527,7 @@ use_up(struct change *c, struct err *e)
 		return failed(e, "open", c->path);
 	r = remove_past(c, e)
 		    ?: remove_marks(c->fd, c->path, LINEAGE_FILE, NULL, e);
-	r = r ?: remove_marks(c->fd, c->path, MANIFEST_FILE, NULL, e);
+	r = r ?: manifest_remove(c->fd, e);
 	return r ?: remove_marks(c->fd, c->path, VOLUME_DESCRIPTION, NULL, e);
 }
 
@@ -584,6 +584,8 @@ copies_open_mirror(const char *dir, const struct volume_order *o, struct err *e)
 
 	if (r >= 0)
 		r = check_unsealed(&c, e);
+	if (r == 0 && role == COPY_POINT)
+		r = manifest_remove(fd, e); /* of an earlier attempt */
 	if (r == 0)
 		r = mirror_settle(fd, e);
 	arena_fini(&c.arena);

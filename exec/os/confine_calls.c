@@ -111,6 +111,7 @@ static const uint32_t copiers_ioctls[] = {
 	BTRFS_IOC_SEND,
 	BTRFS_IOC_SNAP_CREATE_V2,
 	BTRFS_IOC_SNAP_DESTROY,
+	BTRFS_IOC_SUBVOL_SETFLAGS,
 };
 
 _Static_assert(2 * ARRAY_LEN(refused) + ARRAY_LEN(copiers_ioctls) + 32 <=

@@ -155,6 +155,15 @@ subvolume_snapshot(int from, int dir, const char *name, bool is_read_only)
 }
 
 int
+subvolume_set_read_only(int fd, bool is_read_only)
+{
+	uint64_t flags = is_read_only ? BTRFS_SUBVOL_RDONLY : 0;
+
+	return subvolume_is(fd) ? ask(fd, BTRFS_IOC_SUBVOL_SETFLAGS, &flags)
+				: -ENOTSUP;
+}
+
+int
 subvolume_send(uint64_t earlier_id, int later, int out)
 {
 	struct btrfs_ioctl_send_args args = {

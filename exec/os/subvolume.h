@@ -32,6 +32,7 @@ int subvolume_remove(int dir, const char *path);
 bool subvolume_can_snapshot(int from, int to);
 /* Writes the changes of from to the disk first. */
 int subvolume_snapshot(int from, int dir, const char *name, bool is_read_only);
+int subvolume_set_read_only(int fd, bool is_read_only);
 /* Writes a send stream without the files' contents to out: the steps that lead
  * from one read-only snapshot to another. */
 int subvolume_send(uint64_t earlier_id, int later, int out);
