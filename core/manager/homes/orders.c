@@ -245,6 +245,16 @@ was_adopted_sealed(const struct writer *w, const char *node_id,
 	       str_eq(o->node_id, node_id);
 }
 
+/* The note of a removal tells a user's new volume from an older disk. */
+static bool
+needs_note(const struct homes_view *v, const struct volume_object *o)
+{
+	const struct volume_fact *f = homes_fact(v, o);
+
+	return homes_is_missing(v, o) ||
+	       (o->state == VOLUME_THERE && f != NULL && str_empty(f->id));
+}
+
 static void
 order_fact(struct writer *w, const char *node_id, const struct volume_fact *f)
 {
@@ -255,7 +265,7 @@ order_fact(struct writer *w, const char *node_id, const struct volume_fact *f)
 	if (f->role == COPY_DELETED) {
 		o = homes_get(&w->view, OBJECT_VOLUME, f->id);
 		if (o == NULL || !str_eq(o->node_id, node_id) ||
-		    !homes_is_missing(&w->view, o))
+		    !needs_note(&w->view, o))
 			order(w, node_id, order_drop(copy));
 	} else if (m != NULL &&
 		   (m->phase == MOVE_FAILED || is_spoilt(w, node_id, f, m) ||

@@ -26,7 +26,7 @@ standing_of(const struct tracked *t, const struct volume_fact *f)
 	/* A mount point without its disk has neither a mark nor files. */
 	if (str_empty(f->id) && f->is_replaced && !str_empty(t->lineage))
 		return STANDING_REPLACED;
-	if (str_empty(f->id) && !f->empty && t->needs_mark)
+	if (str_empty(f->id) && t->needs_mark)
 		return STANDING_OUTDATED;
 	if (str_eq(f->id, t->id) && f->epoch != t->epoch)
 		return STANDING_OPEN; /* it gets a new mark, or is set aside */
@@ -39,14 +39,27 @@ standing_of(const struct tracked *t, const struct volume_fact *f)
 	return t->is_open ? STANDING_OPEN : STANDING_GOOD;
 }
 
+/* A user has removed the volume, and created one of that name. */
+static bool
+was_made_anew(const struct tracked *t, const struct volume_report *r,
+	      const struct volume_fact *f)
+{
+	return f != NULL && str_empty(f->id) && f->empty && !f->is_replaced &&
+	       volume_report_copy(r, COPY_DELETED, t->id, t->epoch) != NULL;
+}
+
 enum copy_standing
 tracking_judge(const struct tracked *t, const struct volume_report *r)
 {
 	const struct path_fact *p;
 	struct volume_fact f;
 
-	if (!tracking_is_folder(t))
-		return standing_of(t, volume_report_live(r, t->name));
+	if (!tracking_is_folder(t)) {
+		const struct volume_fact *live = volume_report_live(r, t->name);
+
+		return was_made_anew(t, r, live) ? STANDING_GOOD
+						 : standing_of(t, live);
+	}
 	p = volume_report_path(r, t->name);
 	if (p == NULL)
 		return str_empty(t->lineage) ? STANDING_GOOD : STANDING_OPEN;

@@ -200,7 +200,7 @@ struct tracked {
 	const char *lineage; /* the newest that the leader knows */
 	bool is_open;	     /* the leader may yet hear of a newer one */
 	bool is_elsewhere;   /* the tables give it another home */
-	/* Files without a mark are from before the cluster knew the volume. */
+	/* A copy without a mark is from before the cluster knew the volume. */
 	bool needs_mark;
 	/* The node adds these for a job: */
 	bool is_written, is_in_use;

@@ -118,9 +118,6 @@ point_check_start(struct host *h, const struct container *c,
 	const struct point_model *model = h->w->points;
 	const struct turns *turns = rules_turns(h->w, m->name);
 	const struct files found = copies_get(h, m->inode)->files;
-	/* A disk from before the volume's mark and first write looks as if a
-	 * user had made the volume anew. */
-	const bool looks_new = turns->is_set_back && found.lineage == 0;
 
 	for (uint32_t i = 0; model != NULL && i < model->promised.count; i++) {
 		struct promised_files *p = &model->promised.v[i];
@@ -128,8 +125,7 @@ point_check_start(struct host *h, const struct container *c,
 		if (p->index == 0 || !str_eq(p->volume_id, m->id) ||
 		    tables_assigned(h->w, c->task_id) < p->index)
 			continue;
-		if (!looks_new && turns->by_user == p->index &&
-		    turns->by_event < p->index &&
+		if (turns->by_user == p->index && turns->by_event < p->index &&
 		    (found.lineage != p->files.lineage ||
 		     found.writes != p->files.writes))
 			world_fail(h->w,

@@ -181,6 +181,29 @@ T(deleting_an_outdated_copy_keeps_its_standby)
 	}
 }
 
+T(an_empty_volume_takes_over_only_after_a_removal)
+{
+	for (uint32_t was_removed = 0; was_removed < 2; was_removed++) {
+		struct volume_fact left[] = {
+			{ COPY_LIVE, "db", .kind = VOLUME_PLAIN,
+			  .empty = true },
+			{ COPY_DELETED, "db", ID, 5, .kind = VOLUME_PLAIN },
+		};
+		struct cluster_test c;
+
+		begin(&c);
+		report(&c, "node2", COPY_STANDBY, 5, KNOWN);
+		controllers_volumes(
+			c.controllers, "node1",
+			&(struct volume_report){
+				.facts = { left, 1 + was_removed } });
+		ct_settle(&c);
+		EQ(is_wrong(&c), !was_removed);
+		EQ(volume(&c)->epoch > 5, was_removed);
+		ct_fini(&c);
+	}
+}
+
 /* Returns the epoch with which node2 is told to retire its standby. */
 static uint64_t
 retired_as(struct cluster_test *c)
