@@ -33,6 +33,7 @@
 #include "net/daemon/call/calls.h"
 #include "net/daemon/child/child.h"
 #include "net/daemon/daemon.h"
+#include "net/daemon/idle_trim.h"
 #include "net/daemon/upkeep/driver.h"
 #include "net/daemon/upkeep/job.h"
 #include "net/floating/floating.h"
@@ -107,6 +108,7 @@ carry_out(struct daemon *d, const struct effect *f)
 {
 	switch (f->type) {
 	case EFFECT_PERSIST:
+		idle_trim_note(d, f->batch);
 		store_submit(d->store, f->batch);
 		break;
 	case EFFECT_REPLY:

@@ -45,6 +45,7 @@ struct daemon {
 	struct proxy_thread *proxy_thread;
 	struct image_share *image_share;
 	struct host_usage *host_usage;
+	struct idle_trim *idle_trim;
 	struct cdi_watch *cdi_watch;
 	struct log_tidy *log_tidy;
 	struct upkeep_driver *upkeep;

@@ -19,30 +19,50 @@
 #define LARGE_BYTES (128 << 10)
 #define LARGE_BUSY_BYTES (4 << 20)
 #define BUSY_BATCHES 250 /* in QUIET_S */
+#define BUSY_ENTRIES 32	 /* in one batch: many writers make few batches */
 
 struct idle_trim {
 	struct daemon *d;
 	ev_timer timer;
 	uint64_t persisted; /* the store's last batch at the last look */
 	bool wrote;	    /* the last look found writes */
+	bool was_crowded;   /* a batch since the last look had BUSY_ENTRIES */
 	unsigned trims;	    /* since the last write */
 	unsigned looks;	    /* since the last trim or busy look */
 };
+
+static void
+set_limits(bool is_busy)
+{
+	(void)mallopt(M_MMAP_THRESHOLD,
+		      is_busy ? LARGE_BUSY_BYTES : LARGE_BYTES);
+	(void)mallopt(M_TRIM_THRESHOLD,
+		      is_busy ? 4 * LARGE_BUSY_BYTES : LARGE_BYTES);
+}
+
+void
+idle_trim_note(struct daemon *d, const struct batch *b)
+{
+	if (b->entry_count < BUSY_ENTRIES || d->idle_trim->was_crowded)
+		return;
+	d->idle_trim->was_crowded = true;
+	set_limits(true);
+}
 
 static void
 on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	struct idle_trim *t = container_of(w, struct idle_trim, timer);
 	uint64_t batches = atomic_load(&t->d->mailbox.persisted) - t->persisted;
-	const bool is_busy = batches >= BUSY_BATCHES;
+	const bool is_busy = batches >= BUSY_BATCHES || t->was_crowded;
 	const bool has_ended = t->wrote && batches == 0;
 
 	(void)loop, (void)revents;
 	if (t->wrote)
-		(void)mallopt(M_MMAP_THRESHOLD,
-			      is_busy ? LARGE_BUSY_BYTES : LARGE_BYTES);
+		set_limits(is_busy);
+	t->was_crowded = false;
 	t->persisted += batches;
-	t->wrote = batches > 0;
+	t->wrote = batches > 0 || is_busy;
 	t->trims = t->wrote ? 0 : t->trims;
 	t->looks = is_busy ? 0 : t->looks + 1;
 	/* Also at intervals: reads use free pages too, and a few writes may go
@@ -62,11 +82,12 @@ idle_trim_open(struct daemon *d)
 {
 	struct idle_trim *t = arena_alloc(&d->arena, sizeof(*t));
 
+	d->idle_trim = t;
 	t->d = d;
 	t->wrote = true; /* the start is a burst too */
 	mem_lock_code();
 	(void)mallopt(M_ARENA_MAX, ARENAS);
-	(void)mallopt(M_MMAP_THRESHOLD, LARGE_BYTES);
+	set_limits(false);
 	ev_timer_init(&t->timer, on_timer, QUIET_S, QUIET_S);
 	ev_timer_start(d->loop, &t->timer);
 }

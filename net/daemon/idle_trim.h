@@ -9,8 +9,10 @@
 #ifndef NET_DAEMON_IDLE_TRIM_H
 #define NET_DAEMON_IDLE_TRIM_H
 
+struct batch;
 struct daemon;
 
 void idle_trim_open(struct daemon *d); /* before any thread is started */
+void idle_trim_note(struct daemon *d, const struct batch *b);
 
 #endif
