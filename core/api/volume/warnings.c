@@ -94,19 +94,11 @@ static bool
 returns_to(const struct service *s, const struct volume_object *o,
 	   struct arena *a)
 {
-	const struct expand_names names = { s->head.id, s->spec.name,
-					    .task_slot = "1" };
 	const struct container_spec *c = s->spec.task.container;
 
-	for (uint32_t i = 0; c != NULL && i < c->mounts.count; i++) {
-		const char *path =
-			path_clean(str_or(c->mounts.v[i].target, ""), a);
-
-		if (path != NULL && unnamed_is_data(&c->mounts.v[i]) &&
-		    !unnamed_is_ephemeral(&s->spec.labels, path) &&
-		    str_eq(unnamed_name(&names, path, a), o->name))
+	for (uint32_t i = 0; c != NULL && i < c->mounts.count; i++)
+		if (str_eq(unnamed_first_name(s, &c->mounts.v[i], a), o->name))
 			return true;
-	}
 	return false;
 }
 

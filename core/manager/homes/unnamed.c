@@ -82,19 +82,15 @@ void
 homes_recall_unnamed(const struct state *state, struct service *s)
 {
 	const struct container_spec *c = s->spec.task.container;
-	const struct expand_names names = { s->head.id, s->spec.name,
-					    .task_slot = "1" };
 	owned(arena_fini) struct arena a = { 0 };
 
 	for (uint32_t i = 0; c != NULL && may_keep(s) && i < c->mounts.count;
 	     i++) {
 		const struct mount *m = &c->mounts.v[i];
+		const char *name = unnamed_first_name(s, m, &a);
 
-		if (unnamed_is_data(m) &&
-		    !unnamed_is_ephemeral(&s->spec.labels, m->target) &&
-		    state_all_named(state, OBJECT_VOLUME,
-				    unnamed_name(&names, m->target, &a))
-				    .count > 0)
+		if (name != NULL &&
+		    state_all_named(state, OBJECT_VOLUME, name).count > 0)
 			strings_add(&s->unnamed, object_arena(s),
 				    path_clean(m->target, &a));
 	}

@@ -88,6 +88,19 @@ unnamed_name_mount(const struct expand_names *n, struct mount *m,
 		m->source = unnamed_name(n, m->target, a);
 }
 
+const char *
+unnamed_first_name(const struct service *s, const struct mount *m,
+		   struct arena *a)
+{
+	const struct expand_names names = { s->head.id, s->spec.name,
+					    .task_slot = "1" };
+
+	return unnamed_is_data(m) &&
+			       !unnamed_is_ephemeral(&s->spec.labels, m->target)
+		       ? unnamed_name(&names, m->target, a)
+		       : NULL;
+}
+
 const struct mount *
 unnamed_mount_at(const struct container_spec *c, const char *path)
 {

@@ -44,6 +44,10 @@ const char *unnamed_name(const struct expand_names *n, const char *path,
 void unnamed_name_mount(const struct expand_names *n, struct mount *m,
 			struct arena *a);
 
+/* Returns the name that m gets in the first slot of s, in a; or NULL. */
+const char *unnamed_first_name(const struct service *s, const struct mount *m,
+			       struct arena *a);
+
 /* These take a clean path, and return NULL if there is no such mount. */
 const struct mount *unnamed_mount_at(const struct container_spec *c,
 				     const char *path);
