@@ -75,11 +75,19 @@ image_gc_needed(const struct state *state, struct buf *ret)
 
 /* A host that has left and joined again is two nodes for a moment. */
 static bool
-is_other_host(const struct sched_node *x, const struct sched_node *y)
+is_sole_node_of_host(const struct sched_nodes *nodes,
+		     const struct node_object *n)
 {
-	return x->object != NULL && y->object != NULL &&
-	       !str_eq(x->object->description.hostname,
-		       y->object->description.hostname);
+	for (size_t i = 0; i < nodes->count; i++) {
+		const struct node_object *x = nodes->v[i]->object;
+
+		if (x != NULL && x != n &&
+		    (x->status.state != NODE_DOWN ||
+		     x->head.made > n->head.made) &&
+		    str_eq(x->description.hostname, n->description.hostname))
+			return false;
+	}
+	return true;
 }
 
 static bool
@@ -89,9 +97,10 @@ is_kept_by_other(const struct sched_nodes *nodes, const struct sched_node *n,
 	for (size_t i = 0; i < nodes->count; i++) {
 		const struct sched_node *other = nodes->v[i];
 
-		if (strcmp(other->id, n->id) < 0 && is_other_host(other, n) &&
+		if (strcmp(other->id, n->id) < 0 && other->object != NULL &&
 		    other->object->status.state == NODE_READY &&
-		    sched_node_gives(other, image_key_loaded(key)))
+		    sched_node_gives(other, image_key_loaded(key)) &&
+		    is_sole_node_of_host(nodes, other->object))
 			return true;
 	}
 	return false;
@@ -103,7 +112,8 @@ image_gc_elsewhere(const struct controllers *m, const char *node_id,
 {
 	const struct sched_node *n = sched_nodes_get(&m->nodes, node_id);
 
-	for (size_t i = 0; n != NULL && i < n->given_count; i++)
+	for (size_t i = 0; n != NULL && n->object != NULL && i < n->given_count;
+	     i++)
 		if (sched_node_gives(n, image_key_loaded(n->given[i])) &&
 		    is_kept_by_other(&m->nodes, n, n->given[i]))
 			buf_put(ret, &n->given[i], sizeof(n->given[i]));
