@@ -221,11 +221,21 @@ keeps_images(const struct service *x, const struct service *y)
 		       : x->pin == y->pin;
 }
 
+/* The node's other volumes may have waited for the backup of this one. */
+static bool
+leaves_home(const struct volume_object *x, const struct volume_object *y)
+{
+	return x != NULL && y != NULL && !str_empty(x->node_id) &&
+	       !str_eq(x->node_id, y->node_id);
+}
+
 void
 focus_on_change(struct focus *f, const struct change *c)
 {
 	f->has_images |=
 		c->type == OBJECT_SERVICE && !keeps_images(c->before, c->after);
+	f->is_wide |=
+		c->type == OBJECT_VOLUME && leaves_home(c->before, c->after);
 	add_object(f, c->type, c->before);
 	add_object(f, c->type, c->after);
 	add_relatives(f);
