@@ -104,12 +104,18 @@ give_to_cluster(struct daemon *d, const struct effect *f)
 }
 
 static void
+persist(struct daemon *d, const struct batch *b)
+{
+	idle_trim_note(d, b);
+	store_submit(d->store, b);
+}
+
+static void
 carry_out(struct daemon *d, const struct effect *f)
 {
 	switch (f->type) {
 	case EFFECT_PERSIST:
-		idle_trim_note(d, f->batch);
-		store_submit(d->store, f->batch);
+		persist(d, f->batch);
 		break;
 	case EFFECT_REPLY:
 		api_reply(d, f);
