@@ -1,4 +1,4 @@
-"""A storm (storm.py) of MINUTES for each of SEEDS. From seed 6 on, the shop is
+"""A storm (storm.py) of MINUTES for each of STORM_SEEDS. From seed 6 on, the shop is
 protected. A seed fixes the choices, but not their timing.
 
 Afterwards the shop serves by itself, each lost row was announced, nobody
@@ -13,7 +13,7 @@ import storm
 from node import check, long, wait_for
 
 MINUTES = float(os.environ.get("MINUTES", "10"))
-SEEDS = map(int, os.environ.get("SEEDS", "1 2 3 4 5 6").split())
+SEEDS = map(int, os.environ.get("STORM_SEEDS", "1 2 3 4 5 6").split())
 SILENCE_S = 60
 RECOVERY_S = 240
 # These wait for a person, or for their next turn.
