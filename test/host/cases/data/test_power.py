@@ -52,6 +52,9 @@ def test_an_image_and_new_volumes_outlive_a_cut():
                 stdin=registry.layer([("rows", b"second")]))
         cut(m)
         check(content("imported") == "second", "the import is whole")
+        m.swarm("volume", "rm", "--purge", "imported")
+        cut(m)
+        check(not os.path.exists(path(m, "imported")), "a removed volume is back")
 
 
 @long
