@@ -13,6 +13,9 @@ URL = "https://shop.test/"
 # As on a busy host, Traefik reads the labels only after its first health check.
 LATE = ('(busybox sleep 6; busybox ln -s /var/run/docker.sock /late) & '
         'exec traefik "$$@" --providers.swarm.endpoint=unix:///late')
+SLOW_WEB = """image: swarm/whoami
+    entrypoint: [/busybox, sh, -c, /busybox sleep 1; exec /swarm whoami]
+    volumes: [/bin/busybox:/busybox:ro]"""
 with open(REPO + "/man/guide/traefik.md") as page:
     LABELS, KEPT = re.findall(r"```yaml\n(.*?)```", page.read(), re.S)
 
@@ -69,7 +72,7 @@ def test_traefik_loses_no_request_in_an_update_or_a_renewal():
             "traefik:v3", "localhost/traefik:1\n    entrypoint: "
             f"[busybox, sh, -c, '{LATE}', traefik, --global.checknewversion=false]").replace(
                 "volumes: [", f"volumes: [{TRAEFIK}:/usr/sbin/traefik:ro, "
-                "/bin/busybox:/usr/sbin/busybox:ro, "))
+                "/bin/busybox:/usr/sbin/busybox:ro, ").replace("image: swarm/whoami", SLOW_WEB))
         root = m.swarm("cert", "root")
         wait_for("both answer", lambda: all(answers() for _ in range(4)), 60)
         with routes.Load(c.hosts, URL) as load:
