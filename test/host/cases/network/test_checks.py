@@ -76,6 +76,9 @@ def test_a_blocked_port_stays_a_problem_until_it_answers():
 
 @long
 def test_a_firewall_that_admits_only_some_callers_is_no_problem():
+    def proved_at():
+        """Just after its start, a daemon may know of no port to check."""
+        return promises(m).get(("ports", w.name), {}).get("ProvedAt", "")
     with Cluster(1, 1) as c:
         m, w = routes.prepare(c), c.hosts[1]
         routes.app(m, "web", "shop.localhost:8000")
@@ -87,11 +90,10 @@ def test_a_firewall_that_admits_only_some_callers_is_no_problem():
         wait_well(m)
         w.stop()
         w.start()
-        began = promises(m)["ports", w.name]["ProvedAt"]
+        began = wait_for("a check", proved_at)
         for _ in range(3):
             began = wait_for("another check", lambda began=began: (
-                at := promises(m)["ports", w.name]["ProvedAt"])[:18] > began[:18]
-                and at)
+                at := proved_at())[:18] > began[:18] and at)
             check("port-blocked" not in m.swarm("problems", ok=None), "again")
 
 
