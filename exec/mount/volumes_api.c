@@ -199,6 +199,13 @@ take_out(const struct volumes_host *h, const struct volume *v, struct arena *a,
 	return volume_set_aside(dir, a, &w->gone, e);
 }
 
+/* Once for a request, because the daemon waits for it. */
+static int
+sync_removals(const struct volumes_host *h, struct arena *a, struct err *e)
+{
+	return fs_sync_dir(arena_printf(a, "%s/volumes", h->root), e);
+}
+
 /* Docker's clients expect no body, so only the parameter "report" gets one. */
 static int
 remove_volume(const struct volumes_host *h, const struct request *r,
@@ -218,8 +225,11 @@ remove_volume(const struct volumes_host *h, const struct request *r,
 	code = take_out(h, &v, a, &w, &e);
 	if (code < 0)
 		return image_reply_error(body, code, e.msg);
+	code = sync_removals(h, a, &e);
 	h->changed(h->ctx, &w.copy);
 	volumes_sweep(h->root);
+	if (code < 0)
+		return image_reply_error(body, code, e.msg);
 	if (w.copy.role != COPY_FORMER || !request_query_bool(r, "report"))
 		return 204;
 	buf_puts(body, "{\"Kept\":true}\n");
@@ -278,6 +288,8 @@ volumes_prune(const struct volumes_host *h, const struct request *r,
 		    take_out(h, &v, a, &w, e) == 0)
 			note_pruned(h, &w, a, &p);
 	}
+	if (p.names.count > 0)
+		code = sync_removals(h, a, e);
 	if (code == 0)
 		*ret = p;
 	return code;

@@ -205,7 +205,9 @@ drop(struct change *c, struct err *e)
 
 	if (c->copy.role == COPY_LIVE)
 		return err_set(e, -EPERM, "only a user deletes a live copy");
-	return volume_set_aside(c->path, &c->arena, &gone, e);
+	/* The leader forgets the copy, and would keep one that came back. */
+	return volume_set_aside(c->path, &c->arena, &gone, e)
+		       ?: fs_sync_dir(c->dir, e);
 }
 
 /* A link needs no space. */

@@ -144,16 +144,14 @@ volume_set_aside(const char *path, struct arena *a, const char **ret,
 		 struct err *e)
 {
 	const char *name = strrchr(path, '/') + 1;
-	const char *dir = arena_strndup(a, path, (size_t)(name - path));
 
-	*ret = arena_printf(a, "%s" GONE ".%016llx", dir,
+	*ret = arena_printf(a, "%.*s" GONE ".%016llx", (int)(name - path), path,
 			    (unsigned long long)random_u64());
-	/* After a power cut it would be back, and nobody would remove it. */
 	if (rename(path, *ret) == 0)
-		return fs_sync_dir(dir, e);
+		return 0;
 	/* A full disk may have no room for the new name. */
 	if (fs_is_full(-errno))
-		return fs_remove_tree(path, e) ?: fs_sync_dir(dir, e);
+		return fs_remove_tree(path, e);
 	return err_set(e, -errno, "cannot remove volume %s: %s", name,
 		       strerror(errno));
 }

@@ -7,7 +7,8 @@
 #include "core/codec/type.h"
 
 /* Takes an entry of ROOT/volumes out of the list at once. Returns where its
- * files are until volumes_sweep(), allocated in a. */
+ * files are until volumes_sweep(), allocated in a. A power cut undoes it,
+ * until the caller has synced that directory. */
 int volume_set_aside(const char *path, struct arena *a, const char **ret,
 		     struct err *e);
 /* Returns whether such an entry was removed, or has never been completed. */

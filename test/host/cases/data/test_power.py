@@ -1,4 +1,6 @@
 """Power cuts that lose the page cache take nothing that was called done."""
+import glob
+import json
 import os
 import random
 import time
@@ -52,9 +54,29 @@ def test_an_image_and_new_volumes_outlive_a_cut():
                 stdin=registry.layer([("rows", b"second")]))
         cut(m)
         check(content("imported") == "second", "the import is whole")
-        m.swarm("volume", "rm", "--purge", "imported")
+
+
+def test_removed_volumes_stay_removed_after_a_cut():
+    def left():
+        return glob.glob(m.root + "/volumes/[!~]*") + glob.glob(m.root + "/volumes/~former*")
+    with DiskCluster(managers=1) as c:
+        m = c.hosts[0]
+        for removal in ("rm", "--purge", "rows"), ("prune", "--purge", "-af"):
+            m.swarm("volume", "create", "rows")
+            m.swarm("volume", *removal)
+            cut(m)
+            check(not left(), removal)
+        load(c)
+        stack = json.dumps({"version": "3.8", "volumes": {"d": {}}, "services": {"db": {
+            "image": IMAGE, "entrypoint": ["sleep", "1d"], "volumes": ["d:/d"],
+            "stop_grace_period": "0s", "deploy": {"update_config": {"monitor": "100ms"}}}}})
+        for words in ["s"], ["--data-from", "s", "preview"]:
+            m.swarm("stack", "deploy", "--resolve-image", "never", "-c", "-", *words,
+                    stdin=stack.encode())
+        m.swarm("stack", "rm", "--volumes", "--detach=false", "preview")
+        wait_for("its copy is gone", lambda: "preview_d" not in m.swarm("volume", "ls", "--all"))
         cut(m)
-        check(not os.path.exists(path(m, "imported")), "a removed volume is back")
+        check(len(left()) == 1, left())
 
 
 @long
