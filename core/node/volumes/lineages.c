@@ -44,8 +44,11 @@ lineages_take_sizes(struct node *n, const struct volume_report *next)
 {
 	struct node_volumes *v = &n->volumes;
 
-	v->written = (struct strings){ 0 };
-	arena_fini(&v->written_arena);
+	/* No job may have taken the writes that the last measurement found. */
+	if (!v->is_advance_due) {
+		v->written = (struct strings){ 0 };
+		arena_fini(&v->written_arena);
+	}
 	v->advance_ms = 0;
 	for (uint32_t i = 0; i < next->facts.count; i++) {
 		const struct volume_fact *f = &next->facts.v[i];
