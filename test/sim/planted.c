@@ -19,6 +19,8 @@
 /* Small enough that changes of the controllers need several entries, but above
  * the change of any request. */
 #define ENTRY_MAX 6000
+/* The object of a restored cluster is one operation, which cannot be split. */
+#define RESTORED_ENTRY_MAX 8000
 
 enum bug planted_bug;
 static struct world *world;
@@ -169,10 +171,14 @@ int
 __wrap_raft_propose(struct raft *r, const void *data, size_t len,
 		    uint64_t *ret_index, uint64_t *ret_term)
 {
+	const size_t max = world->backups != NULL && world->calm
+				   ? RESTORED_ENTRY_MAX
+				   : ENTRY_MAX;
+
 	if (world->plan.refuse_large && chance(world, 10))
 		return -ENOBUFS;
 	/* One receiver with its notices may be larger, and so may a point. */
-	if (world->plan.refuse_large && len > ENTRY_MAX &&
+	if (world->plan.refuse_large && len > max &&
 	    !sim_has(world, WITH_RECEIVERS) &&
 	    !(sim_has(world, WITH_POINTS) && world->calm))
 		return -EFBIG;

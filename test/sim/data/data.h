@@ -179,6 +179,9 @@ struct turns {
 	/* A rollback has set the volume back to these files, at this index. */
 	struct files returned_to;
 	uint64_t returned_in;
+	/* The last volume that the tables have forgotten. */
+	char gone_id[ID_LEN + 1];
+	uint64_t gone_epoch;
 	bool awaits_restore; /* all hosts were lost, and it has a backup */
 	bool is_set_back;    /* a disk with a copy was: lineages.c has the rule
 				then */

@@ -2,6 +2,8 @@
  * tables.c - the rules of core/manager/homes/homes.h, as far as they are about
  * the tables. Each transaction is checked when the first manager applies it.
  */
+#include <stdio.h>
+
 #include "core/base/str.h"
 #include "core/model/naming.h"
 #include "core/node/node_impl.h"
@@ -62,6 +64,13 @@ use_word(const struct entry *e, const struct volume_object *o, bool asked)
 	rules_turns(e->w, o->name)->by_user = e->index;
 }
 
+/* Hosts may bring a forgotten volume back, with an older copy first. */
+static bool
+catches_up(const struct turns *t, const struct volume_object *o)
+{
+	return str_eq(t->gone_id, o->head.id) && o->epoch <= t->gone_epoch;
+}
+
 static void
 check_news(const struct entry *e, const struct volume_object *o)
 {
@@ -74,7 +83,7 @@ check_news(const struct entry *e, const struct volume_object *o)
 	else if (o->news.turn == VOLUME_ABANDONED)
 		use_word(e, o, t->abandons > 0);
 	else if (o->news.turn == VOLUME_PROMOTED)
-		use_word(e, o, t->promotes > 0);
+		use_word(e, o, t->promotes > 0 || catches_up(t, o));
 }
 
 /* A host that has joined again is another node with the same disk. */
@@ -150,6 +159,10 @@ volume_changed(const struct entry *e, const struct volume_object *x,
 	if (x != NULL && (y == NULL || str_empty(y->node_id)))
 		note_forgotten(e, x);
 	if (y == NULL) {
+		struct turns *t = rules_turns(e->w, x->name);
+
+		snprintf(t->gone_id, sizeof(t->gone_id), "%s", x->head.id);
+		t->gone_epoch = x->epoch;
 		world_trace(e->w, "volume %s %.5s is gone", x->name,
 			    x->head.id);
 		return;
