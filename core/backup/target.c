@@ -182,10 +182,10 @@ set(struct control *c, struct backup_target *t)
 		control_error(c->ret, r == -EAGAIN ? 409 : 400, "%s", e.msg);
 		return;
 	}
-	if (!is_same) {
+	if (!is_same || !str_eq(old->repository, t->repository))
 		end_backups(c);
+	if (!is_same)
 		forget_backups(c);
-	}
 	store(c, t);
 }
 
