@@ -38,9 +38,10 @@ note(struct kept *k, const char *key, struct variable x)
 }
 
 const char *
-kept_value(struct kept *k, const char *name, const char *value,
+kept_value(struct kept *k, const char *asked, const char *value,
 	   enum kept_use use)
 {
+	const char *name = arena_strdup(k->a, asked);
 	const struct variable *had = value == NULL ? find(k, "", name) : NULL;
 	const bool had_value = had != NULL && !str_empty(had->value);
 	const struct variable own = {

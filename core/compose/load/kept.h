@@ -27,7 +27,7 @@ struct kept {
 
 enum kept_use { KEPT_PLAIN = 1, KEPT_WITH_DEFAULT };
 /* Returns the value to use. Both it and the checkout's value may be NULL. */
-const char *kept_value(struct kept *k, const char *name, const char *value,
+const char *kept_value(struct kept *k, const char *asked, const char *value,
 		       enum kept_use use);
 
 /* Notes the rows NAME=VALUE of a service's env_file. */

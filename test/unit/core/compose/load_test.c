@@ -144,6 +144,29 @@ T(the_files_of_the_command_line_replace_the_one_beside_the_file)
 	check_load(&r, &in, 0);
 }
 
+T(a_bare_name_of_an_env_file_is_kept_by_that_name)
+{
+	static const struct row r = {
+		"a name",
+		{ { "a.yml", "services: {a: {image: x, env_file: e}}" },
+		  { "e", "CLIENT\n" } },
+		NULL,
+		NULL,
+	};
+	owned(arena_fini) struct arena a = { 0 };
+	struct compose_project project = { 0 };
+	struct compose_input in = input(&r);
+	struct strings notices = { 0 };
+	struct doc *d;
+	struct err e;
+
+	in.project = &project;
+	in.is_compose = true;
+	EQ(compose_load(&in, &a, &d, &notices, &e), 0);
+	OK(project.variables.all.count > 0);
+	EQ_STR(project.variables.all.v[0].name, "CLIENT");
+}
+
 T(variables_can_stay)
 {
 	static const struct row r = {
