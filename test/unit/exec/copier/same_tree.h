@@ -78,6 +78,20 @@ seek_or_end(int fd, off_t at, int whence, off_t size)
 	return next < 0 ? size : next;
 }
 
+/* Tells wrong bytes from zeros that only take room. */
+static inline void
+only_zeros(int fd, off_t from, off_t to)
+{
+	static const char zeros[4096];
+	char block[sizeof(zeros)];
+
+	for (size_t n; from < to; from += n) {
+		n = min_u64(to - from, sizeof(block));
+		EQ(pread(fd, block, n, from), n);
+		OK(memcmp(block, zeros, n) == 0);
+	}
+}
+
 /* The same holes, and the same data between them. */
 static inline void
 same_content(const int dirs[2], const char *name, off_t size)
@@ -89,6 +103,8 @@ same_content(const int dirs[2], const char *name, off_t size)
 	for (off_t at = 0, end; at < size; at = end) {
 		off_t data = seek_or_end(fds[0], at, SEEK_DATA, size);
 
+		only_zeros(fds[1], seek_or_end(fds[1], at, SEEK_DATA, size),
+			   data);
 		EQ(seek_or_end(fds[1], at, SEEK_DATA, size), data);
 		end = seek_or_end(fds[0], data, SEEK_HOLE, size);
 		EQ(seek_or_end(fds[1], data, SEEK_HOLE, size), end);
