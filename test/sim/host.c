@@ -13,6 +13,7 @@
 #include "core/node/node_impl.h"
 #include "core/overlay/names.h"
 #include "test/sim/models.h"
+#include "core/proxy/base.h"
 
 #define SAME_TIME_MAX 3000 /* timer events in one second */
 
@@ -455,6 +456,18 @@ carry_out(struct host *h, const struct effect *e)
 	}
 }
 
+/* Frees what the driver owns of e, and of the effects after it. */
+static void
+drop_effects(struct host *h, struct effect *e)
+{
+	do {
+		batch_free(e->batch);
+		names_unref(e->names);
+		if (e->type == EFFECT_PROXY)
+			proxy_base_unref(e->proxy->base);
+	} while (node_next(h->node, e));
+}
+
 void
 host_drain(struct host *h)
 {
@@ -463,9 +476,7 @@ host_drain(struct host *h)
 
 	while (!w->failed && node_next(h->node, &e)) {
 		if (chance(w, w->plan.at_effect)) {
-			if (e.type == EFFECT_PERSIST)
-				batch_free(e.batch);
-			names_unref(e.names);
+			drop_effects(h, &e);
 			host_crash(h);
 			host_start_later(h, dice(w, 3000));
 			return;
