@@ -334,8 +334,8 @@ void node_free(struct node *n); /* n may be NULL */
 void node_step(struct node *n, struct now now, const struct event *ev);
 /*
  * Returns false if there is no further effect. The data that an effect points
- * to is valid until the next node_step(), except for the batch and the names,
- * which the driver owns.
+ * to is valid until the next node_step(), except for the batch, the names and
+ * the base of a proxy, which the driver owns.
  */
 bool node_next(struct node *n, struct effect *ret);
 /* Monotonic ms; UINT64_MAX: none. */

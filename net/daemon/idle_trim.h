@@ -13,6 +13,7 @@ struct batch;
 struct daemon;
 
 void idle_trim_open(struct daemon *d); /* before any thread is started */
+/* Call it for each batch, before the store gets it. */
 void idle_trim_note(struct daemon *d, const struct batch *b);
 
 #endif

@@ -44,7 +44,7 @@ lineages_take_sizes(struct node *n, const struct volume_report *next)
 {
 	struct node_volumes *v = &n->volumes;
 
-	/* No job may have taken the writes that the last measurement found. */
+	/* Keep the writes of the last measurement until a job takes them. */
 	if (!v->is_advance_due) {
 		v->written = (struct strings){ 0 };
 		arena_fini(&v->written_arena);
