@@ -433,10 +433,16 @@ void host_stop(struct host *h, uint64_t ms);
 void host_continue(struct host *h);
 void host_jump(struct host *h, int64_t wall_off_ns);
 void host_lose_disk(struct host *h);
-void host_disk_full(struct host *h, bool full);
-void host_on_reserve(struct host *h, bool on);
 void host_move(struct host *h); /* to another address */
 void host_drain(struct host *h);
+
+/* ---- writer.c ----------------------------------------------------------- */
+
+void writer_submit(struct host *h, const struct batch *b); /* takes b */
+void writer_lose_pending(struct host *h);
+void writer_wipe(struct host *h);
+void host_disk_full(struct host *h, bool full);
+void host_on_reserve(struct host *h, bool on);
 
 /* ---- runner.c ----------------------------------------------------------- */
 
