@@ -41,6 +41,25 @@ clear(struct patcher *p, const char *path)
 	return fs_remove_at(p->workdir.fd, subpath_name(path), NULL);
 }
 
+/* When a file grows, btrfs fills its last block even if that is a hole. The
+ * patch has no record for a hole that both of its states have. */
+static int
+resize(int fd, uint64_t size)
+{
+	struct stat had;
+	off_t last;
+	bool is_hole;
+
+	if (fstat(fd, &had) < 0)
+		return -errno;
+	last = had.st_size - had.st_size % had.st_blksize;
+	is_hole = last < had.st_size && (uint64_t)had.st_size < size &&
+		  lseek(fd, last, SEEK_DATA) < 0 && errno == ENXIO;
+	if (ftruncate(fd, (off_t)size) < 0)
+		return -errno;
+	return is_hole ? piece_punch(fd, last, size - last, size) : 0;
+}
+
 /* Looks first, because opening a FIFO would wait. */
 static int
 open_regular(struct patcher *p, bool fresh)
@@ -59,10 +78,7 @@ open_regular(struct patcher *p, bool fresh)
 	if (p->fd < 0)
 		return p->fd;
 	unsynced_add(&p->unsynced, p->fd);
-	if (had.size != p->inode.size &&
-	    ftruncate(p->fd, (off_t)p->inode.size) < 0)
-		return -errno;
-	return 0;
+	return had.size != p->inode.size ? resize(p->fd, p->inode.size) : 0;
 }
 
 static int

@@ -537,6 +537,17 @@ T(each_round_of_a_random_history_with_snapshots_is_exact)
 	has_one_snapshot();
 }
 
+T(a_hole_at_the_end_stays_when_its_file_grows)
+{
+	two_hosts_with_snapshots();
+	sh("truncate -s 5000 " SOURCE "/sparse");
+	write_at(SOURCE "/full", 0, 5000, 1);
+	exact_mirror();
+	sh("cd " SOURCE " && truncate -s 100000 sparse full && "
+	   "fallocate -p -l 65536 sparse");
+	exact_mirror();
+}
+
 T(a_look_at_snapshots_finds_each_change)
 {
 	two_hosts_with_snapshots();
