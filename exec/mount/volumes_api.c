@@ -199,13 +199,6 @@ take_out(const struct volumes_host *h, const struct volume *v, struct arena *a,
 	return volume_set_aside(dir, a, &w->gone, e);
 }
 
-/* Once for a request, because the daemon waits for it. */
-static int
-sync_removals(const struct volumes_host *h, struct arena *a, struct err *e)
-{
-	return fs_sync_dir(arena_printf(a, "%s/volumes", h->root), e);
-}
-
 /* Docker's clients expect no body, so only the parameter "report" gets one. */
 static int
 remove_volume(const struct volumes_host *h, const struct request *r,
@@ -225,7 +218,7 @@ remove_volume(const struct volumes_host *h, const struct request *r,
 	code = take_out(h, &v, a, &w, &e);
 	if (code < 0)
 		return image_reply_error(body, code, e.msg);
-	code = sync_removals(h, a, &e);
+	code = volumes_sync_removals(h->root, &e);
 	h->changed(h->ctx, &w.copy);
 	volumes_sweep(h->root);
 	if (code < 0)
@@ -289,9 +282,11 @@ volumes_prune(const struct volumes_host *h, const struct request *r,
 			note_pruned(h, &w, a, &p);
 	}
 	if (p.names.count > 0)
-		code = sync_removals(h, a, e);
+		code = volumes_sync_removals(h->root, e);
 	if (code == 0)
 		*ret = p;
+	else if (p.names.count > 0)
+		volumes_sweep(h->root);
 	return code;
 }
 

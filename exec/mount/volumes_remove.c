@@ -156,6 +156,14 @@ volume_set_aside(const char *path, struct arena *a, const char **ret,
 		       strerror(errno));
 }
 
+int
+volumes_sync_removals(const char *root, struct err *e)
+{
+	owned(arena_fini) struct arena a = { 0 };
+
+	return fs_sync_dir(arena_printf(&a, "%s/volumes", root), e);
+}
+
 void
 volumes_drop(const char *root, const struct strings *names)
 {
@@ -172,6 +180,8 @@ volumes_drop(const char *root, const struct strings *names)
 		if (r < 0 && r != -ENOENT)
 			fprintf(stderr, "%s\n", e.msg);
 	}
+	if (volumes_sync_removals(root, &e) < 0)
+		fprintf(stderr, "%s\n", e.msg);
 	arena_fini(&a);
 	volumes_sweep(root);
 }

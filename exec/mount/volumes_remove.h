@@ -8,9 +8,11 @@
 
 /* Takes an entry of ROOT/volumes out of the list at once. Returns where its
  * files are until volumes_sweep(), allocated in a. A power cut undoes it,
- * until the caller has synced that directory. */
+ * until that directory is synced. */
 int volume_set_aside(const char *path, struct arena *a, const char **ret,
 		     struct err *e);
+/* Syncs it. Call it once for all removals, because the daemon waits for it. */
+int volumes_sync_removals(const char *root, struct err *e);
 /* Returns whether such an entry was removed, or has never been completed. */
 bool volumes_is_garbage(const char *name);
 /* Returns whether a sweep has failed to delete such an entry. */

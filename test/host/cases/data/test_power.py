@@ -67,6 +67,10 @@ def test_removed_volumes_stay_removed_after_a_cut():
             cut(m)
             check(not left(), removal)
         load(c)
+        m.swarm("run", "--rm", "-v", "/d", "--entrypoint", "true", IMAGE)
+        wait_for("the anonymous volume is gone", lambda: not left())
+        cut(m)
+        check(not left(), left())
         stack = json.dumps({"version": "3.8", "volumes": {"d": {}}, "services": {"db": {
             "image": IMAGE, "entrypoint": ["sleep", "1d"], "volumes": ["d:/d"],
             "stop_grace_period": "0s", "deploy": {"update_config": {"monitor": "100ms"}}}}})
