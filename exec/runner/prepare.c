@@ -158,6 +158,8 @@ use_image_volumes(struct work *w, struct err *e)
 		r = volume_open(&q, e);
 		if (r == 0)
 			r = volume_use(&q, &w->arena, &v->source, e);
+		if (r == 0 && w->order.keeps_unnamed)
+			note_outdated(w, &m, v->source);
 		w->volume_count++;
 	}
 	return r;

@@ -5,6 +5,7 @@
 
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/model/stack/protect.h"
 #include "core/model/text.h"
 #include "core/protocol/volume/unnamed.h"
 #include "net/cli/tree.h"
@@ -52,7 +53,7 @@ warnings_print(struct cli *cli, const struct service *s,
 {
 	json_t *all;
 
-	if (!has_mounts(&s->spec))
+	if (!has_mounts(&s->spec) && !protect_is_on(&s->spec.labels))
 		return;
 	all = get(cli, arena_printf(&cli->arena, "/services/%s/warnings",
 				    s->head.id));
