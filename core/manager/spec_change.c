@@ -1,13 +1,13 @@
 /* spec_change.c - see spec_change.h. */
 #include "core/manager/spec_change.h"
 
+#include "core/manager/homes/homes.h"
 #include "core/manager/update/fallback.h"
 #include "core/manager/update/revision.h"
 #include "core/model/image/pin.h"
 #include "core/model/naming.h"
 #include "core/model/net_item.h"
 #include "core/model/schedule.h"
-#include "core/manager/homes/homes.h"
 
 /* The orchestrator sets the time. */
 void
@@ -67,6 +67,7 @@ put_revision(struct service *s, const struct revision *to)
 	spec_change_put(s, &to->spec, s->head.version.index);
 	s->registry_auth = arena_strdup(a, to->registry_auth);
 	s->pin = image_pin_copy(to->pin, a);
+	s->never_ran = false;
 }
 
 static struct service *
@@ -79,6 +80,7 @@ next_of(const struct state *state, const struct service *from,
 	s->previous_spec = model_dup(&service_spec_type, &from->spec, a);
 	s->previous_registry_auth = s->registry_auth;
 	s->previous_pin = image_pin_copy(revision_pinned(state, from).pin, a);
+	s->previous_never_ran = homes_never_ran(state, from);
 	put_revision(s, to);
 	homes_recall_unnamed(state, s);
 	s->update_status = NULL;
@@ -106,6 +108,11 @@ static void
 return_to(struct service *s, const struct service *from,
 	  const struct revision *to)
 {
+	s->never_ran =
+		from->previous_never_ran && from->previous_spec != NULL &&
+		revision_same_tasks(
+			to, &(struct revision){ *from->previous_spec,
+						.pin = from->previous_pin });
 	if (revision_returns_to_fallback(from))
 		s->fallback = revision_copy(to, object_arena(s));
 	if (s->job != NULL)
@@ -138,6 +145,7 @@ spec_change_undo(struct service *s, const struct service *from,
 	s->previous_spec = NULL;
 	s->previous_registry_auth = NULL;
 	s->previous_pin = NULL;
+	s->previous_never_ran = false;
 	return_to(s, from, to);
 }
 

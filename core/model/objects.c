@@ -454,6 +454,8 @@ TYPE(service, "Service",
 	I64(retry_at, "RetryAt", 23, INTERNAL),
 	STRINGS(unnamed, "Unnamed", 90, INTERNAL | SINCE(RELEASE_0_4)),
 	TIME(stopped_at, "StoppedAt", 91, OMIT | SINCE(RELEASE_0_4)),
+	BOOL(previous_never_ran, "PreviousNeverRan", 92, INTERNAL),
+	BOOL(never_ran, "NeverRan", 93, INTERNAL),
 	PTR(job, "JobStatus", 11, OMIT, job_status));
 #undef THIS
 

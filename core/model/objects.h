@@ -163,6 +163,9 @@ struct service {
 	int64_t retry_at;
 	/* internal: the paths of its unnamed volumes that last */
 	struct strings unnamed;
+	/* internal, with such paths: the previous spec never ran; and the spec
+	 * is one of those, to which a rollback has led */
+	bool previous_never_ran, never_ran;
 	/* Not 0: a user stopped it then, and it gets no task until it is
 	 * started. See core/manager/stop.c. */
 	int64_t stopped_at;

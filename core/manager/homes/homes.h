@@ -135,6 +135,9 @@ void homes_learn_unnamed(struct work *k);
 /* For a new spec: a mount that returns must tie the service to its earlier
  * volume before a task is placed. */
 void homes_recall_unnamed(const struct state *state, struct service *s);
+/* Returns whether s has such volumes, and its present version is known not to
+ * have run with them. */
+bool homes_never_ran(const struct state *state, const struct service *s);
 /* Sets needs_unnamed of a new task. */
 void homes_demand_unnamed(struct work *k, struct task *t);
 /* Returns the volume that t has at such a path. NULL: the files end with the

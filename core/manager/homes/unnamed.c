@@ -127,16 +127,33 @@ homes_learn_unnamed(struct work *k)
 	to->unnamed = strings_copy(&paths, object_arena(to));
 }
 
+bool
+homes_never_ran(const struct state *state, const struct service *s)
+{
+	const struct task_span all = state_tasks_of_service(state, s->head.id);
+	bool is_new = s->fallback != NULL;
+
+	if (s->unnamed.count == 0)
+		return false;
+	for (size_t i = 0; i < all.count; i++) {
+		if (!task_is_current(s, all.v[i]))
+			continue;
+		if (all.v[i]->running_at != 0)
+			return false;
+		is_new |= all.v[i]->needs_unnamed.count > 0;
+	}
+	return is_new;
+}
+
 /* Returns the paths that the present version must have, or NULL. A rollback may
- * leave those of a later image, unless it leads to a version that was refused.
- */
+ * leave those of a later image, unless it leads to a version that never ran. */
 static const struct strings *
 earlier_paths(const struct work *k)
 {
 	const struct service *s = k->s;
 	const struct task_span all =
 		state_tasks_of_service(k->m->state, s->head.id);
-	bool goes_back = s->update_status != NULL &&
+	bool goes_back = !s->never_ran && s->update_status != NULL &&
 			 s->update_status->state >= UPDATE_ROLLBACK_STARTED;
 	const struct task *last = NULL;
 

@@ -324,6 +324,25 @@ def test_an_image_that_drops_its_volume_does_not_start_empty():
 
 
 @long
+def test_a_refused_version_stays_refused_without_its_tasks():
+    with Cluster(managers=1) as c:
+        p = shop(c)
+        c.hosts[0].swarm("update", "--task-history-limit", "0")
+        load_declaring(c, "/old")
+        write(p, db={**service(), "image": "localhost/db:1"})
+        p.swarm("up")
+        sh(p, "db", "echo row >/old/rows")
+        p.swarm("service", "update", "--update-failure-action", "pause", "--image", IMAGE,
+                "shop_db", ok=False)
+        p.swarm("service", "rollback", "shop_db")
+        time.sleep(12)  # until it has no fallback
+        check(len(p.swarm("service", "ps", "-q", "shop_db").split()) == 1, "it has a history")
+        check_in("without its data at /old", p.swarm("service", "rollback", "shop_db", ok=False))
+        p.swarm("up")
+        check(sh(p, "db", "cat /old/rows") == "row", "it has begun anew")
+
+
+@long
 def test_an_unnamed_mount_that_returns_finds_its_volume():
     with Cluster(managers=1, workers=1) as c:
         p = shop(c)
@@ -389,3 +408,16 @@ def test_it_tells_when_a_volume_hides_the_files_of_a_new_image():
         check(not up(b"three", 3000, "site:/www:nocopy"), "the advice does not work")
         sh(p, "web", "echo own >/www/a/page")
         check(not up(b"four", 4000), "the service has written it since")
+
+
+@long
+def test_it_tells_the_same_of_a_volume_that_the_image_declares():
+    def up(page):
+        with open(c.dir + "/layer.tar", "wb") as f:
+            f.write(registry.layer([("www/page", page)]))
+        p.swarm("image", "import", "-c", "VOLUME /www", f.name, "localhost/site:1")
+        return "sees an older /www/page" in p.swarm("up")
+    with Cluster(managers=1) as c:
+        p = shop(c)
+        write(p, web={**service(), "image": "localhost/site:1"})
+        check(not up(b"one") and up(b"two"), "the warning")
