@@ -542,6 +542,8 @@ give_up(struct homes_view *v, const struct backup_series *from)
 	s = homes_edit(v, from);
 	s->is_lost = false;
 	s->failures = 0;
+	if (s->of.kind == BACKUP_OF_IMAGE) /* or it is found lost again */
+		s->err = BACKUP_CANCELLED;
 }
 
 /* The second hook still runs, unless that is what the job waits for. */

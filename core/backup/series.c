@@ -403,6 +403,10 @@ tend(struct homes_view *v, const struct backup_series *s)
 		to = homes_edit(v, s);
 		to->is_lost = true;
 		to->failures = 0;
+	} else if (s->of.kind == BACKUP_OF_IMAGE && s->failures == 0 &&
+		   str_eq(s->err, BACKUP_CANCELLED) && !series_is_gone(v, s)) {
+		to = homes_edit(v, s);
+		to->err = NULL; /* its next loss is not given up */
 	}
 	save_choice(v, s);
 	follow_volume(v, s);
