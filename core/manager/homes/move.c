@@ -26,9 +26,13 @@
 void
 move_fail(struct homes_view *v, const struct volume_move *m, const char *why)
 {
+	const struct node_object *target = homes_node(v, m->to);
 	struct volume_move *to = homes_edit(v, m);
 
 	move_end(to, why, v->now.wall_ns);
+	/* A user has taken the target away, so the next try has another one. */
+	if (target == NULL || target->spec.availability > NODE_ACTIVE)
+		to->failures = 0;
 	to->retry_at = v->now.wall_ns +
 		       (RETRY_NS << min_u64(to->failures, RETRY_DOUBLINGS_MAX));
 }
