@@ -55,6 +55,20 @@ number_point(struct homes_view *v, struct point *p)
 			p->number = max_u64(p->number, all.v[i]->number + 1);
 }
 
+/* The number of a deleted point is used again. Its ID is not, or a late request
+ * would delete the new point: see exclude_changes() for the entry's version. */
+static void
+choose_id(struct homes_view *v, const struct point *p, char ret[ID_LEN + 1])
+{
+	const struct entries all =
+		history_entries(v->state, p->stack, &v->arena);
+
+	history_id(p->stack,
+		   all.count > 0 ? all.v[all.count - 1]->head.version.index
+				 : p->entry,
+		   p->number, ret);
+}
+
 struct point *
 take_new(struct homes_view *v, const struct point *like)
 {
@@ -67,7 +81,7 @@ take_new(struct homes_view *v, const struct point *like)
 	}
 	if (from.head.id == NULL) {
 		number_point(v, &from);
-		history_id(from.stack, from.entry, from.number, id);
+		choose_id(v, &from, id);
 		from.head.id = id;
 	}
 	p = homes_new(v, OBJECT_POINT, from.head.id);
@@ -156,10 +170,12 @@ take_stack(struct homes_view *v, uint64_t *rand_state, const struct point *like,
 			"stack %s has %d restore points, which is the limit: "
 			"delete some by \"swarm stack point rm\"",
 			like->stack, POINTS_MAX);
+	/* A schedule records its failure as a point, too. */
+	if (r == 0 ? like->origin != POINT_BEFORE_DEPLOY
+		   : like->origin == POINT_BY_SCHEDULE)
+		exclude_changes(v, like->stack);
 	if (r < 0)
 		return r;
-	if (like->origin != POINT_BEFORE_DEPLOY)
-		exclude_changes(v, like->stack);
 	*ret = take_new(v, like);
 	return take_begin(v, rand_state, *ret, &data, e);
 }

@@ -193,6 +193,10 @@ point_changed(struct world *w, const struct point *x, const struct point *y)
 			    enum_name(&point_origin_names, y->origin),
 			    enum_name(&point_phase_names, y->phase),
 			    str_or(y->err, ""));
+	if (x == NULL && y != NULL && y->origin == POINT_BY_HAND &&
+	    point_record_of(w, y->head.id) != NULL)
+		world_fail(w, "kept: point %d.%d has the ID of an earlier one",
+			   (int)y->entry, (int)y->number);
 	if (x == NULL && y != NULL)
 		*array_push(&w->points->points, &w->arena) =
 			(struct point_record){ data_keep(w, y->head.id),
