@@ -69,6 +69,7 @@ def test_removed_volumes_stay_removed_after_a_cut():
         load(c)
         m.swarm("run", "--rm", "-v", "/d", "--entrypoint", "true", IMAGE)
         wait_for("the anonymous volume is gone", lambda: not left())
+        m.swarm("volume", "ls")  # the daemon answers only after its sync
         cut(m)
         check(not left(), left())
         stack = json.dumps({"version": "3.8", "volumes": {"d": {}}, "services": {"db": {
