@@ -534,7 +534,7 @@ control_service_change(struct control *c, const struct service *s,
 			spec_change_next(
 				c->env->state, s,
 				&(struct revision){ *spec, 0, auth,
-						    pin_for(c, spec) }));
+						    .pin = pin_for(c, spec) }));
 }
 
 static void

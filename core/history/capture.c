@@ -6,6 +6,7 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/history/history.h"
+#include "core/manager/homes/homes.h"
 #include "core/manager/references.h"
 #include "core/manager/update/revision.h"
 #include "core/state/tags.h"
@@ -39,8 +40,12 @@ capture_stack(const struct state *s, const char *stack, struct arena *a)
 	struct stack_state ret = { .variables = last != NULL ? last->variables
 							     : NULL };
 
-	tags_each (struct service, o, s, SERVICES_OF_STACK, stack)
-		*array_push(&ret.services, a) = revision_pinned(s, o);
+	tags_each (struct service, o, s, SERVICES_OF_STACK, stack) {
+		struct revision *r = array_push(&ret.services, a);
+
+		*r = revision_pinned(s, o);
+		r->never_ran = homes_never_ran(s, o);
+	}
 	state_each (struct network, o, s, OBJECT_NETWORK)
 		if (str_eq(stack_of(&o->head), stack))
 			*array_push(&ret.networks, a) = *o;

@@ -67,7 +67,7 @@ put_revision(struct service *s, const struct revision *to)
 	spec_change_put(s, &to->spec, s->head.version.index);
 	s->registry_auth = arena_strdup(a, to->registry_auth);
 	s->pin = image_pin_copy(to->pin, a);
-	s->never_ran = false;
+	s->never_ran = to->never_ran;
 }
 
 static struct service *
@@ -108,11 +108,6 @@ static void
 return_to(struct service *s, const struct service *from,
 	  const struct revision *to)
 {
-	s->never_ran =
-		from->previous_never_ran && from->previous_spec != NULL &&
-		revision_same_tasks(
-			to, &(struct revision){ *from->previous_spec,
-						.pin = from->previous_pin });
 	if (revision_returns_to_fallback(from))
 		s->fallback = revision_copy(to, object_arena(s));
 	if (s->job != NULL)

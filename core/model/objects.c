@@ -433,7 +433,8 @@ TYPE(revision, "Revision",
 	STRUCT(spec, "Spec", 1, INTERNAL, service_spec),
 	U64(spec_version, "SpecVersion", 2, INTERNAL),
 	STRING(registry_auth, "RegistryAuth", 3, INTERNAL),
-	PTR(pin, "Pin", 4, INTERNAL, image_pin));
+	PTR(pin, "Pin", 4, INTERNAL, image_pin),
+	BOOL(never_ran, "NeverRan", 5, INTERNAL));
 #undef THIS
 
 #define THIS struct service

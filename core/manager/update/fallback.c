@@ -57,7 +57,8 @@ from_previous(const struct state *state, const struct service *s,
 	    s->previous_spec == NULL || s->moving.count > 0)
 		return NULL;
 	r = (struct revision){ *s->previous_spec, UINT64_MAX,
-			       s->previous_registry_auth, s->previous_pin };
+			       s->previous_registry_auth,
+			       .pin = s->previous_pin };
 	t = find_running(state, s, &r);
 	if (t == NULL || t->spec_version == s->spec_version)
 		return NULL;

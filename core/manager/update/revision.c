@@ -12,7 +12,7 @@ struct revision
 revision_of(const struct service *s)
 {
 	return (struct revision){ s->spec, s->spec_version, s->registry_auth,
-				  s->pin };
+				  .pin = s->pin };
 }
 
 /* An ended task of an earlier version may have had an older image. */
@@ -143,7 +143,8 @@ revision_earlier(const struct state *state, const struct service *s,
 			? s->fallback
 			: &(struct revision){ *s->previous_spec, 0,
 					      s->previous_registry_auth,
-					      s->previous_pin },
+					      s->previous_pin,
+					      s->previous_never_ran },
 		a);
 	follow_networks(state, s, &to.spec.task, a);
 	r = validate_attachments(state, &to.spec.task, e);

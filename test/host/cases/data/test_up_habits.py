@@ -339,6 +339,10 @@ def test_a_refused_version_stays_refused_without_its_tasks():
         check(len(p.swarm("service", "ps", "-q", "shop_db").split()) == 1, "it has a history")
         check_in("without its data at /old", p.swarm("service", "rollback", "shop_db", ok=False))
         p.swarm("up")
+        p.swarm("service", "update", "--env-add", "A=1", "shop_db")
+        time.sleep(12)
+        check_in("without its data at /old", p.swarm("stack", "rollback", "--to", "2", ok=False))
+        p.swarm("stack", "rollback", "--to", "1")
         check(sh(p, "db", "cat /old/rows") == "row", "it has begun anew")
 
 

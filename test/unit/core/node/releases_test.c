@@ -270,7 +270,7 @@ static const char *const of_0_5[] = {
 	/* The job only lists backups, and no task waits for it. */
 	"BackupSeries.DoubtedEpoch", "BackupJob.Inquires",
 	/* It holds up no rollback for an unnamed volume. */
-	"Service.PreviousNeverRan", "Service.NeverRan",
+	"Service.PreviousNeverRan", "Service.NeverRan", "Revision.NeverRan",
 };
 
 /* Earlier releases refuse an object or message with a word that they lack. */
