@@ -1,4 +1,7 @@
 """An image that no registry has outlasts the loss of a host."""
+import os
+import time
+
 import backups
 from cluster import Cluster
 from node import check, check_in, long, wait_for
@@ -23,6 +26,12 @@ def create(m, *flags, ok=True):
                    *flags, IMAGE, "sleep", "1000", ok=ok)
 
 
+def forbid_copies(host, hook):
+    host.inside("nft", "add table ip wall; "
+                f"add chain ip wall c {{ type filter hook {hook} priority 0; }}; "
+                "add rule ip wall c tcp dport 7946 reject with tcp reset")
+
+
 def test_an_image_is_on_two_hosts_and_again_after_a_loss():
     with Cluster(1, 2, init=QUICK) as c:
         m = c.hosts[0]
@@ -37,8 +46,7 @@ def test_an_image_is_on_two_hosts_and_again_after_a_loss():
 def test_a_copy_that_fails_is_a_problem_and_fails_the_command():
     with Cluster(1, 1) as c:
         m = c.hosts[0]
-        m.inside("nft", "add table ip wall; add chain ip wall in { type filter hook input priority 0; }; "
-                 "add rule ip wall in tcp dport 7946 reject with tcp reset")
+        forbid_copies(m, "input")
         load(m)
         check_in("cannot copy it", create(m, "--constraint", "node.role==manager", ok=False))
         backups.load(c, m)
@@ -47,20 +55,57 @@ def test_a_copy_that_fails_is_a_problem_and_fails_the_command():
             m.inside("nft", "delete table ip wall")
 
 
+def backed_up_from_workers(c):
+    """Returns the image's ID, and the target."""
+    m, *workers = c.hosts
+    target = backups.to_directory(c)
+    backups.settle(m)
+    m.swarm("node", "pause", m.name)
+    loaded = load(workers[0])
+    create(m, "--replicas", "2")
+    m.swarm("backup", "create")
+    backups.settle(m)
+    check(holders(c.hosts, loaded) == workers, "the manager has a copy")
+    return loaded, target
+
+
+def lose_workers(c):
+    m, *workers = c.hosts
+    for h in workers:
+        h.power_off()
+    m.swarm("node", "activate", m.name)
+
+
 @long
 def test_an_image_comes_back_from_its_backup():
     with Cluster(1, 2, init=QUICK) as c:
-        m, *workers = c.hosts
-        backups.to_directory(c)
-        backups.settle(m)
-        m.swarm("node", "pause", m.name)
-        loaded = load(workers[0])
-        create(m, "--replicas", "2")
-        m.swarm("backup", "create")
-        backups.settle(m)
-        check(holders(c.hosts, loaded) == workers, "the manager has a copy")
-        for h in workers:
-            h.power_off()
-        m.swarm("node", "activate", m.name)
+        m = c.hosts[0]
+        loaded, _ = backed_up_from_workers(c)
+        lose_workers(c)
         wait_for("the image is back", lambda: holders([m], loaded), 120)
         wait_for("its tasks run", lambda: len(m.swarm("ps", "-q", "-f", "name=app").split()) == 2)
+
+
+@long
+def test_a_restore_that_was_given_up_is_tried_after_the_next_loss():
+    def restores():
+        rows = m.swarm("backup", "jobs").splitlines()
+        return [row.split()[0] for row in rows if "restore" in row]
+    with Cluster(1, 2, init=QUICK) as c:
+        m, back, _ = c.hosts
+        loaded, target = backed_up_from_workers(c)
+        os.rename(target, target + ".away")
+        lose_workers(c)
+        m.swarm("backup", "cancel", *wait_for("a restore begins", restores, 120))
+        backups.settle(m)
+        os.rename(target + ".away", target)
+        cancelled = restores()
+        time.sleep(10)
+        check(restores() == cancelled and not holders([m], loaded), "it was not given up")
+        m.swarm("node", "update", "--availability", "drain", m.name)
+        forbid_copies(m, "output")
+        back.boot()
+        m.wait_running("app")
+        check(not holders([m], loaded), "the manager has a copy")
+        lose_workers(c)
+        wait_for("the image is back", lambda: holders([m], loaded), 120)
