@@ -41,6 +41,9 @@ extern const struct backup_subject series_state;
 /* Returns NULL if there is none. */
 const struct backup_series *series_get(const struct homes_view *v,
 				       const struct backup_subject *of);
+/* Returns NULL if the image of s needs no backup, as a registry has it. */
+const struct backup_series *series_of_image(struct homes_view *v,
+					    const struct service *s);
 /* Returns the volume's series, which is made if necessary. */
 const struct backup_series *series_need(struct homes_view *v,
 					const struct volume_object *o);

@@ -89,6 +89,9 @@ void series_step(struct plan *p);
 struct object_span series_in_focus(struct homes_view *v);
 /* Records the end of a job. */
 void series_note(struct job_turn *t);
+/* Images share a repository, so that alone does not tell. */
+bool series_is_same(const struct backup_subject *x,
+		    const struct backup_subject *y);
 const char *series_image(const struct service *s, struct arena *a);
 /* Returns a node that is up and has loaded the image, or NULL. */
 const struct node_object *series_image_node(const struct homes_view *v,

@@ -119,12 +119,14 @@ due_at(struct homes_view *v, const struct backup_series *s)
 	struct backup_policy p = series_policy(v, &s->of);
 	int64_t tried = past(v, s->tried_at), retry, next;
 
+	if (s->failures == 0 && s->is_lost)
+		return -1; /* before any backup, since services wait for it */
 	if (s->failures == 0 && s->scheduled_at != 0 && p.mode != BACKUP_STOP &&
 	    series_is_unconfirmed(v->state, s) &&
 	    !series_is_of_other_data(v, s))
 		return 0;
 	if (s->failures == 0)
-		return s->is_lost ? 0 : first_missed(v, s, p.schedule);
+		return first_missed(v, s, p.schedule);
 	retry = tried + (MINUTE_NS << min_u64(s->failures - 1, DOUBLINGS_MAX));
 	/* A clock that was ahead must not cause an attempt each second. */
 	if (tried < backups_target(v->state)->set_at &&
@@ -163,7 +165,7 @@ is_queued(const struct backup_job *j, const struct backup_subject *of,
 	  const char *run)
 {
 	return j != NULL && j->phase == BACKUP_QUEUED && str_eq(j->run, run) &&
-	       str_eq(j->of.repository, of->repository);
+	       series_is_same(&j->of, of);
 }
 
 static struct backup_job *

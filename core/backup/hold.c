@@ -203,6 +203,9 @@ series_outlook(const struct control *c, const struct backup_series *s)
 		       "has what a user has undone";
 	else if (series_is_gone(&v, s))
 		text = "is restored from its latest backup";
+	else if (s->of.kind == BACKUP_OF_IMAGE &&
+		 series_image_node(&v, s->of.name) == NULL)
+		text = "is NOT restored, since no backup has it: load it again";
 	else if (series_is_left(&v, s))
 		text = arena_printf(
 			c->a,

@@ -1,6 +1,6 @@
 /* problems.c - backups that are too old, failed, damaged or too small, and
  * restores that are still to come. */
-#include "core/backup/backups.h"
+#include "core/backup/backups_impl.h"
 
 #include <stdlib.h>
 
@@ -117,7 +117,7 @@ find_restore_pending(const struct search *s, const void *object,
 	ret->remedy = "see: swarm backup jobs";
 	state_each (struct backup_job, j, s->env->state, OBJECT_BACKUP_JOB)
 		if (j->recovers && j->phase != BACKUP_ENDED &&
-		    str_eq(j->of.repository, x->of.repository))
+		    series_is_same(&j->of, &x->of))
 			ret->remedy =
 				arena_printf(s->a,
 					     "see: swarm backup jobs; to give "

@@ -44,6 +44,13 @@ id_of(const struct backup_subject *of, char ret[DIGEST_LEN + 1])
 	return ret;
 }
 
+bool
+series_is_same(const struct backup_subject *x, const struct backup_subject *y)
+{
+	return str_eq(x->repository, y->repository) &&
+	       (x->kind != BACKUP_OF_IMAGE || str_eq(x->name, y->name));
+}
+
 const struct backup_series *
 series_get(const struct homes_view *v, const struct backup_subject *of)
 {
@@ -238,6 +245,22 @@ series_image(const struct service *s, struct arena *a)
 	return pinned(c != NULL ? str_or(c->image, "") : "", s->pin, a);
 }
 
+static struct backup_subject
+image_subject(const char *name)
+{
+	return (struct backup_subject){ BACKUP_OF_IMAGE, name,
+					.repository = "images" };
+}
+
+const struct backup_series *
+series_of_image(struct homes_view *v, const struct service *s)
+{
+	const struct backup_subject of =
+		image_subject(series_image(s, &v->arena));
+
+	return series_get(v, &of);
+}
+
 const struct node_object *
 series_image_node(const struct homes_view *v, const char *image)
 {
@@ -264,15 +287,14 @@ add_images(struct homes_view *v, struct map *used)
 	const struct reference *r;
 
 	while ((r = references_next(&w)) != NULL) {
-		struct backup_subject of = { BACKUP_OF_IMAGE,
-					     .repository = "images" };
+		struct backup_subject of;
 
 		if (r->kind != REF_IMAGE)
 			continue;
 		/* A restored cluster has no pins for system tasks. */
-		of.name =
+		of = image_subject(
 			pinned(r->name, r->need == NEED_SERVICE ? r->pin : NULL,
-			       &v->arena);
+			       &v->arena));
 		if (map_put(used, str_or(of.name, ""), v) == NULL &&
 		    series_image_node(v, of.name) != NULL)
 			(void)find_or_add(v, &of);

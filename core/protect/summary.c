@@ -1,5 +1,6 @@
 /* summary.c - GET /stacks/NAME/risks: what a failure would lose, in sentences.
  */
+#include "core/api/rights/rights.h"
 #include "core/api/volume/volume.h"
 #include "core/backup/backups.h"
 #include "core/base/name_list.h"
@@ -10,7 +11,7 @@
 #include "core/manager/homes/stay.h"
 #include "core/model/compose_names.h"
 #include "core/protect/protect.h"
-#include "core/api/rights/rights.h"
+#include "core/state/tags.h"
 
 /* clang-format off */
 #define THIS struct summary
@@ -143,6 +144,26 @@ add_lack(struct homes_view *v, const struct name_list *names,
 					 remedy));
 }
 
+/* Restored data is of no use until its services can start. */
+static void
+add_images(struct homes_view *v, struct summary *to)
+{
+	struct name_list names = { 0 };
+	struct strings seen = { 0 };
+
+	tags_each (struct service, s, v->state, SERVICES_OF_STACK, to->stack) {
+		const struct backup_series *x = series_of_image(v, s);
+
+		if (x != NULL && (series_is_new_to_target(v->state, x) ||
+				  x->known.is_damaged))
+			strings_add(&seen, &v->arena,
+				    series_word(&x->of, &v->arena));
+	}
+	for (uint32_t i = 0; i < seen.count; i++)
+		name_list_add(&names, &v->arena, seen.v[i]);
+	add_lack(v, &names, " yet; to wait for one: swarm backup create", to);
+}
+
 static void
 add_backups(struct homes_view *v, struct volumes data, struct summary *to)
 {
@@ -162,7 +183,8 @@ add_backups(struct homes_view *v, struct volumes data, struct summary *to)
 	add_lack(v, &x.failing, " now: see \"swarm backup ls\"", to);
 	add_lack(v, &x.unscheduled, ": swarm update --backup-volumes @daily",
 		 to);
-	if (x.oldest_at != 0)
+	if (x.oldest_at != 0) {
+		add_images(v, to);
 		strings_add(
 			&to->all_hosts, a,
 			arena_printf(
@@ -170,6 +192,7 @@ add_backups(struct homes_view *v, struct volumes data, struct summary *to)
 				"\"swarm init --restore\" brings back the data "
 				"of %s ago",
 				summary_span(v->now.wall_ns - x.oldest_at, a)));
+	}
 	if (str_starts(str_or(t->repository, ""), "/"))
 		strings_add(&to->all_hosts, a,
 			    "the backups are in a directory of the hosts, and "

@@ -109,3 +109,35 @@ def test_a_restore_that_was_given_up_is_tried_after_the_next_loss():
         check(not holders([m], loaded), "the manager has a copy")
         lose_workers(c)
         wait_for("the image is back", lambda: holders([m], loaded), 120)
+
+
+@long
+def test_a_backup_by_hand_has_each_image():
+    names = [f"localhost/app:{n}" for n in range(3)]
+    with Cluster(1) as c:
+        m = c.hosts[0]
+        target = backups.to_directory(c)
+        backups.settle(m)
+        m.swarm("image", "load", stdin=image(IMAGE))
+        create(m, "--label", "com.docker.stack.namespace=shop", "--mount", "src=data,dst=/data")
+        m.swarm("backup", "create", "--all")
+        backups.settle(m)
+        os.rename(target + "/images", target + "/away")
+        open(target + "/images", "w").close()
+        for n, name in enumerate(names):
+            m.swarm("image", "load", stdin=image(name, name))
+            m.swarm("service", "create", "--name", f"app{n}", "--replicas", "0",
+                    "--label", "com.docker.stack.namespace=shop", name, "sleep", "1000")
+        check_in("no backup has image localhost/app:", m.swarm("status", "-p", "shop", ok=None))
+        m.swarm("backup", "create", "-o", c.dir + "/state")
+        said = m.swarm("backup", "create", ok=False)
+        for name in names:
+            check_in(f"image {name}: the backup failed", said)
+        os.remove(target + "/images")
+        os.rename(target + "/away", target + "/images")
+        m.swarm("backup", "create")
+        check("no backup has" not in m.swarm("status", "-p", "shop", ok=None), "one is left out")
+        m.power_off()
+        plan = c.host().swarm("init", "--advertise-addr", "eth0", "--restore", c.dir + "/state",
+                              "--key-file", c.dir + "/key")
+        check(plan.count("is NOT restored") == len(names), plan)
