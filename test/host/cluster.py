@@ -303,6 +303,18 @@ class Host(Node):
         except (OSError, ValueError) as e:
             return str(e)
 
+    def last_words(self):
+        """Returns the ends of the services' logs if a task has failed. Its cause
+        may be in the log of another service."""
+        with contextlib.suppress(OSError, ValueError, subprocess.TimeoutExpired):
+            tasks = self.ask("GET", "/tasks")
+            rows = tasks.json() if tasks.status == 200 else []
+            failed = [t for t in rows if t["Status"]["State"] == "failed"]
+            services = list(dict.fromkeys(t.get("ServiceID") for t in failed + rows))
+            return "".join(self.swarm("service", "logs", "-t", "--tail", "8", s, ok=None,
+                                      timeout=10)[-2500:] for s in services[:4] if failed and s)
+        return ""
+
     # ---- processes on the host ----
 
     def supervisors(self):
@@ -391,9 +403,10 @@ class Cluster:
             self.end()
 
     def report(self):
-        for h in self.hosts:
-            if h.is_up() and not h.paused:
-                print(f"---- {h.name} {h.ip} {h.id}: {h.tell()}")
+        awake = [h for h in self.hosts if h.is_up() and not h.paused]
+        for h in awake:
+            print(f"---- {h.name} {h.ip} {h.id}: {h.tell()}")
+        print("---- tasks\n" + next(filter(None, (h.last_words() for h in awake)), ""))
         for h in self.hosts:
             if os.path.exists(h.log_path):
                 print(f"---- {h.name} {h.ip} {h.id}\n{h.log()[-2500:]}")
