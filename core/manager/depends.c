@@ -232,7 +232,7 @@ has_trouble(const struct task *t, enum condition c)
 		return c != COMPLETED;
 	if (t->status.state == TASK_STARTING || t->status.state <= TASK_PENDING)
 		return !str_empty(t->status.err) &&
-		       !task_waits_for_service(t) && !task_waits_for_move(t);
+		       !task_waits_for_service(t) && !task_waits_for_data(t);
 	return restart_ended_by_itself(t);
 }
 

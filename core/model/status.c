@@ -66,17 +66,18 @@ task_waits_for_service(const struct task *t)
 }
 
 static bool
-text_waits_for_move(const char *why)
+text_waits_for_data(const char *why)
 {
 	return str_starts(why, TASK_AWAITS_COPY) ||
+	       str_ends(why, TASK_AWAITS_INQUIRY) ||
 	       (str_starts(why, "waiting for volume ") &&
 		str_ends(why, " to move"));
 }
 
 bool
-task_waits_for_move(const struct task *t)
+task_waits_for_data(const struct task *t)
 {
-	return text_waits_for_move(str_or(t->status.err, ""));
+	return text_waits_for_data(str_or(t->status.err, ""));
 }
 
 const char *
@@ -101,7 +102,7 @@ update_is_stranded(const struct service *s)
 	const char *why = update_wait(s);
 
 	return why != NULL && s->stopped_at == 0 &&
-	       !text_waits_for_service(why) && !text_waits_for_move(why);
+	       !text_waits_for_service(why) && !text_waits_for_data(why);
 }
 
 bool

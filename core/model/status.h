@@ -37,8 +37,9 @@ const char *task_reason(const char *err);
  * (depends_on). */
 bool task_waits_for_service(const struct task *t);
 bool text_waits_for_service(const char *err); /* the same by its error */
-/* The same for a volume that is on its way to another node. */
-bool task_waits_for_move(const struct task *t);
+/* The same for work on its volumes that ends by itself: a move, a copy, or the
+ * comparison with a backup. */
+bool task_waits_for_data(const struct task *t);
 /* Its error is then the progress of the pull, and begins like this. */
 #define TASK_PULLS "pulling "
 bool task_is_pulling(const struct task *t);
@@ -49,6 +50,8 @@ bool task_node_runs_it(const struct task *t);
 #define TASK_UNREACHABLE "unreachable: "
 /* Begins the error of a task that waits while data of its stack is copied. */
 #define TASK_AWAITS_COPY "waiting for a copy of data: "
+/* Ends the error of one that waits for core/backup/inquiry.c. */
+#define TASK_AWAITS_INQUIRY " is compared with its latest backup"
 bool task_is_unreachable(const struct task *t);
 /* Returns whether t stays however long its node is down. Nothing replaces a
  * container without a service. */

@@ -148,7 +148,7 @@ static bool
 is_stranded(const struct task *t)
 {
 	return t->status.state <= TASK_PENDING && !str_empty(t->status.err) &&
-	       !task_waits_for_service(t) && !task_waits_for_move(t);
+	       !task_waits_for_service(t) && !task_waits_for_data(t);
 }
 
 /* Returns NULL if t runs, or is on its way. */

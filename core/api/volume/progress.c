@@ -147,7 +147,7 @@ add_unstarted(struct watch *w, const struct task *t)
 				 task_reason(old->status.err)));
 	else if (*err != '\0')
 		add(w, name,
-		    task_waits_for_service(t) || task_waits_for_move(t) ||
+		    task_waits_for_service(t) || task_waits_for_data(t) ||
 				    drain_has_patience(&w->v, t)
 			    ? STEP_BUSY
 			    : STEP_STUCK,

@@ -7,6 +7,7 @@
 #include "core/model/naming.h"
 #include "core/model/point.h"
 #include "core/state/tags.h"
+#include "core/model/status.h"
 
 #define SKEW_NS (2 * NS_PER_S) /* between the leader and a node */
 
@@ -262,10 +263,9 @@ series_doubt(const struct state *state, const struct backup_series *s,
 	state_each (struct backup_job, j, state, OBJECT_BACKUP_JOB)
 		if (j->inquires && j->phase != BACKUP_ENDED &&
 		    str_eq(j->of.volume_id, s->of.volume_id))
-			return arena_printf(a,
-					    "waiting until %s is compared with "
-					    "its latest backup",
-					    stay_word(s->of.name, a));
+			return arena_printf(
+				a, "waiting until %s" TASK_AWAITS_INQUIRY,
+				stay_word(s->of.name, a));
 	return NULL;
 }
 
