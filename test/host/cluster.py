@@ -311,8 +311,8 @@ class Host(Node):
             rows = tasks.json() if tasks.status == 200 else []
             failed = [t for t in rows if t["Status"]["State"] == "failed"]
             services = list(dict.fromkeys(t.get("ServiceID") for t in failed + rows))
-            return "".join(self.swarm("service", "logs", "-t", "--tail", "8", s, ok=None,
-                                      timeout=10)[-2500:] for s in services[:4] if failed and s)
+            return "".join(self.swarm("service", "logs", "-t", "--tail", "8", s, ok=None)[-2500:]
+                           for s in services[:4] if failed and s)
         return ""
 
     # ---- processes on the host ----

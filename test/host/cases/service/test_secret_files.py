@@ -103,9 +103,10 @@ def keepers(c, value):
     found = set()
     for h in c.hosts:
         kept = f"/proc/{h.inner}/root{h.run}/contents"
-        if os.path.isdir(kept) and any(value in read(f"{kept}/{name}")
-                                       for name in os.listdir(kept)):
-            found.add(h.name)
+        for name in os.listdir(kept) if os.path.isdir(kept) else ():
+            with contextlib.suppress(FileNotFoundError):  # it is removed just now
+                if value in read(f"{kept}/{name}"):
+                    found.add(h.name)
     return found
 
 
