@@ -50,7 +50,7 @@ bool task_node_runs_it(const struct task *t);
 #define TASK_UNREACHABLE "unreachable: "
 /* Begins the error of a task that waits while data of its stack is copied. */
 #define TASK_AWAITS_COPY "waiting for a copy of data: "
-/* Ends the error of one that waits for core/backup/inquiry.c. */
+/* Ends the error of a task whose volume is in doubt: core/backup/inquiry.c. */
 #define TASK_AWAITS_INQUIRY " is compared with its latest backup"
 bool task_is_unreachable(const struct task *t);
 /* Returns whether t stays however long its node is down. Nothing replaces a
