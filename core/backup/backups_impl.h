@@ -89,7 +89,7 @@ void series_step(struct plan *p);
 struct object_span series_in_focus(struct homes_view *v);
 /* Records the end of a job. */
 void series_note(struct job_turn *t);
-/* Images share a repository, so that alone does not tell. */
+/* Compares images by name, too, because they all share one repository. */
 bool series_is_same(const struct backup_subject *x,
 		    const struct backup_subject *y);
 const char *series_image(const struct service *s, struct arena *a);

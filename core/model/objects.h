@@ -136,7 +136,7 @@ struct revision {
 	uint64_t spec_version;
 	const char *registry_auth;
 	struct image_pin *pin; /* or NULL */
-	bool never_ran;	       /* of one to go back to: see homes_never_ran() */
+	bool never_ran;	       /* for rollbacks: see homes_never_ran() */
 };
 
 struct service {
