@@ -212,19 +212,6 @@ def watch(paths, mask):
     return count
 
 
-def host_ms(h):
-    """Counts all processes outside of containers, with their ended children."""
-    own, total = os.readlink(f"/proc/{h.pid}/ns/pid"), 0
-    for path in glob.glob("/proc/[0-9]*"):
-        try:
-            if os.readlink(path + "/ns/pid") == own:
-                with open(path + "/stat") as f:
-                    total += sum(map(int, f.read().rsplit(")")[-1].split()[11:15]))
-        except OSError:
-            continue
-    return total * 1000 / os.sysconf("SC_CLK_TCK")
-
-
 def rest():
     names = [f"s{i}" for i in range(hosts.size(10, 1))]
     db = service("[ -e /data/rows ] || busybox seq 1000000 >/data/rows; "
@@ -244,9 +231,9 @@ def rest():
         reads = watch(files, IN_ACCESS)
         freezes = watch([path for g in groups for x in ("cgroup.freeze", "freezer.state")
                          for path in glob.glob(f"{g}/{x}")], IN_MODIFY)
-        before = [host_ms(h) for h in c.hosts]
+        before = [h.cpu_ms() for h in c.hosts]
         time.sleep(2 * IDLE_S)
-        most_ms = max(host_ms(h) - ms for h, ms in zip(c.hosts, before))
+        most_ms = max(h.cpu_ms() - ms for h, ms in zip(c.hosts, before))
         say("at rest: the busiest host", f"{most_ms / (2 * IDLE_S) / 10:.2f} % of a core",
             "at most 1")
         say("at rest: reads of the data", reads(), "at most 0")

@@ -348,6 +348,18 @@ class Host(Node):
                 continue
         return None
 
+    def cpu_ms(self, *contained):
+        """Returns the processor time of all processes outside of containers,
+        and of those with these PIDs on this host. Children count both before
+        and after their end, so an end adds no old work to a difference."""
+        own, ticks = os.readlink(f"/proc/{self.pid}/ns/pid"), 0
+        others = {self.outer_pid(int(p)) for p in contained}
+        for p in filter(str.isdigit, os.listdir("/proc")):
+            with contextlib.suppress(OSError), open(f"/proc/{p}/stat") as f:
+                if int(p) in others or os.readlink(f"/proc/{p}/ns/pid") == own:
+                    ticks += sum(map(int, f.read().rsplit(")")[-1].split()[11:15]))
+        return ticks * 1000 / os.sysconf("SC_CLK_TCK")
+
     def owns(self, p, inner):
         """Returns true if p or one of its ancestors is in this PID namespace.
         """

@@ -180,14 +180,8 @@ def test_a_guard_is_not_called_done_while_a_host_lacks_it():
 
 
 def cpu_seconds(h):
-    """Of the daemon and HAProxy."""
-    pids = [h.pid] + [h.outer_pid(int(p)) for p in
-                      h.inside("pgrep", "-x", "haproxy").split()]
-    ticks = 0
-    for pid in pids:
-        with open(f"/proc/{pid}/stat") as f:
-            ticks += sum(map(int, f.read().rsplit(")", 1)[1].split()[11:15]))
-    return ticks / os.sysconf("SC_CLK_TCK")
+    """Of swarm's processes and HAProxy."""
+    return h.cpu_ms(*h.inside("pgrep", "-x", "haproxy").split()) / 1000
 
 
 def raft_index(m):
