@@ -16,6 +16,7 @@
 #include "core/base/mem.h"
 #include "net/netlink/build.h"
 #include "net/netlink/netns.h"
+#include "net/netlink/addr.h"
 
 /* a longer message counts as a change of everything */
 #define RECEIVE_MAX 16384
@@ -155,11 +156,16 @@ neigh_changes(const struct nlmsghdr *h)
 unsigned
 monitor_read(const struct nlmsghdr *h)
 {
+	struct addr added;
+
 	switch (h->nlmsg_type) {
 	case RTM_NEWLINK:
 	case RTM_DELLINK:
 		return MONITOR_LINK;
 	case RTM_NEWADDR:
+		return addr_from_message(h, &added) && added.floats
+			       ? 0
+			       : MONITOR_ADDR;
 	case RTM_DELADDR:
 		return MONITOR_ADDR;
 	case RTM_NEWROUTE:

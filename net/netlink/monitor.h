@@ -10,6 +10,7 @@
 
 enum monitor_what {
 	MONITOR_LINK = 1,
+	/* except for addr_float(), which a holder repeats every few seconds */
 	MONITOR_ADDR = 2,
 	MONITOR_ROUTE = 4,
 	/* FDB entries with a VTEP; permanent neighbours; all removals of

@@ -3,13 +3,9 @@
 #include "net/socket/addrs.h"
 
 #include <arpa/inet.h>
-#include <errno.h>
-#include <linux/rtnetlink.h>
 #include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 #include "core/base/mem.h"
 #include "core/base/str.h"
@@ -19,6 +15,7 @@
 #include "net/netlink/link.h"
 #include "net/netlink/nl.h"
 #include "net/netlink/route.h"
+#include "net/netlink/monitor.h"
 
 #define ADDRS_MAX 1024
 #define LINKS_MAX 4096
@@ -27,7 +24,7 @@
 #define CHEAP_US 1500 /* a listing with a few tasks */
 
 struct addrs_watch {
-	int fd;
+	struct monitor *monitor;
 	struct ev_loop *loop;
 	ev_io io;
 	ev_timer timer;
@@ -151,19 +148,19 @@ addrs_list(struct arena *a, struct host_addrs *ret, struct err *e)
 
 /* ---- watching -------------------------------------------------------- */
 
-/* Discards the messages' contents, because the list is read again as a whole.
- * Tasks come and go with links, so only changes of links wait for a pause. */
+/* Tasks come and go with links, so only changes of links wait for a pause. */
 static void
 on_readable(struct ev_loop *loop, ev_io *io, int revents)
 {
 	struct addrs_watch *w = container_of(io, struct addrs_watch, io);
-	uint64_t ms = rest_left_ms(&w->rest, SETTLE_MS);
-	struct nlmsghdr h = { 0 };
+	const unsigned changes = monitor_drain(w->monitor);
+	const uint64_t ms = changes == MONITOR_LINK
+				    ? rest_left_ms(&w->rest, SETTLE_MS)
+				    : SETTLE_MS;
 
 	(void)revents;
-	while (recv(w->fd, &h, sizeof(h), MSG_DONTWAIT) > 0)
-		if (h.nlmsg_type != RTM_NEWLINK && h.nlmsg_type != RTM_DELLINK)
-			ms = SETTLE_MS;
+	if (changes == 0)
+		return;
 	if (ev_is_active(&w->timer) &&
 	    ev_timer_remaining(loop, &w->timer) <= (double)ms / 1000)
 		return;
@@ -187,30 +184,20 @@ int
 addrs_watch_open(struct ev_loop *loop, void (*changed)(void *ctx), void *ctx,
 		 struct addrs_watch **ret, struct err *e)
 {
-	struct sockaddr_nl sa = { .nl_family = AF_NETLINK,
-				  /* changes of MTUs */
-				  .nl_groups = RTMGRP_LINK |
-					       RTMGRP_IPV4_IFADDR |
-					       RTMGRP_IPV6_IFADDR |
-					       RTMGRP_IPV4_ROUTE };
-	int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK,
-			NETLINK_ROUTE);
+	struct monitor *monitor;
 	struct addrs_watch *w;
+	/* Links are watched for their MTUs. */
+	int r = monitor_open(-1, MONITOR_LINK | MONITOR_ADDR | MONITOR_ROUTE,
+			     &monitor, e);
 
-	if (fd < 0 || bind(fd, (struct sockaddr *)&sa, sizeof(sa)) < 0) {
-		int code = -errno;
-
-		if (fd >= 0)
-			close(fd);
-		return err_set(e, code, "watch this host's addresses: %s",
-			       strerror(-code));
-	}
+	if (r < 0)
+		return r;
 	w = mem_new(sizeof(*w));
-	w->fd = fd;
+	w->monitor = monitor;
 	w->loop = loop;
 	w->changed = changed;
 	w->ctx = ctx;
-	ev_io_init(&w->io, on_readable, fd, EV_READ);
+	ev_io_init(&w->io, on_readable, monitor_fd(monitor), EV_READ);
 	ev_io_start(loop, &w->io);
 	ev_timer_init(&w->timer, on_settled, 0, 0);
 	*ret = w;
@@ -224,6 +211,6 @@ addrs_watch_close(struct addrs_watch *w)
 		return;
 	ev_io_stop(w->loop, &w->io);
 	ev_timer_stop(w->loop, &w->timer);
-	close(w->fd);
+	monitor_close(w->monitor);
 	mem_free(w);
 }

@@ -68,6 +68,25 @@ T(a_monitor_reports_changes_in_its_namespace)
 	nl_close(nl);
 }
 
+T(a_monitor_reports_the_loss_of_a_floating_address_but_no_renewal)
+{
+	owned(monitor_closep) struct monitor *m = NULL;
+	owned(nl_closep) struct nl *nl = NULL;
+	struct addr a = { .net = net("10.0.1.50/32") };
+	struct err e;
+
+	ns_host();
+	nl = ns_socket(-1, NETLINK_ROUTE);
+	a.link = link_find(nl, "lo", &e);
+	must(addr_float(nl, a.link, &a.net.ip, 30, &e), &e);
+	must(monitor_open(-1, MONITOR_ADDR, &m, &e), &e);
+	must(addr_float(nl, a.link, &a.net.ip, 30, &e), &e);
+	OK(is_readable(m));
+	EQ(monitor_drain(m), 0);
+	must(addr_delete(nl, &a, &e), &e);
+	EQ(monitor_drain(m), MONITOR_ADDR);
+}
+
 T(a_monitor_that_lost_messages_reports_everything)
 {
 	owned(monitor_closep) struct monitor *m = NULL;
