@@ -4,7 +4,8 @@
 
 #include "core/base/arena.h"
 
-#define STATS_COMMAND "show stat -1 6 -1"
+#define STATS_COMMAND "show stat %s 6 -1" /* a section, or STATS_ALL */
+#define STATS_ALL "-1"
 /* HAProxy keeps the mean latency of about this many requests. */
 #define STATS_WINDOW 1024
 

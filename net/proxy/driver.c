@@ -27,6 +27,8 @@
 #include "net/socket/port_owner.h"
 
 #define CERTS PROXY_DIR "/" PROXY_CERTS
+/* So many are counted one by one: the list of all has the spares, too. */
+#define FEW_BACKENDS 8
 #define POLL_MS 25
 #define RETRY_MS 3000
 #define PATIENCE_MS 2000 /* before a closed port or socket is reported */
@@ -223,14 +225,41 @@ remove_certs(struct proxy_driver *d, struct arena *a)
 
 /* ---- requests ------------------------------------------------------------ */
 
+static bool
+add_counters(const struct proxy_driver *d, const char *section, struct arena *a,
+	     struct stats *all)
+{
+	struct stats more;
+
+	if (!stats_read(master_ask(d->dir, a, "@1 " STATS_COMMAND, section), a,
+			&more))
+		return false;
+	for (uint32_t i = 0; i < more.count; i++)
+		*array_push(all, a) = more.v[i];
+	return true;
+}
+
+static bool
+read_counters(const struct proxy_driver *d, struct arena *a, struct stats *all)
+{
+	const struct proxy_table *t = d->running;
+
+	if (t->backends.count > FEW_BACKENDS)
+		return add_counters(d, STATS_ALL, a, all);
+	for (uint32_t i = 0; i < t->backends.count; i++)
+		if (t->backends.v[i]->section != NULL &&
+		    !add_counters(d, t->backends.v[i]->section, a, all))
+			return false;
+	return true;
+}
+
 static void
 count_requests(struct proxy_driver *d)
 {
 	owned(arena_fini) struct arena a = { 0 };
-	struct stats all;
+	struct stats all = { 0 };
 
-	if (d->running != NULL &&
-	    stats_read(master_ask(d->dir, &a, "@1 " STATS_COMMAND), &a, &all))
+	if (d->running != NULL && read_counters(d, &a, &all))
 		traffic_count(&d->traffic, d->running, all, clock_mono_ms());
 }
 
