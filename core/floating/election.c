@@ -7,10 +7,12 @@
 #include "core/base/check.h"
 #include "core/base/str.h"
 #include "core/codec/fields.h"
+#include "core/base/rhythm.h"
 
-#define BEAT_MS UINT64_C(140) /* of the holder */
+#define BEAT_MS 125 /* of the holder */
 #define IDLE_BEAT_MS 1000
-#define SILENCE_MS (2 * BEAT_MS + 20) /* one beat may be lost */
+/* One beat may be lost, also of a holder of 0.4.0, which sends every 140 ms. */
+#define SILENCE_MS UINT64_C(300)
 #define LIVE_MS 2500
 #define LINGER_MS 10000 /* a stalled daemon's kernel keeps its connections */
 #define TURN_MS UINT64_C(100) /* from one candidate to the next */
@@ -309,9 +311,10 @@ election_step(struct election *e, uint64_t now_ms)
 	actions = e->actions | (e->beat_ms <= now_ms ? ELECTION_BEAT : 0);
 	e->actions = 0;
 	if (actions & ELECTION_BEAT)
-		e->beat_ms =
-			now_ms +
-			(e->state == ELECTION_HOLDING ? BEAT_MS : IDLE_BEAT_MS);
+		e->beat_ms = rhythm_next_ms(
+			rhythm_phase_ms(e->self),
+			e->state == ELECTION_HOLDING ? BEAT_MS : IDLE_BEAT_MS,
+			now_ms);
 	return actions;
 }
 

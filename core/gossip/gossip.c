@@ -490,6 +490,10 @@ gossip_packet(struct gossip *g, const char *addr, const void *p, size_t len,
 	    is_credible(from, packet.head.incarnation))
 		member_alive(g, from, packet.head.incarnation);
 	on_head(g, addr, &packet.head, from);
+	/* The last answer saves the wake-up for the probes' timeout. A deadline
+	 * that is due stays, or the same stall would be forgiven twice. */
+	if (list_empty(&g->active) && g->deadline_ms > g->now_ms)
+		find_deadline(g);
 }
 
 void

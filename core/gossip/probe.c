@@ -9,6 +9,7 @@
 #include "core/base/check.h"
 #include "core/base/rand.h"
 #include "core/gossip/gossip_impl.h"
+#include "core/base/rhythm.h"
 
 void
 probe_health(struct gossip *g, int change)
@@ -191,7 +192,9 @@ probe_period(struct gossip *g)
 {
 	if (g->count == 0 || g->now_ms < g->period_ms)
 		return;
-	g->period_ms = from_now(g, GOSSIP_PERIOD_MS);
+	g->period_ms = rhythm_next_ms(rhythm_phase_ms(g->self.id),
+				      GOSSIP_PERIOD_MS, g->now_ms) +
+		       (uint64_t)GOSSIP_PERIOD_MS * g->health;
 	for (unsigned i = 0; i <= WATCHED; i++) {
 		struct member *m =
 			i < WATCHED ? member_watched(g, i) : member_walk(g);

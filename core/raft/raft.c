@@ -79,6 +79,7 @@ raft_new(const struct raft_start *config, uint64_t now_ms)
 		config->election_ms ? config->election_ms : RAFT_ELECTION_MS;
 	r->heartbeat_ms =
 		config->heartbeat_ms ? config->heartbeat_ms : RAFT_HEARTBEAT_MS;
+	r->phase_ms = config->phase_ms;
 	r->slack = config->slack ? config->slack : RAFT_SLACK_MAX;
 	r->base = config->members;
 	for (size_t i = 0; i < config->entry_count; i++)

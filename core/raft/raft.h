@@ -146,6 +146,7 @@ struct raft_start {
 	struct raft_members members;
 	/* 0: RAFT_ELECTION_MS, RAFT_HEARTBEAT_MS, RAFT_SLACK_MAX */
 	uint64_t election_ms, heartbeat_ms, slack;
+	uint32_t phase_ms; /* of the heartbeats: see rhythm.h */
 };
 
 /*

@@ -89,6 +89,7 @@ struct raft {
 	uint64_t rand_state;
 	uint64_t now_ms;
 	uint64_t election_ms, heartbeat_ms, slack;
+	uint32_t phase_ms;
 	uint64_t extra_ms; /* the part of election_ms that raft_extend() set */
 	enum raft_role role;
 	struct raft_hard hard;

@@ -7,6 +7,7 @@
 #include "core/base/check.h"
 #include "core/raft/quorum.h"
 #include "core/raft/raft_impl.h"
+#include "core/base/rhythm.h"
 
 void
 raft_replicate_start(struct raft *r)
@@ -36,7 +37,8 @@ raft_replicate_tick(struct raft *r)
 		r->peers[i].beat = true;
 	r->beat_commit = r->commit;
 	r->transfer_sent = false; /* the message may have been lost */
-	r->heartbeat_due_ms = r->now_ms + r->heartbeat_ms;
+	r->heartbeat_due_ms =
+		rhythm_next_ms(r->phase_ms, r->heartbeat_ms, r->now_ms);
 }
 
 /* ---- sending ------------------------------------------------------------ */

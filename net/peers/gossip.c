@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <linux/errqueue.h>
 #include <netinet/in.h>
+#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -228,8 +229,13 @@ read_batch(struct gossip_socket *s)
 void
 gossip_socket_read(struct gossip_socket *s)
 {
-	for (int i = 0; i < GOSSIP_BATCH && read_refusal(s); i++)
-		;
+	struct pollfd waiting = { s->fd, .events = POLLIN };
+
+	if (poll(&waiting, 1, 0) == 0)
+		return;
+	if (waiting.revents != POLLIN)
+		for (int i = 0; i < GOSSIP_BATCH && read_refusal(s); i++)
+			;
 	read_batch(s);
 }
 

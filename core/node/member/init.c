@@ -82,8 +82,6 @@ static void
 become_manager(struct node *n, struct state *state)
 {
 	struct raft_start config = { .id = n->raft_id,
-				     .election_ms = n->member.election_ms,
-				     .heartbeat_ms = n->member.heartbeat_ms,
 				     .members = { .id = { n->raft_id },
 						  .count = 1 } };
 
@@ -92,7 +90,7 @@ become_manager(struct node *n, struct state *state)
 	work_start(n);
 	store_identity(n);
 	config.seed = rand_next(&n->rand_state);
-	n->raft = raft_new(&config, n->now.mono_ms);
+	member_start_raft(n, &config);
 }
 
 static void

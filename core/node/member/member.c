@@ -14,6 +14,7 @@
 #include "core/node/member/member.h"
 #include "core/node/needs.h"
 #include "core/node/request/request.h"
+#include "core/base/rhythm.h"
 
 /* A log's first entries: members and initial objects. */
 #define BEGIN_ENTRIES 2
@@ -134,9 +135,7 @@ load_raft(struct node *n, const struct stored *stored, bool force)
 				     .hard = stored->hard,
 				     .applied = stored->applied,
 				     .entries = stored->entries,
-				     .entry_count = stored->entry_count,
-				     .election_ms = n->member.election_ms,
-				     .heartbeat_ms = n->member.heartbeat_ms };
+				     .entry_count = stored->entry_count };
 	const struct batch_row *members =
 		find_row(stored, TABLE_IDENTITY, ROW_MEMBERS);
 	struct err e;
@@ -154,7 +153,7 @@ load_raft(struct node *n, const struct stored *stored, bool force)
 	    state_cluster(n->state) == NULL)
 		store_is_bad(n, "the cluster object is missing");
 	config.seed = rand_next(&n->rand_state);
-	n->raft = raft_new(&config, n->now.mono_ms);
+	member_start_raft(n, &config);
 	n->disk.applied = n->disk.applied_sent = n->disk.trimmed =
 		stored->applied;
 	if (force)
@@ -258,18 +257,25 @@ member_store_raft_id(struct node *n)
 	disk_identity(n, ROW_RAFT, text, strlen(text));
 }
 
+void
+member_start_raft(struct node *n, struct raft_start *config)
+{
+	config->election_ms = n->member.election_ms;
+	config->heartbeat_ms = n->member.heartbeat_ms;
+	config->phase_ms = rhythm_phase_ms(n->node_id);
+	n->raft = raft_new(config, n->now.mono_ms);
+}
+
 /* Uses a new raft ID each time: an earlier one may have voted already. */
 void
 member_become_manager(struct node *n)
 {
-	struct raft_start config = { .seed = rand_next(&n->rand_state),
-				     .election_ms = n->member.election_ms,
-				     .heartbeat_ms = n->member.heartbeat_ms };
+	struct raft_start config = { .seed = rand_next(&n->rand_state) };
 
 	check(n->phase == NODE_WORKER && n->raft == NULL && n->state == NULL);
 	n->raft_id = config.id = rand_next(&n->rand_state) | 1;
 	member_store_raft_id(n);
-	n->raft = raft_new(&config, n->now.mono_ms);
+	member_start_raft(n, &config);
 	n->state = state_new(rand_next(&n->rand_state));
 	n->phase = NODE_MANAGER;
 	alive_reset(n);
@@ -375,9 +381,7 @@ raft_again(struct node *n)
 	struct raft_start config = { .applied = n->disk.applied,
 				     .seed = rand_next(&n->rand_state),
 				     .hard = { .term = raft_term(n->raft) },
-				     .members = *raft_members(n->raft),
-				     .election_ms = n->member.election_ms,
-				     .heartbeat_ms = n->member.heartbeat_ms };
+				     .members = *raft_members(n->raft) };
 	uint64_t last = raft_last_index(n->raft), first = last;
 	struct raft_entry *v;
 	struct raft *old = n->raft;
@@ -390,7 +394,7 @@ raft_again(struct node *n)
 	config.entries = v;
 	config.entry_count = last - first + 1;
 	n->raft_id = config.id = rand_next(&n->rand_state) | 1;
-	n->raft = raft_new(&config, n->now.mono_ms);
+	member_start_raft(n, &config);
 	raft_free(old);
 	go_on_alone(n);
 }

@@ -41,6 +41,8 @@ void member_end_consensus(struct node *n);
 /* Leaves no trace of the cluster on this node. */
 void member_forget(struct node *n);
 void member_store_raft_id(struct node *n);
+/* Completes config with this node's timing, and sets n->raft. */
+void member_start_raft(struct node *n, struct raft_start *config);
 /* Handles `swarm init --force-new-cluster` on a manager. Returns false if r
  * does not ask for that. */
 bool member_force(struct node *n, const struct request *r);

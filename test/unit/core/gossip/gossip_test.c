@@ -686,3 +686,18 @@ T(unknown_members_are_dead_and_this_one_is_alive)
 	gossip_free(g);
 	gossip_free(NULL);
 }
+
+T(a_member_whose_probes_are_answered_sleeps_until_the_next_period)
+{
+	const struct gossip *g;
+	struct net n;
+
+	net_start(&n, 3, 1);
+	net_run(&n, QUIET_MS);
+	g = n.hosts[0].g;
+	net_run(&n, g->period_ms - n.now);
+	EQ(gossip_deadline(g), n.now + GOSSIP_PROBE_MS);
+	net_run(&n, GOSSIP_PROBE_MS - 1);
+	EQ(gossip_deadline(g), g->period_ms);
+	net_end(&n);
+}

@@ -1,9 +1,14 @@
 /* gone_test.c - a leader whose host refuses connections. */
 #include "test/unit/core/raft/cluster.h"
 
+/* After pass(), the members' clocks are one step behind. All timeouts within
+ * that step would end together. */
 static void
 tell_all_but(uint32_t lead)
 {
+	for (uint32_t i = 0; i < member_count; i++)
+		tick(i);
+	settle(0);
 	for (uint32_t i = 0; i < member_count; i++)
 		if (i != lead)
 			raft_leader_gone(m[i].raft);
