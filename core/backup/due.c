@@ -8,6 +8,7 @@
 #include "core/calendar/cron.h"
 #include "core/manager/homes/cargo.h"
 #include "core/model/stack/protect.h"
+#include "core/state/tags.h"
 
 #define GRACE_MAX_NS (6 * HOUR_NS)
 #define MONTH_NS (HOUR_NS * 24 * 30)
@@ -16,6 +17,9 @@
 #define INFANCY_NS MINUTE_NS
 /* After so many recent backups of images, a new image waits as long. */
 #define RUSH_JOBS 8
+/* After a rollback, the other services of its stack have this time to follow.
+ */
+#define ROLLBACK_NS MINUTE_NS
 #define DOUBLINGS_MAX 6
 #define RESTORES_MAX 4 /* lost volumes and images restored at once */
 
@@ -112,6 +116,23 @@ due_count_in_month(struct homes_view *v, const struct backup_series *s)
 	return max_u64(count, 1);
 }
 
+/* The last state may have a version that was rolled back since, and a restored
+ * cluster would run it. */
+static int64_t
+due_after_rollback(const struct homes_view *v,
+		   const struct backup_series *state)
+{
+	int64_t at = BACKUP_NEVER;
+
+	if (state->scheduled_at == 0)
+		return at;
+	tags_each (struct service, s, v->state, SERVICES_ROLLED_BACK, "")
+		if (past(v, s->head.updated_at) >= state->good_at)
+			at = (int64_t)min_u64(at,
+					      s->head.updated_at + ROLLBACK_NS);
+	return at;
+}
+
 /* Only the schedule may stop a service, and repeat a cancelled backup. */
 static int64_t
 due_at(struct homes_view *v, const struct backup_series *s)
@@ -125,6 +146,9 @@ due_at(struct homes_view *v, const struct backup_series *s)
 	    series_is_unconfirmed(v->state, s) &&
 	    !series_is_of_other_data(v, s))
 		return 0;
+	if (s->failures == 0 && s->of.kind == BACKUP_OF_STATE)
+		return (int64_t)min_u64(first_missed(v, s, p.schedule),
+					due_after_rollback(v, s));
 	if (s->failures == 0)
 		return first_missed(v, s, p.schedule);
 	retry = tried + (MINUTE_NS << min_u64(s->failures - 1, DOUBLINGS_MAX));

@@ -85,6 +85,9 @@ visit_service(struct tag_index *all, const struct service *s, tag_fn *f)
 	visit_mounts(all, s, s->spec.task.container, f);
 	if (s->fallback != NULL)
 		visit_mounts(all, s, s->fallback->spec.task.container, f);
+	if (s->update_status != NULL &&
+	    s->update_status->state >= UPDATE_ROLLBACK_STARTED)
+		f(&all[SERVICES_ROLLED_BACK], "", s);
 	if (follower_owner(&s->spec.task) != NULL)
 		f(&all[SERVICES_FOLLOWING], follower_owner(&s->spec.task), s);
 	for (uint32_t i = 0; i < labels->count; i++)

@@ -12,7 +12,8 @@ enum tag {
 	SERVICES_MOUNTING,  /* this source, as their spec or fallback has it */
 	SERVICES_FOLLOWING, /* the service of this name: see follower.h */
 	SERVICES_LABELED,   /* with this key, which begins with "swarm." */
-	VOLUMES_CLAIMED_BY, /* the service of this name */
+	SERVICES_ROLLED_BACK, /* as their last update; the key is "" */
+	VOLUMES_CLAIMED_BY,   /* the service of this name */
 	POINTS_OF_STACK,
 	SERIES_OF_VOLUME, /* with this ID */
 	SERIES_NAMED, /* as this volume; "": those of lost volumes, and of none

@@ -141,3 +141,26 @@ def test_a_backup_by_hand_has_each_image():
         plan = c.host().swarm("init", "--advertise-addr", "eth0", "--restore", c.dir + "/state",
                               "--key-file", c.dir + "/key")
         check(plan.count("is NOT restored") == len(names), plan)
+
+
+@long
+def test_a_restored_cluster_runs_no_version_that_was_rolled_back():
+    with Cluster(1) as c:
+        m = c.hosts[0]
+        target = backups.to_directory(c)
+        load(m)
+        create(m, "--env", "VERSION=good")
+        m.swarm("service", "update", "--env-add", "VERSION=bad", "app")
+        m.swarm("backup", "create")
+        backups.settle(m)
+        before = set(m.swarm("backup", "jobs", "-q", "-f", "name=state").split())
+        m.swarm("service", "rollback", "app")
+        wait_for("the state is saved", lambda: set(
+            m.swarm("backup", "jobs", "-q", "-f", "name=state").split()) - before, 120)
+        backups.settle(m)
+        m.power_off()
+        new = c.host()
+        backups.load(c, new)
+        new.swarm("init", "--advertise-addr", "eth0", *backups.restore_flags(c, target), "--resume")
+        check_in("VERSION=good", new.swarm("service", "inspect", "-f", "{{json .Spec}}", "app"))
+        wait_for("it runs", lambda: "1/1" in new.swarm("service", "ls"), 120)

@@ -224,6 +224,24 @@ T(each_due_time_has_one_backup_whatever_leaders_do)
 	EQ(ct_tasks(&c, "").count, 0);
 }
 
+T(the_state_is_saved_once_after_a_rollback)
+{
+	owned(ct_fini) struct cluster_test c;
+	struct service *s;
+
+	begin(&c, "live", NULL);
+	EQ(backups_within(&c, 5, TASK_COMPLETE), 0);
+	s = object_clone(state_named(c.state, OBJECT_SERVICE, "db"));
+	s->update_status =
+		arena_alloc(object_arena(s), sizeof(*s->update_status));
+	s->update_status->state = UPDATE_ROLLBACK_COMPLETED;
+	ct_put(&c, s, TX_ANY);
+	ct_settle(&c);
+	ct_wait_ms(&c, MINUTE_MS + 1);
+	EQ(finish_all(&c, TASK_COMPLETE, "backup-job"), 1);
+	EQ(backups_within(&c, 20, TASK_COMPLETE), 0);
+}
+
 T(a_clock_that_jumps_costs_one_backup_each_way)
 {
 	owned(ct_fini) struct cluster_test c;
