@@ -17,8 +17,7 @@
 #define INFANCY_NS MINUTE_NS
 /* After so many recent backups of images, a new image waits as long. */
 #define RUSH_JOBS 8
-/* After a rollback, the other services of its stack have this time to follow.
- */
+/* The wait after a rollback, so that one backup covers a whole stack's. */
 #define ROLLBACK_NS MINUTE_NS
 #define DOUBLINGS_MAX 6
 #define RESTORES_MAX 4 /* lost volumes and images restored at once */

@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "core/base/check.h"
+#include "core/base/rhythm.h"
 #include "core/base/str.h"
 #include "core/codec/fields.h"
-#include "core/base/rhythm.h"
 
 #define BEAT_MS 125 /* of the holder */
 #define IDLE_BEAT_MS 1000

@@ -8,8 +8,8 @@
 
 #include "core/base/check.h"
 #include "core/base/rand.h"
-#include "core/gossip/gossip_impl.h"
 #include "core/base/rhythm.h"
+#include "core/gossip/gossip_impl.h"
 
 void
 probe_health(struct gossip *g, int change)

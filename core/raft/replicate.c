@@ -5,9 +5,9 @@
  * messages, so one append carries all that was proposed in the meantime.
  */
 #include "core/base/check.h"
+#include "core/base/rhythm.h"
 #include "core/raft/quorum.h"
 #include "core/raft/raft_impl.h"
-#include "core/base/rhythm.h"
 
 void
 raft_replicate_start(struct raft *r)

@@ -14,9 +14,9 @@
 
 #include "core/base/check.h"
 #include "core/base/mem.h"
+#include "net/netlink/addr.h"
 #include "net/netlink/build.h"
 #include "net/netlink/netns.h"
-#include "net/netlink/addr.h"
 
 /* a longer message counts as a change of everything */
 #define RECEIVE_MAX 16384

@@ -27,7 +27,7 @@
 #include "net/socket/port_owner.h"
 
 #define CERTS PROXY_DIR "/" PROXY_CERTS
-/* So many are counted one by one: the list of all has the spares, too. */
+/* Up to this many are queried by name, which avoids listing all spares. */
 #define FEW_BACKENDS 8
 #define POLL_MS 25
 #define RETRY_MS 3000

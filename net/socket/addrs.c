@@ -13,9 +13,9 @@
 #include "net/netlink/addr.h"
 #include "net/netlink/inet.h"
 #include "net/netlink/link.h"
+#include "net/netlink/monitor.h"
 #include "net/netlink/nl.h"
 #include "net/netlink/route.h"
-#include "net/netlink/monitor.h"
 
 #define ADDRS_MAX 1024
 #define LINKS_MAX 4096

@@ -10,11 +10,11 @@
 
 #include "core/base/check.h"
 #include "core/base/rand.h"
+#include "core/base/rhythm.h"
 #include "core/base/str.h"
 #include "core/node/member/member.h"
 #include "core/node/needs.h"
 #include "core/node/request/request.h"
-#include "core/base/rhythm.h"
 
 /* A log's first entries: members and initial objects. */
 #define BEGIN_ENTRIES 2
