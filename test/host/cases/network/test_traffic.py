@@ -58,6 +58,12 @@ def test_each_route_has_its_own_figures_from_all_hosts():
         listed = m.swarm("route", "ls", "-f", "host=shop", "--format", "json")
         check(json.loads(listed)["Requests"] == "8", listed)
         check_in('.blog.localhost"}', m.inside("curl", "-s", "127.0.0.1:8404/metrics"))
+        # Many backends are counted by another query than a few.
+        routes.app(m, "many", *(f"r{n}.localhost:8000" for n in range(10)))
+        routes.wait_ready(m)
+        routes.get(m, "https://r9.localhost/")
+        wait_for("it is counted", lambda: rows(m)["https://r9.localhost"]["Requests"] == 1)
+        check(rows(m)[URL[:-1]]["Requests"] == 8, rows(m))
 
 
 @long
