@@ -37,7 +37,7 @@ gossip_new(const char *self_id, uint64_t seed, uint64_t now_ms)
 	list_init(&g->active);
 	list_init(&g->down);
 	list_init(&g->updates);
-	g->period_ms = now_ms + rand_next(&g->rand) % GOSSIP_PERIOD_MS;
+	g->period_ms = now_ms + rand_next(&g->rand) % FIRST_PROBE_MS;
 	return g;
 }
 
@@ -262,8 +262,7 @@ gossip_members(struct gossip *g, const struct gossip_member *v, size_t count,
 	/* All nodes get the list at the same time: spread their first
 	 * probes. */
 	if (g->period_ms < g->now_ms)
-		g->period_ms =
-			g->now_ms + rand_next(&g->rand) % GOSSIP_PERIOD_MS;
+		g->period_ms = g->now_ms + rand_next(&g->rand) % FIRST_PROBE_MS;
 	find_deadline(g);
 }
 

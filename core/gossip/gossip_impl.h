@@ -20,6 +20,9 @@
 
 #define WATCHED 3
 #define INDIRECT_MS (GOSSIP_PERIOD_MS - GOSSIP_PROBE_MS)
+/* A restarted member probes within this time. That leaves the rest of a period
+ * for the news that it is alive. */
+#define FIRST_PROBE_MS (GOSSIP_PERIOD_MS / 2)
 #define HELPERS 3   /* members asked to probe too when a first probe fails */
 #define HELP_MS 200 /* until a helper reports that it got no answer */
 /* indirect probes that this node runs for others at a time */
