@@ -55,18 +55,26 @@ number_point(struct homes_view *v, struct point *p)
 			p->number = max_u64(p->number, all.v[i]->number + 1);
 }
 
+/* Returns the object that a new point writes, too. Each change of the stack
+ * writes its newest entry, so an uncommitted change cannot come between the
+ * point's specifications and its data. Without a history, only choose_id()
+ * needs one. */
+static const struct object *
+anchor_of(struct homes_view *v, const char *stack)
+{
+	const struct entries all = history_entries(v->state, stack, &v->arena);
+
+	return all.count > 0 ? &all.v[all.count - 1]->head
+			     : &state_cluster(v->state)->head;
+}
+
 /* The number of a deleted point is used again. Its ID is not, or a late request
- * would delete the new point: see exclude_changes() for the entry's version. */
+ * would delete the new point. */
 static void
 choose_id(struct homes_view *v, const struct point *p, char ret[ID_LEN + 1])
 {
-	const struct entries all =
-		history_entries(v->state, p->stack, &v->arena);
-
-	history_id(p->stack,
-		   all.count > 0 ? all.v[all.count - 1]->head.version.index
-				 : p->entry,
-		   p->number, ret);
+	history_id(p->stack, anchor_of(v, p->stack)->version.index, p->number,
+		   ret);
 }
 
 struct point *
@@ -143,17 +151,6 @@ take_begin(struct homes_view *v, uint64_t *rand_state, struct point *p,
 	return 0;
 }
 
-/* Each change of the stack writes its newest entry. So an uncommitted
- * change cannot come between the point's specifications and its data. */
-static void
-exclude_changes(struct homes_view *v, const char *stack)
-{
-	const struct entries all = history_entries(v->state, stack, &v->arena);
-
-	if (all.count > 0)
-		(void)homes_edit(v, all.v[all.count - 1]);
-}
-
 int
 take_stack(struct homes_view *v, uint64_t *rand_state, const struct point *like,
 	   struct point **ret, struct err *e)
@@ -173,7 +170,7 @@ take_stack(struct homes_view *v, uint64_t *rand_state, const struct point *like,
 	/* A schedule records its failure as a point, too. */
 	if (r == 0 ? like->origin != POINT_BEFORE_DEPLOY
 		   : like->origin == POINT_BY_SCHEDULE)
-		exclude_changes(v, like->stack);
+		(void)homes_edit(v, anchor_of(v, like->stack));
 	if (r < 0)
 		return r;
 	*ret = take_new(v, like);
