@@ -113,6 +113,20 @@ wrong_copy(const struct agent *a, const struct hold *h,
 	};
 }
 
+/* The managers have taken the live copy for another volume. */
+static bool
+gets_other_mark(const struct volume_gate *g, const struct hold *h)
+{
+	for (uint32_t i = 0; i < g->orders.all.count; i++) {
+		const struct volume_order *o = &g->orders.all.v[i];
+
+		if (o->verb == VOLUME_MARK && str_eq(o->name, h->name) &&
+		    !str_eq(o->id, h->id))
+			return true;
+	}
+	return false;
+}
+
 /* Returns whether the volume is not in the live copy, but in another one that
  * is to take its place. o is h's order, or NULL. */
 static bool
@@ -138,7 +152,8 @@ check_hold(const struct agent *a, const struct local_task *lt,
 	const struct volume_work *failure =
 		volume_report_work(&g->report, NULL, h->id);
 	bool right = volume_fact_is(f, h->id, h->epoch) ||
-		     (f != NULL && str_empty(f->id) && !is_elsewhere(g, h, o));
+		     (f != NULL && str_empty(f->id) && !is_elsewhere(g, h, o) &&
+		      !gets_other_mark(g, h));
 	bool knows = g->has_orders || !str_empty(lt->r.container_id);
 
 	if (knows && right && (o == NULL || o->verb != VOLUME_MAKE))
