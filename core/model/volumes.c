@@ -251,6 +251,11 @@ volume_set_home(struct volume_object *v, const struct node_object *n,
 	v->node_id = arena_strdup(object_arena(v), n->head.id);
 	v->hostname = arena_strdup(object_arena(v), node_name(n));
 	v->state = state;
+	/* Restored tables may meet a copy that was made after their backup. The
+	 * node would set each new copy with that mark aside, too. */
+	if (state == VOLUME_NEW &&
+	    volume_copy_on(v, n->head.id, v->epoch) != NULL)
+		raise_epoch(v, volume_next_epoch(v));
 }
 
 void
