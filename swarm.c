@@ -301,6 +301,7 @@ static const struct {
 	{ "upkeep-job", upkeep_job_main },
 	{ "volume-job", child_volume_job },
 	{ "volume-sender", child_volume_sender },
+	{ "volume-tunnel", child_volume_tunnel },
 	{ "volume-watcher", child_volume_watcher },
 };
 

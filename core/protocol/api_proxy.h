@@ -1,5 +1,5 @@
 /* api_proxy.h - an order to pass a request on to the API of another node
- * (net/remote/api_proxy.h). Only a field table. */
+ * (net/remote/api_proxy.h), or to open a tunnel to it. Only a field table. */
 #ifndef CORE_PROTOCOL_API_PROXY_H
 #define CORE_PROTOCOL_API_PROXY_H
 

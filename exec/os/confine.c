@@ -270,3 +270,18 @@ confine_source(int dir, struct err *e)
 
 	return r < 0 ? r : confine_calls_but_network(e);
 }
+
+int
+confine_client(const char *run, struct err *e)
+{
+	own_fd int dir = open(run, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	own_fd int nowhere = -1;
+	int r;
+
+	if (dir < 0)
+		return err_set(e, -errno, "cannot open %s: %s", run,
+			       strerror(errno));
+	r = confine_open_nowhere(dir, ".", &nowhere, e);
+	fs_closep(&dir);
+	return r < 0 ? r : confine_source(nowhere, e);
+}

@@ -18,6 +18,8 @@ int confine_open_nowhere(int dir, const char *parent, int *ret, struct err *e);
 /* For processes that pull or notify: keeps no capability and no file but those
  * that are open, and allows internet sockets. dir becomes its root. */
 int confine_source(int dir, struct err *e);
+/* The same, with an empty root that is made in the directory run. */
+int confine_client(const char *run, struct err *e);
 
 /* For processes that save images, push them, or give them to other nodes: they
  * may read everything below dir, but not write. dir refers to a read-only mount

@@ -44,6 +44,7 @@ tell_server(struct daemon *d)
 		return;
 	memcpy(s->digest, digest, sizeof(digest));
 	peer_listener_identity(s->server, complete ? &s->identity : NULL);
+	volume_jobs_forget_peers(d);
 }
 
 void

@@ -9,6 +9,8 @@
 #include <unistd.h>
 
 #include "core/base/mem.h"
+#include "core/base/str.h"
+#include "core/protocol/api_proxy.h"
 #include "exec/mount/foreign.h"
 #include "exec/mount/volumes_remove.h"
 #include "exec/os/fs.h"
@@ -16,8 +18,11 @@
 #include "exec/runner/runner.h"
 #include "net/daemon/daemon.h"
 #include "net/daemon/image_share.h"
+#include "net/socket/kept_connections.h"
 
 #define SENDERS_MAX 64 /* at once */
+/* How long a tunnel waits for its next look. The source waits longer. */
+#define TUNNEL_MS UINT64_C(15000)
 #define CHANGES                                                                \
 	(IN_CREATE | IN_DELETE | IN_MOVE | IN_DELETE_SELF | IN_MOVE_SELF)
 
@@ -27,6 +32,8 @@ struct volume_jobs {
 	ev_io changes; /* of inotify; without it, the node looks every minute */
 	struct list running;
 	unsigned senders;
+	/* By the other node's ID: the tunnels to it, and those from it. */
+	struct kept_connections outgoing, incoming;
 };
 
 struct job {
@@ -35,6 +42,8 @@ struct job {
 	uint64_t id; /* 0: it is a sender, for another node */
 	bool drops, done;
 	int pause_fd; /* for the shims, until its one pause; or -1 */
+	int peer_fd;  /* is kept if the job succeeds; or -1 */
+	char *peer;
 	struct child *child;
 };
 
@@ -77,7 +86,9 @@ job_new(struct daemon *d, uint64_t id)
 {
 	struct job *j = mem_new(sizeof(*j));
 
-	*j = (struct job){ .d = d, .id = id, .done = id == 0, .pause_fd = -1 };
+	*j = (struct job){
+		.d = d, .id = id, .done = id == 0, .pause_fd = -1, .peer_fd = -1
+	};
 	list_append(&d->volume_jobs->running, &j->link);
 	d->volume_jobs->senders += id == 0;
 	return j;
@@ -89,6 +100,8 @@ job_free(struct job *j)
 	j->d->volume_jobs->senders -= j->id == 0;
 	list_remove(&j->link);
 	fs_closep(&j->pause_fd);
+	fs_closep(&j->peer_fd);
+	mem_free(j->peer);
 	mem_free(j);
 }
 
@@ -145,14 +158,22 @@ on_report(void *ctx, const void *report)
 		return;
 	r.job = j->id;
 	j->done = r.kind == RESULT_DONE;
+	if (!str_empty(r.err))
+		fs_closep(&j->peer_fd);
 	inbox_add(&j->d->inbox, EVENT_VOLUMES, .volumes = &r);
 }
 
 static void
 on_ended(void *ctx, int code)
 {
-	end(ctx, code == CHILD_KILLED ? "its process was killed"
-				      : "its process failed");
+	struct job *j = ctx;
+	struct volume_jobs *v = j->d->volume_jobs;
+
+	if (code == 0 && j->peer_fd >= 0)
+		kept_connections_add(j->id == 0 ? &v->incoming : &v->outgoing,
+				     fs_take(&j->peer_fd), j->peer);
+	end(j, code == CHILD_KILLED ? "its process was killed"
+				    : "its process failed");
 }
 
 static void
@@ -190,6 +211,7 @@ start_child(struct job *j, struct child_config config, bool may_pause,
 	j->pause_fd = ends[0];
 	theirs = ends[1];
 	config.extra_fd = may_pause ? theirs : 0;
+	config.out_fd = j->peer_fd >= 0 ? j->peer_fd : 0;
 	config.argument = j->d->volume_jobs->dir;
 	config.report_type = &volume_result_type;
 	config.report = on_report;
@@ -198,10 +220,50 @@ start_child(struct job *j, struct child_config config, bool may_pause,
 	return child_start(&j->d->children, &config, &j->child, e);
 }
 
+/* Returns its socket, or -1. */
+static int
+open_tunnel(struct daemon *d, const struct volume_order *o)
+{
+	const struct api_proxy_order order = { *image_share_identity(d),
+					       o->peer, .addr = o->addr };
+	struct child_config config = {
+		.command = "volume-tunnel",
+		.argument = d->options.run,
+		.order_type = &api_proxy_order_type,
+		.order = &order,
+	};
+	struct err ignored;
+	int ends[2];
+
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0)
+		return -1;
+	config.out_fd = ends[1];
+	if (child_start(&d->children, &config, NULL, &ignored) < 0)
+		fs_closep(&ends[0]);
+	(void)close(ends[1]);
+	return ends[0];
+}
+
+static void
+prepare_connection(struct job *j, struct volume_job *job)
+{
+	const struct volume_order *o = job->orders.all.v;
+
+	if (job->only_looks && o->every_ms < TUNNEL_MS) {
+		j->peer = mem_strdup(o->peer);
+		j->peer_fd = kept_connections_take(&j->d->volume_jobs->outgoing,
+						   o->peer);
+		if (j->peer_fd < 0)
+			j->peer_fd = open_tunnel(j->d, o);
+	}
+	job->has_tunnel = j->peer_fd >= 0;
+	if (!job->has_tunnel)
+		job->identity = *image_share_identity(j->d);
+}
+
 static void
 start(struct daemon *d, struct volume_job job)
 {
-	const struct share_identity *id = image_share_identity(d);
 	struct job *j = job_new(d, job.id);
 	const struct child_config config = {
 		.command = "volume-job",
@@ -212,8 +274,9 @@ start(struct daemon *d, struct volume_job job)
 
 	for (uint32_t i = 0; i < job.orders.all.count; i++)
 		j->drops |= job.orders.all.v[i].verb == VOLUME_DROP;
-	if ((job.kind == JOB_RECEIVE || job.kind == JOB_STANDBY) && id != NULL)
-		job.identity = *id;
+	if ((job.kind == JOB_RECEIVE || job.kind == JOB_STANDBY) &&
+	    image_share_identity(d) != NULL)
+		prepare_connection(j, &job);
 	if (!has_work(d->volume_jobs, &job))
 		end(j, NULL);
 	else if (start_child(j, config, job.kind == JOB_STILL, &e) < 0)
@@ -243,19 +306,39 @@ volume_jobs_send(struct daemon *d, int fd, const char *node_id)
 		.command = "volume-sender",
 		.order_type = &volume_orders_type,
 		.order = &offers,
-		.out_fd = fd,
 	};
 	struct err e;
-	int r = d->volume_jobs->senders <= SENDERS_MAX
-			? start_child(j, config, true, &e)
-			: err_set(&e, -EBUSY, "%d are being sent already",
-				  SENDERS_MAX);
+	int r;
 
+	j->peer = mem_strdup(node_id);
+	j->peer_fd = fd;
+	r = d->volume_jobs->senders <= SENDERS_MAX
+		    ? start_child(j, config, true, &e)
+		    : err_set(&e, -EBUSY, "%d are being sent already",
+			      SENDERS_MAX);
 	if (r < 0) {
 		log_print(LOG_WARN, "cannot send a volume: %s", e.msg);
 		job_free(j);
 	}
-	(void)close(fd);
+}
+
+static void
+on_next_round(void *ctx, int fd, const char *node_id)
+{
+	volume_jobs_send(ctx, fd, node_id);
+}
+
+void
+volume_jobs_forget_peers(struct daemon *d)
+{
+	struct volume_jobs *v = d->volume_jobs;
+
+	if (v == NULL)
+		return;
+	kept_connections_close_all(&v->outgoing);
+	kept_connections_close_all(&v->incoming);
+	list_each_of (struct job, j, &v->running)
+		fs_closep(&j->peer_fd);
 }
 
 /* ---- start and end ------------------------------------------------------- */
@@ -270,6 +353,9 @@ volume_jobs_open(struct daemon *d)
 	v->d = d;
 	v->dir = arena_printf(&d->arena, "%s/volumes", d->options.root);
 	list_init(&v->running);
+	kept_connections_init(&v->outgoing, d->loop, TUNNEL_MS, NULL, NULL);
+	kept_connections_init(&v->incoming, d->loop, 2 * TUNNEL_MS,
+			      on_next_round, d);
 	ev_init(&v->changes, on_changes);
 	v->changes.fd = -1;
 	if (fd >= 0) {
@@ -287,6 +373,7 @@ volume_jobs_close(struct daemon *d)
 	if (v == NULL)
 		return;
 	cancel(v, 0);
+	volume_jobs_forget_peers(d);
 	ev_io_stop(d->loop, &v->changes);
 	fs_closep(&v->changes.fd);
 }

@@ -1,6 +1,10 @@
 /*
  * volume_jobs.h - starts a process for each of the node's jobs on volumes, and
  * for each node that fetches one. It tells the node when ROOT/volumes changes.
+ *
+ * A TLS handshake costs more than a look at standbys. So looks go through a
+ * tunnel, and both nodes keep its ends between them. Each look still has new
+ * processes, with the orders of its time.
  */
 #ifndef NET_DAEMON_VOLUME_JOBS_H
 #define NET_DAEMON_VOLUME_JOBS_H
@@ -16,5 +20,7 @@ void volume_jobs_start(struct daemon *d, const struct volume_job *job);
 void volume_jobs_rescan(struct daemon *d);
 /* Owns fd, the connection of that node. */
 void volume_jobs_send(struct daemon *d, int fd, const char *node_id);
+/* No connection that exists now is used for another round. */
+void volume_jobs_forget_peers(struct daemon *d);
 
 #endif

@@ -12,6 +12,7 @@ TYPE(volume_job, "VolumeJob",
 	STRUCT(identity, "Identity", 4, 0, share_identity),
 	U64(check, "Check", 100, 0),
 	BOOL(only_looks, "OnlyLooks", 101, 0),
+	BOOL(has_tunnel, "HasTunnel", 102, 0),
 	BOOL(is_behind, "IsBehind", 5, 0));
 #undef THIS
 

@@ -17,6 +17,7 @@ int child_shim(int argc, char **argv);
 int child_tcp_api(int argc, char **argv);
 int child_volume_job(int argc, char **argv);
 int child_volume_sender(int argc, char **argv);
+int child_volume_tunnel(int argc, char **argv);
 int child_volume_watcher(int argc, char **argv);
 
 #endif

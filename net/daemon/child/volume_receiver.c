@@ -17,6 +17,7 @@
 #include "exec/mount/lineage_file.h"
 #include "exec/mount/volumes_copies.h"
 #include "exec/mount/volumes_dir.h"
+#include "exec/os/child.h"
 #include "exec/os/confine.h"
 #include "exec/os/fs.h"
 #include "exec/os/message.h"
@@ -80,9 +81,13 @@ connect_to_source(struct round *w, struct err *e)
 {
 	const struct peer_address to = { w->o->peer, w->o->addr,
 					 PEER_SERVER_VOLUME };
-	int r = peer_client_open(&w->peer, &w->job->identity, &to, &w->stream,
-				 e);
+	int r;
 
+	if (w->job->has_tunnel) {
+		w->stream.fd = CHILD_OUT;
+		return 0;
+	}
+	r = peer_client_open(&w->peer, &w->job->identity, &to, &w->stream, e);
 	w->broke = r < 0;
 	if (r == 0)
 		(void)setsockopt(w->stream.fd, IPPROTO_TCP, TCP_USER_TIMEOUT,

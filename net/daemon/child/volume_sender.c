@@ -1,7 +1,7 @@
 /*
  * volume_sender.c - "swarm volume-sender DIR" serves one round of a move or a
  * standby to the node at CHILD_OUT. Its order lists what the leader offers to
- * that node.
+ * that node. After status 0, the connection can serve another round.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -106,6 +106,7 @@ struct round {
 	struct mirror_sender config;
 	struct pausing pausing;
 	struct buf descriptions[MIRROR_VOLUMES_MAX];
+	bool is_synced; /* both sides have said and read all */
 	struct err e;
 };
 
@@ -216,11 +217,14 @@ run(struct round *w, bool mirrors)
 			   buf_cstr(&w->descriptions[i]));
 	if (r < 0)
 		return r;
-	if (mirrors)
-		return mirror_send(c, &w->e);
-	return copier_send(
-		&(struct copier_sender){ c->data[0], .stream = c->stream },
-		&w->e);
+	if (!mirrors)
+		return copier_send(
+			&(struct copier_sender){ c->data[0],
+						 .stream = c->stream },
+			&w->e);
+	r = mirror_send(c, &w->e);
+	w->is_synced = r == 0;
+	return r;
 }
 
 /* Returns their number. Only standbys have several volumes in a round. */
@@ -290,6 +294,7 @@ child_volume_sender(int argc, char **argv)
 {
 	struct stream s = { CHILD_OUT, MESSAGE_FD, ASK_MS, NULL };
 	struct volume_orders offers;
+	struct round *w;
 	struct arena a = { 0 };
 	struct err e;
 
@@ -298,6 +303,7 @@ child_volume_sender(int argc, char **argv)
 		return 2;
 	(void)setsockopt(CHILD_OUT, SOL_SOCKET, SO_SNDBUFFORCE,
 			 &(int){ SOCKET_BYTES }, sizeof(int));
+	w = round_new(argv[1], &offers, &s);
 	/* The files that exit handlers need are out of reach. */
-	_exit(serve(round_new(argv[1], &offers, &s)) < 0);
+	_exit(serve(w) < 0 || !w->is_synced);
 }

@@ -414,3 +414,26 @@ def test_standbys_at_rest_share_a_look_until_one_changes():
         check(any(describe(x) == describe(path(m, "two")) for x in copies(other, "standby")),
               "the change has not arrived")
         m.swarm("problems")
+
+
+@long
+def test_looks_share_a_connection_and_survive_its_end():
+    def tunnels():
+        return processes("volume-tunnel\0" + other.run)
+
+    def syncs():
+        standby(c, "db", time.time())
+    with Cluster(managers=1, workers=1) as c:
+        m, other = c.hosts
+        load(c)
+        keeper(c, "db", volume=with_standby("db"), on=m)
+        # A scrub ends a tunnel, too.
+        wait_for("three looks have one tunnel", lambda: (first := tunnels()) and all(
+            syncs() or tunnels() == first for _ in range(2)), 180)
+        for end in (lambda: m.swarm("ca", "--rotate"), lambda: (m.kill(), m.start()),
+                    other.kill):
+            old = wait_for("there is a tunnel", tunnels, 90)[0]
+            end()
+            wait_for("the tunnel ends", lambda old=old: old not in tunnels())
+        other.start()
+        syncs()
