@@ -376,9 +376,14 @@ class Node:
         """ok: True expects exit code 0, False expects another one, None
         accepts any. Returns stdout, and stderr if wanted or if ok is not
         True."""
-        done = subprocess.run(argv, input=stdin, capture_output=True,
-                              timeout=max(timeout, DEADLINE), check=False,
-                              env={**os.environ, **(env or {})})
+        try:
+            done = subprocess.run(argv, input=stdin, capture_output=True,
+                                  timeout=max(timeout, DEADLINE), check=False,
+                                  env={**os.environ, **(env or {})})
+        except subprocess.TimeoutExpired as e:
+            said = (e.stdout or b"") + (e.stderr or b"")
+            print("---- the command that did not end\n" + said[-2500:].decode(errors="replace"))
+            raise
         out = done.stdout.decode(errors="replace")
         err = done.stderr.decode(errors="replace")
         if ok is not None and (done.returncode == 0) != ok:
