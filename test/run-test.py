@@ -166,6 +166,21 @@ def test_a_changed_feature_adds_its_long_tests_while_there_is_time():
         "not run x.b", "0 passed, 0 failed")
 
 
+def test_a_third_slow_test_does_not_start_in_a_lull():
+    host_tests("import time\n"
+               "os.getloadavg = lambda: [int(os.environ['LOAD'])]\n"
+               "def test_a():\n"
+               "    end = time.time() + int(os.environ['WAIT'])\n"
+               "    while not os.path.exists('c') and time.time() < end: time.sleep(0.1)\n"
+               "    assert os.path.exists('c')\n"
+               "def test_b(): test_a()\n"
+               "def test_c(): os.mkdir('c')\n")
+    write("test/times", "62 x.a\n61 x.b\n60 x.c\n")
+    sh(r"sed -i 's/^\(IDLE_MIN =\) [0-9.]*/\1 0/' test/host/run")
+    has(sh("test/host/run", LOAD="1", WAIT="60"), "3 passed")
+    has(sh("rmdir c && test/host/run", 1, LOAD="100000", WAIT="2"), "not ok x.")
+
+
 def test_the_tables_cover_each_folder_and_what_always_runs():
     tests = "def test_a(): pass\ndef test_b(): pass\ntest_b.long = True\n"
     write("core/a/b/f.c", "")
