@@ -52,6 +52,7 @@ def timed(test):
 def in_time(took, limit):
     """Returns whether took is below limit. Times depend on the machine, so only
     make test-long compares them."""
+    check("TEST_UNTIMED" not in os.environ, "a test that uses in_time() needs @timed")
     return took < limit or not LONG
 
 

@@ -5,7 +5,7 @@ import time
 
 import node
 from cluster import SLOW, Cluster
-from node import check, long, wait_for
+from node import check, long, timed, wait_for
 from writer import Load
 
 SECONDS = int(os.environ.get("STORM", "45"))
@@ -112,6 +112,7 @@ class Nemesis:
 
 
 @long
+@timed
 def test_storm():
     """Under any sequence of faults, the history of each register is
     linearizable and no acknowledged write is lost. Afterwards all managers

@@ -14,7 +14,7 @@ import time
 import images
 from cluster import Cluster
 from node import (SWARM, Node, check, check_in, curl, in_time, long, processes,
-                  wait_for)
+                  timed, wait_for)
 
 CLIENTS = (SWARM, "docker")
 PR_SET_CHILD_SUBREAPER = 36
@@ -369,6 +369,7 @@ def test_a_lost_host_is_noticed_while_it_does_not_read():
 
 
 @long
+@timed
 def test_dockers_client_watches_and_stops_a_container():
     """The service replaces a container that was stopped."""
     with Node() as n:

@@ -9,7 +9,7 @@ import time
 
 import archives
 from node import (CGROUP, DEADLINE, SWARM, Node, check, check_in, in_time,
-                  processes, wait_for)
+                  processes, timed, wait_for)
 
 ORDER = ["new", "pending", "assigned", "accepted", "preparing", "ready",
          "starting", "running", "complete", "shutdown", "failed", "rejected",
@@ -97,6 +97,7 @@ def stamp(text):
     return whole + float("0." + (text[20:].rstrip("Z") or "0"))
 
 
+@timed
 def test_the_stop_signal_and_the_grace():
     """A container gets the requested stop signal, or SIGTERM, and SIGKILL
     after the grace period."""

@@ -13,7 +13,7 @@ import registry
 import releases
 import test_pull
 from mock_registry import MANIFEST, Mock, descriptor
-from node import Node, check, check_in, in_time, long, processes, wait_for
+from node import Node, check, check_in, in_time, long, processes, timed, wait_for
 
 
 def image_of(n, service):
@@ -66,6 +66,7 @@ def test_a_service_is_pinned_to_what_the_registry_says():
 
 
 @long
+@timed
 def test_a_registry_that_does_not_answer_delays_nobody():
     """What is on this host is answered from here; what was loaded by hand never
     needs a registry."""

@@ -78,6 +78,7 @@ def mended(what, before, state):
 
 
 @long
+@timed
 def repair(c):
     """Any damage is repaired within 2 s, and clients get answers as before."""
     m, _, h = c.hosts
@@ -292,6 +293,7 @@ def kept(kind, ns, ip, port):
 
 
 @long
+@timed
 def host_death(c):
     """Failures last for a second at most. Repeated up to three times, since a
     busy machine may delay any step."""
