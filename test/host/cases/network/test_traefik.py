@@ -1,7 +1,9 @@
 """The stacks of the guide for users of Traefik."""
 import base64
+import contextlib
 import os
 import re
+import time
 
 import images
 import routes
@@ -58,8 +60,13 @@ def test_traefik_loses_no_request_in_an_update_or_a_renewal():
                 if t["Status"]["State"] == "running"}
 
     def are_replaced():
-        status = routes.get(m, URL, root=root).status
-        check(status == 200, f"a request has got {status} during the renewal")
+        """Some requests are always on their way, as those of distant clients."""
+        connected.append(routes.Client(m, URL, root))
+        connected[-1].connect()
+        if len(connected) > 3:
+            with contextlib.closing(connected.pop(0)) as client:
+                status = client.ask().status
+            check(status == 200, f"a request has got {status} during the renewal")
         return not old & proxies()
 
     if not os.path.exists(TRAEFIK):
@@ -78,6 +85,9 @@ def test_traefik_loses_no_request_in_an_update_or_a_renewal():
         with routes.Load(c.hosts, URL) as load:
             m.swarm("service", "update", "--force", "s_web")
             load.check("an update")
-        old = proxies()
+        old, connected = proxies(), []
         m.swarm("cert", "renew", "shop.test")
-        wait_for("both are replaced", are_replaced, 90)
+        end = time.monotonic() + 90
+        while not are_replaced():
+            check(time.monotonic() < end, "they are not replaced within 90 s")
+            time.sleep(0.1)
