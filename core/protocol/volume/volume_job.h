@@ -40,7 +40,7 @@ struct volume_job {
 	uint64_t id;
 	struct volume_orders orders;
 	struct share_identity identity; /* the driver adds it, for a peer */
-	bool has_tunnel; /* or else it gives the job a connection */
+	bool has_tunnel; /* the driver passes a connection, and no identity */
 	/* STANDBY: the last round has failed or is long ago, or the home shuts
 	 * down. The round then looks at all files before its pause. */
 	bool is_behind;

@@ -106,7 +106,7 @@ struct round {
 	struct mirror_sender config;
 	struct pausing pausing;
 	struct buf descriptions[MIRROR_VOLUMES_MAX];
-	bool is_synced; /* both sides have said and read all */
+	bool is_synced; /* a standby's round has ended without an error */
 	struct err e;
 };
 

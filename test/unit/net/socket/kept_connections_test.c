@@ -37,7 +37,7 @@ hear(void *ctx, int fd, const char *name)
 {
 	char byte = '?';
 
-	EQ(read(fd, &byte, 1), 1);
+	EQ(recv(fd, &byte, 1, MSG_DONTWAIT), 1);
 	snprintf(ctx, HEARD_MAX, "%c from %s", byte, name);
 	close(fd);
 }
