@@ -377,7 +377,7 @@ agent_drained(struct agent *a, const char *task_id, struct now now)
 	out_begin(a, now);
 	if (lt == NULL)
 		return;
-	lt->drained = true;
+	plug_drained(a, lt);
 	life_step(a, lt);
 }
 

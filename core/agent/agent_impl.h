@@ -373,6 +373,7 @@ bool plug_is_done(const struct agent *a, struct local_task *lt,
  * stopped. */
 bool plug_drains(const struct agent *a, const struct local_task *lt);
 uint64_t plug_drain_ms(const struct local_task *lt); /* at most */
+void plug_drained(struct agent *a, struct local_task *lt);
 
 /* ---- local_restart.c: restarts without a manager ------------------------- */
 

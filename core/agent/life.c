@@ -696,6 +696,9 @@ life_report(struct agent *a, struct local_task *lt,
 	case RUNNER_LEASED:
 		lt->leased_ms = r->lease_ms;
 		break;
+	case RUNNER_UNUSED:
+		lt->drained = true;
+		break;
 	case RUNNER_FROZEN:
 		freeze_report(a, lt, r);
 		break;

@@ -98,7 +98,7 @@ struct runner_order *
 out_order(struct agent *a, struct local_task *lt, enum runner_verb verb,
 	  const void *hold)
 {
-	if (verb != RUNNER_PROBE && verb != RUNNER_LEASE)
+	if (verb != RUNNER_PROBE && verb != RUNNER_LEASE && verb != RUNNER_LOOK)
 		out_row(a, lt);
 	return add_order(a, lt, verb, hold);
 }

@@ -213,3 +213,21 @@ plug_drain_ms(const struct local_task *lt)
 		return AGENT_DRAIN_MS;
 	return max_u64(AGENT_DRAIN_MS, (uint64_t)(grace_ns / NS_PER_MS));
 }
+
+/*
+ * A distant client sends its request well after it has connected, and many
+ * servers close such a connection on SIGTERM. So a task behind the routing mesh
+ * that has connections goes on for a moment, unless that prolongs an outage.
+ */
+void
+plug_drained(struct agent *a, struct local_task *lt)
+{
+	if (!plug_drains(a, lt) || lt->drain_ms == UINT64_MAX ||
+	    !endpoint_uses_ingress(lt->task->endpoint, &lt->task->spec) ||
+	    !view_mesh_serves(a->view, str_or(lt->task->service_id, ""))) {
+		lt->drained = true;
+		return;
+	}
+	lt->drain_ms = min_u64(lt->drain_ms, a->now.mono_ms + AGENT_DRAIN_MS);
+	(void)out_order(a, lt, RUNNER_LOOK, NULL);
+}

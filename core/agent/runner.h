@@ -10,6 +10,7 @@
  *                                          or lets them go on)
  *   LEASE   -> LEASED                     (its supervisor halts it at that
  *                                          time; an old one does not answer)
+ *   LOOK    -> UNUSED                     (only if it has no TCP connection)
  *   STOP    -> EXITED                     (signal, grace, SIGKILL; at once if
  *                                          the task is not running)
  *   REMOVE  -> REMOVED | FAILED           (stops it if necessary; frees mounts,
@@ -56,6 +57,7 @@ enum runner_verb {
 	RUNNER_RECORD,
 	RUNNER_LEASE,
 	RUNNER_KEEP,
+	RUNNER_LOOK,
 };
 
 #define LEASE_ENDLESS UINT64_MAX
@@ -149,6 +151,7 @@ enum runner_event {
 	RUNNER_LACKS,
 	RUNNER_OOM, /* a process of the container was killed for memory */
 	RUNNER_LEASED,
+	RUNNER_UNUSED,
 };
 
 enum runner_phase {

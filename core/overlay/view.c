@@ -458,6 +458,20 @@ names_node(const struct net_item *i, const char *node_id)
 }
 
 bool
+view_mesh_serves(const struct view *v, const char *service_id)
+{
+	for (size_t i = 0; i < v->count; i++) {
+		const struct net_task *t = v->items[i]->i.task;
+
+		if (!v->items[i]->gone && t != NULL && t->ports.count > 0 &&
+		    t->state == NET_TASK_UP &&
+		    str_eq(str_or(t->service_id, ""), service_id))
+			return true;
+	}
+	return false;
+}
+
+bool
 view_has_node(const struct view *v, const char *node_id)
 {
 	for (size_t i = 0; i < v->count; i++)

@@ -58,6 +58,8 @@ size_t view_cut_count(const struct view *v);
 /* Returns true if the managers have sent an item about the node or a task on
  * it. */
 bool view_has_node(const struct view *v, const char *node_id);
+/* Returns true if a task of the service is up behind a port of the mesh. */
+bool view_mesh_serves(const struct view *v, const char *service_id);
 
 /*
  * Encodes everything above except the doubts; contains keys. An empty view has

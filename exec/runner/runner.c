@@ -14,6 +14,7 @@
 #include "core/base/str.h"
 #include "exec/host/apparmor.h"
 #include "exec/host/cgroups.h"
+#include "exec/host/connections.h"
 #include "exec/host/halt.h"
 #include "exec/mount/volumes.h"
 #include "exec/os/fs.h"
@@ -248,6 +249,19 @@ stop(struct runner_task *t, const struct runner_order *o)
 }
 
 static void
+report_if_unused(struct runner_task *t)
+{
+	const struct runner_report report = { .event = RUNNER_UNUSED,
+					      .task_id = t->id };
+	struct shim_state state;
+	struct err e;
+
+	if (shim_state_read(t->dir, &state, &e) == 0 &&
+	    !connections_are_open(state.pid))
+		report_later(t->r, &report);
+}
+
+static void
 report_frozen(struct runner *r, const struct runner_order *o, const char *why)
 {
 	const struct runner_report report = {
@@ -376,6 +390,7 @@ order_unknown(struct runner *r, const struct runner_order *o)
 	switch ((enum runner_verb)o->verb) {
 	case RUNNER_PREPARE:
 	case RUNNER_LEASE:
+	case RUNNER_LOOK:
 		return;
 	case RUNNER_START:
 		report_failed(r, o->task_id, "the task was not prepared");
@@ -448,6 +463,9 @@ runner_order(struct runner *r, const struct runner_order *o)
 	case RUNNER_LEASE:
 		t->lease_ms = o->lease_ms;
 		runner_send_lease(t);
+		return;
+	case RUNNER_LOOK:
+		report_if_unused(t);
 		return;
 	case RUNNER_DROP:
 	case RUNNER_KEEP:

@@ -287,6 +287,7 @@ guest_order(struct runner *r, const struct runner_order *o)
 	case RUNNER_PROBE: /* guests have no health check, and no pause */
 	case RUNNER_FREEZE:
 	case RUNNER_LEASE:
+	case RUNNER_LOOK:
 	case RUNNER_DROP:
 	case RUNNER_KEEP:
 	case RUNNER_RECORD:

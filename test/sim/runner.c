@@ -251,17 +251,30 @@ note_task(struct container *c, const struct runner_order *o)
 }
 
 static void
-on_leased(struct world *w, void *ctx, uint64_t pid)
+report_of_pid(struct host *h, uint64_t pid, enum runner_event event)
 {
-	struct host *h = ctx;
-
-	(void)w;
 	for (size_t i = 0; i < h->container_count; i++)
 		if (h->containers[i].pid == (int64_t)pid && h->node != NULL &&
 		    h->scan_us == 0) {
-			report(h, &h->containers[i], RUNNER_LEASED, NULL);
+			report(h, &h->containers[i], event, NULL);
 			return;
 		}
+}
+
+static void
+on_leased(struct world *w, void *ctx, uint64_t pid)
+{
+	(void)w;
+	report_of_pid(ctx, pid, RUNNER_LEASED);
+}
+
+/* Every other container has a connection. */
+static void
+on_looked(struct world *w, void *ctx, uint64_t pid)
+{
+	(void)w;
+	if (pid % 2 == 0)
+		report_of_pid(ctx, pid, RUNNER_UNUSED);
 }
 
 static void
@@ -270,6 +283,11 @@ take_at_once(struct host *h, struct container *c, const struct runner_order *o)
 	if (o->verb == RUNNER_RECORD) {
 		buf_clear(&c->record);
 		buf_put(&c->record, o->record.p, o->record.len);
+		return;
+	}
+	if (o->verb == RUNNER_LOOK) {
+		world_at(h->w, h, h->w->us + 1000, on_looked, h,
+			 (uint64_t)c->pid);
 		return;
 	}
 	c->lease_ms = o->lease_ms == LEASE_ENDLESS ? 0 : o->lease_ms;
@@ -281,7 +299,8 @@ runner_take(struct host *h, const struct runner_order *o)
 {
 	struct container *c = find(h, o->task_id);
 
-	if (o->verb == RUNNER_RECORD || o->verb == RUNNER_LEASE) {
+	if (o->verb == RUNNER_RECORD || o->verb == RUNNER_LEASE ||
+	    o->verb == RUNNER_LOOK) {
 		if (c != NULL)
 			take_at_once(h, c, o);
 		return;
@@ -471,6 +490,7 @@ carry_out(struct host *h, struct container *c)
 	case RUNNER_KEEP:
 	case RUNNER_RECORD: /* these are done at once */
 	case RUNNER_LEASE:
+	case RUNNER_LOOK:
 		break;
 	}
 	/* The report may have caused new orders, or removed the container. */
@@ -635,6 +655,7 @@ half_done(struct host *h, struct container *c)
 	case RUNNER_KEEP:
 	case RUNNER_RECORD:
 	case RUNNER_LEASE:
+	case RUNNER_LOOK:
 		break;
 	case RUNNER_STOP:
 		if (c->phase == RUNNER_PHASE_RUNNING && is_done)

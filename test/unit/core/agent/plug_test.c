@@ -399,6 +399,65 @@ T(a_task_is_stopped_after_new_connections_have_ceased)
 	fini(&h);
 }
 
+/* Drains a task with a port in the mesh, beside another one in that state. */
+static void
+drain_behind_mesh(struct host *h, int other_state)
+{
+	static struct port_config port = { .publish_mode = PUBLISH_INGRESS };
+	static struct endpoint_spec endpoint = { .ports = { &port, 1 } };
+	struct net_task other = { .node_id = "node1",
+				  .addr = "10.0.1.11/24",
+				  .state = other_state,
+				  .ports = { &port, 1 } };
+
+	begin(h);
+	h->task->endpoint = &endpoint;
+	other.service_id = h->task->service_id;
+	know(h, "net", 4097, false, true);
+	view_put(h->view, &(struct net_item){ .type = OBJECT_TASK,
+					      .network_id = "net",
+					      .id = "t2",
+					      .task = &other });
+	run(h, h->task);
+	desire(h, h->task, TASK_SHUTDOWN);
+	agent_drained(h->a, "t1", h->now);
+	drain(h);
+}
+
+T(a_task_behind_the_mesh_waits_for_requests_on_their_way)
+{
+	struct host h;
+
+	drain_behind_mesh(&h, NET_TASK_UP);
+	OK(order(&h, RUNNER_LOOK) != NULL);
+	wait_ms(&h, AGENT_DRAIN_MS - 1);
+	OK(order(&h, RUNNER_STOP) == NULL);
+	wait_ms(&h, 1);
+	OK(order(&h, RUNNER_STOP) != NULL);
+	fini(&h);
+}
+
+T(an_unused_task_behind_the_mesh_does_not_wait)
+{
+	struct host h;
+
+	drain_behind_mesh(&h, NET_TASK_UP);
+	OK(order(&h, RUNNER_STOP) == NULL);
+	report_full(&h, &(struct runner_report){ .event = RUNNER_UNUSED,
+						 .task_id = "t1" });
+	OK(order(&h, RUNNER_STOP) != NULL);
+	fini(&h);
+}
+
+T(the_last_task_behind_the_mesh_does_not_wait)
+{
+	struct host h;
+
+	drain_behind_mesh(&h, NET_TASK_DRAINING);
+	OK(order(&h, RUNNER_STOP) != NULL);
+	fini(&h);
+}
+
 T(the_wait_before_a_stop_is_limited)
 {
 	struct host h;
