@@ -1,5 +1,6 @@
 """Disk problems of a daemon: full, read-only, damaged, or data of another
 program."""
+import errno
 import hashlib
 import os
 import random
@@ -38,14 +39,15 @@ class Small:
         return self.n.__exit__(*why)
 
     def fill(self, keep_pages=0):
-        with open(self.ballast, "wb") as f:
-            for size in (1 << 16, 1 << 12):
+        """Never takes the kept pages, not even for a moment: the daemon may
+        measure the disk at any time."""
+        with open(self.ballast, "wb", buffering=0) as f:
+            while (pages := os.statvfs(self.n.root).f_bavail - keep_pages) > 0:
                 try:
-                    while True:
-                        os.write(f.fileno(), bytes(size))
-                except OSError:
-                    pass
-            f.truncate(max(0, f.tell() - keep_pages * 4096))
+                    f.write(bytes(min(pages, 16) * 4096))
+                except OSError as e:  # the daemon took the last pages
+                    check(e.errno == errno.ENOSPC, e)
+                    return
 
     def free(self):
         if os.path.exists(self.ballast):
