@@ -9,6 +9,8 @@
 #define REMIND_NS (24 * 3600 * NS_PER_S)
 /* A new leader knows of some problems only when the nodes have reported. */
 #define SETTLE_MS 30000
+#define WAIT_MAX_MS 10000
+#define WAIT_PART 12 /* of a receiver's time "after" */
 #define TEXT_MAX 600 /* bytes of a cause or remedy */
 
 struct entry {
@@ -264,6 +266,27 @@ desk_look(struct desk *d, const struct receiver *r, struct problems all,
 		else if (x->kept_until_ms < now.mono_ms)
 			is_gone(d, x, now);
 	}
+	d->looked_ms = now.mono_ms;
+}
+
+/* Rare looks could miss its short returns, and send its end too early. */
+static bool
+may_be_over(const struct desk *d, const struct entry *x)
+{
+	return x->notice.state != 0 && x->notice.state != NOTICE_OVER &&
+	       !notice_follows(&x->notice) && x->seen_ms != d->looked_ms;
+}
+
+bool
+desk_can_wait(const struct desk *d, const struct receiver *r, struct now now)
+{
+	const uint64_t after_ms = (uint64_t)(r->spec.after_ns.v / NS_PER_MS);
+
+	list_each_of (const struct entry, x, &d->entries)
+		if (may_be_over(d, x))
+			return false;
+	return now.mono_ms <
+	       d->looked_ms + min_u64(after_ms / WAIT_PART, WAIT_MAX_MS);
 }
 
 /* ---- messages ------------------------------------------------------------ */

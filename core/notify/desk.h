@@ -21,7 +21,8 @@
 
 struct desk {
 	struct list entries;
-	bool changed; /* the tables lack a change; the caller clears it */
+	uint64_t looked_ms; /* of the last desk_look() */
+	bool changed;	    /* the tables lack a change; the caller clears it */
 };
 
 void desk_init(struct desk *d);
@@ -34,6 +35,10 @@ struct notices desk_stored(const struct desk *d, struct arena *a);
 /* Takes note of the current problems, but not of r's own. */
 void desk_look(struct desk *d, const struct receiver *r, struct problems all,
 	       struct now now);
+/* Returns whether this look may be left out. Listing the problems reads all
+ * objects, and a patient receiver may learn of one a little later. */
+bool desk_can_wait(const struct desk *d, const struct receiver *r,
+		   struct now now);
 bool desk_has_message(const struct desk *d, struct now now);
 /* Returns the notices of the next message, allocated in a. One message is
  * under way at a time, until desk_sent() or the next call. */

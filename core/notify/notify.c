@@ -8,8 +8,6 @@
 #include "core/notify/desk.h"
 
 #define LOOK_MS 2000
-#define CALM_MAX_MS 10000
-#define CALM_PART 12 /* of a receiver's time "after" */
 #define RETRY_FIRST_MS 1000
 #define RETRY_MAX_MS 300000
 #define FAILURES_MIN 3 /* in a row, to be a problem */
@@ -29,9 +27,8 @@ struct channel {
 	bool leads;		   /* false: it only reports a lack of leader */
 	bool is_demoted;	   /* the node has given up its tables since */
 	struct desk desk;
-	uint64_t delivery;  /* that is under way; 0: none */
-	uint64_t next_ms;   /* the next one is not before */
-	uint64_t looked_ms; /* when its desk last got the problems */
+	uint64_t delivery; /* that is under way; 0: none */
+	uint64_t next_ms;  /* the next one is not before */
 	unsigned waits; /* 1 + the looks for which a message has waited; or 0 */
 	unsigned failures;
 	struct err failure; /* empty unless it is a problem */
@@ -127,19 +124,6 @@ update_channels(struct feature_node *n)
 
 /* ---- problems, and the tables -------------------------------------------- */
 
-/* Listing the problems reads all objects. While there are none, a patient
- * receiver may learn of the first a little later. */
-static bool
-can_wait(const struct channel *s, struct now now)
-{
-	const uint64_t after_ms =
-		(uint64_t)(s->to->spec.after_ns.v / NS_PER_MS);
-
-	return list_empty(&s->desk.entries) &&
-	       now.mono_ms < s->looked_ms +
-				     min_u64(after_ms / CALM_PART, CALM_MAX_MS);
-}
-
 static void
 look(struct feature_node *n)
 {
@@ -157,9 +141,8 @@ look(struct feature_node *n)
 		 */
 		s->desk.changed |=
 			was_suspended && desk_has_message(&s->desk, n->now);
-		if (can_wait(s, n->now))
+		if (desk_can_wait(&s->desk, s->to, n->now))
 			continue;
-		s->looked_ms = n->now.mono_ms;
 		if (!listed && n->state != NULL &&
 		    (leads || n->is_leaderless)) {
 			struct control_env env = n->env(n->node);

@@ -69,6 +69,54 @@ T(there_is_one_reminder_a_day_for_all_problems)
 	desk_fini(&d);
 }
 
+/* Offers a look every two seconds for a minute. Returns how many it takes. */
+static int
+looks(struct desk *d, struct problems all, uint64_t minute)
+{
+	const struct receiver patient = {
+		.head.id = "r2", .spec.after_ns = { true, 120 * NS_PER_S }
+	};
+	int count = 0;
+
+	for (uint64_t s = 60 * minute; s < 60 * (minute + 1); s += 2) {
+		if (desk_can_wait(d, &patient, at(s * 1000)))
+			continue;
+		desk_look(d, &patient, all, at(s * 1000));
+		count++;
+	}
+	return count;
+}
+
+T(only_the_end_of_a_told_problem_needs_every_look)
+{
+	static const struct {
+		size_t problems;
+		int looks;
+		bool has_message;
+	} minutes[] = {
+		{ 1, 6, false }, /* too short to be told */
+		{ 0, 6, false }, { 0, 6, false },
+		{ 0, 6, false }, { 1, 6, false }, /* this one lasts */
+		{ 1, 6, false }, { 1, 6, true },
+		{ 1, 6, false }, { 0, 30, false }, /* it may return */
+		{ 0, 27, true }, { 0, 6, false },
+	};
+	owned(arena_fini) struct arena a = { 0 };
+	struct problem p = problem("k", 1, "c", &a);
+	struct desk d;
+
+	desk_init(&d);
+	for (size_t i = 0; i < ARRAY_LEN(minutes); i++) {
+		const struct problems all = { &p, minutes[i].problems };
+		const struct now end = at((i + 2) * 60000);
+
+		EQ(looks(&d, all, i + 1), minutes[i].looks);
+		EQ(desk_message(&d, end, &a).count > 0, minutes[i].has_message);
+		desk_sent(&d, end);
+	}
+	desk_fini(&d);
+}
+
 T(a_loss_that_happens_again_is_told_again)
 {
 	owned(arena_fini) struct arena a = { 0 };
