@@ -11,8 +11,6 @@
 #include "core/model/compose_names.h"
 
 #define CALLED_MAX 100 /* names of one service */
-#define HOST_CHARS                                                             \
-	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-."
 
 struct service_span
 name_all_services(const struct state *s)
@@ -120,11 +118,22 @@ is_host(const char *text, const char *at, const char *end)
 	       *end == ':' && end[1] >= '0' && end[1] <= '9';
 }
 
+/* strspn() would make a table of these characters in each call. */
+static size_t
+name_len(const char *text)
+{
+	const char *at = text;
+
+	while (str_is_alnum(*at) || *at == '_' || *at == '-' || *at == '.')
+		at++;
+	return (size_t)(at - text);
+}
+
 static void
 add_hosts(const char *text, struct arena *a, struct strings *to)
 {
 	for (const char *at = text; *at != '\0' && to->count < CALLED_MAX;) {
-		const size_t len = strspn(at, HOST_CHARS);
+		const size_t len = name_len(at);
 
 		if (len > 0 && is_host(text, at, at + len))
 			strings_add(to, a, arena_strndup(a, at, len));

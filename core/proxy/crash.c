@@ -10,6 +10,7 @@
 #include "core/manager/controllers_impl.h"
 #include "core/model/naming.h"
 #include "core/proxy/proxy.h"
+#include "core/state/tags.h"
 
 #define KEPT_NS (3600 * NS_PER_S)
 #define EXIT_INTERRUPTED 130
@@ -20,12 +21,10 @@
 static const struct task *
 crashed_on(const struct state *s, const char *node_id)
 {
-	struct task_span all = state_tasks_of_node(s, node_id);
-
-	for (size_t i = 0; i < all.count; i++)
-		if (str_eq(all.v[i]->system, PROXY_CRASHED) &&
-		    all.v[i]->desired_state != TASK_REMOVE)
-			return all.v[i];
+	tags_each (struct task, t, s, SYSTEM_TASKS_ON, node_id)
+		if (str_eq(t->system, PROXY_CRASHED) &&
+		    t->desired_state != TASK_REMOVE)
+			return t;
 	return NULL;
 }
 

@@ -7,18 +7,17 @@
 #include "core/manager/system/system.h"
 #include "core/model/naming.h"
 #include "core/proxy/proxy.h"
+#include "core/state/tags.h"
 
 #define FEATURE "proxy-trial"
 
 const struct task *
 proxy_trial_on(const struct state *s, const char *node_id, const char *feature)
 {
-	struct task_span all = state_tasks_of_node(s, node_id);
-
-	for (size_t i = 0; i < all.count; i++)
-		if (str_eq(all.v[i]->system, feature) &&
-		    task_is_wanted(all.v[i]) && !proxy_is_outdated(s, all.v[i]))
-			return all.v[i];
+	tags_each (struct task, t, s, SYSTEM_TASKS_ON, node_id)
+		if (str_eq(t->system, feature) && task_is_wanted(t) &&
+		    !proxy_is_outdated(s, t))
+			return t;
 	return NULL;
 }
 

@@ -103,6 +103,13 @@ visit_volume(struct tag_index *all, const struct volume_object *o, tag_fn *f)
 }
 
 static void
+visit_task(struct tag_index *all, const struct task *t, tag_fn *f)
+{
+	if (!str_empty(t->system))
+		f(&all[SYSTEM_TASKS_ON], t->node_id, t);
+}
+
+static void
 visit_series(struct tag_index *all, const struct backup_series *s, tag_fn *f)
 {
 	f(&all[SERIES_OF_VOLUME], s->of.volume_id, s);
@@ -119,6 +126,8 @@ visit(struct tag_index *all, const void *object, tag_fn *f)
 		visit_service(all, object, f);
 	else if (type == OBJECT_VOLUME)
 		visit_volume(all, object, f);
+	else if (type == OBJECT_TASK)
+		visit_task(all, object, f);
 	else if (type == OBJECT_POINT)
 		f(&all[POINTS_OF_STACK], ((const struct point *)object)->stack,
 		  object);

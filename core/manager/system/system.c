@@ -11,6 +11,7 @@
 #include "core/model/image/pin.h"
 #include "core/model/log_limits.h"
 #include "core/model/proxy/proxy.h"
+#include "core/state/tags.h"
 
 #define LOG_SIZE_MAX "256m" /* holds the largest state, in base64 */
 
@@ -112,13 +113,11 @@ system_sweep(struct plan *p, const char *feature, const struct strings *kept)
 const struct task *
 proxy_task_on(const struct state *s, const char *node_id)
 {
-	struct task_span all = state_tasks_of_node(s, node_id);
-
 	if (state_cluster(s) == NULL || state_cluster(s)->proxy == NULL)
 		return NULL;
-	for (size_t i = 0; i < all.count; i++)
-		if (proxy_is_task(all.v[i]))
-			return all.v[i];
+	tags_each (struct task, t, s, SYSTEM_TASKS_ON, node_id)
+		if (proxy_is_task(t))
+			return t;
 	return NULL;
 }
 

@@ -466,6 +466,27 @@ change_tagged(struct state *s, uint64_t *seed, uint64_t index)
 		compare_tags(s, words[i]);
 }
 
+T(a_tag_has_only_the_system_tasks_of_a_node)
+{
+	struct state *s = state_new(1);
+	struct task *here = task("b", "", "n1"), *there = task("c", "", "n2");
+	struct tx first = { 0 }, second = { 0 };
+
+	here->system = there->system = "proxy";
+	tx_put(&first, task("a", "web", "n1"), TX_ANY);
+	tx_put(&first, here, TX_ANY);
+	tx_put(&first, there, TX_ANY);
+	EQ(apply(s, &first, 1, NULL), 0);
+	EQ(tags_find(s, SYSTEM_TASKS_ON, "n1").count, 1);
+	OK(tags_find(s, SYSTEM_TASKS_ON, "n1").v[0] ==
+	   state_get(s, OBJECT_TASK, "b"));
+	tx_delete(&second, OBJECT_TASK, "b", TX_ANY);
+	EQ(apply(s, &second, 2, NULL), 0);
+	EQ(tags_find(s, SYSTEM_TASKS_ON, "n1").count, 0);
+	EQ(tags_find(s, SYSTEM_TASKS_ON, "n2").count, 1);
+	state_free(s);
+}
+
 T(tags_find_what_a_walk_finds)
 {
 	struct state *s = state_new(1);
