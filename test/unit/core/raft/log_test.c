@@ -27,7 +27,8 @@ T(uncommitted_proposals_are_limited)
 		struct raft *r = m[leader(0)].raft;
 
 		EQ(raft_propose(r, big, sizeof(big), &index, &term), -EFBIG);
-		while (raft_propose(r, big, 1000000, &index, &term) == 0)
+		while (sum <= RAFT_OPEN_MAX &&
+		       raft_propose(r, big, 1000000, &index, &term) == 0)
 			sum += 1000000;
 		OK(sum > RAFT_OPEN_MAX - 1000001 && sum <= RAFT_OPEN_MAX);
 	}
