@@ -109,7 +109,8 @@ add_devices(const struct agent *a, struct task *expanded, struct err *e)
 const char *
 agent_image_of(const struct agent *a, const struct task *t, struct arena *arena)
 {
-	return image_pin_apply(t, a->description->platform.architecture, arena);
+	return image_pin_apply(t->spec.container->image, image_pin_of(t),
+			       a->description->platform.architecture, arena);
 }
 
 int

@@ -11,6 +11,8 @@
 #include "core/manager/upgrade.h"
 #include "core/model/disk_space.h"
 #include "core/model/status.h"
+#include "core/model/image/pin.h"
+#include "core/manager/update/revision.h"
 
 #define REASONS_MAX 3 /* nodes that a message names */
 
@@ -591,16 +593,22 @@ cargo_send(struct homes_view *v, const struct cargo *c,
 }
 
 const char *
-cargo_image_for(const struct homes_view *v, const struct passenger *x,
+cargo_image_for(struct homes_view *v, const struct passenger *x,
 		const char *node_id)
 {
 	const struct task *t = claim_task(v->state, x->s, x->slot);
 	const struct sched_node *n = sched_nodes_get(&v->m->nodes, node_id);
-	const char *image = x->s->spec.task.container->image;
+	const char *image;
 	uint64_t key;
 
 	if (t == NULL || !task_node_runs_it(t) || n == NULL ||
-	    !image_ref_key(str_or(image, ""), &key) ||
+	    n->object == NULL)
+		return NULL;
+	image = image_pin_apply(x->s->spec.task.container->image,
+				revision_pinned(v->state, x->s).pin,
+				n->object->description.platform.architecture,
+				&v->arena);
+	if (!image_ref_key(image, &key) ||
 	    (n->images_known && sched_node_has_image(n, key)))
 		return NULL;
 	return image;

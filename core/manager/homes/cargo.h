@@ -57,8 +57,9 @@ const struct node_object *cargo_target(struct homes_view *v,
 struct volume_move *cargo_send(struct homes_view *v, const struct cargo *c,
 			       const struct node_object *to,
 			       uint64_t *rand_state);
-/* Returns the image that a passenger needs on the target, or NULL. */
-const char *cargo_image_for(const struct homes_view *v,
-			    const struct passenger *x, const char *node_id);
+/* Returns the image that a passenger lacks on the target, or NULL. It has the
+ * service's pin: the tag may mean another image there, or none. */
+const char *cargo_image_for(struct homes_view *v, const struct passenger *x,
+			    const char *node_id);
 
 #endif

@@ -104,7 +104,7 @@ is_ready(const struct volume_report *r, const struct volume_move *m,
 
 /* A job is not interrupted. */
 static bool
-may_stop(const struct homes_view *v, const struct volume_move *m,
+may_stop(struct homes_view *v, const struct volume_move *m,
 	 const struct cargo *c)
 {
 	const struct volume_report *r = homes_report(v, m->to);

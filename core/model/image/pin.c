@@ -106,11 +106,10 @@ image_pin_of(const struct task *t)
 }
 
 const char *
-image_pin_apply(const struct task *t, const char *architecture, struct arena *a)
+image_pin_apply(const char *image, const struct image_pin *pin,
+		const char *architecture, struct arena *a)
 {
-	const char *image = str_or(t->spec.container->image, "");
-	const struct image_pin *pin = image_pin_of(t);
-
+	image = str_or(image, "");
 	if (pin == NULL || str_empty(pin->digest) ||
 	    (!str_empty(pin->architecture) &&
 	     !str_eq(pin->architecture, arch_name(str_or(architecture, "")))))

@@ -38,9 +38,9 @@ bool image_pin_agrees(const struct image_pin *x, const struct image_pin *y);
 /* Returns the pin that t was given, or else the one that its node reported, or
  * NULL. */
 struct image_pin *image_pin_of(const struct task *t);
-/* Returns the image that t runs on a node with this architecture: "app:1" or
- * "app:1@sha256:...". */
-const char *image_pin_apply(const struct task *t, const char *architecture,
-			    struct arena *a);
+/* Returns what a node with this architecture runs: "app:1" or
+ * "app:1@sha256:...". pin may be NULL. */
+const char *image_pin_apply(const char *image, const struct image_pin *pin,
+			    const char *architecture, struct arena *a);
 
 #endif

@@ -129,6 +129,17 @@ def test_a_move_goes_on_over_restarts_and_a_change_of_leader():
         check(describe(path(two, "db"))["big"] == was, "the data")
 
 
+def test_the_source_gives_the_image_when_the_host_that_loaded_it_is_gone():
+    with Cluster(managers=3, workers=1) as c:
+        loader, m, _, one = c.hosts
+        load(c)
+        keeper(c, "db", on=one)
+        loader.power_off()
+        c.leader()
+        m.swarm("volume", "move", "db", m.name)
+        check(home(c, "db", m) is m, "the task follows")
+
+
 @long
 def test_a_host_without_room_is_refused():
     with Cluster(managers=1, workers=1) as c:

@@ -5,6 +5,8 @@ import shutil
 import signal
 import time
 
+import archives
+import registry
 from cluster import Cluster, DiskCluster
 from data import (IMAGE, copies, describe, home, keeper, load, log, only_on,
                   path, put, says, standby, standbys, with_standby)
@@ -45,6 +47,21 @@ def sent(host):
     line = next(x for x in host.inside("cat", "/proc/net/dev").splitlines()
                 if "eth0:" in x)
     return int(line.split()[9])
+
+
+def test_a_standby_gets_the_new_image_of_the_same_tag():
+    archive = archives.old_save([([IMAGE], [registry.layer([("version", b"2")])])])
+    with Cluster(managers=1, workers=2) as c:
+        m, one, two = c.hosts
+        for host in c.hosts:
+            load(c, host)
+        keeper(c, "db", *WORKERS, volume=with_standby("db"), on=one)
+        standby(c, "db")
+        for host in one, m:  # so the cluster needs no second copy
+            host.swarm("image", "load", "-q", stdin=archive)
+        m.swarm("service", "update", "-q", "--no-resolve-image", "--force", "db")
+        newer = m.swarm("image", "inspect", "--format", "{{.Id}}", IMAGE).strip()
+        says(two, newer, "image", "ls", "--all", "--no-trunc")
 
 
 def test_a_drain_sends_the_difference_and_a_lost_host_is_replaced():
