@@ -497,6 +497,13 @@ T(an_optional_dependency_is_waited_for_until_it_fails)
 
 /* ---- images -------------------------------------------------------------- */
 
+static const char *
+image_on(const struct task *t, const char *architecture, struct arena *a)
+{
+	return image_pin_apply(t->spec.container->image, image_pin_of(t),
+			       architecture, a);
+}
+
 T(the_first_task_chooses_the_image_if_the_service_has_no_pin)
 {
 	struct image_pin pin = { DIGEST("a"), "amd64" };
@@ -517,15 +524,12 @@ T(the_first_task_chooses_the_image_if_the_service_has_no_pin)
 	s->spec.mode.replicated->replicas.v = 2;
 	change(&c, s);
 	t = ct_task(&c, "web", 2);
-	EQ_STR(image_pin_apply("good", image_pin_of(t), "x86_64", &a),
-	       "good@" DIGEST("a"));
-	EQ_STR(image_pin_apply("good", image_pin_of(t), "aarch64", &a), "good");
+	EQ_STR(image_on(t, "x86_64", &a), "good@" DIGEST("a"));
+	EQ_STR(image_on(t, "aarch64", &a), "good");
 	s = ct_service_edit(&c, "web");
 	s->spec.task.force_update++;
 	change(&c, s);
-	EQ_STR(image_pin_apply("good", image_pin_of(ct_task(&c, "web", 2)),
-			       "x86_64", &a),
-	       "good");
+	EQ_STR(image_on(ct_task(&c, "web", 2), "x86_64", &a), "good");
 	ct_fini(&c);
 }
 

@@ -94,12 +94,20 @@ T(only_the_end_of_a_told_problem_needs_every_look)
 		int looks;
 		bool has_message;
 	} minutes[] = {
-		{ 1, 6, false }, /* too short to be told */
-		{ 0, 6, false }, { 0, 6, false },
-		{ 0, 6, false }, { 1, 6, false }, /* this one lasts */
-		{ 1, 6, false }, { 1, 6, true },
-		{ 1, 6, false }, { 0, 30, false }, /* it may return */
-		{ 0, 27, true }, { 0, 6, false },
+		/* A problem that is too short to be told. */
+		{ 1, 6, false },
+		{ 0, 6, false },
+		{ 0, 6, false },
+		{ 0, 6, false },
+		/* One that lasts. */
+		{ 1, 6, false },
+		{ 1, 6, false },
+		{ 1, 6, true },
+		{ 1, 6, false },
+		/* It is gone, but may return. */
+		{ 0, 30, false },
+		{ 0, 27, true },
+		{ 0, 6, false },
 	};
 	owned(arena_fini) struct arena a = { 0 };
 	struct problem p = problem("k", 1, "c", &a);
