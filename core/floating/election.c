@@ -458,14 +458,14 @@ election_wish(struct election *e, const char *node_id, uint64_t now_ms)
 static void
 meet_holder(struct election *e, const struct election_beat *b, uint64_t now_ms)
 {
-	if (str_eq(b->from, e->wish))
-		e->wish_until_ms = 0;
 	if (e->state == ELECTION_HOLDING &&
 	    (b->term != e->term ? b->term < e->term
 				: strcmp(e->self, b->from) < 0)) {
 		e->announcements = 0;
 		return;
 	}
+	if (str_eq(b->from, e->wish))
+		e->wish_until_ms = 0;
 	e->stranger = 0; /* the holder reports it */
 	stand_by(e, now_ms + SILENCE_MS);
 }

@@ -53,6 +53,10 @@ poll_holder(struct wait *wait, struct err *e)
 	if (!str_empty(f.holder) && str_empty(f.failure) &&
 	    str_eq(f.holder, str_or(w->node_id, f.holder)))
 		return CLI_OK;
+	/* A rival may have won against that node. It then hands over again. */
+	if (w->node_id != NULL && f.spec.hook == NULL &&
+	    wait->now_ns - wait->began_ns < FLOATING_MOVE_MS * NS_PER_MS)
+		return WAIT_RUNNING;
 	if (w->node_id != NULL)
 		return cli_fail(cli, "address %s did not move: %s", w->name,
 				str_or(f.trouble,

@@ -462,3 +462,21 @@ T(a_move_waits_for_an_heir_that_stalls)
 		EQ(serving(), to);
 	}
 }
+
+/* An heir that is slow to configure the address looks the same. */
+T(a_move_succeeds_although_another_host_took_it_meanwhile)
+{
+	for (int seed = 0; seed < SEEDS; seed++) {
+		const int from = begin(seed, true), to = (from + 1) % w.count;
+
+		w.may_be_two = true;
+		wish(to);
+		run(4);
+		w.hosts[to].side = 1;
+		run(500 + roll(1000));
+		OK(has(to));
+		w.hosts[to].side = 0;
+		run(FLOATING_MOVE_MS);
+		EQ(serving(), to);
+	}
+}
