@@ -8,6 +8,7 @@
  * process, for a debugger. The last line is "N passed, N failed, N skipped".
  */
 #include <errno.h>
+#include <signal.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -128,6 +129,9 @@ run_test(const struct t *t)
 		return FAILED;
 	if (WIFEXITED(status) && WEXITSTATUS(status) == EXIT_SKIPPED)
 		return SKIPPED;
+	if (WIFSIGNALED(status) && WTERMSIG(status) == SIGALRM)
+		fprintf(stderr, "%s took more than %d s\n", t->name,
+			TEST_MAX_S);
 	return status == 0 ? PASSED : FAILED;
 }
 
