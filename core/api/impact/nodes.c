@@ -54,8 +54,7 @@ images_lost(const struct control *c, const struct node_object *n)
 	for (size_t i = 0; i < all.count && c->env->controllers != NULL; i++) {
 		const struct service *s = all.v[i];
 
-		if (image_gc_is_only_on(c->env->controllers, n->head.id,
-					&s->spec.task))
+		if (image_gc_is_only_on(c->env->controllers, n->head.id, s))
 			name_list_add(&names, c->a, s->spec.name);
 	}
 	if (names.count == 0)

@@ -10,6 +10,8 @@
 #include "core/manager/references.h"
 #include "core/model/naming.h"
 #include "core/model/image/load.h"
+#include "core/model/image/pin.h"
+#include "core/manager/update/revision.h"
 
 /* ---- the limits ------------------------------------------------------ */
 
@@ -121,13 +123,19 @@ image_gc_elsewhere(const struct controllers *m, const char *node_id,
 
 bool
 image_gc_is_only_on(const struct controllers *m, const char *node_id,
-		    const struct task_spec *spec)
+		    const struct service *s)
 {
 	const struct sched_node *n = sched_nodes_get(&m->nodes, node_id);
+	owned(arena_fini) struct arena a = { 0 };
+	const char *image;
 	uint64_t key;
 
-	if (n == NULL || spec->container == NULL ||
-	    !image_ref_key(str_or(spec->container->image, ""), &key) ||
+	if (n == NULL || n->object == NULL)
+		return false;
+	image = image_pin_apply(
+		spec_image(&s->spec), revision_pinned(m->state, s).pin,
+		n->object->description.platform.architecture, &a);
+	if (!image_ref_key(image, &key) ||
 	    !sched_node_gives(n, image_key_loaded(key)))
 		return false;
 	for (size_t i = 0; i < m->nodes.count; i++)

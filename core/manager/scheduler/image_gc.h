@@ -28,9 +28,9 @@ struct controllers;
 void image_gc_elsewhere(const struct controllers *m, const char *node_id,
 			struct buf *ret);
 
-/* Returns whether spec has a loaded image that only this node can give. */
+/* Returns whether s runs a loaded image that only this node can give. */
 bool image_gc_is_only_on(const struct controllers *m, const char *node_id,
-			 const struct task_spec *spec);
+			 const struct service *s);
 /* Returns whether no node has the image, as far as all that are up have said
  * which they have. */
 bool image_gc_is_nowhere(const struct controllers *m, const char *image);

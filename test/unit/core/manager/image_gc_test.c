@@ -135,22 +135,44 @@ relies_on_another(struct cluster_test *c, const char *node_id)
 T(one_node_that_is_up_keeps_a_loaded_image)
 {
 	struct container_spec container = { .image = "box:1" };
-	const struct task_spec spec = { .container = &container };
+	const struct service web = { .spec.task.container = &container };
 	struct node_object *first;
 	struct cluster_test c;
 
 	ct_init(&c, 3);
 	gives_loaded(&c, "node2", "box:1");
 	OK(!relies_on_another(&c, "node2"));
-	OK(image_gc_is_only_on(c.controllers, "node2", &spec));
-	OK(!image_gc_is_only_on(c.controllers, "node1", &spec));
+	OK(image_gc_is_only_on(c.controllers, "node2", &web));
+	OK(!image_gc_is_only_on(c.controllers, "node1", &web));
 	gives_loaded(&c, "node1", "box:1");
 	OK(!relies_on_another(&c, "node1"));
 	OK(relies_on_another(&c, "node2"));
-	OK(!image_gc_is_only_on(c.controllers, "node2", &spec));
+	OK(!image_gc_is_only_on(c.controllers, "node2", &web));
 	first = ct_node(&c, "node1");
 	first->status.state = NODE_DOWN;
 	ct_node_put(&c, first);
 	OK(!relies_on_another(&c, "node2"));
+	ct_fini(&c);
+}
+
+#define DIGEST                                                                 \
+	"sha256:"                                                              \
+	"0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
+
+T(another_image_with_the_same_tag_is_no_copy)
+{
+	struct container_spec container = { .image = "box:1" };
+	struct image_pin pin = { .digest = DIGEST };
+	const struct service web = { .spec.task.container = &container,
+				     .pin = &pin };
+	struct cluster_test c;
+
+	ct_init(&c, 3);
+	gives_loaded(&c, "node1", "box:1");
+	gives_loaded(&c, "node2", "box@" DIGEST);
+	OK(image_gc_is_only_on(c.controllers, "node2", &web));
+	OK(!image_gc_is_only_on(c.controllers, "node1", &web));
+	gives_loaded(&c, "node1", "box@" DIGEST);
+	OK(!image_gc_is_only_on(c.controllers, "node2", &web));
 	ct_fini(&c);
 }
