@@ -53,7 +53,7 @@ poll_holder(struct wait *wait, struct err *e)
 	if (!str_empty(f.holder) && str_empty(f.failure) &&
 	    str_eq(f.holder, str_or(w->node_id, f.holder)))
 		return CLI_OK;
-	/* A rival may have won against that node. It then hands over again. */
+	/* A host that took the address meanwhile will still hand it over. */
 	if (w->node_id != NULL && f.spec.hook == NULL &&
 	    wait->now_ns - wait->began_ns < FLOATING_MOVE_MS * NS_PER_MS)
 		return WAIT_RUNNING;

@@ -463,7 +463,7 @@ T(a_move_waits_for_an_heir_that_stalls)
 	}
 }
 
-/* An heir that is slow to configure the address looks the same. */
+/* The split stands for an heir that is slow to configure the address. */
 T(a_move_succeeds_although_another_host_took_it_meanwhile)
 {
 	for (int seed = 0; seed < SEEDS; seed++) {

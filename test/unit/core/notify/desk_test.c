@@ -99,7 +99,7 @@ T(only_the_end_of_a_told_problem_needs_every_look)
 		{ 0, 6, false },
 		{ 0, 6, false },
 		{ 0, 6, false },
-		/* One that lasts. */
+		/* A problem that lasts. */
 		{ 1, 6, false },
 		{ 1, 6, false },
 		{ 1, 6, true },
