@@ -60,6 +60,7 @@ static const struct finder finders[] = {
 	{ 360, "job-missed", OBJECT_SERVICE, find_job_missed },
 	{ 370, "standby-missing", OBJECT_VOLUME, find_standby_missing },
 	{ 380, "standby-too-old", OBJECT_VOLUME, find_standby_old },
+	{ 385, "standby-lacks-image", OBJECT_VOLUME, find_standby_lacks_image },
 	{ 390, "standby-unchecked", OBJECT_VOLUME, find_standby_unchecked },
 	{ 395, "often-frozen", OBJECT_VOLUME, find_often_frozen },
 	{ 400, "no-failover", OBJECT_VOLUME, find_no_failover },

@@ -255,6 +255,52 @@ find_standby_old(const struct search *s, const void *object,
 	return true;
 }
 
+/* Returns why o's standby on n cannot get an image that it needs, or NULL. */
+static const char *
+pull_error(const struct search *s, const struct volume_object *o,
+	   const struct node_object *n)
+{
+	const struct volume_report *r = homes_report(s->homes, n->head.id);
+	struct standby_group g;
+
+	if (r == NULL || r->work.count == 0 || homes_is_lost(s->homes, n) ||
+	    standbys_fact(s->homes, o, n->head.id) == NULL ||
+	    !is_protected(s, o, &g))
+		return NULL;
+	for (uint32_t i = 0; i < g.cargo.passengers.count; i++) {
+		const char *image = cargo_image_for(
+			s->homes, &g.cargo.passengers.v[i], n->head.id);
+		const struct volume_work *w =
+			image != NULL ? volume_report_work(r, NULL, image)
+				      : NULL;
+
+		if (w != NULL && !str_empty(w->err))
+			return w->err;
+	}
+	return NULL;
+}
+
+bool
+find_standby_lacks_image(const struct search *s, const void *object,
+			 struct problem *ret)
+{
+	state_each (struct node_object, n, s->homes->state, OBJECT_NODE) {
+		const char *error = pull_error(s, object, n);
+
+		if (error == NULL)
+			continue;
+		ret->node_id = n->head.id;
+		ret->cause = arena_printf(s->a,
+					  "its service could not start on the "
+					  "standby, since %s %.600s",
+					  node_name(n), error);
+		ret->remedy = "remove that cause; the host tries again within "
+			      "5 minutes";
+		return true;
+	}
+	return false;
+}
+
 static uint64_t
 bytes_on(const struct search *s, const struct node_object *n)
 {

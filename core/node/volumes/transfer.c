@@ -19,12 +19,13 @@
 /* The source may not have its order yet, or its daemon restarts. */
 #define AGAIN_MS 200
 #define FAILING_MS 10000
-#define PULL_AGAIN_MS 300000
+#define PULL_PAUSE_MAX_MS 300000
 
 struct transfer {
 	struct list link;
 	struct arena arena;
-	struct volume_work work; /* in arena */
+	struct volume_work work; /* in arena, or in pull_error */
+	char *pull_error;	 /* owned; or NULL */
 	uint64_t job;		 /* 0: none runs */
 	bool last;		 /* the round is, or was, the last */
 	uint64_t began_ms, due_ms, shown_ms, failing_ms;
@@ -63,6 +64,7 @@ transfer_free(struct transfer *t)
 {
 	list_remove(&t->link);
 	arena_fini(&t->arena);
+	mem_free(t->pull_error);
 	mem_free(t);
 }
 
@@ -264,6 +266,27 @@ transfers_result(struct node *n, const struct volume_result *r)
 	}
 }
 
+/* A move fails at once. A standby tries again, after pauses that double, and
+ * reports a failure that lasts. */
+static void
+pull_failed(struct node *n, struct transfer *t, const char *error)
+{
+	const uint64_t now_ms = n->now.mono_ms;
+
+	t->failing_ms = t->failing_ms ?: now_ms;
+	if (str_empty(t->work.move)) {
+		const uint64_t lasted_ms = now_ms - t->failing_ms;
+
+		t->due_ms = now_ms +
+			    min_u64(lasted_ms + FAILING_MS, PULL_PAUSE_MAX_MS);
+		if (lasted_ms < FAILING_MS)
+			return;
+	}
+	t->work.err = t->pull_error = mem_strdup(
+		arena_printf(&n->step.arena, "cannot get image %s: %s",
+			     t->work.what, error));
+}
+
 void
 transfers_pulled(struct node *n, const char *image, const char *error)
 {
@@ -271,13 +294,10 @@ transfers_pulled(struct node *n, const char *image, const char *error)
 		if (!t->pulls || !str_eq(t->work.what, image))
 			continue;
 		t->work.ready = str_empty(error);
-		/* A move fails. A standby needs the image some day. */
-		if (!t->work.ready && str_empty(t->work.move))
-			t->due_ms = n->now.mono_ms + PULL_AGAIN_MS;
-		else if (!t->work.ready)
-			t->work.err = arena_printf(&t->arena,
-						   "cannot get image %s: %s",
-						   image, error);
+		mem_free(t->pull_error);
+		t->work.err = t->pull_error = NULL;
+		if (!t->work.ready)
+			pull_failed(n, t, error);
 		n->volumes.dirty = true;
 	}
 }

@@ -11,6 +11,7 @@ from cluster import Cluster, DiskCluster
 from data import (IMAGE, copies, describe, home, keeper, load, log, only_on,
                   path, put, says, standby, standbys, with_standby)
 from node import Background, check, check_in, in_time, long, processes, timed, wait_for
+from remedies import by_hand
 
 MB = 1 << 20
 WORKERS = ["--constraint", "node.role==worker"]
@@ -49,19 +50,41 @@ def sent(host):
     return int(line.split()[9])
 
 
-def test_a_standby_gets_the_new_image_of_the_same_tag():
+def start_with_standby(c):
+    """Returns the host of the standby."""
+    for host in c.hosts:
+        load(c, host)
+    keeper(c, "db", *WORKERS, volume=with_standby("db"), on=c.hosts[1])
+    return standby(c, "db")
+
+
+def update_image(c):
+    """Returns the ID of the tag's new image."""
+    m, one, _ = c.hosts
     archive = archives.old_save([([IMAGE], [registry.layer([("version", b"2")])])])
+    for host in one, m:  # so the cluster needs no second copy
+        host.swarm("image", "load", "-q", stdin=archive)
+    m.swarm("service", "update", "-q", "--no-resolve-image", "--force", "db")
+    return m.swarm("image", "inspect", "--format", "{{.Id}}", IMAGE).strip()
+
+
+def test_a_standby_gets_the_new_image_of_the_same_tag():
     with Cluster(managers=1, workers=2) as c:
-        m, one, two = c.hosts
-        for host in c.hosts:
-            load(c, host)
-        keeper(c, "db", *WORKERS, volume=with_standby("db"), on=one)
-        standby(c, "db")
-        for host in one, m:  # so the cluster needs no second copy
-            host.swarm("image", "load", "-q", stdin=archive)
-        m.swarm("service", "update", "-q", "--no-resolve-image", "--force", "db")
-        newer = m.swarm("image", "inspect", "--format", "{{.Id}}", IMAGE).strip()
-        says(two, newer, "image", "ls", "--all", "--no-trunc")
+        spare = start_with_standby(c)
+        says(spare, update_image(c), "image", "ls", "--all", "--no-trunc")
+
+
+@long
+def test_a_standby_that_cannot_get_the_image_is_a_problem():
+    with Cluster(managers=1, workers=2) as c:
+        spare = start_with_standby(c)
+        store = spare.root + "/images"
+        spare.inside("mount", "--bind", "-o", "ro", store, store)
+        newer = update_image(c)
+        with by_hand(c.hosts[0], "standby-lacks-image", "remove that cause") as problem:
+            check_in(f"{spare.name} cannot get image", problem["Cause"])
+            spare.inside("umount", "-l", store)
+        says(spare, newer, "image", "ls", "--all", "--no-trunc")
 
 
 def test_a_drain_sends_the_difference_and_a_lost_host_is_replaced():
