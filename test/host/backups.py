@@ -81,9 +81,19 @@ def plain(c, target, repository):
             "restic", "--no-cache", "-r", f"{target}/{repository}"]
 
 
+def running_jobs(m):
+    return set(m.swarm("backup", "jobs", "-q", "-f", "state=running").split())
+
+
 def settle(m):
-    wait_for("no job runs", lambda: not m.swarm(
-        "backup", "jobs", "-q", "-f", "state=running"), 120)
+    wait_for("no job runs", lambda: not running_jobs(m), 120)
+
+
+def wait_for_current_jobs(m):
+    """With a backup each minute, a busy machine is never without a job."""
+    current = running_jobs(m)
+    listing = m.swarm("backup", "jobs")
+    wait_for(f"the running jobs end:\n{listing}", lambda: not current & running_jobs(m), 120)
 
 
 class S3:

@@ -136,7 +136,7 @@ def a_bad_cable_loses_packets(s):
     h = s.db_host()
     # BBR takes the loss for a rate limit, and slows a backup for minutes after its end.
     h.inside("sysctl", "-w", "net.ipv4.tcp_congestion_control=reno")
-    backups.settle(h)
+    backups.wait_for_current_jobs(h)
     with switch_drops([h], "numgen random mod 100 < 40"):
         yield h
 
@@ -289,6 +289,9 @@ def a_lifecycle_rule_empties_the_bucket(s):
     s.bucket.start()
     yield None
     s.bucket.stop()
+    # A backup that was under way has ended in the empty bucket. Without its files, the
+    # target would be set back.
+    shutil.copytree(bucket, kept, dirs_exist_ok=True)
     shutil.rmtree(bucket)
     shutil.move(kept, bucket)
     s.bucket.start()
