@@ -77,11 +77,11 @@ def test_a_standby_gets_the_new_image_of_the_same_tag():
 @long
 def test_a_standby_that_cannot_get_the_image_is_a_problem():
     with Cluster(managers=1, workers=2) as c:
-        spare = start_with_standby(c)
+        m, spare = c.hosts[0], start_with_standby(c)
         store = spare.root + "/images"
         spare.inside("mount", "--bind", "-o", "ro", store, store)
         newer = update_image(c)
-        with by_hand(c.hosts[0], "standby-lacks-image", "remove that cause") as problem:
+        with by_hand(m, "standby-lacks-image", "remove that cause") as problem:
             check_in(f"{spare.name} cannot get image", problem["Cause"])
             spare.inside("umount", "-l", store)
         says(spare, newer, "image", "ls", "--all", "--no-trunc")
