@@ -5,10 +5,11 @@ import os
 import shlex
 import shutil
 import subprocess
+import time
 
 from cluster import BRIDGE, NET, die_with_parent, run
 from machine import HOME, PASSWORD, Machines
-from node import DEADLINE, REPO, Failed, Gone, wait_for
+from node import DEADLINE, REPO, Failed, Gone, check, wait_for
 
 IMAGE = os.path.join(REPO, "build/deps/guest")
 # The kernel has NVMe and ext4 built in, so it needs no initrd.
@@ -68,15 +69,28 @@ class Guest:
             self.process.wait()
             self.process = None
 
+    def ssh_command(self, script):
+        return ["ssh", "-F", "none", "-i", self.cluster.dir + "/key",
+                "-oBatchMode=yes", "-oUpdateHostKeys=no",
+                "-oKexAlgorithms=curve25519-sha256",
+                f"-oUserKnownHostsFile={self.cluster.dir}/known_hosts",
+                "root@" + self.ip, "set -e\n" + script]
+
+    def set_clock(self):
+        """Stands in for a time service: a boot leaves the clock up to two seconds
+        off. The time is sent after the login, which takes seconds too."""
+        with subprocess.Popen(self.ssh_command("date; read now; date -s @$now"),
+                              stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                              text=True) as ssh:
+            ssh.stdout.readline()
+            ssh.communicate(f"{time.time():.3f}\n")
+        check(ssh.returncode == 0, f"cannot set the clock of {self}")
+
     def sh(self, script, ok=True, seconds=DEADLINE):
         """Runs a script as root, and returns all its output."""
         try:
             done = subprocess.run(
-                ["ssh", "-F", "none", "-i", self.cluster.dir + "/key",
-                 "-oBatchMode=yes", "-oUpdateHostKeys=no",
-                 "-oKexAlgorithms=curve25519-sha256",
-                 f"-oUserKnownHostsFile={self.cluster.dir}/known_hosts",
-                 "root@" + self.ip, "set -e\n" + script],
+                self.ssh_command(script),
                 stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True,
                 stderr=subprocess.STDOUT, timeout=seconds, check=False)
         except subprocess.TimeoutExpired:
@@ -112,6 +126,7 @@ class Guests(Machines):
         for g in self.guests:
             g.sh(f"echo {shlex.quote('me:' + PASSWORD)} | chpasswd; "
                  f"echo {g.ip} {g} >>/etc/hosts")
+            g.set_clock()
 
     def boot(self):
         for g in self.guests:

@@ -214,5 +214,5 @@ def test_a_late_disk_and_a_clock_in_the_past(c, host1, _, host3):
     check_in("check the clock", host3.sh("swarm doctor", ok=False))
     check_in("check the clock", host3.log())
     check_in("node host3 has no session, and its clock is", host1.log())
-    host3.sh(f"date -s @{time.time():.0f}")
+    host3.set_clock()
     all_is_well(c)
