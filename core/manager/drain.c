@@ -184,16 +184,40 @@ drain_has_patience(const struct homes_view *v, const struct task *t)
 		v->now.wall_ns - t->head.updated_at < SLOW_START_NS);
 }
 
-/* A task whose successor fails, or finds no node, is not leaving. */
+const struct task *
+drain_successor(const struct state *state, const struct service *s,
+		const struct task *t)
+{
+	const struct task *newest = claim_task(state, s, t->slot);
+	struct task_span all = slot_tasks_with(state, t);
+
+	if (newest != t)
+		return newest;
+	for (size_t i = 0; i < all.count; i++) {
+		const struct task *other = all.v[i];
+
+		if (other != t && task_is_wanted(other) && !standby_is(other) &&
+		    other->status.state < TASK_RUNNING)
+			return other;
+	}
+	return NULL;
+}
+
+/* A task whose successor fails, or finds no node, is not leaving. One that
+ * stands by is cancelled when t has its turn. */
 static bool
 is_leaving(const struct homes_view *v, const struct service *s,
 	   const struct node_object *n, const struct task *t)
 {
-	const struct task *next = claim_task(v->state, s, t->slot);
+	const struct task *next;
 
-	if (!task_is_wanted(t) || t->relieved != n->spec_version + 1)
+	if (!task_is_wanted(t) || t->slot == 0)
 		return true;
-	return next != NULL && next != t && !next->is_restart &&
+	next = drain_successor(v->state, s, t);
+	if (t->relieved != n->spec_version + 1 &&
+	    (next == NULL || standby_is(next)))
+		return true;
+	return next != NULL && !next->is_restart &&
 	       (str_empty(next->status.err) || drain_has_patience(v, next));
 }
 

@@ -14,6 +14,11 @@ void drain_slots(struct work *k);
 bool drain_displaces(const struct controllers *m, const struct task *t);
 /* Returns whether a newer task of the slot is to take the place of t. */
 bool drain_is_relieved(const struct slot *slot, const struct task *t);
+/* Returns the task that is to take the place of the replica t, or NULL. It is
+ * the older one if t was restarted during a start-first update. */
+const struct task *drain_successor(const struct state *state,
+				   const struct service *s,
+				   const struct task *t);
 /* Returns whether a task of s is starting on another node than this one. */
 bool drain_is_busy(const struct state *state, const struct service *s,
 		   const char *node_id);

@@ -139,8 +139,8 @@ add_unstarted(struct watch *w, const struct task *t)
 	const char *err = str_or(t->status.err, "");
 	struct arena *a = &w->v.arena;
 
-	if (old != NULL && restart_ended_by_itself(old) &&
-	    !str_empty(old->status.err))
+	if (old != NULL && old->spec_version >= t->spec_version &&
+	    restart_ended_by_itself(old) && !str_empty(old->status.err))
 		add(w, name, STEP_STUCK,
 		    arena_printf(a, "fails on %s: %s",
 				 control_host(&w->v, old->node_id),
@@ -332,6 +332,18 @@ add_follower(struct watch *w, const struct node_object *n, const struct task *t,
 }
 
 static void
+add_replaced(struct watch *w, const struct service *s, const struct task *t,
+	     const char *name)
+{
+	const struct task *next = drain_successor(w->v.state, s, t);
+
+	if (s->job == NULL && next->status.state < TASK_RUNNING)
+		add_unstarted(w, next);
+	else
+		add(w, name, STEP_BUSY, "is replaced");
+}
+
+static void
 add_task(struct watch *w, const struct node_object *n, const struct task *t)
 {
 	const struct service *s = state_get(w->v.state, OBJECT_SERVICE,
@@ -349,9 +361,8 @@ add_task(struct watch *w, const struct node_object *n, const struct task *t)
 		add(w,
 		    arena_printf(&w->v.arena, "%s on %s", name, node_name(n)),
 		    STEP_BUSY, "stops");
-	} else if (claim_task(w->v.state, s, t->slot) != t) {
-		add_slot(w, s, t->slot);
-		add(w, name, STEP_BUSY, "is replaced");
+	} else if (drain_successor(w->v.state, s, t) != NULL) {
+		add_replaced(w, s, t, name);
 	} else if (x != NULL && x->kind == VERDICT_STAYS) {
 		add(w, name, STEP_STAYS,
 		    "goes on here, in one network with a service whose data "

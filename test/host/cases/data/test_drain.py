@@ -230,3 +230,40 @@ def test_data_stays_up_while_a_web_server_starts_slowly():
             wait_for("the drain ends", drain.has_ended)
             check(drain.process.returncode == 0, drain.text())
             log(host, "db", "start stop")
+
+
+def a_drain_ends_during_a_stuck_update(restarts):
+    """The web server stays, and the database does not wait for it."""
+    with Cluster(managers=1, workers=1) as c:
+        m, host = c.hosts
+        load(c)
+        routes.prepare(c)
+        keeper(c, "db", on=host)
+        log(host, "db", "start")
+        m.swarm("node", "pause", m.name)
+        m.create("--name", "web", "--no-resolve-image", "--init", "--route", "shop.localhost:80",
+                 "--update-order", "start-first", "--restart-delay", "100ms",
+                 IMAGE, "busybox", "httpd", "-f")
+        m.swarm("service", "update", "-d", "--constraint-add", "node.labels.a==b", "web")
+        says(m, "no suitable node", "service", "ps", "--no-trunc", "web")
+        if restarts:
+            first = m.live("web")[0]
+            m.swarm("kill", first["Status"]["ContainerStatus"]["ContainerID"])
+            wait_for("it runs again", lambda: any(t["ID"] != first["ID"] for t in m.live("web")))
+        m.swarm("node", "activate", m.name)
+        with Background(m, "node", "drain", "--keep-volumes", host.name) as drain:
+            wait_for("the drain ends", drain.has_ended)
+            check_in("web.1: no suitable node", drain.text())
+            check(drain.process.returncode == 1, drain.text())
+        log(host, "db", "start stop")
+        check(home(c, "web") is host, "the old task goes on")
+
+
+@long
+def test_a_drain_names_an_update_that_finds_no_node():
+    a_drain_ends_during_a_stuck_update(restarts=False)
+
+
+@long
+def test_a_drain_names_such_an_update_after_a_restart_of_the_old_task():
+    a_drain_ends_during_a_stuck_update(restarts=True)
