@@ -262,6 +262,12 @@ class Host(Node):
     def token(self, role):
         return self.swarm("join-token", "-q", role).strip()
 
+    @staticmethod
+    def let_store_networks():
+        """Waits until the host's disk has its networks, routes and certificates:
+        NETWORK_CACHE_WRITE_MS after a change. No answer of the host shows it."""
+        time.sleep(7)
+
     def join(self, manager, role="worker", token=None, ok=True, args=()):
         """Joins through this manager, by default with its current token."""
         token = token or manager.token(role)

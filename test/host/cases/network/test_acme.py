@@ -35,6 +35,14 @@ def wait_served(m, hosts, root, name=HOST):
     want = int(cert(m, name)["Serial"], 16)
     wait_for("all hosts serve it",
              lambda: all(serial_at(h, root, name) == want for h in hosts), 40)
+    return want
+
+
+def wait_renewed(m, hosts, root):
+    """Returns the new serial number, once all these hosts serve it."""
+    old = cert(m, HOST)["Serial"]
+    wait_for("a renewal", lambda: cert(m, HOST)["Serial"] != old, 45)
+    return wait_served(m, hosts, root)
 
 
 def shop(m, *names):
@@ -59,15 +67,17 @@ def test_it_renews_itself_under_load_and_outlasts_the_managers():
         shop(m, HOST)
         wait_served(m, c.hosts, ca.root())
         with routes.Load(c.hosts, URL) as load:
-            wait_for("two renewals", lambda: ca.issued() == 3, 90)
-            wait_served(m, c.hosts, ca.root())
+            wait_renewed(m, c.hosts, ca.root())
+            serial = wait_renewed(m, c.hosts, ca.root())
             load.check("renewals")
+        check(ca.issued() == 3, ca.issued())
+        w.let_store_networks()
         for h in c.hosts:
             h.power_off()
         check(not run("grep", "-rl", "BEGIN EC PRIVATE", m.root, w.root,
                       "--exclude-dir=images", ok=False), "a key is on a disk")
         w.boot()
-        wait_for("it serves alone", lambda: serial_at(w, ca.root()), 30)
+        wait_for("it serves alone", lambda: serial_at(w, ca.root()) == serial, 30)
 
 
 @long
@@ -81,9 +91,7 @@ def test_a_full_disk_does_not_stop_a_renewal():
         run("cp", "/dev/zero", m.root + "/filler", ok=False)
         wait_for("it is full", lambda: "disk-full" in m.swarm(
             "problems", "-q", ok=None), 60)
-        before = ca.issued()
-        wait_for("a renewal", lambda: ca.issued() > before, 60)
-        wait_served(m, [m], ca.root())
+        wait_renewed(m, [m], ca.root())
 
 
 @long

@@ -122,7 +122,7 @@ def test_followers_without_managers():
             r = net.reaches(None, h.ip, 8080)
             return r and r.who
         wait_for("it serves", serves)
-        time.sleep(6)  # until the host has stored its networks
+        h.let_store_networks()
         m.stop()
         kill(old[0])
         wait_for("the follower has stopped",

@@ -463,7 +463,7 @@ def alone(c):
     who = {t.host: t for t in net.tasks(c, "who", 2)}
     wait_for("it is known", lambda: len(
         resolve(who[b].ns, "tasks.who") or []) == 2)
-    time.sleep(10)  # until it is stored
+    a.let_store_networks()
     m.kill()
     a.kill()
     a.start()

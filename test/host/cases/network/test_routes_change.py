@@ -193,7 +193,7 @@ def test_proxies_outlast_crashes_and_boots():
                  lambda: not old & {proxy_of(h) for h in c.hosts}, 60)
         wait_ready(m)
 
-        time.sleep(6)  # until the node has stored its items
+        w.let_store_networks()
         check(not run("grep", "-rlE", "-D", "skip", "--exclude-dir=images",
                       "--exclude-dir=rootfs", "--", "-BEGIN (EC )?PRIVATE KEY-",
                       *(os.path.join(h.dir, d) for h in c.hosts
