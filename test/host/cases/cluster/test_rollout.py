@@ -162,6 +162,7 @@ def test_hosts_that_are_off_limited_or_full():
         limited, full = c.host(args=("--allow-bind", "/srv")), c.host("400m")
         for h in (limited, full):
             h.join(m)
+        c.wait_ready()
         off.power_off()
         run("sh", "-c", f"cat /dev/zero >{full.root}/ballast", ok=False)
         check_in("stopped at h4", m.swarm("upgrade", new, ok=False))
@@ -186,6 +187,7 @@ def test_a_full_disk_is_not_taken_for_a_bad_release():
         stopped, other = full = c.host("400m"), c.host("400m")
         for h in full:
             h.join(m)
+        c.wait_ready()
         m.swarm("upgrade", new)
         for h in full:
             run("sh", "-c", f"cat /dev/zero >{h.root}/ballast", ok=False)
@@ -261,6 +263,7 @@ def test_dpkg_knows_what_is_installed():
         m = c.named("first").install(old)
         m.init()
         c.named("second").install(old).join(m)
+        c.wait_ready()
 
         def installed(version, program):
             for h in c.hosts:

@@ -168,6 +168,7 @@ def test_attributes_and_linked_folders_come_back():
         strict = c.host(boot=False)
         strict.args = ["--allow-privileged=false"]
         strict.boot().join(m)
+        c.wait_ready()
         check_in("refuses the attribute", m.swarm(
             "volume", "restore", "--as", "some", "--to", strict.name, "db"))
         check_in("user.mark", os.listxattr(path(strict, "some", "log")))
