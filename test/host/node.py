@@ -44,7 +44,8 @@ def alone(test):
 
 
 def timed(test):
-    """Marks a test that uses in_time(). In make test-long, it runs alone."""
+    """Marks a test that uses in_time(), or needs the product to meet a time
+    limit of its own. In make test-long, it runs alone."""
     test.timed = True
     return test
 

@@ -231,7 +231,9 @@ def test_a_pause_is_bounded_and_harms_no_check_or_command():
 
 
 @long
+@timed
 def test_the_supervisor_ends_a_pause_whose_copier_hangs():
+    """Each round must look at 40,000 files within the pause."""
     with Cluster(managers=1, workers=2) as c:
         m, one, _ = c.hosts
         load(c)
