@@ -16,10 +16,12 @@ undoes the harm. The cluster must not be silent about it:
 FAULTS=REGEX selects faults by their names."""
 import contextlib
 import dataclasses
+import hashlib
 import http.client
 import itertools
 import json
 import os
+import pathlib
 import re
 import socket
 import time
@@ -225,10 +227,26 @@ class Shop:
         self.visitors = [Visitor(*door, self.ca.root()) for door in doors]
 
 
+class Bucket(backups.S3):
+    """S3 keeps nothing of an upload that fails. rclone keeps a part, and lists it
+    after its next start, so one fault would damage the backups during the next."""
+
+    def stop(self, *_):
+        super().stop()
+        for f in pathlib.Path(self.dir, "bucket").rglob("*"):
+            if f.is_file() and not self.is_whole(f.name, f.read_bytes()):
+                f.unlink()
+
+    @staticmethod
+    def is_whole(name, content):
+        """restic names each file but one by its hash."""
+        return content and name in ("config", hashlib.sha256(content).hexdigest())
+
+
 @contextlib.contextmanager
 def shop():
     with acme.cluster_with_ca(3, kind=DiskCluster) as (c, ca, zone), \
-            backups.S3(c) as bucket, Odd(address=acme.HERE, port=8081) as receiver, \
+            Bucket(c) as bucket, Odd(address=acme.HERE, port=8081) as receiver, \
             contextlib.ExitStack() as visits:
         s = Shop(c, ca, zone, bucket, receiver)
         s.open()

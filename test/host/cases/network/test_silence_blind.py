@@ -275,6 +275,7 @@ def the_bucket_is_full(s):
     yield None
     os.remove(ballast)
     run("mount", "-o", "remount,size=1g", s.bucket.dir)
+    s.bucket.start()
 
 
 @fault(OUTSIDE, says("backup", r"not exist|no such|missing|\bgone|\blost|empty|deleted|"
