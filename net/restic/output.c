@@ -345,6 +345,12 @@ static const struct reason {
 	  { "Save(<" },
 	  "the target takes no data",
 	  "check whether it is full or read-only" },
+	/* restic repairs only what it can open. */
+	{ RESTIC_DAMAGED,
+	  { "LoadRaw(<key/" },
+	  "a file in the repository's folder \"keys\" is damaged",
+	  "move it out of the target, or replace it with a copy if it is the "
+	  "only one" },
 	{ RESTIC_MISSING,
 	  { "unable to open config file", "repository does not exist" },
 	  BACKUP_NO_REPOSITORY,

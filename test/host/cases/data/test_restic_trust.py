@@ -82,6 +82,28 @@ def test_damage_is_a_problem_until_it_is_repaired():
 
 
 @long
+def test_a_damaged_key_file_is_named():
+    with Cluster(managers=1) as c, S3(c) as s3:
+        backups.recent()
+        s3.use(c)
+        m = one_volume(c)
+        # A full target can leave it. It is listed first, by name or by age.
+        empty = f"{s3.dir}/bucket/volume-db/keys/{'00000001' * 8}"
+        put(empty, b"")
+        os.utime(empty, (1, 1))
+        s3.start()
+        for command in ("restore", "--as", "back"), ("backup", "--repair"):
+            said = m.swarm("volume", *command, "db", ok=False)
+            check_in("move it out of the target", said)
+            check_in("key/00000001", said)
+        os.remove(empty)
+        s3.start()
+        m.swarm("volume", "restore", "--as", "back", "db")
+        follow(m, "backup-damaged", "--repair")
+        m.swarm("problems")
+
+
+@long
 def test_a_target_that_is_not_mounted_or_set_back_is_noticed():
     with Cluster(managers=1, workers=1) as c:
         m, worker = c.hosts
