@@ -83,10 +83,10 @@ def test_a_drain_waits_for_a_slow_pull():
     with Cluster(managers=1, workers=1) as c:
         m, host = c.hosts
         load(c, host)
+        slow(host, "1mbit")  # before a service makes the cluster copy the image
         only_on(c, host, lambda: m.create(
             "--name", "web", "--no-resolve-image", "--stop-signal", "KILL", IMAGE,
             "sleep", "1000"))
-        slow(host, "1mbit")
         check_in("web.1: pulling", m.swarm("node", "drain", host.name))
         check(home(c, "web") is m, "it has moved")
 
