@@ -12,8 +12,9 @@ enum swarm_release {
 	RELEASE_0_3,
 	RELEASE_0_4,
 	RELEASE_0_5,
+	RELEASE_0_6,
 };
-#define RELEASE_THIS RELEASE_0_5
+#define RELEASE_THIS RELEASE_0_6
 
 /* An empty version counts as the first release, a later one as this. */
 enum swarm_release release_of_version(const char *version);

@@ -33,6 +33,7 @@ static const struct mark {
 	[RELEASE_0_3] = { KEY("0.3.0"), empty_map, 1, OBJECT_STACK },
 	[RELEASE_0_4] = { KEY("0.4.0"), empty_map, 1, TX_MARK(RELEASE_0_4) },
 	[RELEASE_0_5] = { KEY("0.5.0"), empty_map, 1, TX_MARK(RELEASE_0_5) },
+	[RELEASE_0_6] = { KEY("0.6.0"), empty_map, 1, TX_MARK(RELEASE_0_6) },
 };
 _Static_assert(ARRAY_LEN(marks) == RELEASE_THIS + 1, "a release has no mark");
 

@@ -273,6 +273,11 @@ static const char *const of_0_5[] = {
 	"Service.PreviousNeverRan", "Service.NeverRan", "Revision.NeverRan",
 };
 
+/* Added by 0.6.0, each below its reason. */
+static const char *const of_0_6[] = {
+	"",
+};
+
 /* Earlier releases refuse an object or message with a word that they lack. */
 static const char *const words[] = {
 	"bind volume tmpfs npipe cluster image",
@@ -387,7 +392,7 @@ find_undecided(const struct type *t, struct buf *out)
 		const char *name = name_of(t, f, &a);
 
 		if (field_since(f) >= RELEASE_0_4 || IS_IN(of_0_4, name) ||
-		    IS_IN(of_0_5, name))
+		    IS_IN(of_0_5, name) || IS_IN(of_0_6, name))
 			continue;
 		if (f->tag > last && field_since(f) == RELEASE_0_1 &&
 		    !IS_IN(of_0_2, name) && !IS_IN(of_0_3, name))
