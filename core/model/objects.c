@@ -457,6 +457,7 @@ TYPE(service, "Service",
 	TIME(stopped_at, "StoppedAt", 91, OMIT | SINCE(RELEASE_0_4)),
 	BOOL(previous_never_ran, "PreviousNeverRan", 92, INTERNAL),
 	BOOL(never_ran, "NeverRan", 93, INTERNAL),
+	KVS(hostnames, "Hostnames", 94, INTERNAL),
 	PTR(job, "JobStatus", 11, OMIT, job_status));
 #undef THIS
 
@@ -495,6 +496,7 @@ TYPE(task_status, "TaskStatus",
 	BOOL(is_unproved, "IsUnproved", 92, INTERNAL),
 	STRINGS(strays, "Strays", 93, INTERNAL),
 	STRING(outdated, "Outdated", 94, INTERNAL),
+	STRING(hostname, "Hostname", 95, INTERNAL),
 	BOOL(lost, "Lost", 11, OMIT),
 	STRINGS(last_lines, "LastLines", 12, OMIT));
 #undef THIS
@@ -605,6 +607,7 @@ TYPE(task, "Task",
 	U64(relieved, "Relieved", 32, INTERNAL),
 	BOOL(relieves, "Relieves", 33, INTERNAL),
 	BOOL(was_stopped, "Stopped", 91, OMIT),
+	STRING(hostname, "Hostname", 93, INTERNAL),
 	STRING(system, "System", 60, OMIT),
 	STRING(owner_id, "OwnerID", 40, INTERNAL));
 #undef THIS

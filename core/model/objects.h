@@ -170,6 +170,9 @@ struct service {
 	/* Not 0: a user stopped it then, and it gets no task until it is
 	 * started. See core/manager/stop.c. */
 	int64_t stopped_at;
+	/* internal: by slot, the host names that differ from the derived ones;
+	 * see core/model/hostname.h */
+	struct kvs hostnames;
 };
 
 /* ---- task -------------------------------------------------------------- */
@@ -234,6 +237,7 @@ struct task_status {
 	/* Set by the leader: its node says that it runs, but it is STARTING
 	 * until a feature has evidence that it works. */
 	bool is_unproved;
+	const char *hostname; /* the task's, if its node has applied it */
 };
 
 /* A task's attachment to a network. They have the order of the spec, with the
@@ -368,6 +372,7 @@ struct task {
 	/* It was the last of its slot when its service was stopped. Another one
 	 * follows at the start, whatever the restart policy says. */
 	bool was_stopped;
+	const char *hostname; /* of its slot; empty: its container's short ID */
 };
 
 /* ---- node -------------------------------------------------------------- */
