@@ -10,6 +10,7 @@
 #include "core/base/time_text.h"
 #include "core/codec/strings.h"
 #include "core/model/compose_names.h"
+#include "core/model/hostname.h"
 #include "core/model/naming.h"
 #include "core/protocol/http_text.h"
 
@@ -462,11 +463,12 @@ put_config(struct json *w, const struct agent *a, const struct local_task *lt)
 	const struct container_spec *c = container_spec_of(lt);
 	const struct runner_image *image = container_image_of(lt);
 	struct words words = words_of(lt);
-	char id[13] = "";
+	char id[SHORT_ID_LEN + 1] = "";
 
-	strncat(id, str_or(lt->r.container_id, ""), 12);
+	strncat(id, str_or(lt->r.container_id, ""), SHORT_ID_LEN);
 	json_put_open(w, "Config", '{');
-	json_put_str(w, "Hostname", str_or(c->hostname, id));
+	json_put_str(w, "Hostname",
+		     str_or(c->hostname, str_or(lt->r.status.hostname, id)));
 	json_put_str(w, "User", str_or(c->user, image->user));
 	json_put_bool(w, "Tty", c->tty);
 	json_put_bool(w, "OpenStdin", c->open_stdin);

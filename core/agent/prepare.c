@@ -10,6 +10,7 @@
 #include "core/base/str.h"
 #include "core/model/expand.h"
 #include "core/model/host/gpus.h"
+#include "core/model/hostname.h"
 #include "core/model/text.h"
 #include "core/model/generic.h"
 #include "core/model/naming.h"
@@ -51,6 +52,8 @@ furnish(struct agent *a, struct local_task *lt, struct err *e)
 		container_id_make(a->rand_state, id);
 		lt->r.container_id = arena_strdup(&lt->arena, id);
 		lt->r.name = task_name(lt->task, &lt->arena);
+		lt->r.status.hostname =
+			arena_strdup(&lt->arena, lt->task->hostname);
 	}
 	r = addresses_choose(a, lt, e);
 	if (r < 0)
@@ -77,7 +80,9 @@ hostname_of(const struct agent *a, const struct local_task *lt, struct task *t)
 	if (addresses_net_kind(t) == NET_HOST ||
 	    namespace_is_hosts(host_config_of(t->spec.container)->uts))
 		return a->description->hostname;
-	return arena_strndup(object_arena(t), lt->r.container_id, 12);
+	return str_or(lt->r.status.hostname,
+		      arena_strndup(object_arena(t), lt->r.container_id,
+				    SHORT_ID_LEN));
 }
 
 /* Names of the host itself lead to its address on the task's bridge. */

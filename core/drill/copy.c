@@ -10,6 +10,7 @@
 #include "core/drill/drills.h"
 #include "core/manager/update/revision.h"
 #include "core/model/cert_labels.h"
+#include "core/model/hostname.h"
 #include "core/model/image/pin.h"
 #include "core/model/naming.h"
 #include "core/model/schedule.h"
@@ -274,6 +275,9 @@ add_service(struct maker *w, const struct service *real)
 	c = spec->task.container;
 	spec->name = data_rename(real->spec.name, w->d->stack, w->name, w->a);
 	spec->labels = labels_for(w, &real->spec.labels);
+	if (hostname_is_stable(spec))
+		to->hostnames = kvs_with(&to->hostnames, w->a, "1",
+					 hostname_of_slot(real, "1", w->a));
 	if (spec->endpoint != NULL)
 		*spec->endpoint =
 			(struct endpoint_spec){ .mode = spec->endpoint->mode };

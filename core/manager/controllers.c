@@ -17,6 +17,7 @@
 #include "core/manager/depends.h"
 #include "core/manager/drain.h"
 #include "core/manager/feature.h"
+#include "core/manager/hostnames.h"
 #include "core/manager/runs/runs.h"
 #include "core/manager/update/standby.h"
 #include "core/model/naming.h"
@@ -441,6 +442,7 @@ service_step(struct controllers *m, struct plan *p, struct watched *w)
 	if (k.s->job != NULL)
 		tasks = job_skip_done(&k, tasks);
 	slots_build(&k.slots, p, tasks, k.s);
+	hostnames_store(&k);
 	if (!stop_slots(&k) && !update_judge(&k))
 		slots_step(&k);
 	slots_fini(&k.slots);

@@ -13,10 +13,12 @@
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/homes/follow.h"
+#include "core/manager/hostnames.h"
 #include "core/manager/node_grace.h"
 #include "core/manager/update/fallback.h"
 #include "core/manager/update/revision.h"
 #include "core/manager/upgrade.h"
+#include "core/model/hostname.h"
 #include "core/model/image/pin.h"
 #include "core/model/log_limits.h"
 #include "core/model/naming.h"
@@ -95,6 +97,8 @@ make_task(struct work *k, struct slot *slot, const struct revision *of,
 	t->service_labels = copy_labels(&of->spec.labels, a);
 	t->slot = slot->number;
 	t->node_id = arena_strdup(a, slot->node_id);
+	if (hostname_is_stable(&of->spec))
+		t->hostname = arena_strdup(a, hostnames_for_task(k, slot));
 	t->spec_version = of->spec_version;
 	t->pin = image_pin_copy(of->pin, a);
 	t->desired_state =

@@ -28,6 +28,8 @@ compose_names_has(const struct task *t, const char *name)
 
 	if (c == NULL || str_empty(stack) || str_empty(name))
 		return false;
+	if (str_eq(str_or(t->hostname, ""), name))
+		return true;
 	/* A preview has the files of its source, which keeps the name. */
 	return (str_eq(kvs_get(&c->labels, LABEL_CONTAINER_NAME), name) &&
 		kvs_get(&t->service_labels, LABEL_PREVIEW) == NULL) ||

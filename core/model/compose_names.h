@@ -17,7 +17,8 @@ const char *service_stack(const struct service *s);
 
 /* Returns STACK-SERVICE-SLOT, or NULL if t has no stack or no slot. */
 const char *compose_names_generated(const struct task *t, struct arena *a);
-/* Returns whether name is that one, or t's container_name. */
+/* Returns whether name is that one, t's container_name or its slot's host name.
+ */
 bool compose_names_has(const struct task *t, const char *name);
 /* Of two tasks with the name, returns whether x is meant. y may be NULL. */
 bool compose_names_prefer(const struct task *x, const struct task *y);

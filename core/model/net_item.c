@@ -12,6 +12,7 @@
 #include "core/model/cert.h"
 #include "core/model/compose_names.h"
 #include "core/model/expand.h"
+#include "core/model/hostname.h"
 #include "core/model/naming.h"
 #include "core/model/port.h"
 #include "core/model/status.h"
@@ -19,7 +20,6 @@
 
 #define OPTION_MTU "com.docker.network.driver.mtu"
 #define OPTION_ENCRYPTED "encrypted"
-#define SHORT_ID 12
 
 /* clang-format off */
 
@@ -365,7 +365,7 @@ is_starting(const struct task *t)
 static bool
 is_container_id(const char *id)
 {
-	return strspn(str_or(id, ""), "0123456789abcdef") > SHORT_ID;
+	return strspn(str_or(id, ""), "0123456789abcdef") > SHORT_ID_LEN;
 }
 
 /* Returns NULL if it is no name of the task. A one-off task has the host name
@@ -382,8 +382,10 @@ hostname_of(const struct task *t, struct arena *a)
 	};
 	struct err ignored;
 
-	if (name == NULL || *name == '\0' || task_is_one_off(t))
+	if (task_is_one_off(t))
 		return NULL;
+	if (str_empty(name))
+		return str_or(t->hostname, NULL);
 	if (strchr(name, '{') == NULL)
 		return name;
 	names.task_name = task_name(t, a);
@@ -415,7 +417,7 @@ names_of(const struct task *t, const struct network_attachment *at,
 	if (t->status.container != NULL &&
 	    is_container_id(t->status.container->container_id))
 		s.v[s.count++] = arena_strndup(
-			a, t->status.container->container_id, SHORT_ID);
+			a, t->status.container->container_id, SHORT_ID_LEN);
 	if (hostname != NULL)
 		s.v[s.count++] = hostname;
 	if (generated != NULL &&

@@ -16,6 +16,7 @@
 #include "core/manager/upgrade.h"
 #include "core/model/backup_policy.h"
 #include "core/model/drill.h"
+#include "core/model/hostname.h"
 #include "core/model/naming.h"
 #include "core/model/schedule.h"
 #include "core/model/settings.h"
@@ -328,6 +329,23 @@ note_unnamed(const struct service *twin, const struct snapshot_use *use)
 			    arena_strdup(object_arena(s), use->target));
 }
 
+/* The copy may be stored under the host name of its source. */
+static void
+note_hostname(const struct copying *w, const struct service *twin,
+	      const struct snapshot_use *use)
+{
+	const struct service *from =
+		state_named(w->v.state, OBJECT_SERVICE, use->service);
+	const char *key = hostname_key(use->slot ?: 1, NULL, w->c->a);
+	struct service *s =
+		(struct service *)twin; /* it is not committed yet */
+
+	if (from != NULL && s->head.made == 0 && !use->is_global &&
+	    hostname_is_stable(&s->spec))
+		s->hostnames = kvs_with(&s->hostnames, object_arena(s), key,
+					hostname_of_slot(from, key, w->c->a));
+}
+
 /* A preview that has its data keeps it. Returns NULL if s is not needed. */
 static const char *
 map_snapshot(struct copying *w, struct snapshot *s)
@@ -349,6 +367,7 @@ map_snapshot(struct copying *w, struct snapshot *s)
 			continue;
 		name = own;
 		note_unnamed(twin, &use);
+		note_hostname(w, twin, &use);
 		use.service = twin->spec.name;
 		*array_push(&s->uses, w->c->a) = use;
 	}

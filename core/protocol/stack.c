@@ -17,6 +17,7 @@ LOCAL_TYPE(stack_service, "StackService",
 	STRINGS(unnamed, "Unnamed", 5, OMIT | SINCE(RELEASE_0_4)),
 	BOOL(follows_tag, "FollowsTag", 6, OMIT),
 	STRING(tag_error, "TagError", 7, OMIT),
+	KVS(hostnames, "Hostnames", 100, OMIT),
 	BOOL(local_image, "LocalImage", 3, OMIT));
 #undef THIS
 

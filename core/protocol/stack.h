@@ -53,6 +53,8 @@ struct stack_service {
 	 * their names are made of, and their paths. */
 	const char *id;
 	struct strings unnamed;
+	/* For a new service whose data exists already: as in struct service. */
+	struct kvs hostnames;
 };
 struct stack {
 	const char *name;

@@ -14,6 +14,7 @@
 #include "core/codec/strings.h"
 #include "core/manager/job.h"
 #include "core/manager/spec_change.h"
+#include "core/model/hostname.h"
 #include "core/model/naming.h"
 #include "core/model/schedule.h"
 #include "core/model/status.h"
@@ -393,6 +394,24 @@ advise_pruning(struct stack_work *w, struct control_reply *r)
 				      r->why, s->spec.name);
 }
 
+/* Any other host name would bypass the checks of a spec's. */
+static void
+inherit_data(struct service *s, const struct stack_service *x)
+{
+	struct arena *a = object_arena(s);
+
+	s->unnamed = strings_copy(&x->unnamed, a);
+	for (uint32_t i = 0; i < x->hostnames.count; i++) {
+		const struct kv *row = &x->hostnames.v[i];
+
+		if (hostname_is_short_id(row->value))
+			*array_push(&s->hostnames, a) = (struct kv){
+				arena_strdup(a, row->key),
+				arena_strdup(a, row->value),
+			};
+	}
+}
+
 static void
 decide(struct stack_work *w, struct stack_service *x,
        const struct service *from)
@@ -412,7 +431,7 @@ decide(struct stack_work *w, struct stack_service *x,
 	if (from == NULL && p.reply.propose)
 		made = object_ref(p.reply.tx.ops[0].object);
 	if (made != NULL)
-		made->unnamed = strings_copy(&x->unnamed, object_arena(made));
+		inherit_data(made, x);
 	if (!stack_part_end(w, &p, OBJECT_SERVICE, x->spec.name))
 		return;
 	if (from != NULL) {

@@ -7,6 +7,7 @@
 #include "core/base/id.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/model/hostname.h"
 #include "core/model/naming.h"
 #include "core/model/text.h"
 #include "core/protocol/volume.h"
@@ -224,11 +225,15 @@ static int
 pair_member(struct planning *w, const struct member *c, struct err *e)
 {
 	const json_t *mounts = tree_get(c->json, "Mounts");
+	const char *hostname = tree_str(c->json, "Config.Hostname");
 	int r = 0;
 
 	w->docker = c->docker;
 	w->slot = arena_strdup(w->m->a, c->slot);
 	w->node_id = NULL;
+	if (hostname_is_stable(&w->s->spec) && hostname_is_short_id(hostname))
+		w->s->hostnames =
+			kvs_with(&w->s->hostnames, w->m->a, w->slot, hostname);
 	for (int binds = 1; binds >= 0; binds--)
 		for (size_t i = 0; r == 0 && i < json_array_size(mounts); i++) {
 			const json_t *it = json_array_get(mounts, i);
