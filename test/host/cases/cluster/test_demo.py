@@ -11,7 +11,7 @@ from node import (CGROUP, REPO, SANITIZED, SWARM, Failed, check, check_in, long,
                   wait_for)
 
 DEMO = os.path.join(REPO, "etc", "demo.sh")
-SECONDS = 200 if SANITIZED else 80
+SECONDS = 400 if SANITIZED else 200
 
 
 class Demo:
@@ -97,19 +97,18 @@ def test_the_demo_shows_what_it_says_and_leaves_nothing():
     with Demo() as d:
         check(d.ends() == 0, "the demo failed")
         out = d.out()
-        for words in ("another manager leads", "is known to be down",
-                      "five of five run, none there", "nine run",
-                      "another host has 10.77.0.50", "https://web.test/ answers there",
-                      "Port 8080 of every host leads to them", "each of the four answers", "it is a manager again"):
+        for words in ("https://guestbook.test/ answers", "a standby on another host has the entry",
+                      "The entry has survived"):
             check_in(words, out)
-        check(len(d.tasks) >= 9, f"tasks seen: {d.tasks}")
+        check_in("\nWritten before the power cut\n", out.split("the site answers again")[1])
+        check(len(d.tasks) >= 5, f"tasks seen: {d.tasks}")
         check("\033" not in out, "colours are in a file")
 
 
 @long
 def test_the_demo_ends_whole_on_a_signal_at_any_time():
-    for number, words in ((signal.SIGINT, "swarm join-token manager"),
-                          (signal.SIGTERM, "swarm service create"),
+    for number, words in ((signal.SIGINT, "swarm join --token"),
+                          (signal.SIGTERM, "swarm up"),
                           (signal.SIGINT, "The power of manager")):
         with Demo() as d:
             d.says(words)
@@ -120,16 +119,27 @@ def test_the_demo_ends_whole_on_a_signal_at_any_time():
 
 @long
 def test_the_demo_fails_when_the_cluster_does():
-    """The demo reports a failure: two of three managers are gone where it
-    expects only one to be."""
+    """The demo reports a failure: all hosts are gone where it expects only one
+    to be."""
     with Demo() as d:
-        d.says("the leader, goes")
-        lost = re.search("The power of (manager.),", d.out()).group(1)
-        for pid in d.host_pids("manager3" if lost == "manager2" else
-                               "manager2"):
+        d.says("is cut.")
+        lost = re.search("The power of (manager.) ", d.out()).group(1)
+        for pid in d.host_pids(*{"manager1", "manager2", "manager3"} - {lost}):
             os.kill(pid, signal.SIGKILL)
         check(d.ends() == 1, f"exit {d.process.returncode}")
-        check_in("not so within its time: ", d.out())
+        check_in("timed out while waiting until the site answers again", d.out())
+
+
+def test_the_demo_names_a_missing_privilege():
+    for how, words in (("--reuid=65534", ["need root", "sudo make demo"]),
+                       ("--bounding-set=-sys_admin", ["CAP_SYS_ADMIN", "--privileged"]),
+                       ("--bounding-set=-net_admin", ["CAP_NET_ADMIN", "--privileged"])):
+        with open(DEMO) as script:
+            done = subprocess.run(["setpriv", how, "sh", "-s", "check"], stdin=script, cwd="/",
+                                  capture_output=True, text=True, check=False)
+        check(done.returncode == 1, f"{how}: exit {done.returncode}")
+        for word in words:
+            check_in(word, done.stderr)
 
 
 def play(script):
