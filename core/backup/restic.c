@@ -5,6 +5,7 @@
 #include "core/base/id.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
+#include "core/base/text.h"
 #include "core/base/time_text.h"
 #include "core/manager/system/images.h"
 #include "core/manager/system/system.h"
@@ -25,6 +26,8 @@ restic_credentials(const struct state *s, const struct backup_target *t,
 {
 	const struct content_owner *o;
 	const struct content *c;
+	struct err ignored;
+	char *text;
 
 	if (str_empty(t->secret))
 		return str_or(t->credentials, "");
@@ -32,9 +35,13 @@ restic_credentials(const struct state *s, const struct backup_target *t,
 	c = o != NULL ? state_get(s, OBJECT_CONTENT, o->content) : NULL;
 	if (c == NULL)
 		return NULL;
-	return c->data.len > 0
-		       ? arena_strndup(a, (const char *)c->data.p, c->data.len)
-		       : "";
+	if (c->data.len == 0)
+		return "";
+	/* A password may have bytes that are not UTF-8. */
+	return text_decode(t->secret, (const char *)c->data.p, c->data.len, a,
+			   &text, &ignored) == 0
+		       ? text
+		       : arena_strndup(a, (const char *)c->data.p, c->data.len);
 }
 
 /* ---- the order ----------------------------------------------------------- */

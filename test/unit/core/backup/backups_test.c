@@ -497,3 +497,31 @@ T(a_restore_fails_if_its_disk_is_set_back_to_half_of_the_files)
 	OK(str_starts(str_or(restore_job(&c)->err, ""),
 		      "the new copy was lost"));
 }
+
+T(credentials_in_a_secret_may_be_saved_on_windows)
+{
+	static const struct bytes files[] = {
+		{ (const uint8_t *)"\xef\xbb\xbfK=v\r\n", 8 },
+		{ (const uint8_t *)"\xff\xfeK\0=\0v\0\r\0\n\0", 12 },
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(files); i++) {
+		owned(arena_fini) struct arena a = { 0 };
+		struct content_owner *secret = object_new(OBJECT_SECRET);
+		struct content *content = object_new(OBJECT_CONTENT);
+		struct cluster_test c;
+
+		ct_init(&c, 1);
+		secret->head.id = secret->spec.name = "s3";
+		secret->content = content->head.id = "content";
+		content->owner = "s3";
+		content->data = files[i];
+		ct_put(&c, secret, TX_ANY);
+		ct_put(&c, content, TX_ANY);
+		EQ_STR(restic_credentials(
+			       c.state, &(struct backup_target){ .secret = "s3" },
+			       &a),
+		       "K=v\n");
+		ct_fini(&c);
+	}
+}
