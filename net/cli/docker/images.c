@@ -9,6 +9,7 @@
 #include "exec/os/fs.h"
 #include "net/cli/docker/docker_impl.h"
 #include "net/cli/format.h"
+#include "net/cli/image/pull.h"
 #include "net/cli/image/saved.h"
 #include "net/cli/tree.h"
 
@@ -145,6 +146,38 @@ load(struct migration *m, const struct source *s, const char *name,
 		       ?: saved_load(m->cli, fd, name, &sent, e);
 }
 
+/*
+ * With containerd's store, Docker does not download a layer that it has
+ * unpacked for another image, and "docker save" then omits it. The registry may
+ * still have the same image. On entry, e says why the copy has failed.
+ */
+static int
+pull_instead(struct migration *m, const struct source *s, const char *name,
+	     struct task_spec *t, struct err *e)
+{
+	const char *origin = json_string_value(
+		json_array_get(tree_get(s->json, "RepoDigests"), 0));
+	const char *digest = strchr(str_or(origin, ""), '@');
+	const char *image =
+		arena_printf(m->a, "%s%s", name, str_or(digest, ""));
+	const struct err copying = *e;
+	struct err pulling;
+
+	if (digest == NULL)
+		return -EIO;
+	fprintf(m->cli->err,
+		"Docker cannot export the image, so the cluster will pull %s\n",
+		cli_clean(m->a, image));
+	if (image_pull_quietly(m->cli, image, &pulling) < 0)
+		return err_set(e, -EIO,
+			       "%.150s; its registry did not provide it either "
+			       "(%.150s): run \"swarm image pull\" or \"swarm "
+			       "image load\" for it",
+			       copying.msg, pulling.msg);
+	t->container->image = image;
+	return 0;
+}
+
 static int
 bring(struct migration *m, struct stack_files *f, uint32_t i, struct err *e)
 {
@@ -157,9 +190,9 @@ bring(struct migration *m, struct stack_files *f, uint32_t i, struct err *e)
 
 	if (r < 0 || s.json == NULL)
 		return r;
-	if (!saved_is_loaded(m->cli, name, s.json))
-		r = load(m, &s, name, e);
-	return r ?: stack_pin_loaded(m->cli, name, t, m->a, e);
+	if (!saved_is_loaded(m->cli, name, s.json) && load(m, &s, name, e) < 0)
+		return pull_instead(m, &s, name, t, e);
+	return stack_pin_loaded(m->cli, name, t, m->a, e);
 }
 
 int

@@ -7,6 +7,7 @@
 #include "core/model/naming.h"
 #include "net/cli/image/bar.h"
 #include "net/cli/image/credentials.h"
+#include "net/cli/image/pull.h"
 #include "net/cli/lines.h"
 #include "net/cli/rows.h"
 #include "net/cli/tree.h"
@@ -101,6 +102,23 @@ run_pull(struct pull *p, const struct image_ref *ref)
 		arena_printf(&p->cli->arena, "%s/%s", ref->domain, ref->path),
 		"tag", str_or(ref->digest, ref->tag), NULL);
 	return run(p, ref, &x);
+}
+
+int
+image_pull_quietly(struct cli *cli, const char *name, struct err *e)
+{
+	struct pull p = { .cli = cli,
+			  .bar = { .out = cli->out },
+			  .quiet = true };
+	struct image_ref ref;
+	const int rc = image_ref_parse(name, &cli->arena, &ref, &p.e)
+			       ?: run_pull(&p, &ref);
+
+	lines_fini(&p.lines);
+	if (rc == 0)
+		return 0;
+	*e = p.e;
+	return -EIO;
 }
 
 static int

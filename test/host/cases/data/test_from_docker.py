@@ -1,6 +1,7 @@
 """Living beside the real dockerd, and taking its projects over."""
 import os
 import random
+import shutil
 import subprocess
 import time
 
@@ -232,8 +233,28 @@ def test_a_project_that_was_built_again():
         wait_until_seen(m)
         plan = sh(m, "swarm stack diff --from-docker", 2)
         check("gets Docker's volume" in plan and "begin empty" not in plan, plan)
+        hostname = sh(m, IN_DOCKER + " busybox hostname")
         sh(m, TAKE)
         check(sh(m, IN_SWARM + " cat /version /named/rows") == "1\n0\n", "other files")
+        check(sh(m, IN_SWARM + " busybox hostname") == hostname, "another host name")
+
+
+@long
+def test_an_image_that_docker_cannot_export_is_pulled_by_its_digest():
+    image = "localhost:5000/shop:1"
+    with Beside(managers=1) as c:
+        m = c.hosts[0]
+        with_docker(m, SHOP.replace(IMAGE, image))
+        write(m, "version: 0.1\nstorage: {inmemory: {}}\nhttp: {addr: '127.0.0.1:5000'}\n",
+              "registry.yml")
+        sh(m, f"docker tag {IMAGE} {image} && docker compose up -d")
+        wait_for("Docker's shop answers", lambda: order(m.ip, 0))
+        c.script("docker", f'[ "$1" != save ] && exec {shutil.which("docker")} "$@"')
+        check_in('"swarm image pull"', sh(m, TAKE, 1))
+        sh(m, "setsid -f docker-registry serve registry.yml >/dev/null 2>&1")
+        wait_for("the registry has it", lambda: "digest:" in sh(m, "docker push " + image, None))
+        check_in("the cluster will pull", sh(m, TAKE))
+        check(sh(m, IN_SWARM + " cat /named/rows") == "0\n", "the data is missing")
 
 
 @long
