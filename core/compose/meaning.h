@@ -39,6 +39,7 @@ struct reading {
 	const char *why; /* "because of the file's name" */
 	/* The user has not chosen, and the files may be meant for Compose. */
 	bool needs_notice;
+	bool was_stack_file;  /* for releases before 0.5.0 */
 	uint32_t differences; /* a bit for each enum difference */
 	char first[160];      /* the first place: "a.yml:7: services.web" */
 };

@@ -166,6 +166,12 @@ T(one_rule_chooses_the_meaning)
 		ONE("by its name", "docker-compose.yml", WEB, IS_COMPOSE,
 		    "docker-compose.yml:2: services.web: the file is read as by "
 		    "\"docker compose\", because of its name. That matters for restarts"),
+		ONE("with a warning if 0.4.0 took it for a stack file", "compose.yml",
+		    WEB "restart: always\n    command: \"a #b\"\n    deploy: {labels: [swarm.backup=off]}",
+		    IS_COMPOSE, "Warning: compose.yml:", "That changes \"#\" in a command"),
+		ONE("but not if that changes nothing", "compose.yml",
+		    WEB "restart: always\n    deploy: {labels: [swarm.backup=off]}",
+		    IS_COMPOSE, "!Warning"),
 		ONE("not by its folder", "compose/a.yml", WEB, "!" IS_COMPOSE, "!is read as"),
 		ONE("by a key", "a.yml", WEB "restart: always", IS_COMPOSE, "!is read as"),
 		ONE("not with version 3", "a.yml", "version: \"3.8\"\n" WEB "restart: no",
