@@ -229,6 +229,27 @@ def python(where):
         ["--config.env", "PATH=/usr/bin:/bin"])
 
 
+def rabbitmq(where):
+    """Debian's RabbitMQ. Its user guest may connect from anywhere."""
+    erlang = ["erlang-" + name for name in (
+        "base", "asn1", "crypto", "eldap", "inets", "mnesia", "os-mon", "public-key",
+        "runtime-tools", "ssl", "syntax-tools", "tools", "xmerl")]
+
+    def fill(rootfs):
+        fill_with_modules(["rabbitmq-server", *erlang],
+                          glob.glob("/usr/lib/erlang/erts-*/bin/beam.smp"))(rootfs)
+        for name in ("basename", "dirname", "readlink", "sed", "uname"):
+            os.symlink("busybox", f"{rootfs}/bin/{name}")
+        os.makedirs(rootfs + "/etc/rabbitmq", exist_ok=True)
+        with open(rootfs + "/etc/rabbitmq/rabbitmq.conf", "w") as f:
+            f.write("loopback_users = none\n")
+    return layout(where, "rabbitmq", fill, [
+        "--config.entrypoint", "/usr/lib/rabbitmq/bin/rabbitmq-server",
+        *(word for row in ("PATH=/usr/bin:/bin", "HOME=/var/lib/rabbitmq", "LANG=C.UTF-8",
+                           "RABBITMQ_LOGS=-", "ERL_FLAGS=+S 1 +sbwt none")
+          for word in ("--config.env", row))])
+
+
 def openvpn(where):
     return layout(where, "openvpn", fill_package([], ["/usr/sbin/openvpn"]),
                   ["--config.entrypoint", "/usr/sbin/openvpn", "--config.env",

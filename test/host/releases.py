@@ -4,12 +4,12 @@ import shutil
 
 from node import REPO, SWARM, Skipped, wait_for
 
-ALL = "0.1.0", "0.2.0", "0.3.0", "0.4.0"
+ALL = "0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0"
 OLDEST, OLD, LAST, NOW = ALL[0], ALL[1], ALL[-1], None
 
 
 def program(version):
-    """Returns the path of a released program. The gate builds only the last."""
+    """Returns the path of a released program. The gate builds only the last two."""
     path = os.path.join(REPO, "build/released", version, "swarm")
     if not os.access(path, os.X_OK):
         raise Skipped(f"release {version} is not built: test/host/released/"

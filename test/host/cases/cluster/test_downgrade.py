@@ -94,9 +94,9 @@ def test_the_store_of_a_worker():
         data.keeper(c, "db", on=w)
         for version in (OLD, "0.3.0"):
             refuses(c, w, version, "0.4.0")
-        for version in (LAST, NOW):
+        for version in ("0.4.0", LAST, NOW):
             releases.change(c, w, version)
-        for version in (OLD, LAST):
+        for version in (OLD, "0.4.0"):
             refuses(c, m, version, "0.5.0")  # it has the record of a load
 
 

@@ -131,6 +131,11 @@ def test_a_worker_of_0_4():
 
 
 @long
+def test_a_worker_of_0_5():
+    try_with("0.5.0", {1})
+
+
+@long
 def test_a_manager_of_0_1():
     """With workers of both versions."""
     try_with("0.1.0", {0, 1})
@@ -155,6 +160,12 @@ def test_a_manager_of_0_4():
 
 
 @long
+def test_a_manager_of_0_5():
+    """With workers of both versions."""
+    try_with("0.5.0", {0, 1})
+
+
+@long
 def test_an_upgrade_from_0_1():
     upgrade_from("0.1.0")
 
@@ -172,6 +183,11 @@ def test_an_upgrade_from_0_3():
 @long
 def test_an_upgrade_from_0_4():
     upgrade_from("0.4.0")
+
+
+@long
+def test_an_upgrade_from_0_5():
+    upgrade_from("0.5.0")
 
 
 def topics_with(version, old):
@@ -215,5 +231,15 @@ def test_topics_with_a_leader_of_0_4():
 
 
 @long
+def test_topics_with_a_leader_of_0_5():
+    topics_with("0.5.0", 0)
+
+
+@long
 def test_topics_with_a_worker_of_0_4():
     topics_with("0.4.0", 1)
+
+
+@long
+def test_topics_with_a_worker_of_0_5():
+    topics_with("0.5.0", 1)

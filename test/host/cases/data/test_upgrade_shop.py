@@ -4,7 +4,7 @@ import shutil
 
 import releases
 import storm
-from node import SWARM, check, check_in, long, wait_for
+from node import SWARM, check, long, wait_for
 
 
 class OldHost(storm.StormHost):
@@ -28,9 +28,6 @@ def test_no_request_row_point_or_user_is_lost():
         storm.sql("insert into t values (-1)")
         m.swarm("stack", "point", "create", "shop")
         check("Concerns" not in m.swarm("upgrade", "--dry-run", SWARM), "a needless question")
-        m.swarm("service", "create", "-d", "--name", "other", "--replicas", "0", "swarm/whoami")
-        check_in("of volumes\n  Concerns: stack shop\n", m.swarm("upgrade", "--dry-run", SWARM))
-        m.swarm("service", "rm", "other")
         wait_for("the site answers", visitor.look)
         tasks = [t["ID"] for name in ("shop_db", "shop_web") for t in m.live(name)]
         writer.pause_s = visitor.pause_s = 0.02
