@@ -55,6 +55,8 @@ struct compose_input {
 	/* Returns the services of a stack, in a. May be NULL. */
 	struct service_list (*deployed)(void *ctx, const char *stack,
 					struct arena *a);
+	/* Variables that keep their deployed values if they are not set. */
+	struct strings kept_names;
 	/* Returns the variables that a stack keeps, in a, or NULL. May be NULL.
 	 */
 	const struct variables *(*variables)(void *ctx, const char *stack,

@@ -14,7 +14,8 @@ LOCAL_TYPE(variable, "Variable",
 	STRING(value, "Value", 2, 0),
 	STRING(file, "File", 3, OMIT),
 	BOOL(is_from_shell, "FromShell", 4, OMIT),
-	BOOL(is_dropped, "Dropped", 5, OMIT));
+	BOOL(is_dropped, "Dropped", 5, OMIT),
+	BOOL(is_unset, "Unset", 6, OMIT));
 #undef THIS
 
 #define THIS struct variables

@@ -13,6 +13,7 @@ struct variable {
 	const char *file;
 	bool is_from_shell; /* and not from .env or --env-file */
 	bool is_dropped; /* in a request: the file's default took its place */
+	bool is_unset;	 /* and not merely empty; the file has no default */
 };
 struct variables {
 	LIST_OF(struct variable) all;

@@ -54,6 +54,23 @@ add_accepted(struct attempt *t, const char *name)
 							 t->accepted, name);
 }
 
+/* Scripts for release 0.4.0 expect the commands of these groups to continue. */
+static const char *const released_groups[] = {
+	"config ", "node ", "secret ", "service ", "stack ", "volume ",
+};
+
+/* Returns the parameter by which impacts on an unprotected stack stop the
+ * request, or NULL. */
+static const char *
+caution_of(const struct cli *cli)
+{
+	for (size_t i = 0; i < ARRAY_LEN(released_groups); i++)
+		if (str_starts(cli->accepting->command->path,
+			       released_groups[i]))
+			return cli->in_tty && cli->out_tty ? "ask" : NULL;
+	return "careful";
+}
+
 /* Returns the status. Only an answer that is news is copied. */
 static int
 send_once(struct attempt *t, struct err *e)
@@ -66,6 +83,8 @@ send_once(struct attempt *t, struct err *e)
 
 	x.path = cli_path(cli, x.path, "accept", t->accepted, "asked",
 			  t->last.asked, NULL);
+	if (caution_of(cli) != NULL)
+		x.path = cli_path(cli, x.path, caution_of(cli), "true", NULL);
 	buf_clear(t->body);
 	status = cli->exchange(cli, &x, t->body, e);
 	t->is_stopped =
@@ -102,7 +121,7 @@ static bool
 user_accepts(struct attempt *t)
 {
 	struct cli *cli = t->wait.cli;
-	const char *text = "This change does harm:";
+	const char *text = "This change has these risks:";
 
 	for (uint32_t i = 0; i < t->last.impacts.count; i++) {
 		const struct impact *x = &t->last.impacts.v[i];

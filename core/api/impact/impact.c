@@ -15,40 +15,43 @@ static const struct {
 	enum impact_kind kind;
 	enum object_type of;
 	impact_fn *find;
+	enum { STOPS_SOME, STOPS_ALL } scope; /* see impact_add() */
 } finders[] = {
-	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_mounts },
-	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_return },
-	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_seeds },
-	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_originals },
-	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_renaming },
-	{ IMPACT_DATA, OBJECT_SERVICE, impact_on_strays },
-	{ IMPACT_DATA, OBJECT_VOLUME, impact_of_discard },
-	{ IMPACT_DATA, OBJECT_FILL, impact_of_lost_writers },
-	{ IMPACT_DATA, OBJECT_FILL, impact_of_fill_on_strays },
-	{ IMPACT_DATA, OBJECT_NODE, impact_of_drain_on_strays },
-	{ IMPACT_DATA, OBJECT_MOVE, impact_of_move_on_strays },
-	{ IMPACT_DATA, OBJECT_BACKUP_JOB, impact_of_restore_on_strays },
-	{ IMPACT_DATA, OBJECT_NODE, impact_of_node_removal },
-	{ IMPACT_OTHERS, OBJECT_FILL, impact_of_fill },
-	{ IMPACT_OTHERS, OBJECT_BACKUP_JOB, impact_of_restore },
-	{ IMPACT_OTHERS, OBJECT_VOLUME, impact_of_choice },
-	{ IMPACT_OTHERS, OBJECT_SERVICE, impact_of_namesake },
-	{ IMPACT_OTHERS, OBJECT_SERVICE, impact_of_names },
-	{ IMPACT_OTHERS, OBJECT_SERVICE, impact_of_addresses },
-	{ IMPACT_OTHERS, OBJECT_SERVICE, impact_of_reach },
-	{ IMPACT_WORK, OBJECT_SERVICE, impact_on_runs },
-	{ IMPACT_WORK, OBJECT_NODE, impact_of_drain },
-	{ IMPACT_WORK, OBJECT_TASK, impact_of_early_run },
-	{ IMPACT_WORK, OBJECT_SERVICE, impact_on_rollback },
-	{ IMPACT_WORK, OBJECT_TASK, impact_on_rollback },
-	{ IMPACT_VALUE, OBJECT_SERVICE, impact_on_values },
-	{ IMPACT_VALUE, OBJECT_SERVICE, impact_on_unnamed },
-	{ IMPACT_VALUE, OBJECT_CONTENT, impact_on_secret },
-	{ IMPACT_VALUE, OBJECT_SERVICE, impact_on_replicas },
-	{ IMPACT_DOWNTIME, OBJECT_SERVICE, impact_on_uptime },
-	{ IMPACT_DOWNTIME, OBJECT_SERVICE, impact_of_crowding },
-	{ IMPACT_DOWNTIME, OBJECT_SERVICE, impact_of_checks },
-	{ IMPACT_DOWNTIME, OBJECT_SERVICE, impact_of_modes },
+	{ IMPACT_DATA, OBJECT_SERVICE, impact_on_protection, STOPS_ALL },
+	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_mounts, STOPS_SOME },
+	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_return, STOPS_SOME },
+	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_seeds, STOPS_SOME },
+	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_originals, STOPS_SOME },
+	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_renaming, STOPS_SOME },
+	{ IMPACT_DATA, OBJECT_SERVICE, impact_on_strays, STOPS_ALL },
+	{ IMPACT_DATA, OBJECT_VOLUME, impact_of_discard, STOPS_SOME },
+	{ IMPACT_DATA, OBJECT_FILL, impact_of_lost_writers, STOPS_ALL },
+	{ IMPACT_DATA, OBJECT_FILL, impact_of_fill_on_strays, STOPS_ALL },
+	{ IMPACT_DATA, OBJECT_NODE, impact_of_drain_on_strays, STOPS_ALL },
+	{ IMPACT_DATA, OBJECT_MOVE, impact_of_move_on_strays, STOPS_ALL },
+	{ IMPACT_DATA, OBJECT_BACKUP_JOB, impact_of_restore_on_strays,
+	  STOPS_ALL },
+	{ IMPACT_DATA, OBJECT_NODE, impact_of_node_removal, STOPS_SOME },
+	{ IMPACT_OTHERS, OBJECT_FILL, impact_of_fill, STOPS_ALL },
+	{ IMPACT_OTHERS, OBJECT_BACKUP_JOB, impact_of_restore, STOPS_ALL },
+	{ IMPACT_OTHERS, OBJECT_VOLUME, impact_of_choice, STOPS_ALL },
+	{ IMPACT_OTHERS, OBJECT_SERVICE, impact_of_namesake, STOPS_ALL },
+	{ IMPACT_OTHERS, OBJECT_SERVICE, impact_of_names, STOPS_SOME },
+	{ IMPACT_OTHERS, OBJECT_SERVICE, impact_of_addresses, STOPS_SOME },
+	{ IMPACT_OTHERS, OBJECT_SERVICE, impact_of_reach, STOPS_SOME },
+	{ IMPACT_WORK, OBJECT_SERVICE, impact_on_runs, STOPS_SOME },
+	{ IMPACT_WORK, OBJECT_NODE, impact_of_drain, STOPS_SOME },
+	{ IMPACT_WORK, OBJECT_TASK, impact_of_early_run, STOPS_SOME },
+	{ IMPACT_WORK, OBJECT_SERVICE, impact_on_rollback, STOPS_SOME },
+	{ IMPACT_WORK, OBJECT_TASK, impact_on_rollback, STOPS_SOME },
+	{ IMPACT_VALUE, OBJECT_SERVICE, impact_on_values, STOPS_SOME },
+	{ IMPACT_VALUE, OBJECT_SERVICE, impact_on_unnamed, STOPS_SOME },
+	{ IMPACT_VALUE, OBJECT_CONTENT, impact_on_secret, STOPS_SOME },
+	{ IMPACT_VALUE, OBJECT_SERVICE, impact_on_replicas, STOPS_SOME },
+	{ IMPACT_DOWNTIME, OBJECT_SERVICE, impact_on_uptime, STOPS_SOME },
+	{ IMPACT_DOWNTIME, OBJECT_SERVICE, impact_of_crowding, STOPS_SOME },
+	{ IMPACT_DOWNTIME, OBJECT_SERVICE, impact_of_checks, STOPS_SOME },
+	{ IMPACT_DOWNTIME, OBJECT_SERVICE, impact_of_modes, STOPS_SOME },
 };
 
 /* ---- for the finders ----------------------------------------------------- */
@@ -69,6 +72,31 @@ may_accept(const struct appraisal *w, const char *service)
 			  state_named(w->v.state, OBJECT_SERVICE, service));
 }
 
+static bool
+is_protected(const void *object)
+{
+	const struct object *o = object;
+
+	if (o != NULL && o->type == OBJECT_TASK)
+		return protect_is_on(
+			&((const struct task *)object)->service_labels);
+	return o != NULL && o->type == OBJECT_SERVICE &&
+	       protect_is_on(&((const struct service *)object)->spec.labels);
+}
+
+static enum impact_verdict
+verdict_for_client(const struct appraisal *w, enum impact_verdict verdict,
+		   const char *object)
+{
+	const struct request *r = w->c->r;
+
+	if (w->is_binding || request_query_bool(r, "strict") ||
+	    request_query_bool(r, "careful") ||
+	    is_protected(state_named(w->v.state, OBJECT_SERVICE, object)))
+		return verdict;
+	return request_query_bool(r, "ask") ? IMPACT_REFUSED : IMPACT_TOLD;
+}
+
 void
 impact_add(struct appraisal *w, enum impact_verdict verdict, const char *object,
 	   const char *fmt, ...)
@@ -87,6 +115,8 @@ impact_add(struct appraisal *w, enum impact_verdict verdict, const char *object,
 	else if ((verdict == IMPACT_WAITS || verdict == IMPACT_REFUSED) &&
 		 (is_accepted(w, kind) || is_accepted(w, x.name)))
 		x.verdict = IMPACT_ACCEPTED;
+	else if (verdict == IMPACT_WAITS || verdict == IMPACT_REFUSED)
+		x.verdict = (int)verdict_for_client(w, verdict, object);
 	for (uint32_t i = 0; i < w->all->count; i++)
 		if (str_eq(w->all->v[i].text, x.text))
 			return;
@@ -139,6 +169,18 @@ impact_is_removal(const struct appraisal *w)
 {
 	return w->c->r->op == OP_STACK_REMOVE ||
 	       w->c->r->op == OP_SERVICE_REMOVE;
+}
+
+/* Our "service update" changes only the fields of its flags. */
+bool
+impact_is_from_file(const struct appraisal *w, const struct service *s)
+{
+	const struct request *r = w->c->r;
+
+	return r->op == OP_STACK_DEPLOY ||
+	       (r->op == OP_SERVICE_UPDATE && *service_stack(s) != '\0' &&
+		!request_query_bool(r, "complete") &&
+		!request_query_bool(r, "rollback"));
 }
 
 const struct stack_entry *
@@ -194,13 +236,28 @@ check_turn(struct appraisal *w)
 				   e->stack);
 }
 
+static bool
+changes_protected(const struct appraisal *w)
+{
+	const struct tx *tx = &w->c->ret->tx;
+
+	for (size_t i = 0; i < tx->count; i++)
+		if (is_protected(tx->ops[i].object) ||
+		    is_protected(state_get(w->v.state, tx->ops[i].type,
+					   id_of(&tx->ops[i]))))
+			return true;
+	return false;
+}
+
 void
 impact_of(const struct control *c, struct impacts *to)
 {
 	struct appraisal w = { c, c->a, .all = to };
 	const struct tx *tx = &c->ret->tx;
+	bool is_protected_change;
 
 	control_view(c->env, &w.v);
+	is_protected_change = changes_protected(&w);
 	for (size_t k = 0; k < ARRAY_LEN(finders); k++)
 		for (size_t i = 0; i < tx->count; i++) {
 			const struct tx_op *op = &tx->ops[i];
@@ -210,6 +267,8 @@ impact_of(const struct control *c, struct impacts *to)
 				continue;
 			before = state_get(w.v.state, op->type, id_of(op));
 			w.kind = finders[k].kind;
+			w.is_binding = finders[k].scope == STOPS_ALL ||
+				       is_protected_change;
 			if (before != NULL || op->object != NULL)
 				finders[k].find(&w, before, op->object);
 		}

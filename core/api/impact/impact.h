@@ -4,6 +4,9 @@
  * and each client. An ordinary change has none.
  *
  * The parameter accept=data:shop_db,work accepts impacts by name or by kind.
+ * For a stack that is not protected, most impacts are only warnings. With
+ * careful=true or strict=true they stop the request, too. So they do with
+ * ask=true, for a user who can answer a question; but that request never waits.
  */
 #ifndef CORE_API_IMPACT_IMPACT_H
 #define CORE_API_IMPACT_IMPACT_H

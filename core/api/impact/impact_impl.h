@@ -13,7 +13,9 @@ struct appraisal {
 	struct arena *a;
 	struct homes_view v; /* of the present */
 	struct impacts *all;
-	enum impact_kind kind;	   /* of the finder that runs */
+	enum impact_kind kind; /* of the finder that runs */
+	/* The finder's refusals hold for every client: see impact_add(). */
+	bool is_binding;
 	struct service_span after; /* see impact_services() */
 	/* Of these, the ones outside of a stack; see others.c. */
 	const char *stack;
@@ -26,7 +28,7 @@ typedef void impact_fn(struct appraisal *w, const void *before,
 
 impact_fn impact_of_mounts, impact_of_return, impact_of_seeds,
 	impact_of_originals, impact_of_renaming, impact_of_discard,
-	impact_of_lost_writers, impact_of_node_removal;
+	impact_of_lost_writers, impact_of_node_removal, impact_on_protection;
 impact_fn impact_on_strays, impact_of_fill_on_strays, impact_of_drain_on_strays,
 	impact_of_move_on_strays, impact_of_restore_on_strays;
 impact_fn impact_of_fill, impact_of_restore, impact_of_choice,
@@ -38,6 +40,12 @@ impact_fn impact_on_values, impact_on_unnamed, impact_on_secret,
 	impact_on_replicas, impact_on_uptime, impact_of_crowding,
 	impact_of_checks, impact_of_modes;
 
+/*
+ * Release 0.4.0 neither refused nor waited, and Docker's client cannot accept
+ * an impact. So a request is only warned, unless data would be destroyed or get
+ * two writers, a protected service is concerned, or the client asks for more
+ * (impact.h).
+ */
 void impact_add(struct appraisal *w, enum impact_verdict verdict,
 		const char *object, const char *fmt, ...) printf_like(4, 5);
 /* Returns the verdict for a harm to s that is not certain. A script of an
@@ -48,6 +56,8 @@ enum impact_verdict impact_in_doubt(const struct appraisal *w,
 struct service_span impact_services(struct appraisal *w);
 /* Returns whether the request removes a stack or service by its name. */
 bool impact_is_removal(const struct appraisal *w);
+/* Returns whether the request has the whole spec of s, from a compose file. */
+bool impact_is_from_file(const struct appraisal *w, const struct service *s);
 /* A task with a node may have started, although the tables do not know it. */
 bool impact_is_at_work(const struct appraisal *w, const struct task *t);
 /* Returns whether the change stops or replaces a task that runs. to may be

@@ -13,90 +13,26 @@
 
 /* ---- variables ----------------------------------------------------------- */
 
-struct blanking {
-	const struct variables *kept; /* may be NULL */
-	/* Not empty: these were not known to be empty, and are so now. */
-	struct name_list unset;
-	struct name_list emptied; /* variables and env files that had values */
-};
-
-/* Returns whether is remains of was when some of its characters are removed. */
-static bool
-is_rest_of(const char *is, const char *was)
-{
-	const bool is_shorter = strlen(is) < strlen(was);
-
-	for (; *was != '\0'; was++)
-		is += *is == *was;
-	return is_shorter && *is == '\0';
-}
-
-/* Docker's client does not tell its variables, so only an empty value, or the
- * lack of a kept one, shows that it had none. */
-static bool
-is_blanked(const struct blanking *b, const char *was, const char *is)
-{
-	if (!is_rest_of(is, was))
-		return false;
-	for (uint32_t i = 0; b->kept != NULL && i < b->kept->all.count; i++) {
-		const char *value = str_or(b->kept->all.v[i].value, "");
-
-		if (strlen(value) == strlen(was) - strlen(is) &&
-		    strstr(was, value) != NULL && strstr(is, value) == NULL)
-			return true;
-	}
-	return *is == '\0' || b->unset.count > 0;
-}
-
-static const char *
-joined(const struct container_spec *c, struct arena *a)
-{
-	owned(buf_fini) struct buf text = { .secret = true };
-
-	buf_putc(&text, ' '); /* a command that is removed is not blanked */
-	for (uint32_t i = 0; i < c->command.count; i++)
-		buf_puts(&text, str_or(c->command.v[i], ""));
-	for (uint32_t i = 0; i < c->args.count; i++)
-		buf_puts(&text, str_or(c->args.v[i], ""));
-	return arena_strdup(a, buf_cstr(&text));
-}
-
+/* Returns the names of the container's variables that become empty. */
 static struct name_list
-blanked_in(const struct blanking *b, const struct container_spec *from,
-	   const struct container_spec *to, struct arena *a)
+emptied_in(const struct container_spec *from, const struct container_spec *to,
+	   struct arena *a)
 {
 	struct name_list ret = { 0 };
-	struct map had;
 
-	map_init(&had, 0);
-	for (uint32_t i = 0; i < from->env.count + to->env.count; i++) {
-		const bool is_new = i >= from->env.count;
-		const char *row = str_or(is_new ? to->env.v[i - from->env.count]
-						: from->env.v[i],
-					 "");
+	for (uint32_t i = 0; i < to->env.count; i++) {
+		const char *row = str_or(to->env.v[i], "");
 		const size_t len = strcspn(row, "=");
-		const char *name = arena_strndup(a, row, len),
-			   *value = row + len + (row[len] == '=');
 
-		if (!is_new)
-			(void)map_put(&had, name, (void *)value);
-		else if (is_blanked(b, str_or(map_get(&had, name), ""), value))
-			name_list_add(&ret, a, name);
+		if (row[len] != '=' || row[len + 1] != '\0')
+			continue;
+		for (uint32_t k = 0; k < from->env.count; k++)
+			if (str_starts(str_or(from->env.v[k], ""), row) &&
+			    !str_eq(from->env.v[k], row))
+				name_list_add(&ret, a,
+					      arena_strndup(a, row, len));
 	}
-	map_fini(&had);
-	if (is_blanked(b, joined(from, a), joined(to, a)))
-		name_list_add(&ret, a, "its command");
 	return ret;
-}
-
-/* Our "service update" changes only the fields of its flags. */
-static bool
-is_from_file(const struct request *r, const struct service *s)
-{
-	return r->op == OP_STACK_DEPLOY ||
-	       (r->op == OP_SERVICE_UPDATE && *service_stack(s) != '\0' &&
-		!request_query_bool(r, "complete") &&
-		!request_query_bool(r, "rollback"));
 }
 
 static bool
@@ -106,57 +42,83 @@ has_rows(const struct variables *v, const struct variable *file)
 	       str_eq(file[1].file, file->file);
 }
 
+/* Only its user knows whether it was meant for one deployment. */
 static void
-find_empty(struct blanking *b, const struct variables *now, struct arena *a)
+add_unset(struct appraisal *w, const struct service *s, const char *name)
 {
+	impact_add(w,
+		   protect_is_on(&s->spec.labels) ? IMPACT_REFUSED
+						  : IMPACT_TOLD,
+		   name,
+		   "variable %s is no longer set, so stack %s loses its value; "
+		   "to keep the deployed value, add --keep-variable %s",
+		   name, service_stack(s), name);
+}
+
+static void
+compare_variables(struct appraisal *w, const struct service *s,
+		  const struct variables *kept, const struct variables *now)
+{
+	struct name_list emptied = { 0 }; /* variables and env files */
+
 	for (uint32_t i = 0; i < now->all.count; i++) {
 		const struct variable *x = &now->all.v[i];
 		const struct variable *was =
-			variables_find(b->kept, x->file, x->name);
+			variables_find(kept, x->file, x->name);
 
+		if (was == NULL || x->is_dropped)
+			continue;
 		if (str_empty(x->name)) {
-			if (was != NULL && has_rows(b->kept, was) &&
-			    !has_rows(now, x))
-				name_list_add(&b->emptied, a, x->file);
-		} else if (str_empty(x->value) &&
-			   (was != NULL ? !str_empty(was->value)
-					: !x->is_dropped || b->kept == NULL)) {
-			name_list_add(&b->unset, a, x->name);
-			if (was != NULL && !x->is_dropped)
-				name_list_add(&b->emptied, a, x->name);
+			if (has_rows(kept, was) && !has_rows(now, x))
+				name_list_add(&emptied, w->a, x->file);
+		} else if (str_empty(x->value) && !str_empty(was->value)) {
+			if (x->is_unset)
+				add_unset(w, s, x->name);
+			else
+				name_list_add(&emptied, w->a, x->name);
 		}
 	}
+	if (emptied.count > 0)
+		impact_add(w, IMPACT_REFUSED, s->spec.name,
+			   "%s may lose a value: fill in %s, which was not "
+			   "empty at the last deployment",
+			   s->spec.name, name_list_text(&emptied, w->a));
 }
 
+static bool
+has_unset(const struct variables *v)
+{
+	for (uint32_t i = 0; v != NULL && i < v->all.count; i++)
+		if (v->all.v[i].is_unset)
+			return true;
+	return false;
+}
+
+/* Docker's client and release 0.4.0 do not tell their variables. Without them,
+ * an empty value may as well be literal. */
 void
 impact_on_values(struct appraisal *w, const void *before, const void *after)
 {
 	const struct service *from = before, *to = after;
 	const struct variables *now = w->c->ret->variables;
 	const struct stack_entry *last;
-	struct blanking b = { 0 };
-	struct name_list names = { 0 };
+	struct name_list names;
 
-	if (from == NULL || to == NULL || !is_from_file(w->c->r, from))
+	if (from == NULL || to == NULL || !impact_is_from_file(w, from))
 		return;
 	last = impact_last_entry(w->v.state, service_stack(from));
-	b.kept = last != NULL ? last->variables : NULL;
-	if (now != NULL)
-		find_empty(&b, now, w->a);
-	if (now == NULL || b.unset.count > 0)
-		names = blanked_in(&b, from->spec.task.container,
-				   to->spec.task.container, w->a);
+	if (now != NULL && last != NULL && last->variables != NULL) {
+		compare_variables(w, from, last->variables, now);
+		return;
+	}
+	names = emptied_in(from->spec.task.container, to->spec.task.container,
+			   w->a);
 	if (names.count > 0)
-		impact_add(w, IMPACT_REFUSED, from->spec.name,
-			   "%s loses a value in %s: set %s", from->spec.name,
-			   name_list_text(&names, w->a),
-			   now != NULL ? name_list_text(&b.unset, w->a)
-				       : "the variables of its compose file");
-	else if (b.emptied.count > 0)
-		impact_add(w, IMPACT_REFUSED, from->spec.name,
-			   "%s may lose a value: fill in %s, which was not "
-			   "empty at the last deployment",
-			   from->spec.name, name_list_text(&b.emptied, w->a));
+		impact_add(w, has_unset(now) ? IMPACT_REFUSED : IMPACT_TOLD,
+			   from->spec.name,
+			   "%s loses the value of %s; if that is not intended, "
+			   "set the variables of its compose file",
+			   from->spec.name, name_list_text(&names, w->a));
 }
 
 static bool
@@ -297,7 +259,7 @@ impact_on_replicas(struct appraisal *w, const void *before, const void *after)
 	const struct service *from = before, *to = after;
 	const struct stack_entry *origin;
 
-	if (from == NULL || to == NULL || !is_from_file(w->c->r, from) ||
+	if (from == NULL || to == NULL || !impact_is_from_file(w, from) ||
 	    mode_of(&from->spec) != MODE_REPLICATED ||
 	    mode_of(&to->spec) != MODE_REPLICATED ||
 	    service_replicas(&from->spec) == service_replicas(&to->spec))

@@ -180,8 +180,10 @@ impact_of_drain(struct appraisal *w, const void *before, const void *after)
 			state_get(w->v.state, OBJECT_SERVICE,
 				  str_or(all.v[i]->service_id, ""));
 
-		if (s != NULL && impact_is_at_work(w, all.v[i]))
-			impact_on_runs(w, s, NULL);
+		if (s == NULL || !impact_is_at_work(w, all.v[i]))
+			continue;
+		w->is_binding = protect_is_on(&s->spec.labels);
+		impact_on_runs(w, s, NULL);
 	}
 }
 

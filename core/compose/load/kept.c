@@ -47,16 +47,17 @@ kept_value(struct kept *k, const char *asked, const char *value,
 	const struct variable own = {
 		name, str_or(value, ""),
 		.is_from_shell = kvs_get(&k->in->env, name) != NULL,
-		.is_dropped = value == NULL && use == KEPT_WITH_DEFAULT
+		.is_dropped = value == NULL && use == KEPT_WITH_DEFAULT,
+		.is_unset = value == NULL && use == KEPT_PLAIN
 	};
 
-	if (had_value &&
-	    (use == KEPT_PLAIN || (!had->is_from_shell && !k->has_dotenv))) {
+	if (had_value && ((!had->is_from_shell && !k->has_dotenv) ||
+			  strings_has(&k->in->kept_names, name))) {
 		if (note(k, name, *had))
 			name_list_add(&k->taken, k->a, name);
 		return had->value;
 	}
-	if (note(k, name, own) && had_value)
+	if (note(k, name, own) && had_value && own.is_dropped)
 		name_list_add(&k->defaulted, k->a, name);
 	return value;
 }

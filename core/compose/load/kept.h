@@ -2,8 +2,9 @@
  * kept.h - notes the variables that the files use, and takes those that this
  * checkout lacks from the stack's last deployment (core/model/variables.h).
  *
- * A user may unset a variable to get the file's default. So a kept value wins
- * over a default only if it came from an env file, and there is none now.
+ * A stored value stands in for a missing env file, and for nothing else: if the
+ * file exists or the value came from the shell, an unset variable is gone,
+ * unless the user asks to keep it.
  */
 #ifndef CORE_COMPOSE_LOAD_KEPT_H
 #define CORE_COMPOSE_LOAD_KEPT_H

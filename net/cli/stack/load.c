@@ -342,6 +342,8 @@ read_flags(const struct parsed *p, struct arena *a, struct compose_input *in,
 	in->env_files = env_files->v;
 	in->env_file_count = env_files->count;
 	in->profiles = choose_profiles(p, a);
+	if (flag_exists(p, "keep-variable", FLAG_LIST))
+		in->kept_names = *flag_list(p, "keep-variable");
 	if (stack_is_up(p))
 		in->named = flag_fields(p, "only", a);
 	in->stack = p->args.count > 0 ? p->args.v[0] : NULL;

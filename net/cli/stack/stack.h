@@ -37,6 +37,8 @@ int stack_read_answer(struct cli *cli, const struct buf *body,
 	FLAG("env-file", 0, FLAG_LIST, \
 	     "File with values for the variables (default .env beside the " \
 	     "first compose file)"), \
+	FLAG("keep-variable", 0, FLAG_LIST, \
+	     "Keep the deployed value of this variable if it is not set"), \
 	FLAG("profile", 0, FLAG_LIST, \
 	     "Include the services of this profile (default " \
 	     "$COMPOSE_PROFILES)"), \

@@ -13,11 +13,21 @@ CLIENTS = ("swarm", "docker", "ssh")
 SHARED = {"shared": {"external": True}}
 
 
+def protected(project):
+    """Only the changes of a protected stack are refused to every client. Docker's
+    knows the label, but not x-protect."""
+    project = copy.deepcopy(project)
+    for s in project["services"].values():
+        s["deploy"].setdefault("labels", {}).update(
+            {"swarm.protect": "true", "swarm.point.on-deploy": "false"})
+    return project
+
+
 class Admin:
     """Types commands by any of the clients."""
 
-    def __init__(self, c):
-        self.m, self.user = c.hosts[0], c.user("ann", "admin")
+    def __init__(self, c, protects=False):
+        self.m, self.user, self.protects = c.hosts[0], c.user("ann", "admin"), protects
         self.file = self.user.dir + "/stack.yml"
 
     def run(self, client, line, status=0, stdin=b""):
@@ -27,7 +37,7 @@ class Admin:
         return self.user.run([program, "-H", self.m.host, *shlex.split(line)], status, stdin)
 
     def deploy(self, client, project, words="shop", status=0):
-        text = json.dumps({"version": "3.9", **project})
+        text = json.dumps({"version": "3.9", **(protected(project) if self.protects else project)})
         source = "--archive -" if client == "ssh" else "-c -"
         return self.run(client, f"stack deploy --resolve-image never {source} {words}", status,
                         tar({"stack.yml": text}) if client == "ssh" else text.encode())
@@ -54,7 +64,7 @@ def with_data(source, **more):
 
 def test_no_client_leaves_data_behind():
     with Team() as c:
-        a = Admin(c)
+        a = Admin(c, protects=True)
         a.deploy("swarm", with_data("old"))
         a.m.swarm("exec", "shop_db", "touch", "/data/row")
         a.refused("data:shop_db", with_data("new"), [
@@ -80,7 +90,7 @@ def test_data_is_not_left_behind_by_a_detour():
     def mounts(*volumes):
         return {**with_data("old"), "services": {"db": service(volumes=list(volumes))}}
     with Team() as c:
-        a = Admin(c)
+        a = Admin(c, protects=True)
         a.deploy("swarm", with_data("old"), "shop_test")
         a.refused("others:shop_test_db", {**with_data("test_old"), "volumes": {"test_old": {}}})
         a.deploy("swarm", with_data("old"))
@@ -101,7 +111,7 @@ def test_no_client_harms_another_stack():
     def stack(name, **more):
         return {"services": {name: service(networks=["shared"], **more)}, "networks": SHARED}
     with Team() as c:
-        a = Admin(c)
+        a = Admin(c, protects=True)
         a.run("swarm", "network create --subnet 10.44.0.0/27 shared")
         a.deploy("swarm", {**stack("db", volumes=["data:/d"]), "volumes": {"data": {}}})
         a.deploy("swarm", {**stack("web", environment={"DB_HOST": "db"}, volumes=["shop_data:/d"]),
@@ -130,13 +140,13 @@ def with_migration(version):
     job = service(f"echo begun; until test -e /go; do sleep 0.2; done; echo done {version}")
     project = with_data("old")
     project["services"]["job"] = {**job, "deploy": {"mode": "replicated-job"}}
-    return project
+    return protected(project)
 
 
 @long
 def test_no_client_ends_a_migration():
     with Team() as c:
-        a = Admin(c)
+        a = Admin(c, protects=True)
         c.deploy(with_migration(1), "shop", "-d")
         wait_for("it runs", lambda: "begun" in a.m.logs("shop_job"))
         for line in ("service update -d --force shop_job", "service update -d --force shop_db",
@@ -234,8 +244,8 @@ def test_the_end_of_a_first_run_is_announced():
 
 def test_no_client_blanks_a_value_or_prints_one():
     web = service("sleep 1000 # ${PW}", environment={"URL": "db://u:${PW}@db", "A": "${A:-x}"})
-    project = {"services": {"web": {**web, "env_file": ["web.env"], "secrets": ["key"]}},
-               "secrets": {"key": {"environment": "KEY"}}}
+    project = protected({"services": {"web": {**web, "env_file": ["web.env"], "secrets": ["key"]}},
+                         "secrets": {"key": {"environment": "KEY"}}})
     with Team() as c:
         a = Admin(c)
         for n in "12":
@@ -251,7 +261,6 @@ def test_no_client_blanks_a_value_or_prints_one():
         check_in("value:shop_key", ci.deploy(project, status=1, **{".env": "A=hush\nKEY=' '"}))
         check_in("fill in A,", ci.deploy(project, status=1, **{".env": "A="}))
         check_in("fill in web.env,", ci.deploy(project, status=1, **{"web.env": "# none"}))
-        check_in("--accept value:", a.deploy("docker", {"services": {"web": web}}, status=1))
         said += ci.deploy({"services": {"web": service(restart="${PW}")}}, status=1)
         said += ci.ssh("stack history shop 2")
         said += str(viewer.ask("GET", "/stacks/shop/history?variables=true").body)

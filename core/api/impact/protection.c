@@ -1,0 +1,41 @@
+/* protection.c - keeps a client that does not know x-protect from ending a
+ * stack's protection. */
+#include "core/api/impact/impact_impl.h"
+#include "core/model/stack/protect.h"
+
+/* Returns whether a folder of the project would leave its volume. */
+static bool
+leaves_path_volume(struct appraisal *w, const struct service *from,
+		   const struct service *to)
+{
+	const struct container_spec *c = from->spec.task.container;
+
+	for (uint32_t i = 0; i < c->mounts.count; i++)
+		if (path_volume_mounted(&c->mounts.v[i]) != 0 &&
+		    path_volume_changes(&from->spec, &to->spec,
+					c->mounts.v[i].target, w->a,
+					&(struct path_change){ 0 }))
+			return true;
+	return false;
+}
+
+/* Since release 0.5.0, a client sends its variables, and labels each service of
+ * a protected stack with a level, even if that is "false". */
+void
+impact_on_protection(struct appraisal *w, const void *before, const void *after)
+{
+	const struct service *from = before, *to = after;
+	enum protect_level level;
+
+	if (from == NULL || to == NULL || !protect_is_on(&from->spec.labels) ||
+	    !impact_is_from_file(w, from) || w->c->ret->variables != NULL)
+		return;
+	level = protect_level_of(&to->spec.labels);
+	if (level == 0 ||
+	    (level >= PROTECT_ON && leaves_path_volume(w, from, to)))
+		impact_add(w, IMPACT_FORBIDDEN, service_stack(from),
+			   "stack %s is protected, and this client would end "
+			   "that, because it does not know " PROTECT_KEY
+			   ": deploy with swarm 0.5.0 or later",
+			   service_stack(from));
+}
