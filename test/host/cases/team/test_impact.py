@@ -91,10 +91,12 @@ def test_data_is_not_left_behind_by_a_detour():
         return {**with_data("old"), "services": {"db": service(volumes=list(volumes))}}
     with Team() as c:
         a = Admin(c, protects=True)
-        a.deploy("swarm", with_data("old"), "shop_test")
+        plain = copy.copy(a)
+        plain.protects = False
+        plain.deploy("swarm", with_data("old"), "shop_test")
         a.refused("others:shop_test_db", {**with_data("test_old"), "volumes": {"test_old": {}}})
         a.deploy("swarm", with_data("old"))
-        check_in("no longer has its data", a.deploy("swarm", with_data(None), "shop_test"))
+        check_in("no longer has its data", plain.deploy("swarm", with_data(None), "shop_test"))
         a.m.swarm("exec", "shop_db", "touch", "/data/row")
         a.refused("data:shop_db", mounts("old:/elsewhere"))
         a.refused("data:shop_db", mounts("old:/before", "new:/data"))
@@ -103,7 +105,7 @@ def test_data_is_not_left_behind_by_a_detour():
         a.run("swarm", "volume clone shop_old shop_new")
         a.refused("data:shop_db", with_data("new"))
         a.run("swarm", "stack rm --detach=false shop")
-        check_in("stays in volume shop_old", a.deploy("swarm", with_data("new")))
+        check_in("stays in volume shop_old", plain.deploy("swarm", with_data("new")))
 
 
 @long
@@ -187,10 +189,8 @@ def test_a_migration_is_known_by_its_name_or_by_an_earlier_end():
         for name in "shop_never", "shop_plain":
             wait_for("it has completed", lambda n=name: "Complete" in c.hosts[0].swarm("service", "ps", n))
         c.deploy(steps("sleep 1000", "sleep 1000"))
-        said = c.deploy(steps("true", "true"), "shop", "--timeout=1s", ok=False)
-        check(set(re.findall(r"work:shop_(\S+)", said)) == {"never", "plain", "db-migrate"}, said)
-        for command, flags in ("sleep 999", ["--accept=work"]), ("sleep 998", []):
-            c.deploy(steps(command, command), "shop", "--timeout=1m", *flags)
+        said = Admin(c).deploy("swarm", steps("true", "true"), "-d shop")
+        check(set(re.findall(r"the job shop_(\S+)", said)) == {"never", "plain", "db-migrate"}, said)
 
 
 @long

@@ -519,8 +519,8 @@ T(credentials_in_a_secret_may_be_saved_on_windows)
 		ct_put(&c, secret, TX_ANY);
 		ct_put(&c, content, TX_ANY);
 		EQ_STR(restic_credentials(
-			       c.state, &(struct backup_target){ .secret = "s3" },
-			       &a),
+			       c.state,
+			       &(struct backup_target){ .secret = "s3" }, &a),
 		       "K=v\n");
 		ct_fini(&c);
 	}

@@ -29,7 +29,9 @@ report_running(struct cluster_test *c, const char *hostname)
 		.state = TASK_RUNNING,
 		.timestamp = c->now.wall_ns,
 		.hostname = hostname,
-		.container = &(struct container_status){ OLD_NAME "cdef0123" },
+		.container =
+			&(struct container_status){ .container_id = OLD_NAME
+						    "cdef0123" },
 	};
 	struct tx tx = { .wall_ns = c->now.wall_ns };
 
