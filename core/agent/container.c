@@ -10,7 +10,7 @@
 #include "core/base/time_text.h"
 #include "core/codec/strings.h"
 #include "core/model/compose_names.h"
-#include "core/model/hostname.h"
+#include "core/model/stack/hostname.h"
 #include "core/model/naming.h"
 #include "core/protocol/http_text.h"
 

@@ -10,7 +10,7 @@
 #include "core/base/str.h"
 #include "core/model/expand.h"
 #include "core/model/host/gpus.h"
-#include "core/model/hostname.h"
+#include "core/model/stack/hostname.h"
 #include "core/model/text.h"
 #include "core/model/generic.h"
 #include "core/model/naming.h"

@@ -10,7 +10,7 @@
 #include "core/drill/drills.h"
 #include "core/manager/update/revision.h"
 #include "core/model/cert_labels.h"
-#include "core/model/hostname.h"
+#include "core/model/stack/hostname.h"
 #include "core/model/image/pin.h"
 #include "core/model/naming.h"
 #include "core/model/schedule.h"

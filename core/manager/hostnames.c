@@ -3,7 +3,7 @@
 
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
-#include "core/model/hostname.h"
+#include "core/model/stack/hostname.h"
 
 /* Each change copies the list. The changed service gets another step. */
 #define STORED_PER_STEP_MAX 32

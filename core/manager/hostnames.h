@@ -1,5 +1,5 @@
 /* hostnames.h - passes a slot's host name from task to task. The rules are in
- * core/model/hostname.h. */
+ * core/model/stack/hostname.h. */
 #ifndef CORE_MANAGER_HOSTNAMES_H
 #define CORE_MANAGER_HOSTNAMES_H
 

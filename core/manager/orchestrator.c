@@ -18,7 +18,7 @@
 #include "core/manager/update/fallback.h"
 #include "core/manager/update/revision.h"
 #include "core/manager/upgrade.h"
-#include "core/model/hostname.h"
+#include "core/model/stack/hostname.h"
 #include "core/model/image/pin.h"
 #include "core/model/log_limits.h"
 #include "core/model/naming.h"

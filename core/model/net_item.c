@@ -12,7 +12,7 @@
 #include "core/model/cert.h"
 #include "core/model/compose_names.h"
 #include "core/model/expand.h"
-#include "core/model/hostname.h"
+#include "core/model/stack/hostname.h"
 #include "core/model/naming.h"
 #include "core/model/port.h"
 #include "core/model/status.h"

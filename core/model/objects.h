@@ -171,7 +171,7 @@ struct service {
 	 * started. See core/manager/stop.c. */
 	int64_t stopped_at;
 	/* internal: by slot, the host names that differ from the derived ones;
-	 * see core/model/hostname.h */
+	 * see core/model/stack/hostname.h */
 	struct kvs hostnames;
 };
 

@@ -16,7 +16,7 @@
 #include "core/manager/upgrade.h"
 #include "core/model/backup_policy.h"
 #include "core/model/drill.h"
-#include "core/model/hostname.h"
+#include "core/model/stack/hostname.h"
 #include "core/model/naming.h"
 #include "core/model/schedule.h"
 #include "core/model/settings.h"

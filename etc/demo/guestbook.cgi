@@ -1,5 +1,5 @@
 #!/bin/sh
-# The demo's application: a POST adds an entry, and each request lists them all.
+# guestbook.cgi - the demo: a POST adds an entry, and each request lists them.
 if [ "$REQUEST_METHOD" = POST ]; then
 	{ head -c "$CONTENT_LENGTH" && echo; } >>/data/entries.txt
 	sync /data/entries.txt

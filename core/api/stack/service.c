@@ -14,7 +14,7 @@
 #include "core/codec/strings.h"
 #include "core/manager/job.h"
 #include "core/manager/spec_change.h"
-#include "core/model/hostname.h"
+#include "core/model/stack/hostname.h"
 #include "core/model/naming.h"
 #include "core/model/schedule.h"
 #include "core/model/status.h"

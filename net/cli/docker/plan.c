@@ -7,7 +7,7 @@
 #include "core/base/id.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
-#include "core/model/hostname.h"
+#include "core/model/stack/hostname.h"
 #include "core/model/naming.h"
 #include "core/model/text.h"
 #include "core/protocol/volume.h"

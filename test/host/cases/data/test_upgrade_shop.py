@@ -4,7 +4,7 @@ import shutil
 
 import releases
 import storm
-from node import SWARM, check, long, wait_for
+from node import SWARM, check, check_in, long, wait_for
 
 
 class OldHost(storm.StormHost):

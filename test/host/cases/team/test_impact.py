@@ -105,7 +105,7 @@ def test_data_is_not_left_behind_by_a_detour():
         a.run("swarm", "volume clone shop_old shop_new")
         a.refused("data:shop_db", with_data("new"))
         a.run("swarm", "stack rm --detach=false shop")
-        check_in("stays in volume shop_old", plain.deploy("swarm", with_data("new")))
+        check_in("stays in volume shop_old", a.deploy("swarm", with_data("new"), status=1))
 
 
 @long

@@ -1,7 +1,7 @@
 /* hostnames_test.c - with Compose's rules, a slot keeps its host name. */
 #include "core/base/str.h"
 #include "core/model/compose_names.h"
-#include "core/model/hostname.h"
+#include "core/model/stack/hostname.h"
 #include "test/unit/core/manager/cluster.h"
 
 #define WEB_1 "abdbf2012d85"

@@ -10,8 +10,8 @@
  *
  * Like a short ID, the name resolves in DNS and finds the container in the API.
  */
-#ifndef CORE_MODEL_HOSTNAME_H
-#define CORE_MODEL_HOSTNAME_H
+#ifndef CORE_MODEL_STACK_HOSTNAME_H
+#define CORE_MODEL_STACK_HOSTNAME_H
 
 #include "core/model/objects.h"
 

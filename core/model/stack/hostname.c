@@ -1,5 +1,5 @@
 /* hostname.c - see hostname.h. */
-#include "core/model/hostname.h"
+#include "core/model/stack/hostname.h"
 
 #include <string.h>
 
