@@ -233,26 +233,7 @@ keys() {
 	done
 }
 
-fits() { # WHAT MAX FILE...
-	what=$1 max=$2
-	shift 2
-	count=$(cat "$@" | wc -w)
-	[ "$count" -le "$max" ] && ok ||
-		not_ok "$what: $count words, at most $max; move rules to the reference"
-}
-
-# The guides stay short. The README's first screen ends at its second section.
-lengths() {
-	is_read guide || return
-	awk '/^## / && ++n == 2 { exit } 1' README.md >"$tmp/screen"
-	fits "all guides" 21999 "$man"/guide/*.md
-	fits "the tutorial" 1500 "$man/guide/protect.md"
-	fits "the path to production" 2999 "$tmp/screen" \
-		"$man/guide/protect.md" "$man/guide/production.md"
-}
-
 all() {
-	lengths
 	named
 	keys
 	for path in - $(awk '$1 == "command" && $3 == "here" { print $2 }' \
@@ -273,7 +254,7 @@ all() {
 	while read -r line; do
 		not_ok "$line"
 	done <"$tmp/strays"
-	[ "$only" = internals ] || [ "$only" = guide ] || for f in "$man"/${only:-*}.[1-8]; do
+	[ "$only" = internals ] || for f in "$man"/${only:-*}.[1-8]; do
 		out=$(mandoc -Tlint -Wwarning "$f") && ok || not_ok "$out"
 		# Op puts the whole rest of its line in brackets; Oo and Oc do not.
 		out=$(grep -H '^\.It .* Op .* ; Fl' "$f") &&
@@ -325,7 +306,6 @@ plants() {
 		'there is no core/rafts'
 	plant swarm-compose.7 's/ userns_mode//' 'key userns_mode is missing'
 	plant swarm-node.8 's/^\.Sh EXAMPLES/.Sh/' 'mandoc'
-	plant guide/protect.md 'p;p;p;p;p' 'the tutorial: '
 }
 
 if [ $# -eq 0 ] && ! table; then

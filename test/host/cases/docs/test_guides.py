@@ -40,6 +40,7 @@ def prose(name):
     return guide.PARTS.sub("", read(name))
 
 
+INDEX = "man/guide/index.md"
 GUIDES = files("man/guide/*.md")
 PAGES = ["README.md", *GUIDES, *files(".github/*.md")]
 
@@ -65,7 +66,7 @@ def anchors(name):
 
 
 def test_links_lead_somewhere():
-    """The README links to every guide."""
+    """The index links to every guide and reference page."""
     for name in PAGES + files("man/md/*.md", "man/internals/*.md"):
         for path, anchor in re.findall(r"\]\((?!https?:)([^)#]*)#?([^)]*)\)",
                                        prose(name)):
@@ -73,8 +74,8 @@ def test_links_lead_somewhere():
             check(os.path.exists(os.path.join(REPO, to)), f"{name}: no {path}")
             check(not anchor or anchor in anchors(to),
                   f"{name}: no heading {path}#{anchor}")
-    for name in GUIDES:
-        check_in(f"]({name})", read("README.md"))
+    for name in {*GUIDES, *files("man/md/*.md")} - {INDEX}:
+        check_in(f"]({os.path.relpath(name, 'man/guide')})", read(INDEX))
 
 
 def check_commands(name, spans, empty):
