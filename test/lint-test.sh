@@ -106,6 +106,8 @@ plant script 'SC2115' test/zzz.sh '#!/bin/sh\n# zzz.sh - z\nrm -rf "$1"/*\n'
 plant python 'imported but unused' test/zzz.py '"""zzz.py - z"""\nimport os\n'
 plant python_program 'imported but unused' test/zzz \
 	'#!/usr/bin/env python3\n"""zzz - z"""\nimport os\n'
+plant unnamed_skip 'test/capabilities' test/zzz.py \
+	'"""zzz.py - z"""\nraise Skipped("no reason")\n'
 plant embedded_script 'SC2115' net/zzz.sh '# zzz.sh - z\nrm -rf "$1"/*\n'
 
 js() { # NAME WANT CODE: added to the web console

@@ -315,9 +315,16 @@ workflows=$(chosen $(find .github/workflows -name '*.yml' 2>/dev/null | sort))
 if [ -n "$workflows" ]; then
 	PATH=$here/build/deps/actionlint/bin:$PATH
 	if ! command -v actionlint >/dev/null; then
-		echo "skipped actionlint: install it, or micromamba for etc/deps.sh test"
+		echo "skipped actionlint: [conda] it is not installed"
 	elif ! said=$(actionlint -oneline $workflows 2>&1); then
 		say "$said"
 	fi
 fi
+
+# 12. A skip names a capability of test/capabilities.
+known=$(awk '/^[a-z]/ { print $1 }' "$here/test/capabilities" | paste -sd '|')
+grep -HnE '(raise (node\.)?Skipped|\sT_SKIP)\(' $tests $python /dev/null |
+	grep -vE "^test/(t\.h|run-test\.py):|(Skipped|T_SKIP)\(\"($known)\"," |
+	sed 's/^/lint: the first argument must be in test\/capabilities: /' |
+	grep . && bad=1
 exit $bad

@@ -7,7 +7,7 @@ cd "$(dirname "$0")/.." || exit 1
 . test/ok.sh
 if [ ! -e .git ] || [ "$(uname -m)" != x86_64 ] ||
 	! grep -qx ID=debian /etc/os-release; then
-	echo 'skipped release: it needs a clone, and Debian on amd64'
+	echo 'skipped release: [amd64] it needs a clone, and Debian on amd64'
 	echo 'release: 0 passed, 0 failed, 1 skipped'
 	exit
 fi

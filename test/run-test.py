@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """run-test.py - tests the gate's own programs, on copies in a scratch tree."""
 import os
+import pathlib
 import shutil
 import subprocess
 import sys
@@ -76,7 +77,7 @@ def test_the_summary_says_what_was_not_tested():
           "lint-c:\n\techo 9 passed, 0 failed\n")
     link("x.c")
     said = sh("test/run unit tidy")
-    has(said, "1 skipped: no-such is not installed\n    x.b", "1 long tests")
+    has(said, "1 skipped: [programs] no-such is not installed\n    x.b", "1 long tests")
     assert said.endswith("\n1 passed, 0 failed, 1 skipped\n"), said
     has(sh("test/run unit", 1, FAIL="1"), "\n0 passed, 1 failed, 1 skipped\n")
 
@@ -134,11 +135,26 @@ def test_each_runner_seals_its_tests():
 
 
 def host_tests(text, retried="", features="", always=""):
-    write("test/host/node.py", "class Skipped(Exception): pass\ncheck = wait_for = None\n")
+    write("test/host/node.py", pathlib.Path(REPO, "test/host/node.py").read_text())
+    write("swarm", "")
     write("test/host/cases/retried", retried)
     write("test/host/cases/features", features)
     write("test/host/cases/always", always)
     write("test/host/cases/c/test_x.py", "import os, signal\n" + text)
+
+
+def test_a_crash_is_never_an_expected_failure():
+    host_tests("import contextlib, node\n"
+               "def test_a():\n"
+               "    with contextlib.suppress(node.Crashed):\n"
+               "        node.Node.command(None, ['sh', '-c', os.environ['LINE']],\n"
+               "                          ok=eval(os.environ['OK']))\n")
+    for line, ok, status in [
+            ("exit 1", False, 0), ("exit 125", False, 0), ("exit 0", False, 1),
+            ("kill -KILL $$", False, 1), ("kill -KILL $$", None, 0),
+            ("kill -ABRT $$", False, 1), ("kill -SEGV $$", None, 1), ("exit 139", False, 1),
+            ("echo ==1==ERROR: AddressSanitizer: SEGV >&2; exit 1", False, 1)]:
+        sh("ulimit -c 0; test/host/run", status, LINE=line, OK=str(ok))
 
 
 def test_only_listed_tests_are_tried_again():

@@ -2,8 +2,10 @@
 #include "test/t.h"
 
 #include <errno.h>
+#include <linux/capability.h>
 #include <netinet/in.h>
 #include <sched.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 static const char *row = "";
@@ -83,11 +85,24 @@ t_is_thorough(void)
 	return getenv("TEST_LONG") != NULL && !t_is_sanitized();
 }
 
+bool
+t_is_root(void)
+{
+	struct __user_cap_header_struct header = {
+		.version = _LINUX_CAPABILITY_VERSION_3
+	};
+	struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3] = { 0 };
+	const unsigned wanted = 1U << CAP_SYS_ADMIN | 1U << CAP_NET_ADMIN;
+
+	return geteuid() == 0 && syscall(SYS_capget, &header, sets) == 0 &&
+	       (sets[0].effective & wanted) == wanted;
+}
+
 void
 t_needs_root(void)
 {
-	if (geteuid() != 0)
-		T_SKIP("it needs root");
+	if (!t_is_root())
+		T_SKIP("root", "it needs root");
 }
 
 void
@@ -99,7 +114,7 @@ t_needs_program(const char *name)
 	if (system(text) == 0)
 		return;
 	snprintf(text, sizeof(text), "%s is not installed", name);
-	T_SKIP(text);
+	T_SKIP("programs", text);
 }
 
 void
@@ -110,7 +125,7 @@ t_needs_ipv6(void)
 	const int fd = socket(AF_INET6, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 
 	if (fd < 0 || bind(fd, (const struct sockaddr *)&sa, sizeof(sa)) < 0)
-		T_SKIP("this machine has no IPv6");
+		T_SKIP("ipv6", "this machine has no IPv6");
 	close(fd);
 }
 
@@ -120,5 +135,5 @@ t_unshare(int flags)
 	if (unshare(flags) == 0)
 		return;
 	EQ(errno, EPERM);
-	T_SKIP("it needs root");
+	T_SKIP("root", "it needs root");
 }

@@ -43,11 +43,14 @@ void t_add(struct t *t, const char *path);
 #define T_ROW(name) t_row(name)
 
 /*
- * Ends a test that this machine cannot run. It is printed with the reason, and
- * counts as neither passed nor failed. Ask the kernel or another program what
- * is missing, never the code under test: its faults would become skips.
+ * Ends a test that this machine cannot run, because it lacks a capability of
+ * test/capabilities. The test counts as neither passed nor failed. Ask the
+ * kernel or another program what is missing, never the code under test: its
+ * faults would become skips.
  */
-#define T_SKIP(why) t_skip(why)
+#define T_SKIP(capability, why) t_skip(capability, why)
+/* Whether this is root with all its privileges, unlike in most containers. */
+bool t_is_root(void);
 /* Each skips the test if the machine lacks this. */
 void t_needs_root(void);
 void t_needs_program(const char *name);
@@ -79,6 +82,6 @@ void t_eq(const char *file, int line, const char *what, long long got,
 void t_eq_str(const char *file, int line, const char *what, const char *got,
 	      const char *want);
 void t_row(const char *name);
-_Noreturn void t_skip(const char *why);
+_Noreturn void t_skip(const char *capability, const char *why);
 
 #endif

@@ -70,9 +70,10 @@ t_add(struct t *t, const char *path)
 }
 
 _Noreturn void
-t_skip(const char *why)
+t_skip(const char *capability, const char *why)
 {
-	printf("skipped %s.%s: %s\n", current_file->name, current->name, why);
+	printf("skipped %s.%s: [%s] %s\n", current_file->name, current->name,
+	       capability, why);
 	exit(EXIT_SKIPPED);
 }
 

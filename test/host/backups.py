@@ -26,8 +26,7 @@ def newer(program):
 def recent():
     """Returns a restic that can repair, and leave attributes out."""
     if "--exclude-xattr" not in run(newer("restic"), "restore", "--help"):
-        raise Skipped("it needs restic 0.18, which \"make deps-test\" "
-                      "installs if micromamba is there")
+        raise Skipped("conda", "it needs restic 0.18")
     return newer("restic")
 
 
@@ -104,8 +103,7 @@ class S3:
         self.rclone, self.dir, self.process = newer("rclone"), c.dir + "/s3", None
         if not self.rclone or "--auth-key" not in run(
                 self.rclone, "serve", "s3", "--help", ok=False):
-            raise Skipped("it needs rclone 1.65, which \"make deps-test\" "
-                          "installs if micromamba is there")
+            raise Skipped("conda", "it needs rclone 1.65")
         os.mkdir(self.dir)
         run("mount", "-t", "tmpfs", "-o", "size=1g", "none", self.dir)
         c.mounts.append(self.dir)

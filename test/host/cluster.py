@@ -23,7 +23,7 @@ import time
 
 from disk import Disk
 from node import (CGROUP, DEADLINE, EMULATED, SANITIZED, SWARM, Failed, Gone,
-                  Node, check, thaw, wait_for)
+                  Node, check, check_exit, thaw, wait_for)
 
 BRIDGE = "swarm-test"
 NET = "10.9.0."
@@ -42,11 +42,11 @@ def die_with_parent():
 
 
 def run(*argv, ok=True):
+    """With ok=False the command may fail, but it must not crash."""
     done = subprocess.run(argv, capture_output=True, check=False, timeout=60,
                           stdin=subprocess.DEVNULL)
     out = (done.stdout + done.stderr).decode(errors="replace")
-    if ok and done.returncode != 0:
-        raise Failed(f"{' '.join(argv)}: exit {done.returncode}\n{out}")
+    check_exit(" ".join(argv), done.returncode, ok or None, out)
     return out
 
 

@@ -18,14 +18,16 @@ CONTAINERD_STORE = "--feature=containerd-snapshotter=true"  # the default of Doc
 
 def use_current():
     """From here on, this test finds today's dockerd, client, Compose and runc."""
+    if not os.path.exists(CURRENT + "/docker"):
+        raise Skipped("conda", "today's Docker is not unpacked")
     if not os.path.exists(CURRENT + "/dockerd"):
-        raise Skipped('it needs the Docker that "make deps-test" unpacks with micromamba')
+        raise Skipped("newest-docker", "today's dockerd does not run on this machine")
     os.environ["PATH"] = CURRENT + ":" + os.environ["PATH"]
 
 
 def use_debians():
     if not all(shutil.which(name) for name in ("dockerd", "containerd")):
-        raise Skipped("dockerd is not installed")
+        raise Skipped("programs", "dockerd is not installed")
 
 
 def add_plugins(config):

@@ -38,7 +38,7 @@ import backups
 import machine
 import routes
 from cluster import Cluster, Host
-from node import DEADLINE, REPO, SWARM, Failed, Gone, check, wait_for
+from node import DEADLINE, REPO, SWARM, Failed, Gone, check, check_no_crash, wait_for
 
 PARTS = re.compile(r"^<!-- test: (\w+) ?([^\n]*?) ?-->$|^```(\w*)\n(.*?)^```$",
                    re.M | re.S)
@@ -130,6 +130,7 @@ class Reader:
         done = subprocess.run(self.shell(command), stdin=subprocess.DEVNULL,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                               timeout=2 * DEADLINE, check=False)
+        check_no_crash(command, done.returncode, done.stdout.decode(errors="replace"))
         if done.returncode != status:
             raise Gone(f"{self.host}: {command}: exit {done.returncode}\n"
                        + done.stdout.decode(errors="replace")[-2000:])

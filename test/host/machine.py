@@ -10,7 +10,7 @@ import subprocess
 import threading
 
 from cluster import NET, Cluster, Host, run
-from node import DEADLINE, HERE, REPO, SWARM, Gone, check, wait_for
+from node import DEADLINE, HERE, REPO, SWARM, Gone, check, check_no_crash, wait_for
 
 DEBS = os.path.join(REPO, "build/deps/debs")
 PASSWORD = "it's a $ecret"
@@ -110,6 +110,7 @@ class Machine(Host):
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                               start_new_session=True, timeout=4 * DEADLINE,
                               check=False)
+        check_no_crash(command, done.returncode, done.stdout)
         if done.returncode != status:
             raise Gone(f"{self}: {command}: exit {done.returncode}\n"
                        + done.stdout[-3000:])

@@ -310,7 +310,7 @@ class Real:
     def __init__(self, where, host="127.0.0.1:5001", tls=None, tokens=None):
         self.program = shutil.which("docker-registry")
         if self.program is None:
-            raise Skipped("docker-registry is not installed")
+            raise Skipped("programs", "docker-registry is not installed")
         self.host, self.config = host, f"{where}/config.yml"
         # Go's bcrypt knows this form.
         hashed = crypt.crypt(PASSWORD, crypt.mksalt(crypt.METHOD_BLOWFISH,

@@ -28,6 +28,11 @@ if SANITIZED:
     os.environ["SWARM_WHOAMI"] = os.path.join(REPO, "swarm")
 CGROUP = "/sys/fs/cgroup"
 LONG = "TEST_LONG" in os.environ  # make test-long
+GATE_SLACK = 10  # make test runs many tests at once, so it multiplies time limits
+CRASH_SIGNALS = {signal.SIGABRT, signal.SIGBUS, signal.SIGFPE, signal.SIGILL,
+                 signal.SIGSEGV, signal.SIGSYS, signal.SIGTRAP}
+SANITIZER_REPORT = re.compile(r"ERROR: \w+Sanitizer|WARNING: ThreadSanitizer|"
+                              r"\.[ch]:\d+:\d+: runtime error:")
 
 
 def long(test):
@@ -51,10 +56,10 @@ def timed(test):
 
 
 def in_time(took, limit):
-    """Returns whether took is below limit. Times depend on the machine, so only
-    make test-long compares them."""
+    """Returns whether took is below limit. Only make test-long, which runs the
+    test alone, holds it to the exact limit."""
     check("TEST_UNTIMED" not in os.environ, "a test that uses in_time() needs @timed")
-    return took < limit or not LONG
+    return took < limit * (1 if LONG else GATE_SLACK)
 
 
 def seed():
@@ -75,8 +80,34 @@ class Gone(Failed):
 
 
 class Skipped(Exception):
-    """A test cannot run here, for the given reason. It counts as neither
-    passed nor failed."""
+    """A test cannot run, because this machine lacks a capability of
+    test/capabilities. It counts as neither passed nor failed."""
+
+    def __init__(self, capability, why):
+        super().__init__(f"[{capability}] {why}")
+
+
+class Crashed(Exception):
+    """A command has crashed. The test fails even if it catches this, or if
+    another thread has raised it."""
+    seen = []
+
+
+def check_no_crash(what, status, said):
+    """A shell reports a signal as 128 plus its number. A sanitizer exits with 1,
+    like a refusal, so only its report shows the difference."""
+    if status != 0 and (-status in CRASH_SIGNALS or status - 128 in CRASH_SIGNALS
+                        or SANITIZER_REPORT.search(said)):
+        Crashed.seen.append(f"{what}: it crashed, exit {status}\n{said[-4000:]}")
+        raise Crashed(Crashed.seen[-1])
+
+
+def check_exit(what, status, ok, said=""):
+    """ok=True expects the status 0. ok=False expects the command to exit with
+    another status, and not to be killed. ok=None accepts any end but a crash."""
+    check_no_crash(what, status, said)
+    if ok is not None and not (status == 0 if ok else status > 0):
+        raise Failed(f"{what}: exit {status}\n{said}")
 
 
 def check(cond, what):
@@ -187,8 +218,8 @@ class Background:
     def __exit__(self, *why):
         if not self.has_ended():
             self.process.send_signal(signal.SIGINT)
-        self.process.wait(30)
-        self.out.close()
+        with self.out:
+            check_no_crash(self.process.args, self.process.wait(30), self.text())
 
     def has_ended(self):
         return self.process.poll() is not None
@@ -307,9 +338,8 @@ class Node:
         if SANITIZED and os.path.exists(self.log_path):
             with contextlib.suppress(ProcessLookupError):
                 self.stop()  # unless an upgrade's guard has started another
-            found = re.search(r"(?s)(ERROR: \w+Sanitizer|WARNING: ThreadSanitizer|"
-                              r"runtime error:).{,6000}", self.log())
-            check(not found, found and found[0])
+            found = SANITIZER_REPORT.search(self.log())
+            check(not found, found and found.string[found.start():][:6000])
 
     def leave(self):
         if self.process and self.process.poll() is None:
@@ -375,9 +405,8 @@ class Node:
         return answer
 
     def command(self, argv, ok=True, stdin=None, env=None, stderr=False, timeout=120):
-        """ok: True expects exit code 0, False expects another one, None
-        accepts any. Returns stdout, and stderr if wanted or if ok is not
-        True."""
+        """For ok, see check_exit(). Returns stdout, and stderr if wanted or if
+        ok is not True."""
         try:
             done = subprocess.run(argv, input=stdin, capture_output=True,
                                   timeout=max(timeout, DEADLINE), check=False,
@@ -388,8 +417,7 @@ class Node:
             raise
         out = done.stdout.decode(errors="replace")
         err = done.stderr.decode(errors="replace")
-        if ok is not None and (done.returncode == 0) != ok:
-            raise Failed(f"{' '.join(argv)}: exit {done.returncode}\n{out}{err}")
+        check_exit(" ".join(argv), done.returncode, ok, out + err)
         return out if ok and not stderr else out + err
 
     def swarm(self, *args, **kw):

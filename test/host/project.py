@@ -2,7 +2,7 @@
 import os
 import subprocess
 
-from node import SWARM, Failed
+from node import SWARM, check_exit
 
 
 def own_disks(c):
@@ -53,8 +53,7 @@ class Project:
             [*enter, "env", "-C", self.folder, SWARM, "-H", self.door,
              *args], stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
             stdin=subprocess.DEVNULL, text=True, errors="replace", timeout=300, check=False)
-        if ok is not None and (done.returncode == 0) != ok:
-            raise Failed(f"swarm {args}: exit {done.returncode}\n{done.stdout}")
+        check_exit(f"swarm {args}", done.returncode, ok, done.stdout)
         return done.stdout
 
     def deploy(self, *args, **kw):

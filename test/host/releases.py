@@ -12,7 +12,7 @@ def program(version):
     """Returns the path of a released program. The gate builds only the last two."""
     path = os.path.join(REPO, "build/released", version, "swarm")
     if not os.access(path, os.X_OK):
-        raise Skipped(f"release {version} is not built: test/host/released/"
+        raise Skipped("history", f"release {version} is not built: test/host/released/"
                       "build does that, from the git history")
     return path
 

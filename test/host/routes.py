@@ -51,7 +51,7 @@ def load(c, name, fill):
 
 def fill_newer(top):
     if not os.path.isdir(NEWER):
-        raise Skipped('it needs the HAProxy that "make deps-test" unpacks')
+        raise Skipped("programs", 'it needs the HAProxy that "make deps-test" unpacks')
     images.sh("cp", "-a", NEWER + "/usr", top)
 
 

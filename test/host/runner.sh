@@ -22,7 +22,7 @@ echo hello >"$root/data/file"
 failed=0 unified=/sys/fs/cgroup/unified
 for name in runc crun; do
 	if ! runtime=$(command -v "$name"); then
-		echo "skipped runner.$name: $name is not installed"
+		echo "skipped runner.$name: [programs] $name is not installed"
 		continue
 	fi
 	echo "# $name"

@@ -23,7 +23,7 @@ def unit(name, **env):
     """Runs the unit tests whose names contain this one."""
     path = os.path.join(REPO, "build/gcc/unit-net")
     if not os.path.exists(path):
-        raise Skipped(f"{path} is not built (make test-vm does)")
+        raise Skipped("programs", f"{path} is not built (make test-vm does)")
     # The guest's changes end with it.
     env = {**os.environ, **env, "SWARM_SEALED": "1"}
     done = subprocess.run([path, name], cwd=REPO, env=env, check=False, text=True,

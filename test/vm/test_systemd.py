@@ -54,7 +54,7 @@ def test_an_upgrade_and_a_reboot():
     program back after a failed one or a crash, and the host reboots once."""
     check(os.environ.get("VM_GUEST"), "this installs into the machine")
     if not os.path.exists(SYSTEMD):
-        raise Skipped("there is no systemd")
+        raise Skipped("systemd", "there is no systemd")
     c = types.SimpleNamespace(dir=tempfile.mkdtemp())
     install(c.dir)
     s, new = System(c.dir), other_build(c)

@@ -9,7 +9,7 @@ import time
 
 from cluster import BRIDGE, NET, die_with_parent, run
 from machine import HOME, PASSWORD, Machines
-from node import DEADLINE, REPO, Failed, Gone, check, wait_for
+from node import DEADLINE, REPO, Failed, Gone, check, check_no_crash, wait_for
 
 IMAGE = os.path.join(REPO, "build/deps/guest")
 # The kernel has NVMe and ext4 built in, so it needs no initrd.
@@ -95,6 +95,7 @@ class Guest:
                 stderr=subprocess.STDOUT, timeout=seconds, check=False)
         except subprocess.TimeoutExpired:
             raise Gone(f"{self}: {script}: no end after {seconds} s") from None
+        check_no_crash(script, done.returncode, done.stdout)
         if ok and done.returncode != 0:
             raise Gone(f"{self}: {script}: exit {done.returncode}\n"
                        + done.stdout[-3000:])

@@ -173,7 +173,7 @@ def test_docker_py():
 def test_dockerode():
     modules = os.path.join(REPO, "build/deps/npm/node_modules")
     if not os.path.isdir(os.path.join(modules, "dockerode")):
-        raise Skipped("dockerode is not installed: make deps-test")
+        raise Skipped("programs", "dockerode is not installed: make deps-test")
     with Node() as n:
         n.init()
         n.swarm("image", "load", "-i", images.busybox(n.dir))

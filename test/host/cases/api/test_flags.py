@@ -16,7 +16,7 @@ import tempfile
 import threading
 import urllib.parse
 
-from node import SWARM, Skipped, check, long
+from node import SWARM, Skipped, check, check_no_crash, long
 
 NETWORK = {"Name": "back", "Id": "n" * 25, "Scope": "swarm",
            "Driver": "overlay"}
@@ -415,6 +415,7 @@ def sent(server, program, words, cwd):
         stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
         stderr=subprocess.DEVNULL, timeout=60, check=False,
         env={"PATH": os.environ["PATH"], "HOME": cwd, "HERE": "from-here"})
+    check_no_crash(words, done.returncode, "")
     asked = [{"what": what, "query": bare(query), "body": bare(body)}
              for what, query, body in server.seen]
     return {"fails": done.returncode != 0, "requests": len(asked),
@@ -466,7 +467,7 @@ def rows():
 @long
 def test_a_command_line_asks_for_what_dockers_client_asks():
     if not shutil.which("docker"):
-        raise Skipped("no docker client")
+        raise Skipped("programs", "no docker client")
     wrong = []
     with tempfile.TemporaryDirectory() as d:
         with open(d + "/env", "w") as f:
@@ -484,7 +485,7 @@ def test_a_command_line_asks_for_what_dockers_client_asks():
 
 def test_each_flag_that_dockers_client_has_is_compared():
     if not shutil.which("docker"):
-        raise Skipped("no docker client")
+        raise Skipped("programs", "no docker client")
     missing = set()
     for command in COMMANDS:
         lines = " ".join(r for r in rows() if r.startswith(command + " "))

@@ -44,7 +44,7 @@ def descriptions(page):
 @long
 def test_no_description_is_dockers():
     if not shutil.which("docker"):
-        raise Skipped("no docker client")
+        raise Skipped("programs", "no docker client")
     theirs = set()
     for program in filter(shutil.which, ("docker", "dockerd")):
         for _, page in pages(program):

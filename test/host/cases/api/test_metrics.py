@@ -33,7 +33,7 @@ def metrics(n):
 
 def promtool(*args, text=""):
     if not shutil.which("promtool"):
-        raise Skipped("promtool is not installed")
+        raise Skipped("programs", "promtool is not installed")
     done = subprocess.run(["promtool", *args], input=text.encode(),
                           capture_output=True, check=False, timeout=60)
     said = (done.stdout + done.stderr).decode()

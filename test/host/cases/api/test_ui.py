@@ -284,7 +284,7 @@ def test_a_browser_opens_where_there_is_a_desktop():
             other = subprocess.run(
                 ["setpriv", "--reuid", "65534", "--clear-groups", "curl", "-s",
                  ui.address], check=False, capture_output=True)
-            check(other.returncode != 0 and other.stdout == b"", other)
+            check(other.returncode > 0 and other.stdout == b"", other)
 
 
 def test_everybodys_page_only_shows():

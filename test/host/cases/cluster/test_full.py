@@ -26,7 +26,7 @@ def mount(n, kind):
     if subprocess.run(["mount", "-o", "loop", image, n.root],
                       check=False).returncode != 0:
         n.sweep()
-        raise Skipped(f"cannot mount {kind} from a loop device")
+        raise Skipped("filesystem", f"cannot mount {kind} from a loop device")
 
 
 def load(n, name, layers=0):

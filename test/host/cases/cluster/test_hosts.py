@@ -212,7 +212,7 @@ mkdir /etc/apk; printf '%s\\n' '#/old/main' /v3/main '#/v3/community' >/etc/apk/
 @long
 def test_other_distributions():
     if not glob.glob(DEBS + "/opendoas_*"):
-        raise Skipped("doas is missing: make deps-test")
+        raise Skipped("programs", "doas is missing: make deps-test")
     with machines("rhel", "alpine") as (laptop, rhel, alpine):
         rhel.sh(INSTALLS, "dnf", "*install?crun*", "crun")
         alpine.sh(INSTALLS, "apk", "*runc*-X?/v3/community", "runc")

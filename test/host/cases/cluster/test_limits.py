@@ -52,7 +52,7 @@ def test_a_container_may_open_many_files():
     crun, since some builds of runc raise the limit themselves."""
     crun = shutil.which("crun")
     if crun is None:
-        raise Skipped("crun is not installed")
+        raise Skipped("programs", "crun is not installed")
     with limited("ulimit -Sn 256; ulimit -Hn 4096;", crun) as n:
         n.init()
         n.create("--name", "w", "swarm/whoami")
@@ -103,7 +103,7 @@ def kb(pid, word):
 @contextlib.contextmanager
 def fifty_tasks():
     if SANITIZED:
-        raise Skipped("sanitizers take more")
+        raise Skipped("no-sanitizer", "sanitizers take more")
     with Node() as n:
         n.init()
         n.create("--replicas", "50", "swarm/whoami")

@@ -356,7 +356,7 @@ def test_its_client_leaves():
                 check=False, timeout=20, env={**os.environ,
                                               "SWARM_HOST": n.host})
             check_in(b"write to stdout: No space left", got.stderr)
-            check(got.returncode != 0, command)
+            check(0 < got.returncode < 128, command)
         subprocess.run(
             ["sh", "-c", "head -c 3000000 /dev/zero | "
              f"{SWARM} exec -i deaf sh -c 'sleep 1; cat >/f' | true"],

@@ -77,7 +77,7 @@ def test_a_check_whose_program_is_missing_fails():
 def test_without_the_memory_controller():
     """As on Raspberry Pi OS. Each backup has a memory limit, too."""
     if not os.path.ismount("/sys/fs/cgroup/memory"):
-        raise Skipped("only cgroups v1 can hide a controller")
+        raise Skipped("cgroup-v1", "only cgroups v1 can hide a controller")
     with Cluster(1) as c:
         m = c.hosts[0]
         m.inside("umount", "/sys/fs/cgroup/memory")

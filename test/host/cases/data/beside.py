@@ -10,7 +10,7 @@ import subprocess
 import dockerd
 import registry
 from cluster import Cluster, cgroups_of, die_with_parent, run
-from node import CGROUP, DEADLINE, SWARM, Failed, Meanwhile, check, wait_for
+from node import CGROUP, DEADLINE, SWARM, Failed, Meanwhile, check, check_no_crash, wait_for
 
 IMAGE = "localhost/shop:1"
 PORT = 7000
@@ -99,6 +99,7 @@ def sh(host, command, status=0, folder="/srv/shop"):
     done = subprocess.run(argv(host, command, folder), text=True, check=False,
                           stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                           stderr=subprocess.STDOUT, timeout=4 * DEADLINE)
+    check_no_crash(command, done.returncode, done.stdout)
     if status is not None and done.returncode != status:
         raise Failed(f"{host}: {command}: exit {done.returncode}\n{done.stdout}")
     return done.stdout

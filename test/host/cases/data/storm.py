@@ -18,7 +18,7 @@ import data
 import images
 import routes
 from cluster import NET, DiskCluster, DiskHost
-from node import SWARM, Meanwhile, check, wait_for
+from node import SWARM, Meanwhile, check, check_no_crash, wait_for
 from team import Team, TeamHost, tar
 from test_databases import client
 
@@ -122,6 +122,7 @@ class Shop(Team, DiskCluster):
         done = subprocess.run(["timeout", str(COMMAND_S), *argv], input=stdin, check=False,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         self.say(line, "exits", done.returncode, done.stdout[-400:].decode(errors="replace"))
+        check_no_crash(line, done.returncode, done.stdout.decode(errors="replace"))
         return done.returncode == 0
 
 

@@ -20,7 +20,7 @@ class FileServer(Meanwhile):
     def __init__(self):
         super().__init__()
         if not os.path.exists("/dev/fuse"):
-            raise Skipped("this machine has no /dev/fuse")
+            raise Skipped("fuse", "this machine has no /dev/fuse")
         self.fd, self.hangs = os.open("/dev/fuse", os.O_RDWR), False
         self.path = tempfile.mkdtemp(prefix="swarm-shared-")
         options = f"fd={self.fd},rootmode=40000,user_id=0,group_id=0"

@@ -49,7 +49,7 @@ def broker(*keys):
 
 def load(c):
     if not shutil.which("amqp-publish") or not shutil.which("rabbitmq-server"):
-        raise Skipped("RabbitMQ is not installed: etc/deps.sh apps does that")
+        raise Skipped("apps", "RabbitMQ is not installed: etc/deps.sh apps does that")
     c.hosts[0].swarm("image", "load", "-i", images.rabbitmq(c.dir))
 
 

@@ -429,7 +429,7 @@ def test_a_run_whose_host_comes_back_after_a_takeover_gets_no_empty_volume():
             w.boot()
             wait_for("the command ends", command.has_ended)
             check_in("run it again", command.text())
-            check(command.process.returncode != 0, command.text())
+            check(0 < command.process.returncode < 128, command.text())
         wait_for("the old copy is set aside", lambda: copies(w, "former"))
         standby(c, "db")
         check(not os.path.exists(path(w, "db")), "the host has made the volume anew")

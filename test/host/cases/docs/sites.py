@@ -38,7 +38,7 @@ class Site(Customers):
     @classmethod
     def require(cls):
         if not os.path.exists(cls.program):
-            raise Skipped(f'it needs the {cls.__name__} that "etc/deps.sh apps" fetches')
+            raise Skipped("apps", f'it needs the {cls.__name__} that "etc/deps.sh apps" fetches')
 
     def __init__(self, ips, url, root, laptop):
         self.login = {}

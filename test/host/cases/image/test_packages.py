@@ -35,7 +35,7 @@ def push(layout, ca):
 def test_services_run_packages_from_a_registry():
     """nginx serves, redis answers, PostgreSQL computes."""
     if shutil.which("skopeo") is None:
-        raise Skipped("skopeo is not installed")
+        raise Skipped("programs", "skopeo is not installed")
     with Node() as n, names(n):
         n.init()
         ca, pair = mock_registry.certificates(n.dir, "registry.test")
@@ -55,7 +55,7 @@ def test_services_run_packages_from_a_registry():
                 "redis-cli", "-h", n.address(n.live("store")[0]),
                 "ping") == "PONG")
             if shutil.which("pg_ctlcluster") is None:
-                raise Skipped("PostgreSQL is not installed")
+                raise Skipped("programs", "PostgreSQL is not installed")
             base = push(images.postgres(n.dir), ca)
             n.create("--name", "base", base)
             wait_for("PostgreSQL computes", lambda: ask(

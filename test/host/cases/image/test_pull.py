@@ -436,7 +436,7 @@ def trust(ca, host):
     where = f"/etc/docker/certs.d/{host}"
     if not os.path.ismount("/etc/docker"):
         if not os.path.isdir("/etc/docker"):
-            raise Skipped("/etc/docker does not exist")
+            raise Skipped("programs", "/etc/docker does not exist")
         images.sh("mount", "-t", "tmpfs", "none", "/etc/docker")
     os.makedirs(where, exist_ok=True)
     with open(ca, "rb") as f, open(f"{where}/ca.crt", "wb") as to:

@@ -282,7 +282,7 @@ def vips_of_sctp(who, cli, vip):
     try:
         servers = [Server(t.ns, 9001, proto=net.SCTP) for t in who]
     except OSError:
-        print("skipped network.vips_of_sctp: this kernel has no SCTP")
+        print("skipped network.vips_of_sctp: [sctp] this kernel has no SCTP")
         return
     for t in cli:
         with net.socket_in(t.ns, proto=net.SCTP) as s:

@@ -49,7 +49,7 @@ def refused():
 def test_an_encrypted_network_is_refused():
     """With this machine's kernel."""
     if has_esp():
-        raise Skipped("this kernel has ESP; test/vm takes it away")
+        raise Skipped("no-esp", "this kernel has ESP; test/vm takes it away")
     refused()
 
 

@@ -149,7 +149,7 @@ def test_two_services_ask_for_one_route_at_once():
         time.sleep(0.5)
         other.go_on()
         if any("has it already" in str(f.exception()) for f in both):
-            raise Skipped("the requests did not overlap")
+            raise Skipped("overlap", "the requests did not overlap")
         lost, won = wait_for("the problem", lambda: re.search(
             r"(.) service (.) has it too",
             m.swarm("route", "ls", "--format", "{{.Service}} {{.Reason}}"))).groups()

@@ -70,7 +70,7 @@ def test_traefik_loses_no_request_in_an_update_or_a_renewal():
         return not old & proxies()
 
     if not os.path.exists(TRAEFIK):
-        raise Skipped('it needs the Traefik that "etc/deps.sh bench" installs')
+        raise Skipped("apps", 'it needs the Traefik that "etc/deps.sh apps" installs')
     with Cluster(managers=2) as c:
         m = c.hosts[0]
         routes.load(c, "localhost/traefik:1",

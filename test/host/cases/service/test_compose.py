@@ -226,7 +226,7 @@ def storage_env(where, program):
     """Returns variables with which buildah and podman keep their images in
     where."""
     if shutil.which(program) is None:
-        raise Skipped("no " + program)
+        raise Skipped("programs", "no " + program)
     write(where, {"storage.conf": f"""[storage]
 driver = "vfs"
 graphroot = "{where}/buildah"

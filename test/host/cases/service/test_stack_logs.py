@@ -54,6 +54,7 @@ def test_a_stacks_lines_come_in_the_order_of_time():
         m.swarm("stack", "rm", "--detach=false", "s")
         wait_for("the ended tasks are deleted", lambda: not m.tasks())
         deploy(c, {"a": "7", "b": "8"})
+        says(m, "line 7", "stack", "logs", "s")
         out = says(m, "line 8", "stack", "logs", "s")
         check(lines("s") == "124578", ("with the removed tasks", out))
 

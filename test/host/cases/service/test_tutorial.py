@@ -159,7 +159,7 @@ def play(c, run, *flags):
 @long
 def test_the_tutorials_stacks_work_by_both_clients():
     if SANITIZED:
-        raise Skipped("ten replicas of a sanitized program are too slow")
+        raise Skipped("no-sanitizer", "ten replicas of a sanitized program are too slow")
     with Cluster(managers=3, workers=2) as c:
         h = c.hosts[0]
         make_images(h, c.dir)

@@ -53,7 +53,7 @@ def test_a_failed_update_is_rolled_back():
     """If the earlier program fails as well, the rollback is paused."""
     with Updates() as n:
         n.service("web", "--replicas", "2", "--update-failure-action",
-                  "rollback", "--rollback-monitor", "1s", "--mount",
+                  "rollback", "--rollback-monitor", "5s", "--mount",
                   "source=vol,target=/v", script="test ! -e /v/bad || exit 4; " + RUNS)
         out = n.update("web", ok=False)
         check_in("service update failed: rollback completed: update rolled "

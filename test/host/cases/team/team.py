@@ -11,7 +11,7 @@ import tarfile
 
 import archives
 from cluster import Cluster, Host, run
-from node import DEADLINE, SWARM, Answer, check, wait_for
+from node import DEADLINE, SWARM, Answer, check, check_no_crash, wait_for
 
 IMAGE = "localhost/app:1"
 PREPARE = """set -e
@@ -127,6 +127,7 @@ class User:
                               stderr=subprocess.STDOUT, env=self.env,
                               timeout=2 * DEADLINE, check=False)
         said = done.stdout.decode(errors="replace")
+        check_no_crash(argv, done.returncode, said)
         check(status in (None, done.returncode),
               f"{self.name}: {argv[1:]}: exit {done.returncode}\n{said}")
         return said

@@ -35,7 +35,7 @@ def test_traefik_finds_services_and_containers():
                 f"traefik.http.services.{name}.loadbalancer.server.port": "80"}
 
     if not os.path.exists(TRAEFIK):
-        raise Skipped('it needs the Traefik that "etc/deps.sh bench" installs')
+        raise Skipped("apps", 'it needs the Traefik that "etc/deps.sh apps" installs')
     with Team(managers=1, workers=1) as c:
         m = c.hosts[0]
         routes.load(c, "localhost/libraries:1", lambda top: images.libraries("/bin/true", top))

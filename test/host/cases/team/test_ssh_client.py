@@ -89,7 +89,7 @@ def test_a_command_has_no_file_variable_or_program():
             said = boss.ssh(command + " >/run/lock/out" * command.startswith("system"), None)
             done = subprocess.run(boss.argv(command), capture_output=True, timeout=60,
                                   stdin=subprocess.DEVNULL, check=False)
-            check(done.returncode not in (0, 255) and "root:" not in said, f"{command}: {said}")
+            check(0 < done.returncode < 128 and "root:" not in said, f"{command}: {said}")
         check(not m.swarm("secret", "ls", "-q"), "a file of the host was read")
         check(boss.ssh("exec -e SSH_CONNECTION -e PATH=/bin shop-web-1 sh -c 'echo x$SSH_CONNECTION'")
               == "x\n", "a variable of the host is seen")

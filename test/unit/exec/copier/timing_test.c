@@ -142,7 +142,7 @@ T(all_is_read_again_if_the_senders_clock_was_set)
 	struct round r;
 
 	if (access("/proc/self/timens_offsets", F_OK) < 0)
-		T_SKIP("this kernel has no time namespaces");
+		T_SKIP("time-ns", "this kernel has no time namespaces");
 	two_hosts();
 	write_at(FILE_PATH, 0, MIB, 1);
 	exact_round();

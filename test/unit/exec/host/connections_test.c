@@ -33,7 +33,7 @@ T(only_a_connection_in_use_is_open)
 
 		T_ROW(rows[i].name);
 		if (server < 0)
-			T_SKIP("this kernel has no IPv6");
+			T_SKIP("ipv6", "this kernel has no IPv6");
 		EQ(bind(server, rows[i].addr, rows[i].len), 0);
 		EQ(listen(server, 1), 0);
 		OK(!connections_are_open(getpid()));

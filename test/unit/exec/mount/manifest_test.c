@@ -65,7 +65,7 @@ T(a_changed_byte_is_noticed_but_not_a_filled_hole)
 	EQ(manifest_write(copy, &e), 0);
 	EQ(fstatat(copy, MANIFEST_FILE, &manifest, 0), 0);
 	if (manifest.st_size == 16)
-		T_SKIP("the temporary folder is on btrfs or XFS");
+		T_SKIP("filesystem", "the temporary folder is on btrfs or XFS");
 	EQ(pwrite(rows, "", 1, 500000), 1);
 	EQ(futimens(rows, times), 0);
 	EQ(manifest_check(copy, &e), 0);

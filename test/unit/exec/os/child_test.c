@@ -186,7 +186,8 @@ T(a_program_that_is_missing_is_an_error_of_the_start)
 	struct err e;
 
 	if (T_THREADS_SANITIZED)
-		T_SKIP("ThreadSanitizer turns vfork(2) into fork(2)");
+		T_SKIP("no-sanitizer",
+		       "ThreadSanitizer turns vfork(2) into fork(2)");
 	EQ(spawn((const char *[]){ "no-such-program", NULL }, &how, &e),
 	   -ENOENT);
 	EQ_STR(e.msg,

@@ -45,8 +45,9 @@ has_locked_pages(void)
 
 T(the_code_stays_locked_when_it_is_given_back)
 {
-	if (syscall(SYS_mlock2, NULL, 0, MLOCK_ONFAULT) < 0 || geteuid() != 0)
-		T_SKIP("it needs root and mlock2()");
+	t_needs_root();
+	if (syscall(SYS_mlock2, NULL, 0, MLOCK_ONFAULT) < 0)
+		T_SKIP("kernel", "this kernel has no mlock2()");
 	OK(!has_locked_pages());
 	mem_lock_code();
 	OK(has_locked_pages());

@@ -82,7 +82,8 @@ T(users_are_told_why_there_is_no_connection)
 	struct err e;
 
 	if (T_THREADS_SANITIZED)
-		T_SKIP("ThreadSanitizer turns vfork(2) into fork(2)");
+		T_SKIP("no-sanitizer",
+		       "ThreadSanitizer turns vfork(2) into fork(2)");
 	OK(mkdtemp(dir) != NULL);
 	snprintf(path, sizeof(path), "%s/ssh", dir);
 	before = before != NULL ? strdup(before) : NULL;

@@ -227,7 +227,7 @@ T(a_network_with_filtered_frames_is_found)
 
 	own_namespace();
 	if (access("/proc/sys/net/bridge", F_OK) < 0)
-		T_SKIP("br_netfilter is not loaded");
+		T_SKIP("br-netfilter", "br_netfilter is not loaded");
 	must(sysctl_set(nf, "1", &e), &e);
 	OK(mkdtemp(dir) != NULL);
 	snprintf(path, sizeof(path), "%s/net-4096", dir);

@@ -45,7 +45,7 @@ needs_esp(void)
 	if (system("ip xfrm state add src 192.0.2.1 dst 192.0.2.9 proto esp "
 		   "spi 4096 aead 'rfc4106(gcm(aes))' 0x$(printf %040d 1) "
 		   "128") != 0)
-		T_SKIP("this kernel has no ESP");
+		T_SKIP("esp", "this kernel has no ESP");
 	EQ(system("ip xfrm state flush"), 0);
 }
 
@@ -176,7 +176,7 @@ open_ipsec(void)
 	struct err e;
 
 	if (fd < 0)
-		T_SKIP("this kernel has no IPsec");
+		T_SKIP("esp", "this kernel has no IPsec");
 	close(fd);
 	must(nl_open(NETLINK_XFRM, &nl, &e), &e);
 	return nl;

@@ -80,7 +80,7 @@ BOTH(carries_sctp)
 	fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, SCTP);
 	enter(NULL);
 	if (fd < 0)
-		T_SKIP("this kernel has no SCTP");
+		T_SKIP("sctp", "this kernel has no SCTP");
 	close(fd);
 	balance(service(VIP, 0, 0), 0, TASKS);
 	each_answers(SCTP, VIP, 90, 2);

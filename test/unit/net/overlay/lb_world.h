@@ -292,9 +292,10 @@ new_world(enum lb_kind kind)
 
 	t_unshare(CLONE_NEWNET);
 	w.home = open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC);
-	if (!has(kind))
-		T_SKIP(kind == LB_IPVS ? "this kernel has no IPVS"
-				       : "this kernel has no nftables");
+	if (kind == LB_IPVS && !has(kind))
+		T_SKIP("ipvs", "this kernel has no IPVS");
+	if (kind != LB_IPVS && !has(kind))
+		T_SKIP("nftables", "this kernel has no nftables");
 	w.kind = kind;
 	w.lb = new_netns();
 	w.client = new_netns();
