@@ -10,6 +10,10 @@
 #define TIMEOUT_NS (30 * NS_PER_S)
 #define RETRIES 3
 
+#define QUICK_NS NS_PER_S
+/* Quick probes end this long after the start period, even without a success. */
+#define QUICK_MAX_MS 600000
+
 static int64_t
 pick(int64_t spec, int64_t image, int64_t usual)
 {
@@ -81,6 +85,16 @@ interval_ms(const struct health *h, uint64_t now_ms)
 	return ms(h->check.interval_ns);
 }
 
+static uint64_t
+pause_ms(const struct health *h, uint64_t now_ms)
+{
+	if (h->quick_ms == 0 ||
+	    now_ms - h->started_ms >=
+		    ms(h->check.start_period_ns) + QUICK_MAX_MS)
+		return interval_ms(h, now_ms);
+	return min_u64(h->quick_ms, interval_ms(h, now_ms));
+}
+
 void
 health_begin(struct health *h, const struct healthcheck *c, uint64_t now_ms,
 	     uint64_t age_ms)
@@ -97,6 +111,19 @@ health_begin(struct health *h, const struct healthcheck *c, uint64_t now_ms,
 	};
 	if (wanted)
 		h->next_ms = now_ms + interval_ms(h, now_ms);
+}
+
+void
+health_hurry(struct health *h, const struct healthcheck *spec,
+	     const struct healthcheck *image, uint64_t now_ms)
+{
+	if (h->state == HEALTH_NONE)
+		return;
+	h->quick_ms = ms(pick(spec != NULL ? spec->start_interval_ns : 0,
+			      image != NULL ? image->start_interval_ns : 0,
+			      QUICK_NS));
+	h->count_ms = h->next_ms;
+	h->next_ms = now_ms + pause_ms(h, now_ms);
 }
 
 bool
@@ -117,14 +144,15 @@ health_result(struct health *h, uint64_t now_ms, bool healthy)
 	check(h->state != HEALTH_NONE);
 	h->probe_id = 0;
 	if (healthy) {
-		h->streak = 0;
+		h->streak = h->quick_ms = 0;
 		h->state = HEALTH_HEALTHY;
-	} else if (!is_early(h, h->probe_ms)) {
-		h->streak++;
+	} else if (h->quick_ms == 0 || h->probe_ms >= h->count_ms) {
+		h->streak += !is_early(h, h->probe_ms);
 		if (h->streak >= (uint64_t)h->check.retries)
 			h->state = HEALTH_UNHEALTHY;
+		h->count_ms = now_ms + interval_ms(h, now_ms);
 	}
-	h->next_ms = now_ms + interval_ms(h, now_ms);
+	h->next_ms = now_ms + pause_ms(h, now_ms);
 }
 
 void
@@ -138,7 +166,7 @@ void
 health_go_on(struct health *h, uint64_t now_ms)
 {
 	if (h->state != HEALTH_NONE)
-		h->next_ms = now_ms + interval_ms(h, now_ms);
+		h->next_ms = now_ms + pause_ms(h, now_ms);
 }
 
 const char *

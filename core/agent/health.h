@@ -24,6 +24,9 @@ struct health {
 	uint64_t probe_ms; /* when the probe started */
 	uint64_t next_ms;  /* when to probe next; UINT64_MAX: no timer */
 	uint64_t started_ms;
+	/* See health_hurry(). Failures of probes before count_ms do not count.
+	 */
+	uint64_t quick_ms, count_ms;
 };
 
 /* Merges the spec's check with the image's, which fills in what the spec leaves
@@ -39,6 +42,14 @@ bool health_argv(const struct healthcheck *c, struct arena *a,
 /* age_ms: for how long the container has been running. */
 void health_begin(struct health *h, const struct healthcheck *c,
 		  uint64_t now_ms, uint64_t age_ms);
+/*
+ * Call it after health_begin(), with the arguments of health_merge(). Until the
+ * first success, probes then run every second, or at the start interval if one
+ * is given. Only one failure per interval counts, so the container has as much
+ * time to become healthy as without this call.
+ */
+void health_hurry(struct health *h, const struct healthcheck *spec,
+		  const struct healthcheck *image, uint64_t now_ms);
 /* If a probe is due, marks it as running with this ID, until health_result(),
  * and returns true. */
 bool health_due(struct health *h, uint64_t now_ms, uint64_t id);

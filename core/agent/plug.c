@@ -146,6 +146,7 @@ needs(const struct agent *a, const struct local_task *lt, const struct fact *f)
 	case FACT_ADDRESS:
 	case FACT_CALLER:
 	case FACT_PEER:
+	case FACT_HOLD:
 	case FACT_SERVICE:
 	case FACT_BACKEND:
 	case FACT_SELF:
@@ -193,6 +194,8 @@ plug_is_done(const struct agent *a, struct local_task *lt,
 
 /* ---- before it is stopped ----------------------------------------------- */
 
+#define HELD_GRACE_MS 250
+
 bool
 plug_drains(const struct agent *a, const struct local_task *lt)
 {
@@ -218,16 +221,27 @@ plug_drain_ms(const struct local_task *lt)
  * A distant client sends its request well after it has connected, and many
  * servers close such a connection on SIGTERM. So a task behind the routing mesh
  * that has connections goes on for a moment, unless that prolongs an outage.
+ * If new connections are held, the moment is short: they wait for it, too.
  */
+static uint64_t
+grace_ms(const struct agent *a, const struct local_task *lt)
+{
+	const char *service_id = str_or(lt->task->service_id, "");
+
+	if (endpoint_uses_ingress(lt->task->endpoint, &lt->task->spec) &&
+	    view_mesh_serves(a->view, service_id))
+		return AGENT_DRAIN_MS;
+	return view_holds(a->view, service_id) ? HELD_GRACE_MS : 0;
+}
+
 void
 plug_drained(struct agent *a, struct local_task *lt)
 {
 	if (!plug_drains(a, lt) || lt->drain_ms == UINT64_MAX ||
-	    !endpoint_uses_ingress(lt->task->endpoint, &lt->task->spec) ||
-	    !view_mesh_serves(a->view, str_or(lt->task->service_id, ""))) {
+	    grace_ms(a, lt) == 0) {
 		lt->drained = true;
 		return;
 	}
-	lt->drain_ms = min_u64(lt->drain_ms, a->now.mono_ms + AGENT_DRAIN_MS);
+	lt->drain_ms = min_u64(lt->drain_ms, a->now.mono_ms + grace_ms(a, lt));
 	(void)out_order(a, lt, RUNNER_LOOK, NULL);
 }

@@ -62,6 +62,7 @@ LOCAL_TYPE(net_service, "Service",
 	BOOL(is_compose, "IsCompose", 21, OMIT),
 	STRING(stack, "Stack", 23, OMIT),
 	BOOL(is_single, "IsSingle", 22, OMIT),
+	BOOL(may_hold, "MayHold", 24, OMIT),
 	LIST(limited_ports, "LimitedPorts", 5, OMIT, port_config),
 	LIST(shared_ports, "SharedPorts", 6, OMIT, port_config));
 #undef THIS
@@ -77,6 +78,7 @@ LOCAL_TYPE(net_task, "Task",
 	LIST(ports, "Ports", 7, 0, port_config),
 	LIST(routes, "Routes", 10, OMIT | SINCE(RELEASE_0_3), route_spec),
 	BOOL(is_starting, "IsStarting", 13, OMIT),
+	BOOL(is_awaited, "IsAwaited", 14, OMIT),
 	BOOL(is_early, "IsEarly", 12, OMIT),
 	BOOL(is_unproved, "IsUnproved", 11, OMIT));
 #undef THIS
@@ -275,6 +277,14 @@ put_ports(struct net_service *x, const struct endpoint *e, struct arena *a)
 }
 
 static bool
+is_to_serve(const struct service *s)
+{
+	return s->stopped_at == 0 && s->job == NULL &&
+	       (mode_of(&s->spec) != MODE_REPLICATED ||
+		service_replicas(&s->spec) > 0);
+}
+
+static bool
 make_service(const void *object, const char *network_id, struct arena *a,
 	     struct net_item *ret)
 {
@@ -307,6 +317,7 @@ make_service(const void *object, const char *network_id, struct arena *a,
 	x->is_compose = kvs_get(&s->spec.labels, STACK_MEANING_LABEL) != NULL;
 	x->is_single = x->is_compose && mode_of(&s->spec) == MODE_REPLICATED &&
 		       service_replicas(&s->spec) == 1;
+	x->may_hold = x->is_compose && is_to_serve(s);
 	if (c != NULL)
 		x->aliases = c->aliases;
 	else
@@ -358,6 +369,16 @@ is_starting(const struct task *t)
 {
 	return t->status.state == TASK_STARTING && !task_node_runs_it(t) &&
 	       task_is_wanted(t);
+}
+
+/* A health check may pass before the port is open: that of PostgreSQL does,
+ * while the database is being created. */
+static bool
+is_awaited(const struct task *t)
+{
+	return kvs_get(&t->service_labels, STACK_MEANING_LABEL) != NULL &&
+	       !t->is_restart &&
+	       (t->took_turn || t->relieves || !str_empty(t->status.health));
 }
 
 /* The ID becomes a DNS name. Without this check a node could report a name that
@@ -467,6 +488,7 @@ make_task(const void *object, const char *network_id, struct arena *a,
 			.is_early = is_starting(t) &&
 				    kvs_get(&t->service_labels,
 					    STACK_MEANING_LABEL) != NULL,
+			.is_awaited = is_awaited(t),
 			.is_starting =
 				is_starting(t) &&
 				spec_of_network(&t->spec, network_id) != NULL,

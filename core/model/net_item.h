@@ -40,6 +40,8 @@ struct net_service {
 	bool is_compose;   /* it has the meaning of Compose */
 	bool is_single;	   /* and one replica */
 	const char *stack; /* or empty */
+	/* Connections wait while its tasks are replaced: see view_hold.c. */
+	bool may_hold;
 };
 enum net_task_state {
 	NET_TASK_THERE = 1, /* has an address, gets no connections */
@@ -66,6 +68,9 @@ struct net_task {
 	 * It gets connections while no task of its service is up. */
 	bool is_early;
 	bool is_starting; /* the same in either meaning; only for DNS */
+	/* With Compose's rules: it is no restart, and it replaces a task or has
+	 * a health check. Connections are held for a while when it comes up. */
+	bool is_awaited;
 };
 /* In a name of a task, it stands for the host name of its node. */
 #define NET_NODE_MARK "{}"

@@ -78,6 +78,8 @@ network_step(struct node *n)
 	struct names *names = NULL;
 
 	n->network.is_resting = false;
+	if (n->network.view != NULL)
+		view_tick(n->network.view, n->now.mono_ms);
 	if (may_speak(n) && is_out(n) && !view_is_empty(n->network.view))
 		view_clear(n->network.view);
 	if (may_speak(n) && view_changed(n->network.view)) {
@@ -109,7 +111,10 @@ network_deadline(const struct node *n)
 {
 	if (n->network.is_resting)
 		return rested_ms(n);
-	return n->network.names_owed ? n->now.mono_ms : UINT64_MAX;
+	if (n->network.names_owed)
+		return n->now.mono_ms;
+	return n->network.view != NULL ? view_deadline(n->network.view)
+				       : UINT64_MAX;
 }
 
 void

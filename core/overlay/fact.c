@@ -206,7 +206,11 @@ text_of_service(const struct fact *f, char ret[FACT_TEXT_MAX])
 
 	endpoint(&f->key.ip, f->key.port, f->key.proto, vip);
 	endpoint(&f->key.to, to_port, f->key.proto, to);
-	if (f->key.kind == FACT_SERVICE)
+	if (f->key.kind == FACT_HOLD)
+		snprintf(ret, FACT_TEXT_MAX,
+			 "the hold on connections to %s on network %u", vip,
+			 f->key.vni);
+	else if (f->key.kind == FACT_SERVICE)
 		snprintf(ret, FACT_TEXT_MAX,
 			 "the load balancing of %s on network %u", vip,
 			 f->key.vni);
@@ -281,6 +285,7 @@ fact_text(const struct fact *f, char ret[FACT_TEXT_MAX])
 	case FACT_PEER:
 		text_of_address(f, "the path to", "", ret);
 		return;
+	case FACT_HOLD:
 	case FACT_SERVICE:
 	case FACT_BACKEND:
 		text_of_service(f, ret);

@@ -20,6 +20,7 @@
  *             answer these, and send to nobody else
  *   PEER      an endpoint on another node: neighbour entry, and FDB entry to
  *             that node's VTEP
+ *   HOLD      TCP connections to a SERVICE wait instead of being refused
  *   SERVICE   an address and port of the load balancer
  *   BACKEND   a destination of a SERVICE, with a weight (0: no new connections)
  *   SELF      a task of this node that the load balancer may connect to itself:
@@ -44,6 +45,7 @@ enum fact_kind {
 	FACT_ADDRESS,
 	FACT_CALLER,
 	FACT_PEER,
+	FACT_HOLD,
 	FACT_SERVICE,
 	FACT_BACKEND,
 	FACT_SELF,
@@ -89,8 +91,8 @@ enum fact_flag {
 struct fact {
 	struct fact_key {
 		uint8_t kind;  /* enum fact_kind */
-		uint8_t proto; /* SERVICE, BACKEND: IPPROTO_*; 0: all */
-		/* SERVICE, BACKEND: the port; 0: all ports, which are kept.
+		uint8_t proto; /* HOLD to BACKEND: IPPROTO_*; 0: all */
+		/* HOLD to BACKEND: the port; 0: all ports, which are kept.
 		 * GUARD, SENDER, POLICY: UDP port of VXLAN. */
 		uint16_t port;
 		/*
@@ -101,7 +103,7 @@ struct fact {
 		uint32_t vni;
 		char task[ID_LEN + 3]; /* TASK, RETURN, RESOLVER: task ID */
 		/*
-		 * ADDRESS, CALLER, PEER, SELF: the address. SERVICE, BACKEND:
+		 * ADDRESS, CALLER, PEER, SELF: the address. HOLD to BACKEND:
 		 * the VIP. RETURN: the load balancer. TASK: the task's address.
 		 * SENDER, STATE, POLICY: source.
 		 */

@@ -123,6 +123,7 @@ waits(const struct reconciler *r, const struct item *it)
 	case FACT_ADDRESS:
 	case FACT_CALLER:
 	case FACT_PEER:
+	case FACT_HOLD:
 	case FACT_SERVICE:
 	case FACT_SELF:
 	case FACT_TASK:

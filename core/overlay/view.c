@@ -94,6 +94,7 @@ view_free(struct view *v)
 	mem_free(v->items);
 	mem_free(v->locals);
 	mem_free(v->flaws);
+	mem_free(v->holds);
 	mem_free(v->doubted);
 	mem_free(v->facts.v);
 	mem_free(v->ports);
@@ -164,6 +165,7 @@ put(struct view *v, const struct net_item *i)
 	x->is_for_proxy = str_eq(i->network_id, PROXY_NETWORK);
 	old = map_put(&v->by_key, x->key, x);
 	v->changed = v->renamed = true;
+	view_hold_notice(v, old, x);
 	if (view_swap(v, old, x))
 		return;
 	view_change_all(v);
@@ -192,6 +194,7 @@ view_drop(struct view *v, struct view_item *x)
 {
 	(void)map_del(&v->by_key, x->key);
 	v->changed = v->renamed = true;
+	view_hold_notice(v, x, NULL);
 	if (view_swap(v, x, NULL))
 		return;
 	view_change_all(v);

@@ -62,9 +62,20 @@ bool view_has_node(const struct view *v, const char *node_id);
 bool view_mesh_serves(const struct view *v, const char *service_id);
 
 /*
- * Encodes everything above except the doubts; contains keys. An empty view has
- * no encoding. view_unpack() replaces the contents; for invalid data it returns
- * -EINVAL and changes nothing.
+ * While tasks of a service are replaced as planned, new TCP connections to it
+ * wait instead of being refused. A hold begins with a change of the items, and
+ * ends VIEW_HOLD_MS after the last one. Call view_tick() before view_changed(),
+ * and at view_deadline() (UINT64_MAX: never).
+ */
+#define VIEW_HOLD_MS 30000
+bool view_holds(const struct view *v, const char *service_id);
+void view_tick(struct view *v, uint64_t now_ms);
+uint64_t view_deadline(const struct view *v);
+
+/*
+ * Encodes everything above except doubts and holds; contains keys. An empty
+ * view has no encoding. view_unpack() replaces the contents; for invalid data
+ * it returns -EINVAL and changes nothing.
  */
 bool view_is_empty(const struct view *v);
 void view_pack(struct view *v, struct buf *out);

@@ -389,17 +389,23 @@ add_services(struct work *w, const struct net *n)
 	for (size_t i = 0; i < n->services.count; i++) {
 		const struct view_item *s = n->services.v[i];
 		const struct net_service *x = s->i.service;
+		const bool holds =
+			x->may_hold && !s->left && view_holds(w->v, s->i.id);
 		const struct port_config *p;
 
 		if (!n->ingress && s->has_addr) {
 			add_address(w, n, &s->addr.ip, sizeof(struct ip) * 8);
 			add_balanced(w, FACT_SERVICE, n, s, NULL);
+			if (holds)
+				add_balanced(w, FACT_HOLD, n, s, NULL);
 		}
 		for (uint32_t k = 0; n->ingress && (p = port_at(x, k)) != NULL;
 		     k++) {
 			if (!is_meshed(p))
 				continue;
 			add_balanced(w, FACT_SERVICE, n, s, p);
+			if (holds && ip_protocol(p->protocol) == IP_TCP)
+				add_balanced(w, FACT_HOLD, n, s, p);
 			if (!s->left)
 				add_port(w->v, s, p);
 		}

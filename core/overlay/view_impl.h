@@ -39,6 +39,11 @@ struct view_doubted {
 	bool cut;
 };
 
+struct view_hold {
+	char service_id[ID_LEN + 1];
+	uint64_t until_ms; /* 0: the next view_tick() sets it */
+};
+
 #define SWAPS_MAX 16
 
 /* Tasks on other nodes that were added, changed or removed since the last
@@ -79,6 +84,8 @@ struct view {
 	size_t doubted_count, doubted_cap;
 	struct path_flaw *flaws;
 	size_t flaw_count;
+	struct view_hold *holds; /* sorted by ID */
+	size_t hold_count, hold_cap;
 	/* the tasks of this node, sorted by ID */
 	struct view_local **locals;
 	size_t local_count, local_cap;
@@ -127,6 +134,10 @@ void view_leaving_clear(struct view *v);
 bool view_task_facts(struct view *v, const struct view_item *task,
 		     struct facts *ret);
 uint16_t view_vxlan_port(const struct view *v);
+
+/* view_hold.c: the item was is about to be replaced; either may be NULL. */
+void view_hold_notice(struct view *v, const struct view_item *was,
+		      const struct view_item *is);
 
 /* view_esp.c: own and peer are nodes. v must have a key. */
 void view_esp_pair(const struct view *v, const struct view_item *own,

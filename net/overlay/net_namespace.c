@@ -51,6 +51,7 @@ let_go(struct space *x)
 	lb_close(x->lb);
 	monitor_close(x->links);
 	monitor_close(x->rules);
+	holds_close(x);
 	nl_close(x->nl);
 	nl_close(x->nf);
 	if (x->echo_fd >= 0)

@@ -92,6 +92,8 @@ read_space(struct overlay *o, struct space *x, struct facts *ret, struct err *e)
 	if (r == 0)
 		r = callers_read(x, ret, e);
 	if (r == 0)
+		r = holds_read(x, ret, e);
+	if (r == 0)
 		r = lb_read(x->lb, x->vni, keep_fact, ret, e);
 	if (r == 0)
 		r = tasks_read(x, ret, e);
@@ -210,6 +212,7 @@ enum group {
 	GROUP_SENDERS,
 	GROUP_ENTRIES,
 	GROUP_CALLERS,
+	GROUP_HOLDS,
 	GROUP_LB,
 	GROUP_RULES,
 	GROUP_ESP
@@ -230,6 +233,8 @@ group_of(const struct reconcile_op *op)
 		return GROUP_ENTRIES;
 	case FACT_CALLER:
 		return GROUP_CALLERS;
+	case FACT_HOLD:
+		return GROUP_HOLDS;
 	case FACT_SERVICE:
 	case FACT_BACKEND:
 		return GROUP_LB;
@@ -277,6 +282,9 @@ do_run(struct overlay *o, enum group group, struct reconcile_op **ops,
 		break;
 	case GROUP_CALLERS:
 		callers_apply(&o->spaces, ops, count);
+		break;
+	case GROUP_HOLDS:
+		holds_apply(&o->spaces, ops, count);
 		break;
 	case GROUP_LB:
 		do_balance(o, ops, count);
@@ -429,6 +437,8 @@ work(struct overlay *o)
 		else
 			carry_out(o, &step);
 	}
+	for (size_t i = 0; i < o->spaces.count; i++)
+		holds_step(o->spaces.v[i], clock_mono_ms());
 	echo_step(&o->echo, &o->spaces, clock_mono_ms());
 	report(o);
 	pthread_mutex_lock(&o->mutex);
@@ -516,6 +526,8 @@ wait_ms(const struct overlay *o)
 	uint64_t at = reconciler_deadline(o->r), now = clock_mono_ms();
 
 	at = min_u64(at, o->echo.due_ms);
+	for (size_t i = 0; i < o->spaces.count; i++)
+		at = min_u64(at, holds_deadline(o->spaces.v[i]));
 	if (o->doubt_ms != 0 && o->doubt_ms < at)
 		at = o->doubt_ms;
 	if (o->c.lb == LB_IPVS && o->spaces.count > 0)
@@ -534,6 +546,9 @@ sleep_on(struct overlay *o)
 	add_poll(o, o->wake);
 	add_monitor(o, o->spaces.senders.rules);
 	add_monitor(o, o->spaces.esp.ipsec);
+	for (size_t i = 0; i < o->spaces.count; i++)
+		if (holds_fd(o->spaces.v[i]) >= 0)
+			add_poll(o, holds_fd(o->spaces.v[i]));
 	/* While a reading is planned, further notifications add nothing. */
 	if (o->doubt_ms == 0)
 		each_monitor(o, add_monitor);

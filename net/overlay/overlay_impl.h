@@ -50,6 +50,7 @@ struct space {
 	uint32_t leg, leg_bits; /* of that link, as in its FACT_SPACE */
 	struct space_bridge bridges[SPACE_BRIDGES_MAX]; /* see annex.c */
 	struct lb *lb;
+	struct holding *holding;       /* of hold.c; NULL without HOLD facts */
 	struct monitor *links, *rules; /* notify of changes by others */
 };
 
@@ -163,6 +164,16 @@ void rules_apply(struct spaces *s, struct reconcile_op **ops, size_t count);
 
 void callers_apply(struct spaces *s, struct reconcile_op **ops, size_t count);
 int callers_read(struct space *x, struct facts *ret, struct err *e);
+
+/* ---- hold.c: connections that wait for a service's next task ------------- */
+
+void holds_apply(struct spaces *s, struct reconcile_op **ops, size_t count);
+int holds_read(struct space *x, struct facts *ret, struct err *e);
+/* Call holds_step() when holds_fd() is readable, and at holds_deadline(). */
+int holds_fd(const struct space *x);		/* negative: none */
+uint64_t holds_deadline(const struct space *x); /* UINT64_MAX: none */
+void holds_step(struct space *x, uint64_t now_ms);
+void holds_close(struct space *x); /* the kernel keeps its rules */
 
 /* ---- senders.c: SENDER facts, on the host -------------------------------- */
 

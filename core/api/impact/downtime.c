@@ -12,7 +12,7 @@
 #include "core/model/stack/protect.h"
 #include "core/codec/strings.h"
 
-/* Returns why the order start-first does not hold, or NULL. */
+/* Returns why the order start-first is ignored, or NULL. */
 static const char *
 why_stops_first(struct appraisal *w, const struct service *s)
 {
@@ -64,6 +64,19 @@ add_carries(struct appraisal *w, const struct service *from,
 	return any;
 }
 
+static const char *
+interruption_of(struct appraisal *w, const struct service *s)
+{
+	const struct endpoint_spec *e = s->spec.endpoint;
+
+	if (kvs_get(&s->spec.labels, STACK_MEANING_LABEL) == NULL ||
+	    (e != NULL && e->mode == ENDPOINT_DNSRR))
+		return arena_printf(w->a, "%s is down until its new task runs",
+				    s->spec.name);
+	return arena_printf(w->a, "connections to %s wait for its new task",
+			    s->spec.name);
+}
+
 /* A user expects a restart or a stop to interrupt. */
 void
 impact_on_uptime(struct appraisal *w, const void *before, const void *after)
@@ -89,14 +102,12 @@ impact_on_uptime(struct appraisal *w, const void *before, const void *after)
 	if (u != NULL && u->order == ORDER_START_FIRST) {
 		if (why != NULL)
 			impact_add(w, IMPACT_TOLD, to->spec.name,
-				   "%s is down until its new task runs: "
-				   "start-first does not hold, because %s",
-				   to->spec.name, why);
+				   "%s: start-first is ignored, because %s",
+				   interruption_of(w, to), why);
 	} else if (is_announced(w->c->r)) {
 		impact_add(w, IMPACT_TOLD, to->spec.name,
-			   "%s is down until its new task runs, because its "
-			   "only replica stops first",
-			   to->spec.name);
+			   "%s, because its only replica stops first",
+			   interruption_of(w, to));
 	}
 }
 

@@ -2,6 +2,7 @@
 #include "core/manager/update/fallback.h"
 
 #include "core/base/str.h"
+#include "core/manager/homes/source.h"
 #include "core/manager/homes/stay.h"
 #include "core/manager/update/revision.h"
 #include "core/model/naming.h"
@@ -124,18 +125,33 @@ has_started(const struct task *t)
 	       (c != NULL && !str_empty(c->container_id));
 }
 
+/* A read-only mount converts no data. */
+static bool
+may_have_written(const struct service *s, const struct task *t)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct sources all;
+
+	if (t->holds.count == 0 || !has_started(t))
+		return false;
+	all = sources_of(s, &t->spec, &a);
+	for (uint32_t i = 0; i < all.count; i++)
+		if (all.v[i].writes && !all.v[i].device)
+			return true;
+	return false;
+}
+
 bool
 fallback_is_overtaken(const struct service *s, const struct slot *slot)
 {
 	for (size_t i = slot->count; i > 0 && s->fallback != NULL; i--) {
 		const struct task *t = draft_task(slot->v[i - 1]);
 
-		if (!t->is_ahead && !(t->holds.count > 0 && has_started(t)))
-			continue;
-		if (!fallback_has(s, t))
+		if (!fallback_has(s, t) &&
+		    (t->is_ahead || may_have_written(s, t)))
 			return true;
 		/* A rollback has given the data back to the fallback. */
-		if (t->holds.count > 0 && has_started(t))
+		if (fallback_has(s, t) && t->holds.count > 0 && has_started(t))
 			return false;
 	}
 	return false;

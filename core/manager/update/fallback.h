@@ -9,8 +9,8 @@
  *  - Its networks, secrets, configs and images are kept.
  *
  * There is one exception. A new version may convert its data, so once it has
- * started on the volumes of a slot, only a rollback brings the old version back
- * there.
+ * started with a writable volume of a slot, only a rollback brings the old
+ * version back there.
  */
 #ifndef CORE_MANAGER_UPDATE_FALLBACK_H
 #define CORE_MANAGER_UPDATE_FALLBACK_H

@@ -13,6 +13,7 @@
 #include "core/base/check.h"
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
+#include "core/model/compose_names.h"
 #include "core/model/naming.h"
 #include "core/manager/update/fallback.h"
 #include "core/manager/update/standby.h"
@@ -399,7 +400,20 @@ count_busy(const struct work *k)
 	return placed + (unplaced > gained ? unplaced - gained : 0);
 }
 
-/* Returns whether the first task of a new spec has run for less than PROOF_MS.
+/* With Compose's rules, the first new task is a canary: it has to survive the
+ * monitor period, unless the file sets the pace of the update. */
+static uint64_t
+proof_ms(const struct service *s)
+{
+	const struct update_config *c = update_config_of(s);
+
+	if (kvs_get(&s->spec.labels, STACK_MEANING_LABEL) == NULL ||
+	    c->parallelism != 1 || c->delay_ns != 0 || c->monitor_ns != 0)
+		return PROOF_MS;
+	return (uint64_t)(update_monitor_ns(s) / NS_PER_MS);
+}
+
+/* Returns whether the first task of a new spec has run for less than that.
  * No other slot is started meanwhile: a program that exits right after its
  * start would otherwise take down the next task before the failure is known. */
 static bool
@@ -418,7 +432,7 @@ is_on_trial(struct work *k)
 			w->first_ran_ms = k->p->now.mono_ms;
 	}
 	return w->first_ran_ms != 0 &&
-	       k->p->now.mono_ms < w->first_ran_ms + PROOF_MS;
+	       k->p->now.mono_ms < w->first_ran_ms + proof_ms(k->s);
 }
 
 static bool
@@ -429,7 +443,7 @@ has_room(const struct work *k)
 	if (k->held != NULL || (max != 0 && k->busy >= max))
 		return false;
 	if (k->on_trial)
-		watched_wake_at(k->w, k->w->first_ran_ms + PROOF_MS);
+		watched_wake_at(k->w, k->w->first_ran_ms + proof_ms(k->s));
 	return !k->on_trial;
 }
 

@@ -22,6 +22,10 @@
 #define VXLAN_VNI 12 /* from the UDP header: VXLAN network ID */
 #define TCP_NUMBER 4
 #define TCP_FLAGS 13
+/* From the ICMP header: fields of the packet that it quotes (RFC 792). */
+#define QUOTED_PROTOCOL 17
+#define QUOTED_TO 24
+#define QUOTED_PORT 30
 #define MSS_AT 2 /* in the option, after its kind and length */
 
 struct nest {
@@ -249,6 +253,24 @@ nft_tcp_refusal(struct nft *n)
 	load(n, NFT_REG_1, NFT_PAYLOAD_TRANSPORT_HEADER, TCP_FLAGS,
 	     sizeof(flags));
 	compare(n, NFT_CMP_EQ, &flags, sizeof(flags));
+}
+
+void
+nft_load_unreachable(struct nft *n)
+{
+	const uint8_t port_unreachable[] = { 3, 3 }, tcp = IPPROTO_TCP;
+
+	nft_protocol(n, IPPROTO_ICMP);
+	load(n, NFT_REG_1, NFT_PAYLOAD_TRANSPORT_HEADER, 0,
+	     sizeof(port_unreachable));
+	compare(n, NFT_CMP_EQ, port_unreachable, sizeof(port_unreachable));
+	load(n, NFT_REG_1, NFT_PAYLOAD_TRANSPORT_HEADER, QUOTED_PROTOCOL,
+	     sizeof(tcp));
+	compare(n, NFT_CMP_EQ, &tcp, sizeof(tcp));
+	load(n, NFT_REG_1, NFT_PAYLOAD_TRANSPORT_HEADER, QUOTED_TO,
+	     sizeof(uint32_t));
+	load(n, NFT_REG32_01, NFT_PAYLOAD_TRANSPORT_HEADER, QUOTED_PORT,
+	     sizeof(uint16_t));
 }
 
 void

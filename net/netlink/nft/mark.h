@@ -48,6 +48,10 @@ void nft_not_to_ipsec(struct nft *n);
 /* Matches a TCP reset that refuses a connection, but none that ends an
  * established one: a refusal has sequence number 0 (RFC 9293, 3.10.7.1). */
 void nft_tcp_refusal(struct nft *n);
+/* Matches an ICMP "port unreachable" that answers a TCP packet without IP
+ * options, and loads that packet's destination address and port into the first
+ * two words. */
+void nft_load_unreachable(struct nft *n);
 /* Verdict: answers a TCP packet with a reset. Other packets continue. */
 void nft_refuse_tcp(struct nft *n);
 /* Load a port into a word of the register: the packet's source port, or the

@@ -280,10 +280,10 @@ def test_each_client_keeps_replicas_and_hears_of_downtime():
         for client in CLIENTS:
             project["services"]["db"]["environment"] = {"V": client}
             said = a.deploy(client, project)
-            check_in("start-first does not hold", said)
+            check_in("start-first is ignored", said)
             check_in("shop_web keeps its 3 replicas", said)
             a.run("swarm", "service update shop_db")
-            check_in("start-first does not hold", a.run(client, "service update --force shop_db"))
+            check_in("start-first is ignored", a.run(client, "service update --force shop_db"))
         project["services"]["web"]["deploy"]["replicas"] = 2
         check_in("was scaled to 3", a.deploy("swarm", project))
 

@@ -159,3 +159,58 @@ T(the_longest_durations_do_not_overflow)
 	health_result(&h, 2000, false);
 	EQ(h.state, HEALTH_STARTING);
 }
+
+/* Probes until end_ms, which pass from good_ms on. Returns the time at which
+ * the state became state, or 0. */
+static uint64_t
+probe_until(struct health *h, enum health_state state, uint64_t good_ms,
+	    uint64_t end_ms)
+{
+	while (h->next_ms <= end_ms) {
+		const uint64_t now = h->next_ms;
+
+		OK(health_due(h, now, 1));
+		health_result(h, now, now >= good_ms);
+		if (h->state == state)
+			return now;
+	}
+	return 0;
+}
+
+T(quick_probes_find_a_success_early_and_no_failure_earlier)
+{
+	static const struct {
+		const char *name;
+		int64_t start_period_s, start_interval_s;
+		uint64_t healthy_ms, unhealthy_ms;
+	} rows[] = {
+		{ "the defaults", 0, 0, 3000, 90000 },
+		{ "a start period", 20, 0, 3000, 80000 },
+		{ "a start interval", 20, 10, 10000, 80000 },
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		const struct healthcheck spec = {
+			.test = { plain, 3 },
+			.start_period_ns = rows[i].start_period_s * NS_PER_S,
+			.start_interval_ns = rows[i].start_interval_s * NS_PER_S
+		};
+		const struct healthcheck c = health_merge(&spec, NULL);
+		struct health usual, good, bad;
+
+		T_ROW(rows[i].name);
+		health_begin(&usual, &c, 0, 0);
+		good = usual;
+		health_hurry(&good, &spec, NULL, 0);
+		bad = good;
+		EQ(probe_until(&good, HEALTH_HEALTHY, 2500, 100000),
+		   rows[i].healthy_ms);
+		EQ(good.next_ms, rows[i].healthy_ms + 30000);
+		EQ(probe_until(&usual, HEALTH_UNHEALTHY, UINT64_MAX, 100000),
+		   rows[i].unhealthy_ms);
+		EQ(probe_until(&bad, HEALTH_UNHEALTHY, UINT64_MAX, 100000),
+		   rows[i].unhealthy_ms);
+		(void)probe_until(&bad, HEALTH_HEALTHY, UINT64_MAX, 700000);
+		EQ(bad.next_ms - bad.probe_ms, 30000);
+	}
+}

@@ -4,6 +4,7 @@
  */
 #include "core/manager/spec_change.h"
 #include "core/manager/update/revision.h"
+#include "core/model/compose_names.h"
 #include "core/model/image/pin.h"
 #include "core/protocol/stack.h"
 #include "test/unit/core/manager/cluster.h"
@@ -146,6 +147,39 @@ T(bad_updates_in_a_row_cost_one_replica_which_comes_back)
 	ct_fini(&c);
 }
 
+T(with_the_rules_of_compose_the_first_new_task_is_a_canary)
+{
+	static struct kv label = { STACK_MEANING_LABEL, "compose" };
+	static const struct {
+		const char *name;
+		struct update_config config;
+		size_t spared;
+	} rows[] = {
+		{ "the defaults", { .parallelism = 1 }, 2 },
+		{ "a monitor", { 1, .monitor_ns = 5 * NS_PER_S }, 0 },
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		struct update_config config = rows[i].config;
+		struct service *s = web(3);
+		struct cluster_test c;
+
+		T_ROW(rows[i].name);
+		s->spec.labels = (struct kvs){ &label, 1 };
+		s->spec.update = &config;
+		start(&c, 2, s);
+		update(&c, "web", "next");
+		for (int ms = 0; ms < 4900; ms += 100) {
+			ct_work(&c);
+			ct_wait_ms(&c, 100);
+		}
+		EQ(running(&c, "good"), rows[i].spared);
+		pass_time(&c);
+		EQ(state(&c, "web"), UPDATE_COMPLETED);
+		ct_fini(&c);
+	}
+}
+
 T(a_change_of_labels_gives_an_update_no_second_turn)
 {
 	struct cluster_test c;
@@ -249,6 +283,25 @@ T(only_a_rollback_returns_to_data_that_the_new_version_has_had)
 	}
 	roll_back(&c);
 	pass_time(&c);
+	EQ(running(&c, "good"), 1);
+	ct_fini(&c);
+}
+
+T(a_read_only_volume_does_not_keep_the_old_version_away)
+{
+	struct service *s = with_volume(web(1));
+	struct cluster_test c;
+
+	s->spec.task.container->mounts.v[0].read_only = true;
+	ct_init(&c, 1);
+	ct_service_put(&c, with_volume(ct_service_new("writer", 1)));
+	ct_service_put(&c, s);
+	pass_time(&c);
+	OK(find(&c, "good")->holds.count > 0);
+	fail_update(&c, "web", "typo");
+	EQ(state(&c, "web"), UPDATE_PAUSED);
+	ct_wait_ms(&c, 100);
+	ct_work(&c);
 	EQ(running(&c, "good"), 1);
 	ct_fini(&c);
 }

@@ -275,6 +275,8 @@ static const char *const of_0_5[] = {
 
 /* Added by 0.6.0, each below its reason. */
 static const char *const of_0_6[] = {
+	/* Such a node refuses connections while a task is replaced. */
+	"Service.MayHold", "Task.IsAwaited",
 	/* The container's ID is its host name, which the slot then adopts. */
 	"Service.Hostnames", "Task.Hostname", "TaskStatus.Hostname",
 };

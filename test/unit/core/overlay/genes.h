@@ -132,7 +132,7 @@ render_network(struct render *r, unsigned n)
 	for (unsigned i = 0; i < PEERS; i++) {
 		static const enum fact_kind kinds[] = { FACT_ADDRESS,
 							FACT_CALLER, FACT_PEER,
-							FACT_SELF };
+							FACT_HOLD, FACT_SELF };
 
 		for (unsigned k = 0; k < ARRAY_LEN(kinds); k++) {
 			unsigned g = gene(r, 4);

@@ -151,6 +151,10 @@ line(const struct fact *f, struct buf *b)
 		buf_printf(b, "peer %u %s at %s\n", k->vni, ip(&k->ip),
 			   ip(&v->vtep));
 		return;
+	case FACT_HOLD:
+		buf_printf(b, "hold %u %s %u:%u\n", k->vni, ip(&k->ip),
+			   k->proto, k->port);
+		return;
 	case FACT_SERVICE:
 		buf_printf(b, "service %u %s %u:%u\n", k->vni, ip(&k->ip),
 			   k->proto, k->port);

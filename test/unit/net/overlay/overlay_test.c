@@ -162,6 +162,26 @@ T(only_the_ingress_network_has_ipv6)
 	      "nft list table bridge swarm_callers | tr -d '\\n' | "           \
 	      "grep -q '10.0.1.3.*drop'"
 
+#define IS_HELD                                                                \
+	SPACE "nft list table ip swarm_holds | tr -d '\\n' | "                 \
+	      "grep -q '10.0.1.4.*drop'"
+
+T(a_hold_is_repaired_and_leaves_nothing)
+{
+	new_world();
+	want_network(0);
+	want(FACT_HOLD)->key.ip = ip("10.0.1.4");
+	make();
+	OK(holds(0, IS_HELD));
+	run(SPACE "nft flush chain ip swarm_holds refusals");
+	OK(holds(MEND_MS, IS_HELD));
+	w.count = 0;
+	want_network(0);
+	make();
+	OK(holds(0, "! " SPACE "nft list tables | grep -q swarm_holds"));
+	end_world();
+}
+
 T(ingress_tasks_are_isolated)
 {
 	new_world();

@@ -1,0 +1,150 @@
+"""What visitors see while a service with Compose's rules is deployed."""
+import contextlib
+import select
+import socket
+import time
+
+import data
+import net
+from cluster import Cluster, run
+from node import Meanwhile, check, check_in, long, wait_for
+from test_compose_names import deploy
+
+# Version 2 of web listens only when the test says so.
+SHOP = """
+x-swarm-meaning: compose
+services:
+  front:
+    image: {image}
+    entrypoint: [sleep, "9999"]
+    init: true
+    deploy: {{placement: {{constraints: [node.role == manager]}}}}
+  web:
+    image: {image}
+    entrypoint: [sh, -c]
+    command:
+      - trap 'sleep 1; exit' TERM;
+        until [ {version} = 1 ] || [ -e /tmp/go ]; do sleep 0.1; done;
+        httpd -h /etc; sleep 9999 & wait
+    ports: ["8099:80"]
+    deploy: {{placement: {{constraints: [node.role == worker]}}}}
+"""
+REQUEST = b"GET /hosts HTTP/1.0\r\n\r\n"
+
+
+def answers(s):
+    s.sendall(REQUEST)
+    return b" 200 " in s.recv(64)
+
+
+def visit(ns, address, seconds=60):
+    """Returns None, or why the request failed."""
+    try:
+        with net.socket_in(ns, seconds=seconds) as s:
+            s.connect(address)
+            return None if answers(s) else "no answer"
+    except OSError as e:
+        return repr(e)
+
+
+class Visitor(Meanwhile):
+    def __init__(self, fn, *how):
+        super().__init__()
+        self.fn, self.how, self.results = fn, how, []
+
+    def run(self):
+        while not self.done.wait(0.05):
+            self.results.append(self.fn(*self.how))
+
+
+@contextlib.contextmanager
+def one_syn(ns, address):
+    """Yields a socket that is connecting. Its retransmissions are dropped."""
+    def nft(text):
+        return net.in_ns(ns, "nft", text) if ns else run("nft", text)
+    with net.socket_in(ns) as s:
+        s.setblocking(False)
+        s.connect_ex(address)
+        nft("table ip mute { chain out { type filter hook output priority 0; "
+            f"tcp sport {s.getsockname()[1]} tcp flags == syn drop; }}; }}")
+        try:
+            yield s
+        finally:
+            nft("delete table ip mute")
+
+
+def outcome(s, seconds):
+    """Returns the errno of a connection attempt, or None if it still waits."""
+    if not select.select([], [s], [], seconds)[1]:
+        return None
+    s.settimeout(60)
+    return s.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR)
+
+
+def open_shop(c):
+    """Returns the ways to web: by its name, and by its published port."""
+    data.load(c)
+    deploy(c, SHOP.format(image=data.IMAGE, version=1), "--detach")
+    front = net.tasks(c, "s_front", 1)[0]
+    net.tasks(c, "s_web", 1)
+    ways = [(front.ns, (net.vip(c.hosts[0], "s_web", "s_default"), 80)),
+            (None, (c.hosts[0].ip, 8099))]
+    wait_for("web answers", lambda: not any(visit(*w, 2) for w in ways))
+    return ways
+
+
+def replace_web(c):
+    """Returns the new task, which does not listen yet."""
+    m = c.hosts[0]
+    old = net.tasks(c, "s_web", 1)[0].id
+    deploy(c, SHOP.format(image=data.IMAGE, version=2), "--detach")
+    return net.Task(c, wait_for("the new task runs", lambda: next(
+        (t for t in m.live("s_web")
+         if t["ID"] != old and t["Status"]["State"] == "running"), None)))
+
+
+def held(c):
+    ways = open_shop(c)
+    with contextlib.ExitStack() as stack:
+        visitors = [stack.enter_context(Visitor(visit, *w)) for w in ways]
+        new = replace_web(c)
+        waiting = [stack.enter_context(one_syn(*w)) for w in ways]
+        check([outcome(s, 0.3) for s in waiting] == [None, None], "both wait")
+        with open(f"/proc/{new.pid}/root/tmp/go", "w"):
+            pass
+        for s in waiting:
+            check(outcome(s, 30) == 0 and answers(s), "its SYN was replayed")
+    for v in visitors:
+        check(v.results and not any(v.results), v.results)
+    c.hosts[0].swarm("stack", "rm", "s")
+
+
+def test_connections_wait_for_the_new_task():
+    """Also while its program does not listen, and without the client's
+    retransmissions."""
+    with Cluster(1, 1) as c:
+        held(c)
+
+
+@long
+def test_the_wait_has_an_end():
+    """Then a task that never listens refuses, and nothing of the hold stays."""
+    with Cluster(1, 1) as c:
+        ways = open_shop(c)
+        replace_web(c)
+        began = time.monotonic()
+        for w in ways:
+            check_in("ConnectionRefused", visit(*w))
+        check(time.monotonic() - began > 15, "the first one has waited")
+        wait_for("the tables are removed", lambda: not any(
+            "swarm_holds" in net.in_ns(ns, "nft", "list", "tables")
+            for h in c.hosts for ns in net.spaces(h).values()))
+
+
+@long
+def test_a_stopped_service_refuses():
+    with Cluster(1, 1) as c:
+        ways = open_shop(c)
+        c.hosts[0].swarm("service", "scale", "s_web=0")
+        for w in ways:
+            check_in("ConnectionRefused", visit(*w, 10))
