@@ -238,6 +238,10 @@ delay_left_ms(struct controllers *m, const struct task *t, struct now now)
 
 	if (t->relieves && !t->is_restart)
 		return 0;
+	/* The version that worked returns after a failed update. */
+	if (old != NULL && old->update_failed &&
+	    old->spec_version > t->spec_version)
+		return 0;
 	if (old != NULL && (old->spec_version < t->spec_version ||
 			    was_restarted(old) || restart_is_displaced(m, old)))
 		return 0;
