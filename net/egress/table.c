@@ -31,7 +31,7 @@ const struct egress_protocol egress_protocols[EGRESS_PROTOCOLS] = {
 
 #define MAP_MAX 32
 #define RULE_BYTES 1024 /* upper limit of a map or a rule in a request */
-#define RULES 14 /* that put_table() writes for the ports without limits */
+#define RULES 16 /* that put_table() writes for the ports without limits */
 
 struct table_ports {
 	const struct held_port *v;
@@ -233,6 +233,24 @@ masquerade_rules(const struct egress *g, struct nft *n)
 }
 
 /*
+ * The tasks' devices have an MTU of 1500, but many clouds carry less and drop
+ * larger packets without ICMP. So both ends of a connection are told the
+ * segment size that fits its route.
+ */
+static void
+clamp_rules(const struct egress *g, struct nft *n)
+{
+	nft_rule(n, "forward");
+	nft_in_link(n, g->name);
+	nft_clamp_mss(n);
+	nft_rule_end(n);
+	nft_rule(n, "forward");
+	nft_out_link(n, g->name);
+	nft_clamp_mss(n);
+	nft_rule_end(n);
+}
+
+/*
  * Forwards to tasks only what is published or answers a task. Enabling
  * ip_forward must not expose tasks to the host's neighbours, nor to each other:
  * tasks without a common network are still on this bridge.
@@ -243,6 +261,7 @@ forward_rules(const struct egress *g, struct nft *n)
 	nft_chain(n, "forward",
 		  &(struct nft_hook){ "filter", NF_INET_FORWARD,
 				      PRIORITY_FILTER });
+	clamp_rules(g, n);
 	nft_rule(n, "forward");
 	nft_out_link(n, g->name);
 	nft_conntrack_state(n, NF_CT_STATE_BIT(IP_CT_ESTABLISHED) |

@@ -4,6 +4,8 @@
  */
 #include "net/egress/egress.h"
 
+#include <netinet/tcp.h>
+
 #include "core/base/str.h"
 #include "net/netlink/nft/nft.h"
 #include "test/unit/net/egress/egress_world.h"
@@ -356,5 +358,47 @@ T(more_tasks_fit_than_a_bridge_has_ports)
 	EQ_STR(call_for(&w.one, SOCK_STREAM, INTERNET, 80, SILENCE_MS),
 	       "refused");
 	end_place(&three);
+	end();
+}
+
+/* Returns the MSS of a new connection from a place. */
+static int
+segment_size(const struct place *from, const char *ip, uint16_t port)
+{
+	const pid_t pid = fork();
+	int status;
+
+	if (pid == 0) {
+		const struct sockaddr_in sa = at(ip, port);
+		socklen_t len = sizeof(int);
+		int fd, mss = 0;
+
+		if (setns(from->fd, CLONE_NEWNET) < 0)
+			_exit(0);
+		fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+		if (connect(fd, (const struct sockaddr *)&sa, sizeof(sa)) == 0)
+			(void)getsockopt(fd, IPPROTO_TCP, TCP_MAXSEG, &mss,
+					 &len);
+		_exit(mss / 10);
+	}
+	OK(waitpid(pid, &status, 0) == pid);
+	return WEXITSTATUS(status) * 10;
+}
+
+/* The other end believes in 1500 bytes, and would learn nothing else where
+ * larger packets are dropped silently. */
+T(segments_fit_a_host_with_a_small_mtu)
+{
+	const struct host_port web =
+		host_port(PROTO_TCP, 8080, "172.20.0.2", 80);
+
+	begin();
+	serve(&w.internet, SOCK_STREAM, 80, "net");
+	serve(&w.one, SOCK_STREAM, 80, "one");
+	publish(&web, 1);
+	EQ(segment_size(&w.one, INTERNET, 80), 1440);
+	OK(system("ip link set up0 mtu 1400") == 0);
+	EQ(segment_size(&w.one, INTERNET, 80), 1340);
+	EQ(segment_size(&w.internet, HOST, 8080), 1340);
 	end();
 }
