@@ -102,7 +102,8 @@ T(profile_and_label_are_for_all_processes_of_a_task)
 T(paths_are_masked_and_read_only_as_in_docker)
 {
 	setup();
-	has("\"maskedPaths\":[\"/proc/asound\",\"/proc/acpi\",\"/proc/kcore\","
+	has("\"maskedPaths\":[\"/proc/asound\",\"/proc/acpi\","
+	    "\"/proc/interrupts\",\"/proc/kcore\","
 	    "\"/proc/keys\",\"/proc/latency_stats\",\"/proc/timer_list\","
 	    "\"/proc/timer_stats\",\"/proc/sched_debug\",\"/proc/scsi\","
 	    "\"/sys/firmware\",\"/sys/devices/virtual/powercap\"]");
