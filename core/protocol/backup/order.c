@@ -248,6 +248,19 @@ has_password(const char *text)
 	return host[strcspn(host, ":/@")] == ':' && strchr(host, '@') != NULL;
 }
 
+/* restic would take the first directory that swarm appends for the bucket. */
+static bool
+lacks_bucket(const char *text)
+{
+	const char *scheme_end = strstr(text, "://"), *path;
+
+	if (!str_starts(text, "s3:"))
+		return false;
+	path = strchr(scheme_end != NULL ? scheme_end + strlen("://") : text,
+		      '/');
+	return path == NULL || path[strspn(path, "/")] == '\0';
+}
+
 int
 backup_check_repository(const char *text, struct err *e)
 {
@@ -258,6 +271,10 @@ backup_check_repository(const char *text, struct err *e)
 			"invalid repository: want an absolute path, or one of "
 			"restic's, such as s3:https://HOST/BUCKET or "
 			"sftp:USER@HOST:/PATH");
+	if (lacks_bucket(text))
+		return err_set(e, -EINVAL,
+			       "the repository names no bucket: write "
+			       "s3:https://HOST/BUCKET");
 	if (has_password(text))
 		return err_set(
 			e, -EINVAL,

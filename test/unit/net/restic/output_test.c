@@ -129,6 +129,10 @@ T(a_repository_has_a_back_end_and_no_password)
 
 	EQ(backup_check_repository("sftp://me@nas:22//srv", &e), 0);
 	EQ(backup_check_repository("s3:http://nas:9000/bucket", &e), 0);
+	EQ(backup_check_repository("s3:nas/bucket", &e), 0);
+	OK(backup_check_repository("s3:https://nas:9000", &e) < 0);
+	OK(backup_check_repository("s3:https://nas/", &e) < 0);
+	OK(backup_check_repository("s3:nas", &e) < 0);
 	OK(backup_check_repository("https://nas/bucket", &e) < 0);
 	OK(backup_check_repository("rest:https://me:pw@nas/", &e) < 0);
 }
