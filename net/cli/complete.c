@@ -9,6 +9,7 @@
 #include "core/base/embed.h"
 #include "core/base/str.h"
 #include "net/cli/rows.h"
+#include "net/cli/text_file.h"
 #include "net/cli/stack/stack.h"
 
 #define LOWER "abcdefghijklmnopqrstuvwxyz-"
@@ -189,10 +190,7 @@ offer_values(const struct line *l)
 		    is_joined(name, k->group, "-add") ||
 		    is_joined(name, k->group, "-rm"))
 			offer_names(l, k);
-	return str_eq(type, "file") || str_ends(name, "-file") ||
-	       str_starts(name, "ca-") || str_starts(name, "tls") ||
-	       str_eq(name, "input") || str_eq(name, "output") ||
-	       str_eq(name, "volume");
+	return flag_takes_file(l->flag) || str_eq(name, "volume");
 }
 
 /* ---- the line -------------------------------------------------------- */

@@ -7,7 +7,9 @@
 #include <unistd.h>
 
 #include "core/base/mem.h"
+#include "core/base/str.h"
 #include "core/base/text.h"
+#include "net/cli/command.h"
 
 /* Reads to the end, but at most max + 1 bytes. */
 static ssize_t
@@ -76,4 +78,12 @@ text_file_read(const char *path, int fd, size_t max, struct arena *a,
 	rc = text_decode(path, bytes, len, a, ret, e);
 	text_file_forget(bytes, max); /* the text may contain a key */
 	return rc;
+}
+
+bool
+flag_takes_file(const struct flag *f)
+{
+	return str_eq(f->type, "file") || str_ends(f->name, "-file") ||
+	       str_starts(f->name, "ca-") || str_starts(f->name, "tls") ||
+	       str_eq(f->name, "input") || str_eq(f->name, "output");
 }

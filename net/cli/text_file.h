@@ -24,4 +24,7 @@ int text_file_bytes(const char *path, int fd, size_t max, char **ret,
 /* Wipes and frees what text_file_bytes() returned for max; NULL is fine. */
 void text_file_forget(char *bytes, size_t max);
 
+struct flag;
+bool flag_takes_file(const struct flag *f);
+
 #endif

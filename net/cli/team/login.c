@@ -247,27 +247,54 @@ confine(struct err *e)
 	return confine_to_descriptors(e);
 }
 
+/* Returns a new copy each time, because the parser overwrites secrets. */
+static char **
+argv_of(const struct ssh_command *c, struct arena *a)
+{
+	char **argv = arena_array(a, c->words.count + 2, sizeof(*argv));
+
+	argv[0] = arena_strdup(a, "swarm");
+	for (uint32_t i = 0; i < c->words.count; i++)
+		argv[i + 1] = arena_strdup(a, c->words.v[i]);
+	return argv;
+}
+
 static int
 run_words(struct cli *cli, const struct ssh_command *c)
 {
-	char **argv =
-		arena_array(&cli->arena, c->words.count + 2, sizeof(*argv));
 	struct cli_hooks hooks = *cli->hooks;
 	const struct cli_hooks *own = cli->hooks;
 	int rc;
 
 	for (uint32_t i = 0; i < c->variables.count; i++)
 		(void)setenv(c->variables.v[i].key, c->variables.v[i].value, 1);
-	argv[0] = arena_strdup(&cli->arena, "swarm");
-	for (uint32_t i = 0; i < c->words.count; i++)
-		argv[i + 1] = arena_strdup(&cli->arena, c->words.v[i]);
 	hooks.daemon_main = NULL;
 	hooks.start_daemon = NULL;
 	cli->hooks = &hooks;
 	cli->host = "ssh://" USER_ACCOUNT;
 	cli->connect = ask_parent;
-	rc = cli_run(cli, (int)c->words.count + 1, argv);
+	rc = cli_run(cli, (int)c->words.count + 1, argv_of(c, &cli->arena));
 	cli->hooks = own;
+	return rc;
+}
+
+static int
+run_if_possible(struct cli *cli, const struct ssh_command *c)
+{
+	const char *ignored;
+	struct parsed p;
+	struct err e;
+	int rc;
+
+	if (command_parse((int)c->words.count + 1, argv_of(c, &cli->arena),
+			  &cli->arena, &p, &ignored) != 0 ||
+	    p.command == NULL || p.help)
+		return run_words(cli, c);
+	if (login_check_command(&p, &cli->arena, &e) < 0)
+		return cli_fail_err(cli, &e);
+	rc = run_words(cli, c);
+	if (rc == CLI_FAILED)
+		login_explain_failure(&p, cli->err);
 	return rc;
 }
 
@@ -285,7 +312,7 @@ cmd_confined(struct cli *cli, const struct parsed *p)
 		return cli_fail_err(cli, &e);
 	if (ssh_command_read(text, &cli->arena, &c, &e) < 0)
 		return cli_fail(cli, "The command is invalid: %s.", e.msg);
-	return run_words(cli, &c);
+	return run_if_possible(cli, &c);
 }
 
 const struct command ssh_login_commands[] = {

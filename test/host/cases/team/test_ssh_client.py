@@ -91,6 +91,12 @@ def test_a_command_has_no_file_variable_or_program():
                                   stdin=subprocess.DEVNULL, check=False)
             check(0 < done.returncode < 128 and "root:" not in said, f"{command}: {said}")
         check(not m.swarm("secret", "ls", "-q"), "a file of the host was read")
+        for command, instead in (("node add h2", "on your own computer"), ("ui", "ssh -L"),
+                                 ("up --build", "docker save"), ("login", "registry add"),
+                                 ("context ls", "chooses the cluster"),
+                                 ("secret create s file", 'give "-"'),
+                                 ("image load -i file", 'give "-"')):
+            check_in(instead, boss.ssh(command, 1))
         check(boss.ssh("exec -e SSH_CONNECTION -e PATH=/bin shop-web-1 sh -c 'echo x$SSH_CONNECTION'")
               == "x\n", "a variable of the host is seen")
         with subprocess.Popen(boss.argv("events"), stdout=subprocess.DEVNULL) as p:
