@@ -55,7 +55,8 @@ static const struct sentence sentences[FINDING_KIND_COUNT] = {
 		"which the tasks' packets go through",
 		"With firewalld: firewall-cmd --permanent --zone=trusted "
 		"--add-interface={2} && firewall-cmd --reload; else add rules "
-		"that accept packets from and to the interface {2}" },
+		"that accept packets from and to the interface {2}, as \"swarm "
+		"node add --open-firewall HOST\" does for iptables" },
 	[FINDING_NO_LAYERS] = { DOCTOR_PROBLEM, "storage",
 		"{0} cannot mount the layers of images in {1}: {2}",
 		"Put --root on a file system that overlayfs supports: "
@@ -107,7 +108,7 @@ static const struct sentence sentences[FINDING_KIND_COUNT] = {
 		"{0} cannot connect to {1}: {2}",
 		"Check that a manager listens there, and allow TCP to that "
 		"port; \"swarm node add --open-firewall MANAGER\" does that for "
-		"ufw and firewalld" },
+		"ufw, firewalld and iptables" },
 	[FINDING_LINK_MTU] = { DOCTOR_PROBLEM, "mtu",
 		"{1} of {0}, which has its data path address, has an MTU of "
 		"{2}: too small for an overlay network",

@@ -349,8 +349,8 @@ int accept_check(const char *value, struct err *e);
 	      NULL)
 #define OPEN_FIREWALL                                                          \
 	FLAG("open-firewall", 0, FLAG_BOOL,                                    \
-	     "If a host has ufw or firewalld on, allow the ports between "     \
-	     "nodes, and the traffic of tasks")
+	     "Open the ports between nodes, and the traffic of tasks, in a "   \
+	     "host's ufw, firewalld or iptables")
 #define SKIP_CHECKS                                                            \
 	FLAG("skip-checks", 0, FLAG_BOOL,                                      \
 	     "Do not examine a new host as 'swarm doctor' does")

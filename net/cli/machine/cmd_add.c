@@ -76,10 +76,7 @@ pass_warning_on(struct machine *m)
 	if (at == NULL)
 		return;
 	at += strlen(JOIN_WARNING);
-	at = arena_strndup(&m->arena, at, strcspn(at, "\n"));
-	fprintf(fleet_lock(m)->err, "warning: %s: %s\n", m->name,
-		cli_clean(&m->arena, at));
-	fleet_unlock(m);
+	fleet_warn(m, arena_strndup(&m->arena, at, strcspn(at, "\n")));
 }
 
 static int

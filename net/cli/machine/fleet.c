@@ -82,6 +82,14 @@ fleet_note(struct machine *m, const char *change)
 						       m->changes, change);
 }
 
+void
+fleet_warn(struct machine *m, const char *text)
+{
+	fprintf(fleet_lock(m)->err, "warning: %s: %s\n", m->name,
+		cli_clean(&m->arena, text));
+	fleet_unlock(m);
+}
+
 const char *
 fleet_password(struct machine *m)
 {

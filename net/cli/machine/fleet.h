@@ -40,6 +40,8 @@ int fleet_run(struct cli *cli, const struct strings *hosts, fleet_fn *work,
 void fleet_show(struct machine *m, const char *progress);
 /* Notes a change of the host, for its last line. */
 void fleet_note(struct machine *m, const char *change);
+/* Prints a warning about the host. */
+void fleet_warn(struct machine *m, const char *text);
 
 /* Between these, the thread has the cli and the terminal for itself, and must
  * call no other function of this file. */

@@ -135,12 +135,76 @@ start_daemon() {
 	return 1
 }
 
+# Succeeds if a chain of iptables rejects or drops what no rule has accepted.
+# The policy of FORWARD is Docker's if that runs; the daemon handles that case.
+is_closed() { # PROGRAM CHAIN
+	"$1" -S "$2" | grep -Eq "^-A $2 -j (REJECT|DROP)" && return
+	"$1" -S "$2" | grep -qx -e "-P $2 DROP" &&
+		{ [ "$2" = INPUT ] || ! "$1" -S DOCKER-USER >/dev/null; }
+} 2>/dev/null
+
 active_firewall() {
 	if has firewall-cmd && firewall-cmd -q --state; then
 		echo firewalld
 	elif has ufw && ufw status | grep -qx 'Status: active'; then
 		echo ufw
+	elif is_closed iptables INPUT || is_closed iptables FORWARD; then
+		echo iptables
 	fi 2>/dev/null
+}
+
+# Adds a rule at the end of a closed chain, before a rule that rejects all.
+accept_now() { # PROGRAM CHAIN RULE
+	# shellcheck disable=SC2086 # RULE is a list of words
+	is_closed "$1" "$2" && ! "$1" -C "$2" $3 2>/dev/null || return 0
+	at=$("$1" -S "$2" | awk -v last="^-A $2 -j (REJECT|DROP)" '
+		$0 ~ last { n = NR - 1; exit } { n = NR } END { print n }')
+	# shellcheck disable=SC2086
+	"$1" -I "$2" "$at" $3
+}
+
+# The same in a file of iptables-save. Saving all present rules instead would
+# also store those of Docker and fail2ban.
+accept_at_boot() { # FILE CHAIN RULE
+	! grep -qxF -e "-A $2 $3" "$1" || return 0
+	cp -p "$1" "$1.new" && awk -v rule="-A $2 $3" \
+		-v last="^(COMMIT|-A $2 -j (REJECT|DROP))" '
+		/^\*/ { is_filter = $1 == "*filter" }
+		is_filter && $0 ~ last { print rule; is_filter = 0 } 1' \
+		"$1" >"$1.new" && mv "$1.new" "$1"
+}
+
+saved_rules() { # PROGRAM
+	case $1 in
+	iptables) set -- "$1" rules.v4 rules-save ;;
+	*) set -- "$1" rules.v6 rules6-save ;;
+	esac
+	for f in "/etc/iptables/$2" "/etc/iptables/$3" "/etc/iptables/$1.rules" \
+		"/etc/sysconfig/$1"; do
+		! grep -qs '^\*filter' "$f" || { echo "$f" && return; }
+	done
+}
+
+# Prints "unsaved" if no known file restores the rules at boot.
+open_iptables() { # UDP-PORTS
+	for program in iptables ip6tables; do
+		saved=$(saved_rules $program)
+		while read -r chain rule; do
+			is_closed $program "$chain" || continue
+			accept_now $program "$chain" "$rule -j ACCEPT" || exit
+			if [ -n "$saved" ]; then
+				accept_at_boot "$saved" "$chain" "$rule -j ACCEPT" || exit
+			else
+				echo unsaved
+			fi
+		done <<-END
+			INPUT -p tcp -m multiport --dports 2377,7946
+			INPUT -p udp -m multiport --dports 7946,$1
+			INPUT -p esp
+			FORWARD -i swarm0
+			FORWARD -o swarm0
+		END
+	done
 }
 
 # Lets the user who logged in use the daemon's socket without sudo. Prints the

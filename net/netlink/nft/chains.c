@@ -5,6 +5,7 @@
 #include <libmnl/libmnl.h>
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_tables.h>
+#include <linux/netfilter/nf_tables_compat.h>
 #include <linux/netfilter/nfnetlink.h>
 #include <string.h>
 
@@ -133,6 +134,34 @@ nft_table_names(struct nl *nl, uint8_t family, const char *table,
 	return w.named;
 }
 
+/* Returns the name of an expression. iptables-nft stores its targets, such as
+ * REJECT, as expressions "target"; these are known by the target's name. */
+static const char *
+name_of(const struct nlattr *expression)
+{
+	const char *name = nl_get_str(nl_attr_in(expression, NFTA_EXPR_NAME));
+
+	if (str_eq(name, "target"))
+		name = nl_get_str(
+			nl_attr_in(nl_attr_in(expression, NFTA_EXPR_DATA),
+				   NFTA_TARGET_NAME));
+	return str_or(name, "");
+}
+
+static bool
+is_drop(const struct nlattr *expression)
+{
+	const struct nlattr *data = nl_attr_in(
+		nl_attr_in(expression, NFTA_EXPR_DATA), NFTA_IMMEDIATE_DATA);
+	uint32_t verdict;
+
+	return str_eq(name_of(expression), "immediate") &&
+	       nl_get_be32(nl_attr_in(nl_attr_in(data, NFTA_DATA_VERDICT),
+				      NFTA_VERDICT_CODE),
+			   &verdict) &&
+	       verdict == NF_DROP;
+}
+
 /* Returns true only if all expressions match every packet. */
 bool
 nft_rule_rejects(const struct nlmsghdr *h)
@@ -150,8 +179,9 @@ nft_rule_rejects(const struct nlmsghdr *h)
 	end = (const char *)a + mnl_attr_get_payload_len(list);
 	for (; mnl_attr_ok(a, (int)(end - (const char *)a));
 	     a = mnl_attr_next(a)) {
-		name = str_or(nl_get_str(nl_attr_in(a, NFTA_EXPR_NAME)), "");
-		if (str_eq(name, "reject"))
+		name = name_of(a);
+		if (str_eq(name, "reject") || str_eq(name, "REJECT") ||
+		    is_drop(a))
 			rejects = true;
 		else if (!str_eq(name, "counter") && !str_eq(name, "log"))
 			return false;

@@ -25,8 +25,8 @@ int nft_each_chain(struct nl *nl,
 bool nft_chain_from_message(const struct nlmsghdr *h,
 			    struct nft_chain_found *ret);
 
-/* Returns 1 if the last rule of the chain rejects all packets that reach it, 0
- * if not, or -errno. */
+/* Returns 1 if the last rule of the chain rejects or drops all packets that
+ * reach it, 0 if not, or -errno. */
 int nft_chain_rejects(struct nl *nl, const struct nft_chain_found *c,
 		      struct err *e);
 /* Returns true if the message is such a rule. Pure. */

@@ -216,6 +216,22 @@ T(a_rejecting_chain_is_found_unless_it_names_the_bridge)
 	OK(system("nft 'delete table inet theirs'") == 0);
 }
 
+/* Oracle Cloud's images end FORWARD with iptables' REJECT. */
+T(a_final_rule_of_iptables_is_found)
+{
+	t_needs_program("iptables-nft");
+	own_namespace();
+	OK(system("iptables-nft -A FORWARD -d 192.0.2.1 -j REJECT") == 0);
+	EQ(diagnose(NULL).kinds[FINDING_FORWARD_REJECTS], 0);
+	OK(system("iptables-nft -A FORWARD -j REJECT --reject-with "
+		  "icmp-host-prohibited") == 0);
+	EQ(diagnose(NULL).kinds[FINDING_FORWARD_REJECTS], 1);
+	OK(system("iptables-nft -R FORWARD 2 -j DROP") == 0);
+	EQ(diagnose(NULL).kinds[FINDING_FORWARD_REJECTS], 1);
+	OK(system("iptables-nft -R FORWARD 2 -j ACCEPT") == 0);
+	EQ(diagnose(NULL).kinds[FINDING_FORWARD_REJECTS], 0);
+}
+
 /* Loading br_netfilter turns it on in every existing namespace. */
 T(a_network_with_filtered_frames_is_found)
 {
