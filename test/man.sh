@@ -65,6 +65,8 @@ place() { # PATH -> PAGE SECTION
 	case $1 in
 	daemon) echo swarm-daemon DESCRIPTION ;;
 	-) echo swarm Options ;;
+	compose) echo swarm-compose DESCRIPTION ;;
+	compose_*) echo "swarm-compose ${1#*_}" ;;
 	login | logout) echo "swarm-registry $1" ;;
 	rollback) echo swarm-stack rollback ;;
 	container_prune) echo swarm-container prune ;;
@@ -118,7 +120,7 @@ told() { # PATH KIND
 	case $1-$2 in
 	*-hidden) return ;;
 	service_* | node_* | image_* | network_* | registry_* | secret_* | config_* | \
-		task_* | cluster_* | pool_* | user_* | \
+		task_* | cluster_* | pool_* | user_* | compose_* | \
 		stack_* | volume_* | notify_* | cert_* | system-image_* | route_* | address_* | upgrade_* | context_* | backup_* | login-* | logout-*)
 		pattern="^\\.Ss .*\\<$(echo "$4" | tr _ ' ')\\>"
 		;;
@@ -243,9 +245,10 @@ all() {
 	while read -r what path kind; do
 		[ "$what" = command ] && told "$path" "$kind"
 	done <"$rows"
+	compare compose
 	strays swarm '' >"$tmp/strays"
 	strays swarm-container '' >>"$tmp/strays"
-	for group in address backup cert context route notify service node image network registry secret stack system-image upgrade user volume; do
+	for group in address backup cert compose context route notify service node image network registry secret stack system-image upgrade user volume; do
 		strays swarm-$group ${group}_ >>"$tmp/strays"
 		refused swarm-$group ${group}_
 		synopsis $group

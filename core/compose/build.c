@@ -223,15 +223,27 @@ compose_build(const struct compose_input *in, const struct doc *d,
 	return 1;
 }
 
+const char *
+compose_built_name(const char *stack, const char *service, struct arena *a)
+{
+	char *name = arena_printf(a, "%s-%s", stack, service);
+
+	for (char *s = name; *s != '\0'; s++)
+		if (*s >= 'A' && *s <= 'Z')
+			*s = (char)(*s - 'A' + 'a');
+	return name;
+}
+
 enum image_source
-compose_image_source(const struct doc *d, uint32_t service)
+compose_image_source(const struct doc *d, uint32_t service,
+		     const char *fallback)
 {
 	const struct doc *all = doc_get(d, "services");
 	const char *policy;
 
 	check(all != NULL && service < all->count);
 	d = &all->v[service];
-	policy = scalar_text(doc_get(d, "pull_policy"));
+	policy = str_or(scalar_text(doc_get(d, "pull_policy")), fallback);
 	if (str_empty(scalar_text(doc_get(d, "image"))) ||
 	    str_eq(policy, "never") || str_eq(policy, "build"))
 		return SOURCE_CLUSTER;

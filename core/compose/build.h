@@ -18,11 +18,17 @@ int compose_build(const struct compose_input *in, const struct doc *d,
 		  uint32_t service, struct arena *a, struct build *ret,
 		  struct err *e);
 
+/* Returns the name that Compose gives the image of a service without one. */
+const char *compose_built_name(const char *stack, const char *service,
+			       struct arena *a);
+
 enum image_source {
 	SOURCE_NEWEST = 1, /* each deployment asks the registry */
 	SOURCE_ONCE,	   /* a deployed service keeps its version */
 	SOURCE_CLUSTER,	   /* no registry has it: a node must */
 };
-enum image_source compose_image_source(const struct doc *d, uint32_t service);
+/* fallback is the pull_policy of a service without one, or NULL. */
+enum image_source compose_image_source(const struct doc *d, uint32_t service,
+				       const char *fallback);
 
 #endif

@@ -27,6 +27,9 @@ struct compose_project {
 	struct reading reading; /* compose_convert() adds to it */
 	struct service_list deployed;
 	struct variables variables; /* that the files use */
+	struct strings left_out;    /* services that no profile selects */
+	struct strings profiles;    /* all that the files name */
+	struct kvs switches; /* COMPOSE_REMOVE_ORPHANS and the like, if set */
 };
 
 struct compose_input {
@@ -39,12 +42,16 @@ struct compose_input {
 	 * name, or NULL. Only the meaning of Compose reads it. */
 	const char *override;
 	const char *folder; /* the current one, absolute */
-	const char *home;   /* for "~"; NULL: unknown */
-	struct kvs env;	    /* the client's environment */
+	/* Relative paths start here, whatever the files are; or NULL. */
+	const char *project_folder;
+	const char *home; /* for "~"; NULL: unknown */
+	struct kvs env;	  /* the client's environment */
 	/* --env-file; none: ".env" beside the first file, if it exists. */
 	const char *const *env_files;
 	uint32_t env_file_count;
 	struct strings profiles;
+	bool knows_profiles;  /* no notice names the services that are left out
+			       */
 	struct strings named; /* services whose profiles are selected, too */
 	const char *stack;    /* name; NULL: the project has its own */
 	bool keep_variables;  /* leave ${...} as it is, for stack config */
@@ -110,6 +117,13 @@ bool compose_locate(const struct doc *d, const char *stack,
  * folder and under any file name. */
 void compose_detach(const struct compose_input *in, struct doc *d,
 		    struct arena *a);
+/* Sets *ret to the document as docker compose config shows it: in its long
+ * form, with the default network and the names of all objects. Objects that no
+ * service uses are omitted, unless keeps_unused is set. */
+void compose_model(const struct compose_input *in, const struct doc *d,
+		   bool keeps_unused, struct arena *a, struct doc *ret);
+/* Writes any document as YAML. */
+void compose_write(const struct doc *d, struct buf *out);
 /* Writes the document as YAML, as docker stack config does. */
 void compose_print(const struct doc *d, struct buf *out);
 

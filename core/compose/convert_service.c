@@ -9,24 +9,13 @@
 #include "core/base/check.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/compose/build.h"
 #include "core/compose/convert_impl.h"
 #include "core/model/cert_labels.h"
 #include "core/model/naming.h"
 #include "core/model/stack/step.h"
 
 /* ---- image --------------------------------------------------------------- */
-
-/* Returns PROJECT-SERVICE, as Compose names an image that it has built. */
-static const char *
-built_name(const struct convert *c, const char *key)
-{
-	char *name = arena_printf(c->a, "%s-%s", c->stack->name, key);
-
-	for (char *s = name; *s != '\0'; s++)
-		if (*s >= 'A' && *s <= 'Z')
-			*s = (char)(*s - 'A' + 'a');
-	return name;
-}
 
 static int
 set_image(const struct convert *c, const struct cursor *p,
@@ -41,7 +30,7 @@ set_image(const struct convert *c, const struct cursor *p,
 		return cursor_fail(p, c->e,
 				   "no image: write \"image\" or \"build\"");
 	if (str_empty(text))
-		text = built_name(c, p->d->key);
+		text = compose_built_name(c->stack->name, p->d->key, c->a);
 	s->labels = kvs_with(&s->labels, c->a, STACK_IMAGE_LABEL, text);
 	if (image_ref_parse(text, c->a, &ref, &why) < 0)
 		return cursor_fail(fill_get(p, "image", &at) ? &at : p, c->e,

@@ -24,6 +24,8 @@ compose_folder(const struct compose_input *in, struct arena *a)
 	const char *first = in->file_count > 0 ? in->files[0] : "-", *path;
 	const char *slash;
 
+	if (in->project_folder != NULL)
+		return compose_path(in->folder, NULL, in->project_folder, a);
 	if (str_eq(first, "-"))
 		return in->folder;
 	path = compose_path(in->folder, NULL, first, a);

@@ -31,6 +31,9 @@ struct one_off {
 	struct strings env; /* "K=V"; these are added */
 	const char *user, *dir;
 	bool tty, open_stdin; /* the service's never count */
+	/* Replaces the deployed service's task template; or NULL. With the
+	 * parameter follow-tag=true, a loaded image of its tag is used. */
+	struct task_spec *task;
 };
 
 struct one_off_answer {

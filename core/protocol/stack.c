@@ -18,6 +18,8 @@ LOCAL_TYPE(stack_service, "StackService",
 	BOOL(follows_tag, "FollowsTag", 6, OMIT),
 	STRING(tag_error, "TagError", 7, OMIT),
 	KVS(hostnames, "Hostnames", 100, OMIT),
+	BOOL(recreates, "Recreate", 140, OMIT | SINCE(RELEASE_0_6)),
+	STRINGS(restarts_with, "RestartsWith", 141, OMIT | SINCE(RELEASE_0_6)),
 	BOOL(local_image, "LocalImage", 3, OMIT));
 #undef THIS
 
@@ -30,6 +32,7 @@ TYPE(stack, "Stack",
 	LIST_AS(configs, "Configs", 5, 0, content_spec, config_spec_type),
 	STRINGS(external_networks, "ExternalNetworks", 6, OMIT),
 	STRINGS(external_volumes, "ExternalVolumes", 7, OMIT),
+	STRINGS(spared, "Spared", 140, OMIT | SINCE(RELEASE_0_6)),
 	PTR(variables, "Variables", 8, OMIT, variables));
 #undef THIS
 

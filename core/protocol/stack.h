@@ -12,7 +12,9 @@
  * the services, networks, secrets and configs of the stack that the body lacks;
  * message is for the stack's history; from-docker=true says that the client
  * brings the data of Docker's volumes, and asks for the answer's places;
- * only=web,db deploys these services and what they use, and no others.
+ * only=web,db deploys these services and what they use, and no others;
+ * start=true also starts those that are stopped or have completed, and
+ * start=false leaves new ones stopped.
  *
  * OP_STACK_REMOVE has the same answer, without changes if there is no such
  * stack. So has OP_STACK_ROLLBACK, which takes dry-run and message, too. With
@@ -55,6 +57,9 @@ struct stack_service {
 	struct strings unnamed;
 	/* For a new service whose data exists already: as in struct service. */
 	struct kvs hostnames;
+	bool recreates; /* replace its tasks, even if nothing has changed */
+	/* The same if the deployment replaces the tasks of these services. */
+	struct strings restarts_with;
 };
 struct stack {
 	const char *name;
@@ -63,6 +68,8 @@ struct stack {
 	LIST_OF(struct content_spec) secrets, configs;
 	/* These must exist already. */
 	struct strings external_networks, external_volumes;
+	/* Services that the body omits, but that are no orphans. */
+	struct strings spared;
 	struct variables *variables; /* NULL: the client does not tell them */
 };
 

@@ -316,6 +316,8 @@ put_image(struct json *w, const struct image_record *r,
 	put_root(w, r, a);
 	json_put_open(w, "Metadata", '{');
 	json_put_time(w, "LastTagTime", r->tagged_at ?: TIME_ZERO);
+	if (r->pulled_at != 0)
+		json_put_time(w, "LastPullTime", r->pulled_at);
 	json_close(w, '}');
 	put_descriptor(w, r);
 	json_close(w, '}');

@@ -41,6 +41,7 @@ static const struct field record_fields[] = {
 	FIELD(image_record, "Pulled", 14, FIELD_BOOL, pulled),
 	FIELD(image_record, "Meant", 15, FIELD_STRINGS, meant),
 	FIELD(image_record, "TaggedAt", 16, FIELD_TIME, tagged_at),
+	FIELD(image_record, "PulledAt", 17, FIELD_TIME, pulled_at),
 };
 static const struct type record_type = {
 	.name = "Image",

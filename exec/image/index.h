@@ -34,6 +34,7 @@ struct image_record {
 	struct strings layers; /* hex part of the diff IDs, lowest first */
 	bool pulled;	       /* a registry has had it */
 	int64_t tagged_at;     /* by a load or a user; 0: unknown */
+	int64_t pulled_at;     /* by a tag; 0: never, or unknown */
 };
 struct layer_record {
 	const char *id; /* hex part of the diff ID */

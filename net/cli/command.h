@@ -48,7 +48,8 @@ enum flag_kind {
 };
 
 enum flag_mark {
-	/* In Docker but not supported here: refused by name. */
+	/* In Docker but not supported here: refused by name, with its help as
+	 * the reason. */
 	FLAG_NOT_YET = 1,
 	FLAG_HIDDEN = 2, /* omitted from help and completion */
 	FLAG_ALONE = 8,	 /* a value follows only after "="; without, it is "" */
@@ -148,6 +149,10 @@ struct parsed {
 	struct flag_value *global;     /* one for each row of global_flags */
 	struct flag_value *flags;      /* one for each row of command->flags */
 	struct strings args;	       /* the arguments that are not flags */
+	/* A group with flags of its own, and their values; or NULL. */
+	const struct command *group;
+	struct flag_value *group_flags;
+	const struct stack_options *options; /* see net/cli/stack/options.h */
 	/* --help was given: print the help instead. */
 	bool help;
 	bool lists_all; /* with --all: the help of the program has all commands
@@ -161,6 +166,13 @@ struct parsed {
  */
 int command_parse(int argc, char **argv, struct arena *a, struct parsed *ret,
 		  const char **ret_message);
+
+/* Returns the arguments for running another command with its defaults, in a.
+ * They share the global flags of p. */
+struct parsed *command_derive(const struct parsed *p, const char *path,
+			      struct arena *a);
+/* Sets a flag of such a command. The values are borrowed, and must be valid. */
+void flag_put(const struct parsed *p, const char *name, struct strings values);
 
 bool flag_exists(const struct parsed *p, const char *name, enum flag_kind kind);
 /* Return the value of a flag, which must be in the command's table; otherwise

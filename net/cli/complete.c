@@ -138,6 +138,11 @@ offer_arguments(const struct line *l)
 		offer_each(l, c->usage, "|");
 	if (str_eq(c->path, "join-token"))
 		offer_each(l, "worker manager", " ");
+	if (str_starts(c->path, "compose ")) {
+		if (strstr(c->usage, "SERVICE") != NULL)
+			offer_members(l);
+		return;
+	}
 	if (str_starts(c->path, "stack ") &&
 	    strstr(c->usage, "SERVICE") != NULL) {
 		offer_members(l);
@@ -223,7 +228,8 @@ take_word(struct line *l, const char *word)
 
 	if (*group == '\0' && (l->flag != NULL || *word == '-'))
 		*array_add(&l->global, &l->cli->arena) = word;
-	if (l->flag != NULL && str_eq(l->flag->name, "stack"))
+	if (l->flag != NULL && (str_eq(l->flag->name, "stack") ||
+				str_eq(l->flag->name, "project-name")))
 		l->stack = word;
 	else if (str_starts(word, "--stack="))
 		l->stack = strchr(word, '=') + 1;

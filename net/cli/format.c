@@ -265,6 +265,10 @@ row_tree(const struct table *t, const char *const *row)
 			json_object_set_new(
 				tree, c->field,
 				json_boolean(str_eq(row[i], "true")));
+		else if (c->marks & COLUMN_JSON)
+			json_object_set_new(
+				tree, c->field,
+				json_loads(row[i], JSON_DECODE_ANY, NULL));
 		else
 			json_object_set_new(tree, c->field,
 					    text_value(t->cli, row[i]));

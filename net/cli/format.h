@@ -18,6 +18,7 @@ enum column_mark {
 	COLUMN_BOOL = 2,    /* "true" or "false": a boolean in JSON */
 	COLUMN_SHOWN = 4,   /* only in the table; has no field name */
 	COLUMN_IF_USED = 8, /* not in the table while all its cells are empty */
+	COLUMN_JSON = 16,   /* the cell is the JSON text of its value */
 };
 
 struct column {

@@ -274,20 +274,22 @@ line_in(const char *group, const struct command *c, struct arena *a)
 }
 
 static void
-group_page(FILE *out, const struct command *group)
+group_page(FILE *out, const struct command *group, int width)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	struct strings lines = { 0 };
 	const struct command *c;
 
-	fprintf(out, "Usage:  swarm %s COMMAND\n\n%s\n\nCommands:\n",
-		group->path, group->help);
+	fprintf(out, "Usage:  swarm %s %sCOMMAND\n\n%s\n\nCommands:\n",
+		group->path, group->flag_count > 0 ? "[OPTIONS] " : "",
+		group->help);
 	for (size_t i = 0; (c = command_at(i)) != NULL; i++)
 		*array_push(&lines, &a) = line_in(group->path, c, &a);
 	if (lines.count > 1)
 		qsort(lines.v, lines.count, sizeof(*lines.v), str_cmp_at);
 	for (uint32_t i = 0; i < lines.count; i++)
 		fputs(lines.v[i], out);
+	put_flags(out, "Options", group->flags, group->flag_count, width);
 	fprintf(out, "\n'swarm %s COMMAND --help' shows a command's options.\n",
 		group->path);
 }
@@ -310,7 +312,7 @@ program_page(FILE *out)
 		const char *title, *commands[7];
 	} topics[] = {
 		{ "In the folder of a compose file",
-		  { "up", "status", "logs", "exec", "rollback", "down" } },
+		  { "compose", "up", "status", "logs", "rollback", "down" } },
 		{ "Set up a cluster",
 		  { "init", "node", "backup", "notify", "user" } },
 		{ "Keep it running",
@@ -376,7 +378,7 @@ help_print(FILE *out, const struct command *c, int width)
 		return;
 	}
 	if (c->marks & COMMAND_GROUP)
-		group_page(out, c);
+		group_page(out, c, width);
 	else
 		command_page(out, c, width);
 	fprintf(out, "\nExample:\n  %s\n", c->example);

@@ -154,6 +154,11 @@ impacts_exchange(struct cli *cli, const struct http_exchange *x,
 		add_accepted(&t, names->v[i]);
 	if (flag_exists(p, "timeout", FLAG_DURATION))
 		t.wait.timeout_ns = flag_ns(p, "timeout");
+	if (flag_exists(p, "wait-timeout", FLAG_U64))
+		t.wait.timeout_ns =
+			(int64_t)min_u64(flag_u64(p, "wait-timeout"),
+					 INT32_MAX) *
+			NS_PER_S;
 	status = send_once(&t, e);
 	if (is_stopped_as(&t, IMPACT_REFUSED) && user_accepts(&t))
 		status = send_once(&t, e);

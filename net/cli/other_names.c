@@ -46,7 +46,7 @@ other_name_find(const char *command, const char *name)
 }
 
 #define BUILDS                                                                 \
-	"\"swarm up --build\" builds a project's images; \"swarm image "       \
+	"\"swarm compose build\" builds a project's images; \"swarm image "    \
 	"load\" takes others."
 #define RESTORES                                                               \
 	"Use \"swarm volume restore\" for data, or \"swarm init --restore\" "  \
@@ -57,18 +57,19 @@ static const struct {
 	const char *hint;
 } hints[] = {
 	{ ",build,builder,buildx,bake,image build,stack build,", BUILDS },
-	{ ",compose,",
-	  "Leave out \"compose\": swarm up, down, logs, exec. The others are "
-	  "below \"swarm stack\", such as \"swarm stack deploy\"." },
+	{ ",compose watch,",
+	  "Run \"swarm compose up -d --build\" after a change." },
+	{ ",compose commit,compose export,",
+	  "Use \"swarm export\" for a container's files." },
 	{ ",deploy,apply,watch,",
 	  "Use \"swarm up\", or \"swarm stack deploy\" for Docker's rules." },
 	{ ",restore,backup restore,stack restore,", RESTORES },
 	{ ",stack backup,", "Use \"swarm volume backup VOLUME\", or \"swarm "
 			    "backup create --all\"." },
 	{ ",scale,stack scale,",
-	  "Use \"swarm service scale STACK_SERVICE=N\", or deploy.replicas." },
+	  "Use \"swarm compose scale\", or \"swarm service scale\"." },
 	{ ",stack status,", "Use \"swarm status\"." },
-	{ ",stack pull,", "Each \"swarm up\" looks for newer images." },
+	{ ",stack pull,", "Use \"swarm compose pull\"." },
 	{ ",ls,list,", "Use \"swarm stack ls\", or \"swarm status\"." },
 	{ ",host,hosts,", "Use \"swarm node ls\"." },
 	{ ",commit,container commit,",
@@ -81,7 +82,8 @@ static const struct {
 	{ ",context inspect,context export,", "Use \"swarm context ls\"." },
 	{ ",context update,context import,", "Use \"swarm context create\"." },
 	{ ",plugin,", "swarm has no plugins: see swarm-docker(7)." },
-	{ ",search,manifest,scout,trust,bridge,publish,",
+	{ ",search,manifest,scout,trust,bridge,publish,compose bridge,"
+	  "compose publish,",
 	  "Use Docker's client for that; it needs no cluster." },
 };
 

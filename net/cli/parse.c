@@ -61,7 +61,8 @@ usage_error(struct reader *r, const char *why)
 				  "%s\n\nUsage:  %s\n\n"
 				  "Run '%s --help' for more information\n",
 				  why, usage_line(r), full_path(r));
-	return CLI_USAGE;
+	/* Compose has no exit status of its own for this. */
+	return r->parsed->group != NULL ? CLI_FAILED : CLI_USAGE;
 }
 
 /* ---- values ---------------------------------------------------------- */
@@ -136,16 +137,26 @@ take_secret(struct reader *r, const char *word)
 	return copy;
 }
 
+static struct flag_value *
+values_of(const struct reader *r, const struct flag *f)
+{
+	for (size_t i = 0; i < r->flag_count; i++)
+		if (f == &r->flags[i])
+			return &r->values[i];
+	return &r->parsed->group_flags[f - r->parsed->group->flags];
+}
+
 static int
 flag_set(struct reader *r, const struct flag *f, const char *value)
 {
-	struct flag_value *v = &r->values[f - r->flags];
+	struct flag_value *v = values_of(r, f);
 	struct err e = { 0 };
 	int rc;
 
 	if (f->marks & FLAG_NOT_YET) {
 		r->message = arena_printf(
-			r->arena, "--%s is not supported yet\n", f->name);
+			r->arena, "--%s is not supported%s%s\n", f->name,
+			*f->help != '\0' ? ": " : " yet", f->help);
 		return CLI_FAILED;
 	}
 	rc = value_fits(f->kind, value, &e);
@@ -169,22 +180,38 @@ flag_set(struct reader *r, const struct flag *f, const char *value)
 
 /* ---- flags ----------------------------------------------------------- */
 
+/* Returns the command's flags, then those of its group, and then NULL. */
+static const struct flag *
+flag_at(const struct reader *r, size_t index)
+{
+	const struct command *group = r->parsed->group;
+
+	if (index < r->flag_count)
+		return &r->flags[index];
+	index -= r->flag_count;
+	return group != NULL && index < group->flag_count ? &group->flags[index]
+							  : NULL;
+}
+
 static const struct flag *
 flag_by_name(const struct reader *r, const char *name, size_t len)
 {
-	for (size_t i = 0; i < r->flag_count; i++)
-		if (strlen(r->flags[i].name) == len &&
-		    memcmp(r->flags[i].name, name, len) == 0)
-			return &r->flags[i];
+	const struct flag *f;
+
+	for (size_t i = 0; (f = flag_at(r, i)) != NULL; i++)
+		if (strlen(f->name) == len && memcmp(f->name, name, len) == 0)
+			return f;
 	return NULL;
 }
 
 static const struct flag *
 flag_by_letter(const struct reader *r, char letter)
 {
-	for (size_t i = 0; i < r->flag_count; i++)
-		if (r->flags[i].letter == letter)
-			return &r->flags[i];
+	const struct flag *f;
+
+	for (size_t i = 0; (f = flag_at(r, i)) != NULL; i++)
+		if (f->letter == letter)
+			return f;
 	return NULL;
 }
 
@@ -374,8 +401,19 @@ means_start(const struct reader *r)
 	       find_in_group(r, word) == NULL;
 }
 
-/* Parses a group and the name of its command. A group has no flags except
- * --help. */
+/* The flags of a group may precede or follow the name of its command. */
+static void
+enter_group(struct reader *r)
+{
+	if (r->command->flag_count == 0)
+		return;
+	r->flag_count = 0;
+	r->parsed->group = r->command;
+	r->parsed->group_flags = arena_array(r->arena, r->command->flag_count,
+					     sizeof(*r->values));
+}
+
+/* Parses a group and the name of its command. */
 static int
 read_group(struct reader *r)
 {
@@ -387,6 +425,7 @@ read_group(struct reader *r)
 		r->command = find_in_group(r, "start");
 		return 0;
 	}
+	enter_group(r);
 	while (rc == 0 && r->at < r->argc && is_flag(r->argv[r->at]))
 		rc = read_flag(r);
 	if (rc != 0)
@@ -642,9 +681,39 @@ row_of(const struct parsed *p, const char *name, const struct flag_value **ret)
 			*ret = &p->flags[i];
 			return &c->flags[i];
 		}
+	c = p->group;
+	*ret = c != NULL
+		       ? value_in(c->flags, c->flag_count, p->group_flags, name)
+		       : NULL;
+	if (*ret != NULL)
+		return &c->flags[*ret - p->group_flags];
 	*ret = value_in(global_flags, global_flag_count, p->global, name);
 	check(*ret != NULL);
 	return &global_flags[*ret - p->global];
+}
+
+struct parsed *
+command_derive(const struct parsed *p, const char *path, struct arena *a)
+{
+	const struct command *c = command_find(path);
+	struct parsed *ret = arena_alloc(a, sizeof(*ret));
+
+	check(c != NULL);
+	*ret = (struct parsed){ c, p->global,
+				.flags = arena_array(a, c->flag_count + 1,
+						     sizeof(*p->flags)) };
+	return ret;
+}
+
+void
+flag_put(const struct parsed *p, const char *name, struct strings values)
+{
+	const struct flag_value *v = value_in(
+		p->command->flags, p->command->flag_count, p->flags, name);
+
+	check(v != NULL);
+	p->flags[v - p->flags] =
+		(struct flag_value){ values.count > 0, values };
 }
 
 bool

@@ -68,6 +68,12 @@
 		name, letter, kind, NULL, NULL, "", FLAG_NOT_YET, NULL         \
 	}
 
+/* The same, with the reason and what to do instead. */
+#define REFUSED_FLAG(name, letter, kind, why)                                  \
+	{                                                                      \
+		name, letter, kind, NULL, NULL, why, FLAG_NOT_YET, NULL        \
+	}
+
 /* ---- flags that several commands have ---------------------------------- */
 
 /* Accepts name=value. */

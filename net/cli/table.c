@@ -60,8 +60,11 @@ const struct command unlisted_commands[] = {
 	X(swarm) X(join_token) X(cluster) X(daemon) X(completion) X(node) \
 	X(node_update) X(node_add) X(context) X(ssh) X(address) X(rollout) \
 	TOPIC("Deploy applications") \
+	X(compose) X(compose_up) X(compose_down) X(compose_control) \
+	X(compose_run) X(compose_enter) X(compose_ps) X(compose_list) \
+	X(compose_watch) X(compose_image) X(compose_config) \
 	X(project) X(stack) X(deploy) X(daily) X(one_off) \
-	X(stack_history) X(point) X(rollback) \
+	X(stack_logs) X(stack_history) X(point) X(rollback) \
 	X(service) X(service_create) X(rebalance) \
 	X(runs) X(service_update) X(usage) X(task) X(secret) X(network) \
 	X(network_create) X(routes) X(volume) X(volume_change) \

@@ -37,6 +37,16 @@ take_load(const struct load_record *l, struct task_spec *t, struct arena *a)
 	t->placement->platforms.count = 1;
 }
 
+void
+stack_take_load(struct control *c, struct service_spec *spec)
+{
+	const struct load_record *l =
+		tags_meant(c->env, spec_image(spec), spec);
+
+	if (l != NULL)
+		take_load(l, &spec->task, c->a);
+}
+
 static bool
 was_pulled(const struct controllers *m, const struct service_spec *spec,
 	   const char *tag, struct arena *a)

@@ -72,7 +72,7 @@ read_chosen(struct control *c, const struct stack *want, struct strings *ret)
 {
 	const struct strings names = stack_query_names(c, "only");
 
-	if (request_query_bool(c->r, "prune") ||
+	if ((request_query_bool(c->r, "prune") && want->spared.count == 0) ||
 	    request_query_bool(c->r, "from-docker") ||
 	    *request_query(c->r, "data-from") != '\0')
 		return control_refuse(c, 400,

@@ -12,6 +12,7 @@
 #include "core/model/naming.h"
 #include "core/model/status.h"
 #include "core/protocol/one_off.h"
+#include "core/api/rights/rights.h"
 #include "core/api/rights/tags.h"
 
 /* A task that is wanted may start at any moment. */
@@ -121,6 +122,31 @@ warn_of_later_load(const struct control *c, const struct service *s,
 					 s->spec.name, l->name));
 }
 
+/* Gives spec the task template of the client's files. A user may run only what
+ * it may deploy. Returns false after a reply. */
+static bool
+take_template(struct control *c, const struct service *s,
+	      const struct task_spec *task, struct service_spec *spec)
+{
+	const bool follows_tag = request_query_bool(c->r, "follow-tag");
+	struct service *to;
+	bool is_allowed;
+
+	spec->task = *task;
+	if (!control_service_complete(c, NULL, spec))
+		return false;
+	if (follows_tag)
+		stack_take_load(c, spec);
+	to = object_clone(s);
+	model_copy(&task_spec_type, &spec->task, object_arena(to),
+		   &to->spec.task);
+	tx_put(&c->ret->tx, to, s->head.version.index);
+	is_allowed = rights_allow_change(c);
+	tx_fini(&c->ret->tx);
+	c->ret->tx = (struct tx){ 0 };
+	return is_allowed;
+}
+
 void
 control_stack_run(struct control *c)
 {
@@ -137,11 +163,14 @@ control_stack_run(struct control *c)
 	    !doubles_no_writer(c, s))
 		return;
 	model_copy(&service_spec_type, &s->spec, c->a, &spec);
+	if (o.task != NULL && !take_template(c, s, o.task, &spec))
+		return;
 	one_off_apply(&o, spec.task.container, c->a);
 	name_mounts(c, s, spec.task.container);
 	warnings = stopped_needs(c, s);
-	warn_of_later_load(c, s, &warnings);
-	if (revision_returns_to_fallback(s))
+	if (o.task == NULL)
+		warn_of_later_load(c, s, &warnings);
+	if (o.task == NULL && revision_returns_to_fallback(s))
 		strings_add(
 			&warnings, c->a,
 			arena_printf(c->a,
@@ -149,6 +178,9 @@ control_stack_run(struct control *c)
 				     "which has not worked yet; "
 				     "its replicas may have an earlier one.",
 				     s->spec.name));
-	control_one_off_add(c, &spec, revision_pinned(c->env->state, s).pin,
+	control_one_off_add(c, &spec,
+			    str_eq(spec_image(&spec), spec_image(&s->spec))
+				    ? revision_pinned(c->env->state, s).pin
+				    : NULL,
 			    &warnings);
 }

@@ -454,6 +454,7 @@ stack_services(struct stack_work *w)
 
 	for (uint32_t i = 0; i < s->services.count; i++)
 		ready[i] = prepare(w, &s->services.v[i], &from[i]);
+	stack_recreate(w, from);
 	for (uint32_t i = 0; i < s->services.count; i++)
 		if (ready[i] && has_good_id(w, &s->services.v[i]))
 			decide(w, &s->services.v[i], from[i]);

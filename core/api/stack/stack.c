@@ -355,6 +355,20 @@ stack_remove(struct stack_work *w, const struct object *o)
 		x->tasks = count_live(w->c->env->state, o);
 }
 
+static const char *users_of(struct stack_work *w, const struct object *o);
+
+/* A spared service keeps the objects that it uses. */
+static bool
+is_orphan(struct stack_work *w, const struct object *o)
+{
+	const struct strings *spared = &w->want->spared;
+
+	return !stack_wants(w, o) &&
+	       (o->type == OBJECT_SERVICE
+			? !strings_has(spared, object_name(o, w->c->a))
+			: spared->count == 0 || users_of(w, o) == NULL);
+}
+
 /* Removes the stack's objects of a type that the request lacks. */
 static void
 prune(struct stack_work *w, enum object_type type)
@@ -364,7 +378,7 @@ prune(struct stack_work *w, enum object_type type)
 	for (size_t i = 0; i < state_count(s, type); i++) {
 		const struct object *o = state_at(s, type, i);
 
-		if (is_ours(w, labels_of(o)) && !stack_wants(w, o))
+		if (is_ours(w, labels_of(o)) && is_orphan(w, o))
 			stack_remove(w, o);
 	}
 }
@@ -383,7 +397,7 @@ warn_of_orphans(struct stack_work *w)
 {
 	tags_each (struct service, s, w->c->env->state, SERVICES_OF_STACK,
 		   w->name)
-		if (s->job == NULL && !stack_wants(w, &s->head))
+		if (s->job == NULL && is_orphan(w, &s->head))
 			strings_add(
 				&w->warnings, w->c->a,
 				arena_printf(

@@ -119,8 +119,12 @@ const struct service *stack_service_named(struct control *c, const char *name);
 /* Returns the parts of a parameter such as "web,db". */
 struct strings stack_query_names(struct control *c, const char *key);
 /* Marks the new services of a stopped stack as stopped, and warns of all that
- * are. */
+ * are; or obeys the parameter "start". */
 void stack_keep_stopped(struct stack_work *w);
+
+/* recreate.c: decides which of the services that exist get new tasks without a
+ * change. from has the present services, in the order of the request. */
+void stack_recreate(struct stack_work *w, const struct service *const *from);
 
 void stack_networks(struct stack_work *w);
 void stack_secrets(struct stack_work *w); /* and configs */
@@ -129,6 +133,8 @@ void stack_check_contents(struct stack_work *w);
 /* image.c. Returns false if the service was refused. from may be NULL. */
 bool stack_image(struct stack_work *w, struct stack_service *x,
 		 const struct service *from);
+/* Gives spec the loaded image that its tag means, if there is one. */
+void stack_take_load(struct control *c, struct service_spec *spec);
 void stack_services(struct stack_work *w);
 void stack_volumes(struct stack_work *w); /* after the services */
 /* Removes the attachments to these networks. */

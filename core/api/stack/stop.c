@@ -291,13 +291,54 @@ is_all_stopped(const struct stack_work *w)
 	return any;
 }
 
+/* Returns the service as the transaction will write it. */
+static struct service *
+edit_service(struct tx *tx, const struct service *s)
+{
+	struct service *to;
+
+	for (size_t i = 0; i < tx->count; i++) {
+		to = tx->ops[i].object;
+		if (tx->ops[i].type == OBJECT_SERVICE && to != NULL &&
+		    str_eq(to->head.id, s->head.id))
+			return to;
+	}
+	to = object_clone(s);
+	tx_put(tx, to, s->head.version.index);
+	return to;
+}
+
+static void
+start_deployed(struct stack_work *w)
+{
+	for (size_t i = 0; i < w->count; i++) {
+		struct stack_change *x = &w->changes[i];
+		const struct service *s =
+			state_get(w->c->env->state, OBJECT_SERVICE, x->id);
+
+		if (s == NULL || s->stopped_at == 0 ||
+		    x->action == STACK_REMOVE)
+			continue;
+		edit_service(&w->c->ret->tx, s)->stopped_at = 0;
+		x->action = STACK_UPDATE;
+		*array_add(&x->fields, w->c->a) =
+			(struct stack_field){ "Tasks", "stopped", "started" };
+	}
+}
+
 void
 stack_keep_stopped(struct stack_work *w)
 {
 	const struct state *state = w->c->env->state;
 	const struct tx *tx = &w->c->ret->tx;
-	const bool is_stopped = is_all_stopped(w);
+	const char *start = request_query(w->c->r, "start");
+	const bool is_asked = str_eq(start, "false");
+	const bool is_stopped = is_asked || is_all_stopped(w);
 
+	if (*start != '\0' && !is_asked) {
+		start_deployed(w);
+		return;
+	}
 	for (size_t i = 0; i < tx->count; i++) {
 		struct service *s = tx->ops[i].object;
 		const struct service *was;
@@ -309,10 +350,11 @@ stack_keep_stopped(struct stack_work *w)
 		if (!is_stopped && (was == NULL || was->stopped_at == 0))
 			continue;
 		s->stopped_at = w->env.now.wall_ns;
-		strings_add(&w->warnings, w->c->a,
-			    control_stopped_text(s, w->c->a));
+		if (!is_asked)
+			strings_add(&w->warnings, w->c->a,
+				    control_stopped_text(s, w->c->a));
 	}
-	for (size_t i = 0; i < w->count; i++) {
+	for (size_t i = 0; i < w->count && !is_asked; i++) {
 		const struct service *s =
 			state_get(state, OBJECT_SERVICE, w->changes[i].id);
 

@@ -41,6 +41,7 @@ struct row {
 	int64_t claimed_at;
 	const char *stack; /* of its services, or of its point */
 	const char *point; /* whose snapshot a former copy is */
+	const char *unnamed_of, *unnamed_in; /* its service and stack, if any */
 };
 struct rows {
 	struct row *v;
@@ -84,6 +85,8 @@ LOCAL_TYPE(row, "Volume",
 	TIME(claimed_at, "ClaimedAt", 27, OMIT),
 	STRING(stack, "Stack", 28, OMIT),
 	STRING(point, "Point", 29, OMIT),
+	STRING(unnamed_of, "AnonymousOf", 140, OMIT),
+	STRING(unnamed_in, "AnonymousIn", 141, OMIT),
 	TIME(left_at, "LeftAt", 13, OMIT),
 	TIME(until, "Until", 14, OMIT));
 #undef THIS
@@ -206,6 +209,11 @@ add_live(struct homes_view *v, const struct volume_object *o, struct answer *to)
 	r->stack = claims_stack(v, o);
 	r->backup = (struct backup_series *)series_of_volume(
 		v->state, control_volume_data(v, o));
+	if (!str_empty(o->unnamed_of) && o->claims.count > 0) {
+		r->unnamed_of = o->claims.v[0].service;
+		r->unnamed_in =
+			kvs_get(&o->labels, LABEL_PROTECT_STACK) ?: r->stack;
+	}
 	r->epoch = o->epoch;
 	r->services = control_volume_users(v, o);
 	r->move = m != NULL ? control_move_shown(v, m) : NULL;

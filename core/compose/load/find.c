@@ -47,10 +47,13 @@ first_of(struct loader *l, const char *folder, const char *const *names,
 static int
 find_usual(struct loader *l, struct strings *ret, const char **ret_override)
 {
-	const char *folder = "",
-		   *path = first_of(l, "", usual, ARRAY_LEN(usual));
+	const char *given = l->in->project_folder;
+	const char *folder =
+		given != NULL ? arena_printf(l->a, "%s/", given) : "";
+	const char *path = first_of(l, folder, usual, ARRAY_LEN(usual));
 
-	for (const char *s = l->in->folder; path == NULL && *s != '\0'; s++) {
+	for (const char *s = l->in->folder;
+	     path == NULL && given == NULL && *s != '\0'; s++) {
 		if (s[0] != '/' || s[1] == '\0')
 			continue;
 		folder = arena_printf(l->a, "../%s", folder);
@@ -59,10 +62,11 @@ find_usual(struct loader *l, struct strings *ret, const char **ret_override)
 	if (path == NULL)
 		return err_set(
 			l->e, -ENOENT,
-			"no compose file: name one with -c FILE; this "
+			"no compose file: name one with %s FILE; this "
 			"folder and those above it have no compose.yaml, "
-			"docker-compose.yml or stack.yml");
-	if (*folder != '\0')
+			"docker-compose.yml or stack.yml",
+			l->in->is_compose ? "-f" : "-c");
+	if (*folder != '\0' && given == NULL)
 		strings_add(l->notices, l->a,
 			    arena_printf(l->a, "Using %s", path));
 	strings_add(ret, l->a, path);
@@ -99,7 +103,9 @@ compose_find(struct compose_input *in, struct arena *a, struct strings *notices,
 	int rc;
 
 	vars_init(&v, NULL, &in->env, a);
-	rc = load_env_files(&l, &(struct source){ .folder = "", .vars = &v });
+	rc = load_env_files(
+		&l, &(struct source){ .folder = str_or(in->project_folder, ""),
+				      .vars = &v });
 	add_listed(&v, a, &files);
 	vars_fini(&v);
 	if (rc == 0 && files.count == 0)

@@ -297,16 +297,37 @@ load_override(struct loader *l, struct source *s, struct doc **base)
 	return 0;
 }
 
+static const char *
+first_folder(struct loader *l)
+{
+	return l->in->project_folder ?: load_folder(l, l->in->files[0]);
+}
+
+/* Like COMPOSE_FILE, these may be set in .env. */
+static void
+note_switches(struct loader *l, const struct vars *v)
+{
+	static const char *const names[] = { "COMPOSE_IGNORE_ORPHANS",
+					     "COMPOSE_REMOVE_ORPHANS" };
+	struct kvs *all = &l->project->switches;
+
+	for (size_t i = 0; i < ARRAY_LEN(names); i++)
+		if (vars_get(v, names[i]) != NULL)
+			*all = kvs_with(all, l->a, names[i],
+					vars_get(v, names[i]));
+}
+
 static int
 load_all(struct loader *l, struct vars *v, struct doc **ret)
 {
-	struct source s = { .vars = v,
-			    .folder = load_folder(l, l->in->files[0]) };
+	struct source s = { .vars = v, .folder = first_folder(l) };
 	struct doc *base = NULL;
 	int rc = load_env_files(l, &s);
 
 	if (rc == 0)
 		rc = load_project(l, v);
+	if (rc == 0)
+		note_switches(l, v);
 	v->kept = &l->kept;
 	for (uint32_t i = 0; rc == 0 && i < l->in->file_count; i++) {
 		s.path = l->in->files[i];
@@ -356,8 +377,7 @@ compose_name(const struct compose_input *in, struct arena *a, struct err *e)
 {
 	struct loader l = { .in = in, .a = a, .e = e, .project = in->project };
 	struct vars v;
-	struct source s = { .vars = &v,
-			    .folder = load_folder(&l, in->files[0]) };
+	struct source s = { .vars = &v, .folder = first_folder(&l) };
 	int rc;
 
 	vars_init(&v, NULL, &in->env, a);

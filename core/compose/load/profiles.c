@@ -72,16 +72,13 @@ check_needs(struct loader *l, const struct strings *left_out,
 }
 
 static void
-add_named(struct loader *l, const struct doc *services, struct strings *to)
+add_profiles(struct loader *l, const struct doc *service, struct strings *to)
 {
-	for (uint32_t i = 0; i < l->in->named.count; i++) {
-		const struct doc *d = doc_get(
-			doc_get(services, l->in->named.v[i]), "profiles");
+	const struct doc *d = doc_get(service, "profiles");
 
-		for (uint32_t k = 0;
-		     d != NULL && d->kind == DOC_LIST && k < d->count; k++)
-			strings_add(to, l->a, str_or(d->v[k].text, ""));
-	}
+	for (uint32_t k = 0; d != NULL && d->kind == DOC_LIST && k < d->count;
+	     k++)
+		strings_add(to, l->a, str_or(d->v[k].text, ""));
 }
 
 int
@@ -97,8 +94,10 @@ load_profiles(struct loader *l, const struct vars *v, struct doc *d)
 
 	if (services == NULL)
 		return 0;
-	for (uint32_t i = 0; i < services->count; i++)
+	for (uint32_t i = 0; i < services->count; i++) {
 		has_any |= doc_get(&services->v[i], "profiles") != NULL;
+		add_profiles(l, &services->v[i], &l->project->profiles);
+	}
 	if (selected.count == 0 && has_any)
 		add_words(&selected, l->a,
 			  str_or(vars_use(v, "COMPOSE_PROFILES",
@@ -106,7 +105,9 @@ load_profiles(struct loader *l, const struct vars *v, struct doc *d)
 				 ""));
 	if (selected.count == 0) /* as in Compose */
 		strings_add(&selected, l->a, "");
-	add_named(l, services, &selected);
+	for (uint32_t i = 0; i < l->in->named.count; i++)
+		add_profiles(l, doc_get(services, l->in->named.v[i]),
+			     &selected);
 	for (uint32_t i = 0; i < services->count; i++) {
 		struct doc *service = &services->v[i];
 
@@ -122,13 +123,16 @@ load_profiles(struct loader *l, const struct vars *v, struct doc *d)
 		strings_add(&left_out, l->a, service->key);
 	}
 	services->count = kept;
+	l->project->left_out = left_out;
 	if (left_out.count == 0)
 		return 0;
-	strings_add(
-		l->notices, l->a,
-		arena_printf(l->a,
-			     "%s:%u: services that no --profile selects are "
-			     "left out: %s",
-			     first.file, first.line, names));
+	if (!l->in->knows_profiles)
+		strings_add(
+			l->notices, l->a,
+			arena_printf(
+				l->a,
+				"%s:%u: services that no --profile selects are "
+				"left out: %s",
+				first.file, first.line, names));
 	return check_needs(l, &left_out, services);
 }

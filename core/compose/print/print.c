@@ -263,6 +263,12 @@ compose_detach(const struct compose_input *in, struct doc *d, struct arena *a)
 }
 
 void
+compose_write(const struct doc *d, struct buf *out)
+{
+	put_members(out, d, 0, false);
+}
+
+void
 compose_print(const struct doc *d, struct buf *out)
 {
 	struct arena a;
@@ -270,6 +276,6 @@ compose_print(const struct doc *d, struct buf *out)
 
 	arena_init(&a);
 	compose_normal(d, &a, &all);
-	put_members(out, &all, 0, false);
+	compose_write(&all, out);
 	arena_fini(&a);
 }

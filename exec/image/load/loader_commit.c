@@ -181,6 +181,8 @@ put_name(struct loader *l, struct image_index *index, const char *id,
 	strings_add(&now->tags, &l->a, name);
 	if (l->config->source == 0)
 		now->tagged_at = clock_wall_ns();
+	else
+		now->pulled_at = clock_wall_ns();
 }
 
 static void

@@ -1,5 +1,5 @@
 /*
- * logs.c - swarm logs, service logs, stack logs: prints log frames as they
+ * logs.c - swarm logs, service logs, route logs: prints log frames as they
  * arrive, each line preceded by the name of its task. Log messages are printed
  * unchanged, including colours, as Docker does; only the names are cleaned of
  * control characters.
@@ -13,10 +13,7 @@
 #include "net/cli/format.h"
 #include "net/cli/rows.h"
 #include "net/cli/service/log_details.h"
-#include "net/cli/service/log_tail.h"
-#include "net/cli/service/site_log.h"
-#include "net/cli/service/task.h"
-#include "net/cli/stack/stack.h"
+#include "net/cli/service/logs_impl.h"
 #include "net/cli/tree.h"
 #include "net/cli/time_flag.h"
 #include "core/protocol/log_frame.h"
@@ -24,42 +21,6 @@
 #define FRAME_MAX 16777216	/* bytes of a frame */
 #define TASKS_MAX 65536		/* with cached names */
 #define LINE_MAX_BYTES 16777216 /* of a line whose parts are joined */
-
-/* A task whose lines have appeared. */
-struct speaker {
-	const char *task_id, *node_id, *prefix, *replica;
-	uint64_t skips; /* so many of its first lines are not in the tail */
-	/* Of stdout and stderr: the parts of a long line, as it is printed. */
-	struct buf lines[2];
-};
-
-struct logs {
-	struct cli *cli;
-	struct names names;
-	bool raw, tty, timestamps, details, no_trunc, no_task_ids;
-	unsigned slot_width;
-	size_t name_width; /* of a stack: of its longest "shop_web.12" */
-	struct buf in;	   /* an incomplete frame */
-	FILE *last;	   /* the stream written to last */
-	struct speaker *speakers;
-	size_t speaker_count, speaker_cap;
-	/* The details of the last line, and what they say. */
-	struct buf heard, others;
-	struct speaker *speaker;
-	struct speaker anybody; /* if there are no details, or too many tasks */
-	/* Parameters of the request; the first two may be NULL. */
-	const char *since, *until, *tail;
-	const char *services;  /* of a stack, with commas; NULL: all */
-	bool by_task;	       /* lines need details, which name their task */
-	bool unframed;	       /* the output of a terminal comes as it is */
-	bool of_service;       /* its removed tasks are asked for, too */
-	bool earlier;	       /* and removed services of its name */
-	struct site_log *site; /* takes the lines of the proxies; or NULL */
-	bool got;	       /* any piece of the log has arrived */
-	struct log_tail *held; /* or NULL */
-	struct err *e;
-	int rc;
-};
 
 /* ---- names of tasks -------------------------------------------------- */
 
@@ -115,6 +76,32 @@ make_prefix(struct logs *l, const struct details *d)
 					 (int)pad, ""));
 }
 
+static void
+name_as_compose(struct logs *l, const struct details *d, struct speaker *s)
+{
+	const struct project_logs *o = l->project;
+	struct arena *a = &l->cli->arena;
+	char *name = arena_strdup(a, name_of(l, d));
+	char *dot = strrchr(name, '.');
+	uint64_t slot = 0;
+
+	if (dot != NULL) {
+		(void)str_to_u64(dot + 1, &slot);
+		*dot = '\0';
+	}
+	slot = max_u64(slot, 1);
+	s->is_muted = o->index != 0 && o->index != slot;
+	if (str_starts(name, o->stack) && name[strlen(o->stack)] == '_')
+		name += strlen(o->stack) + 1;
+	name = arena_printf(a, "%s-%llu", name, (unsigned long long)slot);
+	if (o->has_prefix)
+		s->prefix =
+			cli_clean(a, arena_printf(a, "%-*s  | ",
+						  (int)(l->name_width -
+							strlen(o->stack) - 1),
+						  name));
+}
+
 /* The search begins with the newest: a job may have had thousands of runs. */
 static struct speaker *
 speaker_of(struct logs *l, const struct details *d)
@@ -138,9 +125,12 @@ speaker_of(struct logs *l, const struct details *d)
 	s->replica = l->held != NULL ? name_of(l, d) : "";
 	if (str_ends(s->replica, ".0"))
 		s->replica = arena_printf(a, "%s %s", s->replica, d->node_id);
-	s->prefix = l->site != NULL ? names_node(&l->names, d->node_id)
-		    : l->raw	    ? NULL
-				    : make_prefix(l, d);
+	if (l->project != NULL)
+		name_as_compose(l, d, s);
+	else if (l->site != NULL)
+		s->prefix = names_node(&l->names, d->node_id);
+	else if (!l->raw)
+		s->prefix = make_prefix(l, d);
 	return s;
 }
 
@@ -195,10 +185,13 @@ put_head(struct logs *l, struct span time, struct span details, struct buf *out)
 {
 	owned(arena_fini) struct arena a = { 0 };
 
+	if (l->project != NULL)
+		buf_puts(out, str_or(l->speaker->prefix, ""));
 	if (l->timestamps)
 		buf_puts(out,
 			 cli_clean(&a, arena_strndup(&a, time.p, time.len)));
-	buf_puts(out, str_or(l->speaker->prefix, ""));
+	if (l->project == NULL)
+		buf_puts(out, str_or(l->speaker->prefix, ""));
 	if (l->details && l->raw)
 		buf_put(out, details.p, details.len);
 	else if (l->details)
@@ -209,7 +202,7 @@ put_head(struct logs *l, struct span time, struct span details, struct buf *out)
 static void
 print_line(struct logs *l, struct buf *line, bool err)
 {
-	FILE *to = err ? l->cli->err : l->cli->out;
+	FILE *to = err && l->project == NULL ? l->cli->err : l->cli->out;
 
 	if (line->len == 0)
 		return;
@@ -229,7 +222,10 @@ end_line(struct logs *l, struct buf *line, bool err)
 {
 	struct speaker *s = l->speaker;
 
-	if (l->held != NULL && s != &l->anybody) {
+	s->seen++;
+	if (s->is_muted) {
+		buf_fini(line);
+	} else if (l->held != NULL && s != &l->anybody) {
 		log_tail_hold(l->held, s->replica,
 			      (struct held_line){ (size_t)(s - l->speakers),
 						  NULL, *line, err });
@@ -346,8 +342,8 @@ on_piece(void *ctx, const void *p, size_t len)
 
 /* ---- the command ----------------------------------------------------- */
 
-static unsigned
-width_of(int64_t n)
+unsigned
+logs_width_of(int64_t n)
 {
 	unsigned width = 1;
 
@@ -371,7 +367,7 @@ find_target(struct logs *l, const char *ref, const char **ret_path)
 		if (l->names.cli != NULL)
 			names_add_service(&l->names, tree);
 		l->tty = tree_bool(tree, "Spec.TaskTemplate.ContainerSpec.TTY");
-		l->slot_width = width_of(
+		l->slot_width = logs_width_of(
 			tree_i64(tree, "Spec.Mode.Replicated.Replicas"));
 	} else if (rc == -ENOENT) {
 		if (task_named(cli, ref, &id, l->e) == 0)
@@ -382,7 +378,7 @@ find_target(struct logs *l, const char *ref, const char **ret_path)
 			return err_set(l->e, rc, "no such task or service: %s",
 				       ref);
 		l->tty = tree_bool(tree, "Spec.ContainerSpec.TTY");
-		l->slot_width = width_of(tree_i64(tree, "Slot"));
+		l->slot_width = logs_width_of(tree_i64(tree, "Slot"));
 	}
 	json_decref(tree);
 	if (rc == 0 && l->tty && !l->raw)
@@ -392,8 +388,8 @@ find_target(struct logs *l, const char *ref, const char **ret_path)
 	return rc;
 }
 
-static int
-stream(struct logs *l, const struct parsed *p, const char *path)
+int
+logs_stream(struct logs *l, const char *path)
 {
 	struct buf body = { 0 };
 	struct http_exchange x = { .method = "GET",
@@ -402,18 +398,19 @@ stream(struct logs *l, const struct parsed *p, const char *path)
 				   .reader = fileno(l->cli->out) };
 	int rc;
 
-	x.path = cli_path(l->cli, path, "stdout", "1", "stderr", "1", "since",
-			  l->since, "until", l->until, "timestamps",
-			  l->timestamps ? "1" : NULL, "follow",
-			  flag_bool(p, "follow") && l->held == NULL &&
-					  !site_log_holds(l->site)
-				  ? "1"
-				  : NULL,
-			  "tail", l->tail, "details",
-			  has_details(l) ? "1" : NULL, "removed",
-			  l->of_service ? "1" : NULL, "earlier",
-			  l->earlier ? "1" : NULL, "services", l->services,
-			  "frames", l->tty && l->by_task ? "1" : NULL, NULL);
+	if (l->project != NULL && l->project->stop_fd > 0 && l->follows)
+		x.reader = l->project->stop_fd;
+	x.path = cli_path(
+		l->cli, path, "stdout", "1", "stderr", "1", "since", l->since,
+		"until", l->until, "timestamps", l->timestamps ? "1" : NULL,
+		"follow",
+		l->follows && l->held == NULL && !site_log_holds(l->site)
+			? "1"
+			: NULL,
+		"tail", l->tail, "details", has_details(l) ? "1" : NULL,
+		"removed", l->of_service ? "1" : NULL, "earlier",
+		l->earlier ? "1" : NULL, "services", l->services, "frames",
+		l->tty && l->by_task ? "1" : NULL, NULL);
 	rc = cli_exchange(l->cli, &x, &body, l->e);
 	buf_fini(&body);
 	return l->rc != 0 ? l->rc : rc;
@@ -421,17 +418,17 @@ stream(struct logs *l, const struct parsed *p, const char *path)
 
 /* Before it follows, a first stream only counts what to skip of ended tasks. */
 static int
-stream_tail(struct logs *l, const struct parsed *p, const char *path)
+stream_tail(struct logs *l, const char *path)
 {
 	owned(log_tail_fini) struct log_tail t = { 0 };
-	const bool follows = flag_bool(p, "follow");
+	const bool follows = l->follows;
 	int rc;
 
 	if (!l->of_service || !str_to_u64(l->tail, &t.wanted) ||
 	    t.wanted == 0 || t.wanted > LOG_TAIL_MAX)
-		return stream(l, p, path);
+		return logs_stream(l, path);
 	l->held = &t;
-	rc = stream(l, p, path);
+	rc = logs_stream(l, path);
 	l->held = NULL;
 	for (uint32_t i = 0; i < t.lines.count; i++)
 		if (!log_tail_keeps(&t, &t.lines.v[i]))
@@ -443,11 +440,11 @@ stream_tail(struct logs *l, const struct parsed *p, const char *path)
 		return rc;
 	l->rc = 0;
 	buf_clear(&l->in);
-	return stream(l, p, path);
+	return logs_stream(l, path);
 }
 
-static int
-stream_on(struct logs *l, const struct parsed *p, const char *path)
+int
+logs_stream_on(struct logs *l, const struct parsed *p, const char *path)
 {
 	int rc = time_flag_param(l->cli, "since", flag_str(p, "since"),
 				 &l->since, l->e);
@@ -458,11 +455,12 @@ stream_on(struct logs *l, const struct parsed *p, const char *path)
 	if (rc != 0)
 		return rc;
 	l->tail = l->site != NULL ? "all" : flag_str(p, "tail");
-	rc = stream_tail(l, p, path);
+	l->follows = flag_bool(p, "follow");
+	rc = stream_tail(l, path);
 	if (!l->unframed || !l->by_task)
 		return rc;
 	l->by_task = false;
-	return stream(l, p, path);
+	return logs_stream(l, path);
 }
 
 /* No service has this name now, but the nodes may have kept logs of one. If
@@ -474,17 +472,17 @@ stream_removed(struct logs *l, const struct parsed *p, const char *name)
 	int rc;
 
 	l->of_service = true;
-	rc = stream_on(l, p,
-		       arena_printf(&l->cli->arena, "/services/%s/logs",
-				    cli_escape(l->cli, name)));
+	rc = logs_stream_on(l, p,
+			    arena_printf(&l->cli->arena, "/services/%s/logs",
+					 cli_escape(l->cli, name)));
 	if (l->got || (rc != 0 && rc != -ENOENT))
 		return rc;
 	*l->e = unknown;
 	return -ENOENT;
 }
 
-static int
-end(struct logs *l, int rc)
+int
+logs_end(struct logs *l, int rc)
 {
 	for (size_t i = 0; i < l->speaker_count; i++)
 		print_rest(l, &l->speakers[i]);
@@ -497,7 +495,7 @@ end(struct logs *l, int rc)
 	return rc == 0 ? CLI_OK : cli_fail_err(l->cli, l->e);
 }
 
-static struct logs
+struct logs
 logs_of_tasks(struct cli *cli, const struct parsed *p, struct err *e)
 {
 	struct logs l = { .cli = cli,
@@ -525,119 +523,10 @@ cmd_service_logs(struct cli *cli, const struct parsed *p)
 	l.earlier = flag_bool(p, "earlier");
 	rc = find_target(&l, p->args.v[0], &path);
 	if (rc == 0)
-		rc = stream_on(&l, p, path);
+		rc = logs_stream_on(&l, p, path);
 	else if (rc == -ENOENT)
 		rc = stream_removed(&l, p, p->args.v[0]);
-	return end(&l, rc);
-}
-
-/* ---- a stack --------------------------------------------------------- */
-
-static void
-make_room_for(struct logs *l, const json_t *service)
-{
-	int64_t replicas = tree_i64(service, "Spec.Mode.Replicated.Replicas");
-
-	l->name_width =
-		max_u64(l->name_width, strlen(tree_str(service, "Spec.Name")) +
-					       1 + width_of(replicas));
-}
-
-static int
-choose_members(struct logs *l, const char *stack, const struct strings *args)
-{
-	const json_t *all = l->names.services;
-	struct arena *a = &l->cli->arena;
-
-	if (json_array_size(all) == 0)
-		return err_set(
-			l->e, -ENOENT,
-			"nothing found in stack: %s; \"swarm service logs\" "
-			"shows the logs of a removed service",
-			stack);
-	for (size_t i = 0; args->count == 0 && i < json_array_size(all); i++)
-		make_room_for(l, json_array_get(all, i));
-	for (uint32_t i = 0; i < args->count; i++) {
-		const json_t *s = stack_member(all, stack, args->v[i]);
-
-		if (s == NULL)
-			return err_set(l->e, -ENOENT,
-				       "stack %s has no service %s", stack,
-				       args->v[i]);
-		make_room_for(l, s);
-		l->services = arena_printf(a, "%s%s%s", str_or(l->services, ""),
-					   i > 0 ? "," : "",
-					   tree_str(s, "Spec.Name"));
-	}
-	return 0;
-}
-
-static int
-list_members(struct cli *cli, const char *stack, json_t **ret, struct err *e)
-{
-	return cli_get(cli, stack_list_path(cli, "/services", stack, NULL), ret,
-		       e);
-}
-
-/* Returns whether the first argument is a service of this folder's stack. */
-static bool
-is_member_here(struct logs *l, const struct parsed *p, const char **ret_stack)
-{
-	json_auto_t *all = NULL;
-	const char *stack;
-	struct err ignored;
-
-	if (stack_meant(l->cli, p, &stack, &ignored) < 0 ||
-	    list_members(l->cli, stack, &all, &ignored) < 0 ||
-	    stack_member(all, stack, p->args.v[0]) == NULL)
-		return false;
-	json_decref(l->names.services);
-	l->names.services = json_incref(all);
-	*ret_stack = stack;
-	return true;
-}
-
-/* Without --stack, the first argument is a stack if there is one of that name.
- * It is then taken from names. */
-static int
-find_stack(struct logs *l, const struct parsed *p, const char **ret_stack,
-	   struct strings *names)
-{
-	const bool may_be_stack = !flag_given(p, "stack") && names->count > 0;
-	int rc = flag_given(p, "stack")
-			 ? stack_meant(l->cli, p, ret_stack, l->e)
-			 : stack_name(l->cli, p, ret_stack, l->e);
-
-	if (rc < 0)
-		return rc;
-	rc = list_members(l->cli, *ret_stack, &l->names.services, l->e);
-	if (!may_be_stack)
-		return rc;
-	if (json_array_size(l->names.services) == 0 &&
-	    is_member_here(l, p, ret_stack))
-		return 0;
-	names->v++;
-	names->count--;
-	return rc;
-}
-
-static int
-cmd_stack_logs(struct cli *cli, const struct parsed *p)
-{
-	struct strings names = p->args;
-	const char *stack = NULL;
-	struct err e = { 0 };
-	struct logs l = logs_of_tasks(cli, p, &e);
-	int rc = find_stack(&l, p, &stack, &names);
-
-	l.of_service = true;
-	if (rc == 0)
-		rc = choose_members(&l, stack, &names);
-	if (rc == 0)
-		rc = stream_on(&l, p,
-			       arena_printf(&cli->arena, "/stacks/%s/logs",
-					    cli_escape(cli, stack)));
-	return end(&l, rc);
+	return logs_end(&l, rc);
 }
 
 /* ---- a site ---------------------------------------------------------- */
@@ -658,13 +547,13 @@ cmd_route_logs(struct cli *cli, const struct parsed *p)
 	int rc = site_log_init(&site, cli, p, &e);
 
 	if (rc == 0)
-		rc = stream_on(&l, p, "/routes/logs");
+		rc = logs_stream_on(&l, p, "/routes/logs");
 	if (!site_log_release(&site) || !flag_bool(p, "follow") || rc != 0)
-		return end(&l, rc);
+		return logs_end(&l, rc);
 	rc = cli_flush(cli, &e);
 	if (rc == 0 && site.newest[0] != '\0')
 		rc = time_flag_param(cli, "since", site.newest, &l.since, &e);
-	return end(&l, rc == 0 ? stream(&l, p, "/routes/logs") : rc);
+	return logs_end(&l, rc == 0 ? logs_stream(&l, "/routes/logs") : rc);
 }
 
 /* ---- a container ----------------------------------------------------- */
@@ -711,18 +600,13 @@ cmd_logs(struct cli *cli, const struct parsed *p)
 				"no such container, service or task: %s", ref);
 	}
 	if (rc == 0)
-		rc = stream_on(&l, p, path);
+		rc = logs_stream_on(&l, p, path);
 	else if (rc == -ENOENT)
 		rc = stream_removed(&l, p, ref);
-	return end(&l, rc);
+	return logs_end(&l, rc);
 }
 
 const struct command logs_commands[] = {
-	{ "stack logs", NULL, "[OPTIONS] [STACK] [SERVICE...]",
-	  "Print the output of a stack's services, in the order of time",
-	  "swarm stack logs --follow --tail 20 shop web db",
-	  FLAGS(LOG_FLAGS, LOG_PREFIX_FLAGS, STACK_FLAG), 0, ARGS_MANY, 0,
-	  cmd_stack_logs },
 	{ "route logs", NULL, "[OPTIONS] HOST[/PATH]",
 	  "Print the requests for a site, from all nodes",
 	  "swarm route logs --follow --tail 20 shop.example.com",

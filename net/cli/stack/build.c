@@ -13,6 +13,7 @@
 
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/compose/value.h"
 #include "core/model/naming.h"
 #include "exec/os/fs.h"
 #include "exec/os/spawn.h"
@@ -55,6 +56,7 @@ struct building {
 	struct strings archs; /* of the nodes */
 	const char *own_arch;
 	const char *image; /* the name of the one that is being built */
+	const struct stack_options *options;
 };
 
 /* ---- programs ------------------------------------------------------------ */
@@ -182,8 +184,14 @@ static int
 build(const struct building *b, struct build plan, struct err *e)
 {
 	const char *context = plan.words.v[--plan.words.count];
+	const struct strings *more = &b->options->build_flags;
+	const int out = b->options->builds_quietly ? -1 : STDERR_FILENO;
 	own_fd int in = -1;
 
+	for (uint32_t i = 0; i < more->count; i++)
+		*array_push(&plan.words, b->a) = more->v[i];
+	if (b->options->builds_quietly)
+		*array_push(&plan.words, b->a) = "--quiet";
 	if (plan.platform != NULL)
 		*array_push(&plan.words, b->a) =
 			arena_printf(b->a, "--platform=%s", plan.platform);
@@ -200,7 +208,7 @@ build(const struct building *b, struct build plan, struct err *e)
 	}
 	/* Standard output is for the changes, which --format prints. */
 	return run(b, b->builder->build, &plan,
-		   (int[]){ in, STDERR_FILENO, STDERR_FILENO }, e);
+		   (int[]){ in, out, STDERR_FILENO }, e);
 }
 
 static int
@@ -320,11 +328,16 @@ static bool
 is_to_build(struct cli *cli, const struct parsed *p,
 	    const struct stack_files *f, uint32_t service)
 {
-	return flag_bool(p, "build") ||
-	       (doc_get(&doc_get(f->doc, "services")->v[service], "build") !=
-			NULL &&
-		!flag_given(p, "archive") &&
-		!stack_has_image(cli, f, &f->stack.services.v[service].spec));
+	const struct doc *d = &doc_get(f->doc, "services")->v[service];
+
+	if (flag_bool(p, "build"))
+		return true;
+	if (doc_get(d, "build") == NULL || flag_given(p, "archive") ||
+	    f->options->never_builds)
+		return false;
+	return (f->options->pull_policy != NULL &&
+		str_eq(scalar_text(doc_get(d, "pull_policy")), "build")) ||
+	       !stack_has_image(cli, f, &f->stack.services.v[service].spec);
 }
 
 int
@@ -333,7 +346,7 @@ stack_build(struct cli *cli, const struct parsed *p, struct stack_files *f,
 {
 	struct stack *s = &f->stack;
 	struct build *plans = arena_array(a, s->services.count, sizeof(*plans));
-	struct building b = { .cli = cli, .a = a };
+	struct building b = { .cli = cli, .a = a, .options = f->options };
 	struct utsname own;
 	int count = 0, r = 0;
 

@@ -238,8 +238,9 @@ stack_put_answer(struct cli *cli, const struct parsed *p,
 	for (uint32_t i = 0; i < answer->changes.count; i++)
 		put(cli, &answer->changes.v[i]);
 	impacts_print(cli, cli->err, &answer->impacts);
-	for (uint32_t i = 0; i < answer->ties.count && !stack_is_up(p) &&
-			     stack_is_changed(answer);
+	for (uint32_t i = 0;
+	     i < answer->ties.count && !stack_options(p)->is_project &&
+	     stack_is_changed(answer);
 	     i++)
 		fprintf(cli->err, "%s\n",
 			cli_clean(&cli->arena, answer->ties.v[i]));

@@ -20,12 +20,6 @@
 #define NEEDS_FOLDER                                                           \
 	"%s runs programs on the project's folder, so it takes no --archive"
 
-bool
-stack_is_up(const struct parsed *p)
-{
-	return str_eq(p->command->path, "up");
-}
-
 /* ---- the request ----------------------------------------------------- */
 
 /* Adds the user's login for the registry of each image. */
@@ -112,8 +106,10 @@ send_stack(struct cli *cli, const struct parsed *p, const struct stack_files *f,
 		r = release_check_flag(cli, PROTECT_KEY, RELEASE_0_5, e);
 	if (r < 0)
 		return r;
-	path = cli_path(cli, path, "strict", stack_is_up(p) ? "true" : NULL,
-			"dry-run", dry_run ? "true" : NULL, "prune",
+	path = cli_path(cli, path, "strict",
+			stack_options(p)->is_project ? "true" : NULL, "start",
+			stack_options(p)->start, "dry-run",
+			dry_run ? "true" : NULL, "prune",
 			flag_bool(p, "prune") ? "true" : NULL, "message",
 			dry_run ? NULL : stack_message(p, f, &cli->arena),
 			"snapshot", snapshot_asked(p), "data-from",
@@ -151,7 +147,7 @@ stack_send(struct cli *cli, const struct parsed *p, struct stack_files *f,
 	owned(arena_wipe) struct arena a = { 0 };
 	int r;
 
-	if (flag_bool(p, "with-registry-auth"))
+	if (flag_bool(p, "with-registry-auth") || stack_options(p)->sends_login)
 		add_logins(&f->stack, &a);
 	buf_clear(ret_body);
 	r = send_stack(cli, p, f, dry_run, ret_body, e);
@@ -175,15 +171,15 @@ check_alone(struct cli *cli, const struct stack_files *f, struct err *e)
 }
 
 /* A build takes long, so mistakes in the files are found before it. */
-static int
-prepare_images(struct cli *cli, const struct parsed *p, bool builds,
-	       struct stack_files *f, struct arena *a, struct err *e)
+int
+stack_prepare_images(struct cli *cli, const struct parsed *p, bool builds,
+		     struct stack_files *f, struct arena *a, struct err *e)
 {
 	int r = stack_check_deployed(f, e);
 
 	if (r == 0)
 		r = stack_check_same_project(cli, p, f, e);
-	if (r == 0 && !stack_is_up(p))
+	if (r == 0 && !stack_options(p)->is_project)
 		r = stack_check_service_name(cli, p, f, e);
 	if (r == 0)
 		r = docker_check_beside(cli, p, f, a, e);
@@ -212,10 +208,11 @@ deploy(struct cli *cli, const struct parsed *p, bool dry_run,
 	if (r == 0)
 		r = stack_check_name(s->name, e);
 	if (r == 0)
-		r = prepare_images(
-			cli, p,
-			!dry_run && (flag_bool(p, "build") || stack_is_up(p)),
-			&f, &a, e);
+		r = stack_prepare_images(cli, p,
+					 !dry_run &&
+						 (flag_bool(p, "build") ||
+						  stack_options(p)->is_project),
+					 &f, &a, e);
 	if (r == 0)
 		r = stack_send(cli, p, &f, dry_run, ret_body, e);
 	if (r == 0)
@@ -343,8 +340,9 @@ cmd_stack_deploy(struct cli *cli, const struct parsed *p)
 	if (deploy(cli, p, false, &name, &body, &e) < 0)
 		return cli_fail_err(cli, &e);
 	rc = stack_follow(cli, p, name, &body);
-	return rc == CLI_OK && stack_is_up(p) ? project_conclude(cli, p, name)
-					      : rc;
+	return rc == CLI_OK && stack_options(p)->has_summary
+		       ? project_conclude(cli, p, name)
+		       : rc;
 }
 
 static int

@@ -254,6 +254,109 @@ may_share(struct cli *cli, const struct stack_files *f,
 	       is_of_repository(cli, s, a);
 }
 
+/* Returns when the oldest task with the service's image was created, or else
+ * when the service was last changed. */
+static int64_t
+in_use_since(struct cli *cli, const struct service *s)
+{
+	const char *row = arena_printf(&cli->arena, "service=%s", s->head.id);
+	const char *stack = str_or(kvs_get(&s->spec.labels, STACK_LABEL), "");
+	int64_t since = s->head.updated_at;
+	json_auto_t *tasks = NULL;
+	struct err ignored;
+
+	(void)cli_get(cli,
+		      stack_list_path(cli, "/tasks", stack,
+				      &(struct strings){ &row, 1 }),
+		      &tasks, &ignored);
+	for (size_t i = 0; i < json_array_size(tasks); i++) {
+		const json_t *t = json_array_get(tasks, i);
+
+		if (str_eq(tree_str(t, "Spec.ContainerSpec.Image"),
+			   spec_image(&s->spec)) &&
+		    tree_time(t, "CreatedAt") < since)
+			since = tree_time(t, "CreatedAt");
+	}
+	return since;
+}
+
+/* Returns the digest that the tag had when the daemon's host last pulled it, or
+ * NULL. A pull from before the service got its version does not count. */
+static const char *
+pulled_digest(struct cli *cli, const struct service_spec *s,
+	      const struct service_spec *old, struct arena *a)
+{
+	json_auto_t *image = NULL;
+	const char *ret = NULL;
+	const json_t *names;
+	struct image_ref ref;
+	struct err ignored;
+
+	if (image_ref_parse(written(s), a, &ref, &ignored) < 0 ||
+	    ref.digest != NULL ||
+	    cli_get(cli, arena_printf(a, "/images/%s/json", written(s)), &image,
+		    &ignored) < 0 ||
+	    loader_of(image, a) != NULL)
+		return NULL;
+	names = tree_get(image, "RepoDigests");
+	for (size_t i = 0; i < json_array_size(names); i++) {
+		const char *name = json_string_value(json_array_get(names, i));
+
+		if (!has_repository(name, &ref, a))
+			continue;
+		ret = arena_strdup(a, image_digest(name, NULL));
+		if (old != NULL && str_ends(spec_image(old), ret))
+			return NULL;
+	}
+	if (ret != NULL && old != NULL &&
+	    tree_time(image, "Metadata.LastPullTime") <=
+		    in_use_since(cli, container_of(old, struct service, spec)))
+		return NULL;
+	return ret;
+}
+
+/* Returns a deployed service that runs the image of s and may share it. */
+static const struct service_spec *
+other_user(struct cli *cli, const struct stack_files *f,
+	   const struct service_spec *s, struct arena *a)
+{
+	const struct service_list *all = &f->in.project->deployed;
+
+	for (uint32_t i = 0; i < all->count; i++)
+		if (str_eq(written(&all->v[i].spec), written(s)) &&
+		    is_of_repository(cli, &all->v[i].spec, a))
+			return &all->v[i].spec;
+	return NULL;
+}
+
+/* Uses the version of the tag that the cluster has, as Compose uses that of its
+ * host. Only a missing image is looked up. The leader knows of later loads. */
+static void
+pin_present(struct cli *cli, const struct stack_files *f,
+	    struct stack_service *s, enum image_source source, struct arena *a)
+{
+	const struct service_spec *old =
+		same_before(&f->in.project->deployed, &s->spec)
+			?: other_user(cli, f, &s->spec, a);
+	const char *digest = pulled_digest(cli, &s->spec, old, a);
+	struct image_ref ref;
+	struct err ignored;
+
+	if (digest != NULL &&
+	    image_ref_parse(written(&s->spec), a, &ref, &ignored) == 0) {
+		ref.digest = digest;
+		s->spec.task.container->image =
+			image_ref_familiar(&ref, a, true);
+		pin(cli, s, NULL, a); /* for its platforms */
+	} else if (old != NULL) {
+		copy_image(&old->task, &s->spec.task, a);
+	} else if (may_pin(cli, source, s)) {
+		pin(cli, s, NULL, a);
+	}
+	s->follows_tag =
+		s->tag_error == NULL && strchr(written(&s->spec), '@') == NULL;
+}
+
 static void
 pin_service(struct cli *cli, const char *when, struct stack_files *f,
 	    uint32_t i, struct arena *a)
@@ -262,10 +365,15 @@ pin_service(struct cli *cli, const char *when, struct stack_files *f,
 	struct stack_service *s = &f->stack.services.v[i];
 	const struct service_spec *old =
 		same_before(&f->in.project->deployed, &s->spec);
-	enum image_source source = compose_image_source(f->doc, i);
+	enum image_source source =
+		compose_image_source(f->doc, i, f->options->pull_policy);
 	bool renews = str_eq(when, "always") && source != SOURCE_ONCE;
 	const struct service_spec *first = &all[0].spec;
 
+	if (f->options->pull_policy != NULL && source != SOURCE_NEWEST) {
+		pin_present(cli, f, s, source, a);
+		return;
+	}
 	/* Each image is one version in the whole stack. */
 	for (uint32_t k = 1; !str_eq(written(first), written(&s->spec)); k++)
 		first = &all[k].spec;

@@ -32,7 +32,8 @@ struct loading {
 	struct cli *cli;
 	struct stack_files *files; /* NULL: only the name is read */
 	struct compose_project project;
-	LIST_OF(struct piped) pipes; /* they can be read only once */
+	struct stack_input own, *input;
+	struct arena *input_arena;
 	int asked_rc; /* why the stack's services are unknown; 0: they are known
 		       */
 	struct err asked;
@@ -118,15 +119,18 @@ read_file(void *ctx, const char *path, struct arena *a, struct bytes *ret,
 
 	if (l->files != NULL && l->files->archive.tree != NULL)
 		return read_member(l->files->archive.tree, path, a, ret, e);
-	for (uint32_t i = 0; i < l->pipes.count; i++)
-		if (str_eq(l->pipes.v[i].path, path)) {
-			*ret = l->pipes.v[i].text;
+	for (uint32_t i = 0; i < l->input->pipes.count; i++)
+		if (str_eq(l->input->pipes.v[i].path, path)) {
+			*ret = l->input->pipes.v[i].text;
 			return 0;
 		}
-	r = read_once(l->cli, path, a, ret, e);
-	if (r == 0 && (stat(path, &st) < 0 || !S_ISREG(st.st_mode)))
-		*array_push(&l->pipes, a) =
-			(struct piped){ arena_strdup(a, path), *ret };
+	if (stat(path, &st) == 0 && S_ISREG(st.st_mode))
+		return read_once(l->cli, path, a, ret, e);
+	r = read_once(l->cli, path, l->input_arena, ret, e);
+	if (r == 0)
+		*array_push(&l->input->pipes, l->input_arena) =
+			(struct piped){ arena_strdup(l->input_arena, path),
+					*ret };
 	return r;
 }
 
@@ -293,6 +297,8 @@ new_input(struct cli *cli, struct arena *a)
 	};
 
 	l->cli = cli;
+	l->input = &l->own;
+	l->input_arena = a;
 	free(folder);
 	return in;
 }
@@ -320,14 +326,14 @@ read_level_flags(const struct parsed *p, struct arena *a,
 	const char *source = flag_exists(p, "data-from", FLAG_STRING)
 				     ? flag_str(p, "data-from")
 				     : "";
+	const bool is_project = stack_options(p)->is_project;
 	struct loading *l = in->ctx;
 
 	l->source =
 		str_or(arena_strndup(a, source, strcspn(source, "@")), NULL);
-	in->is_compose =
-		stack_is_up(p) ||
-		(l->source != NULL && is_protected_project(l, l->source, a));
-	in->level = stack_is_up(p) || l->source != NULL ? ask_level : NULL;
+	in->is_compose = is_project || (l->source != NULL &&
+					is_protected_project(l, l->source, a));
+	in->level = is_project || l->source != NULL ? ask_level : NULL;
 }
 
 static int
@@ -344,8 +350,9 @@ read_flags(const struct parsed *p, struct arena *a, struct compose_input *in,
 	in->profiles = choose_profiles(p, a);
 	if (flag_exists(p, "keep-variable", FLAG_LIST))
 		in->kept_names = *flag_list(p, "keep-variable");
-	if (stack_is_up(p))
-		in->named = flag_fields(p, "only", a);
+	in->project_folder = stack_options(p)->folder;
+	in->knows_profiles = stack_options(p)->is_compose;
+	in->named = stack_options(p)->named;
 	in->stack = p->args.count > 0 ? p->args.v[0] : NULL;
 	in->keep_variables = str_eq(p->command->path, "stack config") &&
 			     flag_bool(p, "skip-interpolation");
@@ -380,8 +387,13 @@ choose_files(struct cli *cli, const struct parsed *p, struct stack_files *f,
 	     struct err *e)
 {
 	const struct strings *files = flag_list(p, "compose-file");
+	struct loading *l = f->in.ctx;
 
-	((struct loading *)f->in.ctx)->files = f;
+	l->files = f;
+	if (f->options->input != NULL) {
+		l->input = f->options->input;
+		l->input_arena = &cli->arena;
+	}
 	if (!has_archive(p))
 		return cli->connect == NULL || strings_has(files, "-")
 			       ? 0
@@ -392,16 +404,21 @@ choose_files(struct cli *cli, const struct parsed *p, struct stack_files *f,
 					 "ssh "
 					 "... %s --archive - %sSTACK\"",
 					 p->command->path,
-					 stack_is_up(p) ? "-p " : "");
+					 stack_options(p)->is_project ? "-p "
+								      : "");
 	if (strings_has(files, "-"))
 		return err_set(e, -EINVAL,
 			       "with --archive, -c names files in it");
 	f->in.folder = FILES_FOLDER;
 	f->in.home = NULL;
+	f->archive = l->input->archive;
+	if (f->archive.tree != NULL)
+		return 0;
 	if (files_read_archive(cli, flag_str(p, "archive"), &f->archive, e) < 0)
 		return -EINVAL;
 	if (files->count == 0)
 		files_unwrap(f->archive.tree);
+	l->input->archive = f->archive;
 	return 0;
 }
 
@@ -414,13 +431,27 @@ check_named(const struct parsed *p, const struct stack_files *f, struct err *e)
 		return 0;
 	return err_set(e, -EINVAL,
 		       "the archive does not name the stack: give its name %s",
-		       stack_is_up(p) ? "by -p" : "as the last argument");
+		       stack_options(p)->is_project ? "by -p"
+						    : "as the last argument");
 }
 
 static bool
 deploys(const struct parsed *p)
 {
 	return flag_exists(p, "dry-run", FLAG_BOOL) && !flag_bool(p, "dry-run");
+}
+
+static int
+convert(struct stack_files *f, struct arena *a, struct strings *notices,
+	struct err *e)
+{
+	const struct stack_options *o = f->options;
+	int r = o->edit_files != NULL ? o->edit_files(o, f, a, e) : 0;
+
+	if (r < 0 || f->in.keep_variables || o->only_loads)
+		return r;
+	r = compose_convert(&f->in, f->doc, a, &f->stack, notices, e);
+	return r == 0 && o->edit_stack != NULL ? o->edit_stack(o, f, a, e) : r;
 }
 
 int
@@ -432,22 +463,25 @@ stack_read(struct cli *cli, const struct parsed *p, struct arena *a,
 	const char *meaning;
 	int r;
 
-	*ret = (struct stack_files){ .in = new_input(cli, a) };
+	*ret = (struct stack_files){ stack_options(p),
+				     .in = new_input(cli, a) };
 	r = choose_files(cli, p, ret, e) ?: read_flags(p, a, in, &notices, e);
 	if (r == 0)
 		r = compose_load(in, a, &ret->doc, &notices, e)
 			    ?: check_named(p, ret, e);
 	if (r == 0 && flag_bool(p, "routes-from-labels"))
 		r = compose_routes_from_labels(ret->doc, a, &notices, e);
-	if (r == 0 && !in->keep_variables)
-		r = compose_convert(in, ret->doc, a, &ret->stack, &notices, e);
+	if (r == 0)
+		r = convert(ret, a, &notices, e);
 	meaning = meaning_notice(&in->project->reading, a);
 	if (meaning != NULL)
 		strings_add(&notices, a, meaning);
-	put_notices(cli, &notices, a);
+	if (r < 0 || !ret->options->only_loads)
+		put_notices(cli, &notices, a);
 	for (uint32_t i = 0; r == 0 && i < ret->large.count && deploys(p); i++)
 		r = large_send(cli, &ret->large.v[i], e);
-	tar_tree_free(ret->archive.tree);
+	if (ret->options->input == NULL)
+		tar_tree_free(ret->archive.tree);
 	ret->archive.tree = NULL;
 	((struct loading *)in->ctx)->files = NULL;
 	return r;

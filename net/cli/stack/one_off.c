@@ -69,6 +69,7 @@ struct asking {
 	const char *stack, *service, *archive;
 	struct one_off changes;
 	struct buf answer;
+	const struct stack_files *files; /* NULL: the deployed service counts */
 };
 
 static int
@@ -96,13 +97,16 @@ send_record(struct asking *q, const char *path, const struct type *t,
 }
 
 static int
-ask_for_deployed(struct asking *q, struct err *e)
+ask_for_deployed(struct asking *q, bool follows_tag, struct err *e)
 {
 	struct cli *cli = q->cli;
 	const char *path = arena_printf(&cli->arena, "/stacks/%s/run",
 					cli_escape(cli, q->stack));
 
-	return send_record(q, cli_path(cli, path, "service", q->service, NULL),
+	return send_record(q,
+			   cli_path(cli, path, "service", q->service,
+				    "follow-tag", follows_tag ? "true" : NULL,
+				    NULL),
 			   &one_off_type, &q->changes, e);
 }
 
@@ -167,7 +171,8 @@ send_files(struct asking *q, struct stack files, struct err *e)
 	struct stack_answer answer = { 0 };
 	int r;
 
-	if (files.secrets.count + files.configs.count == 0)
+	if (files.secrets.count + files.configs.count + files.networks.count ==
+	    0)
 		return 0;
 	r = send_record(q, cli_path(cli, path, "dry-run", "true", NULL),
 			&stack_type, &files, e)
@@ -189,6 +194,64 @@ send_files(struct asking *q, struct stack files, struct err *e)
 			   &stack_type, &files, e);
 }
 
+static int
+ask_for_undeployed(struct asking *q, const struct stack_service *s,
+		   struct arena *a, struct err *e)
+{
+	struct service_spec spec = { s->spec.name, .task = s->spec.task };
+
+	spec.labels = kvs_with(&spec.labels, a, STACK_LABEL, q->stack);
+	one_off_apply(&q->changes, spec.task.container, a);
+	return send_record(q, "/tasks/create?one-off=true", &service_spec_type,
+			   &spec, e);
+}
+
+static void
+add_missing_networks(struct cli *cli, const struct stack *all,
+		     const struct task_spec *t, struct stack *to)
+{
+	for (uint32_t i = 0; i < all->networks.count; i++) {
+		const char *name = all->networks.v[i].name;
+		json_auto_t *found = NULL;
+		struct err ignored;
+		bool is_used = false;
+
+		for (uint32_t k = 0; k < t->networks.count; k++)
+			is_used |= str_eq(t->networks.v[k].target, name);
+		if (is_used && cli_get(cli,
+				       arena_printf(&cli->arena, "/networks/%s",
+						    cli_escape(cli, name)),
+				       &found, &ignored) == -ENOENT)
+			*array_push(&to->networks, &cli->arena) =
+				all->networks.v[i];
+	}
+}
+
+/* Runs the service as its files describe it now, deployed or not. */
+static int
+ask_for_files(struct asking *q, struct err *e)
+{
+	owned(arena_wipe) struct arena a = { 0 };
+	const struct stack *all = &q->files->stack;
+	const struct stack_service *s = stack_service_in(all, q->service);
+	struct task_spec task = s->spec.task;
+	struct stack needs = files_of(all, task.container, &a);
+	int r;
+
+	add_missing_networks(q->cli, all, &task, &needs);
+	r = release_check(q->cli, &task_spec_type, &task, e)
+		    ?: send_files(q, needs, e);
+	if (r < 0)
+		return r;
+	if (deployed_service(&q->files->in.project->deployed, s->spec.name) ==
+	    NULL)
+		return ask_for_undeployed(q, s, &a, e);
+	q->changes.task = &task;
+	r = ask_for_deployed(q, s->follows_tag, e);
+	q->changes.task = NULL;
+	return r;
+}
+
 /* The leader has no such service, as e says. One behind a profile comes from
  * the file. */
 static int
@@ -197,7 +260,6 @@ ask_for_profile(struct asking *q, struct err *e)
 	owned(arena_wipe) struct arena a = { 0 };
 	const struct doc *profiles;
 	const struct stack_service *s;
-	struct service_spec spec;
 	struct stack_files f;
 	struct err unread;
 	int r = read_files(q, &a, &f, &unread);
@@ -217,16 +279,13 @@ ask_for_profile(struct asking *q, struct err *e)
 			       "stack %s has no service \"%s\" yet: deploy it "
 			       "first, by \"swarm up\"",
 			       q->stack, q->service);
-	spec = (struct service_spec){ s->spec.name, .task = s->spec.task };
-	spec.labels = kvs_with(&spec.labels, &a, STACK_LABEL, q->stack);
-	one_off_apply(&q->changes, spec.task.container, &a);
 	r = release_check_flag(q->cli, "stack run", RELEASE_0_4, e)
-		    ?: send_files(q,
-				  files_of(&f.stack, spec.task.container, &a),
-				  e);
+		    ?: send_files(
+			       q,
+			       files_of(&f.stack, s->spec.task.container, &a),
+			       e);
 	if (r == 0)
-		r = send_record(q, "/tasks/create?one-off=true",
-				&service_spec_type, &spec, e);
+		r = ask_for_undeployed(q, s, &a, e);
 	if (r == -ENOENT)
 		return err_wrap(e, r,
 				"service %s needs an object that only a "
@@ -251,8 +310,9 @@ create(struct asking *q, const struct parsed *p, struct one_off_answer *ret,
 			       "--use-aliases would send the service's clients "
 			       "to this container: reach it by its own name, "
 			       "or use \"swarm stack exec\"");
-	r = ask_for_deployed(q, e);
-	if (r == -ENOENT &&
+	r = q->files != NULL ? ask_for_files(q, e)
+			     : ask_for_deployed(q, false, e);
+	if (r == -ENOENT && q->files == NULL &&
 	    (!flag_given(p, "stack") || flag_given(p, "archive")))
 		r = ask_for_profile(q, e);
 	return r
@@ -260,11 +320,11 @@ create(struct asking *q, const struct parsed *p, struct one_off_answer *ret,
 					  q->answer.len, a, ret, e);
 }
 
-static int
-cmd_stack_run(struct cli *cli, const struct parsed *p)
+int
+stack_run(struct cli *cli, const struct parsed *p, const struct stack_files *f)
 {
 	struct asking q = { cli, .service = p->args.v[0],
-			    .archive = flag_str(p, "archive") };
+			    .archive = flag_str(p, "archive"), .files = f };
 	struct one_off_answer made = { 0 };
 	const char *rows[] = { "runtime=container", NULL };
 	struct arena *a = &cli->arena;
@@ -274,7 +334,7 @@ cmd_stack_run(struct cli *cli, const struct parsed *p)
 	buf_fini(&q.answer);
 	if (r < 0) {
 		(void)cli_fail_err(cli, &e);
-		return CLI_USAGE;
+		return f != NULL ? CLI_FAILED : CLI_USAGE;
 	}
 	for (uint32_t i = 0; i < made.warnings.count; i++)
 		fprintf(cli->err, "%s\n", cli_clean(a, made.warnings.v[i]));
@@ -289,6 +349,12 @@ cmd_stack_run(struct cli *cli, const struct parsed *p)
 			.detach = flag_bool(p, "detach"),
 			.removes = flag_bool(p, "rm"),
 			.is_quiet = flag_bool(p, "quiet") });
+}
+
+static int
+cmd_stack_run(struct cli *cli, const struct parsed *p)
+{
+	return stack_run(cli, p, NULL);
 }
 
 /* ---- exec ------------------------------------------------------------ */

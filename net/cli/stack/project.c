@@ -130,7 +130,7 @@ explain_ps(struct cli *cli, const struct parsed *p)
 	    !flag_bool(p, "quiet") &&
 	    stack_name(cli, &(struct parsed){ 0 }, &stack, &ignored) == 0)
 		fputs("These are the containers of one host. For the project, "
-		      "use \"swarm status\" or \"swarm stack ps\".\n",
+		      "use \"swarm compose ps\".\n",
 		      cli->err);
 }
 
@@ -220,10 +220,11 @@ static int
 cmd_up(struct cli *cli, const struct parsed *p)
 {
 	struct command c = *command_find("stack deploy");
+	struct stack_options o = *stack_options(p);
 	const struct parsed q = { &c, p->global,
 				  arena_array(&cli->arena, c.flag_count,
 					      sizeof(*q.flags)),
-				  .args = named_project(p) };
+				  .args = named_project(p), .options = &o };
 	struct err e;
 
 	if (flag_given(p, "wait-timeout"))
@@ -241,6 +242,7 @@ cmd_up(struct cli *cli, const struct parsed *p)
 	*value_of(&q, "prune") = *value_of(p, "remove-orphans");
 	*value_of(&q, "only") =
 		(struct flag_value){ p->args.count > 0, p->args };
+	o.named = flag_fields(&q, "only", &cli->arena);
 	if (flag_bool(p, "wait"))
 		*value_of(&q, "detach") = (struct flag_value){ 0 };
 	return c.run(cli, &q);

@@ -5,6 +5,7 @@
 #include "core/compose/compose.h"
 #include "net/cli/command.h"
 #include "net/cli/stack/files.h"
+#include "net/cli/stack/options.h"
 
 /* Checks a stack's name: it is not empty, and has no quotes or blanks around
  * it. */
@@ -29,6 +30,9 @@ int stack_read_answer(struct cli *cli, const struct buf *body,
 	      "an earlier one (default compose.yaml, " \
 	      "docker-compose.yml or stack.yml, with its override file)", \
 	      fields_check)
+#define KEEP_VARIABLE \
+	FLAG("keep-variable", 0, FLAG_LIST, \
+	     "Keep the deployed value of this variable if it is not set")
 #define PROJECT_FLAGS \
 	TYPED("archive", 0, FLAG_STRING, "file", \
 	      "Take the project's files from this tar, and no others; - is " \
@@ -37,8 +41,7 @@ int stack_read_answer(struct cli *cli, const struct buf *body,
 	FLAG("env-file", 0, FLAG_LIST, \
 	     "File with values for the variables (default .env beside the " \
 	     "first compose file)"), \
-	FLAG("keep-variable", 0, FLAG_LIST, \
-	     "Keep the deployed value of this variable if it is not set"), \
+	KEEP_VARIABLE, \
 	FLAG("profile", 0, FLAG_LIST, \
 	     "Include the services of this profile (default " \
 	     "$COMPOSE_PROFILES)"), \
@@ -111,7 +114,14 @@ int stack_put_plan(struct cli *cli, const struct stack_answer *answer);
 
 /* ---- load.c ---- */
 
+/* The inputs that can be read only once: pipes, and an archive. */
+struct stack_input {
+	LIST_OF(struct piped) pipes; /* in the cli's arena */
+	struct files_archive archive;
+};
+
 struct stack_files {
+	const struct stack_options *options;
 	struct compose_input in;
 	struct doc *doc;
 	struct stack stack;	      /* its images are not pinned yet */
@@ -146,8 +156,10 @@ int stack_check_folder(struct cli *cli, const struct parsed *p, struct err *e);
 
 /* ---- deploy.c ---- */
 
-/* "swarm up" runs the command "stack deploy" under its own name. */
-bool stack_is_up(const struct parsed *p);
+/* Checks that the files may be deployed here, builds if that is asked for, and
+ * pins the images. */
+int stack_prepare_images(struct cli *cli, const struct parsed *p, bool builds,
+			 struct stack_files *f, struct arena *a, struct err *e);
 /* Sends the stack. A refusal names the places in the files. */
 int stack_send(struct cli *cli, const struct parsed *p, struct stack_files *f,
 	       bool dry_run, struct buf *ret_body, struct err *e);
@@ -182,6 +194,13 @@ void stack_stop_first(struct cli *cli, const char *stack);
 int stack_only_check(const char *value, struct err *e); /* of --only */
 /* Returns whether the flag only, if it is given, names service i. */
 bool stack_is_chosen(const struct parsed *p, const struct stack *s, uint32_t i);
+
+/* ---- one_off.c ---- */
+
+/* The command "stack run". With f, the service has the settings of these files,
+ * whose images are pinned, instead of the deployed ones. */
+int stack_run(struct cli *cli, const struct parsed *p,
+	      const struct stack_files *f);
 
 /* ---- history.c ---- */
 

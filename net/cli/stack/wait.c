@@ -557,7 +557,8 @@ watch(struct cli *cli, const struct parsed *p, const char *name,
 		  .timeout_ns = flag_ns(p, "timeout") },
 		.warnings = &answer->warnings,
 		.deployed = str_eq(p->command->path, "stack deploy") ||
-					    stack_is_up(p)
+					    (stack_options(p)->is_project &&
+					     !is_start)
 				    ? &answer->changes
 				    : NULL,
 		.name = name,
@@ -565,9 +566,9 @@ watch(struct cli *cli, const struct parsed *p, const char *name,
 		.show = !flag_bool(p, "quiet") &&
 			(is_start || !flag_given(p, "format")),
 		.is_start = is_start,
-		.is_up = stack_is_up(p),
-		.is_plain =
-			cli->out_tty || !str_starts(p->command->path, "stack "),
+		.is_up = stack_options(p)->is_project,
+		.is_plain = cli->out_tty || stack_options(p)->is_project ||
+			    !str_starts(p->command->path, "stack "),
 	};
 	struct err e;
 

@@ -66,7 +66,7 @@ T(the_whole_list_has_each_command_under_its_topic)
 
 	EQ(fake_run(&f, none, "--help --all"), 0);
 	OK(strstr(f.out, "\nSet up a cluster:\n  init ") != NULL);
-	OK(strstr(f.out, "\nDeploy applications:\n  up ") != NULL);
+	OK(strstr(f.out, "\nDeploy applications:\n  compose ") != NULL);
 	for (size_t i = 0; (c = command_at(i)) != NULL; i++) {
 		const char *line =
 			arena_printf(&f.cli.arena, "\n  %s ", c->path);

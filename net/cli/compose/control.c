@@ -1,0 +1,219 @@
+/* control.c - swarm compose start, stop, restart, kill, pause and unpause. */
+#include <errno.h>
+
+#include "core/base/str.h"
+#include "core/codec/strings.h"
+#include "net/cli/compose/replica.h"
+
+static int
+open_for_change(struct verb *v, struct cli *cli, const struct parsed *p)
+{
+	const int r = verb_open(v, cli, p, p->args) ?: verb_check_project(v);
+
+	if (r == 0)
+		verb_show_progress(v);
+	return r;
+}
+
+static int
+cmd_start(struct cli *cli, const struct parsed *p)
+{
+	owned(verb_fini) struct verb v = { 0 };
+	struct strings names;
+
+	if (open_for_change(&v, cli, p) < 0)
+		return verb_fail(&v);
+	names = verb_targets(&v);
+	if (names.count == 0 || names.count < v.named.count)
+		return cli_fail(cli, "there is no container to start: run "
+				     "\"swarm compose up -d\"");
+	return verb_control(&v, "stack start", &names);
+}
+
+static int
+cmd_stop(struct cli *cli, const struct parsed *p)
+{
+	owned(verb_fini) struct verb v = { 0 };
+	struct strings names;
+
+	if (open_for_change(&v, cli, p) < 0)
+		return verb_fail(&v);
+	names = verb_targets(&v);
+	return verb_control(&v, "stack stop", &names);
+}
+
+/* ---- restart ------------------------------------------------------------- */
+
+static bool
+is_job(const struct verb *v, const char *name)
+{
+	const struct service_spec *s = verb_spec(v, name);
+
+	return s != NULL &&
+	       (s->mode.replicated_job != NULL || s->mode.global_job != NULL);
+}
+
+/* A job runs again only if it is named. */
+static int
+restart(struct verb *v, const struct strings *names)
+{
+	struct strings others = { 0 };
+	int rc = CLI_OK;
+
+	for (uint32_t i = 0; rc == CLI_OK && i < names->count; i++) {
+		const struct strings one = { &names->v[i], 1 };
+		struct parsed *q;
+
+		if (!is_job(v, one.v[0]))
+			strings_add(&others, &v->cli->arena, one.v[0]);
+		if (!is_job(v, one.v[0]) || !strings_has(&v->named, one.v[0]) ||
+		    verb_pretends(v, "run", &one))
+			continue;
+		q = verb_derive(v, "service run");
+		strings_add(&q->args, &v->cli->arena,
+			    verb_whole_name(v, one.v[0]));
+		rc = q->command->run(v->cli, q);
+	}
+	return rc ?: verb_control(v, "stack restart", &others);
+}
+
+/* Returns those that wait for none of the others. In a circle, that is all. */
+static struct strings
+first_to_restart(const struct verb *v, const struct strings *all)
+{
+	struct strings ret = { 0 };
+
+	for (uint32_t i = 0; i < all->count; i++) {
+		const struct strings needs =
+			verb_needs(v, all->v[i], EDGE_RESTART);
+
+		if (verb_among(v, &needs, all).count == 0)
+			strings_add(&ret, &v->cli->arena, all->v[i]);
+	}
+	return ret.count > 0 ? ret : *all;
+}
+
+static int
+cmd_restart(struct cli *cli, const struct parsed *p)
+{
+	owned(verb_fini) struct verb v = { 0 };
+	struct strings left;
+	int rc = CLI_OK;
+
+	if (open_for_change(&v, cli, p) < 0)
+		return verb_fail(&v);
+	left = verb_targets(&v);
+	if (!flag_bool(p, "no-deps"))
+		left = verb_with_dependents(&v, left, EDGE_RESTART);
+	left = verb_among(&v, &left, &v.present);
+	while (rc == CLI_OK && left.count > 0) {
+		const struct strings first = first_to_restart(&v, &left);
+
+		rc = restart(&v, &first);
+		left = verb_without(&v, &left, &first);
+	}
+	return rc;
+}
+
+/* ---- requests to each container ------------------------------------------ */
+
+static int
+tell_each(struct verb *v, const struct strings *names, const char *what,
+	  const char *query)
+{
+	owned(replicas_fini) struct replicas all = { 0 };
+	struct arena *a = &v->cli->arena;
+	int rc = CLI_OK;
+
+	if (names->count == 0 || verb_pretends(v, what, names))
+		return CLI_OK;
+	if (replicas_ask(v, names, &all) < 0)
+		return verb_fail(v);
+	for (uint32_t i = 0; i < all.count; i++) {
+		owned(buf_fini) struct buf body = { 0 };
+		const struct replica *r = &all.v[i];
+
+		if (!replica_runs(r) ||
+		    (r->is_one_off && !str_eq(what, "kill")))
+			continue;
+		if (cli_ask(v->cli, "POST",
+			    replica_path(v, r,
+					 arena_printf(a, "/%s%s", what, query)),
+			    NULL, &body, &v->e) < 0)
+			rc = verb_fail(v);
+		else
+			cli_put(v->cli->out,
+				arena_printf(a, "Container %s: %s\n", r->name,
+					     what));
+	}
+	return rc;
+}
+
+static int
+cmd_pause(struct cli *cli, const struct parsed *p)
+{
+	owned(verb_fini) struct verb v = { 0 };
+	struct strings names;
+
+	if (open_for_change(&v, cli, p) < 0)
+		return verb_fail(&v);
+	names = verb_targets(&v);
+	return tell_each(&v, &names, p->command->path + sizeof("compose"), "");
+}
+
+static int
+cmd_kill(struct cli *cli, const struct parsed *p)
+{
+	owned(verb_fini) struct verb v = { 0 };
+	struct strings names;
+
+	if (open_for_change(&v, cli, p) < 0)
+		return verb_fail(&v);
+	names = verb_targets(&v);
+	for (uint32_t i = 0;
+	     flag_bool(p, "remove-orphans") && i < v.orphans.count; i++)
+		strings_add(&names, &cli->arena, v.orphans.v[i]);
+	return tell_each(
+		&v, &names, "kill",
+		cli_path(cli, "", "signal", flag_str(p, "signal"), NULL));
+}
+
+const struct command compose_control_commands[] = {
+	{ "compose start", NULL, "[OPTIONS] [SERVICE...]",
+	  "Start stopped services, and wait until they are ready",
+	  "swarm compose start web",
+	  FLAGS(ACCEPT,
+		FLAG("wait", 0, FLAG_BOOL,
+		     "Wait until the services are ready, as is always the "
+		     "case"),
+		WAIT_SECONDS),
+	  0, ARGS_MANY, 0, cmd_start },
+	{ "compose stop", NULL, "[OPTIONS] [SERVICE...]",
+	  "Stop services, and keep their settings and data",
+	  "swarm compose stop worker", FLAGS(ACCEPT), 0, ARGS_MANY, 0,
+	  cmd_stop },
+	{ "compose restart", NULL, "[OPTIONS] [SERVICE...]",
+	  "Restart services with their deployed settings",
+	  "swarm compose restart web",
+	  FLAGS(ACCEPT,
+		FLAG("no-deps", 0, FLAG_BOOL,
+		     "Omit the services that depend on these with restart: "
+		     "true")),
+	  0, ARGS_MANY, 0, cmd_restart },
+	{ "compose kill", NULL, "[OPTIONS] [SERVICE...]",
+	  "Send a signal to the main process of containers",
+	  "swarm compose kill -s HUP web",
+	  FLAGS(ACCEPT,
+		FLAG("remove-orphans", 0, FLAG_BOOL,
+		     "Include the services that the files no longer have"),
+		PRESET("signal", 's', FLAG_STRING, "SIGKILL",
+		       "Name or number of the signal")),
+	  0, ARGS_MANY, 0, cmd_kill },
+	{ "compose pause", NULL, "[SERVICE...]",
+	  "Freeze the services' processes", "swarm compose pause worker",
+	  NO_FLAGS, 0, ARGS_MANY, 0, cmd_pause },
+	{ "compose unpause", NULL, "[SERVICE...]",
+	  "Let frozen processes continue", "swarm compose unpause worker",
+	  NO_FLAGS, 0, ARGS_MANY, 0, cmd_pause },
+	{ 0 },
+};

@@ -1,0 +1,336 @@
+/* down.c - swarm compose down and rm; see also up.h. */
+#include <errno.h>
+#include <string.h>
+
+#include "core/base/str.h"
+#include "core/codec/strings.h"
+#include "net/cli/compose/replica.h"
+#include "net/cli/compose/up.h"
+#include "net/cli/compose/volumes.h"
+#include "net/cli/wait.h"
+
+/* The nodes delete a removed service's containers a moment after their end. */
+#define RELEASE_NS (30 * NS_PER_S)
+
+/* ---- services ------------------------------------------------------------ */
+
+static int
+remove_each(struct verb *v, const struct strings *names)
+{
+	const struct service_list *all = &v->files.in.project->deployed;
+	struct arena *a = &v->cli->arena;
+
+	for (uint32_t i = 0; i < all->count; i++) {
+		owned(buf_fini) struct buf body = { 0 };
+		const struct service *s = &all->v[i];
+
+		if (!strings_has(names, v->present.v[i]))
+			continue;
+		cli_put(v->cli->out,
+			arena_printf(a, "Removing service %s\n", s->spec.name));
+		if (cli_ask(v->cli, "DELETE",
+			    arena_printf(a, "/services/%s", s->head.id), NULL,
+			    &body, &v->e) < 0)
+			return verb_fail(v);
+	}
+	return CLI_OK;
+}
+
+/* A deployer may stop services that it may not remove. */
+static int
+check_role(struct verb *v)
+{
+	json_auto_t *self = NULL;
+	struct err ignored;
+
+	if (cli_get(v->cli, "/swarm/user", &self, &ignored) < 0 ||
+	    !str_eq(tree_str(self, "Role"), "deployer"))
+		return CLI_OK;
+	return cli_fail(v->cli,
+			"a deployer may not remove services: use \"swarm "
+			"compose stop\", or ask an admin");
+}
+
+int
+down_services(struct verb *v, const struct strings *all)
+{
+	if (all->count == 0 || verb_pretends(v, "remove", all))
+		return CLI_OK;
+	return check_role(v) ?: verb_control(v, "stack stop", all)
+				       ?: remove_each(v, all);
+}
+
+int
+down_project(struct verb *v)
+{
+	const struct parsed *q = verb_derive(v, "down");
+
+	if (verb_pretends(v, "remove", &v->present))
+		return CLI_OK;
+	flag_put(q, "volumes", (struct strings){ 0 });
+	return q->command->run(v->cli, q);
+}
+
+/* ---- volumes ------------------------------------------------------------- */
+
+struct release {
+	struct wait wait;
+	const char *path;
+};
+
+static int
+poll_release(struct wait *w, struct err *e)
+{
+	owned(buf_fini) struct buf body = { 0 };
+	const int r = cli_ask(w->cli, "DELETE",
+			      container_of(w, struct release, wait)->path, NULL,
+			      &body, e);
+
+	if (r == -EEXIST && !w->is_late)
+		return WAIT_RUNNING;
+	return r == -ENOENT ? 0 : r < 0 ? r : body.len > 0;
+}
+
+static int
+delete_volume(struct verb *v, const struct project_volume *x)
+{
+	struct arena *a = &v->cli->arena;
+	struct release w = { { v->cli, poll_release, .timeout_ns = RELEASE_NS,
+			       .pause_ms = 200 },
+			     cli_path(v->cli, x->path, "report", "1", NULL) };
+	int r;
+
+	cli_put(v->is_dry ? v->cli->out : v->cli->err,
+		arena_printf(a, "%s volume %s on %s\n",
+			     v->is_dry ? "Would delete" : "Deleting", x->name,
+			     x->node));
+	if (v->is_dry)
+		return CLI_OK;
+	r = wait_until(&w.wait, &v->e);
+	if (r > 0)
+		cli_put(v->cli->err,
+			arena_printf(a,
+				     "It is kept for a day: \"swarm volume "
+				     "undelete %s\" restores it\n",
+				     x->name));
+	return r < 0 ? verb_fail(v) : CLI_OK;
+}
+
+static int
+delete_volumes(struct verb *v, const struct project_volumes *all,
+	       const struct strings *services, bool with_named)
+{
+	int rc = CLI_OK;
+
+	for (uint32_t i = 0; i < all->count; i++) {
+		const struct project_volume *x = &all->v[i];
+		const struct strings others =
+			verb_without(v, &x->users, services);
+
+		if (x->anonymous_of != NULL
+			    ? !strings_has(services, x->anonymous_of)
+			    : !with_named || !x->is_declared)
+			continue;
+		if (others.count > 0)
+			cli_put(v->cli->err,
+				arena_printf(&v->cli->arena,
+					     "Volume %s stays, because %s uses "
+					     "it\n",
+					     x->name, others.v[0]));
+		else if (delete_volume(v, x) != CLI_OK)
+			rc = CLI_FAILED;
+	}
+	return rc;
+}
+
+int
+down_anonymous_volumes(struct verb *v, const struct strings *services)
+{
+	struct project_volumes all = { 0 };
+
+	if (project_volumes_ask(v, &all) < 0)
+		return verb_fail(v);
+	return delete_volumes(v, &all, services, false);
+}
+
+struct strings
+down_volume_owners(struct verb *v, const struct strings *services)
+{
+	struct project_volumes all = { 0 };
+	struct strings ret = { 0 };
+
+	(void)project_volumes_ask(v, &all); /* the deployment will fail, too */
+	for (uint32_t i = 0; i < all.count; i++)
+		if (all.v[i].anonymous_of != NULL &&
+		    strings_has(services, all.v[i].anonymous_of))
+			strings_add(&ret, &v->cli->arena,
+				    all.v[i].anonymous_of);
+	return ret;
+}
+
+/* ---- images -------------------------------------------------------------- */
+
+/* As in Compose, an image that something else uses stays without an error. */
+static void
+remove_images(struct verb *v, const struct strings *services, bool is_all)
+{
+	struct arena *a = &v->cli->arena;
+	struct strings images = { 0 };
+
+	for (uint32_t i = 0; i < services->count; i++) {
+		const struct doc *d = verb_service(v, services->v[i]);
+
+		if (d != NULL && (is_all || doc_get(d, "image") == NULL))
+			strings_add(&images, a, verb_image(v, services->v[i]));
+	}
+	for (uint32_t i = 0; i < images.count; i++) {
+		struct release w = {
+			{ v->cli, poll_release, .timeout_ns = RELEASE_NS / 10 },
+			arena_printf(a, "/images/%s", images.v[i])
+		};
+
+		cli_put(v->cli->out,
+			arena_printf(a, "%s image %s\n",
+				     v->is_dry ? "Would remove" : "Removing",
+				     images.v[i]));
+		if (!v->is_dry && wait_until(&w.wait, &v->e) < 0)
+			(void)verb_fail(v);
+	}
+}
+
+static int
+rmi_check(const char *value, struct err *e)
+{
+	return str_eq(value, "local") || str_eq(value, "all")
+		       ? 0
+		       : err_set(e, -EINVAL, "want local or all");
+}
+
+/* ---- the verbs ----------------------------------------------------------- */
+
+/* Returns the services that are meant, also those that are not present. */
+static struct strings
+choose_services(struct verb *v)
+{
+	struct strings ret =
+		v->named.count > 0 ? verb_with_dependents(v, v->named, EDGE_ANY)
+				   : v->active;
+	const bool with_orphans =
+		flag_given(v->p, "remove-orphans")
+			? flag_bool(v->p, "remove-orphans")
+			: verb_switch(v, "COMPOSE_REMOVE_ORPHANS");
+
+	for (uint32_t i = 0; i < v->orphans.count; i++)
+		if (with_orphans)
+			strings_add(&ret, &v->cli->arena, v->orphans.v[i]);
+		else if (v->named.count == 0 &&
+			 !verb_switch(v, "COMPOSE_IGNORE_ORPHANS"))
+			cli_put(v->cli->err,
+				arena_printf(
+					&v->cli->arena,
+					"%s stays, because the files do "
+					"not have it: --remove-orphans "
+					"removes it\n",
+					verb_whole_name(v, v->orphans.v[i])));
+	return ret;
+}
+
+static int
+cmd_down(struct cli *cli, const struct parsed *p)
+{
+	owned(verb_fini) struct verb v = { 0 };
+	struct project_volumes volumes = { 0 };
+	struct strings meant, present;
+	int rc;
+
+	if (verb_open(&v, cli, p, p->args) < 0 || verb_check_project(&v) < 0 ||
+	    (flag_bool(p, "volumes") && project_volumes_ask(&v, &volumes) < 0))
+		return verb_fail(&v);
+	if (flag_given(p, "rmi") && v.files.doc == NULL)
+		return cli_fail(cli, "--rmi needs the compose file: add -f");
+	verb_show_progress(&v);
+	meant = choose_services(&v);
+	present = verb_among(&v, &v.present, &meant);
+	for (uint32_t i = 0;
+	     v.files.doc == NULL && v.named.count == 0 && i < volumes.count;
+	     i++)
+		if (volumes.v[i].anonymous_of != NULL)
+			strings_add(&meant, &cli->arena,
+				    volumes.v[i].anonymous_of);
+	rc = present.count == v.present.count &&
+			     (present.count > 0 || v.named.count == 0)
+		     ? down_project(&v)
+		     : down_services(&v, &present);
+	if (rc == CLI_OK && v.named.count > 0)
+		project_volumes_limit(&v, &meant, &volumes);
+	if (rc == CLI_OK)
+		rc = delete_volumes(&v, &volumes, &meant, true);
+	if (rc == CLI_OK && flag_given(p, "rmi"))
+		remove_images(&v, &meant, str_eq(flag_str(p, "rmi"), "all"));
+	return rc;
+}
+
+static struct strings
+without_running(struct verb *v, struct strings names,
+		const struct replicas *all)
+{
+	for (uint32_t i = 0; i < all->count; i++)
+		if (!all->v[i].is_one_off && !str_eq(all->v[i].state, "exited"))
+			names = verb_without(
+				v, &names,
+				&(struct strings){ &all->v[i].service, 1 });
+	return names;
+}
+
+static int
+cmd_rm(struct cli *cli, const struct parsed *p)
+{
+	owned(replicas_fini) struct replicas all = { 0 };
+	owned(verb_fini) struct verb v = { 0 };
+	struct strings names;
+	int rc;
+
+	if (verb_open(&v, cli, p, p->args) < 0 || verb_check_project(&v) < 0)
+		return verb_fail(&v);
+	names = verb_targets(&v);
+	if (!flag_bool(p, "stop") && replicas_ask(&v, &names, &all) < 0)
+		return verb_fail(&v);
+	names = without_running(&v, names, &all);
+	if (names.count == 0) {
+		fputs("No stopped containers\n", cli->err);
+		return CLI_OK;
+	}
+	if (!flag_bool(p, "force") && !v.is_dry &&
+	    !cli_confirm(cli, arena_printf(&cli->arena, "Going to remove %s",
+					   stack_join(&names, &cli->arena))))
+		return CLI_OK;
+	verb_show_progress(&v);
+	rc = down_services(&v, &names);
+	return rc == CLI_OK && flag_bool(p, "volumes")
+		       ? down_anonymous_volumes(&v, &names)
+		       : rc;
+}
+
+const struct command compose_down_commands[] = {
+	{ "compose down", NULL, "[OPTIONS] [SERVICE...]",
+	  "Stop and remove services, and keep their volumes",
+	  "swarm compose down --remove-orphans",
+	  FLAGS(ACCEPT, REMOVE_ORPHANS,
+		TYPED("rmi", 0, FLAG_STRING, NULL,
+		      "Also remove from this node \"all\" images of the "
+		      "services, or the \"local\" ones without the key image",
+		      rmi_check),
+		FLAG("volumes", 'v', FLAG_BOOL,
+		     "Also delete the named and anonymous volumes; bind "
+		     "mounts, external volumes and backups stay")),
+	  0, ARGS_MANY, 0, cmd_down },
+	{ "compose rm", NULL, "[OPTIONS] [SERVICE...]",
+	  "Remove the services that have stopped", "swarm compose rm -sf web",
+	  FLAGS(ACCEPT, DO_NOT_ASK,
+		FLAG("stop", 's', FLAG_BOOL,
+		     "Also stop and remove services that run"),
+		FLAG("volumes", 'v', FLAG_BOOL,
+		     "Also delete their anonymous volumes")),
+	  0, ARGS_MANY, 0, cmd_rm },
+	{ 0 },
+};

@@ -1,0 +1,182 @@
+/* run.c - swarm compose run: a command in a new container, with the settings
+ * that the files give its service now. */
+#include <errno.h>
+#include <string.h>
+
+#include "core/base/str.h"
+#include "core/codec/strings.h"
+#include "core/compose/path.h"
+#include "net/cli/compose/up.h"
+#include "net/cli/service/edit.h"
+#include "net/cli/service/text.h"
+
+static void
+append(struct doc *service, const char *key, struct doc member, struct arena *a)
+{
+	const struct doc *was = doc_get(service, key);
+	struct doc list = { DOC_LIST, .key = key, .file = service->file,
+			    .line = service->line };
+
+	member.file = service->file;
+	member.line = service->line;
+	for (uint32_t i = 0; was != NULL && i < was->count; i++)
+		*array_push(&list, a) = was->v[i];
+	*array_push(&list, a) = member;
+	doc_put(service, &list, a);
+}
+
+/* A relative path begins in the current directory, not in the project's. */
+static struct doc
+volume_of(const struct compose_input *in, const char *text, struct arena *a)
+{
+	const size_t len = strcspn(text, ":");
+	struct doc ret = { DOC_STRING, .text = text };
+
+	if (*text == '.' && text[len] == ':')
+		ret.text = arena_printf(
+			a, "%s%s",
+			compose_path(in->folder, in->home,
+				     arena_strndup(a, text, len), a),
+			text + len);
+	return ret;
+}
+
+static int
+edit_service(struct up *u, struct doc *service, struct arena *a)
+{
+	static const char *const lists[][2] = { { "cap-add", "cap_add" },
+						{ "cap-drop", "cap_drop" } };
+	const struct strings *volumes = flag_list(u->v.p, "volume");
+
+	for (uint32_t i = 0; i < volumes->count; i++)
+		append(service, "volumes",
+		       volume_of(&u->v.files.in, volumes->v[i], a), a);
+	for (size_t k = 0; k < ARRAY_LEN(lists); k++) {
+		const struct strings *all = flag_list(u->v.p, lists[k][0]);
+
+		for (uint32_t i = 0; i < all->count; i++)
+			append(service, lists[k][1],
+			       (struct doc){ DOC_STRING, .text = all->v[i] },
+			       a);
+	}
+	return 0;
+}
+
+static int
+start_dependencies(struct up *u)
+{
+	struct verb *v = &u->v;
+	int rc = CLI_OK;
+
+	v->options.has_summary = false;
+	u->chosen = verb_without(v, &u->chosen, &v->named);
+	if (flag_bool(v->p, "remove-orphans"))
+		rc = down_services(v, &v->orphans);
+	if (rc == CLI_OK && u->chosen.count > 0)
+		rc = up_deploy(u);
+	return rc;
+}
+
+/* A variable that this computer does not have keeps the service's value. */
+static struct strings
+with_values(const struct strings *env, struct arena *a)
+{
+	struct strings ret = { 0 };
+
+	for (uint32_t i = 0; i < env->count; i++)
+		if (strchr(env->v[i], '=') != NULL)
+			*array_push(&ret, a) = env->v[i];
+	return ret;
+}
+
+static int
+run(struct up *u, struct arena *a)
+{
+	struct verb *v = &u->v;
+	struct parsed *q = verb_derive(v, "stack run");
+	const struct parsed *deployment;
+	struct stack_files f;
+	struct strings env = { 0 };
+
+	u->chosen = v->named;
+	u->edit_service = edit_service;
+	deployment = up_derive(u);
+	if (env_read(flag_list(v->p, "env-from-file"), flag_list(v->p, "env"),
+		     a, &env, &v->e) < 0 ||
+	    stack_read(v->cli, deployment, a, &f, &v->e) < 0 ||
+	    stack_prepare_images(v->cli, deployment, true, &f, a, &v->e) < 0)
+		return verb_fail(v);
+	q->args = v->p->args;
+	flag_put(q, "env", with_values(&env, a));
+	flag_put(q, "tty", (struct strings){ 0 });
+	verb_set(v, q, "quiet", "true");
+	if (flag_given(v->p, "project-archive"))
+		verb_set(v, q, "archive", flag_str(v->p, "project-archive"));
+	verb_show_output(v);
+	return stack_run(v->cli, q, &f);
+}
+
+static int
+cmd_run(struct cli *cli, const struct parsed *p)
+{
+	owned(arena_wipe) struct arena a = { 0 };
+	owned(up_fini) struct up u = { 0 };
+	int rc;
+
+	if (up_begin(&u, cli, p, (struct strings){ p->args.v, 1 }) < 0)
+		return verb_fail(&u.v);
+	verb_show_progress(&u.v);
+	rc = start_dependencies(&u);
+	if (rc != CLI_OK || verb_pretends(&u.v, "run a command in", &u.v.named))
+		return rc;
+	return run(&u, &a);
+}
+
+#define NO_PORTS                                                               \
+	"a one-off container gets no ports; reach it with \"swarm "            \
+	"port-forward\""
+
+static const struct flag run_flags[] = {
+	ACCEPT,
+	BUILD_FIRST,
+	FLAG("cap-add", 0, FLAG_LIST, "Grant this capability"),
+	FLAG("cap-drop", 0, FLAG_LIST, "Withhold this capability"),
+	FLAG("detach", 'd', FLAG_BOOL,
+	     "Print the container's name and return, instead of showing its "
+	     "output"),
+	TYPED("entrypoint", 0, FLAG_STRING, NULL, HELP_ENTRYPOINT, words_check),
+	TYPED("env-from-file", 0, FLAG_LIST, "file", HELP_ENV_FILE, NULL),
+	KEEP_VARIABLE,
+	REFUSED_FLAG("label", 'l', FLAG_LIST,
+		     "a label could make a proxy send the service's requests "
+		     "to this container"),
+	REFUSED_FLAG("name", 0, FLAG_STRING,
+		     "the cluster names one-off containers; --detach prints "
+		     "the name"),
+	NO_DEPS,
+	REFUSED_FLAG("publish", 'p', FLAG_LIST, NO_PORTS),
+	PULL_POLICY,
+	FLAG("quiet", 'q', FLAG_BOOL,
+	     "Show no progress of builds and dependencies"),
+	QUIET_BUILD,
+	QUIET_PULL,
+	REMOVE_ORPHANS,
+	FLAG("rm", 0, FLAG_BOOL,
+	     "Delete the container and its log when it exits (default after a "
+	     "day)"),
+	REFUSED_FLAG("service-ports", 'P', FLAG_BOOL, NO_PORTS),
+	REFUSED_FLAG("use-aliases", 0, FLAG_BOOL,
+		     "the service's clients would be sent to this container; "
+		     "use \"swarm compose exec\""),
+	FLAG("volume", 'v', FLAG_LIST,
+	     "Also mount SOURCE:TARGET[:ro], written as in the compose file"),
+	COMMAND_FLAGS,
+};
+
+const struct command compose_run_commands[] = {
+	{ "compose run", NULL, "[OPTIONS] SERVICE [COMMAND] [ARG...]",
+	  "Run a command in a new container of a service",
+	  "swarm compose run --rm web rails db:migrate", FLAG_ARRAY(run_flags),
+	  1, ARGS_MANY, COMMAND_FLAGS_FIRST, cmd_run },
+	{ 0 },
+};
