@@ -236,8 +236,9 @@ def rabbitmq(where):
         "runtime-tools", "ssl", "syntax-tools", "tools", "xmerl")]
 
     def fill(rootfs):
-        fill_with_modules(["rabbitmq-server", *erlang],
-                          glob.glob("/usr/lib/erlang/erts-*/bin/beam.smp"))(rootfs)
+        fill_with_modules(["rabbitmq-server", *erlang], [
+            glob.glob("/usr/lib/erlang/erts-*/bin/" + name)[0]
+            for name in ("beam.smp", "epmd")])(rootfs)
         for name in ("basename", "dirname", "readlink", "sed", "uname"):
             os.symlink("busybox", f"{rootfs}/bin/{name}")
         os.makedirs(rootfs + "/etc/rabbitmq", exist_ok=True)

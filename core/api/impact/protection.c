@@ -19,23 +19,20 @@ leaves_path_volume(struct appraisal *w, const struct service *from,
 	return false;
 }
 
-/* Since release 0.5.0, a client sends its variables, and labels each service of
- * a protected stack with a level, even if that is "false". */
+/* The level itself is inherited (core/protect/protect.c). Since release 0.5.0,
+ * a client sends its variables, and knows which folders are volumes. */
 void
 impact_on_protection(struct appraisal *w, const void *before, const void *after)
 {
 	const struct service *from = before, *to = after;
-	enum protect_level level;
 
-	if (from == NULL || to == NULL || !protect_is_on(&from->spec.labels) ||
-	    !impact_is_from_file(w, from) || w->c->ret->variables != NULL)
-		return;
-	level = protect_level_of(&to->spec.labels);
-	if (level == 0 ||
-	    (level >= PROTECT_ON && leaves_path_volume(w, from, to)))
+	if (from != NULL && to != NULL && protect_is_on(&to->spec.labels) &&
+	    impact_is_from_file(w, from) && w->c->ret->variables == NULL &&
+	    leaves_path_volume(w, from, to))
 		impact_add(w, IMPACT_FORBIDDEN, service_stack(from),
-			   "stack %s is protected, and this client would end "
-			   "that, because it does not know " PROTECT_KEY
+			   "stack %s is protected, and this client would move "
+			   "its folders out of their volumes, because it does "
+			   "not know " PROTECT_KEY
 			   ": deploy with swarm 0.5.0 or later",
 			   service_stack(from));
 }

@@ -192,6 +192,16 @@ fits(struct stack_work *w, size_t answer_len)
 	return false;
 }
 
+/* A client before release 0.5.0 prints the warnings, but not the impacts. */
+static void
+warn_old_client(struct stack_work *w, struct stack_answer *answer)
+{
+	for (uint32_t i = 0; i < answer->impacts.count; i++)
+		if (answer->impacts.v[i].kind != IMPACT_DOWNTIME)
+			strings_add(&answer->warnings, w->c->a,
+				    answer->impacts.v[i].text);
+}
+
 static void
 reply(struct stack_work *w, bool dry_run)
 {
@@ -213,6 +223,8 @@ reply(struct stack_work *w, bool dry_run)
 		answer.plan = w->plan;
 	if (ret->status >= 400)
 		return;
+	if (w->c->r->op == OP_STACK_DEPLOY && ret->variables == NULL)
+		warn_old_client(w, &answer);
 	model_json_write(&stack_answer_type, &answer, &text);
 	buf_putc(&text, '\n');
 	if (!fits(w, text.len))

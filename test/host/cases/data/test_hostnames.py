@@ -11,7 +11,7 @@ import releases
 from cluster import Cluster
 from node import SWARM, Skipped, check, long, wait_for
 
-START_S = 180  # Erlang starts slowly on a busy machine
+START_S = 300  # Erlang starts slowly on a busy machine
 
 
 def test_the_name_lasts_and_works_like_a_container_id():
@@ -89,7 +89,7 @@ def test_rabbitmq_keeps_a_message_through_a_restart_an_update_and_a_failover():
     with Cluster(managers=3) as c:
         m = c.hosts[0]
         load(c)
-        data.deploy(m, broker(("x-protect", "failover")))
+        data.deploy(m, broker(("x-protect", "failover")), "--detach")
         publish(c, m, "for-the-restart", "for-the-update", "for-the-failover")
         m.swarm("stack", "restart", "--stack", "shop")
         has(m, "for-the-restart")

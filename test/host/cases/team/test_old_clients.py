@@ -4,7 +4,7 @@ import os
 import shlex
 
 import releases
-from node import SWARM, check, check_in, wait_for
+from node import SWARM, check, check_in
 from team import Team, service
 
 
@@ -23,6 +23,9 @@ class Client:
     def run(self, line, status=0, **variables):
         return self.user.run(["env", *(f"{k}={v}" for k, v in variables.items()), self.program,
                               "-H", self.m.host, *shlex.split(line)], status, cwd=self.dir)
+
+    def level(self):
+        return self.m.ask("GET", "/services/shop_db").json()["Spec"]["Labels"]["swarm.protect"]
 
     def env(self, name="shop_web"):
         spec = self.m.ask("GET", "/services/" + name).json()["Spec"]
@@ -45,7 +48,7 @@ def pipeline(program):
         a.run("exec shop_db touch /data/row")
         a.run("stack run -d --stack shop web sleep 1000")
         a.put("compose.yml", shop(banner="", volume="two"))
-        check_in("shop_db starts without its data", a.run(deploy) + a.run("stack history shop 2"))
+        check_in("shop_db starts without its data", a.run(deploy))
         check_in("BANNER=", a.env())
         a.run("stack rollback -q shop")
         a.run("exec shop_db test -e /data/row")
@@ -104,8 +107,14 @@ def test_an_old_client_cannot_end_the_protection():
         now, last, old = (Client(c, program) for program in (
             SWARM, releases.program("0.5.0"), releases.program("0.4.0")))
         docker = Client(c, "docker")
+        project = shop(**{"x-protect": True, "version": "3.8"})
+        for a in now, old:
+            a.put("compose.yml", project)
+            a.run("stack deploy -q")
+            check(a.level() == "true", "the protection has ended")
+        project["services"]["db"]["volumes"].append("./files:/files")
         for a in now, last, old, docker:
-            a.put("compose.yml", shop(**{"x-protect": True, "version": "3.8"}))
+            a.put("compose.yml", project)
         now.run("up -q")
         before = now.run("service inspect -f '{{json .Spec}}' shop_db shop_web")
         for a in old, docker:
@@ -116,10 +125,7 @@ def test_an_old_client_cannot_end_the_protection():
               "a service has changed")
         for a in old, docker:
             a.run("service update -d --env-add A=" + a.user.name + " shop_web")
-        last.put("compose.yml", shop(banner="new", **{"x-protect": False}))
-        last.run("up -q")
-        wait_for("the protection is off", lambda: "false" in now.run(
-            "service inspect -f '{{index .Spec.Labels \"swarm.protect\"}}' shop_web"))
+        check(now.level() == "true", "the protection has ended")
 
 
 def test_a_stored_variable_only_stands_in_for_a_missing_file():
