@@ -2,20 +2,21 @@
  * stack's protection. */
 #include "core/api/impact/impact_impl.h"
 #include "core/model/stack/protect.h"
+#include "core/protocol/volume/unnamed.h"
 
 /* Returns whether a folder of the project would leave its volume. */
 static bool
-leaves_path_volume(struct appraisal *w, const struct service *from,
-		   const struct service *to)
+leaves_path_volume(const struct container_spec *from,
+		   const struct container_spec *to)
 {
-	const struct container_spec *c = from->spec.task.container;
+	for (uint32_t i = 0; i < from->mounts.count; i++) {
+		const struct mount *was = &from->mounts.v[i];
+		const struct mount *is = unnamed_mount_at(to, was->target);
 
-	for (uint32_t i = 0; i < c->mounts.count; i++)
-		if (path_volume_mounted(&c->mounts.v[i]) != 0 &&
-		    path_volume_changes(&from->spec, &to->spec,
-					c->mounts.v[i].target, w->a,
-					&(struct path_change){ 0 }))
+		if (path_volume_mounted(was) != 0 && is != NULL &&
+		    is->type == MOUNT_BIND)
 			return true;
+	}
 	return false;
 }
 
@@ -28,7 +29,8 @@ impact_on_protection(struct appraisal *w, const void *before, const void *after)
 
 	if (from != NULL && to != NULL && protect_is_on(&to->spec.labels) &&
 	    impact_is_from_file(w, from) && w->c->ret->variables == NULL &&
-	    leaves_path_volume(w, from, to))
+	    leaves_path_volume(from->spec.task.container,
+			       to->spec.task.container))
 		impact_add(w, IMPACT_FORBIDDEN, service_stack(from),
 			   "stack %s is protected, and this client would move "
 			   "its folders out of their volumes, because it does "

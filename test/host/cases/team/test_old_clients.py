@@ -107,7 +107,7 @@ def test_an_old_client_cannot_end_the_protection():
         now, last, old = (Client(c, program) for program in (
             SWARM, releases.program("0.5.0"), releases.program("0.4.0")))
         docker = Client(c, "docker")
-        project = shop(**{"x-protect": True, "version": "3.8"})
+        project = shop(**{"x-protect": True, "version": "3.8", "x-swarm-meaning": "compose"})
         for a in now, old:
             a.put("compose.yml", project)
             a.run("stack deploy -q")
