@@ -1,9 +1,10 @@
 # make            ./swarm: one static binary
 # make demo       a cluster of five hosts on this machine (as root)
 # make check      the quick tests of what was changed
-# make test       the tests that each change must pass (as root)
-# make test-long  all other tests (as root)
-# make soak       new seeds of the simulator, until one fails
+# make test       the tests that each change must pass (all of them as root)
+# make test-long  the long regression tests, with fixed seeds
+# make test-platforms  sanitizers, virtual machines, arm64 and full lint
+# make soak       an hour of searches: new seeds, fuzzers and storms
 # make lint       the rules that a machine can hold
 # make docs       man/md/: the manual as Markdown
 # make package    a .deb and a .tar.gz in build/
@@ -11,6 +12,7 @@
 #
 # They install what they need and this host lacks, as etc/deps.sh says, which
 # only root can. make deps does no more than that, for make and make demo.
+# The four suites of tests pass ARGS to test/run: ARGS='--resume --shard 3'.
 #
 # Variants, each with a build directory of its own: SAN=1 under ASan and
 # UBSan; SAN=thread under ThreadSanitizer; CC=clang; FUZZ=1 for the fuzz targets
@@ -199,7 +201,7 @@ shim-tables: $(call libs,$(FOLDERS))
 build-host: $(if $(LAYOUT),shim-tables)
 
 # These recipes run scripts, which call a make of their own.
-test test-long check guards test-release bench: MAKEFLAGS =
+test test-long test-platforms soak check guards test-release bench: MAKEFLAGS =
 
 # Short lines; V=1 shows whole commands.
 Q = $(if $(V),,@)
@@ -345,10 +347,10 @@ $(B)/test/sim/sim: $(SIM_OBJS) $(call libs,$(USES_core/node))
 		$(filter %.a,$^) -Wl,--end-group $(LDLIBS)
 sim: $(B)/test/sim/sim
 	test/sim/run $< $(SEEDS) $(FIRST_SEED)
+# With 0, it continues until a seed fails.
+SEARCH_SECONDS = 300
 sim-new: $(B)/test/sim/sim
-	test/sim/run $< --search 900
-soak: $(B)/test/sim/sim
-	test/sim/run $< --search $(or $(SOAK_SECONDS),0)
+	test/sim/run $< --search $(SEARCH_SECONDS)
 sim-planted: $(B)/test/sim/sim
 	$< planted
 # -pthread would make each counter atomic.
@@ -406,20 +408,30 @@ $(B)/%.checked: %.c | $(DEPS)/ready
 # What deps installs is looked for by a make of its own.
 # The program is compiled meanwhile; the stage "build" shows its errors.
 # Debug information beyond that for backtraces would cost a minute.
-test test-long: export DEBUG_INFO = -g1
-test: $(DEPS)/ready
+test test-long test-platforms soak: export DEBUG_INFO = -g1
+test: | deps-gate-size $(DEPS)/ready
 	@make -j$$(nproc) swarm >/dev/null 2>&1 & \
-		etc/deps.sh build run test; rc=$$?; wait; exit $$rc
-	@test/run
-test-long: deps-test
-	@etc/deps.sh apps bench guests arm64
-	@test/run --long
+		etc/deps.sh gate; rc=$$?; wait; exit $$rc
+	@test/run $(ARGS)
+# It says what the whole gate installs before the compiler is installed.
+deps-gate-size:
+	@etc/deps.sh --size gate
+ifneq ($(filter test,$(MAKECMDGOALS)),)
+$(DEPS)/ready: | deps-gate-size
+endif
+test-long:
+	@etc/deps.sh build run test apps
+	@test/run --long $(ARGS)
+test-platforms:
+	@etc/deps.sh build run test guests arm64
+	@test/run --platforms $(ARGS)
+soak:
+	@etc/deps.sh build run test apps
+	@test/run --soak $(ARGS)
 check:
 	@test/check
-# The order in which tests start, from the logs of the last run.
 times:
-	@{ grep '^#' test/times; grep -hv '^#' build/test-logs/slow test/times | \
-		sort -s -u -k 2 | sort -s -rn; } >build/times && mv build/times test/times
+	@test/run --times
 
 # What needs a kernel of its own, in QEMU: IPVS, ESP, clocks that jump.
 test-vm: deps-test
@@ -531,6 +543,6 @@ test-release:
 .PHONY: always build-tools release test-release shim-tables \
 	all deps deps-test unit build-unit build-host lint lint-c print-uses \
 	clean sim sim-new soak times sim-planted guards fuzz build-fuzz build-vm check test \
-	test-long test-vm demo bench bench-docs bench-tools idle-code \
+	test-long test-platforms deps-gate-size test-vm demo bench bench-docs bench-tools idle-code \
 	install package docs sim-coverage
 -include $(shell find $(B) -name '*.d' 2>/dev/null)

@@ -1,11 +1,18 @@
 #!/bin/sh
-# deps.sh PART... - install what a part of the work needs, on Debian 12 and 13.
+# deps.sh [--size] PART... - install what a part of the work needs, on Debian 12 and 13.
 # It is written for Ubuntu 24.04, too, but no test has run there.
 #
 #   build  the compiler and the libraries that ./swarm is made of
 #   run    a container runtime, and the tools of the demo
-#   test   other programs that the tests compare with, feed and look with
-#   apps   WordPress and Gitea, below build/deps, for the tests of the tutorial
+#   gate   what the stages of make test need that can run on this machine:
+#          build and checks; with root, run and hosts; after a change, tidy and
+#          with root long. Without root it only insists on build.
+#   checks linters of text, and the tools of the unit tests
+#   hosts  the programs that the gate's host tests run and compare with
+#   tidy   the linters of C
+#   long   the programs that only long host tests run
+#   test   these four
+#   apps   real applications for long tests, most of them below build/deps
 #   vm     QEMU, for the tests that need a kernel of their own
 #   guests the same, and two systems of Debian 13 for it, below build/deps: the
 #          disk of a host, and the files of an arm64 machine
@@ -17,6 +24,7 @@
 # What is there stays as it is: a package is installed if its command (behind
 # the colon) or library is missing, and nothing is ever removed for one. Where
 # nothing is missing, it need not be root. No service is started or enabled.
+# It first says how much it will install. With --size, it does nothing else.
 #
 # Debian 12 has no static libmnl and no static llhttp. Both come from Debian
 # 13's packages, which link against Debian 12's C library; they are unpacked
@@ -38,24 +46,25 @@ libraries='libev-dev libyaml-dev libbearssl-dev liblmdb-dev libjansson-dev libar
 build="gcc:gcc make:make libc6-dev $libraries libmnl-dev libllhttp-dev?
 	debian-archive-keyring"
 run='iproute2:ip curl:curl util-linux:nsenter'
-tests='debian-archive-keyring clang:clang clang-format:clang-format binutils:readelf lld:ld.lld
-	libclang-rt-dev|libclang-rt-14-dev? runc:runc crun:crun ca-certificates
-	git:git jq:jq nftables:nft procps:pgrep psmisc:fuser busybox-static:busybox
-	umoci:umoci strace:strace man-db:man mandoc:mandoc python3:python3
-	docker.io:dockerd docker-registry:docker-registry openssl:openssl
-	prometheus:promtool python3-docker ansible:ansible-playbook
-	python3-jsondiff python3-yaml docker-compose:docker-compose
+checks='python3:python3 clang:clang clang-format:clang-format binutils:readelf
+	libnghttp2-dev libssl-dev ca-certificates git:git mandoc:mandoc
+	shellcheck:shellcheck pyflakes3:pyflakes3 nodejs:node npm:npm
+	openssl:openssl tzdata bzip2:bzip2 xz-utils:xz zstd:zstd ccache:ccache'
+tests='debian-archive-keyring runc:runc crun:crun jq:jq nftables:nft
+	iptables:iptables procps:pgrep psmisc:fuser busybox-static:busybox
+	umoci:umoci strace:strace man-db:man docker.io:dockerd
+	docker-registry:docker-registry prometheus:promtool python3-docker
+	python3-yaml python3-psycopg2 docker-compose:docker-compose
 	nginx-light:nginx redis-server:redis-server postgresql:pg_ctlcluster
-	mariadb-server-core:mariadbd mariadb-client-core:mariadb
-	buildah:buildah podman:podman skopeo:skopeo wrk:wrk openssh-server:sshd chromium?
-	xz-utils:xz zstd:zstd e2fsprogs:mkfs.ext4 xfsprogs:mkfs.xfs
-	btrfs-progs:mkfs.btrfs clang-tidy:clang-tidy cppcheck:cppcheck
-	sqlite3:sqlite3 shellcheck:shellcheck pyflakes3:pyflakes3 nodejs:node npm:npm
-	php-fpm php-pgsql php-redis python3-rq python3-psycopg2 openvpn:openvpn
-	libnghttp2-dev libssl-dev tzdata restic:restic pebble:pebble
-	golang-cfssl:cfssl zsh:zsh fish:fish
-	haproxy:haproxy nghttp2-client:h2load testssl.sh:testssl etcd-server:etcd
-	etcd-client:etcdctl rpm:rpmbuild ccache:ccache'
+	wrk:wrk openssh-server:sshd chromium? e2fsprogs:mkfs.ext4
+	xfsprogs:mkfs.xfs btrfs-progs:mkfs.btrfs sqlite3:sqlite3 restic:restic
+	pebble:pebble golang-cfssl:cfssl zsh:zsh fish:fish haproxy:haproxy'
+tidy='clang-tidy:clang-tidy cppcheck:cppcheck'
+long='lld:ld.lld libclang-rt-dev|libclang-rt-14-dev? ansible:ansible-playbook
+	python3-jsondiff mariadb-server-core:mariadbd mariadb-client-core:mariadb
+	buildah:buildah podman:podman skopeo:skopeo php-fpm php-pgsql php-redis
+	python3-rq openvpn:openvpn nghttp2-client:h2load testssl.sh:testssl
+	etcd-server:etcd etcd-client:etcdctl rpm:rpmbuild'
 apps='php-cli:php php-mysql'
 bench='etcd-server:etcd etcd-client:etcdctl libnghttp2-dev libssl-dev
 	openssl:openssl qemu-system-x86:qemu-system-x86_64
@@ -70,7 +79,7 @@ in_arm64_guest='linux-image-arm64 base-files bash busybox-static coreutils dash
 	grep haproxy hostname iproute2 kmod libc-bin mount procps python3 restic
 	runc sed util-linux'
 arm64='make:make gcc-aarch64-linux-gnu:aarch64-linux-gnu-gcc
-	libc6-dev-arm64-cross qemu-user:qemu-aarch64'
+	libc6-dev-arm64-cross qemu-user:qemu-aarch64 debian-archive-keyring'
 release='git:git rpm:rpmbuild'
 
 fail() {
@@ -166,8 +175,8 @@ npm_packages() { # FOLDER TO: those of the folder's lock file
 		return 0
 	mkdir -p "$2"
 	cp "$1"/package*.json "$2"
-	again npm ci --prefix "$2" --ignore-scripts --no-audit --no-fund --silent
-	touch "$2/ready"
+	again npm ci --prefix "$2" --ignore-scripts --no-audit --no-fund --silent &&
+		touch "$2/ready"
 }
 
 # Debian has neither these programs nor a client for conda-forge. Without them,
@@ -344,38 +353,102 @@ arm64_guest() { # FOLDER
 		depmod -b "$1" "$(ls "$1/lib/modules")" && touch "$1/ready"
 }
 
-# The other libraries are those that this host's release has.
+# The other libraries are those that this host's release has. Ubuntu gets those of
+# Debian 12, whose C library is older than its own.
 libraries_of() { # ARCH
 	(
 		other_apt "$1" $(apt-get indextargets \
 			--format '$(RELEASE) $(REPO_URI)' 'Origin: Debian' \
-			'Created-By: Packages' 'Component: main')
+			'Created-By: Packages' 'Component: main' | grep . ||
+			echo bookworm "$(mirror)")
 		for word in $libraries; do
 			unpack "$(offered "$word")"
 		done
 	)
 }
 
+# The parts that these stand for. The probes need no package.
+expand() { # PART...
+	for part; do
+		case $part in
+		test) echo checks hosts tidy long ;;
+		gate)
+			changed=$(test/changed 2>/dev/null)
+			echo build checks ${changed:+tidy}
+			! test/has root || echo run hosts ${changed:+long}
+			;;
+		*) echo "$part" ;;
+		esac
+	done
+}
+
+# What these parts put below $deps: its megabytes, whether it needs conda, and a file
+# that exists afterwards.
+unpacked='checks 40 - js/ready
+checks 15 conda actionlint
+hosts 20 - npm/ready
+hosts 25 - haproxy13
+hosts 330 conda current/ready
+hosts 150 conda conda
+apps 80 - wordpress
+apps 120 conda gitea
+apps 180 conda traefik
+guests 2000 - guest-arm64/ready'
+say_size() { # PART...
+	if [ -n "$packages" ]; then
+		LC_ALL=C apt-get install --assume-no --no-remove --no-install-recommends \
+			$packages 2>/dev/null | sed -En '
+			s/.* ([0-9]+) newly installed.*/deps: installing \1 packages/p
+			s/^ *(Need to get|Download size:) ([^/]*B).*/deps: \2 to download/p
+			s/^ *(After this operation,|Space needed:) ([^/]*B).*/deps: \2 on disk/p'
+	fi
+	sum=0
+	while read -r part megabytes client file; do
+		case " $* " in *" $part "*) ;; *) continue ;; esac
+		[ -e "$deps/$file" ] || { [ "$client" != - ] && ! test/has conda; } ||
+			sum=$((sum + megabytes))
+	done <<-END
+		$unpacked
+	END
+	[ $sum = 0 ] || echo "deps: about $sum MB below $deps"
+}
+
+only_size=
+[ "${1:-}" != --size ] || { only_size=1 && shift; }
+# A user can run most of the gate with what is there.
+is_lenient=
+[ "$*" != gate ] || [ "$(id -u)" = 0 ] || is_lenient=1
+# The gate has said its size already.
+[ "$*" = gate ] && [ -z "$only_size" ] && says_size= || says_size=1
+set -- $(expand "${@:-build}")
 words=
-for part in "${@:-build}"; do
+for part; do
 	case $part in
 	build) words="$words $build" ;;
 	run)
 		words="$words $run"
 		there runc || there crun || words="$words runc:runc"
 		;;
-	test) words="$words $tests" ;;
+	checks) words="$words $checks" ;;
+	hosts) words="$words $tests" ;;
+	tidy) words="$words $tidy" ;;
+	long) words="$words $long" ;;
 	apps) words="$words $apps" ;;
 	vm) words="$words $vm" ;;
 	guests) words="$words $vm $guests" ;;
 	bench) words="$words $bench" ;;
 	arm64) words="$words $arm64" ;;
 	release) words="$words $release" ;;
-	*) fail "there is no part $part: build, run, test, apps, vm, guests, bench, arm64, release" ;;
+	*) fail "there is no part $part: the top of etc/deps.sh lists them" ;;
 	esac
 done
 there apt-get || fail "this is neither Debian nor Ubuntu; needed are:" $words
 packages=$(missing $words)
+if [ -n "$packages" ] && [ -n "$is_lenient" ]; then
+	[ -n "$only_size" ] || echo "deps: only root can install these, so tests" \
+		"that need them are skipped:" $packages
+	packages=$(missing $build python3:python3)
+fi
 if [ -n "$packages" ]; then
 	[ "$(id -u)" = 0 ] || fail "missing, and only root can install them:" \
 		$packages
@@ -385,10 +458,12 @@ if [ -n "$packages" ]; then
 	apt-get install -s -qq --no-remove --no-install-recommends $packages \
 		>/dev/null || fail "not installed, for that would remove" \
 		"other packages, or they are not to be had:" $packages
-	install $packages
 fi
+[ -z "$says_size" ] || say_size "$@"
+[ -z "$only_size" ] || exit 0
+[ -z "$packages" ] || install $packages
 case " $* " in
-*' build '* | '  ')
+*' build '*)
 	mkdir -p "$deps/include" "$deps/lib"
 	arch=$(dpkg --print-architecture)
 	fetch=
@@ -399,16 +474,20 @@ case " $* " in
 	;;
 esac
 case " $* " in
-*' test '*)
+*' checks '*)
+	! there npm || npm_packages test/js $deps/js || [ -n "$is_lenient" ]
+	[ -x $deps/actionlint/bin/actionlint ] || there actionlint ||
+		conda_packages actionlint actionlint=1.7.12 || [ -n "$is_lenient" ]
+	;;
+esac
+case " $* " in
+*' hosts '*)
 	npm_packages test/host/npm $deps/npm
-	npm_packages test/js $deps/js
 	[ -d $deps/haproxy13 ] || haproxy_of_13
 	[ -e $deps/current/ready ] || current_docker
 	grep -qsx 'Package: opendoas' $deps/debs/Packages || debs_for_hosts
 	# Debian's rclone serves no S3. This restic is that of the default image.
 	[ -x $deps/conda/bin/rclone ] || conda_packages conda 'rclone>=1.65' restic=0.18.1
-	[ -x $deps/actionlint/bin/actionlint ] || there actionlint ||
-		conda_packages actionlint actionlint=1.7.12
 	;;
 esac
 case " $* " in
@@ -416,6 +495,7 @@ case " $* " in
 	mkdir -p $deps
 	[ -d $deps/wordpress ] || unpack_wordpress
 	[ -x $deps/gitea/bin/gitea ] || conda_packages gitea --no-deps gitea=1.25.5
+	[ -x $deps/traefik/bin/traefik ] || conda_packages traefik traefik
 	;;
 esac
 case " $* " in
@@ -436,9 +516,8 @@ deps=build/deps-arm64
 case " $* " in
 *' arm64 '*)
 	if [ -z "$(find $deps/ready -newer etc/deps.sh 2>/dev/null)" ]; then
-		[ "$(dpkg --print-architecture)" = amd64 ] &&
-			grep -qx ID=debian /etc/os-release ||
-			fail "the libraries for arm64 need Debian on amd64: use a container"
+		[ "$(dpkg --print-architecture)" = amd64 ] ||
+			fail "the cross compiler for arm64 runs only on amd64"
 		rm -rf $deps
 		mkdir -p $deps/include $deps/lib
 		libraries_of arm64

@@ -1,14 +1,27 @@
 #!/bin/sh
-# sealed.sh COMMAND... - runs a test, a benchmark or the demo so that it cannot
-# change this machine's files, although it is root. It sees the programs
-# read-only, an empty /run, and copies of the other system folders, which end
-# with it. Only this tree, the user's cache and the folders for temporary files
-# are the real ones. SWARM_SEALED tells the command that this is so.
+# sealed.sh [--if-possible] COMMAND... - runs a test, a benchmark or the demo so
+# that it cannot change this machine's files, although it is root. It sees the
+# programs read-only, an empty /run, and copies of the other system folders, which
+# end with it. Only this tree, the user's cache and the folders for temporary files
+# are the real ones. SWARM_SEALED tells the command that it need not call this.
+#
+# In most containers, root cannot mount. --if-possible then runs the command
+# unsealed and without the privileges that test/has asks for. It is meant for tests
+# that any user can run, which write only temporary files.
 set -eu
 read_only='/usr /boot /bin /sbin /lib /lib64'
 copied='/var /root /home /opt /srv /mnt /media'
 work=/run/sealed
 
+if [ "$1" = --if-possible ]; then
+	shift
+	if [ -z "${SWARM_SEALED:-}" ] && [ "$(id -u)" = 0 ] &&
+		! unshare --mount --propagation private true 2>/dev/null; then
+		export SWARM_SEALED=1
+		drop='setpriv --bounding-set -sys_admin,-net_admin'
+		! $drop true 2>/dev/null || exec $drop "$@"
+	fi
+fi
 if [ -n "${SWARM_SEALED:-}" ] || [ "$(id -u)" != 0 ]; then
 	export SWARM_SEALED=1
 	exec "$@"

@@ -19,6 +19,9 @@ host() { # COMMAND...: that it has
 		readlink; do
 		ln -s "$(command -v $tool)" "$here/bin/$tool"
 	done
+	mkdir "$here/test"
+	fake ../test/has '[ "$1" = root ] && [ "${ID:-0}${CONTAINER:-}" = 0 ]'
+	fake ../test/changed 'echo ${CHANGED:-}'
 	fake id 'echo ${ID:-0}'
 	fake dpkg '[ "$2" = "${HAS:-}" ] || [ "${HAS:-}" = all ]'
 	fake apt-cache '[ "$2" != libmsgpack-c-dev ]'
@@ -93,19 +96,59 @@ case $installs in
 *) passed=$((passed + 1)) ;;
 esac
 
+# Sets $asked to the packages whose size the gate has said.
+gate() { # RC
+	host
+	fake apt-get "case \"\$*\" in *--assume-no*) echo \"\$*\" >$here/sized
+echo '0 upgraded, 7 newly installed, 0 to remove and 1 not upgraded.
+Need to get 12.5 MB/14 MB of archives.
+After this operation, 1,020 MB of additional disk space will be used.' ;; esac"
+	deps "$1" --size gate
+	asked=" $(cat "$here/sized" 2>/dev/null) "
+}
+lacks() { # PACKAGE...
+	for package; do
+		is "${asked#* $package }" "$asked"
+	done
+}
+what='the gate says its size beforehand, without programs of long tests'
+gate 0
+is "$said" '*7 packages*12.5 MB to download*1,020 MB on disk*about 85 MB*'
+is "$asked" '* gcc * shellcheck * docker.io *'
+lacks ansible clang-tidy
+
+what='a change needs them'
+CHANGED=core/a.c gate 0
+is "$asked" '* clang-tidy * ansible *'
+
+what='a container gets nothing for the host tests'
+CONTAINER=1 CHANGED=core/a.c gate 0
+is "$asked" '* shellcheck * clang-tidy *'
+lacks docker.io runc ansible
+
+what='without root, the gate needs only the build'
+host gcc make python3
+HAS=all ID=1000 deps 0 gate
+is "$said" '*only root can install these*shellcheck*'
+host make python3
+HAS=all ID=1000 deps 1 gate
+is "$said" '*only root can install them: gcc'
+
 # The apt of this host prints ADDRESS if it is asked for Debian's archive.
-sources_for_libraries() { # ADDRESS
-	host gcc make head mktemp sleep
+sources_for_libraries() { # ADDRESS [PART]
+	host gcc make head mktemp sleep aarch64-linux-gnu-gcc qemu-aarch64
+	fake dpkg 'echo amd64'
 	rm "$here/build/deps/lib/libmnl.a.copyright" "$here/bin/head" "$here/bin/ls"
 	ln -s "$(command -v head)" "$here/bin/head"
 	fake mktemp "mkdir $here/tmp; echo $here/tmp"
 	fake apt-get "case \"\$*\" in
 *'Label: Debian') echo $1 ;;
+*'Origin: Debian'*) ;;
 indextargets*) echo http://ubuntu.test/ubuntu ;;
 *update) cat tmp/sources.list >sources ;;
 *) exit 1 ;;
 esac"
-	HAS=all deps 1 build
+	HAS=all deps 1 "${2:-build}"
 }
 what="Debian's libraries come from the host's mirror of Debian"
 sources_for_libraries http://debian.test/debian
@@ -114,6 +157,10 @@ is "$(cat "$here/sources")" 'deb * http://debian.test/debian trixie main'
 what="they are not looked for in Ubuntu's archive"
 sources_for_libraries ''
 is "$(cat "$here/sources")" 'deb * http://deb.debian.org/debian trixie main'
+
+what="Ubuntu gets Debian's libraries for arm64"
+sources_for_libraries '' arm64
+is "$(cat "$here/sources")" 'deb * http://deb.debian.org/debian bookworm main'
 
 # An apt that enables and starts a service as Debian's packages do, and then runs
 # COMMAND. The user has enabled another service.

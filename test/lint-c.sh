@@ -11,7 +11,7 @@ file=$1
 shift
 for tool in clang-tidy cppcheck; do
 	command -v $tool >/dev/null || {
-		echo "lint: $tool is missing: etc/deps.sh test installs it"
+		echo "lint: $tool is missing: etc/deps.sh tidy installs it"
 		exit 1
 	}
 done

@@ -13,10 +13,10 @@ say() {
 	bad=1
 }
 
-# needs COMMAND: false, and a finding, if this host lacks it.
+# needs COMMAND: false, and a skip, if this host lacks it.
 needs() {
 	command -v "$1" >/dev/null && return
-	say "$1 is missing: etc/deps.sh test installs it"
+	echo "skipped ${1##*/}: [programs] ${1##*/} is not installed"
 	false
 }
 
@@ -295,7 +295,7 @@ fi
 # The web console's scripts share their global names, so all are read together.
 if [ -n "$(chosen $javascript)" ]; then
 	modules=$here/build/deps/js/node_modules
-	if needs "$modules/.bin/eslint"; then
+	if needs node && needs "$modules/.bin/eslint"; then
 		said=$(NODE_PATH=$modules "$modules/.bin/eslint" --max-warnings 0 \
 			-c test/js/eslint.config.js net 2>&1) || say "$said"
 		said=$("$modules/.bin/tsc" -p test/js 2>&1) || say "$said"

@@ -4,7 +4,7 @@
 # a page, ".Ss create, update: health" is about these commands; the flags of its
 # .It lines are theirs. Files and functions that man/internals names exist.
 # With a directory (and the table's rows, a file) it reads one page; without,
-# all. In make test-long it then plants faults, and wants to see each found.
+# all. In make test-platforms it then plants faults, and wants to see each found.
 set -u
 cd "$(dirname "$0")/.." || exit 1
 man=${1:-man}
@@ -258,6 +258,7 @@ all() {
 		not_ok "$line"
 	done <"$tmp/strays"
 	[ "$only" = internals ] || for f in "$man"/${only:-*}.[1-8]; do
+		command -v mandoc >/dev/null || continue # lint.sh reports the skip
 		out=$(mandoc -Tlint -Wwarning "$f") && ok || not_ok "$out"
 		# Op puts the whole rest of its line in brackets; Oo and Oc do not.
 		out=$(grep -H '^\.It .* Op .* ; Fl' "$f") &&

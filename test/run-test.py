@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""run-test.py - tests the gate's own programs, on copies in a scratch tree."""
+"""run-test.py [WORD...] - tests the gate's own programs, on copies in a scratch tree."""
 import os
 import pathlib
 import shutil
@@ -11,13 +11,27 @@ import traceback
 
 REPO = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 COPIED = ("test/run", "test/changed", "test/tidy", "test/run-unit",
-          "test/passwd", "test/times", "test/host/run", "test/host/disk.py")
+          "test/passwd", "test/times", "test/has", "test/capabilities", "etc/sealed.sh",
+          "test/host/run", "test/host/disk.py")
+GATE = "import os\nfrom stage import *\nSUITES = {'gate': [%s], 'long': [%s], 'soak': [%s]}\n"
+
+
+class Skipped(Exception):
+    pass
+
+
+def needs(capability):
+    if subprocess.call([REPO + "/test/has", capability]) != 0:
+        raise Skipped(f"[{capability}] it needs {capability}")
+
+
+def environment():
+    return {"PATH": os.environ["PATH"], "SWARM_SEALED": "1"}
 
 
 def sh(line, status=0, **env):
     done = subprocess.run(line, shell=True, text=True, capture_output=True,
-                          env={"PATH": os.environ["PATH"], "SWARM_SEALED": "1", **env},
-                          check=False)
+                          env={**environment(), **env}, check=False)
     assert done.returncode == status, (line, done.stdout, done.stderr)
     return done.stdout
 
@@ -34,7 +48,7 @@ def write(path, text):
 
 
 def link(sources):
-    sh(f"cc -D_GNU_SOURCE -I{REPO} -o x {sources} {REPO}/test/t.c "
+    sh(f"cc -D_GNU_SOURCE -I. -I{REPO} -o x {sources} {REPO}/test/t.c "
        f"{REPO}/test/t_run.c")
 
 
@@ -44,6 +58,8 @@ def commit(name):
 
 
 def test_the_change_has_a_base_in_any_checkout():
+    if not shutil.which("git"):
+        raise Skipped("[programs] git is not installed")
     assert sh("test/changed") == ""
     sh("git init -q")
     for name in "abc":
@@ -70,26 +86,208 @@ def test_a_header_touches_the_files_that_include_it():
     has(sh("echo .clang-tidy | test/tidy"), "core/c.c")
 
 
+def suites(gate="", long="", soak=""):
+    write("test/harness/suites.py", GATE % (gate, long, soak))
+
+
+def units(**files):
+    """Makes a gate of these files of unit tests. Each logs its start in the file ran."""
+    for name, text in files.items():
+        write(f"test/unit/{name}_test.c", '#include <unistd.h>\n#include "test/t.h"\n' + text +
+              f'\nT(logs) {{ EQ(system("echo {name} >>ran"), 0); }}\n')
+    link(" ".join(f"test/unit/{name}_test.c" for name in files))
+    write("Makefile", "unit:\n\t@TESTS='$(UNIT_SRC:test/unit/%.c=%.)' test/run-unit ./x\n")
+    suites("Units('unit', 'make unit')")
+
+
+def ran():
+    """Returns the tests that have started since the last call."""
+    return sh("touch ran; cat ran; rm ran").split()
+
+
+def logging(*names, body="true"):
+    """Returns stages that log their start in the file ran."""
+    return ", ".join(f"Stage('{name}', 'echo {name} >>ran; N={name}; {body} && "
+                     "echo 1 passed, 0 failed', reads=('core',))" for name in names)
+
+
 def test_the_summary_says_what_was_not_tested():
-    write("x.c", '#include "test/t.h"\nT(a) { OK(!getenv("FAIL")); }\n'
-          'T(b) { t_needs_program("no-such"); }\nT_LONG(c) {}\n')
-    write("Makefile", "build-unit:\nunit:\n\ttest/run-unit ./x\n"
-          "lint-c:\n\techo 9 passed, 0 failed\n")
+    units(x='T(a) { OK(!getenv("FAIL")); }\nT(b) { t_needs_program("no-such"); }\nT_LONG(c) {}')
+    said = sh("test/run")
+    has(said, "1 skipped (1 in unit): they need programs", "no-such is not installed")
+    assert said.endswith("\n2 passed, 0 failed, 1 skipped\n"), said
+    said = sh("test/run", 1, FAIL="1")
+    has(said, "not ok x_test.a\n")
+    assert said.endswith("\n1 passed, 1 failed, 1 skipped\n"), said
+
+
+def test_checks_and_seeds_are_not_counted_as_tests():
+    suites("Stage('sim', 'echo 903 passed, $BAD failed', counts='seeds'), "
+           "Stage('lint', 'echo 9 passed, 0 failed', counts='checks'), " + logging("a"))
+    has(sh("test/run", BAD="0"), "903 seeds", "\n1 passed, 0 failed, 0 skipped\n")
+    has(sh("test/run", 1, BAD="2"), "\n1 passed, 2 failed, 0 skipped\n")
+
+
+def test_a_stage_without_a_sum_or_with_a_bad_status_fails():
+    for stage in ("Stage('a', 'true')", "Stage('a', 'echo 1 passed, 0 failed; false')",
+                  "Stage('a', 'false', counts='checks')", "Units('a', 'true')",
+                  "Stage('a', 'echo 1 passed, 0 failed', 'false')", "Hosts('a', needs=())"):
+        write("test/unit/a_test.c", "")
+        suites(stage)
+        has(sh("test/run", 1), " passed, 1 failed, 0 skipped\n")
+        assert sh("test/run --failed --list")
+
+
+def test_in_ci_only_declared_skips_pass():
+    stage = "Stage('a', 'echo skipped a.b: $SKIP why; echo 1 passed, 0 failed, 1 skipped')"
+    suites(stage, stage.replace("'a'", "'b'"))
+    for skip, status, line in [("[ipvs]", 0, ""), ("[apps]", 0, ""), ("[apps]", 1, "--long"),
+                               ("[root]", 1, ""), ("[unknown]", 1, ""), ("no IPVS", 1, "")]:
+        assert sh("test/run " + line, status, SKIP=skip, CI="true").endswith(
+            f"\n1 passed, {status} failed, {1 - status} skipped\n")
+    sh("test/run", SKIP="[root]")
+    sh("test/run", SKIP="[root]", CI="true", TEST_MAY_LACK="qemu root")
+    suites("Stage('a', 'echo 1 passed, 0 failed, 1 skipped')")
+    has(sh("test/run", 1, CI="true"), "UNEXPECTED")
+
+
+def test_a_stage_that_cannot_run_here_is_skipped():
+    suites("Stage('a', 'false', needs=('history',)), "
+           "Stage('b', 'false', programs=('no-such',)), " + logging("c"))
+    has(sh("test/run"), "the git history", "missing: no-such", "1 passed, 0 failed, 2 skipped")
+    sh("test/run", 1, CI="true")
+
+
+def test_after_a_kill_no_finished_test_repeats():
+    units(a="", b="", c='T(waits) { while (access("go", F_OK) < 0) usleep(10000); }')
+    with subprocess.Popen(["test/run"], stdout=subprocess.DEVNULL, env=environment()) as run:
+        end = time.time() + 120
+        while sh("touch .test-journal; wc -l <.test-journal") != "2\n" and time.time() < end:
+            time.sleep(0.1)
+        run.kill()
+    sh("""printf '{"test": "unit:c' >>.test-journal""")
+    has(sh("test/run --report", 1), "passed: 2;", "never run: unit:c_test")
+    sh("touch go")
+    has(sh("test/run --resume"), "\n4 passed, 0 failed, 0 skipped\n")
+    assert [name for name in sorted(ran()) if name != "c"] == ["a", "b"]
+    has(sh("test/run --report"), "passed: 3;")
+
+
+def test_a_retry_erases_no_failure():
+    suites(logging("a", "b", body='[ "$FAIL" != $N ]'))
+    sh("test/run", 1, FAIL="b")
+    has(sh("test/run --resume", 1), "1 passed, 1 failed")
+    assert ran() == ["a", "b"]
+    has(sh("test/run --report", 1), "failed b")
+    has(sh("test/run --failed"), "flaky b", "1 passed, 0 failed")
+    has(sh("test/run --failed"), "0 passed, 0 failed")
+    assert ran() == ["b"]
+    has(sh("test/run --report", 1), "flaky b", "passed: 1;")
+    has(sh("test/run --resume", 1), "flaky b")
+    write("core/a.c", "a fix")
+    has(sh("test/run --report", 1), "passed on older sources: 2;", "flaky: 0")
+    sh("test/run --resume && test/run --report")
+
+
+def test_an_edit_invalidates_only_the_tests_that_use_the_file():
+    write("test/shared.h", "")
+    units(a='#include "test/shared.h"', b="")
+    host_tests("def test_a(): pass\n")
+    write("test/host/cases/c/test_y.py", "import test_x\ndef test_a(): pass\n")
+    write("test/host/cases/c/test_z.py", "def test_a(): open('man/page')\n")
+    write("man/page", "")
+    suites("Units('unit', 'make unit'), Hosts('host', needs=())")
+    digests = "import sys; sys.path[:0] = ['test/harness']; import suites\n" \
+        "for s in suites.SUITES['gate']: print(*(f'{t.name}={t.digest}' for t in s.tests()))"
+    write("digests.py", digests)
+    before = set(sh("python3 -B digests.py").split())
+    for path, changed in [("test/shared.h", "a_test"), ("test/unit/b_test.c", "b_test"),
+                          ("test/host/cases/c/test_x.py", "x.a y.a"), ("man/page", "z.a"),
+                          ("test/host/cases/c/test_y.py", "y.a"), ("test/times", ""),
+                          ("test/host/run", "x.a y.a z.a"),
+                          ("swarm.c", "a_test b_test x.a y.a z.a")]:
+        now = set(sh(f"echo '#' >>{path}; python3 -B digests.py").split())
+        assert sorted(word.split("=")[0] for word in now - before) == changed.split(), path
+        before = now
+
+
+def test_failures_run_first_then_the_oldest_results():
+    suites(logging(*"abcde", body='[ "$FAIL" != $N ]'))
+    write("test/times", "9000 e\n")
+    sh("test/run b; test/run a; test/run d", 1, FAIL="d")
+    ran()
+    has(sh("test/run --minutes 10"), "1 not run in e")
+    assert ran() == list("dcba")
+
+
+def test_shards_run_each_test_once():
+    suites(long=logging(*"abcde"))
+    write("test/times", "500 a\n400 b\n200 c\n100 d\n1 e\n")
+    has(sh("test/run --long --shards"), "3/3")
+    for shards in ["1", "2", "3"], ["1/2", "2/2"]:
+        for shard in shards:
+            sh("test/run --long --shard " + shard)
+        assert sorted(ran()) == list("abcde")
+    has(sh("test/run --long --report"), "passed: 5;")
+    for wrong, status in ("--shard 4", 1), ("--shard 0/2", 2), ("no-such", 1):
+        sh("test/run --long " + wrong, status)
+
+
+def test_no_shard_of_the_long_tests_takes_over_ten_minutes():
+    needs("root")  # only then is everything installed that the host tests import
+    write("shards.py", "import sys; sys.path[:0] = ['test/harness']; import plan, suites\n"
+          "tests = [t for stage in suites.SUITES['long'] for t in stage.tests()]\n"
+          "shards = plan.shards(tests)\n"
+          "assert sorted(t.id for s in shards for t in s.tests) == sorted(t.id for t in tests)\n"
+          "assert max(s.seconds for s in shards) <= 600, max(tests, key=lambda t: t.seconds).id\n"
+          "every = {t.name for s in suites.SUITES.values() for stage in s\n"
+          "         if stage.name in ('host', 'host-long', 'host-soak') for t in stage.tests()}\n"
+          "import stage; assert every == {row['name'] for row in stage.host_tests('')}\n")
+    sh(f"cd {REPO} && python3 -B {os.getcwd()}/shards.py")
+
+
+def test_a_search_repeats_until_it_fails_and_its_seed_is_replayed():
+    needs("root")
+    host_tests("import node\n"
+               "@node.soak_only\n"
+               "def test_a():\n"
+               "    with open('ran', 'a') as f: print(node.seed(), file=f)\n"
+               "    assert len(open('ran').readlines()) < 2\n"
+               "def test_b(): assert node.seed() == 0\n")
+    suites("Hosts('host', select=lambda row: not row['marks'])", "",
+           "Hosts('host-soak', variables={'TEST_SOAK': '1'}, select=lambda row: row['marks'])")
+    said = sh("test/run --soak", 1)
+    first, second = ran()
+    assert first != second
+    has(said, f"SEED={second}", "1 passed, 1 failed")
+    sh("test/run --soak --failed")
+    assert ran() == [second]
+    has(sh("test/run && test/host/run --long"), "\n1 passed, 0 failed", "host: 1 passed")
+
+
+def test_host_tests_have_their_own_results():
+    needs("root")
+    host_tests("import node\n"
+               "def test_a(): print('skipped x.a.part: [sctp] why\\nno newline', end='')\n"
+               "def test_b(): raise node.Skipped('ipvs', 'why')\n"
+               "def test_c(): assert 'FAIL' not in os.environ\n")
+    suites("Hosts('host')")
+    has(sh("test/run", 1, FAIL="1", CI="true"), "\n1 passed, 1 failed, 2 skipped\n")
+    assert sh("test/run --failed --list") == "host:x.c\n"
+    has(sh("test/run --failed"), "flaky host:x.c", "\n1 passed, 0 failed, 0 skipped\n")
+    has(sh("test/run host:x.b"), "\n0 passed, 0 failed, 1 skipped\n")
+    sh("test/run host:none", 1)
+
+
+def test_without_privileges_the_unit_tests_run_unsealed():
+    needs("root")
+    write("x.c", '#include "test/t.h"\nT(a) {}\nT(b) { t_needs_root(); }\n')
     link("x.c")
-    said = sh("test/run unit tidy")
-    has(said, "1 skipped: [programs] no-such is not installed\n    x.b", "1 long tests")
-    assert said.endswith("\n1 passed, 0 failed, 1 skipped\n"), said
-    has(sh("test/run unit", 1, FAIL="1"), "\n0 passed, 1 failed, 1 skipped\n")
-
-
-def test_a_long_stage_that_runs_beside_the_others_counts():
-    write("Makefile", "guards:\n\tnice >niceness; echo 2 passed, $(BAD) failed\n"
-          "%:\n\techo 3 passed, 0 failed\n")
-    sh("""sed -i "/^jobs=/a long_stages=unit computing_stages=guards
-        s/^[a-z]*_stages=/unused=/; /^\tstep build$/d" test/run""")
-    has(sh("test/run --long", BAD="0"), "\n5 passed, 0 failed, 0 skipped\n")
-    has(sh("test/run --long", 1, BAD="1"), "\n5 passed, 1 failed, 0 skipped\n")
-    assert sh("cat niceness") == "19\n"
+    container = "env -u SWARM_SEALED setpriv --bounding-set -sys_admin,-net_admin "
+    has(sh(container + "test/run-unit ./x"), "x.b: [root]", "1 passed, 0 failed, 1 skipped")
+    has(sh(container + "test/host/run 2>&1", 1), "--privileged")
+    sh(container + "etc/sealed.sh touch unsealed", 1)
+    assert not os.path.exists("unsealed")
 
 
 def test_a_crash_names_its_file_and_stops_no_other():
@@ -105,11 +303,13 @@ def test_a_crash_names_its_file_and_stops_no_other():
 
 
 def test_a_passwd_that_was_given_away_is_named():
+    needs("root")
     assert sh("touch passwd && test/passwd passwd") == ""
     has(sh("chown 1:2 passwd && test/passwd passwd"), "sudo chown root:root passwd")
 
 
 def test_what_is_sealed_cannot_change_the_machine():
+    needs("root")
     name = f"sealed-test-{os.getpid()}"
     paths = [f"{top}/{name}" for top in ("/etc", "/run", "/var/lib", "/home")]
     sealed = f"env -u SWARM_SEALED {REPO}/etc/sealed.sh "
@@ -125,6 +325,7 @@ def test_what_is_sealed_cannot_change_the_machine():
 
 def test_each_runner_seals_its_tests():
     """Each calls etc/sealed.sh before anything else."""
+    needs("root")
     write("etc/sealed.sh", "#!/bin/sh\necho sealed\n")
     write("x.c", '#include "test/t.h"\nT(a) {}\n')
     link("x.c")
@@ -144,6 +345,7 @@ def host_tests(text, retried="", features="", always=""):
 
 
 def test_a_crash_is_never_an_expected_failure():
+    needs("root")
     host_tests("import contextlib, node\n"
                "def test_a():\n"
                "    with contextlib.suppress(node.Crashed):\n"
@@ -158,6 +360,7 @@ def test_a_crash_is_never_an_expected_failure():
 
 
 def test_only_listed_tests_are_tried_again():
+    needs("root")
     once = "def test_a(): assert os.path.exists('ran') or os.mkdir('ran')\n"
     host_tests(once)
     has(sh("test/host/run", 1), "0 passed, 1 failed")
@@ -169,6 +372,7 @@ def test_only_listed_tests_are_tried_again():
 
 
 def test_a_changed_feature_adds_its_long_tests_while_there_is_time():
+    needs("root")
     host_tests("def test_a(): print('skipped x.a.part: why')\n"
                "def test_b(): signal.pause()\n"
                "test_a.long = test_b.long = True\n", features="a/: x.a\nb/: x.b\n")
@@ -183,6 +387,7 @@ def test_a_changed_feature_adds_its_long_tests_while_there_is_time():
 
 
 def test_a_third_slow_test_does_not_start_in_a_lull():
+    needs("root")
     host_tests("import time\n"
                "os.getloadavg = lambda: [int(os.environ['LOAD'])]\n"
                "def test_a():\n"
@@ -198,6 +403,7 @@ def test_a_third_slow_test_does_not_start_in_a_lull():
 
 
 def test_the_tables_cover_each_folder_and_what_always_runs():
+    needs("root")
     tests = "def test_a(): pass\ndef test_b(): pass\ntest_b.long = True\n"
     write("core/a/b/f.c", "")
     for lacking in "", "core/a/b/f: x.b\n", "core/a/:\n":
@@ -210,20 +416,26 @@ def test_the_tables_cover_each_folder_and_what_always_runs():
 
 
 def main():
-    tests = [fn for name, fn in globals().items() if name.startswith("test_")]
-    failed = 0
+    tests = [fn for name, fn in globals().items() if name.startswith("test_")
+             and any(word in name for word in sys.argv[1:] or [""])]
+    failed = skipped = 0
     for test in tests:
         with tempfile.TemporaryDirectory() as tree:
             os.chdir(tree)
             os.makedirs("test/host")
+            os.mkdir("etc")
+            shutil.copytree(REPO + "/test/harness", "test/harness")
             for path in COPIED:
                 shutil.copy(f"{REPO}/{path}", path)
             try:
                 test()
+            except Skipped as why:
+                skipped += 1
+                print(f"skipped {test.__name__}: {why}")
             except AssertionError:
                 failed += 1
                 print(f"not ok {test.__name__}\n{traceback.format_exc()}")
-    print(f"runners: {len(tests) - failed} passed, {failed} failed")
+    print(f"runners: {len(tests) - failed - skipped} passed, {failed} failed, {skipped} skipped")
     return failed != 0
 
 

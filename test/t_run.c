@@ -207,7 +207,9 @@ await_a_file(void)
 		fprintf(stderr, "not ok %s: its process crashed\n", f->name);
 		f->count[FAILED]++;
 	}
-	printf("ran %s (%.1f s)\n", f->name, now_s() - f->began_s);
+	printf("ran %s (%.1f s, %d passed, %d failed)\n", f->name,
+	       now_s() - f->began_s, f->count[PASSED], f->count[FAILED]);
+	fflush(stdout);
 	close(f->said);
 	f->pid = 0;
 }
@@ -265,16 +267,17 @@ sort_files(void)
 	qsort(files, file_count, sizeof(*files), slowest_first);
 }
 
-/* Root starts again, where it cannot change the machine. */
+/* Root starts again, where it cannot change the machine. If that is impossible,
+ * the tests that need root are skipped. */
 static void
 seal(int argc, char **argv)
 {
-	char *again[FILES_MAX] = { (char *)SEALED };
+	char *again[FILES_MAX] = { (char *)SEALED, (char *)"--if-possible" };
 
 	if (geteuid() != 0 || getenv("SWARM_SEALED") != NULL)
 		return;
-	check(argc < FILES_MAX - 1);
-	memcpy(again + 1, argv, (size_t)argc * sizeof(*argv));
+	check(argc < FILES_MAX - 2);
+	memcpy(again + 2, argv, (size_t)argc * sizeof(*argv));
 	execv(SEALED, again);
 	fprintf(stderr, "cannot run " SEALED ": %s; go to the project's top\n",
 		strerror(errno));

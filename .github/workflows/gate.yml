@@ -15,11 +15,14 @@ jobs:
           fetch-depth: 0 # the tests build earlier releases from the history
           persist-credentials: false
       - uses: ./.github/actions/caches
-      - run: sudo --preserve-env=XDG_CACHE_HOME make test BASE="$BASE"
+      - run: sudo --preserve-env=CI,XDG_CACHE_HOME make test BASE="$BASE"
         env:
           BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
       - if: failure()
         uses: actions/upload-artifact@v6
         with:
           name: test-logs
-          path: build/test-logs
+          include-hidden-files: true
+          path: |
+            .test-journal
+            build/test-logs

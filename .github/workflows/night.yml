@@ -6,30 +6,84 @@ on:
 permissions:
   contents: read
 jobs:
-  test-long:
+  shards:
     runs-on: ubuntu-24.04
-    timeout-minutes: 360
+    timeout-minutes: 30
+    outputs:
+      numbers: ${{ steps.plan.outputs.numbers }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: sudo etc/deps.sh hosts # listing the host tests imports them
+      - id: plan
+        shell: bash
+        run: |
+          test/run --long --shards | tee "$RUNNER_TEMP/shards"
+          echo "numbers=[$(cut -d / -f 1 "$RUNNER_TEMP/shards" | paste -sd ,)]" >>"$GITHUB_OUTPUT"
+  test-long:
+    needs: shards
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: ${{ fromJSON(needs.shards.outputs.numbers) }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0 # the tests build earlier releases from the history
           persist-credentials: false
       - uses: ./.github/actions/caches
-      - run: sudo --preserve-env=XDG_CACHE_HOME make test-long
-      - if: failure()
+      - run: sudo --preserve-env=CI,XDG_CACHE_HOME make test-long ARGS='--shard ${{ matrix.shard }}'
+      - if: always()
         uses: actions/upload-artifact@v6
         with:
-          name: test-logs
-          path: build/test-logs
-  soak:
+          name: test-long-${{ matrix.shard }}
+          include-hidden-files: true
+          path: |
+            .test-journal
+            build/test-logs
+  test-platforms:
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1, 2, 3, 4]
     runs-on: ubuntu-24.04
-    timeout-minutes: 330
+    timeout-minutes: 180
     steps:
       - uses: actions/checkout@v5
         with:
+          fetch-depth: 0 # the tests build earlier releases from the history
           persist-credentials: false
-      - run: sudo make deps
-      - run: sudo make soak SOAK_SECONDS=18000
+      - uses: ./.github/actions/caches
+      - run: sudo --preserve-env=CI,XDG_CACHE_HOME make test-platforms ARGS='--shard ${{ matrix.shard }}/4'
+      - if: always()
+        uses: actions/upload-artifact@v6
+        with:
+          name: test-platforms-${{ matrix.shard }}
+          include-hidden-files: true
+          path: |
+            .test-journal
+            build/test-logs
+  soak:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 340
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # the tests build earlier releases from the history
+          persist-credentials: false
+      - uses: ./.github/actions/caches
+      - run: sudo --preserve-env=CI,XDG_CACHE_HOME make soak ARGS='--minutes 300'
+      - if: always()
+        uses: actions/upload-artifact@v6
+        with:
+          name: soak
+          include-hidden-files: true
+          path: |
+            .test-journal
+            build/test-logs
   same-bytes:
     runs-on: ubuntu-24.04
     container: debian:12

@@ -15,7 +15,7 @@ jobs:
           fetch-depth: 0 # the tests build earlier releases from the history
           persist-credentials: false
       - uses: ./.github/actions/caches
-      - run: sudo --preserve-env=XDG_CACHE_HOME make test BUDGET=0
+      - run: sudo --preserve-env=CI,XDG_CACHE_HOME make test BUDGET=0
   package:
     needs: test
     runs-on: ubuntu-24.04

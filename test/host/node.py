@@ -28,6 +28,7 @@ if SANITIZED:
     os.environ["SWARM_WHOAMI"] = os.path.join(REPO, "swarm")
 CGROUP = "/sys/fs/cgroup"
 LONG = "TEST_LONG" in os.environ  # make test-long
+SOAK = "TEST_SOAK" in os.environ  # make soak
 GATE_SLACK = 10  # make test runs many tests at once, so it multiplies time limits
 CRASH_SIGNALS = {signal.SIGABRT, signal.SIGBUS, signal.SIGFPE, signal.SIGILL,
                  signal.SIGSEGV, signal.SIGSYS, signal.SIGTRAP}
@@ -39,6 +40,18 @@ def long(test):
     """Marks a test that is too slow, or computes too much, for make test."""
     test.long = True
     return test
+
+
+def soak(test):
+    """Marks a test that make soak runs, too: it uses seed() or repetitions()."""
+    test.soak = True
+    return test
+
+
+def soak_only(test):
+    """Marks a search that only make soak runs."""
+    test.soak_only = True
+    return long(soak(test))
 
 
 def alone(test):
@@ -63,11 +76,16 @@ def in_time(took, limit):
 
 
 def seed():
-    """Returns and prints $SEED, or else a new seed in make test-long and a
-    fixed one in make test."""
-    chosen = int(os.environ.get("SEED", LONG and random.randrange(1 << 30)))
+    """Returns and prints $SEED, or else a new seed in make soak and a fixed one
+    in the other suites."""
+    chosen = int(os.environ.get("SEED", SOAK and random.randrange(1 << 30)))
     print(f"# SEED={chosen}")
     return chosen
+
+
+def repetitions(variable, usual, in_soak):
+    """Returns how often a test repeats something. The variable overrides it."""
+    return int(os.environ.get(variable, in_soak if SOAK else usual))
 
 
 class Failed(Exception):

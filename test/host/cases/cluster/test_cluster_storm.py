@@ -113,6 +113,7 @@ class Nemesis:
 
 @long
 @timed
+@node.soak
 def test_storm():
     """Under any sequence of faults, the history of each register is
     linearizable and no acknowledged write is lost. Afterwards all managers

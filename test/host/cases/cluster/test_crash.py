@@ -4,7 +4,7 @@ import os
 import random
 import signal
 
-from node import Node, alone, check, check_in, processes, seed, wait_for
+from node import Node, alone, check, check_in, processes, seed, soak, wait_for
 
 
 def pids(n, service):
@@ -230,6 +230,7 @@ def one_operation(n, rnd, i):
 
 
 @alone
+@soak
 def test_nothing_is_left_after_200_random_operations():
     """No process, file or other object is left, with kill -9 of daemon, shims
     and containers among the operations."""

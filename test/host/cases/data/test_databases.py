@@ -11,11 +11,11 @@ import time
 import images
 from cluster import Cluster, DiskCluster, run
 from data import home, path, standby, with_standby
-from node import (Background, Failed, Meanwhile, check, in_time, long, seed,
+from node import (Background, Failed, Meanwhile, check, in_time, long, repetitions, seed, soak,
                   timed, wait_for)
 
-ROUNDS = int(os.environ.get("ROUNDS", "50"))
-CUTS = int(os.environ.get("CUTS", "30"))
+ROUNDS = repetitions("ROUNDS", 10, 50)
+CUTS = repetitions("CUTS", 3, 30)
 PATIENCE_S = 120
 INTERVAL_S, ROUND_S = 10, 3
 BALANCED = """select (select sum(abalance) from pgbench_accounts) = all (values
@@ -176,6 +176,7 @@ class Round:
 
 
 @long
+@soak
 def test_no_committed_row_is_lost():
     dice = random.Random(seed())
     with DiskCluster(managers=1, workers=3) as c:
@@ -237,6 +238,7 @@ def fail_over(c, pg):
 
 @long
 @timed
+@soak
 def test_a_standby_takes_over_after_each_power_cut():
     dice = random.Random(seed())
     with DiskCluster(managers=1, workers=3) as c:

@@ -8,7 +8,7 @@ import time
 import data
 from beside import (IMAGE, SHOP, Beside, BesideDebians, Customer, argv, furnish, old_host,
                     order, sh, start_dockerd, stop_dockerd, with_docker, write)
-from node import check, check_in, long, seed, wait_for
+from node import check, check_in, long, seed, soak, wait_for
 from remedies import follow
 
 IN_DOCKER = "docker exec $(docker ps -qf name=shop.db)"
@@ -432,6 +432,7 @@ def killed(host, command, step, with_guard):
 
 
 @long
+@soak
 def test_the_client_is_killed_at_each_step():
     """Then one of the two runs the shop, at the latest after the command is repeated,
     and it has all orders."""

@@ -9,7 +9,7 @@ import time
 
 from cluster import Cluster, DiskCluster
 from data import IMAGE, copies, describe, load, path, put, says, standby
-from node import Background, Meanwhile, Unix, check, check_in, long, seed, wait_for
+from node import Background, Meanwhile, Unix, check, check_in, long, seed, soak, wait_for
 from remedies import follow
 from shop import Shop, on, service
 
@@ -179,6 +179,7 @@ def test_a_schedule_keeps_its_number_of_points_and_those_by_hand():
 
 
 @long
+@soak
 def test_power_cuts_never_leave_a_mixture():
     dice = random.Random(seed())
     with DiskCluster(3) as c:

@@ -12,7 +12,7 @@ import registry
 from cluster import Cluster, DiskCluster
 from data import describe, keeper, load, only_on, put, says, standby, with_standby
 from machine import Machines, deb
-from node import SWARM, check, check_in, long, seed, wait_for
+from node import SWARM, check, check_in, long, seed, soak, wait_for
 from shop import Shop
 
 NAMES = "one", "two", "three"
@@ -162,6 +162,7 @@ def test_the_pool_works_on_a_full_disk_and_takes_none_that_is_in_use():
 
 
 @long
+@soak
 def test_a_power_cut_during_a_move_leaves_all_volumes_in_one_place():
     chance = random.Random(seed())
     with DiskCluster(1) as c:

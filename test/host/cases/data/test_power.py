@@ -11,10 +11,10 @@ import images
 import registry
 from cluster import DiskCluster
 from data import IMAGE, copies, home, load, only_on, path, says, standby, with_standby
-from node import Background, check, check_in, long, seed, wait_for
+from node import Background, check, check_in, long, repetitions, seed, soak, wait_for
 from test_databases import PATIENCE_S, Database, Postgres, client
 
-CUTS = int(os.environ.get("CUTS", "50"))
+CUTS = repetitions("CUTS", 10, 50)  # five in the life of each database
 # initdb cannot go on after a cut, so a database gets its name when it is whole.
 START_POSTGRES = """cd /data; PATH=$PATH:$(echo /usr/lib/postgresql/*/bin)
 [ -d db ] || { rm -rf new && initdb -N -D new --locale=C --wal-segsize=1 &&
@@ -203,7 +203,8 @@ class Life:
 
 
 @long
-def test_fifty_cuts_lose_no_confirmed_row():
+@soak
+def test_cuts_lose_no_confirmed_row():
     dice = random.Random(seed())
     with DiskCluster(managers=1, workers=2) as c:
         backups.to_directory(c)

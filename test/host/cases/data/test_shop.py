@@ -8,11 +8,11 @@ import backups
 import images
 from cluster import Cluster, DiskCluster
 from data import home, path, standby
-from node import Meanwhile, check, check_in, long, seed, wait_for
+from node import Meanwhile, check, check_in, long, repetitions, seed, soak, wait_for
 from shop import QUICK, Shop, service
 from test_databases import PATIENCE_S, Postgres
 
-ROUNDS = int(os.environ.get("ROUNDS", "20"))
+ROUNDS = repetitions("ROUNDS", 3, 20)
 UPLOADS = "busybox nc -ll -p 7000 -e sh -c 'read n; : >/d/$$n; sync /d/$$n /d; echo ok' & :"
 STARTED = "pg_postmaster_start_time()::text"
 
@@ -96,6 +96,7 @@ def test_one_command_undoes_a_migration_that_drops_a_table():
 
 
 @long
+@soak
 def test_each_row_has_its_file_after_each_restore():
     """Each fifth one is from the target."""
     with Cluster(1) as c:
@@ -115,6 +116,7 @@ def test_each_row_has_its_file_after_each_restore():
 
 
 @long
+@soak
 def test_each_row_has_its_file_after_each_failover():
     dice = random.Random(seed())
     with DiskCluster(1, 2) as c:

@@ -10,9 +10,10 @@ import time
 
 import data
 import storm
-from node import check, long, wait_for
+from node import SOAK, check, long, soak, soak_only, wait_for
 
-MINUTES = float(os.environ.get("MINUTES", "10"))
+MINUTES = float(os.environ.get("MINUTES", 10 if SOAK else 3))
+REGRESSION_SEED = 6  # the only storm of make test-long
 SEEDS = map(int, os.environ.get("STORM_SEEDS", "1 2 3 4 5 6").split())
 SILENCE_S = 60
 RECOVERY_S = 240
@@ -119,4 +120,6 @@ def run(seed):
             raise
 
 
-globals().update({f"test_seed_{n}": long(functools.partial(run, n)) for n in SEEDS})
+for n in SEEDS:
+    mark = soak if n == REGRESSION_SEED else soak_only
+    globals()[f"test_seed_{n}"] = mark(long(functools.partial(run, n)))

@@ -14,7 +14,7 @@ import routes
 import sites
 from customers import PATIENCE_S
 from machine import Machines
-from node import REPO, Gone, check, long, wait_for
+from node import REPO, SOAK, Gone, check, long, soak, wait_for
 from odd_registry import Odd
 
 PAGE = "man/guide/protect.md"
@@ -185,7 +185,8 @@ class Tutorial(guide.LaptopReader):
         self.site.wait_open(None)
 
     def turns(self, names):
-        for name in names.split():
+        """Only make soak has the time to lose the other hosts, too."""
+        for name in names.split() if SOAK else ():
             self.dies(name)
             self.boot(name)
         wait_for("an alert", lambda: any(
@@ -209,6 +210,7 @@ def follow(kind):
 
 
 @long
+@soak
 def test_wordpress():
     """With MariaDB in named volumes. The site outlives each host, and all of them.
     It loses no more confirmed uploads than the summary has said."""
@@ -216,6 +218,7 @@ def test_wordpress():
 
 
 @long
+@soak
 def test_gitea():
     """The same with PostgreSQL, and with all data in folders of the project."""
     follow(sites.Gitea)

@@ -9,12 +9,12 @@ import acme
 import data
 import silence
 from cluster import NET, run
-from node import check, long, wait_for
+from node import check, long, repetitions, soak, wait_for
 from silence import NAME, fault
 
 NETWORK, PROCESSES, HOSTS, OUTSIDE = [], [], [], []
 COMMAND = "on HOST: ([^;]*)"
-QUIET_S = int(os.environ.get("QUIET_S", "1200"))
+QUIET_S = repetitions("QUIET_S", 120, 1200)
 
 
 def wall(h, hook, rule, policy="accept"):
@@ -235,6 +235,7 @@ def test_faults_of_the_bucket_and_the_ca():
 
 
 @long
+@soak
 def test_everyday_work_sends_no_notification():
     with silence.shop() as s:
         end, hosts = time.monotonic() + QUIET_S, itertools.cycle(s.c.hosts)

@@ -14,7 +14,7 @@ from node import check, check_in, long, wait_for
 from silence import ADDRESS, NAME, VISITOR, fault
 from test_silence import COMMAND, send, sysctl, wall
 
-SETTINGS, NETWORK, HOSTS, OUTSIDE = [], [], [], []
+SETTINGS, NETWORK, PROCESSES, HOSTS, OUTSIDE = [], [], [], [], []
 HOST = r"\bHOST\b"
 FIREWALL = "firewall|nftables|iptables|netfilter|table inet"
 
@@ -169,9 +169,9 @@ def the_provider_filters_the_floating_address(s):
         yield None
 
 
-# ---- processes, disks and clocks ----
+# ---- processes ----
 
-@fault(HOSTS, says(HOST, r"\b443\b", "in use|taken|occupied|bind|python|"
+@fault(PROCESSES, says(HOST, r"\b443\b", "in use|taken|occupied|bind|python|"
                    "(another|other) (program|process|server)"), "stop that program")
 def another_web_server_starts_first(s):
     """After a reboot of the host, another program listens on port 443."""
@@ -190,7 +190,7 @@ def another_web_server_starts_first(s):
     os.rmdir(empty)
 
 
-@fault(HOSTS, says(HOST, "daemon|host-down"), "its daemon")
+@fault(PROCESSES, says(HOST, "daemon|host-down"), "its daemon")
 def the_holders_daemon_is_killed(s):
     """The daemon of the host with the floating address is killed, and stays dead."""
     h = s.holder()
@@ -200,7 +200,7 @@ def the_holders_daemon_is_killed(s):
     s.c.wait_ready()
 
 
-@fault(HOSTS, says(HOST, "libseccomp"), "libraries again")
+@fault(PROCESSES, says(HOST, "libseccomp"), "libraries again")
 def an_upgrade_breaks_the_runtime(s):
     """The host's runc lacks a shared library, so the database cannot restart."""
     h, runc, broken = s.db_host(), shutil.which("runc"), s.c.dir + "/broken"
@@ -214,6 +214,8 @@ def an_upgrade_breaks_the_runtime(s):
     h.inside("umount", "-l", runc)
     os.remove(broken)
 
+
+# ---- disks and clocks ----
 
 @fault(HOSTS, says(HOST, "disk|file ?system|I/O|input/output|read-only"),
        "repair the disk")
@@ -322,7 +324,12 @@ def test_faults_of_routes_links_and_addresses():
 
 
 @long
-def test_faults_of_processes_disks_and_clocks():
+def test_faults_of_processes():
+    silence.try_faults(PROCESSES)
+
+
+@long
+def test_faults_of_disks_and_clocks():
     silence.try_faults(HOSTS)
 
 
