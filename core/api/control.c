@@ -541,12 +541,10 @@ static void (*const handlers[OP_END])(struct control *c) = {
 	[OP_CONFIG_CREATE] = control_secret_new,
 	[OP_CONFIG_UPDATE] = control_secret_update,
 	[OP_CONFIG_REMOVE] = control_secret_remove,
-	[OP_STACK_DEPLOY] = control_stack_deploy,
 	[OP_STACK_STOP] = control_stack_stop,
 	[OP_STACK_START] = control_stack_start,
 	[OP_STACK_RESTART] = control_stack_restart,
 	[OP_STACK_RUN] = control_stack_run,
-	[OP_STACK_REMOVE] = control_stack_remove,
 	[OP_SWARM_VOLUMES] = control_volume_list,
 	[OP_VOLUME_MOVE] = control_volume_move,
 	[OP_VOLUME_ABANDON] = control_volume_abandon,
@@ -590,6 +588,16 @@ control_amend(struct control *c, struct stack_answer *said)
 	feature_each (f, amend)
 		if (c->ret->status < 400)
 			(*f)->amend(c, said);
+	control_audit(c, said);
+}
+
+void
+control_audit(struct control *c, struct stack_answer *said)
+{
+	c->ret->is_amended = true;
+	feature_each (f, audit)
+		if (c->ret->status < 400)
+			(*f)->audit(c, said);
 }
 
 /* Returns whether the operation needs a swarm. */

@@ -82,6 +82,9 @@ struct control_env {
 	size_t manager_count;
 	/* The problems are for its user; NULL: for an admin. */
 	const struct request *asker;
+	/* Of the leader's own request: the pending entry that it runs, or the
+	 * failed one that it rolls back. Else NULL. */
+	const struct stack_entry *record;
 	const struct control_secrets *secrets;
 	struct control_page *page; /* NULL: lists are written in one piece */
 };
@@ -121,6 +124,9 @@ struct control_reply {
 	bool later;	 /* refused for a moment only: decide it again */
 	/* Not empty: decide it again when the host has read this time zone. */
 	char zone[ZONE_NAME_MAX + 1];
+	/* Not 0: there is no news yet. Decide it again after this time, which
+	 * is deducted from its parameter "wait". */
+	uint64_t again_ms;
 	struct tx tx;
 	/* Of a deployment or rollback, while it is decided; NULL: they stay. */
 	const struct variables *variables;

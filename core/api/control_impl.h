@@ -103,6 +103,8 @@ void control_propose(struct control *c, int status, const char *body);
  * add to it, once: see struct feature. */
 struct stack_answer;
 void control_amend(struct control *c, struct stack_answer *said);
+/* Takes the place of that for a request that is only stored for later. */
+void control_audit(struct control *c, struct stack_answer *said);
 
 /* An operation of a feature. */
 struct control_handler {

@@ -147,15 +147,18 @@ describe(const struct control *c, const struct stack_answer *said,
 
 /* Returns the entry that the request has added or joined, or NULL. */
 static const struct stack_entry *
-entry_of(const struct tx *tx)
+entry_of(const struct tx *tx, const struct stack_answer *said)
 {
 	const struct stack_entry *ret = NULL;
 
 	for (size_t i = 0; i < tx->count; i++) {
 		const struct stack_entry *e = tx->ops[i].object;
 
-		if (e != NULL && tx->ops[i].type == OBJECT_ENTRY &&
-		    (ret == NULL || e->number > ret->number))
+		if (e == NULL || tx->ops[i].type != OBJECT_ENTRY)
+			continue;
+		if (said != NULL && str_eq(e->head.id, said->record))
+			return e->result == ENTRY_RUNNING ? e : NULL;
+		if (ret == NULL || e->number > ret->number)
 			ret = e;
 	}
 	return ret != NULL && ret->result == ENTRY_RUNNING ? ret : NULL;
@@ -172,12 +175,11 @@ is_end_of_run(const struct control *c)
 	       task_state_ended(t->status.state);
 }
 
-/* It is the last feature, so the history has added its entry. */
 static void
 record_change(struct control *c, struct stack_answer *said)
 {
 	const struct request *r = c->r;
-	const struct stack_entry *e = entry_of(&c->ret->tx);
+	const struct stack_entry *e = entry_of(&c->ret->tx, said);
 	const struct strings awaited = audit_awaited(c);
 	struct audit_records all = { 0 };
 	struct audit_record x = { .at = c->env->now.wall_ns,
@@ -195,7 +197,9 @@ record_change(struct control *c, struct stack_answer *said)
 		return;
 	x.node = asker_name(c);
 	describe(c, said, &x);
-	if (e != NULL)
+	if (e != NULL && e->request != NULL && r->op != OP_STACK_REMOVE)
+		x.detail = "queued";
+	if (e != NULL && e->request == NULL)
 		x.detail = arena_printf(
 			c->a, "entry %llu%s%s", (unsigned long long)e->number,
 			str_empty(x.detail) ? "" : ": ", x.detail);
@@ -375,5 +379,5 @@ const struct feature audit_feature = {
 	.changed = audit_results_changed,
 	.step = audit_step,
 	.handlers = handlers,
-	.amend = record_change,
+	.audit = record_change,
 };

@@ -150,7 +150,7 @@ of_service(struct plan *p, const struct audit_page *page,
 	if (s->job != NULL && schedule_of(&s->spec, NULL))
 		return outcome(job_run_of(p->m->state, s) != JOB_BUSY,
 			       job_run_of(p->m->state, s) == JOB_GIVEN_UP);
-	state = judge_service(j, p, &page->head, s).state;
+	state = verdict_on_service(j, p, &page->head, s);
 	return outcome(state == PROGRESS_DONE, state == PROGRESS_FAILED);
 }
 

@@ -127,6 +127,21 @@ name_stack(struct convert *c)
 	return 0;
 }
 
+/* With Compose's rules, a failure rolls the stack back, unless the file asks
+ * for another action. */
+static bool
+rolls_back(const struct convert *c, const struct doc *service,
+	   const struct service_spec *spec)
+{
+	const struct doc *update =
+		doc_get(doc_get(service, "deploy"), "update_config");
+
+	return c->reading->meaning == MEANING_COMPOSE &&
+	       (doc_get(update, "failure_action") == NULL ||
+		(spec->update != NULL &&
+		 spec->update->failure_action == FAILURE_ROLLBACK));
+}
+
 static int
 convert_services(struct convert *c)
 {
@@ -145,6 +160,7 @@ convert_services(struct convert *c)
 			&c->stack->services.v[c->stack->services.count++];
 
 		r = convert_service(c, &p, &s->spec);
+		s->rolls_back = rolls_back(c, p.d, &s->spec);
 	}
 	map_fini(&c->awaited);
 	return r;

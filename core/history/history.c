@@ -20,9 +20,21 @@ by_number(const void *x, const void *y)
 	return a->number < b->number ? -1 : a->number > b->number;
 }
 
+static int
+by_age(const void *x, const void *y)
+{
+	const struct object *a = *(const struct object *const *)x;
+	const struct object *b = *(const struct object *const *)y;
+
+	return a->made < b->made ? -1 : a->made > b->made;
+}
+
+enum numbering { NUMBERED, UNNUMBERED };
+
 /* The index ignores case, and the names of stacks do not. */
-struct entries
-history_entries(const struct state *s, const char *stack, struct arena *a)
+static struct entries
+collect(const struct state *s, const char *stack, enum numbering which,
+	struct arena *a)
 {
 	const struct object_span all = state_all_named(s, OBJECT_ENTRY, stack);
 	struct entries ret = { 0 };
@@ -30,12 +42,26 @@ history_entries(const struct state *s, const char *stack, struct arena *a)
 	for (size_t i = 0; i < all.count; i++) {
 		const struct stack_entry *e = all.v[i];
 
-		if (str_eq(e->stack, stack))
+		if (str_eq(e->stack, stack) &&
+		    (e->request == NULL) == (which == NUMBERED))
 			*array_push(&ret, a) = e;
 	}
 	if (ret.count > 1)
-		qsort(ret.v, ret.count, sizeof(const void *), by_number);
+		qsort(ret.v, ret.count, sizeof(const void *),
+		      which == NUMBERED ? by_number : by_age);
 	return ret;
+}
+
+struct entries
+history_entries(const struct state *s, const char *stack, struct arena *a)
+{
+	return collect(s, stack, NUMBERED, a);
+}
+
+struct entries
+history_unnumbered(const struct state *s, const char *stack, struct arena *a)
+{
+	return collect(s, stack, UNNUMBERED, a);
 }
 
 uint64_t
@@ -91,7 +117,24 @@ matches(const struct filters *f, const struct stack_entry *e, struct arena *a)
 			     enum_name(&entry_result_names, e->result)) &&
 	       filters_match(
 		       f, "number",
-		       arena_printf(a, "%llu", (unsigned long long)e->number));
+		       e->request != NULL
+			       ? ""
+			       : arena_printf(a, "%llu",
+					      (unsigned long long)e->number));
+}
+
+/* A pending request that has run without making an entry is not listed. */
+static void
+put_entry(struct control_list *l, const struct filters *f,
+	  const struct stack_entry *e)
+{
+	struct stack_entry shown = *e;
+
+	if (!matches(f, e, l->c->a) ||
+	    (e->request != NULL && e->result == ENTRY_SUCCEEDED))
+		return;
+	shown.phase = (int)progress_phase(l->c, e);
+	control_list_put(l, &stack_entry_type, &shown);
 }
 
 /* A viewer's answer has none of these fields. */
@@ -113,6 +156,8 @@ list_entries(struct control *c)
 					       "result", NULL };
 	const struct entries all =
 		history_entries(c->env->state, c->r->target, c->a);
+	const struct entries others =
+		history_unnumbered(c->env->state, c->r->target, c->a);
 	struct control_list l;
 	struct filters f;
 
@@ -129,9 +174,13 @@ list_entries(struct control *c)
 		return;
 	}
 	control_list_begin(c, (struct object_span){ 0 }, &l);
-	for (uint32_t i = 0; i < all.count; i++)
-		if (matches(&f, all.v[i], c->a))
-			control_list_put(&l, &stack_entry_type, all.v[i]);
+	for (uint32_t i = 0, k = 0; i < all.count || k < others.count;)
+		if (i == all.count ||
+		    (k < others.count && others.v[k]->result != ENTRY_RUNNING &&
+		     others.v[k]->head.made < all.v[i]->head.made))
+			put_entry(&l, &f, others.v[k++]);
+		else
+			put_entry(&l, &f, all.v[i++]);
 	control_list_end(&l);
 }
 
@@ -146,7 +195,11 @@ list_references(struct reference_list *l, const void *object)
 
 static const struct control_handler handlers[] = {
 	{ OP_STACK_HISTORY, list_entries },
-	{ OP_STACK_ROLLBACK, rollback_request },
+	{ OP_STACK_PROGRESS, progress_request },
+	{ OP_STACK_DEPLOY, queue_deploy },
+	{ OP_STACK_ROLLBACK, queue_rollback },
+	{ OP_STACK_REMOVE, queue_remove },
+	{ OP_STACK_CANCEL, queue_cancel },
 	{ 0 },
 };
 
@@ -157,6 +210,7 @@ const struct feature history_feature = {
 	.fini = judge_fini,
 	.changed = judge_changed,
 	.step = judge_step,
+	.part = &judge_part,
 	.handlers = handlers,
 	.amend = record_changes,
 	.references =

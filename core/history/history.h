@@ -4,10 +4,16 @@
  *  1. Each request that changes a stack's specifications writes an entry in the
  *     same transaction, and changes the newest one. So two such requests never
  *     both succeed on the same tables (record.c).
- *  2. The leader decides how an entry ends, by the rules of the commands that
- *     wait for a service (judge.c).
+ *  2. The leader alone decides how an entry ends (verdict.c). The exit status
+ *     of a command, the audit and rollbacks all read that verdict.
  *  3. A rollback is a new entry. It takes specifications, images and secrets
- *     from the tables alone (rollback.c).
+ *     from the tables alone (rollback.c). After a failed deployment, the leader
+ *     may start one automatically (recovery.c).
+ *  4. A request that must wait is stored as a pending entry, and the leader
+ *     runs it later (queue.c). A stack has at most one.
+ *
+ * So no outcome depends on a client or on one leader. A client only follows the
+ * entry (progress.c).
  *
  * While a manager may have release 0.3.0, core/api/stack/undo.c notes one step
  * instead. That step becomes entry 0 when the history begins.
@@ -18,8 +24,9 @@
 #include "core/api/feature_node.h"
 #include "core/base/id.h"
 #include "core/model/stack_entry.h"
-#include "core/protocol/stack.h"
 #include "core/progress/progress_view.h"
+#include "core/protocol/deployment.h"
+#include "core/protocol/stack.h"
 
 extern const struct feature history_feature;
 
@@ -27,8 +34,12 @@ struct entries {
 	const struct stack_entry **v; /* the oldest first */
 	uint32_t count;
 };
+/* Returns the entries that have a number. */
 struct entries history_entries(const struct state *s, const char *stack,
 			       struct arena *a);
+/* Returns the others: the pending one, and those that ended while pending. */
+struct entries history_unnumbered(const struct state *s, const char *stack,
+				  struct arena *a);
 /* Returns 0 if the stack has no entry. */
 uint64_t history_newest(const struct state *s, const char *stack);
 /* Returns whether the transaction of c adds its changes to e. */
@@ -72,31 +83,101 @@ uint32_t rollback_last_change(struct entries all);
 const struct stack_entry *rollback_target(struct entries all);
 void rollback_request(struct control *c);
 
-/* ---- for the row --------------------------------------------------------- */
+/* ---- verdict.c ----------------------------------------------------------- */
 
-void record_changes(struct control *c, struct stack_answer *said);
-/* Deletes the entries that are not to be kept beside a new one. */
-void retention_apply(struct edits *e, struct entries all, struct arena *a);
-
+/* What a leader has seen when. A new leader watches the services again. */
 struct judge {
-	struct map clocks; /* "ENTRY/SERVICE" -> struct progress_clock */
+	struct map clocks; /* by "ENTRY/MADE/SERVICE" */
 	struct arena arena;
 	uint64_t next_ms;
 	uint64_t slow_ms; /* the next look at large entries that are starting */
 	bool is_busy;	  /* an entry was running at the last look */
+	bool has_requests; /* the leader may have to run one for an entry */
 };
+
+struct entry_verdict {
+	int result; /* enum entry_result */
+	const char *why;
+	/* Of a failure; each may be NULL. */
+	const struct service *culprit;
+	const struct task *task;
+	/* While it is running: */
+	bool is_verifying;
+	uint64_t wake_ms; /* look again after this time; 0: after a change */
+	struct deployment shown; /* its services, and what it waits for */
+};
+
+/* Judges a numbered entry. Only verdict_reach() moves the clocks of j, so a
+ * client that watches has no effect. The result is in a. */
+struct entry_verdict verdict_reach(struct judge *j,
+				   const struct control_env *env,
+				   const struct stack_entry *e,
+				   struct arena *a);
+struct entry_verdict verdict_peek(const struct judge *j,
+				  const struct control_env *env,
+				  const struct stack_entry *e, struct arena *a);
+/* Judges one service for another object than an entry, which awaits it. */
+enum progress_state verdict_on_service(struct judge *j, struct plan *p,
+				       const struct object *o,
+				       const struct service *s);
+/* Returns whether s lacks running tasks, or has failed. */
+bool verdict_is_failing(const struct state *state, const struct service *s,
+			struct arena *a);
+/* Returns the weightiest objection of all features about these services. */
+struct objection verdict_objection(const struct control_env *env,
+				   struct object_span services,
+				   struct arena *a);
+
+/* ---- recovery.c ---------------------------------------------------------- */
+
+/* Stores the details of a failure in e, which is being changed, and decides
+ * whether the stack is to be rolled back. */
+void recovery_plan(const struct state *s, struct stack_entry *e,
+		   const struct entry_verdict *v, struct arena *a);
+/* Decides the rollback of c->env->record. Proposes nothing if it must wait. */
+void recovery_run(struct control *c);
+/* Gives up instead. */
+void recovery_give_up(struct control *c, const char *why);
+
+/* ---- queue.c ------------------------------------------------------------- */
+
+/* The handlers of requests that may become pending, and of their cancellation.
+ */
+void queue_deploy(struct control *c);
+void queue_rollback(struct control *c);
+void queue_remove(struct control *c);
+void queue_cancel(struct control *c);
+/* Decides the request of c->env->record. Proposes nothing if it must still
+ * wait. */
+void queue_run(struct control *c);
+/* Fails that entry instead. */
+void queue_give_up(struct control *c, const char *why);
+/* Ends the stack's pending entry, if there is one, because c is newer. */
+void queue_supersede(const struct control *c, struct edits *edits,
+		     const char *stack, struct stack_answer *said);
+/* Returns why the refused request must wait, or NULL if waiting is no use. */
+const char *queue_reason(const struct control_reply *reply, struct arena *a);
+
+/* ---- for the row --------------------------------------------------------- */
+
+void record_changes(struct control *c, struct stack_answer *said);
+/* Lists the services of the request in e, which is being changed. */
+void members_record(const struct control *c, const struct stack_answer *said,
+		    struct stack_entry *e);
+/* Returns NULL if e does not list the service. */
+const struct entry_member *members_find(const struct stack_entry *e,
+					const char *id);
+/* Deletes the entries that are not to be kept beside a new one. */
+void retention_apply(struct edits *e, struct entries all, struct arena *a);
+
+void progress_request(struct control *c);
+enum entry_phase progress_phase(const struct control *c,
+				const struct stack_entry *e);
+
 void judge_step(struct controllers *m, struct plan *p);
 bool judge_changed(struct controllers *m, const struct change *c);
-struct verdict_of_entry {
-	enum progress_state state;
-	const char *why;
-	bool is_overtaken, is_untried;
-};
-/* Judges one service for the object e, which awaits it. */
-struct verdict_of_entry judge_service(struct judge *j, struct plan *p,
-				      const struct object *e,
-				      const struct service *s);
 void judge_init(void *state);
 void judge_fini(void *state);
+extern const struct feature_part judge_part;
 
 #endif

@@ -31,7 +31,7 @@ struct recording {
 	struct control *c;
 	struct edits *edits;
 	const char *stack;
-	const struct stack_answer *said; /* NULL: no request for this stack */
+	struct stack_answer *said; /* NULL: no request for this stack */
 	LIST_OF(struct step) steps;
 	struct entries all;
 };
@@ -121,6 +121,12 @@ static bool
 restarts_all(const struct control *c)
 {
 	return c->r->op == OP_STACK_RESTORE;
+}
+
+static bool
+is_automatic_rollback(const struct control *c)
+{
+	return c->env->record != NULL && c->env->record->request == NULL;
 }
 
 static enum entry_kind
@@ -265,7 +271,12 @@ add_changes(const struct recording *r, struct stack_entry *e)
 		add_change(r, e,
 			   change_of(r->c->env->state, r->steps.v[i], r->c->a));
 	add_impacts(r, e);
-	if (e->awaited.count > 0 || has_stopped_service(r))
+	if (r->said != NULL && upgrade_allows(r->c->env->state, RELEASE_0_6)) {
+		members_record(r->c, r->said, e);
+		r->said->record = arena_strdup(r->c->a, e->head.id);
+	}
+	if (e->awaited.count > 0 || e->members.count > 0 ||
+	    has_stopped_service(r))
 		return;
 	e->result = ENTRY_SUCCEEDED;
 	e->ended_at = e->changed_at;
@@ -456,6 +467,30 @@ record_variables(struct recording r)
 		put_variables(edits_change(r.edits, last), variables_after(&r));
 }
 
+/* A pending entry stays the record of its request. */
+static struct stack_entry *
+next_entry(struct recording *r, uint64_t number)
+{
+	const struct stack_entry *origin =
+		r->said != NULL ? r->c->env->record : NULL;
+	struct stack_entry *e;
+
+	if (origin != NULL && origin->request != NULL) {
+		e = edits_change(r->edits, origin);
+		e->request = NULL;
+		e->number = number;
+		return e;
+	}
+	e = new_entry(r, number, kind_of(r));
+	e->author = arena_strdup(object_arena(e), history_author(r->c));
+	e->caller = r->c->r->caller;
+	e->asked_at = origin != NULL ? origin->asked_at : impact_asked_at(r->c);
+	e->returns_to.set = origin != NULL;
+	if (origin != NULL)
+		(void)edits_change(r->edits, origin); /* see recovery.c */
+	return e;
+}
+
 static struct stack_entry *
 begin_entry(struct recording *r)
 {
@@ -470,11 +505,7 @@ begin_entry(struct recording *r)
 		close_entry(r, last);
 	if (last != NULL && r->all.count == 0)
 		keep_step_back(r, last);
-	e = new_entry(r, last != NULL ? last->number + 1 : first_number(r),
-		      kind_of(r));
-	e->author = arena_strdup(object_arena(e), history_author(r->c));
-	e->caller = q->caller;
-	e->asked_at = impact_asked_at(r->c);
+	e = next_entry(r, last != NULL ? last->number + 1 : first_number(r));
 	put_variables(e, variables_after(r));
 	if (r->said != NULL)
 		e->message = arena_strdup(object_arena(e),
@@ -500,6 +531,20 @@ drop_notes(const struct recording *r)
 	edits_delete(r->edits, notes);
 }
 
+/* The record of the removal stays for a while: see judge.c. */
+static void
+delete_history(const struct recording *r)
+{
+	const struct entries others =
+		history_unnumbered(r->c->env->state, r->stack, r->c->a);
+
+	for (uint32_t i = 0; i < r->all.count; i++)
+		edits_delete(r->edits, r->all.v[i]);
+	for (uint32_t i = 0; i < others.count; i++)
+		if (others.v[i] != r->c->env->record)
+			edits_delete(r->edits, others.v[i]);
+}
+
 /* Returns the entry's number; 0 if the stack is gone, and its history too. */
 static uint64_t
 record(struct recording *r)
@@ -510,10 +555,11 @@ record(struct recording *r)
 	r->all = history_entries(s, r->stack, r->c->a);
 	drop_notes(r);
 	if (is_empty(r, true)) {
-		for (uint32_t i = 0; i < r->all.count; i++)
-			edits_delete(r->edits, r->all.v[i]);
+		delete_history(r);
 		return 0;
 	}
+	if (kind_of(r) != ENTRY_SCALE)
+		queue_supersede(r->c, r->edits, r->stack, r->said);
 	if (r->all.count > 0 && joins(r, r->all.v[r->all.count - 1])) {
 		e = edits_change(r->edits, r->all.v[r->all.count - 1]);
 		e->kind = kind_of(r) == ENTRY_SCALE ? e->kind : ENTRY_CHANGE;
@@ -561,7 +607,8 @@ find_stacks(struct recording like)
 	struct recordings all = { 0 };
 
 	like.stack = like.c->r->target;
-	if (like.said != NULL && restarts_all(like.c))
+	if (like.said != NULL &&
+	    (restarts_all(like.c) || is_automatic_rollback(like.c)))
 		*array_push(&all, like.c->a) = like;
 	for (size_t i = 0; i < tx->count; i++) {
 		struct step x;
@@ -607,7 +654,7 @@ record_changes(struct control *c, struct stack_answer *said)
 	const struct recordings all =
 		find_stacks((struct recording){ c, &edits, .said = said });
 
-	if ((all.count == 0 && leaked == NULL && c->ret->variables == NULL) ||
+	if ((all.count == 0 && leaked == NULL && said == NULL) ||
 	    !upgrade_allows(c->env->state, RELEASE_0_4))
 		return;
 	edits_init(&edits, c->env->state, 0);
@@ -619,6 +666,9 @@ record_changes(struct control *c, struct stack_answer *said)
 	}
 	if (all.count == 0 && said != NULL && c->ret->variables != NULL)
 		record_variables((struct recording){ c, &edits, .said = said });
+	/* Its user wants the stack as it is, and not as it is queued to be. */
+	if (all.count == 0 && said != NULL)
+		queue_supersede(c, &edits, c->r->target, said);
 	if (leaked != NULL)
 		forget(&edits, leaked);
 	edits_end(&edits, &c->ret->tx);

@@ -64,6 +64,7 @@ retention_apply(struct edits *edits, struct entries all, struct arena *a)
 			bytes += bytes_of(edits->state, e, &counted, a);
 		if ((is_counted_out || bytes > BUDGET_BYTES) && i < all.count &&
 		    !is_last_good &&
+		    (e->failure == NULL || !e->failure->is_rollback_due) &&
 		    (e->result != ENTRY_RUNNING ||
 		     all.count - i >= RUNNING_MAX))
 			edits_delete(edits, e);

@@ -215,18 +215,30 @@ rollback_last_change(struct entries all)
 	return last;
 }
 
+/* A version that was rolled back may have looked well between two crashes. */
+static bool
+has_worked(const struct stack_entry *e)
+{
+	if (e->failure != NULL && !str_empty(e->failure->rollback_id))
+		return false;
+	return e->was_settled ||
+	       (e->result == ENTRY_SUCCEEDED && e->kind != ENTRY_SCALE);
+}
+
 const struct stack_entry *
 rollback_target(struct entries all)
 {
 	const uint32_t last = all.count > 0 ? rollback_last_change(all) : 0;
 	uint32_t to;
 
+	/* "swarm up || swarm rollback" means that same version. */
+	for (to = 0; to < last && all.v[last]->returns_to.set; to++)
+		if (all.v[to]->number == all.v[last]->returns_to.v)
+			return all.v[to];
 	if (last == 0 || all.v[last]->kind == ENTRY_ROLLBACK)
 		return NULL;
 	to = last - 1;
-	while (to > 0 && !all.v[to]->was_settled &&
-	       (all.v[to]->result != ENTRY_SUCCEEDED ||
-		all.v[to]->kind == ENTRY_SCALE))
+	while (to > 0 && !has_worked(all.v[to]))
 		to--;
 	return all.v[to]->state == NULL || all.v[to]->state->services.count > 0
 		       ? all.v[to]

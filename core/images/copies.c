@@ -209,6 +209,34 @@ image_copies_list(struct control *c)
 	control_list_end(&out);
 }
 
+/* A node tries three times within the patience. */
+struct objection
+image_copies_check(const struct control_env *env, struct object_span services,
+		   struct arena *a)
+{
+	for (size_t i = 0; i < services.count; i++) {
+		const char *image = NULL, *text;
+		const struct lack l =
+			first_lack(env->controllers, services.v[i], a, &image);
+
+		if (l.holder == NULL)
+			continue;
+		text = lack_text(&l, image, a);
+		if (l.next != NULL)
+			return (struct objection){ OBJECTION_WAITS,
+						   .text = text };
+		return (struct objection){
+			OBJECTION_FAILS, text,
+			arena_printf(a,
+				     "the change is made, but %s; see: swarm "
+				     "problems",
+				     text),
+			12 * NS_PER_S
+		};
+	}
+	return (struct objection){ 0 };
+}
+
 static bool
 find_at_risk(const struct search *s, const void *object, struct problem *ret)
 {

@@ -221,5 +221,6 @@ const struct feature images_feature = {
 	.report_is_valid = report_is_valid,
 	.handlers = handlers,
 	.problems = image_problems,
-	.amend = image_loads_guard,
+	.amend = image_loads_amend,
+	.check_deployed = image_copies_check,
 };

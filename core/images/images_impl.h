@@ -47,6 +47,9 @@ struct load_orders *images_orders(struct controllers *m, const char *node_id);
 /* ---- copies.c ---- */
 void image_copies_step(struct controllers *m, uint64_t now_ms);
 void image_copies_list(struct control *c);
+struct objection image_copies_check(const struct control_env *env,
+				    struct object_span services,
+				    struct arena *a);
 extern const struct finder image_problems[];
 
 /* ---- sweep.c ---- */
@@ -54,7 +57,7 @@ void image_sweep_step(struct controllers *m, struct plan *p);
 
 /* ---- requests.c ---- */
 void image_loads_record(struct control *c);
-void image_loads_guard(struct control *c, struct stack_answer *said);
+void image_loads_amend(struct control *c, struct stack_answer *said);
 
 /* ---- part.c ---- */
 extern const struct feature_part images_part;

@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "core/api/rights/tags.h"
+#include "core/api/stack/stack.h"
 #include "core/base/id.h"
 #include "core/base/str.h"
 #include "core/images/images_impl.h"
@@ -117,14 +118,13 @@ image_loads_record(struct control *c)
 }
 
 /* A client that names no service may have been told the tag of another one. */
-void
-image_loads_guard(struct control *c, struct stack_answer *said)
+static void
+guard_digests(struct control *c)
 {
 	const struct tx *tx = &c->ret->tx;
 	const enum op op = c->r->op;
 	struct err e;
 
-	(void)said;
 	if ((op != OP_STACK_DEPLOY && op != OP_SERVICE_CREATE &&
 	     op != OP_SERVICE_UPDATE) ||
 	    !str_empty(request_query(c->r, "rollback")))
@@ -137,4 +137,67 @@ image_loads_guard(struct control *c, struct stack_answer *said)
 			    0)
 			control_error(c->ret, 409, "%s", e.msg);
 	}
+}
+
+static void
+mark_load(struct edits *all, const struct load_record *l, const char *stack,
+	  bool is_rolled_back)
+{
+	struct load_record *to;
+	struct strings left = { 0 };
+
+	if (strings_has(&l->rolled_back_in, stack) == is_rolled_back)
+		return;
+	to = edits_change(all, l);
+	for (uint32_t i = 0; i < to->rolled_back_in.count; i++)
+		if (!str_eq(to->rolled_back_in.v[i], stack))
+			*array_push(&left, object_arena(to)) =
+				to->rolled_back_in.v[i];
+	if (is_rolled_back)
+		*array_push(&left, object_arena(to)) =
+			arena_strdup(object_arena(to), stack);
+	to->rolled_back_in = left;
+}
+
+/* The next deployment must not bring back the image that a rollback has
+ * replaced. Other stacks keep the tag's meaning, and a new load ends the mark.
+ */
+static void
+roll_tags_back(struct control *c)
+{
+	const struct state *state = c->env->state;
+	const struct tx *tx = &c->ret->tx;
+	struct edits all;
+
+	edits_init(&all, state, 0);
+	for (size_t i = 0; i < tx->count; i++) {
+		const struct service *to = tx->ops[i].object, *from;
+
+		if (tx->ops[i].type != OBJECT_SERVICE || to == NULL ||
+		    !str_eq(stack_of(&to->head), c->r->target))
+			continue;
+		from = state_get(state, OBJECT_SERVICE, to->head.id);
+		if (str_eq(service_digest(from), service_digest(to)))
+			continue;
+		state_each (struct load_record, l, state, OBJECT_LOAD)
+			if (load_has_digest(l, service_digest(to)))
+				mark_load(&all, l, c->r->target, false);
+			else if (load_has_digest(l, service_digest(from)) &&
+				 str_eq(l->name,
+					image_full_tag(spec_image(&to->spec),
+						       c->a)))
+				mark_load(&all, l, c->r->target, true);
+	}
+	edits_end(&all, &c->ret->tx);
+}
+
+void
+image_loads_amend(struct control *c, struct stack_answer *said)
+{
+	const enum op op = c->r->op;
+
+	if (op != OP_STACK_ROLLBACK && op != OP_STACK_RESTORE)
+		guard_digests(c);
+	else if (said != NULL && upgrade_allows(c->env->state, RELEASE_0_6))
+		roll_tags_back(c);
 }

@@ -15,6 +15,7 @@ struct addressed_orders;
 struct checklist_item;
 struct control;
 struct control_handler;
+struct control_env;
 struct controllers;
 struct feature_part;
 struct finder;
@@ -31,6 +32,16 @@ struct stack_answer;
 #define ON_IMAGES TYPE_BIT(62)	/* a node has listed its images */
 #define ON_VOLUMES TYPE_BIT(63) /* the controller of volumes had a step */
 _Static_assert(OBJECT_TYPE_COUNT <= 61, "each type has a bit");
+
+/* A feature's objection to the success of a deployment whose tasks all run. */
+struct objection {
+	/* In the order of their weight; 0: there is none. A warning delays the
+	 * success for a while, and the other two prevent it. */
+	enum { OBJECTION_WARNS = 1, OBJECTION_WAITS, OBJECTION_FAILS } weight;
+	const char *text;
+	const char *failure; /* the text if it fails the deployment */
+	int64_t patience_ns; /* how long it may last; 0: for ever */
+};
 
 struct feature {
 	const char *name; /* also of its topic, so it never changes */
@@ -77,6 +88,12 @@ struct feature {
 	 * refuses the request. said is the answer of a request for a whole
 	 * stack, or else NULL. */
 	void (*amend)(struct control *c, struct stack_answer *said);
+	/* The same after all features have amended it. It refuses nothing. */
+	void (*audit)(struct control *c, struct stack_answer *said);
+	/* Returns its weightiest objection about these services, in a. */
+	struct objection (*check_deployed)(const struct control_env *env,
+					   struct object_span services,
+					   struct arena *a);
 	/* Returns the highest number of a stack's entry that its objects name.
 	 */
 	uint64_t (*last_entry)(const struct state *s, const char *stack);

@@ -6,6 +6,10 @@
 NAMES(stack_action, "unchanged", "create", "update", "remove");
 NAMES(entry_kind, "deploy", "rollback", "change", "scale", "found");
 NAMES(entry_result, "running", "succeeded", "failed", "overtaken", "untried");
+NAMES(entry_phase, "queued", "snapshot", "rollout", "verify", "removing",
+      "ended");
+
+#define NEW SINCE(RELEASE_0_6)
 
 /* clang-format off */
 #define THIS struct stack_field
@@ -27,6 +31,40 @@ TYPE(stack_change, "Change",
 	BOOL(runs, "Runs", 8, 0));
 #undef THIS
 
+#define THIS struct entry_member
+LOCAL_TYPE(entry_member, "EntryMember",
+	STRING(id, "ID", 1, 0),
+	U64(spec_version, "SpecVersion", 2, 0),
+	BOOL(is_new, "IsNew", 3, 0),
+	BOOL(was_failing, "WasFailing", 4, 0),
+	BOOL(rolls_back, "RollsBack", 5, 0));
+#undef THIS
+
+#define THIS struct entry_request
+LOCAL_TYPE(entry_request, "EntryRequest",
+	U64(op, "Op", 1, 0),
+	KVS(query, "Query", 2, 0),
+	STRING(body, "Body", 3, 0),
+	STRING(login, "Login", 4, 0),
+	STRING(user_id, "UserID", 5, 0),
+	STRING(node_id, "NodeID", 6, 0),
+	TIME(withdraw_at, "WithdrawAt", 7, 0),
+	STRING(waits, "Waits", 8, 0),
+	STRINGS(stopped, "Stopped", 9, 0));
+#undef THIS
+
+#define THIS struct entry_failure
+TYPE(entry_failure, "EntryFailure",
+	STRING(cause, "Cause", 1, 0),
+	STRING(service, "Service", 2, OMIT),
+	STRING(service_id, "ServiceID", 3, OMIT),
+	STRING(task_id, "TaskID", 4, OMIT),
+	STRINGS(last_lines, "LastLines", 5, OMIT),
+	BOOL(is_rollback_due, "RollbackDue", 6, OMIT),
+	STRING(rollback_id, "RollbackID", 7, OMIT),
+	STRING(outcome, "Outcome", 8, OMIT));
+#undef THIS
+
 #define THIS struct stack_entry
 TYPE(stack_entry, "StackEntry",
 	EMBED(head, "head", 1, object, object_head_type),
@@ -41,6 +79,12 @@ TYPE(stack_entry, "StackEntry",
 	LIST(changes, "Changes", 10, 0, stack_change),
 	U64(more, "More", 11, OMIT),
 	LIST(impacts, "Impacts", 17, OMIT, impact),
+	ENUM(phase, "Phase", 20, OMIT | NEW, entry_phase),
+	OPT_U64(returns_to, "ReturnsTo", 21, OMIT | NEW),
+	LIST(members, "Members", 22, INTERNAL | NEW, entry_member),
+	PTR(request, "Request", 23, INTERNAL | NEW, entry_request),
+	STRING(answer, "Answer", 24, INTERNAL | NEW),
+	PTR(failure, "Failure", 25, INTERNAL | NEW, entry_failure),
 	TIME(asked_at, "AskedAt", 18, INTERNAL),
 	PTR(variables, "Variables", 19, INTERNAL, variables),
 	U64(caller, "Caller", 12, INTERNAL),

@@ -1,6 +1,14 @@
 /*
  * stack_entry.h - an entry of a stack's history: one deployment, rollback or
  * other change of its specifications. core/history keeps these objects.
+ *
+ * An entry is the one record of a deployment, from the request to the verdict:
+ *
+ *   QUEUED -> SNAPSHOT -> ROLLOUT -> VERIFY -> ENDED
+ *   REMOVING -> ENDED
+ *
+ * In the phases QUEUED and REMOVING, the entry is pending: it stores a request
+ * that the leader will run, and has no number yet.
  */
 #ifndef CORE_MODEL_STACK_ENTRY_H
 #define CORE_MODEL_STACK_ENTRY_H
@@ -48,6 +56,46 @@ enum entry_result {
 	ENTRY_UNTRIED,	 /* a stopped service has a version that has not run */
 };
 
+enum entry_phase {
+	ENTRY_QUEUED = 1, /* it waits for running work, such as a migration */
+	ENTRY_SNAPSHOT,	  /* the new tasks wait for a copy of the data */
+	ENTRY_ROLLOUT,
+	ENTRY_VERIFY,	/* all tasks run, and must stay up */
+	ENTRY_REMOVING, /* the services stop in the order of their dependencies
+			 */
+	ENTRY_ENDED,
+};
+
+/* A service that the verdict covers, whether or not the entry changes it. */
+struct entry_member {
+	const char *id;
+	uint64_t spec_version; /* before the entry */
+	bool is_new;	       /* it gets tasks of another version */
+	bool was_failing;      /* before the entry */
+	bool rolls_back;       /* if it fails, the whole stack is rolled back */
+};
+
+/* The request of a pending entry; see struct request. */
+struct entry_request {
+	uint64_t op; /* enum op */
+	struct kvs query;
+	const char *body; /* has secrets, so it is erased when the entry ends */
+	const char *login, *user_id, *node_id;
+	int64_t withdraw_at;	/* 0: it waits without a limit */
+	const char *waits;	/* why it is queued */
+	struct strings stopped; /* IDs of the services that a removal stopped */
+};
+
+/* The details of a failure. */
+struct entry_failure {
+	const char *cause;
+	const char *service, *service_id, *task_id; /* each may be empty */
+	struct strings last_lines;		    /* of that task's log */
+	bool is_rollback_due;
+	const char *rollback_id; /* the entry of the automatic rollback */
+	const char *outcome;	 /* what was or was not rolled back */
+};
+
 #define ENTRY_MESSAGE_MAX 1000 /* bytes */
 
 struct stack_entry {
@@ -62,8 +110,16 @@ struct stack_entry {
 	struct stack_changes changes;
 	uint64_t more; /* changes that are not listed */
 	struct impacts impacts;
+	/* Of an automatic rollback: the number of the entry that it restores.
+	 */
+	struct opt_u64 returns_to;
+	int phase; /* enum entry_phase; computed for the API, never stored */
 
 	/* Internal: */
+	LIST_OF(struct entry_member) members; /* of a whole stack's request */
+	struct entry_request *request;	      /* NULL: it has a number */
+	const char *answer; /* to a request that was pending; a stack_answer */
+	struct entry_failure *failure;
 	uint64_t caller;	     /* see struct request */
 	int64_t changed_at;	     /* by the last request that joined it */
 	int64_t asked_at;	     /* its request may have waited since */
@@ -76,8 +132,9 @@ struct stack_entry {
 	bool was_settled; /* all its services worked at that time */
 };
 
-extern const struct type stack_entry_type, stack_change_type;
+extern const struct type stack_entry_type, stack_change_type,
+	entry_failure_type;
 extern const struct enum_names stack_action_names, entry_kind_names,
-	entry_result_names;
+	entry_result_names, entry_phase_names;
 
 #endif

@@ -23,7 +23,7 @@
 #include "core/images/images.h"
 #include "core/protect/protect.h"
 
-/* In the order of their steps. The audit reads what the others have amended. */
+/* In the order of their steps. */
 const struct feature *const feature_rows[] = {
 	&checks_feature,   &proxy_feature,
 	&floating_feature, &cert_feature,

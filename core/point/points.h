@@ -15,6 +15,7 @@
 #ifndef CORE_POINT_POINTS_H
 #define CORE_POINT_POINTS_H
 
+#include "core/history/asker.h"
 #include "core/history/history.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/homes/jobs.h"
@@ -137,22 +138,6 @@ void carry_give_up(struct homes_view *v, const struct fill *f);
 
 /* ---- commit.c ------------------------------------------------------------ */
 
-/* A part on the leader that makes requests of its own, one at a time. It is
- * also that of drills. */
-struct asker {
-	bool is_waiting;
-	uint64_t retry_ms;
-	unsigned failures; /* of proposals, in a row */
-};
-bool asker_may_ask(struct feature_node *n);
-/* Returns why the next request should give up, or NULL. */
-const char *asker_trouble(const struct feature_node *n);
-/* Proposes the transaction, and frees the reply. */
-void asker_propose(struct feature_node *n, struct control_reply *reply);
-/* Frees the reply of a request that was refused, and waits for a while. */
-void asker_give_up(struct feature_node *n, struct control_reply *reply);
-void asker_proposed(struct feature_node *n, bool is_applied);
-uint64_t asker_deadline(const struct feature_node *n);
 extern const struct feature_part commit_part;
 
 /* ---- expiry.c ------------------------------------------------------------ */

@@ -18,15 +18,18 @@ remains_add(struct remains *r, const struct stack_change *c,
 }
 
 const char *
-remains_text(const struct remains *r, const char *stack, struct arena *a)
+remains_text(const struct remains *r, const char *why, const char *stack,
+	     struct arena *a)
 {
-	owned(buf_fini) struct buf names = { 0 };
+	owned(buf_fini) struct buf text = { 0 };
 
+	buf_puts(&text, "Not rolled back");
 	for (uint32_t i = 0; i < r->names.count; i++)
-		buf_printf(&names, "%s%s", i > 0 ? ", " : "", r->names.v[i]);
+		buf_printf(&text, "%s%s", i > 0 ? ", " : ": ", r->names.v[i]);
+	if (why != NULL)
+		buf_printf(&text, ", because %s", why);
 	return arena_printf(a,
-			    "Not rolled back: %s. A service returns by itself "
-			    "only if its own update fails with failure_action: "
-			    "rollback. To return all: swarm stack rollback %s",
-			    buf_cstr(&names), stack);
+			    "%s. To roll back every service: swarm stack "
+			    "rollback %s",
+			    buf_cstr(&text), stack);
 }

@@ -13,7 +13,8 @@ struct remains {
 /* s is the service as it is now, or NULL. */
 void remains_add(struct remains *r, const struct stack_change *c,
 		 const struct service *s, struct arena *a);
-const char *remains_text(const struct remains *r, const char *stack,
-			 struct arena *a);
+/* why is the obstacle to an automatic rollback, or NULL. */
+const char *remains_text(const struct remains *r, const char *why,
+			 const char *stack, struct arena *a);
 
 #endif

@@ -241,6 +241,9 @@ enum op {
 	OP_IMAGE_COPIES = 193,
 	/* core/protect */
 	OP_STACK_RISKS = 194,
+	/* core/history */
+	OP_STACK_PROGRESS = 195,
+	OP_STACK_CANCEL = 196,
 	OP_END /* one more than the last operation */
 };
 

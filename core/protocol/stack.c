@@ -20,6 +20,7 @@ LOCAL_TYPE(stack_service, "StackService",
 	KVS(hostnames, "Hostnames", 100, OMIT),
 	BOOL(recreates, "Recreate", 140, OMIT | SINCE(RELEASE_0_6)),
 	STRINGS(restarts_with, "RestartsWith", 141, OMIT | SINCE(RELEASE_0_6)),
+	BOOL(rolls_back, "RollsBack", 110, OMIT),
 	BOOL(local_image, "LocalImage", 3, OMIT));
 #undef THIS
 
@@ -53,6 +54,9 @@ TYPE(stack_answer, "StackAnswer",
 	LIST(places, "Places", 7, OMIT, stack_place),
 	STRING(fill, "Fill", 6, OMIT),
 	STRING(plan, "Plan", 8, OMIT),
+	STRING(record, "Record", 110, OMIT),
+	BOOL(is_pending, "Pending", 111, OMIT),
+	STRINGS(roll_back, "RollBack", 112, INTERNAL),
 	LIST(impacts, "Impacts", 9, OMIT, impact));
 #undef THIS
 

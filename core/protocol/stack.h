@@ -16,6 +16,13 @@
  * start=true also starts those that are stopped or have completed, and
  * start=false leaves new ones stopped.
  *
+ * With base=N, the request fails with 412 if the stack has changed since entry
+ * N, which the client read its variables from. With queue=true, a request that
+ * must wait is stored and answered with 202, and queue-timeout=NS limits that
+ * wait: see deployment.h. The same goes for a rollback, and for a removal with
+ * ordered=true, which first stops the services in the order of their
+ * dependencies.
+ *
  * OP_STACK_REMOVE has the same answer, without changes if there is no such
  * stack. So has OP_STACK_ROLLBACK, which takes dry-run and message, too. With
  * expect=PLAN, it is refused unless it does what the dry run of that plan
@@ -60,6 +67,7 @@ struct stack_service {
 	bool recreates; /* replace its tasks, even if nothing has changed */
 	/* The same if the deployment replaces the tasks of these services. */
 	struct strings restarts_with;
+	bool rolls_back; /* if it fails, the whole stack is rolled back */
 };
 struct stack {
 	const char *name;
@@ -95,6 +103,12 @@ struct stack_answer {
 	LIST_OF(struct stack_place) places;
 	const char *plan; /* of a rollback's dry run; else empty */
 	struct impacts impacts;
+	/* The ID of the entry, for OP_STACK_PROGRESS. Empty: there is none, or
+	 * a manager is older than 0.6.0. */
+	const char *record;
+	bool is_pending; /* the entry will have the real answer */
+	/* Internal: the names of the services with rolls_back. */
+	struct strings roll_back;
 };
 
 /* The body of a refusal. */

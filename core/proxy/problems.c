@@ -612,6 +612,65 @@ control_route_list(struct control *c)
 	control_list_end(&l);
 }
 
+/* The proxies' image may have to be pulled. Another fault, such as a
+ * certificate that is still being ordered, gets a moment to pass. */
+static struct objection
+objection_of(const struct route_row *row, struct arena *a)
+{
+	struct objection o = { .patience_ns = 5 * NS_PER_S };
+
+	if (str_eq(row->verdict, ROUTE_FAILS))
+		o.weight = OBJECTION_FAILS;
+	else if (str_eq(row->verdict, ROUTE_WARNS))
+		o.weight = OBJECTION_WARNS;
+	else if (str_eq(row->verdict, ROUTE_WAITS))
+		o = (struct objection){ OBJECTION_WAITS,
+					.patience_ns = 300 * NS_PER_S };
+	else
+		return (struct objection){ 0 };
+	o.text = arena_printf(a, "%s: %s", row->url, str_or(row->reason, ""));
+	o.failure = arena_printf(a,
+				 "the change is made, but a route does not "
+				 "work: %s; see: swarm problems",
+				 o.text);
+	return o;
+}
+
+struct objection
+proxy_check_deployed(const struct control_env *env, struct object_span services,
+		     struct arena *a)
+{
+	const struct control c = { env, .a = a };
+	struct objection ret = { 0 };
+	struct proxy_shared shared;
+	struct cert_finder certs;
+	struct survey v = { 0 };
+
+	for (size_t i = 0; i < services.count; i++) {
+		const struct service *s = services.v[i];
+		const struct route_specs all = routes_of(s->spec.endpoint);
+
+		if (all.count > 0 && v.env == NULL) {
+			certs = cert_finder(env->state, env->now.wall_ns, a);
+			v = survey_of(env, a);
+			shared = rules_shared(v.state, a);
+		}
+		for (uint32_t k = 0; k < all.count; k++) {
+			struct route_row row =
+				row_of(&c, &certs, &v, &all.v[k]);
+			struct objection o;
+
+			row.service = s->spec.name;
+			judge(&v, s, rules_fault(&v, s, &shared), &row);
+			judge_maintenance(&v, &row);
+			o = objection_of(&row, a);
+			if (o.weight > ret.weight)
+				ret = o;
+		}
+	}
+	return ret;
+}
+
 const struct control_handler proxy_handlers[] = {
 	{ OP_ROUTE_LIST, control_route_list },
 	{ OP_ROUTE_MAINTENANCE_ON, proxy_maintenance_on },

@@ -323,6 +323,7 @@ const struct feature proxy_feature = {
 	.name = "proxy",
 	.handlers = proxy_handlers,
 	.problems = proxy_problems,
+	.check_deployed = proxy_check_deployed,
 	.promises = proxy_promises,
 	.report = &proxy_news_type,
 	.since = RELEASE_0_4,

@@ -16,6 +16,9 @@ extern const struct feature proxy_feature;
 extern const struct control_handler proxy_handlers[];
 extern const struct finder proxy_problems[];
 extern const struct promise proxy_promises[];
+struct objection proxy_check_deployed(const struct control_env *env,
+				      struct object_span services,
+				      struct arena *a);
 
 /* Returns false if there are proxies, and n is to have none. */
 bool proxy_runs_on(const struct state *s, const struct node_object *n);

@@ -260,6 +260,8 @@ code_of_status(int status)
 		return -ENOENT;
 	case 409:
 		return -EEXIST;
+	case 412:
+		return -ESTALE;
 	case 503:
 		return -EAGAIN;
 	}

@@ -538,7 +538,8 @@ table_list(struct cli *cli, const struct parsed *p,
 	table_init(&t, cli, s->columns, s->column_count);
 	for (size_t i = 0; i < json_array_size(list); i++)
 		s->add(&t, json_array_get(list, i));
-	table_sort(&t, s->sorted_by);
+	if (s->sorted_by < s->column_count)
+		table_sort(&t, s->sorted_by);
 	rc = table_print(&t, flag_str(p, "format"), flag_bool(p, "quiet"));
 	table_fini(&t);
 	json_decref(list);

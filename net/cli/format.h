@@ -57,7 +57,7 @@ struct table_source {
 	const struct column *columns;
 	unsigned column_count;
 	void (*add)(struct table *t, const json_t *member);
-	unsigned sorted_by;
+	unsigned sorted_by; /* column_count: as the daemon has sorted them */
 };
 int table_list(struct cli *cli, const struct parsed *p,
 	       const struct table_source *s);

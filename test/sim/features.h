@@ -10,6 +10,7 @@
 #define ROUTE_SEEDS UINT64_C(3000000000)
 #define USER_SEEDS UINT64_C(3800000000)
 #define STOP_SEEDS UINT64_C(3900000000)
+#define RECORD_SEEDS UINT64_C(3990000000)
 #define SCHEDULE_SEEDS UINT64_C(4000000000)
 #define DEPLOY_SEEDS UINT64_C(5000000000)
 #define DATA_SEEDS UINT64_C(10000000000)
@@ -60,6 +61,7 @@ enum seed_feature {
 	WITH_STALE = 1 << 29,	  /* backup/stale.c */
 	WITH_LEVELS = 1 << 30,
 	WITH_CARRY = 1 << 18,
+	WITH_RECORDS = 1 << 19, /* record.c */
 };
 
 unsigned features_of(uint64_t seed);

@@ -190,7 +190,7 @@ const struct sight sight_of_routes = {
 const struct sight sight_of_history = {
 	.fields = HEAD "Stack Number Kind Author Message Result Reason EndedAt "
 		"Changes{Type Name ID Action Fields{Path} Tasks Replaced Runs} "
-		"More Impacts",
+		"More Impacts Phase ReturnsTo",
 	.is_whole_for_owners = true };
 const struct sight sight_of_points = {
 	.fields = HEAD "Stack Entry Number Origin Author Message Phase Err "

@@ -144,6 +144,26 @@ tags_allow(const struct control_env *env, const struct load_record *l,
 
 /* ---- meanings ------------------------------------------------------------ */
 
+/* After a rollback of the stack, the tag means the image that it has restored.
+ * That may be one from a registry. */
+static const struct load_record *
+unless_rolled_back(const struct state *state, struct loads all,
+		   const struct load_record *meant,
+		   const struct service_spec *spec)
+{
+	const char *stack = str_or(kvs_get(&spec->labels, STACK_LABEL), "");
+	const struct load_record *ret = NULL;
+
+	if (meant == NULL || !strings_has(&meant->rolled_back_in, stack) ||
+	    !controllers_has_stack(state, stack))
+		return meant;
+	for (uint32_t i = 0; i < all.count; i++)
+		if (all.v[i]->state != LOAD_REMOVED &&
+		    is_deployed(state, all.v[i], spec, STACK_LABEL))
+			ret = later_of(ret, all.v[i]);
+	return ret;
+}
+
 /* A preview follows its source, unless its own deployer has loaded the tag. */
 const struct load_record *
 tags_meant(const struct control_env *env, const char *image,
@@ -173,7 +193,7 @@ tags_meant(const struct control_env *env, const char *image,
 		      is_deployed(env->state, l, spec, LABEL_PREVIEW))))
 			ret = l;
 	}
-	return ret;
+	return unless_rolled_back(env->state, all, ret, spec);
 }
 
 const struct service *
@@ -275,6 +295,9 @@ tags_ignored(const struct control_env *env, const struct service_spec *spec,
 
 	for (uint32_t i = 0; i < all.count; i++)
 		if (is_current(all.v[i]) &&
+		    !strings_has(
+			    &all.v[i]->rolled_back_in,
+			    str_or(kvs_get(&spec->labels, STACK_LABEL), "")) &&
 		    later_of(meant, all.v[i]) != meant &&
 		    find_loader(env, all.v[i], spec, &h)) {
 			(void)refuse(all.v[i], spec, e);

@@ -206,6 +206,32 @@ warn_of_old_secrets(struct stack_work *w, const struct service_spec *spec)
 					     o->spec.name));
 }
 
+/* An unchanged service may have failed because of the version that gives way.
+ */
+static void
+keep(struct stack_work *w, const struct service *s)
+{
+	const uint64_t failing = control_count_failing(w->c->env->state, s);
+	struct stack_field retry = { "Tasks", "failed", "started again" };
+	struct service *next;
+
+	if (failing == 0 || s->stopped_at != 0 ||
+	    w->c->r->op == OP_STACK_RESTORE) {
+		stack_note(w, STACK_UNCHANGED, &s->head, NULL);
+		return;
+	}
+	next = object_clone(s);
+	next->spec_version = s->head.version.index;
+	next->retry_at = w->env.now.wall_ns;
+	next->update_status = NULL;
+	tx_put(&w->c->ret->tx, next, s->head.version.index);
+	stack_note(
+		w, STACK_UPDATE, &s->head,
+		&(struct diff){ .v = arena_dup(w->c->a, &retry, sizeof(retry)),
+				.count = 1 })
+		->tasks = failing;
+}
+
 /* A former migration may not know the data of the later one, so a job that has
  * completed does not run again. Any other must: others may wait for it. */
 static void
@@ -221,7 +247,7 @@ return_to(struct stack_work *w, const struct service *from,
 
 	if (model_equal(&service_spec_type, &from->spec, &to->spec) &&
 	    image_pin_agrees(from->pin, to->pin)) {
-		stack_note(w, STACK_UNCHANGED, &from->head, NULL);
+		keep(w, from);
 		return;
 	}
 	if (!has_image(w, to))

@@ -216,6 +216,10 @@ note_change(struct stack_work *w, const struct service *from,
 	} else if (!runs) {
 		stack_note(w, STACK_UNCHANGED, &from->head, NULL);
 		return;
+	} else if (job_run_of(w->c->env->state, from) != JOB_GIVEN_UP) {
+		/* Without a field, clients say that the last run failed. */
+		note_field(w, (struct stack_field){ "Run", "", "requested" },
+			   &d);
 	}
 	if (noted == NULL)
 		noted = stack_note(w, STACK_UPDATE, &from->head, &d);
@@ -390,8 +394,11 @@ advise_pruning(struct stack_work *w, struct control_reply *r)
 		    strstr(r->why, s->spec.name) != NULL)
 			control_error(r, r->status,
 				      "%s; the files no longer have %s, and "
-				      "--prune removes it",
-				      r->why, s->spec.name);
+				      "%s removes it",
+				      r->why, s->spec.name,
+				      request_query_bool(w->c->r, "strict")
+					      ? "--remove-orphans"
+					      : "--prune");
 }
 
 /* Any other host name would bypass the checks of a spec's. */

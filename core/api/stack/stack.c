@@ -211,6 +211,10 @@ reply(struct stack_work *w, bool dry_run)
 				       .impacts = w->impacts };
 	owned(buf_fini) struct buf text = { 0 };
 
+	for (uint32_t i = 0; i < w->want->services.count; i++)
+		if (w->want->services.v[i].rolls_back)
+			*array_push(&answer.roll_back, w->c->a) =
+				w->want->services.v[i].spec.name;
 	answer.places.v = w->places.v;
 	answer.places.count = w->places.count;
 	answer.changes.v = w->changes;

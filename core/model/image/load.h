@@ -26,6 +26,7 @@ struct load_record {
 	int64_t tagged_at;	    /* as in the image store of that manager */
 	int state;		    /* enum load_state */
 	bool was_used;
+	struct strings rolled_back_in; /* for these stacks, the tag skips it */
 	int64_t dropped_at; /* since then, the nodes are to remove it; or 0 */
 };
 

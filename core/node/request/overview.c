@@ -2,11 +2,13 @@
  * overview.c - the page of "swarm ui" shows changes at once: its
  * questions for what has changed (core/api/overview.c) wait here
  * until something has. Which managers are reachable is not in the tables, so
- * they do not wait long.
+ * they do not wait long. So do the questions of a client that follows a
+ * deployment, which are decided again in short intervals.
  */
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/node/request/request.h"
+#include "core/protocol/deployment.h"
 
 #define WAITS_MAX 1000
 #define WAIT_MS 2000
@@ -16,6 +18,7 @@ struct overview_wait {
 	struct list link;
 	struct waiter *asked; /* the request */
 	uint64_t since, until_ms;
+	uint64_t left_ms; /* of its wait, after until_ms */
 };
 
 static void
@@ -40,22 +43,43 @@ overview_changes(struct node *n, const struct changes *changes)
 	}
 }
 
+static struct overview_wait *
+wait_new(struct node *n, const struct request *r, uint64_t since, uint64_t ms)
+{
+	struct overview_wait *w = mem_new(sizeof(*w));
+
+	w->asked = waiter_new(n, r);
+	w->since = since;
+	w->until_ms = n->now.mono_ms + ms;
+	list_append(&n->overviews.list, &w->link);
+	n->overviews.count++;
+	return w;
+}
+
+bool
+overview_postpone(struct node *n, const struct request *r, uint64_t ms)
+{
+	uint64_t wait_ms;
+
+	if (ms == 0 || !str_to_u64(request_query(r, WAIT), &wait_ms) ||
+	    n->overviews.count >= WAITS_MAX)
+		return false;
+	wait_ms = min_u64(wait_ms, DEPLOYMENT_WAIT_MS_MAX);
+	wait_new(n, r, UINT64_MAX, ms)->left_ms =
+		wait_ms - min_u64(wait_ms, ms);
+	return true;
+}
+
 bool
 overview_waits(struct node *n, const struct request *r)
 {
-	struct overview_wait *w;
 	uint64_t since;
 
 	if (r->op != OP_SWARM_OVERVIEW || !request_query_bool(r, WAIT) ||
 	    !str_to_u64(request_query(r, "since"), &since) ||
 	    since < n->overviews.changed || n->overviews.count >= WAITS_MAX)
 		return false;
-	w = mem_new(sizeof(*w));
-	w->asked = waiter_new(n, r);
-	w->since = since;
-	w->until_ms = n->now.mono_ms + WAIT_MS;
-	list_append(&n->overviews.list, &w->link);
-	n->overviews.count++;
+	(void)wait_new(n, r, since, WAIT_MS);
 	return true;
 }
 
@@ -63,8 +87,14 @@ static void
 answer(struct node *n, struct overview_wait *w)
 {
 	struct request *r = &w->asked->request;
+	struct arena *a = &w->asked->arena;
 
-	r->query = kvs_with(&r->query, &w->asked->arena, WAIT, NULL);
+	r->query =
+		kvs_with(&r->query, a, WAIT,
+			 w->left_ms > 0 && n->controllers != NULL
+				 ? arena_printf(a, "%llu",
+						(unsigned long long)w->left_ms)
+				 : NULL);
 	if (n->controllers != NULL)
 		request_decide(n, r, NULL);
 	else /* this manager is not the leader any more */

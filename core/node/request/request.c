@@ -383,6 +383,8 @@ request_decide(struct node *n, const struct request *r,
 		decide_later(n, r);
 	else if (reply.propose)
 		propose_for(n, r, &reply);
+	else if (overview_postpone(n, r, reply.again_ms))
+		buf_clear(&reply.body);
 	else if (op_is_for_leader(r->op) && n->phase == NODE_MANAGER)
 		consensus_reply(n, r, reply.status, &reply.body);
 	else

@@ -85,6 +85,8 @@ void overview_changes(struct node *n, const struct changes *changes);
 /* Takes a request that is to be answered after the next change. Returns false
  * if it can be answered now. */
 bool overview_waits(struct node *n, const struct request *r);
+/* Has r decided again after ms. Returns false if it is to be answered now. */
+bool overview_postpone(struct node *n, const struct request *r, uint64_t ms);
 void overview_step(struct node *n);
 uint64_t overview_deadline(const struct node *n);
 void overview_gone(struct node *n, uint64_t request_id);

@@ -11,6 +11,7 @@
 #include "net/cli/impacts.h"
 #include "net/cli/rows.h"
 #include "net/cli/service/release.h"
+#include "net/cli/stack/follow.h"
 #include "net/cli/stack/stack.h"
 #include "net/cli/service/task.h"
 #include "net/cli/tree.h"
@@ -183,17 +184,24 @@ check_no_data(struct cli *cli, const char *name)
 			name);
 }
 
+struct removal {
+	bool with_volumes, is_detached;
+	bool is_ordered; /* the services stop first, by their dependencies */
+};
+
 static int
-remove_stack(struct cli *cli, const struct parsed *p, const char *name,
+remove_stack(struct cli *cli, const char *name, struct removal how,
 	     struct err *e)
 {
 	const char *path =
 		arena_printf(&cli->arena, "/stacks/%s", cli_escape(cli, name));
 	struct stack_answer answer = { 0 };
-	struct buf body = { 0 };
+	owned(buf_fini) struct buf body = { 0 };
 	int rc = stack_check_name(name, e);
 
-	if (rc == 0 && flag_bool(p, "volumes")) {
+	if (how.is_ordered)
+		path = cli_path(cli, path, "ordered", "true", NULL);
+	if (rc == 0 && how.with_volumes) {
 		path = cli_path(cli, path, "volumes", "true", NULL);
 		rc = release_check_flag(cli, "--volumes", RELEASE_0_4, e);
 	}
@@ -201,12 +209,17 @@ remove_stack(struct cli *cli, const struct parsed *p, const char *name,
 		rc = cli_ask(cli, "DELETE", path, NULL, &body, e);
 	if (rc == 0)
 		rc = stack_read_answer(cli, &body, &answer, e);
-	buf_fini(&body);
+	if (rc == 0 && answer.is_pending) {
+		fprintf(cli->out, "Stopping stack %s\n",
+			cli_clean(&cli->arena, name));
+		if (follow_pending(cli, name, &body) != CLI_OK)
+			return CLI_FAILED;
+		rc = stack_read_answer(cli, &body, &answer, e);
+	}
 	if (rc == -ENOENT || (rc == 0 && answer.changes.count == 0)) {
 		fprintf(cli->err, "Nothing found in stack: %s\n",
 			cli_clean(&cli->arena, name));
-		return flag_bool(p, "volumes") ? check_no_data(cli, name)
-					       : CLI_OK;
+		return how.with_volumes ? check_no_data(cli, name) : CLI_OK;
 	}
 	for (uint32_t i = 0; i < answer.changes.count; i++)
 		fprintf(cli->out, "Removing %s %s\n", answer.changes.v[i].type,
@@ -217,14 +230,31 @@ remove_stack(struct cli *cli, const struct parsed *p, const char *name,
 	impacts_print(cli, cli->err, &answer.impacts);
 	if (rc != 0)
 		return cli_fail_err(cli, e);
-	return flag_bool(p, "detach")
-		       ? CLI_OK
-		       : stack_await_end(cli, name, NULL, "removed");
+	return how.is_detached ? CLI_OK
+			       : stack_await_end(cli, name, NULL, "removed");
+}
+
+/* For managers before 0.6.0, the client stops the services itself. */
+int
+stack_take_down(struct cli *cli, const char *name)
+{
+	const struct removal how = { .is_ordered =
+					     follow_ask_newest(cli, name).set };
+	const struct parsed *accepting = cli->accepting;
+	struct err e = { 0 };
+
+	cli->accepting = NULL; /* only the removal asks the user */
+	if (!how.is_ordered)
+		stack_stop_first(cli, name);
+	cli->accepting = accepting;
+	return remove_stack(cli, name, how, &e);
 }
 
 static int
 cmd_stack_rm(struct cli *cli, const struct parsed *p)
 {
+	const struct removal how = { flag_bool(p, "volumes"),
+				     .is_detached = flag_bool(p, "detach") };
 	int rc = CLI_OK;
 
 	for (uint32_t i = 0; i < p->args.count; i++) {
@@ -232,7 +262,7 @@ cmd_stack_rm(struct cli *cli, const struct parsed *p)
 
 		if ((flag_given(p, "to-docker")
 			     ? docker_give_back(cli, p, p->args.v[i])
-			     : remove_stack(cli, p, p->args.v[i], &e)) !=
+			     : remove_stack(cli, p->args.v[i], how, &e)) !=
 		    CLI_OK)
 			rc = CLI_FAILED;
 	}

@@ -11,6 +11,7 @@
 #include "net/cli/service/image.h"
 #include "net/cli/service/release.h"
 #include "net/cli/volume/copy_wait.h"
+#include "net/cli/stack/follow.h"
 #include "net/cli/stack/stack.h"
 #include "net/cli/volume/warnings.h"
 #include "net/cli/time_flag.h"
@@ -117,6 +118,13 @@ send_stack(struct cli *cli, const struct parsed *p, const struct stack_files *f,
 			flag_given(p, "from-docker") ? "true" : NULL, "only",
 			stack_join(&only, &cli->arena), "expires",
 			expiry_asked(p, &cli->arena), NULL);
+	if (f->base.set && !dry_run)
+		path = follow_allow_queue(
+			cli, p,
+			cli_path(cli, path, "base",
+				 arena_printf(&cli->arena, "%llu",
+					      (unsigned long long)f->base.v),
+				 NULL));
 	model_json_write(&stack_type, s, &body);
 	r = stack_check_size(s, body.len, e)
 		    ?: cli_ask(cli, "POST", path, buf_cstr(&body), ret_body, e);
@@ -298,12 +306,14 @@ await_copies(struct cli *cli, const struct parsed *p, const char *name,
 
 int
 stack_follow(struct cli *cli, const struct parsed *p, const char *name,
-	     const struct buf *body)
+	     struct buf *body)
 {
 	struct stack_answer answer = { 0 };
 	struct err e;
-	int rc;
+	int rc = follow_pending(cli, name, body);
 
+	if (rc != CLI_OK)
+		return rc;
 	if (stack_read_answer(cli, body, &answer, &e) < 0)
 		return cli_fail_err(cli, &e);
 	rc = stack_put_answer(cli, p, body, &answer, stack_put_done);

@@ -131,6 +131,8 @@ print_entry(struct cli *cli, const struct parsed *p, const char *stack,
 	put_line(cli, "Author:", x.author);
 	put_line(cli, "Message:", x.message);
 	put_line(cli, "Result:", enum_name(&entry_result_names, x.result));
+	if (x.result == ENTRY_RUNNING && x.phase != 0)
+		put_line(cli, "Phase:", enum_name(&entry_phase_names, x.phase));
 	put_line(cli, "Reason:", x.why);
 	fputc('\n', cli->out);
 	for (uint32_t i = 0; i < x.changes.count; i++)
@@ -174,29 +176,51 @@ summary_of(const json_t *row, struct arena *a)
 	return text_ellipsis(a, text, MESSAGE_SHOWN);
 }
 
+/* A request gets its number when it starts. */
+static bool
+has_number(const json_t *row)
+{
+	return tree_i64(row, "Number") > 0 ||
+	       str_eq(tree_str(row, "Kind"), "found");
+}
+
 static void
 add_entry(struct table *t, const json_t *row)
 {
+	const bool is_pending =
+		!has_number(row) && str_eq(tree_str(row, "Result"), "running");
 	const char **cell = table_row(t);
 
-	cell[NUMBER] = arena_printf(&t->cli->arena, "%lld",
-				    (long long)tree_i64(row, "Number"));
+	cell[NUMBER] =
+		has_number(row)
+			? arena_printf(&t->cli->arena, "%lld",
+				       (long long)tree_i64(row, "Number"))
+			: "-";
 	cell[CREATED] = tree_str(row, "CreatedAt");
 	cell[AGO] = text_ago(t->cli, tree_time(row, "CreatedAt"));
 	cell[AUTHOR] = tree_str(row, "Author");
 	cell[KIND] = tree_str(row, "Kind");
-	cell[RESULT] = tree_str(row, "Result");
+	cell[RESULT] = tree_str(row, is_pending ? "Phase" : "Result");
 	cell[MESSAGE] = tree_str(row, "Message");
 	cell[SHOWN] = summary_of(row, &t->cli->arena);
 	cell[REASON] = tree_str(row, "Reason");
+}
+
+static void
+add_numbered(struct table *t, const json_t *row)
+{
+	if (has_number(row))
+		add_entry(t, row);
 }
 
 /* A single number is an entry of the folder's stack, if there is one. */
 static int
 cmd_stack_history(struct cli *cli, const struct parsed *p)
 {
-	struct table_source s = { NULL, columns, ARRAY_LEN(columns), add_entry,
-				  NUMBER };
+	struct table_source s = { NULL, columns, ARRAY_LEN(columns),
+				  flag_bool(p, "quiet") ? add_numbered
+							: add_entry,
+				  ARRAY_LEN(columns) };
 	const uint32_t count = p->args.count;
 	struct parsed rest = *p;
 	uint64_t number = 0;

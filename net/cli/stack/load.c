@@ -13,6 +13,7 @@
 #include "core/model/compose_names.h"
 #include "net/cli/service/edit.h"
 #include "net/cli/tree.h"
+#include "net/cli/stack/follow.h"
 #include "net/cli/stack/stack.h"
 #include "net/cli/stack/project.h"
 #include "net/cli/stack/large.h"
@@ -37,7 +38,7 @@ struct loading {
 	int asked_rc; /* why the stack's services are unknown; 0: they are known
 		       */
 	struct err asked;
-	bool is_from_docker;
+	bool is_from_docker, wants_base;
 	const char *source; /* of a preview, or NULL */
 };
 
@@ -160,6 +161,9 @@ ask_services(void *ctx, const char *stack, struct arena *a)
 	owned(buf_fini) struct buf body = { 0 };
 	struct service_list ret = { 0 };
 
+	if (l->wants_base && l->files != NULL)
+		l->files->base = follow_ask_newest(l->cli, stack);
+	l->wants_base = false;
 	if (path != NULL)
 		l->asked_rc =
 			cli_ask(l->cli, "GET", path, NULL, &body, &l->asked)
@@ -465,6 +469,8 @@ stack_read(struct cli *cli, const struct parsed *p, struct arena *a,
 
 	*ret = (struct stack_files){ stack_options(p),
 				     .in = new_input(cli, a) };
+	((struct loading *)in->ctx)->wants_base =
+		deploys(p) && !flag_given(p, "from-docker");
 	r = choose_files(cli, p, ret, e) ?: read_flags(p, a, in, &notices, e);
 	if (r == 0)
 		r = compose_load(in, a, &ret->doc, &notices, e)

@@ -14,6 +14,7 @@
 
 /* The summary tells of a standby that takes longer. */
 #define STANDBY_WAIT_NS (20 * NS_PER_S)
+#define STANDBY_PAUSE_MS 2000
 #define TITLE_WIDTH 24
 
 /* ---- the summary --------------------------------------------------------- */
@@ -73,6 +74,7 @@ poll_risks(struct wait *w, struct err *e)
 
 	if (r < 0)
 		return r == -ENOENT ? CLI_OK : r;
+	w->pause_ms = (unsigned)min_u64(2 * w->pause_ms, STANDBY_PAUSE_MS);
 	if (tree_bool(risks, "Pending") &&
 	    w->now_ns - w->began_ns < STANDBY_WAIT_NS)
 		return WAIT_RUNNING;
@@ -318,11 +320,7 @@ cmd_down(struct cli *cli, const struct parsed *p)
 		    &(struct parsed){ p->command, .args = named_project(p) },
 		    &e) < 0)
 		return cli_fail_err(cli, &e);
-	cli->accepting = NULL; /* only the removal asks the user */
-	stack_stop_first(cli, stack);
-	cli->accepting = p;
-	return run_plain(cli, p, "stack rm", stack)
-		       ?: stack_await_end(cli, stack, NULL, "removed");
+	return stack_take_down(cli, stack);
 }
 
 #define PROJECT_NAME                                                           \

@@ -5,6 +5,7 @@
 #include "net/cli/format.h"
 #include "net/cli/rows.h"
 #include "net/cli/volume/copy_wait.h"
+#include "net/cli/stack/follow.h"
 #include "net/cli/stack/stack.h"
 #include "net/cli/tree.h"
 
@@ -36,9 +37,15 @@ ask(struct cli *cli, const struct parsed *p, const char *name, const char *to,
 			str_or(to, NULL), "message",
 			str_or(flag_str(p, "message"), NULL), "expect",
 			str_or(flag_str(p, "expect"), NULL), NULL);
+	if (!dry_run && !flag_bool(p, "with-data") &&
+	    follow_ask_newest(cli, name).set)
+		path = follow_allow_queue(cli, p, path);
 	buf_clear(ret_body);
-	if (cli_ask(cli, "POST", path, NULL, ret_body, &e) < 0 ||
-	    stack_read_answer(cli, ret_body, ret, &e) < 0 ||
+	if (cli_ask(cli, "POST", path, NULL, ret_body, &e) < 0)
+		return cli_fail_err(cli, &e);
+	if (follow_pending(cli, name, ret_body) != CLI_OK)
+		return CLI_FAILED;
+	if (stack_read_answer(cli, ret_body, ret, &e) < 0 ||
 	    (dry_run && stack_check_plan(p, ret, &e) < 0))
 		return cli_fail_err(cli, &e);
 	return CLI_OK;
@@ -123,6 +130,7 @@ await_return(struct cli *cli, const struct parsed *p, const char *name,
 		flag_ns(p, "timeout")
 	};
 	struct stack_answer then = { 0 };
+	struct stack_entry made = { 0 };
 	struct fill done = { 0 };
 	struct err e = { 0 };
 	const int rc = copy_await_fill(cli, &w, &done);
@@ -136,6 +144,9 @@ await_return(struct cli *cli, const struct parsed *p, const char *name,
 			cli_clean(&cli->arena, done.undo),
 			cli_clean(&cli->arena, name));
 	then.entry = done.entry;
+	if (follow_ask_newest(cli, name).set &&
+	    stack_ask_entry(cli, name, done.entry, &made, &e) == 0)
+		then.record = made.head.id;
 	if (list_services(cli, name, &then, &e) < 0)
 		return cli_fail_err(cli, &e);
 	return stack_wait(cli, p, name, &then);
@@ -206,6 +217,24 @@ cmd_stack_rollback(struct cli *cli, const struct parsed *p)
 						     : roll_back)(cli, p, name);
 }
 
+static int
+cmd_stack_cancel(struct cli *cli, const struct parsed *p)
+{
+	owned(buf_fini) struct buf body = { 0 };
+	struct err e = { 0 };
+	const char *name;
+
+	if (stack_name(cli, p, &name, &e) < 0 ||
+	    cli_ask(cli, "DELETE",
+		    arena_printf(&cli->arena, "/stacks/%s/queue",
+				 cli_escape(cli, name)),
+		    NULL, &body, &e) < 0)
+		return cli_fail_err(cli, &e);
+	fprintf(cli->out, "Cancelled the queued change of %s\n",
+		cli_clean(&cli->arena, name));
+	return CLI_OK;
+}
+
 static const struct flag rollback_flags[] = {
 	ACCEPT,
 	SHOW_VALUES,
@@ -229,6 +258,9 @@ static const struct flag rollback_flags[] = {
 };
 
 const struct command rollback_commands[] = {
+	{ "stack cancel", NULL, "[STACK]",
+	  "Cancel a deployment or rollback that is still queued",
+	  "swarm stack cancel shop", NULL, 0, 0, 1, 0, cmd_stack_cancel },
 	{ "stack rollback", NULL, "[OPTIONS] [STACK]",
 	  "Return a stack to an earlier version, and wait until it runs",
 	  "swarm stack rollback --to 41 shop", FLAG_ARRAY(rollback_flags), 0, 1,

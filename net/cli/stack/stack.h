@@ -18,6 +18,10 @@ const struct strings *stack_filters(struct cli *cli, const struct strings *rows,
 int stack_read_answer(struct cli *cli, const struct buf *body,
 		      struct stack_answer *ret, struct err *e);
 
+/* Stops the services in the order of their dependencies, removes the stack, and
+ * waits until its tasks have ended. Returns enum cli_exit. */
+int stack_take_down(struct cli *cli, const char *name);
+
 /* clang-format off */
 #define CHANGE_FORMAT \
 	FLAG("format", 0, FLAG_STRING, \
@@ -127,6 +131,9 @@ struct stack_files {
 	struct stack stack;	      /* its images are not pinned yet */
 	struct files_archive archive; /* only commit outlasts stack_read() */
 	LIST_OF(struct large_parcel) large; /* which stack_read() sends */
+	/* The stack's newest entry before anything else was read from the
+	 * cluster. Not set: this is no deployment, or the managers are old. */
+	struct opt_u64 base;
 };
 
 /* Reads the compose files that the flags name, or else those of the project in
@@ -167,7 +174,7 @@ int stack_send(struct cli *cli, const struct parsed *p, struct stack_files *f,
 int stack_put_diff(struct cli *cli, const struct parsed *p,
 		   const struct buf *body);
 int stack_follow(struct cli *cli, const struct parsed *p, const char *name,
-		 const struct buf *body);
+		 struct buf *body);
 
 /* ---- daily.c ---- */
 

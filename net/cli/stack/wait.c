@@ -1,6 +1,8 @@
 /*
  * wait.c - waits until all services of a stack have converged; see
- * stack.h. All are watched at once, so the first failure ends the waiting.
+ * stack.h. It judges them itself only if the leader has no record to follow:
+ * the managers are older than 0.6.0, or no specification was changed. All are
+ * watched at once, so the first failure ends the waiting.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -12,6 +14,7 @@
 #include "core/progress/remains.h"
 #include "net/cli/service/route_wait.h"
 #include "net/cli/service/routes.h"
+#include "net/cli/stack/follow.h"
 #include "net/cli/stack/stack.h"
 #include "net/cli/service/runs.h"
 #include "net/cli/volume/warnings.h"
@@ -416,7 +419,8 @@ put_remains(struct stack_watch *w, const struct service_list *services,
 					 str_or(w->deployed->v[i].id, "")),
 			    a);
 	if (r.has_earlier && r.names.count > 0)
-		(void)cli_fail(w->wait.cli, "%s", remains_text(&r, w->name, a));
+		(void)cli_fail(w->wait.cli, "%s",
+			       remains_text(&r, NULL, w->name, a));
 }
 
 /* The leader decides, by the same rules. It also knows of other users' changes.
@@ -572,6 +576,12 @@ watch(struct cli *cli, const struct parsed *p, const char *name,
 	};
 	struct err e;
 
+	if (!str_empty(answer->record))
+		return follow_record(cli, name, answer,
+				     (struct follow_style){
+					     w.show, w.show && !w.is_up,
+					     w.is_plain ? "ready" : "converged",
+					     w.wait.timeout_ns });
 	choose_members(&w, answer);
 	if (cli_filters(cli, stack_filters(cli, &none, name), &filters, &e) < 0)
 		return cli_fail_err(cli, &e);

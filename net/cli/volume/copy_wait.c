@@ -7,6 +7,7 @@
 #include "net/cli/wait.h"
 
 #define AMOUNT_NS (5 * NS_PER_S) /* between two amounts, without a terminal */
+#define PAUSE_MS_MAX 500
 
 struct watch {
 	struct wait wait;
@@ -53,6 +54,8 @@ go_on(struct watch *w, const char *what, uint64_t done, uint64_t total,
 	struct arena *a = &cli->arena;
 	const char *line = what;
 
+	w->wait.pause_ms =
+		(unsigned)min_u64(2 * w->wait.pause_ms, PAUSE_MS_MAX);
 	if (w->wait.is_late)
 		return err_set(e, WAIT_FAILED,
 			       "the time is up (%s); the managers continue: "

@@ -51,12 +51,18 @@ void
 warnings_print(struct cli *cli, const struct service *s,
 	       const struct strings *said)
 {
-	json_t *all;
+	if (has_mounts(&s->spec) || protect_is_on(&s->spec.labels))
+		warnings_print_by_id(cli, s->head.id, said);
+}
 
-	if (!has_mounts(&s->spec) && !protect_is_on(&s->spec.labels))
-		return;
-	all = get(cli, arena_printf(&cli->arena, "/services/%s/warnings",
-				    s->head.id));
+void
+warnings_print_by_id(struct cli *cli, const char *service_id,
+		     const struct strings *said)
+{
+	json_t *all =
+		get(cli, arena_printf(&cli->arena, "/services/%s/warnings",
+				      service_id));
+
 	for (size_t i = 0; i < json_array_size(all); i++) {
 		const char *text = json_string_value(json_array_get(all, i));
 

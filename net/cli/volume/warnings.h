@@ -10,6 +10,8 @@
  * said, which may be NULL. */
 void warnings_print(struct cli *cli, const struct service *s,
 		    const struct strings *said);
+void warnings_print_by_id(struct cli *cli, const char *service_id,
+			  const struct strings *said);
 /* For a command that does not wait: looks at the image, if this node has it. */
 void warnings_print_of_image(struct cli *cli, const struct service_spec *s);
 

@@ -299,7 +299,7 @@ def test_a_failed_deployment_names_what_it_has_not_rolled_back():
         m = c.hosts[0]
         wait_for("the history says so", lambda: "Not rolled back: shop_db." in m.swarm(
             "stack", "history", "shop", "2"))
-        check_in("shop_db", m.swarm(*said.split("To return all: swarm ")[1].split()[:3]))
+        check_in("shop_db", m.swarm(*said.split("To roll back every service: swarm ")[1].split()[:3]))
         check_in("was a rollback", m.swarm("stack", "rollback", "shop", ok=False))
 
 

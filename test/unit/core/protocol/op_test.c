@@ -209,6 +209,8 @@ T(numbers_never_change)
 		NULL, /* OP_IMAGE_RECORD */
 		"GET /swarm/image-copies",
 		"GET /stacks/{id}/risks",
+		"GET /stacks/{id}/progress",
+		"DELETE /stacks/{id}/queue",
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(routes); i++)

@@ -1,0 +1,596 @@
+/*
+ * verdict.c - decides whether a deployment has succeeded or failed. It fails
+ * if one of its services will not converge (core/progress), if a new task
+ * crashes while it runs, or if a feature keeps objecting, as the proxies do
+ * about a route that does not work. It succeeds when all services are settled.
+ */
+#include "core/api/stack/stack.h"
+#include "core/base/str.h"
+#include "core/codec/strings.h"
+#include "core/history/history.h"
+#include "core/manager/controllers_impl.h"
+#include "core/manager/depends.h"
+#include "core/manager/update/revision.h"
+#include "core/model/drill.h"
+#include "core/model/naming.h"
+#include "core/model/stack/protect.h"
+#include "core/model/status.h"
+
+#define LOOK_MS 100
+#define SLOW_LOOK_MS 1000
+#define MONITOR_NS (5 * NS_PER_S)
+/* With Compose's rules, a program may crash quickly several times until its
+ * database answers. */
+#define CRASH_PATIENCE_NS (15 * NS_PER_S)
+
+struct service_clock {
+	struct progress_clock progress;
+	/* By the wall clock. Crashes count from this time on. */
+	int64_t counted_from, first_crash_at;
+};
+struct objection_clock {
+	int64_t began_ns, failing_since_ns;
+};
+
+/* A service of the entry. */
+struct subject {
+	const struct service *s;
+	struct entry_member member;
+	bool is_awaited; /* the entry has changed it */
+	struct task_list tasks;
+	struct progress_view view;
+	const struct task
+		*crash; /* the latest since the entry began; or NULL */
+	enum condition condition;
+	const char *why; /* it has failed */
+};
+
+struct trial {
+	const struct judge *judge;
+	struct judge *keeper; /* the same; NULL: the clocks must not move */
+	const struct control_env *env;
+	const struct object *of;
+	const struct stack_entry *e;
+	struct arena *a;
+	LIST_OF(struct subject) all;
+	struct entry_verdict ret;
+};
+
+/* ---- clocks -------------------------------------------------------------- */
+
+static void *
+clock_of(struct trial *t, const char *what, size_t size)
+{
+	const char *key = arena_printf(t->a, "%s/%llu/%s", t->of->id,
+				       (unsigned long long)t->of->made, what);
+	void *c = t->judge != NULL ? map_get(&t->judge->clocks, key) : NULL;
+
+	if (t->keeper == NULL)
+		return c != NULL ? arena_dup(t->a, c, size)
+				 : arena_alloc(t->a, size);
+	if (c != NULL)
+		return c;
+	c = arena_alloc(&t->keeper->arena, size);
+	(void)map_put(&t->keeper->clocks, arena_strdup(&t->keeper->arena, key),
+		      c);
+	return c;
+}
+
+static int64_t
+mono_ns(const struct trial *t)
+{
+	return (int64_t)(t->env->now.mono_ms + 1) * NS_PER_MS;
+}
+
+static void
+wake_in(struct trial *t, uint64_t ms)
+{
+	t->ret.wake_ms = min_u64(t->ret.wake_ms ?: ms, ms);
+}
+
+/* ---- one service --------------------------------------------------------- */
+
+static struct task_list
+current_tasks(const struct state *state, const struct service *s,
+	      struct arena *a)
+{
+	const struct task_span all = state_tasks_of_service(state, s->head.id);
+	struct task_list ret = { arena_array(a, all.count, sizeof(*ret.v)), 0 };
+
+	for (size_t i = 0; i < all.count; i++) {
+		struct task *t = &ret.v[ret.count];
+
+		if (!controllers_is_current(state, s, all.v[i]))
+			continue;
+		*t = *all.v[i];
+		/* progress_look() expects the slots as the API shows them. */
+		t->slot -= s->job != NULL && t->slot > 0;
+		t->status.lost = !task_state_ended(t->status.state) &&
+				 state_task_is_lost(state, t);
+		ret.count++;
+	}
+	return ret;
+}
+
+static struct subject
+subject_of(const struct state *state, const struct service *s, struct arena *a)
+{
+	struct subject x = { s, .tasks = current_tasks(state, s, a) };
+
+	progress_look(s, &x.tasks, a, &x.view);
+	return x;
+}
+
+static bool
+has_failed_tasks(const struct progress_view *v)
+{
+	return v->outcome.given_up > 0 || v->outcome.failure != NULL ||
+	       v->outcome.old_failure != NULL;
+}
+
+bool
+verdict_is_failing(const struct state *state, const struct service *s,
+		   struct arena *a)
+{
+	const struct subject x = subject_of(state, s, a);
+
+	return x.view.running < x.view.wanted || has_failed_tasks(&x.view) ||
+	       update_is_paused(s);
+}
+
+static enum progress_state
+judge_progress(struct trial *t, struct subject *x, struct progress_clock *c)
+{
+	enum progress_state state;
+	const char *text;
+
+	/* A user's change would have overtaken the entry. Another, such as a
+	 * new certificate, belongs to it. */
+	if (c->version != 0)
+		c->version = x->view.version;
+	if (!x->is_awaited)
+		c->wanted = 0;
+	state = progress_judge(c, &x->view, mono_ns(t), t->a, &text, &x->why);
+	if (state == PROGRESS_WAITS && (c->stable_since != 0 || c->saw_failure))
+		wake_in(t, LOOK_MS);
+	else if (c->stuck_since != 0 || c->old_since != 0)
+		wake_in(t, SLOW_LOOK_MS);
+	return state;
+}
+
+enum progress_state
+verdict_on_service(struct judge *j, struct plan *p, const struct object *o,
+		   const struct service *s)
+{
+	const struct control_env env = { p->m->state, p->m, .now = p->now };
+	struct trial t = { j, j, &env, o, .a = &p->arena };
+	struct subject x = subject_of(env.state, s, t.a);
+	struct service_clock *c = clock_of(&t, s->head.id, sizeof(*c));
+	enum progress_state state;
+
+	x.is_awaited = true;
+	state = judge_progress(&t, &x, &c->progress);
+	if (t.ret.wake_ms != 0)
+		plan_wake_in(p, t.ret.wake_ms);
+	return state;
+}
+
+/* ---- crashes ------------------------------------------------------------- */
+
+/* Returns the task of s that has failed last since the entry began, or NULL.
+ * After a failed update, s may have its earlier spec again. */
+static const struct task *
+last_failure(const struct trial *t, const struct service *s)
+{
+	const struct task_span all =
+		state_tasks_of_service(t->env->state, s->head.id);
+	const struct task *ret = NULL;
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct task *k = all.v[i];
+
+		if (k->status.applied_at < t->e->changed_at ||
+		    (!k->update_failed && k->status.state != TASK_FAILED &&
+		     k->status.state != TASK_REJECTED))
+			continue;
+		if (ret == NULL || k->update_failed > ret->update_failed ||
+		    (k->update_failed == ret->update_failed &&
+		     k->status.applied_at > ret->status.applied_at))
+			ret = k;
+	}
+	return ret;
+}
+
+static const char *
+name_of(const struct service *s, const struct task *k, struct arena *a)
+{
+	return k->slot != 0 && s->job == NULL
+		       ? arena_printf(a, "%s.%llu", s->spec.name,
+				      (unsigned long long)k->slot)
+		       : arena_printf(a, "task %.12s", k->head.id);
+}
+
+static bool
+has_exit_status(const struct task *k)
+{
+	return k->status.container != NULL &&
+	       k->status.container->exit_code != 0;
+}
+
+/* The updater counts only the failures within the monitor period. Returns a
+ * new task that has crashed later, or NULL. */
+static const struct task *
+late_crash(const struct trial *t, const struct subject *x)
+{
+	if (!x->member.rolls_back || !x->member.is_new || x->s->job != NULL ||
+	    update_config_or_usual(x->s->spec.update)->max_failure_ratio > 0)
+		return NULL;
+	for (uint32_t i = 0; i < x->tasks.count; i++) {
+		const struct task *k = &x->tasks.v[i];
+
+		if (k->head.created_at >= t->e->changed_at &&
+		    k->status.state == TASK_FAILED && has_exit_status(k) &&
+		    !k->was_stopped &&
+		    restart_ran_ns(k) > update_monitor_ns(x->s))
+			return k;
+	}
+	return NULL;
+}
+
+/* Returns whether a service gets new tasks, and not all of them run yet. */
+static bool
+is_rolling_out(const struct trial *t, const struct subject *x)
+{
+	return x->member.is_new &&
+	       (x->view.running < x->view.wanted || update_is_active(x->s)) &&
+	       !depends_wait(t->env->state, x->s, t->a);
+}
+
+/* An unchanged service may crash for as long as one that it calls is being
+ * replaced. Only its later crashes count. */
+static void
+excuse_crashes(struct trial *t, struct subject *x, struct service_clock *c,
+	       bool others_roll_out)
+{
+	const int64_t now = t->env->now.wall_ns;
+	const bool is_patient =
+		x->s->job == NULL && x->view.outcome.given_up == 0 &&
+		t->e->members.count > 0 &&
+		kvs_get(&x->s->spec.labels, STACK_MEANING_LABEL) != NULL;
+
+	if (!x->member.is_new && others_roll_out && x->s->job == NULL) {
+		c->counted_from = now;
+		c->first_crash_at = 0;
+	} else if (c->first_crash_at == 0 && x->crash != NULL &&
+		   x->crash->status.applied_at >= c->counted_from) {
+		c->first_crash_at = now;
+	}
+	if (x->crash == NULL || x->view.outcome.given_up > 0)
+		return;
+	if (c->first_crash_at != 0 &&
+	    (!is_patient || now < c->first_crash_at ||
+	     now - c->first_crash_at >= CRASH_PATIENCE_NS))
+		return;
+	x->view.outcome.failure = x->view.outcome.old_failure = NULL;
+	wake_in(t, SLOW_LOOK_MS);
+}
+
+/* ---- conditions ---------------------------------------------------------- */
+
+/* Nothing tries a failed dependency again if the deployment has left it out.
+ * Returns why x therefore waits in vain, or NULL. */
+static const char *
+lost_dependency(const struct trial *t, const struct subject *x)
+{
+	const struct state *state = t->env->state;
+	const struct strings names = depends_names(x->s, t->a);
+
+	for (uint32_t i = 0; t->e->members.count > 0 && i < names.count; i++) {
+		const struct service *s =
+			state_named(state, OBJECT_SERVICE, names.v[i]);
+		struct subject other;
+
+		if (s == NULL || members_find(t->e, s->head.id) != NULL)
+			continue;
+		other = subject_of(state, s, t->a);
+		if (has_failed_tasks(&other.view) && other.view.running == 0 &&
+		    depends_wait(state, x->s, t->a))
+			return arena_printf(
+				t->a,
+				"%s waits for %s, which has failed: deploy the "
+				"whole stack, or roll it back",
+				x->s->spec.name, s->spec.name);
+	}
+	return NULL;
+}
+
+/* Docker's message for a failed update is no sentence. */
+static const char *
+explain_update(const struct subject *x, struct arena *a)
+{
+	const struct update_status *u = x->s->update_status;
+	const struct task *k = x->crash;
+	struct update_failure f;
+
+	if (k == NULL || !(update_is_paused(x->s) || x->view.undone) ||
+	    !update_failure_read(str_or(u->message, ""), a, &f))
+		return x->why;
+	return arena_printf(
+		a, "%s, because %s failed: %s; see: swarm service %s %s",
+		u->state == UPDATE_ROLLBACK_PAUSED ? "the rollback is paused"
+		: x->view.undone       ? "the update was rolled back"
+		: x->member.rolls_back ? "the update was stopped"
+				       : "the update is paused",
+		name_of(x->s, k, a), f.reason,
+		has_exit_status(k) ? "logs" : "ps", x->s->spec.name);
+}
+
+static enum condition
+condition_of(struct trial *t, struct subject *x, bool others_roll_out)
+{
+	struct service_clock *c = clock_of(t, x->s->head.id, sizeof(*c));
+	const struct task *late = late_crash(t, x);
+	enum progress_state state;
+
+	x->crash = last_failure(t, x->s);
+	excuse_crashes(t, x, c, others_roll_out);
+	if (!x->is_awaited) {
+		x->view.undone &= x->s->spec_version != x->member.spec_version;
+		x->view.monitor_ns =
+			x->crash != NULL && !x->view.is_job ? MONITOR_NS : 0;
+	}
+	state = judge_progress(t, x, &c->progress);
+	if (state == PROGRESS_FAILED) {
+		x->why = explain_update(x, t->a);
+	} else if (late != NULL) {
+		x->crash = late;
+		x->why = arena_printf(
+			t->a, "%s crashed %lld seconds after its start: %s",
+			name_of(x->s, late, t->a),
+			(long long)(restart_ran_ns(late) / NS_PER_S),
+			task_reason(late->status.err));
+	} else if (state == PROGRESS_WAITS) {
+		x->why = lost_dependency(t, x);
+	}
+	if (x->why != NULL)
+		return CONDITION_FAILED;
+	if (state == PROGRESS_WAITS)
+		return c->progress.stable_since != 0 ? CONDITION_VERIFYING
+						     : CONDITION_STARTING;
+	return x->view.is_stopped     ? CONDITION_STOPPED
+	       : x->view.has_schedule ? CONDITION_SCHEDULED
+	       : x->view.is_job	      ? CONDITION_COMPLETED
+				      : CONDITION_READY;
+}
+
+/* Returns the unsettled dependency of x that holds it up, or else x. */
+static const struct subject *
+root_of(const struct trial *t, const struct subject *x)
+{
+	for (uint32_t depth = 0; depth < t->all.count; depth++) {
+		const struct strings names = depends_names(x->s, t->a);
+		const struct subject *next = NULL;
+
+		for (uint32_t i = 0; i < t->all.count && next == NULL; i++)
+			if (!condition_is_settled(t->all.v[i].condition) &&
+			    (x->condition != CONDITION_FAILED ||
+			     t->all.v[i].condition == CONDITION_FAILED) &&
+			    strings_has(&names, t->all.v[i].s->spec.name))
+				next = &t->all.v[i];
+		if (next == NULL)
+			break;
+		x = next;
+	}
+	return x;
+}
+
+/* Returns NULL if no service has this condition. */
+static const struct subject *
+first_with(const struct trial *t, enum condition c)
+{
+	for (uint32_t i = 0; i < t->all.count; i++)
+		if (t->all.v[i].condition == c)
+			return root_of(t, &t->all.v[i]);
+	return NULL;
+}
+
+static void
+show(struct trial *t, const struct subject *x)
+{
+	const struct container_spec *c = x->s->spec.task.container;
+	struct service_progress *p = array_push(&t->ret.shown.services, t->a);
+
+	*p = (struct service_progress){
+		x->s->head.id,
+		x->s->spec.name,
+		(int)x->condition,
+		x->view.running,
+		x->view.wanted,
+		.has_warnings = (c != NULL && c->mounts.count > 0) ||
+				protect_is_on(&x->s->spec.labels)
+	};
+	for (uint32_t i = 0; i < x->view.bar_count && str_empty(p->detail); i++)
+		p->detail = x->view.bars[i].err;
+}
+
+/* ---- the whole entry ----------------------------------------------------- */
+
+static void
+conclude(struct trial *t, enum entry_result result, const char *why)
+{
+	if (t->ret.result != ENTRY_RUNNING)
+		return;
+	t->ret.result = (int)result;
+	t->ret.why = why;
+}
+
+/* The entry has no say about a service that it has not changed, so another user
+ * may remove or stop that. */
+static void
+add_subject(struct trial *t, const struct entry_member *m, bool is_awaited)
+{
+	const struct service *s =
+		state_get(t->env->state, OBJECT_SERVICE, m->id);
+	struct subject *x;
+
+	if (s == NULL && is_awaited)
+		conclude(t, ENTRY_FAILED, "a service was removed");
+	if (s == NULL)
+		return;
+	if (s->stopped_at != 0 && is_awaited)
+		conclude(t, ENTRY_OVERTAKEN,
+			 arena_printf(t->a, "%s was stopped", s->spec.name));
+	x = array_push(&t->all, t->a);
+	*x = subject_of(t->env->state, s, t->a);
+	x->member = *m;
+	x->is_awaited = is_awaited;
+}
+
+/* An entry without members covers only the services that it has changed. */
+static void
+add_subjects(struct trial *t)
+{
+	const struct stack_entry *e = t->e;
+
+	for (uint32_t i = 0; i < e->members.count; i++)
+		add_subject(t, &e->members.v[i],
+			    strings_has(&e->awaited, e->members.v[i].id));
+	for (uint32_t i = 0; e->members.count == 0 && i < e->awaited.count; i++)
+		add_subject(t,
+			    &(struct entry_member){ e->awaited.v[i],
+						    .is_new = true },
+			    true);
+}
+
+struct objection
+verdict_objection(const struct control_env *env, struct object_span services,
+		  struct arena *a)
+{
+	struct objection ret = { 0 };
+
+	feature_each (f, check_deployed) {
+		const struct objection o =
+			(*f)->check_deployed(env, services, a);
+
+		if (o.weight > ret.weight)
+			ret = o;
+	}
+	return ret;
+}
+
+/* Returns whether no feature holds the success back. */
+static bool
+hear_objections(struct trial *t)
+{
+	LIST_OF(const void *) all = { 0 };
+	struct objection_clock *c = clock_of(t, "objections", sizeof(*c));
+	struct objection o;
+	bool is_over;
+
+	for (uint32_t i = 0; t->e->members.count > 0 && i < t->all.count; i++)
+		if (t->all.v[i].s->stopped_at == 0 &&
+		    !service_is_of_drill(t->all.v[i].s))
+			*array_push(&all, t->a) = t->all.v[i].s;
+	o = verdict_objection(t->env, (struct object_span){ all.v, all.count },
+			      t->a);
+	c->began_ns = c->began_ns ?: mono_ns(t);
+	c->failing_since_ns = o.weight == OBJECTION_FAILS
+				      ? c->failing_since_ns ?: mono_ns(t)
+				      : 0;
+	is_over = o.patience_ns != 0 &&
+		  mono_ns(t) - (c->failing_since_ns ?: c->began_ns) >=
+			  o.patience_ns;
+	if (o.weight == OBJECTION_WARNS)
+		t->ret.shown.warning = o.text;
+	else
+		t->ret.shown.waits = o.text;
+	if (o.weight == 0 || (o.weight == OBJECTION_WARNS && is_over))
+		return true;
+	if (is_over)
+		conclude(t, ENTRY_FAILED, o.failure);
+	wake_in(t, LOOK_MS);
+	return false;
+}
+
+/* It may have been started before the leader looked. */
+static bool
+was_stopped(const struct stack_entry *e, const struct service *s)
+{
+	for (uint32_t i = 0; i < e->changes.count; i++)
+		if (str_eq(e->changes.v[i].id, s->head.id))
+			return !strings_has(&e->awaited, s->head.id);
+	return false;
+}
+
+/* A rollback must not choose an entry whose version has not run. */
+static void
+succeed(struct trial *t)
+{
+	state_each (struct service, s, t->env->state, OBJECT_SERVICE)
+		if ((s->stopped_at != 0 || was_stopped(t->e, s)) &&
+		    revision_returns_to_fallback(s) &&
+		    str_eq(stack_of(&s->head), t->e->stack))
+			conclude(t, ENTRY_UNTRIED,
+				 arena_printf(t->a,
+					      "%s was stopped, and its new "
+					      "version had not run",
+					      s->spec.name));
+	conclude(t, ENTRY_SUCCEEDED, NULL);
+}
+
+static void
+fail(struct trial *t, const struct subject *x)
+{
+	const char *name = x->s->spec.name;
+
+	if (t->ret.result != ENTRY_RUNNING)
+		return;
+	t->ret.culprit = x->s;
+	t->ret.task = x->crash;
+	conclude(t, ENTRY_FAILED,
+		 str_starts(x->why, name)
+			 ? x->why
+			 : arena_printf(t->a, "%s: %s", name, x->why));
+}
+
+static struct entry_verdict
+try_entry(struct trial *t)
+{
+	const struct subject *failed, *open;
+	bool rolls_out = false;
+
+	t->ret.result = ENTRY_RUNNING;
+	add_subjects(t);
+	for (uint32_t i = 0; i < t->all.count; i++)
+		rolls_out |= is_rolling_out(t, &t->all.v[i]);
+	for (uint32_t i = 0; i < t->all.count; i++) {
+		t->all.v[i].condition =
+			condition_of(t, &t->all.v[i], rolls_out);
+		show(t, &t->all.v[i]);
+	}
+	failed = first_with(t, CONDITION_FAILED);
+	open = first_with(t, CONDITION_STARTING);
+	t->ret.is_verifying = open == NULL;
+	open = open ?: first_with(t, CONDITION_VERIFYING);
+	if (failed != NULL)
+		fail(t, failed);
+	else if (open != NULL)
+		t->ret.shown.blocker = open->s->spec.name;
+	else if (hear_objections(t))
+		succeed(t);
+	return t->ret;
+}
+
+struct entry_verdict
+verdict_reach(struct judge *j, const struct control_env *env,
+	      const struct stack_entry *e, struct arena *a)
+{
+	return try_entry(&(struct trial){ j, j, env, &e->head, e, .a = a });
+}
+
+struct entry_verdict
+verdict_peek(const struct judge *j, const struct control_env *env,
+	     const struct stack_entry *e, struct arena *a)
+{
+	return try_entry(&(struct trial){ j, NULL, env, &e->head, e, .a = a });
+}

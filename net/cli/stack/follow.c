@@ -1,0 +1,533 @@
+/* follow.c - see follow.h. */
+#include "net/cli/stack/follow.h"
+
+#include <string.h>
+
+#include "core/base/str.h"
+#include "core/protocol/deployment.h"
+#include "net/cli/service/routes.h"
+#include "net/cli/service/runs.h"
+#include "net/cli/stack/stack.h"
+#include "net/cli/volume/warnings.h"
+#include "net/cli/wait.h"
+
+/* How long an error may last, such as a network without a subnet, before it is
+ * shown. */
+#define PASSING_NS NS_PER_S
+/* The progress of a pull is an "error" that changes all the time. */
+#define SAY_AGAIN_NS (10 * NS_PER_S)
+#define OBJECTION_NS (2 * NS_PER_S)
+#define REDRAW_MS 400
+#define FRAME_HEAD 8 /* bytes before each piece of a log */
+
+/* What was printed about a service, without a terminal. */
+struct line {
+	const char *id, *said;
+	const char *schedule;
+	int64_t said_at, trouble_since;
+};
+
+struct follower {
+	struct wait wait;
+	const char *stack, *record;
+	struct follow_style style;
+	const struct strings *warnings; /* that were printed already */
+	struct buf *answer;		/* wanted of a pending request */
+	char digest[32];
+	uint64_t wait_ms; /* for the next question */
+	LIST_OF(struct line) lines;
+	const char *said_waits;
+	int64_t waits_since;
+	/* After the deployment has failed, record is that of its rollback. */
+	struct entry_failure *failure;
+};
+
+/* ---- requests ------------------------------------------------------------ */
+
+static int
+ask(struct cli *cli, const char *path, struct deployment *ret, struct err *e)
+{
+	owned(buf_fini) struct buf body = { 0 };
+
+	return cli_ask(cli, "GET", path, NULL, &body, e)
+		       ?: model_json_read(&deployment_type, body.p, body.len,
+					  &cli->arena, ret, e);
+}
+
+static const char *
+progress_path(struct cli *cli, const char *stack)
+{
+	return arena_printf(&cli->arena, "/stacks/%s/progress",
+			    cli_escape(cli, stack));
+}
+
+static const char *
+number_text(struct cli *cli, uint64_t n)
+{
+	return arena_printf(&cli->arena, "%llu", (unsigned long long)n);
+}
+
+struct opt_u64
+follow_ask_newest(struct cli *cli, const char *stack)
+{
+	struct deployment d = { 0 };
+	struct err ignored;
+	const int r = ask(cli, progress_path(cli, stack), &d, &ignored);
+
+	return (struct opt_u64){ r == 0, d.newest };
+}
+
+const char *
+follow_allow_queue(struct cli *cli, const struct parsed *p, const char *path)
+{
+	const int64_t ns = flag_exists(p, "timeout", FLAG_DURATION)
+				   ? flag_ns(p, "timeout")
+				   : 0;
+
+	return cli_path(cli, path, "queue", "true", "queue-timeout",
+			ns > 0 ? number_text(cli, (uint64_t)ns) : NULL, NULL);
+}
+
+/* The leader answers when there is news. */
+static int
+ask_news(struct follower *f, struct deployment *ret, struct err *e)
+{
+	struct cli *cli = f->wait.cli;
+	const int64_t left_ns =
+		f->wait.began_ns + f->wait.timeout_ns - cli->clock_ns(cli);
+	const bool is_live = f->style.shows_progress && cli->out_tty;
+	uint64_t ms = f->wait_ms;
+	int r;
+
+	if (f->wait.timeout_ns != 0)
+		ms = left_ns > 0 ? min_u64(ms, (uint64_t)(left_ns / NS_PER_MS))
+				 : 0;
+	r = ask(cli,
+		cli_path(cli, progress_path(cli, f->stack), "record", f->record,
+			 "since", str_or(f->digest, NULL), "wait",
+			 ms > 0 ? number_text(cli, ms) : NULL, "brief",
+			 is_live ? NULL : "true", "answer",
+			 f->answer != NULL ? "true" : NULL, NULL),
+		ret, e);
+	if (r < 0)
+		return r;
+	(void)snprintf(f->digest, sizeof(f->digest), "%s",
+		       str_or(ret->digest, ""));
+	f->wait_ms = DEPLOYMENT_WAIT_MS_MAX;
+	f->wait.pause_ms = is_live ? REDRAW_MS : 0;
+	return 0;
+}
+
+/* ---- a pending request --------------------------------------------------- */
+
+static int
+poll_pending(struct wait *w, struct err *e)
+{
+	struct follower *f = container_of(w, struct follower, wait);
+	struct cli *cli = w->cli;
+	struct deployment d;
+	const int r = ask_news(f, &d, e);
+
+	if (r < 0)
+		return r;
+	if (!str_empty(d.answer)) {
+		buf_clear(f->answer);
+		buf_puts(f->answer, d.answer);
+		return CLI_OK;
+	}
+	if (d.result != ENTRY_RUNNING)
+		return cli_fail(cli, "%s\nNothing was changed.",
+				str_or(d.why, ""));
+	if (!str_empty(d.waits) && !str_eq(d.waits, f->said_waits)) {
+		fprintf(cli->err, "Waiting: %s\n",
+			cli_clean(&cli->arena, d.waits));
+		if (f->said_waits == NULL)
+			fprintf(cli->err,
+				"The change is queued, and starts even if you "
+				"stop this command. To cancel it: swarm stack "
+				"cancel %s\n",
+				cli_clean(&cli->arena, f->stack));
+		f->said_waits = arena_strdup(&w->kept, d.waits);
+	}
+	return WAIT_RUNNING;
+}
+
+/* The leader enforces the timeout of a queued request. */
+int
+follow_pending(struct cli *cli, const char *stack, struct buf *body)
+{
+	struct follower f = { { cli, poll_pending,
+				.see = arena_printf(&cli->arena,
+						    "swarm stack history %s",
+						    stack) },
+			      stack,
+			      .answer = body };
+	struct stack_answer answer = { 0 };
+	struct err e;
+
+	if (stack_read_answer(cli, body, &answer, &e) < 0)
+		return cli_fail_err(cli, &e);
+	if (!answer.is_pending)
+		return CLI_OK;
+	for (uint32_t i = 0; i < answer.warnings.count; i++)
+		fprintf(cli->err, "%s\n",
+			cli_clean(&cli->arena, answer.warnings.v[i]));
+	f.record = answer.record;
+	return wait_run(&f.wait, CLI_INTERRUPTED);
+}
+
+/* ---- one line for each service ------------------------------------------- */
+
+static struct line *
+line_for(struct follower *f, const struct service_progress *p, uint32_t at)
+{
+	if (at < f->lines.count && str_eq(f->lines.v[at].id, p->id))
+		return &f->lines.v[at];
+	for (uint32_t i = 0; i < f->lines.count; i++)
+		if (str_eq(f->lines.v[i].id, p->id))
+			return &f->lines.v[i];
+	*array_push(&f->lines, &f->wait.kept) =
+		(struct line){ .id = arena_strdup(&f->wait.kept, p->id) };
+	return &f->lines.v[f->lines.count - 1];
+}
+
+static const char *
+activity_of(const struct follower *f, const struct service_progress *p)
+{
+	if (condition_is_settled(p->condition))
+		return f->style.done_word;
+	if (p->condition == CONDITION_FAILED)
+		return "failed";
+	if (!str_empty(p->detail))
+		return p->detail;
+	if (p->condition == CONDITION_VERIFYING)
+		return "verifying that the tasks are stable";
+	return p->running < p->wanted ? "waiting for tasks to run"
+				      : "waiting for the update to end";
+}
+
+static const char *
+text_of(struct follower *f, const struct deployment *d, uint32_t at)
+{
+	const struct service_progress *p = &d->services.v[at];
+	struct line *l = line_for(f, p, at);
+	struct cli *cli = f->wait.cli;
+	struct arena *a = &cli->arena;
+
+	if (p->condition == CONDITION_STOPPED)
+		return cli_clean(a, arena_printf(a, "%s: stopped", p->name));
+	if (p->condition != CONDITION_SCHEDULED)
+		return cli_clean(a, arena_printf(a, "%s: %llu/%llu %s", p->name,
+						 (unsigned long long)p->running,
+						 (unsigned long long)p->wanted,
+						 activity_of(f, p)));
+	if (l->schedule == NULL)
+		l->schedule =
+			arena_strdup(&f->wait.kept, runs_next_text(cli, p->id));
+	return cli_clean(a, arena_printf(a, "%s: %s", p->name, l->schedule));
+}
+
+/* Prints a service when it has settled, or when its tasks have an error that
+ * does not pass. */
+static void
+write_plain(struct follower *f, const struct deployment *d, uint32_t at)
+{
+	const struct service_progress *p = &d->services.v[at];
+	const char *text = text_of(f, d, at);
+	struct line *l = line_for(f, p, at);
+	const int64_t now = f->wait.cli->clock_ns(f->wait.cli);
+
+	l->trouble_since = str_empty(p->detail) ? 0 : l->trouble_since ?: now;
+	if (str_eq(text, l->said) || p->condition == CONDITION_FAILED)
+		return;
+	if (!condition_is_settled(p->condition)) {
+		if (l->trouble_since == 0 || now - l->said_at < SAY_AGAIN_NS)
+			return;
+		if (now - l->trouble_since < PASSING_NS) {
+			f->wait_ms = PASSING_NS / NS_PER_MS;
+			return;
+		}
+	}
+	l->said = arena_strdup(&f->wait.kept, text);
+	l->said_at = now;
+	fprintf(f->wait.cli->out, "%s\n", text);
+}
+
+/* If the terminal is too small, the settled services come last. */
+static void
+draw(struct follower *f, const struct deployment *d)
+{
+	struct cli *cli = f->wait.cli;
+	const bool fits = (int64_t)d->services.count < cli->height;
+	owned(buf_fini) struct buf text = { 0 };
+
+	for (int late = 0; late <= 1; late++)
+		for (uint32_t i = 0; i < d->services.count; i++)
+			if (late ==
+			    (!fits &&
+			     condition_is_settled(d->services.v[i].condition)))
+				buf_printf(&text, "%s\n", text_of(f, d, i));
+	screen_show(&f->wait.screen, buf_cstr(&text), &cli->arena);
+}
+
+/* Later output begins below the live lines, and is not drawn over. */
+static void
+say(struct follower *f, const char *text)
+{
+	struct cli *cli = f->wait.cli;
+
+	(void)fflush(cli->out);
+	fprintf(cli->err, "%s\n", cli_clean(&cli->arena, text));
+	f->wait.screen.lines = 0;
+}
+
+static void
+show(struct follower *f, const struct deployment *d)
+{
+	struct cli *cli = f->wait.cli;
+	const int64_t now = cli->clock_ns(cli);
+
+	if (f->style.shows_progress && cli->out_tty)
+		draw(f, d);
+	else if (f->style.shows_progress)
+		for (uint32_t i = 0; i < d->services.count; i++)
+			write_plain(f, d, i);
+	if (str_empty(d->waits) || str_eq(d->waits, f->said_waits) ||
+	    d->result != ENTRY_RUNNING)
+		return;
+	f->waits_since = f->waits_since ?: now;
+	if (now - f->waits_since < OBJECTION_NS) {
+		f->wait_ms = OBJECTION_NS / NS_PER_MS;
+		return;
+	}
+	f->said_waits = arena_strdup(&f->wait.kept, d->waits);
+	say(f, arena_printf(&cli->arena, "waiting: %s", d->waits));
+}
+
+/* ---- the end ------------------------------------------------------------- */
+
+static void
+put_afterword(struct follower *f, const struct deployment *d)
+{
+	struct cli *cli = f->wait.cli;
+
+	for (uint32_t i = 0; i < d->services.count; i++)
+		if (d->services.v[i].has_warnings)
+			warnings_print_by_id(cli, d->services.v[i].id,
+					     f->warnings);
+}
+
+static int
+put_success(struct follower *f, const struct deployment *d, struct err *e)
+{
+	struct cli *cli = f->wait.cli;
+	owned(buf_fini) struct buf body = { 0 };
+	struct service_list all = { 0 };
+	int r = 0;
+
+	if (f->style.shows_routes)
+		r = cli_ask(cli, "GET",
+			    stack_list_path(cli, "/services", f->stack, NULL),
+			    NULL, &body, e)
+			    ?: model_json_read_list(&service_type, body.p,
+						    body.len, &cli->arena, &all,
+						    e);
+	if (r < 0)
+		return r;
+	if (!str_empty(d->warning))
+		say(f, arena_printf(&cli->arena, "Warning: %s", d->warning));
+	put_afterword(f, d);
+	for (uint32_t i = 0; i < d->services.count; i++)
+		for (uint32_t k = 0; k < all.count; k++)
+			if (str_eq(all.v[k].head.id, d->services.v[i].id))
+				routes_print(cli, &all.v[k].spec);
+	return CLI_OK;
+}
+
+/* The log of a task without a terminal comes in frames. */
+static struct strings
+lines_of_log(const struct buf *log, struct arena *a)
+{
+	const uint8_t *p = (const uint8_t *)log->p;
+	owned(buf_fini) struct buf text = { 0 };
+	struct strings ret = { 0 };
+	size_t at = 0;
+
+	while (log->len - at >= FRAME_HEAD && p[at] <= 2 && p[at + 1] == 0) {
+		const size_t len =
+			min_u64((size_t)p[at + 5] << 16 |
+					(size_t)p[at + 6] << 8 | p[at + 7],
+				log->len - at - FRAME_HEAD);
+
+		buf_put(&text, p + at + FRAME_HEAD, len);
+		at += FRAME_HEAD + len;
+	}
+	if (at < log->len)
+		buf_put(&text, p + at, log->len - at);
+	for (const char *s = buf_cstr(&text); *s != '\0';) {
+		const size_t len = strcspn(s, "\n");
+
+		*array_push(&ret, a) = arena_strndup(a, s, len);
+		s += len + (s[len] == '\n');
+	}
+	return ret;
+}
+
+/* The record has the last lines only of a task that has ended. The user's role
+ * decides whether it gets those of another one. */
+static void
+keep_failure(struct follower *f, const struct deployment *d)
+{
+	const struct entry_failure plain = { .cause = d->why };
+	struct cli *cli = f->wait.cli;
+	owned(buf_fini) struct buf log = { 0 };
+	struct entry_failure *x = model_dup(
+		&entry_failure_type, d->failure ?: &plain, &f->wait.kept);
+	struct err ignored;
+
+	if (f->failure != NULL)
+		x->last_lines = f->failure->last_lines;
+	else if (x->last_lines.count == 0 && !str_empty(x->task_id) &&
+		 cli_ask(cli, "GET",
+			 arena_printf(
+				 &cli->arena,
+				 "/tasks/%s/logs?stdout=1&stderr=1&tail=%d",
+				 cli_escape(cli, x->task_id),
+				 DEPLOYMENT_LOG_LINES),
+			 NULL, &log, &ignored) == 0)
+		x->last_lines = lines_of_log(&log, &f->wait.kept);
+	f->failure = x;
+}
+
+/* Each log line stays one indented line of text, whatever it contains. */
+static void
+put_log(struct follower *f)
+{
+	const struct entry_failure *x = f->failure;
+	struct arena *a = &f->wait.cli->arena;
+
+	if (x->last_lines.count > 0)
+		say(f, arena_printf(a, "Last log lines of %s:", x->service));
+	for (uint32_t i = 0; i < x->last_lines.count; i++) {
+		char *line = arena_strdup(a, str_or(x->last_lines.v[i], ""));
+
+		for (char *c = strpbrk(line, "\r\n"); c != NULL;
+		     c = strpbrk(c, "\r\n"))
+			*c = c[1] == '\0' ? '\0' : ' ';
+		say(f, arena_printf(a, "  | %s", line));
+	}
+}
+
+/* outcome may be empty. */
+static int
+put_failure(struct follower *f, const struct deployment *d, const char *outcome)
+{
+	put_afterword(f, d);
+	(void)fflush(f->wait.cli->out);
+	(void)cli_fail(f->wait.cli, "%s", str_or(f->failure->cause, ""));
+	put_log(f);
+	if (!str_empty(outcome))
+		say(f, outcome);
+	if (!str_empty(d->availability))
+		say(f, d->availability);
+	return CLI_FAILED;
+}
+
+static const char *
+blocker_of(struct follower *f, const struct deployment *d)
+{
+	for (uint32_t i = 0; i < d->services.count; i++)
+		if (str_eq(d->services.v[i].name, d->blocker))
+			return text_of(f, d, i);
+	return str_or(d->waits, str_or(d->warning, "it is being verified"));
+}
+
+/* d is the record of the automatic rollback. */
+static int
+poll_rollback(struct follower *f, const struct deployment *d)
+{
+	struct arena *a = &f->wait.cli->arena;
+
+	if (d->result == ENTRY_RUNNING && !f->wait.is_late)
+		return WAIT_RUNNING;
+	if (d->result == ENTRY_RUNNING)
+		return put_failure(
+			f, d,
+			arena_printf(a,
+				     "The automatic rollback is still running: "
+				     "%s",
+				     blocker_of(f, d)));
+	if (d->result == ENTRY_SUCCEEDED || d->result == ENTRY_UNTRIED)
+		return put_failure(f, d, f->failure->outcome);
+	return put_failure(
+		f, d,
+		arena_printf(a, "%s\nThe rollback has not succeeded: %s",
+			     f->failure->outcome, str_or(d->why, "")));
+}
+
+static int
+poll_failure(struct follower *f, const struct deployment *d)
+{
+	const bool is_news = f->failure == NULL;
+
+	keep_failure(f, d);
+	if (!f->failure->is_rollback_due && str_empty(f->failure->rollback_id))
+		return put_failure(f, d, f->failure->outcome);
+	if (f->wait.is_late)
+		return put_failure(f, d, "The managers are rolling it back.");
+	if (is_news && f->style.shows_progress)
+		say(f, arena_printf(&f->wait.cli->arena,
+				    "%s has failed; rolling back",
+				    f->failure->service));
+	if (!f->failure->is_rollback_due) {
+		f->record = f->failure->rollback_id;
+		f->digest[0] = '\0';
+		f->lines.count = 0;
+	}
+	return WAIT_RUNNING;
+}
+
+static int
+poll_record(struct wait *w, struct err *e)
+{
+	struct follower *f = container_of(w, struct follower, wait);
+	struct deployment d;
+	const int r = ask_news(f, &d, e);
+
+	if (r < 0)
+		return r;
+	show(f, &d);
+	if (f->failure != NULL && str_eq(f->record, f->failure->rollback_id))
+		return poll_rollback(f, &d);
+	if (d.result == ENTRY_FAILED)
+		return poll_failure(f, &d);
+	if (d.result == ENTRY_SUCCEEDED || d.result == ENTRY_UNTRIED)
+		return put_success(f, &d, e);
+	if (d.result == ENTRY_RUNNING && !w->is_late)
+		return WAIT_RUNNING;
+	put_afterword(f, &d);
+	if (d.result == ENTRY_OVERTAKEN)
+		return cli_fail(w->cli,
+				"this change was overtaken before it had "
+				"succeeded: %s",
+				str_or(d.why, ""));
+	return cli_fail(w->cli, "the stack is not ready after %lld seconds: %s",
+			(long long)(w->timeout_ns / NS_PER_S),
+			blocker_of(f, &d));
+}
+
+int
+follow_record(struct cli *cli, const char *stack,
+	      const struct stack_answer *answer, struct follow_style style)
+{
+	struct follower f = { { cli, poll_record,
+				arena_printf(&cli->arena, "swarm stack ps %s",
+					     stack),
+				.timeout_ns = style.timeout_ns },
+			      stack,
+			      answer->record,
+			      style,
+			      .warnings = &answer->warnings };
+
+	return wait_run(&f.wait, CLI_INTERRUPTED);
+}

@@ -1,0 +1,201 @@
+"""The leader owns a deployment; its client submits it once, and follows it."""
+import json
+import os
+import pty
+import re
+import socket
+import subprocess
+import threading
+
+import registry
+from cluster import Cluster
+from data import IMAGE, load
+from node import SWARM, Background, check, check_in, long, wait_for
+
+
+def service(script="sleep 1000", **keys):
+    return {"image": IMAGE, "entrypoint": ["sh", "-c", script], "stop_grace_period": "0s",
+            "restart": "always", "deploy": {"update_config": {"monitor": "1s"}}, **keys}
+
+
+class Shop:
+    def __init__(self, c):
+        self.m, self.file = c.hosts[0], os.path.join(c.dir, "compose.yml")
+        load(c)
+
+    def words(self, services, *flags, **top):
+        with open(self.file, "w") as f:
+            json.dump({"services": services, **top}, f)
+        return ["up", "-p", "shop", "-f", self.file, *flags]
+
+    def up(self, services, *flags, ok=True, **top):
+        return self.m.swarm(*self.words(services, *flags, **top), ok=ok, stderr=True)
+
+    def history(self):
+        return self.m.swarm("stack", "history", "--format", "{{.Kind}} {{.Result}}",
+                            "shop").splitlines()
+
+    def script(self, name):
+        spec = self.m.ask("GET", "/services/shop_" + name).json()["Spec"]
+        return spec["TaskTemplate"]["ContainerSpec"]["Command"][-1]
+
+
+class Counter:
+    """A socket that passes requests on to a node, and notes their first lines."""
+
+    def __init__(self, n, path):
+        self.target, self.host, self.lines = n.host[len("unix://"):], "unix://" + path, []
+        self.server = socket.socket(socket.AF_UNIX)
+        self.server.bind(path)
+        self.server.listen()
+        threading.Thread(target=self.serve, daemon=True).start()
+
+    def serve(self):
+        while True:
+            client, node = self.server.accept()[0], socket.socket(socket.AF_UNIX)
+            node.connect(self.target)
+            for ends in (client, node), (node, client):
+                threading.Thread(target=self.pump, args=ends, daemon=True).start()
+
+    def pump(self, source, sink):
+        try:
+            while data := source.recv(65536):
+                self.lines += re.findall(rb"^([A-Z]+ /\S*) HTTP/1", data, re.M)
+                sink.sendall(data)
+            sink.shutdown(socket.SHUT_WR)
+        except OSError:
+            pass
+
+
+def on_terminal(argv):
+    ours, theirs = pty.openpty()
+    with subprocess.Popen(argv, stdin=theirs, stdout=theirs, stderr=theirs) as p:
+        os.close(theirs)
+        said = b""
+        try:
+            while data := os.read(ours, 4096):
+                said += data
+        except OSError:
+            pass  # the command has closed the terminal
+    os.close(ours)
+    return p.returncode, said.decode()
+
+
+def test_an_update_of_three_services_needs_few_requests():
+    def version(n):
+        return {name: service(f"sleep 100{n}") for name in ("a", "b", "c")}
+    with Cluster(1) as c:
+        s = Shop(c)
+        s.up(version(1))
+        counter = Counter(s.m, os.path.join(c.dir, "count.sock"))
+        s.m.command([SWARM, "-H", counter.host, *s.words(version(2))])
+        check(5 < len(counter.lines) <= 30, counter.lines)
+        check(sum(b"/deploy" in x for x in counter.lines) == 1, counter.lines)
+        counter.lines.clear()
+        status, said = on_terminal([SWARM, "-H", counter.host, *s.words(version(3))])
+        check(status == 0 and len(counter.lines) <= 30, (said, counter.lines))
+        last_picture = said.rsplit("\033[3A", 1)[1].split("\033[J")[0]
+        check(last_picture == "".join(f"shop_{x}: 1/1 ready\033[K\r\n" for x in "abc"), said)
+
+
+def test_a_failed_deployment_is_rolled_back_and_explained():
+    good = {"api": service("sleep 1001"), "web": service("sleep 1001")}
+    crash = r"printf 'no table \033[2Jorders\n'; exit 3"
+    with Cluster(1) as c:
+        s = Shop(c)
+        s.up(good)
+        said = s.up({"api": service("sleep 1002"), "web": service(crash)}, ok=False)
+        cause, title, line, outcome, state = said.splitlines()[-5:]
+        check_in("shop_web.1 failed: non-zero exit (3)", cause)
+        check((title, line) == ("Last log lines of shop_web:", "  | no table [2Jorders"), said)
+        check(outcome.startswith("Rolled back to revision 1: ") and
+              set(re.findall(r"shop_\w+", outcome)) == {"shop_api", "shop_web"}, said)
+        check(state == "shop is up: all of its services are running.", said)
+        check(s.history() == ["deploy succeeded", "deploy failed", "rollback succeeded"],
+              s.history())
+        s.m.swarm("rollback", "shop")
+        check(s.script("api") == s.script("web") == "sleep 1001", "not the first version")
+
+
+@long
+def test_a_task_that_never_turns_healthy_shows_its_log():
+    sick = {"test": "false", "interval": "200ms", "retries": 2}
+    with Cluster(1) as c:
+        s = Shop(c)
+        s.up({"web": service()})
+        said = s.up({"web": service("echo cannot bind; sleep 1000", healthcheck=sick)}, ok=False)
+        check_in("  | cannot bind\n", said)
+        check_in("Rolled back to revision 1", said)
+
+
+@long
+def test_data_needs_a_restore_point_and_an_explicit_action_wins():
+    def db(script, **config):
+        return {"db": service(script, volumes=["rows:/d"],
+                              deploy={"update_config": {"monitor": "1s", **config}})}
+    top = {"volumes": {"rows": {}}}
+    unprotected = {**top, "x-protect": False}
+    with Cluster(1) as c:
+        s = Shop(c)
+        s.up(db("echo good >/d/rows; sleep 1000"), **top)
+        s.up(db("sleep 1000"), **top)
+        said = s.up(db("echo bad >/d/rows; exit 1"), ok=False, **top)
+        check_in("Data was not rolled back; to restore it", said)
+        check(s.m.swarm("exec", "shop_db", "cat", "/d/rows") == "bad\n", "data went back unasked")
+        s.m.swarm("rollback", "--with-data", "shop")
+        check(s.m.swarm("exec", "shop_db", "cat", "/d/rows") == "good\n", "the rows are not back")
+
+        said = s.up(db("exit 1", failure_action="pause"), ok=False, **top)
+        check_in("Not rolled back: shop_db. To roll back", said)
+        s.up(db("sleep 1001"), "--yes", **unprotected)
+        said = s.up(db("exit 1"), ok=False, **unprotected)
+        check_in("may have changed shop_rows, and there is no restore point", said)
+        check_in("shop is DOWN", said)
+
+
+@long
+def test_a_queued_deployment_survives_its_client():
+    def version(n):
+        job = service(f"echo begun; [ {n} != 1 ] || until test -e /go; do sleep 0.2; done",
+                      restart="no", deploy={"mode": "replicated-job"})
+        return {"job": job, "web": service(f"sleep 100{n}")}
+    with Cluster(1) as c:
+        s = Shop(c)
+        s.up(version(1), "-d")
+        wait_for("it runs", lambda: "begun" in s.m.logs("shop_job"))
+        with Background(s.m, *s.words(version(2))) as cancelled:
+            cancelled.says("swarm stack cancel shop")
+            s.m.swarm("stack", "cancel", "shop")
+            cancelled.says("cancelled this change")
+            check(cancelled.process.wait() == 1, "it exits with 0")
+        with Background(s.m, *s.words(version(3), "-d")) as killed:
+            killed.says("Waiting: ")
+            killed.process.kill()
+        check(s.history()[-1] == "deploy queued", s.history())
+        s.m.swarm("exec", s.m.tasks("shop_job")[0]["ID"], "sh", "-c", ": >/go", ok=None)
+        wait_for("it has succeeded", lambda: s.history()[-1] == "deploy succeeded")
+        check(s.script("web") == "sleep 1003", s.script("web"))
+
+
+@long
+def test_an_image_that_was_rolled_back_stays_away_until_it_is_loaded_again():
+    app = "localhost/app:latest"
+
+    def build(code):
+        s.m.swarm("image", "import", "-c", "ENV CODE=" + code, layer, app)
+
+    def up(other):
+        s.up({"web": service(image=app), "other": service(f"sleep 100{other}")})
+        return s.m.swarm("exec", "shop_web", "sh", "-c", "echo $CODE").strip()
+    with Cluster(1) as c:
+        s = Shop(c)
+        layer = os.path.join(c.dir, "layer.tar")
+        with open(layer, "wb") as f:
+            f.write(registry.layer())
+        for code in "good", "bad":
+            build(code)
+            check(up(1) == code, code)
+        s.m.swarm("rollback", "shop")
+        check(up(2) == "good", "the bad image is back")
+        build("bad")
+        check(up(2) == "bad", "a new load is ignored")
