@@ -3,6 +3,7 @@
 
 #include "core/base/str.h"
 #include "core/compose/convert_impl.h"
+#include "core/model/stack/settings.h"
 
 /* Returns 0 for any other word. */
 static enum protect_level
@@ -58,13 +59,13 @@ convert_level(struct convert *c)
 	const struct service_list deployed =
 		in->project != NULL ? in->project->deployed
 				    : (struct service_list){ 0 };
+	struct stack_settings settings = { 0 };
 
 	if (read_level(c) < 0)
 		return -EINVAL;
 	for (uint32_t i = 0; i < deployed.count; i++)
-		c->deployed_level = (enum protect_level)max_u64(
-			c->deployed_level,
-			protect_level_of(&deployed.v[i].spec.labels));
+		stack_settings_add(&settings, &deployed.v[i].spec);
+	c->deployed_level = settings.level;
 	if (c->level == 0 && deployed.count == 0 && in->level != NULL)
 		c->level = level_named(in->level(in->ctx, c->stack->name, c->a),
 				       c->a);

@@ -77,8 +77,9 @@ has_scheduled_backups(struct homes_view *v, const char *stack)
 static bool
 is_implied(const struct state *s, const char *stack)
 {
-	return data_is_protected(s, stack) &&
-	       data_label(s, stack, LABEL_DRILL) == NULL &&
+	const struct stack_settings own = data_settings(s, stack);
+
+	return own.is_protected && own.drill_schedule == NULL &&
 	       kvs_get(&state_cluster(s)->spec.labels, LABEL_DRILL) == NULL;
 }
 
@@ -86,7 +87,7 @@ is_implied(const struct state *s, const char *stack)
 static const char *
 schedule_of_stack(struct homes_view *v, const char *stack)
 {
-	const char *own = data_label(v->state, stack, LABEL_DRILL);
+	const char *own = data_settings(v->state, stack).drill_schedule;
 	const char *text =
 		str_or(own, settings_text(&state_cluster(v->state)->spec.labels,
 					  LABEL_DRILL));
@@ -262,7 +263,8 @@ is_unproved(const struct audit *au, const char *stack)
 {
 	const struct drill *d = drill_of(au->homes, stack);
 
-	if (str_eq(data_label(au->env->state, stack, LABEL_DRILL), "off") ||
+	if (str_eq(data_settings(au->env->state, stack).drill_schedule,
+		   "off") ||
 	    (d != NULL && checklist_has_problem(au, &d->head)))
 		return false;
 	return d == NULL || d->good_at == 0 ||

@@ -422,8 +422,8 @@ remove_all(struct plan *p, const struct drill *d)
 	bool is_gone = true;
 	struct drill *to;
 
-	if (data_label(v->state, drill_stack_name(d->stack, &v->arena),
-		       LABEL_DRILL_OF) != NULL)
+	if (data_settings(v->state, drill_stack_name(d->stack, &v->arena))
+		    .drill_of != NULL)
 		return;
 	for (uint32_t i = 0; i < d->volumes.count; i++)
 		is_gone &= delete_volume(v, &d->volumes.v[i]);

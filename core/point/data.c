@@ -18,26 +18,14 @@
 
 /* ---- stacks -------------------------------------------------------------- */
 
-const char *
-data_label(const struct state *s, const char *stack, const char *key)
+struct stack_settings
+data_settings(const struct state *s, const char *stack)
 {
-	const struct service *first = NULL;
+	struct stack_settings ret = { 0 };
 
 	tags_each (struct service, o, s, SERVICES_OF_STACK, stack)
-		if (!str_empty(kvs_get(&o->spec.labels, key)) &&
-		    (first == NULL ||
-		     strcmp(o->spec.name, first->spec.name) < 0))
-			first = o;
-	return first != NULL ? kvs_get(&first->spec.labels, key) : NULL;
-}
-
-bool
-data_is_protected(const struct state *s, const char *stack)
-{
-	tags_each (struct service, o, s, SERVICES_OF_STACK, stack)
-		if (protect_is_on(&o->spec.labels))
-			return true;
-	return false;
+		stack_settings_add(&ret, &o->spec);
+	return ret;
 }
 
 static const struct service *

@@ -26,18 +26,10 @@ is_automatic(const struct point *p)
 	       p->origin == POINT_BEFORE_DEPLOY;
 }
 
-static struct kvs
-label_of(struct homes_view *v, const char *stack, const char *key)
-{
-	const char *value = data_label(v->state, stack, key);
-
-	return kvs_with(&(struct kvs){ 0 }, &v->arena, key, str_or(value, ""));
-}
-
 static const char *
 schedule_of_stack(const struct state *s, const char *stack)
 {
-	const char *text = data_label(s, stack, LABEL_POINT);
+	const char *text = data_settings(s, stack).point_schedule;
 
 	return str_eq(text, "off") ? NULL : text;
 }
@@ -59,7 +51,9 @@ static void
 retain(struct homes_view *v, const char *stack)
 {
 	const struct points all = take_list(v->state, stack, &v->arena);
-	const struct kvs keep = label_of(v, stack, LABEL_POINT_KEEP);
+	const struct kvs keep =
+		kvs_with(&(struct kvs){ 0 }, &v->arena, LABEL_POINT_KEEP,
+			 str_or(data_settings(v->state, stack).point_keep, ""));
 	int64_t scheduled = schedule_of_stack(v->state, stack) != NULL
 				    ? settings_number(&keep, LABEL_POINT_KEEP)
 				    : POINTS_MAX;

@@ -118,6 +118,15 @@ static const struct finder problems[] = {
 
 /* Either label is a decision, whatever its value. */
 static bool
+has_chosen_points(const struct state *state, const char *stack)
+{
+	const struct stack_settings s = data_settings(state, stack);
+
+	return s.is_protected || s.point_on_deploy != NULL ||
+	       s.point_schedule != NULL;
+}
+
+static bool
 lacks_points(const struct audit *au, struct lack *ret)
 {
 	const struct volumes data = checklist_data(au);
@@ -128,9 +137,7 @@ lacks_points(const struct audit *au, struct lack *ret)
 	for (uint32_t i = 0; i < data.count; i++) {
 		const char *stack = claims_stack(au->homes, data.v[i]);
 
-		if (stack == NULL || data_is_protected(state, stack) ||
-		    data_label(state, stack, LABEL_POINT_ON_DEPLOY) != NULL ||
-		    data_label(state, stack, LABEL_POINT) != NULL)
+		if (stack == NULL || has_chosen_points(state, stack))
 			continue;
 		checklist_add(au, &stacks, stack);
 		service = claims_current(au->homes, data.v[i])->spec.name;

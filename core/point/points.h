@@ -20,6 +20,7 @@
 #include "core/manager/controllers_impl.h"
 #include "core/manager/homes/jobs.h"
 #include "core/model/point.h"
+#include "core/model/stack/settings.h"
 
 extern const struct feature point_feature;
 
@@ -32,10 +33,7 @@ struct stack_data {
 /* The results are in the view's arena, and point into the tables. */
 struct stack_data data_of_stack(struct homes_view *v, const char *stack);
 struct snapshot data_of_volume(const struct volume_object *o);
-/* Returns a label of the first of the stack's services that has it, or NULL. */
-const char *data_label(const struct state *s, const char *stack,
-		       const char *key);
-bool data_is_protected(const struct state *s, const char *stack);
+struct stack_settings data_settings(const struct state *s, const char *stack);
 /* Returns the stacks in focus with a service that has this label; with NULL,
  * with any service. */
 struct strings data_stacks(struct homes_view *v, const char *key);

@@ -227,7 +227,7 @@ note_expiry(const struct control *c, struct service_spec *spec,
 		str_or(request_query(c->r, "expires"),
 		       kvs_get(&spec->labels, LABEL_PREVIEW_EXPIRES));
 
-	span = span ?: data_label(c->env->state, stack, LABEL_PREVIEW_EXPIRES);
+	span = span ?: data_settings(c->env->state, stack).preview_expires;
 	if (span != NULL)
 		spec->labels =
 			kvs_with(&spec->labels, c->a, LABEL_PREVIEW_EXPIRES,
@@ -266,7 +266,7 @@ preview_complete(struct control *c, struct service_spec *spec, struct err *e)
 		return err_set(e, -EINVAL, "there is no stack %.80s to copy",
 			       source);
 	if (source == NULL)
-		source = data_label(c->env->state, stack, LABEL_PREVIEW);
+		source = data_settings(c->env->state, stack).preview_of;
 	if (source == NULL && !str_empty(request_query(c->r, "expires")))
 		return err_set(e, -EINVAL,
 			       "only a preview can expire: leave out "
@@ -606,7 +606,7 @@ static int
 check_stacks(struct copying *w, struct err *e)
 {
 	const struct state *s = w->v.state;
-	const char *had = data_label(s, w->stack, LABEL_PREVIEW);
+	const char *had = data_settings(s, w->stack).preview_of;
 
 	if (str_eq(w->source, w->stack) ||
 	    (controllers_has_stack(s, w->stack) && !str_eq(had, w->source)))
@@ -639,7 +639,7 @@ delete_clones(struct copying *w, struct err *e)
 	const struct stack_data own = data_of_stack(&w->v, w->stack);
 
 	if (controllers_has_stack(w->v.state, w->stack) &&
-	    data_label(w->v.state, w->stack, LABEL_PREVIEW) == NULL)
+	    data_settings(w->v.state, w->stack).preview_of == NULL)
 		return err_set(
 			e, -EEXIST,
 			"stack %s is no preview, so its data exists only once: "

@@ -115,7 +115,7 @@ fate_of(struct homes_view *v, const struct volume_object *o,
 			o->hostname);
 	if (why == NULL && g->wants.standbys > 0)
 		return fate_with_standby(v, g, to);
-	if (!data_is_protected(v->state, to->stack))
+	if (!data_settings(v->state, to->stack).is_protected)
 		why = "for a standby, write \"" PROTECT_KEY ": true\"";
 	return arena_printf(&v->arena, "waits for %s; %s", o->hostname,
 			    why ?: "its labels decline a standby");

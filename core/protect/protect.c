@@ -11,7 +11,9 @@ protect_remembered(const struct state *s, const char *stack)
 	const struct volume_object *last = NULL;
 
 	if (controllers_has_stack(s, stack))
-		return data_label(s, stack, LABEL_PROTECT);
+		return str_or(enum_name(&protect_level_names,
+					(int)data_settings(s, stack).level),
+			      NULL);
 	state_each (struct volume_object, o, s, OBJECT_VOLUME)
 		if (str_eq(kvs_get(&o->labels, LABEL_PROTECT_STACK), stack) &&
 		    o->claims.count > 0 &&

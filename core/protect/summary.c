@@ -85,7 +85,7 @@ version_text(struct homes_view *v, const char *stack, bool has_data)
 	struct err ignored;
 
 	if (good == NULL)
-		return has_data && data_is_protected(v->state, stack)
+		return has_data && data_settings(v->state, stack).is_protected
 			       ? "there is no earlier one; the next deployment "
 				 "takes a snapshot first"
 			       : "there is no earlier one to return to";
