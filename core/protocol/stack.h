@@ -14,7 +14,8 @@
  * brings the data of Docker's volumes, and asks for the answer's places;
  * only=web,db deploys these services and what they use, and no others;
  * start=true also starts those that are stopped or have completed, and
- * start=false leaves new ones stopped.
+ * start=false leaves new ones stopped; start=stopped-stack only starts a stack
+ * whose services are all stopped.
  *
  * With base=N, the request fails with 412 if the stack has changed since entry
  * N, which the client read its variables from. With queue=true, a request that
@@ -47,6 +48,8 @@
 #define STACK_DEPENDS_OPTIONAL                                                 \
 	":optional" /* a fourth word: required: false                          \
 		     */
+
+#define START_IF_ALL_STOPPED "stopped-stack"
 
 /* Returns whether a user has written this digest into the image's name. */
 bool spec_names_digest(const struct service_spec *spec, const char *digest);

@@ -335,7 +335,9 @@ stack_keep_stopped(struct stack_work *w)
 	const bool is_asked = str_eq(start, "false");
 	const bool is_stopped = is_asked || is_all_stopped(w);
 
-	if (*start != '\0' && !is_asked) {
+	if (str_eq(start, START_IF_ALL_STOPPED)
+		    ? is_stopped && str_empty(request_query(w->c->r, "only"))
+		    : *start != '\0' && !is_asked) {
 		start_deployed(w);
 		return;
 	}

@@ -3,6 +3,7 @@
 
 #include "core/base/mem.h"
 #include "core/base/str.h"
+#include "core/model/image/load.h"
 #include "core/model/naming.h"
 #include "net/cli/docker/docker.h"
 #include "net/cli/image/credentials.h"
@@ -20,6 +21,15 @@
 
 #define NEEDS_FOLDER                                                           \
 	"%s runs programs on the project's folder, so it takes no --archive"
+
+#define ATTEMPTS_MAX 10 /* while others keep changing the stack */
+
+struct submission {
+	bool dry_run;
+	struct buf *answer;
+	struct arena arena;	   /* of all attempts */
+	struct stack_files *files; /* of the latest one */
+};
 
 /* ---- the request ----------------------------------------------------- */
 
@@ -200,36 +210,97 @@ stack_prepare_images(struct cli *cli, const struct parsed *p, bool builds,
 	return r;
 }
 
+/* A dry run builds nothing, so it plans as if the missing images existed. */
+static void
+pretend_builds(struct cli *cli, struct stack_files *f)
+{
+	const struct doc *all = doc_get(f->doc, "services");
+
+	for (uint32_t i = 0; i < f->stack.services.count; i++) {
+		struct stack_service *s = &f->stack.services.v[i];
+
+		if (!s->local_image || doc_get(&all->v[i], "build") == NULL ||
+		    stack_has_image(cli, f, &s->spec))
+			continue;
+		s->local_image = false;
+		cli_put(cli->err,
+			arena_printf(&cli->arena,
+				     "%s: the image %s would be built first\n",
+				     s->spec.name, spec_image(&s->spec)));
+	}
+}
+
+/* Gives the services the images that --build has made for the earlier reading.
+ * Returns false if the files now name another image. */
+static bool
+reuse_builds(const struct stack_files *earlier, struct stack_files *f,
+	     struct arena *a)
+{
+	const struct doc *all = doc_get(earlier->doc, "services");
+
+	if (earlier->stack.services.count != f->stack.services.count)
+		return false;
+	for (uint32_t i = 0; i < f->stack.services.count; i++)
+		if (doc_get(&all->v[i], "build") != NULL &&
+		    !stack_reuse_image(&earlier->stack.services.v[i].spec,
+				       &f->stack, a))
+			return false;
+	return true;
+}
+
+/* earlier is the last attempt, whose base was outdated; or NULL. */
+static int
+attempt(struct cli *cli, const struct parsed *p, struct submission *s,
+	const struct stack_files *earlier, struct err *e)
+{
+	struct stack_files *f = arena_alloc(&s->arena, sizeof(*f));
+	const bool builds_missing = stack_options(p)->is_project &&
+				    !stack_options(p)->never_builds &&
+				    !flag_given(p, "archive");
+	bool builds = !s->dry_run &&
+		      (flag_bool(p, "build") || stack_options(p)->is_project);
+	int r = stack_read(cli, p, &s->arena, f, e)
+			?: stack_check_name(f->stack.name, e);
+
+	s->files = f;
+	if (r == 0 && earlier != NULL && flag_bool(p, "build"))
+		builds = !reuse_builds(earlier, f, &s->arena);
+	r = r ?: stack_prepare_images(cli, p, builds, f, &s->arena, e);
+	if (r == 0 && s->dry_run && builds_missing)
+		pretend_builds(cli, f);
+	return r ?: stack_send(cli, p, f, s->dry_run, s->answer, e);
+}
+
 /* Sends what the compose files say. *ret_name and the answer are in the cli's
  * arena. */
 static int
 deploy(struct cli *cli, const struct parsed *p, bool dry_run,
        const char **ret_name, struct buf *ret_body, struct err *e)
 {
-	struct stack_files f;
-	struct stack *s = &f.stack;
-	struct arena a;
+	struct submission s = { dry_run, .answer = ret_body };
+	struct stack_options options = *stack_options(p);
+	struct stack_input input = { 0 };
+	struct parsed q = *p;
 	int r;
 
-	arena_init(&a);
-	r = stack_read(cli, p, &a, &f, e);
+	options.input = options.input ?: &input;
+	q.options = &options;
+	r = attempt(cli, &q, &s, NULL, e);
+	for (int i = 1; r == -ESTALE && i < ATTEMPTS_MAX; i++) {
+		fputs("Somebody has changed the stack meanwhile, so its files "
+		      "and variables are read again.\n",
+		      cli->err);
+		r = attempt(cli, &q, &s, s.files, e);
+	}
 	if (r == 0)
-		r = stack_check_name(s->name, e);
-	if (r == 0)
-		r = stack_prepare_images(cli, p,
-					 !dry_run &&
-						 (flag_bool(p, "build") ||
-						  stack_options(p)->is_project),
-					 &f, &a, e);
-	if (r == 0)
-		r = stack_send(cli, p, &f, dry_run, ret_body, e);
-	if (r == 0)
-		stack_warn_of_images(cli, &f);
+		stack_warn_of_images(cli, s.files);
 	if (r == 0 && !dry_run && flag_bool(p, "detach"))
-		for (uint32_t i = 0; i < s->services.count; i++)
-			warnings_print_of_image(cli, &s->services.v[i].spec);
-	*ret_name = arena_strdup(&cli->arena, str_or(s->name, ""));
-	arena_wipe(&a);
+		for (uint32_t i = 0; i < s.files->stack.services.count; i++)
+			warnings_print_of_image(
+				cli, &s.files->stack.services.v[i].spec);
+	*ret_name = arena_strdup(&cli->arena, str_or(s.files->stack.name, ""));
+	tar_tree_free(input.archive.tree);
+	arena_wipe(&s.arena);
 	return r;
 }
 

@@ -433,3 +433,20 @@ stack_warn_of_images(struct cli *cli, const struct stack_files *f)
 				cli_clean(a, x->tag_error));
 	}
 }
+
+bool
+stack_reuse_image(const struct service_spec *from, struct stack *to,
+		  struct arena *a)
+{
+	bool is_used = false;
+
+	for (uint32_t i = 0; i < to->services.count; i++) {
+		struct service_spec *s = &to->services.v[i].spec;
+
+		if (!str_eq(written(from), written(s)))
+			continue;
+		copy_image(&from->task, &s->task, a);
+		is_used = true;
+	}
+	return is_used;
+}

@@ -2,12 +2,14 @@
 #include "net/cli/stack/options.h"
 
 #include "core/base/str.h"
+#include "core/protocol/stack.h"
 
 static const struct stack_options of_stack = { 0 };
 
 static const struct stack_options of_up = {
 	.is_project = true,
 	.has_summary = true,
+	.start = START_IF_ALL_STOPPED,
 };
 
 static const struct stack_options of_compose = {

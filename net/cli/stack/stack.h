@@ -265,6 +265,10 @@ bool stack_has_image(struct cli *cli, const struct stack_files *f,
 		     const struct service_spec *s);
 /* image.c: returns the digest of the load that the tag of s means, or NULL. */
 const char *stack_recorded_image(struct cli *cli, const struct service_spec *s);
+/* image.c: gives the pinned image of from to the services whose file names the
+ * same one. Returns false if there are none. */
+bool stack_reuse_image(const struct service_spec *from, struct stack *to,
+		       struct arena *a);
 /* Names the images that stack_pin_images() could not pin. */
 void stack_warn_of_images(struct cli *cli, const struct stack_files *f);
 

@@ -45,6 +45,7 @@ class Counter:
 
     def __init__(self, n, path):
         self.target, self.host, self.lines = n.host[len("unix://"):], "unix://" + path, []
+        self.before_deploy = None  # is called once
         self.server = socket.socket(socket.AF_UNIX)
         self.server.bind(path)
         self.server.listen()
@@ -61,6 +62,9 @@ class Counter:
         try:
             while data := source.recv(65536):
                 self.lines += re.findall(rb"^([A-Z]+ /\S*) HTTP/1", data, re.M)
+                if self.before_deploy and re.match(rb"POST \S+/deploy", data):
+                    action, self.before_deploy = self.before_deploy, None
+                    action()
                 sink.sendall(data)
             sink.shutdown(socket.SHUT_WR)
         except OSError:
@@ -199,3 +203,45 @@ def test_an_image_that_was_rolled_back_stays_away_until_it_is_loaded_again():
         check(up(2) == "good", "the bad image is back")
         build("bad")
         check(up(2) == "bad", "a new load is ignored")
+
+
+def test_up_gives_advice_that_works():
+    ports = {"ports": ["8080:80"]}
+    job = service("true", restart="no", deploy={"mode": "replicated-job"})
+    with Cluster(1) as c:
+        s = Shop(c)
+        said = s.up({"app": {"build": "."}}, "--dry-run", ok=False)
+        check_in("would be built", said)
+        check_in("shop_app: the service is created", said)
+        s.up({"web": service(**ports), "job": job})
+        said = s.up({"web": service(**ports), "job": job}, "--dry-run", "job", ok=False)
+        check("runs again" in said and "failed" not in said, said)
+        check_in("--remove-orphans removes it", s.up({"app": service(**ports)}, ok=False))
+        s.up({"app": service(**ports)}, "--remove-orphans")
+        s.m.swarm("stack", "stop", "--stack", "shop")
+        s.up({"app": service(**ports)})
+        s.m.swarm("exec", "shop_app", "true")
+
+
+@long
+def test_a_slow_client_keeps_the_changes_of_another():
+    """Its request is held back while a colleague changes a variable and the level."""
+    services = {"web": service(environment={"PASSWORD": "${PASSWORD}"})}
+    with Cluster(1) as c:
+        s = Shop(c)
+        env = os.path.join(c.dir, "ann.env")
+
+        def ann(password, **top):
+            with open(env, "w") as f:
+                f.write("PASSWORD=" + password)
+            s.up(services, "--env-file", env, **top)
+        ann("leaked", **{"x-protect": False})
+        gate = Counter(s.m, os.path.join(c.dir, "slow.sock"))
+        gate.before_deploy = lambda: ann("new", **{"x-protect": True})
+        slow = json.dumps({"services": {**services, "more": service()}}).encode()
+        said = s.m.command([SWARM, "-H", gate.host, "up", "-p", "shop", "-f", "-"],
+                           stdin=slow, stderr=True)
+        check_in("read again", said)
+        check(s.m.swarm("exec", "shop_web", "sh", "-c", "echo $PASSWORD") == "new\n", said)
+        check(s.m.swarm("status", "-p", "shop", "--format", "{{.Protect}}") == "true\n", said)
+        s.m.swarm("exec", "shop_more", "true")
