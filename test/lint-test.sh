@@ -48,6 +48,12 @@ if PATH=build/deps/actionlint/bin:$PATH command -v actionlint >/dev/null; then
 	plant workflow '"runs-on" section is missing' .github/workflows/x.yml \
 		'on: push\njobs:\n  x:\n    steps:\n      - run: make\n'
 fi
+plant message_words 'reads a message' core/base/mem.c \
+	'bool x = str_starts(text,\n\t"waiting for");\n'
+plant message_macro 'reads a message' core/base/mem.c \
+	'#define WAITS "it waits"\nbool x = strstr(str_or(t, ""), WAITS);\n'
+plant message_field 'reads a message' core/base/mem.c \
+	'bool x = str_eq(t->status.err, "gone");\n'
 plant upward_include 'may not call' core/base/mem.c \
 	'#include "core/codec/type.h"\n'
 plant sideways_include 'may not call' store/store.h \

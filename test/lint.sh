@@ -221,6 +221,50 @@ grep -nE -e '->(state = VOLUME_|was_epoch = )' \
 	$(echo "$sources" | grep '^core/' | grep -v '^core/model/volumes.c') /dev/null |
 	sed 's/^/lint: use a transition of core\/model\/volumes.h: /' | grep . && bad=1
 
+# Decisions read codes, not messages (core/model/reason/reason.h). So nothing is
+# compared with words, nor an error with a constant, except in old.c and in the
+# readers of what other programs write.
+foreign='core/cert/exchange.c core/compose/ core/model/expand.c core/model/log_tag.c
+ core/model/reason/old.c core/model/team/sshd.c core/protocol/backup/order.c
+ core/proxy/change.c exec/oci/runtime.c exec/runner/prepare.c
+ exec/session/session_start.c net/cli/cli.c net/cli/container/cmd_run.c net/cli/docker/program.c
+ net/cli/image/credential_helper.c net/cli/machine/root_shell.c net/cli/ssh.c
+ net/proxy/ net/registry/refusal.c net/restic/'
+awk -v foreign="$foreign" '
+	BEGIN { split(foreign, others) }
+	FNR == 1 {
+		text = ""
+		skips = 0
+		for (i in others)
+			skips += index(FILENAME, others[i]) == 1
+	}
+	{ sub(/\/\*.*|^[ \t]*\* .*|\\$/, ""); text = text $0 }
+	text ~ /^#define [A-Z_]+[ \t]*$/ { next }
+	!skips && text ~ /^#define [A-Z_]+[ \t]*"/ {
+		split(text, part, /[ \t"]+/)
+		if (text ~ /^[^"]*"[^"]*[a-z] [a-z]/)
+			sentence[part[2]] = 1
+	}
+	text ~ /^#|[;{}][ \t]*$/ {
+		while (!skips && match(text, /(str(case)?str|strn?cmp|str_(eq|starts|ends))\(([^()"]|"[^"]*"|\(([^()"]|"[^"]*")*\))*\)/)) {
+			calls[++count] = substr(text, RSTART, RLENGTH)
+			place[count] = FILENAME ":" FNR
+			text = substr(text, RSTART + RLENGTH)
+		}
+		text = ""
+	}
+	END {
+		for (i = 1; i <= count; i++) {
+			last = calls[i]
+			gsub(/^[^,]*(, ""\))?,[ \t]*|\)$/, "", last)
+			if (calls[i] !~ /path,/ && (last in sentence ||
+			    last ~ /^"[^"]*[a-z] [a-z]/ ||
+			    (calls[i] ~ /[>.(](err|msg|message|why),/ &&
+			     last ~ /^("[^"]*[a-z]|[A-Z_]+$)/)))
+				print "lint: " place[i] ": reads a message; use a code of core/model/reason/reason.h"
+		}
+	}' $sources | grep . && bad=1
+
 # A comment gives the fact in place: it cites no document that is not here, and
 # names no source file that is gone.
 {

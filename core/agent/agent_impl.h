@@ -34,6 +34,7 @@
 #include "core/agent/health_log.h"
 #include "core/base/arena.h"
 #include "core/codec/type.h"
+#include "core/model/status.h"
 
 #define LOCAL_TASKS_MAX 65536
 #define EXIT_LOST 255 /* as in Docker, after the host was restarted */
@@ -220,6 +221,7 @@ void freeze_report(struct agent *a, struct local_task *lt,
 /* Never goes back to an earlier state. message NULL keeps the last message. */
 void status_set(struct agent *a, struct local_task *lt, enum task_state state,
 		const char *message, const char *err);
+void status_shutdown(struct agent *a, struct local_task *lt, enum reason r);
 void status_container(struct local_task *lt);
 void status_health(struct agent *a, struct local_task *lt);
 /* Tells which image a task without a pin has got: core/model/image/pin.h. */
@@ -346,7 +348,7 @@ bool follow_comes_back(struct agent *a, struct local_task *lt);
 /* The same for one that has ended so, if no manager has heard of that. */
 bool follow_take_back(struct agent *a, struct local_task *lt);
 /* Returns the status message of a task that was stopped. */
-const char *follow_message(const struct agent *a, const struct local_task *lt);
+enum reason follow_reason(const struct agent *a, const struct local_task *lt);
 /* Steps the tasks that depend on a relative. */
 void follow_retry(struct agent *a);
 

@@ -137,11 +137,10 @@ was_orphan(const struct agent *a, const struct local_task *lt)
 	       !task_state_ended(lt->r.status.state);
 }
 
-/* The managers replace a task with this message whatever its restart policy. */
-const char *
-follow_message(const struct agent *a, const struct local_task *lt)
+enum reason
+follow_reason(const struct agent *a, const struct local_task *lt)
 {
-	return was_orphan(a, lt) ? TASK_RESTARTED : "shutdown";
+	return was_orphan(a, lt) ? REASON_RESTARTED : REASON_NONE;
 }
 
 static void
@@ -168,10 +167,11 @@ follow_take_back(struct agent *a, struct local_task *lt)
 {
 	if (!is_follower(lt) || life_is_unwanted(a, lt) ||
 	    lt->r.phase != PHASE_ENDED || lt->r.status.state != TASK_SHUTDOWN ||
-	    !str_eq(lt->r.status.message, TASK_RESTARTED))
+	    !task_status_is_restart(&lt->r.status))
 		return false;
 	lt->r.status.state = lt->r.ended_unready ? TASK_STARTING : TASK_RUNNING;
 	lt->r.status.message = "started";
+	lt->r.status.reason = NULL;
 	lt->status_dirty = false;
 	await_owner(a, lt);
 	out_flush(a, lt);

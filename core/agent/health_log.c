@@ -7,6 +7,7 @@
 #include "core/base/json.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
+#include "core/model/reason/old.h"
 
 static char *
 copy_output(const char *output)

@@ -7,7 +7,6 @@
 
 #include "core/base/json.h"
 
-#define HEALTH_SILENT "its check prints nothing, and fails with status "
 #define HEALTH_LOG_MAX 5
 #define HEALTH_OUTPUT_MAX 4096
 #define HEALTH_COMPLAINT_MAX 200

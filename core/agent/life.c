@@ -373,6 +373,7 @@ prepared(struct agent *a, struct local_task *lt, const struct runner_report *r)
 	if (refusal != NULL) {
 		lt->r.status.unnamed = (struct strings){ 0 }; /* unused */
 		fail_and_stop(a, lt, refusal);
+		lt->r.status.reason = reason_name(REASON_LACKS_DATA);
 		return;
 	}
 	if (r->pid != 0 && !lt->comes_back)
@@ -458,11 +459,11 @@ life_exited(struct agent *a, struct local_task *lt,
 	if (lt->r.phase == PHASE_STOPPING && !lt->r.unhealthy) {
 		if (follow_comes_back(a, lt))
 			return;
-		status_set(a, lt, TASK_SHUTDOWN, follow_message(a, lt), "");
+		status_shutdown(a, lt, follow_reason(a, lt));
 	} else if (life_waits_alone(a, lt)) {
 		return;
 	} else if (restart) {
-		status_set(a, lt, TASK_SHUTDOWN, TASK_RESTARTED, "");
+		status_shutdown(a, lt, REASON_RESTARTED);
 	} else {
 		status_end(a, lt);
 		status_last_lines(lt, &r->last_lines);
@@ -684,8 +685,11 @@ life_report(struct agent *a, struct local_task *lt,
 			fail_and_stop(a, lt, r->err);
 		break;
 	case RUNNER_WAITS:
-		if (lt->r.phase == PHASE_PREPARING)
-			status_set(a, lt, TASK_PREPARING, "waiting", r->err);
+		if (lt->r.phase != PHASE_PREPARING)
+			break;
+		status_set(a, lt, TASK_PREPARING, "waiting", r->err);
+		if (r->is_pull && lt->r.status.state == TASK_PREPARING)
+			lt->r.status.reason = reason_name(REASON_PULLING);
 		break;
 	case RUNNER_LACKS:
 		lacks(a, lt, r);

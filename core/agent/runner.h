@@ -190,6 +190,7 @@ struct runner_report {
 	/* FAILED, PORT_LOST, WAITS: one sentence. FROZEN: why nothing changed,
 	 * or NULL. PROBED: the probe's output, truncated. */
 	const char *err;
+	bool is_pull; /* WAITS: err is the progress of a pull */
 	/* PROBED */
 	uint64_t probe_id;
 	bool timed_out; /* if false, exit_code is the probe's */

@@ -109,7 +109,9 @@ standalone_fails(struct agent *a, struct local_task *lt, const char *why)
 	if (!standalone_is(lt) || lt->r.status.state < TASK_READY ||
 	    lt->task->standalone->auto_remove)
 		return false;
-	lt->r.status.err = arena_strdup(&lt->arena, why);
+	task_status_explain(&lt->r.status,
+			    (struct why){ REASON_OTHER, .text = why },
+			    &lt->arena);
 	lt->r.wanted = lt->r.again = false;
 	lt->r.unclaimed = lt->task->standalone->for_run &&
 			  lt->r.started_at == 0 && lt->r.finished_at == 0;
@@ -163,7 +165,8 @@ start(struct agent *a, struct local_task *lt)
 	lt->r.wanted = true;
 	lt->r.restarts = 0;
 	if (!task_state_ended(lt->r.status.state))
-		lt->r.status.err = "";
+		task_status_explain(&lt->r.status, (struct why){ .text = "" },
+				    &lt->arena);
 	lt->restart_ms = a->now.mono_ms;
 	lt->row_dirty = true;
 	if (local_task_is_live(lt) && lt->r.ports.count > 0)

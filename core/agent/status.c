@@ -1,6 +1,7 @@
 /* status.c - what the managers are told about a task: its state, its health,
  * and why it has ended. */
 #include <stdio.h>
+#include <string.h>
 
 #include "core/agent/agent_impl.h"
 #include "core/base/str.h"
@@ -8,6 +9,8 @@
 #include "core/model/image/pin.h"
 #include "core/model/naming.h"
 #include "core/model/proxy/proxy.h"
+#include "core/model/reason/old.h"
+#include "core/model/status.h"
 #include "core/protocol/host_check.h"
 
 /* Exit status of a shell, and of our init, for a missing command (POSIX). */
@@ -27,8 +30,19 @@ status_set(struct agent *a, struct local_task *lt, enum task_state state,
 	s->timestamp = a->now.wall_ns;
 	if (message != NULL)
 		s->message = message;
-	s->err = arena_strdup(&lt->arena, err);
+	task_status_explain(s, (struct why){ REASON_OTHER, .text = err },
+			    &lt->arena);
 	lt->row_dirty = lt->status_dirty = true;
+}
+
+void
+status_shutdown(struct agent *a, struct local_task *lt, enum reason r)
+{
+	if (lt->r.status.state > TASK_SHUTDOWN)
+		return;
+	status_set(a, lt, TASK_SHUTDOWN,
+		   r == REASON_RESTARTED ? TASK_RESTARTED : "shutdown", "");
+	lt->r.status.reason = reason_name(r);
 }
 
 void
@@ -112,7 +126,8 @@ say_exit(const struct local_task *lt, bool oom, char *out, size_t len)
 	char head[48] = "task";
 
 	if (lt->r.unhealthy && !str_empty(lt->r.complaint)) {
-		cause = str_starts(lt->r.complaint, HEALTH_SILENT)
+		cause = old_after(lt->r.complaint, PHRASE_HEALTH_SILENT) ==
+					lt->r.complaint + strlen(HEALTH_SILENT)
 				? ": unhealthy container: "
 				: ": unhealthy: ";
 		complaint = lt->r.complaint;

@@ -77,8 +77,8 @@ unnamed_refusal(const struct local_task *lt, struct arena *a)
 		if (!strings_has(&lt->r.status.unnamed, path))
 			return arena_printf(
 				a,
-				UNNAMED_REFUSAL
-				"%s, where its image and file no longer have a "
+				"it would start without its data at %s, where "
+				"its image and file no longer have a "
 				"volume: add that path to its \"volumes:\", or "
 				"leave the data behind by " LABEL_EPHEMERAL
 				"=%s in deploy.labels",

@@ -17,6 +17,7 @@
 #include "core/base/str.h"
 #include "core/manager/feature.h"
 #include "core/model/naming.h"
+#include "core/model/reason/old.h"
 #include "core/protocol/http_text.h"
 #include "core/protocol/stack.h"
 
@@ -242,29 +243,31 @@ static const struct {
 	const char *path_end;
 	const char *flag;
 } later[] = {
-	{ "Privileges: is not supported yet",
-	  "--credential-spec (and other privileges)" },
-	{ "GenericResources: is not supported yet", "--generic-resource" },
-	{ "SwapBytes: is not supported yet", "--memory-swap" },
-	{ "MemorySwappiness: is not supported yet", "--memory-swappiness" },
-	{ "IPv6Address: is not supported yet", "--ip6" },
-	{ "LinkLocalIPs: is not supported yet", "--link-local-ip" },
-	{ "Links: is not supported yet", "--link" },
-	{ "DriverOpts: is not supported yet", "--driver-opt" },
-	{ "GwPriority: is not supported yet", "--gw-priority" },
-	{ "SigningCACert: is not supported yet", "--ca-cert" },
-	{ "SigningCAKey: is not supported yet", "--ca-key" },
+	{ "Privileges", "--credential-spec (and other privileges)" },
+	{ "GenericResources", "--generic-resource" },
+	{ "SwapBytes", "--memory-swap" },
+	{ "MemorySwappiness", "--memory-swappiness" },
+	{ "IPv6Address", "--ip6" },
+	{ "LinkLocalIPs", "--link-local-ip" },
+	{ "Links", "--link" },
+	{ "DriverOpts", "--driver-opt" },
+	{ "GwPriority", "--gw-priority" },
+	{ "SigningCACert", "--ca-cert" },
+	{ "SigningCAKey", "--ca-key" },
 };
 
 static void
 body_error(struct control *c, const char *why)
 {
-	if (!str_ends(why, "is not supported yet")) {
+	const char *rest = old_after(why, PHRASE_NOT_SUPPORTED);
+	const char *path = arena_strndup(c->a, why, strcspn(why, ":"));
+
+	if (rest == NULL || *rest != '\0') {
 		control_error(c->ret, 400, "%s", why);
 		return;
 	}
 	for (size_t i = 0; i < ARRAY_LEN(later); i++) {
-		if (!str_ends(why, later[i].path_end))
+		if (!str_ends(path, later[i].path_end))
 			continue;
 		control_error(c->ret, 501, "%s is not supported yet",
 			      later[i].flag);

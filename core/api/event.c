@@ -166,10 +166,11 @@ is_bookkeeping(const struct service *before, const struct service *after)
 	rest.head = before->head;
 	rest.fallback = before->fallback;
 	if (before->update_status != NULL && after->update_status != NULL) {
-		status = *after->update_status;
-		noted |=
-			!str_eq(status.message, before->update_status->message);
-		status.message = before->update_status->message;
+		status = *before->update_status;
+		noted |= !str_eq(status.message, after->update_status->message);
+		status.state = after->update_status->state;
+		status.started_at = after->update_status->started_at;
+		status.completed_at = after->update_status->completed_at;
 		rest.update_status = &status;
 	}
 	return noted && model_equal(&service_type, before, &rest);

@@ -4,6 +4,7 @@
 #include "core/api/control_impl.h"
 #include "core/manager/controllers_impl.h"
 #include "core/model/naming.h"
+#include "core/model/status.h"
 
 /* Returns whether the task ended on its own and unsuccessfully. */
 static bool
@@ -60,7 +61,7 @@ reason(const struct state *s, const struct task *old, const struct task *t,
 	if (!str_empty(old->owner_id) && old->follows_data)
 		return "it follows the task whose network it uses";
 	if (old->status.state == TASK_SHUTDOWN &&
-	    str_eq(old->status.message, TASK_RESTARTED))
+	    task_status_is_restart(&old->status))
 		return "a user restarted it";
 	if (enforcer_refuses(old))
 		return old->status.err;

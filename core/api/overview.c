@@ -20,6 +20,7 @@
 #include "core/manager/controllers.h"
 #include "core/model/disk_space.h"
 #include "core/model/naming.h"
+#include "core/model/reason/old.h"
 #include "core/protocol/stack.h"
 
 struct overview {
@@ -44,7 +45,7 @@ static void
 put_reason(struct overview *o, const char *key, const char *s)
 {
 	if (s != NULL)
-		s = arena_strndup(o->c->a, s, rights_public_len(s));
+		s = arena_strndup(o->c->a, s, old_public_len(s));
 	put_text(&o->w, key, s);
 }
 

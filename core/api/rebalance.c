@@ -11,6 +11,7 @@
 #include "core/codec/strings.h"
 #include "core/manager/scheduler/rebalance.h"
 #include "core/model/naming.h"
+#include "core/model/status.h"
 
 /* Returns false and sets the reply if the service cannot be rebalanced. */
 static bool
@@ -75,6 +76,7 @@ control_replace_tasks(struct control *c, struct service *s,
 	s->update_status->state = UPDATE_UPDATING;
 	s->update_status->started_at = c->env->now.wall_ns;
 	s->update_status->message = arena_strdup(a, message);
+	update_status_wait(s->update_status, NULL, a);
 }
 
 static void

@@ -8,6 +8,7 @@
 #include "core/manager/node_grace.h"
 #include "core/model/drill.h"
 #include "core/model/lineage.h"
+#include "core/model/reason/reason.h"
 #include "core/model/system_image.h"
 #include "core/model/volumes.h"
 
@@ -59,6 +60,7 @@ put_lost(const struct node_object *old, enum backup_identity identity,
 	if (n->status.state != NODE_DOWN) {
 		n->status.state = NODE_DOWN;
 		n->status.message = NODE_GRACE_SILENT;
+		n->status.reason = reason_name(REASON_NODE_SILENT);
 		n->down_since = tx->wall_ns;
 	}
 	if (identity == BACKUP_REHEARSAL) {
@@ -121,7 +123,8 @@ interrupt_drills(const struct state *s, struct tx *tx)
 			continue;
 		to = object_clone(d);
 		to->phase = DRILL_REMOVING;
-		to->err = DRILL_INTERRUPTED;
+		to->err = "the cluster was restored before it ended";
+		to->reason = reason_name(REASON_INTERRUPTED);
 		to->task_id = NULL;
 		tx_put(tx, to, TX_ANY);
 	}

@@ -57,18 +57,17 @@ is_recovering(const struct state *state, const struct backup_series *s)
 }
 
 /* Its tasks are tied to nothing, and would begin with an empty volume. */
-static const char *
+static const struct why *
 hold_global(const struct state *state, const struct service *s, struct arena *a)
 {
 	state_each (struct backup_series, x, state, OBJECT_SERIES) {
 		const struct volume_object *o = state_get(
 			state, OBJECT_VOLUME, str_or(x->of.volume_id, ""));
-		const char *why = NULL;
+		const struct why *why = NULL;
 
 		if (o != NULL)
 			why = is_recovering(state, x)
-				      ? arena_printf(
-						a,
+				      ? why_new(a, REASON_OTHER,
 						"waiting for the restore of %s",
 						stay_word(o->name, a))
 				      : series_doubt(state, x, a);
@@ -95,7 +94,7 @@ is_being_restored(const struct state *state, const char *image)
 	return false;
 }
 
-static const char *
+static const struct why *
 backups_hold_service(const struct state *state, const struct service *s,
 		     struct arena *a)
 {
@@ -104,12 +103,13 @@ backups_hold_service(const struct state *state, const struct service *s,
 	if (backups_target(state) == NULL)
 		return NULL;
 	if (is_being_restored(state, series_image(s, a)))
-		return "waiting for the restore of its image";
+		return why_other(a, "waiting for the restore of its image");
 	if (s->spec.task.container != NULL)
 		files = secret_data_images(s->spec.task.container, a);
 	for (uint32_t i = 0; i < files.count; i++)
 		if (is_being_restored(state, files.v[i]))
-			return "waiting for the restore of its files";
+			return why_other(
+				a, "waiting for the restore of its files");
 	return mode_is_per_node(mode_of(&s->spec)) ? hold_global(state, s, a)
 						   : NULL;
 }

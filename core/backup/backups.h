@@ -21,7 +21,6 @@
 
 #define BACKUP_NEVER INT64_MAX
 #define BACKUP_CANCELLED "a user cancelled it"
-#define BACKUP_MOVED "it was moved, replaced or removed meanwhile: try again"
 #define BACKUP_NO_TARGET "the cluster has no target for backups"
 #define BACKUP_TARGET_REMEDY "swarm backup target set REPOSITORY"
 

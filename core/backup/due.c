@@ -7,6 +7,7 @@
 #include "core/base/str.h"
 #include "core/calendar/cron.h"
 #include "core/manager/homes/cargo.h"
+#include "core/model/reason/reason.h"
 #include "core/model/stack/protect.h"
 #include "core/state/tags.h"
 
@@ -161,7 +162,7 @@ due_at(struct homes_view *v, const struct backup_series *s)
 		return BACKUP_NEVER;
 	next = due_next(p.schedule, tried);
 	return next < retry || p.mode == BACKUP_STOP ||
-			       str_eq(s->err, BACKUP_CANCELLED)
+			       reason_is(s->reason, s->err, REASON_CANCELLED)
 		       ? next
 		       : retry;
 }

@@ -6,6 +6,7 @@
 #include "core/base/str.h"
 #include "core/manager/upgrade.h"
 #include "core/model/lineage.h"
+#include "core/model/reason/old.h"
 #include "core/protocol/backup/catalog.h"
 
 #define WEEKS_IN_TURN 4
@@ -207,8 +208,7 @@ note_absence(struct job_turn *t, const struct backup_series *s,
 {
 	const struct backup_target *target = backups_target(t->v->state);
 	const bool is_missing =
-		f->lacks_last ||
-		strstr(str_or(t->j->err, ""), BACKUP_NO_REPOSITORY) != NULL;
+		f->lacks_last || old_says(t->j->err, PHRASE_NO_REPOSITORY);
 
 	if (is_missing == s->is_missing || s->good_at == 0 ||
 	    s->good_index > t->j->head.made ||

@@ -13,6 +13,7 @@
 #include "core/manager/system/system.h"
 #include "core/manager/upgrade.h"
 #include "core/model/naming.h"
+#include "core/model/reason/reason.h"
 
 #define KEPT_NS (5 * MINUTE_NS)	      /* a job that has ended, with its log */
 #define FAILED_KEPT_NS (24 * HOUR_NS) /* unless there are .. */
@@ -37,14 +38,22 @@ jobs_copy(struct job_turn *t, const char *text)
 	return arena_strdup(object_arena(jobs_edit(t)), text);
 }
 
+static void
+jobs_fail_for(struct job_turn *t, enum reason r, const char *text)
+{
+	if (!str_empty(t->j->err))
+		return;
+	jobs_edit(t)->err = jobs_copy(t, text);
+	jobs_edit(t)->reason = reason_name(r);
+}
+
 void
 jobs_fail(struct job_turn *t, const char *fmt, ...)
 {
 	va_list ap;
 
 	va_start(ap, fmt);
-	if (str_empty(t->j->err))
-		jobs_edit(t)->err = jobs_copy(t, arena_vprintf(t->a, fmt, ap));
+	jobs_fail_for(t, REASON_OTHER, arena_vprintf(t->a, fmt, ap));
 	va_end(ap);
 }
 
@@ -286,6 +295,7 @@ await_node(struct job_turn *t)
 		return;
 	s = homes_edit(t->v, from);
 	s->failures = 1;
+	s->reason = reason_name(REASON_OTHER);
 	s->err = "no active node suits its services and lacks a volume of that "
 		 "name: join or label one";
 }
@@ -330,7 +340,9 @@ check_volume(struct job_turn *t)
 {
 	if ((t->o != NULL ? t->o->epoch : 0) != t->j->epoch ||
 	    jobs_end(jobs_on_volume(t->v, t->j->of.volume_id), kind_of(t->j)))
-		jobs_fail(t, BACKUP_MOVED);
+		jobs_fail_for(t, REASON_VOLUME_CHANGED,
+			      "it was moved, replaced or removed meanwhile: "
+			      "try again");
 	else if (t->j->verb == BACKUP_SAVE && t->o != NULL &&
 		 homes_is_missing(t->v, t->o))
 		jobs_fail(t, "it is missing on %s: see \"swarm problems\"",

@@ -7,6 +7,7 @@
 #include "core/api/problems/finders.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
+#include "core/model/reason/reason.h"
 #include "core/protocol/backup/catalog.h"
 
 #define REPEAT_NS (180 * NS_PER_S)
@@ -80,7 +81,8 @@ find_backup_of_other_data(const struct search *s, const void *object,
 static bool
 is_repeated_after_move(const struct search *s, const struct backup_series *x)
 {
-	return x->failures == 1 && str_eq(x->err, BACKUP_MOVED) &&
+	return x->failures == 1 &&
+	       reason_is(x->reason, x->err, REASON_VOLUME_CHANGED) &&
 	       series_policy(s->homes, &x->of).mode != BACKUP_STOP &&
 	       llabs(s->env->now.wall_ns - x->tried_at) < REPEAT_NS;
 }
@@ -93,7 +95,8 @@ find_backup_failed(const struct search *s, const void *object,
 	const struct backup_series *x = object;
 
 	if (x->failures == 0 || x->scheduled_at == 0 || x->is_lost ||
-	    str_eq(x->err, BACKUP_CANCELLED) || is_repeated_after_move(s, x))
+	    reason_is(x->reason, x->err, REASON_CANCELLED) ||
+	    is_repeated_after_move(s, x))
 		return false;
 	ret->cause =
 		arena_printf(s->a, "the last backup of %s failed: %s",

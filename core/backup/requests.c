@@ -11,6 +11,7 @@
 #include "core/manager/homes/stay.h"
 #include "core/manager/upgrade.h"
 #include "core/model/naming.h"
+#include "core/model/reason/reason.h"
 #include "core/model/text.h"
 #include "core/protocol/backup/order.h"
 #include "core/protocol/volume.h"
@@ -542,8 +543,10 @@ give_up(struct homes_view *v, const struct backup_series *from)
 	s = homes_edit(v, from);
 	s->is_lost = false;
 	s->failures = 0;
-	if (s->of.kind == BACKUP_OF_IMAGE) /* or it is found lost again */
+	if (s->of.kind == BACKUP_OF_IMAGE) { /* or it is found lost again */
 		s->err = BACKUP_CANCELLED;
+		s->reason = reason_name(REASON_CANCELLED);
+	}
 }
 
 /* The second hook still runs, unless that is what the job waits for. */
@@ -551,6 +554,7 @@ static void
 cancel(struct backup_job *j)
 {
 	j->err = BACKUP_CANCELLED;
+	j->reason = reason_name(REASON_CANCELLED);
 	if (j->phase == BACKUP_AFTER)
 		j->policy.after = NULL;
 }

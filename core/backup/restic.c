@@ -11,6 +11,7 @@
 #include "core/manager/system/system.h"
 #include "core/model/host/policy.h"
 #include "core/model/naming.h"
+#include "core/model/reason/old.h"
 #include "core/protocol/backup/order.h"
 
 #define NO_RESULT                                                              \
@@ -310,7 +311,7 @@ explain(struct job_turn *t, const char *why)
 				    why);
 	return arena_printf(t->a, "cannot run restic on %s: %s%s",
 			    node_name(homes_node(t->v, t->j->node_id)), why,
-			    str_starts(why, "No such image")
+			    old_says(why, PHRASE_NO_IMAGE)
 				    ? "; load an image with restic, and name "
 				      "it by --backup-image"
 				    : "");
@@ -339,7 +340,7 @@ blame_name(struct job_turn *t, const char *err)
 
 	if (t->j->of.kind != BACKUP_OF_VOLUME ||
 	    series_get(t->v, &t->j->of) != NULL ||
-	    strstr(err, BACKUP_NO_REPOSITORY) == NULL)
+	    !old_says(err, PHRASE_NO_REPOSITORY))
 		return err;
 	for (uint32_t i = 0; i < all.count; i++)
 		if (str_ends(all.v[i]->name, suffix))

@@ -10,6 +10,7 @@
 #include "core/manager/homes/stay.h"
 #include "core/manager/references.h"
 #include "core/model/naming.h"
+#include "core/model/reason/reason.h"
 #include "core/state/tags.h"
 
 /* The volumes of a rollback share one backup of the state. */
@@ -390,7 +391,7 @@ is_only_in_backup(struct homes_view *v, const struct backup_series *s)
 	uint64_t key;
 
 	if (s->of.kind != BACKUP_OF_IMAGE || !series_is_gone(v, s) ||
-	    str_eq(s->err, BACKUP_CANCELLED) ||
+	    reason_is(s->reason, s->err, REASON_CANCELLED) ||
 	    !image_ref_key(s->of.name, &key))
 		return false;
 	for (size_t i = 0; i < v->m->nodes.count; i++) {
@@ -426,9 +427,11 @@ tend(struct homes_view *v, const struct backup_series *s)
 		to->is_lost = true;
 		to->failures = 0;
 	} else if (s->of.kind == BACKUP_OF_IMAGE && s->failures == 0 &&
-		   str_eq(s->err, BACKUP_CANCELLED) && !series_is_gone(v, s)) {
+		   reason_is(s->reason, s->err, REASON_CANCELLED) &&
+		   !series_is_gone(v, s)) {
 		to = homes_edit(v, s);
-		to->err = NULL; /* its next loss is not given up */
+		/* Its next loss is not given up. */
+		to->err = to->reason = NULL;
 	}
 	save_choice(v, s);
 	follow_volume(v, s);
@@ -550,6 +553,7 @@ series_note(struct job_turn *t)
 	s->tried_at = t->v->now.wall_ns;
 	s->failures = str_empty(j->err) ? 0 : s->failures + 1;
 	s->err = arena_strdup(object_arena(s), j->err);
+	s->reason = arena_strdup(object_arena(s), j->reason);
 	if (j->verb == BACKUP_SAVE && j->data_at != 0)
 		note_good(t, s);
 	if (j->recovers && str_empty(j->err))

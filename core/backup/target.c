@@ -8,6 +8,7 @@
 #include "core/base/str.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/upgrade.h"
+#include "core/model/reason/reason.h"
 #include "core/model/token.h"
 #include "core/protocol/backup/order.h"
 
@@ -56,6 +57,7 @@ end_backups(struct control *c)
 			continue;
 		j = object_clone(from);
 		j->err = "the target was changed meanwhile";
+		j->reason = reason_name(REASON_OTHER);
 		j->data_at = 0;
 		tx_put(&c->ret->tx, j, from->head.version.index);
 	}
@@ -71,7 +73,7 @@ forget_backups(struct control *c)
 		s->good_at = s->tried_at = 0;
 		s->failures = 0;
 		s->known = (struct backup_evidence){ .claim = s->known.claim };
-		s->err = s->node_id = s->hostname = NULL;
+		s->err = s->reason = s->node_id = s->hostname = NULL;
 		tx_put(&c->ret->tx, s, s->head.version.index);
 	}
 }

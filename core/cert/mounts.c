@@ -98,7 +98,7 @@ cert_mounts_complete(const struct state *s, struct service_spec *spec,
 	return r;
 }
 
-const char *
+const struct why *
 cert_mounts_hold(const struct state *state, const struct service *s,
 		 struct arena *a)
 {
@@ -106,10 +106,10 @@ cert_mounts_hold(const struct state *state, const struct service *s,
 
 	for (uint32_t i = 0; (r = ref_at(s, i)) != NULL; i++)
 		if (state_get(state, OBJECT_CONTENT, r->content) == NULL)
-			return arena_printf(a,
-					    "waiting for the certificate of "
-					    "%s: see \"swarm cert ls\"",
-					    r->id);
+			return why_new(a, REASON_OTHER,
+				       "waiting for the certificate of "
+				       "%s: see \"swarm cert ls\"",
+				       r->id);
 	return NULL;
 }
 

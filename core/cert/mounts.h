@@ -19,8 +19,8 @@ int cert_mounts_complete(const struct state *s, struct service_spec *spec,
 /* Returns the host of the i-th file, or NULL after the last one. */
 const char *cert_mounts_host(const struct service *s, uint32_t i);
 /* Returns why tasks of s may not start yet, or NULL. */
-const char *cert_mounts_hold(const struct state *state, const struct service *s,
-			     struct arena *a);
+const struct why *cert_mounts_hold(const struct state *state,
+				   const struct service *s, struct arena *a);
 void cert_mounts_step(struct controllers *m, struct plan *p,
 		      const struct cert_finder *f);
 

@@ -163,6 +163,9 @@ apply_state(const struct node_edit *edit, struct node_object *o, struct now now)
 		o->down_since = now.wall_ns;
 	o->status.state = edit->state;
 	o->status.message = arena_strdup(a, edit->message);
+	o->status.reason = edit->state == NODE_DOWN
+				   ? reason_name(REASON_NODE_SILENT)
+				   : NULL;
 }
 
 /* For core/rollout/changes.h. */
@@ -229,7 +232,12 @@ put_orphans(struct dispatcher *d, const struct worker *w, struct now now,
 		next->status.state = TASK_ORPHANED;
 		next->status.timestamp = now.wall_ns;
 		next->status.message = "orphaned";
-		next->status.err = "its node has been down for a day";
+		task_status_explain(
+			&next->status,
+			(struct why){
+				REASON_OTHER,
+				.text = "its node has been down for a day" },
+			object_arena(next));
 		tx_put(tx, next, t->head.version.index);
 		any = true;
 	}

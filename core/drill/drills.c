@@ -10,6 +10,7 @@
 #include "core/codec/strings.h"
 #include "core/manager/system/system.h"
 #include "core/manager/upgrade.h"
+#include "core/model/reason/reason.h"
 #include "core/model/settings.h"
 #include "core/model/stack/protect.h"
 
@@ -50,8 +51,9 @@ drill_edit(struct homes_view *v, const char *stack)
 const char *
 drill_failure(const struct drill *d)
 {
-	if (str_empty(d->err) || str_eq(d->err, BACKUP_CANCELLED) ||
-	    str_eq(d->err, DRILL_INTERRUPTED))
+	if (str_empty(d->err) ||
+	    reason_is(d->reason, d->err, REASON_CANCELLED) ||
+	    reason_is(d->reason, d->err, REASON_INTERRUPTED))
 		return str_or(d->last_err, NULL);
 	return d->err;
 }
@@ -119,7 +121,7 @@ due_at(const struct drill *d, const char *schedule, int64_t now_ns)
 		return 0;
 	if (str_empty(d->err))
 		return first_missed(d, schedule);
-	if (str_eq(d->err, BACKUP_CANCELLED))
+	if (reason_is(d->reason, d->err, REASON_CANCELLED))
 		return next;
 	return next < d->ended_at + RETRY_NS ? next : d->ended_at + RETRY_NS;
 }
@@ -368,8 +370,13 @@ cancel_drill(struct control *c)
 
 	control_view(c->env, &v);
 	d = drill_of(&v, c->r->target);
-	if (d != NULL && d->phase < DRILL_REMOVING)
-		steps_fail(homes_edit(&v, d), BACKUP_CANCELLED);
+	if (d != NULL && d->phase < DRILL_REMOVING) {
+		struct drill *to = homes_edit(&v, d);
+
+		if (str_empty(to->err))
+			to->reason = reason_name(REASON_CANCELLED);
+		steps_fail(to, BACKUP_CANCELLED);
+	}
 	homes_view_end(&v, &c->ret->tx);
 	if (c->ret->tx.count > 0)
 		control_propose(c, 200, "");

@@ -13,6 +13,7 @@
 #include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 #include "core/manager/homes/dependents.h"
+#include "core/model/reason/old.h"
 
 #define STARTING_NS (1800 * NS_PER_S) /* for all services to be healthy */
 #define CHECKING_NS (3600 * NS_PER_S)
@@ -252,12 +253,11 @@ await_restores(struct plan *p, const struct drill *d)
 static const char *
 with_logs(struct homes_view *v, const struct drill *d, const char *why)
 {
-	const char *see = strstr(why, "; see: swarm service ");
+	const char *see = old_after(why, PHRASE_SEE_SERVICE);
 
 	if (see != NULL)
-		return arena_printf(&v->arena,
-				    "%.*s; see: swarm service logs%s",
-				    (int)(see - why), why, strrchr(see, ' '));
+		return arena_printf(&v->arena, "%.*slogs%s", (int)(see - why),
+				    why, str_or(strrchr(see, ' '), ""));
 	return arena_printf(&v->arena, "%s; see: swarm service logs %s_SERVICE",
 			    why, drill_stack_name(d->stack, &v->arena));
 }
@@ -392,9 +392,12 @@ delete_volume(struct homes_view *v, const struct drill_volume *x)
 	bool is_gone = true;
 
 	if (j != NULL && j->phase != BACKUP_ENDED) {
-		if (j->phase < BACKUP_ARRIVE && str_empty(j->err))
-			((struct backup_job *)homes_edit(v, j))->err =
-				BACKUP_CANCELLED;
+		if (j->phase < BACKUP_ARRIVE && str_empty(j->err)) {
+			struct backup_job *to = homes_edit(v, j);
+
+			to->err = BACKUP_CANCELLED;
+			to->reason = reason_name(REASON_CANCELLED);
+		}
 		return false;
 	}
 	for (uint32_t i = 0; i < all.count; i++) {

@@ -14,6 +14,7 @@
 #include "core/model/host/witness.h"
 #include "core/model/naming.h"
 #include "core/model/port.h"
+#include "core/model/reason/reason.h"
 #include "core/proxy/proxy.h"
 
 #define REASON_MAX 200
@@ -66,7 +67,10 @@ candidate_of(const struct controllers *m, const struct floating *f,
 		s = (struct floating_status){
 			.fitness = FITNESS_UNABLE,
 			.reason = upgrade_is_due(n) ? "has an earlier release"
-						    : FLOATING_IS_DOWN,
+						    : "is down",
+			.code = reason_name(upgrade_is_due(n)
+						    ? REASON_OTHER
+						    : REASON_NODE_DOWN),
 			.mac = s.mac,
 		};
 	s.address_id = NULL;

@@ -2,6 +2,7 @@
 #include "core/floating/trouble.h"
 
 #include "core/base/str.h"
+#include "core/model/reason/reason.h"
 
 #define REASONS_MAX 3
 
@@ -47,7 +48,9 @@ const char *
 floating_silent(const struct floating *f)
 {
 	for (uint32_t i = 0; i < f->candidates.count; i++)
-		if (str_eq(f->candidates.v[i].status.reason, FLOATING_IS_DOWN))
+		if (reason_is(f->candidates.v[i].status.code,
+			      f->candidates.v[i].status.reason,
+			      REASON_NODE_DOWN))
 			return f->candidates.v[i].node_id;
 	return NULL;
 }

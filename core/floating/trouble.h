@@ -14,7 +14,6 @@ const char *floating_trouble(const struct floating *f, struct arena *a);
 /* "h2 is down; h3 is drained" */
 const char *floating_reasons(const struct floating *f, struct arena *a);
 
-#define FLOATING_IS_DOWN "is down"
 /* Returns the ID of a candidate that is down, or NULL. Without its daemon, it
  * may still have the address. */
 const char *floating_silent(const struct floating *f);

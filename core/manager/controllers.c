@@ -118,8 +118,8 @@ controllers_restarts(const struct controllers *m, const char *service_id)
 
 /* ---- changes ---------------------------------------------------------- */
 
-static const char *
-note_held(struct controllers *m, const char *service_id, const char *why)
+static const struct why *
+note_held(struct controllers *m, const char *service_id, const struct why *why)
 {
 	struct watched *w = map_get(&m->index, service_id);
 
@@ -128,11 +128,11 @@ note_held(struct controllers *m, const char *service_id, const char *why)
 	return why;
 }
 
-const char *
+const struct why *
 controllers_stop(struct controllers *m, const struct service *s,
 		 struct arena *a)
 {
-	const char *why = NULL;
+	const struct why *why = NULL;
 
 	feature_each (f, stops_service)
 		why = why ?: (*f)->stops_service(m->state, s, a);
@@ -140,14 +140,15 @@ controllers_stop(struct controllers *m, const struct service *s,
 			 why ?: depends_wait_after_stop(m->state, s, a));
 }
 
-const char *
+const struct why *
 controllers_hold(struct controllers *m, const char *service_id, struct arena *a)
 {
 	const struct service *s =
 		state_get(m->state, OBJECT_SERVICE, service_id);
-	const char *why = s != NULL ? controllers_stop(m, s, a)
-					      ?: depends_wait(m->state, s, a)
-				    : NULL;
+	const struct why *why =
+		s != NULL ? controllers_stop(m, s, a)
+				    ?: depends_wait(m->state, s, a)
+			  : NULL;
 
 	feature_each (f, holds_service)
 		if (why == NULL && s != NULL)
@@ -724,6 +725,7 @@ take_status(struct task *t, const struct task_status *status)
 		return;
 	t->status.message = was.message;
 	t->status.err = was.err;
+	t->status.reason = was.reason;
 	if (task_state_ended(t->status.state))
 		t->status.state = TASK_REJECTED;
 }
@@ -759,6 +761,7 @@ status_for(const struct controllers *m, const struct task *t,
 		s.state = TASK_STARTING;
 		s.message = "starting";
 		s.err = t->status.is_unproved ? t->status.err : NULL;
+		s.reason = t->status.is_unproved ? t->status.reason : NULL;
 	}
 	return s;
 }

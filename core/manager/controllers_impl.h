@@ -205,11 +205,11 @@ void controllers_mark(struct controllers *m, const char *service_id);
 void watched_wake_at(struct watched *w, uint64_t at_ms);
 /* Returns why the service has to wait for others, or NULL; see depends.h. It is
  * handled again when any service or its tasks make progress. */
-const char *controllers_hold(struct controllers *m, const char *service_id,
-			     struct arena *a);
+const struct why *controllers_hold(struct controllers *m,
+				   const char *service_id, struct arena *a);
 /* The same for the tasks of its last working version. */
-const char *controllers_stop(struct controllers *m, const struct service *s,
-			     struct arena *a);
+const struct why *controllers_stop(struct controllers *m,
+				   const struct service *s, struct arena *a);
 
 /* Call this after setting a flag of w: the next step handles it. */
 static inline void
@@ -238,8 +238,7 @@ struct work {
 	struct slots slots;
 	uint64_t done; /* a job's first slots: completed, and not in slots */
 	size_t busy;   /* slots that count towards the update's parallelism */
-	const char
-		*held; /* why the update waits for another service, or NULL */
+	const struct why *held; /* why the update waits, or NULL */
 	bool on_trial; /* the update's first task runs, and is monitored before
 		       more are replaced */
 	struct revision current; /* for new tasks, .. */
@@ -439,6 +438,8 @@ void scheduler_assign(struct controllers *m, struct plan *p, struct draft *d,
 		      struct sched_node *node, const char *message);
 /* The task waits and says why. Writes nothing if the reason is unchanged. */
 void scheduler_wait(struct plan *p, struct draft *d, const char *why);
+/* The same, for a reason on which decisions depend. */
+void scheduler_wait_for(struct plan *p, struct draft *d, const struct why *why);
 /* For a task that has its node already: books it there, or else lets it wait
  * and returns false. */
 struct group;

@@ -20,9 +20,9 @@ static const struct {
 	const char *word;
 	const char *wish; /* "waiting for service db ..." */
 } conditions[] = {
-	[STARTED] = { "service_started", "to run" },
-	[HEALTHY] = { "service_healthy", "to be healthy" },
-	[COMPLETED] = { "service_completed_successfully", "to complete" },
+	[STARTED] = { "service_started", " to run" },
+	[HEALTHY] = { "service_healthy", " to be healthy" },
+	[COMPLETED] = { "service_completed_successfully", " to complete" },
 };
 
 struct dependency {
@@ -282,7 +282,16 @@ has_run_once(const struct state *state, const struct service *s)
 	return false;
 }
 
-static const char *
+static const struct why *
+awaits(struct arena *a, enum reason r, const char *name, const char *rest)
+{
+	struct why *w = why_new(a, r, "waiting for service %s%s", name, rest);
+
+	w->awaited = name;
+	return w;
+}
+
+static const struct why *
 wait_for(const struct state *state, const struct service *s,
 	 const struct dependency *d, struct arena *a)
 {
@@ -294,31 +303,28 @@ wait_for(const struct state *state, const struct service *s,
 	     is_hopeless(state, to, d->condition)))
 		return NULL;
 	if (to == NULL)
-		return arena_printf(
-			a, "waiting for service %s, which does not exist",
-			name);
+		return awaits(a, REASON_SERVICE_MISSING, name,
+			      ", which does not exist");
 	if (update_has_failed(to))
-		return arena_printf(
-			a, "waiting for service %s" UPDATE_DEPENDENCY_FAILED,
-			name);
+		return awaits(a, REASON_SERVICE_FAILED, name,
+			      ", whose update has failed");
 	if (to->stopped_at != 0 && !holds(state, to, d->condition))
-		return arena_printf(
-			a, "waiting for service %s" DEPENDENCY_STOPPED, name);
+		return awaits(a, REASON_SERVICE_STOPPED, name,
+			      ", which is stopped");
 	if (!holds(state, to, d->condition))
-		return arena_printf(a, "waiting for service %s %s", name,
-				    conditions[d->condition].wish);
+		return awaits(a, REASON_AWAITS_SERVICE, name,
+			      conditions[d->condition].wish);
 	if (update_is_active(to) && revision_returns_to_fallback(to))
-		return arena_printf(a, "waiting for service %s to be updated",
-				    name);
+		return awaits(a, REASON_AWAITS_SERVICE, name, " to be updated");
 	return NULL;
 }
 
-static const char *
+static const struct why *
 wait_for_all(const struct state *state, const struct service *s,
 	     bool are_optional, struct arena *a)
 {
 	struct dependencies *d = mem_new(sizeof(*d));
-	const char *why = NULL;
+	const struct why *why = NULL;
 
 	(void)read_all(&s->spec, d); /* invalid parts have no effect */
 	for (size_t i = 0; i < d->count && why == NULL; i++) {
@@ -337,12 +343,12 @@ is_restarting(const struct service *s)
 
 /* Of the services that one command restarts, those that must be healthy go
  * first. */
-static const char *
+static const struct why *
 wait_in_restart(const struct state *state, const struct service *s,
 		struct arena *a)
 {
 	struct dependencies *d = mem_new(sizeof(*d));
-	const char *why = NULL;
+	const struct why *why = NULL;
 
 	(void)read_all(&s->spec, d); /* invalid parts have no effect */
 	for (size_t i = 0; i < d->count && why == NULL; i++) {
@@ -354,16 +360,15 @@ wait_in_restart(const struct state *state, const struct service *s,
 		    to->update_status->started_at ==
 			    s->update_status->started_at &&
 		    !is_hopeless(state, to, HEALTHY))
-			why = arena_printf(
-				a, "waiting for service %s to be updated",
-				to->spec.name);
+			why = awaits(a, REASON_AWAITS_SERVICE, to->spec.name,
+				     " to be updated");
 	}
 	mem_free(d);
 	return why;
 }
 
 /* A rollback must not wait for the migration that has failed. */
-const char *
+const struct why *
 depends_wait(const struct state *state, const struct service *s,
 	     struct arena *a)
 {
@@ -375,14 +380,14 @@ depends_wait(const struct state *state, const struct service *s,
 	return wait_for_all(state, s, false, a);
 }
 
-const char *
+const struct why *
 depends_wait_if_coming(const struct state *state, const struct service *s,
 		       struct arena *a)
 {
 	return wait_for_all(state, s, true, a);
 }
 
-const char *
+const struct why *
 depends_wait_after_stop(const struct state *state, const struct service *s,
 			struct arena *a)
 {

@@ -13,6 +13,7 @@
 #define CORE_MANAGER_DEPENDS_H
 
 #include "core/base/err.h"
+#include "core/model/reason/reason.h"
 #include "core/protocol/stack.h"
 #include "core/state/state.h"
 
@@ -27,17 +28,19 @@ int depends_check(const struct stack *stack, struct err *e);
 /* Returns why tasks of s may not start yet, as in "waiting for service shop_db
  * to be healthy", or NULL. Once a task of the current spec has run, s waits for
  * nothing until it is stopped; nor does a rollback. */
-const char *depends_wait(const struct state *state, const struct service *s,
-			 struct arena *a);
+const struct why *depends_wait(const struct state *state,
+			       const struct service *s, struct arena *a);
 
 /* The same for the first tasks after a stop, also those of a rollback or of the
  * last version that worked. All dependencies count as optional. */
-const char *depends_wait_after_stop(const struct state *state,
-				    const struct service *s, struct arena *a);
+const struct why *depends_wait_after_stop(const struct state *state,
+					  const struct service *s,
+					  struct arena *a);
 
 /* The same at any time, for a one-off task. */
-const char *depends_wait_if_coming(const struct state *state,
-				   const struct service *s, struct arena *a);
+const struct why *depends_wait_if_coming(const struct state *state,
+					 const struct service *s,
+					 struct arena *a);
 
 /* Returns the whole names of the services that s depends on, in a. */
 struct strings depends_names(const struct service *s, struct arena *a);

@@ -9,6 +9,7 @@
 #define CORE_MANAGER_FEATURE_H
 
 #include "core/base/map.h"
+#include "core/model/reason/reason.h"
 #include "core/state/state.h"
 
 struct addressed_orders;
@@ -110,11 +111,13 @@ struct feature {
 			     const struct content_spec *spec, struct err *e);
 	/* Returns why no task of the service may start yet, or NULL. It is
 	 * asked again after a change of a type in releases. */
-	const char *(*holds_service)(const struct state *state,
-				     const struct service *s, struct arena *a);
+	const struct why *(*holds_service)(const struct state *state,
+					   const struct service *s,
+					   struct arena *a);
 	/* The same, but also for the tasks of its last working version. */
-	const char *(*stops_service)(const struct state *state,
-				     const struct service *s, struct arena *a);
+	const struct why *(*stops_service)(const struct state *state,
+					   const struct service *s,
+					   struct arena *a);
 	uint64_t releases;
 	/* Returns whether t, which has begun to run, is to be STARTING until
 	 * the controller has evidence: see task_status.is_unproved. */

@@ -5,6 +5,7 @@
 #include "core/base/time_text.h"
 #include "core/manager/controllers_impl.h"
 #include "core/model/naming.h"
+#include "core/model/reason/reason.h"
 #include "core/model/settings.h"
 
 uint64_t
@@ -25,7 +26,8 @@ bool
 node_grace_is_silent(const struct node_object *n)
 {
 	return n->status.state == NODE_DOWN &&
-	       str_eq(n->status.message, NODE_GRACE_SILENT);
+	       reason_is(n->status.reason, n->status.message,
+			 REASON_NODE_SILENT);
 }
 
 bool
@@ -196,6 +198,7 @@ node_grace_show_task(const struct state *state, struct now now, struct arena *a,
 	int64_t end = node_grace_end_ns(state, t, now);
 	char since[TIME_TEXT_MAX], until[TIME_TEXT_MAX];
 	const struct task *holder = holder_of_job(state, t);
+	const char *err = t->status.err;
 	const struct node_object *n =
 		state_get(state, OBJECT_NODE, str_or(t->node_id, ""));
 
@@ -205,6 +208,10 @@ node_grace_show_task(const struct state *state, struct now now, struct arena *a,
 	else if (holder != NULL)
 		t->status.err = held_text(
 			state_get(state, OBJECT_NODE, holder->node_id), a);
+	if (t->status.err != err || end != 0) {
+		t->status.reason = reason_name(REASON_OTHER);
+		t->status.awaited = NULL;
+	}
 	if (end == 0)
 		return;
 	t->status.err =

@@ -140,7 +140,8 @@ plan_status(struct plan *p, struct draft *d, enum task_state state,
 			arena_alloc(a, sizeof(*t->status.container));
 	t->status.state = state;
 	t->status.message = arena_strdup(a, message);
-	t->status.err = arena_strdup(a, err);
+	task_status_explain(&t->status,
+			    (struct why){ REASON_OTHER, .text = err }, a);
 	t->status.timestamp = p->now.wall_ns;
 	t->status.applied_at = p->now.wall_ns;
 	t->status.applied_by = arena_strdup(a, p->m->node_id);

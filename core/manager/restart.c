@@ -87,7 +87,7 @@ static bool
 was_restarted(const struct task *t)
 {
 	return t->status.state == TASK_SHUTDOWN &&
-	       str_eq(t->status.message, TASK_RESTARTED);
+	       task_status_is_restart(&t->status);
 }
 
 /* The maximum number of attempts applies to tasks that end, not to those that

@@ -8,6 +8,7 @@
 #include "core/model/naming.h"
 #include "core/model/net_item.h"
 #include "core/model/schedule.h"
+#include "core/model/status.h"
 
 /* The orchestrator sets the time. */
 void
@@ -129,6 +130,7 @@ spec_change_back(const struct state *state, const struct service *from,
 		return s;
 	s->update_status->started_at = now_ns;
 	s->update_status->message = "manually requested rollback";
+	update_status_wait(s->update_status, NULL, object_arena(s));
 	return s;
 }
 

@@ -58,7 +58,7 @@ struct backup_series {
 	int64_t good_at;      /* the start of the last good backup; 0: none */
 	int64_t tried_at;     /* the end of the last attempt */
 	uint64_t failures;    /* in a row */
-	const char *err;
+	const char *err, *reason;
 	/* The cluster was restored, and this is still to come back; to that
 	 * node, once one is chosen. */
 	bool is_lost;
@@ -139,7 +139,7 @@ struct backup_job {
 	const char *restic_id; /* the task that has run restic */
 	const char *waits;
 	int64_t data_at; /* of the snapshot that was stored or restored */
-	const char *result, *err;
+	const char *result, *err, *reason;
 
 	struct backup_options options;
 	const char *lineage; /* SAVE: of the volume at the start */

@@ -40,7 +40,4 @@ enum volumes_level volumes_level_next(enum volumes_level was,
 enum disk_level disk_level_of_volumes(const struct node_status *s);
 const struct disk_space *disk_of_volumes(const struct node_usage *u);
 
-/* Ends the error of a copy that does not fit. */
-#define COPY_NEEDS_ROOM "make room there"
-
 #endif

@@ -11,9 +11,6 @@
 /* The managers put this on the services of a drill. It names the real stack. */
 #define LABEL_DRILL_OF "swarm.drill-of"
 
-/* The error of a drill that was under way in a restored backup. */
-#define DRILL_INTERRUPTED "the cluster was restored before it ended"
-
 /* A failure leads to REMOVING. */
 enum drill_phase {
 	DRILL_RESTORING = 1,
@@ -35,7 +32,7 @@ struct drill {
 	struct object head;
 	const char *stack;
 	int phase; /* enum drill_phase */
-	const char *err;
+	const char *err, *reason;
 	struct strings notes;
 	/* Each is 0 until the drill has come so far. */
 	int64_t started_at, restored_at, healthy_at, checked_at, ended_at;

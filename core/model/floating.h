@@ -38,6 +38,7 @@ struct floating_status {
 	const char *address_id;
 	int fitness;	    /* enum fitness */
 	const char *reason; /* why it is not ready: "has no carrier on eth0" */
+	const char *code;   /* of reason, or NULL */
 	bool holds;
 	uint64_t mac;
 	uint64_t stranger; /* see struct election */

@@ -102,6 +102,9 @@ struct update_status {
 	int64_t started_at;
 	int64_t completed_at;
 	const char *message;
+	/* The parts of the message; read them by core/model/status.h. */
+	const char *reason, *awaited, *waits;
+	const char *failed_task, *failure;
 };
 struct virtual_ip {
 	const char *network_id;
@@ -209,6 +212,7 @@ struct task_status {
 	int state;	   /* enum task_state */
 	const char *message;
 	const char *err;
+	const char *reason, *awaited; /* see task_why() in status.h */
 	struct container_status *container;
 	struct port_status ports;
 	/* Of the log of a task that failed. They may hold passwords, so nothing
@@ -433,6 +437,7 @@ struct node_status {
 				first of the waiting tasks is replaced */
 	int disk;	     /* enum disk_level, as the node last reported it */
 	int volumes_disk;    /* enum volumes_level, likewise */
+	const char *reason;  /* the code of message */
 };
 struct manager_status { /* computed, not stored */
 	bool leader;

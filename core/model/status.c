@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/model/reason/old.h"
 
 static int
 state_of(const struct service *s)
@@ -26,89 +27,131 @@ update_was_undone(const struct service *s)
 	       s->previous_spec == NULL;
 }
 
-bool
-update_failure_read(const char *message, struct arena *a,
-		    struct update_failure *ret)
+struct why
+update_why(const struct service *s, struct arena *a)
 {
-	static const char before[] = "termination of task ";
-	const char *id = strstr(message, before);
-	size_t len;
+	const struct update_status *u = s->update_status;
 
-	if (id == NULL)
-		return false;
-	id += strlen(before);
-	len = strcspn(id, ":");
-	ret->task_id = arena_strndup(a, id, len);
-	ret->reason = task_reason(id + len + strspn(id + len, ": "));
-	return true;
-}
-
-const char *
-task_reason(const char *err)
-{
-	static const char lead[] = "task: ";
-
-	return str_starts(err, lead) ? err + strlen(lead) : err;
-}
-
-bool
-text_waits_for_service(const char *err)
-{
-	return str_starts(str_or(err, ""), "waiting for service ") &&
-	       !str_ends(err, "does not exist") &&
-	       !str_ends(err, DEPENDENCY_STOPPED);
-}
-
-bool
-task_waits_for_service(const struct task *t)
-{
-	return text_waits_for_service(t->status.err);
-}
-
-static bool
-text_waits_for_data(const char *why)
-{
-	return str_starts(why, TASK_AWAITS_COPY) ||
-	       str_ends(why, TASK_AWAITS_INQUIRY) ||
-	       (str_starts(why, "waiting for volume ") &&
-		str_ends(why, " to move"));
-}
-
-bool
-task_waits_for_data(const struct task *t)
-{
-	return text_waits_for_data(str_or(t->status.err, ""));
+	if (state_of(s) != UPDATE_UPDATING &&
+	    state_of(s) != UPDATE_ROLLBACK_STARTED)
+		return (struct why){ REASON_NONE, .text = "" };
+	if (str_empty(u->reason))
+		return old_why(old_update_wait(u), a);
+	if (str_empty(u->waits))
+		return (struct why){ REASON_NONE, .text = "" };
+	return (struct why){ reason_named(u->reason), u->waits,
+			     str_or(u->awaited, NULL) };
 }
 
 const char *
 update_wait(const struct service *s)
 {
-	const char *text;
-
-	if (state_of(s) == 0 || str_empty(s->update_status->message))
-		return NULL;
-	text = s->update_status->message;
-	if (state_of(s) == UPDATE_UPDATING)
-		return str_ends(text, " in progress") ? NULL : text;
-	text = strstr(text, ROLLBACK_WAITS);
-	return text != NULL && state_of(s) == UPDATE_ROLLBACK_STARTED
-		       ? text + strlen(ROLLBACK_WAITS)
-		       : NULL;
+	return str_or(update_why(s, NULL).text, NULL);
 }
 
 bool
 update_is_stranded(const struct service *s)
 {
-	const char *why = update_wait(s);
+	const enum reason r = update_why(s, NULL).reason;
 
-	return why != NULL && s->stopped_at == 0 &&
-	       !text_waits_for_service(why) && !text_waits_for_data(why);
+	return r != REASON_NONE && s->stopped_at == 0 &&
+	       !reason_awaits_service(r) && r != REASON_AWAITS_DATA;
+}
+
+void
+update_status_wait(struct update_status *u, const struct why *why,
+		   struct arena *a)
+{
+	u->awaited = u->waits = NULL;
+	u->reason = reason_name(str_empty(u->failed_task) ? REASON_PROGRESSING
+							  : REASON_TASK_FAILED);
+	if (why == NULL)
+		return;
+	u->reason = reason_name(why->reason);
+	u->awaited = arena_strdup(a, why->awaited);
+	u->waits = arena_strdup(a, why->text);
+}
+
+bool
+update_failure_of(const struct service *s, struct arena *a,
+		  struct update_failure *ret)
+{
+	const struct update_status *u = s->update_status;
+	struct update_failure f;
+
+	if (u == NULL)
+		return false;
+	f = (struct update_failure){ u->failed_task, str_or(u->failure, "") };
+	if (str_empty(f.task_id))
+		f.text = old_update_failure(u->message, a, &f.task_id);
+	if (f.text == NULL)
+		return false;
+	*ret = (struct update_failure){ f.task_id, task_reason(f.text) };
+	return true;
+}
+
+void
+update_status_fail(struct update_status *u, const char *task_id,
+		   const char *text, struct arena *a)
+{
+	u->failed_task = arena_strdup(a, task_id);
+	u->failure = arena_strdup(a, text);
+	update_status_wait(u, NULL, a);
+}
+
+struct why
+task_status_why(const struct task_status *s, struct arena *a)
+{
+	if (str_empty(s->reason))
+		return old_why(s->err, a);
+	return (struct why){ reason_named(s->reason), str_or(s->err, ""),
+			     str_or(s->awaited, NULL) };
+}
+
+enum reason
+task_reason_code(const struct task *t)
+{
+	return task_status_why(&t->status, NULL).reason;
+}
+
+void
+task_status_explain(struct task_status *s, struct why why, struct arena *a)
+{
+	if (why.reason == REASON_OTHER && str_empty(why.text))
+		why.reason = REASON_NONE;
+	s->err = arena_strdup(a, why.text);
+	s->reason = reason_name(why.reason);
+	s->awaited = why.awaited != NULL ? arena_strdup(a, why.awaited) : NULL;
+}
+
+const char *
+task_reason(const char *err)
+{
+	return old_without_prefix(err);
+}
+
+bool
+task_waits_for_service(const struct task *t)
+{
+	return reason_awaits_service(task_reason_code(t));
+}
+
+bool
+task_waits_for_data(const struct task *t)
+{
+	return task_reason_code(t) == REASON_AWAITS_DATA;
 }
 
 bool
 task_is_pulling(const struct task *t)
 {
-	return str_starts(str_or(t->status.err, ""), TASK_PULLS);
+	return task_reason_code(t) == REASON_PULLING;
+}
+
+bool
+task_status_is_restart(const struct task_status *s)
+{
+	return reason_is(s->reason, s->message, REASON_RESTARTED);
 }
 
 bool
@@ -144,5 +187,5 @@ bool
 task_is_unreachable(const struct task *t)
 {
 	return t->status.state == TASK_STARTING &&
-	       str_starts(str_or(t->status.err, ""), TASK_UNREACHABLE);
+	       task_reason_code(t) == REASON_UNREACHABLE;
 }

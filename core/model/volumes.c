@@ -109,6 +109,7 @@ TYPE(volume_move, "Move",
 	BOOL(asked, "Asked", 6, 0),
 	U64(failures, "Failures", 7, 0),
 	STRING(why, "Why", 8, OMIT),
+	STRING(reason, "Reason", 120, INTERNAL),
 	TIME(ended_at, "EndedAt", 9, OMIT),
 	TIME(retry_at, "RetryAt", 10, OMIT));
 #undef THIS

@@ -155,8 +155,8 @@ struct volume_move {
 	int64_t as_of, lost_ns; /* of a takeover, as in struct volume_news */
 	/* By a user's command; otherwise because the tasks have to leave. */
 	bool asked;
-	uint64_t failures; /* of the attempts before it */
-	const char *why;   /* FAILED */
+	uint64_t failures;	  /* of the attempts before it */
+	const char *why, *reason; /* FAILED */
 	int64_t ended_at;
 	int64_t retry_at; /* FAILED: no move begins by itself before this */
 };

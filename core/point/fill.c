@@ -11,6 +11,7 @@
 #include "core/manager/homes/replace.h"
 #include "core/manager/homes/stay.h"
 #include "core/model/naming.h"
+#include "core/model/reason/old.h"
 #include "core/point/points.h"
 #include "core/model/compose_names.h"
 
@@ -398,7 +399,7 @@ holds(const struct fill *f)
 	return f->phase >= FILL_STOPPING && f->phase <= FILL_ARRIVING;
 }
 
-const char *
+const struct why *
 fill_hold(const struct state *state, const struct service *s, struct arena *a)
 {
 	const char *stack = stack_of(&s->head);
@@ -407,9 +408,12 @@ fill_hold(const struct state *state, const struct service *s, struct arena *a)
 		if (stack == NULL || !str_eq(f->stack, stack) || !holds(f))
 			continue;
 		if (str_empty(f->err) || f->purpose == FILL_CARRY)
-			return TASK_AWAITS_COPY "that of a restore point";
-		return arena_printf(
-			a, "the data for this preview is missing: %s", f->err);
+			return why_new(a, REASON_AWAITS_DATA,
+				       "waiting for a copy of data: that of a "
+				       "restore point");
+		return why_new(a, REASON_OTHER,
+			       "the data for this preview is missing: %s",
+			       f->err);
 	}
 	return NULL;
 }
@@ -568,7 +572,7 @@ note_damage(struct homes_view *v, const struct fill *f,
 	const struct point *p = homes_get(v, OBJECT_POINT, f->point_id);
 
 	if (p == NULL || w == NULL ||
-	    strstr(str_or(w->err, ""), SNAPSHOT_DAMAGED) == NULL)
+	    !old_says(w->err, PHRASE_SNAPSHOT_DAMAGED))
 		return;
 	for (uint32_t i = 0; i < p->snapshots.count; i++)
 		if (str_eq(p->snapshots.v[i].id, item->from.id))

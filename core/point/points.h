@@ -81,8 +81,8 @@ void take_fail(struct point *p, const char *why);
 void take_delete(struct homes_view *v, const struct point *p);
 void take_step(struct controllers *m, struct plan *p);
 void take_orders(struct homes_view *v, struct addressed_orders *to);
-const char *take_hold(const struct state *state, const struct service *s,
-		      struct arena *a);
+const struct why *take_hold(const struct state *state, const struct service *s,
+			    struct arena *a);
 
 /* ---- due.c --------------------------------------------------------------- */
 
@@ -111,8 +111,8 @@ const char *fill_aside(struct homes_view *v, const struct fill *f,
 void fill_fail(struct fill *f, const char *why);
 void fill_step(struct controllers *m, struct plan *p);
 void fill_orders(struct homes_view *v, struct addressed_orders *to);
-const char *fill_hold(const struct state *state, const struct service *s,
-		      struct arena *a);
+const struct why *fill_hold(const struct state *state, const struct service *s,
+			    struct arena *a);
 
 /* ---- carry.c ------------------------------------------------------------- */
 

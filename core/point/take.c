@@ -412,7 +412,7 @@ has_version(const struct point *p, const struct service *s)
 	return false;
 }
 
-const char *
+const struct why *
 take_hold(const struct state *state, const struct service *s, struct arena *a)
 {
 	const char *stack = stack_of(&s->head);
@@ -420,8 +420,9 @@ take_hold(const struct state *state, const struct service *s, struct arena *a)
 	tags_each (struct point, p, state, POINTS_OF_STACK, stack)
 		if ((p->phase == POINT_TAKING || p->stops_deploy) &&
 		    stack != NULL && !has_version(p, s))
-			return arena_printf(a,
-					    TASK_AWAITS_COPY "restore point %s",
-					    point_name(p, a));
+			return why_new(
+				a, REASON_AWAITS_DATA,
+				"waiting for a copy of data: restore point %s",
+				point_name(p, a));
 	return NULL;
 }

@@ -6,6 +6,7 @@
 
 #include "core/base/str.h"
 #include "core/model/naming.h"
+#include "core/model/reason/old.h"
 #include "core/model/status.h"
 
 /* Failures with a greater distance are considered unrelated. */
@@ -56,10 +57,9 @@ details_of(const struct task *t, struct arena *a)
 {
 	const struct container_status *c = t->status.container;
 	const char *err = str_or(t->status.err, "");
-	const char *more = strstr(err, "): ");
 
 	if (c != NULL && c->exit_code != 0)
-		err = more != NULL ? more + strlen("): ") : "";
+		err = old_exit_details(err);
 	return *err == '\0' ? "" : arena_printf(a, ": %s", err);
 }
 
@@ -164,7 +164,7 @@ why_waiting(const struct service *s, const struct task *t, struct arena *a)
 			a, "%s is on a host that is down; see: swarm problems",
 			name_of(s, t, a));
 	if (t->status.state == TASK_STARTING && !str_empty(t->status.err) &&
-	    !str_starts(t->status.err, TASK_AWAITS_PROXY))
+	    task_reason_code(t) != REASON_AWAITS_PROXY)
 		return arena_printf(a, "%s is %s; see: swarm service logs %s",
 				    name_of(s, t, a), t->status.err,
 				    s->spec.name);

@@ -84,16 +84,16 @@ static const char *
 why_held(const struct service *s, const struct progress_view *v,
 	 struct arena *a)
 {
-	const char *text = str_or(update_wait(s), "");
+	const struct why why = update_why(s, a);
 	const char *cannot = v->update_state == UPDATE_UPDATING
 				     ? "cannot be updated:"
 				     : "cannot be rolled back:";
 
-	if (!update_is_stranded(s) && !str_ends(text, UPDATE_DEPENDENCY_FAILED))
+	if (!update_is_stranded(s) && why.reason != REASON_SERVICE_FAILED)
 		return NULL;
 	return arena_printf(a, "%s %s %s; see: swarm problems", s->spec.name,
-			    str_starts(text, "waiting ") ? "is still" : cannot,
-			    text);
+			    why.awaited != NULL ? "is still" : cannot,
+			    why.text);
 }
 
 static uint64_t
@@ -165,9 +165,13 @@ progress_look(const struct service *s, struct task_list *tasks, struct arena *a,
 			     t->desired_state == TASK_RUNNING &&
 			     !t->status.lost;
 		b->err = t->status.err;
+		b->awaited = task_status_why(&t->status, a).awaited;
 	}
-	for (uint32_t i = 0; i < v->bar_count; i++)
+	for (uint32_t i = 0; i < v->bar_count; i++) {
 		v->running += v->bars[i].running;
+		v->awaited = v->awaited ?: v->bars[i].awaited;
+	}
+	v->awaited = v->awaited ?: update_why(s, a).awaited;
 	outcome_of(s, tasks->v, tasks->count, a, &v->outcome);
 	if (updater_decides(s))
 		v->outcome.failure = NULL;

@@ -18,7 +18,7 @@ struct task_list {
 struct progress_bar {
 	int state; /* enum task_state; 0: no task yet */
 	bool running;
-	const char *err;
+	const char *err, *awaited;
 	uint64_t slot;
 	const char *node_id;
 	uint64_t version; /* of the task; the newest is shown */
@@ -33,6 +33,8 @@ struct progress_view {
 	uint32_t bar_count;
 	int update_state; /* enum update_state */
 	const char *update_message;
+	const char
+		*awaited; /* the service that a task or the update waits for */
 	int64_t monitor_ns;
 	int64_t place_wait_ns;
 	bool undone; /* the last update was rolled back automatically */

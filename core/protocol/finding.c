@@ -3,6 +3,7 @@
 
 #include "core/base/str.h"
 #include "core/codec/fields.h"
+#include "core/model/reason/old.h"
 
 /* clang-format off */
 #define THIS struct finding

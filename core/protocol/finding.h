@@ -69,7 +69,4 @@ const struct sentence *finding_sentence(const struct finding *f);
 void finding_fill(struct buf *out, const char *text,
 		  const char *const words[3]);
 
-/* The advice of a note that needs no action begins with this. */
-#define FINDING_NEEDS_NOTHING "Nothing needs to be done"
-
 #endif

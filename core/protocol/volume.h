@@ -8,9 +8,6 @@
 
 #include "core/model/volumes.h"
 
-/* As Docker says it. The IDs of the containers follow. */
-#define VOLUME_IN_USE "volume is in use - ["
-
 /* In the place of a name, for the migration of the parameter "path". */
 #define VOLUME_NONE "-"
 #define VOLUME_NAME_MAX 255

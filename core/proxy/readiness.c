@@ -131,11 +131,11 @@ complaint(const struct task *t, const struct tally *v, int64_t given_up_ns,
 
 	if (given_up_ns == 0)
 		return arena_printf(a,
-				    TASK_AWAITS_PROXY "%s gets no answer at %s",
+				    "not reached yet: %s gets no answer at %s",
 				    who, ports_of(t, a));
 	duration_format(given_up_ns, limit);
 	return arena_printf(
-		a, TASK_UNREACHABLE "%s has not reached %s within %s: %s", who,
+		a, "unreachable: %s has not reached %s within %s: %s", who,
 		ports_of(t, a), limit,
 		v->reached > 0
 			? "see \"swarm problems\" for the network"
@@ -181,7 +181,12 @@ judge(struct plan *p, const struct task *t)
 	if (str_eq(err, t->status.err))
 		return;
 	to = plan_edit(p, plan_track(p, t));
-	to->status.err = arena_strdup(object_arena(to), err);
+	task_status_explain(&to->status,
+			    (struct why){ age_ns >= patience
+						  ? REASON_UNREACHABLE
+						  : REASON_AWAITS_PROXY,
+					  .text = err },
+			    object_arena(to));
 }
 
 void

@@ -5,6 +5,7 @@
 #include <sys/statvfs.h>
 
 #include "core/base/time_text.h"
+#include "core/model/reason/old.h"
 #include "exec/copier/subpath.h"
 #include "core/model/disk_space.h"
 

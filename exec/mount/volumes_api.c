@@ -11,6 +11,7 @@
 #include "core/base/json.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
+#include "core/model/reason/old.h"
 #include "core/protocol/volume.h"
 #include "core/protocol/volume/protection.h"
 #include "exec/os/fs.h"

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/model/reason/old.h"
 #include "core/protocol/backup/order.h"
 #include "core/base/time_text.h"
 #include "core/codec/fields.h"
@@ -302,7 +303,7 @@ restic_output_fini(struct restic_output *o)
 /* ---- failures ------------------------------------------------------------ */
 
 /* restic has exit codes for some of these only since 0.17. */
-static const struct reason {
+static const struct diagnosis {
 	enum restic_failure failure;
 	const char *signs[8];
 	const char *what, *remedy;
@@ -358,7 +359,7 @@ static const struct reason {
 	  "set\" lets backups begin anew" },
 };
 
-static const struct reason *
+static const struct diagnosis *
 reason_of(const char *text)
 {
 	for (size_t i = 0; i < ARRAY_LEN(reasons); i++)
@@ -374,7 +375,7 @@ restic_output_explain(const struct restic_output *o, struct err *e)
 	const char *last = str_or(o->fatal.msg, o->retry.msg);
 
 	for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
-		const struct reason *r = reason_of(texts[i]);
+		const struct diagnosis *r = reason_of(texts[i]);
 
 		if (r == NULL)
 			continue;

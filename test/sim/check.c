@@ -11,6 +11,8 @@
 #include "core/manager/node_grace.h"
 #include "core/model/follower.h"
 #include "core/model/naming.h"
+#include "core/model/reason/old.h"
+#include "core/model/status.h"
 #include "core/model/volumes.h"
 #include "core/node/member/member.h"
 #include "test/sim/data/data.h"
@@ -221,6 +223,21 @@ check_shown(struct host *h, const struct task *t)
 			   t->head.id, t->status.state);
 }
 
+/* Each error has a code, so rewording it changes no decision. While its words
+ * are those of an earlier release, both mean the same. */
+static void
+check_reason(struct host *h, const struct task *t)
+{
+	const enum reason old = old_why(t->status.err, NULL).reason;
+
+	if (old != REASON_NONE &&
+	    (str_empty(t->status.reason) ||
+	     (old != REASON_OTHER && old != task_reason_code(t))))
+		world_fail(h->w, "task %s has the code \"%s\" for \"%s\"",
+			   t->head.id, str_or(t->status.reason, ""),
+			   t->status.err);
+}
+
 static void
 forget_gone(struct world *w)
 {
@@ -337,6 +354,7 @@ check_tables(struct host *h)
 	for (size_t i = 0; i < state_count(s, OBJECT_TASK); i++) {
 		check_growth(h, state_at(s, OBJECT_TASK, i));
 		check_shown(h, state_at(s, OBJECT_TASK, i));
+		check_reason(h, state_at(s, OBJECT_TASK, i));
 	}
 	forget_gone(h->w);
 	for (size_t i = 0; i < state_count(s, OBJECT_SERVICE); i++)

@@ -198,19 +198,20 @@ impact_of_early_run(struct appraisal *w, const void *before, const void *after)
 			? state_named(w->v.state, OBJECT_SERVICE,
 				      t->service_name)
 			: NULL;
-	const char *why = s != NULL ? depends_wait(w->v.state, s, w->a) : NULL;
-	const char *coming =
+	const struct why *why =
+		s != NULL ? depends_wait(w->v.state, s, w->a) : NULL;
+	const struct why *coming =
 		s != NULL && protect_is_on(&s->spec.labels)
 			? depends_wait_if_coming(w->v.state, s, w->a)
 			: NULL;
 
 	if (coming != NULL)
 		impact_add(w, IMPACT_WAITS, s->spec.name, "this task is %s",
-			   coming);
+			   coming->text);
 	else if (why != NULL)
 		impact_add(w, IMPACT_TOLD, s->spec.name,
 			   "this task starts now, although %s is still %s",
-			   s->spec.name, why);
+			   s->spec.name, why->text);
 }
 
 /* Returns the stack in which the change deploys or runs something, or NULL. */

@@ -10,11 +10,12 @@
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/standbys.h"
 #include "core/model/naming.h"
+#include "core/model/reason/old.h"
 #include "core/model/stack/protect.h"
 #include "core/model/disk_space.h"
 
 #define UNCHECKED_NS (2 * STANDBY_CHECK_NS)
-#define NO_STATE "has no complete state yet"
+static const char no_state[] = "has no complete state yet";
 #define MOVES_NAMED 3
 #define FAILED_OVER_NS (24 * 3600 * NS_PER_S)
 
@@ -108,8 +109,8 @@ is_excused(const struct standby_group *g, const struct standby_look *l)
 	if (*err == '\0')
 		return l->as_of == 0 &&
 		       (!l->status.is_overdue || l->status.done_bytes > 0);
-	return !g->wants.fails_over && (strstr(err, LABEL_MAX_PAUSE) != NULL ||
-					strstr(err, COPY_NEEDS_ROOM) != NULL);
+	return !g->wants.fails_over && (old_says(err, PHRASE_PAUSE_TOO_SHORT) ||
+					old_says(err, PHRASE_NEEDS_ROOM));
 }
 
 /* Returns NULL if the standby is recent. */
@@ -118,7 +119,7 @@ fault_of(const struct search *s, const struct standby_group *g,
 	 const struct standby_look *l)
 {
 	const int64_t age_ns = s->env->now.wall_ns - l->as_of;
-	const char *fault = NO_STATE;
+	const char *fault = no_state;
 
 	if (l->n->status.state == NODE_DOWN)
 		return "is down with its host";
@@ -242,8 +243,7 @@ find_standby_old(const struct search *s, const void *object,
 	if (c.recent >= g.wants.standbys || c.faulty == NULL)
 		return false;
 	ret->node_id = c.faulty->head.id;
-	ret->is_routine =
-		str_eq(c.fault, NO_STATE) && has_just_moved(s, object);
+	ret->is_routine = c.fault == no_state && has_just_moved(s, object);
 	ret->cause = arena_printf(s->a, "its standby on %s %s",
 				  node_name(c.faulty), c.fault);
 	ret->remedy = arena_printf(
@@ -396,13 +396,13 @@ find_data_damaged(const struct search *s, const void *object,
 	return true;
 }
 
-#define NOT_ARMED "no standby is ready to take over yet"
+static const char not_armed[] = "no standby is ready to take over yet";
 
 /* Returns NULL if one of them could take over. */
 static const char *
 why_unarmed(const struct search *s, const struct standby_group *g)
 {
-	const char *why = NOT_ARMED;
+	const char *why = not_armed;
 
 	if (g->wants.fails_over &&
 	    protection_least_loss_ns(g->wants) > g->wants.max_loss_ns)
@@ -452,7 +452,7 @@ find_no_failover(const struct search *s, const void *object,
 		kvs_get(&o->labels, LABEL_ON_LOSS) != NULL ? LABEL_ON_LOSS
 							   : PROTECT_KEY,
 		o->hostname, str_or(why, ""));
-	ret->remedy = str_eq(why, NOT_ARMED)
+	ret->remedy = why == not_armed
 			      ? "if that lasts, let the two hosts reach each "
 				"other by UDP on the port of gossip, and "
 				"replace tasks of an earlier release"

@@ -13,12 +13,12 @@ cause_of(const struct search *s, const struct service *service,
 	struct update_failure failure;
 	const struct task *t;
 
-	if (!update_failure_read(message, s->a, &failure))
+	if (!update_failure_of(service, s->a, &failure))
 		return arena_strdup(s->a, message);
 	t = state_get(s->env->state, OBJECT_TASK, failure.task_id);
 	return arena_printf(s->a, "%s, because %s failed: %s", what,
 			    t != NULL ? problem_task_name(s, t) : "a new task",
-			    failure.reason);
+			    failure.text);
 }
 
 bool

@@ -53,7 +53,5 @@ bool rights_need_filter(const struct request *r);
 /* Returns whether the user of r may know of an object, which may be NULL. */
 bool rights_see(const struct state *state, const struct request *r,
 		const void *object);
-/* Returns the length of a text without a program's output or arguments. */
-size_t rights_public_len(const char *text);
 
 #endif

@@ -7,6 +7,7 @@
 #include "core/codec/json_pick.h"
 #include "core/model/compose_names.h"
 #include "core/model/drill.h"
+#include "core/model/reason/old.h"
 #include "core/model/schedule.h"
 #include "core/protocol/one_off.h"
 #include "core/model/stack/protect.h"
@@ -154,9 +155,9 @@ const struct sight sight_of_services = {
 	.is_own = is_own_service, .is_whole_for_owners = true };
 const struct sight sight_of_tasks = {
 	.fields = HEAD "Name Labels Spec{" TASK_SPEC "} ServiceID Slot NodeID "
-		"Status{Timestamp State Message Err ContainerStatus PortStatus "
-		"Lost} DesiredState NetworksAttachments JobIteration Single "
-		"Stopped System",
+		"Status{Timestamp State Message Err Reason Awaited "
+		"ContainerStatus PortStatus Lost} DesiredState "
+		"NetworksAttachments JobIteration Single Stopped System",
 	.is_own = is_own_task, .is_whole_for_owners = true };
 const struct sight sight_of_networks = {
 	.fields = "Name Id Created Scope Driver EnableIPv4 EnableIPv6 IPAM "
@@ -226,33 +227,6 @@ static const char *const attributes[] = {
 };
 /* clang-format on */
 
-/* After each of these, the next quote or ": " begins a program's output, its
- * command or one of its variables. */
-size_t
-rights_public_len(const char *text)
-{
-	static const char *const marks[] = {
-		"unhealthy: ",	    "not healthy yet: ",
-		"exec_create: ",    "exec_start: ",
-		"exec: ",	    "non-zero exit (",
-		"it was stopped: ", "environment variable",
-		"template: ",	    "the hook failed: "
-	};
-	size_t len = strlen(text);
-
-	for (size_t i = 0; i < ARRAY_LEN(marks); i++) {
-		const char *at = strstr(text, marks[i]);
-
-		for (; at != NULL && *at != '\0' && *at != '"' &&
-		       !str_starts(at, ": ");
-		     at++)
-			;
-		if (at != NULL)
-			len = min_u64(len, (size_t)(at - text));
-	}
-	return len;
-}
-
 /* ---- answers ------------------------------------------------------------- */
 
 struct filtering {
@@ -316,7 +290,7 @@ rights_filter(const struct state *state, const struct request *r,
 	if (r->role != USER_DEPLOYER || !sight->is_whole_for_owners) {
 		f.pick.fields = sight->fields;
 		f.pick.keeps_member = keeps_member;
-		f.pick.text_len = rights_public_len;
+		f.pick.text_len = old_public_len;
 	}
 	return json_pick(&f.pick, answer, out);
 }

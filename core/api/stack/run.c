@@ -56,7 +56,7 @@ doubles_no_writer(struct control *c, const struct service *s)
 static bool
 is_released(struct control *c, const struct service *s)
 {
-	const char *why = NULL;
+	const struct why *why = NULL;
 
 	feature_each (f, stops_service)
 		why = why ?: (*f)->stops_service(c->env->state, s, c->a);
@@ -65,7 +65,7 @@ is_released(struct control *c, const struct service *s)
 	if (why != NULL)
 		control_error(c->ret, 409,
 			      "service %s is %s; try again after that",
-			      s->spec.name, why);
+			      s->spec.name, why->text);
 	return why == NULL;
 }
 

@@ -26,6 +26,7 @@ struct step {
 	int state;	  /* enum step_state */
 	const char *text;
 	struct move_shown *move;
+	bool awaits_service; /* not sent */
 };
 struct progress {
 	LIST_OF(struct step) steps;
@@ -92,7 +93,7 @@ begin(struct control *c, struct watch *w)
 static bool
 awaits_service(const struct step *s)
 {
-	return s->state == STEP_BUSY && text_waits_for_service(s->text);
+	return s->state == STEP_BUSY && s->awaits_service;
 }
 
 /* Tasks may wait for a service that is held back. That does not end. */
@@ -137,6 +138,7 @@ add_unstarted(struct watch *w, const struct task *t)
 	const struct task *old = restart_predecessor(w->v.state, t);
 	const char *name = slot_name(w, t->service_name, t->slot);
 	const char *err = str_or(t->status.err, "");
+	const uint32_t count = w->progress.steps.count;
 	struct arena *a = &w->v.arena;
 
 	if (old != NULL && old->spec_version >= t->spec_version &&
@@ -158,6 +160,9 @@ add_unstarted(struct watch *w, const struct task *t)
 		add(w, name, STEP_BUSY,
 		    arena_printf(a, "starts on %s",
 				 control_host(&w->v, t->node_id)));
+	if (w->progress.steps.count > count)
+		w->progress.steps.v[count].awaits_service =
+			task_waits_for_service(t);
 }
 
 /* Adds a step unless the slot's task runs. */

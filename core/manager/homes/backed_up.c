@@ -254,7 +254,7 @@ backups_stopped_slot(const struct state *s, const struct task *t,
 	return false;
 }
 
-const char *
+const struct why *
 series_doubt(const struct state *state, const struct backup_series *s,
 	     struct arena *a)
 {
@@ -263,13 +263,14 @@ series_doubt(const struct state *state, const struct backup_series *s,
 	state_each (struct backup_job, j, state, OBJECT_BACKUP_JOB)
 		if (j->inquires && j->phase != BACKUP_ENDED &&
 		    str_eq(j->of.volume_id, s->of.volume_id))
-			return arena_printf(
-				a, "waiting until %s" TASK_AWAITS_INQUIRY,
-				stay_word(s->of.name, a));
+			return why_new(a, REASON_AWAITS_DATA,
+				       "waiting until %s is compared with its "
+				       "latest backup",
+				       stay_word(s->of.name, a));
 	return NULL;
 }
 
-const char *
+const struct why *
 backups_hold_volume(struct homes_view *v, const struct volume_object *o)
 {
 	const struct backup_series *s = series_of_volume(v->state, o);
@@ -278,7 +279,7 @@ backups_hold_volume(struct homes_view *v, const struct volume_object *o)
 		return NULL;
 	if (!s->is_lost && !backups_stop_users(v->state, o->head.id))
 		return series_doubt(v->state, s, &v->arena);
-	return arena_printf(&v->arena, "waiting for the %s of %s",
-			    s->is_lost ? "restore" : "backup",
-			    stay_word(o->name, &v->arena));
+	return why_new(&v->arena, REASON_OTHER, "waiting for the %s of %s",
+		       s->is_lost ? "restore" : "backup",
+		       stay_word(o->name, &v->arena));
 }

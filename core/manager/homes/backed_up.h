@@ -5,6 +5,7 @@
 
 #include "core/manager/homes/view.h"
 #include "core/model/backup_job.h"
+#include "core/model/reason/reason.h"
 
 /* Returns the cluster's target, or NULL. */
 const struct backup_target *backups_target(const struct state *s);
@@ -67,11 +68,11 @@ bool backups_stopped_slot(const struct state *s, const struct task *t,
 			  int64_t since_ns);
 /* Returns why tasks wait while a job asks the target for newer data, or NULL.
  */
-const char *series_doubt(const struct state *state,
-			 const struct backup_series *s, struct arena *a);
+const struct why *series_doubt(const struct state *state,
+			       const struct backup_series *s, struct arena *a);
 /* Returns why no task may run on the volume for now, or NULL. */
-const char *backups_hold_volume(struct homes_view *v,
-				const struct volume_object *o);
+const struct why *backups_hold_volume(struct homes_view *v,
+				      const struct volume_object *o);
 
 /* Returns whether the present target may lack the repository of s, which may be
  * NULL. There must be a target. */

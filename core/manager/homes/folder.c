@@ -89,6 +89,23 @@ node_with(struct homes_view *v, const struct stay *st, const char *path)
 	return NULL;
 }
 
+static bool
+is_missing(struct homes_view *v, const struct source *src, const char *path,
+	   const struct node_object *n)
+{
+	return homes_marks(v, n->head.id) && homes_asks_for(v->m, path) &&
+	       !has_path(v, n, path) && (src->must_exist || src->is_made);
+}
+
+bool
+folder_lacks_answer(struct homes_view *v, const struct stay *st,
+		    const struct source *src, const struct node_object *n)
+{
+	const char *path = source_name(src, st->s, st->slot, n, &v->arena);
+
+	return is_missing(v, src, path, n) && fact_on(v, n, path) == NULL;
+}
+
 static const char *
 bar_missing(struct homes_view *v, const struct stay *st,
 	    const struct source *src, const struct node_object *n)
@@ -96,11 +113,10 @@ bar_missing(struct homes_view *v, const struct stay *st,
 	const char *path = source_name(src, st->s, st->slot, n, &v->arena);
 	const struct node_object *other;
 
-	if (!homes_marks(v, n->head.id) || !homes_asks_for(v->m, path) ||
-	    has_path(v, n, path) || !(src->must_exist || src->is_made))
+	if (!is_missing(v, src, path, n))
 		return NULL;
 	if (fact_on(v, n, path) == NULL)
-		return arena_printf(&v->arena, STAY_NO_ANSWER "%s", path);
+		return arena_printf(&v->arena, "no answer yet about %s", path);
 	if (src->device)
 		return arena_printf(&v->arena, "device %s does not exist",
 				    path);

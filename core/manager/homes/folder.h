@@ -19,4 +19,8 @@ const char *folder_bar(struct homes_view *v, const struct stay *st,
 bool folder_may_begin_anew(const struct homes_view *v, const struct stay *st,
 			   const struct tie *t);
 
+/* Returns whether the node has yet to report if it has the path. */
+bool folder_lacks_answer(struct homes_view *v, const struct stay *st,
+			 const struct source *src, const struct node_object *n);
+
 #endif

@@ -115,13 +115,15 @@ owner_slot(struct plan *p, const struct service *owner, uint64_t slot)
 }
 
 const struct task *
-follow_owner_of(struct plan *p, const struct task *t, const char **ret_why)
+follow_owner_of(struct plan *p, const struct task *t,
+		const struct why **ret_why)
 {
 	const char *name = follower_owner(&t->spec);
 	const struct service *s =
 		state_named(p->m->state, OBJECT_SERVICE, name);
 	const struct task *owner = NULL;
 	const char *more = "";
+	struct why *why;
 
 	if (s == NULL)
 		more = ": it does not exist";
@@ -134,12 +136,15 @@ follow_owner_of(struct plan *p, const struct task *t, const char **ret_why)
 	else
 		owner = task_in_slot(p, s, owner_slot(p, s, t->slot),
 				     t->node_id);
-	if (owner == NULL)
-		*ret_why = arena_printf(
-			&p->arena,
-			"waiting for service %s, whose network it uses%s", name,
-			more);
-	return owner;
+	if (owner != NULL)
+		return owner;
+	why = why_new(
+		&p->arena,
+		s != NULL ? REASON_AWAITS_SERVICE : REASON_SERVICE_MISSING,
+		"waiting for service %s, whose network it uses%s", name, more);
+	why->awaited = name;
+	*ret_why = why;
+	return NULL;
 }
 
 const char *

@@ -14,6 +14,7 @@
 #define CORE_MANAGER_HOMES_FOLLOW_H
 
 #include "core/manager/homes/view.h"
+#include "core/model/reason/reason.h"
 
 struct group;
 struct plan;
@@ -27,7 +28,7 @@ bool follow_are_relatives(const struct service *x, const struct service *y);
 /* Returns the task whose namespace the task t of a follower is to use, also if
  * it was placed in this step. NULL: t must wait, and *ret_why says for what. */
 const struct task *follow_owner_of(struct plan *p, const struct task *t,
-				   const char **ret_why);
+				   const struct why **ret_why);
 /* Returns the node of a task of s, if s is an owner; or NULL. */
 const char *follow_node_of(struct plan *p, const struct service *s);
 

@@ -22,6 +22,7 @@
 #define CORE_MANAGER_HOMES_HOMES_H
 
 #include "core/manager/homes/view.h"
+#include "core/model/reason/reason.h"
 
 struct draft;
 struct plan;
@@ -119,8 +120,8 @@ void homes_slots(struct work *k);
 /* Returns why the slot's task is not to be replaced yet: the next one could not
  * start. Otherwise NULL, and *ret_stops_first says whether the two would be
  * writers of one volume. */
-const char *homes_holds_update(struct work *k, const struct slot *slot,
-			       bool *ret_stops_first);
+const struct why *homes_holds_update(struct work *k, const struct slot *slot,
+				     bool *ret_stops_first);
 /* Returns whether t stays the task of its slot for as long as its node is
  * silent. s may be NULL. */
 bool homes_waits_for_host(const struct service *s, const struct task *t);

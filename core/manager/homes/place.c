@@ -327,8 +327,8 @@ refusal_text(struct placing *w, enum refusal r, const struct sched_node *n)
 }
 
 /* Returns what the task waits for while one of its volumes moves, or NULL. */
-static const char *
-moving_text(struct placing *w)
+static const struct why *
+why_moving(struct placing *w)
 {
 	for (uint32_t i = 0; i <= w->stay.ties.count; i++) {
 		const struct volume_object *o =
@@ -347,9 +347,9 @@ moving_text(struct placing *w)
 		     o->epoch != move_item_of(m, o->head.id)->next_epoch) ||
 		    (x != NULL && x->kind == VERDICT_MOVES && n != NULL &&
 		     !stay_suits(w->stay.spec, n)))
-			return arena_printf(&w->v->arena,
-					    "waiting for volume %s to move",
-					    o->name);
+			return why_new(&w->v->arena, REASON_AWAITS_DATA,
+				       "waiting for volume %s to move",
+				       o->name);
 	}
 	return NULL;
 }
@@ -718,7 +718,8 @@ awaits_answers(struct placing *w)
 static bool
 try_place(struct placing *w)
 {
-	const char *why = moving_text(w);
+	const struct why *why =
+		why_moving(w) ?: why_other(&w->v->arena, w->stay.why);
 	bool done = true;
 
 	if (w->stay.anchor == NULL)
@@ -728,8 +729,8 @@ try_place(struct placing *w)
 	if (!str_empty(draft_task(w->d)->node_id) &&
 	    foreign_volumes_text(w->v, &w->stay) == NULL)
 		confirm_place(w);
-	else if (why != NULL || w->stay.why != NULL)
-		scheduler_wait(w->p, w->d, str_or(why, w->stay.why));
+	else if (why != NULL)
+		scheduler_wait_for(w->p, w->d, why);
 	else if (w->stay.anchor != NULL)
 		done = place_at_home(w);
 	else if (w->owner != NULL)
@@ -745,13 +746,13 @@ static bool
 find_owner(struct placing *w)
 {
 	const struct task *t = draft_task(w->d);
-	const char *why = NULL;
+	const struct why *why = NULL;
 
 	if (follower_owner(&t->spec) == NULL)
 		return true;
 	w->owner = follow_owner_of(w->p, t, &why);
 	if (w->owner == NULL)
-		scheduler_wait(w->p, w->d, why);
+		scheduler_wait_for(w->p, w->d, why);
 	return w->owner != NULL;
 }
 

@@ -321,7 +321,7 @@ homes_waits_for_host(const struct service *s, const struct task *t)
 
 /* ---- updates ------------------------------------------------------------- */
 
-static const char *
+static const struct why *
 why_not_at_home(struct homes_view *v, const struct stay *st)
 {
 	const struct volume_object *o = st->anchor;
@@ -335,20 +335,22 @@ why_not_at_home(struct homes_view *v, const struct stay *st)
 		return NULL;
 	suits = stay_suits(st->spec, n);
 	if (!suits && (x == NULL || x->why == NULL))
-		return arena_printf(&v->arena, "waiting for %s to move", it);
+		return why_new(&v->arena,
+			       source_is_path(o->name) ? REASON_OTHER
+						       : REASON_AWAITS_DATA,
+			       "waiting for %s to move", it);
 	if (!suits)
-		return arena_printf(
-			&v->arena,
+		return why_new(
+			&v->arena, REASON_OTHER,
 			"the constraints exclude node %s, which has %s, and it "
 			"cannot move: %s; to go on without its data: \"swarm "
 			"volume abandon %s --on %s\"",
 			o->hostname, it, x->why, o->name, o->hostname);
 	bar = stay_bar(v, st, n);
-	return bar == NULL
-		       ? NULL
-		       : arena_printf(&v->arena,
-				      "waiting for node %s, which has %s: %s",
-				      o->hostname, it, bar);
+	return bar == NULL ? NULL
+			   : why_new(&v->arena, REASON_OTHER,
+				     "waiting for node %s, which has %s: %s",
+				     o->hostname, it, bar);
 }
 
 static bool
@@ -371,7 +373,7 @@ writes_alone(struct work *k, const struct stay *st, const struct task *old)
 	return false;
 }
 
-const char *
+const struct why *
 homes_holds_update(struct work *k, const struct slot *slot,
 		   bool *ret_stops_first)
 {
@@ -391,7 +393,7 @@ homes_holds_update(struct work *k, const struct slot *slot,
 			writes_alone(k, &st, draft_task(slot->v[i]));
 	}
 	if (!active || st.why != NULL)
-		return active ? st.why : NULL;
+		return active ? why_other(&v->arena, st.why) : NULL;
 	for (uint32_t i = 0; i < st.ties.count; i++)
 		if (st.ties.v[i].volume != NULL)
 			claim_add(v, st.ties.v[i].volume, k->s->spec.name,

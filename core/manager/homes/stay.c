@@ -768,7 +768,7 @@ stay_bar(struct homes_view *v, const struct stay *st,
 	if (policy_check(st->spec, &n->description, &e) < 0)
 		return arena_strdup(&v->arena, e.msg);
 	if (homes_report(v, n->head.id) == NULL)
-		return has_no_home(st) ? STAY_NO_ANSWER "volumes" : NULL;
+		return has_no_home(st) ? "no answer yet about volumes" : NULL;
 	for (uint32_t i = 0; i < st->sources.count && why == NULL; i++)
 		why = bar_source(v, st, &st->sources.v[i], n);
 	for (uint32_t i = 0; i < st->ties.count && why == NULL; i++)

@@ -12,9 +12,6 @@
 
 #include "core/manager/homes/view.h"
 
-/* Begins a result of stay_bar() that is only for a moment. */
-#define STAY_NO_ANSWER "no answer yet about "
-
 /* A source that ties the task. */
 struct tie {
 	const struct source *src;

@@ -7,8 +7,8 @@
 #include "core/manager/homes/standbys.h"
 #include "core/model/lineage.h"
 #include "core/model/naming.h"
+#include "core/model/reason/reason.h"
 
-#define HOME_IS_BACK "its host is back"
 #define LOOK_MS 5000		/* while no standby can be used */
 #define DOWN_NS (20 * NS_PER_S) /* longer than a lease */
 #define LOSS_MAX_MS (UINT64_C(1) << 41)
@@ -183,7 +183,8 @@ takeover_consider(struct controllers *m, struct homes_view *v,
 		if (n->status.state == NODE_DOWN)
 			await(m, v, n->down_since + DOWN_NS);
 	if (last != NULL && last->way == MOVE_TAKEOVER &&
-	    move_is_too_early(v, last) && !str_eq(last->why, HOME_IS_BACK))
+	    move_is_too_early(v, last) &&
+	    !reason_is(last->reason, last->why, REASON_NODE_BACK))
 		return;
 	if (l.n != NULL && !l.is_sealed && is_halted(v, g))
 		(void)takeover_begin(v, g, l.n, m->rand_state);
@@ -201,8 +202,11 @@ find_group(struct homes_view *v, const struct volume_move *m,
 			homes_get(v, OBJECT_VOLUME, m->items.v[i].id);
 	if (own.count == 0 || !standbys_group(v, own.v[0], ret))
 		return "its standby is gone";
-	if (!takeover_is_due(v, ret) && homes_report(v, m->from) != NULL)
-		return HOME_IS_BACK;
+	if (!takeover_is_due(v, ret) && homes_report(v, m->from) != NULL) {
+		((struct volume_move *)homes_edit(v, m))->reason =
+			reason_name(REASON_NODE_BACK);
+		return "its host is back";
+	}
 	if (!m->asked && own.count != ret->volumes.count)
 		return "its tasks now use other volumes";
 	ret->volumes = own;

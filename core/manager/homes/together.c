@@ -3,6 +3,7 @@
 
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
+#include "core/manager/homes/folder.h"
 #include "core/model/naming.h"
 
 const char *
@@ -107,12 +108,17 @@ can_run(struct homes_view *v, const struct stay *st,
 	return stay_suits(st->spec, n) && stay_bar(v, st, n) == NULL;
 }
 
+/* Returns whether the node may be barred only until its next report. */
 static bool
 owes_answer(struct homes_view *v, const struct stay *st,
 	    const struct node_object *n)
 {
-	return stay_suits(st->spec, n) &&
-	       str_starts(str_or(stay_bar(v, st, n), ""), STAY_NO_ANSWER);
+	bool owes = homes_report(v, n->head.id) == NULL;
+
+	for (uint32_t i = 0; i < st->sources.count && !owes; i++)
+		owes = st->sources.v[i].folder &&
+		       folder_lacks_answer(v, st, &st->sources.v[i], n);
+	return owes && stay_suits(st->spec, n);
 }
 
 /* A neighbour that can run nowhere says why itself, and holds up no other. */

@@ -160,7 +160,7 @@ earlier_paths(const struct work *k)
 	for (size_t i = 0; i < all.count; i++) {
 		const struct task *t = all.v[i];
 
-		if (str_starts(str_or(t->status.err, ""), UNNAMED_REFUSAL) &&
+		if (task_reason_code(t) == REASON_LACKS_DATA &&
 		    task_is_current(s, t))
 			goes_back = false;
 		if (t->running_at != 0 && t->desired_state != TASK_REMOVE &&

@@ -9,13 +9,14 @@
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/update/standby.h"
+#include "core/model/reason/reason.h"
 
 #define REFUSED "assigned node no longer meets constraints"
 
 bool
 enforcer_refuses(const struct task *t)
 {
-	return str_eq(t->status.err, REFUSED);
+	return task_reason_code(t) == REASON_CONSTRAINTS;
 }
 
 /* Returns the constraints that apply to t. A task that an update has yet to
@@ -91,6 +92,8 @@ enforce_tasks(struct controllers *m, struct plan *p,
 		plan_status(p, plan_track(p, tasks.v[i]),
 			    tasks.v[i]->status.state,
 			    "task rejected by constraint enforcer", REFUSED);
+		plan_track(p, tasks.v[i])->next->status.reason =
+			reason_name(REASON_CONSTRAINTS);
 	}
 }
 

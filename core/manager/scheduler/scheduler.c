@@ -42,10 +42,18 @@ scheduler_assign(struct controllers *m, struct plan *p, struct draft *d,
 }
 
 void
+scheduler_wait_for(struct plan *p, struct draft *d, const struct why *why)
+{
+	if (str_eq(draft_task(d)->status.err, why->text))
+		return;
+	plan_status(p, d, TASK_PENDING, "pending task scheduling", "");
+	task_status_explain(&d->next->status, *why, object_arena(d->next));
+}
+
+void
 scheduler_wait(struct plan *p, struct draft *d, const char *why)
 {
-	if (!str_eq(draft_task(d)->status.err, why))
-		plan_status(p, d, TASK_PENDING, "pending task scheduling", why);
+	scheduler_wait_for(p, d, &(struct why){ REASON_OTHER, .text = why });
 }
 
 static void
@@ -345,14 +353,14 @@ hold_back(struct controllers *m, struct plan *p, struct draft **v, size_t count)
 	const struct task *t = draft_task(v[0]);
 	const struct service *s =
 		state_get(m->state, OBJECT_SERVICE, str_or(t->service_id, ""));
-	const char *why = NULL;
+	const struct why *why = NULL;
 
 	if (s != NULL)
 		why = fallback_has(s, t)
 			      ? controllers_stop(m, s, &p->arena)
 			      : controllers_hold(m, s->head.id, &p->arena);
 	for (size_t i = 0; i < count && why != NULL; i++)
-		scheduler_wait(p, v[i], why);
+		scheduler_wait_for(p, v[i], why);
 	return why != NULL;
 }
 

@@ -179,6 +179,10 @@ update_pause(struct work *k, const struct task *t, const char *more)
 		"%s paused due to failure or early termination of task %s: "
 		"%s%s",
 		back ? "rollback" : "update", t->head.id, reason_of(t), more);
+	update_status_fail(
+		s->update_status, t->head.id,
+		arena_printf(&k->p->arena, "%s%s", reason_of(t), more),
+		object_arena(s));
 }
 
 /* Returns false, and pauses the update with the reason, if there is no spec to
@@ -211,6 +215,8 @@ roll_back(struct work *k, const struct task *t)
 		"update rolled back due to failure or early termination of "
 		"task %s: %s",
 		t->head.id, reason_of(t));
+	update_status_fail(s->update_status, t->head.id, reason_of(t),
+			   object_arena(s));
 	return true;
 }
 

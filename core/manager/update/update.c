@@ -20,6 +20,7 @@
 #include "core/manager/update/flight.h"
 
 #define IN_PROGRESS "update in progress"
+#define ROLLBACK_WAITS "; the rollback waits: "
 #define PROOF_MS 1000 /* how long the first new task has to run */
 #define MONITOR_NS (INT64_C(5) * NS_PER_S) /* Docker's default */
 
@@ -75,6 +76,7 @@ begin(struct work *k)
 	s->update_status->state = UPDATE_UPDATING;
 	s->update_status->started_at = k->p->now.wall_ns;
 	s->update_status->message = arena_strdup(a, IN_PROGRESS);
+	update_status_wait(s->update_status, NULL, a);
 }
 
 /* Returns the message of a rollback without the reason of its wait. */
@@ -83,11 +85,11 @@ cause_of_rollback(const struct service *s, struct arena *a)
 {
 	const char *text = str_or(s->update_status->message, "");
 	const char *why = update_wait(s);
+	size_t len = strlen(text);
 
-	if (why == NULL)
-		return text;
-	return arena_strndup(a, text,
-			     (size_t)(why - text) - strlen(ROLLBACK_WAITS));
+	if (why != NULL)
+		len -= min_u64(len, strlen(ROLLBACK_WAITS) + strlen(why));
+	return arena_strndup(a, text, len);
 }
 
 static const char *
@@ -96,11 +98,11 @@ message_of(struct work *k, const struct service *s)
 	struct arena *a = &k->p->arena;
 
 	if (state_of(s) == UPDATE_UPDATING)
-		return k->held != NULL ? k->held : IN_PROGRESS;
+		return k->held != NULL ? k->held->text : IN_PROGRESS;
 	if (k->held == NULL)
 		return cause_of_rollback(s, a);
 	return arena_printf(a, "%s" ROLLBACK_WAITS "%s",
-			    cause_of_rollback(s, a), k->held);
+			    cause_of_rollback(s, a), k->held->text);
 }
 
 /* Shows why the update or rollback waits. */
@@ -118,6 +120,7 @@ explain_wait(struct work *k)
 		return;
 	next = plan_service_edit(k->p, k->s);
 	next->update_status->message = arena_strdup(object_arena(next), text);
+	update_status_wait(next->update_status, k->held, object_arena(next));
 }
 
 /* The message of an automatic rollback still names its cause. */
@@ -147,6 +150,9 @@ complete(struct work *k)
 		u->message = "update completed";
 		u->state = UPDATE_COMPLETED;
 	}
+	update_status_wait(u, NULL, a);
+	if (str_empty(u->failed_task))
+		u->reason = NULL;
 }
 
 /* After the last slot, monitors the tasks for the monitoring period before the
@@ -320,7 +326,7 @@ slot_start(struct work *k, struct slot *slot, const struct task *old,
 {
 	bool takes_turn = interrupts || has_cost(k, slot_newest_wanted(slot));
 	bool stops_first;
-	const char *why = homes_holds_update(k, slot, &stops_first);
+	const struct why *why = homes_holds_update(k, slot, &stops_first);
 	struct task *t;
 
 	if (why != NULL && interrupts) {

@@ -24,7 +24,6 @@
 #define PROXY_TAKES "former"  /* the one from which a successor takes them */
 #define PROXY_HTTP_PORT 80
 #define PROXY_HTTPS_PORT 443
-#define PROXY_PORT_TAKEN " is in use by " /* in the failure of a proxy */
 /* With musl, HAProxy's threads spin on one lock to hash passwords, until its
  * watchdog ends them. A cluster that has begun with that image keeps it. */
 #define PROXY_IMAGE_DEFAULT "haproxy:3.0"

@@ -9,6 +9,7 @@
 #include "core/base/time_text.h"
 #include "core/codec/fields.h"
 #include "core/model/naming.h"
+#include "core/model/reason/old.h"
 #include "core/node/node_impl.h"
 
 #define FIRST_BYTE 'T' /* of a packet; that of gossip is its version */
@@ -50,7 +51,7 @@ void
 clocks_link_down(struct node *n, const char *why)
 {
 	if (why == NULL || !is_kept_out(n) ||
-	    strstr(why, "check the clock") == NULL)
+	    !old_says(why, PHRASE_CHECK_THE_CLOCK))
 		return;
 	snprintf(n->clocks.why, sizeof(n->clocks.why),
 		 "this node refuses a manager: %.400s", why);

@@ -14,6 +14,7 @@
 #include "core/manager/ca.h"
 #include "core/manager/grants.h"
 #include "core/manager/upgrade.h"
+#include "core/model/reason/reason.h"
 #include "core/node/member/member.h"
 
 #define ENROLMENTS_MAX 256 /* enrolments to be signed or stored */
@@ -24,7 +25,6 @@
 	TEXT_OF(WRONG_TOKENS_MAX)                                              \
 	" wrong join tokens came from this address: try again "                \
 	"in " TEXT_OF(WRONG_TOKENS_S) " s"
-#define LEFT "the node left the cluster"
 #define GONE "the node is no longer in the cluster"
 #define BAD_TOKEN                                                              \
 	"A valid join token is necessary to join this cluster: this one is "   \
@@ -467,7 +467,8 @@ put_gone(struct node *n, const struct node_object *o, struct tx *tx)
 	}
 	to = object_clone(o);
 	to->status.state = NODE_DOWN;
-	to->status.message = LEFT;
+	to->status.message = "the node left the cluster";
+	to->status.reason = reason_name(REASON_NODE_LEFT);
 	to->down_since = n->now.wall_ns;
 	tx_put(tx, to, o->head.version.index);
 }
@@ -477,7 +478,8 @@ write_down(struct node *n, const struct node_object *o, struct err *e)
 {
 	struct tx tx = { .wall_ns = n->now.wall_ns };
 
-	if (o->status.state == NODE_DOWN && str_eq(o->status.message, LEFT))
+	if (o->status.state == NODE_DOWN &&
+	    reason_is(o->status.reason, o->status.message, REASON_NODE_LEFT))
 		return 0; /* reported before */
 	put_gone(n, o, &tx);
 	return change_propose_own(n, &tx, e);

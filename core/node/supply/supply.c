@@ -119,7 +119,8 @@ show(struct node *n, const struct wait *w)
 	if (t == NULL || (j->auth == NULL && j->text == NULL))
 		return;
 	if (j->auth != NULL) {
-		r.err = arena_printf(&n->step.arena, TASK_PULLS "%s",
+		r.is_pull = true;
+		r.err = arena_printf(&n->step.arena, "pulling %s",
 				     str_or(j->text, j->name));
 	} else {
 		r.err = why_content(n, t, j);

@@ -7,6 +7,7 @@
 
 #include <string.h>
 #include "core/base/str.h"
+#include "core/model/reason/old.h"
 #include "core/node/node_impl.h"
 #include "core/protocol/volume/protection.h"
 #include "core/model/settings.h"
@@ -300,8 +301,7 @@ static void
 ration(const struct node *n, struct mirror *m, const struct volume_result *r)
 {
 	const struct volume_order *o = m->orders.all.v;
-	const bool was_cut =
-		strstr(str_or(r->err, ""), LABEL_MAX_PAUSE) != NULL;
+	const bool was_cut = old_says(r->err, PHRASE_PAUSE_TOO_SHORT);
 
 	if (o->verb != VOLUME_STANDBY || o->pause_ms == 0 ||
 	    !str_empty(o->move))

@@ -19,7 +19,6 @@ struct backup_request {
 	bool together, alone;
 	bool all; /* SAVE of the state: all data, too */
 };
-#define BACKUP_NO_REPOSITORY "the target has no such repository"
 #define BACKUP_PART_NEEDS_NAME                                                 \
 	"a part of a backup cannot replace a volume: give --as a new name"
 

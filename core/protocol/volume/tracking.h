@@ -12,8 +12,6 @@
 #include "core/model/lineage.h"
 #include "core/protocol/volume/volume_report.h"
 
-#define TRACKING_STANDBY_IS_AHEAD "the standby has writes that the home lacks"
-
 enum copy_standing {
 	STANDING_GOOD = 1, /* also if the leader knows no lineage */
 	STANDING_OPEN,	   /* an answer is still to come */

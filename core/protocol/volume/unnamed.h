@@ -21,8 +21,6 @@
 /* In a container's directory, volumes have numbers: those of its mounts begin
  * at 1, and those of its image here. */
 #define UNNAMED_IMAGE_FIRST 1000000
-/* So begins the error of a task that lacks one of its needs_unnamed. */
-#define UNNAMED_REFUSAL "it would start without its data at "
 
 /* Returns whether t is of a service with the meaning of Compose, and no job. */
 bool unnamed_may_last(const struct task *t);

@@ -78,7 +78,6 @@ struct volume_result {
 	bool disk_failed; /* CHANGE, PROBE: it was the disk */
 };
 
-#define VOLUME_PAUSE_BROKEN "a task started or stopped during the pause"
 #define VOLUME_PAUSE_TOO_SHORT                                                 \
 	"the changed files could not be read in a pause of %s%s: raise the "   \
 	"label " LABEL_MAX_PAUSE ", or see \"swarm pool --help\""

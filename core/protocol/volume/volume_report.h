@@ -35,9 +35,6 @@ struct volume_guard {
 	bool unanswered; /* the containers will soon be halted */
 };
 
-/* In the failure of a fill. */
-#define SNAPSHOT_DAMAGED "its snapshot has lost files, or they were changed"
-
 #define COPY_COMPLETE "complete" /* a file beside a copy's data */
 
 /* A copy of a volume on a node. */

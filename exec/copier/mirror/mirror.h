@@ -23,7 +23,6 @@
 #include "exec/copier/copier.h"
 
 #define MIRROR_VOLUMES_MAX 64 /* of one round */
-#define MIRROR_STILL_BUSY "its last round has not ended yet"
 #define MIRROR_NOT_AT_REST "a volume needs a round of its own"
 
 /* The last two need subvolume_can_snapshot(). */

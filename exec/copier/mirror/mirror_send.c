@@ -3,6 +3,7 @@
 #include <sys/file.h>
 
 #include "core/base/mem.h"
+#include "core/model/reason/old.h"
 #include "exec/copier/mirror/mirror_impl.h"
 #include "exec/copier/mirror/scrub.h"
 #include "exec/copier/mirror/series.h"

@@ -101,7 +101,4 @@ int cmd_join_token_limited(struct cli *cli, const struct parsed *p);
 /* Has the cluster find out anew what the image of "proxy" or "backup" is. */
 int cluster_update_image(struct cli *cli, const char *name, struct err *e);
 
-/* Begins a line of "swarm join" that "swarm node add" passes on. */
-#define JOIN_WARNING "warning: joined, but "
-
 #endif

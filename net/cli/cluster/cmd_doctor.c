@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/model/reason/old.h"
 #include "net/cli/lines.h"
 #include "net/cli/rows.h"
 #include "net/cli/tree.h"
@@ -67,9 +68,9 @@ put_line(struct doctor *d, const json_t *line)
 	const char *advice = tree_str(line, "Advice");
 	FILE *out = d->cli->out;
 
-	if (!d->all && (str_eq(level, "ok") ||
-			(str_eq(level, "note") &&
-			 str_starts(advice, FINDING_NEEDS_NOTHING))))
+	if (!d->all &&
+	    (str_eq(level, "ok") ||
+	     (str_eq(level, "note") && old_says(advice, PHRASE_NEEDS_NOTHING))))
 		return;
 	if (d->quiet && strcmp(level, "problem") != 0 &&
 	    !(d->strict && str_starts(tree_str(line, "Check"), "production/")))

@@ -5,6 +5,7 @@
 
 #include "core/base/str.h"
 #include "core/model/log_limits.h"
+#include "core/model/reason/old.h"
 #include "core/model/settings_table.h"
 #include "net/cli/cluster/backup.h"
 #include "net/cli/cluster/cluster.h"
@@ -100,20 +101,10 @@ with_docker(struct cli *cli, const struct parsed *p, const char *path)
 static int
 fail_init(struct cli *cli, const struct err *e)
 {
-	static const char *const causes[] = {
-		"could not choose an IP address to advertise",
-		"could not find the system's IP address",
-	};
-	size_t len = strlen(e->msg);
-
-	for (size_t i = 0; i < ARRAY_LEN(causes); i++)
-		if (strstr(e->msg, causes[i]) != NULL)
-			return cli_fail(
-				cli, "%.*s - specify one with --advertise-addr",
-				(int)(len -
-				      (len > 0 && e->msg[len - 1] == '.')),
-				e->msg);
-	return cli_fail_err(cli, e);
+	if (!old_says(e->msg, PHRASE_NO_ADDRESS))
+		return cli_fail_err(cli, e);
+	return cli_fail(cli, "%.*s - specify one with --advertise-addr",
+			(int)strlen(e->msg) - str_ends(e->msg, "."), e->msg);
 }
 
 /* Warns if the node has joined but its host has a problem, for example a port

@@ -5,6 +5,7 @@
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/codec/strings.h"
+#include "core/model/reason/old.h"
 #include "net/cli/backup/jobs.h"
 #include "net/cli/cluster/backup.h"
 #include "net/cli/cluster/cluster.h"
@@ -201,7 +202,7 @@ keep_source(struct cli *cli, const struct parsed *p,
 		if (r == 0)
 			r = cluster_update(cli, swarm, NULL, e);
 		json_decref(swarm);
-		if (r == 0 || !str_ends(e->msg, "out of sequence"))
+		if (r == 0 || !old_says(e->msg, PHRASE_OUT_OF_SEQUENCE))
 			break;
 	}
 	return r;

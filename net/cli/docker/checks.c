@@ -6,6 +6,7 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/model/naming.h"
+#include "core/model/reason/old.h"
 #include "core/model/text.h"
 #include "core/protocol/volume/unnamed.h"
 #include "net/cli/docker/docker_impl.h"
@@ -271,7 +272,7 @@ check_pair(struct migration *m, struct pair *x, struct err *e)
 	int r = link_ask(m, &x->from, &look, e);
 
 	if (r < 0)
-		return x->is_guessed && strstr(e->msg, "does not exist") != NULL
+		return x->is_guessed && old_says(e->msg, PHRASE_DOES_NOT_EXIST)
 			       ? 1
 			       : err_wrap(e, r, "cannot read %s",
 					  pair_word(x->theirs, m->a));

@@ -5,6 +5,7 @@
 
 #include "core/base/str.h"
 #include "core/model/host/witness.h"
+#include "core/model/reason/old.h"
 #include "net/cli/cluster/cluster.h"
 #include "net/cli/machine/contexts.h"
 #include "net/cli/machine/firewall.h"
@@ -71,11 +72,10 @@ check_ours(struct machine *m, const struct parsed *p, const json_t *info)
 static void
 pass_warning_on(struct machine *m)
 {
-	const char *at = strstr(buf_cstr(&m->output), JOIN_WARNING);
+	const char *at = old_after(buf_cstr(&m->output), PHRASE_JOIN_WARNING);
 
 	if (at == NULL)
 		return;
-	at += strlen(JOIN_WARNING);
 	fleet_warn(m, arena_strndup(&m->arena, at, strcspn(at, "\n")));
 }
 
@@ -129,8 +129,7 @@ apply_flags(struct machine *m, const struct parsed *p, const json_t *node)
 		    cluster_dump(json_incref(spec), &m->arena), &answer, &m->e);
 	fleet_unlock(m);
 	if (r < 0)
-		return strstr(m->e.msg, "out of sequence") != NULL ? -EAGAIN
-								   : r;
+		return old_says(m->e.msg, PHRASE_OUT_OF_SEQUENCE) ? -EAGAIN : r;
 	fleet_note(m, promotes ? "promoted" : "set labels");
 	return err_set(&m->e, -EAGAIN, "the node was just updated");
 }

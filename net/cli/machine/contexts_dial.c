@@ -4,12 +4,11 @@
 #include <unistd.h>
 
 #include "core/base/str.h"
+#include "core/model/reason/old.h"
 #include "exec/os/fs.h"
 #include "net/cli/machine/contexts.h"
 #include "net/cli/ssh.h"
 #include "net/cli/tree.h"
-
-#define NO_LEADER "The swarm does not have a leader" /* as in Docker's API */
 
 int
 contexts_choose(struct cli *cli, const struct command *command,
@@ -98,7 +97,7 @@ try_host(const json_t *context, const char *address, int *spare_fd,
 		return fd;
 	if (why != NULL)
 		return err_set(e, -EHOSTUNREACH, "%s %s.", address, why);
-	if (!str_starts(tree_str(info, "Swarm.Error"), NO_LEADER))
+	if (!old_says(tree_str(info, "Swarm.Error"), PHRASE_NO_LEADER))
 		return fs_take(&fd);
 	if (*spare_fd < 0)
 		*spare_fd = fs_take(&fd);

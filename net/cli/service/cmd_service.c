@@ -7,6 +7,7 @@
 #include "core/base/str.h"
 #include "core/model/objects.h"
 #include "core/model/port.h"
+#include "core/model/reason/old.h"
 #include "net/cli/format.h"
 #include "net/cli/pretty.h"
 #include "net/cli/rows.h"
@@ -484,7 +485,7 @@ preview_rollback(struct cli *cli, const struct parsed *p, const json_t *service,
 	const int r = post_service(cli, service,
 				   rollback_query(cli, p, "preview"), &body, e);
 
-	if (r < 0 && strstr(e->msg, "unrecognized rollback option") != NULL)
+	if (r < 0 && old_says(e->msg, PHRASE_NO_ROLLBACK_OPTION))
 		return err_set(e, r,
 			       "the leader is too old for --dry-run and "
 			       "--expect: upgrade it, or leave them out");

@@ -7,6 +7,7 @@
 
 #include "core/base/str.h"
 #include "core/model/port.h"
+#include "core/model/reason/old.h"
 #include "core/model/settings_table.h"
 #include "net/cli/rows.h"
 #include "net/cli/service/flags.h"
@@ -516,13 +517,13 @@ check_alone(const struct parsed *p, struct err *e)
 bool
 edit_lost_race(const struct err *e)
 {
-	return strstr(e->msg, "update out of sequence") != NULL;
+	return old_says(e->msg, PHRASE_OUT_OF_SEQUENCE);
 }
 
 int
 edit_rollback_error(struct cli *cli, const char *service, int r, struct err *e)
 {
-	if (r == 0 || strstr(e->msg, "does not have a previous spec") == NULL)
+	if (r == 0 || !old_says(e->msg, PHRASE_NO_PREVIOUS_SPEC))
 		return r;
 	return err_set(
 		e, r,

@@ -26,8 +26,7 @@
 #define PASSING_NS NS_PER_S
 /* The progress of a pull is an "error" that changes all the time. */
 #define SAY_AGAIN_NS (10 * NS_PER_S)
-#define WAITS_FOR "waiting for service " /* in the error of a task */
-#define ID_SHOWN 12			 /* characters, as in ps */
+#define ID_SHOWN 12 /* characters, as in ps */
 
 struct member {
 	const char *id, *name;
@@ -129,24 +128,11 @@ tasks_of(const struct task_list *all, const char *id)
 	return ret;
 }
 
-/* Returns the name after WAITS_FOR in a text, or NULL. */
-static const char *
-name_awaited(const char *text, struct arena *a)
-{
-	const char *name = strstr(str_or(text, ""), WAITS_FOR);
-
-	if (name == NULL)
-		return NULL;
-	name += strlen(WAITS_FOR);
-	return arena_strndup(a, name, strcspn(name, " ,:"));
-}
-
 /* Returns the service that m waits for, if that has not converged; or NULL. */
 static const struct member *
 awaited_by(const struct stack_watch *w, const struct member *m)
 {
-	owned(arena_fini) struct arena a = { 0 };
-	const char *name = name_awaited(m->err, &a);
+	const char *name = str_empty(m->err) ? NULL : m->needs;
 
 	for (uint32_t i = 0; name != NULL && i < w->count; i++)
 		if (w->v[i].state != PROGRESS_DONE &&
@@ -200,6 +186,17 @@ name_of(const struct service *s, const struct task_list *tasks, const char *id,
 	return arena_printf(a, "task %.*s", ID_SHOWN, id);
 }
 
+/* After a rollback, the list lacks the task; its log is the better place. */
+static bool
+has_exited(const struct task_list *tasks, const char *id)
+{
+	for (uint32_t i = 0; i < tasks->count; i++)
+		if (str_eq(tasks->v[i].head.id, id))
+			return tasks->v[i].status.container != NULL &&
+			       tasks->v[i].status.container->exit_code != 0;
+	return true;
+}
+
 /* Returns a sentence for the message of a failed update, or else why. */
 static const char *
 sentence(const struct service *s, const struct task_list *tasks,
@@ -208,7 +205,8 @@ sentence(const struct service *s, const struct task_list *tasks,
 	struct update_failure f;
 	const char *what;
 
-	if (s->update_status == NULL || !update_failure_read(why, a, &f))
+	if (!update_failure_of(s, a, &f) ||
+	    !str_eq(why, s->update_status->message))
 		return why;
 	what = s->update_status->state == UPDATE_PAUSED ? "the update is paused"
 	       : s->update_status->state == UPDATE_ROLLBACK_PAUSED
@@ -217,9 +215,8 @@ sentence(const struct service *s, const struct task_list *tasks,
 	return arena_printf(a,
 			    "%s, because %s failed: %s; see: swarm service "
 			    "%s %s",
-			    what, name_of(s, tasks, f.task_id, a), f.reason,
-			    str_starts(f.reason, "non-zero exit") ? "logs"
-								  : "ps",
+			    what, name_of(s, tasks, f.task_id, a), f.text,
+			    has_exited(tasks, f.task_id) ? "logs" : "ps",
 			    s->spec.name);
 }
 
@@ -251,8 +248,10 @@ judge(struct stack_watch *w, struct member *m, const struct service *s,
 	if (v.has_schedule && m->next == NULL)
 		m->next = arena_strdup(&w->wait.kept,
 				       runs_next_text(w->wait.cli, s->head.id));
-	m->needs = name_awaited(first_error(&v), a)
-			   ?: name_awaited(v.update_message, a);
+	if (!str_eq(m->needs, v.awaited))
+		m->needs = v.awaited != NULL
+				   ? arena_strdup(&w->wait.kept, v.awaited)
+				   : NULL;
 	m->wanted = v.wanted;
 	m->running = v.running;
 	if (!str_eq(m->err, cli_clean(a, first_error(&v))))

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/model/reason/old.h"
 #include "core/model/settings.h"
 #include "core/protocol/volume.h"
 #include "net/cli/cluster/cluster.h"
@@ -275,7 +276,7 @@ advise_on_users(struct cli *cli, const struct volume_place *v, int code,
 		struct err *e)
 {
 	const char *had = arena_strdup(&cli->arena, e->msg);
-	const char *first = strstr(had, VOLUME_IN_USE) + strlen(VOLUME_IN_USE);
+	const char *first = old_after(had, PHRASE_VOLUME_IN_USE);
 
 	return err_set(e, code,
 		       "%s\nIf no service needs that container any more: swarm "
@@ -298,7 +299,7 @@ remove_at(struct cli *cli, const struct parsed *p, const struct volume_place *v,
 
 	if (r == 0 && body.len > 0)
 		put_kept(cli, v->name);
-	if (r < 0 && strstr(e->msg, VOLUME_IN_USE) != NULL)
+	if (r < 0 && old_says(e->msg, PHRASE_VOLUME_IN_USE))
 		return advise_on_users(cli, v, r, e);
 	return r;
 }

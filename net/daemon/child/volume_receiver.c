@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "core/base/str.h"
+#include "core/model/reason/old.h"
 #include "core/protocol/volume/tracking.h"
 #include "exec/copier/mirror/mirror.h"
 #include "exec/copier/mirror/scrub.h"
@@ -372,8 +373,8 @@ volume_receive(const char *dir, const struct volume_job *job,
 	w.stream = (struct stream){ -1, MESSAGE_FD, PEER_CONNECT_MS, NULL };
 	r = (job->kind == JOB_RECEIVE ? run_move : run_mirror)(&w, dir, ret, e);
 	ret->again = w.broke || r == -EBUSY ||
-		     (r == -EREMOTE && (str_ends(e->msg, VOLUME_PAUSE_BROKEN) ||
-					str_ends(e->msg, MIRROR_STILL_BUSY)));
+		     (r == -EREMOTE && (old_says(e->msg, PHRASE_PAUSE_BROKEN) ||
+					old_says(e->msg, PHRASE_STILL_BUSY)));
 	if (r < 0 && job->kind == JOB_RECEIVE)
 		return err_wrap(e, r, "volume %s", str_or(w.o->name, ""));
 	return r;

@@ -6,6 +6,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/model/reason/old.h"
 #include "core/node/node_impl.h"
 #include "core/protocol/volume/tracking.h"
 #include "test/sim/data/data.h"

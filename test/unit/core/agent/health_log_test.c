@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/base/buf.h"
+#include "core/model/reason/old.h"
 #include "test/t.h"
 
 T(the_complaint_is_the_last_line_of_output)

@@ -279,6 +279,11 @@ static const char *const of_0_6[] = {
 	"Service.MayHold", "Task.IsAwaited",
 	/* The container's ID is its host name, which the slot then adopts. */
 	"Service.Hostnames", "Task.Hostname", "TaskStatus.Hostname",
+	/* Without a code, the text is translated: core/model/reason/old.h. */
+	"TaskStatus.Reason", "TaskStatus.Awaited", "UpdateStatus.Reason",
+	"UpdateStatus.Awaited", "UpdateStatus.Waits", "UpdateStatus.FailedTask",
+	"UpdateStatus.Failure", "NodeStatus.Reason", "BackupSeries.Reason",
+	"BackupJob.Reason", "Move.Reason", "AddressStatus.Code",
 };
 
 /* Earlier releases refuse an object or message with a word that they lack. */

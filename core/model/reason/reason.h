@@ -1,0 +1,70 @@
+/*
+ * reason.h - why a task, an update or a job waits or has failed, as a code
+ * beside the text. Decisions read the code, so the text can be reworded.
+ *
+ * A code is stored and sent as its name. A name that this release does not know
+ * counts as REASON_OTHER, so adding a code needs no upgrade rule. Records
+ * without a code are translated by old.c, the only file that may match the text
+ * of our own messages (test/lint.sh).
+ */
+#ifndef CORE_MODEL_REASON_REASON_H
+#define CORE_MODEL_REASON_REASON_H
+
+#include "core/base/arena.h"
+
+enum reason {
+	REASON_NONE,
+	REASON_OTHER, /* no decision depends on it */
+
+	/* A task or an update waits. The first four name the service. */
+	REASON_AWAITS_SERVICE,
+	REASON_SERVICE_FAILED, /* its update has failed */
+	REASON_SERVICE_MISSING,
+	REASON_SERVICE_STOPPED,
+	REASON_AWAITS_DATA, /* a move, a copy or a comparison with a backup */
+	REASON_PULLING,
+	REASON_AWAITS_PROXY,
+	/* A task has failed or ended. */
+	REASON_UNREACHABLE,
+	REASON_CONSTRAINTS, /* its node no longer meets them */
+	REASON_LACKS_DATA,  /* it would start without an anonymous volume */
+	REASON_RESTARTED,   /* replaced regardless of its restart policy */
+	/* An update does not wait. */
+	REASON_PROGRESSING,
+	REASON_TASK_FAILED,
+
+	/* Backups and restore tests. */
+	REASON_CANCELLED,
+	REASON_INTERRUPTED, /* by a restore of the cluster */
+	REASON_VOLUME_CHANGED,
+	/* Nodes. */
+	REASON_NODE_SILENT,
+	REASON_NODE_LEFT,
+	REASON_NODE_DOWN,
+	REASON_NODE_BACK,
+
+	REASON_COUNT,
+};
+
+struct why {
+	enum reason reason;
+	const char *text;
+	const char *awaited; /* the whole name of a service, or NULL */
+};
+
+/* Returns the name that records store; NULL for REASON_NONE. */
+const char *reason_name(enum reason r);
+enum reason reason_named(const char *name);
+/* Returns whether a record with this code and text has the reason. */
+bool reason_is(const char *code, const char *text, enum reason r);
+/* Returns whether the wait is for an existing service, which reports its own
+ * failures. */
+bool reason_awaits_service(enum reason r);
+
+/* Returns a new reason in a. */
+struct why *why_new(struct arena *a, enum reason r, const char *fmt, ...)
+	printf_like(3, 4);
+/* The same with REASON_OTHER. Returns NULL if text is NULL. */
+struct why *why_other(struct arena *a, const char *text);
+
+#endif
