@@ -9,8 +9,11 @@
 
 #define WORDS_MAX 64 /* further words of a line are ignored */
 
+/* Unlike in Docker, "localhost" is not a name of ::1. Some clients, such as the
+ * wget of many health checks, would try only that, while most servers listen on
+ * IPv4 only. */
 static const char always[] = "127.0.0.1\tlocalhost\n"
-			     "::1\tlocalhost ip6-localhost ip6-loopback\n"
+			     "::1\tip6-localhost ip6-loopback\n"
 			     "fe00::0\tip6-localnet\n"
 			     "ff00::0\tip6-mcastprefix\n"
 			     "ff02::1\tip6-allnodes\n"

@@ -123,13 +123,16 @@ add_port(struct nl *nl, const char *bridge, struct veth *v, struct err *e)
 	return code;
 }
 
-/* The egress network is IPv4 only. A kernel without IPv6 is fine. */
+/* The egress network is IPv4 only, but the loopback device keeps ::1, as in
+ * Docker. A kernel without IPv6 is fine. */
 static int
 no_ipv6(void *ctx, struct err *e)
 {
 	int code = sysctl_set("net/ipv6/conf/all/disable_ipv6", "1", e);
 
 	(void)ctx;
+	if (code == 0)
+		code = sysctl_set("net/ipv6/conf/lo/disable_ipv6", "0", e);
 	return code == -ENOENT ? 0 : code;
 }
 

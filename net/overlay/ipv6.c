@@ -113,23 +113,6 @@ put_rules(struct nl *nf, const char *device, bool anew, struct err *e)
 	return nft_commit_by(n, nf, e);
 }
 
-/*
- * The kernel delivers such rejections through the loopback device, so that
- * needs IPv6. It does not keep ::1: programs would try that first for
- * "localhost", while most servers listen on IPv4 only.
- */
-static void
-use_loopback(struct nl *nl, int netns_fd)
-{
-	struct addr one = { .net = { { { [15] = 1 } }, 128 } };
-	struct err ignored;
-
-	one.link = link_find(nl, "lo", &ignored);
-	allow(netns_fd, "lo");
-	if (one.link > 0)
-		(void)addr_delete(nl, &one, &ignored);
-}
-
 /* The kernel only creates answers if there is any route to the client, so this
  * adds a default route. The mark then selects the correct one. */
 static int
@@ -162,7 +145,7 @@ ipv6_plug(const struct fact *f, int netns_fd, const char *device)
 		r = nl_open_in(netns_fd, NETLINK_ROUTE, &nl, &ignored);
 	if (r < 0)
 		return;
-	use_loopback(nl, netns_fd);
+	allow(netns_fd, "lo"); /* the rejections arrive through it */
 	allow(netns_fd, device);
 	(void)set_up(nl, f, device, &ignored);
 }

@@ -124,16 +124,13 @@ dial(int netns_fd, const struct relay_task *t, int type, uint16_t port,
 
 /*
  * Gives the namespace's loopback device the address of the task, with which it
- * answers, and a local route for all other addresses. Removes ::1, because
- * programs would try it first for "localhost", where other programs may listen
- * on IPv4 only.
+ * answers, and a local route for all other addresses.
  */
 static bool
 prepare(int netns_fd, const struct ip *own)
 {
 	owned(nl_closep) struct nl *nl = NULL;
 	struct addr a = { .net = { *own, 128 } };
-	struct addr one = { .net = { { { [15] = 1 } }, 128 } };
 	struct route all = { .to = route_default(AF_INET6), .type = RTN_LOCAL };
 	struct err e;
 
@@ -141,12 +138,11 @@ prepare(int netns_fd, const struct ip *own)
 		return false;
 	if (addr_find(nl, own, &e) > 0)
 		return true; /* done for an earlier client */
-	a.link = one.link = all.link = link_find(nl, "lo", &e);
+	a.link = all.link = link_find(nl, "lo", &e);
 	if (a.link < 0 ||
 	    sysctl_set_in(netns_fd, "net/ipv6/conf/lo/disable_ipv6", "0", &e) <
 		    0)
 		return false;
-	(void)addr_delete(nl, &one, &e);
 	return route_replace(nl, &all, &e) == 0 && addr_add(nl, &a, &e) == 0;
 }
 

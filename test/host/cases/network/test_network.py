@@ -134,8 +134,8 @@ def mesh_by_ipv6(c):
         for pid in killed:
             os.kill(pid, signal.SIGKILL)
         shows_client(client, ips[m.name], 8088)
-    check("::1" not in tasks[0].run("ip", "-6", "addr", "show", "lo"),
-          "localhost is 127.0.0.1 alone")
+    check("::1/128" in tasks[0].run("ip", "-6", "addr", "show", "lo"),
+          "the loopback device has no ::1")
     m.swarm("service", "rm", "who")
 
 
@@ -158,8 +158,8 @@ def host_ports_by_ipv6(c):
             check(said == f"{client} hello".encode(), f"{more}: {said}")
             said = ask_udp(None, ips["h2"], 9007, b"hello").decode()
             check(f" {said.split()[0]}/" in h.inside("ip", "-4", "addr"), said)
-        check("::1" not in t.run("ip", "-6", "addr", "show", "lo"),
-              "localhost is 127.0.0.1 alone")
+        check("::1/128" in t.run("ip", "-6", "addr", "show", "lo"),
+              "the loopback device has no ::1")
         m.swarm("service", "rm", "who")
         wait_for("it is gone", lambda: not reaches(None, h.ip, 8089))
 

@@ -5,7 +5,7 @@
 
 #define ALWAYS                                                                 \
 	"127.0.0.1\tlocalhost\n"                                               \
-	"::1\tlocalhost ip6-localhost ip6-loopback\n"                          \
+	"::1\tip6-localhost ip6-loopback\n"                                    \
 	"fe00::0\tip6-localnet\n"                                              \
 	"ff00::0\tip6-mcastprefix\n"                                           \
 	"ff02::1\tip6-allnodes\n"                                              \
