@@ -69,11 +69,44 @@ put_address(struct json *w, const char *gateway, const char *address)
 	json_put_u64(w, "IPPrefixLen", bits);
 }
 
+/* given is NULL for a network that has no settings. */
 static void
-put_network(struct json *w, const char *name, const char *id,
+put_settings(struct json *w, const struct network_attachment_config *given)
+{
+	json_key(w, "IPAMConfig");
+	if (given == NULL || str_empty(given->address)) {
+		json_nil(w);
+	} else {
+		json_open(w, '{');
+		json_put_str(w, "IPv4Address", given->address);
+		json_close(w, '}');
+	}
+	json_key(w, "Aliases");
+	if (given == NULL || given->aliases.count == 0) {
+		json_nil(w);
+		return;
+	}
+	json_open(w, '[');
+	for (uint32_t i = 0; i < given->aliases.count; i++)
+		json_str(w, given->aliases.v[i]);
+	json_close(w, ']');
+}
+
+static const struct network_attachment_config *
+settings_of(const struct task *t, const char *network_id)
+{
+	for (uint32_t i = 0; i < t->spec.networks.count; i++)
+		if (str_eq(t->spec.networks.v[i].target, network_id))
+			return &t->spec.networks.v[i];
+	return NULL;
+}
+
+static void
+put_network(struct json *w, const struct task *t, const char *id,
 	    const char *gateway, const char *address)
 {
-	json_put_open(w, name, '{');
+	json_open(w, '{');
+	put_settings(w, settings_of(t, id));
 	json_put_str(w, "NetworkID", id);
 	put_address(w, gateway, address);
 	json_close(w, '}');
@@ -118,16 +151,19 @@ container_put_networks(struct json *w, const struct agent *a,
 	for (uint32_t i = 0; i < lt->task->networks.count; i++) {
 		const struct network_attachment *x = &lt->task->networks.v[i];
 
-		if (x->addresses.count > 0)
-			put_network(w, name_of(a, x->network_id), x->network_id,
-				    "", x->addresses.v[0]);
+		if (x->addresses.count == 0)
+			continue;
+		json_key(w, name_of(a, x->network_id));
+		put_network(w, lt->task, x->network_id, "", x->addresses.v[0]);
 	}
-	if (!has_overlay(lt))
-		put_network(w, mode, mode,
+	if (!has_overlay(lt)) {
+		json_key(w, mode);
+		put_network(w, lt->task, mode,
 			    str_empty(lt->r.address)
 				    ? ""
 				    : addresses_gateway(a, &arena),
 			    lt->r.address);
+	}
 	json_close(w, '}');
 	arena_fini(&arena);
 }

@@ -128,7 +128,8 @@ T(a_container_is_shown_on_its_overlay_networks_only)
 	drain(&h);
 	OK(docker_reads(
 		&h, OP_CONTAINER_INSPECT, "",
-		"\"Networks\":{\"net\":{\"NetworkID\":\"net\",\"Gateway\":"
+		"\"Networks\":{\"net\":{\"IPAMConfig\":null,\"Aliases\":null,"
+		"\"NetworkID\":\"net\",\"Gateway\":"
 		"\"\",\"IPAddress\":\"10.0.1.10\",\"IPPrefixLen\":24}}"));
 	OK(!docker_reads(&h, OP_CONTAINER_INSPECT, "", "\"bridge\":{"));
 	OK(docker_reads(&h, OP_CONTAINER_LIST,
@@ -687,5 +688,24 @@ T(ports_of_the_routing_mesh_are_host_ports)
 	drain(&h);
 	OK(tells_ports(&h));
 	EQ(agent_ports(h.a, p, 4), 0);
+	fini(&h);
+}
+
+T(a_container_shows_its_aliases_and_its_fixed_address)
+{
+	const char *aliases[] = { "db", "sql" };
+	struct network_attachment_config given = { "net",
+						   { aliases, 2 },
+						   .address = "10.0.1.10" };
+	struct host h;
+
+	begin(&h);
+	h.task->spec.networks.v = &given;
+	h.task->spec.networks.count = 1;
+	know(&h, "net", 4097, false, false);
+	assign(&h, h.task);
+	OK(docker_reads(&h, OP_CONTAINER_INSPECT, "",
+			"\"IPAMConfig\":{\"IPv4Address\":\"10.0.1.10\"},"
+			"\"Aliases\":[\"db\",\"sql\"]"));
 	fini(&h);
 }
