@@ -102,8 +102,9 @@ struct local_task {
 	struct health_log health_log; /* kept until the task runs again */
 	/* REMOVING: its files stay, and it is prepared again */
 	bool comes_back;
-	bool keeps;	/* REMOVING: its files stay, and it is kept */
-	bool abandoned; /* it was unclaimed for too long */
+	bool spares_layer; /* REMOVING: its files stay, see layer.c */
+	bool keeps;	   /* REMOVING: its files stay, and it is kept */
+	bool abandoned;	   /* it was unclaimed for too long */
 	/* The runner has found a record of it; and there was no row. */
 	bool has_record, from_record;
 	bool drops_volumes; /* those without a name, with the container */
@@ -127,8 +128,9 @@ struct local_task {
 	bool internal;
 	/* REMOVING: repeat the order then; UINT64_MAX: never */
 	uint64_t retry_ms;
-	uint64_t restart_ms; /* WAITING: start it again then */
-	uint64_t abandon_ms; /* if it is unclaimed; UINT64_MAX: never */
+	uint64_t restart_ms;	  /* WAITING: start it again then */
+	int64_t restart_delay_ns; /* the last one of local_restart.c */
+	uint64_t abandon_ms;	  /* if it is unclaimed; UINT64_MAX: never */
 	/*
 	 * PLUGGING: the generation of the view that has all of the task's
 	 * facts; since when one of them has failed (UINT64_MAX: none has), and
@@ -321,6 +323,17 @@ bool gate_lets_prepare(struct agent *a, struct local_task *lt);
 bool gate_lets_start(struct agent *a, struct local_task *lt);
 /* Lets the tasks that wait try again. */
 void gate_retry(struct agent *a);
+
+/* ---- layer.c ------------------------------------------------------------- */
+
+/* Returns whether a restart or a later task may need lt's writable layer. */
+bool layer_lasts(const struct agent *a, const struct local_task *lt);
+/* Returns what the task must wait for before it is prepared, or NULL. */
+const char *layer_wait(const struct agent *a, const struct local_task *lt,
+		       struct arena *arena);
+/* Names the tasks of which one may have lt's layer. */
+void layer_order(struct agent *a, const struct local_task *lt,
+		 struct runner_order *o);
 
 /* ---- writers.c ----------------------------------------------------------- */
 

@@ -286,7 +286,8 @@ bool
 gate_lets_prepare(struct agent *a, struct local_task *lt)
 {
 	owned(arena_fini) struct arena arena = { 0 };
-	struct wait w = { follow_wait(a, lt, &arena), false };
+	struct wait w = { .text = follow_wait(a, lt, &arena)
+					  ?: layer_wait(a, lt, &arena) };
 
 	if (w.text == NULL && a->gate != NULL)
 		w = check_volumes(a, lt, &arena);

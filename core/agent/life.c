@@ -73,7 +73,9 @@ life_order_remove(struct agent *a, struct local_task *lt)
 {
 	struct runner_order *o;
 
-	lt->comes_back = standalone_is(lt) && !life_is_unwanted(a, lt) &&
+	lt->spares_layer = layer_lasts(a, lt);
+	lt->comes_back = (standalone_is(lt) || lt->spares_layer) &&
+			 !life_is_unwanted(a, lt) &&
 			 !task_state_ended(lt->r.status.state);
 	/* Even a damaged record says that the files are a user's. */
 	lt->keeps = lt->task == NULL ? lt->has_record
@@ -81,9 +83,9 @@ life_order_remove(struct agent *a, struct local_task *lt)
 	life_enter(a, lt, PHASE_REMOVING);
 	lt->retry_ms = UINT64_MAX;
 	o = out_order(a, lt, RUNNER_REMOVE, NULL);
-	o->keep_files = lt->comes_back || lt->keeps;
+	o->keep_files = lt->comes_back || lt->keeps || lt->spares_layer;
 	o->keep_log = lt->task != NULL && !str_empty(lt->task->service_id) &&
-		      !a->leaving;
+		      !a->leaving && !o->keep_files;
 	if (o->keep_log)
 		o->names = prepare_names(a, lt, &a->out_arena);
 }
@@ -368,6 +370,7 @@ prepared(struct agent *a, struct local_task *lt, const struct runner_report *r)
 	keep_image(lt, r);
 	status_pin(a, lt);
 	lt->r.status.outdated = arena_strdup(&lt->arena, r->outdated);
+	lt->r.status.conflict = arena_strdup(&lt->arena, r->conflict);
 	unnamed_report(lt);
 	refusal = unnamed_refusal(lt, &a->out_arena);
 	if (refusal != NULL) {
@@ -617,7 +620,8 @@ removed(struct agent *a, struct local_task *lt)
 {
 	if (lt->r.phase != PHASE_REMOVING)
 		return false;
-	if (lt->comes_back && life_is_unwanted(a, lt)) {
+	if ((lt->comes_back && life_is_unwanted(a, lt)) ||
+	    (lt->spares_layer && !layer_lasts(a, lt))) {
 		life_order_remove(a, lt); /* its files, too, unless kept */
 		return false;
 	}
@@ -625,11 +629,11 @@ removed(struct agent *a, struct local_task *lt)
 		kept_rest(a, lt);
 		return false;
 	}
-	if (lt->task != NULL && !lt->comes_back) {
+	if (lt->task != NULL && !lt->comes_back && !lt->spares_layer) {
 		event_emit(a, lt, "destroy");
 		volumes_forget(a, lt);
 	}
-	lt->r.ordered = lt->comes_back;
+	lt->r.ordered = lt->comes_back || lt->spares_layer;
 	lt->retry_ms = UINT64_MAX;
 	if (!lt->assigned || a->leaving || lt->task == NULL) {
 		forget(a, lt);

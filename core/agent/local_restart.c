@@ -5,6 +5,7 @@
 #include "core/agent/agent_impl.h"
 #include "core/base/str.h"
 #include "core/model/naming.h"
+#include "core/model/stack/origin.h"
 
 /* keeps a policy without a delay from spinning */
 #define RESTART_MIN_MS UINT64_C(100)
@@ -58,6 +59,10 @@ local_restart_is_due(struct agent *a, struct local_task *lt)
 	    lt->r.status.state != TASK_RUNNING || !condition_holds(lt) ||
 	    !count_one(a, lt))
 		return false;
+	if (origin_restarts_quickly(lt->task))
+		delay = lt->restart_delay_ns = origin_restart_delay_ns(
+			lt->restart_delay_ns,
+			lt->r.finished_at - lt->r.started_at);
 	lt->restart_ms = a->now.mono_ms +
 			 max_u64(delay > 0 ? (uint64_t)(delay / NS_PER_MS) : 0,
 				 RESTART_MIN_MS);

@@ -173,6 +173,7 @@ prepare_fill(struct agent *a, const struct local_task *lt,
 		o->network = "none";
 	plug_order(a, lt, o);
 	follow_order(a, lt, o);
+	layer_order(a, lt, o);
 	o->node_id = arena_strdup(arena, a->node_id);
 	o->node_hostname = arena_strdup(arena, a->description->hostname);
 	o->labels = addresses_labels(a, lt, arena);

@@ -29,6 +29,7 @@ TYPE(runner_order, "RunnerOrder",
 	STRING(node_hostname, "NodeHostname", 14, 0),
 	KVS(labels, "Labels", 15, 0),
 	STRUCT(names, "Names", 22, 0, expand_names),
+	KVS(earlier, "Earlier", 150, 0),
 	STRINGS(argv, "Argv", 16, 0),
 	I64(timeout_ns, "Timeout", 17, 0),
 	U64(probe_id, "ProbeID", 18, 0),
@@ -69,6 +70,7 @@ runner_report_copy(const struct runner_report *r, struct arena *a,
 	ret->task_id = arena_strdup(a, r->task_id);
 	ret->err = arena_strdup(a, r->err);
 	ret->outdated = arena_strdup(a, r->outdated);
+	ret->conflict = arena_strdup(a, r->conflict);
 	if (r->record.len > 0)
 		ret->record.p = arena_dup(a, r->record.p, r->record.len);
 	ret->contents = (struct strings){ 0 };

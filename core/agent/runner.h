@@ -95,6 +95,9 @@ struct runner_order {
 	const char *node_id, *node_hostname;
 	struct kvs labels;	   /* of the container, Docker's own included */
 	struct expand_names names; /* for templates of secrets and configs */
+	/* It takes over the writable layer from one of these tasks. A value is
+	 * the ID of that task's image, or empty if it is unknown. */
+	struct kvs earlier;
 	/* PROBE */
 	struct strings argv;
 	int64_t timeout_ns;
@@ -168,6 +171,7 @@ struct runner_report {
 	/* PREPARED, FOUND: from the image, for what the spec leaves out */
 	const struct healthcheck *image_healthcheck; /* or NULL */
 	const char *outdated;		  /* as in struct task_status */
+	const char *conflict;		  /* the same */
 	const struct runner_image *image; /* NULL: not known */
 	/*
 	 * PREPARED, STARTED, EXITED, FOUND: the container's init process, whose

@@ -7,12 +7,9 @@
 #include "core/base/signal_name.h"
 #include "core/base/str.h"
 #include "core/model/naming.h"
+#include "core/model/stack/origin.h"
 
-/* Docker's delays before a restart: each is twice the last one, until the
- * container has run for a while. */
-#define DELAY_MIN_MS UINT64_C(100)
-#define DELAY_MAX_MS UINT64_C(60000)
-#define RAN_LONG_NS (10 * NS_PER_S)
+#define DOUBLINGS_MAX 16     /* the delay has reached its limit by then */
 #define EXIT_NOT_STARTED 127 /* as a shell says it */
 /* From a container of "swarm run" being ready to its start. The client may
  * have to wait for a new leader in between. */
@@ -56,13 +53,12 @@ policy_restarts(const struct local_task *lt)
 static uint64_t
 delay_ms(const struct local_task *lt)
 {
-	uint64_t ms = DELAY_MIN_MS;
+	const int64_t ran_ns = lt->r.finished_at - lt->r.started_at;
+	int64_t ns = 0;
 
-	if (lt->r.finished_at - lt->r.started_at >= RAN_LONG_NS)
-		return ms;
-	for (uint64_t i = 1; i < lt->r.restarts && ms < DELAY_MAX_MS; i++)
-		ms *= 2;
-	return min_u64(ms, DELAY_MAX_MS);
+	for (uint64_t i = 0; i < min_u64(lt->r.restarts, DOUBLINGS_MAX); i++)
+		ns = origin_restart_delay_ns(ns, ran_ns);
+	return (uint64_t)(ns / NS_PER_MS);
 }
 
 void

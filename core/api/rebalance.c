@@ -71,6 +71,7 @@ control_replace_tasks(struct control *c, struct service *s,
 
 	s->spec_version = s->head.version.index;
 	s->moving = strings_copy(task_ids, a);
+	s->moving_restarts = false;
 	qsort(s->moving.v, s->moving.count, sizeof(const char *), str_cmp_at);
 	s->update_status = arena_alloc(a, sizeof(*s->update_status));
 	s->update_status->state = UPDATE_UPDATING;

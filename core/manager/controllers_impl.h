@@ -353,6 +353,24 @@ void reaper_attachments(struct work *k, struct task_span tasks);
 /* Deletes removed networks that are no longer used. */
 void reaper_networks(const struct controllers *m, struct tx *tx);
 
+/* succession.c: see core/model/stack/origin.h. */
+
+/* Sets the origin of t, which is new in the slot. old may be NULL. */
+void succession_link(const struct work *k, const struct slot *slot,
+		     const struct task *old, struct task *t);
+/* Returns whether a user restarts old, which must then stop before the next
+ * task is prepared. old may be NULL. */
+bool succession_restarts(const struct work *k, const struct task *old);
+/* Returns the last task of the container that t continues, or NULL. */
+const struct task *succession_previous(const struct state *s,
+				       const struct task *t);
+/* Returns the ID of its node; or NULL, also if it could not start there. */
+const char *succession_node(const struct state *s, const struct task *t);
+void succession_place(const struct state *s, struct task *t); /* has a node */
+/* Returns whether the task at this index may have the writable layer that the
+ * slot's newest task is to take over. */
+bool succession_needs(const struct slot *slot, size_t at);
+
 /* reaper_secret_data.c: the contents of secrets and configs. The deletions are
  * appended to tx. */
 void content_changed(struct controllers *m, const struct change *c);

@@ -147,6 +147,7 @@ orchestrator_new_task(struct work *k, struct slot *slot,
 	struct draft *d = make_task(k, slot, current_of(k), desired);
 
 	inherit(d->next, old);
+	succession_link(k, slot, NULL, d->next);
 	return d;
 }
 
@@ -159,6 +160,7 @@ orchestrator_replace(struct work *k, struct slot *slot, const struct task *old,
 		k, slot, back ? k->s->fallback : current_of(k), desired);
 
 	inherit(d->next, old);
+	succession_link(k, slot, old, d->next);
 	if (!back && old != NULL)
 		update_pass_turn(k, slot, old, d->next);
 	return d;

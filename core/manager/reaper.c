@@ -61,7 +61,8 @@ reap_slot(struct work *k, const struct slot *slot, uint64_t limit)
 		count += !slot->v[i]->deleted;
 	for (size_t i = 0; i < slot->count && count > limit; i++)
 		if (slot->v[i] != last && !slot->v[i]->deleted &&
-		    is_history(draft_task(slot->v[i]))) {
+		    is_history(draft_task(slot->v[i])) &&
+		    !succession_needs(slot, i)) {
 			plan_delete(k->p, slot->v[i]);
 			count--;
 		}

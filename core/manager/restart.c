@@ -14,6 +14,7 @@
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
 #include "core/model/naming.h"
+#include "core/model/stack/origin.h"
 #include "core/manager/drain.h"
 #include "core/manager/node_grace.h"
 #include "core/manager/update/fallback.h"
@@ -356,7 +357,8 @@ wake_if_absent(struct work *k, const struct task *t)
 /* Returns the delay before t's replacement runs if the user set none; 0 means
  * the default. It doubles with each failure up to the restart window, and
  * starts again after a task that ran for that long. The jitter spreads tasks
- * that failed together. */
+ * that failed together. With Compose's rules, the delays are Docker's, unless
+ * the node has rejected the task. */
 static int64_t
 grown_delay_ns(const struct work *k, const struct task *t)
 {
@@ -364,6 +366,9 @@ grown_delay_ns(const struct work *k, const struct task *t)
 	int64_t usual = restart_delay_ns(&t->spec), most = window_ns(&t->spec);
 	int64_t delay = t->restart_delay_ns != 0 ? t->restart_delay_ns : usual;
 
+	if (origin_restarts_quickly(t) && t->status.state != TASK_REJECTED)
+		return origin_restart_delay_ns(t->restart_delay_ns,
+					       restart_ran_ns(t));
 	if (most == 0)
 		most = DELAY_MAX_NS;
 	if ((r != NULL && r->delay_ns.set) || !t->is_restart ||

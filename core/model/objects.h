@@ -154,6 +154,7 @@ struct service {
 	/* internal: sorted IDs of the tasks that a rebalance moves; the updater
 	 * replaces them as if their spec were outdated */
 	struct strings moving;
+	bool moving_restarts; /* internal: they restart, and do not move */
 	/* internal: X-Registry-Auth with which nodes pull the image of the
 	 * spec, and of the previous one; "": none */
 	const char *registry_auth, *previous_registry_auth;
@@ -238,6 +239,9 @@ struct task_status {
 	struct strings strays; /* folders: see core/protect/strays.h */
 	const char *outdated;  /* a file that is older in a volume than in the
 				  image */
+	/* A project file that was changed on both sides, so that the node has
+	 * not updated its directory: see core/protocol/volume/seed.h. */
+	const char *conflict;
 	/* Set by the leader: its node says that it runs, but it is STARTING
 	 * until a feature has evidence that it works. */
 	bool is_unproved;
@@ -356,6 +360,9 @@ struct task {
 	/* It is stopped because its data goes elsewhere: another one follows,
 	 * whatever the restart policy says. */
 	bool follows_data;
+	/* The first task of its container, if it continues one; see
+	 * core/model/stack/origin.h. */
+	const char *origin;
 	/* See core/manager/drain.c: a task was started to take its place, for
 	 * this version of a node's spec; and it is such a task. */
 	uint64_t relieved;

@@ -5,12 +5,17 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/model/compose_names.h"
 #include "core/model/naming.h"
 #include "core/model/reason/old.h"
 #include "core/model/status.h"
 
 /* Failures with a greater distance are considered unrelated. */
 #define TOGETHER_NS (10 * 60 * NS_PER_S)
+
+/* With Docker's short delays, failures in a row must span this time. A program
+ * may crash until its database is ready. */
+#define QUICK_SPAN_NS (10 * NS_PER_S)
 
 /* Sorts by slot or node, then newest first. */
 static int
@@ -131,6 +136,22 @@ ends_in_a_row(const struct service *s, const struct group *g)
 	return n;
 }
 
+static bool
+keeps_ending(const struct service *s, const struct group *g)
+{
+	const struct task *last =
+		&g->v[!task_state_ended(g->v[0].status.state)];
+	const struct restart_policy *r = s->spec.task.restart;
+	const uint32_t count = ends_in_a_row(s, g);
+
+	if (count < OUTCOME_ENDS_MAX)
+		return false;
+	return kvs_get(&s->spec.labels, STACK_MEANING_LABEL) == NULL ||
+	       s->job != NULL || (r != NULL && r->delay_ns.set) ||
+	       last->status.timestamp - last[count - 1].status.timestamp >=
+		       QUICK_SPAN_NS;
+}
+
 /* Returns whether t belongs to a job that gives up after a number of failures.
  * The job may need all of its attempts. */
 static bool
@@ -192,7 +213,7 @@ look_at(const struct service *s, const struct group *g, struct arena *a,
 		if (ret->waiting == NULL)
 			ret->waiting = why_waiting(s, t, a);
 		if (t->status.state == TASK_RUNNING || has_limit(t) ||
-		    ends_in_a_row(s, g) < OUTCOME_ENDS_MAX)
+		    !keeps_ending(s, g))
 			return NULL;
 		last += !task_state_ended(t->status.state);
 		if (last->status.state == TASK_COMPLETE)

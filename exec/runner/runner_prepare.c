@@ -3,6 +3,8 @@
  * at a time.
  */
 #include <errno.h>
+#include <stdio.h>
+#include <string.h>
 
 #include "core/base/str.h"
 #include "core/codec/strings.h"
@@ -114,6 +116,36 @@ add_files(struct images *im, struct arena *a, struct order *to, struct err *e)
 	return 0;
 }
 
+/* A layer fits only the image that it was written on. After a restart of the
+ * daemon, the task may have its layer already. */
+static int
+take_layer(const struct runner_task *t, const struct kvs *earlier,
+	   const char *image_id, struct arena *a, struct err *e)
+{
+	const char *all = arena_printf(a, "%s/containers", t->r->c.root);
+	const char *own = arena_printf(a, "%s/%s", all, t->id);
+	const char *to = arena_printf(a, "%s/upper", own);
+
+	for (uint32_t i = 0; i < earlier->count && !fs_exists(to); i++) {
+		const struct kv *x = &earlier->v[i];
+		const char *from = arena_printf(a, "%s/%s/upper", all, x->key);
+		int r;
+
+		if (!id_valid(x->key) || !fs_exists(from) ||
+		    !str_eq(str_or(x->value, image_id), image_id))
+			continue;
+		r = fs_mkdirs(own, 0700, e);
+		if (r < 0)
+			return r;
+		if (rename(from, to) < 0)
+			return err_set(e, -errno,
+				       "cannot take over the files of task %s: "
+				       "%s",
+				       x->key, strerror(errno));
+	}
+	return 0;
+}
+
 static int
 write_order(struct runner_task *t, const struct runner_order *o,
 	    struct arena *a, struct err *e)
@@ -162,9 +194,9 @@ write_order(struct runner_task *t, const struct runner_order *o,
 		return r;
 	images_touch(c->images, image.id);
 	image_to_order(&image, &out.image);
-	return add_files(c->images, a, &out, e)
-		       ?: order_write(arena_printf(a, "%s/order", t->dir), &out,
-				      e);
+	r = add_files(c->images, a, &out, e)
+		    ?: take_layer(t, &o->earlier, image.id, a, e);
+	return r ?: order_write(arena_printf(a, "%s/order", t->dir), &out, e);
 }
 
 static bool

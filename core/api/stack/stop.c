@@ -234,6 +234,7 @@ restart(struct control *c, const struct service *s)
 		return start(c, s);
 	to = object_clone(s);
 	control_replace_tasks(c, to, &ids, "restart in progress");
+	to->moving_restarts = true;
 	to->retry_at = c->env->now.wall_ns;
 	return to;
 }

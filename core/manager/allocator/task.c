@@ -67,6 +67,7 @@ allocator_ingress(const struct controllers *m)
 struct need { /* a task's need on one network */
 	struct pool *pool;
 	const struct network_attachment_config *config; /* NULL: ingress */
+	uint32_t former; /* see former_address() */
 };
 
 /* Returns the requested address; 0: any. */
@@ -99,8 +100,8 @@ needs_of(const struct controllers *m, const struct task *t, struct need *v,
 		n = state_get(m->state, OBJECT_NETWORK, c->target);
 		if (n != NULL && !network_is_overlay(n))
 			continue;
-		v[count] =
-			(struct need){ ledger_pool(&m->ledger, c->target), c };
+		v[count] = (struct need){ ledger_pool(&m->ledger, c->target), c,
+					  0 };
 		if (v[count].pool == NULL)
 			return err_set(e, -1, "%s",
 				       allocator_no_subnet(m, c->target, a));
@@ -112,7 +113,8 @@ needs_of(const struct controllers *m, const struct task *t, struct need *v,
 							 : NULL;
 	if (n == NULL)
 		return count;
-	v[count] = (struct need){ ledger_pool(&m->ledger, n->head.id), NULL };
+	v[count] =
+		(struct need){ ledger_pool(&m->ledger, n->head.id), NULL, 0 };
 	if (v[count].pool == NULL)
 		return err_set(e, -1, "%s",
 			       allocator_no_subnet(m, n->head.id, a));
@@ -136,13 +138,35 @@ has_room(const struct controllers *m, const struct need *w, struct err *e)
 	return false;
 }
 
+/* Returns the address that t's container had before its restart, if that is
+ * free; or 0. */
+static uint32_t
+former_address(const struct controllers *m, const struct task *t,
+	       const struct pool *p)
+{
+	const struct task *last = succession_previous(m->state, t);
+
+	for (uint32_t i = 0; last != NULL && i < last->networks.count; i++) {
+		const struct network_attachment *x = &last->networks.v[i];
+		uint32_t address;
+
+		if (str_eq(x->network_id, p->network_id) &&
+		    x->addresses.count > 0 &&
+		    pool_address(p, x->addresses.v[0], &address) &&
+		    numbers_may_give(&p->numbers, address) &&
+		    !ledger_is_wished(&m->ledger, p, address))
+			return address;
+	}
+	return 0;
+}
+
 static void
 attach(struct controllers *m, const struct need *w, struct arena *a,
        struct network_attachment *at)
 {
 	const struct strings *aliases =
 		w->config != NULL ? &w->config->aliases : NULL;
-	uint32_t address = address_of(w);
+	uint32_t address = address_of(w) ?: w->former;
 
 	check(address != 0 ? ledger_give_at(&m->ledger, w->pool, address)
 			   : ledger_give(&m->ledger, w->pool, &address));
@@ -177,6 +201,8 @@ give(struct controllers *m, struct plan *p, struct draft *d, struct err *e)
 	for (int i = 0; i < count; i++)
 		if (!has_room(m, &v[i], e))
 			return false;
+	for (int i = 0; i < count; i++)
+		v[i].former = former_address(m, t, v[i].pool);
 	to = plan_edit(p, d);
 	to->networks.v = arena_array(object_arena(to), (size_t)count,
 				     sizeof(*to->networks.v));
@@ -191,7 +217,7 @@ bool
 allocator_can_connect(const struct controllers *m,
 		      const struct network_attachment_config *c)
 {
-	struct need w = { ledger_pool(&m->ledger, c->target), c };
+	struct need w = { ledger_pool(&m->ledger, c->target), c, 0 };
 	struct err ignored;
 
 	return w.pool != NULL && has_room(m, &w, &ignored);
@@ -231,7 +257,7 @@ allocator_connect(struct controllers *m,
 		  const struct network_attachment_config *c, struct arena *a,
 		  struct network_attachment *ret)
 {
-	attach(m, &(struct need){ ledger_pool(&m->ledger, c->target), c }, a,
+	attach(m, &(struct need){ ledger_pool(&m->ledger, c->target), c, 0 }, a,
 	       ret);
 }
 

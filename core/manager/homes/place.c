@@ -634,6 +634,9 @@ place_anywhere(struct placing *w)
 	if (n == NULL)
 		n = with_partner(w);
 	if (n == NULL)
+		n = if_it_fits(w,
+			       succession_node(w->m->state, draft_task(w->d)));
+	if (n == NULL)
 		n = as_before(w);
 	if (n == NULL)
 		n = with_volume(w);
@@ -764,6 +767,7 @@ homes_may_hold(struct controllers *m, struct plan *p, const struct task *t)
 
 	return sources_any(s, &t->spec) || follower_owner(&t->spec) != NULL ||
 	       is_on_host_network(t) || together_name(s) != NULL ||
+	       !str_empty(t->origin) ||
 	       (t->relieves && m->homes.returning.count > 0) ||
 	       follow_is_tied(&p->homes, t->service_name);
 }

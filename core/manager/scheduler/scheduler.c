@@ -37,6 +37,7 @@ scheduler_assign(struct controllers *m, struct plan *p, struct draft *d,
 	allocator_attach(m, p, node, t);
 	sched_generic_assign(m, p, node, t);
 	t->node_id = arena_strdup(object_arena(t), node->id);
+	succession_place(m->state, t);
 	plan_status(p, d, TASK_ASSIGNED, message, "");
 	sched_nodes_book_nets(&m->nodes, node, t, 1);
 }

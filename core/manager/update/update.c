@@ -334,7 +334,9 @@ slot_start(struct work *k, struct slot *slot, const struct task *old,
 		return;
 	}
 	stops_first |= update_config_of(k->s)->order != ORDER_START_FIRST;
-	if (stops_first && old != NULL && !standby_is_possible(k, old))
+	stops_first |= succession_restarts(k, old);
+	if (stops_first && old != NULL &&
+	    (!standby_is_possible(k, old) || succession_restarts(k, old)))
 		old = NULL;
 	if (stops_first && old == NULL)
 		retire_dirty(k, slot);

@@ -23,6 +23,7 @@ struct seen {
 	char name[80], health[16], signal[16], env[96], network[8];
 	char nameserver[32], egress_device[16], overlay_address[32];
 	bool internal, keep_files;
+	char earlier[32]; /* the first one */
 	uint64_t probe_id;
 	int64_t grace_ns, exit_code;
 	bool deleted;
@@ -93,6 +94,8 @@ note_order(struct seen *s, const struct runner_order *o)
 	put(s->overlay_address, sizeof(s->overlay_address), o->overlay_address);
 	s->internal = o->internal;
 	s->keep_files = o->keep_files;
+	if (o->earlier.count > 0)
+		put(s->earlier, sizeof(s->earlier), o->earlier.v[0].key);
 	s->grace_ns = o->grace_ns;
 	s->probe_id = o->probe_id;
 	if (o->task != NULL && o->task->spec.container != NULL &&

@@ -277,6 +277,10 @@ static const char *const of_0_5[] = {
 static const char *const of_0_6[] = {
 	/* Such a node refuses connections while a task is replaced. */
 	"Service.MayHold", "Task.IsAwaited",
+	/* Each task gets a new container, as before. */
+	"Task.Origin", "Service.MovingRestarts",
+	/* The conflict is not listed as a problem. */
+	"TaskStatus.Conflict",
 	/* The container's ID is its host name, which the slot then adopts. */
 	"Service.Hostnames", "Task.Hostname", "TaskStatus.Hostname",
 	/* Without a code, the text is translated: core/model/reason/old.h. */

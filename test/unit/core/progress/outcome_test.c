@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/model/compose_names.h"
 #include "test/t.h"
 
 #define TASKS_MAX 5
@@ -221,4 +222,22 @@ T(a_task_without_a_node_has_a_reason)
 	       "resources on 1 node); see: swarm service ps web");
 	OK(o.failure == NULL);
 	arena_fini(&a);
+}
+
+T(with_dockers_delays_the_failures_must_span_ten_seconds)
+{
+	struct kv meaning = { STACK_MEANING_LABEL, "compose" };
+	const struct service s = { .spec = { "web", { &meaning, 1 } } };
+	owned(arena_fini) struct arena a = { 0 };
+
+	for (int64_t seconds = 9; seconds <= 10; seconds++) {
+		struct container_status exits[TASKS_MAX] = { 0 };
+		struct task v[TASKS_MAX];
+		const uint32_t count = tasks_of("pffff", v, exits);
+		struct outcome o;
+
+		v[1].status.timestamp = seconds * NS_PER_S;
+		outcome_of(&s, v, count, &a, &o);
+		EQ(o.failure != NULL, seconds == 10);
+	}
 }
