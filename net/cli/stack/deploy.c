@@ -283,8 +283,9 @@ deploy(struct cli *cli, const struct parsed *p, bool dry_run,
 	struct parsed q = *p;
 	int r;
 
-	options.input = options.input ?: &input;
-	q.options = &options;
+	options.input = &input;
+	if (stack_options(p)->input == NULL)
+		q.options = &options;
 	r = attempt(cli, &q, &s, NULL, e);
 	for (int i = 1; r == -ESTALE && i < ATTEMPTS_MAX; i++) {
 		fputs("Somebody has changed the stack meanwhile, so its files "

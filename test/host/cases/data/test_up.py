@@ -44,7 +44,7 @@ def test_a_project_on_one_host():
         p = shop(c)
         p.put("compose.yml", json.dumps({"services": {"db": service("./data:/d", user="7")}}))
         check_in("is not deployed", p.swarm("status", ok=False))
-        check_in("swarm status", p.swarm("ps"))
+        check_in("swarm compose ps", p.swarm("ps"))
         said = p.swarm("up")
         for text in ("the stack waits for it", "no earlier one", "so is the data"):
             check_in(text, said)
