@@ -313,7 +313,7 @@ explain_update(const struct subject *x, struct arena *a)
 	struct update_failure f;
 
 	if (k == NULL || !(update_is_paused(x->s) || x->view.undone) ||
-	    !update_failure_read(str_or(u->message, ""), a, &f))
+	    !update_failure_of(x->s, a, &f))
 		return x->why;
 	return arena_printf(
 		a, "%s, because %s failed: %s; see: swarm service %s %s",
@@ -321,8 +321,8 @@ explain_update(const struct subject *x, struct arena *a)
 		: x->view.undone       ? "the update was rolled back"
 		: x->member.rolls_back ? "the update was stopped"
 				       : "the update is paused",
-		name_of(x->s, k, a), f.reason,
-		has_exit_status(k) ? "logs" : "ps", x->s->spec.name);
+		name_of(x->s, k, a), f.text, has_exit_status(k) ? "logs" : "ps",
+		x->s->spec.name);
 }
 
 static enum condition
