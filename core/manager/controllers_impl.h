@@ -241,6 +241,7 @@ struct work {
 	const struct why *held; /* why the update waits, or NULL */
 	bool on_trial; /* the update's first task runs, and is monitored before
 		       more are replaced */
+	bool is_doubted; /* see struct update_doubt: it must not complete yet */
 	struct revision current; /* for new tasks, .. */
 	bool has_current;	 /* .. once there is one */
 };

@@ -44,6 +44,13 @@ struct objection {
 	int64_t patience_ns; /* how long it may last; 0: for ever */
 };
 
+/* What a feature knows about an update whose tasks may all run. */
+struct update_doubt {
+	bool is_watched;     /* the answer may change with time */
+	bool is_pending;     /* the update must not complete yet */
+	const char *failure; /* why it has failed; or NULL */
+};
+
 struct feature {
 	const char *name; /* also of its topic, so it never changes */
 
@@ -122,6 +129,10 @@ struct feature {
 	/* Returns whether t, which has begun to run, is to be STARTING until
 	 * the controller has evidence: see task_status.is_unproved. */
 	bool (*wants_proof)(const struct state *s, const struct task *t);
+	/* It is asked in each step of an update, but not of a rollback. */
+	struct update_doubt (*doubts_update)(const struct plan *p,
+					     const struct service *s,
+					     struct arena *a);
 
 	/* The secrets, configs and images that its objects name. */
 	const struct reference_source *references;

@@ -89,3 +89,29 @@ greeting_is_answered(const struct proxy_gate *g, struct bytes answer)
 	return memcmp(answer.p, "HTTP/",
 		      min_u64(answer.len, GREETING_ANSWER_MAX)) == 0;
 }
+
+bool
+greeting_write_root(const struct proxy_backend *b, struct buf *out)
+{
+	const char *host = str_or(b->host, PROXY_CHECK_HOST);
+	const char *path = strchr(b->site, '/');
+
+	if (b->route.protocol == ROUTE_HTTPS ||
+	    b->route.protocol == ROUTE_H2C ||
+	    b->route.tls == ROUTE_TLS_PASSTHROUGH)
+		return false;
+	buf_printf(out,
+		   "GET %s HTTP/1.1\r\nHost: %s\r\nX-Forwarded-Proto: "
+		   "https\r\nConnection: close\r\n\r\n",
+		   path != NULL && !b->route.strip ? path : "/",
+		   str_starts(host, "*.") ? host + 2 : host);
+	return true;
+}
+
+bool
+greeting_is_success(struct bytes answer)
+{
+	return answer.len >= GREETING_STATUS_LEN &&
+	       memcmp(answer.p, "HTTP/1.", strlen("HTTP/1.")) == 0 &&
+	       answer.p[GREETING_STATUS_LEN - 1] == '2';
+}

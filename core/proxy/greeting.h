@@ -12,4 +12,10 @@ void greeting_write(const struct proxy_gate *g, struct buf *out);
 /* Returns whether the answer is of the gate's protocol; an error is, too. */
 bool greeting_is_answered(const struct proxy_gate *g, struct bytes answer);
 
+/* Writes a GET of the own path of b's first route, as the proxy would pass it
+ * on. Returns false unless its tasks speak HTTP/1 without TLS. */
+bool greeting_write_root(const struct proxy_backend *b, struct buf *out);
+#define GREETING_STATUS_LEN 10 /* "HTTP/1.1 2" */
+bool greeting_is_success(struct bytes answer);
+
 #endif

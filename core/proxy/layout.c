@@ -236,6 +236,7 @@ add_backend(struct build *b, const struct routed *x, struct proxy_backend want,
 	}
 	to = arena_dup(b->a, &want, sizeof(want));
 	to->of = x;
+	to->stack = x->s->stack;
 	to->host = host;
 	(void)map_put(&b->t->backend_index, to->name, to);
 	*array_push(&b->t->backends, b->a) = to;

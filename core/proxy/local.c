@@ -25,6 +25,8 @@ struct node_proxy {
 	struct arena arena;
 	struct proxy_report last; /* of the driver, in arena */
 	uint64_t reported_ms;
+	struct arena watches_arena;
+	struct proxy_watches watches; /* the leader's orders */
 };
 
 static void
@@ -34,6 +36,7 @@ proxy_fini(void *state)
 
 	proxy_base_unref(self->base);
 	arena_fini(&self->arena);
+	arena_fini(&self->watches_arena);
 }
 
 /* An empty order makes the driver forget the proxy. */
@@ -79,6 +82,7 @@ renew(struct feature_node *n)
 	o.is_urgent = self->is_urgent = checks_are_urgent(n);
 	o.items = all.tasks;
 	o.silent = all.silent;
+	o.watched = self->watches.stacks;
 	if (all.hash != self->base_hash) {
 		proxy_base_unref(self->base);
 		self->base = proxy_base_new(all.others);
@@ -144,6 +148,35 @@ proxy_deadline(const struct feature_node *n)
 	return n->now.mono_ms + plan_ms_until(n->now, self->period.until);
 }
 
+static void
+proxy_take_orders(struct feature_node *n, const void *orders)
+{
+	struct node_proxy *self = n->self;
+
+	arena_fini(&self->watches_arena);
+	self->watches = (struct proxy_watches){ 0 };
+	if (orders != NULL)
+		model_copy(&proxy_watches_type, orders, &self->watches_arena,
+			   &self->watches);
+	self->generation = UINT64_MAX; /* the next step renews the order */
+}
+
+static void *
+proxy_orders_for(struct feature_node *leader, const char *node_id)
+{
+	(void)node_id;
+	return verify_orders(leader->controllers, leader->arena);
+}
+
+static bool
+has_watch(const struct proxy_news *news)
+{
+	for (uint32_t i = 0; i < news->traffic.count; i++)
+		if (news->traffic.v[i].watch != NULL)
+			return true;
+	return false;
+}
+
 static size_t
 count_failing(const struct proxy_news *news)
 {
@@ -166,7 +199,8 @@ is_urgent_news(const struct proxy_news *was, const struct proxy_news *is)
 	x.connection_ms = x.connection_ms != 0;
 	y.connection_ms = y.connection_ms != 0;
 	x.traffic.count = y.traffic.count = 0;
-	return count_failing(was) != count_failing(is) ||
+	return has_watch(was) || has_watch(is) ||
+	       count_failing(was) != count_failing(is) ||
 	       !model_equal(&proxy_news_type, &x, &y);
 }
 
@@ -217,6 +251,8 @@ const struct feature_part proxy_part = {
 	.step = proxy_step,
 	.deadline = proxy_deadline,
 	.take_event = proxy_take_report,
+	.orders_for = proxy_orders_for,
+	.take_orders = proxy_take_orders,
 	.report = proxy_make_report,
 	.fini = proxy_fini,
 };

@@ -278,6 +278,7 @@ proxies_step(struct controllers *m, struct plan *p)
 	struct cluster *to;
 
 	readiness_step(p);
+	verify_step(m);
 	if (!wanted && c->proxy == NULL)
 		return;
 	if (!step_tasks(m, p, wanted) && !wanted) {
@@ -321,12 +322,16 @@ proxies_changed(struct controllers *m, const struct change *c)
 
 const struct feature proxy_feature = {
 	.name = "proxy",
+	.size = sizeof(struct proxy_controller),
+	.fini = verify_fini,
 	.handlers = proxy_handlers,
 	.problems = proxy_problems,
 	.check_deployed = proxy_check_deployed,
 	.promises = proxy_promises,
 	.report = &proxy_news_type,
+	.orders = &proxy_watches_type,
 	.since = RELEASE_0_4,
+	.doubts_update = verify_update,
 	.wants_proof = readiness_wants_proof,
 	.wakes = ON(CLUSTER) | ON(CERT) | ON_SYSTEM_TASKS,
 	.changed = proxies_changed,

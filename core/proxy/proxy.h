@@ -74,6 +74,21 @@ bool readiness_is_open(const struct state *state, const struct service *s,
 		       int64_t now_ns);
 void readiness_step(struct plan *p);
 
+/* ---- verify.c: fails an update that breaks a route ----------------------- */
+
+/* The state of the leader's controller. */
+struct proxy_controller {
+	struct arena arena;
+	struct proxy_watches watches;
+};
+void verify_fini(void *controller);
+void verify_step(struct controllers *m);
+/* Returns the orders for each node, or NULL. */
+struct proxy_watches *verify_orders(const struct controllers *m,
+				    struct arena *a);
+struct update_doubt verify_update(const struct plan *p, const struct service *s,
+				  struct arena *a);
+
 /* ---- check.c: these fail with -EINVAL ------------------------------------ */
 
 int proxy_check_labels(const struct state *s, const struct kvs *labels,

@@ -11,6 +11,7 @@
 #include "core/model/status.h"
 #include "core/proxy/proxy.h"
 #include "core/proxy/rules.h"
+#include "core/proxy/route_watch.h"
 
 /* Returns NULL if the proxy works, or is still starting. */
 static const char *
@@ -162,6 +163,11 @@ survey_traffic(const struct survey *v, const struct route_spec *r)
 		sum.failing_percent =
 			max_u64(sum.failing_percent, x->failing_percent);
 		sum.is_stalled |= x->is_stalled;
+		if (x->watch == NULL)
+			continue;
+		if (sum.watch == NULL)
+			sum.watch = arena_alloc(v->a, sizeof(*sum.watch));
+		route_watch_add(sum.watch, x->watch);
 	}
 	return sum;
 }

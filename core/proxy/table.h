@@ -24,11 +24,12 @@ struct proxy_order {
 	const char *containers; /* their subnet on this host */
 	struct net_items items; /* these two: see view_proxy_items() */
 	struct strings silent;
-	uint64_t dismissals; /* a change needs a reload: it ends kept
-				connections */
-	int64_t at_ns;	     /* the time for which certificates are chosen */
-	bool is_urgent;	     /* see checks_are_urgent() */
-	const char *next_id; /* of a successor that waits; or empty */
+	uint64_t dismissals;	/* a change needs a reload: it ends kept
+				   connections */
+	int64_t at_ns;		/* the time for which certificates are chosen */
+	bool is_urgent;		/* see checks_are_urgent() */
+	struct strings watched; /* stacks: see route_watch.h */
+	const char *next_id;	/* of a successor that waits; or empty */
 	int64_t next_pid;
 	const char *former_id; /* of the proxy before this one; or empty */
 	int64_t former_pid;
@@ -86,8 +87,9 @@ struct proxy_backend {
 	LIST_OF(struct proxy_gate *) gates;
 	const struct routed *of; /* its service */
 	const char *host;	 /* of its first route */
-	const char *site; /* the first route that has it: see route_name() */
-	bool is_resting;  /* a route of it answers 503 on purpose */
+	const char *site;  /* the first route that has it: see route_name() */
+	const char *stack; /* of its service; or NULL */
+	bool is_resting;   /* a route of it answers 503 on purpose */
 };
 
 /* A line of routes.map; see haproxy.cfg. */

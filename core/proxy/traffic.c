@@ -6,6 +6,7 @@
 
 #include "core/base/sorted.h"
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "core/proxy/gates.h"
 
 #define SLOTS 12
@@ -55,6 +56,7 @@ struct site {
 	} slots[SLOTS];
 	struct failure failure;
 	struct stall stall;
+	struct route_counts watch;
 };
 
 static uint64_t
@@ -148,6 +150,15 @@ judge_silence(struct stall *s, const struct counters *was,
 		s->aborts >= STALL_ABORTS && now_ms >= s->since_ms + STALL_MS;
 }
 
+static struct route_answers
+answers_between(const struct stats_line *was, const struct stats_line *is)
+{
+	const uint64_t all = growth(was->answered, is->answered);
+	const uint64_t errors = min_u64(growth(was->errors, is->errors), all);
+
+	return (struct route_answers){ all - errors, errors };
+}
+
 static void
 count_site(struct site *s, const struct proxy_backend *b,
 	   const struct counters *is, uint64_t now_ms)
@@ -165,6 +176,8 @@ count_site(struct site *s, const struct proxy_backend *b,
 		     growth(s->last.own.answered, now.own.answered),
 		     growth(s->last.own.errors, now.own.errors), now_ms);
 	judge_silence(&s->stall, &s->last, &now, now_ms);
+	route_watch_count(&s->watch, answers_between(&s->last.own, &now.own),
+			  growth(now.tasks.answered, now.tasks.begun), now_ms);
 	if (b->is_resting) {
 		s->failure = (struct failure){ 0 };
 		s->stall = (struct stall){ 0 };
@@ -243,7 +256,7 @@ tell_gates(struct proxy_table *t, const struct map *sums, struct arena *a)
 	}
 }
 
-static const struct site *
+static struct site *
 find_site(const struct traffic *tr, const char *name)
 {
 	const size_t at = sorted_place(tr->sites.count, i,
@@ -252,6 +265,13 @@ find_site(const struct traffic *tr, const char *name)
 	return at < tr->sites.count && str_eq(tr->sites.v[at].name, name)
 		       ? &tr->sites.v[at]
 		       : NULL;
+}
+
+static bool
+is_watched(const struct proxy_table *t, const struct proxy_backend *b)
+{
+	return !b->is_resting && !str_empty(b->stack) &&
+	       strings_has(&t->order.watched, b->stack);
 }
 
 static int
@@ -286,6 +306,7 @@ traffic_count(struct traffic *tr, struct proxy_table *t, struct stats all,
 		*s = was != NULL ? *was : (struct site){ 0 };
 		s->name = b->site;
 		count_site(s, b, sum_of(&sums, b->section, &a), now_ms);
+		route_watch_set(&s->watch, is_watched(t, b));
 	}
 	traffic_fini(tr);
 	if (sites.count == 0)
@@ -296,6 +317,14 @@ traffic_count(struct traffic *tr, struct proxy_table *t, struct stats all,
 	tr->sites.v =
 		arena_dup(&tr->arena, sites.v, sites.count * sizeof(*sites.v));
 	tr->sites.count = sites.count;
+}
+
+struct route_counts *
+traffic_watch(struct traffic *tr, const char *site)
+{
+	struct site *s = site != NULL ? find_site(tr, site) : NULL;
+
+	return s != NULL ? &s->watch : NULL;
 }
 
 void
@@ -313,7 +342,8 @@ traffic_describe(const struct traffic *tr, struct arena *a,
 		const struct site *s = &tr->sites.v[i];
 		struct route_traffic sum = {
 			s->name, .failing_percent = s->failure.percent,
-			.is_stalled = s->stall.is_stalled
+			.is_stalled = s->stall.is_stalled,
+			.watch = route_watch_describe(&s->watch, a)
 		};
 		int64_t latency_ms = 0;
 

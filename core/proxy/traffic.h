@@ -10,6 +10,7 @@
 
 #include "core/proxy/stats.h"
 #include "core/proxy/table.h"
+#include "core/proxy/route_watch.h"
 
 #define TRAFFIC_COUNT_MS 10000 /* between two counts */
 
@@ -24,6 +25,8 @@ struct traffic {
 /* Takes the counters of the worker that runs t. Tells t's gates theirs. */
 void traffic_count(struct traffic *tr, struct proxy_table *t, struct stats all,
 		   uint64_t now_ms);
+/* Returns NULL if the route has had no requests. Valid until the next count. */
+struct route_counts *traffic_watch(struct traffic *tr, const char *site);
 /* A new worker counts from 0. */
 void traffic_reloaded(struct traffic *tr);
 /* The names in ret are valid until the next count. */

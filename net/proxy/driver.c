@@ -14,6 +14,7 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/model/reason/old.h"
+#include "core/codec/strings.h"
 #include "core/proxy/config.h"
 #include "core/proxy/gates.h"
 #include "core/proxy/traffic.h"
@@ -25,6 +26,7 @@
 #include "net/proxy/probe.h"
 #include "net/proxy/pulse.h"
 #include "net/proxy/question.h"
+#include "net/proxy/sample.h"
 #include "net/socket/port_owner.h"
 
 #define CERTS PROXY_DIR "/" PROXY_CERTS
@@ -54,6 +56,7 @@ struct proxy_driver {
 	struct probes probes;
 	struct pulse pulse;
 	struct questions questions;
+	struct sample sample;
 	struct traffic traffic;
 	uint64_t count_ms; /* when the requests are to be counted next */
 	uint64_t apply_ms; /* when the worker is to be changed next */
@@ -85,6 +88,7 @@ forget(struct proxy_driver *d)
 	fs_closep(&d->dir);
 	probes_fini(&d->probes);
 	questions_fini(&d->questions);
+	sample_fini(&d->sample);
 	arena_fini(&d->retired_arena);
 	*d = (struct proxy_driver){ .dir = -1,
 				    .began_ms = clock_mono_ms(),
@@ -110,6 +114,9 @@ proxy_driver_order(struct proxy_driver *d, struct proxy_parcel order)
 		forget(d);
 	else
 		proxy_inherit(t, d->wanted);
+	if (t != NULL && d->wanted != NULL &&
+	    !strings_equal(&t->order.watched, &d->wanted->order.watched))
+		d->count_ms = 0;
 	if (d->wanted != d->running)
 		proxy_table_free(d->wanted);
 	d->wanted = t;
@@ -424,7 +431,11 @@ work(struct proxy_driver *d, struct arena *a)
 	if (d->count_ms <= clock_mono_ms()) {
 		count_requests(d);
 		wake_at(d, questions_step(&d->questions, d->wanted));
-		d->count_ms = clock_mono_ms() + TRAFFIC_COUNT_MS;
+		sample_step(&d->sample, d->wanted, &d->traffic);
+		d->count_ms =
+			clock_mono_ms() + (d->wanted->order.watched.count > 0
+						   ? WATCH_COUNT_MS
+						   : TRAFFIC_COUNT_MS);
 		if (gates_settle(d->wanted))
 			d->apply_ms = 0;
 	}

@@ -8,6 +8,7 @@
 #include "core/base/check.h"
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
+#include "core/manager/feature.h"
 #include "core/manager/spec_change.h"
 #include "core/manager/update/fallback.h"
 #include "core/manager/update/revision.h"
@@ -16,6 +17,7 @@
 
 /* How long a task that is left running although it is unhealthy may take. */
 #define STALL_NS (60 * NS_PER_S)
+#define DOUBT_MS 500 /* between two questions to a feature */
 
 bool
 update_failed_in(const struct work *k, const struct slot *slot)
@@ -231,6 +233,46 @@ data_note(const struct work *k)
 	return "";
 }
 
+/* Marks the first running task of the update as failed, and returns it. */
+static const struct task *
+blame(struct work *k, const char *why)
+{
+	for (size_t i = 0; i < k->slots.count; i++) {
+		struct draft *d = slot_newest(k->slots.v[i]);
+		struct task *t;
+
+		if (d == NULL || draft_task(d)->status.state != TASK_RUNNING ||
+		    draft_task(d)->spec_version != k->s->spec_version)
+			continue;
+		t = plan_edit(k->p, d);
+		t->update_failed = true;
+		task_status_explain(&t->status,
+				    (struct why){ REASON_OTHER, .text = why },
+				    object_arena(t));
+		return t;
+	}
+	return NULL;
+}
+
+/* Tasks may run and yet not work. Returns one if a feature has found that. */
+static const struct task *
+ask_features(struct work *k)
+{
+	if (k->s->update_status->state != UPDATE_UPDATING)
+		return NULL;
+	feature_each (f, doubts_update) {
+		const struct update_doubt d =
+			(*f)->doubts_update(k->p, k->s, &k->p->arena);
+
+		if (d.is_watched)
+			watched_wake_at(k->w, k->p->now.mono_ms + DOUBT_MS);
+		k->is_doubted |= d.is_pending;
+		if (d.failure != NULL)
+			return blame(k, d.failure);
+	}
+	return NULL;
+}
+
 bool
 update_judge(struct work *k)
 {
@@ -240,7 +282,9 @@ update_judge(struct work *k)
 	if (!update_is_active(k->s))
 		return false;
 	last = count_new(k);
-	if (last == NULL || action == FAILURE_CONTINUE || !are_too_many(k))
+	if (last == NULL || !are_too_many(k))
+		last = ask_features(k);
+	if (last == NULL || action == FAILURE_CONTINUE)
 		return false;
 	if (action == FAILURE_ROLLBACK &&
 	    k->s->update_status->state == UPDATE_UPDATING)

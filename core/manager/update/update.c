@@ -639,7 +639,7 @@ update_slots(struct work *k)
 	explain_wait(k);
 	if (left || !active || paused || k->w->flight_count > 0)
 		k->w->watched_until_ms = 0;
-	else if (was_watched(k))
+	else if (was_watched(k) && !k->is_doubted)
 		complete(k);
 	if (!left && !paused && !update_is_active(plan_service(k->p, k->s)))
 		fallback_settle(k);

@@ -60,6 +60,28 @@ TYPE(proxy_status, "ProxyStatus",
 	STRINGS(hung, "Hung", 8, 0));
 #undef THIS
 
+#define THIS struct route_answers
+LOCAL_TYPE(route_answers, "RouteAnswers",
+	U64(good, "Good", 1, 0),
+	U64(errors, "Errors", 2, 0));
+#undef THIS
+
+#define THIS struct route_watch
+LOCAL_TYPE(route_watch, "RouteWatch",
+	STRUCT(before, "Before", 1, 0, route_answers),
+	U64(expected, "Expected", 2, 0),
+	STRUCT(window, "Window", 3, 0, route_answers),
+	STRUCT(latest, "Latest", 4, 0, route_answers),
+	U64(failing_ms, "FailingMs", 5, 0),
+	U64(quiet_ms, "QuietMs", 6, 0),
+	BOOL(root_works, "RootWorks", 7, 0));
+#undef THIS
+
+#define THIS struct proxy_watches
+TYPE(proxy_watches, "ProxyWatches",
+	STRINGS(stacks, "Stacks", 1, 0));
+#undef THIS
+
 #define THIS struct route_traffic
 LOCAL_TYPE(route_traffic, "RouteTraffic",
 	STRING(route, "Route", 1, 0),
@@ -67,7 +89,8 @@ LOCAL_TYPE(route_traffic, "RouteTraffic",
 	U64(errors, "Errors", 3, 0),
 	U64(latency_sum_ms, "LatencySumMs", 4, 0),
 	U64(failing_percent, "FailingPercent", 5, 0),
-	BOOL(is_stalled, "Stalled", 6, 0));
+	BOOL(is_stalled, "Stalled", 6, 0),
+	PTR(watch, "Watch", 7, OMIT, route_watch));
 #undef THIS
 
 #define THIS struct proxy_news

@@ -104,6 +104,21 @@ struct proxy_service *proxy_service_of(const struct service *s,
  * own; the others share one if they can. */
 #define PROXY_COUNTED_ROUTES 64
 
+struct route_answers {
+	uint64_t good, errors; /* errors are answers of 5xx */
+};
+
+/* The answers of a route while its stack is updated: see
+ * core/proxy/route_watch.h. */
+struct route_watch {
+	struct route_answers before; /* the last ones before the update */
+	uint64_t expected;	     /* good ones in a window, at their rate */
+	struct route_answers window, latest;
+	uint64_t failing_ms; /* the age of the oldest error in the window */
+	uint64_t quiet_ms; /* that of the last answer, if requests wait; or 0 */
+	bool root_works;   /* the route's own path answers with 2xx */
+};
+
 /* The requests of a route at one proxy. */
 struct route_traffic {
 	const char *route; /* see route_name() */
@@ -111,6 +126,7 @@ struct route_traffic {
 	uint64_t requests, errors, latency_sum_ms;
 	uint64_t failing_percent; /* of the latest; 0: it does not fail */
 	bool is_stalled; /* visitors give up, and none gets an answer */
+	struct route_watch *watch; /* or NULL */
 };
 
 /* The report of the feature: what the leader keeps only in memory. */
@@ -123,6 +139,12 @@ struct proxy_news {
 	uint64_t answer_ms, connection_ms;
 	LIST_OF(struct route_traffic) traffic;
 };
+
+/* The orders of the feature. */
+struct proxy_watches {
+	struct strings stacks; /* whose routes are watched */
+};
+extern const struct type proxy_watches_type;
 
 /* From the driver of the proxy to its node. */
 struct proxy_report {

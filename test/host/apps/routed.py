@@ -95,6 +95,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
                 self.rfile.read()
             finally:
                 COUNTS["ended"] += 1
+        elif "STATUS" in os.environ:
+            self.answer(int(os.environ["STATUS"]), b"always")
         elif self.path == "/counts":
             self.answer(200, json.dumps(COUNTS).encode())
         elif "/status/" in self.path:

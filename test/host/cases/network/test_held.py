@@ -6,6 +6,7 @@ import time
 
 import data
 import net
+import routes
 from cluster import Cluster, run
 from node import Meanwhile, check, check_in, long, wait_for
 from test_compose_names import deploy
@@ -148,3 +149,64 @@ def test_a_stopped_service_refuses():
         c.hosts[0].swarm("service", "scale", "s_web=0")
         for w in ways:
             check_in("ConnectionRefused", visit(*w, 10))
+
+
+# ---- a version that answers with errors ----
+
+URL = "https://shop.localhost/"
+ROUTED = """
+x-swarm-meaning: compose
+services:
+  front:
+    image: {box}
+    entrypoint: [busybox, nc, -ll, -p, "80", -e, busybox, nc, web, "8000"]
+    init: true
+    x-routes: ["shop.localhost:80"]
+  web:
+    image: {image}
+    entrypoint: [/usr/bin/python3, /routed.py]
+    init: true
+    volumes: ["/usr:/usr:ro"]
+    environment: [NAME=web, {variable}]
+"""
+
+
+def release(c, variable, ok=True):
+    return deploy(c, ROUTED.format(box=data.IMAGE, image=routes.HOST_IMAGE,
+                                   variable=variable), ok=ok)
+
+
+def status(m, path):
+    with contextlib.suppress(OSError):
+        return routes.get(m, URL + path, {"Connection": "close"}).status
+    return None
+
+
+def open_routed(c):
+    m = routes.prepare(c)
+    data.load(c)
+    release(c, "V=1")
+    routes.wait_status(m, URL)
+    return m
+
+
+@long
+def test_a_version_that_answers_only_errors_fails():
+    """The route leads to another service, which has not changed."""
+    with Cluster(1, 0) as c:
+        m = open_routed(c)
+        with Visitor(status, m, "") as v:
+            wait_for("visitors are served", lambda: v.results.count(200) > 20)
+            check_in("requests with a status of 5xx", release(c, "STATUS=500", ok=False))
+
+
+@long
+def test_a_client_of_a_broken_url_fails_no_update():
+    """It is the only one by then, so all answers are errors."""
+    with Cluster(1, 0) as c:
+        m = open_routed(c)
+        for _ in range(30):
+            check(status(m, "") == 200, "a visitor is served")
+        with Visitor(status, m, "status/500") as v:
+            release(c, "V=2")
+        check(500 in v.results, v.results)

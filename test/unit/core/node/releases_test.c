@@ -281,6 +281,8 @@ static const char *const of_0_6[] = {
 	"Task.Origin", "Service.MovingRestarts",
 	/* The conflict is not listed as a problem. */
 	"TaskStatus.Conflict",
+	/* Its proxy's answers fail no update. */
+	"RouteTraffic.Watch", "ProxyWatches.Stacks",
 	/* The container's ID is its host name, which the slot then adopts. */
 	"Service.Hostnames", "Task.Hostname", "TaskStatus.Hostname",
 	/* Without a code, the text is translated: core/model/reason/old.h. */

@@ -1,0 +1,168 @@
+/* route_watch.c - see route_watch.h. */
+#include "core/proxy/route_watch.h"
+
+#include <string.h>
+
+/* Each of these spans is half a count short, so jitter adds no count to it. */
+#define WINDOW_MS 9500
+#define LATEST_MS 2500
+#define BEFORE_MS 20000
+#define BEFORE_ENOUGH 20 /* answers; older ones would only blur the picture */
+
+#define ANSWERS_MIN 5	  /* fewer prove nothing */
+#define ERRORS_PER_GOOD 9 /* "almost only" */
+/* The route is not broken while it has more than a fifth of its former good
+ * answers: the errors then belong to additional requests. */
+#define GOOD_DIVISOR 5
+#define FAILING_MS 8000	 /* a program may answer 503 while it warms up */
+#define SETTLED_MS 11000 /* the window has no answer of an old task then */
+#define PENDING_MAX_MS 45000
+#define SUM_MAX UINT32_MAX /* of a reported number */
+
+/* ---- a proxy ------------------------------------------------------------- */
+
+void
+route_watch_count(struct route_counts *w, struct route_answers since,
+		  uint64_t open, uint64_t now_ms)
+{
+	memmove(w->counts + 1, w->counts,
+		sizeof(w->counts) - sizeof(w->counts[0]));
+	w->counts[0] = (struct route_count){
+		now_ms, (uint32_t)min_u64(since.good, UINT32_MAX),
+		(uint32_t)min_u64(since.errors, UINT32_MAX)
+	};
+	if (since.good + since.errors > 0)
+		w->answer_ms = now_ms;
+	w->open = open;
+	w->open_before = min_u64(w->open_before, open);
+}
+
+static uint64_t
+age_ms(const struct route_counts *w, size_t i)
+{
+	return i < WATCH_COUNTS && w->counts[i].at_ms != 0
+		       ? w->counts[0].at_ms - w->counts[i].at_ms
+		       : UINT64_MAX;
+}
+
+static struct route_answers
+answers_within(const struct route_counts *w, uint64_t span_ms)
+{
+	struct route_answers sum = { 0 };
+
+	for (size_t i = 0; age_ms(w, i) < span_ms; i++) {
+		sum.good += w->counts[i].good;
+		sum.errors += w->counts[i].errors;
+	}
+	return sum;
+}
+
+static void
+begin(struct route_counts *w)
+{
+	size_t i = 0;
+
+	w->before = (struct route_answers){ 0 };
+	for (; age_ms(w, i) < BEFORE_MS &&
+	       w->before.good + w->before.errors < BEFORE_ENOUGH;
+	     i++) {
+		w->before.good += w->counts[i].good;
+		w->before.errors += w->counts[i].errors;
+	}
+	/* Count i is where the oldest one of those began. */
+	w->expected =
+		w->before.good * WINDOW_MS /
+		max_u64(age_ms(w, i) != UINT64_MAX ? age_ms(w, i) : BEFORE_MS,
+			WATCH_COUNT_MS);
+	w->open_before = w->open;
+	w->root_works = false;
+}
+
+void
+route_watch_set(struct route_counts *w, bool is_on)
+{
+	if (is_on && !w->is_on)
+		begin(w);
+	w->is_on = is_on;
+}
+
+static bool
+is_bad(struct route_answers x)
+{
+	return x.errors > 0 && x.errors >= ERRORS_PER_GOOD * x.good;
+}
+
+bool
+route_watch_is_suspect(const struct route_counts *w)
+{
+	return w->is_on && is_bad(answers_within(w, LATEST_MS));
+}
+
+struct route_watch *
+route_watch_describe(const struct route_counts *w, struct arena *a)
+{
+	struct route_watch r = { w->before, w->expected,
+				 answers_within(w, WINDOW_MS),
+				 answers_within(w, LATEST_MS),
+				 .root_works = w->root_works };
+
+	if (!w->is_on)
+		return NULL;
+	for (size_t i = 0; age_ms(w, i) < WINDOW_MS; i++)
+		if (w->counts[i].errors > 0)
+			r.failing_ms = age_ms(w, i);
+	if (w->open > w->open_before)
+		r.quiet_ms = w->counts[0].at_ms - w->answer_ms;
+	return arena_dup(a, &r, sizeof(r));
+}
+
+/* ---- the leader ---------------------------------------------------------- */
+
+static void
+add_answers(struct route_answers *sum, struct route_answers x)
+{
+	sum->good += min_u64(x.good, SUM_MAX);
+	sum->errors += min_u64(x.errors, SUM_MAX);
+}
+
+void
+route_watch_add(struct route_watch *sum, const struct route_watch *x)
+{
+	add_answers(&sum->before, x->before);
+	add_answers(&sum->window, x->window);
+	add_answers(&sum->latest, x->latest);
+	sum->expected += min_u64(x->expected, SUM_MAX);
+	sum->failing_ms = max_u64(sum->failing_ms, x->failing_ms);
+	sum->quiet_ms = max_u64(sum->quiet_ms, min_u64(x->quiet_ms, SUM_MAX));
+	sum->root_works |= x->root_works;
+}
+
+static bool
+has_worked(const struct route_watch *sum)
+{
+	return sum->before.good >= ANSWERS_MIN &&
+	       sum->before.errors <= sum->before.good;
+}
+
+enum watch_verdict
+route_watch_judge(const struct route_watch *sum, uint64_t settled_ms)
+{
+	const bool is_quiet = sum->latest.good + sum->latest.errors == 0;
+
+	if (!has_worked(sum) || sum->root_works || settled_ms >= PENDING_MAX_MS)
+		return WATCH_FINE;
+	/* Requests wait for a new program that does not listen yet. */
+	if (is_quiet && sum->quiet_ms > 0 &&
+	    sum->quiet_ms + LATEST_MS >= settled_ms)
+		return WATCH_PENDING;
+	if (!is_bad(is_quiet ? sum->window : sum->latest))
+		return WATCH_FINE;
+	if (settled_ms < SETTLED_MS)
+		return WATCH_PENDING;
+	if (sum->window.good * GOOD_DIVISOR > sum->expected)
+		return WATCH_FINE;
+	return is_bad(sum->window) && sum->window.errors >= ANSWERS_MIN &&
+			       sum->failing_ms >= FAILING_MS
+		       ? WATCH_BROKEN
+		       : WATCH_PENDING;
+}
