@@ -143,6 +143,22 @@ def test_the_wait_has_an_end():
 
 
 @long
+def test_a_refusal_by_icmp_is_held():
+    """IPVS refuses like this while a service has no backend."""
+    with Cluster(1, 1) as c:
+        ways = open_shop(c)
+        replace_web(c)
+        for ns in net.spaces(c.hosts[0]).values():
+            net.in_ns(ns, "nft", "table ip as_ipvs { chain in { type filter hook prerouting "
+                      "priority -120; tcp flags == syn reject with icmp type port-unreachable; }; }")
+        for w in ways:
+            check_in("timed out", visit(*w, 1))
+        c.hosts[0].swarm("service", "scale", "s_web=0")
+        for w in ways:
+            wait_for("it is refused", lambda: "ConnectionRefused" in visit(*w, 1))
+
+
+@long
 def test_a_stopped_service_refuses():
     with Cluster(1, 1) as c:
         ways = open_shop(c)
