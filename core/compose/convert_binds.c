@@ -100,7 +100,7 @@ may_run_elsewhere(const struct project *p, const struct bind *b)
 		       service_replicas(b->s) > 1 ||
 		       (has_standby(b->s) && !waits_for_image(b));
 
-	if (!home_is_here(p) || p->c->level >= PROTECT_ON)
+	if (!home_is_here(p) || p->level >= PROTECT_ON)
 		return true;
 	if (!p->as_compose)
 		return several;
@@ -139,49 +139,25 @@ is_to_travel(const struct project *p, const struct bind *b)
 
 /* ---- paths at the home --------------------------------------------------- */
 
-/* "swarm cp" cannot replace a file that is a mount point. */
-static const char *
-copy_command(const struct project *p, const struct bind *b)
+static struct seeding
+seeding_of(const struct project *p, const struct bind *b)
 {
-	if (p->site.is_folder(p->site.ctx, b->path))
-		return arena_printf(p->c->a, "swarm cp %s/. %s:%s", b->shown,
-				    b->s->name, b->m->target);
-	return arena_printf(p->c->a, "swarm exec -i %s sh -c 'cat >%s' <%s",
-			    b->s->name, b->m->target, b->shown);
-}
-
-static void
-say_what_is_kept(const struct project *p, const struct bind *b,
-		 const struct parcel *files)
-{
-	struct convert *c = p->c;
 	const char *path = b->m->source;
 	const struct site_folder *f = home_folder_at(p, path);
-	struct seed_answer found = { 0 };
-	const struct parcel digests = seed_digests(files, c->a);
-	struct err why;
 
-	if (f == NULL && !path_is_within(path, p->site.projects))
-		return;
-	if (p->site.compare(p->site.ctx, f, path, &digests, &found, &why) < 0)
-		convert_notice(c, &b->place,
-			       "%s is copied to %s only if no container has "
-			       "changed that, which is not known: %s",
-			       b->shown, path, why.msg);
-	else if (found.conflict != NULL)
-		convert_notice(c, &b->place,
-			       "%s%s differs from %s%s, which was changed on "
-			       "%s, so %s is not copied; to replace the files "
-			       "there: %s",
-			       b->shown, found.conflict, path, found.conflict,
-			       f != NULL ? f->node : "the node", b->shown,
-			       copy_command(p, b));
+	return (struct seeding){
+		b, path, f,
+		f != NULL || (p->site.projects != NULL &&
+			      path_is_within(path, p->site.projects))
+	};
 }
 
+/* Fails like seeds_deliver(). */
 static int
 sow(struct project *p, const struct bind *b, struct err *e)
 {
-	struct parcel files;
+	const struct seeding seeding = seeding_of(p, b);
+	int r;
 
 	if (b->is_personal)
 		return err_set(e, -EINVAL, "it is no part of the project");
@@ -189,8 +165,9 @@ sow(struct project *p, const struct bind *b, struct err *e)
 		return err_set(e, -EINVAL,
 			       "a service may write to it, and the cluster "
 			       "needs an upgrade to take such files");
-	if (binds_deliver(p, b, AS_SEED, &files, e) < 0)
-		return -EINVAL;
+	r = seeds_deliver(p, &seeding, e);
+	if (r < 0)
+		return r;
 	if (b->m->bind == NULL)
 		b->m->bind = arena_alloc(p->c->a, sizeof(*b->m->bind));
 	b->m->bind->create_mountpoint = true;
@@ -198,10 +175,9 @@ sow(struct project *p, const struct bind *b, struct err *e)
 	    home_folder_at(p, b->m->source) == NULL)
 		convert_notice(p->c, &b->place,
 			       "%s is copied to %s on the service's node, and "
-			       "follows your changes until a container changes "
-			       "it",
+			       "follows your changes of each file that no "
+			       "container has changed",
 			       b->shown, b->m->source);
-	say_what_is_kept(p, b, &files);
 	return 0;
 }
 
@@ -227,15 +203,14 @@ say_if_replaced(const struct project *p, const struct bind *b)
 {
 	const struct site_folder *f = home_folder_at(p, b->m->source);
 	struct parcel_file top = { "", .kind = PARCEL_FOLDER };
-	const struct parcel bare =
-		seed_digests(&(struct parcel){ .files = { &top, 1 } }, p->c->a);
+	const struct parcel bare = { .files = { &top, 1 } };
+	const struct seeding at = seeding_of(p, b);
 	struct seed_answer found = { 0 };
 	struct err ignored;
 
 	if (f != NULL && strings_has(&f->users, b->s->name) &&
 	    p->site.is_folder(p->site.ctx, f->path) &&
-	    p->site.compare(p->site.ctx, f, f->path, &bare, &found, &ignored) ==
-		    0 &&
+	    seeds_compare(p, &at, &bare, &found, &ignored) == 0 &&
 	    found.conflict != NULL && *found.conflict == '\0')
 		convert_notice(
 			p->c, &b->place,
@@ -252,6 +227,8 @@ use_home(struct project *p, const struct bind *b, struct err *why)
 {
 	const enum sight sight = p->site.look(p->site.ctx, b->path);
 	const bool is_here = home_is_here(p);
+	struct seeding seeding;
+	int r = -EINVAL;
 
 	if (b->is_data || !is_here)
 		b->m->source = home_path(p, b);
@@ -261,14 +238,21 @@ use_home(struct project *p, const struct bind *b, struct err *why)
 			       b->shown, b->m->source);
 	if (is_here && !b->m->read_only)
 		say_if_replaced(p, b);
+	seeding = seeding_of(p, b);
 	if (sight < SIGHT_FILLED)
-		return 0;
+		return !is_here && b->is_data &&
+				       seeds_carry_mode(p, &seeding) &&
+				       sow(p, b, why) == -EPERM
+			       ? -EINVAL
+			       : 0;
 	if (is_here && str_eq(b->m->source, b->path)) {
 		require(b);
 		return 0;
 	}
-	if (b->is_data && sight == SIGHT_FILLED && sow(p, b, why) == 0)
-		return 0;
+	if (b->is_data && sight == SIGHT_FILLED)
+		r = sow(p, b, why);
+	if (r == 0 || r == -EPERM)
+		return r;
 	require(b);
 	if (b->is_data && !str_eq(b->m->source, b->path) &&
 	    (is_here || (b->is_recalled && !str_empty(p->site.node_id))))
@@ -303,7 +287,7 @@ use_path(struct project *p, const struct bind *b, struct err *why)
 static bool
 insists(const struct project *p)
 {
-	return p->c->level >= PROTECT_ON && !p->site.may_skip_files;
+	return p->level >= PROTECT_ON && !p->site.may_skip_files;
 }
 
 /* A new checkout lacks the files that were built. */
@@ -326,20 +310,38 @@ check_not_gone(const struct project *p, const struct bind *b)
 	return 0;
 }
 
+/* An empty directory on one host would tie a protected service to that host. */
+static bool
+travels_empty(const struct project *p, const struct bind *b)
+{
+	const enum sight sight = p->site.look(p->site.ctx, b->path);
+
+	if (b->is_data || b->is_personal || !p->as_compose ||
+	    sight >= SIGHT_FILLED)
+		return false;
+	return binds_has_travelled(p, b, AS_EMPTY) ||
+	       (sight == SIGHT_EMPTY && p->level >= PROTECT_ON &&
+		p->site.projects != NULL && !p->site.copies_folders &&
+		!binds_runs_with_folder(b));
+}
+
 /* A mount that has become a parcel loses its type. */
 static int
 decide(struct project *p, const struct bind *b)
 {
 	const bool had = binds_has_travelled(p, b, AS_COPY);
-	struct parcel files;
 	struct err why;
 
 	err_set(&why, -EINVAL, "it is no part of the project");
 	if (had && check_not_gone(p, b) < 0)
 		return -EINVAL;
+	if (travels_empty(p, b) && binds_deliver(p, b, AS_EMPTY, &why) == 0) {
+		b->m->type = 0;
+		return 0;
+	}
 	if (!is_to_travel(p, b))
 		return use_path(p, b, &why);
-	if (binds_deliver(p, b, AS_COPY, &files, &why) == 0) {
+	if (binds_deliver(p, b, AS_COPY, &why) == 0) {
 		b->m->type = 0;
 		if (!had)
 			convert_notice(p->c, &b->place,
@@ -370,6 +372,9 @@ label(const struct project *p, struct service_spec *s)
 {
 	if (!p->as_compose || !has_mount(s, MOUNT_BIND))
 		return;
+	if (p->has_real_paths)
+		s->labels = kvs_with(&s->labels, p->c->a, LABEL_PROJECT_PATHS,
+				     PROJECT_PATHS_REAL);
 	s->labels = kvs_with(&s->labels, p->c->a, LABEL_PROJECT_FOLDER,
 			     p->home_folder);
 	if (!str_empty(p->home_node))
@@ -473,6 +478,47 @@ find_written(struct project *p)
 	}
 }
 
+static bool
+uses_project_paths(const struct project *p, const struct service_spec *s)
+{
+	const struct container_spec *c = s->task.container;
+
+	for (uint32_t i = 0; c != NULL && i < c->mounts.count; i++)
+		if (path_volume_mounted(&c->mounts.v[i]) != 0)
+			return true;
+	for (uint32_t i = 0; i < p->binds.count; i++) {
+		struct bind b = p->binds.v[i];
+
+		b.old = s;
+		if (binds_runs_with_folder(&b) ||
+		    binds_has_travelled(p, &b, AS_COPY) ||
+		    binds_has_travelled(p, &b, AS_EMPTY))
+			return true;
+	}
+	return false;
+}
+
+/* "swarm compose" mounts a new project's own paths if it lives on a host of the
+ * cluster. The stack keeps that until its file names a level. */
+static bool
+has_real_paths(const struct project *p)
+{
+	bool is_new = true;
+
+	if (p->c->is_level_given || p->c->level < PROTECT_ON)
+		return false;
+	for (uint32_t i = 0; i < p->site.deployed.count; i++) {
+		const struct service_spec *s = &p->site.deployed.v[i].spec;
+
+		if (str_eq(kvs_get(&s->labels, LABEL_PROJECT_PATHS),
+			   PROJECT_PATHS_REAL))
+			return true;
+		is_new &= !uses_project_paths(p, s);
+	}
+	return is_new && p->site.is_compose && !str_empty(p->site.node_id) &&
+	       p->binds.count > 0 && !paths_have_volume(p);
+}
+
 int
 convert_binds(struct convert *c)
 {
@@ -495,6 +541,8 @@ convert_binds(struct convert *c)
 		add_binds(&p, &at, &s->services.v[i].spec);
 	}
 	find_written(&p);
+	p.has_real_paths = has_real_paths(&p);
+	p.level = p.has_real_paths ? PROTECT_OFF : c->level;
 	if (convert_paths(&p) < 0 || home_find(&p) < 0)
 		return -EINVAL;
 	for (uint32_t i = 0; i < p.binds.count; i++)
@@ -504,5 +552,5 @@ convert_binds(struct convert *c)
 		drop_parcels(s->services.v[i].spec.task.container);
 		label(&p, &s->services.v[i].spec);
 	}
-	return 0;
+	return seeds_check_choices(&p);
 }

@@ -19,7 +19,8 @@ struct convert {
 	struct reading *reading;
 	/* Both are 0 if the stack has no level. */
 	enum protect_level level, deployed_level;
-	struct map awaited; /* keys of services that others want completed */
+	bool is_level_given; /* by the file */
+	struct map awaited;  /* keys of services that others want completed */
 	/* Keys of the networks that a service uses: only these are created. */
 	struct strings networks;
 };

@@ -63,6 +63,7 @@ convert_level(struct convert *c)
 
 	if (read_level(c) < 0)
 		return -EINVAL;
+	c->is_level_given = c->level != 0;
 	for (uint32_t i = 0; i < deployed.count; i++)
 		stack_settings_add(&settings, &deployed.v[i].spec);
 	c->deployed_level = settings.level;

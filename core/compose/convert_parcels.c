@@ -5,6 +5,7 @@
 
 #include "core/base/hash.h"
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "core/compose/home.h"
 #include "core/model/secret_data.h"
 
@@ -22,7 +23,9 @@ parcel_name(const struct project *p, const struct bind *b, enum delivery how)
 		p->c->a, "%.*s_%.*s-%08x%s", PARCEL_NAME_PART_MAX, stack,
 		PARCEL_NAME_PART_MAX, last != NULL ? last + 1 : "project",
 		(unsigned)hash_mix(hash_add(h, key, strlen(key))),
-		how == AS_SEED ? "-seed" : "");
+		how == AS_SEED	  ? "-seed"
+		: how == AS_EMPTY ? "-empty"
+				  : "");
 
 	for (char *at = name; *at != '\0'; at++)
 		if (!isalnum((unsigned char)*at) && strchr("-_.", *at) == NULL)
@@ -42,6 +45,20 @@ binds_has_travelled(const struct project *p, const struct bind *b,
 	return false;
 }
 
+static int
+check_size(const struct project *p, const struct parcel *files, size_t len,
+	   struct err *e)
+{
+	if (files->is_large || len >= SECRET_BYTES_MAX)
+		return err_set(e, -EFBIG, "it has more than 500 kB or %d files",
+			       PARCEL_SMALL_FILES_MAX);
+	if (files->image == NULL && p->travel_bytes + len > TRAVEL_BYTES_MAX)
+		return err_set(e, -EFBIG,
+			       "a stack takes at most %u MB of files",
+			       TRAVEL_BYTES_MAX >> 20);
+	return 0;
+}
+
 /* Adds the files to the stack's secrets. */
 static int
 pack(struct project *p, const char *name, const struct parcel *files,
@@ -52,14 +69,8 @@ pack(struct project *p, const char *name, const struct parcel *files,
 	struct content_spec *spec;
 
 	parcel_pack(files, &packed);
-	if (files->is_large || packed.len >= SECRET_BYTES_MAX)
-		return err_set(e, -EFBIG, "it has more than 500 kB or %d files",
-			       PARCEL_SMALL_FILES_MAX);
-	if (files->image == NULL &&
-	    p->travel_bytes + packed.len > TRAVEL_BYTES_MAX)
-		return err_set(e, -EFBIG,
-			       "a stack takes at most %u MB of files",
-			       TRAVEL_BYTES_MAX >> 20);
+	if (check_size(p, files, packed.len, e) < 0)
+		return -EFBIG;
 	p->travel_bytes += packed.len;
 	spec = array_add(&c->stack->secrets, c->a);
 	*spec = (struct content_spec){
@@ -92,7 +103,7 @@ may_be_large(const struct project *p, const struct bind *b, enum delivery how)
 	if (binds_has_travelled(p, b, how) ||
 	    (p->site.is_archive && !p->as_compose))
 		return true;
-	if (p->as_compose && p->c->level >= PROTECT_ON &&
+	if (p->as_compose && p->level >= PROTECT_ON &&
 	    (how == AS_COPY || b->m->type == MOUNT_VOLUME))
 		return how == AS_COPY || !binds_runs_with_folder(b);
 	return p->as_compose && !home_is_here(p) &&
@@ -113,36 +124,111 @@ binds_check_room(const struct project *p, const struct parcel *files,
 		       : 0;
 }
 
-/* Returns the files of the secret with this name, which it adds once; or NULL.
- */
-static const struct parcel *
-parcel_for(struct project *p, const struct bind *b, enum delivery how,
-	   struct err *e)
-{
-	const char *name = parcel_name(p, b, how);
-	struct parcel_file top = { "", .kind = PARCEL_FOLDER };
-	struct parcel files;
-	struct packed *to;
+/* ---- what is sent -------------------------------------------------------- */
 
-	for (uint32_t i = 0; i < p->parcels.count; i++)
-		if (str_eq(p->parcels.v[i].name, name))
-			return &p->parcels.v[i].files;
-	if (p->site.gather(p->site.ctx, b->path, p->c->a, &files, e) < 0)
-		return NULL;
-	files.is_seed = how == AS_SEED;
-	if (pack(p, name, &files, e) < 0 &&
-	    (!may_be_large(p, b, how) ||
-	     (!binds_has_travelled(p, b, how) &&
-	      binds_check_room(p, &files, e) < 0) ||
-	     p->site.make_image(p->site.ctx, b->path, name, &files, e) < 0 ||
-	     pack(p, name,
-		  &(struct parcel){
-			  { &top, 1 }, files.image, .is_seed = files.is_seed },
-		  e) < 0))
-		return NULL;
-	to = array_push(&p->parcels, p->c->a);
-	*to = (struct packed){ name, files };
-	return &to->files;
+/* Returns whether another mount of b's service covers the client's path. */
+static bool
+is_covered(const struct bind *b, const char *path, struct arena *a)
+{
+	const struct container_spec *c = b->s->task.container;
+	const char *own = str_or(path_clean(b->m->target, a), "/");
+	const char *inside =
+		arena_printf(a, "%s%s", own, path + strlen(b->path));
+
+	for (uint32_t i = 0; i < c->mounts.count; i++) {
+		const char *target =
+			path_clean(str_or(c->mounts.v[i].target, ""), a);
+
+		if (target != NULL && strlen(target) > strlen(own) &&
+		    path_is_within(inside, target))
+			return true;
+	}
+	return false;
+}
+
+static bool
+is_hidden_everywhere(const struct project *p, const char *path)
+{
+	for (uint32_t i = 0; i < p->binds.count; i++) {
+		const struct bind *b = &p->binds.v[i];
+
+		if (path_is_within(b->path, path) ||
+		    (path_is_within(path, b->path) &&
+		     !is_covered(b, path, p->c->a)))
+			return false;
+	}
+	return true;
+}
+
+static bool
+has_files_in(const struct parcel *record, const char *below)
+{
+	for (uint32_t i = 0; record != NULL && i < record->files.count; i++)
+		if (path_is_within(record->files.v[i].path, below) &&
+		    !str_eq(record->files.v[i].path, below))
+			return true;
+	return false;
+}
+
+/* Adds the directories of top that b's service hides, as "/app/node_modules"
+ * does in ".:/app". Files that were sent before are not withdrawn. */
+static void
+add_hidden(const struct project *p, const char *top, const struct bind *b,
+	   struct site_filter *to)
+{
+	const struct container_spec *c = b->s->task.container;
+	struct arena *a = p->c->a;
+	const char *own = str_or(path_clean(b->m->target, a), "/");
+
+	for (uint32_t i = 0; i < c->mounts.count; i++) {
+		const char *target =
+			path_clean(str_or(c->mounts.v[i].target, ""), a);
+		const char *path;
+
+		if (target == NULL || str_eq(own, "/") ||
+		    !path_is_within(target, own))
+			continue;
+		path = arena_printf(a, "%s%s", b->path, target + strlen(own));
+		if (is_hidden_everywhere(p, path) &&
+		    !has_files_in(to->record, path + strlen(top)))
+			strings_add(&to->hollow, a, path + strlen(top));
+	}
+}
+
+/* On a host of the cluster, a service may need a socket itself. */
+struct site_filter
+binds_filter(const struct project *p, const struct bind *b,
+	     const struct parcel *record)
+{
+	struct site_filter ret = { .record = record };
+
+	ret.skips_special = str_empty(p->site.node_id) ||
+			    binds_have_seed(p, b) ||
+			    binds_has_travelled(p, b, AS_COPY);
+	for (uint32_t i = 0; i < p->binds.count; i++)
+		if (path_is_within(p->binds.v[i].path, b->path))
+			add_hidden(p, b->path, &p->binds.v[i], &ret);
+	return ret;
+}
+
+/* ---- the secrets --------------------------------------------------------- */
+
+int
+binds_prepare(struct project *p, const struct bind *b, struct parcel *files,
+	      struct err *e)
+{
+	const enum delivery how = files->is_seed ? AS_SEED : AS_COPY;
+	owned(buf_fini) struct buf packed = { .secret = true };
+
+	if (!files->is_large)
+		parcel_pack(files, &packed);
+	if (check_size(p, files, packed.len, e) == 0)
+		return 0;
+	if (!may_be_large(p, b, how) || (!binds_has_travelled(p, b, how) &&
+					 binds_check_room(p, files, e) < 0))
+		return -EFBIG;
+	return p->site.make_image(p->site.ctx, b->path, parcel_name(p, b, how),
+				  files, e);
 }
 
 static void
@@ -157,24 +243,67 @@ name_image(struct container_spec *c, const char *image, struct arena *a)
 				    : image);
 }
 
-int
-binds_deliver(struct project *p, const struct bind *b, enum delivery how,
-	      struct parcel *ret, struct err *e)
+bool
+binds_attach(struct project *p, const struct bind *b, enum delivery how)
 {
 	struct convert *c = p->c;
 	const char *name = parcel_name(p, b, how);
 	struct content_file file = { b->m->target, "0", "0", 0444 };
-	const struct parcel *files = parcel_for(p, b, how, e);
+	const struct packed *found = NULL;
 
-	if (files == NULL)
-		return -EINVAL;
-	*ret = *files;
-	if (files->image != NULL)
-		name_image(b->s->task.container, files->image, c->a);
+	for (uint32_t i = 0; i < p->parcels.count; i++)
+		if (str_eq(p->parcels.v[i].name, name))
+			found = &p->parcels.v[i];
+	if (found == NULL)
+		return false;
+	if (found->image != NULL)
+		name_image(b->s->task.container, found->image, c->a);
 	*array_add(&b->s->task.container->secrets, c->a) = (struct content_ref){
 		.file = arena_dup(c->a, &file, sizeof(file)), .name = name
 	};
+	return true;
+}
+
+int
+binds_add(struct project *p, const struct bind *b, enum delivery how,
+	  const struct parcel *files, struct err *e)
+{
+	const char *name = parcel_name(p, b, how);
+	struct parcel_file top = { "", .kind = PARCEL_FOLDER };
+	const struct parcel outer = { { &top, 1 },
+				      files->image,
+				      files->notes,
+				      .is_seed = files->is_seed };
+
+	if (pack(p, name, files->image != NULL ? &outer : files, e) < 0)
+		return -EINVAL;
+	if (files->skipped != NULL)
+		convert_notice(
+			p->c, &b->place,
+			"sockets, pipes and devices are not copied, such "
+			"as %s%s",
+			b->shown, files->skipped);
+	*array_push(&p->parcels, p->c->a) =
+		(struct packed){ name, files->image };
+	(void)binds_attach(p, b, how);
 	return 0;
+}
+
+int
+binds_deliver(struct project *p, const struct bind *b, enum delivery how,
+	      struct err *e)
+{
+	const struct site_filter filter = binds_filter(p, b, NULL);
+	struct parcel_file top = { "", PARCEL_FOLDER, 0755, .is_users = true };
+	struct parcel files = { .files = { &top, 1 } };
+
+	if (binds_attach(p, b, how))
+		return 0;
+	if (how == AS_COPY &&
+	    (p->site.gather(p->site.ctx, b->path, &filter, &files, e) < 0 ||
+	     binds_prepare(p, b, &files, e) < 0))
+		return -EINVAL;
+	return binds_add(p, b, how, &files, e);
 }
 
 bool

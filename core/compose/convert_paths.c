@@ -135,6 +135,7 @@ static bool
 may_begin(const struct project *p, const struct tree *t)
 {
 	const enum sight sight = p->site.look(p->site.ctx, t->top.path);
+	const struct site_filter filter = binds_filter(p, &t->top, NULL);
 	struct parcel files;
 	struct err why;
 
@@ -149,7 +150,7 @@ may_begin(const struct project *p, const struct tree *t)
 	    (str_empty(p->site.node_id) && !t->runs_as_folder) ||
 	    (t->runs_as_folder && p->c->level != p->c->deployed_level))
 		return true;
-	return (p->site.gather(p->site.ctx, t->top.path, p->c->a, &files,
+	return (p->site.gather(p->site.ctx, t->top.path, &filter, &files,
 			       &why) == 0 &&
 		binds_check_room(p, &files, &why) == 0) ||
 	       stays(p, t, why.msg);
@@ -158,11 +159,12 @@ may_begin(const struct project *p, const struct tree *t)
 static bool
 is_to_be_volume(const struct project *p, const struct tree *t)
 {
-	const bool is_protected = p->as_compose && p->c->level >= PROTECT_ON;
+	const bool is_protected = p->as_compose && p->level >= PROTECT_ON;
 	const struct site_folder *left;
 
 	if (t->runs_as_volume)
-		return is_protected || !p->as_compose || t->kind == PATH_FILE;
+		return is_protected || p->has_real_paths || !p->as_compose ||
+		       t->kind == PATH_FILE;
 	if (t->runs_as_folder)
 		return is_protected && may_begin(p, t);
 	left = home_left_for(p, &t->top);
@@ -178,69 +180,6 @@ is_to_be_volume(const struct project *p, const struct tree *t)
 
 /* ---- the mounts ---------------------------------------------------------- */
 
-/* An edit that does not arrive must not pass for deployed. */
-static int
-check_arrival(const struct project *p, const struct tree *t,
-	      const struct parcel *files)
-{
-	const struct parcel digests = seed_digests(files, p->c->a);
-	const struct bind *b = &t->top;
-	struct seed_answer found = { 0 };
-	struct err why;
-
-	if (p->site.compare(p->site.ctx, t->volume, t->volume->path, &digests,
-			    &found, &why) < 0)
-		convert_notice(p->c, &b->place,
-			       "changes of %s arrive only if no service has "
-			       "changed its files, which is not known: %s",
-			       b->shown, why.msg);
-	else if (found.conflict != NULL && !p->site.may_skip_files)
-		return cursor_fail(
-			&b->place, p->c->e,
-			"your changes of %s cannot be copied, because a "
-			"service has changed %s%s: mount the files that you "
-			"edit apart, with :ro, or go on without the changes by "
-			"--accept " SITE_SKIP_FILES,
-			b->shown, b->shown, found.conflict);
-	else if (found.conflict != NULL)
-		convert_notice(
-			p->c, &b->place,
-			"%s is not copied, because a service has changed %s%s",
-			b->shown, b->shown, found.conflict);
-	else if (found.kept != NULL)
-		convert_notice(p->c, &b->place,
-			       "files that you lack, such as %s%s, stay in "
-			       "volume %s: delete them by \"swarm exec\"",
-			       b->shown, found.kept, t->volume->path);
-	return 0;
-}
-
-/* Returns whether the client has a large copy of data that the volume has got
- * otherwise, as from the folder that it was before. The names show that, so
- * gigabytes need not be read at each deployment. */
-static bool
-is_original(const struct project *p, const struct tree *t)
-{
-	struct seed_answer found = { 0 };
-	struct parcel files;
-	struct err ignored;
-
-	if (t->volume == NULL || t->runs_as_folder ||
-	    binds_have_seed(p, &t->top) ||
-	    p->site.gather(p->site.ctx, t->top.path, p->c->a, &files,
-			   &ignored) < 0 ||
-	    !files.is_large)
-		return false;
-	files.files.count =
-		(uint32_t)min_u64(files.files.count, PARCEL_SMALL_FILES_MAX);
-	for (uint32_t i = 0; i < files.files.count; i++)
-		files.files.v[i].size = 0;
-	files = seed_digests(&files, p->c->a);
-	return p->site.compare(p->site.ctx, t->volume, t->volume->path, &files,
-			       &found, &ignored) < 0 ||
-	       found.conflict != NULL;
-}
-
 /* Each service has the whole seed, since any of them may start first. */
 static int
 use_volume(struct project *p, const struct tree *t, const struct bind *b)
@@ -251,8 +190,11 @@ use_volume(struct project *p, const struct tree *t, const struct bind *b)
 		path_volume_name(c->stack->name, t->top.tail, t->kind, c->a);
 	struct volume_options *o = arena_alloc(c->a, sizeof(*o));
 	struct bind whole = t->top;
-	struct parcel files;
+	const struct seeding seeding = {
+		&whole, name, t->volume, t->volume != NULL && !t->runs_as_folder
+	};
 	struct err why;
+	int r;
 
 	o->no_copy = true;
 	o->subpath = t->kind == PATH_FILE ? PATH_VOLUME_FILE
@@ -267,18 +209,14 @@ use_volume(struct project *p, const struct tree *t, const struct bind *b)
 		convert_notice(c, &whole.place,
 			       "%s is kept in the cluster, as volume %s",
 			       whole.shown, name);
-	if (p->site.look(p->site.ctx, whole.path) < SIGHT_FILLED)
+	if (p->site.look(p->site.ctx, whole.path) < SIGHT_FILLED &&
+	    !seeds_carry_mode(p, &seeding))
 		return 0;
-	if (is_original(p, t))
-		err_set(&why, -EEXIST,
-			"the cluster has its own version of these files");
-	else if (binds_deliver(p, &whole, AS_SEED, &files, &why) == 0)
-		return t->volume != NULL && !t->runs_as_folder &&
-				       b->m == t->top.m
-			       ? check_arrival(p, t, &files)
-			       : 0;
-	else if (!t->runs_as_folder && !p->site.may_skip_files &&
-		 (t->volume == NULL || binds_have_seed(p, &whole)))
+	r = seeds_deliver(p, &seeding, &why);
+	if (r == 0 || r == -EPERM)
+		return r;
+	if (r != -EEXIST && !t->runs_as_folder && !p->site.may_skip_files &&
+	    (t->volume == NULL || r == -EIO || binds_have_seed(p, &whole)))
 		return binds_refuse(p, &whole, why.msg);
 	if (!t->runs_as_folder)
 		convert_notice(c, &whole.place,
@@ -304,6 +242,16 @@ convert_tree(struct project *p, const struct tree *t)
 		    use_volume(p, t, &p->binds.v[i]) < 0)
 			return -EINVAL;
 	return 0;
+}
+
+bool
+paths_have_volume(const struct project *p)
+{
+	for (uint32_t i = 0; i < p->binds.count; i++)
+		if (home_contains(&p->binds.v[i]) &&
+		    volume_for(p, outermost(p, &p->binds.v[i])) != NULL)
+			return true;
+	return false;
 }
 
 int

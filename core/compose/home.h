@@ -31,14 +31,18 @@ struct bind {
 /* The files of a secret. */
 struct packed {
 	const char *name;
-	struct parcel files;
+	const char *image; /* of a large parcel */
 };
 
 struct project {
 	struct convert *c;
 	struct site site;
 	bool as_compose;
-	const char *folder; /* on the client */
+	/* That of the stack; or off, if it mounts the project's real paths. */
+	enum protect_level level;
+	bool has_real_paths;
+	struct strings used_choices; /* of site.choices */
+	const char *folder;	     /* on the client */
 	const char *home_folder, *home_node;
 	LIST_OF(struct bind) binds;
 	LIST_OF(struct packed) parcels;
@@ -69,12 +73,22 @@ bool home_is_mounted(const struct service_spec *s, const char *folder,
 
 /* ---- convert_parcels.c ---- */
 
-enum delivery { AS_COPY = 1, AS_SEED };
+enum delivery { AS_COPY = 1, AS_SEED, AS_EMPTY };
 
-/* Gives the service of b the client's files at b->path, which are in *ret then.
- */
+/* Returns the filter for the files at b->path. record may be NULL. */
+struct site_filter binds_filter(const struct project *p, const struct bind *b,
+				const struct parcel *record);
+/* Gives the service of b a read-only copy of the client's files at b->path, or
+ * an empty directory. */
 int binds_deliver(struct project *p, const struct bind *b, enum delivery how,
-		  struct parcel *ret, struct err *e);
+		  struct err *e);
+/* Its steps. The first returns false unless the stack has the secret already;
+ * the second makes the image of a large parcel; the third adds the secret. */
+bool binds_attach(struct project *p, const struct bind *b, enum delivery how);
+int binds_prepare(struct project *p, const struct bind *b, struct parcel *files,
+		  struct err *e);
+int binds_add(struct project *p, const struct bind *b, enum delivery how,
+	      const struct parcel *files, struct err *e);
 /* These two are about the service of b as it is deployed. */
 bool binds_has_travelled(const struct project *p, const struct bind *b,
 			 enum delivery how);
@@ -87,11 +101,37 @@ int binds_check_room(const struct project *p, const struct parcel *files,
 int binds_refuse(const struct project *p, const struct bind *b,
 		 const char *why);
 
+/* ---- convert_seeds.c ---- */
+
+/* A path that a service may write to, and its place in the cluster. */
+struct seeding {
+	const struct bind *b;
+	const char *source; /* a path on the node, or a volume's name */
+	const struct site_folder *f; /* NULL: the cluster does not list it */
+	bool may_exist;		     /* otherwise no node is asked */
+};
+
+/* Gives the service of s->b the client's files as a seed. Fails with -EINVAL
+ * or -EIO and a reason if they cannot be sent, and with -EEXIST if the cluster
+ * has them from another source. With -EPERM the deployment must stop, and the
+ * conversion has the message. */
+int seeds_deliver(struct project *p, const struct seeding *s, struct err *why);
+/* Returns whether the client's empty directory needs a seed for its mode. */
+bool seeds_carry_mode(const struct project *p, const struct seeding *s);
+/* Asks with the question of releases before 0.6.0. */
+int seeds_compare(const struct project *p, const struct seeding *s,
+		  const struct parcel *files, struct seed_answer *ret,
+		  struct err *e);
+/* Fails if a choice names no such path. */
+int seeds_check_choices(const struct project *p);
+
 /* ---- convert_paths.c ---- */
 
 /* Makes volumes of the paths that a protected stack writes to, and takes them
  * out of p->binds. */
 int convert_paths(struct project *p);
+/* Returns whether the stack has or had such a volume for one of its mounts. */
+bool paths_have_volume(const struct project *p);
 
 static inline bool
 home_contains(const struct bind *b)

@@ -8,7 +8,11 @@
 #include "core/protocol/volume/parcel.h"
 #include "core/protocol/volume/seed.h"
 
-#define SITE_SKIP_FILES "data:files" /* for --accept */
+/* For --accept. A path of the project follows the last two prefixes. */
+#define SITE_SKIP_FILES "data:files"
+#define SITE_KEEP_CONFLICTS SITE_KEEP "conflicts"
+#define SITE_KEEP "keep:"
+#define SITE_FOLLOW "follow:"
 
 enum sight {
 	SIGHT_MISSING = 1,
@@ -25,6 +29,17 @@ struct site_folder {
 	int64_t claimed_at;
 };
 
+/* What is gathered below a path. */
+struct site_filter {
+	struct strings hollow; /* directories whose contents are left out */
+	bool skips_special;    /* a socket, pipe or device is no error */
+	/* Exact modes, times, and git repositories other than the project's. */
+	bool is_exact;
+	/* Sorted, or NULL. A repository that is missing from a directory of
+	 * this record stays out: the service may have its own by now. */
+	const struct parcel *record;
+};
+
 struct site {
 	const char *node_id; /* of the client's host; empty: another computer */
 	LIST_OF(struct service) deployed;    /* the services of the stack */
@@ -36,22 +51,26 @@ struct site {
 	uint64_t room;	     /* for a copy of a mount on the client's node */
 	bool copies_folders; /* from Docker, whatever their size */
 	bool may_skip_files; /* which a volume cannot take */
-	bool is_archive;     /* the project's paths exist on no computer */
+	/* "swarm compose": it mounts real paths if it can, and a conflict stops
+	 * an unprotected stack, too. */
+	bool is_compose;
+	bool merges;		/* the cluster's release has merge.h */
+	struct strings choices; /* SITE_KEEP and SITE_FOLLOW, as given */
+	bool is_archive;	/* the project's paths exist on no computer */
 	enum sight (*look)(void *ctx, const char *path);
 	bool (*is_folder)(void *ctx, const char *path);
-	/* Reads a file or folder of the project into a; of a large one, only
+	/* Reads a file or folder of the project; of a large one, only
 	 * the names and sizes. Fails with a reason that has no path. */
-	int (*gather)(void *ctx, const char *path, struct arena *a,
+	int (*gather)(void *ctx, const char *path, const struct site_filter *f,
 		      struct parcel *ret, struct err *e);
 	/* Makes a large parcel of the files that were gathered at path, for the
 	 * secret with this name. NULL: the cluster's release has none. */
 	int (*make_image)(void *ctx, const char *path, const char *name,
 			  struct parcel *files, struct err *e);
-	/* Asks the node of f, or else the connected node, for the result of
-	 * seed_conflict() at path. */
-	int (*compare)(void *ctx, const struct site_folder *f, const char *path,
-		       const struct parcel *digests, struct seed_answer *ret,
-		       struct err *e);
+	/* Asks the node of f, or else the connected node. */
+	int (*ask)(void *ctx, const struct site_folder *f,
+		   const struct seed_question *q, struct seed_answer *ret,
+		   struct err *e);
 	void *ctx;
 };
 

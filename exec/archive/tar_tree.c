@@ -226,6 +226,7 @@ add_entry(struct tar_tree *t, struct tar *in, const struct tar_entry *en,
 		return err_set(e, -EINVAL, "%.200s is a folder and a file",
 			       en->name);
 	to->mode = same != NULL ? same->mode : en->mode;
+	to->mtime = en->mtime;
 	to->size = same != NULL ? same->size : en->size;
 	to->data = same != NULL ? same->data : (struct bytes){ 0 };
 	if (same == NULL && S_ISLNK(to->mode)) {

@@ -20,7 +20,8 @@ struct tar_node {
 	const char *name; /* in its folder */
 	mode_t mode;	  /* with the type */
 	uint64_t size;
-	struct bytes data;	    /* of a link: its target, terminated */
+	struct bytes data; /* of a link: its target, terminated */
+	struct timespec mtime;
 	struct tar_node *up;	    /* NULL for the top */
 	struct tar_node *in, *next; /* its files, in no order */
 };

@@ -7,6 +7,8 @@
  *                    and on which mount
  *   HASH/lineage.*   see lineage_file.h
  *   HASH/seed        see seeds.h
+ *   HASH/layers      for the image name of a large parcel in place of a path:
+ *                    the layers that its last task has used
  *
  * Another directory is accepted if it has files and is on the same mount, as
  * after a new checkout. Otherwise that takes a higher epoch: a user's word.

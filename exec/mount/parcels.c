@@ -65,14 +65,21 @@ int
 parcels_open(const struct order *o, struct bytes secret, struct arena *a,
 	     struct parcel *ret, struct err *e)
 {
-	const int r = parcel_unpack(secret, a, ret, e);
+	int r = parcel_unpack(secret, a, ret, e);
+	struct parcel outer;
 
 	if (r < 0 || str_empty(ret->image))
 		return r;
-	for (uint32_t i = 0; i < o->files.count; i++)
-		if (str_eq(o->files.v[i].reference, ret->image) &&
-		    o->files.v[i].layers.count > 0)
-			return read_index(&o->files.v[i].layers, a, ret, e);
+	outer = *ret;
+	for (uint32_t i = 0; i < o->files.count; i++) {
+		if (!str_eq(o->files.v[i].reference, outer.image) ||
+		    o->files.v[i].layers.count == 0)
+			continue;
+		r = read_index(&o->files.v[i].layers, a, ret, e);
+		ret->image = outer.image;
+		ret->notes = outer.notes;
+		return r;
+	}
 	return damaged(e);
 }
 

@@ -10,6 +10,7 @@
 #include "core/base/str.h"
 #include "core/model/text.h"
 #include "core/model/secret_data.h"
+#include "exec/mount/folders.h"
 #include "exec/mount/secret_files.h"
 #include "exec/os/fs.h"
 #include "core/protocol/volume/parcel.h"
@@ -18,12 +19,14 @@
 #include "core/model/stack/protect.h"
 
 #define SECRETS_DIR "/run/secrets"
+#define LAYERS_FILE "layers"
 
 struct placing {
 	const struct order *o;
 	const char *label;
 	struct arena *a;
 	const struct secret_files *files;
+	const char *in_use; /* the layers of a large parcel's last version */
 };
 
 static int
@@ -125,8 +128,17 @@ set_owner(const char *path, const struct parcel_file *f,
 	return lchown(path, (uid_t)f->uid, (gid_t)f->gid);
 }
 
+static bool
+was_in_use(const char *in_use, const struct parcel_file *f)
+{
+	const size_t len = (size_t)(strrchr(f->source, '/') - f->source) + 1;
+
+	return memmem(in_use, strlen(in_use), f->source, len) != NULL;
+}
+
 /* Returns whether path is now another name of the file in the image. Programs
- * tell its versions apart by the time, which it lacks at first. */
+ * tell its versions apart by the time. So it gets the present one if its layer
+ * comes into use, also after a rollback. */
 static bool
 link_file(const struct placing *w, const char *path,
 	  const struct parcel_file *f)
@@ -137,7 +149,8 @@ link_file(const struct placing *w, const char *path,
 	    f->gid != 0 || (f->is_users && (f->mode & S_IROTH) == 0) ||
 	    link(f->source, path) < 0)
 		return false;
-	if (lstat(path, &st) == 0 && st.st_mtime == 0)
+	if (!was_in_use(w->in_use, f) ||
+	    (lstat(path, &st) == 0 && st.st_mtime == 0))
 		(void)utimensat(AT_FDCWD, path, NULL, 0);
 	return true;
 }
@@ -162,6 +175,46 @@ write_parcel(const struct placing *w, const char *top, const struct parcel *p,
 				       strerror(-r));
 	}
 	return 0;
+}
+
+/* Returns the directories of the layers of a large parcel, each with a slash.
+ */
+static const char *
+layers_of(const struct order *o, const char *image, struct arena *a)
+{
+	const char *ret = "";
+
+	for (uint32_t i = 0; i < o->files.count; i++)
+		for (uint32_t k = 0; k < o->files.v[i].layers.count &&
+				     str_eq(o->files.v[i].reference, image);
+		     k++)
+			ret = arena_printf(a, "%s%s/\n", ret,
+					   o->files.v[i].layers.v[k]);
+	return ret;
+}
+
+/* If the note on the layers in use is lost, all files get a new time. */
+static int
+write_large(struct placing w, const char *top, const struct parcel *p,
+	    struct err *e)
+{
+	const char *name = arena_strndup(w.a, p->image, strcspn(p->image, "@"));
+	const char *layers = layers_of(w.o, p->image, w.a);
+	own_fd int dir = folders_open_record(w.o->root, name, w.a);
+	owned(buf_fini) struct buf in_use = { 0 };
+	struct err ignored;
+	int r;
+
+	(void)fs_read_at(dir, LAYERS_FILE, FS_FILE_MAX, &in_use, &ignored);
+	w.in_use = buf_cstr(&in_use);
+	r = write_parcel(&w, top, p, e);
+	if (!str_eq(w.in_use, layers) && dir >= 0) {
+		(void)unlinkat(dir, LAYERS_FILE, 0);
+		if (r == 0)
+			(void)fs_write_synced_at(dir, LAYERS_FILE, layers,
+						 strlen(layers), &ignored);
+	}
+	return r;
 }
 
 /* ---- all files ----------------------------------------------------------- */
@@ -207,7 +260,9 @@ place_parcel(const struct placing *w, struct bytes data, struct plan_volume *f,
 		r = mount_tmpfs(f->source, 0, w->label, w->a, e);
 		f->source = arena_printf(w->a, "%s/files", f->source);
 	}
-	r = r ?: write_parcel(w, f->source, &p, e);
+	if (r == 0)
+		r = p.is_large ? write_large(*w, f->source, &p, e)
+			       : write_parcel(w, f->source, &p, e);
 	if (r == 0)
 		make_mount_points(w, f);
 	return r;
@@ -243,7 +298,7 @@ secret_files_place(const struct order *o, const char *dir, const char *label,
 {
 	const struct container_spec *c = o->spec.container;
 	const char *base = arena_printf(a, "%s/contents", dir);
-	const struct placing w = { o, label, a, ret };
+	const struct placing w = { o, label, a, ret, "" };
 	const struct content_ref *ref;
 	bool secret;
 	int r;

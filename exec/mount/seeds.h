@@ -1,8 +1,13 @@
 /*
- * seeds.h - writes the seeds of a task to the sources of its bind mounts
- * (core/protocol/volume/seed.h). The record of such a path (folders.h) has the
- * digests of the last seed that was written. Containers control these paths, so
- * no link in them is followed.
+ * seeds.h - merges the seeds of a task into the sources of its bind mounts
+ * (core/protocol/volume/merge.h). The record of a path is in its directory
+ * below ROOT/folders (folders.h); that of a volume is among its files.
+ *
+ * A merge first writes the new files to a staging directory, then its intended
+ * record, and only then changes the service's files. After an interruption, the
+ * next merge starts from what has arrived, in either direction.
+ *
+ * Containers control these paths, so no link in them is followed.
  */
 #ifndef EXEC_MOUNT_SEEDS_H
 #define EXEC_MOUNT_SEEDS_H
@@ -11,20 +16,25 @@
 #include "exec/oci/order.h"
 #include "exec/oci/passwd.h"
 
-/* Brings path up to date, unless seed_conflict() forbids that. user is the
- * container's. */
-int seeds_write(const struct order *o, const char *path,
-		const struct parcel *seed, const struct user_ids *user,
-		struct err *e);
+struct seeds_job {
+	const struct order *order;
+	const struct parcel *seed;
+	struct user_ids user; /* the container's */
+	struct arena *a;
+	/* The result, in a: a file that has prevented the merge, unless the
+	 * client has known of a conflict. Its path is empty for the top. */
+	const char *conflict;
+};
+
+int seeds_write(struct seeds_job *j, const char *path, struct err *e);
 /* The same for a volume that stands for a path (core/model/stack/protect.h).
- * Also makes the part of it that m mounts. seed may have no files. */
-int seeds_fill_volume(const char *root, const struct mount *m,
-		      const struct parcel *seed, const struct user_ids *user,
+ * Also makes the part of it that m mounts. The seed may have no files. */
+int seeds_fill_volume(struct seeds_job *j, const struct mount *m,
 		      struct err *e);
-/* Returns what would become of a seed with these digests, at a
- * path or in such a volume. For a folder without files, the conflict is "" if
- * another directory has taken the place of the one that the tasks use. */
-struct seed_answer seeds_compare(const char *root, const char *source,
-				 const struct parcel *digests, struct arena *a);
+/* Answers for a path or for such a volume. For the digests of a folder without
+ * files, the conflict is "" if another directory has taken the place of the one
+ * that the tasks use. */
+int seeds_answer(const char *root, const struct seed_question *q,
+		 struct arena *a, struct seed_answer *ret, struct err *e);
 
 #endif

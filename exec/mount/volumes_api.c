@@ -455,20 +455,23 @@ compare_folder(const struct volumes_host *h, const struct request *r,
 {
 	struct json w = { .out = body };
 	struct seed_question q;
-	struct parcel digests;
 	struct seed_answer found;
 	struct err e;
 
 	if (model_json_read(&seed_question_type, str_or(r->body, ""),
-			    r->body_len, a, &q, &e) < 0 ||
-	    parcel_unpack(q.digests, a, &digests, &e) < 0)
+			    r->body_len, a, &q, &e) < 0)
 		return image_reply_error(body, -EINVAL, e.msg);
 	if (!str_starts(str_or(q.path, ""), "/") &&
 	    (path_volume_kind(q.path) == 0 ||
 	     volume_check_name(q.path, &e) < 0))
 		return image_reply_error(body, -EINVAL, "Path is not absolute");
-	found = seeds_compare(h->root, path_clean(q.path, a) ?: q.path,
-			      &digests, a);
+	q.path = path_clean(q.path, a) ?: q.path;
+	if (seeds_answer(h->root, &q, a, &found, &e) < 0)
+		return image_reply_error(body, -EINVAL, e.msg);
+	if (found.merges) {
+		model_json_write(&seed_answer_type, &found, body);
+		return 200;
+	}
 	json_open(&w, '{');
 	if (found.conflict != NULL)
 		json_put_str(&w, "Conflict", found.conflict);

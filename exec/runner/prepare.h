@@ -39,6 +39,7 @@ struct prepared {
 #define FOLLOWED_FILE "followed"
 /* There, too: it has the result of outdated_find(). */
 #define OUTDATED_FILE "outdated"
+#define CONFLICT_FILE "conflict" /* the same for struct seeds_job */
 
 struct prepare {
 	const char *dir; /* RUN/tasks/ID */

@@ -1,5 +1,6 @@
 /* prepare_files.c - the secrets, configs and seeds of a task. */
 #include <errno.h>
+#include <string.h>
 
 #include "core/base/str.h"
 #include "core/model/secret_data.h"
@@ -20,6 +21,26 @@ find_owner(struct work *w, struct user_ids *ret, struct err *e)
 		&(struct strings){ 0 }, &w->arena, ret, e);
 }
 
+/* The runner reports it with the task's status. */
+static void
+note_conflict(struct work *w, const struct mount *m, const struct seeds_job *j)
+{
+	const char *part = m->volume != NULL ? m->volume->subpath : NULL;
+	const char *path = j->conflict;
+	struct err ignored;
+
+	if (path == NULL)
+		return;
+	if (str_empty(part) || *path == '\0')
+		path = arena_printf(&w->arena, "%s%s", m->target, path);
+	else
+		path = arena_printf(&w->arena, "%s in volume %s", path + 1,
+				    m->source);
+	(void)fs_write(arena_printf(&w->arena, "%s/" CONFLICT_FILE, w->p->dir),
+		       path, strnlen(path, PREPARE_PATH_MAX - 1), 0600,
+		       &ignored);
+}
+
 /* A folder that has held data is not made again: see volumes_keep_folders(). */
 static int
 write_seed(struct work *w, const struct mount *m, const struct content_ref *ref,
@@ -27,8 +48,8 @@ write_seed(struct work *w, const struct mount *m, const struct content_ref *ref,
 {
 	owned(arena_wipe) struct arena a = { 0 };
 	const char *path = path_clean(str_or(m->source, ""), &a);
-	struct user_ids user;
 	struct parcel seed;
+	struct seeds_job j = { &w->order, &seed, .a = &a };
 	struct content *c;
 	int r;
 
@@ -39,13 +60,14 @@ write_seed(struct work *w, const struct mount *m, const struct content_ref *ref,
 		return 0;
 	r = allowed_to_create(w->order.policy, path, e);
 	if (r >= 0)
-		r = find_owner(w, &user, e);
+		r = find_owner(w, &j.user, e);
 	if (r >= 0)
 		r = secret_files_read(w->order.run, ref->content, &c, e);
 	if (r < 0)
 		return r;
 	r = parcels_open(&w->order, c->data, &a, &seed, e)
-		    ?: seeds_write(&w->order, path, &seed, &user, e);
+		    ?: seeds_write(&j, path, e);
+	note_conflict(w, m, &j);
 	secret_files_free(c);
 	return r;
 }
@@ -57,12 +79,12 @@ prepare_path_volume(struct work *w, const struct mount *m, struct err *e)
 	owned(arena_wipe) struct arena a = { 0 };
 	struct content *packed = NULL;
 	struct parcel seed = { 0 };
-	struct user_ids user;
+	struct seeds_job j = { &w->order, &seed, .a = &a };
 	int r;
 
 	if (path_volume_mounted(m) == 0)
 		return 0;
-	r = find_owner(w, &user, e);
+	r = find_owner(w, &j.user, e);
 	for (uint32_t i = 0; r == 0 && packed == NULL && i < c->secrets.count;
 	     i++)
 		if (c->secrets.v[i].is_seed &&
@@ -73,7 +95,8 @@ prepare_path_volume(struct work *w, const struct mount *m, struct err *e)
 	if (r == 0 && packed != NULL)
 		r = parcels_open(&w->order, packed->data, &a, &seed, e);
 	if (r == 0)
-		r = seeds_fill_volume(w->order.root, m, &seed, &user, e);
+		r = seeds_fill_volume(&j, m, e);
+	note_conflict(w, m, &j);
 	if (packed != NULL)
 		secret_files_free(packed);
 	return r;

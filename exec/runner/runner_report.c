@@ -57,13 +57,13 @@ add_image(const struct runner_task *t, struct arena *a,
 }
 
 static const char *
-read_outdated(const struct runner_task *t, struct arena *a)
+read_path(const struct runner_task *t, const char *file, struct arena *a)
 {
 	owned(buf_fini) struct buf path = { 0 };
 	struct err ignored;
 
-	if (fs_read(arena_printf(a, "%s/" OUTDATED_FILE, t->dir),
-		    PREPARE_PATH_MAX, &path, &ignored) < 0)
+	if (fs_read(arena_printf(a, "%s/%s", t->dir, file), PREPARE_PATH_MAX,
+		    &path, &ignored) < 0)
 		return NULL;
 	for (size_t i = 0; i < path.len;
 	     i += str_utf8_len(path.p + i, path.len - i))
@@ -111,7 +111,8 @@ report_state(struct runner_task *t, enum runner_event event,
 	arena_init(&a);
 	if (event == RUNNER_PREPARED) {
 		add_image(t, &a, &report);
-		report.outdated = read_outdated(t, &a);
+		report.outdated = read_path(t, OUTDATED_FILE, &a);
+		report.conflict = read_path(t, CONFLICT_FILE, &a);
 	}
 	if (event == RUNNER_EXITED)
 		add_last_lines(t, s, &a, &report);

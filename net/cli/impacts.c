@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/compose/site.h"
 #include "net/cli/rows.h"
 #include "net/cli/wait.h"
 
@@ -20,12 +21,19 @@ struct attempt {
 	bool is_stopped;
 };
 
+bool
+accept_is_file_choice(const char *value)
+{
+	return str_starts(value, SITE_KEEP) || str_starts(value, SITE_FOLLOW);
+}
+
 int
 accept_check(const char *value, struct err *e)
 {
 	owned(arena_fini) struct arena a = { 0 };
 
-	if (enum_from_name(&impact_kind_names,
+	if (accept_is_file_choice(value) ||
+	    enum_from_name(&impact_kind_names,
 			   arena_strndup(&a, value, strcspn(value, ":,"))) > 0)
 		return 0;
 	return err_set(
@@ -151,7 +159,8 @@ impacts_exchange(struct cli *cli, const struct http_exchange *x,
 	int status;
 
 	for (uint32_t i = 0; i < names->count; i++)
-		add_accepted(&t, names->v[i]);
+		if (!accept_is_file_choice(names->v[i]))
+			add_accepted(&t, names->v[i]);
 	if (flag_exists(p, "timeout", FLAG_DURATION))
 		t.wait.timeout_ns = flag_ns(p, "timeout");
 	if (flag_exists(p, "wait-timeout", FLAG_U64))

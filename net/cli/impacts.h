@@ -11,5 +11,8 @@ int impacts_exchange(struct cli *cli, const struct http_exchange *x,
 		     struct buf *ret_body, struct err *e);
 /* Prints a line for each. */
 void impacts_print(struct cli *cli, FILE *to, const struct impacts *all);
+/* Returns whether a value of --accept is about the project's files. The client
+ * acts on it, and does not send it. */
+bool accept_is_file_choice(const char *value);
 
 #endif

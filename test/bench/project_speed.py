@@ -2,7 +2,7 @@
 
 Ours is the time of "swarm up" until the task runs with the files, less that of the
 same project without them. The peer is rsync through the same ssh, and a sync of its
-copy. Then one file changes."""
+copy. Then one file changes. The same for a writable directory of 30,000 small files."""
 import glob
 import json
 import os
@@ -21,6 +21,7 @@ from test_remote_api import sshd  # noqa: E402
 from test_volumes import own_run  # noqa: E402
 
 FILES, FILE_BYTES = 64, hosts.size(10 ** 9 // 64, 10 ** 5)
+SMALL_FILES = hosts.size(30000, 3000)
 
 
 def timed(folder, *argv):
@@ -54,3 +55,26 @@ def files():
             ours = timed(folder, *up) - without
             say(f"project: {what}", f"{ours:.2f} s")
             say(f"project: {what}, time / rsync", f"{ours / theirs:.2f}", *goal)
+
+
+def many():
+    def project(name):
+        web = {"image": data.IMAGE, "entrypoint": ["sleep", "1000"], "stop_grace_period": "0s",
+               "volumes": ["./src:/src"], "deploy": {"update_config": {"monitor": "100ms"}}}
+        os.makedirs(f"{c.dir}/{name}/src")
+        put(f"{c.dir}/{name}/compose.yml", json.dumps({"services": {"web": web}}).encode())
+        put(f"{c.dir}/{name}/src/index", b"one")
+        return f"{c.dir}/{name}"
+    with own_run(), Cluster(managers=1) as c, sshd(c.hosts[0]) as commands:
+        os.symlink(SWARM, commands + "/swarm")
+        data.load(c)
+        up = SWARM, "-H", "ssh://box", "up"
+        without = min(timed(project(name), *up) for name in ("warm", "bare"))
+        folder = project("shop")
+        for i in range(SMALL_FILES):
+            os.makedirs(f"{folder}/src/{i // 400}/{i // 20}", exist_ok=True)
+            put(f"{folder}/src/{i // 400}/{i // 20}/{i}", os.urandom(500 + i % 4000))
+        theirs = timed(folder, "sh", "-c", f"rsync -a --rsync-path=/usr/bin/rsync src box:{c.dir}/copy && sync -f {c.dir}")
+        ours = timed(folder, *up) - without
+        say("project: 30,000 writable files", f"{ours:.2f} s")
+        say("project: 30,000 writable files, time / rsync", f"{ours / theirs:.2f}", "at most 2")

@@ -333,8 +333,8 @@ impact_of_seeds(struct appraisal *w, const void *before, const void *after)
 				impact_add(w, IMPACT_TOLD, to->spec.name,
 					   "the project's files at %s of %s go "
 					   "back only if the service has "
-					   "changed none of them; with "
-					   "--with-data, all do",
+					   "changed none of those that differ; "
+					   "with --with-data, all do",
 					   is->secrets.v[i].file->name,
 					   to->spec.name);
 }

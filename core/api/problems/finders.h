@@ -75,7 +75,7 @@ find_fn find_disk_failed, find_data_on_failed_disk, find_data_undeleted;
 find_fn find_data_wrong, find_data_diverged, find_folder_swapped,
 	find_second_writer;
 /* unkept.c */
-find_fn find_data_unkept, find_data_deleted;
+find_fn find_data_unkept, find_files_not_updated, find_data_deleted;
 /* standbys.c */
 find_fn find_standby_missing, find_standby_old, find_standby_lacks_image,
 	find_standby_unchecked, find_often_frozen, find_data_damaged,

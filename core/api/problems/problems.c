@@ -45,6 +45,7 @@ static const struct finder finders[] = {
 	{ 90, "data-diverged", OBJECT_VOLUME, find_data_diverged },
 	{ 100, "data-deleted", OBJECT_VOLUME, find_data_deleted },
 	{ 110, "data-not-kept", OBJECT_SERVICE, find_data_unkept },
+	{ 115, "files-not-updated", OBJECT_SERVICE, find_files_not_updated },
 	{ 120, "folder-replaced", OBJECT_VOLUME, find_folder_swapped },
 	{ 125, "second-writer", OBJECT_VOLUME, find_second_writer },
 	{ 130, "data-split", OBJECT_VOLUME, find_data_split },

@@ -89,6 +89,33 @@ find_data_unkept(const struct search *s, const void *object,
 }
 
 bool
+find_files_not_updated(const struct search *s, const void *object,
+		       struct problem *ret)
+{
+	const struct service *service = object;
+	const struct task_span all =
+		state_tasks_of_service(s->env->state, service->head.id);
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct task *t = all.v[i];
+
+		if (!task_node_runs_it(t) || !task_is_wanted(t) ||
+		    str_empty(t->status.conflict))
+			continue;
+		ret->since = t->running_at;
+		ret->cause = arena_printf(
+			s->a,
+			"%s runs with other project files than were deployed, "
+			"because a service has changed %s",
+			problem_task_name(s, t), t->status.conflict);
+		ret->remedy = "deploy again from the project's folder, which "
+			      "names the conflict and its choices";
+		return true;
+	}
+	return false;
+}
+
+bool
 find_data_deleted(const struct search *s, const void *object,
 		  struct problem *ret)
 {

@@ -8,8 +8,10 @@
 #include "core/model/compose_names.h"
 #include "core/model/naming.h"
 #include "core/model/status.h"
+#include "core/model/volumes.h"
 #include "core/protocol/action.h"
 #include "core/protocol/exec.h"
+#include "core/model/stack/protect.h"
 #include "core/protocol/volume/seed.h"
 #include "core/api/rights/tags.h"
 
@@ -220,6 +222,27 @@ admit_image(const struct admission *w, struct err *e)
 		       : 0;
 }
 
+/* The project's files outlast its services. */
+static bool
+is_own_unused_volume(const struct admission *w, const char *name)
+{
+	bool found = false;
+
+	state_each (struct service, s, w->h.state, OBJECT_SERVICE)
+		if (task_spec_mounts(&s->spec.task, name))
+			return false;
+	state_each (struct volume_object, o, w->h.state, OBJECT_VOLUME) {
+		const char *stack = kvs_get(&o->labels, LABEL_PROTECT_STACK);
+
+		if (!str_eq(o->name, name))
+			continue;
+		if (str_empty(stack) || !holder_has_stack(&w->h, stack))
+			return false;
+		found = true;
+	}
+	return found;
+}
+
 /* The answer tells whether a file of the host has a given content. */
 static int
 admit_folder(const struct admission *w, struct err *e)
@@ -236,6 +259,9 @@ admit_folder(const struct admission *w, struct err *e)
 		    reach_check(&w->h, NULL, s->spec.name, &s->spec.task, e) ==
 			    0)
 			return 0;
+	if (!str_empty(q.path) && path_volume_kind(q.path) != 0 &&
+	    is_own_unused_volume(w, q.path))
+		return 0;
 	return DENY(e, 403, "no service that %s may change has that folder",
 		    w->r->login);
 }

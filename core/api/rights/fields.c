@@ -10,6 +10,7 @@
 #include "core/model/naming.h"
 #include "core/protocol/diff.h"
 #include "core/model/secret_data.h"
+#include "core/protocol/volume/seed.h"
 
 #define CONTAINER "TaskTemplate.ContainerSpec."
 #define RESOURCES "TaskTemplate.Resources."
@@ -270,7 +271,8 @@ without_copied(const struct service_spec *from, const struct service_spec *to,
 	       struct arena *a)
 {
 	static const char *const labels[] = { LABEL_PROJECT_FOLDER,
-					      LABEL_PROJECT_NODE };
+					      LABEL_PROJECT_NODE,
+					      LABEL_PROJECT_PATHS };
 	struct service_spec ret;
 	struct container_spec *c;
 	bool has_binds = false;

@@ -16,6 +16,7 @@
 #include "core/model/schedule.h"
 #include "core/protocol/stack.h"
 #include "core/protocol/volume/parcel.h"
+#include "core/protocol/volume/seed.h"
 
 struct comparison {
 	const struct holder *h;
@@ -43,7 +44,7 @@ renamed(const struct comparison *w, const char *name)
 static const char *const own_labels[] = {
 	"com.docker.compose.", LABEL_PROJECT_FOLDER,	LABEL_PROJECT_NODE,
 	LABEL_PREVIEW,	       (LABEL_SCHEDULE_PAUSED), LABEL_ROUTES,
-	LABEL_CONTAINER_NAME,  LABEL_PREVIEW_EXPIRES,
+	LABEL_CONTAINER_NAME,  LABEL_PREVIEW_EXPIRES,	LABEL_PROJECT_PATHS,
 };
 
 static bool

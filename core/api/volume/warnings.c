@@ -17,6 +17,13 @@ static void
 warn_of_hidden(const struct service *s, const struct task *t, struct arena *a,
 	       struct strings *to)
 {
+	if (!str_empty(t->status.conflict))
+		strings_add(to, a,
+			    arena_printf(a,
+					 "%s runs with its previous project "
+					 "files, because a service has changed "
+					 "%s",
+					 s->spec.name, t->status.conflict));
 	if (!str_empty(t->status.outdated))
 		strings_add(
 			to, a,

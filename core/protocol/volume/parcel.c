@@ -8,6 +8,7 @@
 #include "core/base/str.h"
 #include "core/codec/fields.h"
 #include "core/base/sha256.h"
+#include "core/model/text.h"
 
 /* With its NUL. */
 static const char magic[] = "\177swarm parcel 1";
@@ -28,13 +29,18 @@ LOCAL_TYPE(parcel_file, "ParcelFile",
 	BYTES(data, "Data", 6, 0),
 	BOOL(is_users, "IsUsers", 7, OMIT),
 	U64(size, "Size", 8, OMIT),
-	U64(layer, "Layer", 9, OMIT));
+	U64(layer, "Layer", 9, OMIT),
+	I64(mtime_ns, "Modified", 10, OMIT),
+	BOOL(is_later, "IsLater", 11, OMIT));
 #undef THIS
 
 #define THIS struct parcel
 LOCAL_TYPE(parcel, "Parcel",
 	LIST(files, "Files", 1, 0, parcel_file),
-	STRING(image, "Image", 2, OMIT));
+	STRING(image, "Image", 2, OMIT),
+	STRINGS(notes.kept, "Kept", 3, OMIT),
+	U64(notes.choice, "Choice", 4, OMIT),
+	U64(notes.serial, "Serial", 5, OMIT));
 #undef THIS
 /* clang-format on */
 
@@ -93,21 +99,52 @@ is_valid(struct parcel *p, struct arena *a)
 	return valid;
 }
 
-int
-parcel_unpack(struct bytes data, struct arena *a, struct parcel *ret,
-	      struct err *e)
+static bool
+has_clean_paths(struct parcel *p, struct arena *a)
+{
+	for (uint32_t i = 0; i < p->files.count; i++) {
+		const char *path = str_or(p->files.v[i].path, "");
+
+		p->files.v[i].path = path;
+		if (*path != '\0' &&
+		    (strlen(path) > PARCEL_PATH_MAX || str_eq(path, "/") ||
+		     !str_eq(path_clean(path, a), path)))
+			return false;
+	}
+	return true;
+}
+
+static int
+unpack(struct bytes data, bool (*is_good)(struct parcel *, struct arena *),
+       struct arena *a, struct parcel *ret, struct err *e)
 {
 	struct parcel p = { 0 };
 
 	if (!parcel_is(data) ||
 	    model_unpack(&parcel_type, data.p + sizeof(magic),
 			 data.len - sizeof(magic), a, &p, e) < 0 ||
-	    !is_valid(&p, a))
+	    !is_good(&p, a))
 		return err_set(e, -EINVAL,
 			       "its files are damaged: deploy the stack again");
+	for (uint32_t i = 0; i < p.notes.kept.count; i++)
+		p.notes.kept.v[i] = str_or(p.notes.kept.v[i], "");
 	p.is_seed = parcel_is_seed(data);
 	*ret = p;
 	return 0;
+}
+
+int
+parcel_unpack(struct bytes data, struct arena *a, struct parcel *ret,
+	      struct err *e)
+{
+	return unpack(data, is_valid, a, ret, e);
+}
+
+int
+parcel_unpack_list(struct bytes data, struct arena *a, struct parcel *ret,
+		   struct err *e)
+{
+	return unpack(data, has_clean_paths, a, ret, e);
 }
 
 /* A node links to this file, so another mode needs another one. */
@@ -148,7 +185,8 @@ parcel_is_earlier_form(struct bytes old, struct bytes now)
 		       parcel_unpack(old, &a, &was, &ignored) == 0 &&
 		       parcel_unpack(now, &a, &is, &ignored) == 0 &&
 		       was.is_seed == is.is_seed && str_empty(was.image) &&
-		       str_empty(is.image) && was.files.count == is.files.count;
+		       str_empty(is.image) && is.notes.serial == 0 &&
+		       was.files.count == is.files.count;
 
 	for (uint32_t i = 0; is_same && i < is.files.count; i++)
 		is_same = is_same_file(was.files.v[i], &is.files.v[i]);

@@ -1,7 +1,7 @@
 /*
  * parcel.h - a file or a small folder as the data of a secret. This is how the
- * read-only files of a project reach all nodes. A parcel has no times, so the
- * same files give the same bytes.
+ * read-only files of a project reach all nodes. The same files give the same
+ * bytes: only a seed has times, which are those of its first copy.
  *
  * A large parcel is an image, which the cluster keeps, copies and backs up like
  * any load. Its secret only names that. The top layer has the parcel as the
@@ -31,6 +31,8 @@ struct parcel_file {
 	/* Not 0: the content is in this layer of a large parcel. data is then
 	 * its SHA-256 in a seed, and otherwise empty. */
 	uint64_t size, layer;
+	int64_t mtime_ns; /* of a seed; 0: the time of the copy */
+	bool is_later;	  /* in a record: the first copy did not have it */
 	const char
 		*source; /* not packed: where this computer has that content */
 };
@@ -38,8 +40,15 @@ struct parcel_file {
 struct parcel {
 	LIST_OF(struct parcel_file) files;
 	const char *image; /* of a large one: NAME@ID */
+	/* Of a seed; see seed.h. A large one has them in its secret. */
+	struct parcel_notes {
+		struct strings kept; /* paths that are never updated */
+		uint64_t choice;     /* counts the changes of kept */
+		uint64_t serial;     /* counts the merges that changed files */
+	} notes;
 	/* Not packed: */
-	bool is_seed; /* see seed.h */
+	const char *skipped; /* the path of a socket, pipe or device; or NULL */
+	bool is_seed;	     /* see seed.h */
 	bool is_large;
 	const struct parcel_file **sorted; /* by seed_sort(); or NULL */
 };
@@ -51,6 +60,10 @@ void parcel_pack(const struct parcel *p, struct buf *out);
  * none can be written through a link. ret is in a. */
 int parcel_unpack(struct bytes data, struct arena *a, struct parcel *ret,
 		  struct err *e);
+/* The same for any list of files, which need not form a tree. Each path is
+ * empty or clean. */
+int parcel_unpack_list(struct bytes data, struct arena *a, struct parcel *ret,
+		       struct err *e);
 /* Returns the name of a file's content in its layer. */
 const char *parcel_member(const struct parcel_file *f, struct arena *a);
 /* Returns whether old has the same files as now, with the client's owners and

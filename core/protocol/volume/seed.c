@@ -13,7 +13,18 @@
 #define THIS struct seed_question
 TYPE(seed_question, "SeedQuestion",
 	STRING(path, "Path", 1, 0),
-	BYTES(digests, "Digests", 2, 0));
+	BYTES(digests, "Digests", 2, 0),
+	BOOL(wants_record, "WantsRecord", 3, OMIT),
+	BYTES(files, "Files", 4, OMIT));
+#undef THIS
+
+/* Conflict is missing here, because it can be present and empty. */
+#define THIS struct seed_answer
+TYPE(seed_answer, "SeedAnswer",
+	BOOL(merges, "Merges", 1, OMIT),
+	BYTES(record, "Record", 2, OMIT),
+	BOOL(has_files, "HasFiles", 3, OMIT),
+	BYTES(seen, "Seen", 4, OMIT));
 #undef THIS
 /* clang-format on */
 
@@ -37,7 +48,7 @@ seed_digest(const struct parcel_file *f, struct arena *a)
 struct parcel
 seed_digests(const struct parcel *p, struct arena *a)
 {
-	struct parcel ret = { 0 };
+	struct parcel ret = { .notes = p->notes };
 
 	for (uint32_t i = 0; i < p->files.count; i++)
 		*array_push(&ret.files, a) = seed_digest(&p->files.v[i], a);
@@ -82,23 +93,42 @@ seed_same(const struct parcel_file *x, const struct parcel_file *y)
 		memcmp(x->data.p, y->data.p, x->data.len) == 0);
 }
 
-/* A file of the new seed is there already after an interrupted attempt. */
-const char *
-seed_conflict(const struct parcel *last, const struct parcel *next,
-	      const struct parcel *found)
+/* No usual umask lets everybody write, so a user has chosen such a mode. */
+uint64_t
+seed_plain_mode(const struct parcel_file *f)
 {
-	const uint32_t count = next->files.count;
+	const uint64_t mode = (f->mode & 0100) != 0 ? 0755 : 0644;
 
-	if (seed_find(found, "") == NULL)
-		return NULL;
-	for (uint32_t i = 0; i < count + last->files.count; i++) {
-		const char *path = i < count ? next->files.v[i].path
-					     : last->files.v[i - count].path;
-		const struct parcel_file *is = seed_find(found, path);
+	if (!f->is_users || (f->kind != PARCEL_LINK && (f->mode & 02) != 0))
+		return f->mode & 0777;
+	return (f->mode & 044) != 0 ? mode : mode & 0700;
+}
 
-		if (!seed_same(is, seed_find(next, path)) &&
-		    !seed_same(is, seed_find(last, path)))
-			return path;
+void
+seed_inherit(struct parcel *p, const struct parcel *record)
+{
+	for (uint32_t i = 0; i < p->files.count; i++) {
+		struct parcel_file *f = &p->files.v[i];
+		const struct parcel_file *was = seed_find(record, f->path);
+
+		if (was != NULL && was->kind != f->kind)
+			was = NULL;
+		f->mtime_ns = was != NULL ? was->mtime_ns : 0;
+		f->mode = seed_plain_mode(f);
+		if (was != NULL && seed_plain_mode(was) == f->mode)
+			f->mode = was->mode;
 	}
-	return NULL;
+}
+
+bool
+seed_is_placeholder(const char *name)
+{
+	return str_starts(name, ".git") || str_eq(name, ".keep");
+}
+
+bool
+seed_is_own_name(const char *name)
+{
+	return str_starts(name, SEED_RECORD) || str_starts(name, SEED_STAGE) ||
+	       str_eq(name, SEED_INTENT) || str_eq(name, SEED_DRAFT);
 }

@@ -1,47 +1,68 @@
 /*
  * seed.h - a seed is a parcel with the client's files for a bind mount that a
  * container may write to. The service names it like a secret, with the target
- * of that mount. It is not mounted: the node writes it to the mount's source
- * (exec/mount/seeds.h).
+ * of that mount. It is not mounted: the node merges it into the mount's source
+ * (merge.h, exec/mount/seeds.h), and keeps a record of its digests.
  *
- * A later seed replaces the files of the one before, all of them or none. It
- * replaces none if a container has changed one, or has made a file that the new
- * seed has, too: the files of a database must not be mixed.
- *
- * In a volume, a seed deletes nothing: the first one may have had the data of
- * users, which the next checkout lacks.
+ * The client reads that record before it makes the next seed. Unchanged files
+ * must give the same bytes from any checkout, or they would replace tasks. So
+ * a later seed repeats the record's times, modes and notes. The note "serial"
+ * grows whenever the merge has work to do. So the tasks are also replaced if
+ * only the cluster's side has changed, as after a conflict was resolved there.
  */
 #ifndef CORE_PROTOCOL_VOLUME_SEED_H
 #define CORE_PROTOCOL_VOLUME_SEED_H
 
 #include "core/protocol/volume/parcel.h"
 
-/* The body of OP_FOLDER_COMPARE. */
+/* Of a service in a protected stack whose project paths are the host's own. */
+#define LABEL_PROJECT_PATHS "swarm.project.paths"
+#define PROJECT_PATHS_REAL "real"
+
+/* Our own names among a service's files. The record is in the volume, so that
+ * it is in each copy of the files that it describes. */
+#define SEED_RECORD ".swarm-seeded-"
+#define SEED_INTENT ".swarm-intent" /* the record of an unfinished merge */
+#define SEED_DRAFT ".swarm-draft"
+#define SEED_STAGE ".swarm-staging-"
+
+/* The body of OP_FOLDER_COMPARE. Releases before 0.6.0 know only the first two
+ * fields, which is also true of the answer. */
 struct seed_question {
 	const char *path;
-	struct bytes digests; /* a packed parcel */
+	struct bytes digests; /* a packed parcel; used without the next two */
+	bool wants_record;
+	struct bytes files; /* a packed list, with the client's digests */
 };
 struct seed_answer {
-	const char *conflict; /* of seed_conflict() */
-	const char *kept; /* a file of a volume that the seed no longer has */
+	const char *conflict; /* a path in it; see also seeds_answer() */
+	const char
+		*kept; /* a directory that stays although the seed lacks it */
+	bool merges;   /* the node has understood the later fields */
+	struct bytes record; /* packed; empty if there is none */
+	bool has_files;	     /* with wants_record: the path is not empty */
+	struct bytes seen;   /* enum merge_seen, a byte for each of the files */
 };
-extern const struct type seed_question_type;
+extern const struct type seed_question_type, seed_answer_type;
 
 /* These return a copy in a whose data is the SHA-256 of the original's. */
 struct parcel_file seed_digest(const struct parcel_file *f, struct arena *a);
 struct parcel seed_digests(const struct parcel *p, struct arena *a);
 
-/* Prepares p for seed_find() and seed_conflict(), once it has all its files. */
+/* Prepares p for seed_find(), once it has all its files. */
 void seed_sort(struct parcel *p, struct arena *a);
 /* Returns NULL if p has no such file. */
 const struct parcel_file *seed_find(const struct parcel *p, const char *path);
 /* Compares kinds and data. NULL is a file that does not exist. */
 bool seed_same(const struct parcel_file *x, const struct parcel_file *y);
 
-/* All three have digests: the last seed that was written, the new one, and the
- * host's files at the paths of both. Returns the path of a file that forbids
- * the new seed, or NULL. */
-const char *seed_conflict(const struct parcel *last, const struct parcel *next,
-			  const struct parcel *found);
+/* Returns the mode of f without the traces of a umask. */
+uint64_t seed_plain_mode(const struct parcel_file *f);
+/* Gives the files of a later seed the times and modes of the record, which is
+ * sorted. Other files get a plain mode and no time. */
+void seed_inherit(struct parcel *p, const struct parcel *record);
+/* Returns whether a file with this name only keeps its directory in git. */
+bool seed_is_placeholder(const char *name);
+bool seed_is_own_name(const char *name);
 
 #endif

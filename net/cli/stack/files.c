@@ -135,8 +135,8 @@ static bool
 is_of_project(const char *name)
 {
 	return !str_eq(name, ".") && !str_eq(name, "..") &&
-	       !str_eq(name, ".git") && !str_eq(name, ".DS_Store") &&
-	       !str_eq(name, "__MACOSX") && !str_starts(name, "._");
+	       !str_eq(name, ".DS_Store") && !str_eq(name, "__MACOSX") &&
+	       !str_starts(name, "._");
 }
 
 /* Returns NULL unless the top has one folder, and nothing else. */
@@ -148,7 +148,8 @@ only_folder(const struct tar_tree *t)
 
 	for (const struct tar_node *n = tar_tree_top(t)->in; n != NULL;
 	     n = n->next)
-		if (is_of_project(n->name) && count++ == 0)
+		if (is_of_project(n->name) && !str_eq(n->name, ".git") &&
+		    count++ == 0)
 			only = n;
 	return count == 1 && S_ISDIR(only->mode) ? only : NULL;
 }
@@ -198,6 +199,7 @@ files_stat(const struct tar_tree *t, const char *path, enum tar_last_link last,
 	if (r == 0)
 		*ret = (struct stat){ .st_mode = n->mode,
 				      .st_uid = geteuid(),
+				      .st_mtim = n->mtime,
 				      .st_size = (off_t)min_u64(n->size,
 								INT64_MAX) };
 	return r;

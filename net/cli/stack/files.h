@@ -38,8 +38,8 @@ const char *files_data(const struct tar_tree *t, const char *path);
 /* The files of an archive belong to the caller. */
 int files_stat(const struct tar_tree *t, const char *path,
 	       enum tar_last_link last, struct stat *ret);
-/* Lists the names in a folder, sorted, without those of git and of macOS, in
- * which checkouts differ. */
+/* Lists the names in a folder, sorted, without those of macOS, in which
+ * checkouts differ. */
 int files_list(const struct tar_tree *t, const char *path, struct arena *a,
 	       struct strings *ret);
 /* Reads a file, or with TAR_NO_FOLLOW the target of a link. */

@@ -14,6 +14,7 @@
 #include "net/cli/service/edit.h"
 #include "net/cli/tree.h"
 #include "net/cli/stack/follow.h"
+#include "net/cli/impacts.h"
 #include "net/cli/stack/stack.h"
 #include "net/cli/stack/project.h"
 #include "net/cli/stack/large.h"
@@ -250,6 +251,18 @@ may_skip_files(const struct parsed *p)
 	       (flag_exists(p, "yes", FLAG_BOOL) && flag_bool(p, "yes"));
 }
 
+static void
+read_file_choices(const struct parsed *p, struct arena *a, struct site *to)
+{
+	const struct strings *all = flag_list(p, "accept");
+
+	for (uint32_t i = 0; i < all->count; i++)
+		if (accept_is_file_choice(all->v[i]))
+			strings_add(&to->choices, a, all->v[i]);
+	if (to->is_compose) /* its --yes does not drop a user's changes */
+		to->may_skip_files = strings_has(all, SITE_SKIP_FILES);
+}
+
 /* For compose_input. */
 static int
 look_at_site(void *ctx, const char *stack, struct arena *a, struct site *ret,
@@ -261,7 +274,10 @@ look_at_site(void *ctx, const char *stack, struct arena *a, struct site *ret,
 	(void)stack;
 	r = r ?: stack_site(l->cli, l->files, a, ret, e);
 	ret->copies_folders = l->is_from_docker;
+	ret->is_compose = l->files->options->is_compose;
 	ret->may_skip_files = may_skip_files(l->cli->accepting);
+	if (l->cli->accepting != NULL)
+		read_file_choices(l->cli->accepting, a, ret);
 	return r;
 }
 

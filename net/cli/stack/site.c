@@ -7,6 +7,7 @@
 
 #include "core/base/str.h"
 #include "core/codec/fields.h"
+#include "core/codec/strings.h"
 #include "core/compose/path.h"
 #include "core/model/text.h"
 #include "core/protocol/volume/seed.h"
@@ -50,8 +51,7 @@ is_empty(const struct client *c, const char *path, struct arena *a)
 	if (files_list(c->archive, path, a, &names) < 0)
 		return false;
 	for (uint32_t i = 0; i < names.count; i++)
-		if (!str_starts(names.v[i], ".git") &&
-		    !str_eq(names.v[i], ".keep"))
+		if (!seed_is_placeholder(names.v[i]))
 			return false;
 	return true;
 }
@@ -82,7 +82,8 @@ look(void *ctx, const char *path)
 
 struct gathering {
 	const struct tar_tree *archive;
-	const char *top;
+	const char *top, *project;
+	const struct site_filter *filter;
 	struct arena *a;
 	struct parcel parcel;
 	uint64_t bytes;
@@ -114,22 +115,45 @@ read_data(struct gathering *g, const char *path, struct parcel_file *f)
 	return r;
 }
 
-/* The owner of a checkout and its umask mean nothing on another computer. A
- * file that was given to another user keeps its owner and mode. */
+/* The owner of a checkout means nothing on another computer, nor does its umask
+ * for a read-only copy. A file that was given to another user keeps its owner.
+ */
 static void
 set_access(const struct gathering *g, const struct stat *st,
 	   struct parcel_file *f)
 {
-	const mode_t own = (st->st_mode & S_IXUSR) != 0 ? 0755 : 0644;
-
 	f->is_users = st->st_uid == g->owner || st->st_uid == geteuid();
-	if (f->is_users) {
-		f->mode = (st->st_mode & 044) != 0 ? own : own & 0700;
-		return;
+	f->mode = st->st_mode & 03777;
+	if (!f->is_users) {
+		f->uid = st->st_uid;
+		f->gid = st->st_gid;
 	}
-	f->mode = st->st_mode & 0777;
-	f->uid = st->st_uid;
-	f->gid = st->st_gid;
+	if (!g->filter->is_exact) {
+		f->mode &= f->is_users ? 0775 : 0777;
+		f->mode = seed_plain_mode(f);
+	} else if (st->st_mtim.tv_sec > 0 &&
+		   st->st_mtim.tv_sec < INT64_MAX / NS_PER_S) {
+		f->mtime_ns =
+			st->st_mtim.tv_sec * NS_PER_S + st->st_mtim.tv_nsec;
+	}
+}
+
+/* The project's own repository differs between checkouts, and the file ".git"
+ * of a submodule points into that. */
+static bool
+takes_repository(const struct gathering *g, const char *below)
+{
+	const struct parcel *record = g->filter->record;
+	const char *folder = arena_printf(g->a, "%s%s", g->top, below);
+	struct stat st;
+
+	return g->filter->is_exact && !path_is_within(g->project, folder) &&
+	       files_stat(g->archive, arena_printf(g->a, "%s/.git", folder),
+			  TAR_NO_FOLLOW, &st) == 0 &&
+	       S_ISDIR(st.st_mode) &&
+	       (record == NULL || seed_find(record, below) == NULL ||
+		seed_find(record, arena_printf(g->a, "%s/.git", below)) !=
+			NULL);
 }
 
 /* Only the top is followed if it is a link, as by a bind mount. */
@@ -150,8 +174,13 @@ add_file(struct gathering *g, const char *below, struct err *e)
 		 : S_ISDIR(st.st_mode) ? PARCEL_FOLDER
 		 : S_ISLNK(st.st_mode) ? PARCEL_LINK
 				       : 0;
+	if (f.kind == 0 && *below != '\0' && g->filter->skips_special) {
+		g->parcel.skipped = below;
+		return 0;
+	}
 	if (f.kind == 0)
-		return err_set(e, -EINVAL, "it has a socket, pipe or device");
+		return err_set(e, -EINVAL, "%s is a socket, pipe or device",
+			       *below != '\0' ? below + 1 : "it");
 	f.size = f.kind == PARCEL_FILE ? (uint64_t)st.st_size : 0;
 	g->bytes += f.size;
 	if (g->bytes / 1000000000 >= GB_MAX)
@@ -178,8 +207,12 @@ add_contents(struct gathering *g, const char *below, struct err *e)
 	if (r < 0)
 		return unreadable(below, r, e);
 	for (uint32_t i = 0; r == 0 && i < names.count; i++)
-		r = add_file(g, arena_printf(g->a, "%s/%s", below, names.v[i]),
-			     e);
+		if (str_eq(names.v[i], ".git") ? takes_repository(g, below)
+					       : !seed_is_own_name(names.v[i]))
+			r = add_file(
+				g,
+				arena_printf(g->a, "%s/%s", below, names.v[i]),
+				e);
 	return r;
 }
 
@@ -211,13 +244,17 @@ writer_of(const char *path, struct arena *a)
 }
 
 static int
-gather(void *ctx, const char *path, struct arena *a, struct parcel *ret,
-       struct err *e)
+gather(void *ctx, const char *path, const struct site_filter *filter,
+       struct parcel *ret, struct err *e)
 {
 	const struct client *c = ctx;
 	struct stat st = { .st_uid = geteuid() };
-	struct gathering g = { c->archive, path, .a = a };
-	const char *writer = c->archive == NULL ? writer_of(path, a) : NULL;
+	struct gathering g = { c->archive, path, c->project, filter,
+			       .a = c->a };
+	const char *writer =
+		c->archive == NULL && !strings_has(&filter->hollow, "")
+			? writer_of(path, c->a)
+			: NULL;
 	int r;
 
 	(void)files_stat(c->archive, c->project, TAR_FOLLOW,
@@ -226,7 +263,8 @@ gather(void *ctx, const char *path, struct arena *a, struct parcel *ret,
 	r = writer != NULL ? err_set(e, -EBUSY, "%s is writing to it", writer)
 			   : add_file(&g, "", e);
 	for (uint32_t i = 0; r == 0 && i < g.parcel.files.count; i++)
-		if (g.parcel.files.v[i].kind == PARCEL_FOLDER)
+		if (g.parcel.files.v[i].kind == PARCEL_FOLDER &&
+		    !strings_has(&filter->hollow, g.parcel.files.v[i].path))
 			r = add_contents(&g, g.parcel.files.v[i].path, e);
 	g.parcel.is_large = g.bytes >= SECRET_BYTES_MAX ||
 			    g.parcel.files.count > PARCEL_SMALL_FILES_MAX;
@@ -309,34 +347,28 @@ LOCAL_TYPE(folder_list, "Volumes",
 /* clang-format on */
 
 static int
-compare(void *ctx, const struct site_folder *f, const char *path,
-	const struct parcel *digests, struct seed_answer *ret, struct err *e)
+ask(void *ctx, const struct site_folder *f, const struct seed_question *q,
+    struct seed_answer *ret, struct err *e)
 {
-	struct cli *cli = ((const struct client *)ctx)->cli;
-	owned(buf_fini) struct buf packed = { 0 }, body = { 0 }, answer = { 0 };
-	json_t *tree;
+	const struct client *c = ctx;
+	owned(buf_fini) struct buf body = { 0 }, answer = { 0 };
+	json_auto_t *tree = NULL;
 	int r;
 
-	parcel_pack(digests, &packed);
-	model_json_write(
-		&seed_question_type,
-		&(struct seed_question){
-			path, { (const uint8_t *)packed.p, packed.len } },
-		&body);
-	r = cli_ask(cli, "POST",
-		    cli_path(cli, "/swarm/folders/compare", "node",
+	model_json_write(&seed_question_type, q, &body);
+	r = cli_ask(c->cli, "POST",
+		    cli_path(c->cli, "/swarm/folders/compare", "node",
 			     f != NULL ? f->node_id : NULL, NULL),
-		    buf_cstr(&body), &answer, e);
-	if (r < 0)
+		    buf_cstr(&body), &answer, e)
+		    ?: model_json_read(&seed_answer_type, buf_cstr(&answer),
+				       answer.len, c->a, ret, e);
+	if (r < 0 || ret->merges)
 		return r;
 	tree = json_loads(buf_cstr(&answer), 0, NULL);
-	ret->kept =
-		str_or(arena_strdup(&cli->arena, tree_str(tree, "Kept")), NULL);
-	ret->conflict =
-		tree_get(tree, "Conflict") != NULL
-			? arena_strdup(&cli->arena, tree_str(tree, "Conflict"))
-			: NULL;
-	json_decref(tree);
+	ret->kept = str_or(arena_strdup(c->a, tree_str(tree, "Kept")), NULL);
+	ret->conflict = tree_get(tree, "Conflict") != NULL
+				? arena_strdup(c->a, tree_str(tree, "Conflict"))
+				: NULL;
 	return 0;
 }
 
@@ -376,19 +408,21 @@ stack_site(struct cli *cli, struct stack_files *f, struct arena *a,
 	const struct service_list *before = &f->in.project->deployed;
 	const struct client c = { cli, f->archive.tree,
 				  compose_folder(&f->in, a), f, a };
-	bool is_older = false, lacks_large = false;
+	bool is_older = false, lacks_large = false, lacks_merge = false;
 	json_t *info = NULL;
 	int r = cli_get(cli, "/info", &info, e)
 			?: release_is_older(cli, RELEASE_0_4, &is_older, e);
 
 	r = r ?: release_is_older(cli, RELEASE_0_5, &lacks_large, e);
+	r = r ?: release_is_older(cli, RELEASE_0_6, &lacks_merge, e);
 	*ret = (struct site){ .deployed = { before->v, before->count },
 			      .is_archive = c.archive != NULL,
 			      .look = look,
 			      .is_folder = is_folder,
 			      .gather = gather,
 			      .make_image = lacks_large ? NULL : make_image,
-			      .compare = compare,
+			      .ask = ask,
+			      .merges = !lacks_merge,
 			      .ctx = arena_dup(a, &c, sizeof(c)) };
 	if (r == 0 && str_starts(cli->host, "unix://") && c.archive == NULL)
 		ret->node_id = arena_strdup(a, tree_str(info, "Swarm.NodeID"));

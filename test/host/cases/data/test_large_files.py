@@ -60,13 +60,16 @@ def test_large_files_arrive_and_then_only_their_changes():
         check(re.search(r"Sent ./site: [\d.]+kB of", p.swarm("up")), "the film has travelled again")
         check(sh(p, "web", "cat /site/page /d/own") == "two", "the new page")
         check(md5_in(p, "web", "/d/dump") == md5(p.get("data/dump")), "the new dump")
+        newer = sh(p, "web", "busybox stat -c %y /site/page")
         p.swarm("rollback")
         check(sh(p, "web", "cat /site/page") == "one", "the old page")
+        check(sh(p, "web", "busybox stat -c %y /site/page") > newer, "a cache would keep the bad page")
 
         sh(p, "web", "echo own >>/d/dump")
         check_in("a service has changed ./data/dump", p.swarm("up", ok=False))
         os.mkfifo(p.path("data/pipe"))
-        check_in("./data cannot be copied", p.swarm("up", ok=False))
+        check_in("not copied, such as ./data/pipe", p.swarm("up", "--accept", "keep:conflicts"))
+        check(sh(p, "web", "busybox tail -c 4 /d/dump") == "own", "the service's dump")
 
 
 @long
@@ -146,20 +149,18 @@ def test_a_deployment_does_not_go_on_without_its_files():
         p = Project("shop", {"dist/app": noise(1), "data/cur/f": "old", "data/new/f": "new"}, door="ssh://box")
         p.put("compose.yml", json.dumps({"services": {
             "web": service("./dist:/app:ro", "/app/node_modules", "./data:/d")}}))
-        for odd, make, why in (("data/pipe", os.mkfifo, "socket, pipe or device"),
-                               ("dist/caf\udce9", os.mkdir, "is not UTF-8")):
-            make(p.path(odd))
-            check_in(why, p.swarm("up", ok=False))
-            os.rename(p.path(odd), "/mnt/" + why)
+        os.mkdir(p.path("dist/caf\udce9"))
+        check_in("is not UTF-8", p.swarm("up", ok=False))
+        os.rmdir(p.path("dist/caf\udce9"))
         p.swarm("up")
-        sh(p, "web", ": >/app/node_modules/own")
+        sh(p, "web", ": >/app/node_modules/own; echo -n own >/d/cur/own")
         image = re.search(r"files.invalid/\S+", p.swarm("image", "ls"))[0]
         p.swarm("image", "rm", image, ok=False)
 
         shutil.rmtree(p.path("data/cur"))
         os.symlink("new", p.path("data/cur"))
         p.swarm("up")
-        check(sh(p, "web", "cat /d/cur/f /d/cur.replaced-1/f") == "newold", "the link, and the folder")
+        check(sh(p, "web", "cat /d/cur/f /d/cur.replaced-1/own") == "newown", "the link, and the folder")
         p.stack("deploy", "--data-from", "shop", "preview")
         shutil.rmtree(p.path("dist"))
         check_in("./dist is missing or empty here", p.swarm("up", ok=False))

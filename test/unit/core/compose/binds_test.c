@@ -6,6 +6,7 @@
 
 #include "core/base/str.h"
 #include "core/model/naming.h"
+#include "core/protocol/volume/merge.h"
 #include "test/t.h"
 
 #define WEB "name: s\nservices:\n  web:\n    image: nginx\n    volumes: "
@@ -16,7 +17,8 @@ struct client {
 	struct arena arena;
 	const char *text, *node_id;
 	bool is_old;
-	const char *conflict;
+	bool is_compose, has_conflict;
+	struct strings choices, hollow;
 	LIST_OF(struct site_folder) folders;
 	struct stack stack;
 };
@@ -35,10 +37,13 @@ look(void *ctx, const char *path)
 }
 
 static int
-gather(void *ctx, const char *path, struct arena *a, struct parcel *ret,
-       struct err *e)
+gather(void *ctx, const char *path, const struct site_filter *filter,
+       struct parcel *ret, struct err *e)
 {
-	(void)ctx;
+	struct client *c = ctx;
+	struct arena *a = &c->arena;
+
+	c->hollow = filter->hollow;
 	if (str_ends(path, "/big"))
 		return err_set(e, -EFBIG, "it has more than 500 kB");
 	*ret = (struct parcel){ 0 };
@@ -54,15 +59,18 @@ is_folder(void *ctx, const char *path)
 	return strchr(path, '.') == NULL;
 }
 
+/* With a conflict, the node has a file that no seed has had. */
 static int
-compare(void *ctx, const struct site_folder *f, const char *path,
-	const struct parcel *digests, struct seed_answer *ret, struct err *e)
+ask(void *ctx, const struct site_folder *f, const struct seed_question *q,
+    struct seed_answer *ret, struct err *e)
 {
+	static const uint8_t other = SEEN_EXISTS, missing = SEEN_AS_LAST;
+	const struct client *c = ctx;
+
 	(void)f;
-	(void)path;
 	(void)e;
-	EQ(digests->files.count, 1);
-	ret->conflict = ((const struct client *)ctx)->conflict;
+	ret->merges = q->wants_record || q->files.len > 0;
+	ret->seen = (struct bytes){ c->has_conflict ? &other : &missing, 1 };
 	return 0;
 }
 
@@ -80,7 +88,10 @@ site(void *ctx, const char *stack, struct arena *a, struct site *ret,
 			      .look = look,
 			      .is_folder = is_folder,
 			      .gather = gather,
-			      .compare = compare,
+			      .ask = ask,
+			      .merges = true,
+			      .is_compose = c->is_compose,
+			      .choices = c->choices,
 			      .ctx = ctx };
 	for (uint32_t i = 0; i < c->stack.services.count; i++)
 		array_add(&ret->deployed, a)->spec =
@@ -153,8 +164,8 @@ deploy(struct client *c, const char *node_id, const char *folder,
 
 #define TRAVELS "travels with the stack as a copy: deploy again when it changes"
 #define FOLLOWS                                                                \
-	" on the service's node, and follows your changes until a container "  \
-	"changes it"
+	" on the service's node, and follows your changes of each file that "  \
+	"no container has changed"
 
 T(a_first_deployment)
 {
@@ -363,7 +374,7 @@ T(a_file_that_a_container_has_changed_is_named)
 
 	(void)deploy(&c, "", "/p", WEB "[./a.conf:/c]");
 	leave(&c, "s_web", "/P/s/a.conf");
-	c.conflict = "";
+	c.has_conflict = true;
 	EQ_STR(deploy(&c, "", "/q", WEB "[./a.conf:/c]"),
 	       ":/P/s /P/s/a.conf+ @/c; ./a.conf differs from /P/s/a.conf, "
 	       "which "
@@ -371,4 +382,49 @@ T(a_file_that_a_container_has_changed_is_named)
 	       "the "
 	       "files there: swarm exec -i s_web sh -c 'cat >/c' <./a.conf");
 	arena_fini(&c.arena);
+}
+
+T(a_conflict_stops_swarm_compose_until_the_user_has_chosen)
+{
+	static const char text[] = WEB "[./a.conf:/c]";
+	const char *choice = "keep:./a.conf";
+	struct client c = { .is_compose = true };
+	struct stack before;
+
+	(void)deploy(&c, "", "/p", text);
+	leave(&c, "s_web", "/P/s/a.conf");
+	c.has_conflict = true;
+	before = c.stack;
+	OK(strstr(deploy(&c, "", "/p", text), "--accept keep:./a.conf") !=
+	   NULL);
+	c.stack = before;
+	c.choices = (struct strings){ &choice, 1 };
+	OK(strstr(deploy(&c, "", "/p", text), "keeps its own version") != NULL);
+	c.has_conflict = false;
+	choice = "keep:./typo";
+	OK(str_starts(deploy(&c, "", "/p", text), "--accept keep:./typo: "));
+	arena_fini(&c.arena);
+}
+
+T(a_directory_that_every_service_hides_is_not_sent)
+{
+	static const struct {
+		const char *text, *hollow;
+	} rows[] = {
+		{ WEB "[.:/app, /app/modules]", "/modules" },
+		{ WEB "[.:/app, /modules]", "" },
+		{ WEB "[.:/app, ./conf:/app/conf]", "" },
+		{ WEB "[.:/app, /app/modules]\n"
+		      "  job: {image: nginx, volumes: [.:/src]}",
+		  "" },
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		struct client c = { 0 };
+
+		T_ROW(rows[i].text);
+		(void)deploy(&c, "", "/p", rows[i].text);
+		EQ_STR(c.hollow.count > 0 ? c.hollow.v[0] : "", rows[i].hollow);
+		arena_fini(&c.arena);
+	}
 }

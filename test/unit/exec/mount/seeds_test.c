@@ -1,111 +1,17 @@
 /* seeds_test.c - what a seed does to the files of a host. */
-#include "exec/mount/seeds.h"
+#include "test/unit/exec/mount/seeds.h"
 
-#include <stdlib.h>
-#include <string.h>
+#include <stdio.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
-#include "core/base/str.h"
-#include "exec/os/fs.h"
-#include "test/t.h"
-
-struct host {
-	struct arena a;
-	const char *root, *path;
-};
-
-static struct host
-host_new(void)
-{
-	struct host h = { 0 };
-
-	h.root = mkdtemp(arena_strdup(&h.a, "/tmp/swarm-seeds.XXXXXX"));
-	OK(h.root != NULL);
-	h.path = arena_printf(&h.a, "%s/projects/shop/conf", h.root);
-	return h;
-}
-
-static void
-host_fini(struct host *h)
-{
-	struct err e;
-
-	EQ(fs_remove_tree(h->root, &e), 0);
-	arena_fini(&h->a);
-}
-
-/* Reads "a=1 d d/b=2": files, and folders without "=". */
-static struct parcel
-seed_of(struct host *h, const char *text)
-{
-	struct parcel p = { 0 };
-	char *rest = arena_strdup(&h->a, text), *word;
-
-	*array_push(&p.files, &h->a) =
-		(struct parcel_file){ "", PARCEL_FOLDER, 0755,
-				      .is_users = true };
-	while ((word = strsep(&rest, " ")) != NULL) {
-		const char *name = strsep(&word, "=");
-
-		*array_push(&p.files, &h->a) = (struct parcel_file){
-			arena_printf(&h->a, "/%s", name),
-			word != NULL ? PARCEL_FILE : PARCEL_FOLDER, 0755,
-			.data = { (const uint8_t *)word,
-				  word != NULL ? strlen(word) : 0 },
-			.is_users = true
-		};
-	}
-	return p;
-}
-
-/* Returns the conflict that the host has foretold. */
-static const char *
-sow(struct host *h, const char *text)
-{
-	const struct parcel p = seed_of(h, text);
-	const struct parcel digests = seed_digests(&p, &h->a);
-	const char *conflict =
-		seeds_compare(h->root, h->path, &digests, &h->a).conflict;
-	const struct user_ids user = { geteuid(), .gid = getegid() };
-	struct err e;
-
-	EQ(seeds_write(&(struct order){ .root = h->root }, h->path, &p, &user,
-		       &e),
-	   0);
-	return str_or(conflict, "");
-}
-
-static const char *
-at(struct host *h, const char *name)
-{
-	return arena_printf(&h->a, "%s/%s", h->path, name);
-}
-
-static void
-put(struct host *h, const char *name, const char *text)
-{
-	struct err e;
-
-	EQ(fs_write(at(h, name), text, strlen(text), 0644, &e), 0);
-}
-
-static const char *
-get(struct host *h, const char *name)
-{
-	owned(buf_fini) struct buf text = { 0 };
-	struct err e;
-
-	return fs_read(at(h, name), 100, &text, &e) < 0
-		       ? "-"
-		       : arena_strdup(&h->a, buf_cstr(&text));
-}
+#include "exec/mount/folders.h"
 
 T(files_follow_the_seed_beside_those_of_a_container)
 {
 	owned(host_fini) struct host h = host_new();
 	struct stat before, after;
 
+	EQ_STR(sow(&h, "a=long k=4"), "");
 	EQ_STR(sow(&h, "a=long d d/b=2 k=4"), "");
 	put(&h, "d/log", "mine");
 	EQ(stat(at(&h, "a"), &before), 0);
@@ -119,23 +25,151 @@ T(files_follow_the_seed_beside_those_of_a_container)
 	EQ(before.st_ino, after.st_ino);
 }
 
-T(nothing_is_written_after_a_container_has_changed_a_file)
+T(only_a_file_that_both_have_changed_stops_the_merge)
 {
 	owned(host_fini) struct host h = host_new();
 
 	EQ_STR(sow(&h, "a=1 db=empty"), "");
 	put(&h, "db", "rows");
-	EQ_STR(sow(&h, "a=1 db=empty"), "/db");
-	EQ_STR(sow(&h, "a=2 db=empty wal=x"), "/db");
-	EQ_STR(sow(&h, "a=2"), "/db");
-	EQ_STR(get(&h, "a"), "1");
-	EQ_STR(get(&h, "db"), "rows");
-	EQ_STR(get(&h, "wal"), "-");
-	EQ_STR(sow(&h, "a=2 db=rows"), ""); /* the user has fetched it */
+	EQ_STR(sow(&h, "a=2 db=empty"), "");
+	EQ_STR(sow(&h, "a=3 db=test more=x"), "/db");
+	EQ_STR(sow(&h, "a=3"), "/db");
 	EQ_STR(get(&h, "a"), "2");
+	EQ_STR(get(&h, "db"), "rows");
+	EQ_STR(get(&h, "more"), "-");
+	EQ_STR(sow(&h, "a=3 db=rows"), ""); /* the user has fetched it */
+	EQ_STR(get(&h, "a"), "3");
 	EQ(unlink(at(&h, "a")), 0);
-	EQ_STR(sow(&h, "a=3 db=rows"), "/a");
+	EQ_STR(sow(&h, "a=3 db=rows"), "");
+	EQ_STR(sow(&h, "a=4 db=rows"), "/a");
 	EQ_STR(get(&h, "a"), "-");
+}
+
+T(a_database_and_its_journal_are_one_file)
+{
+	owned(host_fini) struct host h = host_new();
+
+	EQ_STR(sow(&h, "db=1"), "");
+	put(&h, "db-wal", ""); /* it has only been read */
+	EQ_STR(sow(&h, "db=2"), "");
+	put(&h, "db-wal", "rows");
+	EQ_STR(sow(&h, "db=3"), "/db");
+	put(&h, "db", "rows");
+	EQ(unlink(at(&h, "db-wal")), 0);
+	EQ_STR(sow(&h, "db=2 db-wal=test"), "/db-wal");
+}
+
+T(a_choice_to_keep_a_path_outlasts_a_rollback)
+{
+	owned(host_fini) struct host h = host_new();
+	const char *kept[] = { "/users", "/data" };
+
+	EQ_STR(sow(&h, "a=1 users=ann data data/t=1"), "");
+	put(&h, "users", "bob");
+	h.notes = (struct parcel_notes){ { kept, 2 }, 1, h.notes.serial };
+	EQ_STR(sow(&h, "a=2 users=eve data data/u=2"), "");
+	h.notes = (struct parcel_notes){ .serial = h.notes.serial };
+	EQ_STR(sow(&h, "a=1 users=ann data data/t=3"), "");
+	EQ_STR(get(&h, "a"), "1");
+	EQ_STR(get(&h, "users"), "bob");
+	EQ_STR(get(&h, "data/t"), "1");
+	EQ_STR(get(&h, "data/u"), "-");
+	h.notes.choice = 2;
+	EQ_STR(sow(&h, "a=1 users=eve data data/t=3"), "/users");
+}
+
+T(a_checkout_without_the_data_deletes_none_of_it)
+{
+	owned(host_fini) struct host h = host_new();
+	const char *all = "a=1 old old/x=1 up up/.gitkeep= up/photo=1";
+
+	EQ_STR(sow(&h, all), "");
+	put(&h, "up/2027/new", "mine");
+	EQ_STR(sow(&h, "a=2 up up/.gitkeep= new new/x=1"), "");
+	EQ_STR(get(&h, "up/photo"), "1");
+	EQ_STR(get(&h, "old/x"), "-");
+	EQ_STR(sow(&h, ""), "");
+	EQ_STR(get(&h, "a"), "2");
+	put(&h, "new/cache", "mine");
+	put(&h, "up/photo", "mine");
+	EQ_STR(sow(&h, all), ""); /* a rollback removes what came later */
+	EQ_STR(get(&h, "new/x"), "-");
+	EQ_STR(get(&h, "new/cache"), "mine");
+	EQ_STR(get(&h, "up/photo"), "mine");
+}
+
+T(the_first_copy_has_modes_and_times_and_a_change_is_newer)
+{
+	owned(host_fini) struct host h = host_new();
+	struct parcel p = seed_of(&h, "d d/a=1");
+	struct stat st;
+	struct err e;
+
+	EQ(fs_mkdirs(h.path, 0755, &e), 0);
+	for (uint32_t i = 0; i < p.files.count; i++) {
+		p.files.v[i].mode = 01777;
+		p.files.v[i].mtime_ns = 1000 * NS_PER_S;
+	}
+	EQ_STR(sow_files(&h, p), "");
+	for (uint32_t i = 0; i < p.files.count; i++) {
+		EQ(stat(at(&h, p.files.v[i].path), &st), 0);
+		EQ(st.st_mode & 07777, i < 2 ? 01777 : 0777);
+		EQ(st.st_mtime, 1000);
+	}
+	p.files.v[2].data.p = (const uint8_t *)"2";
+	EQ_STR(sow_files(&h, p), "");
+	EQ(stat(at(&h, "d/a"), &st), 0);
+	OK(st.st_mtime > 1000);
+}
+
+T(a_folder_with_files_of_a_container_makes_way_for_a_file)
+{
+	owned(host_fini) struct host h = host_new();
+
+	EQ_STR(sow(&h, "d d/a=1"), "");
+	put(&h, "d/own", "mine");
+	EQ_STR(sow(&h, "d=2"), "");
+	EQ_STR(get(&h, "d"), "2");
+	EQ_STR(get(&h, "d.replaced-1/own"), "mine");
+}
+
+T(a_file_that_cannot_be_staged_changes_nothing)
+{
+	owned(host_fini) struct host h = host_new();
+	struct parcel p = seed_of(&h, "a=2 z=2");
+	struct seeds_job j = { &(struct order){ .root = h.root },
+			       &p,
+			       { geteuid(), .gid = getegid() },
+			       .a = &h.a };
+	struct err e;
+
+	EQ_STR(sow(&h, "a=1 b=1"), "");
+	p.files.v[2].source = "/nonexistent";
+	OK(seeds_write(&j, h.path, &e) < 0);
+	EQ_STR(get(&h, "a"), "1");
+	EQ_STR(get(&h, "b"), "1");
+}
+
+T(an_interrupted_merge_is_completed_or_undone)
+{
+	for (int undoes = 0; undoes < 2; undoes++) {
+		owned(host_fini) struct host h = host_new();
+		const char *dir = folders_record(h.root, h.path, &h.a);
+		const char *record = arena_printf(&h.a, "%s/seed", dir);
+		const char *first = arena_printf(&h.a, "%s/first", dir);
+
+		EQ_STR(sow(&h, "a=1 b=1 c=1"), "");
+		EQ(link(record, first), 0);
+		EQ_STR(sow(&h, "a=2 b=2 d=2"), "");
+		EQ(rename(record, arena_printf(&h.a, "%s/.swarm-intent", dir)),
+		   0);
+		EQ(rename(first, record), 0);
+		put(&h, "b", "1");
+		EQ_STR(sow(&h, undoes ? "a=1 b=1 c=1" : "a=2 b=2 d=2"), "");
+		EQ_STR(arena_printf(&h.a, "%s%s%s%s", get(&h, "a"),
+				    get(&h, "b"), get(&h, "c"), get(&h, "d")),
+		       undoes ? "111-" : "22-2");
+	}
 }
 
 T(files_that_no_seed_has_made_stay)
@@ -173,7 +207,7 @@ T(no_link_is_followed_and_no_pipe_is_opened)
 	EQ_STR(get(&h, "../x"), "-");
 	EQ(unlink(at(&h, "a")), 0);
 	EQ(symlink("../other", at(&h, "a")), 0);
-	EQ_STR(sow(&h, "a=2"), "/a");
+	EQ_STR(sow(&h, "a=2 d"), "/a");
 	EQ_STR(get(&h, "../other"), "1");
 	EQ(unlink(at(&h, "a")), 0);
 	EQ(mkfifo(at(&h, "a"), 0600), 0);

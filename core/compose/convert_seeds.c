@@ -1,0 +1,516 @@
+/*
+ * convert_seeds.c - makes the seed for a path that a service may write to. It
+ * runs the node's merge in advance (core/protocol/volume/merge.h), so that a
+ * conflict stops the deployment before anything has changed.
+ */
+#include <errno.h>
+#include <string.h>
+
+#include "core/base/str.h"
+#include "core/codec/strings.h"
+#include "core/compose/home.h"
+#include "core/protocol/volume/merge.h"
+
+#define QUESTION_BYTES (2U << 20) /* a request has at most 4 MB, as base64 */
+#define FILE_BYTES 100		  /* of a packed file without its path */
+#define KEPT_MAX 100
+#define NAMED_MAX 3 /* files in a message */
+
+struct sowing {
+	struct project *p;
+	const struct seeding *s;
+	struct arena *a;
+	enum { ASKS_NOBODY, ASKS_OLD_NODE, ASKS_IN_VAIN, ASKS } asks;
+	struct err failure; /* with ASKS_IN_VAIN */
+	struct parcel record;
+	bool has_files; /* the node's path has some */
+	struct parcel files;
+	struct parcel_notes notes;
+};
+
+static bool
+is_volume(const struct seeding *s)
+{
+	return s->source[0] != '/';
+}
+
+/* ---- questions to the node ----------------------------------------------- */
+
+static struct bytes
+pack(const struct parcel *p, struct arena *a)
+{
+	owned(buf_fini) struct buf packed = { 0 };
+
+	parcel_pack(p, &packed);
+	return (struct bytes){ arena_dup(a, packed.p, packed.len), packed.len };
+}
+
+int
+seeds_compare(const struct project *p, const struct seeding *s,
+	      const struct parcel *files, struct seed_answer *ret,
+	      struct err *e)
+{
+	const struct parcel digests = seed_digests(files, p->c->a);
+
+	return p->site.ask(
+		p->site.ctx, s->f,
+		&(struct seed_question){ s->source,
+					 .digests = pack(&digests, p->c->a) },
+		ret, e);
+}
+
+/* An older node fails without digests, and ignores the rest. */
+static void
+ask_record(struct sowing *w)
+{
+	struct parcel_file top = { "", .kind = PARCEL_FILE };
+	const struct seed_question q = {
+		w->s->source,
+		pack(&(struct parcel){ .files = { &top, 1 } }, w->a),
+		.wants_record = true
+	};
+	struct seed_answer got = { 0 };
+
+	if (!w->s->may_exist)
+		w->asks = ASKS_NOBODY;
+	else if (w->p->site.ask(w->p->site.ctx, w->s->f, &q, &got,
+				&w->failure) < 0 ||
+		 (got.record.len > 0 &&
+		  parcel_unpack(got.record, w->a, &w->record, &w->failure) < 0))
+		w->asks = w->s->f != NULL || binds_have_seed(w->p, w->s->b)
+				  ? ASKS_IN_VAIN
+				  : ASKS_NOBODY;
+	else
+		w->asks = got.merges ? ASKS : ASKS_OLD_NODE;
+	w->has_files = got.has_files;
+	w->notes = w->record.notes;
+	seed_sort(&w->record, w->a);
+}
+
+/* Asks about the items from *at on, as many as fit into a request. */
+static int
+ask_some(struct sowing *w, struct merge *m, uint32_t *at)
+{
+	struct seed_question q = { .path = w->s->source };
+	struct seed_answer got = { 0 };
+	struct parcel list = { 0 };
+	uint32_t end = *at;
+
+	for (size_t bytes = 0; end < m->items.count && bytes < QUESTION_BYTES;
+	     end++) {
+		const struct merge_item *x = &m->items.v[end];
+
+		if (!x->is_asked)
+			continue;
+		*array_push(&list.files, w->a) =
+			x->next != NULL
+				? *x->next
+				: (struct parcel_file){ .path = x->path };
+		bytes += strlen(x->path) + FILE_BYTES;
+	}
+	q.files = pack(&list, w->a);
+	if (list.files.count > 0 &&
+	    w->p->site.ask(w->p->site.ctx, w->s->f, &q, &got, &w->failure) < 0)
+		return -EIO;
+	if (got.seen.len != list.files.count)
+		return err_set(&w->failure, -EPROTO,
+			       "the node's answer is incomplete");
+	for (size_t k = 0; *at < end; ++*at)
+		if (m->items.v[*at].is_asked && k < got.seen.len)
+			m->items.v[*at].seen = got.seen.p[k++];
+	return 0;
+}
+
+/* ---- the user's choices -------------------------------------------------- */
+
+/* Returns the part of a choice's path below the mount, or NULL. */
+static const char *
+chosen_in(const struct sowing *w, const char *choice, const char *prefix)
+{
+	const char *given = choice + strlen(prefix), *path;
+
+	if (!str_starts(choice, prefix) || str_eq(choice, SITE_KEEP_CONFLICTS))
+		return NULL;
+	path = path_clean(*given == '/' ? given
+					: arena_printf(w->a, "%s/%s",
+						       w->p->folder, given),
+			  w->a);
+	if (path == NULL || !path_is_within(path, w->s->b->path))
+		return NULL;
+	strings_add(&w->p->used_choices, w->a, choice);
+	return path + strlen(w->s->b->path);
+}
+
+static bool
+is_below(const char *path, const char *folder)
+{
+	return *folder == '\0' ||
+	       (*path != '\0' && path_is_within(path, folder));
+}
+
+static void
+read_choices(struct sowing *w)
+{
+	const struct strings *all = &w->p->site.choices;
+	struct strings kept = strings_copy(&w->notes.kept, w->a);
+
+	for (uint32_t i = 0; i < all->count; i++) {
+		const char *keep = chosen_in(w, all->v[i], SITE_KEEP);
+		const char *follow = chosen_in(w, all->v[i], SITE_FOLLOW);
+
+		if (keep != NULL)
+			strings_add(&kept, w->a, keep);
+		for (uint32_t k = kept.count; follow != NULL && k-- > 0;)
+			if (is_below(kept.v[k], follow))
+				(void)strings_remove(&kept, kept.v[k]);
+	}
+	w->notes.kept = kept;
+}
+
+int
+seeds_check_choices(const struct project *p)
+{
+	for (uint32_t i = 0; i < p->site.choices.count; i++) {
+		const char *choice = p->site.choices.v[i];
+
+		if (!str_eq(choice, SITE_KEEP_CONFLICTS) &&
+		    !strings_has(&p->used_choices, choice))
+			return err_set(p->c->e, -EINVAL,
+				       "--accept %s: this path is not in a "
+				       "writable mount whose files are copied "
+				       "to the cluster",
+				       choice);
+	}
+	return 0;
+}
+
+/* A client that lacks a file which a service has changed may have only a part
+ * of a database, so its other deletions are withheld, too. */
+static struct strings
+conflict_group(const struct merge *m, struct arena *a)
+{
+	struct strings ret = { 0 };
+	bool is_partial = false;
+
+	for (uint32_t i = 0; i < m->items.count; i++)
+		is_partial |= m->items.v[i].step == MERGE_CONFLICT &&
+			      m->items.v[i].next == NULL;
+	for (uint32_t i = 0; i < m->conflicts.count; i++)
+		*array_push(&ret, a) = m->conflicts.v[i];
+	for (uint32_t i = 0; is_partial && i < m->deleted.count; i++)
+		*array_push(&ret, a) = m->deleted.v[i];
+	return ret;
+}
+
+static bool
+may_keep_conflicts(const struct sowing *w, const struct merge *m)
+{
+	return conflict_group(m, w->a).count + m->notes.kept.count <= KEPT_MAX;
+}
+
+/* ---- messages ------------------------------------------------------------ */
+
+/* Returns for example "./conf/a, ./conf/b, ./conf/c and 4 more". */
+static const char *
+named(const struct sowing *w, const struct strings *paths)
+{
+	const char *text = "";
+	uint32_t i = 0;
+
+	for (; i < paths->count && i < NAMED_MAX && strlen(text) < 60; i++)
+		text = arena_printf(w->a, "%s%s%s%.100s", text,
+				    i > 0 ? ", " : "", w->s->b->shown,
+				    paths->v[i]);
+	return i < paths->count ? arena_printf(w->a, "%s and %u more", text,
+					       paths->count - i)
+				: text;
+}
+
+/* A database may span directories, so this is the whole mount. For the
+ * project's own folder, it is the outermost directory with the conflict. */
+static const char *
+directory_of(const struct sowing *w, const char *conflict)
+{
+	const struct bind *b = w->s->b;
+
+	if (*b->tail != '\0' || *conflict == '\0')
+		return b->shown;
+	return arena_printf(w->a, "%s/%.*s", b->shown,
+			    (int)strcspn(conflict + 1, "/"), conflict + 1);
+}
+
+/* "swarm cp" cannot replace a file that is a mount point. */
+static const char *
+copy_command(const struct sowing *w)
+{
+	const struct bind *b = w->s->b;
+
+	if (w->p->site.is_folder(w->p->site.ctx, b->path))
+		return arena_printf(w->a, "swarm cp %s/. %s:%s", b->shown,
+				    b->s->name, b->m->target);
+	return arena_printf(w->a, "swarm exec -i %s sh -c 'cat >%s' <%s",
+			    b->s->name, b->m->target, b->shown);
+}
+
+static int
+refuse(const struct sowing *w, const struct strings *conflicts,
+       bool offers_files)
+{
+	const char *choices = arena_printf(
+		w->a,
+		"%sTo never update %s again, as a database requires: "
+		"--accept " SITE_KEEP "%s",
+		offers_files ? "To keep the cluster's version of these files: "
+			       "--accept " SITE_KEEP_CONFLICTS ". "
+			     : "",
+		directory_of(w, conflicts->v[0]),
+		directory_of(w, conflicts->v[0]));
+
+	(void)cursor_fail(&w->s->b->place, w->p->c->e,
+			  "a service has changed %s, and so have you; nothing "
+			  "was deployed. %s",
+			  named(w, conflicts),
+			  w->asks == ASKS ? choices
+					  : "To deploy without your changes: "
+					    "--accept " SITE_SKIP_FILES);
+	return -EPERM;
+}
+
+/* The commands of 0.5.0 do not refuse for a folder of a host. */
+static int
+report_conflicts(const struct sowing *w, const struct strings *conflicts,
+		 bool offers_files)
+{
+	const struct bind *b = w->s->b;
+	const struct site *site = &w->p->site;
+
+	if ((is_volume(w->s) || site->is_compose) && !site->may_skip_files)
+		return refuse(w, conflicts, offers_files);
+	if (is_volume(w->s))
+		convert_notice(w->p->c, &b->place,
+			       "%s is not copied, because a service has "
+			       "changed %s",
+			       b->shown, named(w, conflicts));
+	else
+		convert_notice(w->p->c, &b->place,
+			       "%s%s differs from %s%s, which was changed on "
+			       "%s, so %s is not copied; to replace the files "
+			       "there: %s",
+			       b->shown, conflicts->v[0], w->s->source,
+			       conflicts->v[0],
+			       w->s->f != NULL ? w->s->f->node : "the node",
+			       b->shown, copy_command(w));
+	return 0;
+}
+
+static void
+report_steps(const struct sowing *w, const struct merge *m)
+{
+	const struct cursor *at = &w->s->b->place;
+
+	if (m->deleted.count > 0)
+		convert_notice(w->p->c, at,
+			       "files that the project no longer has are "
+			       "deleted: %s; a rollback restores them",
+			       named(w, &m->deleted));
+	if (m->spared.count > 0)
+		convert_notice(w->p->c, at,
+			       "%s is missing or empty here, so the cluster "
+			       "keeps its files; to delete them, use \"swarm "
+			       "exec\"",
+			       named(w, &m->spared));
+	if (m->notes.kept.count > 0)
+		convert_notice(w->p->c, at,
+			       "the cluster keeps its own version of %s; to "
+			       "undo that choice: --accept " SITE_FOLLOW "%s",
+			       named(w, &m->notes.kept), w->s->b->shown);
+}
+
+/* ---- the check ----------------------------------------------------------- */
+
+static int
+check_on_old_node(struct sowing *w)
+{
+	struct seed_answer got = { 0 };
+
+	if (seeds_compare(w->p, w->s, &w->files, &got, &w->failure) < 0) {
+		w->asks = ASKS_IN_VAIN;
+		return 0;
+	}
+	if (got.conflict != NULL)
+		return report_conflicts(
+			w, &(struct strings){ &got.conflict, 1 }, false);
+	if (got.kept != NULL)
+		convert_notice(w->p->c, &w->s->b->place,
+			       "%s%s is not deleted, because its node has an "
+			       "older release",
+			       w->s->b->shown, got.kept);
+	return 0;
+}
+
+static int
+check_merge(struct sowing *w)
+{
+	struct parcel next = seed_digests(&w->files, w->a);
+	struct merge m;
+
+	seed_sort(&next, w->a);
+	m = merge_begin(&w->record, &next, w->a);
+	for (uint32_t at = 0; at < m.items.count;)
+		if (ask_some(w, &m, &at) < 0) {
+			w->asks = ASKS_IN_VAIN;
+			return 0;
+		}
+	m.notes = w->notes;
+	merge_decide(&m, w->a);
+	if (strings_has(&w->p->site.choices, SITE_KEEP_CONFLICTS) &&
+	    may_keep_conflicts(w, &m)) {
+		const struct strings group = conflict_group(&m, w->a);
+
+		for (uint32_t i = 0; i < group.count; i++)
+			strings_add(&m.notes.kept, w->a, group.v[i]);
+		merge_decide(&m, w->a);
+	}
+	w->notes = m.notes;
+	if (m.conflicts.count > 0)
+		return report_conflicts(w, &m.conflicts,
+					may_keep_conflicts(w, &m));
+	w->notes.serial += m.step_count > 0 && w->record.files.count > 0;
+	report_steps(w, &m);
+	return 0;
+}
+
+static int
+check_arrival(struct sowing *w)
+{
+	const struct bind *b = w->s->b;
+	const int r = w->asks == ASKS		 ? check_merge(w)
+		      : w->asks == ASKS_OLD_NODE ? check_on_old_node(w)
+						 : 0;
+
+	w->notes.choice +=
+		!strings_equal(&w->notes.kept, &w->record.notes.kept);
+	if (r < 0 || w->asks != ASKS_IN_VAIN)
+		return r;
+	if (w->p->site.choices.count == 0 &&
+	    !(w->p->site.is_compose && binds_have_seed(w->p, b) &&
+	      !w->p->site.may_skip_files)) {
+		convert_notice(w->p->c, &b->place,
+			       "changes of %s arrive only if they have no "
+			       "conflict, which is not known: %s",
+			       b->shown, w->failure.msg);
+		return 0;
+	}
+	(void)cursor_fail(&b->place, w->p->c->e,
+			  "%s cannot be compared with the cluster's files, so "
+			  "nothing was deployed: %s",
+			  b->shown, w->failure.msg);
+	return -EPERM;
+}
+
+/* ---- the seed ------------------------------------------------------------ */
+
+/*
+ * Fails if the client has a large copy of data that the volume has got
+ * otherwise, as from the folder that it was before. Such a volume has no
+ * record, but files of the same names. So gigabytes need not be read at each
+ * deployment.
+ */
+static int
+check_not_original(struct sowing *w, struct err *why)
+{
+	struct seed_answer got = { 0 };
+	struct parcel names = { 0 };
+
+	if (!is_volume(w->s) || !w->files.is_large || w->asks == ASKS_NOBODY ||
+	    w->record.files.count > 0 || binds_have_seed(w->p, w->s->b))
+		return 0;
+	for (uint32_t i = 0;
+	     i < w->files.files.count && i < PARCEL_SMALL_FILES_MAX; i++) {
+		struct parcel_file *f = array_push(&names.files, w->a);
+
+		*f = w->files.files.v[i];
+		f->size = 0;
+	}
+	if (w->asks == ASKS_IN_VAIN ||
+	    seeds_compare(w->p, w->s, &names, &got, &w->failure) < 0)
+		return err_set(why, -EIO,
+			       "it cannot be compared with volume %s (%s)",
+			       w->s->source, w->failure.msg);
+	return got.conflict == NULL
+		       ? 0
+		       : err_set(why, -EEXIST,
+				 "the cluster has its own version of these "
+				 "files");
+}
+
+static bool
+is_first_copy(const struct sowing *w)
+{
+	if (!w->p->site.merges || w->record.files.count > 0)
+		return false;
+	if (w->s->f == NULL && !is_volume(w->s) &&
+	    binds_have_seed(w->p, w->s->b))
+		return false; /* its record may be on any node */
+	return w->asks == ASKS_NOBODY || (w->asks == ASKS && !w->has_files);
+}
+
+/* Without a record, a repository that is left out might be deleted. */
+static int
+gather(struct sowing *w, struct err *why)
+{
+	const struct bind *b = w->s->b;
+	const bool has_record = w->record.files.count > 0;
+	struct site_filter filter =
+		binds_filter(w->p, b, has_record ? &w->record : NULL);
+
+	filter.is_exact = w->p->site.merges && w->asks != ASKS_OLD_NODE;
+	for (uint32_t i = 0; i < w->notes.kept.count; i++)
+		strings_add(&filter.hollow, w->a, w->notes.kept.v[i]);
+	if (w->p->site.gather(w->p->site.ctx, b->path, &filter, &w->files,
+			      why) < 0)
+		return -EINVAL;
+	w->files.is_seed = true;
+	if (filter.is_exact && !is_first_copy(w))
+		seed_inherit(&w->files, &w->record);
+	return 0;
+}
+
+int
+seeds_deliver(struct project *p, const struct seeding *s, struct err *why)
+{
+	struct sowing w = { p, s, .a = p->c->a };
+	int r;
+
+	if (binds_attach(p, s->b, AS_SEED))
+		return 0;
+	ask_record(&w);
+	if (p->site.merges && w.asks != ASKS_OLD_NODE)
+		read_choices(&w);
+	r = gather(&w, why) ?: check_not_original(&w, why);
+	if (r < 0)
+		return r;
+	if (binds_prepare(p, s->b, &w.files, why) < 0)
+		return -EINVAL;
+	r = check_arrival(&w);
+	w.files.notes = w.notes;
+	return r ?: binds_add(p, s->b, AS_SEED, &w.files, why);
+}
+
+bool
+seeds_carry_mode(const struct project *p, const struct seeding *s)
+{
+	const struct site_filter filter = {
+		.is_exact = true, .hollow = { (const char *[]){ "" }, 1 }
+	};
+	struct parcel top;
+	struct err ignored;
+
+	return p->site.merges && (s->f == NULL || binds_have_seed(p, s->b)) &&
+	       (s->b->old == NULL || binds_have_seed(p, s->b) ||
+		(is_volume(s) && !binds_runs_with_folder(s->b))) &&
+	       p->site.look(p->site.ctx, s->b->path) == SIGHT_EMPTY &&
+	       p->site.gather(p->site.ctx, s->b->path, &filter, &top,
+			      &ignored) == 0 &&
+	       (top.files.v[0].uid != 0 || (top.files.v[0].mode & 02) != 0);
+}

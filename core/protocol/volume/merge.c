@@ -1,0 +1,360 @@
+/* merge.c - see merge.h. */
+#include "core/protocol/volume/merge.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/base/str.h"
+
+/* SQLite's file format appends these to the database's name. */
+static const char *const journals[] = { "-wal", "-journal" };
+
+static bool
+is_folder(const struct parcel_file *f)
+{
+	return f != NULL && f->kind == PARCEL_FOLDER;
+}
+
+static bool
+is_file(const struct parcel_file *f)
+{
+	return f != NULL && f->kind == PARCEL_FILE;
+}
+
+static bool
+is_changed(const struct merge_item *x)
+{
+	return !seed_same(x->last, x->next);
+}
+
+static bool
+has_new_mode(const struct merge_item *x)
+{
+	return x->last != NULL && x->next != NULL &&
+	       x->next->kind != PARCEL_LINK &&
+	       seed_plain_mode(x->last) != seed_plain_mode(x->next);
+}
+
+/* ---- the items ----------------------------------------------------------- */
+
+static int
+by_path(const void *x, const void *y)
+{
+	return strcmp(((const struct merge_item *)x)->path,
+		      ((const struct merge_item *)y)->path);
+}
+
+static struct merge_item *
+find(const struct merge *m, const char *path)
+{
+	return bsearch(&(struct merge_item){ .path = path }, m->items.v,
+		       m->items.count, sizeof(*m->items.v), by_path);
+}
+
+/* Returns the paths that would form one SQLite database with a changed file.
+ * A new database has no journal yet. */
+static struct strings
+unit_of(const struct merge_item *x, struct arena *a)
+{
+	const char *base = x->last != NULL ? x->path : NULL;
+	struct strings ret = { 0 };
+
+	if (!is_changed(x) || *x->path == '\0' ||
+	    !(is_file(x->last) || is_file(x->next)))
+		return ret;
+	for (size_t i = 0; i < ARRAY_LEN(journals); i++) {
+		const size_t len = strlen(x->path) - strlen(journals[i]);
+
+		if (str_ends(x->path, journals[i]) && x->path[len - 1] != '/' &&
+		    x->path[len - 1] != '.')
+			base = arena_strndup(a, x->path, len);
+	}
+	if (base == NULL ||
+	    strlen(base) + strlen(journals[1]) > PARCEL_PATH_MAX)
+		return ret;
+	*array_push(&ret, a) = base;
+	for (size_t i = 0; i < ARRAY_LEN(journals); i++)
+		*array_push(&ret, a) =
+			arena_printf(a, "%s%s", base, journals[i]);
+	return ret;
+}
+
+static void
+add_items(struct merge *m, const struct parcel *last, const struct parcel *next,
+	  struct arena *a)
+{
+	for (uint32_t i = 0; i < next->files.count; i++) {
+		const struct parcel_file *f = &next->files.v[i];
+
+		*array_push(&m->items, a) =
+			(struct merge_item){ f->path, seed_find(last, f->path),
+					     .next = f };
+	}
+	for (uint32_t i = 0; i < last->files.count; i++) {
+		const struct parcel_file *f = &last->files.v[i];
+
+		if (seed_find(next, f->path) == NULL)
+			*array_push(&m->items, a) =
+				(struct merge_item){ f->path, .last = f };
+	}
+	for (uint32_t i = 0, count = m->items.count; i < count; i++) {
+		const struct strings unit = unit_of(&m->items.v[i], a);
+
+		for (uint32_t k = 0; k < unit.count; k++)
+			*array_push(&m->items, a) = (struct merge_item){
+				unit.v[k], seed_find(last, unit.v[k]),
+				seed_find(next, unit.v[k]), .is_asked = true
+			};
+	}
+}
+
+static void
+sort_items(struct merge *m)
+{
+	uint32_t count = 0;
+
+	qsort(m->items.v, m->items.count, sizeof(*m->items.v), by_path);
+	for (uint32_t i = 0; i < m->items.count; i++) {
+		const struct merge_item *x = &m->items.v[i];
+
+		if (count > 0 && str_eq(m->items.v[count - 1].path, x->path))
+			m->items.v[count - 1].is_asked |= x->is_asked;
+		else
+			m->items.v[count++] = *x;
+	}
+	m->items.count = count;
+}
+
+/* A rollback has an earlier choice, which must not undo a later one. */
+static struct parcel_notes
+notes_of(const struct parcel *last, const struct parcel *next)
+{
+	struct parcel_notes ret = next->notes.choice > last->notes.choice
+					  ? next->notes
+					  : last->notes;
+
+	ret.serial = next->notes.serial;
+	return ret;
+}
+
+struct merge
+merge_begin(const struct parcel *last, const struct parcel *next,
+	    struct arena *a)
+{
+	struct merge m = { .notes = notes_of(last, next),
+			   .is_first = last->files.count <= 1 };
+
+	add_items(&m, last, next, a);
+	sort_items(&m);
+	for (uint32_t i = m.items.count; i-- > 0;) {
+		struct merge_item *x = &m.items.v[i];
+		const char *name = strrchr(x->path, '/');
+
+		x->is_asked |= is_changed(x) || has_new_mode(x);
+		if (name == NULL)
+			continue;
+		x->parent = find(&m, arena_strndup(a, x->path,
+						   (size_t)(name - x->path)));
+		x->parent->is_asked |= x->is_asked;
+	}
+	return m;
+}
+
+/* ---- the decision -------------------------------------------------------- */
+
+static bool
+has_seen(const struct merge_item *x, unsigned bits)
+{
+	return x->is_asked && (x->seen & bits) != 0;
+}
+
+/* A service has changed or created it, or has added files to it. */
+static bool
+is_written(const struct merge_item *x)
+{
+	return has_seen(x, SEEN_ADDITIONS) ||
+	       (has_seen(x, SEEN_EXISTS) && !has_seen(x, SEEN_AS_LAST));
+}
+
+static void
+sum_up(struct merge *m)
+{
+	for (uint32_t i = m->items.count; i-- > 0;) {
+		struct merge_item *x = &m->items.v[i];
+
+		x->is_written |= is_written(x);
+		if (x->parent == NULL)
+			continue;
+		x->has_files |= x->is_kept;
+		x->has_files |= x->next != NULL && !is_folder(x->next) &&
+				!seed_is_placeholder(strrchr(x->path, '/') + 1);
+		x->loses_files |= x->last != NULL && x->next == NULL;
+		x->parent->has_files |= x->has_files;
+		x->parent->loses_files |= x->loses_files;
+		x->parent->is_written |= x->is_written;
+	}
+}
+
+static bool
+is_to_be_spared(const struct merge_item *x)
+{
+	if (!is_folder(x->last) || x->has_files || !x->loses_files ||
+	    (x->next != NULL && !is_folder(x->next)))
+		return false;
+	return x->parent == NULL || (x->is_written && !x->last->is_later &&
+				     is_folder(x->parent->next));
+}
+
+/* Opening a database only to read it creates an empty journal. */
+static bool
+is_unit_written(const struct merge *m, const struct merge_item *x,
+		struct arena *a)
+{
+	const struct strings unit = unit_of(x, a);
+
+	for (uint32_t i = 0; i < unit.count; i++) {
+		const struct merge_item *o = find(m, unit.v[i]);
+
+		if (is_written(o) &&
+		    !has_seen(o, SEEN_AS_NEXT | SEEN_EMPTY | SEEN_FOLDER))
+			return true;
+	}
+	return false;
+}
+
+static enum merge_step
+step_of(const struct merge *m, const struct merge_item *x, struct arena *a)
+{
+	if (x->is_kept || x->is_spared || !x->is_asked)
+		return MERGE_NOTHING;
+	if (x->last == NULL && is_folder(x->next) && has_seen(x, SEEN_FOLDER))
+		return has_seen(x, SEEN_EMPTY) ? MERGE_ADOPT : MERGE_NOTHING;
+	if (!is_changed(x) || has_seen(x, SEEN_AS_NEXT))
+		return has_new_mode(x) && has_seen(x, SEEN_AS_NEXT)
+			       ? MERGE_CHMOD
+			       : MERGE_NOTHING;
+	if (!has_seen(x, SEEN_AS_LAST) || is_unit_written(m, x, a) ||
+	    (x->parent == NULL && x->is_written))
+		return MERGE_CONFLICT;
+	return x->next != NULL ? MERGE_WRITE : MERGE_DELETE;
+}
+
+/* A service may have removed or replaced the folder of a new file. */
+static void
+provide_folders(struct merge *m)
+{
+	for (uint32_t i = m->items.count; i-- > 0;) {
+		struct merge_item *x = &m->items.v[i];
+
+		if (x->is_needed && x->step == MERGE_NOTHING &&
+		    !has_seen(x, SEEN_FOLDER))
+			x->step = has_seen(x, SEEN_EXISTS) ? MERGE_CONFLICT
+							   : MERGE_WRITE;
+		if (x->parent != NULL)
+			x->parent->is_needed |=
+				x->step == MERGE_WRITE || x->is_needed;
+	}
+}
+
+static void
+list_results(struct merge *m, struct arena *a)
+{
+	m->step_count = 0;
+	m->conflicts = m->deleted = m->spared = (struct strings){ 0 };
+	for (uint32_t i = 0; i < m->items.count; i++) {
+		const struct merge_item *x = &m->items.v[i];
+
+		m->step_count +=
+			x->step != MERGE_NOTHING && x->step != MERGE_CONFLICT;
+		if (x->step == MERGE_CONFLICT)
+			*array_push(&m->conflicts, a) = x->path;
+		if (x->step == MERGE_DELETE && !is_folder(x->last))
+			*array_push(&m->deleted, a) = x->path;
+		if (x->is_spared &&
+		    (x->parent == NULL || !x->parent->is_spared))
+			*array_push(&m->spared, a) = x->path;
+	}
+}
+
+static void
+mark_kept(struct merge *m)
+{
+	for (uint32_t i = 0; i < m->notes.kept.count; i++) {
+		struct merge_item *x = find(m, m->notes.kept.v[i]);
+
+		if (x != NULL)
+			x->is_kept = true;
+	}
+	for (uint32_t i = 1; i < m->items.count; i++)
+		m->items.v[i].is_kept |= m->items.v[i].parent->is_kept;
+}
+
+void
+merge_decide(struct merge *m, struct arena *a)
+{
+	mark_kept(m);
+	sum_up(m);
+	for (uint32_t i = 0; i < m->items.count; i++) {
+		struct merge_item *x = &m->items.v[i];
+		const struct merge_item *up = x->parent;
+
+		x->is_spared = (up != NULL && up->is_spared) ||
+			       (!x->is_kept && is_to_be_spared(x));
+		x->is_needed = false;
+		x->step = step_of(m, x, a);
+	}
+	provide_folders(m);
+	list_results(m, a);
+}
+
+/* ---- records ------------------------------------------------------------- */
+
+/* If the spared files exceed the limit, the record leaves them to the service.
+ */
+struct parcel
+merge_record(const struct merge *m, struct arena *a)
+{
+	struct parcel ret = { .notes = m->notes };
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < m->items.count; i++) {
+		const struct merge_item *x = &m->items.v[i];
+
+		count += (x->is_spared ? x->last : x->next) != NULL;
+	}
+	for (uint32_t i = 0; i < m->items.count; i++) {
+		const struct merge_item *x = &m->items.v[i];
+		const bool is_spared =
+			x->is_spared && count <= PARCEL_FILES_MAX;
+		struct parcel_file f;
+
+		if ((is_spared ? x->last : x->next) == NULL)
+			continue;
+		f = *(is_spared ? x->last : x->next);
+		f.is_later = x->last != NULL && x->last->kind == f.kind
+				     ? x->last->is_later
+				     : !m->is_first;
+		*array_push(&ret.files, a) = f;
+	}
+	return ret;
+}
+
+/* is_needed marks the folders of the result, which must be a tree. */
+struct parcel
+merge_arrived(struct merge *m, struct arena *a)
+{
+	struct parcel ret = { .notes = m->notes };
+
+	for (uint32_t i = 0; i < m->items.count; i++) {
+		struct merge_item *x = &m->items.v[i];
+		const struct parcel_file *f =
+			has_seen(x, SEEN_AS_NEXT) ? x->next : x->last;
+
+		if (f == NULL || ret.files.count == PARCEL_FILES_MAX ||
+		    (x->parent != NULL && !x->parent->is_needed))
+			continue;
+		x->is_needed = is_folder(f);
+		*array_push(&ret.files, a) = *f;
+	}
+	return ret;
+}

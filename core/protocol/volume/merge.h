@@ -1,0 +1,74 @@
+/*
+ * merge.h - the three-way merge of a project's files. It compares each file as
+ * it was last deployed (the record), as the client has it (the seed), and as it
+ * is on the node. The client runs it to find conflicts, the node to apply it.
+ *
+ * - A file that the client has not changed stays as it is.
+ * - A file that no service has changed follows the client, also into deletion.
+ * - A file that both have changed differently is a conflict. With a conflict
+ *   nothing is written, so the files of two databases are never mixed.
+ * - An SQLite database and its journal count as one file: each side may have
+ *   changed only one of them.
+ * - A directory of the first copy is spared if it is missing or empty on the
+ *   client and a service has written to it. A new checkout lacks its data.
+ * - The paths that the user has chosen to keep are never touched.
+ */
+#ifndef CORE_PROTOCOL_VOLUME_MERGE_H
+#define CORE_PROTOCOL_VOLUME_MERGE_H
+
+#include "core/protocol/volume/seed.h"
+
+/* What the node has at a path. These bits are part of the API. */
+enum merge_seen {
+	SEEN_AS_LAST = 1, /* the record's version; also if both are missing */
+	SEEN_AS_NEXT = 2, /* the same for the seed */
+	SEEN_EXISTS = 4,
+	SEEN_FOLDER = 8,
+	SEEN_EMPTY = 16,
+	SEEN_ADDITIONS = 32, /* a folder with entries that the record lacks */
+};
+
+enum merge_step {
+	MERGE_NOTHING,
+	MERGE_WRITE, /* create it, or replace what is there */
+	MERGE_DELETE,
+	MERGE_CHMOD,
+	MERGE_ADOPT, /* an empty folder gets the seed's owner, mode and time */
+	MERGE_CONFLICT,
+};
+
+struct merge_item {
+	const char *path;
+	const struct parcel_file *last, *next; /* NULL: it lacks the path */
+	struct merge_item *parent;	       /* NULL for the top */
+	bool is_asked; /* the caller must fill in seen */
+	uint8_t seen;
+	/* After merge_decide(): */
+	enum merge_step step;
+	bool is_kept, is_spared;
+	/* Private. These describe the item and everything below it. */
+	bool has_files, loses_files, is_written, is_needed;
+};
+
+struct merge {
+	/* Sorted by path, so a folder comes before its files. */
+	LIST_OF(struct merge_item) items;
+	struct parcel_notes notes;
+	bool is_first; /* the record has nothing but perhaps the top folder */
+	/* After merge_decide(): */
+	uint32_t step_count; /* without conflicts */
+	struct strings conflicts, deleted, spared;
+};
+
+/* Both have digests, and are sorted and borrowed. last may have no files. */
+struct merge merge_begin(const struct parcel *last, const struct parcel *next,
+			 struct arena *a);
+/* May be repeated after notes.kept has grown. */
+void merge_decide(struct merge *m, struct arena *a);
+/* Returns the record for the time after the steps. */
+struct parcel merge_record(const struct merge *m, struct arena *a);
+/* Returns the record of what has arrived after an interrupted merge, whose
+ * intended record is next. It needs no merge_decide(). */
+struct parcel merge_arrived(struct merge *m, struct arena *a);
+
+#endif

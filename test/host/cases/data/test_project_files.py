@@ -1,0 +1,100 @@
+"""The project's writable files follow the project, file by file."""
+import json
+import os
+import shutil
+
+from cluster import Cluster
+from node import check, check_in, long, wait_for
+from test_large_files import live
+from test_up import mount_types, service, sh, shop, write
+
+
+def test_files_follow_the_project_and_a_conflict_offers_choices():
+    files = {"app/code": "1", "app/old": "1", "app/users": "ann", "app/db/control": "1", "app/db/table": "1"}
+    with Cluster(managers=1) as c:
+        p = shop(c, files)
+        write(p, web=service("./app:/app"))
+        p.swarm("up")
+        sh(p, "web", "cd /app; echo -n bob >users; echo -n own >db/control")
+        p.put("app/code", "2")
+        p.put("app/new", "2")
+        os.remove(p.path("app/old"))
+        check_in("deleted: ./app/old", p.swarm("up"))
+        check(sh(p, "web", "cd /app; cat code new users; test ! -e old") == "22bob", "the merge")
+        p.swarm("rollback")
+        check(sh(p, "web", "cd /app; cat code old users; test ! -e new") == "11bob", "the rollback")
+
+        for name in "users", "db/control", "db/table":
+            p.put("app/" + name, "3")
+        check_in("./app/db/control, ./app/users", p.swarm("up", ok=False))
+        check(sh(p, "web", "cat /app/code /app/db/table") == "11", "a conflict has changed files")
+        p.swarm("up", "--accept", "keep:./app/db", "--accept", "keep:conflicts")
+        check(sh(p, "web", "cd /app; cat code users db/*") == "2bobown1", "the choices")
+        before = live(c.hosts[0])
+        p.put("app/db/table", "4")
+        p.swarm("up")
+        check(live(c.hosts[0]) == before, "the choice is not remembered")
+
+
+@long
+def test_the_first_copy_is_exact_and_another_checkout_changes_nothing():
+    files = {"data/wiki/.git/HEAD": "main", "data/wiki/page": "text", "data/modules/big": "x", "plugins/.gitkeep": ""}
+    with Cluster(managers=1) as c:
+        m, p = c.hosts[0], shop(c, files)
+        os.mkdir(p.path("uploads"))
+        os.chmod(p.path("uploads"), 0o777)
+        os.chmod(p.path("data/wiki/page"), 0o660)
+        os.utime(p.path("data/wiki/page"), (1000, 1000))
+        write(p, web=service("./data:/d", "/d/modules", "./uploads:/uploads", "./plugins:/plugins:ro"))
+        p.swarm("up")
+        check(sh(p, "web", "busybox stat -c '%a %Y' /d/wiki/page; busybox stat -c %a /uploads; cat /d/wiki/.git/HEAD")
+              .split() == ["660", "1000", "777", "main"], "modes, times or the repository are lost")
+        check(not os.listdir(m.root + "/volumes/shop_data.dir/_data/modules"), "hidden files were sent")
+        check(mount_types(m, "shop_web") == {"volume"}, "an empty directory ties the service to its host")
+        before = live(m)
+        os.chmod(p.path("data/wiki/page"), 0o644)
+        os.utime(p.path("data/wiki/page"))
+        p.swarm("up")
+        check(live(m) == before, "a new checkout has replaced the task")
+
+
+@long
+def test_a_conflict_of_a_rollback_is_a_problem_and_its_resolution_arrives():
+    with Cluster(managers=1) as c:
+        p = shop(c, {"app/code": "1", "app/conf": "1", "app/photos/a": "1"})
+        write(p, web=service("./app:/app"))
+        p.swarm("up")
+        for name in "code", "conf":
+            p.put("app/" + name, "2")
+        p.swarm("up")
+        sh(p, "web", "echo -n own >/app/conf; : >/app/photos/b")
+        p.swarm("rollback", ok=None)
+        wait_for("the problem", lambda: "files-not-updated" in p.swarm("problems", ok=None))
+        for name in "code", "conf":
+            p.put("app/" + name, "3")
+        p.swarm("up", "--accept", "data:files")
+        check(sh(p, "web", "cat /app/code; echo -n 3 >/app/conf") == "2", "a part has arrived")
+        p.swarm("up")
+        check(sh(p, "web", "cat /app/code") == "3", "the rest has not arrived")
+        p.swarm("problems")
+        shutil.rmtree(p.path("app/photos"))
+        check_in("./app/photos is missing or empty here", p.swarm("up"))
+        sh(p, "web", "cat /app/photos/a")
+
+
+@long
+def test_swarm_compose_mounts_the_real_paths_of_a_project_on_its_host():
+    with Cluster(managers=1) as c:
+        m, p = c.hosts[0], shop(c, {"site/page": "1"})
+        project = {"volumes": {"db": {}}, "services": {"web": service("./site:/site:ro", "./data:/d", "db:/db")}}
+        p.put("compose.yml", json.dumps({"x-swarm-meaning": "compose", **project}))
+        p.swarm("compose", "up", "-d")
+        before = live(m)
+        p.put("site/page", "2")
+        check(sh(p, "web", "echo -n rows >/d/f; cat /site/page") == "2" and p.get("data/f") == "rows", "copies")
+        check_in("swarm.protect:true", m.swarm("service", "inspect", "-f", "{{.Spec.Labels}}", "shop_web"))
+        p.swarm("up")
+        check(live(m) == before, "another command has changed the stack")
+        p.put("compose.yml", json.dumps({"x-swarm-meaning": "compose", "x-protect": True, **project}))
+        p.swarm("compose", "up", "-d")
+        check(mount_types(m, "shop_web") == {"volume"} and sh(p, "web", "cat /d/f") == "rows", "the protection")

@@ -1,0 +1,127 @@
+/* seeds.h - a host with one folder that gets seeds. */
+#ifndef TEST_UNIT_EXEC_MOUNT_SEEDS_H
+#define TEST_UNIT_EXEC_MOUNT_SEEDS_H
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "core/base/str.h"
+#include "exec/mount/seeds.h"
+#include "exec/os/fs.h"
+#include "test/t.h"
+
+struct host {
+	struct arena a;
+	const char *root, *path;
+	struct parcel_notes notes; /* of the next seed */
+};
+
+/* In memory, syncs cost nothing. */
+static struct host
+host_new(void)
+{
+	struct host h = { 0 };
+
+	h.root = mkdtemp(arena_strdup(&h.a, "/dev/shm/swarm-seeds.XXXXXX"))
+			 ?: mkdtemp(arena_strdup(&h.a,
+						 "/tmp/swarm-seeds.XXXXXX"));
+	OK(h.root != NULL);
+	h.path = arena_printf(&h.a, "%s/projects/shop/conf", h.root);
+	return h;
+}
+
+static void
+host_fini(struct host *h)
+{
+	struct err e;
+
+	EQ(fs_remove_tree(h->root, &e), 0);
+	arena_fini(&h->a);
+}
+
+/* Reads "a=1 d d/b=2": files, and folders without "=". */
+static struct parcel
+seed_of(struct host *h, const char *text)
+{
+	struct parcel p = { .notes = h->notes };
+	char *rest = arena_strdup(&h->a, text), *word;
+
+	*array_push(&p.files, &h->a) =
+		(struct parcel_file){ "", PARCEL_FOLDER, 0755,
+				      .is_users = true };
+	while ((word = strsep(&rest, " ")) != NULL && *word != '\0') {
+		const char *name = strsep(&word, "=");
+
+		*array_push(&p.files, &h->a) = (struct parcel_file){
+			arena_printf(&h->a, "/%s", name),
+			word != NULL ? PARCEL_FILE : PARCEL_FOLDER, 0755,
+			.data = { (const uint8_t *)word,
+				  word != NULL ? strlen(word) : 0 },
+			.is_users = true
+		};
+	}
+	return p;
+}
+
+/* Returns the conflict, which the host must have foretold; or "". */
+static const char *
+sow_files(struct host *h, struct parcel p)
+{
+	const struct parcel digests = seed_digests(&p, &h->a);
+	struct seeds_job j = { &(struct order){ .root = h->root },
+			       &p,
+			       { geteuid(), .gid = getegid() },
+			       .a = &h->a };
+	owned(buf_fini) struct buf packed = { 0 };
+	struct seed_answer told;
+	struct err e;
+
+	parcel_pack(&digests, &packed);
+	EQ(seeds_answer(h->root,
+			&(struct seed_question){
+				h->path, .digests = { (uint8_t *)packed.p,
+						      packed.len } },
+			&h->a, &told, &e),
+	   0);
+	p.notes.serial = ++h->notes.serial;
+	EQ(seeds_write(&j, h->path, &e), 0);
+	EQ_STR(str_or(j.conflict, ""), str_or(told.conflict, ""));
+	return str_or(j.conflict, "");
+}
+
+static const char *
+sow(struct host *h, const char *text)
+{
+	return sow_files(h, seed_of(h, text));
+}
+
+static const char *
+at(struct host *h, const char *name)
+{
+	return arena_printf(&h->a, "%s/%s", h->path, name);
+}
+
+static void
+put(struct host *h, const char *name, const char *text)
+{
+	char *folder = arena_strdup(&h->a, at(h, name));
+	struct err e;
+
+	*strrchr(folder, '/') = '\0';
+	EQ(fs_mkdirs(folder, 0755, &e), 0);
+	EQ(fs_write(at(h, name), text, strlen(text), 0644, &e), 0);
+}
+
+static const char *
+get(struct host *h, const char *name)
+{
+	owned(buf_fini) struct buf text = { 0 };
+	struct err e;
+
+	return fs_read(at(h, name), 100, &text, &e) < 0
+		       ? "-"
+		       : arena_strdup(&h->a, buf_cstr(&text));
+}
+
+#endif

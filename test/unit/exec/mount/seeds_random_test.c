@@ -1,0 +1,184 @@
+/*
+ * seeds_random_test.c - a user and a service change files at random, between
+ * deployments and rollbacks. No file of the service is lost, no database is
+ * mixed, and all other files follow the project.
+ */
+#include "core/base/rand.h"
+#include "test/unit/exec/mount/seeds.h"
+
+#define SEEDS 60
+#define STEPS 50
+
+/* Each run of the server changes data/control and some tables. SQLite writes
+ * either to its journal, or to the database. */
+static const char *const names[] = {
+	"a",	   "b",	      "lib/c",	 "lib/d", "data/control",
+	"data/t1", "data/t2", "data/t3", "s.db",  "s.db-wal"
+};
+enum { CODE = 0, SERVER = 4, SQLITE = 8, FILES = ARRAY_LEN(names) };
+
+/* The content of each file; 0: it is missing. */
+struct files {
+	unsigned v[FILES];
+};
+
+struct world {
+	struct host h;
+	uint64_t rand;
+	unsigned stamp;
+	struct files client, disk, history[STEPS + 1];
+	unsigned deployed;
+	bool by_service[FILES]; /* it has written the present content */
+	bool is_touched[FILES]; /* it has ever changed or removed the file */
+	unsigned merges, conflicts;
+};
+
+static unsigned
+pick(struct world *w, unsigned count)
+{
+	return (unsigned)(rand_next(&w->rand) % count);
+}
+
+static void
+change(struct world *w, struct files *x)
+{
+	switch (pick(w, 4)) {
+	case 0:
+		x->v[SERVER] = ++w->stamp;
+		x->v[SERVER + 1 + pick(w, 3)] = pick(w, 4) ? ++w->stamp : 0;
+		break;
+	case 1:
+		if (x->v[SQLITE] != 0 && pick(w, 2)) {
+			x->v[SQLITE + 1] = ++w->stamp;
+			break;
+		}
+		x->v[SQLITE] = ++w->stamp;
+		x->v[SQLITE + 1] = 0;
+		break;
+	default:
+		x->v[CODE + 1 + pick(w, 3)] = pick(w, 3) ? ++w->stamp : 0;
+	}
+}
+
+static void
+service_writes(struct world *w)
+{
+	const struct files before = w->disk;
+
+	change(w, &w->disk);
+	for (size_t i = 0; i < FILES; i++) {
+		if (before.v[i] == w->disk.v[i])
+			continue;
+		w->is_touched[i] = true;
+		w->by_service[i] = w->disk.v[i] != 0;
+		if (w->by_service[i])
+			put(&w->h, names[i],
+			    arena_printf(&w->h.a, "%u", w->disk.v[i]));
+		else
+			EQ(unlink(at(&w->h, names[i])), 0);
+	}
+}
+
+static const char *
+text_of(struct world *w, const struct files *x)
+{
+	const char *text = "", *folder = "";
+
+	for (size_t i = 0; i < FILES; i++) {
+		const int len = (int)strcspn(names[i], "/");
+
+		if (x->v[i] == 0)
+			continue;
+		if (names[i][len] == '/' &&
+		    strncmp(folder, names[i], (size_t)len) != 0)
+			text = arena_printf(&w->h.a, "%s%.*s ", text, len,
+					    folder = names[i]);
+		text = arena_printf(&w->h.a, "%s%s=%u ", text, names[i],
+				    x->v[i]);
+	}
+	return text;
+}
+
+static bool
+agree(const struct files *x, const struct files *y, size_t from, size_t to)
+{
+	return memcmp(x->v + from, y->v + from, (to - from) * sizeof(*x->v)) ==
+	       0;
+}
+
+static void
+deploy(struct world *w, const struct files *x)
+{
+	const struct files before = w->disk;
+	const bool has_conflict = *sow(&w->h, text_of(w, x)) != '\0';
+	const struct files *now = &w->disk;
+
+	for (size_t i = 0; i < FILES; i++) {
+		w->disk.v[i] =
+			(unsigned)strtoul(get(&w->h, names[i]), NULL, 10);
+		if (w->by_service[i] || has_conflict)
+			EQ(now->v[i], before.v[i]);
+	}
+	OK(agree(now, &before, SERVER, SQLITE) ||
+	   agree(now, x, SERVER, SQLITE));
+	OK(agree(now, &before, SQLITE, FILES) || agree(now, x, SQLITE, FILES));
+	for (size_t i = CODE; i < SERVER && !has_conflict; i++) {
+		const bool may_be_spared =
+			i >= 2 && x->v[2] == 0 && x->v[3] == 0 &&
+			(w->is_touched[2] || w->is_touched[3]);
+
+		if (!w->is_touched[i] && !may_be_spared)
+			EQ(now->v[i], x->v[i]);
+	}
+	w->conflicts += has_conflict;
+	w->merges += !agree(now, &before, 0, FILES);
+}
+
+static void
+step(struct world *w)
+{
+	const unsigned kind = pick(w, 16);
+
+	if (kind < 4) {
+		change(w, &w->client);
+	} else if (kind < 6) {
+		w->client.v[CODE] = ++w->stamp;
+	} else if (kind < 7) { /* a new checkout */
+		memset(w->client.v + SERVER, 0,
+		       (pick(w, 2) ? FILES - SERVER : SQLITE - SERVER) *
+			       sizeof(*w->client.v));
+	} else if (kind < 8) { /* the user reverts to an earlier version */
+		w->client = w->history[pick(w, w->deployed)];
+	} else if (kind < 10) {
+		service_writes(w);
+	} else if (kind < 14) {
+		w->history[w->deployed++] = w->client;
+		deploy(w, &w->client);
+	} else {
+		deploy(w, &w->history[pick(w, w->deployed)]);
+	}
+}
+
+T(no_history_loses_a_file_of_the_service_or_mixes_a_database)
+{
+	unsigned merges = 0, conflicts = 0;
+
+	for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+		struct world w = { host_new(), .rand = seed };
+
+		T_ROW(arena_printf(&w.h.a, "seed %llu",
+				   (unsigned long long)seed));
+		w.client.v[CODE] = ++w.stamp;
+		for (unsigned i = pick(&w, 12); i > 0; i--)
+			change(&w, &w.client);
+		w.history[w.deployed++] = w.client;
+		deploy(&w, &w.client);
+		for (int i = 0; i < STEPS; i++)
+			step(&w);
+		merges += w.merges;
+		conflicts += w.conflicts;
+		T_ROW("all");
+		host_fini(&w.h);
+	}
+	OK(merges > 3 * SEEDS && conflicts > SEEDS);
+}
