@@ -313,9 +313,9 @@ void agent_evict(struct agent *a, const char *task_id, struct now now);
 uint64_t agent_protected_starts(const struct agent *a);
 /* The tasks of such services that have not ended. */
 struct agent_tasks agent_protected(const struct agent *a, struct arena *arena);
-/* Sets task_status.strays of such a task. */
-void agent_strays(struct agent *a, const char *task_id,
-		  const struct strings *folders, struct now now);
+/* Sets task_status.layer of such a task. */
+void agent_layer(struct agent *a, const char *task_id,
+		 const struct layer_dirs *dirs, struct now now);
 
 /* Stops and removes all tasks, for "swarm leave". agent_is_empty() returns true
  * when none is left but those that are kept. */

@@ -142,7 +142,7 @@ struct local_task {
 	uint64_t ns_born;      /* and the start time of that */
 	bool lets_go;	       /* RUNNING: it waits for its followers to stop */
 	bool drained;	       /* no node sends it new connections */
-	uint8_t stray_changes; /* each has taken room in the arena */
+	uint8_t layer_changes; /* each has taken room in the arena */
 	uint64_t drain_ms; /* RUNNING: stop it then; UINT64_MAX: not draining */
 	/* tasks that the runner found when the daemon started */
 	enum runner_phase found;

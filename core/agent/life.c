@@ -11,6 +11,7 @@
 #include "core/codec/strings.h"
 #include "core/model/naming.h"
 #include "core/base/mem.h"
+#include "core/model/stack/protect.h"
 #include "core/protocol/stack.h"
 
 void
@@ -86,6 +87,8 @@ life_order_remove(struct agent *a, struct local_task *lt)
 	o->keep_files = lt->comes_back || lt->keeps || lt->spares_layer;
 	o->keep_log = lt->task != NULL && !str_empty(lt->task->service_id) &&
 		      !a->leaving && !o->keep_files;
+	o->keep_layer = o->keep_log && !lt->is_evicted &&
+			protect_is_on(&lt->task->service_labels);
 	if (o->keep_log)
 		o->names = prepare_names(a, lt, &a->out_arena);
 }

@@ -111,6 +111,7 @@ struct runner_order {
 	bool keep_files;
 	/* REMOVE: keep its log (kept_logs.h) as that of names.service_name */
 	bool keep_log;
+	bool keep_layer; /* with keep_log: see exec/runner/kept_layer.h */
 	/* FREEZE: halt them */
 	bool frozen;
 	/* DROP: names */

@@ -27,8 +27,10 @@ struct compose_project {
 	struct reading reading; /* compose_convert() adds to it */
 	struct service_list deployed;
 	struct variables variables; /* that the files use */
-	struct strings left_out;    /* services that no profile selects */
-	struct strings profiles;    /* all that the files name */
+	/* Identifies the directory, if the name is taken from it; or NULL. */
+	const char *origin;
+	struct strings left_out; /* services that no profile selects */
+	struct strings profiles; /* all that the files name */
 	struct kvs switches; /* COMPOSE_REMOVE_ORPHANS and the like, if set */
 };
 
@@ -73,6 +75,7 @@ struct compose_input {
 	const char *(*level)(void *ctx, const char *stack, struct arena *a);
 	bool is_compose; /* unless the files or the deployed stack say otherwise
 			  */
+	bool declared_jobs_only; /* the name of a service makes it no job */
 	/* Returns whether volumes of a stack exist. May be NULL. */
 	bool (*has_volumes)(void *ctx, const char *stack);
 	/* Fills ret, in a. NULL: bind mounts stay as they are written. */

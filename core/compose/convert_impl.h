@@ -116,7 +116,8 @@ int convert_binds(struct convert *c);
 /* Gives all services the level of the stack. Comes before convert_binds(). */
 int convert_level(struct convert *c);
 /* In a protected stack, a new service with the name of a migration becomes a
- * job, so that a deployment waits for its result. */
+ * job, so that a deployment waits for its result. Otherwise it is marked as a
+ * step (struct stack_service). */
 void convert_migrations(struct convert *c);
 
 #endif

@@ -13,7 +13,6 @@
 #include "core/compose/convert_impl.h"
 #include "core/model/cert_labels.h"
 #include "core/model/naming.h"
-#include "core/model/stack/step.h"
 
 /* ---- image --------------------------------------------------------------- */
 
@@ -110,72 +109,6 @@ set_mode(const struct convert *c, const struct cursor *p,
 			enum_name(&mode_names, mode));
 	make_mode(mode, replicas, c->a, &s->mode);
 	return 0;
-}
-
-/* Such a container only waits for "exec". */
-static bool
-is_idle(const struct container_spec *c)
-{
-	const struct strings *words =
-		c->command.count > 0 ? &c->command : &c->args;
-
-	return words->count > 0 &&
-	       (str_eq(words->v[0], "sleep") || str_eq(words->v[0], "tail"));
-}
-
-static bool
-is_migration(const struct doc *d, const struct service_spec *s)
-{
-	static const char *const of_servers[] = { "deploy",	 "expose",
-						  "healthcheck", "network_mode",
-						  "ports",	 "scale",
-						  "tty",	 "x-routes" };
-
-	for (size_t i = 0; i < ARRAY_LEN(of_servers); i++)
-		if (doc_get(d, of_servers[i]) != NULL)
-			return false;
-	return step_by_name(s->name) == ENDING_YES &&
-	       restart_condition_of(&s->task) != RESTART_ANY &&
-	       s->update == NULL && s->rollback == NULL &&
-	       !is_idle(s->task.container);
-}
-
-/* As in Compose, a failed migration is not repeated unasked. */
-static void
-make_job(const struct convert *c, const struct cursor *p,
-	 struct service_spec *s)
-{
-	if (mode_of(s) == MODE_REPLICATED) {
-		if (c->in->project != NULL &&
-		    deployed_service(&c->in->project->deployed, s->name) !=
-			    NULL)
-			return;
-		convert_notice(c, p,
-			       "by its name it is a job, whose end is awaited; "
-			       "a server needs \"restart: always\", after "
-			       "\"swarm service rm %s\"",
-			       s->name);
-		s->mode.replicated = NULL;
-		make_mode(MODE_REPLICATED_JOB, (struct opt_u64){ 0 }, c->a,
-			  &s->mode);
-	}
-	if (doc_get(p->d, "restart") == NULL)
-		s->task.restart->condition = RESTART_NONE;
-}
-
-void
-convert_migrations(struct convert *c)
-{
-	struct cursor all;
-
-	if (c->level < PROTECT_ON || !fill_get(&c->top, "services", &all))
-		return;
-	for (uint32_t i = 0; i < c->stack->services.count; i++) {
-		const struct cursor p = cursor_below(&all, &all.d->v[i]);
-
-		if (is_migration(p.d, &c->stack->services.v[i].spec))
-			make_job(c, &p, &c->stack->services.v[i].spec);
-	}
 }
 
 /* ---- dependencies -------------------------------------------------------- */

@@ -1,6 +1,7 @@
 /* wording.c - see wording.h. */
 #include "core/compose/wording.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "core/base/str.h"
@@ -155,23 +156,71 @@ wording_of(const struct stack_field *f, struct arena *a)
 	return ret;
 }
 
+/* The fields whose values are printed. All others may have a password, so a new
+ * field is hidden until it is listed here. */
+/* clang-format off */
+static const char public_fields[] =
+	" Address Aliases Allow AllowCluster AppArmor Architecture Attachable "
+	"AuxiliaryAddresses BindOptions BlkioDeviceReadBps "
+	"BlkioDeviceReadIOps BlkioDeviceWriteBps BlkioDeviceWriteIOps "
+	"BlkioWeight BlkioWeightDevice CapabilityAdd CapabilityDrop Certs "
+	"CgroupPermissions CgroupnsMode Compress Condition Config ConfigFrom "
+	"ConfigID ConfigName ConfigOnly Configs Consistency Constraints "
+	"ContainerID ContainerSpec Content Count CpuPeriod CpuQuota CpuShares "
+	"CpusetCpus CpusetMems CreateMountpoint CredentialSpec DNSConfig "
+	"Delay Deny DeviceCgroupRules DeviceIDs DeviceRequests Devices Dir "
+	"Disable DiscreteResourceSpec Driver DriverConfig EnableIPv4 "
+	"EnableIPv6 EndpointSpec ErrorPages FailureAction File Flags "
+	"ForceUpdate GID Gateway GenericResources Global GlobalJob Groups "
+	"Hard Healthcheck Host HostConfig HostIP Hostname Hosts IPAM IPRange "
+	"Image Ingress Init Internal Interval IpcMode Isolation KeepPassword "
+	"Kind Level Limits Links LogDriver MaxAttempts MaxBody MaxConcurrent "
+	"MaxFailureRatio MaxReplicas MemoryBytes MemoryReservation "
+	"MemorySwappiness MeshPort Mode Monitor Mounts Name NamedResourceSpec "
+	"Nameservers NanoCPUs NetworkAttachmentSpec Networks NoCopy "
+	"NoNewPrivileges NonRecursive OS OomKillDisable OomScoreAdj OpenStdin "
+	"Order Parallelism Parcel Path PathInContainer PathOnHost PidMode "
+	"Pids Placement Platforms Port Ports Preferences Privileged "
+	"Privileges Profile Propagation Protocol ProxyProtocol PublishMode "
+	"PublishedPort Rate RateLimit ReadOnly ReadOnlyForceRecursive "
+	"ReadOnlyNonRecursive Redirect RedirectPath RedirectStatus Registry "
+	"Replicas Replicated ReplicatedJob Reservations Resources "
+	"RestartPolicy Retries Role RollbackConfig Routes Runtime "
+	"SELinuxContext Scope Search Seccomp SecretID SecretName Secrets Seed "
+	"Service SizeBytes Soft Source Spread SpreadDescriptor StartInterval "
+	"StartPeriod Sticky StopGracePeriod StopSignal Strip Subnet Subpath "
+	"SwapBytes Sysctls TLS TTY Target TargetPort TaskTemplate Templating "
+	"Timeout TmpfsOptions TotalCompletions Type UID UTSMode Ulimits "
+	"UpdateConfig User Users Value VirtualIP VolumeOptions Weight Window ";
+/* clang-format on */
+
+/* Our labels are settings, except for those that have a command. */
+static bool
+is_public_label(const char *key)
+{
+	return str_starts(key, "[com.docker.") ||
+	       (str_starts(key, "[swarm.") && strstr(key, "before") == NULL &&
+		strstr(key, "after") == NULL && strstr(key, "drill") == NULL);
+}
+
 /* A list whose order has changed comes whole. */
 bool
 wording_is_private(const struct stack_field *f)
 {
-	static const char *const parts[] = {
-		".Env",	    ".Args",	  ".Command", ".Test",	  "Labels",
-		"Options[", "DriverOpts", "Headers",  ".Forward", "Annotations"
-	};
-	const char *path = str_or(f->path, "");
+	for (const char *at = str_or(f->path, ""); *at != '\0';) {
+		const size_t len = strcspn(at, ".[");
+		char name[64];
 
-	if (strstr(path, "Labels[com.docker.") != NULL ||
-	    (strstr(path, "Labels[swarm.") != NULL &&
-	     strstr(path, "before") == NULL && strstr(path, "after") == NULL &&
-	     strstr(path, "drill") == NULL))
-		return false;
-	for (size_t i = 0; i < ARRAY_LEN(parts); i++)
-		if (strstr(path, parts[i]) != NULL)
+		snprintf(name, sizeof(name), " %.*s ", (int)len, at);
+		if (str_eq(name, " Labels "))
+			return !is_public_label(at + len);
+		if (strstr(public_fields, name) == NULL)
 			return true;
+		at += len;
+		if (*at == '[')
+			at = strstr(at, "].") != NULL ? strstr(at, "].") + 1
+						      : "";
+		at += *at == '.';
+	}
 	return str_starts(str_or(f->to, ""), "[{");
 }

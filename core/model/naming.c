@@ -310,3 +310,11 @@ container_words(const struct container_spec *c, struct strings *entrypoint,
 	if (c->args.count > 0 || (c->command.count > 0 && !removes))
 		*cmd = c->args;
 }
+
+bool
+container_has_check(const struct container_spec *c)
+{
+	return c != NULL && c->healthcheck != NULL &&
+	       c->healthcheck->test.count > 0 &&
+	       !str_eq(c->healthcheck->test.v[0], "NONE");
+}

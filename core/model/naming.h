@@ -141,4 +141,7 @@ const char *image_ref_familiar(const struct image_ref *r, struct arena *a,
 #define NODE_ADDR_MAX (IP_TEXT_MAX + 8)
 bool node_gossip_addr(const struct node_object *o, char ret[NODE_ADDR_MAX]);
 
+/* Returns whether the spec has a health check; its image may have one, too. */
+bool container_has_check(const struct container_spec *c);
+
 #endif

@@ -459,6 +459,8 @@ TYPE(service, "Service",
 	PTR(previous_pin, "PreviousPin", 22, INTERNAL, image_pin),
 	I64(retry_at, "RetryAt", 23, INTERNAL),
 	STRINGS(unnamed, "Unnamed", 90, INTERNAL | SINCE(RELEASE_0_4)),
+	BOOL(is_step, "IsStep", 120, INTERNAL),
+	STRING(origin, "Origin", 121, OMIT),
 	TIME(stopped_at, "StoppedAt", 91, OMIT | SINCE(RELEASE_0_4)),
 	BOOL(moving_restarts, "MovingRestarts", 150, INTERNAL),
 	BOOL(previous_never_ran, "PreviousNeverRan", 92, INTERNAL),
@@ -479,6 +481,13 @@ LOCAL_TYPE(container_status, "ContainerStatus",
 #define THIS struct port_status
 LOCAL_TYPE(port_status, "PortStatus",
 	LIST(ports, "Ports", 1, OMIT, port_config));
+#undef THIS
+
+#define THIS struct layer_dir
+TYPE(layer_dir, "LayerDir",
+	STRING(path, "Path", 1, 0),
+	U64(bytes, "Bytes", 2, 0),
+	U64(files, "Files", 3, 0));
 #undef THIS
 
 #define THIS struct task_status
@@ -503,7 +512,7 @@ TYPE(task_status, "TaskStatus",
 	BOOL(keeps_unnamed, "KeepsUnnamed", 91, INTERNAL),
 	BOOL(is_unproved, "IsUnproved", 92, INTERNAL),
 	STRING(conflict, "Conflict", 150, INTERNAL),
-	STRINGS(strays, "Strays", 93, INTERNAL),
+	LIST(layer, "Layer", 122, INTERNAL, layer_dir),
 	STRING(outdated, "Outdated", 94, INTERNAL),
 	STRING(hostname, "Hostname", 95, INTERNAL),
 	BOOL(lost, "Lost", 11, OMIT),

@@ -174,6 +174,10 @@ struct service {
 	/* Not 0: a user stopped it then, and it gets no task until it is
 	 * started. See core/manager/stop.c. */
 	int64_t stopped_at;
+	/* internal: a plain service whose tasks end like those of a job; see
+	 * struct stack_service */
+	bool is_step;
+	const char *origin; /* as in struct stack, at its last change */
 	/* internal: by slot, the host names that differ from the derived ones;
 	 * see core/model/stack/hostname.h */
 	struct kvs hostnames;
@@ -208,6 +212,15 @@ struct container_status {
 struct port_status {
 	LIST_OF(struct port_config) ports;
 };
+/* Files outside of volumes: see core/model/stack/layer.h. */
+struct layer_dir {
+	const char *path; /* in the container; it contains them all */
+	uint64_t bytes, files;
+};
+struct layer_dirs {
+	struct layer_dir *v;
+	uint32_t count;
+};
 struct task_status {
 	int64_t timestamp; /* by the worker's clock */
 	int state;	   /* enum task_state */
@@ -236,9 +249,9 @@ struct task_status {
 	 * see core/protocol/volume/unnamed.h. */
 	struct strings unnamed;
 	bool keeps_unnamed;
-	struct strings strays; /* folders: see core/protect/strays.h */
-	const char *outdated;  /* a file that is older in a volume than in the
-				  image */
+	struct layer_dirs layer; /* of a protected task; largest first */
+	const char *outdated;	 /* a file that is older in a volume than in the
+				    image */
 	/* A project file that was changed on both sides, so that the node has
 	 * not updated its directory: see core/protocol/volume/seed.h. */
 	const char *conflict;
@@ -297,6 +310,7 @@ struct holds {
 	struct hold *v;
 	uint32_t count;
 };
+extern const struct type layer_dir_type;
 extern const struct type hold_type;
 
 /* When a container without a service is started again. */

@@ -3,7 +3,7 @@
 
 #include "core/base/str.h"
 #include "core/model/compose_names.h"
-#include "core/protect/strays.h"
+#include "core/protect/layers.h"
 
 const char *
 protect_remembered(const struct state *s, const char *stack)
@@ -44,7 +44,7 @@ static const struct control_handler handlers[] = {
 
 const struct feature protect_feature = {
 	.name = "protect",
-	.part = &strays_part,
+	.part = &layers_part,
 	.handlers = handlers,
 	.complete_service = keep_level,
 };

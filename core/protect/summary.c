@@ -10,8 +10,13 @@
 #include "core/manager/homes/backed_up.h"
 #include "core/manager/homes/stay.h"
 #include "core/model/compose_names.h"
+#include "core/model/naming.h"
+#include "core/model/status.h"
 #include "core/protect/protect.h"
+#include "core/protocol/volume/unnamed.h"
 #include "core/state/tags.h"
+
+#define LAYER_SHOWN_BYTES 4096 /* less than the smallest SQLite database */
 
 /* clang-format off */
 #define THIS struct summary
@@ -69,6 +74,32 @@ add_sites(struct homes_view *v, struct summary *to)
 		     i < all.count && str_eq(service_stack(s), to->stack); i++)
 			strings_add(&to->sites, &v->arena,
 				    route_url(&all.v[i], &v->arena));
+	}
+}
+
+/* Names the task with the most, for each service. */
+static void
+add_layers(struct homes_view *v, struct summary *to)
+{
+	tags_each (struct service, s, v->state, SERVICES_OF_STACK, to->stack) {
+		const struct task_span all =
+			state_tasks_of_service(v->state, s->head.id);
+		struct layer_sum most = { 0 };
+
+		for (size_t i = 0; i < all.count && s->job == NULL; i++) {
+			const struct layer_sum sum = unnamed_unkept_files(
+				all.v[i], &s->spec.labels, &v->arena);
+
+			if (task_is_wanted(all.v[i]) && sum.bytes > most.bytes)
+				most = sum;
+		}
+		if (most.bytes >= LAYER_SHOWN_BYTES)
+			strings_add(
+				&to->host, &v->arena,
+				arena_printf(&v->arena,
+					     "%s loses %s outside of volumes",
+					     s->spec.name,
+					     layer_text(&most, &v->arena)));
 	}
 }
 
@@ -238,6 +269,7 @@ describe(struct homes_view *v, struct summary *to)
 					     "its volume %s has no standby, "
 					     "because the service is global",
 					     data.snapshots.v[i].name));
+	add_layers(v, to);
 	strings_add(&to->version, a,
 		    version_text(v, to->stack, written.count > 0));
 	if (written.count > 0)
@@ -249,8 +281,9 @@ describe(struct homes_view *v, struct summary *to)
 				a, "%s may be lost: see \"swarm volume risks\"",
 				data.uncovered.v[i]));
 	if (to->all_hosts.count == 0)
-		strings_add(&to->all_hosts, a,
-			    "its tasks have used no data: swarm up");
+		strings_add(
+			&to->all_hosts, a,
+			"no volumes are mounted; to deploy it again: swarm up");
 }
 
 /* A preview has the level of its source, of which its deployer may know no

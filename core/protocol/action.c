@@ -87,6 +87,7 @@ static const char *const actions[OP_END] = {
 	[OP_VOLUME_REMOVE] = "volume rm",
 	[OP_VOLUME_PRUNE] = "volume prune",
 	[OP_VOLUME_EXPORT] = "volume export",
+	[OP_SERVICE_LAYERS] = "service recover",
 	[OP_VOLUME_IMPORT] = "volume import",
 	[OP_VOLUME_CLONE] = "volume clone",
 	[OP_VOLUME_MOVE] = "volume move",

@@ -50,6 +50,20 @@ LOCAL_TYPE(files_left, "FilesLeft",
 	LIST(binds, "Binds", 5, OMIT, mount));
 #undef THIS
 
+#define THIS struct layer_row
+LOCAL_TYPE(layer_row, "Layer",
+	STRING(task_id, "TaskID", 1, 0),
+	BOOL(is_running, "Running", 2, 0),
+	TIME(written_at, "WrittenAt", 3, 0),
+	STRING(summary, "Summary", 4, 0),
+	LIST(dirs, "Directories", 5, 0, layer_dir));
+#undef THIS
+
+#define THIS struct layer_rows
+TYPE(layer_rows, "Layers",
+	LIST(all, "Layers", 1, 0, layer_row));
+#undef THIS
+
 #define THIS struct files_order
 TYPE(files_order, "FilesOrder",
 	STRING(run, "Run", 1, 0),
@@ -64,6 +78,9 @@ TYPE(files_order, "FilesOrder",
 	BYTES(typed, "Typed", 10, OMIT),
 	PTR(left, "Left", 11, OMIT, files_left),
 	STRING(volume, "Volume", 12, OMIT),
+	STRING(root, "Root", 120, OMIT),
+	STRINGS(running, "Running", 121, OMIT),
+	STRINGS(ended, "Ended", 122, OMIT),
 	BOOL(fills, "Fills", 14, OMIT),
 	STRING(refusal, "Refusal", 15, OMIT),
 	BOOL(created, "Created", 13, OMIT));

@@ -95,9 +95,24 @@ struct files_order {
 	uint64_t body_len;	 /* or HTTP_CHUNKED */
 	struct bytes typed;	 /* the first bytes of the body */
 	struct files_left *left; /* NULL: it runs, or its image is gone */
+	/* OP_SERVICE_LAYERS. container is the service's name, and task_id the
+	 * beginning of an ID; without that, the layers are listed. */
+	const char *root;
+	struct strings running, ended; /* its tasks that have a container */
 };
 
-extern const struct type files_order_type, exec_message_type;
+/* The answer to OP_SERVICE_LAYERS without a task. */
+struct layer_row {
+	const char *task_id, *summary;
+	bool is_running;
+	int64_t written_at;
+	struct layer_dirs dirs;
+};
+struct layer_rows {
+	LIST_OF(struct layer_row) all;
+};
+
+extern const struct type layer_rows_type, files_order_type, exec_message_type;
 extern const struct type exec_config_type, exec_start_type, exec_order_type,
 	forward_order_type;
 

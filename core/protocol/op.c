@@ -390,6 +390,8 @@ static const struct op_row rows[] = {
 		ROW(VOLUMES, ASKED, HOST, NEVER, WORKS), ABOUT(NODE) },
 	[OP_VOLUME_EXPORT] = { ROUTES("GET /volumes/{id}/export"),
 		ROW(FILES, ASKED, NOTHING, NEVER, WORKS), ABOUT(NODE) },
+	[OP_SERVICE_LAYERS] = { ROUTES("GET /services/{id}/layers"),
+		ROW(FILES, ASKED, NOTHING, NEVER, WORKS), ABOUT(NODE) },
 	[OP_VOLUME_IMPORT] = { ROUTES("PUT /volumes/{id}/import"),
 		ROW(FILES, ASKED, HOST, NEVER, WORKS), RAW_BODY,
 		ABOUT(NODE) },

@@ -244,6 +244,8 @@ enum op {
 	/* core/history */
 	OP_STACK_PROGRESS = 195,
 	OP_STACK_CANCEL = 196,
+	/* net/daemon/api/files.c */
+	OP_SERVICE_LAYERS = 197,
 	OP_END /* one more than the last operation */
 };
 

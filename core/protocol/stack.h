@@ -65,6 +65,8 @@ struct stack_service {
 	 * their names are made of, and their paths. */
 	const char *id;
 	struct strings unnamed;
+	/* It is no job, but its tasks end, and changes wait for that. */
+	bool is_step;
 	/* For a new service whose data exists already: as in struct service. */
 	struct kvs hostnames;
 	bool recreates; /* replace its tasks, even if nothing has changed */
@@ -82,6 +84,7 @@ struct stack {
 	/* Services that the body omits, but that are no orphans. */
 	struct strings spared;
 	struct variables *variables; /* NULL: the client does not tell them */
+	const char *origin; /* a hash of the project's directory; or NULL */
 };
 
 /* Finds a service by its name in the file, or by its whole name; or NULL. */

@@ -85,7 +85,8 @@ find_proxy_crashed(const struct search *s, const void *object,
 		"%sthis is listed for an hour; for the cause, see: swarm logs "
 		"%s",
 		strstr(t->spec.container->image, "alpine") != NULL
-			? "many logins at once crash Alpine's HAProxy, so run "
+			? "many logins at once may crash Alpine's HAProxy; if "
+			  "so, run "
 			  "\"swarm update --proxy-image " PROXY_IMAGE_DEFAULT
 			  "\"; "
 			: "",

@@ -19,6 +19,7 @@
 #include "exec/log/kept.h"
 #include "exec/mount/secret_files.h"
 #include "exec/os/fs.h"
+#include "exec/runner/kept_layer.h"
 #include "exec/runner/shim_proto.h"
 #include "exec/mount/volumes.h"
 #include "exec/os/clock.h"
@@ -201,6 +202,19 @@ keep_log(const char *root, const char *id, char *owner)
 			e.msg);
 }
 
+/* Nor does a layer. */
+static void
+keep_layer(const char *root, const char *id, const char *owner)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct err e;
+
+	if (kept_layer_add(root, arena_strndup(&a, owner, strcspn(owner, "/")),
+			   id, (uint64_t)(clock_wall_ns() / NS_PER_S), &e) < 0)
+		fprintf(stderr, "cannot keep the files of task %s: %s\n", id,
+			e.msg);
+}
+
 int
 cleanup_main(int argc, char **argv)
 {
@@ -232,6 +246,8 @@ cleanup_main(int argc, char **argv)
 	cleanup_release(&rt);
 	if (strcmp(argv[4], "keep") == 0)
 		return mark_as_ended(rt.dir) < 0;
+	if (argc == 6 && strcmp(argv[4], "retire") == 0)
+		keep_layer(argv[2], rt.id, argv[5]);
 	if (argc == 6)
 		keep_log(argv[2], rt.id, argv[5]);
 	return remove_files(rt.dir, argv[2], rt.id,

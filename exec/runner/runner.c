@@ -315,6 +315,7 @@ want_removal(struct runner_task *t, const struct runner_order *o)
 
 	t->remove_wanted = true;
 	t->keep_files = o->keep_files;
+	t->keep_layer = o->keep_layer;
 	if (!o->keep_log)
 		return;
 	buf_printf(&owner, "%s/%s/%s", str_or(o->names.service_name, ""),

@@ -90,6 +90,7 @@ runner_spawn_cleaner(struct runner_task *t, enum cleaner_mode mode)
 		c->runtime,
 		mode == CLEANER_KEEP ? "keep"
 		: t->keep_files	     ? "reset"
+		: t->keep_layer	     ? "retire"
 				     : "remove",
 		t->keep_log, /* if NULL, it ends the list */
 		NULL,

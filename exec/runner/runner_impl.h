@@ -71,6 +71,7 @@ struct runner_task {
 	/* Of the removal: "SERVICE/SERVICE_ID/SLOT"; NULL: the log goes, too.
 	 */
 	char *keep_log;
+	bool keep_layer;
 	bool reported_wait;
 	/* the shim was told to end, or no cleaner could be started */
 	ev_timer hung;

@@ -7,6 +7,7 @@
 #include "core/model/disk_space.h"
 #include "exec/log/kept.h"
 #include "exec/os/log.h"
+#include "exec/runner/kept_layer.h"
 #include "net/daemon/daemon.h"
 
 #define SOON_S 30.
@@ -79,7 +80,8 @@ run(struct log_tidy *t, struct strings ended)
 					     .ctx = t };
 	struct err e;
 
-	if (ended.count == 0 && !kept_any(order.root))
+	if (ended.count == 0 && !kept_any(order.root) &&
+	    !kept_layers_exist(order.root))
 		return;
 	t->runs = child_start(&t->d->children, &config, NULL, &e) == 0;
 	if (t->runs)
@@ -132,6 +134,6 @@ log_tidy_open(struct daemon *d)
 	t->d = d;
 	d->log_tidy = t;
 	ev_init(&t->timer, on_timer);
-	if (kept_any(d->options.root))
+	if (kept_any(d->options.root) || kept_layers_exist(d->options.root))
 		run_within(t, 0.);
 }

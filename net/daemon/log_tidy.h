@@ -1,7 +1,8 @@
 /*
- * log_tidy.h - starts "swarm log-tidy", which deletes kept logs that must go
- * (exec/log/kept.h): soon after tasks were removed, every hour, and at once
- * when the disk is nearly full. A host without such logs starts none.
+ * log_tidy.h - starts "swarm log-tidy", which deletes kept logs and layers
+ * that must go (exec/log/kept.h, exec/runner/kept_layer.h): soon after tasks
+ * were removed, every hour, and immediately when the disk is nearly full. A
+ * host that keeps nothing starts none.
  */
 #ifndef NET_DAEMON_LOG_TIDY_H
 #define NET_DAEMON_LOG_TIDY_H

@@ -12,7 +12,7 @@
 #include "core/protocol/user_keys.h"
 #include "test/sim/models.h"
 #include "core/evict/evict.h"
-#include "core/protect/strays.h"
+#include "core/protect/layers.h"
 
 #define TZIF_BLOCK_LEN 50
 #define TZIF_KINDS_AT 39
@@ -54,10 +54,10 @@ measure_scratches(struct host *h, const void *request, void *result)
 }
 
 static const char *
-find_strays(struct host *h, const void *request, void *result)
+measure_layers(struct host *h, const void *request, void *result)
 {
 	(void)h;
-	*(struct strays *)result = *(const struct strays *)request;
+	*(struct layers *)result = *(const struct layers *)request;
 	return NULL;
 }
 
@@ -68,7 +68,7 @@ static const struct {
 	{ &errand_call, ca_answer },
 	{ &delivery_call, receivers_answer },
 	{ &scratch_call, measure_scratches },
-	{ &strays_call, find_strays },
+	{ &layers_call, measure_layers },
 	{ &zone_call, read_zone },
 	{ &user_keys_call, team_write_keys },
 };

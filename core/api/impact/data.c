@@ -5,6 +5,7 @@
 #include "core/manager/homes/dependents.h"
 #include "core/manager/homes/stay.h"
 #include "core/model/naming.h"
+#include "core/model/status.h"
 #include "core/protocol/volume/untie.h"
 #include "core/model/stack/protect.h"
 #include "core/manager/homes/replace.h"
@@ -219,6 +220,24 @@ verdict_of_drop(struct appraisal *w, const struct use *u, bool is_elsewhere)
 		       : IMPACT_REFUSED;
 }
 
+/* The last measurement may be a minute old, but a service that has never come
+ * up has served nobody since. */
+static bool
+has_no_data(struct appraisal *w, const struct use *u)
+{
+	const struct task_span all =
+		state_tasks_of_service(w->v.state, u->from->head.id);
+	const struct volume_fact *f = homes_fact(&w->v, u->o);
+
+	if (f == NULL || u->from->fallback != NULL || all.count == 0 ||
+	    !(f->empty || (f->size_bytes.set && f->size_bytes.v == 0)))
+		return false;
+	for (size_t i = 0; i < all.count; i++)
+		if (all.v[i]->running_at != 0 || task_node_runs_it(all.v[i]))
+			return false;
+	return true;
+}
+
 static void
 judge(struct appraisal *w, const struct use *u)
 {
@@ -242,6 +261,8 @@ judge(struct appraisal *w, const struct use *u)
 			   ", %s can start on another host without its data, "
 			   "which stays in %s",
 			   name, u->what);
+	else if (has_no_data(w, u))
+		return;
 	else if (is_gone && next != NULL)
 		judge_successor(w, u, next);
 	else if (is_gone && (same != NULL ? str_eq(same->text, u->src->text)

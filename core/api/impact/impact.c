@@ -15,43 +15,47 @@ static const struct {
 	enum impact_kind kind;
 	enum object_type of;
 	impact_fn *find;
+	/* A FACT follows from what files declare and nodes measure. A HINT
+	 * rests on a name or a likeness, or on what a user may value. */
+	enum { FACT, HINT } basis;
 	enum { STOPS_SOME, STOPS_ALL } scope; /* see impact_add() */
 } finders[] = {
-	{ IMPACT_DATA, OBJECT_SERVICE, impact_on_protection, STOPS_ALL },
-	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_mounts, STOPS_SOME },
-	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_return, STOPS_SOME },
-	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_seeds, STOPS_SOME },
-	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_originals, STOPS_SOME },
-	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_renaming, STOPS_SOME },
-	{ IMPACT_DATA, OBJECT_SERVICE, impact_on_strays, STOPS_ALL },
-	{ IMPACT_DATA, OBJECT_VOLUME, impact_of_discard, STOPS_SOME },
-	{ IMPACT_DATA, OBJECT_FILL, impact_of_lost_writers, STOPS_ALL },
-	{ IMPACT_DATA, OBJECT_FILL, impact_of_fill_on_strays, STOPS_ALL },
-	{ IMPACT_DATA, OBJECT_NODE, impact_of_drain_on_strays, STOPS_ALL },
-	{ IMPACT_DATA, OBJECT_MOVE, impact_of_move_on_strays, STOPS_ALL },
-	{ IMPACT_DATA, OBJECT_BACKUP_JOB, impact_of_restore_on_strays,
+	{ IMPACT_DATA, OBJECT_SERVICE, impact_on_protection, FACT, STOPS_ALL },
+	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_mounts, FACT, STOPS_SOME },
+	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_return, FACT, STOPS_SOME },
+	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_seeds, FACT, STOPS_SOME },
+	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_originals, HINT, STOPS_SOME },
+	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_renaming, HINT, STOPS_SOME },
+	{ IMPACT_DATA, OBJECT_SERVICE, impact_on_layers, HINT, STOPS_SOME },
+	{ IMPACT_DATA, OBJECT_VOLUME, impact_of_discard, FACT, STOPS_SOME },
+	{ IMPACT_DATA, OBJECT_FILL, impact_of_lost_writers, FACT, STOPS_ALL },
+	{ IMPACT_DATA, OBJECT_NODE, impact_of_drain_on_layers, HINT,
+	  STOPS_SOME },
+	{ IMPACT_DATA, OBJECT_NODE, impact_of_node_removal, FACT, STOPS_SOME },
+	{ IMPACT_OTHERS, OBJECT_FILL, impact_of_fill, FACT, STOPS_ALL },
+	{ IMPACT_OTHERS, OBJECT_BACKUP_JOB, impact_of_restore, FACT,
 	  STOPS_ALL },
-	{ IMPACT_DATA, OBJECT_NODE, impact_of_node_removal, STOPS_SOME },
-	{ IMPACT_OTHERS, OBJECT_FILL, impact_of_fill, STOPS_ALL },
-	{ IMPACT_OTHERS, OBJECT_BACKUP_JOB, impact_of_restore, STOPS_ALL },
-	{ IMPACT_OTHERS, OBJECT_VOLUME, impact_of_choice, STOPS_ALL },
-	{ IMPACT_OTHERS, OBJECT_SERVICE, impact_of_namesake, STOPS_ALL },
-	{ IMPACT_OTHERS, OBJECT_SERVICE, impact_of_names, STOPS_SOME },
-	{ IMPACT_OTHERS, OBJECT_SERVICE, impact_of_addresses, STOPS_SOME },
-	{ IMPACT_OTHERS, OBJECT_SERVICE, impact_of_reach, STOPS_SOME },
-	{ IMPACT_WORK, OBJECT_SERVICE, impact_on_runs, STOPS_SOME },
-	{ IMPACT_WORK, OBJECT_NODE, impact_of_drain, STOPS_SOME },
-	{ IMPACT_WORK, OBJECT_TASK, impact_of_early_run, STOPS_SOME },
-	{ IMPACT_WORK, OBJECT_SERVICE, impact_on_rollback, STOPS_SOME },
-	{ IMPACT_WORK, OBJECT_TASK, impact_on_rollback, STOPS_SOME },
-	{ IMPACT_VALUE, OBJECT_SERVICE, impact_on_values, STOPS_SOME },
-	{ IMPACT_VALUE, OBJECT_SERVICE, impact_on_unnamed, STOPS_SOME },
-	{ IMPACT_VALUE, OBJECT_CONTENT, impact_on_secret, STOPS_SOME },
-	{ IMPACT_VALUE, OBJECT_SERVICE, impact_on_replicas, STOPS_SOME },
-	{ IMPACT_DOWNTIME, OBJECT_SERVICE, impact_on_uptime, STOPS_SOME },
-	{ IMPACT_DOWNTIME, OBJECT_SERVICE, impact_of_crowding, STOPS_SOME },
-	{ IMPACT_DOWNTIME, OBJECT_SERVICE, impact_of_checks, STOPS_SOME },
-	{ IMPACT_DOWNTIME, OBJECT_SERVICE, impact_of_modes, STOPS_SOME },
+	{ IMPACT_OTHERS, OBJECT_VOLUME, impact_of_choice, FACT, STOPS_ALL },
+	{ IMPACT_OTHERS, OBJECT_SERVICE, impact_of_namesake, FACT, STOPS_ALL },
+	{ IMPACT_OTHERS, OBJECT_SERVICE, impact_of_names, HINT, STOPS_SOME },
+	{ IMPACT_OTHERS, OBJECT_SERVICE, impact_of_addresses, FACT,
+	  STOPS_SOME },
+	{ IMPACT_OTHERS, OBJECT_SERVICE, impact_of_reach, FACT, STOPS_SOME },
+	{ IMPACT_WORK, OBJECT_SERVICE, impact_on_runs, FACT, STOPS_SOME },
+	{ IMPACT_WORK, OBJECT_SERVICE, impact_on_undeclared, HINT, STOPS_SOME },
+	{ IMPACT_WORK, OBJECT_NODE, impact_of_drain, FACT, STOPS_SOME },
+	{ IMPACT_WORK, OBJECT_TASK, impact_of_early_run, FACT, STOPS_SOME },
+	{ IMPACT_WORK, OBJECT_SERVICE, impact_on_rollback, FACT, STOPS_SOME },
+	{ IMPACT_WORK, OBJECT_TASK, impact_on_rollback, FACT, STOPS_SOME },
+	{ IMPACT_VALUE, OBJECT_SERVICE, impact_on_values, FACT, STOPS_SOME },
+	{ IMPACT_VALUE, OBJECT_SERVICE, impact_on_unnamed, HINT, STOPS_SOME },
+	{ IMPACT_VALUE, OBJECT_CONTENT, impact_on_secret, FACT, STOPS_SOME },
+	{ IMPACT_VALUE, OBJECT_SERVICE, impact_on_replicas, FACT, STOPS_SOME },
+	{ IMPACT_DOWNTIME, OBJECT_SERVICE, impact_on_uptime, FACT, STOPS_SOME },
+	{ IMPACT_DOWNTIME, OBJECT_SERVICE, impact_of_crowding, FACT,
+	  STOPS_SOME },
+	{ IMPACT_DOWNTIME, OBJECT_SERVICE, impact_of_checks, HINT, STOPS_SOME },
+	{ IMPACT_DOWNTIME, OBJECT_SERVICE, impact_of_modes, FACT, STOPS_SOME },
 };
 
 /* ---- for the finders ----------------------------------------------------- */
@@ -109,8 +113,10 @@ impact_add(struct appraisal *w, enum impact_verdict verdict, const char *object,
 	va_start(ap, fmt);
 	x.text = arena_vprintf(w->a, fmt, ap);
 	va_end(ap);
-	if (verdict == IMPACT_REFUSED && w->kind == IMPACT_OTHERS &&
-	    !may_accept(w, object))
+	if (w->is_hint)
+		x.verdict = IMPACT_TOLD;
+	else if (verdict == IMPACT_REFUSED && w->kind == IMPACT_OTHERS &&
+		 !may_accept(w, object))
 		x.verdict = IMPACT_FORBIDDEN;
 	else if ((verdict == IMPACT_WAITS || verdict == IMPACT_REFUSED) &&
 		 (is_accepted(w, kind) || is_accepted(w, x.name)))
@@ -224,6 +230,7 @@ check_turn(struct appraisal *w)
 	     r->op != OP_STACK_RESTORE))
 		return;
 	w->kind = IMPACT_WORK;
+	w->is_hint = false;
 	state_each (struct stack_entry, e, w->v.state, OBJECT_ENTRY)
 		if (str_eq(e->stack, r->target) && e->kind != ENTRY_SCALE &&
 		    e->asked_at > impact_asked_at(w->c) &&
@@ -267,6 +274,7 @@ impact_of(const struct control *c, struct impacts *to)
 				continue;
 			before = state_get(w.v.state, op->type, id_of(op));
 			w.kind = finders[k].kind;
+			w.is_hint = finders[k].basis == HINT;
 			w.is_binding = finders[k].scope == STOPS_ALL ||
 				       is_protected_change;
 			if (before != NULL || op->object != NULL)

@@ -6,7 +6,6 @@
 #include "core/manager/homes/view.h"
 #include "core/manager/name_clash.h"
 #include "core/model/compose_names.h"
-#include "core/model/stack/step.h"
 
 struct appraisal {
 	const struct control *c;
@@ -16,6 +15,7 @@ struct appraisal {
 	enum impact_kind kind; /* of the finder that runs */
 	/* The finder's refusals hold for every client: see impact_add(). */
 	bool is_binding;
+	bool is_hint;		   /* the finder guesses, so it can only warn */
 	struct service_span after; /* see impact_services() */
 	/* Of these, the ones outside of a stack; see others.c. */
 	const char *stack;
@@ -29,13 +29,12 @@ typedef void impact_fn(struct appraisal *w, const void *before,
 impact_fn impact_of_mounts, impact_of_return, impact_of_seeds,
 	impact_of_originals, impact_of_renaming, impact_of_discard,
 	impact_of_lost_writers, impact_of_node_removal, impact_on_protection;
-impact_fn impact_on_strays, impact_of_fill_on_strays, impact_of_drain_on_strays,
-	impact_of_move_on_strays, impact_of_restore_on_strays;
+impact_fn impact_on_layers, impact_of_drain_on_layers;
 impact_fn impact_of_fill, impact_of_restore, impact_of_choice,
 	impact_of_namesake, impact_of_names, impact_of_addresses,
 	impact_of_reach;
-impact_fn impact_on_runs, impact_of_drain, impact_of_early_run,
-	impact_on_rollback;
+impact_fn impact_on_runs, impact_on_undeclared, impact_of_drain,
+	impact_of_early_run, impact_on_rollback;
 impact_fn impact_on_values, impact_on_unnamed, impact_on_secret,
 	impact_on_replicas, impact_on_uptime, impact_of_crowding,
 	impact_of_checks, impact_of_modes;
@@ -65,8 +64,6 @@ bool impact_is_at_work(const struct appraisal *w, const struct task *t);
 bool impact_ends_tasks(const struct appraisal *w, const struct service *from,
 		       const struct service *to);
 
-/* Whether the tasks of a service do some work and then end. */
-enum ending impact_ending(struct appraisal *w, const struct service *s);
 /* Returns the tasks of a node that the change begins to drain. */
 struct task_span impact_drained(const struct appraisal *w,
 				const struct node_object *from,

@@ -58,7 +58,7 @@ judge_path(struct appraisal *w, const struct service *s, const char *path)
 		at += 1 + strlen(stack);
 		volume = volume_with(w, stack, at);
 		if (volume != NULL && !str_eq(stack, service_stack(s)))
-			impact_add(w, impact_in_doubt(w, s), s->spec.name,
+			impact_add(w, IMPACT_TOLD, s->spec.name,
 				   "%s does not find the data of stack %s in "
 				   "%s: mount the external volume %s instead",
 				   s->spec.name, stack, path, volume);

@@ -94,11 +94,24 @@ impact_of_choice(struct appraisal *w, const void *before, const void *after)
 		add_if_shared(w, from, "begin empty");
 }
 
+/* Returns whether the stack of s declares the volume as its own, and has given
+ * it the default name. An external volume has no label of the stack. */
 static bool
-is_named_after(const char *volume, const char *stack)
+is_own(const struct service *s, const char *volume)
 {
-	return !str_empty(stack) && str_starts(volume, stack) &&
-	       volume[strlen(stack)] == '_';
+	const struct container_spec *c = s->spec.task.container;
+	const char *stack = service_stack(s);
+
+	if (*stack == '\0' || !str_starts(volume, stack) ||
+	    volume[strlen(stack)] != '_')
+		return false;
+	for (uint32_t i = 0; i < c->mounts.count; i++)
+		if (str_eq(c->mounts.v[i].source, volume) &&
+		    c->mounts.v[i].volume != NULL &&
+		    str_eq(kvs_get(&c->mounts.v[i].volume->labels, STACK_LABEL),
+			   stack))
+			return true;
+	return false;
 }
 
 /* Volume test_db of stack shop has the same name as db of stack shop_test. */
@@ -119,8 +132,8 @@ impact_of_namesake(struct appraisal *w, const void *before, const void *after)
 			const struct service *user =
 				claims_current(&w->v, same.v[k]);
 
-			if (user != NULL && is_named_after(name, stack) &&
-			    is_named_after(name, service_stack(user)) &&
+			if (user != NULL && is_own(s, name) &&
+			    is_own(user, name) &&
 			    !str_eq(stack, service_stack(user)) &&
 			    !claim_exists(same.v[k], s->spec.name, 1))
 				impact_add(w, IMPACT_REFUSED, user->spec.name,
@@ -161,17 +174,14 @@ judge_name(struct appraisal *w, const struct service *s,
 	const bool is_called = name_is_called(caller, name);
 
 	if (is.stacks > 1 && is.stacks > was.stacks)
-		impact_add(w, is_called ? IMPACT_REFUSED : IMPACT_TOLD,
-			   caller->spec.name,
+		impact_add(w, IMPACT_TOLD, caller->spec.name,
 			   "for %s, the name \"%s\" leads to several stacks "
 			   "(%s): use the whole names there",
 			   is_called ? caller->spec.name
 				     : "others on a shared network",
 			   name, is.names);
 	else if (is_called && is.stacks == 0 && was.stacks > 0)
-		impact_add(w,
-			   impact_is_removal(w) ? IMPACT_TOLD : IMPACT_REFUSED,
-			   caller->spec.name,
+		impact_add(w, IMPACT_TOLD, caller->spec.name,
 			   "%s is of another stack, and no longer reaches %s "
 			   "by the name \"%s\"",
 			   caller->spec.name, s->spec.name, name);

@@ -2,6 +2,7 @@
  * tasks, and rollbacks with data. */
 #include "core/api/impact/impact_impl.h"
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "core/manager/controllers.h"
 #include "core/manager/depends.h"
 #include "core/manager/homes/jobs.h"
@@ -53,7 +54,25 @@ verdict_for(const struct appraisal *w, const struct service *s)
 								 : IMPACT_WAITS;
 }
 
-/* Few files say that a migration needs the stack's database. */
+static bool
+depends_on(struct appraisal *w, const struct service *s, const char *name)
+{
+	struct strings all = depends_names(s, w->a);
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct service *x =
+			state_named(w->v.state, OBJECT_SERVICE, all.v[i]);
+		const struct strings more = x != NULL ? depends_names(x, w->a)
+						      : (struct strings){ 0 };
+
+		for (uint32_t k = 0; k < more.count; k++)
+			strings_add(&all, w->a, more.v[k]);
+	}
+	return strings_has(&all, name);
+}
+
+/* A job may need the services that it depends on, directly or not, and each
+ * service of its stack that writes to a volume. */
 static bool
 needs(struct appraisal *w, const struct service *s, const struct service *other)
 {
@@ -66,7 +85,14 @@ needs(struct appraisal *w, const struct service *s, const struct service *other)
 	for (uint32_t i = 0; other->job == NULL && i < all.count; i++)
 		if (all.v[i].writes && all.v[i].may_tie)
 			return true;
-	return name_is_needed(other, s, w->a);
+	return depends_on(w, s, other->spec.name);
+}
+
+static bool
+is_job(struct appraisal *w, const struct service *s)
+{
+	return s->job != NULL || s->is_step ||
+	       depends_is_awaited(w->v.state, s, w->a);
 }
 
 /* A shell on a terminal may stay open for days, so no change waits for it. */
@@ -102,43 +128,6 @@ add_one_offs(struct appraisal *w, const struct service *s)
 	}
 }
 
-static void
-add_own_run(struct appraisal *w, const struct service *s)
-{
-	const enum ending ends = impact_ending(w, s);
-
-	if (ends == ENDING_YES || depends_is_awaited(w->v.state, s, w->a))
-		impact_add(w, verdict_for(w, s), s->spec.name,
-			   "the job %s still runs, and this change ends it",
-			   s->spec.name);
-	else if (ends == ENDING_PERHAPS && !impact_is_removal(w))
-		impact_add(w, impact_in_doubt(w, s), s->spec.name,
-			   "%s still runs, and this change ends it; if it is "
-			   "no migration, give it \"restart: always\"",
-			   s->spec.name);
-}
-
-static void
-add_dependent_run(struct appraisal *w, const struct service *job,
-		  const struct service *s)
-{
-	const enum ending ends = impact_ending(w, job);
-
-	if (ends == ENDING_NO || !needs(w, job, s) ||
-	    !impact_ends_tasks(w, job, NULL))
-		return;
-	if (ends == ENDING_YES)
-		impact_add(w, verdict_for(w, job), job->spec.name,
-			   "the job %s still runs, and this change interrupts "
-			   "%s, which it may need",
-			   job->spec.name, s->spec.name);
-	else if (!impact_is_removal(w))
-		impact_add(w, impact_in_doubt(w, job), job->spec.name,
-			   "%s still runs and may be a migration, and this "
-			   "change interrupts %s",
-			   job->spec.name, s->spec.name);
-}
-
 void
 impact_on_runs(struct appraisal *w, const void *before, const void *after)
 {
@@ -148,7 +137,10 @@ impact_on_runs(struct appraisal *w, const void *before, const void *after)
 	if (s == NULL || w->c->r->op == OP_SERVICE_RUN ||
 	    !impact_ends_tasks(w, s, after))
 		return;
-	add_own_run(w, s);
+	if (is_job(w, s))
+		impact_add(w, verdict_for(w, s), s->spec.name,
+			   "the job %s still runs, and this change ends it",
+			   s->spec.name);
 	stack = service_stack(s);
 	if (*stack == '\0')
 		return;
@@ -156,7 +148,32 @@ impact_on_runs(struct appraisal *w, const void *before, const void *after)
 	if (w->c->r->op == OP_STACK_REMOVE)
 		return;
 	tags_each (struct service, job, w->v.state, SERVICES_OF_STACK, stack)
-		add_dependent_run(w, job, s);
+		if (needs(w, job, s) && impact_ends_tasks(w, job, NULL) &&
+		    is_job(w, job))
+			impact_add(w, verdict_for(w, job), job->spec.name,
+				   "the job %s still runs, and this change "
+				   "interrupts "
+				   "%s, which it may need",
+				   job->spec.name, s->spec.name);
+}
+
+/* Servers can have this policy, too. */
+void
+impact_on_undeclared(struct appraisal *w, const void *before, const void *after)
+{
+	const struct service *s = before;
+
+	if (s != NULL && after != NULL && *service_stack(s) != '\0' &&
+	    restart_condition_of(&s->spec.task) == RESTART_NONE &&
+	    s->endpoint.ports.count + routes_of(s->spec.endpoint).count == 0 &&
+	    !container_has_check(s->spec.task.container) &&
+	    impact_ends_tasks(w, s, after) && !is_job(w, s))
+		impact_add(
+			w, IMPACT_TOLD, s->spec.name,
+			"%s still runs, and this change ends it; if it is a "
+			"job, declare that, so that changes wait for it: see "
+			"swarm-changes(7)",
+			s->spec.name);
 }
 
 struct task_span

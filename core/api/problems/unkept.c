@@ -55,23 +55,6 @@ find_in_task(const struct search *s, const struct service *service,
 	return false;
 }
 
-static bool
-find_stray(const struct search *s, const struct service *service,
-	   const struct task *t, struct problem *ret)
-{
-	const char *folder = unnamed_stray(t, &service->spec.labels);
-
-	if (folder == NULL)
-		return false;
-	ret->since = t->running_at;
-	ret->cause = arena_printf(s->a,
-				  "the database in %s is in no volume, so it "
-				  "is lost when %s ends",
-				  folder, problem_task_name(s, t));
-	ret->remedy = unnamed_stray_remedy(t, folder, s->a);
-	return true;
-}
-
 bool
 find_data_unkept(const struct search *s, const void *object,
 		 struct problem *ret)
@@ -82,8 +65,7 @@ find_data_unkept(const struct search *s, const void *object,
 
 	for (size_t i = 0; i < all.count && service->job == NULL; i++)
 		if (task_node_runs_it(all.v[i]) && task_is_wanted(all.v[i]) &&
-		    (find_in_task(s, service, all.v[i], ret) ||
-		     find_stray(s, service, all.v[i], ret)))
+		    find_in_task(s, service, all.v[i], ret))
 			return true;
 	return false;
 }

@@ -296,6 +296,21 @@ admit_entered(const struct admission *w, struct err *e)
 	return x.privileged ? DENY(e, 403, "--privileged is for admins") : 0;
 }
 
+/* Nodes take the target as a name. */
+static int
+admit_entered_service(const struct admission *w, struct err *e)
+{
+	const struct service *s =
+		state_named(w->h.state, OBJECT_SERVICE, w->r->target);
+
+	if (s == NULL || !holder_has(&w->h, s))
+		return is_strangers(w, "service", e);
+	return reach_check(&w->h, service_stack(s), s->spec.name, &s->spec.task,
+			   e) < 0
+		       ? 403
+		       : 0;
+}
+
 static int
 admit_one_off_container(const struct admission *w, struct err *e)
 {
@@ -333,6 +348,7 @@ static int (*const subjects[])(const struct admission *w, struct err *e) = {
 	[OF_ONE_OFF] = admit_one_off,
 	[OF_CONTAINER] = admit_container,
 	[OF_ENTERED] = admit_entered,
+	[OF_ENTERED_SERVICE] = admit_entered_service,
 	[OF_ONE_OFF_CONTAINER] = admit_one_off_container,
 	[OF_IMAGE] = admit_image,
 	[OF_FOLDER] = admit_folder,

@@ -18,7 +18,8 @@ enum subject {
 	OF_OBJECT,  /* of the row's type */
 	OF_ONE_OFF, /* a task of "stack run" */
 	OF_CONTAINER,
-	OF_ENTERED, /* a container that the user may change */
+	OF_ENTERED,	    /* a container that the user may change */
+	OF_ENTERED_SERVICE, /* the same for all containers of a service */
 	OF_ONE_OFF_CONTAINER,
 	OF_IMAGE,
 	OF_FOLDER,

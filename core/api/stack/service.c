@@ -19,7 +19,6 @@
 #include "core/model/schedule.h"
 #include "core/model/status.h"
 #include "core/protocol/volume/unnamed.h"
-#include "core/model/stack/step.h"
 #include "core/manager/depends.h"
 #include "core/manager/homes/view.h"
 #include "core/model/stack/protect.h"
@@ -107,7 +106,7 @@ has_same_mounts(const struct service_spec *x, const struct service_spec *y)
 	return true;
 }
 
-/* "swarm up" runs a job that it names, and a migration whose database may have
+/* "swarm up" runs a job that it names, and a job whose dependency may have
  * other data. */
 static bool
 is_due_by_up(const struct stack_work *w, const struct service *job)
@@ -116,8 +115,7 @@ is_due_by_up(const struct stack_work *w, const struct service *job)
 
 	if (!request_query_bool(w->c->r, "strict"))
 		return false;
-	if (step_by_name(job->spec.name) == ENDING_YES)
-		needs = depends_names(job, w->c->a);
+	needs = depends_names(job, w->c->a);
 	for (uint32_t i = 0; i < needs.count; i++) {
 		const struct service *was = state_named(
 			w->c->env->state, OBJECT_SERVICE, needs.v[i]);
@@ -420,6 +418,16 @@ inherit_data(struct service *s, const struct stack_service *x)
 }
 
 static void
+note_declarations(const struct stack_work *w, const struct stack_service *x,
+		  struct service *to)
+{
+	to->is_step = x->is_step;
+	if (!str_empty(w->want->origin))
+		to->origin = arena_printf(object_arena(to), "%.64s",
+					  w->want->origin);
+}
+
+static void
 decide(struct stack_work *w, struct stack_service *x,
        const struct service *from)
 {
@@ -435,6 +443,8 @@ decide(struct stack_work *w, struct stack_service *x,
 	else
 		control_service_add_as(&p.c, &x->spec, x->id);
 	advise_pruning(w, &p.reply);
+	if (p.reply.propose && w->c->r->op == OP_STACK_DEPLOY)
+		note_declarations(w, x, p.reply.tx.ops[0].object);
 	if (from == NULL && p.reply.propose)
 		made = object_ref(p.reply.tx.ops[0].object);
 	if (made != NULL)

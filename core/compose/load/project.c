@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "core/base/hash.h"
 #include "core/base/str.h"
 #include "core/compose/load/load_impl.h"
 #include "core/compose/path.h"
@@ -118,6 +119,17 @@ name_by_folder(const struct loader *l)
 								       : name;
 }
 
+/* The path itself may name a user, and is of no use to anybody else. */
+static const char *
+origin_of(const struct loader *l)
+{
+	const char *path = compose_folder(l->in, l->a);
+
+	return arena_printf(
+		l->a, "%016llx",
+		(unsigned long long)hash_add(HASH_BEGIN, path, strlen(path)));
+}
+
 /*
  * A stack file's "name:" wins over the variable and the override file if that
  * stack runs: under another name, its services would get empty volumes.
@@ -128,15 +140,18 @@ choose_name(struct loader *l, struct vars *v, const struct documents *all)
 	struct compose_project *p = l->project;
 	struct service_list other;
 	const char *own = written_name(all->v, all->named_count, v);
-	const char *name = l->in->stack;
+	const char *name = l->in->stack, *origin = NULL;
 
 	if (str_empty(name))
 		name = vars_get(v, VARS_PROJECT);
 	if (str_empty(name))
 		name = written_name(all->v, all->count, v);
-	if (str_empty(name))
+	if (str_empty(name)) {
 		name = name_by_folder(l);
-	*p = (struct compose_project){ name, .deployed = ask(l, name) };
+		origin = origin_of(l);
+	}
+	*p = (struct compose_project){ name, .deployed = ask(l, name),
+				       .origin = origin };
 	if (p->deployed.count > 0 || !str_empty(l->in->stack) ||
 	    str_eq(own, name))
 		return;

@@ -12,8 +12,8 @@
 #include "core/manager/spec_change.h"
 #include "core/manager/update/fallback.h"
 #include "core/manager/update/revision.h"
+#include "core/model/compose_names.h"
 #include "core/model/naming.h"
-#include "core/model/stack/step.h"
 
 /* How long a task that is left running although it is unhealthy may take. */
 #define STALL_NS (60 * NS_PER_S)
@@ -76,14 +76,22 @@ ended_early(const struct work *k, const struct task *t)
 	return delay >= monitor ? ran - NS_PER_S <= delay : ran <= monitor;
 }
 
-/* Returns whether t has done its work, like the tasks before it, or as its name
- * suggests. */
+/* Outside of stacks, Docker's rule holds: each task must keep running. */
+static bool
+is_server(const struct service *s, const struct task *t)
+{
+	return *service_stack(s) == '\0' || s->endpoint.ports.count > 0 ||
+	       routes_of(s->spec.endpoint).count > 0 ||
+	       container_has_check(t->spec.container);
+}
+
+/* Returns whether t has done its work, like the tasks before it, or because
+ * nothing declares that it should keep running. */
 static bool
 is_done(const struct work *k, const struct slot *slot, const struct task *t)
 {
 	if (t->status.state != TASK_COMPLETE ||
-	    (k->s->fallback != NULL &&
-	     step_by_name(k->s->spec.name) == ENDING_NO) ||
+	    (k->s->fallback != NULL && is_server(k->s, t)) ||
 	    restart_condition_of(&t->spec) == RESTART_ANY)
 		return false;
 	for (size_t i = 0; i < slot->count; i++)

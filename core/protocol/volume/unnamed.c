@@ -5,6 +5,7 @@
 
 #include "core/base/hash.h"
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "core/model/naming.h"
 #include "core/model/text.h"
 #include "core/protocol/stack.h"
@@ -42,26 +43,39 @@ unnamed_is_ephemeral(const struct kvs *labels, const char *path)
 	       untie_names(labels, &m, &a);
 }
 
-const char *
-unnamed_stray(const struct task *t, const struct kvs *labels)
+static bool
+is_within_ephemeral(const struct kvs *labels, const char *dir, struct arena *a)
 {
-	for (uint32_t i = 0;
-	     i < t->status.strays.count && protect_is_on(labels); i++)
-		if (!unnamed_is_ephemeral(labels, t->status.strays.v[i]))
-			return t->status.strays.v[i];
-	return NULL;
+	char *path = arena_printf(a, "%.*s", LAYER_PATH_MAX, dir), *slash;
+
+	while (!unnamed_is_ephemeral(labels, path)) {
+		slash = strrchr(path, '/');
+		if (slash == NULL || slash == path)
+			return false;
+		*slash = '\0';
+	}
+	return true;
 }
 
-const char *
-unnamed_stray_remedy(const struct task *t, const char *folder, struct arena *a)
+struct layer_sum
+unnamed_unkept_files(const struct task *t, const struct kvs *labels,
+		     struct arena *a)
 {
-	return arena_printf(
-		a,
-		"while nobody writes to it, save it by \"swarm cp %s:%s "
-		"saved\", and give it a volume, such as \"./saved:%s\" if that "
-		"folder has no code; if it may be lost, set " LABEL_EPHEMERAL
-		"=%s in deploy.labels",
-		task_name(t, a), folder, folder, folder);
+	struct layer_sum sum = { 0 };
+
+	for (uint32_t i = 0; i < t->status.layer.count && i < LAYER_DIRS_MAX &&
+			     protect_is_on(labels);
+	     i++) {
+		const struct layer_dir *d = &t->status.layer.v[i];
+		const char *path = str_or(d->path, "/");
+
+		if (is_within_ephemeral(labels, path, a))
+			continue;
+		sum.bytes += d->bytes;
+		sum.files += d->files;
+		strings_add(&sum.largest, a, path);
+	}
+	return sum;
 }
 
 /* Volumes on disks have these names, so the function must never change. */

@@ -16,6 +16,7 @@
 #define CORE_PROTOCOL_VOLUME_UNNAMED_H
 
 #include "core/model/expand.h"
+#include "core/model/stack/layer.h"
 
 #define UNNAMED_MAX 32 /* paths of one service */
 /* In a container's directory, volumes have numbers: those of its mounts begin
@@ -28,11 +29,11 @@ bool unnamed_may_last(const struct task *t);
 bool unnamed_is_data(const struct mount *m);
 /* Returns whether a service's labels say that the path need not be kept. */
 bool unnamed_is_ephemeral(const struct kvs *labels, const char *path);
-/* Returns a folder of t with a database that ends with t, although these labels
- * of its service ask for protection; or NULL. */
-const char *unnamed_stray(const struct task *t, const struct kvs *labels);
-const char *unnamed_stray_remedy(const struct task *t, const char *folder,
-				 struct arena *a);
+/* Adds up the files of a protected task that are in no volume, and that the
+ * labels do not declare ephemeral. */
+struct layer_sum unnamed_unkept_files(const struct task *t,
+				      const struct kvs *labels,
+				      struct arena *a);
 
 /* Returns a name such as "shop_db.1.data-3f2a91c0", in a. It needs the
  * service's name and ID, and the slot. */

@@ -24,6 +24,9 @@ struct copy {
 /* copy_to.c, copy_from.c: to the container, from the container */
 int copy_to(struct copy *c, struct err *e);
 int copy_from(struct copy *c, struct err *e);
+/* Unpacks the archive that answers a GET request into an existing directory. */
+int copy_unpack(struct copy *c, const char *request, const char *dir,
+		struct err *e);
 
 /* cmd_cp.c: counts, and shows that on a terminal */
 void copy_show(struct copy *c, size_t len);

@@ -20,9 +20,10 @@
 
 struct receiving {
 	struct copy *copy;
-	int to;	  /* the pipe, or stdout */
-	int from; /* the pipe's other end */
-	int why;  /* errno of a write that failed */
+	const char *request; /* NULL: the archive of the container */
+	int to;		     /* the pipe, or stdout */
+	int from;	     /* the pipe's other end */
+	int why;	     /* errno of a write that failed */
 	struct layer_files files;
 	int rc;
 	struct err e;
@@ -59,10 +60,13 @@ download(struct receiving *s, struct err *e)
 	owned(buf_fini) struct buf ignored = { 0 };
 	const struct http_exchange x = {
 		.method = "GET",
-		.path = cli_path(c->cli,
-				 arena_printf(&c->cli->arena,
-					      "/containers/%s/archive", c->id),
-				 "path", c->from.path, NULL),
+		.path = s->request
+				?: cli_path(c->cli,
+					    arena_printf(
+						    &c->cli->arena,
+						    "/containers/%s/archive",
+						    c->id),
+					    "path", c->from.path, NULL),
 		.piece = on_piece,
 		.ctx = s,
 	};
@@ -234,6 +238,19 @@ copy_from(struct copy *c, struct err *e)
 		rc = copy_plan(&asked, &c->to, &c->cli->arena, &plan, e);
 	if (rc == 0)
 		rc = open_dir(&s, &plan, e);
+	if (rc < 0)
+		return rc;
+	rc = download_and_unpack(&s, e);
+	(void)close(s.files.root);
+	return rc;
+}
+
+int
+copy_unpack(struct copy *c, const char *request, const char *dir, struct err *e)
+{
+	struct receiving s = { c, .request = request };
+	int rc = open_dir(&s, &(struct copy_plan){ dir, NULL }, e);
+
 	if (rc < 0)
 		return rc;
 	rc = download_and_unpack(&s, e);

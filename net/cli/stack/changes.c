@@ -70,24 +70,6 @@ hidden_text(const struct stack_field *f)
 	return str_empty(f->from) ? "set" : "no longer set";
 }
 
-static bool
-is_digit(const char *value)
-{
-	return !str_empty(value) && value[1] == '\0' && *value >= '0' &&
-	       *value <= '9';
-}
-
-/* Scripts of earlier releases read a version from the plan of a rollback. One
- * digit can be no password. */
-static bool
-is_shown(const struct cli *cli, const struct stack_field *f)
-{
-	return !wording_is_private(f) || cli->shows_values ||
-	       (is_digit(f->from) && is_digit(f->to) &&
-		cli->accepting != NULL &&
-		str_eq(cli->accepting->command->path, "stack rollback"));
-}
-
 /* Prints a line for each field that differs, and one for a service's tasks. */
 static void
 put_fields(struct cli *cli, const struct stack_change *c)
@@ -98,7 +80,8 @@ put_fields(struct cli *cli, const struct stack_change *c)
 		const struct stack_field *raw = &c->fields.v[i];
 		const struct stack_field f =
 			str_eq(c->type, "service") ? wording_of(raw, a) : *raw;
-		const bool is_hidden = !is_shown(cli, raw);
+		const bool is_hidden =
+			wording_is_private(raw) && !cli->shows_values;
 
 		if (f.path != NULL)
 			cli_put(cli->out,

@@ -382,6 +382,7 @@ read_flags(const struct parsed *p, struct arena *a, struct compose_input *in,
 		((struct loading *)in->ctx)->is_from_docker =
 			flag_given(p, "from-docker");
 	}
+	in->declared_jobs_only = stack_options(p)->is_compose;
 	read_level_flags(p, a, in);
 	if (in->stack != NULL && stack_check_name(in->stack, e) < 0)
 		return -EINVAL;
@@ -495,6 +496,8 @@ stack_read(struct cli *cli, const struct parsed *p, struct arena *a,
 		r = compose_routes_from_labels(ret->doc, a, &notices, e);
 	if (r == 0)
 		r = convert(ret, a, &notices, e);
+	if (ret->archive.tree == NULL && deploys(p))
+		ret->stack.origin = in->project->origin;
 	meaning = meaning_notice(&in->project->reading, a);
 	if (meaning != NULL)
 		strings_add(&notices, a, meaning);
@@ -561,6 +564,40 @@ is_deployed(const struct compose_project *own, const struct doc *service,
 	return str_empty(was) || str_empty(is) || str_eq(was, is);
 }
 
+/* Returns whether the stack was deployed only from other directories, and has a
+ * service that this file lacks. Another checkout may have dropped that service,
+ * but then it rarely adds one as well. */
+static bool
+is_from_elsewhere(const struct compose_project *own, const struct doc *all,
+		  struct arena *a)
+{
+	const size_t len = strlen(own->name) + 1;
+	bool is_known = false, omits = false, adds = false;
+
+	for (uint32_t i = 0; i < own->deployed.count; i++) {
+		const struct service *s = &own->deployed.v[i];
+
+		if (own->origin == NULL || str_eq(s->origin, own->origin))
+			return false;
+		is_known |= !str_empty(s->origin);
+		omits |= strlen(s->spec.name) > len &&
+			 doc_get(all, s->spec.name + len) == NULL;
+	}
+	for (uint32_t i = 0; all != NULL && i < all->count; i++)
+		adds |= !is_deployed(own, &all->v[i], a);
+	return is_known && omits && adds;
+}
+
+static bool
+shares_a_service(const struct compose_project *own, const struct doc *all,
+		 struct arena *a)
+{
+	for (uint32_t i = 0; all != NULL && i < all->count; i++)
+		if (is_deployed(own, &all->v[i], a))
+			return true;
+	return false;
+}
+
 int
 stack_check_same_project(struct cli *cli, const struct parsed *p,
 			 const struct stack_files *f, struct err *e)
@@ -571,15 +608,18 @@ stack_check_same_project(struct cli *cli, const struct parsed *p,
 
 	if (own->deployed.count == 0 || p->args.count > 0)
 		return 0;
-	for (uint32_t i = 0; all != NULL && i < all->count; i++)
-		if (is_deployed(own, &all->v[i], &cli->arena))
-			return 0;
+	if (!shares_a_service(own, all, &cli->arena))
+		doubt = "has none of these services or container names";
+	else if (is_from_elsewhere(own, all, &cli->arena))
+		doubt = "was deployed from another directory with other "
+			"services";
+	else
+		return 0;
 	doubt = arena_printf(&cli->arena,
-			     "the stack %s has none of these services or "
-			     "container names, and may be "
+			     "the stack %s %s, and may be "
 			     "another project with other data: give this one a "
 			     "\"name:\"",
-			     own->name);
+			     own->name, doubt);
 	if (!str_starts(path, "stack "))
 		return err_set(e, -EEXIST,
 			       "%s, or confirm it by \"swarm %s %s%s\"", doubt,

@@ -43,6 +43,8 @@ void api_hand_over(struct daemon *d, struct child_config config, int client);
 void api_container(struct daemon *d, const struct request *r);
 void api_disk_usage(struct daemon *d, const struct request *r);
 void api_exec(struct daemon *d, const struct request *r);
+/* Refuses a request for another node, which could not be passed on. */
+bool api_is_for_here(struct daemon *d, const struct request *r);
 void api_files(struct daemon *d, const struct request *r);
 void api_images(struct daemon *d, const struct request *r);
 void api_image_pull(struct daemon *d, const struct request *r);

@@ -50,6 +50,27 @@ files_left_of(struct daemon *d, const struct task *t, struct arena *a)
 	return left;
 }
 
+static bool
+find_layers(struct daemon *d, const struct request *r, struct arena *a,
+	    struct files_order *o)
+{
+	struct container_uses all;
+
+	if (!api_is_for_here(d, r))
+		return false;
+	o->root = d->options.root;
+	o->task_id = arena_strdup(a, request_query(r, "task"));
+	node_container_uses(d->node, a, &all);
+	for (uint32_t i = 0; i < all.count; i++) {
+		struct strings *to =
+			all.v[i].pid != 0 ? &o->running : &o->ended;
+
+		if (str_eq(all.v[i].service, r->target))
+			*array_push(to, a) = arena_strdup(a, all.v[i].task_id);
+	}
+	return true;
+}
+
 void
 api_files(struct daemon *d, const struct request *r)
 {
@@ -71,7 +92,8 @@ api_files(struct daemon *d, const struct request *r)
 	int client;
 
 	_Static_assert(REQUEST_CHUNKED == HTTP_CHUNKED, "the same length");
-	if (op_row(r->op)->about == OP_ABOUT_NODE
+	if (r->op == OP_SERVICE_LAYERS ? !find_layers(d, r, &a, &o)
+	    : op_row(r->op)->about == OP_ABOUT_NODE
 		    ? !api_volume_archive(d, r, &a, &volume)
 		    : !api_find_container(d, r, &c))
 		return;
@@ -81,9 +103,10 @@ api_files(struct daemon *d, const struct request *r)
 	if (volume.dir == NULL && allowed_is_limited(d->options.policy))
 		o.refusal = "the daemon's --allow-bind forbids that: copy the "
 			    "files yourself";
-	o.task_id = c.task != NULL ? c.task->head.id : NULL;
+	if (c.task != NULL)
+		o.task_id = c.task->head.id;
 	client = http_take_away(d->http, r->id, &typed);
-	if (o.task_id != NULL && !c.runs)
+	if (c.task != NULL && !c.runs)
 		o.left = files_left_of(d, c.task, &a);
 	o.typed = (struct bytes){ (const uint8_t *)typed.p, typed.len };
 	api_hand_over(d,

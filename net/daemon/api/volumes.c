@@ -61,9 +61,8 @@ api_volumes_host(struct daemon *d, struct arena *a)
 	return h;
 }
 
-/* A request for another node gets here if it cannot be passed on. */
-static bool
-is_for_here(struct daemon *d, const struct request *r)
+bool
+api_is_for_here(struct daemon *d, const struct request *r)
 {
 	const char *node = request_query(r, "node");
 
@@ -82,7 +81,7 @@ api_volume_archive(struct daemon *d, const struct request *r, struct arena *a,
 	struct err e;
 	int code;
 
-	if (!is_for_here(d, r))
+	if (!api_is_for_here(d, r))
 		return false;
 	code = volumes_for_archive(&h, r, a, ret, &e);
 	if (code < 0)
@@ -151,7 +150,7 @@ api_volumes(struct daemon *d, const struct request *r)
 		api_prune_volumes(d, r);
 		return;
 	}
-	if (!is_for_here(d, r))
+	if (!api_is_for_here(d, r))
 		return;
 	if (r->op == OP_FOLDER_COMPARE) {
 		start_comparison(d, r);

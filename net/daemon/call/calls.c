@@ -16,7 +16,7 @@
 #include "net/daemon/api/api.h"
 #include "net/daemon/daemon.h"
 #include "core/evict/evict.h"
-#include "core/protect/strays.h"
+#include "core/protect/layers.h"
 
 static int
 read_zone(const struct call_run *x, struct err *e)
@@ -39,7 +39,7 @@ static const struct row {
 	{ &errand_call, errand_run },
 	{ &external_ca_call, external_ca_run },
 	{ &scratch_call, scratch_run },
-	{ &strays_call, strays_run },
+	{ &layers_call, layers_run },
 	{ &user_keys_call, user_keys_run },
 	{ &zone_call, read_zone },
 };

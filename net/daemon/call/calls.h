@@ -32,7 +32,7 @@ struct call_run {
 	const char *program;
 };
 typedef int call_fn(const struct call_run *x, struct err *e);
-call_fn deliver_run, errand_run, external_ca_run, scratch_run, strays_run,
+call_fn deliver_run, errand_run, external_ca_run, scratch_run, layers_run,
 	user_keys_run;
 
 /* Carries out a TRUST_SIGN for an external CA, by a call. */

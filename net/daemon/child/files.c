@@ -16,7 +16,10 @@
 #include "core/base/base64.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
+#include "core/codec/strings.h"
+#include "core/model/stack/layer.h"
 #include "core/protocol/exec.h"
+#include "exec/runner/kept_layer.h"
 #include "exec/session/container_changes.h"
 #include "exec/session/container_file.h"
 #include "exec/session/container_root.h"
@@ -298,9 +301,8 @@ write_archive(struct talk *t, struct err *e)
 /* ---- volumes --------------------------------------------------------- */
 
 static int
-export_volume(struct talk *t, struct err *e)
+export_dir(struct talk *t, const char *data, bool is_volume, struct err *e)
 {
-	const char *data = arena_printf(&t->arena, "%s/_data", t->order.volume);
 	int dir = open(data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	int r = dir < 0 ? err_set(e, -errno, "cannot open %s: %s", data,
 				  strerror(errno))
@@ -308,10 +310,18 @@ export_volume(struct talk *t, struct err *e)
 
 	if (r < 0)
 		return r;
-	return send_files(
-		t,
-		&(struct tar_writer_source){ dir, ".", ".", .is_volume = true },
-		HTTP_CLOSE, e);
+	return send_files(t,
+			  &(struct tar_writer_source){ dir, ".", ".",
+						       .is_volume = is_volume },
+			  HTTP_CLOSE, e);
+}
+
+static int
+export_volume(struct talk *t, struct err *e)
+{
+	return export_dir(t,
+			  arena_printf(&t->arena, "%s/_data", t->order.volume),
+			  true, e);
 }
 
 struct outcome {
@@ -406,6 +416,77 @@ migrate(struct talk *t, struct err *e)
 	return 0;
 }
 
+/* ---- writable layers ------------------------------------------------- */
+
+/* A container that is being removed may be listed, and its layer kept. */
+static struct kept_layers
+layers_of(struct talk *t)
+{
+	const struct files_order *o = &t->order;
+	const struct kept_layers kept = kept_layers_list(o->root, &t->arena);
+	const struct strings *lists[] = { &o->running, &o->ended };
+	struct kept_layers all = { 0 };
+
+	for (size_t k = 0; k < ARRAY_LEN(lists); k++)
+		for (uint32_t i = 0; i < lists[k]->count; i++) {
+			const char *id = lists[k]->v[i];
+			const char *path = arena_printf(
+				&t->arena, "%s/containers/%s/upper", o->root,
+				id);
+
+			if (fs_exists(path))
+				*array_push(&all, &t->arena) =
+					(struct kept_layer){ path,
+							     .task_id = id };
+		}
+	for (uint32_t i = 0; i < kept.count; i++)
+		if (str_eq(kept.v[i].service, o->container))
+			*array_push(&all, &t->arena) = kept.v[i];
+	return all;
+}
+
+static void
+list_layers(struct talk *t, struct kept_layers all)
+{
+	owned(buf_fini) struct buf body = { 0 };
+	struct layer_rows rows = { 0 };
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct layer_measure m =
+			layer_measure(all.v[i].path, &t->arena);
+		struct layer_sum sum = layer_total(&m.dirs);
+
+		for (uint32_t k = 0; k < m.dirs.count; k++)
+			strings_add(&sum.largest, &t->arena, m.dirs.v[k].path);
+		if (sum.files > 0)
+			*array_push(&rows.all, &t->arena) = (struct layer_row){
+				all.v[i].task_id, layer_text(&sum, &t->arena),
+				strings_has(&t->order.running,
+					    all.v[i].task_id),
+				m.written_at, m.dirs
+			};
+	}
+	model_json_write(&layer_rows_type, &rows, &body);
+	answer(t, 200, HTTP_CLOSE, &body);
+}
+
+static int
+send_layers(struct talk *t, struct err *e)
+{
+	const struct kept_layers all = layers_of(t);
+
+	if (str_empty(t->order.task_id)) {
+		list_layers(t, all);
+		return 0;
+	}
+	for (uint32_t i = 0; i < all.count; i++)
+		if (str_starts(all.v[i].task_id, t->order.task_id))
+			return export_dir(t, all.v[i].path, false, e);
+	return err_set(e, -ENOENT,
+		       "this node has no files of task %.100s of %.100s",
+		       t->order.task_id, t->order.container);
+}
+
 /* ---- the process ----------------------------------------------------- */
 
 static int (*const acts[OP_END])(struct talk *t, struct err *e) = {
@@ -416,6 +497,7 @@ static int (*const acts[OP_END])(struct talk *t, struct err *e) = {
 	[OP_VOLUME_EXPORT] = export_volume,
 	[OP_VOLUME_IMPORT] = import_volume,
 	[OP_MIGRATION] = migrate,
+	[OP_SERVICE_LAYERS] = send_layers,
 };
 
 static const enum container_view views[OP_END] = {

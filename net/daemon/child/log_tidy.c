@@ -12,6 +12,7 @@
 #include "exec/os/clock.h"
 #include "exec/os/log.h"
 #include "exec/os/message.h"
+#include "exec/runner/kept_layer.h"
 #include "net/daemon/child/child.h"
 
 static bool
@@ -20,6 +21,23 @@ is_nearly_full(const char *root)
 	struct disk_space disk;
 
 	return host_disk_space(root, &disk) && disk_is_short(&disk);
+}
+
+/* Logs go first, because layers may have a user's data. */
+static void
+expire_layers(const char *root)
+{
+	struct disk_space disk = { 0 };
+	char size[TIME_TEXT_MAX];
+	uint64_t freed;
+
+	(void)host_disk_space(root, &disk); /* or its size is unknown */
+	freed = kept_layers_expire(root, disk,
+				   (uint64_t)(clock_wall_ns() / NS_PER_S));
+	size_human(freed, size);
+	if (freed > 0)
+		log_print(LOG_INFO,
+			  "deleted %s of files of replaced containers", size);
 }
 
 int
@@ -46,5 +64,6 @@ child_log_tidy(int argc, char **argv)
 			"the disk is nearly full: deleted %s of logs of tasks "
 			"that have ended",
 			size);
+	expire_layers(o.root);
 	return is_nearly_full(o.root);
 }

@@ -91,6 +91,18 @@ def test_another_project_of_the_same_name_is_left_alone():
         other.swarm("down", "-p", "shop")
 
 
+def test_a_project_from_another_directory_does_not_take_over_a_database():
+    with Cluster(managers=1) as c:
+        p, other = shop(c), Project("other/shop", {}, c.hosts[0])
+        write(p, db=service(), web=service())
+        p.swarm("up")
+        write(other, db=service(), wiki=service())
+        check_in("from another directory", other.swarm("up", ok=False))
+        for project, names in (other, ["db"]), (other, ["db", "web", "wiki"]), (p, ["db", "wiki"]):
+            write(project, **{name: service() for name in names})
+            check("another project" not in project.swarm("up", "--dry-run", ok=None), names)
+
+
 @long
 def test_a_folder_becomes_a_volume_with_each_row_and_goes_back():
     counts = ["sh", "-c", "trap exit TERM; while :; do echo x >>/d/log; usleep 20000; done"]
@@ -274,7 +286,7 @@ def test_another_project_is_sent_from_a_folder_to_its_volume():
         sh(p, "db", "echo row >/d/rows")
         for mount in "../shop/data:/d", "../shop/data/part:/d:ro", p.path("data") + ":/d":
             write(other, app=service(mount))
-            check_in("mount the external volume shop_data.dir", other.swarm("up", ok=False))
+            check_in("mount the external volume shop_data.dir", other.swarm("up", "--dry-run", ok=False))
         other.put("compose.yml", json.dumps({"services": {"app": service("shop_data.dir:/d:ro")},
                                              "volumes": {"shop_data.dir": {"external": True}}}))
         other.swarm("up")

@@ -1,4 +1,5 @@
 """What users of Compose are used to doing, done with swarm up."""
+import glob
 import json
 import re
 import tarfile
@@ -98,8 +99,7 @@ def test_steps_without_a_word_about_restarts():
         write(p, schema=step("sleep 1000"))
         p.swarm("up")
         write(p, schema=step("true"), migrate=step("sleep 7; exit 3", profiles=["tools"]))
-        check_in("--accept work:shop_schema", p.swarm("up", ok=False))
-        p.swarm("up", "--yes")
+        p.swarm("up")
         check_in("status 3", p.swarm("up", "migrate", ok=False))
         write(p, schema=step("true"), migrate=step("true"))
         for _ in range(2):
@@ -177,72 +177,39 @@ def test_what_does_not_work_as_in_compose_says_what_does():
         check_in("--timeout 9s", p.swarm("up", "--wait-timeout", "9", ok=False))
 
 
+def recover(p, said, folder):
+    """Types the command that a change has printed."""
+    words = re.search(r"swarm (service recover .*) DIRECTORY", said)[1].split()
+    p.swarm(*words, p.path(folder))
+    with open(p.path(folder + "/app/uploads/a")) as f:
+        return f.read().strip()
+
+
 @long
-def test_a_database_outside_of_volumes_is_not_lost_unasked():
-    with Cluster(managers=1) as c:
-        p, app = shop(c), service("./data:/wrong")
-        write(p, app=app, web=service())
+def test_files_outside_of_volumes_stop_nothing_and_can_be_recovered():
+    def upload(text):
+        sh(p, "web", f"mkdir -p /app/uploads; echo {text} >/app/uploads/a; rm /bin/ls; "
+           "head -c 200000 /dev/urandom >/app/uploads/b")
+        wait_for("it is measured", lambda: "in 2 files (/app/uploads)" in p.swarm("status"), 120)
+    with Cluster(managers=1, workers=1) as c:
+        p, (manager, worker) = shop(c), c.hosts
+        p.swarm("node", "pause", manager.name)
+        write(p, web=service())
         p.swarm("up")
-        sh(p, "web", "mkdir -p /tmp /a/.cache; echo x >/tmp/a.db; echo x >/a/.cache/a.db; : >/a/b.db")
-        sh(p, "app", "mkdir /right; echo rows >/right/app.sqlite")
-        wait_for("the problem", lambda: "data-not-kept" in p.swarm("problems", ok=None), 90)
-        said = p.swarm("problems", ok=False)
-        check("shop_web" not in said, said)
-        p.swarm("up")
-        write(p, app={**app, "environment": ["A=1"]}, web=service())
-        point = p.swarm("stack", "point", "create", "shop").split()[-1]
-        for words in ("up", "down", "stack stop", "stack restart", "stack rm shop",
-                      "rollback --with-data --to " + point):
-            check_in("loses its database in /right", p.swarm(*words.split(), ok=False))
-        command, mount = re.findall(r'"(.*?)"', said)
-        p.swarm(*command.split()[1:])
-        write(p, app=service("./data:/wrong", mount), web=service())
-        p.swarm("up", "--accept", "data:shop_app")
-        check(sh(p, "app", "cat /right/app.sqlite") == "rows", "the advice is wrong")
+        upload("first")
         p.swarm("problems")
-        sh(p, "web", "echo x >/a/b.db")
-        wait_for("the next one", lambda: "data-not-kept" in p.swarm("problems", ok=None), 90)
-        p.swarm("down", "--accept", "data:shop_web")
-
-
-@long
-def test_nor_is_it_lost_by_a_drain_a_move_a_restore_or_fewer_replicas():
-    with Cluster(managers=1, workers=1) as c:
-        p = shop(c)
-        backups.to_directory(c)
-        write(p, app=service("./data:/wrong"))
-        p.swarm("up")
-        sh(p, "app", "mkdir /right; echo rows >/right/app.sqlite; echo x >/wrong/x")
-        volume, here = p.swarm("volume", "risks", "-q").split()[0], home(c, "shop_app")
-        move = f"volume move {volume} {next(h.name for h in c.hosts if h is not here)}"
-        p.swarm("volume", "backup", volume)
-        p.swarm("service", "scale", "shop_app=2")
-        wait_for("the problem", lambda: "data-not-kept" in p.swarm("problems", ok=None), 90)
-        for words in ("service scale shop_app=1", "node drain " + here.name, move,
-                      "volume restore -f " + volume):
-            check_in("loses its database in /right", p.swarm(*words.split(), ok=False))
-        p.swarm("volume", "restore", "--as", "copy", volume)
-        p.swarm(*move.split(), "--accept", "data:shop_app")
-
-
-@long
-def test_nor_is_that_of_a_follower_or_of_a_rebalanced_task():
-    with Cluster(managers=1, workers=1) as c:
-        p, (_, other) = shop(c), c.hosts
-        others = {"side": service(network_mode="service:app"), "web": service(scale=2)}
-        write(p, app=service("./data:/d"), **others)
-        p.swarm("node", "pause", other.name)
-        p.swarm("up")
-        p.swarm("node", "activate", other.name)
-        for task in "side", "web.1":
-            p.swarm("exec", "shop_" + task, "sh", "-c", "mkdir /a; echo rows >/a/b.sqlite")
-        wait_for("both problems", lambda: all(
-            x in p.swarm("problems", ok=None) for x in ("shop_side", "shop_web")), 90)
-        volume = next(x for x in p.swarm("volume", "ls", "-q").split() if "data" in x)
-        for words in f"volume move {volume} {other.name}", "service update --force shop_app":
-            check_in("shop_side loses its database", p.swarm(*words.split(), ok=False))
-        check_in("shop_web loses its database", p.swarm("service", "rebalance", "shop_web", ok=False))
-        p.swarm("service", "rebalance", "--accept", "data:shop_web", "shop_web")
+        write(p, web=service(environment=["A=1"]))
+        first = p.swarm("up")
+        check(recover(p, first, "from-history") == "first", "an ended task")
+        upload("second")
+        second = p.swarm("down")
+        wait_for("both are kept", lambda: len(glob.glob(worker.root + "/layers/*")) == 2)
+        check((recover(p, first, "1"), recover(p, second, "2")) == ("first", "second"), "removed tasks")
+        check(p.swarm("service", "recover", "shop_web").count(worker.name) == 2, "the list")
+        check_in("--task", p.swarm("service", "recover", "shop_web", p.path("3"), ok=False))
+        check_in("no such files", p.swarm("service", "recover", "shop", p.path("3"), ok=False))
+        task = re.search(r"--task \S+", first)[0].split()
+        check_in("not an empty", p.swarm("service", "recover", *task, "shop_web", p.path("2"), ok=False))
 
 
 @long

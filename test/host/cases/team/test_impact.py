@@ -118,16 +118,13 @@ def test_no_client_harms_another_stack():
         a.deploy("swarm", {**stack("db", volumes=["data:/d"]), "volumes": {"data": {}}})
         a.deploy("swarm", {**stack("web", environment={"DB_HOST": "db"}, volumes=["shop_data:/d"]),
                            "volumes": {"shop_data": {"external": True}}}, "blog")
-        a.refused("others:blog_web", stack("db"), [
-            "service create -d --network name=shared,alias=db localhost/app:1",
-            "service update -d --network-rm shared shop_db"], stack="wiki")
         a.refused("others:shared", stack("many", deploy={"replicas": 40}), [
             "service scale -d shop_db=40", "service update -d --replicas 40 shop_db"],
             stack="wiki")
         a.run("swarm", "stack point create shop")
         a.refused("others:", ours=["stack rollback --with-data --to 1.1 shop",
                                    "volume abandon shop_data"])
-        a.deploy("ssh", stack("db"), "--accept others:blog_web wiki")
+        check_in("leads to several stacks", a.deploy("ssh", stack("db"), "wiki"))
         check_in("blog_web: name-ambiguous", a.run("swarm", "problems", 1))
         for own in ("shop_db", "wiki_db"):
             found = [re.findall(r"10\.44\.\S+", a.run(
@@ -179,7 +176,7 @@ def test_no_client_ends_a_migration():
 
 
 @long
-def test_a_migration_is_known_by_its_name_or_by_an_earlier_end():
+def test_a_migration_is_known_by_its_name_but_not_by_an_earlier_end():
     def steps(command, first):
         return {"x-swarm-meaning": "compose", "services": {
             "never": service(command, restart="no"), "plain": service(command),
@@ -190,7 +187,7 @@ def test_a_migration_is_known_by_its_name_or_by_an_earlier_end():
             wait_for("it has completed", lambda n=name: "Complete" in c.hosts[0].swarm("service", "ps", n))
         c.deploy(steps("sleep 1000", "sleep 1000"))
         said = Admin(c).deploy("swarm", steps("true", "true"), "-d shop")
-        check(set(re.findall(r"the job shop_(\S+)", said)) == {"never", "plain", "db-migrate"}, said)
+        check(set(re.findall(r"the job shop_(\S+)", said)) == {"db-migrate"}, said)
 
 
 @long
@@ -202,10 +199,7 @@ def test_a_protected_stack_refuses_a_harm_that_is_not_certain():
     with Team() as c:
         a = Admin(c)
         c.deploy(project(1))
-        check_in("--accept work:shop_step", c.deploy(project(2), ok=False))
-        a.refused("work:shop_step", lines=["service update -d --force shop_step"])
-        c.deploy(project(2), "shop", "--accept", "work:shop_step")
-        check("still runs" not in a.deploy("swarm", project(3)), "a server is questioned again")
+        check_in("if it is a job, declare that", c.deploy(project(3)))
         check_in("--accept data:shop_db", c.deploy(project(3, None), ok=False))
         a.run("swarm", "stack rm --detach=false shop")
         check_in("--accept data:shop_db", c.deploy(project(3, "new"), ok=False))
@@ -237,8 +231,7 @@ def test_the_end_of_a_first_run_is_announced():
         a.deploy("swarm", project(1, 1))
         check("still runs" not in a.deploy("swarm", project(1, 1)), "nothing ends")
         said = a.deploy("swarm", project(1, 2))
-        check_in("may be a migration, and this change interrupts shop_db", said)
-        check("shop_db still runs" not in said, said)
+        check("still runs" not in said, said)
         check_in("shop_step still runs, and this change ends it", a.deploy("swarm", project(2, 2)))
 
 

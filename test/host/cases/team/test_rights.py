@@ -39,7 +39,7 @@ LEAST = {
         POST /containers/{id}/attach, POST /containers/{id}/resize,
         POST /containers/{id}/kill, POST /containers/{id}/stop,
         DELETE /containers/{id}, DELETE /images/{name}, GET /swarm/image-copies,
-        DELETE /points/{id}, GET /routes/logs, GET /stacks/{id}/progress,
+        DELETE /points/{id}, GET /services/{id}/layers, GET /routes/logs, GET /stacks/{id}/progress,
         DELETE /stacks/{id}/queue""",
 }
 READ_SOCKET = {"volumes": ["/var/run/docker.sock:/var/run/docker.sock"],

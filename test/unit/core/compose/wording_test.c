@@ -47,3 +47,15 @@ T(a_short_value_is_private_too)
 	OK(wording_is_private(&(struct stack_field){
 		"TaskTemplate.ContainerSpec.Env[A]", "2", "1" }));
 }
+
+T(a_field_is_private_unless_it_is_listed)
+{
+	OK(wording_is_private(
+		&(struct stack_field){ CONTAINER "NewField", "a", "b" }));
+	OK(wording_is_private(&(struct stack_field){
+		CONTAINER "Mounts[/a.b].NewField", "a", "b" }));
+	OK(!wording_is_private(&(struct stack_field){
+		CONTAINER "Mounts[/a.b].Source", "a", "b" }));
+	OK(!wording_is_private(
+		&(struct stack_field){ "Labels[swarm.standby]", "1", "2" }));
+}

@@ -250,7 +250,7 @@ static const char *const of_0_5[] = {
 	/* An earlier node takes files without a mark for the volume. */
 	"Tracked.NeedsMark",
 	/* Only protected stacks have these, and they need 0.5.0. */
-	"TaskStatus.Strays", "TaskStatus.Outdated",
+	"TaskStatus.Outdated",
 	"Volume.UnnamedOf", "Volume.UnnamedAt",
 	/* A point needs the room of a whole copy. */
 	"NodeUsage.HasPool",
@@ -290,6 +290,8 @@ static const char *const of_0_6[] = {
 	"UpdateStatus.Awaited", "UpdateStatus.Waits", "UpdateStatus.FailedTask",
 	"UpdateStatus.Failure", "NodeStatus.Reason", "BackupSeries.Reason",
 	"BackupJob.Reason", "Move.Reason", "AddressStatus.Code",
+	/* A warning or a question is left out, or a change does not wait. */
+	"TaskStatus.Layer", "Service.IsStep", "Service.Origin",
 };
 
 /* Earlier releases refuse an object or message with a word that they lack. */

@@ -209,6 +209,7 @@ T(numbers_never_change)
 		NULL, /* OP_IMAGE_RECORD */
 		"GET /swarm/image-copies",
 		"GET /stacks/{id}/risks",
+		"GET /services/{id}/layers",
 		"GET /stacks/{id}/progress",
 		"DELETE /stacks/{id}/queue",
 	};

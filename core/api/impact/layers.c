@@ -1,0 +1,77 @@
+/* layers.c - says how to recover the files that a change takes away with a
+ * container; see core/protect/layers.h. */
+#include "core/api/impact/impact_impl.h"
+#include "core/base/str.h"
+#include "core/manager/controllers.h"
+#include "core/model/naming.h"
+#include "core/model/stack/protect.h"
+#include "core/protocol/volume/unnamed.h"
+
+/* Most programs write a few small files, such as their process ID. */
+#define MANY_BYTES 65536
+#define MANY_FILES 20
+
+static void
+add_task(struct appraisal *w, const struct service *s, const struct task *t,
+	 const char *when)
+{
+	const struct layer_sum sum =
+		unnamed_unkept_files(t, &s->spec.labels, w->a);
+
+	if (s->job != NULL || !impact_is_at_work(w, t) ||
+	    (sum.bytes < MANY_BYTES && sum.files < MANY_FILES))
+		return;
+	impact_add(w, IMPACT_TOLD, s->spec.name,
+		   "%s has %s outside of volumes; %s, you can recover them for "
+		   "a week: swarm service recover --task %.12s %s DIRECTORY",
+		   s->spec.name, layer_text(&sum, w->a), when, t->head.id,
+		   s->spec.name);
+}
+
+/* It is not known yet which replicas a smaller service keeps. */
+static bool
+shrinks(const struct service *from, const struct service *to)
+{
+	return mode_of(&to->spec) == MODE_REPLICATED &&
+	       mode_of(&from->spec) == MODE_REPLICATED &&
+	       service_replicas(&to->spec) < service_replicas(&from->spec);
+}
+
+void
+impact_on_layers(struct appraisal *w, const void *before, const void *after)
+{
+	const struct service *from = before, *to = after;
+	struct task_span all = { 0 };
+
+	if (from != NULL)
+		all = state_tasks_of_service(w->v.state, from->head.id);
+	for (size_t i = 0; i < all.count; i++) {
+		const struct task *t = all.v[i];
+
+		if (t->status.layer.count == 0)
+			continue;
+		if (to == NULL)
+			add_task(w, from, t, "after its removal");
+		else if (controllers_replaces(w->v.state, to, t))
+			add_task(w, to, t,
+				 "after this change replaces the task");
+		else if (shrinks(from, to))
+			add_task(w, to, t, "if this change removes the task");
+	}
+}
+
+void
+impact_of_drain_on_layers(struct appraisal *w, const void *before,
+			  const void *after)
+{
+	const struct task_span all = impact_drained(w, before, after);
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct service *s =
+			state_get(w->v.state, OBJECT_SERVICE,
+				  str_or(all.v[i]->service_id, ""));
+
+		if (s != NULL)
+			add_task(w, s, all.v[i], "after the drain");
+	}
+}

@@ -1,0 +1,27 @@
+/*
+ * layers.h - files that a task of a protected stack has written outside of its
+ * volumes. Nobody can know whether they matter, so they stop no change. Its
+ * node measures them, and reports the largest directories in its status. After
+ * the task, the node keeps them for a while (exec/runner/kept_layer.h).
+ */
+#ifndef CORE_PROTECT_LAYERS_H
+#define CORE_PROTECT_LAYERS_H
+
+#include "core/model/stack/layer.h"
+#include "core/protocol/call.h"
+
+struct layer_task {
+	const char *id;
+	struct layer_dirs dirs;
+};
+
+/* The request of layers_call; and with the directories, its result. */
+struct layers {
+	const char *root;
+	LIST_OF(struct layer_task) tasks;
+};
+
+extern const struct call_kind layers_call;
+extern const struct feature_part layers_part;
+
+#endif
