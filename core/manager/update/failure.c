@@ -82,7 +82,8 @@ is_server(const struct service *s, const struct task *t)
 {
 	return *service_stack(s) == '\0' || s->endpoint.ports.count > 0 ||
 	       routes_of(s->spec.endpoint).count > 0 ||
-	       container_has_check(t->spec.container);
+	       container_has_check(t->spec.container) ||
+	       !str_empty(t->status.health);
 }
 
 /* Returns whether t has done its work, like the tasks before it, or because

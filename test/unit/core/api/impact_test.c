@@ -18,7 +18,7 @@
 	"{\"Name\":\"" stack "_" name "\",\"Labels\":{\"" STACK_LABEL          \
 	"\":\"" stack "\"" labels "},\"TaskTemplate\":{\"ContainerSpec\":{"    \
 	"\"Image\":\"x\"" container "}" task "}}"
-#define ON ",\"" LABEL_PROTECT "\":\"true\""
+#define SAFE ",\"" LABEL_PROTECT "\":\"true\""
 #define V(value) ",\"Env\":[\"V=" value "\"]"
 #define MOUNT(type, source, more)                                              \
 	",\"Mounts\":[{\"Type\":\"" type "\",\"Source\":\"" source             \
@@ -170,13 +170,19 @@ other_node(const char *id)
 
 /* ---- data ---------------------------------------------------------------- */
 
-T(protection_is_not_ended_by_a_client_that_does_not_know_it)
+T(a_client_that_does_not_know_protection_moves_no_folder)
 {
+	const char *web = SPEC("shop", "web", SAFE,
+			       MOUNT("volume", "shop_up.dir",
+				     ",\"VolumeOptions\":{\"NoCopy\":true}"),
+			       "");
+
 	OPEN(s);
-	put(&s, with(&s, SPEC("shop", "web", ON, "", "")));
-	HAS(of_spec(&s, SPEC("shop", "web", "", "", "")),
+	put(&s, with(&s, web));
+	HAS(of_spec(&s, SPEC("shop", "web", SAFE,
+			     MOUNT("bind", "/srv/shop/up", ""), "")),
 	    "forbidden data:shop: stack shop is protected");
-	LACKS(of_spec(&s, SPEC("shop", "web", ON, V("2"), "")), "data:");
+	LACKS(of_spec(&s, web), "data:");
 }
 
 T(mounts_keep_their_data)
@@ -232,7 +238,7 @@ T(a_removed_service_returns_with_its_data)
 static struct service *
 with_seed(struct shop *s, const char *content)
 {
-	struct service *to = with(s, SPEC("shop", "web", ON,
+	struct service *to = with(s, SPEC("shop", "web", SAFE,
 					  ",\"Secrets\":[{\"SecretName\":\"p\","
 					  "\"File\":{\"Name\":\"/app\"}}]",
 					  ""));
@@ -254,12 +260,12 @@ T(a_rollback_may_not_restore_project_files)
 T(a_path_that_looks_like_another_projects_is_only_a_hint)
 {
 	OPEN(s);
-	put(&s, with(&s, SPEC("shop", "web", ON, VOLUME("shop_up.dir"), "")));
-	HAS(of_spec(&s, SPEC("blog", "web", ON,
+	put(&s, with(&s, SPEC("shop", "web", SAFE, VOLUME("shop_up.dir"), "")));
+	HAS(of_spec(&s, SPEC("blog", "web", SAFE,
 			     MOUNT("bind", "/srv/shop/up", ""), "")),
 	    "told data:blog_web: blog_web does not find the data of stack "
 	    "shop");
-	LACKS(of_spec(&s, SPEC("blog", "web", ON,
+	LACKS(of_spec(&s, SPEC("blog", "web", SAFE,
 			       MOUNT("bind", "/srv/blog/up", ""), "")),
 	      "data:");
 }
@@ -269,14 +275,14 @@ T(a_stack_that_looks_renamed_is_only_a_hint)
 	struct volume_object *o;
 
 	OPEN(s);
-	put(&s, with(&s, SPEC("old", "web", ON, VOLUME("old_up.dir"), "")));
+	put(&s, with(&s, SPEC("old", "web", SAFE, VOLUME("old_up.dir"), "")));
 	o = object_clone(shop_volume(&s, "old_up.dir"));
 	o->labels = kvs_with(&o->labels, object_arena(o), LABEL_PROTECT_STACK,
 			     "old");
 	ct_put(&s.c, o, TX_ANY);
-	HAS(of_spec(&s, SPEC("new", "web", ON, VOLUME("new_up.dir"), "")),
+	HAS(of_spec(&s, SPEC("new", "web", SAFE, VOLUME("new_up.dir"), "")),
 	    "told data:new: new is a new stack, without the data of old");
-	LACKS(of_spec(&s, SPEC("new", "api", ON, VOLUME("new_up.dir"), "")),
+	LACKS(of_spec(&s, SPEC("new", "api", SAFE, VOLUME("new_up.dir"), "")),
 	      "data:");
 }
 
@@ -293,10 +299,10 @@ write_layer(struct shop *s, const char *name, uint64_t bytes)
 
 T(files_outside_of_volumes_stop_nothing_and_can_be_recovered)
 {
-	const char *next = SPEC("shop", "web", ON, V("2"), "");
+	const char *next = SPEC("shop", "web", SAFE, V("2"), "");
 
 	OPEN(s);
-	put(&s, with(&s, SPEC("shop", "web", ON, V("1"), "")));
+	put(&s, with(&s, SPEC("shop", "web", SAFE, V("1"), "")));
 	write_layer(&s, "shop_web", 100);
 	LACKS(of_spec(&s, next), "data:");
 	write_layer(&s, "shop_web", 20000000);
@@ -306,13 +312,13 @@ T(files_outside_of_volumes_stop_nothing_and_can_be_recovered)
 		      named(&s, "shop_web")),
 	    "swarm service recover --task ");
 	HAS(of_put(&s, DEPLOY,
-		   scaled(with(&s, SPEC("shop", "web", ON, V("1"), "")), 0)),
+		   scaled(with(&s, SPEC("shop", "web", SAFE, V("1"), "")), 0)),
 	    "told data:shop_web");
-	LACKS(of_spec(&s, SPEC("shop", "web", ON ",\"a\":\"b\"", V("1"), "")),
+	LACKS(of_spec(&s, SPEC("shop", "web", SAFE ",\"a\":\"b\"", V("1"), "")),
 	      "data:");
-	LACKS(of_spec(&s,
-		      SPEC("shop", "web",
-			   ON ",\"" LABEL_EPHEMERAL "\":\"/app\"", V("2"), "")),
+	LACKS(of_spec(&s, SPEC("shop", "web",
+			       SAFE ",\"" LABEL_EPHEMERAL "\":\"/app\"", V("2"),
+			       "")),
 	      "data:");
 	EQ(shop_ask(&s, "GET /stacks/shop/risks", NULL), 200);
 	HAS(s.answer, "shop_web loses 20MB in 3 files (/app/uploads)");
@@ -323,7 +329,7 @@ T(a_drain_names_such_files_too)
 	const char *node;
 
 	OPEN(s);
-	put(&s, with(&s, SPEC("shop", "web", ON, "", "")));
+	put(&s, with(&s, SPEC("shop", "web", SAFE, "", "")));
 	write_layer(&s, "shop_web", 20000000);
 	node = task_of(&s, "shop_web")->node_id;
 	HAS(of_drain(&s, node, NODE_DRAIN),
@@ -489,10 +495,10 @@ T(a_name_that_looks_called_is_only_a_hint)
 	OPEN(s);
 	share_network(&s);
 	HAS(of_put(&s, DEPLOY,
-		   attached(&s, SPEC("shop", "pg", ON, "", ""), "pg")),
+		   attached(&s, SPEC("shop", "pg", SAFE, "", ""), "pg")),
 	    "told others:blog_web: for blog_web, the name \"pg\"");
 	LACKS(of_put(&s, DEPLOY,
-		     attached(&s, SPEC("shop", "api", ON, "", ""), "api")),
+		     attached(&s, SPEC("shop", "api", SAFE, "", ""), "api")),
 	      "others:");
 }
 
@@ -534,14 +540,15 @@ put_step(struct shop *s, const char *json)
 T(only_a_declared_job_is_awaited_whatever_its_name)
 {
 	OPEN(s);
-	put(&s, with(&s, SPEC("shop", "migrate", ON, "", NEVER)));
-	put(&s, with(&s, SPEC("shop", "prisma", ON, "", NEVER)));
+	put(&s, with(&s, SPEC("shop", "migrate", SAFE, "", NEVER)));
+	put(&s, with(&s, SPEC("shop", "prisma", SAFE, "", NEVER)));
 	put(&s, with(&s, SPEC("shop", "web",
-			      ON NEEDS("prisma", "completed_successfully"), "",
-			      "")));
-	HAS(of_spec(&s, SPEC("shop", "prisma", ON, V("2"), NEVER)),
+			      SAFE NEEDS("prisma", "completed_successfully"),
+			      "", "")));
+	HAS(of_spec(&s, SPEC("shop", "prisma", SAFE, V("2"), NEVER)),
 	    "waits work:shop_prisma");
-	LACKS(of_spec(&s, SPEC("shop", "migrate", ON, V("2"), NEVER)), "waits");
+	LACKS(of_spec(&s, SPEC("shop", "migrate", SAFE, V("2"), NEVER)),
+	      "waits");
 	HAS(of_spec(&s, SHOP_DB_SPEC), "waits work:shop_prisma");
 	LACKS(of_spec(&s, SHOP_DB_SPEC), "work:shop_migrate");
 }
@@ -563,11 +570,11 @@ T(a_job_needs_its_dependencies_and_theirs)
 T(a_service_that_may_be_a_job_is_only_a_hint)
 {
 	OPEN(s);
-	put(&s, with(&s, SPEC("shop", "once", ON, "", NEVER)));
-	put(&s, with(&s, SPEC("shop", "worker", ON, "", "")));
-	HAS(of_spec(&s, SPEC("shop", "once", ON, V("2"), NEVER)),
+	put(&s, with(&s, SPEC("shop", "once", SAFE, "", NEVER)));
+	put(&s, with(&s, SPEC("shop", "worker", SAFE, "", "")));
+	HAS(of_spec(&s, SPEC("shop", "once", SAFE, V("2"), NEVER)),
 	    "told work:shop_once");
-	LACKS(of_spec(&s, SPEC("shop", "worker", ON, V("2"), "")), "work:");
+	LACKS(of_spec(&s, SPEC("shop", "worker", SAFE, V("2"), "")), "work:");
 }
 
 T(a_drain_waits_for_a_job)
@@ -597,9 +604,9 @@ T(a_one_off_task_waits_for_its_dependencies)
 {
 	OPEN(s);
 	s.holds_starts = true;
-	put(&s, with(&s, SPEC("shop", "pg", ON, "", "")));
+	put(&s, with(&s, SPEC("shop", "pg", SAFE, "", "")));
 	put(&s,
-	    with(&s, SPEC("shop", "web", ON NEEDS("pg", "started"), "", "")));
+	    with(&s, SPEC("shop", "web", SAFE NEEDS("pg", "started"), "", "")));
 	HAS(of_one_off(&s, "shop_web"),
 	    "waits work:shop_web: this task is waiting for service shop_pg");
 	s.holds_starts = false;
@@ -641,7 +648,7 @@ with_unnamed(struct service *to, const char *path)
 
 T(a_nested_anonymous_volume_is_only_a_hint)
 {
-	const char *web = SPEC("shop", "web", ON, VOLUME("shop_app"), "");
+	const char *web = SPEC("shop", "web", SAFE, VOLUME("shop_app"), "");
 
 	OPEN(s);
 	HAS(of_put(&s, DEPLOY, with_unnamed(with(&s, web), "/data/modules")),

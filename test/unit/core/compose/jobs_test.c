@@ -24,7 +24,9 @@ static int
 read_file(void *ctx, const char *path, struct arena *a, struct bytes *ret,
 	  struct err *e)
 {
-	FILE *f = ctx == NULL ? fopen(path + 1, "re") : NULL;
+	const char *real =
+		*path == '/' ? path + 1 : arena_printf(a, FOLDER "/%s", path);
+	FILE *f = ctx == NULL ? fopen(real, "re") : NULL;
 	owned(buf_fini) struct buf b = { 0 };
 	size_t got;
 

@@ -3,6 +3,7 @@
  * continued.
  */
 #include "core/manager/update/fallback.h"
+#include "core/model/compose_names.h"
 #include "test/unit/core/manager/cluster.h"
 
 static struct service *
@@ -497,4 +498,37 @@ T(an_abandoned_version_is_replaced_before_a_task_that_has_recovered)
 	EQ(count(&c, "good", true), 2);
 	EQ(state(&c), UPDATE_COMPLETED);
 	ct_fini(&c);
+}
+
+T(in_a_stack_exit_0_fails_an_update_only_for_a_declared_server)
+{
+	enum sign { NOTHING, ALWAYS, HEALTH_CHECK, NO_STACK };
+
+	for (enum sign sign = NOTHING; sign <= NO_STACK; sign++) {
+		struct cluster_test c;
+		struct service *s;
+		struct arena *a;
+
+		start(&c, 1, &(struct update_config){ .parallelism = 1 });
+		s = new_spec(&c, "ends");
+		a = object_arena(s);
+		ct_restart(s)->condition =
+			sign == ALWAYS ? RESTART_ANY : RESTART_ON_FAILURE;
+		if (sign != NO_STACK)
+			s->spec.labels = kvs_with(&s->spec.labels, a,
+						  STACK_LABEL, "shop");
+		if (sign == HEALTH_CHECK) {
+			struct healthcheck *h = arena_alloc(a, sizeof(*h));
+
+			*array_push(&h->test, a) = "CMD";
+			s->spec.task.container->healthcheck = h;
+		}
+		fallback_choose(c.state, ct_service(&c, "web"), s);
+		ct_service_put(&c, s);
+		ct_wait_ms(&c, 1);
+		ct_work(&c);
+		OK(report_one(&c, "ends", TASK_COMPLETE));
+		EQ(state(&c) == UPDATE_PAUSED, sign != NOTHING);
+		ct_fini(&c);
+	}
 }

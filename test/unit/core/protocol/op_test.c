@@ -209,9 +209,9 @@ T(numbers_never_change)
 		NULL, /* OP_IMAGE_RECORD */
 		"GET /swarm/image-copies",
 		"GET /stacks/{id}/risks",
-		"GET /services/{id}/layers",
 		"GET /stacks/{id}/progress",
 		"DELETE /stacks/{id}/queue",
+		"GET /services/{id}/layers",
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(routes); i++)
