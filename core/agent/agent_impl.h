@@ -467,4 +467,7 @@ void adopt_task(struct agent *a, struct local_task *lt);
 /* its container and row are gone */
 void adopt_lost(struct agent *a, struct local_task *lt);
 
+/* layers.c: for a task whose container is removed. */
+bool layer_is_worth_keeping(const struct local_task *lt);
+
 #endif

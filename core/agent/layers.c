@@ -55,3 +55,10 @@ agent_layer(struct agent *a, const char *task_id, const struct layer_dirs *dirs,
 	lt->row_dirty = lt->status_dirty = true;
 	out_flush(a, lt);
 }
+
+/* An evicted task has to free the disk. */
+bool
+layer_is_worth_keeping(const struct local_task *lt)
+{
+	return !lt->is_evicted && protect_is_on(&lt->task->service_labels);
+}

@@ -11,7 +11,6 @@
 #include "core/codec/strings.h"
 #include "core/model/naming.h"
 #include "core/base/mem.h"
-#include "core/model/stack/protect.h"
 #include "core/protocol/stack.h"
 
 void
@@ -87,8 +86,7 @@ life_order_remove(struct agent *a, struct local_task *lt)
 	o->keep_files = lt->comes_back || lt->keeps || lt->spares_layer;
 	o->keep_log = lt->task != NULL && !str_empty(lt->task->service_id) &&
 		      !a->leaving && !o->keep_files;
-	o->keep_layer = o->keep_log && !lt->is_evicted &&
-			protect_is_on(&lt->task->service_labels);
+	o->keep_layer = o->keep_log && layer_is_worth_keeping(lt);
 	if (o->keep_log)
 		o->names = prepare_names(a, lt, &a->out_arena);
 }
