@@ -162,9 +162,12 @@ ask_services(void *ctx, const char *stack, struct arena *a)
 	owned(buf_fini) struct buf body = { 0 };
 	struct service_list ret = { 0 };
 
-	if (l->wants_base && l->files != NULL)
-		l->files->base = follow_ask_newest(l->cli, stack);
-	l->wants_base = false;
+	/* A preview asks for its source first, but its base is its own. */
+	if (l->wants_base && !str_eq(stack, str_or(l->source, ""))) {
+		if (l->files != NULL)
+			l->files->base = follow_ask_newest(l->cli, stack);
+		l->wants_base = false;
+	}
 	if (path != NULL)
 		l->asked_rc =
 			cli_ask(l->cli, "GET", path, NULL, &body, &l->asked)
