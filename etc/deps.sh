@@ -65,7 +65,7 @@ long='lld:ld.lld libclang-rt-dev|libclang-rt-14-dev? ansible:ansible-playbook
 	buildah:buildah podman:podman skopeo:skopeo php-fpm php-pgsql php-redis
 	python3-rq openvpn:openvpn nghttp2-client:h2load testssl.sh:testssl
 	etcd-server:etcd etcd-client:etcdctl rpm:rpmbuild'
-apps='php-cli:php php-mysql'
+apps='php-cli:php php-mysql python3-django python3-celery gunicorn:gunicorn'
 bench='etcd-server:etcd etcd-client:etcdctl libnghttp2-dev libssl-dev
 	openssl:openssl qemu-system-x86:qemu-system-x86_64
 	busybox-static:busybox kmod:modprobe cpio:cpio rsync:rsync

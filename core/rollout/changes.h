@@ -1,7 +1,7 @@
 /*
  * changes.h - what a release changes for objects that an earlier one has
  * stored, where that can harm a running site or end a protection. One table has
- * these changes; man/guide/upgrades.md describes them.
+ * these changes; man/guide/releases.md describes them.
  *
  * Only the later program knows them. As a client, it reads the objects from the
  * earlier daemon, and asks before the upgrade. As the leader, it notes in each

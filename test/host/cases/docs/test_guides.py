@@ -67,7 +67,7 @@ def anchors(name):
 
 def test_links_lead_somewhere():
     """The index links to every guide and reference page."""
-    for name in PAGES + files("man/md/*.md", "man/internals/*.md"):
+    for name in PAGES + files("man/md/*.md", "man/internals/*.md", "etc/examples/*.md"):
         for path, anchor in re.findall(r"\]\((?!https?:)([^)#]*)#?([^)]*)\)",
                                        prose(name)):
             to = os.path.join(os.path.dirname(name), path) if path else name

@@ -1,0 +1,1 @@
+"""__init__.py - a shop that takes orders, and confirms them in the background."""

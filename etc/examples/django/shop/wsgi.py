@@ -1,0 +1,4 @@
+"""wsgi.py - the entry point for gunicorn."""
+from django.core.wsgi import get_wsgi_application
+
+application = get_wsgi_application()
