@@ -67,7 +67,7 @@ class Example:
 def test_django():
     """The worker confirms an order. A failed migration keeps the old version."""
     if not os.path.exists("/usr/bin/gunicorn"):
-        raise Skipped('it needs the Django that "etc/deps.sh apps" installs')
+        raise Skipped("apps", 'it needs the Django that "etc/deps.sh apps" installs')
     with Cluster(1) as c:
         e = Example(c, "django")
         e.build_on(hub.python(c.dir, "python3-django", "python3-celery", "python3-redis",
