@@ -212,6 +212,7 @@ const struct feature history_feature = {
 	.step = judge_step,
 	.part = &judge_part,
 	.handlers = handlers,
+	.problems = recovery_problems,
 	.amend = record_changes,
 	.references =
 		&(const struct reference_source){ OBJECT_ENTRY, list_references,

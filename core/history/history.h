@@ -138,6 +138,10 @@ void recovery_plan(const struct state *s, struct stack_entry *e,
 void recovery_run(struct control *c);
 /* Gives up instead. */
 void recovery_give_up(struct control *c, const char *why);
+/* An automatic rollback is a problem until the next deployment or rollback.
+ * This is for such a request that changes nothing, and so makes no entry. */
+void recovery_acknowledge(const struct control *c, struct edits *edits);
+extern const struct finder recovery_problems[];
 
 /* ---- queue.c ------------------------------------------------------------- */
 

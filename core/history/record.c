@@ -667,8 +667,10 @@ record_changes(struct control *c, struct stack_answer *said)
 	if (all.count == 0 && said != NULL && c->ret->variables != NULL)
 		record_variables((struct recording){ c, &edits, .said = said });
 	/* Its user wants the stack as it is, and not as it is queued to be. */
-	if (all.count == 0 && said != NULL)
+	if (all.count == 0 && said != NULL) {
 		queue_supersede(c, &edits, c->r->target, said);
+		recovery_acknowledge(c, &edits);
+	}
 	if (leaked != NULL)
 		forget(&edits, leaked);
 	edits_end(&edits, &c->ret->tx);

@@ -256,6 +256,10 @@ link_entries(struct control *c, const struct stack_entry *to)
 	}
 	check(failed != NULL && made != failed);
 	made->returns_to.v = to->number;
+	made->failure = model_dup(
+		&entry_failure_type,
+		&(struct entry_failure){ .cause = failed->failure->cause },
+		object_arena(made));
 	failed->failure->rollback_id =
 		arena_strdup(object_arena(failed), made->head.id);
 	for (uint32_t i = 0; i < made->changes.count; i++)
@@ -308,3 +312,57 @@ recovery_run(struct control *c)
 	else if (queue_reason(c->ret, c->a) == NULL)
 		recovery_give_up(c, arena_strdup(c->a, c->ret->why));
 }
+
+/* ---- the problem --------------------------------------------------------- */
+
+/* Returns the stack's last change if it is an automatic rollback that still
+ * names the cause of the failure; or NULL. */
+static const struct stack_entry *
+unanswered(const struct state *s, const char *stack, struct arena *a)
+{
+	const struct entries all = history_entries(s, stack, a);
+	const struct stack_entry *e =
+		all.count > 0 ? all.v[rollback_last_change(all)] : NULL;
+
+	return e != NULL && e->returns_to.set && e->failure != NULL &&
+			       e->result != ENTRY_FAILED
+		       ? e
+		       : NULL;
+}
+
+void
+recovery_acknowledge(const struct control *c, struct edits *edits)
+{
+	const struct stack_entry *e =
+		unanswered(c->env->state, c->r->target, c->a);
+
+	if (e != NULL)
+		((struct stack_entry *)edits_change(edits, e))->failure = NULL;
+}
+
+/* Otherwise nobody would learn of it after "swarm up -d". */
+static bool
+find_rolled_back(const struct search *s, const void *object,
+		 struct problem *ret)
+{
+	const struct stack_entry *e = object;
+
+	if (!e->returns_to.set ||
+	    unanswered(s->env->state, e->stack, s->a) != e)
+		return false;
+	ret->since = e->head.created_at;
+	ret->cause = arena_printf(s->a,
+				  "its last deployment failed and was rolled "
+				  "back: %s",
+				  e->failure->cause);
+	ret->remedy = arena_printf(s->a,
+				   "fix the cause and deploy again, or keep "
+				   "this version: swarm stack rollback %s",
+				   e->stack);
+	return true;
+}
+
+const struct finder recovery_problems[] = {
+	{ 472, "deployment-rolled-back", OBJECT_ENTRY, find_rolled_back },
+	{ 0 },
+};

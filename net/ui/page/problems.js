@@ -10,13 +10,14 @@ const HEADLINES = { // other kinds are shown by their names
 	'update-failing': 'is failing to update',
 	'update-stuck': 'is stuck in an update',
 	'update-rolled-back': 'failed to update, and was rolled back',
+	'deployment-rolled-back': 'failed to deploy, and was rolled back',
 	'job-failed': 'failed',
 	'no-leader': 'has no leader',
 };
 /** @type {Words} */
 const NOUNS = { node: 'Host ', service: 'Service ', volume: 'Volume ', certificate: 'Certificate ', address: 'Address ' };
 /** @type {Words} */
-const VIEW_OF = { node: 'hosts', service: 'services', volume: 'volumes', backup: 'volumes', drill: 'stacks', point: 'stacks', certificate: 'routes' };
+const VIEW_OF = { node: 'hosts', service: 'services', volume: 'volumes', backup: 'volumes', drill: 'stacks', entry: 'stacks', point: 'stacks', certificate: 'routes' };
 
 /** @type {Problem[]} */
 let problems = [];

@@ -74,17 +74,19 @@ const volumeSummary = (test) => summary('Volumes', VOLUMES, (v) => !isFormer(v) 
 
 /** @param {string} stack */
 const historyLine = (stack) => `stack history --format json ${stack}`;
+/** A request gets its number when it starts. @param {Words} x */
+const hasNumber = (x) => x.Number !== '-';
 /** @param {string} stack */
 const historySection = (stack) => listSection('History', historyLine(stack), (list) => table([...list].reverse(), {
 	Entry: (x) => x.Number,
 	When: (x) => moment(x.CreatedAt),
 	By: (x) => x.Author,
 	Kind: (x) => x.Kind,
-	Result: (x) => toned({ failed: 'bad', running: 'warn', overtaken: 'quiet', untried: 'quiet' }[x.Result],
+	Result: (x) => toned({ failed: 'bad', running: 'warn', queued: 'warn', removing: 'warn', overtaken: 'quiet', untried: 'quiet' }[x.Result],
 		x.Result === 'running' ? 'under way' : x.Result),
 	Message: (x) => lines([brief(x.Message), x.Reason && toned('quiet', brief(x.Reason))]),
-	'': (x) => buttons(x !== list.at(-1) && actionButton(ACTIONS.returnTo, { Name: stack, To: x.Number }),
-		actionButton(ACTIONS.changes, { Name: stack, To: x.Number })),
+	'': (x) => buttons(hasNumber(x) && x !== list.filter(hasNumber).at(-1) && actionButton(ACTIONS.returnTo, { Name: stack, To: x.Number }),
+		hasNumber(x) && actionButton(ACTIONS.changes, { Name: stack, To: x.Number })),
 }, 'No entries yet.'));
 
 /** @param {string} stack */

@@ -19,7 +19,8 @@ SILENCE_S = 60
 RECOVERY_S = 240
 # These wait for a person, or for their next turn.
 WAITING = {"data-failed-over", "update-rolled-back", "update-paused", "drill-failed",
-           "point-failed", "backup-failed", "backup-too-old", "backup-of-other-data"}
+           "point-failed", "backup-failed", "backup-too-old", "backup-of-other-data",
+           "deployment-rolled-back"}
 
 
 def check_loss(s, loss, told):

@@ -11,6 +11,7 @@ import registry
 from cluster import Cluster
 from data import IMAGE, load
 from node import SWARM, Background, check, check_in, long, wait_for
+from remedies import follow
 
 
 def service(script="sleep 1000", **keys):
@@ -29,7 +30,16 @@ class Shop:
         return ["up", "-p", "shop", "-f", self.file, *flags]
 
     def up(self, services, *flags, ok=True, **top):
-        return self.m.swarm(*self.words(services, *flags, **top), ok=ok, stderr=True)
+        """The exit status must agree with the entry, if the command makes one."""
+        before = self.entries()
+        said = self.m.swarm(*self.words(services, *flags, **top), ok=ok, stderr=True)
+        for x in self.entries()[len(before):] if "-d" not in flags else []:
+            check(x["Kind"] != "deploy" or (x["Result"] == "succeeded") == ok, (x, said))
+        return said
+
+    def entries(self):
+        answer = self.m.ask("GET", "/stacks/shop/history")
+        return answer.json() if answer.status == 200 else []
 
     def history(self):
         return self.m.swarm("stack", "history", "--format", "{{.Kind}} {{.Result}}",
@@ -117,7 +127,7 @@ def test_a_failed_deployment_is_rolled_back_and_explained():
         check(state == "shop is up: all of its services are running.", said)
         check(s.history() == ["deploy succeeded", "deploy failed", "rollback succeeded"],
               s.history())
-        s.m.swarm("rollback", "shop")
+        follow(s.m, "deployment-rolled-back", "rollback")
         check(s.script("api") == s.script("web") == "sleep 1001", "not the first version")
 
 

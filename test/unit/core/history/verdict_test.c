@@ -67,6 +67,33 @@ T(a_rollback_after_the_automatic_one_means_the_same_version)
 	leader_close(&l);
 }
 
+static bool
+is_a_problem(struct leader *l)
+{
+	EQ(leader_ask(l, "GET", "/swarm/problems", NULL), 200);
+	return strstr(l->body, "deployment-rolled-back") != NULL;
+}
+
+T(an_automatic_rollback_is_a_problem_until_the_next_request)
+{
+	struct leader l;
+
+	open_shop(&l, FIRST);
+	leader_deploy(&l, BROKEN, 30);
+	OK(is_a_problem(&l));
+	HAS(l.body, "shop_web.1 failed");
+	EQ(leader_ask(&l, "POST", "/stacks/shop/rollback?dry-run=true", NULL),
+	   200);
+	OK(is_a_problem(&l));
+	EQ(leader_ask(&l, "POST", "/stacks/shop/rollback", NULL), 200);
+	OK(!is_a_problem(&l));
+	leader_deploy(&l, BROKEN, 30);
+	OK(is_a_problem(&l));
+	leader_deploy(&l, SHOP(API("3") "," WEB("3", "work")), 0);
+	OK(!is_a_problem(&l));
+	leader_close(&l);
+}
+
 T(a_version_that_was_overtaken_is_no_target)
 {
 	struct leader l;
