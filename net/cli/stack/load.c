@@ -29,6 +29,12 @@ struct piped {
 	struct bytes text;
 };
 
+/* A stack's newest entry before its services were read. */
+struct base {
+	const char *stack;
+	struct opt_u64 entry;
+};
+
 /* The context of compose_input. */
 struct loading {
 	struct cli *cli;
@@ -40,7 +46,8 @@ struct loading {
 		       */
 	struct err asked;
 	bool is_from_docker, wants_base;
-	const char *source; /* of a preview, or NULL */
+	LIST_OF(struct base) bases; /* a project may try several names */
+	const char *source;	    /* of a preview, or NULL */
 };
 
 static int
@@ -153,6 +160,15 @@ path_for_stack(struct loading *l, const char *list, const char *stack)
 		       : NULL;
 }
 
+static struct opt_u64
+base_of(const struct loading *l, const char *stack)
+{
+	for (uint32_t i = 0; i < l->bases.count; i++)
+		if (str_eq(l->bases.v[i].stack, stack))
+			return l->bases.v[i].entry;
+	return (struct opt_u64){ 0 };
+}
+
 /* For compose_input. */
 static struct service_list
 ask_services(void *ctx, const char *stack, struct arena *a)
@@ -162,12 +178,11 @@ ask_services(void *ctx, const char *stack, struct arena *a)
 	owned(buf_fini) struct buf body = { 0 };
 	struct service_list ret = { 0 };
 
-	/* A preview asks for its source first, but its base is its own. */
-	if (l->wants_base && !str_eq(stack, str_or(l->source, ""))) {
-		if (l->files != NULL)
-			l->files->base = follow_ask_newest(l->cli, stack);
-		l->wants_base = false;
-	}
+	if (l->wants_base && !base_of(l, stack).set &&
+	    !str_eq(stack, l->source))
+		*array_push(&l->bases, a) =
+			(struct base){ arena_strdup(a, stack),
+				       follow_ask_newest(l->cli, stack) };
 	if (path != NULL)
 		l->asked_rc =
 			cli_ask(l->cli, "GET", path, NULL, &body, &l->asked)
@@ -501,6 +516,7 @@ stack_read(struct cli *cli, const struct parsed *p, struct arena *a,
 		r = convert(ret, a, &notices, e);
 	if (ret->archive.tree == NULL && deploys(p))
 		ret->stack.origin = in->project->origin;
+	ret->base = base_of(in->ctx, ret->stack.name);
 	meaning = meaning_notice(&in->project->reading, a);
 	if (meaning != NULL)
 		strings_add(&notices, a, meaning);
