@@ -19,14 +19,11 @@
 #define LOOK_MS 100
 #define SLOW_LOOK_MS 1000
 #define MONITOR_NS (5 * NS_PER_S)
-/* With Compose's rules, a program may crash quickly several times until its
- * database answers. */
-#define CRASH_PATIENCE_NS (15 * NS_PER_S)
 
 struct service_clock {
 	struct progress_clock progress;
-	/* By the wall clock. Crashes count from this time on. */
-	int64_t counted_from, first_crash_at;
+	int64_t counted_from; /* by the wall clock; earlier crashes are excused
+			       */
 };
 struct objection_clock {
 	int64_t began_ns, failing_since_ns;
@@ -252,24 +249,10 @@ static void
 excuse_crashes(struct trial *t, struct subject *x, struct service_clock *c,
 	       bool others_roll_out)
 {
-	const int64_t now = t->env->now.wall_ns;
-	const bool is_patient =
-		x->s->job == NULL && x->view.outcome.given_up == 0 &&
-		t->e->members.count > 0 &&
-		kvs_get(&x->s->spec.labels, STACK_MEANING_LABEL) != NULL;
-
-	if (!x->member.is_new && others_roll_out && x->s->job == NULL) {
-		c->counted_from = now;
-		c->first_crash_at = 0;
-	} else if (c->first_crash_at == 0 && x->crash != NULL &&
-		   x->crash->status.applied_at >= c->counted_from) {
-		c->first_crash_at = now;
-	}
-	if (x->crash == NULL || x->view.outcome.given_up > 0)
-		return;
-	if (c->first_crash_at != 0 &&
-	    (!is_patient || now < c->first_crash_at ||
-	     now - c->first_crash_at >= CRASH_PATIENCE_NS))
+	if (!x->member.is_new && others_roll_out && x->s->job == NULL)
+		c->counted_from = t->env->now.wall_ns;
+	if (x->crash == NULL || x->view.outcome.given_up > 0 ||
+	    x->crash->status.applied_at > c->counted_from)
 		return;
 	x->view.outcome.failure = x->view.outcome.old_failure = NULL;
 	wake_in(t, SLOW_LOOK_MS);

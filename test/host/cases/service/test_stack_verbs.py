@@ -456,7 +456,8 @@ def test_start_succeeds_after_the_repair_of_a_failed_restart():
 @long
 def test_a_version_that_has_not_run_is_not_taken_for_a_good_one():
     def shop(version, migration="true"):
-        return {"migrate": {"image": IMAGE, "command": migration, "restart": "no"},
+        return {"migrate": {"image": IMAGE, "command": migration, "restart": "no",
+                            "deploy": {"update_config": {"failure_action": "pause"}}},
                 "web": service(version, depends_on={
                     "migrate": {"condition": "service_completed_successfully"}})}
 
