@@ -78,6 +78,7 @@ T(the_loader_cannot_use_devices_mounts_sockets_or_programs)
 	int status;
 	pid_t pid;
 
+	t_needs_root();
 	OK(mkdtemp(dir) != NULL);
 	pid = fork();
 	if (pid == 0)
@@ -120,6 +121,7 @@ T(the_process_that_pulls_has_the_internet_and_no_files)
 	int status;
 	pid_t pid;
 
+	t_needs_root();
 	OK(mkdtemp(dir) != NULL);
 	pid = fork();
 	if (pid == 0)
@@ -155,6 +157,7 @@ T(processes_that_send_images_cannot_change_them)
 	int status;
 	pid_t pid;
 
+	t_needs_root();
 	OK(mkdtemp(dir) != NULL);
 	pid = fork();
 	if (pid == 0)
@@ -174,6 +177,7 @@ T(the_confined_loader_loads_an_image)
 	struct err e;
 	char diff[65];
 
+	t_needs_root();
 	scratch_open(&s);
 	diff_id(good, diff);
 	layer_make(&layer, PLAIN, good);

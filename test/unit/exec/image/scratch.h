@@ -88,6 +88,7 @@ scratch_load(struct scratch *s, const struct buf *archive, struct buf *lines,
 	char path[128];
 	int r, ends[2];
 
+	t_needs_root(); /* to set the owners of files */
 	snprintf(path, sizeof(path), "%s/images", s->root);
 	s->limits.dir = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	s->limits.in_fd = memfd_create("in", MFD_CLOEXEC);

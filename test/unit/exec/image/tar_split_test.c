@@ -39,6 +39,7 @@ unpack(struct store *t, const struct buf *tar, struct err *e)
 	uint64_t bytes;
 	int fd = memfd_create("tar", MFD_CLOEXEC), tmp;
 
+	t_needs_root(); /* to set the owners of files */
 	digest_of(tar->p, tar->len, t->hex);
 	EQ(write(fd, tar->p, tar->len), tar->len);
 	lseek(fd, 0, SEEK_SET);

@@ -21,6 +21,7 @@ begin(void)
 {
 	struct err e = { "" };
 
+	t_needs_root();
 	OK(mkdtemp(run) != NULL);
 	(void)rootfs_unshare(run, &e);
 	EQ_STR(e.msg, "");

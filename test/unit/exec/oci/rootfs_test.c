@@ -45,6 +45,7 @@ T(an_image_may_have_a_layer_twice)
 	struct arena a = { 0 };
 	struct err e = { "" };
 
+	t_needs_root();
 	OK(mkdtemp(dir) != NULL);
 	EQ(rootfs_unshare(dir, &e), 0);
 	/* The existing file system may be an overlay, on which another one

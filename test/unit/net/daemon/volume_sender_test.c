@@ -83,6 +83,7 @@ T(the_leader_names_the_volume_and_who_may_read_it)
 	struct volume_report made;
 	struct err e;
 
+	t_needs_root();
 	OK(mkdtemp(dir) != NULL);
 	*all = (struct volume_orders){ .all = { orders, ARRAY_LEN(orders) } };
 	EQ(copies_change(dir, all, &a, &made, &e), 0);
