@@ -155,10 +155,11 @@ core_objects=$(find "$B/core" -name '*.o' 2>/dev/null | while read -r o; do
 	[ ! -e "${c%.o}.c" ] || echo "$o" # else a file that was removed
 done)
 if [ -n "$core_objects" ]; then
-	defined=$(nm --defined-only $core_objects | awk 'NF == 3 { print $3 }' |
-		sort -u)
+	# In a file, because the list is too long for an argument.
+	defined=$(mktemp)
+	nm -g --defined-only $core_objects | awk 'NF == 3 { print $3 }' >"$defined"
 	wanted=$(nm -u $core_objects | awk '$1 == "U" { print $2 }' | sort -u)
-	for s in $(echo "$wanted" | grep -vxF "$defined" |
+	for s in $(echo "$wanted" | grep -vxFf "$defined" |
 		grep -vE '^(json|msgpack|yaml)_'); do
 		case " $(echo $allow) " in
 		*" $s "*) ;;
@@ -167,9 +168,10 @@ if [ -n "$core_objects" ]; then
 	done
 	model=$(echo "$core_objects" | grep -vE '/core/(codec|model|protocol|template)/')
 	nm -u $model | awk '$2 ~ /^(json|msgpack)_/ { print $2 }' | sort -u |
-		grep -vxF "$defined" |
+		grep -vxFf "$defined" |
 		sed 's/^/lint: only core\/{codec,model,protocol,template} may call /' |
 		grep . && bad=1
+	rm "$defined"
 fi
 
 # 4. Size and shape. Tests are tables and may be long.
