@@ -439,7 +439,9 @@ test-vm: deps-test
 	@test/vm/run ./swarm
 build-vm: swarm $(B)/unit-net
 
-demo: deps
+demo:
+	@etc/demo.sh check
+	@etc/deps.sh build run demo
 	@$(MAKE) --no-print-directory swarm
 	@etc/demo.sh
 

@@ -3,7 +3,8 @@
 # It is written for Ubuntu 24.04, too, but no test has run there.
 #
 #   build  the compiler and the libraries that ./swarm is made of
-#   run    a container runtime, and the tools of the demo
+#   run    a container runtime, and the tools of simulated hosts
+#   demo   the programs from which make demo builds its images
 #   gate   what the stages of make test need that can run on this machine:
 #          build and checks; with root, run and hosts; after a change, tidy and
 #          with root long. Without root it only insists on build.
@@ -65,7 +66,9 @@ long='lld:ld.lld libclang-rt-dev|libclang-rt-14-dev? ansible:ansible-playbook
 	buildah:buildah podman:podman skopeo:skopeo php-fpm php-pgsql php-redis
 	python3-rq openvpn:openvpn nghttp2-client:h2load testssl.sh:testssl
 	etcd-server:etcd etcd-client:etcdctl rpm:rpmbuild'
-apps='php-cli:php php-mysql python3-django python3-celery gunicorn:gunicorn'
+demo='haproxy:haproxy busybox-static:busybox'
+apps='php-cli:php php-mysql python3-django python3-celery gunicorn:gunicorn
+	rabbitmq-server:rabbitmq-server amqp-tools:amqp-publish'
 bench='etcd-server:etcd etcd-client:etcdctl libnghttp2-dev libssl-dev
 	openssl:openssl qemu-system-x86:qemu-system-x86_64
 	busybox-static:busybox kmod:modprobe cpio:cpio rsync:rsync
@@ -429,6 +432,7 @@ for part; do
 		words="$words $run"
 		there runc || there crun || words="$words runc:runc"
 		;;
+	demo) words="$words $demo" ;;
 	checks) words="$words $checks" ;;
 	hosts) words="$words $tests" ;;
 	tidy) words="$words $tidy" ;;
