@@ -31,6 +31,7 @@ import acme
 import backups
 import data
 import images
+import remedies
 import routes
 from cluster import BRIDGE, NET, DiskCluster, run
 from node import REPO, SWARM, Failed, Gone, Meanwhile, check, wait_for
@@ -317,8 +318,10 @@ def try_fault(s, f):
         if p is None:
             last = max(v.failed_at for v in s.visitors)
             return f"ended after {last - began:.0f} s" if last > began else "harmless"
+        has_command = follow(s, f, host, p)
+        remedies.FOLLOWED.add(p["Kind"])  # wait_well() sees the problem end
         return (f"{p['Kind']} after {took:.0f} s"
-                + (", mended as printed" if follow(s, f, host, p) else "")
+                + (", mended as printed" if has_command else "")
                 + f"\n#   {p['Name']}: {p['Cause']}\n#   {p['Remedy']}")
     finally:
         next(harm, None)

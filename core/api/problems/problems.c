@@ -131,6 +131,14 @@ all_finders(struct finder ret[KINDS_MAX])
 	return count;
 }
 
+const char *
+problem_kind(size_t index)
+{
+	struct finder all[KINDS_MAX];
+
+	return index < all_finders(all) ? all[index].kind : NULL;
+}
+
 static int
 by_name(const void *x, const void *y)
 {

@@ -37,6 +37,9 @@ struct problem {
 extern const struct type problem_type;
 
 bool problem_follows(const struct problem *p);
+/* Returns the name of a kind of problem, the gravest first, or NULL after the
+ * last. */
+const char *problem_kind(size_t index);
 
 struct problems {
 	struct problem *v;

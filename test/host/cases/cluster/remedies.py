@@ -1,12 +1,29 @@
 """remedies.py - follows the remedy of a problem, and sees the problem end.
-test_remedies.py checks that some test does so for each kind."""
+test_remedies.py checks that a test is marked with @follows for each kind."""
 import contextlib
+import functools
 import json
+import os
 import re
 
 from node import SWARM, check, check_in, wait_for
 
 COMMAND = re.compile(r'(?:"|: |^)((?:swarm|chattr) (?:[^";]|; rm )*)')
+FOLLOWED = set()  # the kinds whose remedies have worked in this test
+
+
+def follows(*kinds):
+    """Marks a test that follows the remedies of these kinds of problems. The test
+    fails if it has not done so by its end, unless $FAULTS has selected a part of it."""
+    def mark(test):
+        @functools.wraps(test)
+        def checked():
+            test()
+            check(set(kinds) <= FOLLOWED or "FAULTS" in os.environ,
+                  f"the test has not followed the remedies of {set(kinds) - FOLLOWED}")
+        checked.remedies = kinds
+        return checked
+    return mark
 
 
 def listed(m, kind):
@@ -29,6 +46,7 @@ def by_hand(m, kind, words=""):
         now = listed(m, kind)
         return now is not None and problem["Key"] not in [p["Key"] for p in now]
     wait_for(f"the end of {problem}", has_ended, 180)
+    FOLLOWED.add(kind)
 
 
 def follow(m, kind, *choices):

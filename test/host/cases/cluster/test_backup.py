@@ -4,7 +4,7 @@ import os
 from cluster import Cluster, DiskCluster, port_open
 from data import home, keeper, load, log, path, put, says
 from node import check, check_in, long, wait_for
-from remedies import follow
+from remedies import follow, follows
 
 PASSWORD = b"correct horse"
 
@@ -30,6 +30,7 @@ def plan(m):
     return " ".join(m.swarm("update", "--resume", "--dry-run").split())
 
 
+@follows("on-hold")
 def test_a_burnt_cluster_comes_back_on_a_new_host():
     """A wrong key, a cut file and a living cluster change nothing."""
     with DiskCluster(managers=2, init=["--autolock"]) as c:

@@ -3,7 +3,7 @@ import shutil
 
 from cluster import Cluster, run
 from node import check, check_in, long, wait_for
-from remedies import by_hand
+from remedies import by_hand, follows
 
 
 def copy_disk(of, to):
@@ -38,6 +38,7 @@ def is_kept_out(c, m, original):
     m.wait_running("db")
 
 
+@follows("host-cloned")
 def test_clone_of_a_worker():
     with Cluster(managers=1, workers=1) as c:
         is_kept_out(c, c.leader(), c.workers()[0])

@@ -7,7 +7,7 @@ import subprocess
 import archives
 from cluster import Cluster
 from node import Node, Skipped, check, check_in, long, wait_for
-from remedies import by_hand
+from remedies import by_hand, follows
 
 FILL = ("while :; do cat /dev/zero >>/v/big; echo x >>/v/small; "
         "done 2>/dev/null")
@@ -120,6 +120,7 @@ def test_a_full_tmpfs_is_not_the_end():
     a_full_disk_is_not_the_end("tmpfs")
 
 
+@follows("disk-full")
 def test_a_full_ext4_is_not_the_end():
     a_full_disk_is_not_the_end("ext4")
 

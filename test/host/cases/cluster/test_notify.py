@@ -8,7 +8,7 @@ import mock_registry
 from cluster import NET, DiskCluster
 from node import Node, check, check_in, long, wait_for
 from odd_registry import Odd
-from remedies import follow
+from remedies import follow, follows
 
 PATH = "/hooks/T0/s3cr3t"
 
@@ -112,6 +112,7 @@ def test_a_receiver_gets_the_pause_that_it_demands():
 
 
 @long
+@follows("notify-failing")
 def test_a_silent_receiver_holds_up_no_other():
     with Node() as n, receiver() as silent, receiver(5001) as r:
         silent.first = lambda q: time.sleep(60)

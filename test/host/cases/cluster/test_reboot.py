@@ -7,7 +7,7 @@ import data
 import routes
 from cluster import NET
 from node import Background, Meanwhile, check, check_in, long, wait_for
-from remedies import follow
+from remedies import follow, follows
 from rollouts import OwnCluster, wait_end, write
 
 URL = "https://shop.test"
@@ -186,6 +186,7 @@ def test_a_locked_manager_holds_up_the_next():
 
 
 @long
+@follows("rollout-stopped")
 def test_failures_stop_it():
     with OwnCluster(1, 2) as c:
         m, first, second = c.hosts

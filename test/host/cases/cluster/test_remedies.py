@@ -1,41 +1,36 @@
 """The remedies of problems that no test of a feature has, and the list of all."""
-import glob
 import os
 import pathlib
-import re
 import shutil
+import sys
 import time
 
 import backups
 import routes
 from cluster import Cluster, run
 from data import IMAGE, home, keeper, load, log, path, says, standby, standbys, with_standby
-from node import REPO, Node, check, check_in, long, wait_for
+from node import REPO, Failed, Node, check, check_in, long, wait_for
 from project import Project, own_disks
-from remedies import by_hand, follow, listed
+from remedies import by_hand, follow, follows, listed
 from shop import Shop, on, service
 from silence import SKEWED
 
-# silence.py follows the remedies of the faults that have these.
-IN_SILENCE = {"host-unfit", "port-blocked", "visitors-lost", "overlay-broken", "task-stopped",
-              "clock-wrong", "proxy-failing"}
-
-
-def texts(pattern):
-    return "".join(pathlib.Path(p).read_text(encoding="utf-8")
-                   for p in glob.glob(f"{REPO}/{pattern}", recursive=True))
-
 
 def test_a_test_follows_the_remedy_of_each_kind():
-    source = texts("core/**/*.[ch]")
-    macros = dict(re.findall(r'#define (PROBLEM_\w+) "([\w-]+)"', source))
-    kinds = {macros.get(k, k) for k in re.findall(r'\{ \d+, "?([\w-]+)"?,\s+OBJECT_', source)}
-    tried = set(re.findall(r'(?:follow|by_hand)\([\w.]+, "([\w-]+)"', texts("test/host/**/*.py")))
-    known = tried | IN_SILENCE
-    check(len(kinds) > 40 and kinds <= known, sorted(kinds - known))
+    """The runner has imported all tests."""
+    program = "build/gcc/test/host/problem_kinds"
+    if not os.path.exists(f"{REPO}/{program}"):
+        raise Failed(f"{program} is missing: make build-host builds it")
+    kinds = set(run(f"{REPO}/{program}").split())
+    marked = {kind for name, module in sys.modules.items() if name.startswith("test_")
+              for test_name, test in vars(module).items() if test_name.startswith("test_")
+              for kind in getattr(test, "remedies", ())}
+    check(kinds <= marked, f"no test is marked with @follows for {sorted(kinds - marked)}")
+    check(marked <= kinds, f"the program never reports {sorted(marked - kinds)}")
 
 
 @long
+@follows("data-away", "majority-at-risk", "host-down", "too-few-replicas", "no-leader")
 def test_a_dead_host_is_one_entry():
     with Cluster(managers=3) as c:
         m, lost = routes.prepare(c), c.hosts[1]
@@ -61,6 +56,7 @@ def test_a_dead_host_is_one_entry():
 
 
 @long
+@follows("standby-too-old", "no-failover", "data-failed-over", "standby-missing")
 def test_of_standbys():
     with Cluster(managers=1, workers=2) as c:
         m = c.hosts[0]
@@ -86,6 +82,7 @@ def test_of_standbys():
 
 
 @long
+@follows("data-cannot-move", "data-emptied", "data-missing")
 def test_of_volumes_without_copies():
     with Cluster(managers=1, workers=1) as c:
         m, w = c.hosts
@@ -110,6 +107,7 @@ def test_of_volumes_without_copies():
 
 
 @long
+@follows("data-away")
 def test_the_folders_of_a_dead_host_are_restored_as_printed():
     with Cluster(managers=3) as c:
         m, lost, _ = c.hosts
@@ -129,6 +127,7 @@ def test_the_folders_of_a_dead_host_are_restored_as_printed():
 
 
 @long
+@follows("backup-failed", "drill-failed")
 def test_of_backups_and_drills():
     with Cluster(managers=1) as c:
         target, s, m = backups.to_directory(c), Shop(c), c.hosts[0]
@@ -144,6 +143,7 @@ def test_of_backups_and_drills():
 
 
 @long
+@follows("update-paused", "update-rolled-back")
 def test_of_services_and_jobs():
     with Node() as n:
         n.init()
@@ -157,6 +157,7 @@ def test_of_services_and_jobs():
 
 
 @long
+@follows("job-failed", "too-few-replicas", "route-broken")
 def test_of_tasks_that_fail():
     with Cluster(managers=1) as c:
         m = routes.prepare(c)
@@ -176,6 +177,7 @@ def test_of_tasks_that_fail():
 
 
 @long
+@follows("data-split")
 def test_of_two_volumes_with_one_name():
     with Cluster(managers=1, workers=1) as c:
         m = c.hosts[0]
@@ -189,6 +191,7 @@ def test_of_two_volumes_with_one_name():
 
 
 @long
+@follows("restore-pending")
 def test_of_a_restore_that_finds_no_host():
     with Cluster(managers=1) as c:
         target, m = backups.to_directory(c), c.hosts[0]
@@ -205,6 +208,7 @@ def test_of_a_restore_that_finds_no_host():
 
 
 @long
+@follows("disk-nearly-full", "point-failed")
 def test_of_a_small_disk():
     with Cluster(managers=1) as c:
         m, small = c.hosts[0], c.host(size="400m")
@@ -222,6 +226,7 @@ def test_of_a_small_disk():
 
 
 @long
+@follows("cert-expired")
 def test_of_a_certificate_that_has_expired():
     with Cluster(managers=1) as c:
         m = c.hosts[0]
@@ -238,6 +243,7 @@ def test_of_a_certificate_that_has_expired():
 
 
 @long
+@follows("often-frozen", "standby-unchecked")
 def test_of_a_standby_that_costs_much_or_is_not_compared():
     with Cluster(managers=1, workers=1) as c:
         m = c.hosts[0]
@@ -263,6 +269,7 @@ def test_of_a_standby_that_costs_much_or_is_not_compared():
 
 
 @long
+@follows("drill-overdue")
 def test_of_a_drill_that_does_not_end():
     with Cluster(managers=1) as c:
         backups.to_directory(c)
@@ -278,6 +285,7 @@ def test_of_a_drill_that_does_not_end():
 
 
 @long
+@follows("checks-overdue")
 def test_of_checks_that_hang():
     """A pipe without a writer stands for a driver that does not answer."""
     sysctl = "/proc/sys/net/ipv4/ip_forward"

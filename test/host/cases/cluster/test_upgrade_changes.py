@@ -5,7 +5,7 @@ import data
 import releases
 from cluster import NET, Cluster
 from node import SWARM, check, check_in, long, wait_for
-from remedies import follow
+from remedies import follow, follows
 from rollouts import OwnCluster, wait_end
 from test_identity import snapshot, start_again
 
@@ -73,6 +73,7 @@ def test_the_upgrade_names_the_objects_and_asks():
 
 
 @long
+@follows("changed-by-upgrade")
 def test_an_upgrade_by_hand_is_a_problem_until_it_is_accepted():
     with Cluster() as c:
         m = releases.cluster(c, [VERSION])

@@ -11,7 +11,7 @@ from data import (IMAGE, copies, keeper, load, log, path, put, says, standby,
                   standbys, with_standby)
 from disk import Disk
 from node import SWARM, check, check_in, long, wait_for
-from remedies import by_hand, follow
+from remedies import by_hand, follow, follows
 
 WORKERS = ["--constraint", "node.role==worker"]
 
@@ -33,6 +33,7 @@ def on_disks(*labels, workers=2):
 
 
 @long
+@follows("disk-failed")
 def test_a_standby_takes_over_from_a_dead_disk_but_not_from_a_full_one():
     with on_disks("on-loss=standby") as c:
         m, one, two = c.hosts
@@ -108,6 +109,7 @@ def from_disk(file):
 
 
 @long
+@follows("data-damaged")
 def test_a_move_keeps_the_good_bytes_whichever_side_has_rotted():
     with on_disks() as c:
         m, one, two = c.hosts

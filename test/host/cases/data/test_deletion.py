@@ -6,7 +6,7 @@ from cluster import Cluster
 from data import (IMAGE, compose_file, copies, deploy, keeper, load,
                   load_declaring, log, says, standby, with_standby)
 from node import check, check_in, long, wait_for
-from remedies import follow
+from remedies import follow, follows
 
 
 def remove_service(m, name):
@@ -15,6 +15,7 @@ def remove_service(m, name):
                                                           "name=" + name))
 
 
+@follows("data-deleted")
 def test_a_volume_with_a_standby_comes_back():
     with Cluster(managers=1, workers=1) as c:
         m, worker = c.hosts

@@ -9,7 +9,7 @@ import data
 from beside import (IMAGE, SHOP, Beside, BesideDebians, Customer, argv, furnish, old_host,
                     order, sh, start_dockerd, stop_dockerd, with_docker, write)
 from node import check, check_in, long, seed, soak, wait_for
-from remedies import follow
+from remedies import follow, follows
 
 IN_DOCKER = "docker exec $(docker ps -qf name=shop.db)"
 IN_SWARM = "swarm exec shop_db"
@@ -64,6 +64,7 @@ def leftovers(host):
 
 
 @long
+@follows("second-writer")
 def test_no_second_writer_and_no_empty_twin():
     """A deployment beside Docker's project is refused, by each client and on each
     host, until the user has chosen. A container that comes later is a problem."""

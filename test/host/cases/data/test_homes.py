@@ -7,7 +7,7 @@ from cluster import Cluster, DiskCluster
 from data import (IMAGE, home, keeper, load, log, own_folder, path,
                   put, says)
 from node import Background, check, check_in, long, wait_for
-from remedies import follow
+from remedies import follow, follows
 
 
 def ps(service):
@@ -201,6 +201,7 @@ def test_services_that_share_data_stay_and_move_together():
 
 
 @long
+@follows("update-stuck")
 def test_an_update_that_cannot_have_its_data_fails_and_is_a_problem():
     with Cluster(1, 1) as c:
         m, w = c.hosts

@@ -10,7 +10,7 @@ from cluster import Cluster, run
 from data import IMAGE, home, keeper, load, log, path, put, says, standby
 from node import check, check_in, long, wait_for
 from project import Project
-from remedies import follow
+from remedies import follow, follows
 
 STANDBY = "db,volume-label=swarm.standby=1,volume-label=swarm.standby.every=10s"
 
@@ -302,6 +302,7 @@ def test_a_deployment_notices_a_folder_that_was_made_again():
 
 
 @long
+@follows("data-diverged")
 def test_the_host_of_a_rehearsal_joins():
     with Cluster(1) as c:
         m, spare = c.hosts[0], c.host()
@@ -341,6 +342,7 @@ def test_former_copies_of_one_name_and_epoch_are_told_apart():
 
 
 @long
+@follows("backup-of-other-data")
 def test_a_return_to_earlier_data_needs_a_new_backup():
     with Cluster(1) as c:
         m = c.hosts[0]
@@ -374,6 +376,7 @@ def test_backups_are_made_again_for_a_target_on_a_new_disk():
 
 
 @long
+@follows("folder-replaced")
 def test_a_folder_is_replaced_under_its_task():
     with Cluster(1) as c:
         m, folder = c.hosts[0], os.path.join(c.dir, "data")
@@ -387,6 +390,7 @@ def test_a_folder_is_replaced_under_its_task():
 
 
 @long
+@follows("data-wrong-copy")
 def test_an_empty_directory_is_in_the_place_of_a_volume():
     with Cluster(1) as c:
         m = c.hosts[0]

@@ -10,7 +10,7 @@ import time
 from cluster import Cluster, DiskCluster
 from data import IMAGE, copies, describe, load, path, put, says, standby
 from node import Background, Meanwhile, Unix, check, check_in, long, seed, soak, wait_for
-from remedies import follow
+from remedies import follow, follows
 from shop import Shop, on, service
 
 ON_DEPLOY = {"swarm.point.on-deploy": "true"}
@@ -415,6 +415,7 @@ def test_the_first_point_has_a_new_folder_and_never_an_old_size():
         check(wait_for("it has a size", lambda: s.points("Size")[1]) == "5MB", s.points("Size"))
 
 
+@follows("data-undeleted")
 def test_files_that_cannot_be_deleted_are_a_problem():
     with DiskCluster(1) as c:
         s = Shop(c)

@@ -11,7 +11,7 @@ from cluster import NET, Cluster, DiskCluster, run
 from data import (IMAGE, describe, home, keeper, load, log, own_folder, path,
                   put, says, slow)
 from node import Background, Failed, check, check_in, long, wait_for
-from remedies import by_hand
+from remedies import by_hand, follows
 from test_databases import BALANCED, Pgbench, Postgres
 
 YEARLY = "volume-label=swarm.backup=@yearly"
@@ -39,6 +39,7 @@ def fill(top):
         os.chmod(name, 0o2700)
 
 
+@follows("backup-too-old")
 def test_a_volume_goes_back_to_its_backup_and_to_a_new_host():
     with Cluster(managers=1) as c:
         m = c.hosts[0]

@@ -7,7 +7,7 @@ from backups import S3, settle, to_directory
 from cluster import Cluster, run
 from data import IMAGE, keeper, limit, load, log, own_folder, path, put, says, slow
 from node import Background, check, check_in, long, wait_for
-from remedies import by_hand, follow
+from remedies import by_hand, follow, follows
 from test_restic import ids, labels, one_volume
 
 
@@ -56,6 +56,7 @@ def test_the_restic_of_the_distribution_salvages_sound_files():
 
 
 @long
+@follows("backup-damaged")
 def test_damage_is_a_problem_until_it_is_repaired():
     with Cluster(managers=1) as c:
         m, target = damage_and_salvage(c, backups.recent())
@@ -82,6 +83,7 @@ def test_damage_is_a_problem_until_it_is_repaired():
 
 
 @long
+@follows("backup-damaged")
 def test_a_damaged_key_file_is_named():
     with Cluster(managers=1) as c, S3(c) as s3:
         backups.recent()
@@ -127,6 +129,7 @@ def test_a_target_that_is_not_mounted_or_set_back_is_noticed():
 
 
 @long
+@follows("backup-target-taken")
 def test_a_trial_with_the_same_identity_displaces_no_backup():
     with Cluster(managers=1) as c:
         target = to_directory(c)
@@ -158,6 +161,7 @@ def test_a_trial_with_the_same_identity_displaces_no_backup():
 
 
 @long
+@follows("backup-shrunk")
 def test_a_failed_dump_or_an_emptied_volume_displaces_no_backup():
     with Cluster(managers=1) as c:
         to_directory(c)
@@ -268,6 +272,7 @@ def test_a_hook_that_hangs_holds_up_no_other_volume():
 
 
 @long
+@follows("backup-missing")
 def test_a_backup_that_a_listing_misses_is_no_protection():
     with Cluster(managers=1) as c:
         target = to_directory(c)

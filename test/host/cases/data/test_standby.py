@@ -11,7 +11,7 @@ from cluster import Cluster, DiskCluster
 from data import (IMAGE, copies, describe, home, keeper, load, log, only_on,
                   path, put, says, standby, standbys, with_standby)
 from node import Background, check, check_in, in_time, long, processes, timed, wait_for
-from remedies import by_hand
+from remedies import by_hand, follows
 
 MB = 1 << 20
 WORKERS = ["--constraint", "node.role==worker"]
@@ -75,6 +75,7 @@ def test_a_standby_gets_the_new_image_of_the_same_tag():
 
 
 @long
+@follows("standby-lacks-image")
 def test_a_standby_that_cannot_get_the_image_is_a_problem():
     with Cluster(managers=1, workers=2) as c:
         m, spare = c.hosts[0], start_with_standby(c)

@@ -7,7 +7,7 @@ from cluster import Cluster
 from data import (compose_file, deploy, home, keeper, load, load_declaring,
                   says, standby)
 from node import check, check_in, long, wait_for
-from remedies import follow
+from remedies import follow, follows
 
 
 def risks(m, *flags):
@@ -119,6 +119,7 @@ def test_they_are_restored_and_outlast_a_power_cut():
             has(m, "saved")
 
 
+@follows("data-not-kept")
 def test_a_stack_is_told_of_a_hidden_part():
     with Cluster(managers=1) as c:
         m = c.hosts[0]

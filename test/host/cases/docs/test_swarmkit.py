@@ -10,7 +10,7 @@ import subprocess
 import archives
 from cluster import NET, Cluster, DiskCluster, die_with_parent, port_open, run
 from node import REPO, SWARM, check, check_in, long, wait_for
-from remedies import by_hand
+from remedies import by_hand, follows
 
 CA = f"protocol=cfssl,url=https://{NET}254:%d/api/v1/cfssl/sign"
 
@@ -140,6 +140,7 @@ def cfssl(c, port, *flags):
 
 
 @long
+@follows("node-not-renewed")
 def test_a_cluster_begins_with_cfssl_and_is_restored():
     with Cluster(0, 4) as c:
         (a, b, d, new), root = c.hosts, make_root(c, "rsa", 2048)

@@ -5,7 +5,7 @@ import time
 import backups
 from cluster import Cluster
 from node import check, check_in, long, wait_for
-from remedies import by_hand
+from remedies import by_hand, follows
 from team import IMAGE, image
 
 QUICK = ("--node-grace", "1s", "--answer-timeout", "2s")
@@ -43,6 +43,7 @@ def test_an_image_is_on_two_hosts_and_again_after_a_loss():
 
 
 @long
+@follows("image-at-risk", "system-image-at-risk")
 def test_a_copy_that_fails_is_a_problem_and_fails_the_command():
     with Cluster(1, 1) as c:
         m = c.hosts[0]

@@ -12,7 +12,7 @@ from acme import HERE, A, Zone, cert, cluster_with_ca, use_hook
 from cluster import BRIDGE, NET, run
 from node import check, check_in, long, wait_for
 from odd_registry import Odd
-from remedies import by_hand
+from remedies import by_hand, follows
 
 HOST = "shop.example.com"
 URL = f"https://{HOST}/"
@@ -133,6 +133,7 @@ def edge(origin):
 
 
 @long
+@follows("cert-missing")
 def test_a_name_behind_a_cdn_gets_its_certificate_when_the_origin_changes():
     origin = ["127.0.0.1"]  # where nothing listens
     with cluster_with_ca() as (c, ca, zone), Odd(80, address=HERE) as plain, \

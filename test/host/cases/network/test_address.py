@@ -15,7 +15,7 @@ import releases
 import routes
 from cluster import BRIDGE, NET, Cluster, DiskCluster, run
 from node import check, check_in, long, wait_for
-from remedies import by_hand
+from remedies import by_hand, follows
 from test_backup import back_up
 
 IP, IP6 = NET + "50", "fd00:9::50"
@@ -200,6 +200,7 @@ def test_a_daemon_that_stays_away():
 
 
 @long
+@follows("address-conflict")
 def test_it_says_why_it_does_not_work():
     with Cluster(1) as c:
         m = c.hosts[0]
@@ -462,6 +463,7 @@ def set_token(m, verb, token):
 
 
 @long
+@follows("address-hook-failed")
 def test_a_providers_address():
     """A hook moves it, also when the leader dies with it."""
     with Cluster(3) as c, http.server.HTTPServer((NET + "254", 8099),
@@ -507,6 +509,7 @@ def test_a_holder_that_is_cut_off_from_its_tasks_gives_way():
 
 
 @long
+@follows("address-down", "address-at-risk")
 def test_a_holder_without_its_daemon_is_not_said_to_lack_it():
     with Cluster(1, 1) as c:
         m, w = c.hosts

@@ -6,7 +6,7 @@ import mock_registry
 from acme import CNAME, TOKEN, cert, cluster_with_ca, use_hook, verify
 from cluster import run
 from node import Failed, Node, check, check_in, long, wait_for
-from remedies import follow
+from remedies import follow, follows
 
 HOST = "shop.example.com"
 
@@ -154,6 +154,7 @@ def test_a_failing_hook_is_a_problem_and_a_slow_alias_is_none():
 
 
 @long
+@follows("cert-not-renewed")
 def test_an_account_is_bound_changed_and_made_again():
     key = base64.urlsafe_b64encode(bytes(range(220, 252))).decode().rstrip("=")
     with cluster_with_ca(externalAccountBindingRequired=True,

@@ -9,7 +9,7 @@ import net
 import routes
 from cluster import NET, Cluster
 from node import Failed, check, check_in, in_time, long, timed, wait_for
-from remedies import by_hand
+from remedies import by_hand, follows
 from test_address import IP, create, holder, listed
 
 URL = "https://shop.localhost/"
@@ -159,6 +159,7 @@ def test_a_proxy_that_hangs_is_replaced():
 
 
 @long
+@follows("proxy-outdated")
 def test_a_guard_is_not_called_done_while_a_host_lacks_it():
     with Cluster(1, 1) as c:
         m, w = routes.prepare(c), c.hosts[1]

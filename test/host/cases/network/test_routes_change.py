@@ -6,7 +6,7 @@ import time
 import releases
 from cluster import Cluster, DiskCluster, port_open, run
 from node import check, check_in, long, wait_for
-from remedies import follow
+from remedies import follow, follows
 from routes import (Client, Load, WebSocket, app, fill_newer, get, load,
                     prepare, proxy_of, seen, wait_ready, wait_status)
 
@@ -145,6 +145,7 @@ def test_sessions_are_valid_on_all_hosts():
         check(get(w, URL, cookie).headers["Set-Cookie"], "no new cookie")
 
 
+@follows("proxy-crashed")
 def test_a_crash_is_a_problem_and_a_stop_is_none():
     def end(how):
         old = proxy_of(m)

@@ -9,7 +9,7 @@ import backups
 import images
 from cluster import Cluster
 from node import Background, Meanwhile, check, check_in, long, wait_for
-from remedies import by_hand
+from remedies import by_hand, follows
 from routes import (IMAGE, Client, Load, WebSocket, app, fill_newer, get, load,
                     prepare, proxy_of, seen, wait_ready, wait_status)
 
@@ -164,6 +164,7 @@ def test_several_hosts_follow_the_tag():
 
 
 @long
+@follows("proxy-not-updated")
 def test_an_image_that_fails_leaves_the_old_proxy():
     """The first has no HAProxy, the second refuses the configuration, and the
     third answers no request."""

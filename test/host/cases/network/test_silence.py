@@ -10,6 +10,7 @@ import data
 import silence
 from cluster import NET, run
 from node import check, long, repetitions, soak, wait_for
+from remedies import follows
 from silence import NAME, fault
 
 NETWORK, PROCESSES, HOSTS, OUTSIDE = [], [], [], []
@@ -215,16 +216,19 @@ def the_name_points_elsewhere(s):
 
 
 @long
+@follows("port-blocked", "visitors-lost", "overlay-broken")
 def test_faults_of_the_network():
     silence.try_faults(NETWORK)
 
 
 @long
+@follows("proxy-failing", "task-stopped", "host-unfit")
 def test_faults_of_processes():
     silence.try_faults(PROCESSES)
 
 
 @long
+@follows("clock-wrong")
 def test_faults_of_disks_and_clocks():
     silence.try_faults(HOSTS)
 

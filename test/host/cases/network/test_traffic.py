@@ -7,7 +7,7 @@ import socket
 import routes
 from cluster import Cluster, run
 from node import Meanwhile, check, check_in, long, wait_for
-from remedies import by_hand, follow
+from remedies import by_hand, follow, follows
 from test_checks import problem, wait_well
 
 URL = "https://shop.localhost/"
@@ -67,6 +67,7 @@ def test_each_route_has_its_own_figures_from_all_hosts():
 
 
 @long
+@follows("route-failing")
 def test_errors_are_a_problem_until_requests_succeed():
     with Cluster(1) as c:
         m = routes.prepare(c)
@@ -82,6 +83,7 @@ def test_errors_are_a_problem_until_requests_succeed():
 
 
 @long
+@follows("task-unreachable")
 def test_a_task_that_hangs_gets_no_requests_until_it_answers():
     with Cluster(1) as c:
         m = routes.prepare(c)

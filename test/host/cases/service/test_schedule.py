@@ -10,7 +10,7 @@ import zoneinfo
 import archives
 from cluster import Cluster
 from node import SWARM, Node, check, check_in, long, wait_for
-from remedies import by_hand
+from remedies import by_hand, follows
 
 STACK = """
 services:
@@ -118,6 +118,7 @@ def test_a_job_runs_at_its_times_and_on_request():
 
 
 @long
+@follows("job-missed")
 def test_a_stack_has_schedules_also_by_the_labels_of_swarm_cronjob():
     with Node() as n:
         load(n.init())

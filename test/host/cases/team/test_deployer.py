@@ -5,7 +5,7 @@ import subprocess
 
 import routes
 from node import check, check_in, long, wait_for
-from remedies import follow
+from remedies import follow, follows
 from team import Team, service, tar
 
 
@@ -146,6 +146,7 @@ def test_a_deployer_removes_only_its_own_points():
 
 
 @long
+@follows("user-expiring")
 def test_rights_change_in_place_and_end_open_sessions():
     with Team() as c:
         m, ann = c.hosts[0], c.user("ann", "viewer", "--stack", "shop")

@@ -1,12 +1,11 @@
 """The impact of changes, by our client, by Docker's and by ssh."""
 import copy
 import json
-import os
 import re
 import shlex
 
 from node import SWARM, Background, check, check_in, long, wait_for
-from remedies import by_hand
+from remedies import by_hand, follows
 from team import Team, service, tar
 
 CLIENTS = ("swarm", "docker", "ssh")
@@ -109,6 +108,7 @@ def test_data_is_not_left_behind_by_a_detour():
 
 
 @long
+@follows("name-ambiguous")
 def test_no_client_harms_another_stack():
     def stack(name, **more):
         return {"services": {name: service(networks=["shared"], **more)}, "networks": SHARED}
@@ -296,45 +296,98 @@ def test_a_failed_deployment_names_what_it_has_not_rolled_back():
         check_in("was a rollback", m.swarm("stack", "rollback", "shop", ok=False))
 
 
-def ordinary_changes(services, n):
-    """Changes the services. Yields, each time, those that need new tasks."""
-    services["web"]["image"] = f"localhost/app:{n % 2 + 1}"
-    yield {"web"}
-    services["db"]["environment"] = {"V": "1" * (20 - n), "E": "${UNSET}"}
-    yield {"db"}
-    services["web"]["deploy"]["replicas"] = n % 3 + 1
-    yield set()
-    services["db"]["deploy"]["labels"] = {"n": str(n)}
-    yield set()
-    services.pop(f"new{n - 1}", None)
-    services[f"new{n}"] = service()
-    yield set()
+WEB, DB, NEITHER = {"web"}, {"db"}, set()
+# Each row sets one key of the project, or removes it with None. It names the services
+# that need new tasks for that.
+ORDINARY_CHANGES = [
+    ("services/web/image", "localhost/app:2", WEB),
+    ("services/web/command", ["sleep", "999"], WEB),
+    ("services/web/entrypoint", ["busybox"], WEB),
+    ("services/web/environment/MODE", "slow", WEB),
+    ("services/web/working_dir", "/bin", WEB),
+    ("services/web/user", "1000:1000", WEB),
+    ("services/web/hostname", "front", WEB),
+    ("services/web/extra_hosts", ["mail:192.0.2.1"], WEB),
+    ("services/web/dns_search", ["example.test"], WEB),
+    ("services/web/labels/team", "front", WEB),
+    ("services/web/stop_signal", "SIGINT", WEB),
+    ("services/web/healthcheck", {"test": ["CMD", "busybox", "true"], "interval": "200ms"}, WEB),
+    ("services/web/healthcheck/retries", 9, WEB),
+    ("services/web/tmpfs", ["/scratch"], WEB),
+    ("services/web/read_only", True, WEB),
+    ("services/web/cap_drop", ["NET_RAW"], WEB),
+    ("services/web/cap_add", ["SYS_NICE"], WEB),
+    ("services/web/sysctls", {"net.core.somaxconn": "512"}, WEB),
+    ("services/web/ulimits", {"nofile": 512}, WEB),
+    ("services/web/tty", True, WEB),
+    ("services/web/logging/options/max-size", "1m", WEB),
+    ("services/web/deploy/resources/limits/memory", "64M", WEB),
+    ("services/web/deploy/resources/limits/cpus", "0.5", WEB),
+    ("services/web/deploy/resources/limits/pids", 100, WEB),
+    ("services/web/deploy/restart_policy/delay", "1s", WEB),
+    ("services/web/healthcheck", None, WEB),
+    ("configs/site/content", "first", NEITHER),
+    ("services/web/configs", ["site"], WEB),
+    ("configs/site/content", "second", WEB),
+    ("networks/back", {}, NEITHER),
+    ("services/web/networks", {"default": {}, "back": {}}, WEB),
+    ("services/web/networks/back/aliases", ["front"], WEB),
+    ("services/web/deploy/replicas", 3, NEITHER),
+    ("services/web/deploy/replicas", 2, NEITHER),
+    ("services/web/deploy/update_config/parallelism", 2, NEITHER),
+    ("services/web/deploy/update_config/order", "start-first", NEITHER),
+    ("services/web/deploy/rollback_config/parallelism", 2, NEITHER),
+    ("services/web/deploy/placement/constraints", ["node.role==manager"], NEITHER),
+    ("services/web/depends_on", None, NEITHER),
+    ("services/db/image", "localhost/app:2", DB),
+    ("services/db/environment", {"WORKERS": "16", "UNSET": "${UNSET}"}, DB),
+    ("services/db/environment/WORKERS", "6", DB),
+    ("services/db/stop_grace_period", "1s", DB),
+    ("services/db/deploy/resources/reservations/memory", "16M", DB),
+    ("services/db/volumes", ["old:/data", "new:/more"], DB),
+    ("services/db/deploy/labels/owner", "ann", NEITHER),
+    ("services/worker", service(), NEITHER),
+    ("services/worker", None, NEITHER),
+]
+
+
+def edit(project, path, value):
+    *parents, key = path.split("/")
+    for parent in parents:
+        project = project.setdefault(parent, {})
+    check(project.get(key) != value, f"{path} does not change")
+    if value is None:
+        del project[key]
+    else:
+        project[key] = copy.deepcopy(value)
 
 
 @long
 def test_fifty_ordinary_changes_ask_nothing_and_replace_no_other_task():
+    """The last two are a deployment by ssh and its rollback."""
     quick = {"rollback_config": {"monitor": "100ms"}}
     project = {"x-swarm-meaning": "compose", **with_data("old")}
     project["services"]["web"] = service(depends_on=["db"], deploy=quick)
     with Team() as c:
         c.load("localhost/app:2", "2")
-        a = Admin(c)
+        a, wrong = Admin(c), []
 
-        def change(act, replaced):
+        def change(what, act, replaced):
             before = {s: {t["ID"] for t in a.m.live("shop_" + s)} for s in ("db", "web")}
             said = act()
-            check("--accept" not in said, said)
+            check("--accept" not in said, (what, said))
             for s, was in before.items():
                 now = {t["ID"] for t in a.m.live("shop_" + s)}
-                check(not was & now if s in replaced else was <= now or now <= was, (s, said))
+                if not now or not (not was & now if s in replaced else was <= now or now <= was):
+                    wrong.append((what, s, said))
         a.deploy("swarm", project)
-        for n in range(1, 9):
-            for replaced in ordinary_changes(project["services"], n):
-                change(lambda: a.deploy("swarm", project, "--prune shop"), replaced)
-            trial = copy.deepcopy(project)
-            trial["services"]["web"]["environment"] = {"V": os.urandom(4).hex()}
-            change(lambda p=trial: a.deploy("ssh", p), {"web"})
-            change(lambda: a.run("ssh", "stack rollback shop"), {"web"})
+        for path, value, replaced in ORDINARY_CHANGES:
+            edit(project, path, value)
+            change(path, lambda: a.deploy("swarm", project, "--prune shop"), replaced)
+        edit(project, "services/web/environment/MODE", "fast")
+        change("ssh", lambda: a.deploy("ssh", project), WEB)
+        change("rollback", lambda: a.run("ssh", "stack rollback shop"), WEB)
+        check(not wrong, wrong)
 
 
 @long

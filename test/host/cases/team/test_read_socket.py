@@ -8,7 +8,7 @@ import releases
 import routes
 from cluster import Cluster
 from node import REPO, Skipped, Unix, check, check_in, long, wait_for
-from remedies import by_hand
+from remedies import by_hand, follows
 from team import IMAGE, Team, service
 
 TRAEFIK = os.path.realpath(REPO + "/build/deps/traefik/bin/traefik")
@@ -113,6 +113,7 @@ def test_the_socket_is_full_access_only_where_that_is_meant():
 
 
 @long
+@follows("guard-ignored")
 def test_a_label_that_an_earlier_release_took_is_a_problem():
     with Cluster() as c:
         m = releases.cluster(c, ["0.4.0"], [])

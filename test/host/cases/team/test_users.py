@@ -3,7 +3,7 @@ import subprocess
 import time
 
 from node import check, check_in, long, wait_for
-from remedies import by_hand
+from remedies import by_hand, follows
 from team import Team, make_key, service
 
 
@@ -74,6 +74,7 @@ def test_mistakes_in_user_add_are_named():
 
 
 @long
+@follows("logins-failing")
 def test_an_sshd_that_keeps_users_out_is_a_problem():
     with Team() as c:
         m, ann = c.hosts[0], c.key("ann")

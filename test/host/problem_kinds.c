@@ -1,0 +1,29 @@
+/* problem_kinds.c - prints each kind of problem that the program can report.
+ * test_remedies.py wants a test for the remedy of each. */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "core/api/problems/problems.h"
+#include "core/base/check.h"
+
+_Noreturn void
+fatal(const char *why)
+{
+	fprintf(stderr, "%s\n", why);
+	abort();
+}
+
+_Noreturn void
+check_failed(const char *file, int line, const char *what)
+{
+	fprintf(stderr, "%s:%d: ", file, line);
+	fatal(what);
+}
+
+int
+main(void)
+{
+	for (size_t i = 0; problem_kind(i) != NULL; i++)
+		puts(problem_kind(i));
+	return 0;
+}
