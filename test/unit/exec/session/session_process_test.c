@@ -81,6 +81,9 @@ T(a_command_is_the_containers_process_with_changes)
 		struct exec_config c = rows[i].c;
 		struct buf out = { 0 };
 
+		/* It gets only the capabilities that this process may have. */
+		if (c.privileged && !t_is_root())
+			continue;
 		T_ROW(rows[i].name);
 		c.cmd = (struct strings){ words, ARRAY_LEN(words) };
 		EQ(exec_session_process(&in, &c, &out, &e), 0);
