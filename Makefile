@@ -303,9 +303,9 @@ endef
 HOST = $(patsubst test/%.c,%,$(wildcard test/host/*_test.c))
 $(foreach t,$(HOST),$(eval $(call link,$(t),exec/session)))
 $(HOST:%=$(B)/test/%): LDFLAGS = $(LDMODE)
-$(eval $(call link,host/problem_kinds,core/node))
+$(eval $(call link,problem_kinds,core/node))
 build-host: $(PROGRAM) $(HOST:%=$(B)/test/%) $(SKEWED) \
-	$(B)/test/host/problem_kinds
+	$(B)/test/problem_kinds
 
 build-unit: $(UNIT)
 unit: $(UNIT)

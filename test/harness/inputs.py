@@ -104,6 +104,7 @@ def of_unit_test(path):
 @functools.cache
 def of_host_test(path):
     """Shared is whatever is neither a module, nor a test, nor a table of the runner."""
-    shared = [file for file in files("test/host") if file not in modules().values()
-              and not re.fullmatch(r"test/host/(cases/\w+|[^/]*\.sh)", file)]
+    shared = ["test/problem_kinds.c"] + [
+        file for file in files("test/host") if file not in modules().values()
+        and not re.fullmatch(r"test/host/(cases/\w+|[^/]*\.sh)", file)]
     return digest([*PRODUCT, *shared, *with_all_it_uses(path, imported)])

@@ -18,7 +18,7 @@ from silence import SKEWED
 
 def test_a_test_follows_the_remedy_of_each_kind():
     """The runner has imported all tests."""
-    program = "build/gcc/test/host/problem_kinds"
+    program = "build/gcc/test/problem_kinds"
     if not os.path.exists(f"{REPO}/{program}"):
         raise Failed(f"{program} is missing: make build-host builds it")
     kinds = set(run(f"{REPO}/{program}").split())
