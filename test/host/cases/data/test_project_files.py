@@ -4,7 +4,8 @@ import os
 import shutil
 
 from cluster import Cluster
-from node import check, check_in, long, wait_for
+from node import check, check_in, long
+from remedies import by_hand, follows
 from test_large_files import live
 from test_up import mount_types, service, sh, shop, write
 
@@ -59,6 +60,7 @@ def test_the_first_copy_is_exact_and_another_checkout_changes_nothing():
 
 
 @long
+@follows("files-not-updated")
 def test_a_conflict_of_a_rollback_is_a_problem_and_its_resolution_arrives():
     with Cluster(managers=1) as c:
         p = shop(c, {"app/code": "1", "app/conf": "1", "app/photos/a": "1"})
@@ -69,10 +71,11 @@ def test_a_conflict_of_a_rollback_is_a_problem_and_its_resolution_arrives():
         p.swarm("up")
         sh(p, "web", "echo -n own >/app/conf; : >/app/photos/b")
         p.swarm("rollback", ok=None)
-        wait_for("the problem", lambda: "files-not-updated" in p.swarm("problems", ok=None))
-        for name in "code", "conf":
-            p.put("app/" + name, "3")
-        p.swarm("up", "--accept", "data:files")
+        with by_hand(c.hosts[0], "files-not-updated", "deploy again"):
+            for name in "code", "conf":
+                p.put("app/" + name, "3")
+            check_in("--accept keep:conflicts", p.swarm("up", ok=False))
+            p.swarm("up", "--accept", "data:files")
         check(sh(p, "web", "cat /app/code; echo -n 3 >/app/conf") == "2", "a part has arrived")
         p.swarm("up")
         check(sh(p, "web", "cat /app/code") == "3", "the rest has not arrived")
