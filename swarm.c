@@ -38,6 +38,7 @@
 #include "net/daemon/upkeep/job.h"
 #include "net/floating/floating.h"
 #include "net/daemon/proxy_thread.h"
+#include "net/overlay/esp_port.h"
 #include "net/proxy/handover.h"
 #include "net/relay/relay.h"
 #include "net/remote/tcp_api.h"
@@ -291,6 +292,7 @@ static const struct {
 	{ "api-proxy", child_api_proxy },
 	{ "container-files", child_files },
 	{ "container-port", child_port },
+	{ "esp-port", esp_port_main },
 	{ "exec-session", exec_session_main },
 	{ "image-loader", child_image_loader },
 	{ "image-sender", child_image_sender },

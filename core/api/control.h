@@ -76,6 +76,8 @@ struct control_env {
 	 * NULL). */
 	const char *local_state; /* "pending", "locked", ...; NULL: inactive */
 	const char *node_addr;
+	/* Where the data path could be instead of at a public address. */
+	struct strings private_addrs;
 	const char *trouble; /* one sentence, or NULL */
 	bool path_untested;  /* it is behind NAT, and trouble may follow */
 	const struct control_manager *managers;

@@ -10,7 +10,9 @@
 #include "core/codec/strings.h"
 #include "core/manager/ca.h"
 #include "core/manager/feature.h"
+#include "core/manager/upgrade.h"
 #include "core/manager/validate/external_ca.h"
+#include "core/model/host/encryption.h"
 #include "core/model/log_limits.h"
 #include "core/model/naming.h"
 #include "core/model/settings.h"
@@ -144,6 +146,9 @@ control_read_update(struct control *c, struct cluster_spec *ret)
 		&from->spec, c->a, ret);
 	ret->labels = settings_update(&from->spec.labels, &ret->labels, c->a);
 	r = control_cluster_check(c->env->state, ret, &e);
+	if (r == 0 && encryption_of(from) == ENCRYPTION_OFF &&
+	    encryption_of(&(struct cluster){ .spec = *ret }) != ENCRYPTION_OFF)
+		r = upgrade_check_nodes(c->env->state, RELEASE_0_6, &e);
 	if (r == 0)
 		r = check_new_logs(from->spec.task_defaults.log_driver,
 				   ret->task_defaults.log_driver, &e);

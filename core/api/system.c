@@ -9,6 +9,7 @@
 #include "core/codec/strings.h"
 #include "core/manager/ca.h"
 #include "core/api/control_impl.h"
+#include "core/manager/traffic.h"
 #include "core/model/naming.h"
 #include "core/protocol/registry.h"
 
@@ -170,6 +171,22 @@ put_warnings(const struct control *c, struct json *w)
 	strings_json(w, &v);
 }
 
+/* Docker lacks these fields, so a cluster on a private network has none. */
+static void
+put_traffic(const struct control_env *env, struct json *w)
+{
+	const enum traffic traffic = traffic_of(env->state);
+
+	if (traffic != TRAFFIC_PRIVATE)
+		json_put_str(w, "Traffic",
+			     traffic == TRAFFIC_ENCRYPTED ? "encrypted"
+							  : "exposed");
+	if (env->private_addrs.count == 0)
+		return;
+	json_key(w, "PrivateAddrs");
+	strings_json(w, &env->private_addrs);
+}
+
 static void
 put_member(struct control *c, struct json *w)
 {
@@ -188,6 +205,7 @@ put_member(struct control *c, struct json *w)
 	put_managers(c, w);
 	json_put_u64(w, "Nodes", state_count(s, OBJECT_NODE));
 	json_put_u64(w, "Managers", count_managers(s));
+	put_traffic(c->env, w);
 	if (cluster) {
 		write_cluster_info(cluster, c->a, &info);
 		json_key(w, "Cluster");

@@ -14,6 +14,7 @@
 #include "core/base/str.h"
 #include "core/manager/node_grace.h"
 #include "core/dispatcher/dispatcher_impl.h"
+#include "core/model/host/encryption.h"
 
 /* ---- the heap ----------------------------------------------------------- */
 
@@ -697,7 +698,8 @@ static bool
 same_data_path(const struct cluster *a, const struct cluster *b)
 {
 	if (a->esp_keys.count != b->esp_keys.count ||
-	    a->data_path_port != b->data_path_port)
+	    a->data_path_port != b->data_path_port ||
+	    encryption_of(a) != encryption_of(b))
 		return false;
 	for (uint32_t i = 0; i < a->esp_keys.count; i++)
 		if (!model_equal(&esp_key_type, &a->esp_keys.v[i],

@@ -5,6 +5,7 @@
 
 #include "core/base/str.h"
 #include "core/model/cert.h"
+#include "core/model/host/encryption.h"
 #include "core/model/log_driver.h"
 #include "core/model/net_item.h"
 #include "core/model/port.h"
@@ -169,6 +170,9 @@ upgrade_needs(const void *object)
 		return service_needs(object);
 	if (type == OBJECT_NETWORK)
 		return network_needs(object);
+	/* An earlier leader would let all nodes send plain text. */
+	if (type == OBJECT_CLUSTER && encryption_of(object) != ENCRYPTION_OFF)
+		return RELEASE_0_6;
 	if (type == OBJECT_RECEIVER &&
 	    ((const struct receiver *)object)->spec.format > RECEIVER_NTFY)
 		return RELEASE_0_4;

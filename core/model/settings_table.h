@@ -12,6 +12,7 @@
 #include "core/model/backup_policy.h"
 #include "core/model/cert_labels.h"
 #include "core/model/drill.h"
+#include "core/model/host/encryption.h"
 #include "core/model/naming.h"
 #include "core/model/port.h"
 #include "core/model/proxy/proxy.h"
@@ -62,6 +63,11 @@
 	    .accept = backup_check_schedule, .also = OF_SERVICE), \
 	ROW(LABEL_BACKUP_IMAGE, "backup-image", IMAGE, BACKUP_IMAGE_DEFAULT, \
 	    "Image with restic, for backups"), \
+	ROW(LABEL_ENCRYPTION, "encryption", WORD, "off", \
+	    "Encrypt overlay traffic between nodes: \"on\", \"off\", or " \
+	    "\"auto\" if a node has a public address, which is the default " \
+	    "of init --install", \
+	    .words = "on, off or auto"), \
 	ROW(LABEL_IMAGE_GC, "image-gc", TEXT, IMAGE_GC_DEFAULT, \
 	    "Disk usage at which a node starts and stops removing unused " \
 	    "images, or off", \

@@ -1,6 +1,7 @@
 /* network_esp.c - the leader creates the IPsec keys of encrypted networks: all
  * three with the first such network, then a new one every 12 hours. */
 #include "core/manager/esp_keys.h"
+#include "core/model/host/encryption.h"
 #include "core/node/member/member.h"
 #include "core/overlay/fact.h"
 
@@ -36,10 +37,12 @@ due_ns(const struct node *n)
 {
 	const struct cluster *c;
 
-	if (n->controllers == NULL || n->network.esp_order != 0 ||
-	    !controllers_has_encrypted(n->controllers))
+	if (n->controllers == NULL || n->network.esp_order != 0)
 		return INT64_MAX;
 	c = state_cluster(n->state);
+	if (!controllers_has_encrypted(n->controllers) &&
+	    encryption_of(c) == ENCRYPTION_OFF)
+		return INT64_MAX;
 	return c != NULL ? esp_keys_due_ns(c) : INT64_MAX;
 }
 

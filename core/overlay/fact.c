@@ -316,6 +316,10 @@ fact_why(const struct fact *f, int code)
 		return "another program has the UDP port of the swarm's "
 		       "networks; 'swarm doctor' names it, and swarm takes the "
 		       "port when it is free";
+	if (f->key.kind == FACT_GUARD && code == -EADDRINUSE)
+		return "another program uses the UDP port for encrypted "
+		       "traffic, which is the cluster's --data-path-port plus "
+		       "one";
 	if (f->key.kind == FACT_GUARD && code == -EEXIST)
 		return "another swarm on this host has encrypted networks, and "
 		       "the IPsec rules of a host can serve only one; if that "

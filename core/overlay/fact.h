@@ -115,9 +115,11 @@ struct fact {
 		uint32_t spi; /* STATE */
 	} key;
 	struct fact_value {
-		uint32_t flags;	 /* enum fact_flag */
-		uint32_t mtu;	 /* SPACE, TASK: of the network */
-		uint16_t port;	 /* SPACE: UDP port of VXLAN */
+		uint32_t flags; /* enum fact_flag */
+		uint32_t mtu;	/* SPACE, TASK: of the network */
+		/* SPACE: UDP port of VXLAN. GUARD, STATE: UDP port that carries
+		 * ESP; 0: ESP is sent as it is. */
+		uint16_t port;
 		uint16_t weight; /* BACKEND: 0 or 1 */
 		uint16_t nth;	 /* TASK: device "ethN"; or FACT_GUEST */
 		uint16_t bits;	 /* ADDRESS, TASK: prefix length, of 128 */

@@ -265,7 +265,7 @@ static bool
 same_settings(const struct view *v, const struct view_settings *s)
 {
 	if (v->data_path_port != s->data_path_port ||
-	    v->key_count != s->key_count)
+	    v->encryption != s->encryption || v->key_count != s->key_count)
 		return false;
 	for (size_t i = 0; i < s->key_count; i++)
 		if (v->keys[i].tag != (uint32_t)s->keys[i].tag ||
@@ -283,6 +283,7 @@ view_set(struct view *v, const struct view_settings *s)
 		return;
 	drop_keys(v);
 	v->data_path_port = s->data_path_port;
+	v->encryption = s->encryption;
 	v->keys = mem_new_array(s->key_count + 1, sizeof(*v->keys));
 	for (size_t i = 0; i < s->key_count; i++) {
 		struct view_key *k = &v->keys[v->key_count];

@@ -35,6 +35,7 @@ void view_leave(struct view *v, const char *network_id);
 
 struct view_settings {
 	uint16_t data_path_port;
+	uint64_t encryption; /* enum encryption */
 	const struct esp_key *keys;
 	size_t key_count;
 };

@@ -1,7 +1,16 @@
 /* view_esp.c - the facts that encrypt the packets between two nodes. */
 #include <string.h>
 
+#include "core/model/host/encryption.h"
 #include "core/overlay/view_impl.h"
+
+uint16_t
+view_esp_port(const struct view *v)
+{
+	return v->encryption == ENCRYPTION_OFF
+		       ? 0
+		       : (uint16_t)encryption_port(view_vxlan_port(v));
+}
 
 static struct fact *
 add(struct facts *out, enum fact_kind kind)
@@ -36,12 +45,14 @@ fnv_number(uint32_t h, uint32_t number)
 struct end {
 	const struct ip *ip;
 	uint32_t epoch;
+	uint16_t port; /* see view_esp_port() */
 };
 
 static struct end
-end_of(const struct view_item *node)
+end_of(const struct view *v, const struct view_item *node)
 {
-	return (struct end){ &node->vtep, (uint32_t)node->i.node->esp_epoch };
+	return (struct end){ &node->vtep, (uint32_t)node->i.node->esp_epoch,
+			     view_esp_port(v) };
 }
 
 /* FNV-1a over both addresses and the key's tag, as in Docker, and over both
@@ -56,6 +67,9 @@ spi_of(const struct end *from, uint32_t tag, const struct end *to)
 	h = fnv(h, to->ip->b, sizeof(to->ip->b));
 	h = fnv_number(h, from->epoch);
 	h = fnv_number(h, to->epoch);
+	/* The kernel cannot add or remove the UDP header of an association. */
+	if (to->port != 0)
+		h = fnv_number(h, to->port);
 	return h < 256 ? h + 256 : h;
 }
 
@@ -72,6 +86,7 @@ add_state(struct facts *out, const struct view_key *k, const struct end *from,
 	f->key.ip = *from->ip;
 	f->key.to = *to->ip;
 	f->key.spi = spi;
+	f->value.port = to->port;
 	memcpy(f->value.secret, k->secret, FACT_KEY_BYTES);
 	for (unsigned i = 0; i < 4; i++)
 		salt[i] ^= (uint8_t)(spi >> (24 - 8 * i));
@@ -105,7 +120,7 @@ void
 view_esp_pair(const struct view *v, const struct view_item *own,
 	      const struct view_item *peer, struct facts *to)
 {
-	const struct end a = end_of(own), b = end_of(peer);
+	const struct end a = end_of(v, own), b = end_of(v, peer);
 
 	if (a.epoch != 0 && b.epoch != 0 &&
 	    memcmp(a.ip, b.ip, sizeof(*a.ip)) != 0)

@@ -15,6 +15,7 @@
 #include "core/base/sorted.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/model/host/encryption.h"
 #include "core/model/port.h"
 #include "core/overlay/view_impl.h"
 
@@ -22,7 +23,6 @@
 #define UNDERLAY_MTU_MIN 1280
 #define OVERHEAD_V4 50 /* VXLAN, UDP, IPv4 and inner Ethernet headers */
 #define OVERHEAD_V6 70
-#define OVERHEAD_ESP 26
 #define IP_TCP 6
 #define IP_UDP 17
 #define IP_SCTP 132
@@ -110,7 +110,7 @@ items_of(const struct view *v, const char *network_id, int type)
 
 /* Frames must fit everywhere, so the node with the lowest MTU decides. */
 static uint32_t
-mtu_of(const struct net *n)
+mtu_of(const struct view *v, const struct net *n)
 {
 	uint64_t mtu = UINT64_MAX;
 
@@ -124,8 +124,10 @@ mtu_of(const struct net *n)
 	}
 	mtu = min_u64(max_u64(mtu, UNDERLAY_MTU_MIN), UINT16_MAX);
 	mtu -= ip_is_v4(&n->own->vtep) ? OVERHEAD_V4 : OVERHEAD_V6;
+	if (n->encrypted && view_esp_port(v) != 0)
+		mtu -= ENCRYPTION_UDP_OVERHEAD;
 	if (n->encrypted)
-		mtu = (mtu - OVERHEAD_ESP) & ~UINT64_C(3);
+		mtu = (mtu - ENCRYPTION_OVERHEAD) & ~UINT64_C(3);
 	return (uint32_t)mtu;
 }
 
@@ -164,6 +166,37 @@ count_fresh(struct work *w, struct net *n)
 	}
 }
 
+/* Returns whether the cluster's setting encrypts the traffic of these nodes. */
+static bool
+setting_applies(const struct view *v, struct span nodes)
+{
+	bool is_public = false;
+
+	for (size_t i = 0;
+	     v->encryption == ENCRYPTION_AUTO && !is_public && i < nodes.count;
+	     i++)
+		is_public =
+			nodes.v[i]->has_vtep && ip_is_public(&nodes.v[i]->vtep);
+	return encryption_applies((enum encryption)v->encryption, nodes.count,
+				  is_public);
+}
+
+/* All nodes are on the ingress network. Following it, the other networks do not
+ * switch between plain and encrypted whenever a task moves. */
+static bool
+encrypts_ingress(const struct view *v)
+{
+	for (size_t i = 0; v->encryption != ENCRYPTION_OFF && i < v->count;
+	     i++) {
+		const struct net_item *x = &v->items[i]->i;
+
+		if (x->type == OBJECT_NETWORK && x->network->ingress)
+			return setting_applies(
+				v, items_of(v, x->network_id, OBJECT_NODE));
+	}
+	return false;
+}
+
 /* Returns false if this node is not on the network. v must be swept. */
 static bool
 net_read(const struct view *v, const char *id, struct net *ret)
@@ -179,7 +212,8 @@ net_read(const struct view *v, const char *id, struct net *ret)
 		return false;
 	n.vni = (uint32_t)n.network->i.network->vni;
 	n.ingress = n.network->i.network->ingress;
-	n.encrypted = n.network->i.network->encrypted;
+	n.encrypted = n.network->i.network->encrypted || v->encrypts_ingress ||
+		      setting_applies(v, n.nodes);
 	*ret = n;
 	return true;
 }
@@ -191,6 +225,7 @@ find_nets(struct work *w)
 	size_t count = 0;
 
 	view_sweep(v);
+	v->encrypts_ingress = encrypts_ingress(v);
 	for (size_t i = 0; i < v->count; i++)
 		count += v->items[i]->i.type == OBJECT_NETWORK;
 	w->nets = arena_array(&w->arena, count, sizeof(*w->nets));
@@ -201,7 +236,7 @@ find_nets(struct work *w)
 		    !net_read(v, v->items[i]->i.network_id, n) ||
 		    n->network != v->items[i])
 			continue;
-		n->mtu = mtu_of(n);
+		n->mtu = mtu_of(v, n);
 		count_fresh(w, n);
 		w->net_count++;
 	}
@@ -591,6 +626,15 @@ add_task(struct work *w, const struct view_local *l)
 
 /* ---- encryption --------------------------------------------------------- */
 
+static void
+add_guard(struct work *w, const struct net *n)
+{
+	struct fact *f = add(w, FACT_GUARD, n->vni);
+
+	f->key.port = view_vxlan_port(w->v);
+	f->value.port = view_esp_port(w->v);
+}
+
 /* Pairs that share several encrypted networks are added several times; sorting
  * removes the duplicates. */
 static void
@@ -609,7 +653,7 @@ static void
 add_net(struct work *w, const struct net *n)
 {
 	if (n->encrypted)
-		add(w, FACT_GUARD, n->vni)->key.port = view_vxlan_port(w->v);
+		add_guard(w, n);
 	add_senders(w, n);
 	add_space(w, n);
 	add_address(w, n, &n->own->addr.ip, n->own->addr.bits);

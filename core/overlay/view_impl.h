@@ -78,6 +78,9 @@ struct view {
 	char **leaving;
 	size_t leaving_count, leaving_cap;
 	uint16_t data_path_port;
+	uint64_t encryption;   /* enum encryption */
+	bool encrypts_ingress; /* by that setting; as of the last view_facts()
+				*/
 	struct view_key *keys;
 	size_t key_count;
 	struct view_doubted *doubted; /* sorted by ID */
@@ -139,7 +142,9 @@ uint16_t view_vxlan_port(const struct view *v);
 void view_hold_notice(struct view *v, const struct view_item *was,
 		      const struct view_item *is);
 
-/* view_esp.c: own and peer are nodes. v must have a key. */
+/* view_esp.c: the UDP port that carries ESP; 0: ESP is sent as it is. */
+uint16_t view_esp_port(const struct view *v);
+/* own and peer are nodes. v must have a key. */
 void view_esp_pair(const struct view *v, const struct view_item *own,
 		   const struct view_item *peer, struct facts *to);
 

@@ -7,7 +7,7 @@
 #include "core/overlay/view_impl.h"
 
 struct kept_view {
-	uint64_t data_path_port;
+	uint64_t data_path_port, encryption;
 	LIST_OF(struct esp_key) keys;
 	LIST_OF(struct net_item) items;
 	LIST_OF(struct net_item) left; /* removed services, see view_impl.h */
@@ -16,6 +16,7 @@ struct kept_view {
 /* clang-format off: a row a line */
 #define THIS struct kept_view
 LOCAL_TYPE(kept_view, "KeptView", U64(data_path_port, "DataPathPort", 1, 0),
+	   U64(encryption, "Encryption", 160, OMIT),
 	   LIST(keys, "Keys", 2, 0, esp_key),
 	   LIST(items, "Items", 3, 0, net_item),
 	   LIST(left, "Left", 4, 0, net_item));
@@ -31,7 +32,8 @@ view_is_empty(const struct view *v)
 void
 view_pack(struct view *v, struct buf *out)
 {
-	struct kept_view k = { .data_path_port = v->data_path_port };
+	struct kept_view k = { .data_path_port = v->data_path_port,
+			       .encryption = v->encryption };
 	struct arena a;
 
 	if (view_is_empty(v))
@@ -87,6 +89,7 @@ view_unpack(struct view *v, const void *p, size_t len, struct err *e)
 					    k.data_path_port <= UINT16_MAX
 						    ? (uint16_t)k.data_path_port
 						    : 0,
+				    .encryption = k.encryption,
 				    .keys = k.keys.v,
 				    .key_count = k.keys.count });
 		for (uint32_t i = 0; i < k.items.count; i++)

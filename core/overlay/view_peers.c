@@ -36,7 +36,9 @@ peer_of(const struct view *v, const struct view_item *node)
 struct view_peers
 view_peers(struct view *v, struct arena *a)
 {
-	struct view_peers ret = { .vxlan_port = view_vxlan_port(v) };
+	struct view_peers ret = { .vxlan_port = v->encrypts_ingress
+							? view_esp_port(v)
+							: view_vxlan_port(v) };
 	const char *ingress = NULL;
 
 	view_sweep(v);

@@ -359,7 +359,7 @@ int accept_check(const char *value, struct err *e);
 	     "host's ufw, firewalld or iptables")
 #define SKIP_CHECKS                                                            \
 	FLAG("skip-checks", 0, FLAG_BOOL,                                      \
-	     "Do not examine a new host as 'swarm doctor' does")
+	     "Do not test new hosts and their network as 'swarm doctor' does")
 /* clang-format off */
 #define TOKEN_FLAGS \
 	SECRET("token", 0, \

@@ -26,6 +26,8 @@
 #include "core/base/check.h"
 #include "core/base/ip.h"
 #include "core/base/str.h"
+#include "core/model/host/encryption.h"
+#include "core/overlay/fact.h"
 #include "net/doctor/doctor_impl.h"
 #include "net/doctor/packet.h"
 #include "net/netlink/addr.h"
@@ -34,6 +36,7 @@
 #include "net/netlink/netns.h"
 #include "net/netlink/route.h"
 #include "exec/os/clock.h"
+#include "net/netlink/xfrm.h"
 
 #define ROUNDS 14 /* other nodes may start later */
 #define ROUND_MS 300
@@ -46,6 +49,7 @@
 #define UDP_HEADERS 28 /* IPv4 and UDP */
 #define OVERHEAD_V4 50 /* Ethernet, VXLAN, UDP and IP headers */
 #define OVERHEAD_V6 70
+#define ESP_PADDING_MAX 3
 #define AGAIN_MS 100 /* between attempts while the VNI is in use */
 #define AGAIN_MAX 10
 #define RECEIVE_BYTES (4 << 20)
@@ -134,6 +138,9 @@ find_underlay(struct paths *p)
 		return false;
 	}
 	p->overhead = ip_is_v4(&p->local) ? OVERHEAD_V4 : OVERHEAD_V6;
+	if (run->order.is_encrypted)
+		p->overhead += ENCRYPTION_OVERHEAD + ENCRYPTION_UDP_OVERHEAD +
+			       ESP_PADDING_MAX;
 	link = addr_find(run->host, &p->local, &e);
 	if (link == -EADDRNOTAVAIL && ip_is_v4(&p->local))
 		link = find_behind_nat(p);
@@ -157,6 +164,8 @@ add_device(struct paths *p, int netns, struct err *e)
 		.netns_fd = netns,
 		.id = DOCTOR_VNI,
 		.port = (uint16_t)p->run->order.data_path_port,
+		.source_port =
+			p->run->order.is_encrypted ? FACT_ESP_SOURCE_PORT : 0,
 		.local = p->local,
 		.inherit_df = true,
 		.mtu = p->full - p->overhead,
@@ -428,6 +437,30 @@ try_paths(struct paths *p, struct err *e)
 	return r;
 }
 
+static bool
+see_policy(void *ctx, const struct xfrm_policy *policy)
+{
+	*(bool *)ctx |=
+		policy->blocks && policy->source_port == FACT_ESP_SOURCE_PORT;
+	return true;
+}
+
+/* Without the policy that blocks plain text, a probe that arrives would prove
+ * nothing about encryption. */
+static int
+check_encrypts(struct err *e)
+{
+	owned(nl_closep) struct nl *nl = NULL;
+	bool blocks = false;
+
+	if (nl_open(NETLINK_XFRM, &nl, e) == 0)
+		(void)xfrm_policy_each(nl, 0, see_policy, &blocks, e);
+	return blocks ? 0
+		      : err_set(e, -ENOENT,
+				"the cluster encrypts its traffic, but "
+				"encryption is not set up on this host");
+}
+
 void
 doctor_check_paths(struct doctor_run *run)
 {
@@ -439,7 +472,8 @@ doctor_check_paths(struct doctor_run *run)
 		return;
 	if (!find_underlay(&p))
 		return;
-	if (try_paths(&p, &e) < 0)
+	if ((run->order.is_encrypted && check_encrypts(&e) < 0) ||
+	    try_paths(&p, &e) < 0)
 		doctor_found(run, FINDING_NO_PROBES, NULL, e.msg);
 	else
 		conclude(run);

@@ -6,6 +6,7 @@
 #include <libmnl/libmnl.h>
 #include <linux/xfrm.h>
 #include <netinet/in.h>
+#include <netinet/udp.h>
 #include <string.h>
 #include <sys/socket.h>
 
@@ -108,6 +109,30 @@ put_replay(struct nl_request *q)
 	nl_put(q, XFRMA_REPLAY_ESN_VAL, replay, sizeof(replay));
 }
 
+static void
+put_udp_port(struct nl_request *q, uint16_t port)
+{
+	struct xfrm_encap_tmpl encap;
+
+	memset(&encap, 0, sizeof(encap)); /* its padding is sent, too */
+	encap.encap_type = UDP_ENCAP_ESPINUDP;
+	encap.encap_sport = encap.encap_dport = htons(port);
+	if (port != 0)
+		nl_put(q, XFRMA_ENCAP, &encap, sizeof(encap));
+}
+
+static uint16_t
+get_udp_port(const struct nlmsghdr *h)
+{
+	const struct nlattr *a =
+		nl_attr(h, sizeof(struct xfrm_usersa_info), XFRMA_ENCAP);
+	struct xfrm_encap_tmpl encap = { 0 };
+
+	if (a != NULL && mnl_attr_get_payload_len(a) == sizeof(encap))
+		memcpy(&encap, mnl_attr_get_payload(a), sizeof(encap));
+	return ntohs(encap.encap_dport);
+}
+
 void
 xfrm_sa_request(struct nl_request *q, enum xfrm_how how,
 		const struct xfrm_sa *sa)
@@ -134,6 +159,7 @@ xfrm_sa_request(struct nl_request *q, enum xfrm_how how,
 	put_key(q, sa->key);
 	put_mark(q, sa->mark, sa->mask);
 	put_replay(q);
+	put_udp_port(q, sa->udp_port);
 }
 
 /* Begins a request about an existing association. */
@@ -247,6 +273,7 @@ xfrm_sa_from_message(const struct nlmsghdr *h, struct xfrm_sa *ret)
 		return false;
 	sa = (struct xfrm_sa){ .spi = ntohl(info->id.spi),
 			       .reqid = info->reqid,
+			       .udp_port = get_udp_port(h),
 			       .life_s = info->lft.hard_add_expires_seconds,
 			       .esn = (info->flags & XFRM_STATE_ESN) != 0 };
 	if (!from_address(info->family, &info->saddr, &sa.source) ||

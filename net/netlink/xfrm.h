@@ -21,7 +21,8 @@ struct xfrm_sa {
 	uint32_t reqid;		   /* marks our associations */
 	uint32_t mark, mask;	   /* mask 0: none */
 	uint8_t key[XFRM_KEY_LEN]; /* zero when read */
-	uint64_t life_s; /* removed this long after it was added; 0: never */
+	uint64_t life_s;   /* removed this long after it was added; 0: never */
+	uint16_t udp_port; /* ESP in UDP, at both ends (RFC 3948); 0: plain */
 	bool esn; /* 64-bit sequence numbers; must be equal at both ends */
 };
 /*

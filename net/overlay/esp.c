@@ -16,8 +16,10 @@
 
 #include "core/base/mem.h"
 #include "core/base/str.h"
+#include "core/model/host/encryption.h"
 #include "net/netlink/inet.h"
 #include "net/netlink/xfrm.h"
+#include "net/overlay/esp_port.h"
 #include "net/overlay/overlay_impl.h"
 #include "exec/os/random.h"
 
@@ -93,6 +95,7 @@ esp_open(struct esp *p, const char *run)
 	bool any = false;
 	struct err e;
 
+	p->run = run;
 	snprintf(p->path, sizeof(p->path), "%s/esp-epoch", run);
 	p->epoch = kept_epoch(p->path);
 	if (p->epoch == 0 || esp_xfrm(p, &e) < 0)
@@ -195,6 +198,7 @@ sa_of(const struct fact *f)
 			      .target = f->key.to,
 			      .spi = f->key.spi,
 			      .reqid = REQID,
+			      .udp_port = f->value.port,
 			      .esn = true };
 
 	memcpy(sa.key, f->value.secret, sizeof(sa.key));
@@ -360,6 +364,10 @@ change_guard(struct esp *p, const struct reconcile_op *op, struct err *e)
 	r = p->epoch == 0 ? begin_guarding(p, e) : try_esp(p, e);
 	if (r == 0)
 		r = esp_guard(p, &op->fact, e);
+	if (r == 0 && op->fact.value.port != 0)
+		r = esp_port_open(p->run, op->fact.value.port, e);
+	else if (r == 0)
+		esp_port_close(p->run, encryption_port(op->fact.key.port));
 	return r == 0 ? watch(p, e) : r;
 }
 
@@ -404,6 +412,7 @@ read_sa(void *ctx, const struct xfrm_sa *sa)
 	f.key.ip = sa->source;
 	f.key.to = sa->target;
 	f.key.spi = sa->spi;
+	f.value.port = sa->udp_port;
 	facts_add(r->ret, &f);
 	return true;
 }

@@ -16,10 +16,12 @@
 #include <linux/netfilter_ipv4.h>
 
 #include "core/base/mem.h"
+#include "core/model/host/encryption.h"
 #include "net/netlink/inet.h"
 #include "net/netlink/nft/nft.h"
 #include "net/netlink/nft/mark.h"
 #include "net/netlink/xfrm.h"
+#include "net/overlay/esp_port.h"
 #include "net/overlay/overlay_impl.h"
 
 #define TABLE NFT_INET "swarm_esp"
@@ -280,7 +282,10 @@ esp_read_guards(struct esp *p, struct facts *ret, struct err *e)
 
 	for (size_t i = 0; code == 0 && i < r.found.count; i++) {
 		struct fact f = r.found.v[i];
+		const unsigned port = encryption_port(f.key.port);
 
+		if (esp_port_is_open(p->run, port))
+			f.value.port = (uint16_t)port;
 		f.value.flags =
 			(f.value.flags & whole) == whole ? 0 : FACT_BROKEN;
 		facts_add(ret, &f);
@@ -311,6 +316,7 @@ unblock(struct esp *p, uint16_t port, struct err *e)
 {
 	int r = esp_xfrm(p, e);
 
+	esp_port_close(p->run, encryption_port(port));
 	for (int v6 = 0; r == 0 && v6 < 2; v6++) {
 		struct xfrm_policy b = block(port, v6 != 0);
 
@@ -322,7 +328,7 @@ unblock(struct esp *p, uint16_t port, struct err *e)
 }
 
 /* Removing the last guard removes everything; removing the last one with a port
- * removes the port's policies. */
+ * removes the port's policies and closes its port for ESP. */
 int
 esp_unguard(struct esp *p, const struct fact *f, bool *ret_last, struct err *e)
 {

@@ -64,6 +64,7 @@ struct esp_use {
 
 /* The host's part of encrypted networks. Opened with the first one. */
 struct esp {
+	const char *run;	     /* the directory RUN; borrowed */
 	char path[OVERLAY_PATH_MAX]; /* file of the epoch */
 	uint32_t epoch;		     /* see fact.h; 0: none */
 	struct nl *xfrm;

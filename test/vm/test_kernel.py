@@ -39,6 +39,10 @@ def test_balancers():
     unit("net/overlay/lb_facts_test.", LB_SLOW="1", LB_TIMES="1")
 
 
+def test_esp_in_udp():
+    unit("net/overlay/esp_udp_test.")
+
+
 def test_netlink():
     """Tests netlink with a second, older kernel."""
     unit("net/netlink/")

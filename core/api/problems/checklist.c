@@ -15,6 +15,7 @@
 /* Features have rows of their own, with the ranks between these. */
 static const struct checklist_item own_items[] = {
 	{ 10, "managers", lacks_managers },
+	{ 15, "encryption", lacks_encryption },
 	{ 20, "replicas", lacks_replicas },
 	{ 30, "health-checks", lacks_health_checks },
 	{ 40, "memory-limits", lacks_memory_limits },

@@ -48,7 +48,7 @@ struct checklist_item {
 };
 
 /* checklist_items.c */
-lacks_fn lacks_managers, lacks_replicas, lacks_health_checks,
+lacks_fn lacks_managers, lacks_encryption, lacks_replicas, lacks_health_checks,
 	lacks_memory_limits, lacks_standbys;
 
 bool checklist_has_problem(const struct audit *au, const struct object *o);

@@ -3,8 +3,10 @@
 #include "core/api/problems/checklist.h"
 #include "core/base/str.h"
 #include "core/manager/homes/standbys.h"
+#include "core/manager/traffic.h"
 #include "core/model/compose_names.h"
 #include "core/model/follower.h"
+#include "core/model/host/encryption.h"
 #include "core/model/naming.h"
 #include "core/model/stack/protect.h"
 
@@ -41,6 +43,14 @@ lacks_managers(const struct audit *au, struct lack *ret)
 	else
 		ret->remedy = "swarm node promote WORKER WORKER";
 	return true;
+}
+
+bool
+lacks_encryption(const struct audit *au, struct lack *ret)
+{
+	ret->text = ENCRYPTION_EXPOSED_TEXT;
+	ret->remedy = ENCRYPTION_REMEDY;
+	return traffic_of(au->env->state) == TRAFFIC_EXPOSED;
 }
 
 /* ---- services ------------------------------------------------------------ */

@@ -25,6 +25,11 @@ enum encryption {
 #define ENCRYPTION_OVERHEAD 26
 #define ENCRYPTION_UDP_OVERHEAD 8
 
+#define ENCRYPTION_EXPOSED_TEXT                                                \
+	"traffic between the hosts' public addresses is not encrypted, "       \
+	"including database queries and visitors' requests"
+#define ENCRYPTION_REMEDY "swarm update --encryption on"
+
 /* c may be NULL. */
 enum encryption encryption_of(const struct cluster *c);
 /* Returns whether the setting encrypts a network on this many nodes. */

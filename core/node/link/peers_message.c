@@ -268,6 +268,7 @@ LOCAL_TYPE(settings_body, "Settings",
 	BOOL(gossip_full, "GossipFull", 10, 0),
 	U64(data_path_port, "DataPathPort", 11, 0),
 	LIST(esp_keys, "ESPKeys", 12, 0, esp_key),
+	U64(encryption, "Encryption", 160, OMIT),
 	U64(forces, "Forces", 13, 0),
 	PTR(registries, "Registries", 14, 0, registry_hosts),
 	PTR(floating, "Floating", 40, 0, floating_list),
@@ -368,7 +369,8 @@ TYPE(doctor_check_body, "Examine",
 	U64(index, "Index", 2, 0),
 	STRING(data_addr, "DataAddr", 3, 0),
 	U64(data_path_port, "DataPathPort", 4, 0),
-	LIST(peers, "Peers", 5, 0, doctor_check_peer));
+	LIST(peers, "Peers", 5, 0, doctor_check_peer),
+	BOOL(is_encrypted, "IsEncrypted", 160, OMIT));
 #undef THIS
 
 #define THIS struct peer_finding

@@ -259,9 +259,10 @@ struct settings_body {
 	struct node_spec spec; /* of this node, for templates and `info` */
 	uint64_t data_path_port;
 	LIST_OF(struct esp_key) esp_keys;
-	uint64_t forces;   /* see force_new_cluster.c */
-	bool on_hold;	   /* no assignments follow: the node goes on alone */
-	uint64_t extra_ms; /* node_grace_extra_ms() */
+	uint64_t encryption; /* enum encryption */
+	uint64_t forces;     /* see force_new_cluster.c */
+	bool on_hold;	     /* no assignments follow: the node goes on alone */
+	uint64_t extra_ms;   /* node_grace_extra_ms() */
 	/* Only for topics_old.c. */
 	struct registry_hosts *registries; /* NULL: as before */
 	struct floating_list *floating;
@@ -338,6 +339,7 @@ struct doctor_check_body {
 	const char *data_addr;
 	uint64_t data_path_port;
 	LIST_OF(struct doctor_check_peer) peers;
+	bool is_encrypted; /* send the probes through the cluster's IPsec */
 };
 
 struct peer_finding { /* only for peers with a problem */

@@ -14,6 +14,7 @@
 #include "core/base/mem.h"
 #include "core/base/rand.h"
 #include "core/base/str.h"
+#include "core/model/host/encryption.h"
 #include "core/node/link/session_impl.h"
 #include "core/node/member/member.h"
 
@@ -192,6 +193,7 @@ set_view(struct node *n, const struct settings_body *b)
 		.data_path_port = b->data_path_port <= UINT16_MAX
 					  ? (uint16_t)b->data_path_port
 					  : 0,
+		.encryption = b->encryption,
 		.keys = b->esp_keys.v,
 		.key_count = b->esp_keys.count,
 	};
@@ -219,11 +221,14 @@ take_settings(struct node *n, const struct message *m)
 		s->period_ms = (uint64_t)(b->heartbeat_ns / NS_PER_MS);
 	s->beat_ms = min_u64(s->beat_ms, n->now.mono_ms + s->period_ms);
 	identity_settings(n, b);
+	identity_follow_label(n, &b->spec);
 	alive_settings(n, b);
 	if (!b->on_hold)
 		set_view(n, b);
 	if (topics_take_orders(n, s->taken, m) < 0)
 		leave_manager(n, s);
+	else if (kvs_get(&b->spec.labels, LABEL_DATA_PATH_ADDR) != NULL)
+		describe_addresses(n);
 }
 
 static void

@@ -12,6 +12,7 @@
 #include "core/manager/ca.h"
 #include "core/manager/pull_auth.h"
 #include "core/manager/node_grace.h"
+#include "core/model/host/encryption.h"
 #include "core/node/member/member.h"
 
 #define NO_LEADER UINT64_MAX
@@ -212,6 +213,7 @@ send_settings(struct node *n, const struct route *to,
 		b.keys.count = s->cluster->gossip_keys.count;
 		b.roots = ca_roots(s->cluster, &n->step.arena);
 		b.data_path_port = s->cluster->data_path_port;
+		b.encryption = encryption_of(s->cluster);
 		b.esp_keys.v = s->cluster->esp_keys.v;
 		b.esp_keys.count = s->cluster->esp_keys.count;
 		n->step.secret = true;

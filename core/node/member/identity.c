@@ -125,8 +125,8 @@ check_disk(struct node *n)
 	arena_wipe(&i->reported_arena);
 }
 
-static void
-set_addresses(struct node *n, const struct addresses *a)
+void
+identity_set_addresses(struct node *n, const struct addresses *a)
 {
 	struct identity *i = identity_of(n);
 	struct arena old = i->addresses_arena;
@@ -142,7 +142,7 @@ identity_set(struct node *n, const struct certificate *c,
 {
 	set_certificate(n, c);
 	if (a != NULL)
-		set_addresses(n, a);
+		identity_set_addresses(n, a);
 	identity_address(n);
 }
 
@@ -505,7 +505,7 @@ identity_move(struct node *n, const struct addresses *given, struct err *e)
 			&at, e) < 0 ||
 	    addr_data_path(to.data_path, have, data, e) < 0)
 		return -EINVAL;
-	set_addresses(n, &to);
+	identity_set_addresses(n, &to);
 	identity_address(n);
 	identity_store(n);
 	describe_addresses(n);

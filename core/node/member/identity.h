@@ -102,6 +102,9 @@ void identity_listen_stop(struct node *n);
 
 /* Resolves the configured addresses again and sets n->reach.manager_addr. */
 void identity_address(struct node *n);
+/* Takes the data path address from the node's label, and stores it. A label
+ * that names no address of this host is ignored. */
+void identity_follow_label(struct node *n, const struct node_spec *spec);
 /* Its IP address or name; or "". */
 const char *identity_host(const struct node *n);
 struct tx;

@@ -7,6 +7,8 @@
 
 #include "core/base/ip.h"
 #include "core/base/str.h"
+#include "core/codec/strings.h"
+#include "core/model/host/encryption.h"
 
 #define BAD_LISTEN                                                             \
 	"listen address must be an IP address or network interface (with "     \
@@ -278,6 +280,20 @@ nth_addr(const struct host_addrs *have, bool v6, size_t nth)
 			return a;
 	}
 	return NULL;
+}
+
+struct strings
+addr_private(const struct host_addrs *have, struct arena *a)
+{
+	struct strings ret = { 0 };
+	const struct host_addr *at;
+
+	for (size_t i = 0; ret.count < ADDR_PRIVATE_MAX &&
+			   (at = nth_addr(have, false, i)) != NULL;
+	     i++)
+		if (!ip_text_is_public(at->ip))
+			strings_add(&ret, a, at->ip);
+	return ret;
 }
 
 /* Returns the address to use without a default route: the first one, if

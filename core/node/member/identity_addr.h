@@ -47,6 +47,10 @@ int addr_check_sole(const struct host_addrs *have, struct err *e);
 int addr_data_path(const char *given, const struct host_addrs *have,
 		   char ret[IP_TEXT_MAX], struct err *e);
 
+/* Returns the IPv4 addresses that the host has on private networks, in a. */
+#define ADDR_PRIVATE_MAX 8
+struct strings addr_private(const struct host_addrs *have, struct arena *a);
+
 /* Adds a default port to "10.0.0.1", "10.0.0.1:2377", "[::1]:2377", "::1" or
  * "host:2377" if there is none. Fails with -EINVAL if s has another form. */
 int addr_with_port(const char *s, unsigned port, char ret[LINK_ADDR_MAX],

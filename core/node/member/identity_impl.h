@@ -59,4 +59,7 @@ void renew_stop(struct node *n);
 void renew_tick(struct node *n);
 uint64_t renew_deadline(const struct node *n);
 
+/* Copies the addresses, without resolving or storing them. */
+void identity_set_addresses(struct node *n, const struct addresses *a);
+
 #endif

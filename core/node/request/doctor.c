@@ -10,7 +10,9 @@
 #include "core/base/rand.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/manager/traffic.h"
 #include "core/manager/upgrade.h"
+#include "core/model/host/encryption.h"
 #include "core/node/request/request.h"
 
 #define A_WORKER                                                               \
@@ -44,6 +46,8 @@ struct doctor {
 	bool alone;
 	bool one_node; /* the user named it */
 	bool has_checklist;
+	bool needs_encryption, is_encrypted; /* see struct doctor_view */
+	bool tries_port; /* plain probes go to the port for encryption */
 	struct part *parts;
 	size_t count, left_out;
 	size_t done, of; /* for progress lines */
@@ -126,6 +130,31 @@ data_path_port(const struct node *n)
 						   : DATA_PATH_PORT;
 }
 
+static uint64_t
+port_if(const struct node *n, bool is_for_encryption)
+{
+	const uint64_t port = data_path_port(n);
+
+	return is_for_encryption ? encryption_port((unsigned)port) : port;
+}
+
+/* All nodes have associations with each other only through the ingress network.
+ * Plain probes cannot use the port for encryption while that is in use. */
+static void
+choose_probes(const struct node *n, struct doctor *d)
+{
+	const bool encrypts = traffic_of(n->state) == TRAFFIC_ENCRYPTED;
+	const bool has_port =
+		encrypts ||
+		(encryption_of(state_cluster(n->state)) != ENCRYPTION_OFF &&
+		 controllers_has_encrypted(n->controllers));
+
+	state_each (struct network, o, n->state, OBJECT_NETWORK)
+		d->is_encrypted |= encrypts && o->ingress;
+	d->tries_port = d->needs_encryption && !has_port;
+	d->needs_encryption |= encrypts;
+}
+
 static void
 view_networks(struct node *n, struct doctor_view *v)
 {
@@ -190,7 +219,9 @@ finish(struct node *n, struct doctor *d)
 	struct doctor_view v = {
 		.nodes = nodes,
 		.count = d->count,
-		.data_path_port = data_path_port(n),
+		.data_path_port = port_if(n, d->tries_port || d->is_encrypted),
+		.needs_encryption = d->needs_encryption,
+		.is_encrypted = d->is_encrypted,
 		.alone = d->alone,
 		.why_alone = d->alone ? why_alone(n) : NULL,
 		.left_out = d->left_out,
@@ -245,6 +276,7 @@ ask_alone(struct node *n, const struct request *r)
 	p->hostname = arena_strdup(&p->arena, n->host.description.hostname);
 	p->shown = true;
 	d->alone = true;
+	d->needs_encryption = request_query_bool(r, "encryption");
 	d->of = 1;
 	if (*to != '\0') {
 		b.peers.v = &manager;
@@ -306,8 +338,7 @@ add_part(struct node *n, struct doctor *d, const struct node_object *o)
 	snprintf(p->node_id, sizeof(p->node_id), "%s", o->head.id);
 	p->hostname = arena_strdup(&p->arena,
 				   str_or(o->description.hostname, o->head.id));
-	p->data_addr = arena_strdup(
-		&p->arena, str_or(o->data_addr, str_or(o->status.addr, "")));
+	p->data_addr = arena_strdup(&p->arena, node_data_addr(o));
 	p->manager_addr = arena_strdup(&p->arena, str_or(o->manager_addr, ""));
 	p->image_addr =
 		controllers_image_addr(n->controllers, p->node_id, &p->arena);
@@ -338,7 +369,8 @@ ask(struct node *n, struct doctor *d, struct part *p)
 		.number = d->number,
 		.index = (uint64_t)(p - d->parts) + 1,
 		.data_addr = p->data_addr,
-		.data_path_port = data_path_port(n),
+		.data_path_port = port_if(n, d->tries_port),
+		.is_encrypted = d->is_encrypted,
 		.peers = { v, 0 },
 	};
 	struct route route;
@@ -386,6 +418,8 @@ ask_all(struct node *n, const struct request *r)
 
 	d->one_node = *name != '\0';
 	d->has_checklist = !d->one_node && request_query_bool(r, "production");
+	d->needs_encryption = request_query_bool(r, "encryption");
+	choose_probes(n, d);
 	for (size_t i = 0; i < count; i++)
 		add_part(n, d, state_at(n->state, OBJECT_NODE, i));
 	for (size_t i = 0; i < d->count; i++) {

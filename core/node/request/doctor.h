@@ -15,6 +15,11 @@
  *    "Text":"..","Advice":".."}      with "Key" if "swarm problems" lists it
  *   {"Summary":{"Nodes":3,"Examined":3,"Problems":1}}     the last one
  *
+ * A line about pairs of nodes has the other nodes' IDs as "Peers". A finding
+ * that keeps a host from encrypting has "PreventsEncryption":true. It is a
+ * problem if something is encrypted, or with ?encryption=1. That also sends the
+ * probes to the port that encrypted traffic would use.
+ *
  * With ?production=1, a report on the whole cluster has a note for each item of
  * the checklist that it lacks, and their number is the summary's "Lacking".
  * Earlier clients would say "all is well" below these, so they get none.
@@ -77,10 +82,12 @@ struct doctor_view {
 	size_t network_count;
 	struct problems problems;  /* of the cluster, or of the one node */
 	const struct lacks *lacks; /* NULL: the checklist was not applied */
-	uint64_t data_path_port;
-	bool alone;	       /* a node that does not know about others */
-	const char *why_alone; /* why, for the user; or NULL */
-	size_t left_out;       /* number of nodes beyond DOCTOR_PEERS_MAX */
+	uint64_t data_path_port;   /* at which the probes arrive */
+	bool needs_encryption;	   /* each host must be able to encrypt */
+	bool is_encrypted;	   /* the probes were encrypted */
+	bool alone;		   /* a node that does not know about others */
+	const char *why_alone;	   /* why, for the user; or NULL */
+	size_t left_out;	   /* number of nodes beyond DOCTOR_PEERS_MAX */
 };
 /* Writes all lines except progress, with the summary last. */
 void doctor_tell(const struct doctor_view *v, struct buf *out);

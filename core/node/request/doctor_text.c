@@ -7,6 +7,7 @@
 #include "core/api/problems/checklist.h"
 #include "core/base/json.h"
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "core/manager/allocator/pool.h"
 #include "core/node/request/doctor.h"
 
@@ -18,6 +19,9 @@ struct tell {
 	size_t problems;
 	const char *key; /* of the problem that is being told, or NULL */
 	bool bad;	 /* there was a problem in the current check */
+	/* Of the line that is being written. */
+	struct strings peers;
+	bool prevents_encryption;
 };
 
 /* ---- output lines ------------------------------------------------------- */
@@ -40,6 +44,12 @@ put_line(struct tell *t, enum doctor_level level, const char *check,
 	json_put_str(&w, "Advice", said[1]);
 	if (t->key != NULL)
 		json_put_str(&w, "Key", t->key);
+	if (t->peers.count > 0) {
+		json_key(&w, "Peers");
+		strings_json(&w, &t->peers);
+	}
+	if (t->prevents_encryption)
+		json_put_bool(&w, "PreventsEncryption", true);
 	json_close(&w, '}');
 	buf_putc(t->out, '\n');
 	t->problems += level == DOCTOR_PROBLEM;
@@ -153,10 +163,19 @@ say_finding(struct tell *t, const struct doctor_node *node,
 
 	if (repeats_a_problem(t->v, node, f))
 		return;
-	if ((f->kind == FINDING_NO_ESP || f->kind == FINDING_BEHIND_NAT) &&
-	    any_encrypted(t->v))
+	t->prevents_encryption =
+		f->kind == FINDING_NO_ESP || f->kind == FINDING_BEHIND_NAT;
+	if (t->prevents_encryption &&
+	    (t->v->needs_encryption || any_encrypted(t->v)))
 		level = DOCTOR_PROBLEM;
-	say(t, level, s->check, node, s->text, s->advice, f->what, f->why);
+	say(t, level, s->check, node, s->text,
+	    level == DOCTOR_PROBLEM && f->kind == FINDING_NO_ESP
+		    ? "On that host, load the modules xfrm_user and esp4 "
+		      "(modprobe -a xfrm_user esp4), or install a kernel that "
+		      "has them"
+		    : s->advice,
+	    f->what, f->why);
+	t->prevents_encryption = false;
 }
 
 static void
@@ -316,6 +335,8 @@ tell_subnets(struct tell *t)
 /* The peers for which one node reports the same cause. */
 struct named {
 	struct buf names;
+	struct arena arena;
+	struct strings ids; /* in arena */
 	size_t count;
 	uint64_t least; /* the smallest size, in bytes */
 	uint64_t full;
@@ -324,6 +345,7 @@ struct named {
 static void
 name_peer(struct named *to, const struct doctor_node *peer)
 {
+	*array_push(&to->ids, &to->arena) = peer->id;
 	if (to->count++ < NAMED_MAX)
 		buf_printf(&to->names, "%s%s", to->names.len > 0 ? ", " : "",
 			   peer->hostname);
@@ -529,6 +551,7 @@ tell_peers(struct tell *t, const struct doctor_node *node,
 		struct buf word = { 0 };
 
 		put_word(t->v, (enum cause)c, &to[c], &word);
+		t->peers = to[c].ids;
 		if (to[c].count > 0)
 			say(t, causes[c].level, causes[c].check, node,
 			    causes[c].text, causes[c].advice, names_of(&to[c]),
@@ -536,7 +559,9 @@ tell_peers(struct tell *t, const struct doctor_node *node,
 		seen[c] |= to[c].count > 0;
 		buf_fini(&word);
 		buf_fini(&to[c].names);
+		arena_fini(&to[c].arena);
 	}
+	t->peers = (struct strings){ 0 };
 }
 
 /* Returns the node that the user asked for; NULL: all of them. */
@@ -608,6 +633,11 @@ tell_pairs(struct tell *t)
 			say(t, DOCTOR_OK, fine[i].check, one,
 			    one != NULL ? fine[i].one : fine[i].all, "", NULL,
 			    buf_cstr(&port));
+		if (!bad && t->v->is_encrypted &&
+		    str_eq(fine[i].check, "vxlan"))
+			say(t, DOCTOR_OK, "encryption", one,
+			    "these packets are encrypted by IPsec", "", NULL,
+			    NULL);
 	}
 	buf_fini(&port);
 }

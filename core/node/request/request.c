@@ -6,7 +6,9 @@
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
+#include "core/model/host/encryption.h"
 #include "core/node/link/session.h"
+#include "core/node/member/identity_addr.h"
 #include "core/node/member/member.h"
 #include "core/node/member/restore.h"
 #include "core/node/request/logs_resume.h"
@@ -103,6 +105,9 @@ request_env(struct node *n)
 	env.local_state = local_state(n);
 	env.images = n->host.image_count;
 	env.node_addr = identity_host(n);
+	if (n->reach.data_addr[0] == '\0' && ip_text_is_public(env.node_addr))
+		env.private_addrs =
+			addr_private(&n->host.addrs, &n->step.arena);
 	env.trouble = identity_trouble(n);
 	if (env.trouble == NULL)
 		env.trouble = data_path_trouble(n, &n->step.arena);

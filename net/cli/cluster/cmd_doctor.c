@@ -168,7 +168,8 @@ ask(struct doctor *d, const struct parsed *p)
 	x.path = cli_path(d->cli, "/swarm/doctor", "node",
 			  *node != '\0' ? node : NULL, "addr",
 			  p->args.count > 0 ? p->args.v[0] : NULL, "production",
-			  "1", NULL);
+			  "1", "encryption",
+			  flag_bool(p, "encryption") ? "1" : NULL, NULL);
 	d->lines.object = on_object;
 	d->lines.ctx = d;
 	rc = cli_exchange(d->cli, &x, &body, &d->e);
@@ -214,6 +215,8 @@ const struct command doctor_commands[] = {
 	  "Test the hosts and the network between them", "swarm doctor --quiet",
 	  FLAGS(FLAG("all", 'a', FLAG_BOOL,
 		     "Also print what needs no attention"),
+		FLAG("encryption", 0, FLAG_BOOL,
+		     "Test whether the hosts could encrypt their traffic"),
 		FLAG("format", 0, FLAG_STRING,
 		     "With json, print one object per line (default text)"),
 		FLAG("node", 0, FLAG_STRING,

@@ -4,11 +4,13 @@
 #include <stdlib.h>
 
 #include "core/base/str.h"
+#include "core/model/host/encryption.h"
 #include "core/model/log_limits.h"
 #include "core/model/reason/old.h"
 #include "core/model/settings_table.h"
 #include "net/cli/cluster/backup.h"
 #include "net/cli/cluster/cluster.h"
+#include "net/cli/cluster/encryption.h"
 #include "net/cli/rows.h"
 #include "net/cli/service/route_wait.h"
 #include "net/cli/tree.h"
@@ -428,7 +430,7 @@ cmd_update(struct cli *cli, const struct parsed *p)
 	static const char autolock[] = "Spec.EncryptionConfig.AutoLockManagers";
 	json_t *swarm = NULL;
 	struct err e = { 0 };
-	const char *key = "";
+	const char *key = "", *encryption;
 	bool newly = false;
 	int rc;
 
@@ -438,7 +440,10 @@ cmd_update(struct cli *cli, const struct parsed *p)
 	}
 	if (flag_bool(p, "resume") || flag_bool(p, "dry-run"))
 		return backup_resume(cli, p);
+	if (encryption_check_hosts(cli, p) != CLI_OK)
+		return CLI_FAILED;
 	rc = cli_get(cli, "/swarm", &swarm, &e);
+	encryption = encryption_setting(swarm, &cli->arena);
 	if (rc == 0) {
 		newly = !tree_bool(swarm, autolock);
 		rc = cluster_edit(p, tree_get(swarm, "Spec"), &e);
@@ -455,6 +460,8 @@ cmd_update(struct cli *cli, const struct parsed *p)
 		return cli_fail_err(cli, &e);
 	follow_tags(cli, p);
 	cluster_put_unlock_key(cli, key);
+	if (encryption_confirm(cli, p, encryption) != CLI_OK)
+		return CLI_FAILED;
 	return changes_rules(p) ? route_wait_rules(cli, NULL, NULL) : CLI_OK;
 }
 

@@ -10,6 +10,7 @@
 #include "net/cli/machine/contexts.h"
 #include "net/cli/machine/firewall.h"
 #include "net/cli/machine/install.h"
+#include "net/cli/machine/network.h"
 #include "net/cli/machine/root_shell.h"
 #include "net/cli/rows.h"
 #include "net/cli/service/text.h"
@@ -27,6 +28,7 @@ struct plan {
 	const char *token, *manager_addr, *version;
 	const char *join_flags;
 	uint64_t data_port;
+	struct network_plan network;
 };
 
 static const char *
@@ -80,19 +82,24 @@ pass_warning_on(struct machine *m)
 }
 
 static int
-join(struct machine *m, const struct plan *plan, json_t **info)
+join(struct machine *m, struct plan *plan, json_t **info)
 {
-	int r = flag_bool(plan->p, "skip-checks")
-			? 0
-			: install_examine(m, plan->manager_addr,
-					  plan->data_port);
+	const char *flags = plan->join_flags;
+	int r = install_route_source(m, plan->network.manager_ip, &m->addr);
 
+	if (r == 0 && !flag_bool(plan->p, "skip-checks"))
+		r = install_examine(m, plan->manager_addr, plan->data_port);
+	if (r == 0)
+		r = network_prepare(m, &plan->network);
 	if (r < 0)
 		return r;
+	if (m->private_addr != NULL)
+		flags = arena_printf(
+			&m->arena, "%s --data-path-addr=%s", flags,
+			root_shell_quote(&m->arena, m->private_addr));
 	fleet_show(m, "joining");
 	r = root_shell_run(m, "join %s%s %s",
-			   root_shell_quote(&m->arena, plan->token),
-			   plan->join_flags,
+			   root_shell_quote(&m->arena, plan->token), flags,
 			   root_shell_quote(&m->arena, plan->manager_addr));
 	if (r < 0)
 		return err_wrap(&m->e, r, "cannot join");
@@ -224,7 +231,7 @@ warn(struct machine *m, const struct plan *plan, const json_t *info)
 static int
 add_host(struct machine *m, void *ctx)
 {
-	const struct plan *plan = ctx;
+	struct plan *plan = ctx;
 	json_auto_t *info = NULL;
 	int r = install_daemon(m, &plan->payloads);
 
@@ -236,6 +243,9 @@ add_host(struct machine *m, void *ctx)
 		r = firewall_open(m, plan->data_port);
 	if (r == 0 && !install_is_member(info))
 		r = join(m, plan, &info);
+	if (r == 0)
+		m->node_id =
+			cli_clean(&m->arena, tree_str(info, "Swarm.NodeID"));
 	if (r == 0 && plan->context != NULL)
 		r = install_admit_user(m);
 	if (r == 0 && plan->context != NULL)
@@ -245,6 +255,12 @@ add_host(struct machine *m, void *ctx)
 	if (r == 0)
 		r = install_get_info(m, &info);
 	return r < 0 ? r : warn(m, plan, info);
+}
+
+static void
+finish(struct cli *cli, struct machine *all, size_t count, void *ctx)
+{
+	network_finish(cli, all, count, &((struct plan *)ctx)->network);
 }
 
 static const char *
@@ -280,7 +296,7 @@ ask_cluster(struct cli *cli, struct plan *plan, struct err *e)
 	plan->manager_addr = cli_clean(a, tree_str(self, "ManagerStatus.Addr"));
 	plan->data_port = (uint64_t)tree_i64(swarm, "DataPathPort");
 	plan->version = cli_clean(a, tree_str(self, VERSION));
-	return 0;
+	return network_plan_read(cli, swarm, self, &plan->network, e);
 }
 
 static int
@@ -288,6 +304,7 @@ cmd_node_add(struct cli *cli, const struct parsed *p)
 {
 	struct plan plan = { .p = p,
 			     .context = cli->context,
+			     .network.p = p,
 			     .join_flags = join_flags(p, &cli->arena) };
 	const char *availability;
 	struct err e;
@@ -299,7 +316,8 @@ cmd_node_add(struct cli *cli, const struct parsed *p)
 	if (rc == 0)
 		rc = ask_cluster(cli, &plan, &e);
 	if (rc == 0) {
-		rc = fleet_run(cli, &p->args, add_host, &plan);
+		rc = fleet_run(cli, &p->args,
+			       &(struct fleet_work){ add_host, finish, &plan });
 		contexts_refresh(cli);
 	}
 	payloads_fini(&plan.payloads);

@@ -17,8 +17,7 @@
 
 struct fleet {
 	struct cli *cli;
-	fleet_fn *work;
-	void *ctx;
+	const struct fleet_work *work;
 	struct machine *machines;
 	size_t count;
 	int name_width;
@@ -26,6 +25,7 @@ struct fleet {
 	pthread_mutex_t lock; /* for cli, the machines' lines, and all below */
 	pthread_cond_t changed;
 	size_t begun, ended;
+	bool is_over;
 	struct screen screen;
 	struct machine *asker; /* waits for a password to be typed */
 	char password[FLEET_PASSWORD_MAX];
@@ -149,6 +149,24 @@ ask_password(struct fleet *f, struct machine *m)
 	m->password_number = ++f->password_number;
 }
 
+static const char *
+last_line(struct machine *m)
+{
+	return arena_printf(&m->arena, "%s (%s)",
+			    m->result < 0 ? "failed" : "ready",
+			    str_or(m->changes, "nothing changed"));
+}
+
+static void
+finish(struct fleet *f)
+{
+	erase(f);
+	f->work->finish(f->cli, f->machines, f->count, f->work->ctx);
+	for (size_t i = 0; i < f->count; i++)
+		f->machines[i].line = last_line(&f->machines[i]);
+	draw(f);
+}
+
 static void *
 work_on_hosts(void *ctx)
 {
@@ -159,18 +177,17 @@ work_on_hosts(void *ctx)
 		struct machine *m = &f->machines[f->begun++];
 
 		fleet_unlock(m);
-		m->result = f->work(m, f->ctx);
+		m->result = f->work->each(m, f->work->ctx);
 		ssh_close(&m->ssh);
-		fleet_show(m,
-			   arena_printf(&m->arena, "%s (%s)",
-					m->result < 0 ? "failed" : "ready",
-					str_or(m->changes, "nothing changed")));
+		fleet_show(m, m->result < 0 || f->work->finish == NULL
+				      ? last_line(m)
+				      : "waiting for the other hosts");
 		pthread_mutex_lock(&f->lock);
 		f->ended++;
 		pthread_cond_broadcast(&f->changed);
 	}
 	/* An ssh that this thread started for the cli ends with the thread. */
-	while (f->ended < f->count)
+	while (!f->is_over)
 		pthread_cond_wait(&f->changed, &f->lock);
 	pthread_mutex_unlock(&f->lock);
 	return NULL;
@@ -194,6 +211,10 @@ run_threads(struct fleet *f)
 		f->asker = NULL;
 		pthread_cond_broadcast(&f->changed);
 	}
+	if (f->work->finish != NULL)
+		finish(f);
+	f->is_over = true;
+	pthread_cond_broadcast(&f->changed);
 	pthread_mutex_unlock(&f->lock);
 	for (size_t i = 0; i < count; i++)
 		check(pthread_join(threads[i], NULL) == 0);
@@ -241,12 +262,11 @@ report(struct fleet *f)
 }
 
 int
-fleet_run(struct cli *cli, const struct strings *hosts, fleet_fn *work,
-	  void *ctx)
+fleet_run(struct cli *cli, const struct strings *hosts,
+	  const struct fleet_work *work)
 {
 	struct fleet f = { .cli = cli,
 			   .work = work,
-			   .ctx = ctx,
 			   .lock = PTHREAD_MUTEX_INITIALIZER,
 			   .changed = PTHREAD_COND_INITIALIZER,
 			   .screen.cli = cli };

@@ -25,6 +25,10 @@ struct machine {
 	const char *password; /* for sudo */
 	unsigned password_tries;
 	unsigned password_number; /* of the typed password that it tried last */
+	const char *node_id;	  /* once it has joined */
+	const char *addr;	  /* from which it calls the manager; or NULL */
+	const char *private_addr; /* that its data path was given; or NULL */
+	bool is_blocked;	  /* it cannot connect to the manager */
 	int result;
 	struct err e;
 };
@@ -32,10 +36,20 @@ struct machine {
 /* Returns 0, or -errno and m->e. */
 typedef int fleet_fn(struct machine *m, void *ctx);
 
-/* Calls work once for each host, and prints why any failed. An invalid name
- * stops all before they begin. Returns enum cli_exit. */
-int fleet_run(struct cli *cli, const struct strings *hosts, fleet_fn *work,
-	      void *ctx);
+struct fleet_work {
+	fleet_fn *each;
+	/* Runs when all hosts are done, and may still set their results. It has
+	 * the cli for itself, and calls no function of this file but
+	 * fleet_note(). May be NULL. */
+	void (*finish)(struct cli *cli, struct machine *all, size_t count,
+		       void *ctx);
+	void *ctx;
+};
+
+/* Does the work, and prints why any host failed. An invalid name stops all
+ * before they begin. Returns enum cli_exit. */
+int fleet_run(struct cli *cli, const struct strings *hosts,
+	      const struct fleet_work *work);
 
 void fleet_show(struct machine *m, const char *progress);
 /* Notes a change of the host, for its last line. */

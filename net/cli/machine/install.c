@@ -130,14 +130,20 @@ install_is_member(const json_t *info)
 	return !str_eq(tree_str(info, "Swarm.LocalNodeState"), "inactive");
 }
 
+struct examination {
+	struct machine *m;
+	bool is_firewall;
+};
+
 static int
 on_finding(void *ctx, json_t *line, struct err *e)
 {
-	bool *is_firewall = ctx;
+	struct examination *x = ctx;
 
 	if (!str_eq(tree_str(line, "Level"), "problem"))
 		return 0;
-	*is_firewall = str_eq(tree_str(line, "Check"), "firewall");
+	x->is_firewall = str_eq(tree_str(line, "Check"), "firewall");
+	x->m->is_blocked = str_eq(tree_str(line, "Check"), "tcp");
 	return err_set(e, -ECANCELED, "%.230s. %.200s (or use --skip-checks)",
 		       tree_str(line, "Text"), tree_str(line, "Advice"));
 }
@@ -162,9 +168,9 @@ advise_on_firewall(struct machine *m, uint64_t data_port)
 int
 install_examine(struct machine *m, const char *manager_addr, uint64_t data_port)
 {
-	bool is_firewall = false;
+	struct examination x = { m, false };
 	owned(lines_fini) struct lines findings = { .object = on_finding,
-						    .ctx = &is_firewall };
+						    .ctx = &x };
 	struct err problem;
 	int r;
 
@@ -176,8 +182,59 @@ install_examine(struct machine *m, const char *manager_addr, uint64_t data_port)
 	if (r == -ECHILD && lines_add(&findings, m->output.p, m->output.len,
 				      &problem) == -ECANCELED)
 		m->e = problem;
-	if (is_firewall)
+	if (x.is_firewall)
 		advise_on_firewall(m, data_port);
+	return r;
+}
+
+struct trial {
+	const char *why;
+	bool is_complete;
+};
+
+static int
+on_trial(void *ctx, json_t *line, struct err *e)
+{
+	struct trial *t = ctx;
+
+	(void)e;
+	t->is_complete |= tree_get(line, "Summary") != NULL;
+	if (tree_bool(line, "PreventsEncryption"))
+		t->why = "its kernel has no IPsec (the modules xfrm_user and "
+			 "esp4)";
+	return 0;
+}
+
+int
+install_try_encryption(struct machine *m, const char *advertised,
+		       const char **ret_why)
+{
+	struct trial t = { .is_complete = false };
+	owned(lines_fini) struct lines lines = { .object = on_trial,
+						 .ctx = &t };
+	struct err ignored;
+	int r = root_shell_test(m, "swarm doctor --encryption --format json");
+
+	if (r < 0)
+		return r;
+	(void)lines_add(&lines, buf_cstr(&m->output), m->output.len, &ignored);
+	if (!t.is_complete)
+		t.why = "it has a release of swarm before 0.6.0";
+	r = root_shell_test(
+		m, arena_printf(&m->arena, "is_foreign_address %s",
+				root_shell_quote(&m->arena, advertised)));
+	*ret_why = r > 0 ? "it is behind NAT" : t.why;
+	return r < 0 ? r : 0;
+}
+
+int
+install_route_source(struct machine *m, const char *ip, const char **ret)
+{
+	const int r = root_shell_run(m, "route_source %s",
+				     root_shell_quote(&m->arena, ip));
+
+	*ret = cli_clean(&m->arena,
+			 r == 0 ? transcript_last_line(&m->output) : "");
 	return r;
 }
 

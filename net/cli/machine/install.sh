@@ -207,6 +207,28 @@ open_iptables() { # UDP-PORTS
 	done
 }
 
+# Prints the address from which this host would call another one.
+route_source() { # ADDRESS
+	ip route get "$1" | sed -n 's/.* src \([^ ]*\).*/\1/p'
+} 2>/dev/null
+
+# Other findings of the doctor do not count here.
+reaches_manager() { # ADDRESS:PORT
+	said=$(swarm doctor --format json "$1")
+	case $said in
+	*'"Level":"problem","Check":"tcp"'*) return 1 ;;
+	*'"Examined":1'*) return 0 ;;
+	esac
+	return 1
+}
+
+# Succeeds if an IPv4 address is given, and no device of this host has it.
+is_foreign_address() { # ADDRESS[:PORT]
+	echo "$1" | grep -Eqx '([0-9]+\.){3}[0-9]+(:[0-9]+)?' && has ip &&
+		! ip -o addr | grep -qF " inet ${1%:*}/" &&
+		! ip -o addr | grep -qF " inet ${1%:*} "
+}
+
 # Lets the user who logged in use the daemon's socket without sudo. Prints the
 # group if the user is new in it.
 admit_user() {

@@ -108,6 +108,32 @@ set_target(struct cluster_test *c, struct backup_target t)
 	ct_put(c, to, TX_ANY);
 }
 
+static void
+add_public_node(struct cluster_test *c)
+{
+	struct node_object *n = ct_node_new("node2");
+
+	n->status.addr = "203.0.113.2";
+	ct_put(c, n, TX_ABSENT);
+}
+
+T(traffic_from_a_public_address_must_be_encrypted)
+{
+	struct cluster_test c;
+	struct cluster *to;
+
+	run_shop(&c, NULL, NULL);
+	SAYS(&c, "encryption", NONE);
+	add_public_node(&c);
+	SAYS(&c, "encryption", "swarm update --encryption on");
+	to = object_clone(state_cluster(c.state));
+	to->spec.labels = kvs_with(&to->spec.labels, object_arena(to),
+				   "swarm.encryption", "auto");
+	ct_put(&c, to, TX_ANY);
+	SAYS(&c, "encryption", NONE);
+	end(&c);
+}
+
 T(the_guide_has_the_same_items_in_the_same_order)
 {
 	const struct strings names = checklist_names(&arena);
@@ -129,6 +155,7 @@ T(the_guide_has_the_same_items_in_the_same_order)
 	run_shop(&c, NULL, NULL);
 	ct_service_put(&c, web_new("web", 1));
 	ct_work(&c);
+	add_public_node(&c);
 	EQ(lacks_of(&c).count, names.count);
 	for (uint32_t i = 0; i < names.count; i++)
 		SAYS(&c, names.v[i], "swarm ");

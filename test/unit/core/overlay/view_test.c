@@ -2,6 +2,7 @@
  * view_test.c - the facts that follow from a node's data and tasks, compared as
  * lines of text.
  */
+#include "core/model/host/encryption.h"
 #include "core/overlay/view.h"
 
 #include <errno.h>
@@ -137,6 +138,71 @@ T(the_mtu_is_the_lowest_nodes_minus_the_overhead)
 			f++, count--;
 		OK(count > 0);
 		EQ(f->value.mtu, rows[i].want);
+		view_free(v);
+	}
+}
+
+/* Returns the first fact of that kind and network, or NULL. */
+static const struct fact *
+first_fact(struct view *v, enum fact_kind kind, uint32_t vni)
+{
+	size_t count;
+	const struct fact *f = view_facts(v, &count);
+
+	for (size_t i = 0; i < count; i++)
+		if (f[i].key.kind == kind && f[i].key.vni == vni)
+			return &f[i];
+	return NULL;
+}
+
+T(the_clusters_setting_encrypts_every_network_in_udp)
+{
+	static const struct {
+		const char *name, *peer;
+		enum encryption setting;
+		bool encrypts;
+	} rows[] = {
+		{ "off", "203.0.113.2", ENCRYPTION_OFF, false },
+		{ "auto, private", "192.168.50.2", ENCRYPTION_AUTO, false },
+		{ "auto, public", "203.0.113.2", ENCRYPTION_AUTO, true },
+		{ "on, private", "192.168.50.2", ENCRYPTION_ON, true },
+		{ "on, alone", NULL, ENCRYPTION_ON, false },
+	};
+	static const uint8_t secret[FACT_KEY_BYTES] = { 1 };
+	const struct esp_key key = { { secret, sizeof(secret) }, .tag = 7 };
+
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		struct view *first = start(), *v = start();
+		struct buf kept = { 0 };
+		struct err e;
+
+		T_ROW(rows[i].name);
+		view_set(first,
+			 &(struct view_settings){ .encryption = rows[i].setting,
+						  .keys = &key,
+						  .key_count = 1 });
+		network(first, "in",
+			(struct net_network){ .vni = 4096, .ingress = true });
+		node(first, "in", "node1", "10.0.0.2/24", "192.168.50.1");
+		if (rows[i].peer != NULL)
+			node(first, "in", "node2", "10.0.0.3/24", rows[i].peer);
+		one_network(first);
+		/* A node that restarts without a manager must decide alike. */
+		view_pack(first, &kept);
+		EQ(view_unpack(v, kept.p, kept.len, &e), 0);
+		for (uint32_t vni = 4096; vni <= 4097; vni++) {
+			const struct fact *guard =
+				first_fact(v, FACT_GUARD, vni);
+
+			EQ(guard != NULL ? guard->value.port : 0,
+			   rows[i].encrypts ? 4790 : 0);
+			EQ(first_fact(v, FACT_SPACE, vni)->value.mtu,
+			   rows[i].encrypts ? 1416 : 1450);
+		}
+		if (rows[i].encrypts)
+			EQ(first_fact(v, FACT_STATE, 0)->value.port, 4790);
+		buf_fini(&kept);
+		view_free(first);
 		view_free(v);
 	}
 }

@@ -1,0 +1,16 @@
+/* traffic.h - how the overlay traffic between a cluster's nodes is protected.
+ * Each node comes to the same result in core/overlay/view_facts.c. */
+#ifndef CORE_MANAGER_TRAFFIC_H
+#define CORE_MANAGER_TRAFFIC_H
+
+#include "core/state/state.h"
+
+enum traffic {
+	TRAFFIC_PRIVATE,   /* one node, or only private addresses */
+	TRAFFIC_ENCRYPTED, /* by the cluster's setting */
+	TRAFFIC_EXPOSED,   /* plain text, from or to a public address */
+};
+
+enum traffic traffic_of(const struct state *s);
+
+#endif
