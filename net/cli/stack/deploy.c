@@ -11,6 +11,8 @@
 #include "net/cli/rows.h"
 #include "net/cli/service/image.h"
 #include "net/cli/service/release.h"
+#include "net/cli/stack/encrypted.h"
+#include "net/cli/stack/exposure.h"
 #include "net/cli/volume/copy_wait.h"
 #include "net/cli/stack/follow.h"
 #include "net/cli/stack/stack.h"
@@ -201,6 +203,8 @@ stack_prepare_images(struct cli *cli, const struct parsed *p, bool builds,
 		r = stack_check_service_name(cli, p, f, e);
 	if (r == 0)
 		r = docker_check_beside(cli, p, f, a, e);
+	if (r == 0)
+		r = encrypted_check_hosts(cli, &f->stack, e);
 	if (r == 0 && builds && flag_bool(p, "build"))
 		r = check_alone(cli, f, e);
 	if (r == 0 && builds)
@@ -263,6 +267,9 @@ attempt(struct cli *cli, const struct parsed *p, struct submission *s,
 			?: stack_check_name(f->stack.name, e);
 
 	s->files = f;
+	if (r == 0 && earlier == NULL && !s->dry_run &&
+	    stack_options(p)->is_compose)
+		r = exposure_confirm(cli, p, &f->stack, e);
 	if (r == 0 && earlier != NULL && flag_bool(p, "build"))
 		builds = !reuse_builds(earlier, f, &s->arena);
 	r = r ?: stack_prepare_images(cli, p, builds, f, &s->arena, e);

@@ -5,8 +5,10 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "net/cli/cluster/pairs.h"
 #include "net/cli/format.h"
 #include "net/cli/rows.h"
+#include "net/cli/stack/exposure.h"
 #include "net/cli/stack/stack.h"
 #include "net/cli/tree.h"
 #include "net/cli/wait.h"
@@ -85,6 +87,8 @@ poll_risks(struct wait *w, struct err *e)
 				     text_at(sites, i)));
 	fputs("\n\n", cli->out);
 	put_risks(cli, risks);
+	exposure_print(cli, stack, TITLE_WIDTH);
+	pairs_warn_if_exposed(cli);
 	return CLI_OK;
 }
 
@@ -301,6 +305,9 @@ cmd_status(struct cli *cli, const struct parsed *p)
 		return rc;
 	fputc('\n', cli->out);
 	put_risks(cli, risks);
+	if (stack != NULL)
+		exposure_print(cli, stack, TITLE_WIDTH);
+	pairs_warn_if_exposed(cli);
 	fputs(risks != NULL ? "\n" : "", cli->out);
 	return run_plain(cli, p, "problems", NULL);
 }

@@ -1,0 +1,155 @@
+"""Rented servers: firewalls, private networks, and what is open to the Internet."""
+import contextlib
+import os
+
+import net
+from cluster import NET, Cluster
+from machine import Machines
+from node import Skipped, check, check_in, long, wait_for
+from provider import block, go_public, public
+from test_hosts import INIT, Terminal, check_reason
+from test_network_refused import has_esp
+
+EXPOSED = "not encrypted"
+ORACLE = """*filter
+:INPUT ACCEPT [0:0]
+:FORWARD ACCEPT [0:0]
+:OUTPUT ACCEPT [0:0]
+-A INPUT -m conntrack --ctstate RELATED,ESTABLISHED -j ACCEPT
+-A INPUT -i lo -j ACCEPT
+-A INPUT -p tcp -m tcp --dport 22 -j ACCEPT
+-A INPUT -j REJECT --reject-with icmp-host-prohibited
+-A FORWARD -j REJECT --reject-with icmp-host-prohibited
+COMMIT
+"""
+
+
+@contextlib.contextmanager
+def rented(names, private=""):
+    """Yields the laptop and hosts with public addresses, one for each letter."""
+    with Machines() as c:
+        hosts = [c.named(name) for name in names]
+        laptop = c.laptop()
+        go_public([*hosts, laptop], [h for h in hosts if h.name in private])
+        laptop.sh('printf "%s\\n" "$@" >/etc/hosts', "127.0.0.1 localhost",
+                  *(f"{h.ip} {h.name}" for h in hosts))
+        yield laptop, *hosts
+
+
+def data_path(laptop):
+    """Returns the addresses between which overlay traffic flows."""
+    return sorted(laptop.type("swarm network inspect ingress -f "
+                              "'{{range .Peers}}{{.IP}} {{end}}'").split())
+
+
+@long
+def test_plain_iptables_is_opened_for_good():
+    with Machines() as c:
+        a = c.named("a")
+        laptop = c.laptop()
+        a.sh('mkdir -p /etc/iptables; printf %s "$1" | tee /etc/iptables/rules.v4 |'
+             " iptables-restore", ORACLE)
+        check_reason(laptop.type(INIT + "a", 1), "a", "--open-firewall")
+        for _ in range(2):
+            check_in("opened the firewall", laptop.type(INIT + "a --open-firewall"))
+        rules = a.sh("iptables -S")
+        check(rules.count("swarm0") == 2, rules)
+        a.sh("iptables -F; iptables-restore </etc/iptables/rules.v4")
+        check(a.sh("iptables -S") == rules, a.sh("cat /etc/iptables/rules.v4"))
+        laptop.type("swarm service create -q -p 8080:80 swarm/whoami")
+        wait_for("the port answers", lambda: net.reaches(None, a.ip, 8080))
+        a.sh("iptables -F")
+        check_in("changed nothing", laptop.type(INIT + "a --open-firewall"))
+
+
+@long
+def test_ready_means_that_each_pair_has_passed():
+    with rented("ab") as (laptop, a, b):
+        laptop.type(INIT + "a")
+        for blocked, why in (("tcp dport 2377", "cannot connect"),
+                             ("udp dport { 4789, 4790 }", "failed the test")):
+            block(blocked)
+            said = laptop.type("swarm node add b", 1)
+            check_reason(said, "b", why)
+            check("ready (" not in said, said)
+            for part in "TCP 2377", "UDP 7946", "UDP 4789", a.ip, b.ip:
+                check_in(part, said)
+        block()
+        said = laptop.type("swarm node add b")
+        check_in("b  ready (nothing changed)", said)
+        check_in("is encrypted" if has_esp() else EXPOSED, said)
+
+
+@long
+def test_a_shared_private_network_is_used():
+    with rented("abc", private="ab") as (laptop, a, _, _):
+        laptop.type(INIT + "a")
+        said = laptop.type("swarm node add b")
+        check_in(f"uses the private address {NET}2", said)
+        check(EXPOSED not in said + laptop.type("swarm status"), said)
+        a.stop()
+        a.start()
+        wait_for("the daemon is back", a.answers)
+        check_reason(laptop.type("swarm node add c", 1), "c", "private network")
+        check(data_path(laptop) == [NET + "1", NET + "2"], data_path(laptop))
+
+
+@long
+def test_a_private_network_that_not_all_share_is_not_used():
+    with rented("abc", private="ab") as (laptop, *hosts):
+        laptop.type(INIT + "a")
+        laptop.type("swarm node add b c")
+        check(data_path(laptop) == [public(h) for h in hosts], data_path(laptop))
+
+
+@long
+def test_encryption_that_cannot_work_changes_nothing():
+    if has_esp():
+        raise Skipped("no-esp", "this kernel has ESP")
+    with Cluster() as c:
+        m, w = c.host(), c.host()
+        go_public(c.hosts)
+        m.init()
+        w.join(m)
+        c.wait_ready()
+        check_in("has no ESP", m.swarm("update", "--encryption", "on", ok=False))
+        check_in(EXPOSED, m.swarm("status", stderr=True))
+        check_in("production/encryption", m.swarm("doctor", "--production", ok=False))
+        stack = b"services: {web: {image: swarm/whoami}}\n"
+        m.swarm("stack", "deploy", "-c", "-", "shop", stdin=stack)
+        before = [t["ID"] for t in m.live("shop_web")]
+        check_in("would stop its services", m.swarm(
+            "stack", "deploy", "-c", "-", "shop", ok=False, stdin=stack +
+            b"networks: {default: {driver_opts: {encrypted: 'true'}}}"))
+        check(before == [t["ID"] for t in m.live("shop_web")], "a task was replaced")
+
+
+@long
+def test_compose_asks_once_before_it_opens_a_port():
+    def write(*ports):
+        with open(os.path.join(laptop.cluster.home, "compose.yaml"), "w") as f:
+            f.write("name: shop\nx-protect: false\nservices: {db: {image: swarm/whoami, "
+                    f"ports: [{', '.join(ports)}]}}}}")
+
+    up = "swarm compose up -d"
+    with rented("a") as (laptop, a):
+        laptop.type(INIT + "a")
+        write("'6379:80'")
+        said = laptop.type(up, 1)
+        check(not a.swarm("service", "ls", "-q"), "something was deployed")
+        local, everywhere = (line.split("  #")[0][4:] for line in said.splitlines()
+                             if line.startswith("  - "))
+        write(local, "'80:80'")
+        check_in("Open to the Internet    80/tcp (db)\n", laptop.type(up))
+        check(not net.reaches(None, a.ip, 6379), "the port is open")
+        write(everywhere)
+        check_in("Open to the Internet    6379/tcp (db)\n", laptop.type(up))
+        wait_for("the port answers", lambda: net.reaches(None, a.ip, 6379))
+        write("'5432:80'")
+        t = Terminal(laptop, up)
+        t.expect(r"5432/tcp[^$]*\[y/N\] ")
+        os.write(t.fd, b"y\n")
+        t.expect("Open to the Internet +5432/tcp")
+        check(t.process.wait() == 0, t.text)
+        laptop.type(up)
+        check_in("5432/tcp (db)", laptop.type("swarm status || true"))
