@@ -8,6 +8,7 @@
 # make lint       the rules that a machine can hold
 # make docs       man/md/: the manual as Markdown
 # make package    a .deb and a .tar.gz in build/
+# make programs   swarm-amd64 and swarm-arm64, in build/programs (on Debian)
 # make release    all downloads for amd64 and arm64, in build/release (on Debian)
 #
 # They install what they need and this host lacks, as etc/deps.sh says, which
@@ -17,13 +18,17 @@
 # Variants, each with a build directory of its own: SAN=1 under ASan and
 # UBSan; SAN=thread under ThreadSanitizer; CC=clang; FUZZ=1 for the fuzz targets
 # (clang's libFuzzer); ARCH=arm64 on another machine, whose program is
-# ./swarm-arm64 and whose tests are run by an emulator (make ARCH=arm64 unit).
+# ./swarm-arm64 and whose tests are run by an emulator (make ARCH=arm64 unit);
+# likewise ARCH=amd64 on an ARM machine.
 
 HERE := $(patsubst aarch64,arm64,$(patsubst x86_64,amd64,$(shell uname -m)))
 ARCH = $(HERE)
 CROSS = $(filter-out $(HERE),$(ARCH))
 TOOLS_arm64 = aarch64-linux-gnu-
 RUN_arm64 = qemu-aarch64
+TOOLS_amd64 = x86_64-linux-gnu-
+RUN_amd64 = qemu-x86_64
+OTHER_ARCH = $(filter-out $(HERE),amd64 arm64)
 TOOLS = $(if $(CROSS),$(TOOLS_$(ARCH)))
 RUN = $(if $(CROSS),$(RUN_$(ARCH)))
 CC = $(if $(FUZZ),clang,$(TOOLS)gcc)
@@ -479,7 +484,7 @@ lint: $(B)/swarm $(B)/swarm-settings.7
 		B=$(B) test/lint.sh && exit $$rc
 
 clean:
-	rm -rf build/gcc* build/clang* build/release* swarm swarm-arm64
+	rm -rf build/gcc* build/clang* build/release* build/programs swarm swarm-a*64
 
 deps:
 	@etc/deps.sh build run $(CROSS)
@@ -522,6 +527,13 @@ PACKAGES = build
 package: $(PROGRAM)
 	+@etc/package.sh $(ARCH) $< $(B)/linked $(PACKAGES) $(FORMATS)
 
+# For the client image. Either program installs the other on hosts of its kind.
+programs:
+	@etc/deps.sh build $(OTHER_ARCH)
+	@mkdir -p build/programs
+	+@for a in amd64 arm64; do $(MAKE) --no-print-directory ARCH=$$a \
+		PROGRAM=build/programs/swarm-$$a build/programs/swarm-$$a || exit; done
+
 # All objects are compiled anew, whatever the flags of earlier builds and of the
 # environment. Debug information has the tree's path, which would change the
 # build ID; and make sorts files by the locale.
@@ -530,7 +542,7 @@ RELEASE = $(shell sed -n 's/.*define SWARM_VERSION "\(.*\)"/\1/p' \
 release:
 	@[ "$(or $(VERSION),$(RELEASE))" = "$(RELEASE)" ] || { echo "release:" \
 		"VERSION is $(VERSION), but net/daemon/daemon.h has $(RELEASE)"; exit 1; }
-	@etc/deps.sh build arm64 release
+	@etc/deps.sh build $(OTHER_ARCH) release
 	rm -rf build/release build/release-*
 	+@for a in arm64 amd64; do b=build/release-$$a; \
 		env -u CFLAGS -u CPPFLAGS -u LDFLAGS -u SAN -u FUZZ LC_ALL=C \
@@ -544,7 +556,7 @@ release:
 test-release:
 	@test/release.sh
 
-.PHONY: always build-tools release test-release shim-tables \
+.PHONY: always build-tools programs release test-release shim-tables \
 	all deps deps-test unit build-unit build-host lint lint-c print-uses \
 	clean sim sim-new soak times sim-planted guards fuzz build-fuzz build-vm check test \
 	test-long test-platforms deps-gate-size test-vm demo bench bench-docs bench-tools idle-code \

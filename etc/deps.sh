@@ -20,6 +20,7 @@
 #   bench  what make bench compares with
 #   arm64  what make ARCH=arm64 builds with: a compiler, an emulator for the
 #          tests, and the libraries, which come as below
+#   amd64  the same for make ARCH=amd64 on an ARM machine
 #   release  the tools that make the packages
 #
 # What is there stays as it is: a package is installed if its command (behind
@@ -65,7 +66,7 @@ long='lld:ld.lld libclang-rt-dev|libclang-rt-14-dev? ansible:ansible-playbook
 	python3-jsondiff mariadb-server-core:mariadbd mariadb-client-core:mariadb
 	buildah:buildah podman:podman skopeo:skopeo php-fpm php-pgsql php-redis
 	python3-rq openvpn:openvpn nghttp2-client:h2load testssl.sh:testssl
-	etcd-server:etcd etcd-client:etcdctl rpm:rpmbuild'
+	etcd-server:etcd etcd-client:etcdctl rpm:rpmbuild socat:socat'
 demo='haproxy:haproxy busybox-static:busybox'
 apps='php-cli:php php-mysql python3-django python3-celery gunicorn:gunicorn
 	rabbitmq-server:rabbitmq-server amqp-tools:amqp-publish'
@@ -83,6 +84,8 @@ in_arm64_guest='linux-image-arm64 base-files bash busybox-static coreutils dash
 	runc sed util-linux'
 arm64='make:make gcc-aarch64-linux-gnu:aarch64-linux-gnu-gcc
 	libc6-dev-arm64-cross qemu-user:qemu-aarch64 debian-archive-keyring'
+amd64='make:make gcc-x86-64-linux-gnu:x86_64-linux-gnu-gcc
+	libc6-dev-amd64-cross qemu-user:qemu-x86_64 debian-archive-keyring'
 release='git:git rpm:rpmbuild'
 
 fail() {
@@ -442,6 +445,7 @@ for part; do
 	guests) words="$words $vm $guests" ;;
 	bench) words="$words $bench" ;;
 	arm64) words="$words $arm64" ;;
+	amd64) words="$words $amd64" ;;
 	release) words="$words $release" ;;
 	*) fail "there is no part $part: the top of etc/deps.sh lists them" ;;
 	esac
@@ -516,17 +520,15 @@ case " $* " in
 	done
 	;;
 esac
-deps=build/deps-arm64
-case " $* " in
-*' arm64 '*)
-	if [ -z "$(find $deps/ready -newer etc/deps.sh 2>/dev/null)" ]; then
-		[ "$(dpkg --print-architecture)" = amd64 ] ||
-			fail "the cross compiler for arm64 runs only on amd64"
-		rm -rf $deps
-		mkdir -p $deps/include $deps/lib
-		libraries_of arm64
-		libraries_of_13 arm64 libmnl-dev libllhttp-dev
-		touch $deps/ready
-	fi
-	;;
-esac
+for other in amd64 arm64; do
+	deps=build/deps-$other
+	case " $* " in *" $other "*) ;; *) continue ;; esac
+	[ -z "$(find $deps/ready -newer etc/deps.sh 2>/dev/null)" ] || continue
+	[ "$(dpkg --print-architecture)" != $other ] ||
+		fail "this machine is $other itself: use the part build"
+	rm -rf $deps
+	mkdir -p $deps/include $deps/lib
+	libraries_of $other
+	libraries_of_13 $other libmnl-dev libllhttp-dev
+	touch $deps/ready
+done

@@ -319,7 +319,7 @@ awk 'FNR == 1 {
 for name in *; do
 	case "$name" in
 	Makefile | swarm.c | core | net | store | exec | etc | test | man) ;;
-	README.md | LICENSE | build | swarm | swarm-arm64) ;;
+	README.md | LICENSE | build | swarm | swarm-a??64) ;;
 	*) say "$name is not in the design of the top level" ;;
 	esac
 done

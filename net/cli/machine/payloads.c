@@ -2,9 +2,12 @@
 #include "net/cli/machine/payloads.h"
 
 #include <errno.h>
+#include <limits.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "exec/archive/package.h"
+#include "exec/os/fs.h"
 #include "exec/os/spawn.h"
 
 static int
@@ -31,6 +34,29 @@ add(const struct cli *cli, const char *path, const char *name,
 	return 0;
 }
 
+/* "make ARCH=..." and the client image put the program for other processors
+ * next to this one. */
+static int
+add_siblings(struct cli *cli, struct payloads *all, struct err *e)
+{
+	static const char *const names[PAYLOADS_SIBLINGS] = { "swarm-amd64",
+							      "swarm-arm64" };
+	char self[PATH_MAX];
+	int r = 0;
+
+	if (realpath(SPAWN_SELF, self) == NULL)
+		return 0;
+	*strrchr(self, '/') = '\0';
+	for (size_t i = 0; r == 0 && i < ARRAY_LEN(names); i++) {
+		const char *path =
+			arena_printf(&cli->arena, "%s/%s", self, names[i]);
+
+		if (fs_exists(path))
+			r = add(cli, path, names[i], all, e);
+	}
+	return r;
+}
+
 int
 payloads_read(struct cli *cli, const struct parsed *p, struct payloads *all,
 	      struct err *e)
@@ -44,7 +70,9 @@ payloads_read(struct cli *cli, const struct parsed *p, struct payloads *all,
 			       PAYLOADS_MAX);
 	for (uint32_t i = 0; r == 0 && i < paths->count; i++)
 		r = add(cli, paths->v[i], basename(paths->v[i]), all, e);
-	return r < 0 ? r : add(cli, SPAWN_SELF, "swarm", all, e);
+	if (r == 0)
+		r = add(cli, SPAWN_SELF, "swarm", all, e);
+	return r < 0 ? r : add_siblings(cli, all, e);
 }
 
 void

@@ -39,9 +39,14 @@ listen_here(struct ui *ui, struct err *e)
 {
 	struct sockaddr_in sa = { 0 };
 	socklen_t len = sizeof(sa);
+	/* In the client's container, a published port arrives at another
+	 * address. The token is still required. */
+	const char *own = str_empty(getenv("SWARM_UI_IN_CONTAINER"))
+				  ? "127.0.0.1"
+				  : "0.0.0.0";
 	struct ip ip;
 
-	check(ip_parse(ui->is_public ? "::" : "127.0.0.1", &ip));
+	check(ip_parse(ui->is_public ? "::" : own, &ip));
 	ui->fd = listen_at(&ip, ui->port, DOOR_BACKLOG);
 	if (ui->fd < 0)
 		return err_set(e, ui->fd, "Cannot listen on port %u: %s.",
