@@ -166,32 +166,34 @@ static const char public_fields[] =
 	"BlkioWeight BlkioWeightDevice CapabilityAdd CapabilityDrop Certs "
 	"CgroupPermissions CgroupnsMode Compress Condition Config ConfigFrom "
 	"ConfigID ConfigName ConfigOnly Configs Consistency Constraints "
-	"ContainerID ContainerSpec Content Count CpuPeriod CpuQuota CpuShares "
-	"CpusetCpus CpusetMems CreateMountpoint CredentialSpec DNSConfig "
-	"Delay Deny DeviceCgroupRules DeviceIDs DeviceRequests Devices Dir "
-	"Disable DiscreteResourceSpec Driver DriverConfig EnableIPv4 "
-	"EnableIPv6 EndpointSpec ErrorPages FailureAction File Flags "
-	"ForceUpdate GID Gateway GenericResources Global GlobalJob Groups "
-	"Hard Healthcheck Host HostConfig HostIP Hostname Hosts IPAM IPRange "
-	"Image Ingress Init Internal Interval IpcMode Isolation KeepPassword "
-	"Kind Level Limits Links LogDriver MaxAttempts MaxBody MaxConcurrent "
-	"MaxFailureRatio MaxReplicas MemoryBytes MemoryReservation "
-	"MemorySwappiness MeshPort Mode Monitor Mounts Name NamedResourceSpec "
-	"Nameservers NanoCPUs NetworkAttachmentSpec Networks NoCopy "
-	"NoNewPrivileges NonRecursive OS OomKillDisable OomScoreAdj OpenStdin "
-	"Order Parallelism Parcel Path PathInContainer PathOnHost PidMode "
-	"Pids Placement Platforms Port Ports Preferences Privileged "
-	"Privileges Profile Propagation Protocol ProxyProtocol PublishMode "
-	"PublishedPort Rate RateLimit ReadOnly ReadOnlyForceRecursive "
-	"ReadOnlyNonRecursive Redirect RedirectPath RedirectStatus Registry "
-	"Replicas Replicated ReplicatedJob Reservations Resources "
-	"RestartPolicy Retries Role RollbackConfig Routes Runtime "
-	"SELinuxContext Scope Search Seccomp SecretID SecretName Secrets Seed "
-	"Service SizeBytes Soft Source Spread SpreadDescriptor StartInterval "
-	"StartPeriod Sticky StopGracePeriod StopSignal Strip Subnet Subpath "
-	"SwapBytes Sysctls TLS TTY Target TargetPort TaskTemplate Templating "
+	"ContainerID ContainerSpec Content Count CpuPeriod CpuQuota "
+	"CpuShares CpusetCpus CpusetMems CreateMountpoint CredentialSpec "
+	"DNSConfig Data Delay Deny DeviceCgroupRules DeviceIDs "
+	"DeviceRequests Devices Dir Disable DiscreteResourceSpec Driver "
+	"DriverConfig EnableIPv4 EnableIPv6 EndpointSpec ErrorPages "
+	"FailureAction File Flags ForceUpdate GID Gateway GenericResources "
+	"Global GlobalJob Groups Hard Healthcheck Host HostConfig HostIP "
+	"Hostname Hosts IPAM IPRange Image Ingress Init Internal Interval "
+	"IpcMode Isolation KeepPassword Kind Level Limits Links LogDriver "
+	"MaxAttempts MaxBody MaxConcurrent MaxFailureRatio MaxReplicas "
+	"MemoryBytes MemoryReservation MemorySwappiness MeshPort Mode "
+	"Monitor Mounts Name NamedResourceSpec Nameservers NanoCPUs "
+	"NetworkAttachmentSpec Networks NoCopy NoNewPrivileges NonRecursive "
+	"OS OomKillDisable OomScoreAdj OpenStdin Order Parallelism Parcel "
+	"Path PathInContainer PathOnHost PidMode Pids Placement Platforms "
+	"Port Ports Preferences Privileged Privileges Profile Propagation "
+	"Protocol ProxyProtocol PublishMode PublishedPort Rate RateLimit "
+	"ReadOnly ReadOnlyForceRecursive ReadOnlyNonRecursive Redirect "
+	"RedirectPath RedirectStatus Registry Replicas Replicated "
+	"ReplicatedJob Reservations Resources RestartPolicy Retries Role "
+	"RollbackConfig Routes Run Runtime SELinuxContext Scope Search "
+	"Seccomp SecretID SecretName Secrets Seed Service SizeBytes Soft "
+	"Source Spread SpreadDescriptor StartInterval StartPeriod State "
+	"Sticky StopGracePeriod StopSignal Strip Subnet Subpath SwapBytes "
+	"Sysctls TLS TTY Target TargetPort TaskTemplate Tasks Templating "
 	"Timeout TmpfsOptions TotalCompletions Type UID UTSMode Ulimits "
-	"UpdateConfig User Users Value VirtualIP VolumeOptions Weight Window ";
+	"UpdateConfig UpdateStatus User Users Value VirtualIP VolumeOptions "
+	"Weight Window ";
 /* clang-format on */
 
 /* Our labels are settings, except for those that have a command. */
@@ -207,6 +209,9 @@ is_public_label(const char *key)
 bool
 wording_is_private(const struct stack_field *f)
 {
+	if (str_empty(f->from) && str_empty(f->to) &&
+	    strchr(str_or(f->path, ""), '[') == NULL)
+		return false; /* "3 more" */
 	for (const char *at = str_or(f->path, ""); *at != '\0';) {
 		const size_t len = strcspn(at, ".[");
 		char name[64];
@@ -214,7 +219,7 @@ wording_is_private(const struct stack_field *f)
 		snprintf(name, sizeof(name), " %.*s ", (int)len, at);
 		if (str_eq(name, " Labels "))
 			return !is_public_label(at + len);
-		if (strstr(public_fields, name) == NULL)
+		if (len > 0 && strstr(public_fields, name) == NULL)
 			return true;
 		at += len;
 		if (*at == '[')

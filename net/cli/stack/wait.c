@@ -9,6 +9,7 @@
 
 #include "core/base/sorted.h"
 #include "core/base/str.h"
+#include "core/model/naming.h"
 #include "core/model/status.h"
 #include "core/progress/progress_view.h"
 #include "core/progress/remains.h"
@@ -186,14 +187,19 @@ name_of(const struct service *s, const struct task_list *tasks, const char *id,
 	return arena_printf(a, "task %.*s", ID_SHOWN, id);
 }
 
-/* After a rollback, the list lacks the task; its log is the better place. */
+/* Returns false if the task is known to have ended without an exit status.
+ * After a rollback, the list lacks the task. */
 static bool
 has_exited(const struct task_list *tasks, const char *id)
 {
-	for (uint32_t i = 0; i < tasks->count; i++)
-		if (str_eq(tasks->v[i].head.id, id))
-			return tasks->v[i].status.container != NULL &&
-			       tasks->v[i].status.container->exit_code != 0;
+	for (uint32_t i = 0; i < tasks->count; i++) {
+		const struct task_status *s = &tasks->v[i].status;
+
+		if (str_eq(tasks->v[i].head.id, id) &&
+		    task_state_ended(s->state))
+			return s->container != NULL &&
+			       s->container->exit_code != 0;
+	}
 	return true;
 }
 
@@ -206,7 +212,7 @@ sentence(const struct service *s, const struct task_list *tasks,
 	const char *what;
 
 	if (!update_failure_of(s, a, &f) ||
-	    !str_eq(why, s->update_status->message))
+	    !str_ends(why, str_or(s->update_status->message, "")))
 		return why;
 	what = s->update_status->state == UPDATE_PAUSED ? "the update is paused"
 	       : s->update_status->state == UPDATE_ROLLBACK_PAUSED

@@ -193,7 +193,7 @@ def test_files_outside_of_volumes_stop_nothing_and_can_be_recovered():
         wait_for("it is measured", lambda: "in 2 files (/app/uploads)" in p.swarm("status"), 120)
     with Cluster(managers=1, workers=1) as c:
         p, (manager, worker) = shop(c), c.hosts
-        p.swarm("node", "pause", manager.name)
+        manager.swarm("node", "pause", manager.name)
         write(p, web=service())
         p.swarm("up")
         upload("first")

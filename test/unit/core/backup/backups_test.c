@@ -276,7 +276,8 @@ fail_by_a_move(struct cluster_test *c)
 	x = object_clone(series_of_volume(
 		c->state, state_at(c->state, OBJECT_VOLUME, 0)));
 	x->failures = 1;
-	x->err = BACKUP_MOVED;
+	x->err = "it was moved";
+	x->reason = reason_name(REASON_VOLUME_CHANGED);
 	x->tried_at = c->now.wall_ns;
 	ct_put(c, x, TX_ANY);
 }
