@@ -37,13 +37,12 @@ is_migration(const struct doc *d, const struct service_spec *s)
 	return ret && doc_get(deploy, "mode") == NULL &&
 	       doc_get(deploy, "replicas") == NULL && !container_has_check(c) &&
 	       restart_condition_of(&s->task) != RESTART_ANY &&
-	       s->update == NULL && s->rollback == NULL &&
 	       (argv->count == 0 ||
 		!(str_eq(argv->v[0], "sleep") || str_eq(argv->v[0], "tail")));
 }
 
-/* A mode cannot change, and scripts for unprotected stacks expect a plain
- * service. Changes still wait for such a step. */
+/* A mode cannot change, a job has no update settings, and scripts for
+ * unprotected stacks expect a plain service. Changes still wait for a step. */
 static void
 declare(const struct convert *c, const struct cursor *p,
 	struct stack_service *x)
@@ -51,7 +50,8 @@ declare(const struct convert *c, const struct cursor *p,
 	struct service_spec *s = &x->spec;
 
 	x->is_step = mode_of(s) == MODE_REPLICATED &&
-		     (c->level < PROTECT_ON ||
+		     (c->level < PROTECT_ON || s->update != NULL ||
+		      s->rollback != NULL ||
 		      (c->in->project != NULL &&
 		       deployed_service(&c->in->project->deployed, s->name) !=
 			       NULL));

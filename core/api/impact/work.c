@@ -11,6 +11,8 @@
 #include "core/state/tags.h"
 #include "core/model/stack/protect.h"
 
+#define STEP_MAX_NS (24 * 3600 * NS_PER_S)
+
 bool
 impact_is_at_work(const struct appraisal *w, const struct task *t)
 {
@@ -88,11 +90,18 @@ needs(struct appraisal *w, const struct service *s, const struct service *other)
 	return depends_on(w, s, other->spec.name);
 }
 
+/* A step that has run for a day is a server after all. */
 static bool
 is_job(struct appraisal *w, const struct service *s)
 {
-	return s->job != NULL || s->is_step ||
-	       depends_is_awaited(w->v.state, s, w->a);
+	const struct task_span all =
+		state_tasks_of_service(w->v.state, s->head.id);
+
+	for (size_t i = 0; s->is_step && i < all.count; i++)
+		if (impact_is_at_work(w, all.v[i]) &&
+		    w->v.now.wall_ns - all.v[i]->head.created_at < STEP_MAX_NS)
+			return true;
+	return s->job != NULL || depends_is_awaited(w->v.state, s, w->a);
 }
 
 /* A shell on a terminal may stay open for days, so no change waits for it. */

@@ -142,6 +142,7 @@ static const struct {
 	{ PHRASE_NOT_SUPPORTED, "is not supported yet" },
 	{ PHRASE_OUT_OF_SEQUENCE, "out of sequence" },
 	{ PHRASE_DOES_NOT_EXIST, "does not exist" },
+	{ PHRASE_NON_ZERO_EXIT, "non-zero exit" },
 };
 
 const char *

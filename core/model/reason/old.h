@@ -68,6 +68,7 @@ enum phrase {
 	PHRASE_NOT_SUPPORTED,
 	PHRASE_OUT_OF_SEQUENCE,
 	PHRASE_DOES_NOT_EXIST,
+	PHRASE_NON_ZERO_EXIT,
 };
 
 /* Returns the rest of the text after the phrase, or NULL if it is not there.

@@ -9,7 +9,7 @@
 
 #include "core/base/sorted.h"
 #include "core/base/str.h"
-#include "core/model/naming.h"
+#include "core/model/reason/old.h"
 #include "core/model/status.h"
 #include "core/progress/progress_view.h"
 #include "core/progress/remains.h"
@@ -187,22 +187,6 @@ name_of(const struct service *s, const struct task_list *tasks, const char *id,
 	return arena_printf(a, "task %.*s", ID_SHOWN, id);
 }
 
-/* Returns false if the task is known to have ended without an exit status.
- * After a rollback, the list lacks the task. */
-static bool
-has_exited(const struct task_list *tasks, const char *id)
-{
-	for (uint32_t i = 0; i < tasks->count; i++) {
-		const struct task_status *s = &tasks->v[i].status;
-
-		if (str_eq(tasks->v[i].head.id, id) &&
-		    task_state_ended(s->state))
-			return s->container != NULL &&
-			       s->container->exit_code != 0;
-	}
-	return true;
-}
-
 /* Returns a sentence for the message of a failed update, or else why. */
 static const char *
 sentence(const struct service *s, const struct task_list *tasks,
@@ -222,7 +206,8 @@ sentence(const struct service *s, const struct task_list *tasks,
 			    "%s, because %s failed: %s; see: swarm service "
 			    "%s %s",
 			    what, name_of(s, tasks, f.task_id, a), f.text,
-			    has_exited(tasks, f.task_id) ? "logs" : "ps",
+			    old_says(f.text, PHRASE_NON_ZERO_EXIT) ? "logs"
+								   : "ps",
 			    s->spec.name);
 }
 

@@ -180,9 +180,8 @@ def test_what_does_not_work_as_in_compose_says_what_does():
 def recover(p, said, folder):
     """Types the command that a change has printed."""
     words = re.search(r"swarm (service recover .*) DIRECTORY", said)[1].split()
-    p.swarm(*words, p.path(folder))
-    with open(p.path(folder + "/app/uploads/a")) as f:
-        return f.read().strip()
+    p.swarm(*words, folder)
+    return p.get(folder + "/app/uploads/a").strip()
 
 
 @long
@@ -206,10 +205,10 @@ def test_files_outside_of_volumes_stop_nothing_and_can_be_recovered():
         wait_for("both are kept", lambda: len(glob.glob(worker.root + "/layers/*")) == 2)
         check((recover(p, first, "1"), recover(p, second, "2")) == ("first", "second"), "removed tasks")
         check(p.swarm("service", "recover", "shop_web").count(worker.name) == 2, "the list")
-        check_in("--task", p.swarm("service", "recover", "shop_web", p.path("3"), ok=False))
-        check_in("no such files", p.swarm("service", "recover", "shop", p.path("3"), ok=False))
+        check_in("--task", p.swarm("service", "recover", "shop_web", "3", ok=False))
+        check_in("no such files", p.swarm("service", "recover", "shop", "3", ok=False))
         task = re.search(r"--task \S+", first)[0].split()
-        check_in("not an empty", p.swarm("service", "recover", *task, "shop_web", p.path("2"), ok=False))
+        check_in("not an empty", p.swarm("service", "recover", *task, "shop_web", "2", ok=False))
 
 
 @long

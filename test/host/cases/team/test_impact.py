@@ -199,7 +199,7 @@ def test_a_protected_stack_refuses_a_harm_that_is_not_certain():
     with Team() as c:
         a = Admin(c)
         c.deploy(project(1))
-        check_in("if it is a job, declare that", c.deploy(project(3)))
+        check_in("if it is a job, declare that", a.deploy("swarm", project(3)))
         check_in("--accept data:shop_db", c.deploy(project(3, None), ok=False))
         a.run("swarm", "stack rm --detach=false shop")
         check_in("--accept data:shop_db", c.deploy(project(3, "new"), ok=False))
