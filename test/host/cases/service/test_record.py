@@ -11,7 +11,7 @@ import registry
 from cluster import Cluster
 from data import IMAGE, load
 from node import SWARM, Background, check, check_in, long, wait_for
-from remedies import follow
+from remedies import follow, follows
 
 
 def service(script="sleep 1000", **keys):
@@ -112,6 +112,7 @@ def test_an_update_of_three_services_needs_few_requests():
         check(last_picture == "".join(f"shop_{x}: 1/1 ready\033[K\r\n" for x in "abc"), said)
 
 
+@follows("deployment-rolled-back")
 def test_a_failed_deployment_is_rolled_back_and_explained():
     good = {"api": service("sleep 1001"), "web": service("sleep 1001")}
     crash = r"printf 'no table \033[2Jorders\n'; exit 3"
