@@ -73,7 +73,7 @@ apps='php-cli:php php-mysql python3-django python3-celery gunicorn:gunicorn
 bench='etcd-server:etcd etcd-client:etcdctl libnghttp2-dev libssl-dev
 	openssl:openssl qemu-system-x86:qemu-system-x86_64
 	busybox-static:busybox kmod:modprobe cpio:cpio rsync:rsync
-	keepalived:keepalived'
+	gunicorn:gunicorn python3-django keepalived:keepalived'
 vm='qemu-system-x86:qemu-system-x86_64 busybox-static:busybox kmod:modprobe
 	cpio:cpio ipvsadm:ipvsadm'
 guests='qemu-system-arm:qemu-system-aarch64 qemu-utils:qemu-img

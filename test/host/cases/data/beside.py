@@ -144,7 +144,7 @@ def load_layout(host, layout, name):
     with open(layout + "/manifest.json", "w") as f:
         json.dump([{"Config": path(manifest["config"]), "RepoTags": [name],
                     "Layers": [path(layer) for layer in manifest["layers"]]}], f)
-    sh(host, f"tar -cC {layout} . | docker load")
+    sh(host, f"tar -cC {layout} manifest.json blobs | docker load")
 
 
 def with_docker(host, file=SHOP, flags=()):
