@@ -108,10 +108,11 @@ greeting_write_root(const struct proxy_backend *b, struct buf *out)
 	return true;
 }
 
-bool
-greeting_is_success(struct bytes answer)
+int
+greeting_status_class(struct bytes answer)
 {
-	return answer.len >= GREETING_STATUS_LEN &&
-	       memcmp(answer.p, "HTTP/1.", strlen("HTTP/1.")) == 0 &&
-	       answer.p[GREETING_STATUS_LEN - 1] == '2';
+	if (answer.len < GREETING_STATUS_LEN ||
+	    memcmp(answer.p, "HTTP/1.", strlen("HTTP/1.")) != 0)
+		return 0;
+	return answer.p[GREETING_STATUS_LEN - 1] - '0';
 }

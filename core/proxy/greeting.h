@@ -16,6 +16,7 @@ bool greeting_is_answered(const struct proxy_gate *g, struct bytes answer);
  * on. Returns false unless its tasks speak HTTP/1 without TLS. */
 bool greeting_write_root(const struct proxy_backend *b, struct buf *out);
 #define GREETING_STATUS_LEN 10 /* "HTTP/1.1 2" */
-bool greeting_is_success(struct bytes answer);
+/* Returns the first digit of the answer's status, or 0 if it has none. */
+int greeting_status_class(struct bytes answer);
 
 #endif

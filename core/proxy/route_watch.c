@@ -98,6 +98,15 @@ route_watch_is_suspect(const struct route_counts *w)
 	return w->is_on && is_bad(answers_within(w, LATEST_MS));
 }
 
+/* Any path may answer 404 or redirect while all others fail. But if few answers
+ * show that the route has worked, only an error confirms that it is broken. */
+void
+route_watch_note_root(struct route_counts *w, int status_class)
+{
+	w->root_works = status_class == 2 ||
+			(status_class != 5 && w->before.good < ANSWERS_MIN);
+}
+
 struct route_watch *
 route_watch_describe(const struct route_counts *w, struct arena *a)
 {
@@ -140,8 +149,7 @@ route_watch_add(struct route_watch *sum, const struct route_watch *x)
 static bool
 has_worked(const struct route_watch *sum)
 {
-	return sum->before.good >= ANSWERS_MIN &&
-	       sum->before.errors <= sum->before.good;
+	return sum->before.good > 0 && sum->before.errors <= sum->before.good;
 }
 
 enum watch_verdict

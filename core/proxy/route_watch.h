@@ -25,7 +25,7 @@ struct route_counts {
 	struct route_answers before;
 	uint64_t expected;
 	bool is_on;
-	bool root_works; /* set by the caller: see route_watch_is_suspect() */
+	bool root_works;
 };
 
 /* Takes the answers since the last count, and how many requests have been sent
@@ -37,6 +37,8 @@ void route_watch_set(struct route_counts *w,
 /* Returns whether the route's own path should be requested. That tells a broken
  * site from a client that keeps requesting a broken URL. */
 bool route_watch_is_suspect(const struct route_counts *w);
+/* Takes the first digit of that request's status, or 0 without an answer. */
+void route_watch_note_root(struct route_counts *w, int status_class);
 struct route_watch *route_watch_describe(const struct route_counts *w,
 					 struct arena *a);
 

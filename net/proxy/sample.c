@@ -33,8 +33,9 @@ look(struct sample *s, struct traffic *tr)
 	if (waits && clock_mono_ms() < s->sent_ms + ANSWER_MS)
 		return;
 	if (w != NULL)
-		w->root_works = greeting_is_success(
-			(struct bytes){ bytes, n > 0 ? (size_t)n : 0 });
+		route_watch_note_root(w,
+				      greeting_status_class((struct bytes){
+					      bytes, n > 0 ? (size_t)n : 0 }));
 	sample_fini(s);
 }
 

@@ -19,7 +19,7 @@ struct story {
 	/* With the new task: for first_s seconds, and from then on. */
 	int first_s;
 	struct rate first, then;
-	bool root_works;
+	int root_class; /* of the status of its own path; 0: 5 */
 	enum watch_verdict verdict;
 	int by_s; /* after the new task is ready */
 };
@@ -61,7 +61,9 @@ play(const struct story *x, enum watch_verdict *ret)
 			       : 0;
 		route_watch_count(&w, in_second(r, s + REPLACE_S), open,
 				  now_ms += WATCH_COUNT_MS);
-		w.root_works |= x->root_works && route_watch_is_suspect(&w);
+		if (route_watch_is_suspect(&w))
+			route_watch_note_root(
+				&w, x->root_class != 0 ? x->root_class : 5);
 		route_watch_add(&sum, route_watch_describe(&w, &a));
 		*ret = route_watch_judge(&sum, s < 0 ? 0 : (uint64_t)s * 1000);
 		if (*ret == WATCH_BROKEN ||
@@ -87,7 +89,10 @@ T(only_a_route_that_worked_and_broke_fails_an_update)
 		{ "half of them fail", { 100, 0 }, 0, { 0 }, { 50, 50 }, 0, WATCH_FINE, 5 },
 		{ "a broken URL, no visitors", { 0 }, 0, { 0 }, { 0, 500 }, 0, WATCH_FINE, 5 },
 		{ "a broken URL among visitors", { 10, 0 }, 0, { 0 }, { 10, 500 }, 0, WATCH_FINE, 11 },
-		{ "a broken URL after visitors", { 100, 0 }, 0, { 0 }, { 0, 500 }, 1, WATCH_FINE, 5 },
+		{ "a broken URL after visitors", { 100, 0 }, 0, { 0 }, { 0, 500 }, 2, WATCH_FINE, 5 },
+		{ "a broken URL after one visitor", { 1, 0 }, 0, { 0 }, { 0, 500 }, 4, WATCH_FINE, 5 },
+		{ "only errors after one visitor", { 1, 0 }, 0, { 0 }, { 0, 100 }, 0, WATCH_BROKEN, 11 },
+		{ "an API without a page", { 100, 0 }, 0, { 0 }, { 0, 100 }, 4, WATCH_BROKEN, 11 },
 		{ "a rare error", { 100, 0 }, 0, { 0 }, { 0, 2 }, 0, WATCH_FINE, 45 },
 	};
 	/* clang-format on */
