@@ -643,8 +643,8 @@ proxy_check_deployed(const struct control_env *env, struct object_span services,
 {
 	const struct control c = { env, .a = a };
 	struct objection ret = { 0 };
-	struct proxy_shared shared;
-	struct cert_finder certs;
+	struct proxy_shared shared = { 0 };
+	struct cert_finder certs = { 0 };
 	struct survey v = { 0 };
 
 	for (size_t i = 0; i < services.count; i++) {
