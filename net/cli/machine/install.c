@@ -218,6 +218,8 @@ install_try_encryption(struct machine *m, const char *advertised,
 	if (r < 0)
 		return r;
 	(void)lines_add(&lines, buf_cstr(&m->output), m->output.len, &ignored);
+	/* After a failure, the output has lost its last newline. */
+	(void)lines_end(&lines, &ignored);
 	if (!t.is_complete)
 		t.why = "it has a release of swarm before 0.6.0";
 	r = root_shell_test(

@@ -65,7 +65,8 @@ def test_plain_iptables_is_opened_for_good():
 @long
 def test_ready_means_that_each_pair_has_passed():
     with rented("ab") as (laptop, a, b):
-        laptop.type(INIT + "a")
+        said = laptop.type(INIT + "a")
+        check(("its kernel has no IPsec" in said) != has_esp(), said)
         for blocked, why in (("tcp dport 2377", "cannot connect"),
                              ("udp dport { 4789, 4790 }", "failed the test")):
             block(blocked)
