@@ -21,7 +21,7 @@ static const struct column columns[] = {
 	[STATE] = { "State", "STATE" },
 	[WRITTEN] = { "Written", "LAST WRITTEN" },
 	[FILES] = { "Files", "FILES" },
-	[NODE_ID] = { "NodeID", NULL },
+	[NODE_ID] = { "NodeID", "NODE ID", NULL, COLUMN_EXTRA },
 };
 
 #define RUNNING "running"
