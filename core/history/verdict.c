@@ -298,6 +298,10 @@ explain_update(const struct subject *x, struct arena *a)
 	if (k == NULL || !(update_is_paused(x->s) || x->view.undone) ||
 	    !update_failure_of(x->s, a, &f))
 		return x->why;
+	/* The updater's text may say that only a user can roll back. */
+	if (x->member.rolls_back && k->status.state == TASK_FAILED &&
+	    !str_empty(k->status.err))
+		f.text = task_reason(k->status.err);
 	return arena_printf(
 		a, "%s, because %s failed: %s; see: swarm service %s %s",
 		u->state == UPDATE_ROLLBACK_PAUSED ? "the rollback is paused"
