@@ -118,7 +118,7 @@ out_stop(struct agent *a, struct local_task *lt, const char *signal,
 		signal = c->stop_signal;
 	if (!str_empty(signal))
 		o->signal = arena_strdup(&a->out_arena, signal);
-	o->grace_ns = grace_ns < 0 ? stop_grace_ns(&lt->task->spec) : grace_ns;
+	o->grace_ns = grace_ns < 0 ? task_stop_grace_ns(lt->task) : grace_ns;
 	if (lt->r.frozen) /* to handle the signal */
 		out_order(a, lt, RUNNER_FREEZE, NULL)->frozen = false;
 }

@@ -210,7 +210,7 @@ plug_drains(const struct agent *a, const struct local_task *lt)
 uint64_t
 plug_drain_ms(const struct local_task *lt)
 {
-	int64_t grace_ns = stop_grace_ns(&lt->task->spec);
+	int64_t grace_ns = task_stop_grace_ns(lt->task);
 
 	if (routes_of(lt->task->endpoint).count == 0 || grace_ns < 0)
 		return AGENT_DRAIN_MS;

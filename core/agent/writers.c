@@ -71,7 +71,7 @@ agent_stop_writers(struct agent *a, const struct strings *tasks, struct now now)
 		if (lt->r.phase != PHASE_STOPPING)
 			out_stop(a, lt, NULL, -1);
 		longest_ns = max_u64(longest_ns,
-				     (uint64_t)stop_grace_ns(&lt->task->spec));
+				     (uint64_t)task_stop_grace_ns(lt->task));
 	}
 	return longest_ns / NS_PER_MS;
 }

@@ -74,6 +74,7 @@ matches(const struct filters *f, const struct service *s)
 struct summary {
 	struct container_spec container;
 	struct placement placement;
+	struct former_images former_images;
 };
 
 static void

@@ -276,6 +276,52 @@ set_health(const struct convert *c, const struct cursor *p,
 	return 0;
 }
 
+static int
+set_hook(const struct convert *c, const struct cursor *p,
+	 struct container_hook *ret)
+{
+	struct value command = { 0 }, env = { 0 };
+	struct cursor at;
+
+	if (p->d->kind == DOC_MAP &&
+	    (fill_value(p, "command", c->a, &at, &command, c->e) < 0 ||
+	     fill_value(p, "environment", c->a, &at, &env, c->e) < 0))
+		return -EINVAL;
+	if (command.texts.count == 0)
+		return cursor_fail(p, c->e, "write \"command: ...\"");
+	*ret = (struct container_hook){
+		command.texts, scalar_text(doc_get(p->d, "user")),
+		.dir = scalar_text(doc_get(p->d, "working_dir"))
+	};
+	for (uint32_t i = 0; i < env.pairs.count; i++) {
+		const struct kv *pair = &env.pairs.v[i];
+		const char *value =
+			pair->value ?: kvs_get(&c->in->env, pair->key);
+
+		if (value != NULL)
+			*array_push(&ret->env, c->a) =
+				arena_printf(c->a, "%s=%s", pair->key, value);
+	}
+	return 0;
+}
+
+static int
+set_hooks(const struct convert *c, const struct cursor *p, const char *key,
+	  struct container_hooks *ret)
+{
+	struct cursor all;
+
+	if (!fill_get(p, key, &all))
+		return 0;
+	for (uint32_t i = 0; i < cursor_count(&all); i++) {
+		const struct cursor one = cursor_at(&all, i);
+
+		if (set_hook(c, &one, array_push(ret, c->a)) < 0)
+			return -EINVAL;
+	}
+	return 0;
+}
+
 /* As in Docker's API, one empty word removes the entrypoint of the image. */
 static void
 set_entrypoint(const struct convert *c, const struct cursor *p,
@@ -307,7 +353,9 @@ convert_container(const struct convert *c, const struct cursor *p,
 	if (check_user_namespace(c, p) < 0 || set_capabilities(c, p, ret) < 0 ||
 	    set_security(c, p, ret->privileges) < 0 ||
 	    set_hosts(c, p, &ret->hosts) < 0 || set_ulimits(c, p, ret) < 0 ||
-	    set_health(c, p, ret) < 0)
+	    set_health(c, p, ret) < 0 ||
+	    set_hooks(c, p, "post_start", &ret->post_start) < 0 ||
+	    set_hooks(c, p, "pre_stop", &ret->pre_stop) < 0)
 		return -EINVAL;
 	if (set_environment(c, p, &ret->env) < 0 ||
 	    convert_mounts(c, p, ret) < 0 || convert_files(c, p, ret) < 0)

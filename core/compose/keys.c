@@ -66,6 +66,12 @@
 		USED(PAIRS, path ".labels", in "Labels"),                      \
 		USED(TEXT, path ".driver", in driver),                         \
 		USED(PAIRS, path ".driver_opts", in options)
+#define HOOKS(path)                                                            \
+	READ(PARTS, path), READ(WORDS, path ".command"),                       \
+		READ(TEXT, path ".user"), READ(TEXT, path ".working_dir"),     \
+		READ(PAIRS, path ".environment"),                              \
+		REFUSED(path ".privileged",                                    \
+			"give the service the capability with cap_add")
 /* Secrets and configs. */
 #define CONTENT(path)                                                          \
 	OBJECT(path, "", "Driver.Name", "Driver.Options"),                     \
@@ -113,6 +119,8 @@ static const struct key keys[] = {
 	READ(TEXT, "services.env_file.path"),
 	READ(BOOL, "services.env_file.required"),
 	READ(TEXT, "services.env_file.format"),
+	HOOKS("services.post_start"),
+	HOOKS("services.pre_stop"),
 	READ(TEXT, "services.restart"),
 	READ(TEXT, "services.platform"),
 	READ(NUMBER, "services.scale"),
@@ -350,14 +358,9 @@ static const struct key keys[] = {
 	REFUSED("services.mac_address",
 		MAC),
 	REFUSED("services.models", "swarm runs containers only"),
-	REFUSED("services.post_start",
-		"run the command in the entrypoint, or as a service that "
-		"depends on this one"),
 	REFUSED("services.pre_start",
 		"make each step a service, and name it in depends_on with "
 		"condition: service_completed_successfully"),
-	REFUSED("services.pre_stop",
-		"let the entrypoint run the command at its stop signal"),
 	SILENT(ANY, "services.pull_refresh_after"),
 	REFUSED("services.storage_opt",
 		"keep the data in a volume, with size in its driver_opts"),

@@ -12,6 +12,7 @@
 #include "core/base/sorted.h"
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
+#include "core/manager/former_images.h"
 #include "core/manager/homes/follow.h"
 #include "core/manager/hostnames.h"
 #include "core/manager/node_grace.h"
@@ -203,6 +204,7 @@ is_time_to_delete(struct work *k)
 void
 orchestrator_remove(struct work *k, struct task_span tasks)
 {
+	former_images_note(k->p, tasks);
 	for (size_t i = 0; i < tasks.count && !plan_is_full(k->p); i++) {
 		const struct task *t = tasks.v[i];
 

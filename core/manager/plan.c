@@ -117,10 +117,24 @@ plan_delete(struct plan *p, struct draft *d)
 }
 
 /* The desired state never decreases, just as the state. */
+static void
+take_stop_timeout(const struct plan *p, struct task *t)
+{
+	const struct service *s = state_get(p->m->state, OBJECT_SERVICE,
+					    str_or(t->service_id, ""));
+
+	if (s != NULL && s->stop_timeout_ns.set &&
+	    t->head.created_at <= s->stop_timeout_at)
+		t->stop_timeout_ns = s->stop_timeout_ns;
+}
+
 void
 plan_desire(struct plan *p, struct draft *d, enum task_state desired)
 {
 	check(!d->deleted);
+	if (draft_task(d)->desired_state < TASK_SHUTDOWN &&
+	    desired >= TASK_SHUTDOWN)
+		take_stop_timeout(p, plan_edit(p, d));
 	if (draft_task(d)->desired_state < (int)desired)
 		plan_edit(p, d)->desired_state = desired;
 }

@@ -526,10 +526,9 @@ patience_ms(const struct work *k, const struct slot *slot)
 		const struct task *t = draft_task(slot->v[i]);
 
 		if (!task_is_wanted(t) && !restart_has_stopped(k->m, t))
-			ms = max_u64(ms,
-				     2 * (uint64_t)(stop_grace_ns(&t->spec) /
-						    NS_PER_MS) +
-					     OLD_TASK_WAIT_MS / 2);
+			ms = max_u64(ms, 2 * (uint64_t)(task_stop_grace_ns(t) /
+							NS_PER_MS) +
+						 OLD_TASK_WAIT_MS / 2);
 	}
 	return ms;
 }

@@ -56,6 +56,13 @@ restart_delay_ns(const struct task_spec *s)
 }
 
 int64_t
+task_stop_grace_ns(const struct task *t)
+{
+	return t->stop_timeout_ns.set ? t->stop_timeout_ns.v
+				      : stop_grace_ns(&t->spec);
+}
+
+int64_t
 stop_grace_ns(const struct task_spec *s)
 {
 	if (s->container == NULL || !s->container->stop_grace_period_ns.set)

@@ -66,6 +66,8 @@ void container_words(const struct container_spec *c, struct strings *entrypoint,
 enum restart_condition restart_condition_of(const struct task_spec *s);
 int64_t restart_delay_ns(const struct task_spec *s);
 int64_t stop_grace_ns(const struct task_spec *s);
+/* The same, unless the command that stops the task has given a timeout. */
+int64_t task_stop_grace_ns(const struct task *t);
 uint64_t
 service_replicas(const struct service_spec *s); /* for replicated services */
 /* Returns MODE_REPLICATED if the spec has no mode. */

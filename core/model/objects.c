@@ -189,6 +189,14 @@ LOCAL_TYPE(privileges, "Privileges",
 	BOOL(no_new_privileges, "NoNewPrivileges", 5, OMIT));
 #undef THIS
 
+#define THIS struct container_hook
+LOCAL_TYPE(container_hook, "Hook",
+	STRINGS(command, "Command", 1, 0),
+	STRING(user, "User", 2, OMIT),
+	STRING(dir, "Dir", 3, OMIT),
+	STRINGS(env, "Env", 4, OMIT));
+#undef THIS
+
 #define THIS struct container_spec
 TYPE(container_spec, "ContainerSpec",
 	STRING(image, "Image", 1, OMIT),
@@ -224,6 +232,10 @@ TYPE(container_spec, "ContainerSpec",
 		secret_ref_type),
 	LIST_AS(configs, "Configs", 28, OMIT | SINCE(RELEASE_0_2), content_ref,
 		config_ref_type),
+	LIST(post_start, "PostStart", 140, OMIT | SINCE(RELEASE_0_6),
+	     container_hook),
+	LIST(pre_stop, "PreStop", 141, OMIT | SINCE(RELEASE_0_6),
+	     container_hook),
 	PTR(host, "HostConfig", 40, OMIT | SINCE(RELEASE_0_3), host_config));
 #undef THIS
 
@@ -461,6 +473,10 @@ TYPE(service, "Service",
 	STRINGS(unnamed, "Unnamed", 90, INTERNAL | SINCE(RELEASE_0_4)),
 	BOOL(is_step, "IsStep", 120, INTERNAL),
 	STRING(origin, "Origin", 121, OMIT),
+	OPT_I64(stop_timeout_ns, "StopTimeout", 140,
+		INTERNAL | SINCE(RELEASE_0_6)),
+	TIME(stop_timeout_at, "StopTimeoutAt", 141,
+	     INTERNAL | SINCE(RELEASE_0_6)),
 	TIME(stopped_at, "StoppedAt", 91, OMIT | SINCE(RELEASE_0_4)),
 	BOOL(moving_restarts, "MovingRestarts", 150, INTERNAL),
 	BOOL(previous_never_ran, "PreviousNeverRan", 92, INTERNAL),
@@ -628,7 +644,9 @@ TYPE(task, "Task",
 	BOOL(was_stopped, "Stopped", 91, OMIT),
 	STRING(hostname, "Hostname", 93, INTERNAL),
 	STRING(system, "System", 60, OMIT),
-	STRING(owner_id, "OwnerID", 40, INTERNAL));
+	STRING(owner_id, "OwnerID", 40, INTERNAL),
+	OPT_I64(stop_timeout_ns, "StopTimeout", 140,
+		INTERNAL | SINCE(RELEASE_0_6)));
 #undef THIS
 
 /* ---- node -------------------------------------------------------------- */
@@ -758,36 +776,4 @@ TYPE(node, "Node",
 	BOOL(brings_back, "BringsBack", 32, OMIT),
 	LIST(failed_checks, "FailedChecks", 33, INTERNAL, check_verdict),
 	STRING(upgraded_from, "UpgradedFrom", 34, OMIT));
-#undef THIS
-
-/* ---- network ----------------------------------------------------------- */
-
-#define THIS struct ipam_config
-TYPE(ipam_config, "IPAMConfig",
-	STRING(subnet, "Subnet", 1, OMIT),
-	STRING(ip_range, "IPRange", 2, OMIT),
-	STRING(gateway, "Gateway", 3, OMIT),
-	KVS(auxiliary, "AuxiliaryAddresses", 4, OMIT));
-#undef THIS
-
-#define THIS struct network
-TYPE(network, "Network",
-	EMBED(head, "head", 1, object, object_head_type),
-	STRING(name, "Name", 2, OMIT),
-	KVS(labels, "Labels", 3, 0),
-	STRING(driver, "Driver", 4, 0),
-	BOOL(internal, "Internal", 5, 0),
-	BOOL(attachable, "Attachable", 6, 0),
-	BOOL(ingress, "Ingress", 7, 0),
-	KVS(options, "Options", 8, OMIT),
-	STRUCT(ipam, "IPAM", 9, OMIT, ipam_config),
-	STRING(subnet, "Subnet", 10, INTERNAL),
-	STRING(gateway, "Gateway", 11, INTERNAL),
-	U64(vni, "VNI", 12, INTERNAL),
-	STRING(why, "Why", 13, INTERNAL),
-	STRINGS(excluded, "Excluded", 14, INTERNAL),
-	STRINGS(replaces, "Replaces", 30, INTERNAL),
-	BOOL(leaving, "Leaving", 15, INTERNAL),
-	STRING(node_id, "NodeID", 16, INTERNAL),
-	STRING(unique_name, "UniqueName", 17, INTERNAL));
 #undef THIS

@@ -178,6 +178,10 @@ struct service {
 	 * struct stack_service */
 	bool is_step;
 	const char *origin; /* as in struct stack, at its last change */
+	/* internal: the grace period that a user gave the tasks which existed
+	 * at that time */
+	struct opt_i64 stop_timeout_ns;
+	int64_t stop_timeout_at;
 	/* internal: by slot, the host names that differ from the derived ones;
 	 * see core/model/stack/hostname.h */
 	struct kvs hostnames;
@@ -397,6 +401,7 @@ struct task {
 	/* It was the last of its slot when its service was stopped. Another one
 	 * follows at the start, whatever the restart policy says. */
 	bool was_stopped;
+	struct opt_i64 stop_timeout_ns; /* see task_stop_grace_ns() */
 	const char *hostname; /* of its slot; empty: its container's short ID */
 };
 
@@ -608,6 +613,18 @@ struct esp_key {	     /* for encrypted networks */
 };
 #define DATA_PATH_PORT 4789 /* for VXLAN, if data_path_port is unset */
 
+/* See core/manager/former_images.h. */
+struct former_image {
+	const char *stack, *service;
+	const char *image; /* with its digest */
+	int64_t since;	   /* the service has had it */
+};
+struct former_images {
+	struct former_image *v;
+	uint32_t count;
+};
+extern const struct type former_image_type;
+
 struct cluster {
 	struct object head;
 	struct cluster_spec spec;
@@ -642,6 +659,7 @@ struct cluster {
 	struct kvs acknowledged;      /* key of a problem -> its since */
 	LIST_OF(struct grant) grants; /* oldest first */
 	LIST_OF(struct system_image) system_images; /* system_image.h */
+	struct former_images former_images;	    /* oldest first */
 };
 
 /* The reply to an API request that changed something, kept for a while. A

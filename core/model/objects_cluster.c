@@ -1,4 +1,4 @@
-/* objects_cluster.c - the field tables of the cluster itself; see objects.c. */
+/* objects_cluster.c - the tables of cluster and networks; see objects.c. */
 #include "core/codec/fields.h"
 #include "core/model/backup_job.h"
 #include "core/model/system_image.h"
@@ -70,6 +70,14 @@ TYPE(cluster_spec, "ClusterSpec",
 LOCAL_TYPE(join_tokens, "JoinTokens",
 	STRING(worker, "Worker", 1, 0),
 	STRING(manager, "Manager", 2, 0));
+#undef THIS
+
+#define THIS struct former_image
+TYPE(former_image, "FormerImage",
+	STRING(stack, "Stack", 1, 0),
+	STRING(service, "Service", 2, 0),
+	STRING(image, "Image", 3, 0),
+	TIME(since, "Since", 4, 0));
 #undef THIS
 
 #define THIS struct grant
@@ -147,6 +155,7 @@ TYPE(cluster, "Cluster",
 	LIST(maintenances, "Maintenances", 51,
 	    INTERNAL | SINCE(RELEASE_0_4), route_maintenance),
 	LIST(system_images, "SystemImages", 100, INTERNAL, system_image),
+	LIST(former_images, "FormerImages", 140, INTERNAL, former_image),
 	KVS(system_pins, "SystemPins", 41, INTERNAL | SINCE(RELEASE_0_3)));
 #undef THIS
 
@@ -172,4 +181,35 @@ TYPE(registry_login, "Registry",
 	BOOL(mirror, "Mirror", 6, OMIT | SINCE(RELEASE_0_3)),
 	STRING(ca, "CA", 7, OMIT | SINCE(RELEASE_0_3)));
 #undef THIS
-/* clang-format on */
+
+/* ---- network ----------------------------------------------------------- */
+
+#define THIS struct ipam_config
+TYPE(ipam_config, "IPAMConfig",
+	STRING(subnet, "Subnet", 1, OMIT),
+	STRING(ip_range, "IPRange", 2, OMIT),
+	STRING(gateway, "Gateway", 3, OMIT),
+	KVS(auxiliary, "AuxiliaryAddresses", 4, OMIT));
+#undef THIS
+
+#define THIS struct network
+TYPE(network, "Network",
+	EMBED(head, "head", 1, object, object_head_type),
+	STRING(name, "Name", 2, OMIT),
+	KVS(labels, "Labels", 3, 0),
+	STRING(driver, "Driver", 4, 0),
+	BOOL(internal, "Internal", 5, 0),
+	BOOL(attachable, "Attachable", 6, 0),
+	BOOL(ingress, "Ingress", 7, 0),
+	KVS(options, "Options", 8, OMIT),
+	STRUCT(ipam, "IPAM", 9, OMIT, ipam_config),
+	STRING(subnet, "Subnet", 10, INTERNAL),
+	STRING(gateway, "Gateway", 11, INTERNAL),
+	U64(vni, "VNI", 12, INTERNAL),
+	STRING(why, "Why", 13, INTERNAL),
+	STRINGS(excluded, "Excluded", 14, INTERNAL),
+	STRINGS(replaces, "Replaces", 30, INTERNAL),
+	BOOL(leaving, "Leaving", 15, INTERNAL),
+	STRING(node_id, "NodeID", 16, INTERNAL),
+	STRING(unique_name, "UniqueName", 17, INTERNAL));
+#undef THIS

@@ -108,6 +108,18 @@ struct privileges {
 	bool no_new_privileges;
 };
 
+/* A command that runs in the container after its start, or before its stop. */
+struct container_hook {
+	struct strings command;
+	const char *user, *dir; /* empty: the container's */
+	struct strings env;	/* "K=V"; added to the container's */
+};
+struct container_hooks {
+	struct container_hook *v;
+	uint32_t count;
+};
+#define CONTAINER_HOOKS_MAX 100 /* of each kind */
+
 struct container_spec {
 	const char *image;
 	struct kvs labels;
@@ -139,6 +151,7 @@ struct container_spec {
 	/* Internal: see core/cert/mounts.h. */
 	LIST_OF(struct content_ref) certs;
 	struct host_config *host; /* see host_config_of() */
+	struct container_hooks post_start, pre_stop;
 };
 
 struct resource_limits {

@@ -22,6 +22,7 @@ struct summary {
 	struct strings sites;
 	struct strings host, version, all_hosts; /* a sentence each */
 	bool is_pending; /* a standby is about to be ready */
+	struct former_images former_images;
 };
 
 void summary_request(struct control *c);

@@ -9,6 +9,7 @@
 #include "core/codec/strings.h"
 #include "core/manager/homes/backed_up.h"
 #include "core/manager/homes/stay.h"
+#include "core/manager/former_images.h"
 #include "core/model/compose_names.h"
 #include "core/model/naming.h"
 #include "core/model/status.h"
@@ -27,6 +28,7 @@ LOCAL_TYPE(summary, "StackRisks",
 	STRINGS(host, "IfHostDies", 4, OMIT),
 	STRINGS(version, "IfVersionIsBad", 5, OMIT),
 	STRINGS(all_hosts, "IfAllHostsAreLost", 6, OMIT),
+	LIST(former_images, "FormerImages", 140, OMIT, former_image),
 	BOOL(is_pending, "Pending", 7, 0));
 #undef THIS
 /* clang-format on */
@@ -308,7 +310,10 @@ summary_request(struct control *c)
 	struct homes_view v;
 
 	control_view(c->env, &v);
-	if (controllers_has_stack(v.state, s.stack))
+	if (request_query_bool(c->r, "images"))
+		s.former_images =
+			former_images_of(c->env->controllers, s.stack, c->a);
+	else if (controllers_has_stack(v.state, s.stack))
 		describe(&v, &s);
 	control_reply_object(c, &summary_type, &s);
 	homes_view_end(&v, NULL);

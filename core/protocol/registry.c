@@ -26,6 +26,7 @@ TYPE(pull_order, "order to pull",
 	STRUCT(hosts, "hosts", 5, OMIT, registry_hosts),
 	STRING(server, "server", 6, OMIT),
 	STRINGS(known, "known", 7, OMIT),
+	STRING(expected, "expected", 9, OMIT),
 	BOOL(probes, "probes", 8, OMIT));
 #undef THIS
 

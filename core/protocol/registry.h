@@ -42,6 +42,9 @@ struct pull_order {
 	struct registry_hosts hosts;
 	/* Manifests and configurations that this host has under that name. */
 	struct strings known;
+	/* Of a question: if the tag has this digest, the answer is only that.
+	 */
+	const char *expected;
 	bool probes; /* of server: only find out whether it answers */
 };
 

@@ -31,6 +31,8 @@
  *
  * OP_STACK_STOP, OP_STACK_START and OP_STACK_RESTART take services=web,db, or
  * else mean all. Their answer has a change for each service that they mean.
+ * These and a deployment take t=SECONDS, the grace period of the tasks that
+ * they stop.
  */
 #ifndef CORE_PROTOCOL_STACK_H
 #define CORE_PROTOCOL_STACK_H

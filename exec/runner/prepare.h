@@ -6,6 +6,10 @@
 #include "exec/log/logs.h"
 #include "exec/runner/runner.h"
 
+/* So begin the names of the hooks' files in the task's directory. */
+#define HOOKS_POST_START "post_start"
+#define HOOKS_PRE_STOP "pre_stop"
+
 #define PREPARE_PATH_MAX 1024 /* for the paths of ROOT, RUN and the runtime */
 
 /* The result that is sent to the shim. */

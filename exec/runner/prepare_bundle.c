@@ -229,6 +229,41 @@ describe_host(struct bundle *b)
 	b->lacks.io = !cgroup_has_controller(CGROUP_TOP, "io");
 }
 
+/* Writes the process of each hook into KIND-1, KIND-2 ... for shim_hooks.c. */
+static int
+write_hooks(struct work *w, const struct container_hooks *all, const char *kind,
+	    struct err *e)
+{
+	owned(buf_fini) struct buf out = { .secret = true };
+	int r = 0;
+
+	for (uint32_t i = 0; r == 0 && i < all->count; i++) {
+		const struct container_hook *h = &all->v[i];
+		struct container_spec c = *w->order.spec.container;
+		struct json json = { .out = &out };
+		struct order order = w->order;
+		struct bundle b = w->bundle;
+
+		c.dir = str_or(h->dir, c.dir);
+		c.env = strings_copy(&c.env, &w->arena);
+		for (uint32_t k = 0; k < h->env.count; k++)
+			strings_put_variable(&c.env, &w->arena,
+					     str_or(h->env.v[k], ""));
+		order.spec.container = &c;
+		b.order = &order;
+		if (!str_empty(h->user) &&
+		    passwd_resolve_in(w->root_fd, h->user, &c.groups, &w->arena,
+				      &b.user, e) < 0)
+			return err_wrap(e, -EINVAL, "%s", kind);
+		bundle_write_probe(&b, &out);
+		strings_json(&json, &h->command);
+		buf_putc(&out, '}');
+		r = write_text(w, arena_printf(&w->arena, "%s-%u", kind, i + 1),
+			       &out, e);
+	}
+	return r;
+}
+
 int
 prepare_write_bundle(struct work *w, struct err *e)
 {
@@ -278,5 +313,7 @@ prepare_bundle(struct work *w, const char *hostname, struct err *e)
 	make_tmpfs_points(w);
 	b->apparmor = find_profile(w, b->caps);
 	prepend_init(w, &b->argv);
-	return prepare_write_bundle(w, e);
+	return write_hooks(w, &c->post_start, HOOKS_POST_START, e)
+		       ?: write_hooks(w, &c->pre_stop, HOOKS_PRE_STOP, e)
+				  ?: prepare_write_bundle(w, e);
 }

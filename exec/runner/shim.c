@@ -62,8 +62,8 @@ fail(struct shim *s, const char *why)
 	s->state.finished_at = clock_wall_ns();
 }
 
-static void
-signal_init(struct shim *s, int number)
+void
+shim_signal(struct shim *s, int number)
 {
 	if (s->init_pidfd < 0)
 		return;
@@ -200,7 +200,7 @@ on_prepared(struct shim *s)
 	if (!s->stopping)
 		shim_report_state(s);
 	else if (s->init_pidfd >= 0)
-		signal_init(s, SIGKILL);
+		shim_signal(s, SIGKILL);
 	else
 		end_unstarted(s);
 }
@@ -211,7 +211,7 @@ static void
 start_failed(struct shim *s, const struct err *e)
 {
 	snprintf(s->cannot_start, sizeof(s->cannot_start), "%s", e->msg);
-	signal_init(s, SIGKILL);
+	shim_signal(s, SIGKILL);
 }
 
 static void
@@ -237,6 +237,8 @@ now_it_runs(struct shim *s)
 	s->state.phase = SHIM_RUNNING;
 	s->state.started_at = clock_wall_ns();
 	shim_report_state(s);
+	if (!s->stopping)
+		shim_hooks_post_start(s);
 }
 
 /* Called when the runtime's start command has ended. */
@@ -268,8 +270,8 @@ on_fifo(struct shim *s)
 }
 
 /* Stops the container. A container that was not started is killed at once. */
-static void
-stop_container(struct shim *s, int number, int64_t grace_ns)
+void
+shim_stop(struct shim *s, int number, int64_t grace_ns)
 {
 	uint64_t now = clock_mono_ms();
 
@@ -284,12 +286,12 @@ stop_container(struct shim *s, int number, int64_t grace_ns)
 	if (s->state.phase == SHIM_CREATED && s->starter == 0 && s->fifo < 0) {
 		if (s->state.pid == 0)
 			end_unstarted(s);
-		signal_init(s, SIGKILL);
+		shim_signal(s, SIGKILL);
 		return;
 	}
 	if (s->state.phase >= SHIM_EXITED)
 		return;
-	signal_init(s, number != 0 ? number : s->stop_signal);
+	shim_hooks_pre_stop(s, number != 0 ? number : s->stop_signal, grace_ns);
 	s->kill_ms = now + max_u64((uint64_t)(grace_ns / NS_PER_MS), 1);
 }
 
@@ -309,7 +311,7 @@ on_init_exited(struct shim *s, int code)
 {
 	cut_off_followers(s);
 	s->state.finished_at = clock_wall_ns();
-	s->state.exit_code = code;
+	s->state.exit_code = code ?: s->has_failed_hook;
 	s->state.oom_killed = cgroup_oom_killed(s->dir);
 	/* In the host's PID namespace, the others do not end with it. */
 	(void)cgroup_kill(s->dir);
@@ -423,14 +425,14 @@ serve(struct shim *s, int conn, const struct shim_request *q, int *fds)
 		start_container(s);
 		return;
 	case SHIM_STOP:
-		stop_container(s, q->signal, q->time_ns);
+		shim_stop(s, q->signal, q->time_ns);
 		return;
 	case SHIM_PROBE:
 		shim_probe_start(s, q);
 		return;
 	case SHIM_END:
 		shim_attach_drop(s, false);
-		stop_container(s, SIGKILL, 0);
+		shim_stop(s, SIGKILL, 0);
 		return;
 	case SHIM_ATTACH:
 		shim_attach(s, conn, fds);
@@ -594,7 +596,7 @@ tick(struct shim *s)
 	if (log_copy_is_late(&s->copy))
 		shim_output_retry(s);
 	if (s->kill_ms != 0 && now >= s->kill_ms) {
-		signal_init(s, SIGKILL);
+		shim_signal(s, SIGKILL);
 		s->kill_ms = 0;
 	}
 	if (s->drain_ms == 0 ||

@@ -22,6 +22,7 @@ struct shim_probe {
 	bool begun; /* its command is running, not only the runtime */
 	bool timed_out;
 	bool met_halt;
+	bool is_hook;
 	uint64_t halted_ms; /* not yet added to until_ms */
 	uint64_t id;
 	int64_t log_len; /* of the runtime's log, before this check */
@@ -57,6 +58,14 @@ struct shim_halt {
 	bool was_killed;
 };
 
+struct shim_hooks {
+	const char *kind; /* NULL: none run */
+	unsigned number;  /* of the one that runs, from 1 */
+	pid_t pid;
+	uint64_t until_ms;
+	int signal; /* that follows those of pre_stop; else 0 */
+};
+
 struct shim {
 	const char *dir;
 	const char *id;
@@ -85,6 +94,8 @@ struct shim {
 	/* when to stop waiting for output after the end; 0: not ended */
 	uint64_t drain_ms;
 	struct shim_halt halt;
+	struct shim_hooks hooks;
+	bool has_failed_hook; /* so its exit is a failure, even with 0 */
 	bool stopping;
 	bool done;
 	/* output */
@@ -99,6 +110,16 @@ struct shim {
 };
 
 struct runtime shim_runtime(const struct shim *s);
+
+void shim_signal(struct shim *s, int number); /* to the first process */
+/* number 0 is the container's stop signal. */
+void shim_stop(struct shim *s, int number, int64_t grace_ns);
+
+/* shim_hooks.c: a failure of the first ones stops the container. The signal
+ * follows the others. */
+void shim_hooks_post_start(struct shim *s);
+void shim_hooks_pre_stop(struct shim *s, int number, int64_t grace_ns);
+void shim_hooks_exited(struct shim *s, const struct shim_probe *p, int code);
 
 /* shim_report.c: events for the daemon. */
 void shim_send(struct shim *s, const struct shim_event *v);
@@ -169,6 +190,9 @@ shim_is_halted(const struct shim *s)
 
 /* shim_probe.c: health checks. */
 void shim_probe_start(struct shim *s, const struct shim_request *q);
+/* Runs the process in this file in the same way, until that time at most. */
+int shim_probe_hook(struct shim *s, const char *process, uint64_t until_ms,
+		    pid_t *ret, struct err *e);
 void shim_probe_read(struct shim_probe *p);
 bool shim_probe_exited(struct shim *s, pid_t pid, int code);
 void shim_probe_tick(struct shim *s, uint64_t now_ms);

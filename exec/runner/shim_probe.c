@@ -80,21 +80,16 @@ paths_of(const struct shim *s, const struct shim_probe *p, char *process,
 }
 
 static int
-start(struct shim *s, struct shim_probe *p, const struct shim_request *q,
-      struct err *e)
+start(struct shim *s, struct shim_probe *p, const char *process, struct err *e)
 {
 	struct runtime rt = shim_runtime(s);
-	char process[PATH_MAX], pid_file[PATH_MAX];
+	char own[PATH_MAX], pid_file[PATH_MAX];
 	const char *args[] = { "exec",	 "--process", process, "--pid-file",
 			       pid_file, s->id,	      NULL };
 	int out[2];
-	int r;
 
-	paths_of(s, p, process, pid_file);
+	paths_of(s, p, own, pid_file);
 	(void)unlink(pid_file);
-	r = write_process(s, q, process, e);
-	if (r < 0)
-		return r;
 	if (pipe2(out, O_CLOEXEC | O_NONBLOCK) < 0)
 		return err_set(e, -errno, "cannot make a pipe: %s",
 			       strerror(errno));
@@ -111,26 +106,53 @@ start(struct shim *s, struct shim_probe *p, const struct shim_request *q,
 		fs_closep(&p->fd);
 		return p->pid;
 	}
+	p->used = true;
+	p->output = mem_new(SHIM_OUTPUT_MAX);
 	return 0;
+}
+
+static struct shim_probe *
+find_unused(struct shim *s)
+{
+	for (int i = SHIM_PROBES_MAX; i > 0; i--)
+		if (!s->probes[i - 1].used)
+			return &s->probes[i - 1];
+	return NULL;
+}
+
+int
+shim_probe_hook(struct shim *s, const char *process, uint64_t until_ms,
+		pid_t *ret, struct err *e)
+{
+	struct shim_probe *p = find_unused(s);
+	int r;
+
+	if (p == NULL)
+		return err_set(e, -EBUSY, "too many health checks are running");
+	*p = (struct shim_probe){
+		.is_hook = true, .begun = true, .fd = -1, .until_ms = until_ms
+	};
+	r = start(s, p, process, e);
+	*ret = p->pid;
+	return r;
 }
 
 void
 shim_probe_start(struct shim *s, const struct shim_request *q)
 {
-	struct shim_probe *p = NULL;
+	struct shim_probe *p = find_unused(s);
+	char process[PATH_MAX], pid_file[PATH_MAX];
 	struct err e;
 
 	if (s->state.phase != SHIM_RUNNING) {
 		refuse(s, q->probe_id, "the container is not running");
 		return;
 	}
-	if (shim_is_halted(s)) {
+	/* A container is not healthy before its post_start has ended. */
+	if (shim_is_halted(s) || s->hooks.kind != NULL) {
 		shim_report_event(s, SHIM_PROBE_VOID, q->probe_id, 0);
 		return;
 	}
-	for (int i = 0; i < SHIM_PROBES_MAX; i++)
-		if (!s->probes[i].used)
-			p = &s->probes[i];
 	if (p == NULL) {
 		refuse(s, q->probe_id, "too many health checks at once");
 		return;
@@ -142,12 +164,12 @@ shim_probe_start(struct shim *s, const struct shim_request *q)
 		.limit_ms = (uint64_t)(q->time_ns / NS_PER_MS),
 	};
 	/* A check that cannot be started says nothing about the container. */
-	if (start(s, p, q, &e) < 0) {
+	paths_of(s, p, process, pid_file);
+	if (write_process(s, q, process, &e) < 0 ||
+	    start(s, p, process, &e) < 0) {
 		shim_report_event(s, SHIM_PROBE_VOID, q->probe_id, 0);
 		return;
 	}
-	p->used = true;
-	p->output = mem_new(SHIM_OUTPUT_MAX);
 	p->until_ms = q->time_ns > 0 ? p->asked_ms + p->limit_ms : UINT64_MAX;
 }
 
@@ -204,8 +226,10 @@ shim_probe_exited(struct shim *s, pid_t pid, int code)
 		if (!p->used || p->pid != pid)
 			continue;
 		drain(p);
-		if (code != 0 && !p->timed_out &&
-		    (p->met_halt || has_runtime_failed(s, p)))
+		if (p->is_hook)
+			shim_hooks_exited(s, p, code);
+		else if (code != 0 && !p->timed_out &&
+			 (p->met_halt || has_runtime_failed(s, p)))
 			shim_report_event(s, SHIM_PROBE_VOID, p->id, 0);
 		else
 			report(s, p->id, code, p->timed_out, p->output, p->len);

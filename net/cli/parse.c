@@ -65,6 +65,20 @@ usage_error(struct reader *r, const char *why)
 	return r->parsed->group != NULL ? CLI_FAILED : CLI_USAGE;
 }
 
+/* The project's commands are often typed with the flags of Compose. */
+static int
+unknown_flag(struct reader *r, const char *why)
+{
+	const char *path = command_path(r);
+
+	if (str_eq(path, "up") || str_eq(path, "down"))
+		why = arena_printf(r->arena,
+				   "%s; \"swarm compose %s\" has the flags of "
+				   "Docker Compose",
+				   why, path);
+	return usage_error(r, why);
+}
+
 /* ---- values ---------------------------------------------------------- */
 
 static int
@@ -244,9 +258,9 @@ read_long(struct reader *r, const char *word)
 		return 0;
 	}
 	if (f == NULL)
-		return usage_error(r, arena_printf(r->arena,
-						   "unknown flag: --%.*s",
-						   (int)len, name));
+		return unknown_flag(r, arena_printf(r->arena,
+						    "unknown flag: --%.*s",
+						    (int)len, name));
 	if (equals != NULL)
 		return flag_set(r, f, equals + 1);
 	if (f->kind == FLAG_BOOL)
@@ -284,7 +298,7 @@ read_letter(struct reader *r, const char *cluster, bool *ret_done)
 		return 0;
 	}
 	if (f == NULL)
-		return usage_error(
+		return unknown_flag(
 			r, arena_printf(r->arena,
 					"unknown shorthand flag: '%c' in -%s",
 					cluster[0], cluster));

@@ -340,6 +340,7 @@ read_order(struct registry *r, const struct pull_order *o, struct err *e)
 	r->image = image_ref_familiar(&r->ref, &r->a, true);
 	r->for_task = o->for_task;
 	text_know(r, &o->known);
+	r->expected = arena_strdup(&r->a, str_or(o->expected, ""));
 	return o->node != NULL ? peer_source_open(o->node, r, &r->peers, e) : 0;
 }
 

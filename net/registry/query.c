@@ -73,7 +73,7 @@ find_digest(struct registry *r, struct buf *ret, struct err *e)
 	if (code == 0)
 		code = manifest_read(r, str_or(ref->digest, ref->tag),
 				     ref->digest, &root, &index, e);
-	if (code == 0 && index.manifests.count == 0)
+	if (code == 0 && root.p != NULL && index.manifests.count == 0)
 		code = read_platform(r, &root, &own, e);
 	if (code < 0)
 		return code;
@@ -86,7 +86,7 @@ find_digest(struct registry *r, struct buf *ret, struct err *e)
 	json_put_open(&w, "Platforms", '[');
 	if (index.manifests.count > 0)
 		put_platforms(&w, &index);
-	else
+	else if (root.p != NULL)
 		put_platform(&w, &own);
 	json_close(&w, ']');
 	json_close(&w, '}');

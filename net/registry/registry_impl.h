@@ -34,8 +34,9 @@ struct registry {
 	const char *granted;
 	bool asked_root; /* for a challenge at /v2/ */
 	bool pushes, probes;
-	struct kvs known; /* texts on this host, by their digests */
-	bool is_login;	  /* no image is wanted, and ref is not set */
+	struct kvs known;     /* texts on this host, by their digests */
+	const char *expected; /* as in struct pull_order */
+	bool is_login;	      /* no image is wanted, and ref is not set */
 	/* Asked first, see mirror.h; NULL: none, or none that works. */
 	struct registry *mirror;
 	bool is_mirror;

@@ -180,8 +180,8 @@ is_ambiguous(struct registry *r, const struct text *t,
 
 /*
  * Docker Hub counts each GET of a manifest against its limit, but no HEAD.
- * Returns 1 if the tag means a text that this host has, and 0 if GET is needed,
- * which also tells why a request is refused.
+ * Returns 1 if the tag means a text that this host has or expects, and 0 if GET
+ * is needed, which also tells why a request is refused.
  */
 static int
 is_unchanged(struct registry *r, struct session_ask ask, struct text *ret,
@@ -190,13 +190,19 @@ is_unchanged(struct registry *r, struct session_ask ask, struct text *ret,
 	struct fetch *f;
 	int code;
 
-	if (r->known.count == 0 || r->mirror != NULL)
+	if ((r->known.count == 0 && str_empty(r->expected)) ||
+	    r->mirror != NULL)
 		return 0;
 	ask.method = "HEAD";
 	code = session_get(r, &ask, &f, e);
 	if (code < 0)
 		return code == -ECANCELED || code == -ETIMEDOUT ? code : 0;
 	code = find_known(r, arena_strdup(&r->a, fetch_head(f)->digest), ret);
+	if (code == 0 && !str_empty(r->expected) &&
+	    str_eq(fetch_head(f)->digest, r->expected)) {
+		*ret = (struct text){ .digest = r->expected, .media_type = "" };
+		code = 1;
+	}
 	fetch_close(f);
 	return code;
 }
@@ -214,8 +220,8 @@ read_manifest(struct registry *r, const char *reference, const char *digest,
 
 	if (code == 0)
 		code = text_read(r, &ask, digest, ret, e);
-	if (code < 0)
-		return code;
+	if (code < 0 || ret->p == NULL)
+		return code < 0 ? code : 0;
 	if (model_json_read_loose(&oci_index_type, ret->p, ret->len, &r->a,
 				  ret_index, e) < 0)
 		return err_wrap(e, -EPROTO,

@@ -21,7 +21,8 @@ void text_know(struct registry *r, const struct strings *texts);
  * given and the text has another one. */
 int text_read(struct registry *r, const struct session_ask *ask,
 	      const char *digest, struct text *ret, struct err *e);
-/* Reads a manifest or index by tag or digest. An index has manifests. */
+/* Reads a manifest or index by tag or digest. An index has manifests. If the
+ * tag has the expected digest, ret->p may be NULL. */
 int manifest_read(struct registry *r, const char *reference, const char *digest,
 		  struct text *ret, struct oci_index *ret_index, struct err *e);
 

@@ -127,7 +127,7 @@ patience_ns(const struct search *s, const struct service *service,
 	const struct task *t = h->v[0];
 
 	if (has_running(s, h, false))
-		return stop_grace_ns(&t->spec) + SLOW_NS;
+		return task_stop_grace_ns(t) + SLOW_NS;
 	if (t->status.state <= TASK_PENDING)
 		return task_waits_for_service(t) ? SLOW_NS : PLACE_NS;
 	if (t->is_restart && t->desired_state == TASK_READY)

@@ -11,6 +11,8 @@
 #include "core/manager/depends.h"
 #include "core/manager/upgrade.h"
 
+#define TIMEOUT_MAX_S (30 * 86400)
+
 struct members {
 	const struct service **v;
 	uint32_t count;
@@ -104,6 +106,38 @@ add_stopped_needs(struct control *c, struct members *all)
 	}
 }
 
+/* Gives the parameter "t" to the tasks that the transaction stops or replaces.
+ */
+static void
+note_timeout(struct control *c)
+{
+	const struct tx *tx = &c->ret->tx;
+	uint64_t seconds;
+
+	if (!str_to_u64(request_query(c->r, "t"), &seconds))
+		return;
+	for (size_t i = 0; i < tx->count; i++) {
+		struct service *s = tx->ops[i].object;
+		const struct service *was =
+			tx->ops[i].type == OBJECT_SERVICE && s != NULL
+				? state_get(c->env->state, OBJECT_SERVICE,
+					    s->head.id)
+				: NULL;
+
+		if (was == NULL ||
+		    (s->stopped_at == 0 && s->moving.count == 0 &&
+		     model_equal(&task_spec_type, &was->spec.task,
+				 &s->spec.task)))
+			continue;
+		s->stop_timeout_ns =
+			(struct opt_i64){ .v = (int64_t)min_u64(seconds,
+								TIMEOUT_MAX_S) *
+					       NS_PER_S,
+					  .set = true };
+		s->stop_timeout_at = c->env->now.wall_ns;
+	}
+}
+
 static void
 decide(struct control *c, const struct members *all, verb_fn *verb,
        struct stack_answer answer)
@@ -122,6 +156,7 @@ decide(struct control *c, const struct members *all, verb_fn *verb,
 			.action = to != NULL ? STACK_UPDATE : STACK_UNCHANGED
 		};
 	}
+	note_timeout(c);
 	model_json_write(&stack_answer_type, &answer, &text);
 	buf_putc(&text, '\n');
 	if (c->ret->tx.count > 0)
@@ -336,6 +371,7 @@ stack_keep_stopped(struct stack_work *w)
 	const bool is_asked = str_eq(start, "false");
 	const bool is_stopped = is_asked || is_all_stopped(w);
 
+	note_timeout(w->c);
 	if (str_eq(start, START_IF_ALL_STOPPED)
 		    ? is_stopped && str_empty(request_query(w->c->r, "only"))
 		    : *start != '\0' && !is_asked) {

@@ -414,6 +414,21 @@ check_placement(const struct placement *p, struct err *e)
 	return constraints_check(&p->constraints, e);
 }
 
+static int
+check_hooks(const struct container_hooks *all, const char *field, struct err *e)
+{
+	if (all->count > CONTAINER_HOOKS_MAX)
+		return err_set(e, -EINVAL,
+			       "ContainerSpec: %s has more than %d commands",
+			       field, CONTAINER_HOOKS_MAX);
+	for (uint32_t i = 0; i < all->count; i++)
+		if (all->v[i].command.count == 0)
+			return err_set(e, -EINVAL,
+				       "ContainerSpec: %s has an empty command",
+				       field);
+	return 0;
+}
+
 int
 validate_task_spec(const struct state *state, const struct task_spec *spec,
 		   const struct kvs *labels, struct err *e)
@@ -430,7 +445,9 @@ validate_task_spec(const struct state *state, const struct task_spec *spec,
 			       spec->attachment ? "a service has no network "
 						  "attachment of its own"
 						: "missing container spec");
-	r = check_resources(spec->resources, e);
+	r = check_hooks(&spec->container->post_start, "PostStart", e)
+		    ?: check_hooks(&spec->container->pre_stop, "PreStop", e)
+			       ?: check_resources(spec->resources, e);
 	if (r == 0)
 		r = check_host(spec, e);
 	if (r == 0)

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/compose/value.h"
@@ -157,12 +158,24 @@ note_exit(struct attachment *t, const char *service, const json_t *task)
 		strings_add(&t->exited, &t->wait.kept, service);
 }
 
+static int
+by_end(const void *x, const void *y)
+{
+	const int64_t a = tree_time(*(json_t *const *)x, "Status.Timestamp");
+	const int64_t b = tree_time(*(json_t *const *)y, "Status.Timestamp");
+
+	return (a > b) - (a < b);
+}
+
 /* A task that the deployment has replaced or stopped has not exited. */
 static void
 note_exits(struct attachment *t, const struct replicas *all, bool is_stopped)
 {
-	for (size_t i = 0; i < json_array_size(all->tasks); i++) {
-		const json_t *task = json_array_get(all->tasks, i);
+	size_t count;
+	json_t **tasks = tree_sorted(all->tasks, &count, by_end);
+
+	for (size_t i = 0; i < count; i++) {
+		const json_t *task = tasks[i];
 		const char *service = replica_task_service(&t->u->v, task);
 
 		if (!replica_task_has_ended(task) ||
@@ -175,6 +188,7 @@ note_exits(struct attachment *t, const struct replicas *all, bool is_stopped)
 		     !str_eq(tree_str(task, "Status.State"), "shutdown")))
 			note_exit(t, service, task);
 	}
+	mem_free(tasks);
 }
 
 static bool

@@ -161,9 +161,41 @@ cmd_pause(struct cli *cli, const struct parsed *p)
 	return tell_each(&v, &names, p->command->path + sizeof("compose"), "");
 }
 
+/* Otherwise the cluster would take the exits for crashes, and restart the
+ * containers. */
+static int
+kill_for_good(struct verb *v, const struct strings *names)
+{
+	owned(replicas_fini) struct replicas all = { 0 };
+	struct parsed *q = verb_derive(v, "stack stop");
+	struct err ignored;
+	int rc;
+
+	if (names->count == 0 || verb_pretends(v, "kill", names))
+		return CLI_OK;
+	if (replicas_ask(v, names, &all) < 0)
+		return verb_fail(v);
+	v->options.stop_timeout = "0";
+	verb_set(v, q, "detach", "true");
+	q->args = *names;
+	rc = q->command->run(v->cli, q);
+	/* A container may wait for others, or have a longer timeout from an
+	 * earlier stop. The stop ends those that this request does not. */
+	for (uint32_t i = 0; rc == CLI_OK && i < all.count; i++) {
+		owned(buf_fini) struct buf body = { 0 };
+
+		if (replica_runs(&all.v[i]))
+			(void)cli_ask(v->cli, "POST",
+				      replica_path(v, &all.v[i], "/kill"), NULL,
+				      &body, &ignored);
+	}
+	return rc ?: verb_control(v, "stack stop", names);
+}
+
 static int
 cmd_kill(struct cli *cli, const struct parsed *p)
 {
+	const char *deadly[] = { "sigkill", "kill", "9" };
 	owned(verb_fini) struct verb v = { 0 };
 	struct strings names;
 
@@ -173,6 +205,9 @@ cmd_kill(struct cli *cli, const struct parsed *p)
 	for (uint32_t i = 0;
 	     flag_bool(p, "remove-orphans") && i < v.orphans.count; i++)
 		strings_add(&names, &cli->arena, v.orphans.v[i]);
+	if (strings_has(&(struct strings){ deadly, ARRAY_LEN(deadly) },
+			text_lower(flag_str(p, "signal"), &cli->arena)))
+		return kill_for_good(&v, &names);
 	return tell_each(
 		&v, &names, "kill",
 		cli_path(cli, "", "signal", flag_str(p, "signal"), NULL));
@@ -190,18 +225,18 @@ const struct command compose_control_commands[] = {
 	  0, ARGS_MANY, 0, cmd_start },
 	{ "compose stop", NULL, "[OPTIONS] [SERVICE...]",
 	  "Stop services, and keep their settings and data",
-	  "swarm compose stop worker", FLAGS(ACCEPT), 0, ARGS_MANY, 0,
-	  cmd_stop },
+	  "swarm compose stop worker", FLAGS(ACCEPT, STOP_SECONDS), 0,
+	  ARGS_MANY, 0, cmd_stop },
 	{ "compose restart", NULL, "[OPTIONS] [SERVICE...]",
 	  "Restart services with their deployed settings",
 	  "swarm compose restart web",
-	  FLAGS(ACCEPT,
+	  FLAGS(ACCEPT, STOP_SECONDS,
 		FLAG("no-deps", 0, FLAG_BOOL,
 		     "Omit the services that depend on these with restart: "
 		     "true")),
 	  0, ARGS_MANY, 0, cmd_restart },
 	{ "compose kill", NULL, "[OPTIONS] [SERVICE...]",
-	  "Send a signal to the main process of containers",
+	  "Send a signal to containers; SIGKILL also stops the services",
 	  "swarm compose kill -s HUP web",
 	  FLAGS(ACCEPT,
 		FLAG("remove-orphans", 0, FLAG_BOOL,

@@ -67,7 +67,10 @@ down_project(struct verb *v)
 
 	if (verb_pretends(v, "remove", &v->present))
 		return CLI_OK;
-	flag_put(q, "volumes", (struct strings){ 0 });
+	if (v->options.stop_timeout != NULL &&
+	    (check_role(v) ?: verb_control(v, "stack stop", &v->present)) !=
+		    CLI_OK)
+		return CLI_FAILED;
 	return q->command->run(v->cli, q);
 }
 
@@ -212,9 +215,7 @@ rmi_check(const char *value, struct err *e)
 static struct strings
 choose_services(struct verb *v)
 {
-	struct strings ret =
-		v->named.count > 0 ? verb_with_dependents(v, v->named, EDGE_ANY)
-				   : v->active;
+	struct strings ret = v->named.count > 0 ? v->named : v->active;
 	const bool with_orphans =
 		flag_given(v->p, "remove-orphans")
 			? flag_bool(v->p, "remove-orphans")
@@ -235,12 +236,31 @@ choose_services(struct verb *v)
 	return ret;
 }
 
+/* The containers of "run" are removed with the whole project. Their services
+ * may not be present, and then use a volume under their whole names. */
+static int
+add_leftovers(struct verb *v, const struct project_volumes *volumes,
+	      struct strings *meant)
+{
+	owned(replicas_fini) struct replicas all = { 0 };
+	struct arena *a = &v->cli->arena;
+	const int r = replicas_ask(v, &(struct strings){ 0 }, &all);
+
+	for (uint32_t i = 0; i < all.count; i++)
+		strings_add(meant, a, verb_whole_name(v, all.v[i].service));
+	for (uint32_t i = 0; v->files.doc == NULL && i < volumes->count; i++)
+		if (volumes->v[i].anonymous_of != NULL)
+			strings_add(meant, a, volumes->v[i].anonymous_of);
+	return r;
+}
+
 static int
 cmd_down(struct cli *cli, const struct parsed *p)
 {
 	owned(verb_fini) struct verb v = { 0 };
 	struct project_volumes volumes = { 0 };
 	struct strings meant, present;
+	bool is_whole;
 	int rc;
 
 	if (verb_open(&v, cli, p, p->args) < 0 || verb_check_project(&v) < 0 ||
@@ -251,18 +271,14 @@ cmd_down(struct cli *cli, const struct parsed *p)
 	verb_show_progress(&v);
 	meant = choose_services(&v);
 	present = verb_among(&v, &v.present, &meant);
-	for (uint32_t i = 0;
-	     v.files.doc == NULL && v.named.count == 0 && i < volumes.count;
-	     i++)
-		if (volumes.v[i].anonymous_of != NULL)
-			strings_add(&meant, &cli->arena,
-				    volumes.v[i].anonymous_of);
-	rc = present.count == v.present.count &&
-			     (present.count > 0 || v.named.count == 0)
-		     ? down_project(&v)
-		     : down_services(&v, &present);
-	if (rc == CLI_OK && v.named.count > 0)
+	is_whole = present.count == v.present.count &&
+		   (present.count > 0 || v.named.count == 0);
+	if (v.named.count > 0)
 		project_volumes_limit(&v, &meant, &volumes);
+	if (is_whole && volumes.count > 0 &&
+	    add_leftovers(&v, &volumes, &meant) < 0)
+		return verb_fail(&v);
+	rc = is_whole ? down_project(&v) : down_services(&v, &present);
 	if (rc == CLI_OK)
 		rc = delete_volumes(&v, &volumes, &meant, true);
 	if (rc == CLI_OK && flag_given(p, "rmi"))
@@ -315,7 +331,7 @@ const struct command compose_down_commands[] = {
 	{ "compose down", NULL, "[OPTIONS] [SERVICE...]",
 	  "Stop and remove services, and keep their volumes",
 	  "swarm compose down --remove-orphans",
-	  FLAGS(ACCEPT, REMOVE_ORPHANS,
+	  FLAGS(ACCEPT, REMOVE_ORPHANS, STOP_SECONDS,
 		TYPED("rmi", 0, FLAG_STRING, NULL,
 		      "Also remove from this node \"all\" images of the "
 		      "services, or the \"local\" ones without the key image",

@@ -6,6 +6,7 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/model/naming.h"
+#include "core/protocol/pattern.h"
 #include "net/cli/compose/replica.h"
 #include "net/cli/compose/volumes.h"
 #include "net/cli/format.h"
@@ -103,27 +104,31 @@ cmd_ls(struct cli *cli, const struct parsed *p)
 {
 	const char *filter = flag_str(p, "filter");
 	struct projects all = { .a = &cli->arena };
+	struct patterns *names;
 	struct table t;
 	struct err e;
 
 	if (*filter != '\0' && !str_starts(filter, "name="))
-		return cli_fail(cli, "--filter takes only name=TEXT");
+		return cli_fail(cli, "--filter takes only name=REGEX");
 	if (cli_get_each(cli, "/services?status=true", count_service, &all,
 			 &e) < 0)
 		return cli_fail_err(cli, &e);
+	filter += *filter != '\0' ? strlen("name=") : 0;
+	names = patterns_new(*filter != '\0' ? &(struct strings){ &filter, 1 }
+					     : NULL);
 	table_init(&t, cli, project_columns, ARRAY_LEN(project_columns));
 	for (uint32_t i = 0; i < all.rows.count; i++) {
 		const struct project_row *r = &all.rows.v[i];
 		const char **cell;
 
 		if ((r->running == 0 && !flag_bool(p, "all")) ||
-		    (*filter != '\0' &&
-		     strstr(r->name, filter + strlen("name=")) == NULL))
+		    !patterns_match(names, r->name))
 			continue;
 		cell = table_row(&t);
 		cell[0] = r->name;
 		cell[1] = status_of(r, flag_bool(p, "all"), &cli->arena);
 	}
+	patterns_free(names);
 	table_sort(&t, 0);
 	return print_list(&t, p);
 }
@@ -306,7 +311,7 @@ const struct command compose_list_commands[] = {
 	{ "compose ls", NULL, "[OPTIONS]", "List the projects that run",
 	  "swarm compose ls --all",
 	  FLAGS(FLAG("all", 'a', FLAG_BOOL, "Include stopped projects"),
-		FLAG("filter", 0, FLAG_STRING, "Select by name=TEXT"),
+		FLAG("filter", 0, FLAG_STRING, "Select by name=REGEX"),
 		TABLE_OR_JSON, NAMES_ONLY),
 	  0, 0, 0, cmd_ls },
 	{ "compose images", NULL, "[OPTIONS] [SERVICE...]",

@@ -428,6 +428,7 @@ static const struct flag up_flags[] = {
 	FLAG("renew-anon-volumes", 'V', FLAG_BOOL,
 	     "Delete the anonymous volumes, and begin with new ones"),
 	SHOW_VALUES,
+	STOP_SECONDS,
 	FLAG("timestamps", 0, FLAG_BOOL, "Prefix each line with its time"),
 	FLAG("wait", 0, FLAG_BOOL, "The same as --detach, which always waits"),
 	WAIT_SECONDS,

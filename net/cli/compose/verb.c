@@ -9,6 +9,7 @@
 #include "core/codec/strings.h"
 #include "core/compose/build.h"
 #include "core/compose/value.h"
+#include "net/cli/service/release.h"
 
 #define NO_FILE "/dev/null"
 
@@ -109,6 +110,9 @@ verb_control(struct verb *v, const char *path, const struct strings *all)
 
 	if (all->count == 0 || verb_pretends(v, strchr(path, ' ') + 1, all))
 		return CLI_OK;
+	if (v->options.stop_timeout != NULL &&
+	    release_check_flag(v->cli, "--timeout", RELEASE_0_6, &v->e) < 0)
+		return verb_fail(v);
 	flag_put(q, "detach", (struct strings){ 0 });
 	q->args = *all;
 	return q->command->run(v->cli, q);
@@ -223,6 +227,10 @@ begin(struct verb *v, struct cli *cli, const struct parsed *p,
 			    .out_tty = cli->out_tty };
 	v->options.folder = str_or(flag_str(p, "project-directory"), NULL);
 	v->options.named = named;
+	if (flag_exists(p, "timeout", FLAG_U64) && flag_given(p, "timeout"))
+		v->options.stop_timeout = arena_printf(
+			&cli->arena, "%llu",
+			(unsigned long long)flag_u64(p, "timeout"));
 	v->options.input = &v->input;
 }
 

@@ -115,6 +115,10 @@ int verb_control(struct verb *v, const char *path, const struct strings *all);
 	     "Run as USER[:GROUP], by name or number (default the service's)"), \
 	FLAG("workdir", 'w', FLAG_STRING, \
 	     "Start in this directory (default the service's)")
+#define STOP_SECONDS \
+	TYPED("timeout", 't', FLAG_U64, "seconds", \
+	      "Time between the stop signal and SIGKILL (default the key " \
+	      "stop_grace_period, else 10)", NULL)
 #define WAIT_SECONDS \
 	TYPED("wait-timeout", 0, FLAG_U64, "seconds", \
 	      "Fail if the services are not ready after this time (default no " \

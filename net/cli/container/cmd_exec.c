@@ -1,6 +1,8 @@
 /* cmd_exec.c - swarm exec: runs a command in a container. */
 #include <errno.h>
 #include <string.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "core/protocol/exec.h"
@@ -167,17 +169,36 @@ container_exec(struct cli *cli, const char *container,
 	return rc < 0 ? cli_fail_err(cli, &e) : code;
 }
 
+/* Input that is a file or a pipe with data was probably meant for the command.
+ * An idle pipe, as under ssh or in a pipeline's job, is not. */
+static bool
+has_input(const struct cli *cli)
+{
+	struct stat st;
+	int count = 0;
+
+	return fstat(cli->in_fd, &st) == 0 &&
+	       (S_ISREG(st.st_mode) || S_ISFIFO(st.st_mode)) &&
+	       ioctl(cli->in_fd, FIONREAD, &count) == 0 && count > 0;
+}
+
 static int
 cmd_exec(struct cli *cli, const struct parsed *p)
 {
 	const char *container;
 	struct exec_config c;
 	struct err e;
+	int code;
 
 	if (read_config(cli, p, &c, &e) < 0 ||
 	    container_named(cli, p->args.v[0], &container, &e) < 0)
 		return cli_fail_err(cli, &e);
-	return container_exec(cli, container, &c);
+	code = container_exec(cli, container, &c);
+	if (!flag_given(p, "interactive") && c.attach_stdout && has_input(cli))
+		fputs("WARNING: standard input was not passed to the command; "
+		      "use -i for that\n",
+		      cli->err);
+	return code;
 }
 
 static const struct flag exec_flags[] = {

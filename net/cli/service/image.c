@@ -56,8 +56,8 @@ api_registry_query(struct cli *cli, const struct image_ref *ref,
 				&cli->arena, "/distribution/%s/json",
 				image_ref_familiar(ref, &cli->arena, true)),
 			"service", str_or(q->spec->name, "-"), "stack",
-			kvs_get(&q->spec->labels, STACK_LABEL),
-			IMAGE_PIN_NEEDED,
+			kvs_get(&q->spec->labels, STACK_LABEL), "expected",
+			q->expected, IMAGE_PIN_NEEDED,
 			q->needs_registry && ref->digest == NULL ? "1" : NULL,
 			NULL),
 		.registry_auth = credentials_for(ref->domain, &cli->arena),
@@ -95,6 +95,9 @@ image_pin(struct cli *cli, struct image_question *q, struct err *e)
 			image_ref_familiar(&ref, &cli->arena, true);
 	}
 	read_platforms(json_object_get(root, "Platforms"), t, &cli->arena);
+	q->is_expected =
+		q->expected != NULL && str_eq(digest, q->expected) &&
+		json_array_size(json_object_get(root, "Platforms")) == 0;
 	q->is_recorded = json_is_true(json_object_get(root, "Recorded"));
 	json_decref(root);
 	return 0;

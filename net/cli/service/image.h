@@ -22,7 +22,11 @@ const char *service_image_resolve(struct cli *cli, const struct parsed *p,
 struct image_question {
 	struct service_spec *spec;
 	bool needs_registry; /* the daemon's earlier pull is no answer */
+	/* If the tag has this digest, the platforms may stay unknown, because
+	 * the registry would count that question as a pull. May be NULL. */
+	const char *expected;
 	/* Results: */
+	bool is_expected;
 	bool is_recorded;  /* the tag means a load in the cluster's tables */
 	const char *error; /* why the meaning of the tag is unknown; or NULL */
 };

@@ -233,7 +233,8 @@ ask(struct cli *cli, const struct parsed *p, const char *doing,
 				     arena_printf(a, "/stacks/%s/%s",
 						  cli_escape(cli, ret->stack),
 						  verb),
-				     "services", stack_join(&p->args, a), NULL),
+				     "services", stack_join(&p->args, a), "t",
+				     stack_options(p)->stop_timeout, NULL),
 			    NULL, &body, e);
 	if (r == 0)
 		r = stack_read_answer(cli, &body, &ret->answer, e);

@@ -171,7 +171,9 @@ pin(struct cli *cli, struct stack_service *x, const struct service_spec *old,
     struct arena *a)
 {
 	struct service_spec *s = &x->spec;
-	struct image_question q = { s, .needs_registry = true };
+	struct image_question q = { s, .needs_registry = true,
+				    .expected = image_digest(spec_image(old),
+							     NULL) };
 	struct placement file = { 0 };
 	struct err e;
 	int r;
@@ -181,6 +183,14 @@ pin(struct cli *cli, struct stack_service *x, const struct service_spec *old,
 	r = image_pin(cli, &q, &e);
 	if (file.platforms.count > 0)
 		s->task.placement->platforms = file.platforms;
+	if (r == 0 && q.is_expected && old != NULL)
+		copy_image(&old->task, &s->task, a);
+	if (r == 0 && !q.is_recorded && q.expected != NULL &&
+	    !has_same_image(old, s))
+		fprintf(cli->err,
+			"The tag %s has moved, so service %s gets the new "
+			"image\n",
+			cli_clean(a, written(s)), cli_clean(a, s->name));
 	if (r == 0 || r == -ECONNREFUSED)
 		return; /* the following request reports the latter */
 	x->tag_error = q.error;
@@ -280,11 +290,41 @@ in_use_since(struct cli *cli, const struct service *s)
 	return since;
 }
 
-/* Returns the digest that the tag had when the daemon's host last pulled it, or
- * NULL. A pull from before the service got its version does not count. */
+/* Returns the version that a removed service of the stack had of the image, if
+ * a node still has it. image is NULL if there is none. */
+static struct former_image
+former_version(struct cli *cli, const struct stack_files *f,
+	       const struct service_spec *s, struct arena *a)
+{
+	const char *tag = image_full_tag(written(s), a);
+	struct former_image ret = { 0 };
+	json_auto_t *answer = NULL;
+	struct err ignored;
+	const json_t *all;
+
+	(void)cli_get(cli,
+		      arena_printf(a, "/stacks/%s/risks?images=true",
+				   cli_escape(cli, f->stack.name)),
+		      &answer, &ignored);
+	all = tree_get(answer, "FormerImages");
+	for (size_t i = 0; tag != NULL && i < json_array_size(all); i++) {
+		const json_t *it = json_array_get(all, i);
+
+		if (str_eq(tree_str(it, "Service"), s->name) &&
+		    str_eq(image_full_tag(tree_str(it, "Image"), a), tag))
+			ret = (struct former_image){
+				.image = arena_strdup(a, tree_str(it, "Image")),
+				.since = tree_time(it, "Since")
+			};
+	}
+	return ret;
+}
+
+/* Returns the digest that the tag had when the daemon's host last pulled it; or
+ * NULL, also if that is the digest of the image had. */
 static const char *
-pulled_digest(struct cli *cli, const struct service_spec *s,
-	      const struct service_spec *old, struct arena *a)
+pulled_digest(struct cli *cli, const struct service_spec *s, const char *had,
+	      int64_t *ret_at, struct arena *a)
 {
 	json_auto_t *image = NULL;
 	const char *ret = NULL;
@@ -293,7 +333,6 @@ pulled_digest(struct cli *cli, const struct service_spec *s,
 	struct err ignored;
 
 	if (image_ref_parse(written(s), a, &ref, &ignored) < 0 ||
-	    ref.digest != NULL ||
 	    cli_get(cli, arena_printf(a, "/images/%s/json", written(s)), &image,
 		    &ignored) < 0 ||
 	    loader_of(image, a) != NULL)
@@ -305,14 +344,36 @@ pulled_digest(struct cli *cli, const struct service_spec *s,
 		if (!has_repository(name, &ref, a))
 			continue;
 		ret = arena_strdup(a, image_digest(name, NULL));
-		if (old != NULL && str_ends(spec_image(old), ret))
+		if (str_ends(had, ret))
 			return NULL;
 	}
-	if (ret != NULL && old != NULL &&
-	    tree_time(image, "Metadata.LastPullTime") <=
-		    in_use_since(cli, container_of(old, struct service, spec)))
-		return NULL;
+	*ret_at = tree_time(image, "Metadata.LastPullTime");
 	return ret;
+}
+
+/* Returns the digest that s is to get, or NULL if it keeps that of old, or
+ * needs a registry. A pull from before the service got its version does not
+ * count. */
+static const char *
+present_digest(struct cli *cli, const struct stack_files *f,
+	       const struct service_spec *s, const struct service_spec *old,
+	       struct arena *a)
+{
+	struct former_image had = { .image = spec_image(old) };
+	int64_t pulled_at = 0;
+	const char *pulled;
+
+	if (strchr(written(s), '@') != NULL)
+		return NULL;
+	if (old == NULL)
+		had = former_version(cli, f, s, a);
+	pulled = pulled_digest(cli, s, str_or(had.image, ""), &pulled_at, a);
+	if (pulled != NULL && old != NULL)
+		had.since = in_use_since(
+			cli, container_of(old, struct service, spec));
+	if (had.image == NULL || (pulled != NULL && pulled_at > had.since))
+		return pulled;
+	return old == NULL ? image_digest(had.image, NULL) : NULL;
 }
 
 /* Returns a deployed service that runs the image of s and may share it. */
@@ -338,7 +399,7 @@ pin_present(struct cli *cli, const struct stack_files *f,
 	const struct service_spec *old =
 		same_before(&f->in.project->deployed, &s->spec)
 			?: other_user(cli, f, &s->spec, a);
-	const char *digest = pulled_digest(cli, &s->spec, old, a);
+	const char *digest = present_digest(cli, f, &s->spec, old, a);
 	struct image_ref ref;
 	struct err ignored;
 

@@ -29,6 +29,7 @@ struct stack_options {
 	const char *folder;   /* of the project; NULL: that of its first file */
 	struct strings named; /* services whose profiles are enabled */
 	bool only_loads;      /* no conversion, and no notices */
+	const char *stop_timeout; /* in seconds; NULL: each service's own */
 	bool never_builds, builds_quietly;
 	struct strings build_flags; /* more arguments for the builder */
 	struct stack_input *input;  /* shared by all reads; or NULL */

@@ -125,21 +125,6 @@ is_named(struct cli *cli, const char *kind, const char *name)
 	return str_eq(own + (*own == '/'), name);
 }
 
-/* Users of Compose expect the project's containers. */
-static void
-explain_ps(struct cli *cli, const struct parsed *p)
-{
-	struct err ignored;
-	const char *stack;
-
-	if (cli->connect == NULL && !flag_given(p, "format") &&
-	    !flag_bool(p, "quiet") &&
-	    stack_name(cli, &(struct parsed){ 0 }, &stack, &ignored) == 0)
-		fputs("These are the containers of one host. For the project, "
-		      "use \"swarm compose ps\".\n",
-		      cli->err);
-}
-
 /* Returns "shop_web" if "web" can only mean that; or NULL. */
 static const char *
 whole_name(struct cli *cli, const char *given)
@@ -184,8 +169,6 @@ project_complete_name(struct cli *cli, const struct parsed *p)
 	const char *whole = NULL,
 		   *given = p->args.count > 0 ? p->args.v[0] : "";
 
-	if (str_eq(p->command->path, "ps"))
-		explain_ps(cli, p);
 	if (str_eq(p->command->path, "cp"))
 		complete_places(cli, &p->args);
 	if (is_of_stack ||
@@ -196,7 +179,7 @@ project_complete_name(struct cli *cli, const struct parsed *p)
 	if (is_of_stack)
 		return cli_fail(cli,
 				"%s is a service, not a container: use \"swarm "
-				"stack %s %s\"",
+				"compose %s %s\"",
 				given, p->command->path, given);
 	p->args.v[0] = whole;
 	return CLI_OK;
@@ -233,10 +216,6 @@ cmd_up(struct cli *cli, const struct parsed *p)
 				  .args = named_project(p), .options = &o };
 	struct err e;
 
-	if (flag_given(p, "wait-timeout"))
-		return cli_fail(
-			cli, "write --timeout %llus instead of --wait-timeout",
-			(unsigned long long)flag_u64(p, "wait-timeout"));
 	c.path = p->command->path;
 	for (uint32_t i = 0; i < p->args.count; i++)
 		if (stack_only_check(p->args.v[i], &e) < 0)
@@ -318,9 +297,6 @@ cmd_down(struct cli *cli, const struct parsed *p)
 	const char *stack;
 	struct err e;
 
-	if (flag_bool(p, "volumes"))
-		return cli_fail(cli, "down keeps the data: leave out "
-				     "--volumes, then use \"swarm volume rm\"");
 	if (find_project(cli, p, &stack, &e) < 0 ||
 	    stack_check_folder(
 		    cli,
@@ -346,7 +322,6 @@ static const struct flag up_flags[] = {
 	SHOW_VALUES,
 	WAIT_FLAGS,
 	FLAG("wait", 0, FLAG_BOOL, "Wait until the services run, despite -d"),
-	{ "wait-timeout", 0, FLAG_U64, NULL, NULL, "", FLAG_HIDDEN, NULL },
 	FLAG("yes", 'y', FLAG_BOOL,
 	     "Accept the harm that it would ask about, such as data left "
 	     "behind"),
@@ -365,9 +340,6 @@ const struct command project_commands[] = {
 	  0, 0, 0, cmd_status },
 	{ "down", NULL, "[OPTIONS]",
 	  "Remove the project's services, and keep its data", "swarm down",
-	  FLAGS(ACCEPT, PROJECT_NAME,
-		{ "volumes", 'v', FLAG_BOOL, NULL, NULL, "", FLAG_HIDDEN,
-		  NULL }),
-	  0, 0, 0, cmd_down },
+	  FLAGS(ACCEPT, PROJECT_NAME), 0, 0, 0, cmd_down },
 	{ 0 },
 };

@@ -351,6 +351,7 @@ find_digest(struct daemon *d, const struct request *r)
 	struct pull_order order = {
 		.image = r->target,
 		.auth = login_for(d, r, &a),
+		.expected = request_query(r, "expected"),
 	};
 	enum image_origin origin = images_origin(d->images, r->target);
 	struct err e;

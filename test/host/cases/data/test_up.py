@@ -44,7 +44,6 @@ def test_a_project_on_one_host():
         p = shop(c)
         p.put("compose.yml", json.dumps({"services": {"db": service("./data:/d", user="7")}}))
         check_in("is not deployed", p.swarm("status", ok=False))
-        check_in("swarm compose ps", p.swarm("ps"))
         said = p.swarm("up")
         for text in ("the stack waits for it", "no earlier one", "so is the data"):
             check_in(text, said)
@@ -53,7 +52,7 @@ def test_a_project_on_one_host():
         check(not os.path.exists(p.path("data")), "the project's folder is unchanged")
         check_in("No problems", p.swarm("status"))
         p.swarm("logs", "db")
-        check_in("swarm stack restart db", p.swarm("restart", "db", ok=False))
+        check_in("swarm compose restart db", p.swarm("restart", "db", ok=False))
 
         write(p, db=service("./data:/d", user="7", environment={"VERSION": "2"}))
         check_in("--with-data", p.swarm("up"))
@@ -61,7 +60,7 @@ def test_a_project_on_one_host():
         p.swarm("rollback", "--with-data")
         check(sh(p, "db", "cat /d/rows") == "good", "the rows are back")
 
-        check_in("keeps the data", p.swarm("down", "-v", ok=False))
+        check_in("swarm compose down", p.swarm("down", "-v", ok=False))
         p.swarm("down")
         p.deploy()
         check(sh(p, "db", "cat /d/rows") == "good", "any command finds the data")

@@ -174,7 +174,7 @@ def test_what_does_not_work_as_in_compose_says_what_does():
             check(("cannot read its secret" in said) == (not owner), said)
         check_in("deploy it first", p.swarm("stack", "run", "app", ok=False))
         check_in("its own name", p.swarm("stack", "run", "--use-aliases", "app", ok=False))
-        check_in("--timeout 9s", p.swarm("up", "--wait-timeout", "9", ok=False))
+        check_in("swarm compose up", p.swarm("up", "--wait-timeout", "9", ok=False))
 
 
 def recover(p, said, folder):

@@ -647,3 +647,71 @@ T(a_one_off_task_has_the_settings_but_nothing_that_brings_requests)
 	       "B=2");
 	world_close(&w);
 }
+
+#define FLAGGED(name, flags)                                                   \
+	"{\"Spec\":{\"Name\":\"shop_" name "\"," LABELS                        \
+	",\"TaskTemplate\":{" CONTAINER(name ":1", "") ON("net") "}}," flags   \
+								 "}"
+
+T(a_service_is_recreated_on_request_and_with_its_dependency)
+{
+	struct world w;
+
+	world_init(&w);
+	EQ(deploy(&w, "", SHOP), 200);
+	EQ(deploy(&w, "",
+		  STACK(NETWORK("net", ""),
+			FLAGGED("web",
+				"\"RestartsWith\":[\"shop_db\"]") "," DB)),
+	   200);
+	EQ(world_service(&w, "shop_web")->spec.task.force_update, 0);
+	EQ(deploy(&w, "",
+		  STACK(NETWORK("net", ""),
+			FLAGGED("web", "\"RestartsWith\":[\"shop_"
+				       "db\"]") "," FLAGGED("db", "\"Rec"
+								  "reate"
+								  "\":"
+								  "tru"
+								  "e"))),
+	   200);
+	EQ(world_service(&w, "shop_db")->spec.task.force_update, 1);
+	EQ(world_service(&w, "shop_web")->spec.task.force_update, 1);
+	EQ(deploy(&w, "", SHOP), 200);
+	EQ(world_service(&w, "shop_web")->spec.task.force_update, 1);
+	world_close(&w);
+}
+
+T(a_spared_service_is_not_pruned_and_keeps_its_network)
+{
+	struct world w;
+
+	world_init(&w);
+	EQ(deploy(&w, "",
+		  STACK(NETWORK("net", "") "," NETWORK("tools", ""), WEB
+			"," DB
+			"," SERVICE("tool", CONTAINER("tool:1", "") ON("tools"),
+				    ""))),
+	   200);
+	EQ(deploy(&w, "prune=true",
+		  "{\"Name\":\"shop\",\"Spared\":[\"shop_tool\"],\"Networks\":"
+		  "[" NETWORK("net", "") "],\"Services\":[" WEB "]}"),
+	   200);
+	EQ_STR(changes(&w),
+	       "remove shop_db 0\nunchanged shop_net 0\nunchanged shop_web 0");
+	world_close(&w);
+}
+
+T(the_parameter_start_decides_whether_deployed_services_are_stopped)
+{
+	struct world w;
+
+	world_init(&w);
+	EQ(deploy(&w, "start=false", SHOP), 200);
+	OK(world_service(&w, "shop_web")->stopped_at != 0);
+	EQ(deploy(&w, "", SHOP), 200);
+	OK(world_service(&w, "shop_web")->stopped_at != 0);
+	EQ(deploy(&w, "start=true&only=web", SHOP), 200);
+	EQ(world_service(&w, "shop_web")->stopped_at, 0);
+	OK(world_service(&w, "shop_db")->stopped_at != 0);
+	world_close(&w);
+}

@@ -372,8 +372,8 @@ T(keys_of_compose_work_or_are_refused)
 		    "a.yml:5: services.web.container_name: in a stack file"),
 		ONE("a step", "a.yml", WEB "pre_start: [{command: x}]",
 		    "services.web.pre_start: not supported", "depends_on"),
-		ONE("a hook", "a.yml", WEB "post_start: [{command: x}]",
-		    "a.yml:4: services.web.post_start: not supported"),
+		ONE("a hook", "a.yml", WEB "pre_start: [{command: x}]",
+		    "a.yml:4: services.web.pre_start: not supported"),
 		ONE("keys that do not matter", "a.yml",
 		    WEB "expose: [80]\n    attach: false\n    post_start: []", "!a.yml", "myshop_web"),
 	};

@@ -101,3 +101,29 @@ T(a_dependency_stops_last_but_does_not_wait_for_ever)
 	       "waiting for service db, which is stopped");
 	ct_fini(&c);
 }
+
+T(a_timeout_applies_only_to_the_tasks_that_existed_when_it_was_given)
+{
+	struct cluster_test c;
+	struct service *s;
+
+	ct_init(&c, 1);
+	ct_service_put(&c, ct_service_new("web", 1));
+	ct_work(&c);
+	s = object_clone(ct_service(&c, "web"));
+	s->stop_timeout_ns = (struct opt_i64){ .v = NS_PER_S, .set = true };
+	s->stopped_at = s->stop_timeout_at = c.now.wall_ns;
+	ct_service_put(&c, s);
+	ct_work(&c);
+	EQ(task_stop_grace_ns(ct_tasks(&c, "web").v[0]), NS_PER_S);
+	ct_wait_ms(&c, 1000);
+	set_stopped(&c, "web", false);
+	ct_work(&c);
+	set_stopped(&c, "web", true);
+	ct_work(&c);
+	EQ(ct_tasks(&c, "web").count, 2);
+	EQ(task_stop_grace_ns(ct_tasks(&c, "web").v[0]) +
+		   task_stop_grace_ns(ct_tasks(&c, "web").v[1]),
+	   11 * NS_PER_S);
+	ct_fini(&c);
+}

@@ -277,6 +277,8 @@ static const char *const of_0_5[] = {
 static const char *const of_0_6[] = {
 	/* The setting is refused until all nodes have 0.6.0. */
 	"Settings.Encryption", "Examine.IsEncrypted",
+	/* After "down", the registry is asked again. */
+	"Cluster.FormerImages",
 	/* Such a node refuses connections while a task is replaced. */
 	"Service.MayHold", "Task.IsAwaited",
 	/* Each task gets a new container, as before. */

@@ -164,8 +164,11 @@ T(services_keep_their_version_if_the_registry_fails)
 		  "\"com.docker.stack.image\":\"nginx:1.25\"},\"TaskTemplate\":"
 		  "{\"ContainerSpec\":{\"Image\":\"" PINNED "\"}}}}]",
 		  0 },
-		{ "GET /distribution/nginx:1.25/json" ASKED, 503,
-		  "{\"message\":\"no route\"}", 0 },
+		{ "GET "
+		  "/distribution/nginx:1.25/json?service=shop_web&stack=shop"
+		  "&expected=sha256%3A" DIGITS DIGITS DIGITS DIGITS
+		  "&current=1",
+		  503, "{\"message\":\"no route\"}", 0 },
 		{ "POST /stacks/shop/deploy?dry-run=true", 200, CHANGES, 0 },
 		{ NULL, 0, NULL, 0 },
 	};

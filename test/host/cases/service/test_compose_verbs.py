@@ -1,0 +1,167 @@
+"""swarm compose: its flags, and what test/parity cannot compare with one host's Docker."""
+import json
+import os
+import re
+import subprocess
+
+import registry
+from cluster import Cluster
+from data import IMAGE, load
+from dockerd import CURRENT
+from node import SWARM, Node, Skipped, check, check_in, long
+from project import Project, own_disks
+from team import Team, image, tar
+from team import service as team_service
+
+OMITTED_VERBS = {"bridge", "commit", "export", "publish", "watch"}
+
+
+def said_by(*argv):
+    return subprocess.run(argv, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+                          stdin=subprocess.DEVNULL, check=False).stdout
+
+
+def flags_in(page):
+    """Returns {name: (letter, whether it takes a value)}."""
+    rows = re.findall(r"^  (?:-(\w), |    )--([\w-]+)( \S+)?(?:  |$)", page, re.M)
+    return {name: (letter, bool(value)) for letter, name, value in rows}
+
+
+def test_each_flag_of_docker_compose_works_or_is_refused_with_a_reason():
+    theirs = CURRENT + "/docker-compose"
+    if not os.path.exists(theirs):
+        raise Skipped("conda", "today's Compose is not unpacked")
+    verbs = set(re.findall(r"^  ([a-z]+)  ", said_by(theirs, "--help"), re.M))
+    shared = flags_in(said_by(SWARM, "compose", "--help"))
+    check(len(verbs) >= 35 and OMITTED_VERBS < verbs, verbs)
+    count = 0
+    for verb in [[]] + [[verb] for verb in sorted(verbs - OMITTED_VERBS)]:
+        ours = shared | flags_in(said_by(SWARM, "compose", *verb, "--help"))
+        for name, (letter, has_value) in flags_in(said_by(theirs, *verb, "--help")).items():
+            count += 1
+            if name in ours:
+                check(ours[name] == (letter, has_value), f"{verb} --{name}: {ours[name]}")
+                continue
+            for word in ["--" + name] + ["-" + letter] * bool(letter):
+                said = said_by(SWARM, "compose", *verb, word, *["x"] * has_value)
+                check(re.match(f"--{name} is not supported: .{{20}}", said), f"{verb} {word}: {said}")
+    check(count > 180, f"only {count} flags were compared")
+    for verb in OMITTED_VERBS:
+        check(len(said_by(SWARM, "compose", verb).splitlines()) == 2, f"{verb} gets no advice")
+
+
+def service(script="", **keys):
+    return {"image": IMAGE, "entrypoint": ["sh", "-c", script + "\nexec sleep 1000"], "init": True,
+            "restart": "always", "deploy": {"update_config": {"monitor": "100ms"}}, **keys}
+
+
+def write(p, **services):
+    p.put("compose.yml", json.dumps({"services": services, "volumes": {"data": {}}}))
+
+
+def compose(p, *words, ok=True):
+    return p.swarm("compose", *words, ok=ok)
+
+
+def test_a_project_from_another_computer():
+    """The verbs reach a container on a worker, and switching to "swarm up" changes nothing."""
+    with Cluster(managers=1, workers=1) as c:
+        own_disks(c)
+        load(c)
+        p = Project("shop", {"page": "home"}, door=c.hosts[0].host)
+        db = service("echo hello", volumes=["data:/d"])
+        db["deploy"]["placement"] = {"constraints": ["node.role == worker"]}
+        write(p, db=db)
+        check_in("shop is deployed", compose(p, "up", "-d"))
+        check_in("No changes", p.swarm("up", "--dry-run"))
+        row = json.loads(compose(p, "ps", "--format", "json"))
+        check((row["Name"], row["State"], row["ExitCode"]) == ("shop-db-1", "running", 0), row)
+        check(compose(p, "logs") == "db-1  | hello\n", compose(p, "logs"))
+        compose(p, "cp", "page", "db:/d/page")
+        check(compose(p, "exec", "db", "cat", "/d/page") == "home", "the file is missing")
+        write(p, db={**db, "environment": ["NEW=yes"]})
+        check(compose(p, "run", "--rm", "--entrypoint", "sh", "db", "-c", "cat /d/page; echo $NEW")
+              == "homeyes\n", "the run has the deployed settings")
+        check_in("sleep 1000", compose(p, "top"))
+        check(compose(p, "volumes", "-q") == "shop_data\n", compose(p, "volumes"))
+        compose(p, "kill")
+        check_in("Exited (1", compose(p, "ps", "-a"))
+        check_in(f"Deleting volume shop_data on {c.hosts[1].name}", compose(p, "down", "-v"))
+        check(not compose(p, "volumes", "-q"), "the volume stays")
+
+
+def test_hooks_run_in_the_container_and_their_failure_fails_the_deployment():
+    with Cluster(managers=1) as c:
+        own_disks(c)
+        load(c)
+        p = Project("shop", {}, c.hosts[0])
+        write(p, db=service(post_start=[{"command": "sh -c 'echo $$WHAT in $$PWD'", "working_dir": "/tmp",
+                                         "environment": {"WHAT": "setup"}}],
+                            pre_stop=[{"command": "echo farewell"}, {"command": "sleep 1000"}],
+                            healthcheck={"test": "true", "interval": "100ms"}))
+        compose(p, "up", "-d")
+        compose(p, "stop", "-t", "15")
+        check(compose(p, "logs", "--no-log-prefix").splitlines() ==
+              ["setup in /tmp", "farewell", "pre_stop command 2 failed: it took too long"], compose(p, "logs"))
+        check_in("Exited (143)", compose(p, "ps", "-a"))
+        compose(p, "down")
+        write(p, web=service(post_start=[{"command": "false"}], healthcheck={"test": "true"}))
+        compose(p, "up", "-d", ok=False)
+        check_in("post_start command 1 failed: exit status 1", compose(p, "logs"))
+
+
+def test_a_moved_tag_is_deployed_only_on_request():
+    """Neither an edit nor "down" upgrades. An unchanged tag costs no GET of its manifest."""
+    def publish(r, version):
+        it = registry.Image(files=[("version", version.encode())])
+        r.answers.update(registry.Registry([it]).answers)
+        return it.ref
+
+    with registry.Registry([]) as r, Node() as n:
+        n.init()
+        subprocess.run(["mount", "-t", "tmpfs", "none", "/mnt"], check=True)
+        p = Project("shop", {}, door="unix://" + n.sock)
+        db = service(image=publish(r, "1"))
+        path = f"/distribution/{db['image']}/json"
+        whole = n.ask("GET", path).json()
+        brief = n.ask("GET", f"{path}?expected={whole['Descriptor']['digest']}").json()
+        check(whole["Platforms"] and not brief["Platforms"], "the manifest was read again")
+        write(p, db=db)
+        compose(p, "up", "-d")
+        for steps, version in ([["up", "-d", "--force-recreate"]], "1"), ([["down"], ["up", "-d"]], "1"), \
+                              ([["pull"], ["down"], ["up", "-d"]], "2"):
+            publish(r, "2")
+            for words in steps:
+                compose(p, *words)
+            check(compose(p, "exec", "db", "cat", "/version") == version, f"after {steps}")
+        publish(r, "3")
+        check_in("has moved, so service shop_db gets the new image", p.swarm("up"))
+        for words in ["up", "-d"], ["down"], ["up", "-d"]:
+            compose(p, *words)
+        check(compose(p, "exec", "db", "cat", "/version") == "3", "an earlier pull was deployed")
+
+
+@long
+def test_a_deployer_uses_the_verbs_within_its_role():
+    with Team() as c:
+        m = c.hosts[0]
+        project = {"services": {"web": team_service(environment=["V=1"])}}
+        c.deploy(project)
+        ci = c.user("ci", "deployer", "--stack", "shop")
+
+        def ssh(words, status=0):
+            return ci.ssh("compose -p shop --project-archive - " + words, status,
+                          tar({"compose.yaml": json.dumps(project)}))
+
+        ci.swarm("image", "load", stdin=image(project["services"]["web"]["image"], "2"))
+        project["services"]["web"]["environment"] = ["V=2"]
+        check_in("2 2", ssh("run --rm --entrypoint sh web -c 'echo $V $(cat /version)'"))
+        check_in("may not change", ssh("run --rm --cap-add SYS_ADMIN web true", 1))
+        check_in("may not change", ssh("run --rm -v /etc:/etc2 web true", 1))
+        ssh("up -d")
+        check_in("2", ci.ssh("compose -p shop exec web cat /version"))
+        for words in "ps", "logs", "top", "images", "restart", "stop -t 1", "start", "kill":
+            ci.ssh("compose -p shop " + words)
+        for words in "down", "down web", "rm -sf":
+            ci.ssh("compose -p shop " + words, 1)
+        check_in("shop_web", m.swarm("service", "ls"))
