@@ -205,12 +205,13 @@ helps() {
 	done
 }
 
-# The files, functions and types that man/internals names exist.
+# The files, functions, types and test stages that man/internals names exist.
 named() {
 	is_read internals || return
 	find swarm.c core exec man net store test -type f >"$tmp/files"
 	find core exec net store test -name '*.[ch]' -exec cat {} + |
 		tr -cs 'A-Za-z0-9_' '\n' | sort -u >"$tmp/words"
+	tr -cs 'a-z0-9-' '\n' <test/harness/suites.py >>"$tmp/words"
 	grep -hv '^```' "$man"/internals/*.md | grep -o '`[^`]*`' | tr -d '`' |
 		sed -E 's/^(struct|enum) //; s/\(\)$//; s,/$,,' |
 		grep -Ex '[A-Za-z][A-Za-z0-9_./*-]*' | grep -Ev '^(ROOT|RUN)' |
