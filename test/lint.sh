@@ -149,7 +149,7 @@ allow=' abort calloc free malloc realloc memchr memcmp memcpy memmove memset
  __snprintf_chk __vsnprintf_chk __memcpy_chk __memmove_chk __memset_chk
  __strncat_chk __strcat_chk __strcpy_chk __popcountdi2 ceil floor fabs fmod
  _GLOBAL_OFFSET_TABLE_ check_failed fatal
- regcomp regexec regfree '
+ regcomp regexec regfree htonl htons ntohl ntohs '
 core_objects=$(find "$B/core" -name '*.o' 2>/dev/null | while read -r o; do
 	c=${o#"$B/"}
 	[ ! -e "${c%.o}.c" ] || echo "$o" # else a file that was removed
