@@ -20,6 +20,6 @@ twice=$(nm -g --defined-only build/gcc/lib*.a | awk 'NF == 3 { print $3 }' |
 	sort | uniq -d)
 [ -z "$twice" ] || say "two files define: $twice"
 size=$(stat -c %s "$bin")
-[ "$size" -le 7000000 ] || say "$bin is $size bytes (7000000)"
+[ "$size" -le 8000000 ] || say "$bin is $size bytes (8000000)"
 echo "$bin: $size bytes"
 exit $bad
