@@ -212,6 +212,9 @@ named() {
 	find core exec net store test -name '*.[ch]' -exec cat {} + |
 		tr -cs 'A-Za-z0-9_' '\n' | sort -u >"$tmp/words"
 	tr -cs 'a-z0-9-' '\n' <test/harness/suites.py >>"$tmp/words"
+	# The variables, functions and paths of the test runners.
+	cat test/run test/harness/*.py test/host/node.py |
+		grep -oE '[A-Za-z0-9_]+|build/[a-z-]+' >>"$tmp/words"
 	grep -hv '^```' "$man"/internals/*.md | grep -o '`[^`]*`' | tr -d '`' |
 		sed -E 's/^(struct|enum) //; s/\(\)$//; s,/$,,' |
 		grep -Ex '[A-Za-z][A-Za-z0-9_./*-]*' | grep -Ev '^(ROOT|RUN)' |
