@@ -89,6 +89,16 @@ same() {
 		-e 's/[A-Z][a-z]{2} [ 0-9]{2} [0-9]{2}:[0-9]{2}/DATE/'
 }
 
+# Applies the two deliberate differences to the outputs of a kind. In our own
+# /etc/hosts, "localhost" is not a name of ::1. We mask /proc/interrupts, as
+# current releases of Docker do, but older ones do not.
+accept_deliberate() {
+	[ "$1" = host ] ||
+		sed -i 's/^::1\tlocalhost ip6-/::1\tip6-/' "$w/docker.$1"
+	grep -q '^/null /proc/interrupts ' "$w/docker.$1" ||
+		sed -i '\,^/null /proc/interrupts ,d' "$w/ours.$1"
+}
+
 rich="-m 64m --cpus 0.5 --pids-limit 50 --ulimit nofile=100:200
 	--sysctl net.core.somaxconn=99 --oom-score-adj 77 --read-only
 	--tmpfs /t1 --mount type=tmpfs,dst=/t2,tmpfs-size=1m,tmpfs-mode=0700
@@ -106,6 +116,7 @@ compare() {
 		>"$w/docker.$kind" || :
 	"$show" "$root" "$(command -v runc)" "$w/ours" "$kind" "$look" \
 		"$w/config.$kind" | jq -j .log | same >"$w/ours.$kind"
+	accept_deliberate "$kind"
 	echo "# $kind: $(wc -l <"$w/docker.$kind") lines"
 	diff -u "$w/docker.$kind" "$w/ours.$kind" || failed=1
 }

@@ -140,8 +140,7 @@ T(only_the_ingress_network_has_ipv6)
 	want_task();
 	make();
 	OK(holds(0, HAS_IPV6));
-	/* "localhost" has no IPv6 address. */
-	OK(holds(0, INSIDE "ip -6 addr show dev lo | grep -c ::1 | grep -q 0"));
+	OK(holds(0, INSIDE "ip -6 addr show dev lo | grep -q ' ::1/128'"));
 	run(INSIDE "nft flush ruleset");
 	OK(holds(MEND_MS, HAS_IPV6));
 	end_world();
