@@ -80,8 +80,8 @@ def test_a_project_from_another_computer():
         compose(p, "cp", "page", "db:/d/page")
         check(compose(p, "exec", "db", "cat", "/d/page") == "home", "the file is missing")
         write(p, db={**db, "environment": ["NEW=yes"]})
-        check(compose(p, "run", "--rm", "--entrypoint", "sh", "db", "-c", "cat /d/page; echo $NEW")
-              == "homeyes\n", "the run has the deployed settings")
+        said = compose(p, "run", "--rm", "--entrypoint", "sh", "db", "-c", "cat /d/page; echo $NEW")
+        check(said.splitlines()[-1:] == ["homeyes"], said)  # a slow start prints its progress first
         check_in("sleep 1000", compose(p, "top"))
         check(compose(p, "volumes", "-q") == "shop_data\n", compose(p, "volumes"))
         compose(p, "kill")
