@@ -155,8 +155,7 @@ cmd_recover(struct cli *cli, const struct parsed *p)
 
 const struct command recover_commands[] = {
 	{ "service recover", NULL, "[OPTIONS] SERVICE [DIRECTORY]",
-	  "List or copy the files that replaced containers had outside of "
-	  "volumes",
+	  "Recover files that replaced containers had outside of volumes",
 	  "swarm service recover shop_web ./recovered",
 	  FLAGS(FLAG("task", 0, FLAG_STRING,
 		     "ID of the task whose files are copied"),
