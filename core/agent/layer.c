@@ -19,6 +19,13 @@ may_have_layer(const struct local_task *lt, const struct local_task *other)
 	       (other->r.phase != PHASE_REMOVING || other->spares_layer);
 }
 
+/* The order to stop such a task may arrive after its successor. */
+static bool
+uses_layer(const struct local_task *lt)
+{
+	return local_task_is_live(lt) || lt->r.phase == PHASE_REMOVING;
+}
+
 const char *
 layer_wait(const struct agent *a, const struct local_task *lt,
 	   struct arena *arena)
@@ -26,8 +33,7 @@ layer_wait(const struct agent *a, const struct local_task *lt,
 	for (size_t i = 0; i < a->count && !str_empty(lt->task->origin); i++) {
 		const struct local_task *other = a->tasks[i];
 
-		if (may_have_layer(lt, other) && life_is_unwanted(a, other) &&
-		    other->r.phase != PHASE_ENDED)
+		if (may_have_layer(lt, other) && uses_layer(other))
 			return arena_printf(arena, "waiting for %s to stop",
 					    str_or(other->r.name, other->id));
 	}
@@ -44,7 +50,7 @@ layer_order(struct agent *a, const struct local_task *lt,
 		const struct local_task *other = a->tasks[i];
 		const char *image = other->r.image ? other->r.image->id : NULL;
 
-		if (may_have_layer(lt, other) && other->r.phase == PHASE_ENDED)
+		if (may_have_layer(lt, other) && !uses_layer(other))
 			o->earlier = kvs_with(
 				&o->earlier, arena,
 				arena_strdup(arena, other->id),

@@ -31,6 +31,23 @@ T(the_next_task_waits_for_the_last_one_and_takes_its_layer)
 	fini(&h);
 }
 
+T(the_next_task_may_arrive_before_the_order_to_stop_the_last_one)
+{
+	struct task *next = compose_task("t2");
+
+	init(&h);
+	h.task = compose_task("t1");
+	run(&h, h.task);
+	next->origin = "t1";
+	assign(&h, next);
+	OK(order(&h, RUNNER_PREPARE) == NULL);
+	desire(&h, h.task, TASK_SHUTDOWN);
+	exits(&h, "t1", 0);
+	EQ_STR(order(&h, RUNNER_PREPARE)->earlier, "t1");
+	object_unref(next);
+	fini(&h);
+}
+
 T(a_layer_that_is_being_deleted_is_not_taken)
 {
 	struct task *next = compose_task("t2");
