@@ -300,6 +300,24 @@ gate_lets_prepare(struct agent *a, struct local_task *lt)
 	return false;
 }
 
+/* A task may be prepared on a copy without a mark, before the managers have
+ * taken that copy for another volume. */
+static struct wait
+check_marks(const struct agent *a, const struct task *t, struct arena *arena)
+{
+	for (uint32_t i = 0; a->gate != NULL && i < t->holds.count; i++) {
+		const struct hold *h = &t->holds.v[i];
+		const struct volume_fact *f = volume_report_live(
+			&a->gate->report, str_or(h->name, ""));
+
+		if (f != NULL && !str_empty(h->id) &&
+		    (str_empty(f->id) ? gets_other_mark(a->gate, h)
+				      : !str_eq(f->id, h->id)))
+			return wrong_copy(a, h, f, arena);
+	}
+	return (struct wait){ 0 };
+}
+
 /* ---- one writer ---------------------------------------------------------- */
 
 /* A service that was removed and created again has the same name. */
@@ -324,7 +342,10 @@ gate_lets_start(struct agent *a, struct local_task *lt)
 	const char *unleased = writers_lacks_lease(a, lt);
 	const char *unadopted = unnamed_awaited(a, lt, &arena);
 	const struct task *t = lt->task;
+	const struct wait wrong = check_marks(a, t, &arena);
 
+	if (wrong.text != NULL)
+		return say(a, lt, TASK_READY, wrong);
 	if (unadopted != NULL)
 		return say(a, lt, TASK_READY,
 			   (struct wait){
