@@ -5,6 +5,9 @@
  * A stored value stands in for a missing env file, and for nothing else: if the
  * file exists or the value came from the shell, an unset variable is gone,
  * unless the user asks to keep it.
+ *
+ * Release 0.5.0 also reused values from the shell. Without an env file, its
+ * features still do: "swarm up", and "stack deploy" of a protected stack.
  */
 #ifndef CORE_COMPOSE_LOAD_KEPT_H
 #define CORE_COMPOSE_LOAD_KEPT_H

@@ -401,6 +401,7 @@ read_flags(const struct parsed *p, struct arena *a, struct compose_input *in,
 			flag_given(p, "from-docker");
 	}
 	in->declared_jobs_only = stack_options(p)->is_compose;
+	in->may_reuse_shell = !stack_options(p)->is_compose;
 	read_level_flags(p, a, in);
 	if (in->stack != NULL && stack_check_name(in->stack, e) < 0)
 		return -EINVAL;

@@ -151,3 +151,9 @@ def test_a_stored_variable_only_stands_in_for_a_missing_file():
         check_in("ONCE=1", a.env())
         a.run("up -q --accept value:ONCE")
         check("ONCE=1" not in a.env(), a.env())
+
+        os.remove(a.dir + "/.env")
+        a.run("up -q", ONCE=2)
+        check_in("keep their deployed values", a.run("up -q"))
+        check_in("ONCE=2", a.env())
+        check_in("--keep-variable ONCE", a.run("compose up -d", 1))
