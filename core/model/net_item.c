@@ -405,7 +405,7 @@ hostname_of(const struct task *t, struct arena *a)
 
 	if (task_is_one_off(t))
 		return NULL;
-	if (str_empty(name))
+	if (name == NULL || *name == '\0')
 		return str_or(t->hostname, NULL);
 	if (strchr(name, '{') == NULL)
 		return name;
