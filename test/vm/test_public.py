@@ -1,6 +1,10 @@
 """Hosts with only public addresses, at a provider that carries no ESP: nothing
 that tasks, the routing mesh or the proxies send is readable between them."""
 import contextlib
+import ctypes
+import fcntl
+import socket
+import struct
 
 import net
 import wire
@@ -11,6 +15,15 @@ from provider import block, go_public
 from test_encrypted import WORD, Asker
 
 NO_ESP = "ip protocol esp"
+
+
+def copy_frames(h):
+    """Turns scatter-gather off on the link to a host, which then gets a copy of each
+    frame. Otherwise it could decrypt pages that the capture still shares."""
+    set_sg, siocethtool = ctypes.create_string_buffer(struct.pack("II", 0x19, 0)), 0x8946
+    with socket.socket() as s:
+        fcntl.ioctl(s, siocethtool, struct.pack(
+            "16sP16x", f"sw-{h.name}".encode(), ctypes.addressof(set_sg)))
 
 
 def between(hosts):
@@ -42,6 +55,7 @@ def readable(c, asker):
         wait_for("the mesh reaches both hosts", both_answer)
         for _ in range(5):
             asker.goes_on("the capture began")
+    print("# readable frames:", words.frames[:2], visits.frames[:2], flush=True)
     return words.count, visits.count
 
 
@@ -53,6 +67,8 @@ def test_traffic_between_public_addresses_is_encrypted():
     with Cluster() as c:
         m, w = c.host(), c.host()
         go_public(c.hosts)
+        for h in c.hosts:
+            copy_frames(h)
         block(NO_ESP)
         m.init("--encryption", "auto", "--node-grace", "1m")
         net.overlay(m, "app")

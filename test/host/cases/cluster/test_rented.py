@@ -65,8 +65,9 @@ def test_plain_iptables_is_opened_for_good():
 @long
 def test_ready_means_that_each_pair_has_passed():
     with rented("ab") as (laptop, a, b):
-        said = laptop.type(INIT + "a")
-        check(("its kernel has no IPsec" in said) != has_esp(), said)
+        if not has_esp():
+            check_reason(laptop.type(INIT + "a --encryption auto", 1), "a", "has no IPsec")
+        laptop.type(INIT + "a")
         for blocked, why in (("tcp dport 2377", "cannot connect"),
                              ("udp dport { 4789, 4790 }", "failed the test")):
             block(blocked)
@@ -78,7 +79,7 @@ def test_ready_means_that_each_pair_has_passed():
         block()
         said = laptop.type("swarm node add b")
         check_in("b  ready (nothing changed)", said)
-        check_in("is encrypted" if has_esp() else EXPOSED, said)
+        check_in(EXPOSED, said)
 
 
 @long
