@@ -14,7 +14,6 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/model/reason/old.h"
-#include "core/codec/strings.h"
 #include "core/proxy/config.h"
 #include "core/proxy/gates.h"
 #include "core/proxy/traffic.h"

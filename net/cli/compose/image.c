@@ -126,7 +126,8 @@ push(struct verb *v, const struct strings *services)
 		    strings_has(&done, image))
 			continue;
 		strings_add(&done, &v->cli->arena, image);
-		rc = transfer(v, "image push", image) ?: rc;
+		if (transfer(v, "image push", image) != CLI_OK)
+			rc = CLI_FAILED;
 	}
 	return rc;
 }

@@ -50,7 +50,8 @@ play(const struct story *x, enum watch_verdict *ret)
 				  0, now_ms += 10000);
 	route_watch_set(&w, true);
 	for (int s = -REPLACE_S;; s++) {
-		const struct rate r = s < 0	       ? (struct rate){ 0 }
+		const struct rate none = { 0 };
+		const struct rate r = s < 0	       ? none
 				      : s < x->first_s ? x->first
 						       : x->then;
 		struct route_watch sum = { 0 };
