@@ -182,10 +182,17 @@ last_failure(const struct trial *t, const struct service *s)
 	const struct task_span all =
 		state_tasks_of_service(t->env->state, s->head.id);
 	const struct task *ret = NULL;
+	struct update_failure f = { 0 };
 
+	(void)update_failure_of(s, t->a, &f); /* or no task is named */
 	for (size_t i = 0; i < all.count; i++) {
 		const struct task *k = all.v[i];
 
+		/* Its replacements are marked, too, but may have no log yet. */
+		if (str_eq(k->head.id, f.task_id) &&
+		    k->head.created_at >= t->e->changed_at &&
+		    (update_is_paused(s) || update_was_undone(s)))
+			return k;
 		if (k->status.applied_at < t->e->changed_at ||
 		    (!k->update_failed && k->status.state != TASK_FAILED &&
 		     k->status.state != TASK_REJECTED))
