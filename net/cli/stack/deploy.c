@@ -170,6 +170,11 @@ stack_send(struct cli *cli, const struct parsed *p, struct stack_files *f,
 
 	if (flag_bool(p, "with-registry-auth") || stack_options(p)->sends_login)
 		add_logins(&f->stack, &a);
+	/* Scripts for "stack deploy" count the entries of the history. */
+	for (uint32_t i = 0; i < f->stack.services.count; i++)
+		f->stack.services.v[i].rolls_back &=
+			stack_options(p)->is_project ||
+			protect_is_on(&f->stack.services.v[i].spec.labels);
 	buf_clear(ret_body);
 	r = send_stack(cli, p, f, dry_run, ret_body, e);
 	if (r < 0)
