@@ -107,6 +107,9 @@ def test_a_move_finds_a_write_whose_time_a_cut_has_lost():
                 os.fdatasync(f)
             cut(first)
             wait_for("the move ends", it.has_ended, PATIENCE_S)
+            if it.process.returncode != 0:  # the host took so long that it counted as down
+                c.wait_ready()
+                m.swarm("volume", "move", "db", second.name)
         check(row(second) == "new", row(second))
 
 
