@@ -126,7 +126,7 @@ fi
 helps
 has service ''
 is service serv
-is 'create inspect logs ls ps rebalance rm rollback run runs scale update usage' service ''
+is 'create inspect logs ls ps rebalance recover rm rollback run runs scale update usage' service ''
 is 'create' service cr
 is '--pretty' service inspect --pr
 is '--update-delay --update-failure-action --update-max-failure-ratio --update-monitor --update-order --update-parallelism' service create --update-
