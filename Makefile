@@ -1,5 +1,5 @@
 # make            ./swarm: one static binary
-# make demo       a cluster of five hosts on this machine (as root)
+# make demo       a failover on three simulated hosts (as root)
 # make check      the quick tests of what was changed
 # make test       the tests that each change must pass (all of them as root)
 # make test-long  the long regression tests, with fixed seeds
