@@ -65,8 +65,8 @@ struct loop {
 _Noreturn void
 check_failed(const char *file, int line, const char *what)
 {
-	fprintf(stderr, "swarm: bug at %s:%d: %s does not hold\n", file, line,
-		what);
+	fprintf(stderr, "swarm: bug at %s:%d: assertion failed: %s\n", file,
+		line, what);
 	abort();
 }
 

@@ -342,8 +342,8 @@ judge(int status, const char *dir, struct err *e)
 			       "too little memory; free some and start again",
 			       dir);
 	return err_set(e, -EIO,
-		       "%s/data.mdb is damaged; put it back from a backup, or "
-		       "move %s away to start anew",
+		       "%s/data.mdb is damaged; restore it from a backup, or "
+		       "move %s away to start from scratch",
 		       dir, dir);
 }
 
@@ -478,8 +478,8 @@ store_env_open(struct store *s, struct err *e)
 	if (r == MDB_CORRUPTED)
 		return err_set(e, -EIO,
 			       "%s/data.mdb is damaged: a table is missing; "
-			       "put it back from a backup, or move %s away to "
-			       "start anew",
+			       "restore it from a backup, or move %s away to "
+			       "start from scratch",
 			       s->dir, s->dir);
 	return env_error(s, r, "open", e);
 }
@@ -515,8 +515,8 @@ damaged(const struct store *s, const char *table, const char *key,
 
 	memcpy(reason, e->msg, sizeof(reason));
 	return err_set(e, -EIO,
-		       "%s/data.mdb is damaged at %s %s: %.100s; put it back "
-		       "from a backup, or move %s away to start anew",
+		       "%s/data.mdb is damaged at %s %s: %.100s; restore it "
+		       "from a backup, or move %s away to start from scratch",
 		       s->dir, table, key, reason, s->dir);
 }
 
@@ -591,8 +591,8 @@ read_tail(struct store *s, MDB_txn *txn, struct stored *ret, struct err *e)
 	if (r == -ENOENT)
 		return err_set(e, -EIO,
 			       "%s/tail is missing: it holds the last changes; "
-			       "put it back from a backup, or move %s away to "
-			       "start anew",
+			       "restore it from a backup, or move %s away to "
+			       "start from scratch",
 			       s->dir, s->dir);
 	if (r == 0 && s->tail != NULL && tail_used(s->tail) > 0) {
 		r = store_put_fold(s, txn, &s->fold);

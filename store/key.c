@@ -126,7 +126,7 @@ pack(const struct store_keys *k, struct buf *out)
 static int
 damaged(struct err *e, const char *path)
 {
-	return err_set(e, -EIO, "%s is damaged; put it back from a backup",
+	return err_set(e, -EIO, "%s is damaged; restore it from a backup",
 		       path);
 }
 

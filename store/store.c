@@ -15,8 +15,8 @@ key_is_missing(const struct store *s, struct err *e)
 {
 	return err_set(e, -EIO,
 		       "%s/key is missing: without it nothing in data.mdb can "
-		       "be read; put it back from a backup, or move %s away "
-		       "to start anew",
+		       "be read; restore it from a backup, or move %s away to "
+		       "start from scratch",
 		       s->dir, s->dir);
 }
 

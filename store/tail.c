@@ -336,8 +336,8 @@ damaged(const struct tail *t, uint64_t seq, struct err *e)
 {
 	return err_set(e, -EIO,
 		       "%s is damaged at record %llu, or is not of this "
-		       "data.mdb; put both back from one backup, or move their "
-		       "directory away to start anew",
+		       "data.mdb; restore both from one backup, or move their "
+		       "directory away to start from scratch",
 		       t->path, (unsigned long long)seq);
 }
 
@@ -387,7 +387,7 @@ read_size(struct tail *t, struct err *e)
 	if (t->size == 0 || t->size > TAIL_SIZE_MAX)
 		return err_set(e, -EIO,
 			       "%s is damaged: its size of %zu bytes is "
-			       "invalid; put it back from a backup",
+			       "invalid; restore it from a backup",
 			       t->path, (size_t)st.st_size);
 	return 0;
 }

@@ -61,13 +61,12 @@ fold_record(struct store *s, uint64_t seq, size_t *at, struct err *e)
 		if (r == 0)
 			r = fold_add(&s->fold, &plain, &why);
 		if (r < 0)
-			r = err_set(
-				e, r,
-				"%s/tail is damaged at record %llu: %.100s; "
-				"put it back from a backup, or move %s away "
-				"to start anew",
-				s->dir, (unsigned long long)seq, why.msg,
-				s->dir);
+			r = err_set(e, r,
+				    "%s/tail is damaged at record %llu: "
+				    "%.100s; restore it from a backup, or move "
+				    "%s away to start from scratch",
+				    s->dir, (unsigned long long)seq, why.msg,
+				    s->dir);
 	}
 	buf_fini(&sealed);
 	store_buf_wipe(&plain);

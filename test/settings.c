@@ -48,11 +48,12 @@ put_setting(const struct setting *s)
 	if (s->fallback != NULL)
 		printf("Default:\n.Li %s .\n", s->fallback);
 	if (s->needs != NULL)
-		printf("Needs\n.Li %s .\n", s->needs);
+		printf("Requires\n.Li %s .\n", s->needs);
 	if (s->also & OF_SERVICE)
-		puts("A service may set it for its volumes and folders.");
+		puts("A service can override it for its volumes and bind "
+		     "mounts.");
 	if (s->also & OF_VOLUME)
-		puts("A volume may set it for itself.");
+		puts("A volume can override it.");
 }
 
 static void

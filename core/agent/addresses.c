@@ -265,7 +265,7 @@ addresses_taken_port(struct agent *a, struct local_task *lt)
 		if (owner != NULL)
 			return arena_printf(
 				&lt->arena,
-				"port %llu/%s is already allocated: %s has it",
+				"port %llu/%s is already allocated to %s",
 				(unsigned long long)p->published_port,
 				enum_name(&port_protocol_names,
 					  port_protocol(p)),

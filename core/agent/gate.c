@@ -94,19 +94,18 @@ wrong_copy(const struct agent *a, const struct hold *h,
 
 	if (f == NULL)
 		return (struct wait){
-			arena_printf(
-				arena,
-				"volume %s is missing on %s: mount its disk, "
-				"restore it, or "
-				"go on with an empty one by \"swarm volume "
-				"abandon %s --on %s\"",
-				h->name, host, h->name, host),
+			arena_printf(arena,
+				     "volume %s is missing on %s: mount its "
+				     "disk, restore it, or continue with an "
+				     "empty volume by running \"swarm volume "
+				     "abandon %s --on %s\"",
+				     h->name, host, h->name, host),
 			true
 		};
 	return (struct wait){
 		arena_printf(arena,
-			     "volume %s on %s is not the one that the service "
-			     "has used: to use it nevertheless, \"swarm volume "
+			     "volume %s on %s is not the copy that the service "
+			     "last used: to use it anyway, run \"swarm volume "
 			     "promote %s --on %s\"",
 			     h->name, host, h->name, host),
 		true
@@ -231,7 +230,7 @@ check_lineage(const struct agent *a, const struct hold *h, struct arena *arena)
 		return (struct wait){ .text = arena_printf(
 					      arena,
 					      "waiting for the managers to "
-					      "confirm the data in %s",
+					      "verify the data in %s",
 					      name) };
 	if (s == STANDING_GOOD)
 		return (struct wait){ 0 };

@@ -534,12 +534,12 @@ lacks(struct agent *a, struct local_task *lt, const struct runner_report *r)
 		      str_empty(host) ? "" : " on ", str_or(host, ""),
 		      *lt->pull_error != '\0' ? ": " : "", lt->pull_error);
 	if (r->files.count > 0)
-		(void)err_set(
-			&e, -ENOENT,
-			"files of the project have not arrived on %s; if no "
-			"host has them, deploy again from its folder: %s",
-			str_or(host, "this host"),
-			str_or(lt->pull_error, r->files.v[0]));
+		(void)err_set(&e, -ENOENT,
+			      "the project's files are not available on %s; if "
+			      "no host has them, deploy again from the project "
+			      "directory: %s",
+			      str_or(host, "this host"),
+			      str_or(lt->pull_error, r->files.v[0]));
 	fail_and_stop(a, lt, e.msg);
 }
 

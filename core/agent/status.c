@@ -151,8 +151,8 @@ status_end(struct agent *a, struct local_task *lt)
 
 	if (lt->is_evicted) {
 		status_fail(a, lt,
-			    "evicted: its files outside of volumes were "
-			    "filling a disk that other stacks need");
+			    "evicted: files in its writable layer were filling "
+			    "a disk that other stacks need");
 		return;
 	}
 	if (lt->r.container.exit_code != 0 || lt->r.unhealthy) {

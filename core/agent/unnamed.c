@@ -77,10 +77,11 @@ unnamed_refusal(const struct local_task *lt, struct arena *a)
 		if (!strings_has(&lt->r.status.unnamed, path))
 			return arena_printf(
 				a,
-				"it would start without its data at %s, where "
-				"its image and file no longer have a "
-				"volume: add that path to its \"volumes:\", or "
-				"leave the data behind by " LABEL_EPHEMERAL
+				"it would start without its data at %s, "
+				"because neither the image nor the compose "
+				"file declares a volume there now: add that "
+				"path to \"volumes:\", or discard the data by "
+				"setting " LABEL_EPHEMERAL
 				"=%s in deploy.labels",
 				path, path);
 	}

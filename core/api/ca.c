@@ -148,8 +148,8 @@ control_token_create(struct control *c)
 		object_unref(to);
 		control_error(
 			c->ret, 409,
-			"%d limited join tokens are in force: \"docker swarm "
-			"join-token --rotate\" ends those of a role",
+			"%d temporary join tokens are already active: \"docker "
+			"swarm join-token --rotate\" revokes those of one role",
 			GRANTS_MAX);
 		return;
 	}

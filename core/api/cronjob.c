@@ -112,7 +112,7 @@ cronjob_convert(struct service_spec *spec, struct arena *a, struct err *e)
 	    job->total_completions.v == 0)
 		return err_set(e, -EINVAL,
 			       "invalid value \"%.40s\" of the label " REPLICAS
-			       ": want a number from 1 on",
+			       ": want a number of 1 or more",
 			       replicas);
 	job->total_completions.set = true;
 	job->max_concurrent = job->total_completions;

@@ -56,10 +56,10 @@ reason(const struct state *s, const struct task *old, const struct task *t,
 	    !model_equal(&task_spec_type, &old->spec, &t->spec))
 		return "the service was updated";
 	if (restart_ended_by_itself(old))
-		return str_empty(old->status.err) ? "it had ended"
+		return str_empty(old->status.err) ? "it had exited"
 						  : old->status.err;
 	if (!str_empty(old->owner_id) && old->follows_data)
-		return "it follows the task whose network it uses";
+		return "the task whose network it shares was replaced";
 	if (old->status.state == TASK_SHUTDOWN &&
 	    task_status_is_restart(&old->status))
 		return "a user restarted it";
@@ -68,14 +68,14 @@ reason(const struct state *s, const struct task *old, const struct task *t,
 	if (n == NULL)
 		return "its node was removed";
 	if (old->follows_data && n->spec.availability != NODE_DRAIN)
-		return "it follows its data";
+		return "its data moved to another node";
 	if (n->spec.availability == NODE_DRAIN)
 		return arena_printf(a, "node %s is drained",
 				    host_name(s, old->node_id));
 	if (n->status.state == NODE_DOWN)
 		return arena_printf(a, "node %s is down",
 				    host_name(s, old->node_id));
-	return "the service's tasks are distributed anew";
+	return "the service's tasks were rebalanced";
 }
 
 static void

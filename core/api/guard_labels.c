@@ -58,15 +58,16 @@ check_label(const struct service_spec *spec, const struct kv *label,
 	if (value == NULL || !str_eq(value, label->value))
 		return err_set(
 			e, -EINVAL,
-			"the label %.80s would limit nothing: set %.80s on %s",
+			"the label %.80s would not restrict access here: set "
+			"%.80s on %s",
 			label->key, meant, places[g->place]);
 	if (str_eq(label->key, LABEL_SOCKET) && place == g->place &&
 	    !str_eq(value, SOCKET_READ) && !str_eq(value, SOCKET_OWN) &&
 	    !str_eq(value, SOCKET_DOCKER))
 		return err_set(e, -EINVAL,
 			       "the label " LABEL_SOCKET
-			       " would limit nothing with this value: "
-			       "write " SOCKET_READ
+			       " would not restrict access with this value: "
+			       "use " SOCKET_READ
 			       ", or for full access " SOCKET_OWN
 			       " or " SOCKET_DOCKER);
 	return 0;

@@ -196,8 +196,8 @@ spec_is_fine(struct control *c, const struct node_object *n,
 	}
 	if (witness_is(spec) && spec->availability != NODE_DRAIN) {
 		control_error(c->ret, 400,
-			      "a witness stays drained: to give it tasks, "
-			      "first remove its label " LABEL_WITNESS);
+			      "a witness must stay drained: to run tasks on "
+			      "it, first remove its label " LABEL_WITNESS);
 		return false;
 	}
 	if (spec->role == n->spec.role)

@@ -133,8 +133,8 @@ may_add(struct control *c, const struct service_spec *spec)
 	if (str_empty(spec->name) ||
 	    str_empty(kvs_get(&spec->labels, STACK_LABEL)))
 		return control_refuse(c, 400,
-				      "a one-off task needs the name of a "
-				      "service, and the label " STACK_LABEL);
+				      "a one-off task needs a service name and "
+				      "the label " STACK_LABEL);
 	return true;
 }
 

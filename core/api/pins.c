@@ -168,9 +168,9 @@ pins_check_unknown(const struct control_env *env, const struct service *from,
 			  : !image_gc_is_listed(m, tag)))
 		return 0;
 	return err_set(e, -EAGAIN,
-		       "which version %.*s means now is unknown: %.230s; try "
-		       "again, or use the version that the cluster has, by "
-		       "--resolve-image never",
+		       "cannot resolve the current version of %.*s: %.230s; "
+		       "try again, or pass --resolve-image never to use the "
+		       "version that the cluster already has",
 		       (int)strcspn(image, "@"), image, why);
 }
 
@@ -224,9 +224,9 @@ pins_doubt_of_workers(const struct control *c, const char *image,
 		"%.*s was loaded on %s, and %s: load it on a manager, and "
 		"remove other versions from workers by \"swarm image rm\"",
 		(int)strcspn(image, "@"), image, name_list_text(&hosts, c->a),
-		digest != NULL
-			? "the cluster does not take that version from a worker"
-			: "these workers may run different versions");
+		digest != NULL ? "the cluster does not accept that version "
+				 "from a worker"
+			       : "these workers may run different versions");
 }
 
 bool

@@ -28,7 +28,7 @@ may_rebalance(struct control *c, const struct service *s)
 		return false;
 	}
 	if (state == UPDATE_UPDATING || state == UPDATE_ROLLBACK_STARTED)
-		what = "is in progress: wait for its end";
+		what = "is in progress: wait for it to finish";
 	else if ((state == UPDATE_PAUSED || state == UPDATE_ROLLBACK_PAUSED) &&
 		 s->moving.count == 0)
 		what = "is paused: update the service, or roll it back";

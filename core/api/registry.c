@@ -69,13 +69,13 @@ check_room(const struct state *s, const struct registry_login *to,
 	}
 	if (mirrors > MIRRORS_MAX)
 		return err_set(e, -ENOSPC,
-			       "a cluster has at most %d mirrors: remove one "
-			       "first",
+			       "a cluster can have at most %d mirrors: remove "
+			       "one first",
 			       MIRRORS_MAX);
 	if (ca_bytes > ALL_CAS_MAX)
 		return err_set(e, -ENOSPC,
-			       "the CAs of all registries have more than %d "
-			       "bytes: remove one first",
+			       "the CA certificates of all registries exceed "
+			       "%d bytes in total: remove one first",
 			       ALL_CAS_MAX);
 	return 0;
 }

@@ -61,9 +61,9 @@ reason_of(struct control *c, const struct service *s, const struct run *run)
 	const struct task *t;
 
 	if (run->result == RUN_SKIPPED)
-		return "the run before had not ended";
+		return "the previous run had not finished";
 	if (run->result == RUN_MISSED)
-		return "the cluster had no leader, or its clock was set";
+		return "the cluster had no leader, or the clock was changed";
 	t = run->result == RUN_RUNNING ? job_trouble(c->env->state, s) : NULL;
 	return t != NULL ? task_reason(t->status.err) : str_or(run->why, "");
 }
@@ -185,7 +185,7 @@ control_service_run(struct control *c)
 	has = schedule_of(&s->spec, &schedule);
 	if (s->job == NULL) {
 		control_error(c->ret, 409,
-			      "service %s is no job: \"swarm service update "
+			      "service %s is not a job: \"swarm service update "
 			      "--force %s\" restarts its tasks",
 			      s->spec.name, s->spec.name);
 		return;
@@ -196,7 +196,7 @@ control_service_run(struct control *c)
 	}
 	if (!may_start(c->env->state, s, has ? &schedule : NULL)) {
 		control_error(c->ret, 409,
-			      "job %s is running: wait until it has ended; "
+			      "job %s is running: wait for it to finish; "
 			      "\"swarm service ps %s\" shows its tasks",
 			      s->spec.name, s->spec.name);
 		return;

@@ -46,7 +46,7 @@ check_drivers(const char *word, const struct content_spec *spec, struct err *e)
 {
 	if (spec->driver != NULL)
 		return err_set(e, -EOPNOTSUPP,
-			       "--driver %s: %ss of external stores are not "
+			       "--driver %s: %ss from external stores are not "
 			       "supported",
 			       str_or(spec->driver->name, "\"\""), word);
 	if (spec->templating != NULL && !str_eq(spec->templating->name, GOLANG))
@@ -92,7 +92,7 @@ control_secret_check(const struct state *s, enum object_type type,
 	if (r == 0)
 		r = check_template(type, spec, e);
 	if (r == 0 && spec->labels.count > LABELS_MAX)
-		r = err_set(e, -EINVAL, "a %s can have %d labels", word,
+		r = err_set(e, -EINVAL, "a %s can have at most %d labels", word,
 			    LABELS_MAX);
 	return r == 0 ? upgrade_check(s, type, e) : r;
 }

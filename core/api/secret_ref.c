@@ -179,7 +179,7 @@ complete(const struct refs *k, struct err *e)
 	int r;
 
 	if (k->v.count > SERVICE_SECRETS_MAX)
-		return err_set(e, -EINVAL, "a service can have %d %ss",
+		return err_set(e, -EINVAL, "a service can have at most %d %ss",
 			       SERVICE_SECRETS_MAX, k->word);
 	r = check_exist(k, e);
 	for (uint32_t i = 0; i < k->v.count && r == 0; i++)

@@ -214,8 +214,8 @@ control_stopped_text(const struct service *s, struct arena *a)
 	const char *stack = str_or(kvs_get(&s->spec.labels, STACK_LABEL), "");
 
 	return arena_printf(a,
-			    "service %s is stopped, and does not run until: "
-			    "swarm stack start --stack %s %s",
+			    "service %s is stopped, and will not run until you "
+			    "start it: swarm stack start --stack %s %s",
 			    s->spec.name, stack, s->spec.name);
 }
 
@@ -243,13 +243,12 @@ answer_for(struct control *c, const char *id, const struct service_spec *spec)
 	if (doubt != NULL)
 		strings_add(&warnings, c->a, doubt);
 	if (id != NULL && check_tag(c, NULL, spec, &e) < 0)
-		strings_add(
-			&warnings, c->a,
-			arena_printf(c->a,
-				     "%s gets a version of its image that was "
-				     "pulled earlier, because its registry has "
-				     "not said which is the latest",
-				     spec->name));
+		strings_add(&warnings, c->a,
+			    arena_printf(c->a,
+					 "%s uses a previously pulled version "
+					 "of its image, because the registry "
+					 "did not report the latest version",
+					 spec->name));
 	if (s != NULL && s->stopped_at != 0)
 		strings_add(&warnings, c->a, control_stopped_text(s, c->a));
 	if (id == NULL && warnings.count == 0)
@@ -514,10 +513,11 @@ control_service_change(struct control *c, const struct service *s,
 	}
 	if (s->stopped_at != 0 &&
 	    str_empty(kvs_get(&spec->labels, STACK_LABEL))) {
-		control_error(c->ret, 409,
-			      "service %s is stopped, and could not be started "
-			      "outside of a stack: start it first",
-			      s->spec.name);
+		control_error(
+			c->ret, 409,
+			"service %s is stopped, and could not be started again "
+			"once it is outside of a stack: start it first",
+			s->spec.name);
 		return;
 	}
 	if (!choose_auth(c, s, &auth))

@@ -99,7 +99,7 @@ choose_name(struct control *c, const char *node_id, const char **ret)
 	}
 	if (is_name_of_task(c->env->state, name)) {
 		control_error(c->ret, 409,
-			      "Conflict. The container name \"/%s\" is that of "
+			      "Conflict. The container name \"/%s\" is used by "
 			      "a service's task: choose another one.",
 			      name);
 		return false;
@@ -239,8 +239,8 @@ has_room(struct control *c, const char *node_id)
 	if (count < SINGLES_MAX)
 		return true;
 	control_error(c->ret, 403,
-		      "this node already has %d containers without a service, "
-		      "which is the maximum: remove those that have ended",
+		      "this node already has %d standalone containers, which "
+		      "is the maximum: remove those that have exited",
 		      SINGLES_MAX);
 	return false;
 }

@@ -52,7 +52,7 @@ backup_pack(const struct backup_head *head, const struct state *s,
 		return 0;
 	return err_set(e, -EFBIG,
 		       "the cluster's state is larger than the %d MiB that a "
-		       "backup holds: remove unused configs and secrets",
+		       "backup can hold: remove unused configs and secrets",
 		       BACKUP_MIB_MAX);
 }
 
@@ -77,11 +77,11 @@ unpack(struct bytes rest, struct backup *b, struct err *e)
 	if (records_next(&rest, &r) <= 0 || r.kind != RECORDS_BACKUP ||
 	    model_unpack(&backup_head_type, r.body.p, r.body.len, &b->arena,
 			 &b->head, e) < 0)
-		return err_set(e, -EINVAL, "the backup's head is invalid");
+		return err_set(e, -EINVAL, "the backup's header is invalid");
 	if (b->head.needs > RELEASE_THIS)
 		return err_set(e, -EINVAL,
-			       "the backup needs a later release: install "
-			       "swarm %.40s, which wrote it",
+			       "the backup needs a newer version: install "
+			       "swarm %.40s, which created it",
 			       str_or(b->head.version, ""));
 	while (rest.len > 0)
 		if (records_next(&rest, &r) <= 0 || !records_load(b->state, &r))
@@ -162,10 +162,10 @@ hold_check(const struct state *s, struct control_reply *reply)
 			continue;
 		control_reply_fini(reply);
 		*reply = (struct control_reply){ 0 };
-		control_error(reply, 409,
-			      "the cluster is on hold since its restore, and "
-			      "starts or stops no task: first \"" HOLD_REMEDY
-			      "\"");
+		control_error(
+			reply, 409,
+			"the cluster is on hold after a restore, and does not "
+			"start or stop tasks: first run \"" HOLD_REMEDY "\"");
 		return;
 	}
 }

@@ -305,9 +305,10 @@ check_init(const struct init *i, struct err *e)
 		return r;
 	if (str_empty(i->restore) && i->cluster_spec.ca.external.count > 0 &&
 	    str_empty(i->cluster_spec.ca.external.v[0].ca_cert))
-		return err_set(e, -EINVAL,
-			       "a new cluster needs the root of its external "
-			       "CA: add cacert=FILE to --external-ca");
+		return err_set(
+			e, -EINVAL,
+			"a new cluster needs the root certificate of its "
+			"external CA: add cacert=FILE to --external-ca");
 	if (i->data_path_port != 0)
 		r = check_data_port(i->data_path_port, e);
 	return r < 0 ? r : check_pools(i, e);

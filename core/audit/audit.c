@@ -227,7 +227,7 @@ add_records(struct control *c)
 		audit_append(&all, &b.all.v[i], c->a);
 	}
 	if (state_count(c->env->state, OBJECT_AUDIT) >= PAGES_MAX) {
-		control_error(c->ret, 503, "the audit is full for now");
+		control_error(c->ret, 503, "the audit log is currently full");
 	} else if (all.count == 0 || !has_begun(c)) {
 		control_reply_text(c, "");
 	} else {
@@ -303,7 +303,7 @@ add_rows(struct listing *l, const struct audit_page *p)
 				.detail = arena_printf(
 					l->c->a,
 					"%llu earlier records of this user "
-					"were dropped for space",
+					"were dropped to save space",
 					(unsigned long long)p->dropped) });
 	for (uint32_t i = 0; i < all.count; i++)
 		add_row(l, p, &all.v[i]);
@@ -342,9 +342,9 @@ list_records(struct control *c)
 	if (!has_begun(c)) {
 		control_error(c->ret, 409,
 			      "nothing is recorded yet, so that this cluster "
-			      "can go back to its "
-			      "earlier release: the audit begins with the next "
-			      "user, or change of a stack");
+			      "can still be rolled back to its earlier "
+			      "version: the audit log starts when you add a "
+			      "user or change a stack");
 		return;
 	}
 	if (!control_filters(c, allowed, &l.filters) ||

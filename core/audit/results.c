@@ -219,9 +219,10 @@ enter_result(struct plan *p, const struct audit_page *page)
 		if (r->result == AUDIT_STARTED || result == AUDIT_FAILED)
 			r->result = result;
 		if (e != NULL && e->result == ENTRY_UNTRIED)
-			r->detail = arena_printf(&p->arena,
-						 "%s; stopped, so not tried",
-						 r->detail);
+			r->detail = arena_printf(
+				&p->arena,
+				"%s; not attempted, because it is stopped",
+				r->detail);
 	}
 	to = edits_change(&p->edits, page);
 	to->entry = NULL;

@@ -21,7 +21,7 @@
 
 #define BACKUP_NEVER INT64_MAX
 #define BACKUP_CANCELLED "a user cancelled it"
-#define BACKUP_NO_TARGET "the cluster has no target for backups"
+#define BACKUP_NO_TARGET "no backup target is configured"
 #define BACKUP_TARGET_REMEDY "swarm backup target set REPOSITORY"
 
 extern const struct feature backup_feature;

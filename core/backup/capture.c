@@ -71,8 +71,8 @@ find_hooked(struct job_turn *t, const char **ret_why)
 		    !is_named(t, x))
 			continue;
 		if (found != NULL && !str_eq(found->service_id, x->service_id))
-			*ret_why = "several services use the volume: name one "
-				   "by the label " LABEL_BACKUP_SERVICE;
+			*ret_why = "several services use the volume: choose "
+				   "one with the label " LABEL_BACKUP_SERVICE;
 		found = x;
 	}
 	return found;
@@ -220,11 +220,11 @@ await_stop(struct job_turn *t)
 		    (x->standalone != NULL && !has_process(x)))
 			continue;
 		if (x->slot == 0)
-			jobs_fail(
-				t,
-				"the mode stop cannot stop %s, which belongs "
-				"to no replicated service: use the mode pause",
-				task_name(x, t->a));
+			jobs_fail(t,
+				  "the backup mode \"stop\" cannot stop %s, "
+				  "which is not part of a replicated service: "
+				  "use the mode \"pause\"",
+				  task_name(x, t->a));
 		jobs_wait(t, "its tasks to stop", TASK_NS);
 		return;
 	}
@@ -265,8 +265,8 @@ await_copy(struct job_turn *t)
 		jobs_go_on(t);
 	else if (why != NULL)
 		jobs_fail(t,
-			  "cannot make a consistent copy: %s; the modes stop "
-			  "and live need none",
+			  "cannot make a consistent copy: %s; the modes "
+			  "\"stop\" and \"live\" do not need one",
 			  why);
 	else
 		jobs_wait(t, "a consistent copy", COPY_NS);

@@ -24,12 +24,13 @@ lacks_target(const struct audit *au, struct lack *ret)
 	if (t == NULL)
 		ret->text = BACKUP_NO_TARGET;
 	else if (t->read_only)
-		ret->text = "the cluster only reads its target for backups";
+		ret->text =
+			"the cluster has read-only access to its backup target";
 	else if (str_starts(str_or(t->repository, ""), "/"))
-		ret->text = "the target for backups is a directory of the "
-			    "hosts, and may be lost with them";
+		ret->text = "the backup target is a directory on the hosts, "
+			    "and may be lost with them";
 	else if (is_on_own_host(au, str_or(t->repository, "")))
-		ret->text = "the target for backups is in this cluster, and "
+		ret->text = "the backup target is inside this cluster, and "
 			    "would be lost with it";
 	ret->remedy = BACKUP_TARGET_REMEDY ", such as s3:https://HOST/BUCKET "
 					   "at another site";
@@ -64,7 +65,7 @@ lacks_backups(const struct audit *au, struct lack *ret)
 	}
 	if (unscheduled.count > 0) {
 		ret->text = arena_printf(
-			au->a, "%s no schedule for backups",
+			au->a, "%s no backup schedule",
 			checklist_subject(au, "volume", &unscheduled));
 		ret->remedy = "swarm update --backup-volumes @daily";
 		return true;

@@ -193,12 +193,13 @@ note_size(struct job_turn *t, uint64_t size, struct backup_evidence *known)
 		known->usual_bytes = size;
 	else if (!str_empty(t->j->result))
 		jobs_edit(t)->result = jobs_copy(
-			t,
-			arena_printf(
-				t->a,
-				"%s; WARNING: it %s: see \"swarm problems\"",
-				t->j->result,
-				size == 0 ? "is empty" : "has shrunk by half"));
+			t, arena_printf(
+				   t->a,
+				   "%s; WARNING: it %s: see \"swarm problems\"",
+				   t->j->result,
+				   size == 0 ? "is empty"
+					     : "is less than half its previous "
+					       "size"));
 }
 
 /* Only the node that has made a backup is sure to see the same directory. */

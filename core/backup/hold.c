@@ -49,11 +49,11 @@ node_outlook(const struct control *c, const void *object)
 	const struct node_object *n = object;
 
 	if (n->status.state != NODE_READY)
-		return "is away";
+		return "is unreachable";
 	if (n->head.created_at >= state_cluster(c->env->state)->held_since)
 		return "is new";
-	return "is back; it stops the tasks that are newer than the backup, "
-	       "and keeps their volumes";
+	return "is back; it will stop tasks that are newer than the backup, "
+	       "but keep their volumes";
 }
 
 static bool
@@ -120,7 +120,7 @@ task_outlook(const struct control *c, const struct service *s,
 				    host);
 	if (t->holds.count > 0)
 		return "starts when its data is restored";
-	return str_empty(t->node_id) ? "is still to be placed"
+	return str_empty(t->node_id) ? "is not scheduled yet"
 				     : "starts on another node";
 }
 
@@ -134,7 +134,7 @@ service_outlook(const struct control *c, const void *object)
 	const char *text = NULL;
 
 	if (mode_of(&s->spec) == MODE_GLOBAL)
-		return "runs on each node that suits it";
+		return "runs on every eligible node";
 	for (size_t i = 0; i < all.count; i++) {
 		const char *fate;
 
@@ -161,10 +161,10 @@ user_outlook(const struct control *c, const void *object)
 
 	if (user_has_expired(u, c->env->now.wall_ns))
 		return "has expired";
-	return arena_printf(
-		c->a,
-		"gets in as %s, already now; if it has left: swarm user rm %s",
-		enum_name(&user_role_names, u->role), u->name);
+	return arena_printf(c->a,
+			    "has %s access immediately; if this person has "
+			    "left: swarm user rm %s",
+			    enum_name(&user_role_names, u->role), u->name);
 }
 
 static void
@@ -195,22 +195,23 @@ series_outlook(const struct control *c, const struct backup_series *s)
 	time_format(until / NS_PER_S * NS_PER_S, when);
 	if (series_is_gone(&v, s) && until != 0 &&
 	    s->of.kind == BACKUP_OF_VOLUME)
-		text = arena_printf(c->a,
-				    "is restored from its last backup until %s",
-				    when);
+		text = arena_printf(
+			c->a, "is restored from its last backup before %s",
+			when);
 	else if (series_is_gone(&v, s) && series_is_unwanted(&v, s))
-		text = "waits for your choice of a backup, since the latest "
-		       "has what a user has undone";
+		text = "waits for you to choose a backup, because the latest "
+		       "one contains changes that were rolled back";
 	else if (series_is_gone(&v, s))
 		text = "is restored from its latest backup";
 	else if (s->of.kind == BACKUP_OF_IMAGE &&
 		 series_image_node(&v, s->of.name) == NULL)
-		text = "is NOT restored, since no backup has it: load it again";
+		text = "is NOT restored, because it was not backed up: load it "
+		       "again";
 	else if (series_is_left(&v, s))
 		text = arena_printf(
 			c->a,
-			"that of %s is NOT restored, since several hosts had "
-			"one: see \"swarm volume restore --help\"",
+			"the copy of %s is NOT restored, because several hosts "
+			"had one: see \"swarm volume restore --help\"",
 			str_or(s->hostname, "a lost node"));
 	homes_view_end(&v, NULL);
 	return text;

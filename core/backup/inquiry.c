@@ -59,8 +59,8 @@ void
 inquiry_watch(struct job_turn *t)
 {
 	if (plan_has_lasted(t->p, t->j->head.created_at, PATIENCE_NS))
-		jobs_fail(t, "the target has not answered in time, and is "
-			     "asked again before the next backup");
+		jobs_fail(t, "the backup target did not respond in time; it "
+			     "will be checked again before the next backup");
 }
 
 /* On a host that was installed anew, a folder begins another lineage without

@@ -65,7 +65,7 @@ jobs_wait(struct job_turn *t, const char *what, int64_t limit_ns)
 		jobs_edit(t)->phase_at = t->v->now.wall_ns;
 	} else if (limit_ns != 0 &&
 		   plan_has_lasted(t->p, t->j->phase_at, limit_ns)) {
-		jobs_fail(t, "it has waited for %s for %d minutes", what,
+		jobs_fail(t, "timed out waiting for %s after %d minutes", what,
 			  (int)(limit_ns / MINUTE_NS));
 	}
 }
@@ -221,7 +221,7 @@ obstacle(struct job_turn *t)
 		return NULL;
 	if (jobs_node_is_up(t->v, t->o->node_id) &&
 	    homes_report(t->v, t->o->node_id) == NULL)
-		return "its node to list its volumes";
+		return "its node to report its volumes";
 	if (t->o->state == VOLUME_ARRIVING && !homes_is_missing(t->v, t->o) &&
 	    jobs_node_is_up(t->v, t->o->node_id))
 		return TO_MOVE;
@@ -296,8 +296,8 @@ await_node(struct job_turn *t)
 	s = homes_edit(t->v, from);
 	s->failures = 1;
 	s->reason = reason_name(REASON_OTHER);
-	s->err = "no active node suits its services and lacks a volume of that "
-		 "name: join or label one";
+	s->err = "no active node can run its services and is free of a volume "
+		 "with that name: add or label a node";
 }
 
 static void
@@ -315,7 +315,8 @@ begin(struct job_turn *t)
 		jobs_fail(t, "its node is down or gone: see \"swarm node ls\"");
 	else if (upgrade_is_due(n) || (backup_has_options(&t->j->options) &&
 				       upgrade_is_older(n, RELEASE_0_4)))
-		jobs_fail(t, "node %s has an earlier release: upgrade it",
+		jobs_fail(t,
+			  "node %s runs an older version of swarm: upgrade it",
 			  node_name(n));
 	else
 		begin_on(t, n);

@@ -15,7 +15,7 @@
 static const char *
 remedy_of(const struct search *s, const struct backup_series *x)
 {
-	const char *first = x->failures > 0 ? "correct that, then: " : "";
+	const char *first = x->failures > 0 ? "fix the cause, then run: " : "";
 
 	if (backups_target(s->env->state) == NULL)
 		return BACKUP_TARGET_REMEDY;
@@ -68,10 +68,11 @@ find_backup_of_other_data(const struct search *s, const void *object,
 	if (x->scheduled_at == 0 || !series_is_of_other_data(s->homes, x) ||
 	    is_too_old(s, x))
 		return false;
-	ret->cause = arena_printf(s->a,
-				  "%s has returned to earlier data, which a "
-				  "restore of the cluster would not bring back",
-				  series_word(&x->of, s->a));
+	ret->cause = arena_printf(
+		s->a,
+		"%s was reverted to older data, which has not been backed up, "
+		"so a cluster restore would not recover it",
+		series_word(&x->of, s->a));
 	ret->remedy = remedy_of(s, x);
 	return true;
 }
@@ -121,11 +122,11 @@ find_restore_pending(const struct search *s, const void *object,
 	state_each (struct backup_job, j, s->env->state, OBJECT_BACKUP_JOB)
 		if (j->recovers && j->phase != BACKUP_ENDED &&
 		    series_is_same(&j->of, &x->of))
-			ret->remedy =
-				arena_printf(s->a,
-					     "see: swarm backup jobs; to give "
-					     "it up: swarm backup cancel %.12s",
-					     j->head.id);
+			ret->remedy = arena_printf(
+				s->a,
+				"see: swarm backup jobs; to cancel it: swarm "
+				"backup cancel %.12s",
+				j->head.id);
 	return true;
 }
 
@@ -156,10 +157,10 @@ find_backup_damaged(const struct search *s, const void *object,
 
 	if (!x->known.is_damaged)
 		return false;
-	ret->cause = arena_printf(
-		s->a,
-		"the backups of %s are damaged, in the target's repository %s",
-		series_word(&x->of, s->a), x->of.repository);
+	ret->cause = arena_printf(s->a,
+				  "the backups of %s are damaged, in "
+				  "repository %s of the backup target",
+				  series_word(&x->of, s->a), x->of.repository);
 	ret->remedy = backup_with(s, x, "--repair");
 	return ret->remedy != NULL;
 }
@@ -173,14 +174,14 @@ find_backup_missing(const struct search *s, const void *object,
 	if (!x->is_missing || backup_with(s, x, "") == NULL)
 		return false;
 	ret->cause = arena_printf(s->a,
-				  "the last backup of %s is no longer in the "
-				  "target's repository %s",
+				  "the last backup of %s is no longer in "
+				  "repository %s of the backup target",
 				  series_word(&x->of, s->a), x->of.repository);
-	ret->remedy =
-		arena_printf(s->a,
-			     "mount the right disk, or go on with what is "
-			     "there by \"swarm backup target set\"; %s%s",
-			     x->failures > 0 ? "" : "then: ", remedy_of(s, x));
+	ret->remedy = arena_printf(
+		s->a,
+		"mount the right disk, or accept the target's current contents "
+		"with \"swarm backup target set\"; %s%s",
+		x->failures > 0 ? "" : "then: ", remedy_of(s, x));
 	return true;
 }
 
@@ -202,11 +203,11 @@ find_backup_shrunk(const struct search *s, const void *object,
 		x->known.usual_bytes == 0
 			? "is empty"
 			: arena_printf(s->a,
-				       "has shrunk from %s to %s, so no older "
-				       "one is deleted",
+				       "has shrunk from %s to %s, so older "
+				       "backups are being kept",
 				       usual, size));
 	ret->remedy = arena_printf(
-		s->a, "see whether data is missing; if not: %s", accept);
+		s->a, "check whether data is missing; if not: %s", accept);
 	return true;
 }
 
@@ -218,10 +219,10 @@ find_backup_target_taken(const struct search *s, const void *object,
 
 	if (!x->known.is_taken || backup_with(s, x, "") == NULL)
 		return false;
-	ret->cause = "another cluster claims the target since a restore, so "
-		     "this one makes no backups";
-	ret->remedy =
-		"in the cluster that is to keep the target: " CATALOG_TAKE_OVER;
+	ret->cause = "another cluster took over the backup target after a "
+		     "restore, so this cluster has stopped making backups";
+	ret->remedy = "on the cluster that should keep the target, "
+		      "run: " CATALOG_TAKE_OVER;
 	return true;
 }
 
@@ -260,12 +261,12 @@ repository_proved(const struct search *s, const void *object, int64_t *ret_at)
 
 /* clang-format off */
 const struct promise backup_promises[] = {
-	{ "backup", OBJECT_SERIES, "a recent backup is in the target",
-	  "a backup, and a sample of it read back", backup_proved,
+	{ "backup", OBJECT_SERIES, "a recent backup exists",
+	  "a backup, with a sample read back", backup_proved,
 	  { "backup-target-taken", "backup-too-old", "backup-failed",
 	    "backup-shrunk", "backup-of-other-data", "backup-missing" } },
 	{ "backup-read", OBJECT_SERIES, "its backups can be restored",
-	  "the whole repository read, in turn", repository_proved,
+	  "a rolling read of the whole repository", repository_proved,
 	  { "backup-damaged" } },
 	{ 0 },
 };

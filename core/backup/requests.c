@@ -73,11 +73,11 @@ save_volumes(struct wish *w, struct err *e)
 		if (str_empty(o->node_id) || !is_on(w, o->node_id, o->hostname))
 			continue;
 		if (!backup_is_possible(o))
-			return err_set(
-				e, -EINVAL,
-				"%s has driver options, so its data is not "
-				"swarm's: back it up where it is stored",
-				w->word);
+			return err_set(e, -EINVAL,
+				       "%s has driver options, so swarm does "
+				       "not manage its data: back it up where "
+				       "it is stored",
+				       w->word);
 		add_run(w, &series_need(&w->v, o)->of);
 		count++;
 	}
@@ -111,8 +111,8 @@ warn_of_volume(struct wish *w, const struct volume_object *o)
 	if (o->kind == VOLUME_PLAIN && (f == NULL || !f->empty))
 		*array_push(&w->warnings, w->c->a) = arena_printf(
 			w->c->a,
-			"volume %s is left out, since nothing uses it; to save "
-			"it: swarm volume backup %s --on %s",
+			"volume %s was skipped, because nothing uses it; to "
+			"back it up: swarm volume backup %s --on %s",
 			o->name, o->name, o->hostname);
 }
 
@@ -130,8 +130,8 @@ warn_of_folders(struct wish *w, const struct service *s)
 		    homes_named(&w->v, path).count == 0)
 			*array_push(&w->warnings, w->c->a) = arena_printf(
 				w->c->a,
-				"folder %s of service %s is left out, since it "
-				"does not hold the service on one host",
+				"folder %s of service %s was skipped, because "
+				"the service is not pinned to one host by it",
 				path, s->spec.name);
 	}
 }
@@ -182,8 +182,9 @@ save(struct wish *w, struct err *e)
 
 	if (backups_target(w->v.state)->read_only)
 		return err_set(e, -EPERM,
-			       "a rehearsal only reads the real cluster's "
-			       "target: to make backups, set another one");
+			       "a rehearsal cluster has read-only access to "
+			       "the real cluster's backup target: to make "
+			       "backups, set a different target");
 	if (w->r.all)
 		save_all_volumes(w);
 	if (!str_empty(w->r.volume))
@@ -227,8 +228,8 @@ find_subject(struct wish *w, struct backup_subject *ret, struct err *e)
 			continue;
 		if (found != NULL)
 			return err_set(e, -EEXIST,
-				       "%s has backups from several nodes: "
-				       "give --on a node or a repository of "
+				       "%s has backups from several nodes: use "
+				       "--on with a node or a repository from "
 				       "\"swarm backup target show\"",
 				       w->word);
 		found = all.v[i];
@@ -254,18 +255,21 @@ find_replaced(struct wish *w, const struct backup_job *j,
 	struct volumes all = homes_named(&w->v, j->as);
 
 	if (!str_empty(w->r.as) && all.count > 0)
-		return err_set(e, -EEXIST, "%s exists: give --as a new name",
+		return err_set(e, -EEXIST,
+			       "%s already exists: use --as with a new name",
 			       stay_word(j->as, w->c->a));
 	if (own == NULL && all.count > 1)
-		return err_set(e, -EEXIST,
-			       "several nodes have a %s, and the backup is of "
-			       "none of them: restore it by --as",
-			       w->word);
+		return err_set(
+			e, -EEXIST,
+			"several nodes have a %s, and the backup is not from "
+			"any of them: restore it under a new name with --as",
+			w->word);
 	if (own == NULL || all.count == 0)
 		own = all.count > 0 ? all.v[0] : NULL;
 	if (own != NULL && !backup_is_possible(own))
 		return err_set(e, -EINVAL,
-			       "%s has driver options: restore it by --as",
+			       "%s has driver options: restore it under a new "
+			       "name with --as",
 			       w->word);
 	*ret = own;
 	return 0;
@@ -299,14 +303,15 @@ place(struct wish *w, const struct volume_object *o, struct backup_job *j,
 			       w->r.to);
 	if (n != NULL && home != NULL && n != home)
 		return err_set(e, -EEXIST,
-			       "%s is on %s: restore it there, or by --as",
+			       "%s is on %s: restore it there, or under a new "
+			       "name with --as",
 			       w->word, o->hostname);
 	if (n == NULL && o != NULL)
 		n = restore_choose_node(&w->v, o);
 	if (n == NULL && o != NULL)
 		return err_set(e, -EEXIST,
-			       "no active node suits the services of %s and "
-			       "lacks that name: choose one by --to",
+			       "no active node can run the services of %s and "
+			       "is free of that name: choose one with --to",
 			       w->word);
 	j->node_id = n != NULL ? n->head.id : NULL;
 	j->of.volume_id = o != NULL
@@ -391,9 +396,9 @@ plan_partners(struct wish *w, struct backup_job *j, struct err *e)
 	if (!w->r.together)
 		return err_set(
 			e, -EEXIST,
-			"%s is backed up at one instant with %s, and may "
-			"not fit their present data: restore all by "
-			"--together, or only this one by --alone",
+			"%s was backed up together with %s, and may be "
+			"inconsistent with their current data: restore all of "
+			"them with --together, or only this one with --alone",
 			w->word, name_list_text(&names, w->c->a));
 	j->is_joint = true;
 	r = upgrade_check_managers(w->v.state, RELEASE_0_4, e);
@@ -450,7 +455,7 @@ check_options(struct wish *w, struct err *e)
 		if (o->path == NULL || strlen(o->path) > PATH_LEN_MAX)
 			return err_set(
 				e, -EINVAL,
-				"invalid --path: want one within the volume");
+				"invalid --path: it must be inside the volume");
 	}
 	return backup_has_options(o)
 		       ? upgrade_check_managers(w->v.state, RELEASE_0_4, e)
@@ -464,7 +469,7 @@ decide(struct wish *w, struct err *e)
 		return err_set(e, -EINVAL, "the request has no verb");
 	if (state_count(w->v.state, OBJECT_BACKUP_JOB) >= JOBS_MAX)
 		return err_set(e, -EBUSY,
-			       "the cluster has %d backup jobs already: try "
+			       "the cluster already has %d backup jobs: try "
 			       "again later",
 			       JOBS_MAX);
 	if (clean_name(&w->r.volume, w->c->a, e) < 0 ||
@@ -570,10 +575,11 @@ control_backup_job_cancel(struct control *c)
 	if (j == NULL)
 		return;
 	if (j->phase == BACKUP_ARRIVE) {
-		control_error(c->ret, 409,
-			      "%s is restored already: \"swarm volume "
-			      "promote\" returns to its former copy",
-			      stay_word(j->as, c->a));
+		control_error(
+			c->ret, 409,
+			"%s is already restored: \"swarm volume promote\" "
+			"switches back to its previous primary copy",
+			stay_word(j->as, c->a));
 		return;
 	}
 	control_view(c->env, &v);

@@ -15,7 +15,7 @@
 #include "core/protocol/backup/order.h"
 
 #define NO_RESULT                                                              \
-	"its task could not log the result: see whether the node's disk is "   \
+	"its task could not log the result: check whether the node's disk is " \
 	"full"
 #define CPU_SHARES 256 /* a quarter of the usual weight */
 #define MEMORY_MIN (INT64_C(512) << 20)
@@ -269,8 +269,8 @@ begin(struct job_turn *t)
 
 	if (credentials == NULL) {
 		jobs_fail(t,
-			  "the secret %s with the target's credentials is "
-			  "gone: create it again",
+			  "the secret %s with the backup target's credentials "
+			  "no longer exists: create it again",
 			  target->secret);
 		return;
 	}
@@ -312,8 +312,8 @@ explain(struct job_turn *t, const char *why)
 	return arena_printf(t->a, "cannot run restic on %s: %s%s",
 			    node_name(homes_node(t->v, t->j->node_id)), why,
 			    old_says(why, PHRASE_NO_IMAGE)
-				    ? "; load an image with restic, and name "
-				      "it by --backup-image"
+				    ? "; load an image that contains restic, "
+				      "and select it with --backup-image"
 				    : "");
 }
 
@@ -347,8 +347,8 @@ blame_name(struct job_turn *t, const char *err)
 			return arena_printf(
 				t->a, "it has no backup: did you mean %s?",
 				all.v[i]->name);
-	return "it has no backup: \"swarm backup ls --all\" lists those that "
-	       "the cluster knows";
+	return "it has no backup: \"swarm backup ls --all\" lists all known "
+	       "backups";
 }
 
 /* A backup is good even if older ones could not be deleted afterwards. */

@@ -221,8 +221,8 @@ restore_commit(struct job_turn *t)
 		jobs_go_on(t);
 	} else if (there != NULL && !str_eq(there->head.id, j->of.volume_id)) {
 		jobs_fail(t,
-			  "node %s has got another %s meanwhile: restore it by "
-			  "another name, with --as",
+			  "node %s now has another %s: restore it under a "
+			  "different name with --as",
 			  there->hostname, stay_word(j->as, t->a));
 	} else if (jobs_awaited(t->v, j) != NULL) {
 		jobs_wait(t, jobs_awaited(t->v, j), 0);
@@ -242,15 +242,16 @@ restore_arrive(struct job_turn *t)
 	if (is == ARRIVAL_AWAITED) {
 		jobs_wait(t,
 			  jobs_node_is_up(t->v, t->j->node_id)
-				  ? "the containers on the former copy to stop"
+				  ? "the containers on the previous primary "
+				    "copy to stop"
 				  : "its node, which is down",
 			  0);
 		return;
 	}
 	if (is == ARRIVAL_LOST && !is_folder(t->j))
-		jobs_fail(t, "the new copy was lost or given up: try again");
+		jobs_fail(t, "the new copy was lost or abandoned: try again");
 	if (t->j->is_partial)
-		jobs_fail(t, "only a part was %s",
+		jobs_fail(t, "only part of the data was %s",
 			  str_or(t->j->result, "restored"));
 	jobs_go_on(t);
 }

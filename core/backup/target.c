@@ -20,7 +20,7 @@ control_backup_target(struct control *c)
 	if (t == NULL)
 		control_error(c->ret, 404,
 			      BACKUP_NO_TARGET
-			      ": set one by \"" BACKUP_TARGET_REMEDY "\"");
+			      ": set one with \"" BACKUP_TARGET_REMEDY "\"");
 	return t;
 }
 
@@ -56,7 +56,7 @@ end_backups(struct control *c)
 		if (from->verb != BACKUP_SAVE || from->phase == BACKUP_ENDED)
 			continue;
 		j = object_clone(from);
-		j->err = "the target was changed meanwhile";
+		j->err = "the backup target was changed in the meantime";
 		j->reason = reason_name(REASON_OTHER);
 		j->data_at = 0;
 		tx_put(&c->ret->tx, j, from->head.version.index);
@@ -131,7 +131,7 @@ check_target(struct control *c, const struct backup_target *t, struct err *e)
 			       "backup key\"");
 	if (!str_empty(t->secret) && !str_empty(t->credentials))
 		return err_set(e, -EINVAL,
-			       "give the credentials either by --secret or by "
+			       "pass the credentials with either --secret or "
 			       "--credentials");
 	if (text == NULL)
 		return err_set(e, -ENOENT,
@@ -250,10 +250,10 @@ control_backup_key_set(struct control *c)
 		return;
 	}
 	if (from->recovery_key.len > 0 && from->backup_target != NULL) {
-		control_error(c->ret, 409,
-			      "the backups in the target need the present key: "
-			      "first \"swarm backup target rm\", and "
-			      "afterwards set an empty target");
+		control_error(
+			c->ret, 409,
+			"the existing backups need the current key: first run "
+			"\"swarm backup target rm\", then set an empty target");
 		return;
 	}
 	r = upgrade_check_managers(c->env->state, RELEASE_0_3, &e);

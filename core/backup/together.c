@@ -50,15 +50,13 @@ mixes_recoveries(struct job_turn *t)
 		if (s == NULL || str_empty(s->restored_run) ||
 		    str_eq(s->restored_run, t->j->made_by))
 			continue;
-		return arena_printf(t->a,
-				    "its backup is of another instant than "
-				    "that of %s: go to "
-				    "the older one by \"swarm volume restore "
-				    "--together %s\", "
-				    "or mix them by --alone",
-				    stay_word(x->name, t->a),
-				    x->news.as_of < t->j->data_at ? x->name
-								  : t->o->name);
+		return arena_printf(
+			t->a,
+			"its backup was taken at a different time than that of "
+			"%s: restore the older set with \"swarm volume restore "
+			"--together %s\", or mix them with --alone",
+			stay_word(x->name, t->a),
+			x->news.as_of < t->j->data_at ? x->name : t->o->name);
 	}
 	return NULL;
 }

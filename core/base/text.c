@@ -70,7 +70,7 @@ from_utf16(const char *path, const char *bytes, size_t len, size_t high,
 	}
 	if (len == 0)
 		return 0;
-	return no_text(path, ret, "half a character of UTF-16", e);
+	return no_text(path, ret, "an incomplete UTF-16 character", e);
 }
 
 /* Converts to UTF-8. Line ends stay unchanged. */

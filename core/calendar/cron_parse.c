@@ -76,9 +76,9 @@ read_value(const struct field_row *f, const char *text, uint64_t *ret,
 	if (str_to_u64(text, ret) && *ret >= f->least && *ret <= f->most)
 		return 0;
 	return err_set(e, -EINVAL,
-		       "the %s \"%.20s\" is no number from %d to %d%s", f->name,
-		       text, (int)f->least, (int)f->most,
-		       f->words != NULL ? ", and no English name" : "");
+		       "the %s \"%.20s\" is not a number from %d to %d%s",
+		       f->name, text, (int)f->least, (int)f->most,
+		       f->words != NULL ? ", or an English name" : "");
 }
 
 static int
@@ -88,7 +88,7 @@ read_step(const struct field_row *f, const char *text, uint64_t *ret,
 	if (str_to_u64(text, ret) && *ret > 0 && *ret <= f->most - f->least + 1)
 		return 0;
 	return err_set(e, -EINVAL,
-		       "the step \"%.20s\" of the %s is no number from 1 to "
+		       "the step \"%.20s\" of the %s is not a number from 1 to "
 		       "%d; for other intervals, write \"" EVERY " 90m\"",
 		       text, f->name, (int)(f->most - f->least + 1));
 }
@@ -187,7 +187,7 @@ read_fields(char *text, struct cron *c, struct err *e)
 	if (!has_a_date(c))
 		return err_set(e, -EINVAL,
 			       "the day does not exist in the month, so the "
-			       "time never comes");
+			       "schedule would never run");
 	return 0;
 }
 
@@ -199,8 +199,8 @@ read_every(const char *text, struct cron *c, struct err *e)
 	text += strspn(text, BLANKS);
 	if (!duration_parse(text, &ns) || ns <= 0 || ns % NS_PER_S != 0)
 		return err_set(e, -EINVAL,
-			       "the interval \"%.20s\" is no duration in whole "
-			       "seconds, such as 90s or 1h30m",
+			       "the interval \"%.20s\" is not a duration in "
+			       "whole seconds, such as 90s or 1h30m",
 			       text);
 	c->every_s = ns / NS_PER_S;
 	return 0;

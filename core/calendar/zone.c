@@ -160,7 +160,7 @@ zone_read(struct bytes file, int64_t since_s, struct arena *a, struct zone *ret,
 
 	if (!take_block(&file, 4, &b) || !take_block(&file, 8, &b) ||
 	    !read_changes(&b, since_s, a, &z) || !read_rule(file, a, &z))
-		return err_set(e, -EINVAL, "its file is no time zone");
+		return err_set(e, -EINVAL, "its file is not a time zone file");
 	if (b.leap_count > 0)
 		return err_set(
 			e, -EINVAL,

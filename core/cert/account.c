@@ -123,7 +123,7 @@ take_account(struct turn *t)
 		attempt_move(t, STAGE_KEY);
 	} else if (str_empty(url)) {
 		attempt_fail(t, SETBACK_REFUSAL,
-			     "the CA names no URL for the account");
+			     "the CA returned no account URL");
 	} else {
 		to = edits_change(&t->p->edits, t->account);
 		to->account_url = arena_strdup(object_arena(to), url);

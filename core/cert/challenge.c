@@ -61,8 +61,8 @@ ask_resolve(struct turn *t)
 		attempt_fail(t, SETBACK_OBSTACLE, "%s", obstacle);
 	else if (would_lose_trust(t))
 		attempt_fail(t, SETBACK_OBSTACLE,
-			     "a staging server may not replace a valid "
-			     "certificate: set --acme-url back");
+			     "a staging CA cannot replace a valid certificate: "
+			     "set --acme-url back to the production CA");
 	else if (acme_uses_hook(&t->settings, c->name) || c->forced ||
 		 !str_empty(c->order.url) ||
 		 c->failed_with == t->settings.fingerprint)
@@ -113,7 +113,7 @@ give_up(struct turn *t)
 		attempt_fail(
 			t, SETBACK_REFUSAL, "the CA says: %s",
 			str_or(why, str_or(t->at->failure,
-					   "the authorization has ended")));
+					   "the authorization has expired")));
 }
 
 static void

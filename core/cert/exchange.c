@@ -95,10 +95,10 @@ take_error(struct turn *t)
 		   at->stage == STAGE_FINALIZE) {
 		order_poll_later(t); /* the last leader's request came first */
 	} else {
-		attempt_fail(t, kind, "the CA answers with the status %d: %s",
+		attempt_fail(t, kind, "the CA responded with status %d: %s",
 			     (int)at->result->status,
 			     str_or(acme_problem_text(&t->answer.error, t->a),
-				    "it gives no reason"));
+				    "no reason was given"));
 	}
 }
 
@@ -116,8 +116,8 @@ exchange_take(struct turn *t)
 	else if (acme_read(r->status, r->body, t->a, &t->answer, &e) < 0 ||
 		 (at->wants_nonce && r->status / 100 == 2))
 		attempt_fail(t, SETBACK_OUTAGE,
-			     "the server of --acme-url does not answer as ACME "
-			     "demands");
+			     "the server at --acme-url does not follow the "
+			     "ACME protocol");
 	else if (r->status / 100 != 2)
 		take_error(t);
 	else

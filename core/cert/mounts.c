@@ -60,8 +60,7 @@ check_file(const struct container_spec *c, const char *name, struct err *e)
 {
 	if (strlen(name) > FILE_NAME_MAX)
 		return err_set(e, -EINVAL,
-			       LABEL_CERTS
-			       ": %s is too long for the name of a file",
+			       LABEL_CERTS ": %s is too long for a file name",
 			       name);
 	for (uint32_t i = 0; i < c->secrets.count; i++)
 		if (c->secrets.v[i].file != NULL &&

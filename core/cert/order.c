@@ -72,7 +72,7 @@ take_order(struct turn *t)
 {
 	if (str_empty(t->at->result->location))
 		attempt_fail(t, SETBACK_REFUSAL,
-			     "the CA names no URL for the order");
+			     "the CA returned no order URL");
 	else if (str_eq(t->cert->order.key, t->at->order.key))
 		take_poll(t);
 	else
@@ -91,8 +91,8 @@ order_poll_later(struct turn *t)
 
 	if (is_late && at->stage == STAGE_AUTHORIZATION) {
 		attempt_fail(t, SETBACK_REFUSAL,
-			     "the CA does not finish its validation: %s",
-			     str_or(at->finding, "it gives no reason"));
+			     "the CA has not finished its validation: %s",
+			     str_or(at->finding, "no reason was given"));
 	} else if (is_late || asked_ns > PAUSE_MAX_NS) {
 		attempt_fail(t, SETBACK_OUTAGE,
 			     "the CA is still working on the order");
@@ -112,8 +112,9 @@ static void
 follow(struct turn *t, const char *url, enum stage to)
 {
 	if (str_empty(url)) {
-		attempt_fail(t, SETBACK_REFUSAL,
-			     "the CA's order lacks the URL of its next step");
+		attempt_fail(
+			t, SETBACK_REFUSAL,
+			"the CA's order is missing the URL of the next step");
 		return;
 	}
 	t->at->url = attempt_keep(t, url);

@@ -21,8 +21,8 @@ remedy_of(const struct search *s, const struct site_cert *c)
 				    "it: swarm cert rm '%s'",
 				    own, c->name);
 	return arena_printf(s->a,
-			    "correct that; the cluster tries again by itself, "
-			    "or now: swarm cert renew '%s'%s%s",
+			    "fix the cause; the cluster retries automatically, "
+			    "or to retry now: swarm cert renew '%s'%s%s",
 			    c->name,
 			    cert_has_users_pair(c) ? "; or add your own: " : "",
 			    cert_has_users_pair(c) ? own : "");
@@ -40,10 +40,10 @@ end_of(const struct search *s, const struct site_cert *c)
 static const char *
 reason_of(const struct site_cert *c)
 {
-	return str_or(c->failure,
-		      c->source == CERT_USER
-			      ? "the cluster cannot renew your own certificate"
-			      : "no renewal has finished yet");
+	return str_or(c->failure, c->source == CERT_USER
+					  ? "the cluster cannot renew a "
+					    "certificate that you supplied"
+					  : "no renewal has finished yet");
 }
 
 static bool

@@ -136,8 +136,8 @@ take_propagation(struct turn *t)
 		return;
 	}
 	if (!found)
-		t->at->finding = "the hook has succeeded, but the servers of "
-				 "the zone lack its TXT record";
+		t->at->finding = "the hook succeeded, but the zone's name "
+				 "servers do not have the TXT record";
 	attempt_move(t, STAGE_RESPOND);
 }
 

@@ -139,8 +139,8 @@ control_cert_root(struct control *c)
 	else
 		control_error(c->ret, 404,
 			      "the cluster has no CA for local names yet: it "
-			      "is made with the first such certificate, as by "
-			      "\"swarm cert add shop.test\"");
+			      "is created with the first such certificate, for "
+			      "example by \"swarm cert add shop.test\"");
 }
 
 static int
@@ -159,7 +159,7 @@ check_pair(const struct key_pair *p, const char *name, int64_t now_ns,
 	if (p->not_after <= now_ns || p->not_before > now_ns + SKEW_NS)
 		return err_set(e, -EINVAL,
 			       "the certificate (or that of its issuer) is not "
-			       "valid now, but from %s to %s",
+			       "valid now; it is valid from %s to %s",
 			       from, until);
 	return 0;
 }
@@ -172,21 +172,20 @@ check_request(const struct cert_create *want, bool has_pair, struct err *e)
 
 	if (!cert_name_is_valid(want->name))
 		return err_set(e, -EINVAL,
-			       "a certificate is named by a host, such as "
-			       "shop.example.com or *.example.com, in lower "
+			       "a certificate's name must be a host name, such "
+			       "as shop.example.com or *.example.com, in lower "
 			       "case and ASCII (xn--...)");
 	if (is_own && !has_pair)
 		return err_set(e, -EINVAL,
-			       "a certificate of your own needs both --cert "
+			       "to add your own certificate, pass both --cert "
 			       "and --key");
 	if (is_own + want->internal + want->acme > 1)
 		return err_set(e, -EINVAL,
-			       "a certificate has one source: give only one of "
-			       "--cert, --internal and --acme");
+			       "use only one of --cert, --internal and --acme");
 	if (want->acme && ip_parse(want->name, &ip))
 		return err_set(e, -EINVAL,
-			       "the cluster orders no certificate for an "
-			       "address: leave out --acme");
+			       "the cluster cannot order a certificate for an "
+			       "IP address: omit --acme");
 	return 0;
 }
 
@@ -229,7 +228,7 @@ check_room(const struct state *s, struct err *e)
 	if (state_count(s, OBJECT_CERT) >= CERTS_MAX)
 		return err_set(
 			e, -EINVAL,
-			"the cluster has %d certificates already: remove some",
+			"the cluster already has %d certificates: remove some",
 			CERTS_MAX);
 	return upgrade_check(s, OBJECT_CERT, e);
 }
@@ -275,9 +274,9 @@ control_cert_renew(struct control *c)
 		return;
 	if (o->source == CERT_USER) {
 		control_error(c->ret, 409,
-			      "the cluster cannot renew your own certificate: "
-			      "replace it with \"swarm cert add --cert FILE "
-			      "--key FILE %s\"",
+			      "the cluster cannot renew a certificate that you "
+			      "supplied: replace it with \"swarm cert add "
+			      "--cert FILE --key FILE %s\"",
 			      o->name);
 	} else if (o->is_unused) {
 		control_error(c->ret, 409,
@@ -327,8 +326,8 @@ control_cert_remove(struct control *c)
 	if (use != NULL && !request_query_bool(c->r, "force")) {
 		control_error(c->ret, 409,
 			      "certificate %s is in use by service %s: with "
-			      "--force, its hosts have none until the cluster "
-			      "has got a new one",
+			      "--force, its host names have no certificate "
+			      "until the cluster obtains a new one",
 			      o->name, use->services.v[0]);
 		return;
 	}

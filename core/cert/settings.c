@@ -39,7 +39,8 @@ content_of(const struct state *s, const struct kvs *labels, size_t which,
 	if (o == NULL && !str_empty(name))
 		to->trouble = arena_printf(
 			a,
-			"--%s names no %s: make one with \"swarm %s create\"",
+			"--%s does not name an existing %s: create one with "
+			"\"swarm %s create\"",
 			strchr(named[which].label, '.') + 1, word, word);
 	if (o == NULL)
 		return NULL;
@@ -126,16 +127,16 @@ acme_obstacle(const struct acme_settings *s, const char *name)
 						"invalid" };
 
 	if (str_eq(s->url, ACME_URL_OFF))
-		return "the cluster orders no certificates, because --acme-url "
-		       "is off";
+		return "the cluster does not order certificates, because "
+		       "--acme-url is off";
 	if (str_eq(s->url, ACME_URL_DEFAULT) &&
 	    is_within(name, reserved, ARRAY_LEN(reserved)))
 		return "the name is reserved for examples: use a name of your "
 		       "own, or one that ends in .test";
 	if (str_eq(s->url, ACME_URL_DEFAULT) &&
 	    cert_source_of(name) != CERT_ACME)
-		return "Let's Encrypt does not certify local names: set "
-		       "--acme-url to a server of your own";
+		return "Let's Encrypt does not issue certificates for local "
+		       "names: set --acme-url to a server of your own";
 	if (name[0] == '*' && !acme_uses_hook(s, name))
 		return "a wildcard needs a hook that changes its DNS zone: "
 		       "swarm update --acme-hook-image IMAGE";

@@ -161,8 +161,9 @@ check_overlay(struct feature_node *n)
 	}
 	note(n, CHECK_OVERLAY, v.cause != NULL ? CHECK_MISSED : CHECK_PASSED,
 	     &v);
-	self->overlay.unfit =
-		cut == responsive ? "reaches no other host by VXLAN" : NULL;
+	self->overlay.unfit = cut == responsive
+				      ? "cannot reach any other host over VXLAN"
+				      : NULL;
 }
 
 /* ---- the order ----------------------------------------------------------- */
@@ -285,7 +286,7 @@ judge_host(struct feature_node *n, const struct host_check_result *r)
 
 	self->host.unfit = NULL;
 	if (has_lost_route || has_finding(r, FINDING_NO_GATEWAY))
-		self->host.unfit = "has no way to other networks";
+		self->host.unfit = "has no route to other networks";
 	if (r->misses_ingress || has_finding(r, FINDING_NO_LOCAL_PORTS))
 		self->host.unfit = "has a proxy that cannot reach the tasks";
 	if (!str_empty(r->default_route))

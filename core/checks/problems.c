@@ -125,11 +125,11 @@ find_checks_overdue(const struct search *s, const void *object,
 	    (!r->is_stuck &&
 	     s->env->now.mono_ms < feature_report_ms(r) + EVIDENCE_EXPIRY_MS))
 		return false;
-	ret->cause = "its checks have had no result for two minutes, so its "
-		     "faults would go unnoticed";
+	ret->cause = "its checks have not completed for two minutes, so faults "
+		     "on it would go unnoticed";
 	ret->remedy = arena_printf(s->a,
-				   "on %s, see dmesg for a disk or a driver "
-				   "that hangs; then restart the daemon",
+				   "on %s, check dmesg for a hung disk or "
+				   "driver; then restart the daemon",
 				   problem_host_name(s, n->head.id));
 	return true;
 }
@@ -280,12 +280,12 @@ const struct promise checks_promises[] = {
 	  "its runtime, sysctls, routes and clock", host_proved,
 	  { PROBLEM_HOST_DOWN, PROBLEM_HOST_UNFIT, PROBLEM_DISK_FULL,
 	    PROBLEM_TASK_STOPPED, "clock-wrong", "checks-overdue" } },
-	{ "ports", OBJECT_NODE, "its ports answer from outside",
-	  "a connection begun from outside", ports_proved,
+	{ "ports", OBJECT_NODE, "its ports are reachable from outside",
+	  "an inbound connection from outside", ports_proved,
 	  { PROBLEM_HOST_DOWN, PROBLEM_PORT_BLOCKED, PROBLEM_VISITORS_LOST,
 	    "checks-overdue" } },
 	{ "overlay", OBJECT_NODE, "it reaches the other hosts",
-	  "an echo of full size through VXLAN", overlay_proved,
+	  "a full-size ping over VXLAN", overlay_proved,
 	  { PROBLEM_HOST_DOWN, PROBLEM_OVERLAY_BROKEN } },
 	{ "disk", OBJECT_NODE, "the disk of its volumes works",
 	  "a synced write", disk_proved,

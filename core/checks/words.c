@@ -6,8 +6,8 @@
 #include "core/codec/strings.h"
 
 #define ADMITS_SOME                                                            \
-	"; if only some callers are to get through, one connection from such " \
-	"a caller ends this problem"
+	"; if you only allow certain clients, one connection from such a "     \
+	"client clears this problem"
 
 struct check_verdict
 words_of_finding(const struct finding *f, struct arena *a)
@@ -31,13 +31,13 @@ struct check_verdict
 words_of_lost_route(const char *route, struct arena *a)
 {
 	return (struct check_verdict){
-		.cause = "{0} has lost its default route: visitors from other "
-			 "networks get no reply",
-		.remedy =
-			arena_printf(a,
-				     "on {0}: ip route replace default %s; if "
-				     "it is to have none, restart its daemon",
-				     route)
+		.cause = "{0} has lost its default route: clients on other "
+			 "networks get no response",
+		.remedy = arena_printf(
+			a,
+			"on {0}: ip route replace default %s; if it should not "
+			"have one, restart its daemon",
+			route)
 	};
 }
 
@@ -48,10 +48,9 @@ words_of_stopped(const struct host_check_result *r, struct arena *a)
 
 	return (struct check_verdict){
 		.cause = arena_printf(
-			a, "%.200s on {0} is stopped by a signal%s",
+			a, "%.200s on {0} has been suspended by a signal%s",
 			first->task,
-			r->stopped.count > 1 ? ", and other tasks are, too"
-					     : ""),
+			r->stopped.count > 1 ? ", as have other tasks" : ""),
 		.remedy = arena_printf(a, "on {0}: kill -CONT %.1500s",
 				       first->stopped)
 	};
@@ -59,34 +58,34 @@ words_of_stopped(const struct host_check_result *r, struct arena *a)
 
 /* ---- visitors ------------------------------------------------------------ */
 
-#define ONE_VISITOR "; one visitor who gets through ends this problem"
+#define ONE_VISITOR                                                            \
+	"; this problem clears when one client connects successfully"
 
 struct check_verdict
 words_of_visit(const struct visit *v, struct arena *a)
 {
 	if (v->is_answered)
 		return (struct check_verdict){
-			.cause = arena_printf(a,
-					      "no visitor gets through to %s "
-					      "on {0}: its answers to %s take "
-					      "the route via %s, and get lost",
-					      v->to, v->from,
-					      str_or(v->device, "no device")),
+			.cause = arena_printf(
+				a,
+				"clients cannot reach %s on {0}: its responses "
+				"to %s are routed via %s, and get lost",
+				v->to, v->from, str_or(v->device, "no device")),
 			.remedy = arena_printf(
 				a,
-				"correct that route on {0}, or have the "
-				"provider pass packets from %s" ONE_VISITOR,
+				"fix that route on {0}, or ask your provider "
+				"to allow packets from %s" ONE_VISITOR,
 				v->to)
 		};
 	return (struct check_verdict){
-		.cause = arena_printf(
-			a,
-			"no visitor gets through to %s on {0}: it drops the "
-			"connections of %s, which it has served before",
-			v->to, v->from),
+		.cause =
+			arena_printf(a,
+				     "clients cannot reach %s on {0}: it drops "
+				     "connections from %s, which used to work",
+				     v->to, v->from),
 		.remedy = "look for that address or its subnet in the firewall "
-			  "of {0} (nft list ruleset), and in lists of "
-			  "bans" ONE_VISITOR
+			  "of {0} (nft list ruleset), and in any ban "
+			  "lists" ONE_VISITOR
 	};
 }
 
@@ -96,10 +95,10 @@ words_of_lost_address(const char *address, struct arena *a)
 	return (struct check_verdict){
 		.cause = arena_printf(a,
 				      "{0} no longer has the address %s, at "
-				      "which it has served visitors",
+				      "which it used to serve clients",
 				      address),
-		.remedy = "give it that address again, or its new one to DNS "
-			  "and load balancers" ONE_VISITOR
+		.remedy = "restore that address, or update your DNS records "
+			  "and load balancers with the new one" ONE_VISITOR
 	};
 }
 
@@ -237,19 +236,20 @@ words_of_drop(const struct commands *c, const struct firewall *f,
 	if (c->text == NULL)
 		return (struct check_verdict){
 			.cause = arena_printf(c->a, "{0} drops %s", what),
-			.remedy = "no firewall was found on {0}: see its "
+			.remedy = "no firewall was found on {0}: check its "
 				  "routing rules (ip rule), its traffic "
 				  "control (tc qdisc) and its sysctls"
 		};
 	return (struct check_verdict){
 		.cause = arena_printf(c->a, "the firewall of {0} drops %s",
 				      what),
-		.remedy = arena_printf(c->a, "on {0}: %.1500s%s%s", c->text,
-				       f->has_firewalld || f->has_ufw
-					       ? ""
-					       : "; then change the firewall's "
-						 "own files likewise",
-				       more)
+		.remedy = arena_printf(
+			c->a, "on {0}: %.1500s%s%s", c->text,
+			f->has_firewalld || f->has_ufw
+				? ""
+				: "; then make the same change in the "
+				  "firewall's configuration files",
+			more)
 	};
 }
 
@@ -278,8 +278,9 @@ words_of_ports(const struct ports_verdict *v, const struct firewall *f,
 				"connections from {1} to TCP port %s of {0} no "
 				"longer arrive",
 				name_list_text(&v->lost, a)),
-			.remedy = "open that in the provider's firewall, or "
-				  "repair the network between them" ADMITS_SOME,
+			.remedy =
+				"open that port in the provider's firewall, or "
+				"repair the network between them" ADMITS_SOME,
 			.peers = { arena_dup(a, &peer_id, sizeof(peer_id)), 1 },
 		};
 	for (uint32_t i = 0; i < v->dropped.count; i++) {
@@ -335,17 +336,16 @@ words_of_paths(const struct view_peers *all, struct arena *a)
 	struct check_verdict v = { .peers = peers_with(all, PATH_CUT, a) };
 
 	if (v.peers.count > 0) {
-		v.cause =
-			arena_printf(a,
-				     "VXLAN packets (UDP port %u) between {0} "
-				     "and {1} get no answer, so their tasks "
-				     "do not reach each other",
-				     all->vxlan_port);
+		v.cause = arena_printf(
+			a,
+			"VXLAN packets (UDP port %u) between {0} and {1} are "
+			"being dropped, so their tasks cannot reach each other",
+			all->vxlan_port);
 		v.remedy =
 			arena_printf(a,
-				     "allow UDP port %u between them, in "
-				     "each firewall; for the direction, see: "
-				     "swarm doctor --node {0}",
+				     "allow UDP port %u between them, in each "
+				     "firewall; to find out which direction is "
+				     "blocked: swarm doctor --node {0}",
 				     all->vxlan_port);
 		return v;
 	}
@@ -354,10 +354,9 @@ words_of_paths(const struct view_peers *all, struct arena *a)
 		v.cause = "large packets between {0} and {1} get lost, because "
 			  "the path has a smaller MTU than their devices: "
 			  "connections between their tasks hang";
-		v.remedy =
-			"repair the network between them, or give their "
-			"devices the MTU that this names: swarm doctor --node "
-			"{0}";
+		v.remedy = "repair the network between them, or set their "
+			   "interfaces to the MTU that this command reports: "
+			   "swarm doctor --node {0}";
 		return v;
 	}
 	v.peers = peers_with(all, PATH_LOSSY, a);
@@ -365,7 +364,7 @@ words_of_paths(const struct view_peers *all, struct arena *a)
 		v.cause = "many packets between {0} and {1} get lost: "
 			  "connections between their tasks stall";
 		v.remedy = "look for a bad cable or an overloaded link; on "
-			   "{0}, ip -s link counts the errors";
+			   "{0}, ip -s link shows the error counters";
 	}
 	return v;
 }

@@ -405,7 +405,7 @@ refuse(const struct reader *r, const struct where *w, const struct field *f,
 	if (is_empty(v))
 		return 0;
 	if (f->flag != NULL)
-		return where_fail(w, r->e, "is not supported yet: leave out %s",
+		return where_fail(w, r->e, "is not supported yet: omit %s",
 				  f->flag);
 	return where_fail(w, r->e, "is not supported yet");
 }

@@ -38,7 +38,7 @@ unknown_cause(const struct cursor *p, struct arena *a)
 		return arena_printf(a, "no such key: did you mean \"%s\"?",
 				    near);
 	if (p->up->up == NULL && doc_get(p->d, "image") != NULL)
-		return "no such key: a service belongs below \"services:\"";
+		return "no such key: a service belongs under \"services:\"";
 	if (home != NULL)
 		return arena_printf(a,
 				    "the key belongs to %s: check the "
@@ -69,18 +69,18 @@ want_map(const struct cursor *p, struct err *e)
 	size_t colon = strcspn(str_or(text, ""), ": ");
 
 	if (first != NULL && text == NULL)
-		return cursor_fail(p, e, "write a map: leave out the \"- \"");
+		return cursor_fail(p, e, "expected a map: remove the \"- \"");
 	if (first != NULL)
 		return cursor_fail(p, e,
-				   "write a map: \"%.40s:\" instead of "
-				   "\"- %.40s\"",
+				   "expected a map: write \"%.40s:\" instead "
+				   "of \"- %.40s\"",
 				   text, text);
 	if (text != NULL && text[colon] == ':' && text[colon + 1] != '/')
-		return cursor_fail(p, e,
-				   "write a map: a blank is missing after "
-				   "\"%.*s:\"",
-				   (int)min_u64(colon, 40), text);
-	return cursor_fail(p, e, "write a map");
+		return cursor_fail(
+			p, e,
+			"expected a map: a space is missing after \"%.*s:\"",
+			(int)min_u64(colon, 40), text);
+	return cursor_fail(p, e, "expected a map");
 }
 
 static bool
@@ -116,10 +116,10 @@ check_mode(struct checker *c, const struct cursor *p)
 	    d->text[strspn(d->text, "01234567")] != '\0' ||
 	    is_usual_mode(d->number))
 		return;
-	cursor_notice(p, c->notices, c->a,
-		      "%s is a decimal number, and gives the mode %#llo: write "
-		      "0%s",
-		      d->text, (unsigned long long)d->number, d->text);
+	cursor_notice(
+		p, c->notices, c->a,
+		"%s is a decimal number, which means the mode %#llo: write 0%s",
+		d->text, (unsigned long long)d->number, d->text);
 }
 
 /* Names end up in those of objects, and in the DNS. */
@@ -138,7 +138,8 @@ check_name(const struct cursor *p, struct err *e)
 		return 0;
 	if (p->d->key == NULL || is_name(p->d->key))
 		return 0;
-	return cursor_fail(p, e, "names have letters, digits and ._- only");
+	return cursor_fail(p, e,
+			   "names may only contain letters, digits and ._-");
 }
 
 /* A member of a list or map whose members have no keys of their own. */
@@ -187,11 +188,11 @@ check_form(struct checker *c, const struct cursor *p, struct err *e)
 	case KEY_NAMES:
 		return is_map || p->d->kind == DOC_LIST
 			       ? 0
-			       : cursor_fail(p, e, "write a list or a map");
+			       : cursor_fail(p, e, "expected a list or a map");
 	case KEY_PARTS:
 		return is_map ? cursor_fail(p, e,
-					    "write a list: \"- \" is missing "
-					    "before each member")
+					    "expected a list: \"- \" is "
+					    "missing before each item")
 			      : 0;
 	case KEY_TEXT:
 	case KEY_NUMBER:
@@ -271,8 +272,8 @@ compose_check(const struct doc *d, struct arena *a, struct strings *notices,
 		return cursor_fail(&top, e, "the file is empty");
 	if (d->kind != DOC_MAP)
 		return cursor_fail(&top, e,
-				   "this is no compose file: it has no "
-				   "keys such as \"services\"");
+				   "this is not a compose file: it has no keys "
+				   "such as \"services\"");
 	arena_init(&c.scratch);
 	check_place(&c, &top);
 	arena_fini(&c.scratch);

@@ -115,14 +115,14 @@ name_stack(struct convert *c)
 		name = scalar_text(doc_get(c->top.d, "name"));
 	if (str_empty(name))
 		return err_set(c->e, -EINVAL,
-			       "the stack has no name: give one, or write "
+			       "the stack has no name: pass one, or add "
 			       "\"name:\" in %s",
 			       c->top.d->file);
 	if (name[strspn(name, NAME_CHARS)] != '\0' &&
 	    fill_get(&c->top, "name", &at) && str_eq(scalar_text(at.d), name))
 		return cursor_fail(&at, c->e,
-				   "a stack's name has only the letters a to "
-				   "z, digits, \"-\" and \"_\"");
+				   "a stack name may only contain the letters "
+				   "a to z, digits, \"-\" and \"_\"");
 	c->stack->name = name;
 	return 0;
 }

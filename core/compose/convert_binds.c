@@ -160,11 +160,12 @@ sow(struct project *p, const struct bind *b, struct err *e)
 	int r;
 
 	if (b->is_personal)
-		return err_set(e, -EINVAL, "it is no part of the project");
+		return err_set(e, -EINVAL,
+			       "it is outside of the project directory");
 	if (p->site.projects == NULL)
 		return err_set(e, -EINVAL,
 			       "a service may write to it, and the cluster "
-			       "needs an upgrade to take such files");
+			       "must be upgraded to accept such files");
 	r = seeds_deliver(p, &seeding, e);
 	if (r < 0)
 		return r;
@@ -174,8 +175,8 @@ sow(struct project *p, const struct bind *b, struct err *e)
 	if (!binds_has_travelled(p, b, AS_SEED) &&
 	    home_folder_at(p, b->m->source) == NULL)
 		convert_notice(p->c, &b->place,
-			       "%s is copied to %s on the service's node, and "
-			       "follows your changes of each file that no "
+			       "%s is copied to %s on the service's node; "
+			       "later deployments update each file that no "
 			       "container has changed",
 			       b->shown, b->m->source);
 	return 0;
@@ -186,14 +187,14 @@ say_it_stays(const struct project *p, const struct bind *b, const char *why)
 {
 	const struct site_folder *f = home_folder_at(p, b->m->source);
 
-	convert_notice(p->c, &b->place,
-		       "%s stays on this computer, because %s; the service %s "
-		       "%s on %s: to copy it, \"rsync -a --mkpath %s%s "
-		       "root@%s:%s\"",
-		       b->shown, why, f != NULL ? "uses" : "waits for",
-		       b->m->source, f != NULL ? f->node : "a node", b->shown,
-		       p->site.is_folder(p->site.ctx, b->path) ? "/" : "",
-		       f != NULL ? f->node : "HOST", b->m->source);
+	convert_notice(
+		p->c, &b->place,
+		"%s is not uploaded, because %s; the service %s %s on %s: to "
+		"copy it, run \"rsync -a --mkpath %s%s root@%s:%s\"",
+		b->shown, why, f != NULL ? "uses" : "waits for", b->m->source,
+		f != NULL ? f->node : "a node", b->shown,
+		p->site.is_folder(p->site.ctx, b->path) ? "/" : "",
+		f != NULL ? f->node : "HOST", b->m->source);
 }
 
 /* A node accepts a new checkout in the place of a folder. Its report may be a
@@ -214,10 +215,10 @@ say_if_replaced(const struct project *p, const struct bind *b)
 	    found.conflict != NULL && *found.conflict == '\0')
 		convert_notice(
 			p->c, &b->place,
-			"%s was replaced, as by a new checkout, so the next "
-			"task of %s lacks what was written to the old folder; "
-			"\"x-protect: true\" keeps data outside of the "
-			"checkout",
+			"%s was replaced, for example by a new checkout, so "
+			"the next task of %s will not see what was written to "
+			"the old directory; \"x-protect: true\" keeps data "
+			"outside of the checkout",
 			b->shown, b->s->name);
 }
 
@@ -274,9 +275,8 @@ use_path(struct project *p, const struct bind *b, struct err *why)
 		return 0;
 	return cursor_fail(
 		&b->place, p->c->e,
-		"%s is a path of the archive, and does not travel "
-		"with the stack, because %s: use a named volume or a "
-		"path of the nodes",
+		"%s is a path inside the archive, and is not uploaded with the "
+		"stack, because %s: use a named volume or a path on the nodes",
 		b->shown,
 		b->is_data	     ? "it is mounted without :ro"
 		: is_to_travel(p, b) ? why->msg
@@ -296,14 +296,14 @@ check_not_gone(const struct project *p, const struct bind *b)
 {
 	const char *text = arena_printf(
 		p->c->a,
-		"%s is missing or empty here, so %s loses its files at %s",
+		"%s is missing or empty here, so %s would lose its files at %s",
 		b->shown, b->s->name, b->m->target);
 
 	if (p->site.look(p->site.ctx, b->path) >= SIGHT_FILLED)
 		return 0;
 	if (insists(p))
 		return cursor_fail(&b->place, p->c->e,
-				   "%s: bring them back, or go on by "
+				   "%s: restore them, or continue with "
 				   "--accept " SITE_SKIP_FILES,
 				   text);
 	convert_notice(p->c, &b->place, "%s", text);
@@ -332,7 +332,7 @@ decide(struct project *p, const struct bind *b)
 	const bool had = binds_has_travelled(p, b, AS_COPY);
 	struct err why;
 
-	err_set(&why, -EINVAL, "it is no part of the project");
+	err_set(&why, -EINVAL, "it is outside of the project directory");
 	if (had && check_not_gone(p, b) < 0)
 		return -EINVAL;
 	if (travels_empty(p, b) && binds_deliver(p, b, AS_EMPTY, &why) == 0) {
@@ -345,24 +345,24 @@ decide(struct project *p, const struct bind *b)
 		b->m->type = 0;
 		if (!had)
 			convert_notice(p->c, &b->place,
-				       "%s travels with the stack as a copy: "
-				       "deploy again when it changes",
+				       "%s is copied to the cluster: deploy "
+				       "again when it changes",
 				       b->shown);
 		return 0;
 	}
 	if (had && !home_is_here(p))
-		return cursor_fail(&b->place, p->c->e,
-				   "%s no longer travels with the stack, "
-				   "because %s: put it into the image, or onto "
-				   "the nodes",
-				   b->shown, why.msg);
+		return cursor_fail(
+			&b->place, p->c->e,
+			"%s is no longer copied to the cluster, because %s: "
+			"add it to the image, or put it on the nodes",
+			b->shown, why.msg);
 	if (insists(p) && !home_is_here(p) && !binds_runs_with_folder(b) &&
 	    p->site.look(p->site.ctx, b->path) == SIGHT_FILLED &&
 	    !p->site.copies_folders)
 		return binds_refuse(p, b, why.msg);
 	if (home_is_here(p))
 		convert_notice(p->c, &b->place,
-			       "%s does not travel with the stack, because %s",
+			       "%s is not copied to the cluster, because %s",
 			       b->shown, why.msg);
 	return use_path(p, b, &why);
 }

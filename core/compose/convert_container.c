@@ -152,8 +152,8 @@ check_user_namespace(const struct convert *c, const struct cursor *p)
 	    str_eq(mode, "host"))
 		return 0;
 	return cursor_fail(&at, c->e,
-			   "swarm has no user namespaces: remove the key, and "
-			   "set \"user\"");
+			   "swarm does not support user namespaces: remove the "
+			   "key, and set \"user\"");
 }
 
 static int
@@ -170,7 +170,7 @@ set_hosts(const struct convert *c, const struct cursor *p, struct strings *ret)
 
 		if (text_to_host(s, c->a, &row, &why) < 0)
 			return cursor_fail(&at, c->e,
-					   "\"%.80s\" is no HOST:ADDRESS", s);
+					   "\"%.80s\" is not HOST:ADDRESS", s);
 		strings_add(ret, c->a, row);
 	}
 	return 0;
@@ -262,15 +262,16 @@ set_health(const struct convert *c, const struct cursor *p,
 	if (doc_get(health.d, "start_period") == NULL &&
 	    fill_get(&health, "start_interval", &at))
 		convert_notice(c, &at,
-			       "it holds only during the start period: also "
+			       "it only applies during the start period: also "
 			       "set start_period, unless the image has one");
 	if (off.number == 0 && doc_get(health.d, "start_period") == NULL)
 		(void)convert_as_compose(c, &health, DIFFERENCE_FIRST_HEALTH);
 	if (off.number == 0)
 		return 0;
 	if (s->healthcheck->test.count > 0)
-		return cursor_fail(&at, c->e,
-				   "there is a test: remove one of them");
+		return cursor_fail(
+			&at, c->e,
+			"it conflicts with \"test\": remove one of them");
 	*s->healthcheck = (struct healthcheck){ 0 };
 	strings_add(&s->healthcheck->test, c->a, "NONE");
 	return 0;

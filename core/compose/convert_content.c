@@ -155,7 +155,7 @@ read_data(const struct convert *c, const struct cursor *p, struct bytes *ret)
 	}
 	if (text == NULL)
 		return cursor_fail(p, c->e,
-				   "has no content: write file, environment, "
+				   "has no content: set file, environment, "
 				   "content or external");
 	*ret = (struct bytes){ (const uint8_t *)text, strlen(text) };
 	return 0;

@@ -48,9 +48,10 @@ set_devices(const struct convert *c, const struct cursor *p,
 		       !str_eq(h->devices.v[at].target, d.target))
 			at++;
 		if (at == HOST_DEVICES_MAX)
-			return cursor_fail(&one, c->e,
-					   "a service can name %d devices",
-					   HOST_DEVICES_MAX);
+			return cursor_fail(
+				&one, c->e,
+				"a service can have at most %d devices",
+				HOST_DEVICES_MAX);
 		if (at == h->devices.count)
 			(void)array_push(&h->devices, c->a);
 		h->devices.v[at] = d;
@@ -72,7 +73,7 @@ check_capabilities(const struct convert *c, const struct cursor *p,
 	if (!str_empty(q->driver) || !strings_has(&v.texts, "tpu"))
 		return 0;
 	return cursor_fail(&at, c->e,
-			   "name the kind of its CDI file as the driver, such "
+			   "use the kind from its CDI file as the driver, such "
 			   "as \"driver: vendor.com/tpu\"");
 }
 
@@ -92,10 +93,10 @@ read_request(const struct convert *c, const struct cursor *p,
 	if (str_eq(count, "all") || (str_empty(count) && q->ids.count == 0))
 		q->count = GPUS_ALL;
 	else if (!str_empty(count) && !str_to_i64(count, &q->count))
-		return cursor_fail(p, c->e,
-				   "\"%.60s\" is no count: write all, or a "
-				   "number",
-				   count);
+		return cursor_fail(
+			p, c->e,
+			"\"%.60s\" is not a valid count: use all, or a number",
+			count);
 	if (gpus_check_request(q, &why) < 0)
 		return cursor_fail(p, c->e, "%s", why.msg);
 	return 0;
@@ -192,8 +193,8 @@ set_limit(const struct convert *c, const struct cursor *p, const char *key,
 		return -EINVAL;
 	if (v.number != 0 && *to != 0 && *to != v.number)
 		return cursor_fail(&at, c->e,
-				   "deploy.resources has another value: remove "
-				   "one of them");
+				   "deploy.resources has a different value: "
+				   "remove one of them");
 	if (v.number != 0)
 		*to = v.number;
 	return 0;

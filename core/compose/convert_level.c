@@ -22,12 +22,12 @@ take_level(struct convert *c, const struct cursor *at, const char *word)
 
 	if (level == 0)
 		return cursor_fail(at, c->e,
-				   "the level of protection is none of: true, "
+				   "the protection level must be one of: true, "
 				   "failover, false");
 	if (c->level != 0 && c->level != level)
 		return cursor_fail(at, c->e,
-				   "a stack has one level of protection: "
-				   "remove the label " LABEL_PROTECT);
+				   "a stack can only have one protection "
+				   "level: remove the label " LABEL_PROTECT);
 	c->level = level;
 	return 0;
 }

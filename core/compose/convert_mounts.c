@@ -68,7 +68,7 @@ convert_short_mount(const struct convert *c, const struct cursor *p,
 	if (str_empty(m->source) || str_empty(m->target) ||
 	    (options != NULL && strchr(options + 1, ':') != NULL))
 		return cursor_fail(p, c->e,
-				   "\"%.80s\" is no mount: write "
+				   "\"%.80s\" is not a valid mount: write "
 				   "SOURCE:TARGET, or SOURCE:TARGET:ro",
 				   s);
 	if (options != NULL)
@@ -95,7 +95,7 @@ read_recursive(const struct convert *c, const struct cursor *p, struct mount *m)
 	    m->bind->read_only_force_recursive)
 		return 0;
 	return cursor_fail(p, c->e,
-			   "\"recursive\" is none of: enabled, disabled, "
+			   "\"recursive\" must be one of: enabled, disabled, "
 			   "writable, readonly");
 }
 
@@ -140,12 +140,13 @@ use_volume(const struct convert *c, const struct cursor *p, struct mount *m)
 		return -EINVAL;
 	if (m->volume->driver != NULL &&
 	    volume_check_driver(m->volume->driver->name, c->e) < 0)
-		return cursor_fail(&s.place, c->e,
-				   "swarm has no volume plugins such as %.80s: "
-				   "for a volume on a file server, remove "
-				   "\"driver\" and set type, o and device in "
-				   "\"driver_opts\"; see swarm-volume(8)",
-				   m->volume->driver->name);
+		return cursor_fail(
+			&s.place, c->e,
+			"swarm does not support volume plugins such as %.80s: "
+			"for a volume on a file server, remove \"driver\" and "
+			"set type, o and device in \"driver_opts\"; see "
+			"swarm-volume(8)",
+			m->volume->driver->name);
 	for (uint32_t i = 0; i < own.count; i++)
 		m->volume->labels = kvs_with(&m->volume->labels, c->a,
 					     own.v[i].key, own.v[i].value);
@@ -182,10 +183,10 @@ use_source(const struct convert *c, const struct cursor *p, struct mount *m)
 	if (m->tmpfs != NULL && m->type != MOUNT_TMPFS)
 		kind = "tmpfs";
 	if (kind != NULL)
-		return cursor_fail(p, c->e,
-				   "options of a %s do not fit a mount of type "
-				   "%s",
-				   kind, enum_name(&mount_type_names, m->type));
+		return cursor_fail(
+			p, c->e,
+			"%s options cannot be used with a mount of type %s",
+			kind, enum_name(&mount_type_names, m->type));
 	if (m->type == MOUNT_VOLUME)
 		return use_volume(c, p, m);
 	return m->type == MOUNT_BIND ? use_path(c, p, m) : 0;
@@ -199,8 +200,8 @@ check_target(const struct convert *c, const struct cursor *p,
 	if (m->target[0] == '/' || str_starts(m->target, "{{"))
 		return 0;
 	return cursor_fail(p, c->e,
-			   "\"%.80s\" is no absolute path in the container: "
-			   "write SOURCE:/TARGET",
+			   "\"%.80s\" is not an absolute path in the "
+			   "container: write SOURCE:/TARGET",
 			   m->target);
 }
 

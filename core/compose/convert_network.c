@@ -123,7 +123,7 @@ convert_attachments(struct convert *c, const struct cursor *p,
 		if (!str_empty(scalar_text(doc_get(one.d, "ipv6_address"))))
 			convert_notice(c, &one,
 				       "ipv6_address has no effect: networks "
-				       "have IPv4 only");
+				       "are IPv4-only");
 	}
 	if (ret->networks.count > 1)
 		qsort(ret->networks.v, ret->networks.count,
@@ -169,9 +169,8 @@ convert_families(const struct convert *c, const struct cursor *p,
 	bool ipv6;
 
 	if (r > 0 && v.number == 0)
-		return cursor_fail(
-			&at, c->e,
-			"networks have IPv4 only: leave the key out");
+		return cursor_fail(&at, c->e,
+				   "networks are IPv4-only: remove the key");
 	if (r >= 0)
 		r = fill_value(p, "enable_ipv6", c->a, &at, &v, c->e);
 	ipv6 = r > 0 && v.number != 0;
@@ -179,7 +178,7 @@ convert_families(const struct convert *c, const struct cursor *p,
 		return -EINVAL;
 	if (ipv6)
 		convert_notice(c, p,
-			       "the network has IPv4 only; published ports "
+			       "the network is IPv4-only; published ports "
 			       "accept IPv6 clients");
 	return 0;
 }
@@ -197,13 +196,13 @@ take_bridge_option(const struct convert *c, const struct cursor *p,
 		       str_eq(o->key, BRIDGE_OPTION "enable_ip_masquerade")))
 		return cursor_fail(
 			p, c->e,
-			"swarm cannot turn off %s: leave it out, and separate "
-			"services by networks, or by \"internal: true\"",
+			"swarm cannot turn off %s: remove it, and isolate "
+			"services with separate networks or \"internal: true\"",
 			o->key);
 	if (str_eq(o->key, BRIDGE_OPTION "name"))
 		convert_notice(c, p,
-			       "the hosts get no interface named %.40s: the "
-			       "network is an overlay",
+			       "no interface named %.40s is created on the "
+			       "hosts, because this is an overlay network",
 			       o->value);
 	if (str_eq(o->key, OPTION_MTU) && str_to_u64(o->value, &mtu) &&
 	    mtu < OVERLAY_MTU)
@@ -226,9 +225,8 @@ convert_driver(const struct convert *c, const struct cursor *p,
 	if (!str_eq(n->driver, "bridge"))
 		return cursor_fail(
 			&at, c->e,
-			"\"%.80s\" is none of: overlay, bridge; to be on the "
-			"host's own network, a service takes \"network_mode: "
-			"host\"",
+			"\"%.80s\" is not one of: overlay, bridge; to use the "
+			"host's network, set \"network_mode: host\"",
 			n->driver);
 	for (uint32_t i = 0; i < n->options.count; i++)
 		if (take_bridge_option(c, p, &n->options.v[i], &kept) < 0)

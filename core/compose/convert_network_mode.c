@@ -63,7 +63,7 @@ set_container_name(const struct convert *c, const struct cursor *p,
 	}
 	if (!str_eq(first->key, p->d->key))
 		return cursor_fail(&at, c->e,
-				   "service %s has this name already",
+				   "service %s already has this name",
 				   first->key);
 	t->container->labels = kvs_with(&t->container->labels, c->a,
 					LABEL_CONTAINER_NAME, name);
@@ -169,16 +169,16 @@ find_owner(const struct convert *c, const struct cursor *at,
 		if (*ret == NULL)
 			return cursor_fail(
 				at, c->e,
-				"\"%.80s\" is no service of this stack: write "
-				"\"service:NAME\" with one that is",
+				"\"%.80s\" is not a service of this stack: "
+				"write \"service:NAME\" with the name of one",
 				name);
 		mode = text_of(*ret, "network_mode");
 		if (!is_borrowed(mode))
 			return 0;
 	}
 	return cursor_fail(at, c->e,
-			   "the services use each other's network in a circle: "
-			   "one of them needs a network of its own");
+			   "the services share each other's networks in a "
+			   "cycle: one of them needs its own network");
 }
 
 static int
@@ -191,8 +191,8 @@ follow(const struct convert *c, const struct cursor *at, struct service_spec *s)
 		return -EINVAL;
 	if (s->endpoint->ports.count > 0)
 		return cursor_fail(at, c->e,
-				   "the service has no ports of its own: move "
-				   "\"ports\" to the service %s",
+				   "the service cannot publish ports itself: "
+				   "move \"ports\" to the service %s",
 				   owner->key);
 	n->target = "none";
 	n->service = convert_name(c, owner->key);
@@ -214,11 +214,10 @@ drop_ports(const struct convert *c, const struct cursor *at,
 		const struct port_config *p = &e->ports.v[i];
 
 		if (is_host && p->allow.count > 0)
-			return cursor_fail(
-				at, c->e,
-				"\"x-allow\" cannot limit a program that "
-				"listens on the host itself: use the host's "
-				"firewall");
+			return cursor_fail(at, c->e,
+					   "\"x-allow\" cannot restrict a "
+					   "program that uses the host's "
+					   "network: use the host's firewall");
 		matters |= !is_host || p->host_ip != NULL ||
 			   p->published_port != p->target_port;
 	}
@@ -243,13 +242,13 @@ set_mode(const struct convert *c, const struct cursor *at,
 	    !str_eq(mode, "none"))
 		return cursor_fail(
 			at, c->e,
-			"\"%.80s\" is none of: host, none, bridge, "
-			"service:NAME; a network belongs below \"networks\"",
+			"\"%.80s\" is not one of: host, none, bridge, "
+			"service:NAME; a network belongs under \"networks\"",
 			mode);
 	if (fill_get(at->up, "networks", &networks) &&
 	    cursor_count(&networks) > 0)
 		return cursor_fail(at, c->e,
-				   "the service cannot have \"networks\", too");
+				   "it cannot be combined with \"networks\"");
 	s->task.networks.v = arena_alloc(c->a, sizeof(*s->task.networks.v));
 	s->task.networks.count = 1;
 	if (is_borrowed(mode))

@@ -152,9 +152,9 @@ say_no_gateway(const struct convert *c, const struct cursor *p,
 	       const char *address)
 {
 	convert_notice(c, p,
-		       "the gateway %s is not the host: to reach that, add "
-		       "\"host.docker.internal:" HOST_GATEWAY "\" to "
-		       "extra_hosts, and call that name",
+		       "the gateway %s is not the host: to reach the host, add "
+		       "\"host.docker.internal:" HOST_GATEWAY
+		       "\" to extra_hosts, and connect to that name",
 		       address);
 }
 
@@ -202,9 +202,9 @@ check_addresses(const struct convert *c, const struct cursor *p,
 
 		if (mentions(s->task.container, address))
 			convert_notice(c, p,
-				       "its ipv4_address %s leads to the task, "
-				       "but the program cannot listen on it: "
-				       "let it listen on 0.0.0.0",
+				       "its ipv4_address %s is routed to the "
+				       "task, but the program cannot listen on "
+				       "it: make it listen on 0.0.0.0",
 				       address);
 	}
 }
@@ -216,12 +216,12 @@ check_mounts(const struct convert *c, const struct cursor *p,
 	for (uint32_t i = 0; i < in->mounts.count; i++)
 		if (in->mounts.v[i].type == MOUNT_BIND &&
 		    path_is_within(in->mounts.v[i].source, DOCKER_CONTAINERS))
-			convert_notice(
-				c, p,
-				DOCKER_CONTAINERS
-				" has no logs of swarm's containers: "
-				"read them through Docker's socket, or "
-				"send them with a driver of \"logging\"");
+			convert_notice(c, p,
+				       DOCKER_CONTAINERS
+				       " does not contain the logs of swarm's "
+				       "containers: read them through the "
+				       "Docker socket, or send them with a "
+				       "\"logging\" driver");
 }
 
 void

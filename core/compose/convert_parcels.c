@@ -54,7 +54,7 @@ check_size(const struct project *p, const struct parcel *files, size_t len,
 			       PARCEL_SMALL_FILES_MAX);
 	if (files->image == NULL && p->travel_bytes + len > TRAVEL_BYTES_MAX)
 		return err_set(e, -EFBIG,
-			       "a stack takes at most %u MB of files",
+			       "a stack can upload at most %u MB of files",
 			       TRAVEL_BYTES_MAX >> 20);
 	return 0;
 }
@@ -118,10 +118,10 @@ binds_check_room(const struct project *p, const struct parcel *files,
 
 	for (uint32_t i = 0; i < files->files.count; i++)
 		bytes += files->files.v[i].size;
-	return bytes > p->site.room
-		       ? err_set(e, -ENOSPC,
-				 "this host lacks the room for a copy")
-		       : 0;
+	return bytes > p->site.room ? err_set(e, -ENOSPC,
+					      "this host does not have enough "
+					      "disk space for a copy")
+				    : 0;
 }
 
 /* ---- what is sent -------------------------------------------------------- */
@@ -324,7 +324,7 @@ binds_refuse(const struct project *p, const struct bind *b, const char *why)
 {
 	return cursor_fail(
 		&b->place, p->c->e,
-		"%s cannot be copied, because %s: correct that, or go on "
-		"without its files by --accept " SITE_SKIP_FILES,
+		"%s cannot be copied, because %s: fix that, or deploy without "
+		"its files with --accept " SITE_SKIP_FILES,
 		b->shown, why);
 }

@@ -145,7 +145,7 @@ may_begin(const struct project *p, const struct tree *t)
 	if (t->runs_as_folder && t->kind == PATH_FILE)
 		return stays(p, t,
 			     "it is a single file that is in use: add :ro, or "
-			     "mount its folder");
+			     "mount its directory");
 	if (sight != SIGHT_FILLED ||
 	    (str_empty(p->site.node_id) && !t->runs_as_folder) ||
 	    (t->runs_as_folder && p->c->level != p->c->deployed_level))
@@ -173,8 +173,8 @@ is_to_be_volume(const struct project *p, const struct tree *t)
 		return true;
 	if (left != NULL && is_protected && t->is_written)
 		return stays(p, t,
-			     "it has data from before: deploy once more to "
-			     "make it a volume");
+			     "it contains existing data: deploy once more to "
+			     "convert it to a volume");
 	return is_protected && may_begin(p, t);
 }
 
@@ -207,7 +207,7 @@ use_volume(struct project *p, const struct tree *t, const struct bind *b)
 	whole.m = b->m;
 	if (t->volume == NULL && !t->runs_as_folder && !t->runs_as_volume)
 		convert_notice(c, &whole.place,
-			       "%s is kept in the cluster, as volume %s",
+			       "%s is stored in the cluster, as volume %s",
 			       whole.shown, name);
 	if (p->site.look(p->site.ctx, whole.path) < SIGHT_FILLED &&
 	    !seeds_carry_mode(p, &seeding))
@@ -232,8 +232,8 @@ convert_tree(struct project *p, const struct tree *t)
 	if (t->inner != NULL && t->volume == NULL)
 		return cursor_fail(
 			&t->top.place, p->c->e,
-			"a mount of %s would lack the data of %s, which is a "
-			"volume of its own: mount that path instead",
+			"a mount of %s would not contain the data of %s, which "
+			"is a separate volume: mount that path instead",
 			t->top.shown, t->inner->shown);
 	if (!is_to_be_volume(p, t))
 		return 0;

@@ -15,8 +15,8 @@ convert_short_port(const struct convert *c, const struct cursor *p,
 	struct err why;
 
 	if (text_to_short_ports(s, c->a, ret, &why) < 0)
-		return cursor_fail(p, c->e, "\"%.80s\" is no port: %s", s,
-				   why.msg);
+		return cursor_fail(p, c->e, "\"%.80s\" is not a valid port: %s",
+				   s, why.msg);
 	return 0;
 }
 
@@ -29,21 +29,20 @@ long_port(const struct convert *c, const struct cursor *p, struct ports *ret)
 	if (fill_record(p, c->a, &port_config_type, port, c->e) < 0)
 		return -EINVAL;
 	if (port->target_port < 1 || port->target_port > 65535)
-		return cursor_fail(
-			p, c->e,
-			"\"target\" is missing, or no port from 1 to "
-			"65535");
+		return cursor_fail(p, c->e,
+				   "\"target\" is missing, or is not a port "
+				   "from 1 to 65535");
 	if (port->published_port > 65535)
 		return cursor_fail(p, c->e,
-				   "\"published\" is no port up to 65535");
+				   "\"published\" is not a port up to 65535");
 	port->host_ip = text_to_host_ip(port->host_ip, c->a);
 	if (port_check_limits(port, &why) < 0)
 		return cursor_fail(p, c->e, "%s", why.msg);
 	if (doc_get(p->d, "x-allow") != NULL && port->allow.count == 0)
 		return cursor_fail(
 			p, c->e,
-			"\"x-allow\" is empty: name the subnets that may "
-			"call, or leave it out to allow all");
+			"\"x-allow\" is empty: list the subnets that may "
+			"connect, or remove it to allow all");
 	*ret = (struct ports){ port, 1 };
 	return 0;
 }

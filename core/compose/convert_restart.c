@@ -48,7 +48,7 @@ read_restart(const struct convert *c, const struct cursor *at,
 		r->max_attempts.set = r->max_attempts.v > 0;
 	} else if (!str_empty(word)) {
 		return cursor_fail(at, c->e,
-				   "\"%.80s\" is none of: no, always, "
+				   "\"%.80s\" is not one of: no, always, "
 				   "unless-stopped, on-failure, on-failure:5",
 				   word);
 	}

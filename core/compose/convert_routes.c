@@ -39,8 +39,8 @@ convert_route(const struct cursor *p, struct arena *a, struct route_spec *r,
 	}
 	if (empty_guard(p->d, r) != NULL)
 		return cursor_fail(p, e,
-				   "\"%s\" is empty: give it a value, or leave "
-				   "it out to allow all",
+				   "\"%s\" is empty: give it a value, or "
+				   "remove it to allow all",
 				   empty_guard(p->d, r));
 	return route_check(r, &why) < 0 ? cursor_fail(p, e, "%s", why.msg) : 0;
 }

@@ -114,7 +114,7 @@ ask_some(struct sowing *w, struct merge *m, uint32_t *at)
 		return -EIO;
 	if (got.seen.len != list.files.count)
 		return err_set(&w->failure, -EPROTO,
-			       "the node's answer is incomplete");
+			       "the node's response is incomplete");
 	for (size_t k = 0; *at < end; ++*at)
 		if (m->items.v[*at].is_asked && k < got.seen.len)
 			m->items.v[*at].seen = got.seen.p[k++];
@@ -258,7 +258,7 @@ refuse(const struct sowing *w, const struct strings *conflicts,
 {
 	const char *choices = arena_printf(
 		w->a,
-		"%sTo never update %s again, as a database requires: "
+		"%sTo never update %s again, for example if it is a database: "
 		"--accept " SITE_KEEP "%s",
 		offers_files ? "To keep the cluster's version of these files: "
 			       "--accept " SITE_KEEP_CONFLICTS ". "
@@ -267,8 +267,8 @@ refuse(const struct sowing *w, const struct strings *conflicts,
 		directory_of(w, conflicts->v[0]));
 
 	(void)cursor_fail(&w->s->b->place, w->p->c->e,
-			  "a service has changed %s, and so have you; nothing "
-			  "was deployed. %s",
+			  "both you and a service have changed %s; nothing was "
+			  "deployed. %s",
 			  named(w, conflicts),
 			  w->asks == ASKS ? choices
 					  : "To deploy without your changes: "
@@ -310,7 +310,7 @@ report_steps(const struct sowing *w, const struct merge *m)
 
 	if (m->deleted.count > 0)
 		convert_notice(w->p->c, at,
-			       "files that the project no longer has are "
+			       "files that were removed from the project are "
 			       "deleted: %s; a rollback restores them",
 			       named(w, &m->deleted));
 	if (m->spared.count > 0)
@@ -342,8 +342,8 @@ check_on_old_node(struct sowing *w)
 			w, &(struct strings){ &got.conflict, 1 }, false);
 	if (got.kept != NULL)
 		convert_notice(w->p->c, &w->s->b->place,
-			       "%s%s is not deleted, because its node has an "
-			       "older release",
+			       "%s%s is not deleted, because its node runs an "
+			       "older version of swarm",
 			       w->s->b->shown, got.kept);
 	return 0;
 }
@@ -396,8 +396,8 @@ check_arrival(struct sowing *w)
 	    !(w->p->site.is_compose && binds_have_seed(w->p, b) &&
 	      !w->p->site.may_skip_files)) {
 		convert_notice(w->p->c, &b->place,
-			       "changes of %s arrive only if they have no "
-			       "conflict, which is not known: %s",
+			       "changes to %s are only applied if they do not "
+			       "conflict, which could not be checked: %s",
 			       b->shown, w->failure.msg);
 		return 0;
 	}

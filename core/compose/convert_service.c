@@ -27,7 +27,7 @@ set_image(const struct convert *c, const struct cursor *p,
 
 	if (str_empty(text) && !fill_get(p, "build", &at))
 		return cursor_fail(p, c->e,
-				   "no image: write \"image\" or \"build\"");
+				   "no image: set \"image\" or \"build\"");
 	if (str_empty(text))
 		text = compose_built_name(c->stack->name, p->d->key, c->a);
 	s->labels = kvs_with(&s->labels, c->a, STACK_IMAGE_LABEL, text);
@@ -102,11 +102,10 @@ set_mode(const struct convert *c, const struct cursor *p,
 	if (mode == 0)
 		mode = convert_default_mode(c, p, s);
 	if (replicas.set && mode_is_per_node(mode))
-		return cursor_fail(
-			&at, c->e,
-			"a %s service has a task on each node, not a "
-			"number of tasks",
-			enum_name(&mode_names, mode));
+		return cursor_fail(&at, c->e,
+				   "a %s service runs one task on each node, "
+				   "so it cannot have a number of replicas",
+				   enum_name(&mode_names, mode));
 	make_mode(mode, replicas, c->a, &s->mode);
 	return 0;
 }
@@ -173,12 +172,11 @@ say_health_is_ignored(const struct convert *c, const struct cursor *list,
 			doc_get(doc_get(c->top.d, "services"), name);
 
 		if (doc_get(doc_get(other, "healthcheck"), "test") != NULL)
-			convert_notice(
-				c, list,
-				"a list does not wait until %s is healthy: "
-				"for that, write \"%s: {condition: "
-				"service_healthy}\"",
-				name, name);
+			convert_notice(c, list,
+				       "the list form does not wait until %s "
+				       "is healthy: to wait, write \"%s: "
+				       "{condition: service_healthy}\"",
+				       name, name);
 	}
 }
 
@@ -214,10 +212,10 @@ set_depends(const struct convert *c, const struct cursor *p,
 		for (size_t k = 0; k < ARRAY_LEN(conditions); k++)
 			known = known || str_eq(word, conditions[k]);
 		if (!known)
-			return cursor_fail(&one, c->e,
-					   "\"%.80s\" is none of: %s, %s, %s",
-					   word, conditions[0], conditions[1],
-					   conditions[2]);
+			return cursor_fail(
+				&one, c->e,
+				"\"%.80s\" is not one of: %s, %s, %s", word,
+				conditions[0], conditions[1], conditions[2]);
 		if (doc_get(doc_get(c->top.d, "services"), one.d->key) ==
 		    NULL) {
 			if (str_eq(required, "false"))
@@ -254,7 +252,7 @@ check_constraints(const struct convert *c, const struct cursor *p,
 		if (strstr(s, "==") == NULL && strstr(s, "!=") == NULL)
 			return cursor_fail(
 				&at, c->e,
-				"\"%.80s\" is no constraint, such as "
+				"\"%.80s\" is not a valid constraint, such as "
 				"node.role == manager",
 				s);
 	}

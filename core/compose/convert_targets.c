@@ -42,7 +42,7 @@ add_tmpfs(const struct convert *c, const struct cursor *p, const char *text,
 	same = mount_at(c, s, m.target);
 	if (same != NULL && same->type != MOUNT_TMPFS)
 		return cursor_fail(p, c->e,
-				   "%.80s is the target of a volume, too: "
+				   "%.80s is also the target of a volume: "
 				   "remove one of them",
 				   m.target);
 	*(same != NULL ? same : convert_add_mount(c, s)) = m;

@@ -83,7 +83,7 @@ place_word(const struct cursor *p, const struct enum_names *names, int *ret,
 	}
 	for (uint32_t i = 1; i < names->count; i++)
 		buf_printf(&b, "%s%s", i > 1 ? ", " : "", names->names[i]);
-	return cursor_fail(p, e, "\"%.80s\" is none of: %s", word,
+	return cursor_fail(p, e, "\"%.80s\" is not one of: %s", word,
 			   buf_cstr(&b));
 }
 

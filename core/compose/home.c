@@ -93,17 +93,18 @@ home_refuse(const struct project *p, const struct bind *b)
 	const struct site_folder *f = home_folder_at(p, path);
 
 	if (b->is_recalled && f != NULL)
-		return cursor_fail(&b->place, p->c->e,
-				   "%s has files, but the stack had its data "
-				   "in %s on %s: to go on with that, move "
-				   "these files away; to go on with these, "
-				   "type \"swarm volume abandon %s --on %s\"",
-				   b->path, path, f->node, path, f->node);
-	return cursor_fail(&b->place, p->c->e,
-			   "%s has files, but the stack keeps its data in %s: "
-			   "deploy from there, or rename that folder to go on "
-			   "with this one",
-			   b->path, home_contains(b) ? p->home_folder : path);
+		return cursor_fail(
+			&b->place, p->c->e,
+			"%s contains files, but the stack's data is in %s on "
+			"%s: to keep using that data, move these files away; "
+			"to use these files instead, run \"swarm volume "
+			"abandon %s --on %s\"",
+			b->path, path, f->node, path, f->node);
+	return cursor_fail(
+		&b->place, p->c->e,
+		"%s contains files, but the stack's data is in %s: deploy from "
+		"there, or rename that directory to use this one instead",
+		b->path, home_contains(b) ? p->home_folder : path);
 }
 
 /* ---- the deployed services ----------------------------------------------- */

@@ -47,7 +47,7 @@ read_list(const char *text, struct arena *a, struct doc **ret, struct err *e)
 	struct strings words;
 
 	if (strlen(text) > ROUTES_BYTES_MAX)
-		return err_set(e, -EINVAL, "the label %s has more than %u kB",
+		return err_set(e, -EINVAL, "the label %s is larger than %u kB",
 			       LABEL_ROUTES, ROUTES_BYTES_MAX >> 10);
 	if (first == '[' || first == '-')
 		return doc_read(LABEL_ROUTES, text, strlen(text), a, ret, e);
@@ -151,13 +151,14 @@ apply_allow(const struct kv *label, struct service_spec *to, struct arena *a,
 
 	if (p == NULL)
 		return err_set(e, -EINVAL,
-			       "the label %.60s names no published port of "
-			       "the service: write " LABEL_ALLOW ".PORT",
+			       "the label %.60s does not refer to a published "
+			       "port of the service: write " LABEL_ALLOW
+			       ".PORT",
 			       label->key);
 	if (allow.count == 0)
 		return err_set(e, -EINVAL,
-			       "the label %s is empty: name the subnets that "
-			       "may call, or leave it out to allow all",
+			       "the label %s is empty: list the subnets that "
+			       "may connect, or remove it to allow all",
 			       label->key);
 	return port_check_limits(p, e) < 0
 		       ? err_wrap(e, -EINVAL, "the label %s", label->key)

@@ -15,39 +15,40 @@ static const struct {
 	const char *topic, *stack, *compose;
 } differences[DIFFERENCE_COUNT] = {
 	[DIFFERENCE_OVERRIDE_FILE] = { "the override file",
-		"it is read only if -c names it",
+		"it is only read if you pass it with -c",
 		"it is read after the first file" },
 	[DIFFERENCE_MERGE] = { "merging",
 		"a later definition replaces the earlier one",
 		"the definitions are merged" },
 	[DIFFERENCE_ENV_FILE] = { "env_file",
-		"a value is the rest of its line, as it stands",
+		"a value is the rest of its line, taken literally",
 		"it is read like .env" },
 	[DIFFERENCE_EMPTY_VARIABLE] = { "empty variables",
 		"an empty variable gets the client's value",
 		"it stays empty" },
 	[DIFFERENCE_COMMENT] = { "\"#\" in a command",
 		"a word that begins with \"#\" starts a comment",
-		"the program gets it" },
+		"it is passed to the program" },
 	[DIFFERENCE_TEMPLATE] = { "double braces",
 		"double braces are a template",
 		"they are text, unless they name .Service, .Node or .Task" },
 	[DIFFERENCE_RESTART] = { "restarts",
-		"a task that ends is restarted, also with restart: \"no\"",
-		"a task that has completed runs once" },
+		"a task that exits is restarted, even with restart: \"no\"",
+		"a task that completes is not restarted" },
 	[DIFFERENCE_FIRST_HEALTH] = { "health checks",
 		"a task that does not become healthy in time is replaced",
 		"it is left running until it is healthy" },
 	[DIFFERENCE_BIND_SOURCE] = { "bind mounts",
 		"the source must exist on the node",
-		"a missing folder is created" },
+		"a missing directory is created" },
 	[DIFFERENCE_CONTAINER_NAME] = { "container_name",
-		"a service is not found by this name",
-		"it is a name on the service's networks" },
+		"the service cannot be reached by this name",
+		"it is an alias on the service's networks" },
 	[DIFFERENCE_SOCKET] = { "Docker's socket",
 		"it shows the containers of the task's node",
 		"the task runs on a manager, and sees those of all nodes" },
-	[DIFFERENCE_ONE_HOST] = { "services that meet on their host",
+	[DIFFERENCE_ONE_HOST] = { "services that communicate through their "
+				  "host",
 		"they are placed independently",
 		"they run on one node" },
 };
@@ -248,7 +249,7 @@ read_choice(const struct doc *files, uint32_t count, struct arena *a,
 		if (!str_eq(scalar_text(d), meaning_name(*ret)))
 			return err_set(e, -EINVAL,
 				       "%.150s:%u: " MEANING_KEY
-				       ": write \"compose\" or \"stack\"",
+				       ": use \"compose\" or \"stack\"",
 				       d->file, d->line);
 	}
 	return 0;
@@ -266,7 +267,7 @@ meaning_choose(const struct doc *files, uint32_t count, enum meaning deployed,
 	if (read_choice(files, count, a, &chosen, e) < 0)
 		return -EINVAL;
 	if (stack == NULL && compose == NULL && count > 1)
-		compose = "because no file has a key of Swarm";
+		compose = "because no file uses a Swarm-specific key";
 	*ret = (struct reading){ .meaning = MEANING_STACK,
 				 .why = stack,
 				 .needs_notice = compose != NULL };
@@ -281,7 +282,7 @@ meaning_choose(const struct doc *files, uint32_t count, enum meaning deployed,
 	if (deployed != 0 && deployed != ret->meaning)
 		*ret = (struct reading){
 			.meaning = deployed,
-			.why = "because the stack was deployed so",
+			.why = "because the stack was deployed that way",
 			.needs_notice = true
 		};
 	if (chosen != 0)
@@ -321,15 +322,16 @@ meaning_notice(const struct reading *r, struct arena *a)
 	if (r->was_stack_file)
 		return arena_printf(
 			a,
-			"Warning: %sthe file is read as by \"docker compose\", "
-			"%s, although releases before 0.5.0 read it as a stack "
-			"file. That changes %s. To keep the earlier behavior, "
-			"add \"" MEANING_KEY ": stack\" to the file",
+			"Warning: %sthe file is interpreted as \"docker "
+			"compose\" would, %s, although versions before 0.5.0 "
+			"treated it as a stack file. This affects %s. To keep "
+			"the earlier behavior, add \"" MEANING_KEY
+			": stack\" to the file",
 			r->first, r->why, topics);
 	return arena_printf(
 		a,
-		"%sthe file is read as by \"docker %s\", %s. That "
-		"matters for %s: see " MEANING_KEY " in swarm-compose(7)",
+		"%sthe file is interpreted as \"docker %s\" would, %s. This "
+		"affects %s: see " MEANING_KEY " in swarm-compose(7)",
 		r->first,
 		r->meaning == MEANING_COMPOSE ? "compose" : "stack deploy",
 		r->why, topics);

@@ -71,7 +71,7 @@ read_ratio(const char *s, double *ret)
 static int
 is_not(struct err *e, const char *text, const char *what)
 {
-	return err_set(e, -EINVAL, "\"%.80s\" is no %s", text, what);
+	return err_set(e, -EINVAL, "\"%.80s\" is not a valid %s", text, what);
 }
 
 /* An integer as YAML reads it (0x10), or the same as text. */
@@ -84,7 +84,7 @@ read_number(const struct doc *d, const char *s, int64_t min, int64_t *ret,
 	else if (!str_to_i64(s, ret))
 		return is_not(e, s, "whole number");
 	if (*ret < min)
-		return is_not(e, s, "number from 0");
+		return is_not(e, s, "number of 0 or more");
 	return 0;
 }
 
@@ -127,13 +127,13 @@ read_texts(const struct doc *d, struct arena *a, struct strings *ret,
 		return 0;
 	}
 	if (d->kind != DOC_LIST)
-		return err_set(e, -EINVAL, "write a list, not a map");
+		return err_set(e, -EINVAL, "expected a list, not a map");
 	ret->v = arena_array(a, d->count, sizeof(*ret->v));
 	for (uint32_t i = 0; i < d->count; i++) {
 		text = scalar_text(&d->v[i]);
 		if (text == NULL)
 			return err_set(e, -EINVAL,
-				       "member %u of the list is no text",
+				       "item %u of the list is not a string",
 				       i + 1);
 		ret->v[ret->count++] = text;
 	}
@@ -178,8 +178,8 @@ read_words(const struct doc *d, struct arena *a, struct strings *ret,
 
 	if (r == 0 && ret->count > 0 && strstr(ret->v[0], "\xc2\xa0") != NULL)
 		return err_set(e, -EINVAL,
-			       "a no-break space, as in text of web pages: "
-			       "type a plain one");
+			       "a non-breaking space, probably copied from a "
+			       "web page: replace it with a normal space");
 	return r;
 }
 
@@ -195,21 +195,19 @@ read_pair(const struct doc *d, struct arena *a, struct kv *ret, struct err *e)
 	if (d->key != NULL) {
 		if (text == NULL && d->kind != DOC_NULL)
 			return err_set(e, -EINVAL,
-				       "the value of %.80s is no "
-				       "text",
+				       "the value of %.80s is not a string",
 				       d->key);
 		*ret = (struct kv){ d->key, text };
 		return 0;
 	}
 	if (d->kind == DOC_MAP && d->count > 0)
 		return err_set(e, -EINVAL,
-			       "\"- %.80s: ...\" is not NAME=VALUE: leave out "
-			       "the \"- \", or write \"=\" for \": \"",
+			       "\"- %.80s: ...\" is not NAME=VALUE: remove the "
+			       "\"- \", or write \"=\" instead of \": \"",
 			       d->v[0].key);
 	if (str_empty(text))
 		return err_set(e, -EINVAL,
-			       "a member of the list is not "
-			       "NAME=VALUE");
+			       "an item of the list is not NAME=VALUE");
 	len = strcspn(text, "=");
 	ret->key = arena_strndup(a, text, len);
 	ret->value = text[len] == '=' ? text + len + 1 : NULL;
@@ -238,8 +236,7 @@ read_pairs(const struct doc *d, struct arena *a, struct kvs *ret, struct err *e)
 
 	if (d->kind != DOC_MAP && d->kind != DOC_LIST)
 		return err_set(e, -EINVAL,
-			       "write a map, or a list of "
-			       "NAME=VALUE");
+			       "expected a map, or a list of NAME=VALUE");
 	v = arena_array(a, d->count, sizeof(*v));
 	ret->v = arena_array(a, d->count, sizeof(*ret->v));
 	for (uint32_t i = 0; i < d->count; i++) {
@@ -273,7 +270,7 @@ value_read(enum key_type type, const struct doc *d, struct arena *a,
 		return read_pairs(d, a, &ret->pairs, e);
 	check(type <= KEY_MODE);
 	if (ret->text == NULL)
-		return err_set(e, -EINVAL, "is a %s; write one value",
+		return err_set(e, -EINVAL, "is a %s; expected a single value",
 			       d->kind == DOC_MAP ? "map" : "list");
 	return read_scalar(type, d, ret, e);
 }

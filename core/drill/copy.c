@@ -345,11 +345,11 @@ share_memory(struct maker *w, const struct node_object *n, struct err *e)
 	}
 	size_human((uint64_t)(open * MEMORY_MIN - left), text);
 	if (left < open * MEMORY_MIN)
-		return err_set(
-			e, -ENOMEM,
-			"%s lacks %s of free memory for a second copy of the "
-			"stack: free that, or lower the services' limits",
-			node_name(n), text);
+		return err_set(e, -ENOMEM,
+			       "%s needs %s more free memory for a second copy "
+			       "of the stack: free some memory, or lower the "
+			       "services' limits",
+			       node_name(n), text);
 	for (uint32_t i = 0; i < w->nodes.count; i++) {
 		struct service_spec *spec = &w->stack->services.v[i].spec;
 

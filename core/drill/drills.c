@@ -220,10 +220,10 @@ find_failed(const struct search *s, const void *object, struct problem *ret)
 	if (why == NULL)
 		return false;
 	ret->since = d->failing_since;
-	ret->cause = arena_printf(s->a, "its backup is not proved to start: %s",
-				  why);
+	ret->cause = arena_printf(s->a, "its restore test failed: %s", why);
 	ret->remedy = arena_printf(
-		s->a, "correct that, then: swarm backup drill %s", d->stack);
+		s->a, "fix the cause, then run: swarm backup drill %s",
+		d->stack);
 	return true;
 }
 
@@ -238,11 +238,12 @@ find_overdue(const struct search *s, const void *object, struct problem *ret)
 	    find_failed(s, d, &(struct problem){ 0 }))
 		return false;
 	ret->since = due_late_at(schedule, first_missed(d, schedule));
-	ret->cause = d->phase != DRILL_ENDED ? "its drill has not ended in time"
-					     : "its last drill was left out";
+	ret->cause = d->phase != DRILL_ENDED
+			     ? "its restore test did not finish in time"
+			     : "its last restore test was skipped";
 	ret->remedy =
 		d->phase != DRILL_ENDED
-			? "see what it waits for: swarm backup drills"
+			? "see what it is waiting for: swarm backup drills"
 			: arena_printf(s->a, "swarm backup drill %s", d->stack);
 	return s->env->now.wall_ns >= ret->since;
 }
@@ -290,23 +291,22 @@ lacks_drills(const struct audit *au, struct lack *ret)
 		    is_unproved(au, stack))
 			checklist_add(au, &stacks, stack);
 	}
-	ret->text = arena_printf(au->a,
-				 "%s not been started on a backup in the last "
-				 "%d days",
-				 checklist_subject(au, "stack", &stacks),
-				 RECENT_DAYS);
-	ret->remedy = arena_printf(au->a,
-				   "swarm backup drill %s; to repeat it: swarm "
-				   "update --backup-drill @weekly",
-				   checklist_argument(&stacks, "STACK"));
+	ret->text = arena_printf(
+		au->a, "%s not passed a restore test in the last %d days",
+		checklist_subject(au, "stack", &stacks), RECENT_DAYS);
+	ret->remedy =
+		arena_printf(au->a,
+			     "swarm backup drill %s; to run it regularly: "
+			     "swarm update --backup-drill @weekly",
+			     checklist_argument(&stacks, "STACK"));
 	d = stacks.count == 1 ? drill_of(au->homes, stacks.v[0]) : NULL;
 	if (d != NULL && d->phase != DRILL_ENDED)
-		ret->remedy = "a drill is under way: swarm backup drills";
+		ret->remedy = "a restore test is running: swarm backup drills";
 	else if (stacks.count == 1 && is_implied(au->env->state, stacks.v[0]))
 		ret->remedy = arena_printf(
 			au->a,
-			"a drill follows the first backup by itself; to run "
-			"one now: swarm backup drill %s",
+			"a restore test runs automatically after the first "
+			"backup; to run one now: swarm backup drill %s",
 			stacks.v[0]);
 	return stacks.count > 0;
 }
@@ -339,9 +339,9 @@ begin(struct homes_view *v, const char *stack, struct err *e)
 		if (d->phase != DRILL_ENDED)
 			return err_set(
 				e, -EBUSY,
-				"the drill of stack %s is under way: wait, or "
-				"end "
-				"it by \"swarm backup drill --cancel %s\"",
+				"a restore test of stack %s is already "
+				"running: wait for it, or cancel it with "
+				"\"swarm backup drill --cancel %s\"",
 				d->stack, d->stack);
 	return steps_begin(v, drill_edit(v, stack), e);
 }
@@ -382,7 +382,7 @@ cancel_drill(struct control *c)
 		control_propose(c, 200, "");
 	else
 		control_error(c->ret, 409,
-			      "no drill of stack %.80s is under way",
+			      "no restore test of stack %.80s is running",
 			      c->r->target);
 }
 
@@ -402,8 +402,8 @@ static const struct finder problems[] = {
 static const struct promise promises[] = {
 	{ "drill",
 	  OBJECT_DRILL,
-	  "the stack starts on its backup",
-	  "a drill",
+	  "the stack starts from its backup",
+	  "a restore test",
 	  drill_proved,
 	  { "drill-failed", "drill-overdue" } },
 	{ 0 },

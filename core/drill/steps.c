@@ -84,7 +84,7 @@ add_volume(struct homes_view *v, struct drill *d, const struct snapshot *s,
 			     name_suffix(to->volume_id, &v->arena));
 	if (series == NULL) {
 		note(d, arena_printf(&v->arena,
-				     "%s has no backup, so it began empty",
+				     "%s has no backup, so it started empty",
 				     stay_word(s->name, &v->arena)));
 		return;
 	}
@@ -133,11 +133,10 @@ check_premises(struct homes_view *v, const struct drill *d,
 			       BACKUP_NO_TARGET ": run \"" BACKUP_TARGET_REMEDY
 						"\"");
 	if (!has_backup)
-		return err_set(
-			e, -EBUSY,
-			"no volume of stack %s has a backup: make one by "
-			"\"swarm volume backup\"",
-			d->stack);
+		return err_set(e, -EBUSY,
+			       "no volume of stack %s has a backup: create one "
+			       "with \"swarm volume backup\"",
+			       d->stack);
 	if (unsaved != NULL)
 		return err_set(e, -EBUSY,
 			       "%s on %s has no backup, so the stack would "
@@ -147,10 +146,11 @@ check_premises(struct homes_view *v, const struct drill *d,
 			       stay_word(unsaved->name, &v->arena),
 			       unsaved->hostname, unsaved->name);
 	if (controllers_has_stack(v->state, name))
-		return err_set(e, -EEXIST,
-			       "a drill needs the name %s, which a stack has: "
-			       "deploy that under another name",
-			       name);
+		return err_set(
+			e, -EEXIST,
+			"a restore test needs the name %s, which is taken by a "
+			"stack: deploy that stack under another name",
+			name);
 	return upgrade_check(v->state, OBJECT_DRILL, e)
 		       ?: check_room(v, &data->snapshots, e);
 }
@@ -194,13 +194,13 @@ steps_begin(struct homes_view *v, struct drill *d, struct err *e)
 	for (uint32_t i = 0; i < further.count; i++) {
 		add_volume(v, d, &further.v[i], run);
 		note(d, arena_printf(&v->arena,
-				     "no task was started on %s of %s, which "
-				     "is of a further replica",
+				     "no task was started on %s of %s, because "
+				     "it belongs to an additional replica",
 				     stay_word(further.v[i].name, &v->arena),
 				     further.v[i].hostname));
 	}
 	for (uint32_t i = 0; i < data.uncovered.count; i++)
-		note(d, arena_printf(&v->arena, "%s was left out",
+		note(d, arena_printf(&v->arena, "%s was skipped",
 				     data.uncovered.v[i]));
 	return 0;
 }
@@ -320,12 +320,10 @@ begin_check(struct plan *p, const struct drill *d)
 		strings_add(&to->checked, object_arena(to),
 			    arena_strdup(object_arena(to), s->spec.name));
 		if (t == NULL)
-			steps_fail(
-				to,
-				arena_printf(
-					&v->arena,
-					"%s has no running task for its check",
-					s->spec.name));
+			steps_fail(to, arena_printf(&v->arena,
+						    "%s has no running task in "
+						    "which to run its check",
+						    s->spec.name));
 		else
 			to->task_id = arena_strdup(
 				object_arena(to),
@@ -358,7 +356,8 @@ run_checks(struct plan *p, const struct drill *d)
 
 	if (!str_empty(d->task_id) &&
 	    (t == NULL || state_task_is_lost(v->state, t))) {
-		steps_fail(homes_edit(v, d), "the node of its check went down");
+		steps_fail(homes_edit(v, d),
+			   "the node that ran its check went down");
 	} else if (t != NULL && !task_state_ended(t->status.state)) {
 		if (plan_has_lasted(p, d->healthy_at, CHECKING_NS))
 			steps_fail(homes_edit(v, d),

@@ -260,8 +260,8 @@ evictor_take_result(struct feature_node *n, const struct call_result *r)
 	f->seen = (struct disk_space){ .free_bytes =
 					       UINT64_MAX }; /* look again */
 	n->say(n->node, true,
-	       "stack %s fills the disk: its task %s has to go, with %llu MB "
-	       "in %llu files outside of volumes",
+	       "stack %s is filling the disk: evicting its task %s, which has "
+	       "%llu MB in %llu files outside of volumes",
 	       x->stack, x->task_id, (unsigned long long)(x->bytes / 1000000),
 	       (unsigned long long)x->inodes);
 	agent_evict(n->agent, x->task_id, n->now);

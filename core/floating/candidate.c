@@ -250,16 +250,16 @@ judge(const struct feature_node *n, const struct candidacy *c)
 	if (c->device.trouble[0] != '\0')
 		return judged(FITNESS_UNABLE, c->device.trouble);
 	if (n->host_stops)
-		return judged(FITNESS_UNABLE, "shuts down");
+		return judged(FITNESS_UNABLE, "is shutting down");
 	if (n->stops)
-		return judged(FITNESS_STARTING, "stops its daemon");
+		return judged(FITNESS_STARTING, "is stopping its daemon");
 	if (n->is_quiet && !c->device.has_address)
-		return judged(FITNESS_UNABLE, "waits for the managers");
+		return judged(FITNESS_UNABLE, "is waiting for the managers");
 	if (c->yields_ms != 0 && c->yields_ms <= n->now.mono_ms)
 		return judged(FITNESS_UNABLE,
 			      "is cut off from the other hosts");
 	if (!n->has_networks)
-		return judged(FITNESS_STARTING, "sets up its networks");
+		return judged(FITNESS_STARTING, "is setting up its networks");
 	if (self == NULL || self->is_drained)
 		return judged(FITNESS_LAST_RESORT, "is drained");
 	if (self->gets_no_proxy)
@@ -267,7 +267,7 @@ judge(const struct feature_node *n, const struct candidacy *c)
 			      "does not match --proxy-constraint");
 	if (proxy_is_missing(n) && n->now.mono_ms < c->proxy_due_ms &&
 	    (c->status.holds || c->of->spec.hook != NULL))
-		return judged(FITNESS_STARTING, "starts its proxy");
+		return judged(FITNESS_STARTING, "is starting its proxy");
 	if (proxy_is_missing(n))
 		return judged(FITNESS_LAST_RESORT, "has no running proxy");
 	if (checks_why_unfit(n) != NULL)
@@ -284,7 +284,7 @@ note(struct feature_node *n, struct candidacy *c, struct floating_status s)
 
 	if (s.fitness >= FITNESS_LAST_RESORT && c->election.is_cut_off)
 		s = judged(FITNESS_UNABLE,
-			   "reaches neither another candidate nor its router");
+			   "cannot reach another candidate or its router");
 	s.holds = c->election.state == ELECTION_HOLDING;
 	s.mac = c->device.mac;
 	s.stranger = c->election.stranger;
@@ -292,7 +292,7 @@ note(struct feature_node *n, struct candidacy *c, struct floating_status s)
 		     n->now.mono_ms < c->election.handed_ms + FINISH_MS;
 	if (s.holds != c->status.holds)
 		n->say(n->node, false, "this node %s the address %s",
-		       s.holds ? "has" : "has given up", c->of->spec.name);
+		       s.holds ? "has" : "has released", c->of->spec.name);
 	else if (s.fitness == c->status.fitness && s.mac == c->status.mac &&
 		 s.stranger == c->status.stranger &&
 		 s.finishes == c->status.finishes &&

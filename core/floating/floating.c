@@ -66,8 +66,9 @@ candidate_of(const struct controllers *m, const struct floating *f,
 	if (n->status.state == NODE_DOWN || upgrade_is_due(n))
 		s = (struct floating_status){
 			.fitness = FITNESS_UNABLE,
-			.reason = upgrade_is_due(n) ? "has an earlier release"
-						    : "is down",
+			.reason = upgrade_is_due(n)
+					  ? "runs an older version of swarm"
+					  : "is down",
 			.code = reason_name(upgrade_is_due(n)
 						    ? REASON_OTHER
 						    : REASON_NODE_DOWN),

@@ -24,9 +24,8 @@ find_address_down(const struct search *s, const void *object,
 	ret->node_id = floating_silent(f);
 	ret->cause = floating_outage(f, s->a);
 	ret->since = str_empty(f->holder) ? f->since : 0;
-	ret->remedy =
-		"bring a candidate back, or create the address again with "
-		"another --interface or --constraint";
+	ret->remedy = "bring a candidate back, or create the address again "
+		      "with a different --interface or --constraint";
 	return ret->cause != NULL && !has_just_changed(s, f) &&
 	       str_eq(ret->cause, floating_trouble(f, s->a));
 }
@@ -54,8 +53,8 @@ find_address_hook_failed(const struct search *s, const void *object,
 			to = f->candidates.v[i].hostname;
 	ret->cause = f->failure;
 	ret->remedy = arena_printf(s->a,
-				   "correct its image or secret; to try again "
-				   "at once: swarm address move %s %s",
+				   "fix its image or secret; to retry "
+				   "immediately: swarm address move %s %s",
 				   f->spec.name, to);
 	return !str_empty(f->failure);
 }
@@ -71,7 +70,7 @@ find_address_at_risk(const struct search *s, const void *object,
 		if (f->candidates.v[i].status.fitness != FITNESS_UNABLE &&
 		    !str_eq(f->candidates.v[i].node_id, f->holder))
 			return false;
-	ret->cause = arena_printf(s->a, "no other node could take it: %s",
+	ret->cause = arena_printf(s->a, "no other node could take it over: %s",
 				  str_or(floating_reasons(f, s->a), ""));
 	ret->node_id = floating_silent(f);
 	ret->remedy = "bring another candidate back";
@@ -98,8 +97,8 @@ address_proved(const struct search *s, const void *object, int64_t *ret_at)
 
 /* clang-format off */
 const struct promise floating_promises[] = {
-	{ "address", OBJECT_ADDRESS, "a host that can serve has it",
-	  "a connection begun from outside", address_proved,
+	{ "address", OBJECT_ADDRESS, "a working host holds it",
+	  "an inbound connection from outside", address_proved,
 	  { "address-down", "address-conflict", "address-hook-failed" } },
 	{ 0 },
 };

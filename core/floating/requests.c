@@ -71,12 +71,11 @@ check_ip(const char *text, struct err *e)
 	for (size_t i = 0; i < ARRAY_LEN(special); i++)
 		if (ip_net_parse(special[i], &net) &&
 		    ip_net_contains(&net, &ip))
-			return err_set(
-				e, -EINVAL,
-				"%s cannot float, because %s is reserved: "
-				"choose a free address of the hosts' "
-				"network",
-				text, special[i]);
+			return err_set(e, -EINVAL,
+				       "%s cannot be a floating address, "
+				       "because %s is reserved: choose a free "
+				       "address on the hosts' network",
+				       text, special[i]);
 	return 0;
 }
 
@@ -84,7 +83,7 @@ static int
 check_ips(const struct strings *ips, struct err *e)
 {
 	if (ips->count == 0 || ips->count > FLOATING_IPS_MAX)
-		return err_set(e, -EINVAL, "give from 1 to %d IP addresses",
+		return err_set(e, -EINVAL, "specify from 1 to %d IP addresses",
 			       FLOATING_IPS_MAX);
 	for (uint32_t i = 0; i < ips->count; i++) {
 		const struct floating_spec before = { .ips = { ips->v, i } };
@@ -115,7 +114,7 @@ check_spec(const struct state *state, const struct floating_spec *s,
 	    constraints_check(&s->constraints, e) < 0)
 		return -EINVAL;
 	if (s->constraints.count > CONSTRAINTS_MAX)
-		return err_set(e, -EINVAL, "give at most %d constraints",
+		return err_set(e, -EINVAL, "specify at most %d constraints",
 			       CONSTRAINTS_MAX);
 	if (!is_interface(str_or(s->interface, "")))
 		return err_set(e, -EINVAL,
@@ -132,16 +131,17 @@ check_unused(const struct state *state, const struct floating_spec *s,
 
 		if (f != NULL)
 			return err_set(e, -EEXIST,
-				       "%s belongs to the address %s already",
+				       "%s already belongs to the address %s",
 				       s->ips.v[i], f->spec.name);
 	}
 	state_each (struct node_object, n, state, OBJECT_NODE)
 		if (floating_has_ip(s, n->status.addr) ||
 		    floating_has_ip(s, n->data_addr))
-			return err_set(e, -EEXIST,
-				       "the address of node %s cannot float: "
-				       "choose one that no host has",
-				       node_name(n));
+			return err_set(
+				e, -EEXIST,
+				"the address of node %s cannot be a floating "
+				"address: choose one that no host uses",
+				node_name(n));
 	return 0;
 }
 
@@ -149,15 +149,14 @@ static int
 check_room(const struct state *s, const char *name, struct err *e)
 {
 	if (state_named(s, OBJECT_ADDRESS, name) != NULL)
-		return err_set(
-			e, -EEXIST,
-			"address %s exists already: to replace it, first "
-			"run \"swarm address rm %s\"",
-			name, name);
+		return err_set(e, -EEXIST,
+			       "address %s already exists: to replace it, "
+			       "first run \"swarm address rm %s\"",
+			       name, name);
 	if (state_count(s, OBJECT_ADDRESS) >= FLOATING_MAX)
 		return err_set(e, -ENOSPC,
-			       "a cluster has at most %d floating addresses: "
-			       "remove one first",
+			       "a cluster can have at most %d floating "
+			       "addresses: remove one first",
 			       FLOATING_MAX);
 	return upgrade_check(s, OBJECT_ADDRESS, e);
 }
@@ -231,7 +230,7 @@ control_floating_move(struct control *c)
 	if (f == NULL)
 		return;
 	if (str_empty(node)) {
-		control_error(c->ret, 400, "name the node that is to have it");
+		control_error(c->ret, 400, "specify the node to move it to");
 		return;
 	}
 	n = control_find(c, OBJECT_NODE, node);

@@ -16,7 +16,8 @@ floating_conflict(const struct floating *f, struct arena *a)
 			return arena_printf(
 				a,
 				"another host, with the MAC address "
-				"%02x:%02x:%02x:%02x:%02x:%02x, answers for it",
+				"%02x:%02x:%02x:%02x:%02x:%02x, is using this "
+				"address",
 				(uint8_t)(m >> 40), (uint8_t)(m >> 32),
 				(uint8_t)(m >> 24), (uint8_t)(m >> 16),
 				(uint8_t)(m >> 8), (uint8_t)m);
@@ -68,10 +69,10 @@ floating_outage(const struct floating *f, struct arena *a)
 		return "its hook is still running";
 	return arena_printf(a, "%s: %s",
 			    floating_silent(f) != NULL
-				    ? "its holder is not known"
-				    : "no node has it",
+				    ? "the node that holds it is not known"
+				    : "no node holds it",
 			    str_or(floating_reasons(f, a),
-				   "the candidates have not taken it yet"));
+				   "no candidate has taken it yet"));
 }
 
 const char *

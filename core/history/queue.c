@@ -55,8 +55,9 @@ queue_supersede(const struct control *c, struct edits *edits, const char *stack,
 		return;
 	end(c, edits_change(edits, e), ENTRY_OVERTAKEN,
 	    arena_printf(c->a,
-			 "this change was overtaken while it waited: %s has "
-			 "changed stack %s; repeat it if you still want it",
+			 "this change was superseded while it was queued: %s "
+			 "changed stack %s; run the command again if you still "
+			 "want it",
 			 history_author(c), stack));
 	if (said != NULL)
 		strings_add(
@@ -190,15 +191,14 @@ is_base_current(struct control *c)
 	if (*text == '\0')
 		return true;
 	if (!str_to_u64(text, &base))
-		return control_refuse(c, 400,
-				      "base must be the number of an entry");
+		return control_refuse(c, 400, "base must be a revision number");
 	if (all.count == 0 ? base == 0
 			   : base >= all.v[rollback_last_change(all)]->number &&
 				     base <= all.v[all.count - 1]->number)
 		return true;
 	control_error(c->ret, 412,
 		      "stack %s was changed while this deployment was being "
-		      "prepared: repeat it",
+		      "prepared: deploy again",
 		      c->r->target);
 	return false;
 }
@@ -234,7 +234,7 @@ queue_cancel(struct control *c)
 	}
 	to = object_clone(e);
 	end(c, to, ENTRY_OVERTAKEN,
-	    arena_printf(c->a, "%s cancelled this change while it waited",
+	    arena_printf(c->a, "%s cancelled this change while it was queued",
 			 history_author(c)));
 	tx_put(&c->ret->tx, to, e->head.version.index);
 	control_propose(c, 200, "");
@@ -405,8 +405,8 @@ go_on_waiting(struct control *c, const char *waits)
 	if (q->withdraw_at != 0 && c->env->now.wall_ns >= q->withdraw_at) {
 		abandon(c, ENTRY_FAILED,
 			arena_printf(c->a,
-				     "withdrawn, because its timeout passed "
-				     "while it waited: %s",
+				     "cancelled, because it timed out while it "
+				     "was queued: %s",
 				     waits));
 	} else if (!str_eq(waits, q->waits)) {
 		e = object_clone(c->env->record);

@@ -408,7 +408,7 @@ overtake(const struct recording *r, const struct stack_entry *e,
 			return;
 		to->why = arena_printf(
 			object_arena(to),
-			"%s was changed again by %s, in entry %llu",
+			"%s was changed again by %s, in revision %llu",
 			object_name(o, r->c->a), by->author,
 			(unsigned long long)by->number);
 		return;

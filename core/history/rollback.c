@@ -170,11 +170,10 @@ return_to_entry(struct control *c, const struct stack_entry *e,
 	struct stack_state now;
 
 	if (e->state == NULL && !is_newest) {
-		control_error(
-			c->ret, 409,
-			"entry %llu of stack %s was too large to be kept: "
-			"deploy its files instead",
-			(unsigned long long)e->number, e->stack);
+		control_error(c->ret, 409,
+			      "revision %llu of stack %s was too large to be "
+			      "stored: deploy its compose files instead",
+			      (unsigned long long)e->number, e->stack);
 		return;
 	}
 	if (is_newest)
@@ -198,11 +197,10 @@ return_to_number(struct control *c, struct entries all, const char *text)
 			return_to_entry(c, all.v[i], NULL, NULL);
 			return;
 		}
-	control_error(
-		c->ret, 404,
-		"stack %s keeps no entry %.20s: see \"swarm stack history "
-		"%s\"",
-		c->r->target, text, c->r->target);
+	control_error(c->ret, 404,
+		      "stack %s has no revision %.20s: see \"swarm stack "
+		      "history %s\"",
+		      c->r->target, text, c->r->target);
 }
 
 uint32_t
@@ -280,10 +278,9 @@ what_stays(struct entries all, const struct stack_entry *to, struct arena *a)
 		name_list_add(&names, a, last->changes.v[i].name);
 	return arena_printf(
 		a,
-		"This undoes entry %llu, a change of %s. The deployment of "
-		"entry %llu still runs; to undo that, too: swarm stack "
-		"rollback "
-		"--to %llu %s",
+		"This undoes revision %llu, a change of %s. The deployment of "
+		"revision %llu stays in place; to undo that as well: swarm "
+		"stack rollback --to %llu %s",
 		(unsigned long long)last->number, name_list_text(&names, a),
 		(unsigned long long)all.v[at]->number,
 		(unsigned long long)before->number, to->stack);
@@ -299,17 +296,19 @@ take_last_back(struct control *c, struct entries all)
 		return_to_entry(c, to, all.v[rollback_last_change(all)]->state,
 				what_stays(all, to, c->a));
 	else if (all.v[rollback_last_change(all)]->kind == ENTRY_ROLLBACK)
-		control_error(c->ret, 409,
-			      "the last change of stack %s was a rollback, so "
-			      "it is not clear which version you mean: give "
-			      "--to a number of \"swarm stack history %s\"",
-			      c->r->target, c->r->target);
+		control_error(
+			c->ret, 409,
+			"the last change of stack %s was a rollback, so it is "
+			"not clear which version you mean: use --to with a "
+			"revision from \"swarm stack history %s\"",
+			c->r->target, c->r->target);
 	else
-		control_error(c->ret, 409,
-			      "stack %s has no earlier version to return to: "
-			      "deploy its earlier files, or give --to a number "
-			      "of \"swarm stack history %s\"",
-			      c->r->target, c->r->target);
+		control_error(
+			c->ret, 409,
+			"stack %s has no earlier version to roll back to: "
+			"deploy its earlier compose files, or use --to with a "
+			"revision from \"swarm stack history %s\"",
+			c->r->target, c->r->target);
 }
 
 void

@@ -287,8 +287,8 @@ lost_dependency(const struct trial *t, const struct subject *x)
 		    depends_wait(state, x->s, t->a))
 			return arena_printf(
 				t->a,
-				"%s waits for %s, which has failed: deploy the "
-				"whole stack, or roll it back",
+				"%s depends on %s, which has failed: deploy "
+				"the whole stack, or roll it back",
 				x->s->spec.name, s->spec.name);
 	}
 	return NULL;
@@ -339,7 +339,7 @@ condition_of(struct trial *t, struct subject *x, bool others_roll_out)
 	} else if (late != NULL) {
 		x->crash = late;
 		x->why = arena_printf(
-			t->a, "%s crashed %lld seconds after its start: %s",
+			t->a, "%s crashed %lld seconds after it started: %s",
 			name_of(x->s, late, t->a),
 			(long long)(restart_ran_ns(late) / NS_PER_S),
 			task_reason(late->status.err));
@@ -526,8 +526,8 @@ succeed(struct trial *t)
 		    str_eq(stack_of(&s->head), t->e->stack))
 			conclude(t, ENTRY_UNTRIED,
 				 arena_printf(t->a,
-					      "%s was stopped, and its new "
-					      "version had not run",
+					      "%s was stopped, before its new "
+					      "version had run",
 					      s->spec.name));
 	conclude(t, ENTRY_SUCCEEDED, NULL);
 }

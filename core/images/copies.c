@@ -158,8 +158,8 @@ lack_text(const struct lack *l, const char *image, struct arena *a)
 {
 	return arena_printf(
 		a,
-		"the image %.*s is in no registry and only on %s, and %s "
-		"%s%.300s",
+		"the image %.*s is not in a registry and exists only on %s, "
+		"and %s %s%.300s",
 		(int)strcspn(image, "@"), image, node_name(l->holder->object),
 		node_name((l->next ?: l->failed)->object),
 		l->next != NULL ? "is copying it" : "cannot copy it: ",
@@ -228,8 +228,8 @@ image_copies_check(const struct control_env *env, struct object_span services,
 		return (struct objection){
 			OBJECTION_FAILS, text,
 			arena_printf(a,
-				     "the change is made, but %s; see: swarm "
-				     "problems",
+				     "the change was applied, but %s; see: "
+				     "swarm problems",
 				     text),
 			12 * NS_PER_S
 		};
@@ -258,8 +258,8 @@ find_at_risk(const struct search *s, const void *object, struct problem *ret)
 		     s->env->now.mono_ms < x->alone_ms + PATIENCE_MS))
 			continue;
 		ret->cause = lack_text(&l, r->name, s->a);
-		ret->remedy = "the hosts try again by themselves; see why they "
-			      "do not reach each other: swarm doctor";
+		ret->remedy = "the hosts retry automatically; to find out why "
+			      "they cannot reach each other: swarm doctor";
 		return true;
 	}
 	return false;

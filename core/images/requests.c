@@ -75,11 +75,11 @@ check_deployer(const struct control *c, const struct load_change *x,
 		unused += !l->was_used && l->dropped_at == 0 &&
 			  str_eq(l->user_id, x->user_id);
 	if (x->loaded.count > 0 && unused > UNUSED_MAX)
-		return err_set(
-			e, -ENOSPC,
-			"a deployer has at most %d loads that were never "
-			"deployed: remove some by \"swarm image rm\"",
-			UNUSED_MAX);
+		return err_set(e, -ENOSPC,
+			       "a deployer can have at most %d uploaded images "
+			       "that were never deployed: remove some with "
+			       "\"swarm image rm\"",
+			       UNUSED_MAX);
 	return 0;
 }
 

@@ -462,7 +462,8 @@ name_circle(const struct stack *stack, size_t at, const bool *done,
 		at = first_open(stack, at, done);
 	} while (at != start);
 	return err_set(e, -EINVAL,
-		       "depends_on: the services wait for each other: %s%s",
+		       "depends_on: the services depend on each other in a "
+		       "cycle: %s%s",
 		       buf_cstr(&text), stack->services.v[start].spec.name);
 }
 

@@ -9,7 +9,8 @@
 #include "core/model/object.h"
 
 #define HASH_SIZE (2 * SHA256_LEN + 1)
-#define REMEDY "; \"docker swarm join-token\" on a manager makes another"
+#define REMEDY                                                                 \
+	"; run \"docker swarm join-token\" on a manager to create a new one"
 
 static void
 hash_of(const char *token, char ret[HASH_SIZE])

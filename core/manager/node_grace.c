@@ -163,11 +163,11 @@ away_text(const struct state *state, const struct hold *h,
 static const char *
 held_text(const struct node_object *n, struct arena *a)
 {
-	return arena_printf(a,
-			    "waiting for node %s, where the job may still run: "
-			    "it is down; start it, or give it up by \"swarm "
-			    "node drain %s\"",
-			    node_name(n), node_name(n));
+	return arena_printf(
+		a,
+		"waiting for node %s, where the job may still run: it is down; "
+		"start it, or abandon the run with \"swarm node drain %s\"",
+		node_name(n), node_name(n));
 }
 
 /* Returns the task that holds t's job: t itself, an earlier task of its slot,
@@ -215,13 +215,13 @@ node_grace_show_task(const struct state *state, struct now now, struct arena *a,
 	if (end == 0)
 		return;
 	t->status.err =
-		arena_printf(a, "silent %s, replaced in %s",
+		arena_printf(a, "node unresponsive for %s, replacing in %s",
 			     seconds_text(now.wall_ns - n->down_since, since),
 			     seconds_text(end - now.wall_ns, until));
 	t->status.message = arena_printf(
 		a,
-		"node %s has been silent since %s: the task is replaced at %s, "
-		"unless the node is back by then",
+		"node %s has been unresponsive since %s: the task will be "
+		"replaced at %s, unless the node is back by then",
 		str_or(n->description.hostname, n->head.id),
 		time_text(n->down_since, since), time_text(end, until));
 }
@@ -243,12 +243,14 @@ node_grace_show_node(const struct state *state, struct now now, struct arena *a,
 			first = end;
 	}
 	n->status.message =
-		arena_printf(a, NODE_GRACE_SILENT ": silent since %s",
+		arena_printf(a, NODE_GRACE_SILENT ": unresponsive since %s",
 			     time_text(n->down_since, since));
 	if (first == 0)
 		return;
 	n->status.replaced_at = first;
-	n->status.message = arena_printf(
-		a, "%s; its tasks are replaced from %s on, unless it is back",
-		n->status.message, time_text(first, until));
+	n->status.message =
+		arena_printf(a,
+			     "%s; its tasks will be replaced at %s, unless it "
+			     "is back by then",
+			     n->status.message, time_text(first, until));
 }

@@ -180,7 +180,7 @@ of_cluster(struct reference_list *l, const void *object)
 		references_add(
 			l, (struct reference){ REF_CONFIG, .name = m->page });
 	}
-	l->user = "the target of backups";
+	l->user = "the backup target";
 	l->remedy = "swarm backup target set --secret NAME REPOSITORY";
 	if (c->backup_target != NULL)
 		references_add(l, (struct reference){
@@ -280,9 +280,10 @@ references_keepers(const struct state *s, const struct content_owner *o,
 			buf_printf(&services, "%s%s",
 				   ret.service_count++ > 0 ? ", " : "", last);
 		} else if (r->remedy != NULL) {
-			ret.feature = arena_printf(
-				a, "%s: first name another one, by \"%s\"",
-				r->user, r->remedy);
+			ret.feature = arena_printf(a,
+						   "%s: first switch it to "
+						   "another one with \"%s\"",
+						   r->user, r->remedy);
 		} else {
 			ret.feature = arena_strdup(a, r->user);
 		}

@@ -326,8 +326,8 @@ check_nodes(const struct state *s, enum swarm_release r,
 	if (old.len == 0 && may_go_below(s, r))
 		return err_set(
 			e, -EAGAIN,
-			"this needs swarm %s, whose upgrade can still be "
-			"rolled back: first run \"swarm upgrade finish\"",
+			"this needs swarm %s, but the upgrade to it is not "
+			"finalized: first run \"swarm upgrade finish\"",
 			release_name(r));
 	return old.len == 0 ? 0 : refuse(r, which, buf_cstr(&old), e);
 }

@@ -113,11 +113,12 @@ backup_keep_read(const char *text, struct arena *a, struct strings *ret,
 		text += strspn(text, " ");
 		rule = arena_strndup(a, text, strcspn(text, ","));
 		if (!is_rule(rule))
-			return err_set(e, -EINVAL,
-				       "\"%.40s\" is no rule: want last=N, "
-				       "hourly=N, daily=N, weekly=N, monthly=N "
-				       "or yearly=N, with N from 1; or all",
-				       rule);
+			return err_set(
+				e, -EINVAL,
+				"\"%.40s\" is not a valid retention rule: want "
+				"last=N, hourly=N, daily=N, weekly=N, "
+				"monthly=N or yearly=N, with N from 1; or all",
+				rule);
 		*array_push(&flags, a) = arena_printf(a, "--keep-%s", rule);
 		text += strlen(rule);
 		more = *text == ',';
@@ -179,7 +180,7 @@ backup_check_service(const struct service_spec *spec, struct err *e)
 	if (c != NULL && kvs_get(&c->labels, LABEL_BACKUP) != NULL)
 		return err_set(e, -EINVAL,
 			       LABEL_BACKUP
-			       " is no label of a container: set it on a "
+			       " cannot be a container label: set it on a "
 			       "volume, or on the service (deploy.labels)");
 	for (uint32_t i = 0; i < spec->labels.count; i++) {
 		const struct kv *label = &spec->labels.v[i];
@@ -193,8 +194,8 @@ backup_check_service(const struct service_spec *spec, struct err *e)
 				label->key);
 		if (mode_is_per_node(mode_of(spec)))
 			return err_set(e, -EINVAL,
-				       "a global service is tied to no data: "
-				       "set %s on its volumes",
+				       "a global service is not pinned to its "
+				       "data: set %s on its volumes instead",
 				       label->key);
 	}
 	return 0;

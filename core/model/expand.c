@@ -79,7 +79,8 @@ expand_check(const struct bytes *data, struct err *e)
 	int r;
 
 	if (data->len > 0 && memchr(data->p, 0, data->len) != NULL)
-		return err_set(e, -EINVAL, "a template cannot have zero bytes");
+		return err_set(e, -EINVAL,
+			       "a template cannot contain NUL bytes");
 	text = mem_new(data->len + 1);
 	if (data->len > 0)
 		memcpy(text, data->p, data->len);

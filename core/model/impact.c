@@ -44,8 +44,8 @@ impact_line(const struct impact *x, struct arena *a)
 		return arena_printf(a, "Accepted: %s", text);
 	if (x->verdict != IMPACT_WAITS && x->verdict != IMPACT_REFUSED)
 		return text;
-	return arena_printf(
-		a, "%s. To go on %s, give swarm the flag --accept %s", text,
-		x->verdict == IMPACT_WAITS ? "without waiting" : "anyway",
-		str_or(x->name, ""));
+	return arena_printf(a, "%s. To continue %s, pass --accept %s", text,
+			    x->verdict == IMPACT_WAITS ? "without waiting"
+						       : "anyway",
+			    str_or(x->name, ""));
 }

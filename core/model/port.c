@@ -81,11 +81,11 @@ check_address(const struct port_config *p, struct err *e)
 	if (at.bits < ALL_BITS)
 		return err_set(e, -EINVAL,
 			       "a port cannot be opened in the IPv6 subnet %s: "
-			       "give one address",
+			       "use a single address",
 			       p->host_ip);
 	if (p->protocol == PROTO_SCTP)
 		return err_set(e, -EINVAL,
-			       "an SCTP port cannot be opened at %s: give an "
+			       "an SCTP port cannot be opened at %s: use an "
 			       "IPv4 address",
 			       p->host_ip);
 	return 0;
@@ -98,8 +98,8 @@ port_check_limits(const struct port_config *p, struct err *e)
 
 	if (p->allow.count > PORT_ALLOW_MAX)
 		return err_set(e, -EINVAL,
-			       "%u allowed subnets are too many: a port can "
-			       "have %d",
+			       "too many allowed subnets (%u): a port can have "
+			       "at most %d",
 			       p->allow.count, PORT_ALLOW_MAX);
 	for (uint32_t i = 0; i < p->allow.count; i++)
 		if (!port_subnet(p->allow.v[i], &n))

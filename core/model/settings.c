@@ -190,7 +190,7 @@ settings_check(enum setting_owner of, const struct kvs *labels, struct err *e)
 		if (s->needs != NULL && kvs_get(labels, s->needs) == NULL)
 			return err_set(
 				e, -EINVAL,
-				"the label %s has no effect alone: set %s, too",
+				"the label %s has no effect alone: also set %s",
 				s->label, s->needs);
 	}
 	return 0;

@@ -24,45 +24,47 @@
 /* Flags of "swarm init" and "swarm update". */
 #define CLUSTER_SETTINGS(ROW) \
 	ROW(LABEL_ACME_CA, "acme-ca", CONFIG, NULL, \
-	    "Config with the root of a private ACME server's HTTPS"), \
+	    "Config with the root certificate of a private ACME server"), \
 	ROW(LABEL_ACME_EAB, "acme-eab-secret", SECRET, NULL, \
 	    "Secret with the key ID and HMAC key of an external account"), \
 	ROW(LABEL_ACME_EMAIL, "acme-email", TEXT, NULL, \
-	    "Address at which the CA may contact you", \
+	    "Email address at which the CA can contact you", \
 	    .accept = cert_check_email), \
 	ROW(LABEL_ACME_HOOK_IMAGE, "acme-hook-image", IMAGE, NULL, \
 	    "Image that sets TXT records, for DNS-01"), \
 	ROW(LABEL_ACME_HOOK_SECRET, "acme-hook-secret", SECRET, NULL, \
-	    "Secret for that image"), \
+	    "Secret to pass to the hook image"), \
 	ROW(LABEL_ACME_HOOK_ZONES, "acme-hook-zones", LIST, NULL, \
-	    "Domains that use the hook, between commas (default all)", \
+	    "Comma-separated domains that use the hook (default all)", \
 	    .accept = cert_check_hosts), \
 	ROW(LABEL_ACME_PROFILE, "acme-profile", TEXT, NULL, \
-	    "Kind of certificate to order (default the CA's choice)"), \
+	    "ACME profile of the certificates to order (default chosen by " \
+	    "the CA)"), \
 	ROW(LABEL_ACME_URL, "acme-url", TEXT, NULL, \
-	    "Directory of the ACME server, or off (default Let's Encrypt)", \
+	    "Directory URL of the ACME server, or off (default Let's " \
+	    "Encrypt)", \
 	    .accept = cert_check_url), \
 	ROW(LABEL_ANSWER_TIMEOUT, "answer-timeout", DURATION, "1s", \
-	    "How long a slow node may take to answer before it is Down, or " \
-	    "another leader is elected", \
+	    "How long a slow node may take to respond before it is marked " \
+	    "Down, or a new leader is elected", \
 	    .least = "1s", .most = "30s"), \
 	ROW(LABEL_BACKUP, "backup-volumes", TEXT, "off", \
-	    "Back up volumes and tied folders on this schedule, such as " \
+	    "Back up volumes and bind mounts on this schedule, such as " \
 	    "@daily", \
 	    .accept = backup_check_schedule, .also = OF_SERVICE | OF_VOLUME), \
 	ROW(LABEL_BACKUP_KEEP, "backup-keep", LIST, BACKUP_KEEP_DEFAULT, \
-	    "Which backups of a volume are kept, or all", \
+	    "Retention rules for volume backups, or all", \
 	    .accept = backup_check_keep, .also = OF_SERVICE | OF_VOLUME), \
 	ROW(LABEL_BACKUP_MODE, "backup-mode", WORD, "pause", \
-	    "What a backup does with a volume's tasks: \"pause\", " \
-	    "\"stop\", or leave them \"live\"", \
+	    "What happens to a volume's tasks during a backup: \"pause\", " \
+	    "\"stop\", or keep them \"live\"", \
 	    .words = "pause, stop or live", .also = OF_SERVICE | OF_VOLUME), \
 	ROW(LABEL_DRILL, "backup-drill", TEXT, "off", \
-	    "Start each stack on its latest backup on this schedule, such " \
-	    "as @daily", \
+	    "Run a restore test of each stack on this schedule, such as " \
+	    "@daily", \
 	    .accept = backup_check_schedule, .also = OF_SERVICE), \
 	ROW(LABEL_BACKUP_IMAGE, "backup-image", IMAGE, BACKUP_IMAGE_DEFAULT, \
-	    "Image with restic, for backups"), \
+	    "Image that contains restic, used for backups"), \
 	ROW(LABEL_ENCRYPTION, "encryption", WORD, "off", \
 	    "Encrypt overlay traffic between nodes: \"on\", \"off\", or " \
 	    "\"auto\" if a node has a public address (experimental)", \
@@ -72,28 +74,28 @@
 	    "images, or off", \
 	    .accept = image_limits_check), \
 	ROW(LABEL_NODE_GRACE, "node-grace", DELAY, "2s", \
-	    "How long a node may be silent before its tasks are replaced; " \
-	    "at least 2s"), \
+	    "How long a node may be unresponsive before its tasks are " \
+	    "rescheduled; at least 2s"), \
 	ROW(LABEL_PROXY_CONSTRAINT, "proxy-constraint", LIST, NULL, \
 	    "Serve routes only on nodes that match these constraints, " \
 	    "separated by commas (default all nodes)"), \
 	ROW(LABEL_PROXY_IMAGE, "proxy-image", IMAGE, PROXY_IMAGE_DEFAULT, \
-	    "Image with HAProxy, for routes"), \
+	    "Image that contains HAProxy, used for routes"), \
 	ROW(LABEL_PROXY_LOG, "proxy-log", WORD, "errors", \
 	    "Which requests the proxies log: \"errors\" or \"all\"", \
 	    .words = "errors or all"), \
 	ROW(LABEL_PROXY_METRICS, "proxy-metrics", TEXT, "off", \
-	    "Port at which each proxy answers Prometheus", \
+	    "Port on which each proxy serves Prometheus metrics", \
 	    .accept = proxy_check_metrics), \
 	ROW(LABEL_PROXY_PROTOCOL, "proxy-protocol", WORD, "off", \
 	    "With \"on\", trusted proxies must send the PROXY protocol", \
 	    .words = "on or off"), \
 	ROW(LABEL_PROXY_RAW_URLS, "proxy-raw-urls", WORD, "off", \
-	    "With \"on\", a URL may have bytes beyond ASCII without escapes", \
+	    "With \"on\", accept URLs that contain unescaped non-ASCII bytes", \
 	    .words = "on or off"), \
 	ROW(LABEL_TRUSTED_PROXY, "trusted-proxy", LIST, NULL, \
-	    "Subnets of load balancers that may name the client of a " \
-	    "route, separated by commas", \
+	    "Comma-separated subnets of load balancers that are trusted to " \
+	    "report the client's address", \
 	    .accept = proxy_check_trusted)
 
 /* Flags of "swarm service create" and "swarm service update". */
@@ -103,75 +105,80 @@
 	    "\"source-hash\" or \"local\"", \
 	    .words = "round-robin, source-hash or local"), \
 	ROW(LABEL_RESCHEDULE_AFTER, "reschedule-after", DELAY, NULL, \
-	    "How long a node may be silent before the service's tasks are " \
-	    "replaced, also on empty volumes (default the cluster's " \
-	    "--node-grace; a task with data waits without limit)"), \
+	    "How long a node may be unresponsive before the service's tasks " \
+	    "are rescheduled, even onto empty volumes (default the cluster's " \
+	    "--node-grace; a task with data waits indefinitely)"), \
 	ROW(LABEL_SCHEDULE, "schedule", TEXT, NULL, \
 	    "Run the job at these times: \"30 2 * * *\", @daily, " \
 	    "\"@every 90s\"; or none"), \
 	ROW(LABEL_SCHEDULE_KEEP, "schedule-keep", COUNT, "10", \
-	    "How many runs to remember", \
+	    "Number of runs to keep in the history", \
 	    .least = "1", .most = TEXT_OF(SCHEDULE_KEEP_MAX)), \
 	ROW(LABEL_SCHEDULE_LATE, "schedule-late", DURATION, "1h", \
-	    "How long after its time a run may still start", .least = "1s"), \
+	    "How late a run may still start", .least = "1s"), \
 	ROW(LABEL_SCHEDULE_OVERLAP, "schedule-overlap", WORD, "skip", \
-	    "If the run before has not ended: \"skip\", \"queue\" or " \
-	    "\"replace\"", \
+	    "What to do if the previous run has not finished: \"skip\", " \
+	    "\"queue\" or \"replace\"", \
 	    .words = "skip, queue or replace"), \
 	ROW(LABEL_SCHEDULE_PAUSED, "schedule-paused", BOOL, NULL, \
-	    "Start runs only by 'swarm service run'"), \
+	    "Pause the schedule; runs only start with 'swarm service run'"), \
 	ROW(LABEL_SCHEDULE_TIMEOUT, "schedule-timeout", DURATION, NULL, \
-	    "Stop a run that takes longer (default unlimited)"), \
+	    "Stop a run that takes longer than this (default unlimited)"), \
 	ROW(LABEL_SCHEDULE_ZONE, "schedule-zone", TEXT, ZONE_UTC, \
 	    "Time zone of the schedule, such as Europe/Berlin", \
 	    .accept = schedule_check_zone), \
 	ROW(LABEL_SHARED_WRITES, "shared-writes", BOOL, NULL, \
-	    "Let a new task write to a volume while the task that it " \
-	    "replaces still does"), \
+	    "Allow a new task to write to a volume while the task that it " \
+	    "replaces is still running"), \
 	ROW(LABEL_UNTIE, "untie", LIST, NULL, \
-	    "Volumes and folders, separated by commas, that do not hold the " \
-	    "service on a node")
+	    "Comma-separated volumes and bind mounts that do not pin the " \
+	    "service to a node")
 
 /* The following have no flags. */
 #define SERVICE_LABELS(ROW) \
 	ROW(LABEL_EPHEMERAL, NULL, TEXT, NULL, \
-	    "Paths of unnamed volumes, between commas, whose files may end " \
-	    "with each task; or all"), \
+	    "Comma-separated paths of anonymous volumes whose files may be " \
+	    "discarded with each task, or all"), \
 	ROW(LABEL_IGNORE_DOCKER, NULL, TEXT, NULL, \
-	    "Volumes, between commas, that may begin empty although Docker " \
-	    "has files in one of that name; or all", \
+	    "Comma-separated volumes that may start empty even if Docker has " \
+	    "a volume of that name with files, or all", \
 	    .also = OF_CONTAINER), \
 	ROW(LABEL_POINT, NULL, TEXT, "off", \
-	    "Make a restore point of its stack on this schedule, such as " \
+	    "Create a restore point of the stack on this schedule, such as " \
 	    "@hourly", \
 	    .accept = backup_check_schedule), \
 	ROW(LABEL_POINT_KEEP, NULL, COUNT, "3", \
-	    "How many of these points are kept", \
+	    "Number of scheduled restore points to keep", \
 	    .least = "1", .most = "100", .needs = LABEL_POINT), \
 	ROW(LABEL_PROTECT, NULL, WORD, NULL, \
-	    "The level of its stack, as the key x-protect of a compose file " \
-	    "has it", \
+	    "The stack's protection level, as set by x-protect in a compose " \
+	    "file", \
 	    .words = "false, true or failover"), \
 	ROW(LABEL_POINT_ON_DEPLOY, NULL, BOOL, "false", \
-	    "Make a restore point of its stack before each deployment"), \
+	    "Create a restore point of the stack before each deployment"), \
 	ROW(LABEL_DRILL_CHECK, NULL, TEXT, NULL, \
-	    "Shell command that must succeed in its task during a drill", \
+	    "Shell command that must succeed in the service's task during a " \
+	    "restore test", \
 	    .accept = backup_check_text), \
 	ROW(LABEL_PREVIEW, NULL, TEXT, NULL, \
-	    "Set by swarm: the stack whose data this preview has copied"), \
+	    "Set by swarm: the stack whose data this preview was copied " \
+	    "from"), \
 	ROW(LABEL_PREVIEW_EXPIRES, NULL, DURATION, NULL, \
 	    "How long after its last change a preview is removed with its " \
 	    "volumes; set by stack deploy --expires", \
 	    .least = "1s", .most = "8760h"), \
 	ROW(LABEL_DRILL_OF, NULL, TEXT, NULL, \
-	    "Set by swarm: the stack whose backup this drill tries"), \
+	    "Set by swarm: the stack whose backup this restore test " \
+	    "verifies"), \
 	ROW(LABEL_TOGETHER, NULL, TEXT, NULL, \
-	    "Any name: new tasks start on the node of the services that have " \
-	    "the same one"), \
+	    "Any name: services with the same value start their tasks on the " \
+	    "same node"), \
 	ROW(LABEL_ROUTES, NULL, TEXT, NULL, \
-	    "Its routes, as the key x-routes of a compose file has them"), \
+	    "The service's routes, in the format of x-routes in a compose " \
+	    "file"), \
 	ROW(LABEL_CERTS, NULL, TEXT, NULL, \
-	    "Host names, between commas, whose certificates the tasks get", \
+	    "Comma-separated host names whose certificates are provided to " \
+	    "the tasks", \
 	    .accept = cert_check_hosts)
 
 #define VOLUME_SETTINGS(ROW) \
@@ -179,29 +186,30 @@
 	    "Shell command that runs in the volume's task before a backup", \
 	    .accept = backup_check_text, .also = OF_SERVICE), \
 	ROW(LABEL_BACKUP_AFTER, NULL, TEXT, NULL, \
-	    "Shell command that runs there afterwards, also after a failure", \
+	    "Shell command that runs in that task after a backup, even if " \
+	    "the backup failed", \
 	    .accept = backup_check_text, .also = OF_SERVICE), \
 	ROW(LABEL_BACKUP_SERVICE, NULL, TEXT, NULL, \
 	    "Service in whose task these commands run, if several use the " \
 	    "volume", \
 	    .accept = backup_check_text, .also = OF_SERVICE), \
 	ROW(LABEL_STANDBY, NULL, COUNT, "0", \
-	    "How many other nodes keep a recent copy", \
+	    "Number of other nodes that keep a standby copy", \
 	    .least = "0", .most = TEXT_OF(STANDBYS_MAX)), \
 	ROW(LABEL_STANDBY_EVERY, NULL, DURATION, "1m", \
-	    "How often these copies are renewed", \
+	    "How often the standbys are synced", \
 	    .least = "1s", .most = "8760h", .needs = LABEL_STANDBY), \
 	ROW(LABEL_ON_LOSS, NULL, WORD, "wait", \
-	    "Whether tasks wait for a lost host, or go on with a standby", \
+	    "Whether tasks wait for a failed host, or fail over to a standby", \
 	    .words = "wait or standby"), \
 	ROW(LABEL_MAX_LOSS, NULL, DURATION, "5m", \
-	    "The longest span of writes that a failover may lose", \
+	    "Maximum period of writes that an automatic failover may lose", \
 	    .least = "10s", .most = "8760h", .needs = LABEL_ON_LOSS), \
 	ROW(LABEL_LEASE, NULL, DURATION, "15s", \
-	    "How long the tasks run without word from their standby", \
+	    "How long tasks keep running without contact with their standby", \
 	    .least = "5s", .most = "15s", .needs = LABEL_ON_LOSS), \
 	ROW(LABEL_MAX_PAUSE, NULL, DURATION, "5s", \
-	    "The longest pause of the tasks for one consistent copy", \
+	    "Maximum time that tasks are paused to take a consistent copy", \
 	    .least = "100ms", .most = "8760h")
 
 /* clang-format on */

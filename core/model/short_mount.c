@@ -128,8 +128,8 @@ tmpfs_check_flags(const struct strings *flags, struct err *e)
 
 	if (flags->count > TMPFS_FLAGS_MAX)
 		return err_set(e, -EINVAL,
-			       "a tmpfs has at most %d options beside size, "
-			       "mode and ro",
+			       "a tmpfs can have at most %d options besides "
+			       "size, mode and ro",
 			       TMPFS_FLAGS_MAX);
 	for (uint32_t i = 0; r == 0 && i < flags->count; i++)
 		r = check_flag(flags->v[i], e);

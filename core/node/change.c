@@ -42,12 +42,12 @@ propose_error(int r, size_t len, struct err *e)
 {
 	if (r == -EFBIG)
 		return err_set(e, r,
-			       "the change has %zu bytes, and %d fit into one",
+			       "the change is %zu bytes, but the limit is %d",
 			       len, RAFT_ENTRY_MAX);
 	if (r == -ENOBUFS)
 		return err_set(e, r,
-			       "changes of %d MiB wait for the other managers: "
-			       "try again later",
+			       "%d MiB of changes are waiting for the other "
+			       "managers: try again later",
 			       RAFT_OPEN_MAX >> 20);
 	return err_set(e, r, "this node is not the leader");
 }
@@ -205,7 +205,7 @@ end_proposal_of(struct node *n, const struct raft_entry *en, int result,
 		return;
 	if (p->term != en->term)
 		proposal_done(n, p, -ECANCELED,
-			      "another leader's change took its place");
+			      "the change was overwritten by a new leader");
 	else
 		proposal_done(n, p, result, why);
 }

@@ -163,8 +163,8 @@ is_too_old(struct node *n, struct peer_link *l)
 	if (!l->is_too_old)
 		journal_say(
 			n, true,
-			"manager %s gets no tables, because they need swarm %s "
-			"or later: upgrade it",
+			"manager %s cannot receive the cluster state, which "
+			"requires swarm %s or later: upgrade it",
 			o != NULL ? str_or(o->description.hostname, o->head.id)
 				  : l->peer.node_id,
 			release_name(n->disk.needs));

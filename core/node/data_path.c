@@ -42,13 +42,12 @@ data_path_trouble(const struct node *n, struct arena *a)
 	return arena_printf(
 		a,
 		"Overlay networks do not work between this host and %zu "
-		"other%s: "
-		"VXLAN packets get no answer. %s",
+		"other%s: VXLAN packets are being dropped. %s",
 		count, count == 1 ? "" : "s",
 		is_behind_nat(n)
 			? "This host is behind NAT: forward UDP port 4789 (or "
 			  "the cluster's --data-path-port) to it, or connect "
-			  "the hosts by a tunnel such as WireGuard."
+			  "the hosts through a tunnel such as WireGuard."
 			: "Run \"swarm doctor\" on a manager to see which, and "
 			  "why.");
 }

@@ -101,8 +101,8 @@ void
 effect_disk_waits(struct node *n, uint64_t request_id)
 {
 	effect_error(n, request_id, 503,
-		     "the disk that holds %s is full: the change waits, and is "
-		     "made once there is space",
+		     "the disk that holds %s is full: the change is queued, "
+		     "and will be applied once there is space",
 		     n->host.root_dir);
 }
 

@@ -117,7 +117,7 @@ say_lost(struct node *n)
 	if (consensus_heard(n) > voters / 2) {
 		journal_say(n, true,
 			    "quorum lost: no leader for %d s; fewer than %u of "
-			    "%u managers answer",
+			    "%u managers are responding",
 			    LOST_MS / 1000, voters / 2 + 1, voters);
 		return;
 	}
@@ -147,7 +147,7 @@ journal_step(struct node *n)
 		return;
 	}
 	if (j->logged)
-		journal_say(n, false, "quorum is back, after %llu s",
+		journal_say(n, false, "quorum restored after %llu s",
 			    (unsigned long long)(n->now.mono_ms - j->lost_ms) /
 				    1000);
 	j->lost_ms = 0;

@@ -166,10 +166,11 @@ log_level(struct node *n, enum disk_level level)
 	const char *root = n->host.root_dir;
 
 	if (level == DISK_FULL)
-		journal_say(n, true,
-			    "the disk that holds %s is full, so this node gets "
-			    "no new tasks: \"swarm df\" shows what takes space",
-			    root);
+		journal_say(
+			n, true,
+			"the disk that holds %s is full, so this node gets no "
+			"new tasks: \"swarm df\" shows what uses the space",
+			root);
 	else if (level == DISK_NEARLY_FULL)
 		journal_say(n, true,
 			    "the disk that holds %s is nearly full: %s", root,

@@ -263,15 +263,15 @@ say_kept(struct node *n, const struct agent_out *out)
 {
 	if (out->name != NULL)
 		journal_say(n, true,
-			    "container %s is in no cluster any more: it is "
-			    "stopped, and its files are kept until \"swarm "
-			    "rm\" on this host",
+			    "container %s is no longer part of a cluster: it "
+			    "is stopped, and its files are kept until you run "
+			    "\"swarm rm\" on this host",
 			    out->name);
 	else
 		journal_say(n, true,
 			    "%s/containers/%s has the files of a container "
-			    "whose record is damaged: take what you need from "
-			    "upper/, and delete the directory",
+			    "whose record is damaged: recover what you need "
+			    "from upper/, and delete the directory",
 			    n->host.root_dir, out->task_id);
 }
 

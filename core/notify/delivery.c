@@ -86,8 +86,8 @@ static const char *
 headline(const struct notice *n, int64_t now_ns, struct arena *a)
 {
 	static const char *const words[] = { [NOTICE_NEW] = "PROBLEM",
-					     [NOTICE_OPEN] = "STILL",
-					     [NOTICE_OVER] = "OVER" };
+					     [NOTICE_OPEN] = "ONGOING",
+					     [NOTICE_OVER] = "RESOLVED" };
 	int64_t end_ns = n->state == NOTICE_OVER ? n->until : now_ns;
 	char age[TIME_TEXT_MAX];
 
@@ -127,7 +127,7 @@ put_notice(struct writer *w, const struct notice *n,
 				arena_printf(&a, "%s (%s)", x->kind, x->name));
 	}
 	if (more.count > 0 && n->state != NOTICE_OVER)
-		put_line(w, arena_printf(&a, "Because of it: %s",
+		put_line(w, arena_printf(&a, "Caused by this: %s",
 					 name_list_text(&more, &a)));
 	if (w->text.len > DETAILS_MAX)
 		w->text.len = details;
@@ -145,7 +145,8 @@ put_text(struct writer *w, const struct delivery_news *news, struct arena *a)
 	size_t left_out = 0;
 
 	if (news->notices.count == 0)
-		put_line(w, "TEST: this cluster's problems will be sent here.");
+		put_line(w, "TEST: alerts about this cluster's problems will "
+			    "be sent here.");
 	for (int state = NOTICE_NEW; state <= NOTICE_OVER; state++)
 		for (uint32_t i = 0; i < news->notices.count; i++)
 			if (news->notices.v[i].state == state &&

@@ -304,7 +304,7 @@ notify_test(struct feature_node *n, const struct request *r)
 	}
 	if (self->test_count == TESTS_MAX) {
 		n->refuse(n->node, r->id, 503,
-			  "%d tests are under way already: try again later",
+			  "%d tests are already running: try again later",
 			  TESTS_MAX);
 		return;
 	}

@@ -16,10 +16,11 @@ find_notify_failing(const struct search *s, const void *object,
 	ret->since = r->failing_since;
 	ret->cause = arena_printf(s->a, "cannot send to %s: %s", r->host,
 				  r->failure);
-	ret->remedy = arena_printf(s->a,
-				   "correct that, then: swarm notify test %s; "
-				   "or remove it: swarm notify rm %s",
-				   r->spec.name, r->spec.name);
+	ret->remedy =
+		arena_printf(s->a,
+			     "fix the cause, then run: swarm notify test %s; "
+			     "or remove the receiver: swarm notify rm %s",
+			     r->spec.name, r->spec.name);
 	return true;
 }
 
@@ -55,7 +56,7 @@ lacks_alerts(const struct audit *au, struct lack *ret)
 
 	if (lack == NULL)
 		return false;
-	ret->text = arena_printf(au->a, "%s is told of problems", lack);
+	ret->text = arena_printf(au->a, "%s is notified of problems", lack);
 	ret->remedy = "swarm notify add --format FORMAT --url-file FILE NAME";
 	return true;
 }
@@ -67,11 +68,11 @@ lacks_heartbeat(const struct audit *au, struct lack *ret)
 
 	if (lack == NULL)
 		return false;
-	ret->text = arena_printf(au->a,
-				 "%s gets a heartbeat: the failure of all "
-				 "hosts would go unnoticed without an outside "
-				 "monitor, such as Healthchecks",
-				 lack);
+	ret->text = arena_printf(
+		au->a,
+		"%s gets a heartbeat: the failure of all hosts would go "
+		"unnoticed without an external monitor, such as Healthchecks",
+		lack);
 	ret->remedy = "swarm notify add --heartbeat 1m --url-file FILE NAME";
 	return true;
 }

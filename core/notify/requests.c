@@ -93,9 +93,9 @@ check_spec(struct receiver_spec *s, struct err *e)
 		return r;
 	if (s->heartbeat_ns != 0 && (s->format != 0 || s->after_ns.set))
 		return err_set(e, -EINVAL,
-			       "a heartbeat has no problems in it, so it takes "
-			       "neither --format nor --after: add a second "
-			       "receiver for the problems");
+			       "a heartbeat does not report problems, so "
+			       "--format and --after do not apply: add a "
+			       "second receiver for alerts");
 	if (s->heartbeat_ns != 0)
 		return s->heartbeat_ns >= NS_PER_S &&
 				       s->heartbeat_ns <= PERIOD_MAX_NS
@@ -119,13 +119,13 @@ check_room(const struct state *s, const struct receiver_spec *spec,
 
 	if (state_named(s, OBJECT_RECEIVER, name) != NULL)
 		return err_set(e, -EEXIST,
-			       "receiver %s exists already: to replace it, "
+			       "receiver %s already exists: to replace it, "
 			       "first run \"swarm notify rm %s\"",
 			       name, name);
 	if (state_count(s, OBJECT_RECEIVER) >= RECEIVERS_MAX)
 		return err_set(e, -ENOSPC,
-			       "a cluster has at most %d receivers: remove one "
-			       "first",
+			       "a cluster can have at most %d receivers: "
+			       "remove one first",
 			       RECEIVERS_MAX);
 	if (spec->format > RECEIVER_NTFY)
 		return upgrade_check_managers(s, RELEASE_0_4, e);

@@ -309,13 +309,12 @@ fact_why(const struct fact *f, int code)
 {
 	if (f->key.kind == FACT_SPACE && code == -EEXIST)
 		return "another swarm on this host, perhaps Docker's, has a "
-		       "network with this number at the same UDP port; give "
-		       "this swarm another port: swarm update "
-		       "--data-path-port";
+		       "network with this VXLAN ID on the same UDP port; give "
+		       "this swarm another port: swarm update --data-path-port";
 	if (f->key.kind == FACT_SPACE && code == -EADDRINUSE)
-		return "another program has the UDP port of the swarm's "
-		       "networks; 'swarm doctor' names it, and swarm takes the "
-		       "port when it is free";
+		return "another program is using the UDP port of the overlay "
+		       "networks; 'swarm doctor' shows which, and swarm takes "
+		       "the port once it is free";
 	if (f->key.kind == FACT_GUARD && code == -EADDRINUSE)
 		return "another program uses the UDP port for encrypted "
 		       "traffic, which is the cluster's --data-path-port plus "
@@ -336,7 +335,7 @@ fact_why(const struct fact *f, int code)
 	case EPROTONOSUPPORT:
 		return "the kernel cannot do this: a module may be missing";
 	case EEXIST:
-		return "it exists already, and swarm has not created it";
+		return "it already exists, and was not created by swarm";
 	case EBUSY:
 		return "something else uses it";
 	case EADDRINUSE:

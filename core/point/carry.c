@@ -77,8 +77,8 @@ check_carried(struct carrying *w, const struct fill *f,
 	for (uint32_t i = 0; i < users.count; i++)
 		if (!strings_has(&w->services, users.v[i]))
 			return err_set(e, -EBUSY,
-				       "%s would go on with %s: change or "
-				       "remove it, too",
+				       "%s would keep using %s: change or "
+				       "remove that service as well",
 				       users.v[i], stay_word(o->name, w->c->a));
 	return users.count == 0 || is_taken(f, o)
 		       ? 0
@@ -208,8 +208,8 @@ carry_amend(struct control *c, struct stack_answer *said)
 	homes_view_end(&w.v, r == 0 ? &c->ret->tx : NULL);
 	if (r < 0)
 		control_error(c->ret, 409,
-			      "nothing was changed, because the data cannot "
-			      "come along: %s",
+			      "nothing was changed, because the data could not "
+			      "be copied: %s",
 			      e.msg);
 }
 
@@ -291,8 +291,7 @@ carry_obstacle(struct homes_view *v, const struct fill *f,
 			if (is_left(v, &p->state.services.v[k].spec, o))
 				return arena_printf(
 					&v->arena,
-					"%s on %s came into use meanwhile: try "
-					"again",
+					"%s on %s is now in use: try again",
 					stay_word(o->name, &v->arena),
 					o->hostname);
 	}

@@ -342,7 +342,8 @@ data_trouble(struct homes_view *v, const struct snapshot *s)
 			s->hostname);
 	if (homes_report(v, s->node_id) == NULL)
 		return arena_printf(
-			&v->arena, "its node %s has not listed its volumes yet",
+			&v->arena,
+			"its node %s has not reported its volumes yet",
 			s->hostname);
 	if (str_empty(s->path) && data_fact(v, s) == NULL)
 		return arena_printf(&v->arena, "it is no longer on %s",
@@ -386,8 +387,8 @@ data_check_room(struct homes_view *v, const char *node_id, uint64_t bytes,
 	size_human(max_u64(disk_lacks_bytes(&u.disk) + bytes - taken, 1), lack);
 	return err_set(
 		e, -ENOSPC,
-		"a copy of %s would leave the disk of %s nearly full: free "
-		"%s there, as by \"swarm stack point rm\"",
+		"a copy of %s would leave the disk of %s nearly full: free %s "
+		"there, for example with \"swarm stack point rm\"",
 		need, node_name(n), lack);
 }
 

@@ -233,16 +233,16 @@ find_point_failed(const struct search *s, const void *object,
 	     schedule_of_stack(s->env->state, p->stack) == NULL))
 		return false;
 	ret->since = p->head.updated_at;
-	ret->cause = arena_printf(s->a, "restore point %s has failed%s: %s",
-				  point_name(p, s->a),
-				  p->origin == POINT_BEFORE_DEPLOY
-					  ? ", so the deployment was taken back"
-					  : "",
-				  p->err);
-	ret->remedy = arena_printf(
-		s->a,
-		"correct that; to dismiss this: swarm stack point rm %s %s",
-		p->stack, point_name(p, s->a));
+	ret->cause = arena_printf(
+		s->a, "restore point %s failed%s: %s", point_name(p, s->a),
+		p->origin == POINT_BEFORE_DEPLOY
+			? ", so the deployment was rolled back"
+			: "",
+		p->err);
+	ret->remedy = arena_printf(s->a,
+				   "fix the cause; to dismiss this problem: "
+				   "swarm stack point rm %s %s",
+				   p->stack, point_name(p, s->a));
 	return true;
 }
 
@@ -385,11 +385,11 @@ follow_wish(struct control *c, const char *stack, struct stack_answer *said)
 	    has_point(c, &like, said) || point_before(c, &like, said, &e) == 0)
 		return;
 	if (!like.is_optional)
-		control_error(
-			c->ret, 409,
-			"nothing was deployed, because no restore point can be "
-			"made first (--snapshot=false goes without): %s",
-			e.msg);
+		control_error(c->ret, 409,
+			      "nothing was deployed, because a restore point "
+			      "could not be created first (use "
+			      "--snapshot=false to deploy without one): %s",
+			      e.msg);
 	else if (said != NULL)
 		strings_add(&said->warnings, c->a,
 			    arena_printf(c->a, POINT_OMITTED "%s", e.msg));

@@ -86,8 +86,9 @@ try_removal(struct feature_node *n, const char *stack)
 		asker_propose(n, &reply);
 		return true;
 	}
-	n->say(n->node, true, "the preview %s has expired, but stays: %s",
-	       stack, str_or(reply.why, ""));
+	n->say(n->node, true,
+	       "the preview %s has expired, but was not removed: %s", stack,
+	       str_or(reply.why, ""));
 	control_reply_fini(&reply);
 	return false;
 }

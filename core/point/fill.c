@@ -160,9 +160,9 @@ item_obstacle(struct homes_view *v, const struct fill *f,
 	if (lost != NULL && f->head.made != 0 &&
 	    lost->down_since > f->head.created_at)
 		return arena_printf(&v->arena,
-				    "%s has gone down meanwhile, and its tasks "
-				    "may still write to it: bring that host "
-				    "back or switch it off, and try again",
+				    "%s went down, and its tasks may still be "
+				    "writing to it: bring that host back or "
+				    "power it off, and try again",
 				    node_name(lost));
 	if (w != NULL && !str_empty(w->err))
 		return w->err;
@@ -172,9 +172,9 @@ item_obstacle(struct homes_view *v, const struct fill *f,
 	if (conflict_of(v, f, item).is_refused)
 		return job_refusal(conflict_of(v, f, item).job, &v->arena);
 	if ((o != NULL ? o->epoch : 0) != item->epoch)
-		return "it was moved or replaced meanwhile: try again";
+		return "it was moved or replaced in the meantime: try again";
 	if (there != NULL && !str_eq(there->head.id, item->volume_id))
-		return "the node has another volume of that name: remove that";
+		return "the node has another volume with that name: remove it";
 	return NULL;
 }
 
@@ -196,7 +196,7 @@ fill_obstacle(struct homes_view *v, const struct fill *f)
 
 		if (why != NULL)
 			return arena_printf(&v->arena,
-					    "cannot fill %s on %s: %s",
+					    "cannot restore %s on %s: %s",
 					    stay_word(item->name, &v->arena),
 					    item->from.hostname, why);
 	}
@@ -409,8 +409,8 @@ fill_hold(const struct state *state, const struct service *s, struct arena *a)
 			continue;
 		if (str_empty(f->err) || f->purpose == FILL_CARRY)
 			return why_new(a, REASON_AWAITS_DATA,
-				       "waiting for a copy of data: that of a "
-				       "restore point");
+				       "waiting for a copy of data: restoring "
+				       "from a restore point");
 		return why_new(a, REASON_OTHER,
 			       "the data for this preview is missing: %s",
 			       f->err);
@@ -491,8 +491,8 @@ arrive(struct homes_view *v, const struct fill *f, uint32_t at)
 					   "its node to replace it"));
 	if (is == ARRIVAL_AWAITED)
 		return arena_printf(&v->arena,
-				    "%s to be free of containers on %s", word,
-				    node_name(n));
+				    "%s to be released by the containers on %s",
+				    word, node_name(n));
 	if (is == ARRIVAL_DONE || !str_empty(f->err))
 		return NULL;
 	to = homes_edit(v, f);

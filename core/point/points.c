@@ -61,12 +61,13 @@ note_removal(struct control *c, struct stack_answer *said)
 	struct fill *to;
 
 	if (all.count > 0 && said->changes.count > 0)
-		strings_add(&said->warnings, c->a,
-			    arena_printf(
-				    c->a,
-				    "Its restore points stay, with their "
-				    "secrets: see \"swarm stack point ls %s\".",
-				    c->r->target));
+		strings_add(
+			&said->warnings, c->a,
+			arena_printf(
+				c->a,
+				"Its restore points are kept, including their "
+				"secrets: see \"swarm stack point ls %s\".",
+				c->r->target));
 	if (f == NULL || f->phase >= FILL_ARRIVING)
 		return;
 	to = object_clone(f);
@@ -144,12 +145,13 @@ lacks_points(const struct audit *au, struct lack *ret)
 	}
 	ret->text = arena_printf(au->a,
 				 "%s no automatic restore points: a rollback "
-				 "does not undo a bad migration",
+				 "cannot undo a bad migration",
 				 checklist_subject(au, "stack", &stacks));
 	ret->remedy = arena_printf(
 		au->a,
 		"swarm service update --label-add " LABEL_POINT_ON_DEPLOY
-		"=true %s; to keep it, set in the compose file: deploy.labels",
+		"=true %s; to make it permanent, set this in the compose file: "
+		"deploy.labels",
 		stacks.count == 1 ? service : "SERVICE");
 	return stacks.count > 0;
 }

@@ -119,33 +119,32 @@ check_mount(const struct control *c, const struct mount *m, const char *stack,
 	const char *source = str_or(m->source, "");
 
 	if (m->type == MOUNT_BIND && str_ends(source, ".sock"))
-		return err_set(
-			e, -EINVAL,
-			"a preview cannot have the socket %s: leave it out",
-			source);
+		return err_set(e, -EINVAL,
+			       "a preview cannot mount the socket %s: remove "
+			       "that mount",
+			       source);
 	if (m->read_only || m->type == MOUNT_TMPFS)
 		return 0;
 	if (m->type == MOUNT_BIND)
-		return err_set(
-			e, -EINVAL,
-			"a preview cannot write to %s, which its source may "
-			"use: mount a volume at %s, which then gets the copy",
-			source, m->target);
+		return err_set(e, -EINVAL,
+			       "a preview cannot write to %s, which the "
+			       "original stack may be using: mount a volume at "
+			       "%s, and the data is copied into it",
+			       source, m->target);
 	if (m->volume != NULL && m->volume->driver != NULL &&
 	    m->volume->driver->options.count > 0)
 		return err_set(
 			e, -EINVAL,
-			"a preview cannot write to volume %s, whose options "
-			"mount something else: leave them out",
+			"a preview cannot write to volume %s, whose driver "
+			"options mount external storage: remove the options",
 			source);
 	if (*source != '\0' && !str_starts(source, "{{.Service.Name}}") &&
 	    (!str_starts(source, arena_printf(c->a, "%s_", stack)) ||
 	     other_user(c->env->state, source, stack) != NULL))
 		return err_set(
 			e, -EINVAL,
-			"a preview cannot write to volume %s, which is not "
-			"its own: give it neither a fixed name nor "
-			"\"external\"",
+			"a preview cannot write to volume %s, which is not its "
+			"own: remove its fixed name or \"external\"",
 			source);
 	return 0;
 }
@@ -169,12 +168,12 @@ check_networks(const struct state *s, const struct task_spec *t,
 		    (n != NULL && !str_eq(stack_of(&n->head), stack) &&
 		     !str_eq(n->driver, "null") &&
 		     !str_eq(n->driver, "bridge")))
-			return err_set(
-				e, -EINVAL,
-				"a preview cannot join the network of %s, "
-				"which "
-				"is not its own: its source may be there",
-				follows_stranger ? at->service : n->name);
+			return err_set(e, -EINVAL,
+				       "a preview cannot join the network of "
+				       "%s, which is not its own: the original "
+				       "stack may be using it",
+				       follows_stranger ? at->service
+							: n->name);
 	}
 	return 0;
 }
@@ -193,11 +192,12 @@ check_sites(const struct kvs *labels, const struct kvs *twins, struct err *e)
 
 		if (names_site && !str_empty(x->value) &&
 		    str_eq(kvs_get(twins, x->key), x->value))
-			return err_set(e, -EINVAL,
-				       "a preview cannot have the label %.100s "
-				       "of its source, whose visitors it would "
-				       "get: give it another host name",
-				       x->key);
+			return err_set(
+				e, -EINVAL,
+				"a preview cannot have the label %.100s of the "
+				"original stack, because it would receive that "
+				"stack's traffic: use another host name",
+				x->key);
 	}
 	return 0;
 }
@@ -244,8 +244,8 @@ check_apart(const struct control *c, const struct service_spec *spec,
 	if (h->privileged || namespace_is_hosts(h->pid) ||
 	    h->devices.count > 0 || h->device_rules.count > 0)
 		return err_set(e, -EINVAL,
-			       "a preview can have no privileges, devices or "
-			       "processes of its host: leave them out");
+			       "a preview cannot use privileges, devices or "
+			       "processes of its host: remove those settings");
 	for (uint32_t i = 0; i < box->mounts.count; i++)
 		if (check_mount(c, &box->mounts.v[i], stack, e) < 0)
 			return -EINVAL;
@@ -269,8 +269,8 @@ preview_complete(struct control *c, struct service_spec *spec, struct err *e)
 		source = data_settings(c->env->state, stack).preview_of;
 	if (source == NULL && !str_empty(request_query(c->r, "expires")))
 		return err_set(e, -EINVAL,
-			       "only a preview can expire: leave out "
-			       "--expires, or add --data-from");
+			       "only a preview can expire: omit --expires, or "
+			       "add --data-from");
 	if (source == NULL)
 		return 0;
 	preview_unprotect(spec, c->a);
@@ -396,21 +396,18 @@ choose_snapshots(struct copying *w, const struct snapshots *all)
 		const char *name = map_snapshot(w, &s);
 
 		if (name == NULL)
-			warn(w,
-			     arena_printf(
-				     w->c->a,
-				     "The preview mounts no volume of its own "
-				     "in the place of %s, so that is not "
-				     "copied.",
-				     stay_word(s.name, w->c->a)));
+			warn(w, arena_printf(w->c->a,
+					     "The preview does not mount a "
+					     "volume of its own in place of "
+					     "%s, so that data is not copied.",
+					     stay_word(s.name, w->c->a)));
 		else if (has_volume(w, name))
-			warn(w,
-			     arena_printf(
-				     w->c->a,
-				     "Volume %s exists, and keeps its data. "
-				     "For "
-				     "a new copy: swarm stack rm --volumes %s",
-				     name, w->stack));
+			warn(w, arena_printf(
+					w->c->a,
+					"Volume %s already exists, and keeps "
+					"its data. To get a fresh copy, first "
+					"run: swarm stack rm --volumes %s",
+					name, w->stack));
 		else
 			*array_push(&ret, w->c->a) = all->v[i];
 	}
@@ -557,12 +554,12 @@ warn_of_secrets(struct copying *w)
 			     !reads(w->v.state, w->source, l.v[k].id)))
 				continue;
 			*array_push(&seen, w->c->a) = l.v[k].name;
-			warn(w, arena_printf(
-					w->c->a,
-					"Secret %s is the same as in %s: the "
-					"preview "
-					"reaches all that it gives access to.",
-					l.v[k].name, w->source));
+			warn(w,
+			     arena_printf(w->c->a,
+					  "Secret %s is the same as in %s: the "
+					  "preview can access everything that "
+					  "this secret grants.",
+					  l.v[k].name, w->source));
 		}
 	}
 }
@@ -590,12 +587,13 @@ check_leftovers(struct copying *w, struct err *e)
 			    !str_eq(o->cloned_for, w->stack) &&
 			    str_starts(o->name,
 				       arena_printf(w->c->a, "%s_", w->stack)))
-				return err_set(e, -EEXIST,
-					       "volume %s exists, and is no "
-					       "copy for this preview: "
-					       "give the preview another name, "
-					       "or remove the volume",
-					       o->name);
+				return err_set(
+					e, -EEXIST,
+					"volume %s already exists, and was not "
+					"copied for this preview: give the "
+					"preview another name, or remove the "
+					"volume",
+					o->name);
 		}
 	}
 	return 0;
@@ -610,11 +608,10 @@ check_stacks(struct copying *w, struct err *e)
 
 	if (str_eq(w->source, w->stack) ||
 	    (controllers_has_stack(s, w->stack) && !str_eq(had, w->source)))
-		return err_set(
-			e, -EEXIST,
-			"stack %s exists, and is no preview of %s: give the "
-			"preview a new name",
-			w->stack, w->source);
+		return err_set(e, -EEXIST,
+			       "stack %s already exists, and is not a preview "
+			       "of %s: give the preview a new name",
+			       w->stack, w->source);
 	return upgrade_check(s, OBJECT_FILL, e)
 		       ?: had == NULL ? check_leftovers(w, e)
 				      : 0;
@@ -640,12 +637,11 @@ delete_clones(struct copying *w, struct err *e)
 
 	if (controllers_has_stack(w->v.state, w->stack) &&
 	    data_settings(w->v.state, w->stack).preview_of == NULL)
-		return err_set(
-			e, -EEXIST,
-			"stack %s is no preview, so its data exists only once: "
-			"remove it without --volumes, then use \"swarm volume "
-			"rm\"",
-			w->stack);
+		return err_set(e, -EEXIST,
+			       "stack %s is not a preview, so --volumes would "
+			       "delete its real data: remove it without "
+			       "--volumes, then use \"swarm volume rm\"",
+			       w->stack);
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct volume_object *o = all.v[i];
 
@@ -663,10 +659,11 @@ delete_clones(struct copying *w, struct err *e)
 		const char *user = str_empty(o->node_id) ? NULL : heir_of(w, o);
 
 		if (!str_empty(o->node_id))
-			warn(w, arena_printf(w->c->a, "Volume %s stays: %s %s.",
-					     o->name, user ?: "it",
-					     user != NULL ? "mounts it"
-							  : "is no copy"));
+			warn(w,
+			     arena_printf(w->c->a, "Volume %s was kept: %s %s.",
+					  o->name, user ?: "it",
+					  user != NULL ? "mounts it"
+						       : "is not a copy"));
 	}
 	return 0;
 }

@@ -59,7 +59,7 @@ point_find(struct homes_view *v, const char *stack, const char *name,
 		e, -ENOENT,
 		"stack %s has no restore point %s%.30s: see \"swarm stack "
 		"point ls %s\"",
-		stack, strchr(name, '.') != NULL ? "" : "of entry ", name,
+		stack, strchr(name, '.') != NULL ? "" : "for revision ", name,
 		stack);
 }
 
@@ -173,7 +173,7 @@ remove_point(struct control *c)
 			r = err_set(
 				&e, -EBUSY,
 				"restore point %s is in use by a rollback or a "
-				"copy: try again when that has ended",
+				"copy: try again when that has finished",
 				point_name(p, c->a));
 	if (r == 0)
 		take_delete(&v, p);
@@ -278,7 +278,8 @@ check_new_name(struct homes_view *v, const char *name, struct err *e)
 		     f->phase < FILL_CLEANING && i < f->items.count; i++)
 			is_taken |= str_eq(f->items.v[i].name, name);
 	return is_taken ? err_set(e, -EEXIST,
-				  "volume %s exists: give the copy a new name",
+				  "volume %s already exists: give the copy a "
+				  "new name",
 				  name)
 			: volume_check_name(name, e);
 }
@@ -381,7 +382,7 @@ cancel_fill(struct control *c)
 	if (f == NULL || f->phase >= FILL_ARRIVING) {
 		control_error(c->ret, 409,
 			      "no data is being copied for %.80s, or it is too "
-			      "late to stop that: see \"swarm stack history\"",
+			      "late to cancel: see \"swarm stack history\"",
 			      c->r->target);
 		return;
 	}

@@ -82,8 +82,8 @@ choose_point(struct planning *w, struct err *e)
 	if (good == NULL)
 		return err_set(
 			e, -ENOENT,
-			"stack %s has no last deployment to take back: give "
-			"--to a name of \"swarm stack point ls %s\"",
+			"stack %s has no deployment to roll back: use --to "
+			"with a restore point from \"swarm stack point ls %s\"",
 			stack, stack);
 	last = all.v[rollback_last_change(all)];
 	later = point_between(w, good, last);
@@ -161,12 +161,12 @@ check_snapshot(struct planning *w, const struct snapshot *s, struct err *e)
 		if (!str_empty(s->uses.v[i].unnamed_of) &&
 		    state_get(w->v.state, OBJECT_SERVICE,
 			      s->uses.v[i].unnamed_of) == NULL)
-			why = "it has no name, and its service was removed "
-			      "since: "
-			      "get its files by \"swarm volume clone --point\"";
+			why = "it is anonymous, and its service has since been "
+			      "removed: get its files with \"swarm volume "
+			      "clone --point\"";
 	return why == NULL ? 0
 			   : err_set(e, -EBUSY,
-				     "restore point %s cannot give %s: %s",
+				     "restore point %s cannot restore %s: %s",
 				     point_name(w->p, w->c->a),
 				     stay_word(s->name, w->c->a), why);
 }
@@ -181,12 +181,12 @@ check_namesakes(struct planning *w, const struct snapshot *s,
 
 		if (str_eq(is->name, s->name) && shares_use(is, s) &&
 		    !str_eq(is->volume_id, o->head.id))
-			return err_set(e, -EBUSY,
-				       "the stack now uses %s on %s, and %s "
-				       "has another of that "
-				       "name: remove that one first",
-				       stay_word(s->name, w->c->a),
-				       is->hostname, s->hostname);
+			return err_set(
+				e, -EBUSY,
+				"the stack now uses %s on %s, and %s has "
+				"another with that name: remove that one first",
+				stay_word(s->name, w->c->a), is->hostname,
+				s->hostname);
 	}
 	return 0;
 }
@@ -211,8 +211,8 @@ belongs_to_stranger(struct planning *w, const struct volume_object *o)
 		    strlen(all.v[i].stack) <= own)
 			continue;
 		warn(w, arena_printf(w->c->a,
-				     "Volume %s is not set back: it belongs to "
-				     "stack %s, and %s uses it.",
+				     "Volume %s will not be restored: it "
+				     "belongs to stack %s, and %s uses it.",
 				     o->name, all.v[i].stack, all.v[i].name));
 		*array_push(&w->spared, w->c->a) = o->name;
 		return true;
@@ -231,12 +231,13 @@ warn_of_protection(struct planning *w, const struct volume_object *o)
 		     all.v[i].kind == DEPENDS_BACKUP
 			     ? arena_printf(
 				       w->c->a,
-				       "The backup of %s that is under way is "
-				       "ended, unless it is quicker.",
+				       "The running backup of %s will be "
+				       "cancelled, unless it finishes first.",
 				       o->name)
 			     : arena_printf(
 				       w->c->a,
-				       "The standby of %s on %s begins anew.",
+				       "The standby of %s on %s will be "
+				       "resynced.",
 				       o->name,
 				       control_host(&w->v, all.v[i].name)));
 }
@@ -261,8 +262,8 @@ add_snapshot(struct planning *w, const struct snapshot *s, struct err *e)
 			age);
 	warn(w,
 	     arena_printf(w->c->a,
-			  "The %s on %s goes back to %s, without the writes of "
-			  "the last %s.",
+			  "The %s on %s will be restored to its state at %s, "
+			  "discarding the last %s of writes.",
 			  stay_word(s->name, w->c->a), s->hostname, when, age));
 	if (o != NULL)
 		warn_of_protection(w, o);
@@ -286,18 +287,18 @@ warn_of_the_rest(struct planning *w)
 	}
 	for (uint32_t i = 0; i < rest.count; i++)
 		warn(w, arena_printf(w->c->a,
-				     "The point has no copy of %s, which is "
-				     "not set back.",
+				     "The restore point has no copy of %s, so "
+				     "it will not be restored.",
 				     rest.v[i]));
 	if (w->later != NULL)
-		warn(w, arena_printf(w->c->a,
-				     "A later point would lose less, but is "
-				     "from after a deployment that failed: "
-				     "--to %s",
-				     point_name(w->later, w->c->a)));
-	warn(w,
-	     "All tasks of the stack restart. Its present state is kept as a "
-	     "new restore point.");
+		warn(w,
+		     arena_printf(
+			     w->c->a,
+			     "A later restore point would lose less data, but "
+			     "was created after a failed deployment: --to %s",
+			     point_name(w->later, w->c->a)));
+	warn(w, "All tasks of the stack will restart. Its current state is "
+		"saved as a new restore point.");
 }
 
 static bool
@@ -329,10 +330,9 @@ check_places(struct planning *w, struct err *e)
 				     stay_suits(&spec->task, n);
 		if (!has_place)
 			return err_set(e, -EBUSY,
-				       "no node that is ready and active suits "
-				       "%s as it was at "
-				       "restore point %s: activate one that "
-				       "has its constraints",
+				       "no ready and active node can run %s as "
+				       "it was at restore point %s: activate a "
+				       "node that satisfies its constraints",
 				       spec->name, point_name(w->p, w->c->a));
 	}
 	return 0;

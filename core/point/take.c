@@ -123,7 +123,7 @@ check_source(struct homes_view *v, const struct snapshot *s, struct err *e)
 	if (why == NULL && n->status.state == NODE_DOWN)
 		why = "is on a node that is down: see \"swarm problems\"";
 	if (why == NULL && upgrade_is_older(n, RELEASE_0_4))
-		why = "is on a node with an earlier release: upgrade it";
+		why = "is on a node with an older version of swarm: upgrade it";
 	return why == NULL ? 0
 			   : err_set(e, -EBUSY, "%s %s",
 				     stay_word(s->name, &v->arena), why);

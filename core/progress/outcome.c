@@ -51,7 +51,7 @@ end_of(const struct task *t, struct arena *a)
 	if (t->status.state == TASK_COMPLETE)
 		return "completed";
 	if (c != NULL && c->exit_code != 0)
-		return arena_printf(a, "ended with status %lld",
+		return arena_printf(a, "exited with status %lld",
 				    (long long)c->exit_code);
 	return "failed";
 }
@@ -219,9 +219,9 @@ look_at(const struct service *s, const struct group *g, struct arena *a,
 		if (last->status.state == TASK_COMPLETE)
 			return arena_printf(
 				a,
-				"%s completed three times and was started "
-				"again, because the command of a service has "
-				"to go on; see: swarm service logs %s",
+				"%s exited with 0 three times and was "
+				"restarted each time, because a service should "
+				"keep running; see: swarm service logs %s",
 				name_of(s, last, a), s->spec.name);
 		return arena_printf(a, "%s %s three times%s; %s",
 				    name_of(s, t, a), end_of(last, a),

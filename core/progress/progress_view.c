@@ -328,8 +328,8 @@ progress_judge(struct progress_clock *c, const struct progress_view *v,
 		return PROGRESS_DONE;
 	*ret_why = arena_printf(
 		a,
-		"%s was %s before this change had "
-		"succeeded; see: swarm service ps %s",
+		"%s was %s before this change completed; see: swarm service ps "
+		"%s",
 		v->name, v->is_stopped ? "stopped" : "changed again", v->name);
 	return PROGRESS_FAILED;
 }

@@ -57,12 +57,12 @@ why_no_standby(struct homes_view *v, const struct standby_group *g,
 		to->is_pending |= why == NULL;
 		return arena_printf(
 			&v->arena, "the standby on %s is not ready: %.400s",
-			node_name(n), why ?: "its first copy is under way");
+			node_name(n), why ?: "its first sync is in progress");
 	}
 	if (standbys_choose(v, g, &why) == NULL)
 		return arena_printf(&v->arena, "there is no standby: %s", why);
 	to->is_pending = true;
-	return "the standby is about to be made";
+	return "the standby is being created";
 }
 
 /* A host that is only cut off writes on until its lease ends. */
@@ -83,22 +83,23 @@ fate_with_standby(struct homes_view *v, const struct standby_group *g,
 		  struct summary *to)
 {
 	struct arena *a = &v->arena;
-	const char *why, *how = "by itself";
+	const char *why, *how = "automatically";
 	const struct standby_look l =
 		takeover_choose(v, g, TAKEOVER_BY_USER, NULL, &why);
 
 	if (l.n == NULL || cargo_refusal(v, &g->cargo, l.n) != NULL)
-		return arena_printf(a, "waits for %s; %s",
+		return arena_printf(a, "unavailable until %s returns; %s",
 				    node_name(g->cargo.from),
 				    why_no_standby(v, g, to));
 	to->is_pending |= g->wants.fails_over && !l.is_armed;
 	if (takeover_choose(v, g, TAKEOVER_BY_LABEL, l.n, &why).n == NULL ||
 	    loss_ns(v, g, &l) > g->wants.max_loss_ns)
-		how = arena_printf(a, "after \"swarm volume promote %s\"",
+		how = arena_printf(a,
+				   "when you run \"swarm volume promote %s\"",
 				   g->volumes.v[0]->name);
-	return arena_printf(a, "goes on %s, without its last %s%s%.400s", how,
-			    summary_span(loss_ns(v, g, &l), a),
-			    l.status.err != NULL ? "; syncs fail: " : "",
+	return arena_printf(a, "fails over %s; may lose %s of writes%s%.400s",
+			    how, summary_span(loss_ns(v, g, &l), a),
+			    l.status.err != NULL ? "; syncs are failing: " : "",
 			    str_or(l.status.err, ""));
 }
 
@@ -116,9 +117,10 @@ fate_of(struct homes_view *v, const struct volume_object *o,
 	if (why == NULL && g->wants.standbys > 0)
 		return fate_with_standby(v, g, to);
 	if (!data_settings(v->state, to->stack).is_protected)
-		why = "for a standby, write \"" PROTECT_KEY ": true\"";
-	return arena_printf(&v->arena, "waits for %s; %s", o->hostname,
-			    why ?: "its labels decline a standby");
+		why = "to add a standby, set \"" PROTECT_KEY ": true\"";
+	return arena_printf(&v->arena, "unavailable until %s returns; %s",
+			    o->hostname,
+			    why ?: "replication is disabled by its labels");
 }
 
 /* A volume without a standby of its own may be in the group of another. */
@@ -210,11 +212,12 @@ add_stateless(struct homes_view *v, const struct service *s, struct summary *to)
 	struct arena *a = &v->arena;
 
 	if (!has_other_host(v, s))
-		strings_add(&to->host, a,
-			    arena_printf(
-				    a,
-				    "%s: waits, because no other host suits it",
-				    name));
+		strings_add(
+			&to->host, a,
+			arena_printf(a,
+				     "%s: unavailable until its host returns, "
+				     "because no other host can run it",
+				     name));
 	else if (n != NULL)
 		strings_add(
 			&to->host, a,
@@ -237,11 +240,11 @@ managers_text(const struct homes_view *v)
 	}
 	if (ready > all / 2 + 1)
 		return NULL;
-	return ready < all ? "but a manager is down, and nothing moves if "
-			     "another one dies: see "
-			     "\"swarm problems\""
-			   : "if it is a manager, nothing moves; have three: "
-			     "swarm node add --manager HOST";
+	return ready < all
+		       ? "a manager is already down, so failover stops working "
+			 "if another one fails: see \"swarm problems\""
+		       : "failover after the loss of a manager requires three "
+			 "managers: swarm node add --manager HOST";
 }
 
 void
@@ -252,9 +255,10 @@ host_loss_describe(struct homes_view *v, struct volumes data,
 	struct arena *a = &v->arena;
 
 	if (state_count(v->state, OBJECT_NODE) == 1) {
-		strings_add(&to->host, a,
-			    "the stack waits for it; to add two: swarm node "
-			    "add --manager HOST HOST");
+		strings_add(
+			&to->host, a,
+			"the stack is down until the host returns; to add two "
+			"more hosts: swarm node add --manager HOST HOST");
 		return;
 	}
 	add_data(v, data, to, &told);
@@ -263,7 +267,8 @@ host_loss_describe(struct homes_view *v, struct volumes data,
 		    !strings_has(&told, s->head.id))
 			add_stateless(v, s, to);
 	if (to->host.count == 0)
-		strings_add(&to->host, a, "its tasks start on the other hosts");
+		strings_add(&to->host, a,
+			    "its tasks are rescheduled on the other hosts");
 	if (managers_text(v) != NULL)
 		strings_add(&to->host, a, managers_text(v));
 }

@@ -96,12 +96,12 @@ add_layers(struct homes_view *v, struct summary *to)
 				most = sum;
 		}
 		if (most.bytes >= LAYER_SHOWN_BYTES)
-			strings_add(
-				&to->host, &v->arena,
-				arena_printf(&v->arena,
-					     "%s loses %s outside of volumes",
-					     s->spec.name,
-					     layer_text(&most, &v->arena)));
+			strings_add(&to->host, &v->arena,
+				    arena_printf(&v->arena,
+						 "%s would lose %s stored "
+						 "outside of volumes",
+						 s->spec.name,
+						 layer_text(&most, &v->arena)));
 	}
 }
 
@@ -119,25 +119,27 @@ version_text(struct homes_view *v, const char *stack, bool has_data)
 
 	if (good == NULL)
 		return has_data && data_settings(v->state, stack).is_protected
-			       ? "there is no earlier one; the next deployment "
-				 "takes a snapshot first"
-			       : "there is no earlier one to return to";
+			       ? "no earlier version to roll back to; the next "
+				 "deployment creates a restore point first"
+			       : "no earlier version to roll back to";
 	if (!has_data)
 		return "swarm rollback";
 	if (point_find(
 		    v, stack,
 		    arena_printf(a, "%llu", (unsigned long long)good->number),
 		    &p, &ignored) < 0)
-		return "swarm rollback, without the data: there is no restore "
-		       "point from before it";
+		return "swarm rollback (data is not restored, because there is "
+		       "no earlier restore point)";
 	for (uint32_t i = 0; why == NULL && i < p->snapshots.count; i++)
 		why = data_trouble(v, &p->snapshots.v[i]);
-	return why == NULL ? "swarm rollback; with --with-data, the data goes "
-			     "back, too"
-			   : arena_printf(a,
-					  "swarm rollback, without the data of "
-					  "restore point %s: %s",
-					  point_name(p, a), why);
+	return why == NULL
+		       ? "swarm rollback (add --with-data to restore the "
+			 "volumes as well)"
+		       : arena_printf(
+				 a,
+				 "swarm rollback (data is not restored, "
+				 "because restore point %s is unusable: %s)",
+				 point_name(p, a), why);
 }
 
 /* ---- all hosts ----------------------------------------------------------- */
@@ -173,8 +175,8 @@ add_lack(struct homes_view *v, const struct name_list *names,
 
 	if (!str_empty(text))
 		strings_add(&to->all_hosts, &v->arena,
-			    arena_printf(&v->arena, "no backup has %s%s", text,
-					 remedy));
+			    arena_printf(&v->arena, "no usable backup of %s%s",
+					 text, remedy));
 }
 
 /* Restored data is of no use until its services can start. */
@@ -194,7 +196,7 @@ add_images(struct homes_view *v, struct summary *to)
 	}
 	for (uint32_t i = 0; i < seen.count; i++)
 		name_list_add(&names, &v->arena, seen.v[i]);
-	add_lack(v, &names, " yet; to wait for one: swarm backup create", to);
+	add_lack(v, &names, " yet; to create one now: swarm backup create", to);
 }
 
 static void
@@ -206,15 +208,18 @@ add_backups(struct homes_view *v, struct volumes data, struct summary *to)
 
 	if (t == NULL) {
 		strings_add(&to->all_hosts, a,
-			    "so is the data: swarm backup target set "
+			    "the data is lost, because no backups are "
+			    "configured: swarm backup target set "
 			    "s3:https://HOST/BUCKET --credentials FILE");
 		return;
 	}
 	for (uint32_t i = 0; i < data.count; i++)
 		cover(v, data.v[i], &x);
-	add_lack(v, &x.awaited, " yet; the first one is made by itself", to);
-	add_lack(v, &x.failing, " now: see \"swarm backup ls\"", to);
-	add_lack(v, &x.unscheduled, ": swarm update --backup-volumes @daily",
+	add_lack(v, &x.awaited, " yet; the first backup starts automatically",
+		 to);
+	add_lack(v, &x.failing, " at the moment: see \"swarm backup ls\"", to);
+	add_lack(v, &x.unscheduled,
+		 "; to schedule backups: swarm update --backup-volumes @daily",
 		 to);
 	if (x.oldest_at != 0) {
 		add_images(v, to);
@@ -222,14 +227,14 @@ add_backups(struct homes_view *v, struct volumes data, struct summary *to)
 			&to->all_hosts, a,
 			arena_printf(
 				a,
-				"\"swarm init --restore\" brings back the data "
-				"of %s ago",
+				"\"swarm init --restore\" restores the latest "
+				"backup (%s old)",
 				summary_span(v->now.wall_ns - x.oldest_at, a)));
 	}
 	if (str_starts(str_or(t->repository, ""), "/"))
 		strings_add(&to->all_hosts, a,
-			    "the backups are in a directory of the hosts, and "
-			    "may be lost with them");
+			    "the backups are stored in a directory on the "
+			    "hosts, and may be lost with them");
 }
 
 /* ---- the request --------------------------------------------------------- */

@@ -20,40 +20,41 @@ static const struct sentence sentences[FINDING_KIND_COUNT] = {
 		"the distribution's package of extra kernel modules, or "
 		"another kernel" },
 	[FINDING_NO_IPVS] = { DOCTOR_NOTE, "kernel",
-		"the kernel of {0} has no IPVS: nftables balances the load "
-		"there",
+		"the kernel of {0} has no IPVS: nftables is used for load "
+		"balancing instead",
 		FINDING_NEEDS_NOTHING ". To use IPVS, load its module "
 		"(modprobe ip_vs) and restart the daemon" },
 	[FINDING_NO_ESP] = { DOCTOR_NOTE, "kernel",
 		"the kernel of {0} has no ESP ({2}): it cannot take part in "
 		"encrypted networks",
-		FINDING_NEEDS_NOTHING " without such a network. For one, "
-		"load the modules xfrm_user and esp4" },
+		FINDING_NEEDS_NOTHING " unless you use such a network. If you "
+				      "do, load the modules xfrm_user and "
+				      "esp4" },
 	[FINDING_NO_CHECK] = { DOCTOR_NOTE, "host",
 		"{1} of {0} could not be checked: {2}",
 		"" },
 	[FINDING_NO_CGROUP] = { DOCTOR_PROBLEM, "cgroups",
-		"the cgroups of {0} have no controller {1}: limits and "
-		"reservations of it have no effect there",
+		"the cgroups of {0} have no {1} controller: those limits and "
+		"reservations have no effect there",
 		"Enable it at boot (kernel argument cgroup_enable={1}), "
 		"or mount it" },
 	[FINDING_NO_FORWARDING] = { DOCTOR_PROBLEM, "forwarding",
-		"{0} forwards no packets (net.ipv4.ip_forward is 0): tasks "
-		"there reach nothing outside, and published ports do not "
-		"answer",
+		"{0} does not forward packets (net.ipv4.ip_forward is 0): "
+		"tasks there cannot reach the outside, and published ports do "
+		"not respond",
 		"sysctl -w net.ipv4.ip_forward=1; then remove the setting in "
 		"/etc/sysctl.conf or /etc/sysctl.d that disables it" },
 	[FINDING_FORWARD_DROPS] = { DOCTOR_PROBLEM, "firewall",
 		"the firewall of {0} drops forwarded packets: {1} has the "
-		"policy drop, and no rule of that table names {2}, which the "
+		"policy drop, and no rule in that table accepts {2}, which the "
 		"tasks' packets go through",
 		"With ufw: ufw route allow in on {2} && ufw route allow out on "
 		"{2}; else add rules that accept packets from and to the "
 		"interface {2}" },
 	[FINDING_FORWARD_REJECTS] = { DOCTOR_PROBLEM, "firewall",
 		"the firewall of {0} rejects forwarded packets: {1} ends with "
-		"a rule that rejects all, and no rule of that table names {2}, "
-		"which the tasks' packets go through",
+		"a rule that rejects all, and no rule in that table accepts "
+		"{2}, which the tasks' packets go through",
 		"With firewalld: firewall-cmd --permanent --zone=trusted "
 		"--add-interface={2} && firewall-cmd --reload; else add rules "
 		"that accept packets from and to the interface {2}, as \"swarm "
@@ -69,12 +70,12 @@ static const struct sentence sentences[FINDING_KIND_COUNT] = {
 	[FINDING_DISK_FULL] = { DOCTOR_PROBLEM, "storage",
 		"the disk that holds {1} on {0} is full ({2}): it gets no new "
 		"tasks",
-		"On that host, \"swarm df\" shows what takes the space, and "
+		"On that host, \"swarm df\" shows what uses the space, and "
 		"\"swarm image prune -a\" and \"swarm container prune\" free "
 		"some" },
 	[FINDING_DISK_NEARLY_FULL] = { DOCTOR_NOTE, "storage",
 		"the disk that holds {1} on {0} is nearly full ({2})",
-		"On that host, \"swarm df\" shows what takes the space" },
+		"On that host, \"swarm df\" shows what uses the space" },
 	[FINDING_BRIDGE_FILTERED] = { DOCTOR_PROBLEM, "networks",
 		"the kernel of {0} treats bridged packets of the network in {1} "
 		"as routed ones (bridge-nf-call-iptables is 1): connections to "
@@ -82,7 +83,8 @@ static const struct sentence sentences[FINDING_KIND_COUNT] = {
 		"swarm resets it within half a minute; if it comes back, "
 		"look for a program that sets it in all namespaces" },
 	[FINDING_CONNTRACK_FULL] = { DOCTOR_PROBLEM, "conntrack",
-		"{0} tracks {1} possible connections: new ones are dropped",
+		"{0} is tracking {1} possible connections: new ones are "
+		"dropped",
 		"Raise net.netfilter.nf_conntrack_max above that, for example: "
 		"sysctl -w net.netfilter.nf_conntrack_max=1048576" },
 	[FINDING_BAD_OFFLOAD] = { DOCTOR_PROBLEM, "offload",
@@ -91,19 +93,20 @@ static const struct sentence sentences[FINDING_KIND_COUNT] = {
 		"offload is on",
 		"ethtool -K {1} tx off" },
 	[FINDING_NO_DATA_ADDR] = { DOCTOR_PROBLEM, "vxlan",
-		"the data path address {1} of {0} is on none of its devices",
-		"Let it leave, and join again with --data-path-addr and one "
-		"of its addresses" },
+		"the data path address {1} of {0} is not on any of its "
+		"interfaces",
+		"Run \"swarm leave\" there, and join again with "
+		"--data-path-addr set to one of its addresses" },
 	[FINDING_BEHIND_NAT] = { DOCTOR_NOTE, "nat",
 		"{0} is behind NAT, with {1} outside and {2} inside: it cannot "
 		"take part in encrypted networks",
-		"To encrypt its traffic, connect the hosts by a tunnel such as "
-		"WireGuard" },
+		"To encrypt its traffic, connect the hosts through a tunnel "
+		"such as WireGuard" },
 	[FINDING_NO_PROBES] = { DOCTOR_PROBLEM, "vxlan",
 		"{0} cannot send and receive VXLAN packets: {2}",
 		"" },
 	[FINDING_BUSY] = { DOCTOR_PROBLEM, "nodes",
-		"{0} is being examined for another client",
+		"{0} is already being checked for another client",
 		"Try again in half a minute" },
 	[FINDING_NO_REPLY] = { DOCTOR_PROBLEM, "tcp",
 		"{0} cannot connect to {1}: {2}",
@@ -125,7 +128,7 @@ static const struct sentence sentences[FINDING_KIND_COUNT] = {
 		"TCP port 2377 of {0} is in use by {2}: this node cannot "
 		"become a manager with that port",
 		"Stop it, or choose another port with --listen-addr if this "
-		"node is to be a manager" },
+		"node should become a manager" },
 	[FINDING_NO_RUNTIME] = { DOCTOR_PROBLEM, "runtime",
 		"{0} has lost its container runtime, {1}: no task can start "
 		"there, and no health check runs",
@@ -136,30 +139,30 @@ static const struct sentence sentences[FINDING_KIND_COUNT] = {
 		"See dmesg for errors of that disk; then repair its file "
 		"system, and mount it for writing" },
 	[FINDING_DEVICE_NOT_FORWARDING] = { DOCTOR_PROBLEM, "forwarding",
-		"{0} forwards no packets from its device {1}: published ports "
-		"do not answer there",
+		"{0} does not forward packets from its interface {1}: "
+		"published ports do not respond there",
 		"sysctl -w net/ipv4/conf/{1}/forwarding=1" },
 	[FINDING_NO_GATEWAY] = { DOCTOR_PROBLEM, "gateway",
-		"the gateway of {0}, {1} on {2}, does not answer: visitors "
-		"from other networks get no reply",
+		"the gateway of {0}, {1} on {2}, does not respond: clients on "
+		"other networks get no response",
 		"Check that router, and the default route (ip route)" },
 	[FINDING_NO_LOCAL_PORTS] = { DOCTOR_PROBLEM, "ports",
-		"{0} has only the ports {2} for its own connections, too few "
-		"for its proxy",
+		"{0} has only the ephemeral ports {2}, which is too few for "
+		"its proxy",
 		"sysctl -w net.ipv4.ip_local_port_range='32768 60999'" },
 	[FINDING_RUNTIME_FAILS] = { DOCTOR_PROBLEM, "runtime",
 		"the container runtime of {0}, {1}, does not run ({2}): no "
 		"task can start there",
 		"Install that program and its libraries again" },
 	[FINDING_NO_SESSION] = { DOCTOR_PROBLEM, "session",
-		"{0} has no session with the managers: {2}",
-		"Its clock must be right (timedatectl set-ntp true), and most "
-		"managers must run; \"swarm doctor MANAGER\" tests the way to "
-		"one" },
+		"{0} is not connected to the managers: {2}",
+		"Check its clock (timedatectl set-ntp true), and that a "
+		"majority of managers is running; \"swarm doctor MANAGER\" "
+		"tests the connection to one" },
 	[FINDING_ROOT_REPLACED] = { DOCTOR_PROBLEM, "storage",
-		"{1} on {0} was mounted or unmounted after the daemon's start",
-		"With the right disk there, restart the daemon; list that disk "
-		"in /etc/fstab, so that the daemon waits for it" },
+		"{1} on {0} was mounted or unmounted after the daemon started",
+		"Mount the right disk and restart the daemon; add that disk to "
+		"/etc/fstab, so that the daemon waits for it" },
 };
 /* clang-format on */
 

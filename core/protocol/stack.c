@@ -96,11 +96,11 @@ stack_check_size(const struct stack *s, size_t json_len, struct err *e)
 {
 	if (json_len <= REQUEST_BODY_MAX)
 		return 0;
-	return err_set(e, -EFBIG,
-		       "stack %.80s has %zu bytes with its %u services, and %d "
-		       "can be sent at once: split the stack, or move large "
-		       "configs to a volume",
-		       s->name, json_len, s->services.count, REQUEST_BODY_MAX);
+	return err_set(
+		e, -EFBIG,
+		"stack %.80s is %zu bytes with its %u services, but the limit "
+		"is %d: split the stack, or move large configs to a volume",
+		s->name, json_len, s->services.count, REQUEST_BODY_MAX);
 }
 
 bool

@@ -168,7 +168,8 @@ check_against(const struct route_spec *r, struct route_specs others,
 		if (!str_eq(r->host, o->host))
 			continue;
 		if (route_has_name_of(r, o))
-			return err_set(e, -EINVAL, "service %s has it already",
+			return err_set(e, -EINVAL,
+				       "service %s already has this route",
 				       owner);
 		if (r->tls == ROUTE_TLS_PASSTHROUGH ||
 		    o->tls == ROUTE_TLS_PASSTHROUGH ||
@@ -176,8 +177,8 @@ check_against(const struct route_spec *r, struct route_specs others,
 		     (r->tls == ROUTE_TLS_INTERNAL) !=
 			     (o->tls == ROUTE_TLS_INTERNAL)))
 			return err_set(e, -EINVAL,
-				       "service %s has this host with another "
-				       "kind of tls",
+				       "service %s has this host with a "
+				       "different tls setting",
 				       owner);
 	}
 	return 0;
@@ -236,7 +237,7 @@ check_ports(const struct service_spec *routed, const struct service_spec *other,
 	return err_set(
 		e, -EINVAL,
 		"the routes of service %s need port %d, which service %s "
-		"publishes: give that one a route or another port instead",
+		"publishes: give that service a route or another port instead",
 		routed->name, (int)port, other->name);
 }
 
@@ -272,11 +273,10 @@ proxy_check_service(const struct state *s, const struct service_spec *spec,
 	if (endpoint_routes_to_host(own, &spec->task) &&
 	    (routes_find_port(all, PROXY_HTTP_PORT) >= 0 ||
 	     routes_find_port(all, PROXY_HTTPS_PORT) >= 0))
-		return err_set(
-			e, -EINVAL,
-			"in the network host, the proxies have the ports "
-			"80 and 443: let the program and its route use "
-			"another");
+		return err_set(e, -EINVAL,
+			       "on the host network, ports 80 and 443 belong "
+			       "to the proxy: use another port for the program "
+			       "and its route");
 	for (uint32_t i = 0; i < all.count; i++)
 		if (check_route(s, name, &all.v[i], e) < 0 ||
 		    check_loop(&all.v[i], all, e) < 0 ||

@@ -77,18 +77,17 @@ find_proxy_crashed(const struct search *s, const void *object,
 	ret->is_event = true;
 	ret->since = t->status.applied_at;
 	ret->cause = arena_printf(s->a,
-				  "its proxy has crashed, which closed the "
-				  "connections of all routes there: %s",
-				  str_or(t->status.err, "it has ended"));
+				  "its proxy crashed, which closed the "
+				  "connections of all routes on that node: %s",
+				  str_or(t->status.err, "it has exited"));
 	ret->remedy = arena_printf(
 		s->a,
-		"%sthis is listed for an hour; for the cause, see: swarm logs "
-		"%s",
+		"%sthis problem stays listed for an hour; for the cause, see: "
+		"swarm logs %s",
 		strstr(t->spec.container->image, "alpine") != NULL
-			? "many logins at once may crash Alpine's HAProxy; if "
-			  "so, run "
-			  "\"swarm update --proxy-image " PROXY_IMAGE_DEFAULT
-			  "\"; "
+			? "many concurrent logins may crash Alpine's HAProxy; "
+			  "if so, run \"swarm update "
+			  "--proxy-image " PROXY_IMAGE_DEFAULT "\"; "
 			: "",
 		t->name);
 	return true;

@@ -252,8 +252,8 @@ gates_describe(const struct proxy_table *t, uint64_t now_ms, struct arena *a,
 	r->news.connection_ms = oldest_ms != UINT64_MAX ? oldest_ms : 0;
 	for (uint32_t i = 0; i < t->backends.count; i++)
 		if (is_stranded(t->backends.v[i]))
-			r->unfit =
-				"has a proxy that reaches no task of a route";
+			r->unfit = "has a proxy that cannot reach any task of "
+				   "a route";
 	return next_ms;
 }
 

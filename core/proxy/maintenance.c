@@ -106,10 +106,10 @@ proxy_maintenance_on(struct control *c)
 	if (r == 0)
 		r = complete(c, &m, &e);
 	if (r == 0 && all.count == ROUTE_MAINTENANCES_MAX)
-		r = err_set(
-			&e, -EINVAL,
-			"%d names are in maintenance already: end one first",
-			ROUTE_MAINTENANCES_MAX);
+		r = err_set(&e, -EINVAL,
+			    "%d host names are already in maintenance mode: "
+			    "turn it off for one first",
+			    ROUTE_MAINTENANCES_MAX);
 	if (r < 0) {
 		control_spec_error(c->ret, r, e.msg);
 		return;
@@ -139,7 +139,8 @@ proxy_maintenance_off(struct control *c)
 		store(c, rest);
 	else if (above != NULL)
 		control_error(c->ret, 409,
-			      "%s is in maintenance as a part of %s: end that",
+			      "%s is in maintenance mode as part of %s: turn "
+			      "it off there",
 			      name, above->name);
 	else if (check_covers(c, &(struct route_maintenance){ .name = name },
 			      &e) < 0)

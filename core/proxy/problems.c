@@ -88,8 +88,8 @@ own_fault(const struct survey *v, const struct service *s,
 	if (reach.ready == 0 && reach.closed > 0)
 		return arena_printf(
 			v->a,
-			reach.all_hang ? "its tasks accept connections at port "
-					 "%d, but answer no request"
+			reach.all_hang ? "its tasks accept connections on port "
+					 "%d, but do not respond to requests"
 				       : "no task accepts connections at "
 					 "0.0.0.0:%d",
 			(int)r->port);
@@ -104,13 +104,13 @@ own_fault(const struct survey *v, const struct service *s,
 				: NULL;
 
 		if (other != NULL && !str_eq(other, s->spec.name))
-			return arena_printf(
-				v->a,
-				"service %s has it too, and gets its requests",
-				other);
+			return arena_printf(v->a,
+					    "service %s has the same route, "
+					    "and receives its requests",
+					    other);
 		if (why != NULL)
 			return arena_printf(
-				v->a, "HAProxy refuses the certificate: %s",
+				v->a, "HAProxy rejects the certificate: %s",
 				why);
 	}
 	return forward_fault(v, s, r->forward);
@@ -149,8 +149,8 @@ find_route_broken(const struct search *s, const void *object,
 		if (survey_reach(&v, service, all.v[i].port).all_hang)
 			return restart_tasks(s, service, ret);
 		ret->remedy = arena_printf(s->a,
-					   "correct that, then: swarm route ls "
-					   "--filter service=%s",
+					   "fix the cause, then check: swarm "
+					   "route ls --filter service=%s",
 					   service->spec.name);
 		return true;
 	}
@@ -168,15 +168,15 @@ find_proxy_failing(const struct search *s, const void *object,
 	if (ret->cause == NULL || n->status.state != NODE_READY)
 		return false;
 	if (old_says(ret->cause, PHRASE_PORT_TAKEN)) {
-		ret->remedy =
-			"stop that program, and the proxy starts; or keep the "
-			"proxy off this node: swarm update --proxy-constraint";
+		ret->remedy = "stop that program, and the proxy will start; or "
+			      "keep the proxy off this node: swarm update "
+			      "--proxy-constraint";
 		return true;
 	}
 	ret->remedy =
 		arena_printf(s->a,
 			     "see: swarm logs %s; or change --proxy-image or "
-			     "--proxy-constraint by: swarm update",
+			     "--proxy-constraint with: swarm update",
 			     t->name);
 	return true;
 }
@@ -192,8 +192,8 @@ reach_fault(const struct survey *v, const struct reach *r)
 	return arena_printf(
 		v->a, "%s on %s %s %s", problem_task_name(&s, r->faulty),
 		problem_host_name(&s, r->faulty->node_id),
-		r->hangs ? "answers no request of the proxy on"
-			 : "accepts no connection from the proxy on",
+		r->hangs ? "does not respond to requests from the proxy on"
+			 : "does not accept connections from the proxy on",
 		name_list_text(&r->blind, v->a));
 }
 
@@ -218,8 +218,8 @@ find_task_unreachable(const struct search *s, const void *object,
 			continue;
 		if (r.hangs || r.blind.count == v.serving.count)
 			return restart_tasks(s, service, ret);
-		ret->remedy = "other proxies reach it, so check the network "
-			      "between those hosts: swarm doctor";
+		ret->remedy = "other proxies can reach it, so check the "
+			      "network between those hosts: swarm doctor";
 		return true;
 	}
 	return false;
@@ -230,11 +230,12 @@ static const char *
 traffic_fault(const struct route_traffic *t, struct arena *a)
 {
 	if (t->is_stalled)
-		return "its tasks answer no request, and visitors give up";
+		return "its tasks do not respond to requests, and clients are "
+		       "timing out";
 	if (t->failing_percent == 0)
 		return NULL;
 	return arena_printf(a,
-			    "%d%% of its latest requests got a status of 5xx",
+			    "%d%% of its recent requests returned a 5xx status",
 			    (int)min_u64(t->failing_percent, 100));
 }
 
@@ -266,8 +267,8 @@ find_route_failing(const struct search *s, const void *object,
 }
 
 #define OLD_RULES                                                              \
-	"its daemon is down, but its proxy still takes connections, by old "   \
-	"rules"
+	"its daemon is down, but its proxy still accepts connections, using "  \
+	"outdated rules"
 
 static bool
 find_proxy_outdated(const struct search *s, const void *object,
@@ -284,7 +285,7 @@ find_proxy_outdated(const struct search *s, const void *object,
 				   rules_wanted(s->env->state, x, s->a)) ==
 				  RULES_OLD;
 	ret->node_id = n->head.id;
-	ret->cause = OLD_RULES ": newer guards do not hold there";
+	ret->cause = OLD_RULES ": newer access rules are not enforced there";
 	ret->remedy = "start its daemon, or shut the host down";
 	return is_old;
 }
@@ -334,10 +335,10 @@ routes_proved(const struct search *s, const void *object, int64_t *ret_at)
 
 /* clang-format off */
 const struct promise proxy_promises[] = {
-	{ "proxy", OBJECT_NODE, "its proxy serves by the current rules",
-	  "a request, and digests of its rules", proxy_proved,
+	{ "proxy", OBJECT_NODE, "its proxy uses the current rules",
+	  "a request, and a checksum of its rules", proxy_proved,
 	  { "proxy-failing", "proxy-outdated", PROBLEM_HOST_DOWN } },
-	{ "routes", OBJECT_SERVICE, "its routes answer",
+	{ "routes", OBJECT_SERVICE, "its routes respond",
 	  "a connection from each proxy to each task", routes_proved,
 	  { "route-broken", "route-failing", "task-unreachable",
 	    "too-few-replicas" } },
@@ -372,8 +373,9 @@ rules_fault(const struct survey *v, const struct service *s,
 	struct fault ret = { 0 };
 
 	if (has != NULL && !model_equal(&proxy_shared_type, has, shared))
-		return (struct fault){ "new users or pages are on their way",
-				       ROUTE_WAITS };
+		return (struct fault){
+			"new users or pages are being distributed", ROUTE_WAITS
+		};
 	state_each (struct node_object, n, v->state, OBJECT_NODE) {
 		const enum rules_state state = rules_on(v->env, n, want);
 		const char *host = n->description.hostname;
@@ -503,8 +505,8 @@ judge_maintenance(const struct survey *v, struct route_row *row)
 	if (str_eq(row->verdict, ROUTE_WORKS))
 		row->verdict = ROUTE_WARNS;
 	row->reason = arena_printf(v->a,
-				   "%s%sit is in maintenance until: swarm "
-				   "route maintenance off %s",
+				   "%s%sit is in maintenance mode; to turn "
+				   "that off: swarm route maintenance off %s",
 				   str_or(row->reason, ""),
 				   row->reason != NULL ? "; " : "",
 				   row->maintenance->name);
@@ -631,7 +633,7 @@ objection_of(const struct route_row *row, struct arena *a)
 		return (struct objection){ 0 };
 	o.text = arena_printf(a, "%s: %s", row->url, str_or(row->reason, ""));
 	o.failure = arena_printf(a,
-				 "the change is made, but a route does not "
+				 "the change was applied, but a route does not "
 				 "work: %s; see: swarm problems",
 				 o.text);
 	return o;

@@ -130,18 +130,17 @@ complaint(const struct task *t, const struct tally *v, int64_t given_up_ns,
 	char limit[TIME_TEXT_MAX];
 
 	if (given_up_ns == 0)
-		return arena_printf(a,
-				    "not reached yet: %s gets no answer at %s",
-				    who, ports_of(t, a));
+		return arena_printf(
+			a, "not reached yet: %s gets no response from %s", who,
+			ports_of(t, a));
 	duration_format(given_up_ns, limit);
 	return arena_printf(
 		a, "unreachable: %s has not reached %s within %s: %s", who,
 		ports_of(t, a), limit,
-		v->reached > 0
-			? "see \"swarm problems\" for the network"
-			: "name the port on which the program listens at "
-			  "0.0.0.0, and its protocol, or allow a slow start by "
-			  "--update-monitor");
+		v->reached > 0 ? "see \"swarm problems\" for the network"
+			       : "specify the port and protocol on which the "
+				 "program listens at 0.0.0.0, or allow for a "
+				 "slow start with --update-monitor");
 }
 
 /* Its time as a running task begins now, but is counted by its node's clock. */

@@ -23,7 +23,7 @@ failure_of(const struct task *t, struct arena *a)
 		return str_or(t->status.proxy->failure, NULL);
 	if (!task_is_wanted(t) || !task_state_ended(t->status.state))
 		return NULL;
-	return arena_printf(a, "%s%s%s", str_or(t->status.err, "it has ended"),
+	return arena_printf(a, "%s%s%s", str_or(t->status.err, "it has exited"),
 			    lines->count > 0 ? ": " : "",
 			    lines->count > 0 ? lines->v[lines->count - 1] : "");
 }

@@ -105,9 +105,8 @@ judge_routes(const struct plan *p, const struct service *s, uint64_t settled_ms,
 		if (verdict == WATCH_BROKEN)
 			to->failure = arena_printf(
 				a,
-				"%s worked before, and has now answered %llu "
-				"of "
-				"%llu requests with a status of 5xx",
+				"%s worked before, but has now returned a 5xx "
+				"status for %llu of %llu requests",
 				t.route,
 				(unsigned long long)t.watch->window.errors,
 				(unsigned long long)(t.watch->window.errors +

@@ -52,9 +52,10 @@ rollout_majority_needs(const struct control_env *env, const struct rollout *r,
 	if (others > all / 2 || (others + 1 == all &&
 				 (r->kind == ROLLOUT_UPGRADE || r->spec.force)))
 		return NULL;
-	return arena_printf(
-		a, "the majority needs it: %zu of %zu managers would be left",
-		others, all);
+	return arena_printf(a,
+			    "it is needed for quorum: only %zu of %zu managers "
+			    "would be left",
+			    others, all);
 }
 
 const char *
@@ -163,7 +164,7 @@ turn_wait(const struct turn *t, const char *why)
 		turn_fail(t,
 			  arena_printf(t->x->a, "timed out while %s: %s",
 				       enum_name(&host_step_names, t->h->step),
-				       str_or(why, "it does not answer")));
+				       str_or(why, "it is not responding")));
 }
 
 /* A host that returns long after the others is not held to their clock. */
@@ -180,7 +181,8 @@ continue_waiting(const struct turn *t)
 	else if (t->n->status.state == NODE_DOWN && r->kind == ROLLOUT_REBOOT)
 		t->h->note = "it is down";
 	else if (t->n->status.state == NODE_DOWN)
-		t->h->note = "it is down, and follows when it is back";
+		t->h->note =
+			"it is down, and will be upgraded when it comes back";
 	else if (t->h->step == HOST_PREPARING && r->state == ROLLOUT_RUNNING)
 		turn_wait(t, NULL);
 }

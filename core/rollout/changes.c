@@ -368,8 +368,8 @@ static const struct row {
 	void (*find)(struct look *l);
 } rows[] = {
 	{ RELEASE_0_4,
-	  "an application behind auth.users no longer gets the header "
-	  "Authorization",
+	  "an application behind auth.users no longer receives the "
+	  "Authorization header",
 	  "if it checks the password again, set auth.keep_password", true,
 	  .route = loses_password },
 	{ RELEASE_0_4,
@@ -380,42 +380,42 @@ static const struct row {
 	{ RELEASE_0_4,
 	  "a subnet no longer makes the cluster's hosts and containers trusted "
 	  "proxies",
-	  "if a trusted proxy runs there, name its very address", true,
+	  "if a trusted proxy runs there, list its exact address", true,
 	  .find = find_trusted_subnet },
 	{ RELEASE_0_4,
-	  "three days before your own certificate expires, its names go to the "
-	  "public CA",
+	  "three days before a certificate that you supplied expires, its "
+	  "names are sent to the public CA",
 	  "if they are secret, replace it earlier, or set --acme-url off", true,
 	  .find = find_own_certs },
 	{ RELEASE_0_4,
-	  "CF-Connecting-IP and other headers that name the client are removed",
+	  "CF-Connecting-IP and other headers that identify the client are "
+	  "removed",
 	  "if an application reads them, set --trusted-proxy, and read "
 	  "X-Forwarded-For",
 	  .route = loses_client_headers },
 	{ RELEASE_0_4,
-	  "a new task fails if the port of its route does not answer",
-	  "remove a route to a wrong port; if the port opens late, give a "
-	  "longer "
-	  "--update-monitor",
+	  "a new task fails if the port of its route does not respond",
+	  "remove a route to a wrong port; if the port opens late, set a "
+	  "longer --update-monitor",
 	  .route = reaches_tasks },
 	{ RELEASE_0_4,
-	  "unnamed volumes and an image's VOLUME outlast the image, and hold a "
-	  "replica on its host",
-	  "if they have caches or code, add the label " LABEL_EPHEMERAL,
+	  "anonymous volumes, including an image's VOLUME, survive image "
+	  "updates and pin a replica to its host",
+	  "if they contain caches or code, add the label " LABEL_EPHEMERAL,
 	  .service = may_keep_unnamed },
 	{ RELEASE_0_4, "new replicas share a named volume, on one host",
 	  "if each needs its own, put {{.Task.Slot}} into its name",
 	  .service = shares_volume },
 	{ RELEASE_0_4,
-	  "a task may wait while a container of Docker writes to its folder",
+	  "a task may wait while a Docker container writes to its bind mount",
 	  "if they share one, give the service --shared-writes",
 	  .service = may_meet_docker },
 	{ RELEASE_0_4, "new tasks may open 65536 files, instead of 1024",
-	  "if a program cannot bear that, set --ulimit nofile=1024",
+	  "if a program cannot handle that, set --ulimit nofile=1024",
 	  .service = has_default_limit },
 	{ RELEASE_0_4,
-	  "on btrfs, new volumes are subvolumes, which a snapshot of "
-	  "/var/lib/swarm leaves out",
+	  "on btrfs, new volumes are subvolumes, which are not included in a "
+	  "snapshot of /var/lib/swarm",
 	  "if you take such snapshots, add the volumes", .find = find_homes },
 	{ RELEASE_0_4, "a backup hook fails if any command of a pipe fails",
 	  "if one may fail, handle that in the hook",
@@ -427,36 +427,39 @@ static const struct row {
 	  "the downloads",
 	  .find = find_remote_target },
 	{ RELEASE_0_4,
-	  "a host that has a directory of its own there makes no new "
-	  "repository",
+	  "a host that sees a different directory at that path no longer "
+	  "creates a new repository",
 	  "make it the same directory on all hosts",
 	  .find = find_directory_target },
 	{ RELEASE_0_4,
-	  "a server's certificate is refused if it is signed with SHA-1, or "
-	  "has "
-	  "its name only as the common name",
+	  "a server's certificate is rejected if it is signed with SHA-1, or "
+	  "has its name only as the common name",
 	  "replace such a certificate", .find = find_servers },
 	{ RELEASE_0_5,
-	  LABEL_MAX_LOSS " counts until the lease has ended, so the lease is "
-			 "shorter, or no standby takes over by itself",
+	  LABEL_MAX_LOSS
+	  " now includes the time until the lease expires, so the lease is "
+	  "shortened, or failover is no longer automatic",
 	  "raise it to 30s more than " LABEL_STANDBY_EVERY,
 	  .service = gives_tight_loss, .find = find_tight_losses },
 	{ RELEASE_0_5,
-	  "a task is stopped if its copy lacks writes that it once had",
-	  "first choose its data, as \"swarm problems\" says",
+	  "a task is stopped if its copy of a volume is missing writes that it "
+	  "used to have",
+	  "first choose which copy to use, as \"swarm problems\" describes",
 	  .find = find_wrong_copies },
-	{ RELEASE_0_5, "a drill fails if a volume of its stack has no backup",
-	  "give each volume a schedule by " LABEL_BACKUP ", or the value off",
+	{ RELEASE_0_5,
+	  "a restore test fails if a volume of its stack has no backup",
+	  "give each volume a schedule with " LABEL_BACKUP
+	  ", or set that label to off",
 	  .find = find_empty_drills },
 	{ RELEASE_0_5,
-	  "in a mount of / or /run, the API's socket only reads; one with ro "
-	  "and rshared is refused",
+	  "in a mount of / or /run, the API socket is read-only; such a mount "
+	  "with ro and rshared is rejected",
 	  "if the service needs more, give its container the "
 	  "label " LABEL_SOCKET "=" SOCKET_OWN,
 	  .service = mounts_run },
 	{ RELEASE_0_5,
-	  "a deployer's task that fills a shared disk is ended, and loses its "
-	  "files outside of volumes",
+	  "a deployer's task that fills a shared disk is evicted, and loses "
+	  "its files outside of volumes",
 	  "if it writes large files that you need, give them a volume",
 	  .find = find_evictable },
 };

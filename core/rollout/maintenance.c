@@ -29,8 +29,8 @@ prepare(struct upkeep_record *r, const struct upkeep_order *o,
 		return conclude(
 			r, UPKEEP_SKIPPED,
 			arena_printf(a,
-				     "its owner forbids it: see \"swarm daemon "
-				     "--allow-%s\"",
+				     "the host does not allow it: see \"swarm "
+				     "daemon --allow-%s\"",
 				     enum_name(&rollout_kind_names, o->kind)));
 	if (o->kind == ROLLOUT_UPGRADE)
 		return MAINTAIN_STAGE;
@@ -53,12 +53,11 @@ restart(struct upkeep_record *r, const struct host_facts *f, struct arena *a)
 		return conclude(r, UPKEEP_READY, NULL);
 	if (r->trial_count++ < MAINTENANCE_TRIALS_MAX)
 		return MAINTAIN_GUARD;
-	return conclude(
-		r, UPKEEP_FAILED,
-		arena_printf(
-			a,
-			"the trial of the new program was interrupted %d times",
-			MAINTENANCE_TRIALS_MAX));
+	return conclude(r, UPKEEP_FAILED,
+			arena_printf(a,
+				     "the trial run of the new binary was "
+				     "interrupted %d times",
+				     MAINTENANCE_TRIALS_MAX));
 }
 
 /* The guard of an earlier trial may have written what the daemon has not read.
@@ -142,16 +141,16 @@ maintenance_judge(const struct trial *t, struct upkeep_record *r,
 	if (t->has_exited)
 		r->report.note = "the new daemon exited (see the host's log)";
 	else if (is_installed && t->silent_ms >= MAINTENANCE_SILENCE_MS)
-		r->report.note = "the new daemon did not answer for a minute";
+		r->report.note = "the new daemon did not respond for a minute";
 	else if (is_installed)
 		return is_watched(t) ? TRIAL_PASSED : TRIAL_OVER;
 	else if (t->age_ms < t->limit_ms)
 		return TRIAL_RUNS;
 	else
-		r->report.note = arena_printf(a,
-					      "the new daemon was not back in "
-					      "the cluster within %u s",
-					      (unsigned)(t->limit_ms / 1000));
+		r->report.note = arena_printf(
+			a,
+			"the new daemon did not rejoin the cluster within %u s",
+			(unsigned)(t->limit_ms / 1000));
 	r->report.state = UPKEEP_FAILED;
 	return is_installed ? TRIAL_REVOKED : TRIAL_FAILED;
 }

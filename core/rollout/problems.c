@@ -18,13 +18,13 @@ find_rollout_stopped(const struct search *s, const void *object,
 	ret->cause = r->failure;
 	ret->since = r->head.updated_at;
 	if (r->kind == ROLLOUT_REBOOT)
-		ret->remedy = "repair that and reboot the remaining nodes, or "
-			      "give up: swarm node reboot --cancel";
+		ret->remedy = "fix the cause and reboot the remaining nodes, "
+			      "or cancel: swarm node reboot --cancel";
 	else if (r->is_finished || r->goes_back)
-		ret->remedy = "repair that and try again, or leave the nodes "
+		ret->remedy = "fix the cause and try again, or leave the nodes "
 			      "as they are: swarm upgrade finish";
 	else
-		ret->remedy = "repair that and upgrade again, or go back: "
+		ret->remedy = "fix the cause and upgrade again, or roll back: "
 			      "swarm upgrade rollback";
 	return !str_empty(r->failure);
 }
@@ -68,8 +68,8 @@ find_changed(const struct search *s, const void *object, struct problem *ret)
 {
 	(void)object;
 	ret->cause = silent_changes(s->env->state, s->a);
-	ret->remedy = "see all changes with their remedies: swarm upgrade "
-		      "finish; to accept them without a question: swarm "
+	ret->remedy = "to see all changes and what to do about them: swarm "
+		      "upgrade finish; to accept them without a prompt: swarm "
 		      "upgrade finish --accept-changes";
 	return ret->cause != NULL;
 }

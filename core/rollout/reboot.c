@@ -84,7 +84,7 @@ missing_tasks(const struct turn *t)
 
 	if (proxy != NULL &&
 	    (proxy_status_of(proxy) == NULL || !proxy->status.proxy->serves))
-		return "its proxy does not serve";
+		return "its proxy is not serving requests";
 	for (uint32_t i = 0; i < r->services.count; i++) {
 		const struct service *s = state_get(t->x->state, OBJECT_SERVICE,
 						    r->services.v[i].id);

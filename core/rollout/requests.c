@@ -22,8 +22,8 @@ find(struct control *c, const char *kind)
 		state_named(c->env->state, OBJECT_ROLLOUT, kind);
 
 	if (r == NULL)
-		control_error(c->ret, 404, "this cluster has had no %.20s",
-			      kind);
+		control_error(c->ret, 404,
+			      "this cluster has no record of any %.20s", kind);
 	return r;
 }
 
@@ -57,23 +57,20 @@ may_begin(struct control *c)
 			"the cluster is on hold: first run \"swarm "
 			"update --resume\"");
 	if (is_under_way(rollout_of(s, ROLLOUT_UPGRADE)))
-		return control_refuse(
-			c, 409,
-			"an upgrade is under way: see \"swarm upgrade "
-			"status\"");
+		return control_refuse(c, 409,
+				      "an upgrade is in progress: see \"swarm "
+				      "upgrade status\"");
 	if (is_under_way(rollout_of(s, ROLLOUT_REBOOT)))
-		return control_refuse(
-			c, 409,
-			"a reboot is under way: see \"swarm node reboot "
-			"--status\"");
+		return control_refuse(c, 409,
+				      "a reboot is in progress: see \"swarm "
+				      "node reboot --status\"");
 	state_each (struct node_object, n, s, OBJECT_NODE)
 		if (upgrade_is_older(n, RELEASE_0_3))
 			return control_refuse(
 				c, 409,
 				arena_printf(c->a,
-					     "this needs swarm 0.3.0"
-					     " on all nodes: first upgrade %s "
-					     "by hand",
+					     "this needs swarm 0.3.0 on all "
+					     "nodes: first upgrade %s manually",
 					     node_name(n)));
 	return true;
 }
@@ -188,8 +185,9 @@ files_are_fine(struct control *c, const struct rollout_spec *spec)
 			return control_refuse(
 				c, 400,
 				arena_printf(c->a,
-					     "no file is for the processor of "
-					     "%s: add the one for %s",
+					     "none of the files matches the "
+					     "architecture of %s: add the one "
+					     "for %s",
 					     node_name(n), machine));
 	}
 	return true;
@@ -209,9 +207,9 @@ may_follow(struct control *c, const struct rollout_spec *spec)
 		if (!str_eq(f->digest, rollout_digest_for(spec, f->machine)))
 			return control_refuse(
 				c, 409,
-				"the last upgrade is still open: first "
-				"run \"swarm upgrade finish\" or \"swarm "
-				"upgrade rollback\"");
+				"the last upgrade is not finalized: first run "
+				"\"swarm upgrade finish\" or \"swarm upgrade "
+				"rollback\"");
 	}
 	return true;
 }
@@ -240,8 +238,8 @@ control_rollout_back(struct control *c)
 		return;
 	if (r->is_finished)
 		control_error(c->ret, 409,
-			      "the last upgrade was %s: for another release, "
-			      "give its files to \"swarm upgrade\"",
+			      "the last upgrade was %s: to install another "
+			      "version, pass its files to \"swarm upgrade\"",
 			      r->goes_back ? "rolled back" : "finished");
 	else if (r->state == ROLLOUT_RUNNING || may_begin(c))
 		begin(c, ROLLOUT_UPGRADE, &r->spec)->goes_back = true;
@@ -286,7 +284,7 @@ control_rollout_finish(struct control *c)
 	if (old->state == ROLLOUT_RUNNING &&
 	    !request_query_bool(c->r, "force")) {
 		control_error(c->ret, 409,
-			      "the %s is under way: wait for it, or stop it "
+			      "the %s is in progress: wait for it, or stop it "
 			      "with --force",
 			      c->r->target);
 		return;
@@ -321,7 +319,7 @@ keeps_majority(struct control *c, const struct rollout_spec *spec)
 			why,
 			c->env->member_count < 3
 				? "with --force, the cluster has no leader "
-				  "meanwhile"
+				  "during the reboot"
 				: "first bring the other managers back");
 		return false;
 	}
@@ -343,10 +341,9 @@ control_rollout_reboot(struct control *c)
 		if (n == NULL)
 			return;
 		if (n->status.state == NODE_DOWN) {
-			control_error(
-				c->ret, 409,
-				"%s is down, so it cannot be told to reboot",
-				node_name(n));
+			control_error(c->ret, 409,
+				      "%s is down, so it cannot be rebooted",
+				      node_name(n));
 			return;
 		}
 		spec.nodes.v[i] = n->head.id;

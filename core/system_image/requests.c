@@ -84,8 +84,9 @@ judge(const struct control *c, const struct system_image *x,
 		row->reason = arena_printf(c->a, "waiting for %s",
 					   node_name(awaited));
 	else if (v.away != NULL)
-		row->reason = arena_printf(c->a, "%s follows when it is back",
-					   node_name(v.away));
+		row->reason = arena_printf(
+			c->a, "%s will be updated when it comes back",
+			node_name(v.away));
 }
 
 static struct image_row
@@ -162,18 +163,18 @@ control_image_update(struct control *c)
 			      : NULL;
 
 	if (image == NULL)
-		control_error(c->ret, 404,
-			      "there is no system image %.100s: name proxy or "
-			      "backup",
-			      feature);
+		control_error(
+			c->ret, 404,
+			"there is no system image %.100s: use proxy or backup",
+			feature);
 	else if (pin == NULL && system_image_is_used(cluster, feature) &&
 		 image_pin_is_wanted(image))
 		control_error(c->ret, 502,
-			      "cannot find out what %s means now: %s; try "
-			      "again, or load the image on this manager",
+			      "cannot resolve the current version of %s: %s; "
+			      "try again, or load the image on this manager",
 			      image,
 			      str_or(request_query(c->r, IMAGE_PIN_FAILURE),
-				     "its registry was not asked"));
+				     "its registry was not contacted"));
 	else
 		store(c, feature, pin);
 }
@@ -189,7 +190,7 @@ find_image_failing(const struct search *s, const void *object,
 		return false;
 	ret->since = x.failed_at;
 	ret->cause = arena_printf(s->a, "%s: %s", x.tried, x.failure);
-	ret->remedy = "name an image that works: swarm update --proxy-image "
+	ret->remedy = "choose an image that works: swarm update --proxy-image "
 		      "IMAGE; or try again: swarm system-image update proxy";
 	return true;
 }

@@ -89,14 +89,14 @@ check_name(const char *name, struct arena *a, struct err *e)
 	if (str_empty(name) || strlen(name) > USER_NAME_MAX ||
 	    strchr(name, '/') != NULL || user_image_name(name, "a", a) == NULL)
 		return err_set(e, -EINVAL,
-			       "the name of a user has up to %d small letters "
-			       "and digits, with . _ or - between them",
+			       "a user name can have up to %d lowercase "
+			       "letters and digits, separated by . _ or -",
 			       USER_NAME_MAX);
 	for (size_t i = 0; i < ARRAY_LEN(reserved); i++)
 		if (str_eq(name, reserved[i]))
 			return err_set(e, -EINVAL,
-				       "the audit uses the name %s for others: "
-				       "choose another one",
+				       "the name %s is reserved for the audit "
+				       "log: choose another one",
 				       name);
 	return 0;
 }
@@ -114,7 +114,7 @@ check_role(const struct user_spec *s, struct err *e)
 	if (s->role != USER_DEPLOYER &&
 	    s->trusted.count + s->previews.count > 0)
 		return err_set(e, -EINVAL,
-			       "--trust and --preview are for deployers");
+			       "--trust and --preview only apply to deployers");
 	if (s->role == USER_DEPLOYER &&
 	    s->stacks.count + s->previews.count == 0)
 		return err_set(e, -EINVAL,
@@ -123,8 +123,8 @@ check_role(const struct user_spec *s, struct err *e)
 	    s->trusted.count > USER_LIST_MAX ||
 	    s->previews.count > USER_LIST_MAX)
 		return err_set(e, -EINVAL,
-			       "a user has at most %d of --stack, of --trust "
-			       "and of --preview",
+			       "a user can have at most %d each of --stack, "
+			       "--trust and --preview",
 			       USER_LIST_MAX);
 	return 0;
 }
@@ -174,10 +174,10 @@ complete_trust(const char **name, const struct strings *stacks, struct arena *a,
 		if (str_starts(*name, arena_printf(a, "%s_", stacks->v[i])))
 			return 0;
 	if (stacks->count > 1)
-		return err_set(e, -EINVAL,
-			       "--trust %s does not say of which stack: write "
-			       "STACK_%s",
-			       *name, *name);
+		return err_set(
+			e, -EINVAL,
+			"--trust %s must include the stack: write STACK_%s",
+			*name, *name);
 	*name = arena_printf(a, "%s_%s", stacks->v[0], *name);
 	return 0;
 }
@@ -195,7 +195,8 @@ check_user(struct control *c, struct user_spec *s, struct strings *ret_stacks,
 	if (r == 0 && s->expires_at != 0 &&
 	    s->expires_at <= c->env->now.wall_ns)
 		return err_set(e, -EINVAL,
-			       "--expires has passed by the leader's clock");
+			       "--expires is in the past, according to the "
+			       "leader's clock");
 	return r;
 }
 
@@ -205,7 +206,7 @@ check_place(const struct state *s, const struct team_user *next, struct err *e)
 {
 	if (state_named(s, OBJECT_USER, next->spec.name) != NULL)
 		return err_set(e, -EEXIST,
-			       "user %s exists already: to replace it, first "
+			       "user %s already exists: to replace it, first "
 			       "run \"swarm user rm %s\"",
 			       next->spec.name, next->spec.name);
 	state_each (struct team_user, u, s, OBJECT_USER)
@@ -213,13 +214,13 @@ check_place(const struct state *s, const struct team_user *next, struct err *e)
 			if (str_eq(u->keys.v[i / next->keys.count].text,
 				   next->keys.v[i % next->keys.count].text))
 				return err_set(e, -EEXIST,
-					       "user %s has that key already: "
-					       "each user needs its own",
+					       "user %s already has that key: "
+					       "each user needs their own",
 					       u->spec.name);
 	if (state_count(s, OBJECT_USER) >= USERS_MAX)
 		return err_set(
 			e, -ENOSPC,
-			"a cluster has at most %d users: remove one first",
+			"a cluster can have at most %d users: remove one first",
 			USERS_MAX);
 	return upgrade_check(s, OBJECT_USER, e);
 }
@@ -375,7 +376,7 @@ apply_update(struct user_spec *s, const struct user_update *x, struct arena *a,
 	if (unknown != NULL)
 		return err_set(
 			e, -ENOENT,
-			"%s has no right to %.100s: see \"swarm user ls\"",
+			"%s has no access to %.100s: see \"swarm user ls\"",
 			s->name, unknown);
 	keep_trust_within_stacks(s, a);
 	add_rights(s, &x->added, a);
@@ -384,7 +385,7 @@ apply_update(struct user_spec *s, const struct user_update *x, struct arena *a,
 	if (was_limited && s->role == USER_VIEWER && s->stacks.count == 0)
 		return err_set(e, -EINVAL,
 			       "a viewer without a stack would see all stacks: "
-			       "name one by --stack-add, or remove the user");
+			       "add one with --stack-add, or remove the user");
 	return 0;
 }
 

@@ -128,7 +128,7 @@ keeper_take_result(struct feature_node *n, const struct call_result *r)
 	const struct user_keys_result *said = r->record;
 	struct keeper *k = n->self;
 	struct logins_report next = { k->calls_for, r->failure,
-				      "correct that on the host" };
+				      "fix that on the host" };
 
 	if (r->kind != &user_keys_call || r->id != k->call)
 		return;
@@ -234,8 +234,8 @@ find_user_expiring(const struct search *s, const void *object,
 	time_format(at / NS_PER_S * NS_PER_S, when);
 	ret->is_event = true;
 	ret->since = at - USER_WARNING_NS;
-	ret->cause = arena_printf(s->a, "its access %s at %s",
-				  now < at ? "ends" : "has ended", when);
+	ret->cause = arena_printf(s->a, "this user's access %s at %s",
+				  now < at ? "ends" : "ended", when);
 	ret->remedy = arena_printf(s->a, "swarm user update --expires 90d %s",
 				   u->spec.name);
 	return true;

@@ -697,8 +697,8 @@ unpack(struct layer *l, struct err *e)
 		return r;
 	if (is_volume(l) && !tar_has_end(l->tar))
 		return err_set(e, -EPROTO,
-			       "the tar archive is incomplete: it lacks the "
-			       "mark of its end");
+			       "the tar archive is incomplete: its end marker "
+			       "is missing");
 	set_dir_times(l);
 	return tar_drain(l->tar, e);
 }

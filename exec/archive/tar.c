@@ -128,10 +128,9 @@ failed(struct tar *t, struct err *e)
 		return t->why_code;
 	}
 	if (t->is_zip)
-		return err_set(
-			e, -EPROTO,
-			"it is a zip, not a tar: unpack it, and pack the "
-			"files with \"tar -czf\"");
+		return err_set(e, -EPROTO,
+			       "it is a zip file, not a tar archive: unpack "
+			       "it, and pack the files with \"tar -czf\"");
 	return err_set(e, -EPROTO, "the tar archive is damaged: %s",
 		       why ? why : "unknown error");
 }

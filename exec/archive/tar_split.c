@@ -396,10 +396,9 @@ open_parts(struct tar_split *s, int images_dir, struct err *e)
 		return err_set(
 			e, -errno,
 			errno == ENOENT
-				? "the layer %.12s was unpacked by an "
-				  "earlier release, which did not record "
-				  "its archive: pull or load the image "
-				  "again"
+				? "the layer %.12s was unpacked by an older "
+				  "version of swarm, which did not record its "
+				  "archive: pull or load the image again"
 				: "cannot open the record of the layer "
 				  "%.12s",
 			s->hex);

@@ -122,7 +122,8 @@ charge(struct tar_tree *t, size_t bytes, struct err *e)
 		return 0;
 	return err_set(e, -EFBIG,
 		       "it has more than %d files, or more than %d MB of small "
-		       "ones: put in only the compose files and what they name",
+		       "ones: include only the compose files and the files "
+		       "that they refer to",
 		       TAR_TREE_FILES_MAX, TAR_TREE_MIB_MAX);
 }
 
@@ -141,8 +142,7 @@ make_node(struct tar_tree *t, const char *name, struct err *e)
 		    !key_of(at, s, len, key)) {
 			err_set(e, -EINVAL,
 				"its file %.200s has \"..\" or a name that is "
-				"too "
-				"long, or lies in a link or a file",
+				"too long, or is inside a link or a file",
 				name);
 			return NULL;
 		}
@@ -199,7 +199,7 @@ read_data(struct tar_tree *t, struct tar *in, struct tar_node *to,
 	while ((r = tar_piece(in, &p, &len, &offset, e)) > 0) {
 		if (offset > to->size || len > to->size - offset)
 			return err_set(e, -EPROTO,
-				       "a file is longer than it says");
+				       "a file is longer than its header says");
 		if (len > 0)
 			memcpy(data + offset, p, len);
 	}
@@ -220,7 +220,8 @@ add_entry(struct tar_tree *t, struct tar *in, const struct tar_entry *en,
 	if (charge(t, 0, e) < 0)
 		return -EFBIG;
 	if (en->hard && tar_tree_find(t, en->link, TAR_NO_FOLLOW, &same) < 0)
-		return err_set(e, -EINVAL, "its link %.200s leads to no file",
+		return err_set(e, -EINVAL,
+			       "its link %.200s does not point to a file",
 			       en->name);
 	if ((to == t->top || to->in != NULL) && (same || !S_ISDIR(en->mode)))
 		return err_set(e, -EINVAL, "%.200s is a folder and a file",
@@ -262,8 +263,8 @@ tar_tree_read(decompress_read_fn *read, void *ctx, struct tar_spare spare,
 		;
 	if (r == 0 && !tar_has_end(in))
 		r = err_set(e, -EPROTO,
-			    "it is empty or cut off: see whether the program "
-			    "that makes it has failed");
+			    "it is empty or truncated: check whether the "
+			    "program that created it failed");
 	r = r ?: tar_drain(in, e);
 	tar_free(in);
 	decompress_free(u);

@@ -99,7 +99,7 @@ receive_check_still(struct receiver *r, const struct copier_job *job,
 		return 0;
 	return subpath_fail(
 		"finish the copy of", bytes_string(job->path), -EAGAIN,
-		"a program still changes it; stop that program", r->e);
+		"a program is still changing it; stop that program", r->e);
 }
 
 /* ---- the steps ----------------------------------------------------------- */
@@ -120,7 +120,7 @@ open_root(struct receiver *r)
 	if (flock(r->root, LOCK_EX | LOCK_NB) < 0 && errno == EWOULDBLOCK)
 		return err_set(r->e, -EBUSY,
 			       "another process is still copying this volume; "
-			       "try again when it has ended");
+			       "try again when it has finished");
 	return 0;
 }
 

@@ -401,7 +401,7 @@ wire_check_hello(struct wire *w, const struct copier_record *hello,
 		return 0;
 	return err_set(
 		e, -EPROTO,
-		"the %s speaks version %llu of the protocol for volumes, "
-		"not %d: run the same release of swarm on both hosts",
+		"the %s speaks version %llu of the protocol for volumes, not "
+		"%d: run the same version of swarm on both hosts",
 		w->peer, (unsigned long long)hello->version, COPIER_VERSION);
 }

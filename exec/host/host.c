@@ -223,8 +223,8 @@ host_find_runtime(const char *given, struct arena *a, const char **ret,
 		path = strchr(given, '/') ? given : look_up(given, a);
 		if (path == NULL || access(path, X_OK) != 0)
 			return err_set(e, -ENOENT,
-				       "the runtime %s is not there or cannot "
-				       "be executed: check --runtime",
+				       "the runtime %s is missing or cannot be "
+				       "executed: check --runtime",
 				       given);
 	} else {
 		path = look_up("runc", a);

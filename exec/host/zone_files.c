@@ -27,8 +27,8 @@ zone_files_read(const char *name, struct buf *ret, struct err *e)
 		return -ENAMETOOLONG;
 	if (stat(path, &st) < 0 || !S_ISREG(st.st_mode))
 		return err_set(e, -ENOENT,
-			       "%s has none of that name: \"timedatectl "
-			       "list-timezones\" shows the names",
+			       "%s has no time zone with that name: "
+			       "\"timedatectl list-timezones\" shows the names",
 			       dir);
 	return fs_read(path, ZONE_FILE_MAX, ret, e);
 }

@@ -67,10 +67,10 @@ images_api_tag(struct images *im, const char *ref, const char *repo,
 	if (code == 0)
 		code = images_resolve(im, ref, &a, &r, &e);
 	if (code == 0 && builtin_is(im, r))
-		code = err_set(&e, -EBUSY,
-			       "%s is built into this program and cannot get "
-			       "another name",
-			       ref);
+		code = err_set(
+			&e, -EBUSY,
+			"%s is built into this program and cannot be tagged",
+			ref);
 	if (code == 0)
 		code = add_tag(im, arena_strdup(&a, r->id), name, &a, &e);
 	return code < 0 ? image_reply_error(body, code, e.msg) : 201;

@@ -235,12 +235,13 @@ folders_check(const struct order *o, struct err *e)
 		    !is_replaced(o->root, h,
 				 need_of(o->spec.container, h->name)))
 			continue;
-		return err_set(e, -ESTALE, "%s: mount its disk, or %s",
-			       tracking_cause(STANDING_REPLACED, h->name,
-					      "this node", &a),
-			       str_empty(h->id)
-				       ? "put a file into it to go on there"
-				       : "see \"swarm problems\"");
+		return err_set(
+			e, -ESTALE, "%s: mount its disk, or %s",
+			tracking_cause(STANDING_REPLACED, h->name, "this node",
+				       &a),
+			str_empty(h->id)
+				? "create a file in it to use it as it is"
+				: "see \"swarm problems\"");
 	}
 	return 0;
 }
@@ -296,9 +297,10 @@ folders_check_writers(const struct order *o, struct err *e)
 		writer = find_writer(o, &foreign, h->name, &a);
 		if (writer != NULL)
 			return err_set(e, -EBUSY,
-				       "%s of another program writes to "
-				       "%s: stop it, or allow that with the "
-				       "label " LABEL_SHARED_WRITES "=true",
+				       "%s, which swarm does not manage, "
+				       "writes to %s: stop it, or allow this "
+				       "with the label " LABEL_SHARED_WRITES
+				       "=true",
 				       writer, h->name);
 	}
 	return 0;

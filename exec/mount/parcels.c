@@ -16,8 +16,8 @@ static int
 damaged(struct err *e)
 {
 	return err_set(e, -EINVAL,
-		       "the image of its files does not fit them: deploy the "
-		       "stack again");
+		       "its uploaded files do not match the deployment: deploy "
+		       "the stack again");
 }
 
 /* Returns -1 unless it is a regular file. */

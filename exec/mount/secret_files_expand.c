@@ -89,7 +89,8 @@ secret_files_expand(const struct order *o, const struct content *c, bool secret,
 	int r;
 
 	if (c->data.len > 0 && memchr(c->data.p, 0, c->data.len) != NULL)
-		return err_set(e, -EINVAL, "a template cannot have zero bytes");
+		return err_set(e, -EINVAL,
+			       "a template cannot contain NUL bytes");
 	text = mem_new(c->data.len + 1);
 	memcpy(text, c->data.p, c->data.len);
 	ret->max = EXPANDED_MAX;

@@ -319,7 +319,7 @@ secret_files_place(const struct order *o, const char *dir, const char *label,
 		f->source = arena_printf(a, "%s/%u", base, i);
 		f->destination = target_of(ref, secret, a);
 		r = f->destination == NULL
-			    ? err_set(e, -EINVAL, "its target is no file")
+			    ? err_set(e, -EINVAL, "its target is not a file")
 			    : place(&w, ref, secret, f, e);
 		if (r < 0)
 			return err_wrap(e, r, "%s %s",

@@ -163,15 +163,16 @@ check_copy(const struct volume_request *q, struct arena *a, struct err *e)
 	if (!copies_read(all, q->spec->source, a, &f))
 		return err_set(e, -ENOENT, "it is missing");
 	if (f.is_replaced && (q->hold != NULL || !str_empty(f.id)))
-		return err_set(e, -ESTALE,
-			       "it is not the directory that had the data: "
-			       "mount its disk, or see \"swarm problems\"");
+		return err_set(
+			e, -ESTALE,
+			"it is not the directory that contained the data: "
+			"mount its disk, or see \"swarm problems\"");
 	if (!str_empty(f.move))
 		return err_set(e, -EBUSY, "it is moving to another node");
 	if (q->hold != NULL && !str_empty(f.id) &&
 	    !volume_fact_is(&f, q->hold->id, q->hold->epoch))
 		return err_set(e, -ESTALE,
-			       "it is not the one that the service has used");
+			       "it is not the copy that the service last used");
 	return 0;
 }
 
@@ -212,9 +213,9 @@ open_dir(const struct volume_request *q, const char *dir, struct volume *v,
 	*v = volume_dir_read(dir, v->name, a);
 	if (wanted.count > 0 && !volume_options_equal(&wanted, &v->options))
 		return err_set(e, -EEXIST,
-			       "it exists with other options: use another "
-			       "name, or remove it with \"swarm volume rm\" "
-			       "on this node");
+			       "it already exists with different options: use "
+			       "another name, or remove it with \"swarm volume "
+			       "rm\" on this node");
 	if (kvs_get(&v->options, "device") == NULL)
 		return 0;
 	r = allowed_volume(q->policy, &v->options, a, &source, e);

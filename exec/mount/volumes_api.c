@@ -168,7 +168,7 @@ keep_as_former(const char *all, const char *dir, struct volume_fact *f,
 		return 0;
 	return err_set(e, -errno,
 		       "cannot keep volume %s for a day: %s; \"swarm volume rm "
-		       "--purge %s\" deletes it at once",
+		       "--purge %s\" deletes it immediately",
 		       f->name, strerror(errno), f->name);
 }
 
@@ -414,8 +414,8 @@ find_plain(const struct volumes_host *h, const char *name, struct arena *a,
 		return err_set(e, -ENOENT, "get %.255s: no such volume", name);
 	if (read_volume(h->root, name, a).options.count > 0)
 		return err_set(e, -EINVAL,
-			       "volume %s is a mount, by its options: copy the "
-			       "files at its source",
+			       "volume %s mounts external storage: copy the "
+			       "files at their source",
 			       name);
 	*ret = dir_of(h->root, name, a);
 	return 0;

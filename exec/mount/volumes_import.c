@@ -63,12 +63,12 @@ volume_import_begin(struct volume_import *v, struct err *e)
 	if (flock(lock, LOCK_EX | LOCK_NB) < 0)
 		return err_set(e, -EBUSY,
 			       "files are being copied into volume %s: wait "
-			       "until that has ended",
+			       "for that to finish",
 			       name_of(v));
 	if (is_sealed(v))
 		return err_set(e, -EBUSY,
 			       "volume %s is moving to another node: import "
-			       "when it has arrived",
+			       "once the move is complete",
 			       name_of(v));
 	v->lock = fs_take(&lock);
 	if (mkdirat(v->lock, VOLUME_IMPORTING, 0700) == 0 || errno == EEXIST)

@@ -134,8 +134,8 @@ volume_mount_read(const struct kvs *options, resolve_fn *resolve,
 			   str_starts(word, "credentials=")) {
 			r = err_set(
 				e, -EINVAL,
-				"cannot mount %s: the kernel reads no file of "
-				"credentials: give username= and password=",
+				"cannot mount %s: credentials files are not "
+				"supported: use username= and password=",
 				w->device);
 		} else if (len > 0 && !read_flag(word, &w->flags)) {
 			buf_printf(&w->data, "%s%s", w->data.len ? "," : "",
@@ -165,8 +165,8 @@ mount_it(struct volume_mount_call *w, const char *at, struct err *e)
 	r = -errno;
 	if (r == -ENODEV)
 		return err_set(e, r,
-			       "cannot mount %s: this kernel has no file "
-			       "system \"%s\"",
+			       "cannot mount %s: this kernel does not support "
+			       "the file system \"%s\"",
 			       w->device, w->type);
 	return err_set(e, r, "cannot mount %s of type \"%s\": %s", w->device,
 		       w->type, strerror(-r));

@@ -110,7 +110,7 @@ read_list(const struct doc *d, const struct field *f, void *to, struct arena *a,
 		void *item = list.v + i * size;
 
 		if (texts && !is_scalar(&d->v[i]))
-			return want(&d->v[i], f->name, "a list of texts", e);
+			return want(&d->v[i], f->name, "a list of strings", e);
 		if (texts)
 			*(const char **)item = str_or(d->v[i].text, "");
 		else if (read_record(&d->v[i], f->type, item, a, e) < 0)

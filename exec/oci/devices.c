@@ -158,7 +158,8 @@ add_path(struct search *s, const struct device *given, struct err *e)
 		add_node(s, node_of(d.target, &st), d.permissions);
 	else if (!S_ISDIR(st.st_mode) || add_folder(s, &d) == 0)
 		return err_set(e, -ENODEV,
-			       "%s is no device, nor a folder with devices",
+			       "%s is not a device, or a directory that "
+			       "contains devices",
 			       d.source);
 	return 0;
 }
@@ -186,7 +187,8 @@ add_cdi_node(struct search *s, const struct cdi_node *c, struct err *e)
 	if (r == 0 && is_device(&st))
 		n = node_of(c->path, &st);
 	else if (n.type != 'p' && (!c->major.set || str_empty(c->type)))
-		return r < 0 ? r : err_set(e, -ENODEV, "%s is no device", path);
+		return r < 0 ? r
+			     : err_set(e, -ENODEV, "%s is not a device", path);
 	n.type = n.type == 'u' ? 'c' : n.type;
 	n.mode = given_or(c->mode, n.mode) & 07777;
 	n.uid = given_or(c->uid, n.uid);
@@ -258,7 +260,7 @@ add_disks(struct search *s, const struct host_config *h, struct err *e)
 			if (!S_ISBLK(st.st_mode))
 				return err_set(e, -ENODEV,
 					       "cannot limit the use of %s: it "
-					       "is no block device",
+					       "is not a block device",
 					       l->path);
 			*array_push(&s->found.disks[k], s->a) =
 				(struct disk_value){ major(st.st_rdev),

@@ -207,17 +207,17 @@ check_idle(struct site *s, struct err *e)
 
 	if (user != NULL)
 		return err_set(e, -EBUSY,
-			       "%s is a daemon for %s: end it and its "
+			       "%s is a daemon for %s: stop it and its "
 			       "containers with \"swarm host-down --run DIR\"",
 			       user, s->root);
 	if (point != NULL)
 		return err_set(e, -EBUSY, "%s is a mount point: unmount it",
 			       point);
 	user = users_of(s->dir, &a);
-	return user == NULL
-		       ? 0
-		       : err_set(e, -EBUSY, "%s uses files in %s: end it first",
-				 user, s->dir);
+	return user == NULL ? 0
+			    : err_set(e, -EBUSY,
+				      "%s uses files in %s: stop it first",
+				      user, s->dir);
 }
 
 static int

@@ -35,7 +35,7 @@ open_pool(struct site *s, const char *root, struct err *e)
 		return r;
 	return err_set(
 		e, -ENOENT,
-		"this host has no pool: \"swarm pool create\" makes one");
+		"this host has no pool: \"swarm pool create\" creates one");
 }
 
 static uint64_t
@@ -86,10 +86,10 @@ allocate(struct site *s, uint64_t size_bytes, struct err *e)
 
 	size_human(max_u64(size_of(s), POOL_BYTES_MIN), size);
 	if (bytes < POOL_BYTES_MIN)
-		return err_set(e, -EINVAL, "a pool has at least 512MiB");
+		return err_set(e, -EINVAL, "a pool must be at least 512MiB");
 	if (bytes < size_of(s))
 		return err_set(e, -EINVAL,
-			       "the pool has %s, and cannot shrink: remove it, "
+			       "the pool is %s, and cannot shrink: remove it, "
 			       "and create a smaller one",
 			       size);
 	size_human(bytes - size_of(s), size);
@@ -98,7 +98,7 @@ allocate(struct site *s, uint64_t size_bytes, struct err *e)
 	    room_check(s->outside, bytes - size_of(s), 0, e) < 0)
 		return err_set(e, -ENOSPC,
 			       "the pool needs %s more, which would fill the "
-			       "disk of %s (%s free): give a smaller --size",
+			       "disk of %s (%s free): use a smaller --size",
 			       size, s->dir, left);
 	if (fallocate(s->file, 0, 0, (off_t)bytes) < 0 || fsync(s->file) < 0)
 		return site_fail("allocate the pool's file in", s->dir, e);
@@ -125,7 +125,7 @@ format(struct site *s, struct err *e)
 			       "a pool needs the program mkfs.btrfs: install "
 			       "the package btrfs-progs");
 	if (pid > 0 && spawn_wait(pid) != 0)
-		return err_set(e, -EIO, "mkfs.btrfs has failed for the pool");
+		return err_set(e, -EIO, "mkfs.btrfs failed for the pool");
 	return pid < 0 ? pid : 0;
 }
 
@@ -200,12 +200,11 @@ remove_litter(struct site *s, const char *name, struct err *e)
 				unprotect, OPEN_DIRS_MAX, FTW_PHYS) == 0)
 		r = fs_remove_at(s->outside, name, NULL);
 	if (r < 0)
-		return err_set(
-			e, r,
-			"the volumes are in the pool, but the old copy of "
-			"%s below it cannot be removed: %s; \"swarm pool "
-			"create\" tries again",
-			name, strerror(-r));
+		return err_set(e, r,
+			       "the volumes are in the pool, but the old copy "
+			       "of %s underneath it cannot be removed: %s; "
+			       "\"swarm pool create\" retries",
+			       name, strerror(-r));
 	return 0;
 }
 
@@ -222,7 +221,7 @@ sweep(struct site *s, struct err *e)
 	while (r == 0 && (name = next_stranger(dir)) != NULL) {
 		if (!is_litter)
 			r = err_set(e, -EEXIST,
-				    "the pool hides %s/%s: end the daemon, "
+				    "the pool hides %s/%s: stop the daemon, "
 				    "unmount %s, and move that away",
 				    s->dir, name, s->dir);
 		else
@@ -242,10 +241,11 @@ prepare(struct site *s, uint64_t size_bytes, struct err *e)
 	if (s->file >= 0)
 		return sweep(s, e)
 			       ?: err_set(e, -EEXIST,
-					  "this host has a pool: \"swarm pool "
-					  "grow\" enlarges it");
+					  "this host already has a pool: "
+					  "\"swarm pool grow\" enlarges it");
 	if (subvolume_is_possible(s->outside))
-		return err_set(e, -EEXIST, "%s is on btrfs, and needs no pool",
+		return err_set(e, -EEXIST,
+			       "%s is on btrfs, so it does not need a pool",
 			       s->dir);
 	if (unmark_litter(s, e) < 0)
 		return -EIO;

@@ -32,12 +32,12 @@ mount_device(const struct loop_device *l, const char *on, struct err *e)
 		return 0;
 	if (errno == ENODEV)
 		return err_set(e, -ENODEV,
-			       "cannot mount the pool: this kernel has no "
-			       "btrfs; install or boot one that has");
-	return err_set(e, -errno,
-		       "cannot mount the pool on %s: %s; \"dmesg\" has the "
-		       "reason",
-		       on, strerror(errno));
+			       "cannot mount the pool: this kernel does not "
+			       "support btrfs; install or boot one that does");
+	return err_set(
+		e, -errno,
+		"cannot mount the pool on %s: %s; see \"dmesg\" for the reason",
+		on, strerror(errno));
 }
 
 int
@@ -87,8 +87,8 @@ lock(struct site *s, const char *name, int how, int *ret, struct err *e)
 		return 0;
 	if (errno == EWOULDBLOCK)
 		return err_set(e, -EBUSY,
-			       "another \"swarm pool\" runs on this host: wait "
-			       "until it has ended");
+			       "another \"swarm pool\" is running on this "
+			       "host: wait for it to finish");
 	return site_fail("lock", path, e);
 }
 

@@ -303,7 +303,6 @@ host_down_main(int argc, char **argv)
 			close(s.v[i].fd);
 	mem_free(s.v);
 	if (left > 0)
-		fprintf(stderr, "%zu containers have not ended in time\n",
-			left);
+		fprintf(stderr, "%zu containers did not stop in time\n", left);
 	return left > 0;
 }

@@ -46,7 +46,7 @@ run(char **argv, const sigset_t *mask)
 	 */
 	fprintf(stderr, "exec %.*s%s failed: %s\n", (int)strcspn(argv[0], " "),
 		argv[0],
-		strchr(argv[0], ' ') != NULL ? " ... (one name with blanks)"
+		strchr(argv[0], ' ') != NULL ? " ... (one name with spaces)"
 					     : "",
 		strerror(errno));
 	_exit(errno == ENOENT ? NOT_FOUND : CANNOT_RUN);

@@ -209,7 +209,7 @@ check_cpuset(const struct host_config *h, struct err *e)
 		return 0;
 	return err_set(e, -ERANGE,
 		       "the cpuset %s does not fit this host, which has the "
-		       "processors 0-%ld",
+		       "CPUs 0-%ld",
 		       h->cpuset_cpus, count - 1);
 }
 

@@ -102,10 +102,10 @@ cover(struct work *w, uint32_t at, const char *run, struct err *e)
 		return !m.read_only && !only_reads
 			       ? 0
 			       : err_set(e, -EPERM,
-					 "the shared mount of %s has the API's "
-					 "socket: make it "
-					 "rslave, or allow that by the "
-					 "label " LABEL_SOCKET "=" SOCKET_OWN,
+					 "the shared mount of %s contains the "
+					 "API socket: make it rslave, or allow "
+					 "this with the label " LABEL_SOCKET
+					 "=" SOCKET_OWN,
 					 m.source);
 	if (tail != NULL)
 		add_mount(

@@ -128,8 +128,8 @@ report_taken_port(struct runner_task *t)
 			continue;
 		(void)err_set(
 			&e, -EADDRINUSE,
-			"another program has port %u of the host, to which the "
-			"route leads: stop it, or use another port",
+			"another program is using host port %u, which the "
+			"route points to: stop it, or use another port",
 			t->routed[i]);
 		report_later(t->r,
 			     &(struct runner_report){ .event = RUNNER_PORT_LOST,

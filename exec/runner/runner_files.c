@@ -42,11 +42,10 @@ report_wait(struct runner *r, struct runner_task *t)
 	if (t->reported_wait)
 		return;
 	t->reported_wait = true;
-	snprintf(
-		why, sizeof(why),
-		"waiting for other tasks to end: the daemon may open only %llu "
-		"files; raise its hard limit (LimitNOFILE= of its unit)",
-		(unsigned long long)r->files.rlim_cur);
+	snprintf(why, sizeof(why),
+		 "waiting for other tasks to exit: the daemon may open only "
+		 "%llu files; raise its hard limit (LimitNOFILE= of its unit)",
+		 (unsigned long long)r->files.rlim_cur);
 	report_later(r, &report);
 }
 

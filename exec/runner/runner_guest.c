@@ -153,8 +153,8 @@ check_network(const struct guest *g, struct err *e)
 		if (o->netns == g->netns && o->pid != g->pid)
 			return err_set(e, -EEXIST,
 				       "process %lld shares its network with "
-				       "process %lld, which is connected "
-				       "already: name that one",
+				       "process %lld, which is already "
+				       "connected: specify that process",
 				       pid, (long long)o->pid);
 	}
 	return 0;

@@ -36,7 +36,7 @@ enter(const struct shim_state *s, int *ret_space, struct err *e)
 	*ret_space = space = open(path, O_RDONLY | O_CLOEXEC);
 	/* The number may belong to another process by now. */
 	if (space < 0 || process_born(s->pid) != s->pid_born)
-		return err_set(e, -ESRCH, "the container has just ended");
+		return err_set(e, -ESRCH, "the container has just exited");
 	if (setns(space, CLONE_NEWNS) < 0)
 		return err_set(e, -errno, "cannot enter the container: %s",
 			       strerror(errno));

@@ -37,8 +37,8 @@ detach_keys_read(const char *text, struct detach_keys *ret, struct err *e)
 
 		if (key < 0 || ret->count == DETACH_KEYS_MAX)
 			return err_set(e, -EINVAL,
-				       "\"%.80s\" are no detach keys: want up "
-				       "to %d, as in ctrl-p,ctrl-q",
+				       "\"%.80s\" are not valid detach keys: "
+				       "want up to %d, as in ctrl-p,ctrl-q",
 				       text, DETACH_KEYS_MAX);
 		ret->keys[ret->count++] = (char)key;
 		if (at[len] == '\0')

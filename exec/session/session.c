@@ -408,7 +408,7 @@ accept_client(struct session *s, struct err *e)
 
 	s->accepted = true;
 	return send(s->client, head, strlen(head), MSG_NOSIGNAL) < 0
-		       ? err_set(e, -errno, "the client is gone")
+		       ? err_set(e, -errno, "the client disconnected")
 		       : 0;
 }
 

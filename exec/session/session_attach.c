@@ -82,10 +82,10 @@ wait_for_answer(const struct exec_order *o, int conn, int *hold,
 	}
 	if (!lives)
 		return not_running(e);
-	return err_set(e, -EPIPE,
-		       "the container's supervisor gave no answer: has the "
-		       "container ended, or was it started by an older "
-		       "release?");
+	return err_set(
+		e, -EPIPE,
+		"the container's supervisor did not respond: has the container "
+		"exited, or was it started by an older version of swarm?");
 }
 
 static int

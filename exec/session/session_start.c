@@ -97,7 +97,7 @@ write_process(const struct start *s, int64_t pid, const char *path,
 	snprintf(root, sizeof(root), "/proc/%lld/root", (long long)pid);
 	root_fd = open(root, O_PATH | O_DIRECTORY | O_CLOEXEC);
 	if (r == 0 && root_fd < 0)
-		r = err_set(e, -errno, "the container has just ended");
+		r = err_set(e, -errno, "the container has just exited");
 	if (r == 0)
 		r = fs_read(from, PROBE_JSON_MAX, &probe, e);
 	if (r == 0 && !str_empty(s->order->config.user))

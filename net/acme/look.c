@@ -205,8 +205,8 @@ probe(struct errand_run *x, const struct ip *ip)
 	return x->result.found
 		       ? NULL
 		       : arena_printf(x->a,
-				      "%s another server than this cluster's "
-				      "proxy answers (status %d)",
+				      "%s a server other than this cluster's "
+				      "proxy responds (status %d)",
 				      where, r);
 }
 
@@ -217,7 +217,8 @@ errand_look(struct errand_run *x, struct err *e)
 	struct addresses all;
 
 	if (!addresses_of(x, x->order->name, &all))
-		return err_set(e, -EAGAIN, "the leader's DNS does not answer");
+		return err_set(e, -EAGAIN,
+			       "the leader's DNS resolver is not responding");
 	to->text = text_of(&all, x->a);
 	if (all.count == 0)
 		to->finding = "the name has no address in DNS: add an A or "

@@ -325,7 +325,7 @@ refused(struct cli *cli, int status, struct buf *body, struct err *e)
 					  "(HTTP status %d)"
 			: status == 403 ? "Error response from daemon: your "
 					  "role does not allow that; \"swarm "
-					  "exec\" says why (HTTP status %d)"
+					  "exec\" shows why (HTTP status %d)"
 					: "Error response from daemon: HTTP "
 					  "status %d",
 			status);
@@ -388,10 +388,10 @@ cli_get(struct cli *cli, const char *path, struct json_t **ret, struct err *e)
 	if (rc == 0) {
 		*ret = json_loadb(body.len ? body.p : "", body.len, 0, &where);
 		if (*ret == NULL)
-			rc = err_set(e, -EPROTO,
-				     "The daemon's answer to %s is not JSON: "
-				     "%s",
-				     path, where.text);
+			rc = err_set(
+				e, -EPROTO,
+				"The daemon's response to %s is not JSON: %s",
+				path, where.text);
 	}
 	buf_fini(&body);
 	return rc;
@@ -476,8 +476,8 @@ exchange_twice(struct cli *cli, const struct http_exchange *x,
 		return rc;
 	return err_set(
 		e, -ECONNRESET,
-		"The daemon at %s closed the connection before it answered %s "
-		"%.100s: it is not known whether that was done.",
+		"The daemon at %s closed the connection before it responded to "
+		"%s %.100s: the request may or may not have been carried out.",
 		cli->host, x->method, x->path);
 }
 
@@ -581,8 +581,9 @@ choose_host(struct cli *cli, const struct parsed *p, struct err *e)
 
 	if (cli->connect != NULL && (host != NULL || context != NULL))
 		return err_set(e, -EINVAL,
-			       "a command by ssh takes no --host or --context: "
-			       "it is for the cluster that ssh has reached");
+			       "a command run over ssh cannot use --host or "
+			       "--context: it applies to the cluster that you "
+			       "connected to");
 	if (host != NULL && context != NULL)
 		return err_set(e, -EINVAL,
 			       "--host and --context cannot be used together");

@@ -307,7 +307,7 @@ cmd_completion(struct cli *cli, const struct parsed *p)
 
 const struct command completion_commands[] = {
 	{ "completion", NULL, "bash|fish|zsh",
-	  "Print a script that lets a shell complete these commands",
+	  "Print a shell completion script",
 	  "swarm completion bash >/usr/share/bash-completion/completions/swarm",
 	  NO_FLAGS, 1, 1, COMMAND_NO_CONTEXT, cmd_completion },
 	{ "complete", NULL, "PROGRAM WORD [WORD...]",

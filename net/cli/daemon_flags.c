@@ -107,7 +107,7 @@ read_first(const struct parsed *p, struct arena *a, struct daemon_options *ret)
 	    (flag_given(p, "advertise-addr") ||
 	     flag_given(p, "data-path-addr") || flag_given(p, "listen-addr")))
 		return usage("--advertise-addr, --data-path-addr and "
-			     "--listen-addr are for --init and --join");
+			     "--listen-addr only apply to --init and --join");
 	if (init) {
 		body = cluster_dump(cluster_init_body(&options, a), a);
 		ret->first = request_with("/swarm/init", body, a);
@@ -276,7 +276,8 @@ read_hosts(const struct parsed *p, struct arena *a, struct daemon_options *ret)
 						  host));
 	}
 	if (flag_given(p, "tlsverify") && ret->tcp.count == 0)
-		return usage("--tlsverify is for --host tcp://ADDRESS:PORT");
+		return usage("--tlsverify only applies to --host "
+			     "tcp://ADDRESS:PORT");
 	return -1;
 }
 
@@ -339,13 +340,13 @@ static const struct flag daemon_command_flags[] = {
 	       "Lowest level of messages to log: \"debug\", \"info\", \"warn\" "
 	       "or \"error\""),
 	PRESET("load-balancer", 0, FLAG_STRING, "auto",
-	       "What spreads connections over tasks: \"ipvs\", \"nftables\", "
-	       "or \"auto\" for IPVS if the kernel has it"),
+	       "Load balancer implementation: \"ipvs\", \"nftables\", or "
+	       "\"auto\" for IPVS if the kernel supports it"),
 	FLAG("metrics-addr", 0, FLAG_STRING,
 	     "Serve /metrics at this address and port, such as 127.0.0.1:9323 "
 	     "(default only on the socket)"),
 	TYPED("registry-mirror", 0, FLAG_LIST, "url",
-	      "Mirror to ask before Docker Hub", NULL),
+	      "Registry mirror to try before Docker Hub", NULL),
 	TYPED("insecure-registry", 0, FLAG_LIST, "host",
 	      "Accept any certificate, or plain HTTP, from this HOST[:PORT] or "
 	      "subnet",
@@ -355,17 +356,18 @@ static const struct flag daemon_command_flags[] = {
 	      "KIND=NAME, such as gpu=2",
 	      generic_check),
 	TYPED("cdi-spec-dir", 0, FLAG_LIST, "dir",
-	      "Folder with the CDI files that describe GPUs (default /etc/cdi "
-	      "and /var/run/cdi)",
+	      "Directory with the CDI files that describe GPUs (default "
+	      "/etc/cdi and /var/run/cdi)",
 	      NULL),
 	FLAG("allow-privileged", 0, FLAG_BOOL,
-	     "With =false, run no privileged or unconfined container (default "
-	     "true, unless another --allow flag is given)"),
+	     "With =false, refuse to run privileged or unconfined containers "
+	     "(default true, unless another --allow flag is given)"),
 	FLAG("allow-upgrade", 0, FLAG_BOOL,
-	     "Let managers replace this program (default as "
+	     "Allow managers to upgrade this binary (default the same as "
 	     "--allow-privileged)"),
 	FLAG("allow-reboot", 0, FLAG_BOOL,
-	     "Let managers reboot this host (default as --allow-privileged)"),
+	     "Allow managers to reboot this host (default the same as "
+	     "--allow-privileged)"),
 	TYPED("reboot-command", 0, FLAG_STRING, "program",
 	      "Program that reboots this host (default reboot)", NULL),
 	TYPED("allow-device", 0, FLAG_LIST, "glob",
@@ -373,7 +375,7 @@ static const struct flag daemon_command_flags[] = {
 	      "none (default all)",
 	      NULL),
 	TYPED("allow-bind", 0, FLAG_LIST, "dir",
-	      "Let containers mount only paths in these folders, or none "
+	      "Let containers mount only paths in these directories, or none "
 	      "(default all)",
 	      NULL),
 	TYPED("allow-capability", 0, FLAG_LIST, "name",

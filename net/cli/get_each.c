@@ -113,9 +113,10 @@ cli_get_each(struct cli *cli, const char *path,
 	int rc = cli_exchange(cli, &x, &body, e);
 
 	if (r.bad || (rc == 0 && !r.ended))
-		rc = err_set(e, -EPROTO,
-			     "The daemon's answer to %s is not a list in JSON",
-			     path);
+		rc = err_set(
+			e, -EPROTO,
+			"The daemon's response to %s is not a list in JSON",
+			path);
 	buf_fini(&body);
 	buf_fini(&r.rest);
 	return rc;

@@ -311,7 +311,7 @@ program_page(FILE *out)
 	static const struct {
 		const char *title, *commands[7];
 	} topics[] = {
-		{ "In the folder of a compose file",
+		{ "In a directory with a compose file",
 		  { "compose", "up", "status", "logs", "rollback", "down" } },
 		{ "Set up a cluster",
 		  { "init", "node", "backup", "notify", "user" } },
@@ -326,8 +326,9 @@ program_page(FILE *out)
 			fprintf(out, "  %-*s %s\n", NAME_COLUMN, *c,
 				command_find(*c)->help);
 	}
-	fputs("\n'swarm --help --all' lists all commands, among them "
-	      "Docker's.\n" PROGRAM_FOOT,
+	fputs("\n"
+	      "'swarm --help --all' lists all commands, including the "
+	      "Docker-compatible ones.\n" PROGRAM_FOOT,
 	      out);
 }
 

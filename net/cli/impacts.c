@@ -36,9 +36,9 @@ accept_check(const char *value, struct err *e)
 	    enum_from_name(&impact_kind_names,
 			   arena_strndup(&a, value, strcspn(value, ":,"))) > 0)
 		return 0;
-	return err_set(
-		e, -EINVAL,
-		"give the name that the refusal prints, such as data:shop_db");
+	return err_set(e, -EINVAL,
+		       "use the name that the error message shows, such as "
+		       "data:shop_db");
 }
 
 void

@@ -179,7 +179,7 @@ add_template(struct inspection *in, const struct buf *body, struct err *e)
 	int rc;
 
 	if (tree == NULL)
-		return err_set(e, -EPROTO, "the daemon's answer is not JSON");
+		return err_set(e, -EPROTO, "the daemon's response is not JSON");
 	rc = template_run(in->tmpl, tree, TEMPLATE_STRICT, &in->out, e);
 	if (rc != 0 && in->type != NULL) {
 		struct err second;
@@ -212,7 +212,7 @@ add_object(struct inspection *in, const struct buf *body, struct err *e)
 		return add_template(in, body, e);
 	tree = json_loadb(body->len ? body->p : "", body->len, 0, NULL);
 	if (tree == NULL)
-		return err_set(e, -EPROTO, "the daemon's answer is not JSON");
+		return err_set(e, -EPROTO, "the daemon's response is not JSON");
 	json_decref(tree);
 	if (in->found > 0)
 		buf_putc(&in->out, ',');

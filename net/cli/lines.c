@@ -24,9 +24,10 @@ one_line(struct lines *l, const char *p, size_t len, struct err *e)
 		return 0;
 	object = json_loadb(p, len, 0, &where);
 	if (object == NULL)
-		return err_set(e, -EPROTO,
-			       "a line of the daemon's answer is not JSON: %s",
-			       where.text);
+		return err_set(
+			e, -EPROTO,
+			"a line of the daemon's response is not JSON: %s",
+			where.text);
 	rc = l->object(l->ctx, object, e);
 	json_decref(object);
 	return rc;
@@ -51,7 +52,7 @@ lines_add(struct lines *l, const void *p, size_t len, struct err *e)
 	buf_drop(&l->in, at);
 	if (rc == 0 && l->in.len > LINES_LINE_MAX)
 		rc = err_set(e, -EPROTO,
-			     "a line of the daemon's answer has more than %d "
+			     "a line of the daemon's response has more than %d "
 			     "bytes",
 			     LINES_LINE_MAX);
 	return rc;

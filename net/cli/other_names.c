@@ -47,7 +47,7 @@ other_name_find(const char *command, const char *name)
 
 #define BUILDS                                                                 \
 	"\"swarm compose build\" builds a project's images; \"swarm image "    \
-	"load\" takes others."
+	"load\" uploads other images."
 #define RESTORES                                                               \
 	"Use \"swarm volume restore\" for data, or \"swarm init --restore\" "  \
 	"for a cluster."
@@ -61,8 +61,8 @@ static const struct {
 	  "Run \"swarm compose up -d --build\" after a change." },
 	{ ",compose commit,compose export,",
 	  "Use \"swarm export\" for a container's files." },
-	{ ",deploy,apply,watch,",
-	  "Use \"swarm up\", or \"swarm stack deploy\" for Docker's rules." },
+	{ ",deploy,apply,watch,", "Use \"swarm up\", or \"swarm stack deploy\" "
+				  "for Docker Swarm's behavior." },
 	{ ",restore,backup restore,stack restore,", RESTORES },
 	{ ",stack backup,", "Use \"swarm volume backup VOLUME\", or \"swarm "
 			    "backup create --all\"." },

@@ -562,7 +562,7 @@ pretty_print(struct cli *cli, const struct strings *refs, inspect_fn get,
 		} else {
 			buf_printf(&errors, "%s%s", errors.len ? "\n" : "",
 				   rc ? e.msg
-				      : "the daemon's answer is not JSON");
+				      : "the daemon's response is not JSON");
 		}
 		json_decref(tree);
 		buf_fini(&body);

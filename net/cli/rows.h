@@ -82,8 +82,8 @@ int filter_check(const char *value, struct err *e);
 int accept_check(const char *value, struct err *e);
 #define ACCEPT                                                                 \
 	TYPED("accept", 0, FLAG_LIST, "impact",                                \
-	      "Go on despite this harm, named as in the refusal: "             \
-	      "data:shop_db",                                                  \
+	      "Accept this risk, using the name from the error message, such " \
+	      "as data:shop_db",                                               \
 	      accept_check)
 #define SHOW_VALUES                                                            \
 	FLAG("show-values", 0, FLAG_BOOL,                                      \
@@ -91,15 +91,15 @@ int accept_check(const char *value, struct err *e);
 
 #define FILTER(letter, keys)                                                   \
 	TYPED("filter", letter, FLAG_LIST, "filter",                           \
-	      "Select by KEY=VALUE, with the keys " keys, filter_check)
+	      "Filter by KEY=VALUE, with the keys " keys, filter_check)
 #define SERVICE_KEYS "id, name, label and mode"
 #define LIST_FORMAT                                                            \
 	FLAG("format", 0, FLAG_STRING,                                         \
-	     "Print each row as json or by a Go template; 'table TEMPLATE' "   \
+	     "Output format: table, json or a Go template; 'table TEMPLATE' "  \
 	     "adds headings (default table)")
 #define INSPECT_FORMAT                                                         \
 	FLAG("format", 'f', FLAG_STRING,                                       \
-	     "Print by a Go template, or with json one line per object "       \
+	     "Output format: a Go template, or json for one line per object "  \
 	     "(default indented JSON)")
 #define PRETTY FLAG("pretty", 0, FLAG_BOOL, "Print a summary instead of JSON")
 #define IDS_ONLY FLAG("quiet", 'q', FLAG_BOOL, "Print only IDs")
@@ -115,25 +115,26 @@ int accept_check(const char *value, struct err *e);
 /* clang-format on */
 #define DETACH(what)                                                           \
 	FLAG("detach", 'd', FLAG_BOOL,                                         \
-	     "Return at once; do not wait until " what)
+	     "Return immediately; do not wait until " what)
 #define NO_PROGRESS                                                            \
 	FLAG("quiet", 'q', FLAG_BOOL, "Wait without showing progress")
-#define DO_NOT_ASK FLAG("force", 'f', FLAG_BOOL, "Remove without asking first")
+#define DO_NOT_ASK                                                             \
+	FLAG("force", 'f', FLAG_BOOL, "Do not prompt for confirmation")
 #define OUTPUT                                                                 \
 	FLAG("output", 'o', FLAG_STRING,                                       \
 	     "File for the archive (default standard output)")
 
 #define BACKUP_REPAIR                                                          \
 	FLAG("repair", 0, FLAG_BOOL,                                           \
-	     "Read all its backups, and replace or remove damaged data")
+	     "Verify all of its backups, and replace or remove damaged data")
 #define BACKUP_AT                                                              \
 	FLAG("at", 0, FLAG_STRING,                                             \
-	     "Take the target's backup with this ID, or the last one until a " \
-	     "time or an age, such as 36h (default the latest)")
+	     "Use the backup with this ID, or the last one before a time or "  \
+	     "an age, such as 36h (default the latest)")
 #define BACKUP_CREDENTIALS                                                     \
 	TYPED("credentials", 0, FLAG_STRING, "file",                           \
-	      "File with restic's variables for the target, as NAME=VALUE; "   \
-	      "or - for standard input",                                       \
+	      "File with restic's environment variables for the backup "       \
+	      "target, as NAME=VALUE; - is standard input",                    \
 	      NULL)
 
 #define TIME_FORMS                                                             \
@@ -143,12 +144,12 @@ int accept_check(const char *value, struct err *e);
 #define LOG_FLAGS \
 	FLAG("follow", 'f', FLAG_BOOL, \
 	     "Keep printing new lines until interrupted"), \
-	FLAG("since", 0, FLAG_STRING, "Begin at this time" TIME_FORMS), \
+	FLAG("since", 0, FLAG_STRING, "Start at this time" TIME_FORMS), \
 	PRESET("tail", 'n', FLAG_STRING, "all", \
-	       "Begin with the last N lines of each container"), \
+	       "Start with the last N lines of each container"), \
 	FLAG("timestamps", 't', FLAG_BOOL, "Prefix each line with its time"), \
 	FLAG("until", 0, FLAG_STRING, \
-	     "End at this time, written as for --since")
+	     "Stop at this time, in the same format as --since")
 /* Of the lines of several tasks. */
 #define LOG_PREFIX_FLAGS \
 	FLAG("details", 0, FLAG_BOOL, \
@@ -156,7 +157,7 @@ int accept_check(const char *value, struct err *e);
 	     "and task"), \
 	NO_RESOLVE, \
 	FLAG("no-task-ids", 0, FLAG_BOOL, \
-	     "Leave the task's ID out of each prefix"), \
+	     "Omit the task ID from each prefix"), \
 	NO_TRUNC("IDs"), \
 	FLAG("raw", 0, FLAG_BOOL, \
 	     "Do not prefix lines with their task and node")
@@ -171,7 +172,7 @@ int accept_check(const char *value, struct err *e);
 	     "CA that signed the " peer "'s certificate (default ca.pem in " \
 					"$DOCKER_CERT_PATH or ~/.docker)"), \
 	FLAG("tlscert", 0, FLAG_STRING, \
-	     "Certificate to show to the " peer \
+	     "Certificate to present to the " peer \
 	     " (default cert.pem in the same directory)"), \
 	FLAG("tlskey", 0, FLAG_STRING, \
 	     "Private key of --tlscert (default key.pem in the same " \
@@ -198,7 +199,7 @@ int accept_check(const char *value, struct err *e);
 	"node.labels.disk==ssd"
 #define HELP_DNS "Address of a name server (default those of the host)"
 #define HELP_DNS_OPTION "Option for resolv.conf, such as ndots:1"
-#define HELP_DNS_SEARCH "Domain to try for short host names"
+#define HELP_DNS_SEARCH "DNS search domain"
 #define HELP_ENTRYPOINT                                                        \
 	"Command to run instead of the image's ENTRYPOINT and CMD; it is "     \
 	"split into words"
@@ -213,16 +214,16 @@ int accept_check(const char *value, struct err *e);
 	"Add NAME:ADDRESS to /etc/hosts; the address host-gateway means the "  \
 	"node"
 #define HELP_LIMIT_CPU                                                         \
-	"Maximum CPU time per container, in processors, such as 0.5 (default " \
+	"Maximum CPU time per container, in CPUs, such as 0.5 (default "       \
 	"unlimited)"
 #define HELP_LIMIT_MEMORY                                                      \
-	"Kill a container that needs more memory; at least 4m (default "       \
-	"unlimited)"
+	"Memory limit per container; at least 4m (default unlimited)"
 #define HELP_LIMIT_PIDS                                                        \
-	"Maximum of processes and threads per container (default unlimited)"
+	"Maximum number of processes and threads per container (default "      \
+	"unlimited)"
 #define HELP_MOUNT                                                             \
-	"Mount a volume: source=NAME,target=PATH; add type=bind for a path "   \
-	"of the node, type=tmpfs for memory, or readonly"
+	"Mount a volume: source=NAME,target=PATH; add type=bind for a host "   \
+	"path, type=tmpfs for memory, or readonly"
 #define HELP_NETWORK                                                           \
 	"Connect to a network: NAME, or name=NAME,alias=ALIAS (default the "   \
 	"node's bridge)"
@@ -238,14 +239,14 @@ int accept_check(const char *value, struct err *e);
 
 #define DETACH_KEYS                                                            \
 	FLAG("detach-keys", 0, FLAG_STRING,                                    \
-	     "Keys that leave the terminal while the process continues "       \
-	     "(default ctrl-p,ctrl-q)")
+	     "Key sequence for detaching from the terminal (default "          \
+	     "ctrl-p,ctrl-q)")
 #define INTERACTIVE                                                            \
 	FLAG("interactive", 'i', FLAG_BOOL,                                    \
 	     "Pass standard input to the process")
 /* clang-format off */
 #define PROCESS_FLAGS(origin) \
-	FLAG("tty", 't', FLAG_BOOL, "Give the process a terminal"), \
+	FLAG("tty", 't', FLAG_BOOL, "Allocate a terminal"), \
 	FLAG("user", 'u', FLAG_STRING, \
 	     "Run as USER[:GROUP], by name or number (default the " origin \
 	     "'s)"), \
@@ -255,91 +256,86 @@ int accept_check(const char *value, struct err *e);
 /* Of "service create", "service update" and "run". */
 #define HOST_FLAGS \
 	FLAG("blkio-weight", 0, FLAG_U64, \
-	     "Share of the disks when they are busy, from 10 to 1000"), \
+	     "Relative block I/O weight, from 10 to 1000"), \
 	TYPED("blkio-weight-device", 0, FLAG_LIST, "limit", \
-	      "The same for one disk: DISK:WEIGHT; 0 removes it", \
+	      "Block I/O weight for one disk: DISK:WEIGHT; 0 removes it", \
 	      NULL), \
 	FLAG("cgroupns", 0, FLAG_STRING, \
-	     "Whose cgroup tree it sees: \"private\" (the default) or " \
-	     "\"host\""), \
+	     "Cgroup namespace: \"private\" (the default) or \"host\""), \
 	FLAG("cpu-period", 0, FLAG_I64, \
-	     "Microseconds in which --cpu-quota counts (default 100000)"), \
+	     "CPU scheduler period for --cpu-quota, in microseconds (default " \
+	     "100000)"), \
 	FLAG("cpu-quota", 0, FLAG_I64, \
-	     "Microseconds of processor time in each period (default " \
-	     "unlimited)"), \
+	     "CPU time per period, in microseconds (default unlimited)"), \
 	FLAG("cpu-shares", 'c', FLAG_I64, \
-	     "Weight against other containers when the processors are busy " \
-	     "(default 1024)"), \
+	     "Relative CPU weight (default 1024)"), \
 	FLAG("cpuset-cpus", 0, FLAG_STRING, \
-	     "Run only on these processors, such as 0-3,8"), \
+	     "Run only on these CPUs, such as 0-3,8"), \
 	FLAG("cpuset-mems", 0, FLAG_STRING, \
 	     "Use only the memory of these NUMA nodes"), \
 	TYPED("device-read-bps", 0, FLAG_LIST, "limit", \
 	      "Read at most DISK:BYTES per second; 0 removes the limit", \
 	      NULL), \
 	TYPED("device-read-iops", 0, FLAG_LIST, "limit", \
-	      "Read at most DISK:TIMES per second; 0 removes the limit", \
+	      "Read at most DISK:OPERATIONS per second; 0 removes the limit", \
 	      NULL), \
 	TYPED("device-write-bps", 0, FLAG_LIST, "limit", \
 	      "Write at most DISK:BYTES per second; 0 removes the limit", \
 	      NULL), \
 	TYPED("device-write-iops", 0, FLAG_LIST, "limit", \
-	      "Write at most DISK:TIMES per second; 0 removes the limit", \
+	      "Write at most DISK:OPERATIONS per second; 0 removes the limit", \
 	      NULL), \
 	FLAG("gpus", 0, FLAG_STRING, \
-	     "Run on a node with GPUs, and get them: all, a number, or " \
+	     "Run on a node with GPUs, and use them: all, a number, or " \
 	     "device=ID,ID"), \
 	FLAG("ipc", 0, FLAG_STRING, \
-	     "Whose shared memory it uses: \"private\" (the default), " \
-	     "\"host\" or \"none\""), \
+	     "IPC namespace: \"private\" (the default), \"host\" or " \
+	     "\"none\""), \
 	FLAG("memory-reservation", 0, FLAG_BYTES, \
-	     "When the host lacks memory, it first takes back what is used " \
-	     "above this"), \
+	     "Soft memory limit; memory above it is reclaimed first when the " \
+	     "host runs low"), \
 	FLAG("oom-kill-disable", 0, FLAG_BOOL, \
-	     "At the memory limit, halt processes instead of killing one; " \
-	     "cgroups v1 only"), \
+	     "Disable the OOM killer for the container; cgroups v1 only"), \
 	FLAG("pid", 0, FLAG_STRING, \
-	     "Whose processes it sees: \"private\" (the default) or " \
-	     "\"host\""), \
+	     "PID namespace: \"private\" (the default) or \"host\""), \
 	FLAG("privileged", 0, FLAG_BOOL, \
 	     "Grant all capabilities and devices, without seccomp or " \
 	     "AppArmor"), \
 	FLAG("shm-size", 0, FLAG_BYTES, \
-	     "Memory that /dev/shm may hold (default 64MiB)"), \
+	     "Size of /dev/shm (default 64MiB)"), \
 	FLAG("uts", 0, FLAG_STRING, \
-	     "Whose host name it has: \"private\" (the default) or " \
-	     "\"host\"")
+	     "UTS namespace: \"private\" (the default) or \"host\"")
 #define CONTAINER_FLAGS \
 	HOST_FLAGS, \
 	FLAG("cap-add", 0, FLAG_LIST, \
 	     "Grant a capability, such as NET_ADMIN, or ALL"), \
 	FLAG("cap-drop", 0, FLAG_LIST, \
-	     "Withhold one of the 14 default capabilities, or ALL"), \
+	     "Drop one of the 14 default capabilities, or ALL"), \
 	FLAG("init", 0, FLAG_BOOL, \
-	     "Make PID 1 a small program that passes signals on and collects " \
-	     "orphans"), \
+	     "Run an init process as PID 1, which forwards signals and reaps " \
+	     "zombies"), \
 	FLAG("log-driver", 0, FLAG_STRING, \
-	     "Where the output goes: json-file, syslog, journald, gelf, " \
-	     "fluentd or none (default json-file)"), \
+	     "Log driver: json-file, syslog, journald, gelf, fluentd or none " \
+	     "(default json-file)"), \
 	FLAG("log-opt", 0, FLAG_LIST, \
 	     "KEY=VALUE for the log driver, such as max-size=10m"), \
 	FLAG("no-healthcheck", 0, FLAG_BOOL, \
-	     "Run no health check, even if the image has one"), \
+	     "Disable the image's health check"), \
 	FLAG("read-only", 0, FLAG_BOOL, \
-	     "Forbid writing to the image's files; mounts stay writable"), \
+	     "Mount the root file system read-only; other mounts stay " \
+	     "writable"), \
 	FLAG("stop-signal", 0, FLAG_STRING, \
 	     "Signal that asks the process to exit (default the image's, " \
 	     "else TERM)"), \
 	PROCESS_FLAGS("image")
 /* clang-format on */
 #define HELP_DEVICE                                                            \
-	"Run on a node that has a device, and get it: "                        \
+	"Run on a node that has this device, and use it: "                     \
 	"PATH[:TARGET][:rwm], or a CDI name"
 #define HELP_DEVICE_RULE                                                       \
 	"Allow access to devices by their numbers, such as 'c 188:* rmw'"
 #define HELP_OOM_SCORE                                                         \
-	"How readily the kernel kills the container when memory runs out, "    \
-	"from -1000 (never) to 1000 (default 0)"
+	"OOM score adjustment, from -1000 (never killed) to 1000 (default 0)"
 #define HELP_SWAPPINESS                                                        \
 	"How readily memory is swapped out, from 0 to 100; cgroups v1 only "   \
 	"(default the host's)"
@@ -350,12 +346,12 @@ int accept_check(const char *value, struct err *e);
 
 #define PACKAGE_FLAG                                                           \
 	TYPED("package", 0, FLAG_LIST, "file",                                 \
-	      "A .deb, .tar.gz or binary of swarm for new hosts; each gets "   \
-	      "the first that fits (default this program)",                    \
+	      "A .deb, .tar.gz or binary of swarm for new hosts; each host "   \
+	      "gets the first compatible one (default this binary)",           \
 	      NULL)
 #define OPEN_FIREWALL                                                          \
 	FLAG("open-firewall", 0, FLAG_BOOL,                                    \
-	     "Open the ports between nodes, and the traffic of tasks, in a "   \
+	     "Open the cluster's ports, and allow container traffic, in each " \
 	     "host's ufw, firewalld or iptables")
 #define SKIP_CHECKS                                                            \
 	FLAG("skip-checks", 0, FLAG_BOOL,                                      \
@@ -363,8 +359,8 @@ int accept_check(const char *value, struct err *e);
 /* clang-format off */
 #define TOKEN_FLAGS \
 	SECRET("token", 0, \
-	       "Join token, as 'swarm join-token' prints it; it decides the " \
-	       "node's role"), \
+	       "Join token, as 'swarm join-token' prints it; it determines " \
+	       "the node's role"), \
 	FLAG("token-file", 0, FLAG_STRING, \
 	     "File with the join token, or - for standard input (without " \
 	     "either flag: $SWARM_TOKEN)")
@@ -384,12 +380,13 @@ int accept_check(const char *value, struct err *e);
 /* clang-format on */
 #define DOCKER_SOCKET                                                          \
 	FLAG("docker-socket", 0, FLAG_BOOL,                                    \
-	     "Also answer at /var/run/docker.sock, unless Docker does")
+	     "Also listen on /var/run/docker.sock, unless Docker is using it")
 #define ON(help) TYPED("on", 0, FLAG_STRING, "node", help, NULL)
 #define ON_WHICH                                                               \
-	ON("The node whose volume is meant, if several have one of this name")
+	ON("Node of the volume, if several nodes have one with this name")
 #define EPOCH                                                                  \
-	FLAG("epoch", 0, FLAG_U64, "Which former copy, if the node has several")
+	FLAG("epoch", 0, FLAG_U64,                                             \
+	     "Which previous primary copy, if the node has several")
 #define LOGIN_FLAGS                                                            \
 	SECRET("password", 'p',                                                \
 	       "Password or token; other users may see it here, so prefer "    \
@@ -397,7 +394,6 @@ int accept_check(const char *value, struct err *e);
 		FLAG("password-stdin", 0, FLAG_BOOL,                           \
 		     "Read the password or token from standard input"),        \
 		FLAG("username", 'u', FLAG_STRING,                             \
-		     "Your name at the registry (default: ask at the "         \
-		     "terminal)")
+		     "Registry user name (default: prompt for it)")
 
 #endif

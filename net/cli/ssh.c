@@ -109,13 +109,15 @@ ssh_address_read(const char *text, struct arena *a, struct ssh_address *ret,
 	}
 	split_port(host, ret);
 	if (ret->user != NULL && strchr(ret->user, ':') != NULL)
-		return say_form(text, "ssh takes no password from there", e);
+		return say_form(text, "a password cannot be part of an ssh URL",
+				e);
 	if (!is_plain(ret->host))
-		return say_form(text, "it names no host", e);
+		return say_form(text, "it has no host name", e);
 	if (ret->user != NULL && !is_plain(ret->user))
-		return say_form(text, "it names no user", e);
+		return say_form(text, "it has an empty user name", e);
 	if (ret->port != NULL && !is_port(ret->port))
-		return say_form(text, "the port is no number up to 65535", e);
+		return say_form(text, "the port is not a number up to 65535",
+				e);
 	if (ret->path != NULL && !is_plain(ret->path))
 		return say_form(text, "the path has special characters", e);
 	return 0;
@@ -303,15 +305,15 @@ explain(struct ssh *s, struct err *e)
 	if (code == NO_PROGRAM)
 		return err_set(
 			e, -EHOSTUNREACH,
-			"There is no program \"swarm\" on %s: install it "
-			"there, where commands that ssh runs find it.",
+			"\"swarm\" was not found on %s: install it there, in "
+			"the PATH of non-interactive ssh commands.",
 			s->to.host);
 	if (code == SSH_FAILED)
 		return err_set(e, -EHOSTUNREACH,
-			       "Cannot connect to %s, says ssh: %.400s.",
+			       "Cannot connect to %s; ssh reports: %.400s.",
 			       s->text, str_or(why, "the connection ended"));
 	return err_set(e, -EHOSTUNREACH, "On %s: %.400s.", s->to.host,
-		       str_or(why, "swarm ended without a reason"));
+		       str_or(why, "swarm exited without an error message"));
 }
 
 /* So the connection has every problem now, and not within a request. */
@@ -330,19 +332,19 @@ ask_first(struct ssh *s, int seconds, struct err *e)
 			continue;
 		if (n < 0 && errno == EAGAIN)
 			return err_set(e, -ETIMEDOUT,
-				       "%s did not answer within %d s.",
+				       "%s did not respond within %d s.",
 				       s->text, seconds);
 		if (n <= 0)
 			return explain(s, e);
 		in.len += (size_t)n;
 		if (in.len >= 5 && !str_starts(buf_cstr(&in), "HTTP/"))
-			return err_set(e, -EPROTO,
-				       "%s writes \"%.*s\" before swarm "
-				       "answers: the start files of a shell "
-				       "must be silent if ssh runs a command.",
-				       s->to.host,
-				       (int)min_u64(strcspn(in.p, "\r\n"), 60),
-				       in.p);
+			return err_set(
+				e, -EPROTO,
+				"%s printed \"%.*s\" before swarm's response: "
+				"shell startup files must not print anything "
+				"in non-interactive ssh sessions.",
+				s->to.host,
+				(int)min_u64(strcspn(in.p, "\r\n"), 60), in.p);
 	}
 	return 0;
 }

@@ -26,8 +26,8 @@ const struct flag global_flags[] = {
 	FLAG("version", 'v', FLAG_BOOL, "Print the version of this program"),
 	LATER("config", 0, FLAG_STRING),
 	FLAG("context", 'c', FLAG_STRING,
-	     "Remembered cluster to connect to (default $SWARM_CONTEXT, else "
-	     "that of 'swarm context use')"),
+	     "Context to connect to (default $SWARM_CONTEXT, else the one set "
+	     "by 'swarm context use')"),
 	LATER("log-level", 'l', FLAG_STRING),
 	LATER("tls", 0, FLAG_BOOL),
 	TLS_FLAGS("daemon"),
@@ -44,10 +44,10 @@ const size_t global_flag_count = ARRAY_LEN(global_flags);
 
 const struct command unlisted_commands[] = {
 	ALIAS_GROUP("container",
-		    "Docker's longer names of the commands for containers",
+		    "Manage containers, with Docker's long command names",
 		    "swarm container ls --all"),
 	ALIAS_GROUP("system",
-		    "Docker's longer names of the commands for this node",
+		    "Manage this node, with Docker's long command names",
 		    "swarm system df"),
 	{ 0 },
 };
@@ -69,7 +69,7 @@ const struct command unlisted_commands[] = {
 	X(runs) X(service_update) X(usage) X(task) X(secret) X(network) \
 	X(network_create) X(routes) X(volume) X(volume_change) \
 	X(volume_backup) X(volume_clone) X(volume_list) X(risks) X(pool) \
-	TOPIC("See what is going on") \
+	TOPIC("Monitor the cluster") \
 	X(ui) X(top) X(ps) X(logs) X(events) X(problems) X(notify) \
 	X(doctor) X(df) X(prune) X(system) \
 	TOPIC("Work inside a container") \

@@ -152,11 +152,11 @@ wait_run(struct wait *w, int interrupt_status)
 	int r;
 
 	interrupt.status = interrupt_status;
-	interrupt.text = arena_printf(
-		&cli->arena,
-		"Stopped waiting, so the outcome is not known. The managers "
-		"continue; see: %s\n",
-		cli_clean(&cli->arena, w->see));
+	interrupt.text =
+		arena_printf(&cli->arena,
+			     "Stopped waiting, so the outcome is not known. "
+			     "The managers will continue; see: %s\n",
+			     cli_clean(&cli->arena, w->see));
 	(void)fflush(cli->out);
 	(void)sigaction(SIGINT, &take, &was);
 	r = wait_until(w, &e);

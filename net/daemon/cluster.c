@@ -200,12 +200,11 @@ tell_trouble(struct daemon *d, int code, struct err *e)
 		return;
 	if (code == -EADDRINUSE) {
 		(void)port_owner_find(true, d->gossip_port, holder);
-		(void)err_set(
-			e, code,
-			"UDP port %d, by which nodes notice that another "
-			"one is down, is in use by %s; stop it, and swarm "
-			"takes the port",
-			d->gossip_port, holder);
+		(void)err_set(e, code,
+			      "UDP port %d, which nodes use for failure "
+			      "detection, is in use by %s; stop it, and swarm "
+			      "will take the port",
+			      d->gossip_port, holder);
 	}
 	log_print(LOG_ERROR, "gossip: %s", e->msg);
 	inbox_add(&d->inbox, EVENT_PORT, .trouble = e->msg);
@@ -233,7 +232,8 @@ try_gossip(struct daemon *d)
 	inbox_add(&d->inbox, EVENT_PORT, .trouble = NULL);
 	if (c->tries > 0)
 		log_print(LOG_INFO,
-			  "gossip: UDP port %d is free again, and used",
+			  "gossip: UDP port %d is free again, and swarm is now "
+			  "using it",
 			  d->gossip_port);
 	c->tries = 0;
 }
@@ -304,9 +304,9 @@ warn_of_ports(struct daemon *d)
 
 	if (port_owner_find(true, DATA_PATH_PORT, holder))
 		snprintf(text, sizeof(text),
-			 "UDP port %d, which carries the services' networks "
+			 "UDP port %d, which carries the overlay networks "
 			 "unless the swarm has another --data-path-port, is in "
-			 "use by %s; stop it, and swarm takes the port",
+			 "use by %s; stop it, and swarm will take the port",
 			 DATA_PATH_PORT, holder);
 	else if (port_owner_find(false, d->gossip_port, holder))
 		snprintf(text, sizeof(text), IMAGE_SHARE_PORT_HELD,

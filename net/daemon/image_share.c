@@ -120,8 +120,10 @@ on_trouble(void *ctx, const char *why)
 	struct daemon *d = ctx;
 
 	if (why == NULL) {
-		log_print(LOG_INFO, "TCP port %d is free again, and used",
-			  d->gossip_port);
+		log_print(
+			LOG_INFO,
+			"TCP port %d is free again, and swarm is now using it",
+			d->gossip_port);
 		inbox_add(&d->inbox, EVENT_PORT, .trouble = NULL);
 		return;
 	}

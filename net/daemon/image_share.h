@@ -12,7 +12,7 @@ struct daemon;
 
 #define IMAGE_SHARE_PORT_HELD                                                  \
 	"TCP port %d, on which nodes get images from each other, is in use "   \
-	"by %s; stop it, and swarm takes the port"
+	"by %s; stop it, and swarm will take the port"
 
 void image_share_open(struct daemon *d);
 void image_share_close(struct daemon *d);

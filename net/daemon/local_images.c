@@ -64,7 +64,8 @@ local_images_drop(struct daemon *d, const struct supply_order *o)
 	const int changes = images_drop(d->images, o->loads, &in_use, &e);
 
 	if (changes < 0)
-		log_print(LOG_WARN, "cannot remove unused loads: %s", e.msg);
+		log_print(LOG_WARN, "cannot remove unused uploaded images: %s",
+			  e.msg);
 	if (changes > 0)
 		local_images_report(d);
 }

@@ -169,10 +169,9 @@ on_mended(void *ctx, const char *why)
 	if (why != NULL)
 		log_print(LOG_WARN, "%s", why);
 	else
-		log_print(LOG_WARN,
-			  "Somebody changed what tasks need of this host's "
-			  "network (was a firewall loaded?); it is put "
-			  "back.");
+		log_print(LOG_WARN, "Another program changed the network "
+				    "configuration that tasks need (was a "
+				    "firewall reloaded?); restoring it.");
 }
 
 void
@@ -211,8 +210,7 @@ start_relay(void *ctx, const char *dir)
 
 	if (pid < 0 || spawn_wait(pid) != 0)
 		log_print(LOG_WARN,
-			  "cannot start the relay for clients by IPv6: %s",
-			  e.msg);
+			  "cannot start the relay for IPv6 clients: %s", e.msg);
 }
 
 void

@@ -73,8 +73,8 @@ on_store_full(void *ctx, const char *why)
 	if (why != NULL)
 		log_print(LOG_ERROR, "%s", why);
 	else
-		log_print(LOG_INFO,
-			  "the store can write again: all is written");
+		log_print(LOG_INFO, "the store is writable again, and all "
+				    "pending changes are written");
 	if (d->start->disk_full == (why != NULL))
 		return;
 	d->start->disk_full = why != NULL;
@@ -124,9 +124,10 @@ on_signal(struct ev_loop *loop, ev_signal *w, int revents)
 
 	(void)revents;
 	if (w->signum == SIGPWR)
-		log_print(LOG_INFO, "stopping: the host goes down");
+		log_print(LOG_INFO, "stopping: the host is shutting down");
 	else
-		log_print(LOG_INFO, "signal %d: stopping; containers go on",
+		log_print(LOG_INFO,
+			  "signal %d: stopping; containers keep running",
 			  w->signum);
 	/* A second signal does not wait for the transfer of leadership. */
 	if (d->start->stopping)

@@ -134,9 +134,9 @@ pause_writers(struct job *j, const struct volume_result *q)
 		if (r == -ENOTSUP)
 			p.err = arena_printf(
 				&a,
-				"task %s was started by an earlier release, "
-				"and cannot be paused: replace it with \"swarm "
-				"service update --force\"",
+				"task %s was started by an older version of "
+				"swarm, and cannot be paused: replace it with "
+				"\"swarm service update --force\"",
 				p.tasks.v[i]);
 		else if (r < 0)
 			p.err = VOLUME_PAUSE_BROKEN;

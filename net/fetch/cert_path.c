@@ -330,15 +330,14 @@ cert_path_check(const struct cert_path *p, struct err *e)
 		return err_set(e, -EACCES, "its certificate is malformed");
 	s.unused[0] = false;
 	if (!der_cert_extension(leaf, DER_ALT_NAMES, &names))
-		return err_set(e, -EACCES,
-			       "its certificate has no subjectAltName, and a "
-			       "common name does not count: make one that "
-			       "names %s there",
-			       p->host);
+		return err_set(
+			e, -EACCES,
+			"its certificate has no subjectAltName, and a common "
+			"name does not count: issue one that lists %s there",
+			p->host);
 	if (!cert_names_have(leaf, p->host))
 		return err_set(e, -EACCES,
-			       "its certificate is for another name than %s",
-			       p->host);
+			       "its certificate is not valid for %s", p->host);
 	r = check_common(p, leaf, "its certificate", e);
 	return r < 0 || is_anchor(p, leaf) ? r : find_path(&s);
 }

@@ -89,8 +89,8 @@ cfssl_read(struct bytes text, struct arena *a, const char **ret, struct err *e)
 			       str_or(v.errors.v[0].message, ""));
 	if (str_empty(v.result.certificate))
 		return err_set(e, -EPROTO,
-			       "its answer has no certificate; cfssl signs at "
-			       "/api/v1/cfssl/sign");
+			       "its response has no certificate; cfssl signs "
+			       "at /api/v1/cfssl/sign");
 	*ret = arena_printf(a, "%s%s", v.result.certificate,
 			    str_ends(v.result.certificate, "\n") ? "" : "\n");
 	return 0;

@@ -146,7 +146,7 @@ pass_proxy(struct fetch_conn *w, const struct url *u, struct err *e)
 	r = http_io_next(&w->io, &got, e);
 	status = r < 0 ? 0 : http_parser_head(w->io.parser)->status;
 	if (r == -EBADMSG)
-		r = err_wrap(e, -EPROTO, "its answer is not HTTP");
+		r = err_wrap(e, -EPROTO, "its response is not HTTP");
 	else if (status == 407)
 		r = err_set(e, -EACCES,
 			    "authentication failed (407): check the user name "
@@ -206,7 +206,7 @@ say_cert(const struct fetch_conn *w, const struct dial_config *s,
 			"host trusts no CA: install the package "
 			"ca-certificates");
 	return err_set(e, -EACCES,
-		       "%s; name its CA with \"swarm registry add --ca FILE "
+		       "%s; add its CA with \"swarm registry add --ca FILE "
 		       "%s\", or in " CERTS_DIR "/%s/ca.crt",
 		       why, registry, registry);
 }

@@ -50,7 +50,7 @@ next_event(struct fetch *f, struct http_parsed *ret, struct err *e)
 	int r = http_io_next(f->io, ret, e);
 
 	return r == -EBADMSG && ret->event == HTTP_BAD
-		       ? err_wrap(e, r, "its answer is not HTTP")
+		       ? err_wrap(e, r, "its response is not HTTP")
 		       : r;
 }
 
@@ -117,7 +117,7 @@ fetch_all(struct fetch *f, size_t max, struct buf *ret, struct err *e)
 	while ((r = fetch_next(f, &p, &len, e)) == 1) {
 		if (len > max - ret->len)
 			return err_set(e, -EFBIG,
-				       "its answer is longer than %zu bytes",
+				       "its response is longer than %zu bytes",
 				       max);
 		buf_put(ret, p, len);
 	}

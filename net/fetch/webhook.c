@@ -114,8 +114,8 @@ read_refusal(struct fetch *f, const char *url, const char *host,
 
 	if (status / 100 == 3) {
 		(void)err_set(ret, -EPROTO,
-			      "it redirects with the status %d; use the "
-			      "address to which it leads",
+			      "it redirects with status %d; use the address "
+			      "that it redirects to",
 			      status);
 		return;
 	}
@@ -123,7 +123,7 @@ read_refusal(struct fetch *f, const char *url, const char *host,
 		reason = webhook_reason(
 			(struct bytes){ (uint8_t *)body.p, body.len }, url,
 			host, &a);
-	(void)err_set(ret, -EPROTO, "it answers with the status %d%s%s", status,
+	(void)err_set(ret, -EPROTO, "it responded with status %d%s%s", status,
 		      reason != NULL ? ": " : "", str_or(reason, ""));
 }
 

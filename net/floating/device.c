@@ -147,12 +147,12 @@ check_link(const struct listing *l, const struct device_wish *w,
 	for (size_t i = 0; i < w->count; i++)
 		if (is_hosts_own(l, &w->ips[i]))
 			return err_set(e, -EEXIST,
-				       "has the IP already, from its own "
-				       "settings or another program");
+				       "already has the IP, from its own "
+				       "configuration or another program");
 	if (link->index == 0)
 		return err_set(e, -ENODEV,
-			       "has no interface whose subnets hold each IP "
-			       "(see --interface)");
+			       "has no interface whose subnets contain all of "
+			       "the IPs (see --interface)");
 	if (!link->has_arp)
 		return err_set(e, -EINVAL,
 			       "cannot announce it on %s, which has no ARP",

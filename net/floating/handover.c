@@ -128,8 +128,9 @@ handover_set(struct handover *h, const struct floating_handover *to,
 	if (r == 0)
 		return 0;
 	handover_fini(h);
-	return err_wrap(e, r,
-			"Open connections end when a floating address moves");
+	return err_wrap(
+		e, r,
+		"Open connections are dropped when a floating address moves");
 }
 
 void

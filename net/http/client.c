@@ -253,7 +253,7 @@ got_body(struct talk *t, const char *p, size_t len, struct err *e)
 	}
 	if (t->body->len + len > ANSWER_MAX)
 		return err_set(e, -EMSGSIZE,
-			       "The daemon's answer to %s %s is longer than "
+			       "The daemon's response to %s %s is longer than "
 			       "%llu bytes.",
 			       t->x->method, t->x->path,
 			       (unsigned long long)ANSWER_MAX);
@@ -277,7 +277,7 @@ explain(const struct talk *t, int code, struct err *e)
 	if (t->upload_error < 0)
 		return code;
 	if (code == -ECANCELED)
-		return err_set(e, -EPIPE, "nobody reads the output");
+		return err_set(e, -EPIPE, "the output is no longer being read");
 	if (code == -EBADMSG)
 		return err_set(e, -EPROTO,
 			       "The response of the daemon at %s to %s %s is "

@@ -17,8 +17,8 @@
 
 #define STREAMS_ARE_FULL                                                       \
 	TEXT_OF(HTTP_STREAMS_MAX)                                              \
-	" events and logs are followed already, which "                        \
-	"is the limit: end some, or try again later."
+	" event and log streams are already open, which is the limit: close "  \
+	"some, or try again later."
 
 size_t
 conn_waiting_bytes(const struct conn *c)

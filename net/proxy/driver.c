@@ -298,7 +298,7 @@ try_reload(struct proxy_driver *d, const struct proxy_host *h)
 
 	if (r == 0 && !master_reload(d->dir, h->mark))
 		r = err_set(&d->failure, -EINVAL,
-			    "HAProxy refuses its configuration; it must be 2.6 "
+			    "HAProxy rejects its configuration; it must be 2.6 "
 			    "or later, with Lua, OpenSSL and PCRE");
 	master_remove_keys(d->dir, d->wanted);
 	return r == 0;
@@ -352,7 +352,7 @@ change(struct proxy_driver *d, struct arena *a)
 		return;
 	d->owes_reload = true;
 	d->pulse.look_ms = 0;
-	(void)err_set(&d->failure, -EIO, "HAProxy did not take a change");
+	(void)err_set(&d->failure, -EIO, "HAProxy did not accept a change");
 }
 
 /* HAProxy deletes only servers that are disabled and have no connections. */

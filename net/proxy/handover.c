@@ -67,7 +67,7 @@ take_sockets(int from, struct sockets *ret, struct err *e)
 			   MSG_NOSIGNAL); /* thanks */
 	if (count <= 0 || (size_t)count != ret->count)
 		return err_set(e, -EIO,
-			       "the old HAProxy does not give its sockets");
+			       "the old HAProxy did not hand over its sockets");
 	for (size_t i = ret->count; i-- > 0;) {
 		if (domain_of(ret->fds[i]) == AF_INET ||
 		    domain_of(ret->fds[i]) == AF_INET6)
@@ -115,7 +115,7 @@ give_sockets(int to, const struct sockets *s, struct err *e)
 			    s->count) < 0)
 			break;
 	}
-	return err_set(e, -EIO, "its HAProxy does not take the sockets");
+	return err_set(e, -EIO, "its HAProxy did not take over the sockets");
 }
 
 const char *
@@ -189,7 +189,8 @@ handover_run(int from, const struct proxy_table *t, struct arena *a,
 		s->version = await_worker(to, START_MS, a);
 	s->serves = s->version != NULL && answers(to);
 	if (s->version != NULL && !s->serves)
-		(void)err_set(&e, -EIO, "its HAProxy answers no request");
+		(void)err_set(&e, -EIO,
+			      "its HAProxy does not respond to requests");
 	/* The log of a container that has ended says more. */
 	if (!s->serves && to >= 0 && !has_ended(to))
 		s->failure = arena_strdup(a, e.msg);

@@ -54,7 +54,7 @@ master_open(const char *task_id, int64_t pid, struct err *e)
 					     O_RDONLY | O_DIRECTORY |
 						     O_NOFOLLOW | O_CLOEXEC);
 
-	return dir >= 0 ? dir : err_set(e, -ESRCH, "its container has ended");
+	return dir >= 0 ? dir : err_set(e, -ESRCH, "its container has exited");
 }
 
 /* The container ends with its first process. */

@@ -17,7 +17,7 @@ void master_remove_keys(int dir, const struct proxy_table *t);
 /* Connects to a socket in that directory. Returns -1 if that fails. */
 int master_dial(int dir, const char *name);
 
-#define MASTER_SILENT "HAProxy does not answer"
+#define MASTER_SILENT "HAProxy is not responding"
 /* Returns the answer, or else MASTER_SILENT. The current worker gets commands
  * that begin with "@1 ". */
 const char *master_ask(int dir, struct arena *a, const char *fmt, ...)

@@ -144,18 +144,17 @@ pulse_describe(const struct pulse *p, struct proxy_report *r)
 	if (p->has_reloaded)
 		r->news.rules = (struct bytes){ 0 };
 	if (p->answers.has_failed)
-		r->unfit = "has a proxy that does not answer";
+		r->unfit = "has a proxy that is not responding";
 	if (p->deaf_ms != 0)
 		r->status.failure =
 			"HAProxy hangs, and is about to be replaced";
 	else if (has_lasted(p->silent_ms, REPORT_MS))
 		r->status.failure =
-			"HAProxy answers no request: it may have too "
-			"many connections, or too little processor "
-			"time";
+			"HAProxy is not responding to requests: it may have "
+			"too many connections, or too little CPU time";
 	else if (has_lasted(p->stray_ms, REPORT_MS))
 		r->status.failure =
-			"an old worker of HAProxy was not told to stop, "
-			"and takes connections by its old rules: see "
-			"dmesg for AppArmor or SELinux";
+			"an old HAProxy worker could not be signalled to stop, "
+			"and still accepts connections with outdated rules: "
+			"check dmesg for AppArmor or SELinux denials";
 }

@@ -131,7 +131,7 @@ read_token(struct registry *r, struct fetch *f, struct token_ask *t,
 		return code;
 	token = answer_token(buf_cstr(&text), text.len, &r->a);
 	if (token == NULL)
-		return err_set(e, -EPROTO, "its answer has no token");
+		return err_set(e, -EPROTO, "its response has no token");
 	r->granted = answer_identity(buf_cstr(&text), text.len, &r->a);
 	t->authorization = arena_printf(&r->a, "Bearer %s", token);
 	return 0;
@@ -154,8 +154,8 @@ follow(struct registry *r, const struct fetch *f, struct token_ask *t,
 	    (t->url.tls || !to.tls || !str_eq(to.host, t->url.host))) {
 		if (t->send.body != NULL || r->is_login)
 			return err_set(e, -EPROTO,
-				       "it redirects to %s port %u, which gets "
-				       "no login of this registry",
+				       "it redirects to %s port %u, which is "
+				       "not sent this registry's login",
 				       to.host, to.port);
 		t->send.authorization = NULL;
 		t->dial.identity = NULL;
@@ -261,11 +261,10 @@ answer_as_guest(struct registry *r, const struct url *url,
 	t.dial.identity = NULL;
 	code = get_token(r, c, &t, e);
 	if (code == -EACCES)
-		return err_set(
-			e, code,
-			"it redirects to %s, which gives no token without "
-			"a login: name the image by that registry",
-			url->host);
+		return err_set(e, code,
+			       "it redirects to %s, which requires a login: "
+			       "use that registry in the image name",
+			       url->host);
 	if (code < 0)
 		return err_wrap(e, code, "it redirects to %s", url->host);
 	r->guest_of = *url;

@@ -20,8 +20,7 @@ probe(struct registry *r, const struct url *url, struct err *e)
 		return code;
 	if (fetch_head(f)->status == 404 || fetch_head(f)->status == 400)
 		code = err_set(e, -EPROTO,
-			       "it is no registry: it answers /v2/ with status "
-			       "%d",
+			       "it is not a registry: /v2/ returned status %d",
 			       fetch_head(f)->status);
 	fetch_close(f);
 	return code;

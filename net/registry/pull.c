@@ -66,8 +66,8 @@ read_chosen(struct registry *from, struct oci_index index, struct parts *it,
 		add_nested(&index, &n);
 		if (it->index_count == n.count)
 			return err_set(e, -ENOENT,
-				       "the image is not made for linux/%s, "
-				       "only for: %s",
+				       "the image is not available for "
+				       "linux/%s, only for: %s",
 				       here, platform_list(&index, &from->a));
 		r = read_described(from, n.v[it->index_count],
 				   &it->indexes[it->index_count], &index, e);
@@ -157,8 +157,8 @@ read_config(struct registry *from, struct parts *it, struct err *e)
 		return r;
 	if (it->config_wanted != NULL && !str_eq(it->config_wanted, d->digest))
 		return err_set(e, -ENOENT,
-			       "the tag %s names another image now, and %s is "
-			       "not there",
+			       "the tag %s now points to another image, and %s "
+			       "no longer exists",
 			       str_or(from->ref.tag, ""), it->config_wanted);
 	ask.path = arena_printf(&from->a, "blobs/%s", d->digest);
 	r = text_read(from, &ask, d->digest, &it->config, e);
@@ -221,8 +221,8 @@ parts_read(struct registry *from, struct parts *it, struct err *e)
 	if (!oci_is_config(&it->m.config))
 		return err_set(
 			e, -EPROTO,
-			"it is no container image, but an artifact of "
-			"the type %s",
+			"it is not a container image, but an artifact of the "
+			"type %s",
 			answer_printable(it->m.config.media_type, &from->a));
 	if (it->m.layers.count > LAYERS_MAX)
 		return err_set(e, -EFBIG,
@@ -270,22 +270,23 @@ find_parts(struct pull *p, struct parts *ret, struct err *e)
 	if (r == 0)
 		return peer_pull_find_layers(p, ret, e);
 	if (r != -ECANCELED && !str_empty(p->keeper))
-		return err_wrap(e, r,
-				"node %.64s cannot pass this image on, because "
-				"release 0.1.0 loaded it: load it there again. "
-				"Its registry does not give it either",
-				answer_printable(p->keeper, &p->r->a));
+		return err_wrap(
+			e, r,
+			"node %.64s cannot share this image, because it was "
+			"loaded by swarm 0.1.0: load it there again. Its "
+			"registry does not provide it either",
+			answer_printable(p->keeper, &p->r->a));
 	if (r == -ECANCELED || p->r->for_task ||
 	    peer_pull_parts(p, SHARE_HOLDERS, ret, &ignored) != 0)
 		return r;
 	if (!p->loaded && p->r->ref.digest == NULL)
 		output_status(
 			&p->out, NULL,
-			arena_printf(&p->r->a,
-				     "WARNING: taking another node's copy, "
-				     "which may be outdated, because the "
-				     "registry fails: %s",
-				     e->msg));
+			arena_printf(
+				&p->r->a,
+				"WARNING: using another node's copy, which may "
+				"be outdated, because the registry failed: %s",
+				e->msg));
 	return 0;
 }
 

@@ -97,7 +97,7 @@ next_url(struct push *p, struct fetch *f, struct url *url, struct err *e)
 	if (str_starts(location, "v2/"))
 		location = arena_printf(&p->r->a, "/%s", location);
 	code = *location == '\0'
-		       ? err_set(e, -EPROTO, "its answer has no Location")
+		       ? err_set(e, -EPROTO, "its response has no Location")
 		       : url_parse(location, url, &p->r->a, &to, e);
 	/* A registry behind a proxy may not know that it is reached by TLS. */
 	if (code == 0 && url->tls && !to.tls && str_eq(to.host, url->host)) {

@@ -60,8 +60,8 @@ advice(struct registry *r)
 			command, r->for_task ? " or --with-registry-auth" : "");
 	return arena_printf(
 		&r->a,
-		"%s%s%s sent: check the name and the rights, or "
-		"renew the login with %s",
+		"%s%s%s sent: check the name and the permissions, or renew the "
+		"login with %s",
 		login_name(r, &v[0]), count > 1 ? " and " : " was",
 		count > 1 ? arena_printf(&r->a, "%s were", login_name(r, &v[1]))
 			  : "",
@@ -107,7 +107,7 @@ other(struct registry *r, struct fetch *f, struct err *e)
 	int status = fetch_head(f)->status;
 
 	return err_set(e, status >= 500 ? -EAGAIN : -EPROTO,
-		       "it answers with status %d%s%s", status, reason(r, f),
+		       "it responded with status %d%s%s", status, reason(r, f),
 		       status == 413 ? ": the upload is too large; raise the "
 				       "limit of the proxy in front of the "
 				       "registry, such as client_max_body_size "
@@ -128,10 +128,10 @@ refusal_of_request(struct registry *r, const struct session_ask *ask,
 	if (status == 429)
 		return limited(r, f, e);
 	if (!url_same_origin(url, &r->origin))
-		return err_set(e, status >= 500 ? -EAGAIN : -EACCES,
-			       "it redirects to %s, which answers with status "
-			       "%d%s",
-			       url->host, status, reason(r, f));
+		return err_set(
+			e, status >= 500 ? -EAGAIN : -EACCES,
+			"it redirects to %s, which responded with status %d%s",
+			url->host, status, reason(r, f));
 	return status == 401 || status == 403 ? denied(r, f, e)
 					      : other(r, f, e);
 }

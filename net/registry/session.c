@@ -164,7 +164,7 @@ session_location(struct registry *r, const struct fetch *f,
 		 const struct url *from, struct url *ret, struct err *e)
 {
 	if (url_parse(fetch_head(f)->location, from, &r->a, ret, e) < 0)
-		return err_wrap(e, -EPROTO, "it redirects badly");
+		return err_wrap(e, -EPROTO, "it sent an invalid redirect");
 	return 0;
 }
 
@@ -360,7 +360,7 @@ session_get(struct registry *r, const struct session_ask *ask,
 	int code;
 
 	if (!r->is_node && str_eq(r->host, FILES_DOMAIN))
-		return err_set(e, -ENOENT, "no other host has given them");
+		return err_set(e, -ENOENT, "no other host provided them");
 	code = reads ? ask_mirrors(r, ask, ret, e) : 1;
 	return code == 1 ? get_with_any_login(r, ask, ret, e) : code;
 }

@@ -225,7 +225,7 @@ read_manifest(struct registry *r, const char *reference, const char *digest,
 	if (model_json_read_loose(&oci_index_type, ret->p, ret->len, &r->a,
 				  ret_index, e) < 0)
 		return err_wrap(e, -EPROTO,
-				"the registry's answer is not a manifest");
+				"the registry's response is not a manifest");
 	if (ret_index->schema_version != 2)
 		return err_set(e, -EPROTO,
 			       "the image is in Docker's old format, schema 1, "
@@ -233,9 +233,8 @@ read_manifest(struct registry *r, const char *reference, const char *digest,
 			       "newer client");
 	if (is_ambiguous(r, ret, ret_index))
 		return err_set(e, -EPROTO,
-			       "the registry's answer is an image and an index "
-			       "at once, which is refused: others could "
-			       "understand it in another way");
+			       "the registry's response is both an image and "
+			       "an index, which is rejected as ambiguous");
 	ret->media_type =
 		str_or(ret_index->media_type, ret_index->manifests.count > 0
 						      ? OCI_MEDIA_INDEX

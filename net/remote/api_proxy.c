@@ -36,8 +36,8 @@ ask(struct reached *s, const struct api_proxy_order *o, struct err *e)
 	http_io_request(&s->io, "POST", PEER_SERVER_API, buf_cstr(&head), NULL);
 	if (http_io_next(&s->io, &got, e) < 0)
 		return err_set(e, -EPIPE,
-			       "it closed the connection: is its swarm as new "
-			       "as this one?");
+			       "it closed the connection: does it run the same "
+			       "version of swarm?");
 	status = http_parser_head(s->io.parser)->status;
 	return status == 101 ? 0
 			     : err_set(e, -EACCES, "it refuses with status %d",

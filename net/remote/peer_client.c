@@ -26,7 +26,7 @@ connect_to(struct stream *s, const char *addr, struct err *e)
 	struct ip ip;
 
 	if (!addr_split(addr, &to) || !ip_parse(to.host, &ip))
-		return err_set(e, -EINVAL, "%s is no address", addr);
+		return err_set(e, -EINVAL, "%s is not a valid address", addr);
 	len = ip_to_socket(&ip, to.port, false, &sa);
 	s->fd = socket(sa.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	if (s->fd < 0 ||
@@ -37,7 +37,7 @@ connect_to(struct stream *s, const char *addr, struct err *e)
 			"cannot connect to %s: %s: does its daemon run, and "
 			"is TCP port %u open between the nodes?",
 			addr,
-			errno == EINPROGRESS ? "it does not answer"
+			errno == EINPROGRESS ? "it is not responding"
 					     : strerror(errno),
 			to.port);
 	socket_options_patient(s->fd);
@@ -69,11 +69,12 @@ handshake(struct peer_client *c, const struct peer_address *o, struct stream *s,
 	(void)stream_handshake(s); /* chain_peer() says if it failed */
 	r = chain_peer(c->chain, &peer, e);
 	if (r == -EAGAIN)
-		return err_set(e, r,
-			       "it did not complete the TLS handshake: is it "
-			       "overloaded, or at its limit? Of commands and "
-			       "forwarded connections, it takes %d at once",
-			       PEER_SERVER_CONNECTIONS_MAX);
+		return err_set(
+			e, r,
+			"it did not complete the TLS handshake: is it "
+			"overloaded, or at its limit? It accepts at most %d "
+			"concurrent commands and forwarded connections",
+			PEER_SERVER_CONNECTIONS_MAX);
 	if (r == 0 && !str_eq(peer.node_id, o->node_id))
 		r = err_set(
 			e, -EACCES,

@@ -122,7 +122,7 @@ handshake(struct served *s, struct err *e)
 	r = chain_peer(s->chain, peer, e);
 	if (r == 0 && (peer->trust != TLS_VERIFIED ||
 		       !str_eq(peer->cluster_id, s->config->cluster_id)))
-		r = err_set(e, -EACCES, "it is no node of this cluster");
+		r = err_set(e, -EACCES, "it is not a node of this cluster");
 	/* Before anything else of the peer is read. */
 	if (r < 0 || (!str_eq(peer->role, "swarm-manager") && !wants_volume(s)))
 		forget_api(s->config);

@@ -114,7 +114,7 @@ refuse(struct tls_client *d, struct err *e)
 		(void)send(d->client.fd, bad_certificate,
 			   sizeof(bad_certificate), MSG_NOSIGNAL);
 	if (code == BR_ERR_NO_CLIENT_AUTH)
-		return err_set(e, -EACCES, "it shows no certificate");
+		return err_set(e, -EACCES, "it presented no certificate");
 	if (about_cert)
 		return err_set(e, -EACCES, "its certificate is refused: %s",
 			       tls_error(code));
@@ -181,11 +181,11 @@ read_host(const char *host, bool tls, struct arena *a, struct url *ret,
 		ret->port = tls ? PORT_TLS : PORT_PLAIN;
 	if (tls || url_is_loopback(ret))
 		return 0;
-	return err_set(e, -EACCES,
-		       "Without TLS, everybody on the way to %.200s could read "
-		       "and change what is sent: use --tlsverify, or "
-		       "ssh://HOST.",
-		       host);
+	return err_set(
+		e, -EACCES,
+		"Without TLS, anyone on the network path to %.200s could read "
+		"and change what is sent: use --tlsverify, or ssh://HOST.",
+		host);
 }
 
 /* In a process of its own. Nobody must wait for the end of its output. */
@@ -230,9 +230,10 @@ connect_to(const struct url *u, const struct tls_files *f, struct err *e)
 {
 	struct dial_config s = {
 		.stop_fd = -1,
-		.advice = "--tlscacert names the authority of the daemon's "
-			  "certificate, --tlscert and --tlskey a certificate "
-			  "for clients that the daemon's --tlscacert accepts",
+		.advice =
+			"--tlscacert must be the CA of the daemon's "
+			"certificate; --tlscert and --tlskey must be a client "
+			"certificate that the daemon's --tlscacert accepts",
 	};
 	struct client_cert identity = { 0 };
 	struct fetch_conn *w = NULL;

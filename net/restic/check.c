@@ -49,8 +49,8 @@ restic_repair_data(struct restic *r, struct err *e)
 	if (r->version < REPAIR_SINCE)
 		return err_set(
 			e, -ENOTSUP,
-			"a repair needs restic 0.%d or later: name "
-			"another image by \"swarm update --backup-image\"",
+			"a repair needs restic 0.%d or later: choose another "
+			"image with \"swarm update --backup-image\"",
 			REPAIR_SINCE);
 	code = restic_run(r, &index, e);
 	if (code < 0)

@@ -75,7 +75,7 @@ prepare(struct restic *r, struct err *e)
 		return err_set(
 			e, -ENOTSUP,
 			"the image for backups needs restic 0.%d or later: "
-			"name another by \"swarm update --backup-image\"",
+			"choose another with \"swarm update --backup-image\"",
 			VERSION_MIN);
 	r->version = r->said.version;
 	r->facts.version = arena_strdup(&r->arena, r->said.version_text);

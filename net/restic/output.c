@@ -310,8 +310,8 @@ static const struct diagnosis {
 } reasons[] = {
 	{ RESTIC_OTHER,
 	  { "executable file not found" },
-	  "the image for backups lacks a program that this target needs",
-	  "name one that has it and restic by \"swarm update "
+	  "the backup image is missing a program that this backup target needs",
+	  "choose an image that contains it and restic with \"swarm update "
 	  "--backup-image\"" },
 	{ RESTIC_LOCKED,
 	  { "already locked" },
@@ -323,28 +323,29 @@ static const struct diagnosis {
 	  "try again" },
 	{ RESTIC_WRONG_KEY,
 	  { "wrong password" },
-	  "wrong key: the target has backups of another recovery key",
+	  "wrong key: the backup target contains backups made with a different "
+	  "recovery key",
 	  "use that key, or another target" },
 	{ RESTIC_FULL,
 	  { "no space left", "quota", "insufficient storage", "storage full" },
-	  "the target or the node's disk is full",
+	  "the backup target or the node's disk is full",
 	  "make room there" },
 	{ RESTIC_REFUSED,
 	  { "access denied", "signature", "access key", "forbidden",
 	    "unauthorized", "no credentials", "permission denied (" },
-	  "the target refuses the credentials",
-	  "correct them" },
+	  "the backup target rejected the credentials",
+	  "fix them" },
 	{ RESTIC_REFUSED,
 	  { "host key verification" },
 	  "ssh does not trust the target's host key",
-	  "put it below [~/.ssh/known_hosts] in the credentials" },
+	  "add it under [~/.ssh/known_hosts] in the credentials" },
 	{ RESTIC_UNREACHABLE,
 	  { "dial tcp", "connection re", "timeout", "x509", "ssh: " },
-	  "the target cannot be reached",
+	  "the backup target cannot be reached",
 	  "check its address, and that it is up" },
 	{ RESTIC_FULL,
 	  { "Save(<" },
-	  "the target takes no data",
+	  "the backup target does not accept writes",
 	  "check whether it is full or read-only" },
 	/* restic repairs only what it can open. */
 	{ RESTIC_DAMAGED,
@@ -356,7 +357,7 @@ static const struct diagnosis {
 	  { "unable to open config file", "repository does not exist" },
 	  BACKUP_NO_REPOSITORY,
 	  "check the name, and that its disk is mounted; \"swarm backup target "
-	  "set\" lets backups begin anew" },
+	  "set\" starts a new series of backups" },
 };
 
 static const struct diagnosis *

@@ -56,8 +56,8 @@ static int
 cannot_move(struct err *e)
 {
 	return err_set(e, -errno,
-		       "cannot put the folder in its place: %s: restore it to "
-		       "another path, by --as",
+		       "cannot move the directory into place: %s: restore it "
+		       "to another path with --as",
 		       strerror(errno));
 }
 
@@ -77,7 +77,8 @@ exchange(struct restic *r, const char *from, const char *to, struct err *e)
 		(void)rename(former, from); /* or else it stays, too */
 		return code;
 	}
-	restic_note(r, "the former files are in %s", strrchr(former, '/') + 1);
+	restic_note(r, "the previous files are in %s",
+		    strrchr(former, '/') + 1);
 	return 0;
 }
 
@@ -96,12 +97,12 @@ restore_folder(struct restic *r, const char *id, struct err *e)
 		return err_set(
 			e, -ELOOP,
 			"that path is a symbolic link: mount the disk that it "
-			"leads to, or give its destination by --as");
+			"points to, or pass its destination with --as");
 	if (code == 0 && has_files(to) && !r->order.may_replace)
 		return err_set(
 			e, -EEXIST,
 			"the node has other files at that path: move them "
-			"away, or restore to another path, by --as");
+			"away, or restore to another path with --as");
 	if (code == 0)
 		code = restic_restore_tree(r, id, dir, e);
 	if (code == 0 && has_files(to) && r->order.may_replace)
@@ -138,8 +139,7 @@ restore(struct restic *r, const struct backup_snapshot *s, struct err *e)
 	r->facts.run = arena_strdup(&r->arena, catalog_run(s));
 	r->facts.is_partial = catalog_is_partial(s);
 	if (r->facts.is_partial)
-		restic_note(r,
-			    "a repair has cut damaged parts out of its files");
+		restic_note(r, "a repair removed damaged parts of its files");
 	if (r->order.kind != BACKUP_OF_VOLUME)
 		code = restore_file(r, s->id, e);
 	else if (!str_empty(r->order.folder))

@@ -268,8 +268,8 @@ start(struct watch *w, const struct restic_call *c, struct err *e)
 	if (w->pid < 0)
 		return err_wrap(
 			e, w->pid,
-			"the image for backups needs restic in its PATH: name "
-			"another by \"swarm update --backup-image\"");
+			"the image for backups needs restic in its PATH: "
+			"choose another with \"swarm update --backup-image\"");
 	return 0;
 }
 
@@ -307,9 +307,10 @@ finish(struct watch *w, struct err *e)
 				"rest-server allows two levels of folders, and "
 				"swarm adds one: use rest:https://HOST/NAME");
 	if (lacks_room(w))
-		return err_set(e, -ENOSPC,
-			       "the node's disk would be full: make room, or "
-			       "restore to another node, by --as and --to");
+		return err_set(
+			e, -ENOSPC,
+			"the node's disk would be full: free some space, or "
+			"restore to another node with --as and --to");
 	if (has_stalled(w))
 		return err_set(e, -ETIMEDOUT,
 			       "restic made no progress for %d minutes while "

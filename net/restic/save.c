@@ -14,7 +14,7 @@ static int
 withdraw(struct restic *r, struct err *e)
 {
 	const char *id = arena_strdup(&r->arena, r->said.snapshot_id);
-	const struct restic_call forget = { "withdrawing the backup",
+	const struct restic_call forget = { "removing the incomplete backup",
 					    .args = { "forget", id } };
 	struct err why = r->said.other, ignored;
 
@@ -73,7 +73,8 @@ store(struct restic *r, struct err *e)
 		return code < 0 && !lacks_only_deleted_files(r) ? withdraw(r, e)
 								: 0;
 	return code < 0 ? code
-			: err_set(e, -EPROTO, "restic has named no snapshot");
+			: err_set(e, -EPROTO,
+				  "restic did not report a snapshot ID");
 }
 
 static void
@@ -86,7 +87,7 @@ note_stored(struct restic *r)
 	r->facts.size_bytes = r->said.total_bytes;
 	size_human(r->said.total_bytes, total);
 	size_human(min_u64(r->said.added_bytes, r->said.total_bytes), added);
-	restic_note(r, "backup %.8s has %s, of which %s is new",
+	restic_note(r, "saved backup %.8s (%s, of which %s is new)",
 		    r->said.snapshot_id, total, added);
 }
 
@@ -118,7 +119,7 @@ probe(struct restic *r, struct err *e)
 	    r->failure != RESTIC_DAMAGED)
 		return -EIO;
 	r->data_at = clock_wall_ns();
-	restic_note(r, "the target works");
+	restic_note(r, "the backup target is working");
 	return 0;
 }
 

@@ -88,11 +88,11 @@ salvage(struct restic *r, const char *dir, struct err *e)
 		return -EIO;
 	if (r->order.options.salvages)
 		return set_damaged_aside(r, dir, e);
-	return err_set(e, -EIO,
-		       "the backup is damaged, as in %.200s: choose another by "
-		       "--at, or "
-		       "get its sound files by --salvage --as NAME",
-		       said->bad_files.v[0] + strlen(BACKUP_DATA));
+	return err_set(
+		e, -EIO,
+		"the backup is damaged, as in %.200s: choose another with "
+		"--at, or recover its undamaged files with --salvage --as NAME",
+		said->bad_files.v[0] + strlen(BACKUP_DATA));
 }
 
 static int
@@ -139,11 +139,11 @@ restic_restore_tree(struct restic *r, const char *id, const char *dir,
 		code = salvage(r, dir, e);
 	else if (code == 0 && only != NULL &&
 		 !fs_exists(arena_printf(&r->arena, "%s%s", data, only)))
-		code = err_set(
-			e, -ENOENT,
-			"backup %.8s has no %.200s: give --path from the "
-			"top of the volume, or another backup by --at",
-			id, only);
+		code = err_set(e, -ENOENT,
+			       "backup %.8s does not contain %.200s: --path is "
+			       "relative to the root of the volume; or choose "
+			       "another backup with --at",
+			       id, only);
 	if (code == 0)
 		code = sync_tree(data, e);
 	if (code == 0 && r->order.marks_copy)

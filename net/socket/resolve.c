@@ -443,7 +443,7 @@ resolve_host(const struct resolve_files *f, const char *host, int stop_fd,
 			       code == -ENOENT
 				       ? "the name %s is not known"
 				       : "the name %s was not resolved: no "
-					 "server of /etc/resolv.conf answers",
+					 "server in /etc/resolv.conf responded",
 			       host);
 	(void)keep_routed(&r.found); /* or the caller says that there is none */
 	*ret = r.found;

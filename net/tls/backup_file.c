@@ -60,7 +60,7 @@ check_frame(const char *p, size_t len, struct err *e)
 	if (len < BACKUP_FILE_OVERHEAD)
 		return err_set(
 			e, -EINVAL,
-			"the file is cut off after %zu bytes: copy it again",
+			"the file is truncated after %zu bytes: copy it again",
 			len);
 	if (p[MAGIC_LEN - 1] == '\r')
 		return err_set(e, -EINVAL,
@@ -68,12 +68,12 @@ check_frame(const char *p, size_t len, struct err *e)
 			       "as binary");
 	if (memcmp(p, MAGIC, MAGIC_LEN) != 0)
 		return err_set(e, -EINVAL,
-			       "the file has the format of a later release: "
-			       "install that");
+			       "the file was created by a newer version of "
+			       "swarm: install that version");
 	memcpy(&stated, p + MAGIC_LEN, sizeof(stated));
 	if (be64toh(stated) > len)
 		return err_set(e, -EINVAL,
-			       "the file is cut off after %zu of %llu bytes: "
+			       "the file is truncated after %zu of %llu bytes: "
 			       "copy it again",
 			       len, (unsigned long long)be64toh(stated));
 	digest_before_end(p, len, digest);
@@ -103,8 +103,8 @@ backup_file_open(const uint8_t key[SEAL_KEY_LEN], struct buf *file,
 	if (!fits)
 		return err_set(
 			e, -EACCES,
-			"wrong key: give the recovery key that the cluster had "
-			"at the time of this backup, by --key-file");
+			"wrong key: use --key-file with the recovery key that "
+			"the cluster had at the time of this backup");
 	memmove(file->p, content, len);
 	file->len = len;
 	return 0;

@@ -194,7 +194,9 @@ ui_route(const char *token, const struct http_head *h, struct arena *a,
 	size_t len;
 
 	if (token != NULL && !is_this_computer(h->host))
-		return refuse(403, "Only names of this computer lead here.",
+		return refuse(403,
+			      "The web console only accepts host names that "
+			      "refer to this computer.",
 			      ret_why);
 	if (!is_own_origin(h))
 		return refuse(403, "Another web site sent this request.",
@@ -206,14 +208,14 @@ ui_route(const char *token, const struct http_head *h, struct arena *a,
 	if (token != NULL &&
 	    (!same_secret(path + 1, len, token) || path[len + 1] != '/'))
 		return refuse(403,
-			      "Use the whole address that \"swarm ui\" "
-			      "printed: its token is missing or old.",
+			      "Use the full address that \"swarm ui\" printed: "
+			      "its token is missing or outdated.",
 			      ret_why);
 	path += token != NULL ? len + 2 : 1;
 	if (str_starts(path, COMMAND) && token != NULL)
 		return ask_command(h, path + strlen(COMMAND), a, ret, ret_why);
 	if (!str_eq(h->method, "GET") || h->has_body)
-		return refuse(405, "This page can only be read.", ret_why);
+		return refuse(405, "This page is read-only.", ret_why);
 	if (str_starts(path, API))
 		return ask_api(path + strlen(API) - 1, token == NULL, a, ret,
 			       ret_why);

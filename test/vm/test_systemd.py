@@ -68,7 +68,7 @@ def test_an_upgrade_and_a_reboot():
         check(s.sh("swarm ps -q") == before, "the container was restarted")
     s.sh(f"cmp {new} /usr/local/bin/swarm && systemctl is-active swarm")
     s.sh("systemctl kill --kill-whom=main -s KILL swarm")
-    wait_for("it goes back", lambda: "went back" in s.sh("swarm problems", ok=False), 300)
+    wait_for("it goes back", lambda: "rolled back" in s.sh("swarm problems", ok=False), 300)
     s.sh(f"cmp {SWARM} /usr/local/bin/swarm && swarm upgrade --detach --timeout 2m {new}")
     check_in("1 of 1", s.outcome("swarm upgrade status"))
     s.sh("swarm node reboot --all --force --detach")

@@ -117,13 +117,13 @@ how_to_bring(struct appraisal *w, const struct use *u,
 
 	if (path_volume_kind(u->o->name) == PATH_FOLDER &&
 	    path_volume_kind(name) == PATH_FILE)
-		return "that was a folder, and is a file now";
+		return "the source was a directory, and is now a file";
 	if (next->folder || homes_named(&w->v, name).count > 0)
 		return "copy the files there while the service is stopped";
 	return arena_printf(
 		w->a,
-		"to bring it along, first run \"%s && swarm volume clone %s "
-		"%s\", and start it only after this change",
+		"to keep the data, first run \"%s && swarm volume clone %s "
+		"%s\", and start the service only after this change",
 		*stack != '\0'
 			? arena_printf(w->a, "swarm stack stop --stack %s %s",
 				       stack, service)
@@ -177,20 +177,21 @@ judge_successor(struct appraisal *w, const struct use *u,
 	const enum filling has = filling_of(w, u, next);
 
 	if (has == FILLING_NONE)
-		impact_add(w, IMPACT_REFUSED, name,
-			   "%s starts without its data, which stays in %s, "
-			   "because %s gets another source; %s",
-			   name, u->what, u->src->target,
-			   how_to_bring(w, u, next));
+		impact_add(
+			w, IMPACT_REFUSED, name,
+			"%s would start without its data, which stays in %s, "
+			"because a different source would be mounted at %s; %s",
+			name, u->what, u->src->target,
+			how_to_bring(w, u, next));
 	else
 		impact_add(w,
 			   has == FILLING_EARLIER ? IMPACT_REFUSED
 						  : verdict_of_copy(w, u, next),
-			   name, "%s %s %s, and its present data stays in %s",
+			   name, "%s %s %s, and its current data stays in %s",
 			   name,
 			   has == FILLING_EARLIER
-				   ? "returns to its earlier data in"
-				   : "gets the files of",
+				   ? "switches back to its earlier data in"
+				   : "switches to the files in",
 			   other, u->what);
 }
 
@@ -268,7 +269,8 @@ judge(struct appraisal *w, const struct use *u)
 	else if (is_gone && (same != NULL ? str_eq(same->text, u->src->text)
 					  : !stays_in_use(w, u)))
 		impact_add(w, verdict_of_drop(w, u, same != NULL), name,
-			   "%s no longer has its data at %s, which stays in %s",
+			   "%s would no longer mount its data at %s; the data "
+			   "stays in %s",
 			   name, u->src->target, u->what);
 }
 
@@ -351,13 +353,14 @@ impact_of_seeds(struct appraisal *w, const void *before, const void *after)
 				   was->secrets.v[k].name) &&
 			    !str_eq(is->secrets.v[i].content,
 				    was->secrets.v[k].content))
-				impact_add(w, IMPACT_TOLD, to->spec.name,
-					   "the project's files at %s of %s go "
-					   "back only if the service has "
-					   "changed none of those that differ; "
-					   "with --with-data, all do",
-					   is->secrets.v[i].file->name,
-					   to->spec.name);
+				impact_add(
+					w, IMPACT_TOLD, to->spec.name,
+					"the project files at %s of %s are "
+					"only rolled back if the service has "
+					"not changed any of them; use "
+					"--with-data to roll back all of them",
+					is->secrets.v[i].file->name,
+					to->spec.name);
 }
 
 /* A claim outlasts its service, so "stack rm" is no way past a warning. */
@@ -381,9 +384,9 @@ impact_of_return(struct appraisal *w, const void *before, const void *after)
 		    !claims_name(&w->v, u.o))
 			impact_add(
 				w, impact_in_doubt(w, s), s->spec.name,
-				"%s starts without the data of an earlier "
-				"service of that name, which stays in %s on "
-				"%s; to use it, mount it%s",
+				"%s would start without the data of an earlier "
+				"service with the same name, which stays in %s "
+				"on %s; to use that data, mount it%s",
 				s->spec.name, stay_word(u.o->name, w->a),
 				u.o->hostname,
 				*u.o->name != '/'
@@ -408,13 +411,13 @@ impact_of_discard(struct appraisal *w, const void *before, const void *after)
 
 		if (all.count > 0 && to->copies.v[i].expired &&
 		    !from->copies.v[i].expired)
-			impact_add(
-				w, IMPACT_FORBIDDEN, to->name,
-				"that copy of volume %s is restore point %s of "
-				"stack %s, which undoes a rollback: to delete "
-				"both, use \"swarm stack point rm %s %s\"",
-				to->name, all.v[0].name, all.v[0].stack,
-				all.v[0].stack, all.v[0].name);
+			impact_add(w, IMPACT_FORBIDDEN, to->name,
+				   "that copy of volume %s belongs to restore "
+				   "point %s of stack %s, which is kept so "
+				   "that a rollback can be undone: to delete "
+				   "both, run \"swarm stack point rm %s %s\"",
+				   to->name, all.v[0].name, all.v[0].stack,
+				   all.v[0].stack, all.v[0].name);
 	}
 }
 
@@ -437,11 +440,11 @@ impact_of_lost_writers(struct appraisal *w, const void *before,
 				: NULL;
 
 		if (s != NULL)
-			impact_add(
-				w, impact_in_doubt(w, s), item->name,
-				"%s is down, so its tasks cannot be stopped: "
-				"unless it is switched off, they may confirm "
-				"writes to %s that the stack will lack",
-				node_name(n), item->name);
+			impact_add(w, impact_in_doubt(w, s), item->name,
+				   "%s is down, so its tasks cannot be "
+				   "stopped: unless it is powered off, they "
+				   "may still accept writes to %s, and those "
+				   "writes will be lost",
+				   node_name(n), item->name);
 	}
 }

@@ -25,11 +25,12 @@ why_stops_first(struct appraisal *w, const struct service *s)
 		const char *name = source_name(&all.v[i], s, 1, NULL, w->a);
 
 		if (all.v[i].writes && stay_may_tie(&w->v, s, &all.v[i], name))
-			return arena_printf(w->a,
-					    "two tasks would write to %s; if "
-					    "they may, set " LABEL_SHARED_WRITES
-					    "=true in deploy.labels",
-					    stay_word(name, w->a));
+			return arena_printf(
+				w->a,
+				"two tasks would write to %s at the same time; "
+				"if that is safe, set " LABEL_SHARED_WRITES
+				"=true in deploy.labels",
+				stay_word(name, w->a));
 	}
 	return NULL;
 }
@@ -57,7 +58,7 @@ add_carries(struct appraisal *w, const struct service *from,
 			continue;
 		impact_add(w, IMPACT_TOLD, to->spec.name,
 			   "the stack is down while %s is copied to %s; the "
-			   "original stays, and is no longer used",
+			   "original is kept, but is no longer used",
 			   stay_word(x.from, w->a), stay_word(x.to, w->a));
 		any = true;
 	}
@@ -71,10 +72,14 @@ interruption_of(struct appraisal *w, const struct service *s)
 
 	if (kvs_get(&s->spec.labels, STACK_MEANING_LABEL) == NULL ||
 	    (e != NULL && e->mode == ENDPOINT_DNSRR))
-		return arena_printf(w->a, "%s is down until its new task runs",
-				    s->spec.name);
-	return arena_printf(w->a, "connections to %s wait for its new task",
-			    s->spec.name);
+		return arena_printf(
+			w->a,
+			"%s will be unavailable until its new task is running",
+			s->spec.name);
+	return arena_printf(
+		w->a,
+		"connections to %s will be held until its new task is running",
+		s->spec.name);
 }
 
 /* A user expects a restart or a stop to interrupt. */
@@ -132,9 +137,9 @@ impact_of_crowding(struct appraisal *w, const void *before, const void *after)
 	if (room <= service_replicas(&s->spec) &&
 	    impact_ends_tasks(w, before, s) && why_stops_first(w, s) == NULL)
 		impact_add(w, IMPACT_TOLD, s->spec.name,
-			   "the update of %s waits, because start-first needs "
-			   "one more task than its limit per node allows: use "
-			   "stop-first, or raise the limit",
+			   "the update of %s will be blocked, because "
+			   "start-first needs one more task than the limit per "
+			   "node allows: use stop-first, or raise the limit",
 			   s->spec.name);
 }
 
@@ -170,8 +175,8 @@ impact_of_checks(struct appraisal *w, const void *before, const void *after)
 		    name_is_among(s, all.v[i], awaited_by_check(w, all.v[i])))
 			impact_add(w, IMPACT_TOLD, s->spec.name,
 				   "%s may never become healthy: its health "
-				   "check calls %s, which answers only after "
-				   "that; call tasks.%s instead",
+				   "check calls %s, which only routes to "
+				   "healthy tasks; call tasks.%s instead",
 				   s->spec.name, all.v[i]->spec.name,
 				   all.v[i]->spec.name);
 }
@@ -207,9 +212,9 @@ impact_of_modes(struct appraisal *w, const void *before, const void *after)
 	     i++)
 		if (!c->secrets.v[i].is_parcel &&
 		    is_closed_to(c->secrets.v[i].file, c, w->a))
-			impact_add(
-				w, IMPACT_TOLD, s->spec.name,
-				"%s cannot read its secret %s, which belongs "
-				"to root: set its uid beside its mode",
-				s->spec.name, c->secrets.v[i].name);
+			impact_add(w, IMPACT_TOLD, s->spec.name,
+				   "%s cannot read its secret %s, which is "
+				   "owned by root: set the secret's uid as "
+				   "well as its mode",
+				   s->spec.name, c->secrets.v[i].name);
 }

@@ -235,12 +235,13 @@ check_turn(struct appraisal *w)
 		if (str_eq(e->stack, r->target) && e->kind != ENTRY_SCALE &&
 		    e->asked_at > impact_asked_at(w->c) &&
 		    e->asked_at <= w->v.now.wall_ns)
-			impact_add(w, IMPACT_FORBIDDEN, e->stack,
-				   "this change was overtaken while it waited: "
-				   "%s has made entry %llu of stack %s; repeat "
-				   "it if you still want it",
-				   e->author, (unsigned long long)e->number,
-				   e->stack);
+			impact_add(
+				w, IMPACT_FORBIDDEN, e->stack,
+				"this change was superseded while it was "
+				"queued: %s created revision %llu of stack %s; "
+				"run the command again if you still want it",
+				e->author, (unsigned long long)e->number,
+				e->stack);
 }
 
 static bool

@@ -21,11 +21,12 @@ add_task(struct appraisal *w, const struct service *s, const struct task *t,
 	if (s->job != NULL || !impact_is_at_work(w, t) ||
 	    (sum.bytes < MANY_BYTES && sum.files < MANY_FILES))
 		return;
-	impact_add(w, IMPACT_TOLD, s->spec.name,
-		   "%s has %s outside of volumes; %s, you can recover them for "
-		   "a week: swarm service recover --task %.12s %s DIRECTORY",
-		   s->spec.name, layer_text(&sum, w->a), when, t->head.id,
-		   s->spec.name);
+	impact_add(
+		w, IMPACT_TOLD, s->spec.name,
+		"%s has %s outside of volumes; %s, you can recover these files "
+		"for a week: swarm service recover --task %.12s %s DIRECTORY",
+		s->spec.name, layer_text(&sum, w->a), when, t->head.id,
+		s->spec.name);
 }
 
 /* It is not known yet which replicas a smaller service keeps. */

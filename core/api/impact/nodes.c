@@ -15,8 +15,11 @@
 #include "core/model/naming.h"
 
 #define FILES_STAY                                                             \
-	"their files stay on that host, for \"swarm cp\" and \"swarm export\""
-#define FILES_GO "its release deletes their files, unless you upgrade it first"
+	"their files stay on that host, where you can get them with \"swarm "  \
+	"cp\" or \"swarm export\""
+#define FILES_GO                                                               \
+	"the version of swarm on that host deletes their files, so upgrade "   \
+	"it first"
 
 /* A node that has left has told its user of them. */
 static const char *
@@ -38,8 +41,8 @@ containers_lost(const struct control *c, const struct node_object *n)
 	if (names.count == 0)
 		return NULL;
 	return arena_printf(c->a,
-			    "%s has containers without a service, which cannot "
-			    "run again after its removal: %s; %s",
+			    "%s has standalone containers, which cannot run "
+			    "again once the node is removed: %s; %s",
 			    object_name(n, c->a), name_list_text(&names, c->a),
 			    upgrade_keeps_containers(n) ? FILES_STAY
 							: FILES_GO);
@@ -61,9 +64,9 @@ images_lost(const struct control *c, const struct node_object *n)
 		return NULL;
 	return arena_printf(
 		c->a,
-		"%s has the only copy of the loaded image of %s: "
-		"\"swarm image save\" there and \"swarm image load\" "
-		"on another host keep it in the cluster",
+		"%s has the only copy of the uploaded image of %s: to keep it "
+		"in the cluster, run \"swarm image save\" there and \"swarm "
+		"image load\" on another host",
 		object_name(n, c->a), name_list_text(&names, c->a));
 }
 
@@ -85,8 +88,8 @@ points_lost(const struct control *c, const struct node_object *n)
 	if (names.count == 0)
 		return NULL;
 	return arena_printf(c->a,
-			    "%s has the data of restore points, which cannot "
-			    "be used unless that host joins again: %s",
+			    "%s stores the data of restore points, which will "
+			    "be unusable unless that host joins again: %s",
 			    object_name(n, c->a), name_list_text(&names, c->a));
 }
 
@@ -108,7 +111,7 @@ add_needed(struct appraisal *w, const struct node_object *n,
 	if (volume_has_standby(o) && n->status.state != NODE_READY) {
 		impact_add(w, IMPACT_FORBIDDEN, host,
 			   "node %s has volume %s, which service %s needs: "
-			   "first go on with its standby, by \"swarm volume "
+			   "first fail over to its standby with \"swarm volume "
 			   "promote %s\"",
 			   host, o->name, s->spec.name, o->name);
 		return;
@@ -116,7 +119,7 @@ add_needed(struct appraisal *w, const struct node_object *n,
 	impact_add(
 		w, IMPACT_FORBIDDEN, host,
 		"node %s has the only copy of %s, which service %s needs: %s, "
-		"or give the data up with \"swarm volume abandon %s --on %s\"",
+		"or abandon the data with \"swarm volume abandon %s --on %s\"",
 		host, stay_word(o->name, w->a), s->spec.name,
 		o->kind != VOLUME_PLAIN ? "keep the node"
 		: n->status.state == NODE_READY

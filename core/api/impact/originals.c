@@ -59,7 +59,7 @@ judge_path(struct appraisal *w, const struct service *s, const char *path)
 		volume = volume_with(w, stack, at);
 		if (volume != NULL && !str_eq(stack, service_stack(s)))
 			impact_add(w, IMPACT_TOLD, s->spec.name,
-				   "%s does not find the data of stack %s in "
+				   "%s will not find the data of stack %s in "
 				   "%s: mount the external volume %s instead",
 				   s->spec.name, stack, path, volume);
 	}
@@ -166,9 +166,10 @@ impact_of_renaming(struct appraisal *w, const void *before, const void *after)
 			continue;
 		other = kvs_get(&o->labels, LABEL_PROTECT_STACK);
 		impact_add(w, IMPACT_TOLD, service_stack(s),
-			   "%s is a new stack, without the data of %s; if you "
-			   "have only renamed that project's folder, run "
-			   "\"swarm down\", and add \"name: %s\" to its file",
+			   "%s is a new stack, and does not have the data of "
+			   "%s; if you only renamed the project directory, run "
+			   "\"swarm down\" and add \"name: %s\" to the compose "
+			   "file",
 			   service_stack(s), other, other);
 	}
 }

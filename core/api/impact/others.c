@@ -22,8 +22,8 @@ add_strangers(struct appraisal *w, const struct volume_object *o,
 
 	for (uint32_t i = 0; i < all.count; i++)
 		impact_add(w, IMPACT_REFUSED, all.v[i].name,
-			   "%s is not of this stack, but uses %s, too, and "
-			   "gets the older data",
+			   "%s is not part of this stack, but also uses %s, so "
+			   "it will see the older data",
 			   all.v[i].name, stay_word(o->name, w->a));
 }
 
@@ -77,7 +77,7 @@ impact_of_restore(struct appraisal *w, const void *before, const void *after)
 	if (before == NULL && j->verb == BACKUP_RESTORE)
 		add_if_shared(w,
 			      homes_get(&w->v, OBJECT_VOLUME, j->of.volume_id),
-			      "get the restored data");
+			      "will see the restored data");
 }
 
 void
@@ -89,9 +89,9 @@ impact_of_choice(struct appraisal *w, const void *before, const void *after)
 	    (from->epoch == to->epoch && str_eq(from->node_id, to->node_id)))
 		return;
 	if (to->news.turn == VOLUME_PROMOTED)
-		add_if_shared(w, from, "get the other copy");
+		add_if_shared(w, from, "will switch to the other copy");
 	if (to->news.turn == VOLUME_ABANDONED)
-		add_if_shared(w, from, "begin empty");
+		add_if_shared(w, from, "will start with an empty volume");
 }
 
 /* Returns whether the stack of s declares the volume as its own, and has given
@@ -137,9 +137,9 @@ impact_of_namesake(struct appraisal *w, const void *before, const void *after)
 			    !str_eq(stack, service_stack(user)) &&
 			    !claim_exists(same.v[k], s->spec.name, 1))
 				impact_add(w, IMPACT_REFUSED, user->spec.name,
-					   "volume %s has the data of %s, "
-					   "which is of another stack: give "
-					   "the volume of %s another name",
+					   "volume %s contains the data of %s, "
+					   "which belongs to another stack: "
+					   "rename the volume of %s",
 					   name, user->spec.name, s->spec.name);
 		}
 	}
@@ -175,15 +175,15 @@ judge_name(struct appraisal *w, const struct service *s,
 
 	if (is.stacks > 1 && is.stacks > was.stacks)
 		impact_add(w, IMPACT_TOLD, caller->spec.name,
-			   "for %s, the name \"%s\" leads to several stacks "
-			   "(%s): use the whole names there",
+			   "for %s, the name \"%s\" resolves to services in "
+			   "several stacks (%s): use their full names instead",
 			   is_called ? caller->spec.name
 				     : "others on a shared network",
 			   name, is.names);
 	else if (is_called && is.stacks == 0 && was.stacks > 0)
 		impact_add(w, IMPACT_TOLD, caller->spec.name,
-			   "%s is of another stack, and no longer reaches %s "
-			   "by the name \"%s\"",
+			   "%s belongs to another stack, and will no longer "
+			   "reach %s by the name \"%s\"",
 			   caller->spec.name, s->spec.name, name);
 }
 
@@ -268,8 +268,8 @@ judge_network(struct appraisal *w, const struct service *s,
 	}
 	if (p != NULL && other != NULL && needed + p->nodes > pool_size(p))
 		impact_add(w, IMPACT_REFUSED, n->name,
-			   "%s takes the last of the %u addresses of network "
-			   "%s, so other stacks cannot start tasks there: run "
+			   "%s would use up the %u addresses of network %s, so "
+			   "other stacks could not start tasks there: run "
 			   "fewer replicas, or use a larger network",
 			   s->spec.name, pool_size(p), n->name);
 }
@@ -304,7 +304,8 @@ impact_of_reach(struct appraisal *w, const void *before, const void *after)
 	if ((r->op == OP_STACK_DEPLOY || r->op == OP_STACK_ROLLBACK) &&
 	    s != NULL && after != NULL && !str_eq(service_stack(s), r->target))
 		impact_add(w, IMPACT_TOLD, s->spec.name,
-			   "%s is not of this stack, but is updated, too, "
-			   "because it uses one of its secrets or configs",
+			   "%s is not part of this stack, but will also be "
+			   "updated, because it uses one of the stack's "
+			   "secrets or configs",
 			   s->spec.name);
 }

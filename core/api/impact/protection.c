@@ -32,9 +32,9 @@ impact_on_protection(struct appraisal *w, const void *before, const void *after)
 	    leaves_path_volume(from->spec.task.container,
 			       to->spec.task.container))
 		impact_add(w, IMPACT_FORBIDDEN, service_stack(from),
-			   "stack %s is protected, and this client would move "
-			   "its folders out of their volumes, because it does "
-			   "not know " PROTECT_KEY
-			   ": deploy with swarm 0.5.0 or later",
+			   "stack %s is protected, but this client does not "
+			   "support " PROTECT_KEY
+			   ", and would move the stack's bind mounts out of "
+			   "their volumes: deploy with swarm 0.5.0 or later",
 			   service_stack(from));
 }

@@ -50,8 +50,8 @@ add_unset(struct appraisal *w, const struct service *s, const char *name)
 		   protect_is_on(&s->spec.labels) ? IMPACT_REFUSED
 						  : IMPACT_TOLD,
 		   name,
-		   "variable %s is no longer set, so stack %s loses its value; "
-		   "to keep the deployed value, add --keep-variable %s",
+		   "variable %s is no longer set, so stack %s would lose its "
+		   "value; to keep the deployed value, add --keep-variable %s",
 		   name, service_stack(s), name);
 }
 
@@ -80,8 +80,8 @@ compare_variables(struct appraisal *w, const struct service *s,
 	}
 	if (emptied.count > 0)
 		impact_add(w, IMPACT_REFUSED, s->spec.name,
-			   "%s may lose a value: fill in %s, which was not "
-			   "empty at the last deployment",
+			   "%s may lose a value: set %s, which was not empty "
+			   "at the last deployment",
 			   s->spec.name, name_list_text(&emptied, w->a));
 }
 
@@ -116,8 +116,9 @@ impact_on_values(struct appraisal *w, const void *before, const void *after)
 	if (names.count > 0)
 		impact_add(w, has_unset(now) ? IMPACT_REFUSED : IMPACT_TOLD,
 			   from->spec.name,
-			   "%s loses the value of %s; if that is not intended, "
-			   "set the variables of its compose file",
+			   "%s would lose the value of %s; if that is not "
+			   "intended, set the variables that its compose file "
+			   "uses",
 			   from->spec.name, name_list_text(&names, w->a));
 }
 
@@ -143,8 +144,8 @@ impact_on_secret(struct appraisal *w, const void *before, const void *after)
 	if (o != NULL && !is_blank(state_get(w->v.state, OBJECT_CONTENT,
 					     str_or(o->content, ""))))
 		impact_add(w, IMPACT_REFUSED, o->spec.name,
-			   "secret %s loses its value, because the new one is "
-			   "only white space",
+			   "secret %s would lose its value, because the new "
+			   "value is only whitespace",
 			   o->spec.name);
 }
 
@@ -180,12 +181,12 @@ impact_on_unnamed(struct appraisal *w, const void *before, const void *after)
 		if (m != NULL && unnamed_is_data(m) &&
 		    !unnamed_is_ephemeral(&to->spec.labels, path) &&
 		    is_within_a_mount(to->spec.task.container, m))
-			impact_add(
-				w, IMPACT_TOLD, to->spec.name,
-				"%s keeps its earlier files at %s; for those "
-				"of the new image, set " LABEL_EPHEMERAL
-				"=%s in deploy.labels, and restart it",
-				to->spec.name, path, path);
+			impact_add(w, IMPACT_TOLD, to->spec.name,
+				   "%s keeps its existing files at %s; to get "
+				   "the files of the new image instead, "
+				   "set " LABEL_EPHEMERAL
+				   "=%s in deploy.labels and restart it",
+				   to->spec.name, path, path);
 	}
 }
 
@@ -247,8 +248,8 @@ impact_keep_replicas(const struct control *c, struct service_spec *to,
 		IMPACT_VALUE, IMPACT_TOLD,
 		arena_printf(c->a, "value:%s", to->name),
 		arena_printf(c->a,
-			     "%s keeps its %llu replicas, because its file "
-			     "gives no number",
+			     "%s keeps its %llu replicas, because the compose "
+			     "file does not specify a number",
 			     to->name, (unsigned long long)service_replicas(to))
 	};
 }
@@ -274,7 +275,7 @@ impact_on_replicas(struct appraisal *w, const void *before, const void *after)
 	     (origin->kind == ENTRY_CHANGE && w->c->r->op == OP_STACK_DEPLOY)))
 		impact_add(w, IMPACT_TOLD, from->spec.name,
 			   "%s was scaled to %llu replicas by %s, and this "
-			   "change sets that back to %llu",
+			   "change resets it to %llu",
 			   from->spec.name,
 			   (unsigned long long)service_replicas(&from->spec),
 			   origin->author,

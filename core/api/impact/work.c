@@ -117,10 +117,11 @@ add_one_offs(struct appraisal *w, const struct service *s)
 			continue;
 		if (w->c->r->op == OP_STACK_REMOVE) {
 			if (str_eq(t->service_name, s->spec.name))
-				impact_add(w, IMPACT_TOLD, t->name,
-					   "the one-off task %s still runs, "
-					   "and this change ends it",
-					   t->name);
+				impact_add(
+					w, IMPACT_TOLD, t->name,
+					"the one-off task %s is still running, "
+					"and this change would stop it",
+					t->name);
 		} else if (t->status.state == TASK_RUNNING &&
 			   needs(w,
 				 state_named(w->v.state, OBJECT_SERVICE,
@@ -130,8 +131,9 @@ add_one_offs(struct appraisal *w, const struct service *s)
 				   t->spec.container->tty ? IMPACT_TOLD
 							  : verdict_for(w, s),
 				   t->name,
-				   "the one-off task %s still runs, and this "
-				   "change interrupts %s, which it may need",
+				   "the one-off task %s is still running, and "
+				   "this change would interrupt %s, which it "
+				   "may need",
 				   t->name, s->spec.name);
 		}
 	}
@@ -148,7 +150,8 @@ impact_on_runs(struct appraisal *w, const void *before, const void *after)
 		return;
 	if (is_job(w, s))
 		impact_add(w, verdict_for(w, s), s->spec.name,
-			   "the job %s still runs, and this change ends it",
+			   "the job %s is still running, and this change would "
+			   "stop it",
 			   s->spec.name);
 	stack = service_stack(s);
 	if (*stack == '\0')
@@ -159,11 +162,11 @@ impact_on_runs(struct appraisal *w, const void *before, const void *after)
 	tags_each (struct service, job, w->v.state, SERVICES_OF_STACK, stack)
 		if (needs(w, job, s) && impact_ends_tasks(w, job, NULL) &&
 		    is_job(w, job))
-			impact_add(w, verdict_for(w, job), job->spec.name,
-				   "the job %s still runs, and this change "
-				   "interrupts "
-				   "%s, which it may need",
-				   job->spec.name, s->spec.name);
+			impact_add(
+				w, verdict_for(w, job), job->spec.name,
+				"the job %s is still running, and this change "
+				"would interrupt %s, which it may need",
+				job->spec.name, s->spec.name);
 }
 
 /* Servers can have this policy, too. */
@@ -177,12 +180,11 @@ impact_on_undeclared(struct appraisal *w, const void *before, const void *after)
 	    s->endpoint.ports.count + routes_of(s->spec.endpoint).count == 0 &&
 	    !container_has_check(s->spec.task.container) &&
 	    impact_ends_tasks(w, s, after) && !is_job(w, s))
-		impact_add(
-			w, IMPACT_TOLD, s->spec.name,
-			"%s still runs, and this change ends it; if it is a "
-			"job, declare that, so that changes wait for it: see "
-			"swarm-changes(7)",
-			s->spec.name);
+		impact_add(w, IMPACT_TOLD, s->spec.name,
+			   "%s is still running, and this change would stop "
+			   "it; if it is a job, declare it as one so that "
+			   "changes wait for it: see swarm-changes(7)",
+			   s->spec.name);
 }
 
 struct task_span

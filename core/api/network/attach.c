@@ -186,10 +186,11 @@ node_is_fine(struct control *c, const struct node_object *node)
 {
 	if (node->spec.availability != NODE_ACTIVE &&
 	    node->spec.availability != 0) {
-		control_error(c->ret, 403,
-			      "node %s accepts no new connections to networks: "
-			      "its availability is not active",
-			      str_or(node->description.hostname, ""));
+		control_error(
+			c->ret, 403,
+			"node %s cannot attach new containers to networks, "
+			"because its availability is not active",
+			str_or(node->description.hostname, ""));
 		return false;
 	}
 	if (count_attachments(c, node->head.id) < ATTACHED_MAX)
@@ -370,8 +371,8 @@ connect_container(struct control *c, const struct task *t,
 	}
 	if (has_no_own(c, t)) {
 		control_error(c->ret, 403,
-			      "container %s uses the network host or none, and "
-			      "cannot be connected to others",
+			      "container %s uses the \"host\" or \"none\" "
+			      "network, and cannot be connected to others",
 			      t->name);
 		return;
 	}

@@ -88,8 +88,8 @@ keep_on_host(struct control *c, struct network *ret)
 		count += str_eq(n->node_id, ret->node_id);
 	if (count >= HOST_NETWORKS_MAX) {
 		control_error(c->ret, 403,
-			      "this host already has %d networks of its own, "
-			      "which is the maximum: remove unused ones with "
+			      "this host already has %d local networks, which "
+			      "is the maximum: remove unused ones with "
 			      "\"docker network prune\"",
 			      HOST_NETWORKS_MAX);
 		return false;

@@ -16,7 +16,8 @@ static bool
 has_name(struct control *c, const struct network_body *b)
 {
 	return !str_empty(b->name) ||
-	       control_refuse(c, 400, "invalid name: a network needs one");
+	       control_refuse(c, 400,
+			      "invalid name: a network name is required");
 }
 
 /* Only a client that asked for a network, not a stack, can mean its own
@@ -29,10 +30,9 @@ driver_is_fine(struct control *c, const struct network_body *b)
 	const char *driver = str_or(b->driver, "bridge");
 
 	if (str_eq(driver, "overlay") && !control_asker_manages(c))
-		return control_refuse(
-			c, 503,
-			"this node is a worker: create networks of the "
-			"swarm on a manager");
+		return control_refuse(c, 503,
+				      "this node is a worker: create swarm "
+				      "networks on a manager");
 	if (str_eq(driver, "overlay") ||
 	    (str_eq(driver, "bridge") && c->r->op == OP_NETWORK_CREATE))
 		return true;
@@ -101,9 +101,7 @@ ipam_is_fine(struct control *c, const struct network_body *b)
 		return control_refuse(c, 501, "--ipam-opt is not supported");
 	if (b->enable_ipv6)
 		return control_refuse(
-			c, 501,
-			"--ipv6: networks of IPv6 addresses are not "
-			"supported yet");
+			c, 501, "--ipv6: IPv6 networks are not supported yet");
 	if (b->enable_ipv4 == NO)
 		return control_refuse(
 			c, 501,
@@ -135,8 +133,8 @@ kind_is_fine(struct control *c, const struct network_body *b)
 	    (b->ingress || str_eq(b->scope, "swarm")))
 		return control_refuse(
 			c, 501,
-			"a network with the driver bridge belongs to one "
-			"host: use the driver overlay for the swarm");
+			"a bridge network exists on one host only: use the "
+			"overlay driver for a swarm network");
 	if (b->ingress && (b->attachable || b->internal)) {
 		control_rpc_error(c->ret, RPC_INVALID_ARGUMENT,
 				  "ingress network cannot be %s",

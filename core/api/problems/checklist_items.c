@@ -29,13 +29,14 @@ lacks_managers(const struct audit *au, struct lack *ret)
 	if (managers >= MANAGERS_MIN)
 		return false;
 	ret->text = arena_printf(au->a,
-				 "the cluster has %s, no task is replaced and "
-				 "nothing can be changed",
+				 "the cluster has %s, no tasks can be "
+				 "rescheduled and nothing can be changed",
 				 managers == 2 ? "two managers: if one fails"
 					       : "one manager: if it fails");
 	if (managers + workers.count < MANAGERS_MIN)
-		ret->remedy = "swarm node add --manager HOST, until there are "
-			      "three; with --witness, a small machine will do";
+		ret->remedy =
+			"swarm node add --manager HOST, until there are three; "
+			"with --witness, a small machine is enough";
 	else if (managers == 2)
 		ret->remedy =
 			arena_printf(au->a, "swarm node promote %s",
@@ -139,11 +140,13 @@ any_service_lacks(const struct audit *au, const struct service_item *item,
 	ret->text = arena_printf(au->a, "%s %s",
 				 checklist_subject(au, "service", &names),
 				 item->text);
-	ret->remedy = arena_printf(
-		au->a, "swarm service update %s %s%s%s", item->flag,
-		checklist_argument(&names, "SERVICE"),
-		in_stack ? "; to keep it, set in the compose file: " : "",
-		in_stack ? item->key : "");
+	ret->remedy =
+		arena_printf(au->a, "swarm service update %s %s%s%s",
+			     item->flag, checklist_argument(&names, "SERVICE"),
+			     in_stack ? "; to make it permanent, set this in "
+					"the compose file: "
+				      : "",
+			     in_stack ? item->key : "");
 	return names.count > 0;
 }
 
@@ -151,7 +154,8 @@ bool
 lacks_replicas(const struct audit *au, struct lack *ret)
 {
 	static const struct service_item item = {
-		is_single, "one replica: requests fail until it is replaced",
+		is_single,
+		"only one replica: requests fail while it is being replaced",
 		"--replicas 2", "deploy.replicas"
 	};
 
@@ -174,7 +178,8 @@ bool
 lacks_memory_limits(const struct audit *au, struct lack *ret)
 {
 	static const struct service_item item = {
-		is_unlimited, "no memory limit: a leak harms the whole host",
+		is_unlimited,
+		"no memory limit: a memory leak can affect the whole host",
 		"--limit-memory SIZE", "deploy.resources.limits.memory"
 	};
 
@@ -228,13 +233,13 @@ lacks_standbys(const struct audit *au, struct lack *ret)
 		in_stack |= claims_stack(au->homes, data.v[i]) != NULL;
 	}
 	ret->text = arena_printf(au->a,
-				 "%s no standby: services wait for as long as "
-				 "the host is away",
+				 "%s no standby: if the host fails, services "
+				 "stay down until it returns",
 				 checklist_subject(au, "volume", &names));
 	ret->remedy =
-		in_stack ? "write \"" PROTECT_KEY
-			   ": true\" in the compose file, then: swarm up; it "
-			   "says what is in the way"
+		in_stack ? "add \"" PROTECT_KEY
+			   ": true\" to the compose file and run: swarm up; it "
+			   "reports anything that prevents a standby"
 			 : arena_printf(
 				   au->a,
 				   "swarm service update --mount-add "

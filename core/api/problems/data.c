@@ -18,8 +18,7 @@ abandoning(const struct search *s, const struct volume_object *o)
 {
 	return arena_printf(
 		s->a,
-		"to go on without the data: swarm volume abandon %s "
-		"--on %s",
+		"to continue without the data: swarm volume abandon %s --on %s",
 		o->name, o->hostname);
 }
 
@@ -42,12 +41,14 @@ problem_restoring(const struct search *s, const struct volume_object *o)
 			 (stack != NULL &&
 			  str_eq(stack, claims_stack(s->homes, all.v[i]))));
 	}
-	return arena_printf(
-		s->a,
-		"to go on with its last backup%s: swarm volume restore %s --on "
-		"%s%s",
-		has_partner ? ", and set back all that was saved with it" : "",
-		o->name, o->hostname, has_partner ? " --together" : "");
+	return arena_printf(s->a,
+			    "to restore its latest backup%s: swarm volume "
+			    "restore %s --on %s%s",
+			    has_partner ? ", together with the volumes that "
+					  "were backed up with it"
+					: "",
+			    o->name, o->hostname,
+			    has_partner ? " --together" : "");
 }
 
 /* Returns how to get o back from elsewhere, with "; " after it; or "". */
@@ -64,7 +65,7 @@ backup_advice(const struct search *s, const struct volume_object *o)
 		       "files; ";
 	return o->kind == VOLUME_FOLDER
 		       ? "if you have a copy, put it at that path on another "
-			 "host before the next command; "
+			 "host before you run the next command; "
 		       : "";
 }
 
@@ -92,11 +93,12 @@ find_data_away(const struct search *s, const void *object, struct problem *ret)
 		return false;
 	ret->since = n != NULL ? n->down_since : 0;
 	ret->cause = arena_printf(
-		s->a, "service %s waits for its data on %s, which %s",
+		s->a, "service %s is waiting for its data on %s, which %s",
 		user->spec.name, o->hostname,
 		n != NULL ? "is down" : "was removed");
-	ret->remedy = arena_printf(s->a, "start %s, or let it join again; %s",
-				   o->hostname, problem_going_on(s, o));
+	ret->remedy = arena_printf(
+		s->a, "start %s, or join it to the cluster again; %s",
+		o->hostname, problem_going_on(s, o));
 	return true;
 }
 
@@ -146,22 +148,23 @@ find_data_emptied(const struct search *s, const void *object,
 			ret->node_id = o->copies.v[i].node_id;
 		}
 	if (host != NULL) {
-		ret->remedy = arena_printf(
-			s->a,
-			"to return to that data: swarm volume promote %s --on "
-			"%s; to delete it: swarm volume rm --former %s --on %s",
-			o->name, host, o->name, host);
+		ret->remedy =
+			arena_printf(s->a,
+				     "to switch back to that data: swarm "
+				     "volume promote %s --on %s; to delete it: "
+				     "swarm volume rm --former %s --on %s",
+				     o->name, host, o->name, host);
 	} else if (o->news.turn == VOLUME_EMPTIED && o->copies.count == 0 &&
 		   o->news.at + EMPTIED_NS > s->env->now.wall_ns &&
 		   rescheduled(s, o) != NULL) {
 		host = o->news.from;
 		ret->since = o->news.at;
-		ret->remedy =
-			arena_printf(s->a,
-				     "to return to that data: swarm volume "
-				     "promote %s --on %s; to go on as it is: "
-				     "swarm volume promote %s --on %s",
-				     o->name, host, o->name, o->hostname);
+		ret->remedy = arena_printf(
+			s->a,
+			"to switch back to that data: swarm volume promote %s "
+			"--on %s; to keep the current data: swarm volume "
+			"promote %s --on %s",
+			o->name, host, o->name, o->hostname);
 	}
 	if (host == NULL)
 		return false;
@@ -202,16 +205,15 @@ find_data_split(const struct search *s, const void *object, struct problem *ret)
 		return false;
 	ret->cause = arena_printf(
 		s->a,
-		"service %s has it on %s, but service %s has "
-		"another on %s",
+		"service %s uses the copy on %s, but service %s uses a "
+		"different copy on %s",
 		claims_current(s->homes, o)->spec.name, o->hostname,
 		claims_current(s->homes, rival)->spec.name, rival->hostname);
-	ret->remedy =
-		arena_printf(s->a,
-			     "to let both use this one: swarm volume promote "
-			     "%s --on %s; to keep them apart, give one "
-			     "service the label %s=%s",
-			     o->name, o->hostname, LABEL_UNTIE, o->name);
+	ret->remedy = arena_printf(
+		s->a,
+		"to make both use this copy: swarm volume promote %s --on %s; "
+		"to keep them separate, give one service the label %s=%s",
+		o->name, o->hostname, LABEL_UNTIE, o->name);
 	return true;
 }
 
@@ -223,12 +225,10 @@ find_data_stuck(const struct search *s, const void *object, struct problem *ret)
 
 	if (x == NULL || x->kind != VERDICT_STAYS)
 		return false;
-	ret->cause = arena_printf(s->a, "its tasks are to leave %s, but %s",
+	ret->cause = arena_printf(s->a, "its tasks need to move off %s, but %s",
 				  o->hostname, x->why);
-	ret->remedy =
-		arena_printf(s->a,
-			     "remove that cause, or take back the drain or "
-			     "the constraint; %s",
-			     abandoning(s, o));
+	ret->remedy = arena_printf(
+		s->a, "fix the cause, or undo the drain or the constraint; %s",
+		abandoning(s, o));
 	return true;
 }

@@ -78,15 +78,15 @@ find_data_undeleted(const struct search *s, const void *object,
 	if (r == NULL || str_empty(r->undeleted) || homes_is_lost(s->homes, n))
 		return false;
 	ret->cause = arena_printf(s->a,
-				  "it cannot delete %s, which has files of a "
-				  "removed volume, copy or restore point",
+				  "it cannot delete %s, which contains files "
+				  "of a removed volume, copy or restore point",
 				  r->undeleted);
 	ret->remedy = is_plain(r->undeleted)
 			      ? arena_printf(s->a,
 					     "on that host: chattr -Rf -ia %s; "
 					     "rm -r --one-file-system %s",
 					     r->undeleted, r->undeleted)
-			      : "delete that folder on the host, after "
-				"\"chattr -R -ia\"";
+			      : "on that host, run \"chattr -R -ia\" on the "
+				"directory, then delete it";
 	return true;
 }

@@ -13,6 +13,6 @@ find_guard_ignored(const struct search *s, const void *object,
 	if (guard_labels_check(NULL, &service->spec, &e) == 0)
 		return false;
 	ret->cause = arena_strdup(s->a, e.msg);
-	ret->remedy = "correct the label, and deploy the service again";
+	ret->remedy = "fix the label, and deploy the service again";
 	return true;
 }

@@ -70,9 +70,9 @@ find_no_leader(const struct search *s, const void *object, struct problem *ret)
 	ret->since = s->env->leaderless_since;
 	ret->cause = arena_printf(
 		s->a,
-		"%s reaches %u of %u managers, itself included, and a leader "
-		"needs %u; containers keep running, but nothing can be changed "
-		"or replaced",
+		"%s can reach %u of %u managers, including itself, but "
+		"electing a leader requires %u; containers keep running, but "
+		"nothing can be changed or rescheduled",
 		problem_host_name(s, s->env->node_id), m.answer, m.voters,
 		m.needed);
 	if (m.answer >= m.needed || m.silent.count == 0)
@@ -82,9 +82,9 @@ find_no_leader(const struct search *s, const void *object, struct problem *ret)
 	else
 		ret->remedy = arena_printf(
 			s->a,
-			"start, unlock or reconnect %s; only if a majority is "
-			"gone for good, run on one manager: swarm init "
-			"--force-new-cluster",
+			"start, unlock or reconnect %s; if a majority is "
+			"permanently lost, and only then, run this on one "
+			"manager: swarm init --force-new-cluster",
 			name_list_text(&m.silent, s->a));
 	return true;
 }
@@ -118,15 +118,14 @@ find_majority_at_risk(const struct search *s, const void *object,
 	ret->since = m.since;
 	ret->node_id = m.last->head.id;
 	ret->cause = arena_printf(s->a,
-				  "only %u of %u managers answer, so one more "
-				  "loss ends the majority",
+				  "only %u of %u managers are responding, so "
+				  "the cluster loses quorum if one more fails",
 				  m.answer, m.voters);
-	ret->remedy = arena_printf(
-		s->a,
-		"start, unlock or reconnect %s; to replace a manager that is "
-		"gone for good: %s",
-		name_list_text(&m.silent, s->a),
-		manager_replacement(s, m.last));
+	ret->remedy = arena_printf(s->a,
+				   "start, unlock or reconnect %s; to replace "
+				   "a manager that is permanently lost: %s",
+				   name_list_text(&m.silent, s->a),
+				   manager_replacement(s, m.last));
 	return true;
 }
 
@@ -237,11 +236,10 @@ blames_joining(const struct search *s, const struct node_object *n,
 	if (lacks.count == 0)
 		return false;
 	ret->cause = arena_printf(
-		s->a,
-		"the host has joined again as node %s, without its labels %s",
+		s->a, "the host has rejoined as node %s, without its labels %s",
 		next->head.id, name_list_text(&lacks, s->a));
 	ret->remedy = arena_printf(s->a,
-				   "add each by \"swarm node update %s "
+				   "add each label with \"swarm node update %s "
 				   "--label-add\"; then, for the old node%s",
 				   next->head.id, going_on_without(s, n));
 	return true;
@@ -262,21 +260,22 @@ find_host_down(const struct search *s, const void *object, struct problem *ret)
 	ret->cause = arena_printf(
 		s->a, "%s%s%s%s%s",
 		node_grace_is_silent(n)
-			? "it does not answer the managers"
+			? "it is not responding to the managers"
 			: str_or(n->status.message, "it is down"),
-		is_cut_off(s, n) ? ", although its daemon runs: its packets to "
-				   "or from the leader may be dropped"
-				 : "",
+		is_cut_off(s, n)
+			? ", although its daemon is running: packets between "
+			  "it and the leader are probably being dropped"
+			: "",
 		tasks.count > 0 ? "; waiting for it: " : "",
 		name_list_text(&tasks, s->a),
 		tasks.count > 0 && node_grace_is_silent(n) && !is_cut_off(s, n)
-			? "; if only its daemon has stopped, they run, but "
-			  "without DNS and restarts"
+			? "; if only its daemon has stopped, these tasks are "
+			  "still running, but have no DNS and are not restarted"
 			: "");
 	ret->remedy = arena_printf(
-		s->a, "%s; if it is gone for good%s",
-		is_cut_off(s, n) ? "see its firewall and the leader's, and run "
-				   "\"swarm doctor\" there"
+		s->a, "%s; if it is permanently lost%s",
+		is_cut_off(s, n) ? "check its firewall and the leader's, and "
+				   "run \"swarm doctor\" on that host"
 				 : "start the host and its daemon, or run "
 				   "\"swarm doctor\" there",
 		going_on_without(s, n));
@@ -295,9 +294,10 @@ find_host_cloned(const struct search *s, const void *object,
 			name_list_add(&places, s->a, s->env->clones.v[i].place);
 	if (places.count == 0)
 		return false;
-	ret->cause = arena_printf(
-		s->a, "it has a clone, which is kept out and runs no tasks: %s",
-		name_list_text(&places, s->a));
+	ret->cause = arena_printf(s->a,
+				  "another host is a clone of this node; the "
+				  "clone is rejected and runs no tasks: %s",
+				  name_list_text(&places, s->a));
 	ret->remedy = "run \"swarm leave\" on the clone, which can then join "
 		      "as a new node";
 	return true;
@@ -321,9 +321,8 @@ find_volumes_disk(const struct search *s, const struct node_object *n,
 			     : "the pool or disk of its volumes is nearly full";
 	ret->remedy = arena_printf(
 		s->a,
-		"on %s, %s; "
-		"\"swarm stack point ls\" and \"swarm volume ls\" show what "
-		"could go",
+		"on %s, %s; \"swarm stack point ls\" and \"swarm volume ls\" "
+		"show what you could delete",
 		problem_host_name(s, n->head.id),
 		u.has_pool ? arena_printf(s->a,
 					  "\"swarm pool grow --size %s\" "
@@ -349,8 +348,8 @@ find_disk(const struct search *s, const struct node_object *n,
 			     : "its disk is nearly full (bytes or inodes)";
 	ret->remedy = arena_printf(
 		s->a,
-		"on %s, \"swarm df\" shows what takes the space, \"df -i\" the "
-		"inodes, and \"swarm image prune -a\" removes unused images",
+		"on %s, \"swarm df\" shows disk usage, \"df -i\" shows inode "
+		"usage, and \"swarm image prune -a\" removes unused images",
 		problem_host_name(s, n->head.id));
 	return true;
 }
@@ -369,7 +368,7 @@ find_disk_full(const struct search *s, const void *object, struct problem *ret)
 	if (moves != NULL)
 		ret->remedy = arena_printf(
 			s->a,
-			"to go on with the standby, without loss: %s; or %s",
+			"to switch to the standby without data loss: %s; or %s",
 			moves, ret->remedy);
 	return true;
 }
@@ -385,8 +384,8 @@ bool
 find_on_hold(const struct search *s, const void *object, struct problem *ret)
 {
 	ret->since = ((const struct cluster *)object)->held_since;
-	ret->cause =
-		"it was restored from a backup, and starts or stops no task";
+	ret->cause = "it was restored from a backup, and does not start or "
+		     "stop tasks until you resume it";
 	ret->remedy = "join the hosts, then: " HOLD_REMEDY;
 	return hold_is_on(s->env->state);
 }
@@ -403,9 +402,9 @@ find_node_not_renewed(const struct search *s, const void *object,
 	    n->status.state != NODE_READY)
 		return false;
 	ret->since = n->cert_expiry - ca_expiry_ns(c) / 10;
-	ret->cause = "its certificate ends soon, and the external CA has not "
-		     "signed another";
-	ret->remedy = "see the leader's log, and check that --cert-expiry is "
-		      "the CA's own expiry";
+	ret->cause = "its certificate expires soon, and the external CA has "
+		     "not issued a new one";
+	ret->remedy = "check the leader's log, and make sure that "
+		      "--cert-expiry matches the lifetime that the CA issues";
 	return ret->since < s->env->now.wall_ns;
 }

@@ -47,8 +47,8 @@ find_data_diverged(const struct search *s, const void *object,
 		ret->since = c->left_at;
 		ret->cause = arena_printf(
 			s->a,
-			"%s has a copy with other writes than the one in use, "
-			"as from a rehearsal or from before a restore",
+			"%s has a copy that has diverged from the one in use, "
+			"for example after a rehearsal or a restore",
 			host);
 		ret->remedy = arena_printf(
 			s->a,
@@ -74,14 +74,15 @@ find_folder_swapped(const struct search *s, const void *object,
 
 	if (user == NULL)
 		return false;
-	ret->cause = arena_printf(
-		s->a,
-		"it was replaced on %s, and service %s still uses the old "
-		"directory, which neither a backup nor its next task will see",
-		o->hostname, user->spec.name);
+	ret->cause =
+		arena_printf(s->a,
+			     "the directory was replaced on %s, but service %s "
+			     "still uses the old one, which will not be backed "
+			     "up or seen by its next task",
+			     o->hostname, user->spec.name);
 	ret->remedy = arena_printf(s->a,
-				   "put the old one back; to use the new one: "
-				   "swarm service update --force %s",
+				   "put the old directory back; or, to use the "
+				   "new one: swarm service update --force %s",
 				   user->spec.name);
 	return true;
 }
@@ -103,15 +104,16 @@ find_second_writer(const struct search *s, const void *object,
 		if (user == NULL || !claim_source(s->homes, o, c)->writes ||
 		    source_writes_shared(&user->spec.labels))
 			continue;
-		ret->cause = arena_printf(
-			s->a,
-			"%s of another program on %s can write to it beside "
-			"service %s, also while a backup is made",
-			p->writer, o->hostname, user->spec.name);
+		ret->cause =
+			arena_printf(s->a,
+				     "%s, which swarm does not manage, on %s "
+				     "can write to it at the same time as "
+				     "service %s, even during a backup",
+				     p->writer, o->hostname, user->spec.name);
 		ret->remedy = arena_printf(
 			s->a,
-			"stop that container; if both are to write: swarm "
-			"service update --shared-writes %s",
+			"stop that container; or, to allow both to write: "
+			"swarm service update --shared-writes %s",
 			user->spec.name);
 		return true;
 	}

@@ -17,12 +17,12 @@ find_name_ambiguous(const struct search *s, const void *object,
 
 		if (o.stacks < 2)
 			continue;
-		ret->cause = arena_printf(
-			s->a,
-			"it calls \"%s\", which leads to several stacks: %s",
-			names.v[i], o.names);
-		ret->remedy = "write one of these whole names in its variables "
-			      "or its command, and deploy it";
+		ret->cause = arena_printf(s->a,
+					  "it refers to \"%s\", which resolves "
+					  "to services in several stacks: %s",
+					  names.v[i], o.names);
+		ret->remedy = "use one of these full names in its environment "
+			      "or command, and deploy again";
 		return true;
 	}
 	return false;

@@ -175,7 +175,7 @@ add(const struct search *s, const struct finder *f, const struct object *o,
 			  : str_or(object_name(o, s->a), o->id);
 	if (p->is_event)
 		p->remedy = arena_printf(s->a,
-					 "%s; or only acknowledge it: swarm "
+					 "%s; or just acknowledge it: swarm "
 					 "problems --acknowledge %s",
 					 p->remedy, p->name);
 	if (!p->is_event ||
@@ -281,11 +281,11 @@ problems_for(const struct control *c)
 	all = problems_find(&env, c->a);
 	for (size_t i = 0; !has_all_stacks && i < all.count; i++) {
 		if (may_name_others(&all.v[i]))
-			all.v[i].cause = "it concerns all stacks, so only an "
-					 "admin sees the details";
+			all.v[i].cause = "it affects all stacks, so only an "
+					 "admin can see the details";
 		if (may_name_others(&all.v[i]) ||
 		    str_eq(all.v[i].kind, PROBLEM_HOST_DOWN))
-			all.v[i].remedy = "tell an admin";
+			all.v[i].remedy = "notify an admin";
 	}
 	return all;
 }
@@ -382,9 +382,9 @@ control_problem_acknowledge(struct control *c)
 	if (count > 0)
 		control_propose(c, 200, "");
 	else
-		control_error(
-			c->ret, 404,
-			"%.200s has no loss to acknowledge: other problems end "
-			"by their remedies, see \"swarm problems\"",
-			name);
+		control_error(c->ret, 404,
+			      "%.200s has no data loss to acknowledge; other "
+			      "problems disappear once they are fixed: see "
+			      "\"swarm problems\"",
+			      name);
 }

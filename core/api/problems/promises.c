@@ -30,12 +30,12 @@ LOCAL_TYPE(promise_row, "Promise",
 #undef THIS
 
 static const struct promise of_volumes[] = {
-	{ "standby", OBJECT_VOLUME, "a standby can take over",
-	  "a sync of a copy with the same lineage", standby_proved,
+	{ "standby", OBJECT_VOLUME, "a standby is ready for failover",
+	  "a successful sync of a copy with the same history", standby_proved,
 	  { "standby-missing", "standby-too-old", "standby-lacks-image",
 	    "no-failover", "data-diverged", "data-wrong-copy" } },
 	{ "standby-blocks", OBJECT_VOLUME, "the standby has the same data",
-	  "a comparison of all blocks, in turn", standby_blocks_proved,
+	  "a rolling comparison of all blocks", standby_blocks_proved,
 	  { "standby-missing", "standby-unchecked", "data-damaged" } },
 	{ 0 },
 };

@@ -306,8 +306,8 @@ static const char *
 reason_of(const struct task *t)
 {
 	if (t->status.state == TASK_COMPLETE)
-		return "its command completed, but that of a service has to go "
-		       "on";
+		return "its command exited with 0, but a service should keep "
+		       "running";
 	if (str_empty(t->status.err) && str_eq(t->status.health, "starting"))
 		return "its health check has not passed yet";
 	return task_reason(str_or(t->status.err, str_or(t->status.message,
@@ -322,7 +322,8 @@ cause_of(const struct search *s, const struct finding *v)
 
 	if (v->lack == LACK_GIVEN_UP && is_to_be_replaced(t))
 		return arena_printf(
-			s->a, "%s has ended, and has no successor yet: %s",
+			s->a,
+			"%s has exited, and has not been replaced yet: %s",
 			problem_task_name(s, t), reason_of(t));
 	if (v->lack == LACK_GIVEN_UP && v->failures == 0)
 		return arena_printf(
@@ -357,15 +358,13 @@ remedy_of(const struct search *s, const struct service *service,
 	if (t->status.state <= TASK_PENDING && v->lack <= LACK_WAITS)
 		return arena_printf(
 			s->a,
-			"provide what the task waits for, or change "
-			"the service: swarm service update OPTIONS "
-			"%s",
+			"provide what the task is waiting for, or change the "
+			"service: swarm service update OPTIONS %s",
 			name);
-	return arena_printf(
-		s->a,
-		"see \"swarm service %s %s\" and correct the cause; "
-		"then: swarm service update --force %s",
-		has_logs ? "logs" : "ps --no-trunc", name, name);
+	return arena_printf(s->a,
+			    "check \"swarm service %s %s\" and fix the cause; "
+			    "then run: swarm service update --force %s",
+			    has_logs ? "logs" : "ps --no-trunc", name, name);
 }
 
 static bool
@@ -424,13 +423,13 @@ find_update_held(const struct search *s, const struct service *service,
 	if (service->update_status->state == UPDATE_ROLLBACK_STARTED) {
 		ret->cause = arena_printf(s->a, "it cannot be rolled back: %s",
 					  update_wait(service));
-		ret->remedy = "correct that, and the rollback continues";
+		ret->remedy = "fix the cause, and the rollback will continue";
 		return true;
 	}
-	ret->cause = arena_printf(s->a, "the old version still runs: %s",
+	ret->cause = arena_printf(s->a, "the old version is still running: %s",
 				  update_wait(service));
 	ret->remedy = arena_printf(
-		s->a, "correct that, or go back: swarm service rollback %s",
+		s->a, "fix the cause, or roll back: swarm service rollback %s",
 		service->spec.name);
 	return true;
 }
@@ -448,10 +447,11 @@ find_update_stuck(const struct search *s, const void *object,
 	if (v.task == NULL)
 		return find_update_held(s, service, ret);
 	ret->since = v.since;
-	ret->cause = arena_printf(
-		s->a,
-		"the old version still runs, because the new %s is pending: %s",
-		problem_task_name(s, v.task), reason_of(v.task));
+	ret->cause =
+		arena_printf(s->a,
+			     "the old version is still running, because the "
+			     "new %s is pending: %s",
+			     problem_task_name(s, v.task), reason_of(v.task));
 	ret->remedy = remedy_of(s, service, &v);
 	return true;
 }

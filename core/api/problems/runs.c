@@ -25,8 +25,8 @@ find_run_failed(const struct search *s, const struct service *service,
 				  (unsigned long long)run->number,
 				  str_or(run->why, ""));
 	ret->remedy = arena_printf(s->a,
-				   "see \"swarm service logs %s\" and correct "
-				   "the cause; then: swarm service run %s",
+				   "check \"swarm service logs %s\" and fix "
+				   "the cause; then run: swarm service run %s",
 				   name, name);
 	return true;
 }
@@ -38,8 +38,8 @@ find_unconverted(const struct search *s, const struct service *service,
 	if (!cronjob_is_awaited(&service->spec) ||
 	    cronjob_is_there(s->env->state))
 		return false;
-	ret->cause = "it has the labels of swarm-cronjob, which does not run "
-		     "in this cluster";
+	ret->cause = "it has swarm-cronjob labels, but swarm-cronjob is not "
+		     "running in this cluster";
 	ret->remedy = "deploy it again with \"replicas: 0\", which makes it a "
 		      "job with that schedule";
 	return true;
@@ -114,13 +114,14 @@ find_job_missed(const struct search *s, const void *object, struct problem *ret)
 	run = held_up(s, service->job->runs, &is);
 	if (run != NULL) {
 		ret->since = run->due_s * NS_PER_S;
-		ret->cause = "its runs are skipped, because an earlier one "
-			     "has not ended";
-		ret->remedy = arena_printf(
-			s->a,
-			"see \"swarm service ps %s\"; to end such runs: swarm "
-			"service update --schedule-timeout DURATION %s",
-			name, name);
+		ret->cause = "its runs are being skipped, because an earlier "
+			     "run has not finished";
+		ret->remedy =
+			arena_printf(s->a,
+				     "see \"swarm service ps %s\"; to stop "
+				     "runs that take too long: swarm service "
+				     "update --schedule-timeout DURATION %s",
+				     name, name);
 		return true;
 	}
 	run = history_outcome(service->job->runs);
@@ -129,7 +130,7 @@ find_job_missed(const struct search *s, const void *object, struct problem *ret)
 		return false;
 	ret->since = run->due_s * NS_PER_S;
 	ret->cause = "it did not start in time, because the cluster had no "
-		     "leader, or its clock was set";
+		     "leader, or the clock was changed";
 	ret->remedy = arena_printf(s->a, "swarm service run %s", name);
 	return true;
 }

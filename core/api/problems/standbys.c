@@ -15,7 +15,7 @@
 #include "core/model/disk_space.h"
 
 #define UNCHECKED_NS (2 * STANDBY_CHECK_NS)
-static const char no_state[] = "has no complete state yet";
+static const char no_state[] = "has not completed its first sync";
 #define MOVES_NAMED 3
 #define FAILED_OVER_NS (24 * 3600 * NS_PER_S)
 
@@ -42,8 +42,8 @@ problem_standby_advice(const struct search *s, const struct volume_object *o)
 		return NULL;
 	advice = arena_printf(
 		s->a,
-		"to go on with the standby on %s, which lacks "
-		"the last %s%s: swarm volume promote %s",
+		"to fail over to the standby on %s, losing the last %s of "
+		"writes%s: swarm volume promote %s",
 		node_name(l.n), seconds(s, takeover_loss_ns(s->homes, &g, &l)),
 		series_newer_text(s->homes, o, l.as_of, o->epoch, s->a),
 		o->name);
@@ -51,8 +51,8 @@ problem_standby_advice(const struct search *s, const struct volume_object *o)
 		return advice;
 	if (takeover_choose(s->homes, &g, TAKEOVER_BY_LABEL, NULL, &why).n !=
 	    NULL)
-		why = "the standby takes over by itself when the lease has run "
-		      "out";
+		why = "the service fails over automatically when the lease "
+		      "expires";
 	return arena_printf(s->a, "%s; %s", why, advice);
 }
 
@@ -122,7 +122,7 @@ fault_of(const struct search *s, const struct standby_group *g,
 	const char *fault = no_state;
 
 	if (l->n->status.state == NODE_DOWN)
-		return "is down with its host";
+		return "is unavailable, because that host is down";
 	if (homes_is_lost(s->homes, l->n))
 		return "is on a disk that has failed";
 	if (homes_awaits_report(s->homes, l->n->head.id) || is_excused(g, l) ||
@@ -206,7 +206,7 @@ find_standby_missing(const struct search *s, const void *object,
 			cargo_obstacle(s->homes,
 				       &(struct cargo){ g.cargo.from,
 							.volumes = g.volumes }),
-			"the next one is about to be made");
+			"the next one is being created");
 	ret->node_id = missed_node(s, &g);
 	ret->cause = arena_printf(s->a, "it has %llu of %llu standbys: %s",
 				  (unsigned long long)c.count,
@@ -215,8 +215,7 @@ find_standby_missing(const struct search *s, const void *object,
 		state_count(s->homes->state, OBJECT_NODE) <= g.wants.standbys
 			? "add a node on which its services can run, or lower "
 			  "the label " LABEL_STANDBY
-			: "remove that cause, or lower the "
-			  "label " LABEL_STANDBY;
+			: "fix the cause, or lower the label " LABEL_STANDBY;
 	return true;
 }
 
@@ -246,12 +245,12 @@ find_standby_old(const struct search *s, const void *object,
 	ret->is_routine = c.fault == no_state && has_just_moved(s, object);
 	ret->cause = arena_printf(s->a, "its standby on %s %s",
 				  node_name(c.faulty), c.fault);
-	ret->remedy = arena_printf(
-		s->a,
-		"if no cause is named, see the disks of both hosts "
-		"and the network between them; "
-		"for a standby elsewhere: swarm node drain %s",
-		node_name(c.faulty));
+	ret->remedy =
+		arena_printf(s->a,
+			     "if no cause is given, check the disks of both "
+			     "hosts and the network between them; to move the "
+			     "standby to another host: swarm node drain %s",
+			     node_name(c.faulty));
 	return true;
 }
 
@@ -290,12 +289,13 @@ find_standby_lacks_image(const struct search *s, const void *object,
 		if (error == NULL)
 			continue;
 		ret->node_id = n->head.id;
-		ret->cause = arena_printf(s->a,
-					  "its service could not start on the "
-					  "standby, since %s %.600s",
-					  node_name(n), error);
-		ret->remedy = "remove that cause; the host tries again within "
-			      "5 minutes";
+		ret->cause =
+			arena_printf(s->a,
+				     "its service would not be able to start "
+				     "on the standby, because %s %.600s",
+				     node_name(n), error);
+		ret->remedy =
+			"fix the cause; the host retries within 5 minutes";
 		return true;
 	}
 	return false;
@@ -333,8 +333,8 @@ find_often_frozen(const struct search *s, const void *object,
 		duration_format(g.wants.every_ns, every);
 		ret->cause = arena_printf(
 			s->a,
-			"its tasks are frozen for more than %d%% of the time: "
-			"for %s every %s, to sync the standby on %s",
+			"its tasks are paused more than %d%% of the time (for "
+			"%s every %s) to sync the standby on %s",
 			FROZEN_PERCENT, pause, every, node_name(n));
 		ret->remedy = arena_printf(
 			s->a,
@@ -363,14 +363,14 @@ find_standby_unchecked(const struct search *s, const void *object,
 		    s->env->now.wall_ns - l.status.checked_at - UNCHECKED_NS <=
 			    g.wants.every_ns)
 			continue;
-		ret->cause = arena_printf(s->a,
-					  "the blocks of its standby on %s "
-					  "were not compared for two weeks",
-					  node_name(l.n));
+		ret->cause = arena_printf(
+			s->a,
+			"its standby on %s has not been verified for two weeks",
+			node_name(l.n));
 		ret->remedy = arena_printf(
 			s->a,
-			"see its other problems, and the clock of %s; for a "
-			"standby elsewhere: swarm node drain %s",
+			"check its other problems, and the clock of %s; to "
+			"move the standby to another host: swarm node drain %s",
 			node_name(l.n), node_name(l.n));
 		return true;
 	}
@@ -390,13 +390,13 @@ find_data_damaged(const struct search *s, const void *object,
 	ret->cause = arena_printf(s->a, "%s %.400s", o->hostname, damage);
 	ret->remedy = arena_printf(
 		s->a,
-		"replace that file, or go on with the standby's before a task "
-		"writes to it: swarm volume move %s %s",
+		"replace that file, or switch to the standby's copy before a "
+		"task writes to it: swarm volume move %s %s",
 		o->name, node_name(n));
 	return true;
 }
 
-static const char not_armed[] = "no standby is ready to take over yet";
+static const char not_armed[] = "no standby is ready for failover yet";
 
 /* Returns NULL if one of them could take over. */
 static const char *
@@ -408,7 +408,7 @@ why_unarmed(const struct search *s, const struct standby_group *g)
 	    protection_least_loss_ns(g->wants) > g->wants.max_loss_ns)
 		return arena_printf(
 			s->a,
-			"a takeover may lose %s, which is more "
+			"a failover could lose %s of writes, which is more "
 			"than " LABEL_MAX_LOSS,
 			seconds(s, protection_least_loss_ns(g->wants) +
 					   NS_PER_S - 1));
@@ -425,8 +425,8 @@ why_unarmed(const struct search *s, const struct standby_group *g)
 				   node_name(l.n), why);
 	}
 	if (!g->wants.fails_over)
-		return "another volume of its tasks has a standby without that "
-		       "label";
+		return "another volume of the same tasks has a standby without "
+		       "that label";
 	return str_or(standbys_no_failover(s->homes, g), why);
 }
 
@@ -448,15 +448,15 @@ find_no_failover(const struct search *s, const void *object,
 	why = why_unarmed(s, &g);
 	ret->cause = arena_printf(
 		s->a,
-		"in spite of %s, its tasks would wait if %s were lost: %s",
+		"despite %s, its tasks would not fail over if %s failed: %s",
 		kvs_get(&o->labels, LABEL_ON_LOSS) != NULL ? LABEL_ON_LOSS
 							   : PROTECT_KEY,
 		o->hostname, str_or(why, ""));
 	ret->remedy = why == not_armed
-			      ? "if that lasts, let the two hosts reach each "
-				"other by UDP on the port of gossip, and "
-				"replace tasks of an earlier release"
-			      : "remove that cause, or the label";
+			      ? "if this persists, allow UDP on the gossip "
+				"port between the two hosts, and replace tasks "
+				"that an older version of swarm started"
+			      : "fix the cause, or remove the label";
 	return why != NULL;
 }
 
@@ -492,17 +492,16 @@ find_failed_over(const struct search *s, const void *object,
 		loss.lost_ns = lost_in(s, o, loser);
 		ret->remedy = arena_printf(
 			s->a,
-			"take what you need from the former copy, in "
-			"volumes/~former.* of that host's data folder, and "
-			"then "
-			"delete it: swarm volume rm --former %s --on %s "
-			"--epoch %llu",
+			"recover what you need from the previous primary copy, "
+			"in volumes/~former.* under that host's data "
+			"directory, then delete it: swarm volume rm --former "
+			"%s --on %s --epoch %llu",
 			o->name, loss.from, (unsigned long long)loser->epoch);
 	} else if (o->loss != NULL &&
 		   o->loss->at + FAILED_OVER_NS > s->env->now.wall_ns) {
 		loss = *o->loss;
-		ret->remedy = "no node has these writes, so enter them again; "
-			      "this is listed for a day";
+		ret->remedy = "these writes cannot be recovered; this problem "
+			      "stays listed for a day";
 	} else {
 		return false;
 	}
@@ -510,8 +509,8 @@ find_failed_over(const struct search *s, const void *object,
 	ret->is_event = true;
 	ret->cause = arena_printf(
 		s->a,
-		"its tasks went on with a standby, without the "
-		"last %s of what they wrote on %s%s",
+		"it failed over to a standby; up to %s of writes made on %s "
+		"were lost%s",
 		seconds(s, loss.lost_ns), str_or(loss.from, ""),
 		loser != NULL && o->loss != NULL
 			? series_newer_text(s->homes, o, o->loss->as_of,

@@ -39,15 +39,15 @@ find_in_task(const struct search *s, const struct service *service,
 		if (why == NULL)
 			continue;
 		ret->since = t->running_at;
-		ret->cause =
-			arena_printf(s->a, "%s; they are lost when %s ends",
-				     why, problem_task_name(s, t));
+		ret->cause = arena_printf(s->a,
+					  "%s; they will be lost when %s stops",
+					  why, problem_task_name(s, t));
 		ret->remedy = arena_printf(
 			s->a,
-			"save them with \"swarm cp %s:%s DIRECTORY\", fill a "
-			"volume with \"swarm volume import\", and mount it at "
-			"that path; if they may be lost: swarm service update "
-			"--label-add %s=all %s",
+			"save them with \"swarm cp %s:%s DIRECTORY\", load "
+			"them into a volume with \"swarm volume import\", and "
+			"mount it at that path; if you do not need them: swarm "
+			"service update --label-add %s=all %s",
 			task_name(t, s->a), path, LABEL_EPHEMERAL,
 			service->spec.name);
 		return true;
@@ -87,11 +87,11 @@ find_files_not_updated(const struct search *s, const void *object,
 		ret->since = t->running_at;
 		ret->cause = arena_printf(
 			s->a,
-			"%s runs with other project files than were deployed, "
+			"%s is not running with the deployed project files, "
 			"because a service has changed %s",
 			problem_task_name(s, t), t->status.conflict);
-		ret->remedy = "deploy again from the project's folder, which "
-			      "names the conflict and its choices";
+		ret->remedy = "deploy again from the project directory; the "
+			      "command shows the conflict and your options";
 		return true;
 	}
 	return false;
@@ -118,13 +118,13 @@ find_data_deleted(const struct search *s, const void *object,
 	host = problem_host_name(s, c->node_id);
 	ret->since = c->left_at;
 	ret->cause = arena_printf(s->a,
-				  "it was deleted, and service %s began with a "
-				  "new one; %s keeps the old data for a day",
+				  "it was deleted, and service %s started with "
+				  "a new one; %s keeps the old data for a day",
 				  user->spec.name, host);
 	ret->remedy = arena_printf(
 		s->a,
-		"to return to that data: swarm volume undelete %s --on %s; to "
-		"go on without it: swarm volume rm --deleted %s --on %s",
+		"to restore that data: swarm volume undelete %s --on %s; to "
+		"discard it: swarm volume rm --deleted %s --on %s",
 		o->name, host, o->name, host);
 	return true;
 }

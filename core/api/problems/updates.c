@@ -38,14 +38,14 @@ find_update_paused(const struct search *s, const void *object,
 			      back ? "the rollback is paused"
 				   : "the update is paused");
 	ret->remedy = arena_printf(s->a,
-				   "correct the service and deploy it again, "
-				   "or try again: swarm service update %s",
+				   "fix the service and deploy it again, or "
+				   "retry: swarm service update %s",
 				   name);
 	if (!back && revision_has_earlier(service))
 		ret->remedy =
 			arena_printf(s->a,
-				     "correct the service and deploy it again, "
-				     "or go back: swarm service rollback %s",
+				     "fix the service and deploy it again, or "
+				     "roll back: swarm service rollback %s",
 				     name);
 	return true;
 }
@@ -60,10 +60,10 @@ find_update_rolled_back(const struct search *s, const void *object,
 		return false;
 	ret->since = service->update_status->completed_at;
 	ret->cause = cause_of(s, service, "the update was rolled back");
-	ret->remedy = arena_printf(s->a,
-				   "correct the service and deploy it again, "
-				   "or keep it as it runs: swarm service "
-				   "update %s",
-				   service->spec.name);
+	ret->remedy =
+		arena_printf(s->a,
+			     "fix the service and deploy it again, or keep the "
+			     "running version: swarm service update %s",
+			     service->spec.name);
 	return true;
 }

@@ -61,8 +61,8 @@ static int
 admit_all_stacks(const struct admission *w, struct err *e)
 {
 	return DENY(e, 403,
-		    "the answer tells of all stacks, and %s has only some: ask "
-		    "an admin",
+		    "the response would include all stacks, but %s has access "
+		    "to only some: ask an admin",
 		    w->r->login);
 }
 
@@ -116,12 +116,12 @@ admit_deployment(const struct admission *w, struct err *e)
 		     p->stack)))
 		return DENY(
 			e, 403,
-			"%s may make previews only of a stack that an admin "
-			"has named by \"swarm user add --preview STACK\", "
-			"and must call them STACK" USER_PREVIEW_INFIX "NAME",
+			"%s can only create previews of stacks that an admin "
+			"has allowed with \"swarm user add --preview STACK\", "
+			"and must name them STACK" USER_PREVIEW_INFIX "NAME",
 			w->r->login);
 	if (request_query_bool(w->r, "from-docker"))
-		return DENY(e, 403, "--from-docker is for admins");
+		return DENY(e, 403, "--from-docker requires the admin role");
 	return admit_stack(w, e);
 }
 
@@ -146,8 +146,8 @@ admit_preview(const struct admission *w, struct err *e)
 	if (holder_preview(&w->h, w->r->target) != NULL)
 		return 0;
 	return DENY(e, 403,
-		    "%s is a deployer, and may remove only its previews: have "
-		    "an admin remove the stack",
+		    "%s is a deployer, and may remove only its previews: ask "
+		    "an admin to remove the stack",
 		    w->r->login);
 }
 
@@ -204,8 +204,8 @@ admit_new_one_off(const struct admission *w, struct err *e)
 	return request_query_bool(w->r, "one-off")
 		       ? 0
 		       : DENY(e, 403,
-			      "%s is a deployer, and \"run\" is for admins: "
-			      "use \"swarm stack run\"",
+			      "%s is a deployer, and \"run\" requires the "
+			      "admin role: use \"swarm stack run\"",
 			      w->r->login);
 }
 
@@ -262,7 +262,8 @@ admit_folder(const struct admission *w, struct err *e)
 	if (!str_empty(q.path) && path_volume_kind(q.path) != 0 &&
 	    is_own_unused_volume(w, q.path))
 		return 0;
-	return DENY(e, 403, "no service that %s may change has that folder",
+	return DENY(e, 403,
+		    "no service that %s may change mounts that directory",
 		    w->r->login);
 }
 
@@ -293,7 +294,9 @@ admit_entered(const struct admission *w, struct err *e)
 	    model_json_read(&exec_config_type, str_or(w->r->body, ""),
 			    w->r->body_len, w->h.a, &x, e) < 0)
 		return 400;
-	return x.privileged ? DENY(e, 403, "--privileged is for admins") : 0;
+	return x.privileged
+		       ? DENY(e, 403, "--privileged requires the admin role")
+		       : 0;
 }
 
 /* Nodes take the target as a name. */
@@ -361,12 +364,11 @@ refuse_role(const struct request *r, struct err *e)
 	const char *action = op_action(r->op);
 
 	if (r->role == USER_READER)
-		return DENY(
-			e, 403,
-			"this socket only reads states, because of the label "
-			"swarm.socket=read: it does not answer \"%s\"",
-			action);
-	return DENY(e, 403, "%s is a %s, and \"%s\" is for %s", r->login,
+		return DENY(e, 403,
+			    "this socket is read-only, because of the label "
+			    "swarm.socket=read: \"%s\" is not allowed",
+			    action);
+	return DENY(e, 403, "%s is a %s, and \"%s\" is only for %s", r->login,
 		    enum_name(&user_role_names, r->role), action,
 		    op_least_role(r->op) == USER_ADMIN
 			    ? "admins"

@@ -23,8 +23,8 @@ refuse(const struct review *w, const char *verb, struct err *e)
 	const struct object *o = w->to ?: w->from;
 
 	return err_set(e, -EACCES,
-		       "%s is a deployer, and may not %s the %s %s: have an "
-		       "admin do that",
+		       "%s is a deployer, and may not %s the %s %s: ask an "
+		       "admin to do that",
 		       w->h.user->name, verb, object_type_name(o->type),
 		       object_traits(o->type)->name != NULL
 			       ? object_name(o, w->h.a)
@@ -43,8 +43,9 @@ check_stack(const struct review *w, const struct kvs *from,
 	    (to != NULL && !str_eq(kvs_get(to, STACK_LABEL), stack)))
 		return err_set(
 			e, -EACCES,
-			"the change would reach beyond the stacks of "
-			"%s, to the %s %s: have an admin make it",
+			"the change would affect something outside of the "
+			"stacks of %s, namely the %s %s: ask an admin to make "
+			"it",
 			w->h.user->name,
 			object_type_name(
 				((const struct object *)(w->to ?: w->from))
@@ -112,7 +113,7 @@ check_fields(const struct review *w, const char *stack, struct err *e)
 							&to->spec, e);
 	return err_set(e, -EACCES,
 		       "%s is a deployer, and may not change %s of the service "
-		       "%s: have an admin deploy that",
+		       "%s: ask an admin to deploy that",
 		       w->h.user->name, fields, to->spec.name);
 }
 
@@ -195,7 +196,7 @@ check_owner(const struct review *w, struct err *e)
 		return -EACCES;
 	if (from != NULL && to != NULL &&
 	    !model_equal(&secret_spec_type, &from->spec, &to->spec))
-		return refuse(w, "change more than the data of", e);
+		return refuse(w, "change anything but the data of", e);
 	return contents_check_readers(&w->h, o, e);
 }
 
@@ -238,7 +239,7 @@ check_maintenances(const struct review *w, const struct route_maintenances *x,
 			return err_set(
 				e, -EACCES,
 				"%s has a route or a page outside of the "
-				"stacks of %s: have an admin do that",
+				"stacks of %s: ask an admin to do that",
 				x->v[i].name, w->h.user->name);
 	}
 	return 0;
@@ -278,7 +279,7 @@ check_point(const struct review *w, struct err *e)
 			 arena_printf(w->h.a, "%s@", w->h.user->name))))
 		return err_set(e, -EACCES,
 			       "%s is a deployer, and may remove only the "
-			       "restore points that it has made by \"swarm "
+			       "restore points that they created with \"swarm "
 			       "stack point create\": ask an admin",
 			       w->h.user->name);
 	return check_own(w, e);

@@ -57,7 +57,7 @@ contents_check_readers(const struct holder *h, const struct content_owner *o,
 		return 0;
 	return err_set(e, -EACCES,
 		       "the %s %s is also used outside of the stacks of %s, by "
-		       "%s: have an admin change it",
+		       "%s: ask an admin to change it",
 		       object_type_name(o->head.type), o->spec.name,
 		       h->user->name, stranger);
 }
@@ -92,12 +92,13 @@ contents_check_uses(const struct holder *h, const struct service_spec *from,
 			    (from != NULL && control_secret_is_used(from, o)) ||
 			    may_use(h, o, kvs_get(&to->labels, STACK_LABEL)))
 				continue;
-			return err_set(
-				e, -EACCES,
-				"%s is a deployer, and may not give the %s %s "
-				"to the service %s: have an admin deploy that",
-				h->user->name, object_type_name(o->head.type),
-				o->spec.name, to->name);
+			return err_set(e, -EACCES,
+				       "%s is a deployer, and may not give the "
+				       "%s %s to the service %s: ask an admin "
+				       "to deploy that",
+				       h->user->name,
+				       object_type_name(o->head.type),
+				       o->spec.name, to->name);
 		}
 	}
 	return 0;

@@ -250,7 +250,7 @@ differences(const struct service_spec *from, const struct service_spec *to,
 			name_list_add(&names, a, name);
 		last = name;
 	}
-	return str_or(name_list_text(&names, a), "the kind of a secret's data");
+	return str_or(name_list_text(&names, a), "the type of a secret's data");
 }
 
 static bool

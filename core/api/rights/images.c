@@ -120,9 +120,9 @@ static int
 refuse(const struct holder *h, const char *why, struct err *e)
 {
 	return err_set(e, -EACCES,
-		       "the image is of a repository that the stacks of %s "
-		       "have not used, and may be private, because %s: have an "
-		       "admin deploy it once",
+		       "the image comes from a repository that the stacks of "
+		       "%s have not used before, and it may be private, "
+		       "because %s: ask an admin to deploy it once",
 		       h->user->name, why);
 }
 
@@ -288,11 +288,12 @@ check_files(const struct holder *h, const struct control_env *env,
 		if (digest == NULL ||
 		    !(has_loaded(h, digest) || was_deployed(h, digest) ||
 		      is_unknown(env, digest)))
-			return err_set(e, -EACCES,
-				       "the label " LABEL_FILES
-				       " names files that %s has not sent: "
-				       "deploy from the project's folder",
-				       h->user->name);
+			return err_set(
+				e, -EACCES,
+				"the label " LABEL_FILES
+				" refers to files that %s has not uploaded: "
+				"deploy from the project directory",
+				h->user->name);
 	}
 	return 0;
 }
@@ -319,8 +320,8 @@ image_check_change(const struct holder *h, const struct control_env *env,
 	     !is_misnamed(h, env->controllers, image, digest)))
 		return 0;
 	return err_set(e, -EACCES,
-		       "the digest is of an image that the stacks of %s have "
-		       "not used, and that may be private to another stack: "
-		       "have an admin deploy it once",
+		       "the digest refers to an image that the stacks of %s "
+		       "have not used, and that may be private to another "
+		       "stack: ask an admin to deploy it once",
 		       h->user->name);
 }

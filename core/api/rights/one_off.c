@@ -122,8 +122,8 @@ one_off_check(const struct holder *h, const struct control *c,
 
 	if (odd != NULL)
 		return err_set(e, -EACCES,
-			       "%s is not deployed, and differs by %s from the "
-			       "services that %s may change: have an admin "
+			       "%s is not deployed, and differs in %s from the "
+			       "services that %s may change: ask an admin to "
 			       "deploy it with its --profile",
 			       t->service_name, odd, h->user->name);
 	return contents_check_uses(h, NULL, &like.spec, e)

@@ -234,11 +234,11 @@ odd_route(const struct comparison *w)
 		for (uint32_t k = 0; k < twins.count; k++)
 			is_like |= names_like(w, &all.v[i], &twins.v[k]);
 		if (!is_free_host(w, all.v[i].host))
-			return arena_printf(w->h->a,
-					    "a route that is not a free name "
-					    "below %s",
-					    str_or(w->right->domain,
-						   "a domain of --preview"));
+			return arena_printf(
+				w->h->a,
+				"a route that is not an unused name under %s",
+				str_or(w->right->domain,
+				       "a domain allowed by --preview"));
 		if (!is_like || all.count > twins.count)
 			return "Routes";
 	}
@@ -280,8 +280,8 @@ static int
 lacks_twin(const char *kind, const char *name, struct err *e)
 {
 	return err_set(e, -EACCES,
-		       "the source of the preview has no %s like %s: have an "
-		       "admin add it there first",
+		       "the source of the preview has no %s like %s: ask an "
+		       "admin to add it there first",
 		       kind, name);
 }
 
@@ -308,9 +308,9 @@ preview_check_service(const struct holder *h, const struct tx *tx,
 	if (odd == NULL)
 		return 0;
 	return err_set(e, -EACCES,
-		       "service %s differs from %s, or reaches beyond the "
-		       "preview, by %s: leave that out, or have an admin make "
-		       "the preview",
+		       "service %s differs from %s, or has access outside of "
+		       "the preview, because of %s: remove that, or ask an "
+		       "admin to create the preview",
 		       spec->name, twin->spec.name, odd);
 }
 

@@ -67,9 +67,10 @@ reach_of_mount(const struct holder *h, const char *service,
 				       IS_AMONG(public_files, m->source)))
 		return NULL;
 	if (m->type != MOUNT_VOLUME)
-		return "a path of its host";
+		return "a bind mount of a host path";
 	if (d != NULL && d->options.count > 0)
-		return "a volume with options, which may be a path of its host";
+		return "a volume with driver options, which may refer to a "
+		       "host path";
 	return !str_empty(m->source) && is_shared(h, service, m->source)
 		       ? "a volume that another stack uses"
 		       : NULL;
@@ -106,7 +107,7 @@ reach_of_host(const struct task_spec *t, struct arena *a)
 		return "a device";
 	if (namespace_is_hosts(c->pid) || namespace_is_hosts(c->ipc) ||
 	    namespace_is_hosts(c->uts) || namespace_is_hosts(c->cgroupns))
-		return "a namespace of its host";
+		return "access to a host namespace";
 	return NULL;
 }
 
@@ -135,9 +136,9 @@ reach_of_networks(const struct holder *h, const struct task_spec *t)
 		if (is_strangers(h, owner))
 			return "the network of another stack's service";
 		if (owner != NULL && has_network_of_host(h, &owner->spec.task))
-			return "the network of its host";
+			return "access to the host network";
 	}
-	return has_network_of_host(h, t) ? "the network of its host" : NULL;
+	return has_network_of_host(h, t) ? "access to the host network" : NULL;
 }
 
 int
@@ -158,9 +159,9 @@ reach_check(const struct holder *h, const char *stack, const char *service,
 	if (reach == NULL)
 		return 0;
 	return err_set(e, -EACCES,
-		       "service %s has %s, so %s may not change, run or enter "
-		       "it: ask an admin, who can allow that by \"swarm user "
-		       "update --trust-add %s %s\"",
+		       "service %s has %s, so %s may not change, run or exec "
+		       "into it: ask an admin, who can allow that by \"swarm "
+		       "user update --trust-add %s %s\"",
 		       service, reach, h->user->name, trusted, h->user->name);
 }
 
@@ -196,11 +197,11 @@ rights_check_copy(const struct control *c, const char *source,
 		    is_data_of(&h, s->uses.v[i].service, s->name))
 			return 0;
 	check(s->uses.count > 0);
-	return err_set(
-		e, -EACCES,
-		"the data of %s at %s is also that of another stack or of its "
-		"host, so %s gets no copy: leave that mount out, or have an "
-		"admin allow it by \"swarm user update --trust-add %s %s\"",
-		s->uses.v[0].service, s->uses.v[0].target, owner.name,
-		s->uses.v[0].service, owner.name);
+	return err_set(e, -EACCES,
+		       "the data of %s at %s is shared with another stack or "
+		       "with its host, so %s cannot copy it: remove that "
+		       "mount, or ask an admin to allow it with \"swarm user "
+		       "update --trust-add %s %s\"",
+		       s->uses.v[0].service, s->uses.v[0].target, owner.name,
+		       s->uses.v[0].service, owner.name);
 }

@@ -149,8 +149,8 @@ check_share(struct measure w, uint64_t size, const char *what, struct err *e)
 		return 0;
 	return err_set(e, -EACCES,
 		       "%s would leave less than a quarter of %s free, which "
-		       "other stacks need for their updates: ask for less, or "
-		       "have an admin make the change",
+		       "other stacks need for their updates: request less, or "
+		       "ask an admin to make the change",
 		       w.h->user->name, what);
 }
 
@@ -192,7 +192,7 @@ check_reservations(const struct holder *h, const struct tx *tx, struct err *e)
 	return check_share((struct measure){ h, tx, take_memory, NULL }, memory,
 			   "the hosts' memory", e)
 		       ?: check_share((struct measure){ h, tx, take_cpu, NULL },
-				      cpu, "the hosts' processors", e);
+				      cpu, "the hosts' CPUs", e);
 }
 
 /* Each manager has all secrets and configs in its memory. */
@@ -222,9 +222,9 @@ check_contents(const struct holder *h, const struct tx *tx, struct err *e)
 	if (count <= CONTENTS_MAX && bytes <= CONTENT_BYTES_MAX)
 		return 0;
 	return err_set(e, -EACCES,
-		       "the stacks of a deployer have at most %d secrets and "
-		       "configs, of %d MB: remove unused ones by --prune, or "
-		       "have an admin make the change",
+		       "a deployer's stacks can have at most %d secrets and "
+		       "configs, totalling %d MB: remove unused ones with "
+		       "--prune, or ask an admin to make the change",
 		       CONTENTS_MAX, (int)(CONTENT_BYTES_MAX >> 20));
 }
 
@@ -236,8 +236,8 @@ reserves_check(const struct holder *h, const struct control *c, struct err *e)
 	if (sums_of((struct measure){ h, tx, take_task, NULL }).own > TASKS_MAX)
 		return err_set(
 			e, -EACCES,
-			"the stacks of a deployer have at most %d tasks: run "
-			"fewer replicas, or have an admin make the change",
+			"a deployer's stacks can have at most %d tasks: run "
+			"fewer replicas, or ask an admin to make the change",
 			TASKS_MAX);
 	if (check_networks(h, c, e) < 0 || check_reservations(h, tx, e) < 0)
 		return -EACCES;

@@ -273,14 +273,14 @@ static int
 refuse(const struct load_record *l, const struct service_spec *spec,
        struct err *e)
 {
-	return err_set(
-		e, -EACCES,
-		"%s does not get the image %s that %s has loaded, because that "
-		"user may not change it: an admin can name %.*s@%s, or run "
-		"\"swarm user update --trust-add %s %s\"",
-		spec->name, l->name, l->user,
-		(int)(strrchr(l->name, ':') - l->name), l->name, l->digest,
-		spec->name, l->user);
+	return err_set(e, -EACCES,
+		       "%s cannot use the image %s that %s uploaded, because "
+		       "that user is not allowed to change the service: an "
+		       "admin can specify %.*s@%s, or run \"swarm user update "
+		       "--trust-add %s %s\"",
+		       spec->name, l->name, l->user,
+		       (int)(strrchr(l->name, ':') - l->name), l->name,
+		       l->digest, spec->name, l->user);
 }
 
 const struct load_record *

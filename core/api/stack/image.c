@@ -69,14 +69,14 @@ warn_of_hidden(struct stack_work *w, const struct load_record *l,
 	if (from != NULL &&
 	    (was_pulled(m, &from->spec, l->name, w->c->a) ||
 	     was_pulled(m, from->previous_spec, l->name, w->c->a)))
-		strings_add(
-			&w->warnings, w->c->a,
-			arena_printf(w->c->a,
-				     "%s means the image that %s has loaded, "
-				     "and not that of its registry, until that "
-				     "user runs \"swarm image rm\" or an admin "
-				     "\"swarm image pull\"",
-				     l->name, str_or(l->user, "an admin")));
+		strings_add(&w->warnings, w->c->a,
+			    arena_printf(
+				    w->c->a,
+				    "%s now refers to the image that %s "
+				    "uploaded, not to the one in the registry, "
+				    "until that user runs \"swarm image rm\" "
+				    "or an admin runs \"swarm image pull\"",
+				    l->name, str_or(l->user, "an admin")));
 }
 
 static int

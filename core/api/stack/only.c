@@ -77,17 +77,17 @@ read_chosen(struct control *c, const struct stack *want, struct strings *ret)
 	    *request_query(c->r, "data-from") != '\0')
 		return control_refuse(c, 400,
 				      "--prune, --from-docker and --data-from "
-				      "are about the whole stack: leave out "
-				      "--only");
+				      "apply to the whole stack: omit --only");
 	for (uint32_t i = 0; i < names.count; i++) {
 		const struct stack_service *s =
 			stack_service_in(want, names.v[i]);
 
 		if (s == NULL) {
-			control_error(c->ret, 404,
-				      "the files have no service "
-				      "\"%.80s\", or no --profile selects it",
-				      names.v[i]);
+			control_error(
+				c->ret, 404,
+				"the compose files have no service \"%.80s\", "
+				"or its --profile is not enabled",
+				names.v[i]);
 			return false;
 		}
 		strings_add(ret, c->a, s->spec.name);
@@ -138,9 +138,9 @@ stack_check_others(struct stack_work *w, const struct tx *tx,
 				   s->spec.name);
 	}
 	if (names.len > 0)
-		stack_problem(w, changed->type, object_name(changed, w->c->a),
-			      409,
-			      "it has changed, which would also restart %s: "
-			      "name them, too, or deploy the whole stack",
-			      buf_cstr(&names));
+		stack_problem(
+			w, changed->type, object_name(changed, w->c->a), 409,
+			"it has changed, which would also restart %s: include "
+			"them in the command, or deploy the whole stack",
+			buf_cstr(&names));
 }

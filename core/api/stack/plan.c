@@ -48,7 +48,7 @@ agreed(struct control *c, const char *noun, const char *name, uint64_t h)
 		return plan;
 	control_error(c->ret, 409,
 		      "%s %s has changed since that dry run, so nothing was "
-		      "rolled back: look at a new one",
+		      "rolled back: run it again to see the new plan",
 		      noun, name);
 	return NULL;
 }

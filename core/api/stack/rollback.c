@@ -64,8 +64,8 @@ restore_owner(struct stack_work *w, enum object_type type,
 
 	if (state_get(w->branch, OBJECT_CONTENT, was->content) == NULL) {
 		stack_problem(w, type, was->spec.name, 409,
-			      "its former data is gone: deploy the earlier "
-			      "files instead");
+			      "its previous data no longer exists: deploy the "
+			      "earlier compose files instead");
 		return;
 	}
 	if (is != NULL && !str_eq(is->head.id, was->head.id))
@@ -159,10 +159,11 @@ has_image(struct stack_work *w, const struct revision *r)
 	if (m == NULL || (!is_loaded && !str_starts(image, "sha256:")) ||
 	    !image_gc_is_nowhere(m, is_loaded ? r->pin->digest : image))
 		return true;
-	stack_problem(w, OBJECT_SERVICE, r->spec.name, 409,
-		      "no node has its former image %.200s (%.19s) any more: "
-		      "load that again, or deploy the earlier files",
-		      image, is_loaded ? r->pin->digest : image);
+	stack_problem(
+		w, OBJECT_SERVICE, r->spec.name, 409,
+		"its previous image %.200s (%.19s) is no longer on any node: "
+		"load it again, or deploy the earlier compose files",
+		image, is_loaded ? r->pin->digest : image);
 	return false;
 }
 
@@ -199,8 +200,8 @@ warn_of_old_secrets(struct stack_work *w, const struct service_spec *spec)
 				&w->warnings, w->c->a,
 				arena_printf(w->c->a,
 					     "Service %s gets an earlier value "
-					     "of secret %s. If that has "
-					     "leaked: swarm secret update "
+					     "of secret %s. If that value has "
+					     "leaked, run: swarm secret update "
 					     "--forget %s FILE",
 					     spec->name, o->spec.name,
 					     o->spec.name));
@@ -322,12 +323,11 @@ control_stack_undo(struct control *c)
 		return;
 	}
 	if (u == NULL) {
-		control_error(
-			c->ret, 409,
-			"stack %s has no earlier version to return to: "
-			"deploy its earlier files, or use \"swarm service "
-			"rollback\"",
-			name);
+		control_error(c->ret, 409,
+			      "stack %s has no earlier version to roll back "
+			      "to: deploy its earlier compose files, or use "
+			      "\"swarm service rollback\"",
+			      name);
 		return;
 	}
 	stack_return(c, u, NULL);

@@ -42,9 +42,9 @@ doubles_no_writer(struct control *c, const struct service *s)
 		    !is_active(c->env->state, s))
 			continue;
 		control_error(c->ret, 409,
-			      "service %s writes to %s, and its own command "
-			      "would be a second writer: name a command, or "
-			      "stop the service first",
+			      "service %s writes to %s, and running its "
+			      "default command would start a second writer: "
+			      "specify a command, or stop the service first",
 			      s->spec.name, stay_word(all.v[i].text, c->a));
 		return false;
 	}
@@ -64,7 +64,7 @@ is_released(struct control *c, const struct service *s)
 		why = why ?: (*f)->holds_service(c->env->state, s, c->a);
 	if (why != NULL)
 		control_error(c->ret, 409,
-			      "service %s is %s; try again after that",
+			      "service %s is %s; try again when that is done",
 			      s->spec.name, why->text);
 	return why == NULL;
 }
@@ -118,7 +118,7 @@ warn_of_later_load(const struct control *c, const struct service *s,
 		strings_add(to, c->a,
 			    arena_printf(c->a,
 					 "This runs the deployed image of %s, "
-					 "and not the later load of %s.",
+					 "not the newer upload of %s.",
 					 s->spec.name, l->name));
 }
 
@@ -173,11 +173,12 @@ control_stack_run(struct control *c)
 	if (o.task == NULL && revision_returns_to_fallback(s))
 		strings_add(
 			&warnings, c->a,
-			arena_printf(c->a,
-				     "This runs the newest version of %s, "
-				     "which has not worked yet; "
-				     "its replicas may have an earlier one.",
-				     s->spec.name));
+			arena_printf(
+				c->a,
+				"This runs the newest version of %s, which has "
+				"not been deployed successfully yet; its "
+				"replicas may be running an earlier one.",
+				s->spec.name));
 	control_one_off_add(c, &spec,
 			    str_eq(spec_image(&spec), spec_image(&s->spec))
 				    ? revision_pinned(c->env->state, s).pin

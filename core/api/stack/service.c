@@ -331,7 +331,7 @@ has_good_id(struct stack_work *w, const struct stack_service *x)
 	if (!is_good)
 		stack_problem(w, OBJECT_SERVICE, x->spec.name, 400,
 			      "it needs an unused ID, and at most %d absolute "
-			      "paths of unnamed volumes",
+			      "paths of anonymous volumes",
 			      UNNAMED_MAX);
 	return is_good;
 }
@@ -391,8 +391,8 @@ advise_pruning(struct stack_work *w, struct control_reply *r)
 		    !stack_wants(w, &s->head) &&
 		    strstr(r->why, s->spec.name) != NULL)
 			control_error(r, r->status,
-				      "%s; the files no longer have %s, and "
-				      "%s removes it",
+				      "%s; the compose files no longer define "
+				      "%s, and %s removes it",
 				      r->why, s->spec.name,
 				      request_query_bool(w->c->r, "strict")
 					      ? "--remove-orphans"

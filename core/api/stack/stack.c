@@ -175,8 +175,8 @@ fits(struct stack_work *w, size_t answer_len)
 
 	if (tx->count >= TX_OPS_MAX) {
 		control_error(w->c->ret, 413,
-			      "stack %s needs %zu changes, and fewer than %d "
-			      "can be made at once: split the stack",
+			      "stack %s needs %zu changes, but one deployment "
+			      "must have fewer than %d: split the stack",
 			      w->name, tx->count, TX_OPS_MAX);
 		return false;
 	}
@@ -185,9 +185,8 @@ fits(struct stack_work *w, size_t answer_len)
 	if (len <= TX_BYTES_MAX)
 		return true;
 	control_error(w->c->ret, 413,
-		      "stack %s needs a change of %zu bytes, and %d can be "
-		      "made at once: split the stack, or move large configs to "
-		      "a volume",
+		      "stack %s needs a change of %zu bytes, but the limit is "
+		      "%d: split the stack, or move large configs to a volume",
 		      w->name, len, TX_BYTES_MAX);
 	return false;
 }
@@ -293,7 +292,8 @@ expect(struct stack_work *w, enum object_type type, const char *name,
 			      "it needs a name and the label %s=%s",
 			      STACK_LABEL, w->name);
 	else if (map_put(&w->wanted, wanted_key(w, type, name), w) != NULL)
-		stack_problem(w, type, name, 400, "the stack has it twice");
+		stack_problem(w, type, name, 400,
+			      "it is defined twice in the stack");
 }
 
 static void
@@ -342,7 +342,7 @@ stack_find(struct stack_work *w, enum object_type type, const char *name,
 	if (o == NULL || is_ours(w, labels_of(o)) || may_adopt(o))
 		return true;
 	stack_problem(w, type, name, 409,
-		      "a %s of this name exists already, and does not belong "
+		      "a %s of this name already exists, and does not belong "
 		      "to the stack",
 		      object_type_name(type));
 	return false;
@@ -416,11 +416,11 @@ warn_of_orphans(struct stack_work *w)
 		if (s->job == NULL && is_orphan(w, &s->head))
 			strings_add(
 				&w->warnings, w->c->a,
-				arena_printf(
-					w->c->a,
-					"%s stays, although this deployment "
-					"lacks it: --remove-orphans removes it",
-					s->spec.name));
+				arena_printf(w->c->a,
+					     "%s is no longer in the compose "
+					     "file, but was kept: use "
+					     "--remove-orphans to remove it",
+					     s->spec.name));
 }
 
 /* Returns the reason against the removal, or NULL. */
@@ -507,7 +507,8 @@ is_valid(struct control *c, const struct stack *s)
 	struct err e;
 
 	if (!str_eq(s->name, c->r->target))
-		err_set(&e, -EINVAL, "the body has the stack \"%.80s\"",
+		err_set(&e, -EINVAL,
+			"the request body is for the stack \"%.80s\"",
 			str_or(s->name, ""));
 	else if (validate_stack_name(s->name, &e) == 0 &&
 		 depends_check(s, &e) == 0)

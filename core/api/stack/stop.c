@@ -193,8 +193,8 @@ running_one_offs(struct control *c, const struct members *all)
 			if (str_eq(all->v[k]->spec.name, t->service_name))
 				*array_push(&ret, c->a) = arena_printf(
 					c->a,
-					"the one-off task %s goes on: \"swarm "
-					"stop %s\" ends it",
+					"the one-off task %s keeps running: to "
+					"stop it, run \"swarm stop %s\"",
 					t->name, t->name);
 	}
 	return ret;
@@ -286,7 +286,7 @@ may_restart(struct control *c, const struct service *s)
 	if (s->job != NULL && *request_query(c->r, "services") != '\0')
 		why = "it is a job: \"swarm service run\" runs it again";
 	else if (s->moving.count == 0 && update_is_active(s))
-		why = "an update is in progress: wait for its end";
+		why = "an update is in progress: wait for it to finish";
 	else if (s->moving.count == 0 && update_is_paused(s))
 		why = "its update is paused: deploy again, or roll back";
 	if (why != NULL)

@@ -231,9 +231,10 @@ stack_undo_note(struct stack_work *w)
 		note_new(&n, &tx->ops[i]);
 	if (n.changed && !put_notes(w, &n, old)) {
 		stack_undo_drop(w);
-		strings_add(&w->warnings, n.a,
-			    "this change is too large for \"swarm stack "
-			    "rollback\": keep the earlier files");
+		strings_add(
+			&w->warnings, n.a,
+			"this change is too large to be undone with \"swarm "
+			"stack rollback\": keep the earlier compose files");
 	}
 	map_fini(&n.known);
 }

@@ -22,17 +22,16 @@ lack(struct stack_work *w, const char *name)
 	    kvs_get(&s->services.v[0].spec.labels, STACK_MEANING_LABEL) != NULL)
 		stack_problem(w, OBJECT_VOLUME, name, 404,
 			      "it is declared as external, but no node has it: "
-			      "correct the name, or create it with \"swarm "
-			      "volume create %.255s\"",
+			      "fix the name, or create it with \"swarm volume "
+			      "create %.255s\"",
 			      name);
 	else
-		strings_add(
-			&w->warnings, w->c->a,
-			arena_printf(w->c->a,
-				     "volume %.255s is declared as external, "
-				     "but no node has it, so it begins "
-				     "empty: check its name",
-				     name));
+		strings_add(&w->warnings, w->c->a,
+			    arena_printf(w->c->a,
+					 "volume %.255s is declared as "
+					 "external, but no node has it, so it "
+					 "will start empty: check its name",
+					 name));
 }
 
 static void

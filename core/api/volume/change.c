@@ -248,7 +248,7 @@ move(struct asked *q)
 		return;
 	else if (str_eq(o->node_id, to->head.id))
 		q->text =
-			arena_printf(q->c->a, "%s is on %s already",
+			arena_printf(q->c->a, "%s is already on %s",
 				     stay_word(o->name, q->c->a), o->hostname);
 	else
 		begin_move(q, o, to);
@@ -291,7 +291,7 @@ leave_to(struct asked *q, const struct volume_object *o,
 
 	q->text = arena_printf(
 		q->c->a,
-		"service %s goes on without %s of %s; service %s keeps it",
+		"service %s continues without %s of %s; service %s keeps it",
 		claims_apart(&q->v, o, keeper)->spec.name,
 		stay_word(o->name, q->c->a), o->hostname, keeper->spec.name);
 	claims_drop_apart(&q->v, to, keeper);
@@ -322,11 +322,11 @@ abandon(struct asked *q)
 	if (o->kind == VOLUME_PLAIN && !homes_is_missing(&q->v, o))
 		rest = arena_printf(
 			q->c->a,
-			"; its data stays there, and \"swarm volume "
-			"promote %s --on %s\" returns to it",
+			"; its data stays there, and \"swarm volume promote %s "
+			"--on %s\" switches back to it",
 			o->name, o->hostname);
-	q->text = arena_printf(q->c->a, "services go on without %s of %s%s", it,
-			       o->hostname, rest);
+	q->text = arena_printf(q->c->a, "services continue without %s of %s%s",
+			       it, o->hostname, rest);
 	(void)volume_leave_home(homes_edit(&q->v, o), VOLUME_ABANDONED,
 				q->v.now.wall_ns);
 }
@@ -394,23 +394,21 @@ asked_is_one(struct asked *q, struct former f)
 {
 	if (f.count == 0)
 		asked_refuse(q, 404,
-			     "there is no such former copy of volume %s: see "
-			     "\"swarm "
-			     "volume ls --all\"",
+			     "there is no such previous primary copy of volume "
+			     "%s: see \"swarm volume ls --all\"",
 			     q->name);
 	else if (f.count > 1 && !str_empty(q->on) &&
 		 !str_empty(request_query(q->c->r, "epoch")))
 		asked_refuse(q, 409,
-			     "several volumes %s have left such a copy: in the "
-			     "place "
-			     "of the name, give%s",
+			     "several volumes named %s have such a copy: "
+			     "instead of the name, specify one of these IDs:%s",
 			     q->name, list_ids(q, f.copy));
 	else if (f.count > 1)
-		asked_refuse(
-			q, 409,
-			"volume %s has %u former copies: choose one with --on "
-			"and --epoch, as \"swarm volume ls --all\" shows them",
-			q->name, f.count);
+		asked_refuse(q, 409,
+			     "volume %s has %u previous primary copies: choose "
+			     "one with --on and --epoch, as listed by \"swarm "
+			     "volume ls --all\"",
+			     q->name, f.count);
 	return f.count == 1;
 }
 
@@ -431,9 +429,9 @@ discard(struct asked *q)
 		((struct volume_object *)homes_edit(&q->v, f.o))->loss = NULL;
 	n = homes_node(&q->v, c->node_id);
 	if (n != NULL && n->status.state != NODE_READY)
-		q->text = arena_printf(q->c->a,
-				       "node %s deletes it when it is back",
-				       node_name(n));
+		q->text = arena_printf(
+			q->c->a, "node %s will delete it when it comes back",
+			node_name(n));
 }
 
 void

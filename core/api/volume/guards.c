@@ -66,11 +66,11 @@ control_options_fit(struct control *c, const struct service_spec *from,
 		    !had_already(from, &it->mounts.v[i]))
 			o = with_other_options(&v, spec, &it->mounts.v[i]);
 	if (o != NULL)
-		control_error(
-			c->ret, 409,
-			"volume %s exists on %s with other options, which "
-			"cannot change: give the new one another name",
-			o->name, o->hostname);
+		control_error(c->ret, 409,
+			      "volume %s already exists on %s with different "
+			      "options, which cannot be changed: use another "
+			      "name for the new volume",
+			      o->name, o->hostname);
 	homes_view_end(&v, NULL);
 	return o == NULL;
 }
@@ -140,9 +140,9 @@ control_volumes_are_here(struct control *c, const struct task_spec *spec,
 	if (o != NULL)
 		control_error(
 			c->ret, 409,
-			"volume %s is on %s, so a container on this node "
-			"would get an empty one: use \"swarm run\", which "
-			"starts it there, or name another volume",
+			"volume %s is on %s, so a container on this node would "
+			"get an empty one: use \"swarm run\", which starts the "
+			"container there, or use another volume",
 			o->name, o->hostname);
 	homes_view_end(&v, NULL);
 	return o == NULL;

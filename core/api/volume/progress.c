@@ -144,7 +144,7 @@ add_unstarted(struct watch *w, const struct task *t)
 	if (old != NULL && old->spec_version >= t->spec_version &&
 	    restart_ended_by_itself(old) && !str_empty(old->status.err))
 		add(w, name, STEP_STUCK,
-		    arena_printf(a, "fails on %s: %s",
+		    arena_printf(a, "failing on %s: %s",
 				 control_host(&w->v, old->node_id),
 				 task_reason(old->status.err)));
 	else if (*err != '\0')
@@ -155,10 +155,10 @@ add_unstarted(struct watch *w, const struct task *t)
 			    : STEP_STUCK,
 		    err);
 	else if (str_empty(t->node_id))
-		add(w, name, STEP_BUSY, "waits for a node");
+		add(w, name, STEP_BUSY, "waiting for a node");
 	else
 		add(w, name, STEP_BUSY,
-		    arena_printf(a, "starts on %s",
+		    arena_printf(a, "starting on %s",
 				 control_host(&w->v, t->node_id)));
 	if (w->progress.steps.count > count)
 		w->progress.steps.v[count].awaits_service =
@@ -221,7 +221,7 @@ add_arrival(struct watch *w, const struct volume_object *o)
 	else if (o->state == VOLUME_ARRIVING)
 		add(w, name, x != NULL ? STEP_STUCK : STEP_BUSY,
 		    x != NULL ? x->err
-			      : arena_printf(&w->v.arena, "arrives on %s",
+			      : arena_printf(&w->v.arena, "arriving on %s",
 					     o->hostname));
 	for (uint32_t i = 0; i < o->claims.count; i++)
 		add_slot(w, claim_current(&w->v, o, &o->claims.v[i]),
@@ -277,22 +277,23 @@ add_judged(struct watch *w, const struct node_object *n,
 	w->holds_back |= n->keeps_volumes;
 	if (n->keeps_volumes && (x == NULL || x->kind != VERDICT_MOVES))
 		add(w, name, STEP_STAYS,
-		    arena_printf(a, "stays, and %s waits for it",
+		    arena_printf(a, "not moved; %s will wait for it",
 				 s->spec.name));
 	else if (n->status.state == NODE_DOWN)
 		add(w, name, claims_waiting(&w->v, o) ? STEP_STUCK : STEP_STAYS,
 		    "cannot move while its node is down");
 	else if (x == NULL || x->kind == VERDICT_MOVES)
-		add(w, name, STEP_BUSY, "waits for its turn");
+		add(w, name, STEP_BUSY, "waiting for its turn");
 	else if (x->kind == VERDICT_LEAVES)
 		add(w, name, STEP_STAYS,
-		    arena_printf(a, "stays, and %s goes on without it: %s",
+		    arena_printf(a, "not moved; %s continues without it: %s",
 				 s->spec.name, x->why));
 	else
 		add(w, name, STEP_STUCK,
 		    arena_printf(a, "cannot move, so %s %s: %s", s->spec.name,
-				 x->kind == VERDICT_STOPS ? "waits for the node"
-							  : "goes on here",
+				 x->kind == VERDICT_STOPS
+					 ? "waits for the node to return"
+					 : "keeps running here",
 				 x->why));
 }
 
@@ -313,7 +314,7 @@ add_volume(struct watch *w, const struct node_object *n,
 	else if (o->kind == VOLUME_PLAIN && !volume_is_anonymous(o->name) &&
 		 !n->keeps_volumes)
 		add(w, stay_word(o->name, &w->v.arena), STEP_STAYS,
-		    "stays: it holds no service");
+		    "not moved: no service uses it");
 	for (uint32_t i = 0; i < o->claims.count; i++)
 		if ((x == NULL || x->kind != VERDICT_LEAVES) &&
 		    claim_current(&w->v, o, &o->claims.v[i]) != NULL)
@@ -333,7 +334,7 @@ add_follower(struct watch *w, const struct node_object *n, const struct task *t,
 		     owner->relieved == n->spec_version + 1;
 
 	add(w, name, stays ? STEP_STAYS : STEP_BUSY,
-	    "leaves when the service does whose network it uses");
+	    "moves together with the service whose network it shares");
 }
 
 static void
@@ -345,7 +346,7 @@ add_replaced(struct watch *w, const struct service *s, const struct task *t,
 	if (s->job == NULL && next->status.state < TASK_RUNNING)
 		add_unstarted(w, next);
 	else
-		add(w, name, STEP_BUSY, "is replaced");
+		add(w, name, STEP_BUSY, "being replaced");
 }
 
 static void
@@ -358,9 +359,9 @@ add_task(struct watch *w, const struct node_object *n, const struct task *t)
 
 	if (t->standalone != NULL) {
 		add(w, task_name(t, &w->v.arena), STEP_STAYS,
-		    "stays: it belongs to no service");
+		    "not moved: it is a standalone container");
 	} else if (!str_empty(t->system)) {
-		add(w, t->name, STEP_BUSY, "runs to its end");
+		add(w, t->name, STEP_BUSY, "runs until it finishes");
 	} else if (s == NULL || t->slot == 0 || !task_is_wanted(t) ||
 		   (x != NULL && x->kind == VERDICT_STOPS)) {
 		add(w,
@@ -370,15 +371,15 @@ add_task(struct watch *w, const struct node_object *n, const struct task *t)
 		add_replaced(w, s, t, name);
 	} else if (x != NULL && x->kind == VERDICT_STAYS) {
 		add(w, name, STEP_STAYS,
-		    "goes on here, in one network with a service whose data "
-		    "cannot move");
+		    "keeps running here, because it shares a network with a "
+		    "service whose data cannot move");
 	} else if (!str_empty(t->owner_id)) {
 		add_follower(w, n, t, name);
 	} else if (t->relieved == n->spec_version + 1) {
 		add(w, name, STEP_STUCK,
-		    "goes on here, because its successor failed");
+		    "keeps running here, because its replacement failed");
 	} else {
-		add(w, name, STEP_BUSY, "waits for its turn");
+		add(w, name, STEP_BUSY, "waiting for its turn");
 	}
 }
 
@@ -394,19 +395,20 @@ add_address(struct watch *w, const struct node_object *n,
 		return;
 	if (c->status.finishes)
 		add(w, name, STEP_BUSY,
-		    arena_printf(&w->v.arena,
-				 "has moved; open connections get up to %d s",
-				 FLOATING_FINISH_S));
+		    arena_printf(
+			    &w->v.arena,
+			    "moved; open connections have up to %d s to finish",
+			    FLOATING_FINISH_S));
 	else if (!str_empty(f->failure))
 		add(w, name, STEP_STUCK, f->failure);
 	else if (floating_count_ready(f) == 0)
 		add(w, name, STEP_STAYS,
-		    "stays: no other node is ready for it");
+		    "not moved: no other node is ready for it");
 	else if (f->spec.hook == NULL && c->is_drained &&
 		 w->v.now.wall_ns - f->head.updated_at >
 			 FLOATING_MOVE_MS * NS_PER_MS)
 		add(w, name, STEP_STUCK,
-		    "stays: its node reaches no other candidate");
+		    "not moved: its node cannot reach any other candidate");
 	else
 		add(w, name, STEP_BUSY, "moves");
 }
@@ -460,7 +462,7 @@ watch_return(struct watch *w, const struct node_object *n)
 		    tasks.v[i]->status.state < TASK_RUNNING)
 			add_unstarted(w, tasks.v[i]);
 	if (n->brings_back)
-		add(w, node_name(n), STEP_BUSY, "gets its tasks back");
+		add(w, node_name(n), STEP_BUSY, "getting its tasks back");
 }
 
 const char *

@@ -83,7 +83,7 @@ promote_live(struct asked *q, const struct volume_object *o)
 	to->claimed_at = q->v.now.wall_ns;
 	to->news =
 		(struct volume_news){ VOLUME_PROMOTED, .at = to->claimed_at };
-	q->text = arena_printf(q->c->a, "services use %s of %s",
+	q->text = arena_printf(q->c->a, "services now use %s of %s",
 			       stay_word(o->name, q->c->a), o->hostname);
 }
 
@@ -96,9 +96,9 @@ why_not_revived(struct asked *q, struct former f, const struct node_object *n)
 	if (n->status.state != NODE_READY)
 		return "the node is down";
 	if (!homes_marks(&q->v, n->head.id))
-		return "the node has not listed its volumes yet";
+		return "the node has not reported its volumes yet";
 	if (there != NULL && there != f.o && there->claims.count == 0)
-		return "the node has another volume of that name: remove that "
+		return "the node has another volume with that name: remove it "
 		       "first";
 	return NULL;
 }
@@ -116,13 +116,13 @@ note_points(struct asked *q, struct former f)
 			asked_refuse(
 				q, 409,
 				"that copy of volume %s is being read for a "
-				"rollback or a copy: wait until that has ended",
+				"rollback or a copy: wait for that to finish",
 				q->name);
 		else
 			q->text = arena_printf(
 				q->c->a,
-				"%s; restore point %s of stack %s was that "
-				"copy, and can no longer be used",
+				"%s; restore point %s of stack %s depended on "
+				"that copy, and can no longer be used",
 				q->text, all.v[i].name, all.v[i].stack);
 	return q->c->ret->status == 0;
 }
@@ -147,15 +147,15 @@ promote_former(struct asked *q, struct former f)
 	duration_format((q->v.now.wall_ns - f.copy->left_at) / NS_PER_S *
 				NS_PER_S,
 			age);
-	q->text = arena_printf(q->c->a,
-			       "services use volume %s of %s, as it was %s ago",
-			       q->name, node_name(n), age);
+	q->text = arena_printf(
+		q->c->a, "services now use volume %s of %s, as it was %s ago",
+		q->name, node_name(n), age);
 	if (!note_points(q, f))
 		return;
 	if (volume_promote(to, n, f.copy->epoch, q->v.now.wall_ns))
 		q->text = arena_printf(q->c->a,
-				       "%s; what they wrote since stays on %s, "
-				       "as a former copy",
+				       "%s; anything written since then stays "
+				       "on %s, in the previous primary copy",
 				       q->text, to->news.from);
 	to->claimed_at = q->v.now.wall_ns;
 	to->news.as_of = f.copy->left_at;
@@ -216,7 +216,7 @@ take_over(struct asked *q, const struct volume_object *o,
 	if (l.n == NULL) {
 		asked_refuse(
 			q, 409,
-			"cannot promote volume %s: %s; to go on without its "
+			"cannot promote volume %s: %s; to continue without its "
 			"data: \"swarm volume abandon %s --on %s\"",
 			o->name, why, o->name, o->hostname);
 		for (uint32_t i = 0; i < o->standbys.count; i++)
@@ -227,8 +227,8 @@ take_over(struct asked *q, const struct volume_object *o,
 	duration_format(takeover_loss_ns(&q->v, g, &l), loss);
 	q->text = arena_printf(
 		q->c->a,
-		"the standby on %s lacks the last %s of volume "
-		"%s%s; what %s has stays there, as a former copy",
+		"the standby on %s is missing the last %s of writes to volume "
+		"%s%s; the data on %s is kept as the previous primary copy",
 		node_name(l.n), loss, o->name,
 		series_newer_text(&q->v, o, l.as_of, o->epoch, q->c->a),
 		o->hostname);
@@ -280,21 +280,20 @@ refuse_promotion(struct asked *q)
 			continue;
 		asked_refuse(
 			q, 409,
-			"volume %s is on %s, which is up: to go on elsewhere "
-			"without any loss, use \"swarm volume move %s NODE\"",
+			"volume %s is on %s, which is up: to move it without "
+			"data loss, use \"swarm volume move %s NODE\"",
 			q->name, q->all.v[i]->hostname, q->name);
 		return;
 	}
 	if (request_query_bool(q->c->r, "dry"))
-		asked_refuse(
-			q, 400,
-			"--dry-run is only for a standby, and this is none");
+		asked_refuse(q, 400,
+			     "--dry-run only works for a standby, and this "
+			     "copy is not one");
 	else if (str_empty(q->on))
-		asked_refuse(
-			q, 400,
-			"%s has no standby: name the node whose copy is to be "
-			"used, with --on",
-			stay_word(q->name, q->c->a));
+		asked_refuse(q, 400,
+			     "%s has no standby: use --on to specify the node "
+			     "whose copy to use",
+			     stay_word(q->name, q->c->a));
 	else
 		asked_refuse(q, 404, "node %.255s has no copy of %s", q->on,
 			     stay_word(q->name, q->c->a));
@@ -360,11 +359,11 @@ undelete(struct asked *q)
 	if (f.count > 0)
 		promote_former(q, f);
 	else
-		asked_refuse(
-			q, 404,
-			"no deleted volume %s is kept: see \"swarm volume ls "
-			"--all\" and \"swarm volume backups %s\"",
-			q->name, q->name);
+		asked_refuse(q, 404,
+			     "there is no recoverable deleted volume %s: see "
+			     "\"swarm volume ls --all\" and \"swarm volume "
+			     "backups %s\"",
+			     q->name, q->name);
 }
 
 void

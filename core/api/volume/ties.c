@@ -72,7 +72,7 @@ tie_text(struct homes_view *v, const struct stay *st, const struct tie *t,
 
 	if (*hosts == '\0')
 		hosts = first_host(v, st);
-	buf_printf(&text, "%s stays on %s with %s", s->spec.name,
+	buf_printf(&text, "%s is pinned to %s by %s", s->spec.name,
 		   str_or(hosts, "the node where it starts"),
 		   stay_word(t->src->per_node ? t->src->text
 					      : source_name(t->src, s, 1, NULL,
@@ -141,13 +141,15 @@ control_ties(struct homes_view *v, const struct service *s, struct arena *a,
 		if (src->device ||
 		    (src->must_exist && src->may_tie && !is_tie(&st, src)))
 			*array_push(to, a) = arena_printf(
-				a, "%s runs only on nodes that have %s",
+				a, "%s can only run on nodes that have %s",
 				s->spec.name, src->text);
 	}
 	if (follower_owner(st.spec) != NULL)
-		*array_push(to, a) = arena_printf(
-			a, "%s runs with %s, whose network it uses",
-			s->spec.name, follower_owner(st.spec));
+		*array_push(to, a) =
+			arena_printf(a,
+				     "%s runs on the same node as %s, whose "
+				     "network it shares",
+				     s->spec.name, follower_owner(st.spec));
 	if (neighbours != NULL)
 		*array_push(to, a) = neighbours;
 	if (st.why != NULL)

@@ -25,15 +25,15 @@ warn_of_hidden(const struct service *s, const struct task *t, struct arena *a,
 					 "%s",
 					 s->spec.name, t->status.conflict));
 	if (!str_empty(t->status.outdated))
-		strings_add(
-			to, a,
-			arena_printf(a,
-				     "%s sees an older %s than its image has, "
-				     "since a volume gets an image's files "
-				     "only once: have the service copy them "
-				     "there at each start, or mount it with "
-				     "\"nocopy\" if that is intended",
-				     s->spec.name, t->status.outdated));
+		strings_add(to, a,
+			    arena_printf(
+				    a,
+				    "%s sees an older %s than the one in its "
+				    "image, because image files are copied "
+				    "into a volume only once: make the service "
+				    "copy them at each start, or mount it with "
+				    "\"nocopy\" if that is intended",
+				    s->spec.name, t->status.outdated));
 	for (uint32_t i = 0; i < t->status.unnamed.count; i++) {
 		const char *path = str_or(t->status.unnamed.v[i], "");
 		const char *text = unnamed_hidden_text(&s->spec, path, a);
@@ -41,14 +41,14 @@ warn_of_hidden(const struct service *s, const struct task *t, struct arena *a,
 		if (text != NULL)
 			strings_add(
 				to, a,
-				arena_printf(a, "%s; they %s", text,
-					     t->status.keeps_unnamed
-						     ? "are in a volume of "
-						       "their own: see \"swarm "
-						       "volume risks\""
-						     : "are lost with each "
-						       "task: mount a volume "
-						       "at that path"));
+				arena_printf(
+					a, "%s; they %s", text,
+					t->status.keeps_unnamed
+						? "are in an anonymous volume: "
+						  "see \"swarm volume risks\""
+						: "are lost whenever the task "
+						  "is replaced: mount a volume "
+						  "at that path"));
 	}
 }
 
@@ -72,7 +72,7 @@ earlier_data(struct homes_view *v, const char *name, struct arena *a)
 	}
 	if (deleted_at != 0 && deleted_at <= oldest)
 		return arena_printf(
-			a, "\"swarm volume undelete %s\" brings it back", name);
+			a, "\"swarm volume undelete %s\" restores it", name);
 	for (size_t i = 0; i < series.count && oldest == INT64_MAX; i++)
 		if (((const struct backup_series *)series.v[i])->good_at != 0)
 			return arena_printf(
@@ -93,7 +93,7 @@ warn_of_deleted(struct homes_view *v, const struct service *s, const char *name,
 			to, a,
 			arena_printf(a,
 				     "%s starts without the data that volume "
-				     "%s had before its deletion: %s",
+				     "%s had before it was deleted: %s",
 				     s->spec.name, name, how));
 }
 
@@ -123,14 +123,14 @@ warn_of_unnamed(struct homes_view *v, const struct service *s, struct arena *a,
 		if (str_starts(o->name, prefix) && !str_empty(o->node_id) &&
 		    claim_exists(o, s->spec.name, 1) && !claims_name(v, o) &&
 		    !returns_to(s, o, a))
-			strings_add(
-				to, a,
-				arena_printf(a,
-					     "%s no longer uses its unnamed "
-					     "volume %s, whose files stay on "
-					     "%s until \"swarm volume rm\"",
-					     s->spec.name, o->name,
-					     o->hostname));
+			strings_add(to, a,
+				    arena_printf(
+					    a,
+					    "%s no longer uses its anonymous "
+					    "volume %s, whose files stay on %s "
+					    "until you run \"swarm volume rm\"",
+					    s->spec.name, o->name,
+					    o->hostname));
 	}
 }
 
@@ -169,7 +169,7 @@ warn_of_replicas(struct homes_view *v, const struct service *s, struct arena *a,
 					    a,
 					    "replicas of %s on different nodes "
 					    "do not share volume %s: each node "
-					    "has its own, which begins empty",
+					    "has its own, which starts empty",
 					    s->spec.name, all.v[i].text));
 }
 

@@ -116,8 +116,8 @@ int
 label_unknown(struct translation *t, const struct label *l)
 {
 	return label_refuse(t, l,
-			    "routes have nothing like this: remove the label, "
-			    "or give the service x-routes");
+			    "routes have no equivalent of this: remove the "
+			    "label, or use x-routes for this service");
 }
 
 void
@@ -213,10 +213,10 @@ collect(struct translation *t, struct labels own)
 					    "names of %d bytes",
 					    LABELS_MAX, KEY_MAX);
 		if (same != NULL && !str_eq(same->value, l->value))
-			return label_refuse(
-				t, l,
-				"it has another value in line %u: remove one",
-				same->place->line);
+			return label_refuse(t, l,
+					    "it has a different value on line "
+					    "%u: remove one",
+					    same->place->line);
 		if (!is_shared || same == NULL)
 			*array_push(&t->all, t->a) = *l;
 	}

@@ -55,9 +55,9 @@ check_first(struct use *u, const struct doc *map)
 {
 	if (doc_get(map, u->row->key) == NULL)
 		return 0;
-	return label_refuse(
-		u->t, u->l,
-		"a route takes one middleware of this kind: merge them");
+	return label_refuse(u->t, u->l,
+			    "a route can have only one middleware of this "
+			    "kind: merge them");
 }
 
 static int
@@ -166,9 +166,10 @@ strip(struct use *u)
 			return *path != '\0' ? set_text(u, u->route, "true")
 					     : 0;
 		if (str_starts(of.path, path) || str_starts(path, of.path))
-			return label_refuse(u->t, u->l,
-					    "a route strips only its own path: "
-					    "make it the router's PathPrefix");
+			return label_refuse(
+				u->t, u->l,
+				"a route can only strip its own path: use that "
+				"path as the router's PathPrefix");
 	}
 	return 0;
 }
@@ -290,8 +291,8 @@ redirect_regex(struct use *u)
 		return 0;
 	if (!str_eq(r.path, scalar_text(doc_get(u->route, "path"))))
 		return label_refuse(u->t, u->l,
-				    "a route redirects only its own path: make "
-				    "it the router's PathPrefix");
+				    "a route can only redirect its own path: "
+				    "use that path as the router's PathPrefix");
 	if (!label_is_true(labels_find(u->options, "redirectregex.permanent")))
 		labels_set(u->t, u->route, "redirect_status", "307");
 	to = arena_strndup(a, to, strlen(to) - str_ends(to, "/"));
@@ -441,7 +442,7 @@ check_guard(struct use *u)
 	     doc_get(auth, "forward") == NULL))
 		return label_refuse(
 			u->t, l,
-			"the middleware lacks its users or its address");
+			"the middleware is missing its users or its address");
 	return 0;
 }
 
@@ -481,13 +482,13 @@ traefik_middlewares(struct translation *t, const struct label *list,
 			return label_refuse(
 				t, list,
 				"there are more than %d middlewares, or a "
-				"chain has itself",
+				"chain includes itself",
 				MIDDLEWARES_MAX);
 		if (u.options.count == 0)
 			return label_refuse(
 				t, list,
-				"the middleware %.80s may be a guard, and no "
-				"label of this stack defines it: add its "
+				"the middleware %.80s may restrict access, but "
+				"no label of this stack defines it: add its "
 				"labels, or give the service x-routes",
 				u.name);
 		if (apply(&u) < 0)

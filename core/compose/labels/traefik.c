@@ -72,8 +72,8 @@ find_service(struct translation *t, const struct router *r, struct labels *ret)
 			name);
 	if (named == NULL && names.count > 1)
 		return label_refuse(t, r->rule,
-				    "the labels define several services: name "
-				    "the router's");
+				    "the labels define several services: "
+				    "specify which one the router uses");
 	*ret = labels_below(t, t->own, "traefik.%s.services.%s.", r->kind,
 			    name);
 	return 0;
@@ -152,9 +152,9 @@ read_entry_points(struct translation *t, struct router *r)
 		else if (!is_among(name, plain))
 			return label_refuse(
 				t, l,
-				"the entry point %.80s may be private, and "
-				"routes are open on the ports 80 and 443: if "
-				"that is right, write web or websecure",
+				"the entry point %.80s may be private, but "
+				"routes are public on ports 80 and 443: if "
+				"that is intended, use web or websecure",
 				name);
 	}
 	r->is_plain = names.count > 0 && !r->is_secure;
@@ -219,7 +219,7 @@ add_route(struct translation *t, const struct router *r, struct match m)
 		return 0; /* that one redirects from port 80 */
 	if (t->routes.count == ROUTES_MAX)
 		return label_refuse(t, r->rule,
-				    "a service has at most %d routes",
+				    "a service can have at most %d routes",
 				    ROUTES_MAX);
 	t->from = r->rule;
 	route = labels_member(t, &t->routes, NULL, DOC_MAP);
@@ -241,10 +241,11 @@ add_route(struct translation *t, const struct router *r, struct match m)
 	    (doc_get(route, "auth") != NULL || doc_get(route, "allow") != NULL))
 		label_notice(
 			t, r->rule,
-			arena_printf(t->a,
-				     "routes match whole segments: unlike in "
-				     "Traefik, %s.php or %s2 is not guarded",
-				     m.path, m.path));
+			arena_printf(
+				t->a,
+				"routes match whole path segments: unlike in "
+				"Traefik, %s.php or %s2 is not protected",
+				m.path, m.path));
 	return doc_get(route, "redirect") != NULL ? 0
 						  : set_service(t, r, route);
 }
@@ -301,8 +302,8 @@ traefik_routes(struct translation *t)
 		r = add_routers(t, &passes[i]);
 	}
 	if (r == 0 && all.count > 0 && t->routes.count == 0)
-		label_notice(
-			t, all.v,
-			"no router leads to this service, so it gets no route");
+		label_notice(t, all.v,
+			     "no router points to this service, so it gets no "
+			     "route");
 	return r;
 }

@@ -51,7 +51,8 @@ uncloud_routes(struct translation *t, const struct doc *service)
 	if (caddyfile != NULL)
 		return label_refuse(
 			t, as_label(t, service, caddyfile->key, caddyfile),
-			"a Caddyfile is not read: give the service x-routes");
+			"Caddyfiles are not supported: use x-routes for this "
+			"service");
 	if (ports == NULL || ports->kind == DOC_NULL)
 		return 0;
 	if (ports->kind != DOC_LIST)

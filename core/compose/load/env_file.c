@@ -65,7 +65,7 @@ read_line(struct env_file *f, const char *line)
 	if (*name == '\0')
 		return "no name before the \"=\"";
 	if (strpbrk(name, " \t") != NULL)
-		return "a blank in the name before the \"=\"";
+		return "a space in the name before the \"=\"";
 	if (strchr(line, '=') != NULL) {
 		if (f->unlike != NULL && f->unlike->count < UNLIKE_MAX &&
 		    is_unlike(line + strlen(name) + 1))

@@ -94,12 +94,11 @@ read_file(struct environment *env, const struct cursor *p)
 	int rc;
 
 	if (str_empty(path))
-		return cursor_fail(p, l->e, "write the path of a file");
+		return cursor_fail(p, l->e, "expected the path of a file");
 	if (!str_empty(format) && !str_eq(format, "raw"))
 		return cursor_fail(
 			p, l->e,
-			"\"%.80s\" is no format: write raw, or leave "
-			"it out",
+			"\"%.80s\" is not a valid format: use raw, or omit it",
 			format);
 	path = *path == '~'
 		       ? compose_path(l->in->folder, l->in->home, path, l->a)

@@ -57,7 +57,7 @@ extend(struct loader *l, const struct source *s, struct doc *services,
 	if (how->kind == DOC_MAP)
 		name = doc_get(how, "service");
 	if (name == NULL || str_empty(name->text))
-		return fail(l, service, "write the name of a service", "");
+		return fail(l, service, "expected the name of a service", "");
 	for (; up != NULL; up = up->up)
 		if (up->service == service || ++depth == LOAD_DEPTH_MAX)
 			return fail(l, service,

@@ -36,8 +36,8 @@ first_of(struct loader *l, const char *folder, const char *const *names,
 		else
 			strings_add(l->notices, l->a,
 				    arena_printf(l->a,
-						 "%s is left out, because %s "
-						 "comes first",
+						 "%s is ignored, because %s "
+						 "takes precedence",
 						 path, found));
 	}
 	return found;
@@ -60,12 +60,11 @@ find_usual(struct loader *l, struct strings *ret, const char **ret_override)
 		path = first_of(l, folder, usual, ARRAY_LEN(usual));
 	}
 	if (path == NULL)
-		return err_set(
-			l->e, -ENOENT,
-			"no compose file: name one with %s FILE; this "
-			"folder and those above it have no compose.yaml, "
-			"docker-compose.yml or stack.yml",
-			l->in->is_compose ? "-f" : "-c");
+		return err_set(l->e, -ENOENT,
+			       "no compose file: specify one with %s FILE; "
+			       "there is no compose.yaml, docker-compose.yml "
+			       "or stack.yml in this directory or its parents",
+			       l->in->is_compose ? "-f" : "-c");
 	if (*folder != '\0' && given == NULL)
 		strings_add(l->notices, l->a,
 			    arena_printf(l->a, "Using %s", path));

@@ -28,8 +28,8 @@ add_member(struct loader *l, struct doc *section, const struct doc *member)
 	    doc_get(member, "environment") != NULL)
 		return err_set(l->e, -EINVAL,
 			       "%.150s:%u: services.%.100s.env_file: it cannot "
-			       "change the variables of %.150s:%u; write them "
-			       "below environment",
+			       "change the variables of %.150s:%u; set them "
+			       "under \"environment\"",
 			       own->file, own->line, own->key, member->file,
 			       member->line);
 	return load_put_over(l, section->key, member, own);
@@ -89,9 +89,10 @@ include(struct loader *l, const struct source *up, struct doc *d,
 	int rc;
 
 	if (first == NULL || str_empty(first->text))
-		return err_set(l->e, -EINVAL,
-			       "%.150s:%u: include: write the path of a file",
-			       entry->file, entry->line);
+		return err_set(
+			l->e, -EINVAL,
+			"%.150s:%u: include: expected the path of a file",
+			entry->file, entry->line);
 	s.folder = load_path(l, up->folder,
 			     folder != NULL && !str_empty(folder->text)
 				     ? folder->text

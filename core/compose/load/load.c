@@ -91,8 +91,8 @@ check_chain(struct loader *l, const struct source *s, const struct doc *by)
 		if (strcmp(up->path, s->path) == 0 ||
 		    ++depth == LOAD_DEPTH_MAX) {
 			(void)err_set(l->e, -EINVAL,
-				      "this file needs itself, or more than "
-				      "%d files need each other",
+				      "this file includes itself, or more than "
+				      "%d files include each other",
 				      LOAD_DEPTH_MAX);
 			return fail_read(l, s, by);
 		}
@@ -292,7 +292,7 @@ load_override(struct loader *l, struct source *s, struct doc **base)
 		return load_file(l, s, NULL, base);
 	strings_add(
 		l->notices, l->a,
-		arena_printf(l->a, "%s is left out: %s", s->path,
+		arena_printf(l->a, "%s is ignored: %s", s->path,
 			     meaning_advice(DIFFERENCE_OVERRIDE_FILE, l->a)));
 	return 0;
 }

@@ -462,7 +462,7 @@ compose_merge(struct doc *base, const struct doc *over, struct reading *r,
 	struct cursor top = { .d = over };
 
 	if (base->kind != DOC_MAP || over->kind != DOC_MAP)
-		return cursor_fail(&top, e, "is no compose file");
+		return cursor_fail(&top, e, "is not a compose file");
 	merge_record(&top, base, over, &(struct merger){ r, a });
 	return 0;
 }

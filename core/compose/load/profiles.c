@@ -50,8 +50,8 @@ check_need(struct loader *l, const struct strings *left_out,
 	     required->number == 0))
 		return 0;
 	return err_set(l->e, -EINVAL,
-		       "%.150s:%u: services.%.100s.depends_on: %.100s is left "
-		       "out: select one of its profiles, too",
+		       "%.150s:%u: services.%.100s.depends_on: %.100s is not "
+		       "enabled: enable one of its profiles as well",
 		       need->file, need->line, service->key, name);
 }
 
@@ -129,10 +129,9 @@ load_profiles(struct loader *l, const struct vars *v, struct doc *d)
 	if (!l->in->knows_profiles)
 		strings_add(
 			l->notices, l->a,
-			arena_printf(
-				l->a,
-				"%s:%u: services that no --profile selects are "
-				"left out: %s",
-				first.file, first.line, names));
+			arena_printf(l->a,
+				     "%s:%u: these services are skipped, "
+				     "because no --profile enables them: %s",
+				     first.file, first.line, names));
 	return check_needs(l, &left_out, services);
 }

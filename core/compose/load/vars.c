@@ -127,8 +127,8 @@ put_braced(struct expansion *x, const char *s, const char *end, uint32_t depth)
 	s += len;
 	if (len == 0)
 		return err_set(x->e, -EINVAL,
-			       "\"${\" without a variable's name: write $$ for "
-			       "a plain $");
+			       "\"${\" without a variable name: write $$ for a "
+			       "literal $");
 	if (s == end)
 		return put_value(x, name, value);
 	if (*s == ':') {
@@ -145,9 +145,10 @@ put_braced(struct expansion *x, const char *s, const char *end, uint32_t depth)
 		return is_set ? put_value(x, name, value)
 			      : fail_missing(x, name, s, end, depth);
 	}
-	return err_set(x->e, -EINVAL,
-		       "after ${%.100s comes \"}\", \":-\", \":?\" or \":+\"",
-		       name);
+	return err_set(
+		x->e, -EINVAL,
+		"${%.100s must be followed by \"}\", \":-\", \":?\" or \":+\"",
+		name);
 }
 
 /* Expands what begins with "$", and returns its end. */
@@ -189,8 +190,7 @@ put_text(struct expansion *x, const char *s, const char *end, uint32_t depth)
 	if (depth > VARS_DEPTH_MAX)
 		return err_set(x->e, -EINVAL,
 			       "more than " TEXT_OF(
-				       VARS_DEPTH_MAX) " variables in each "
-						       "other");
+				       VARS_DEPTH_MAX) " nested variables");
 	while (s < end && rc == 0) {
 		const char *next = memchr(s, '$', (size_t)(end - s));
 
@@ -202,8 +202,8 @@ put_text(struct expansion *x, const char *s, const char *end, uint32_t depth)
 			rc = put_variable(x, &s, end, depth);
 		if (x->v->bytes + x->out.len > VARS_BYTES_MAX)
 			return err_set(x->e, -EINVAL,
-				       "the variables of the file make more "
-				       "than %u MB of text",
+				       "the variables in the file expand to "
+				       "more than %u MB of text",
 				       VARS_BYTES_MAX >> 20);
 	}
 	return rc;

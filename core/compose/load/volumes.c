@@ -130,16 +130,16 @@ take_from(struct loader *l, const struct cursor *p, uint32_t depth,
 
 	if (str_starts(s, "container:"))
 		return cursor_fail(p, l->e,
-				   "a container is on one host only: name a "
-				   "service of the file");
+				   "a container exists on one host only: name "
+				   "a service from the file instead");
 	s += str_starts(s, "service:") ? strlen("service:") : 0;
 	len = strcspn(s, ":");
 	other = doc_get(services->d, arena_strndup(l->a, s, len));
 	if (other == NULL || (s[len] != '\0' && !str_eq(s + len, ":ro") &&
 			      !str_eq(s + len, ":rw")))
 		return cursor_fail(p, l->e,
-				   "\"%.80s\" is no service of the file: write "
-				   "SERVICE or SERVICE:ro",
+				   "\"%.80s\" is not a service in the file: "
+				   "write SERVICE or SERVICE:ro",
 				   s);
 	if (depth == LOAD_DEPTH_MAX)
 		return cursor_fail(p, l->e,

@@ -86,9 +86,9 @@ put_own(struct reader *r, struct map *seen, struct doc *d)
 		return 0;
 	if (d->key == merge_key)
 		return fail_at(r, d->line,
-			       "\"<<\" is in line %u, too: write <<: [*a, *b]",
+			       "\"<<\" is also on line %u: write <<: [*a, *b]",
 			       before->line);
-	return fail_at(r, d->line, "the key \"%.100s\" is in line %u, too",
+	return fail_at(r, d->line, "the key \"%.100s\" is also on line %u",
 		       d->key, before->line);
 }
 
@@ -179,7 +179,7 @@ static int
 take_key(struct reader *r, struct open *o, const struct doc *d)
 {
 	if (d->kind == DOC_LIST || d->kind == DOC_MAP)
-		return fail_at(r, d->line, "a key must be text");
+		return fail_at(r, d->line, "a key must be a string");
 	if (d->text[0] == '\0' && !d->quoted)
 		return fail_at(r, d->line, "a \":\" without a key before it");
 	o->key = d->quoted || strcmp(d->text, merge_key) != 0 ? d->text
@@ -255,7 +255,7 @@ on_scalar(struct reader *r, const yaml_event_t *ev)
 		return rc;
 	d.text = arena_strndup(r->a, (const char *)ev->data.scalar.value, len);
 	if (strlen(d.text) != len)
-		return fail_at(r, d.line, "a NUL character in a text");
+		return fail_at(r, d.line, "a NUL character in a string");
 	d.quoted = ev->data.scalar.style != YAML_PLAIN_SCALAR_STYLE;
 	if (tag != NULL)
 		d.quoted = strcmp(tag, "!") == 0 || str_ends(tag, ":str");

@@ -61,10 +61,10 @@ line_cause(const char *line)
 	if (str_starts(line, "```"))
 		return "a line of Markdown: remove it";
 	if (is_conflict(line))
-		return "a conflict that git marked: choose one of the versions";
+		return "a git conflict marker: resolve the conflict";
 	if (line_has(line, WEB_SPACE))
-		return "a no-break space, as in text of web pages: type a "
-		       "plain one";
+		return "a non-breaking space, probably copied from a web page: "
+		       "replace it with a normal space";
 	return NULL;
 }
 
@@ -118,7 +118,7 @@ missing_colon(const char *text, struct arena *a, size_t *line)
 	word = strcspn(s, " \r\n");
 	colon = strcspn(s, ": \r\n");
 	if (s[colon] == ':')
-		return arena_printf(a, "a blank is missing after \"%.*s:\"",
+		return arena_printf(a, "a space is missing after \"%.*s:\"",
 				    (int)min_u64(colon, SHOWN_MAX), s);
 	return arena_printf(a, "a \":\" is missing after \"%.*s\"",
 			    (int)str_utf8_whole(s, min_u64(word, SHOWN_MAX)),
@@ -132,8 +132,8 @@ missing_colon(const char *text, struct arena *a, size_t *line)
 #define NO_END "found unexpected end of stream"
 #define NO_START "did not find expected <document start>"
 #define MORE_INDENTED                                                          \
-	"this line is indented more than the one above it, which has a value " \
-	"already: check the indentation, and put text that has \": \" in "     \
+	"this line is indented more than the one above it, which already has " \
+	"a value: check the indentation, and put text that has \": \" in "     \
 	"quotes"
 
 static const struct {

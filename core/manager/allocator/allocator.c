@@ -97,9 +97,9 @@ clash_of_node(const struct node_object *n, const struct ip_net *subnet,
 			return clash(
 				subnet, n->used_subnets.v[i],
 				str_ends(n->used_subnets.v[i], "/20")
-					? "the bridge swarm0, or another link, "
-					  "of node"
-					: "the links or routes of node",
+					? "the bridge swarm0, or another "
+					  "interface, of node"
+					: "the interfaces or routes of node",
 				str_or(n->description.hostname, n->head.id), e);
 	return 0;
 }

@@ -311,8 +311,8 @@ none_left(const struct net_allocation *g, unsigned bits, struct err *e)
 				     pool);
 		if (user != NULL)
 			pools = arena_printf(a,
-					     "%s, which links or routes of "
-					     "node %s use",
+					     "%s, which is used by interfaces "
+					     "or routes of node %s",
 					     pools, user);
 	}
 	return err_set(e, -1,
@@ -355,7 +355,7 @@ choose_subnet(const struct net_allocation *g, const struct network *n,
 		if (!subnet_parse(n->ipam.subnet, ret, ret_bits) ||
 		    *ret_bits == 0 || *ret_bits > 30)
 			return err_set(e, -1,
-				       "%s is not an IPv4 subnet with room for "
+				       "%s is not an IPv4 subnet with usable "
 				       "addresses",
 				       n->ipam.subnet);
 		return is_free(g, (struct block){ .first = *ret,

@@ -352,7 +352,7 @@ adopt_move(struct survey *s, const char *id)
 	if (homes_get(s->v, OBJECT_MOVE, id) == NULL &&
 	    !replace_is_under_way(s->v->state, id))
 		move_end(homes_new_move(s->v, id),
-			 "the managers did not know it", s->v->now.wall_ns);
+			 "the managers had no record of it", s->v->now.wall_ns);
 }
 
 static bool

@@ -100,14 +100,14 @@ series_is_unwanted(const struct homes_view *v, const struct backup_series *s)
 const char *
 series_undone_text(const struct backup_series *s, struct arena *a)
 {
-	return arena_printf(a,
-			    "the latest backup of %s has what a %s has "
-			    "undone: choose one of \"swarm volume backups %s\" "
-			    "for \"swarm volume restore %s --at ID\"",
-			    stay_word(s->of.name, a),
-			    s->is_passed_over ? "return to earlier data"
-					      : "rollback",
-			    s->of.name, s->of.name);
+	return arena_printf(
+		a,
+		"the latest backup of %s contains changes that a %s has "
+		"undone: pick a backup from \"swarm volume backups %s\" and "
+		"run \"swarm volume restore %s --at ID\"",
+		stay_word(s->of.name, a),
+		s->is_passed_over ? "switch to earlier data" : "rollback",
+		s->of.name, s->of.name);
 }
 
 void
@@ -210,7 +210,7 @@ series_newer_text(const struct homes_view *v, const struct volume_object *o,
 		return "";
 	return arena_printf(a,
 			    " (its backup is newer than the standby, and "
-			    "\"swarm volume restore %s\" brings that back)",
+			    "\"swarm volume restore %s\" restores it)",
 			    o->name);
 }
 

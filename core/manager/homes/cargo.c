@@ -180,9 +180,9 @@ static const char *
 fixture_of(struct homes_view *v, const struct volume_object *o)
 {
 	if (o->kind == VOLUME_FOLDER)
-		return "belongs to the host, and swarm moves only volumes";
+		return "is a bind mount, and swarm can only move volumes";
 	if (o->kind != VOLUME_PLAIN)
-		return "is a mount, by its options";
+		return "is an external mount, defined by its driver options";
 	return is_named_by_node(v, o) ? "is named after its node" : NULL;
 }
 
@@ -213,7 +213,7 @@ obstacle_of(struct homes_view *v, const struct volume_object *o)
 		why = "is not ready yet";
 	else if (t != NULL)
 		why = arena_printf(&v->arena,
-				   "is used by %s, which would not follow",
+				   "is used by %s, which cannot move with it",
 				   task_name(t, &v->arena));
 	return why != NULL ? arena_printf(&v->arena, "%s %s", it, why) : NULL;
 }
@@ -224,10 +224,11 @@ unable(struct homes_view *v, const struct node_object *n)
 	if (n->status.state != NODE_READY)
 		return "is down";
 	if (homes_disk_fault(v, n->head.id) != NULL)
-		return "has a disk that has failed";
+		return "has a failed disk";
 	if (homes_report(v, n->head.id) == NULL && !upgrade_is_due(n))
-		return "has not listed its volumes yet";
-	return homes_marks(v, n->head.id) ? NULL : "needs an upgrade of swarm";
+		return "has not reported its volumes yet";
+	return homes_marks(v, n->head.id) ? NULL
+					  : "needs a newer version of swarm";
 }
 
 const char *
@@ -236,7 +237,7 @@ cargo_obstacle(struct homes_view *v, const struct cargo *c)
 	const char *why = unable(v, c->from);
 
 	if (v->volumes != v->state)
-		return "volumes move only when all managers are upgraded";
+		return "volumes can only move once all managers are upgraded";
 	if (why != NULL)
 		return arena_printf(&v->arena, "node %s %s", node_name(c->from),
 				    why);
@@ -309,7 +310,7 @@ book(struct trial *t, const struct passenger *x, bool checks)
 	}
 	if (r != FITS) {
 		buf_printf(&t->why,
-			   "service %s does not fit: ", x->s->spec.name);
+			   "service %s cannot run there: ", x->s->spec.name);
 		group_explain_one(&g, r, t->to, &t->why);
 	} else if (claim_task(t->v->state, x->s, x->slot) != NULL) {
 		group_take_at(&g, t->to);
@@ -522,13 +523,12 @@ strands(struct homes_view *v, const struct cargo *c,
 
 		if (o != NULL && !str_eq(o->node_id, n->head.id) && t != NULL &&
 		    !stay_suits(&t->spec, n))
-			return arena_printf(&v->arena,
-					    "the old version of %s may not run "
-					    "there, and the new one needs %s "
-					    "on %s",
-					    x->s->spec.name,
-					    stay_word(o->name, &v->arena),
-					    o->hostname);
+			return arena_printf(
+				&v->arena,
+				"the old version of %s cannot run there, and "
+				"the new one needs %s on %s",
+				x->s->spec.name, stay_word(o->name, &v->arena),
+				o->hostname);
 	}
 	return NULL;
 }

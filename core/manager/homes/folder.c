@@ -73,7 +73,7 @@ bar_away_from_project(struct homes_view *v, const struct stay *st,
 	    !(src->in_project ||
 	      (st->anchor == NULL && has_path(v, home, path))))
 		return NULL;
-	return arena_printf(&v->arena, "%s is that of node %s", path,
+	return arena_printf(&v->arena, "%s belongs to node %s", path,
 			    node_name(home));
 }
 
@@ -116,7 +116,8 @@ bar_missing(struct homes_view *v, const struct stay *st,
 	if (!is_missing(v, src, path, n))
 		return NULL;
 	if (fact_on(v, n, path) == NULL)
-		return arena_printf(&v->arena, "no answer yet about %s", path);
+		return arena_printf(
+			&v->arena, "still waiting for a report about %s", path);
 	if (src->device)
 		return arena_printf(&v->arena, "device %s does not exist",
 				    path);

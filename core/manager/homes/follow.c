@@ -128,7 +128,7 @@ follow_owner_of(struct plan *p, const struct task *t,
 	if (s == NULL)
 		more = ": it does not exist";
 	else if (follower_owner(&s->spec.task) != NULL)
-		more = ": it has none of its own";
+		more = ": it has no network of its own";
 	else if (task_is_one_off(t))
 		owner = claim_task(p->m->state, s, 0);
 	else if (mode_is_per_node(mode_of(&s->spec)) != (t->slot == 0))
@@ -173,7 +173,7 @@ add_follower(struct controllers *m, struct plan *p, const struct user *u,
 	struct stay st = { u->s, &like.spec, .slot = slot,
 			   .sources = u->sources };
 	const char *why = arena_printf(
-		&p->arena, "service %s, which uses its network, cannot run",
+		&p->arena, "service %s, which shares its network, cannot run",
 		u->s->spec.name);
 	struct group g;
 

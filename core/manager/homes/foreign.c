@@ -49,9 +49,9 @@ foreign_volume_text(struct homes_view *v, const struct kvs *labels,
 		return NULL;
 	return arena_printf(
 		&v->arena,
-		"volume %s would begin empty, while Docker on %s has files in "
-		"a volume of that name: take them over with \"swarm stack "
-		"deploy --from-docker\" or \"swarm volume import\", or begin "
+		"volume %s would start empty, but Docker on %s has a volume of "
+		"that name that contains files: import them with \"swarm stack "
+		"deploy --from-docker\" or \"swarm volume import\", or start "
 		"empty with --ignore-docker or the label %s=%s",
 		name, node_name(n), LABEL_IGNORE_DOCKER, name);
 }
@@ -102,7 +102,7 @@ foreign_bar(struct homes_view *v, const struct stay *st,
 	    str_empty(f->writer) || has_run(v, st->s))
 		return NULL;
 	return arena_printf(&v->arena,
-			    "%s of another program (stop it, or allow that "
-			    "with the label %s=true) writes to %s",
+			    "%s, which swarm does not manage (stop it, or "
+			    "allow this with the label %s=true), writes to %s",
 			    f->writer, LABEL_SHARED_WRITES, path);
 }

@@ -198,13 +198,13 @@ job_text(const struct job *j, struct arena *a)
 				    states[j->kind]);
 	if (j->kind == JOB_POINT)
 		return arena_printf(
-			a, "restore point %s of stack %s is being taken",
+			a, "restore point %s of stack %s is being created",
 			j->name, j->stack);
 	if (j->kind == JOB_ONE_OFF)
-		return arena_printf(a, "the one-off task %s still runs",
+		return arena_printf(a, "the one-off task %s is still running",
 				    j->name);
 	return arena_printf(
-		a, "stack %s is getting the data of a restore point", j->stack);
+		a, "stack %s is being restored from a restore point", j->stack);
 }
 
 static const char *
@@ -236,9 +236,9 @@ job_refusal(const struct job *j, struct arena *a)
 	const char *cancel = j->has_committed ? NULL : cancel_command(j, a);
 
 	if (cancel == NULL)
-		return arena_printf(a, "%s: wait until that has ended",
+		return arena_printf(a, "%s: wait for that to finish",
 				    job_text(j, a));
-	return arena_printf(a, "%s: wait, or end that with \"swarm %s\"",
+	return arena_printf(a, "%s: wait, or cancel it with \"swarm %s\"",
 			    job_text(j, a), cancel);
 }
 

@@ -88,7 +88,7 @@ trouble_of(struct homes_view *v, const struct volume_move *m, struct cargo *ret)
 	for (uint32_t i = 0; why == NULL && i < ret->volumes.count; i++)
 		if (move_item_of(m, ret->volumes.v[i]->head.id) == NULL)
 			why = arena_printf(
-				&v->arena, "its tasks now use %s, too",
+				&v->arena, "its tasks now also use %s",
 				stay_word(ret->volumes.v[i]->name, &v->arena));
 	return why;
 }
@@ -247,7 +247,7 @@ in_vain(struct homes_view *v, const struct volume_move *m,
 	if (m->asked || c->from->spec.availability == NODE_DRAIN ||
 	    !cargo_suits(c, c->from))
 		return NULL;
-	return "its tasks no longer have to leave";
+	return "its tasks can now stay where they are";
 }
 
 static void
@@ -493,7 +493,8 @@ leave(struct mover *w, const struct cargo *c)
 	    drain_needs_data(w->v, c->from))
 		judge(w, c, VERDICT_MOVES, NULL); /* waits for its turn */
 	else if (drained && c->from->keeps_volumes)
-		judge(w, c, VERDICT_STOPS, "the node keeps its volumes");
+		judge(w, c, VERDICT_STOPS,
+		      "the node was drained with --keep-volumes");
 	else if (drained && w->m->homes.scratch != NULL)
 		judge(w, c, VERDICT_STOPS, cargo_obstacle(w->v, c));
 	else if (!has_elsewhere(w->v, c))

@@ -66,7 +66,7 @@ one_off_step(struct plan *p)
 			continue;
 		plan_desire(p, plan_track(p, t), TASK_SHUTDOWN);
 		plan_status(p, plan_track(p, t), TASK_REJECTED, "rejected",
-			    "its volume was moved or replaced while it waited "
-			    "for its start: run it again");
+			    "its volume was moved or replaced before it "
+			    "started: run it again");
 	}
 }

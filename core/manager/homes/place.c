@@ -240,20 +240,20 @@ homes_away_text(const struct volume_object *o, const struct node_object *n,
 		struct arena *a)
 {
 	const char *otherwise = arena_printf(
-		a, "without its data by \"swarm volume abandon %s --on %s\"",
+		a, "without its data with \"swarm volume abandon %s --on %s\"",
 		o->name, o->hostname);
 
 	if (volume_has_standby(o))
 		otherwise = arena_printf(
-			a, "with its standby by \"swarm volume promote %s\"",
+			a, "on its standby with \"swarm volume promote %s\"",
 			o->name);
 	return arena_printf(
-		a, "waiting for node %s, which has %s: %s, or go on %s",
+		a, "waiting for node %s, which has %s: %s, or continue %s",
 		o->hostname, stay_word(o->name, a),
 		n != NULL && n->status.state == NODE_READY
 			? "its disk has failed; repair it"
 		: n == NULL || !node_grace_is_silent(n)
-			? "it has left; let it join again"
+			? "it has left the cluster; join it again"
 			: "it is down; start it",
 		otherwise);
 }
@@ -280,11 +280,11 @@ apart_text(struct placing *w)
 		there);
 
 	if (o->kind != VOLUME_PLAIN)
-		return arena_printf(a, "%s: let that run on %s", fact,
+		return arena_printf(a, "%s: run that service on %s", fact,
 				    o->hostname);
 	return arena_printf(
-		a, "%s: bring them together with \"swarm volume move %s %s\"",
-		fact, o->name, there);
+		a, "%s: co-locate them with \"swarm volume move %s %s\"", fact,
+		o->name, there);
 }
 
 static const char *
@@ -301,8 +301,7 @@ refusal_text(struct placing *w, enum refusal r, const struct sched_node *n)
 		   stay_word(o->name, a));
 	if (r == REFUSED_NOT_READY &&
 	    n->object->spec.availability > NODE_ACTIVE)
-		buf_printf(&why,
-			   "it is %s; end that by \"swarm node activate %s\"",
+		buf_printf(&why, "it is %s; run \"swarm node activate %s\"",
 			   n->object->spec.availability == NODE_DRAIN
 				   ? "drained"
 				   : "paused",
@@ -316,8 +315,8 @@ refusal_text(struct placing *w, enum refusal r, const struct sched_node *n)
 	    (r == REFUSED_CONSTRAINT && w->stay.s != NULL &&
 	     claims_apart(w->v, o, w->stay.s) != NULL))
 		buf_printf(&why,
-			   "; to go on without it: \"swarm volume abandon %s "
-			   "--on %s\"",
+			   "; to continue without it: \"swarm volume abandon "
+			   "%s --on %s\"",
 			   o->name, o->hostname);
 	else if (o->kind == VOLUME_PLAIN &&
 		 (x == NULL || x->kind == VERDICT_STOPS))
@@ -445,7 +444,7 @@ place_at_home(struct placing *w)
 			x != NULL && x->kind <= VERDICT_STAYS;
 		group_bar(&w->g, sn, stay_bar(w->v, &w->stay, n));
 		if (is_apart(w))
-			group_bar(&w->g, sn, "its network is not");
+			group_bar(&w->g, sn, "its shared network is not");
 		r = group_refuses(&w->g, sn);
 	}
 	if (r == FITS) {
@@ -708,7 +707,7 @@ awaits_answers(struct placing *w)
 			scheduler_wait(w->p, w->d,
 				       arena_printf(&w->v->arena,
 						    "waiting for node %s to "
-						    "list its volumes",
+						    "report its volumes",
 						    node_name(n)));
 		return true;
 	}

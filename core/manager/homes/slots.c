@@ -340,12 +340,11 @@ why_not_at_home(struct homes_view *v, const struct stay *st)
 						       : REASON_AWAITS_DATA,
 			       "waiting for %s to move", it);
 	if (!suits)
-		return why_new(
-			&v->arena, REASON_OTHER,
-			"the constraints exclude node %s, which has %s, and it "
-			"cannot move: %s; to go on without its data: \"swarm "
-			"volume abandon %s --on %s\"",
-			o->hostname, it, x->why, o->name, o->hostname);
+		return why_new(&v->arena, REASON_OTHER,
+			       "the constraints exclude node %s, which has %s, "
+			       "and it cannot move: %s; to continue without "
+			       "its data: \"swarm volume abandon %s --on %s\"",
+			       o->hostname, it, x->why, o->name, o->hostname);
 	bar = stay_bar(v, st, n);
 	return bar == NULL ? NULL
 			   : why_new(&v->arena, REASON_OTHER,

@@ -272,7 +272,7 @@ refusal_of(struct homes_view *v, const struct standby_group *g,
 
 		if (!volume_standby_follows(o, s) &&
 		    (s != NULL || standbys_fact(v, o, n->head.id) != NULL))
-			return "it still has an earlier standby";
+			return "it still has an old standby";
 	}
 	if (!standbys_look(v, &g->volumes, n).follows &&
 	    disk_level_of_volumes(&n->status) == DISK_FULL)
@@ -320,7 +320,7 @@ standbys_choose(struct homes_view *v, const struct standby_group *g,
 		why = refusal_of(v, g, n);
 		if (why != NULL)
 			*ret_why = arena_printf(&v->arena,
-						"%s cannot take one: %s",
+						"%s cannot hold a standby: %s",
 						node_name(n), why);
 		else if (!standbys_look(v, &g->volumes, n).follows &&
 			 (best == NULL ||

@@ -508,16 +508,16 @@ apart_text(struct homes_view *v, const struct volume_object *x,
 		return tracking_error(identity_standing(v, missing),
 				      missing->name, missing->hostname, a);
 	if (homes_is_missing(v, missing))
-		return arena_printf(
-			a,
-			"%s is missing on %s: mount its disk, restore it, or "
-			"go on "
-			"without it by \"swarm volume abandon %s --on %s\"",
-			stay_word(missing->name, a), missing->hostname,
-			missing->name, missing->hostname);
+		return arena_printf(a,
+				    "%s is missing on %s: mount its disk, "
+				    "restore it, or continue without it with "
+				    "\"swarm volume abandon %s --on %s\"",
+				    stay_word(missing->name, a),
+				    missing->hostname, missing->name,
+				    missing->hostname);
 	return arena_printf(a,
-			    "%s is on %s, but %s is on %s: bring them together "
-			    "with \"swarm volume move %s %s\"",
+			    "%s is on %s, but %s is on %s: move them to the "
+			    "same node with \"swarm volume move %s %s\"",
 			    stay_word(stays->name, a), stays->hostname,
 			    stay_word(goes->name, a), goes->hostname,
 			    goes->name, stays->hostname);
@@ -634,8 +634,8 @@ doubt_unknown(struct homes_view *v, struct stay *st, const struct tie *t)
 			st->why = arena_printf(
 				&v->arena,
 				"node %s is down, and may have volume %s from "
-				"an earlier release: start it, or remove it "
-				"with \"swarm node rm %s\"",
+				"an older version of swarm: start it, or "
+				"remove it with \"swarm node rm %s\"",
 				node_name(n), name, node_name(n));
 	}
 }
@@ -693,7 +693,7 @@ bar_source(struct homes_view *v, const struct stay *st,
 	if (src->writes && homes_disk_fault(v, n->head.id) != NULL)
 		return "the disk for volumes has failed";
 	if (src->unnamed != NULL && upgrade_is_older(n, RELEASE_0_4))
-		return "swarm needs an upgrade to keep unnamed volumes";
+		return "swarm must be upgraded to keep anonymous volumes";
 	if (src->options == NULL && src->may_tie && is_shared_volume(v, name) &&
 	    homes_at(v, name, n->head.id) == NULL)
 		return arena_printf(&v->arena,
@@ -741,7 +741,7 @@ bar_tie(struct homes_view *v, const struct stay *st, const struct tie *t,
 	    (!homes_marks(v, n->head.id) &&
 	     volume_report_live(homes_report(v, n->head.id), o->name) != NULL))
 		return arena_printf(&v->arena,
-				    "another volume %s (to use that: \"swarm "
+				    "a different volume %s (to use it: \"swarm "
 				    "volume promote %s --on %s\") exists",
 				    o->name, o->name, node_name(n));
 	return NULL;
@@ -768,7 +768,7 @@ stay_bar(struct homes_view *v, const struct stay *st,
 	if (policy_check(st->spec, &n->description, &e) < 0)
 		return arena_strdup(&v->arena, e.msg);
 	if (homes_report(v, n->head.id) == NULL)
-		return has_no_home(st) ? "no answer yet about volumes" : NULL;
+		return has_no_home(st) ? "volumes not reported yet" : NULL;
 	for (uint32_t i = 0; i < st->sources.count && why == NULL; i++)
 		why = bar_source(v, st, &st->sources.v[i], n);
 	for (uint32_t i = 0; i < st->ties.count && why == NULL; i++)

@@ -50,9 +50,9 @@ why_only_by_user(struct homes_view *v, const struct standby_group *g,
 	char loss[TIME_TEXT_MAX];
 
 	if (!l->is_armed)
-		return "nothing makes sure that the tasks have stopped";
+		return "there is no guarantee that the tasks have stopped";
 	if (!l->is_one_state)
-		return "its volumes are not of one instant";
+		return "its volumes were not synced at the same point in time";
 	for (uint32_t i = 0; i < g->volumes.count && !l->status.is_final; i++) {
 		const struct volume_object *o = g->volumes.v[i];
 
@@ -66,9 +66,10 @@ why_only_by_user(struct homes_view *v, const struct standby_group *g,
 	    takeover_loss_ns(v, g, l) <= g->wants.max_loss_ns)
 		return standbys_no_failover(v, g);
 	duration_format(takeover_loss_ns(v, g, l), loss);
-	return arena_printf(
-		&v->arena, "it may lack %s, which is more than " LABEL_MAX_LOSS,
-		loss);
+	return arena_printf(&v->arena,
+			    "it may be missing %s of writes, which is more "
+			    "than " LABEL_MAX_LOSS,
+			    loss);
 }
 
 /* A user may make room for the tasks afterwards. */
@@ -83,7 +84,7 @@ refusal_of(struct homes_view *v, const struct standby_group *g,
 		c = (struct cargo){ c.from, .volumes = g->volumes };
 	why = cargo_refusal(v, &c, l->n);
 	if (why == NULL && l->as_of == 0)
-		why = "it has no complete state";
+		why = "it has not completed its first sync";
 	if (why == NULL && by == TAKEOVER_BY_LABEL)
 		why = why_only_by_user(v, g, l);
 	return why == NULL ? NULL
@@ -117,7 +118,8 @@ takeover_choose(struct homes_view *v, const struct standby_group *g,
 	struct object_span all = state_all(v->state, OBJECT_NODE);
 	struct standby_look best = { 0 };
 
-	*ret_why = "no node has standbys of all volumes of its tasks";
+	*ret_why = "no single node has standbys of all the volumes that its "
+		   "tasks use";
 	for (size_t i = 0; i < all.count; i++) {
 		const struct standby_look l =
 			standbys_look(v, &g->volumes, all.v[i]);

@@ -142,17 +142,17 @@ together_bar(struct homes_view *v, const struct together *t,
 	if (t->node != NULL)
 		return t->node == n ? NULL
 				    : arena_printf(&v->arena,
-						   "its neighbour %s "
+						   "its co-located service %s "
 						   "(label " LABEL_TOGETHER
 						   ") is not",
 						   t->leader->spec.name);
 	for (uint32_t i = 0; i < t->neighbours.count; i++)
 		if (needs_other_node(v, &t->neighbours.v[i], n))
-			return arena_printf(
-				&v->arena,
-				"its neighbour %s (label " LABEL_TOGETHER
-				") cannot run",
-				t->neighbours.v[i].s->spec.name);
+			return arena_printf(&v->arena,
+					    "its co-located service %s "
+					    "(label " LABEL_TOGETHER
+					    ") cannot run",
+					    t->neighbours.v[i].s->spec.name);
 	return NULL;
 }
 
@@ -178,16 +178,18 @@ together_text(struct homes_view *v, const struct service *s, struct arena *a)
 		if (here != NULL && there != NULL && here != there)
 			return arena_printf(
 				a,
-				"%s is on %s, but its neighbour %s is on %s: "
-				"unless data holds it, \"swarm service update "
-				"--force %s\" moves it",
+				"%s is on %s, but should be co-located with "
+				"%s, which is on %s: unless a volume pins it "
+				"there, \"swarm service update --force %s\" "
+				"moves it",
 				s->spec.name, node_name(here), other->spec.name,
 				node_name(there), s->spec.name);
 		if (text == NULL)
-			text = arena_printf(a,
-					    "%s runs on one node with %s, by "
-					    "the label " LABEL_TOGETHER,
-					    s->spec.name, other->spec.name);
+			text = arena_printf(
+				a,
+				"%s runs on the same node as %s, because of "
+				"the label " LABEL_TOGETHER,
+				s->spec.name, other->spec.name);
 	}
 	return text;
 }

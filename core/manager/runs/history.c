@@ -39,7 +39,7 @@ void
 history_start(struct service *s, int64_t due_s, int64_t now_ns)
 {
 	if (runs_current(s->job->runs) != NULL)
-		(void)history_end(s, RUN_REPLACED, "the next run began",
+		(void)history_end(s, RUN_REPLACED, "the next run started",
 				  now_ns);
 	s->job->iteration.index++;
 	s->job->last_execution = 0; /* the orchestrator sets it */

@@ -196,7 +196,7 @@ timeout_text(const struct turn *t)
 	char limit[TIME_TEXT_MAX];
 
 	duration_format(t->schedule.timeout_ns, limit);
-	return arena_printf(&t->k->p->arena, "it did not end within %s%s%s",
+	return arena_printf(&t->k->p->arena, "it did not finish within %s%s%s",
 			    limit, held != NULL ? ": " : "",
 			    held != NULL ? task_reason(held->status.err) : "");
 }
@@ -273,7 +273,7 @@ runs_finish(struct work *k)
 {
 	const struct state *state = k->m->state;
 	const struct task *failed = job_trouble(state, k->s);
-	const char *why = "a task was stopped before it had completed";
+	const char *why = "a task was stopped before it completed";
 	struct schedule schedule;
 	struct service *s;
 	struct run *run;

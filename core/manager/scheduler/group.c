@@ -130,7 +130,8 @@ needs_address(struct group *g, const struct port_config *p)
 		return;
 	for (size_t i = 0; i < all->count && why == NULL; i++)
 		if (has_address(all->v[i], p->host_ip))
-			why = arena_printf(&g->arena, "no address %s",
+			why = arena_printf(&g->arena,
+					   "address %s not available",
 					   p->host_ip);
 	for (size_t i = 0; i < all->count; i++)
 		if (!has_address(all->v[i], p->host_ip))

@@ -28,12 +28,11 @@ hook_check(const struct state *s, const struct hook *h, struct err *e)
 	struct image_ref ref;
 
 	if (image_ref_parse(str_or(h->image, ""), &a, &ref, e) < 0)
-		return err_wrap(e, -EINVAL, "the image of the hook");
+		return err_wrap(e, -EINVAL, "the hook's image");
 	if (!str_empty(h->secret) && secret_of(s, h) == NULL)
-		return err_set(
-			e, -ENOENT,
-			"the hook's secret does not exist: give the name "
-			"of one from \"swarm secret ls\"");
+		return err_set(e, -ENOENT,
+			       "the hook's secret does not exist: use a name "
+			       "from \"swarm secret ls\"");
 	return 0;
 }
 
@@ -136,7 +135,7 @@ hook_outcome(struct controllers *m, struct plan *p, const char *task_id)
 	is_late = llabs(p->now.wall_ns - t->head.created_at) >= LIMIT_NS;
 	if (is_late && t->status.state == TASK_SHUTDOWN)
 		return arena_printf(&p->arena,
-				    "the hook did not end within %d minutes",
+				    "the hook did not finish within %d minutes",
 				    HOOK_MINUTES_MAX);
 	if (task_state_ended(t->status.state))
 		return explain(p, t);

@@ -124,9 +124,10 @@ failure_of(const struct task *t, struct arena *a)
 	const char *line = line_of(&t->status.last_lines);
 
 	if (!task_state_ended(t->status.state) && t->status.proxy != NULL)
-		return str_or(t->status.proxy->failure, "it does not serve");
+		return str_or(t->status.proxy->failure,
+			      "it is not serving requests");
 	return arena_printf(a, "%s%s%.300s",
-			    str_or(t->status.err, "it has ended"),
+			    str_or(t->status.err, "it has exited"),
 			    *line != '\0' ? ": " : "", line);
 }
 

@@ -174,7 +174,7 @@ static const char *
 reason_of(const struct task *t)
 {
 	if (t->status.state == TASK_COMPLETE)
-		return "it completed";
+		return "it exited with 0, but should keep running";
 	return str_or(t->status.err, str_or(t->status.message, "it failed"));
 }
 
@@ -237,8 +237,9 @@ data_note(const struct work *k)
 	for (size_t i = 0; i < k->slots.count; i++)
 		if (update_failed_in(k, k->slots.v[i]) &&
 		    fallback_is_overtaken(k->s, k->slots.v[i]))
-			return "; the new version has had the data, so only a "
-			       "rollback starts the old one again";
+			return "; the new version may have changed the data, "
+			       "so the old version is not restarted unless you "
+			       "roll back";
 	return "";
 }
 

@@ -39,15 +39,14 @@ check_address(const struct network *n, const char *text, struct err *e)
 			       "IPv4 address",
 			       n->name, text);
 	if (!subnet_parse(str_or(subnet, ""), &base, &bits))
-		return err_set(
-			e, -EINVAL,
-			"network %s has no subnet of your choice: give it "
-			"one that has the address %s",
-			n->name, text);
+		return err_set(e, -EINVAL,
+			       "network %s has no fixed subnet: configure one "
+			       "that contains the address %s",
+			       n->name, text);
 	if (ip_v4(&ip) <= base || ip_v4(&ip) >= subnet_end(base, bits))
 		return err_set(e, -EINVAL,
-			       "network %s: %s is no address for a host of its "
-			       "subnet %s",
+			       "network %s: %s is not a usable host address in "
+			       "its subnet %s",
 			       n->name, text, subnet);
 	if (is_withheld(n, base, text, ip_v4(&ip)))
 		return err_set(e, -EINVAL,
@@ -69,8 +68,8 @@ check_unique(const struct state *state, const char *name,
 			    str_eq(o->task.networks.v[k].target, n->head.id) &&
 			    !str_eq(o->name, name))
 				return err_set(e, -EINVAL,
-					       "network %s: service %s has the "
-					       "address %s already",
+					       "network %s: service %s already "
+					       "has the address %s",
 					       n->name, o->name, text);
 	}
 	return 0;
@@ -88,8 +87,8 @@ check_fixed(const struct state *state, const struct service_spec *spec,
 		return 0;
 	if (spec->endpoint != NULL && spec->endpoint->mode == ENDPOINT_DNSRR)
 		return err_set(e, -EINVAL,
-			       "a service in the endpoint mode dnsrr has no "
-			       "address of its own, so it cannot have %.60s",
+			       "a service with the endpoint mode dnsrr has no "
+			       "virtual IP, so it cannot have %.60s",
 			       c->virtual_ip);
 	r = check_address(n, c->virtual_ip, e);
 	return r < 0 ? r : check_unique(state, spec->name, n, c->virtual_ip, e);
@@ -136,12 +135,13 @@ check_follower(const struct state *state, const struct service_spec *spec,
 	if (spec->endpoint != NULL && spec->endpoint->ports.count > 0)
 		return err_set(
 			e, -EINVAL,
-			"a service that uses the network of %.100s has no "
-			"ports of its own: publish them there",
+			"a service that uses the network of %.100s cannot "
+			"publish ports itself: publish them on that service",
 			name);
 	if (str_eq(name, spec->name))
-		return err_set(e, -EINVAL,
-			       "a service cannot use the network of itself");
+		return err_set(
+			e, -EINVAL,
+			"a service cannot use its own network as a sidecar");
 	return owner != NULL ? check_pair(spec, &owner->spec, e) : 0;
 }
 
@@ -185,10 +185,10 @@ validate_endpoints(const struct state *state, const struct service_spec *spec,
 				"cannot be in other networks",
 				c->service);
 		if (c->links.count > ALIASES_MAX)
-			return err_set(
-				e, -EINVAL,
-				"%u links are too many: a service can have %d",
-				c->links.count, ALIASES_MAX);
+			return err_set(e, -EINVAL,
+				       "too many links (%u): a service can "
+				       "have at most %d",
+				       c->links.count, ALIASES_MAX);
 		r = check_fixed(state, spec, c, e);
 	}
 	return r < 0 ? r : check_as_owner(state, spec, e);

@@ -25,11 +25,11 @@ int
 external_ca_check_use(const struct ca_config *c, bool has_key, struct err *e)
 {
 	if (has_key && c->external.count > 0)
-		return err_set(
-			e, -EINVAL,
-			"the external CA would not be used, because the "
-			"cluster has its root's key: use \"docker swarm ca "
-			"--rotate --ca-cert FILE --external-ca ...\"");
+		return err_set(e, -EINVAL,
+			       "the external CA would not be used, because the "
+			       "cluster has the private key of its root "
+			       "certificate: use \"docker swarm ca --rotate "
+			       "--ca-cert FILE --external-ca ...\"");
 	if (!has_key && c->external.count == 0)
 		return err_set(
 			e, -EINVAL,

@@ -58,7 +58,7 @@ check_target(const struct container_spec *c, uint32_t i, struct err *e)
 	if (trimmed(target) == 1 || climbs(target))
 		return err_set(e, -EINVAL,
 			       "ContainerSpec: invalid mount target \"%s\": "
-			       "must not be \"/\" or have \"..\" in it",
+			       "must not be \"/\" or contain \"..\"",
 			       target);
 	for (uint32_t k = 0; k < i; k++)
 		if (same_path(str_or(c->mounts.v[k].target, ""), target))
@@ -85,8 +85,8 @@ check_bind(const struct mount *m, struct err *e)
 			       str_or(m->source, ""));
 	if (m->volume || m->tmpfs)
 		return err_set(e, -EINVAL,
-			       "ContainerSpec: a bind mount has no volume or "
-			       "tmpfs options");
+			       "ContainerSpec: a bind mount cannot have volume "
+			       "or tmpfs options");
 	for (size_t i = 0; i < ARRAY_LEN(known); i++)
 		found |= str_eq(known[i], how);
 	if (!found)
@@ -106,8 +106,8 @@ check_volume(const struct mount *m, struct err *e)
 
 	if (m->bind || m->tmpfs)
 		return err_set(e, -EINVAL,
-			       "ContainerSpec: a volume mount has no bind or "
-			       "tmpfs options");
+			       "ContainerSpec: a volume mount cannot have bind "
+			       "or tmpfs options");
 	if (!str_empty(m->source))
 		r = volume_check_name(m->source, e);
 	if (r == 0 && d)
@@ -116,7 +116,7 @@ check_volume(const struct mount *m, struct err *e)
 		r = volume_check_options(d ? &d->options : &none, e);
 	if (r == 0 && m->volume && climbs(str_or(m->volume->subpath, "")))
 		r = err_set(e, -EINVAL,
-			    "the volume-subpath \"%s\" has \"..\" in it",
+			    "the volume-subpath \"%s\" must not contain \"..\"",
 			    m->volume->subpath);
 	return r < 0 ? err_wrap(e, -EINVAL, "ContainerSpec") : 0;
 }
@@ -126,11 +126,12 @@ check_tmpfs(const struct mount *m, struct err *e)
 {
 	if (m->bind || m->volume)
 		return err_set(e, -EINVAL,
-			       "ContainerSpec: a tmpfs mount has no bind or "
-			       "volume options");
+			       "ContainerSpec: a tmpfs mount cannot have bind "
+			       "or volume options");
 	if (!str_empty(m->source))
-		return err_set(e, -EINVAL,
-			       "ContainerSpec: a tmpfs mount has no source");
+		return err_set(
+			e, -EINVAL,
+			"ContainerSpec: a tmpfs mount cannot have a source");
 	if (m->tmpfs && m->tmpfs->size_bytes < 0)
 		return err_set(e, -EINVAL,
 			       "ContainerSpec: a tmpfs size cannot be "

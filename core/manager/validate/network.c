@@ -67,8 +67,8 @@ read_subnet(const char *text, const char *what, struct ip_net *ret,
 
 	if (ip_net_parse(text, ret) && !ip_is_v4(&ret->ip))
 		return err_set(e, -EOPNOTSUPP,
-			       "the %s %s: networks of IPv6 addresses are not "
-			       "supported yet: give an IPv4 subnet",
+			       "the %s %s: IPv6 networks are not supported "
+			       "yet: use an IPv4 subnet",
 			       what, text);
 	if (!read_v4_net(text, ret))
 		return err_set(e, -EINVAL,
@@ -136,13 +136,13 @@ check_address(const char *text, const char *what, const char *subnet,
 	if (!within(s, ip_v4(&ip)))
 		return err_set(e, -EINVAL,
 			       "ipam configuration: invalid %.60s %s: the "
-			       "subnet %s does not have this address",
+			       "subnet %s does not contain this address",
 			       what, text, subnet);
 	if (ip_v4(&ip) == s->first || ip_v4(&ip) == s->last)
 		return err_set(e, -EINVAL,
 			       "ipam configuration: invalid %.60s %s: it is "
 			       "the first or the last address of the subnet "
-			       "%s, which no host can have",
+			       "%s, which is reserved",
 			       what, text, subnet);
 	return 0;
 }
@@ -176,8 +176,8 @@ check_auxiliary(const struct ipam_config *c, const struct span *s,
 
 	if (c->auxiliary.count > AUX_ADDRESSES_MAX)
 		return err_set(e, -EINVAL,
-			       "ipam configuration: %u auxiliary addresses "
-			       "are too many: a network can have %d",
+			       "ipam configuration: too many auxiliary "
+			       "addresses (%u): a network can have at most %d",
 			       c->auxiliary.count, AUX_ADDRESSES_MAX);
 	for (uint32_t i = 0; r == 0 && i < c->auxiliary.count; i++) {
 		const struct kv *x = &c->auxiliary.v[i];
@@ -352,8 +352,8 @@ check_aliases(const struct network *n,
 			       n->name);
 	if (a->aliases.count > ALIASES_MAX)
 		return err_set(e, -EINVAL,
-			       "network %s: %u aliases are too many: a service "
-			       "can have %d",
+			       "network %s: too many aliases (%u): a service "
+			       "can have at most %d",
 			       n->name, a->aliases.count, ALIASES_MAX);
 	for (uint32_t i = 0; i < a->aliases.count; i++)
 		if (!is_alias(str_or(a->aliases.v[i], "")))
@@ -403,8 +403,8 @@ validate_attachments(const struct state *state, const struct task_spec *t,
 
 	if (t->networks.count > SERVICE_NETWORKS_MAX)
 		return err_set(e, -EINVAL,
-			       "TaskSpec: %u networks are too many: a service "
-			       "can be in %d",
+			       "TaskSpec: too many networks (%u): a service "
+			       "can be in at most %d",
 			       t->networks.count, SERVICE_NETWORKS_MAX);
 	for (uint32_t i = 0; r == 0 && i < t->networks.count; i++)
 		r = check_attachment(state, t, i, e);

@@ -62,12 +62,11 @@ check_twice(const struct port_config *a, const struct port_config *b,
 			"EndpointSpec: duplicate published ports provided");
 	if (same_number(a, b) && (is_mesh(a) || is_mesh(b)) &&
 	    (is_mesh(a) != is_mesh(b) || a->target_port != b->target_port))
-		return err_set(
-			e, -EINVAL,
-			"EndpointSpec: port %llu of the routing mesh has "
-			"one target at all of its addresses: publish both "
-			"in host mode",
-			(unsigned long long)a->published_port);
+		return err_set(e, -EINVAL,
+			       "EndpointSpec: port %llu of the routing mesh "
+			       "must have the same target on all of its "
+			       "addresses: publish both in host mode",
+			       (unsigned long long)a->published_port);
 	return 0;
 }
 
@@ -78,8 +77,8 @@ check_ports(const struct endpoint_spec *s, struct err *e)
 
 	if (s->ports.count > SERVICE_PORTS_MAX)
 		return err_set(e, -EINVAL,
-			       "EndpointSpec: %u ports are too many: a service "
-			       "can have %d",
+			       "EndpointSpec: too many ports (%u): a service "
+			       "can have at most %d",
 			       s->ports.count, SERVICE_PORTS_MAX);
 	for (uint32_t i = 0; r == 0 && i < s->ports.count; i++)
 		for (uint32_t k = 0; r == 0 && k < i; k++)
@@ -195,8 +194,8 @@ check_balance(const struct service_spec *spec, struct err *e)
 	    spec->endpoint->ports.count > BALANCE_HASHED_MAX)
 		return err_set(
 			e, -EINVAL,
-			"a service with --balance source-hash can have %d "
-			"ports: publish fewer, or use --balance local",
+			"a service with --balance source-hash can have at most "
+			"%d ports: publish fewer, or use --balance local",
 			BALANCE_HASHED_MAX);
 	return 0;
 }

@@ -46,7 +46,7 @@ check_swap(const struct resource_requirements *q, struct err *e)
 	if (q->swap_bytes.set && q->swap_bytes.v != 0 &&
 	    (!q->limits || q->limits->memory_bytes == 0))
 		return err_set(e, -EINVAL,
-			       "a limit for swap needs one for memory: add "
+			       "a swap limit requires a memory limit: add "
 			       "--limit-memory");
 	if (q->memory_swappiness.set &&
 	    (q->memory_swappiness.v < -1 || q->memory_swappiness.v > 100))
@@ -66,8 +66,8 @@ check_generic(const struct resource_reservations *r, struct err *e)
 
 		if (d == NULL || str_empty(d->kind) || d->value < 0)
 			return err_set(e, -EINVAL,
-				       "a service reserves generic resources "
-				       "by their number: want KIND=NUMBER");
+				       "generic resources are reserved by "
+				       "count: want KIND=NUMBER");
 		for (uint32_t k = 0; k < i; k++)
 			if (str_eq(generic_kind(&r->generic.v[k]), d->kind))
 				return err_set(e, -EINVAL,
@@ -109,7 +109,7 @@ check_host(const struct task_spec *t, struct err *e)
 
 	if (l && l->nano_cpus > 0 && h->cpu_quota_us > 0)
 		return err_set(e, -EINVAL,
-			       "a number of CPUs and a CPU quota are the same "
+			       "a number of CPUs and a CPU quota set the same "
 			       "limit: remove one of them");
 	if (l && l->memory_bytes > 0 && h->soft_memory_bytes > l->memory_bytes)
 		return err_set(e, -EINVAL,
@@ -408,8 +408,8 @@ check_placement(const struct placement *p, struct err *e)
 		return 0;
 	if (p->preferences.count > PLACEMENT_PREFERENCES_MAX)
 		return err_set(e, -EINVAL,
-			       "TaskSpec: %u placement preferences are too "
-			       "many: a service can have %d",
+			       "TaskSpec: too many placement preferences (%u): "
+			       "a service can have at most %d",
 			       p->preferences.count, PLACEMENT_PREFERENCES_MAX);
 	return constraints_check(&p->constraints, e);
 }

@@ -78,9 +78,10 @@ check_count(uint64_t count, const char *what, struct err *e)
 {
 	if (count <= SERVICE_REPLICAS_MAX)
 		return 0;
-	return err_set(e, -EINVAL,
-		       "Mode: %llu %s are too many: a service can have %d",
-		       (unsigned long long)count, what, SERVICE_REPLICAS_MAX);
+	return err_set(
+		e, -EINVAL,
+		"Mode: %llu %s are too many: a service can have at most %d",
+		(unsigned long long)count, what, SERVICE_REPLICAS_MAX);
 }
 
 static int

@@ -291,8 +291,8 @@ check_devices(const struct host_config *h, struct err *e)
 	    h->device_rules.count > HOST_DEVICES_MAX ||
 	    h->requests.count > HOST_DEVICES_MAX)
 		return err_set(e, -EINVAL,
-			       "too many devices: a container can name %d, or "
-			       "a folder that has them",
+			       "too many devices: a container can list at most "
+			       "%d, or a directory that contains them",
 			       HOST_DEVICES_MAX);
 	for (uint32_t i = 0; r == 0 && i < h->devices.count; i++)
 		r = check_device(&h->devices.v[i], e);

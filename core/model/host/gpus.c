@@ -168,11 +168,11 @@ gpus_of_runtime(const char *runtime, struct container_spec *c, struct arena *a,
 	if (str_empty(runtime) || str_eq(runtime, "runc"))
 		return 0;
 	if (!str_eq(runtime, "nvidia"))
-		return err_set(e, -EOPNOTSUPP,
-			       "a container cannot choose the runtime "
-			       "\"%.60s\": each host has one, set by \"swarm "
-			       "daemon --runtime\"",
-			       runtime);
+		return err_set(
+			e, -EOPNOTSUPP,
+			"a container cannot choose the runtime \"%.60s\": each "
+			"host has one, set with \"swarm daemon --runtime\"",
+			runtime);
 	for (uint32_t i = 0; i < c->env.count; i++)
 		if (str_starts(str_or(c->env.v[i], ""), VISIBLE))
 			visible = c->env.v[i] + strlen(VISIBLE);

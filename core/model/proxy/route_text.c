@@ -124,8 +124,9 @@ check_name(const struct route_spec *r, struct arena *a, struct err *e)
 		return refuse(e, "invalid host: want a DNS name in lower-case "
 				 "ASCII, or *.NAME");
 	if (ip_parse(host, &ip) && r->tls != ROUTE_TLS_OFF)
-		return refuse(e, "clients name no address in TLS: use a host "
-				 "name, or set tls to off");
+		return refuse(
+			e, "TLS clients do not send an IP address as the "
+			   "server name: use a host name, or set tls to off");
 	if (!str_empty(r->path) && !is_path(r->path, a))
 		return refuse(e, "invalid path: want /NAME[/NAME...] of "
 				 "letters, digits and -._~");
@@ -165,8 +166,9 @@ check_header_name(const char *name, struct err *e)
 					       "upgrade" };
 
 	if (!is_of(name, ALNUM "-_") || *name == '-')
-		return refuse(e, "invalid name of a header: want letters, "
-				 "digits and dashes");
+		return refuse(
+			e,
+			"invalid header name: want letters, digits and dashes");
 	for (size_t i = 0; i < ARRAY_LEN(framing); i++)
 		if (str_cmp_nocase(name, framing[i]) == 0)
 			return err_set(e, -EINVAL,
@@ -195,7 +197,7 @@ check_headers(const struct kvs *all, struct err *e)
 	if (all->count > HEADERS_MAX || bytes > HEADERS_BYTES_MAX)
 		return err_set(
 			e, -EINVAL,
-			"at most %d headers of %d bytes in all can be set",
+			"at most %d headers, totalling %d bytes, can be set",
 			HEADERS_MAX, HEADERS_BYTES_MAX);
 	return 0;
 }
@@ -225,8 +227,8 @@ check_clients(const struct route_spec *r, struct err *e)
 	struct ip_net ignored;
 
 	if (r->deny.count > DENY_MAX)
-		return err_set(e, -EINVAL, "a route can deny %d subnets",
-			       DENY_MAX);
+		return err_set(e, -EINVAL,
+			       "a route can deny at most %d subnets", DENY_MAX);
 	for (uint32_t i = 0; i < r->deny.count; i++)
 		if (!port_subnet(str_or(r->deny.v[i], ""), &ignored))
 			return err_set(
@@ -255,14 +257,14 @@ check_guards(const struct route_spec *r, struct arena *a, struct err *e)
 	if (r->forward_headers.count >
 	    (str_empty(r->forward) ? 0 : HEADERS_MAX))
 		return err_set(e, -EINVAL,
-			       "headers of forward auth need its address, and "
-			       "can be at most %d",
+			       "forward auth headers require a forward auth "
+			       "address, and are limited to %d",
 			       HEADERS_MAX);
 	for (uint32_t i = 0; i < r->forward_headers.count; i++)
 		if (check_header_name(r->forward_headers.v[i], e) < 0)
 			return -EINVAL;
 	if (r->max_body_bytes < 0)
-		return refuse(e, "the limit of the body is negative");
+		return refuse(e, "the body size limit is negative");
 	if (r->timeout_ns != 0 &&
 	    (r->timeout_ns < NS_PER_S || r->timeout_ns > TIMEOUT_MAX_NS))
 		return refuse(e, "the timeout must be from 1s to 24h");
@@ -290,7 +292,9 @@ check_redirect(const struct route_spec *r, struct arena *a, struct err *e)
 			      "invalid redirect: want another HOST, /PATH or "
 			      "HOST/PATH, with letters, digits and -._~");
 	if (r->strip && !str_empty(r->redirect_path))
-		return refuse(e, "a redirect with a path needs no strip");
+		return refuse(
+			e,
+			"a redirect with a path cannot be combined with strip");
 	if (status != 0 && (status < 301 || status > 303) && status != 307 &&
 	    status != 308)
 		return refuse(e, "the status of a redirect must be 301, 302, "
@@ -414,7 +418,7 @@ route_users_read(struct bytes file, struct arena *a, struct kvs *ret,
 
 	*ret = (struct kvs){ 0 };
 	if (file.len == 0 || file.len > ROUTE_USERS_BYTES_MAX)
-		return err_set(e, -EINVAL, "it is no text of 1 to %d bytes",
+		return err_set(e, -EINVAL, "it must be text of 1 to %d bytes",
 			       ROUTE_USERS_BYTES_MAX);
 	if (text_decode("users", (const char *)file.p, file.len, a, &text, e) <
 	    0)

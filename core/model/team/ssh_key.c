@@ -35,13 +35,13 @@ static const struct {
 	const char *sign, *why;
 } mistakes[] = {
 	{ "PRIVATE KEY",
-	  "it is a private key: give the file that ends in .pub" },
+	  "it is a private key: use the file that ends in .pub" },
 	{ "PuTTY-User-Key-File",
-	  "it is a private key: export the public one, by \"puttygen -L\"" },
+	  "it is a private key: export the public key with \"puttygen -L\"" },
 	{ "BEGIN PUBLIC KEY",
-	  "it is PEM: convert it by \"ssh-keygen -i -m PKCS8\"" },
+	  "it is in PEM format: convert it with \"ssh-keygen -i -m PKCS8\"" },
 	{ "-cert-v01@openssh.com ",
-	  "it is a certificate: give the public key itself" },
+	  "it is a certificate: use the public key itself" },
 };
 
 static const char *
@@ -110,20 +110,20 @@ read_key(const char *line, struct arena *a, struct user_key *ret, struct err *e)
 	if (t == NULL)
 		return err_set(e, -EINVAL,
 			       "it does not begin with ssh-ed25519, "
-			       "ecdsa-sha2-... or ssh-rsa: give a .pub file of "
-			       "ssh-keygen, without options");
+			       "ecdsa-sha2-... or ssh-rsa: use a .pub file "
+			       "from ssh-keygen, without options");
 	if (strlen(text) > KEY_TEXT_MAX ||
 	    !base64_read(text, strlen(text), &data) ||
 	    split_parts(&data, parts) != t->parts ||
 	    !bytes_equal(&parts[0], &(struct bytes){ (const uint8_t *)name,
 						     strlen(name) }))
 		return err_set(e, -EINVAL,
-			       "the key is cut off or damaged: copy it again, "
-			       "as one line");
+			       "the key is truncated or damaged: copy it "
+			       "again, as one line");
 	if (parts[t->main].len < t->bytes_min)
 		return err_set(e, -EINVAL,
 			       "the key is too short (RSA needs 2048 bits): "
-			       "make one by \"ssh-keygen -t ed25519\"");
+			       "create one with \"ssh-keygen -t ed25519\"");
 	*ret = key_of(t->name, &data, a);
 	return 0;
 }
@@ -141,7 +141,7 @@ add_key(const char *line, struct arena *a, struct user_keys *all, struct err *e)
 		if (str_eq(all->v[i].text, key.text))
 			return 0;
 	if (all->count == SSH_KEYS_MAX)
-		return err_set(e, -EINVAL, "a user has at most %d keys",
+		return err_set(e, -EINVAL, "a user can have at most %d keys",
 			       SSH_KEYS_MAX);
 	*array_push(all, a) = key;
 	return 0;

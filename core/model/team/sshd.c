@@ -196,18 +196,18 @@ check_entry(const struct sshd_facts *f, struct arena *a,
 		{ f->has_expired,
 		  LOCKED_OUT "the account " USER_ACCOUNT " has expired",
 		  "usermod --expiredate '' " USER_ACCOUNT },
-		{ f->is_absent, LOCKED_OUT "sshd does not run",
+		{ f->is_absent, LOCKED_OUT "sshd is not running",
 		  "start OpenSSH's server" },
 		{ refused_type(f, a) != NULL,
-		  arena_printf(
-			  a,
-			  "sshd takes no key of the type %s, which a user has",
-			  str_or(refused_type(f, a), "")),
-		  "add the user again with another key, or name that type in "
+		  arena_printf(a,
+			       "sshd does not accept keys of the type %s, "
+			       "which one of the users has",
+			       str_or(refused_type(f, a), "")),
+		  "add the user again with another key, or add that type to "
 		  "PubkeyAcceptedAlgorithms of sshd_config" RELOAD },
 		{ has_failed_trial(f, a),
-		  "sshd has refused the key of the newest user in a trial",
-		  "reload sshd, or see the reason in its log" },
+		  "sshd rejected the newest user's key in a test login",
+		  "reload sshd, or check its log for the reason" },
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
@@ -222,12 +222,18 @@ check_entry(const struct sshd_facts *f, struct arena *a,
 static const struct {
 	const char *setting, *values[2], *cause;
 } needs[] = {
-	{ "PubkeyAuthentication", { "yes" }, LOCKED_OUT "sshd takes no keys" },
+	{ "PubkeyAuthentication",
+	  { "yes" },
+	  LOCKED_OUT "sshd has public key authentication disabled" },
 	{ "AuthenticationMethods",
 	  { "publickey", "any" },
-	  LOCKED_OUT "sshd asks for more than a key" },
-	{ "ForceCommand", { "none" }, LOCKED_OUT "sshd runs another command" },
-	{ "ChrootDirectory", { "none" }, LOCKED_OUT "sshd changes their root" },
+	  LOCKED_OUT "sshd requires more than a key to log in" },
+	{ "ForceCommand",
+	  { "none" },
+	  LOCKED_OUT "sshd forces a different command" },
+	{ "ChrootDirectory",
+	  { "none" },
+	  LOCKED_OUT "sshd puts these users in a chroot" },
 	{ "TrustedUserCAKeys",
 	  { "none" },
 	  "a certificate for " USER_ACCOUNT " would get a shell, and so the "
@@ -267,8 +273,8 @@ check_password(const struct sshd_facts *f, struct arena *a)
 		return NULL;
 	if (f->password[1] != '!')
 		return "the account " USER_ACCOUNT
-		       " can be entered by password, "
-		       "which gives the rights of any user";
+		       " allows password logins, which gives the rights of any "
+		       "user";
 	return is_set(f, "usepam", "yes", a) ? NULL
 					     : LOCKED_OUT
 		       "the account " USER_ACCOUNT " is locked";
@@ -280,16 +286,17 @@ sshd_trouble(const struct sshd_facts *f, struct arena *a,
 {
 	if (!is_listed(f, "users", USER_ACCOUNT, a) ||
 	    !is_listed(f, "groups", f->groups, a)) {
-		*ret_remedy = "name " USER_ACCOUNT " in AllowUsers or "
-			      "AllowGroups of sshd_config, and in no Deny "
-			      "line" RELOAD;
-		return LOCKED_OUT
-			"sshd does not admit the account " USER_ACCOUNT;
+		*ret_remedy = "add " USER_ACCOUNT
+			      " to AllowUsers or AllowGroups in sshd_config, "
+			      "and remove it from any Deny line" RELOAD;
+		return LOCKED_OUT "sshd does not allow logins to the "
+				  "account " USER_ACCOUNT;
 	}
 	if (!reads_keys(f, a)) {
 		*ret_remedy = MATCH
 			"\"AuthorizedKeysFile .ssh/authorized_keys\"" RELOAD;
-		return LOCKED_OUT "sshd looks for keys in another place";
+		return LOCKED_OUT "sshd looks for authorized keys in a "
+				  "different location";
 	}
 	if (check_password(f, a) == NULL)
 		return check_needs(f, a, ret_remedy)

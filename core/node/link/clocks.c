@@ -54,7 +54,7 @@ clocks_link_down(struct node *n, const char *why)
 	    !old_says(why, PHRASE_CHECK_THE_CLOCK))
 		return;
 	snprintf(n->clocks.why, sizeof(n->clocks.why),
-		 "this node refuses a manager: %.400s", why);
+		 "this node rejected a manager: %.400s", why);
 	doubt(n);
 }
 

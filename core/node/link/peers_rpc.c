@@ -101,7 +101,7 @@ rpc_refusal(const struct rpc_self *self, const struct link_peer *peer, int kind)
 		return "the peer's certificate does not allow it";
 	if (peer->trust != LINK_ANONYMOUS && self->cluster_id != NULL &&
 	    strcmp(peer->cluster_id, self->cluster_id) != 0)
-		return "the peer's certificate is of another cluster";
+		return "the peer's certificate belongs to another cluster";
 	if (peer->trust != LINK_ANONYMOUS &&
 	    self->is_removed(self->node, peer->node_id))
 		return "the peer was removed from the cluster";
@@ -635,9 +635,9 @@ static const char *
 call_failure(const struct node *n, const struct call *c)
 {
 	if (is_cut_off(n, c))
-		return "the connection was closed before the answer came";
+		return "the connection was closed before a response arrived";
 	if (c->until_ms <= n->now.mono_ms)
-		return "no answer came in time";
+		return "timed out waiting for a response";
 	return NULL;
 }
 

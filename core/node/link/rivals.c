@@ -83,7 +83,7 @@ note_clone(struct node *n, const char *node_id, const char *place)
 	c = mem_dup(&seen, sizeof(seen));
 	list_append(&n->rivals.clones, &c->link);
 	n->rivals.clone_count++;
-	journal_say(n, true, "%s is a clone of node %s, and is kept out",
+	journal_say(n, true, "%s is a clone of node %s, and was rejected",
 		    c->place, node_id);
 }
 
@@ -229,7 +229,8 @@ rivals_hold_session(struct node *n, const struct sender *from,
 		return false;
 	}
 	rpc_done(n, from, m->call, -EAGAIN,
-		 "another host may be this node, and gets time to answer");
+		 "another host may have this node's identity; waiting for it "
+		 "to respond");
 	return true;
 }
 

@@ -143,7 +143,7 @@ mark(struct node *n, const char *original)
 		 "This host is a clone of %s, and runs none of that node's "
 		 "tasks: run \"swarm leave\" here, which does not affect the "
 		 "original, then it can join as a new node. If the original is "
-		 "gone for good, \"swarm join --rejoin MANAGER\" takes its "
+		 "permanently lost, \"swarm join --rejoin MANAGER\" takes its "
 		 "place",
 		 original);
 	c->is_admitted = false;

@@ -172,7 +172,7 @@ store(struct node *n, struct enrolment *x)
 	p->ctx = x;
 	if (x->grant != NULL &&
 	    !grants_use(state_cluster(n->state), x->grant, &tx))
-		(void)err_set(&e, -EAGAIN, "the join token has just ended");
+		(void)err_set(&e, -EAGAIN, "the join token has just expired");
 	else if (x->is_new)
 		put_new(x, &tx);
 	else if (!put_renewed(n, x, &tx))
@@ -275,7 +275,7 @@ is_acceptable(struct node *n, const struct sender *from,
 	    (m->kind == MESSAGE_ENROLL &&
 	     !request_key_valid(str_or(m->enroll->key, ""))))
 		rpc_done(n, from, m->call, -EINVAL,
-			 "the request for a certificate is malformed");
+			 "the certificate request is malformed");
 	else if (n->disk.full)
 		rpc_done(n, from, m->call, -EAGAIN,
 			 "the leader's disk is full");
@@ -497,7 +497,8 @@ enrol_on_leave(struct node *n, const struct sender *from,
 	int r = 0;
 
 	if (rivals_is_other(n, from, m))
-		r = err_set(&e, -EBUSY, "another host is this node");
+		r = err_set(&e, -EBUSY,
+			    "another host has this node's identity");
 	else if (o != NULL && o->raft_id != 0 &&
 		 o->status.state != NODE_UNKNOWN)
 		r = roles_leave(n, from->node_id, &e);

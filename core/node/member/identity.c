@@ -493,13 +493,12 @@ identity_move(struct node *n, const struct addresses *given, struct err *e)
 	if (!str_empty(given->data_path) || addr_is_foreign(to.data_path, have))
 		to.data_path = given->data_path;
 	if (str_empty(given->advertise) && addr_is_foreign(to.advertise, have))
-		return err_set(
-			e, -EINVAL,
-			"this manager advertises %s, which is no address "
-			"of this host: repeat the command with "
-			"--advertise-addr and the address at which other "
-			"hosts reach this one",
-			to.advertise);
+		return err_set(e, -EINVAL,
+			       "this manager advertises %s, which is not an "
+			       "address of this host: repeat the command with "
+			       "--advertise-addr and the address at which "
+			       "other hosts reach this one",
+			       to.advertise);
 	to.advertise = str_or(given->advertise, to.advertise);
 	if (addr_choose(to.listen, to.advertise, have, n->host.default_addr,
 			&at, e) < 0 ||

@@ -107,10 +107,11 @@ of_interface(const char *name, const struct host_addrs *have, const char **ret,
 		if (!str_eq(have->v[i].name, name))
 			continue;
 		if (found[v6] != NULL && !v6)
-			return err_set(e, -EINVAL,
-				       "interface %s has more than one IPv4 "
-				       "address (%s and %s): say which one",
-				       name, found[v6], ip);
+			return err_set(
+				e, -EINVAL,
+				"interface %s has more than one IPv4 address "
+				"(%s and %s): specify which one to use",
+				name, found[v6], ip);
 		if (found[v6] == NULL)
 			found[v6] = ip;
 	}

@@ -275,7 +275,7 @@ init_probed(struct node *n, const char *why)
 	const struct cluster *c = state_cluster(b->backup.state);
 
 	if (why != NULL || b->request.id == 0) {
-		give_up(n, str_or(why, "the client is gone"));
+		give_up(n, str_or(why, "the client disconnected"));
 		return;
 	}
 	b->start.root = c->root;

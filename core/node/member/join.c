@@ -156,10 +156,9 @@ become(struct node *n, const struct enrolled_body *b)
 	if (id_valid(str_or(b->namesake, "")))
 		j->warning = arena_printf(
 			&j->arena,
-			"node %s has the name %.64s, too, so commands need "
-			"IDs: "
-			"rename one of the hosts (hostnamectl set-hostname "
-			"NAME), and restart its daemon",
+			"node %s is also named %.64s, so commands must use "
+			"node IDs: rename one of the hosts (hostnamectl "
+			"set-hostname NAME), and restart its daemon",
 			b->namesake, n->host.description.hostname);
 	papers_free(n);
 	identity_store(n);
@@ -220,7 +219,7 @@ on_answer(struct node *n, void *ctx, const struct message *m, const char *why)
 		if (is_whole(m->enrolled))
 			become(n, m->enrolled);
 		else
-			fail(n, 500, "the manager's answer is incomplete");
+			fail(n, 500, "the manager's response is incomplete");
 	} else if (m != NULL && m->kind == MESSAGE_DONE &&
 		   m->done->code != -EAGAIN) {
 		refused(n, str_or(why, "the manager refused the request"));
@@ -272,8 +271,8 @@ join_link_down(struct node *n, struct peer_link *l, const struct link_report *r)
 		      str_or(r->err, "the link went down"),
 		      l->up || !old_says(r->err, PHRASE_CANNOT_CONNECT)
 			      ? ""
-			      : "; is a manager there, and its port open to "
-				"this host?");
+			      : "; is a manager running there, and is its port "
+				"open to this host?");
 	next(n, e.msg);
 }
 
@@ -332,8 +331,8 @@ check_params(const struct node *n, struct join *j, struct err *e)
 
 	if (j->params.rejoin)
 		return err_set(e, -EINVAL,
-			       "this node is in no swarm: join one with a "
-			       "token instead of --rejoin");
+			       "this node is not part of a swarm: join one "
+			       "with a token instead of --rejoin");
 	r = addr_choose(j->params.listen_addr, j->params.advertise_addr,
 			&n->host.addrs, n->host.default_addr, &j->addr, e);
 	if (r == 0)

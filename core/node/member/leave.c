@@ -64,8 +64,8 @@ containers_warning(struct node *n)
 	if (names.count == 0)
 		return "";
 	return arena_printf(a,
-			    "These containers belong to no service, and are "
-			    "stopped for good when this node leaves: %s. Their "
+			    "These standalone containers will be stopped "
+			    "permanently when this node leaves: %s. Their "
 			    "files are kept, except with --rm. ",
 			    name_list_text(&names, a));
 }

@@ -42,8 +42,8 @@ static int
 interrupted(struct err *e)
 {
 	return err_set(e, -EINVAL,
-		       "the backup did not arrive whole: restore it again, by "
-		       "one command at a time");
+		       "the backup was not received completely: restore it "
+		       "again, running only one command at a time");
 }
 
 static int
@@ -54,7 +54,7 @@ add_piece(struct node *n, const struct backup_data *piece, struct err *e)
 	if (x == NULL || piece->offset != x->upload.len)
 		return interrupted(e);
 	if (x->upload.len + piece->data.len > BACKUP_BYTES_MAX)
-		return err_set(e, -EFBIG, "a backup has at most %d MiB",
+		return err_set(e, -EFBIG, "a backup can be at most %d MiB",
 			       BACKUP_MIB_MAX);
 	x->upload.secret = true;
 	buf_put(&x->upload, piece->data.p, piece->data.len);
@@ -97,8 +97,8 @@ restore_take(struct node *n, const char *digest, struct backup *ret,
 		return r;
 	backup_fini(ret);
 	return err_set(e, -EINVAL,
-		       "this host's clock is before the time of the backup: "
-		       "set the clock first");
+		       "this host's clock is earlier than the time of the "
+		       "backup: set the clock first");
 }
 
 /* ---- managers that still live -------------------------------------------- */
@@ -150,13 +150,15 @@ restore_link_up(struct node *n, struct peer_link *l)
 		peers_hang_up(n, l);
 		return;
 	}
-	end_probes(n, arena_printf(
-			      &n->step.arena,
-			      "the cluster of this backup still lives: a "
-			      "manager answers at %s; join it, or run \"swarm "
-			      "init --force-new-cluster\" there if it has no "
-			      "leader; to rehearse, add --new-identity",
-			      l->addr));
+	end_probes(
+		n,
+		arena_printf(
+			&n->step.arena,
+			"the cluster that made this backup is still running, "
+			"with a manager at %s; join it, or run \"swarm init "
+			"--force-new-cluster\" there if it has no leader; to "
+			"rehearse a restore, add --new-identity",
+			l->addr));
 }
 
 uint64_t

@@ -504,8 +504,8 @@ roles_leave(struct node *n, const char *node_id, struct err *e)
 	if (o->raft_id != 0 &&
 	    raft_can_remove(n->raft, o->raft_id, &left, &needed) == -EPERM)
 		return err_set(e, -EPERM,
-			       "without this manager %u of the others answer, "
-			       "and it takes %u to agree",
+			       "without this manager, only %u of the others "
+			       "are responding, but quorum requires %u",
 			       left, needed);
 	if (o->spec.role == ROLE_WORKER)
 		return 0; /* it asked before */

@@ -39,8 +39,8 @@ node_identify(const struct node *n, struct now now, struct request *r,
 	if (knows_users(n, r->op))
 		return status;
 	err_set(e, -EAGAIN,
-		"this host serves no user now, because it is no manager with a "
-		"leader: try again, or another manager");
+		"this host cannot serve users right now, because it is not a "
+		"manager or has no leader: try again, or use another manager");
 	return 503;
 }
 

@@ -320,10 +320,11 @@ give_up(struct node *n, struct attach *x)
 			"the leader could not be reached within %llu seconds",
 			(unsigned long long)wait_ms(x->request.op) / 1000);
 	else
-		effect_error(n, x->request.id, 504,
-			     "this node is not done with it after %d seconds: "
-			     "is it busy, or the network full?",
-			     ATTACH_MS / 1000);
+		effect_error(
+			n, x->request.id, 504,
+			"this node has not finished after %d seconds: is it "
+			"overloaded, or is the network out of addresses?",
+			ATTACH_MS / 1000);
 	if ((undo == OP_NETWORK_DISCONNECT && !x->was_on) ||
 	    (undo == OP_CONTAINER_REMOVE && x->task_id[0] != '\0')) {
 		back.op = undo;
@@ -409,8 +410,8 @@ attach_ask(struct node *n, const struct request *r, const char *subject)
 	}
 	if (n->attach.count >= ATTACHES_MAX) {
 		effect_error(n, r->id, 503,
-			     "%d requests wait for the leader or this node "
-			     "already: try again later",
+			     "%d requests are already waiting for the leader "
+			     "or this node: try again later",
 			     ATTACHES_MAX);
 		return false;
 	}
@@ -445,9 +446,9 @@ find_container(struct node *n, uint64_t request_id, const char *ref,
 	if (!*ret_answered)
 		return t;
 	effect_error(n, request_id, 403,
-		     "%s is a container of service %s: change that one's "
-		     "networks, with \"swarm service update --network-add\" "
-		     "or --network-rm",
+		     "%s is a container of service %s: change the service's "
+		     "networks with \"swarm service update --network-add\" or "
+		     "--network-rm",
 		     ref, str_or(t->service_name, ""));
 	return NULL;
 }

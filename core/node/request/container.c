@@ -211,8 +211,8 @@ wait_new(struct node *n, const struct request *r)
 
 	if (n->containers.count >= WAITS_MAX) {
 		effect_error(n, r->id, 503,
-			     "%d clients wait for containers already: try "
-			     "again later",
+			     "%d clients are already waiting for containers: "
+			     "try again later",
 			     WAITS_MAX);
 		return NULL;
 	}
@@ -294,7 +294,7 @@ read_how(struct node *n, const struct request *r, const char **ret_signal,
 	*ret_grace_ns = -1;
 	if (!str_empty(t) && !str_to_i64(t, &seconds)) {
 		effect_error(n, r->id, 400,
-			     "invalid time to stop: \"%.40s\": want seconds",
+			     "invalid stop timeout: \"%.40s\": want seconds",
 			     t);
 		return false;
 	}
@@ -320,9 +320,9 @@ static void
 refuse_unknown(struct node *n, const struct request *r)
 {
 	effect_error(n, r->id, 409,
-		     "container %s is in no cluster any more, and is kept only "
-		     "for its files: get them with \"swarm cp\" or \"swarm "
-		     "export\", and then remove it",
+		     "container %s is no longer part of a cluster, and is kept "
+		     "only for its files: get them with \"swarm cp\" or "
+		     "\"swarm export\", and then remove it",
 		     r->target);
 }
 
@@ -362,7 +362,7 @@ container_change(struct node *n, const struct request *r)
 	}
 	if (wish != AGENT_STOP && has_had_its_start(n, t, &l)) {
 		effect_error(n, r->id, 409,
-			     "container %s runs only once: run a new one",
+			     "container %s can only run once: run a new one",
 			     r->target);
 		return;
 	}
@@ -533,8 +533,9 @@ container_edit(struct node *n, const struct request *r)
 			     r->op == OP_CONTAINER_RENAME ? "rename" : "update",
 			     r->target, str_or(t->service_name, ""),
 			     r->op == OP_CONTAINER_RENAME
-				     ? "names its containers"
-				     : "has its settings: update that");
+				     ? "determines the names of its containers"
+				     : "determines its settings: update the "
+				       "service instead");
 	} else if (t != NULL && l.unknown) {
 		refuse_unknown(n, r);
 	} else if (t != NULL) {

@@ -130,12 +130,11 @@ container_prune_step(struct node *n, struct container_prune *p,
 			continue;
 		if (p->local[p->done % AT_ONCE_MAX])
 			return false;
-		effect_error(
-			n, request_id, 503,
-			"cannot remove container %.12s: the leader did not "
-			"confirm it; \"swarm rm %.12s\" tries again, and "
-			"says why",
-			c->id, c->id);
+		effect_error(n, request_id, 503,
+			     "cannot remove container %.12s: the leader did "
+			     "not confirm it; \"swarm rm %.12s\" retries and "
+			     "shows the reason",
+			     c->id, c->id);
 		return true;
 	}
 	answer(n, p, request_id);

@@ -16,12 +16,12 @@
 #include "core/node/request/request.h"
 
 #define A_WORKER                                                               \
-	"this node is a worker, so only its host was examined: run this on a " \
-	"manager to examine the whole swarm"
-#define NO_SWARM "this node is in no swarm, so only its host was examined"
+	"this node is a worker, so only its host was checked: run this on a "  \
+	"manager to check the whole swarm"
+#define NO_SWARM                                                               \
+	"this node is not part of a swarm, so only its host was checked"
 #define AT_WORK                                                                \
-	"%d examinations of the swarm are running already: try again in a "    \
-	"moment"
+	"%d checks of the swarm are already running: try again in a moment"
 
 /* One node of an examination. */
 struct part {
@@ -321,7 +321,7 @@ why_not(struct node *n, const struct node_object *o)
 		return NULL;
 	if (o->status.state == NODE_DOWN)
 		return "is down";
-	return "has no session with the managers at the moment";
+	return "is not connected to the managers at the moment";
 }
 
 static void
@@ -448,11 +448,11 @@ doctor_ask(struct node *n, const struct request *r)
 		return;
 	if (!alone && *request_query(r, "addr") != '\0')
 		effect_error(n, r->id, 400,
-			     "this node is in a swarm: the paths to its "
-			     "managers are examined without an address");
+			     "this node is part of a swarm: omit the address "
+			     "to check the connections to its managers");
 	else if (alone && *request_query(r, "node") != '\0')
 		effect_error(n, r->id, 400,
-			     "only a manager can examine another node");
+			     "only a manager can check another node");
 	else if (alone)
 		ask_alone(n, r);
 	else

@@ -129,9 +129,11 @@ put_session(struct node *n, struct findings_body *f)
 		n->member.removed ? identity_trouble(n) : clocks_trouble(n);
 
 	if (n->phase == NODE_WORKER && !session_is_open(n))
-		put_first(n, f,
-			  (struct finding){ FINDING_NO_SESSION, "",
-					    str_or(why, "no leader answers") });
+		put_first(
+			n, f,
+			(struct finding){
+				FINDING_NO_SESSION, "",
+				str_or(why, "the leader is not responding") });
 }
 
 static void

@@ -127,8 +127,9 @@ tell_lacks(struct tell *t, const struct lacks *all)
 	}
 	if (all->count == 0)
 		say(t, DOCTOR_OK, "production", NULL,
-		    "the cluster has each item of the checklist that it can "
-		    "check itself; the guide has the others",
+		    "the cluster passes every item of the production checklist "
+		    "that can be checked automatically; see the guide for the "
+		    "rest",
 		    "", NULL, NULL);
 }
 
@@ -190,7 +191,7 @@ tell_host(struct tell *t, const struct doctor_node *node)
 			say_finding(t, node, &f->findings.v[i]);
 	if (!t->bad)
 		say(t, DOCTOR_OK, "host", node,
-		    "{0} has what is needed: kernel features, cgroups, "
+		    "{0} meets the requirements: kernel features, cgroups, "
 		    "forwarding, firewall",
 		    "", NULL, NULL);
 }
@@ -206,18 +207,18 @@ tell_hosts(struct tell *t)
 		if (node->down != NULL &&
 		    is_listed(t->v, node, PROBLEM_HOST_DOWN))
 			say(t, DOCTOR_NOTE, "nodes", node,
-			    "{0} {1}: it was not examined", "", node->down,
+			    "{0} {1}: it was not checked", "", node->down,
 			    NULL);
 		else if (node->down != NULL)
 			say(t, DOCTOR_PROBLEM, "nodes", node,
-			    "{0} {1}: it was not examined",
+			    "{0} {1}: it was not checked",
 			    "Check the log of the daemon there (journalctl -u "
 			    "swarm), and run swarm doctor on that host to see "
 			    "whether it reaches a manager",
 			    node->down, NULL);
 		else if (node->findings == NULL)
 			say(t, DOCTOR_PROBLEM, "nodes", node,
-			    "{0} has a session with the managers, but did not "
+			    "{0} is connected to the managers, but did not "
 			    "report its findings in time",
 			    "Try again; if that fails, check the load and the "
 			    "log of the daemon there",
@@ -305,8 +306,9 @@ tell_clash(struct tell *t, const struct doctor_node *node,
 		buf_clear(&of);
 		buf_printf(&of, "%s of the network %s", net->subnet, net->name);
 		say(t, DOCTOR_PROBLEM, "subnet", node,
-		    "the subnet {1} overlaps {2}, which a device or a route "
-		    "of {0} uses: tasks there do not reach one of the two",
+		    "the subnet {1} overlaps {2}, which an interface or a "
+		    "route of {0} uses: tasks there cannot reach one of the "
+		    "two",
 		    "Create the network again with another --subnet, or "
 		    "remove the address or the route",
 		    buf_cstr(&of), node->used.v[i]);
@@ -326,8 +328,8 @@ tell_subnets(struct tell *t)
 			tell_clash(t, &v->nodes[i], &v->networks[k]);
 	if (!t->bad)
 		say(t, DOCTOR_OK, "subnet", NULL,
-		    "no network's subnet clashes with one of a host", "", NULL,
-		    NULL);
+		    "no network's subnet overlaps with a host's subnet", "",
+		    NULL, NULL);
 }
 
 /* ---- pairs of nodes ----------------------------------------------------- */
@@ -408,8 +410,8 @@ enum cause {
 /* clang-format off */
 static const struct sentence causes[CAUSE_COUNT] = {
 	[CAUSE_REFUSED] = { DOCTOR_PROBLEM, "tcp",
-		"{0} is refused at the managers' port of {1}: nothing listens "
-		"there, or a firewall rejects it",
+		"{0} gets \"connection refused\" from the manager port of {1}: "
+		"nothing is listening there, or a firewall rejects it",
 		"Allow TCP port 2377 (or the --listen-addr of that manager) "
 		"to it" COMMANDS("2377/tcp") },
 	[CAUSE_NO_WAY] = { DOCTOR_PROBLEM, "tcp",
@@ -427,13 +429,12 @@ static const struct sentence causes[CAUSE_COUNT] = {
 		"Allow TCP port 2377 (or the --listen-addr of that manager) "
 		"to it" COMMANDS("2377/tcp") },
 	[CAUSE_SILENT] = { DOCTOR_PROBLEM, "gossip",
-		"{0} asks {1} by gossip and gets no answer, though both "
-		"are up",
+		"{0} gets no gossip responses from {1}, although both are up",
 		"Allow UDP port 7946 between them in both directions"
 		COMMANDS("7946/udp") },
 	[CAUSE_NO_IMAGES] = { DOCTOR_PROBLEM, "images",
-		"{0} cannot connect to TCP port 7946 of {1}, and so gets no "
-		"images from there",
+		"{0} cannot connect to TCP port 7946 of {1}, so it cannot get "
+		"images from that node",
 		"Allow TCP port 7946 to it" COMMANDS("7946/tcp") },
 	[CAUSE_NOTHING] = { DOCTOR_PROBLEM, "vxlan",
 		"no VXLAN packet of {1} reaches {0}: overlay networks do not "
@@ -454,9 +455,9 @@ static const struct sentence causes[CAUSE_COUNT] = {
 		"or repair the network between (a smaller MTU in the middle, "
 		"or dropped ICMP)" },
 	[CAUSE_BROKEN_UP] = { DOCTOR_PROBLEM, "mtu",
-		"packets of {1} to {0} are broken up on the way if they are "
-		"larger than {2}: overlay networks are slow there, and stop "
-		"where fragments are dropped",
+		"packets of {1} to {0} are fragmented if they are larger than "
+		"{2}: overlay networks are slow there, and fail where "
+		"fragments are dropped",
 		"Give the devices of the data path the MTU of the whole path" },
 	[CAUSE_SOME_LOST] = { DOCTOR_PROBLEM, "vxlan",
 		"some VXLAN packets of {1} do not reach {0}",
@@ -586,22 +587,22 @@ tell_pairs(struct tell *t)
 		{ "tcp", "every node reaches every manager's port",
 		  "{0} and the other nodes reach each other, where managers "
 		  "listen" },
-		{ "gossip", "every two nodes hear each other (UDP 7946)",
-		  "{0} and the other nodes hear each other (UDP 7946)" },
+		{ "gossip", "all nodes can reach each other (UDP 7946)",
+		  "{0} and the other nodes can reach each other (UDP 7946)" },
 		{ "images",
-		  "every two nodes can get images from each other (TCP 7946)",
+		  "all nodes can get images from each other (TCP 7946)",
 		  "{0} and the other nodes can get images from each other (TCP "
 		  "7946)" },
 		{ "vxlan",
-		  "VXLAN packets pass between every two nodes (UDP {2}), with "
+		  "VXLAN packets pass between all nodes (UDP {2}), with "
 		  "correct checksums",
 		  "VXLAN packets pass between {0} and the other nodes (UDP "
 		  "{2}), with correct checksums" },
 		{ "mtu",
-		  "the path between every two nodes carries packets as large "
-		  "as their devices do",
-		  "the path between {0} and the other nodes carries packets "
-		  "as large as their devices do" },
+		  "the paths between all nodes support the full MTU of their "
+		  "interfaces",
+		  "the paths between {0} and the other nodes support the full "
+		  "MTU of their interfaces" },
 	};
 	const struct doctor_node *one = only_one(t->v);
 	bool seen[CAUSE_COUNT] = { false };
@@ -681,9 +682,9 @@ doctor_tell(const struct doctor_view *v, struct buf *out)
 	}
 	if (v->left_out > 0)
 		say(&t, DOCTOR_NOTE, "nodes", NULL,
-		    "only the first " TEXT_OF(DOCTOR_PEERS_MAX) " nodes were "
-								"examined",
-		    "Examine the others with --node", NULL, NULL);
+		    "only the first " TEXT_OF(
+			    DOCTOR_PEERS_MAX) " nodes were checked",
+		    "Check the others with --node", NULL, NULL);
 	if (v->lacks != NULL)
 		tell_lacks(&t, v->lacks);
 	tell_problems(&t);

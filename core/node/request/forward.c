@@ -108,8 +108,8 @@ waiter_queue(struct node *n, struct waiter *w)
 	if (n->forward.waiter_count >= WAITING_MAX ||
 	    n->forward.waiter_bytes + bytes_of(w) > WAITING_BYTES_MAX) {
 		effect_error(n, w->request.id, 503,
-			     "%u requests wait for the leader already: try "
-			     "again later",
+			     "%u requests are already waiting for the leader: "
+			     "try again later",
 			     n->forward.waiter_count);
 		waiter_free(n, w);
 		return;
@@ -203,8 +203,8 @@ take_reply(struct node *n, struct waiter *w, const struct reply_body *r)
 	if (r->status < 200 || r->status > 599 ||
 	    w->body.len + r->body.len > FORWARD_BODY_MAX) {
 		effect_error(n, w->request.id, 500,
-			     "the leader's answer is invalid: are the versions "
-			     "of the two managers too different?");
+			     "the leader's response is invalid: are the "
+			     "versions of the two managers too different?");
 	} else {
 		buf_put(&w->body, r->body.p, r->body.len);
 		effect_reply(n, w->request.id, (int)r->status, &w->body);

@@ -519,7 +519,7 @@ logs_read(struct node *n, const struct request *q,
 
 	if (n->logs.read_count >= LOG_READS_MAX) {
 		effect_error(n, q->id, 503,
-			     "%d logs are being read already: try again later",
+			     "%d logs are already being read: try again later",
 			     LOG_READS_MAX);
 		return;
 	}

@@ -269,7 +269,7 @@ propose_for(struct node *n, const struct request *r,
 		return;
 	if (n->changes.count >= PROPOSALS_MAX) {
 		effect_error(n, r->id, 503,
-			     "%d changes wait for the disk already: try "
+			     "%d changes are already waiting for the disk: try "
 			     "again later",
 			     PROPOSALS_MAX);
 		return;

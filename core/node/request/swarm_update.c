@@ -147,7 +147,7 @@ cross_sign(struct node *n, struct swarm_update *u, const struct trust_report *r)
 	else if (now->key.len == 0)
 		refuse(n, u, 400,
 		       "the root of an external CA cannot be replaced: first "
-		       "give its key to the cluster, by \"docker swarm ca "
+		       "give its key to the cluster with \"docker swarm ca "
 		       "--rotate --ca-cert FILE --ca-key FILE\"");
 	else
 		u->order = trust_ask(
@@ -179,8 +179,8 @@ on_made(struct node *n, void *ctx, const struct trust_report *r)
 		 !str_eq(r->digest, state_cluster(n->state)->root.digest) &&
 		 r->not_after < n->now.wall_ns + ROOT_LEAST_NS)
 		refuse(n, u, 400,
-		       "invalid cluster specification: the CA certificate "
-		       "must be good for a year at least");
+		       "invalid cluster specification: the CA certificate must "
+		       "be valid for at least a year");
 	else
 		cross_sign(n, u, r);
 }
@@ -214,8 +214,8 @@ update_new(struct node *n, const struct request *r)
 
 	if (n->swarm_updates.count >= UPDATES_MAX) {
 		effect_error(n, r->id, 503,
-			     "%d updates or backups of the cluster are at work "
-			     "already: try again later",
+			     "%d updates or backups of the cluster are already "
+			     "running: try again later",
 			     UPDATES_MAX);
 		return NULL;
 	}

@@ -42,8 +42,8 @@ watcher_add(struct node *n, const struct request *r)
 
 	if (n->watch.count >= WATCHERS_MAX) {
 		effect_error(n, r->id, 503,
-			     "%d events and logs are followed already, which "
-			     "is the limit: end some, or try again later",
+			     "%d event and log streams are already open, which "
+			     "is the limit: close some, or try again later",
 			     WATCHERS_MAX);
 		return NULL;
 	}
@@ -173,7 +173,7 @@ watch_objects(struct node *n, const struct request *r)
 	else if (*text != '\0' && since > n->disk.applied)
 		effect_error(n, r->id, 503,
 			     "this manager is only at version %llu: try again, "
-			     "or begin with version 0",
+			     "or start from version 0",
 			     (unsigned long long)n->disk.applied);
 	else
 		w = begin_events(n, r);

@@ -49,13 +49,13 @@ on_answer(struct node *n, void *ctx, const struct message *m, const char *why)
 
 	j->call = 0;
 	if (m == NULL) {
-		retry_later(n, j, "no manager answers");
+		retry_later(n, j, "no manager is responding");
 		return;
 	}
 	if (m->kind != MESSAGE_REPLY ||
 	    j->data.len + m->reply->body.len > PACKED_MAX) {
 		retry_later(n, j,
-			    str_or(why, "the leader's answer is invalid"));
+			    str_or(why, "the leader's response is invalid"));
 		return;
 	}
 	buf_put(&j->data, m->reply->body.p, m->reply->body.len);
@@ -159,7 +159,8 @@ supply_fetch_serve(struct node *n, const struct sender *from,
 		rpc_done(n, from, m->call, -EAGAIN,
 			 "the cluster has no leader at the moment");
 	else if (from_byte != NULL && !str_to_u64(from_byte, &offset))
-		rpc_done(n, from, m->call, -EINVAL, "the offset is no number");
+		rpc_done(n, from, m->call, -EINVAL,
+			 "the offset is not a number");
 	else if (c == NULL)
 		rpc_done(n, from, m->call, -EACCES,
 			 "the leader knows no task of this node that uses it");

@@ -93,7 +93,7 @@ disk_probe_step(struct node *n)
 		       evidence_patience_ms(&p->write.evidence, CHECK_DISK))
 		note(n, &p->write, CHECK_MISSED,
 		     arena_printf(&n->step.arena,
-				  "the disk with %s/volumes has not answered "
+				  "the disk with %s/volumes has not responded "
 				  "for a minute",
 				  n->host.root_dir));
 }

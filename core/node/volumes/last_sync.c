@@ -172,8 +172,8 @@ take_word(struct node *n, struct last_sync_peer *p, enum last_sync_word word)
 		return;
 	n->volumes.dirty = true;
 	journal_say(n, true,
-		    "the standby of volume %s on node %s has not got the last "
-		    "changes",
+		    "the standby of volume %s on node %s did not receive the "
+		    "latest changes",
 		    p->name, p->node_id);
 }
 

@@ -268,8 +268,8 @@ ask(struct node *n, struct lease *l)
 		return;
 	if (lapsed && !l->lapsed)
 		journal_say(n, true,
-			    "the tasks of volume %s are halted until its "
-			    "standby or a manager answers",
+			    "the tasks of volume %s are paused until its "
+			    "standby or a manager responds",
 			    l->name);
 	l->lapsed = lapsed;
 	n->volumes.dirty |= ++l->asks >= UNANSWERED;

@@ -444,8 +444,7 @@ take_check(struct node *n, struct mirror *m, const struct volume_result *r)
 	if (r->was_repaired && m->repairs++ > 0) {
 		failed(n, m,
 		       &(struct volume_result){
-			       .err = "the disk does not return what was "
-				      "written" });
+			       .err = "the disk returns corrupted data" });
 	} else if (r->is_checked) {
 		succeeded(n, m, r);
 	} else {

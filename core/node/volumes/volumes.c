@@ -704,7 +704,7 @@ node_volume_pause(const struct node *n, const struct volume_report *names,
 	duration_format((int64_t)p.limit_ms * NS_PER_MS, limit);
 	if (p.tasks.count > 0 && needs_ms > p.limit_ms)
 		p.err = arena_printf(a, VOLUME_PAUSE_TOO_SHORT, limit,
-				     ", so none was tried");
+				     ", so no pause was attempted");
 	return p;
 }
 

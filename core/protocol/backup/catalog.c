@@ -25,8 +25,8 @@
 enum { UNTAGGED = ANCESTORS_MAX, STRANGER };
 
 #define BEGIN_ANEW                                                             \
-	"mount the right disk on this node, or go on with what is there by "   \
-	"\"swarm backup target set\""
+	"mount the right disk on this node, or accept the target's current "   \
+	"contents with \"swarm backup target set\""
 
 /* ---- tags ---------------------------------------------------------------- */
 
@@ -195,15 +195,15 @@ catalog_right(const struct catalog *c, struct err *e)
 
 	if (right == CATALOG_UNKNOWN)
 		(void)err_set(e, -ESTALE,
-			      "the node sees another target than the "
-			      "cluster's, with no such repository: mount the "
-			      "one that the managers have; if that is new, run "
-			      "\"swarm backup target set\"");
+			      "this node sees a different backup target than "
+			      "the cluster, with no such repository: mount the "
+			      "same one as the managers; if the target is new, "
+			      "run \"swarm backup target set\"");
 	else if (right > CATALOG_UNKNOWN)
 		(void)err_set(e, -EBUSY,
-			      "another cluster claims the target since a "
-			      "restore: run \"" CATALOG_TAKE_OVER
-			      "\" in the one that is to keep it");
+			      "another cluster took over the backup target "
+			      "after a restore: run \"" CATALOG_TAKE_OVER
+			      "\" on the cluster that should keep it");
 	return right;
 }
 
@@ -254,14 +254,16 @@ catalog_check(const struct catalog *c, struct err *e)
 
 	if (catalog_lacks_last(c) && !o->options.repairs &&
 	    (!o->may_create || right_of(c) == CATALOG_UNKNOWN))
-		return err_set(e, -ESTALE,
-			       "the target lacks the last backup, so it was "
-			       "swapped or set back: " BEGIN_ANEW);
+		return err_set(
+			e, -ESTALE,
+			"the last backup is missing from the target, so the "
+			"target was replaced or reverted: " BEGIN_ANEW);
 	if (!o->options.accepts && is_set_back(c, latest))
 		return err_set(e, -ESTALE,
-			       "backup %.8s has writes that the volume lacks: "
-			       "get them by \"swarm volume restore\", or go on "
-			       "by \"swarm volume backup --accept\"",
+			       "backup %.8s contains writes that the volume is "
+			       "missing: recover them with \"swarm volume "
+			       "restore\", or accept the current data with "
+			       "\"swarm volume backup --accept\"",
 			       latest->id);
 	return 0;
 }
@@ -384,43 +386,44 @@ check_choice(const struct catalog *c, const struct backup_snapshot *s,
 		str_empty(o->snapshot) && o->at == 0 && str_empty(o->run);
 
 	if (s == NULL && (is_latest || c->backups.count == 0))
-		return err_set(e, -ENOENT, "the target has no backup of it");
-	if (s == NULL && !str_empty(o->run))
 		return err_set(e, -ENOENT,
-			       "it has no backup of the same instant as the "
-			       "first volume: choose an earlier one by --at");
+			       "the backup target has no backup of it");
+	if (s == NULL && !str_empty(o->run))
+		return err_set(
+			e, -ENOENT,
+			"it has no backup from the same point in time as the "
+			"first volume: choose an earlier one with --at");
 	if (s == NULL)
 		return err_set(e, -ENOENT,
-			       "no backup fits --at: the oldest is %s",
+			       "no backup matches --at: the oldest is %s",
 			       name_of(&c->backups.v[0], &a));
 	if (catalog_is_partial(s) && !o->options.salvages)
-		return err_set(e, -EIO,
-			       "backup %s has lost data to damage: choose "
-			       "another by --at, or get the rest of a volume "
-			       "by --salvage --as NAME",
-			       name_of(s, &a));
-	if (rival_of(c, s) != NULL)
 		return err_set(
-			e, -EEXIST,
-			"two clusters have made backups of it: choose by "
-			"--at ID between %s, and %s from the cluster that "
-			"took the target last",
-			name_of(s, &a), name_of(rival_of(c, s), &a));
+			e, -EIO,
+			"backup %s is damaged: choose another with --at, or "
+			"recover the undamaged files with --salvage --as NAME",
+			name_of(s, &a));
+	if (rival_of(c, s) != NULL)
+		return err_set(e, -EEXIST,
+			       "two clusters have backed it up: use --at ID to "
+			       "choose between %s, and %s from the cluster "
+			       "that took over the target most recently",
+			       name_of(s, &a), name_of(rival_of(c, s), &a));
 	if (is_latest && hidden_by(c, s) != NULL)
 		return err_set(e, -EEXIST,
-			       "the last backup is of another volume that had "
-			       "this name: choose by --at ID between that, %s, "
-			       "and this volume's %s",
+			       "the last backup is of a different volume that "
+			       "had this name: use --at ID to choose between "
+			       "that one, %s, and this volume's %s",
 			       name_of(s, &a), name_of(hidden_by(c, s), &a));
 	if (is_latest && o->kind != BACKUP_OF_IMAGE &&
 	    (catalog_number(s) < o->number || c->has_unreadable))
 		return err_set(
 			e, -ESTALE,
-			"%s: check that the right disk is mounted, or "
-			"choose backup %s by --at ID",
+			"%s: check that the right disk is mounted, or choose "
+			"backup %s with --at ID",
 			c->has_unreadable
-				? "a backup that may be the last is damaged"
-				: "the target lacks the last backup",
+				? "a backup that may be the latest is damaged"
+				: "the last backup is missing from the target",
 			name_of(s, &a));
 	return 0;
 }

@@ -166,7 +166,7 @@ add_variable(const char *line, struct arena *a, struct backup_credentials *to,
 	if (str_starts(line, "RESTIC_PASSWORD") ||
 	    str_starts(line, "RESTIC_REPOSITORY"))
 		return err_set(e, -EINVAL,
-			       "remove it, since swarm sets restic's "
+			       "remove it, because swarm sets restic's "
 			       "repository and password");
 	*array_push(&to->variables, a) =
 		(struct kv){ arena_strndup(a, line, len),
@@ -273,7 +273,7 @@ backup_check_repository(const char *text, struct err *e)
 			"sftp:USER@HOST:/PATH");
 	if (lacks_bucket(text))
 		return err_set(e, -EINVAL,
-			       "the repository names no bucket: write "
+			       "the repository has no bucket name: use "
 			       "s3:https://HOST/BUCKET");
 	if (has_password(text))
 		return err_set(

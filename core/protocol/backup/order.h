@@ -20,7 +20,7 @@ struct backup_request {
 	bool all; /* SAVE of the state: all data, too */
 };
 #define BACKUP_PART_NEEDS_NAME                                                 \
-	"a part of a backup cannot replace a volume: give --as a new name"
+	"a partial restore cannot replace a volume: use --as with a new name"
 
 /* Paths in the container. */
 #define BACKUP_DATA "/data"

@@ -130,7 +130,7 @@ check_failover(struct protection p, struct err *e)
 	duration_format(p.every_ns, every);
 	duration_format(p.max_loss_ns, loss);
 	return err_set(e, -EINVAL,
-		       "a standby that is renewed every %s gets older "
+		       "a standby that is synced every %s would be older "
 		       "than " LABEL_MAX_LOSS
 		       " (%s): raise that, or lower " LABEL_STANDBY_EVERY,
 		       every, loss);
@@ -169,8 +169,8 @@ check_labels(const struct kvs *labels, const char *level,
 		return -EINVAL;
 	if (options->count > 0 && first_of_ours(labels) != NULL)
 		return err_set(e, -EINVAL,
-			       "swarm does not copy what a volume's options "
-			       "mount: remove the label %s",
+			       "swarm cannot replicate a volume that mounts "
+			       "external storage: remove the label %s",
 			       first_of_ours(labels));
 	return 0;
 }
@@ -189,7 +189,7 @@ why_unclaimed(const struct service_spec *spec, const struct mount *m)
 	owned(arena_fini) struct arena a = { 0 };
 
 	if (str_empty(m->source))
-		return "the volume has no name";
+		return "the volume is anonymous";
 	if (mode_is_per_node(mode_of(spec)))
 		return "a global service has a volume on each host";
 	if (untie_names(&spec->labels, m, &a))
@@ -212,8 +212,8 @@ check_mount(const struct service_spec *spec, const struct mount *m,
 	    why_unclaimed(spec, m) == NULL)
 		return 0;
 	return err_set(e, -EINVAL,
-		       "no task could go on with a standby, because %s: remove "
-		       "the label " LABEL_STANDBY,
+		       "no task could fail over to a standby, because %s: "
+		       "remove the label " LABEL_STANDBY,
 		       why_unclaimed(spec, m));
 }
 
@@ -225,12 +225,11 @@ protection_check_service(const struct service_spec *spec, struct err *e)
 	for (uint32_t i = 0; i < spec->labels.count; i++)
 		if (str_starts(spec->labels.v[i].key, LABEL_STANDBY) ||
 		    str_eq(spec->labels.v[i].key, LABEL_ON_LOSS))
-			return err_set(
-				e, -EINVAL,
-				"%.80s is a label of a volume, not of a "
-				"service: set it under \"volumes\", or by "
-				"volume-label= in --mount",
-				spec->labels.v[i].key);
+			return err_set(e, -EINVAL,
+				       "%.80s is a label of a volume, not of a "
+				       "service: set it under \"volumes\", or "
+				       "with volume-label= in --mount",
+				       spec->labels.v[i].key);
 	for (uint32_t i = 0; c != NULL && i < c->mounts.count; i++) {
 		const struct mount *m = &c->mounts.v[i];
 

@@ -96,12 +96,13 @@ const char *
 tracking_cause(enum copy_standing s, const char *name, const char *host,
 	       struct arena *a)
 {
-	return arena_printf(a, "%s %s on %s %s",
-			    name[0] == '/' ? "folder" : "volume", name, host,
-			    s == STANDING_REPLACED
-				    ? "is not the directory that had the data"
-				    : "lacks writes that it once had, as after "
-				      "a return to a snapshot");
+	return arena_printf(
+		a, "%s %s on %s %s", name[0] == '/' ? "folder" : "volume", name,
+		host,
+		s == STANDING_REPLACED
+			? "is not the directory that contained the data"
+			: "is missing writes that it used to have, for example "
+			  "because the disk was reverted to a snapshot");
 }
 
 const char *
@@ -109,11 +110,10 @@ tracking_remedy(enum copy_standing s, const char *name, const char *host,
 		struct arena *a)
 {
 	return arena_printf(a,
-			    "%s, or go on with what is there by \"swarm volume "
-			    "promote %s --on %s\"",
-			    s == STANDING_REPLACED
-				    ? "mount its disk"
-				    : "bring the newer data back",
+			    "%s, or accept the current contents with \"swarm "
+			    "volume promote %s --on %s\"",
+			    s == STANDING_REPLACED ? "mount its disk"
+						   : "restore the newer data",
 			    name, host);
 }
 

@@ -79,8 +79,8 @@ struct volume_result {
 };
 
 #define VOLUME_PAUSE_TOO_SHORT                                                 \
-	"the changed files could not be read in a pause of %s%s: raise the "   \
-	"label " LABEL_MAX_PAUSE ", or see \"swarm pool --help\""
+	"the changed files could not be read within a pause of %s%s: raise "   \
+	"the label " LABEL_MAX_PAUSE ", or see \"swarm pool --help\""
 
 /* The tasks that write to some volumes. */
 struct volume_pause {

@@ -21,7 +21,8 @@ capture_check_pause(struct capture *c)
 	if (c->out != c->spool)
 		return 0;
 	if (clock_mono_ms() > c->c.until_ms)
-		return err_set(c->e, -ETIMEDOUT, "the pause is over");
+		return err_set(c->e, -ETIMEDOUT,
+			       "the time allowed for the pause ran out");
 	if (wire_bytes(c->spool) < c->room_until)
 		return 0;
 	c->room_until += MIRROR_ROOM_BYTES;

@@ -285,6 +285,6 @@ mirror_settle(int dir, struct err *e)
 	if (!is_committed(dir))
 		return undo(dir, e);
 	return spawn_call(settle_confined, &dir, e) < 0
-		       ? err_wrap(e, -EIO, "cannot complete the last round")
+		       ? err_wrap(e, -EIO, "cannot complete the last sync")
 		       : 0;
 }

@@ -143,10 +143,10 @@ agree_on_state(struct receiver *r, size_t i)
 		return code;
 	if (scrub_damage(dir, &a) != NULL)
 		return err_set(r->e, -EIO,
-			       "a damaged file of the home would replace the "
-			       "standby's: repair it, and then delete the "
-			       "file " MIRROR_DAMAGE
-			       " beside the standby's " MIRROR_DATA);
+			       "a damaged file on the primary node would "
+			       "overwrite the standby's copy: repair it, then "
+			       "delete the file " MIRROR_DAMAGE
+			       " next to the standby's " MIRROR_DATA);
 	r->surveyed = r->has_survey[i] = true;
 	return leave_rest(r) ?: take_secret(r, &state, &secret)
 		       ?: survey_send(dir, &secret, r->wire, r->e);

@@ -91,8 +91,8 @@ static void
 distrust(struct scrub *s, const char *path, uint64_t slice)
 {
 	s->damaged_slice = slice;
-	subpath_fail("trust", path, -EIO,
-		     "the disk no longer returns what was written", &s->damage);
+	subpath_fail("trust", path, -EIO, "the disk returns corrupted data",
+		     &s->damage);
 }
 
 static int

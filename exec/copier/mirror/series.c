@@ -85,10 +85,10 @@ series_take(struct series *s, bool is_handed, struct err *e)
 		r = m->fd = subpath_open_name(s->dir, m->name,
 					      O_RDONLY | O_DIRECTORY);
 	if (r < 0)
-		return err_set(e, r,
-			       "cannot take a snapshot of the volume: %s%s",
-			       strerror(-r),
-			       fs_is_full(r) ? "; make room on its disk" : "");
+		return err_set(
+			e, r, "cannot take a snapshot of the volume: %s%s",
+			strerror(-r),
+			fs_is_full(r) ? "; free some space on its disk" : "");
 	return 0;
 }
 

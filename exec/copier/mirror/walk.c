@@ -14,8 +14,8 @@ walk_fail(const struct walk *w, const char *path, int code)
 	if (!w->is_strict)
 		return 0;
 	return subpath_fail("copy", path, -EAGAIN,
-			    "a program that swarm cannot pause changes it or "
-			    "has a lease on it; stop that program",
+			    "a program that swarm cannot pause is changing it "
+			    "or holds a lease on it; stop that program",
 			    w->origin.e);
 }
 

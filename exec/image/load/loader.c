@@ -358,18 +358,18 @@ explain_limit(const struct loader_config *config, struct err *e)
 	    !str_empty(config->order.user))
 		err_set(e, -EFBIG,
 			"the archive is larger than the %llu MB and %llu files "
-			"that %s may load here now, because the rest of this "
-			"manager's disk is kept for others: remove unused "
-			"loads by \"swarm image rm\", or have an admin make "
-			"room",
+			"that %s can currently upload, because the rest of "
+			"this manager's disk is reserved for others: remove "
+			"unused images with \"swarm image rm\", or ask an "
+			"admin to free some space",
 			(unsigned long long)config->order.bytes_max / 1000000,
 			(unsigned long long)config->unpacked_entries,
 			config->order.user);
 	else if (config->unpacked_bytes == config->order.bytes_max)
 		err_wrap(e, -EFBIG,
-			 "this host has room for %llu MB more, and keeps the "
-			 "rest of its disk for running services (see \"swarm "
-			 "df\")",
+			 "this host has room for %llu MB more, and reserves "
+			 "the rest of its disk for running services (see "
+			 "\"swarm df\")",
 			 (unsigned long long)config->order.bytes_max / 1000000);
 }
 

@@ -99,7 +99,8 @@ fetch_from(struct cli *cli, const struct parsed *p, struct backup_target t,
 	int r = backup_offer_key(cli, &(struct backup_key){ .key = t.key }, e);
 	const char *none;
 
-	fputs("Reading the cluster's state from the target...\n", cli->err);
+	fputs("Reading the cluster's state from the backup target...\n",
+	      cli->err);
 	t.read_only = true;
 	if (r == 0)
 		r = backup_set_target(cli, &t, &none, e);

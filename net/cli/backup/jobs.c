@@ -79,7 +79,7 @@ read_lines(struct cli *cli, const char *path, const char *prefix,
 	}
 	if (r == 0 && !str_starts(line, BACKUP_SAYS_DONE))
 		return err_set(e, -EIO,
-			       "the output of restic is cut off: try again");
+			       "the output of restic is truncated: try again");
 	return r;
 }
 
@@ -132,7 +132,7 @@ backup_status(struct cli *cli, const json_t *job)
 		return "ending";
 	return str_eq(tree_str(job, "Phase"), "restic")
 		       ? restic_status(cli, job)
-		       : "under way";
+		       : "in progress";
 }
 
 /* ---- waiting ------------------------------------------------------------- */
@@ -290,7 +290,7 @@ backup_await_recovery(struct cli *cli)
 		if (tree_bool(json_array_get(all, i), "Lost"))
 			rc = tell_failure(
 				cli, json_array_get(all, i),
-				"restore, which the cluster tries again,");
+				"restore (which the cluster will retry)");
 	return rc;
 }
 

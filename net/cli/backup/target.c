@@ -62,8 +62,8 @@ cmd_backup_target_set(struct cli *cli, const struct parsed *p)
 		return cli_fail_err(cli, &e);
 	if (str_empty(run) || backup_await(cli, p, run) == CLI_OK)
 		return CLI_OK;
-	return cli_fail(cli, "The target is set, but does not work yet. The "
-			     "cluster keeps trying.");
+	return cli_fail(cli, "The backup target is set, but is not working "
+			     "yet. The cluster keeps retrying.");
 }
 
 static int
@@ -83,8 +83,8 @@ cmd_backup_target_rm(struct cli *cli, const struct parsed *p)
 	(void)p;
 	if (cli_ask(cli, "DELETE", "/backups/target", NULL, &answer, &e) < 0)
 		return cli_fail_err(cli, &e);
-	fputs("The cluster makes no more backups. Those in the target stay "
-	      "there.\n",
+	fputs("Backups are now disabled. Existing backups stay in the "
+	      "target.\n",
 	      cli->out);
 	return CLI_OK;
 }
@@ -121,9 +121,9 @@ put_target(struct cli *cli, const json_t *it)
 	const char *use = "old backups are deleted";
 
 	if (tree_bool(it, "Target.NoPrune"))
-		use = "no backup is deleted";
+		use = "backups are never deleted";
 	if (tree_bool(it, "Target.ReadOnly"))
-		use = "only read, in a rehearsal";
+		use = "read-only, during a rehearsal";
 	cli_put(cli->out,
 		arena_printf(&cli->arena, "Target: %s (%s)\nSecret: %s\n\n",
 			     tree_str(it, "Target.Repository"), use,
@@ -152,30 +152,30 @@ static const struct flag target_set_flags[] = {
 	BACKUP_CREDENTIALS,
 	DETACH("the first backup is written"),
 	FLAG("no-prune", 0, FLAG_BOOL,
-	     "Never delete a backup, as for credentials that may not"),
+	     "Never delete backups; use this with append-only credentials"),
 	NO_PROGRESS,
 	FLAG("secret", 0, FLAG_STRING,
-	     "Secret that has the credentials, in the place of --credentials"),
+	     "Secret that contains the credentials, instead of --credentials"),
 };
 
 const struct command backup_target_commands[] = {
 	GROUP("backup target", "Choose where backups are stored",
 	      "swarm backup target show"),
 	{ "backup target rm", "backup target remove", "",
-	  "Make no more backups; those in the target stay",
+	  "Stop making backups; existing backups are kept",
 	  "swarm backup target rm", NO_FLAGS, 0, 0, 0, cmd_backup_target_rm },
 	{ "backup target set", NULL, "[OPTIONS] REPOSITORY",
-	  "Store backups in a directory, or with a back end of restic",
+	  "Store backups in a directory, or in any restic backend",
 	  "swarm backup target set --secret s3 s3:https://s3.example.com/shop",
 	  FLAG_ARRAY(target_set_flags), 1, 1, 0, cmd_backup_target_set },
 	{ "backup target show", NULL, "[OPTIONS]",
-	  "Print the target, and the age of what it has",
+	  "Show the backup target and the age of its backups",
 	  "swarm backup target show",
 	  FLAGS(FLAG("format", 0, FLAG_STRING,
-		     "Print as json or by a Go template")),
+		     "Print as json or with a Go template")),
 	  0, 0, 0, cmd_backup_target_show },
 	{ "backup target take-over", NULL, "[OPTIONS]",
-	  "Keep a target that another cluster claims since a restore",
+	  "Reclaim a backup target that a restored cluster took over",
 	  "swarm backup target take-over",
 	  FLAGS(DETACH("the state is stored"), NO_PROGRESS), 0, 0, 0,
 	  cmd_backup_target_take_over },

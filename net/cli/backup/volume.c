@@ -66,7 +66,7 @@ poll_comeback(struct wait *w, struct err *e)
 		if (w->now_ns - w->began_ns < COMEBACK_NS)
 			return WAIT_RUNNING;
 		fprintf(w->cli->err,
-			"%s does not run yet: see \"swarm status\"\n",
+			"%s is not running yet: see \"swarm status\"\n",
 			cli_clean(&w->cli->arena, tree_str(s, "Spec.Name")));
 	}
 	return r;
@@ -124,18 +124,19 @@ cmd_volume_restore(struct cli *cli, const struct parsed *p)
 	    release_check(cli, &backup_request_type, &r, &e) < 0)
 		return cli_fail_err(cli, &e);
 	if (str_empty(r.as) && cli->in_tty && !flag_bool(p, "force") &&
-	    !cli_confirm(cli,
-			 "Its tasks will restart with the data of the backup. "
-			 "The present data is kept as a former copy."))
+	    !cli_confirm(
+		    cli,
+		    "Its tasks will restart with the data from the backup. The "
+		    "current data is kept as the previous primary copy."))
 		return cli_fail(cli, "Nothing was changed.");
 	return backup_do(cli, p, &r) ?: await_services(cli, p);
 }
 
 static const struct flag backup_flags[] = {
 	FLAG("accept", 0, FLAG_BOOL,
-	     "The data is right, though it is empty, has shrunk or was set "
-	     "back"),
-	DETACH("it is in the target"),
+	     "Confirm that the data is correct, even though it is empty, has "
+	     "shrunk or was reverted"),
+	DETACH("the backup is stored"),
 	ON_WHICH,
 	NO_PROGRESS,
 	BACKUP_REPAIR,
@@ -144,32 +145,33 @@ static const struct flag backup_flags[] = {
 static const struct flag restore_flags[] = {
 	ACCEPT,
 	FLAG("alone", 0, FLAG_BOOL,
-	     "Only this volume, though others are backed up with it"),
+	     "Restore only this volume, even if others were backed up with it"),
 	FLAG("as", 0, FLAG_STRING,
-	     "Make a new volume or folder, and leave the present one alone"),
+	     "Restore to a new volume or directory, and leave the current one "
+	     "unchanged"),
 	BACKUP_AT,
 	DETACH("it is restored"),
-	FLAG("force", 'f', FLAG_BOOL, "Do not ask on a terminal"),
+	FLAG("force", 'f', FLAG_BOOL, "Do not prompt for confirmation"),
 	ON_WHICH,
 	FLAG("path", 0, FLAG_STRING,
-	     "With --as: only this file or directory of the volume"),
+	     "With --as: restore only this file or directory of the volume"),
 	NO_PROGRESS,
 	FLAG("salvage", 0, FLAG_BOOL,
-	     "With --as: keep the sound files of a damaged backup"),
+	     "With --as: recover the undamaged files of a damaged backup"),
 	FLAG("to", 0, FLAG_STRING,
-	     "Node for a new volume, or for one whose node is down"),
+	     "Node to restore to, for a new volume or one whose node is down"),
 	FLAG("together", 0, FLAG_BOOL,
-	     "Also the volumes that are backed up with it, to the same "
-	     "instant"),
+	     "Also restore the volumes that were backed up with it, to the "
+	     "same point in time"),
 };
 
 const struct command volume_backup_commands[] = {
 	{ "volume backup", NULL, "[OPTIONS] VOLUME|FOLDER...",
-	  "Store a consistent copy in the target of backups now",
+	  "Back up volumes to the backup target now",
 	  "swarm volume backup shop_db", FLAG_ARRAY(backup_flags), 1, ARGS_MANY,
 	  0, cmd_volume_backup },
 	{ "volume restore", NULL, "[OPTIONS] VOLUME|FOLDER",
-	  "Bring back a volume from a backup, and keep its present data",
+	  "Restore a volume from a backup; its current data is kept",
 	  "swarm volume restore --at 24h --as yesterday shop_db",
 	  FLAG_ARRAY(restore_flags), 1, 1, 0, cmd_volume_restore },
 	{ 0 },

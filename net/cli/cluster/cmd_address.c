@@ -60,13 +60,13 @@ poll_holder(struct wait *wait, struct err *e)
 	if (w->node_id != NULL)
 		return cli_fail(cli, "address %s did not move: %s", w->name,
 				str_or(f.trouble,
-				       "its holder does not reach that "
-				       "node: run \"swarm doctor\""));
+				       "the node that holds it cannot reach "
+				       "that node: run \"swarm doctor\""));
 	if (++w->idle_looks <= LOOKS_MAX && str_empty(f.failure))
 		return WAIT_RUNNING;
 	return cli_fail(cli,
 			"address %s was created, but %s; the cluster keeps "
-			"trying until \"swarm address rm %s\"",
+			"retrying until you run \"swarm address rm %s\"",
 			w->name, str_or(f.trouble, ""), w->name);
 }
 
@@ -209,22 +209,24 @@ cmd_address_rm(struct cli *cli, const struct parsed *p)
 
 static const struct flag create_flags[] = {
 	FLAG("constraint", 0, FLAG_LIST,
-	     "Only nodes that match may have it, as in node.labels.edge==true"),
-	FLAG("detach", 'd', FLAG_BOOL, "Do not wait until a node has it"),
+	     "Only assign it to nodes that match this constraint, such as "
+	     "node.labels.edge==true"),
+	FLAG("detach", 'd', FLAG_BOOL,
+	     "Do not wait until a node holds the address"),
 	FLAG("hook-image", 0, FLAG_STRING,
-	     "Image that asks a provider to route the address to a node"),
+	     "Image that tells your provider to route the address to a node"),
 	FLAG("hook-secret", 0, FLAG_STRING,
-	     "Secret that the hook gets as /run/secrets/hook"),
+	     "Secret to mount in the hook as /run/secrets/hook"),
 	FLAG("interface", 0, FLAG_STRING,
-	     "Put it on this interface (default the one in its subnet, or lo "
-	     "with a hook)"),
+	     "Network interface for the address (default the one in its "
+	     "subnet, or lo with a hook)"),
 };
 
 const struct command address_commands[] = {
-	GROUP("address", "Keep an IP address on a node that works",
+	GROUP("address", "Manage floating IP addresses",
 	      "swarm address create web 192.168.1.50"),
 	{ "address create", NULL, "[OPTIONS] NAME IP [IP...]",
-	  "Create an address that moves when its node fails",
+	  "Create an IP address that fails over between nodes",
 	  "swarm address create web 192.168.1.50 2001:db8::50",
 	  FLAG_ARRAY(create_flags), 2, ARGS_MANY, 0, cmd_address_create },
 	{ "address inspect", NULL, "[OPTIONS] NAME [NAME...]",
@@ -232,19 +234,17 @@ const struct command address_commands[] = {
 	  "swarm address inspect web", FLAGS(INSPECT_FORMAT), 1, ARGS_MANY, 0,
 	  cmd_address_inspect },
 	{ "address ls", "address list", "[OPTIONS]",
-	  "List the addresses, and the nodes that have them",
-	  "swarm address ls",
+	  "List the addresses and the nodes that hold them", "swarm address ls",
 	  FLAGS(TYPED("filter", 'f', FLAG_LIST, "filter",
-		      "Select by name=PREFIX", filter_check),
+		      "Filter by name=PREFIX", filter_check),
 		LIST_FORMAT,
 		FLAG("quiet", 'q', FLAG_BOOL,
 		     "Print only the names of the addresses")),
 	  0, 0, 0, cmd_address_ls },
 	{ "address move", NULL, "[OPTIONS] NAME NODE",
-	  "Hand an address over to another node",
-	  "swarm address move web host2",
+	  "Move an address to another node", "swarm address move web host2",
 	  FLAGS(FLAG("detach", 'd', FLAG_BOOL,
-		     "Do not wait until the node has it")),
+		     "Do not wait until the node holds the address")),
 	  2, 2, 0, cmd_address_move },
 	{ "address rm", "address remove", "NAME [NAME...]",
 	  "Remove addresses from the cluster and its nodes",

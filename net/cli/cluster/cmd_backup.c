@@ -112,8 +112,9 @@ read_key(struct cli *cli, const char *path, const char **ret, struct err *e)
 
 	if (str_starts(path, RECOVERY_KEY_PREFIX))
 		return err_set(e, -EINVAL,
-			       "the key is a secret, so it is no argument: put "
-			       "it into a file, or pipe it to --key-file -");
+			       "the key is a secret, so it cannot be passed as "
+			       "an argument: put it in a file, or pipe it to "
+			       "--key-file -");
 	r = text_file_read(is_stdin ? "STDIN" : path,
 			   is_stdin ? cli->in_fd : -1, TOKEN_TEXT_MAX,
 			   &cli->arena, &text, e);
@@ -122,8 +123,8 @@ read_key(struct cli *cli, const char *path, const char **ret, struct err *e)
 	text = strstr(text, RECOVERY_KEY_PREFIX);
 	if (text == NULL)
 		return err_set(e, -EINVAL,
-			       "--key-file %s has no recovery key, which "
-			       "begins with " RECOVERY_KEY_PREFIX,
+			       "--key-file %s does not contain a recovery key, "
+			       "which begins with " RECOVERY_KEY_PREFIX,
 			       path);
 	text[strnlen(text, UNLOCK_KEY_LEN)] = '\0';
 	*ret = text;
@@ -140,9 +141,9 @@ backup_find_key(struct cli *cli, const struct parsed *p,
 	if (flag_given(p, "key-file"))
 		r = read_key(cli, flag_str(p, "key-file"), &text, e);
 	else if (get_key(cli, &text, e) != 0 || str_empty(text))
-		r = err_set(
-			e, -EINVAL,
-			"the recovery key is needed: give it by --key-file");
+		r = err_set(e, -EINVAL,
+			    "the recovery key is required: pass it with "
+			    "--key-file");
 	return r < 0 ? r : recovery_key_read(text, ret, e);
 }
 
@@ -197,7 +198,7 @@ write_file(struct cli *cli, const struct parsed *p, const char *path)
 	if (!flag_bool(p, "quiet"))
 		fprintf(cli->err,
 			"Wrote the cluster's state (%s). The contents of "
-			"volumes and images are not in it.\n",
+			"volumes and images are not included.\n",
 			text_size(&cli->arena, (int64_t)file.data.len));
 	return CLI_OK;
 }
@@ -213,8 +214,10 @@ cmd_backup_create(struct cli *cli, const struct parsed *p)
 	int rc;
 
 	if (flag_given(p, "output") && (r.options.repairs || r.all))
-		return cli_fail(cli, "--%s is for the target: omit --output",
-				r.all ? "all" : "repair");
+		return cli_fail(
+			cli,
+			"--%s only applies to the backup target: omit --output",
+			r.all ? "all" : "repair");
 	if (flag_given(p, "output"))
 		return write_file(cli, p, flag_str(p, "output"));
 	if (r.all && release_check(cli, &backup_request_type, &r, &e) < 0)
@@ -222,7 +225,8 @@ cmd_backup_create(struct cli *cli, const struct parsed *p)
 	rc = backup_do(cli, p, &r);
 	if (rc == CLI_OK && !r.all && !flag_bool(p, "quiet") &&
 	    !flag_bool(p, "detach"))
-		fputs("This has saved no volume: --all does.\n", cli->err);
+		fputs("No volumes were backed up: add --all to include them.\n",
+		      cli->err);
 	return rc;
 }
 
@@ -235,8 +239,8 @@ read_either(struct cli *cli, const struct parsed *p, struct buf *ret,
 
 	if (p->args.count > 0 && flag_given(p, "at"))
 		return err_set(e, -EINVAL,
-			       "--at selects a backup in the target: give it "
-			       "or a file, not both");
+			       "--at selects a backup in the backup target: "
+			       "use either --at or a file");
 	if (p->args.count > 0)
 		return backup_read(cli, p, p->args.v[0], ret, e);
 	r = backup_fetch(cli, p, ret, e);
@@ -264,12 +268,11 @@ cmd_backup_verify(struct cli *cli, const struct parsed *p)
 	if (load(cli, p, &b, &e) < 0)
 		return cli_fail_err(cli, &e);
 	time_format(b.head.created_at / NS_PER_S * NS_PER_S, when);
-	cli_put(cli->out,
-		arena_printf(
-			&cli->arena,
-			"The backup is whole: cluster %s at %s, by swarm %s.\n",
-			state_cluster(b.state)->head.id, when,
-			str_or(b.head.version, "")));
+	cli_put(cli->out, arena_printf(&cli->arena,
+				       "The backup is intact: cluster %s at "
+				       "%s, created by swarm %s.\n",
+				       state_cluster(b.state)->head.id, when,
+				       str_or(b.head.version, "")));
 	return CLI_OK;
 }
 
@@ -360,10 +363,11 @@ cmd_backup_show(struct cli *cli, const struct parsed *p)
 
 static const struct flag backup_create_flags[] = {
 	FLAG("all", 'a', FLAG_BOOL,
-	     "Also back up each volume and folder that a service writes to"),
-	DETACH("it is in the target"),
+	     "Also back up every volume and bind mount that a service writes "
+	     "to"),
+	DETACH("the backup is stored"),
 	FLAG("output", 'o', FLAG_STRING,
-	     "Write to this file instead of the target, or with - to standard "
+	     "Write to this file instead of the backup target; - is standard "
 	     "output"),
 	FLAG("quiet", 'q', FLAG_BOOL, "Print nothing but errors"),
 	BACKUP_REPAIR,
@@ -372,21 +376,21 @@ static const struct flag backup_create_flags[] = {
 static const struct flag backup_show_flags[] = {
 	BACKUP_AT,
 	TYPED("filter", 'f', FLAG_LIST, "filter",
-	      "Select by type=PREFIX or name=PREFIX", NULL),
+	      "Filter by type=PREFIX or name=PREFIX", NULL),
 	LIST_FORMAT,
 	KEY_FILE,
 	FLAG("quiet", 'q', FLAG_BOOL, "Print only the IDs of the objects"),
 };
 
 const struct command backup_commands[] = {
-	GROUP("backup", "Save the cluster's state and data while it runs",
+	GROUP("backup", "Back up the cluster's state and data",
 	      "swarm backup create -o cluster.backup"),
 	{ "backup create", NULL, "[OPTIONS]",
-	  "Save the cluster's state now, and with --all its data",
+	  "Back up the cluster's state, and with --all its data",
 	  "swarm backup create --all", FLAG_ARRAY(backup_create_flags), 0, 0, 0,
 	  cmd_backup_create },
 	{ "backup key", NULL, "[OPTIONS]",
-	  "Print the recovery key, which is made at the first call",
+	  "Print the recovery key, creating it on first use",
 	  "swarm backup key",
 	  FLAGS(FLAG("quiet", 'q', FLAG_BOOL, "Print only the key"),
 		FLAG("rotate", 0, FLAG_BOOL,
@@ -398,7 +402,7 @@ const struct command backup_commands[] = {
 	  "swarm backup show --filter type=service cluster.backup",
 	  FLAG_ARRAY(backup_show_flags), 0, 1, 0, cmd_backup_show },
 	{ "backup verify", NULL, "[OPTIONS] [FILE]",
-	  "Check that a backup is whole, and that the key opens it",
+	  "Check that a backup is intact and can be decrypted",
 	  "swarm backup verify --key-file key.txt cluster.backup",
 	  FLAGS(BACKUP_AT, KEY_FILE), 0, 1, 0, cmd_backup_verify },
 	{ 0 },

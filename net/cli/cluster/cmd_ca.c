@@ -260,7 +260,7 @@ static const struct flag ca_flags[] = {
 	EXTERNAL_CA,
 	NO_PROGRESS,
 	FLAG("rotate", 0, FLAG_BOOL,
-	     "Replace the root, the certificates of all nodes and the join "
+	     "Replace the root certificate, all node certificates and the join "
 	     "tokens"),
 };
 

@@ -131,9 +131,9 @@ warn_of_wildcard(struct cli *cli, const char *name)
 		json_object_get(c, "Hosts"), i,
 		host) if (str_starts(str_or(json_string_value(host), ""), "*"))
 		fprintf(cli->err,
-			"Warning: it also serves all routes of %s; if "
-			"browsers do not trust it, give such a host its "
-			"own: swarm cert add HOST\n",
+			"Warning: this certificate is also used for all routes "
+			"of %s; if browsers do not trust it, give those host "
+			"names their own: swarm cert add HOST\n",
 			cli_clean(&cli->arena, json_string_value(host)));
 }
 
@@ -162,9 +162,10 @@ cmd_cert_add(struct cli *cli, const struct parsed *p)
 	if (r == CLI_OK && want.chain != NULL)
 		warn_of_wildcard(cli, want.name);
 	if (r == CLI_OK && lacks_issuer(str_or(want.chain, "")))
-		fputs("Warning: the file has no certificate of the issuer, so "
-		      "clients refuse it unless they trust that issuer itself: "
-		      "add the full chain, such as fullchain.pem\n",
+		fputs("Warning: the file does not include the issuer's "
+		      "certificate, so clients will reject it unless they "
+		      "trust the issuer directly: use the full chain, such as "
+		      "fullchain.pem\n",
 		      cli->err);
 	return r;
 }
@@ -269,13 +270,14 @@ static const struct flag add_flags[] = {
 	FLAG("internal", 0, FLAG_BOOL,
 	     "Get it from the cluster's own CA, even for a public name"),
 	TYPED("key", 0, FLAG_STRING, "file",
-	      "The key of --cert; - is standard input", NULL),
+	      "Private key for --cert; - is standard input", NULL),
 };
 
 const struct command cert_commands[] = {
-	GROUP("cert", "Manage the certificates of host names", "swarm cert ls"),
+	GROUP("cert", "Manage TLS certificates for host names",
+	      "swarm cert ls"),
 	{ "cert add", NULL, "[OPTIONS] HOST",
-	  "Add or replace your own certificate, or have the cluster get one",
+	  "Add your own certificate, or have the cluster obtain one",
 	  "swarm cert add --cert chain.pem --key key.pem shop.example.com",
 	  FLAG_ARRAY(add_flags), 1, 1, 0, cmd_cert_add },
 	{ "cert inspect", NULL, "[OPTIONS] NAME [NAME...]",
@@ -283,13 +285,13 @@ const struct command cert_commands[] = {
 	  "swarm cert inspect shop.example.com", FLAGS(INSPECT_FORMAT), 1,
 	  ARGS_MANY, 0, cmd_cert_inspect },
 	{ "cert ls", "cert list", "[OPTIONS]",
-	  "List the certificates, and why one is missing",
+	  "List the certificates and any errors in obtaining them",
 	  "swarm cert ls --filter state=failed",
 	  FLAGS(FILTER('f', "name, source and state"), LIST_FORMAT,
 		FLAG("quiet", 'q', FLAG_BOOL, "Print only the names")),
 	  0, 0, 0, cmd_cert_ls },
 	{ "cert renew", NULL, "[OPTIONS] NAME",
-	  "Get a new certificate now, and show why that fails",
+	  "Renew a certificate now, and show any error",
 	  "swarm cert renew shop.example.com", FLAGS(NO_WAIT), 1, 1, 0,
 	  cmd_cert_renew },
 	{ "cert rm", "cert remove", "[OPTIONS] NAME [NAME...]",
@@ -298,7 +300,7 @@ const struct command cert_commands[] = {
 		     "Remove it even if a service uses it")),
 	  1, ARGS_MANY, 0, cmd_cert_rm },
 	{ "cert root", NULL, "",
-	  "Print the root of the cluster's CA for local names",
+	  "Print the root certificate of the cluster's local CA",
 	  "swarm cert root", NO_FLAGS, 0, 0, 0, cmd_cert_root },
 	{ 0 },
 };

@@ -187,7 +187,7 @@ cmd_system_df(struct cli *cli, const struct parsed *p)
 
 const struct command df_commands[] = {
 	{ "df", "system df", "[OPTIONS]",
-	  "Show the disk space of this node's images, containers and volumes",
+	  "Show disk usage of this node's images, containers and volumes",
 	  "swarm df --verbose",
 	  FLAGS(LIST_FORMAT,
 		FLAG("verbose", 'v', FLAG_BOOL,

@@ -45,7 +45,7 @@ put_progress(struct doctor *d, const json_t *p)
 	if (!d->cli->err_tty || d->quiet || d->json)
 		return;
 	clear_progress(d);
-	fprintf(err, "examining: %lld of %lld hosts",
+	fprintf(err, "checking: %lld of %lld hosts",
 		(long long)tree_i64(p, "Done"), (long long)tree_i64(p, "Of"));
 	if (*tree_str(p, "Hostname") != '\0') {
 		fputs(", ", err);
@@ -97,7 +97,7 @@ put_summary(struct doctor *d, const json_t *s)
 	d->has_checklist = tree_get(s, "Lacking") != NULL;
 	if (d->quiet || d->json)
 		return;
-	fprintf(d->cli->out, "%lld of %lld hosts examined, ",
+	fprintf(d->cli->out, "%lld of %lld hosts checked, ",
 		(long long)tree_i64(s, "Examined"),
 		(long long)tree_i64(s, "Nodes"));
 	if (d->problems == 0 && d->lacking == 0)
@@ -107,8 +107,7 @@ put_summary(struct doctor *d, const json_t *s)
 			d->problems == 1 ? "" : "s");
 	if (d->lacking > 0)
 		fprintf(d->cli->out,
-			"; the cluster lacks %lld item%s of the checklist for "
-			"production",
+			"; %lld item%s of the production checklist not met",
 			(long long)d->lacking, d->lacking == 1 ? "" : "s");
 	fputc('\n', d->cli->out);
 }
@@ -203,9 +202,10 @@ cmd_doctor(struct cli *cli, const struct parsed *p)
 	if (rc != 0)
 		return cli_fail_err(cli, &d.e);
 	if (d.strict && !d.has_checklist)
-		return cli_fail(cli, "the checklist for production was not "
-				     "applied: ask a manager, without --node; "
-				     "the leader needs release 0.4.0");
+		return cli_fail(cli,
+				"the production checklist was not checked: run "
+				"this on a manager, without --node; the leader "
+				"needs version 0.4.0 or later");
 	return d.problems > 0 || (d.strict && d.lacking > 0) ? CLI_FAILED
 							     : CLI_OK;
 }
@@ -214,7 +214,7 @@ const struct command doctor_commands[] = {
 	{ "doctor", NULL, "[OPTIONS] [HOST[:PORT]]",
 	  "Test the hosts and the network between them", "swarm doctor --quiet",
 	  FLAGS(FLAG("all", 'a', FLAG_BOOL,
-		     "Also print what needs no attention"),
+		     "Also print the checks that passed"),
 		FLAG("encryption", 0, FLAG_BOOL,
 		     "Test whether the hosts could encrypt their traffic"),
 		FLAG("format", 0, FLAG_STRING,
@@ -222,8 +222,8 @@ const struct command doctor_commands[] = {
 		FLAG("node", 0, FLAG_STRING,
 		     "Test only this node and its connections to the others"),
 		FLAG("production", 0, FLAG_BOOL,
-		     "Count what the cluster lacks for production as a "
-		     "problem"),
+		     "Treat unmet items of the production checklist as "
+		     "problems"),
 		FLAG("quiet", 'q', FLAG_BOOL, "Print only problems")),
 	  0, 1, 0, cmd_doctor },
 	{ 0 },

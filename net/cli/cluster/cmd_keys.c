@@ -182,19 +182,22 @@ cmd_unlock(struct cli *cli, const struct parsed *p)
 
 static const struct flag join_token_flags[] = {
 	FLAG("cloud-init", 0, FLAG_BOOL,
-	     "Print user data with which a new host installs swarm and joins"),
+	     "Print cloud-init user data that installs swarm on a new host and "
+	     "joins it"),
 	FLAG("expires", 0, FLAG_DURATION,
-	     "Make an additional token that ends after this time (with "
+	     "Create an additional token that expires after this time (with "
 	     "--cloud-init, default 1h)"),
 	PACKAGE_FLAG,
 	FLAG("url", 0, FLAG_STRING,
-	     "With --cloud-init: web folder that has the files of --package"),
+	     "With --cloud-init: base URL from which hosts download the files "
+	     "of --package"),
 	TYPED("uses", 0, FLAG_U64, "uint32",
-	      "Make an additional token that admits this many nodes",
+	      "Create an additional token that can be used this many times",
 	      u32_check),
 	FLAG("quiet", 'q', FLAG_BOOL, "Print only the token"),
 	FLAG("rotate", 0, FLAG_BOOL,
-	     "Replace the token first; nodes that have joined stay"),
+	     "Replace the token first; nodes that have already joined are not "
+	     "affected"),
 };
 
 const struct command join_token_commands[] = {
@@ -206,7 +209,7 @@ const struct command join_token_commands[] = {
 };
 
 const struct command unlock_commands[] = {
-	{ "unlock", NULL, "", "Give a locked manager its key after a restart",
+	{ "unlock", NULL, "", "Unlock a manager after a restart",
 	  "swarm unlock <unlock-key.txt", NO_FLAGS, 0, 0, COMMAND_NO_CONTEXT,
 	  cmd_unlock },
 	{ "unlock-key", NULL, "[OPTIONS]",

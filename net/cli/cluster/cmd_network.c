@@ -268,7 +268,8 @@ cmd_network_connect(struct cli *cli, const struct parsed *p)
 
 	if (rc == -ENOENT && !str_to_u64(p->args.v[1], &pid))
 		return cli_fail(cli,
-				"%s\nA process is named by its id: see ps, or "
+				"%s\n"
+				"Specify a process by its PID: see ps, or "
 				"docker inspect --format '{{.State.Pid}}'",
 				e.msg);
 	return rc == 0 ? CLI_OK : cli_fail_err(cli, &e);
@@ -286,25 +287,24 @@ cmd_network_disconnect(struct cli *cli, const struct parsed *p)
 }
 
 static const struct flag connect_flags[] = {
-	FLAG("alias", 0, FLAG_LIST, "Another DNS name in this network"),
+	FLAG("alias", 0, FLAG_LIST, "Additional DNS name on this network"),
 	LATER("driver-opt", 0, FLAG_LIST),
 	LATER("gw-priority", 0, FLAG_STRING),
 	FLAG("ip", 0, FLAG_STRING,
-	     "Take this IPv4 address of the subnet (default a free one)"),
+	     "Use this IPv4 address from the subnet (default a free one)"),
 	LATER("ip6", 0, FLAG_STRING),
 	LATER("link", 0, FLAG_LIST),
 	LATER("link-local-ip", 0, FLAG_LIST),
 };
 
 const struct command network_commands[] = {
-	GROUP("network", "Connect services across nodes",
-	      "swarm network create backend"),
+	GROUP("network", "Manage networks", "swarm network create backend"),
 	{ "network connect", NULL, "[OPTIONS] NETWORK PROCESS",
-	  "Add a container or process of this node to a network",
+	  "Connect a local container or process to a network",
 	  "swarm network connect --alias db lab postgres",
 	  FLAG_ARRAY(connect_flags), 2, 2, 0, cmd_network_connect },
 	{ "network disconnect", NULL, "[OPTIONS] NETWORK PROCESS",
-	  "Take a container or process out of a network",
+	  "Disconnect a container or process from a network",
 	  "swarm network disconnect lab postgres",
 	  FLAGS(FLAG("force", 'f', FLAG_BOOL,
 		     "Succeed even if the process is not connected")),
@@ -313,7 +313,7 @@ const struct command network_commands[] = {
 	  "Print the subnet, members and free addresses of networks",
 	  "swarm network inspect --verbose backend",
 	  FLAGS(INSPECT_FORMAT, FLAG("verbose", 'v', FLAG_BOOL,
-				     "Add each service's virtual address and "
+				     "Also show each service's virtual IP and "
 				     "its tasks on all nodes")),
 	  1, ARGS_MANY, 0, cmd_network_inspect },
 	{ "network ls", "network list", "[OPTIONS]",

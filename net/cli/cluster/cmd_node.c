@@ -195,8 +195,8 @@ node_ref(struct cli *cli, const char *ref, const char **ret, struct err *e)
 	if (**ret == '\0')
 		return err_set(e, -EAGAIN,
 			       "Error response from daemon: This node is not a "
-			       "swarm manager. Use \"swarm init\" to make it "
-			       "one and try again.");
+			       "swarm manager. Use \"swarm init\" to make it a "
+			       "manager and try again.");
 	return 0;
 }
 

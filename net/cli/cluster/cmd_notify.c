@@ -25,9 +25,9 @@ read_url(struct cli *cli, const char *path, struct arena *a, const char **ret,
 
 	if (str_empty(path) || strstr(path, "://") != NULL)
 		return err_set(e, -EINVAL,
-			       "the URL is a secret, so it is no argument: put "
-			       "it into a file for --url-file FILE, or pipe it "
-			       "to --url-file -");
+			       "the URL is a secret, so it cannot be passed as "
+			       "an argument: put it in a file and use "
+			       "--url-file FILE, or pipe it to --url-file -");
 	r = text_file_read(is_stdin ? "STDIN" : path,
 			   is_stdin ? cli->in_fd : -1, FILE_MAX, a, &text, e);
 	if (r < 0)
@@ -82,8 +82,9 @@ cmd_notify_add(struct cli *cli, const struct parsed *p)
 	fprintf(cli->out, "%s\n", want.spec.name);
 	if (want.spec.heartbeat_ns == 0 && !want.spec.after_ns.set)
 		fprintf(cli->err,
-			"It hears of each problem that lasts two minutes. To "
-			"try it: swarm notify test %s\n",
+			"Alerts are sent for each problem that lasts two "
+			"minutes or more. To send a test: swarm notify test "
+			"%s\n",
 			want.spec.name);
 	return CLI_OK;
 }
@@ -98,11 +99,11 @@ cmd_notify_test(struct cli *cli, const struct parsed *p)
 
 	if (cli_ask(cli, "POST", path, NULL, &answer, &e) != 0)
 		return cli_fail_err(cli, &e);
-	fprintf(cli->out, "%s took the test message\n",
+	fprintf(cli->out, "%s accepted the test message\n",
 		cli_clean(&cli->arena, p->args.v[0]));
 	if (answer.len > 0) /* see end_test() in core/notify/notify.c */
-		fputs("Its status 202 promises nothing: look whether the "
-		      "message has arrived. A workflow of Teams needs --format "
+		fputs("Status 202 does not guarantee delivery: check that the "
+		      "message arrived. A Teams workflow needs --format "
 		      "teams.\n",
 		      cli->err);
 	return CLI_OK;
@@ -166,39 +167,39 @@ cmd_notify_rm(struct cli *cli, const struct parsed *p)
 
 static const struct flag notify_add_flags[] = {
 	FLAG("after", 0, FLAG_DURATION,
-	     "Send a problem when it has lasted so long, and its end when it "
-	     "has been gone as long (default 2m)"),
+	     "Alert once a problem has lasted this long, and report it as "
+	     "resolved once it has been gone this long (default 2m)"),
 	FLAG("format", 0, FLAG_STRING,
-	     "Kind of receiver: \"json\" (the default), \"slack\", "
-	     "\"ntfy\", \"google-chat\", \"discord\" or \"teams\""),
+	     "Message format: \"json\" (the default), \"slack\", \"ntfy\", "
+	     "\"google-chat\", \"discord\" or \"teams\""),
 	FLAG("heartbeat", 0, FLAG_DURATION,
-	     "Send no problems, but get the URL this often while the cluster "
-	     "has a leader"),
+	     "Instead of sending alerts, request the URL at this interval "
+	     "while the cluster has a leader"),
 	TYPED("url-file", 0, FLAG_STRING, "file",
 	      "File with the URL, which is kept secret; - is standard input",
 	      NULL),
 };
 
 const struct command notify_commands[] = {
-	GROUP("notify", "Send the problems to a webhook, a chat or ntfy",
+	GROUP("notify", "Send alerts to a webhook, a chat or ntfy",
 	      "swarm notify add --format slack --url-file url.txt ops"),
 	{ "notify add", NULL, "[OPTIONS] --url-file FILE NAME",
-	  "Add a receiver of the problems, or of a heartbeat",
+	  "Add a receiver for alerts or heartbeats",
 	  "swarm notify add --format slack --url-file url.txt ops",
 	  FLAG_ARRAY(notify_add_flags), 1, 1, 0, cmd_notify_add },
 	{ "notify ls", "notify list", "[OPTIONS]",
 	  "List the receivers, without their URLs", "swarm notify ls",
 	  FLAGS(TYPED("filter", 'f', FLAG_LIST, "filter",
-		      "Select by name=PREFIX", filter_check),
+		      "Filter by name=PREFIX", filter_check),
 		LIST_FORMAT,
 		FLAG("quiet", 'q', FLAG_BOOL,
 		     "Print only the names of the receivers")),
 	  0, 0, 0, cmd_notify_ls },
 	{ "notify rm", "notify remove", "NAME [NAME...]",
-	  "Remove receivers, with the messages that wait for them",
-	  "swarm notify rm ops", NO_FLAGS, 1, ARGS_MANY, 0, cmd_notify_rm },
+	  "Remove receivers and their pending messages", "swarm notify rm ops",
+	  NO_FLAGS, 1, ARGS_MANY, 0, cmd_notify_rm },
 	{ "notify test", NULL, "NAME",
-	  "Send a test message now, and show why it fails",
-	  "swarm notify test ops", NO_FLAGS, 1, 1, 0, cmd_notify_test },
+	  "Send a test message, and show any error", "swarm notify test ops",
+	  NO_FLAGS, 1, 1, 0, cmd_notify_test },
 	{ 0 },
 };

@@ -260,16 +260,18 @@ cmd_problems(struct cli *cli, const struct parsed *p)
 
 const struct command problems_commands[] = {
 	{ "problems", NULL, "[OPTIONS]",
-	  "List what is wrong in the cluster now, with causes and remedies",
+	  "List current problems, with their causes and fixes",
 	  "swarm problems --filter type=node",
 	  FLAGS(TYPED("acknowledge", 0, FLAG_STRING, "name",
-		      "No longer list the loss of this volume or host", NULL),
+		      "Acknowledge the data loss of this volume or host, so "
+		      "that it is no longer listed",
+		      NULL),
 		FLAG("all", 'a', FLAG_BOOL,
 		     "List each check, and when it last passed"),
 		FILTER('f', "kind, type, name and id"),
 		FLAG("format", 0, FLAG_STRING,
-		     "Print a table, or each problem as json or by a Go "
-		     "template (default text)"),
+		     "Output format: table, json or a Go template (default "
+		     "text)"),
 		FLAG("quiet", 'q', FLAG_BOOL, "Print only the keys")),
 	  0, 0, 0, cmd_problems },
 	{ 0 },

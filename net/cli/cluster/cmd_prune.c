@@ -29,15 +29,13 @@ cmd_system_prune(struct cli *cli, const struct parsed *p)
 	const char *warning = arena_printf(
 		&cli->arena,
 		"This deletes:\n"
-		"  - the containers of this host that do not run, with their "
-		"files\n"
-		"  - the networks that nothing uses\n"
-		"%s"
-		"  - this host's %simages that no task uses",
-		volumes ? "  - this host's unnamed volumes that no container "
+		"  - all stopped containers on this host, with their files\n"
+		"  - all unused networks\n"
+		"%s  - this host's %simages that no task uses",
+		volumes ? "  - this host's anonymous volumes that no container "
 			  "uses, with their data\n"
 			: "",
-		all ? "" : "unnamed ");
+		all ? "" : "untagged ");
 	int code;
 
 	if (!flag_bool(p, "force") && !cli_confirm(cli, warning))
@@ -54,10 +52,9 @@ cmd_system_prune(struct cli *cli, const struct parsed *p)
 const struct command prune_commands[] = {
 	{ "prune", "system prune", "[OPTIONS]",
 	  "Delete unused containers, networks and images", "swarm prune --all",
-	  FLAGS(FLAG("all", 'a', FLAG_BOOL,
-		     "Also remove images that have a name"),
+	  FLAGS(FLAG("all", 'a', FLAG_BOOL, "Also remove tagged images"),
 		LATER("filter", 0, FLAG_LIST), DO_NOT_ASK,
-		FLAG("volumes", 0, FLAG_BOOL, "Also delete unnamed volumes")),
+		FLAG("volumes", 0, FLAG_BOOL, "Also delete anonymous volumes")),
 	  0, 0, 0, cmd_system_prune },
 	{ 0 },
 };

@@ -205,15 +205,16 @@ cmd_init(struct cli *cli, const struct parsed *p)
 	if (flag_bool(p, "force-new-cluster") && is_meant_for_context(cli))
 		return cli_fail(
 			cli,
-			"no manager runs on this computer, and init does not "
-			"follow its context: name the remaining one by \"swarm "
-			"-H ssh://HOST init --force-new-cluster\"");
+			"no manager is running on this computer, and init "
+			"ignores contexts: specify the remaining manager with "
+			"\"swarm -H ssh://HOST init --force-new-cluster\"");
 	if (flag_given(p, "package") || flag_given(p, "skip-checks"))
 		return cli_fail(cli,
 				"--package and --skip-checks need --install");
 	if (flag_given(p, "open-firewall"))
-		return cli_fail(cli, "--open-firewall needs --install; \"swarm "
-				     "doctor\" has the commands for this host");
+		return cli_fail(cli,
+				"--open-firewall needs --install; \"swarm "
+				"doctor\" shows the commands for this host");
 	return cluster_create(cli, p);
 }
 
@@ -252,16 +253,16 @@ join_body(struct cli *cli, const struct parsed *p, const char **ret,
 
 	options.witness = flag_bool(p, "witness");
 	if (options.witness && flag_given(p, "availability"))
-		rc = err_set(e, -EINVAL,
-			     "a witness is always drained: leave "
-			     "--availability out");
+		rc = err_set(
+			e, -EINVAL,
+			"a witness is always drained: omit --availability");
 	if (rc == 0)
 		rc = cluster_token(p, cli->in_fd, &cli->arena, &token, e);
 	if (rc == 0 && *token == '\0')
 		rc = err_set(e, -EINVAL,
-			     "no token is given: \"swarm join-token worker\" "
-			     "on a manager shows one; give it by --token, "
-			     "--token-file or $SWARM_TOKEN");
+			     "no join token was given: run \"swarm join-token "
+			     "worker\" on a manager, and pass the token with "
+			     "--token, --token-file or $SWARM_TOKEN");
 	if (rc == 0)
 		*ret = cluster_join_body(&options, &p->args, token,
 					 &cli->arena);
@@ -351,9 +352,8 @@ tell_of_kept(struct cli *cli)
 	json_decref(list);
 	if (count > 0)
 		fprintf(cli->err,
-			"The files of %zu container%s without a service are "
-			"kept: see \"swarm ps -a\", \"cp\", \"export\" and "
-			"\"rm\".\n",
+			"The files of %zu standalone container%s were kept: "
+			"see \"swarm ps -a\", \"cp\", \"export\" and \"rm\".\n",
 			count, count == 1 ? "" : "s");
 }
 
@@ -468,8 +468,8 @@ cmd_update(struct cli *cli, const struct parsed *p)
 /* clang-format off */
 #define SETTING_FLAGS \
 	FLAG("autolock", 0, FLAG_BOOL, \
-	     "Make a restarted manager wait for the unlock key before it " \
-	     "reads its state; =false turns this off"), \
+	     "Require the unlock key to start a manager after a restart; " \
+	     "=false turns this off"), \
 	CERT_EXPIRY, \
 	TYPED("data-path-port", 0, FLAG_U64, "uint32", \
 	      "UDP port for VXLAN traffic between nodes, from 1024 to 49151 " \
@@ -479,11 +479,10 @@ cmd_update(struct cli *cli, const struct parsed *p)
 	       "How often each node reports to the leader"), \
 	EXTERNAL_CA, \
 	PRESET("log-driver", 0, FLAG_STRING, "json-file", \
-	       "Log driver for new tasks whose service names none"), \
+	       "Default log driver for new tasks"), \
 	FLAG("log-opt", 0, FLAG_LIST, \
-	     "Option of that driver, or a limit for the logs of new " \
-	     "containers that have none: " \
-	     "max-size=" LOG_MAX_SIZE_DEFAULT ", max-file=" \
+	     "Option for that driver, or default log limits for new " \
+	     "containers: max-size=" LOG_MAX_SIZE_DEFAULT ", max-file=" \
 	     LOG_MAX_FILE_DEFAULT ", compress=false"), \
 	FLAG("max-snapshots", 0, FLAG_U64, \
 	     "No effect; stored for compatibility"), \
@@ -496,8 +495,8 @@ cmd_update(struct cli *cli, const struct parsed *p)
 /* clang-format on */
 #define AVAILABILITY                                                           \
 	PRESET("availability", 0, FLAG_STRING, "active",                       \
-	       "Whether this node gets tasks: \"active\" does, \"pause\" and " \
-	       "\"drain\" do not")
+	       "Availability of this node: \"active\" accepts tasks, "         \
+	       "\"pause\" and \"drain\" do not")
 
 static const struct flag init_flags[] = {
 	ADDRESS_FLAGS,
@@ -511,8 +510,8 @@ static const struct flag init_flags[] = {
 	{ "default-addr-pool-mask-length", 0, FLAG_U64, "uint32", "24",
 	  "Prefix length of these subnets, in bits", 0, u32_check },
 	FLAG("force-new-cluster", 0, FLAG_BOOL,
-	     "After the majority of managers is lost: continue as the only "
-	     "manager, with the state stored here"),
+	     "Recover from a loss of quorum: continue as the only manager, "
+	     "with the state stored on this node"),
 	TYPED("install", 0, FLAG_STRING, "host",
 	      "Install swarm on [USER@]HOST over ssh, create the cluster "
 	      "there, and make it the current context",
@@ -521,8 +520,8 @@ static const struct flag init_flags[] = {
 	OPEN_FIREWALL,
 	SKIP_CHECKS,
 	TYPED("restore", 0, FLAG_STRING, "source",
-	      "After all managers are lost: bring back the cluster of this "
-	      "file or target of backups, on hold",
+	      "Restore the cluster from this backup file or backup target; it "
+	      "stays on hold until you resume it",
 	      NULL),
 	TYPED("key-file", 0, FLAG_STRING, "file",
 	      "With --restore: file with the recovery key, or - for standard "
@@ -531,11 +530,11 @@ static const struct flag init_flags[] = {
 	BACKUP_AT,
 	BACKUP_CREDENTIALS,
 	FLAG("resume", 0, FLAG_BOOL,
-	     "With --restore: end the hold at once, and restore the volumes on "
+	     "With --restore: resume immediately, and restore the volumes on "
 	     "this host"),
 	FLAG("new-identity", 0, FLAG_BOOL,
-	     "With --restore: make a copy for a rehearsal, which no old node "
-	     "accepts"),
+	     "With --restore: create a separate cluster for a rehearsal, which "
+	     "the original nodes will not join"),
 };
 
 static const struct flag join_flags[] = {
@@ -547,8 +546,8 @@ static const struct flag join_flags[] = {
 	     "needs no token"),
 	TOKEN_FLAGS,
 	FLAG("witness", 0, FLAG_BOOL,
-	     "Be a manager that only votes, and runs nothing; needs the "
-	     "managers' token"),
+	     "Join as a manager that votes but runs no tasks; needs the "
+	     "manager token"),
 };
 
 const struct command swarm_commands[] = {
@@ -557,23 +556,23 @@ const struct command swarm_commands[] = {
 	  "swarm init --advertise-addr eth0", FLAG_ARRAY(init_flags), 0, 0,
 	  COMMAND_NO_CONTEXT, cmd_init },
 	{ "join", NULL, "[OPTIONS] HOST:PORT",
-	  "Add this host to the cluster of a manager",
+	  "Join this host to an existing cluster",
 	  "swarm join --token-file token.txt 10.0.0.1:2377",
 	  FLAG_ARRAY(join_flags), 1, 1, COMMAND_NO_CONTEXT, cmd_join },
 	{ "leave", NULL, "[OPTIONS]",
-	  "Take this host out of its cluster and stop its tasks", "swarm leave",
+	  "Leave the cluster and stop this host's tasks", "swarm leave",
 	  FLAGS(FLAG("force", 'f', FLAG_BOOL,
-		     "Leave even if this node is a manager or has containers "
-		     "without a service")),
+		     "Leave even if this node is a manager or has standalone "
+		     "containers")),
 	  0, 0, COMMAND_NO_CONTEXT, cmd_leave },
-	{ "update", NULL, "[OPTIONS]",
-	  "Change the given settings of the cluster",
+	{ "update", NULL, "[OPTIONS]", "Change the settings of the cluster",
 	  "swarm update --node-grace 30s",
 	  FLAGS(SETTING_FLAGS,
 		FLAG("resume", 0, FLAG_BOOL,
-		     "End the hold of a restored cluster, after showing what "
-		     "will happen"),
-		FLAG("dry-run", 0, FLAG_BOOL, "With --resume: only show it")),
+		     "Resume a restored cluster, after showing what will "
+		     "happen"),
+		FLAG("dry-run", 0, FLAG_BOOL,
+		     "With --resume: only show what would happen")),
 	  0, 0, 0, cmd_update },
 	{ 0 },
 };

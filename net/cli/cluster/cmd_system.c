@@ -418,7 +418,7 @@ cmd_info(struct cli *cli, const struct parsed *p)
 
 static const struct flag info_flags[] = {
 	FLAG("format", 'f', FLAG_STRING,
-	     "Print as json or by a Go template (default text)"),
+	     "Print as json or with a Go template (default text)"),
 };
 
 const struct command system_commands[] = {

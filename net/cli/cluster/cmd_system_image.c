@@ -160,7 +160,8 @@ cmd_ls(struct cli *cli, const struct parsed *p)
 }
 
 const struct command system_image_commands[] = {
-	GROUP("system-image", "Keep the images of proxies and backups current",
+	GROUP("system-image",
+	      "Manage the images used for the proxy and for backups",
 	      "swarm system-image update"),
 	{ "system-image ls", "system-image list", "[OPTIONS]",
 	  "List these images with their versions and ages",
@@ -169,7 +170,7 @@ const struct command system_image_commands[] = {
 		FLAG("quiet", 'q', FLAG_BOOL, "Print only the names")),
 	  0, 0, 0, cmd_ls },
 	{ "system-image update", NULL, "[OPTIONS] [proxy|backup...]",
-	  "Change to what their tags mean now, without a lost request",
+	  "Update to the latest versions of their tags, without downtime",
 	  "swarm system-image update",
 	  FLAGS(FLAG("detach", 'd', FLAG_BOOL, "Do not wait for the result")),
 	  0, ARGS_MANY, 0, cmd_update },

@@ -93,14 +93,13 @@ encryption_confirm(struct cli *cli, const struct parsed *p, const char *earlier)
 		return CLI_OK;
 	}
 	if (restore(cli, earlier, &e) < 0)
-		return cli_fail(
-			cli,
-			"Encrypted traffic does not pass, and the "
-			"setting could not be restored: %s\nRun \"swarm "
-			"update --encryption %s\".",
-			e.msg, str_or(earlier, "off"));
+		return cli_fail(cli,
+				"Encrypted traffic is not getting through, and "
+				"the setting could not be restored: %s\n"
+				"Run \"swarm update --encryption %s\".",
+				e.msg, str_or(earlier, "off"));
 	return cli_fail(cli,
-			"Encrypted traffic does not pass between all hosts, so "
-			"--encryption is \"%s\" again.",
+			"Encrypted traffic is not getting through between all "
+			"hosts, so --encryption was reset to \"%s\".",
 			str_or(earlier, "off"));
 }

@@ -150,8 +150,8 @@ cmd_events(struct cli *cli, const struct parsed *p)
 	ev.has_objects =
 		flag_bool(p, "objects") || flag_given(p, "since-version");
 	if (ev.has_objects && flag_given(p, "since"))
-		return cli_fail(
-			cli, "--since is not for objects: use --since-version");
+		return cli_fail(cli, "--since cannot be used with --objects: "
+				     "use --since-version");
 	if (flag_given(p, "since-version"))
 		snprintf(ev.version, sizeof(ev.version), "%llu",
 			 (unsigned long long)flag_u64(p, "since-version"));
@@ -174,24 +174,23 @@ static const struct flag events_flags[] = {
 	FILTER('f', "type, event, scope, label, container, image, service, "
 		    "node, network, secret and config"),
 	FLAG("format", 0, FLAG_STRING,
-	     "Print each event as json or by a Go template (default a line of "
-	     "text)"),
+	     "Print each event as json or with a Go template (default a line "
+	     "of text)"),
 	FLAG("objects", 0, FLAG_BOOL,
 	     "Print each change of the cluster's objects as JSON, with the "
 	     "whole object"),
 	FLAG("since-version", 0, FLAG_U64,
-	     "Like --objects, but begin with the objects that have changed "
+	     "Like --objects, but start with the objects that have changed "
 	     "since this version; 0 gives all"),
 	FLAG("since", 0, FLAG_STRING,
-	     "Begin with past events from this time on" TIME_FORMS),
+	     "Show past events since this time" TIME_FORMS),
 	FLAG("until", 0, FLAG_STRING,
-	     "Exit at this time, written as for --since (default when "
+	     "Stop at this time, in the same format as --since (default when "
 	     "interrupted)"),
 };
 
 const struct command events_commands[] = {
-	{ "events", "system events", "[OPTIONS]",
-	  "Print changes as they happen",
+	{ "events", "system events", "[OPTIONS]", "Stream cluster events",
 	  "swarm events --since 1h --filter type=task",
 	  FLAG_ARRAY(events_flags), 0, 0, 0, cmd_events },
 	{ 0 },

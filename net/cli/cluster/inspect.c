@@ -67,8 +67,9 @@ const struct command cluster_commands[] = {
 	{ "cluster inspect", NULL, "[OPTIONS] [default]",
 	  "Print the settings and the join tokens",
 	  "swarm cluster inspect --format json",
-	  FLAGS(FLAG("format", 'f', FLAG_STRING,
-		     "Print as json or by a Go template (default a summary)")),
+	  FLAGS(FLAG(
+		  "format", 'f', FLAG_STRING,
+		  "Print as json or with a Go template (default a summary)")),
 	  0, 1, 0, cmd_cluster_inspect },
 	{ 0 },
 };

@@ -174,28 +174,30 @@ cmd_network_create(struct cli *cli, const struct parsed *p)
 
 static const struct flag create_flags[] = {
 	FLAG("attachable", 0, FLAG_BOOL,
-	     "Also admit 'swarm network connect' and 'docker run'"),
+	     "Allow 'swarm network connect' and 'docker run' to use this "
+	     "network"),
 	TYPED("aux-address", 0, FLAG_LIST, "map",
 	      "Never assign this address, given as NAME=ADDRESS", pair_check),
 	LATER("config-from", 0, FLAG_STRING),
 	LATER("config-only", 0, FLAG_BOOL),
 	PRESET("driver", 'd', FLAG_STRING, "overlay",
-	       "\"overlay\" spans all nodes; \"bridge\" is only for single "
-	       "containers of this node"),
+	       "\"overlay\" spans all nodes; \"bridge\" is only for standalone "
+	       "containers on this node"),
 	TYPED("gateway", 0, FLAG_LIST, NULL,
 	      "Address to reserve as the gateway (default the subnet's first)",
 	      fields_check),
 	FLAG("ingress", 0, FLAG_BOOL,
-	     "Use this network for published ports; remove the present one "
+	     "Use this network for published ports; remove the current one "
 	     "first"),
 	FLAG("internal", 0, FLAG_BOOL,
-	     "Give containers no way out of the cluster through this network"),
+	     "Block access to the outside through this network"),
 	TYPED("ip-range", 0, FLAG_LIST, NULL,
 	      "Assign addresses only from this part of --subnet (default all "
 	      "of it)",
 	      fields_check),
 	PRESET("ipam-driver", 0, FLAG_STRING, "default",
-	       "No other is supported: the managers assign all addresses"),
+	       "Only the default is supported: the managers assign all "
+	       "addresses"),
 	LATER("ipam-opt", 0, FLAG_LIST),
 	LATER("ipv4", 0, FLAG_BOOL),
 	LATER("ipv6", 0, FLAG_BOOL),

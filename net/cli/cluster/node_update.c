@@ -178,7 +178,7 @@ cmd_node_drain(struct cli *cli, const struct parsed *p)
 	if (rc == CLI_OK && read_node(cli, id, &node, &ignored) == 0 &&
 	    str_eq(tree_str(node, "Status.State"), "down"))
 		fputs("WARNING: the node is down, so its containers may still "
-		      "run; they stop when it returns\n",
+		      "be running; they will stop when it comes back\n",
 		      cli->err);
 	return rc;
 }
@@ -253,8 +253,8 @@ await_role(struct cli *cli, const char *ref, const char *id, const char *role)
 
 	if (wait_until(&c.wait, &ignored) != CLI_OK)
 		fprintf(cli->err,
-			"%s does not count as a %s yet: see \"swarm node ls\" "
-			"before you stop a manager.\n",
+			"%s is not a %s yet: check \"swarm node ls\" before "
+			"you stop a manager.\n",
 			cli_clean(&cli->arena, ref), role);
 }
 
@@ -358,8 +358,8 @@ cmd_node_rm(struct cli *cli, const struct parsed *p)
 static const struct flag update_flags[] = {
 	ACCEPT,
 	FLAG("availability", 0, FLAG_STRING,
-	     "\"active\" gets tasks, \"pause\" gets no new ones, \"drain\" "
-	     "also moves its tasks and their volumes away"),
+	     "\"active\" accepts tasks, \"pause\" accepts no new ones, "
+	     "\"drain\" also moves its tasks and their volumes away"),
 	TYPED("label-add", 0, FLAG_LIST, NULL,
 	      "Set the label KEY=VALUE, which constraints match as "
 	      "node.labels.KEY",
@@ -371,27 +371,26 @@ static const struct flag update_flags[] = {
 
 const struct command node_update_commands[] = {
 	{ "node activate", NULL, "[OPTIONS] NODE",
-	  "Let a drained or paused node get tasks again",
+	  "Let a drained or paused node accept tasks again",
 	  "swarm node activate --bring-back host2",
 	  FLAGS(FLAG("bring-back", 0, FLAG_BOOL,
-		     "Return the tasks and volumes that the last drain took "
-		     "away, and wait for them"),
+		     "Move back the tasks and volumes that the last drain "
+		     "moved away, and wait for them"),
 		TIMEOUT),
 	  1, 1, 0, cmd_node_activate },
 	{ "node demote", NULL, "NODE [NODE...]", "Turn managers into workers",
 	  "swarm node demote host3", NO_FLAGS, 1, ARGS_MANY, 0,
 	  cmd_node_demote },
 	{ "node drain", NULL, "[OPTIONS] NODE",
-	  "Move all tasks and their volumes off a node, and wait for that",
+	  "Move all tasks and their volumes off a node",
 	  "swarm node drain host2",
 	  FLAGS(ACCEPT,
 		FLAG("keep-volumes", 0, FLAG_BOOL,
-		     "For a reboot: tasks with data stop and wait, and their "
-		     "volumes stay"),
+		     "For a reboot: leave the volumes in place, and stop their "
+		     "tasks until the node is active again"),
 		TIMEOUT),
 	  1, 1, 0, cmd_node_drain },
-	{ "node pause", NULL, "NODE",
-	  "Give a node no new tasks; those that it has go on",
+	{ "node pause", NULL, "NODE", "Stop scheduling new tasks on a node",
 	  "swarm node pause host2", NO_FLAGS, 1, 1, 0, cmd_node_pause },
 	{ "node promote", NULL, "NODE [NODE...]", "Turn workers into managers",
 	  "swarm node promote host2 host3", NO_FLAGS, 1, ARGS_MANY, 0,

@@ -142,7 +142,9 @@ put_plan(struct cli *cli, struct err *e)
 		return r;
 	time_format(tree_time(hold, "BackupAt") / NS_PER_S * NS_PER_S, when);
 	fprintf(cli->out,
-		"The cluster has its state of %s, and is on hold.\n\n", when);
+		"The cluster was restored to its state at %s, and is on "
+		"hold.\n\n",
+		when);
 	table_init(&t, cli, columns, ARRAY_LEN(columns));
 	json_array_foreach(tree_get(hold, "Plan"), i, row)
 	{
@@ -169,8 +171,8 @@ end_hold(struct cli *cli)
 
 	if (cli_ask(cli, "DELETE", "/swarm/hold", NULL, &answer, &e) != 0)
 		return cli_fail_err(cli, &e);
-	fputs("The hold has ended. \"swarm problems\" shows what still "
-	      "waits.\n",
+	fputs("The cluster has resumed. \"swarm problems\" shows what is still "
+	      "pending.\n",
 	      cli->out);
 	return backup_await_recovery(cli);
 }
@@ -251,7 +253,7 @@ backup_resume(struct cli *cli, const struct parsed *p)
 		return cli_fail_err(cli, &e);
 	if (flag_bool(p, "dry-run"))
 		return CLI_OK;
-	if (cli->in_tty && !cli_confirm(cli, "This ends the hold."))
+	if (cli->in_tty && !cli_confirm(cli, "This resumes the cluster."))
 		return cli_fail(cli, "The cluster stays on hold.");
 	return end_hold(cli);
 }

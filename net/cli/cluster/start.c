@@ -148,15 +148,16 @@ wait_for_daemon(pid_t pid, const char *path, struct err *e)
 			return 0;
 		if (pid > 0 && waitpid(pid, &status, WNOHANG) == pid) {
 			last_line(why, sizeof(why));
-			return err_set(e, -ECHILD, "the daemon ended: %s", why);
+			return err_set(e, -ECHILD, "the daemon exited: %s",
+				       why);
 		}
 		nanosleep(&(struct timespec){ 0, 5000000 }, NULL);
 	}
-	return err_set(e, -ETIMEDOUT,
-		       "the daemon was started but does not answer on %s: see "
-		       "its log, %s, /var/log/swarm.log or \"journalctl -u "
-		       "swarm\"",
-		       path, DAEMON_LOG);
+	return err_set(
+		e, -ETIMEDOUT,
+		"the daemon was started but is not responding on %s: see its "
+		"log, %s, /var/log/swarm.log or \"journalctl -u swarm\"",
+		path, DAEMON_LOG);
 }
 
 bool

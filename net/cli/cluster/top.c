@@ -412,9 +412,9 @@ turn(struct screen *s, struct err *e)
 		return 1;
 	n = read(s->answers, piece, sizeof(piece));
 	if (n <= 0)
-		return err_set(e, -EPIPE,
-			       "the process that asks the daemon "
-			       "has ended");
+		return err_set(
+			e, -EPIPE,
+			"the process that queries the daemon has exited");
 	return lines_add(&s->lines, piece, (size_t)n, e) < 0 ? -EINVAL : 1;
 }
 

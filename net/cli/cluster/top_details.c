@@ -67,7 +67,7 @@ add_problem(json_t *lines, const json_t *p, struct arena *a)
 		 arena_printf(a, "%s: %s: %s", tree_str(p, "Name"),
 			      tree_str(p, "Kind"), tree_str(p, "Cause")));
 	add_line(lines, "plain",
-		 arena_printf(a, "To do: %s", tree_str(p, "Remedy")));
+		 arena_printf(a, "Fix: %s", tree_str(p, "Remedy")));
 }
 
 static void
@@ -93,7 +93,7 @@ add_part(json_t *lines, struct cli *cli, const struct part *part,
 	for (size_t i = 0; i < LINES_MAX && !str_empty(rest); i++)
 		add_line(lines, "plain", strsep(&rest, "\n"));
 	if (!str_empty(rest))
-		add_line(lines, "plain", "(more lines are left out)");
+		add_line(lines, "plain", "(more lines are not shown)");
 	free(text);
 }
 

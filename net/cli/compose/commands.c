@@ -56,12 +56,12 @@ static const struct flag group_flags[] = {
 	FLAG("all-resources", 0, FLAG_BOOL,
 	     "With config and down: include the objects that no service uses"),
 	TYPED("ansi", 0, FLAG_STRING, NULL,
-	      "When progress may move the cursor: \"auto\", \"never\" or "
+	      "When to use ANSI control characters: \"auto\", \"never\" or "
 	      "\"always\" (default $COMPOSE_ANSI, else auto)",
 	      ansi_check),
 	REFUSED_FLAG("compatibility", 0, FLAG_BOOL,
-		     "the keys below deploy always apply, and containers have "
-		     "only the names of Compose 2; omit the flag"),
+		     "the keys under \"deploy\" always apply, and container "
+		     "names always follow Compose v2; omit the flag"),
 	FLAG("dry-run", 0, FLAG_BOOL, "Only show what would change"),
 	FLAG("env-file", 0, FLAG_LIST,
 	     "File with values for the variables (default $COMPOSE_ENV_FILES, "
@@ -81,11 +81,12 @@ static const struct flag group_flags[] = {
 	      "(default $COMPOSE_PROGRESS, else auto)",
 	      progress_check),
 	TYPED("project-archive", 0, FLAG_STRING, "file",
-	      "Take the project's files from this tar; - is standard input",
+	      "Read the project's files from this tar archive; - is standard "
+	      "input",
 	      NULL),
 	TYPED("project-directory", 0, FLAG_STRING, "file",
-	      "Where relative paths begin (default the directory of the first "
-	      "compose file)",
+	      "Base directory for relative paths (default the directory of the "
+	      "first compose file)",
 	      NULL),
 	TYPED("project-name", 'p', FLAG_STRING, "stack",
 	      "Name of the project (default $COMPOSE_PROJECT_NAME, the key "
@@ -95,7 +96,7 @@ static const struct flag group_flags[] = {
 
 const struct command compose_commands[] = {
 	{ "compose", NULL, "",
-	  "Run a compose project, with the verbs of Docker Compose",
+	  "Run a compose project, with Docker Compose's commands",
 	  "swarm compose up -d", FLAG_ARRAY(group_flags), 0, 0, COMMAND_GROUP,
 	  NULL },
 	{ "compose version", NULL, "[OPTIONS]",

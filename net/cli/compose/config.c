@@ -269,7 +269,7 @@ static const struct flag config_flags[] = {
 	TYPED("format", 0, FLAG_STRING, NULL,
 	      "Print \"yaml\" (the default) or \"json\"", yaml_or_json_check),
 	TYPED("hash", 0, FLAG_STRING, "services",
-	      "Print only a digest of the settings of these services; * is all",
+	      "Print only a hash of these services' configuration; * means all",
 	      NULL),
 	LIST_OF_NAMES("images"),
 	FLAG("lock-image-digests", 0, FLAG_BOOL,
@@ -288,7 +288,7 @@ static const struct flag config_flags[] = {
 	LIST_OF_NAMES("profiles"),
 	FLAG("quiet", 'q', FLAG_BOOL, "Only check the files"),
 	FLAG("resolve-image-digests", 0, FLAG_BOOL,
-	     "Add to each image the digest that its tag has now"),
+	     "Pin each image to the current digest of its tag"),
 	LIST_OF_NAMES("services"),
 	REFUSED_FLAG("variables", 0, FLAG_BOOL,
 		     "--no-interpolate shows the variables with their "
@@ -298,7 +298,7 @@ static const struct flag config_flags[] = {
 
 const struct command compose_config_commands[] = {
 	{ "compose config", NULL, "[OPTIONS] [SERVICE...]",
-	  "Check the compose files, and print them as one",
+	  "Validate the compose files, and print the merged result",
 	  "swarm compose -f compose.yml -f production.yml config",
 	  FLAG_ARRAY(config_flags), 0, ARGS_MANY, 0, cmd_config },
 	{ 0 },

@@ -137,8 +137,8 @@ delete_volumes(struct verb *v, const struct project_volumes *all,
 		if (others.count > 0)
 			cli_put(v->cli->err,
 				arena_printf(&v->cli->arena,
-					     "Volume %s stays, because %s uses "
-					     "it\n",
+					     "Volume %s was kept, because %s "
+					     "uses it\n",
 					     x->name, others.v[0]));
 		else if (delete_volume(v, x) != CLI_OK)
 			rc = CLI_FAILED;
@@ -229,9 +229,9 @@ choose_services(struct verb *v)
 			cli_put(v->cli->err,
 				arena_printf(
 					&v->cli->arena,
-					"%s stays, because the files do "
-					"not have it: --remove-orphans "
-					"removes it\n",
+					"%s is not in the compose files, but "
+					"was kept: use --remove-orphans to "
+					"remove it\n",
 					verb_whole_name(v, v->orphans.v[i])));
 	return ret;
 }
@@ -333,18 +333,18 @@ const struct command compose_down_commands[] = {
 	  "swarm compose down --remove-orphans",
 	  FLAGS(ACCEPT, REMOVE_ORPHANS, STOP_SECONDS,
 		TYPED("rmi", 0, FLAG_STRING, NULL,
-		      "Also remove from this node \"all\" images of the "
-		      "services, or the \"local\" ones without the key image",
+		      "Also remove the services' images from this node: "
+		      "\"all\", or only \"local\" ones that have no image key",
 		      rmi_check),
 		FLAG("volumes", 'v', FLAG_BOOL,
 		     "Also delete the named and anonymous volumes; bind "
-		     "mounts, external volumes and backups stay")),
+		     "mounts, external volumes and backups are kept")),
 	  0, ARGS_MANY, 0, cmd_down },
 	{ "compose rm", NULL, "[OPTIONS] [SERVICE...]",
 	  "Remove the services that have stopped", "swarm compose rm -sf web",
 	  FLAGS(ACCEPT, DO_NOT_ASK,
 		FLAG("stop", 's', FLAG_BOOL,
-		     "Also stop and remove services that run"),
+		     "Also stop and remove running services"),
 		FLAG("volumes", 'v', FLAG_BOOL,
 		     "Also delete their anonymous volumes")),
 	  0, ARGS_MANY, 0, cmd_rm },

@@ -137,7 +137,7 @@ const struct command compose_enter_commands[] = {
 	{ "compose exec", NULL, "[OPTIONS] SERVICE COMMAND [ARG...]",
 	  "Run a command in a running container of a service",
 	  "swarm compose exec web sh",
-	  FLAGS(DETACH("the command ends"), REPLICA_INDEX,
+	  FLAGS(DETACH("the command finishes"), REPLICA_INDEX,
 		FLAG("privileged", 0, FLAG_BOOL,
 		     "Grant the process all capabilities"),
 		COMMAND_FLAGS),
@@ -154,15 +154,16 @@ const struct command compose_enter_commands[] = {
 	{ "compose cp", NULL, "[OPTIONS] [SERVICE:]SOURCE|- [SERVICE:]TARGET|-",
 	  "Copy files into or out of a service's containers",
 	  "swarm compose cp web:/etc/hosts .",
-	  FLAGS(FLAG("all", 0, FLAG_BOOL, "Include the containers of run"),
+	  FLAGS(FLAG("all", 0, FLAG_BOOL,
+		     "Include one-off containers created by run"),
 		FLAG("archive", 'a', FLAG_BOOL,
-		     "Into a container: give the files to its user; out of "
-		     "one, as root: keep their owners"),
+		     "When copying in, make the container's user own the "
+		     "files; when copying out as root, preserve their owners"),
 		FLAG("follow-link", 'L', FLAG_BOOL,
 		     "If the source is a symbolic link, copy its target"),
 		FLAG("index", 0, FLAG_U64,
-		     "Number of the replica (default from the first one, or "
-		     "to all)")),
+		     "Number of the replica (default the first one when "
+		     "copying out, all when copying in)")),
 	  2, 2, 0, cmd_cp },
 	{ 0 },
 };

@@ -196,8 +196,8 @@ cmd_build(struct cli *cli, const struct parsed *p)
 
 	if (flag_given(p, "project-archive"))
 		return cli_fail(cli,
-				"a build needs the project's directory, so "
-				"it takes no --project-archive");
+				"a build needs the project's directory, so it "
+				"cannot be used with --project-archive");
 	if (verb_load(&v, cli, p, p->args) < 0)
 		return verb_fail(&v);
 	verb_show_progress(&v);
@@ -222,7 +222,8 @@ cmd_build(struct cli *cli, const struct parsed *p)
 }
 
 #define NO_ATTESTATION                                                         \
-	"a loaded image keeps no attestations; build and push it with Docker"
+	"an uploaded image cannot keep attestations; build and push it with "  \
+	"Docker"
 #define INCLUDE_DEPS                                                           \
 	FLAG("include-deps", 0, FLAG_BOOL,                                     \
 	     "Include the services that the named ones depend on")
@@ -231,20 +232,20 @@ cmd_build(struct cli *cli, const struct parsed *p)
 static const struct flag build_flags[] = {
 	FLAG("build-arg", 0, FLAG_LIST, "Set the build argument NAME=VALUE"),
 	TYPED("builder", 0, FLAG_STRING, "program",
-	      "What builds: docker, podman or buildah (default the first one "
-	      "that works); $BUILDX_BUILDER selects an instance of buildx",
+	      "Builder to use: docker, podman or buildah (default the first "
+	      "one that works); $BUILDX_BUILDER selects a buildx instance",
 	      stack_builder_check),
 	REFUSED_FLAG("check", 0, FLAG_BOOL,
 		     "run \"docker build --check\" in the build's context"),
 	FLAG("memory", 'm', FLAG_BYTES, "Memory limit of the build"),
 	FLAG("no-cache", 0, FLAG_BOOL, "Do not use the builder's cache"),
 	REFUSED_FLAG("print", 0, FLAG_BOOL,
-		     "no bake file is made; \"swarm compose config\" shows the "
-		     "builds"),
+		     "bake files are not supported; \"swarm compose config\" "
+		     "shows the builds"),
 	REFUSED_FLAG("provenance", 0, FLAG_STRING, NO_ATTESTATION),
 	FLAG("pull", 0, FLAG_BOOL,
 	     "Look for newer versions of the base images"),
-	FLAG("push", 0, FLAG_BOOL, "Then push the images that have a name"),
+	FLAG("push", 0, FLAG_BOOL, "Push the named images after building them"),
 	NO_OUTPUT,
 	REFUSED_FLAG("sbom", 0, FLAG_STRING, NO_ATTESTATION),
 	FLAG("ssh", 0, FLAG_STRING,
@@ -259,10 +260,10 @@ const struct command compose_image_commands[] = {
 	  "swarm compose build --pull web", FLAG_ARRAY(build_flags), 0,
 	  ARGS_MANY, 0, cmd_build },
 	{ "compose pull", NULL, "[OPTIONS] [SERVICE...]",
-	  "Fetch the current images, which the next up deploys",
+	  "Pull the latest images, for the next up to deploy",
 	  "swarm compose pull db",
 	  FLAGS(FLAG("ignore-buildable", 0, FLAG_BOOL,
-		     "Omit the services that have the key build"),
+		     "Skip services that have a build key"),
 		FLAG("ignore-pull-failures", 0, FLAG_BOOL,
 		     "Exit with 0 even if a pull fails"),
 		INCLUDE_DEPS,
@@ -274,7 +275,7 @@ const struct command compose_image_commands[] = {
 		NO_OUTPUT),
 	  0, ARGS_MANY, 0, cmd_pull },
 	{ "compose push", NULL, "[OPTIONS] [SERVICE...]",
-	  "Send the images that the project builds to their registries",
+	  "Push the project's built images to their registries",
 	  "swarm compose push web",
 	  FLAGS(FLAG("ignore-push-failures", 0, FLAG_BOOL,
 		     "Exit with 0 even if a push fails"),

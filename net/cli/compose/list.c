@@ -308,10 +308,10 @@ cmd_top(struct cli *cli, const struct parsed *p)
 #define NAMES_ONLY FLAG("quiet", 'q', FLAG_BOOL, "Print only names")
 
 const struct command compose_list_commands[] = {
-	{ "compose ls", NULL, "[OPTIONS]", "List the projects that run",
+	{ "compose ls", NULL, "[OPTIONS]", "List running projects",
 	  "swarm compose ls --all",
 	  FLAGS(FLAG("all", 'a', FLAG_BOOL, "Include stopped projects"),
-		FLAG("filter", 0, FLAG_STRING, "Select by name=REGEX"),
+		FLAG("filter", 0, FLAG_STRING, "Filter by name=REGEX"),
 		TABLE_OR_JSON, NAMES_ONLY),
 	  0, 0, 0, cmd_ls },
 	{ "compose images", NULL, "[OPTIONS] [SERVICE...]",

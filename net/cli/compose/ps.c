@@ -327,11 +327,13 @@ const struct command compose_ps_commands[] = {
 	  "List the project's containers on all nodes",
 	  "swarm compose ps --services --status running",
 	  FLAGS(FLAG("all", 'a', FLAG_BOOL,
-		     "Include containers that do not run, and those of run"),
-		FLAG("filter", 0, FLAG_STRING, "Select by status=STATE"),
+		     "Include stopped containers, and one-off containers "
+		     "created by run"),
+		FLAG("filter", 0, FLAG_STRING, "Filter by status=STATE"),
 		LIST_FORMAT, NO_TRUNC("IDs and commands"),
 		PRESET("orphans", 0, FLAG_BOOL, "true",
-		       "Include the services that the files no longer have"),
+		       "Include services that are no longer in the compose "
+		       "files"),
 		IDS_ONLY,
 		FLAG("services", 0, FLAG_BOOL,
 		     "Print only the names of the services"),

@@ -133,14 +133,14 @@ cmd_run(struct cli *cli, const struct parsed *p)
 }
 
 #define NO_PORTS                                                               \
-	"a one-off container gets no ports; reach it with \"swarm "            \
+	"a one-off container cannot publish ports; reach it with \"swarm "     \
 	"port-forward\""
 
 static const struct flag run_flags[] = {
 	ACCEPT,
 	BUILD_FIRST,
 	FLAG("cap-add", 0, FLAG_LIST, "Grant this capability"),
-	FLAG("cap-drop", 0, FLAG_LIST, "Withhold this capability"),
+	FLAG("cap-drop", 0, FLAG_LIST, "Drop this capability"),
 	FLAG("detach", 'd', FLAG_BOOL,
 	     "Print the container's name and return, instead of showing its "
 	     "output"),

@@ -389,10 +389,11 @@ cmd_scale(struct cli *cli, const struct parsed *p)
 	QUIET_PULL, \
 	REMOVE_ORPHANS, \
 	TYPED("scale", 0, FLAG_LIST, "scale", \
-	      "Run SERVICE=NUMBER replicas, whatever the file says", NULL), \
+	      "Run SERVICE=NUMBER replicas, overriding the compose " \
+	      "file", NULL), \
 	FLAG("yes", 'y', FLAG_BOOL, \
-	     "Accept every risk that it would ask about, such as data that " \
-	     "is left behind")
+	     "Accept all risks without prompting, such as data that is left " \
+	     "behind")
 /* clang-format on */
 
 static const struct flag up_flags[] = {
@@ -415,18 +416,19 @@ static const struct flag up_flags[] = {
 	REFUSED_FLAG("menu", 0, FLAG_BOOL,
 		     "there are no shortcut keys; use \"swarm ui\""),
 	FLAG("message", 'm', FLAG_STRING,
-	     "Text for the stack's history (default git's commit and subject)"),
+	     "Message for the stack's history (default the git commit and its "
+	     "subject)"),
 	TYPED("no-attach", 0, FLAG_LIST, "service",
 	      "Do not show the output of this service", NULL),
 	FLAG("no-color", 0, FLAG_BOOL,
-	     "Print prefixes without color, as is always the case"),
+	     "Print prefixes without color (always enabled)"),
 	NO_DEPS,
 	FLAG("no-log-prefix", 0, FLAG_BOOL,
 	     "Do not prefix lines with their container"),
 	FLAG("no-start", 0, FLAG_BOOL, "Leave new services stopped"),
 	QUIET_BUILD,
 	FLAG("renew-anon-volumes", 'V', FLAG_BOOL,
-	     "Delete the anonymous volumes, and begin with new ones"),
+	     "Delete the anonymous volumes, and start with new ones"),
 	SHOW_VALUES,
 	STOP_SECONDS,
 	FLAG("timestamps", 0, FLAG_BOOL, "Prefix each line with its time"),

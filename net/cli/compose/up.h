@@ -54,11 +54,11 @@ int pull_policy_check(const char *value, struct err *e);
 	     "their pulls")
 #define REMOVE_ORPHANS \
 	FLAG("remove-orphans", 0, FLAG_BOOL, \
-	     "Remove the services that the files no longer have (default " \
-	     "$COMPOSE_REMOVE_ORPHANS)")
+	     "Remove the services that are no longer in the compose files " \
+	     "(default $COMPOSE_REMOVE_ORPHANS)")
 #define NO_DEPS \
 	FLAG("no-deps", 0, FLAG_BOOL, \
-	     "Omit the services that the named ones depend on")
+	     "Do not start the services that the named ones depend on")
 /* clang-format on */
 
 #endif

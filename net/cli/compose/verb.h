@@ -109,7 +109,7 @@ int verb_control(struct verb *v, const char *path, const struct strings *all);
 	PRESET("interactive", 'i', FLAG_BOOL, "true", \
 	       "Pass standard input to the process"), \
 	FLAG("no-tty", 'T', FLAG_BOOL, \
-	     "Give the process no terminal, even if you have one"), \
+	     "Do not allocate a terminal"), \
 	{ "tty", 't', FLAG_BOOL, NULL, NULL, "", FLAG_HIDDEN, NULL }, \
 	FLAG("user", 'u', FLAG_STRING, \
 	     "Run as USER[:GROUP], by name or number (default the service's)"), \

@@ -178,14 +178,13 @@ cmd_container_prune(struct cli *cli, const struct parsed *p)
 	if (cli_filters(cli, flag_list(p, "filter"), &filters, &e) != 0)
 		return cli_fail_err(cli, &e);
 	if (!flag_bool(p, "force") &&
-	    !cli_confirm(
-		    cli,
-		    arena_printf(&cli->arena,
-				 "All containers of this host that do not run "
-				 "%swill be deleted, with their files.",
-				 flag_given(p, "filter")
-					 ? "and match the filters "
-					 : "")))
+	    !cli_confirm(cli,
+			 arena_printf(&cli->arena,
+				      "All stopped containers on this host "
+				      "%swill be deleted, with their files.",
+				      flag_given(p, "filter")
+					      ? "that match the filters "
+					      : "")))
 		return CLI_OK; /* declining is no error, as in Docker */
 	if (cli_ask(cli, "POST",
 		    cli_path(cli, "/containers/prune", "filters", filters,
@@ -228,8 +227,8 @@ const struct command inspect_commands[] = {
 
 const struct command container_commands[] = {
 	{ "start", "container start", "CONTAINER [CONTAINER...]",
-	  "Start containers that were created or have ended",
-	  "swarm start cache", NO_FLAGS, 1, ARGS_MANY, 0, cmd_container_start },
+	  "Start created or stopped containers", "swarm start cache", NO_FLAGS,
+	  1, ARGS_MANY, 0, cmd_container_start },
 	{ "stop", "container stop", "[OPTIONS] CONTAINER [CONTAINER...]",
 	  "Ask containers to exit, and kill those that take too long",
 	  "swarm stop --time 30 cache", FLAG_ARRAY(stop_flags), 1, ARGS_MANY, 0,
@@ -244,30 +243,29 @@ const struct command container_commands[] = {
 		       "Name or number of the signal")),
 	  1, ARGS_MANY, 0, cmd_container_kill },
 	{ "pause", "container pause", "CONTAINER [CONTAINER...]",
-	  "Freeze containers; they keep their memory and connections",
+	  "Pause containers; they keep their memory and connections",
 	  "swarm pause cache", NO_FLAGS, 1, ARGS_MANY, 0, cmd_container_pause },
 	{ "unpause", "container unpause", "CONTAINER [CONTAINER...]",
-	  "Let frozen containers continue", "swarm unpause cache", NO_FLAGS, 1,
+	  "Resume paused containers", "swarm unpause cache", NO_FLAGS, 1,
 	  ARGS_MANY, 0, cmd_container_unpause },
 	{ "wait", "container wait", "CONTAINER [CONTAINER...]",
-	  "Print the exit status of containers once they have ended",
+	  "Wait for containers to exit, and print their exit status",
 	  "swarm wait backup", NO_FLAGS, 1, ARGS_MANY, 0, cmd_container_wait },
 	{ "rename", "container rename", "CONTAINER NEW_NAME",
-	  "Give a container without a service another name",
-	  "swarm rename cache old-cache", NO_FLAGS, 2, 2, 0,
-	  cmd_container_rename },
+	  "Rename a standalone container", "swarm rename cache old-cache",
+	  NO_FLAGS, 2, 2, 0, cmd_container_rename },
 	{ "rm", "container rm, container remove",
 	  "[OPTIONS] CONTAINER [CONTAINER...]",
-	  "Delete containers without a service, and their files",
+	  "Remove standalone containers and their files",
 	  "swarm rm --force old-cache",
-	  FLAGS(FLAG("force", 'f', FLAG_BOOL, "Kill containers that still run"),
+	  FLAGS(FLAG("force", 'f', FLAG_BOOL,
+		     "Kill containers that are still running"),
 		LATER("link", 'l', FLAG_BOOL),
 		FLAG("volumes", 'v', FLAG_BOOL,
-		     "Also delete their unnamed volumes")),
+		     "Also delete their anonymous volumes")),
 	  1, ARGS_MANY, 0, cmd_container_rm },
 	{ "container prune", NULL, "[OPTIONS]",
-	  "Delete the containers of this host that do not run",
-	  "swarm container prune",
+	  "Remove all stopped containers on this host", "swarm container prune",
 	  FLAGS(FILTER(0, "until, label and label!"), DO_NOT_ASK), 0, 0, 0,
 	  cmd_container_prune },
 	{ 0 },

@@ -109,8 +109,8 @@ cmd_cp(struct cli *cli, const struct parsed *p)
 
 static const struct flag cp_flags[] = {
 	FLAG("archive", 'a', FLAG_BOOL,
-	     "Into a container: give the files to its user; out of one, as "
-	     "root: keep their owners"),
+	     "When copying in, make the container's user own the files; when "
+	     "copying out as root, preserve their owners"),
 	FLAG("follow-link", 'L', FLAG_BOOL,
 	     "If the source is a symbolic link, copy its target"),
 	FLAG("quiet", 'q', FLAG_BOOL, "Show no progress on the terminal"),

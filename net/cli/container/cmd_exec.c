@@ -71,8 +71,8 @@ container_exec_code(struct cli *cli, const char *path, int *ret, struct err *e)
 
 	if (rc == -ENOENT)
 		return err_set(e, rc,
-			       "The daemon was restarted meanwhile: it is not "
-			       "known how the command ended.");
+			       "The daemon was restarted in the meantime, so "
+			       "the command's exit status is unknown.");
 	if (rc == 0)
 		*ret = tree_bool(it, "Running") ? GONE_ON
 						: (int)tree_i64(it, "ExitCode");
@@ -132,7 +132,7 @@ explain_break(struct cli *cli, const char *path, struct err *e)
 	if (rc < 0 && rc != -ENOENT)
 		return err_wrap(e, rc, "%s", broke.msg);
 	return err_set(e, -ECONNRESET, "%s%s", broke.msg,
-		       runs ? "; the command goes on" : "");
+		       runs ? "; the command keeps running" : "");
 }
 
 static int
@@ -202,12 +202,12 @@ cmd_exec(struct cli *cli, const struct parsed *p)
 }
 
 static const struct flag exec_flags[] = {
-	DETACH("the command ends"),
+	DETACH("the command finishes"),
 	DETACH_KEYS,
 	FLAG("env", 'e', FLAG_LIST, HELP_ENV),
 	FLAG("env-file", 0, FLAG_LIST, HELP_ENV_FILE),
 	FLAG("hang-up", 0, FLAG_BOOL,
-	     "Send SIGHUP to the process if this command ends first"),
+	     "Send SIGHUP to the process if this command exits first"),
 	INTERACTIVE,
 	FLAG("privileged", 0, FLAG_BOOL, "Grant the process all capabilities"),
 	PROCESS_FLAGS("container"),
@@ -215,7 +215,7 @@ static const struct flag exec_flags[] = {
 
 const struct command exec_commands[] = {
 	{ "exec", "container exec", "[OPTIONS] CONTAINER COMMAND [ARG...]",
-	  "Start another process in a container, on whichever node it is",
+	  "Run a command in a container, on any node",
 	  "swarm exec -it web.1 sh", FLAG_ARRAY(exec_flags), 2, ARGS_MANY,
 	  COMMAND_FLAGS_FIRST, cmd_exec },
 	{ 0 },

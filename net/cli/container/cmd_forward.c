@@ -47,8 +47,8 @@ read_pair(const char *s, struct forwarded *ret, struct err *e)
 	    read_port(there, strlen(there), &ret->there))
 		return 0;
 	return err_set(e, -EINVAL,
-		       "\"%.40s\" are no ports: want HERE:CONTAINER, as in "
-		       "8080:80",
+		       "\"%.40s\" is not a valid port mapping: want "
+		       "LOCAL:CONTAINER, as in 8080:80",
 		       s);
 }
 
@@ -137,7 +137,7 @@ run(struct cli *cli, const struct target *to, const struct forwarded *v,
 	for (size_t i = 0; i < count; i++) {
 		p[i] = (struct pollfd){ .fd = v[i].fd, .events = POLLIN };
 		fprintf(cli->out,
-			"127.0.0.1:%u leads to port %u of %s (container "
+			"Forwarding 127.0.0.1:%u to port %u of %s (container "
 			"%.12s)\n",
 			v[i].here, v[i].there, cli_clean(&cli->arena, to->name),
 			to->id);

@@ -263,10 +263,10 @@ cmd_ps(struct cli *cli, const struct parsed *p)
 }
 
 static const struct flag ps_flags[] = {
-	FLAG("all", 'a', FLAG_BOOL, "Include containers that do not run"),
+	FLAG("all", 'a', FLAG_BOOL, "Include stopped containers"),
 	FLAG("system", 0, FLAG_BOOL,
-	     "List the cluster's own containers instead, such as those of "
-	     "backups"),
+	     "List the cluster's system containers instead, such as the proxy "
+	     "and backups"),
 	FILTER('f',
 	       "id, name, label, status, health, exited, ancestor, before, "
 	       "since, network, volume, publish, expose and is-task"),
@@ -278,8 +278,8 @@ static const struct flag ps_flags[] = {
 	NO_TRUNC("IDs and commands"),
 	IDS_ONLY,
 	FLAG("size", 's', FLAG_BOOL,
-	     "Add how much each container has written; this reads all of its "
-	     "files"),
+	     "Also show how much each container has written; this reads all of "
+	     "its files"),
 };
 
 const struct command ps_commands[] = {

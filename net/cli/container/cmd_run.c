@@ -135,8 +135,8 @@ doubt(struct arena *a, const json_t *volumes, const char *name, const char *on)
 
 	if (*on == '\0' && count > 1)
 		return arena_printf(a,
-				    "volume %s is on several hosts (%s): --on "
-				    "chooses one",
+				    "volume %s is on several hosts (%s): "
+				    "choose one with --on",
 				    name, hosts);
 	if (*on != '\0' && count > 0 && !has)
 		return arena_printf(a,
@@ -271,8 +271,8 @@ judge_task(struct run *r, const json_t *task, struct err *e)
 
 	if (state <= 0)
 		return err_set(e, WAIT_FAILED,
-			       "the daemon's answer names no state of the new "
-			       "container");
+			       "the daemon's response does not include the "
+			       "state of the new container");
 	if (lacks_policy(r, task))
 		return err_set(e, WAIT_FAILED,
 			       "the leader does not support --restart: upgrade "
@@ -284,7 +284,8 @@ judge_task(struct run *r, const json_t *task, struct err *e)
 		r->placed_ms = waited_ms;
 	if (waited_ms - r->placed_ms > PLACE_MS)
 		return err_set(e, WAIT_FAILED,
-			       "no host took the container for a minute: %s",
+			       "the container could not be scheduled within a "
+			       "minute: %s",
 			       str_or(why, tree_str(task, "Status.Message")));
 	show_wait(r, task, waited_ms);
 	if (state < TASK_READY || str_empty(id))
@@ -406,7 +407,7 @@ read_code(struct run *r, int *ret, struct err *e)
 	it = json_loadb(answer.p, answer.len, 0, NULL);
 	if (rc == 0 && !json_is_integer(tree_get(it, "StatusCode")))
 		rc = err_set(e, -EPROTO,
-			     "the daemon's answer has no exit status");
+			     "the daemon's response has no exit status");
 	if (rc == 0)
 		*ret = (int)tree_i64(it, "StatusCode");
 	json_decref(it);
@@ -523,10 +524,11 @@ cmd_run(struct cli *cli, const struct parsed *p)
 		code = r.started ? RUN_LOST : code_of(&e);
 		(void)cli_fail_err(cli, &e);
 		if (r.started && cli->out_errno == 0)
-			(void)cli_fail(cli,
-				       "The container may still run: \"swarm "
-				       "wait %.12s\" tells how it ends.",
-				       r.container);
+			(void)cli_fail(
+				cli,
+				"The container may still be running: \"swarm "
+				"wait %.12s\" shows its exit status.",
+				r.container);
 	}
 	return code;
 }
@@ -582,7 +584,7 @@ container_run_one_off(struct cli *cli, const struct container_one_off *o)
 		rc = o->detach ? run_detached(&r, &e)
 			       : run_attached(&r, &code, &e);
 	if (rc == 0 && r.left)
-		rc = err_set(&e, -EINTR, "you have left the container");
+		rc = err_set(&e, -EINTR, "detached from the container");
 	if (rc == 0 && !o->detach)
 		await_record(&r);
 	if (rc < 0 ? !may_have_started(&r, &e) : o->removes && !o->detach)
@@ -593,9 +595,9 @@ container_run_one_off(struct cli *cli, const struct container_one_off *o)
 	if (!may_have_started(&r, &e))
 		return code_of(&e);
 	(void)cli_fail(cli,
-		       "The command may still run, so do not repeat it yet: "
-		       "\"swarm logs %s\" shows its output, and \"swarm wait "
-		       "%s\" its exit status.",
+		       "The command may still be running, so do not repeat it "
+		       "yet: \"swarm logs %s\" shows its output, and \"swarm "
+		       "wait %s\" its exit status.",
 		       o->name, o->name);
 	return RUN_LOST;
 }
@@ -663,7 +665,7 @@ static const struct flag attach_flags[] = {
 	     "Only show the output, and pass no input"),
 	PRESET("sig-proxy", 0, FLAG_BOOL, "true",
 	       "Pass signals such as Ctrl-C to the container; with =false they "
-	       "end this command"),
+	       "stop this command instead"),
 };
 
 /* "create" has the flags of "run", except this many at the beginning. */
@@ -711,21 +713,20 @@ static const struct flag run_flags[] = {
 	      "[IP:]PUBLISHED:TARGET[/udp]",
 	      port_check),
 	{ "restart", 0, FLAG_STRING, NULL, "no",
-	  "When its node starts the container again: \"no\", \"on-failure\" "
-	  "(with :N at most N times), \"always\" or \"unless-stopped\"",
+	  "Restart policy: \"no\", \"on-failure\" (with :N, at most N times), "
+	  "\"always\" or \"unless-stopped\"",
 	  0, run_restart_check },
 	FLAG("rm", 0, FLAG_BOOL,
-	     "Delete the container and its unnamed volumes once it has ended"),
+	     "Remove the container and its anonymous volumes when it exits"),
 	FLAG("runtime", 0, FLAG_STRING,
 	     "With nvidia, get the GPUs that NVIDIA_VISIBLE_DEVICES names"),
 	TYPED("secret", 0, FLAG_LIST, "secret", HELP_SECRET, secret_ref_check),
 	TYPED("sysctl", 0, FLAG_LIST, NULL, HELP_SYSCTL, sysctl_check),
-	FLAG("tmpfs", 0, FLAG_LIST,
-	     "Mount a directory that is kept in memory: PATH[:size=64m]"),
+	FLAG("tmpfs", 0, FLAG_LIST, "Mount a tmpfs: PATH[:size=64m]"),
 	TYPED("ulimit", 0, FLAG_LIST, "ulimit", HELP_ULIMIT, ulimit_check),
 	FLAG("volume", 'v', FLAG_LIST,
-	     "Mount a volume or a path of the node: SOURCE:PATH[:ro]; PATH "
-	     "alone gets an unnamed volume"),
+	     "Mount a volume or a host path: SOURCE:PATH[:ro]; PATH alone "
+	     "creates an anonymous volume"),
 	LATER("attach", 'a', FLAG_LIST),
 	LATER("cidfile", 0, FLAG_STRING),
 	LATER("expose", 0, FLAG_LIST),
@@ -752,11 +753,11 @@ const struct command attach_commands[] = {
 
 const struct command run_commands[] = {
 	{ "run", "container run", "[OPTIONS] IMAGE [COMMAND] [ARG...]",
-	  "Run one container on any node, without a service",
+	  "Run a standalone container on any node",
 	  "swarm run --rm -it --network backend alpine sh",
 	  FLAG_ARRAY(run_flags), 1, ARGS_MANY, COMMAND_FLAGS_FIRST, cmd_run },
 	{ "create", "container create", "[OPTIONS] IMAGE [COMMAND] [ARG...]",
-	  "Prepare a container as run does, but do not start it",
+	  "Create a container without starting it",
 	  "swarm create --name cache --restart unless-stopped redis:7",
 	  run_flags + RUN_ONLY, ARRAY_LEN(run_flags) - RUN_ONLY, 1, ARGS_MANY,
 	  COMMAND_FLAGS_FIRST, cmd_create },

@@ -262,7 +262,7 @@ cmd_stats(struct cli *cli, const struct parsed *p)
 
 const struct command top_commands[] = {
 	{ "top", "container top", "[CONTAINER]",
-	  "Show the cluster live, or the processes in a container",
+	  "Show a live cluster view, or a container's processes",
 	  "swarm top web.1", NO_FLAGS, 0, 1, 0, cmd_top },
 	{ "stats", "container stats", "[OPTIONS] [CONTAINER|SERVICE...]",
 	  "Show the CPU, memory, network and disk use of containers",

@@ -92,10 +92,11 @@ ask(struct copy *c, const char *path, json_t **ret, struct err *e)
 		return rc;
 	if (base64_read(buf_cstr(&head), head.len, &text))
 		*ret = json_loadb(buf_cstr(&text), text.len, 0, NULL);
-	return *ret != NULL
-		       ? 0
-		       : err_set(e, -EPROTO,
-				 "the daemon does not say what %s is", path);
+	return *ret != NULL ? 0
+			    : err_set(e, -EPROTO,
+				      "the daemon did not report the file type "
+				      "of %s",
+				      path);
 }
 
 int

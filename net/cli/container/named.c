@@ -153,8 +153,8 @@ choose(const struct asked *q, const json_t *tasks, const json_t **ret,
 			       q->choice == NEWEST ? "" : "running ");
 	if (count > 1 && q->choice == THE_ONLY)
 		return err_set(e, -EINVAL,
-			       "%s has %zu containers: name one of them, as "
-			       "\"swarm service ps %s\" does",
+			       "%s has %zu containers: specify one of them, as "
+			       "listed by \"swarm service ps %s\"",
 			       q->ref, count, q->ref);
 	return 0;
 }

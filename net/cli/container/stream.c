@@ -97,8 +97,8 @@ pass_signal_on(struct talk *t, int number, struct err *e)
 	t->asked += number == SIGINT || number == SIGTERM;
 	if (t->asked >= SIGNALS_MAX)
 		return err_set(e, -EINTR,
-			       "the container ignores the signal and goes on: "
-			       "\"swarm kill %s\" ends it",
+			       "the container ignored the signal and is still "
+			       "running: \"swarm kill %s\" stops it",
 			       t->s->name);
 	/* The container may have ended just now. */
 	(void)cli_ask(t->cli, "POST",
@@ -117,7 +117,8 @@ take_signal(struct talk *t, int number, struct err *e)
 		return 0;
 	}
 	if (t->s->outlives && (number == SIGHUP || number == SIGTERM))
-		return err_set(e, -ECONNRESET, "this command got the signal %s",
+		return err_set(e, -ECONNRESET,
+			       "this command received the signal %s",
 			       number == SIGHUP ? "HUP" : "TERM");
 	if (t->s->kill != NULL)
 		return pass_signal_on(t, number, e);
@@ -224,7 +225,7 @@ turn(struct talk *t, struct err *e)
 		return take_signal(t, signal_queue_next(), e);
 	if ((v[2].revents & POLLERR) != 0) {
 		t->cli->out_errno = EPIPE;
-		return err_set(e, -EPIPE, "nobody reads the output");
+		return err_set(e, -EPIPE, "the output is no longer being read");
 	}
 	if (v[1].revents != 0)
 		read_typed(t);

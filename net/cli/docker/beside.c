@@ -131,11 +131,11 @@ doubt_stopped(const struct migration *m)
 		const json_t *c = json_array_get(all, i);
 
 		if (records == NULL && has_other_data(m, c))
-			return "has volumes without a name, or its folders "
-			       "elsewhere";
+			return "has anonymous volumes, or bind mounts in other "
+			       "locations";
 		if (records != NULL &&
 		    tree_time(c, "State.StartedAt") > moved_at + NS_PER_S)
-			return "has run since it was taken over";
+			return "has run since it was migrated";
 	}
 	return NULL;
 }
@@ -154,17 +154,18 @@ check_project(const struct migration *m, struct err *e)
 	if (found.count > 0)
 		return err_set(
 			e, -EBUSY,
-			"Docker runs the project %s on this host: take "
-			"it over with \"swarm stack deploy --from-docker "
-			"%s\", or deploy beside it with --ignore-docker",
+			"Docker runs the project %s on this host: migrate it "
+			"with \"swarm stack deploy --from-docker %s\", or "
+			"deploy alongside it with --ignore-docker",
 			found.v[0], found.v[0]);
 	doubt = doubt_stopped(m);
-	return doubt == NULL ? 0
-			     : err_set(e, -EEXIST,
-				       "Docker's stopped project %s %s: take "
-				       "its data with --from-docker, or go on "
-				       "without it with --ignore-docker",
-				       m->stack, doubt);
+	return doubt == NULL
+		       ? 0
+		       : err_set(e, -EEXIST,
+				 "Docker's stopped project %s %s: import its "
+				 "data with --from-docker, or continue without "
+				 "it with --ignore-docker",
+				 m->stack, doubt);
 }
 
 static int
@@ -176,12 +177,12 @@ check_volume(struct migration *m, const char *name, struct err *e)
 
 	if (r < 0 || row != NULL)
 		return r;
-	return err_set(e, -EEXIST,
-		       "volume %s would begin empty, while Docker on this host "
-		       "has files in a volume of that name: take them over "
-		       "with --from-docker, or begin empty with "
-		       "--ignore-docker",
-		       name);
+	return err_set(
+		e, -EEXIST,
+		"volume %s would start empty, but Docker on this host has a "
+		"volume of that name that contains files: import them with "
+		"--from-docker, or start empty with --ignore-docker",
+		name);
 }
 
 static int
@@ -213,9 +214,9 @@ check_mounts(struct migration *m, const struct service_spec *s, struct err *e)
 					m->a);
 		if (writer != NULL)
 			r = err_set(e, -EBUSY,
-				    "%s of another program can write to %s, as "
-				    "%s would: stop it, or take its project "
-				    "over with --from-docker",
+				    "%s, which swarm does not manage, can "
+				    "write to %s, and so would %s: stop it, or "
+				    "migrate its project with --from-docker",
 				    writer, source, s->name);
 	}
 	return r;
@@ -235,9 +236,10 @@ docker_check_beside(struct cli *cli, const struct parsed *p,
 			: 0;
 
 	if (!str_empty(flag_str(p, "on")))
-		return err_set(e, -EINVAL,
-			       "--on is for the data of --from-docker: place "
-			       "services by their constraints");
+		return err_set(
+			e, -EINVAL,
+			"--on only applies to the data of --from-docker: use "
+			"constraints to place services");
 	for (uint32_t i = 0; r == 0 && i < f->stack.services.count; i++) {
 		struct service_spec *s = &f->stack.services.v[i].spec;
 		const struct service_spec *old =

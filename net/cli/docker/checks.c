@@ -20,10 +20,11 @@ check_known(const struct stack *s, const char *service, struct err *e)
 	for (uint32_t i = 0; i < s->services.count; i++)
 		if (str_eq(s->services.v[i].spec.name, service))
 			return 0;
-	return err_set(e, -ENOENT,
-		       "Docker runs %s, which the files do not have: name its "
-		       "--profile or its file, or stop it",
-		       service);
+	return err_set(
+		e, -ENOENT,
+		"Docker is running %s, which is not in the compose files: "
+		"enable its --profile or add its file, or stop it",
+		service);
 }
 
 static bool
@@ -59,8 +60,8 @@ check_nodes(struct migration *m, struct err *e)
 		if (str_eq(tree_str(t, "DesiredState"), "running") &&
 		    *node != '\0' && !is_reached(m, node))
 			r = err_set(e, -EHOSTUNREACH,
-				    "%s also runs on Docker's node %s: name "
-				    "all its hosts, as in "
+				    "%s also runs on Docker's node %s: list "
+				    "all of its hosts, as in "
 				    "--from-docker=ssh://A,ssh://B",
 				    m->stack, node);
 	}
@@ -77,8 +78,8 @@ check_services(struct migration *m, const struct stack *s, struct err *e)
 
 		if (c->is_task && m->services == NULL)
 			return err_set(e, -EINVAL,
-				       "%s is a stack of Docker's swarm: name "
-				       "a manager of that, too",
+				       "%s is a Docker Swarm stack: also list "
+				       "one of that swarm's managers",
 				       m->stack);
 		if (c->runs)
 			r = check_known(s, c->service, e);
@@ -134,8 +135,8 @@ check_service_ports(struct migration *m, const struct service_spec *s,
 				      LINK_READS, &l, e);
 		if (r == 0 && (r = link_ask(m, &l, &order, e)) == -EREMOTE)
 			err_set(e, r,
-				"%s needs port %llu, which another program has "
-				"on %s: stop that, or publish another port",
+				"%s needs port %llu, which another program is "
+				"using on %s: stop it, or publish another port",
 				s->name, (unsigned long long)p->published_port,
 				survey_node_name(m, node_id));
 	}
@@ -201,8 +202,8 @@ check_folder(struct migration *m, struct pair *x,
 		return r;
 	if (ours->is_fixed)
 		return err_set(e, -EBUSY,
-			       "%s on %s is a mount point, which no copy can "
-			       "replace: use a folder in it",
+			       "%s on %s is a mount point, which cannot be "
+			       "replaced by a copy: use a subdirectory",
 			       x->ours, node);
 	if (!str_empty(ours->user))
 		return err_set(e, -EBUSY, "%s uses %s on %s: stop that first",
@@ -226,11 +227,12 @@ check_plain(struct migration *m, const struct pair *x, struct err *e)
 	if (it == NULL || (str_eq(tree_str(it, "Driver"), "local") &&
 			   tree_get(it, "Options.device") == NULL))
 		return r;
-	return err_set(e, -EINVAL,
-		       "Docker's volume %s is a mount, or has a plugin: create "
-		       "the same mount with \"swarm volume create --opt\", or "
-		       "give it another name in the file to get a copy",
-		       x->theirs);
+	return err_set(
+		e, -EINVAL,
+		"Docker's volume %s mounts external storage, or uses a plugin: "
+		"create the same mount with \"swarm volume create --opt\", or "
+		"give it another name in the file to get a copy",
+		x->theirs);
 }
 
 static int
@@ -253,13 +255,13 @@ check_new(struct migration *m, struct pair *x, struct err *e)
 	}
 	if (tree_get(row, "ClaimedAt") == NULL && x->ours[0] != '/')
 		return err_set(e, -EEXIST,
-			       "%s exists on %s already: to replace it by "
-			       "Docker's, first \"swarm volume rm %s\"",
+			       "%s already exists on %s: to replace it with "
+			       "Docker's, first run \"swarm volume rm %s\"",
 			       word, tree_str(row, "Node"), x->ours);
 	return err_set(e, -EEXIST,
 		       "a service has used %s on %s, so it may be newer than "
-		       "Docker's: deploy without --from-docker to go on with "
-		       "it, or set it aside with \"swarm volume abandon %s\"",
+		       "Docker's: deploy without --from-docker to keep it, or "
+		       "set it aside with \"swarm volume abandon %s\"",
 		       word, tree_str(row, "Node"), x->ours);
 }
 
@@ -277,19 +279,21 @@ check_pair(struct migration *m, struct pair *x, struct err *e)
 			       : err_wrap(e, r, "cannot read %s",
 					  pair_word(x->theirs, m->a));
 	if (str_starts(x->ours, UNKEPT) && !look.facts.is_empty)
-		return err_set(e, -EINVAL,
-			       "%s has files at %s, in a volume without a "
-			       "name, which ends with its task: name it in the "
-			       "file, or leave them with the label %s=%s",
-			       x->service, x->target, LABEL_EPHEMERAL,
-			       x->target);
+		return err_set(
+			e, -EINVAL,
+			"%s has files at %s, in an anonymous volume that would "
+			"be lost with its task: name the volume in the compose "
+			"file, or discard the files with the label %s=%s",
+			x->service, x->target, LABEL_EPHEMERAL, x->target);
 	if (str_starts(x->ours, UNKEPT) ||
 	    !(look.facts.is_folder || look.facts.is_file))
 		return 1;
 	x->is_file = look.facts.is_file;
 	if (x->is_file && x->ours[0] != '/')
-		return err_set(e, -EINVAL, "%s is a file, and fills no volume",
-			       x->theirs);
+		return err_set(
+			e, -EINVAL,
+			"%s is a file, and cannot be copied into a volume",
+			x->theirs);
 	r = survey_check_writers(m, x, e);
 	if (r == 0 && x->ours[0] == '/')
 		r = check_folder(m, x, &look.facts, e);

@@ -147,7 +147,7 @@ copy_secret(struct migration *m, const char *name, struct err *e)
 					 e);
 	}
 	return err_set(e, -ENOENT,
-		       "no task of Docker runs with it: create it with \"swarm "
+		       "no running Docker task uses it: create it with \"swarm "
 		       "secret create\"");
 }
 
@@ -163,9 +163,9 @@ copy_config(struct migration *m, const char *name, struct err *e)
 	if (r < 0 || json_array_size(all) == 0)
 		return r
 			       ?: err_set(e, -ENOENT,
-					  "Docker lacks it, too: create it "
-					  "with "
-					  "\"swarm config create\"");
+					  "Docker does not have it either: "
+					  "create it with \"swarm config "
+					  "create\"");
 	text = json_dumps(tree_get(json_array_get(all, 0), "Spec"), 0);
 	r = model_json_read(&config_spec_type, str_or(text, ""),
 			    strlen(str_or(text, "")), m->a, &spec, e);
@@ -185,9 +185,9 @@ copy_network(struct migration *m, const char *name, struct err *e)
 	if (r < 0 || theirs == NULL)
 		return r
 			       ?: err_set(e, -ENOENT,
-					  "Docker lacks it, too: create it "
-					  "with "
-					  "\"swarm network create\"");
+					  "Docker does not have it either: "
+					  "create it with \"swarm network "
+					  "create\"");
 	return create(m, "network", &network_body_type,
 		      &(struct network_body){
 			      name, "overlay", .attachable = true,

@@ -125,7 +125,7 @@ find_source(struct migration *m, struct pair *x, struct err *e)
 	r = r ?: link_ask(m, &x->from, &look, e);
 	x->is_file = look.facts.is_file;
 	if (r == 0 && !look.facts.exists)
-		r = err_set(e, -ENOENT, "%s lacks it", x->from.whose);
+		r = err_set(e, -ENOENT, "%s does not have it", x->from.whose);
 	return r;
 }
 
@@ -137,18 +137,19 @@ open_pair(struct migration *m, struct pair *x, struct err *e)
 	int r;
 
 	if (d == NULL)
-		return err_set(e, -EHOSTUNREACH,
-			       "it came from Docker on %s: name that host, too",
-			       str_or(strchr(str_or(x->docker_id, ""), '/'),
-				      "/another host") +
-				       1);
+		return err_set(
+			e, -EHOSTUNREACH,
+			"it came from Docker on %s: list that host as well",
+			str_or(strchr(str_or(x->docker_id, ""), '/'),
+			       "/another host") +
+				1);
 	r = survey_check_writers(m, x, e) ?: find_source(m, x, e);
 	r = r ?: link_docker(m, d, x->theirs, LINK_WRITES, &x->to, e);
 	r = r ?: link_ask(m, &x->to, &look, e);
 	if (r == 0 && look.facts.is_fixed)
 		return err_set(e, -EBUSY,
-			       "%s is a mount point or a link on %s, which no "
-			       "copy can replace",
+			       "%s is a mount point or a link on %s, which "
+			       "cannot be replaced by a copy",
 			       x->theirs, d->name);
 	if (r == 0)
 		fprintf(m->cli->err, "Docker's %s on %s gets %s\n",
@@ -166,7 +167,7 @@ copy_back(struct migration *m, const json_t *services, struct err *e)
 		struct pair *x = &m->next.pairs.v[i];
 
 		if (!x->is_same && x->writes && (r = open_pair(m, x, e)) < 0)
-			return err_wrap(e, r, "cannot give back %s",
+			return err_wrap(e, r, "cannot copy %s back to Docker",
 					pair_word(x->ours, m->a));
 	}
 	m->next.phase = PHASE_MOVED;
@@ -218,12 +219,12 @@ check_paths(const json_t *services, struct err *e)
 
 			if (tree_bool(m, "VolumeOptions.NoCopy") &&
 			    path_volume_kind(tree_str(m, "Source")) != 0)
-				return err_set(
-					e, -EBUSY,
-					"a path of the project is volume %s: "
-					"first deploy with \"" PROTECT_KEY
-					": false\"",
-					tree_str(m, "Source"));
+				return err_set(e, -EBUSY,
+					       "a bind mount of the project is "
+					       "stored in volume %s: first "
+					       "deploy with \"" PROTECT_KEY
+					       ": false\"",
+					       tree_str(m, "Source"));
 		}
 	}
 	return 0;
@@ -255,7 +256,7 @@ give(struct migration *m, struct err *e)
 	if (!has_run && m->found.phase == 0)
 		return err_set(e, -ENOENT,
 			       "there is no stack %s, and Docker on %s has no "
-			       "record of its takeover",
+			       "record of migrating it",
 			       m->stack, m->dockers.v[0].name);
 	if (!has_run && m->found.phase == PHASE_COPYING)
 		return rescue_undo(m, STEP_COPIED, e);

@@ -73,8 +73,8 @@ helper_load(struct migration *m, struct docker *d, struct err *e)
 	(void)uname(&own); /* cannot fail */
 	if (!str_eq(arch_name(own.machine), d->arch))
 		return err_set(e, -ENOEXEC,
-			       "Docker on %s runs programs for %s, which this "
-			       "one is not: run the command on that host",
+			       "Docker on %s runs on %s, which this binary is "
+			       "not built for: run the command on that host",
 			       d->name, d->arch);
 	fd = memfd_create("helper", MFD_CLOEXEC);
 	d->has_helper = true;
@@ -226,7 +226,7 @@ link_ask(struct migration *m, struct link *l, struct migration_message *order,
 	if (order->kind == MIGRATION_DONE && str_empty(order->text))
 		return 0;
 	return err_set(e, -EREMOTE, "%s: %s", l->whose,
-		       str_or(order->text, "its answer is wrong"));
+		       str_or(order->text, "its response is invalid"));
 }
 
 /* The container ends with its input, and Docker removes it. */

@@ -95,7 +95,7 @@ say_shared(struct migration *m, const struct pair *x, const json_t *row)
 	fprintf(m->cli->err,
 		"%s is shared with another stack and stays in use, so %s\n",
 		pair_word(x->ours, m->a),
-		x->is_same ? "Docker has only its older files"
+		x->is_same ? "Docker only has an older copy of its files"
 			   : "Docker's copy will differ from it");
 }
 
@@ -154,6 +154,7 @@ ours_remove_stack(struct migration *m, struct err *e)
 		       WORDS("stack", "rm", "--detach=false", "--", m->stack),
 		       m->cli->err) == CLI_OK
 		       ? 0
-		       : err_set(e, -EBUSY, "the tasks of %s may still run",
+		       : err_set(e, -EBUSY,
+				 "the tasks of %s may still be running",
 				 m->stack);
 }

@@ -117,8 +117,7 @@ add_pair(struct planning *w, struct pair x, struct err *e)
 			return err_set(
 				e, -EEXIST,
 				"%s on %s would get the data of both %s on %s "
-				"and %s on %s: give each a name or a node of "
-				"its own",
+				"and %s on %s: give each its own name or node",
 				pair_word(x.ours, m->a),
 				survey_node_name(m, x.node_id),
 				pair_word(had->theirs, m->a),
@@ -209,12 +208,12 @@ pair_mount(struct planning *w, const json_t *theirs, struct err *e)
 	else if (is_volume && strlen(x.theirs) == CONTAINER_ID_LEN)
 		x.ours = unnamed_of(w, target);
 	else
-		return err_set(e, -EINVAL,
-			       "Docker's %s writes to %s at %s, which the file "
-			       "does not mount: add that, or leave it behind "
-			       "with the label " LABEL_EPHEMERAL "=%s",
-			       s->name, pair_word(x.theirs, w->m->a), target,
-			       target);
+		return err_set(
+			e, -EINVAL,
+			"Docker's %s writes to %s at %s, which the compose "
+			"file does not mount: add the mount, or discard the "
+			"data with the label " LABEL_EPHEMERAL "=%s",
+			s->name, pair_word(x.theirs, w->m->a), target, target);
 	return x.ours == NULL ? 0 : add_pair(w, x, e);
 }
 

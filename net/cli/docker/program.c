@@ -79,8 +79,8 @@ launch(const struct docker *d, const char *const *words, const int fds[3],
 		    e);
 	return pid != -ENOENT ? pid
 			      : err_set(e, -ENOEXEC,
-					"this needs the program docker on this "
-					"computer: install Docker's client");
+					"this needs the docker command on this "
+					"computer: install the Docker client");
 }
 
 int

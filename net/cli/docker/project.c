@@ -201,7 +201,7 @@ await_tasks(struct migration *m, const struct docker *d, struct err *e)
 			return r;
 		(void)poll(NULL, 0, POLL_MS);
 	}
-	return err_set(e, -ETIMEDOUT, "the tasks of %s on %s do not stop",
+	return err_set(e, -ETIMEDOUT, "the tasks of %s on %s did not stop",
 		       m->stack, d->name);
 }
 
@@ -306,9 +306,9 @@ project_check(struct migration *m, const struct record *r, struct err *e)
 			    str_eq(r->stopped.v[k].id, c->id))
 				return err_set(
 					e, -ECHILD,
-					"%s has failed, as an older image "
-					"may on newer data: see \"docker "
-					"logs %s\"",
+					"%s failed, which can happen when an "
+					"older image runs on newer data: see "
+					"\"docker logs %s\"",
 					c->name, c->name);
 	}
 	return code;

@@ -112,13 +112,13 @@ survey_check_writers(struct migration *m, const struct pair *x, struct err *e)
 			if (tree_bool(it, "RW") &&
 			    (str_eq(tree_str(it, "Name"), x->theirs) ||
 			     path_is_within(tree_str(it, "Source"), x->theirs)))
-				return err_set(
-					e, -EBUSY,
-					"Docker's container %s, which is no "
-					"service of %s, can write to %s: stop "
-					"it first",
-					tree_str(c, "Name") + 1, m->stack,
-					pair_word(x->theirs, m->a));
+				return err_set(e, -EBUSY,
+					       "Docker's container %s, which "
+					       "is not a service of %s, can "
+					       "write to %s: stop it first",
+					       tree_str(c, "Name") + 1,
+					       m->stack,
+					       pair_word(x->theirs, m->a));
 		}
 	}
 	return 0;
@@ -213,9 +213,9 @@ add_docker(struct migration *m, const char *host, struct err *e)
 
 	if (r == 0 && kind.count == 1 && str_eq(kind.v[0], "swarm"))
 		return err_set(e, -EINVAL,
-			       "docker talks to swarm, not to Docker's daemon: "
-			       "give the flag an address such as ssh://HOST or "
-			       "unix:///run/docker.sock");
+			       "the docker command is connected to swarm, not "
+			       "to the Docker daemon: pass the flag an address "
+			       "such as ssh://HOST or unix:///run/docker.sock");
 	r = r
 		    ?: docker_json(&d, WORDS("info", "--format={{json .}}"),
 				   &info, e);
@@ -259,7 +259,7 @@ lock(struct migration *m, struct err *e)
 		if (errno != EADDRINUSE || n == LOCK_WAIT_S * 10)
 			return err_set(e, -EBUSY,
 				       "another command is moving %s: try "
-				       "again when it has ended",
+				       "again when it has finished",
 				       m->stack);
 		if (n == 10)
 			fprintf(m->cli->err,

@@ -69,12 +69,12 @@ resume(struct taking *t, struct err *e)
 
 	if (m->found.phase == 0 || survey_running(m) != NULL)
 		return err_set(e, -EEXIST,
-			       "the stack %s runs here already%s: remove it "
-			       "first, or deploy without --from-docker",
+			       "the stack %s is already running here%s: remove "
+			       "it first, or deploy without --from-docker",
 			       m->stack,
 			       survey_running(m) != NULL ? ", and in Docker"
 							 : "");
-	fprintf(m->cli->err, "%s has been taken over already\n", m->stack);
+	fprintf(m->cli->err, "%s has already been migrated\n", m->stack);
 	stack_pin_images(m->cli, "changed", &t->f, m->a);
 	m->next = m->found;
 	return stack_send(m->cli, m->p, &t->f, t->dry_run, &t->body, e);
@@ -155,8 +155,8 @@ put_neighbours(struct migration *m, const struct member *c, FILE *out)
 				    name) == NULL)
 			continue;
 		fprintf(out,
-			"%s stays in Docker, and will not reach %s on "
-			"the network %s: move it, too\n",
+			"%s stays in Docker, and will not reach %s on the "
+			"network %s: migrate it as well\n",
 			cli_clean(m->a, tree_str(other, "Name") + 1),
 			cli_clean(m->a, c->service), cli_clean(m->a, name));
 	}
@@ -183,7 +183,7 @@ put_plan(struct migration *m, FILE *out)
 		const struct member *c = &m->members.v[i];
 
 		if (c->runs)
-			fprintf(out, "Docker's %s on %s is to stop\n",
+			fprintf(out, "Docker's %s on %s will be stopped\n",
 				cli_clean(m->a, c->name),
 				cli_clean(m->a, c->docker->name));
 		put_neighbours(m, c, out);
@@ -253,7 +253,7 @@ await_volume(struct migration *m, const struct pair *x, struct err *e)
 		(void)poll(NULL, 0, POLL_MS);
 	}
 	return err_set(e, -ETIMEDOUT,
-		       "the managers have not heard of volume %s: see \"swarm "
+		       "the managers have no record of volume %s: see \"swarm "
 		       "problems\"",
 		       x->ours);
 }
@@ -327,8 +327,8 @@ switch_over(struct taking *t, struct err *e)
 		rescue_tell(m, STEP_COPIED);
 	else if (r < 0)
 		err_wrap(e, r,
-			 "%s is stopped in Docker, and may not run here: "
-			 "repeat the command",
+			 "%s is stopped in Docker, and may not be running "
+			 "here: repeat the command",
 			 m->stack);
 	return r;
 }
@@ -377,9 +377,10 @@ follow(struct taking *t)
 		rescue_tell(m, STEP_PLACED);
 	else
 		fprintf(m->cli->err,
-			"%s stays stopped in Docker, since its data may have "
-			"changed here. Mend the file and deploy again, or go "
-			"back with: swarm stack rm --to-docker%s%s %s\n",
+			"%s stays stopped in Docker, because its data may have "
+			"changed here. Fix the compose file and deploy again, "
+			"or move back to Docker with: swarm stack rm "
+			"--to-docker%s%s %s\n",
 			m->stack, *flag_str(m->p, "from-docker") ? "=" : "",
 			flag_str(m->p, "from-docker"), m->stack);
 	return rc;
@@ -424,8 +425,8 @@ docker_take_over(struct cli *cli, const struct parsed *p, bool dry_run)
 	int rc;
 
 	if (flag_given(p, "data-from") || flag_bool(p, "ignore-docker"))
-		return cli_fail(cli, "--from-docker excludes --data-from and "
-				     "--ignore-docker: choose one of them");
+		return cli_fail(cli, "--from-docker cannot be combined with "
+				     "--data-from or --ignore-docker");
 	if (take(&t, &e) < 0)
 		rc = cli_fail_err(cli, &e);
 	else

@@ -291,7 +291,7 @@ confirmed(struct cli *cli, bool all)
 {
 	return cli_confirm(cli, all ? "All images of this node that no "
 				      "container uses will be deleted."
-				    : "This node's unnamed images that no "
+				    : "This node's untagged images that no "
 				      "container uses will be deleted.");
 }
 
@@ -359,8 +359,8 @@ static const struct flag ls_flags[] = {
 
 static const struct flag rm_flags[] = {
 	FLAG("force", 'f', FLAG_BOOL,
-	     "For an ID, remove all of its names; for an image that tasks use, "
-	     "remove only the name"),
+	     "For an ID, remove all of its tags; for an image that tasks use, "
+	     "remove only the tag"),
 	FLAG("no-prune", 0, FLAG_BOOL,
 	     "No effect; images have no parents here"),
 	LATER("platform", 0, FLAG_LIST),
@@ -379,14 +379,13 @@ const struct command image_commands[] = {
 	  "swarm image ls --digests nginx", FLAG_ARRAY(ls_flags), 0, 1, 0,
 	  cmd_image_ls },
 	{ "image prune", NULL, "[OPTIONS]",
-	  "Remove this node's unnamed images that no task uses",
+	  "Remove this node's untagged images that no task uses",
 	  "swarm image prune --all --filter until=168h",
-	  FLAGS(FLAG("all", 'a', FLAG_BOOL,
-		     "Also remove images that have a name"),
+	  FLAGS(FLAG("all", 'a', FLAG_BOOL, "Also remove tagged images"),
 		FILTER(0, "until, label, label! and dangling"), DO_NOT_ASK),
 	  0, 0, 0, cmd_image_prune },
 	{ "image rm", "image remove, rmi", "[OPTIONS] IMAGE [IMAGE...]",
-	  "Remove names of images, and each image with its last name",
+	  "Remove tags, and each image with its last tag",
 	  "swarm image rm nginx:1.27", FLAG_ARRAY(rm_flags), 1, ARGS_MANY, 0,
 	  cmd_image_rm },
 	{ 0 },

@@ -141,7 +141,7 @@ keep_login(struct cli *cli, const char *registry,
 			"WARNING: the login is stored unencrypted in %s; set "
 			"credsStore there to use a credential helper\n",
 			file);
-	return r < 0 ? err_wrap(e, r, "cannot keep the login") : r;
+	return r < 0 ? err_wrap(e, r, "cannot store the login") : r;
 }
 
 static int
@@ -194,10 +194,10 @@ cmd_logout(struct cli *cli, const struct parsed *p)
 
 const struct command login_commands[] = {
 	{ "login", NULL, "[OPTIONS] [SERVER]",
-	  "Check a login and store it for your own commands",
+	  "Log in to a registry, for your own commands",
 	  "swarm login -u ann --password-stdin registry.example.com <token.txt",
 	  FLAGS(LOGIN_FLAGS), 0, 1, 0, cmd_login },
-	{ "logout", NULL, "[SERVER]", "Delete your own login for a registry",
+	{ "logout", NULL, "[SERVER]", "Log out of a registry",
 	  "swarm logout registry.example.com", NO_FLAGS, 0, 1, 0, cmd_logout },
 	{ 0 },
 };

@@ -31,12 +31,12 @@ copy_certificates(const char *pem, struct buf *out, struct err *e)
 	}
 	if (r == 0 && out->len == 0)
 		return err_set(e, -EINVAL,
-			       "it has no certificate in PEM; convert DER with "
-			       "\"openssl x509 -inform der\"");
+			       "it contains no PEM certificate; convert DER "
+			       "with \"openssl x509 -inform der\"");
 	if (r == 0 && out->len > REGISTRY_CA_MAX)
 		return err_set(e, -EFBIG,
-			       "its certificates have more than %d bytes: keep "
-			       "only the registry's CA",
+			       "its certificates exceed %d bytes: keep only "
+			       "the registry's CA",
 			       REGISTRY_CA_MAX);
 	if (r == 0)
 		r = authorities_add(&usable, buf_cstr(out), e);
@@ -183,13 +183,13 @@ static const struct flag registry_add_flags[] = {
 	FLAG("insecure", 0, FLAG_BOOL,
 	     "Accept any certificate of the registry, and plain HTTP"),
 	FLAG("mirror", 0, FLAG_BOOL,
-	     "Ask this registry first for images of Docker Hub"),
+	     "Use this registry as a mirror for Docker Hub"),
 	LOGIN_FLAGS,
 };
 
 const struct command registry_commands[] = {
 	GROUP("registry",
-	      "Store logins, CAs and mirrors with which all nodes pull",
+	      "Manage registry logins, CAs and mirrors for all nodes",
 	      "swarm registry add -u ann registry.example.com"),
 	{ "registry add", NULL, "[OPTIONS] HOST",
 	  "Store a login, a CA or a mirror for the whole cluster",
@@ -200,13 +200,13 @@ const struct command registry_commands[] = {
 	  "List the cluster's registries, without their passwords",
 	  "swarm registry ls",
 	  FLAGS(TYPED("filter", 'f', FLAG_LIST, "filter",
-		      "Select by name=PREFIX", filter_check),
+		      "Filter by name=PREFIX", filter_check),
 		LIST_FORMAT,
 		FLAG("quiet", 'q', FLAG_BOOL,
 		     "Print only the names of the registries")),
 	  0, 0, 0, cmd_registry_ls },
 	{ "registry rm", "registry remove", "HOST [HOST...]",
-	  "Delete the cluster's logins and trust for registries",
+	  "Remove the cluster's logins and settings for registries",
 	  "swarm registry rm registry.example.com", NO_FLAGS, 1, ARGS_MANY, 0,
 	  cmd_registry_rm },
 	{ 0 },

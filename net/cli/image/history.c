@@ -99,7 +99,7 @@ static const struct flag history_flags[] = {
 
 const struct command history_commands[] = {
 	{ "image history", "history", "[OPTIONS] IMAGE",
-	  "List the steps that built an image, the last one first",
+	  "List the steps that built an image, newest first",
 	  "swarm image history --no-trunc nginx:1.27",
 	  FLAG_ARRAY(history_flags), 1, 1, 0, cmd_image_history },
 	{ 0 },

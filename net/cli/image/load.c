@@ -279,13 +279,13 @@ check_still(const char *path, struct arena *a, struct err *e)
 	const struct foreign_processes all = foreign_find(a);
 	const char *writer = foreign_writer(&all, path, FOREIGN_MAY_WRITE, a);
 
-	return writer == NULL
-		       ? 0
-		       : err_set(e, -EBUSY,
-				 "%s can write to %s, so a copy may be broken: "
-				 "stop it, or take its project over with "
-				 "\"swarm stack deploy --from-docker\"",
-				 writer, path);
+	return writer == NULL ? 0
+			      : err_set(e, -EBUSY,
+					"%s can write to %s, so the copy may "
+					"be inconsistent: stop it, or migrate "
+					"its project with \"swarm stack deploy "
+					"--from-docker\"",
+					writer, path);
 }
 
 static int
@@ -332,17 +332,17 @@ static const struct flag load_flags[] = {
 
 const struct command load_commands[] = {
 	{ "volume import", NULL, "[OPTIONS] VOLUME [FILE|DIRECTORY|-]",
-	  "Fill a new or empty volume from a tar archive or a directory",
+	  "Import a tar archive or directory into an empty volume",
 	  "swarm volume import --on host2 shop_uploads uploads.tar",
-	  FLAGS(ON("The node that gets the files (default the one that has the "
+	  FLAGS(ON("Node to import the files on (default the one that has the "
 		   "volume, or this one)")),
 	  1, 2, 0, cmd_volume_import },
 	{ "image import", "import", "[OPTIONS] FILE|- [REPOSITORY[:TAG]]",
-	  "Make an image from a tar archive of a root directory",
+	  "Create an image from a tar archive of a root file system",
 	  "swarm image import -c 'CMD [\"httpd\", \"-f\"]' rootfs.tar web:1",
 	  FLAG_ARRAY(import_flags), 1, 2, 0, cmd_image_import },
 	{ "image load", "load", "[OPTIONS]",
-	  "Read saved images; other nodes get them from this one",
+	  "Load images from an archive, for use on all nodes",
 	  "swarm image load -i images.tar", FLAG_ARRAY(load_flags), 0, 0, 0,
 	  cmd_image_load },
 	{ 0 },

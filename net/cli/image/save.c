@@ -88,7 +88,7 @@ cmd_volume_export(struct cli *cli, const struct parsed *p)
 	if (rc == 0 && *users != '\0')
 		fprintf(cli->err,
 			"WARNING: the volume is used by %s; if files change "
-			"meanwhile, the archive mixes old and new ones\n",
+			"during the export, the archive will be inconsistent\n",
 			cli_clean(&cli->arena, users));
 	if (rc == 0)
 		rc = run_save(&s, volume_path(cli, &v, "/export"));
@@ -100,16 +100,16 @@ cmd_volume_export(struct cli *cli, const struct parsed *p)
 
 const struct command save_commands[] = {
 	{ "volume export", NULL, "[OPTIONS] VOLUME",
-	  "Write the files of a volume as a tar archive",
+	  "Export the files of a volume as a tar archive",
 	  "swarm volume export -o uploads.tar shop_uploads",
 	  FLAGS(ON_WHICH, FLAG("output", 'o', FLAG_STRING,
 			       "Write to this file (default standard output)")),
 	  1, 1, 0, cmd_volume_export },
 	{ "export", "container export", "[OPTIONS] CONTAINER",
-	  "Pack a container's files, without its volumes, with tar",
+	  "Export a container's files, without volumes, as a tar archive",
 	  "swarm export -o web.tar web.1", FLAGS(OUTPUT), 1, 1, 0, cmd_export },
 	{ "image save", "save", "[OPTIONS] IMAGE [IMAGE...]",
-	  "Write images into one archive that 'image load' reads",
+	  "Save images to an archive, for 'image load'",
 	  "swarm image save -o images.tar nginx:1.27 web:1",
 	  FLAGS(OUTPUT, LATER("platform", 0, FLAG_STRING)), 1, ARGS_MANY, 0,
 	  cmd_image_save },

@@ -30,7 +30,7 @@ cmd_image_tag(struct cli *cli, const struct parsed *p)
 
 const struct command tag_commands[] = {
 	{ "image tag", "tag", "SOURCE_IMAGE[:TAG] TARGET_IMAGE[:TAG]",
-	  "Give an image an additional name",
+	  "Add a tag to an image",
 	  "swarm image tag web:1 registry.example.com/web:1", NO_FLAGS, 2, 2, 0,
 	  cmd_image_tag },
 	{ 0 },

@@ -62,7 +62,7 @@ check_ours(struct machine *m, const struct parsed *p, const json_t *info)
 	    json_object_get(tree_get(node, "Spec.Labels"), LABEL_WITNESS) ==
 		    NULL)
 		return err_set(&m->e, -EEXIST,
-			       "the host is a node already, and no witness: "
+			       "the host is already a node, but not a witness: "
 			       "remove it from the cluster first");
 	if (r != -ENOENT)
 		return r;
@@ -158,7 +158,7 @@ look_at_node(struct machine *m, const struct parsed *p, const char *id)
 	if (str_eq(tree_str(node, "Spec.Role"), "manager") &&
 	    !str_eq(tree_str(node, "ManagerStatus.Reachability"), "reachable"))
 		return err_set(&m->e, -EAGAIN,
-			       "the leader does not reach this manager");
+			       "the leader cannot reach this manager");
 	return 0;
 }
 
@@ -329,8 +329,8 @@ static const struct flag add_flags[] = {
 	     "Interface at which other nodes reach each host, or the address "
 	     "of a single host"),
 	PRESET("availability", 0, FLAG_STRING, "active",
-	       "Whether new nodes get tasks: \"active\" does, \"pause\" and "
-	       "\"drain\" do not"),
+	       "Availability of the new nodes: \"active\" accepts tasks, "
+	       "\"pause\" and \"drain\" do not"),
 	FLAG("data-path-addr", 0, FLAG_STRING,
 	     "Interface for traffic between containers (default "
 	     "--advertise-addr)"),
@@ -341,7 +341,7 @@ static const struct flag add_flags[] = {
 	PACKAGE_FLAG,
 	SKIP_CHECKS,
 	FLAG("witness", 0, FLAG_BOOL,
-	     "Make the hosts managers that only vote, and run nothing"),
+	     "Make the hosts managers that vote but run no tasks"),
 };
 
 const struct command node_add_commands[] = {

@@ -27,12 +27,12 @@ add_manager(const char *name, const char *address, struct err *e)
 	if (r < 0)
 		return r;
 	if (str_empty(id))
-		return err_set(e, -EINVAL, "%s is no manager", address);
+		return err_set(e, -EINVAL, "%s is not a manager", address);
 	context = contexts_put(&c, name, id);
 	if (!str_eq(tree_str(context, "ClusterID"), id))
 		return err_set(e, -EEXIST,
-			       "%s belongs to another cluster than the context "
-			       "%s: choose another name",
+			       "%s belongs to a different cluster than the "
+			       "context %s: choose another name",
 			       address, name);
 	contexts_put_host(context, address, info);
 	return contexts_save(&c, e);
@@ -207,28 +207,28 @@ cmd_context_ls(struct cli *cli, const struct parsed *p)
 }
 
 const struct command context_commands[] = {
-	GROUP("context",
-	      "Choose among the clusters that this computer remembers",
+	GROUP("context", "Manage saved connections to clusters",
 	      "swarm context ls"),
 	{ "context create", NULL, "NAME [USER@]MANAGER [[USER@]MANAGER...]",
-	  "Remember a cluster, or more managers of it",
+	  "Save a connection to a cluster, or add managers to it",
 	  "swarm context create shop me@host1 me@host2", NO_FLAGS, 2, ARGS_MANY,
 	  COMMAND_NO_CONTEXT, cmd_context_create },
 	{ "context ls", "context list", "[OPTIONS]",
-	  "List the remembered clusters and their hosts", "swarm context ls",
+	  "List the saved clusters and their hosts", "swarm context ls",
 	  FLAGS(TYPED("filter", 'f', FLAG_LIST, "filter",
-		      "Select by name=PREFIX", filter_check),
+		      "Filter by name=PREFIX", filter_check),
 		LIST_FORMAT,
 		FLAG("quiet", 'q', FLAG_BOOL,
 		     "Print only the names of the contexts")),
 	  0, 0, COMMAND_NO_CONTEXT, cmd_context_ls },
 	{ "context rm", "context remove", "NAME [NAME...]",
-	  "Forget clusters, without changing them", "swarm context rm shop",
-	  NO_FLAGS, 1, ARGS_MANY, COMMAND_NO_CONTEXT, cmd_context_rm },
+	  "Remove contexts; the clusters are not affected",
+	  "swarm context rm shop", NO_FLAGS, 1, ARGS_MANY, COMMAND_NO_CONTEXT,
+	  cmd_context_rm },
 	{ "context show", NULL, "", "Print the name of the context in use",
 	  "swarm context show", NO_FLAGS, 0, 0, 0, cmd_context_show },
-	{ "context use", NULL, "NAME", "Send later commands to this cluster",
-	  "swarm context use shop", NO_FLAGS, 1, 1, COMMAND_NO_CONTEXT,
-	  cmd_context_use },
+	{ "context use", NULL, "NAME",
+	  "Set the cluster that later commands use", "swarm context use shop",
+	  NO_FLAGS, 1, 1, COMMAND_NO_CONTEXT, cmd_context_use },
 	{ 0 },
 };

@@ -26,10 +26,10 @@ check_remembered(struct machine *m, const json_t *info)
 	if (r < 0 ||
 	    contexts_name_of(&c, tree_str(info, "Swarm.Cluster.ID")) != NULL)
 		return r;
-	return err_set(
-		&m->e, -EEXIST,
-		"the host belongs to a cluster already: use that with \"swarm "
-		"context create NAME MANAGER\", or run \"swarm leave\" there");
+	return err_set(&m->e, -EEXIST,
+		       "the host already belongs to a cluster: connect to it "
+		       "with \"swarm context create NAME MANAGER\", or run "
+		       "\"swarm leave\" there");
 }
 
 static int
@@ -103,7 +103,7 @@ remember(struct cli *cli, const char *host, struct err *e)
 	json_t *context;
 
 	if (r == 0 && str_empty(id))
-		return err_set(e, -EINVAL, "%s is no manager", host);
+		return err_set(e, -EINVAL, "%s is not a manager", host);
 	if (r == 0)
 		r = contexts_edit(&c, e);
 	if (r < 0)
@@ -161,7 +161,7 @@ cmd_init_install(struct cli *cli, const struct parsed *p)
 	else if (flag_given(p, "restore"))
 		return cli_fail(
 			cli,
-			"nothing was restored: %s belongs to a cluster already",
+			"nothing was restored: %s already belongs to a cluster",
 			host);
 	/* A restore can fail after it has created the cluster. */
 	if (remember(cli, first.name, &e) < 0 && rc == CLI_OK)

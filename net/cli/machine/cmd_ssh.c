@@ -83,7 +83,7 @@ const struct command ssh_commands[] = {
 	  "Open a shell on a node, or run a command there",
 	  "swarm ssh host2 uptime",
 	  FLAGS(FLAG("tty", 't', FLAG_BOOL,
-		     "Give the command a terminal, as sudo needs")),
+		     "Allocate a terminal, which sudo needs")),
 	  1, ARGS_MANY, COMMAND_FLAGS_FIRST, cmd_ssh },
 	{ 0 },
 };

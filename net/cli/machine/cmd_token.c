@@ -33,7 +33,7 @@ check_flags(const struct parsed *p, struct err *e)
 	    !str_starts(url, "https://") && !str_starts(url, "http://"))
 		return err_set(
 			e, -EINVAL,
-			"--url must name the folder from which hosts download "
+			"--url must be the base URL from which hosts download "
 			"swarm, as in https://example.com/files");
 	return 0;
 }
@@ -67,8 +67,8 @@ create_token(struct cli *cli, const struct parsed *p, char ret[TOKEN_LEN + 1],
 		    cluster_dump(body, &cli->arena), &answer, e);
 	if (r == -ENOENT)
 		return err_set(e, r,
-			       "this manager's release has no limited tokens: "
-			       "upgrade the managers");
+			       "this manager's version does not support "
+			       "temporary tokens: upgrade the managers");
 	return r;
 }
 

@@ -46,8 +46,8 @@ contexts_read(struct contexts *c, struct err *e)
 	if (json_is_object(c->all))
 		return 0;
 	return err_set(
-		e, -EINVAL, "cannot read %s: %s; correct or delete it", c->path,
-		c->file == NULL ? where.text : "\"Contexts\" is no object");
+		e, -EINVAL, "cannot read %s: %s; fix or delete it", c->path,
+		c->file == NULL ? where.text : "\"Contexts\" is not an object");
 }
 
 int

@@ -27,8 +27,8 @@ contexts_choose(struct cli *cli, const struct command *command,
 		return 0;
 	if (is_local)
 		return err_set(e, -EINVAL,
-			       "\"swarm %s\" takes no --context; -H ssh://HOST "
-			       "names one host",
+			       "\"swarm %s\" does not accept --context; use -H "
+			       "ssh://HOST to choose a host",
 			       command->path);
 	r = contexts_read(&c, e);
 	name = str_or(name, tree_str(c.file, "Current"));
@@ -63,7 +63,7 @@ contexts_greet(const char *address, json_t **ret_info, struct err *e)
 		*ret_info = json_loads(buf_cstr(&body), 0, NULL);
 		r = http_client_take(http);
 	} else if (r >= 0) {
-		r = err_set(e, -EPROTO, "%s answers with HTTP status %d.",
+		r = err_set(e, -EPROTO, "%s responded with HTTP status %d.",
 			    address, r);
 	}
 	http_client_free(http);
@@ -77,7 +77,7 @@ objection(const json_t *context, const json_t *info)
 	if (str_eq(tree_str(info, "Swarm.LocalNodeState"), "locked"))
 		return "is locked: see \"swarm unlock\"";
 	if (!tree_bool(info, "Swarm.ControlAvailable"))
-		return "is no manager";
+		return "is not a manager";
 	if (!str_eq(tree_str(info, "Swarm.Cluster.ID"),
 		    tree_str(context, "ClusterID")))
 		return "belongs to another cluster now";
@@ -150,11 +150,12 @@ contexts_connect(const struct cli *cli, struct err *e)
 	if (spare_fd >= 0)
 		return fs_take(&spare_fd);
 	if (is_polling)
-		return err_set(e, -EHOSTUNREACH,
-			       "No manager of the context %s answers.%.350s",
-			       cli->context, why);
+		return err_set(
+			e, -EHOSTUNREACH,
+			"No manager of the context %s is responding.%.350s",
+			cli->context, why);
 	return err_set(e, -EHOSTUNREACH,
-		       "No manager of the context %s answers: name another "
-		       "with \"swarm context create %s USER@HOST\".",
+		       "No manager of the context %s is responding: add "
+		       "another with \"swarm context create %s USER@HOST\".",
 		       cli->context, cli->context);
 }

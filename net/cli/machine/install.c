@@ -32,8 +32,8 @@ choose_package(struct machine *m, const struct payloads *all,
 			return 0;
 		}
 	return err_set(&m->e, -ENOEXEC,
-		       "the host's processor is %.40s: name a %s of swarm for "
-		       "it with --package",
+		       "the host's architecture is %.40s: pass a matching %s "
+		       "of swarm with --package",
 		       arch,
 		       has_apt ? ".deb, .tar.gz or binary"
 			       : ".tar.gz or binary");
@@ -221,7 +221,7 @@ install_try_encryption(struct machine *m, const char *advertised,
 	/* After a failure, the output has lost its last newline. */
 	(void)lines_end(&lines, &ignored);
 	if (!t.is_complete)
-		t.why = "it has a release of swarm before 0.6.0";
+		t.why = "it runs a version of swarm older than 0.6.0";
 	r = root_shell_test(
 		m, arena_printf(&m->arena, "is_foreign_address %s",
 				root_shell_quote(&m->arena, advertised)));

@@ -240,11 +240,11 @@ blame(struct cli *cli, struct machine *all, size_t count, const json_t *fault)
 			continue;
 		any = true;
 		if (all[i].result == 0)
-			all[i].result = err_set(
-				&all[i].e, -EHOSTUNREACH,
-				"it has joined, but failed the test of the "
-				"network: fix the problems above, then repeat "
-				"this command");
+			all[i].result =
+				err_set(&all[i].e, -EHOSTUNREACH,
+					"it has joined, but failed the network "
+					"test: fix the problems above, then "
+					"repeat this command");
 	}
 	if (any)
 		pairs_print_fault(cli, fault);

@@ -196,7 +196,8 @@ rollout_show_changes(struct cli *cli, bool is_ahead, bool *ret_any)
 	*ret_any = all.count > 0;
 	if (all.count == 0)
 		return CLI_OK;
-	fputs("The new release changes this for your cluster:\n", cli->out);
+	fputs("The new version changes the following for your cluster:\n",
+	      cli->out);
 	for (uint32_t i = 0; i < all.count; i++)
 		put(cli, &all.v[i]);
 	fputs("\n", cli->out);
@@ -210,10 +211,11 @@ rollout_ask(struct cli *cli, const struct parsed *p)
 	if (flag_bool(p, "accept-changes"))
 		return CLI_OK;
 	if (!cli->in_tty)
-		return cli_fail(cli, "nothing was done, because these changes "
-				     "need your consent: read them, and add "
-				     "--accept-changes");
-	return cli_confirm(cli, "This accepts these changes.")
+		return cli_fail(
+			cli,
+			"nothing was done, because you need to confirm these "
+			"changes: review them, then add --accept-changes");
+	return cli_confirm(cli, "Continuing accepts these changes.")
 		       ? CLI_OK
 		       : cli_fail(cli, "Nothing was changed.");
 }

@@ -16,8 +16,8 @@ add_file(struct cli *cli, const char *path, struct package *p,
 		return cli_fail_err(cli, &e);
 	if (rollout_digest_for(spec, p->machine) != NULL)
 		return cli_fail(cli,
-				"%s is the second file for %s: give only one; "
-				"a .deb suits all hosts",
+				"%s is the second file for %s: pass only one; "
+				"a .deb works on all hosts",
 				path, p->arch);
 	digest_of(p->file.p, p->file.len, digest);
 	*array_push(&spec->files, &cli->arena) =
@@ -40,7 +40,7 @@ start(struct cli *cli, const struct parsed *p, struct package *all)
 		return CLI_FAILED;
 	if (flag_bool(p, "dry-run")) {
 		fputs("There is a file for each node, and the upgrade can "
-		      "begin.\n",
+		      "start.\n",
 		      cli->out);
 		return CLI_OK;
 	}
@@ -126,15 +126,15 @@ cmd_node_reboot(struct cli *cli, const struct parsed *p)
 static const struct flag reboot_flags[] = {
 	FLAG("all", 'a', FLAG_BOOL, "Reboot all nodes that are up"),
 	FLAG("cancel", 0, FLAG_BOOL,
-	     "Reboot no further node, and end the current drain"),
+	     "Cancel the remaining reboots and the current drain"),
 	DETACH("the nodes are back"),
 	FLAG("force", 'f', FLAG_BOOL,
-	     "Also reboot one of only one or two managers, and a node with a "
-	     "service's last working task"),
+	     "Reboot a node even if the cluster would lose quorum, or a "
+	     "service would lose its last working task"),
 	FLAG("if-required", 0, FLAG_BOOL,
-	     "Only nodes that have the file /run/reboot-required"),
+	     "Reboot only nodes that have the file /run/reboot-required"),
 	NO_PROGRESS,
-	FLAG("status", 0, FLAG_BOOL, "Show how far the last reboot is"),
+	FLAG("status", 0, FLAG_BOOL, "Show the progress of the last reboot"),
 	FLAG("timeout", 0, FLAG_DURATION,
 	     "Stop if a node's drain, boot or return takes longer (default "
 	     "15m)"),
@@ -142,47 +142,45 @@ static const struct flag reboot_flags[] = {
 
 #define ACCEPT_CHANGES                                                         \
 	FLAG("accept-changes", 0, FLAG_BOOL,                                   \
-	     "Do not ask about what the release changes for this cluster")
+	     "Accept the new version's behavior changes without prompting")
 
 static const struct flag start_flags[] = {
 	ACCEPT_CHANGES,
 	DETACH("all nodes are upgraded"),
 	FLAG("dry-run", 0, FLAG_BOOL,
-	     "Only check that an upgrade can begin, and show what it changes"),
+	     "Only check that an upgrade can start, and show what it changes"),
 	NO_PROGRESS,
 	FLAG("timeout", 0, FLAG_DURATION,
-	     "A node goes back if its new daemon is not in the cluster after "
-	     "this time (default 10s)"),
+	     "Roll a node back if its new daemon has not rejoined the cluster "
+	     "after this time (default 10s)"),
 };
 
 const struct command rollout_commands[] = {
 	{ "node reboot", NULL, "[OPTIONS] [NODE...]",
-	  "Drain and reboot one node after the other",
-	  "swarm node reboot --all", FLAG_ARRAY(reboot_flags), 0, ARGS_MANY, 0,
-	  cmd_node_reboot },
+	  "Drain and reboot nodes one at a time", "swarm node reboot --all",
+	  FLAG_ARRAY(reboot_flags), 0, ARGS_MANY, 0, cmd_node_reboot },
 	{ "upgrade", NULL, "",
-	  "Install another release on all nodes, while the containers go on",
+	  "Upgrade swarm on all nodes, without stopping containers",
 	  "swarm upgrade swarm_amd64.deb swarm_arm64.deb", NO_FLAGS, 0, 0,
 	  COMMAND_GROUP | COMMAND_STARTS, NULL },
 	{ "upgrade finish", NULL, "[OPTIONS]",
-	  "Give up the way back, and allow the release's new features",
+	  "Make the upgrade permanent, and enable its new features",
 	  "swarm upgrade finish",
-	  FLAGS(ACCEPT_CHANGES,
-		FLAG("force", 'f', FLAG_BOOL,
-		     "Also stop an upgrade that is under way; each node keeps "
-		     "what it has")),
+	  FLAGS(ACCEPT_CHANGES, FLAG("force", 'f', FLAG_BOOL,
+				     "Also stop a running upgrade; each node "
+				     "keeps its current version")),
 	  0, 0, 0, cmd_upgrade_finish },
 	{ "upgrade rollback", NULL, "[OPTIONS]",
-	  "Return all nodes to what they had before the upgrade",
+	  "Roll all nodes back to the version before the upgrade",
 	  "swarm upgrade rollback",
-	  FLAGS(DETACH("all nodes have gone back"), NO_PROGRESS), 0, 0, 0,
+	  FLAGS(DETACH("all nodes are rolled back"), NO_PROGRESS), 0, 0, 0,
 	  cmd_upgrade_rollback },
 	{ "upgrade start", NULL, "[OPTIONS] FILE [FILE...]",
-	  "Upgrade to these files; the word start may be left out",
+	  "Upgrade to these packages; \"start\" is optional",
 	  "swarm upgrade start swarm_amd64.deb", FLAG_ARRAY(start_flags), 1,
 	  ARGS_MANY, 0, cmd_upgrade_start },
 	{ "upgrade status", NULL, "[OPTIONS]",
-	  "Show how far the last upgrade is on each node",
+	  "Show the progress of the last upgrade on each node",
 	  "swarm upgrade status",
 	  FLAGS(FILTER('f', "name and step"), LIST_FORMAT, IDS_ONLY), 0, 0, 0,
 	  cmd_upgrade_status },

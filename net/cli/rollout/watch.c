@@ -44,16 +44,17 @@ summary_of(const struct rollout *r, struct arena *a)
 	for (uint32_t i = 0; i < r->hosts.count; i++)
 		done += r->hosts.v[i].step == HOST_DONE;
 	if (r->kind == ROLLOUT_UPGRADE && !r->is_finished)
-		next = "\nKeep it so with \"swarm upgrade finish\", or go back "
-		       "with \"swarm upgrade rollback\".";
+		next = "\n"
+		       "Make it permanent with \"swarm upgrade finish\", or "
+		       "undo it with \"swarm upgrade rollback\".";
 	if (r->state == ROLLOUT_RUNNING)
-		return arena_printf(a, "The %s is under way.", what);
+		return arena_printf(a, "The %s is in progress.", what);
 	if (!str_empty(r->failure))
 		return arena_printf(a, "The %s stopped at %s.%s", what,
 				    cli_clean(a, r->failure), next);
 	return arena_printf(a, "The %s %s %u of %u nodes.%s", what,
-			    r->state == ROLLOUT_DONE ? "is done on"
-						     : "was given up after",
+			    r->state == ROLLOUT_DONE ? "completed on"
+						     : "was cancelled after",
 			    done, r->hosts.count, next);
 }
 
@@ -104,7 +105,8 @@ conclude(struct cli *cli, const struct rollout *r, struct arena *a)
 				      str_or(h->note, ""));
 		else if (h->step != HOST_DONE)
 			(void)cli_fail(cli,
-				       "Warning: %s follows when it is back.",
+				       "Warning: %s will be upgraded when it "
+				       "comes back.",
 				       h->hostname);
 	}
 	return rc;
@@ -137,11 +139,12 @@ rollout_watch(struct cli *cli, const struct parsed *p, const char *kind)
 	const char *see = str_eq(kind, "upgrade")
 				  ? "swarm upgrade status"
 				  : "swarm node reboot --status";
-	struct watch w = { { cli, poll_rollout, see,
-			     .patience_ns = ROLLOUT_PATIENCE_NS,
-			     .absence = "none answers during this restart" },
-			   kind,
-			   .is_quiet = flag_bool(p, "quiet") };
+	struct watch w = {
+		{ cli, poll_rollout, see, .patience_ns = ROLLOUT_PATIENCE_NS,
+		  .absence = "no manager responds during this restart" },
+		kind,
+		.is_quiet = flag_bool(p, "quiet")
+	};
 
 	return flag_bool(p, "detach") ? CLI_OK
 				      : wait_run(&w.wait, WAIT_BY_SIGNAL);

@@ -57,7 +57,7 @@ add_node(struct table *t, const char *service, const json_t *node)
 				  &answer, &e);
 
 	if (r < 0 && r != -ENOENT)
-		(void)cli_fail(t->cli, "cannot ask %s: %s", name, e.msg);
+		(void)cli_fail(t->cli, "cannot query %s: %s", name, e.msg);
 	json_array_foreach(tree_get(answer, "Layers"), i, it)
 	{
 		const char **cell = table_row(t);
@@ -106,7 +106,7 @@ recover(struct cli *cli, const char *service, const char *const *row,
 	if (!fs_is_empty(AT_FDCWD, dir))
 		return cli_fail(cli,
 				"%s exists, and is not an empty directory: "
-				"name a new one",
+				"choose a new path",
 				dir);
 	if (copy_unpack(&c, path_of(cli, service, row[NODE_ID], row[TASK]), dir,
 			&e) < 0)
@@ -155,10 +155,10 @@ cmd_recover(struct cli *cli, const struct parsed *p)
 
 const struct command recover_commands[] = {
 	{ "service recover", NULL, "[OPTIONS] SERVICE [DIRECTORY]",
-	  "Recover files that replaced containers had outside of volumes",
+	  "Recover files from the writable layer of old containers",
 	  "swarm service recover shop_web ./recovered",
 	  FLAGS(FLAG("task", 0, FLAG_STRING,
-		     "ID of the task whose files are copied"),
+		     "ID of the task to recover files from"),
 		LIST_FORMAT),
 	  1, 2, 0, cmd_recover },
 	{ 0 },

@@ -173,9 +173,8 @@ cmd_secret_update(struct cli *cli, const struct parsed *p)
 
 	if (p->args.count < 2 && !flag_given(p, "label-add") &&
 	    !flag_given(p, "label-rm") && !flag_bool(p, "forget"))
-		return cli_fail(cli,
-				"nothing to change: name the file with the new "
-				"data, or \"-\" for STDIN");
+		return cli_fail(cli, "nothing to change: specify the file with "
+				     "the new data, or \"-\" for STDIN");
 	r = read_owner(cli, k, p->args.v[0], &o, &e);
 	o.spec.data = (struct bytes){ 0 };
 	edit_pairs_of(p, "label", &o.spec.labels, &cli->arena);
@@ -339,7 +338,8 @@ static const struct flag update_flags[] = {
 	ACCEPT,
 	DETACH("the services are updated"),
 	FLAG("forget", 0, FLAG_BOOL,
-	     "Drop its earlier data, so that no rollback brings that back"),
+	     "Discard its earlier values, so that a rollback cannot restore "
+	     "them"),
 	LABEL("label-add", 0),
 	FLAG("label-rm", 0, FLAG_LIST, "Delete the label with this key"),
 	NO_PROGRESS,

@@ -488,7 +488,7 @@ preview_rollback(struct cli *cli, const struct parsed *p, const json_t *service,
 	if (r < 0 && old_says(e->msg, PHRASE_NO_ROLLBACK_OPTION))
 		return err_set(e, r,
 			       "the leader is too old for --dry-run and "
-			       "--expect: upgrade it, or leave them out");
+			       "--expect: upgrade it, or omit them");
 	if (r < 0)
 		return r;
 	return stack_read_answer(cli, &body, ret, e)
@@ -529,8 +529,7 @@ cmd_service_rm(struct cli *cli, const struct parsed *p)
 }
 
 const struct command service_commands[] = {
-	GROUP("service",
-	      "Keep replicas of a container running, and update them",
+	GROUP("service", "Manage services",
 	      "swarm service create --name web -p 8080:80 swarm/whoami"),
 	{ "service inspect", NULL, "[OPTIONS] SERVICE [SERVICE...]",
 	  "Print the settings of services and the state of their update",
@@ -542,12 +541,12 @@ const struct command service_commands[] = {
 	  FLAGS(FILTER('f', SERVICE_KEYS), LIST_FORMAT, IDS_ONLY), 0, 0, 0,
 	  cmd_service_ls },
 	{ "service ps", NULL, "[OPTIONS] SERVICE [SERVICE...]",
-	  "Show where tasks run, and why earlier ones ended",
+	  "Show where tasks run, and why earlier ones stopped",
 	  "swarm service ps --no-trunc web",
 	  FLAGS(TASK_LIST_FLAGS("id, name, label, node and desired-state")), 1,
 	  ARGS_MANY, 0, cmd_service_ps },
 	{ "service rm", "service remove", "SERVICE [SERVICE...]",
-	  "Remove services and stop their tasks; named volumes stay",
+	  "Remove services and stop their tasks; named volumes are kept",
 	  "swarm service rm web", NO_FLAGS, 1, ARGS_MANY, 0, cmd_service_rm },
 	{ "service rollback", NULL, "[OPTIONS] SERVICE",
 	  "Undo the last update of a service", "swarm service rollback web",
@@ -557,7 +556,7 @@ const struct command service_commands[] = {
 		EXPECT_FLAG, NO_PROGRESS),
 	  1, 1, 0, cmd_service_rollback },
 	{ "service scale", NULL, "SERVICE=REPLICAS [SERVICE=REPLICAS...]",
-	  "Set how many tasks services have", "swarm service scale web=5",
+	  "Set the number of replicas of services", "swarm service scale web=5",
 	  FLAGS(SERVICE_CHANGE_FLAGS), 1, ARGS_MANY, 0, cmd_service_scale },
 	{ 0 },
 };

@@ -112,10 +112,10 @@ const struct command task_commands[] = {
 	  "swarm task inspect --format '{{.Status.State}}' k3x7",
 	  FLAGS(INSPECT_FORMAT), 1, ARGS_MANY, 0, cmd_task_inspect },
 	{ "task ls", "task list", "[OPTIONS]",
-	  "List the tasks that are meant to run",
+	  "List the tasks that should be running",
 	  "swarm task ls --filter node=host2",
 	  FLAGS(FLAG("all", 'a', FLAG_BOOL,
-		     "Include tasks that have ended or were replaced"),
+		     "Include tasks that have exited or were replaced"),
 		TASK_LIST_FLAGS(
 			"id, name, label, node, service and desired-state")),
 	  0, 0, 0, cmd_task_ls },

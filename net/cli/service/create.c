@@ -260,7 +260,7 @@ cmd_service_create(struct cli *cli, const struct parsed *p)
 	if (r < 0)
 		return cli_fail_err(cli, &e);
 	if (id == NULL)
-		return cli_fail(cli, "the daemon's answer has no service ID");
+		return cli_fail(cli, "the daemon's response has no service ID");
 	fprintf(cli->out, "%s\n", id);
 	if (flag_bool(p, "detach")) {
 		warnings_print_of_image(cli, &spec);
@@ -272,7 +272,7 @@ cmd_service_create(struct cli *cli, const struct parsed *p)
 static const struct flag create_flags[] = {
 	SHARED_FLAGS,
 	FLAG("image", 0, FLAG_STRING,
-	     "Image to run, in place of the first argument"),
+	     "Image to run, instead of the first argument"),
 	TYPED("config", 0, FLAG_LIST, "config", HELP_CONFIG, config_ref_check),
 	FLAG("constraint", 0, FLAG_LIST, HELP_CONSTRAINT),
 	TYPED("container-label", 0, FLAG_LIST, NULL, HELP_CONTAINER_LABEL,

@@ -4,13 +4,13 @@
 
 #include "net/cli/rows.h"
 
-#define SERVICE_CHANGE_FLAGS ACCEPT, DETACH("the tasks run")
+#define SERVICE_CHANGE_FLAGS ACCEPT, DETACH("the tasks are running")
 /* clang-format off */
 #define HEALTH_FLAGS \
 	FLAG("health-cmd", 0, FLAG_STRING, \
 	     "Shell command that exits with 0 while the container is healthy " \
-	     "(default the image's check, whose times also replace the " \
-	     "defaults here)"), \
+	     "(default the image's health check, whose timing also overrides " \
+	     "the defaults here)"), \
 	FLAG("health-interval", 0, FLAG_DURATION, \
 	     "Time between two health checks (default 30s)"), \
 	FLAG("health-retries", 0, FLAG_I64, \
@@ -19,10 +19,10 @@
 	FLAG("health-start-interval", 0, FLAG_DURATION, \
 	     "Time between two checks in --health-start-period (default 5s)"), \
 	FLAG("health-start-period", 0, FLAG_DURATION, \
-	     "Time after the start in which failed checks do not count " \
-	     "(default 0s)"), \
+	     "Grace period after the start, during which failed checks do " \
+	     "not count (default 0s)"), \
 	FLAG("health-timeout", 0, FLAG_DURATION, \
-	     "A check that takes longer has failed (default 30s)")
+	     "Timeout of each health check (default 30s)")
 
 #define RESOURCE_FLAGS \
 	FLAG("limit-cpu", 0, FLAG_DECIMAL, HELP_LIMIT_CPU), \
@@ -35,15 +35,14 @@
 	FLAG("memory-swappiness", 0, FLAG_I64, HELP_SWAPPINESS), \
 	FLAG("oom-score-adj", 0, FLAG_I64, HELP_OOM_SCORE), \
 	FLAG("reserve-cpu", 0, FLAG_DECIMAL, \
-	     "Processors that a node must have unreserved for each task " \
-	     "(default 0)"), \
+	     "CPUs to reserve for each task (default 0)"), \
 	FLAG("reserve-memory", 0, FLAG_BYTES, \
-	     "Memory that a node must have unreserved for each task (default " \
-	     "0)")
+	     "Memory to reserve for each task (default 0)")
 
 #define REPLICA_FLAGS \
 	FLAG("max-concurrent", 0, FLAG_U64, \
-	     "How many tasks of a replicated job run at once (default all)"), \
+	     "How many tasks of a replicated job run concurrently (default " \
+	     "all)"), \
 	FLAG("replicas", 0, FLAG_U64, \
 	     "How many tasks to run, or for a job to complete (default 1)"), \
 	FLAG("replicas-max-per-node", 0, FLAG_U64, \
@@ -53,17 +52,15 @@
 
 #define RESTART_FLAGS \
 	PRESET("restart-condition", 0, FLAG_STRING, "any", \
-	       "Which ended tasks to replace: \"any\", \"on-failure\" or " \
-	       "\"none\""), \
+	       "When to restart tasks: \"any\", \"on-failure\" or \"none\""), \
 	FLAG("restart-delay", 0, FLAG_DURATION, \
-	     "Delay before a replacement starts (default 5s, doubled with " \
-	     "each failure up to 1m)"), \
+	     "Delay before a restart (default 5s, doubled after each " \
+	     "failure, up to 1m)"), \
 	FLAG("restart-max-attempts", 0, FLAG_U64, \
-	     "Give up a replica after this many replacements (default " \
-	     "unlimited)"), \
+	     "Maximum number of restarts per replica (default unlimited)"), \
 	FLAG("restart-window", 0, FLAG_DURATION, \
-	     "Count only the replacements within this time (default all " \
-	     "since the last update)")
+	     "Count only the restarts within this time (default all since " \
+	     "the last update)")
 
 /* which is "update" or "rollback"; during is "an update" or "a rollback". */
 #define PACE_FLAGS(which, during, actions) \
@@ -72,16 +69,16 @@
 	PRESET(which "-failure-action", 0, FLAG_STRING, "pause", \
 	       "What " during " does after too many failures: " actions), \
 	PRESET(which "-max-failure-ratio", 0, FLAG_FLOAT, "0", \
-	       "Share of the replicas, from 0 to 1, that may fail " \
+	       "Fraction of the replicas, from 0 to 1, that may fail " \
 	       "in " during), \
 	PRESET(which "-monitor", 0, FLAG_DURATION, "5s", \
-	       "A new task that ends within this time is a failure of " \
-	       "the " which), \
+	       "A new task that exits within this time counts as a " \
+	       "failed " which), \
 	PRESET(which "-order", 0, FLAG_STRING, "stop-first", \
-	       "Whether old and new task overlap in " during \
+	       "Whether old and new tasks overlap in " during \
 	       ": \"start-first\" does, \"stop-first\" does not"), \
 	PRESET(which "-parallelism", 0, FLAG_U64, "1", \
-	       "How many tasks " during " replaces at once; 0 means all")
+	       "How many tasks " during " replaces at a time; 0 means all")
 
 #define SHARED_FLAGS \
 	CONTAINER_FLAGS, \
@@ -102,7 +99,7 @@
 	     "The same as --resolve-image never"), \
 	NO_PROGRESS, \
 	TYPED("resolve-image", 0, FLAG_STRING, NULL, \
-	      "When to pin the image to the digest that its tag has now: " \
+	      "When to pin the image to the current digest of its tag: " \
 	      "\"always\", if it \"changed\" (the default), or \"never\"", \
 	      resolve_check), \
 	PRESET("stop-grace-period", 0, FLAG_DURATION, "10s", \
@@ -112,8 +109,8 @@
 	     "pull its image")
 /* clang-format on */
 #define HELP_ENDPOINT                                                          \
-	"What the service's name resolves to: vip is one virtual address, "    \
-	"dnsrr those of the tasks"
+	"What the service's name resolves to: vip for one virtual IP, dnsrr "  \
+	"for the tasks' addresses"
 #define HELP_GENERIC                                                           \
 	"Reserve KIND=NUMBER of a node's resources for each task, such as "    \
 	"gpu=1"
@@ -123,13 +120,12 @@
 	"Spread tasks evenly over the values of a label, such as "             \
 	"spread=node.labels.zone"
 #define HELP_ROUTE                                                             \
-	"Serve a port of the tasks by HTTPS, as "                              \
-	"HOST[/PATH]:PORT; see swarm-route(8)"
+	"Serve a container port over HTTPS, as HOST[/PATH]:PORT; see "         \
+	"swarm-route(8)"
 #define HELP_PUBLISH                                                           \
-	"Open a port on all nodes: [IP:]PUBLISHED:TARGET[/udp] or "            \
-	"published=N,target=N; add to the latter host_ip=ADDRESS, "            \
-	"allow=SUBNET "                                                        \
-	"for only those callers, or mode=host for only the nodes that run a "  \
-	"task"
+	"Publish a port on all nodes: [IP:]PUBLISHED:TARGET[/udp] or "         \
+	"published=N,target=N; the long form also accepts host_ip=ADDRESS, "   \
+	"allow=SUBNET to restrict clients, and mode=host to publish only on "  \
+	"nodes that run a task"
 
 #endif

@@ -146,8 +146,8 @@ resolve_again(struct cli *cli, struct image_question *q)
 	r = image_pin(cli, q, &e);
 	if (r < 0 && r != -ECONNREFUSED)
 		fprintf(cli->err,
-			"Whether there is a newer version of the image %s is "
-			"unknown, so the service keeps its own: %s\n",
+			"Could not check for a newer version of the image %s, "
+			"so the service keeps its current one: %s\n",
 			cli_clean(&cli->arena, t->container->image),
 			cli_clean(&cli->arena, image_pin_error(&e)));
 	if (r < 0)

@@ -23,7 +23,7 @@ judge(struct image_wait *x, struct wait *w, const json_t *row)
 	    (x->failed_ns != 0 && w->now_ns - x->failed_ns >= SETTLE_NS))
 		return cli_fail(
 			w->cli,
-			"the change is made, but %s; see: swarm problems",
+			"the change was applied, but %s; see: swarm problems",
 			text);
 	if (!x->is_said && w->now_ns - x->began_ns >= SAY_NS) {
 		x->is_said = true;

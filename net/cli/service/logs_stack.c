@@ -154,7 +154,7 @@ logs_of_project(struct cli *cli, const struct parsed *p,
 
 const struct command stack_logs_commands[] = {
 	{ "stack logs", NULL, "[OPTIONS] [STACK] [SERVICE...]",
-	  "Print the output of a stack's services, in the order of time",
+	  "Print the output of a stack's services, in time order",
 	  "swarm stack logs --follow --tail 20 shop web db",
 	  FLAGS(LOG_FLAGS, LOG_PREFIX_FLAGS, STACK_FLAG), 0, ARGS_MANY, 0,
 	  cmd_stack_logs },

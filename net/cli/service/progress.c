@@ -169,7 +169,7 @@ poll_service(struct wait *wait, struct err *e)
 		return r;
 	state = progress_judge(&w->clock, &v, wait->now_ns, a, &text, &why);
 	if (state == PROGRESS_DONE && v.is_stopped) {
-		fprintf(cli->err, "%s is stopped, so no task runs\n",
+		fprintf(cli->err, "%s is stopped, so no tasks are running\n",
 			cli_clean(a, v.name));
 		return CLI_OK;
 	}
@@ -196,8 +196,8 @@ poll_service(struct wait *wait, struct err *e)
 		fprintf(cli->out, "verify: %s\n", text);
 	if (!v.is_job && v.outcome.completed > 0)
 		fprintf(cli->err,
-			"%s: %llu of its %llu tasks have ended, and its "
-			"restart policy does not start them again\n",
+			"%s: %llu of its %llu tasks have exited, and its "
+			"restart policy does not restart them\n",
 			cli_clean(a, v.name),
 			(unsigned long long)v.outcome.completed,
 			(unsigned long long)v.wanted);

@@ -69,7 +69,7 @@ judge(struct route_wait *r, struct wait *w, const json_t *list,
 			   : is_late && waits != NULL)
 		return cli_fail(
 			w->cli,
-			"the change is made, but a route does not work: "
+			"the change was applied, but a route does not work: "
 			"%s; see: swarm problems",
 			line_of(w->cli, failed != NULL ? failed : waits));
 	if (waits != NULL)

@@ -280,16 +280,17 @@ cmd_maintenance_off(struct cli *cli, const struct parsed *p)
 
 static const struct flag maintenance_flags[] = {
 	FLAG("allow", 0, FLAG_LIST,
-	     "Addresses and subnets that still reach the service"),
+	     "Addresses and subnets that can still reach the service"),
 	FLAG("page", 0, FLAG_STRING,
-	     "Config with the page, in HTML (default a plain one)"),
+	     "Config that contains the HTML page (default a plain page)"),
 	PRESET("retry-after", 0, FLAG_DURATION, "5m",
-	       "When clients and search engines should come back"),
+	       "Value of the Retry-After header, for clients and search "
+	       "engines"),
 };
 
 static const struct flag route_ls_flags[] = {
 	TYPED("filter", 'f', FLAG_LIST, "filter",
-	      "Select by host=PREFIX, service=PREFIX or "
+	      "Filter by host=PREFIX, service=PREFIX or "
 	      "state=ready|partial|down|maintenance",
 	      filter_check),
 	LIST_FORMAT,
@@ -297,20 +298,19 @@ static const struct flag route_ls_flags[] = {
 };
 
 const struct command routes_commands[] = {
-	GROUP("route", "See the host names at which services are served",
-	      "swarm route ls"),
+	GROUP("route", "Manage the HTTPS routes to services", "swarm route ls"),
 	{ "route ls", "route list", "[OPTIONS]",
-	  "List the routes, whether each works, and why not",
+	  "List the routes, their state and any errors",
 	  "swarm route ls --filter state=down", FLAG_ARRAY(route_ls_flags), 0,
 	  0, 0, cmd_route_ls },
-	GROUP("route maintenance", "Show a page instead of a site",
+	GROUP("route maintenance", "Show a maintenance page instead of a site",
 	      "swarm route maintenance on shop.example.com"),
 	{ "route maintenance off", NULL, "HOST[/PATH]",
-	  "Let visitors reach the service again",
+	  "Turn maintenance mode off",
 	  "swarm route maintenance off shop.example.com", NO_FLAGS, 1, 1, 0,
 	  cmd_maintenance_off },
 	{ "route maintenance on", NULL, "[OPTIONS] HOST[/PATH]",
-	  "Answer visitors with a page and the status 503",
+	  "Serve a maintenance page with status 503",
 	  "swarm route maintenance on --allow 192.0.2.7 shop.example.com",
 	  FLAG_ARRAY(maintenance_flags), 1, 1, 0, cmd_maintenance_on },
 	{ 0 },

@@ -181,7 +181,7 @@ judge(struct waiting *w, const json_t *run, struct arena *a)
 
 	if (str_eq(result, "running")) {
 		say_once(w, str_empty(reason)
-				    ? arena_printf(a, "%s is under way", it)
+				    ? arena_printf(a, "%s is running", it)
 				    : reason);
 		return WAIT_RUNNING;
 	}
@@ -191,7 +191,7 @@ judge(struct waiting *w, const json_t *run, struct arena *a)
 		return CLI_OK;
 	}
 	(void)cli_fail(w->wait.cli, "%s %s: %s; see: swarm service logs %s", it,
-		       run == NULL ? "has ended" : "did not succeed",
+		       run == NULL ? "ended" : "did not succeed",
 		       run == NULL ? "its result is no longer kept" : reason,
 		       w->service);
 	return code > 0 && code <= EXIT_CODE_MAX ? (int)code : CLI_FAILED;
@@ -240,7 +240,7 @@ cmd_service_run(struct cli *cli, const struct parsed *p)
 const struct command runs_commands[] = {
 	{ "service run", NULL, "[OPTIONS] SERVICE",
 	  "Run a job now, and wait for its result", "swarm service run backup",
-	  FLAGS(DETACH("the run has ended"), NO_PROGRESS), 1, 1, 0,
+	  FLAGS(DETACH("the run has finished"), NO_PROGRESS), 1, 1, 0,
 	  cmd_service_run },
 	{ "service runs", NULL, "[OPTIONS] SERVICE",
 	  "List the past and next runs of a job with a schedule",

@@ -43,12 +43,13 @@ tell_level(struct cli *cli, struct err *e)
 		tree_get(cluster, "Spec.Labels"), LABEL_PROXY_LOG));
 
 	if (is_deployer)
-		fputs("The proxies log only requests that fail or are refused, "
-		      "unless an admin has set --proxy-log all.\n",
+		fputs("The proxies log only requests that fail or are "
+		      "rejected, unless an admin has set --proxy-log all.\n",
 		      cli->err);
 	else if (rc == 0 && !str_eq(level, "all"))
-		fputs("The proxies log only requests that fail or are refused. "
-		      "To log all from now on: swarm update --proxy-log all\n",
+		fputs("The proxies log only requests that fail or are "
+		      "rejected. To log all requests from now on: swarm update "
+		      "--proxy-log all\n",
 		      cli->err);
 	json_decref(cluster);
 	return rc;

@@ -527,8 +527,8 @@ edit_rollback_error(struct cli *cli, const char *service, int r, struct err *e)
 		return r;
 	return err_set(
 		e, r,
-		"service %s has no earlier version to go back to: it was "
-		"not updated yet, or its last update was rolled back",
+		"service %s has no earlier version to roll back to: it was not "
+		"updated yet, or its last update was rolled back",
 		cli_clean(&cli->arena, service));
 }
 
@@ -539,8 +539,8 @@ warn_of_idle_removals(struct cli *cli, const struct parsed *p)
 		if (p->flags[i].given &&
 		    str_ends(p->command->flags[i].name, "-rm"))
 			fprintf(cli->err,
-				"--%s changes nothing: see what the service "
-				"has with \"swarm service inspect\"\n",
+				"--%s changes nothing: check the service's "
+				"settings with \"swarm service inspect\"\n",
 				p->command->flags[i].name);
 }
 
@@ -612,7 +612,7 @@ static const struct flag update_flags[] = {
 	      words_check),
 	TYPED("config-add", 0, FLAG_LIST, "config", HELP_CONFIG,
 	      config_ref_check),
-	FLAG("config-rm", 0, FLAG_LIST, "Withdraw the config with this name"),
+	FLAG("config-rm", 0, FLAG_LIST, "Remove the config with this name"),
 	FLAG("constraint-add", 0, FLAG_LIST, HELP_CONSTRAINT),
 	FLAG("constraint-rm", 0, FLAG_LIST, "Delete this constraint"),
 	TYPED("container-label-add", 0, FLAG_LIST, NULL, HELP_CONTAINER_LABEL,
@@ -623,7 +623,7 @@ static const struct flag update_flags[] = {
 	FLAG("device-cgroup-rule-add", 0, FLAG_LIST, HELP_DEVICE_RULE),
 	FLAG("device-cgroup-rule-rm", 0, FLAG_LIST, "Delete this device rule"),
 	FLAG("device-rm", 0, FLAG_LIST,
-	     "Withdraw the device with this path or name"),
+	     "Remove the device with this path or name"),
 	TYPED("dns-add", 0, FLAG_LIST, NULL,
 	      "Add the name server at this address", ip_check),
 	FLAG("dns-option-add", 0, FLAG_LIST,
@@ -631,8 +631,7 @@ static const struct flag update_flags[] = {
 	FLAG("dns-option-rm", 0, FLAG_LIST,
 	     "Delete this option from resolv.conf"),
 	FLAG("dns-rm", 0, FLAG_LIST, "Delete the name server at this address"),
-	FLAG("dns-search-add", 0, FLAG_LIST,
-	     "Add a domain to try for short host names"),
+	FLAG("dns-search-add", 0, FLAG_LIST, "Add a DNS search domain"),
 	FLAG("dns-search-rm", 0, FLAG_LIST, "Delete this search domain"),
 	FLAG("endpoint-mode", 0, FLAG_STRING, HELP_ENDPOINT),
 	TYPED("env-add", 0, FLAG_LIST, NULL, HELP_ENV, env_check),
@@ -666,7 +665,7 @@ static const struct flag update_flags[] = {
 	      "Delete this preference, given as spread=LABEL", pref_check),
 	TYPED("publish-add", 0, FLAG_LIST, "port", HELP_PUBLISH, port_check),
 	TYPED("publish-rm", 0, FLAG_LIST, "port",
-	      "Close the ports that lead to TARGET[/udp], or only "
+	      "Unpublish the ports that point to TARGET[/udp], or only "
 	      "PUBLISHED:TARGET",
 	      port_check),
 	FLAG("rollback", 0, FLAG_BOOL,
@@ -676,7 +675,7 @@ static const struct flag update_flags[] = {
 	      NULL),
 	TYPED("secret-add", 0, FLAG_LIST, "secret", HELP_SECRET,
 	      secret_ref_check),
-	FLAG("secret-rm", 0, FLAG_LIST, "Withdraw the secret with this name"),
+	FLAG("secret-rm", 0, FLAG_LIST, "Remove the secret with this name"),
 	TYPED("sysctl-add", 0, FLAG_LIST, NULL, HELP_SYSCTL, sysctl_check),
 	FLAG("sysctl-rm", 0, FLAG_LIST, "Stop setting this kernel parameter"),
 	TYPED("ulimit-add", 0, FLAG_LIST, "ulimit", HELP_ULIMIT, ulimit_check),
@@ -686,7 +685,7 @@ static const struct flag update_flags[] = {
 
 const struct command service_update_commands[] = {
 	{ "service update", NULL, "[OPTIONS] SERVICE",
-	  "Change the given settings and replace the tasks step by step",
+	  "Change a service's settings, with a rolling update",
 	  "swarm service update --image nginx:1.27 --update-order start-first "
 	  "web",
 	  FLAG_ARRAY(update_flags), 1, 1, 0, cmd_service_update },

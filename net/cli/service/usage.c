@@ -94,8 +94,10 @@ print_graph(struct cli *cli, const struct measure *m, const json_t *points)
 		peak = max_u64(peak, (uint64_t)json_integer_value(
 					     json_array_get(points, i)));
 	scale = max_u64(peak, (uint64_t)m->scale_min);
-	fprintf(cli->out, "%s: %s now, %s at most\n-1h ", m->title,
-		m->text(&cli->arena, json_integer_value(now)),
+	fprintf(cli->out,
+		"%s: %s now, %s at peak\n"
+		"-1h ",
+		m->title, m->text(&cli->arena, json_integer_value(now)),
 		m->text(&cli->arena, (int64_t)peak));
 	for (size_t i = 0; i < USAGE_MINUTES; i++) {
 		const json_t *p = json_array_get(points, i);
@@ -123,8 +125,8 @@ print_sum(struct cli *cli, const json_t *sum, const char *format)
 		print_graph(cli, &measures[i], tree_get(sum, measures[i].key));
 	for (size_t i = 0; i < json_array_size(missing); i++)
 		fprintf(cli->err,
-			"%s is left out: it does not answer, or has an older "
-			"release.\n",
+			"%s is not included: it is not responding, or runs an "
+			"older version of swarm.\n",
 			cli_clean(&cli->arena, json_string_value(json_array_get(
 						       missing, i))));
 }
@@ -154,7 +156,7 @@ cmd_service_usage(struct cli *cli, const struct parsed *p)
 
 const struct command usage_commands[] = {
 	{ "service usage", NULL, "[OPTIONS] SERVICE",
-	  "Draw a service's CPU and memory use of the last hour",
+	  "Graph a service's CPU and memory use over the last hour",
 	  "swarm service usage web",
 	  FLAGS(FLAG("format", 0, FLAG_STRING,
 		     "Print the numbers as json (default graphs)")),

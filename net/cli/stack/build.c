@@ -86,7 +86,7 @@ run(const struct building *b, const char *const *words,
 		return pid;
 	code = spawn_wait(pid);
 	return code == 0 ? 0
-			 : err_set(e, -EIO, "\"%s %s\" ended with status %d",
+			 : err_set(e, -EIO, "\"%s %s\" exited with status %d",
 				   b->builder->name, words[0], code);
 }
 
@@ -161,7 +161,8 @@ choose_platform(const struct building *b, const char *service)
 	if (b->archs.count > 1)
 		fprintf(b->cli->err,
 			"%s is built for %s, and runs only on such nodes; "
-			"\"platform\" in its file chooses another one\n",
+			"\"platform\" in the compose file selects another "
+			"platform\n",
 			service, cli_clean(b->a, arch));
 	return str_eq(arch, b->own_arch) ? NULL
 					 : arena_printf(b->a, "linux/%s", arch);

@@ -150,10 +150,9 @@ stack_check_plan(const struct parsed *p, const struct stack_answer *answer,
 	if (!flag_given(p, "expect"))
 		return 0;
 	if (str_empty(answer->plan))
-		return err_set(
-			e, -ENOTSUP,
-			"the leader is too old for --expect: upgrade it, "
-			"or leave the flag out");
+		return err_set(e, -ENOTSUP,
+			       "the leader is too old for --expect: upgrade "
+			       "it, or omit the flag");
 	if (!str_eq(answer->plan, flag_str(p, "expect")))
 		return err_set(e, -EINVAL,
 			       "--expect needs the plan that --dry-run prints");
@@ -167,7 +166,7 @@ stack_put_plan(struct cli *cli, const struct stack_answer *answer)
 	(void)fflush(cli->out);
 	if (!str_empty(answer->plan))
 		fprintf(cli->err,
-			"To make exactly these changes: --expect %s\n",
+			"To apply exactly these changes: --expect %s\n",
 			cli_clean(&cli->arena, answer->plan));
 	return CLI_DIFFERS;
 }

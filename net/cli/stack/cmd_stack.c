@@ -165,7 +165,7 @@ stack_read_answer(struct cli *cli, const struct buf *body,
 	int rc = model_json_read(&stack_answer_type, body->p, body->len,
 				 &cli->arena, ret, e);
 
-	return rc == 0 ? 0 : err_wrap(e, -EPROTO, "The daemon's answer");
+	return rc == 0 ? 0 : err_wrap(e, -EPROTO, "The daemon's response");
 }
 
 /* A removed stack has its level only by its volumes. */
@@ -179,8 +179,8 @@ check_no_data(struct cli *cli, const char *name)
 	    *tree_str(risks, "Protect") == '\0')
 		return CLI_OK;
 	return cli_fail(cli,
-			"the volumes of %s stay, because it is no preview: "
-			"delete them by \"swarm volume rm\"",
+			"the volumes of %s were kept, because it is not a "
+			"preview: delete them with \"swarm volume rm\"",
 			name);
 }
 
@@ -270,29 +270,29 @@ cmd_stack_rm(struct cli *cli, const struct parsed *p)
 }
 
 const struct command stack_commands[] = {
-	GROUP("stack", "Deploy the services of a compose file together",
+	GROUP("stack", "Manage stacks of services from compose files",
 	      "swarm stack deploy -c compose.yml shop"),
 	{ "stack ls", "stack list", "[OPTIONS]",
 	  "List the stacks with their number of services", "swarm stack ls",
 	  FLAGS(LIST_FORMAT), 0, 0, 0, cmd_stack_ls },
 	{ "stack ps", NULL, "[OPTIONS] [STACK]",
-	  "Show where a stack's tasks run, and why earlier ones ended",
+	  "Show where a stack's tasks run, and why earlier ones stopped",
 	  "swarm stack ps --filter desired-state=running shop",
 	  FLAGS(TASK_LIST_FLAGS("id, name, label, node and desired-state")), 0,
 	  1, 0, cmd_stack_ps },
 	{ "stack rm", "stack remove, stack down", "[OPTIONS] STACK [STACK...]",
-	  "Remove everything that stacks consist of, except volumes",
+	  "Remove stacks; their volumes are kept",
 	  "swarm stack rm --detach=false shop",
 	  FLAGS(ACCEPT,
 		PRESET("detach", 'd', FLAG_BOOL, "true",
-		       "Return at once; =false waits until the tasks have "
-		       "ended"),
+		       "Return immediately; =false waits until the tasks have "
+		       "stopped"),
 		ALONE("to-docker", "[=hosts]",
 		      "Copy the data back to Docker, here or on "
 		      "ssh://HOST,..., "
 		      "and start the project there"),
 		FLAG("volumes", 0, FLAG_BOOL,
-		     "Of a preview: delete its copies of the data, too")),
+		     "For a preview: also delete its copies of the data")),
 	  1, ARGS_MANY, 0, cmd_stack_rm },
 	{ "stack services", NULL, "[OPTIONS] [STACK]",
 	  "List a stack's services with their replicas and ports",

@@ -30,8 +30,8 @@ stack_meant(struct cli *cli, const struct parsed *p, const char **ret,
 	r = stack_name(cli, &bare, ret, e);
 	if (r == -ENOENT)
 		return err_set(e, r,
-			       "name a stack with --stack, or run this in the "
-			       "folder of its compose file");
+			       "specify a stack with --stack, or run this in "
+			       "the directory of its compose file");
 	return r;
 }
 
@@ -181,11 +181,11 @@ poll_end(struct wait *wait, struct err *e)
 		if (!tree_bool(t, "Status.Lost") ||
 		    wait->now_ns - wait->began_ns < LOST_NS)
 			return WAIT_RUNNING;
-		rc = err_set(
-			e, WAIT_FAILED,
-			"stack %s is %s, but its tasks may still run on "
-			"node %s, which is down; they stop when it returns",
-			w->stack, w->done, tree_str(t, "NodeID"));
+		rc = err_set(e, WAIT_FAILED,
+			     "stack %s is %s, but its tasks may still be "
+			     "running on node %s, which is down; they will "
+			     "stop when it comes back",
+			     w->stack, w->done, tree_str(t, "NodeID"));
 	}
 	return rc;
 }
@@ -340,7 +340,8 @@ cmd_stack_restart(struct cli *cli, const struct parsed *p)
 }
 
 static const struct flag start_flags[] = {
-	ACCEPT,	      DETACH("the services run"), NO_PROGRESS, STACK_FLAG,
+	ACCEPT,	      DETACH("the services are running"),
+	NO_PROGRESS,  STACK_FLAG,
 	WAIT_TIMEOUT,
 };
 
@@ -356,7 +357,7 @@ const struct command daily_commands[] = {
 	{ "stack stop", NULL, "[OPTIONS] [SERVICE...]",
 	  "Stop a stack's services, and keep their settings and data",
 	  "swarm stack stop web worker",
-	  FLAGS(ACCEPT, DETACH("the tasks have ended"), STACK_FLAG), 0,
+	  FLAGS(ACCEPT, DETACH("the tasks have stopped"), STACK_FLAG), 0,
 	  ARGS_MANY, 0, cmd_stack_stop },
 	{ 0 },
 };

@@ -22,7 +22,7 @@
 #include "net/cli/stack/project.h"
 
 #define NEEDS_FOLDER                                                           \
-	"%s runs programs on the project's folder, so it takes no --archive"
+	"%s needs the project directory, so it cannot be used with --archive"
 
 #define ATTEMPTS_MAX 10 /* while others keep changing the stack */
 
@@ -301,8 +301,8 @@ deploy(struct cli *cli, const struct parsed *p, bool dry_run,
 		q.options = &options;
 	r = attempt(cli, &q, &s, NULL, e);
 	for (int i = 1; r == -ESTALE && i < ATTEMPTS_MAX; i++) {
-		fputs("Somebody has changed the stack meanwhile, so its files "
-		      "and variables are read again.\n",
+		fputs("The stack was changed by someone else in the meantime, "
+		      "so its files and variables are being read again.\n",
 		      cli->err);
 		r = attempt(cli, &q, &s, s.files, e);
 	}
@@ -360,8 +360,8 @@ await_copies(struct cli *cli, const struct parsed *p, const char *name,
 	     const struct stack_answer *answer)
 {
 	struct copy_wait w = { answer->point,
-			       "the deployment is taken back, because its "
-			       "restore point has failed",
+			       "the deployment was rolled back, because its "
+			       "restore point failed",
 			       arena_printf(&cli->arena, "swarm stack ps %s",
 					    name),
 			       flag_bool(p, "quiet") || flag_given(p, "format"),
@@ -377,13 +377,13 @@ await_copies(struct cli *cli, const struct parsed *p, const char *name,
 	if (made.phase == POINT_READY)
 		stack_put_point(cli, &made);
 	if (made.phase == POINT_READY && !w.is_quiet)
-		fprintf(cli->out, "Restore point %s has the stack as it was\n",
+		fprintf(cli->out, "Created restore point %s\n",
 			point_name(&made, &cli->arena));
 	w.id = answer->fill;
 	w.failed = flag_given(p, "data-from")
-			   ? "the preview has not got its data"
-			   : "the deployment is taken back, because its data "
-			     "cannot come along";
+			   ? "the data could not be copied to the preview"
+			   : "the deployment was rolled back, because its data "
+			     "could not be copied";
 	return rc != CLI_OK || str_empty(w.id)
 		       ? rc
 		       : copy_await_fill(cli, &w, &filled);
@@ -421,8 +421,9 @@ cmd_stack_deploy(struct cli *cli, const struct parsed *p)
 		return rc;
 	if (flag_bool(p, "dry-run") && flag_bool(p, "build"))
 		return cli_fail(
-			cli, "--dry-run loads no image, so it cannot tell what "
-			     "--build would change: leave out one of them");
+			cli,
+			"--dry-run does not load images, so it cannot show "
+			"what --build would change: omit one of them");
 	if (flag_given(p, "archive") &&
 	    (flag_bool(p, "build") || flag_given(p, "from-docker")))
 		return cli_fail(cli, NEEDS_FOLDER,
@@ -466,25 +467,26 @@ cmd_stack_config(struct cli *cli, const struct parsed *p)
 	CHANGE_FORMAT, \
 	SHOW_VALUES, \
 	TYPED("data-from", 0, FLAG_STRING, "stack", \
-	      "Make a preview on a copy of this stack's data, or of that of " \
-	      "STACK@POINT", NULL), \
+	      "Create a preview with a copy of this stack's data, or of the " \
+	      "data at STACK@POINT", NULL), \
 	TYPED("expires", 0, FLAG_STRING, "time", \
 	      "Remove a preview with its volumes this long after its last " \
 	      "change, such as 7d (default never)", expiry_check), \
 	ALONE("from-docker", "[=hosts]", \
-	      "Take over the project of this name from Docker, with its " \
-	      "images and data: here, or on ssh://HOST,..."), \
+	      "Migrate the Docker project with this name, including its " \
+	      "images and data: from this host, or from ssh://HOST,..."), \
 	FLAG("ignore-docker", 0, FLAG_BOOL, \
-	     "Begin with empty volumes, although Docker has the project"), \
-	ON("The node for the data of --from-docker (default the one with " \
-	   "the name of Docker's host, or the leader)"), \
+	     "Start with empty volumes, even if Docker has this project"), \
+	ON("Node that receives the data of --from-docker (default the node " \
+	   "with the same name as Docker's host, or the leader)"), \
 	TYPED("only", 0, FLAG_LIST, "services", \
-	      "Change only these services, and what only they use", \
+	      "Change only these services, and the resources that only they " \
+	      "use", \
 	      stack_only_check), \
 	PRUNE_FLAG("prune"), \
 	RESOLVE_FLAG, \
 	FLAG("snapshot", 0, FLAG_BOOL, \
-	     "Make a restore point before any task changes (default the " \
+	     "Create a restore point before any task changes (default the " \
 	     "label swarm.point.on-deploy)"), \
 	REGISTRY_AUTH_FLAG
 /* clang-format on */
@@ -497,18 +499,18 @@ static const struct flag deploy_flags[] = {
 
 const struct command deploy_commands[] = {
 	{ "stack config", NULL, "[OPTIONS] [STACK]",
-	  "Check compose files, and print them as one",
+	  "Validate compose files, and print the merged result",
 	  "swarm stack config -c compose.yml -c production.yml",
 	  FLAGS(FILE_FLAGS,
 		FLAG("skip-interpolation", 0, FLAG_BOOL,
 		     "Leave variables such as ${NAME} as they are")),
 	  0, 1, 0, cmd_stack_config },
 	{ "stack deploy", "stack up", "[OPTIONS] [STACK]",
-	  "Make a stack match its compose files, and wait until it runs",
+	  "Deploy or update a stack, and wait until it is running",
 	  "swarm stack deploy -c compose.yml --prune shop",
 	  FLAG_ARRAY(deploy_flags), 0, 1, 0, cmd_stack_deploy },
 	{ "stack diff", NULL, "[OPTIONS] [STACK]",
-	  "Show what a deployment would change; exit with 2 if anything",
+	  "Show what a deployment would change; exit with 2 if any",
 	  "swarm stack diff -c compose.yml shop", FLAGS(CHANGE_FLAGS), 0, 1, 0,
 	  cmd_stack_diff },
 	{ 0 },

@@ -64,12 +64,13 @@ conclude(struct watch *w, const json_t *drill, struct err *e)
 						    json_array_get(notes, i)),
 					    "")));
 	if (!str_empty(tree_str(drill, "Err")))
-		return err_set(e, WAIT_FAILED, "the drill of %s has failed: %s",
-			       w->stack, tree_str(drill, "Err"));
+		return err_set(e, WAIT_FAILED,
+			       "the restore test of %s failed: %s", w->stack,
+			       tree_str(drill, "Err"));
 	fprintf(cli->out,
-		"Stack %s starts on its backup from %s: restored in %s, "
-		"healthy after "
-		"%s more, and checked in %s.\n",
+		"Stack %s passed the restore test of its backup from %s: "
+		"restored in %s, healthy after another %s, and checked in "
+		"%s.\n",
 		cli_clean(a, w->stack),
 		text_lower(age_of(cli, drill, "DataAt"), a),
 		time_between(drill, "StartedAt", "RestoredAt", a),
@@ -91,16 +92,16 @@ poll_drill(struct wait *wait, struct err *e)
 		return r;
 	if (drill == NULL)
 		return err_set(e, WAIT_FAILED,
-			       "stack %s was removed during its drill",
+			       "stack %s was removed during its restore test",
 			       w->stack);
 	if (has_ended(drill))
 		return conclude(w, drill, e);
 	if (!w->is_quiet)
 		screen_show(
 			&wait->screen,
-			cli_clean(a,
-				  arena_printf(a, "drill of %s: %s\n", w->stack,
-					       tree_str(drill, "Phase"))),
+			cli_clean(a, arena_printf(a, "restore test of %s: %s\n",
+						  w->stack,
+						  tree_str(drill, "Phase"))),
 			a);
 	return WAIT_RUNNING;
 }
@@ -161,7 +162,7 @@ status_of(const json_t *drill, struct arena *a)
 		return "none yet";
 	for (size_t i = 0; i < json_array_size(notes); i++)
 		text = arena_printf(
-			a, "%s%s%s", text, i > 0 ? "; " : " in part: ",
+			a, "%s%s%s", text, i > 0 ? "; " : " (partial): ",
 			str_or(json_string_value(json_array_get(notes, i)),
 			       ""));
 	return text;
@@ -195,13 +196,13 @@ cmd_backup_drills(struct cli *cli, const struct parsed *p)
 
 const struct command drill_commands[] = {
 	{ "backup drill", NULL, "[OPTIONS] [STACK]",
-	  "Prove that a copy of a stack starts on its latest backup",
+	  "Test that a copy of a stack starts from its latest backup",
 	  "swarm backup drill shop",
-	  FLAGS(FLAG("cancel", 0, FLAG_BOOL, "End the drill that is under way"),
-		DETACH("it has ended"), NO_PROGRESS),
+	  FLAGS(FLAG("cancel", 0, FLAG_BOOL, "Cancel the running restore test"),
+		DETACH("it has exited"), NO_PROGRESS),
 	  0, 1, 0, cmd_backup_drill },
 	{ "backup drills", NULL, "[OPTIONS]",
-	  "Show the last drill of each stack, and how long its steps took",
+	  "Show each stack's last restore test, with its timings",
 	  "swarm backup drills",
 	  FLAGS(FILTER('f', "stack"), LIST_FORMAT,
 		FLAG("quiet", 'q', FLAG_BOOL,

@@ -203,7 +203,7 @@ activity_of(const struct follower *f, const struct service_progress *p)
 	if (p->condition == CONDITION_VERIFYING)
 		return "verifying that the tasks are stable";
 	return p->running < p->wanted ? "waiting for tasks to run"
-				      : "waiting for the update to end";
+				      : "waiting for the update to finish";
 }
 
 static const char *
@@ -508,8 +508,8 @@ poll_record(struct wait *w, struct err *e)
 	put_afterword(f, &d);
 	if (d.result == ENTRY_OVERTAKEN)
 		return cli_fail(w->cli,
-				"this change was overtaken before it had "
-				"succeeded: %s",
+				"a newer change superseded this one before it "
+				"completed: %s",
 				str_or(d.why, ""));
 	return cli_fail(w->cli, "the stack is not ready after %lld seconds: %s",
 			(long long)(w->timeout_ns / NS_PER_S),

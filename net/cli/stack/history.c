@@ -84,11 +84,10 @@ stack_ask_entry(struct cli *cli, const char *stack, uint64_t number,
 		r = model_json_read_list(&stack_entry_type, body.p, body.len,
 					 &cli->arena, &all, e);
 	if (r == 0 && all.count == 0)
-		return err_set(
-			e, -ENOENT,
-			"stack %s keeps no entry %llu: see \"swarm stack "
-			"history %s\"",
-			stack, (unsigned long long)number, stack);
+		return err_set(e, -ENOENT,
+			       "stack %s has no revision %llu: see \"swarm "
+			       "stack history %s\"",
+			       stack, (unsigned long long)number, stack);
 	if (r == 0)
 		*ret = all.v[0];
 	return r;
@@ -230,7 +229,7 @@ cmd_stack_history(struct cli *cli, const struct parsed *p)
 	if (count > 0 && str_to_u64(p->args.v[count - 1], &number))
 		rest.args.count--;
 	else if (count == 2)
-		return cli_fail(cli, "\"%s\" is no number of an entry",
+		return cli_fail(cli, "\"%s\" is not a revision number",
 				cli_clean(&cli->arena, p->args.v[1]));
 	if (stack_name(cli, &rest, &stack, &e) < 0) {
 		if (count != 1 || stack_name(cli, p, &stack, &e) < 0)
@@ -245,7 +244,7 @@ cmd_stack_history(struct cli *cli, const struct parsed *p)
 
 const struct command stack_history_commands[] = {
 	{ "stack history", NULL, "[OPTIONS] [STACK] [NUMBER]",
-	  "List the changes of a stack, or show what one of them changed",
+	  "List a stack's revisions, or show what one of them changed",
 	  "swarm stack history shop 41",
 	  FLAGS(SHOW_VALUES, FILTER('f', "author, kind, number and result"),
 		LIST_FORMAT,

@@ -159,8 +159,8 @@ keep_later_load(struct cli *cli, struct service_spec *s,
 		return;
 	copy_image(&old->task, &s->task, a);
 	fprintf(cli->err,
-		"The service %s keeps its image %s, because yours is from "
-		"before: to deploy that, load it again.\n",
+		"The service %s keeps its image %s, because your copy is "
+		"older: to deploy your copy, load it again.\n",
 		cli_clean(a, s->name), cli_clean(a, written(s)));
 }
 
@@ -188,7 +188,7 @@ pin(struct cli *cli, struct stack_service *x, const struct service_spec *old,
 	if (r == 0 && !q.is_recorded && q.expected != NULL &&
 	    !has_same_image(old, s))
 		fprintf(cli->err,
-			"The tag %s has moved, so service %s gets the new "
+			"The tag %s has changed, so service %s gets the new "
 			"image\n",
 			cli_clean(a, written(s)), cli_clean(a, s->name));
 	if (r == 0 || r == -ECONNREFUSED)
@@ -487,9 +487,9 @@ stack_warn_of_images(struct cli *cli, const struct stack_files *f)
 				cli_clean(a, x->tag_error));
 		else
 			fprintf(cli->err,
-				"Whether there is a newer version of the image "
-				"%s is unknown, so the service %s keeps its "
-				"own: %s\n",
+				"Could not check for a newer version of the "
+				"image %s, so the service %s keeps its current "
+				"one: %s\n",
 				image, cli_clean(a, x->spec.name),
 				cli_clean(a, x->tag_error));
 	}

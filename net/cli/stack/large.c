@@ -158,7 +158,7 @@ add_index(struct upload *to, const struct parcel *p, struct arena *a,
 	parcel_pack(p, &packed);
 	if (packed.len > PARCEL_INDEX_BYTES_MAX)
 		return err_set(e, -EFBIG,
-			       "the names of its files have more than %u MB",
+			       "its file names exceed %u MB in total",
 			       PARCEL_INDEX_BYTES_MAX >> 20);
 	pieces_add_file(&tar, PARCEL_INDEX, piece_of(&packed, a), a);
 	add_layer(to, &tar, a);
@@ -222,10 +222,10 @@ large_send(struct cli *cli, struct large_parcel *p, struct err *e)
 	const int r = upload_image(cli, &p->upload, e);
 
 	if (r < 0)
-		return err_wrap(
-			e, r,
-			"nothing was deployed, because %s has not arrived",
-			u->shown);
+		return err_wrap(e, r,
+				"nothing was deployed, because %s could not be "
+				"uploaded",
+				u->shown);
 	if (u->sent_count > 0)
 		fprintf(cli->err, "Sent %s: %s of %s\n", u->shown,
 			text_size(&cli->arena,

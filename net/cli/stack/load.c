@@ -111,7 +111,7 @@ read_member(const struct tar_tree *t, const char *path, struct arena *a,
 		return err_set(e, r, "it is too large");
 	if (r < 0)
 		return err_set(e, r, "%s",
-			       r == -ENOENT ? "the archive lacks it"
+			       r == -ENOENT ? "it is not in the archive"
 					    : strerror(-r));
 	*ret = (struct bytes){ arena_dup(a, b.p, b.len), b.len };
 	return 0;
@@ -409,7 +409,7 @@ read_flags(const struct parsed *p, struct arena *a, struct compose_input *in,
 		return 0;
 	if (in->stack != NULL && is_file_name(in->stack))
 		return err_set(e, -EINVAL,
-			       "%s is no name of a stack: write -c %s STACK",
+			       "%s is not a stack name: use -c %s STACK",
 			       in->stack, in->stack);
 	return compose_find(in, a, notices, e);
 }
@@ -438,17 +438,17 @@ choose_files(struct cli *cli, const struct parsed *p, struct stack_files *f,
 		return cli->connect == NULL || strings_has(files, "-")
 			       ? 0
 			       : err_set(e, -EINVAL,
-					 "a command by ssh sees no files: send "
-					 "the "
-					 "project, as in \"git archive HEAD | "
-					 "ssh "
-					 "... %s --archive - %sSTACK\"",
+					 "a command run over ssh cannot read "
+					 "your files: send the project, as in "
+					 "\"git archive HEAD | ssh ... %s "
+					 "--archive - %sSTACK\"",
 					 p->command->path,
 					 stack_options(p)->is_project ? "-p "
 								      : "");
 	if (strings_has(files, "-"))
 		return err_set(e, -EINVAL,
-			       "with --archive, -c names files in it");
+			       "with --archive, -c refers to files inside the "
+			       "archive");
 	f->in.folder = FILES_FOLDER;
 	f->in.home = NULL;
 	f->archive = l->input->archive;
@@ -470,7 +470,7 @@ check_named(const struct parsed *p, const struct stack_files *f, struct err *e)
 	    !str_eq(f->in.project->name, &FILES_FOLDER[1]))
 		return 0;
 	return err_set(e, -EINVAL,
-		       "the archive does not name the stack: give its name %s",
+		       "the archive does not specify a stack name: pass it %s",
 		       stack_options(p)->is_project ? "by -p"
 						    : "as the last argument");
 }
@@ -563,7 +563,7 @@ stack_check_service_name(struct cli *cli, const struct parsed *p,
 		return 0;
 	return err_set(e, -EINVAL,
 		       "%s is a service of the stack %s, and would become a "
-		       "second stack on the same folders: leave out the name "
+		       "second stack using the same directories: omit the name "
 		       "to deploy %s, or choose another one",
 		       name, own.name, own.name);
 }
@@ -631,18 +631,17 @@ stack_check_same_project(struct cli *cli, const struct parsed *p,
 	if (!shares_a_service(own, all, &cli->arena))
 		doubt = "has none of these services or container names";
 	else if (is_from_elsewhere(own, all, &cli->arena))
-		doubt = "was deployed from another directory with other "
+		doubt = "was deployed from another directory with different "
 			"services";
 	else
 		return 0;
 	doubt = arena_printf(&cli->arena,
-			     "the stack %s %s, and may be "
-			     "another project with other data: give this one a "
-			     "\"name:\"",
+			     "the stack %s %s, and may be a different project "
+			     "with different data: give this one a \"name:\"",
 			     own->name, doubt);
 	if (!str_starts(path, "stack "))
 		return err_set(e, -EEXIST,
-			       "%s, or confirm it by \"swarm %s %s%s\"", doubt,
+			       "%s, or confirm with \"swarm %s %s%s\"", doubt,
 			       path, str_eq(path, "rollback") ? "" : "-p ",
 			       own->name);
 	fprintf(cli->err, "%s\n", cli_clean(&cli->arena, doubt));
@@ -664,9 +663,10 @@ check_no_others(const struct stack_files *f, struct err *e)
 						   name + len + 1) == NULL)
 			return err_set(
 				e, -EEXIST,
-				"%s would go, too, although this file lacks "
-				"it: confirm that by \"swarm down -p %s\", or "
-				"remove single ones by \"swarm service rm\"",
+				"%s would also be removed, although it is not "
+				"in this compose file: confirm with \"swarm "
+				"down -p %s\", or remove individual services "
+				"with \"swarm service rm\"",
 				name, own->name);
 	}
 	return 0;
@@ -708,8 +708,8 @@ stack_name(struct cli *cli, const struct parsed *p, const char **ret,
 	r = compose_find(&in, &cli->arena, &notices, e);
 	if (r == -ENOENT)
 		return err_set(e, r,
-			       "name a stack, or run this in the folder of its "
-			       "compose file");
+			       "specify a stack, or run this in the directory "
+			       "of its compose file");
 	if (r == 0)
 		r = compose_name(&in, &cli->arena, e);
 	if (r < 0)

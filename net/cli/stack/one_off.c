@@ -29,10 +29,11 @@ read_variables(struct cli *cli, const struct parsed *p, struct strings *ret,
 				e);
 	for (uint32_t i = 0; i < rows->count; i++) {
 		if (strchr(rows->v[i], '=') == NULL)
-			return err_set(e, -EINVAL,
-				       "with --stack, no variable of this "
-				       "computer is read: write --env %s=VALUE",
-				       rows->v[i]);
+			return err_set(
+				e, -EINVAL,
+				"with --stack, local environment variables are "
+				"not read: use --env %s=VALUE",
+				rows->v[i]);
 		strings_put_variable(ret, &cli->arena, rows->v[i]);
 	}
 	return 0;
@@ -181,11 +182,11 @@ send_files(struct asking *q, struct stack files, struct err *e)
 		return r;
 	for (uint32_t i = 0; i < answer.changes.count; i++)
 		if (str_eq(answer.changes.v[i].type, "service"))
-			return err_set(
-				e, -EBUSY,
-				"%s shares a file with %s, which has another "
-				"version of it: deploy the stack first",
-				q->service, answer.changes.v[i].name);
+			return err_set(e, -EBUSY,
+				       "%s shares a file with %s, which has a "
+				       "different version of it: deploy the "
+				       "stack first",
+				       q->service, answer.changes.v[i].name);
 	return send_record(q,
 			   cli_path(cli, path, "message",
 				    arena_printf(&cli->arena, "the files of %s",
@@ -277,7 +278,7 @@ ask_for_profile(struct asking *q, struct err *e)
 	if (profiles == NULL)
 		return err_set(e, -ENOENT,
 			       "stack %s has no service \"%s\" yet: deploy it "
-			       "first, by \"swarm up\"",
+			       "first with \"swarm up\"",
 			       q->stack, q->service);
 	r = release_check_flag(q->cli, "stack run", RELEASE_0_4, e)
 		    ?: send_files(
@@ -477,8 +478,8 @@ cmd_stack_exec(struct cli *cli, const struct parsed *p)
 	PRESET("interactive", 'i', FLAG_BOOL, "true", \
 	       "Pass standard input to the process"), \
 	FLAG("no-tty", 'T', FLAG_BOOL, \
-	     "Give the process no terminal, although you have one"), \
-	FLAG("quiet", 'q', FLAG_BOOL, "Do not name the container"), \
+	     "Do not allocate a terminal"), \
+	FLAG("quiet", 'q', FLAG_BOOL, "Do not print the container's name"), \
 	STACK_FLAG, \
 	PROCESS_FLAGS("service")
 /* clang-format on */
@@ -487,9 +488,9 @@ const struct command one_off_commands[] = {
 	{ "stack exec", NULL, "[OPTIONS] SERVICE COMMAND [ARG...]",
 	  "Run a command in a running replica of a stack's service",
 	  "swarm stack exec web sh",
-	  FLAGS(DETACH("the command ends"),
+	  FLAGS(DETACH("the command finishes"),
 		FLAG("index", 0, FLAG_U64,
-		     "The replica's number (default the first that runs)"),
+		     "Number of the replica (default the first running one)"),
 		ONE_OFF_FLAGS),
 	  2, ARGS_MANY, COMMAND_FLAGS_FIRST, cmd_stack_exec },
 	{ "stack run", NULL, "[OPTIONS] SERVICE [COMMAND] [ARG...]",
@@ -497,7 +498,7 @@ const struct command one_off_commands[] = {
 	  "swarm stack run web rails db:migrate",
 	  FLAGS(ACCEPT,
 		TYPED("archive", 0, FLAG_STRING, "file",
-		      "Take a service that is behind a profile from this tar "
+		      "Read a service that has a profile from this tar archive "
 		      "of the project; - is standard input",
 		      NULL),
 		FLAG("detach", 'd', FLAG_BOOL,

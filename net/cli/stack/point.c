@@ -52,16 +52,15 @@ stack_put_point(struct cli *cli, const struct point *p)
 			point_name(p, a), cli_clean(a, p->uncovered.v[i]));
 	if (spread_of(p) > 0)
 		fprintf(cli->err,
-			"The snapshots of restore point %s are on several "
-			"nodes, and "
-			"%s apart.\n",
+			"The snapshots of restore point %s were taken on "
+			"several nodes, %s apart.\n",
 			point_name(p, a), spread_text(p, a));
 }
 
 static int
 cmd_point_create(struct cli *cli, const struct parsed *p)
 {
-	struct copy_wait w = { .failed = "the restore point has failed",
+	struct copy_wait w = { .failed = "the restore point failed",
 			       .see = "swarm stack point ls",
 			       .is_quiet =
 				       flag_bool(p, "quiet") || !cli->out_tty };
@@ -237,7 +236,8 @@ remove_point(struct cli *cli, const char *stack, const char *name,
 	for (uint32_t i = 0; r == 0 && i < all.v->snapshots.count; i++)
 		if (!str_empty(all.v->snapshots.v[i].path))
 			fprintf(cli->err,
-				"The folder %s on %s stays: delete it there.\n",
+				"The directory %s on %s was kept: delete it on "
+				"that host.\n",
 				cli_clean(a, all.v->snapshots.v[i].path),
 				cli_clean(a, all.v->snapshots.v[i].hostname));
 	return r;
@@ -262,13 +262,14 @@ cmd_point_rm(struct cli *cli, const struct parsed *p)
 }
 
 const struct command point_commands[] = {
-	GROUP("stack point", "Keep a stack as it is now, with its data",
+	GROUP("stack point", "Manage restore points of stacks and their data",
 	      "swarm stack point create shop"),
 	{ "stack point create", NULL, "[OPTIONS] [STACK]",
-	  "Make a restore point while the stack runs, and print its name",
+	  "Create a restore point of a running stack",
 	  "swarm stack point create -m 'before the import' shop",
 	  FLAGS(DETACH("it is complete"),
-		FLAG("message", 'm', FLAG_STRING, "Text that the list shows"),
+		FLAG("message", 'm', FLAG_STRING,
+		     "Message to show in the list of restore points"),
 		NO_PROGRESS),
 	  0, 1, 0, cmd_point_create },
 	{ "stack point ls", "stack point list", "[OPTIONS] [STACK]",

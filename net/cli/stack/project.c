@@ -101,7 +101,7 @@ project_conclude(struct cli *cli, const struct parsed *p, const char *stack)
 
 	if (!flag_bool(p, "detach"))
 		return wait_run(&c.wait, WAIT_BY_SIGNAL);
-	fputs("With -d, a failure goes unnoticed: see \"swarm status\".\n",
+	fputs("With -d, failures are not reported: check \"swarm status\".\n",
 	      cli->out);
 	return CLI_OK;
 }
@@ -256,8 +256,8 @@ find_project(struct cli *cli, const struct parsed *p, const char **ret,
 		cli, &(struct parsed){ .args = named_project(p) }, ret, e);
 
 	return r == -ENOENT ? err_set(e, r,
-				      "this folder has no compose file: name "
-				      "the stack by -p")
+				      "this directory has no compose file: "
+				      "specify the stack with -p")
 			    : r;
 }
 
@@ -321,21 +321,22 @@ static const struct flag up_flags[] = {
 	RESOLVE_FLAG,
 	SHOW_VALUES,
 	WAIT_FLAGS,
-	FLAG("wait", 0, FLAG_BOOL, "Wait until the services run, despite -d"),
+	FLAG("wait", 0, FLAG_BOOL,
+	     "Wait until the services are running, even with -d"),
 	FLAG("yes", 'y', FLAG_BOOL,
-	     "Accept the harm that it would ask about, such as data left "
+	     "Accept all risks without prompting, such as data that is left "
 	     "behind"),
 };
 
 const struct command project_commands[] = {
 	{ "up", NULL, "[OPTIONS] [SERVICE...]",
-	  "Deploy the project, and say what a failure would lose",
+	  "Deploy the project, and show what a failure would lose",
 	  "swarm up --build", FLAG_ARRAY(up_flags), 0, ARGS_MANY, 0, cmd_up },
 	{ "status", NULL, "[OPTIONS]",
 	  "Show the project's services and risks, and all problems",
 	  "swarm status -p shop",
 	  FLAGS(FLAG("format", 0, FLAG_STRING,
-		     "Print only the risks, as json or by a Go template"),
+		     "Print only the risks, as json or with a Go template"),
 		PROJECT_NAME),
 	  0, 0, 0, cmd_status },
 	{ "down", NULL, "[OPTIONS]",

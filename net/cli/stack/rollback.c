@@ -18,7 +18,7 @@ check_entry(struct cli *cli, const char *name, const char *to, struct err *e)
 
 	if (!str_to_u64(to, &number))
 		return err_set(e, -EINVAL,
-			       "--to needs a number of \"swarm stack "
+			       "--to needs a revision from \"swarm stack "
 			       "history\"; a restore point needs --with-data");
 	return stack_ask_entry(cli, name, number, &ignored, e);
 }
@@ -80,7 +80,7 @@ roll_back(struct cli *cli, const struct parsed *p, const char *name)
 					 dry_run ? stack_put_difference
 						 : stack_put_done);
 	if (rc == CLI_OK && !stack_is_changed(&answer))
-		fputs("No changes: the stack has that version already.\n",
+		fputs("No changes: the stack is already at that version.\n",
 		      cli->err);
 	if (rc == CLI_OK && dry_run && stack_is_changed(&answer))
 		return stack_put_plan(cli, &answer);
@@ -124,7 +124,7 @@ await_return(struct cli *cli, const struct parsed *p, const char *name,
 	     const char *id)
 {
 	const struct copy_wait w = {
-		id, "the rollback has failed",
+		id, "the rollback failed",
 		arena_printf(&cli->arena, "swarm stack history %s", name),
 		flag_bool(p, "quiet") || flag_given(p, "format"),
 		flag_ns(p, "timeout")
@@ -171,7 +171,7 @@ roll_back_data(struct cli *cli, const struct parsed *p, const char *name)
 	if (asks &&
 	    !cli_confirm(cli,
 			 arena_printf(&cli->arena,
-				      "This returns to restore point %s.",
+				      "This rolls back to restore point %s.",
 				      cli_clean(&cli->arena, answer.point))))
 		return cli_fail(cli, "Nothing was changed.");
 	if (asks)
@@ -206,7 +206,8 @@ cmd_stack_rollback(struct cli *cli, const struct parsed *p)
 		return rc;
 	if (flag_given(p, "to") && str_empty(flag_str(p, "to")))
 		return cli_fail(
-			cli, "--to needs a number of \"swarm stack history\"");
+			cli,
+			"--to needs a revision from \"swarm stack history\"");
 	if (stack_name(cli, p, &name, &e) < 0 ||
 	    stack_check_folder(cli, p, &e) < 0)
 		return cli_fail_err(cli, &e);
@@ -239,21 +240,22 @@ static const struct flag rollback_flags[] = {
 	ACCEPT,
 	SHOW_VALUES,
 	FLAG("cancel", 0, FLAG_BOOL,
-	     "End a rollback that still copies its data"),
+	     "Cancel a rollback that is still copying data"),
 	EXPECT_FLAG,
 	FLAG("force", 'f', FLAG_BOOL,
-	     "With --with-data: do not ask on a terminal"),
+	     "With --with-data: do not prompt for confirmation"),
 	CHANGE_FORMAT,
 	FLAG("message", 'm', FLAG_STRING,
-	     "Text for the stack's history (default where it goes back to)"),
+	     "Message for the stack's history (default the revision that it "
+	     "rolls back to)"),
 	TYPED("to", 0, FLAG_STRING, "number",
-	      "Entry of 'swarm stack history' to return to, or with "
-	      "--with-data "
-	      "a restore point (default the last entry that worked)",
+	      "Revision from 'swarm stack history' to roll back to, or with "
+	      "--with-data a restore point (default the last successful "
+	      "revision)",
 	      NULL),
 	FLAG("with-data", 0, FLAG_BOOL,
-	     "Set volumes and folders back, too, to the newest restore point "
-	     "of that entry"),
+	     "Also restore volumes and bind mounts from that revision's newest "
+	     "restore point"),
 	WAIT_FLAGS,
 };
 
@@ -262,11 +264,11 @@ const struct command rollback_commands[] = {
 	  "Cancel a deployment or rollback that is still queued",
 	  "swarm stack cancel shop", NULL, 0, 0, 1, 0, cmd_stack_cancel },
 	{ "stack rollback", NULL, "[OPTIONS] [STACK]",
-	  "Return a stack to an earlier version, and wait until it runs",
+	  "Roll a stack back to an earlier version",
 	  "swarm stack rollback --to 41 shop", FLAG_ARRAY(rollback_flags), 0, 1,
 	  0, cmd_stack_rollback },
 	{ "rollback", NULL, "[OPTIONS] [STACK]",
-	  "Return a stack to an earlier version, and wait until it runs",
+	  "Roll a stack back to an earlier version",
 	  "swarm rollback --with-data", FLAG_ARRAY(rollback_flags), 0, 1, 0,
 	  cmd_stack_rollback },
 	{ 0 },

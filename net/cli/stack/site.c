@@ -95,7 +95,7 @@ unreadable(const char *below, int code, struct err *e)
 {
 	return err_set(e, code, "%s cannot be read (%s)",
 		       *below != '\0' ? below + 1 : "it",
-		       code == -EXDEV ? "it leads out of the archive"
+		       code == -EXDEV ? "it points outside of the archive"
 				      : strerror(-code));
 }
 
@@ -184,7 +184,7 @@ add_file(struct gathering *g, const char *below, struct err *e)
 	f.size = f.kind == PARCEL_FILE ? (uint64_t)st.st_size : 0;
 	g->bytes += f.size;
 	if (g->bytes / 1000000000 >= GB_MAX)
-		return err_set(e, -EFBIG, "it has more than %d GB", GB_MAX);
+		return err_set(e, -EFBIG, "it is larger than %d GB", GB_MAX);
 	if (g->parcel.files.count == PARCEL_FILES_MAX)
 		return err_set(e, -EFBIG, "it has more than %d files",
 			       PARCEL_FILES_MAX);
@@ -308,8 +308,8 @@ make_image(void *ctx, const char *path, const char *name, struct parcel *files,
 					   : (const char *)f->data.p;
 		if (c->archive != NULL && to->p == NULL)
 			return err_set(e, -ENOSPC,
-				       "%s lacks the room for the archive's "
-				       "large files",
+				       "%s does not have enough space for the "
+				       "archive's large files",
 				       files_scratch_folder());
 	}
 	if (large_make(name, files, contents, c->a, &made, e) < 0)

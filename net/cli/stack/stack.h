@@ -25,7 +25,7 @@ int stack_take_down(struct cli *cli, const char *name);
 /* clang-format off */
 #define CHANGE_FORMAT \
 	FLAG("format", 0, FLAG_STRING, \
-	     "Print the changes as json or by a Go template (default lines " \
+	     "Print the changes as json or with a Go template (default lines " \
 	     "of text)")
 
 #define COMPOSE_FILES(name, letter) \
@@ -39,25 +39,25 @@ int stack_take_down(struct cli *cli, const char *name);
 	     "Keep the deployed value of this variable if it is not set")
 #define PROJECT_FLAGS \
 	TYPED("archive", 0, FLAG_STRING, "file", \
-	      "Take the project's files from this tar, and no others; - is " \
+	      "Read the project's files only from this tar archive; - is " \
 	      "standard input", \
 	      NULL), \
 	FLAG("env-file", 0, FLAG_LIST, \
-	     "File with values for the variables (default .env beside the " \
+	     "File with values for the variables (default .env next to the " \
 	     "first compose file)"), \
 	KEEP_VARIABLE, \
 	FLAG("profile", 0, FLAG_LIST, \
 	     "Include the services of this profile (default " \
 	     "$COMPOSE_PROFILES)"), \
 	FLAG("routes-from-labels", 0, FLAG_BOOL, \
-	     "Make routes of the labels for Traefik or Caddy, and of x-ports")
+	     "Create routes from Traefik or Caddy labels, and from x-ports")
 #define PRUNE_FLAG(name) \
 	FLAG(name, 0, FLAG_BOOL, \
-	     "Remove the services, networks, secrets and configs that the " \
-	     "files no longer have")
+	     "Remove the services, networks, secrets and configs that are no " \
+	     "longer in the compose files")
 #define RESOLVE_FLAG \
 	{ "resolve-image", 0, FLAG_STRING, NULL, "always", \
-	  "When to pin images to the digest that their tag has now: " \
+	  "When to pin images to the current digest of their tag: " \
 	  "\"always\", if the name \"changed\", or \"never\"", \
 	  0, resolve_check }
 #define REGISTRY_AUTH_FLAG \
@@ -69,18 +69,19 @@ int stack_take_down(struct cli *cli, const char *name);
 	     "Build the images of services with \"build\" on this computer, " \
 	     "and load them into the cluster"), \
 	TYPED("builder", 0, FLAG_STRING, "program", \
-	      "What --build runs: docker, podman or buildah (default the first " \
-	      "one that works)", \
+	      "Builder for --build: docker, podman or buildah (default the " \
+	      "first one that works)", \
 	      stack_builder_check), \
 	FLAG("message", 'm', FLAG_STRING, \
-	     "Text for the stack's history (default git's commit and subject)")
+	     "Message for the stack's history (default the git commit and " \
+	     "its subject)")
 #define EXPECT_FLAG \
 	TYPED("expect", 0, FLAG_STRING, "plan", \
-	      "Fail unless the changes are those that --dry-run showed with " \
-	      "this plan", NULL)
+	      "Fail unless the changes match this plan, as printed by " \
+	      "--dry-run", NULL)
 
 #define WAIT_FLAGS \
-	DETACH("the services run"), \
+	DETACH("the services are running"), \
 	FLAG("dry-run", 0, FLAG_BOOL, \
 	     "Only show what would change; exit with 2 if anything would"), \
 	NO_PROGRESS, \
@@ -88,12 +89,12 @@ int stack_take_down(struct cli *cli, const char *name);
 
 #define WAIT_TIMEOUT \
 	FLAG("timeout", 0, FLAG_DURATION, \
-	     "Fail if the services do not run after this time (default no " \
-	     "limit)")
+	     "Fail if the services are not running after this time (default " \
+	     "no limit)")
 
 #define STACK_FLAG \
 	FLAG("stack", 0, FLAG_STRING, \
-	     "The stack (default that of the compose file in this folder)")
+	     "The stack (default that of the compose file in this directory)")
 /* clang-format on */
 
 /* ---- changes.c ---- */

@@ -279,8 +279,8 @@ judge_need(const struct stack_watch *w, const struct member *m,
 		    v.running == 0)
 			return arena_printf(
 				a,
-				"%s waits for %s, which has failed: deploy the "
-				"whole stack, or roll it back",
+				"%s depends on %s, which has failed: deploy "
+				"the whole stack, or roll it back",
 				m->name, cli_clean(a, m->needs));
 	}
 	return NULL;
@@ -293,7 +293,7 @@ line_of(const struct member *m, struct arena *a)
 {
 	const char *what = m->running < m->wanted
 				   ? "waiting for tasks to run"
-				   : "waiting for the update to end";
+				   : "waiting for the update to finish";
 
 	if (m->is_stopped)
 		return arena_printf(a, "%s: stopped", m->name);
@@ -425,8 +425,8 @@ poll_entry(struct stack_watch *w, int verdict, struct err *e)
 		return r;
 	if (x.result == ENTRY_OVERTAKEN)
 		return err_set(e, WAIT_FAILED,
-			       "this change was overtaken before it had "
-			       "succeeded: %s",
+			       "a newer change superseded this one before it "
+			       "completed: %s",
 			       x.why);
 	if (verdict != CLI_OK || x.result == ENTRY_SUCCEEDED ||
 	    x.result == ENTRY_UNTRIED)

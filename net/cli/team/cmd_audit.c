@@ -96,18 +96,19 @@ cmd_audit(struct cli *cli, const struct parsed *p)
 
 const struct command audit_commands[] = {
 	{ "audit", NULL, "[OPTIONS]",
-	  "List who changed, entered or copied what, and who was refused",
+	  "Show the audit log of changes, access and denied requests",
 	  "swarm audit --since 7d --user ci",
 	  FLAGS(FILTER('f', "action, node, object, result and user"),
 		LIST_FORMAT,
 		FLAG("quiet", 'q', FLAG_BOOL, "Print only the users"),
 		TYPED("since", 0, FLAG_STRING, "time",
-		      "Only records from then on: a date, or a duration such "
-		      "as 7d",
+		      "Show records since this time: a date, or a duration "
+		      "such as 7d",
 		      NULL),
 		TYPED("until", 0, FLAG_STRING, "time",
-		      "Only records up to then", NULL),
-		FLAG("user", 0, FLAG_LIST, "Only the records of this user")),
+		      "Show records until this time", NULL),
+		FLAG("user", 0, FLAG_LIST,
+		     "Show only the records of this user")),
 	  0, 0, 0, cmd_audit },
 	{ 0 },
 };

@@ -33,11 +33,10 @@ put_login(const struct logins_wait *w, const struct manager_login *l)
 	const char *line = NULL;
 
 	if (l->state == LOGIN_DOWN)
-		line = arena_printf(
-			&cli->arena,
-			"%s is down: it serves no user until it has "
-			"this change",
-			l->node);
+		line = arena_printf(&cli->arena,
+				    "%s is down: it will not accept user "
+				    "logins until it has received this change",
+				    l->node);
 	if (l->state == LOGIN_PENDING)
 		line = arena_printf(
 			&cli->arena,
@@ -45,10 +44,10 @@ put_login(const struct logins_wait *w, const struct manager_login *l)
 			"problems\"",
 			l->node);
 	if (l->state == LOGIN_FAILED && w->has_added)
-		line = arena_printf(
-			&cli->arena,
-			"The user is added, but on %s, %s; there: %s", l->node,
-			l->cause, l->remedy);
+		line = arena_printf(&cli->arena,
+				    "The user was added, but on %s, %s; to fix "
+				    "it on that host: %s",
+				    l->node, l->cause, l->remedy);
 	if (line != NULL)
 		fprintf(cli->err, "%s\n", cli_clean(&cli->arena, line));
 	return line != NULL && l->state != LOGIN_DOWN;
@@ -100,7 +99,7 @@ read_keys(struct cli *cli, const char *path, struct arena *a, const char **ret,
 
 	if (str_empty(path))
 		return err_set(e, -EINVAL,
-			       "--key is required: give the user's public key, "
+			       "--key is required: pass the user's public key, "
 			       "such as id_ed25519.pub");
 	if (text_file_read(is_stdin ? "STDIN" : path,
 			   is_stdin ? cli->in_fd : -1, SSH_KEYS_BYTES_MAX, a,
@@ -360,74 +359,75 @@ cmd_user_whoami(struct cli *cli, const struct parsed *p)
 
 static const struct flag user_add_flags[] = {
 	TYPED("expires", 0, FLAG_STRING, "time",
-	      "End the user's access after a duration such as 90d, or at a "
-	      "date "
-	      "(default never)",
+	      "Expire the user's access after a duration such as 90d, or at a "
+	      "date (default never)",
 	      NULL),
 	TYPED("key", 0, FLAG_STRING, "file",
 	      "File with the user's public ssh keys, one per line; - is "
 	      "standard input",
 	      NULL),
 	TYPED("preview", 0, FLAG_LIST, "stack",
-	      "Let a deployer make previews on copies of this stack's data; "
-	      "with STACK=DOMAIN they may have routes below that",
+	      "Let a deployer create previews with copies of this stack's "
+	      "data; with STACK=DOMAIN, previews may have routes under that "
+	      "domain",
 	      fields_check),
 	FLAG("role", 0, FLAG_STRING,
 	     "What the user may do: \"viewer\", \"deployer\" or \"admin\""),
 	TYPED("stack", 0, FLAG_LIST, "stack",
-	      "A stack of the user (default for a viewer: all)", fields_check),
+	      "A stack that the user can access (default for a viewer: all)",
+	      fields_check),
 	TYPED("trust", 0, FLAG_LIST, "service",
-	      "Let a deployer change, run and enter a service that has a "
-	      "host's "
-	      "path, device or privileges",
+	      "Let a deployer change, run and exec into a service that has "
+	      "host paths, devices or privileges",
 	      fields_check),
 };
 
 static const struct flag user_update_flags[] = {
 	TYPED("expires", 0, FLAG_STRING, "time",
-	      "End the user's access after a duration such as 90d, at a date, "
-	      "or never",
+	      "Expire the user's access after a duration such as 90d, at a "
+	      "date, or never",
 	      NULL),
 	TYPED("preview-add", 0, FLAG_LIST, "stack",
-	      "Let the deployer make previews of STACK or STACK=DOMAIN",
+	      "Let the deployer create previews of STACK or STACK=DOMAIN",
 	      fields_check),
 	TYPED("preview-rm", 0, FLAG_LIST, "stack",
-	      "End the right to previews of this stack", fields_check),
+	      "Revoke the permission to create previews of this stack",
+	      fields_check),
 	FLAG("role", 0, FLAG_STRING,
 	     "What the user may do: \"viewer\", \"deployer\" or \"admin\""),
-	TYPED("stack-add", 0, FLAG_LIST, "stack", "Give the user this stack",
+	TYPED("stack-add", 0, FLAG_LIST, "stack", "Grant access to this stack",
 	      fields_check),
-	TYPED("stack-rm", 0, FLAG_LIST, "stack",
-	      "Take this stack from the user", fields_check),
+	TYPED("stack-rm", 0, FLAG_LIST, "stack", "Revoke access to this stack",
+	      fields_check),
 	TYPED("trust-add", 0, FLAG_LIST, "service",
-	      "Let the deployer change, run and enter this service",
+	      "Let the deployer change, run and exec into this service",
 	      fields_check),
 	TYPED("trust-rm", 0, FLAG_LIST, "service",
-	      "End the trust in this service", fields_check),
+	      "Revoke --trust for this service", fields_check),
 };
 
 const struct command user_commands[] = {
-	GROUP("user", "Give people and pipelines ssh keys with a role",
+	GROUP("user", "Manage users, their ssh keys and their roles",
 	      "swarm user add --key ci.pub --role deployer --stack shop ci"),
 	{ "user add", NULL, "[OPTIONS] --key FILE --role ROLE NAME",
-	  "Let a key reach all managers, as ssh://swarm-api@HOST",
+	  "Add a user, who connects as ssh://swarm-api@HOST",
 	  "swarm user add --key ci.pub --role deployer --stack shop ci",
 	  FLAG_ARRAY(user_add_flags), 1, 1, 0, cmd_user_add },
 	{ "user ls", "user list", "[OPTIONS]",
-	  "List the users with their rights and keys", "swarm user ls",
+	  "List the users with their permissions and keys", "swarm user ls",
 	  FLAGS(FILTER('f', "name, role and stack"), LIST_FORMAT,
 		FLAG("quiet", 'q', FLAG_BOOL,
 		     "Print only the names of the users")),
 	  0, 0, 0, cmd_user_ls },
 	{ "user rm", "user remove", "NAME [NAME...]",
-	  "Remove users, and end their open sessions", "swarm user rm ann",
+	  "Remove users, and close their open sessions", "swarm user rm ann",
 	  NO_FLAGS, 1, ARGS_MANY, 0, cmd_user_rm },
 	{ "user update", NULL, "[OPTIONS] NAME",
-	  "Change the role, the rights or the expiry of a user",
+	  "Change a user's role, permissions or expiry",
 	  "swarm user update --trust-add shop_db ci",
 	  FLAG_ARRAY(user_update_flags), 1, 1, 0, cmd_user_update },
 	{ "user whoami", NULL, "[OPTIONS]",
-	  "Show the user and the rights of this connection",
-	  "swarm user whoami", FLAGS(LIST_FORMAT), 0, 0, 0, cmd_user_whoami },
+	  "Show the current user and their permissions", "swarm user whoami",
+	  FLAGS(LIST_FORMAT), 0, 0, 0, cmd_user_whoami },
 	{ 0 },
 };

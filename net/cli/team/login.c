@@ -60,7 +60,8 @@ connect_as_user(void *ctx, const char *host, struct err *e)
 
 	(void)host;
 	if (fd >= 0 && fs_write_all(fd, l->line, strlen(l->line)) < 0)
-		return err_set(e, -ECONNREFUSED, "The daemon has gone away.");
+		return err_set(e, -ECONNREFUSED,
+			       "The connection to the daemon was lost.");
 	return fs_take(&fd);
 }
 
@@ -76,7 +77,8 @@ keeps_rights(struct login *l, struct buf *answer)
 		return false;
 	if (l->user.role != 0 && user_has_lost_rights(&l->user, &now)) {
 		err_set(&l->why, -EACCES,
-			"The rights of %s have changed: run the command again.",
+			"The permissions of %s have changed: run the command "
+			"again.",
 			now.name);
 		return false;
 	}
@@ -188,8 +190,8 @@ warn_of_expiry(struct cli *cli, const struct user_spec *u)
 	if (user_has_expired(u, clock_wall_ns() + USER_WARNING_NS) &&
 	    !user_has_expired(u, clock_wall_ns() + BRIEF_NS))
 		fprintf(cli->err,
-			"The access of %s ends at %s: an admin can extend it "
-			"by \"swarm user update --expires 90d %s\".\n",
+			"The access of %s expires at %s: an admin can extend "
+			"it by \"swarm user update --expires 90d %s\".\n",
 			u->name, when, u->name);
 }
 
@@ -317,7 +319,7 @@ cmd_confined(struct cli *cli, const struct parsed *p)
 
 const struct command ssh_login_commands[] = {
 	{ "system login", NULL, "USER-ID",
-	  "Run the command of ssh with a user's rights; for sshd",
+	  "Run an ssh command with a user's permissions; used by sshd",
 	  "swarm system login ID", NO_FLAGS, 1, 1,
 	  COMMAND_HIDDEN | COMMAND_NO_CONTEXT, cmd_login },
 	{ "system confined", NULL, "", "The child process of 'system login'",

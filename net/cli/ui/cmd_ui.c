@@ -164,7 +164,7 @@ invite(struct ui *ui, bool opens)
 
 	if (ui->is_public) {
 		fprintf(cli->out,
-			"Everybody can read the web console on port %u.\n",
+			"Anyone can view the web console on port %u.\n",
 			ui->port);
 		(void)fflush(cli->out);
 		return;
@@ -193,7 +193,7 @@ cmd_ui(struct cli *cli, const struct parsed *p)
 	struct err e;
 
 	if (port > UINT16_MAX)
-		return cli_fail(cli, "There is no port %llu.",
+		return cli_fail(cli, "%llu is not a valid port.",
 				(unsigned long long)port);
 	ui.port = port == 0 && ui.is_public ? PUBLIC_PORT : (uint16_t)port;
 	random_hex(ui.token, sizeof(ui.token));
@@ -208,13 +208,13 @@ cmd_ui(struct cli *cli, const struct parsed *p)
 
 static const struct flag ui_flags[] = {
 	FLAG("no-open", 0, FLAG_BOOL,
-	     "Only print the address, and open no browser"),
+	     "Only print the address; do not open a browser"),
 	FLAG("port", 'p', FLAG_U64,
 	     "Listen on this port (default any free one, or 8080 with "
 	     "--public)"),
 	FLAG("public", 0, FLAG_BOOL,
-	     "Listen on all addresses, and let everybody see hosts, services "
-	     "and tasks, but nothing else"),
+	     "Listen on all addresses, and let anyone view hosts, services and "
+	     "tasks, but nothing else"),
 };
 
 const struct command ui_commands[] = {

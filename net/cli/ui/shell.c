@@ -163,7 +163,7 @@ tell_end(const struct shell *sh, const char *path)
 			       "The image of this container has no shell.");
 	else
 		(void)snprintf(text, sizeof(text),
-			       "The shell ended with code %d.", code);
+			       "The shell exited with code %d.", code);
 	(void)tell(sh, FRAME_TEXT, text, strlen(text));
 }
 

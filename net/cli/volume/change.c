@@ -48,7 +48,7 @@ change(struct cli *cli, const struct parsed *p, const char *verb,
 		&(struct steps){
 			.path = arena_printf(a, "/swarm/moves/%s",
 					     cli_escape(cli, move)),
-			.failed = "not all tasks run",
+			.failed = "not all tasks are running",
 			.again = promotes
 					 ? arena_printf(
 						   a, "swarm volume promote %s",
@@ -65,8 +65,8 @@ cmd_volume_move(struct cli *cli, const struct parsed *p)
 	if (flag_bool(p, "cancel"))
 		return change(cli, p, "move", "cancel", "true");
 	if (p->args.count < 2)
-		return cli_fail(cli, "name the node that is to get the volume: "
-				     "swarm volume move VOLUME NODE");
+		return cli_fail(cli, "specify the destination node: swarm "
+				     "volume move VOLUME NODE");
 	return change(cli, p, "move", "to", p->args.v[1]);
 }
 
@@ -90,7 +90,7 @@ cmd_volume_undelete(struct cli *cli, const struct parsed *p)
 
 const struct command volume_change_commands[] = {
 	{ "volume abandon", NULL, "[OPTIONS] VOLUME|FOLDER",
-	  "Let services go on without the data of a node that is lost",
+	  "Let services continue without the data of a lost node",
 	  "swarm volume abandon shop_db --on host3", FLAGS(ACCEPT, ON_WHICH), 1,
 	  1, 0, cmd_volume_abandon },
 	{ "volume move", NULL, "[OPTIONS] VOLUME NODE",
@@ -98,23 +98,22 @@ const struct command volume_change_commands[] = {
 	  "swarm volume move shop_db host2",
 	  FLAGS(ACCEPT,
 		FLAG("cancel", 0, FLAG_BOOL,
-		     "End the volume's move; it stays where it is"),
+		     "Cancel the move; the volume stays where it is"),
 		FLAG("detach", 'd', FLAG_BOOL,
-		     "Begin the move, and do not wait"),
+		     "Start the move, and do not wait"),
 		ON_WHICH),
 	  1, 2, 0, cmd_volume_move },
 	{ "volume promote", NULL, "[OPTIONS] VOLUME",
-	  "Let services use a standby or another copy of a volume",
+	  "Switch services to a standby or another copy of a volume",
 	  "swarm volume promote shop_db --on host3",
 	  FLAGS(ACCEPT,
 		FLAG("dry-run", 0, FLAG_BOOL,
-		     "Only say how much the standby lacks"),
+		     "Only show how far behind the standby is"),
 		EPOCH,
-		ON("The node whose copy is to be used (default: the newest "
-		   "standby)")),
+		ON("Node whose copy to use (default: the newest standby)")),
 	  1, 1, 0, cmd_volume_promote },
 	{ "volume undelete", NULL, "[OPTIONS] VOLUME",
-	  "Bring back a deleted volume that had a standby or backups",
+	  "Recover a deleted volume that had a standby or backups",
 	  "swarm volume undelete shop_db", FLAGS(ON_WHICH), 1, 1, 0,
 	  cmd_volume_undelete },
 	{ 0 },

@@ -10,7 +10,7 @@ cmd_volume_clone(struct cli *cli, const struct parsed *p)
 				    p->args.v[0], "to", p->args.v[1], "on",
 				    str_or(flag_str(p, "on"), NULL), "point",
 				    str_or(flag_str(p, "point"), NULL), NULL);
-	struct copy_wait w = { .failed = "the copy has failed",
+	struct copy_wait w = { .failed = "the copy failed",
 			       .see = "swarm volume ls --all",
 			       .is_quiet =
 				       flag_bool(p, "quiet") || !cli->out_tty };
@@ -19,9 +19,8 @@ cmd_volume_clone(struct cli *cli, const struct parsed *p)
 	int rc;
 
 	if (flag_given(p, "point") && str_empty(flag_str(p, "point")))
-		return cli_fail(
-			cli,
-			"--point needs a name of \"swarm stack point ls\"");
+		return cli_fail(cli, "--point needs a restore point from "
+				     "\"swarm stack point ls\"");
 	if (copy_start(cli, path, &w.id, &e) < 0)
 		return cli_fail_err(cli, &e);
 	rc = flag_bool(p, "detach") ? CLI_OK : copy_await_fill(cli, &w, &done);
@@ -32,12 +31,12 @@ cmd_volume_clone(struct cli *cli, const struct parsed *p)
 
 const struct command volume_clone_commands[] = {
 	{ "volume clone", NULL, "[OPTIONS] VOLUME|FOLDER NEW",
-	  "Make a new volume with a copy of another, while that is in use",
+	  "Copy a volume to a new one, even while it is in use",
 	  "swarm volume clone shop_db trial",
 	  FLAGS(DETACH("the copy is complete"), ON_WHICH,
 		TYPED("point", 0, FLAG_STRING, "name",
 		      "Copy the data of this restore point (default the "
-		      "present data)",
+		      "current data)",
 		      NULL),
 		NO_PROGRESS),
 	  2, 2, 0, cmd_volume_clone },

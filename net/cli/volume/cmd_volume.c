@@ -23,16 +23,15 @@ refuse_lost(const struct volume_place *v, struct err *e)
 {
 	const char *host = tree_str(v->row, "Node");
 
-	return err_set(
-		e, -EHOSTDOWN,
-		str_eq(tree_str(v->row, "State"), "away")
-			? "volume %s is on node %s, which is down: start "
-			  "it, or give the data up with \"swarm volume "
-			  "abandon %s --on %s\""
-			: "volume %s is missing on node %s: put it back, "
-			  "or give the data up with \"swarm volume "
-			  "abandon %s --on %s\"",
-		v->name, host, v->name, host);
+	return err_set(e, -EHOSTDOWN,
+		       str_eq(tree_str(v->row, "State"), "away")
+			       ? "volume %s is on node %s, which is down: "
+				 "start it, or abandon the data with \"swarm "
+				 "volume abandon %s --on %s\""
+			       : "volume %s is missing on node %s: put it "
+				 "back, or abandon the data with \"swarm "
+				 "volume abandon %s --on %s\"",
+		       v->name, host, v->name, host);
 }
 
 /* Docker's field for what a driver knows of a volume is "Status". */
@@ -93,8 +92,8 @@ warn_of_options(struct cli *cli, const json_t *volume, const json_t *wanted)
 	    json_equal(tree_get(volume, "Options"), wanted))
 		return;
 	fprintf(cli->err,
-		"WARNING: volume %s exists with other options, which stay as "
-		"they are\n",
+		"WARNING: volume %s already exists with different options, "
+		"which were not changed\n",
 		cli_clean(&cli->arena, tree_str(volume, "Name")));
 }
 
@@ -119,11 +118,12 @@ warn_of_labels(struct cli *cli, const json_t *volume,
 			      &warnings);
 		if (settings_find(OF_VOLUME, label.key) != NULL &&
 		    !str_eq(json_string_value(has), label.value))
-			*array_add(&warnings, a) = arena_printf(
-				a,
-				"%s exists, so it does not get the label %s: "
-				"set that where a service mounts it",
-				subject, pair);
+			*array_add(&warnings, a) =
+				arena_printf(a,
+					     "%s already exists, so the label "
+					     "%s was not added: set it where a "
+					     "service mounts the volume",
+					     subject, pair);
 	}
 	for (uint32_t i = 0; i < warnings.count; i++)
 		fprintf(cli->err, "WARNING: %s\n", cli_clean(a, warnings.v[i]));
@@ -190,7 +190,7 @@ put_kept(struct cli *cli, const char *name)
 	name = cli_clean(&cli->arena, str_or(name, ""));
 	fprintf(cli->err,
 		"A volume with a standby or backups is kept for a day: \"swarm "
-		"volume undelete %s\" brings it back, and \"swarm volume rm "
+		"volume undelete %s\" restores it, and \"swarm volume rm "
 		"--deleted %s\" frees its space\n",
 		name, name);
 }
@@ -237,11 +237,12 @@ cmd_volume_prune(struct cli *cli, const struct parsed *p)
 		with.v[with.count++] = "all=true";
 	rc = cli_filters(cli, &with, &filters, &e);
 	if (rc == 0 && !flag_bool(p, "force") &&
-	    !cli_confirm(cli,
-			 all ? "All volumes of this node that no container or "
-			       "service uses will be deleted, with their data."
-			     : "This node's unnamed volumes that no container "
-			       "uses will be deleted, with their data."))
+	    !cli_confirm(
+		    cli,
+		    all ? "All volumes of this node that no container or "
+			  "service uses will be deleted, with their data."
+			: "This node's anonymous volumes that no container "
+			  "uses will be deleted, with their data."))
 		return CLI_OK; /* declining is no error, as in Docker */
 	if (rc == 0)
 		rc = cli_ask(cli, "POST",
@@ -351,12 +352,12 @@ cmd_volume_rm(struct cli *cli, const struct parsed *p)
 
 #define PURGE                                                                  \
 	FLAG("purge", 0, FLAG_BOOL,                                            \
-	     "Free the space now, although a volume has a standby or backups")
+	     "Free the space now, even if a volume has a standby or backups")
 
 static const struct flag create_flags[] = {
 	LATER("availability", 0, FLAG_STRING),
 	PRESET("driver", 'd', FLAG_STRING, "local",
-	       "No other is supported; for a file server, see --opt"),
+	       "Only the default is supported; for a file server, see --opt"),
 	LATER("group", 0, FLAG_STRING),
 	TYPED("label", 0, FLAG_LIST, NULL, "Set the label KEY=VALUE",
 	      label_check),
@@ -376,8 +377,7 @@ static const struct flag create_flags[] = {
 
 static const struct flag prune_flags[] = {
 	FLAG("all", 'a', FLAG_BOOL,
-	     "Also remove volumes that have a name, unless a service needs "
-	     "them"),
+	     "Also remove named volumes, unless a service needs them"),
 	FILTER(0, "label and label!"),
 	DO_NOT_ASK,
 	PURGE,
@@ -385,19 +385,20 @@ static const struct flag prune_flags[] = {
 
 static const struct flag rm_flags[] = {
 	FLAG("deleted", 0, FLAG_BOOL,
-	     "Delete the copy that an earlier deletion has kept"),
+	     "Permanently delete the copy that was kept when the volume was "
+	     "removed"),
 	EPOCH,
 	FLAG("force", 'f', FLAG_BOOL,
-	     "Ignore volumes that do not exist; other nodes then need --on"),
+	     "Ignore volumes that do not exist; volumes on other nodes then "
+	     "require --on"),
 	FLAG("former", 0, FLAG_BOOL,
-	     "Delete a former copy, not the one in use"),
+	     "Delete a previous primary copy, not the one in use"),
 	ON_WHICH,
 	PURGE,
 };
 
 const struct command volume_commands[] = {
-	GROUP("volume", "Keep data that outlives containers",
-	      "swarm volume ls"),
+	GROUP("volume", "Manage volumes", "swarm volume ls"),
 	{ "volume create", NULL, "[OPTIONS] [VOLUME]",
 	  "Create a volume on this node",
 	  "swarm volume create -o type=nfs -o device=:/srv -o o=addr=10.0.0.9 "
@@ -409,7 +410,7 @@ const struct command volume_commands[] = {
 	  FLAGS(INSPECT_FORMAT, ON_WHICH), 1, ARGS_MANY, 0,
 	  cmd_volume_inspect },
 	{ "volume prune", NULL, "[OPTIONS]",
-	  "Delete this node's unnamed volumes that no container uses",
+	  "Delete this node's anonymous volumes that no container uses",
 	  "swarm volume prune --filter 'label!=keep'", FLAG_ARRAY(prune_flags),
 	  0, 0, 0, cmd_volume_prune },
 	{ "volume rm", "volume remove", "[OPTIONS] VOLUME [VOLUME...]",

@@ -58,8 +58,8 @@ go_on(struct watch *w, const char *what, uint64_t done, uint64_t total,
 		(unsigned)min_u64(2 * w->wait.pause_ms, PAUSE_MS_MAX);
 	if (w->wait.is_late)
 		return err_set(e, WAIT_FAILED,
-			       "the time is up (%s); the managers continue: "
-			       "see \"%s\"",
+			       "timed out after %s; the managers will "
+			       "continue: see \"%s\"",
 			       what, w->of->see);
 	if (w->of->is_quiet || (done > 0 && !cli->out_tty &&
 				w->wait.now_ns < w->shown_ns + AMOUNT_NS))
@@ -113,7 +113,7 @@ poll_point(struct wait *wait, struct err *e)
 		total += all.v->snapshots.v[i].size_bytes;
 	}
 	return go_on(w,
-		     arena_printf(a, "taking restore point %s",
+		     arena_printf(a, "creating restore point %s",
 				  point_name(all.v, a)),
 		     done, total, e);
 }

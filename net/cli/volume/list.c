@@ -135,7 +135,7 @@ static const char *
 in_plain_words(const char *text, struct arena *a)
 {
 	static const struct kv words[] = {
-		{ " of epoch", "" }, { ", armed", ", takes over by itself" }
+		{ " of epoch", "" }, { ", armed", ", fails over automatically" }
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(words); i++)
@@ -252,8 +252,8 @@ volumes_print(struct cli *cli, const json_t *list, const char *format)
 
 static const struct flag ls_flags[] = {
 	FLAG("all", 'a', FLAG_BOOL,
-	     "Also list the copies that moves have left, and the folders that "
-	     "hold services"),
+	     "Also list the copies left by moves, and the bind mounts that pin "
+	     "services to a node"),
 	LATER("cluster", 0, FLAG_BOOL),
 	FILTER('f', "name, label, driver and dangling; lists only this node's "
 		    "volumes"),

@@ -34,8 +34,8 @@ find_root(struct session *s, const struct parsed *p, struct err *e)
 
 	if (!str_starts(s->cli->host, "unix://") || geteuid() != 0)
 		return err_set(e, -EPERM,
-			       "this command works on the host that it runs "
-			       "on, as root: swarm ssh -t NODE sudo swarm %s",
+			       "this command must run as root on the host "
+			       "itself: swarm ssh -t NODE sudo swarm %s",
 			       p->command->path);
 	if (!flag_given(p, "root")) {
 		const int r = cli_get(s->cli, "/info", &info, e);
@@ -53,8 +53,8 @@ find_root(struct session *s, const struct parsed *p, struct err *e)
 	free(real);
 	if (!fs_exists(arena_printf(&s->cli->arena, "%s/state", s->move.root)))
 		return err_set(e, -ENOENT,
-			       "no daemon has run in %s: give its directory as "
-			       "--root, or start it once",
+			       "no daemon has run in %s: pass its directory "
+			       "with --root, or start it once",
 			       root);
 	return 0;
 }
@@ -127,9 +127,9 @@ prepare_move(struct session *s, const struct parsed *p, struct err *e)
 		return r;
 	if (!start_is_managed(s->cli->host))
 		return err_set(e, -EBUSY,
-			       "no init system would start this daemon again: "
-			       "end it with \"swarm host-down\", run this "
-			       "command with --root %s, and start the daemon",
+			       "no init system would restart this daemon: stop "
+			       "it with \"swarm host-down\", run this command "
+			       "with --root %s, and start the daemon again",
 			       s->move.root);
 	if (!flag_bool(p, "force") &&
 	    !cli_confirm(
@@ -137,7 +137,8 @@ prepare_move(struct session *s, const struct parsed *p, struct err *e)
 		    "WARNING! When the volumes are copied, the daemon and "
 		    "all containers of this host restart, as in a reboot."))
 		return err_set(e, -ECANCELED,
-			       "Nothing was changed; --force does not ask.");
+			       "Nothing was changed; use --force to skip this "
+			       "prompt.");
 	s->move.stop_host = stop_host;
 	return 0;
 }
@@ -151,8 +152,8 @@ start_host(struct cli *cli, struct err *e)
 
 	if (r == 0 && str_eq(tree_str(info, "Swarm.LocalNodeState"), "locked"))
 		return err_set(e, -ENOKEY,
-			       "no task runs on this manager until \"swarm "
-			       "unlock\"");
+			       "no tasks will run on this manager until you "
+			       "run \"swarm unlock\"");
 	return r;
 }
 
@@ -219,7 +220,7 @@ cmd_grow(struct cli *cli, const struct parsed *p)
 			      ?: pool_grow(s.move.root, bytes, &e);
 
 	return conclude(&s, r, &e,
-			arena_printf(&cli->arena, "The pool has %s.",
+			arena_printf(&cli->arena, "The pool's size is %s.",
 				     text_size(&cli->arena, (int64_t)bytes)));
 }
 
@@ -244,16 +245,17 @@ cmd_inspect(struct cli *cli, const struct parsed *p)
 
 #define ROOT_FLAG                                                              \
 	PRESET("root", 0, FLAG_STRING, DAEMON_ROOT,                            \
-	       "The --root of a daemon that does not run")
+	       "The --root of a daemon that is not running")
 #define SIZE_FLAG FLAG("size", 0, FLAG_BYTES, "Size of the whole pool")
 #define FORCE_FLAG                                                             \
 	FLAG("force", 'f', FLAG_BOOL, "Do not ask before containers restart")
 
 const struct command pool_commands[] = {
-	GROUP("pool", "Keep this host's volumes where snapshots are quick",
+	GROUP("pool",
+	      "Manage this host's btrfs pool, for fast volume snapshots",
 	      "sudo swarm pool create --size 100g"),
 	{ "pool create", NULL, "[OPTIONS]",
-	  "Make a btrfs in a file, and move all volumes into it",
+	  "Create a btrfs pool in a file, and move all volumes into it",
 	  "sudo swarm pool create --size 100g",
 	  FLAGS(FORCE_FLAG, ROOT_FLAG, SIZE_FLAG), 0, 0, COMMAND_NO_CONTEXT,
 	  cmd_create },
@@ -264,7 +266,7 @@ const struct command pool_commands[] = {
 	  "Show the pool's size and free space, in bytes",
 	  "sudo swarm pool inspect --format '{{.Free}}'",
 	  FLAGS(FLAG("format", 'f', FLAG_STRING,
-		     "Print by a Go template (default json)"),
+		     "Print with a Go template (default json)"),
 		ROOT_FLAG),
 	  0, 0, COMMAND_NO_CONTEXT, cmd_inspect },
 	{ "pool rm", "pool remove", "[OPTIONS]",

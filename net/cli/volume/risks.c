@@ -87,8 +87,8 @@ cmd_volume_risks(struct cli *cli, const struct parsed *p)
 	rc = table_print(&t, format, flag_bool(p, "quiet"));
 	(void)fflush(cli->out);
 	if (in_directory && str_empty(format) && !flag_bool(p, "quiet"))
-		fputs("The target of backups is a directory: they outlast a "
-		      "host only if that is on another machine.\n",
+		fputs("The backup target is a directory: backups only survive "
+		      "the loss of a host if it is on another machine.\n",
 		      cli->err);
 	table_fini(&t);
 	json_decref(list);

@@ -38,18 +38,21 @@ put_move(const json_t *move, struct arena *a, struct buf *to)
 
 	buf_printf(to, "%s: ", volumes_of(move, a));
 	if (str_eq(phase, "stopping"))
-		buf_printf(to, "tasks stop, and the rest goes to %s\n", host);
+		buf_printf(to,
+			   "stopping the tasks, and copying the remaining "
+			   "changes to %s\n",
+			   host);
 	else if (!str_eq(phase, "copying"))
-		buf_printf(to, "arriving on %s\n", host);
+		buf_printf(to, "finishing the move to %s\n", host);
 	else if (str_eq(tree_str(move, "Way"), "takeover"))
-		buf_printf(to, "the standby on %s takes over\n", host);
+		buf_printf(to, "switching to the standby on %s\n", host);
 	else if (total == 0 && tree_i64(move, "Done") > 0)
 		buf_printf(to, "copying to %s: %s\n", host,
 			   text_size(a, tree_i64(move, "Done")));
 	else if (total == 0)
 		buf_printf(to, "copying to %s\n", host);
 	else
-		buf_printf(to, "copying to %s, round %lld: %s of %s\n", host,
+		buf_printf(to, "copying to %s, pass %lld: %s of %s\n", host,
 			   (long long)tree_i64(move, "Round") +
 				   (tree_i64(move, "Done") < total),
 			   text_size(a, tree_i64(move, "Done")),
@@ -108,12 +111,11 @@ conclude(struct watch *w, const json_t *progress, const char *stuck,
 
 	(void)put_steps(progress, "stays", a, &text);
 	if (str_eq(tree_str(move, "Phase"), "failed"))
-		why = arena_printf(a,
-				   "cannot move %s to %s: %s; this move has "
-				   "left the data on %s\n",
-				   volumes_of(move, a), tree_str(move, "To"),
-				   tree_str(move, "Err"),
-				   tree_str(move, "From"));
+		why = arena_printf(
+			a,
+			"cannot move %s to %s: %s; the data is still on %s\n",
+			volumes_of(move, a), tree_str(move, "To"),
+			tree_str(move, "Err"), tree_str(move, "From"));
 	else if (move != NULL)
 		buf_printf(&text, "%s: moved from %s to %s\n",
 			   volumes_of(move, a), tree_str(move, "From"),
@@ -147,8 +149,8 @@ poll_steps(struct wait *wait, struct err *e)
 		w->busy_ns = wait->now_ns;
 	if (busy && wait->is_late)
 		return cli_fail(wait->cli,
-				"%s%s in time; the managers continue, and "
-				"\"%s\" waits again",
+				"%s%s in time; the managers will continue, and "
+				"you can wait again with \"%s\"",
 				buf_cstr(&stuck), w->s->failed, w->s->again);
 	if (busy || (stuck.len > 0 && !wait->is_late &&
 		     wait->now_ns < w->busy_ns + STUCK_NS))

@@ -135,8 +135,8 @@ on_answer(struct pending *p, const struct effect *f)
 			&x->arena, "%s%s",
 			f->status == 409
 				? ""
-				: "the tag still means its former image for "
-				  "the cluster, so repeat this later: ",
+				: "the cluster still resolves the tag to its "
+				  "previous image, so repeat this later: ",
 			action_message((struct bytes){ (const uint8_t *)f->body,
 						       f->body_len },
 				       &x->arena));

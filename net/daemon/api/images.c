@@ -19,9 +19,9 @@
 #include "core/model/team/user.h"
 
 #define UNASKED                                                                \
-	",\"Warnings\":[\"loaded images were kept, because no leader said "    \
-	"which of them services need; \\\"swarm image rm\\\" removes "         \
-	"one\"]}\n"
+	",\"Warnings\":[\"uploaded images were kept, because the leader did "  \
+	"not report which of them services need; \\\"swarm image rm\\\" "      \
+	"removes one\"]}\n"
 
 /* A prune that waits for the leader. */
 struct prune {
@@ -131,13 +131,11 @@ refuse(const struct kv *need, struct arena *a, struct buf *body)
 
 	json_open(&w, '{');
 	json_key(&w, "message");
-	json_str(
-		&w,
-		arena_printf(
-			a,
-			"conflict: unable to remove %s (must force) - %s needs "
-			"it, and it came from no registry",
-			need->key, need->value));
+	json_str(&w,
+		 arena_printf(a,
+			      "conflict: unable to remove %s (must force) - %s "
+			      "needs it, and it is not in any registry",
+			      need->key, need->value));
 	json_close(&w, '}');
 	buf_putc(body, '\n');
 	return 409;
@@ -216,10 +214,11 @@ remove_own(struct daemon *d, const struct request *r)
 		buf_clear(&x->body);
 		http_put_message(
 			&x->body,
-			arena_printf(a,
-				     "%s is a deployer, and may remove only "
-				     "its own loads: see \"swarm image ls\"",
-				     r->login));
+			arena_printf(
+				a,
+				"%s is a deployer, and may remove only images "
+				"that they uploaded: see \"swarm image ls\"",
+				r->login));
 	}
 	image_record_end(x);
 }

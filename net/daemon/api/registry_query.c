@@ -214,7 +214,7 @@ static void
 on_ended(void *ctx, int code)
 {
 	(void)code;
-	fail(ctx, 500, "the process that asks the registry ended early");
+	fail(ctx, 500, "the process that queries the registry exited early");
 }
 
 static void
@@ -222,7 +222,7 @@ on_timeout(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	(void)loop, (void)revents;
 	fail(container_of(w, struct query, timer), 500,
-	     "the registry did not answer in time");
+	     "the registry did not respond in time");
 }
 
 /* ---- requests -------------------------------------------------------- */
@@ -289,9 +289,8 @@ ask(struct daemon *d, const struct request *r, struct pull_order *order,
 	struct err e;
 
 	if (is_busy(d)) {
-		api_refuse(
-			d, r->id, 503,
-			"too many questions to registries at once: try again");
+		api_refuse(d, r->id, 503,
+			   "too many concurrent registry queries: try again");
 		return;
 	}
 	config.ctx = q = mem_new(sizeof(*q));
@@ -426,7 +425,7 @@ api_pin_first(struct daemon *d, const struct request *r)
 	next.query = want.query;
 	if (take_failure(d, key_of_tag(want.new_image)))
 		next.query = kvs_with(&next.query, &a, IMAGE_PIN_FAILURE,
-				      "its registry has not answered");
+				      "its registry has not responded");
 	for (uint32_t i = 0; i < want.images.count; i++) {
 		struct pull_order order = { .image = want.images.v[i],
 					    .auth = want.registry_auth };

@@ -201,9 +201,9 @@ listen_on(struct daemon *d, const char *host, struct err *e)
 			       "--host %.200s: want tcp://ADDRESS:PORT", host);
 	if (d->options.tls == NULL && !is_loopback(&ip))
 		return err_set(e, -EACCES,
-			       "--host %.200s: without --tlsverify, everybody "
-			       "who reaches this port would control the host; "
-			       "only 127.0.0.1 can do without it",
+			       "--host %.200s: without --tlsverify, anyone who "
+			       "can reach this port could control the host; it "
+			       "can only be omitted for 127.0.0.1",
 			       host);
 	fd = listen_at(&ip, port, DOOR_BACKLOG);
 	return fd >= 0 ? fd
@@ -220,10 +220,10 @@ open_one(struct daemon *d, const char *host, struct err *e)
 		return fd;
 	add_listener(d, fd, &api_rule,
 		     d->options.tls != NULL ? on_tls_client : on_plain_client);
-	log_print(LOG_INFO, "listens on %s, too%s", host,
+	log_print(LOG_INFO, "also listening on %s%s", host,
 		  d->options.tls != NULL
 			  ? ", for clients with a certificate"
-			  : ": every program of this host can control it");
+			  : ": any program on this host can control it");
 	return 0;
 }
 

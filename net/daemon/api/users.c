@@ -125,8 +125,8 @@ api_check_tag(struct daemon *d, const struct request *r, const char *image,
 		return 0;
 	return err_set(e, -EBUSY,
 		       "%.200s was loaded again on another manager, and this "
-		       "host has an earlier image: run the command there, or "
-		       "name that image as %.19s",
+		       "host has an older image: run the command there, or "
+		       "refer to that image as %.19s",
 		       image, here.digest);
 }
 

@@ -178,7 +178,7 @@ calls_start(struct daemon *d, const struct call_order *o, call_done_fn *done)
 		on_ended(r, 0);
 		return;
 	}
-	(void)err_set(&r->failure, -1, "%s does not answer within %u s",
+	(void)err_set(&r->failure, -1, "%s did not respond within %u s",
 		      o->peer, o->kind->limit_s);
 	if ((o->kind == &user_keys_call &&
 	     api_users_open(d, &r->failure) < 0) ||

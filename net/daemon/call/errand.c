@@ -31,8 +31,8 @@ errand_run(const struct call_run *x, struct err *e)
 {
 	const struct errand *o = x->request;
 	owned(web_client_close) struct dial_config dial = {
-		.advice =
-			"name its root with \"swarm update --acme-ca CONFIG\"",
+		.advice = "add its root certificate with \"swarm update "
+			  "--acme-ca CONFIG\"",
 	};
 	struct errand_run run = { o, &dial, .a = x->a };
 	int r;

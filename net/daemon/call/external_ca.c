@@ -69,8 +69,8 @@ get_cert(const struct trust_order *o, const char *run, struct arena *a,
 	owned(buf_fini) struct buf key = { .secret = true };
 	owned(web_client_close) struct dial_config dial = {
 		.connect_ms = CONNECT_MS,
-		.advice = "give the server a certificate of its own root, or "
-			  "of a CA that the managers' hosts trust",
+		.advice = "give the server a certificate issued by its own "
+			  "root, or by a CA that the managers' hosts trust",
 	};
 	int r = web_client_open(&dial, run, a, e);
 

@@ -269,9 +269,9 @@ user_keys_run(const struct call_run *x, struct err *e)
 		return r;
 	if (program == NULL || !is_for_all(home, x->a))
 		*ret = (struct user_keys_result){
-			"no user can log in: only root can reach the program "
-			"swarm or its --run, or their paths have special "
-			"characters",
+			"no user can log in: only root can access the swarm "
+			"binary or its --run directory, or their paths have "
+			"special characters",
 			"install it as /usr/local/bin/swarm, with the usual "
 			"--run"
 		};

@@ -85,9 +85,9 @@ clean(const char *run, struct err *e)
 	int r;
 
 	if (host_down_daemon(run) > 0)
-		return err_set(
-			e, -EBUSY,
-			"a daemon runs: end it with \"swarm host-down\"");
+		return err_set(e, -EBUSY,
+			       "a daemon is running: stop it with \"swarm "
+			       "host-down\"");
 	/* Without a runtime, its records are deleted as files. */
 	(void)host_find_runtime(host_runtime_in_use(run), &a, &runtime,
 				&ignored);

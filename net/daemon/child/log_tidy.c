@@ -37,7 +37,7 @@ expire_layers(const char *root)
 	size_human(freed, size);
 	if (freed > 0)
 		log_print(LOG_INFO,
-			  "deleted %s of files of replaced containers", size);
+			  "deleted %s of files from replaced containers", size);
 }
 
 int
@@ -59,11 +59,10 @@ child_log_tidy(int argc, char **argv)
 		freed += log_files_drop_rotated(o.root, o.ended.v[i]);
 	size_human(freed, size);
 	if (freed > 0 && disk_is_short(&disk))
-		log_print(
-			LOG_INFO,
-			"the disk is nearly full: deleted %s of logs of tasks "
-			"that have ended",
-			size);
+		log_print(LOG_INFO,
+			  "the disk is nearly full: deleted %s of logs from "
+			  "stopped tasks",
+			  size);
 	expire_layers(o.root);
 	return is_nearly_full(o.root);
 }

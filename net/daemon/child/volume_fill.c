@@ -68,7 +68,7 @@ check_files(const char *path, struct err *e)
 	return r != -EBADMSG ? r
 			     : err_set(e, r,
 				       SNAPSHOT_DAMAGED
-				       "; what is left lies in %s/_data",
+				       "; the remaining files are in %s/_data",
 				       path);
 }
 
@@ -189,7 +189,7 @@ fill_folder(struct filling *f, struct err *e)
 	if (is_mount_point(f))
 		return err_set(e, -EXDEV,
 			       "%s is a mount point, and cannot be replaced: "
-			       "keep the data in a folder within it",
+			       "keep the data in a subdirectory",
 			       f->path);
 	if (is_filled(f, f->data))
 		return 0;
@@ -228,7 +228,7 @@ swap_folder(struct filling *f, struct err *e)
 			       f->beside);
 	if (fs_exists(f->data) &&
 	    renameat2(AT_FDCWD, f->data, AT_FDCWD, aside, RENAME_NOREPLACE) < 0)
-		return cannot(e, "move the former files to", aside);
+		return cannot(e, "move the previous files to", aside);
 	return fs_sync_dir(f->parent, e) ?: fs_remove_tree(f->beside, e);
 }
 

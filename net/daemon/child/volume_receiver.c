@@ -130,7 +130,7 @@ hear(struct round *w, const char **ret, struct err *e)
 	r = stream_read_all(&w->stream, head, sizeof(head));
 	len = (size_t)head[2] << 16 | (size_t)head[3] << 8 | head[4];
 	if (head[1] != 0 || len > VOLUME_DESCRIPTION_MAX)
-		return err_set(e, -EPROTO, "the source's answer is too long");
+		return err_set(e, -EPROTO, "the source's response is too long");
 	*ret = text = arena_alloc(&w->arena, len + 1);
 	if (r == 0)
 		r = stream_read_all(&w->stream, text, len);
@@ -277,7 +277,7 @@ open_mirrors(struct round *w, const char *dir, struct mirror_receiver *c,
 			e, -E2BIG,
 			"at most " TEXT_OF(
 				MIRROR_VOLUMES_MAX) " volumes can be copied at "
-						    "one instant");
+						    "the same point in time");
 	for (size_t i = 0; r >= 0 && i < c->count; i++) {
 		r = c->dirs[i] = copies_open_mirror(dir, &w->o[i], e);
 		if (r >= 0 && !c->in_place)

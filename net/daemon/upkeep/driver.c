@@ -88,9 +88,8 @@ on_ended(void *ctx, int code)
 	if (o->verb == UPKEEP_FORGET)
 		r->state = 0;
 	if (maintenance_starts_trial(o, r)) {
-		log_print(
-			LOG_INFO,
-			"upgrade: trying the other program; containers go on");
+		log_print(LOG_INFO, "upgrade: trying the new binary; "
+				    "containers keep running");
 		u->stops_for_trial = true;
 		inbox_add(&u->d->inbox, EVENT_STOP);
 	} else {
@@ -217,7 +216,8 @@ upkeep_driver_start(struct daemon *d, const struct upkeep_order *o)
 	    state_cluster(s) != NULL)
 		u->job.unlock_key = state_cluster(s)->unlock_key;
 	if (!upgrades && o->verb == UPKEEP_RESTART)
-		log_print(LOG_INFO, "rebooting, as \"swarm node reboot\" asks");
+		log_print(LOG_INFO,
+			  "rebooting, as requested by \"swarm node reboot\"");
 	if (o->verb == UPKEEP_FORGET)
 		remove_images(u);
 	if (upgrades && o->verb == UPKEEP_PREPARE && !o->goes_back &&

@@ -110,7 +110,7 @@ go_back(const struct upkeep_work *w, struct upkeep_record *now,
 
 	now->report.note = arena_printf(
 		w->a, "%s; %s", now->report.note,
-		r < 0 ? e.msg : "the host went back to its former program");
+		r < 0 ? e.msg : "the host rolled back to its previous binary");
 	log_print(LOG_ERROR, "upgrade: %s", now->report.note);
 	r = upkeep_record_save(w->job.dir, now, &e);
 	/* Until here, a daemon that starts waits for this verdict. */

@@ -71,7 +71,7 @@ upkeep_run(const char *const argv[], int limit_ms, struct buf *ret,
 	code = spawn_wait(pid);
 	read_tail(out, ret);
 	if (is_late)
-		return err_set(e, -ETIMEDOUT, "it did not end within %d s",
+		return err_set(e, -ETIMEDOUT, "it did not finish within %d s",
 			       limit_ms / 1000);
 	if (code != 0)
 		return err_set(e, code > 128 ? -EINTR : -EIO,

@@ -92,12 +92,12 @@ check_candidate(const struct upkeep_work *w, struct err *e)
 		e);
 
 	if (r < 0)
-		return err_wrap(e, r, "the new program does not run");
+		return err_wrap(e, r, "the new binary does not run");
 	if (!str_starts(buf_cstr(&says), VERSION_PREFIX) ||
 	    release_of_version(says.p + strlen(VERSION_PREFIX)) < RELEASE_0_3)
 		return err_set(e, -EINVAL,
-			       "the new program is not swarm 0.3.0"
-			       " or later: it says \"%.60s\"",
+			       "the new binary is not swarm 0.3.0 or later: it "
+			       "reports \"%.60s\"",
 			       says.p);
 	return 0;
 }
@@ -137,9 +137,10 @@ program_prepare(struct upkeep_work *w, struct err *e)
 		dirname(arena_strdup(w->a, rec->installed)), w->job.node_id);
 	rec->is_packaged = dpkg_owns(rec->installed);
 	if (rec->is_packaged && p.kind != PACKAGE_DEB)
-		return err_set(e, -EINVAL,
-			       "dpkg has installed swarm here: upgrade with "
-			       "the .deb, which suits all hosts");
+		return err_set(
+			e, -EINVAL,
+			"swarm was installed with dpkg on this host: upgrade "
+			"with the .deb, which works on all hosts");
 	if (has_content(SPAWN_SELF, &p.program) &&
 	    has_content(rec->installed, &p.program) &&
 	    (!rec->is_packaged || dpkg_has(file)))

@@ -83,7 +83,7 @@ async function readList(l, line, everyMs) {
 		l.error = isWell || /^{.*}\n$/s.test(text) ? '' : text;
 		l.rows = l.error ? l.rows : jsonLines(text);
 	} catch (e) {
-		l.error = failure(e).message || 'The cluster does not answer.';
+		l.error = failure(e).message || 'The cluster is not responding.';
 	}
 	clearTimeout(timer);
 	l.due = Date.now() + everyMs;
@@ -135,18 +135,18 @@ const summary = (title, line, test, columns) => make('div', {},
 function scaleEffect(d, n) {
 	if (n >= d.Replicas)
 		return n === d.Replicas ? `It has ${count(n, 'task')} now.` : `Starts ${count(n - d.Replicas, 'more task')}.`;
-	return n === 0 ? 'Stops all tasks. The service no longer answers.' : `Stops ${d.Replicas - n} of ${d.Replicas} tasks.`;
+	return n === 0 ? 'Stops all tasks. The service will be unavailable.' : `Stops ${d.Replicas - n} of ${d.Replicas} tasks.`;
 }
 
 /** @param {Host} d */
 function drainEffect(d) {
 	return dataOf(nodes).some((o) => o.ID !== d.ID && o.State === 'ready' && o.Availability === 'active') ?
 		'Stops the tasks of this host, and moves them and their volumes to other hosts.' :
-		'Stops the tasks of this host. No other host can take them, so all services stop.';
+		'Stops the tasks of this host. No other host can run them, so all services will stop.';
 }
 
 /** @param {Service} d */
-const gap = (d) => d.Replicas === 1 ? ' With only one task, the service may not answer meanwhile.' : '';
+const gap = (d) => d.Replicas === 1 ? ' With only one task, the service may be briefly unavailable.' : '';
 
 /** @param {Words} r */
 const siteOf = (r) => r.URL.replace(/^\w+:\/\//, '');
@@ -165,53 +165,53 @@ const ACTIONS = {
 		effect: `Replaces every task, as an update does.${gap(d)}` }),
 	/** @type {ActionOn<Service>} */
 	rollBack: (d) => ({ verb: 'Roll back', line: `service rollback --dry-run ${d.Name}`, interrupts: true,
-		effect: `Undoes the last update, and replaces the tasks that have it.${gap(d)}` }),
+		effect: `Undoes the last update, and replaces the tasks that it changed.${gap(d)}` }),
 	/** @type {ActionOn<Named>} */
 	rollBackStack: (d) => ({ verb: 'Roll back', line: `stack rollback --dry-run ${d.Name}`, interrupts: true,
-		effect: 'Undoes the last deployment, and replaces the tasks that it changed. Data stays as it is.' }),
+		effect: 'Undoes the last deployment, and replaces the tasks that it changed. Data is not rolled back.' }),
 	/** @type {ActionOn<Named>} */
 	stop: (d) => ({ verb: 'Stop', line: `stack stop --stack ${d.Name}`, interrupts: true,
 		effect: 'Stops all services, and keeps their settings and data. Routes show the maintenance page.' }),
 	/** @type {ActionOn<Named>} */
 	start: (d) => ({ verb: 'Start', line: `stack start --stack ${d.Name}`, effect: 'Starts the services that are stopped.' }),
 	/** @type {ActionOn<Version>} */
-	returnTo: (d) => ({ verb: 'Roll back', title: `Roll ${d.Name} back to entry ${d.To}`, line: `stack rollback --dry-run --to ${d.To} ${d.Name}`,
-		interrupts: true, effect: 'Undoes all later changes, and replaces the tasks that have them. Data stays as it is.' }),
+	returnTo: (d) => ({ verb: 'Roll back', title: `Roll ${d.Name} back to revision ${d.To}`, line: `stack rollback --dry-run --to ${d.To} ${d.Name}`,
+		interrupts: true, effect: 'Undoes all later changes, and replaces the tasks that they changed. Data is not rolled back.' }),
 	/** @type {ActionOn<Version>} */
-	restore: (d) => ({ verb: 'Roll back with data', title: `Roll ${d.Name} back to point ${d.To}`, line: `stack rollback --dry-run --with-data --to ${d.To} ${d.Name}`,
-		interrupts: true, effect: 'Stops the stack, and sets its services and its data back.' }),
+	restore: (d) => ({ verb: 'Roll back with data', title: `Roll ${d.Name} back to restore point ${d.To}`, line: `stack rollback --dry-run --with-data --to ${d.To} ${d.Name}`,
+		interrupts: true, effect: 'Stops the stack, and rolls back its services and its data.' }),
 	/** @type {ActionOn<Version>} */
-	changes: (d) => ({ verb: 'Changes', title: `Entry ${d.To} of ${d.Name}`, line: `stack history ${d.Name} ${d.To}`, onlyReads: true, effect: '' }),
+	changes: (d) => ({ verb: 'Changes', title: `Revision ${d.To} of ${d.Name}`, line: `stack history ${d.Name} ${d.To}`, onlyReads: true, effect: '' }),
 	/** @type {ActionOn<Named>} */
-	makePoint: (d) => ({ verb: 'Make a point', title: `Make a restore point of ${d.Name}`, line: `stack point create ${d.Name}`,
-		interrupts: true, effect: 'Keeps the stack as it is now, with a copy of its data. Its tasks may be paused for a moment.' }),
+	makePoint: (d) => ({ verb: 'Create restore point', title: `Create a restore point of ${d.Name}`, line: `stack point create ${d.Name}`,
+		interrupts: true, effect: 'Saves the current version of the stack, with a snapshot of its data. Its tasks may be paused for a moment.' }),
 	/** @type {ActionOn<Named>} */
-	drill: (d) => ({ verb: 'Drill', line: `backup drill ${d.Name}`,
-		effect: 'Starts an isolated copy of the stack on its latest backups, checks it, and removes it.' }),
+	drill: (d) => ({ verb: 'Test restore', line: `backup drill ${d.Name}`,
+		effect: 'Starts an isolated copy of the stack from its latest backups, checks it, and removes it.' }),
 	// With --on, this could choose a former copy if the volume's host returns.
 	/** @type {ActionOn<Named | Words>} */
 	promote: (v) => ({ verb: 'Promote', title: `Promote the standby of ${v.Name}`, line: `volume promote --dry-run ${v.Name}`,
-		interrupts: true, effect: 'Services go on with the newest standby, without the writes that it lacks.' }),
+		interrupts: true, effect: 'Services switch to the newest standby. Writes that it has not received are lost.' }),
 	/** @type {ActionOn<Words>} */
 	maintain: (r) => ({ verb: 'Begin maintenance', title: `Maintenance of ${siteOf(r)}`, line: `route maintenance on ${siteOf(r)}`,
-		interrupts: true, effect: 'All visitors of this address, and of the paths below it, get a page with the status 503. The tasks go on.' }),
+		interrupts: true, effect: 'All visitors of this address, and of the paths below it, get a maintenance page with status 503. The tasks keep running.' }),
 	/** @type {ActionOn<Words>} */
 	reopen: (r) => ({ verb: 'End maintenance', title: `Maintenance of ${maintenanceOf(r)}`, line: `route maintenance off ${maintenanceOf(r)}`,
-		effect: 'Visitors reach the service again.' }),
+		effect: 'Visitors can reach the service again.' }),
 	/** @type {ActionOn<Service>} */
 	run: (d) => ({ verb: 'Run', line: `service run ${d.Name}`, effect: 'Runs the job now.' }),
 	/** @type {ActionOn<Host>} */
 	drain: (d) => ({ verb: 'Drain', line: `node drain ${hostKey(d)}`, interrupts: true, effect: drainEffect(d) }),
 	/** @type {ActionOn<Host>} */
-	activate: (d) => ({ verb: 'Activate', line: `node activate ${hostKey(d)}`, effect: 'Lets this host take tasks again.' }),
+	activate: (d) => ({ verb: 'Activate', line: `node activate ${hostKey(d)}`, effect: 'Lets this host accept tasks again.' }),
 	/** @type {ActionOn<Words>} */
 	backUp: (v) => ({ verb: 'Back up', line: `volume backup --on ${v.Node} ${v.Name}`, interrupts: true,
-		effect: 'Stores a copy in the target of backups. Tasks that use the data may be paused for a moment.' }),
+		effect: 'Stores a copy in the backup target. Tasks that use the data may be paused for a moment.' }),
 	/** @type {ActionOn<Words>} */
 	backups: (v) => ({ verb: 'List backups', title: `Backups of ${v.Name}`, line: `volume backups --on ${v.Node} ${v.Name}`,
-		effect: `Reads the list from the target of backups. To return to one: swarm volume restore --at ID ${v.Name}` }),
+		effect: `Reads the list from the backup target. To restore one: swarm volume restore --at ID ${v.Name}` }),
 	backUpCluster: () => ({ verb: 'Back up the cluster', line: 'backup create',
-		effect: 'Stores services, networks and secrets in the target of backups. Volumes have backups of their own.' }),
+		effect: 'Stores services, networks and secrets in the backup target. Volumes are backed up separately.' }),
 };
 
 /** @template {Partial<Named>} T @param {ActionOn<T>} action @param {T} d */
@@ -268,7 +268,7 @@ function confirmedLine(line, code, plan) {
 	if (code !== 2)
 		return { why: 'This is not possible now.' };
 	return plan ? { line: line.replace(DRY_RUN, ` --expect ${plan} `) } :
-		{ why: 'The leader is too old to promise these changes. Use a terminal.' };
+		{ why: 'The leader is too old to guarantee exactly these changes. Use a terminal.' };
 }
 
 /** @param {Action} a */
@@ -284,7 +284,7 @@ async function preview(a) {
 		return;
 	const [, changes = text, plan] = /^(.*\n|)To make exactly these changes: --expect (\w+)\n$/s.exec(text) || [];
 	const { line, why = '' } = a.onlyReads ? {} :
-		/^Refused: /m.test(changes) ? { why: 'This change does harm. To accept that, use a terminal.' } : confirmedLine(a.line, code, plan);
+		/^Refused: /m.test(changes) ? { why: 'This change is destructive. To accept the risk, use a terminal.' } : confirmedLine(a.line, code, plan);
 	$('action-changes').replaceChildren(...plain(changes).split('\n').filter(Boolean).map((l) => make('div', {}, l)));
 	tell('warn', why);
 	if (line)
@@ -304,7 +304,7 @@ async function perform(line) {
 	performing = stop;
 	say($('cancel'), 'Close');
 	$('cancel').focus();
-	tell('quiet', 'Running … If you close this, what has begun goes on.');
+	tell('quiet', 'Running … Closing this dialog does not cancel the operation.');
 	try {
 		const good = await run(line, put, stop.signal) === 0;
 		tell(good ? 'good' : 'bad', good ? '✓ Done.' : '✕ The command failed.');

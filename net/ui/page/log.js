@@ -133,10 +133,10 @@ function followLog(path, parent, taskCount = 1) {
 		let again = log.named && taskCount >= 0; // a service outlasts its tasks
 		try {
 			const why = await readLog(log, stop.signal);
-			say(log.note, why || (!log.lines.firstChild ? 'The log is empty.' : log.named ? '' : 'The task has ended.'));
+			say(log.note, why || (!log.lines.firstChild ? 'The log is empty.' : log.named ? '' : 'The task has exited.'));
 		} catch (e) {
 			again = !stop.signal.aborted && (failure(e).status ?? 500) >= 500;
-			say(log.note, e instanceof TypeError ? 'The connection is lost. Trying again …' : failure(e).message);
+			say(log.note, e instanceof TypeError ? 'The connection was lost. Trying again …' : failure(e).message);
 		}
 		if (again)
 			setTimeout(read, POLL_MS);

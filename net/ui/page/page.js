@@ -577,8 +577,8 @@ async function send(address, options) {
 	try {
 		answer = await fetch(address, options);
 	} catch (e) {
-		throw new Error(failure(e).name === 'TimeoutError' ? 'The cluster does not answer. Trying again …' :
-			'The connection to "swarm ui" is lost. Trying again …');
+		throw new Error(failure(e).name === 'TimeoutError' ? 'The cluster is not responding. Trying again …' :
+			'The connection to "swarm ui" was lost. Trying again …');
 	}
 	if (answer.ok)
 		return answer;

@@ -27,11 +27,11 @@ function aboutTask(t) {
 			['Host', cardOf(t) === waiting ? 'none yet' : hostLink(t.Node)],
 			['Service', services.has(t.Service) && link('services', must(services.get(t.Service)).data.Name)],
 			['Image', image(t)],
-			['Version', t.Current ? '' : 'of before the last update'],
+			['Version', t.Current ? '' : 'from before the last update'],
 			['Task', t.ID],
 			['Container', t.Container && t.Container.slice(0, 12)],
 		]),
-		past.length > 0 && make('h3', { textContent: 'Before that' }),
+		past.length > 0 && make('h3', { textContent: 'Earlier tasks' }),
 		past.length > 0 && earlier(past, (o) => o.State),
 	];
 }

@@ -106,7 +106,7 @@ function table(list, columns, ifEmpty) {
 	return make('table', {},
 		make('thead', {}, head),
 		make('tbody', {}, ...found.slice(0, ROWS_MAX)),
-		found.length > ROWS_MAX && make('caption', {}, `The first ${ROWS_MAX} rows. The search finds the others.`));
+		found.length > ROWS_MAX && make('caption', {}, `Showing the first ${ROWS_MAX} rows. Use the search to find others.`));
 }
 
 // ---- graphs -------------------------------------------------------------

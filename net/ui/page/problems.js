@@ -46,7 +46,7 @@ function failingUpdates(known) {
 		    s.data.Update?.State === 'updating')
 			found.set(s, { Kind: 'update-failing', Type: 'service', Name: s.data.Name, SinceMs: t.SinceMs,
 				Cause: hasToken && `${taskName(t, true)} failed: ${t.Err || taskState(t)}`,
-				Remedy: hasToken && `read its log, or go back: swarm service rollback ${s.data.Name}` });
+				Remedy: hasToken && `check its log, or roll back: swarm service rollback ${s.data.Name}` });
 	}
 	return [...found.values()];
 }
@@ -77,7 +77,7 @@ function problemItem(p) {
 			!name ? kindText(p) : HEADLINES[p.Kind] ? ` ${HEADLINES[p.Kind]}` : `: ${kindText(p)}`),
 		since > 0 && remark(`began ${ago(since)}`)),
 		make('div', {}, p.Cause && make('p', {}, p.Cause),
-			p.Remedy && make('p', { className: 'quiet' }, 'To do: ', ...withCommands(p.Remedy)),
+			p.Remedy && make('p', { className: 'quiet' }, 'Fix: ', ...withCommands(p.Remedy)),
 			...consequences(p).map((x) => make('p', { className: 'quiet' }, `${x.Name}: ${kindText(x)}: ${x.Cause}`,
 				...x.Remedy && x.Kind.startsWith('data-') ? ['; ', ...withCommands(x.Remedy)] : []))),
 		buttons(s && actionButton(ACTIONS.rollBack, s.data), volume && actionButton(ACTIONS.promote, { Name: volume })));

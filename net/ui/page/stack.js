@@ -60,7 +60,7 @@ const VOLUME_COLUMNS = {
 	Host: (v) => v.Node && link('hosts', v.Node),
 	Size: (v) => v.Size.replace('N/A', ''),
 	Status: (v) => toned(isFormer(v) ? 'quiet' : problemOf('volume', v.Name) && 'bad', v.Status.replace(' of epoch', '')),
-	Standbys: (v) => alarming(v.Standby.replaceAll(', armed', ', takes over by itself')) || toned('quiet', 'none'),
+	Standbys: (v) => alarming(v.Standby.replaceAll(', armed', ', fails over automatically')) || toned('quiet', 'none'),
 	'Last backup': (v) => v.Backup && problemOf('backup', v.Name) ? toned('bad', v.Backup) : alarming(v.Backup) || toned('quiet', 'none'),
 	'': (v) => !isFormer(v) && buttons(needsStandby(v) && actionButton(ACTIONS.promote, v),
 		here.view === 'volumes' && v.Backup && actionButton(ACTIONS.backups, v),
@@ -78,7 +78,7 @@ const historyLine = (stack) => `stack history --format json ${stack}`;
 const hasNumber = (x) => x.Number !== '-';
 /** @param {string} stack */
 const historySection = (stack) => listSection('History', historyLine(stack), (list) => table([...list].reverse(), {
-	Entry: (x) => x.Number,
+	Revision: (x) => x.Number,
 	When: (x) => moment(x.CreatedAt),
 	By: (x) => x.Author,
 	Kind: (x) => x.Kind,
@@ -87,7 +87,7 @@ const historySection = (stack) => listSection('History', historyLine(stack), (li
 	Message: (x) => lines([brief(x.Message), x.Reason && toned('quiet', brief(x.Reason))]),
 	'': (x) => buttons(hasNumber(x) && x !== list.filter(hasNumber).at(-1) && actionButton(ACTIONS.returnTo, { Name: stack, To: x.Number }),
 		hasNumber(x) && actionButton(ACTIONS.changes, { Name: stack, To: x.Number })),
-}, 'No entries yet.'));
+}, 'No revisions yet.'));
 
 /** @param {string} stack */
 const pointSection = (stack) => listSection('Restore points', `stack point ls --format json ${stack}`, (list) => table([...list].reverse(), {
@@ -102,11 +102,11 @@ const pointSection = (stack) => listSection('Restore points', `stack point ls --
 }, 'None yet.'), volumesOf(stack).every(isReachable) && actionButton(ACTIONS.makePoint, { Name: stack }));
 
 /** @param {string} stack */
-const drillSection = (stack) => listSection('Last drill', 'backup drills --format json', (list) => table(list.filter((d) => d.Stack === stack), {
+const drillSection = (stack) => listSection('Last restore test', 'backup drills --format json', (list) => table(list.filter((d) => d.Stack === stack), {
 	Started: (d) => d.StartedAt && moment(d.StartedAt),
 	Result: (d) => toned(d.Status === 'passed' ? 'good' : d.Status.startsWith('failed') ? 'bad' : 'warn', d.Status),
 	Restore: (d) => d.Restore,
 	Start: (d) => d.Start,
 	Check: (d) => d.Check,
 	'Last passed': (d) => d.GoodAt ? moment(d.GoodAt) : 'never',
-}, 'No drill has proved yet that this stack starts on its backups.'), volumesOf(stack).some((v) => v.Backup.includes(' ago')) && actionButton(ACTIONS.drill, { Name: stack }));
+}, 'This stack has not passed a restore test yet.'), volumesOf(stack).some((v) => v.Backup.includes(' ago')) && actionButton(ACTIONS.drill, { Name: stack }));

@@ -9,7 +9,7 @@ let here = { view: '', name: '' };
 let following = { key: '', end() {} }; // the stream of this view
 
 /** @param {string} what @param {string} name */
-const missing = (what, name) => [heading(name), remark(`There is no ${what} of this name.`)];
+const missing = (what, name) => [heading(name), remark(`There is no ${what} with this name.`)];
 /** @param {string} text */
 const alarming = (text) => text && toned(/fail|\(down|damaged|unusable|lost|missed|missing|expired|timed/.test(text) && 'bad', text);
 /** @template T @param {Map<unknown, { data: T }>} list @param {(data: T) => boolean} test */
@@ -98,7 +98,7 @@ function healthOf(d) {
 	const live = where(tasks, (t) => t.Service === d.ID && t.Wanted && !FINAL.has(t.State)), checkedOnes = live.filter((t) => t.Health);
 	const good = checkedOnes.filter((t) => taskState(t) === 'running').length;
 	if (checkedOnes.length === 0)
-		return toned('quiet', live.some((t) => taskState(t) === 'running') ? 'no health check' : 'no task runs');
+		return toned('quiet', live.some((t) => taskState(t) === 'running') ? 'no health check' : 'no tasks are running');
 	return toned(good === live.length ? 'good' : 'bad', `${good} of ${live.length} healthy`);
 }
 
@@ -158,7 +158,7 @@ function followService(id) {
 
 function jobsView() {
 	const jobs = where(services, isJob).sort(byName);
-	return [heading('Jobs'), jobs.length === 0 && remark('No jobs. "swarm service create --schedule" makes one.'),
+	return [heading('Jobs'), jobs.length === 0 && remark('No jobs. "swarm service create --schedule" creates one.'),
 		...jobs.map((d) => make('section', {},
 			make('header', {}, make('h3', {}, link('services', d.Name), ' ', serviceState(d)), !d.Stopped && actionButton(ACTIONS.run, d)),
 			runTable(d)))];
@@ -188,7 +188,7 @@ const stacksView = () => [heading('Stacks'),
 		Stack: (name) => link('stacks', name),
 		State: stackState,
 		Services: (name) => membersOf(name).map(shortName).sort(natural).join(', '),
-	}, 'No stacks. "swarm stack deploy" makes one from a compose file.')];
+	}, 'No stacks. "swarm stack deploy" creates one from a compose file.')];
 
 /** @param {string} name */
 const stackView = (name) => membersOf(name).length === 0 ? missing('stack', name) : [
@@ -249,14 +249,14 @@ function hostView(name) {
 const volumesView = (name) => [
 	heading(name || 'Volumes', !name && actionButton(ACTIONS.backUpCluster, {})),
 	listed(VOLUMES, (list) => table(list.filter((v) => !name || v.Name === name), VOLUME_COLUMNS,
-		name ? 'There is no volume of this name.' : 'No volumes.')),
+		name ? 'There is no volume with this name.' : 'No volumes.')),
 	listSection('Backups and restores', 'backup jobs --format json', (list) => table(list.filter((j) => !name || j.Name.split(' ').includes(name)).reverse(), {
 		Job: (j) => j.Verb,
 		Of: (j) => j.Name,
 		Began: (j) => j.Created,
 		State: (j) => alarming(j.State),
 		Status: (j) => j.Status,
-	}, 'None runs or has just ended.')),
+	}, 'None are running or have finished recently.')),
 ];
 
 const routesView = () => [
@@ -347,7 +347,7 @@ const VIEWS = new Map(Object.entries(/** @type {Record<string, View>} */ ({
 /** @param {View} view */
 const isOpen = (view) => !view.needs || may(view.needs);
 /** @param {View} view */
-const closedView = (view) => [heading(view.title), remark(session ? 'Your role may not see this.' : 'Loading …')];
+const closedView = (view) => [heading(view.title), remark(session ? 'Your role does not allow you to see this.' : 'Loading …')];
 
 // A browser has six connections for all its tabs, so hidden tabs follow nothing.
 /** @param {View} view */

@@ -176,7 +176,7 @@ def test_ssh():
     """Nothing but swarm is needed there; Docker's client wants it as docker."""
     with own_run(), Node() as n, sshd(n) as bin_:
         n.door = "ssh://box"
-        check_in('no program "swarm" on box', n.swarm("ps", ok=False))
+        check_in('"swarm" was not found on box', n.swarm("ps", ok=False))
         os.symlink(SWARM, bin_ + "/swarm")
         os.symlink(SWARM, bin_ + "/docker")
         n.swarm("init")
@@ -272,5 +272,5 @@ def test_tcp_without_certificates_is_for_this_host():
              "-H", "tcp://0.0.0.0:2375"], capture_output=True, timeout=60,
             check=False)
         check(refused.returncode == 1, refused.returncode)
-        check_in("without --tlsverify, everybody who reaches this port",
+        check_in("without --tlsverify, anyone who can reach this port",
                  refused.stderr.decode())

@@ -137,7 +137,7 @@ def test_enter_opens_details():
         with Top(n) as top:
             top.shows("^too-few-replicas")
             top.types("j\r")
-            for line in "^To do: ", r"^bad\.1 .*Failed", r"^20.*the reason":
+            for line in "^Fix: ", r"^bad\.1 .*Failed", r"^20.*the reason":
                 fits(top, top.shows(line))
             top.types("\rk\r")
             top.shows("^-1h .*█ now")

@@ -265,6 +265,6 @@ def test_a_stop_on_a_lost_node_is_not_confirmed():
         m.swarm("stack", "deploy", "-c", "-", "shop",
                 stdin=b"services: {web: {image: swarm/whoami}}")
         worker.power_off()
-        check_in("may still run",
+        check_in("may still be running",
                  m.swarm("stack", "rm", "--detach=false", "shop", ok=False))
-        check_in("may still run", m.swarm("node", "drain", worker.name, stderr=True))
+        check_in("may still be running", m.swarm("node", "drain", worker.name, stderr=True))

@@ -45,7 +45,7 @@ def test_a_burnt_cluster_comes_back_on_a_new_host():
         m.swarm("volume", "export", "-o", c.dir + "/db.tar", "db")
         whole = read(flags[1])
         check(PASSWORD not in whole and b"whoami" not in whole, "it is sealed")
-        check_in("is whole", m.swarm("backup", "verify", flags[1]))
+        check_in("is intact", m.swarm("backup", "verify", flags[1]))
 
         new = c.host()
         init = "init", "--advertise-addr", "eth0"
@@ -53,10 +53,10 @@ def test_a_burnt_cluster_comes_back_on_a_new_host():
                         "--format", "{{.Name}}") == "db\nweb\n", "two services")
         check_in("invalid filter", new.swarm("backup", "show", *flags[1:], "-f",
                                              "type=servcie", ok=False))
-        check_in("still lives", new.swarm(*init, *flags, ok=False))
+        check_in("is still running", new.swarm(*init, *flags, ok=False))
         other = m.swarm("backup", "key", "--rotate").encode()
         check_in("wrong key", new.swarm(*init, *flags[:3], "-", stdin=other, ok=False))
-        check_in("cut off", new.swarm(*init, "--restore", "-", *flags[2:],
+        check_in("truncated", new.swarm(*init, "--restore", "-", *flags[2:],
                                       stdin=whole[:-100], ok=False))
         check((new.state(), new.info()["NodeID"]) == ("inactive", ""), new.info())
 
@@ -79,7 +79,7 @@ def test_a_burnt_cluster_comes_back_on_a_new_host():
         wait_for("web answers", lambda: port_open(new.ip, 8080))
         says(new, "swarm volume abandon db", "problems")
         new.swarm("volume", "import", "--on", new.name, "db", c.dir + "/db.tar")
-        says(new, "services use", "volume", "promote", "--on", new.name, "db")
+        says(new, "services now use", "volume", "promote", "--on", new.name, "db")
         log(new, "db", "start start")
         says(new, PASSWORD.decode(), "exec", "db", "cat", "/run/secrets/password")
 
@@ -160,7 +160,7 @@ def test_a_full_disk_harms_no_backup_and_loses_no_restore():
         check_in("No space", m.swarm("backup", "create", "-o", earlier, ok=False))
         check(read(earlier) == b"earlier", "the earlier backup stays")
         m.power_off()
-        check_in("is made once there is space",
+        check_in("will be applied once there is space",
                  new.swarm("init", "--advertise-addr", "eth0", *flags, ok=False))
         os.remove(filler)
         says(new, "c19", "config", "ls")
@@ -177,5 +177,5 @@ def test_a_manager_that_was_a_worker_in_the_backup_is_found():
         m.swarm("node", "promote", worker.name)
         says(m, "Reachable", "node", "ls")
         m.power_off()
-        check_in(f"a manager answers at {worker.ip}", c.host().swarm(
+        check_in(f"a manager at {worker.ip}", c.host().swarm(
             "init", "--advertise-addr", "eth0", *flags, ok=False))

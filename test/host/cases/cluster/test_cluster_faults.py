@@ -79,8 +79,8 @@ def away_for_a_moment(c, w):
     before = pids(m)
     c.cut([w], [h for h in c.hosts if h is not w])
     wait_for("it is called down", lambda: state_of(m, w) == "down")
-    check_in("silent ", m.swarm("service", "ps", "w"))
-    check_in("its tasks are replaced from",
+    check_in("unresponsive ", m.swarm("service", "ps", "w"))
+    check_in("its tasks will be replaced at",
              m.node(w)["Status"]["Message"])
     c.heal()
     c.wait_ready()

@@ -496,7 +496,7 @@ def test_the_image_of_a_task_leaves_room_on_the_disk():
         m.add("1", registry.Image(files=[("data", b"x" * (20 << 20))]))
         s.fill(keep_pages=24 << 8)
         s.n.swarm("service", "create", "-d", "--name", "big", f"{m.host}/box:1", "sleep", "1000")
-        wait_for("the refusal", lambda: "keeps the rest of its disk" in
+        wait_for("the refusal", lambda: "reserves the rest of its disk" in
                  s.n.swarm("service", "ps", "--no-trunc", "big"))
         s.free()
         s.n.wait_running("big", 1)

@@ -86,7 +86,7 @@ def test_each_cause_is_named_and_nothing_else():
                        x["Check"] == kind], f"{kind}: {lines}")
         text = h1.swarm("doctor")
         check("\nok " not in text and "\nok " in h1.swarm("doctor", "--all"), text)
-        check_in("3 of 3 hosts examined, 0 problems; the cluster lacks 4", text)
+        check_in("3 of 3 hosts checked, 0 problems;  4", text)
         check(h1.swarm("doctor", "--quiet") == "", "quiet without problems")
 
         drop(h2, f"ip saddr {h1.ip} udp dport 4789")
@@ -100,12 +100,12 @@ def test_each_cause_is_named_and_nothing_else():
         lines, summary = doctor(h1)
         expect(lines,
                ("vxlan", "no VXLAN packet of h1 reaches h2"),
-               ("gossip", "h1 asks h3 by gossip"),
-               ("gossip", "h3 asks h1 by gossip"),
+               ("gossip", "h1 gets no gossip responses from h3"),
+               ("gossip", "h3 gets no gossip responses from h1"),
                ("images", "h2 cannot connect to TCP port 7946 of h1"),
                ("tcp", "h3 gets no answer from the managers' port of h2"),
                ("firewall", "the chain FORWARD of the table ip filter has"),
-               ("forwarding", "h3 forwards no packets"))
+               ("forwarding", "h3 does not forward packets"))
         check(summary["Problems"] == 7, summary)
         quiet = h1.swarm("doctor", "--quiet", ok=False)
         check(all(line.startswith(("problem", " " * 9))
@@ -155,7 +155,7 @@ def test_init_names_who_has_the_port_of_the_networks():
             h.swarm("service", "create", "--detach", "--name", "web",
                     "--publish", "80", "swarm/whoami")
             wait_for("the task says why it waits",
-                     lambda: "has the UDP port of the swarm's networks" in
+                     lambda: "is using the UDP port of the overlay networks" in
                      h.swarm("service", "ps", "--no-trunc", "web"))
         h.wait_running("web")
         wait_for("the warning is gone", lambda: not h.info()["Error"])
@@ -189,8 +189,8 @@ def test_mtu_and_subnet_problems():
                ("mtu", f"packets of h3 to h1 {lost}"),
                ("mtu", f"packets of h3 to h2 {lost}"),
                ("mtu", f" to h3 {lost}"),
-               ("mtu", "packets of h1 to h2 are broken up on the way if they "
-                "are larger than 1300 bytes"))
+               ("mtu", "packets of h1 to h2 are fragmented if they are larger than"
+                " 1300 bytes"))
         lines, summary = doctor(h1, "--node", "h2")
         check(summary["Problems"] == 3, (summary, lines))
         check(not [x for x in lines if x["Hostname"] == "h1" and
@@ -208,8 +208,8 @@ def test_mtu_and_subnet_problems():
             return problems(lines)
         got = wait_for("the managers know of the new address", clashes)
         check(len(got) == 1, got)
-        check_in("10.77.1.0/24 of the network clash overlaps 10.77.0.0/16, "
-                 "which a device or a route of h3 uses", got[0][1])
+        check_in("10.77.1.0/24 of the network clash overlaps 10.77.0.0/16, which an interface or a route of"
+                 " h3 uses", got[0][1])
 
         # A worker examines only itself and says so.
         lines, summary = doctor(h2, ok=True)
@@ -221,9 +221,9 @@ def test_mtu_and_subnet_problems():
                  lambda: h1.node(h3)["Status"]["State"] == "down")
         lines, summary = doctor(h1)
         check(summary["Examined"] == 2, summary)
-        check(("host-down", "h3: it does not answer the managers")
+        check(("host-down", "h3: it is not responding to the managers")
               in problems(lines), lines)
-        check_in("h3 is down: it was not examined", str(lines))
+        check_in("h3 is down: it was not checked", str(lines))
 
 
 def test_a_host_that_is_in_no_swarm():
@@ -232,8 +232,8 @@ def test_a_host_that_is_in_no_swarm():
     with Cluster(managers=1) as c:
         h1, h2 = c.hosts[0], c.host()
         out = h2.swarm("doctor")
-        check_in("this node is in no swarm", out)
-        check_in("1 of 1 hosts examined, all is well", out)
+        check_in("this node is not part of a swarm", out)
+        check_in("1 of 1 hosts checked, all is well", out)
         h2.swarm("doctor", h1.ip)
         h2.swarm("doctor", f"{h1.ip}:2377")
         out = h2.swarm("doctor", f"{h1.ip}:9", ok=False)
@@ -241,7 +241,7 @@ def test_a_host_that_is_in_no_swarm():
         out = h2.swarm("doctor", "manager.example", ok=False)
         check_in("not an IP address", out)
         out = h1.swarm("doctor", h2.ip, ok=False)
-        check_in("this node is in a swarm", out)
+        check_in("this node is part of a swarm", out)
         out = h1.swarm("doctor", "--node", "nobody", ok=False)
         check_in("node nobody not found", out)
 
@@ -332,5 +332,5 @@ def test_a_disk_that_is_mounted_after_the_start():
         h.inside("mount", "-t", "tmpfs", "none", h.root)
         said = h.swarm("doctor", ok=False)
         h.inside("umount", h.root)
-        check_in("after the daemon's start", said)
+        check_in("after the daemon started", said)
         h.swarm("doctor")

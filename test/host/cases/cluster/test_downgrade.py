@@ -140,6 +140,6 @@ def test_a_downgraded_manager_gets_no_snapshot():
         away.program = releases.program(OLD)
         away.start()
         wait_for("the leader says why", lambda:
-                 "h3 gets no tables, because they need swarm 0.3.0" in m.log())
+                 "h3 cannot receive the cluster state, which requires swarm 0.3.0" in m.log())
         releases.change(c, away)
         c.write(away, "last")

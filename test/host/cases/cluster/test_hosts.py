@@ -93,7 +93,7 @@ def test_bad_hosts_are_named_and_the_others_go_on():
                           ("walled", "cannot connect to 10.9.0.1:2377"),
                           ("nosudo", "not allowed"), ("off", "port 22"),
                           ("old", "Linux 2.6.* too old"), ("typo", "resolve"),
-                          ("small", "processor is .*--package"),
+                          ("small", "architecture is .*--package"),
                           ("ann@good", "Permission denied")):
             check_reason(said, host, why)
         check(roles(laptop) == ["first:Ready:m", "good:Ready:"], roles(laptop))
@@ -116,7 +116,7 @@ def test_bad_hosts_are_named_and_the_others_go_on():
         check_in("swarm.witness", laptop.type("swarm node inspect good"))
         said = laptop.type("swarm node add --witness good off", 1)
         check_in("good  ready (nothing changed)", said)
-        check_reason(said, "off", "no witness")
+        check_reason(said, "off", "but not a witness")
 
 
 LOCK_APT = """import fcntl, os, time
@@ -265,24 +265,24 @@ def test_a_context_outlives_managers():
 
         for command, status, part in (
                 ("leave --force", 1, "unix:///run/swarm"),
-                ("-c a leave --force", 1, "takes no --context"),
+                ("-c a leave --force", 1, "does not accept --context"),
                 ("-c a -H ssh://a ps", 1, "together"),
                 ("-c none ps", 1, "no context none"),
                 ("-c default ps", 1, "unix:///run/swarm"),
                 ("context ls", 0, "a *"),
                 ("context rm a", 0, "a"),
                 ("context show", 0, "default"),
-                ("init --install a", 1, "a cluster already"),
+                ("init --install a", 1, "already belongs to a cluster"),
                 ("context create default b", 1, "invalid context name"),
                 ("context create shop me@b", 0, "shop"),
                 ("context use shop", 0, "shop"),
-                ("init --force-new-cluster", 1, "does not follow its context"),
+                ("init --force-new-cluster", 1, "ignores contexts"),
                 ("context ls -f name=s --format json", 0, '"Current":true'),
                 ("ssh a -- uname -sn", 0, "Linux a")):
             check_in(part, laptop.type("swarm " + command, status))
         check_in("default", laptop.type("SWARM_HOST=ssh://a swarm context show"))
         laptop.type("echo { >~/.config/swarm/contexts.json; swarm -H ssh://a ps")
-        check_in("correct or delete it", laptop.type("swarm ps", 1))
+        check_in("fix or delete it", laptop.type("swarm ps", 1))
 
 
 class Terminal:

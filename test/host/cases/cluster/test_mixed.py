@@ -211,7 +211,7 @@ def topics_with(version, old):
         data.log(w, "db", "start")
         m.swarm("volume", "move", "db", m.name)
         data.log(m, "db", "start stop start")
-        check_in("done on 2 of 2", m.swarm("upgrade", "--accept-changes", SWARM))
+        check_in("completed on 2 of 2", m.swarm("upgrade", "--accept-changes", SWARM))
         c.wait_running(SWARM)
 
 

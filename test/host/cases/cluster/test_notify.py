@@ -121,7 +121,7 @@ def test_a_silent_receiver_holds_up_no_other():
         add(n, "ops", r.url + PATH, "--after", "0s")
         wait_for("the other is told", lambda: told(r), 90)
         check(told(r) == [("notify-failing", "new")], told(r))
-        check_in("does not answer within 15 s", n.swarm("problems", ok=False))
+        check_in("did not respond within 15 s", n.swarm("problems", ok=False))
         follow(n, "notify-failing", "notify rm")
 
 

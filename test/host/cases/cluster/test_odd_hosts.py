@@ -69,7 +69,7 @@ def test_a_second_host_of_a_name_is_warned_of():
         laptop = c.laptop()
         twin.sh("hostname first")
         laptop.type("swarm init --node-grace 1m --install first")
-        check_in(f"warning: twin: node {first.know().id} has the name first, too",
+        check_in(f"warning: twin: node {first.know().id} is also named first",
                  laptop.type("swarm node add twin"))
 
 

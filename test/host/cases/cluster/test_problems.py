@@ -48,7 +48,7 @@ def test_lost_hosts_show_everywhere():
               [["Follows", "Kind", "SinceMs"], ["Kind", "Name", "SinceMs"]], shown)
         other.power_off()
         alone = has(m, "no-leader")["no-leader"]
-        check_in("reaches", alone["Cause"])
+        check_in("can reach", alone["Cause"])
         check("no-leader" in listed(m, "-f", "kind=host-down"), "no filter")
         check_in('swarm_problem{kind="no-leader"',
                  m.ask("GET", "/metrics").body.decode())

@@ -41,7 +41,7 @@ def test_the_commands_of_the_doctor_mend_each_item():
         check("all is well" not in m.swarm("doctor"), "all is not well")
         strict = c.hosts[1].swarm("doctor", "--production", "-q", ok=False)
         check(strict.count("note     production/") == 11, strict)
-        check_in("ask a manager", worker.swarm("doctor", "--production", ok=False))
+        check_in("run this on a manager", worker.swarm("doctor", "--production", ok=False))
         check(b"production" not in m.ask("GET", "/swarm/doctor").body,
               "an earlier client gets the checklist")
 
@@ -64,6 +64,6 @@ def test_the_commands_of_the_doctor_mend_each_item():
             f.write(f"http://{monitor.host}/")
         for item in ("alerts", "heartbeat"):
             follow(m, todo[item], FORMAT="json", FILE=c.dir + "/url", NAME=item)
-        wait_for("all is well", lambda: "3 of 3 hosts examined, all is well" in
+        wait_for("all is well", lambda: "3 of 3 hosts checked, all is well" in
                  m.swarm("doctor", "--production", ok=None), 120)
         m.swarm("doctor", "--production")

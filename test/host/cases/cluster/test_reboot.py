@@ -220,12 +220,12 @@ def test_a_witness_lets_either_server_fail():
         witness = with_witness(c)
         witness.create("--name", "web", "--replicas", "2", "--reschedule-after",
                        "3s", "swarm/whoami")
-        check_in("stays drained",
+        check_in("must stay drained",
                  witness.swarm("node", "activate", "h3", ok=False))
         for lost, left in (c.hosts[:2], c.hosts[1::-1]):
             lost.power_off()
             wait_for("one has both", lambda: len(left.supervisors()) == 2, 60)
             wait_for("the server leads", lambda: c.leader() is left)
-            check_in("majority", left.swarm("node", "reboot", "h3", ok=False))
+            check_in("needed for quorum", left.swarm("node", "reboot", "h3", ok=False))
             lost.boot()
             c.wait_ready()

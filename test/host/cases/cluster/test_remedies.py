@@ -69,15 +69,15 @@ def test_of_standbys():
         follow(m, "standby-too-old", "drain")
         standby(c, "db", armed=True)
         m.swarm("node", "pause", m.name)
-        with by_hand(m, "no-failover", "remove that cause"):
+        with by_hand(m, "no-failover", "fix the cause"):
             m.swarm("node", "activate", m.name)
         standby(c, "db", armed=True)
         first.power_off()
         follow(m, "data-failed-over", "--acknowledge")
-        with by_hand(m, "standby-missing", "remove that cause"):
+        with by_hand(m, "standby-missing", "fix the cause"):
             first.boot()
         says(m, "former", "volume", "ls")
-        check_in("no loss to acknowledge",
+        check_in("no data loss to acknowledge",
                  m.swarm("problems", "--acknowledge", second.name, ok=False))
 
 
@@ -90,7 +90,7 @@ def test_of_volumes_without_copies():
         keeper(c, "db", "--reschedule-after", "1s", on=w)
         m.swarm("node", "pause", m.name)
         m.swarm("node", "update", "--availability", "drain", w.name)
-        with by_hand(m, "data-cannot-move", "take back the drain"):
+        with by_hand(m, "data-cannot-move", "undo the drain"):
             m.swarm("node", "activate", w.name)
         m.swarm("node", "activate", m.name)
         w.power_off()
@@ -172,7 +172,7 @@ def test_of_tasks_that_fail():
         follow(m, "too-few-replicas", "logs", "--force")
         routes.app(m, "site", "shop.localhost:8000")
         m.swarm("update", "--proxy-constraint", "node.labels.edge==true", ok=None)
-        with by_hand(m, "route-broken", "correct that"):
+        with by_hand(m, "route-broken", "fix the cause"):
             m.swarm("node", "update", "--label-add", "edge=true", m.name)
 
 

@@ -69,7 +69,7 @@ def test_ready_means_that_each_pair_has_passed():
             check_reason(laptop.type(INIT + "a --encryption auto", 1), "a", "has no IPsec")
         laptop.type(INIT + "a")
         for blocked, why in (("tcp dport 2377", "cannot connect"),
-                             ("udp dport { 4789, 4790 }", "failed the test")):
+                             ("udp dport { 4789, 4790 }", "failed the network test")):
             block(blocked)
             said = laptop.type("swarm node add b", 1)
             check_reason(said, "b", why)

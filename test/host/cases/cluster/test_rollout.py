@@ -24,10 +24,10 @@ def test_there_and_back():
         m, new, before = c.hosts[0], other_build(c), everywhere(c)
         m.swarm("upgrade", "--dry-run", new)
         check_in("no upgrade", m.swarm("upgrade", "status", ok=False))
-        check_in("done on 2 of 2", m.swarm("upgrade", new))
+        check_in("completed on 2 of 2", m.swarm("upgrade", new))
         c.wait_running(new)
         check_in("h2: done: unchanged", m.swarm("upgrade", new))
-        check_in("still open", m.swarm("upgrade", SWARM, ok=False))
+        check_in("not finalized", m.swarm("upgrade", SWARM, ok=False))
         check(m.swarm("upgrade", "status", "-q", "-f", "name=h1").strip()
               == m.id, "the filter selects")
         m.swarm("upgrade", "rollback")
@@ -75,14 +75,14 @@ def test_bad_releases_stop_at_the_first_host():
         m, before = c.hosts[0], everywhere(c)
         with open(SWARM, "rb") as f:
             half = write(c.dir + "/half", f.read(100000))
-        for path, why in ((other_processor(c), "no file is for the processor"),
+        for path, why in ((other_processor(c), "none of the files matches the architecture"),
                           (half, "incomplete"), (__file__, "expected the"),
                           ("/bin/true", "is not swarm")):
             check_in(why, m.swarm("upgrade", path, ok=False))
         for code, why in ((("", "return 3"), "does not run: exit status 3"),
-                          (("", "pause()"), "did not end within"),
+                          (("", "pause()"), "did not finish within"),
                           (("return 1",), "h2: the new daemon exited"),
-                          (("pause()",), "h2: the new daemon was not back")):
+                          (("pause()",), "h2: the new daemon did not rejoin")):
             check_in(why, m.swarm("upgrade", fake(c, *code), ok=False))
             check_in("rollout-stopped", m.swarm("problems", ok=False))
             c.wait_running(SWARM)
@@ -110,7 +110,7 @@ def test_a_release_that_hangs_after_its_trial():
             crash(h, "STOP")
         wait_for("the manager goes back", lambda: m.has(SWARM), 300)
         w.inside("pkill", "-CONT", "-f", "upkeep-job")
-        wait_for("the problem", lambda: m.is_up() and "did not answer" in
+        wait_for("the problem", lambda: m.is_up() and "did not respond" in
                  m.swarm("problems", ok=None), 60)
         crash(w, "CONT")
         c.wait_running(SWARM, [m])
@@ -126,7 +126,7 @@ def test_a_release_that_crashes_everywhere_after_its_trial():
         for h in c.hosts:
             crash(h)
         c.wait_running(SWARM)
-        wait_for("the problem", lambda: "went back" in m.swarm("problems", ok=None))
+        wait_for("the problem", lambda: "rolled back" in m.swarm("problems", ok=None))
         check(c.containers() == before, "containers were restarted")
         m.swarm("upgrade", new)
         m.swarm("upgrade", "finish")
@@ -169,8 +169,8 @@ def test_hosts_that_are_off_limited_or_full():
         check(m.has(SWARM), "it went on")
         os.remove(full.root + "/ballast")
         said = m.swarm("upgrade", new, ok=False)
-        check_in("h3 was skipped: its owner forbids it", said)
-        check_in("follows when it is back", said)
+        check_in("h3 was skipped: the host does not allow it", said)
+        check_in("will be upgraded when it comes back", said)
         m.swarm("upgrade", "finish")
         m.swarm("image", "prune", "-af")
         off.boot()
@@ -290,7 +290,7 @@ def test_dpkg_knows_what_is_installed():
         wait_end(m)
         installed(3, new)
         crash(m)
-        wait_for("it is back", lambda: "went back" in m.swarm("problems", ok=None))
+        wait_for("it is back", lambda: "rolled back" in m.swarm("problems", ok=None))
         m.swarm("upgrade", "rollback")
         installed(1, SWARM)
         m.swarm("node", "reboot", "--all", "--force")

@@ -170,7 +170,7 @@ def test_with_a_step_back():
 
 def examines_all(m):
     wait_for("the doctor examines all hosts", lambda:
-             "4 of 4 hosts examined" in m.swarm("doctor", ok=None))
+             "4 of 4 hosts checked" in m.swarm("doctor", ok=None))
 
 
 @long
@@ -226,7 +226,7 @@ def test_an_image_that_the_first_release_loaded():
         m.create("--name", "a", "--constraint", "node.role==worker",
                  "--stop-signal", "KILL", data.IMAGE, "sleep", "1000",
                  wait=False)
-        wait_for("the task names the cause", lambda: "0.1.0 loaded it" in
+        wait_for("the task names the cause", lambda: "loaded by swarm 0.1.0" in
                  m.swarm("service", "ps", "--no-trunc", "a"))
         saved = os.path.join(c.dir, "saved.tar")
         check_in("load the image again",

@@ -162,4 +162,4 @@ def test_the_upgrade_from_0_4_names_empty_drills_and_old_copies():
         start_again(c, w)
         m.swarm("service", "update", "--force", "db")
         go_back()
-        data.says(m, "once had\n  Concerns: volume db\n", "upgrade", "--dry-run", SWARM)
+        data.says(m, "used to have\n  Concerns: volume db\n", "upgrade", "--dry-run", SWARM)

@@ -69,7 +69,7 @@ def test_output_input_and_exit_code():
             got = run(n, SWARM, name, "id", "-un")
             check(got == (0, b"root\n", b""), (name, got))
         n.swarm("service", "scale", "box=2")
-        check_in("box has 2 containers: name one of them",
+        check_in("box has 2 containers: specify one of them",
                  run(n, SWARM, "box", "ls")[2].decode())
 
 
@@ -169,12 +169,12 @@ def forwards(n):
         [SWARM, "-H", n.host, "port-forward", "box", "8123:80",
          "8124:81"], stdout=subprocess.PIPE, stderr=subprocess.PIPE)
     try:
-        check_in(b"127.0.0.1:8123 leads to port 80", client.stdout.readline())
+        check_in(b"Forwarding 127.0.0.1:8123 to port 80", client.stdout.readline())
         for _ in range(3):
             check_in("root:", curl("http://127.0.0.1:8123/passwd"))
         closed = subprocess.run(["curl", "-s", "http://127.0.0.1:8124/"],
                                 check=False, timeout=20)
-        check(closed.returncode != 0, "nothing listens there")
+        check(closed.returncode != 0, "nothing is listening there")
     finally:
         client.kill()
         said = client.communicate()[1]
@@ -184,7 +184,7 @@ def forwards(n):
         [SWARM, "-H", n.host, "port-forward", "web", "8123:80"],
         stdout=subprocess.PIPE)
     try:
-        check_in(b"127.0.0.1:8123 leads to port 80", client.stdout.readline())
+        check_in(b"Forwarding 127.0.0.1:8123 to port 80", client.stdout.readline())
         check_in("GET / HTTP/1.1", curl("http://127.0.0.1:8123/"))
     finally:
         client.kill()
@@ -311,7 +311,7 @@ def too_many(m, container_id):
             if not said.startswith(b"HTTP/1.1 200"):
                 break
         check(count > 200, (count, said))
-        check_in(b"it takes 256 at once", said + s.recv(4096))
+        check_in(b"at most 256 concurrent", said + s.recv(4096))
     wait_for("there is room again",
              lambda: run(m, SWARM, container_id, "sh", "-c", ":")[0] == 0)
 

@@ -65,7 +65,7 @@ def test_files_outlast_a_reboot_and_the_cluster():
         wait_for("it has ended", lambda: "Exited" in listed(m).get("notes", ""))
         has_files(m, "notes")
         start(m, "brief", "--rm")
-        check_in("files of 1 container", m.swarm("leave", "--force", stderr=True))
+        check_in("files of 1 standalone container", m.swarm("leave", "--force", stderr=True))
         is_kept(m, "notes")
         check("hidden" not in m.inside("sh", "-c", f"cat {m.root}/containers/*/record"),
               "its environment is on the disk")
@@ -87,8 +87,8 @@ def test_a_removed_node_keeps_files_and_images():
         start(m, "notes", "--on", w.name)
         m.create("--name", "nightly", "--replicas", "0", "busybox")
         why = m.swarm("node", "rm", w.name, ok=False)
-        check_in("after its removal: notes", why)
-        check_in("only copy of the loaded image of nightly", why)
+        check_in("once the node is removed: notes", why)
+        check_in("only copy of the uploaded image of nightly", why)
         check_in("notes", m.swarm("node", "rm", "--force", w.name, stderr=True))
         is_kept(w, "notes")
         w.swarm("leave")
@@ -209,6 +209,6 @@ def test_prune_without_a_leader_spares_loaded_images():
         load(w, registry.Image(), c.dir)
         before = ids(w)
         m.power_off()
-        check_in("loaded images were kept",
+        check_in("uploaded images were kept",
                  w.swarm("image", "prune", "-a", "-f", stderr=True))
         check(ids(w) == before, "the image is gone")

@@ -335,7 +335,7 @@ def test_a_shutdown_stops_each_task_with_its_signal_and_time():
         wait_for("the trap is set", lambda: "up" in n.logs("db"))
         down = [SWARM, "host-down", "--run", n.run]
         n.command([*down, "--if-stopping"])
-        check(n.process.poll() is None, "the daemon ended")
+        check(n.process.poll() is None, "the daemon exited")
         check(len(n.live("db")) == 1, "a task ended")
         n.command(down)
         check(n.process.wait(DEADLINE) == 0, "exit code")

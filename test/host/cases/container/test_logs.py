@@ -353,7 +353,7 @@ def test_a_large_log_is_complete_after_a_change_of_leader():
                 "--constraint", "node.role==worker", "--log-opt", "max-size=-1",
                 "--env", "PAD=" + "x" * 990, *flags, IMAGE, "sh", "-c",
                 f"busybox seq {lines} | busybox sed \"s/$/ $PAD/\"; sleep 1000")
-            wait_for("all is written", lambda: c.hosts[0].swarm(
+            wait_for("all pending changes are written", lambda: c.hosts[0].swarm(
                 "service", "logs", "--raw", "-n1", name).startswith(f"{lines} "),
                 600)
             leader = c.leader()

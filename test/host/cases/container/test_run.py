@@ -103,12 +103,12 @@ def test_a_missing_flag_is_refused_by_its_name():
         n.init()
         n.docker("network", "create", "shop")
         for flag in MISSING.split():
-            check_in(f"leave out --{flag.split('=')[0]}\n", n.docker(
+            check_in(f"omit --{flag.split('=')[0]}\n", n.docker(
                 "create", "--network", "shop", "--" + flag, "swarm/whoami",
                 ok=False))
         n.docker("create", "--name", "web", "swarm/whoami")
         for flag in ("memory=64m", "memory-swap=1g", "cpus=1", "pids-limit=9"):
-            check_in(f"leave out --{flag.split('=')[0]}\n",
+            check_in(f"omit --{flag.split('=')[0]}\n",
                      n.docker("update", "--" + flag, "web", ok=False))
 
 
@@ -119,11 +119,11 @@ def test_a_host_port_belongs_to_one_that_runs():
             n.docker("create", "--name", name, "-p", "18080:80",
                      "swarm/whoami")
         n.docker("start", "one")
-        check_in("port 18080/tcp is already allocated: container one has it",
+        check_in("port 18080/tcp is already allocated to container one ",
                  n.docker("start", "two", ok=False))
         check_in("GET / HTTP/1.1", curl("http://127.0.0.1:18080/"))
         n.create("--name", "web", "--publish", "18081:80", "swarm/whoami")
-        check_in("port 18081/tcp is already allocated: service web has it",
+        check_in("port 18081/tcp is already allocated to service web ",
                  n.docker("run", "-p", "18081:80", "swarm/whoami", ok=False))
         n.docker("stop", "one")
         n.docker("start", "two")
@@ -236,7 +236,7 @@ def test_settings_as_docker_shows_them():
         wait_for("a container that restarts is listed", lambda:
                  "Restarting (1)" in n.docker("ps"))
         why = n.swarm("leave", ok=False)
-        check("belong to no service" in why and "loop" in why, why)
+        check("standalone containers" in why and "loop" in why, why)
 
 
 def test_pause():
@@ -298,7 +298,7 @@ def test_a_restart_brings_a_task_back():
         wait_for("no policy applies to it", lambda: [
             t for t in n.live("once") if t["ID"] != old and
             t["Status"]["State"] == "running"])
-        check_in("is that of a service's task",
+        check_in("is used by a service's task",
                  n.docker("run", "--name", "once.1", "busybox", ok=False))
 
 

@@ -68,7 +68,7 @@ def test_the_third_interrupt_leaves_the_container():
         check(p.stdout.readline() == b"up\n", "it runs")
         for _ in range(3):
             send(p, signal.SIGINT)
-        check_in(b"ignores the signal", p.communicate(timeout=DEADLINE)[1])
+        check_in(b"ignored the signal", p.communicate(timeout=DEADLINE)[1])
         wait_for("it is listed", lambda: "Up " in n.swarm("ps", "--filter", "name=box"))
 
 

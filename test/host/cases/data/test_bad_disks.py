@@ -64,7 +64,7 @@ def test_a_user_promotes_the_standby_of_a_disk_that_hangs():
             time.sleep(50)
             m.swarm("problems", "-f", "kind=disk-failed")
             time.sleep(10)
-            check_in("swarm volume promote db", says(m, "has not answered", "problems"))
+            check_in("swarm volume promote db", says(m, "has not responded", "problems"))
             m.swarm("volume", "promote", "db")
             log(two, "db", "start start")
         finally:
@@ -156,7 +156,7 @@ def test_a_shutdown_loses_no_write():
                    f"output priority 0; }}; add rule ip cut out ip daddr {two.ip} "
                    "tcp dport 7946 reject with tcp reset")
         shut_down(two)
-        check_in("has not got the last changes", two.log())
+        check_in("did not receive the latest changes", two.log())
         check(not standbys(m, "db")[0]["Armed"], "the standby waits for the host")
         two.boot()
         log(two, "db", "start stop start stop start")

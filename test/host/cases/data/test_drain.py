@@ -21,7 +21,7 @@ def test_a_drain_takes_the_data_along_and_names_what_stays():
         only_on(c, host, lambda: m.create("--name", "web", "swarm/whoami"))
         log(host, "db", "start")
 
-        check_in("volume db: stays, and db waits for it",
+        check_in("volume db: not moved; db will wait for it",
                  m.swarm("node", "drain", "--keep-volumes", host.name))
         log(host, "db", "start stop")
         check(home(c, "web") is not host and not m.live("db"), "db waits")
@@ -42,7 +42,7 @@ def test_a_drain_takes_the_data_along_and_names_what_stays():
         for h in c.hosts:
             own_folder(h, "site")
         keeper(c, "site", volume="/mnt/site,type=bind", on=host)
-        check_in("folder /mnt/site: cannot move, so site goes on here",
+        check_in("folder /mnt/site: cannot move, so site keeps running here",
                  m.swarm("node", "drain", host.name, ok=False))
         check(home(c, "site") is host and home(c, "db") is not host, "the rest")
         check_in("/mnt/site", m.swarm("problems", ok=False))
@@ -125,14 +125,14 @@ def test_a_drain_copes_with_other_drains():
         slow(one, "8mbit")
         m.swarm("node", "pause", m.name)
         with Background(m, "node", "drain", one.name) as drain:
-            drain.says(f"copying to {two.name}, round")
+            drain.says(f"copying to {two.name}, pass")
             m.swarm("node", "activate", one.name)
             drain.says("is now active")
         says(m, "used by db", "volume", "ls")
         with Background(m, "node", "drain", one.name) as drain:
-            drain.says(f"copying to {two.name}, round")
+            drain.says(f"copying to {two.name}, pass")
             m.swarm("node", "drain", two.name)
-            drain.says("cannot move, so db goes on here")
+            drain.says("cannot move, so db keeps running here")
             check(drain.process.wait() == 1, "its exit status")
         check(len(m.tasks("db")) == 1, "the task was not touched")
         m.swarm("node", "activate", m.name)
@@ -200,7 +200,7 @@ def test_data_stays_up_while_the_drain_waits_for_a_backup():
         m.swarm("volume", "backup", "-d", "db")
         says(m, "listing the backups", "backup", "jobs", "-f", "state=running")
         with Background(m, "node", "drain", "--keep-volumes", m.name) as drain:
-            runs_on(m, drain, "runs to its end")
+            runs_on(m, drain, "runs until it finishes")
             bucket.process.send_signal(signal.SIGCONT)
             wait_for("the drain ends", drain.has_ended, 2 * DEADLINE)
             log(m, "db", "start stop")

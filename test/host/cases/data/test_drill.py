@@ -31,12 +31,12 @@ def test_a_drill_runs_the_users_check_on_the_backup_and_leaves_nothing():
     with Cluster(1) as c:
         s = backed_up(c, {"swarm.drill.check": script})
         s.write("later")
-        check_in("starts on its backup", s.m.swarm("backup", "drill", "shop"))
+        check_in("passed the restore test", s.m.swarm("backup", "drill", "shop"))
         is_tidy(s)
         s.expect("later")
         s.m.swarm("volume", "backup", "shop_files")
         check_in("the check of", s.m.swarm("backup", "drill", "shop", ok=False))
-        says(s.m, "not proved to start", "problems")
+        says(s.m, "restore test failed", "problems")
         is_tidy(s)
 
 
@@ -47,7 +47,7 @@ def test_a_drill_finds_a_backup_that_does_not_start():
         s.sh("shop_db", ": >/d/f")
         s.m.swarm("volume", "backup", "--accept", "shop_rows")
         check_in("drill-shop_db", s.m.swarm("backup", "drill", "shop", ok=False))
-        check_in("not proved to start", s.m.swarm("problems", ok=False))
+        check_in("restore test failed", s.m.swarm("problems", ok=False))
         s.write("mended")
         s.m.swarm("volume", "backup", "shop_rows")
         s.m.swarm("backup", "drill", "shop")
@@ -125,7 +125,7 @@ def test_a_drill_leaves_production_its_memory():
     with Cluster(1) as c:
         s = backed_up(c)
         s.m.swarm("service", "update", "--limit-memory", "4000g", "shop_web")
-        check_in("of free memory", s.m.swarm("backup", "drill", "shop", ok=False))
+        check_in("more free memory", s.m.swarm("backup", "drill", "shop", ok=False))
         is_tidy(s)
 
 
@@ -136,7 +136,7 @@ def test_one_command_saves_all_and_one_list_shows_it():
         backups.to_directory(c)
         s.version(1)
         s.write("saved")
-        check_in("saved no volume", s.m.swarm("backup", "create", stderr=True))
+        check_in("No volumes were backed up", s.m.swarm("backup", "create", stderr=True))
         s.m.swarm("volume", "backup", "shop_files")
         check_in("shop_rows", s.m.swarm("backup", "drill", "shop", ok=False))
         check_in("did you mean shop_rows", s.m.swarm("volume", "backups", "rows", ok=False))
@@ -144,4 +144,4 @@ def test_one_command_saves_all_and_one_list_shows_it():
         rows = s.m.swarm("backup", "ls", "--all", "--format", "{{.Stack}}:{{.Of}}")
         check(list(dict.fromkeys(rows.splitlines())) ==
               [":state", "shop:volume shop_files", "shop:volume shop_rows"], rows)
-        check_in("starts on its backup", s.m.swarm("backup", "drill", "shop"))
+        check_in("passed the restore test", s.m.swarm("backup", "drill", "shop"))

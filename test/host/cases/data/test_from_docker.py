@@ -78,12 +78,12 @@ def test_no_second_writer_and_no_empty_twin():
         check_in("Docker runs the project shop", sh(w, "swarm stack deploy", 1))
         check_in("can write to /srv/shop/folder",
                  sh(w, "swarm stack deploy --ignore-docker", 1))
-        check_in("so a copy may be broken", sh(
+        check_in("so the copy may be inconsistent", sh(
             w, "swarm volume import x /var/lib/docker/volumes/shop_data/_data", 1))
         m.create("--name", "second", "--no-resolve-image", "--init", "--mount",
                  "type=bind,src=/srv/shop/folder,dst=/d", IMAGE, "sleep", "1000",
                  wait=False)
-        data.says(m, "of another program", "service", "ps", "--no-trunc", "second")
+        data.says(m, "which swarm does not manage", "service", "ps", "--no-trunc", "second")
         sh(w, "docker-compose stop")
         m.wait_running("second")
         sh(w, "docker-compose start")
@@ -91,24 +91,24 @@ def test_no_second_writer_and_no_empty_twin():
                                                      "--format", "json"))
         sh(w, "docker exec -d shop-db-1 sh -c 'exec sleep 1000 >>/folder/journal'")
         m.swarm("service", "update", "-d", "--force", "second")
-        data.says(m, "of another program writes to", "service", "ps", "--no-trunc", "second")
+        data.says(m, ", which swarm does not manage, writes to", "service", "ps", "--no-trunc", "second")
         follow(m, "second-writer", "--shared-writes")
         m.swarm("service", "rm", "second")
         sh(w, "docker-compose stop")
-        check_in("volumes without a name", sh(w, "swarm stack deploy", 1))
+        check_in("anonymous volumes", sh(w, "swarm stack deploy", 1))
         sh(w, "docker-compose -p other up -d")
         check_in("Docker runs the project other", sh(w, "swarm stack deploy", 1))
         sh(w, "docker-compose -p other down")
 
         sh(w, "docker-compose down")
         stop_dockerd(w)
-        check_in("while Docker on h2 has files", sh(m, "swarm stack deploy", 1))
+        check_in("but Docker on h2 has a volume", sh(m, "swarm stack deploy", 1))
         for mode in ("replicated", "global"):
             m.docker("service", "create", "-d", "--no-resolve-image", "--name", mode,
                      "--mode", mode, "--mount", "src=shop_data,dst=/d", IMAGE, "true")
-            data.says(m, "would begin empty", "service", "ps", "--no-trunc", mode)
+            data.says(m, "would start empty", "service", "ps", "--no-trunc", mode)
             m.swarm("service", "rm", mode)
-        check_in("would begin empty",
+        check_in("would start empty",
                  m.swarm("run", "--rm", "-v", "shop_data:/d", IMAGE, "true", ok=False))
         check("shop_data" not in m.swarm("volume", "ls"), "a volume was made")
         sh(m, "swarm stack deploy --ignore-docker && swarm stack diff")
@@ -160,7 +160,7 @@ def test_a_project_moves_in_and_out():
             customer.check(m, IN_DOCKER)
             sh(m, TAKE)
             customer.check(m, IN_SWARM)
-            check_in("taken over already", sh(m, TAKE))
+            check_in("already been migrated", sh(m, TAKE))
             check("replaced" not in sh(m, "swarm stack deploy --dry-run --resolve-image "
                                        "changed"), "a plain deployment differs")
             check(leftovers(m) == "", "the helper stays")
@@ -180,7 +180,7 @@ def test_a_project_moves_in_and_out():
             sh(m, "swarm stack rm --detach=false shop")
             check_in("may be newer than Docker's", sh(m, TAKE, 1))
         sh(m, "docker-compose start && docker-compose stop")
-        check_in("has run since it was taken over", sh(m, "swarm stack deploy", 1))
+        check_in("has run since it was migrated", sh(m, "swarm stack deploy", 1))
 
 
 def check_only_a_volume(hosts):
@@ -212,7 +212,7 @@ def wait_until_seen(m):
     """Nodes look at Docker's volumes from time to time."""
     m.swarm("service", "create", "-d", "--no-resolve-image", "--name", "probe", "--constraint",
             "node.role==worker", "--mount", "src=shop_data,dst=/d", IMAGE)
-    data.says(m, "would begin empty", "service", "ps", "--no-trunc", "probe")
+    data.says(m, "would start empty", "service", "ps", "--no-trunc", "probe")
     m.swarm("service", "rm", "probe")
 
 
@@ -233,7 +233,7 @@ def test_a_project_that_was_built_again():
         sh(m, "echo 1 >version && docker compose build")
         wait_until_seen(m)
         plan = sh(m, "swarm stack diff --from-docker", 2)
-        check("gets Docker's volume" in plan and "begin empty" not in plan, plan)
+        check("gets Docker's volume" in plan and "start empty" not in plan, plan)
         hostname = sh(m, IN_DOCKER + " busybox hostname")
         sh(m, TAKE)
         check(sh(m, IN_SWARM + " cat /version /named/rows") == "1\n0\n", "other files")
@@ -327,7 +327,7 @@ def test_a_stack_of_dockers_swarm():
         write(m, SWARM_STACK)
         check_in("meets the constraints of shop_db", sh(m, take, 1))
         m.swarm("node", "update", "--label-add", "disk=fast", m.name)
-        check_in("in a volume without a name", sh(m, take, 1))
+        check_in("in an anonymous volume", sh(m, take, 1))
         check(m.swarm("secret", "ls", "-q") == "", "a refusal has left a secret")
         write(m, SWARM_STACK.replace('"data:/named"', '"data:/named", "more:/unnamed"')
               .replace("{data: {}}", "{data: {}, more: {}}"))
@@ -356,8 +356,8 @@ def test_a_failure_leaves_the_project_in_docker():
         sh(m, f"docker run -d --name port -p 7001:1 {IMAGE} sleep 1000")
         for was, now, why in (
                 ('"7000:7000"', '"7001:7000"', "needs port 7001"),
-                ('"data:/named", ', "", "which the file does not mount"),
-                ("  db:", "  base:", "Docker runs shop_db"),
+                ('"data:/named", ', "", "which the compose file does not mount"),
+                ("  db:", "  base:", "Docker is running shop_db"),
                 ("shop:1", "none:1", "cannot copy the image")):
             write(m, SHOP.replace(was, now))
             check_in(why, sh(m, TAKE, 1))
@@ -368,7 +368,7 @@ def test_a_failure_leaves_the_project_in_docker():
            "-o device=/srv shop_share")
         write(m, SHOP.replace('"data:', '"share:/share", "data:').replace(
             "{data: {}}", "{data: {}, share: {external: true, name: shop_share}}"))
-        check_in("is a mount", sh(m, TAKE, 1))
+        check_in("mounts external storage", sh(m, TAKE, 1))
         sh(m, "head -c 30M /dev/urandom >/var/lib/docker/volumes/shop_data/_data/large")
         small = c.host(size="24m")
         small.join(m)

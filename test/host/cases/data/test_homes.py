@@ -46,7 +46,7 @@ def test_a_task_waits_for_its_data_until_a_user_gives_it_up():
         says(m, "former copy of epoch 1", "volume", "ls")
         first.swarm("volume", "prune", "-af")
 
-        says(m, "services use", "volume", "promote", "db", "--on", first.name)
+        says(m, "services now use", "volume", "promote", "db", "--on", first.name)
         wait_for("it is back", lambda: home(c, "db") is first)
         log(first, "db", "start start")
         check(os.path.exists(path(first, "db", "rows")), "with its rows")
@@ -190,7 +190,7 @@ def test_services_that_share_data_stay_and_move_together():
               m.tasks("s_folder"))
         check(len({t["NodeID"] for t in m.wait_running("s_clock")}) == 3,
               "spread")
-        check_in(f"s_folder stays on {has.name} with folder /mnt/site",
+        check_in(f"s_folder is pinned to {has.name} by folder /mnt/site",
                  m.swarm(*ps("s_folder"), stderr=True))
         to = next(h for h in c.hosts if h is not first)
         check_in("volumes s_x, s_y: moved", m.swarm("volume", "move", "s_x",
@@ -212,7 +212,7 @@ def test_an_update_that_cannot_have_its_data_fails_and_is_a_problem():
             check(b.process.wait(150) == 1, "the update has not failed")
             b.says("db cannot be updated: volume")
         says(m, "update-stuck", "problems")
-        check_in("bring them together", m.swarm("problems", ok=False))
+        check_in("move them to the same node", m.swarm("problems", ok=False))
         log(m, "db", "start")
         follow(m, "update-stuck", "rollback")
         says(m, "No problems", "problems")
@@ -247,10 +247,10 @@ def test_a_drain_moves_no_data_to_where_neither_version_can_run():
         keeper(c, "other", on=two)
         m.swarm("service", "update", "-d", "--constraint-rm", not_on_m,
                 "--mount-add", "source=other,target=/o", "db")
-        says(m, "bring them together", "service", "inspect", "db")
+        says(m, "move them to the same node", "service", "inspect", "db")
         m.swarm("node", "update", "--availability", "pause", two.name)
         with Background(m, "node", "drain", one.name) as b:
-            b.says("the old version of db may not run there")
+            b.says("the old version of db cannot run there")
         check(home(c, "db") is one, "the old version has stopped")
         m.swarm("node", "update", "--availability", "active", two.name)
         log(two, "db", "start stop start")

@@ -69,7 +69,7 @@ def test_files_from_before_the_cluster_do_not_replace_a_standby():
         put(path(w, "db", "log"), b"old\n")
         w.boot()
         says(m, "data-wrong-copy", "problems")
-        says(m, "lacks writes", "service", "ps", "--no-trunc", "db")
+        says(m, "is missing writes", "service", "ps", "--no-trunc", "db")
         log(w, "db", "old")
         m.swarm("volume", "promote", "db", "--on", w.name)
         log(w, "db", "old start")
@@ -88,7 +88,7 @@ def test_a_host_that_was_set_back_waits_for_a_word():
         go_back()
         check_in("swarm volume promote db --on " + w.name,
                  says(m, "data-wrong-copy", "problems"))
-        says(m, "lacks writes", "service", "ps", "--no-trunc", "db")
+        says(m, "is missing writes", "service", "ps", "--no-trunc", "db")
         m.swarm("volume", "move", "db", m.name, ok=False)
         log(w, "db", "start")
         m.swarm("volume", "promote", "db", "--on", w.name)
@@ -127,7 +127,7 @@ def test_writes_to_a_folder_show_that_its_host_was_set_back():
         advances(w)
         m.swarm("service", "update", "--force", "db")
         go_back()
-        says(m, "lacks writes", "service", "ps", "--no-trunc", "db")
+        says(m, "is missing writes", "service", "ps", "--no-trunc", "db")
         m.swarm("volume", "promote", folder, "--on", w.name)
         m.wait_running("db", 1)
         says(m, "No problems", "problems")
@@ -214,7 +214,7 @@ def test_a_folder_whose_disk_is_not_mounted():
 def test_the_folder_of_a_global_service_whose_disk_is_not_mounted():
     with Cluster(1) as c:
         folder = os.path.join(c.dir, "data")
-        waits_for_its_disk(c, folder, "put a file", lambda: keeper(
+        waits_for_its_disk(c, folder, "create a file", lambda: keeper(
             c, "db", "--mode", "global", volume=folder + ",type=bind"))
 
 
@@ -434,8 +434,8 @@ def test_a_restored_cluster_finds_that_a_host_has_less_than_its_backup():
         c.wait_ready()
         new.swarm("update", "--resume")
         said = says(new, "data-wrong-copy", "problems")
-        check_in("last backup: swarm ", said)
-        remedy = said.split("last backup: swarm ")[1]
+        check_in("latest backup: swarm ", said)
+        remedy = said.split("latest backup: swarm ")[1]
         new.wait_running("db", 0)
         new.swarm(*remedy.split(";")[0].split())
         new.wait_running("db", 1)

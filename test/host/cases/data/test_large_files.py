@@ -66,7 +66,7 @@ def test_large_files_arrive_and_then_only_their_changes():
         check(sh(p, "web", "busybox stat -c %y /site/page") > newer, "a cache would keep the bad page")
 
         sh(p, "web", "echo own >>/d/dump")
-        check_in("a service has changed ./data/dump", p.swarm("up", ok=False))
+        check_in("a service have changed ./data/dump", p.swarm("up", ok=False))
         os.mkfifo(p.path("data/pipe"))
         check_in("not copied, such as ./data/pipe", p.swarm("up", "--accept", "keep:conflicts"))
         check(sh(p, "web", "busybox tail -c 4 /d/dump") == "own", "the service's dump")
@@ -136,7 +136,7 @@ def test_a_deployer_sends_large_files_in_an_archive_and_gets_no_others():
             check(md5_in(m, "shop_web", "/site/film") == md5(film), "the film")
         check_in("Sent ./site: 2.", said)
         theirs = m.ask("GET", "/services/bank_web").json()["Spec"]["TaskTemplate"]["ContainerSpec"]["Labels"]
-        check_in("has not sent", ci.ssh("up --archive - -p shop", 1, archive(
+        check_in("has not uploaded", ci.ssh("up --archive - -p shop", 1, archive(
             film, labels={"swarm.files": theirs["swarm.files"]})))
 
 
@@ -171,7 +171,7 @@ def test_large_files_leave_room_on_the_disk():
     web = {"image": "swarm/whoami", "volumes": ["./site:/site:ro"]}
     with Small("64m") as s:
         s.n.init()
-        check_in("keeps the rest of its disk", s.n.swarm("up", "--archive", "-", "-p", "shop", ok=False, stdin=tar(
+        check_in("reserves the rest of its disk", s.n.swarm("up", "--archive", "-", "-p", "shop", ok=False, stdin=tar(
             {"site/film": noise(40), "compose.yaml": json.dumps({"services": {"web": web}})})))
         check("files.invalid" not in s.n.swarm("image", "ls"), "they have stayed")
 

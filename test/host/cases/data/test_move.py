@@ -87,15 +87,15 @@ def test_a_move_that_fails_leaves_the_task_running():
         m, one, two = c.hosts
         heavy(c, one)
         with Background(m, "volume", "move", "db", two.name) as move:
-            move.says("round 1: ")
+            move.says("pass 1: ")
             check_in(f"moving to {two.name}", m.swarm("volume", "ls"))
             m.swarm("volume", "move", "--cancel", "db")
             move.says("a user cancelled it")
         wait_for("the part is deleted", lambda: is_clean(two))
         with Background(m, "volume", "move", "db", two.name) as move:
-            move.says("round 1: ")
+            move.says("pass 1: ")
             two.power_off()
-            move.says(f"has left the data on {one.name}")
+            move.says(f"the data is still on {one.name}")
             check(move.process.wait() == 1, "its exit status")
         two.boot()
         wait_for("the part is deleted", lambda: is_clean(two))
@@ -114,7 +114,7 @@ def test_a_move_goes_on_over_restarts_and_a_change_of_leader():
         leader, m = c.leader(), c.followers()[0]
         was = describe(path(one, "db"))["big"]
         with Background(m, "volume", "move", "db", two.name) as move:
-            move.says("round 1: ")
+            move.says("pass 1: ")
             for h in (one, two):
                 h.stop()
                 h.start()
@@ -123,7 +123,7 @@ def test_a_move_goes_on_over_restarts_and_a_change_of_leader():
             slow(one, None)
             wait_for("it ends", move.has_ended)
             if move.process.wait() != 0:  # a restart took too long
-                check_in(f"has left the data on {one.name}", move.text())
+                check_in(f"the data is still on {one.name}", move.text())
                 m.swarm("volume", "move", "db", two.name)
         check(home(c, "db", m) is two, "the task follows")
         check(describe(path(two, "db"))["big"] == was, "the data")
@@ -169,7 +169,7 @@ def test_a_source_that_dies_leaves_no_lock():
         m, one, two = c.hosts
         heavy(c, one)
         with Background(m, "volume", "move", "db", two.name) as move:
-            move.says("round 1: ")
+            move.says("pass 1: ")
             one.power_off()
             move.says(f"node {one.name} went down")
         one.boot()

@@ -28,7 +28,7 @@ def test_a_stack_returns_to_a_point_and_that_can_be_undone():
         s.version(2, key="new")
         s.write("noon")
         out = s.back("--dry-run", ok=False)
-        for line in ("volume shop_rows on", "without the writes of the last", "shop_key"):
+        for line in ("volume shop_rows on", "discarding the last", "shop_key"):
             check_in(line, out)
         s.expect("noon", 2)
         check_in("--with-data --to 2.1 shop", s.back())
@@ -55,7 +55,7 @@ def test_repeating_a_bad_deployment_keeps_the_point_from_before_it():
             s.deploy({"db": service(0, "rows:/d", labels=ON_DEPLOY),
                       "web": service(number, "files:/d", start=RUIN + "; exit 1", deploy={
                           "update_config": {"monitor": "5s"}})}, ok=False)
-        check_in("after a deployment that failed: --to 3.1", s.back())
+        check_in("after a failed deployment: --to 3.1", s.back())
         s.expect("good", 1)
 
 
@@ -73,7 +73,7 @@ def test_an_earlier_failed_deployment_costs_no_data():
         s.write("friday")
         s.version(3, labels=ON_DEPLOY)
         s.write("ruined")
-        check("later point" not in s.back(), "it names a point that it has taken")
+        check("later restore point" not in s.back(), "it names a point that it has taken")
         s.expect("friday", 1)
 
 
@@ -122,7 +122,7 @@ def test_a_removed_stack_comes_back_from_its_point():
         s.version(1)
         s.write("kept")
         s.point()
-        check_in("restore points stay",
+        check_in("restore points are kept",
                  s.m.swarm("stack", "rm", "--detach=false", "shop", stderr=True))
         s.m.swarm("volume", "rm", "shop_rows", "shop_files")
         wait_for("the leader has heard of that",
@@ -148,7 +148,7 @@ def test_a_point_stays_usable_after_a_move_and_not_without_its_host():
         s.expect("morning")
         a.power_off()
         says(s.m, "unusable", "stack", "point", "ls")
-        check_in("cannot give", s.back("--to", "1.1", ok=False))
+        check_in("cannot restore", s.back("--to", "1.1", ok=False))
         check_in("is down", s.m.swarm("stack", "point", "create", "shop", ok=False))
 
 
@@ -200,7 +200,7 @@ def test_power_cuts_never_leave_a_mixture():
             host.power_off()
             host.boot()
             c.wait_ready()
-            wait_for("the rollback has ended", lambda: "getting the data" not in
+            wait_for("the rollback has ended", lambda: "being restored from" not in
                      s.back("--dry-run", "--to", points[1], ok=False), 120)
             has = int(s.m.swarm("service", "inspect", "-f",
                                 "{{.Spec.TaskTemplate.ContainerSpec.Command}}",
@@ -267,7 +267,7 @@ def test_a_preview_has_a_copy_and_takes_only_that_away():
         s.write("trial", "pr7")
         check_in("keeps its data", s.version(3, "--data-from", "shop", name="pr7"))
         s.expect("trial", 3, "pr7")
-        check_in("is no preview", s.m.swarm("stack", "rm", "--volumes", "shop", ok=False))
+        check_in("is not a preview", s.m.swarm("stack", "rm", "--volumes", "shop", ok=False))
         s.m.swarm("stack", "rm", "--volumes", "--detach=false", "pr7")
         s.version(2, "--data-from", "shop@1.1", name="pr7")
         s.expect("morning", 2, "pr7")
@@ -288,7 +288,7 @@ def test_a_preview_cannot_reach_its_source():
             volumes={"rows": {"name": "shop_rows"}, "files": {}}))
         check_in("cannot write to", s.deploy(
             {"web": service(1, c.dir + ":/d")}, *preview, name="pr7", ok=False))
-        check_in("is no preview", s.version(2, *preview, ok=False))
+        check_in("is not a preview", s.version(2, *preview, ok=False))
         for flags in ([], ["--dry-run"]):
             check_in("no stack shopp", s.version(
                 2, *flags, "--data-from", "shopp", name="pr7", ok=False))
@@ -330,13 +330,13 @@ def test_a_preview_takes_and_deletes_no_data_of_others():
         s.write("real")
         s.deploy(stack, name="old")
         s.m.swarm("stack", "rm", "--detach=false", "old")
-        check_in("is no copy", s.deploy(stack, "--data-from", "shop", name="old", ok=False))
+        check_in("was not copied", s.deploy(stack, "--data-from", "shop", name="old", ok=False))
         s.deploy(stack, "--data-from", "shop", name="pr7")
         check(s.m.swarm("exec", s.m.live("pr7_db")[0]["ID"], "cat", "/d/f") == "real\n",
               "the global service lacks its copy")
         s.m.create("--name", "keep", "--replicas", "0", "--no-resolve-image", "--mount",
                    "source=pr7_files,target=/d", IMAGE, wait=False)
-        check_in("pr7_files stays: keep mounts it", s.m.swarm(
+        check_in("pr7_files was kept: keep mounts it", s.m.swarm(
             "stack", "rm", "--volumes", "--detach=false", "pr7", stderr=True))
         s.has_only("old_files", "old_rows", "pr7_files", "shop_files", "shop_rows")
 
@@ -351,10 +351,10 @@ def test_a_rollback_says_what_else_it_touches_and_what_it_lacks():
         s.deploy(stack)
         s.deploy({"db": service(0, folder + "/inner:/d", deploy=on(m))}, name="other")
         check_in("no copy of shop_db:/cache", s.deploy(stack, "--snapshot"))
-        check_in("other_db is not of this stack", s.back("--dry-run", "--to", "1.1", ok=False))
+        check_in("other_db is not part of this stack", s.back("--dry-run", "--to", "1.1", ok=False))
         s.deploy({**stack, "db": service(0, "rows:/d")})
         m.swarm("node", "drain", w.name)
-        check_in("no node that is ready and active", s.back("--to", "1.1", ok=False))
+        check_in("no ready and active", s.back("--to", "1.1", ok=False))
 
 
 def test_a_point_that_has_lost_a_file_replaces_nothing():
@@ -488,7 +488,7 @@ def test_a_rollback_makes_no_second_writer_beside_a_host_that_is_down():
         s.m.swarm("update", "--node-grace", "3s")
         check("is down" not in s.back("--dry-run", "--to", point, ok=False), "a needless impact")
         worker.pause()
-        check_in("has gone down meanwhile", s.back("--to", point, ok=False))
+        check_in("went down", s.back("--to", point, ok=False))
         check_in("--accept data:shop_rows", s.back("--to", point, ok=False))
         check(all(t["NodeID"] != s.m.id for t in s.m.live("shop_db") if "NodeID" in t),
               "a second database was started")

@@ -48,7 +48,7 @@ def test_a_volume_goes_back_to_its_backup_and_to_a_new_host():
         log(m, "db", "start")
         fill(path(m, "db", "files"))
         had = describe(path(m, "db", "files"))
-        check_in("has no target", says(m, "backup-too-old", "problems"))
+        check_in("no backup target", says(m, "backup-too-old", "problems"))
         with by_hand(m, "backup-too-old", "backup target set"):
             target = to_directory(c)
             check_in("volume db: backup", m.swarm("volume", "backup", "db"))
@@ -101,10 +101,10 @@ volumes: {data: {}}""")
         put(c.dir + "/s3.env", backups.CREDENTIALS.encode())
         flags = (*backups.restore_flags(c, s3.url), "--credentials", c.dir + "/s3.env")
         init = "init", "--advertise-addr", "eth0", *flags
-        check_in("still lives", new.swarm(*init, ok=False))
+        check_in("is still running", new.swarm(*init, ok=False))
         check_in("wrong key", new.swarm(*init, "--key-file", "-", ok=False,
                                         stdin=b"SWMREC-1-" + b"A" * 43))
-        check_in("refuses the credentials", new.swarm(
+        check_in("rejected the credentials", new.swarm(
             *init, "--credentials", "-", ok=False,
             stdin=backups.CREDENTIALS.replace("horse", "mouse").encode()))
         check(new.state() == "inactive", "nothing was changed")
@@ -156,7 +156,7 @@ def test_a_target_that_is_down_refuses_or_is_full_is_told():
         s3.stop()
         fails_and_then_works(m, "cannot be reached", s3.start)
         s3.start("another-key")
-        fails_and_then_works(m, "refuses the credentials", lambda: m.swarm(
+        fails_and_then_works(m, "rejected the credentials", lambda: m.swarm(
             "secret", "update", "s3", "-", stdin=backups.CREDENTIALS.replace(
                 backups.SECRET_KEY, "another-key").encode()))
         put(path(m, "db", "big"), os.urandom(8 << 20))
@@ -217,7 +217,7 @@ def test_the_credentials_have_the_files_for_sftp():
         m.swarm(*command, stdin=(
             f"[~/.ssh/known_hosts]\n* {run('cat', key + '.pub')}"
             f"[~/.ssh/id_ed25519]\n{run('cat', key)}").encode())
-        check_in("is whole", m.swarm("backup", "verify"))
+        check_in("is intact", m.swarm("backup", "verify"))
         check_in("reading a sample", m.swarm("service", "logs", m.swarm(
             "backup", "jobs", "-f", "state=done", "--format", "{{.Task}}").split()[0]))
 
@@ -274,7 +274,7 @@ def test_schedules_hooks_and_modes():
         m = c.hosts[0]
         target = to_directory(c)
         for wrong, why in (("backup.kep=1", "unknown label"), ("backup=61 * * * *", "minute"),
-                           ("backup.keep=daily=0", "no rule"), ("backup.mode=hot", "pause")):
+                           ("backup.keep=daily=0", "not a valid retention rule"), ("backup.mode=hot", "pause")):
             check_in(why, m.swarm("service", "create", "--mount",
                                   "source=x,target=/x,volume-label=swarm." + wrong,
                                   "swarm/whoami", ok=False))
@@ -421,7 +421,7 @@ def test_folders_and_replicas_come_back_in_a_rehearsal():
         check(worker.inside("sh", "-c", "cat /mnt/site.former-*/log") == "start\nstop\n",
               "the former files are kept")
         m.swarm("backup", "create")
-        check_in("is whole", m.swarm("backup", "verify", "--at",
+        check_in("is intact", m.swarm("backup", "verify", "--at",
                                      m.swarm("backup", "ls", "-q").split()[-1]))
         settle(m)
         had = describe(target)
@@ -439,7 +439,7 @@ def test_folders_and_replicas_come_back_in_a_rehearsal():
             check(new.state() == state, new.state())
         new.init(*flags)
         said = new.swarm("update", "--resume", ok=False)
-        check_in("no active node suits", said)
+        check_in("no active node can run", said)
         second.join(new)
         for h in new, second:
             log(h, "many", "start start")
@@ -477,7 +477,7 @@ def test_global_services_wait_for_their_volumes():
         new.init(*backups.restore_flags(c, target))
         heir.boot().join(new)
         new.swarm("node", "update", "--label-add", "db=yes", new.name)
-        check_in(f"that of {m.name} is NOT restored", new.swarm("update", "--resume"))
+        check_in(f"the copy of {m.name} is NOT restored", new.swarm("update", "--resume"))
         log(new, "db", "start start")
         log(new, "agent", "start")
         log(heir, "agent", "start start")

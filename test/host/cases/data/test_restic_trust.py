@@ -70,12 +70,12 @@ def test_damage_is_a_problem_until_it_is_repaired():
             harm(largest(target, kind))
             check_in("damaged", m.swarm("volume", "backup", "db", ok=False))
             m.swarm(*repair)
-        check_in("has lost data", m.swarm("volume", "restore", "--at", ids(m, "db")[-2],
+        check_in("is damaged", m.swarm("volume", "restore", "--at", ids(m, "db")[-2],
                                           "db", ok=False))
         last, = glob.glob(f"{target}/volume-db/snapshots/{ids(m, 'db')[0]}*")
         spoil(last)
         run("rm", "-r", m.root + "/cache/backup")
-        check_in("may be the last", m.swarm("volume", "restore", "db", ok=False))
+        check_in("may be the latest", m.swarm("volume", "restore", "db", ok=False))
         os.remove(last)
         m.swarm(*repair)
         m.swarm("volume", "restore", "db")
@@ -113,7 +113,7 @@ def test_a_target_that_is_not_mounted_or_set_back_is_noticed():
         load(c)
         keeper(c, "db", volume=labels("db"), on=worker)
         worker.inside("mount", "-t", "tmpfs", "none", target)
-        check_in("another target", m.swarm("volume", "backup", "db", ok=False))
+        check_in("a different backup target", m.swarm("volume", "backup", "db", ok=False))
         check(not worker.inside("ls", target), "nothing was written")
         worker.inside("umount", target)
         m.swarm("volume", "backup", "db")
@@ -122,7 +122,7 @@ def test_a_target_that_is_not_mounted_or_set_back_is_noticed():
         os.rename(target, c.dir + "/new")
         os.rename(c.dir + "/old", target)
         for verb in "restore", "backup":
-            check_in("lacks the last backup", m.swarm("volume", verb, "db", ok=False))
+            check_in("last backup is missing", m.swarm("volume", verb, "db", ok=False))
         m.swarm("backup", "target", "set", target)
         m.swarm("volume", "backup", "db")
         m.swarm("problems")

@@ -151,4 +151,4 @@ def test_a_drill_finds_a_database_that_does_not_start():
             os.remove(path(s.m, "shop_rows", "global", "pg_control"))
             s.m.swarm("volume", "backup", "shop_rows")
             check_in("drill-shop_db", s.m.swarm("backup", "drill", "shop", ok=False))
-            check_in("not proved to start", s.m.swarm("problems", ok=False))
+            check_in("restore test failed", s.m.swarm("problems", ok=False))

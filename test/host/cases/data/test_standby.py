@@ -82,7 +82,7 @@ def test_a_standby_that_cannot_get_the_image_is_a_problem():
         store = spare.root + "/images"
         spare.inside("mount", "--bind", "-o", "ro", store, store)
         newer = update_image(c)
-        with by_hand(m, "standby-lacks-image", "remove that cause") as problem:
+        with by_hand(m, "standby-lacks-image", "fix the cause") as problem:
             check_in(f"{spare.name} cannot get image", problem["Cause"])
             spare.inside("umount", "-l", store)
         says(spare, newer, "image", "ls", "--all", "--no-trunc")
@@ -96,7 +96,7 @@ def test_a_drain_sends_the_difference_and_a_lost_host_is_replaced():
         keeper(c, "db", *WORKERS, volume=with_standby("db"))
         log(one, "db", "start")
         put(path(one, "db", "big"), os.urandom(40 * MB))
-        says(m, f"{two.name} cannot take one: it is paused", "problems")
+        says(m, f"{two.name} cannot hold a standby: it is paused", "problems")
         m.swarm("node", "activate", two.name)
         check(standby(c, "db") is two, "the other worker has the standby")
         check(describe(copies(two, "standby")[0]) == describe(path(one, "db")),
@@ -116,11 +116,11 @@ def test_a_drain_sends_the_difference_and_a_lost_host_is_replaced():
         two.power_off()
         put(path(two, "db", "late"), b"x")
         says(m, "swarm volume promote db", "service", "ps", "--no-trunc", "db")
-        says(m, "which lacks the last", "problems")
+        says(m, "losing the last", "problems")
         check_in("its standby", m.swarm("node", "rm", two.name, ok=False))
-        check_in("lacks", m.swarm("volume", "promote", "--dry-run", "db"))
+        check_in("is missing the last", m.swarm("volume", "promote", "--dry-run", "db"))
         check_in("away", m.swarm("volume", "ls"))
-        check_in("lacks the last", m.swarm("volume", "promote", "db"))
+        check_in("is missing the last", m.swarm("volume", "promote", "db"))
         log(one, "db", "start stop start start")
         two.boot()
         check(standby(c, "db", time.time()) is two, "a new standby")
@@ -146,7 +146,7 @@ def test_a_host_that_is_cut_off_halts_before_its_standby_takes_over():
         wait_for("it takes over", lambda: os.path.exists(path(two, "db")), 60)
         last = ticks(one)
         wait_for("the new task writes", lambda: writes(two))
-        says(m, "without the last", "problems")
+        says(m, "of writes made on", "problems")
         one.go_on()
         wait_for("the losers are kept", lambda: len(copies(one, "former")) == 2)
         check(max(os.path.getsize(d + "/n") for d in copies(one, "former"))
@@ -176,7 +176,7 @@ def test_the_task_goes_on_without_managers_or_without_its_standby():
         standby(c, "db", time.time(), armed=True)
         two.power_off()
         keeps_writing(one, LEASE_S + 6)
-        says(m, "is down with its host", "problems")
+        says(m, "is unavailable, because that host is down", "problems")
         check(m.wait_running("db", 1)[0]["ID"] == task, "the same task")
 
 

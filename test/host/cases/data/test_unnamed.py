@@ -67,7 +67,7 @@ def test_each_replica_has_its_own_until_the_service_is_removed():
         for slot in "12":
             has(m, "of-" + slot, "shop_db." + slot)
         m.swarm("stack", "rm", "--detach=false", "shop")
-        check_in("no longer uses its unnamed volume shop_db.1.data-", deploy(
+        check_in("no longer uses its anonymous volume shop_db.1.data-", deploy(
             m, compose_file("deploy: {labels: [swarm.ephemeral=/d/data]}")))
         check(list(risks(m, "-f", "lost-with=task")) == ["shop_db.1:/d/data"],
               risks(m))
@@ -126,7 +126,7 @@ def test_a_stack_is_told_of_a_hidden_part():
         load_declaring(c, "/d/data")
         text = compose_file("volumes: [data:/d]", meaning="stack")
         check_in("are not in volume shop_data", deploy(m, text, "--detach"))
-        check(deploy(m, text).count("lost with each task") == 1, "said once")
+        check(deploy(m, text).count("lost whenever the task is replaced") == 1, "said once")
         check_in("data-not-kept", m.swarm("problems", ok=False))
         check(risks(m)["shop_db.1:/d/data"]["LostWithTask"] == "everything",
               risks(m))

@@ -45,9 +45,9 @@ def test_a_project_on_one_host():
         p.put("compose.yml", json.dumps({"services": {"db": service("./data:/d", user="7")}}))
         check_in("is not deployed", p.swarm("status", ok=False))
         said = p.swarm("up")
-        for text in ("the stack waits for it", "no earlier one", "so is the data"):
+        for text in ("the stack is down until the host returns", "no earlier version", "no backups are configured"):
             check_in(text, said)
-        check(not re.search("held|converged|armed|epoch|is read as", said), said)
+        check(not re.search("held|converged|armed|epoch|is interpreted as", said), said)
         sh(p, "db", "echo good >/d/rows")
         check(not os.path.exists(p.path("data")), "the project's folder is unchanged")
         check_in("No problems", p.swarm("status"))
@@ -67,7 +67,7 @@ def test_a_project_on_one_host():
         check(p.swarm("status", "--format", "{{.Protect}}") == "true\n", "and the level")
         p.swarm("down")
         write(p, db=service("./other:/d"))
-        check_in("starts without the data", p.swarm("up", ok=False))
+        check_in("would start without the data", p.swarm("up", ok=False))
         p.swarm("up", "--yes")
 
 
@@ -81,12 +81,12 @@ def test_another_project_of_the_same_name_is_left_alone():
         for services in ({"wiki": service()}, {"db": service(container_name="b")}):
             write(other, **services)
             for command in ("up", "down", "rollback"):
-                check_in("may be another project", other.swarm(command, ok=False))
+                check_in("may be a different project", other.swarm(command, ok=False))
         check(sh(p, "db", "echo $V") == "2", "the stack is unchanged")
-        check("another project" not in p.swarm("rollback"), "its own folder")
+        check("a different project" not in p.swarm("rollback"), "its own folder")
         for command in ("start", "deploy"):
-            check_in("may be another project", other.stack(command, "-d"))
-        check_in("may be another project", p.stack("rollback", "-d", "--to", "1"))
+            check_in("may be a different project", other.stack(command, "-d"))
+        check_in("may be a different project", p.stack("rollback", "-d", "--to", "1"))
         other.swarm("down", "-p", "shop")
 
 
@@ -99,7 +99,7 @@ def test_a_project_from_another_directory_does_not_take_over_a_database():
         check_in("from another directory", other.swarm("up", ok=False))
         for project, names in (other, ["db"]), (other, ["db", "web", "wiki"]), (p, ["db", "wiki"]):
             write(project, **{name: service() for name in names})
-            check("another project" not in project.swarm("up", "--dry-run", ok=None), names)
+            check("a different project" not in project.swarm("up", "--dry-run", ok=None), names)
 
 
 @long
@@ -114,7 +114,7 @@ def test_a_folder_becomes_a_volume_with_each_row_and_goes_back():
         p.deploy()
         check_in('write "x-protect: true"', p.swarm("up"))
         write(p, True, **services)
-        check_in("shop_web would go on", p.swarm("up", "db", ok=False))
+        check_in("shop_web would keep using", p.swarm("up", "db", ok=False))
         check_in("swarm volume promote shop_data.dir", p.swarm("up"))
         check(mount_types(m, "shop_db") == mount_types(m, "shop_web") == {"volume"}, "volumes")
         original = p.get("data/log")
@@ -169,7 +169,7 @@ def test_a_dead_host_loses_no_more_than_the_summary_says():
                                         "./site:/site:ro", entrypoint=stamps))
         p.swarm("up")
         told = wait_for("a standby", lambda: re.search(
-            r"db: goes on by itself, without its last (\d+)s", p.swarm("status", ok=None)))
+            r"db: fails over automatically; may lose (\d+)s", p.swarm("status", ok=None)))
         dead = home(c, "shop_db")
         m = next(h for h in c.hosts if h is not dead)
         q = Project("shop", {"compose.yml": p.get("compose.yml"), **dict.fromkeys(files, "two")}, m)
@@ -184,7 +184,7 @@ def test_a_dead_host_loses_no_more_than_the_summary_says():
         check(sh(q, "db", "cat /conf/a /app.ini /site/page") == "two" * 3, "changes arrive there")
         sh(q, "db", "echo own >/conf/a")
         q.put("conf/a", "three")
-        check_in("a service has changed ./conf/a", q.swarm("up", ok=False))
+        check_in("a service have changed ./conf/a", q.swarm("up", ok=False))
         check_in("./conf is not copied", q.swarm("up", "--accept", "data:files"))
         check(sh(q, "db", "cat /conf/a") == "own", "what a container wrote stays")
 
@@ -198,12 +198,12 @@ def test_a_target_gives_a_backup_and_a_drill():
         sh(p, "db", "echo saved >/d/rows")
         backups.to_directory(c)
         wait_for("a drill", lambda: any("GoodAt" in d for d in m.ask("GET", "/drills").json()), 240)
-        check_in("brings back the data of", p.swarm("status"))
+        check_in("restores the latest backup", p.swarm("status"))
         lacks = set(re.findall(r"production/([\w-]+)", m.swarm("doctor", "--production", ok=False)))
         check(not lacks & {"backups", "drills", "standbys", "restore-points"}, str(lacks))
         write(p, db=service("./data:/d", "/mnt/media:/media"))
         p.swarm("up")
-        check_in("folder /mnt/media belongs to the host", p.swarm("status"))
+        check_in("folder /mnt/media is a bind mount", p.swarm("status"))
 
 
 @long
@@ -220,7 +220,7 @@ def test_a_restore_point_that_cannot_be_made_stops_no_deployment():
         write(p, db=db, web=service(environment={"VERSION": "2"}))
         said = p.swarm("up", "web")
         check_in("has no restore point", said)
-        check_in("without the data", said)
+        check_in("data is not restored", said)
 
 
 @long
@@ -251,17 +251,17 @@ def test_no_other_checkout_or_command_takes_data_away():
         os.remove(p.path("data/db/photo"))
         check_in("./data/db/photo, stay", p.swarm("up"))
         check(sh(p, "db", "cat /d/photo") == "a customer", "a file that the checkout lacks")
-        check_in("go back only if", p.swarm("rollback"))
+        check_in("are only rolled back if", p.swarm("rollback"))
         p.swarm("up")
         sh(p, "db", "echo own >/d/README")
         check("README" not in p.swarm("up"), "without an edit, there is no conflict")
         p.swarm("down")
-        check_in('read as by "docker stack deploy"', p.deploy())
+        check_in('interpreted as "docker stack deploy"', p.deploy())
         check(sh(p, "db", "cat /d/README") == "own", "a stack file finds the volume")
         write(p, db=db, dump=service("./data:/all:ro"))
-        check_in("would lack the data of ./data/db", p.swarm("up", ok=False))
+        check_in("would not contain the data of ./data/db", p.swarm("up", ok=False))
         write(p, wiki=db)
-        check_in("may be another project", p.swarm("up", ok=False))
+        check_in("may be a different project", p.swarm("up", ok=False))
 
 
 def test_up_says_once_that_a_list_does_not_wait_for_health():
@@ -299,7 +299,7 @@ def test_a_level_stands_for_the_labels_that_others_need():
                 ("failover", "max-loss", "40s", ""), ("failover", "lease", "5s", ""),
                 (True, "standby.every", "30s", ""), (True, "on-loss", "standby", ""),
                 (True, "max-loss", "40s", "no effect alone"),
-                ("failover", "standby.every", "1h", "gets older"),
+                ("failover", "standby.every", "1h", "would be older"),
                 (False, "standby.every", "30s", "no effect alone")]:
             p.put("compose.yml", json.dumps({
                 "x-protect": level, "services": {"db": service("rows:/d")},

@@ -149,7 +149,7 @@ class Tutorial(guide.LaptopReader):
         return max(wait_for("the summary has a figure", spans, PATIENCE_S))
 
     def failover_s(self):
-        return self.summary("IfHostDies", r"by itself, without its last (\w+)")
+        return self.summary("IfHostDies", r"automatically; may lose (\w+)")
 
     # ---- failures ----
 
@@ -193,7 +193,7 @@ class Tutorial(guide.LaptopReader):
             b"data-failed-over" in request.body for request in self.chat.asked), PATIENCE_S)
 
     def fire(self, _):
-        self.cut_power(self.members, self.summary("IfAllHostsAreLost", r"data of (\w+) ago"))
+        self.cut_power(self.members, self.summary("IfAllHostsAreLost", r"backup \((\w+) old\)"))
         self.members = self.c.hosts[3:6]
         self.site.ips = [h.ip for h in self.members]
         self.zone.records[NAME, acme.A] = self.members[0].ip

@@ -197,7 +197,7 @@ class Year(guide.LaptopReader):
     def failed_over(self, _):
         """The loss is within the last proof, the problem's figure and the label."""
         said = self.laptop.type("swarm problems", 1)
-        check_in("its tasks went on with a standby", said)
+        check_in("it failed over to a standby", said)
         said_s = int(re.search(r"without\s+the\s+last\s+(\d+)s", said)[1])
         check(said_s <= self.label_s("swarm.max-loss"), said)
         lost = self.customers.write_off(max(self.promised_at, self.since - said_s), self.dead_at)

@@ -129,7 +129,7 @@ def test_a_backup_by_hand_has_each_image():
             m.swarm("image", "load", stdin=image(name, name))
             m.swarm("service", "create", "--name", f"app{n}", "--replicas", "0",
                     "--label", "com.docker.stack.namespace=shop", name, "sleep", "1000")
-        check_in("no backup has image localhost/app:", m.swarm("status", "-p", "shop", ok=None))
+        check_in("no usable backup of image localhost/app:", m.swarm("status", "-p", "shop", ok=None))
         m.swarm("backup", "create", "-o", c.dir + "/state")
         said = m.swarm("backup", "create", ok=False)
         for name in names:
@@ -137,7 +137,7 @@ def test_a_backup_by_hand_has_each_image():
         os.remove(target + "/images")
         os.rename(target + "/away", target + "/images")
         m.swarm("backup", "create")
-        check("no backup has" not in m.swarm("status", "-p", "shop", ok=None), "one is left out")
+        check("no usable backup" not in m.swarm("status", "-p", "shop", ok=None), "one is left out")
         m.power_off()
         plan = c.host().swarm("init", "--advertise-addr", "eth0", "--restore", c.dir + "/state",
                               "--key-file", c.dir + "/key")

@@ -178,7 +178,7 @@ def test_odd_images_are_pulled_and_saved():
         r.image([new()], os="windows")
         fails(n, r.ref, "is for windows/amd64")
         chart = r.image([new()], kind="application/vnd.cncf.helm.config.v1+json")
-        fails(n, r.ref, "no container image", "helm")
+        fails(n, r.ref, "not a container image", "helm")
         r.index((chart, None), (r.image([new()]), "amd64"))
         takes()
 

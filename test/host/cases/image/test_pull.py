@@ -121,7 +121,7 @@ def test_a_registry_may_want_more():
         n.swarm("rmi", ref)
         m.redirect = f"http://{store.host}"
         store.answers = {"*": (401, {"WWW_Authenticate": "Basic"}, b"")}
-        fails(n, ref, "redirects to 127.0.0.1, which answers with status 401")
+        fails(n, ref, "redirects to 127.0.0.1, which responded with status 401")
 
 
 def test_layers_may_be_packed_in_three_ways():
@@ -276,7 +276,7 @@ def test_the_platform_is_chosen():
         names = [i["RepoTags"] for i in n.ask("GET", "/images/json").json()
                  if f"{m.host}/box@{digest}" in i["RepoDigests"]]
         check(names == [[]], names)
-        fails(n, f"{m.host}/box:other", "not made for linux/", "linux/s390x")
+        fails(n, f"{m.host}/box:other", "not available for linux/", "linux/s390x")
 
 
 def endless(h, digest):
@@ -375,7 +375,7 @@ def test_registries_that_lie():
             (f"blobs/{config}", (200, {}, html), "other data"),
             ("manifests/1", (200, {}, html), "not a manifest"),
             ("manifests/1", (200, {}, b" " * 5000000), "longer than"),
-            ("manifests/1", (200, {}, json.dumps(both).encode()), "at once"),
+            ("manifests/1", (200, {}, json.dumps(both).encode()), "both an image and an index"),
             ("manifests/1", (200, {}, json.dumps(as_index).encode()),
              "at once"),
             ("manifests/1", (200, {}, json.dumps(bomb_of).encode()), "times"),
@@ -473,11 +473,11 @@ def test_https_needs_a_certificate_for_the_name():
                 trust(ca, "registry.test:5443")
                 trust(ca, "other.test:5443")
                 n.swarm("pull", "registry.test:5443/box:1")
-                fails(n, "other.test:5443/box:1", "another name")
+                fails(n, "other.test:5443/box:1", "is not valid for")
                 fails(n, "registry.test:5080/box:1", "not speak TLS")
                 fails(n, "registry.test:5444/box:1", "Connection refused")
                 trust(ca, "10.99.0.1:5443")
-                fails(n, "10.99.0.1:5443/box:1", "another name")
+                fails(n, "10.99.0.1:5443/box:1", "is not valid for")
                 check(not plain.asked, "plain HTTP to another host")
             ca, pair = mock_registry.certificates(n.dir, "10.99.0.1")
             trust(ca, "10.99.0.1:5441")

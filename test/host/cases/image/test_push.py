@@ -224,7 +224,7 @@ def test_a_registry_that_names_no_place_for_an_upload():
         with Node() as n:
             n.swarm("image", "load", stdin=archives.old_save(
                 [(["127.0.0.1:5000/box:1"], [archives.shell()])]))
-            check_in("its answer has no Location",
+            check_in("its response has no Location",
                      n.swarm("image", "push", "127.0.0.1:5000/box:1", ok=False))
     finally:
         server.shutdown()

@@ -70,7 +70,7 @@ def test_trust_is_set_once_for_the_cluster():
                      worker.swarm("pull", own.ref, ok=False))
             check_in(f"swarm registry add --insecure {plain.host}",
                      worker.swarm("pull", plain.ref, ok=False))
-            check_in("no certificate", other.swarm(
+            check_in("no PEM certificate", other.swarm(
                 "registry", "add", "--ca", pair[1], own.host, ok=False))
             with open(f"{where}/both", "w") as f:
                 f.write(open(pair[1]).read() + open(ca).read())

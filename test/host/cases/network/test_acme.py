@@ -108,7 +108,7 @@ def test_each_failure_has_its_cause_and_no_route_is_needed():
         fails(f"points to {HERE}, where port 80 is closed", "the CA says")
         with Odd(80, address=HERE) as other:
             other.first = lambda q: q.send(404, b"parked")
-            fails("another server", "404")
+            fails("a server other", "404")
         zone.records[HOST, A] = m.ip
         m.swarm("cert", "renew", HOST)
         m.swarm("problems")

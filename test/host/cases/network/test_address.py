@@ -213,7 +213,7 @@ def test_it_says_why_it_does_not_work():
                 ("has no ARP", IP, "--interface", "lo"),
                 ("IPv6 is disabled", IP6, "--interface", "eth0"),
                 ("no node matches", IP, "--constraint", "node.role==worker"),
-                ("has the IP already", NET + "60")):
+                ("already has the IP", NET + "60")):
             m.swarm("address", "create", "-d", "web", *args)
             listed(m, "Reason", why)
             wait_for(why, lambda why=why: has_problem(m, "address-down", why))
@@ -339,7 +339,7 @@ def test_a_drain_waits_a_minute_for_a_connection_that_stays():
         routes.wait_ready(m)
         create(c, IP, to=w)
         tunnel = routes.WebSocket(IP, "https://a.test")
-        check_in("open connections get up to 60 s",
+        check_in("open connections have up to 60 s to finish",
                  m.swarm("node", "drain", w.name, stderr=True))
         tunnel.check()
         m.swarm("problems")
@@ -391,7 +391,7 @@ def test_the_cluster_changes_around_it():
         old = c.host(boot=False)
         old.program = releases.program("0.2.0")
         old.boot().join(m)
-        listed(m, "Reason", "h3 has an earlier release")
+        listed(m, "Reason", "h3 runs an older version of swarm")
         check_in("first upgrade h3", m.swarm(
             "service", "create", "--balance", "local", "swarm/whoami", ok=False))
         m.swarm("node", "rm", "--force", w.name)
@@ -483,7 +483,7 @@ def test_a_providers_address():
         for h in c.hosts:
             h.swarm("image", "prune", "-af")
             check_in("localhost/hook", h.swarm("image", "ls"))
-        with by_hand(m, "address-hook-failed", "correct its image or secret"):
+        with by_hand(m, "address-hook-failed", "fix its image or secret"):
             set_token(m, "update", "good-token")
         listed(m, "Holder", "h")
         m.swarm("address", "move", "web", m.name)
@@ -516,7 +516,7 @@ def test_a_holder_without_its_daemon_is_not_said_to_lack_it():
         create(c, IP, to=w)
         w.kill()
         with by_hand(m, "address-down", "bring a candidate back") as problem:
-            check_in("its holder is not known", problem["Cause"])
+            check_in("the node that holds it is not known", problem["Cause"])
             w.start()
         w.power_off()
         with by_hand(m, "address-at-risk", "bring another candidate back"):

@@ -137,7 +137,7 @@ def test_each_host_has_its_own():
                                            others.pop(), "busybox",
                                            ok=False))
         check(w.docker("network", "ls", *PLAIN).count("shop") == 1, "its own")
-        check_in("create networks of the swarm on a manager",
+        check_in("create swarm networks on a manager",
                  w.docker("network", "create", "-d", "overlay", "x", ok=False))
         w.docker("rm", "-f", "web", "box")
         w.docker("network", "rm", "shop")

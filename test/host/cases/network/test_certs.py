@@ -29,7 +29,7 @@ def test_local_names_get_certificates_of_the_clusters_ca():
         n.swarm("cert", "rm", *n.swarm("cert", "ls", "-q").split())
         check(not n.swarm("cert", "ls", "-q"), "some are left")
         for name in ("a b.test", "a..test", "a.*.test", "bücher.test", ""):
-            check_in("named by a host", n.swarm("cert", "add", name, ok=False))
+            check_in("must be a host name", n.swarm("cert", "add", name, ok=False))
 
 
 def test_a_users_certificate_is_checked_and_its_key_stays_secret():

@@ -45,7 +45,7 @@ def test_each_promise_is_listed_with_its_evidence():
         wait_for("they are proved", lambda: all(
             promises(m).get(key, {}).get("State") == "proved" for key in want))
         said = m.swarm("problems", "--all")
-        check_in("its routes answer", said)
+        check_in("its routes respond", said)
         check(said.endswith("\nNo problems.\n"), said)
         check(m.swarm("problems", "-aq", "-f", "kind=host") == f"host/{m.id}\n",
               "the key")

@@ -73,7 +73,7 @@ def test_fixed_addresses_change():
         deploy(c, COMPOSE.replace("172.20.0.2", taken))
         check(net.vip(m, "s_db", "s_lan") == taken, "db has it")
         check(net.vip(m, "s_app", "s_lan") != taken, "app has another")
-        check_in("172.21.0.2 is no address for a host of its subnet", deploy(
+        check_in("172.21.0.2 is not a usable host address in its subnet", deploy(
             c, COMPOSE.replace("172.20.0.2", "172.21.0.2"), ok=False))
         said = deploy(c, COMPOSE.replace("172.20.0.", "10.207.0."), ok=False)
         check("swarm0" in said and "not found" not in said, said)

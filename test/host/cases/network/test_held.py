@@ -213,7 +213,7 @@ def test_a_version_that_answers_only_errors_fails():
         m = open_routed(c)
         with Visitor(status, m, "") as v:
             wait_for("visitors are served", lambda: v.results.count(200) > 20)
-            check_in("requests with a status of 5xx", release(c, "STATUS=500", ok=False))
+            check_in("a 5xx status for", release(c, "STATUS=500", ok=False))
 
 
 @long

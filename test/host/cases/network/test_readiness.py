@@ -26,7 +26,7 @@ def test_no_good_task_is_given_up_for_one_that_does_not_answer():
         for change in "DELAY=1000", "LOAD=1000":
             with Background(m, "service", "update", "--env-rm", "DELAY",
                             "--env-add", change, "web") as update:
-                update.says("the proxy gets no answer at port 8000")
+                update.says("the proxy gets no response from port 8000")
                 check(running(m) == good, "a good task was stopped")
                 check(routes.get(m, URL).status == 200, "the site is down")
 
@@ -41,7 +41,7 @@ def test_a_task_of_another_protocol_is_not_ready():
             with Background(m, "service", "create", "--name", protocol, "--route",
                             f"{protocol}.test:80,protocol={protocol}",
                             "swarm/whoami") as create:
-                create.says("the proxy gets no answer at port 80")
+                create.says("the proxy gets no response from port 80")
 
 
 @long

@@ -172,7 +172,7 @@ def test_a_route_says_why_it_does_not_work():
         m.swarm("service", "scale", "-d", "auth=0")
         wait_status(m, "http://a.test/x", 503, {"Cookie": "good"})
         says("no task is ready")
-        for flag, why in (("--route=A.test/:1", "service web has it already"),
+        for flag, why in (("--route=A.test/:1", "service web already has this route"),
                           ("--publish=443:80", "routes of service"),
                           ("--route=c.test:1,users=none", "none not found"),
                           ("--route=c.test/a b:1", "invalid path")):

@@ -73,7 +73,7 @@ def test_no_request_is_lost():
             update(m, "--route-add", "a.test:9000", "--update-order",
                    "start-first", "web")
             after("another port")
-            check(idle.ask(body=b"x").json()["port"] == 9000, "an old worker")
+            check(idle.ask(body=b"x").json()["port"] == 9000, "an old HAProxy worker")
             for h in c.hosts:
                 h.stop()
                 after("no daemon")

@@ -177,7 +177,7 @@ def test_an_image_that_fails_leaves_the_old_proxy():
         old, good = [proxy_of(h) for h in c.hosts], row(m)["Digest"]
         for make, said in ((lambda top: shutil.copy("/dev/null", top), "haproxy"),
                            (fill("x", refusing), "nonsense"),
-                           (fill("x", mute), "answers no request")):
+                           (fill("x", mute), "does not respond to requests")):
             load(c, IMAGE, make)
             check_in(said, change_under_load(
                 c, lambda: m.swarm("system-image", "update", ok=False)))
@@ -196,7 +196,7 @@ def test_an_image_that_fails_leaves_the_old_proxy():
         with by_hand(m, "proxy-not-updated", "--proxy-image"):
             m.swarm("update", "--proxy-image", IMAGE)
         m.swarm("update", "--proxy-image", "localhost:1/haproxy")
-        check_in("cannot find out", m.swarm("system-image", "update", ok=False))
+        check_in("cannot resolve the current version of", m.swarm("system-image", "update", ok=False))
 
 
 @long

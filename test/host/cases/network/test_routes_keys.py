@@ -157,7 +157,7 @@ def test_a_maintenance_outlasts_deployments():
             answers(200, 200, 200)
             m.swarm("config", "create", "own", "-", stdin=PAGE)
             switch("on", "--page=own", "--retry-after=1h", "A.test")
-            check_in("as a part of a.test", switch("off", "a.test/api", ok=False))
+            check_in("as part of a.test", switch("off", "a.test/api", ok=False))
             check_in("maintenance off a.test", m.swarm("config", "rm", "own", ok=False))
             m.swarm("stack", "rm", "s")
             equal(states(m), ["maintenance"])

@@ -69,7 +69,7 @@ def test_a_route_moves_between_services():
             reaches("two")
             deploy(c, one="", two="", three="a")
             reaches("three")
-            check_in("s_three has it already", deploy(c, four="a", ok=False))
+            check_in("s_three already has this route", deploy(c, four="a", ok=False))
             deploy(c, "--prune", four="a")
             reaches("four")
             m.swarm("stack", "rollback", "s")
@@ -86,7 +86,7 @@ def test_unusual_services():
         for h in c.hosts:
             for name in ("everywhere", "named", "near"):
                 wait_status(h, f"https://{name}.test/")
-        for network, why in ("host", "the proxies have the ports"), ("none", "routes"):
+        for network, why in ("host", "belong to the proxy"), ("none", "routes"):
             check_in(why, m.swarm(
                 "service", "create", "-d", "--route", "a.test:80", "--network",
                 network, "swarm/whoami", ok=False))
@@ -109,7 +109,7 @@ def test_a_service_in_the_network_of_its_host():
                     "--constraint-add=node.id==" + m.id, "web")
             load.check("a move")
         for name, host, why in ("twin", m, "port already in use"), (
-                "late", w, "another program has port 7946"):
+                "late", w, "another program is using host port 7946"):
             m.swarm("service", "create", "-d", "--name", name, "--network=host",
                     f"--route={name}.test:{8000 if host is m else 7946}",
                     "--constraint=node.id==" + host.id, "swarm/whoami")
@@ -148,12 +148,12 @@ def test_two_services_ask_for_one_route_at_once():
         both = [pool.submit(app, m, name, "a.test:8000") for name in ("x", "y")]
         time.sleep(0.5)
         other.go_on()
-        if any("has it already" in str(f.exception()) for f in both):
+        if any("already has this route" in str(f.exception()) for f in both):
             raise Skipped("overlap", "the requests did not overlap")
         lost, won = wait_for("the problem", lambda: re.search(
-            r"(.) service (.) has it too",
+            r"(.) service (.) has the same route",
             m.swarm("route", "ls", "--format", "{{.Service}} {{.Reason}}"))).groups()
-        check_in("has it too", m.swarm("problems", ok=False))
+        check_in("has the same route", m.swarm("problems", ok=False))
         for h in c.hosts:
             wait_status(h, URL)
             check(get(h, URL).json()["name"] == won, f"{h} serves the other")

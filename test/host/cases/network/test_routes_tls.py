@@ -99,7 +99,7 @@ def test_a_site_gets_its_certificate_back_from_a_wildcard():
         app(m, "web", "shop.a.test:8000", "git.a.test:8000")
         wait_status(m, "https://git.a.test")
         own, origin = shown(m, "git.a.test"), make_cert(c, "*.a.test")
-        check_in("also serves all routes of *.a.test", m.swarm(
+        check_in("also used for all routes of *.a.test", m.swarm(
             "cert", "add", "--cert", c.dir + "/cert", "--key", c.dir + "/key",
             "shop.a.test", stderr=True))
         comes_true("it is displaced", lambda: shown(m, "git.a.test") != own)
@@ -155,7 +155,7 @@ def test_a_refused_certificate_harms_no_other():
                 c.dir + "/own")
         app(m, "web", "a.test:8000", "weak.test:8000")
         wait_status(m, "https://a.test")
-        wait_for("the refusal is listed", lambda: "HAProxy refuses the cert" in
+        wait_for("the refusal is listed", lambda: "HAProxy rejects the cert" in
                  m.swarm("route", "ls", "-f", "host=weak"))
         m.stop()
         m.start()

@@ -65,7 +65,7 @@ def a_firewall_closes_vxlan(s):
     yield from wall(s.db_host(), "input", "udp dport 4789 drop")
 
 
-@fault(NETWORK, "host-down: HOST.*its daemon runs", "see its firewall", lapse_s=60)
+@fault(NETWORK, "host-down: HOST.*its daemon is running", "check its firewall", lapse_s=60)
 def a_host_bans_the_leader(s):
     yield from wall(s.c.followers()[0], "input", f"ip saddr {s.c.leader().ip} drop")
 
@@ -113,12 +113,12 @@ def haproxy_is_stopped(s):
     yield from stopped(s.holder(), "haproxy")
 
 
-@fault(PROCESSES, "shop_web.* on HOST is stopped", COMMAND)
+@fault(PROCESSES, "shop_web.* on HOST has been suspended", COMMAND)
 def a_web_server_is_stopped(s):
     yield from stopped(s.web_host(), "python3")
 
 
-@fault(PROCESSES, "shop_db.* on HOST is stopped", COMMAND)
+@fault(PROCESSES, "shop_db.* on HOST has been suspended", COMMAND)
 def the_database_is_stopped(s):
     yield from stopped(s.db_host(), "postgres")
 
@@ -181,7 +181,7 @@ def a_clock_jumps_an_hour_ahead(s):
 
 # ---- what the cluster depends on ----
 
-@fault(OUTSIDE, "backup-failed.*(refused|not answer)",
+@fault(OUTSIDE, "backup-failed.*(refused|not respond)",
        "swarm (?:volume )?backup", lapse_s=300)
 def the_bucket_is_down(s):
     s.bucket.stop()

@@ -119,7 +119,7 @@ def dhcp_lowers_the_mtu(s):
 
 @fault(NETWORK, says(HOST, r"10\.9\.0\.77|address.*(changed|gone|lost|no longer)|"
                      "(lost|no longer|not have|new|another|lacks).*address"),
-       "that address again")
+       "restore that address")
 def dhcp_changes_the_address_of_a_host(s):
     """The host has 10.9.0.77 instead of the address with which it joined."""
     h = s.db_host()
@@ -162,7 +162,7 @@ def another_machine_takes_the_floating_address(s):
 
 @fault(NETWORK, says(ADDRESS + "|floating address",
                      "spoof|provider|switch|filter|drop|reach|answer|arrive"),
-       "have the provider pass")
+       "ask your provider to allow")
 def the_provider_filters_the_floating_address(s):
     """The provider's anti-spoofing filter drops packets from the floating address."""
     with switch_drops(s.c.hosts, f"ip saddr {ADDRESS}"):

@@ -36,7 +36,7 @@ def test_routes_from_labels_keep_their_guards():
             f"users=ann:{hashed}\n")
     with Cluster(managers=1) as c:
         m = routes.prepare(c)
-        check_in("may be a guard",
+        check_in("may restrict access",
                  deploy(m, unknown, "--routes-from-labels", ok=False))
         deploy(m, text, "--routes-from-labels")
         routes.wait_status(m, URL, 200, login)

@@ -73,8 +73,8 @@ def test_errors_are_a_problem_until_requests_succeed():
         m = routes.prepare(c)
         routes.app(m, "web", "shop.localhost:8000")
         routes.wait_ready(m)
-        for path, cause in (("status/500", "100% of its latest requests"),
-                            ("sleep/100", "visitors give up")):
+        for path, cause in (("status/500", "100% of its recent requests"),
+                            ("sleep/100", "clients are timing out")):
             with Visits(m, path, 0.5):
                 check_in(cause, problem(m, "route-failing")["Cause"])
             check(rows(m)[URL[:-1]]["State"] == "partial", rows(m))
@@ -93,7 +93,7 @@ def test_a_task_that_hangs_gets_no_requests_until_it_answers():
         wait_for("it listens", lambda: ":8000" in run("nsenter", "-n", "-t", str(pid), "ss", "-ltn"))
         os.kill(pid, signal.SIGSTOP)
         with Visits(m, "", 1):
-            check_in("answers no request", problem(m, "task-unreachable")["Cause"])
+            check_in("does not respond to requests", problem(m, "task-unreachable")["Cause"])
         check(all(call(m, "", 20) == 200 for _ in range(10)), "it gets requests")
         os.kill(pid, signal.SIGCONT)
         wait_well(m)

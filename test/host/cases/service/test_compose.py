@@ -92,7 +92,7 @@ def test_a_deployed_stack_keeps_its_meaning():
         write(n.dir, {"stack.yml": text, "e": 'A="a"\n'})
         stack(n, n.dir, "deploy", "--detach", *flags)
         os.rename(n.dir + "/stack.yml", n.dir + "/compose.yml")
-        check_in("because the stack was deployed so",
+        check_in("because the stack was deployed that way",
                  stack(n, n.dir, "diff", *flags))
         write(n.dir, {"compose.yml": "x-swarm-meaning: compose\n" + text})
         check_in("environment[A]", stack(n, n.dir, "diff", *flags, ok=False))
@@ -116,7 +116,7 @@ def test_a_stack_that_is_too_large_is_told_to_split():
         write(n.dir, {"stack.yml": "services:\n" + "".join(
             f"  s{i}: {{image: a, command: {'x' * 50000}}}\n" for i in range(100))})
         for words in ["config"], ["deploy", "--resolve-image", "never", "big"]:
-            check_in("100 services, and 4194304 can be sent at once: split",
+            check_in("100 services, but the limit is 4194304: split",
                      stack(n, n.dir, *words, ok=False))
 
 

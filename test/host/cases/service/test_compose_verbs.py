@@ -135,7 +135,7 @@ def test_a_moved_tag_is_deployed_only_on_request():
                 compose(p, *words)
             check(compose(p, "exec", "db", "cat", "/version") == version, f"after {steps}")
         publish(r, "3")
-        check_in("has moved, so service shop_db gets the new image", p.swarm("up"))
+        check_in("has changed, so service shop_db gets the new image", p.swarm("up"))
         for words in ["up", "-d"], ["down"], ["up", "-d"]:
             compose(p, *words)
         check(compose(p, "exec", "db", "cat", "/version") == "3", "an earlier pull was deployed")

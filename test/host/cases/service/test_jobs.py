@@ -49,7 +49,7 @@ def test_a_job_that_gives_up_says_why():
     with Shell() as n:
         out = n.job("bad", "--restart-max-attempts", "1", "--restart-delay",
                     "0s", script="exit 3", ok=False)
-        check_in("bad.1 ended with status 3, and its restart policy does not "
+        check_in("bad.1 exited with status 3, and its restart policy does not "
                  "replace it", out)
         check(len(n.tasks("bad")) == 2, "one attempt and one restart")
         check_in("0/1 (0/1 completed)", n.row("bad"))
@@ -85,7 +85,7 @@ def test_dockers_client_stops_waiting_for_a_job_that_gives_up():
             out = n.docker("service", "create", "--name", name, "--mode",
                            "replicated-job", policy, "--restart-delay=1s",
                            "sh:1", "sh", "-c", "exit 3", ok=False)
-            check_in(name + ".1 ended with status 3", out)
+            check_in(name + ".1 exited with status 3", out)
             check([t["Status"]["State"] for t in n.tasks(name)]
                   == ["failed"] * count, "it has waited for each attempt")
         check("paused" not in n.docker("service", "inspect", "once"), "inspect")

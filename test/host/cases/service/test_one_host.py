@@ -38,7 +38,7 @@ x-swarm-meaning: compose
         m = c.hosts[0]
         own_disks(c)
         load(c)
-        check_in("shop_monitor runs on one node with",
+        check_in("shop_monitor runs on the same node as",
                  Project("shop", {"compose.yml": text}, m).deploy())
         first = nodes(m, *names)
         check(len(first) == 1, f"one node: {first}")

@@ -191,7 +191,7 @@ def test_without_managers_a_task_starts_again_with_its_secrets():
         w.power_off()
         w.boot()
         wait_for("it says what it waits for", lambda: "waiting for secret pw:"
-                 " no manager answers" in w.log())
+                 " no manager is responding" in w.log())
         m.start()
         wait_for("it runs after all", running)
 

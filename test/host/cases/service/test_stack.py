@@ -78,7 +78,7 @@ def deployed_by_both(n, path, env):
     said += n.swarm("stack", "diff", *flags, env=env, ok=None)
     return [l for l in said.splitlines()
             if l.startswith("demo_") and not re.search(
-                " replaced| stays on | is down until | wait for its new task| runs only on |started again|"
+                " replaced| is pinned to | will be unavailable until | will be held until its new task is running| can only run on |started again|"
                 "last run failed", l)] + \
         compare.compare_trees(theirs, specs(n), [], [])
 

@@ -24,7 +24,7 @@ def test_a_stack_returns_to_any_entry_whichever_client_made_it():
         check(s.sh("shop_web", "echo $A; cat /run/secrets/key") == "old", "not entry 1")
         s.expect("stays", 1)
         check(s.history() == [f"{n} succeeded" for n in range(1, 7)], s.history())
-        check_in("keeps no entry 9", s.m.swarm("stack", "rollback", "--to", "9", "shop", ok=False))
+        check_in("has no revision 9", s.m.swarm("stack", "rollback", "--to", "9", "shop", ok=False))
 
 
 @long
@@ -37,7 +37,7 @@ def test_an_overtaken_deployment_fails():
                         s.file({"web": never}), "shop") as slow:
             slow.says("Updating")
             s.deploy({"web": service(3)})
-            slow.says("overtaken")
+            slow.says("superseded")
             check(slow.process.wait() == 1, "it exits with 0")
         check(s.history() == ["1 succeeded", "2 overtaken", "3 succeeded"], s.history())
 

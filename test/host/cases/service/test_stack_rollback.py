@@ -74,13 +74,13 @@ def test_a_rollback_names_the_deployment_that_it_leaves():
         n.deploy({"web": runs(2), "db": runs(0)})
         second = n.specs()
         n.swarm("service", "update", "-q", "--env-add", "A=1", "s_db")
-        check_in("entry 3, a change of s_db. The deployment of entry 2 still runs; "
-                 "to undo that, too: swarm stack rollback --to 1 s", roll_back())
+        check_in("revision 3, a change of s_db. The deployment of revision 2 stays in place; to undo that as well: swarm stack rollback --to"
+                 " 1 s", roll_back())
         check(n.specs() == second, n.specs())
         roll_back("--to", "1")
         check(n.specs() == first, n.specs())
         n.deploy({"web": runs(3), "db": runs(0)})
-        check("still runs" not in roll_back(), "it has undone the deployment")
+        check("stays in place" not in roll_back(), "it has undone the deployment")
 
 
 @long

@@ -166,7 +166,7 @@ def test_a_run_gets_no_request():
         for name in ("web", "shop_web", "tasks.shop_web", "front"):
             said = ask("shop_web", name)
             check('"run"' not in said and '"shop_web"' in said, f"{name}: {said}")
-        check_in("only once", m.swarm("restart", run, ok=False))
+        check_in("only run once", m.swarm("restart", run, ok=False))
         check_in(run, m.swarm("stack", "stop", "--stack", "shop", stderr=True))
 
 
@@ -334,7 +334,7 @@ def test_a_stopped_stack_is_no_problem():
         equal(f.stack("run", "--entrypoint", "cat", "db", "/d/f"), "kept\n")
         before, had = ticks(), tasks()
         m.swarm("volume", "backup", "shop_rows")
-        check_in("starts on its backup", m.swarm("backup", "drill", "shop"))
+        check_in("passed the restore test", m.swarm("backup", "drill", "shop"))
         data.standby(c, "shop_rows", since=time.time())
         check_in("No problems", m.swarm("problems"))
         check(not hook.asked, [q.body for q in hook.asked])
@@ -474,12 +474,12 @@ def test_a_version_that_has_not_run_is_not_taken_for_a_good_one():
         f.stack("start")
         f.deploy(shop(2, "false"), status=1)
         f.stack("run", "--entrypoint", "true", "web")
-        check_in("has not worked yet", f.err)
+        check_in("has not been deployed successfully yet", f.err)
         f.deploy(shop(3, "false"), "--only", "web", status=1)
-        check_in("waits for shop_migrate, which has failed", f.err)
+        check_in("depends on shop_migrate, which has failed", f.err)
         f.stack("stop", "web")
         f.stack("start", "web", status=1)
-        check_in("waits for shop_migrate, which has failed", f.err)
+        check_in("depends on shop_migrate, which has failed", f.err)
         f.stack("rollback")
         f.m.wait_running("shop_web")
 
@@ -619,5 +619,5 @@ def test_a_restart_fails_if_its_migration_keeps_failing():
         f.deploy({"job": {"image": IMAGE, "entrypoint": "sh -c 'seq 9; false'"}, "web": service(
             0, depends_on={"job": {"condition": "service_completed_successfully"}})}, status=1)
         f.stack("restart", "web", status=1)
-        check_in("waits for shop_job, which has failed", f.err)
+        check_in("depends on shop_job, which has failed", f.err)
         equal(len(f.stack("logs", "--tail", "12", "job").splitlines()), 12)

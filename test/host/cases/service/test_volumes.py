@@ -135,13 +135,13 @@ def test_a_volume_can_be_a_directory_of_the_host():
                                         name="none"),
                  *BOX, "sleep 1000", wait=False)
         wait_for("the reason is there", lambda: (
-            'volume none: cannot mount nothing: this kernel has no file system '
-            '"nofs"') in n.swarm("service", "ps", "--no-trunc", "b"))
+            'volume none: cannot mount nothing: this kernel does not support the file system "'
+            'nofs"') in n.swarm("service", "ps", "--no-trunc", "b"))
         said = n.swarm("service", "create", "--name", "c",
                        *volume("volume-opt=type=tmpfs",
                                "volume-opt=device=tmpfs"),
                        *BOX, "sleep 1000", ok=False)
-        check("with other options, which cannot change" in said, said)
+        check("with different options, which cannot be changed" in said, said)
         n.swarm("service", "rm", "a", "b")
         wait_for("all is unmounted", lambda: not mounted(n))
         check(os.path.exists(where + "/here"), "the host's file stays")

@@ -64,7 +64,7 @@ def test_a_deployer_runs_a_migration_behind_a_profile():
         shop["networks"] = {"theirs": {"external": True, "name": "bank_default"}}
         for more in ({"volumes": ["theirs:/data"]}, {"volumes": ["/:/data"]}, {"privileged": True},
                      {"networks": ["theirs"]}, {"network_mode": "host"}):
-            check_in("differs by", runs(125, **more))
+            check_in("differs in", runs(125, **more))
 
 
 @long
@@ -140,7 +140,7 @@ def test_a_deployer_removes_only_its_own_points():
         ci.ssh("stack point create shop")
         c.recorded(User="ci", Action="stack point create", Result="done")
         theirs, own = sorted(m.swarm("stack", "point", "ls", "-q", "shop").split())
-        check_in("only the restore points that it has made", ci.ssh("stack point rm shop " + theirs, 1))
+        check_in("only the restore points that they created", ci.ssh("stack point rm shop " + theirs, 1))
         ci.ssh("stack point rm shop " + own)
         c.recorded(User="ci", Action="stack point rm", Object="shop", Detail=own, Result="done")
 
@@ -164,9 +164,9 @@ def test_rights_change_in_place_and_end_open_sessions():
         ann.ssh("join-token -q manager")
         c.recorded(User="ann", Detail="with the join tokens")
         m.swarm("user", "update", "--expires", "2d", "ann")
-        check_in("The access of ann ends at", ann.ssh("user whoami"))
+        check_in("The access of ann expires at", ann.ssh("user whoami"))
         follow(m, "user-expiring", "--expires")
-        check("ends at" not in ann.ssh("user whoami"), "the warning stays")
+        check("expires at" not in ann.ssh("user whoami"), "the warning stays")
 
 
 @long

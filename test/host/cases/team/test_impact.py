@@ -69,7 +69,7 @@ def test_no_client_leaves_data_behind():
         a.refused("data:shop_db", with_data("new"), [
             "service update -d --mount-add src=other,dst=/data shop_db",
             "service update -d --label-add swarm.untie=shop_old shop_db"])
-        check_in("Refused: shop_db starts without", a.deploy(
+        check_in("Refused: shop_db would start without", a.deploy(
             "ssh", with_data("new"), "--dry-run shop", 2))
         said = a.deploy("ssh", with_data("new"), "--accept data:shop_web shop", 1)
         for command in re.search('first run "swarm (.*?)"', said)[1].split(" && swarm "):
@@ -95,7 +95,7 @@ def test_data_is_not_left_behind_by_a_detour():
         plain.deploy("swarm", with_data("old"), "shop_test")
         a.refused("others:shop_test_db", {**with_data("test_old"), "volumes": {"test_old": {}}})
         a.deploy("swarm", with_data("old"))
-        check_in("no longer has its data", plain.deploy("swarm", with_data(None), "shop_test"))
+        check_in("would no longer mount its data", plain.deploy("swarm", with_data(None), "shop_test"))
         a.m.swarm("exec", "shop_db", "touch", "/data/row")
         a.refused("data:shop_db", mounts("old:/elsewhere"))
         a.refused("data:shop_db", mounts("old:/before", "new:/data"))
@@ -124,14 +124,14 @@ def test_no_client_harms_another_stack():
         a.run("swarm", "stack point create shop")
         a.refused("others:", ours=["stack rollback --with-data --to 1.1 shop",
                                    "volume abandon shop_data"])
-        check_in("leads to several stacks", a.deploy("ssh", stack("db"), "wiki"))
+        check_in("resolves to services in several stacks", a.deploy("ssh", stack("db"), "wiki"))
         check_in("blog_web: name-ambiguous", a.run("swarm", "problems", 1))
         for own in ("shop_db", "wiki_db"):
             found = [re.findall(r"10\.44\.\S+", a.run(
                 "swarm", f"exec {own} busybox nslookup -type=a {name}"))
                      for name in ("db", own)]
             check(found[0] == found[1] != [], found)
-        with by_hand(a.m, "name-ambiguous", "whole names"):
+        with by_hand(a.m, "name-ambiguous", "full names"):
             a.run("swarm", "service update --env-add DB_HOST=shop_db blog_web")
 
 
@@ -172,7 +172,7 @@ def test_no_client_ends_a_migration():
         with Background(a.m, "stack", "rollback", "-d", "--to", "1", "shop") as early:
             early.says("Waiting: ")
             a.deploy("ssh", with_migration(3), "-d --accept work:shop_job shop")
-            early.says("overtaken while it waited")
+            early.says("superseded while it was queued")
 
 
 @long
@@ -199,7 +199,7 @@ def test_a_protected_stack_refuses_a_harm_that_is_not_certain():
     with Team() as c:
         a = Admin(c)
         c.deploy(project(1))
-        check_in("if it is a job, declare that", a.deploy("swarm", project(3)))
+        check_in("if it is a job, declare it as one", a.deploy("swarm", project(3)))
         check_in("--accept data:shop_db", c.deploy(project(3, None), ok=False))
         a.run("swarm", "stack rm --detach=false shop")
         check_in("--accept data:shop_db", c.deploy(project(3, "new"), ok=False))
@@ -229,10 +229,10 @@ def test_the_end_of_a_first_run_is_announced():
     with Team() as c:
         a = Admin(c)
         a.deploy("swarm", project(1, 1))
-        check("still runs" not in a.deploy("swarm", project(1, 1)), "nothing ends")
+        check("is still running" not in a.deploy("swarm", project(1, 1)), "nothing ends")
         said = a.deploy("swarm", project(1, 2))
-        check("still runs" not in said, said)
-        check_in("shop_step still runs, and this change ends it", a.deploy("swarm", project(2, 2)))
+        check("is still running" not in said, said)
+        check_in("shop_step is still running, and this change would stop it", a.deploy("swarm", project(2, 2)))
 
 
 def test_no_client_blanks_a_value_or_prints_one():
@@ -244,7 +244,7 @@ def test_no_client_blanks_a_value_or_prints_one():
         for n in "12":
             said = a.user.deploy(project, **{".env": f"PW=hush{n}\nA=hush\nKEY=hush",
                                              "web.env": "B=hush"})
-        check_in("shop_web is down until", said)
+        check_in("shop_web will be unavailable until", said)
         a.run("ssh", "stack rollback shop")
         ci, viewer = c.user("ci", "deployer", "--stack", "shop"), c.user("vi", "viewer")
         said += ci.deploy(project, "--dry-run shop")
@@ -252,8 +252,8 @@ def test_no_client_blanks_a_value_or_prints_one():
         said += ci.deploy(project, status=1, **{".env": "PW=\nA=hush"})
         check_in("--accept value:shop_web", said)
         check_in("value:shop_key", ci.deploy(project, status=1, **{".env": "A=hush\nKEY=' '"}))
-        check_in("fill in A,", ci.deploy(project, status=1, **{".env": "A="}))
-        check_in("fill in web.env,", ci.deploy(project, status=1, **{"web.env": "# none"}))
+        check_in("set A,", ci.deploy(project, status=1, **{".env": "A="}))
+        check_in("set web.env,", ci.deploy(project, status=1, **{"web.env": "# none"}))
         said += ci.deploy({"services": {"web": service(restart="${PW}")}}, status=1)
         said += ci.ssh("stack history shop 2")
         said += str(viewer.ask("GET", "/stacks/shop/history?variables=true").body)

@@ -48,7 +48,7 @@ def pipeline(program):
         a.run("exec shop_db touch /data/row")
         a.run("stack run -d --stack shop web sleep 1000")
         a.put("compose.yml", shop(banner="", volume="two"))
-        check_in("shop_db starts without its data", a.run(deploy))
+        check_in("shop_db would start without its data", a.run(deploy))
         check_in("BANNER=", a.env())
         a.run("stack rollback -q shop")
         a.run("exec shop_db test -e /data/row")
@@ -83,8 +83,8 @@ def test_dockers_client_is_warned_and_not_refused():
         a.m.swarm("exec", "shop_db", "touch", "/data/row")
         a.put("compose.yml", shop("", "two", version="3.8"))
         said = a.run(deploy)
-        check_in("shop_web loses the value of BANNER", said)
-        check_in("shop_db starts without its data", said)
+        check_in("shop_web would lose the value of BANNER", said)
+        check_in("shop_db would start without its data", said)
         check("--accept" not in said and "BANNER=" in a.env(), said)
 
 
@@ -98,7 +98,7 @@ def test_a_terminal_asks_where_a_script_is_warned():
         for answer, status, volume in ("n", 1, "shop_one"), ("y", 0, "shop_two"):
             said = a.user.run(["script", "-qec", f"{SWARM} -H {a.m.host} stack deploy -q",
                                "/dev/null"], status, f"{answer}\n".encode(), a.dir)
-            check_in("shop_db starts without its data", said)
+            check_in("shop_db would start without its data", said)
             check_in(volume, a.run("service inspect -f '{{json .Spec}}' shop_db"))
 
 

@@ -108,8 +108,8 @@ def test_the_socket_is_full_access_only_where_that_is_meant():
             check(status_at(m, "shop_" + name, path, "/services") == 200, name)
         for wrong in ({"deploy": {"labels": read}}, {"labels": {"swarm.socket": "ro"}},
                       {"labels": {"swarm.soket": "read"}}, {"labels": {"swarm.alow.80": "10.0.0.0/8"}}):
-            check_in("would limit nothing", c.deploy({"services": {"a": service(**wrong)}}, "new", ok=False))
-        check_in("would limit nothing", m.swarm("run", "-l", "swarm.socket=ro", IMAGE, "true", ok=False))
+            check_in("would not restrict access", c.deploy({"services": {"a": service(**wrong)}}, "new", ok=False))
+        check_in("would not restrict access", m.swarm("run", "-l", "swarm.socket=ro", IMAGE, "true", ok=False))
 
 
 @long
@@ -120,5 +120,5 @@ def test_a_label_that_an_earlier_release_took_is_a_problem():
         m.swarm("service", "create", "-d", "--name", "proxy", "--label", "swarm.socket=read", "swarm/whoami")
         releases.change(c, m)
         m.swarm("service", "scale", "-d", "proxy=2")
-        with by_hand(m, "guard-ignored", "correct the label"):
+        with by_hand(m, "guard-ignored", "fix the label"):
             m.swarm("service", "update", "-d", "--container-label-add", "swarm.socket=read", "proxy")

@@ -113,7 +113,7 @@ def test_each_operation_with_each_role():
                     "{name}", "localhost:1/none").split()
                 a = caller.ask(method, path, reads=False)
                 by_role = a.status == 403 and (method == "HEAD" or re.search(
-                    b"is for (deployers and )?admins|only reads", a.body))
+                    b"is only for (deployers and )?admins|requires the admin role|is read-only", a.body))
                 check(bool(by_role) == (ROLES.index(role) < ROLES.index(least_role(route)))
                       or (route, role) == ("GET /metrics", "deployer"),
                       f"{role}: {route}: {a.status} {a.body}")
@@ -319,7 +319,7 @@ def test_a_deployer_reaches_no_host_and_no_other_stack():
                             f"stack run --stack shop {name} true",
                             f"stack stop --stack shop {name}"):
                 check_in(f"--trust-add shop_{name}", ci.ssh(command, None))
-        check_in("--privileged is for admins", ci.ssh("exec --privileged shop-web-1 true", None))
+        check_in("--privileged requires the admin role", ci.ssh("exec --privileged shop-web-1 true", None))
         check_in("--trust", ci.ssh("stack rollback --with-data shop", 1))
         ci.deploy(shop, **{".env": "S=2"})
         check(ci.ssh("exec shop-web-1 cat /run/secrets/s") == "2", "the secret is old")
@@ -375,7 +375,7 @@ def test_a_deployers_image_moves_no_tag():
         ci.docker("service", "scale", "shop_web=2")
         check_in("shop_web", ci.docker("stack", "ps", "shop"))
         check_in("new", ci.docker("exec", "shop-web-2", "cat", "/version"))
-        check_in("is for admins", ci.docker("run", "-v", "/:/h", IMAGE, status=None))
+        check_in("requires the admin role", ci.docker("run", "-v", "/:/h", IMAGE, status=None))
         ci.ssh("stack rollback --to 1 shop")
         check(version("shop") == "admin", "the rollback has another image")
         ci.deploy(both)
@@ -403,7 +403,7 @@ def test_a_deployers_image_reaches_no_other_service():
             ci.ssh("image load", stdin=image(IMAGE, "ci"))
             check_in("--trust-add shop_", ci.deploy(shop, status=1))
             ci.deploy(shop, f"--only {own} shop")
-            check_in(f"does not get the image {IMAGE} that ci", c.deploy(shop, ok=None))
+            check_in(f"cannot use the image {IMAGE} that ci", c.deploy(shop, ok=None))
             for name in "ab":
                 check(m.swarm("exec", f"shop-{name}-1", "cat", "/version")
                       == ("ci" if name == own else "admin"), f"{name} has the other image")
@@ -465,7 +465,7 @@ def test_a_preview_stays_within_itself():
             check(re.search(r"daemon: .*\bpr\b", preview(shop(host), words)), words)
         foreign = {"data": {"external": True, "name": "bank_data"}}
         for project_, why in [
-                (shop("bank.test"), "free name below preview.test"),
+                (shop("bank.test"), "an unused name under preview.test"),
                 (shop(host, cap_add=["SYS_ADMIN"]), "CapabilityAdd"),
                 (shop(host, ports=["81:80"]), "published ports"),
                 (shop(host, volumes=["/etc:/data:ro"]), "Mounts[/data]"),
@@ -506,7 +506,7 @@ def test_a_deployer_has_the_daily_verbs():
         check_in("/dev/pts", subprocess.run(
             ci.argv("stack exec -it --stack shop web ls -l /proc/self/fd/0", "-tt"), capture_output=True,
             text=True, stdin=subprocess.DEVNULL, timeout=60, check=False).stdout)
-        check("may still run" not in ci.ssh("stack run -u nouser --stack shop web true", 125),
+        check("may still be running" not in ci.ssh("stack run -u nouser --stack shop web true", 125),
               "a command that was refused may not be repeated")
         ci.ssh("cp - shop-web-1:/tmp", stdin=tar({"note": "copied"}))
         check_in("copied", ci.ssh("cp shop-web-1:/tmp/note -"))

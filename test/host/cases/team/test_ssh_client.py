@@ -60,7 +60,7 @@ def test_nothing_leaves_the_archive():
                 (with_web(extends={"file": "/etc/own.yml", "service": "HOSTS_OWN"}), "outside"),
                 ({"compose.yaml": "include: [/etc/own.yml]"}, "outside of the archive"),
                 (with_web() | {"../x": ""}, '".."'),
-                (with_web() | {"d": ("/tmp",), "d/x": ""}, "lies in a link"),
+                (with_web() | {"d": ("/tmp",), "d/x": ""}, "is inside a link"),
                 ({"README": ""}, "no compose file")]:
             for client in ([SWARM, "-H", m.host], boss.argv("swarm")):
                 said = boss.run([*client, "stack", "config", "--archive", "-", "shop"], 1, tar(files))
@@ -68,9 +68,9 @@ def test_nothing_leaves_the_archive():
         whole = tar(with_web() | {"more": "x" * 9000})
         for part in (b"", whole[:1024], whole[:3000]):
             check_in("cannot read the archive", boss.ssh("stack deploy --archive - shop", 1, part))
-        check_in("./data is a path of the archive", boss.ssh(
+        check_in("./data is a path inside the archive", boss.ssh(
             "stack deploy --archive - shop", 1, tar(with_web(volumes=["./data:/data"]))))
-        check_in("give its name", boss.ssh("stack deploy --archive -", 1, whole))
+        check_in("pass it", boss.ssh("stack deploy --archive -", 1, whole))
         check_in("--archive - STACK", boss.ssh("stack deploy shop", 1))
         check(not m.swarm("service", "ls", "-q"), "something was deployed")
 

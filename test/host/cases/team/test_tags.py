@@ -46,12 +46,12 @@ def test_a_tag_is_the_same_on_each_manager_and_for_each_client():
             ships()
             check(version(c) == word, f"{word}: the stack runs {version(c)}")
         check_in("docker", ci.ssh("stack run -q --stack shop web cat /version"))
-        check_in("may not change it", boss.docker("service", "create", IMAGE, status=1))
+        check_in("is not allowed to change the service", boss.docker("service", "create", IMAGE, status=1))
         two.swarm("image", "load", stdin=image(IMAGE, "for all"))
         check_in("for all", one.swarm("run", "--rm", IMAGE, "cat", "/version"))
-        check_in("not the later load", ci.ssh("stack run --stack shop web true"))
+        check_in("not the newer upload", ci.ssh("stack run --stack shop web true"))
         for words in ("tag", IMAGE, "localhost/app:good"), ("save", "-o", c.dir + "/saved", IMAGE):
-            check_in("has an earlier image", one.swarm("image", *words, ok=False))
+            check_in("has an older image", one.swarm("image", *words, ok=False))
 
 
 @long
@@ -156,7 +156,7 @@ def test_a_deployment_fails_if_its_registry_does_not_answer():
         pulled, ci = m.swarm("service", "inspect", "-f", IMAGE_OF, "shop_web"), c.user("ci", "deployer", "--stack", "shop")
         for goes_back in lambda: ci.ssh("image rm " + name), lambda: m.swarm("image", "pull", name):
             ci.ssh("image load", stdin=image(name, "hotfix"))
-            check_in("not that of its registry", ci.deploy(shop))
+            check_in("not to the one in the registry", ci.deploy(shop))
             goes_back()
             ci.deploy(shop)
             check(m.swarm("service", "inspect", "-f", IMAGE_OF, "shop_web") == pulled, "the hotfix stays")
@@ -165,13 +165,13 @@ def test_a_deployment_fails_if_its_registry_does_not_answer():
                      c.deploy(shop, "new", ok=False),
                      ci.docker("service", "update", "--image", name, "shop_web", status=1),
                      m.swarm("service", "update", "--image", name, "shop_web", ok=False)):
-            check_in("means now is unknown", said)
+            check_in("cannot resolve the current version", said)
             check_in("--resolve-image never", said)
         c.deploy(shop, "shop", "--resolve-image", "never")
         c.deploy(shop, "new", "--resolve-image", "never")
         m.swarm("service", "update", "--force", "shop_web")
         m.swarm("image", "rm", "-f", name)
-        check_in("means now is unknown", ci.docker("service", "update", "--image", name, "shop_web", status=1))
+        check_in("cannot resolve the current version", ci.docker("service", "update", "--image", name, "shop_web", status=1))
 
 
 @long
@@ -187,14 +187,14 @@ def test_a_new_service_gets_no_earlier_pull_without_a_word():
         c.deploy({"services": {"web": service(image=name + "-mine")}}, "mine")
         r.answers["/v2/box/manifests/1"] = (403, {}, b"")
         archive = tar({"compose.yaml": text.decode()})
-        check_in("means now is unknown", boss.ssh("up -p third --archive -", 1, archive))
+        check_in("cannot resolve the current version", boss.ssh("up -p third --archive -", 1, archive))
         for stack in "first", "second":
             deploy = ("stack", "deploy", "-c", "-", stack)
-            check_in("means now is unknown", boss.docker(*deploy, stdin=text, status=1))
+            check_in("cannot resolve the current version", boss.docker(*deploy, stdin=text, status=1))
             boss.docker(*deploy, "--resolve-image", "never", stdin=text)
         boss.ssh("up -p third --archive - --resolve-image never", stdin=archive)
         for client in boss.swarm, boss.docker:
-            check_in("was pulled earlier", client("service", "create", "-d", name))
+            check_in("previously pulled version", client("service", "create", "-d", name))
 
 
 @long
@@ -228,7 +228,7 @@ def test_loads_leave_room_for_other_teams():
         ci, bob = (c.user(name, "deployer", "--stack", name) for name in ("ci", "bob"))
         said = [ci.ssh("image load", None, big(i)) for i in range(12)]
         check_in("Loaded image", said[2])
-        check_in("is kept for others", said[-1])
+        check_in("is reserved for others", said[-1])
         bob.ssh("image load", stdin=big("bob"))
         check_in("No problems", m.swarm("problems"))
         for i in range(3):

@@ -24,7 +24,7 @@ def test_a_key_has_its_role_and_no_shell():
         check_in(m.sh("ssh-keygen -lf " + ann.key).split()[1], m.swarm("user", "ls"))
         check_in("h1", ann.ssh("node ls"))
         check_in("h1", ann.swarm("node", "ls"))
-        check_in('ann is a viewer, and "node update" is for admins',
+        check_in('ann is a viewer, and "node update" is only for admins',
                  ann.ssh("node update --availability drain h1", 1))
         check("uid=" not in ann.ssh("sh -c id", None), "a shell")
         check_in("administratively prohibited",
@@ -44,18 +44,18 @@ def test_mistakes_in_user_add_are_named():
         other = make_key(c.dir + "/other")
         for words, why in [
                 (f"bob --role viewer --key {c.dir}/other", "a private key"),
-                (f"bob --role viewer --key {ann.key}", "user ann has that key"),
-                (f"ann --role viewer --key {other}", "exists already"),
-                (f"Bob --role viewer --key {other}", "small letters"),
+                (f"bob --role viewer --key {ann.key}", "user ann already has that key"),
+                (f"ann --role viewer --key {other}", "already exists"),
+                (f"Bob --role viewer --key {other}", "lowercase letters"),
                 (f"root --role viewer --key {other}", "choose another one"),
                 (f"bob --key {other}", "--role must be"),
                 ("bob --role viewer", "--key is required"),
                 (f"bob --role deployer --key {other}", "needs --stack"),
                 (f"bob --role admin --stack a --key {other}", "cannot be limited"),
                 (f"bob --role viewer --stack= --key {other}", "the value is empty"),
-                (f"bob --role viewer --trust db --key {other}", "for deployers"),
+                (f"bob --role viewer --trust db --key {other}", "only apply to deployers"),
                 (f"bob --role deployer --stack a,b --trust db --key {other}", "STACK_db"),
-                (f"bob --role viewer --expires 2001-01-01 --key {other}", "has passed"),
+                (f"bob --role viewer --expires 2001-01-01 --key {other}", "is in the past"),
                 (f"bob --role viewer --expires soon --key {other}", "such as 90d")]:
             check_in(why, m.swarm("user", "add", *words.split(), ok=False))
         check(m.swarm("user", "ls", "-q") == "ann\n", "a refused user exists")
@@ -79,9 +79,9 @@ def test_an_sshd_that_keeps_users_out_is_a_problem():
     with Team() as c:
         m, ann = c.hosts[0], c.key("ann")
         m.sh("cp /etc/ssh/sshd_config /etc/ssh/good; echo AllowUsers me >>/etc/ssh/sshd_config")
-        check_in("sshd does not admit the account swarm-api", m.swarm(
+        check_in("sshd does not allow logins to the account swarm-api", m.swarm(
             "user", "add", "ann", "--role=admin", "--key", ann.key, ok=False))
-        for line, why in [("AuthorizedKeysFile /etc/ssh/keys/%u", "in another place"),
+        for line, why in [("AuthorizedKeysFile /etc/ssh/keys/%u", "in a different location"),
                           ("TrustedUserCAKeys /etc/ssh/ca", "would get a shell")]:
             m.sh(f"(cat /etc/ssh/good; echo {line}) >/etc/ssh/sshd_config")
             wait_for(why, lambda w=why: w in m.swarm("problems", ok=None))
@@ -131,7 +131,7 @@ def test_keys_follow_the_managers():
         p = session(ann.go_to(third), f"exec -i {task} sh -c 'echo began; cat'")
         c.cut([first, second, worker], [third])
         check(p.wait(60) == 1, "a manager without a leader keeps a session")
-        check_in("serves no user", ann.ssh("ps", 1))
+        check_in("cannot serve users right", ann.ssh("ps", 1))
         check_in("shop_web", third.swarm("ps"))  # the socket locks nobody out
         wait_for("h3 is down", lambda: first.node(third)["Status"]["State"] == "down")
         check_in("h3 is down", first.swarm("user", "rm", "ann", stderr=True))
@@ -159,10 +159,10 @@ def test_user_add_fails_unless_its_key_gets_in():
         for i, (line, script, why) in enumerate([
                 ("DenyUsers *@192.0.2.*", "true", None),
                 ("AuthorizedKeysFile .ssh/authorized_keys /etc/ssh/staff", "true", "a second"),
-                ("PubkeyAcceptedAlgorithms rsa-sha2-512", "true", "no key of the type ssh-ed25519"),
-                ("RevokedKeys {key}", "true", "in a trial"),
+                ("PubkeyAcceptedAlgorithms rsa-sha2-512", "true", "does not accept keys of the type ssh-ed25519"),
+                ("RevokedKeys {key}", "true", "in a test login"),
                 ("", "usermod --expiredate 1 swarm-api", "has expired"),
-                ("", "usermod --expiredate '' swarm-api; kill $(cat /run/sshd.pid)", "does not run")]):
+                ("", "usermod --expiredate '' swarm-api; kill $(cat /run/sshd.pid)", "is not running")]):
             u = c.key(f"u{i}")
             m.sh(f"(cat /etc/ssh/good; echo '{line.format(key=u.key)}') >/etc/ssh/sshd_config" + reload)
             m.sh(script)

@@ -208,8 +208,8 @@ T(a_second_replica_is_only_for_servers_without_data)
 	EQ_STR(said(&c, "replicas"), NONE);
 	ct_service_put(&c, web_new("web", 1));
 	EQ_STR(said(&c, "replicas"),
-	       "the service web has one replica: requests fail until it is "
-	       "replaced -> swarm service update --replicas 2 web");
+	       "the service web has only one replica: requests fail while it "
+	       "is being replaced -> swarm service update --replicas 2 web");
 	ct_service_put(&c, web_new("api", 1));
 	SAYS(&c, "replicas", "the services api, web have");
 	SAYS(&c, "replicas", "--replicas 2 SERVICE");
@@ -250,7 +250,8 @@ T(only_a_limit_of_memory_is_a_memory_limit)
 	s->spec.task.resources = &resources;
 	ct_put(&c, s, TX_ANY);
 	SAYS(&c, "memory-limits",
-	     "--limit-memory SIZE db; to keep it, set in the compose file");
+	     "--limit-memory SIZE db; to make it permanent, set this in the "
+	     "compose file");
 	limits.memory_bytes = 1 << 30;
 	EQ_STR(said(&c, "memory-limits"), NONE);
 	end(&c);
@@ -262,14 +263,14 @@ T(a_target_must_outlive_the_cluster)
 		const char *repository, *says;
 	} rows[] = {
 		{ "/mnt/backups", "a directory" },
-		{ "sftp:me@NODE1:/backups", "in this cluster" },
-		{ "sftp://me@10.0.0.1:22//backups", "in this cluster" },
-		{ "rest:http://[::1]:8000/", "in this cluster" },
-		{ "rest:http://127.0.0.1:8000/", "in this cluster" },
-		{ "s3:https://minio.shop.test/bucket", "in this cluster" },
-		{ "s3:files.shop.test/bucket", "in this cluster" },
-		{ "s3:https://a.apps.test:9000/bucket", "in this cluster" },
-		{ "s3:http://10.0.0.50/bucket", "in this cluster" },
+		{ "sftp:me@NODE1:/backups", "inside this cluster" },
+		{ "sftp://me@10.0.0.1:22//backups", "inside this cluster" },
+		{ "rest:http://[::1]:8000/", "inside this cluster" },
+		{ "rest:http://127.0.0.1:8000/", "inside this cluster" },
+		{ "s3:https://minio.shop.test/bucket", "inside this cluster" },
+		{ "s3:files.shop.test/bucket", "inside this cluster" },
+		{ "s3:https://a.apps.test:9000/bucket", "inside this cluster" },
+		{ "s3:http://10.0.0.50/bucket", "inside this cluster" },
 		{ "s3:https://a.b.apps.test/bucket", NONE },
 		{ "s3:https://127.example.test/node1", NONE },
 		{ "sftp:node1@10.0.0.11:/me@node1", NONE },
@@ -289,7 +290,7 @@ T(a_target_must_outlive_the_cluster)
 	f->head.id = f->spec.name = "web";
 	strings_add(&f->spec.ips, object_arena(f), "10.0.0.50");
 	ct_put(&c, f, TX_ABSENT);
-	SAYS(&c, "backup-target", "has no target");
+	SAYS(&c, "backup-target", "no backup target");
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
 		T_ROW(rows[i].repository);
 		set_target(&c, (struct backup_target){
@@ -299,7 +300,7 @@ T(a_target_must_outlive_the_cluster)
 		   str_empty(rows[i].says));
 	}
 	set_target(&c, (struct backup_target){ "b2:x", .read_only = true });
-	SAYS(&c, "backup-target", "only reads");
+	SAYS(&c, "backup-target", "read-only");
 	end(&c);
 }
 
@@ -316,7 +317,7 @@ T(a_volume_needs_a_schedule_and_a_backup)
 	struct cluster_test c;
 
 	run_shop(&c, NULL, NULL);
-	SAYS(&c, "backups", "the volume rows has no schedule");
+	SAYS(&c, "backups", "the volume rows has no backup schedule");
 	end(&c);
 
 	run_shop(&c, LABEL_BACKUP, "@daily");

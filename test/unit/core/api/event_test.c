@@ -218,7 +218,7 @@ T(a_restarted_task_is_replaced_for_its_error)
 	put_web_task(&w, "t1", 1, TASK_COMPLETE, TASK_SHUTDOWN);
 	n = replace(&w, WORLD_NODE);
 	EQ_STR(n.action, "replace");
-	EQ_STR(kvs_get(&n.actor.attributes, "reason"), "it had ended");
+	EQ_STR(kvs_get(&n.actor.attributes, "reason"), "it had exited");
 	world_close(&w);
 }
 

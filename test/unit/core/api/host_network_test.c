@@ -61,9 +61,9 @@ T(what_a_bridge_here_cannot_do_is_refused)
 		  "enable_icc\":\"true\"}}",
 		  201, "Id" },
 		{ "POST", CREATE, "{\"Name\":\"b\",\"Scope\":\"swarm\"}", 501,
-		  "belongs to one host" },
+		  "exists on one host" },
 		{ "POST", CREATE, "{\"Name\":\"b\",\"Ingress\":true}", 501,
-		  "belongs to one host" },
+		  "exists on one host" },
 		{ "POST", CREATE, "{\"Name\":\"b\",\"Driver\":\"macvlan\"}",
 		  501, "networks of the driver" },
 	};

@@ -189,7 +189,7 @@ T(mounts_keep_their_data)
 {
 	OPEN(s);
 	HAS(of_spec(&s, SPEC("shop", "db", "", VOLUME("shop_new"), "")),
-	    "refused data:shop_db: shop_db starts without its data");
+	    "refused data:shop_db: shop_db would start without its data");
 	LACKS(of_spec(&s,
 		      SPEC("shop", "db", "", VOLUME("shop_data") V("2"), "")),
 	      "data:");
@@ -229,7 +229,7 @@ T(a_removed_service_returns_with_its_data)
 	OPEN(s);
 	shop_do(&s, "DELETE /stacks/shop", NULL);
 	HAS(of_spec(&s, SPEC("shop", "db", "", VOLUME("shop_new"), "")),
-	    "refused data:shop_db: shop_db starts without the data of an "
+	    "refused data:shop_db: shop_db would start without the data of an "
 	    "earlier");
 	LACKS(of_spec(&s, SPEC("shop", "db", "", VOLUME("shop_data"), "")),
 	      "data:");
@@ -253,7 +253,7 @@ T(a_rollback_may_not_restore_project_files)
 	OPEN(s);
 	put(&s, with_seed(&s, "new"));
 	HAS(of_put(&s, ROLLBACK, with_seed(&s, "old")),
-	    "told data:shop_web: the project's files at /app");
+	    "told data:shop_web: the project files at /app");
 	LACKS(of_put(&s, ROLLBACK, with_seed(&s, "new")), "data:");
 }
 
@@ -263,7 +263,7 @@ T(a_path_that_looks_like_another_projects_is_only_a_hint)
 	put(&s, with(&s, SPEC("shop", "web", SAFE, VOLUME("shop_up.dir"), "")));
 	HAS(of_spec(&s, SPEC("blog", "web", SAFE,
 			     MOUNT("bind", "/srv/shop/up", ""), "")),
-	    "told data:blog_web: blog_web does not find the data of stack "
+	    "told data:blog_web: blog_web will not find the data of stack "
 	    "shop");
 	LACKS(of_spec(&s, SPEC("blog", "web", SAFE,
 			       MOUNT("bind", "/srv/blog/up", ""), "")),
@@ -281,7 +281,8 @@ T(a_stack_that_looks_renamed_is_only_a_hint)
 			     "old");
 	ct_put(&s.c, o, TX_ANY);
 	HAS(of_spec(&s, SPEC("new", "web", SAFE, VOLUME("new_up.dir"), "")),
-	    "told data:new: new is a new stack, without the data of old");
+	    "told data:new: new is a new stack, and does not have the data of "
+	    "old");
 	LACKS(of_spec(&s, SPEC("new", "api", SAFE, VOLUME("new_up.dir"), "")),
 	      "data:");
 }
@@ -321,7 +322,7 @@ T(files_outside_of_volumes_stop_nothing_and_can_be_recovered)
 			       "")),
 	      "data:");
 	EQ(shop_ask(&s, "GET /stacks/shop/risks", NULL), 200);
-	HAS(s.answer, "shop_web loses 20MB in 3 files (/app/uploads)");
+	HAS(s.answer, "shop_web would lose 20MB in 3 files (/app/uploads)");
 }
 
 T(a_drain_names_such_files_too)
@@ -354,7 +355,7 @@ T(a_copy_that_is_a_restore_point_is_not_discarded)
 	LACKS(of_discard(&s), "data:");
 	shop_do(&s, "POST /stacks/shop/restore?to=1.1", NULL);
 	HAS(of_discard(&s), "forbidden data:shop_data: that copy of volume "
-			    "shop_data is restore point");
+			    "shop_data belongs to restore point");
 }
 
 /* Sets shop_data back, from a snapshot on another node. */
@@ -519,7 +520,7 @@ T(a_deployment_may_update_a_service_of_another_stack)
 	OPEN(s);
 	put(&s, with(&s, SPEC("blog", "web", "", "", "")));
 	HAS(of_spec(&s, SPEC("blog", "web", "", V("2"), "")),
-	    "told others:blog_web: blog_web is not of this stack");
+	    "told others:blog_web: blog_web is not part of this stack");
 	LACKS(of_spec(&s, SHOP_DB_SPEC), "others:");
 }
 
@@ -631,7 +632,7 @@ T(a_variable_becomes_empty)
 	OPEN(s);
 	put(&s, with(&s, SPEC("shop", "web", "", V("16"), "")));
 	HAS(of_spec(&s, SPEC("shop", "web", "", V(""), "")),
-	    "value:shop_web: shop_web loses the value of V");
+	    "value:shop_web: shop_web would lose the value of V");
 	LACKS(of_spec(&s, SPEC("shop", "web", "", V("6"), "")), "value:");
 }
 
@@ -652,7 +653,7 @@ T(a_nested_anonymous_volume_is_only_a_hint)
 
 	OPEN(s);
 	HAS(of_put(&s, DEPLOY, with_unnamed(with(&s, web), "/data/modules")),
-	    "told value:shop_web: shop_web keeps its earlier files");
+	    "told value:shop_web: shop_web keeps its existing files");
 	LACKS(of_put(&s, DEPLOY, with_unnamed(with(&s, web), "/modules")),
 	      "value:");
 }
@@ -731,7 +732,7 @@ T(start_first_needs_room_for_one_more_task)
 	OPEN(s);
 	put(&s, with(&s, SPEC("shop", "web", "", "", "")));
 	HAS(of_put(&s, DEPLOY, starting_first(scaled(with(&s, next), HOSTS))),
-	    "told downtime:shop_web: the update of shop_web waits");
+	    "told downtime:shop_web: the update of shop_web will be blocked");
 	LACKS(of_put(&s, DEPLOY,
 		     starting_first(scaled(with(&s, next), HOSTS - 1))),
 	      "downtime:");

@@ -209,7 +209,8 @@ T(a_removal_says_what_becomes_of_containers_without_a_service)
 {
 	static const char *const rows[][2] = {
 		{ "0.3.0", "notes; their files stay" },
-		{ "0.2.0", "notes; its release deletes their files" },
+		{ "0.2.0", "notes; the version of swarm on that host deletes "
+			   "their files" },
 	};
 	struct world w;
 

@@ -95,7 +95,7 @@ T(network_settings_are_checked)
 		  "\"EnableIPv4\":true,\"EnableIPv6\":false,\"Driver\":"
 		  "\"overlay\",\"Internal\":true,\"Attachable\":true}",
 		  201, "" },
-		{ "{}", 400, "invalid name: a network needs one" },
+		{ "{}", 400, "invalid name: a network name is required" },
 		{ NET("b c", ""), 400,
 		  BAD "name must be valid as a DNS name component" },
 		{ NET("host", ""), 409,
@@ -162,7 +162,7 @@ T(addresses_must_be_in_a_subnet_of_valid_size)
 		{ NET("a", IPAM("\"Subnet\":\"10.9.3.7/24\"")), 400,
 		  BAD "invalid subnet 10.9.3.7/24: it should be 10.9.3.0/24" },
 		{ NET("a", IPAM("\"Subnet\":\"fd00::/64\"")), 501,
-		  "networks of IPv6 addresses are not supported yet" },
+		  "IPv6 networks are not supported yet" },
 		{ NET("a", IPAM("\"Subnet\":\"xx\"")), 400,
 		  BAD "invalid subnet xx: want an IPv4 subnet as 10.1.2.0/24" },
 		{ NET("a", IPAM("\"Subnet\":\"127.1.0.0/24\"")), 400,
@@ -173,10 +173,10 @@ T(addresses_must_be_in_a_subnet_of_valid_size)
 		  "must have a corresponding subnet" },
 		{ NET("a", IPAM("\"Subnet\":\"10.9.0.0/24\",\"Gateway\":"
 				"\"10.8.0.1\"")),
-		  400, "the subnet 10.9.0.0/24 does not have this address" },
+		  400, "the subnet 10.9.0.0/24 does not contain this address" },
 		{ NET("a", IPAM("\"Subnet\":\"10.9.0.0/24\",\"Gateway\":"
 				"\"10.9.0.255\"")),
-		  400, "which no host can have" },
+		  400, "which is reserved" },
 		{ NET("a", IPAM("\"Subnet\":\"10.9.0.0/24\",\"Gateway\":"
 				"\"xx\"")),
 		  400, BAD "ipam configuration: invalid gateway xx" },
@@ -226,7 +226,7 @@ T(a_used_subnet_is_refused_with_the_name_of_its_owner)
 	world_apply(&w, &tx);
 	tx_fini(&tx);
 	EQ(create(&w, NET("a", IPAM("\"Subnet\":\"10.20.5.0/24\""))), 400);
-	OK(says(&w, "10.20.0.0/16 of the links or routes of node host-a"));
+	OK(says(&w, "10.20.0.0/16 of the interfaces or routes of node host-a"));
 	EQ(create(&w, NET("a", IPAM("\"Subnet\":\"10.21.5.0/24\""))), 201);
 
 	EQ(create(&w, OPTION("com.docker.network.driver.overlay.vxlanid_list",

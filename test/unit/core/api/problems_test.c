@@ -287,7 +287,7 @@ T(an_update_whose_task_finds_no_node_is_one)
 	EQ_STR(listed(&c), "");
 	wait_s(&c, 1);
 	EQ_STR(listed(&c),
-	       "update-stuck/web 0: the old version still runs, because "
+	       "update-stuck/web 0: the old version is still running, because "
 	       "the new web.1 is pending: no suitable node (scheduling "
 	       "constraints not satisfied on 1 node)\n");
 	ct_fini(&c);
@@ -370,8 +370,8 @@ T(a_host_that_is_down_is_one_problem_with_all_its_tasks)
 
 	lose_node2(&c);
 	wait_s(&c, 700);
-	OK(str_starts(listed(&c), "host-down/node2 3: it does not answer the "
-				  "managers; waiting for it: web."));
+	OK(str_starts(listed(&c), "host-down/node2 3: it is not responding to "
+				  "the managers; waiting for it: web."));
 	OK(strstr(listed(&c), " and 2 more; if only its daemon") != NULL);
 	OK(strchr(listed(&c), '\n')[1] == '\0');
 	control_count_tasks(c.state, ct_service(&c, "web"), &count);
@@ -456,9 +456,9 @@ T(without_a_leader_nothing_else_is_known)
 	env.member_count = ARRAY_LEN(members);
 	env.leaderless = true;
 	EQ_STR(text_of(&env),
-	       "no-leader/cluster -1: node1 reaches 1 of 2 managers, itself "
-	       "included, and a leader needs 2; containers keep running, but "
-	       "nothing can be changed or replaced\n");
+	       "no-leader/cluster -1: node1 can reach 1 of 2 managers, "
+	       "including itself, but electing a leader requires 2; containers "
+	       "keep running, but nothing can be changed or rescheduled\n");
 	ct_fini(&c);
 }
 

@@ -176,7 +176,7 @@ T(no_removal_takes_what_an_object_names)
 		{ REF_SECRET, by_service, MOUNTS("Secret"), "web" },
 		{ REF_SECRET, by_rollback, MOUNTS("Secret"), NULL },
 		{ REF_SECRET, by_route, WEB_SPEC(""), "web" },
-		{ REF_SECRET, by_target, NULL, "the target of backups" },
+		{ REF_SECRET, by_target, NULL, "the backup target" },
 		{ REF_SECRET, by_address, NULL, "public" },
 		{ REF_CONFIG, NULL, NULL, NULL },
 		{ REF_CONFIG, by_service, MOUNTS("Config"), "web" },

@@ -169,12 +169,12 @@ T(all_problems_are_reported_and_nothing_is_made)
 		arena_printf(
 			&w.arena,
 			"{\"message\":\"network shop_net: invalid subnet "
-			"10.0.0.1/24: it should be 10.0.0.0/24\\n"
-			"service shop_taken: a service of this name exists "
-			"already, and does not belong to the stack\\n"
-			"service shop_web: port '80' is already in use by "
-			"service 'shop_taken' (%s) as an ingress port\\n"
-			"service shop_db: network shop_nosuch not found\",",
+			"10.0.0.1/24: it should be 10.0.0.0/24\\nservice "
+			"shop_taken: a service of this name already exists, "
+			"and does not belong to the stack\\nservice shop_web: "
+			"port '80' is already in use by service 'shop_taken' "
+			"(%s) as an ingress port\\nservice shop_db: network "
+			"shop_nosuch not found\",",
 			taken)));
 	EQ(w.index, index);
 	world_close(&w);
@@ -434,7 +434,7 @@ T(a_stack_that_is_too_large_is_refused_with_its_size)
 	}
 	buf_puts(&body, "]}");
 	EQ(deploy(&w, "", buf_cstr(&body)), 413);
-	OK(strstr(answer(&w), "and 3145728 can be made at once") != NULL);
+	OK(strstr(answer(&w), "but the limit is 3145728") != NULL);
 	buf_fini(&body);
 	world_close(&w);
 }

@@ -134,7 +134,7 @@ T(resources_have_minimum_values)
 		      "\\\"WHAT\\\": want NONE, CMD or CMD-SHELL" },
 		{ SPEC("\"Mode\":{\"Replicated\":{\"Replicas\":10001}}"), 400,
 		  BAD "Mode: 10001 replicas are too many: a service can have "
-		      "10000" },
+		      "at most 10000" },
 	};
 
 	check_rows(rows, ARRAY_LEN(rows));
@@ -152,11 +152,13 @@ T(mounts_are_checked_by_their_type)
 		  BAD "ContainerSpec: invalid mount target \\\"b\\\": must be "
 		      "an absolute path" },
 		{ MOUNT("\"Type\":\"volume\",\"Target\":\"//\""), 400,
-		  BAD "ContainerSpec: invalid mount target \\\"//\\\": must "
-		      "not be \\\"/\\\" or have \\\"..\\\" in it" },
+		  BAD
+		  "ContainerSpec: invalid mount target \\\"//\\\": must not "
+		  "be \\\"/\\\" or contain \\\"..\\\"" },
 		{ MOUNT("\"Type\":\"volume\",\"Target\":\"/a/../b\""), 400,
-		  BAD "ContainerSpec: invalid mount target \\\"/a/../b\\\": "
-		      "must not be \\\"/\\\" or have \\\"..\\\" in it" },
+		  BAD
+		  "ContainerSpec: invalid mount target \\\"/a/../b\\\": must "
+		  "not be \\\"/\\\" or contain \\\"..\\\"" },
 		{ MOUNT("\"Type\":\"tmpfs\",\"Target\":\"/b\"},"
 			"{\"Type\":\"tmpfs\",\"Target\":\"/b/\""),
 		  400, BAD "ContainerSpec: duplicate mount point: /b/" },
@@ -182,8 +184,9 @@ T(mounts_are_checked_by_their_type)
 		{ MOUNT("\"Type\":\"volume\",\"Target\":\"/b\","
 			"\"VolumeOptions\":{\"Subpath\":\"a/../../b\"}"),
 		  400,
-		  BAD "ContainerSpec: the volume-subpath \\\"a/../../b\\\" "
-		      "has \\\"..\\\" in it" },
+		  BAD
+		  "ContainerSpec: the volume-subpath \\\"a/../../b\\\" must "
+		  "not contain \\\"..\\\"" },
 		{ MOUNT("\"Type\":\"npipe\",\"Target\":\"/b\""), 400,
 		  BAD "ContainerSpec: mounts of type npipe are only "
 		      "available on Windows" },
@@ -201,7 +204,8 @@ T(mounts_are_checked_by_their_type)
 		  400, BAD "ContainerSpec: invalid propagation mode: what" },
 		{ MOUNT("\"Type\":\"tmpfs\",\"Target\":\"/b\","
 			"\"Source\":\"x\""),
-		  400, BAD "ContainerSpec: a tmpfs mount has no source" },
+		  400,
+		  BAD "ContainerSpec: a tmpfs mount cannot have a source" },
 		{ MOUNT("\"Type\":\"volume\",\"Source\":\"v.1_-\","
 			"\"Target\":\"/..b\"},{\"Type\":\"bind\","
 			"\"Source\":\"/\",\"Target\":\"/c\""),
@@ -274,12 +278,12 @@ T(jobs_have_a_limited_size_and_no_updates)
 		       "10001}}"),
 		  400,
 		  BAD "Mode: 10001 completions are too many: a service can "
-		      "have 10000" },
+		      "have at most 10000" },
 		{ SPEC("\"Mode\":{\"ReplicatedJob\":{\"TotalCompletions\":1,"
 		       "\"MaxConcurrent\":10001}}"),
 		  400,
 		  BAD "Mode: 10001 concurrent tasks are too many: a service "
-		      "can have 10000" },
+		      "can have at most 10000" },
 	};
 
 	check_rows(rows, ARRAY_LEN(rows));
@@ -291,9 +295,8 @@ T(unsupported_settings_are_refused_by_name)
 		{ TASK("\"Placement\":{\"Preferences\":[{},{},{},{},{},{},{},"
 		       "{},{}]}"),
 		  400,
-		  "rpc error: code = InvalidArgument desc = TaskSpec: 9 "
-		  "placement preferences are too many: a service can have "
-		  "8" },
+		  "rpc error: code = InvalidArgument desc = TaskSpec: too many "
+		  "placement preferences (9): a service can have at most 8" },
 		{ TASK("\"LogDriver\":{\"Name\":\"awslogs\"}"), 501,
 		  "the log driver awslogs is not supported: use json-file, "
 		  "syslog, journald, gelf, fluentd or none" },
@@ -342,8 +345,8 @@ T(privileges_and_swap_are_checked)
 		    "\"unconfined\"},\"SELinuxContext\":{\"Disable\":true}}"),
 		  201, NULL },
 		{ TASK("\"Resources\":{\"SwapBytes\":1}"), 400,
-		  BAD "a limit for swap needs one for memory: add "
-		      "--limit-memory" },
+		  BAD
+		  "a swap limit requires a memory limit: add --limit-memory" },
 		{ TASK("\"Resources\":{\"MemorySwappiness\":101}"), 400,
 		  BAD "invalid swappiness 101: want 0 to 100, or -1 for the "
 		      "host's" },

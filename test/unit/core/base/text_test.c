@@ -78,17 +78,17 @@ T(invalid_text_is_refused_with_its_line)
 		ROW("UTF-16 that is cut",
 		    "\xff\xfe"
 		    "A\0\n\0B",
-		    "f:2: half a character of UTF-16"),
+		    "f:2: an incomplete UTF-16 character"),
 		ROW("half a pair",
 		    "\xff\xfe\x3d\xd8"
 		    "A\0",
-		    "f:1: half a character of UTF-16"),
+		    "f:1: an incomplete UTF-16 character"),
 		ROW("half a pair at the end", "\xff\xfe\x3d\xd8",
-		    "f:1: half a character of UTF-16"),
+		    "f:1: an incomplete UTF-16 character"),
 		ROW("the second half alone",
 		    "\xff\xfe\x00\xde"
 		    "A\0",
-		    "f:1: half a character of UTF-16"),
+		    "f:1: an incomplete UTF-16 character"),
 	};
 
 	check_rows(rows, ARRAY_LEN(rows), -22);

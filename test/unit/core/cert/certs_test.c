@@ -400,7 +400,8 @@ T(a_local_name_can_come_from_an_acme_server)
 	use_ca("");
 	EQ(ask(0, OP_CERT_ADD, NULL, body, NULL)->status, 201);
 	pass(MINUTE_MS);
-	OK(has_problem("cert-missing") && has_problem("not certify local"));
+	OK(has_problem("cert-missing") &&
+	   has_problem("not issue certificates for local"));
 	use_ca("https://ca.test");
 	pass(ORDER_MS);
 	EQ_STR(cert("wiki.corp")->directory, "https://ca.test");

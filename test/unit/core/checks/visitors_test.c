@@ -66,7 +66,7 @@ T(a_firewall_may_drop_strangers_but_not_the_only_visitor)
 	OK(!runs(&h, 9, DROPPED(BOT, OWN), SCAN));
 	OK(!runs(&h, 9, DROPPED(ANN, OWN), SERVED("192.0.2.1", OWN)));
 	OK(runs(&h, 3, DROPPED(ANN, OWN), SCAN));
-	OK(strstr(h.cause, "drops the connections of " ANN) != NULL);
+	OK(strstr(h.cause, "drops connections from " ANN) != NULL);
 	OK(runs(&h, 9, SCAN, SCAN));
 	OK(!runs(&h, 1, SERVED(BOT, OWN), SCAN));
 }
@@ -78,7 +78,7 @@ T(lost_answers_count_for_each_address_and_any_caller)
 	OK(!runs(&h, 2, ANSWERED(ANN, FLOATS), SERVED(ANN, OWN)));
 	OK(!runs(&h, 1, SCAN, SCAN));
 	OK(runs(&h, 3, ANSWERED(BOT, FLOATS), SERVED(ANN, OWN)));
-	OK(strstr(h.cause, FLOATS " on {0}: its answers") != NULL);
+	OK(strstr(h.cause, FLOATS " on {0}: its responses") != NULL);
 	OK(runs(&h, 3, SCAN, SERVED(ANN, OWN)));
 	h.addresses[0] = "";
 	OK(!runs(&h, 1, SCAN, SCAN));

@@ -162,10 +162,10 @@ deploy(struct client *c, const char *node_id, const char *folder,
 	return text;
 }
 
-#define TRAVELS "travels with the stack as a copy: deploy again when it changes"
+#define TRAVELS "is copied to the cluster: deploy again when it changes"
 #define FOLLOWS                                                                \
-	" on the service's node, and follows your changes of each file that "  \
-	"no container has changed"
+	" on the service's node; later deployments update each file that no "  \
+	"container has changed"
 
 T(a_first_deployment)
 {
@@ -198,7 +198,7 @@ T(a_first_deployment)
 		{ "or it is on a file server", "n1", WEB "[./nfs:/c:ro]" TWO,
 		  "n1:/p /p/nfs" },
 		{ "or it is large", "n1", WEB "[./big:/c:ro]" TWO,
-		  "n1:/p /p/big; ./big does not travel with the stack, because "
+		  "n1:/p /p/big; ./big is not copied to the cluster, because "
 		  "it has more than 500 kB" },
 		{ "from another computer", "", WEB "[./conf:/c:ro, ./data:/d]",
 		  ":/P/s /P/s/data+ @/c; ./conf " TRAVELS },
@@ -207,10 +207,9 @@ T(a_first_deployment)
 		  "/P/s/conf" FOLLOWS },
 		{ "large files never become an empty folder", "",
 		  WEB "[./big:/c]",
-		  ":/P/s /P/s/big; ./big stays on this computer, because it "
-		  "has "
-		  "more than 500 kB; the service waits for /P/s/big on a node: "
-		  "to copy it, \"rsync -a --mkpath ./big/ "
+		  ":/P/s /P/s/big; ./big is not uploaded, because it has more "
+		  "than 500 kB; the service waits for /P/s/big on a node: to "
+		  "copy it, run \"rsync -a --mkpath ./big/ "
 		  "root@HOST:/P/s/big\"" },
 		{ "paths beside the project are the stack's own", "",
 		  WEB "[../db/init:/i:ro, ../db/data:/d, /data:/x]",
@@ -219,10 +218,9 @@ T(a_first_deployment)
 		  WEB "[../db/init:/i:ro, ../db/data:/d]",
 		  "n1:/p /db/init /db/data+" },
 		{ "the user's own files are not sent", "", WEB "[~/.ssh:/s:ro]",
-		  ":/P/s /home/p/.ssh; ~/.ssh stays on this computer, because "
-		  "it "
-		  "is no part of the project; the service waits for "
-		  "/home/p/.ssh on a node: to copy it, \"rsync -a --mkpath "
+		  ":/P/s /home/p/.ssh; ~/.ssh is not uploaded, because it is "
+		  "outside of the project directory; the service waits for "
+		  "/home/p/.ssh on a node: to copy it, run \"rsync -a --mkpath "
 		  "~/.ssh root@HOST:/home/p/.ssh\"" },
 		{ "a stack file makes nothing", "n1",
 		  WEB
@@ -259,7 +257,7 @@ T(data_stays_at_the_home_of_the_project)
 	EQ_STR(deploy(&c, "n1", "/moved", text), "n1:/moved /moved/data");
 	EQ_STR(deploy(&c, "n1", "/clone", text), "n1:/moved /moved/data+");
 	OK(strstr(deploy(&c, "n1", "/clone", WEB "[./big:/d]"),
-		  "/clone/big has files, but the stack keeps its data in "
+		  "/clone/big contains files, but the stack's data is in "
 		  "/moved") != NULL);
 	arena_fini(&c.arena);
 }
@@ -337,10 +335,11 @@ T(a_removed_stack_finds_its_data)
 		  "n1", WEB "[./files:/d]", "n1:/p /p/files" },
 		{ "of two folders with data, the user chooses", "s_web",
 		  "/P/s/files", "n1", WEB "[./files:/d]",
-		  "f.yml:5: services.web.volumes: /p/files has files, but the "
-		  "stack had its data in /P/s/files on host1: to go on with "
-		  "that, move these files away; to go on with these, type "
-		  "\"swarm volume abandon /P/s/files --on host1\"" },
+		  "f.yml:5: services.web.volumes: /p/files contains files, but "
+		  "the stack's data is in /P/s/files on host1: to keep using "
+		  "that data, move these files away; to use these files "
+		  "instead, run \"swarm volume abandon /P/s/files --on "
+		  "host1\"" },
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {

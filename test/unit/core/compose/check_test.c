@@ -43,14 +43,15 @@ T(a_mistake_is_named_with_its_place)
 {
 	static const struct row rows[] = {
 		{ "no map", "- a\n",
-		  "f.yml:1: this is no compose file: it has no keys such as "
+		  "f.yml:1: this is not a compose file: it has no keys such as "
 		  "\"services\"" },
 		{ "nothing", "# later\n", "f.yml:1: the file is empty" },
-		{ "a no-break space",
+		{ "a non-breaking space",
 		  WEB "    command: sleep\xc2\xa0"
 		      "9\n",
-		  AT("4", ".command") "a no-break space, as in text of web "
-				      "pages: type a plain one" },
+		  AT("4",
+		     ".command") "a non-breaking space, probably copied from a "
+				 "web page: replace it with a normal space" },
 		{ "a letter is missing", WEB "    port: [80]\n",
 		  AT("4", ".port") "no such key: did you mean \"ports\"?" },
 		{ "letters changed places", WEB "    iamge: x\n",
@@ -66,54 +67,59 @@ T(a_mistake_is_named_with_its_place)
 				       "services.NAME.deploy: check the "
 				       "indentation" },
 		{ "a service at the top", "web:\n  image: x\n",
-		  "f.yml:1: web: no such key: a service belongs below "
+		  "f.yml:1: web: no such key: a service belongs under "
 		  "\"services:\"" },
 		{ "a service's key at the top", WEB "deploy:\n",
 		  "f.yml:4: deploy: the key belongs to services.NAME: check "
 		  "the indentation" },
 		{ "pairs in two ways", WEB "    environment:\n    - A: b\n",
 		  AT("4", ".environment") "\"- A: ...\" is not NAME=VALUE: "
-					  "leave out the \"- \", or write "
-					  "\"=\" for \": \"" },
+					  "remove the \"- \", or write \"=\" "
+					  "instead of \": \"" },
 		{ "no blank after a colon", WEB "    deploy:\n      mode:x\n",
-		  AT("4", ".deploy") "write a map: a blank is missing after "
+		  AT("4", ".deploy") "expected a map: a space is missing after "
 				     "\"mode:\"" },
 		{ "records with a dash", "services:\n  - web:\n",
-		  "f.yml:1: services: write a map: leave out the \"- \"" },
+		  "f.yml:1: services: expected a map: remove the \"- \"" },
 		{ "a number", WEB "    deploy: {replicas: many}\n",
-		  AT("4", ".deploy.replicas") "\"many\" is no whole number" },
+		  AT("4", ".deploy.replicas") "\"many\" is not a valid whole "
+					      "number" },
 		{ "a negative number", WEB "    deploy: {replicas: -1}\n",
-		  AT("4", ".deploy.replicas") "\"-1\" is no number from 0" },
+		  AT("4", ".deploy.replicas") "\"-1\" is not a valid number of "
+					      "0 or more" },
 		{ "a duration", WEB "    stop_grace_period: 10\n",
-		  AT("4", ".stop_grace_period") "\"10\" is no duration, such "
-						"as 90s or 1m30s" },
+		  AT("4",
+		     ".stop_grace_period") "\"10\" is not a valid duration, "
+					   "such as 90s or 1m30s" },
 		{ "a size", WEB "    shm_size: big\n",
-		  AT("4", ".shm_size") "\"big\" is no size, such as 512m or "
-				       "1.5g" },
+		  AT("4", ".shm_size") "\"big\" is not a valid size, such as "
+				       "512m or 1.5g" },
 		{ "CPUs",
 		  WEB "    deploy: {resources: {limits: {cpus: half}}}\n",
-		  AT("4", ".deploy.resources.limits.cpus") "\"half\" is no "
-							   "number of CPUs, "
-							   "such as 0.5" },
+		  AT("4",
+		     ".deploy.resources.limits.cpus") "\"half\" is not a valid "
+						      "number of CPUs, such as "
+						      "0.5" },
 		{ "a boolean", WEB "    tty: maybe\n",
-		  AT("4", ".tty") "\"maybe\" is no boolean: write true or "
-				  "false" },
+		  AT("4", ".tty") "\"maybe\" is not a valid boolean: write "
+				  "true or false" },
 		{ "a map for a text", WEB "    user: {a: b}\n",
-		  AT("4", ".user") "is a map; write one value" },
+		  AT("4", ".user") "is a map; expected a single value" },
 		{ "a list for a map", WEB "    deploy: [a]\n",
-		  AT("4", ".deploy") "write a map: \"a:\" instead of \"- a\"" },
+		  AT("4", ".deploy") "expected a map: write \"a:\" instead of "
+				     "\"- a\"" },
 		{ "a map for a list", WEB "    ports: {80: 80}\n",
-		  AT("4", ".ports") "write a list: \"- \" is missing before "
-				    "each member" },
+		  AT("4", ".ports") "expected a list: \"- \" is missing before "
+				    "each item" },
 		{ "an open quote", WEB "    command: echo 'hi\n",
 		  AT("4", ".command") "a quote is not closed, or there are "
 				      "more than 1024 words" },
 		{ "a name", "services:\n  a b:\n    image: x\n",
-		  "f.yml:2: services.a b: names have letters, digits and ._- "
-		  "only" },
+		  "f.yml:2: services.a b: names may only contain letters, "
+		  "digits and ._-" },
 		{ "the name of something without a value", "volumes:\n  a b:\n",
-		  "f.yml:2: volumes.a b: names have letters, digits and ._- "
-		  "only" },
+		  "f.yml:2: volumes.a b: names may only contain letters, "
+		  "digits and ._-" },
 		{ "a key of a port", WEB "    ports:\n    - targt: 80\n",
 		  AT("5", ".ports.targt") "no such key: did you mean "
 					  "\"target\"?" },
@@ -121,16 +127,16 @@ T(a_mistake_is_named_with_its_place)
 		  WEB "    networks: {a: {alias: b}}\n",
 		  AT("4", ".networks.a.alias") "no such key in compose files" },
 		{ "refused", WEB "    cpu_rt_period: 1\n",
-		  AT("4", ".cpu_rt_period") "not supported: swarm has no "
-					    "real-time limits" },
+		  AT("4", ".cpu_rt_period") "not supported: swarm does not "
+					    "support real-time limits" },
 		{ "two mistakes", WEB "    tty: 3\n    cpu_rt_period: 1\n",
 		  AT("4",
-		     ".tty") "\"3\" is no boolean: write true or "
-			     "false\n" AT(
-				     "5",
-				     ".cpu_rt_period") "not supported: swarm "
-						       "has no real-time "
-						       "limits" },
+		     ".tty") "\"3\" is not a valid boolean: write true or "
+			     "false\n" AT("5",
+					  ".cpu_rt_period") "not supported: "
+							    "swarm does not "
+							    "support real-time "
+							    "limits" },
 	};
 
 	check_rows(rows, ARRAY_LEN(rows), -EINVAL);

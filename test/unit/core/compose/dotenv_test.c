@@ -138,7 +138,7 @@ T(invalid_env_files_are_refused_with_their_line)
 	static const struct row rows[] = {
 		{ "no name", "A=1\n=2\n", "f:2: no name before the \"=\"" },
 		{ "a blank", "A B=1\n",
-		  "f:1: a blank in the name before the \"=\"" },
+		  "f:1: a space in the name before the \"=\"" },
 		{ "Latin-1", "\xe4", "f:1: not UTF-8: save the file as UTF-8" },
 	};
 

@@ -116,7 +116,8 @@ T(an_unset_variable_is_named_if_its_value_is_refused)
 		"a port",
 		{ { "a.yml",
 		    "services: {a: {ports: [{published: \"$X\"}]}}" } },
-		"a.yml:1: services.a.ports.published: \"\" is no whole number",
+		"a.yml:1: services.a.ports.published: \"\" is not a valid "
+		"whole number",
 		"a.yml:1: services.a.ports.published: the variable X is not "
 		"set, so it is empty",
 	};
@@ -325,8 +326,8 @@ T(services_with_profiles_are_left_out_unless_selected)
 			       "  b: {image: b, profiles: [x, y]}\n"
 			       "  c: {image: c, profiles: [z]}\n" } },
 		  "{services:{a:{image:\"a\"}}}",
-		  "a.yml:3: services that no --profile selects are left out: "
-		  "b, c" },
+		  "a.yml:3: these services are skipped, because no --profile "
+		  "enables them: b, c" },
 		{ "by a variable",
 		  { { "a.yml", "services:\n  a: {image: a, profiles: x}\n" },
 		    { ".env", "COMPOSE_PROFILES=y,x" } },
@@ -340,7 +341,8 @@ T(services_with_profiles_are_left_out_unless_selected)
 			     "  c: {image: c, profiles: [z]}\n" } },
 		"{services:{a:{image:\"a\"} b:{image:\"b\" "
 		"profiles:[\"x\" \"y\"]}}}",
-		"a.yml:4: services that no --profile selects are left out: c"
+		"a.yml:4: these services are skipped, because no --profile "
+		"enables them: c"
 	};
 	const char *names[] = { "y" };
 	struct compose_input in = input(&y);
@@ -366,8 +368,8 @@ T(mistakes_between_files_are_named)
 		{ "a circle of files",
 		  { { "a.yml", "include: b.yml" },
 		    { "b.yml", "include: a.yml" } },
-		  "b.yml:1: a.yml: this file needs itself, or more than 16 "
-		  "files need each other",
+		  "b.yml:1: a.yml: this file includes itself, or more than 16 "
+		  "files include each other",
 		  NULL },
 		{ "a circle of services",
 		  { { "a.yml", "services:\n  a: {extends: b}\n"
@@ -383,13 +385,13 @@ T(mistakes_between_files_are_named)
 		      "include: b.yml\nservices:\n  a: {env_file: e}\n" },
 		    { "b.yml", "services:\n  a: {environment: [A=1]}\n" } },
 		  "a.yml:3: services.a.env_file: it cannot change the "
-		  "variables of b.yml:2; write them below environment",
+		  "variables of b.yml:2; set them under \"environment\"",
 		  NULL },
 		{ "a service that needs one that is left out",
 		  { { "a.yml", "services:\n  a: {image: a, depends_on: [b]}\n"
 			       "  b: {image: b, profiles: [x]}\n" } },
-		  "a.yml:2: services.a.depends_on: b is left out: select one "
-		  "of its profiles, too",
+		  "a.yml:2: services.a.depends_on: b is not enabled: enable "
+		  "one of its profiles as well",
 		  NULL },
 	};
 

@@ -164,11 +164,13 @@ T(one_rule_chooses_the_meaning)
 {
 	static const struct row rows[] = {
 		ONE("by its name", "docker-compose.yml", WEB, IS_COMPOSE,
-		    "docker-compose.yml:2: services.web: the file is read as by "
-		    "\"docker compose\", because of its name. That matters for restarts"),
+		    "docker-compose.yml:2: services.web: the file is "
+		    "interpreted as \"docker compose\" would, because of its "
+		    "name. This affects restarts"),
 		ONE("with a warning if 0.4.0 took it for a stack file", "compose.yml",
 		    WEB "restart: always\n    command: \"a #b\"\n    deploy: {labels: [swarm.backup=off]}",
-		    IS_COMPOSE, "Warning: compose.yml:", "That changes \"#\" in a command"),
+		    IS_COMPOSE, "Warning: compose.yml:",
+			    "This affects \"#\" in a command"),
 		ONE("but not if that changes nothing", "compose.yml",
 		    WEB "restart: always\n    deploy: {labels: [swarm.backup=off]}",
 		    IS_COMPOSE, "!Warning"),
@@ -181,7 +183,8 @@ T(one_rule_chooses_the_meaning)
 		    WEB "deploy: {replicas: 2, resources: {limits: {cpus: 1}}}", IS_COMPOSE),
 		ONE("a key of Swarm wins", "compose.yml",
 		    WEB "restart: \"no\"\n    deploy: {update_config: {delay: 1s}}", "!" IS_COMPOSE,
-		    "\"docker stack deploy\", because of \"update_config\" at compose.yml:5"),
+		    "\"docker stack deploy\" would, because of "
+		    "\"update_config\" at compose.yml:5"),
 		ONE("so does an overlay", "compose.yml",
 		    WEB "\nnetworks: {default: {driver: overlay}}", "!" IS_COMPOSE),
 		ONE("the user chooses Compose", "a.yml", COMPOSE WEB "deploy: {mode: global}",
@@ -189,10 +192,10 @@ T(one_rule_chooses_the_meaning)
 		ONE("the user chooses a stack", "compose.yml", STACK WEB, "!" IS_COMPOSE,
 		    "!is read as"),
 		ONE("a wrong word", "a.yml", MEANING_KEY ": swarm\n" WEB,
-		    "a.yml:1: " MEANING_KEY ": write \"compose\" or \"stack\""),
+		    "a.yml:1: " MEANING_KEY ": use \"compose\" or \"stack\""),
 		ROW("a stack keeps its meaning", 1, MEANING_STACK,
 		    ({ "compose.yml", "name: old\n" WEB }), "!" IS_COMPOSE,
-		    "because the stack was deployed so"),
+		    "because the stack was deployed that way"),
 		ROW("so does the other", 1, MEANING_COMPOSE,
 		    ({ "a.yml", "name: old\n" WEB "deploy: {endpoint_mode: vip}" }), IS_COMPOSE),
 		ROW("the notice is not repeated", 1, MEANING_COMPOSE,
@@ -212,7 +215,8 @@ T(a_project_is_found_and_named_as_by_compose)
 		    "Using ../compose.yml"),
 		ROW("none", 0, 0, ({ "../../../compose.yml", WEB }), "no compose file"),
 		ROW("two", 0, 0, ({ "compose.yml", "[" }, { "compose.yaml", WEB }),
-		    "compose.yml is left out, because compose.yaml comes first"),
+		    "compose.yml is ignored, because compose.yaml takes "
+		    "precedence"),
 		ROW("the variable", 0, 0,
 		    ({ "compose.yml", "name: a\n" WEB "hostname: $COMPOSE_PROJECT_NAME" },
 		     { ".env", "COMPOSE_PROJECT_NAME=b" }), "b_web", "\"Hostname\":\"b\""),
@@ -228,7 +232,8 @@ T(a_project_is_found_and_named_as_by_compose)
 		    ({ "compose.yml", WEB }, { "compose.override.yml", WEB "user: me" }), "!User"),
 		ROW("none for a stack that runs without", 0, MEANING_STACK,
 		    ({ "compose.yml", "name: old\n" WEB }, { "compose.override.yml", WEB "user: me" }),
-		    "!User", "compose.override.yml is left out: in a stack file"),
+		    "!User", "compose.override.yml is ignored: in a stack "
+			     "file"),
 		ROW("COMPOSE_FILE", 0, 0,
 		    ({ ".env", "COMPOSE_FILE=a.yml:b.yml" }, { "a.yml", WEB },
 		     { "b.yml", WEB "user: me" }), "\"User\":\"me\""),
@@ -348,16 +353,16 @@ T(keys_of_compose_work_or_are_refused)
 		    "\nconfigs: {c: {content: x}}",
 		    "a.yml:4: services.web.configs: /c is the target of both a mount and myshop_c"),
 		ONE("a decimal mode", "a.yml", SECRET("t, mode: 400"),
-		    "a.yml:4: services.web.secrets.mode: 400 is a decimal number, and gives the "
-		    "mode 0620: write 0400"),
+		    "a.yml:4: services.web.secrets.mode: 400 is a decimal "
+		    "number, which means the mode 0620: write 0400"),
 		ONE("a decimal mode that is meant", "a.yml", SECRET("t, mode: 256"), "!decimal"),
 		ONE("the log driver local", "compose.yml", WEB "logging: {driver: local}",
 		    "json-file", "\"max-size\":\"20m\""),
 		ONE("a domain", "compose.yml", WEB "domainname: example.com",
 		    "\"kernel.domainname\":\"example.com\""),
 		ONE("a plugin", "a.yml", WEB "volumes: [p:/d]\nvolumes: {p: {driver: rexray}}",
-		    "a.yml:5: volumes.p: swarm has no volume plugins such as rexray: for a volume on a "
-		    "file server"),
+		    "a.yml:5: volumes.p: swarm does not support volume plugins "
+		    "such as rexray: for a volume on a file server"),
 		ROW("security", 1, 0,
 		    ({ "a.yml", WEB "security_opt: [label:disable, seccomp=p.json, no-new-privileges:false]" },
 		     { FOLDER "/p.json", "{}" }),
@@ -365,8 +370,10 @@ T(keys_of_compose_work_or_are_refused)
 		ONE("a profile of AppArmor", "a.yml", WEB "security_opt: [apparmor=mine]",
 		    "a.yml:4: services.web.security_opt: \"apparmor=mine\" is not supported"),
 		ONE("the host's users", "a.yml", WEB "userns_mode: host", "!a.yml"),
-		ONE("other users", "a.yml", WEB "userns_mode: keep-id", "userns_mode: swarm has no user"),
-		ONE("a name with a blank", "a.yml", "name: my shop\n" WEB, "a.yml:1: name: a stack's name"),
+		ONE("other users", "a.yml", WEB "userns_mode: keep-id",
+			"userns_mode: swarm does not support user"),
+		ONE("a name with a blank", "a.yml", "name: my shop\n" WEB,
+			"a.yml:1: name: a stack name"),
 		ONE("a container's name", "a.yml", WEB "container_name: www", "[\"web\",\"www\"]"),
 		ONE("none in a stack file", "a.yml", STACK WEB "container_name: www", "!www",
 		    "a.yml:5: services.web.container_name: in a stack file"),
@@ -431,7 +438,7 @@ T(a_file_for_one_host_keeps_its_sense)
 		ONE("its own address", "compose.yml", WEB "command: listen 10.3.0.8\n    "
 		    "networks: {default: {ipv4_address: 10.3.0.8}}", "cannot listen on it"),
 		ONE("Docker's logs", "compose.yml", WEB "volumes: [/var/lib/docker/containers:/l]",
-		    "has no logs of swarm's containers"),
+		    "does not contain the logs of swarm's containers"),
 	};
 
 	CHECK_ROWS(rows);
@@ -459,7 +466,7 @@ T(labels_stand_for_our_keys)
 		ONE("callers", "a.yml", LABELS("swarm.allow.5432: \"10.0.0.0/8, 10.1.0.1\""),
 		    "\"Allow\":[\"10.0.0.0/8\",\"10.1.0.1\"]"),
 		ONE("of another port", "a.yml", LABELS("swarm.allow.80: 10.0.0.0/8"),
-		    "names no published port"),
+		    "does not refer to a published port"),
 		ONE("none", "a.yml", LABELS("swarm.allow.5432: \"\""), "is empty"),
 		ONE("on the container", "a.yml", WEB "labels: {swarm.allow.80: 10.0.0.0/8}",
 		    "set it on the service"),

@@ -133,17 +133,17 @@ T(invalid_files_are_refused_with_line_and_reason)
 		  "f.yml:3: a tab in the indentation: use spaces" },
 		{ "a tab before a list", "a:\n\t- b\n",
 		  "f.yml:2: a tab in the indentation: use spaces" },
-		{ "a no-break space",
+		{ "a non-breaking space",
 		  "a:\n  b:\xc2\xa0"
 		  "1\n  c: 2\n",
-		  "f.yml:2: a no-break space, as in text of web pages: type a "
-		  "plain one" },
+		  "f.yml:2: a non-breaking space, probably copied from a web "
+		  "page: replace it with a normal space" },
 		{ "Markdown", "```yaml\na: 1\n```\n",
 		  "f.yml:1: a line of Markdown: remove it" },
 		{ "a key twice", "a: 1\nb: 2\na: 3\n",
-		  "f.yml:3: the key \"a\" is in line 1, too" },
+		  "f.yml:3: the key \"a\" is also on line 1" },
 		{ "two merge keys", "x: &x {}\ny:\n  <<: *x\n  <<: *x\n",
-		  "f.yml:4: \"<<\" is in line 3, too: write <<: [*a, *b]" },
+		  "f.yml:4: \"<<\" is also on line 3: write <<: [*a, *b]" },
 		{ "a merge of text", "<<: b\n",
 		  "f.yml:1: \"<<\" merges a map or a list of maps" },
 		{ "an alias without anchor", "a: *b\n",
@@ -155,9 +155,9 @@ T(invalid_files_are_refused_with_line_and_reason)
 		{ "a control character", "a: 1\nb: \x01\n",
 		  "f.yml:2: a control character" },
 		{ "a NUL", "a: \"x\\0y\"\n",
-		  "f.yml:1: a NUL character in a text" },
+		  "f.yml:1: a NUL character in a string" },
 		{ "a map as key", "? {a: 1}\n: 2\n",
-		  "f.yml:1: a key must be text" },
+		  "f.yml:1: a key must be a string" },
 		{ "no key", "a: 1\n?\n: 2\n",
 		  "f.yml:2: a \":\" without a key before it" },
 		{ "a tag", "a: !env X\n", "f.yml:1: the tag !env is unknown" },
@@ -171,10 +171,10 @@ T(invalid_files_are_refused_with_line_and_reason)
 		{ "no colon before a list", "a\n  - b\n  # x\n\nc: 1\n",
 		  "f.yml:1: a \":\" is missing after \"a\"" },
 		{ "no blank after the colon", "a:\n  b:x:1\n  c: 1\n",
-		  "f.yml:2: a blank is missing after \"b:\"" },
+		  "f.yml:2: a space is missing after \"b:\"" },
 		{ "more indentation", "a:\n  b: 1\n    c: 2\n",
 		  "f.yml:3: this line is indented more than the one above it, "
-		  "which has a value already: check the indentation, and put "
+		  "which already has a value: check the indentation, and put "
 		  "text that has \": \" in quotes" },
 		{ "less indentation than the first line", "  a: 1\nb: 2\n",
 		  "f.yml:2: this line does not fit the lines above it: check "
@@ -182,11 +182,10 @@ T(invalid_files_are_refused_with_line_and_reason)
 		{ "a no-break space long before",
 		  "a:\xc2\xa0"
 		  "1\n\n# x\nb: 2\n",
-		  "f.yml:1: a no-break space, as in text of web pages: type a "
-		  "plain one" },
+		  "f.yml:1: a non-breaking space, probably copied from a web "
+		  "page: replace it with a normal space" },
 		{ "a conflict", "a:\n<<<<<<< HEAD\n  b: 1\n=======\n",
-		  "f.yml:2: a conflict that git marked: choose one of the "
-		  "versions" },
+		  "f.yml:2: a git conflict marker: resolve the conflict" },
 		{ "less indentation", "a:\n    b: 1\n  c: 2\n",
 		  "f.yml:3: this line does not fit the lines above it: check "
 		  "the indentation, and quotes that are not closed" },

@@ -74,13 +74,15 @@ T(invalid_variables_are_named)
 		  "required variable NONE is missing a value: now" },
 		{ "${A", "\"${\" without a \"}\"" },
 		{ "${NONE:-${A}", "\"${\" without a \"}\"" },
-		{ "${}", "\"${\" without a variable's name: write $$ for a "
-			 "plain $" },
-		{ "${A b}", "after ${A comes \"}\", \":-\", \":?\" or \":+\"" },
-		{ "${A:}", "after ${A comes \"}\", \":-\", \":?\" or \":+\"" },
+		{ "${}",
+		  "\"${\" without a variable name: write $$ for a literal $" },
+		{ "${A b}",
+		  "${A must be followed by \"}\", \":-\", \":?\" or \":+\"" },
+		{ "${A:}",
+		  "${A must be followed by \"}\", \":-\", \":?\" or \":+\"" },
 		{ "${N-${N-${N-${N-${N-${N-${N-${N-${N-${N-${N-${N-${N-${N-${N-"
 		  "${N-${N-x}}}}}}}}}}}}}}}}}",
-		  "more than 16 variables in each other" },
+		  "more than 16 nested variables" },
 	};
 
 	check_rows(rows, ARRAY_LEN(rows), -EINVAL);
@@ -121,7 +123,8 @@ T(the_size_of_all_texts_is_limited)
 	vars_init(&v, NULL, &values, &a);
 	EQ(vars_expand(&v, "$A", &text, &e), 0);
 	EQ(vars_expand(&v, "$A$A", &text, &e), -EINVAL);
-	EQ_STR(e.msg, "the variables of the file make more than 64 MB of text");
+	EQ_STR(e.msg,
+	       "the variables in the file expand to more than 64 MB of text");
 	vars_fini(&v);
 	arena_fini(&a);
 }

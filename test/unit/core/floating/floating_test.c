@@ -160,7 +160,7 @@ T(a_failed_hook_is_repeated_and_then_tried_for_another_node)
 	ct_wait_ms(&c, HOOK_MINUTES_MAX * UINT64_C(60100));
 	EQ(ct_count(&c, "", TASK_ASSIGNED, TASK_SHUTDOWN), 1);
 	end_hook(&c, "node1", TASK_SHUTDOWN, "");
-	OK(strstr(web(&c)->failure, "did not end") != NULL);
+	OK(strstr(web(&c)->failure, "did not finish") != NULL);
 	ct_wait_ms(&c, 4100);
 	end_hook(&c, "node2", TASK_COMPLETE, "");
 	OK(str_empty(web(&c)->failure));

@@ -87,7 +87,7 @@ T(a_newer_request_supersedes_the_queued_one)
 	const char *id = open_with_queue(&l, DEPLOY);
 
 	EQ(leader_ask(&l, "POST", DEPLOY, VERSION("3")), 202);
-	expect_refusal(&l, id, "overtaken while it waited");
+	expect_refusal(&l, id, "superseded while it was queued");
 	finish_migration(&l);
 	EQ_STR(leader_version(&l, "shop_web"), "V=3");
 	leader_close(&l);
@@ -101,7 +101,7 @@ T(so_does_one_that_changes_nothing)
 	EQ(leader_ask(&l, "POST", DEPLOY "&dry-run=true", MIGRATING), 200);
 	EQ_STR(leader_history(&l), "1 rollout, 0 queued");
 	EQ(leader_ask(&l, "POST", DEPLOY, MIGRATING), 200);
-	expect_refusal(&l, id, "overtaken while it waited");
+	expect_refusal(&l, id, "superseded while it was queued");
 	finish_migration(&l);
 	EQ_STR(leader_version(&l, "shop_web"), "V=1");
 	leader_close(&l);

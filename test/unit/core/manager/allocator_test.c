@@ -71,7 +71,7 @@ T(a_requested_subnet_is_allocated_unless_it_overlaps)
 	nt_network_put(&c, nt_network_new("d", "192.168.5.0/24"));
 	EQ_STR(nt_network(&c, "d")->why,
 	       "subnet 192.168.5.0/24 overlaps with 192.168.0.0/16 of the "
-	       "links or routes of node node1");
+	       "interfaces or routes of node node1");
 	EQ(controllers_deadline(c.controllers), UINT64_MAX);
 	ct_delete(&c, OBJECT_NETWORK, "a");
 	EQ_STR(nt_network(&c, "b")->subnet, "10.9.7.0/24");
@@ -223,8 +223,8 @@ T(a_node_that_uses_a_whole_pool_is_named)
 	nt_ingress(&c);
 	EQ_STR(nt_network(&c, "ingress")->why,
 	       "no free /24 subnet is left in the cluster's address pools "
-	       "(10.0.0.0/8, which links or routes of node node1 use): give "
-	       "the network one with --subnet");
+	       "(10.0.0.0/8, which is used by interfaces or routes of node "
+	       "node1): give the network one with --subnet");
 	uses(&c, "node1", NULL);
 	EQ_STR(nt_network(&c, "ingress")->subnet, "10.0.0.0/16");
 	OK(nt_node_address(&c, "node1", "ingress")[0] != '\0');

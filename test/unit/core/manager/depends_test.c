@@ -66,12 +66,12 @@ T(services_that_wait_for_each_other_are_named)
 	struct err e;
 
 	EQ_STR(verdict(rows, ARRAY_LEN(rows), &e),
-	       "depends_on: the services wait for each other: shop_web waits "
-	       "for "
-	       "shop_db waits for shop_cache waits for shop_web");
+	       "depends_on: the services depend on each other in a cycle: "
+	       "shop_web waits for shop_db waits for shop_cache waits for "
+	       "shop_web");
 	EQ_STR(verdict(self, ARRAY_LEN(self), &e),
-	       "depends_on: the services wait for each other: shop_web waits "
-	       "for shop_web");
+	       "depends_on: the services depend on each other in a cycle: "
+	       "shop_web waits for shop_web");
 }
 
 T(an_invalid_label_is_refused)

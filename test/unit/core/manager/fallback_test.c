@@ -275,7 +275,7 @@ T(only_a_rollback_returns_to_data_that_the_new_version_has_had)
 	EQ(running(&c, "good"), 1);
 	fail_update(&c, "web", "converts");
 	OK(strstr(ct_service(&c, "web")->update_status->message,
-		  "only a rollback") != NULL);
+		  "unless you roll back") != NULL);
 	for (int i = 0; i < 10; i++) { /* longer than the slot's history */
 		ct_reports(&c, find(&c, "converts"), TASK_REJECTED);
 		ct_wait_ms(&c, 61000);

@@ -76,7 +76,7 @@ T(a_volume_does_not_begin_empty_on_any_node)
 			       .docker_volumes = { &docker_volume, 1 } });
 		create(&c, (struct mount){ MOUNT_VOLUME, .source = "data" },
 		       (struct kv){ LABEL_IGNORE_DOCKER, rows[i].ignored });
-		EQ(waits_with(&c, "would begin empty"), rows[i].waits);
+		EQ(waits_with(&c, "would start empty"), rows[i].waits);
 		report(&c, "node2", (struct volume_report){ 0 });
 		OK(!str_empty(ct_task(&c, "db", 1)->node_id));
 		ct_fini(&c);
@@ -99,7 +99,7 @@ T(a_service_does_not_begin_beside_a_foreign_writer)
 		       (struct volume_report){ .paths = { &has, 1 } });
 		report(&c, "node2",
 		       (struct volume_report){ .paths = { &lacks, 1 } });
-		EQ(waits_with(&c, "of another program"), !shares);
+		EQ(waits_with(&c, "which swarm does not manage"), !shares);
 		has.writer = NULL;
 		report(&c, "node1",
 		       (struct volume_report){ .paths = { &has, 1 } });

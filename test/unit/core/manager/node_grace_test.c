@@ -210,7 +210,7 @@ T(a_new_task_waits_for_the_node_that_has_its_volume)
 	EQ(t->status.state, TASK_PENDING);
 	snprintf(why, sizeof(why),
 		 "waiting for node %s, which has volume data: it is down; "
-		 "start it, or go on without its data by \"swarm volume "
+		 "start it, or continue without its data with \"swarm volume "
 		 "abandon data --on %s\"",
 		 old, old);
 	EQ_STR(t->status.err, why);
@@ -317,18 +317,18 @@ T(a_silent_node_and_its_tasks_show_when_they_are_replaced)
 	ct_wait_ms(&c, 12 * SECOND);
 	t = *ct_task(&c, "db", 1);
 	node_grace_show_task(c.state, c.now, &a, &t);
-	EQ_STR(t.status.err, "silent 12s, replaced in 46s");
+	EQ_STR(t.status.err, "node unresponsive for 12s, replacing in 46s");
 	EQ_STR(t.status.message,
-	       "node node1 has been silent since 2023-11-14T22:13:20Z: the "
-	       "task is replaced at 2023-11-14T22:14:18Z, unless the node is "
-	       "back by then");
+	       "node node1 has been unresponsive since 2023-11-14T22:13:20Z: "
+	       "the task will be replaced at 2023-11-14T22:14:18Z, unless the "
+	       "node is back by then");
 	n = *(const struct node_object *)state_get(c.state, OBJECT_NODE,
 						   "node1");
 	node_grace_show_node(c.state, c.now, &a, &n);
 	EQ_STR(n.status.message,
-	       "heartbeat failure: silent since 2023-11-14T22:13:20Z; its "
-	       "tasks are replaced from 2023-11-14T22:14:18Z on, unless it is "
-	       "back");
+	       "heartbeat failure: unresponsive since 2023-11-14T22:13:20Z; "
+	       "its tasks will be replaced at 2023-11-14T22:14:18Z, unless it "
+	       "is back by then");
 	EQ(n.status.replaced_at, WALL_START + 58 * NS_PER_S);
 	come_back(&c, "node1");
 	t = *ct_task(&c, "db", 1);

@@ -106,7 +106,8 @@ T(the_first_failure_pauses_an_update_by_default)
 	} rows[] = {
 		{ "never ran", false, TASK_REJECTED, ": reported" },
 		{ "ran for a moment", true, TASK_FAILED, ": reported" },
-		{ "completed", true, TASK_COMPLETE, ": it completed" },
+		{ "completed", true, TASK_COMPLETE,
+		  ": it exited with 0, but should keep running" },
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {

@@ -240,8 +240,9 @@ T(start_first_pauses_if_the_new_task_is_not_restarted)
 			 "update paused due to failure or early termination "
 			 "of task %s: %s",
 			 t->head.id,
-			 rows[i].ends == TASK_COMPLETE ? "it completed"
-						       : "reported");
+			 rows[i].ends == TASK_COMPLETE
+				 ? "it exited with 0, but should keep running"
+				 : "reported");
 		ct_report(&c, t, rows[i].ends);
 		if (rows[i].fresh_leader)
 			ct_new_leader(&c);

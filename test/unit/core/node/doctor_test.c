@@ -72,14 +72,14 @@ T(without_problems_each_check_reports_ok)
 {
 	all_well();
 	EQ(problems(), 0);
-	SAYS("h1 has what is needed");
-	SAYS("h3 has what is needed");
+	SAYS("h1 meets the requirements");
+	SAYS("h3 meets the requirements");
 	SAYS("\"Check\":\"clock\"");
 	SAYS("\"Check\":\"subnet\"");
 	SAYS("every node reaches every manager's port");
-	SAYS("every two nodes hear each other");
+	SAYS("all nodes can reach each other");
 	SAYS("UDP 4789");
-	SAYS("as large as their devices do");
+	SAYS("support the full MTU of their interfaces");
 	SAYS("{\"Summary\":{\"Nodes\":3,\"Examined\":3,\"Problems\":0}}\n");
 	SAYS_NOT("\"problem\"");
 }
@@ -95,10 +95,10 @@ T(a_lack_is_a_note_and_is_counted_apart_from_problems)
 	SAYS("{\"Level\":\"note\",\"Check\":\"production/alerts\"");
 	SAYS("\"Text\":\"a {0} text\",\"Advice\":\"a command\"");
 	SAYS("\"Problems\":0,\"Lacking\":1}}");
-	SAYS_NOT("has each item");
+	SAYS_NOT("passes every item");
 	lacks.count = 0;
 	EQ(problems(), 0);
-	SAYS("has each item");
+	SAYS("passes every item");
 	SAYS("\"Lacking\":0}}");
 }
 
@@ -107,7 +107,7 @@ T(a_report_on_one_node_has_only_its_own_paths)
 	all_well();
 	nodes[0].shown = nodes[2].shown = false;
 	EQ(problems(), 0);
-	SAYS("h2 and the other nodes hear each other");
+	SAYS("h2 and the other nodes can reach each other");
 	SAYS_NOT("every");
 	nodes[1].down = "is down";
 	EQ(problems(), 1);
@@ -199,10 +199,10 @@ T(a_node_without_answer_is_named_and_not_its_paths)
 	found[0].peers.v = peer;
 	found[0].peers.count = 2;
 	EQ(problems(), 2);
-	SAYS("h2 is down: it was not examined");
-	SAYS("h3 has a session");
+	SAYS("h2 is down: it was not checked");
+	SAYS("h3 is connected to");
 	SAYS("\"Examined\":1");
-	SAYS_NOT("every two nodes"); /* only one node took part */
+	SAYS_NOT("all nodes"); /* only one node took part */
 }
 
 /* Each row has a finding of h1 about h2, and the resulting text. */
@@ -212,13 +212,17 @@ T(each_cause_of_a_broken_path_has_its_own_text)
 		struct peer_finding p;
 		const char *check, *says;
 	} rows[] = {
-		{ { .tcp = -ECONNREFUSED }, "tcp", "h1 is refused at" },
+		{ { .tcp = -ECONNREFUSED },
+		  "tcp",
+		  "h1 gets \\\"connection refused\\\" from" },
 		{ { .tcp = -EHOSTUNREACH },
 		  "tcp",
 		  "a firewall rejects h1 at the managers' port of h2" },
 		{ { .tcp = -ENETUNREACH }, "tcp", "h1 has no route to" },
 		{ { .tcp = -ETIMEDOUT }, "tcp", "h1 gets no answer from" },
-		{ { .silent = true }, "gossip", "h1 asks h2 by gossip" },
+		{ { .silent = true },
+		  "gossip",
+		  "h1 gets no gossip responses from h2" },
 		{ { .images = -ETIMEDOUT },
 		  "images",
 		  "h1 cannot connect to TCP port 7946 of h2" },
@@ -247,7 +251,7 @@ T(each_cause_of_a_broken_path_has_its_own_text)
 		    .unbroken = 1400,
 		    .broken = 1500 },
 		  "mtu",
-		  "broken up on the way if they are larger than 1400 bytes" },
+		  "fragmented if they are larger than 1400 bytes" },
 		{ { .no_vxlan = true,
 		    .sums = true,
 		    .full = 1500,
@@ -284,7 +288,8 @@ T(peers_with_the_same_cause_share_a_sentence)
 	found[0].peers.count = 2;
 	EQ(problems(), 1);
 	SAYS("no VXLAN packet of h2, h3 reaches h1");
-	SAYS_NOT("as large as their devices do"); /* unknown without packets */
+	SAYS_NOT("support the full MTU of their interfaces"); /* unknown without
+								 packets */
 }
 
 T(a_node_that_cannot_probe_has_no_broken_paths)
@@ -357,9 +362,9 @@ T(all_nodes_are_asked_at_once_and_the_last_answer_ends_it)
 	pass(1000);
 	driver_found(1, 0, NULL);
 	OK(a->ended);
-	OK(says(a, "forwards no packets"));
+	OK(says(a, "does not forward packets"));
 	OK(says(a, "7.0 s ahead of the leader's"));
-	OK(says(a, "by gossip and gets no answer"));
+	OK(says(a, "gets no gossip responses"));
 	OK(says(a, "\"Examined\":3"));
 	OK(hosts[0].node->doctor.check == NULL &&
 	   hosts[1].node->doctor.check == NULL);
@@ -449,7 +454,8 @@ T(for_one_node_the_others_check_only_their_path_to_it)
 	driver_found(1, 0, NULL);
 	driver_found(2, 0, NULL);
 	OK(a->ended);
-	OK(!says(a, "forwards no packets")); /* a finding of another node */
+	OK(!says(a,
+		 "does not forward packets")); /* a finding of another node */
 	EQ(ask(0, OP_SWARM_DOCTOR, NULL, NULL, "addr=10.0.0.1")->status, 400);
 	hosts_end();
 }
@@ -461,7 +467,7 @@ T(a_node_does_one_examination_at_a_time)
 	cluster(2);
 	a = ask(0, OP_SWARM_DOCTOR, NULL, NULL, NULL);
 	b = ask(0, OP_SWARM_DOCTOR, NULL, NULL, NULL);
-	OK(b->ended && says(b, "is being examined for another client"));
+	OK(b->ended && says(b, "is already being checked for another client"));
 	OK(!a->ended);
 	driver_found(0, 0, NULL);
 	driver_found(1, 0, NULL);
@@ -479,7 +485,8 @@ T(a_worker_checks_only_itself_and_says_so)
 	EQ(hosts[0].doctor_number, 0);
 	driver_found(1, FINDING_NO_FORWARDING, NULL);
 	OK(a->ended);
-	OK(says(a, "forwards no packets") && says(a, "this node is a worker"));
+	OK(says(a, "does not forward packets") &&
+	   says(a, "this node is a worker"));
 	hosts_end();
 }
 
@@ -493,7 +500,7 @@ T(a_node_in_no_swarm_can_check_a_managers_port)
 	driver_found(0, FINDING_NO_REPLY, "10.0.0.9:2377");
 	OK(a->ended);
 	OK(says(a, "cannot connect to 10.0.0.9:2377"));
-	OK(says(a, "in no swarm"));
+	OK(says(a, "not part of a swarm"));
 	hosts_end();
 }
 

@@ -71,7 +71,7 @@ joins_on_a_full_disk(bool manager)
 	hosts[1].disk_full = true;
 	a = join(1, 0, manager);
 	EQ(a->status, 503);
-	OK(says(a, "is full: the change waits"));
+	OK(says(a, "is full: the change is queued"));
 	pass(100000);
 	EQ(a->status, 503);
 	OK(!is(1, "inactive"));
@@ -111,7 +111,8 @@ force_new_cluster_on_a_full_disk(bool known, const char *answer)
 
 T(forcing_a_new_cluster_reports_a_disk_that_gets_full)
 {
-	force_new_cluster_on_a_full_disk(false, "is full: the change waits");
+	force_new_cluster_on_a_full_disk(false,
+					 "is full: the change is queued");
 }
 
 T(forcing_a_new_cluster_on_a_full_disk_is_refused)

@@ -26,10 +26,10 @@ T(a_lost_quorum_and_a_new_leader_are_logged_once)
 	down(2);
 	pass(60000);
 	EQ(said(0, "1 of 3 managers are connected"), 1);
-	EQ(said(0, "quorum is back"), 0);
+	EQ(said(0, "quorum restored"), 0);
 	up(1);
 	pass(20000);
-	EQ(said(0, "quorum is back, after "), 1);
+	EQ(said(0, "quorum restored after "), 1);
 	EQ(said(0, "quorum lost"), 1);
 	hosts_end();
 }

@@ -164,7 +164,8 @@ T(a_task_says_why_it_waits_and_goes_on_under_a_new_leader)
 	down(0);
 	down(1);
 	pass(8000);
-	OK(strstr(buf_cstr(&h->said), "conf: no manager answers") != NULL);
+	OK(strstr(buf_cstr(&h->said), "conf: no manager is responding") !=
+	   NULL);
 	h->keep_error = NULL;
 	up(1);
 	pass(20000);

@@ -62,8 +62,8 @@ T(there_is_one_reminder_a_day_for_all_problems)
 	OK(str_starts(sent(&d, both, HOUR_MS, &a), "PROBLEM: web2"));
 	OK(sent(&d, both, 23 * HOUR_MS, &a) == NULL);
 	EQ_STR(sent(&d, both, 24 * HOUR_MS, &a),
-	       "STILL: web1: k, for 24 hours\nCause: c\nRemedy: a && b\n\n"
-	       "STILL: web2: k, for 23 hours\nCause: c\nRemedy: a && b\n\n"
+	       "ONGOING: web1: k, for 24 hours\nCause: c\nRemedy: a && b\n\n"
+	       "ONGOING: web2: k, for 23 hours\nCause: c\nRemedy: a && b\n\n"
 	       "(from swarm on m1)");
 	OK(sent(&d, both, 26 * HOUR_MS, &a) == NULL);
 	desk_fini(&d);
@@ -263,13 +263,16 @@ T(what_follows_from_a_problem_is_told_with_it_unless_it_is_a_loss)
 	desk_init(&d);
 	EQ_STR(sent(&d, (struct problems){ v, 2 }, 0, &a),
 	       "PROBLEM: Sites down: shop. web2: cause, for less than a "
-	       "second\nCause: c\nRemedy: a && b\nBecause of it: first "
-	       "(web1)\n\n(from swarm on m1)");
+	       "second\n"
+	       "Cause: c\n"
+	       "Remedy: a && b\n"
+	       "Caused by this: first (web1)\n\n"
+	       "(from swarm on m1)");
 	OK(sent(&d, (struct problems){ v + 1, 2 }, 1000, &a) == NULL);
 	OK(str_starts(sent(&d, (struct problems){ v, 4 }, 2000, &a),
 		      "PROBLEM: web4"));
 	EQ_STR(sent(&d, (struct problems){ v + 3, 1 }, 3000, &a),
-	       "OVER: web2: cause, after 2 seconds\n\n(from swarm on m1)");
+	       "RESOLVED: web2: cause, after 2 seconds\n\n(from swarm on m1)");
 	EQ(desk_stored(&d, &a).count, 1);
 	desk_fini(&d);
 }

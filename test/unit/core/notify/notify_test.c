@@ -129,9 +129,9 @@ T(a_problem_that_ends_while_the_receiver_is_down_is_still_told)
 	EQ(ask(1, OP_RECEIVER_TEST, "ops", NULL, NULL)->status, 204);
 	pass(5000);
 	EQ(delivered_count, 2);
-	EQ_STR(strstr(buf_cstr(&delivered), "OVER"),
-	       "OVER: host: host-down, after 4 minutes\n"
-	       "Cause: it does not answer the managers\n\n"
+	EQ_STR(strstr(buf_cstr(&delivered), "RESOLVED"),
+	       "RESOLVED: host: host-down, after 4 minutes\n"
+	       "Cause: it is not responding to the managers\n\n"
 	       "(from swarm on host)\n");
 	EQ_STR(buf_cstr(&ask(1, OP_SWARM_PROBLEMS, NULL, NULL, NULL)->body),
 	       "[]\n");
@@ -157,7 +157,7 @@ T(a_manager_without_a_leader_says_so_and_sends_no_heartbeat)
 	up(0);
 	up(1);
 	pass(5 * MINUTE_MS);
-	EQ(times("OVER: cluster: no-leader"), 1);
+	EQ(times("RESOLVED: cluster: no-leader"), 1);
 	OK(times("/ping") > 30);
 	hosts_end();
 }
@@ -180,7 +180,7 @@ T(a_removed_receiver_gets_nothing_more)
 T(no_answer_has_the_url)
 {
 	static const char *const refused[][2] = {
-		{ RECEIVER(""), "exists already" },
+		{ RECEIVER(""), "already exists" },
 		{ RECEIVER(",\"Heartbeat\":1"), "from 1s to 24h" },
 		{ RECEIVER(",\"After\":-1"), "from 0s to 24h" },
 		{ RECEIVER(",\"Heartbeat\":1000000000,\"Format\":\"ntfy\""),

@@ -34,7 +34,7 @@ T(a_rollback_spares_the_volume_of_another_stack)
 	SAYS(&s, "it belongs to stack shop, and shop_db uses it");
 	EQ(shop_volume(&s, "shop_data")->epoch, epoch);
 	EQ(shop_ask(&s, ROLLBACK, NULL), 409);
-	SAYS(&s, "reports_web is not of this stack");
+	SAYS(&s, "reports_web is not part of this stack");
 	shop_do(&s, ROLLBACK "&accept=others:reports_web", NULL);
 	OK(shop_volume(&s, "shop_data")->epoch > epoch);
 }
@@ -65,7 +65,7 @@ T(the_copy_that_undoes_a_rollback_goes_only_with_its_point)
 	shop_do(&s,
 		arena_printf(&s.arena, "POST /swarm/volumes/promote?%s", which),
 		NULL);
-	SAYS(&s, "restore point 1.2 of stack shop was that copy");
+	SAYS(&s, "restore point 1.2 of stack shop depended on that copy");
 }
 
 T(the_removal_of_a_node_names_the_points_that_it_has)
@@ -125,7 +125,7 @@ T(a_rollback_names_the_protection_that_it_interrupts)
 	EQ(shop_ask(&s, "POST /backups/jobs", SAVE), 201);
 	EQ(shop_ask(&s, ROLLBACK "&dry-run=true", NULL), 200);
 	SAYS(&s, "The standby of shop_data on node");
-	SAYS(&s, "The backup of shop_data that is under way");
+	SAYS(&s, "The running backup of shop_data will be cancelled");
 }
 
 static int64_t
@@ -352,7 +352,7 @@ T(a_restored_cluster_does_not_bring_back_what_a_rollback_undid)
 	epoch = shop_volume(&s, "shop_data")->epoch;
 	burn_and_hold(&s);
 	EQ(shop_ask(&s, "GET /swarm/hold", NULL), 200);
-	SAYS(&s, "waits for your choice of a backup");
+	SAYS(&s, "waits for you to choose a backup");
 	shop_do(&s, "DELETE /swarm/hold", NULL);
 	EQ(shop_volume(&s, "shop_data")->epoch, epoch);
 	s.answer = shop_problem(&s, "restore-pending")->cause;

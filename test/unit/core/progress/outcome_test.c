@@ -63,7 +63,7 @@ T(the_outcome_follows_from_the_tasks_of_a_slot)
 		{ "p", 0, NULL },
 		{ "pff", 0, NULL },
 		{ "pfff", 0,
-		  "web.1 ended with status 2 three times; see: swarm service "
+		  "web.1 exited with status 2 three times; see: swarm service "
 		  "logs web" },
 		{ "prrr", 0,
 		  "web.1 failed three times: No such image: ghost:1; see: "
@@ -75,12 +75,12 @@ T(the_outcome_follows_from_the_tasks_of_a_slot)
 		{ "cf", 1, NULL },
 		{ "pc", 0, NULL },
 		{ "pccc", 0,
-		  "web.1 completed three times and was started again, because "
-		  "the command of a service has to go on; see: swarm service "
-		  "logs web" },
+		  "web.1 exited with 0 three times and was restarted each "
+		  "time, because a service should keep running; see: swarm "
+		  "service logs web" },
 		{ "Rccc", 0, NULL },
 		{ "f", 0,
-		  "web.1 ended with status 2, and its restart policy does not "
+		  "web.1 exited with status 2, and its restart policy does not "
 		  "replace it; see: swarm service logs web" },
 		{ "n", 0,
 		  "web.1 failed: exec: /x: no such file, and its restart "

@@ -29,10 +29,10 @@ T(wrong_labels_are_refused_by_name)
 		{ "from 5s to 15s",
 		  { LABEL_STANDBY, "1", LABEL_ON_LOSS, "standby", LABEL_LEASE,
 		    "16s" } },
-		{ "set swarm.standby, too", { LABEL_STANDBY_EVERY, "1m" } },
+		{ "also set swarm.standby", { LABEL_STANDBY_EVERY, "1m" } },
 		{ "wait or standby", { LABEL_ON_LOSS, "" } },
 		{ "needs a standby", { LABEL_ON_LOSS, "standby" } },
-		{ "gets older than swarm.max-loss (5m0s)",
+		{ "would be older than swarm.max-loss (5m0s)",
 		  { LABEL_STANDBY, "1", LABEL_ON_LOSS, "standby",
 		    (LABEL_STANDBY_EVERY), "5m" } },
 	};

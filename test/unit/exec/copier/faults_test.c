@@ -292,7 +292,7 @@ T(two_rounds_never_write_at_once)
 	fd = open(COPY, O_RDONLY | O_CLOEXEC);
 	EQ(flock(fd, LOCK_EX), 0);
 	refused(-EBUSY, "another process is still copying this volume; try "
-			"again when it has ended");
+			"again when it has finished");
 	EQ(access("b/copier.index", F_OK), 0);
 }
 

@@ -162,9 +162,9 @@ T(other_versions_long_frames_and_control_characters_are_handled)
 	begin();
 	RECORD(HELLO, .version = 2);
 	EQ(run("b"), -EPROTO);
-	EQ_STR(failure.msg, "the sender speaks version 2 of the protocol for "
-			    "volumes, not 1: run the same release of swarm on "
-			    "both hosts");
+	EQ_STR(failure.msg,
+	       "the sender speaks version 2 of the protocol for volumes, not "
+	       "1: run the same version of swarm on both hosts");
 	buf_puts(&script, "HTTP/1.1 404");
 	EQ(run("b"), -EPROTO);
 	EQ_STR(failure.msg, "the sender sent a frame that is too long");

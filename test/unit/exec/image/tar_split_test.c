@@ -384,7 +384,7 @@ T(a_changed_layer_never_looks_complete)
 	append(&t, "layers/%s/a", long_text);
 	fails_with(&t, "files were changed");
 	tar_split_files_remove(t.dir, t.hex);
-	fails_with(&t, "an earlier release");
+	fails_with(&t, "an older version of swarm");
 	buf_fini(&tar);
 	store_close(&t);
 }

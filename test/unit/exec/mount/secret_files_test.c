@@ -149,8 +149,8 @@ T(invalid_names_and_owners_are_refused)
 	static const struct {
 		const char *name, *uid, *want;
 	} rows[] = {
-		{ "", "0", "secret it: its target is no file" },
-		{ "/", "0", "secret it: its target is no file" },
+		{ "", "0", "secret it: its target is not a file" },
+		{ "/", "0", "secret it: its target is not a file" },
 		{ "a", "root", "secret it: its owner root: is not" },
 		{ "a", "4294967295", "secret it: its owner 4294967295: is" },
 	};

@@ -25,8 +25,8 @@ static const struct {
 } rows[] = {
 	{ "nothing said", NULL, NULL, 1, 0, 0, false },
 	{ "one added", "SYS_ADMIN", NULL, 1, B(21), 0, false },
-	{ "with its prefix, in small letters", "cap_sys_admin", NULL, 1, B(21),
-	  0, false },
+	{ "with its prefix, in lowercase letters", "cap_sys_admin", NULL, 1,
+	  B(21), 0, false },
 	{ "one dropped", NULL, "NET_RAW", 1, 0, B(13), false },
 	{ "all dropped", NULL, "ALL", 0, 0, 0, false },
 	{ "all dropped, one added", "CHOWN", "all", 0, B(0), 0, false },

@@ -10,17 +10,20 @@ static const struct fake_answer none[] = { { NULL, 0, NULL, 0 } };
 
 #define RM_PAGE                                                                \
 	"Usage:  swarm service rm SERVICE [SERVICE...]\n\n"                    \
-	"Remove services and stop their tasks; named volumes stay\n\n"         \
-	"Aliases:\n  swarm service rm, swarm service remove\n\n"               \
-	"Example:\n  swarm service rm web\n"
+	"Remove services and stop their tasks; named volumes are kept\n\n"     \
+	"Aliases:\n"                                                           \
+	"  swarm service rm, swarm service remove\n\n"                         \
+	"Example:\n"                                                           \
+	"  swarm service rm web\n"
 #define LEAVE_PAGE                                                             \
 	"Usage:  swarm leave [OPTIONS]\n\n"                                    \
-	"Take this host out of its cluster and stop its tasks\n\n"             \
+	"Leave the cluster and stop this host's tasks\n\n"                     \
 	"Options:\n"                                                           \
 	"  -f, --force   Leave even if this node is a manager or has "         \
-	"containers\n"                                                         \
-	"                without a service\n\n"                                \
-	"Example:\n  swarm leave\n"
+	"standalone\n"                                                         \
+	"                containers\n\n"                                       \
+	"Example:\n"                                                           \
+	"  swarm leave\n"
 
 T(a_page_has_usage_aliases_options_and_example)
 {

@@ -166,8 +166,8 @@ T(join_takes_its_token_from_three_places)
 		{ "join --token-file /dev/null m:2377", 1, "",
 		  "there is no token in /dev/null\n" },
 		{ "join m:2377", 1, "",
-		  "no token is given: \"swarm join-token worker\" on a manager "
-		  "shows one; give it by --token, --token-file or "
+		  "no join token was given: run \"swarm join-token worker\" on "
+		  "a manager, and pass the token with --token, --token-file or "
 		  "$SWARM_TOKEN\n" },
 	};
 	struct fake f;

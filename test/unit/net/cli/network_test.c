@@ -84,8 +84,8 @@ T(connect_sends_the_process_id)
 		{ "network connect --ip6 fd00::9 a 7", 1, "",
 		  "--ip6 is not supported yet\n" },
 		{ "network connect nowhere web", 1, "",
-		  "Error response from daemon: No such container: web\nA "
-		  "process is named by its id: see ps, or docker inspect "
+		  "Error response from daemon: No such container: web\n"
+		  "Specify a process by its PID: see ps, or docker inspect "
 		  "--format '{{.State.Pid}}'\n" },
 		{ "network disconnect gone 7", 1, "",
 		  "Error response from daemon: network gone not found\n" },

@@ -207,8 +207,8 @@ T(waiting_for_a_service_ends)
 		const char *says;
 	} rows[] = {
 		{ "completed", "", ONE_TASK("complete", "shutdown", ""), 0,
-		  "web: 1 of its 1 tasks have ended, and its restart policy "
-		  "does not start them again\n" },
+		  "web: 1 of its 1 tasks have exited, and its restart policy "
+		  "does not restart them\n" },
 		{ "failed for good", "", ONE_TASK("failed", "shutdown", ""), 1,
 		  "web.1 failed, and its restart policy does not replace it; "
 		  "see: swarm service ps web\n" },

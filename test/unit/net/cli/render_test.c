@@ -199,7 +199,7 @@ T(lists_match_dockers_tables)
 		  "                                      *:8080->80/tcp\n",
 		  "" },
 		{ "image tag nginx host:5000/a:v1", 0, "", "" },
-		{ "ui --port 70000", 1, "", "There is no port 70000.\n" },
+		{ "ui --port 70000", 1, "", "70000 is not a valid port.\n" },
 		{ "image tag nginx Upper", 1, "",
 		  "invalid reference format: repository name (library/Upper) "
 		  "must be "
@@ -334,8 +334,8 @@ T(messages_match_docker)
 		{ "volume create data9", 0, "data9\n", "" },
 		{ "volume create -o device=x data9", 0, "data9\n", "" },
 		{ "volume create -o device=y data9", 0, "data9\n",
-		  "WARNING: volume data9 exists with other options, which stay "
-		  "as they are\n" },
+		  "WARNING: volume data9 already exists with different "
+		  "options, which were not changed\n" },
 		{ "volume prune -af", 0,
 		  "Deleted Volumes:\ndata9\n\nTotal reclaimed space: 1.5kB\n",
 		  "" },

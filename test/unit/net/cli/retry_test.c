@@ -159,7 +159,7 @@ T(requests_with_a_key_are_repeated)
 T(other_requests_are_not_repeated)
 {
 	with_daemon((char *[]){ (char *)"leave", (char *)"--force", NULL }, 1,
-		    1, "it is not known whether that was done.\n");
+		    1, "the request may or may not have been carried out.\n");
 }
 
 /* ---- the daemon's arguments ------------------------------------------ */

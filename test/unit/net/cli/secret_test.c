@@ -79,7 +79,7 @@ T(output_matches_dockers)
 		{ "secret create --driver vault db", 1, "",
 		  "--driver is not supported yet\n" },
 		{ "secret update db", 1, "",
-		  "nothing to change: name the file with the new data, or "
+		  "nothing to change: specify the file with the new data, or "
 		  "\"-\" for STDIN\n" },
 	};
 

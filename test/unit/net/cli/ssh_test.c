@@ -60,21 +60,22 @@ T(users_are_told_why_there_is_no_connection)
 		const char *script, *why;
 	} rows[] = {
 		{ "echo Warning >&2; echo Permission denied. >&2; exit 255",
-		  "Cannot connect to ssh://box, says ssh: Permission denied." },
+		  "Cannot connect to ssh://box; ssh reports: Permission "
+		  "denied." },
 		{ "echo ssh: connect to host box: Timeout >&2; exit 255",
-		  "Cannot connect to ssh://box, says ssh: connect to host box: "
-		  "Timeout." },
-		{ "exit 255", "Cannot connect to ssh://box, says ssh: the "
+		  "Cannot connect to ssh://box; ssh reports: connect to host "
+		  "box: Timeout." },
+		{ "exit 255", "Cannot connect to ssh://box; ssh reports: the "
 			      "connection ended." },
 		{ "echo sh: swarm: not found >&2; exit 127",
-		  "There is no program \"swarm\" on box: install it there, "
-		  "where commands that ssh runs find it." },
+		  "\"swarm\" was not found on box: install it there, in the "
+		  "PATH of non-interactive ssh commands." },
 		{ "printf 'No daemon.\\r\\n\\n' >&2; exit 1",
 		  "On box: No daemon." },
 		{ "echo Welcome; echo to box; cat",
-		  "box writes \"Welcome\" before swarm answers: the start "
-		  "files "
-		  "of a shell must be silent if ssh runs a command." },
+		  "box printed \"Welcome\" before swarm's response: shell "
+		  "startup files must not print anything in non-interactive "
+		  "ssh sessions." },
 		{ NULL, "Cannot start ssh: the program "
 			"ssh is not installed here." },
 	};

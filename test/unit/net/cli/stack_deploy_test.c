@@ -120,7 +120,7 @@ T(deploy_and_diff_say_what_changes)
 		  "quiet_web: no task is replaced\n",
 		  "" },
 		{ "stack deploy shop.yml", 1, "",
-		  "shop.yml is no name of a stack: write -c shop.yml STACK\n" },
+		  "shop.yml is not a stack name: use -c shop.yml STACK\n" },
 		{ "stack deploy -c - full", 1, "",
 		  "standard input:4: services.admin: port 80 is taken\n" },
 		{ "stack diff -c - --format {{ shop", 64, "", NULL },
@@ -224,7 +224,7 @@ static const struct {
 		     ",\"ContainerStatus\":{\"ExitCode\":3}") "]" },
 	  1,
 	  "shop_web: 1/1 converged\n",
-	  "shop_db.1 ended with status 3, and its restart policy does not "
+	  "shop_db.1 exited with status 3, and its restart policy does not "
 	  "replace it; see: swarm service logs shop_db\n" },
 	{ "an update was rolled back",
 	  STACK_CREATE,

@@ -60,18 +60,19 @@ T(a_move_and_a_drain_say_how_they_end)
 {
 	static const struct fake_row rows[] = {
 		{ "volume move db b", 0,
-		  "volume db: copying to b, round 1: 1kB of 3kB\n"
-		  "volume db: tasks stop, and the rest goes to b\n"
+		  "volume db: copying to b, pass 1: 1kB of 3kB\n"
+		  "volume db: stopping the tasks, and copying the remaining "
+		  "changes to b\n"
 		  "x.1: starts on b\n"
 		  "volume db: moved from a to b\n",
 		  "" },
 		{ "volume move -d db b", 0, "db\n", "" },
 		{ "volume move db c", 1, "",
-		  "cannot move volume db to b: node b went down; this move has "
-		  "left the data on a\n" },
+		  "cannot move volume db to b: node b went down; the data is "
+		  "still on a\n" },
 		{ "volume move db", 1, "",
-		  "name the node that is to get the volume: swarm volume move "
-		  "VOLUME NODE\n" },
+		  "specify the destination node: swarm volume move VOLUME "
+		  "NODE\n" },
 		{ "node drain --keep-volumes b", 0,
 		  "volume db: stays\nnode b is drained\n", "" },
 	};
@@ -87,8 +88,8 @@ T(a_name_that_several_nodes_have_is_not_guessed)
 		{ "volume rm -f db", 0, "db\n", "" },
 		{ "volume rm --on b db", 0, "db\n", "" },
 		{ "volume rm --on c db", 1, "",
-		  "volume db is on node c, which is down: start it, or give "
-		  "the data up with \"swarm volume abandon db --on c\"\n" },
+		  "volume db is on node c, which is down: start it, or abandon "
+		  "the data with \"swarm volume abandon db --on c\"\n" },
 	};
 
 	fake_rows(answers, rows, ARRAY_LEN(rows));

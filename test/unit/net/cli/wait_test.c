@@ -9,7 +9,7 @@
 #define AWAY (-ECONNREFUSED)
 #define MENTION "Waiting for a manager: why\n"
 #define UNKNOWN                                                                \
-	"Stopped waiting, so the outcome is not known. The managers "          \
+	"Stopped waiting, so the outcome is not known. The managers will "     \
 	"continue; see: there\n"
 
 struct script {

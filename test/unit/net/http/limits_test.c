@@ -123,7 +123,7 @@ T(streams_leave_room_for_requests)
 	}
 	hear(fds[HTTP_STREAMS_MAX], &out);
 	OK(str_starts(buf_cstr(&out), "HTTP/1.1 503 "));
-	OK(strstr(buf_cstr(&out), "768 events and logs are followed already") !=
+	OK(strstr(buf_cstr(&out), "768 event and log streams are already") !=
 	   NULL);
 	w.hold = false;
 	last = dial();

@@ -39,7 +39,7 @@ T(no_cut_and_no_changed_byte_passes_for_a_wrong_key)
 
 		cut.len = i;
 		EQ(backup_file_open(key, &cut, &e), -EINVAL);
-		OK(strstr(e.msg, i > 0 ? "cut off" : "empty") != NULL);
+		OK(strstr(e.msg, i > 0 ? "truncated" : "empty") != NULL);
 		changed.p[i] ^= 1;
 		EQ(backup_file_open(key, &changed, &e), -EINVAL);
 	}
