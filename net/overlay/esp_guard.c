@@ -14,6 +14,7 @@
 #include <errno.h>
 #include <linux/netfilter.h>
 #include <linux/netfilter_ipv4.h>
+#include <sys/socket.h>
 
 #include "core/base/mem.h"
 #include "core/model/host/encryption.h"
@@ -27,7 +28,7 @@
 #define TABLE NFT_INET "swarm_esp"
 #define TABLE_LIVE NFT_INET "swarm_esp_live" /* owned by this process */
 #define SET "guarded"
-#define RULES 2
+#define RULES 4
 #define IN_TABLE 1
 #define IN_LIVE 2
 #define BLOCKS_V4 4
@@ -42,6 +43,19 @@ guarded(struct nft *n, const char *chain)
 	nft_rule(n, chain);
 	nft_load_vxlan(n);
 	nft_in_set(n, SET);
+}
+
+/* A host refuses a packet after decrypting it if its firewall rejects the VXLAN
+ * port, or while no VXLAN device exists. The ICMP error would quote the plain
+ * text. */
+static void
+drop_refusals(struct nft *n, int family)
+{
+	nft_rule(n, "postrouting");
+	nft_load_refused_vxlan(n, family);
+	nft_in_set(n, SET);
+	nft_drop(n);
+	nft_rule_end(n);
 }
 
 static void
@@ -66,6 +80,8 @@ put_table(struct nft *n)
 	nft_not_to_ipsec(n);
 	nft_drop(n);
 	nft_rule_end(n);
+	drop_refusals(n, AF_INET);
+	drop_refusals(n, AF_INET6);
 }
 
 static void

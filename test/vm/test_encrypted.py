@@ -1,6 +1,7 @@
 """Encrypted networks on a kernel with ESP: hosts only send ESP packets to each
 other, whatever happens to the hosts, their rules and their keys."""
 import os
+import re
 import socket
 import time
 
@@ -120,6 +121,18 @@ def spis(h):
             h.inside("ip", "xfrm", "policy").split("\n") if "spi " in l}
 
 
+def reject_some(h):
+    """Lets the host's firewall reject VXLAN packets, after their decryption."""
+    h.inside("nft", "add table inet wall; add chain inet wall in { type filter "
+             "hook input priority 0; }; "
+             "add rule inet wall in udp dport 4789 counter reject")
+    try:
+        wait_for("packets are rejected", lambda: re.search(
+            r"packets \d\d", h.inside("nft", "list table inet wall")))
+    finally:
+        h.inside("nft", "delete table inet wall")
+
+
 # ---- scenarios: each one restores the initial state ----
 
 def starts_closed(w):
@@ -184,6 +197,15 @@ def forged_are_dropped(w):
         forged_is_dropped(w)
         wait_for("the rules are back", lambda: guards(h) == (1, 1, 2), SOON)
     w.listen()
+
+
+def rejections_quote_nothing(w):
+    """An ICMP error would contain the beginning of the decrypted packet."""
+    with w.ask("h2", "h3") as a:
+        a.goes_on("nothing")
+        reject_some(w.c.hosts[2])
+        a.goes_on("the rejections")
+    w.secret.some("while a firewall rejects packets")
 
 
 def keys_rotate(w):
@@ -328,9 +350,9 @@ def test_a_kernel_without_esp_refuses():
     check(test_network_refused.has_esp(), "there is no ESP")
 
 
-SCENARIOS = [starts_closed, clear_is_seen, forged_are_dropped, keys_rotate,
-             rules_are_flushed, ipsec_is_flushed, daemons_end, peer_is_lost,
-             nothing_is_left]
+SCENARIOS = [starts_closed, clear_is_seen, forged_are_dropped,
+             rejections_quote_nothing, keys_rotate, rules_are_flushed,
+             ipsec_is_flushed, daemons_end, peer_is_lost, nothing_is_left]
 
 
 def each_of(w, scenarios):
@@ -358,4 +380,5 @@ def test_encrypted_by_ipv6():
     """The same with hosts that only have IPv6 addresses."""
     with net.cluster_by_ipv6(3) as (c, _):
         each_of(World(c), [starts_closed, forged_are_dropped,
-                           rules_are_flushed, nothing_is_left])
+                           rejections_quote_nothing, rules_are_flushed,
+                           nothing_is_left])

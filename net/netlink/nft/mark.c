@@ -26,7 +26,9 @@
 #define QUOTED_PROTOCOL 17
 #define QUOTED_TO 24
 #define QUOTED_PORT 30
-#define MSS_AT 2 /* in the option, after its kind and length */
+#define QUOTED_UDP 28
+#define QUOTED_UDP6 48 /* RFC 4443 */
+#define MSS_AT 2       /* in the option, after its kind and length */
 
 struct nest {
 	struct nlattr *element, *data;
@@ -172,6 +174,17 @@ nft_is_reply(struct nft *n)
 	compare(n, NFT_CMP_EQ, &reply, sizeof(reply));
 }
 
+/* udp is the offset of the UDP header in the transport header. */
+static void
+load_vxlan_key(struct nft *n, uint32_t udp)
+{
+	load(n, NFT_REG_1, NFT_PAYLOAD_TRANSPORT_HEADER, udp + UDP_TO,
+	     sizeof(uint16_t));
+	/* The network ID and the reserved byte after it, which is 0. */
+	load(n, NFT_REG32_00 + 1, NFT_PAYLOAD_TRANSPORT_HEADER, udp + VXLAN_VNI,
+	     sizeof(uint32_t));
+}
+
 void
 nft_load_vxlan(struct nft *n)
 {
@@ -183,11 +196,20 @@ nft_load_vxlan(struct nft *n)
 	if (n->family != NFPROTO_IPV4)
 		nft_conntrack_state(n, UINT32_MAX);
 	nft_protocol(n, IPPROTO_UDP);
-	load(n, NFT_REG_1, NFT_PAYLOAD_TRANSPORT_HEADER, UDP_TO,
-	     sizeof(uint16_t));
-	/* The network ID and the reserved byte after it, which is 0. */
-	load(n, NFT_REG32_00 + 1, NFT_PAYLOAD_TRANSPORT_HEADER, VXLAN_VNI,
-	     sizeof(uint32_t));
+	load_vxlan_key(n, 0);
+}
+
+void
+nft_load_refused_vxlan(struct nft *n, int family)
+{
+	const bool is_v4 = family == AF_INET;
+	const uint8_t unreachable = is_v4 ? 3 : 1;
+
+	nft_protocol(n, is_v4 ? IPPROTO_ICMP : IPPROTO_ICMPV6);
+	load(n, NFT_REG_1, NFT_PAYLOAD_TRANSPORT_HEADER, 0,
+	     sizeof(unreachable));
+	compare(n, NFT_CMP_EQ, &unreachable, sizeof(unreachable));
+	load_vxlan_key(n, is_v4 ? QUOTED_UDP : QUOTED_UDP6);
 }
 
 void

@@ -37,6 +37,9 @@ void nft_is_reply(struct nft *n); /* the packet goes in the reply direction */
  * register, as a key for a lookup. Treats every UDP packet as VXLAN. */
 #define NFT_VXLAN_KEY 8
 void nft_load_vxlan(struct nft *n);
+/* Matches an ICMP "destination unreachable" of AF_INET or AF_INET6, and loads
+ * the same key from the packet that it quotes. */
+void nft_load_refused_vxlan(struct nft *n, int family);
 void nft_vxlan_key(uint16_t port, uint32_t vni, uint8_t ret[NFT_VXLAN_KEY]);
 void nft_vxlan_read(const uint8_t key[NFT_VXLAN_KEY], uint16_t *ret_port,
 		    uint32_t *ret_vni);
