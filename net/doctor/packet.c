@@ -29,6 +29,7 @@ doctor_packet_write(const struct doctor_packet *p, uint8_t ret[PACKET_HEAD])
 	put(ret + 16, (uint64_t)p->kind, 4);
 	put(ret + 20, p->size, 4);
 	put(ret + 24, p->full, 4);
+	put(ret + 28, p->has_all, 4);
 }
 
 bool
@@ -45,6 +46,8 @@ doctor_packet_read(const uint8_t *p, size_t len, struct doctor_packet *ret)
 		.from = (uint32_t)get(p + 12, 4),
 		.size = (uint32_t)get(p + 20, 4),
 		.full = (uint32_t)get(p + 24, 4),
+		.has_all = get(p + 28, 4) != 0,
 	};
-	return kind < PACKET_KINDS && ret->size > 0 && ret->size <= ret->full;
+	return kind < PACKET_KINDS && ret->size > 0 && ret->size <= ret->full &&
+	       get(p + 28, 4) <= 1;
 }

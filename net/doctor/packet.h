@@ -4,7 +4,7 @@
 
 #include "core/base/base.h"
 
-#define PACKET_HEAD 28 /* bytes; the rest of a packet is padding */
+#define PACKET_HEAD 32 /* bytes; the rest of a packet is padding */
 
 enum packet_kind {
 	PACKET_SUMS,	 /* small, with an inner UDP checksum */
@@ -20,6 +20,9 @@ struct doctor_packet {
 	uint32_t from;	 /* the sender's index */
 	uint32_t size;	 /* bytes of the outer packet */
 	uint32_t full;	 /* size of the largest packet the sender sends */
+	/* The sender has received each kind from the recipient. Releases before
+	 * 0.6.0 have padding here, which reads as false. */
+	bool has_all;
 };
 
 void doctor_packet_write(const struct doctor_packet *p,

@@ -2,8 +2,10 @@
  * paths.c - checks whether VXLAN packets arrive from the peers, up to which
  * size, and with correct checksums. Each checked node creates a VXLAN device in
  * a temporary namespace, with all peers in its forwarding tables, sends UDP
- * packets to each of them for a while, and records what it receives. Nothing is
- * answered, so a failure shows its direction.
+ * packets to each of them, and records what it receives. Each node sends
+ * whether or not it receives anything, so a failure shows its direction. A node
+ * stops early once it has all packets of each peer, and each peer has confirmed
+ * the same. If a confirmation is lost, the check only takes longer.
  *
  * The device copies DF from the inner packet. A packet with DF must arrive in
  * one piece; one without may be fragmented, as packets of the overlay networks
@@ -50,8 +52,9 @@
 #define OVERHEAD_V4 50 /* Ethernet, VXLAN, UDP and IP headers */
 #define OVERHEAD_V6 70
 #define ESP_PADDING_MAX 3
-#define AGAIN_MS 100 /* between attempts while the VNI is in use */
-#define AGAIN_MAX 10
+#define AGAIN_MS 100 /* between attempts */
+#define AGAIN_MAX 10 /* while the VNI is in use */
+#define POLICY_TRIES 30
 #define RECEIVE_BYTES (4 << 20)
 #define SMALL 200 /* bytes of a whole packet */
 
@@ -62,8 +65,16 @@ static const uint16_t ladder[] = { 576,	 1024, 1280, 1300, 1320, 1340,
 				   1460, 1470, 1480, 1492, 1500, 2000,
 				   4000, 8000, 8900, 8950, 8980, 9000 };
 
+enum progress { HEARD_NOTHING, HEARD_SOME, HEARD_ALL };
+
+struct partner {
+	enum progress told; /* when this node last sent to it */
+	bool has_all;	    /* of this node's packets */
+};
+
 struct paths {
 	struct doctor_run *run;
+	struct partner *partners; /* in the order of run->peers */
 	struct ip local;
 	uint32_t overhead, full; /* full: largest outer packet, in bytes */
 	int device;		 /* index, in the namespace */
@@ -267,22 +278,49 @@ open_sockets(struct paths *p, struct err *e)
 
 /* ---- packets --------------------------------------------------------- */
 
+static bool
+has_all(const struct peer_finding *f)
+{
+	return f->sums && f->plain && f->full != 0 && f->unbroken >= f->full &&
+	       f->broken >= f->full;
+}
+
+static enum progress
+progress_of(const struct peer_finding *f)
+{
+	if (has_all(f))
+		return HEARD_ALL;
+	return f->full != 0 ? HEARD_SOME : HEARD_NOTHING;
+}
+
+/* The overlay networks use the lowest MTU of their nodes, so a peer gets no
+ * larger packets than it sends itself. */
+static uint32_t
+full_for(const struct paths *p, uint32_t peer)
+{
+	const uint64_t its = p->run->peers[peer].full;
+
+	return its != 0 ? (uint32_t)max_u64(its, UNDERLAY_MIN) : p->full;
+}
+
 /* size is that of the outer packet. Packets that the kernel rejects count as
  * lost. */
 static void
-send_one(struct paths *p, const struct doctor_check_peer *to,
-	 enum packet_kind kind, uint32_t size)
+send_one(struct paths *p, uint32_t peer, enum packet_kind kind, uint32_t size)
 {
+	const struct doctor_run *run = p->run;
 	struct sockaddr_in at = {
 		.sin_family = AF_INET,
 		.sin_port = htons(INNER_PORT),
-		.sin_addr.s_addr = htonl(inner_address(to->index)),
+		.sin_addr.s_addr =
+			htonl(inner_address(run->order.peers.v[peer].index)),
 	};
 	struct doctor_packet packet = { .kind = kind,
-					.number = p->run->order.number,
-					.from = (uint32_t)p->run->order.index,
+					.number = run->order.number,
+					.from = (uint32_t)run->order.index,
 					.size = size,
-					.full = p->full };
+					.full = full_for(p, peer),
+					.has_all = has_all(&run->peers[peer]) };
 	size_t len = size - p->overhead - UDP_HEADERS;
 
 	check(size <= p->full && len >= PACKET_HEAD);
@@ -292,27 +330,50 @@ send_one(struct paths *p, const struct doctor_check_peer *to,
 }
 
 static void
-send_round(struct paths *p, int round)
+send_each_kind(struct paths *p, uint32_t peer)
 {
-	const struct doctor_run *run = p->run;
-
-	for (uint32_t i = 0; i < run->order.peers.count; i++) {
-		const struct doctor_check_peer *to = &run->order.peers.v[i];
-
-		send_one(p, to, PACKET_SUMS, SMALL);
-		send_one(p, to, PACKET_PLAIN, SMALL);
-		send_one(p, to, PACKET_UNBROKEN, p->full);
-		send_one(p, to, PACKET_BROKEN, p->full);
-		for (size_t j = 0; round % 4 == 1 && j < ARRAY_LEN(ladder); j++)
-			if (ladder[j] < p->full)
-				send_one(p, to, PACKET_UNBROKEN, ladder[j]);
-	}
+	send_one(p, peer, PACKET_SUMS, SMALL);
+	send_one(p, peer, PACKET_PLAIN, SMALL);
+	send_one(p, peer, PACKET_UNBROKEN, full_for(p, peer));
+	send_one(p, peer, PACKET_BROKEN, full_for(p, peer));
+	p->partners[peer].told = progress_of(&p->run->peers[peer]);
 }
 
 static void
-note(struct peer_finding *f, const struct doctor_packet *packet)
+send_round(struct paths *p, int round)
 {
-	f->full = packet->full;
+	for (uint32_t i = 0; i < p->run->order.peers.count; i++) {
+		send_each_kind(p, i);
+		for (size_t j = 0; round % 4 == 1 && j < ARRAY_LEN(ladder); j++)
+			if (ladder[j] < full_for(p, i))
+				send_one(p, i, PACKET_UNBROKEN, ladder[j]);
+	}
+}
+
+/* Answers new progress without waiting for the next round. Returns true if all
+ * kinds have passed in both directions, with each peer. */
+static bool
+answer(struct paths *p)
+{
+	bool is_done = true;
+
+	for (uint32_t i = 0; i < p->run->order.peers.count; i++) {
+		const enum progress progress = progress_of(&p->run->peers[i]);
+
+		if (p->partners[i].told != progress)
+			send_each_kind(p, i);
+		is_done &= progress == HEARD_ALL && p->partners[i].has_all;
+	}
+	return is_done;
+}
+
+static void
+note(struct paths *p, uint32_t peer, const struct doctor_packet *packet)
+{
+	struct peer_finding *f = &p->run->peers[peer];
+
+	p->partners[peer].has_all |= packet->has_all;
+	f->full = min_u64(packet->full, p->full);
 	switch (packet->kind) {
 	case PACKET_SUMS:
 		f->sums = true;
@@ -345,7 +406,7 @@ take(struct paths *p)
 			continue;
 		for (uint32_t i = 0; i < run->order.peers.count; i++)
 			if (run->order.peers.v[i].index == packet.from)
-				note(&run->peers[i], &packet);
+				note(p, i, &packet);
 	}
 }
 
@@ -361,6 +422,8 @@ exchange(struct paths *p)
 		if (now >= began + (uint64_t)round * ROUND_MS)
 			send_round(p, round++);
 		take(p);
+		if (answer(p))
+			return;
 		(void)poll(&in, 1, 50);
 		now = clock_mono_ms();
 	}
@@ -408,12 +471,8 @@ make_namespace(struct err *e)
 static void
 conclude(struct doctor_run *run)
 {
-	for (uint32_t i = 0; i < run->order.peers.count; i++) {
-		struct peer_finding *f = &run->peers[i];
-
-		f->no_vxlan = !f->sums || !f->plain || f->full == 0 ||
-			      f->unbroken < f->full || f->broken < f->full;
-	}
+	for (uint32_t i = 0; i < run->order.peers.count; i++)
+		run->peers[i].no_vxlan = !has_all(&run->peers[i]);
 }
 
 static int
@@ -446,15 +505,20 @@ see_policy(void *ctx, const struct xfrm_policy *policy)
 }
 
 /* Without the policy that blocks plain text, a probe that arrives would prove
- * nothing about encryption. */
+ * nothing about encryption. Right after a join or a change of the setting, the
+ * overlay's thread may still be adding it. */
 static int
 check_encrypts(struct err *e)
 {
 	owned(nl_closep) struct nl *nl = NULL;
 	bool blocks = false;
 
-	if (nl_open(NETLINK_XFRM, &nl, e) == 0)
+	(void)nl_open(NETLINK_XFRM, &nl, e); /* or there is no policy */
+	for (int i = 0; nl != NULL && !blocks && i < POLICY_TRIES; i++) {
+		if (i > 0)
+			(void)poll(NULL, 0, AGAIN_MS);
 		(void)xfrm_policy_each(nl, 0, see_policy, &blocks, e);
+	}
 	return blocks ? 0
 		      : err_set(e, -ENOENT,
 				"the cluster encrypts its traffic, but "
@@ -472,6 +536,8 @@ doctor_check_paths(struct doctor_run *run)
 		return;
 	if (!find_underlay(&p))
 		return;
+	p.partners = arena_array(&run->arena, run->order.peers.count,
+				 sizeof(*p.partners));
 	if ((run->order.is_encrypted && check_encrypts(&e) < 0) ||
 	    try_paths(&p, &e) < 0)
 		doctor_found(run, FINDING_NO_PROBES, NULL, e.msg);

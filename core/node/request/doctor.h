@@ -15,10 +15,12 @@
  *    "Text":"..","Advice":".."}      with "Key" if "swarm problems" lists it
  *   {"Summary":{"Nodes":3,"Examined":3,"Problems":1}}     the last one
  *
- * A line about pairs of nodes has the other nodes' IDs as "Peers". A finding
- * that keeps a host from encrypting has "PreventsEncryption":true. It is a
- * problem if something is encrypted, or with ?encryption=1. That also sends the
- * probes to the port that encrypted traffic would use.
+ * A line about pairs of nodes has the other nodes' IDs as "Peers", and one
+ * about a host has its enum finding_kind as "Finding". A finding that keeps a
+ * host from encrypting has "PreventsEncryption":true. It is a problem if
+ * something is encrypted, or with ?encryption=1. That also sends the probes to
+ * the port that encrypted traffic would use. A problem is "Tolerable" if the
+ * node can still exchange traffic with the others.
  *
  * With ?production=1, a report on the whole cluster has a note for each item of
  * the checklist that it lacks, and their number is the summary's "Lacking".
@@ -37,6 +39,7 @@ struct request;
 #define DOCTORS_MAX 4	      /* concurrent examinations */
 #define DOCTOR_PEERS_MAX 1024 /* nodes examined; the others are skipped */
 #define DOCTOR_WAIT_MS 25000  /* for a node's findings */
+#define DOCTOR_PING_MS 4000   /* for a peer's answer by gossip */
 #define DOCTOR_CLOCK_MS 1000  /* tolerated difference between clocks */
 
 /* ---- doctor.c: collects the findings ------------------------------------ */

@@ -14,7 +14,9 @@ struct doctor_check {
 	int64_t wall_ns;	       /* when the check was requested */
 	bool alone; /* requested on this node, not by the leader */
 	uint32_t asks;
-	uint64_t ask_ms;
+	uint64_t ask_ms, silent_ms;
+	/* The driver's findings, while pings are open; or NULL. In arena. */
+	struct findings_body *found;
 };
 
 /* ---- gossip ------------------------------------------------------------- */
@@ -33,13 +35,16 @@ ask_peers(struct node *n, struct doctor_check *x)
 	x->ask_ms = n->now.mono_ms + ASK_EVERY_MS;
 }
 
-void
-doctor_check_tick(struct node *n)
+static bool
+awaits_answer(const struct node *n, const struct doctor_check *x)
 {
-	struct doctor_check *x = n->doctor.check;
+	for (uint32_t i = 0; i < x->body.peers.count; i++) {
+		const char *id = x->body.peers.v[i].node_id;
 
-	if (x != NULL && x->asks < ASKS_MAX && n->now.mono_ms >= x->ask_ms)
-		ask_peers(n, x);
+		if (!str_empty(id) && alive_ping_unanswered(n, id))
+			return n->now.mono_ms < x->silent_ms;
+	}
+	return false;
 }
 
 uint64_t
@@ -47,7 +52,10 @@ doctor_check_deadline(const struct node *n)
 {
 	const struct doctor_check *x = n->doctor.check;
 
-	return x != NULL && x->asks < ASKS_MAX ? x->ask_ms : UINT64_MAX;
+	if (x == NULL)
+		return UINT64_MAX;
+	return min_u64(x->asks < ASKS_MAX ? x->ask_ms : UINT64_MAX,
+		       x->found != NULL ? x->silent_ms : UINT64_MAX);
 }
 
 /* ---- findings ----------------------------------------------------------- */
@@ -148,14 +156,11 @@ forget(struct node *n)
 	mem_free(x);
 }
 
-void
-doctor_check_done(struct node *n, const struct findings_body *found)
+static void
+report(struct node *n, const struct doctor_check *x)
 {
-	struct doctor_check *x = n->doctor.check;
-	struct findings_body f = *found;
+	struct findings_body f = *x->found;
 
-	if (x == NULL || found->number != x->body.number)
-		return;
 	f.wall_ns = x->wall_ns;
 	f.last = true;
 	put_silent(n, x, &f);
@@ -166,6 +171,30 @@ doctor_check_done(struct node *n, const struct findings_body *found)
 	else
 		send_findings(n, &f);
 	forget(n);
+}
+
+void
+doctor_check_tick(struct node *n)
+{
+	struct doctor_check *x = n->doctor.check;
+
+	if (x != NULL && x->asks < ASKS_MAX && n->now.mono_ms >= x->ask_ms)
+		ask_peers(n, x);
+	if (x != NULL && x->found != NULL && !awaits_answer(n, x))
+		report(n, x);
+}
+
+void
+doctor_check_done(struct node *n, const struct findings_body *found)
+{
+	struct doctor_check *x = n->doctor.check;
+
+	if (x == NULL || found->number != x->body.number)
+		return;
+	x->found = arena_alloc(&x->arena, sizeof(*x->found));
+	model_copy(&findings_body_type, found, &x->arena, x->found);
+	if (!awaits_answer(n, x))
+		report(n, x);
 }
 
 /* ---- requests ----------------------------------------------------------- */
@@ -180,6 +209,7 @@ check_new(struct node *n, const struct doctor_check_body *b)
 	x->body.peers.count =
 		(uint32_t)min_u64(x->body.peers.count, DOCTOR_PEERS_MAX);
 	x->wall_ns = n->now.wall_ns;
+	x->silent_ms = n->now.mono_ms + DOCTOR_PING_MS;
 	n->doctor.check = x;
 	effect_add(n, EFFECT_DOCTOR_CHECK)->doctor_check = &x->body;
 	return x;

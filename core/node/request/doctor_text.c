@@ -21,7 +21,8 @@ struct tell {
 	bool bad;	 /* there was a problem in the current check */
 	/* Of the line that is being written. */
 	struct strings peers;
-	bool prevents_encryption;
+	uint64_t finding; /* enum finding_kind; or 0 */
+	bool prevents_encryption, is_tolerable;
 };
 
 /* ---- output lines ------------------------------------------------------- */
@@ -48,8 +49,12 @@ put_line(struct tell *t, enum doctor_level level, const char *check,
 		json_key(&w, "Peers");
 		strings_json(&w, &t->peers);
 	}
+	if (t->finding != 0)
+		json_put_u64(&w, "Finding", t->finding);
 	if (t->prevents_encryption)
 		json_put_bool(&w, "PreventsEncryption", true);
+	if (t->is_tolerable && level == DOCTOR_PROBLEM)
+		json_put_bool(&w, "Tolerable", true);
 	json_close(&w, '}');
 	buf_putc(t->out, '\n');
 	t->problems += level == DOCTOR_PROBLEM;
@@ -169,6 +174,8 @@ say_finding(struct tell *t, const struct doctor_node *node,
 	if (t->prevents_encryption &&
 	    (t->v->needs_encryption || any_encrypted(t->v)))
 		level = DOCTOR_PROBLEM;
+	t->finding = f->kind;
+	t->is_tolerable = t->prevents_encryption && !t->v->needs_encryption;
 	say(t, level, s->check, node, s->text,
 	    level == DOCTOR_PROBLEM && f->kind == FINDING_NO_ESP
 		    ? "On that host, load the modules xfrm_user and esp4 "
@@ -176,7 +183,8 @@ say_finding(struct tell *t, const struct doctor_node *node,
 		      "has them"
 		    : s->advice,
 	    f->what, f->why);
-	t->prevents_encryption = false;
+	t->finding = 0;
+	t->prevents_encryption = t->is_tolerable = false;
 }
 
 static void
@@ -553,6 +561,7 @@ tell_peers(struct tell *t, const struct doctor_node *node,
 
 		put_word(t->v, (enum cause)c, &to[c], &word);
 		t->peers = to[c].ids;
+		t->is_tolerable = c == CAUSE_BROKEN_UP;
 		if (to[c].count > 0)
 			say(t, causes[c].level, causes[c].check, node,
 			    causes[c].text, causes[c].advice, names_of(&to[c]),
@@ -563,6 +572,7 @@ tell_peers(struct tell *t, const struct doctor_node *node,
 		arena_fini(&to[c].arena);
 	}
 	t->peers = (struct strings){ 0 };
+	t->is_tolerable = false;
 }
 
 /* Returns the node that the user asked for; NULL: all of them. */

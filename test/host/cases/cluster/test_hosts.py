@@ -50,12 +50,12 @@ def test_two_commands_make_a_cluster():
     """A second time changes nothing, and a host comes back after a reboot."""
     with machines("first", "second") as (laptop, first, second):
         commands = INIT + "me@first", "swarm node add --label zone=a me@second"
-        for command, limit in zip(commands, (5, 10)):  # the test of pairs takes 5 s
+        for command in commands:
             began = time.monotonic()
             said = laptop.type(command)
             took = time.monotonic() - began
             print(f"# {took:.1f} s: {command}")
-            check(in_time(took, limit), f"it took {took:.1f} s")
+            check(in_time(took, 5), f"it took {took:.1f} s")
             check_in("ready (installed runc, installed swarm", said)
             check("SWMTKN" not in said and PASSWORD not in said, said)
         check(roles(laptop) == ["first:Ready:m", "second:Ready:"], roles(laptop))

@@ -5,6 +5,7 @@
 #include <errno.h>
 
 #include "core/api/problems/checklist.h"
+#include "core/base/str.h"
 #include "test/unit/core/node/asks.h"
 
 /* ---- text --------------------------------------------------------------- */
@@ -156,6 +157,10 @@ T(no_esp_is_a_problem_only_with_an_encrypted_network)
 	SAYS("\"note\"");
 	network.encrypted = true;
 	EQ(problems(), 1);
+	SAYS("\"Tolerable\":true");
+	view.needs_encryption = true;
+	EQ(problems(), 1);
+	SAYS_NOT("Tolerable");
 }
 
 T(a_clock_is_wrong_if_the_round_trip_cannot_explain_it)
@@ -272,6 +277,8 @@ T(each_cause_of_a_broken_path_has_its_own_text)
 		found[0].peers.count = 1;
 		EQ(problems(), 1);
 		SAYS(rows[i].says);
+		EQ(strstr(buf_cstr(&told), "Tolerable") != NULL,
+		   str_starts(rows[i].says, "broken up"));
 		snprintf(check, sizeof(check), "\"ok\",\"Check\":\"%s\"",
 			 rows[i].check);
 		SAYS_NOT(check);
@@ -342,7 +349,14 @@ driver_found(size_t i, uint64_t kind, const char *what)
 	settle();
 }
 
-/* No gossip packets are delivered in this test. */
+/* No gossip packets are delivered in these tests, so a node reports only after
+ * it has given up on its pings. */
+static void
+await_pings(void)
+{
+	pass(DOCTOR_PING_MS);
+}
+
 T(all_nodes_are_asked_at_once_and_the_last_answer_ends_it)
 {
 	struct answer *a;
@@ -361,6 +375,8 @@ T(all_nodes_are_asked_at_once_and_the_last_answer_ends_it)
 	OK(!a->ended && !says(a, "Summary"));
 	pass(1000);
 	driver_found(1, 0, NULL);
+	OK(!a->ended);
+	await_pings();
 	OK(a->ended);
 	OK(says(a, "does not forward packets"));
 	OK(says(a, "7.0 s ahead of the leader's"));
@@ -379,6 +395,7 @@ T(a_manager_that_is_not_the_leader_forwards_the_request)
 	a = ask(1, OP_SWARM_DOCTOR, NULL, NULL, NULL);
 	for (size_t i = 0; i < 3; i++)
 		driver_found(i, 0, NULL);
+	await_pings();
 	OK(a->ended);
 	OK(says(a, "\"Examined\":3"));
 	hosts_end();
@@ -397,6 +414,7 @@ T(a_long_finding_is_forwarded_in_pieces)
 	driver_found(2, FINDING_NO_CGROUP, what);
 	driver_found(0, 0, NULL);
 	driver_found(1, 0, NULL);
+	await_pings();
 	OK(a->ended);
 	OK(says(a, "\"Examined\":3"));
 	OK(a->body.len > len);
@@ -453,6 +471,7 @@ T(for_one_node_the_others_check_only_their_path_to_it)
 	driver_found(0, FINDING_NO_FORWARDING, NULL);
 	driver_found(1, 0, NULL);
 	driver_found(2, 0, NULL);
+	await_pings();
 	OK(a->ended);
 	OK(!says(a,
 		 "does not forward packets")); /* a finding of another node */
@@ -471,6 +490,7 @@ T(a_node_does_one_examination_at_a_time)
 	OK(!a->ended);
 	driver_found(0, 0, NULL);
 	driver_found(1, 0, NULL);
+	await_pings();
 	OK(a->ended);
 	hosts_end();
 }

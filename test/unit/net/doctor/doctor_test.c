@@ -26,8 +26,8 @@
 
 T(a_packet_is_read_as_it_was_written)
 {
-	struct doctor_packet p = { PACKET_BROKEN, UINT64_MAX - 5, 7, 1400,
-				   9000 };
+	struct doctor_packet p = { PACKET_BROKEN, UINT64_MAX - 5, 7,
+				   1400,	  9000,		  true };
 	struct doctor_packet q = { 0 };
 	uint8_t bytes[PACKET_HEAD];
 
@@ -38,11 +38,12 @@ T(a_packet_is_read_as_it_was_written)
 	EQ(q.from, 7);
 	EQ(q.size, 1400);
 	EQ(q.full, 9000);
+	OK(q.has_all);
 }
 
 T(invalid_packets_are_rejected)
 {
-	struct doctor_packet p = { PACKET_SUMS, 1, 1, 100, 1500 }, q;
+	struct doctor_packet p = { PACKET_SUMS, 1, 1, 100, 1500, false }, q;
 	uint8_t bytes[PACKET_HEAD], other[PACKET_HEAD];
 
 	doctor_packet_write(&p, bytes);
@@ -56,7 +57,7 @@ T(invalid_packets_are_rejected)
 	p.kind = (enum packet_kind)PACKET_KINDS;
 	doctor_packet_write(&p, bytes);
 	OK(!doctor_packet_read(bytes, sizeof(bytes), &q));
-	p = (struct doctor_packet){ PACKET_SUMS, 1, 1, 1501, 1500 };
+	p = (struct doctor_packet){ PACKET_SUMS, 1, 1, 1501, 1500, false };
 	doctor_packet_write(&p, bytes);
 	OK(!doctor_packet_read(bytes, sizeof(bytes), &q));
 	p.size = 0;
