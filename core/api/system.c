@@ -176,11 +176,17 @@ static void
 put_traffic(const struct control_env *env, struct json *w)
 {
 	const enum traffic traffic = traffic_of(env->state);
+	owned(arena_fini) struct arena a = { 0 };
+	const struct strings exposed = traffic_exposed_services(env->state, &a);
 
 	if (traffic != TRAFFIC_PRIVATE)
 		json_put_str(w, "Traffic",
 			     traffic == TRAFFIC_ENCRYPTED ? "encrypted"
 							  : "exposed");
+	if (exposed.count > 0) {
+		json_key(w, "ExposedServices");
+		strings_json(w, &exposed);
+	}
 	if (env->private_addrs.count == 0)
 		return;
 	json_key(w, "PrivateAddrs");

@@ -49,6 +49,15 @@ lacks_managers(const struct audit *au, struct lack *ret)
 bool
 lacks_encryption(const struct audit *au, struct lack *ret)
 {
+	const struct strings exposed =
+		traffic_exposed_services(au->env->state, au->a);
+
+	if (exposed.count > 0) {
+		ret->text =
+			arena_printf(au->a, TRAFFIC_SERVICE_TEXT, exposed.v[0]);
+		ret->remedy = TRAFFIC_SERVICE_REMEDY;
+		return true;
+	}
 	ret->text = ENCRYPTION_EXPOSED_TEXT;
 	ret->remedy = ENCRYPTION_REMEDY;
 	return traffic_of(au->env->state) == TRAFFIC_EXPOSED;

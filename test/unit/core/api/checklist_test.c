@@ -117,20 +117,37 @@ add_public_node(struct cluster_test *c)
 	ct_put(c, n, TX_ABSENT);
 }
 
+static void
+add_route_to_host(struct cluster_test *c, const char *name, int protocol)
+{
+	struct service *s = ct_service_new(name, 0);
+	struct arena *a = object_arena(s);
+
+	s->spec.endpoint = arena_alloc(a, sizeof(*s->spec.endpoint));
+	*array_push(&s->spec.endpoint->routes, a) =
+		(struct route_spec){ name, .port = 8000, .protocol = protocol };
+	array_push(&s->spec.task.networks, a)->target = "host";
+	ct_service_put(c, s);
+}
+
 T(traffic_from_a_public_address_must_be_encrypted)
 {
 	struct cluster_test c;
 	struct cluster *to;
 
 	run_shop(&c, NULL, NULL);
-	SAYS(&c, "encryption", NONE);
+	EQ_STR(said(&c, "encryption"), NONE);
 	add_public_node(&c);
 	SAYS(&c, "encryption", "swarm update --encryption on");
 	to = object_clone(state_cluster(c.state));
 	to->spec.labels = kvs_with(&to->spec.labels, object_arena(to),
 				   "swarm.encryption", "auto");
 	ct_put(&c, to, TX_ANY);
-	SAYS(&c, "encryption", NONE);
+	EQ_STR(said(&c, "encryption"), NONE);
+	add_route_to_host(&c, "secure", ROUTE_HTTPS);
+	EQ_STR(said(&c, "encryption"), NONE);
+	add_route_to_host(&c, "plain", ROUTE_HTTP);
+	SAYS(&c, "encryption", "the requests for plain between");
 	end(&c);
 }
 
