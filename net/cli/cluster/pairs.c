@@ -2,16 +2,24 @@
 #include "net/cli/cluster/pairs.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <string.h>
 
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/manager/traffic.h"
 #include "core/model/host/encryption.h"
+#include "core/protocol/finding.h"
+#include "exec/os/clock.h"
+#include "exec/os/random.h"
 #include "net/cli/cluster/cluster.h"
 #include "net/cli/lines.h"
 #include "net/cli/tree.h"
 
 #define TRIES 2
+/* A node runs one test at a time, so concurrent commands take turns. */
+#define TURN_MS 60000
+#define TURN_PAUSE_MS 3000
 
 /* The doctor's checks of the network between nodes. */
 static const struct {
@@ -39,7 +47,7 @@ pairs_fault_is_blocking(const json_t *fault)
 
 struct test {
 	json_t *faults;
-	bool is_complete, may_pass_later;
+	bool is_complete, may_pass_later, is_busy;
 };
 
 /* Lines with a key repeat "swarm problems", and are no result of this test. */
@@ -58,7 +66,9 @@ on_line(void *ctx, json_t *line, struct err *e)
 	    !(is_untested ||
 	      (is_problem && (is_of_host || is_of_check(line, false)))))
 		return 0;
-	t->may_pass_later |= is_problem && !is_of_host;
+	t->is_busy |= tree_i64(line, "Finding") == FINDING_BUSY;
+	t->may_pass_later |=
+		is_problem && !is_of_host && !tree_bool(line, "Tolerable");
 	json_array_append(t->faults, line);
 	return 0;
 }
@@ -74,6 +84,7 @@ test_once(struct cli *cli, enum pairs_goal goal, struct test *t, struct err *e)
 				 NULL),
 			NULL, &body, e);
 
+	t->is_busy = r == -EAGAIN;
 	if (r == 0)
 		r = lines_add(&lines, buf_cstr(&body), body.len, e);
 	if (r == 0 && !t->is_complete)
@@ -83,23 +94,42 @@ test_once(struct cli *cli, enum pairs_goal goal, struct test *t, struct err *e)
 	return r;
 }
 
+void
+pairs_warn_of_fault(struct cli *cli, const json_t *fault)
+{
+	cli_put(cli->err, arena_printf(&cli->arena, "warning: %s\n",
+				       tree_str(fault, "Text")));
+}
+
 int
 pairs_test(struct cli *cli, enum pairs_goal goal, json_t **ret, struct err *e)
 {
+	const uint64_t until_ms = clock_mono_ms() + TURN_MS;
 	json_auto_t *faults = json_array();
 	int r = 0;
 
-	for (int i = 0; i < TRIES; i++) {
+	for (int tries = 0; tries < TRIES;) {
 		struct test t = { faults, .is_complete = false };
 
 		json_array_clear(faults);
 		r = test_once(cli, goal, &t, e);
 		if (r == 0 && !t.may_pass_later)
 			break;
+		if (t.is_busy && clock_mono_ms() < until_ms)
+			(void)poll(NULL, 0,
+				   (int)(random_u64() % TURN_PAUSE_MS));
+		else
+			tries++;
 	}
-	if (r == 0)
-		*ret = json_incref(faults);
-	return r;
+	if (r < 0)
+		return r;
+	*ret = json_array();
+	for (size_t i = 0; i < json_array_size(faults); i++)
+		if (tree_bool(json_array_get(faults, i), "Tolerable"))
+			pairs_warn_of_fault(cli, json_array_get(faults, i));
+		else
+			json_array_append(*ret, json_array_get(faults, i));
+	return 0;
 }
 
 bool
@@ -209,10 +239,23 @@ pairs_traffic(struct cli *cli)
 void
 pairs_warn_if_exposed(struct cli *cli)
 {
-	if (!str_eq(pairs_traffic(cli), "exposed"))
-		return;
+	json_auto_t *info = NULL;
+	const json_t *services;
+	struct err ignored;
+
+	(void)cli_get(cli, "/info", &info, &ignored); /* or it is unknown */
+	services = tree_get(info, "Swarm.ExposedServices");
 	(void)fflush(cli->out);
-	fputs("warning: " ENCRYPTION_EXPOSED_TEXT
-	      ". To encrypt it, run: " ENCRYPTION_REMEDY "\n",
-	      cli->err);
+	if (str_eq(tree_str(info, "Swarm.Traffic"), "exposed"))
+		fputs("warning: " ENCRYPTION_EXPOSED_TEXT
+		      ". To encrypt it, run: " ENCRYPTION_REMEDY "\n",
+		      cli->err);
+	for (size_t i = 0; i < json_array_size(services); i++)
+		cli_put(cli->err,
+			arena_printf(&cli->arena,
+				     "warning: " TRAFFIC_SERVICE_TEXT
+				     ". " TRAFFIC_SERVICE_REMEDY ".\n",
+				     str_or(json_string_value(json_array_get(
+						    services, i)),
+					    "")));
 }

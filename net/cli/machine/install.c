@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "core/base/str.h"
+#include "core/protocol/finding.h"
 #include "net/cli/lines.h"
 #include "net/cli/machine/firewall.h"
 #include "net/cli/machine/root_shell.h"
@@ -133,6 +134,7 @@ install_is_member(const json_t *info)
 struct examination {
 	struct machine *m;
 	bool is_firewall;
+	const char *forward_text; /* FINDING_FORWARD_REJECTS; or NULL */
 };
 
 static int
@@ -142,6 +144,11 @@ on_finding(void *ctx, json_t *line, struct err *e)
 
 	if (!str_eq(tree_str(line, "Level"), "problem"))
 		return 0;
+	if (tree_i64(line, "Finding") == FINDING_FORWARD_REJECTS) {
+		x->forward_text =
+			cli_clean(&x->m->arena, tree_str(line, "Text"));
+		return 0;
+	}
 	x->is_firewall = str_eq(tree_str(line, "Check"), "firewall");
 	x->m->is_blocked = str_eq(tree_str(line, "Check"), "tcp");
 	return err_set(e, -ECANCELED, "%.230s. %.200s (or use --skip-checks)",
@@ -165,10 +172,34 @@ advise_on_firewall(struct machine *m, uint64_t data_port)
 			      commands);
 }
 
+/* A final rule that rejects all is proof of a fault only with firewalld. Other
+ * rule sets may accept the tasks' packets earlier, by their addresses. */
+static int
+judge_forwarding(struct machine *m, const char *text, uint64_t data_port)
+{
+	const int r =
+		root_shell_test(m, "[ \"$(active_firewall)\" = firewalld ]");
+
+	if (r > 0) {
+		(void)err_set(&m->e, -ECANCELED, "%s", text);
+		advise_on_firewall(m, data_port);
+		return -ECANCELED;
+	}
+	if (r == 0)
+		fleet_warn(m,
+			   arena_printf(&m->arena,
+					"%s. Containers may be unable to reach "
+					"anything outside the host. To open "
+					"iptables, repeat this command with "
+					"--open-firewall.",
+					text));
+	return r;
+}
+
 int
 install_examine(struct machine *m, const char *manager_addr, uint64_t data_port)
 {
-	struct examination x = { m, false };
+	struct examination x = { .m = m };
 	owned(lines_fini) struct lines findings = { .object = on_finding,
 						    .ctx = &x };
 	struct err problem;
@@ -182,6 +213,8 @@ install_examine(struct machine *m, const char *manager_addr, uint64_t data_port)
 	if (r == -ECHILD && lines_add(&findings, m->output.p, m->output.len,
 				      &problem) == -ECANCELED)
 		m->e = problem;
+	else if (r == -ECHILD && x.forward_text != NULL)
+		return judge_forwarding(m, x.forward_text, data_port);
 	if (x.is_firewall)
 		advise_on_firewall(m, data_port);
 	return r;

@@ -251,9 +251,18 @@ blame(struct cli *cli, struct machine *all, size_t count, const json_t *fault)
 	return any;
 }
 
+/* A witness only votes, so it needs no more than the managers' port. */
+static bool
+is_tolerated(const json_t *fault, const struct network_plan *plan)
+{
+	return flag_bool(plan->p, "witness") &&
+	       !str_eq(tree_str(fault, "Check"), "tcp");
+}
+
 /* Returns whether a firewall may be the cause of a failure. */
 static bool
-test_pairs(struct cli *cli, struct machine *all, size_t count)
+test_pairs(struct cli *cli, struct machine *all, size_t count,
+	   const struct network_plan *plan)
 {
 	json_auto_t *faults = NULL;
 	bool is_blocked = false;
@@ -270,8 +279,11 @@ test_pairs(struct cli *cli, struct machine *all, size_t count)
 	for (size_t i = 0; i < json_array_size(faults); i++) {
 		const json_t *fault = json_array_get(faults, i);
 
-		is_blocked |= blame(cli, all, count, fault) &&
-			      pairs_fault_is_blocking(fault);
+		if (is_tolerated(fault, plan))
+			pairs_warn_of_fault(cli, fault);
+		else
+			is_blocked |= blame(cli, all, count, fault) &&
+				      pairs_fault_is_blocking(fault);
 	}
 	if (r == 0 && json_array_size(faults) == 0 &&
 	    str_eq(pairs_traffic(cli), "encrypted"))
@@ -298,7 +310,7 @@ network_finish(struct cli *cli, struct machine *all, size_t count,
 			strings_add(&outsiders, &cli->arena, all[i].addr);
 	}
 	if (has_nodes && !flag_bool(plan->p, "skip-checks"))
-		is_blocked |= test_pairs(cli, all, count);
+		is_blocked |= test_pairs(cli, all, count, plan);
 	if (is_blocked)
 		pairs_print_rules(cli, &outsiders);
 	if (has_nodes)
