@@ -64,9 +64,10 @@ tests='debian-archive-keyring runc:runc crun:crun jq:jq nftables:nft
 tidy='clang-tidy:clang-tidy cppcheck:cppcheck'
 long='lld:ld.lld libclang-rt-dev|libclang-rt-14-dev? ansible:ansible-playbook
 	python3-jsondiff mariadb-server-core:mariadbd mariadb-client-core:mariadb
-	buildah:buildah podman:podman skopeo:skopeo php-fpm php-pgsql php-redis
-	python3-rq openvpn:openvpn nghttp2-client:h2load testssl.sh:testssl
-	etcd-server:etcd etcd-client:etcdctl rpm:rpmbuild socat:socat'
+	buildah:buildah podman:podman catatonit:catatonit skopeo:skopeo php-fpm
+	php-pgsql php-redis python3-rq openvpn:openvpn nghttp2-client:h2load
+	testssl.sh:testssl etcd-server:etcd etcd-client:etcdctl rpm:rpmbuild
+	socat:socat'
 demo='haproxy:haproxy busybox-static:busybox'
 apps='php-cli:php php-mysql python3-django python3-celery gunicorn:gunicorn
 	rabbitmq-server:rabbitmq-server amqp-tools:amqp-publish'

@@ -1,5 +1,5 @@
-"""The client in a container, as etc/client/install.sh installs it. dockerd is
-real, but the Mac is imitated: by its name in uname, by BusyBox's tools instead
+"""The client in a container, as etc/client/install.sh installs it. dockerd and
+Podman are real, but the Mac is imitated: by its name in uname, by BusyBox's tools instead
 of GNU's, and by the sockets that Docker Desktop offers."""
 import contextlib
 import os
@@ -12,6 +12,7 @@ from cluster import run
 from dockerd import Dockerd
 from machine import PASSWORD, Machines
 from node import DEADLINE, REPO, SWARM, check, check_in, long, wait_for
+from test_compose import storage_env, write
 from test_hosts import INIT, Terminal, check_reason
 
 # The other processor: in Debian's words, in uname's, and in an ELF header.
@@ -31,7 +32,16 @@ cp {SWARM} made/swarm-{OWN}; cp {SWARM} made/swarm-{OTHER}
 printf '{OTHER_ELF}' | dd of=made/swarm-{OTHER} bs=1 seek=18 conv=notrunc
 printf '#!/bin/sh\n[ -e Makefile ] && mkdir build && cp -r /made build/$1' |
     install /dev/stdin bin/make
-tar -c . | docker import - localhost/base
+tar -c . | "$2" import - localhost/base
+"""
+PODMAN = """[containers]
+netns = "host"
+default_ulimits = []
+[engine]
+cgroup_manager = "cgroupfs"
+runtime = "runc"
+events_logger = "none"
+tmp_dir = "{}/podman"
 """
 FILES = {
     "Dockerfile": 'FROM scratch\nCOPY busybox /\nCMD ["/busybox", "sleep", "1000"]\n',
@@ -39,35 +49,30 @@ FILES = {
                     "image: localhost/shop, environment: {TEXT: '${TEXT}'}}}"}
 
 
-class Mac:
-    """The user's shell, with a key that only the agent has."""
+class Laptop:
+    """The user's shell on Linux, with a key that only the agent has."""
 
-    def __init__(self, c, docker):
-        self.home, tools = c.dir + "/Users/Ann Lee", c.dir + "/tools"
+    def __init__(self, c, engine_env):
+        self.home = c.dir + "/Users/Ann Lee"
         self.project = self.home + "/my shop"
-        for folder in self.home + "/.ssh", self.project, tools:
+        for folder in self.home + "/.ssh", self.project:
             os.makedirs(folder)
-        for name in "awk grep sed sh tar cp mv rm mkdir mktemp chmod id dirname".split():
-            os.symlink(shutil.which("busybox"), f"{tools}/{name}")
-        for name in "docker git ssh-add setsid".split():
-            os.symlink(shutil.which(name), f"{tools}/{name}")
         shutil.copy(shutil.which("busybox"), self.project)
         names = "".join(f"Host {h.name}\nHostName {h.ip}\n" for h in c.hosts)
         with open(c.dir + "/host_key.pub") as key:
-            files = {tools + "/uname": "#!/bin/sh\n[ $1 = -s ] && echo Darwin || echo mac.local",
-                     self.home + "/.ssh/known_hosts": "* " + key.read(),
-                     self.home + "/.ssh/config": "UseKeychain yes\nUser me\n" + names +
-                     "Host other\nProxyJump first\n",
-                     **{f"{self.project}/{name}": text for name, text in FILES.items()}}
-        for path, text in files.items():
-            with open(path, "w") as f:
-                f.write(text)
-        os.chmod(tools + "/uname", 0o755)
+            write(self.home, {".ssh/known_hosts": "* " + key.read(),
+                              ".ssh/config": "UseKeychain yes\nUser me\n" + names +
+                              "Host other\nProxyJump first\n"})
+        write(self.project, FILES)
         run("chown", "-R", "501:20", self.home)
-        self.env = [f"HOME={self.home}", f"PATH={self.home}/bin:{tools}", "USER=ann",
-                    f"DOCKER_HOST=unix://{docker.sock}", f"SSH_AUTH_SOCK={AGENT}",
+        self.env = [f"HOME={self.home}", f"PATH={self.home}/bin:{self.tools(c)}", "USER=ann",
+                    *engine_env, f"SSH_AUTH_SOCK={AGENT}",
                     "GIT_CONFIG_COUNT=1", "GIT_CONFIG_KEY_0=safe.directory",
                     "GIT_CONFIG_VALUE_0=*"]
+
+    @staticmethod
+    def tools(_):
+        return "/usr/bin:/usr/sbin"
 
     def shell(self, command):
         return ["env", "-i", "-C", self.project, *self.env, "/bin/sh", "-ec", command]
@@ -80,55 +85,89 @@ class Mac:
         return done.stdout
 
 
+class Mac(Laptop):
+    @staticmethod
+    def tools(c):
+        tools = c.dir + "/tools"
+        write(tools, {"uname": "#!/bin/sh\n[ $1 = -s ] && echo Darwin || echo mac.local"})
+        os.chmod(tools + "/uname", 0o755)
+        for name in "awk grep sed sh tar cp mv rm mkdir mktemp chmod id dirname".split():
+            os.symlink(shutil.which("busybox"), f"{tools}/{name}")
+        for name in "docker git ssh-add setsid".split():
+            os.symlink(shutil.which(name), f"{tools}/{name}")
+        return tools
+
+
 @contextlib.contextmanager
-def desktop(c):
-    """Yields a dockerd with the sockets of Docker Desktop's virtual machine."""
+def agent(c):
+    """Runs an agent with the user's key, at the socket of Docker Desktop."""
     os.makedirs(os.path.dirname(AGENT))
-    with Dockerd(debians=True) as docker, subprocess.Popen(
-            ["ssh-agent", "-D", "-a", AGENT + ".own"], stdout=subprocess.DEVNULL) as agent:
+    with subprocess.Popen(["ssh-agent", "-D", "-a", AGENT + ".own"],
+                          stdout=subprocess.DEVNULL) as own:
         try:
-            os.symlink(docker.sock, "/run/docker.sock")
             wait_for("the agent listens", lambda: os.path.exists(AGENT + ".own"))
             # ssh-agent answers only its own user, and Docker Desktop relays.
             with subprocess.Popen(["socat", f"UNIX-LISTEN:{AGENT},fork,mode=660",
                                    f"UNIX-CONNECT:{AGENT}.own"]) as relay:
                 try:
                     run("env", f"SSH_AUTH_SOCK={AGENT}.own", "ssh-add", c.dir + "/key")
-                    run("env", f"DOCKER_HOST=unix://{docker.sock}", "sh", "-c", BASE, "sh",
-                        c.dir + "/base")
-                    yield docker
+                    yield
                 finally:
                     relay.kill()
         finally:
-            agent.kill()
+            own.kill()
+
+
+def follow_tutorial(c, kind, engine, engine_env):
+    first, _, other = (c.named(name) for name in ("first", "second", "other"))
+    run("env", *engine_env, "sh", "-c", BASE, "sh", c.dir + "/base", engine)
+    me = kind(c, engine_env)
+    check_in("Installed", me.type(f'{REPO}/etc/client/install.sh --engine {engine} '
+                                  '--base localhost/base --bin "$HOME/bin"'))
+    me.type(INIT + "first")
+    check(os.stat(me.home + "/.config/swarm/contexts.json").st_uid == 501, "its owner")
+    other.sh(f"""printf '#!/bin/sh\n/bin/uname $1 | sed s/{platform.machine()}/{OTHER_UNAME}/' |
+             install /dev/stdin /usr/local/bin/uname""")
+    said = me.type("swarm node add second other", 1)
+    check_in("second  ready", said)
+    check_reason(said, "other", f"cannot install swarm-{OTHER}")
+
+    me.type("""TEXT='a "b"\nc' swarm compose up -d --build""")
+    env = first.ask("GET", "/services/shop_web").json()["Spec"]["TaskTemplate"]
+    check_in('TEXT=a "b"\nc', env["ContainerSpec"]["Env"])
+    t = Terminal(me, "swarm compose exec web /busybox sh -c '/busybox tty; exit 7'")
+    t.expect("/dev/pts/")
+    check(t.process.wait(2 * DEADLINE) == 7, t.text)
+
+    t = Terminal(me, "swarm ui")
+    address = t.expect(r"(http://\S+)\s")[1]
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    check_in("<title>", opener.open(address, timeout=DEADLINE).read().decode())
+    os.write(t.fd, b"\x03")
+    t.process.wait(DEADLINE)
+    wait_for("no container is left", lambda: not me.type(engine + " ps -aq"))
 
 
 @long
 def test_the_tutorial_works_through_the_wrapper():
-    with Machines() as c, desktop(c) as docker:
-        first, _, other = (c.named(name) for name in ("first", "second", "other"))
-        mac = Mac(c, docker)
-        check_in("Installed", mac.type(
-            f'{REPO}/etc/client/install.sh --base localhost/base --bin "$HOME/bin"'))
-        mac.type(INIT + "first")
-        check(os.stat(mac.home + "/.config/swarm/contexts.json").st_uid == 501, "its owner")
-        other.sh(f"""printf '#!/bin/sh\n/bin/uname $1 | sed s/{platform.machine()}/{OTHER_UNAME}/' |
-                 install /dev/stdin /usr/local/bin/uname""")
-        said = mac.type("swarm node add second other", 1)
-        check_in("second  ready", said)
-        check_reason(said, "other", f"cannot install swarm-{OTHER}")
+    with Machines() as c, agent(c), Dockerd(debians=True) as docker:
+        os.symlink(docker.sock, "/run/docker.sock")  # as in Docker Desktop's virtual machine
+        follow_tutorial(c, Mac, "docker", [f"DOCKER_HOST=unix://{docker.sock}"])
 
-        mac.type("""TEXT='a "b"\nc' swarm compose up -d --build""")
-        env = first.ask("GET", "/services/shop_web").json()["Spec"]["TaskTemplate"]
-        check_in('TEXT=a "b"\nc', env["ContainerSpec"]["Env"])
-        t = Terminal(mac, "swarm compose exec web /busybox sh -c '/busybox tty; exit 7'")
-        t.expect("/dev/pts/")
-        check(t.process.wait(2 * DEADLINE) == 7, t.text)
 
-        t = Terminal(mac, "swarm ui")
-        address = t.expect(r"(http://\S+)\s")[1]
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        check_in("<title>", opener.open(address, timeout=DEADLINE).read().decode())
-        os.write(t.fd, b"\x03")
-        t.process.wait(DEADLINE)
-        wait_for("no container is left", lambda: not mac.type("docker ps -aq"))
+@long
+def test_docker_on_linux():
+    with Machines() as c, agent(c), Dockerd(debians=True) as docker:
+        follow_tutorial(c, Laptop, "docker", [f"DOCKER_HOST=unix://{docker.sock}"])
+
+
+@long
+def test_podman_on_linux():
+    """Its socket is off, as after an installation."""
+    with Machines() as c, agent(c):
+        write(c.dir, {"containers.conf": PODMAN.format(c.dir)})
+        env = {**storage_env(c.dir, "podman"), "CONTAINERS_CONF": c.dir + "/containers.conf"}
+        follow_tutorial(c, Laptop, "podman", [f"{name}={value}" for name, value in env.items()])
+        wait_for("its service has ended", lambda: not run(
+            "pgrep", "--ns", str(os.getpid()), "--nslist", "net", "-f",
+            "^podman system service", ok=False))
