@@ -67,7 +67,8 @@
 	    "Image that contains restic, used for backups"), \
 	ROW(LABEL_ENCRYPTION, "encryption", WORD, "off", \
 	    "Encrypt overlay traffic between nodes: \"on\", \"off\", or " \
-	    "\"auto\" if a node has a public address (experimental)", \
+	    "\"auto\" if a node has a public address, which is the default " \
+	    "of init --install", \
 	    .words = "on, off or auto"), \
 	ROW(LABEL_IMAGE_GC, "image-gc", TEXT, IMAGE_GC_DEFAULT, \
 	    "Disk usage at which a node starts and stops removing unused " \

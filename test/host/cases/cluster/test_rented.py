@@ -7,7 +7,7 @@ from cluster import NET, Cluster
 from machine import Machines
 from node import Skipped, check, check_in, long, wait_for
 from provider import block, go_public, public
-from test_hosts import INIT, Terminal, check_reason
+from test_hosts import INIT, Terminal, check_reason, machines
 from test_network_refused import has_esp
 
 EXPOSED = "not encrypted"
@@ -49,7 +49,7 @@ def test_plain_iptables_is_opened_for_good():
         laptop = c.laptop()
         a.sh('mkdir -p /etc/iptables; printf %s "$1" | tee /etc/iptables/rules.v4 |'
              " iptables-restore", ORACLE)
-        check_reason(laptop.type(INIT + "a", 1), "a", "--open-firewall")
+        check_in("repeat this command with --open-firewall", laptop.type(INIT + "a"))
         for _ in range(2):
             check_in("opened the firewall", laptop.type(INIT + "a --open-firewall"))
         rules = a.sh("iptables -S")
@@ -65,9 +65,8 @@ def test_plain_iptables_is_opened_for_good():
 @long
 def test_ready_means_that_each_pair_has_passed():
     with rented("ab") as (laptop, a, b):
-        if not has_esp():
-            check_reason(laptop.type(INIT + "a --encryption auto", 1), "a", "has no IPsec")
-        laptop.type(INIT + "a")
+        said = laptop.type(INIT + "a")
+        check(("its kernel has no IPsec" in said) != has_esp(), said)
         for blocked, why in (("tcp dport 2377", "cannot connect"),
                              ("udp dport { 4789, 4790 }", "failed the network test")):
             block(blocked)
@@ -79,7 +78,26 @@ def test_ready_means_that_each_pair_has_passed():
         block()
         said = laptop.type("swarm node add b")
         check_in("b  ready (nothing changed)", said)
-        check_in(EXPOSED, said)
+        check_in("is encrypted" if has_esp() else EXPOSED, said)
+
+
+@long
+def test_hosts_that_work_together_are_not_refused():
+    """The hosts differ in their MTU, a witness is reachable only by TCP, and several
+    commands run at the same time."""
+    with machines(*"abcw") as (laptop, a, b, c, witness):
+        for h, mtu in (b, "1442"), (c, "9000"):
+            h.inside("ip", "link", "set", "eth0", "mtu", mtu)
+        laptop.type(INIT + "a")
+        laptop.type("swarm node add b c")
+        said = laptop.type("cat >password; echo b c b c b c | "
+                           "xargs -n 1 -P 6 sh -c 'swarm node add $0 <password'")
+        check(said.count("ready (") == 6 and "warning" not in said, said)
+        block(f"ip daddr {witness.ip} udp dport 4789")
+        said = laptop.type("swarm node add --witness w")
+        check_in("warning: no VXLAN packet of", said)
+        check_in("w  ready", said)
+        check(len(a.nodes()) == 4, a.nodes())
 
 
 @long
