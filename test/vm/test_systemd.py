@@ -34,7 +34,7 @@ class System:
 
     def outcome(self, command):
         return wait_for("it ends", lambda: (s := self.sh(command, ok=False)) and
-                        ("is done" in s or "stopped" in s) and s, 300)
+                        ("completed on" in s or "stopped" in s) and s, 300)
 
 
 def install(units):

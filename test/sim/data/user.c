@@ -549,8 +549,8 @@ user_follow_advice(struct world *w, const struct service *s, const char *error)
 	} else if (str_eq(verb, "promote") && str_eq(on, "HOST")) {
 		send_about(&c, OP_VOLUME_PROMOTE, name, host_with(w, name));
 	} else if (str_eq(verb, "promote") &&
-		   (strstr(error, "another") != NULL ||
-		    (strstr(error, "what is there") != NULL &&
+		   (strstr(error, "a different volume") != NULL ||
+		    (strstr(error, "current contents") != NULL &&
 		     has_lost(&c, name, on)))) {
 		send_about(&c, OP_VOLUME_PROMOTE, name, on);
 	} else if (str_eq(verb, "move") &&

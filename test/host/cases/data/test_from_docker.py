@@ -388,7 +388,7 @@ def test_a_failure_leaves_the_project_in_docker():
             customer.check(m, IN_SWARM)
         write(m, "#!/bin/sh\nexit 3", "fail")
         sh(m, "chmod +x fail; docker cp fail shop-db-1:/bin/busybox")
-        check_in("shop-db-1 has failed", sh(m, "swarm stack rm --to-docker shop", 1))
+        check_in("shop-db-1 failed", sh(m, "swarm stack rm --to-docker shop", 1))
 
 
 @long

@@ -112,7 +112,7 @@ def test_a_folder_becomes_a_volume_with_each_row_and_goes_back():
         p = shop(c, {"data/large": "x" * 600000, "data/public/page": "hello"})
         write(p, **services)
         p.deploy()
-        check_in('write "x-protect: true"', p.swarm("up"))
+        check_in('set "x-protect: true"', p.swarm("up"))
         write(p, True, **services)
         check_in("shop_web would keep using", p.swarm("up", "db", ok=False))
         check_in("swarm volume promote shop_data.dir", p.swarm("up"))
