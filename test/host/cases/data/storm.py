@@ -187,7 +187,7 @@ class Operator(Witness):
         problems = self.shop.get("/swarm/problems")
         for p in problems or []:
             if p["Kind"] == "data-failed-over":
-                minutes, seconds = re.search(r"last (?:(\d+)m)?(\d*)", p["Cause"]).groups()
+                minutes, seconds = re.search(r"up to (?:(\d+)m)?(\d*)", p["Cause"]).groups()
                 at = datetime.fromisoformat(p["Since"]).timestamp()
                 self.told[at] = 60 * int(minutes or 0) + int(seconds or 0)
         return {"no answer"} if problems is None else {p["Kind"] for p in problems}

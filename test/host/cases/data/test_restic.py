@@ -51,7 +51,7 @@ def test_a_volume_goes_back_to_its_backup_and_to_a_new_host():
         check_in("no backup target", says(m, "backup-too-old", "problems"))
         with by_hand(m, "backup-too-old", "backup target set"):
             target = to_directory(c)
-            check_in("volume db: backup", m.swarm("volume", "backup", "db"))
+            check_in("volume db: saved backup", m.swarm("volume", "backup", "db"))
         check_in(" ago", m.swarm("volume", "ls", "--format", "{{.Backup}}"))
         check("swarm-backup" not in m.docker("ps", "-a") + m.swarm("node", "ps"),
               "system tasks are hidden")

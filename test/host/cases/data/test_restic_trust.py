@@ -226,7 +226,7 @@ volumes:
   data:
     labels: [swarm.backup=@yearly]""".encode())
         m.swarm("stack", "deploy", "-c", c.dir + "/shop/compose.yml", "shop")
-        check_in("shop/conf: backup", m.swarm("volume", "backup", "shop_data"))
+        check_in("shop/conf: saved backup", m.swarm("volume", "backup", "shop_data"))
         settle(m)
         m.power_off()
         run("rm", "-r", c.dir + "/shop")

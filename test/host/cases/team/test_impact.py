@@ -81,7 +81,7 @@ def test_no_client_leaves_data_behind():
         a.refused("data:shop_db", with_data("old"), ["service rollback -d shop_db"],
                   ["stack rollback shop"])
         a.run("ssh", "stack rollback -d --accept data:shop_db shop")
-        check_in("Accepted: shop_db returns", a.run("swarm", "stack history shop 3"))
+        check_in("Accepted: shop_db switches back", a.run("swarm", "stack history shop 3"))
 
 
 @long
