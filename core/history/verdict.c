@@ -306,7 +306,8 @@ explain_update(const struct subject *x, struct arena *a)
 	    !update_failure_of(x->s, a, &f))
 		return x->why;
 	/* The updater's text may say that only a user can roll back. */
-	if (x->member.rolls_back && k->status.state == TASK_FAILED &&
+	if (x->member.rolls_back &&
+	    (k->status.state == TASK_FAILED || k->update_failed) &&
 	    !str_empty(k->status.err))
 		f.text = task_reason(k->status.err);
 	return arena_printf(

@@ -109,10 +109,17 @@ greeting_write_root(const struct proxy_backend *b, struct buf *out)
 }
 
 int
-greeting_status_class(struct bytes answer)
+greeting_status(struct bytes answer)
 {
+	int status = 0;
+
 	if (answer.len < GREETING_STATUS_LEN ||
 	    memcmp(answer.p, "HTTP/1.", strlen("HTTP/1.")) != 0)
 		return 0;
-	return answer.p[GREETING_STATUS_LEN - 1] - '0';
+	for (size_t i = GREETING_STATUS_LEN - 3; i < GREETING_STATUS_LEN; i++) {
+		if (answer.p[i] < '0' || answer.p[i] > '9')
+			return 0;
+		status = 10 * status + (answer.p[i] - '0');
+	}
+	return status;
 }

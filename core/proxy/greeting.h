@@ -15,8 +15,8 @@ bool greeting_is_answered(const struct proxy_gate *g, struct bytes answer);
 /* Writes a GET of the own path of b's first route, as the proxy would pass it
  * on. Returns false unless its tasks speak HTTP/1 without TLS. */
 bool greeting_write_root(const struct proxy_backend *b, struct buf *out);
-#define GREETING_STATUS_LEN 10 /* "HTTP/1.1 2" */
-/* Returns the first digit of the answer's status, or 0 if it has none. */
-int greeting_status_class(struct bytes answer);
+#define GREETING_STATUS_LEN 12 /* "HTTP/1.1 200" */
+/* Returns the answer's status, or 0 if it has none. */
+int greeting_status(struct bytes answer);
 
 #endif

@@ -9,15 +9,20 @@
 #define BEFORE_MS 20000
 #define BEFORE_ENOUGH 20 /* answers; older ones would only blur the picture */
 
-#define ANSWERS_MIN 5	  /* fewer prove nothing */
-#define ERRORS_PER_GOOD 9 /* "almost only" */
-/* The route is not broken while it has more than a fifth of its former good
- * answers: the errors then belong to additional requests. */
-#define GOOD_DIVISOR 5
+#define ANSWERS_MIN 5	 /* fewer prove nothing */
 #define FAILING_MS 8000	 /* a program may answer 503 while it warms up */
 #define SETTLED_MS 11000 /* the window has no answer of an old task then */
 #define PENDING_MAX_MS 45000
 #define SUM_MAX UINT32_MAX /* of a reported number */
+
+/* A route is not broken while it keeps enough of its former good answers,
+ * because the errors then belong to additional requests. */
+static const struct threshold {
+	uint64_t errors_per_good;
+	uint64_t good_divisor; /* it keeps at most 1/N of them */
+} almost_all = { 9, 5 },
+  /* If the route's own path fails, uploads and static files may still work. */
+	most = { 2, 2 };
 
 /* ---- a proxy ------------------------------------------------------------- */
 
@@ -75,7 +80,7 @@ begin(struct route_counts *w)
 		max_u64(age_ms(w, i) != UINT64_MAX ? age_ms(w, i) : BEFORE_MS,
 			WATCH_COUNT_MS);
 	w->open_before = w->open;
-	w->root_works = false;
+	w->root_works = w->root_fails = w->root_errs = false;
 }
 
 void
@@ -87,22 +92,26 @@ route_watch_set(struct route_counts *w, bool is_on)
 }
 
 static bool
-is_bad(struct route_answers x)
+is_bad(struct route_answers x, const struct threshold *t)
 {
-	return x.errors > 0 && x.errors >= ERRORS_PER_GOOD * x.good;
+	return x.errors > 0 && x.errors >= t->errors_per_good * x.good;
 }
 
 bool
 route_watch_is_suspect(const struct route_counts *w)
 {
-	return w->is_on && is_bad(answers_within(w, LATEST_MS));
+	return w->is_on && is_bad(answers_within(w, LATEST_MS), &most);
 }
 
 /* Any path may answer 404 or redirect while all others fail. But if few answers
  * show that the route has worked, only an error confirms that it is broken. */
 void
-route_watch_note_root(struct route_counts *w, int status_class)
+route_watch_note_root(struct route_counts *w, int status)
 {
+	const int status_class = status / 100;
+
+	w->root_errs = status == 500;
+	w->root_fails = status_class == 5;
 	w->root_works = status_class == 2 ||
 			(status_class != 5 && w->before.good < ANSWERS_MIN);
 }
@@ -110,10 +119,13 @@ route_watch_note_root(struct route_counts *w, int status_class)
 struct route_watch *
 route_watch_describe(const struct route_counts *w, struct arena *a)
 {
-	struct route_watch r = { w->before, w->expected,
+	struct route_watch r = { w->before,
+				 w->expected,
 				 answers_within(w, WINDOW_MS),
 				 answers_within(w, LATEST_MS),
-				 .root_works = w->root_works };
+				 .root_works = w->root_works,
+				 .root_fails = w->root_fails,
+				 .root_errs = w->root_errs };
 
 	if (!w->is_on)
 		return NULL;
@@ -144,6 +156,8 @@ route_watch_add(struct route_watch *sum, const struct route_watch *x)
 	sum->failing_ms = max_u64(sum->failing_ms, x->failing_ms);
 	sum->quiet_ms = max_u64(sum->quiet_ms, min_u64(x->quiet_ms, SUM_MAX));
 	sum->root_works |= x->root_works;
+	sum->root_errs |= x->root_errs;
+	sum->root_fails |= x->root_fails;
 }
 
 static bool
@@ -153,23 +167,30 @@ has_worked(const struct route_watch *sum)
 }
 
 enum watch_verdict
-route_watch_judge(const struct route_watch *sum, uint64_t settled_ms)
+route_watch_judge(const struct route_watch *sum, uint64_t settled_ms,
+		  bool is_starting)
 {
 	const bool is_quiet = sum->latest.good + sum->latest.errors == 0;
+	const struct threshold *t = sum->root_fails ? &most : &almost_all;
 
-	if (!has_worked(sum) || sum->root_works || settled_ms >= PENDING_MAX_MS)
+	if (!has_worked(sum) || sum->root_works)
+		return WATCH_FINE;
+	/* 502 and 503 only say that a program is not ready yet. */
+	if (is_starting ? !sum->root_errs : settled_ms >= PENDING_MAX_MS)
 		return WATCH_FINE;
 	/* Requests wait for a new program that does not listen yet. */
 	if (is_quiet && sum->quiet_ms > 0 &&
 	    sum->quiet_ms + LATEST_MS >= settled_ms)
 		return WATCH_PENDING;
-	if (!is_bad(is_quiet ? sum->window : sum->latest))
+	/* The request for the route's own path may still be under way. */
+	if (!is_bad(is_quiet ? sum->window : sum->latest,
+		    settled_ms < SETTLED_MS ? &most : t))
 		return WATCH_FINE;
 	if (settled_ms < SETTLED_MS)
 		return WATCH_PENDING;
-	if (sum->window.good * GOOD_DIVISOR > sum->expected)
+	if (sum->window.good * t->good_divisor > sum->expected)
 		return WATCH_FINE;
-	return is_bad(sum->window) && sum->window.errors >= ANSWERS_MIN &&
+	return is_bad(sum->window, t) && sum->window.errors >= ANSWERS_MIN &&
 			       sum->failing_ms >= FAILING_MS
 		       ? WATCH_BROKEN
 		       : WATCH_PENDING;

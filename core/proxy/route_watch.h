@@ -25,7 +25,7 @@ struct route_counts {
 	struct route_answers before;
 	uint64_t expected;
 	bool is_on;
-	bool root_works;
+	bool root_works, root_fails, root_errs;
 };
 
 /* Takes the answers since the last count, and how many requests have been sent
@@ -37,8 +37,8 @@ void route_watch_set(struct route_counts *w,
 /* Returns whether the route's own path should be requested. That tells a broken
  * site from a client that keeps requesting a broken URL. */
 bool route_watch_is_suspect(const struct route_counts *w);
-/* Takes the first digit of that request's status, or 0 without an answer. */
-void route_watch_note_root(struct route_counts *w, int status_class);
+/* Takes that request's status, or 0 without an answer. */
+void route_watch_note_root(struct route_counts *w, int status);
 struct route_watch *route_watch_describe(const struct route_counts *w,
 					 struct arena *a);
 
@@ -47,8 +47,10 @@ struct route_watch *route_watch_describe(const struct route_counts *w,
 void route_watch_add(struct route_watch *sum, const struct route_watch *x);
 
 enum watch_verdict { WATCH_FINE, WATCH_PENDING, WATCH_BROKEN };
-/* settled_ms: for how long all new tasks of the stack have been ready. */
+/* settled_ms: for how long all new tasks of the stack have been ready. If
+ * is_starting, one of them has not passed its health check, and has been past
+ * its start period for that long. */
 enum watch_verdict route_watch_judge(const struct route_watch *sum,
-				     uint64_t settled_ms);
+				     uint64_t settled_ms, bool is_starting);
 
 #endif

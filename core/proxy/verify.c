@@ -62,32 +62,54 @@ verify_orders(const struct controllers *m, struct arena *a)
 
 /* ---- the verdict --------------------------------------------------------- */
 
-/* Lowers *ms to the age of the newest task of s. Returns false if a task is not
- * ready, or has still to be replaced. */
+struct settling {
+	uint64_t ms;
+	bool is_starting;
+};
+
+static int64_t
+start_period_ns(const struct task *t)
+{
+	const struct container_spec *c = t->spec.container;
+
+	return c != NULL && c->healthcheck != NULL
+		       ? c->healthcheck->start_period_ns
+		       : 0;
+}
+
+/* Lowers to->ms to the age of the newest task of s. Returns false if a task has
+ * not started, is within its start period, or has still to be replaced. */
 static bool
-is_settled(const struct plan *p, const struct service *s, uint64_t *ms)
+is_settled(const struct plan *p, const struct service *s, struct settling *to)
 {
 	const struct state *state = p->m->state;
 	const struct task_span all = state_tasks_of_service(state, s->head.id);
 
 	for (size_t i = 0; i < all.count; i++) {
 		const struct task *t = all.v[i];
-		const int64_t age_ns = p->now.wall_ns - t->status.applied_at;
+		int64_t age_ns = p->now.wall_ns - t->status.applied_at;
 
 		if (!task_is_wanted(t))
 			continue;
-		if (t->status.state < TASK_RUNNING ||
+		if (t->status.state < TASK_STARTING ||
 		    !controllers_is_current(state, s, t))
 			return false;
+		if (t->status.state == TASK_STARTING) {
+			if (age_ns < start_period_ns(t))
+				return false;
+			age_ns -= start_period_ns(t);
+			to->is_starting = true;
+		}
 		if (age_ns >= 0)
-			*ms = min_u64(*ms, (uint64_t)(age_ns / NS_PER_MS));
+			to->ms =
+				min_u64(to->ms, (uint64_t)(age_ns / NS_PER_MS));
 	}
 	return true;
 }
 
 static void
-judge_routes(const struct plan *p, const struct service *s, uint64_t settled_ms,
-	     struct arena *a, struct update_doubt *to)
+judge_routes(const struct plan *p, const struct service *s,
+	     struct settling since, struct arena *a, struct update_doubt *to)
 {
 	const struct control_env env = { .state = p->m->state,
 					 .controllers = p->m };
@@ -97,7 +119,8 @@ judge_routes(const struct plan *p, const struct service *s, uint64_t settled_ms,
 	for (uint32_t i = 0; i < all.count && to->failure == NULL; i++) {
 		const struct route_traffic t = survey_traffic(&v, &all.v[i]);
 		const enum watch_verdict verdict =
-			t.watch != NULL ? route_watch_judge(t.watch, settled_ms)
+			t.watch != NULL ? route_watch_judge(t.watch, since.ms,
+							    since.is_starting)
 					: WATCH_FINE;
 
 		to->is_watched = true;
@@ -114,6 +137,18 @@ judge_routes(const struct plan *p, const struct service *s, uint64_t settled_ms,
 	}
 }
 
+static bool
+has_starting_task(const struct state *state, const struct service *s)
+{
+	const struct task_span all = state_tasks_of_service(state, s->head.id);
+
+	for (size_t i = 0; i < all.count; i++)
+		if (task_is_wanted(all.v[i]) &&
+		    all.v[i]->status.state == TASK_STARTING)
+			return true;
+	return false;
+}
+
 /* While another service of the stack is still being replaced, errors prove
  * nothing. The update that ends last has the verdict. */
 struct update_doubt
@@ -121,19 +156,28 @@ verify_update(const struct plan *p, const struct service *s, struct arena *a)
 {
 	const struct state *state = p->m->state;
 	struct update_doubt ret = { 0 };
-	uint64_t settled_ms = UINT64_MAX;
+	struct settling since = { .ms = UINT64_MAX };
+	bool is_starting;
 
-	if (!is_verified(s) || state_cluster(state)->proxy == NULL ||
-	    !is_settled(p, s, &settled_ms))
+	if (!is_verified(s) || state_cluster(state)->proxy == NULL)
 		return ret;
+	if (!is_settled(p, s, &since)) {
+		/* No change announces the end of a start period. */
+		ret.is_watched = has_starting_task(state, s);
+		return ret;
+	}
+	is_starting = since.is_starting;
 	state_each (struct service, x, state, OBJECT_SERVICE)
 		if (is_verified(x) &&
 		    str_eq(service_stack(x), service_stack(s)) &&
-		    !is_settled(p, x, &settled_ms))
+		    !is_settled(p, x, &since))
 			return ret;
+	/* The service that is not healthy gets the blame. */
+	if (since.is_starting && !is_starting)
+		return ret;
 	state_each (struct service, x, state, OBJECT_SERVICE)
 		if (routes_of(x->spec.endpoint).count > 0 &&
 		    str_eq(service_stack(x), service_stack(s)))
-			judge_routes(p, x, settled_ms, a, &ret);
+			judge_routes(p, x, since, a, &ret);
 	return ret;
 }

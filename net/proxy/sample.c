@@ -34,7 +34,7 @@ look(struct sample *s, struct traffic *tr)
 		return;
 	if (w != NULL)
 		route_watch_note_root(w,
-				      greeting_status_class((struct bytes){
+				      greeting_status((struct bytes){
 					      bytes, n > 0 ? (size_t)n : 0 }));
 	sample_fini(s);
 }

@@ -243,7 +243,7 @@ data_note(const struct work *k)
 	return "";
 }
 
-/* Marks the first running task of the update as failed, and returns it. */
+/* Marks the first started task of the update as failed, and returns it. */
 static const struct task *
 blame(struct work *k, const char *why)
 {
@@ -251,7 +251,8 @@ blame(struct work *k, const char *why)
 		struct draft *d = slot_newest(k->slots.v[i]);
 		struct task *t;
 
-		if (d == NULL || draft_task(d)->status.state != TASK_RUNNING ||
+		if (d == NULL || draft_task(d)->status.state < TASK_STARTING ||
+		    draft_task(d)->status.state > TASK_RUNNING ||
 		    draft_task(d)->spec_version != k->s->spec_version)
 			continue;
 		t = plan_edit(k->p, d);

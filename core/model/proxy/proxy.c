@@ -52,6 +52,7 @@ TYPE(proxy_status, "ProxyStatus",
 	BOOL(serves, "Serves", 1, 0),
 	STRING(version, "Version", 40, 0),
 	STRING(failure, "Failure", 2, 0),
+	STRING(reason, "Reason", 120, INTERNAL),
 	U64(cert_version, "CertVersion", 3, 0),
 	KVS(refused, "Refused", 4, 0),
 	STRINGS(closed, "Closed", 5, 0),
@@ -74,6 +75,8 @@ LOCAL_TYPE(route_watch, "RouteWatch",
 	STRUCT(latest, "Latest", 4, 0, route_answers),
 	U64(failing_ms, "FailingMs", 5, 0),
 	U64(quiet_ms, "QuietMs", 6, 0),
+	BOOL(root_fails, "RootFails", 8, 0),
+	BOOL(root_errs, "RootErrs", 9, 0),
 	BOOL(root_works, "RootWorks", 7, 0));
 #undef THIS
 

@@ -74,6 +74,7 @@ struct proxy_status {
 	bool serves;
 	const char *version;   /* of HAProxy */
 	const char *failure;   /* why the last change is not in effect */
+	const char *reason;    /* the code of the failure */
 	uint64_t cert_version; /* the highest among its certificates */
 	struct kvs refused;    /* host -> why HAProxy refused its certificate */
 	struct strings closed; /* "TASK:PORT" that accept no connection */
@@ -117,6 +118,8 @@ struct route_watch {
 	uint64_t failing_ms; /* the age of the oldest error in the window */
 	uint64_t quiet_ms; /* that of the last answer, if requests wait; or 0 */
 	bool root_works;   /* the route's own path answers with 2xx */
+	bool root_errs;	   /* it answers with 500, not with 502 or 503 */
+	bool root_fails;   /* it answers with 5xx */
 };
 
 /* The requests of a route at one proxy. */

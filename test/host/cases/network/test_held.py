@@ -184,12 +184,15 @@ services:
     init: true
     volumes: ["/usr:/usr:ro"]
     environment: [NAME=web, {variable}]
+    {more}
 """
+CHECKED = """healthcheck: {test: [CMD, /usr/bin/python3, -c,
+      "import urllib.request as r; r.urlopen('http://127.0.0.1:8000/')"], interval: 60s}"""
 
 
-def release(c, variable, ok=True):
+def release(c, variable, ok=True, more=""):
     return deploy(c, ROUTED.format(box=data.IMAGE, image=routes.HOST_IMAGE,
-                                   variable=variable), ok=ok)
+                                   variable=variable, more=more), ok=ok)
 
 
 def status(m, path):
@@ -214,6 +217,17 @@ def test_a_version_that_answers_only_errors_fails():
         with Visitor(status, m, "") as v:
             wait_for("visitors are served", lambda: v.results.count(200) > 20)
             check_in("a 5xx status for", release(c, "STATUS=500", ok=False))
+
+
+@long
+def test_errors_need_not_wait_for_the_health_check():
+    """The check alone would allow the task three minutes to start."""
+    with Cluster(1, 0) as c:
+        m = open_routed(c)
+        with Visitor(status, m, "") as v:
+            wait_for("visitors are served", lambda: v.results.count(200) > 20)
+            check_in("requests with a status of 5xx",
+                     release(c, "STATUS=500", ok=False, more=CHECKED))
 
 
 @long

@@ -19,9 +19,10 @@ struct story {
 	/* With the new task: for first_s seconds, and from then on. */
 	int first_s;
 	struct rate first, then;
-	int root_class; /* of the status of its own path; 0: 5 */
+	int root_status; /* of its own path; 0: 500 */
 	enum watch_verdict verdict;
-	int by_s; /* after the new task is ready */
+	int by_s;	  /* after the new task is ready */
+	bool is_starting; /* it is not ready, but has started */
 };
 
 static struct route_answers
@@ -64,11 +65,13 @@ play(const struct story *x, enum watch_verdict *ret)
 				  now_ms += WATCH_COUNT_MS);
 		if (route_watch_is_suspect(&w))
 			route_watch_note_root(
-				&w, x->root_class != 0 ? x->root_class : 5);
+				&w, x->root_status != 0 ? x->root_status : 500);
 		route_watch_add(&sum, route_watch_describe(&w, &a));
-		*ret = route_watch_judge(&sum, s < 0 ? 0 : (uint64_t)s * 1000);
+		*ret = route_watch_judge(&sum, s < 0 ? 0 : (uint64_t)s * 1000,
+					 x->is_starting);
 		if (*ret == WATCH_BROKEN ||
-		    (*ret == WATCH_FINE && s >= MONITOR_S))
+		    (*ret == WATCH_FINE &&
+		     s >= (x->is_starting ? 90 : MONITOR_S)))
 			return s;
 	}
 }
@@ -77,24 +80,32 @@ T(only_a_route_that_worked_and_broke_fails_an_update)
 {
 	/* clang-format off */
 	static const struct story rows[] = {
-		{ "a good version", { 100, 0 }, 0, { 0 }, { 100, 0 }, 0, WATCH_FINE, 5 },
-		{ "only errors", { 100, 0 }, 0, { 0 }, { 0, 100 }, 0, WATCH_BROKEN, 11 },
-		{ "few visitors", { 6, 0 }, 0, { 0 }, { 0, 6 }, 0, WATCH_BROKEN, 13 },
-		{ "static files still work", { 100, 0 }, 0, { 0 }, { 5, 95 }, 0, WATCH_BROKEN, 12 },
-		{ "errors after a slow start", { 100, 0 }, 12, { 0 }, { 0, 100 }, 0, WATCH_BROKEN, 21 },
-		{ "a slow start", { 100, 0 }, 20, { 0 }, { 100, 0 }, 0, WATCH_FINE, 20 },
-		{ "503 while it warms up", { 100, 0 }, 9, { 0, 100 }, { 100, 0 }, 0, WATCH_FINE, 10 },
-		{ "no visitors", { 0 }, 0, { 0 }, { 0 }, 0, WATCH_FINE, 5 },
-		{ "the visitors have left", { 100, 0 }, 0, { 0 }, { 0 }, 0, WATCH_FINE, 5 },
-		{ "errors as before", { 5, 95 }, 0, { 0 }, { 0, 100 }, 0, WATCH_FINE, 5 },
-		{ "half of them fail", { 100, 0 }, 0, { 0 }, { 50, 50 }, 0, WATCH_FINE, 5 },
-		{ "a broken URL, no visitors", { 0 }, 0, { 0 }, { 0, 500 }, 0, WATCH_FINE, 5 },
-		{ "a broken URL among visitors", { 10, 0 }, 0, { 0 }, { 10, 500 }, 0, WATCH_FINE, 11 },
-		{ "a broken URL after visitors", { 100, 0 }, 0, { 0 }, { 0, 500 }, 2, WATCH_FINE, 5 },
-		{ "a broken URL after one visitor", { 1, 0 }, 0, { 0 }, { 0, 500 }, 4, WATCH_FINE, 5 },
-		{ "only errors after one visitor", { 1, 0 }, 0, { 0 }, { 0, 100 }, 0, WATCH_BROKEN, 11 },
-		{ "an API without a page", { 100, 0 }, 0, { 0 }, { 0, 100 }, 4, WATCH_BROKEN, 11 },
-		{ "a rare error", { 100, 0 }, 0, { 0 }, { 0, 2 }, 0, WATCH_FINE, 45 },
+		{ "a good version", { 100, 0 }, 0, { 0 }, { 100, 0 }, 0, WATCH_FINE, 5, false },
+		{ "only errors", { 100, 0 }, 0, { 0 }, { 0, 100 }, 0, WATCH_BROKEN, 11, false },
+		{ "few visitors", { 6, 0 }, 0, { 0 }, { 0, 6 }, 0, WATCH_BROKEN, 13, false },
+		{ "static files still work", { 100, 0 }, 0, { 0 }, { 5, 95 }, 0, WATCH_BROKEN, 12, false },
+		{ "uploads still work", { 120, 0 }, 0, { 0 }, { 20, 100 }, 0, WATCH_BROKEN, 12, false },
+		{ "a third still works", { 120, 0 }, 0, { 0 }, { 35, 85 }, 0, WATCH_BROKEN, 12, false },
+		{ "the same, but the page works", { 120, 0 }, 0, { 0 }, { 20, 100 }, 200, WATCH_FINE, 5, false },
+		{ "the same, and there is no page", { 120, 0 }, 0, { 0 }, { 20, 100 }, 404, WATCH_FINE, 11, false },
+		{ "errors after a slow start", { 100, 0 }, 12, { 0 }, { 0, 100 }, 0, WATCH_BROKEN, 21, false },
+		{ "a slow start", { 100, 0 }, 20, { 0 }, { 100, 0 }, 0, WATCH_FINE, 20, false },
+		{ "503 while it warms up", { 100, 0 }, 9, { 0, 100 }, { 100, 0 }, 0, WATCH_FINE, 10, false },
+		{ "no visitors", { 0 }, 0, { 0 }, { 0 }, 0, WATCH_FINE, 5, false },
+		{ "the visitors have left", { 100, 0 }, 0, { 0 }, { 0 }, 0, WATCH_FINE, 5, false },
+		{ "errors as before", { 5, 95 }, 0, { 0 }, { 0, 100 }, 0, WATCH_FINE, 5, false },
+		{ "half of them fail", { 100, 0 }, 0, { 0 }, { 50, 50 }, 0, WATCH_FINE, 5, false },
+		{ "a broken URL, no visitors", { 0 }, 0, { 0 }, { 0, 500 }, 0, WATCH_FINE, 5, false },
+		{ "a broken URL among visitors", { 10, 0 }, 0, { 0 }, { 10, 500 }, 0, WATCH_FINE, 11, false },
+		{ "a broken URL after visitors", { 100, 0 }, 0, { 0 }, { 0, 500 }, 200, WATCH_FINE, 5, false },
+		{ "a broken URL after one visitor", { 1, 0 }, 0, { 0 }, { 0, 500 }, 404, WATCH_FINE, 5, false },
+		{ "only errors after one visitor", { 1, 0 }, 0, { 0 }, { 0, 100 }, 0, WATCH_BROKEN, 11, false },
+		{ "an API without a page", { 100, 0 }, 0, { 0 }, { 0, 100 }, 404, WATCH_BROKEN, 11, false },
+		{ "unhealthy, and 500", { 100, 0 }, 0, { 0 }, { 0, 100 }, 0, WATCH_BROKEN, 11, true },
+		{ "the same after a slow start", { 100, 0 }, 60, { 0 }, { 0, 100 }, 0, WATCH_BROKEN, 70, true },
+		{ "not healthy yet, and 503", { 100, 0 }, 0, { 0 }, { 0, 100 }, 503, WATCH_FINE, 90, true },
+		{ "not healthy yet, behind nginx", { 100, 0 }, 0, { 0 }, { 0, 100 }, 502, WATCH_FINE, 90, true },
+		{ "a rare error", { 100, 0 }, 0, { 0 }, { 0, 2 }, 0, WATCH_FINE, 45, false },
 	};
 	/* clang-format on */
 
@@ -121,7 +132,7 @@ T(the_visitors_of_one_host_outweigh_a_client_of_another)
 	struct route_watch sum = { 0 };
 
 	route_watch_add(&sum, &hammered);
-	EQ(route_watch_judge(&sum, 12000), WATCH_BROKEN);
+	EQ(route_watch_judge(&sum, 12000, false), WATCH_BROKEN);
 	route_watch_add(&sum, &visited);
-	EQ(route_watch_judge(&sum, 12000), WATCH_FINE);
+	EQ(route_watch_judge(&sum, 12000, false), WATCH_FINE);
 }
