@@ -82,20 +82,46 @@ find_backup_of_other_data(const struct search *s, const void *object,
 static bool
 is_repeated_after_move(const struct search *s, const struct backup_series *x)
 {
-	return x->failures == 1 &&
+	return x->failures == 1 && x->scheduled_at != 0 &&
 	       reason_is(x->reason, x->err, REASON_VOLUME_CHANGED) &&
 	       series_policy(s->homes, &x->of).mode != BACKUP_STOP &&
 	       llabs(s->env->now.wall_ns - x->tried_at) < REPEAT_NS;
 }
 
-/* Without a schedule, the user has seen the command fail. */
+/* Returns NULL if the volume is removed, or the cluster makes no backups. */
+static const char *
+backup_with(const struct search *s, const struct backup_series *x,
+	    const char *flag)
+{
+	const struct backup_target *target = backups_target(s->env->state);
+	const struct volume_object *o =
+		homes_get(s->homes, OBJECT_VOLUME, x->of.volume_id);
+
+	if (target == NULL || target->read_only)
+		return NULL;
+	if (x->of.kind != BACKUP_OF_VOLUME)
+		return arena_printf(s->a, "swarm backup create %s", flag);
+	if (o == NULL || str_empty(o->node_id))
+		return NULL;
+	return arena_printf(s->a, "swarm volume backup %s %s --on %s", flag,
+			    o->name, o->hostname);
+}
+
+/* A user who waits for the command sees it fail. */
+static bool
+is_unattended(const struct search *s, const struct backup_series *x)
+{
+	return x->scheduled_at != 0 ||
+	       (x->is_unseen && backup_with(s, x, "") != NULL);
+}
+
 static bool
 find_backup_failed(const struct search *s, const void *object,
 		   struct problem *ret)
 {
 	const struct backup_series *x = object;
 
-	if (x->failures == 0 || x->scheduled_at == 0 || x->is_lost ||
+	if (x->failures == 0 || !is_unattended(s, x) || x->is_lost ||
 	    reason_is(x->reason, x->err, REASON_CANCELLED) ||
 	    is_repeated_after_move(s, x))
 		return false;
@@ -128,25 +154,6 @@ find_restore_pending(const struct search *s, const void *object,
 				"backup cancel %.12s",
 				j->head.id);
 	return true;
-}
-
-/* Returns NULL if the volume is removed, or the cluster makes no backups. */
-static const char *
-backup_with(const struct search *s, const struct backup_series *x,
-	    const char *flag)
-{
-	const struct backup_target *target = backups_target(s->env->state);
-	const struct volume_object *o =
-		homes_get(s->homes, OBJECT_VOLUME, x->of.volume_id);
-
-	if (target == NULL || target->read_only)
-		return NULL;
-	if (x->of.kind != BACKUP_OF_VOLUME)
-		return arena_printf(s->a, "swarm backup create %s", flag);
-	if (o == NULL || str_empty(o->node_id))
-		return NULL;
-	return arena_printf(s->a, "swarm volume backup %s %s --on %s", flag,
-			    o->name, o->hostname);
 }
 
 static bool

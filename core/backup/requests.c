@@ -167,11 +167,13 @@ mark_by_hand(struct wish *w)
 	for (uint32_t i = 0; i < all->all.count; i++) {
 		const struct backup_job *j =
 			edits_new_at(all, OBJECT_BACKUP_JOB, i);
+		struct backup_job *to;
 
-		if (j != NULL && j->of.kind != BACKUP_OF_IMAGE)
-			((struct backup_job *)edits_change(all, j))
-				->is_by_hand =
-				upgrade_allows(w->v.state, RELEASE_0_4);
+		if (j == NULL || j->of.kind == BACKUP_OF_IMAGE)
+			continue;
+		to = edits_change(all, j);
+		to->is_by_hand = upgrade_allows(w->v.state, RELEASE_0_4);
+		to->is_detached = request_query_bool(w->c->r, "detached");
 	}
 }
 

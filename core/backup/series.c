@@ -552,6 +552,7 @@ series_note(struct job_turn *t)
 	s = homes_edit(t->v, from);
 	s->tried_at = t->v->now.wall_ns;
 	s->failures = str_empty(j->err) ? 0 : s->failures + 1;
+	s->is_unseen = j->is_detached && s->failures > 0;
 	s->err = arena_strdup(object_arena(s), j->err);
 	s->reason = arena_strdup(object_arena(s), j->reason);
 	if (j->verb == BACKUP_SAVE && j->data_at != 0)

@@ -59,6 +59,7 @@ struct backup_series {
 	int64_t tried_at;     /* the end of the last attempt */
 	uint64_t failures;    /* in a row */
 	const char *err, *reason;
+	bool is_unseen; /* no client waited for the last attempt */
 	/* The cluster was restored, and this is still to come back; to that
 	 * node, once one is chosen. */
 	bool is_lost;
@@ -147,6 +148,7 @@ struct backup_job {
 	bool marks_copy;     /* RESTORE: as in struct backup_order */
 	bool is_partial;     /* RESTORE: some files were damaged */
 	bool is_by_hand;     /* SAVE: a schedule's backups do not displace it */
+	bool is_detached;    /* SAVE: its client does not wait for the result */
 	/* RESTORE: its run has other volumes, and all change together. One that
 	 * follows takes the backup that was made with that of the first. */
 	bool is_joint, follows;

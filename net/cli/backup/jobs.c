@@ -312,13 +312,16 @@ backup_post(struct cli *cli, const char *path, const char *body,
 }
 
 static int
-start(struct cli *cli, const struct backup_request *r, const char **ret_run,
-      struct err *e)
+start(struct cli *cli, const struct backup_request *r, bool is_detached,
+      const char **ret_run, struct err *e)
 {
 	owned(buf_fini) struct buf body = { 0 };
 
 	model_json_write(&backup_request_type, r, &body);
-	return backup_post(cli, "/backups/jobs", buf_cstr(&body), ret_run, e);
+	return backup_post(cli,
+			   is_detached ? "/backups/jobs?detached=true"
+				       : "/backups/jobs",
+			   buf_cstr(&body), ret_run, e);
 }
 
 int
@@ -328,8 +331,9 @@ backup_do(struct cli *cli, const struct parsed *p,
 	const char *run = NULL;
 	struct err e;
 
-	return start(cli, r, &run, &e) < 0 ? cli_fail_err(cli, &e)
-					   : backup_await(cli, p, run);
+	return start(cli, r, flag_bool(p, "detach"), &run, &e) < 0
+		       ? cli_fail_err(cli, &e)
+		       : backup_await(cli, p, run);
 }
 
 int
@@ -339,7 +343,7 @@ backup_query(struct cli *cli, const struct backup_request *r,
 	owned(buf_fini) struct buf answer = { 0 };
 	const char *run = NULL;
 	struct err ignored;
-	int code = start(cli, r, &run, e);
+	int code = start(cli, r, false, &run, e);
 	owned(waiting_fini) struct waiting w =
 		waiting_for(cli, run, cli->out_tty);
 	const json_t *j;

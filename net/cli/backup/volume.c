@@ -3,11 +3,7 @@
 #include "net/cli/backup/jobs.h"
 #include "net/cli/rows.h"
 #include "net/cli/service/release.h"
-#include "net/cli/wait.h"
 #include "net/cli/tree.h"
-#include "core/model/stack/protect.h"
-
-#define COMEBACK_NS (20 * NS_PER_S)
 
 static int
 cmd_volume_backup(struct cli *cli, const struct parsed *p)
@@ -27,59 +23,11 @@ cmd_volume_backup(struct cli *cli, const struct parsed *p)
 	return rc;
 }
 
-struct comeback {
-	struct wait wait;
-	const json_t *names; /* of the services that use the volume */
-};
-
-static bool
-is_awaited(const struct comeback *c, const json_t *s)
-{
-	bool uses = false;
-
-	for (size_t i = 0; i < json_array_size(c->names); i++)
-		uses |= str_eq(json_string_value(json_array_get(c->names, i)),
-			       tree_str(s, "Spec.Name"));
-	return uses && tree_get(s, "StoppedAt") == NULL &&
-	       tree_get(s, "JobStatus") == NULL &&
-	       tree_i64(s, "ServiceStatus.RunningTasks") <
-		       tree_i64(s, "ServiceStatus.DesiredTasks");
-}
-
-/* A service may lack another volume, too. That is no failure of this restore.
- */
-static int
-poll_comeback(struct wait *w, struct err *e)
-{
-	json_auto_t *all = NULL;
-	const int r = cli_get(
-		w->cli,
-		cli_path(w->cli, "/services", "status", "true", "filters",
-			 "{\"label\":[\"" LABEL_PROTECT "\"]}", NULL),
-		&all, e);
-
-	for (size_t i = 0; i < json_array_size(all); i++) {
-		const json_t *s = json_array_get(all, i);
-
-		if (!is_awaited(container_of(w, struct comeback, wait), s))
-			continue;
-		if (w->now_ns - w->began_ns < COMEBACK_NS)
-			return WAIT_RUNNING;
-		fprintf(w->cli->err,
-			"%s is not running yet: see \"swarm status\"\n",
-			cli_clean(&w->cli->arena, tree_str(s, "Spec.Name")));
-	}
-	return r;
-}
-
 /* Waits for the services of protected stacks that use the restored volume. */
 static int
 await_services(struct cli *cli, const struct parsed *p)
 {
 	json_auto_t *found = NULL, *names = json_array();
-	struct comeback c = {
-		{ cli, poll_comeback, "swarm status", .pause_ms = 200 }, names
-	};
 	const json_t *rows;
 	struct err ignored;
 
@@ -93,7 +41,7 @@ await_services(struct cli *cli, const struct parsed *p)
 		(void)json_array_extend(
 			names, tree_get(json_array_get(rows, i),
 					"Services")); /* or it has none */
-	return json_array_size(names) > 0 ? wait_run(&c.wait, WAIT_BY_SIGNAL)
+	return json_array_size(names) > 0 ? backup_await_services(cli, names)
 					  : CLI_OK;
 }
 

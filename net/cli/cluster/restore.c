@@ -174,7 +174,7 @@ end_hold(struct cli *cli)
 	fputs("The cluster has resumed. \"swarm problems\" shows what is still "
 	      "pending.\n",
 	      cli->out);
-	return backup_await_recovery(cli);
+	return backup_await_recovery(cli) ?: backup_await_services(cli, NULL);
 }
 
 #define UPDATES_MAX 5

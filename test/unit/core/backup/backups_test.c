@@ -22,11 +22,13 @@ env_of(struct cluster_test *c)
 }
 
 static int
-ask(struct cluster_test *c, enum op op, const char *target, const char *body)
+ask_with(struct cluster_test *c, enum op op, const char *target,
+	 struct kvs query, const char *body)
 {
 	const struct request r = { 1,
 				   op,
 				   target,
+				   .query = query,
 				   .body = body,
 				   .body_len = strlen(body),
 				   .api_minor = 50 };
@@ -38,6 +40,12 @@ ask(struct cluster_test *c, enum op op, const char *target, const char *body)
 		ct_apply(c, &reply.tx);
 	ct_settle(c);
 	return reply.status;
+}
+
+static int
+ask(struct cluster_test *c, enum op op, const char *target, const char *body)
+{
+	return ask_with(c, op, target, (struct kvs){ 0 }, body);
 }
 
 static bool
@@ -301,6 +309,36 @@ T(a_backup_that_a_move_has_ended_is_a_problem_only_after_a_while)
 	OK(!has_problem(&c, "backup-failed"));
 	ct_wait_ms(&c, MINUTE_MS);
 	OK(has_problem(&c, "backup-failed"));
+}
+
+static void
+save_by_hand(struct cluster_test *c, const char *detached, int end)
+{
+	struct kv query = { "detached", detached };
+
+	EQ(ask_with(c, OP_BACKUP_JOB_NEW, "", (struct kvs){ &query, 1 },
+		    SAVE_A),
+	   201);
+	OK(finish_all(c, end, "backup-job") > 0);
+}
+
+T(without_a_schedule_only_a_failure_that_nobody_saw_is_a_problem)
+{
+	owned(ct_fini) struct cluster_test c;
+	struct service *s;
+
+	begin(&c, "live", NULL);
+	s = object_clone(state_named(c.state, OBJECT_SERVICE, "db"));
+	s->spec.labels =
+		kvs_with(&s->spec.labels, object_arena(s), LABEL_BACKUP, NULL);
+	ct_put(&c, s, TX_ANY);
+	ct_settle(&c);
+	save_by_hand(&c, "false", TASK_FAILED);
+	OK(!has_problem(&c, "backup-failed"));
+	save_by_hand(&c, "true", TASK_FAILED);
+	OK(has_problem(&c, "backup-failed"));
+	save_by_hand(&c, "true", TASK_COMPLETE);
+	OK(!has_problem(&c, "backup-failed"));
 }
 
 T(only_the_schedule_stops_a_service)
