@@ -155,6 +155,90 @@ newest_by_hand(struct world *w)
 	return NULL;
 }
 
+static bool
+are_nodes_ready(struct world *w)
+{
+	state_each (struct node_object, n, user_tables(w), OBJECT_NODE)
+		if (n->spec.availability != NODE_ACTIVE ||
+		    n->status.state != NODE_READY)
+			return false;
+	return true;
+}
+
+/* Returns the stack's newest entry, or NULL while there is no leader. */
+static const struct stack_entry *
+newest_entry(struct world *w)
+{
+	struct entries all = { 0 };
+
+	if (admin_leader(w) != NULL)
+		all = history_entries(user_tables(w), POINT_STACK, &w->arena);
+	return all.count > 0 ? all.v[all.count - 1] : NULL;
+}
+
+static bool
+takes_point_before_deploy(struct world *w)
+{
+	state_each (struct point, p, user_tables(w), OBJECT_POINT)
+		if (p->phase == POINT_TAKING &&
+		    p->origin == POINT_BEFORE_DEPLOY)
+			return true;
+	return false;
+}
+
+static void
+force_update(struct world *w, const struct service *s)
+{
+	owned(buf_fini) struct buf text = { 0 };
+	struct service_spec spec = s->spec;
+
+	spec.task.force_update++;
+	model_json_write(&service_spec_type, &spec, &text);
+	(void)ask(admin_leader(w),
+		  &(struct question){
+			  OP_SERVICE_UPDATE,
+			  FORMAT(w, "%s", s->head.id),
+			  { { "version",
+			      FORMAT(w, "%d", (int)s->head.version.index) } },
+			  .query_count = 1,
+			  .body = FORMAT(w, "%s", buf_cstr(&text)) });
+}
+
+/* The leader is killed while a deployment waits for its restore point. The
+ * deployment still succeeds; record.c checks the other phases. */
+static void
+deploy_across_a_crash(struct world *w)
+{
+	const struct service *s = user_find(w, OBJECT_SERVICE, "db");
+	const uint64_t had = history_newest(user_tables(w), POINT_STACK);
+	const uint64_t until = w->us + 4 * TRIAL_S * US_PER_S;
+	const struct stack_entry *e;
+	struct host *leader = admin_leader(w);
+
+	if (s == NULL || s->stopped_at != 0 || !all_run(user_tables(w)) ||
+	    !are_nodes_ready(w))
+		return;
+	force_update(w, s);
+	for (int ms = 0; !takes_point_before_deploy(w); ms++) {
+		world_run(w, w->us + US_PER_MS);
+		if (ms == 1000 || w->failed || admin_leader(w) != leader)
+			return; /* the stack takes no such points */
+	}
+	world_trace(w, "the leader is killed in phase %d", ENTRY_SNAPSHOT);
+	host_crash(leader);
+	host_start_later(leader, dice(w, 3000));
+	do {
+		if (admin_leader(w) == NULL)
+			admin_finish(w); /* it may have to be unlocked */
+		world_run(w, w->us + 200 * US_PER_MS);
+		e = newest_entry(w);
+	} while (!w->failed && w->us < until &&
+		 (e == NULL || e->result == ENTRY_RUNNING));
+	if (e == NULL || e->number <= had || e->result != ENTRY_SUCCEEDED)
+		world_fail(w, "outcome: the deployment has not succeeded: %s",
+			   e != NULL ? str_or(e->why, "") : "no leader");
+}
+
 /* Without faults, a return to a new point succeeds. */
 static void
 trial(struct world *w)
@@ -170,10 +254,8 @@ trial(struct world *w)
 	if (p == NULL || p->phase != POINT_READY ||
 	    point_record_of(w, p->head.id) < w->points->points.v + had)
 		return; /* its data is lost, or it has no service */
-	state_each (struct node_object, n, user_tables(w), OBJECT_NODE)
-		if (n->spec.availability != NODE_ACTIVE ||
-		    n->status.state != NODE_READY)
-			return; /* a service may have no place to start again */
+	if (!are_nodes_ready(w))
+		return; /* a service may have no place to start again */
 	for (int i = 0; i < TRIAL_S && w->points->returns == returns; i++) {
 		ask_to(w, OP_STACK_RESTORE,
 		       point_name(newest_by_hand(w), &w->arena));
@@ -182,6 +264,8 @@ trial(struct world *w)
 	}
 	if (w->points->returns == returns)
 		world_fail(w, "return: it fails without a fault");
+	else if (user_wait(w, 20))
+		deploy_across_a_crash(w);
 }
 
 static void (*const commands[])(struct world *w) = {
