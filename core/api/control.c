@@ -17,7 +17,7 @@
 #include "core/base/str.h"
 #include "core/manager/feature.h"
 #include "core/model/naming.h"
-#include "core/model/reason/old.h"
+#include "core/model/reason/reason.h"
 #include "core/protocol/http_text.h"
 #include "core/protocol/stack.h"
 
@@ -257,12 +257,12 @@ static const struct {
 };
 
 static void
-body_error(struct control *c, const char *why)
+body_error(struct control *c, const struct err *e)
 {
-	const char *rest = old_after(why, PHRASE_NOT_SUPPORTED);
+	const char *why = e->msg;
 	const char *path = arena_strndup(c->a, why, strcspn(why, ":"));
 
-	if (rest == NULL || *rest != '\0') {
+	if (e->reason != REASON_NOT_SUPPORTED) {
 		control_error(c->ret, 400, "%s", why);
 		return;
 	}
@@ -290,7 +290,7 @@ control_body(struct control *c, const struct type *t, void *ret)
 	}
 	if (model_json_read(t, body, c->r->body_len, c->a, ret, &e) == 0)
 		return true;
-	body_error(c, e.msg);
+	body_error(c, &e);
 	return false;
 }
 

@@ -6,7 +6,7 @@
 #include "core/base/str.h"
 #include "core/manager/upgrade.h"
 #include "core/model/lineage.h"
-#include "core/model/reason/old.h"
+#include "core/model/reason/reason.h"
 #include "core/protocol/backup/catalog.h"
 
 #define WEEKS_IN_TURN 4
@@ -209,7 +209,8 @@ note_absence(struct job_turn *t, const struct backup_series *s,
 {
 	const struct backup_target *target = backups_target(t->v->state);
 	const bool is_missing =
-		f->lacks_last || old_says(t->j->err, PHRASE_NO_REPOSITORY);
+		f->lacks_last ||
+		failure_reason(f->reason, t->j->err) == REASON_NO_REPOSITORY;
 
 	if (is_missing == s->is_missing || s->good_at == 0 ||
 	    s->good_index > t->j->head.made ||

@@ -333,14 +333,14 @@ facts_of(struct job_turn *t)
 /* The name is more likely to be wrong than the target, if the cluster knows no
  * backup of it either. */
 static const char *
-blame_name(struct job_turn *t, const char *err)
+blame_name(struct job_turn *t, const char *code, const char *err)
 {
 	const char *suffix = arena_printf(t->a, "_%s", t->j->of.name);
 	const struct volumes all = homes_all(t->v);
 
 	if (t->j->of.kind != BACKUP_OF_VOLUME ||
 	    series_get(t->v, &t->j->of) != NULL ||
-	    !old_says(err, PHRASE_NO_REPOSITORY))
+	    failure_reason(code, err) != REASON_NO_REPOSITORY)
 		return err;
 	for (uint32_t i = 0; i < all.count; i++)
 		if (str_ends(all.v[i]->name, suffix))
@@ -364,8 +364,9 @@ finish(struct job_turn *t, const char *why)
 		j->result = jobs_copy(t, done + len + (done[len] == ' '));
 	if (*why != '\0')
 		jobs_fail(t, "%s",
-			  blame_name(t, str_or(said(t, BACKUP_SAYS_ERROR),
-					       explain(t, why))));
+			  blame_name(t, facts.reason,
+				     str_or(said(t, BACKUP_SAYS_ERROR),
+					    explain(t, why))));
 	else if (j->data_at == 0)
 		jobs_fail(t, NO_RESULT);
 	else

@@ -22,6 +22,7 @@ err_set(struct err *e, int code, const char *fmt, ...)
 	int len;
 
 	check(code < 0);
+	e->reason = 0;
 	va_start(ap, fmt);
 	len = vsnprintf(e->msg, sizeof(e->msg), fmt, ap);
 	va_end(ap);

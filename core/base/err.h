@@ -5,9 +5,15 @@
 #include "core/base/base.h"
 
 #define ERR_MSG_MAX 480
+#define ERR_UNSUPPORTED                                                        \
+	2 /* REASON_NOT_SUPPORTED, for code below core/model                   \
+	   */
 
 struct err {
 	char msg[ERR_MSG_MAX];
+	/* An enum reason, for callers that must tell failures apart. err_set()
+	 * clears it, and err_wrap() keeps it. */
+	int reason;
 };
 
 /*

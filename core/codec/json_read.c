@@ -407,7 +407,9 @@ refuse(const struct reader *r, const struct where *w, const struct field *f,
 	if (f->flag != NULL)
 		return where_fail(w, r->e, "is not supported yet: omit %s",
 				  f->flag);
-	return where_fail(w, r->e, "is not supported yet");
+	(void)where_fail(w, r->e, "is not supported yet");
+	r->e->reason = ERR_UNSUPPORTED;
+	return -EINVAL;
 }
 
 static int

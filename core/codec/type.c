@@ -509,6 +509,7 @@ where_fail(const struct where *w, struct err *e, const char *fmt, ...)
 	char path[200];
 	va_list ap;
 
+	e->reason = 0;
 	va_start(ap, fmt);
 	vsnprintf(e->msg, sizeof(e->msg), fmt, ap);
 	va_end(ap);

@@ -103,6 +103,7 @@ cursor_fail(const struct cursor *p, struct err *e, const char *fmt, ...)
 	va_list ap;
 
 	va_start(ap, fmt);
+	e->reason = 0;
 	(void)vsnprintf(e->msg, sizeof(e->msg), fmt, ap); /* may be cut off */
 	va_end(ap);
 	hide_value(p->d, e);

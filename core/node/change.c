@@ -323,7 +323,7 @@ static void
 apply_data(struct node *n, const struct raft_entry *en)
 {
 	struct changes changes = { 0 };
-	struct err e = { "" };
+	struct err e = { 0 };
 	struct tx tx;
 	int r = tx_unpack(en->data, en->len, &tx, &e);
 

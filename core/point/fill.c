@@ -11,7 +11,7 @@
 #include "core/manager/homes/replace.h"
 #include "core/manager/homes/stay.h"
 #include "core/model/naming.h"
-#include "core/model/reason/old.h"
+#include "core/model/reason/reason.h"
 #include "core/point/points.h"
 #include "core/model/compose_names.h"
 
@@ -572,7 +572,7 @@ note_damage(struct homes_view *v, const struct fill *f,
 	const struct point *p = homes_get(v, OBJECT_POINT, f->point_id);
 
 	if (p == NULL || w == NULL ||
-	    !old_says(w->err, PHRASE_SNAPSHOT_DAMAGED))
+	    failure_reason(w->reason, w->err) != REASON_SNAPSHOT_DAMAGED)
 		return;
 	for (uint32_t i = 0; i < p->snapshots.count; i++)
 		if (str_eq(p->snapshots.v[i].id, item->from.id))

@@ -10,7 +10,7 @@
 #include "core/manager/cert_find.h"
 #include "core/model/compose_names.h"
 #include "core/model/naming.h"
-#include "core/model/reason/old.h"
+#include "core/model/reason/reason.h"
 #include "core/proxy/proxy.h"
 #include "core/proxy/rules.h"
 #include "core/proxy/survey.h"
@@ -167,10 +167,13 @@ find_proxy_failing(const struct search *s, const void *object,
 	ret->cause = survey_failure(s->env, n, s->a, &t);
 	if (ret->cause == NULL || n->status.state != NODE_READY)
 		return false;
-	if (old_says(ret->cause, PHRASE_PORT_TAKEN)) {
-		ret->remedy = "stop that program, and the proxy will start; or "
-			      "keep the proxy off this node: swarm update "
-			      "--proxy-constraint";
+	if (proxy_status_of(t) != NULL &&
+	    failure_reason(t->status.proxy->reason, ret->cause) ==
+		    REASON_PORT_TAKEN) {
+		ret->remedy =
+			"stop that program, and the proxy will start; or keep "
+			"the "
+			"proxy off this node: swarm update --proxy-constraint";
 		return true;
 	}
 	ret->remedy =

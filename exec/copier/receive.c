@@ -248,7 +248,7 @@ copier_receive(const struct copier_receiver *config, struct copier_result *ret,
 	if (code == 0)
 		code = run(&r);
 	if (code < 0 && r.our_turn)
-		wire_fail(r.wire, e->msg);
+		wire_fail(r.wire, e);
 	if (code == 0)
 		*ret = (struct copier_result){
 			.files_total = r.progress.files_total,

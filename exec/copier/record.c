@@ -22,6 +22,7 @@ TYPE(copier_record, "CopierRecord",
 	U64(pass, "Pass", 13, 0),
 	U64(version, "Version", 9, 0),
 	I64(booted_ms, "BootedMs", 10, 0),
+	STRING(code, "Code", 120, 0),
 	STRING(reason, "Reason", 11, 0));
 #undef THIS
 /* clang-format on */

@@ -52,7 +52,7 @@ struct copier_record {
 	uint64_t pass; /* enum mirror_pass */
 	uint64_t version;
 	int64_t booted_ms; /* the wall clock minus the time since the boot */
-	const char *reason;
+	const char *reason, *code; /* FAILED: the message and its reason code */
 	/* Follows the record: the secret, the pieces, or the data. */
 	struct bytes payload;
 };

@@ -20,10 +20,12 @@ lacks_room(uint64_t bytes, uint64_t free_bytes, uint64_t spare_bytes,
 	size_human(bytes, needed);
 	size_human(free_bytes, left);
 	size_human(spare_bytes, spare);
-	return err_set(e, -ENOSPC,
-		       "the copy needs %s more, but its disk has %s free, of "
-		       "which %s must stay free; " COPY_NEEDS_ROOM,
-		       needed, left, spare);
+	return err_because(
+		e, REASON_NEEDS_ROOM,
+		err_set(e, -ENOSPC,
+			"the copy needs %s more, but its disk has %s free, of "
+			"which %s must stay free; " COPY_NEEDS_ROOM,
+			needed, left, spare));
 }
 
 /* A file system without a limit reports a total of 0. */
@@ -42,10 +44,12 @@ room_check(int fd, uint64_t bytes, uint64_t inodes, struct err *e)
 	    bytes > free_bytes - min_u64(spare_bytes, free_bytes))
 		return lacks_room(bytes, free_bytes, spare_bytes, e);
 	if (fs.f_files > 0 && inodes > fs.f_favail)
-		return err_set(e, -ENOSPC,
-			       "the copy needs %llu more files, but its disk "
-			       "has only %llu free inodes; " COPY_NEEDS_ROOM,
-			       (unsigned long long)inodes,
-			       (unsigned long long)fs.f_favail);
+		return err_because(
+			e, REASON_NEEDS_ROOM,
+			err_set(e, -ENOSPC,
+				"the copy needs %llu more files, but its disk "
+				"has only %llu free inodes; " COPY_NEEDS_ROOM,
+				(unsigned long long)inodes,
+				(unsigned long long)fs.f_favail));
 	return 0;
 }

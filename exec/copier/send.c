@@ -229,7 +229,7 @@ copier_send(const struct copier_sender *config, struct err *e)
 	s->e = e;
 	r = serve(s);
 	if (r < 0)
-		wire_fail(s->wire, e->msg);
+		wire_fail(s->wire, e);
 	workdir_fini(&s->origin.workdir);
 	wire_free(s->wire);
 	mem_free(s);

@@ -9,6 +9,7 @@
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
+#include "core/model/reason/reason.h"
 #include "exec/os/clock.h"
 #include "exec/os/fs.h"
 
@@ -227,15 +228,17 @@ wire_send(struct wire *w, const struct copier_record *record, struct err *e)
 }
 
 void
-wire_fail(struct wire *w, const char *reason)
+wire_fail(struct wire *w, const struct err *why)
 {
 	struct err e;
 
 	if (w->broken)
 		return;
 	begin_frame(&w->out);
-	wire_put(w, &(struct copier_record){ .kind = COPIER_FAILED,
-					     .reason = reason });
+	wire_put(w, &(struct copier_record){
+			    .kind = COPIER_FAILED,
+			    .reason = why->msg,
+			    .code = reason_code((enum reason)why->reason) });
 	(void)wire_flush(w, &e); /* the caller has its own error */
 }
 
@@ -342,15 +345,16 @@ read_record(struct wire *w, struct copier_record *ret, struct err *e)
 }
 
 static int
-peer_failed(struct wire *w, const char *reason, struct err *e)
+peer_failed(struct wire *w, const struct copier_record *said, struct err *e)
 {
 	w->broken = true;
 	err_set(e, -EREMOTE, "the %s failed: %s", w->peer,
-		str_or(reason, "it gave no reason"));
+		str_or(said->reason, "it gave no reason"));
 	for (char *c = e->msg; *c != '\0'; c++)
 		if ((uint8_t)*c < ' ' || *c == 0x7f)
 			*c = '?';
-	return -EREMOTE;
+	return err_because(e, failure_reason(said->code, said->reason),
+			   -EREMOTE);
 }
 
 int
@@ -366,7 +370,7 @@ wire_next(struct wire *w, struct copier_record *ret, struct err *e)
 	if (r == 0)
 		r = read_record(w, ret, e);
 	if (r == 0 && ret->kind == COPIER_FAILED)
-		return peer_failed(w, ret->reason, e);
+		return peer_failed(w, ret, e);
 	return r;
 }
 

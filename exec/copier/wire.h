@@ -54,7 +54,7 @@ int wire_check_hello(struct wire *w, const struct copier_record *hello,
 		     struct err *e);
 
 /* Sends FAILED, if the stream works. Call it only in this side's turn. */
-void wire_fail(struct wire *w, const char *reason);
+void wire_fail(struct wire *w, const struct err *why);
 
 uint64_t wire_bytes(const struct wire *w); /* read and written */
 

@@ -202,7 +202,7 @@ start_relay(void *ctx, const char *dir)
 {
 	const struct daemon *d = ctx;
 	const char *const argv[] = { d->self, "relay", dir, NULL };
-	struct err e = { "it failed" };
+	struct err e = { .msg = "it failed" };
 	pid_t pid = spawn(
 		argv,
 		&(struct spawn){ .fds = { 0, 1, 2 }, .program = SPAWN_SELF },

@@ -131,15 +131,17 @@ pause_writers(struct job *j, const struct volume_result *q)
 		int r = runner_hold(j->d->runner, p.tasks.v[i], j->pause_fd,
 				    p.limit_ms);
 
-		if (r == -ENOTSUP)
+		if (r == -ENOTSUP) {
 			p.err = arena_printf(
 				&a,
 				"task %s was started by an older version of "
 				"swarm, and cannot be paused: replace it with "
 				"\"swarm service update --force\"",
 				p.tasks.v[i]);
-		else if (r < 0)
+		} else if (r < 0) {
 			p.err = VOLUME_PAUSE_BROKEN;
+			p.reason = REASON_PAUSE_BROKEN;
+		}
 	}
 	fs_closep(&j->pause_fd);
 	child_send(j->child, &volume_pause_type, &p);

@@ -7,7 +7,7 @@
 
 #include "core/base/check.h"
 #include "core/base/mem.h"
-#include "core/model/reason/old.h"
+#include "core/model/reason/reason.h"
 #include "net/peers/peers_impl.h"
 #include "net/socket/listen.h"
 
@@ -106,7 +106,8 @@ connect_next(struct link *l, int why)
 			d->all_refused = false;
 		if (d->at + 1 == d->count) {
 			l->refused = d->all_refused;
-			link_fail(l, LINK_CANNOT_CONNECT ": %s", strerror(why));
+			l->reason = REASON_CANNOT_CONNECT;
+			link_fail(l, "cannot connect: %s", strerror(why));
 			return;
 		}
 		d->at++;

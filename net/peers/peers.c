@@ -272,6 +272,7 @@ report_down(struct link *l)
 	struct link_report r = { .event = LINK_DOWN,
 				 .link = l->id,
 				 .err = l->err,
+				 .reason = l->reason,
 				 .refused = l->refused };
 
 	check(l->state == STATE_DEAD);

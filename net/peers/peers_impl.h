@@ -83,6 +83,7 @@ struct link {
 	uint64_t id;
 	enum link_state state;
 	bool inbound, reported, refused, anonymous;
+	int reason;    /* enum reason, of the failure */
 	bool said_bye; /* in CLOSES: all messages and close_notify are sealed */
 	int fd;
 	ev_io io;

@@ -57,6 +57,7 @@ finish_shake(struct work *work)
 		if (l->inbound && s->code == -ETIMEDOUT)
 			door_refuse(&l->peers->door, s->fd, s->err.msg);
 		l->shake = NULL;
+		l->reason = s->err.reason;
 		link_fail(l, "%s", s->err.msg);
 	}
 	shake_free(s);

@@ -285,9 +285,11 @@ lacks_port(struct proxy_driver *d)
 	for (size_t i = 0; i < ARRAY_LEN(ports) && ports[i] != 0; i++)
 		if (port_owner_find(false, ports[i], owner) &&
 		    !(d->serves && str_starts(owner, "haproxy")))
-			return err_set(&d->failure, -EADDRINUSE,
-				       "port %u" PROXY_PORT_TAKEN "%s",
-				       ports[i], owner) < 0;
+			return err_because(&d->failure, REASON_PORT_TAKEN,
+					   err_set(&d->failure, -EADDRINUSE,
+						   "port %u" PROXY_PORT_TAKEN
+						   "%s",
+						   ports[i], owner)) < 0;
 	return false;
 }
 
@@ -545,6 +547,9 @@ proxy_driver_step(struct proxy_driver *d, struct arena *a,
 	ret->status.serves = d->serves;
 	if (!d->is_met || d->owes_reload)
 		ret->status.failure = d->failure.msg;
+	if (!str_empty(ret->status.failure))
+		ret->status.reason =
+			reason_code((enum reason)d->failure.reason);
 	if (d->running != NULL)
 		describe(d, a, ret);
 	pulse_describe(&d->pulse, ret);

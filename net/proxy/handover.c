@@ -178,7 +178,7 @@ void
 handover_run(int from, const struct proxy_table *t, struct arena *a,
 	     struct proxy_report *ret)
 {
-	struct err e = { "its HAProxy does not start" };
+	struct err e = { .msg = "its HAProxy does not start" };
 	own_fd int to = master_open(t->order.next_id, t->order.next_pid, &e);
 	struct proxy_status *s = &ret->status;
 

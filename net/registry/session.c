@@ -319,7 +319,7 @@ get_with_any_login(struct registry *r, const struct session_ask *ask,
 
 	for (size_t n = 1; n < count && (code == -EACCES || code == -ENOENT);
 	     n++) {
-		struct err why = { "" };
+		struct err why = { 0 };
 		int next;
 
 		auth_use(r, (r->login_at + 1) % count);

@@ -7,6 +7,7 @@
 
 #include "core/base/str.h"
 #include "core/base/time_text.h"
+#include "core/model/reason/reason.h"
 #include "core/protocol/system_task.h"
 #include "exec/os/fs.h"
 #include "net/restic/run.h"
@@ -124,6 +125,8 @@ restic_main(int argc, char **argv)
 		code = restic_restore(&r, &e);
 	else if (code == 0)
 		code = restic_list(&r, &e);
+	if (code < 0)
+		r.facts.reason = reason_code((enum reason)e.reason);
 	say_outcome(&r);
 	if (code < 0)
 		say_in_pieces(BACKUP_SAYS_ERROR, e.msg);

@@ -382,6 +382,8 @@ restic_output_explain(const struct restic_output *o, struct err *e)
 			continue;
 		(void)err_set(e, -EIO, "%s: %s (restic: %.280s)", r->what,
 			      r->remedy, texts[i]);
+		if (r->failure == RESTIC_MISSING)
+			e->reason = REASON_NO_REPOSITORY;
 		return r->failure;
 	}
 	/* restic loses ssh's reason if ssh ends before that is read. */

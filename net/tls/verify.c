@@ -8,7 +8,7 @@
 
 #include "core/base/check.h"
 #include "core/base/time_text.h"
-#include "core/model/reason/old.h"
+#include "core/model/reason/reason.h"
 #include "net/tls/chain_impl.h"
 
 #define DAYS_TO_1970 719528 /* days since year 0, which BearSSL counts from */
@@ -126,10 +126,12 @@ check_begin(const struct der_cert *leaf, int64_t now_ns, struct err *e)
 		return 0;
 	time_format(leaf->not_before, from);
 	time_format(now_ns - now_ns % NS_PER_S, now);
-	return err_set(e, -EACCES,
-		       "its certificate is valid from %s, but the time here is "
-		       "%s; " CHECK_THE_CLOCK "s of both nodes",
-		       from, now);
+	return err_because(e, REASON_WRONG_CLOCK,
+			   err_set(e, -EACCES,
+				   "its certificate is valid from %s, but the "
+				   "time here is "
+				   "%s; check the clocks of both nodes",
+				   from, now));
 }
 
 /*
@@ -228,9 +230,11 @@ verify_chain(const struct shown *shown, const struct tls_roots *roots,
 		return err_set(e, -EACCES, "its certificate has no valid time");
 	count = valid_anchors(roots, now_ns, times, anchors);
 	if (count == 0)
-		return err_set(e, -EACCES,
-			       "no trusted root certificate is valid "
-			       "now; " CHECK_THE_CLOCK);
+		return err_because(
+			e, REASON_WRONG_CLOCK,
+			err_set(e, -EACCES,
+				"no trusted root certificate is valid "
+				"now; check the clock"));
 	r = check_path(shown, anchors, count, at, &names, e);
 	if (r == 0)
 		r = check_leaf(&leaf, e);

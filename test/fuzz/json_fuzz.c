@@ -16,7 +16,7 @@ round_trip(const struct type *t, const char *text, size_t len)
 {
 	struct buf one = { 0 }, two = { 0 };
 	struct arena a;
-	struct err e = { "" };
+	struct err e = { 0 };
 	void *x, *y;
 
 	arena_init(&a);

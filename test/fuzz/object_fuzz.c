@@ -33,7 +33,7 @@ pack_again(enum object_type type, const void *one)
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
-	struct err e = { "" };
+	struct err e = { 0 };
 	enum object_type type;
 	void *one;
 

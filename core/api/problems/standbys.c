@@ -10,7 +10,7 @@
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/standbys.h"
 #include "core/model/naming.h"
-#include "core/model/reason/old.h"
+#include "core/model/reason/reason.h"
 #include "core/model/stack/protect.h"
 #include "core/model/disk_space.h"
 
@@ -102,15 +102,15 @@ is_protected(const struct search *s, const struct volume_object *o,
 static bool
 is_excused(const struct standby_group *g, const struct standby_look *l)
 {
-	const char *err = str_or(l->status.err, "");
+	const enum reason why = failure_reason(l->status.reason, l->status.err);
 
 	if (!g->wants.is_implied)
 		return false;
-	if (*err == '\0')
+	if (why == REASON_NONE)
 		return l->as_of == 0 &&
 		       (!l->status.is_overdue || l->status.done_bytes > 0);
-	return !g->wants.fails_over && (old_says(err, PHRASE_PAUSE_TOO_SHORT) ||
-					old_says(err, PHRASE_NEEDS_ROOM));
+	return !g->wants.fails_over &&
+	       (why == REASON_PAUSE_TOO_SHORT || why == REASON_NEEDS_ROOM);
 }
 
 /* Returns NULL if the standby is recent. */

@@ -8,7 +8,7 @@
 #include "core/manager/homes/standbys.h"
 #include "core/manager/upgrade.h"
 #include "core/manager/homes/backed_up.h"
-#include "core/model/reason/old.h"
+#include "core/model/reason/reason.h"
 
 #define NODES_MS 12000 /* longer than a worker waits between two attempts */
 
@@ -174,7 +174,8 @@ is_apart(const struct homes_view *v, const struct volume_object *o,
 		return false;
 	if (lineage_compare(f->lineage, o->lineage) != LINEAGE_DESCENDANT)
 		return true;
-	return s != NULL && old_says(s->err, PHRASE_STANDBY_IS_AHEAD) &&
+	return s != NULL &&
+	       failure_reason(s->reason, s->err) == REASON_STANDBY_IS_AHEAD &&
 	       live_lineage(v, o) != NULL;
 }
 

@@ -112,37 +112,50 @@ old_update_failure(const char *message, struct arena *a,
 	return id + len + strspn(id + len, ": ");
 }
 
-/* ---- protocols that carry only text -------------------------------------- */
+/* Parts of the errors of copies, backups and proxies in 0.5.0 and earlier. */
+static const struct {
+	enum reason reason;
+	const char *part;
+} failures[] = {
+	{ REASON_PAUSE_TOO_SHORT, LABEL_MAX_PAUSE },
+	{ REASON_PAUSE_BROKEN, VOLUME_PAUSE_BROKEN },
+	{ REASON_STILL_BUSY, MIRROR_STILL_BUSY },
+	{ REASON_NEEDS_ROOM, COPY_NEEDS_ROOM },
+	{ REASON_STANDBY_IS_AHEAD, TRACKING_STANDBY_IS_AHEAD },
+	{ REASON_SNAPSHOT_DAMAGED, SNAPSHOT_DAMAGED },
+	{ REASON_NO_REPOSITORY, BACKUP_NO_REPOSITORY },
+	{ REASON_PORT_TAKEN, PROXY_PORT_TAKEN },
+};
+
+enum reason
+old_failure_reason(const char *text)
+{
+	for (size_t i = 0; i < ARRAY_LEN(failures); i++)
+		if (after(text, failures[i].part) != NULL)
+			return failures[i].reason;
+	return str_empty(text) ? REASON_NONE : REASON_OTHER;
+}
+
+/* ---- phrases ------------------------------------------------------------- */
 
 static const struct {
 	enum phrase phrase;
 	const char *text;
 } phrases[] = {
-	{ PHRASE_NO_REPOSITORY, BACKUP_NO_REPOSITORY },
-	{ PHRASE_CHECK_THE_CLOCK, CHECK_THE_CLOCK },
-	{ PHRASE_NEEDS_ROOM, COPY_NEEDS_ROOM },
 	{ PHRASE_NEEDS_NOTHING, FINDING_NEEDS_NOTHING },
+	{ PHRASE_NO_ROLLBACK_OPTION, "unrecognized rollback option" },
 	{ PHRASE_HEALTH_SILENT, HEALTH_SILENT },
 	{ PHRASE_JOIN_WARNING, JOIN_WARNING },
-	{ PHRASE_CANNOT_CONNECT, LINK_CANNOT_CONNECT },
-	{ PHRASE_STILL_BUSY, MIRROR_STILL_BUSY },
-	{ PHRASE_PORT_TAKEN, PROXY_PORT_TAKEN },
-	{ PHRASE_SNAPSHOT_DAMAGED, SNAPSHOT_DAMAGED },
-	{ PHRASE_STANDBY_IS_AHEAD, TRACKING_STANDBY_IS_AHEAD },
-	{ PHRASE_VOLUME_IN_USE, VOLUME_IN_USE },
-	{ PHRASE_PAUSE_BROKEN, VOLUME_PAUSE_BROKEN },
-	{ PHRASE_PAUSE_TOO_SHORT, LABEL_MAX_PAUSE },
 	{ PHRASE_SEE_SERVICE, "; see: swarm service " },
 	{ PHRASE_NO_ADDRESS, "could not choose an IP address to advertise" },
 	{ PHRASE_NO_ADDRESS, "could not find the system's IP address" },
 	{ PHRASE_NO_IMAGE, "No such image" },
 	{ PHRASE_NO_LEADER, "The swarm does not have a leader" },
 	{ PHRASE_NO_PREVIOUS_SPEC, "does not have a previous spec" },
-	{ PHRASE_NO_ROLLBACK_OPTION, "unrecognized rollback option" },
-	{ PHRASE_NOT_SUPPORTED, "is not supported yet" },
 	{ PHRASE_OUT_OF_SEQUENCE, "out of sequence" },
 	{ PHRASE_DOES_NOT_EXIST, "does not exist" },
 	{ PHRASE_NON_ZERO_EXIT, "non-zero exit" },
+	{ PHRASE_VOLUME_IN_USE, VOLUME_IN_USE },
 };
 
 const char *

@@ -1,12 +1,10 @@
 /*
  * old.h - reads the text of our own messages where there is no code
- * (reason.h). No other file may do that. There are two cases:
+ * (reason.h). No other file may do that. There are three cases:
  *
- * - Records that a release before 0.6.0 has written. Their texts are frozen in
- *   old.c, so the current messages can be reworded.
- * - Released protocols that carry only text: the errors of the Docker API, and
- *   those of volume copies, links and system tasks. Each such message contains
- *   a macro of this file, which must not change.
+ * - Records and errors of a release before 0.6.0. Their texts are frozen here.
+ * - Errors of the Docker API. Docker's own clients match the same words.
+ * - Messages that are shortened or passed on for display.
  */
 #ifndef CORE_MODEL_REASON_OLD_H
 #define CORE_MODEL_REASON_OLD_H
@@ -26,15 +24,14 @@ const char *old_update_wait(const struct update_status *u);
 const char *old_update_failure(const char *message, struct arena *a,
 			       const char **ret_task_id);
 
-/* ---- protocols that carry only text ---- */
+/* Translates the error of a copy, a backup or a proxy. */
+enum reason old_failure_reason(const char *text);
 
+/* Nodes and clients of 0.5.0 match these texts, so they must not change. */
 #define BACKUP_NO_REPOSITORY "the target has no such repository"
-#define CHECK_THE_CLOCK "check the clock"
 #define COPY_NEEDS_ROOM "make room there"
 #define FINDING_NEEDS_NOTHING "Nothing needs to be done"
-#define HEALTH_SILENT "its check prints nothing, and fails with status "
 #define JOIN_WARNING "warning: joined, but "
-#define LINK_CANNOT_CONNECT "cannot connect"
 #define MIRROR_STILL_BUSY "its last round has not ended yet"
 #define PROXY_PORT_TAKEN " is in use by "
 #define SNAPSHOT_DAMAGED "its snapshot has lost files, or they were changed"
@@ -42,33 +39,27 @@ const char *old_update_failure(const char *message, struct arena *a,
 #define VOLUME_IN_USE "volume is in use - ["
 #define VOLUME_PAUSE_BROKEN "a task started or stopped during the pause"
 
+/* ---- phrases ---- */
+
+#define HEALTH_SILENT "its check prints nothing, and fails with status "
+
 enum phrase {
-	/* One for each macro above. */
-	PHRASE_NO_REPOSITORY,
-	PHRASE_CHECK_THE_CLOCK,
-	PHRASE_NEEDS_ROOM,
+	/* In the answers of older managers. */
 	PHRASE_NEEDS_NOTHING,
+	PHRASE_NO_ROLLBACK_OPTION,
+	/* For display. */
 	PHRASE_HEALTH_SILENT,
 	PHRASE_JOIN_WARNING,
-	PHRASE_CANNOT_CONNECT,
-	PHRASE_STILL_BUSY,
-	PHRASE_PORT_TAKEN,
-	PHRASE_SNAPSHOT_DAMAGED,
-	PHRASE_STANDBY_IS_AHEAD,
-	PHRASE_VOLUME_IN_USE,
-	PHRASE_PAUSE_BROKEN,
-	PHRASE_PAUSE_TOO_SHORT, /* it names the label swarm.max-pause */
-	PHRASE_SEE_SERVICE,	/* the advice at the end of a verdict */
+	PHRASE_SEE_SERVICE, /* the advice at the end of a verdict */
 	/* Docker's words, on which its clients rely as well. */
 	PHRASE_NO_ADDRESS,
 	PHRASE_NO_IMAGE,
 	PHRASE_NO_LEADER,
 	PHRASE_NO_PREVIOUS_SPEC,
-	PHRASE_NO_ROLLBACK_OPTION,
-	PHRASE_NOT_SUPPORTED,
 	PHRASE_OUT_OF_SEQUENCE,
 	PHRASE_DOES_NOT_EXIST,
 	PHRASE_NON_ZERO_EXIT,
+	PHRASE_VOLUME_IN_USE,
 };
 
 /* Returns the rest of the text after the phrase, or NULL if it is not there.

@@ -29,6 +29,17 @@ static const char *const names[REASON_COUNT] = {
 	[REASON_NODE_LEFT] = "node-left",
 	[REASON_NODE_DOWN] = "node-down",
 	[REASON_NODE_BACK] = "node-back",
+	[REASON_PAUSE_TOO_SHORT] = "pause-too-short",
+	[REASON_PAUSE_BROKEN] = "pause-broken",
+	[REASON_STILL_BUSY] = "still-busy",
+	[REASON_NEEDS_ROOM] = "needs-room",
+	[REASON_STANDBY_IS_AHEAD] = "standby-is-ahead",
+	[REASON_SNAPSHOT_DAMAGED] = "snapshot-damaged",
+	[REASON_NO_REPOSITORY] = "no-repository",
+	[REASON_PORT_TAKEN] = "port-taken",
+	[REASON_CANNOT_CONNECT] = "cannot-connect",
+	[REASON_WRONG_CLOCK] = "wrong-clock",
+	[REASON_NOT_SUPPORTED] = "not-supported",
 };
 
 const char *
@@ -51,6 +62,25 @@ reason_is(const char *code, const char *text, enum reason r)
 {
 	return str_empty(code) ? old_has_reason(text, r)
 			       : str_eq(code, names[r]);
+}
+
+enum reason
+failure_reason(const char *code, const char *text)
+{
+	return str_empty(code) ? old_failure_reason(text) : reason_named(code);
+}
+
+const char *
+reason_code(enum reason r)
+{
+	return names[r > REASON_NONE && r < REASON_COUNT ? r : REASON_OTHER];
+}
+
+int
+err_because(struct err *e, enum reason r, int code)
+{
+	e->reason = (int)r;
+	return code;
 }
 
 bool

@@ -11,10 +11,12 @@
 #define CORE_MODEL_REASON_REASON_H
 
 #include "core/base/arena.h"
+#include "core/base/err.h"
 
 enum reason {
 	REASON_NONE,
-	REASON_OTHER, /* no decision depends on it */
+	REASON_OTHER,				/* no decision depends on it */
+	REASON_NOT_SUPPORTED = ERR_UNSUPPORTED, /* a field of a request */
 
 	/* A task or an update waits. The first four name the service. */
 	REASON_AWAITS_SERVICE,
@@ -42,6 +44,18 @@ enum reason {
 	REASON_NODE_LEFT,
 	REASON_NODE_DOWN,
 	REASON_NODE_BACK,
+	/* Copies of volumes. */
+	REASON_PAUSE_TOO_SHORT, /* swarm.max-pause was reached */
+	REASON_PAUSE_BROKEN,	/* a writer started or stopped during it */
+	REASON_STILL_BUSY,	/* the previous sync has not finished */
+	REASON_NEEDS_ROOM,
+	REASON_STANDBY_IS_AHEAD,
+	REASON_SNAPSHOT_DAMAGED,
+	/* Backup targets, proxies and links. */
+	REASON_NO_REPOSITORY,
+	REASON_PORT_TAKEN,
+	REASON_CANNOT_CONNECT,
+	REASON_WRONG_CLOCK,
 
 	REASON_COUNT,
 };
@@ -57,6 +71,14 @@ const char *reason_name(enum reason r);
 enum reason reason_named(const char *name);
 /* Returns whether a record with this code and text has the reason. */
 bool reason_is(const char *code, const char *text, enum reason r);
+/* Returns the reason of a failure with this code and text. */
+enum reason failure_reason(const char *code, const char *text);
+/* Returns the code to send with a failure's message. It is never NULL, which
+ * would mean an older release. */
+const char *reason_code(enum reason r);
+/* Sets the reason of e, and returns code: return err_because(e, REASON_X,
+ * err_set(e, ...)). */
+int err_because(struct err *e, enum reason r, int code);
 /* Returns whether the wait is for an existing service, which reports its own
  * failures. */
 bool reason_awaits_service(enum reason r);

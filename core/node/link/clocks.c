@@ -9,7 +9,7 @@
 #include "core/base/time_text.h"
 #include "core/codec/fields.h"
 #include "core/model/naming.h"
-#include "core/model/reason/old.h"
+#include "core/model/reason/reason.h"
 #include "core/node/node_impl.h"
 
 #define FIRST_BYTE 'T' /* of a packet; that of gossip is its version */
@@ -46,15 +46,13 @@ doubt(struct node *n)
 		n->clocks.tell_ms = n->now.mono_ms + TELL_MS;
 }
 
-/* The driver's verdicts on the dates of a certificate end with this advice. */
 void
-clocks_link_down(struct node *n, const char *why)
+clocks_link_down(struct node *n, const struct link_report *r)
 {
-	if (why == NULL || !is_kept_out(n) ||
-	    !old_says(why, PHRASE_CHECK_THE_CLOCK))
+	if (r->reason != REASON_WRONG_CLOCK || !is_kept_out(n))
 		return;
 	snprintf(n->clocks.why, sizeof(n->clocks.why),
-		 "this node rejected a manager: %.400s", why);
+		 "this node rejected a manager: %.400s", r->err);
 	doubt(n);
 }
 

@@ -8,6 +8,7 @@
 #define CORE_NODE_LINK_CLOCKS_H
 
 #include "core/base/err.h"
+#include "core/node/link/peers_link.h"
 #include "core/node/node.h"
 
 #define CLOCKS_MAX 16 /* of other nodes; a further one replaces the oldest */
@@ -29,7 +30,7 @@ struct node_clocks {
 };
 
 /* Takes the reason why a link has ended, which may be NULL. */
-void clocks_link_down(struct node *n, const char *why);
+void clocks_link_down(struct node *n, const struct link_report *r);
 /* Returns false if the packet is of another kind. */
 bool clocks_take_packet(struct node *n, const struct gossip_packet *p);
 /* Returns why this node's clock seems to keep it out, or NULL. */

@@ -253,7 +253,7 @@ peers_link_down(struct node *n, struct peer_link *l,
 	if (l->use == USE_REJOIN)
 		rejoin_link_down(n, l, r);
 	session_link_down(n, l);
-	clocks_link_down(n, r->err);
+	clocks_link_down(n, r);
 	dispatch_link_down(n, l);
 	forward_link_down(n, l->id);
 	logs_route_down(n, &(struct route){ .link = l->id });

@@ -85,6 +85,7 @@ struct link_report {
 	/* DOWN: the reason in one sentence. refused: the host answered that
 	 * nothing listens on the port. */
 	const char *err;
+	int reason; /* enum reason */
 	bool refused;
 	const char *addr; /* LISTENS */
 };

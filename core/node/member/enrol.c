@@ -493,7 +493,7 @@ enrol_on_leave(struct node *n, const struct sender *from,
 {
 	const struct node_object *o =
 		state_get(n->state, OBJECT_NODE, from->node_id);
-	struct err e = { "" };
+	struct err e = { 0 };
 	int r = 0;
 
 	if (rivals_is_other(n, from, m))

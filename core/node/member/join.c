@@ -14,7 +14,7 @@
 #include "core/base/json.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "core/model/reason/old.h"
+#include "core/model/reason/reason.h"
 #include "core/model/token.h"
 #include "core/node/member/identity_addr.h"
 #include "core/node/member/member.h"
@@ -269,7 +269,7 @@ join_link_down(struct node *n, struct peer_link *l, const struct link_report *r)
 	/* Errors other than a failed connection need no hint. */
 	(void)err_set(&e, -EIO, "no manager could be reached: %s%s",
 		      str_or(r->err, "the link went down"),
-		      l->up || !old_says(r->err, PHRASE_CANNOT_CONNECT)
+		      l->up || r->reason != REASON_CANNOT_CONNECT
 			      ? ""
 			      : "; is a manager running there, and is its port "
 				"open to this host?");

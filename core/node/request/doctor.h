@@ -15,6 +15,7 @@
  *    "Text":"..","Advice":".."}      with "Key" if "swarm problems" lists it
  *   {"Summary":{"Nodes":3,"Examined":3,"Problems":1}}     the last one
  *
+ * A note has "NeedsAction", which is false if the node works well regardless.
  * A line about pairs of nodes has the other nodes' IDs as "Peers", and one
  * about a host has its enum finding_kind as "Finding". A finding that keeps a
  * host from encrypting has "PreventsEncryption":true. It is a problem if

@@ -55,6 +55,10 @@ put_line(struct tell *t, enum doctor_level level, const char *check,
 		json_put_bool(&w, "PreventsEncryption", true);
 	if (t->is_tolerable && level == DOCTOR_PROBLEM)
 		json_put_bool(&w, "Tolerable", true);
+	if (level == DOCTOR_NOTE)
+		json_put_bool(&w, "NeedsAction",
+			      t->finding != FINDING_NO_IPVS &&
+				      t->finding != FINDING_NO_ESP);
 	json_close(&w, '}');
 	buf_putc(t->out, '\n');
 	t->problems += level == DOCTOR_PROBLEM;

@@ -7,7 +7,7 @@
 
 #include <string.h>
 #include "core/base/str.h"
-#include "core/model/reason/old.h"
+#include "core/model/reason/reason.h"
 #include "core/node/node_impl.h"
 #include "core/protocol/volume/protection.h"
 #include "core/model/settings.h"
@@ -46,6 +46,7 @@ struct mirror {
 	unsigned rests;	 /* rounds at rest, in a row */
 	unsigned failures, doublings;
 	char *err;
+	const char *reason; /* the code of err, while there is one */
 	uint64_t done_bytes, pause_ms;
 	unsigned long_pauses; /* in a row */
 	uint64_t paid_ms;     /* see ration() */
@@ -301,7 +302,7 @@ static void
 ration(const struct node *n, struct mirror *m, const struct volume_result *r)
 {
 	const struct volume_order *o = m->orders.all.v;
-	const bool was_cut = old_says(r->err, PHRASE_PAUSE_TOO_SHORT);
+	const bool was_cut = r->reason == REASON_PAUSE_TOO_SHORT;
 
 	if (o->verb != VOLUME_STANDBY || o->pause_ms == 0 ||
 	    !str_empty(o->move))
@@ -402,6 +403,7 @@ failed(struct node *n, struct mirror *m, const struct volume_result *r)
 			    m->orders.all.v[0].name, r->err);
 	mem_free(m->err);
 	m->err = mem_strdup(r->err);
+	m->reason = reason_code((enum reason)r->reason);
 	m->due_ms = n->now.mono_ms +
 		    (RETRY_MS << (r->again ? 0
 					   : min_u64(m->doublings++,
@@ -592,6 +594,7 @@ report(struct node *n, const struct mirror *m, const struct volume_order *o,
 			: array_add(&to->standbys, &n->step.arena);
 	s->id = o->id;
 	s->err = m->err;
+	s->reason = m->err != NULL ? m->reason : NULL;
 	s->is_overdue = m->is_overdue;
 	s->freezes_much = m->long_pauses >= FROZEN_ROUNDS;
 	s->pause_ms = m->pause_ms;

@@ -6,6 +6,7 @@
  */
 #include "core/base/mem.h"
 #include "core/base/str.h"
+#include "core/model/reason/reason.h"
 #include "core/node/node_impl.h"
 #include "core/protocol/volume/verbs.h"
 
@@ -127,7 +128,7 @@ fill(struct node *n, struct transfer *t, const struct volume_order *o)
 		volumes_cancel(n, t->job);
 		t->job = t->due_ms = 0;
 		t->work.ready = false;
-		t->work.err = NULL;
+		t->work.err = t->work.reason = NULL;
 		t->fills = o->verb;
 	}
 	if (t->job != 0 || t->due_ms > n->now.mono_ms)
@@ -148,6 +149,8 @@ filled(struct node *n, struct transfer *t, const struct volume_result *r)
 	t->work.round = (uint64_t)t->fills;
 	if (!str_eq(t->work.err, r->err))
 		t->work.err = arena_strdup(&t->arena, r->err);
+	t->work.reason =
+		t->work.ready ? NULL : reason_code((enum reason)r->reason);
 	t->due_ms = !t->work.ready && t->fills == VOLUME_SWAP
 			    ? n->now.mono_ms + REFRESH_MS
 			    : UINT64_MAX;

@@ -695,16 +695,19 @@ node_volume_pause(const struct node *n, const struct volume_report *names,
 		if (n->agent == NULL || !n->work.scanned ||
 		    n->volumes.last_sync.writers.count > 0)
 			return (struct volume_pause){
-				.err = VOLUME_PAUSE_BROKEN
+				.err = VOLUME_PAUSE_BROKEN,
+				.reason = REASON_PAUSE_BROKEN
 			};
 		p.limit_ms = max_u64(p.limit_ms, ms);
 		if (!last_sync_has(n, name))
 			p.hash += agent_writers(n->agent, name, a, &p.tasks);
 	}
 	duration_format((int64_t)p.limit_ms * NS_PER_MS, limit);
-	if (p.tasks.count > 0 && needs_ms > p.limit_ms)
+	if (p.tasks.count > 0 && needs_ms > p.limit_ms) {
+		p.reason = REASON_PAUSE_TOO_SHORT;
 		p.err = arena_printf(a, VOLUME_PAUSE_TOO_SHORT, limit,
 				     ", so no pause was attempted");
+	}
 	return p;
 }
 

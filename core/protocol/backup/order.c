@@ -77,6 +77,7 @@ TYPE(backup_facts, "BackupFacts",
 	STRING(run, "Run", 10, OMIT),
 	STRING(lineage, "Lineage", 11, OMIT),
 	BOOL(lacks_last, "LacksLast", 12, OMIT),
+	STRING(reason, "Reason", 120, OMIT),
 	STRING(version, "Version", 9, OMIT));
 #undef THIS
 /* clang-format on */

@@ -89,6 +89,7 @@ struct backup_facts {
 	const char *run;     /* of the backup that it has restored */
 	bool lacks_last;     /* LIST, RESTORE: see catalog_lacks_last() */
 	const char *lineage; /* LIST: see catalog_lineage() */
+	const char *reason;  /* the code of its error */
 };
 extern const struct type backup_request_type, backup_order_type,
 	backup_facts_type;

@@ -30,6 +30,7 @@ TYPE(volume_result, "VolumeResult",
 	BOOL(is_checked, "IsChecked", 101, 0),
 	BOOL(was_repaired, "WasRepaired", 102, 0),
 	BOOL(is_at_rest, "IsAtRest", 103, 0),
+	U64(reason, "Reason", 120, 0),
 	BOOL(again, "Again", 8, 0));
 #undef THIS
 
@@ -38,6 +39,7 @@ TYPE(volume_pause, "VolumePause",
 	STRINGS(tasks, "Tasks", 1, 0),
 	U64(hash, "Hash", 2, 0),
 	U64(limit_ms, "LimitMs", 3, 0),
+	U64(reason, "Reason", 120, 0),
 	STRING(err, "Err", 4, 0));
 #undef THIS
 /* clang-format on */

@@ -74,6 +74,7 @@ struct volume_result {
 	bool is_checked, was_repaired;
 	bool is_at_rest;  /* STANDBY: only_looks would have done */
 	const char *err;  /* the whole job failed; or empty */
+	uint64_t reason;  /* enum reason, of err */
 	bool again;	  /* it was the connection that failed */
 	bool disk_failed; /* CHANGE, PROBE: it was the disk */
 };
@@ -88,6 +89,7 @@ struct volume_pause {
 	uint64_t hash;	   /* changes when one starts */
 	uint64_t limit_ms; /* of their pause */
 	const char *err;
+	uint64_t reason; /* enum reason, of err */
 };
 
 extern const struct type volume_job_type, volume_result_type, volume_pause_type;

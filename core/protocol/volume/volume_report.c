@@ -76,6 +76,7 @@ LOCAL_TYPE(volume_work, "VolumeWork",
 	U64(round, "Round", 4, 0),
 	U64(done_bytes, "Done", 5, 0),
 	U64(total_bytes, "Total", 6, 0),
+	STRING(reason, "Reason", 120, OMIT),
 	STRING(err, "Err", 7, 0));
 #undef THIS
 
@@ -83,6 +84,7 @@ LOCAL_TYPE(volume_work, "VolumeWork",
 TYPE(standby_status, "StandbyStatus",
 	STRING(id, "ID", 1, 0),
 	STRING(err, "Err", 2, 0),
+	STRING(reason, "Reason", 120, OMIT),
 	U64(pause_ms, "PauseMs", 3, 0),
 	U64(done_bytes, "Done", 4, 0),
 	BOOL(is_final, "IsFinal", 100, 0),

@@ -91,12 +91,14 @@ struct volume_work {
 	uint64_t round;
 	uint64_t done_bytes, total_bytes;
 	const char *err;
+	const char *reason; /* the code of err */
 };
 
 /* How a standby on this node is doing. */
 struct standby_status {
 	const char *id;
 	const char *err;     /* of the last round */
+	const char *reason;  /* the code of err */
 	uint64_t pause_ms;   /* of the last good round */
 	uint64_t done_bytes; /* of the first round, while it runs */
 	bool is_overdue;     /* it is too old by the clock that is never set */

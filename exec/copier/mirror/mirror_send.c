@@ -95,7 +95,8 @@ open_volume(struct sender *s)
 	if (r < 0)
 		return r;
 	if (flock(s->config->catalogs[i], LOCK_EX | LOCK_NB) < 0)
-		return err_set(s->e, -EBUSY, MIRROR_STILL_BUSY);
+		return err_because(s->e, REASON_STILL_BUSY,
+				   err_set(s->e, -EBUSY, MIRROR_STILL_BUSY));
 	s->opened++;
 	s->is_first |= state.stamp == 0;
 	r = recall(s, i, state.stamp);
@@ -344,7 +345,7 @@ mirror_send(const struct mirror_sender *config, struct err *e)
 	s->e = e;
 	r = serve(s);
 	if (r < 0)
-		wire_fail(s->wire, e->msg);
+		wire_fail(s->wire, e);
 	for (size_t i = 0; i < s->opened; i++) {
 		forget(s, i);
 		buf_fini(&s->watches[i].entries);

@@ -55,6 +55,16 @@ put_progress(struct doctor *d, const json_t *p)
 	d->progress = true;
 }
 
+static bool
+needs_action(const json_t *note)
+{
+	const json_t *needs = json_object_get(note, "NeedsAction");
+
+	return needs != NULL ? json_is_true(needs)
+			     : !old_says(tree_str(note, "Advice"),
+					 PHRASE_NEEDS_NOTHING);
+}
+
 /*
  * Prints for example:
  *
@@ -68,9 +78,8 @@ put_line(struct doctor *d, const json_t *line)
 	const char *advice = tree_str(line, "Advice");
 	FILE *out = d->cli->out;
 
-	if (!d->all &&
-	    (str_eq(level, "ok") ||
-	     (str_eq(level, "note") && old_says(advice, PHRASE_NEEDS_NOTHING))))
+	if (!d->all && (str_eq(level, "ok") ||
+			(str_eq(level, "note") && !needs_action(line))))
 		return;
 	if (d->quiet && strcmp(level, "problem") != 0 &&
 	    !(d->strict && str_starts(tree_str(line, "Check"), "production/")))

@@ -121,7 +121,7 @@ is_still_user(struct login *l)
 static bool
 give_connection(struct login *l, int child)
 {
-	struct err e = { "" };
+	struct err e = { 0 };
 	own_fd int fd = -1;
 	char wish;
 

@@ -66,10 +66,12 @@ check_files(const char *path, struct err *e)
 		copy < 0 ? cannot(e, "open", path) : manifest_check(copy, e);
 
 	return r != -EBADMSG ? r
-			     : err_set(e, r,
-				       SNAPSHOT_DAMAGED
-				       "; the remaining files are in %s/_data",
-				       path);
+			     : err_because(e, REASON_SNAPSHOT_DAMAGED,
+					   err_set(e, r,
+						   SNAPSHOT_DAMAGED
+						   "; the remaining files are "
+						   "in %s/_data",
+						   path));
 }
 
 static int

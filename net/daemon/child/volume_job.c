@@ -70,8 +70,10 @@ child_volume_job(int argc, char **argv)
 	    message_receive(MESSAGE_FD, &volume_job_type, &a, &job, &e) < 0)
 		return 2;
 	result.job = job.id;
-	if (work(argv[1], &job, &a, &result, &e) < 0)
+	if (work(argv[1], &job, &a, &result, &e) < 0) {
 		result.err = e.msg;
+		result.reason = (uint64_t)e.reason;
+	}
 	/* Threads may hang, and the files of exit handlers be out of reach. */
 	_exit(message_send(MESSAGE_FD, &volume_result_type, &result) < 0);
 }

@@ -19,6 +19,13 @@
 #define LOOK_MS 200    /* between two questions for the writers */
 
 static int
+broken(struct err *e)
+{
+	return err_because(e, REASON_PAUSE_BROKEN,
+			   err_set(e, -EAGAIN, VOLUME_PAUSE_BROKEN));
+}
+
+static int
 ask_daemon(struct pausing *p, uint64_t needs_ms, struct volume_pause *ret,
 	   struct err *e)
 {
@@ -29,7 +36,10 @@ ask_daemon(struct pausing *p, uint64_t needs_ms, struct volume_pause *ret,
 	    message_receive(MESSAGE_FD, &volume_pause_type, &p->arena, ret, e) <
 		    0)
 		return err_set(e, -EAGAIN, "the daemon has ended");
-	return str_empty(ret->err) ? 0 : err_set(e, -EAGAIN, "%s", ret->err);
+	return str_empty(ret->err)
+		       ? 0
+		       : err_because(e, (enum reason)ret->reason,
+				     err_set(e, -EAGAIN, "%s", ret->err));
 }
 
 static int
@@ -39,12 +49,16 @@ expired(const struct pausing *p, enum shim_hold_word wanted, struct err *e)
 
 	duration_format((int64_t)p->pause.limit_ms * NS_PER_MS, limit);
 	if (wanted == HOLD_HALTED)
-		return err_set(e, -ETIMEDOUT,
-			       "the kernel did not pause the tasks within %s, "
-			       "perhaps because they wait for a slow disk: "
-			       "raise the label " LABEL_MAX_PAUSE,
-			       limit);
-	return err_set(e, -ETIMEDOUT, VOLUME_PAUSE_TOO_SHORT, limit, "");
+		return err_because(
+			e, REASON_PAUSE_TOO_SHORT,
+			err_set(e, -ETIMEDOUT,
+				"the kernel did not pause the tasks within %s, "
+				"perhaps because they wait for a slow disk: "
+				"raise the label " LABEL_MAX_PAUSE,
+				limit));
+	return err_because(
+		e, REASON_PAUSE_TOO_SHORT,
+		err_set(e, -ETIMEDOUT, VOLUME_PAUSE_TOO_SHORT, limit, ""));
 }
 
 static int
@@ -53,9 +67,7 @@ check_writers(struct pausing *p, struct err *e)
 	struct volume_pause now = { 0 };
 	const int r = ask_daemon(p, 0, &now, e);
 
-	return r == 0 && now.hash != p->pause.hash
-		       ? err_set(e, -EAGAIN, VOLUME_PAUSE_BROKEN)
-		       : r;
+	return r == 0 && now.hash != p->pause.hash ? broken(e) : r;
 }
 
 /* The other writers are frozen meanwhile, so it must not wait for a shim that
@@ -78,8 +90,7 @@ hear_one(struct pausing *p, enum shim_hold_word wanted, struct err *e)
 	}
 	if (read(f.fd, &word, 1) == 1 && word == HOLD_EXPIRED)
 		return expired(p, wanted, e);
-	return word == (char)wanted ? 0
-				    : err_set(e, -EAGAIN, VOLUME_PAUSE_BROKEN);
+	return word == (char)wanted ? 0 : broken(e);
 }
 
 static int

@@ -159,7 +159,9 @@ describe(struct round *w, const struct volume_order *o, int dir, struct err *e)
 	if (r < 0)
 		return err_wrap(e, r, "the source's description");
 	if (!tracking_may_sync(o, p.lineage, &w->had[o - w->o]))
-		return err_set(e, -ESTALE, TRACKING_STANDBY_IS_AHEAD);
+		return err_because(
+			e, REASON_STANDBY_IS_AHEAD,
+			err_set(e, -ESTALE, TRACKING_STANDBY_IS_AHEAD));
 	w->lineages[o - w->o] = p.lineage;
 	model_json_write(&volume_type,
 			 &(struct volume){ p.description.created_at, "local",
@@ -373,8 +375,8 @@ volume_receive(const char *dir, const struct volume_job *job,
 	w.stream = (struct stream){ -1, MESSAGE_FD, PEER_CONNECT_MS, NULL };
 	r = (job->kind == JOB_RECEIVE ? run_move : run_mirror)(&w, dir, ret, e);
 	ret->again = w.broke || r == -EBUSY ||
-		     (r == -EREMOTE && (old_says(e->msg, PHRASE_PAUSE_BROKEN) ||
-					old_says(e->msg, PHRASE_STILL_BUSY)));
+		     (r == -EREMOTE && (e->reason == REASON_PAUSE_BROKEN ||
+					e->reason == REASON_STILL_BUSY));
 	if (r < 0 && job->kind == JOB_RECEIVE)
 		return err_wrap(e, r, "volume %s", str_or(w.o->name, ""));
 	return r;

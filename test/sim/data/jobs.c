@@ -6,7 +6,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
-#include "core/model/reason/old.h"
+#include "core/model/reason/reason.h"
 #include "core/node/node_impl.h"
 #include "core/protocol/volume/tracking.h"
 #include "test/sim/data/data.h"
@@ -338,7 +338,8 @@ commit_standbys(struct job *j)
 			return;
 		}
 		if (!tracking_may_sync(o, j->next[i].fact.lineage, &to->fact)) {
-			fail(j, TRACKING_STANDBY_IS_AHEAD, false);
+			j->result.reason = REASON_STANDBY_IS_AHEAD;
+			fail(j, "the standby is ahead", false);
 			return;
 		}
 		differs |= to->files.lineage != j->next[i].files.lineage ||

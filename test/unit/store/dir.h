@@ -86,7 +86,7 @@ static inline struct store *
 open_root(store_done_fn done, struct stored *ret)
 {
 	struct store *s = NULL;
-	struct err e = { "" };
+	struct err e = { 0 };
 	int r = store_open(root, done, NULL, &s, ret, &e);
 
 	if (r < 0)

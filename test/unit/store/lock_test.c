@@ -135,7 +135,7 @@ static struct store *
 open_with(const uint8_t *unlock_key, struct stored *ret)
 {
 	struct store *s = NULL;
-	struct err e = { "" };
+	struct err e = { 0 };
 	int r = store_open(root, on_done, NULL, &s, ret, &e);
 
 	if (unlock_key != NULL) {

@@ -20,7 +20,7 @@ put_node(struct state *s, const char *id, const char *version, int role)
 T(old_managers_are_named)
 {
 	struct state *s = state_new(1);
-	struct err e = { "" };
+	struct err e = { 0 };
 
 	put_node(s, "a", "0.2.0", ROLE_MANAGER);
 	put_node(s, "b", "0.1.0", ROLE_WORKER);
@@ -42,7 +42,7 @@ T(new_fields_wait_for_all_nodes_that_are_up)
 	struct container_spec c = { .image = "x" };
 	struct service_spec spec = { .task.container = &c };
 	struct node_object *down = object_new(OBJECT_NODE);
-	struct err e = { "" };
+	struct err e = { 0 };
 
 	put_node(s, "a", "0.2.0", ROLE_MANAGER);
 	put_node(s, "b", "0.1.0", ROLE_WORKER);
@@ -61,7 +61,7 @@ T(new_fields_wait_for_all_nodes_that_are_up)
 
 T(an_old_node_becomes_no_manager)
 {
-	struct err e = { "" };
+	struct err e = { 0 };
 
 	EQ(upgrade_check_manager(0, "0.1.0", "old", &e), 0);
 	EQ(upgrade_check_manager(RELEASE_0_2, "0.2.0", "new", &e), 0);

@@ -122,7 +122,7 @@ survives_msgpack(const struct type *t)
 {
 	struct buf b = { 0 }, again = { 0 };
 	struct arena a;
-	struct err e = { "" };
+	struct err e = { 0 };
 
 	arena_init(&a);
 	for (uint64_t seed = 0; seed < SEEDS; seed++) {

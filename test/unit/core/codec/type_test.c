@@ -44,7 +44,7 @@ survives_json(const struct type *t)
 {
 	struct buf b = { 0 }, again = { 0 };
 	struct arena a;
-	struct err e = { "" };
+	struct err e = { 0 };
 
 	arena_init(&a);
 	for (uint64_t seed = 0; seed < SEEDS; seed++) {
@@ -79,7 +79,7 @@ empty_survives(const struct type *t)
 {
 	struct buf b = { 0 };
 	struct arena a;
-	struct err e = { "" };
+	struct err e = { 0 };
 	void *obj, *back;
 
 	T_ROW(t->name);

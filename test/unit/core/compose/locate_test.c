@@ -46,7 +46,7 @@ T(lines_name_the_place_of_their_object)
 
 		r.problems.count = rows[i].said[1].type != NULL ? 3 : 1;
 		T_ROW(rows[i].said[0].name);
-		e = (struct err){ "before" };
+		e = (struct err){ .msg = "before" };
 		EQ(compose_locate(d, "shop", &r, &e), rows[i].want != NULL);
 		EQ_STR(e.msg, rows[i].want != NULL ? rows[i].want : "before");
 	}

@@ -9,7 +9,7 @@
 T(short_messages_are_all_there_up_to_ten)
 {
 	struct mistakes m = { 0 };
-	struct err e = { "before" };
+	struct err e = { .msg = "before" };
 
 	EQ(mistakes_end(&m, &e), 0);
 	EQ_STR(e.msg, "before");

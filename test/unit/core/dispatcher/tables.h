@@ -14,7 +14,7 @@ tables_apply(struct state *s, uint64_t *index, struct dispatcher *d,
 	     struct tx *tx, struct now now)
 {
 	struct changes changes = { 0 };
-	struct err e = { "" };
+	struct err e = { 0 };
 
 	tx->wall_ns = now.wall_ns;
 	if (tx->count > 0)

@@ -30,7 +30,7 @@ T(constraints_are_read_as_docker_reads_them)
 
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
 		struct constraint c;
-		struct err e = { "" };
+		struct err e = { 0 };
 		int r = constraint_parse(rows[i].text, &c, &e);
 
 		T_ROW(rows[i].text);

@@ -340,7 +340,7 @@ reserve_gpu(struct service *s)
 	r = s->spec.task.resources->reservations;
 	r->generic.v = arena_alloc(a, sizeof(*r->generic.v));
 	r->generic.count = 1;
-	(void)generic_read("gpu=1", a, r->generic.v, &(struct err){ "" });
+	(void)generic_read("gpu=1", a, r->generic.v, &(struct err){ 0 });
 }
 
 static void
@@ -355,7 +355,7 @@ has_gpus(struct cluster_test *c, const char *node, const char *const names[],
 	r->generic.count = count;
 	for (uint32_t i = 0; i < count; i++)
 		(void)generic_read(names[i], a, &r->generic.v[i],
-				   &(struct err){ "" });
+				   &(struct err){ 0 });
 	ct_node_put(c, n);
 }
 

@@ -89,7 +89,7 @@ T(a_string_that_expands_to_too_many_bytes_is_refused)
 	struct expand_names names = { .service_name = "web" };
 	struct buf text = { 0 };
 	struct arena a = { 0 };
-	struct err e = { "" };
+	struct err e = { 0 };
 	const char *got = NULL;
 
 	buf_puts(&text, "{{$x := print .Service.Name}}");
@@ -116,7 +116,7 @@ expands_everywhere(const char *text, const char *want)
 	struct container_spec c = { .hostname = text,
 				    .env = { env, 1 },
 				    .mounts = { &m, 1 } };
-	struct err e = { "" };
+	struct err e = { 0 };
 
 	T_ROW(text);
 	EQ(expand_container(&c, &all_names, &a, &e), 0);

@@ -27,7 +27,7 @@ T(options_are_checked_by_driver)
 		{ "fluentd", "fluentd-async", "true", 0 },
 		{ "awslogs", "tag", "x", -95 },
 	};
-	struct err e = { "" };
+	struct err e = { 0 };
 
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
 		struct kv option = { rows[i].key, rows[i].value };
@@ -63,7 +63,7 @@ T(addresses_have_dockers_forms)
 	};
 	struct log_target t;
 	struct arena a;
-	struct err e = { "" };
+	struct err e = { 0 };
 
 	arena_init(&a);
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {

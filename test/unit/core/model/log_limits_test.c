@@ -23,7 +23,7 @@ T(options_are_read_and_bad_ones_named)
 		struct kv kv = { rows[i].key, rows[i].value };
 		struct kvs options = { &kv, 1 };
 		struct log_limits limits;
-		struct err e = { "" };
+		struct err e = { 0 };
 
 		T_ROW(rows[i].value);
 		EQ(log_limits_read(&options, &limits, &e), rows[i].code);

@@ -178,7 +178,7 @@ T(references_have_a_full_and_a_familiar_form)
 
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
 		struct image_ref r;
-		struct err e = { "" };
+		struct err e = { 0 };
 		int code = image_ref_parse(rows[i].text, &arena, &r, &e);
 
 		T_ROW(rows[i].text);
@@ -245,7 +245,7 @@ T(invalid_references_are_refused)
 
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
 		struct image_ref r = { .path = "as it was" };
-		struct err e = { "" };
+		struct err e = { 0 };
 
 		T_ROW(rows[i]);
 		EQ(image_ref_parse(rows[i], &arena, &r, &e), -22);
@@ -253,7 +253,7 @@ T(invalid_references_are_refused)
 		EQ_STR(r.path, "as it was");
 	}
 	EQ(image_ref_parse(NULL, &arena, &(struct image_ref){ 0 },
-			   &(struct err){ "" }),
+			   &(struct err){ 0 }),
 	   -22);
 	arena_fini(&arena);
 }

@@ -71,7 +71,7 @@ T(a_host_refuses_what_it_forbids_or_lacks)
 		struct node_description d;
 		struct container_spec c;
 		const struct task_spec t = { .container = &c };
-		struct err e = { "" };
+		struct err e = { 0 };
 
 		T_ROW(rows[i].container);
 		EQ(model_json_read(&node_description_type, rows[i].node,

@@ -114,6 +114,30 @@ T(a_phrase_is_found_within_a_message)
 	EQ_STR(old_after("remove x: " VOLUME_IN_USE "c1]",
 			 PHRASE_VOLUME_IN_USE),
 	       "c1]");
-	EQ(old_says("the disk is full", PHRASE_NEEDS_ROOM), false);
-	EQ(old_says(NULL, PHRASE_NEEDS_ROOM), false);
+	EQ(old_says("the disk is full", PHRASE_VOLUME_IN_USE), false);
+	EQ(old_says(NULL, PHRASE_VOLUME_IN_USE), false);
+}
+
+T(a_failures_text_counts_only_without_a_code)
+{
+	static const char text[] = "the copy needs 1GB more; " COPY_NEEDS_ROOM;
+
+	EQ(failure_reason(NULL, text), REASON_NEEDS_ROOM);
+	EQ(failure_reason(reason_code(REASON_NONE), text), REASON_OTHER);
+	EQ(failure_reason(reason_code(REASON_NEEDS_ROOM), "?"),
+	   REASON_NEEDS_ROOM);
+	EQ(failure_reason("of-a-later-release", text), REASON_OTHER);
+	EQ(failure_reason(NULL, NULL), REASON_NONE);
+}
+
+T(wrapping_an_error_keeps_its_reason_and_replacing_it_does_not)
+{
+	struct err e;
+
+	EQ(err_because(&e, REASON_STILL_BUSY, err_set(&e, -EBUSY, "busy")),
+	   -EBUSY);
+	EQ(err_wrap(&e, -EIO, "volume"), -EIO);
+	EQ(e.reason, REASON_STILL_BUSY);
+	EQ(err_set(&e, -EIO, "another"), -EIO);
+	EQ(e.reason, REASON_NONE);
 }

@@ -70,7 +70,7 @@ T(invalid_tokens_are_refused_and_not_repeated)
 
 	for (size_t i = 0; i < ARRAY_LEN(bad); i++) {
 		char digest[TOKEN_DIGEST_TEXT + 1] = "as it was";
-		struct err e = { "" };
+		struct err e = { 0 };
 
 		T_ROW(bad[i]);
 		EQ(token_read(bad[i], digest, &e), -EINVAL);
@@ -80,7 +80,7 @@ T(invalid_tokens_are_refused_and_not_repeated)
 		EQ_STR(digest, "as it was");
 	}
 	T_ROW("NULL");
-	EQ(token_read(NULL, NULL, &(struct err){ "" }), -EINVAL);
+	EQ(token_read(NULL, NULL, &(struct err){ 0 }), -EINVAL);
 }
 
 T(tokens_are_compared_completely)
@@ -133,7 +133,7 @@ T(invalid_unlock_keys_are_refused)
 
 	for (size_t i = 0; i < ARRAY_LEN(bad); i++) {
 		uint8_t key[UNLOCK_KEY_BYTES] = { 1, 2, 3 };
-		struct err e = { "" };
+		struct err e = { 0 };
 
 		T_ROW(bad[i]);
 		EQ(unlock_key_read(bad[i], key, &e), -EINVAL);

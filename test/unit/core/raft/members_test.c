@@ -70,7 +70,7 @@ T(invalid_member_lists_are_rejected_with_a_message)
 
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
 		struct raft_members out = { .count = 77 };
-		struct err e = { "" };
+		struct err e = { 0 };
 
 		T_ROW(rows[i].name);
 		EQ(raft_members_unpack(rows[i].bytes, rows[i].len, &out, &e),

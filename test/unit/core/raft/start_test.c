@@ -116,7 +116,7 @@ T(an_invalid_stored_log_is_rejected_with_a_message)
 					.hard.term = rows[i].hard_term,
 					.entries = e,
 					.entry_count = rows[i].count };
-		struct err err = { "" };
+		struct err err = { 0 };
 
 		T_ROW(rows[i].name);
 		for (size_t k = 0; k < rows[i].count; k++)

@@ -42,7 +42,7 @@ check_rows(const struct row *rows, size_t count, enum template_mode mode)
 {
 	for (size_t i = 0; i < count; i++) {
 		struct buf out = { 0 };
-		struct err e = { "" };
+		struct err e = { 0 };
 		int rc = run(rows[i].text, mode, &out, &e);
 
 		t_row(rows[i].text);
@@ -59,7 +59,7 @@ check_errors(const struct row *rows, size_t count, enum template_mode mode)
 {
 	for (size_t i = 0; i < count; i++) {
 		struct buf out = { 0 };
-		struct err e = { "" };
+		struct err e = { 0 };
 		int rc = run(rows[i].text, mode, &out, &e);
 
 		t_row(rows[i].text);
@@ -261,7 +261,7 @@ T(typed_mode_allows_missing_keys_in_maps_of_strings)
 T(nesting_and_loops_are_limited)
 {
 	struct buf text = { 0 }, out = { 0 };
-	struct err e = { "" };
+	struct err e = { 0 };
 
 	for (int i = 0; i < 100; i++)
 		buf_puts(&text, "{{if true}}");
@@ -303,7 +303,7 @@ T(the_memory_of_a_template_is_limited)
 
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
 		struct buf text = { 0 }, out = { .max = 65536 };
-		struct err e = { "" };
+		struct err e = { 0 };
 
 		T_ROW(rows[i].name);
 		buf_puts(&text, rows[i].first);
@@ -350,7 +350,7 @@ T(only_templates_with_sources_may_use_them)
 	static const char text[] =
 		"{{secret \"a\"}}, {{config \"b\"}}, {{env \"C\" | upper}}";
 	struct buf out = { 0 };
-	struct err e = { "" };
+	struct err e = { 0 };
 
 	EQ(run_with_sources(text, &s, &out, &e), 0);
 	EQ_STR(buf_cstr(&out), "secret of a, config of b, ENV OF C");

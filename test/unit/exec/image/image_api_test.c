@@ -452,7 +452,7 @@ T(the_builtin_image_is_created_on_first_use)
 T(leftovers_are_deleted_and_a_damaged_index_is_refused)
 {
 	struct scratch s;
-	struct err e = { "" };
+	struct err e = { 0 };
 	char path[200];
 	int fd;
 

@@ -60,7 +60,7 @@ static void
 load_refused(struct scratch *s, const struct buf *archive, const char *why)
 {
 	struct buf lines = { 0 };
-	struct err e = { "" };
+	struct err e = { 0 };
 
 	OK(scratch_load(s, archive, &lines, &e) < 0);
 	if (strstr(lines.p, why) == NULL)

@@ -84,7 +84,7 @@ T(archives_of_docker_save_load_in_any_compression)
 		struct image_config c;
 		struct arena a = { 0 };
 		struct scratch s;
-		struct err e = { "" };
+		struct err e = { 0 };
 		char diff[65];
 		int dir;
 
@@ -134,7 +134,7 @@ T(absolute_names_are_relative_to_the_layer)
 	struct buf layer = { 0 }, archive = { 0 }, lines = { 0 }, text = { 0 };
 	struct scratch s;
 	struct stat st;
-	struct err e = { "" };
+	struct err e = { 0 };
 	char diff[65];
 	int dir;
 
@@ -206,7 +206,7 @@ T(links_are_resolved_like_in_a_container)
 		struct buf layer = { 0 }, archive = { 0 };
 		struct buf lines = { 0 }, text = { 0 };
 		struct scratch s;
-		struct err e = { "" };
+		struct err e = { 0 };
 		char diff[65];
 		int dir;
 
@@ -242,7 +242,7 @@ T(only_device_nodes_are_skipped)
 	struct buf layer = { 0 }, archive = { 0 }, lines = { 0 };
 	struct scratch s;
 	struct stat st;
-	struct err e = { "" };
+	struct err e = { 0 };
 	char diff[65];
 	int dir;
 
@@ -308,7 +308,7 @@ T(an_oci_layout_is_loaded_and_named_by_its_annotations)
 		struct image_config c;
 		struct arena a = { 0 };
 		struct scratch s;
-		struct err e = { "" };
+		struct err e = { 0 };
 		char diff[65];
 
 		T_ROW(rows[i].name);
@@ -352,7 +352,7 @@ T(the_digest_does_not_depend_on_the_archive)
 	struct scratch host[2];
 	struct arena a = { 0 };
 	struct image_config c;
-	struct err e = { "" };
+	struct err e = { 0 };
 	const char *pin[2];
 	char diff[65];
 
@@ -495,7 +495,7 @@ T(an_image_comes_through_several_pipes)
 	struct buf layer = { 0 }, config = { 0 };
 	struct archive *a = tar_begin(&first, PLAIN);
 	struct scratch s;
-	struct err e = { "" };
+	struct err e = { 0 };
 	char diff[65];
 
 	scratch_open(&s);

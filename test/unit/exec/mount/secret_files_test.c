@@ -19,7 +19,7 @@ static struct arena arena;
 static void
 begin(void)
 {
-	struct err e = { "" };
+	struct err e = { 0 };
 
 	t_needs_root();
 	OK(mkdtemp(run) != NULL);
@@ -129,7 +129,7 @@ T(names_become_paths_in_the_container)
 					    "/y/d" };
 	struct secret_files files = { 0 };
 	struct order o = order_of(&c);
-	struct err e = { "" };
+	struct err e = { 0 };
 
 	begin();
 	keep(1, "one", false);
@@ -162,7 +162,7 @@ T(invalid_names_and_owners_are_refused)
 		struct container_spec c = { .secrets = { &ref, 1 } };
 		struct secret_files files = { 0 };
 		struct order o = order_of(&c);
-		struct err e = { "" };
+		struct err e = { 0 };
 
 		T_ROW(rows[i].want);
 		ref.file->uid = rows[i].uid;
@@ -185,7 +185,7 @@ T(templates_may_use_the_task_and_its_other_contents)
 				    .configs = { configs, 2 } };
 	struct secret_files files = { 0 };
 	struct order o = order_of(&c);
-	struct err e = { "" };
+	struct err e = { 0 };
 
 	begin();
 	keep(1, "one", false);
@@ -216,7 +216,7 @@ T(no_message_quotes_a_secret)
 		struct container_spec c = { .secrets = { &ref, 1 } };
 		struct secret_files files = { 0 };
 		struct order o = order_of(&c);
-		struct err e = { "" };
+		struct err e = { 0 };
 
 		T_ROW(texts[i]);
 		keep(i, texts[i], true);

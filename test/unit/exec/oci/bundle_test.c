@@ -348,7 +348,7 @@ T(an_own_seccomp_profile_is_converted)
 				       sizeof(text) - 1 };
 	struct seccomp_profile own;
 	struct arena a;
-	struct err e = { "" };
+	struct err e = { 0 };
 
 	setup();
 	arena_init(&a);

@@ -43,7 +43,7 @@ T(an_image_may_have_a_layer_twice)
 	char dir[] = "/tmp/swarm-rootfs-XXXXXX";
 	const char *layers[3];
 	struct arena a = { 0 };
-	struct err e = { "" };
+	struct err e = { 0 };
 
 	t_needs_root();
 	OK(mkdtemp(dir) != NULL);

@@ -24,7 +24,7 @@ T(invalid_signals_and_log_options_are_rejected)
 		struct driver log = { .options = { &option, 1 } };
 		struct container_spec c = { .stop_signal = rows[i].signal };
 		struct task_spec t = { .container = &c, .log_driver = &log };
-		struct err e = { "" };
+		struct err e = { 0 };
 
 		T_ROW(rows[i].says ? rows[i].says : rows[i].signal);
 		EQ(spec_check(&t, &e) == 0, rows[i].says == NULL);

@@ -218,7 +218,7 @@ T(values_are_parsed_like_in_go)
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(durations); i++) {
-		struct err e = { "" };
+		struct err e = { 0 };
 		int64_t v = 0;
 
 		t_row(durations[i].text);
@@ -228,7 +228,7 @@ T(values_are_parsed_like_in_go)
 		EQ_STR(e.msg, durations[i].why);
 	}
 	for (size_t i = 0; i < ARRAY_LEN(cpus); i++) {
-		struct err e = { "" };
+		struct err e = { 0 };
 		int64_t v = 0;
 
 		t_row(cpus[i].text);

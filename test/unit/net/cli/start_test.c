@@ -47,7 +47,7 @@ make_systemd(void)
 
 T(no_daemon_is_started_if_systemd_fails)
 {
-	struct err e = { "" };
+	struct err e = { 0 };
 
 	t_needs_root();
 	make_host();
@@ -60,7 +60,7 @@ T(no_daemon_is_started_if_systemd_fails)
 /* Its script is asked, also while its daemon has not opened the socket yet. */
 T(no_daemon_is_started_if_openrc_fails)
 {
-	struct err e = { "" };
+	struct err e = { 0 };
 
 	t_needs_root();
 	make_host();

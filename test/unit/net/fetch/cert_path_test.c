@@ -113,7 +113,7 @@ try_row(const char *dir, const struct row *row, struct arena *a)
 		.now_ns = clock_wall_ns() + row->days * 86400 * NS_PER_S,
 	};
 	char *names = arena_strdup(a, row->sent), label[PEM_LABEL_MAX];
-	struct err e = { "" };
+	struct err e = { 0 };
 
 	T_ROW(arena_printf(a, "%s by %s for %s", row->sent, row->trusted,
 			   row->host));

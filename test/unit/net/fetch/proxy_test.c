@@ -88,7 +88,7 @@ T(each_scheme_has_its_proxy)
 		struct arena a = { 0 };
 		struct proxies p = { 0 };
 		const struct proxy *it;
-		struct err e = { "" };
+		struct err e = { 0 };
 		char got[400] = "none";
 
 		T_ROW(rows[i].text);

@@ -97,7 +97,7 @@ T(flags_are_checked)
 		const struct registry_hosts h = {
 			.mirrors = { &mirror, 1 }, .insecure = { &insecure, 1 }
 		};
-		struct err e = { "" };
+		struct err e = { 0 };
 
 		T_ROW(rows[i].why);
 		EQ(registry_hosts_check(&h, &e) < 0, rows[i].why != NULL);

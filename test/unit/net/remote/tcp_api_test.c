@@ -156,7 +156,7 @@ T(a_door_opens_for_certificates_of_its_authority)
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
 		struct tls_files f = files(rows[i].name, rows[i].ca);
 		pid_t pid = start(host);
-		struct err e = { "" };
+		struct err e = { 0 };
 		int fd = tcp_api_connect(host, &f, &e);
 
 		T_ROW(rows[i].name);

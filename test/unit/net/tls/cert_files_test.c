@@ -77,7 +77,7 @@ T(a_directory_has_authorities_and_a_client_certificate)
 		char dir[] = "/tmp/certs-XXXXXX", line[64];
 		struct authorities t = { 0 };
 		struct client_cert own = { 0 };
-		struct err e = { "" };
+		struct err e = { 0 };
 		int r;
 
 		T_ROW(rows[i].make);

@@ -46,7 +46,7 @@ test_node_at(const struct test_ca *ca, bool manager, int64_t now,
 				  manager };
 	struct buf csr = { 0 }, pem = { 0 };
 	struct test_node n;
-	struct err e = { "" };
+	struct err e = { 0 };
 
 	cert_key_make(&n.key);
 	cert_make_request(&n.key, &csr);

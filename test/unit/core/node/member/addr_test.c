@@ -189,7 +189,7 @@ T(malformed_addresses_are_refused_with_one_sentence)
 
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
 		struct addr got;
-		struct err e = { "" };
+		struct err e = { 0 };
 
 		T_ROW(rows[i].says);
 		OK(addr_choose(rows[i].listen, rows[i].advertise, &have, NULL,
