@@ -66,6 +66,8 @@ struct control_env {
 	 * members are reachable if it has a link to them. */
 	bool leaderless;
 	int64_t leaderless_since;
+	/* Then, the advice for a host whose address has changed; or NULL. */
+	const char *rejoin_advice;
 	struct strings heard; /* nodes that are down, but answer gossip */
 	LIST_OF(struct control_clone) clones; /* known to the leader */
 	LIST_OF(struct control_clock) clocks; /* wrong, of nodes that are out */

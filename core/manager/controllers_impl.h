@@ -162,6 +162,11 @@ struct watched { /* a service, or the tasks left by a deleted one, or by none */
 	uint64_t delete_ms; /* when to delete its stopped tasks; 0: none */
 	bool held;	    /* waits for another service: depends.h */
 	uint64_t restarts;  /* see controllers_restarts() */
+	/* For spreading its replicas: */
+	bool is_crowded;    /* all its replicas run on one node, and may move */
+	bool is_spreading;  /* an attempt is in the pending transaction */
+	uint64_t looked_ms; /* nodes that were ready by then have had theirs */
+	uint64_t spread_ms, spreads; /* the last attempt; the recent ones */
 };
 
 struct controllers {

@@ -61,6 +61,10 @@ enum fact_flag {
 	/* any kind, only as found in the kernel: incomplete */
 	FACT_BROKEN = 4,
 	FACT_HASHED = 8, /* SERVICE of one port: by the source address */
+	/* PEER, only as wanted: a task on a dead node that the managers have
+	 * given up. Its connections are reset, but it stays reachable, because
+	 * it may still be serving if only its daemon is dead. */
+	FACT_LOST = 16,
 };
 
 /*

@@ -192,6 +192,8 @@ struct view_proxy_items {
 struct view_proxy_items view_proxy_items(struct view *v, struct arena *a);
 /* Returns whether a service of its networks runs only on other nodes. */
 bool view_needs_others(struct view *v);
+/* Returns whether a task of this node has a route or a port of the mesh. */
+bool view_serves_visitors(const struct view *v);
 uint32_t view_first_gate(const struct view *v); /* an address: see gate.h */
 /* Returns the subnet from which containers call this host. */
 const char *view_containers(const struct view *v, struct arena *a);

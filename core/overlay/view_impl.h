@@ -113,6 +113,8 @@ int view_item_compare(const struct view_item *a, const struct view_item *b);
 const struct view_item *view_find(const struct view *v, int type,
 				  const char *network_id, const char *id);
 enum doubt view_doubts(const struct view *v, const char *node_id);
+/* Returns true if the task's node is dead, and the task is no longer wanted. */
+bool view_is_given_up(const struct view *v, const struct net_task *t);
 /* Returns true for a process in a namespace that this program did not
  * create. */
 bool view_is_guest(const struct view_local *l);

@@ -49,4 +49,9 @@ void waiting_step(struct waiting *w, uint64_t now_ms, waiting_send_fn *send,
 uint64_t waiting_deadline(const struct waiting *w); /* UINT64_MAX: none */
 void waiting_fini(struct waiting *w);
 
+/* Returns a SYN-ACK whose sequence numbers are 0. The arguments are in host
+ * byte order. */
+struct waiting_packet waiting_syn_ack(uint32_t from, uint16_t from_port,
+				      uint32_t to, uint16_t to_port);
+
 #endif

@@ -47,7 +47,8 @@ TYPE(host_check_order, "HostCheckOrder",
 	LIST(programs, "Programs", 11, 0, checked_program),
 	BOOL(tries_runtime, "TriesRuntime", 12, 0),
 	BOOL(takes_visits, "TakesVisits", 13, 0),
-	BOOL(wants_answers, "WantsAnswers", 14, 0));
+	BOOL(wants_answers, "WantsAnswers", 14, 0),
+	BOOL(refuses_visitors, "RefusesVisitors", 15, 0));
 #undef THIS
 
 #define THIS struct foreign_chain

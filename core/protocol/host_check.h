@@ -68,8 +68,9 @@ struct host_check_order {
 	uint64_t patience_ms;
 	LIST_OF(struct checked_program) programs;
 	bool tries_runtime;
-	bool takes_visits;  /* those since the last such run */
-	bool wants_answers; /* to visitors, from now on; that costs more */
+	bool takes_visits;     /* those since the last such run */
+	bool wants_answers;    /* to visitors, from now on; that costs more */
+	bool refuses_visitors; /* until the next run */
 };
 
 /* A chain of another program that may drop packets. */

@@ -32,7 +32,11 @@ struct problem {
 				is lost */
 	bool is_event; /* a loss: a user can acknowledge it; a later since is a
 			  new one */
-	bool is_routine; /* a step of ordinary work: sends no notification */
+	int64_t lost_ns; /* of an event: the span of the lost writes; or 0 */
+	/* After a failure: all services run and all sites work again. */
+	bool is_recovered;
+	const char *next; /* the one step to take now; NULL: see remedy */
+	bool is_routine;  /* a step of ordinary work: sends no notification */
 };
 extern const struct type problem_type;
 

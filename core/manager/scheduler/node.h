@@ -67,6 +67,10 @@ struct sched_node { /* a node, or a deleted one that tasks still name */
 	 * unknown. Whether the disk is full is in object->status. */
 	struct node_usage usage;
 	uint64_t usage_ms; /* when it arrived */
+	/* Since when it accepts new tasks, as far as this leader knows; and
+	 * whether it was down, unavailable or no member before that. */
+	uint64_t ready_ms;
+	bool has_returned;
 	/* For the group that is being placed: */
 	uint32_t of_service; /* running tasks of the service */
 	uint32_t failures;   /* recent ones */

@@ -4,6 +4,8 @@
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 
+#define MANY_BYTES 65536
+#define MANY_FILES 20
 #define NAMED_MAX 3 /* directories in a text */
 
 struct layer_sum
@@ -59,4 +61,10 @@ layer_differs(const struct layer_dirs *was, const struct layer_dirs *is)
 			return true;
 	return was->count != is->count || is_far(x.bytes, y.bytes) ||
 	       is_far(x.files, y.files);
+}
+
+bool
+layer_is_large(const struct layer_sum *sum)
+{
+	return sum->bytes >= MANY_BYTES || sum->files >= MANY_FILES;
 }

@@ -18,6 +18,9 @@ struct layer_sum {
 
 /* Adds up all directories. */
 struct layer_sum layer_total(const struct layer_dirs *all);
+/* Most programs write a few small files, such as their process ID. Returns
+ * whether there is more than that. */
+bool layer_is_large(const struct layer_sum *sum);
 /* Returns "20MB in 41 files (/app/uploads, /etc/panel)". */
 const char *layer_text(const struct layer_sum *sum, struct arena *a);
 /* Returns whether a new measurement is worth a write to the cluster state. */

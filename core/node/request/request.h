@@ -20,6 +20,9 @@ struct control_env request_env(struct node *n);
 /* The same with the managers, for problems_find(). On a manager that does not
  * lead, it says that there is no leader. */
 struct control_env request_env_for_problems(struct node *n);
+/* For a manager without a leader: returns what to do if it has lost the address
+ * that the cluster knows, or else NULL. Valid for this step. */
+const char *request_rejoin_advice(struct node *n);
 /* Answers on a manager that finds no leader. Returns false if only the leader
  * can. */
 bool request_answer_leaderless(struct node *n, const struct request *r);
