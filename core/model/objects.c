@@ -42,6 +42,8 @@ NAMES(node_role,
 	"worker", "manager");
 NAMES(node_availability,
 	"active", "pause", "drain");
+NAMES(node_maintenance,
+	"reboot", "shutdown");
 NAMES(node_state,
 	"unknown", "down", "ready", "disconnected");
 NAMES(disk_level,
@@ -774,6 +776,7 @@ TYPE(node, "Node",
 	BOOL(keeps_volumes, "KeepsVolumes", 30, OMIT),
 	LIST(left, "Left", 31, INTERNAL, left_slot),
 	BOOL(brings_back, "BringsBack", 32, OMIT),
+	ENUM(maintenance, "Maintenance", 86, OMIT, node_maintenance),
 	LIST(failed_checks, "FailedChecks", 33, INTERNAL, check_verdict),
 	STRING(upgraded_from, "UpgradedFrom", 34, OMIT));
 #undef THIS

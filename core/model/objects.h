@@ -409,6 +409,11 @@ struct task {
 
 enum node_role { ROLE_WORKER = 1, ROLE_MANAGER };
 enum node_availability { NODE_ACTIVE = 1, NODE_PAUSE, NODE_DRAIN };
+/* Planned work, after which the host is expected to return. */
+enum node_maintenance {
+	NODE_REBOOTS = 1, /* "swarm node reboot" has drained it */
+	NODE_SHUTS_DOWN,  /* its daemon has announced a shutdown of the host */
+};
 enum node_state { NODE_UNKNOWN = 1, NODE_DOWN, NODE_READY, NODE_DISCONNECTED };
 /* Of the disk that holds ROOT; see disk_space.h. */
 enum disk_level { DISK_FINE, DISK_NEARLY_FULL, DISK_FULL };
@@ -523,6 +528,7 @@ struct node_object {
 	bool keeps_volumes; /* during its drain: their tasks stop and wait */
 	LIST_OF(struct left_slot) left;
 	bool brings_back; /* those slots return to it */
+	int maintenance;  /* enum node_maintenance, or 0 */
 	LIST_OF(struct check_verdict) failed_checks; /* see evidence.h */
 	/* Of a manager: its earlier version, while what the upgrade has changed
 	 * is not accepted. */
@@ -764,6 +770,7 @@ extern const struct enum_names task_state_names, mount_type_names, rerun_names,
 	restart_condition_names, failure_action_names, update_order_names,
 	endpoint_mode_names, port_protocol_names, publish_mode_names,
 	update_state_names, node_role_names, node_availability_names,
-	node_state_names, reachability_names, mode_names, disk_level_names;
+	node_state_names, reachability_names, mode_names, disk_level_names,
+	node_maintenance_names;
 
 #endif

@@ -12,6 +12,7 @@ NAMES(host_step, "preparing", "ready", "closing", "draining", "restarting",
 NAMES(upkeep_verb, "wait", "prepare", "restart", "install", "forget",
       "dismiss");
 NAMES(upkeep_state, "ready", "under-way", "done", "skipped", "failed");
+NAMES(shutdown_answer, "wait", "proceed");
 
 /* clang-format off */
 #define THIS struct rollout_file
@@ -83,12 +84,14 @@ TYPE(upkeep_report, "UpkeepReport",
 
 #define THIS struct upkeep_orders
 TYPE(upkeep_orders, "UpkeepOrders",
-	LIST(all, "All", 1, 0, upkeep_order));
+	LIST(all, "All", 1, 0, upkeep_order),
+	ENUM(shutdown, "Shutdown", 2, OMIT, shutdown_answer));
 #undef THIS
 
 #define THIS struct upkeep_reports
 TYPE(upkeep_reports, "UpkeepReports",
-	LIST(all, "All", 1, 0, upkeep_report));
+	LIST(all, "All", 1, 0, upkeep_report),
+	BOOL(shuts_down, "ShutsDown", 2, OMIT));
 #undef THIS
 /* clang-format on */
 

@@ -115,14 +115,19 @@ struct upkeep_report {
 	const char *note;
 	bool is_guarded; /* it is done, but may still go back by itself */
 };
+/* The leader's answer to a host that shuts down. */
+enum shutdown_answer { SHUTDOWN_WAIT = 1, SHUTDOWN_PROCEED };
 struct upkeep_orders {
 	LIST_OF(struct upkeep_order) all;
+	int shutdown; /* enum shutdown_answer, or 0 */
 };
 struct upkeep_reports {
 	LIST_OF(struct upkeep_report) all;
+	bool shuts_down; /* the host, on its own initiative */
 };
 
-extern const struct enum_names rollout_kind_names, host_step_names;
+extern const struct enum_names rollout_kind_names, host_step_names,
+	shutdown_answer_names;
 extern const struct type rollout_type, rollout_spec_type, upkeep_order_type,
 	upkeep_orders_type, upkeep_report_type, upkeep_reports_type;
 

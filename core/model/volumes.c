@@ -10,6 +10,7 @@
 NAMES(volume_kind, "plain", "device", "shared", "folder");
 NAMES(volume_turn, "move", "empty", "abandon", "promote", "failover",
       "restore");
+NAMES(move_cause, "reboot", "shutdown", "disk-full");
 NAMES(move_way, "copy", "standby", "takeover");
 NAMES(move_phase, "copying", "stopping", "committed", "done", "failed");
 
@@ -57,7 +58,8 @@ LOCAL_TYPE(volume_news, "VolumeNews",
 	TIME(at, "At", 2, 0),
 	STRING(from, "From", 3, 0),
 	TIME(as_of, "AsOf", 4, 0),
-	I64(lost_ns, "Lost", 5, OMIT));
+	I64(lost_ns, "Lost", 5, OMIT),
+	ENUM(cause, "Cause", 6, OMIT, move_cause));
 #undef THIS
 
 #define THIS struct volume_object
@@ -107,6 +109,8 @@ TYPE(volume_move, "Move",
 	TIME(as_of, "AsOf", 12, OMIT),
 	I64(lost_ns, "Lost", 13, OMIT),
 	BOOL(asked, "Asked", 6, 0),
+	ENUM(cause, "Cause", 14, OMIT, move_cause),
+	BOOL(skips_check, "SkipsCheck", 15, OMIT),
 	U64(failures, "Failures", 7, 0),
 	STRING(why, "Why", 8, OMIT),
 	STRING(reason, "Reason", 120, INTERNAL),

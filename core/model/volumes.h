@@ -81,12 +81,15 @@ enum volume_turn {
 	VOLUME_FAILED_OVER, /* a standby did, without a user */
 	VOLUME_RESTORED,    /* from a backup */
 };
+/* Why the cluster has moved a volume to keep its services running. */
+enum move_cause { MOVE_FOR_REBOOT = 1, MOVE_FOR_SHUTDOWN, MOVE_FOR_SPACE };
 struct volume_news {
 	int turn; /* enum volume_turn */
 	int64_t at;
 	const char *from; /* hostname */
 	int64_t as_of;	  /* PROMOTED: when that copy was left; or 0 */
 	int64_t lost_ns;  /* a standby was promoted: the span that it lacks */
+	int cause;	  /* MOVED: enum move_cause, or 0 */
 };
 
 struct volume_object {
@@ -155,6 +158,9 @@ struct volume_move {
 	int64_t as_of, lost_ns; /* of a takeover, as in struct volume_news */
 	/* By a user's command; otherwise because the tasks have to leave. */
 	bool asked;
+	int cause; /* enum move_cause, or 0 */
+	/* There is no time to read the whole standby before the switch. */
+	bool skips_check;
 	uint64_t failures;	  /* of the attempts before it */
 	const char *why, *reason; /* FAILED */
 	int64_t ended_at;
@@ -163,7 +169,7 @@ struct volume_move {
 
 extern const struct type volume_object_type, volume_move_type;
 extern const struct enum_names volume_kind_names, volume_turn_names,
-	move_phase_names, move_way_names;
+	move_phase_names, move_way_names, move_cause_names;
 
 /* Returns a number above the epochs of all its copies and standbys. */
 uint64_t volume_next_epoch(const struct volume_object *v);

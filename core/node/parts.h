@@ -308,6 +308,8 @@ struct node_stop {
 	bool asked, done;
 	/* The host shuts down, too, so the node will not be back soon. */
 	bool host_down;
+	uint64_t host_down_ms; /* since when */
+	bool is_handed_over;   /* the leader no longer moves its tasks away */
 	uint64_t by_ms;
 };
 

@@ -296,6 +296,11 @@ static const char *const of_0_6[] = {
 	"BackupJob.Reason", "Move.Reason", "AddressStatus.Code",
 	/* A warning or a question is left out, or a change does not wait. */
 	"TaskStatus.Layer", "Service.IsStep", "Service.Origin",
+	/* Tasks stay on a host that reboots or shuts down, as in 0.5.0. */
+	"Node.Maintenance", "UpkeepOrders.Shutdown", "UpkeepReports.ShutsDown",
+	/* It finishes such a move like any other. No move skips its check
+	 * while a manager has an earlier release. */
+	"Move.Cause", "Move.SkipsCheck", "VolumeNews.Cause",
 };
 
 /* Earlier releases refuse an object or message with a word that they lack. */
