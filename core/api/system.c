@@ -171,22 +171,32 @@ put_warnings(const struct control *c, struct json *w)
 	strings_json(w, &v);
 }
 
+static void
+put_traffic_gaps(const struct state *s, struct json *w)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const struct traffic_gaps all = traffic_gaps_of(s, &a);
+
+	if (all.count == 0)
+		return;
+	json_put_open(w, "TrafficWarnings", '[');
+	for (uint32_t i = 0; i < all.count; i++)
+		json_str(w, arena_printf(&a, "%s. %s.", all.v[i].text,
+					 all.v[i].remedy));
+	json_close(w, ']');
+}
+
 /* Docker lacks these fields, so a cluster on a private network has none. */
 static void
 put_traffic(const struct control_env *env, struct json *w)
 {
 	const enum traffic traffic = traffic_of(env->state);
-	owned(arena_fini) struct arena a = { 0 };
-	const struct strings exposed = traffic_exposed_services(env->state, &a);
 
 	if (traffic != TRAFFIC_PRIVATE)
 		json_put_str(w, "Traffic",
 			     traffic == TRAFFIC_ENCRYPTED ? "encrypted"
 							  : "exposed");
-	if (exposed.count > 0) {
-		json_key(w, "ExposedServices");
-		strings_json(w, &exposed);
-	}
+	put_traffic_gaps(env->state, w);
 	if (env->private_addrs.count == 0)
 		return;
 	json_key(w, "PrivateAddrs");

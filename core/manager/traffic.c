@@ -1,9 +1,20 @@
 /* traffic.c - see traffic.h. */
 #include "core/manager/traffic.h"
 
-#include "core/codec/strings.h"
+#include "core/base/str.h"
+#include "core/manager/upgrade.h"
 #include "core/model/host/encryption.h"
 #include "core/model/net_item.h"
+
+#define SERVICE_TEXT                                                           \
+	"the proxies send the requests for %s between the hosts' public "      \
+	"addresses unencrypted, because it uses the host's network"
+#define SERVICE_REMEDY                                                         \
+	"Remove its \"network_mode: host\", or let it serve TLS and give its " \
+	"routes \"protocol: https\""
+#define NODE_TEXT                                                              \
+	"the host %s has not set up encryption: it may send unencrypted "      \
+	"packets, which encrypting hosts drop"
 
 static bool
 has_public_node(const struct state *s)
@@ -38,16 +49,61 @@ has_plain_route(const struct service *x)
 	return false;
 }
 
-struct strings
-traffic_exposed_services(const struct state *s, struct arena *a)
+/* The proxies reach a task in its host's network at the node's address, which
+ * bypasses the overlay. */
+static void
+add_services(const struct state *s, struct arena *a, struct traffic_gaps *to)
 {
-	struct strings ret = { 0 };
-
-	if (traffic_of(s) != TRAFFIC_ENCRYPTED || !has_public_node(s))
-		return ret;
 	state_each (struct service, x, s, OBJECT_SERVICE)
 		if (endpoint_routes_to_host(x->spec.endpoint, &x->spec.task) &&
 		    has_plain_route(x))
-			strings_add(&ret, a, x->spec.name);
+			*array_push(to, a) = (struct traffic_gap){
+				arena_printf(a, SERVICE_TEXT, x->spec.name),
+				SERVICE_REMEDY
+			};
+}
+
+static bool
+has_ingress(const struct state *s)
+{
+	state_each (struct network, o, s, OBJECT_NETWORK)
+		if (o->ingress)
+			return true;
+	return false;
+}
+
+/* Such a node has joined without a test, or was down during the switch. A node
+ * has an epoch once it encrypts a network, and all are on the ingress network.
+ */
+static void
+add_nodes(const struct state *s, struct arena *a, struct traffic_gaps *to)
+{
+	const bool needs_epoch = has_ingress(s);
+
+	state_each (struct node_object, n, s, OBJECT_NODE) {
+		const bool is_older = upgrade_is_older(n, RELEASE_0_6);
+
+		if (n->status.state == NODE_READY &&
+		    (is_older || (needs_epoch && n->esp_epoch == 0)))
+			*array_push(to, a) = (struct traffic_gap){
+				arena_printf(a, NODE_TEXT,
+					     str_or(n->description.hostname,
+						    n->head.id)),
+				is_older ? "Upgrade it to swarm 0.6.0"
+					 : "Run \"swarm doctor\" for the cause"
+			};
+	}
+}
+
+struct traffic_gaps
+traffic_gaps_of(const struct state *s, struct arena *a)
+{
+	struct traffic_gaps ret = { 0 };
+
+	if (traffic_of(s) != TRAFFIC_ENCRYPTED)
+		return ret;
+	add_nodes(s, a, &ret);
+	if (has_public_node(s))
+		add_services(s, a, &ret);
 	return ret;
 }

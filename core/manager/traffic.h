@@ -13,17 +13,14 @@ enum traffic {
 
 enum traffic traffic_of(const struct state *s);
 
-/* The proxies reach a task in its host's network at the node's address, which
- * bypasses the overlay. Returns the names of the services whose requests
- * therefore cross public addresses as plain text, although the overlay traffic
- * is encrypted. */
-struct strings traffic_exposed_services(const struct state *s, struct arena *a);
-
-#define TRAFFIC_SERVICE_TEXT                                                   \
-	"the proxies send the requests for %s between the hosts' public "      \
-	"addresses unencrypted, because it uses the host's network"
-#define TRAFFIC_SERVICE_REMEDY                                                 \
-	"Remove its \"network_mode: host\", or let it serve TLS and give its " \
-	"routes \"protocol: https\""
+/* Traffic that is plain text although the cluster's is TRAFFIC_ENCRYPTED. */
+struct traffic_gap {
+	const char *text, *remedy;
+};
+struct traffic_gaps {
+	struct traffic_gap *v;
+	uint32_t count;
+};
+struct traffic_gaps traffic_gaps_of(const struct state *s, struct arena *a);
 
 #endif

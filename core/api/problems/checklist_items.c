@@ -49,13 +49,11 @@ lacks_managers(const struct audit *au, struct lack *ret)
 bool
 lacks_encryption(const struct audit *au, struct lack *ret)
 {
-	const struct strings exposed =
-		traffic_exposed_services(au->env->state, au->a);
+	const struct traffic_gaps gaps = traffic_gaps_of(au->env->state, au->a);
 
-	if (exposed.count > 0) {
-		ret->text =
-			arena_printf(au->a, TRAFFIC_SERVICE_TEXT, exposed.v[0]);
-		ret->remedy = TRAFFIC_SERVICE_REMEDY;
+	if (gaps.count > 0) {
+		ret->text = gaps.v[0].text;
+		ret->remedy = gaps.v[0].remedy;
 		return true;
 	}
 	ret->text = ENCRYPTION_EXPOSED_TEXT;

@@ -7,7 +7,6 @@
 
 #include "core/base/str.h"
 #include "core/codec/strings.h"
-#include "core/manager/traffic.h"
 #include "core/model/host/encryption.h"
 #include "core/protocol/finding.h"
 #include "exec/os/clock.h"
@@ -240,22 +239,20 @@ void
 pairs_warn_if_exposed(struct cli *cli)
 {
 	json_auto_t *info = NULL;
-	const json_t *services;
+	const json_t *warnings;
 	struct err ignored;
 
 	(void)cli_get(cli, "/info", &info, &ignored); /* or it is unknown */
-	services = tree_get(info, "Swarm.ExposedServices");
+	warnings = tree_get(info, "Swarm.TrafficWarnings");
 	(void)fflush(cli->out);
 	if (str_eq(tree_str(info, "Swarm.Traffic"), "exposed"))
 		fputs("warning: " ENCRYPTION_EXPOSED_TEXT
 		      ". To encrypt it, run: " ENCRYPTION_REMEDY "\n",
 		      cli->err);
-	for (size_t i = 0; i < json_array_size(services); i++)
+	for (size_t i = 0; i < json_array_size(warnings); i++)
 		cli_put(cli->err,
-			arena_printf(&cli->arena,
-				     "warning: " TRAFFIC_SERVICE_TEXT
-				     ". " TRAFFIC_SERVICE_REMEDY ".\n",
+			arena_printf(&cli->arena, "warning: %s\n",
 				     str_or(json_string_value(json_array_get(
-						    services, i)),
+						    warnings, i)),
 					    "")));
 }

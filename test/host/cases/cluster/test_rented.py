@@ -143,6 +143,11 @@ def test_encryption_that_cannot_work_changes_nothing():
             b"networks: {default: {driver_opts: {encrypted: 'true'}}}"))
         check(before == [t["ID"] for t in m.live("shop_web")], "a task was replaced")
 
+        swarm = m.ask("GET", "/swarm").json()  # the API tests no pairs
+        swarm["Spec"]["Labels"]["swarm.encryption"] = "on"
+        m.ask("POST", f"/swarm/update?version={swarm['Version']['Index']}", swarm["Spec"])
+        check_in("h2 has not set up encryption", m.swarm("status", ok=None, stderr=True))
+
 
 @long
 def test_compose_asks_once_before_it_opens_a_port():

@@ -118,6 +118,17 @@ add_public_node(struct cluster_test *c)
 }
 
 static void
+upgrade_and_encrypt(struct cluster_test *c, const char *id)
+{
+	struct node_object *n =
+		object_clone(state_get(c->state, OBJECT_NODE, id));
+
+	n->description.engine.version = "0.6.0";
+	n->esp_epoch = 1;
+	ct_put(c, n, TX_ANY);
+}
+
+static void
 add_route_to_host(struct cluster_test *c, const char *name, int protocol)
 {
 	struct service *s = ct_service_new(name, 0);
@@ -143,6 +154,9 @@ T(traffic_from_a_public_address_must_be_encrypted)
 	to->spec.labels = kvs_with(&to->spec.labels, object_arena(to),
 				   "swarm.encryption", "auto");
 	ct_put(&c, to, TX_ANY);
+	SAYS(&c, "encryption", "encrypting hosts drop -> Upgrade it");
+	upgrade_and_encrypt(&c, "node1");
+	upgrade_and_encrypt(&c, "node2");
 	EQ_STR(said(&c, "encryption"), NONE);
 	add_route_to_host(&c, "secure", ROUTE_HTTPS);
 	EQ_STR(said(&c, "encryption"), NONE);
