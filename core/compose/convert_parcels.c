@@ -25,6 +25,7 @@ parcel_name(const struct project *p, const struct bind *b, enum delivery how)
 		(unsigned)hash_mix(hash_add(h, key, strlen(key))),
 		how == AS_SEED	  ? "-seed"
 		: how == AS_EMPTY ? "-empty"
+		: how == AS_PART  ? "-part"
 				  : "");
 
 	for (char *at = name; *at != '\0'; at++)
@@ -33,9 +34,8 @@ parcel_name(const struct project *p, const struct bind *b, enum delivery how)
 	return name;
 }
 
-bool
-binds_has_travelled(const struct project *p, const struct bind *b,
-		    enum delivery how)
+static bool
+has_parcel(const struct project *p, const struct bind *b, enum delivery how)
 {
 	const struct container_spec *c = b->old ? b->old->task.container : NULL;
 
@@ -43,6 +43,14 @@ binds_has_travelled(const struct project *p, const struct bind *b,
 		if (str_eq(c->secrets.v[i].name, parcel_name(p, b, how)))
 			return true;
 	return false;
+}
+
+bool
+binds_has_travelled(const struct project *p, const struct bind *b,
+		    enum delivery how)
+{
+	return has_parcel(p, b, how) ||
+	       (how == AS_COPY && has_parcel(p, b, AS_PART));
 }
 
 static int
@@ -214,18 +222,18 @@ binds_filter(const struct project *p, const struct bind *b,
 /* ---- the secrets --------------------------------------------------------- */
 
 int
-binds_prepare(struct project *p, const struct bind *b, struct parcel *files,
-	      struct err *e)
+binds_prepare(struct project *p, const struct bind *b, enum delivery how,
+	      struct parcel *files, struct err *e)
 {
-	const enum delivery how = files->is_seed ? AS_SEED : AS_COPY;
+	const enum delivery kind = how == AS_PART ? AS_COPY : how;
 	owned(buf_fini) struct buf packed = { .secret = true };
 
 	if (!files->is_large)
 		parcel_pack(files, &packed);
 	if (check_size(p, files, packed.len, e) == 0)
 		return 0;
-	if (!may_be_large(p, b, how) || (!binds_has_travelled(p, b, how) &&
-					 binds_check_room(p, files, e) < 0))
+	if (!may_be_large(p, b, kind) || (!binds_has_travelled(p, b, kind) &&
+					  binds_check_room(p, files, e) < 0))
 		return -EFBIG;
 	return p->site.make_image(p->site.ctx, b->path, parcel_name(p, b, how),
 				  files, e);
@@ -289,21 +297,71 @@ binds_add(struct project *p, const struct bind *b, enum delivery how,
 	return 0;
 }
 
+static bool
+is_inside(const char *path, const char *folder, struct arena *a)
+{
+	path = path_clean(str_or(path, ""), a);
+	folder = path_clean(folder, a);
+	return path != NULL && folder != NULL && !str_eq(path, folder) &&
+	       path_is_within(path, folder);
+}
+
+/* Releases before 0.6.0 also sent hidden directories. Such a copy stays
+ * complete, because leaving them out would replace its tasks. */
+static bool
+runs_with_hidden_files(const struct project *p, const struct bind *b)
+{
+	const struct container_spec *c;
+	bool hides = false;
+
+	if (!has_parcel(p, b, AS_COPY))
+		return false;
+	c = b->old->task.container;
+	for (uint32_t i = 0; i < c->mounts.count; i++)
+		hides |=
+			is_inside(c->mounts.v[i].target, b->m->target, p->c->a);
+	for (uint32_t i = 0; i < c->secrets.count; i++)
+		hides |= c->secrets.v[i].file != NULL &&
+			 is_inside(c->secrets.v[i].file->name, b->m->target,
+				   p->c->a);
+	return hides;
+}
+
+static int
+deliver_copy(struct project *p, const struct bind *b,
+	     const struct site_filter *filter, struct err *e)
+{
+	const enum delivery how = filter->hollow.count > 0 ? AS_PART : AS_COPY;
+	struct parcel files;
+
+	if (binds_attach(p, b, how))
+		return 0;
+	if (p->site.gather(p->site.ctx, b->path, filter, &files, e) < 0 ||
+	    binds_prepare(p, b, how, &files, e) < 0)
+		return -EINVAL;
+	return binds_add(p, b, how, &files, e);
+}
+
 int
 binds_deliver(struct project *p, const struct bind *b, enum delivery how,
 	      struct err *e)
 {
 	const struct site_filter filter = binds_filter(p, b, NULL);
+	const struct site_filter all = { .skips_special =
+						 filter.skips_special };
 	struct parcel_file top = { "", PARCEL_FOLDER, 0755, .is_users = true };
-	struct parcel files = { .files = { &top, 1 } };
 
-	if (binds_attach(p, b, how))
+	if (how == AS_EMPTY)
+		return binds_attach(p, b, how)
+			       ? 0
+			       : binds_add(p, b, how,
+					   &(struct parcel){
+						   .files = { &top, 1 } },
+					   e);
+	if (filter.hollow.count > 0 && runs_with_hidden_files(p, b) &&
+	    deliver_copy(p, b, &all, e) == 0)
 		return 0;
-	if (how == AS_COPY &&
-	    (p->site.gather(p->site.ctx, b->path, &filter, &files, e) < 0 ||
-	     binds_prepare(p, b, &files, e) < 0))
-		return -EINVAL;
-	return binds_add(p, b, how, &files, e);
+	return deliver_copy(p, b, &filter, e);
 }
 
 bool

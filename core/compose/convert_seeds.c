@@ -13,8 +13,7 @@
 
 #define QUESTION_BYTES (2U << 20) /* a request has at most 4 MB, as base64 */
 #define FILE_BYTES 100		  /* of a packed file without its path */
-#define KEPT_MAX 100
-#define NAMED_MAX 3 /* files in a message */
+#define NAMED_MAX 3		  /* files in a message */
 
 struct sowing {
 	struct project *p;
@@ -148,23 +147,36 @@ is_below(const char *path, const char *folder)
 	       (*path != '\0' && path_is_within(path, folder));
 }
 
+static struct strings
+without_below(const struct strings *paths, const char *folder, struct arena *a)
+{
+	struct strings ret = { 0 };
+
+	for (uint32_t i = 0; i < paths->count; i++)
+		if (!is_below(paths->v[i], folder))
+			*array_push(&ret, a) = paths->v[i];
+	return ret;
+}
+
 static void
 read_choices(struct sowing *w)
 {
 	const struct strings *all = &w->p->site.choices;
-	struct strings kept = strings_copy(&w->notes.kept, w->a);
+	struct parcel_notes *n = &w->notes;
 
+	n->kept = strings_copy(&n->kept, w->a);
 	for (uint32_t i = 0; i < all->count; i++) {
 		const char *keep = chosen_in(w, all->v[i], SITE_KEEP);
 		const char *follow = chosen_in(w, all->v[i], SITE_FOLLOW);
 
 		if (keep != NULL)
-			strings_add(&kept, w->a, keep);
-		for (uint32_t k = kept.count; follow != NULL && k-- > 0;)
-			if (is_below(kept.v[k], follow))
-				(void)strings_remove(&kept, kept.v[k]);
+			strings_add(&n->kept, w->a, keep);
+		else if (follow != NULL)
+			n->kept = without_below(&n->kept, follow, w->a);
+		if (keep != NULL || follow != NULL)
+			n->resolved = without_below(&n->resolved,
+						    keep ?: follow, w->a);
 	}
-	w->notes.kept = kept;
 }
 
 int
@@ -182,30 +194,6 @@ seeds_check_choices(const struct project *p)
 				       choice);
 	}
 	return 0;
-}
-
-/* A client that lacks a file which a service has changed may have only a part
- * of a database, so its other deletions are withheld, too. */
-static struct strings
-conflict_group(const struct merge *m, struct arena *a)
-{
-	struct strings ret = { 0 };
-	bool is_partial = false;
-
-	for (uint32_t i = 0; i < m->items.count; i++)
-		is_partial |= m->items.v[i].step == MERGE_CONFLICT &&
-			      m->items.v[i].next == NULL;
-	for (uint32_t i = 0; i < m->conflicts.count; i++)
-		*array_push(&ret, a) = m->conflicts.v[i];
-	for (uint32_t i = 0; is_partial && i < m->deleted.count; i++)
-		*array_push(&ret, a) = m->deleted.v[i];
-	return ret;
-}
-
-static bool
-may_keep_conflicts(const struct sowing *w, const struct merge *m)
-{
-	return conflict_group(m, w->a).count + m->notes.kept.count <= KEPT_MAX;
 }
 
 /* ---- messages ------------------------------------------------------------ */
@@ -256,16 +244,27 @@ static int
 refuse(const struct sowing *w, const struct strings *conflicts,
        bool offers_files)
 {
+	const char *directory = directory_of(w, conflicts->v[0]);
+	const char *first =
+		arena_printf(w->a, "%s%s", w->s->b->shown, conflicts->v[0]);
 	const char *choices = arena_printf(
 		w->a,
-		"%sTo never update %s again, for example if it is a database: "
+		"To never update %s again, for example if it is a database: "
 		"--accept " SITE_KEEP "%s",
-		offers_files ? "To keep the cluster's version of these files: "
-			       "--accept " SITE_KEEP_CONFLICTS ". "
-			     : "",
-		directory_of(w, conflicts->v[0]),
-		directory_of(w, conflicts->v[0]));
+		directory, directory);
 
+	if (offers_files)
+		choices = arena_printf(w->a,
+				       "To keep the cluster's version of these "
+				       "files: --accept " SITE_KEEP_CONFLICTS
+				       ". %s",
+				       choices);
+	else if (!str_eq(first, directory))
+		choices = arena_printf(
+			w->a,
+			"%s. If no database is involved, you can keep single "
+			"files and update the rest: --accept " SITE_KEEP "%s%s",
+			choices, first, conflicts->count > 1 ? " ..." : "");
 	(void)cursor_fail(&w->s->b->place, w->p->c->e,
 			  "both you and a service have changed %s; nothing was "
 			  "deployed. %s",
@@ -307,7 +306,10 @@ static void
 report_steps(const struct sowing *w, const struct merge *m)
 {
 	const struct cursor *at = &w->s->b->place;
+	struct strings kept = strings_copy(&m->notes.kept, w->a);
 
+	for (uint32_t i = 0; i < m->notes.resolved.count; i++)
+		strings_add(&kept, w->a, m->notes.resolved.v[i]);
 	if (m->deleted.count > 0)
 		convert_notice(w->p->c, at,
 			       "files that were removed from the project are "
@@ -319,11 +321,17 @@ report_steps(const struct sowing *w, const struct merge *m)
 			       "keeps its files; to delete them, use \"swarm "
 			       "exec\"",
 			       named(w, &m->spared));
-	if (m->notes.kept.count > 0)
+	if (m->withheld.count > 0)
+		convert_notice(w->p->c, at,
+			       "not deleted, because these files may belong to "
+			       "a database that a service has changed: %s; to "
+			       "delete them, use \"swarm exec\"",
+			       named(w, &m->withheld));
+	if (kept.count > 0)
 		convert_notice(w->p->c, at,
 			       "the cluster keeps its own version of %s; to "
 			       "undo that choice: --accept " SITE_FOLLOW "%s",
-			       named(w, &m->notes.kept), w->s->b->shown);
+			       named(w, &kept), w->s->b->shown);
 }
 
 /* ---- the check ----------------------------------------------------------- */
@@ -355,6 +363,8 @@ check_merge(struct sowing *w)
 	struct merge m;
 
 	seed_sort(&next, w->a);
+	next.notes.is_project = *w->s->b->tail == '\0';
+	next.notes.is_partial = true;
 	m = merge_begin(&w->record, &next, w->a);
 	for (uint32_t at = 0; at < m.items.count;)
 		if (ask_some(w, &m, &at) < 0) {
@@ -362,20 +372,23 @@ check_merge(struct sowing *w)
 			return 0;
 		}
 	m.notes = w->notes;
+	m.notes.is_project = next.notes.is_project;
 	merge_decide(&m, w->a);
-	if (strings_has(&w->p->site.choices, SITE_KEEP_CONFLICTS) &&
-	    may_keep_conflicts(w, &m)) {
-		const struct strings group = conflict_group(&m, w->a);
+	if (m.conflicts.count > 0) {
+		const struct strings conflicts = m.conflicts;
+		const bool is_resolved = merge_resolve(&m, w->a);
 
-		for (uint32_t i = 0; i < group.count; i++)
-			strings_add(&m.notes.kept, w->a, group.v[i]);
-		merge_decide(&m, w->a);
+		w->notes.has_conflict =
+			!is_resolved ||
+			!strings_has(&w->p->site.choices, SITE_KEEP_CONFLICTS);
+		if (w->notes.has_conflict)
+			return report_conflicts(w, &conflicts, is_resolved);
 	}
-	w->notes = m.notes;
-	if (m.conflicts.count > 0)
-		return report_conflicts(w, &m.conflicts,
-					may_keep_conflicts(w, &m));
+	w->notes.resolved = m.notes.resolved;
+	w->notes.is_partial = m.withheld.count > 0;
 	w->notes.serial += m.step_count > 0 && w->record.files.count > 0;
+	/* An unchanged seed of an earlier release must keep its bytes. */
+	w->notes.is_project |= m.notes.is_project && w->notes.serial > 0;
 	report_steps(w, &m);
 	return 0;
 }
@@ -389,7 +402,8 @@ check_arrival(struct sowing *w)
 						 : 0;
 
 	w->notes.choice +=
-		!strings_equal(&w->notes.kept, &w->record.notes.kept);
+		!strings_equal(&w->notes.kept, &w->record.notes.kept) ||
+		!strings_equal(&w->notes.resolved, &w->record.notes.resolved);
 	if (r < 0 || w->asks != ASKS_IN_VAIN)
 		return r;
 	if (w->p->site.choices.count == 0 &&
@@ -476,6 +490,26 @@ gather(struct sowing *w, struct err *why)
 	return 0;
 }
 
+/* An upgrade must not replace a task only because this release copies more
+ * permissions. They arrive with the next change of a file. */
+static int
+prepare(struct sowing *w, struct err *why)
+{
+	const struct bind *b = w->s->b;
+	struct parcel earlier;
+
+	if (!seed_earlier_form(&w->files, &w->record, w->a, &earlier) ||
+	    binds_prepare(w->p, b, AS_SEED, &earlier, why) < 0 ||
+	    !seed_matches(&earlier, &w->record, w->a))
+		return binds_prepare(w->p, b, AS_SEED, &w->files, why);
+	w->files = earlier;
+	convert_notice(w->p->c, &b->place,
+		       "%s has permissions that earlier releases did not copy; "
+		       "they are applied when one of its files next changes",
+		       b->shown);
+	return 0;
+}
+
 int
 seeds_deliver(struct project *p, const struct seeding *s, struct err *why)
 {
@@ -490,7 +524,7 @@ seeds_deliver(struct project *p, const struct seeding *s, struct err *why)
 	r = gather(&w, why) ?: check_not_original(&w, why);
 	if (r < 0)
 		return r;
-	if (binds_prepare(p, s->b, &w.files, why) < 0)
+	if (prepare(&w, why) < 0)
 		return -EINVAL;
 	r = check_arrival(&w);
 	w.files.notes = w.notes;

@@ -73,7 +73,9 @@ bool home_is_mounted(const struct service_spec *s, const char *folder,
 
 /* ---- convert_parcels.c ---- */
 
-enum delivery { AS_COPY = 1, AS_SEED, AS_EMPTY };
+/* AS_PART is a copy without the directories that other mounts hide. Only
+ * binds_deliver() chooses it; for its callers, it is AS_COPY. */
+enum delivery { AS_COPY = 1, AS_SEED, AS_EMPTY, AS_PART };
 
 /* Returns the filter for the files at b->path. record may be NULL. */
 struct site_filter binds_filter(const struct project *p, const struct bind *b,
@@ -85,8 +87,8 @@ int binds_deliver(struct project *p, const struct bind *b, enum delivery how,
 /* Its steps. The first returns false unless the stack has the secret already;
  * the second makes the image of a large parcel; the third adds the secret. */
 bool binds_attach(struct project *p, const struct bind *b, enum delivery how);
-int binds_prepare(struct project *p, const struct bind *b, struct parcel *files,
-		  struct err *e);
+int binds_prepare(struct project *p, const struct bind *b, enum delivery how,
+		  struct parcel *files, struct err *e);
 int binds_add(struct project *p, const struct bind *b, enum delivery how,
 	      const struct parcel *files, struct err *e);
 /* These two are about the service of b as it is deployed. */

@@ -320,6 +320,46 @@ explain_update(const struct subject *x, struct arena *a)
 		x->s->spec.name);
 }
 
+static bool
+has_new_seed(const struct service *s)
+{
+	const struct container_spec *c = s->spec.task.container;
+	const struct container_spec *old =
+		s->previous_spec != NULL ? s->previous_spec->task.container
+					 : NULL;
+
+	for (uint32_t i = 0; c != NULL && i < c->secrets.count; i++) {
+		bool is_new = c->secrets.v[i].is_seed;
+
+		for (uint32_t k = 0; old != NULL && k < old->secrets.count; k++)
+			is_new &= !str_eq(old->secrets.v[k].content,
+					  c->secrets.v[i].content);
+		if (is_new)
+			return true;
+	}
+	return false;
+}
+
+/* Returns why the entry's project files have not arrived, or NULL. */
+static const char *
+files_conflict(const struct trial *t, const struct subject *x)
+{
+	for (uint32_t i = 0; x->member.is_new && i < x->tasks.count; i++) {
+		const struct task *k = &x->tasks.v[i];
+
+		if (!str_empty(k->status.conflict) &&
+		    k->head.created_at >= t->e->changed_at &&
+		    has_new_seed(x->s))
+			return arena_printf(
+				t->a,
+				"its project files were not updated, because a "
+				"service has changed %s; deploy from the "
+				"project's directory to see your options",
+				k->status.conflict);
+	}
+	return NULL;
+}
+
 static enum condition
 condition_of(struct trial *t, struct subject *x, bool others_roll_out)
 {
@@ -347,6 +387,7 @@ condition_of(struct trial *t, struct subject *x, bool others_roll_out)
 	} else if (state == PROGRESS_WAITS) {
 		x->why = lost_dependency(t, x);
 	}
+	x->why = x->why ?: files_conflict(t, x);
 	if (x->why != NULL)
 		return CONDITION_FAILED;
 	if (state == PROGRESS_WAITS)

@@ -286,9 +286,12 @@ merge_once(struct plot *p, struct seeds_job *j, bool adopts, struct err *e)
 	m = compare(p, &digests);
 	if (m.conflicts.count == 0)
 		return carry_out(p, &m, j, e);
-	if (adopts && p->last.files.count == 0)
+	if (adopts && p->last.files.count == 0) {
+		digests.notes = m.notes;
 		return write_record(p, p->record, &digests, e);
-	if (digests.notes.serial != p->last.notes.serial)
+	}
+	if (digests.notes.serial != p->last.notes.serial ||
+	    (digests.notes.serial > 0 && !digests.notes.has_conflict))
 		j->conflict = arena_strdup(j->a, m.conflicts.v[0]);
 	return 0;
 }

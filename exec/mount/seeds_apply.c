@@ -46,11 +46,22 @@ complain(const struct applying *w, const struct merge_item *x, int r,
 
 /* ---- attributes ---------------------------------------------------------- */
 
-/* The owner changes, so a program must not become setuid. */
-static mode_t
-mode_of_file(const struct parcel_file *f)
+/* A program must not become setuid or setgid for another owner than it had. */
+static int
+set_mode(int fd, const struct parcel_file *f)
 {
-	return (mode_t)f->mode & (f->kind == PARCEL_FOLDER ? 03777 : 0777);
+	mode_t mode = (mode_t)f->mode & 07777;
+	struct stat st;
+
+	if (f->kind == PARCEL_FILE && (mode & (S_ISUID | S_ISGID)) != 0) {
+		if (fstat(fd, &st) < 0)
+			return -errno;
+		if (f->is_users || st.st_uid != f->uid)
+			mode &= ~(mode_t)S_ISUID;
+		if (f->is_users || st.st_gid != f->gid)
+			mode &= ~(mode_t)S_ISGID;
+	}
+	return result(fchmod(fd, mode));
 }
 
 /* Docker creates a missing source as root, which is nobody's choice. */
@@ -83,8 +94,7 @@ set_time(int dir, const char *name, const struct merge_item *x)
 static int
 set_access(int fd, struct user_ids owner, const struct parcel_file *f)
 {
-	return result(fchown(fd, owner.uid, owner.gid))
-		       ?: result(fchmod(fd, mode_of_file(f)));
+	return result(fchown(fd, owner.uid, owner.gid)) ?: set_mode(fd, f);
 }
 
 static int
@@ -120,11 +130,13 @@ replaces_file(const struct merge_item *x)
 }
 
 /* A small file keeps its inode: a running container that has mounted it alone
- * would otherwise write to one without a name. */
+ * would otherwise write to one without a name. A hard link does not, or its
+ * other names would change, too. */
 static bool
 is_written_in_place(const struct merge_item *x)
 {
-	return replaces_file(x) && x->next->size < SECRET_BYTES_MAX;
+	return replaces_file(x) && x->next->size < SECRET_BYTES_MAX &&
+	       x->last->inode == 0;
 }
 
 static struct user_ids
@@ -197,6 +209,28 @@ staged_parent(const struct applying *w, const struct merge_item *x)
 				 : NULL;
 }
 
+/* Returns false unless a staged file has got this name, too. Some file systems
+ * have no hard links, and get a copy. */
+static bool
+stage_hard_link(struct applying *w, int dir, const char *name,
+		const struct merge_item *x)
+{
+	const struct merge_item *first;
+	const char *key;
+
+	if (x->next->inode == 0)
+		return false;
+	key = arena_printf(w->plot->a, "%llu",
+			   (unsigned long long)x->next->inode);
+	first = map_get(&w->inodes, key);
+	if (first == NULL)
+		(void)map_put(&w->inodes, key, (void *)x);
+	return first != NULL && seed_same(first->next, x->next) &&
+	       first->next->mode == x->next->mode &&
+	       linkat(w->stage.root, w->staged[first - w->merge->items.v], dir,
+		      name, 0) == 0;
+}
+
 static int
 stage_item(struct applying *w, uint32_t at)
 {
@@ -214,8 +248,10 @@ stage_item(struct applying *w, uint32_t at)
 		return dir;
 	if (x->next->kind == PARCEL_FOLDER)
 		return result(mkdirat(dir, name, 0700));
-	return x->next->kind == PARCEL_FILE ? stage_file(w, dir, name, x)
-					    : stage_link(w, dir, name, x);
+	if (x->next->kind == PARCEL_LINK)
+		return stage_link(w, dir, name, x);
+	return stage_hard_link(w, dir, name, x) ? 0
+						: stage_file(w, dir, name, x);
 }
 
 /* It must be on the same file system, and the top may be a mount point. */
@@ -249,6 +285,7 @@ seeds_stage(struct applying *w, struct err *e)
 
 	w->live = seeds_walk(w->plot);
 	w->stage = (struct walk){ -1, .fd = -1 };
+	map_init(&w->inodes, 0);
 	w->is_bulk = m->step_count > BULK_STEPS;
 	w->staged = arena_array(w->plot->a, m->items.count, sizeof(char *));
 	r = m->step_count > 0 ? make_stage(w) : 0;
@@ -288,6 +325,7 @@ void
 seeds_unstage(struct applying *w)
 {
 	remove_stage(w);
+	map_fini(&w->inodes);
 	seeds_walk_end(&w->stage);
 	seeds_walk_end(&w->live);
 }
@@ -336,7 +374,7 @@ write_in_place(const struct applying *w, int dir, const char *name,
 	int r = fd < 0 ? fd : parcels_copy(content_of(w, x), fd);
 
 	if (r == 0 && seed_plain_mode(x->last) != seed_plain_mode(x->next))
-		r = result(fchmod(fd, mode_of_file(x->next)));
+		r = set_mode(fd, x->next);
 	if (r == 0)
 		r = result(ftruncate(fd, lseek(fd, 0, SEEK_CUR)));
 	return r ?: flush(w, fd);
@@ -352,7 +390,7 @@ change_mode(const struct applying *w, int dir, const char *name,
 
 	if (fd < 0)
 		return fd;
-	return result(fchmod(fd, mode_of_file(x->next))) ?: flush(w, fd);
+	return set_mode(fd, x->next) ?: flush(w, fd);
 }
 
 /* Some file systems, such as NFS, cannot refuse to replace a file. */

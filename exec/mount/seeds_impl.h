@@ -3,6 +3,7 @@
 #ifndef EXEC_MOUNT_SEEDS_IMPL_H
 #define EXEC_MOUNT_SEEDS_IMPL_H
 
+#include "core/base/map.h"
 #include "core/protocol/volume/merge.h"
 #include "exec/mount/seeds.h"
 
@@ -50,7 +51,8 @@ struct applying {
 	struct walk live, stage;
 	const char *stage_name;
 	const char **staged; /* for each item: its path below stage, or NULL */
-	bool is_bulk;	     /* one sync of the file system replaces many */
+	struct map inodes; /* number -> the first item with it that is staged */
+	bool is_bulk;	   /* one sync of the file system replaces many */
 };
 
 /* Writes the new files aside. Call seeds_unstage() in any case. */

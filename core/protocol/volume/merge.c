@@ -5,6 +5,10 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/codec/strings.h"
+
+/* Larger files are not read only to learn whether a service writes there. */
+#define WATCHED_BYTES_MAX (1U << 20)
 
 /* SQLite's file format appends these to the database's name. */
 static const char *const journals[] = { "-wal", "-journal" };
@@ -51,24 +55,32 @@ find(const struct merge *m, const char *path)
 		       m->items.count, sizeof(*m->items.v), by_path);
 }
 
+/* Returns the database's path, or NULL if path is not that of a journal. */
+static const char *
+database_of(const char *path, struct arena *a)
+{
+	for (size_t i = 0; i < ARRAY_LEN(journals); i++) {
+		const size_t len = strlen(path) - strlen(journals[i]);
+
+		if (str_ends(path, journals[i]) && path[len - 1] != '/' &&
+		    path[len - 1] != '.')
+			return arena_strndup(a, path, len);
+	}
+	return NULL;
+}
+
 /* Returns the paths that would form one SQLite database with a changed file.
  * A new database has no journal yet. */
 static struct strings
 unit_of(const struct merge_item *x, struct arena *a)
 {
-	const char *base = x->last != NULL ? x->path : NULL;
 	struct strings ret = { 0 };
+	const char *base;
 
 	if (!is_changed(x) || *x->path == '\0' ||
 	    !(is_file(x->last) || is_file(x->next)))
 		return ret;
-	for (size_t i = 0; i < ARRAY_LEN(journals); i++) {
-		const size_t len = strlen(x->path) - strlen(journals[i]);
-
-		if (str_ends(x->path, journals[i]) && x->path[len - 1] != '/' &&
-		    x->path[len - 1] != '.')
-			base = arena_strndup(a, x->path, len);
-	}
+	base = database_of(x->path, a) ?: x->last != NULL ? x->path : NULL;
 	if (base == NULL ||
 	    strlen(base) + strlen(journals[1]) > PARCEL_PATH_MAX)
 		return ret;
@@ -134,7 +146,68 @@ notes_of(const struct parcel *last, const struct parcel *next)
 					  : last->notes;
 
 	ret.serial = next->notes.serial;
+	ret.is_project = last->notes.is_project || next->notes.is_project;
+	ret.has_conflict = ret.is_partial = false;
 	return ret;
+}
+
+static bool
+is_lost_original(const struct merge *m, const struct merge_item *x)
+{
+	return x->last != NULL && x->next == NULL &&
+	       (m->is_partial || !x->last->is_later);
+}
+
+/* Links the items, and sums up the client's changes. */
+static void
+link_items(struct merge *m, struct arena *a)
+{
+	for (uint32_t i = m->items.count; i-- > 0;) {
+		struct merge_item *x = &m->items.v[i];
+		const char *name = strrchr(x->path, '/');
+		const bool was_file = x->last != NULL && !is_folder(x->last);
+
+		x->had_files |= was_file;
+		x->loses_files |= x->last != NULL && x->next == NULL;
+		x->loses_originals |= was_file && is_lost_original(m, x);
+		x->has_edits |=
+			x->next != NULL && !is_folder(x->next) && is_changed(x);
+		if (name == NULL)
+			continue;
+		x->parent = find(
+			m, arena_strndup(a, x->path, (size_t)(name - x->path)));
+		x->parent->had_files |= x->had_files;
+		x->parent->loses_files |= x->loses_files;
+		x->parent->loses_originals |= x->loses_originals;
+		x->parent->has_edits |= x->has_edits;
+	}
+}
+
+/* Returns whether it matters if a service has changed this unchanged file. */
+static bool
+is_watched(const struct merge_item *x, struct arena *a)
+{
+	return x->only_loses && is_file(x->last) && is_file(x->next) &&
+	       x->last->size <= WATCHED_BYTES_MAX &&
+	       database_of(x->path, a) == NULL;
+}
+
+static void
+choose_questions(struct merge *m, struct arena *a)
+{
+	for (uint32_t i = 0; i < m->items.count; i++) {
+		struct merge_item *x = &m->items.v[i];
+
+		x->only_loses = x->loses_originals && !x->has_edits;
+		if (x->parent != NULL)
+			x->only_loses |= x->parent->only_loses;
+		else
+			x->only_loses &= !m->notes.is_project;
+		x->is_asked |=
+			is_changed(x) || has_new_mode(x) || is_watched(x, a);
+	}
+	for (uint32_t i = m->items.count; i-- > 1;)
+		m->items.v[i].parent->is_asked |= m->items.v[i].is_asked;
 }
 
 struct merge
@@ -142,21 +215,13 @@ merge_begin(const struct parcel *last, const struct parcel *next,
 	    struct arena *a)
 {
 	struct merge m = { .notes = notes_of(last, next),
-			   .is_first = last->files.count <= 1 };
+			   .is_first = last->files.count <= 1,
+			   .is_partial = next->notes.is_partial };
 
 	add_items(&m, last, next, a);
 	sort_items(&m);
-	for (uint32_t i = m.items.count; i-- > 0;) {
-		struct merge_item *x = &m.items.v[i];
-		const char *name = strrchr(x->path, '/');
-
-		x->is_asked |= is_changed(x) || has_new_mode(x);
-		if (name == NULL)
-			continue;
-		x->parent = find(&m, arena_strndup(a, x->path,
-						   (size_t)(name - x->path)));
-		x->parent->is_asked |= x->is_asked;
-	}
+	link_items(&m, a);
+	choose_questions(&m, a);
 	return m;
 }
 
@@ -177,8 +242,10 @@ is_written(const struct merge_item *x)
 }
 
 static void
-sum_up(struct merge *m)
+sum_up(struct merge *m, struct arena *a)
 {
+	for (uint32_t i = 0; i < m->items.count; i++)
+		m->items.v[i].rewritten_count = m->items.v[i].lost_count = 0;
 	for (uint32_t i = m->items.count; i-- > 0;) {
 		struct merge_item *x = &m->items.v[i];
 
@@ -188,21 +255,36 @@ sum_up(struct merge *m)
 		x->has_files |= x->is_kept;
 		x->has_files |= x->next != NULL && !is_folder(x->next) &&
 				!seed_is_placeholder(strrchr(x->path, '/') + 1);
-		x->loses_files |= x->last != NULL && x->next == NULL;
+		x->parent->rewritten_count +=
+			x->rewritten_count > 0 ||
+			(!x->is_kept && is_written(x) && is_watched(x, a));
+		x->parent->lost_count += !x->is_kept && x->is_written &&
+					 x->next == NULL && x->last != NULL;
 		x->parent->has_files |= x->has_files;
-		x->parent->loses_files |= x->loses_files;
 		x->parent->is_written |= x->is_written;
 	}
 }
 
 static bool
-is_to_be_spared(const struct merge_item *x)
+is_missing_directory(const struct merge_item *x)
 {
 	if (!is_folder(x->last) || x->has_files || !x->loses_files ||
 	    (x->next != NULL && !is_folder(x->next)))
 		return false;
 	return x->parent == NULL || (x->is_written && !x->last->is_later &&
 				     is_folder(x->parent->next));
+}
+
+static bool
+is_to_be_spared(const struct merge *m, const struct merge_item *x)
+{
+	if (is_missing_directory(x))
+		return true;
+	if (x->parent == NULL || !is_folder(x->parent->next) ||
+	    !is_lost_original(m, x) || !has_seen(x, SEEN_EXISTS))
+		return false;
+	return x->parent->may_be_partial ||
+	       (!x->had_files && !x->last->is_later);
 }
 
 /* Opening a database only to read it creates an empty journal. */
@@ -239,6 +321,37 @@ step_of(const struct merge *m, const struct merge_item *x, struct arena *a)
 	return x->next != NULL ? MERGE_WRITE : MERGE_DELETE;
 }
 
+static struct merge_item *
+scope_of(const struct merge *m, struct merge_item *x)
+{
+	while (x->parent != NULL &&
+	       (!m->notes.is_project || x->parent->parent != NULL))
+		x = x->parent;
+	return x;
+}
+
+/* A file that the client lacks stays a conflict. It would otherwise leave the
+ * record, and no later change of its database would be a conflict. */
+static void
+drop_resolved(struct merge *m)
+{
+	for (uint32_t i = 0; i < m->items.count; i++) {
+		struct merge_item *x = &m->items.v[i];
+
+		x->has_steps = false;
+		if ((x->step == MERGE_WRITE && !is_folder(x->next)) ||
+		    (x->step == MERGE_DELETE && !is_folder(x->last)))
+			scope_of(m, x)->has_steps = true;
+	}
+	for (uint32_t i = 0; i < m->notes.resolved.count; i++) {
+		struct merge_item *x = find(m, m->notes.resolved.v[i]);
+
+		if (x != NULL && x->step == MERGE_CONFLICT && x->next != NULL &&
+		    !scope_of(m, x)->has_steps)
+			x->step = MERGE_NOTHING;
+	}
+}
+
 /* A service may have removed or replaced the folder of a new file. */
 static void
 provide_folders(struct merge *m)
@@ -260,7 +373,8 @@ static void
 list_results(struct merge *m, struct arena *a)
 {
 	m->step_count = 0;
-	m->conflicts = m->deleted = m->spared = (struct strings){ 0 };
+	m->conflicts = m->deleted = (struct strings){ 0 };
+	m->spared = m->withheld = (struct strings){ 0 };
 	for (uint32_t i = 0; i < m->items.count; i++) {
 		const struct merge_item *x = &m->items.v[i];
 
@@ -270,21 +384,28 @@ list_results(struct merge *m, struct arena *a)
 			*array_push(&m->conflicts, a) = x->path;
 		if (x->step == MERGE_DELETE && !is_folder(x->last))
 			*array_push(&m->deleted, a) = x->path;
-		if (x->is_spared &&
-		    (x->parent == NULL || !x->parent->is_spared))
+		if (!x->is_spared ||
+		    (x->parent != NULL && x->parent->is_spared))
+			continue;
+		if (is_missing_directory(x))
 			*array_push(&m->spared, a) = x->path;
+		else if (x->had_files || x->last->is_later)
+			*array_push(&m->withheld, a) = x->path;
 	}
 }
 
 static void
-mark_kept(struct merge *m)
+mark_kept(struct merge *m, struct arena *a)
 {
-	for (uint32_t i = 0; i < m->notes.kept.count; i++) {
-		struct merge_item *x = find(m, m->notes.kept.v[i]);
+	for (uint32_t i = 0; i < m->notes.kept.count; i++)
+		for (size_t k = 0; k <= ARRAY_LEN(journals); k++) {
+			struct merge_item *x = find(
+				m, arena_printf(a, "%s%s", m->notes.kept.v[i],
+						k > 0 ? journals[k - 1] : ""));
 
-		if (x != NULL)
-			x->is_kept = true;
-	}
+			if (x != NULL)
+				x->is_kept = true;
+		}
 	for (uint32_t i = 1; i < m->items.count; i++)
 		m->items.v[i].is_kept |= m->items.v[i].parent->is_kept;
 }
@@ -292,19 +413,42 @@ mark_kept(struct merge *m)
 void
 merge_decide(struct merge *m, struct arena *a)
 {
-	mark_kept(m);
-	sum_up(m);
+	mark_kept(m, a);
+	sum_up(m, a);
 	for (uint32_t i = 0; i < m->items.count; i++) {
 		struct merge_item *x = &m->items.v[i];
 		const struct merge_item *up = x->parent;
 
+		x->may_be_partial = (up != NULL && up->may_be_partial) ||
+				    (x->only_loses && x->rewritten_count > 0 &&
+				     x->rewritten_count + x->lost_count > 1);
 		x->is_spared = (up != NULL && up->is_spared) ||
-			       (!x->is_kept && is_to_be_spared(x));
+			       (!x->is_kept && is_to_be_spared(m, x));
 		x->is_needed = false;
 		x->step = step_of(m, x, a);
 	}
+	drop_resolved(m);
 	provide_folders(m);
 	list_results(m, a);
+}
+
+bool
+merge_resolve(struct merge *m, struct arena *a)
+{
+	const struct strings before = m->notes.resolved;
+
+	if (m->conflicts.count > MERGE_RESOLVED_MAX)
+		return false;
+	m->notes.resolved = strings_copy(&before, a);
+	for (uint32_t i = 0; i < m->conflicts.count; i++)
+		strings_add(&m->notes.resolved, a, m->conflicts.v[i]);
+	merge_decide(m, a);
+	if (m->conflicts.count == 0 &&
+	    m->notes.resolved.count <= MERGE_RESOLVED_MAX)
+		return true;
+	m->notes.resolved = before;
+	merge_decide(m, a);
+	return false;
 }
 
 /* ---- records ------------------------------------------------------------- */

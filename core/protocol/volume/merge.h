@@ -11,12 +11,22 @@
  *   changed only one of them.
  * - A directory of the first copy is spared if it is missing or empty on the
  *   client and a service has written to it. A new checkout lacks its data.
+ * - A client may have only a part of a database. So nothing is deleted below a
+ *   directory in which a service has changed several entries, if the client has
+ *   changed nothing else there. Unless the seed is marked as partial, this
+ *   protects only the first copy, so that a rollback removes what was added.
+ * - Empty directories of the first copy stay, because git does not store them.
  * - The paths that the user has chosen to keep are never touched.
+ * - A conflict that the user has resolved leaves the node's file in place, but
+ *   only if no other file of its scope changes: the two may be one database.
+ *   The scope is the whole seed, or one entry of the project's own directory.
  */
 #ifndef CORE_PROTOCOL_VOLUME_MERGE_H
 #define CORE_PROTOCOL_VOLUME_MERGE_H
 
 #include "core/protocol/volume/seed.h"
+
+#define MERGE_RESOLVED_MAX 100
 
 /* What the node has at a path. These bits are part of the API. */
 enum merge_seen {
@@ -47,24 +57,35 @@ struct merge_item {
 	enum merge_step step;
 	bool is_kept, is_spared;
 	/* Private. These describe the item and everything below it. */
-	bool has_files, loses_files, is_written, is_needed;
+	bool has_files, had_files, loses_files, loses_originals, has_edits;
+	bool is_written, is_needed, has_steps;
+	/* Its entries that a service has changed: those that the client has,
+	 * and those that it lacks. */
+	uint32_t rewritten_count, lost_count;
+	/* Private. These describe the item or a directory above it. */
+	bool only_loses, may_be_partial;
 };
 
 struct merge {
 	/* Sorted by path, so a folder comes before its files. */
 	LIST_OF(struct merge_item) items;
 	struct parcel_notes notes;
-	bool is_first; /* the record has nothing but perhaps the top folder */
+	bool is_first;	 /* the record has nothing but perhaps the top folder */
+	bool is_partial; /* as in the notes of the seed */
 	/* After merge_decide(): */
 	uint32_t step_count; /* without conflicts */
-	struct strings conflicts, deleted, spared;
+	struct strings conflicts, deleted;
+	struct strings spared;	 /* directories that the client lacks */
+	struct strings withheld; /* deletions that may damage a database */
 };
 
 /* Both have digests, and are sorted and borrowed. last may have no files. */
 struct merge merge_begin(const struct parcel *last, const struct parcel *next,
 			 struct arena *a);
-/* May be repeated after notes.kept has grown. */
 void merge_decide(struct merge *m, struct arena *a);
+/* After merge_decide(): adds all conflicts to notes.resolved, and decides
+ * again. Returns false and changes nothing if a conflict would remain. */
+bool merge_resolve(struct merge *m, struct arena *a);
 /* Returns the record for the time after the steps. */
 struct parcel merge_record(const struct merge *m, struct arena *a);
 /* Returns the record of what has arrived after an interrupted merge, whose

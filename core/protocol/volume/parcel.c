@@ -31,7 +31,8 @@ LOCAL_TYPE(parcel_file, "ParcelFile",
 	U64(size, "Size", 8, OMIT),
 	U64(layer, "Layer", 9, OMIT),
 	I64(mtime_ns, "Modified", 10, OMIT),
-	BOOL(is_later, "IsLater", 11, OMIT));
+	BOOL(is_later, "IsLater", 11, OMIT),
+	U64(inode, "Inode", 12, OMIT));
 #undef THIS
 
 #define THIS struct parcel
@@ -40,7 +41,11 @@ LOCAL_TYPE(parcel, "Parcel",
 	STRING(image, "Image", 2, OMIT),
 	STRINGS(notes.kept, "Kept", 3, OMIT),
 	U64(notes.choice, "Choice", 4, OMIT),
-	U64(notes.serial, "Serial", 5, OMIT));
+	U64(notes.serial, "Serial", 5, OMIT),
+	STRINGS(notes.resolved, "Resolved", 6, OMIT),
+	BOOL(notes.is_project, "IsProject", 7, OMIT),
+	BOOL(notes.has_conflict, "HasConflict", 8, OMIT),
+	BOOL(notes.is_partial, "IsPartial", 9, OMIT));
 #undef THIS
 /* clang-format on */
 
@@ -128,6 +133,8 @@ unpack(struct bytes data, bool (*is_good)(struct parcel *, struct arena *),
 			       "its files are damaged: deploy the stack again");
 	for (uint32_t i = 0; i < p.notes.kept.count; i++)
 		p.notes.kept.v[i] = str_or(p.notes.kept.v[i], "");
+	for (uint32_t i = 0; i < p.notes.resolved.count; i++)
+		p.notes.resolved.v[i] = str_or(p.notes.resolved.v[i], "");
 	p.is_seed = parcel_is_seed(data);
 	*ret = p;
 	return 0;

@@ -33,6 +33,7 @@ struct parcel_file {
 	uint64_t size, layer;
 	int64_t mtime_ns; /* of a seed; 0: the time of the copy */
 	bool is_later;	  /* in a record: the first copy did not have it */
+	uint64_t inode; /* of a seed: hard links share a number other than 0 */
 	const char
 		*source; /* not packed: where this computer has that content */
 };
@@ -43,8 +44,14 @@ struct parcel {
 	/* Of a seed; see seed.h. A large one has them in its secret. */
 	struct parcel_notes {
 		struct strings kept; /* paths that are never updated */
-		uint64_t choice;     /* counts the changes of kept */
+		uint64_t choice;     /* counts the changes of both lists */
 		uint64_t serial;     /* counts the merges that changed files */
+		struct strings
+			resolved; /* the node's version wins a conflict */
+		bool is_project;  /* the top is the project's own directory */
+		/* What the client has found. A record has neither. */
+		bool has_conflict;
+		bool is_partial; /* it may lack files of a database */
 	} notes;
 	/* Not packed: */
 	const char *skipped; /* the path of a socket, pipe or device; or NULL */

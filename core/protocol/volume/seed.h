@@ -58,9 +58,17 @@ bool seed_same(const struct parcel_file *x, const struct parcel_file *y);
 
 /* Returns the mode of f without the traces of a umask. */
 uint64_t seed_plain_mode(const struct parcel_file *f);
-/* Gives the files of a later seed the times and modes of the record, which is
- * sorted. Other files get a plain mode and no time. */
+/* Gives the files of a later seed the times, modes and hard links of the
+ * record, which is sorted. Other files get a plain mode and no time. */
 void seed_inherit(struct parcel *p, const struct parcel *record);
+/* Releases before 0.6.0 did not copy all permissions. If such a release has
+ * made the record, and p differs from it in those, this returns true, and sets
+ * *ret to a copy of p in a that has the record's. */
+bool seed_earlier_form(const struct parcel *p, const struct parcel *record,
+		       struct arena *a, struct parcel *ret);
+/* Returns whether p has exactly the paths and contents of the record. */
+bool seed_matches(const struct parcel *p, const struct parcel *record,
+		  struct arena *a);
 /* Returns whether a file with this name only keeps its directory in git. */
 bool seed_is_placeholder(const char *name);
 bool seed_is_own_name(const char *name);

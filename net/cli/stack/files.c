@@ -197,7 +197,10 @@ files_stat(const struct tar_tree *t, const char *path, enum tar_last_link last,
 			       : 0;
 	r = find(t, path, last, &n);
 	if (r == 0)
-		*ret = (struct stat){ .st_mode = n->mode,
+		*ret = (struct stat){ .st_mode = n->mode & ~(mode_t)S_ISUID,
+				      /* Hard links share their data. */
+				      .st_ino = (uintptr_t)n->data.p,
+				      .st_nlink = n->data.len > 0 ? 2 : 1,
 				      .st_uid = geteuid(),
 				      .st_mtim = n->mtime,
 				      .st_size = (off_t)min_u64(n->size,

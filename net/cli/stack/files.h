@@ -35,7 +35,8 @@ void files_unwrap(struct tar_tree *t);
  */
 const char *files_data(const struct tar_tree *t, const char *path);
 
-/* The files of an archive belong to the caller. */
+/* The files of an archive belong to the caller, and therefore are not setuid.
+ */
 int files_stat(const struct tar_tree *t, const char *path,
 	       enum tar_last_link last, struct stat *ret);
 /* Lists the names in a folder, sorted, without those of macOS, in which

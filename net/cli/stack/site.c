@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "core/base/map.h"
 #include "core/base/str.h"
 #include "core/codec/fields.h"
 #include "core/codec/strings.h"
@@ -87,7 +88,8 @@ struct gathering {
 	struct arena *a;
 	struct parcel parcel;
 	uint64_t bytes;
-	uid_t owner; /* of the project's folder */
+	uid_t owner;	   /* of the project's folder */
+	struct map inodes; /* "DEVICE:INODE" -> the index of its first name */
 };
 
 static int
@@ -116,14 +118,18 @@ read_data(struct gathering *g, const char *path, struct parcel_file *f)
 }
 
 /* The owner of a checkout means nothing on another computer, nor does its umask
- * for a read-only copy. A file that was given to another user keeps its owner.
- */
+ * for a read-only copy. A file that was given to another user keeps its owner,
+ * and so does a setuid program. */
 static void
 set_access(const struct gathering *g, const struct stat *st,
 	   struct parcel_file *f)
 {
-	f->is_users = st->st_uid == g->owner || st->st_uid == geteuid();
-	f->mode = st->st_mode & 03777;
+	const bool is_setuid = g->filter->is_exact && f->kind == PARCEL_FILE &&
+			       (st->st_mode & S_ISUID) != 0;
+
+	f->is_users = !is_setuid &&
+		      (st->st_uid == g->owner || st->st_uid == geteuid());
+	f->mode = st->st_mode & 07777;
 	if (!f->is_users) {
 		f->uid = st->st_uid;
 		f->gid = st->st_gid;
@@ -136,6 +142,24 @@ set_access(const struct gathering *g, const struct stat *st,
 		f->mtime_ns =
 			st->st_mtim.tv_sec * NS_PER_S + st->st_mtim.tv_nsec;
 	}
+}
+
+/* For the file that was added last. */
+static void
+note_hard_link(struct gathering *g, const struct stat *st)
+{
+	const uint32_t at = g->parcel.files.count - 1;
+	const char *key =
+		arena_printf(g->a, "%llu:%llu", (unsigned long long)st->st_dev,
+			     (unsigned long long)st->st_ino);
+	const uint32_t *first = map_get(&g->inodes, key);
+
+	if (first == NULL)
+		(void)map_put(&g->inodes, key,
+			      arena_dup(g->a, &at, sizeof(at)));
+	else
+		g->parcel.files.v[at].inode = g->parcel.files.v[*first].inode =
+			*first;
 }
 
 /* The project's own repository differs between checkouts, and the file ".git"
@@ -193,6 +217,8 @@ add_file(struct gathering *g, const char *below, struct err *e)
 		return unreadable(below, r, e);
 	set_access(g, &st, &f);
 	*array_push(&g->parcel.files, g->a) = f;
+	if (g->filter->is_exact && f.kind == PARCEL_FILE && st.st_nlink > 1)
+		note_hard_link(g, &st);
 	return 0;
 }
 
@@ -260,12 +286,14 @@ gather(void *ctx, const char *path, const struct site_filter *filter,
 	(void)files_stat(c->archive, c->project, TAR_FOLLOW,
 			 &st); /* or st stays */
 	g.owner = st.st_uid;
+	map_init(&g.inodes, 0);
 	r = writer != NULL ? err_set(e, -EBUSY, "%s is writing to it", writer)
 			   : add_file(&g, "", e);
 	for (uint32_t i = 0; r == 0 && i < g.parcel.files.count; i++)
 		if (g.parcel.files.v[i].kind == PARCEL_FOLDER &&
 		    !strings_has(&filter->hollow, g.parcel.files.v[i].path))
 			r = add_contents(&g, g.parcel.files.v[i].path, e);
+	map_fini(&g.inodes);
 	g.parcel.is_large = g.bytes >= SECRET_BYTES_MAX ||
 			    g.parcel.files.count > PARCEL_SMALL_FILES_MAX;
 	if (r == 0 && !g.parcel.is_large)
@@ -319,6 +347,11 @@ make_image(void *ctx, const char *path, const char *name, struct parcel *files,
 		path_is_within(path, c->project)
 			? arena_printf(c->a, ".%s", path + strlen(c->project))
 			: path);
+	/* A second attempt for the same secret replaces the first. */
+	if (c->files->large.count > 0 &&
+	    str_eq(c->files->large.v[c->files->large.count - 1].upload.name,
+		   made.upload.name))
+		c->files->large.count--;
 	*array_push(&c->files->large, c->a) = made;
 	return 0;
 }

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "core/base/str.h"
+#include "core/protocol/volume/merge.h"
 #include "exec/mount/seeds.h"
 #include "exec/os/fs.h"
 #include "test/t.h"
@@ -94,6 +95,55 @@ static const char *
 sow(struct host *h, const char *text)
 {
 	return sow_files(h, seed_of(h, text));
+}
+
+static struct seed_answer
+ask(struct host *h, const struct parcel *files, bool wants_record)
+{
+	owned(buf_fini) struct buf packed = { 0 };
+	struct seed_question q = { h->path, .wants_record = wants_record };
+	struct seed_answer ret;
+	struct err e;
+
+	parcel_pack(files, &packed);
+	q.files = (struct bytes){ (uint8_t *)packed.p, packed.len };
+	EQ(seeds_answer(h->root, &q, &h->a, &ret, &e), 0);
+	return ret;
+}
+
+/* Runs the merge in advance, as the client does, and leaves its notes in h.
+ * With resolves, the user has passed --accept keep:conflicts. */
+static struct merge
+foresee(struct host *h, const char *text, bool resolves)
+{
+	const struct parcel files = seed_of(h, text);
+	struct parcel last, next = seed_digests(&files, &h->a);
+	struct merge m;
+	struct err e;
+
+	EQ(parcel_unpack(ask(h, &next, true).record, &h->a, &last, &e), 0);
+	seed_sort(&last, &h->a);
+	seed_sort(&next, &h->a);
+	next.notes.is_partial = true;
+	m = merge_begin(&last, &next, &h->a);
+	for (uint32_t i = 0; i < m.items.count; i++) {
+		struct merge_item *x = &m.items.v[i];
+		struct parcel_file f =
+			x->next != NULL
+				? *x->next
+				: (struct parcel_file){ .path = x->path };
+
+		if (x->is_asked)
+			x->seen = ask(h, &(struct parcel){ .files = { &f, 1 } },
+				      false)
+					  .seen.p[0];
+	}
+	merge_decide(&m, &h->a);
+	if (resolves && m.conflicts.count > 0 && merge_resolve(&m, &h->a))
+		m.notes.choice++;
+	m.notes.is_partial = m.withheld.count > 0;
+	h->notes = m.notes;
+	return m;
 }
 
 static const char *

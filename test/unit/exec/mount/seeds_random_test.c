@@ -1,21 +1,29 @@
 /*
  * seeds_random_test.c - a user and a service change files at random, between
  * deployments and rollbacks. No file of the service is lost, no database is
- * mixed, and all other files follow the project.
+ * mixed, and all other files follow the project. The user also accepts
+ * keep:conflicts, and deploys from checkouts that lack a part of the database.
  */
 #include "core/base/rand.h"
 #include "test/unit/exec/mount/seeds.h"
 
-#define SEEDS 60
+#define SEEDS 150
 #define STEPS 50
 
-/* Each run of the server changes data/control and some tables. SQLite writes
- * either to its journal, or to the database. */
-static const char *const names[] = {
-	"a",	   "b",	      "lib/c",	 "lib/d", "data/control",
-	"data/t1", "data/t2", "data/t3", "s.db",  "s.db-wal"
-};
-enum { CODE = 0, SERVER = 4, SQLITE = 8, FILES = ARRAY_LEN(names) };
+/* Each run of the server changes its control file, its log and a table. SQLite
+ * writes either to its journal, or to the database. */
+static const char *const names[] = { "a",
+				     "b",
+				     "lib/c",
+				     "lib/d",
+				     "data/control",
+				     "data/log/wal",
+				     "data/t1",
+				     "data/base/t2",
+				     "data/base/t3",
+				     "s.db",
+				     "s.db-wal" };
+enum { CODE = 0, SERVER = 4, TABLES = 6, SQLITE = 9, FILES = ARRAY_LEN(names) };
 
 /* The content of each file; 0: it is missing. */
 struct files {
@@ -27,10 +35,12 @@ struct world {
 	uint64_t rand;
 	unsigned stamp;
 	struct files client, disk, history[STEPS + 1];
+	struct files whole[STEPS + 1]; /* of which the history has a part */
+	struct parcel_notes notes[STEPS + 1]; /* of the history */
 	unsigned deployed;
 	bool by_service[FILES]; /* it has written the present content */
 	bool is_touched[FILES]; /* it has ever changed or removed the file */
-	unsigned merges, conflicts;
+	unsigned merges, conflicts, resolved, withheld;
 };
 
 static unsigned
@@ -45,7 +55,8 @@ change(struct world *w, struct files *x)
 	switch (pick(w, 4)) {
 	case 0:
 		x->v[SERVER] = ++w->stamp;
-		x->v[SERVER + 1 + pick(w, 3)] = pick(w, 4) ? ++w->stamp : 0;
+		x->v[SERVER + 1] = ++w->stamp;
+		x->v[TABLES + pick(w, 3)] = pick(w, 4) ? ++w->stamp : 0;
 		break;
 	case 1:
 		if (x->v[SQLITE] != 0 && pick(w, 2)) {
@@ -82,21 +93,25 @@ service_writes(struct world *w)
 static const char *
 text_of(struct world *w, const struct files *x)
 {
-	const char *text = "", *folder = "";
+	const char *text = " ";
 
 	for (size_t i = 0; i < FILES; i++) {
-		const int len = (int)strcspn(names[i], "/");
-
 		if (x->v[i] == 0)
 			continue;
-		if (names[i][len] == '/' &&
-		    strncmp(folder, names[i], (size_t)len) != 0)
-			text = arena_printf(&w->h.a, "%s%.*s ", text, len,
-					    folder = names[i]);
+		for (const char *end = strchr(names[i], '/'); end != NULL;
+		     end = strchr(end + 1, '/')) {
+			const char *folder =
+				arena_printf(&w->h.a, " %.*s ",
+					     (int)(end - names[i]), names[i]);
+
+			if (strstr(text, folder) == NULL)
+				text = arena_printf(&w->h.a, "%s%s", text,
+						    folder + 1);
+		}
 		text = arena_printf(&w->h.a, "%s%s=%u ", text, names[i],
 				    x->v[i]);
 	}
-	return text;
+	return text + 1;
 }
 
 static bool
@@ -104,6 +119,18 @@ agree(const struct files *x, const struct files *y, size_t from, size_t to)
 {
 	return memcmp(x->v + from, y->v + from, (to - from) * sizeof(*x->v)) ==
 	       0;
+}
+
+/* Counts the entries of the top directory that the service has changed. */
+static unsigned
+count_touched(const struct world *w)
+{
+	const bool *is = w->is_touched;
+
+	return w->h.notes.is_project
+		       ? 0
+		       : (unsigned)(is[1] + (is[2] || is[3]) + is[SERVER] +
+				    (is[SQLITE] || is[SQLITE + 1]));
 }
 
 static void
@@ -127,7 +154,12 @@ deploy(struct world *w, const struct files *x)
 			i >= 2 && x->v[2] == 0 && x->v[3] == 0 &&
 			(w->is_touched[2] || w->is_touched[3]);
 
-		if (!w->is_touched[i] && !may_be_spared)
+		/* A directory with several changes might be a database. */
+		const bool may_be_withheld = x->v[i] == 0 &&
+					     now->v[i] == before.v[i] &&
+					     count_touched(w) > 1;
+
+		if (!w->is_touched[i] && !may_be_spared && !may_be_withheld)
 			EQ(now->v[i], x->v[i]);
 	}
 	w->conflicts += has_conflict;
@@ -135,9 +167,40 @@ deploy(struct world *w, const struct files *x)
 }
 
 static void
+deploy_checkout(struct world *w, const struct files *x)
+{
+	const uint64_t choice = w->h.notes.choice;
+
+	w->withheld += foresee(&w->h, text_of(w, x), pick(w, 2)).withheld.count;
+	w->resolved += w->h.notes.choice > choice;
+	w->notes[w->deployed] = w->h.notes;
+	w->whole[w->deployed] = w->client;
+	w->history[w->deployed++] = *x;
+	deploy(w, x);
+}
+
+/* Before the server has run, the cluster has nothing but the user's files. */
+static void
+deploy_part(struct world *w)
+{
+	struct files part = w->client;
+
+	for (size_t i = SERVER; w->is_touched[SERVER] && i < SQLITE; i++)
+		part.v[i] = pick(w, 3) ? part.v[i] : 0;
+	deploy_checkout(w, &part);
+}
+
+static void
+roll_back(struct world *w, unsigned to)
+{
+	w->h.notes.is_partial = w->notes[to].is_partial;
+	deploy(w, &w->history[to]);
+}
+
+static void
 step(struct world *w)
 {
-	const unsigned kind = pick(w, 16);
+	const unsigned kind = pick(w, 18);
 
 	if (kind < 4) {
 		change(w, &w->client);
@@ -148,20 +211,21 @@ step(struct world *w)
 		       (pick(w, 2) ? FILES - SERVER : SQLITE - SERVER) *
 			       sizeof(*w->client.v));
 	} else if (kind < 8) { /* the user reverts to an earlier version */
-		w->client = w->history[pick(w, w->deployed)];
+		w->client = w->whole[pick(w, w->deployed)];
 	} else if (kind < 10) {
 		service_writes(w);
 	} else if (kind < 14) {
-		w->history[w->deployed++] = w->client;
-		deploy(w, &w->client);
+		deploy_checkout(w, &w->client);
+	} else if (kind < 16) {
+		deploy_part(w);
 	} else {
-		deploy(w, &w->history[pick(w, w->deployed)]);
+		roll_back(w, pick(w, w->deployed));
 	}
 }
 
 T(no_history_loses_a_file_of_the_service_or_mixes_a_database)
 {
-	unsigned merges = 0, conflicts = 0;
+	unsigned merges = 0, conflicts = 0, resolved = 0, withheld = 0;
 
 	for (uint64_t seed = 1; seed <= SEEDS; seed++) {
 		struct world w = { host_new(), .rand = seed };
@@ -171,14 +235,18 @@ T(no_history_loses_a_file_of_the_service_or_mixes_a_database)
 		w.client.v[CODE] = ++w.stamp;
 		for (unsigned i = pick(&w, 12); i > 0; i--)
 			change(&w, &w.client);
-		w.history[w.deployed++] = w.client;
+		w.h.notes.is_project = pick(&w, 2);
+		w.whole[0] = w.history[w.deployed++] = w.client;
 		deploy(&w, &w.client);
 		for (int i = 0; i < STEPS; i++)
 			step(&w);
 		merges += w.merges;
 		conflicts += w.conflicts;
+		resolved += w.resolved;
+		withheld += w.withheld;
 		T_ROW("all");
 		host_fini(&w.h);
 	}
 	OK(merges > 3 * SEEDS && conflicts > SEEDS);
+	OK(resolved > SEEDS / 10 && withheld > SEEDS / 10);
 }

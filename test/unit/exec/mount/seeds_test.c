@@ -98,6 +98,87 @@ T(a_checkout_without_the_data_deletes_none_of_it)
 	EQ_STR(get(&h, "up/photo"), "mine");
 }
 
+T(a_resolved_conflict_lets_no_other_file_of_its_scope_change)
+{
+	owned(host_fini) struct host h = host_new();
+	const char *first = "a=1 db db/control=1 db/t=1";
+
+	EQ_STR(sow(&h, first), "");
+	put(&h, "db/control", "own");
+	EQ(foresee(&h, "a=1 db db/control=2 db/t=2", true).conflicts.count, 1);
+	EQ(foresee(&h, "a=1 db db/t=1", true).conflicts.count, 1);
+	EQ(foresee(&h, "a=2 db db/control=2 db/t=1", true).conflicts.count, 1);
+	h.notes.is_project = true;
+	EQ(foresee(&h, "a=2 db db/control=2 db/t=1", true).conflicts.count, 0);
+	EQ_STR(sow(&h, "a=2 db db/control=2 db/t=1"), "");
+	EQ_STR(sow(&h, "a=3 db db/control=3 db/t=1"), "");
+	EQ_STR(get(&h, "a"), "3");
+	EQ_STR(sow(&h, "a=3 db db/control=4 db/t=4"), "/db/control");
+	EQ_STR(get(&h, "db/control"), "own");
+	EQ_STR(get(&h, "db/t"), "1");
+}
+
+T(a_checkout_with_part_of_a_database_deletes_none_of_it)
+{
+	owned(host_fini) struct host h = host_new();
+	const char *part = "a=1 db db/control=1 db/log=1";
+	struct merge m;
+
+	EQ_STR(sow(&h, "a=1 page=1 empty db db/control=1 db/log=1 db/t=1"), "");
+	put(&h, "db/control", "own");
+	put(&h, "db/log", "own");
+	m = foresee(&h, part, false);
+	EQ(m.withheld.count, 1);
+	EQ_STR(m.withheld.v[0], "/db/t");
+	EQ_STR(sow(&h, part), "");
+	EQ_STR(get(&h, "db/t"), "1");
+	EQ_STR(get(&h, "page"), "-");
+	OK(fs_exists(at(&h, "empty")));
+	EQ(unlink(at(&h, "db/t")), 0); /* the user means it */
+	EQ(foresee(&h, part, false).withheld.count, 0);
+	EQ_STR(sow(&h, "a=1 db db/control=1 db/log=1 db/bad=2"), "");
+	EQ_STR(sow(&h, part), ""); /* a rollback */
+	EQ_STR(get(&h, "db/bad"), "-");
+}
+
+T(hard_links_arrive_and_one_name_can_change_alone)
+{
+	owned(host_fini) struct host h = host_new();
+	struct parcel p = seed_of(&h, "z=1 d d/a=1 other=1");
+	struct stat x, y;
+
+	p.files.v[1].inode = p.files.v[3].inode = 1;
+	EQ_STR(sow_files(&h, p), "");
+	EQ(stat(at(&h, "z"), &x), 0);
+	EQ(stat(at(&h, "d/a"), &y), 0);
+	OK(x.st_ino == y.st_ino && x.st_nlink == 2);
+	p.files.v[1].data.p = (const uint8_t *)"2";
+	EQ_STR(sow_files(&h, p), "");
+	EQ_STR(get(&h, "z"), "2");
+	EQ_STR(get(&h, "d/a"), "1");
+}
+
+T(a_program_is_setuid_only_for_its_own_owner)
+{
+	owned(host_fini) struct host h = host_new();
+	struct parcel p = seed_of(&h, "own=1 moved=1");
+	struct stat st;
+
+	p.files.v[1].mode = p.files.v[2].mode = 06755;
+	p.files.v[1].is_users = false;
+	p.files.v[1].uid = geteuid();
+	p.files.v[1].gid = getegid();
+	EQ_STR(sow_files(&h, p), "");
+	EQ(stat(at(&h, "own"), &st), 0);
+	EQ(st.st_mode & 07777, 06755);
+	EQ(stat(at(&h, "moved"), &st), 0);
+	EQ(st.st_mode & 07777, 0755);
+	p.files.v[1].mode = 0755;
+	EQ_STR(sow_files(&h, p), "");
+	EQ(stat(at(&h, "own"), &st), 0);
+	EQ(st.st_mode & 07777, 0755);
+}
+
 T(the_first_copy_has_modes_and_times_and_a_change_is_newer)
 {
 	owned(host_fini) struct host h = host_new();
