@@ -3,13 +3,16 @@
 #include "core/protocol/one_off.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "core/api/control_impl.h"
+#include "core/api/rights/rights.h"
 #include "core/api/standalone.h"
 #include "core/base/id.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/manager/upgrade.h"
+#include "core/manager/validate/validate.h"
 #include "core/model/compose_names.h"
 #include "core/model/naming.h"
 #include "core/model/status.h"
@@ -36,11 +39,15 @@ own_labels(const struct kvs *all, struct arena *a)
 
 /* It reserves nothing, because its node may have no room for that twice. */
 static void
-take_out_of_service(struct task_spec *t, struct arena *a)
+take_out_of_service(struct task_spec *t, const struct one_off_options *o,
+		    struct arena *a)
 {
 	struct container_spec *c = t->container;
 
 	c->labels = own_labels(&c->labels, a);
+	for (uint32_t i = 0; i < o->labels.count; i++)
+		c->labels = kvs_with(&c->labels, a, o->labels.v[i].key,
+				     str_or(o->labels.v[i].value, ""));
 	c->healthcheck = arena_alloc(a, sizeof(*c->healthcheck));
 	strings_add(&c->healthcheck->test, a, "NONE");
 	t->restart = NULL;
@@ -53,9 +60,74 @@ take_out_of_service(struct task_spec *t, struct arena *a)
 	for (uint32_t i = 0; i < t->networks.count; i++) {
 		struct network_attachment_config *n = &t->networks.v[i];
 
-		n->aliases = (struct strings){ 0 };
+		if (!o->uses_aliases)
+			n->aliases = (struct strings){ 0 };
 		n->address = n->virtual_ip = NULL;
 	}
+}
+
+/* ---- options: these return false after a reply --------------------------- */
+
+static bool
+read_options(struct control *c, const struct service_spec *spec,
+	     struct one_off_options *ret)
+{
+	const char *text = str_or(request_query(c->r, "options"), "{}");
+	struct err e;
+
+	if (model_json_read(&one_off_options_type, text, strlen(text), c->a,
+			    ret, &e) < 0)
+		return control_refuse(c, 400, e.msg);
+	for (uint32_t i = 0; i < ret->labels.count; i++)
+		if (str_starts(ret->labels.v[i].key, "swarm.") ||
+		    str_starts(ret->labels.v[i].key, "com.docker."))
+			return control_refuse(
+				c, 400,
+				"labels that begin with swarm. or "
+				"com.docker. are reserved");
+	if (!ret->uses_aliases ||
+	    state_named(c->env->state, OBJECT_SERVICE, spec->name) == NULL)
+		return true;
+	control_error(c->ret, 409,
+		      "--use-aliases: these names belong to service %s, even "
+		      "while it is stopped; remove it first with \"swarm "
+		      "compose down SERVICE\"",
+		      spec->name);
+	return false;
+}
+
+static bool
+set_ports(struct control *c, const struct one_off_options *o,
+	  struct service_spec *spec)
+{
+	struct err e;
+
+	spec->endpoint = NULL;
+	if (o->ports.count == 0)
+		return true;
+	spec->endpoint = arena_alloc(c->a, sizeof(*spec->endpoint));
+	spec->endpoint->ports.v = o->ports.v;
+	spec->endpoint->ports.count = o->ports.count;
+	for (uint32_t i = 0; i < o->ports.count; i++)
+		o->ports.v[i].publish_mode = PUBLISH_HOST;
+	if (validate_ports(c->env->state, NULL, spec, &e) == 0)
+		return true;
+	control_error(c->ret, 400,
+		      "%s; a service keeps its ports until it is removed",
+		      e.msg);
+	return false;
+}
+
+static bool
+choose_name(struct control *c, const char *service, const char **ret)
+{
+	char random[ID_LEN + 1];
+
+	if (!str_empty(request_query(c->r, "name")))
+		return standalone_choose_name(c, NULL, ret);
+	id_make(c->env->rand_state, random);
+	*ret = arena_printf(c->a, "%.48s-run-%.8s", service, random);
+	return true;
 }
 
 /* ---- removal ------------------------------------------------------------- */
@@ -145,22 +217,25 @@ control_one_off_add(struct control *c, struct service_spec *spec,
 	const char *stack = kvs_get(&spec->labels, STACK_LABEL);
 	struct standalone standalone = { .auto_remove = true,
 					 .stdin_once = true,
-					 .lingers = true,
+					 .lingers_if_rejected = true,
 					 .for_run = true };
 	struct one_off_answer answer = { .warnings = *warnings };
 	owned(buf_fini) struct buf text = { 0 };
-	char random[ID_LEN + 1];
+	struct one_off_options o;
 	struct task from;
 
-	if (!may_add(c, spec))
+	if (!may_add(c, spec) || !read_options(c, spec, &o) ||
+	    !rights_allow_one_off(c, stack, &o) ||
+	    !choose_name(c, spec->name, &answer.name))
 		return;
-	take_out_of_service(&spec->task, c->a);
-	spec->endpoint = NULL;
+	take_out_of_service(&spec->task, &o, c->a);
+	standalone.lingers = !o.is_transient;
 	spec->labels = kvs_with(&(struct kvs){ 0 }, c->a, STACK_LABEL, stack);
 	spec->labels = kvs_with(&spec->labels, c->a, LABEL_ONE_OFF, spec->name);
-	id_make(c->env->rand_state, random);
+	if (!set_ports(c, &o, spec))
+		return;
 	from = standalone_draft(c, spec, &standalone);
-	from.name = arena_printf(c->a, "%.48s-run-%.8s", spec->name, random);
+	from.name = answer.name;
 	from.service_name = spec->name;
 	from.service_labels = spec->labels;
 	from.pin = pin;
@@ -168,7 +243,6 @@ control_one_off_add(struct control *c, struct service_spec *spec,
 	if (answer.id == NULL)
 		return;
 	remove_oldest(c, stack);
-	answer.name = from.name;
 	model_json_write(&one_off_answer_type, &answer, &text);
 	buf_putc(&text, '\n');
 	control_propose(c, 201, buf_cstr(&text));

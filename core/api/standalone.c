@@ -34,6 +34,14 @@ may_share_node(const struct task *t, const char *node_id)
 	       str_eq(t->node_id, node_id);
 }
 
+/* A script may run its next command before the node has removed the last. */
+static bool
+has_released_name(const struct task *t)
+{
+	return task_is_one_off(t) && t->desired_state == TASK_REMOVE &&
+	       task_state_ended(t->status.state);
+}
+
 /* Returns the container that has the name on this node, or NULL. */
 static const struct task *
 named(const struct control *c, const char *name, const char *node_id)
@@ -43,6 +51,7 @@ named(const struct control *c, const char *name, const char *node_id)
 	for (size_t i = 0; i < all.count; i++)
 		if (all.v[i]->standalone != NULL &&
 		    str_eq(all.v[i]->name, name) &&
+		    !has_released_name(all.v[i]) &&
 		    may_share_node(all.v[i], node_id))
 			return all.v[i];
 	return NULL;
@@ -76,8 +85,8 @@ is_name_of_task(const struct state *s, const char *name)
 	return false;
 }
 
-static bool
-choose_name(struct control *c, const char *node_id, const char **ret)
+bool
+standalone_choose_name(struct control *c, const char *node_id, const char **ret)
 {
 	const char *name = request_query(c->r, "name");
 	const struct task *t;
@@ -335,7 +344,7 @@ create(struct control *c, const struct service_spec *spec,
 	struct task from = standalone_draft(c, spec, standalone);
 
 	from.node_id = node_id;
-	if (!choose_name(c, node_id, &from.name))
+	if (!standalone_choose_name(c, node_id, &from.name))
 		return NULL;
 	from.spec = *(struct task_spec *)model_dup(&task_spec_type, &spec->task,
 						   c->a);
@@ -505,7 +514,7 @@ control_container_rename(struct control *c)
 			      "current name");
 		return;
 	}
-	if (!choose_name(c, control_asker(c), &name))
+	if (!standalone_choose_name(c, control_asker(c), &name))
 		return;
 	to = object_clone(t);
 	name = arena_strdup(object_arena(to), name);

@@ -25,6 +25,10 @@ int standalone_read_policy(const char *name, const char *retries,
 struct control;
 struct task standalone_draft(struct control *c, const struct service_spec *spec,
 			     struct standalone *standalone);
+/* Sets *ret to the parameter "name", or to a random name. node_id may be NULL.
+ * Returns false after a reply if the name is invalid or in use. */
+bool standalone_choose_name(struct control *c, const char *node_id,
+			    const char **ret);
 /* Checks spec, and adds a copy of the task that was drafted from it to the
  * transaction. Returns its ID, or NULL after a reply. */
 const char *standalone_add(struct control *c, const struct service_spec *spec,

@@ -120,6 +120,18 @@ runs_without_policy(const struct convert *c, const struct cursor *p)
 	       doc_get(p->d, "deploy") != NULL;
 }
 
+/* A migration that has failed halfway must not be repeated unasked. Released
+ * commands do repeat it, and a deployed step keeps its policy. */
+static bool
+is_tried_once(const struct convert *c, const struct cursor *p)
+{
+	const struct service_spec *old = deployed_spec(c, p);
+
+	return is_awaited(c, p) && c->reading->meaning == MEANING_COMPOSE &&
+	       (old != NULL ? restart_condition_of(&old->task) == RESTART_NONE
+			    : c->in->declared_jobs_only);
+}
+
 /* Without a policy, Compose never restarts. A cluster does so after a failure:
  * that includes the loss of a host. */
 int
@@ -145,7 +157,8 @@ convert_restart(const struct convert *c, const struct cursor *p,
 	     ((!has_replicas(p->d) || runs_on_failure(c, p)) &&
 	      !runs_without_policy(c, p) &&
 	      convert_as_compose(c, p, DIFFERENCE_RESTART))))
-		r.condition = RESTART_ON_FAILURE;
+		r.condition =
+			is_tried_once(c, p) ? RESTART_NONE : RESTART_ON_FAILURE;
 	if (r.condition != 0)
 		t->restart = arena_dup(c->a, &r, sizeof(r));
 	return 0;

@@ -18,6 +18,14 @@ TYPE(one_off, "OneOff",
 	BOOL(open_stdin, "OpenStdin", 7, OMIT));
 #undef THIS
 
+#define THIS struct one_off_options
+TYPE(one_off_options, "OneOffOptions",
+	KVS(labels, "Labels", 1, OMIT),
+	LIST(ports, "Ports", 2, OMIT, port_config),
+	BOOL(uses_aliases, "UseAliases", 3, OMIT),
+	BOOL(is_transient, "Transient", 4, OMIT));
+#undef THIS
+
 #define THIS struct one_off_answer
 TYPE(one_off_answer, "OneOffAnswer",
 	STRING(id, "ID", 1, 0),

@@ -4,7 +4,8 @@
  *
  * It is a container without a service, and its client starts it. It has no
  * ports, routes, aliases, health check, restart policy or foreign labels, so it
- * gets no request. It ends with its process, and cannot be started again.
+ * gets no request, unless its options ask for that. It ends with its process,
+ * and cannot be started again.
  *
  * For a service that is not deployed, OP_TASK_CREATE with one-off=true takes
  * the whole spec. Both answer with a struct one_off_answer.
@@ -36,12 +37,22 @@ struct one_off {
 	struct task_spec *task;
 };
 
+/* Both operations take these as JSON in the parameter "options", and the task's
+ * name in the parameter "name". */
+struct one_off_options {
+	struct kvs labels;		   /* of the container */
+	LIST_OF(struct port_config) ports; /* are opened on its node only */
+	bool uses_aliases; /* of its service, which must not be deployed */
+	bool is_transient; /* it is removed as soon as it ends */
+};
+
 struct one_off_answer {
 	const char *id, *name; /* of the task */
 	struct strings warnings;
 };
 
-extern const struct type one_off_type, one_off_answer_type;
+extern const struct type one_off_type, one_off_options_type,
+	one_off_answer_type;
 
 /* Changes c, which then borrows from o and a. */
 void one_off_apply(const struct one_off *o, struct container_spec *c,

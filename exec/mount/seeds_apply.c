@@ -50,7 +50,8 @@ complain(const struct applying *w, const struct merge_item *x, int r,
 static int
 set_mode(int fd, const struct parcel_file *f)
 {
-	mode_t mode = (mode_t)f->mode & 07777;
+	mode_t mode =
+		(mode_t)f->mode & (f->kind == PARCEL_FILE ? 06777 : 03777);
 	struct stat st;
 
 	if (f->kind == PARCEL_FILE && (mode & (S_ISUID | S_ISGID)) != 0) {

@@ -222,6 +222,14 @@ admit_image(const struct admission *w, struct err *e)
 		       : 0;
 }
 
+static int
+admit_pull(const struct admission *w, struct err *e)
+{
+	return image_check_pull(&w->h, rights_pulled_image(w->r, w->h.a), e) < 0
+		       ? 403
+		       : 0;
+}
+
 /* The project's files outlast its services. */
 static bool
 is_own_unused_volume(const struct admission *w, const char *name)
@@ -354,6 +362,7 @@ static int (*const subjects[])(const struct admission *w, struct err *e) = {
 	[OF_ENTERED_SERVICE] = admit_entered_service,
 	[OF_ONE_OFF_CONTAINER] = admit_one_off_container,
 	[OF_IMAGE] = admit_image,
+	[OF_PULLED_IMAGE] = admit_pull,
 	[OF_FOLDER] = admit_folder,
 	[OF_NEW_ONE_OFF] = admit_new_one_off,
 };

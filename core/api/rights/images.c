@@ -152,6 +152,69 @@ image_runs_for_holder(const struct holder *h, const char *id)
 	return false;
 }
 
+/* ---- pulls --------------------------------------------------------------- */
+
+const char *
+rights_pulled_image(const struct request *r, struct arena *a)
+{
+	const char *image = request_query(r, "fromImage");
+	const char *tag = request_query(r, "tag");
+
+	return *tag == '\0'
+		       ? image
+		       : arena_printf(a, "%s%c%s", image,
+				      str_starts(tag, "sha256:") ? '@' : ':',
+				      tag);
+}
+
+static bool
+has_tag(const struct service_spec *spec, const char *tag, struct arena *a)
+{
+	return str_eq(image_full_tag(spec_image(spec), a), tag);
+}
+
+/* A removed stack may be deployed again, so its history counts, too. */
+static bool
+is_tag_of_others(const struct holder *h, const char *tag)
+{
+	state_each (struct service, s, h->state, OBJECT_SERVICE)
+		if (!holder_has(h, s) && has_tag(&s->spec, tag, h->a))
+			return true;
+	state_each (struct stack_entry, x, h->state, OBJECT_ENTRY) {
+		if (x->state == NULL || holder_has_stack(h, x->stack))
+			continue;
+		for (uint32_t i = 0; i < x->state->services.count; i++)
+			if (has_tag(&x->state->services.v[i].spec, tag, h->a))
+				return true;
+	}
+	return false;
+}
+
+/* A pull moves the node's tag for all stacks. A pull by digest could get
+ * another stack's image from a node, under a name of the holder. */
+int
+image_check_pull(const struct holder *h, const char *image, struct err *e)
+{
+	const char *tag = image_full_tag(image, h->a), *why = NULL;
+
+	if (tag == NULL || strchr(image, '@') != NULL)
+		why = "it is not named by a tag alone";
+	else if (!image_is_holders(h, image))
+		why = "its stacks have not used that repository";
+	else if (is_tag_of_others(h, tag))
+		why = "another stack uses that tag";
+	state_each (struct load_record, l, h->state, OBJECT_LOAD)
+		if (why == NULL && l->state != LOAD_REMOVED &&
+		    str_eq(l->name, tag))
+			why = "an uploaded image has that tag";
+	if (why == NULL)
+		return 0;
+	return err_set(e, -EACCES,
+		       "%s is a deployer, and may not pull this image, because "
+		       "%s: deploy it with \"swarm compose up --pull always\"",
+		       h->user->name, why);
+}
+
 /* ---- digests ------------------------------------------------------------- */
 
 static bool

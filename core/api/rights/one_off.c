@@ -7,6 +7,7 @@
 #include "core/base/str.h"
 #include "core/model/compose_names.h"
 #include "core/codec/strings.h"
+#include "core/protocol/one_off.h"
 #include "core/protocol/socket_scope.h"
 
 struct siblings {
@@ -128,4 +129,33 @@ one_off_check(const struct holder *h, const struct control *c,
 			       t->service_name, odd, h->user->name);
 	return contents_check_uses(h, NULL, &like.spec, e)
 		       ?: image_check_change(h, c->env, NULL, &like, e);
+}
+
+/* A container's name is a DNS name in networks that other stacks may share. */
+bool
+rights_allow_one_off(struct control *c, const char *stack,
+		     const struct one_off_options *o)
+{
+	const char *name = request_query(c->r, "name");
+	const char *prefix = arena_printf(c->a, "%s-", stack);
+	const char *what = NULL;
+
+	if (!rights_are_limited(c->r))
+		return true;
+	if (*name != '\0' && (!str_starts(name, prefix) ||
+			      strchr(name + strlen(prefix), '.') != NULL))
+		what = arena_printf(c->a,
+				    "choose a name that has a dot or does not "
+				    "begin with \"%s\"",
+				    prefix);
+	for (uint32_t i = 0; i < o->labels.count; i++)
+		if (!fields_have_label(o->labels.v[i].key))
+			what = arena_printf(c->a, "set the label %.100s",
+					    o->labels.v[i].key);
+	if (o->ports.count > 0 || o->uses_aliases)
+		what = "give a one-off container ports or aliases";
+	if (what != NULL)
+		control_error(c->ret, 403, "%s is a deployer, and may not %s",
+			      c->r->login, what);
+	return what == NULL;
 }

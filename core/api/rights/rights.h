@@ -28,6 +28,9 @@ struct rights_target {
 	bool has_image;		      /* this host has such an image */
 };
 
+/* Returns the image that a request with OP_IMAGE_PULL names. */
+const char *rights_pulled_image(const struct request *r, struct arena *a);
+
 /* Sets the login and the role of r from its user. Returns 0, or 401 and a
  * reason if that is removed or has expired. */
 int rights_identify(const struct control_env *env, struct request *r,
@@ -38,6 +41,11 @@ int rights_admit(const struct control_env *env, const struct request *r,
 		 const struct rights_target *target, struct err *e);
 /* Returns false after a reply if c may not make its transaction. */
 bool rights_allow_change(struct control *c);
+
+/* The same for the options and the name of a new one-off task. */
+struct one_off_options;
+bool rights_allow_one_off(struct control *c, const char *stack,
+			  const struct one_off_options *o);
 
 /* Fails with -EACCES if the snapshot, of a preview's source, has data that a
  * deployer of that stack could not read. */

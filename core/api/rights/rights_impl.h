@@ -22,6 +22,7 @@ enum subject {
 	OF_ENTERED_SERVICE, /* the same for all containers of a service */
 	OF_ONE_OFF_CONTAINER,
 	OF_IMAGE,
+	OF_PULLED_IMAGE,
 	OF_FOLDER,
 	OF_NEW_ONE_OFF,
 };
@@ -94,7 +95,10 @@ bool image_runs_for_holder(const struct holder *h, const char *id);
 /* Fails with -EACCES if the image may be private to others. */
 int image_check_name(const struct holder *h, const char *image,
 		     bool is_on_a_node, struct err *e);
-/* The same for the image that a service gets. from may be NULL. */
+/* Fails with -EACCES if a pull of this tag could affect other stacks. */
+int image_check_pull(const struct holder *h, const char *image, struct err *e);
+/* Like image_check_name(), for the image that a service gets. from may be NULL.
+ */
 int image_check_change(const struct holder *h, const struct control_env *env,
 		       const struct service *from, const struct service *to,
 		       struct err *e);

@@ -227,3 +227,51 @@ vars_expand(struct vars *v, const char *text, const char **ret, struct err *e)
 	buf_fini(&x.out);
 	return rc;
 }
+
+/* ---- listing ------------------------------------------------------------- */
+
+/* s is after the "$" or "${". end is the "}", or NULL. */
+static void
+note_use(const char *s, const char *end, struct arena *a, struct var_uses *to)
+{
+	const char *name = arena_strndup(a, s, name_len(s)), *text;
+	struct var_use *use = NULL;
+
+	for (uint32_t i = 0; i < to->all.count && use == NULL; i++)
+		if (str_eq(to->all.v[i].name, name))
+			use = &to->all.v[i];
+	if (use == NULL) {
+		use = array_push(&to->all, a);
+		*use = (struct var_use){ name, "", .alternate = "" };
+	}
+	s += name_len(s);
+	s += *s == ':';
+	if (end == NULL || s >= end)
+		return;
+	text = arena_strndup(a, s + 1, (size_t)(end - s - 1));
+	use->is_required |= *s == '?';
+	if (*s == '-')
+		use->fallback = str_or(use->fallback, text);
+	if (*s == '+')
+		use->alternate = str_or(use->alternate, text);
+}
+
+/* The recursion is limited by DOC_DEPTH_MAX. */
+void
+vars_list(const struct doc *d, struct arena *a, struct var_uses *to)
+{
+	const char *s = d->kind == DOC_STRING ? d->text : "";
+	const char *end = s + strlen(s);
+
+	while ((s = strchr(s, '$')) != NULL) {
+		const bool is_braced = *++s == '{';
+
+		s += is_braced;
+		if (name_len(s) > 0)
+			note_use(s, is_braced ? closing(s, end) : NULL, a, to);
+		else
+			s += *s == '$';
+	}
+	for (uint32_t i = 0; i < d->count; i++)
+		vars_list(&d->v[i], a, to);
+}

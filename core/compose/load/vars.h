@@ -52,6 +52,18 @@ const char *vars_use(const struct vars *v, const char *name, enum kept_use use);
 /* Returns text itself if it has no "$". Messages never have a value. */
 int vars_expand(struct vars *v, const char *text, const char **ret,
 		struct err *e);
+/* A variable as the files write it. */
+struct var_use {
+	const char *name;
+	const char *fallback, *alternate; /* the texts after "-" and "+" */
+	bool is_required;
+};
+struct var_uses {
+	LIST_OF(struct var_use) all;
+};
+/* Adds the variables of a document that was not expanded, each one once. */
+void vars_list(const struct doc *d, struct arena *a, struct var_uses *to);
+
 /* Expands all texts of a document in place. Fails with a line for each mistake:
  * "FILE:LINE: services.db.image: ...". */
 int vars_fill(struct vars *v, struct doc *d, struct err *e);

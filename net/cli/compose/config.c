@@ -5,8 +5,10 @@
 
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/compose/load/vars.h"
 #include "core/compose/value.h"
 #include "net/cli/compose/verb.h"
+#include "net/cli/format.h"
 #include "net/cli/service/image.h"
 
 #define DIGEST_SIZE 65
@@ -130,6 +132,46 @@ choose_list(struct verb *v, const struct doc *model, struct strings *ret)
 	return true;
 }
 
+static int
+put_variables(struct verb *v)
+{
+	static const struct column columns[] = {
+		{ "Name", "NAME", NULL, 0 },
+		{ "Required", "REQUIRED", NULL, 0 },
+		{ "DefaultValue", "DEFAULT VALUE", NULL, 0 },
+		{ "PresenceValue", "ALTERNATE VALUE", NULL, 0 },
+	};
+	json_auto_t *all = json_object();
+	struct var_uses uses = { 0 };
+	struct table t;
+	int rc;
+
+	if (str_eq(flag_str(v->p, "format"), "yaml"))
+		return cli_fail(v->cli, "--variables prints a table, or with "
+					"--format json an object");
+	vars_list(v->files.doc, &v->cli->arena, &uses);
+	table_init(&t, v->cli, columns, ARRAY_LEN(columns));
+	for (uint32_t i = 0; i < uses.all.count; i++) {
+		const struct var_use *x = &uses.all.v[i];
+		const char **row = table_row(&t);
+
+		row[0] = x->name;
+		row[1] = x->is_required ? "true" : "false";
+		row[2] = x->fallback;
+		row[3] = x->alternate;
+		(void)json_object_set_new(
+			all, x->name,
+			json_pack("{s:s, s:s, s:s, s:b}", "Name", x->name,
+				  "DefaultValue", x->fallback, "PresenceValue",
+				  x->alternate, "Required", x->is_required));
+	}
+	table_sort(&t, 0);
+	rc = flag_given(v->p, "format") ? format_value(v->cli, "json", all)
+					: table_print(&t, "", false);
+	table_fini(&t);
+	return rc;
+}
+
 /* ---- the model ----------------------------------------------------------- */
 
 static int
@@ -229,6 +271,8 @@ cmd_config(struct cli *cli, const struct parsed *p)
 
 	if (verb_load(&v, cli, p, p->args) < 0)
 		return verb_fail(&v);
+	if (flag_bool(p, "variables"))
+		return put_variables(&v);
 	if (check_files(&v) != CLI_OK)
 		return CLI_FAILED;
 	if (flag_bool(p, "quiet"))
@@ -290,9 +334,8 @@ static const struct flag config_flags[] = {
 	FLAG("resolve-image-digests", 0, FLAG_BOOL,
 	     "Pin each image to the current digest of its tag"),
 	LIST_OF_NAMES("services"),
-	REFUSED_FLAG("variables", 0, FLAG_BOOL,
-		     "--no-interpolate shows the variables with their "
-		     "defaults, and --environment their values"),
+	FLAG("variables", 0, FLAG_BOOL,
+	     "Print only the variables of the files, with their defaults"),
 	LIST_OF_NAMES("volumes"),
 };
 

@@ -3,6 +3,7 @@
 
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "net/cli/compose/renew.h"
 #include "net/cli/compose/replica.h"
 
 static int
@@ -19,7 +20,7 @@ static int
 cmd_start(struct cli *cli, const struct parsed *p)
 {
 	owned(verb_fini) struct verb v = { 0 };
-	struct strings names;
+	struct strings names, stopped = { 0 }, replaced;
 
 	if (open_for_change(&v, cli, p) < 0)
 		return verb_fail(&v);
@@ -27,7 +28,12 @@ cmd_start(struct cli *cli, const struct parsed *p)
 	if (names.count == 0 || names.count < v.named.count)
 		return cli_fail(cli, "there is no container to start: run "
 				     "\"swarm compose up -d\"");
-	return verb_control(&v, "stack start", &names);
+	for (uint32_t i = 0; i < v.present.count; i++)
+		if (v.files.in.project->deployed.v[i].stopped_at != 0 &&
+		    strings_has(&names, v.present.v[i]))
+			strings_add(&stopped, &cli->arena, v.present.v[i]);
+	return renew_files(&v, &stopped, &replaced)
+		       ?: verb_control(&v, "stack start", &names);
 }
 
 static int
@@ -97,8 +103,8 @@ static int
 cmd_restart(struct cli *cli, const struct parsed *p)
 {
 	owned(verb_fini) struct verb v = { 0 };
-	struct strings left;
-	int rc = CLI_OK;
+	struct strings left, replaced;
+	int rc;
 
 	if (open_for_change(&v, cli, p) < 0)
 		return verb_fail(&v);
@@ -106,6 +112,8 @@ cmd_restart(struct cli *cli, const struct parsed *p)
 	if (!flag_bool(p, "no-deps"))
 		left = verb_with_dependents(&v, left, EDGE_RESTART);
 	left = verb_among(&v, &left, &v.present);
+	rc = renew_files(&v, &left, &replaced);
+	left = verb_without(&v, &left, &replaced);
 	while (rc == CLI_OK && left.count > 0) {
 		const struct strings first = first_to_restart(&v, &left);
 

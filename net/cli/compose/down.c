@@ -4,6 +4,8 @@
 
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/model/naming.h"
+#include "core/model/point.h"
 #include "net/cli/compose/replica.h"
 #include "net/cli/compose/up.h"
 #include "net/cli/compose/volumes.h"
@@ -36,19 +38,24 @@ remove_each(struct verb *v, const struct strings *names)
 	return CLI_OK;
 }
 
-/* A deployer may stop services that it may not remove. */
-static int
-check_role(struct verb *v)
+/* A deployer could not create them again, except in a preview. */
+static bool
+may_remove(struct verb *v)
 {
-	json_auto_t *self = NULL;
-	struct err ignored;
+	const struct service_list *all = &v->files.in.project->deployed;
 
-	if (cli_get(v->cli, "/swarm/user", &self, &ignored) < 0 ||
-	    !str_eq(tree_str(self, "Role"), "deployer"))
-		return CLI_OK;
-	return cli_fail(v->cli,
-			"a deployer may not remove services: use \"swarm "
-			"compose stop\", or ask an admin");
+	return all->count == 0 ||
+	       kvs_get(&all->v[0].spec.labels, LABEL_PREVIEW) != NULL ||
+	       !verb_is_deployer(v);
+}
+
+static int
+stop_instead(struct verb *v, const struct strings *all)
+{
+	fputs("A deployer may not remove services, so they are only stopped. "
+	      "For new containers, use: swarm compose up -d --force-recreate\n",
+	      v->cli->err);
+	return verb_control(v, "stack stop", all);
 }
 
 int
@@ -56,8 +63,9 @@ down_services(struct verb *v, const struct strings *all)
 {
 	if (all->count == 0 || verb_pretends(v, "remove", all))
 		return CLI_OK;
-	return check_role(v) ?: verb_control(v, "stack stop", all)
-				       ?: remove_each(v, all);
+	if (verb_is_deployer(v))
+		return stop_instead(v, all);
+	return verb_control(v, "stack stop", all) ?: remove_each(v, all);
 }
 
 int
@@ -67,14 +75,26 @@ down_project(struct verb *v)
 
 	if (verb_pretends(v, "remove", &v->present))
 		return CLI_OK;
+	if (!may_remove(v))
+		return stop_instead(v, &v->present);
 	if (v->options.stop_timeout != NULL &&
-	    (check_role(v) ?: verb_control(v, "stack stop", &v->present)) !=
-		    CLI_OK)
+	    verb_control(v, "stack stop", &v->present) != CLI_OK)
 		return CLI_FAILED;
 	return q->command->run(v->cli, q);
 }
 
 /* ---- volumes ------------------------------------------------------------- */
+
+int
+down_check_role(struct verb *v, const char *flag)
+{
+	if (!flag_bool(v->p, flag) || !verb_is_deployer(v))
+		return 0;
+	return err_set(&v->e, -EACCES,
+		       "--%s: a deployer may not delete volumes; ask an admin, "
+		       "or for a preview use \"swarm stack rm --volumes\"",
+		       flag);
+}
 
 struct release {
 	struct wait wait;
@@ -264,6 +284,7 @@ cmd_down(struct cli *cli, const struct parsed *p)
 	int rc;
 
 	if (verb_open(&v, cli, p, p->args) < 0 || verb_check_project(&v) < 0 ||
+	    down_check_role(&v, "volumes") < 0 ||
 	    (flag_bool(p, "volumes") && project_volumes_ask(&v, &volumes) < 0))
 		return verb_fail(&v);
 	if (flag_given(p, "rmi") && v.files.doc == NULL)
@@ -306,7 +327,8 @@ cmd_rm(struct cli *cli, const struct parsed *p)
 	struct strings names;
 	int rc;
 
-	if (verb_open(&v, cli, p, p->args) < 0 || verb_check_project(&v) < 0)
+	if (verb_open(&v, cli, p, p->args) < 0 || verb_check_project(&v) < 0 ||
+	    down_check_role(&v, "volumes") < 0)
 		return verb_fail(&v);
 	names = verb_targets(&v);
 	if (!flag_bool(p, "stop") && replicas_ask(&v, &names, &all) < 0)

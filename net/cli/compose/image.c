@@ -4,7 +4,9 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/compose/value.h"
+#include "core/model/image/load.h"
 #include "net/cli/compose/up.h"
+#include "net/cli/service/image.h"
 
 static struct strings
 choose_services(const struct verb *v, const char *deps_flag)
@@ -71,6 +73,42 @@ is_to_pull(struct verb *v, const char *service)
 	       !is_present(v, service);
 }
 
+/* Returns whether the next "up" gets the registry's version without a pull. */
+static bool
+is_current(struct verb *v, const char *service)
+{
+	const struct service_spec *old = verb_spec(v, service);
+	struct container_spec c = { .image = verb_image(v, service) };
+	struct service_spec s = { verb_whole_name(v, service),
+				  .task.container = &c };
+	struct image_question q = { &s, .needs_registry = true };
+	struct err ignored;
+
+	if (old != NULL &&
+	    str_eq(kvs_get(&old->labels, STACK_IMAGE_LABEL), c.image))
+		q.expected = image_digest(spec_image(old), NULL);
+	s.labels = kvs_with(&s.labels, &v->cli->arena, STACK_LABEL, v->name);
+	return image_pin(v->cli, &q, &ignored) == 0 &&
+	       (q.expected == NULL ||
+		str_eq(image_digest(c.image, NULL), q.expected));
+}
+
+/* A deployer may not pull a tag that other stacks use. That is an error only if
+ * the service would miss a new version. */
+static int
+pull(struct verb *v, const char *service)
+{
+	const bool is_optional = verb_is_deployer(v) && is_current(v, service);
+	FILE *err = v->cli->err;
+	int rc;
+
+	if (is_optional)
+		v->cli->err = verb_sink(v);
+	rc = transfer(v, "image pull", verb_image(v, service));
+	v->cli->err = err;
+	return is_optional ? CLI_OK : rc;
+}
+
 static int
 cmd_pull(struct cli *cli, const struct parsed *p)
 {
@@ -88,7 +126,7 @@ cmd_pull(struct cli *cli, const struct parsed *p)
 		if (strings_has(&done, image) || !is_to_pull(&v, all.v[i]))
 			continue;
 		strings_add(&done, &cli->arena, image);
-		if (transfer(&v, "image pull", image) == CLI_OK ||
+		if (pull(&v, all.v[i]) == CLI_OK ||
 		    flag_bool(p, "ignore-pull-failures"))
 			continue;
 		if (has_key(&v, all.v[i], "build"))

@@ -6,9 +6,13 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/compose/path.h"
+#include "core/model/image/load.h"
+#include "core/model/text.h"
+#include "core/protocol/one_off.h"
 #include "net/cli/compose/up.h"
 #include "net/cli/service/edit.h"
 #include "net/cli/service/text.h"
+#include "net/cli/stack/exposure.h"
 
 static void
 append(struct doc *service, const char *key, struct doc member, struct arena *a)
@@ -90,11 +94,74 @@ with_values(const struct strings *env, struct arena *a)
 }
 
 static int
+read_ports(struct verb *v, const struct service_spec *s, struct arena *a,
+	   struct one_off_options *ret)
+{
+	const struct strings *given = flag_list(v->p, "publish");
+
+	if (flag_bool(v->p, "service-ports") && s->endpoint != NULL) {
+		ret->ports.v = s->endpoint->ports.v;
+		ret->ports.count = s->endpoint->ports.count;
+	}
+	for (uint32_t i = 0; i < given->count; i++) {
+		struct ports ports;
+
+		if (text_to_short_ports(given->v[i], a, &ports, &v->e) < 0)
+			return err_wrap(&v->e, -EINVAL, "--publish %s",
+					given->v[i]);
+		for (uint32_t k = 0; k < ports.count; k++)
+			*array_push(&ret->ports, a) = ports.v[k];
+	}
+	return 0;
+}
+
+static int
+read_options(struct verb *v, const struct parsed *deployment,
+	     struct stack_service s, struct arena *a,
+	     struct one_off_options *ret)
+{
+	struct endpoint_spec endpoint = { 0 };
+
+	*ret = (struct one_off_options){
+		edit_pairs(flag_list(v->p, "label"), a),
+		.uses_aliases = flag_bool(v->p, "use-aliases"),
+		.is_transient =
+			flag_bool(v->p, "rm") && flag_bool(v->p, "detach"),
+	};
+	if (read_ports(v, &s.spec, a, ret) < 0)
+		return -EINVAL;
+	endpoint.ports.v = ret->ports.v;
+	endpoint.ports.count = ret->ports.count;
+	s.spec.endpoint = &endpoint;
+	return exposure_confirm(
+		v->cli, deployment,
+		&(struct stack){ .name = v->name, .services = { &s, 1 } },
+		&v->e);
+}
+
+/* A one-off task has only the login that its service has stored. The nodes get
+ * any other private image from the manager. */
+static int
+fetch_private_image(struct verb *v, const struct stack_service *s)
+{
+	const char *image = spec_image(&s->spec);
+	struct parsed *q = command_derive(v->p, "image pull", &v->cli->arena);
+
+	if (str_eq(spec_image(verb_spec(v, v->named.v[0])), image) ||
+	    !stack_needs_login(v->cli, s))
+		return CLI_OK;
+	strings_add(&q->args, &v->cli->arena, image);
+	return q->command->run(v->cli, q);
+}
+
+static int
 run(struct up *u, struct arena *a)
 {
 	struct verb *v = &u->v;
 	struct parsed *q = verb_derive(v, "stack run");
 	const struct parsed *deployment;
+	const struct stack_service *s;
+	struct one_off_options options;
 	struct stack_files f;
 	struct strings env = { 0 };
 
@@ -106,6 +173,11 @@ run(struct up *u, struct arena *a)
 	    stack_read(v->cli, deployment, a, &f, &v->e) < 0 ||
 	    stack_prepare_images(v->cli, deployment, true, &f, a, &v->e) < 0)
 		return verb_fail(v);
+	s = stack_service_in(&f.stack, v->named.v[0]);
+	if (read_options(v, deployment, *s, a, &options) < 0)
+		return verb_fail(v);
+	if (fetch_private_image(v, s) != CLI_OK)
+		return CLI_FAILED;
 	q->args = v->p->args;
 	flag_put(q, "env", with_values(&env, a));
 	flag_put(q, "tty", (struct strings){ 0 });
@@ -113,7 +185,10 @@ run(struct up *u, struct arena *a)
 	if (flag_given(v->p, "project-archive"))
 		verb_set(v, q, "archive", flag_str(v->p, "project-archive"));
 	verb_show_output(v);
-	return stack_run(v->cli, q, &f);
+	return stack_run(
+		v->cli, q,
+		&(struct stack_run_from){
+			&f, str_or(flag_str(v->p, "name"), NULL), &options });
 }
 
 static int
@@ -123,6 +198,9 @@ cmd_run(struct cli *cli, const struct parsed *p)
 	owned(up_fini) struct up u = { 0 };
 	int rc;
 
+	if (flag_bool(p, "service-ports") && flag_given(p, "publish"))
+		return cli_fail(
+			cli, "--service-ports and --publish are incompatible");
 	if (up_begin(&u, cli, p, (struct strings){ p->args.v, 1 }) < 0)
 		return verb_fail(&u.v);
 	verb_show_progress(&u.v);
@@ -131,10 +209,6 @@ cmd_run(struct cli *cli, const struct parsed *p)
 		return rc;
 	return run(&u, &a);
 }
-
-#define NO_PORTS                                                               \
-	"a one-off container cannot publish ports; reach it with \"swarm "     \
-	"port-forward\""
 
 static const struct flag run_flags[] = {
 	ACCEPT,
@@ -147,14 +221,15 @@ static const struct flag run_flags[] = {
 	TYPED("entrypoint", 0, FLAG_STRING, NULL, HELP_ENTRYPOINT, words_check),
 	TYPED("env-from-file", 0, FLAG_LIST, "file", HELP_ENV_FILE, NULL),
 	KEEP_VARIABLE,
-	REFUSED_FLAG("label", 'l', FLAG_LIST,
-		     "a label could make a proxy send the service's requests "
-		     "to this container"),
-	REFUSED_FLAG("name", 0, FLAG_STRING,
-		     "the cluster names one-off containers; --detach prints "
-		     "the name"),
+	TYPED("label", 'l', FLAG_LIST, NULL, "Set the label KEY=VALUE",
+	      label_check),
+	FLAG("name", 0, FLAG_STRING,
+	     "Name of the container, also in DNS (default a generated one)"),
 	NO_DEPS,
-	REFUSED_FLAG("publish", 'p', FLAG_LIST, NO_PORTS),
+	TYPED("publish", 'p', FLAG_LIST, "port",
+	      "Open a port on the container's node: "
+	      "[IP:]PUBLISHED:TARGET[/udp]",
+	      NULL),
 	PULL_POLICY,
 	FLAG("quiet", 'q', FLAG_BOOL,
 	     "Show no progress of builds and dependencies"),
@@ -164,10 +239,11 @@ static const struct flag run_flags[] = {
 	FLAG("rm", 0, FLAG_BOOL,
 	     "Delete the container and its log when it exits (default after a "
 	     "day)"),
-	REFUSED_FLAG("service-ports", 'P', FLAG_BOOL, NO_PORTS),
-	REFUSED_FLAG("use-aliases", 0, FLAG_BOOL,
-		     "the service's clients would be sent to this container; "
-		     "use \"swarm compose exec\""),
+	FLAG("service-ports", 'P', FLAG_BOOL,
+	     "Open the service's ports on the container's node"),
+	FLAG("use-aliases", 0, FLAG_BOOL,
+	     "Give the container the DNS names of its service, which must not "
+	     "be deployed"),
 	FLAG("volume", 'v', FLAG_LIST,
 	     "Also mount SOURCE:TARGET[:ro], written as in the compose file"),
 	COMMAND_FLAGS,

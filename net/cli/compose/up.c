@@ -287,6 +287,8 @@ renew_volumes(struct up *u)
 	FILE *out = v->cli->out;
 	int rc = CLI_OK;
 
+	if (down_check_role(v, "renew-anon-volumes") < 0)
+		return verb_fail(v);
 	if (owners.count == 0)
 		return CLI_OK;
 	if (!v->is_dry) {

@@ -31,6 +31,8 @@ int down_project(struct verb *v);
 int down_services(struct verb *v, const struct strings *all);
 int down_anonymous_volumes(struct verb *v, const struct strings *services);
 
+/* Fails if a deployer has given this flag, which deletes volumes. */
+int down_check_role(struct verb *v, const char *flag);
 /* Returns those of the services that have anonymous volumes. */
 struct strings down_volume_owners(struct verb *v,
 				  const struct strings *services);

@@ -283,7 +283,8 @@ load(struct verb *v)
 	const struct doc *all;
 	int r;
 
-	if (is_config && flag_bool(v->p, "no-interpolate"))
+	if (is_config &&
+	    (flag_bool(v->p, "no-interpolate") || flag_bool(v->p, "variables")))
 		verb_set(v, q, "skip-interpolation", "true");
 	v->options.only_loads = true;
 	r = stack_read(v->cli, q, a, &v->files, &v->e);
@@ -355,6 +356,16 @@ verb_check_project(struct verb *v)
 		       : stack_check_same_project(
 				 v->cli, verb_derive(v, "stack deploy"),
 				 &v->files, &v->e);
+}
+
+bool
+verb_is_deployer(struct verb *v)
+{
+	json_auto_t *self = NULL;
+	struct err ignored;
+
+	return cli_get(v->cli, "/swarm/user", &self, &ignored) == 0 &&
+	       str_eq(tree_str(self, "Role"), "deployer");
 }
 
 /* ---- services ------------------------------------------------------------ */

@@ -40,6 +40,7 @@ int verb_open(struct verb *v, struct cli *cli, const struct parsed *p,
 int verb_connect(struct verb *v);
 /* Fails if a stack of this name seems to belong to another project. */
 int verb_check_project(struct verb *v);
+bool verb_is_deployer(struct verb *v); /* the user has that role */
 void verb_fini(struct verb *v);
 /* Prints v->e. Returns CLI_FAILED. */
 int verb_fail(struct verb *v);

@@ -87,7 +87,15 @@ add_row(struct verb *v, const struct doc *model, const json_t *row,
 	    (d == NULL && own_service(v, name) == NULL &&
 	     !str_eq(tree_str(row, "Stack"), v->name)))
 		return 0;
+	x.is_declared = d != NULL || v->files.doc == NULL;
+	add_users(v, row, &x);
 	r = cli_get(v->cli, x.path, &volume, &v->e);
+	if (r < 0 && verb_is_deployer(v)) { /* it sees only its own volumes */
+		x.labels = x.mountpoint = "";
+		if (verb_among(v, &x.users, &v->present).count > 0)
+			*array_push(to, a) = x;
+		return 0;
+	}
 	if (r < 0)
 		return r == -ENOENT ? 0
 				    : err_wrap(&v->e, r, "volume %s on %s",
@@ -97,10 +105,8 @@ add_row(struct verb *v, const struct doc *model, const json_t *row,
 		    v->name) &&
 	    !str_eq(tree_str(row, "AnonymousIn"), v->name))
 		return 0;
-	x.is_declared = d != NULL || v->files.doc == NULL;
 	x.labels = tree_pairs(a, (json_t *)labels);
 	x.mountpoint = arena_strdup(a, tree_str(volume, "Mountpoint"));
-	add_users(v, row, &x);
 	*array_push(to, a) = x;
 	return 0;
 }

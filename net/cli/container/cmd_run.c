@@ -241,6 +241,9 @@ show_wait(struct run *r, const json_t *task, int64_t waited_ms)
 {
 	const char *why = tree_str(task, "Status.Err");
 
+	if (str_empty(why) && r->one_off != NULL && r->one_off->is_quiet &&
+	    !r->cli->err_tty)
+		return; /* a script may read both streams as the output */
 	if (str_empty(why))
 		why = tree_str(task, "Status.Message");
 	if (waited_ms < (r->cli->err_tty ? SHOW_AFTER_MS : LOG_AFTER_MS) ||
@@ -257,6 +260,28 @@ lacks_policy(const struct run *r, const json_t *task)
 	return r->restart.policy != NULL &&
 	       !str_eq(tree_str(task, "Single.RestartPolicy"),
 		       r->restart.policy);
+}
+
+static void
+show_node_of_ports(const struct run *r, const json_t *task)
+{
+	json_auto_t *nodes = NULL;
+	struct err ignored;
+
+	(void)cli_get(r->cli, "/nodes", &nodes, &ignored); /* only a notice */
+	for (size_t i = 0; i < json_array_size(nodes); i++) {
+		const json_t *n = json_array_get(nodes, i);
+
+		if (json_array_size(nodes) > 1 &&
+		    str_eq(tree_str(n, "ID"), tree_str(task, "NodeID")))
+			cli_put(r->cli->err,
+				arena_printf(
+					&r->cli->arena,
+					"The ports are published on %s "
+					"(%s)\n",
+					tree_str(n, "Description.Hostname"),
+					tree_str(n, "Status.Addr")));
+	}
 }
 
 static int
@@ -291,6 +316,8 @@ judge_task(struct run *r, const json_t *task, struct err *e)
 	if (state < TASK_READY || str_empty(id))
 		return WAIT_RUNNING;
 	r->container = arena_strdup(&r->wait.kept, id);
+	if (r->one_off != NULL && r->one_off->has_ports)
+		show_node_of_ports(r, task);
 	return 0;
 }
 

@@ -75,6 +75,7 @@ struct container_one_off {
 	const char *id, *name;
 	const char *list_path; /* lists this task alone */
 	bool tty, input, detach, removes, is_quiet;
+	bool has_ports;
 };
 /* Starts it once, and returns its exit status. Returns CLI_USAGE, 126 or 127 if
  * it has not started, and 255 if its end was not seen. */

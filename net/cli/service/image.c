@@ -60,7 +60,9 @@ api_registry_query(struct cli *cli, const struct image_ref *ref,
 			q->expected, IMAGE_PIN_NEEDED,
 			q->needs_registry && ref->digest == NULL ? "1" : NULL,
 			NULL),
-		.registry_auth = credentials_for(ref->domain, &cli->arena),
+		.registry_auth = q->is_anonymous ? NULL
+						 : credentials_for(ref->domain,
+								   &cli->arena),
 	};
 	struct buf body = { 0 };
 	int r = cli_exchange(cli, &x, &body, e);

@@ -22,6 +22,7 @@ const char *service_image_resolve(struct cli *cli, const struct parsed *p,
 struct image_question {
 	struct service_spec *spec;
 	bool needs_registry; /* the daemon's earlier pull is no answer */
+	bool is_anonymous;   /* the user's login is not sent */
 	/* If the tag has this digest, the platforms may stay unknown, because
 	 * the registry would count that question as a pull. May be NULL. */
 	const char *expected;

@@ -35,17 +35,40 @@ struct submission {
 
 /* ---- the request ----------------------------------------------------- */
 
+static bool
+takes_login(struct cli *cli, const struct parsed *p, const struct stack *s,
+	    uint32_t i, bool dry_run)
+{
+	const struct stack_service *it = &s->services.v[i];
+
+	if (flag_bool(p, "with-registry-auth") ||
+	    stack_options(p)->login == LOGIN_ALWAYS)
+		return true;
+	if (stack_options(p)->login == LOGIN_NEVER ||
+	    flag_given(p, "with-registry-auth") || !stack_is_chosen(p, s, i) ||
+	    !stack_needs_login(cli, it))
+		return false;
+	if (!dry_run)
+		fprintf(cli->err,
+			"Storing your registry login with service %s, because "
+			"its image is private\n",
+			cli_clean(&cli->arena, it->spec.name));
+	return true;
+}
+
 /* Adds the user's login for the registry of each image. */
 static void
-add_logins(struct stack *s, struct arena *a)
+add_logins(struct cli *cli, const struct parsed *p, struct stack *s,
+	   bool dry_run, struct arena *a)
 {
 	for (uint32_t i = 0; i < s->services.count; i++) {
 		struct stack_service *it = &s->services.v[i];
 		struct image_ref ref;
 		struct err ignored;
 
-		if (image_ref_parse(str_or(it->spec.task.container->image, ""),
-				    a, &ref, &ignored) == 0)
+		if (takes_login(cli, p, s, i, dry_run) &&
+		    image_ref_parse(spec_image(&it->spec), a, &ref, &ignored) ==
+			    0)
 			it->registry_auth = credentials_for(ref.domain, a);
 	}
 }
@@ -168,8 +191,7 @@ stack_send(struct cli *cli, const struct parsed *p, struct stack_files *f,
 	owned(arena_wipe) struct arena a = { 0 };
 	int r;
 
-	if (flag_bool(p, "with-registry-auth") || stack_options(p)->sends_login)
-		add_logins(&f->stack, &a);
+	add_logins(cli, p, &f->stack, dry_run, &a);
 	/* Scripts for "stack deploy" count the entries of the history. */
 	for (uint32_t i = 0; i < f->stack.services.count; i++)
 		f->stack.services.v[i].rolls_back &=

@@ -7,6 +7,7 @@
 #include "core/compose/build.h"
 #include "core/model/naming.h"
 #include "core/model/team/user.h"
+#include "net/cli/image/credentials.h"
 #include "net/cli/service/image.h"
 #include "net/cli/stack/stack.h"
 #include "net/cli/tree.h"
@@ -469,6 +470,44 @@ stack_pin_images(struct cli *cli, const char *when, struct stack_files *f,
 		keep_later_load(cli, s,
 				same_before(&f->in.project->deployed, s), a);
 	}
+}
+
+/* The daemon tries the logins of the service and of the cluster. A registry
+ * does not count the question as a pull if the tag has the expected digest. */
+static bool
+is_readable(struct cli *cli, const struct service_spec *s, bool is_anonymous)
+{
+	struct container_spec c = { .image = written(s) };
+	struct service_spec asked = { .name = s->name,
+				      .labels = s->labels,
+				      .task.container = &c };
+	struct err ignored;
+
+	return image_pin(
+		       cli,
+		       &(struct image_question){
+			       &asked, .needs_registry = true,
+			       .is_anonymous = is_anonymous,
+			       .expected = image_digest(spec_image(s), NULL) },
+		       &ignored) == 0;
+}
+
+bool
+stack_needs_login(struct cli *cli, const struct stack_service *s)
+{
+	owned(arena_wipe) struct arena a = { 0 };
+	json_auto_t *present = NULL;
+	struct registry_auth login;
+	struct image_ref ref;
+	struct err ignored;
+
+	if (!is_pinned(&s->spec) || s->tag_error != NULL ||
+	    image_ref_parse(written(&s->spec), &a, &ref, &ignored) < 0 ||
+	    credentials_get(ref.domain, &a, &login, &ignored) <= 0)
+		return false;
+	present = ask_image(cli, &s->spec);
+	return present == NULL && !is_readable(cli, &s->spec, true) &&
+	       is_readable(cli, &s->spec, false);
 }
 
 void

@@ -17,6 +17,7 @@
 #include "net/cli/impacts.h"
 #include "net/cli/stack/stack.h"
 #include "net/cli/stack/project.h"
+#include "net/cli/stack/contents.h"
 #include "net/cli/stack/large.h"
 #include "core/model/stack/protect.h"
 #include "core/model/naming.h"
@@ -491,6 +492,8 @@ convert(struct stack_files *f, struct arena *a, struct strings *notices,
 	if (r < 0 || f->in.keep_variables || o->only_loads)
 		return r;
 	r = compose_convert(&f->in, f->doc, a, &f->stack, notices, e);
+	if (r == 0)
+		contents_keep_owners(f, a);
 	return r == 0 && o->edit_stack != NULL ? o->edit_stack(o, f, a, e) : r;
 }
 
@@ -584,6 +587,16 @@ is_deployed(const struct compose_project *own, const struct doc *service,
 	return str_empty(was) || str_empty(is) || str_eq(was, is);
 }
 
+static bool
+is_from_here(const struct compose_project *own)
+{
+	for (uint32_t i = 0; own->origin != NULL && i < own->deployed.count;
+	     i++)
+		if (str_eq(own->deployed.v[i].origin, own->origin))
+			return true;
+	return false;
+}
+
 /* Returns whether the stack was deployed only from other directories, and has a
  * service that this file lacks. Another checkout may have dropped that service,
  * but then it rarely adds one as well. */
@@ -597,15 +610,14 @@ is_from_elsewhere(const struct compose_project *own, const struct doc *all,
 	for (uint32_t i = 0; i < own->deployed.count; i++) {
 		const struct service *s = &own->deployed.v[i];
 
-		if (own->origin == NULL || str_eq(s->origin, own->origin))
-			return false;
 		is_known |= !str_empty(s->origin);
 		omits |= strlen(s->spec.name) > len &&
 			 doc_get(all, s->spec.name + len) == NULL;
 	}
 	for (uint32_t i = 0; all != NULL && i < all->count; i++)
 		adds |= !is_deployed(own, &all->v[i], a);
-	return is_known && omits && adds;
+	return own->origin != NULL && !is_from_here(own) && is_known && omits &&
+	       adds;
 }
 
 static bool
@@ -626,7 +638,9 @@ stack_check_same_project(struct cli *cli, const struct parsed *p,
 	const struct doc *all = doc_get(f->doc, "services");
 	const char *path = p->command->path, *doubt;
 
-	if (own->deployed.count == 0 || p->args.count > 0)
+	/* For Compose, the other services of this directory are orphans. */
+	if (own->deployed.count == 0 || p->args.count > 0 ||
+	    (stack_options(p)->is_compose && is_from_here(own)))
 		return 0;
 	if (!shares_a_service(own, all, &cli->arena))
 		doubt = "has none of these services or container names";

@@ -70,7 +70,8 @@ struct asking {
 	const char *stack, *service, *archive;
 	struct one_off changes;
 	struct buf answer;
-	const struct stack_files *files; /* NULL: the deployed service counts */
+	const struct stack_run_from
+		*from; /* NULL: the deployed service counts */
 };
 
 static int
@@ -97,6 +98,18 @@ send_record(struct asking *q, const char *path, const struct type *t,
 	return cli_ask(q->cli, "POST", path, buf_cstr(&body), &q->answer, e);
 }
 
+static const char *
+with_options(const struct asking *q, const char *path)
+{
+	owned(buf_fini) struct buf text = { 0 };
+
+	if (q->from == NULL)
+		return path;
+	model_json_write(&one_off_options_type, q->from->options, &text);
+	return cli_path(q->cli, path, "name", q->from->name, "options",
+			buf_cstr(&text), NULL);
+}
+
 static int
 ask_for_deployed(struct asking *q, bool follows_tag, struct err *e)
 {
@@ -105,9 +118,9 @@ ask_for_deployed(struct asking *q, bool follows_tag, struct err *e)
 					cli_escape(cli, q->stack));
 
 	return send_record(q,
-			   cli_path(cli, path, "service", q->service,
-				    "follow-tag", follows_tag ? "true" : NULL,
-				    NULL),
+			   cli_path(cli, with_options(q, path), "service",
+				    q->service, "follow-tag",
+				    follows_tag ? "true" : NULL, NULL),
 			   &one_off_type, &q->changes, e);
 }
 
@@ -203,8 +216,8 @@ ask_for_undeployed(struct asking *q, const struct stack_service *s,
 
 	spec.labels = kvs_with(&spec.labels, a, STACK_LABEL, q->stack);
 	one_off_apply(&q->changes, spec.task.container, a);
-	return send_record(q, "/tasks/create?one-off=true", &service_spec_type,
-			   &spec, e);
+	return send_record(q, with_options(q, "/tasks/create?one-off=true"),
+			   &service_spec_type, &spec, e);
 }
 
 static void
@@ -233,7 +246,7 @@ static int
 ask_for_files(struct asking *q, struct err *e)
 {
 	owned(arena_wipe) struct arena a = { 0 };
-	const struct stack *all = &q->files->stack;
+	const struct stack *all = &q->from->files->stack;
 	const struct stack_service *s = stack_service_in(all, q->service);
 	struct task_spec task = s->spec.task;
 	struct stack needs = files_of(all, task.container, &a);
@@ -244,8 +257,8 @@ ask_for_files(struct asking *q, struct err *e)
 		    ?: send_files(q, needs, e);
 	if (r < 0)
 		return r;
-	if (deployed_service(&q->files->in.project->deployed, s->spec.name) ==
-	    NULL)
+	if (deployed_service(&q->from->files->in.project->deployed,
+			     s->spec.name) == NULL)
 		return ask_for_undeployed(q, s, &a, e);
 	q->changes.task = &task;
 	r = ask_for_deployed(q, s->follows_tag, e);
@@ -306,14 +319,14 @@ create(struct asking *q, const struct parsed *p, struct one_off_answer *ret,
 
 	if (r < 0)
 		return r;
-	if (flag_bool(p, "use-aliases"))
+	if (q->from == NULL && flag_bool(p, "use-aliases"))
 		return err_set(e, -EINVAL,
 			       "--use-aliases would send the service's clients "
 			       "to this container: reach it by its own name, "
 			       "or use \"swarm stack exec\"");
-	r = q->files != NULL ? ask_for_files(q, e)
-			     : ask_for_deployed(q, false, e);
-	if (r == -ENOENT && q->files == NULL &&
+	r = q->from != NULL ? ask_for_files(q, e)
+			    : ask_for_deployed(q, false, e);
+	if (r == -ENOENT && q->from == NULL &&
 	    (!flag_given(p, "stack") || flag_given(p, "archive")))
 		r = ask_for_profile(q, e);
 	return r
@@ -322,10 +335,11 @@ create(struct asking *q, const struct parsed *p, struct one_off_answer *ret,
 }
 
 int
-stack_run(struct cli *cli, const struct parsed *p, const struct stack_files *f)
+stack_run(struct cli *cli, const struct parsed *p,
+	  const struct stack_run_from *from)
 {
 	struct asking q = { cli, .service = p->args.v[0],
-			    .archive = flag_str(p, "archive"), .files = f };
+			    .archive = flag_str(p, "archive"), .from = from };
 	struct one_off_answer made = { 0 };
 	const char *rows[] = { "runtime=container", NULL };
 	struct arena *a = &cli->arena;
@@ -335,7 +349,7 @@ stack_run(struct cli *cli, const struct parsed *p, const struct stack_files *f)
 	buf_fini(&q.answer);
 	if (r < 0) {
 		(void)cli_fail_err(cli, &e);
-		return f != NULL ? CLI_FAILED : CLI_USAGE;
+		return from != NULL ? CLI_FAILED : CLI_USAGE;
 	}
 	for (uint32_t i = 0; i < made.warnings.count; i++)
 		fprintf(cli->err, "%s\n", cli_clean(a, made.warnings.v[i]));
@@ -349,7 +363,9 @@ stack_run(struct cli *cli, const struct parsed *p, const struct stack_files *f)
 			.tty = q.changes.tty, .input = q.changes.open_stdin,
 			.detach = flag_bool(p, "detach"),
 			.removes = flag_bool(p, "rm"),
-			.is_quiet = flag_bool(p, "quiet") });
+			.is_quiet = flag_bool(p, "quiet"),
+			.has_ports = from != NULL &&
+				     from->options->ports.count > 0 });
 }
 
 static int

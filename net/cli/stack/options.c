@@ -9,6 +9,7 @@ static const struct stack_options of_stack = { 0 };
 static const struct stack_options of_up = {
 	.is_project = true,
 	.has_summary = true,
+	.login = LOGIN_IF_NEEDED,
 	.start = START_IF_ALL_STOPPED,
 };
 
@@ -16,7 +17,7 @@ static const struct stack_options of_compose = {
 	.is_project = true,
 	.is_compose = true,
 	.has_summary = true,
-	.sends_login = true,
+	.login = LOGIN_ALWAYS,
 	.pull_policy = "missing",
 	.start = "true",
 };

@@ -18,7 +18,8 @@ struct stack_options {
 	bool is_project;
 	bool is_compose;  /* it is a verb of "swarm compose" */
 	bool has_summary; /* a deployment ends with the stack's risks */
-	bool sends_login; /* without --with-registry-auth */
+	/* When it stores a registry login without --with-registry-auth. */
+	enum { LOGIN_NEVER, LOGIN_IF_NEEDED, LOGIN_ALWAYS } login;
 	/* Of services without pull_policy. NULL: --resolve-image decides. */
 	const char *pull_policy;
 	/* The parameter "start" of a deployment; or NULL. */

@@ -205,10 +205,17 @@ bool stack_is_chosen(const struct parsed *p, const struct stack *s, uint32_t i);
 
 /* ---- one_off.c ---- */
 
-/* The command "stack run". With f, the service has the settings of these files,
- * whose images are pinned, instead of the deployed ones. */
+/* What "compose run" adds to "stack run". */
+struct stack_run_from {
+	/* The service has the settings of these files, whose images are pinned,
+	 * instead of the deployed ones. */
+	const struct stack_files *files;
+	const char *name; /* of the container; or NULL */
+	const struct one_off_options *options;
+};
+/* from may be NULL. */
 int stack_run(struct cli *cli, const struct parsed *p,
-	      const struct stack_files *f);
+	      const struct stack_run_from *from);
 
 /* ---- history.c ---- */
 
@@ -270,6 +277,9 @@ const char *stack_recorded_image(struct cli *cli, const struct service_spec *s);
  * same one. Returns false if there are none. */
 bool stack_reuse_image(const struct service_spec *from, struct stack *to,
 		       struct arena *a);
+/* image.c: returns whether the nodes can get the pinned image of s only with
+ * the user's registry login. */
+bool stack_needs_login(struct cli *cli, const struct stack_service *s);
 /* Names the images that stack_pin_images() could not pin. */
 void stack_warn_of_images(struct cli *cli, const struct stack_files *f);
 

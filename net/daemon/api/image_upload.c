@@ -2,8 +2,10 @@
 #include <errno.h>
 #include <string.h>
 
+#include "core/api/rights/rights.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
+#include "core/manager/pull_auth.h"
 #include "core/model/naming.h"
 #include "core/model/team/audit.h"
 #include "core/model/team/user.h"
@@ -281,17 +283,27 @@ api_image_upload(struct daemon *d, const struct request *r)
 
 /* ---- pulls --------------------------------------------------------------- */
 
+/* A pipeline has no login, so that of a service with this image stands in. */
 static const char *
-pull_name(const struct request *r, struct arena *a)
+login_for(struct daemon *d, const struct request *r, const char *image,
+	  struct arena *a)
 {
-	const char *image = request_query(r, "fromImage");
-	const char *tag = request_query(r, "tag");
+	const struct state *state = node_state(d->node);
+	struct registry_auth sent;
 
-	return *tag == '\0'
-		       ? image
-		       : arena_printf(a, "%s%c%s", image,
-				      str_starts(tag, "sha256:") ? '@' : ':',
-				      tag);
+	if (r->role != USER_DEPLOYER ||
+	    (registry_auth_read(r->registry_auth, a, &sent) &&
+	     registry_auth_has_login(&sent)))
+		return node_registry_auth(d->node, image, r->registry_auth, a);
+	state_each (struct service, s, state, OBJECT_SERVICE)
+		if (!str_empty(s->registry_auth) && rights_see(state, r, s) &&
+		    str_eq(image_full_tag(spec_image(&s->spec), a),
+			   image_full_tag(image, a)))
+			return pull_auth_for(
+				state, image,
+				registry_auth_bind(s->registry_auth, image, a),
+				a);
+	return pull_auth_for(state, image, NULL, a);
 }
 
 void
@@ -301,13 +313,14 @@ api_image_pull(struct daemon *d, const struct request *r)
 	const char *platform = request_query(r, "platform");
 	struct image_load_config c = {
 		.order = { .pulls = true },
-		.pull = { .image = pull_name(r, &a) },
+		.pull = { .image = rights_pulled_image(r, &a) },
 	};
 	struct image_ref ref;
 	struct err e;
 
-	c.pull.auth =
-		node_registry_auth(d->node, c.pull.image, r->registry_auth, &a);
+	c.pull.auth = login_for(d, r, c.pull.image, &a);
+	if (r->role == USER_DEPLOYER)
+		limit_load(d, r->user_id, &c.order);
 	if (*request_query(r, "fromImage") == '\0')
 		api_refuse(d, r->id, 400,
 			   "no image was given: want fromImage, or fromSrc");

@@ -3,6 +3,7 @@ import json
 import os
 import re
 import subprocess
+from unittest import mock
 
 import registry
 from cluster import Cluster
@@ -12,6 +13,7 @@ from node import SWARM, Node, Skipped, check, check_in, long
 from project import Project, own_disks
 from team import Team, image, tar
 from team import service as team_service
+from test_login import Private
 
 OMITTED_VERBS = {"bridge", "commit", "export", "publish", "watch"}
 
@@ -81,7 +83,10 @@ def test_a_project_from_another_computer():
         check(compose(p, "exec", "db", "cat", "/d/page") == "home", "the file is missing")
         write(p, db={**db, "environment": ["NEW=yes"]})
         said = compose(p, "run", "--rm", "--entrypoint", "sh", "db", "-c", "cat /d/page; echo $NEW")
-        check(said.splitlines()[-1:] == ["homeyes"], said)  # a slow start prints its progress first
+        check(said == "homeyes\n", said)
+        said = subprocess.run([SWARM, "-H", p.door, "exec", "db", "cat"], cwd=p.folder, input=b"dump",
+                              capture_output=True, check=True)
+        check_in("standard input was not passed", said.stderr.decode())
         check_in("sleep 1000", compose(p, "top"))
         check(compose(p, "volumes", "-q") == "shop_data\n", compose(p, "volumes"))
         compose(p, "kill")
@@ -145,7 +150,8 @@ def test_a_moved_tag_is_deployed_only_on_request():
 def test_a_deployer_uses_the_verbs_within_its_role():
     with Team() as c:
         m = c.hosts[0]
-        project = {"services": {"web": team_service(environment=["V=1"])}}
+        project = {"services": {"web": team_service(environment=["V=1"], volumes=["data:/d"])},
+                   "volumes": {"data": {}}}
         c.deploy(project)
         ci = c.user("ci", "deployer", "--stack", "shop")
 
@@ -160,8 +166,59 @@ def test_a_deployer_uses_the_verbs_within_its_role():
         check_in("may not change", ssh("run --rm -v /etc:/etc2 web true", 1))
         ssh("up -d")
         check_in("2", ci.ssh("compose -p shop exec web cat /version"))
-        for words in "ps", "logs", "top", "images", "restart", "stop -t 1", "start", "kill":
+        ssh("run --rm --name shop-tool -l team=a web true")
+        for flags in "--name db", "-p 8080:80", "-l traefik.enable=true":
+            check_in("is a deployer, and may not", ssh(f"run --rm {flags} web true", 1))
+        check(ssh("volumes -q") == "shop_data\n", "the volumes")
+        for words in "config", "scale web=1", "create", "ls":
+            ssh(words)
+        for words in ("ps", "logs", "top", "images", "stats --no-stream", "events --until 0s", "pause", "unpause",
+                      "kill -s CONT", "cp web:/version -", "restart", "stop -t 1", "start", "kill"):
             ci.ssh("compose -p shop " + words)
+        ci.ssh("compose -p shop wait web", 137)
         for words in "down", "down web", "rm -sf":
-            ci.ssh("compose -p shop " + words, 1)
-        check_in("shop_web", m.swarm("service", "ls"))
+            ssh("up -d")
+            check_in("only stopped", ci.ssh("compose -p shop " + words))
+            check(not ci.ssh("compose -p shop ps -q") and "shop_web" in m.swarm("service", "ls"), words)
+        ssh("up -d")
+        check_in("may not delete volumes", ci.ssh("compose -p shop down -v", 1))
+        check(ci.ssh("compose -p shop ps -q"), "a refused command has stopped the service")
+
+
+@long
+def test_a_private_image_needs_only_the_login_of_the_client():
+    """A deployer without a login then pulls it, unless that would upgrade another stack."""
+    def publish(version):
+        r.mock.add("1", registry.Image(files=[("version", version.encode())]))
+
+    with Private() as r, Team() as c:
+        m = c.hosts[0]
+        subprocess.run(["mount", "-t", "tmpfs", "none", "/mnt"], check=True)
+        p = Project("shop", {}, door=m.host)
+        write(p, web=service(image=r.host + "/box:1"))
+        project = json.loads(p.get("compose.yml"))
+        with mock.patch.dict(os.environ, r.login(m)):
+            publish("0")
+            check(compose(p, "run", "--rm", "--entrypoint", "cat", "web", "/version").endswith("0"), "the run")
+            publish("1")
+            check_in("Storing your registry login with service shop_web", p.swarm("up"))
+            check("Storing" not in p.swarm("up"), "the service has it already")
+        ci = c.user("ci", "deployer", "--stack", "shop")
+
+        def ssh(words, status=0):
+            return ci.ssh("compose -p shop --project-archive - " + words, status,
+                          tar({"compose.yaml": json.dumps(project)}))
+
+        publish("2")
+        ssh("pull")
+        ssh("up -d")
+        check(compose(p, "exec", "web", "cat", "/version") == "2", "the pull was not deployed")
+        with mock.patch.dict(os.environ, r.login(m)):
+            compose(p, "-p", "bank", "up", "-d")
+        ssh("pull")
+        publish("3")
+        check_in("another stack uses that tag", ssh("pull", 1))
+        check_in("not named by a tag alone", ci.ssh(f"image pull {r.host}/box@sha256:{'0' * 64}", 1))
+        check_in("have not used that repository", ci.ssh(f"image pull {r.host}/other:1", 1))
+        ssh("up -d --pull always")
+        check(compose(p, "exec", "web", "cat", "/version") == "3", "the remedy")

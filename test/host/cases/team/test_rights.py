@@ -40,6 +40,7 @@ LEAST = {
         POST /containers/{id}/kill, POST /containers/{id}/stop,
         DELETE /containers/{id}, DELETE /images/{name}, GET /swarm/image-copies,
         DELETE /points/{id}, GET /services/{id}/layers, GET /routes/logs, GET /stacks/{id}/progress,
+        POST /images/create, POST /containers/{id}/pause, POST /containers/{id}/unpause,
         DELETE /stacks/{id}/queue""",
 }
 READ_SOCKET = {"volumes": ["/var/run/docker.sock:/var/run/docker.sock"],

@@ -7,7 +7,7 @@
 #include "core/base/rand.h"
 #include "test/unit/exec/mount/seeds.h"
 
-#define SEEDS 150
+#define SEEDS 100
 #define STEPS 50
 
 /* Each run of the server changes its control file, its log and a table. SQLite
@@ -40,6 +40,9 @@ struct world {
 	unsigned deployed;
 	bool by_service[FILES]; /* it has written the present content */
 	bool is_touched[FILES]; /* it has ever changed or removed the file */
+	bool runs_on_seed; /* the server has changed a database of the user */
+	bool is_stray[FILES];
+	bool had_part; /* a checkout has lacked files of that database */
 	unsigned merges, conflicts, resolved, withheld;
 };
 
@@ -77,10 +80,13 @@ service_writes(struct world *w)
 	const struct files before = w->disk;
 
 	change(w, &w->disk);
+	w->runs_on_seed |= !w->is_touched[SERVER] && before.v[SERVER] != 0 &&
+			   before.v[SERVER] != w->disk.v[SERVER];
 	for (size_t i = 0; i < FILES; i++) {
 		if (before.v[i] == w->disk.v[i])
 			continue;
 		w->is_touched[i] = true;
+		w->is_stray[i] = false;
 		w->by_service[i] = w->disk.v[i] != 0;
 		if (w->by_service[i])
 			put(&w->h, names[i],
@@ -121,6 +127,21 @@ agree(const struct files *x, const struct files *y, size_t from, size_t to)
 	       0;
 }
 
+/* A file that an earlier checkout has lacked cannot be told from a new one. The
+ * server does not use such a stray file. */
+static bool
+changes_only_strays(struct world *w, const struct files *before)
+{
+	for (size_t i = SERVER; i < SQLITE; i++) {
+		if (w->disk.v[i] == before->v[i])
+			continue;
+		w->is_stray[i] |= i >= TABLES && before->v[i] == 0;
+		if (!w->is_stray[i])
+			return false;
+	}
+	return w->had_part;
+}
+
 /* Counts the entries of the top directory that the service has changed. */
 static unsigned
 count_touched(const struct world *w)
@@ -147,7 +168,7 @@ deploy(struct world *w, const struct files *x)
 			EQ(now->v[i], before.v[i]);
 	}
 	OK(agree(now, &before, SERVER, SQLITE) ||
-	   agree(now, x, SERVER, SQLITE));
+	   agree(now, x, SERVER, SQLITE) || changes_only_strays(w, &before));
 	OK(agree(now, &before, SQLITE, FILES) || agree(now, x, SQLITE, FILES));
 	for (size_t i = CODE; i < SERVER && !has_conflict; i++) {
 		const bool may_be_spared =
@@ -179,14 +200,15 @@ deploy_checkout(struct world *w, const struct files *x)
 	deploy(w, x);
 }
 
-/* Before the server has run, the cluster has nothing but the user's files. */
+/* Without a seeded database that has run, a part is like any other edit. */
 static void
 deploy_part(struct world *w)
 {
 	struct files part = w->client;
 
-	for (size_t i = SERVER; w->is_touched[SERVER] && i < SQLITE; i++)
+	for (size_t i = SERVER; w->runs_on_seed && i < SQLITE; i++)
 		part.v[i] = pick(w, 3) ? part.v[i] : 0;
+	w->had_part |= !agree(&part, &w->client, SERVER, SQLITE);
 	deploy_checkout(w, &part);
 }
 

@@ -66,7 +66,9 @@ T(a_choice_to_keep_a_path_outlasts_a_rollback)
 
 	EQ_STR(sow(&h, "a=1 users=ann data data/t=1"), "");
 	put(&h, "users", "bob");
-	h.notes = (struct parcel_notes){ { kept, 2 }, 1, h.notes.serial };
+	h.notes = (struct parcel_notes){ { kept, 2 },
+					 1,
+					 .serial = h.notes.serial };
 	EQ_STR(sow(&h, "a=2 users=eve data data/u=2"), "");
 	h.notes = (struct parcel_notes){ .serial = h.notes.serial };
 	EQ_STR(sow(&h, "a=1 users=ann data data/t=3"), "");
