@@ -241,8 +241,7 @@ show_wait(struct run *r, const json_t *task, int64_t waited_ms)
 {
 	const char *why = tree_str(task, "Status.Err");
 
-	if (str_empty(why) && r->one_off != NULL && r->one_off->is_quiet &&
-	    !r->cli->err_tty)
+	if (r->one_off != NULL && r->one_off->is_quiet && !r->cli->err_tty)
 		return; /* a script may read both streams as the output */
 	if (str_empty(why))
 		why = tree_str(task, "Status.Message");

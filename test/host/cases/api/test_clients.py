@@ -31,6 +31,23 @@ assert own.containers == [box]
 own.disconnect(box)
 box.remove(force=True)
 own.remove()
+pool = docker.types.IPAMPool(subnet="172.28.0.0/16")
+own = c.networks.create("fixed", ipam=docker.types.IPAMConfig(pool_configs=[pool]))
+def endpoint(box):
+    return c.api.inspect_container(box)["NetworkSettings"]["Networks"]["fixed"]
+box = c.api.create_container("busybox", "sleep 1000",
+    host_config=c.api.create_host_config(network_mode="fixed"),
+    networking_config=c.api.create_networking_config(
+        {"fixed": c.api.create_endpoint_config(aliases=["a", "b"], ipv4_address="172.28.0.23")}))
+c.api.start(box)
+assert {"a", "b"} <= set(endpoint(box)["Aliases"]), endpoint(box)
+assert endpoint(box)["IPAMConfig"]["IPv4Address"] == "172.28.0.23", endpoint(box)
+own.disconnect(box["Id"])
+own.connect(box["Id"], aliases=["c"], ipv4_address="172.28.5.24")
+assert "c" in endpoint(box)["Aliases"], endpoint(box)
+assert endpoint(box)["IPAMConfig"]["IPv4Address"] == "172.28.5.24", endpoint(box)
+c.api.remove_container(box, force=True)
+own.remove()
 net = c.networks.create("shop", driver="overlay", attachable=True)
 s = c.services.create("swarm/whoami", name="web", networks=["shop"],
     endpoint_spec=docker.types.EndpointSpec(ports={8080: 80}))

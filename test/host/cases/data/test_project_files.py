@@ -130,7 +130,6 @@ def test_the_first_deployment_after_an_upgrade_replaces_nothing():
         for _ in range(2):
             said = p.swarm("up")
             check(live(m) == before, said)
-            m.swarm("upgrade", "finish")
         check_in("./large has permissions that earlier releases did not copy", said)
         p.put("large/film", noise(2))
         p.swarm("up")

@@ -2,6 +2,7 @@
 import json
 import os
 import re
+import shutil
 import subprocess
 from unittest import mock
 
@@ -10,7 +11,7 @@ from cluster import Cluster
 from data import IMAGE, load
 from dockerd import CURRENT
 from node import SWARM, Node, Skipped, check, check_in, long
-from project import Project, own_disks
+from project import Project, on, own_disks
 from team import Team, image, tar
 from team import service as team_service
 from test_login import Private
@@ -193,6 +194,8 @@ def test_a_private_image_needs_only_the_login_of_the_client():
 
     with Private() as r, Team() as c:
         m = c.hosts[0]
+        shutil.copyfile("/etc/hosts", on(m, "/etc/hosts"))
+        shutil.copytree("/etc/docker", on(m, "/etc/docker"), dirs_exist_ok=True)
         subprocess.run(["mount", "-t", "tmpfs", "none", "/mnt"], check=True)
         p = Project("shop", {}, door=m.host)
         write(p, web=service(image=r.host + "/box:1"))
