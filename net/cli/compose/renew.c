@@ -9,15 +9,22 @@
 #include "core/compose/value.h"
 #include "net/cli/stack/contents.h"
 
+struct renewal {
+	struct stack stack; /* has only secrets and configs */
+	/* Those whose files are older than the deployed versions. */
+	struct strings outdated;
+};
+
 /* Returns false if the file or the deployed object cannot be read. The copy in
  * the cluster then stays. */
 static bool
 read_source(struct verb *v, const struct content_source *s, struct arena *a,
-	    struct content_spec *ret)
+	    struct content_spec *ret, struct strings *outdated)
 {
 	owned(buf_fini) struct buf data = { .secret = true };
 	json_auto_t *object = NULL;
 	struct err ignored;
+	struct stat st;
 	char *spec;
 	int r;
 
@@ -30,6 +37,9 @@ read_source(struct verb *v, const struct content_source *s, struct arena *a,
 				 cli_escape(v->cli, s->name)),
 		    &object, &ignored) < 0)
 		return false;
+	if (stat(s->path, &st) < 0 ||
+	    st.st_mtime < tree_time(object, "UpdatedAt") / NS_PER_S)
+		strings_add(outdated, a, s->name);
 	spec = json_dumps(tree_get(object, "Spec"), 0);
 	r = model_json_read(
 		s->is_secret ? &secret_spec_type : &config_spec_type,
@@ -39,11 +49,11 @@ read_source(struct verb *v, const struct content_source *s, struct arena *a,
 	return r == 0;
 }
 
-static struct stack
+static struct renewal
 read_sources(struct verb *v, const struct strings *services, struct arena *a)
 {
 	const struct content_sources all = contents_sources(&v->files, a);
-	struct stack ret = { .name = v->name };
+	struct renewal ret = { .stack.name = v->name };
 
 	for (uint32_t i = 0; i < all.count; i++) {
 		struct content_spec spec;
@@ -53,12 +63,13 @@ read_sources(struct verb *v, const struct strings *services, struct arena *a)
 			is_used |=
 				contents_mounted(verb_spec(v, services->v[k]),
 						 &all.v[i]) != NULL;
-		if (!is_used || !read_source(v, &all.v[i], a, &spec))
+		if (!is_used ||
+		    !read_source(v, &all.v[i], a, &spec, &ret.outdated))
 			continue;
 		if (all.v[i].is_secret)
-			*array_push(&ret.secrets, a) = spec;
+			*array_push(&ret.stack.secrets, a) = spec;
 		else
-			*array_push(&ret.configs, a) = spec;
+			*array_push(&ret.stack.configs, a) = spec;
 	}
 	return ret;
 }
@@ -81,6 +92,17 @@ send_sources(struct verb *v, const struct stack *s, bool dry_run,
 		       buf_cstr(&body), ret_body, &v->e);
 }
 
+/* A restart must not undo a rollback, or a deployment from elsewhere. */
+static bool
+goes_back(const struct renewal *r, const struct stack_answer *answer)
+{
+	for (uint32_t i = 0; i < answer->changes.count; i++)
+		if (answer->changes.v[i].action != STACK_UNCHANGED &&
+		    strings_has(&r->outdated, answer->changes.v[i].name))
+			return true;
+	return false;
+}
+
 static struct strings
 running_among(const struct verb *v, const struct stack_answer *answer)
 {
@@ -91,6 +113,7 @@ running_among(const struct verb *v, const struct stack_answer *answer)
 		for (uint32_t k = 0; k < all->count; k++)
 			if (str_eq(answer->changes.v[i].id,
 				   all->v[k].head.id) &&
+			    answer->changes.v[i].action == STACK_UPDATE &&
 			    all->v[k].stopped_at == 0)
 				strings_add(&ret, &v->cli->arena,
 					    v->present.v[k]);
@@ -120,28 +143,27 @@ renew_files(struct verb *v, const struct strings *services,
 {
 	owned(arena_wipe) struct arena a = { 0 };
 	owned(buf_fini) struct buf body = { 0 };
-	const struct stack s = read_sources(v, services, &a);
+	const struct renewal r = read_sources(v, services, &a);
 	struct stack_answer answer = { 0 };
 
 	*ret_replaced = (struct strings){ 0 };
 	for (uint32_t i = 0; i < services->count; i++)
 		warn_of_uploads(v, services->v[i]);
-	if (s.secrets.count + s.configs.count == 0)
+	if (r.stack.secrets.count + r.stack.configs.count == 0)
 		return CLI_OK;
-	if (send_sources(v, &s, true, &body) < 0 ||
+	if (send_sources(v, &r.stack, true, &body) < 0 ||
 	    stack_read_answer(v->cli, &body, &answer, &v->e) < 0)
 		return verb_fail(v);
 	if (!stack_is_changed(&answer))
 		return CLI_OK;
-	if (v->is_dry || !str_starts(v->cli->host, "unix://") ||
-	    v->input.archive.tree != NULL) {
+	if (v->is_dry || !verb_is_on_node(v) || goes_back(&r, &answer)) {
 		fputs("WARNING: your secrets or configs differ from the "
 		      "deployed ones; to deploy them, run: swarm compose up "
 		      "-d\n",
 		      v->cli->err);
 		return CLI_OK;
 	}
-	if (send_sources(v, &s, false, &body) < 0)
+	if (send_sources(v, &r.stack, false, &body) < 0)
 		return verb_fail(v);
 	*ret_replaced = running_among(v, &answer);
 	return stack_follow(v->cli, verb_derive(v, "stack deploy"), v->name,

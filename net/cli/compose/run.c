@@ -7,6 +7,7 @@
 #include "core/codec/strings.h"
 #include "core/compose/path.h"
 #include "core/model/image/load.h"
+#include "core/model/short_mount.h"
 #include "core/model/text.h"
 #include "core/protocol/one_off.h"
 #include "net/cli/compose/up.h"
@@ -139,6 +140,50 @@ read_options(struct verb *v, const struct parsed *deployment,
 		&v->e);
 }
 
+/* Returns NULL unless this computer is a node. */
+static const char *
+own_node(struct verb *v, struct arena *a)
+{
+	json_auto_t *info = NULL;
+	struct err ignored;
+
+	if (!verb_is_on_node(v) ||
+	    cli_get(v->cli, "/info", &info, &ignored) < 0)
+		return NULL;
+	return arena_strdup(a, tree_str(info, "Swarm.NodeID"));
+}
+
+/* The user expects to find on this computer what the command writes to a path
+ * of --volume, such as a dump. */
+static void
+place_output(struct verb *v, const char *text, struct task_spec *t,
+	     struct arena *a)
+{
+	const char *node_id;
+	struct err ignored;
+	struct mount given;
+
+	if (short_mount_read(volume_of(&v->files.in, text, a).text, a, &given,
+			     &ignored) < 0 ||
+	    given.type != MOUNT_BIND || given.read_only)
+		return;
+	node_id = own_node(v, a);
+	for (uint32_t i = 0; node_id != NULL && i < t->container->mounts.count;
+	     i++)
+		if (str_eq(t->container->mounts.v[i].source, given.source)) {
+			strings_add(&task_placement(t, a)->constraints, a,
+				    arena_printf(a, "node.id==%s", node_id));
+			return;
+		}
+	cli_put(v->cli->err,
+		arena_printf(
+			a,
+			"WARNING: files written to %s stay in the cluster, "
+			"and do not appear in %s on this computer; "
+			"redirect the command's output instead\n",
+			given.target, given.source));
+}
+
 /* A one-off task has only the login that its service has stored. The nodes get
  * any other private image from the manager. */
 static int
@@ -160,7 +205,8 @@ run(struct up *u, struct arena *a)
 	struct verb *v = &u->v;
 	struct parsed *q = verb_derive(v, "stack run");
 	const struct parsed *deployment;
-	const struct stack_service *s;
+	const struct strings *volumes = flag_list(v->p, "volume");
+	struct stack_service *s;
 	struct one_off_options options;
 	struct stack_files f;
 	struct strings env = { 0 };
@@ -173,7 +219,9 @@ run(struct up *u, struct arena *a)
 	    stack_read(v->cli, deployment, a, &f, &v->e) < 0 ||
 	    stack_prepare_images(v->cli, deployment, true, &f, a, &v->e) < 0)
 		return verb_fail(v);
-	s = stack_service_in(&f.stack, v->named.v[0]);
+	s = (struct stack_service *)stack_service_in(&f.stack, v->named.v[0]);
+	for (uint32_t i = 0; i < volumes->count; i++)
+		place_output(v, volumes->v[i], &s->spec.task, a);
 	if (read_options(v, deployment, *s, a, &options) < 0)
 		return verb_fail(v);
 	if (fetch_private_image(v, s) != CLI_OK)

@@ -368,6 +368,13 @@ verb_is_deployer(struct verb *v)
 	       str_eq(tree_str(self, "Role"), "deployer");
 }
 
+bool
+verb_is_on_node(const struct verb *v)
+{
+	return str_starts(v->cli->host, "unix://") &&
+	       v->input.archive.tree == NULL;
+}
+
 /* ---- services ------------------------------------------------------------ */
 
 const struct doc *

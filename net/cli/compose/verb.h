@@ -41,6 +41,8 @@ int verb_connect(struct verb *v);
 /* Fails if a stack of this name seems to belong to another project. */
 int verb_check_project(struct verb *v);
 bool verb_is_deployer(struct verb *v); /* the user has that role */
+/* Returns whether the project's files are on a host of the cluster. */
+bool verb_is_on_node(const struct verb *v);
 void verb_fini(struct verb *v);
 /* Prints v->e. Returns CLI_FAILED. */
 int verb_fail(struct verb *v);
