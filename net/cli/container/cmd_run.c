@@ -241,8 +241,11 @@ show_wait(struct run *r, const json_t *task, int64_t waited_ms)
 {
 	const char *why = tree_str(task, "Status.Err");
 
-	if (r->one_off != NULL && r->one_off->is_quiet && !r->cli->err_tty)
-		return; /* a script may read both streams as the output */
+	/* A script may read both streams as the output, so it gets no progress.
+	 */
+	if (r->one_off != NULL && r->one_off->is_quiet && !r->cli->err_tty &&
+	    !str_empty(tree_str(task, "NodeID")))
+		return;
 	if (str_empty(why))
 		why = tree_str(task, "Status.Message");
 	if (waited_ms < (r->cli->err_tty ? SHOW_AFTER_MS : LOG_AFTER_MS) ||
