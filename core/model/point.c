@@ -37,6 +37,7 @@ TYPE(snapshot, "Snapshot",
 	LIST(uses, "Uses", 8, 0, snapshot_use),
 	TIME(as_of, "AsOf", 9, OMIT),
 	BOOL(is_damaged, "Damaged", 13, OMIT | INTERNAL),
+	STRING(base_id, "BaseID", 20, OMIT | INTERNAL),
 	U64(size_bytes, "Size", 10, 0),
 	U64(done_bytes, "Done", 11, OMIT),
 	STRING(trouble, "Trouble", 12, OMIT));

@@ -42,6 +42,8 @@ struct snapshot {
 	LIST_OF(struct snapshot_use) uses;
 	int64_t as_of;	 /* by its node's clock */
 	bool is_damaged; /* a fill has found that */
+	/* While it is taken: the snapshot of a deleted point that it reuses. */
+	const char *base_id;
 	/* Computed for the API, never stored: */
 	uint64_t size_bytes, done_bytes;
 	const char *trouble; /* why it cannot be used now */

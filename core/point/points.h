@@ -88,6 +88,9 @@ const struct why *take_hold(const struct state *state, const struct service *s,
 
 void due_points_step(struct controllers *m, struct plan *p);
 void due_points_before(struct control *c, struct stack_answer *said);
+/* Returns the point that p, once it is ready, would displace, if its snapshots
+ * can be given up now for p to refresh; or NULL. */
+const struct point *due_displaced(struct homes_view *v, const struct point *p);
 find_fn find_point_failed;
 
 /* ---- fill.c -------------------------------------------------------------- */

@@ -15,7 +15,8 @@ struct snapshot_wish {
 	/* Of a point's snapshot. That of a backup has none: it has the ID of
 	 * its volume, so the next backup copies only differences. */
 	const char *id;
-	bool is_final; /* it waits until no container has the volume */
+	bool is_final;	     /* it waits until no container has the volume */
+	const char *base_id; /* as in struct snapshot */
 };
 
 /* Adds nothing if the volume is gone. */

@@ -61,6 +61,16 @@ protection_least_loss_ns(struct protection p)
 	return p.every_ns + p.lease_ns / LEASE_MS * LEASE_PROMISE_MS + NS_PER_S;
 }
 
+int64_t
+protection_longest_interval_ns(struct protection p)
+{
+	const int64_t spare_ns = p.max_loss_ns - protection_least_loss_ns(p);
+
+	if (!p.fails_over)
+		return INT64_MAX;
+	return p.every_ns + (spare_ns > 0 ? spare_ns / 2 : 0);
+}
+
 struct kvs
 protection_merge(struct kvs onto, const struct kvs *labels, struct arena *a)
 {

@@ -37,6 +37,9 @@ struct protection protection_of(const struct kvs *labels);
 /* Returns what a takeover may lose although no sync was late: the tasks write
  * until their lease ends. */
 int64_t protection_least_loss_ns(struct protection p);
+/* Returns the longest interval between syncs that keeps automatic failover
+ * possible, with a margin for the syncs themselves; INT64_MAX without it. */
+int64_t protection_longest_interval_ns(struct protection p);
 /* Returns onto, with those of labels that begin with "swarm."; in a. */
 struct kvs protection_merge(struct kvs onto, const struct kvs *labels,
 			    struct arena *a);

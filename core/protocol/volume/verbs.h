@@ -87,7 +87,7 @@ struct copy_source {
 struct standby_pace {
 	const char *group;
 	uint64_t every_ms, lease_ms;
-	uint64_t pause_ms; /* see struct volume_order */
+	uint64_t pause_ms, max_loss_ms; /* see struct volume_order */
 };
 
 struct volume_order order_offer(struct copy_name live, const char *to_node,

@@ -281,6 +281,12 @@ static const char *const of_0_6[] = {
 	"Cluster.FormerImages",
 	/* Such a node refuses connections while a task is replaced. */
 	"Service.MayHold", "Task.IsAwaited",
+	/* Writes are not tracked, and a late first sync is no problem. */
+	"VolumeOrder.MayTrack", "VolumeOrder.MaxLossMs", "StandbyStatus.IsLate",
+	"StandbyStatus.Method", "StandbyStatus.MethodWhy",
+	"VolumeReport.MissedWrite",
+	/* The restore point is a new copy. */
+	"Snapshot.BaseID",
 	/* Each task gets a new container, as before. */
 	"Task.Origin", "Service.MovingRestarts",
 	/* The conflict is not listed as a problem. */
