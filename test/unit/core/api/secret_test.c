@@ -103,7 +103,7 @@ T(wrong_requests_are_refused_as_in_docker)
 		  "bytes" },
 		{ "POST", "/secrets/create",
 		  "{\"Name\":\"a\",\"Driver\":{\"Name\":\"vault\"}}", 501,
-		  "--driver vault: secrets of external stores are not "
+		  "--driver vault: secrets from external stores are not "
 		  "supported" },
 		{ "POST", "/secrets/create",
 		  "{\"Name\":\"a\",\"Data\":\"" HELLO

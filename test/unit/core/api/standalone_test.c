@@ -129,7 +129,7 @@ T(what_is_not_supported_is_refused_by_name)
 		  "HostConfig.PublishAllPorts: is not supported yet" },
 		{ "POST", "/containers/create",
 		  HOST("\"Annotations\":{\"a\":\"b\"}"), 400,
-		  "leave out --annotation" },
+		  "omit --annotation" },
 		{ "POST", "/containers/create",
 		  HOST("\"NetworkMode\":\"container:x\""), 501,
 		  "--network container: is not supported yet" },
