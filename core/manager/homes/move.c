@@ -157,8 +157,9 @@ leave_source(const struct homes_view *v, const struct volume_move *m,
 	struct volume_copy *c =
 		volume_add_copy(o, m->from, o->epoch, v->now.wall_ns);
 
-	o->news = (struct volume_news){ VOLUME_MOVED, v->now.wall_ns,
-					o->hostname, m->as_of, m->lost_ns };
+	o->news =
+		(struct volume_news){ VOLUME_MOVED, v->now.wall_ns, o->hostname,
+				      m->as_of,	    m->lost_ns,	    m->cause };
 	if (m->way == MOVE_TAKEOVER)
 		takeover_note(m, o, c);
 	else

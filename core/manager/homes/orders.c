@@ -449,7 +449,8 @@ order_rounds(struct writer *w, const struct volume_object *o,
 				    g.wants.is_implied
 					    ? (uint64_t)(g.wants.max_pause_ns /
 							 NS_PER_MS)
-					    : 0 }));
+					    : 0,
+				    .max_loss_ms = 0 }));
 	if (str_eq(g.id, o->head.id))
 		order_images(w, &g.cargo, node_id, NULL);
 }
