@@ -35,7 +35,7 @@ static void
 apply(struct world *w, struct tx *tx)
 {
 	struct changes changes = { 0 };
-	struct err e = { { 0 } };
+	struct err e = { 0 };
 
 	/* The expected versions come from these tables, so they are correct. */
 	w->index++;

@@ -17,7 +17,7 @@ use(struct request *r, struct arena *a)
 	static const char *const allowed[] = { "id", "label", "name", NULL };
 	struct filters f = { 0 };
 	struct patterns *names;
-	struct err e = { { 0 } };
+	struct err e = { 0 };
 
 	check(r->target && op_row(r->op)->at);
 	check(r->query.count <= REQUEST_QUERY_MAX);
@@ -42,7 +42,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct arena a;
 	struct request r;
-	struct err e = { { 0 } };
+	struct err e = { 0 };
 	char *method, *path;
 
 	arena_init(&a);

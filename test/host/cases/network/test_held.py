@@ -164,7 +164,7 @@ def test_a_stopped_service_refuses():
         ways = open_shop(c)
         c.hosts[0].swarm("service", "scale", "s_web=0")
         for w in ways:
-            check_in("ConnectionRefused", visit(*w, 10))
+            check_in("ConnectionRefused", wait_for("web has stopped", lambda: visit(*w, 10)))
 
 
 # ---- a version that answers with errors ----

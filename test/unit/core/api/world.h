@@ -100,7 +100,7 @@ world_close(struct world *w)
 static inline void
 world_apply(struct world *w, struct tx *tx)
 {
-	struct err e = { { 0 } };
+	struct err e = { 0 };
 	int r;
 
 	changes_fini(&w->changes);
@@ -118,7 +118,7 @@ static inline int
 ask(struct world *w, const char *method, const char *path, const char *body)
 {
 	struct request r = { 0 };
-	struct err e = { { 0 } };
+	struct err e = { 0 };
 	int refusal = 0;
 
 	control_reply_fini(&w->reply);

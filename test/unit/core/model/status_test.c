@@ -2,6 +2,8 @@
  * the texts of earlier releases. */
 #include "core/model/status.h"
 
+#include <errno.h>
+
 #include "core/model/reason/old.h"
 #include "test/t.h"
 
