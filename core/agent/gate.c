@@ -299,6 +299,17 @@ gate_lets_prepare(struct agent *a, struct local_task *lt)
 	return false;
 }
 
+/* Only the leader can say which volume a copy without a mark is. Without any
+ * orders, the node goes on as in check_lineage(). */
+static bool
+awaits_mark(const struct volume_gate *g, const struct hold *h)
+{
+	const struct volume_order *o = order_for(g, h);
+
+	return g->has_orders &&
+	       (o == NULL || o->verb != VOLUME_MARK || is_elsewhere(g, h, o));
+}
+
 /* A task may be prepared on a copy without a mark, before the managers have
  * taken that copy for another volume. */
 static struct wait
@@ -309,10 +320,16 @@ check_marks(const struct agent *a, const struct task *t, struct arena *arena)
 		const struct volume_fact *f = volume_report_live(
 			&a->gate->report, str_or(h->name, ""));
 
-		if (f != NULL && !str_empty(h->id) &&
-		    (str_empty(f->id) ? gets_other_mark(a->gate, h)
-				      : !str_eq(f->id, h->id)))
+		if (f == NULL || str_empty(h->id))
+			continue;
+		if (str_empty(f->id) ? gets_other_mark(a->gate, h)
+				     : !str_eq(f->id, h->id))
 			return wrong_copy(a, h, f, arena);
+		if (str_empty(f->id) && awaits_mark(a->gate, h))
+			return (struct wait){
+				.text = arena_printf(
+					arena, "waiting for volume %s", h->name)
+			};
 	}
 	return (struct wait){ 0 };
 }
