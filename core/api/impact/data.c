@@ -421,7 +421,8 @@ impact_of_discard(struct appraisal *w, const void *before, const void *after)
 	}
 }
 
-/* A host that is down may only be cut off, or lack its daemon. */
+/* A host that is down may only be cut off, or lack its daemon. The volume would
+ * then have two writers, so this holds for unprotected stacks, too. */
 void
 impact_of_lost_writers(struct appraisal *w, const void *before,
 		       const void *after)
@@ -440,7 +441,7 @@ impact_of_lost_writers(struct appraisal *w, const void *before,
 				: NULL;
 
 		if (s != NULL)
-			impact_add(w, impact_in_doubt(w, s), item->name,
+			impact_add(w, IMPACT_REFUSED, item->name,
 				   "%s is down, so its tasks cannot be "
 				   "stopped: unless it is powered off, they "
 				   "may still accept writes to %s, and those "
