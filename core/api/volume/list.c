@@ -33,6 +33,7 @@ struct row {
 	struct opt_u64 size_bytes;
 	const char *state;
 	struct strings services;
+	bool is_idle; /* none of them has a task on its node */
 	struct backup_series *backup;
 	struct move_shown *move;
 	LIST_OF(struct standby_row) standbys;
@@ -79,6 +80,7 @@ LOCAL_TYPE(row, "Volume",
 	PTR(backup, "Backup", 25, OMIT, backup_series),
 	STRING(state, "State", 10, 0),
 	STRINGS(services, "Services", 11, OMIT),
+	BOOL(is_idle, "Idle", 30, OMIT),
 	PTR(move, "Move", 12, OMIT, move_shown),
 	LIST(standbys, "Standbys", 15, OMIT, standby_row),
 	STRINGS(claims, "Claims", 26, OMIT),
@@ -129,6 +131,23 @@ control_volume_users(struct homes_view *v, const struct volume_object *o)
 	for (uint32_t i = 0; i < all.count; i++)
 		strings_add(&names, &v->arena, all.v[i].name);
 	return names;
+}
+
+static bool
+is_idle(const struct homes_view *v, const struct volume_object *o,
+	const struct strings *users)
+{
+	const struct task_span all = state_tasks_of_node(v->state, o->node_id);
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct task *t = all.v[i];
+
+		if (!task_state_ended(t->status.state) &&
+		    (strings_has(users, str_or(t->service_name, "")) ||
+		     strings_has(users, str_or(t->name, ""))))
+			return false;
+	}
+	return true;
 }
 
 /* The tables have only a hash of a volume's options; the mounts have the path.
@@ -216,6 +235,7 @@ add_live(struct homes_view *v, const struct volume_object *o, struct answer *to)
 	}
 	r->epoch = o->epoch;
 	r->services = control_volume_users(v, o);
+	r->is_idle = r->services.count > 0 && is_idle(v, o, &r->services);
 	r->move = m != NULL ? control_move_shown(v, m) : NULL;
 	r->state = state_of(v, o, r);
 	for (uint32_t i = 0;

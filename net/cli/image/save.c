@@ -2,6 +2,7 @@
 #include "net/cli/container/container.h"
 #include "net/cli/output.h"
 #include "net/cli/rows.h"
+#include "net/cli/tree.h"
 #include "net/cli/volume/place.h"
 
 /* Returns the path with names=IMAGE for each image. */
@@ -85,7 +86,7 @@ cmd_volume_export(struct cli *cli, const struct parsed *p)
 
 	if (rc == 0)
 		rc = output_open(&s);
-	if (rc == 0 && *users != '\0')
+	if (rc == 0 && *users != '\0' && tree_get(v.row, "Idle") == NULL)
 		fprintf(cli->err,
 			"WARNING: the volume is used by %s; if files change "
 			"during the export, the archive will be inconsistent\n",
