@@ -95,6 +95,13 @@ def test_a_move_finds_a_write_whose_time_a_cut_has_lost():
         def row(host):
             with open(path(host, "db", "row")) as f:
                 return f.read().strip()
+        # A move fails if its source counts as down. Neither the silence of the
+        # boot nor the closed ports before the daemon starts may cause that.
+        m.swarm("update", "--answer-timeout", "30s")
+        for h in m, second:
+            h.inside("nft", "add table ip patient; add chain ip patient in { type filter hook "
+                     "input priority 0; }; add rule ip patient in icmp type "
+                     "destination-unreachable drop")
         load(c)
         only_on(c, first, lambda: m.create(
             "--name", "db", "--no-resolve-image", "--mount", "source=db,target=/d",
@@ -107,9 +114,7 @@ def test_a_move_finds_a_write_whose_time_a_cut_has_lost():
                 os.fdatasync(f)
             cut(first)
             wait_for("the move ends", it.has_ended, PATIENCE_S)
-            if it.process.returncode != 0:  # the host took so long that it counted as down
-                c.wait_ready()
-                m.swarm("volume", "move", "db", second.name)
+            check(it.process.returncode == 0, it.text())
         check(row(second) == "new", row(second))
 
 
