@@ -331,7 +331,7 @@ SIM_WRAP += state_apply gate_lets_prepare gate_lets_start agent_uses_volume \
 	volume_leave_home cargo_find volume_report_copy impact_allows \
 	cargo_of_move drain_displaces node_grace_holds_job node_grace_is_endless
 SIM_WRAP += writers_lacks_lease agent_writers lease_take_packet standbys_look
-SIM_WRAP += homes_is_lost last_sync_begin
+SIM_WRAP += homes_is_lost last_sync_begin features_shutdown_ms gather_place
 SIM_WRAP += tracking_standing tracking_may_sync lineages_fill_job \
 	find_standby_old
 SIM_WRAP += rivals_hold_session claim_lets_lead

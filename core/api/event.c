@@ -114,6 +114,9 @@ put_volume(const struct volume_object *before, const struct volume_object *o,
 	ret->actor.id = arena_strdup(a, o->name);
 	api_event_put(ret, a, "name", o->name);
 	put_pair(ret, a, "host", o->news.from, str_or(o->hostname, ""));
+	if (o->news.cause != 0)
+		api_event_put(ret, a, "reason",
+			      enum_name(&move_cause_names, o->news.cause));
 	if (o->news.as_of != 0) {
 		time_format(o->news.as_of, since);
 		api_event_put(ret, a, "lost.since", since);

@@ -56,6 +56,16 @@ bool restore_is_of_undone(const struct homes_view *v,
 /* Returns the node to which a lost volume goes, or NULL. */
 const struct node_object *restore_new_home(struct job_turn *t);
 
+/* repeat.c */
+/* Returns whether the job, which ends with an error, can be tried again. */
+bool repeat_is_possible(struct job_turn *t);
+/* Returns whether the job has to start over, because a partner does. */
+bool repeat_is_due(struct job_turn *t);
+void repeat_queue(struct job_turn *t);
+bool repeat_is_queued(const struct backup_job *j);
+/* Returns true if the queued job is a repetition that cannot begin yet. */
+bool repeat_waits(struct job_turn *t);
+
 /* together.c */
 /* Returns why a restore that has filled its copy is not to use it, or NULL.
  * Sets *ret_waits if other volumes have to catch up first. */

@@ -295,6 +295,10 @@ is_needed(struct homes_view *v, const char *node_id,
 		o != NULL ? series_of_volume(v->state, o) : NULL;
 
 	state_each (struct backup_job, j, v->state, OBJECT_BACKUP_JOB)
+		if (repeat_is_queued(j) && str_eq(j->of.volume_id, f->id) &&
+		    str_eq(j->run, f->move))
+			return false;
+	state_each (struct backup_job, j, v->state, OBJECT_BACKUP_JOB)
 		if (j->phase != BACKUP_ENDED && str_eq(j->of.volume_id, f->id))
 			return true;
 	return f->complete && s != NULL && s->scheduled_at != 0 &&

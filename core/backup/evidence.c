@@ -184,7 +184,7 @@ note_size(struct job_turn *t, uint64_t size, struct backup_evidence *known)
 	known->size_bytes = size;
 	if (t->j->of.kind != BACKUP_OF_VOLUME)
 		return;
-	known->may_be_empty = size == 0 && (accepts || known->may_be_empty);
+	known->may_be_empty = size == 0 && (accepts || known->usual_bytes == 0);
 	known->has_shrunk =
 		size == 0 ? !known->may_be_empty
 			  : !accepts &&

@@ -139,7 +139,9 @@ jobs_go_on(struct job_turn *t)
 	j->probes = false;
 	j->phase_at = t->v->now.wall_ns;
 	j->task_id = j->waits = NULL;
-	if (j->phase == BACKUP_ENDED)
+	if (j->phase == BACKUP_ENDED && repeat_is_possible(t))
+		repeat_queue(t);
+	else if (j->phase == BACKUP_ENDED)
 		series_note(t);
 }
 
@@ -300,15 +302,30 @@ await_node(struct job_turn *t)
 		 "with that name: add or label a node";
 }
 
+/* n may be NULL. */
+static bool
+is_shutting_down(const struct job_turn *t, const struct node_object *n)
+{
+	return t->j->verb == BACKUP_SAVE && n != NULL &&
+	       n->maintenance == NODE_SHUTS_DOWN;
+}
+
 static void
 begin(struct job_turn *t)
 {
-	const char *what =
-		together_follow(t) ? obstacle(t) : "the first volume";
-	const struct node_object *n = what == NULL ? choose_node(t) : NULL;
+	const struct node_object *n;
+	const char *what;
 
+	if (repeat_waits(t))
+		return;
+	what = together_follow(t) ? obstacle(t) : "the first volume";
+	n = what == NULL ? choose_node(t) : NULL;
 	if (what != NULL)
 		jobs_wait(t, what, 0);
+	else if (is_shutting_down(t, n) && t->j->started_at == 0)
+		repeat_queue(t);
+	else if (is_shutting_down(t, n))
+		jobs_wait(t, "its node to restart", 0);
 	else if (n == NULL && t->j->recovers)
 		await_node(t);
 	else if (n == NULL || n->status.state == NODE_DOWN)
@@ -361,6 +378,11 @@ check_premises(struct job_turn *t)
 		jobs_fail(t, BACKUP_NO_TARGET);
 	if (j->inquires)
 		inquiry_watch(t);
+	if (j->phase != BACKUP_QUEUED &&
+	    (is_shutting_down(t, homes_node(t->v, j->node_id)) ||
+	     repeat_is_due(t)))
+		jobs_fail_for(t, REASON_VOLUME_CHANGED,
+			      "a move or a shutdown interrupted it");
 	if (j->of.kind != BACKUP_OF_VOLUME || j->verb == BACKUP_LIST)
 		return;
 	if (j->recovers && (s == NULL || !s->is_lost))
@@ -394,6 +416,10 @@ expire(struct job_turn *t)
 	struct object_span all = state_all(t->v->state, OBJECT_BACKUP_JOB);
 	bool is_short = str_empty(t->j->err) || all.count > MANY_JOBS;
 
+	if (repeat_is_due(t)) {
+		repeat_queue(t);
+		return;
+	}
 	if (!plan_has_lasted(t->p, t->j->phase_at,
 			     is_short ? KEPT_NS : FAILED_KEPT_NS))
 		return;

@@ -197,22 +197,19 @@ find_backup_shrunk(const struct search *s, const void *object,
 		   struct problem *ret)
 {
 	const struct backup_series *x = object;
-	const char *accept =
-		x->known.has_shrunk ? backup_with(s, x, "--accept") : NULL;
+	const char *accept = x->known.has_shrunk && x->known.usual_bytes != 0
+				     ? backup_with(s, x, "--accept")
+				     : NULL;
 	char size[TIME_TEXT_MAX], usual[TIME_TEXT_MAX];
 
 	if (accept == NULL)
 		return false;
 	size_human(x->known.size_bytes, size);
 	size_human(x->known.usual_bytes, usual);
-	ret->cause = arena_printf(
-		s->a, "the last backup of %s %s", series_word(&x->of, s->a),
-		x->known.usual_bytes == 0
-			? "is empty"
-			: arena_printf(s->a,
-				       "has shrunk from %s to %s, so older "
-				       "backups are being kept",
-				       usual, size));
+	ret->cause = arena_printf(s->a,
+				  "the last backup of %s has shrunk from %s to "
+				  "%s, so older backups are being kept",
+				  series_word(&x->of, s->a), usual, size);
 	ret->remedy = arena_printf(
 		s->a, "check whether data is missing; if not: %s", accept);
 	return true;

@@ -238,6 +238,7 @@ same_node(const struct node_object *a, const struct node_object *b)
 	       a->status.disk == b->status.disk &&
 	       a->status.volumes_disk == b->status.volumes_disk &&
 	       a->keeps_volumes == b->keeps_volumes &&
+	       a->maintenance == b->maintenance &&
 	       str_eq(a->status.addr, b->status.addr) &&
 	       model_equal(&node_spec_type, &a->spec, &b->spec) &&
 	       model_equal(&node_description_type, &a->description,

@@ -2,14 +2,19 @@
 #include "core/manager/drain.h"
 
 #include "core/base/str.h"
+#include "core/codec/strings.h"
+#include "core/manager/depends.h"
 #include "core/manager/homes/follow.h"
 #include "core/manager/homes/stay.h"
+#include "core/model/compose_names.h"
 #include "core/model/follower.h"
+#include "core/model/net_item.h"
 #include "core/model/naming.h"
 #include "core/manager/update/standby.h"
 #include "core/model/proxy/proxy.h"
 #include "core/model/proxy/route.h"
 #include "core/model/status.h"
+#include "core/state/tags.h"
 
 #define SLOW_START_NS (60 * NS_PER_S) /* as long as a deployment waits */
 
@@ -240,23 +245,71 @@ job_would_prolong(struct task_span all)
 	return has_job && has_data;
 }
 
+static bool
+has_other_node(const struct state *state, const struct service *s,
+	       const struct task *t)
+{
+	state_each (struct node_object, n, state, OBJECT_NODE)
+		if (n->status.state == NODE_READY && n->maintenance == 0 &&
+		    n->spec.availability <= NODE_ACTIVE &&
+		    !str_eq(n->head.id, t->node_id) &&
+		    stay_suits(&s->spec.task, n))
+			return true;
+	return false;
+}
+
+static bool
+is_stateless(struct homes_view *v, const struct service *s,
+	     const struct task *t)
+{
+	return t->holds.count == 0 && str_empty(t->owner_id) &&
+	       !follow_is_tied(v, s->spec.name);
+}
+
+/* A shutdown only does early what the loss of the host would do anyway. */
+static bool
+leaves_at_shutdown(struct homes_view *v, const struct service *s,
+		   const struct task *t)
+{
+	return t->slot != 0 && s->job == NULL && is_stateless(v, s, t) &&
+	       restart_condition_of(&t->spec) != RESTART_NONE &&
+	       kvs_get(&s->spec.labels, LABEL_RESCHEDULE_AFTER) == NULL &&
+	       has_other_node(v->state, s, t);
+}
+
 bool
-drain_needs_data(struct homes_view *v, const struct node_object *n)
+drain_is_leaving(struct homes_view *v, const struct node_object *n,
+		 const struct task *t)
+{
+	const struct service *s =
+		state_get(v->state, OBJECT_SERVICE, str_or(t->service_id, ""));
+
+	if (s == NULL || t->status.state != TASK_RUNNING ||
+	    !is_stateless(v, s, t))
+		return false;
+	return (n->spec.availability == NODE_DRAIN ||
+		(n->maintenance == NODE_SHUTS_DOWN &&
+		 leaves_at_shutdown(v, s, t))) &&
+	       is_leaving(v, s, n, t);
+}
+
+bool
+drain_has_routed_leavers(struct homes_view *v, const struct node_object *n)
 {
 	struct task_span all = state_tasks_of_node(v->state, n->head.id);
 
-	for (size_t i = 0; i < all.count; i++) {
-		const struct task *t = all.v[i];
-		const struct service *s = state_get(v->state, OBJECT_SERVICE,
-						    str_or(t->service_id, ""));
-
-		if (s != NULL && t->status.state == TASK_RUNNING &&
-		    routes_of(t->endpoint).count > 0 && t->holds.count == 0 &&
-		    str_empty(t->owner_id) &&
-		    !follow_is_tied(v, s->spec.name) && is_leaving(v, s, n, t))
+	for (size_t i = 0; i < all.count; i++)
+		if (routes_of(all.v[i]->endpoint).count > 0 &&
+		    drain_is_leaving(v, n, all.v[i]))
 			return true;
-	}
-	return job_would_prolong(all);
+	return false;
+}
+
+bool
+drain_needs_data(struct homes_view *v, const struct node_object *n)
+{
+	return drain_has_routed_leavers(v, n) ||
+	       job_would_prolong(state_tasks_of_node(v->state, n->head.id));
 }
 
 /* A task that no node can take holds up nothing. One that waits for another
@@ -288,6 +341,8 @@ cause_of(struct work *k, const struct task *t)
 		x = homes_verdict_of(&k->p->homes, t);
 		return x == NULL || x->kind == VERDICT_LEAVES ? n : NULL;
 	}
+	if (n->maintenance == NODE_SHUTS_DOWN)
+		return leaves_at_shutdown(&k->p->homes, k->s, t) ? n : NULL;
 	n = t->holds.count == 0 ? drain_wants_back(k->p, k->s, t->slot) : NULL;
 	return n != NULL && n->status.state == NODE_READY &&
 			       !str_eq(n->head.id, t->node_id)
@@ -302,12 +357,52 @@ config_of(const struct work *k)
 	return update_config_or_usual(k->s->spec.update);
 }
 
+static bool
+has_fixed_address(const struct task_spec *spec)
+{
+	for (uint32_t i = 0; i < spec->networks.count; i++)
+		if (!str_empty(spec->networks.v[i].address))
+			return true;
+	return false;
+}
+
+/* Without a health check, a new task counts as ready before it listens. */
+static bool
+serves_its_stack(struct work *k, const struct task *t)
+{
+	struct strings names;
+
+	tags_each (struct service, s, k->m->state, SERVICES_OF_STACK,
+		   str_or(service_stack(k->s), "")) {
+		names = depends_names(s, &k->p->arena);
+		if (strings_has(&names, k->s->spec.name))
+			return !str_empty(t->status.health);
+	}
+	return false;
+}
+
+/* Compose has no update order. A stateless server starts first, so that it
+ * stays reachable. Any other program may rely on running only once. */
+static bool
+starts_first(struct work *k, const struct task *t)
+{
+	if (follow_is_tied(&k->p->homes, k->s->spec.name))
+		return false;
+	if (k->s->spec.update != NULL)
+		return k->s->spec.update->order == ORDER_START_FIRST;
+	return kvs_get(&k->s->spec.labels, STACK_MEANING_LABEL) != NULL &&
+	       t->holds.count == 0 && !has_fixed_address(&t->spec) &&
+	       (routes_of(t->endpoint).count > 0 ||
+		endpoint_uses_ingress(t->endpoint, &t->spec) ||
+		serves_its_stack(k, t)) &&
+	       has_other_node(k->m->state, k->s, t);
+}
+
 static void
 relieve(struct work *k, struct slot *slot, struct draft *d,
 	const struct node_object *cause)
 {
-	bool stops_first = config_of(k)->order != ORDER_START_FIRST ||
-			   follow_is_tied(&k->p->homes, k->s->spec.name);
+	bool stops_first = !starts_first(k, draft_task(d));
 	bool follows = restart_is_wanted(slot, draft_task(d));
 
 	standby_cancel(k, slot);

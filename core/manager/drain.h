@@ -2,7 +2,7 @@
  * drain.h - takes the running tasks of a replicated service off a drained node,
  * in the order and with the parallelism of the service's updates; and returns
  * them to a node that wants them back. Tasks with data go with their volumes
- * instead (homes/move.c).
+ * instead (homes/move.c). Stateless replicas also leave a node that shuts down.
  */
 #ifndef CORE_MANAGER_DRAIN_H
 #define CORE_MANAGER_DRAIN_H
@@ -22,6 +22,13 @@ const struct task *drain_successor(const struct state *state,
 /* Returns whether a task of s is starting on another node than this one. */
 bool drain_is_busy(const struct state *state, const struct service *s,
 		   const char *node_id);
+/* Returns whether t is a running task without data that is still to leave n,
+ * which is drained or shuts down. */
+bool drain_is_leaving(struct homes_view *v, const struct node_object *n,
+		      const struct task *t);
+/* Returns whether n has such a task with routes. */
+bool drain_has_routed_leavers(struct homes_view *v,
+			      const struct node_object *n);
 /* Returns whether the tasks with data are to go on at n for now: the last
  * requests of a leaving task with routes may need them, and a backup that the
  * drain waits for would prolong their outage. */

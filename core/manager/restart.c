@@ -448,6 +448,7 @@ replace(struct work *k, struct slot *slot, const struct task *t)
 	next->stands_by = t->stands_by && next->spec_version >= t->spec_version;
 	next->stands_by = standby_waits(slot, next);
 	next->is_restart = costs_attempt(k, t, next);
+	next->relieves |= t->follows_data && t->running_at != 0;
 	if (next->is_restart)
 		next->restart_delay_ns = grown_delay_ns(k, t);
 }

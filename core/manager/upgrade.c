@@ -412,6 +412,8 @@ request_needs(const struct request *r)
 	if (*request_query(r, "only") != '\0' ||
 	    request_query_bool(r, "one-off"))
 		release = release_later(release, RELEASE_0_4);
+	if (*request_query(r, "data-of") != '\0')
+		release = release_later(release, RELEASE_0_6);
 	if ((has_spec && registry_auth_read(r->registry_auth, &a, &auth)) ||
 	    request_query_bool(r, "dry-run"))
 		release = release_later(release, RELEASE_0_2);

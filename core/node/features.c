@@ -93,6 +93,13 @@ features_pulled(struct node *n, const char *image, const char *error)
 		->take_event(&v, &(struct kv){ image, error });
 }
 
+uint64_t
+features_shutdown_ms(const struct node *n)
+{
+	return rollout_shutdown_ms(
+		n->features.parts[feature_index(&rollout_feature)]);
+}
+
 /* ---- the view ------------------------------------------------------------ */
 
 static void

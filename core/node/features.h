@@ -32,6 +32,9 @@ void *features_report(struct node *n, const struct feature *f);
 void features_take_report(struct node *n, const struct feature *f,
 			  const char *node_id, const void *report);
 
+/* Returns until when a shutdown of the host waits for its tasks to leave. */
+uint64_t features_shutdown_ms(const struct node *n);
+
 /* The end of supply_prefetch(). error is empty after a success. */
 void features_pulled(struct node *n, const char *image, const char *error);
 

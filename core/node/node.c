@@ -215,9 +215,12 @@ on_store(struct node *n, enum event_type type)
 static void
 on_stop(struct node *n, bool host_down)
 {
-	n->stop.host_down |= host_down;
-	if (!host_down || !last_sync_begin(n))
+	if (!host_down) {
 		consensus_stop(n);
+	} else if (!n->stop.host_down) {
+		n->stop.host_down = true;
+		n->stop.host_down_ms = n->now.mono_ms;
+	}
 }
 
 /* Something about this host has changed, was measured, or was done. */

@@ -6,6 +6,7 @@
  * earlier one can only be enabled through the disk or the runner, which answer
  * with an event. If a step must run again in between, it has a second row.
  */
+#include "core/node/host_down.h"
 #include "core/node/member/member.h"
 #include "core/node/member/restore.h"
 #include "core/node/request/logs_resume.h"
@@ -66,6 +67,7 @@ static const struct part {
 	{ NULL, NULL, member_force_step, NULL, NULL },
 	{ "leave", NULL, member_leave_step, leave_deadline, NULL },
 	{ NULL, NULL, work_drain, NULL, NULL },
+	{ "host down", NULL, host_down_step, host_down_deadline, NULL },
 	{ "last sync", NULL, last_sync_step, last_sync_deadline,
 	  last_sync_fini },
 	{ "volumes", volumes_init, volumes_step, volumes_deadline,

@@ -68,6 +68,11 @@ view_hold_notice(struct view *v, const struct view_item *was,
 {
 	const struct view_item *service;
 
+	/* A node that joins the network for a moved stack has seen no task
+	 * drain. It may get the service's item after this one. */
+	if (was == NULL && is->i.type == OBJECT_TASK &&
+	    is->i.task->is_awaited && is->i.task->state == NET_TASK_THERE)
+		begin(v, str_or(is->i.task->service_id, ""));
 	if (was == NULL || was->i.type != OBJECT_TASK ||
 	    !is_planned(was->i.task, is != NULL ? is->i.task : NULL))
 		return;

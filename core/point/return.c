@@ -7,6 +7,7 @@
 #include "core/api/impact/impact.h"
 #include "core/api/stack/stack.h"
 #include "core/api/volume/volume.h"
+#include "core/base/name_list.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/codec/strings.h"
@@ -22,7 +23,8 @@ struct planning {
 	const struct point *p;
 	const struct point *later; /* that the default passes over, or NULL */
 	struct stack_data now;
-	struct strings spared; /* volumes of other stacks */
+	struct strings spared; /* volumes of other stacks, or not chosen */
+	struct snapshots copied;
 	struct fill *f;
 	struct stack_answer answer; /* its texts are in c->a */
 };
@@ -242,6 +244,44 @@ warn_of_protection(struct planning *w, const struct volume_object *o)
 				       control_host(&w->v, all.v[i].name)));
 }
 
+/* Without the parameter, all volumes are. */
+static bool
+is_chosen(const struct planning *w, const char *name)
+{
+	const char *all = request_query(w->c->r, "data-of");
+
+	return *all == '\0' ||
+	       strstr(arena_printf(w->c->a, ",%s,", all),
+		      arena_printf(w->c->a, ",%s,", name)) != NULL;
+}
+
+static int
+check_choice(const struct planning *w, struct err *e)
+{
+	const char *at = request_query(w->c->r, "data-of");
+	struct name_list names = { 0 };
+	struct strings all = { 0 };
+
+	for (uint32_t i = 0; i < w->p->snapshots.count; i++)
+		strings_add(&all, w->c->a, w->p->snapshots.v[i].name);
+	for (uint32_t i = 0; i < all.count; i++)
+		name_list_add(&names, w->c->a, all.v[i]);
+	while (*at != '\0') {
+		const size_t len = strcspn(at, ",");
+		const char *name = arena_strndup(w->c->a, at, len);
+
+		if (!strings_has(&all, name))
+			return err_set(e, -ENOENT,
+				       "restore point %s has no volume %.255s; "
+				       "it has: %s",
+				       point_name(w->p, w->c->a), name,
+				       str_or(name_list_text(&names, w->c->a),
+					      "none"));
+		at += len + (at[len] == ',');
+	}
+	return 0;
+}
+
 static int
 add_snapshot(struct planning *w, const struct snapshot *s, struct err *e)
 {
@@ -249,8 +289,17 @@ add_snapshot(struct planning *w, const struct snapshot *s, struct err *e)
 	char when[TIME_TEXT_MAX], age[TIME_TEXT_MAX];
 	struct fill_item *item;
 
+	if (!is_chosen(w, s->name)) {
+		warn(w, arena_printf(w->c->a,
+				     "The %s keeps its current data, which may "
+				     "disagree with the restored data.",
+				     stay_word(s->name, w->c->a)));
+		*array_push(&w->spared, w->c->a) = s->name;
+		return 0;
+	}
 	if (o != NULL && belongs_to_stranger(w, o))
 		return 0;
+	*array_push(&w->copied, w->c->a) = *s;
 	if (check_snapshot(w, s, e) < 0 || check_namesakes(w, s, o, e) < 0)
 		return -EBUSY;
 	item = fill_add(&w->v, w->f, s, s->name, o);
@@ -347,7 +396,9 @@ plan_return(struct planning *w, struct err *e)
 			   JOB_ROLLBACK, e);
 
 	if (r == 0)
-		r = choose_point(w, e) ?: try_specs(w, e) ?: check_places(w, e);
+		r = choose_point(w, e) ?: check_choice(w, e);
+	if (r == 0)
+		r = try_specs(w, e) ?: check_places(w, e);
 	if (r < 0)
 		return r;
 	w->now = data_of_stack(&w->v, c->r->target);
@@ -368,7 +419,7 @@ plan_return(struct planning *w, struct err *e)
 	if (why != NULL)
 		return err_set(e, -EBUSY, "%s", why);
 	warn_of_the_rest(w);
-	return r ?: data_check_copies(&w->v, &w->p->snapshots, e);
+	return r ?: data_check_copies(&w->v, &w->copied, e);
 }
 
 void

@@ -4,6 +4,7 @@
 #include "core/base/name_list.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/manager/homes/gather.h"
 #include "core/manager/homes/standbys.h"
 #include "core/manager/homes/stay.h"
 #include "core/model/compose_names.h"
@@ -128,11 +129,11 @@ static struct standby_group
 group_with(struct homes_view *v, const struct volume_object *o)
 {
 	struct standby_group g = { 0 };
+	struct cargo c;
 
 	cargo_find(v, o, &g.cargo);
-	for (uint32_t i = 0; i < g.cargo.volumes.count; i++)
-		if (standbys_group(v, g.cargo.volumes.v[i], &g))
-			break;
+	c = g.cargo;
+	(void)standbys_group_of_cargo(v, &c, &g);
 	return g;
 }
 
@@ -168,6 +169,79 @@ add_data(struct homes_view *v, struct volumes data, struct summary *to,
 					 users_of(v, &g.cargo, to->stack),
 					 fate_of(v, o, &g, to)));
 	}
+}
+
+static void
+add_spread(struct homes_view *v, struct summary *to)
+{
+	const struct gathering g = gather_plan(v, to->stack);
+	struct name_list places = { 0 };
+	struct arena *a = &v->arena;
+
+	for (uint32_t i = 0; i < g.parts.count; i++)
+		name_list_add(&places, a,
+			      arena_printf(a, "%s on %s", g.parts.v[i]->name,
+					   g.parts.v[i]->hostname));
+	if (g.is_spread)
+		strings_add(
+			&to->host, a,
+			arena_printf(
+				a,
+				"%s fail over separately, so their data may "
+				"disagree afterwards; %s%s",
+				name_list_text(&places, a),
+				g.node != NULL ? "to put them on one host: "
+						 "swarm stack gather "
+					       : "",
+				g.node != NULL ? to->stack
+					       : str_or(g.why, "")));
+	if (g.sharded != NULL)
+		strings_add(&to->host, a,
+			    arena_printf(a,
+					 "%s: each replica has its own volume, "
+					 "which fails over separately",
+					 short_name(g.sharded, to->stack)));
+}
+
+/* Only a hint, because it rests on the image's name. No node can measure what a
+ * program keeps in memory. */
+static bool
+may_save_rarely(const struct container_spec *c)
+{
+	const char *slash = strrchr(c->image, '/');
+	const char *name = slash != NULL ? slash + 1 : c->image;
+	const size_t len = strcspn(name, ":@");
+	const struct strings *lists[] = { &c->command, &c->args };
+
+	for (size_t k = 0; k < ARRAY_LEN(lists); k++)
+		for (uint32_t i = 0; i < lists[k]->count; i++) {
+			const char *word = str_or(lists[k]->v[i], "");
+
+			if (strstr(word, "appendonly") != NULL ||
+			    strstr(word, ".conf") != NULL)
+				return false;
+		}
+	return (len == strlen("redis") && str_starts(name, "redis")) ||
+	       (len == strlen("valkey") && str_starts(name, "valkey"));
+}
+
+static void
+add_memory_hint(struct homes_view *v, const struct service *s,
+		struct summary *to)
+{
+	const struct container_spec *c = s->spec.task.container;
+
+	if (c != NULL && !str_empty(c->image) && may_save_rarely(c))
+		strings_add(
+			&to->host, &v->arena,
+			arena_printf(
+				&v->arena,
+				"%s: may lose up to an hour, because Redis "
+				"saves that rarely by default; "
+				"unless it is only a cache, run CONFIG SET "
+				"appendonly yes in it, "
+				"and then add --appendonly yes to its command",
+				short_name(s, to->stack)));
 }
 
 /* ---- the others, and the managers ---------------------------------------- */
@@ -262,10 +336,15 @@ host_loss_describe(struct homes_view *v, struct volumes data,
 		return;
 	}
 	add_data(v, data, to, &told);
-	state_each (struct service, s, v->state, OBJECT_SERVICE)
-		if (str_eq(service_stack(s), to->stack) &&
-		    !strings_has(&told, s->head.id))
+	add_spread(v, to);
+	state_each (struct service, s, v->state, OBJECT_SERVICE) {
+		if (!str_eq(service_stack(s), to->stack))
+			continue;
+		if (strings_has(&told, s->head.id))
+			add_memory_hint(v, s, to);
+		else
 			add_stateless(v, s, to);
+	}
 	if (to->host.count == 0)
 		strings_add(&to->host, a,
 			    "its tasks are rescheduled on the other hosts");

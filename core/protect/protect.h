@@ -16,6 +16,15 @@ const char *protect_remembered(const struct state *s, const char *stack);
 
 /* ---- summary.c, host_loss.c ---- */
 
+/* The plan of "swarm stack gather": see core/manager/homes/gather.h. */
+struct gather_volume {
+	const char *name, *node_id;
+};
+struct gather_shown {
+	LIST_OF(struct gather_volume) volumes;
+	const char *node_id, *err;
+};
+
 /* Only copies that exist count. The texts are in the view's arena. */
 struct summary {
 	const char *stack, *level;
@@ -23,6 +32,7 @@ struct summary {
 	struct strings host, version, all_hosts; /* a sentence each */
 	bool is_pending; /* a standby is about to be ready */
 	struct former_images former_images;
+	struct gather_shown *gather;
 };
 
 void summary_request(struct control *c);

@@ -8,7 +8,7 @@
 #include "core/codec/fields.h"
 #include "core/codec/strings.h"
 #include "core/manager/homes/backed_up.h"
-#include "core/manager/homes/stay.h"
+#include "core/manager/homes/gather.h"
 #include "core/manager/former_images.h"
 #include "core/model/compose_names.h"
 #include "core/model/naming.h"
@@ -20,6 +20,19 @@
 #define LAYER_SHOWN_BYTES 4096 /* less than the smallest SQLite database */
 
 /* clang-format off */
+#define THIS struct gather_volume
+LOCAL_TYPE(gather_volume, "GatherVolume",
+	STRING(name, "Name", 1, 0),
+	STRING(node_id, "NodeID", 2, 0));
+#undef THIS
+
+#define THIS struct gather_shown
+LOCAL_TYPE(gather_shown, "Gather",
+	LIST(volumes, "Volumes", 1, OMIT, gather_volume),
+	STRING(node_id, "NodeID", 2, OMIT),
+	STRING(err, "Err", 3, OMIT));
+#undef THIS
+
 #define THIS struct summary
 LOCAL_TYPE(summary, "StackRisks",
 	STRING(stack, "Stack", 1, 0),
@@ -29,6 +42,7 @@ LOCAL_TYPE(summary, "StackRisks",
 	STRINGS(version, "IfVersionIsBad", 5, OMIT),
 	STRINGS(all_hosts, "IfAllHostsAreLost", 6, OMIT),
 	LIST(former_images, "FormerImages", 140, OMIT, former_image),
+	PTR(gather, "Gather", 141, OMIT, gather_shown),
 	BOOL(is_pending, "Pending", 7, 0));
 #undef THIS
 /* clang-format on */
@@ -293,6 +307,24 @@ describe(struct homes_view *v, struct summary *to)
 			"no volumes are mounted; to deploy it again: swarm up");
 }
 
+static void
+plan_gathering(struct control *c, struct homes_view *v, struct summary *to)
+{
+	const struct gathering g = gather_plan(v, to->stack);
+
+	if (!controllers_has_stack(v->state, to->stack)) {
+		control_error(c->ret, 404, "no such stack: %.255s", to->stack);
+		return;
+	}
+	to->gather = arena_alloc(&v->arena, sizeof(*to->gather));
+	to->gather->node_id = g.node != NULL ? g.node->head.id : NULL;
+	to->gather->err = g.node == NULL ? g.why : NULL;
+	for (uint32_t i = 0; i < g.parts.count; i++)
+		*array_push(&to->gather->volumes, &v->arena) =
+			(struct gather_volume){ g.parts.v[i]->name,
+						g.parts.v[i]->node_id };
+}
+
 /* A preview has the level of its source, of which its deployer may know no
  * more. */
 static const char *
@@ -318,8 +350,11 @@ summary_request(struct control *c)
 	if (request_query_bool(c->r, "images"))
 		s.former_images =
 			former_images_of(c->env->controllers, s.stack, c->a);
+	else if (request_query_bool(c->r, "gather"))
+		plan_gathering(c, &v, &s);
 	else if (controllers_has_stack(v.state, s.stack))
 		describe(&v, &s);
-	control_reply_object(c, &summary_type, &s);
+	if (c->ret->status == 0)
+		control_reply_object(c, &summary_type, &s);
 	homes_view_end(&v, NULL);
 }

@@ -44,10 +44,12 @@ proxy_runs_on(const struct state *s, const struct node_object *n)
 bool
 proxy_is_closed(const struct state *s, const char *node_id)
 {
+	const struct node_object *n = state_get(s, OBJECT_NODE, node_id);
+
 	for (size_t i = 0; i < state_count(s, OBJECT_ROLLOUT); i++)
 		if (rollout_closes(state_at(s, OBJECT_ROLLOUT, i), node_id))
 			return true;
-	return false;
+	return n != NULL && n->maintenance == NODE_SHUTS_DOWN;
 }
 
 static bool

@@ -104,7 +104,8 @@ missing_tasks(const struct turn *t)
 
 /* ---- the drain ----------------------------------------------------------- */
 
-/* As "node drain --keep-volumes" and "node activate --bring-back" do. */
+/* As "node drain --keep-volumes" and "node activate --bring-back" do, except
+ * that volumes with a ready standby switch to it: see switchover.h. */
 static void
 set_availability(const struct turn *t, enum node_availability to)
 {
@@ -120,6 +121,7 @@ set_availability(const struct turn *t, enum node_availability to)
 	n->spec.availability = to;
 	n->spec_version = t->n->head.version.index;
 	control_node_availability(&c, t->n, n);
+	n->maintenance = to == NODE_DRAIN ? NODE_REBOOTS : 0;
 	*t->x->tx = reply.tx;
 	tx_put(t->x->tx, n, n->spec_version);
 }
@@ -208,6 +210,35 @@ continue_closing(const struct turn *t)
 		begin_drain(t);
 }
 
+/* The check of a large standby must not make the reboot time out. */
+static bool
+is_half_time(const struct turn *t)
+{
+	return t->x->f->still_ms >
+	       (uint64_t)(t->x->r->spec.timeout_ns / NS_PER_MS) / 2;
+}
+
+static bool
+is_copying(const struct turn *t)
+{
+	state_each (struct volume_move, m, t->x->state, OBJECT_MOVE)
+		if (m->phase == MOVE_COPYING &&
+		    str_eq(t->h->step == HOST_DRAINING ? m->from : m->to,
+			   t->h->node_id))
+			return true;
+	return false;
+}
+
+/* The volumes that have not switched yet stay, and their tasks stop. */
+static void
+end_switchovers(const struct turn *t)
+{
+	struct node_object *n = object_clone(t->n);
+
+	n->maintenance = 0;
+	tx_put(t->x->tx, n, t->n->head.version.index);
+}
+
 static void
 continue_draining(const struct turn *t)
 {
@@ -217,6 +248,8 @@ continue_draining(const struct turn *t)
 
 	if (t->n->spec.availability != NODE_DRAIN)
 		turn_fail(t, "its availability was changed during the drain");
+	else if (t->n->maintenance != 0 && is_half_time(t) && is_copying(t))
+		end_switchovers(t);
 	else if (why != NULL)
 		turn_wait(t, why);
 	else if (!stop_remaining(t))
@@ -272,7 +305,9 @@ continue_settling(const struct turn *t)
 static void
 continue_returning(const struct turn *t)
 {
-	const char *why = str_or(drain_awaits(t), missing_tasks(t));
+	const char *why = is_half_time(t) && is_copying(t)
+				  ? missing_tasks(t)
+				  : str_or(drain_awaits(t), missing_tasks(t));
 
 	if (why != NULL || !turn_is_back(t))
 		turn_wait(t, why);

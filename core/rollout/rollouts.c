@@ -20,6 +20,7 @@ struct rollouts {
 	bool is_writing;
 	uint64_t withheld_at; /* the version of a rollout that had to pause */
 	bool has_notes;	      /* see rollout_drop_notes() */
+	struct shutdowns shutdowns;
 };
 
 /* Returns NULL unless this node leads. */
@@ -60,7 +61,9 @@ withholds_restart(struct feature_node *n, const struct rollout *r)
 static void *
 rollouts_orders(struct feature_node *n, const char *node_id)
 {
-	struct upkeep_orders orders = { 0 };
+	struct upkeep_orders orders = { .shutdown = shutdown_answer_for(
+						&leader_of(n)->shutdowns,
+						node_id) };
 
 	for (size_t i = 0; i < state_count(n->state, OBJECT_ROLLOUT); i++) {
 		const struct rollout *r = state_at(n->state, OBJECT_ROLLOUT, i);
@@ -72,7 +75,7 @@ rollouts_orders(struct feature_node *n, const char *node_id)
 			o.verb = UPKEEP_WAIT;
 		*array_push(&orders.all, n->arena) = o;
 	}
-	if (orders.all.count == 0)
+	if (orders.all.count == 0 && orders.shutdown == 0)
 		return NULL;
 	return arena_dup(n->arena, &orders, sizeof(orders));
 }
@@ -159,11 +162,27 @@ deadline(const struct feature_node *n)
 }
 
 static void
-look_at_notes(struct controllers *m, struct plan *p)
+step_controller(struct controllers *m, struct plan *p)
 {
 	struct rollouts *all = feature_state(m, &rollout_feature);
 
 	all->has_notes = !rollout_drop_notes(p, m->state);
+	shutdown_step(&all->shutdowns, m, p,
+		      feature_reports(m, &rollout_feature));
+}
+
+static void
+end_controller(void *state)
+{
+	arena_fini(&((struct rollouts *)state)->shutdowns.arena);
+}
+
+uint64_t
+rollout_shutdown_ms(const void *part)
+{
+	const struct node_upkeep *u = part;
+
+	return u->shutdown.is_announced ? u->shutdown.until_ms : UINT64_MAX;
 }
 
 static bool
@@ -173,7 +192,10 @@ concerns_notes(struct controllers *m, const struct change *c)
 	const struct node_object *n = c->after;
 
 	if (c->type == OBJECT_NODE)
-		return n != NULL && !str_empty(n->upgraded_from);
+		return n != NULL &&
+		       (!str_empty(n->upgraded_from) ||
+			map_get(feature_reports(m, &rollout_feature),
+				n->head.id) != NULL);
 	return all->has_notes && c->type != OBJECT_TASK;
 }
 
@@ -214,7 +236,8 @@ const struct feature rollout_feature = {
 	.problems = rollout_problems,
 	.size = sizeof(struct rollouts),
 	.changed = concerns_notes,
-	.step = look_at_notes,
+	.fini = end_controller,
+	.step = step_controller,
 	.part = &part,
 	.since = RELEASE_0_3,
 	.orders = &upkeep_orders_type,

@@ -13,6 +13,9 @@ extern const struct feature rollout_feature;
 extern const struct control_handler rollout_handlers[];
 extern const struct finder rollout_problems[];
 
+/* Returns until when a host that shuts down waits for the leader (shutdown.h).
+ * part is the state of this feature on that node. */
+uint64_t rollout_shutdown_ms(const void *part);
 /* Forgets the versions that managers had before an upgrade (changes.h), unless
  * a user has yet to accept its changes. Returns false then. */
 bool rollout_drop_notes(struct plan *p, const struct state *s);

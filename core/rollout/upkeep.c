@@ -38,7 +38,9 @@ upkeep_reports(struct feature_node *n)
 {
 	struct node_upkeep *u = n->self;
 
-	return u->reports.all.count > 0 ? &u->reports : NULL;
+	u->reports.shuts_down = u->shutdown.is_announced;
+	return u->reports.all.count > 0 || u->reports.shuts_down ? &u->reports
+								 : NULL;
 }
 
 /* A program on trial that gets the order for another attempt is installed
@@ -105,9 +107,10 @@ upkeep_step(struct feature_node *n)
 {
 	struct node_upkeep *u = n->self;
 
+	shutdown_follow(&u->shutdown, n, u->orders.shutdown);
 	u->is_settling = false;
 	if (u->orders.all.count + u->reports.all.count == 0 ||
-	    !n->has_session || n->stops)
+	    !n->has_session || n->stops || n->host_stops)
 		return;
 	if (u->settled_ms == 0)
 		u->settled_ms = n->now.mono_ms + ROLLOUT_SETTLE_MS;

@@ -9,6 +9,7 @@
 
 #include "core/api/feature_node.h"
 #include "core/model/rollout.h"
+#include "core/rollout/shutdown.h"
 
 struct node_upkeep {
 	struct arena orders_arena, reports_arena;
@@ -17,6 +18,7 @@ struct node_upkeep {
 	bool is_working;
 	bool is_settling;    /* the next job waits for settled_ms */
 	uint64_t settled_ms; /* a while after the last report; 0: not set */
+	struct own_shutdown shutdown;
 };
 
 /* The arguments are borrowed, and may be NULL. New reports end the job. */

@@ -64,7 +64,7 @@ const struct command unlisted_commands[] = {
 	X(compose_run) X(compose_enter) X(compose_ps) X(compose_list) \
 	X(compose_watch) X(compose_image) X(compose_config) \
 	X(project) X(stack) X(deploy) X(daily) X(one_off) \
-	X(stack_logs) X(stack_history) X(point) X(rollback) \
+	X(stack_logs) X(stack_history) X(point) X(rollback) X(gather) \
 	X(service) X(service_create) X(rebalance) X(recover) \
 	X(runs) X(service_update) X(usage) X(task) X(secret) X(network) \
 	X(network_create) X(routes) X(volume) X(volume_change) \

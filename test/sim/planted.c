@@ -80,6 +80,7 @@ static const char *const names[BUGS] = {
 	[BUG_NO_LAST_SYNC] = "last sync: a shutdown sends none",
 	[BUG_NO_PAUSE] = "rule 6: a standby is made without a pause",
 	[BUG_LEADER_ONLY] = "outage: a lease is renewed only under a leader",
+	[BUG_SPREAD] = "rows: the volumes of a stack start on several hosts",
 	[BUG_SET_BACK] = "lineage: a task starts on a copy that was set back",
 	[BUG_SYNC_BACK] = "overwritten: a standby takes any sync",
 	[BUG_UNCOUNTED] = "silence: writes do not advance the lineage",

@@ -62,6 +62,7 @@ enum bug {
 	BUG_NO_LAST_SYNC,
 	BUG_NO_PAUSE,
 	BUG_LEADER_ONLY,
+	BUG_SPREAD,
 	/* in clusters with snapshots */
 	BUG_SET_BACK,
 	BUG_SYNC_BACK,

@@ -243,6 +243,11 @@ live(struct world *w)
 		faults_stop(w);
 		wait_for_rest(w);
 	}
+	if (!w->failed && features_of(w->seed) == (WITH_DATA | WITH_STANDBYS) &&
+	    data_try_shop(w)) {
+		faults_stop(w);
+		wait_for_rest(w);
+	}
 	if (!w->failed && sim_has(w, WITH_HARM) && data_try_harm(w))
 		wait_for_rest(w);
 	if (!w->failed && sim_has(w, WITH_CLONE) && clones_try(w))

@@ -642,6 +642,7 @@ void data_write(struct host *h, const struct container *c);
 /* After the faults: switches off all managers, a standby, or a home. Returns
  * whether the cluster has to come to rest again. */
 bool data_try_outage(struct world *w);
+bool data_try_shop(struct world *w);
 /* The same for harm that has to be listed as a problem. */
 bool data_try_harm(struct world *w);
 /* The user follows the remedy for a volume that no task's error may name: one

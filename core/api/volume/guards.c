@@ -150,8 +150,8 @@ control_volumes_are_here(struct control *c, const struct task_spec *spec,
 
 /* ---- nodes --------------------------------------------------------------- */
 
-static void
-note_slots(const struct state *state, struct node_object *to)
+void
+control_note_slots(const struct state *state, struct node_object *to)
 {
 	struct task_span all = state_tasks_of_node(state, to->head.id);
 	struct arena *a = object_arena(to);
@@ -194,6 +194,8 @@ control_node_availability(struct control *c, const struct node_object *from,
 	const char *keep = request_query(c->r, "keepVolumes");
 	bool changes = from->spec.availability != to->spec.availability;
 
+	if (to->maintenance == NODE_REBOOTS && (changes || !str_empty(keep)))
+		to->maintenance = 0;
 	if (to->spec.availability != NODE_DRAIN) {
 		to->keeps_volumes = false;
 		to->brings_back = (to->brings_back && !changes) ||
@@ -201,7 +203,7 @@ control_node_availability(struct control *c, const struct node_object *from,
 		return;
 	}
 	if (changes)
-		note_slots(c->env->state, to);
+		control_note_slots(c->env->state, to);
 	if (changes || !str_empty(keep)) {
 		to->keeps_volumes = request_query_bool(c->r, "keepVolumes");
 		retry_moves(c, to);

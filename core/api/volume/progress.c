@@ -465,17 +465,63 @@ watch_return(struct watch *w, const struct node_object *n)
 		add(w, node_name(n), STEP_BUSY, "getting its tasks back");
 }
 
-const char *
-control_drain_awaits(struct control *c, const struct node_object *n)
+/* Without a leader, a task whose standby goes down would lose its lease. */
+static bool
+needs_lease_from(const struct homes_view *v, const struct volume_object *o,
+		 const struct node_object *n)
+{
+	const struct volume_fact *f = homes_fact(v, o);
+
+	for (uint32_t i = 0; f != NULL && i < f->guards.count; i++)
+		if (str_eq(f->guards.v[i].peer, n->head.id))
+			return !homes_is_lost(v, homes_node(v, o->node_id));
+	return false;
+}
+
+static void
+watch_shutdown(struct watch *w, const struct node_object *n)
+{
+	struct task_span tasks = state_tasks_of_node(w->v.state, n->head.id);
+	struct volumes all = homes_all(&w->v);
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct volume_object *o = all.v[i];
+		const struct verdict *x = homes_verdict(w->v.m, o->head.id);
+
+		if (str_eq(o->node_id, n->head.id)
+			    ? x != NULL && x->kind == VERDICT_MOVES
+			    : needs_lease_from(&w->v, o, n))
+			add(w, o->name, STEP_BUSY, "depends on the node");
+	}
+	for (size_t i = 0; i < tasks.count; i++) {
+		const struct task *t = tasks.v[i];
+
+		if (t->spec.container != NULL && task_occupies_node(t) &&
+		    (!task_is_wanted(t) || proxy_is_task(t) ||
+		     drain_is_leaving(&w->v, n, t)))
+			add(w, t->head.id, STEP_BUSY, "stops");
+	}
+	for (uint32_t i = 0; i < n->left.count; i++) {
+		const struct left_slot *x = &n->left.v[i];
+		const struct service *s =
+			state_get(w->v.state, OBJECT_SERVICE, x->service_id);
+		const struct task *t =
+			s != NULL ? claim_task(w->v.state, s, x->slot) : NULL;
+
+		if (t != NULL && t->relieves && !str_eq(t->node_id, n->head.id))
+			add_slot(w, s, x->slot);
+	}
+}
+
+static const char *
+awaits(struct control *c, const struct node_object *n,
+       void (*watch)(struct watch *w, const struct node_object *n))
 {
 	const char *text = NULL;
 	struct watch w;
 
 	begin(c, &w);
-	if (n->spec.availability == NODE_DRAIN)
-		watch_drain(&w, n);
-	else
-		watch_return(&w, n);
+	watch(&w, n);
 	end_waits(&w);
 	for (uint32_t i = 0; i < w.progress.steps.count && text == NULL; i++) {
 		const struct step *s = &w.progress.steps.v[i];
@@ -486,6 +532,20 @@ control_drain_awaits(struct control *c, const struct node_object *n)
 	map_fini(&w.seen);
 	homes_view_end(&w.v, NULL);
 	return text;
+}
+
+const char *
+control_drain_awaits(struct control *c, const struct node_object *n)
+{
+	return awaits(c, n,
+		      n->spec.availability == NODE_DRAIN ? watch_drain
+							 : watch_return);
+}
+
+const char *
+control_shutdown_awaits(struct control *c, const struct node_object *n)
+{
+	return awaits(c, n, watch_shutdown);
 }
 
 void

@@ -61,11 +61,16 @@ bool control_volumes_are_here(struct control *c, const struct task_spec *spec,
 /* Returns false if it is certain that no node has the volume. */
 bool control_volume_may_exist(const struct control_env *env, const char *name);
 
-/* Notes in the node's next version what its new availability means. */
 /* Returns what the drain of n, or the return from it, is still busy with; or
  * NULL. The text is in c->a. */
 const char *control_drain_awaits(struct control *c,
 				 const struct node_object *n);
+/* The same for a node that shuts down: core/rollout/shutdown.h. */
+const char *control_shutdown_awaits(struct control *c,
+				    const struct node_object *n);
+/* Notes in the node's next version which slots run on it now. */
+void control_note_slots(const struct state *state, struct node_object *to);
+/* Notes in the node's next version what its new availability means. */
 void control_node_availability(struct control *c,
 			       const struct node_object *from,
 			       struct node_object *to);

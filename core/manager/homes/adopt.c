@@ -588,13 +588,28 @@ is_mirrored(const struct homes_view *v, const struct volume_object *o)
 	return volume_has_standby(o);
 }
 
+/* Returns whether the volume may soon move back to the node of this copy, which
+ * then needs only the changes. */
+static bool
+may_return_to(const struct homes_view *v, const struct volume_object *o,
+	      const struct volume_copy *c)
+{
+	const struct node_object *n = homes_node(v, c->node_id);
+	const struct volume_move *m = homes_move_of(v, o->head.id);
+
+	return n != NULL && c->superseded &&
+	       (n->spec.availability == NODE_DRAIN || n->brings_back ||
+		(m != NULL && str_eq(m->to, c->node_id)));
+}
+
 void
 homes_age_copy(struct controllers *m, struct homes_view *v,
 	       const struct volume_object *o, uint32_t at)
 {
 	const struct volume_copy *c = &o->copies.v[at];
 	bool removed = str_empty(o->node_id) && o->claims.count == 0;
-	const bool is_spare = !c->is_deleted && is_mirrored(v, o);
+	const bool is_spare =
+		!c->is_deleted && is_mirrored(v, o) && !may_return_to(v, o, c);
 	struct volume_object *to;
 
 	if (c->expired)

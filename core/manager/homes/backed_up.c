@@ -229,8 +229,9 @@ backups_stop_users(const struct state *s, const char *volume_id)
 {
 	state_each (struct backup_job, j, s, OBJECT_BACKUP_JOB)
 		if (j->policy.mode == BACKUP_STOP &&
-		    (j->phase == BACKUP_CAPTURE || j->phase == BACKUP_RESTIC) &&
-		    str_eq(j->of.volume_id, volume_id) && capture_is_due(s, j))
+		    str_eq(j->of.volume_id, volume_id) &&
+		    (j->phase == BACKUP_RESTIC ||
+		     (j->phase == BACKUP_CAPTURE && capture_is_due(s, j))))
 			return true;
 	return false;
 }

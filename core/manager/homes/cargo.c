@@ -432,6 +432,8 @@ cargo_refusal(struct homes_view *v, const struct cargo *c,
 	if (to->spec.availability > NODE_ACTIVE)
 		return to->spec.availability == NODE_DRAIN ? "it is drained"
 							   : "it is paused";
+	if (to->maintenance == NODE_SHUTS_DOWN)
+		return "it is shutting down";
 	name = cargo_namesake(v, c, to->head.id);
 	if (name != NULL)
 		return arena_printf(&v->arena,
@@ -443,13 +445,9 @@ cargo_refusal(struct homes_view *v, const struct cargo *c,
 	return no_room(v, c, to);
 }
 
-/* Sizes count holes, too, so this refuses no node. The copier does that. */
-static bool
-seems_too_small(const struct homes_view *v, const struct cargo *c,
-		const struct node_object *n)
+uint64_t
+cargo_bytes(const struct homes_view *v, const struct cargo *c)
 {
-	const struct disk_space *d = disk_of_volumes(
-		&sched_nodes_get(&v->m->nodes, n->head.id)->usage);
 	uint64_t bytes = 0;
 
 	for (uint32_t i = 0; i < c->volumes.count; i++) {
@@ -457,8 +455,19 @@ seems_too_small(const struct homes_view *v, const struct cargo *c,
 
 		bytes += f != NULL ? f->size_bytes.v : 0;
 	}
+	return bytes;
+}
+
+/* Sizes count holes, too, so this refuses no node. The copier does that. */
+static bool
+seems_too_small(const struct homes_view *v, const struct cargo *c,
+		const struct node_object *n)
+{
+	const struct disk_space *d = disk_of_volumes(
+		&sched_nodes_get(&v->m->nodes, n->head.id)->usage);
+
 	return d->total_bytes > 0 &&
-	       bytes + d->total_bytes / 10 > d->free_bytes;
+	       cargo_bytes(v, c) + d->total_bytes / 10 > d->free_bytes;
 }
 
 static uint32_t
@@ -533,6 +542,13 @@ strands(struct homes_view *v, const struct cargo *c,
 	return NULL;
 }
 
+const char *
+cargo_bar(struct homes_view *v, const struct cargo *c,
+	  const struct node_object *to)
+{
+	return cargo_refusal(v, c, to) ?: strands(v, c, to);
+}
+
 static uint64_t
 rank_of(const struct homes_view *v, const struct cargo *c,
 	const struct node_object *n, const char *last_choice)
@@ -556,7 +572,7 @@ cargo_target(struct homes_view *v, const struct cargo *c,
 		    (best != NULL && rank_of(v, c, best, last_choice) <=
 					     rank_of(v, c, n, last_choice)))
 			continue;
-		why = cargo_refusal(v, c, n) ?: strands(v, c, n);
+		why = cargo_bar(v, c, n);
 		if (why == NULL)
 			best = n;
 		else if (named++ < REASONS_MAX)

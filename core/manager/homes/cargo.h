@@ -33,6 +33,12 @@ bool cargo_of_move(struct homes_view *v, const struct volume_move *m,
 const char *cargo_obstacle(struct homes_view *v, const struct cargo *c);
 const char *cargo_refusal(struct homes_view *v, const struct cargo *c,
 			  const struct node_object *to);
+/* As cargo_refusal(), but also refuses a node on which an update would leave a
+ * service unable to run. */
+const char *cargo_bar(struct homes_view *v, const struct cargo *c,
+		      const struct node_object *to);
+/* Returns the size of its volumes, as far as their node has measured it. */
+uint64_t cargo_bytes(const struct homes_view *v, const struct cargo *c);
 /* Returns a job on one of its volumes that keeps this kind from beginning, or
  * NULL. */
 const struct job *cargo_awaits(struct homes_view *v, const struct cargo *c,

@@ -143,3 +143,15 @@ folder_bar(struct homes_view *v, const struct stay *st,
 
 	return why != NULL ? why : bar_missing(v, st, src, n);
 }
+
+bool
+homes_is_local(struct homes_view *v, const char *name, const char *node_id)
+{
+	const struct volume_report *r = homes_report(v, node_id);
+	const struct path_fact *f;
+
+	if (!source_is_path(name))
+		return true;
+	f = r != NULL ? volume_report_path(r, name) : NULL;
+	return f != NULL && !f->shared;
+}

@@ -239,7 +239,8 @@ static bool
 comes_or_goes(const struct node_object *x, const struct node_object *y)
 {
 	return x != NULL && (y == NULL || x->status.state != y->status.state ||
-			     x->spec_version != y->spec_version);
+			     x->spec_version != y->spec_version ||
+			     x->maintenance != y->maintenance);
 }
 
 void

@@ -9,6 +9,7 @@
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/standbys.h"
 #include "core/manager/homes/stay.h"
+#include "core/manager/homes/switchover.h"
 #include "core/model/lineage.h"
 #include "core/model/naming.h"
 #include "core/manager/depends.h"
@@ -19,6 +20,9 @@
  * tasks for a moment. */
 #define RETRY_NS (15 * NS_PER_S)
 #define RETRY_DOUBLINGS_MAX 8
+/* The longest wait of a switch for the stateless tasks of its node to leave. */
+#define STATELESS_NS (60 * NS_PER_S)
+#define STATELESS_AT_SHUTDOWN_NS (15 * NS_PER_S)
 #define KEPT_NS (2 * 3600 * NS_PER_S) /* a move that has ended */
 
 /* ---- the phases of a move ------------------------------------------------ */
@@ -102,14 +106,27 @@ is_ready(const struct volume_report *r, const struct volume_move *m,
 	return w != NULL && w->ready;
 }
 
-/* A job is not interrupted. */
+static int64_t
+patience_end(const struct volume_move *m)
+{
+	return m->head.created_at + (m->cause == MOVE_FOR_SHUTDOWN
+					     ? STATELESS_AT_SHUTDOWN_NS
+					     : STATELESS_NS);
+}
+
+/* A job is not interrupted. Stateless tasks leave a node before its volumes do,
+ * because their last requests may need the data. */
 static bool
 may_stop(struct homes_view *v, const struct volume_move *m,
 	 const struct cargo *c)
 {
 	const struct volume_report *r = homes_report(v, m->to);
 
-	for (uint32_t i = 0; i < m->items.count; i++)
+	if (v->now.wall_ns < patience_end(m) &&
+	    m->head.created_at <= v->now.wall_ns &&
+	    drain_has_routed_leavers(v, c->from))
+		return false;
+	for (uint32_t i = 0; i < m->items.count && !m->skips_check; i++)
 		if (!is_ready(r, m, m->items.v[i].id))
 			return false;
 	for (uint32_t i = 0; i < c->passengers.count; i++) {
@@ -162,6 +179,8 @@ leave_source(const struct homes_view *v, const struct volume_move *m,
 				      m->as_of,	    m->lost_ns,	    m->cause };
 	if (m->way == MOVE_TAKEOVER)
 		takeover_note(m, o, c);
+	else if (m->skips_check)
+		takeover_keep_source(o, c);
 	else
 		c->superseded = true;
 }
@@ -245,8 +264,10 @@ in_vain(struct homes_view *v, const struct volume_move *m,
 
 	if (to->spec.availability == NODE_DRAIN)
 		return arena_printf(&v->arena, "%s is drained", node_name(to));
-	if (m->asked || c->from->spec.availability == NODE_DRAIN ||
-	    !cargo_suits(c, c->from))
+	if (m->cause != 0
+		    ? m->cause == (int)switchover_cause(c->from)
+		    : m->asked || c->from->spec.availability == NODE_DRAIN ||
+			      !cargo_suits(c, c->from))
 		return NULL;
 	return "its tasks can now stay where they are";
 }
@@ -320,6 +341,8 @@ step_move(struct controllers *ctl, struct homes_view *v,
 	  const struct volume_move *m)
 {
 	ctl->homes.watches_tasks |= move_is_active(m);
+	if (m->phase == MOVE_COPYING && v->now.wall_ns < patience_end(m))
+		homes_wake_at(ctl, v->now, patience_end(m));
 	if (m->phase == MOVE_COMMITTED) {
 		if (!follow_commit(v, m))
 			move_end(homes_edit(v, m), NULL, v->now.wall_ns);
@@ -400,7 +423,8 @@ has_turn(const struct mover *w, const struct cargo *c)
 		if (drain_is_busy(w->v->state, c->passengers.v[i].s,
 				  c->from->head.id))
 			return false;
-	return from_here < MOVES_FROM_MAX;
+	return from_here < MOVES_FROM_MAX ||
+	       c->from->maintenance == NODE_SHUTS_DOWN;
 }
 
 static struct volume_move *
@@ -484,11 +508,29 @@ evacuate(struct mover *w, const struct cargo *c)
 	}
 }
 
+/* The volumes of a stack that sync together leave a drained node together,
+ * unless no node can take them all. */
+static struct cargo
+with_its_group(struct homes_view *v, const struct cargo *c)
+{
+	struct standby_group g;
+	const char *why;
+
+	if (c->from->spec.availability != NODE_DRAIN ||
+	    !standbys_group_of_cargo(v, c, &g) ||
+	    g.cargo.volumes.count == c->volumes.count ||
+	    cargo_obstacle(v, &g.cargo) != NULL ||
+	    cargo_target(v, &g.cargo, NULL, &why) == NULL)
+		return *c;
+	return g.cargo;
+}
+
 /* A service that can run nowhere else stops for a drain, as in Docker. */
 static void
 leave(struct mover *w, const struct cargo *c)
 {
 	bool drained = c->from->spec.availability == NODE_DRAIN;
+	struct cargo whole;
 
 	if (drained && c->from->keeps_volumes &&
 	    drain_needs_data(w->v, c->from))
@@ -502,8 +544,45 @@ leave(struct mover *w, const struct cargo *c)
 		judge(w, c, drained ? VERDICT_STOPS : VERDICT_STAYS,
 		      "no other node that is not drained satisfies the "
 		      "constraints");
-	else
-		evacuate(w, c);
+	else {
+		whole = with_its_group(w->v, c);
+		evacuate(w, &whole);
+	}
+}
+
+/* Returns false if the volumes stay for now. */
+static bool
+switch_over(struct mover *w, const struct cargo *part)
+{
+	struct homes_view *v = w->v;
+	const struct volume_move *last;
+	const struct node_object *to;
+	struct volume_move *m;
+	struct switchover x;
+	const struct cargo *c = &x.group.cargo;
+	bool failed, is_early;
+
+	if (!switchover_find(v, part, &x))
+		return false;
+	homes_wake_in(w->m, LOOK_MS);
+	last = move_last_of(v, x.group.id);
+	failed = last != NULL && last->phase == MOVE_FAILED &&
+		 last->cause == (int)x.cause;
+	if (failed && move_is_too_early(v, last))
+		return false;
+	is_early = is_settling(v, c);
+	to = cargo_obstacle(v, c) == NULL ? switchover_target(v, &x) : NULL;
+	if (to == NULL && !is_early)
+		return false;
+	if (!is_early && has_turn(w, c) &&
+	    cargo_awaits(v, c, JOB_MOVE) == NULL) {
+		m = send_to(w, c, to);
+		m->cause = x.cause;
+		m->skips_check = x.skips_check;
+		m->failures = failed ? last->failures + 1 : 0;
+	}
+	judge(w, c, VERDICT_MOVES, NULL);
+	return true;
 }
 
 static void
@@ -514,10 +593,44 @@ end_return(struct mover *w, const struct cargo *c, const struct node_object *to)
 			     c->passengers.v[i].slot);
 }
 
+/* Returns the node that wants one of its tasks back, or NULL. */
+static const struct node_object *
+wanted_by(struct mover *w, const struct cargo *c)
+{
+	const struct node_object *n = NULL;
+
+	for (uint32_t i = 0; i < c->passengers.count && n == NULL; i++)
+		n = drain_wants_back(w->p, c->passengers.v[i].s,
+				     c->passengers.v[i].slot);
+	return n;
+}
+
+/* Adds the volumes of its group that return to the same node. */
+static struct cargo
+with_other_returns(struct mover *w, const struct cargo *part,
+		   const struct node_object *to)
+{
+	struct cargo ret, other;
+	struct standby_group g;
+
+	if (!standbys_group_of_cargo(w->v, part, &g))
+		return *part;
+	cargo_find(w->v, part->volumes.v[0], &ret);
+	for (uint32_t i = 0; i < g.volumes.count; i++) {
+		cargo_find(w->v, g.volumes.v[i], &other);
+		if (wanted_by(w, &other) == to)
+			cargo_add(w->v, &ret, g.volumes.v[i]);
+	}
+	return ret;
+}
+
 /* One try: the volume is well where it is. */
 static void
-bring_back(struct mover *w, const struct cargo *c, const struct node_object *to)
+bring_back(struct mover *w, const struct cargo *part,
+	   const struct node_object *to)
 {
+	const struct cargo whole = with_other_returns(w, part, to), *c = &whole;
+
 	if (to->status.state != NODE_READY || is_settling(w->v, c) ||
 	    !has_turn(w, c) || cargo_awaits(w->v, c, JOB_MOVE) != NULL)
 		return;
@@ -548,8 +661,7 @@ is_held_up(struct mover *w, const struct cargo *c)
 static void
 consider(struct mover *w, const struct volume_object *o)
 {
-	const struct node_object *n = homes_node(w->v, o->node_id),
-				 *back = NULL;
+	const struct node_object *n = homes_node(w->v, o->node_id), *back;
 	const struct verdict *x;
 	struct cargo c;
 
@@ -557,13 +669,13 @@ consider(struct mover *w, const struct volume_object *o)
 	    homes_verdict(w->m, o->head.id) != NULL)
 		return;
 	cargo_find(w->v, o, &c);
-	for (uint32_t i = 0; i < c.passengers.count && back == NULL; i++)
-		back = drain_wants_back(w->p, c.passengers.v[i].s,
-					c.passengers.v[i].slot);
+	back = wanted_by(w, &c);
 	if (c.passengers.count == 0)
 		return;
 	if (homes_move_of(w->v, o->head.id) != NULL)
 		judge(w, &c, VERDICT_MOVES, NULL);
+	else if (switch_over(w, &c))
+		return;
 	else if (n->spec.availability == NODE_DRAIN ||
 		 (!cargo_suits(&c, n) && !is_held_up(w, &c)))
 		leave(w, &c);

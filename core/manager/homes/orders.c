@@ -415,7 +415,17 @@ order_move(struct writer *w, const struct volume_move *m)
 
 /* ---- standbys ------------------------------------------------------------ */
 
-/* m is a move to the standby, or NULL. */
+static bool
+is_all_sealed(const struct writer *w, const struct volume_move *m)
+{
+	for (uint32_t i = 0; m != NULL && i < m->items.count; i++)
+		if (!is_sealed(w, m, &m->items.v[i]))
+			return false;
+	return m != NULL;
+}
+
+/* m is a move to the standby, or NULL. A standby that hears of it before the
+ * source is sealed checks its whole copy. */
 static void
 order_rounds(struct writer *w, const struct volume_object *o,
 	     const char *node_id, const struct volume_move *m)
@@ -423,19 +433,19 @@ order_rounds(struct writer *w, const struct volume_object *o,
 	const struct volume_copy *base =
 		volume_copy_on(o, node_id, base_epoch(o, node_id));
 	char addr[NODE_ADDR_MAX] = "";
-	struct copy_source from = { o->node_id, addr, .is_sealed = m != NULL };
+	struct copy_source from = { o->node_id, addr,
+				    .is_sealed = is_all_sealed(w, m) };
 	struct copy_name live = copy_name_live(o);
 	struct standby_group g;
 
 	if (!standbys_group(&w->view, o, &g))
 		return;
-	live.job_id = m != NULL ? m->head.id : NULL;
+	if (m != NULL && (from.is_sealed || !m->skips_check))
+		live.job_id = m->head.id;
 	order(w, o->node_id,
 	      order_offer(live, node_id,
 			  (uint64_t)(g.wants.max_pause_ns / NS_PER_MS)));
 	(void)node_gossip_addr(g.cargo.from, addr);
-	for (uint32_t i = 0; m != NULL && i < m->items.count; i++)
-		from.is_sealed &= is_sealed(w, m, &m->items.v[i]);
 	if (base != NULL) {
 		from.base_epoch = base->epoch;
 		from.base_as_of = base->left_at;

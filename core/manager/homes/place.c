@@ -10,6 +10,7 @@
 #include "core/manager/homes/folder.h"
 #include "core/manager/homes/follow.h"
 #include "core/manager/homes/foreign.h"
+#include "core/manager/homes/gather.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/stay.h"
 #include "core/manager/homes/together.h"
@@ -83,18 +84,6 @@ homes_hold(struct homes_view *v, struct task *t, const struct source *src,
 	h->id = arena_strdup(a, o->head.id);
 	h->epoch = o->epoch;
 	h->exists = o->kind == VOLUME_FOLDER && o->state == VOLUME_THERE;
-}
-
-bool
-homes_is_local(struct homes_view *v, const char *name, const char *node_id)
-{
-	const struct volume_report *r = homes_report(v, node_id);
-	const struct path_fact *f;
-
-	if (!source_is_path(name))
-		return true;
-	f = r != NULL ? volume_report_path(r, name) : NULL;
-	return f != NULL && !f->shared;
 }
 
 /* Returns the volume that the tie has on the node, which gets it if it has no
@@ -639,6 +628,8 @@ place_anywhere(struct placing *w)
 		n = as_before(w);
 	if (n == NULL)
 		n = with_volume(w);
+	if (n == NULL)
+		n = gather_place(w->p, &w->g, draft_task(w->d));
 	if (n == NULL) {
 		group_rank(&w->g);
 		n = group_next(&w->g);
@@ -766,7 +757,7 @@ homes_may_hold(struct controllers *m, struct plan *p, const struct task *t)
 
 	return sources_any(s, &t->spec) || follower_owner(&t->spec) != NULL ||
 	       is_on_host_network(t) || together_name(s) != NULL ||
-	       !str_empty(t->origin) ||
+	       !str_empty(t->origin) || gather_may_get_volume(m->state, s, t) ||
 	       (t->relieves && m->homes.returning.count > 0) ||
 	       follow_is_tied(&p->homes, t->service_name);
 }

@@ -9,6 +9,7 @@
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/identity.h"
 #include "core/manager/homes/stay.h"
+#include "core/manager/homes/switchover.h"
 #include "core/manager/update/standby.h"
 #include "core/manager/upgrade.h"
 #include "core/model/naming.h"
@@ -193,7 +194,8 @@ is_outdated(struct homes_view *v, const struct task *t, const struct hold *h)
 	    backups_stop_users(v->state, h->id))
 		return true;
 	m = homes_move_of(v, h->id);
-	return m != NULL && m->phase == MOVE_STOPPING;
+	return m != NULL && m->phase == MOVE_STOPPING &&
+	       !switchover_stops_later(v, m, t);
 }
 
 /* The task of a global service has no ID in its hold. It keeps its node from

@@ -6,6 +6,7 @@
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/homes/homes.h"
+#include "core/manager/homes/switchover.h"
 #include "core/model/compose_names.h"
 #include "core/model/disk_space.h"
 #include "core/model/naming.h"
@@ -150,6 +151,16 @@ standbys_group(struct homes_view *v, const struct volume_object *o,
 	return true;
 }
 
+bool
+standbys_group_of_cargo(struct homes_view *v, const struct cargo *c,
+			struct standby_group *ret)
+{
+	for (uint32_t i = 0; i < c->volumes.count; i++)
+		if (standbys_group(v, c->volumes.v[i], ret))
+			return true;
+	return false;
+}
+
 const struct volume_fact *
 standbys_fact(const struct homes_view *v, const struct volume_object *o,
 	      const char *node_id)
@@ -247,11 +258,14 @@ standbys_damage(const struct homes_view *v, const struct volume_object *o,
 
 /* ---- which nodes --------------------------------------------------------- */
 
+/* A node keeps its standbys through a reboot, and then gets only the changes.
+ */
 static bool
 is_of_use(struct homes_view *v, const struct standby_group *g,
 	  const struct node_object *n)
 {
-	if (n == g->cargo.from || n->spec.availability == NODE_DRAIN ||
+	if (n == g->cargo.from ||
+	    (n->spec.availability == NODE_DRAIN && n->maintenance == 0) ||
 	    !cargo_suits(&g->cargo, n) ||
 	    homes_disk_fault(v, n->head.id) != NULL)
 		return false;
@@ -381,7 +395,9 @@ place(struct controllers *m, struct homes_view *v,
 			expire_on(v, g, ((const struct object *)all.v[i])->id);
 	if (useful >= g->wants.standbys)
 		return;
-	n = standbys_choose(v, g, &why);
+	n = switchover_source(v, g);
+	if (n == NULL || !is_of_use(v, g, n))
+		n = standbys_choose(v, g, &why);
 	if (n != NULL)
 		add_on(v, g, n->head.id);
 	homes_wake_in(m, LOOK_MS);
@@ -428,15 +444,25 @@ next_guard(const struct homes_view *v, const struct volume_object *o,
 	return s;
 }
 
+/* Tasks must not depend on the lease of a standby that is about to go down. */
+static bool
+may_promise(const struct homes_view *v, const char *node_id)
+{
+	const struct node_object *n = homes_node(v, node_id);
+
+	return homes_disk_fault(v, node_id) == NULL &&
+	       (n == NULL || n->maintenance == 0);
+}
+
 static void
 guard(struct homes_view *v, const struct volume_object *o, bool wanted)
 {
 	for (uint32_t i = 0; i < o->standbys.count; i++) {
 		const struct volume_standby *had = &o->standbys.v[i];
-		const struct volume_standby s = next_guard(
-			v, o, *had,
-			wanted && volume_standby_follows(o, had) &&
-				homes_disk_fault(v, had->node_id) == NULL);
+		const struct volume_standby s =
+			next_guard(v, o, *had,
+				   wanted && volume_standby_follows(o, had) &&
+					   may_promise(v, had->node_id));
 		struct volume_object *to;
 
 		if (s.guard == had->guard && s.armed == had->armed)

@@ -33,6 +33,9 @@ struct standby_group {
 /* Returns false if o has no standbys and wants none, or has no home. */
 bool standbys_group(struct homes_view *v, const struct volume_object *o,
 		    struct standby_group *ret);
+/* The same for a cargo, in which not every volume needs to want standbys. */
+bool standbys_group_of_cargo(struct homes_view *v, const struct cargo *c,
+			     struct standby_group *ret);
 
 /* What a node has of a whole group. */
 struct standby_look {
@@ -95,6 +98,9 @@ void takeover_consider(struct controllers *m, struct homes_view *v,
 		       const struct standby_group *g);
 /* Returns whether m can be committed; or fails it. */
 bool takeover_advance(struct homes_view *v, const struct volume_move *m);
+/* Keeps the former home's copy until a new standby has read all blocks: the new
+ * live copy has all its writes, but was not checked. */
+void takeover_keep_source(struct volume_object *o, struct volume_copy *source);
 /* Notes in o what m has cost. loser is the copy of the former home. */
 void takeover_note(const struct volume_move *m, struct volume_object *o,
 		   struct volume_copy *loser);

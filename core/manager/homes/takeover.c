@@ -242,14 +242,20 @@ takeover_advance(struct homes_view *v, const struct volume_move *m)
 }
 
 void
+takeover_keep_source(struct volume_object *o, struct volume_copy *source)
+{
+	for (uint32_t i = 0; i < o->copies.count; i++)
+		o->copies.v[i].superseded |= o->copies.v[i].was_synced;
+	source->was_synced = true;
+}
+
+void
 takeover_note(const struct volume_move *m, struct volume_object *o,
 	      struct volume_copy *loser)
 {
 	o->news.turn = m->asked ? VOLUME_PROMOTED : VOLUME_FAILED_OVER;
 	if (m->lost_ns == 0) {
-		for (uint32_t i = 0; i < o->copies.count; i++)
-			o->copies.v[i].superseded |= o->copies.v[i].was_synced;
-		loser->was_synced = true;
+		takeover_keep_source(o, loser);
 		return;
 	}
 	volume_keep_copies(o);

@@ -43,10 +43,9 @@ node_of_task(const struct homes_view *v, const struct task *t)
 		       : NULL;
 }
 
-/* p has the changes of this step, and may be NULL. */
-static const struct node_object *
-node_of_service(const struct homes_view *v, const struct plan *p,
-		const struct service *s)
+const struct node_object *
+together_node_of(const struct homes_view *v, const struct plan *p,
+		 const struct service *s)
 {
 	const struct task_span all =
 		state_tasks_of_service(v->state, s->head.id);
@@ -74,7 +73,7 @@ choose_node(struct plan *p, struct together *t)
 	}
 	for (uint32_t i = 0; i < t->neighbours.count && t->node == NULL; i++) {
 		t->leader = t->neighbours.v[i].s;
-		t->node = node_of_service(&p->homes, p, t->leader);
+		t->node = together_node_of(&p->homes, p, t->leader);
 	}
 }
 
@@ -164,12 +163,12 @@ together_text(struct homes_view *v, const struct service *s, struct arena *a)
 
 	if (name == NULL)
 		return NULL;
-	here = node_of_service(v, NULL, s);
+	here = together_node_of(v, NULL, s);
 	state_each (struct service, other, v->state, OBJECT_SERVICE) {
 		if (!str_eq(together_name(other), name) ||
 		    str_eq(other->spec.name, s->spec.name))
 			continue;
-		there = node_of_service(v, NULL, other);
+		there = together_node_of(v, NULL, other);
 		if (!stay_can_meet(v, s, other))
 			return arena_printf(a,
 					    "%s cannot run on the node of %s, "

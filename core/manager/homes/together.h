@@ -21,6 +21,11 @@ struct together {
 
 /* Returns the value of the label, or NULL. s may be NULL. */
 const char *together_name(const struct service *s);
+/* Returns a node that takes tasks and has one of s, or NULL. p has the changes
+ * of this step, and may be NULL. */
+const struct node_object *together_node_of(const struct homes_view *v,
+					   const struct plan *p,
+					   const struct service *s);
 /* st is a result of stay_find(). It also has its partners' neighbours. */
 struct together together_find(struct plan *p, const struct stay *st);
 /* Returns why n cannot take the task, or NULL. */

@@ -354,6 +354,7 @@ static bool
 is_ready(const struct node_object *n)
 {
 	return n != NULL && n->status.state == NODE_READY &&
+	       n->maintenance != NODE_SHUTS_DOWN &&
 	       (n->spec.availability == NODE_ACTIVE ||
 		n->spec.availability == 0);
 }

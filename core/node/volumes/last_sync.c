@@ -9,7 +9,8 @@
 #define STEP_MS 200
 /* For a task after its grace period, an answer, and the leader. */
 #define WAIT_MS 5000
-#define SYNC_MS 300000
+/* From the start of the shutdown. With WAIT_MS, that is less than a minute. */
+#define SYNC_END_MS 53000
 #define FIRST_BYTE 'S' /* of a packet; see lease.c */
 
 /* One standby of one volume. */
@@ -223,7 +224,8 @@ step_peer(struct node *n, struct last_sync_peer *p)
 
 	if (s->writers.count == 0 && p->word_ms == 0) {
 		p->word_ms = now_ms;
-		s->until_ms = now_ms + SYNC_MS;
+		s->until_ms = max_u64(n->stop.host_down_ms + SYNC_END_MS,
+				      now_ms + WAIT_MS);
 	}
 	if (s->until_ms <= now_ms ||
 	    (p->word_ms != 0 && p->word_ms + WAIT_MS <= now_ms))

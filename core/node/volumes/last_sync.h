@@ -1,5 +1,6 @@
 /*
- * last_sync.h - a host that shuts down brings its standbys up to date first.
+ * last_sync.h - a host that shuts down brings the standbys of the volumes that
+ * it still has up to date.
  *
  *  1. The tasks that write to volumes with standbys are stopped.
  *  2. Each standby is asked for one more round, on the socket of gossip.

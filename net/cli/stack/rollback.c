@@ -23,6 +23,33 @@ check_entry(struct cli *cli, const char *name, const char *to, struct err *e)
 	return stack_ask_entry(cli, name, number, &ignored, e);
 }
 
+/* Returns NULL if all are meant. */
+static const char *
+chosen_volumes(struct cli *cli, const struct parsed *p)
+{
+	const struct strings *all = flag_list(p, "volume");
+	const char *text = NULL;
+
+	for (uint32_t i = 0; i < all->count; i++)
+		text = arena_printf(&cli->arena, "%s%s%s", str_or(text, ""),
+				    i > 0 ? "," : "", all->v[i]);
+	return text;
+}
+
+/* An earlier leader would ignore the choice, and restore all volumes. */
+static int
+check_volumes(struct cli *cli, const struct parsed *p, const char *name)
+{
+	if (!flag_given(p, "volume"))
+		return CLI_OK;
+	if (!flag_bool(p, "with-data") || str_empty(chosen_volumes(cli, p)))
+		return cli_fail(cli, "--volume needs a name, and --with-data");
+	if (!follow_ask_newest(cli, name).set)
+		return cli_fail(cli,
+				"--volume needs a leader with swarm 0.6.0");
+	return CLI_OK;
+}
+
 /* Returns enum cli_exit. */
 static int
 ask(struct cli *cli, const struct parsed *p, const char *name, const char *to,
@@ -36,7 +63,8 @@ ask(struct cli *cli, const struct parsed *p, const char *name, const char *to,
 	path = cli_path(cli, path, "dry-run", dry_run ? "true" : NULL, "to",
 			str_or(to, NULL), "message",
 			str_or(flag_str(p, "message"), NULL), "expect",
-			str_or(flag_str(p, "expect"), NULL), NULL);
+			str_or(flag_str(p, "expect"), NULL), "data-of",
+			chosen_volumes(cli, p), NULL);
 	if (!dry_run && !flag_bool(p, "with-data") &&
 	    follow_ask_newest(cli, name).set)
 		path = follow_allow_queue(cli, p, path);
@@ -213,7 +241,7 @@ cmd_stack_rollback(struct cli *cli, const struct parsed *p)
 		return cli_fail_err(cli, &e);
 	if (flag_bool(p, "cancel"))
 		return cancel(cli, name);
-	return check_expected(cli, p, name)
+	return check_volumes(cli, p, name) ?: check_expected(cli, p, name)
 		       ?: (flag_bool(p, "with-data") ? roll_back_data
 						     : roll_back)(cli, p, name);
 }
@@ -253,6 +281,8 @@ static const struct flag rollback_flags[] = {
 	      "--with-data a restore point (default the last successful "
 	      "revision)",
 	      NULL),
+	TYPED("volume", 0, FLAG_LIST, "name",
+	      "With --with-data: restore only this volume or bind mount", NULL),
 	FLAG("with-data", 0, FLAG_BOOL,
 	     "Also restore volumes and bind mounts from that revision's newest "
 	     "restore point"),

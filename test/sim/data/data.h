@@ -117,6 +117,23 @@ void user_follow_advice(struct world *w, const struct service *s,
 bool standbys_is_halted(const struct host *h, const struct container *c);
 void standbys_check_takeover(struct world *w, const struct state *st,
 			     const struct volume_move *m);
+/* Returns whether the managers keep their quorum without h. */
+bool standbys_can_lose(const struct host *h);
+/* Returns false if this seed's hosts shut down as if no leader answered. */
+bool standbys_hands_over(const struct world *w);
+/* Waits for the daemon's end. No write to the volume with this ID is lost. */
+void standbys_shut_down(struct host *h, const char *id);
+/* Cuts the power of victim, or of all managers if it is NULL, for a while. */
+void standbys_run_without(struct world *w, const struct host *victim);
+
+/* ---- shop.c: a stack whose rows refer to files --------------------------- */
+
+struct shop_row {
+	struct files row, file; /* each volume after its write */
+};
+/* Returns NULL if it is none of the stack's services. */
+const struct data_service *shop_find(const char *name);
+void shop_note_write(struct world *w, const struct copy *c);
 
 /* ---- lineages.c, snapshots.c --------------------------------------------- */
 
@@ -235,6 +252,9 @@ struct data {
 	LIST_OF(struct files) lost; /* with a disk, or by a user's command */
 	LIST_OF(struct stamp) stamps;
 	bool syncs_stall;
+	LIST_OF(struct shop_row) rows;
+	struct files upload; /* the shop's last one */
+	uint64_t upload_us;
 	LIST_OF(struct trail *) trails;
 	LIST_OF(struct turns *) turns;
 	LIST_OF(struct assignment) assignments;

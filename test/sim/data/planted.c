@@ -8,6 +8,7 @@
 #include "core/api/volume/volume.h"
 #include "core/base/str.h"
 #include "core/manager/homes/cargo.h"
+#include "core/manager/homes/gather.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/standbys.h"
 #include "core/manager/homes/stay.h"
@@ -211,6 +212,19 @@ WRAP(struct standby_look, standbys_look, const struct homes_view *v,
 WRAP(bool, last_sync_begin, struct node *n)
 {
 	return planted_bug != BUG_NO_LAST_SYNC && __real_last_sync_begin(n);
+}
+
+WRAP(uint64_t, features_shutdown_ms, const struct node *n)
+{
+	return standbys_hands_over(planted_stepped()->w)
+		       ? __real_features_shutdown_ms(n)
+		       : 0;
+}
+
+WRAP(struct sched_node *, gather_place, struct plan *p, const struct group *g,
+     const struct task *t)
+{
+	return planted_bug == BUG_SPREAD ? NULL : __real_gather_place(p, g, t);
 }
 
 /* ---- lineages ------------------------------------------------------------ */

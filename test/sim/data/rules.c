@@ -102,6 +102,7 @@ rules_write(struct host *h, const struct container *c, const struct mounted *m)
 			   "standby has taken over",
 			   h->name, c->task_id, m->name);
 	copies_write(h->w, copy);
+	shop_note_write(h->w, copy);
 }
 
 /* The user has asked that other services, and replicas with one name, share

@@ -165,19 +165,18 @@ check_taken_over(struct world *w, const char *id, uint64_t epoch)
 	world_fail(w, "outage: no standby has taken over %.5s", id);
 }
 
-static int
-count_managers(const struct world *w)
+bool
+standbys_can_lose(const struct host *h)
 {
 	int count = 0;
 
-	for (int i = 0; i < w->host_count; i++)
-		count += admin_is_manager(&w->hosts[i]);
-	return count;
+	for (int i = 0; i < h->w->host_count; i++)
+		count += admin_is_manager(&h->w->hosts[i]);
+	return !admin_is_manager(h) || count >= 3;
 }
 
-/* victim NULL: all managers. */
-static void
-run_without(struct world *w, const struct host *victim)
+void
+standbys_run_without(struct world *w, const struct host *victim)
 {
 	world_trace(w, "outage of %s",
 		    victim != NULL ? victim->name : "the managers");
@@ -196,9 +195,15 @@ run_without(struct world *w, const struct host *victim)
 		w->hosts[i].gone = false;
 }
 
-/* The daemon ends by itself, and its standbys then have all. */
-static void
-shut_down(struct host *h, const char *id)
+bool
+standbys_hands_over(const struct world *w)
+{
+	return w->seed % 2 == 0;
+}
+
+/* check_arrival() covers a copy that a move has sealed. */
+void
+standbys_shut_down(struct host *h, const char *id)
 {
 	struct world *w = h->w;
 	const uint64_t until_us = w->us + SHUTDOWN_S * US_PER_S;
@@ -211,12 +216,15 @@ shut_down(struct host *h, const char *id)
 		world_run(w, w->us + US_PER_MS / 2);
 	mounts_write(h);
 	live = copies_find(h, COPY_LIVE, id, 0);
-	for (int i = 0; i < w->host_count && live != NULL; i++) {
+	if (w->us >= until_us)
+		world_fail(w, "shutdown: %s takes more than a minute", h->name);
+	for (int i = 0;
+	     i < w->host_count && live != NULL && str_empty(live->fact.move);
+	     i++) {
 		const struct copy *c =
 			copies_find(&w->hosts[i], COPY_STANDBY, id, 0);
 
-		if (w->us >= until_us ||
-		    (c != NULL && !copies_contain(w, c->files, live->files)))
+		if (c != NULL && !copies_contain(w, c->files, live->files))
 			world_fail(w, "last sync: %s lacks writes to %s",
 				   w->hosts[i].name, live->fact.name);
 	}
@@ -269,14 +277,14 @@ data_try_outage(struct world *w)
 			check_taken_over(w, id, epoch);
 		return !w->failed;
 	}
-	if (kind == 2 || (admin_is_manager(victim) && count_managers(w) < 3))
+	if (kind == 2 || !standbys_can_lose(victim))
 		victim = NULL;
 	if (kind == 0 && victim != NULL && dice(w, 2) == 0)
-		shut_down(victim, id);
+		standbys_shut_down(victim, id);
 	if (kind == 0 && victim != NULL && dice(w, 3) == 0)
 		boot_cut_off(victim);
 	else
-		run_without(w, victim);
+		standbys_run_without(w, victim);
 	if (kind == 0 && victim != NULL)
 		check_taken_over(w, id, epoch);
 	return !w->failed;

@@ -110,7 +110,7 @@ def test_both_replicas_on_one_host():
 
 
 @long
-def test_data_waits_for_a_slow_boot():
+def test_data_without_a_standby_waits_for_a_slow_boot():
     with OwnCluster(1, 2) as c:
         m, home, other = c.hosts
         workers = ("--constraint", "node.role==worker")
@@ -120,19 +120,18 @@ def test_data_waits_for_a_slow_boot():
         data.keeper(c, "soon", *workers, "--reschedule-after", "5s", on=home)
         data.standby(c, "db", armed=True)
         m.swarm("node", "reboot", "--detach", "h2", "h3")
-        for away, seconds in ((home, 70), (other, 25)):
+        for away, seconds, runs, tasks in ((home, 70, other, 1), (other, 25, home, 2)):
             check(next_off(c) is away, "the order")
             end = time.monotonic() + seconds
             while time.monotonic() < end:
-                check(not other.supervisors(), "a task has left its data")
+                check(len(runs.supervisors()) == tasks, "db is down, or a task has left its data")
                 time.sleep(1)
-            check("Paused" not in (home if away is other else m).swarm("ps"),
-                  "the task pauses without its standby")
+            check("Paused" not in runs.swarm("ps"), "the task pauses without its standby")
             away.boot()
         wait_end(m, "reboot")
-        for name in ("db", "soon"):
-            data.log(home, name, "start stop start")
-        data.standby(c, "db", armed=True)
+        data.log(home, "db", "start stop start stop start")
+        data.log(home, "soon", "start stop start")
+        check(data.standby(c, "db", armed=True) is other, "the standby has moved")
 
 
 @long

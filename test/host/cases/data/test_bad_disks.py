@@ -133,9 +133,12 @@ def test_a_move_keeps_the_good_bytes_whichever_side_has_rotted():
         m.swarm("problems", "-f", "kind=data-damaged")
 
 
-def shut_down(host):
+def shut_down(m, host, standby_host):
+    """A paused standby is no target for a switchover, so only the last sync is left."""
+    m.swarm("node", "pause", standby_host.name)
     host.inside(SWARM, "host-down", "--run", host.run)
     host.power_off()
+    m.swarm("node", "activate", standby_host.name)
 
 
 @long
@@ -146,7 +149,7 @@ def test_a_shutdown_loses_no_write():
         keeper(c, "db", *WORKERS, "--restart-condition", "on-failure", on=one,
                volume=with_standby("db", "on-loss=standby"))
         standby(c, "db", armed=True)
-        shut_down(one)
+        shut_down(m, one, two)
         log(two, "db", "start stop start")
         m.swarm("problems", "-f", "kind=data-failed-over")
 
@@ -155,7 +158,7 @@ def test_a_shutdown_loses_no_write():
         one.inside("nft", "add table ip cut; add chain ip cut out { type filter hook "
                    f"output priority 0; }}; add rule ip cut out ip daddr {two.ip} "
                    "tcp dport 7946 reject with tcp reset")
-        shut_down(two)
+        shut_down(m, two, one)
         check_in("did not receive the latest changes", two.log())
         check(not standbys(m, "db")[0]["Armed"], "the standby waits for the host")
         two.boot()
@@ -163,7 +166,7 @@ def test_a_shutdown_loses_no_write():
 
         one.heal()
         standby(c, "db", time.time(), armed=True)
-        shut_down(two)
+        shut_down(m, two, one)
         log(one, "db", "start stop start stop start stop start")
         wait_for("only the copy without a new standby stays", lambda: [
             f["Node"] for f in m.ask("GET", "/swarm/volumes").json()["Former"]] == [two.name])
@@ -200,5 +203,5 @@ def test_a_host_of_0_3_neither_scrubs_nor_takes_a_last_sync():
         m.swarm("volume", "move", "db", new.name)
         log(new, "db", "start stop start")
         standby(c, "db", time.time(), armed=True)
-        shut_down(new)
+        shut_down(m, new, old)
         check(not standbys(m, "db")[0]["Armed"], "the standby waits for the host")

@@ -176,6 +176,8 @@ def test_a_failed_dump_or_an_emptied_volume_displaces_no_backup():
         check(len(ids(m, "db")) == 3, "all are kept")
         follow(m, "backup-shrunk", "--accept")
         m.swarm("volume", "backup", "db")
+        m.swarm("volume", "create", "uploads")
+        check("WARNING" not in m.swarm("volume", "backup", "uploads"), "it has never had a file")
         m.swarm("problems")
 
 

@@ -120,16 +120,16 @@ do_job(size_t i)
 	r->is_guarded = job == UPKEEP_INSTALL;
 	if (job == UPKEEP_FORGET)
 		*r = (struct upkeep_report){ 0 };
-	give(&hosts[i],
-	     &(struct event){ EVENT_UPKEEP, .upkeep = &(struct upkeep_reports){
-						    { m->reports, 2 } } });
+	give(&hosts[i], &(struct event){ EVENT_UPKEEP,
+					 .upkeep = &(struct upkeep_reports){
+						 .all = { m->reports, 2 } } });
 }
 
 static void
 boot(size_t i)
 {
 	struct machine *m = &machines[i];
-	const struct upkeep_reports reports = { { m->reports, 2 } };
+	const struct upkeep_reports reports = { .all = { m->reports, 2 } };
 	struct stored stored;
 	struct node_config c = config_of(&hosts[i], &stored);
 
