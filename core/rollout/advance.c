@@ -240,6 +240,7 @@ enum rank {
 	RANK_MANAGER,
 	RANK_LEADER,
 	RANK_WORKER,
+	RANK_AFTER_STANDBY,
 	RANK_NONE
 };
 
@@ -260,6 +261,9 @@ rank_of(const struct turn *t, uint32_t done)
 
 	if (t->h->step != HOST_READY || t->n->status.state == NODE_DOWN)
 		return RANK_NONE;
+	if (t->x->r->kind == ROLLOUT_REBOOT &&
+	    reboot_awaits_standby(t->x->state, t->x->r, t->h->node_id))
+		return RANK_AFTER_STANDBY;
 	if (m != NULL)
 		return m->leader ? RANK_LEADER : RANK_MANAGER;
 	return done == 0 || t->x->r->kind == ROLLOUT_REBOOT ? RANK_FIRST_WORKER

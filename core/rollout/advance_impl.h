@@ -35,6 +35,9 @@ const char *rollout_majority_needs(const struct control_env *env,
 
 /* reboot.c. Returns why the drain cannot begin, or NULL. */
 const char *reboot_obstacle(const struct turn *t);
+/* Returns whether a standby of the node's volumes has yet to reboot. */
+bool reboot_awaits_standby(const struct state *state, const struct rollout *r,
+			   const char *node_id);
 void reboot_begin(const struct turn *t);
 void reboot_continue(const struct turn *t);
 /* Gives the node the availability that it had, if the reboot has drained it. */

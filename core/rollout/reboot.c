@@ -102,6 +102,34 @@ missing_tasks(const struct turn *t)
 	return NULL;
 }
 
+/* ---- the order ----------------------------------------------------------- */
+
+static bool
+is_due(const struct state *state, const struct rollout *r, const char *node_id)
+{
+	const struct node_object *n = state_get(state, OBJECT_NODE, node_id);
+
+	for (uint32_t i = 0; n != NULL && i < r->hosts.count; i++)
+		if (str_eq(r->hosts.v[i].node_id, node_id))
+			return r->hosts.v[i].step == HOST_READY &&
+			       n->status.state != NODE_DOWN;
+	return false;
+}
+
+/* If the standby's host reboots first, the volumes switch only once. */
+bool
+reboot_awaits_standby(const struct state *state, const struct rollout *r,
+		      const char *node_id)
+{
+	state_each (struct volume_object, o, state, OBJECT_VOLUME)
+		for (uint32_t i = 0; i < o->standbys.count &&
+				     str_eq(str_or(o->node_id, ""), node_id);
+		     i++)
+			if (is_due(state, r, o->standbys.v[i].node_id))
+				return true;
+	return false;
+}
+
 /* ---- the drain ----------------------------------------------------------- */
 
 /* As "node drain --keep-volumes" and "node activate --bring-back" do, except

@@ -631,6 +631,10 @@ bring_back(struct mover *w, const struct cargo *part,
 {
 	const struct cargo whole = with_other_returns(w, part, to), *c = &whole;
 
+	if (switchover_is_final(w->v, c)) {
+		end_return(w, c, to);
+		return;
+	}
 	if (to->status.state != NODE_READY || is_settling(w->v, c) ||
 	    !has_turn(w, c) || cargo_awaits(w->v, c, JOB_MOVE) != NULL)
 		return;

@@ -136,6 +136,33 @@ switchover_source(const struct homes_view *v, const struct standby_group *g)
 	return NULL;
 }
 
+static bool
+is_in(const struct cargo *c, const struct volume_object *o)
+{
+	for (uint32_t i = 0; i < c->volumes.count; i++)
+		if (str_eq(c->volumes.v[i]->head.id, o->head.id))
+			return true;
+	return false;
+}
+
+/* The way back costs a second interruption. That is only worth it if the new
+ * node has other data to serve as well. */
+bool
+switchover_is_final(struct homes_view *v, const struct cargo *c)
+{
+	struct standby_group g;
+
+	if (!standbys_group_of_cargo(v, c, &g) || g.volumes.count == 0 ||
+	    g.volumes.v[0]->news.cause != MOVE_FOR_REBOOT)
+		return false;
+	state_each (struct volume_object, o, v->volumes, OBJECT_VOLUME)
+		if (o->kind == VOLUME_PLAIN && o->claims.count > 0 &&
+		    str_eq(str_or(o->node_id, ""), c->from->head.id) &&
+		    !is_in(&g.cargo, o))
+			return false;
+	return true;
+}
+
 /* ---- the order in which tasks stop --------------------------------------- */
 
 /* Returns the length of the longest chain of dependencies from s. */

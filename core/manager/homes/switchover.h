@@ -28,6 +28,9 @@ const struct node_object *switchover_target(struct homes_view *v,
  * back and still has its copies; otherwise NULL. */
 const struct node_object *switchover_source(const struct homes_view *v,
 					    const struct standby_group *g);
+/* Returns whether volumes that have switched for a reboot stay on their new
+ * node, although the former one takes its tasks back. */
+bool switchover_is_final(struct homes_view *v, const struct cargo *c);
 
 /* For any move. Returns whether t keeps running until other tasks of the move
  * have stopped, because their last requests may need it. */

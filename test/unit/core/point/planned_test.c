@@ -1,6 +1,8 @@
 /* planned_test.c - where a stack's volumes start, and how they leave a node for
  * a drain, a reboot, a shutdown or a full disk. */
+#include "core/api/volume/volume.h"
 #include "core/model/rollout.h"
+#include "core/rollout/advance_impl.h"
 #include "core/rollout/rollouts.h"
 #include "test/unit/core/point/shop.h"
 
@@ -144,6 +146,61 @@ T(a_reboot_switches_to_the_standby_and_makes_no_new_copy)
 	EQ(move_of(&s, "rows")->items.count, 2);
 	EQ(shop_volume(&s, "rows")->news.cause, MOVE_FOR_REBOOT);
 	EQ_STR(standby(&s, "rows"), from);
+}
+
+static void
+reboot_and_return(struct shop *s, const char *id)
+{
+	struct node_object *n = ct_node(&s->c, id);
+
+	control_note_slots(s->c.state, n);
+	ct_node_put(&s->c, n);
+	set_node(s, id, NODE_DRAIN, NODE_REBOOTS);
+	shop_run(s);
+	OK(!str_eq(home(s, "rows"), id));
+	n = ct_node(&s->c, id);
+	n->brings_back = true;
+	n->spec.availability = NODE_ACTIVE;
+	n->keeps_volumes = false;
+	n->maintenance = 0;
+	ct_node_put(&s->c, n);
+	shop_run(s);
+}
+
+T(after_a_reboot_volumes_return_only_from_a_node_with_other_data)
+{
+	owned(shop_close) struct shop s;
+	const char *first, *second;
+
+	first = open_site(&s, SITE(PROTECTED));
+	second = standby(&s, "rows");
+	if (!str_eq(home(&s, "shop_data"), first))
+		shop_do(&s,
+			arena_printf(
+				&s.arena,
+				"POST /swarm/volumes/move?name=shop_data&to=%s",
+				first),
+			NULL);
+	shop_do(&s, "POST /stacks/shop/stop", NULL);
+	reboot_and_return(&s, first);
+	EQ_STR(home(&s, "rows"), second);
+	EQ_STR(standby(&s, "rows"), first);
+	reboot_and_return(&s, second);
+	EQ_STR(home(&s, "rows"), second);
+	EQ_STR(home(&s, "files"), second);
+}
+
+T(a_node_reboots_after_its_standby)
+{
+	owned(shop_close) struct shop s;
+	const char *from = open_site(&s, SITE(PROTECTED));
+	struct rollout_host h = { .node_id = standby(&s, "rows"),
+				  .step = HOST_READY };
+	const struct rollout r = { .hosts = { &h, 1 } };
+
+	OK(reboot_awaits_standby(s.c.state, &r, from));
+	h.step = HOST_DONE;
+	OK(!reboot_awaits_standby(s.c.state, &r, from));
 }
 
 T(without_a_usable_standby_a_reboot_leaves_the_volumes)
