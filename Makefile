@@ -139,6 +139,8 @@ HARDEN_arm64 = -mbranch-protection=standard
 # guessed wrongly, and left to the other build.
 DEBUG_INFO ?= -g
 CFLAGS ?= $(if $(SAN),-O0 -g1 -Wno-format-truncation,-O2 $(DEBUG_INFO))
+# A sub-make inherits flags of the environment with all that is added below.
+GIVEN_CFLAGS := $(CFLAGS)
 override CFLAGS += -std=gnu17 $(WARN) -fno-common -fno-strict-aliasing \
 	-ffunction-sections -fdata-sections -pthread -pipe
 override CFLAGS += $(if $(CROSS),-DSWARM_EMULATED)
@@ -531,7 +533,8 @@ package: $(PROGRAM)
 programs:
 	@etc/deps.sh build $(OTHER_ARCH)
 	@mkdir -p build/programs
-	+@for a in amd64 arm64; do $(MAKE) --no-print-directory ARCH=$$a \
+	+@for a in amd64 arm64; do env -u CPPFLAGS CFLAGS='$(GIVEN_CFLAGS)' \
+		$(MAKE) --no-print-directory ARCH=$$a \
 		PROGRAM=build/programs/swarm-$$a build/programs/swarm-$$a || exit; done
 
 # All objects are compiled anew, whatever the flags of earlier builds and of the
