@@ -322,6 +322,13 @@ view_doubts(const struct view *v, const char *node_id)
 						  : DOUBT_SILENT;
 }
 
+bool
+view_is_given_up(const struct view *v, const struct net_task *t)
+{
+	return t->state != NET_TASK_UP && !t->is_starting &&
+	       view_doubts(v, str_or(t->node_id, "")) == DOUBT_DEAD;
+}
+
 static void
 doubt_insert(struct view *v, size_t at, const char *node_id)
 {

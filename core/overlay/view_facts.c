@@ -329,6 +329,8 @@ add_peer(struct work *w, const struct net *n, const struct view_item *x,
 	f = add(w, FACT_PEER, n->vni);
 	f->key.ip = x->addr.ip;
 	f->value.vtep = node->vtep;
+	if (x != node && view_is_given_up(w->v, x->i.task))
+		f->value.flags = FACT_LOST;
 }
 
 static void

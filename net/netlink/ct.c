@@ -14,12 +14,43 @@
 
 #define EXTRA sizeof(struct nfgenmsg)
 
+static void
+read_client(const struct nlattr *sent, const struct nlattr *answer,
+	    struct ct_flow *f)
+{
+	(void)nl_get_be32(
+		nl_attr_in(nl_attr_in(sent, CTA_TUPLE_IP), CTA_IP_V4_SRC),
+		&f->from);
+	(void)nl_get_be16(nl_attr_in(nl_attr_in(sent, CTA_TUPLE_PROTO),
+				     CTA_PROTO_SRC_PORT),
+			  &f->from_port);
+	(void)nl_get_be32(
+		nl_attr_in(nl_attr_in(answer, CTA_TUPLE_IP), CTA_IP_V4_DST),
+		&f->seen);
+	(void)nl_get_be16(nl_attr_in(nl_attr_in(answer, CTA_TUPLE_PROTO),
+				     CTA_PROTO_DST_PORT),
+			  &f->seen_port);
+}
+
+/* Returns TCP_CONNTRACK_NONE for other protocols. */
+static uint8_t
+tcp_state(const struct nlmsghdr *h)
+{
+	const struct nlattr *tcp =
+		nl_attr_in(nl_attr(h, EXTRA, CTA_PROTOINFO), CTA_PROTOINFO_TCP);
+	uint8_t state;
+
+	return nl_get_u8(nl_attr_in(tcp, CTA_PROTOINFO_TCP_STATE), &state)
+		       ? state
+		       : TCP_CONNTRACK_NONE;
+}
+
 bool
 ct_read(const struct nlmsghdr *h, struct ct_flow *ret)
 {
 	const struct nfgenmsg *g = mnl_nlmsg_get_payload(h);
 	const struct nlattr *sent, *answer, *ports;
-	struct ct_flow f;
+	struct ct_flow f = { 0 };
 
 	if (h->nlmsg_len < mnl_nlmsg_size(EXTRA) || g->nfgen_family != AF_INET)
 		return false;
@@ -40,6 +71,9 @@ ct_read(const struct nlmsghdr *h, struct ct_flow *ret)
 				    CTA_PROTO_SRC_PORT),
 			 &f.to_port))
 		return false;
+	read_client(sent, answer, &f);
+	f.is_open = tcp_state(h) >= TCP_CONNTRACK_ESTABLISHED &&
+		    tcp_state(h) <= TCP_CONNTRACK_CLOSE_WAIT;
 	*ret = f;
 	return true;
 }
@@ -125,6 +159,35 @@ has_any(struct nl *nl)
 	return count > 0;
 }
 
+struct listing {
+	void (*each)(void *ctx, const struct ct_flow *f);
+	void *ctx;
+};
+
+static bool
+list_one(void *ctx, const struct nlmsghdr *h)
+{
+	const struct listing *l = ctx;
+	struct ct_flow f;
+
+	if (ct_read(h, &f))
+		l->each(l->ctx, &f);
+	return true;
+}
+
+int
+ct_each(struct nl *nl, void (*each)(void *ctx, const struct ct_flow *f),
+	void *ctx, struct err *e)
+{
+	char room[NL_REQUEST_MAX] __attribute__((aligned(8)));
+	struct nl_request q;
+
+	if (!has_any(nl))
+		return 0;
+	begin(&q, room, AF_INET, IPCTNL_MSG_CT_GET, NLM_F_DUMP);
+	return nl_stream(nl, &q, list_one, &(struct listing){ each, ctx }, e);
+}
+
 int
 ct_forget_in(struct nl *nl, bool (*forget)(void *ctx, const struct ct_flow *f),
 	     void *ctx, struct err *e)
@@ -161,12 +224,9 @@ ct_read_open(const struct nlmsghdr *h, struct ip *ret_destination)
 {
 	const struct nlattr *ips =
 		nl_attr_in(nl_attr(h, EXTRA, CTA_TUPLE_ORIG), CTA_TUPLE_IP);
-	const struct nlattr *tcp =
-		nl_attr_in(nl_attr(h, EXTRA, CTA_PROTOINFO), CTA_PROTOINFO_TCP);
-	uint8_t state;
+	const uint8_t state = tcp_state(h);
 
-	return nl_get_u8(nl_attr_in(tcp, CTA_PROTOINFO_TCP_STATE), &state) &&
-	       state >= TCP_CONNTRACK_SYN_RECV &&
+	return state >= TCP_CONNTRACK_SYN_RECV &&
 	       state <= TCP_CONNTRACK_CLOSE_WAIT &&
 	       (nl_get_ip(nl_attr_in(ips, CTA_IP_V4_DST), ret_destination) ||
 		nl_get_ip(nl_attr_in(ips, CTA_IP_V6_DST), ret_destination));

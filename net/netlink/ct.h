@@ -18,7 +18,15 @@ struct ct_flow {
 	uint16_t port; /* destination port as the client sent it */
 	uint32_t to;   /* the answering end, after translation */
 	uint16_t to_port;
+	/* The client as it sees itself, and as the answering end sees it. */
+	uint32_t from, seen;
+	uint16_t from_port, seen_port;
+	bool is_open; /* TCP: the answering end may still send data */
 };
+
+/* Calls each() for every entry. nl is a NETLINK_NETFILTER socket. */
+int ct_each(struct nl *nl, void (*each)(void *ctx, const struct ct_flow *f),
+	    void *ctx, struct err *e);
 
 #define CT_FORGET_MAX 65536 /* per call; entries beyond that time out */
 

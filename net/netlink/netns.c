@@ -87,6 +87,22 @@ has_value(int fd, const char *value)
 	return strcmp(text, value) == 0;
 }
 
+bool
+sysctl_is(const char *name, const char *value)
+{
+	char path[NL_PATH_MAX];
+	bool is;
+	int fd;
+
+	check(snprintf(path, sizeof(path), "/proc/sys/%s", name) <
+	      (int)sizeof(path));
+	fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	is = fd >= 0 && has_value(fd, value);
+	if (fd >= 0)
+		close(fd);
+	return is;
+}
+
 int
 sysctl_set(const char *name, const char *value, struct err *e)
 {

@@ -52,6 +52,8 @@ int netns_of_id(struct nl *nl, int id, struct err *e);
 
 /* Writes a value to /proc/sys/NAME unless it is set already. */
 int sysctl_set(const char *name, const char *value, struct err *e);
+/* Returns whether it is known to have this value. Never blocks. */
+bool sysctl_is(const char *name, const char *value);
 int sysctl_set_in(int netns_fd, const char *name, const char *value,
 		  struct err *e);
 

@@ -8,65 +8,132 @@
 #include <netinet/tcp.h>
 #include <string.h>
 
+#include "core/base/mem.h"
+#include "net/netlink/inet.h"
 #include "net/netlink/nl.h"
 
 #define OPEN_STATES                                                            \
 	(1U << TCP_ESTABLISHED | 1U << TCP_SYN_SENT | 1U << TCP_FIN_WAIT1 |    \
 	 1U << TCP_FIN_WAIT2 | 1U << TCP_CLOSE_WAIT)
 
-struct sweep {
-	struct inet_diag_req_v2 want;
-	struct nl *nl; /* a dump occupies its own */
-	struct err *e;
-	int code;
+struct search {
+	bool (*matches)(void *ctx, const struct tcp_socket *s);
+	void *ctx;
+	struct tcp_sockets *found;
 };
 
 static bool
-abort_one(void *ctx, const struct nlmsghdr *h)
+read_socket(const struct nlmsghdr *h, struct tcp_socket *ret)
 {
-	struct sweep *s = ctx;
-	struct inet_diag_req_v2 which = s->want;
-	struct inet_diag_msg found;
-	struct nl_request *q;
+	struct inet_diag_msg m;
+
+	if (h->nlmsg_len < NLMSG_LENGTH(sizeof(m)))
+		return false;
+	memcpy(&m, (const char *)h + NLMSG_HDRLEN, sizeof(m));
+	*ret = (struct tcp_socket){
+		.local_port = ntohs(m.id.idiag_sport),
+		.remote_port = ntohs(m.id.idiag_dport),
+		.family = m.idiag_family,
+		.state = m.idiag_state,
+		.device = m.id.idiag_if,
+		.cookie = { m.id.idiag_cookie[0], m.id.idiag_cookie[1] },
+	};
+	return nl_ip_from(m.idiag_family, m.id.idiag_src, &ret->local) &&
+	       nl_ip_from(m.idiag_family, m.id.idiag_dst, &ret->remote);
+}
+
+static bool
+see_socket(void *ctx, const struct nlmsghdr *h)
+{
+	const struct search *x = ctx;
+	struct tcp_sockets *all = x->found;
+	struct tcp_socket s;
+
+	if (all->count == TCP_SOCKETS_MAX || !read_socket(h, &s) ||
+	    !x->matches(x->ctx, &s))
+		return true;
+	all->v = mem_grow(all->v, all->count, &all->cap, sizeof(*all->v));
+	all->v[all->count++] = s;
+	return true;
+}
+
+static int
+find_in_family(struct nl *nl, uint8_t family, struct search *x, struct err *e)
+{
+	const struct inet_diag_req_v2 want = { family, IPPROTO_TCP,
+					       .idiag_states = OPEN_STATES };
 	struct nl_room room;
+	struct nl_request *q = nl_room_begin(&room);
+
+	nl_type(q, SOCK_DIAG_BY_FAMILY, NLM_F_DUMP);
+	nl_extra(q, &want, sizeof(want));
+	return nl_stream(nl, q, see_socket, x, e);
+}
+
+/* An IPv6 socket may have an IPv4 connection. */
+int
+nl_tcp_find(struct nl *nl,
+	    bool (*matches)(void *ctx, const struct tcp_socket *s), void *ctx,
+	    struct tcp_sockets *ret, struct err *e)
+{
+	struct search x = { matches, ctx, ret };
+	const int r = find_in_family(nl, AF_INET, &x, e);
+
+	return r < 0 ? r : find_in_family(nl, AF_INET6, &x, e);
+}
+
+static void
+put_address(uint32_t ret[4], uint8_t family, const struct ip *ip)
+{
+	if (family == AF_INET)
+		ret[0] = htonl(ip_v4(ip));
+	else
+		memcpy(ret, ip->b, sizeof(ip->b));
+}
+
+int
+nl_tcp_destroy(struct nl *nl, const struct tcp_socket *s, struct err *e)
+{
+	struct inet_diag_req_v2 which = {
+		s->family, IPPROTO_TCP, .idiag_states = OPEN_STATES,
+		.id = { .idiag_sport = htons(s->local_port),
+			.idiag_dport = htons(s->remote_port),
+			.idiag_if = s->device,
+			.idiag_cookie = { s->cookie[0], s->cookie[1] } }
+	};
+	struct nl_room room;
+	struct nl_request *q = nl_room_begin(&room);
 	int r;
 
-	if (h->nlmsg_len < NLMSG_LENGTH(sizeof(found)))
-		return true;
-	memcpy(&found, (const char *)h + NLMSG_HDRLEN, sizeof(found));
-	if (memcmp(found.id.idiag_dst, s->want.id.idiag_dst,
-		   sizeof(found.id.idiag_dst)) != 0 ||
-	    found.id.idiag_dport != s->want.id.idiag_dport)
-		return true;
-	which.id = found.id;
-	q = nl_room_begin(&room);
+	put_address(which.id.idiag_src, s->family, &s->local);
+	put_address(which.id.idiag_dst, s->family, &s->remote);
 	nl_type(q, SOCK_DESTROY, NLM_F_ACK);
 	nl_extra(q, &which, sizeof(which));
-	r = nl_ask(s->nl, q, s->e);
-	s->code = r == -ENOENT || r == -ESTALE ? 0 : r;
-	return s->code == 0;
+	r = nl_ask(nl, q, e);
+	return r == -ENOENT || r == -ESTALE ? 0 : r;
+}
+
+static bool
+has_same_peer(void *ctx, const struct tcp_socket *s)
+{
+	const struct tcp_socket *like = ctx;
+
+	return s->remote_port == like->remote_port &&
+	       memcmp(&s->remote, &like->remote, sizeof(s->remote)) == 0;
 }
 
 int
 nl_tcp_abort(const struct ip *to, uint16_t port, struct err *e)
 {
-	struct sweep s = { { ip_is_v4(to) ? AF_INET : AF_INET6, IPPROTO_TCP,
-			     .idiag_states = OPEN_STATES,
-			     .id.idiag_dport = htons(port) },
-			   .e = e };
-	struct nl_room room;
-	struct nl_request *q = nl_room_begin(&room);
-	int r = nl_open(NETLINK_SOCK_DIAG, &s.nl, e);
+	struct tcp_socket like = { .remote = *to, .remote_port = port };
+	owned(nl_closep) struct nl *nl = NULL;
+	struct tcp_sockets all = { 0 };
+	int r = nl_open(NETLINK_SOCK_DIAG, &nl, e);
 
-	if (r < 0)
-		return r;
-	if (ip_is_v4(to))
-		s.want.id.idiag_dst[0] = htonl(ip_v4(to));
-	else
-		memcpy(s.want.id.idiag_dst, to->b, sizeof(to->b));
-	nl_type(q, SOCK_DIAG_BY_FAMILY, NLM_F_DUMP);
-	nl_extra(q, &s.want, sizeof(s.want));
-	r = nl_search(NETLINK_SOCK_DIAG, q, abort_one, &s, e);
-	nl_close(s.nl);
-	return r < 0 ? r : s.code;
+	if (r == 0)
+		r = nl_tcp_find(nl, has_same_peer, &like, &all, e);
+	for (size_t i = 0; r == 0 && i < all.count; i++)
+		r = nl_tcp_destroy(nl, &all.v[i], e);
+	mem_free(all.v);
+	return r;
 }

@@ -10,8 +10,8 @@
  * backend.
  *
  * When a backend's weight becomes 0, its connections continue. When it is
- * removed, its TCP connections are reset at their next packet, and its UDP and
- * SCTP flows move to another backend.
+ * removed, its TCP connections are reset at their next packet (resets.c does
+ * not wait for that), and its UDP and SCTP flows move to another backend.
  */
 #ifndef NET_OVERLAY_LB_H
 #define NET_OVERLAY_LB_H

@@ -56,6 +56,7 @@ struct overlay {
 	struct resolvers resolvers;
 	struct underlay underlay;
 	struct echo echo;
+	struct resets resets;
 	uint64_t keep_ms; /* when lb_keep() is due */
 	struct rest rest;
 	/* doubt_ms: when to read again; 0: not planned */
@@ -319,6 +320,8 @@ carry_out(struct overlay *o, const struct reconcile_step *step)
 		at += n;
 	}
 	mem_free(run);
+	for (size_t i = 0; i < step->count; i++)
+		resets_see(&o->resets, &step->ops[i], clock_mono_ms());
 	reconciler_done(o->r, clock_mono_ms());
 }
 
@@ -394,6 +397,9 @@ follow(struct overlay *o, const struct wanted *w)
 	const struct fact_changes changes = { w->put, w->put_count, w->gone,
 					      w->gone_count };
 
+	resets_want(&o->resets, &changes, w->whole, clock_mono_ms());
+	for (size_t i = 0; i < w->put_count; i++)
+		w->put[i].value.flags &= ~(uint32_t)FACT_LOST;
 	underlay_adapt(o->spaces.host, w->put, w->put_count);
 	echo_want(&o->echo, &changes, w->whole);
 	underlay_want(&o->underlay, w->put, w->put_count, w->whole);
@@ -441,6 +447,7 @@ work(struct overlay *o)
 		holds_step(o->spaces.v[i], clock_mono_ms());
 	echo_step(&o->echo, &o->spaces, clock_mono_ms());
 	report(o);
+	resets_step(&o->resets, &o->spaces, clock_mono_ms());
 	pthread_mutex_lock(&o->mutex);
 	o->empty = o->spaces.count == 0 && !o->has_wanted;
 	pthread_cond_broadcast(&o->idle);
@@ -526,6 +533,7 @@ wait_ms(const struct overlay *o)
 	uint64_t at = reconciler_deadline(o->r), now = clock_mono_ms();
 
 	at = min_u64(at, o->echo.due_ms);
+	at = min_u64(at, resets_deadline(&o->resets));
 	for (size_t i = 0; i < o->spaces.count; i++)
 		at = min_u64(at, holds_deadline(o->spaces.v[i]));
 	if (o->doubt_ms != 0 && o->doubt_ms < at)
@@ -765,6 +773,7 @@ overlay_close(struct overlay *o)
 		resolvers_fini(&o->resolvers);
 		underlay_fini(&o->underlay);
 		echo_fini(&o->echo);
+		resets_fini(&o->resets);
 	}
 	esp_close(&o->spaces.esp);
 	wanted_free(&o->wanted);

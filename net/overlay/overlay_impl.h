@@ -176,6 +176,23 @@ uint64_t holds_deadline(const struct space *x); /* UINT64_MAX: none */
 void holds_step(struct space *x, uint64_t now_ms);
 void holds_close(struct space *x); /* the kernel keeps its rules */
 
+/* ---- resets.c: the connections of lost tasks ----------------------------- */
+
+struct resets {
+	struct facts known;  /* the wanted TASKs, and the PEERs that are lost */
+	struct facts losses; /* PEERs and BACKENDs, for the next step */
+	uint64_t due_ms;
+};
+/* whole: c->put has all facts. */
+void resets_want(struct resets *r, const struct fact_changes *c, bool whole,
+		 uint64_t now_ms);
+/* Takes each operation after it was executed. */
+void resets_see(struct resets *r, const struct reconcile_op *op,
+		uint64_t now_ms);
+void resets_step(struct resets *r, struct spaces *spaces, uint64_t now_ms);
+uint64_t resets_deadline(const struct resets *r); /* UINT64_MAX: none */
+void resets_fini(struct resets *r);
+
 /* ---- senders.c: SENDER facts, on the host -------------------------------- */
 
 void senders_apply(struct senders *s, struct reconcile_op **ops, size_t count);

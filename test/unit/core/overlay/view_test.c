@@ -387,6 +387,33 @@ T(silent_nodes_get_no_new_connections_and_dead_ones_none)
 	}
 }
 
+static size_t
+count_lost(struct view *v)
+{
+	size_t count, lost = 0;
+	const struct fact *all = view_facts(v, &count);
+
+	for (size_t i = 0; i < count; i++)
+		lost += (all[i].value.flags & FACT_LOST) != 0;
+	return lost;
+}
+
+T(a_task_is_lost_only_if_gossip_and_the_managers_agree)
+{
+	struct view *v = start();
+
+	one_network(v);
+	node(v, "net", "node2", "10.0.1.3/24", "192.168.50.2");
+	task(v, "net", "b", "node2", "web", "10.0.1.11/24", NET_TASK_UP);
+	view_doubt(v, "node2", DOUBT_DEAD);
+	EQ(count_lost(v), 0);
+	task(v, "net", "b", "node2", "web", "10.0.1.11/24", NET_TASK_DRAINING);
+	EQ(count_lost(v), 1);
+	view_doubt(v, "node2", DOUBT_SILENT);
+	EQ(count_lost(v), 0);
+	view_free(v);
+}
+
 T(a_node_without_a_data_path_is_avoided_whatever_gossip_says)
 {
 	struct view *v = start();
