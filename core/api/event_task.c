@@ -2,6 +2,7 @@
  * about tasks, as events. Docker has none of these. */
 #include "core/base/str.h"
 #include "core/api/control_impl.h"
+#include "core/manager/spread.h"
 #include "core/manager/controllers_impl.h"
 #include "core/model/naming.h"
 #include "core/model/status.h"
@@ -74,6 +75,9 @@ reason(const struct state *s, const struct task *old, const struct task *t,
 				    host_name(s, old->node_id));
 	if (n->status.state == NODE_DOWN)
 		return arena_printf(a, "node %s is down",
+				    host_name(s, old->node_id));
+	if (old->relieved == SPREAD_RELIEVED)
+		return arena_printf(a, "all replicas were on node %s",
 				    host_name(s, old->node_id));
 	return "the service's tasks were rebalanced";
 }

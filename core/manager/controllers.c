@@ -19,6 +19,7 @@
 #include "core/manager/feature.h"
 #include "core/manager/hostnames.h"
 #include "core/manager/runs/runs.h"
+#include "core/manager/spread.h"
 #include "core/manager/update/standby.h"
 #include "core/model/naming.h"
 
@@ -262,6 +263,9 @@ node_changed(struct controllers *m, const struct node_object *before,
 	if (before != NULL && after != NULL && same_node(before, after))
 		return;
 	sched_nodes_mark(&m->nodes, sched_nodes_get(&m->nodes, id));
+	if (before == NULL || before->status.state == NODE_DOWN ||
+	    before->spec.availability > NODE_ACTIVE)
+		sched_nodes_get(&m->nodes, id)->has_returned = true;
 	m->schedule = true;
 	for (size_t i = 0; i < tasks.count; i++)
 		mark(m, watch(m, str_or(tasks.v[i]->service_id, ATTACHMENTS)));
@@ -269,7 +273,8 @@ node_changed(struct controllers *m, const struct node_object *before,
 		const struct service *s =
 			state_get(m->state, OBJECT_SERVICE, m->v[i]->id);
 
-		if (s != NULL && mode_is_per_node(mode_of(&s->spec)))
+		if (m->v[i]->is_crowded ||
+		    (s != NULL && mode_is_per_node(mode_of(&s->spec))))
 			mark(m, m->v[i]);
 	}
 }
@@ -388,6 +393,7 @@ slots_step(struct work *k)
 	case MODE_REPLICATED:
 		orchestrator_replicated(k);
 		drain_slots(k);
+		spread_slots(k);
 		break;
 	case MODE_REPLICATED_JOB:
 		job_slots(k);

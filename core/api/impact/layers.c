@@ -7,10 +7,6 @@
 #include "core/model/stack/protect.h"
 #include "core/protocol/volume/unnamed.h"
 
-/* Most programs write a few small files, such as their process ID. */
-#define MANY_BYTES 65536
-#define MANY_FILES 20
-
 static void
 add_task(struct appraisal *w, const struct service *s, const struct task *t,
 	 const char *when)
@@ -18,8 +14,7 @@ add_task(struct appraisal *w, const struct service *s, const struct task *t,
 	const struct layer_sum sum =
 		unnamed_unkept_files(t, &s->spec.labels, w->a);
 
-	if (s->job != NULL || !impact_is_at_work(w, t) ||
-	    (sum.bytes < MANY_BYTES && sum.files < MANY_FILES))
+	if (s->job != NULL || !impact_is_at_work(w, t) || !layer_is_large(&sum))
 		return;
 	impact_add(
 		w, IMPACT_TOLD, s->spec.name,

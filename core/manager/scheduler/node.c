@@ -410,6 +410,8 @@ sched_nodes_node(struct sched_nodes *nodes, const struct node_object *before,
 	n->orphan_at_ms = orphan_time(n, after, now);
 	note_silence(n, after, now);
 	nodes->orphan_at_ms = min_u64(nodes->orphan_at_ms, n->orphan_at_ms);
+	if (is_ready(after) && !bit_get(nodes->ready, n->slot))
+		n->ready_ms = max_u64(now.mono_ms, 1);
 	bit_put(nodes->ready, n->slot, is_ready(after));
 	rules_node(nodes, n);
 	sched_nodes_attachments(nodes, n);
