@@ -114,9 +114,48 @@ store_verdict(struct plan *p, const struct node_object *n,
 	added->since = p->now.wall_ns;
 }
 
+struct checker {
+	struct arena arena;
+	struct strings isolated; /* see isolation_find() */
+};
+
+static void
+checker_fini(void *state)
+{
+	arena_fini(&((struct checker *)state)->arena);
+}
+
+static void
+note_isolated(struct controllers *m, struct plan *p)
+{
+	struct checker *c = feature_state(m, &checks_feature);
+	const struct strings isolated = isolation_find(m, &p->arena);
+
+	if (strings_equal(&isolated, &c->isolated))
+		return;
+	arena_fini(&c->arena);
+	c->isolated = strings_copy(&isolated, &c->arena);
+	m->has_new_orders = true;
+}
+
+void *
+checks_orders_for(struct feature_node *leader, const char *node_id)
+{
+	const struct checks_orders orders = { .others_serve = true };
+	const struct checker *c =
+		leader->controllers != NULL
+			? feature_state(leader->controllers, &checks_feature)
+			: NULL;
+
+	return c != NULL && strings_has(&c->isolated, node_id)
+		       ? arena_dup(leader->arena, &orders, sizeof(orders))
+		       : NULL;
+}
+
 static void
 checks_step(struct controllers *m, struct plan *p)
 {
+	note_isolated(m, p);
 	state_each (struct node_object, n, m->state, OBJECT_NODE) {
 		const struct checks_report *r = checks_report_of(m, n->head.id);
 
@@ -130,8 +169,11 @@ checks_step(struct controllers *m, struct plan *p)
 const struct feature checks_feature = {
 	.name = "checks",
 	.since = RELEASE_0_4,
+	.size = sizeof(struct checker),
+	.fini = checker_fini,
 	.step = checks_step,
 	.part = &checks_part,
+	.orders = &checks_orders_type,
 	.report = &checks_report_type,
 	.report_is_valid = report_is_valid,
 	.problems = checks_problems,

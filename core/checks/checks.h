@@ -20,6 +20,7 @@ bool checks_are_urgent(const struct feature_node *n);
 /* Returns why visitors are not served on this host, or NULL. The text can
  * follow the host's name. */
 const char *checks_why_unfit(const struct feature_node *n);
+bool checks_refuse_visitors(const struct feature_node *n);
 
 /* ---- on the leader ------------------------------------------------------- */
 

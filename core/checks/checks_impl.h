@@ -28,6 +28,12 @@ struct checks_report {
 };
 extern const struct type checks_report_type;
 
+/* From the leader to a node that is isolated. */
+struct checks_orders {
+	bool others_serve; /* the other nodes work without this one */
+};
+extern const struct type checks_orders_type;
+
 extern const struct feature_part checks_part;
 extern const struct finder checks_problems[];
 extern const struct promise checks_promises[];
@@ -41,6 +47,16 @@ const struct check_verdict *checks_verdict_in(const struct checks_report *r,
 					      const char *check);
 const struct check_verdict *checks_stored(const struct node_object *n,
 					  const char *check);
+
+void *checks_orders_for(struct feature_node *leader, const char *node_id);
+
+/* ---- isolation.c: a host that cannot reach the tasks --------------------- */
+
+/* Returns the IDs of the nodes that reach no other node, provided that the
+ * others reach each other and run every service. */
+struct strings isolation_find(const struct controllers *m, struct arena *a);
+/* Returns whether this node, which is isolated, is to refuse visitors. */
+bool isolation_refuses(struct feature_node *n, bool others_serve);
 
 /* ---- ports.c: judges what the driver has seen of the ports --------------- */
 

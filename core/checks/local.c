@@ -18,6 +18,7 @@
 #define EARLY_MS 1000	 /* a check that is due so soon goes along with a run */
 #define CLOCK_SLACK_MS 5000
 #define ROUTE_MAX 96
+#define ALONE_MS 10000 /* without a leader or a peer; then it is isolated */
 
 struct local_check {
 	struct evidence evidence;
@@ -34,6 +35,9 @@ struct node_checks {
 	bool is_urgent;
 	char held[IP_TEXT_MAX]; /* the floating address */
 	char route[ROUTE_MAX];	/* the last default route */
+	bool others_serve;	/* the leader's orders */
+	uint64_t alone_ms; /* since when no other node responds; 0: one does */
+	bool was_isolated; /* at the beginning of the last run */
 
 	/* The run that the driver has, or had last. */
 	bool runs, peer_has_sent, checks_programs;
@@ -145,7 +149,7 @@ check_overlay(struct feature_node *n)
 {
 	struct node_checks *self = n->self;
 	const struct view_peers all = peers_to_reach(n);
-	const struct check_verdict v = words_of_paths(&all, n->arena);
+	struct check_verdict v = words_of_paths(&all, n->arena);
 	uint32_t responsive = 0, cut = 0;
 
 	for (uint32_t i = 0; i < all.count; i++) {
@@ -155,15 +159,52 @@ check_overlay(struct feature_node *n)
 		responsive++;
 		cut += all.v[i].path >= PATH_NARROW;
 	}
+	if (responsive > 0 || all.count <= 2)
+		self->alone_ms = 0;
+	else if (self->alone_ms == 0)
+		self->alone_ms = n->now.mono_ms;
 	if (responsive == 0 || responsive > CHECK_PEERS_MAX) {
 		note_needless(n, CHECK_OVERLAY);
 		return;
 	}
+	if (v.cause != NULL && self->order.refuses_visitors)
+		v.cause = arena_printf(n->arena,
+				       "%s; {0} refuses visitors until this is "
+				       "fixed",
+				       v.cause);
 	note(n, CHECK_OVERLAY, v.cause != NULL ? CHECK_MISSED : CHECK_PASSED,
 	     &v);
 	self->overlay.unfit = cut == responsive
 				      ? "cannot reach any other host over VXLAN"
 				      : NULL;
+}
+
+static bool
+is_alone(const struct feature_node *n)
+{
+	const struct node_checks *self = n->self;
+
+	return self->alone_ms != 0 &&
+	       n->now.mono_ms >= self->alone_ms + ALONE_MS;
+}
+
+static bool
+is_isolated(const struct feature_node *n)
+{
+	const struct node_checks *self = n->self;
+
+	return is_alone(n) ||
+	       (self->others_serve && self->overlay.evidence.has_failed &&
+		self->overlay.unfit != NULL);
+}
+
+static void
+checks_take_orders(struct feature_node *n, const void *orders)
+{
+	const struct checks_orders *o = orders;
+
+	((struct node_checks *)n->self)->others_serve =
+		o != NULL && o->others_serve;
 }
 
 /* ---- the order ----------------------------------------------------------- */
@@ -237,7 +278,10 @@ begin_run(struct feature_node *n)
 
 	arena_fini(&self->run_arena);
 	self->down_nodes = (struct strings){ 0 };
-	if (n->has_networks)
+	self->was_isolated = is_isolated(n);
+	o.refuses_visitors =
+		self->was_isolated && isolation_refuses(n, !is_alone(n));
+	if (n->has_networks && !o.refuses_visitors)
 		ports_choose(n, &self->histories, &o);
 	if (o.ports.count > 0)
 		choose_peer(n, &o);
@@ -374,7 +418,8 @@ judge_visitors(struct feature_node *n, const struct host_check_result *r)
 				 self->visitors.evidence.has_failed, n->arena,
 				 &failure);
 	if (outcome == CHECK_MISSED &&
-	    (self->host.evidence.has_failed || self->ports.evidence.has_failed))
+	    (self->host.evidence.has_failed ||
+	     self->ports.evidence.has_failed || self->order.refuses_visitors))
 		outcome = CHECK_NOT_RUN;
 	note(n, CHECK_VISITORS, outcome, &failure);
 }
@@ -485,7 +530,10 @@ checks_step(struct feature_node *n)
 
 	if (!is_on(n))
 		return;
-	if (run_due_ms(self) <= now_ms)
+	if (n->has_session && is_alone(n))
+		self->alone_ms = 0;
+	if (run_due_ms(self) <= now_ms ||
+	    (!self->runs && is_isolated(n) != self->was_isolated))
 		begin_run(n);
 	if (overlay_due_ms(n) == 0)
 		self->overlay.evidence.checked_ms = now_ms + ECHOES_MS / 2;
@@ -565,7 +613,8 @@ static void
 checks_leave(struct feature_node *n)
 {
 	struct node_checks *self = n->self;
-	const bool had_ports = self->order.ports.count > 0;
+	const bool had_ports =
+		self->order.ports.count > 0 || self->order.refuses_visitors;
 
 	if (self->runs || self->began_ms == 0)
 		return;
@@ -584,6 +633,8 @@ const struct feature_part checks_part = {
 	.load = checks_load,
 	.take_event = checks_take_result,
 	.take_packet = checks_take_packet,
+	.orders_for = checks_orders_for,
+	.take_orders = checks_take_orders,
 	.report = checks_make_report,
 };
 
@@ -626,4 +677,10 @@ checks_why_unfit(const struct feature_node *n)
 			return c->unfit;
 	}
 	return NULL;
+}
+
+bool
+checks_refuse_visitors(const struct feature_node *n)
+{
+	return self_of(n)->order.refuses_visitors;
 }

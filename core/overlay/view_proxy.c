@@ -151,3 +151,16 @@ view_needs_others(struct view *v)
 	}
 	return false;
 }
+
+bool
+view_serves_visitors(const struct view *v)
+{
+	for (size_t i = 0; i < v->local_count; i++) {
+		const struct task *t = v->locals[i]->task;
+
+		if (endpoint_uses_ingress(t->endpoint, &t->spec) ||
+		    endpoint_routes_to_host(t->endpoint, &t->spec))
+			return true;
+	}
+	return false;
+}

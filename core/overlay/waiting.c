@@ -115,24 +115,43 @@ set_checksums(struct waiting_packet *x)
 }
 
 static struct waiting_packet
-refusal_of(const struct waiter *w)
+packet_of(struct endpoint from, struct endpoint to, uint32_t acked,
+	  uint8_t flags)
 {
 	struct waiting_packet x = { .p = { 0x45 }, .len = 2 * HEADER_MIN };
 	uint8_t *tcp = x.p + HEADER_MIN;
 
-	memcpy(x.client_mac, w->packet.client_mac, sizeof(x.client_mac));
 	put(x.p + IP_LEN, 2, (uint32_t)x.len);
 	x.p[IP_TTL] = 64;
 	x.p[IP_PROTOCOL] = IP_TCP;
-	put(x.p + IP_FROM, 4, w->syn.to.address);
-	put(x.p + IP_TO, 4, w->syn.from.address);
-	put(tcp, 2, w->syn.to.port);
-	put(tcp + TCP_TO, 2, w->syn.from.port);
-	put(tcp + TCP_ACKED, 4, w->syn.number + 1);
+	put(x.p + IP_FROM, 4, from.address);
+	put(x.p + IP_TO, 4, to.address);
+	put(tcp, 2, from.port);
+	put(tcp + TCP_TO, 2, to.port);
+	put(tcp + TCP_ACKED, 4, acked);
 	tcp[TCP_OFFSET] = HEADER_MIN / 4 << 4;
-	tcp[TCP_FLAGS] = FLAG_RST | FLAG_ACK;
+	tcp[TCP_FLAGS] = flags;
 	set_checksums(&x);
 	return x;
+}
+
+static struct waiting_packet
+refusal_of(const struct waiter *w)
+{
+	struct waiting_packet x = packet_of(
+		w->syn.to, w->syn.from, w->syn.number + 1, FLAG_RST | FLAG_ACK);
+
+	memcpy(x.client_mac, w->packet.client_mac, sizeof(x.client_mac));
+	return x;
+}
+
+struct waiting_packet
+waiting_syn_ack(uint32_t from, uint16_t from_port, uint32_t to,
+		uint16_t to_port)
+{
+	return packet_of((struct endpoint){ from, from_port },
+			 (struct endpoint){ to, to_port }, 0,
+			 FLAG_SYN | FLAG_ACK);
 }
 
 /* ---- connections --------------------------------------------------------- */

@@ -2,6 +2,7 @@
 #include "net/daemon/doctor.h"
 
 #include "core/base/mem.h"
+#include "core/base/str.h"
 #include "net/daemon/daemon.h"
 #include "net/doctor/doctor.h"
 #include "net/doctor/routine.h"
@@ -79,6 +80,8 @@ doctor_routine(struct daemon *d, const struct host_check_order *o)
 		d->routine = routine_open(&(struct routine_config){
 			d->bridge, d->options.root, d->options.runtime,
 			on_routine, d });
+	if (str_empty(o->call))
+		network_visitors(d, o);
 	routine_start(d->routine, o);
 }
 

@@ -8,6 +8,8 @@
 
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/protocol/api_event.h"
+#include "core/protocol/host_check.h"
 #include "exec/os/fs.h"
 #include "exec/os/log.h"
 #include "exec/runner/kept_dns.h"
@@ -162,16 +164,54 @@ on_docker(void *ctx)
 	volume_jobs_rescan(ctx);
 }
 
+/* Logs a repair of this host, and reports it as an event. */
 static void
-on_mended(void *ctx, const char *why)
+tell_repair(struct daemon *d, const char *repair, const char *text)
 {
-	(void)ctx;
-	if (why != NULL)
+	owned(arena_fini) struct arena a = { 0 };
+	struct api_event e = { .type = "node", .action = "repair" };
+
+	log_print(LOG_WARN, "%s", text);
+	api_event_put(&e, &a, "repair", repair);
+	api_event_put(&e, &a, "message", text);
+	inbox_add(&d->inbox, EVENT_API_EVENT, .api_event = &e);
+}
+
+static void
+on_mended(void *ctx, int result, const char *why)
+{
+	if (result < 0) {
 		log_print(LOG_WARN, "%s", why);
-	else
-		log_print(LOG_WARN, "Another program changed the network "
-				    "configuration that tasks need (was a "
-				    "firewall reloaded?); restoring it.");
+		return;
+	}
+	if (result & EGRESS_RESTORED)
+		tell_repair(ctx, "network",
+			    "restored the bridge or the firewall rules that "
+			    "tasks need; another program had changed them");
+	if (result & EGRESS_SET_SYSCTLS)
+		tell_repair(
+			ctx, "sysctl",
+			"turned IP forwarding on again, because tasks need "
+			"it; check /etc/sysctl.d for net.ipv4.ip_forward=0");
+}
+
+void
+network_visitors(struct daemon *d, const struct host_check_order *o)
+{
+	const bool refused = egress_refuses(d->egress);
+	struct err e;
+
+	if (!o->refuses_visitors)
+		egress_accept(d->egress);
+	else if (egress_refuse(d->egress, !str_empty(o->ingress), &e) < 0)
+		log_print(LOG_WARN, "cannot refuse visitors: %s", e.msg);
+	if (refused && !egress_refuses(d->egress))
+		tell_repair(d, "accept-visitors",
+			    "this host accepts visitors again");
+	if (!refused && egress_refuses(d->egress))
+		tell_repair(d, "refuse-visitors",
+			    "this host cannot reach the tasks, so it refuses "
+			    "visitors, who then try another host");
 }
 
 void

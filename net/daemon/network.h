@@ -8,6 +8,7 @@
 #include "core/node/node.h"
 
 struct daemon;
+struct host_check_order;
 
 int network_open(struct daemon *d, struct err *e);
 void network_close(struct daemon *d);
@@ -15,6 +16,8 @@ void network_close(struct daemon *d);
 void network_describe(const struct daemon *d, struct node_config *config);
 void network_want(struct daemon *d, const struct network_wanted *w);
 void network_ports(struct daemon *d, const struct effect *f);
+/* Closes or opens the public ports, as the order says. */
+void network_visitors(struct daemon *d, const struct host_check_order *o);
 void network_names(struct daemon *d, struct names *names);
 void network_wipe(struct daemon *d); /* waits until all networks are removed */
 /* Why ports of the routing mesh are missing. Lock the mailbox to read it on

@@ -23,6 +23,7 @@
 /* "swarm-" and 9 digits are 15 characters, the maximum of an interface name */
 #define NAME_DIGITS 9
 #define BASE36 36
+#define SYSCTLS 3 /* see sysctl_path() */
 
 #define CANDIDATE_BITS 20
 #define CANDIDATE_SIZE (UINT32_C(1) << (32 - CANDIDATE_BITS))
@@ -181,21 +182,49 @@ choose_again(const struct used *u, const struct subnet *before,
 	return 0;
 }
 
+/*
+ * Names a setting that must be 1. Packets sent to 127.0.0.1:PORT on this host
+ * leave by the bridge with a loopback source until they are masqueraded, which
+ * needs route_localnet. The table's first chain blocks the opposite direction.
+ * The settings of the host's other devices are left to the administrator.
+ */
+static void
+sysctl_path(const char *bridge, unsigned nth, char ret[NL_PATH_MAX])
+{
+	static const char *const of_bridge[] = { "forwarding",
+						 "route_localnet" };
+
+	if (nth == 0)
+		snprintf(ret, NL_PATH_MAX, "net/ipv4/ip_forward");
+	else
+		snprintf(ret, NL_PATH_MAX, "net/ipv4/conf/%s/%s", bridge,
+			 of_bridge[nth - 1]);
+}
+
 static int
-set_sysctls(const char *name, struct err *e)
+set_sysctls(const char *bridge, struct err *e)
 {
 	char path[NL_PATH_MAX];
-	int code = sysctl_set("net/ipv4/ip_forward", "1", e);
+	int code = 0;
 
-	if (code < 0)
-		return code;
-	/*
-	 * Packets sent to 127.0.0.1:PORT on this host leave by the bridge with
-	 * a loopback source until they are masqueraded. The table's first chain
-	 * blocks the opposite direction.
-	 */
-	snprintf(path, sizeof(path), "net/ipv4/conf/%s/route_localnet", name);
-	return sysctl_set(path, "1", e);
+	for (unsigned i = 0; code == 0 && i < SYSCTLS; i++) {
+		sysctl_path(bridge, i, path);
+		code = sysctl_set(path, "1", e);
+	}
+	return code;
+}
+
+int
+egress_mend_sysctls(const struct egress *g, struct err *e)
+{
+	char path[NL_PATH_MAX];
+
+	for (unsigned i = 0; i < SYSCTLS; i++) {
+		sysctl_path(g->name, i, path);
+		if (sysctl_is(path, "0"))
+			return set_sysctls(g->name, e) ?: EGRESS_SET_SYSCTLS;
+	}
+	return 0;
 }
 
 /* Another process may do the same concurrently, so existing objects are
@@ -341,6 +370,7 @@ egress_close(struct egress *g)
 {
 	if (g == NULL)
 		return;
+	egress_accept(g);
 	for (size_t i = 0; i < g->port_count; i++)
 		close(g->ports[i].fd);
 	mem_free(g->ports);
@@ -361,6 +391,7 @@ egress_remove(struct egress *g, struct err *e)
 		close(g->ports[i].fd);
 	g->port_count = g->lost_count = 0;
 	g->removed = true;
+	egress_accept(g);
 	code = egress_sweep(g->name, NULL, 0, e);
 	if (code == 0)
 		code = nl_open(NETLINK_ROUTE, &nl, e);

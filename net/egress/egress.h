@@ -56,12 +56,19 @@ void egress_ports(struct egress *g, const struct host_port *ports, size_t count,
 				  const char *why),
 		  void *ctx);
 
+/* Refuses new TCP connections from other machines to the ports of the routing
+ * mesh, and to those of the proxy if there is one. That lasts until
+ * egress_accept() or the end of this process. Needs Linux 5.12. */
+int egress_refuse(struct egress *g, bool has_proxy, struct err *e);
+void egress_accept(struct egress *g);
+bool egress_refuses(const struct egress *g);
+
 /*
  * Restores what other programs removed: the bridge, its address, the tasks'
- * ports on it (but not lost veth pairs), the table with its host ports. Returns
- * these bits.
+ * ports on it (but not lost veth pairs), the table with its host ports, and the
+ * kernel settings. Returns these bits.
  */
-enum { EGRESS_RESTORED = 1, EGRESS_MET_DOCKER = 2 };
+enum { EGRESS_RESTORED = 1, EGRESS_MET_DOCKER = 2, EGRESS_SET_SYSCTLS = 4 };
 int egress_repair(struct egress *g, struct err *e);
 /* Returns how many ports egress_ports() could not take, and whether one of them
  * is free now. */
@@ -72,9 +79,9 @@ struct egress_watch;
 struct egress_watching {
 	struct ev_loop *loop;
 	struct egress *egress;
-	/* egress_repair() restored something (why is NULL) or failed (why says
-	 * how). */
-	void (*mended)(void *ctx, const char *why);
+	/* Gets each result of egress_repair() other than 0. why is the message
+	 * of a negative one. */
+	void (*mended)(void *ctx, int result, const char *why);
 	/* Call egress_ports() again: a port became free. */
 	void (*retry)(void *ctx);
 	void (*met_docker)(void *ctx); /* dockerd has started; may be NULL */

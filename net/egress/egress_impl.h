@@ -46,6 +46,8 @@ struct egress {
 	/* Ports in use by other programs; without callers. */
 	struct held_port *lost;
 	size_t lost_count, lost_cap;
+	struct nl *refusal;    /* owns the table of refuse.c; or NULL */
+	uint64_t refused_hash; /* of the ports in that table */
 };
 
 /* How many rules egress_write_table() has written, and how many ports are in
@@ -90,6 +92,9 @@ int egress_write_table(const struct egress *g, const struct held_port *ports,
  * none after egress_remove(). Returns EGRESS_MET_DOCKER if it has added them.
  */
 int egress_mend_docker(const struct egress *g, struct err *e);
+
+/* Returns EGRESS_SET_SYSCTLS if a kernel setting had been turned off. */
+int egress_mend_sysctls(const struct egress *g, struct err *e);
 
 /* Returns the n-th candidate subnet, or false if n is past the last. Pure. */
 bool egress_candidate(unsigned n, struct subnet *ret);

@@ -1,7 +1,8 @@
 /*
  * repair.c - restores parts of the egress network that other programs removed,
  * and takes ports once their holder releases them. Many hosts load their
- * firewall with "flush ruleset", which removes our table too.
+ * firewall with "flush ruleset", which removes our table too. "sysctl --system"
+ * may turn forwarding off.
  *
  * A netlink watch reports any change in the host's namespace. The check runs
  * MEND_MS later, and every PERIOD_S in any case.
@@ -188,7 +189,7 @@ int
 egress_repair(struct egress *g, struct err *e)
 {
 	struct ports p = { .bridge = g->name };
-	int bridge, table, docker;
+	int bridge, table, docker, sysctls;
 
 	if (g->removed)
 		return 0;
@@ -201,7 +202,8 @@ egress_repair(struct egress *g, struct err *e)
 		return bridge;
 	table = mend_table(g, e);
 	docker = table < 0 ? table : egress_mend_docker(g, e);
-	return docker < 0 ? docker : bridge | table | docker;
+	sysctls = docker < 0 ? docker : egress_mend_sysctls(g, e);
+	return sysctls < 0 ? sysctls : bridge | table | docker | sysctls;
 }
 
 /* ---- the watch ------------------------------------------------------- */
@@ -224,10 +226,11 @@ look(struct egress_watch *w)
 	rest_before(&w->rest, CHEAP_US);
 	code = egress_repair(w->c.egress, &e);
 	rest_after(&w->rest);
-	if (code >= EGRESS_MET_DOCKER && w->c.met_docker != NULL)
+	if (code > 0 && (code & EGRESS_MET_DOCKER) != 0 &&
+	    w->c.met_docker != NULL)
 		w->c.met_docker(w->c.ctx);
-	if (code < 0 || (code & EGRESS_RESTORED) != 0)
-		w->c.mended(w->c.ctx, code < 0 ? e.msg : NULL);
+	if (code != 0)
+		w->c.mended(w->c.ctx, code, code < 0 ? e.msg : NULL);
 	if (egress_lacks(w->c.egress, &is_free) > 0 && is_free)
 		w->c.retry(w->c.ctx);
 }
@@ -284,7 +287,9 @@ egress_watch(const struct egress_watching *c, struct egress_watch **ret,
 	     struct err *e)
 {
 	struct egress_watch *w = mem_new(sizeof(*w));
-	int code = monitor_open(-1, MONITOR_LINK | MONITOR_ADDR, &w->links, e);
+	int code =
+		monitor_open(-1, MONITOR_LINK | MONITOR_ADDR | MONITOR_SETTINGS,
+			     &w->links, e);
 
 	if (code == 0)
 		code = monitor_open(-1, MONITOR_NFT, &w->rules, e);

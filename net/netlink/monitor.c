@@ -38,6 +38,7 @@ static const struct {
 	{ MONITOR_NEIGH, RTNLGRP_NEIGH },
 	{ MONITOR_RULE, RTNLGRP_IPV4_RULE },
 	{ MONITOR_RULE, RTNLGRP_IPV6_RULE },
+	{ MONITOR_SETTINGS, RTNLGRP_IPV4_NETCONF },
 	{ MONITOR_NFT, NFNLGRP_NFTABLES },
 	{ MONITOR_XFRM, XFRMNLGRP_SA },
 	{ MONITOR_XFRM, XFRMNLGRP_POLICY },
@@ -177,6 +178,8 @@ monitor_read(const struct nlmsghdr *h)
 	case RTM_NEWRULE:
 	case RTM_DELRULE:
 		return MONITOR_RULE;
+	case RTM_NEWNETCONF:
+		return MONITOR_SETTINGS;
 	default: /* the kernel has many other types */
 		return 0;
 	}

@@ -19,9 +19,11 @@ enum monitor_what {
 	MONITOR_RULE = 16,
 	MONITOR_NFT = 32,  /* nftables rules, chains and set elements */
 	MONITOR_XFRM = 64, /* IPsec associations and policies */
+	/* forwarding, and some other IPv4 settings of the devices */
+	MONITOR_SETTINGS = 128,
 };
 /* everything that one rtnetlink socket can report */
-#define MONITOR_ALL_ROUTE 31
+#define MONITOR_ALL_ROUTE (31 | MONITOR_SETTINGS)
 
 struct monitor;
 

@@ -17,7 +17,8 @@
 #include "core/node/request/request.h"
 
 #define NO_LEADER                                                              \
-	"rpc error: code = Unknown desc = The swarm does not have a leader. "  \
+	"rpc error: code = Unknown desc = The swarm does not have a leader. "
+#define FEW_MANAGERS                                                           \
 	"It's possible that too few managers are online. Make sure more than " \
 	"half of the managers are online. If they are lost for good, "         \
 	"continue with a remaining one: docker swarm init --force-new-cluster"
@@ -34,9 +35,15 @@
 /* A removed node will never have a leader. It must not be advised to continue
  * alone by force. */
 static const char *
-no_leader(const struct node *n)
+no_leader(struct node *n)
 {
-	return n->member.removed ? identity_trouble(n) : NO_LEADER;
+	const char *advice = request_rejoin_advice(n);
+
+	if (n->member.removed)
+		return identity_trouble(n);
+	return advice != NULL
+		       ? arena_printf(&n->step.arena, NO_LEADER "%s", advice)
+		       : NO_LEADER FEW_MANAGERS;
 }
 
 /* ---- waiting requests --------------------------------------------------- */

@@ -8,6 +8,7 @@
 #include "core/base/str.h"
 #include "core/model/host/encryption.h"
 #include "core/node/link/session.h"
+#include "core/model/naming.h"
 #include "core/node/member/identity_addr.h"
 #include "core/node/member/member.h"
 #include "core/node/member/restore.h"
@@ -198,6 +199,27 @@ view_members(struct node *n, struct control_env *env)
 	env->member_count = count;
 }
 
+/* A host behind NAT never has its public address. */
+const char *
+request_rejoin_advice(struct node *n)
+{
+	const struct node_object *o =
+		n->state != NULL ? state_get(n->state, OBJECT_NODE, n->node_id)
+				 : NULL;
+	const char *was = o != NULL ? str_or(o->status.addr, "") : "";
+
+	if (!addr_is_foreign(was, &n->host.addrs) ||
+	    (ip_text_is_public(was) &&
+	     !ip_text_is_public(str_or(n->host.default_addr, ""))))
+		return NULL;
+	return arena_printf(&n->step.arena,
+			    "%s no longer has the address %s. If all managers "
+			    "have new addresses, run this on all but one, with "
+			    "the new address of that one: swarm join --rejoin "
+			    "ADDRESS",
+			    node_name(o), was);
+}
+
 struct control_env
 request_env_for_problems(struct node *n)
 {
@@ -206,6 +228,8 @@ request_env_for_problems(struct node *n)
 
 	view_members(n, &env);
 	env.leaderless = n->controllers == NULL;
+	if (env.leaderless)
+		env.rejoin_advice = request_rejoin_advice(n);
 	if (env.leaderless && lost_ms != 0)
 		env.leaderless_since =
 			n->now.wall_ns -

@@ -236,6 +236,11 @@ watch_api_event(struct node *n, const struct api_event *e)
 	owned(arena_fini) struct arena a = { 0 };
 	struct api_event full = *e;
 
+	if (str_eq(e->type, "node")) {
+		full.actor.id = n->node_id;
+		api_event_put(&full, &a, "name",
+			      str_or(n->host.description.hostname, ""));
+	}
 	if (!str_eq(e->type, "container") ||
 	    (n->agent != NULL &&
 	     agent_describe(n->agent, e->actor.id, &a, &full)))

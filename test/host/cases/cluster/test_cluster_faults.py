@@ -301,6 +301,8 @@ def test_addresses_change():
             h.renumber(f"{NET}{200 + h.number}")
         for h in c.hosts:
             run("ip", "link", "set", f"sw-{h.name}", "up")
+        wait_for("the remedy is named",
+                 lambda: "join --rejoin" in c.hosts[0].swarm("problems", ok=None))
         for h in c.hosts[1:]:
             check_in("found its swarm",
                      h.swarm("join", "--rejoin", c.hosts[0].ip))

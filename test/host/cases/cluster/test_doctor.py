@@ -10,6 +10,7 @@ import net
 from cluster import BRIDGE, NET, Cluster, run
 from node import DEADLINE, check, check_in, long, wait_for
 
+FORWARDING = "/proc/sys/net/ipv4/ip_forward"
 CHECKS = ("clock", "subnet", "tcp", "gossip", "images", "vxlan", "mtu")
 
 
@@ -96,7 +97,8 @@ def test_each_cause_is_named_and_nothing_else():
         drop(h1, f"ip saddr {h2.ip} tcp dport 7946")
         nft(h2, "add table ip filter; add chain ip filter FORWARD { type "
             "filter hook forward priority 0; policy drop; }")
-        h3.inside("sysctl", "-qw", "net.ipv4.ip_forward=0")
+        # The daemon would restore a setting that it can write.
+        h3.inside("sh", "-c", f"echo 0 >/run/off && mount --bind -o ro /run/off {FORWARDING}")
         lines, summary = doctor(h1)
         expect(lines,
                ("vxlan", "no VXLAN packet of h1 reaches h2"),
@@ -119,7 +121,7 @@ def test_each_cause_is_named_and_nothing_else():
             f"{bridge.split(':')[1].strip()} accept")
         for h in c.hosts:
             mend(h)
-        h3.inside("sysctl", "-qw", "net.ipv4.ip_forward=1")
+        h3.inside("umount", FORWARDING)
         wait_for("the hosts' own checks have seen the repair",
                  lambda: h1.swarm("problems", "--quiet", ok=None) == "")
         lines, _ = doctor(h1, ok=True)

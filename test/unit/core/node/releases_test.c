@@ -285,6 +285,8 @@ static const char *const of_0_6[] = {
 	"VolumeOrder.MayTrack", "VolumeOrder.MaxLossMs", "StandbyStatus.IsLate",
 	"StandbyStatus.Method", "StandbyStatus.MethodWhy",
 	"VolumeReport.MissedWrite",
+	/* Such a node accepts visitors even if it reaches no task. */
+	"ChecksOrders.OthersServe",
 	/* The restore point is a new copy. */
 	"Snapshot.BaseID",
 	/* Each task gets a new container, as before. */
