@@ -8,6 +8,7 @@
  * changed and, if others were removed, the IDs of all that exist. With wait=1,
  * it is answered after the next change (core/node/request/overview.c).
  */
+#include <stdio.h>
 #include <string.h>
 
 #include "core/base/json.h"
@@ -19,9 +20,12 @@
 #include "core/codec/strings.h"
 #include "core/manager/controllers.h"
 #include "core/model/disk_space.h"
+#include "core/model/image/pin.h"
 #include "core/model/naming.h"
 #include "core/model/reason/old.h"
 #include "core/protocol/stack.h"
+
+#define DIGEST_SHOWN 12 /* hexadecimal digits */
 
 struct overview {
 	struct control *c;
@@ -175,6 +179,18 @@ put_update(struct overview *o, const struct update_status *u)
 	json_close(w, '}');
 }
 
+/* A tag such as "latest" does not tell versions apart. pin may be NULL. */
+static void
+put_digest(struct json *w, const struct image_pin *pin)
+{
+	const char *hex =
+		pin != NULL ? strchr(str_or(pin->digest, ""), ':') : NULL;
+	char text[DIGEST_SHOWN + 1];
+
+	snprintf(text, sizeof(text), "%s", hex != NULL ? hex + 1 : "");
+	put_text(w, "Digest", text);
+}
+
 /* How many tasks are wanted, unless that depends on the nodes. */
 static uint64_t
 wanted(const struct service_mode *m)
@@ -207,6 +223,7 @@ put_service(struct overview *o, const void *object)
 		json_put_bool(w, "Stopped", true);
 	if (s->spec.task.container != NULL)
 		put_text(w, "Image", s->spec.task.container->image);
+	put_digest(w, s->pin);
 	json_put_open(w, "Ports", '[');
 	for (uint32_t i = 0; i < s->endpoint.ports.count; i++)
 		put_port(w, &s->endpoint.ports.v[i]);
@@ -275,6 +292,7 @@ put_task(struct overview *o, const void *object)
 	put_reason(o, "Message", t->status.message);
 	put_reason(o, "Err", t->status.err);
 	put_text(w, "Image", t->spec.container->image);
+	put_digest(w, image_pin_of(t));
 	json_put_u64(w, "Made", t->head.made);
 	/* JavaScript's numbers have 53 bits. */
 	json_put_i64(w, "SinceMs", t->status.timestamp / NS_PER_MS);

@@ -21,7 +21,7 @@ struct node_proxy {
 	int64_t pid, next_pid, former_pid;
 	uint64_t dismissals;
 	struct cert_period period; /* for which its certificates are chosen */
-	bool is_urgent;
+	bool is_urgent, refuses_visitors;
 	struct arena arena;
 	struct proxy_report last; /* of the driver, in arena */
 	uint64_t reported_ms;
@@ -126,6 +126,9 @@ proxy_step(struct feature_node *n)
 		*self = (struct node_proxy){ 0 };
 		return;
 	}
+	if (checks_refuse_visitors(n) && !self->refuses_visitors)
+		proxy_dismiss_clients(n);
+	self->refuses_visitors = checks_refuse_visitors(n);
 	if (view_changed(n->view))
 		return; /* the kernel gets the change first */
 	if (n->view_generation != self->generation ||

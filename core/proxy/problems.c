@@ -15,6 +15,8 @@
 #include "core/proxy/rules.h"
 #include "core/proxy/survey.h"
 
+#define NEW_VERSION_NS (60 * NS_PER_S)
+
 struct route_row {
 	const char *url, *service;
 	struct route_spec spec;
@@ -25,6 +27,7 @@ struct route_row {
 	bool is_counted; /* else the next three are unknown */
 	uint64_t requests, errors, latency_ms;
 	struct route_maintenance *maintenance; /* or NULL */
+	bool has_new_version; /* its errors may be those of the former one */
 };
 
 /* clang-format off */
@@ -471,7 +474,7 @@ judge(const struct survey *v, const struct service *s, struct fault rules,
 		row->latency_ms = t.latency_sum_ms / t.requests;
 	}
 	outage = outage_of(v, s, row);
-	if (lapse.why == NULL)
+	if (lapse.why == NULL && !row->has_new_version)
 		lapse.why = traffic_fault(&t, v->a);
 	row->state = outage.why != NULL || cert != NULL ? "down"
 		     : lapse.why != NULL		? "partial"
@@ -642,6 +645,21 @@ objection_of(const struct route_row *row, struct arena *a)
 	return o;
 }
 
+/* Requests to a new version are judged by verify.c. */
+static bool
+has_new_version(struct object_span services, int64_t now_ns)
+{
+	for (size_t i = 0; i < services.count; i++) {
+		const struct update_status *u =
+			((const struct service *)services.v[i])->update_status;
+
+		if (u != NULL && (u->completed_at == 0 ||
+				  now_ns - u->completed_at < NEW_VERSION_NS))
+			return true;
+	}
+	return false;
+}
+
 struct objection
 proxy_check_deployed(const struct control_env *env, struct object_span services,
 		     struct arena *a)
@@ -667,6 +685,8 @@ proxy_check_deployed(const struct control_env *env, struct object_span services,
 			struct objection o;
 
 			row.service = s->spec.name;
+			row.has_new_version =
+				has_new_version(services, env->now.wall_ns);
 			judge(&v, s, rules_fault(&v, s, &shared), &row);
 			judge_maintenance(&v, &row);
 			o = objection_of(&row, a);

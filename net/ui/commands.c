@@ -20,6 +20,7 @@ static const struct {
 	{ "cert ls --format json", OP_CERT_LIST },
 	{ "node activate *", OP_NODE_UPDATE },
 	{ "node drain *", OP_NODE_UPDATE },
+	{ "problems --acknowledge *", OP_PROBLEM_ACKNOWLEDGE },
 	{ "problems --all --format json", OP_PROMISE_LIST },
 	{ "route ls --format json", OP_ROUTE_LIST },
 	{ "route maintenance off *", OP_ROUTE_MAINTENANCE_OFF },

@@ -4,10 +4,12 @@
  */
 #include "core/api/problems/finders.h"
 #include "core/base/str.h"
+#include "core/base/time_text.h"
 #include "core/manager/homes/stay.h"
 #include "core/manager/name_clash.h"
 #include "core/model/backup_job.h"
 #include "core/model/compose_names.h"
+#include "core/model/drill.h"
 #include "core/model/naming.h"
 #include "core/model/status.h"
 
@@ -94,6 +96,15 @@ is_down(const struct search *s, const struct service *service)
 	       status.desired_tasks > 0;
 }
 
+static bool
+runs(const struct search *s, const struct service *service)
+{
+	struct service_status status;
+
+	control_count_tasks(s->env->state, service, &status);
+	return status.running_tasks > 0;
+}
+
 /* Returns a service that is down, and that s needs; or NULL. A site counts on
  * all services of its stack. */
 static const struct service *
@@ -171,6 +182,108 @@ describe(const struct outage *o, struct problem *p)
 	add_effect(p, "Services down", &others, a);
 }
 
+/* ---- after a failover ---------------------------------------------------- */
+
+static bool
+has_failing_route(struct problems all, const struct service *s)
+{
+	for (size_t i = 0; i < all.count; i++)
+		if (str_eq(all.v[i].id, s->head.id) &&
+		    (str_starts(all.v[i].kind, "route-") ||
+		     str_eq(all.v[i].kind, "task-unreachable")))
+			return true;
+	return false;
+}
+
+static bool
+lacks_sibling(const struct search *s, const struct service *of)
+{
+	state_each (struct service, x, s->env->state, OBJECT_SERVICE)
+		if (*service_stack(of) != '\0' && x->stopped_at == 0 &&
+		    str_eq(service_stack(x), service_stack(of)) &&
+		    is_down(s, x))
+			return true;
+	return false;
+}
+
+/* A site is up if all services of its stack run, and its routes do not fail. */
+static void
+describe_recovery(const struct search *s, struct problems all,
+		  struct problem *root)
+{
+	struct name_list up = { 0 }, failing = { 0 };
+	size_t running = 0, down = 0;
+
+	state_each (struct service, x, s->env->state, OBJECT_SERVICE) {
+		const char *site;
+
+		if (x->stopped_at != 0 || service_is_of_drill(x) ||
+		    x->job != NULL)
+			continue;
+		down += is_down(s, x);
+		if (!runs(s, x) || !problem_may_name(s, x))
+			continue;
+		running++;
+		site = site_of(x, s->a);
+		if (site != NULL && !lacks_sibling(s, x))
+			name_list_add(has_failing_route(all, x) ? &failing
+								: &up,
+				      s->a, site);
+	}
+	root->is_recovered = running > 0 && down + failing.count == 0;
+	if (root->is_recovered && up.count == 0)
+		root->effect = "All services are running.";
+	add_effect(root, "Sites with errors", &failing, s->a);
+	add_effect(root, "Sites up", &up, s->a);
+}
+
+/* Adds the losses that are root itself, or follow from it. */
+static void
+describe_losses(const struct search *s, struct problems all,
+		struct problem *root)
+{
+	struct name_list lost = { 0 };
+	char span[TIME_TEXT_MAX];
+	int64_t most_ns = 0;
+
+	for (const struct problem *p = all.v; p < all.v + all.count; p++) {
+		const struct volume_object *o =
+			state_get(s->env->state, OBJECT_VOLUME, p->id);
+
+		if (!p->is_event || o == NULL || !problem_may_name(s, o) ||
+		    !str_eq(p->cause_key, root->key))
+			continue;
+		name_list_add(&lost, s->a, p->name);
+		most_ns = p->lost_ns == 0 || most_ns < 0 ? -1
+			  : p->lost_ns > most_ns	 ? p->lost_ns
+							 : most_ns;
+	}
+	duration_format(most_ns / NS_PER_S * NS_PER_S, span);
+	add_effect(root,
+		   most_ns > 0
+			   ? arena_printf(s->a, "Writes lost (up to %s)", span)
+			   : "Writes lost",
+		   &lost, s->a);
+}
+
+/* The failed host has returned, or was removed. The losses of one failover are
+ * one entry. */
+static void
+trace_failover(const struct search *s, struct problems all,
+	       struct problem *root)
+{
+	for (struct problem *p = root + 1; p < all.v + all.count; p++)
+		if (str_eq(p->kind, root->kind) && !problem_follows(p) &&
+		    p->since == root->since)
+			p->cause_key = root->key;
+	describe_recovery(s, all, root);
+	describe_losses(s, all, root);
+	root->next = arena_printf(s->a,
+				  "check your data, then run: swarm problems "
+				  "--acknowledge %s",
+				  root->name);
+}
+
 /* ---- causes -------------------------------------------------------------- */
 
 static bool
@@ -208,20 +321,17 @@ trace_outage(const struct search *s, struct problems all, struct problem *root)
 {
 	struct outage o = { s, .n = state_get(s->env->state, OBJECT_NODE,
 					      root->id) };
-	struct name_list lost = { 0 };
 
 	find_hit(&o);
 	describe(&o, root);
-	for (struct problem *p = all.v; p < all.v + all.count; p++) {
-		if (p == root || problem_follows(p) || !follows(&o, p))
-			continue;
-		p->cause_key = root->key;
-		if (p->is_event &&
-		    problem_may_name(
-			    s, state_get(s->env->state, OBJECT_VOLUME, p->id)))
-			name_list_add(&lost, s->a, p->name);
-	}
-	add_effect(root, "Writes lost", &lost, s->a);
+	for (struct problem *p = all.v; p < all.v + all.count; p++)
+		if (p != root && !problem_follows(p) && follows(&o, p))
+			p->cause_key = root->key;
+	if (root->effect == NULL)
+		describe_recovery(s, all, root);
+	if (!root->is_recovered)
+		root->next = NULL;
+	describe_losses(s, all, root);
 }
 
 static void
@@ -253,4 +363,7 @@ problems_trace(const struct search *s, struct problems all)
 			 !problem_follows(p))
 			trace_service(s, all, p);
 	}
+	for (struct problem *p = all.v; p < all.v + all.count; p++)
+		if (p->lost_ns != 0 && !problem_follows(p))
+			trace_failover(s, all, p);
 }

@@ -75,7 +75,9 @@ find_no_leader(const struct search *s, const void *object, struct problem *ret)
 		"nothing can be changed or rescheduled",
 		problem_host_name(s, s->env->node_id), m.answer, m.voters,
 		m.needed);
-	if (m.answer >= m.needed || m.silent.count == 0)
+	if (s->env->rejoin_advice != NULL && m.answer < m.needed)
+		ret->remedy = s->env->rejoin_advice;
+	else if (m.answer >= m.needed || m.silent.count == 0)
 		ret->remedy = "read the managers' logs (journalctl -u swarm), "
 			      "and check their disks and the network between "
 			      "them";
@@ -279,6 +281,9 @@ find_host_down(const struct search *s, const void *object, struct problem *ret)
 				 : "start the host and its daemon, or run "
 				   "\"swarm doctor\" there",
 		going_on_without(s, n));
+	if (!is_cut_off(s, n))
+		ret->next = arena_printf(s->a, "start %s again, or replace it",
+					 problem_host_name(s, n->head.id));
 	return true;
 }
 

@@ -28,7 +28,10 @@ TYPE(problem, "Problem",
 	STRING(cause, "Cause", 7, 0),
 	STRING(remedy, "Remedy", 8, 0),
 	STRING(cause_key, "CauseKey", 9, 0),
-	STRING(effect, "Effect", 10, 0));
+	STRING(effect, "Effect", 10, 0),
+	STRING(next, "NextStep", 11, OMIT),
+	BOOL(is_recovered, "Recovered", 12, OMIT),
+	BOOL(is_event, "Acknowledgeable", 13, OMIT));
 #undef THIS
 /* clang-format on */
 
@@ -284,8 +287,10 @@ problems_for(const struct control *c)
 			all.v[i].cause = "it affects all stacks, so only an "
 					 "admin can see the details";
 		if (may_name_others(&all.v[i]) ||
-		    str_eq(all.v[i].kind, PROBLEM_HOST_DOWN))
+		    str_eq(all.v[i].kind, PROBLEM_HOST_DOWN)) {
 			all.v[i].remedy = "notify an admin";
+			all.v[i].next = NULL;
+		}
 	}
 	return all;
 }
@@ -357,6 +362,17 @@ still_needed(const struct state *state, struct arena *a)
 	return ret;
 }
 
+/* A loss is also named by its cause, such as the host that has failed. */
+static bool
+is_named(struct problems all, const struct problem *p, const char *name)
+{
+	for (const struct problem *x = all.v; x < all.v + all.count; x++)
+		if ((x == p || str_eq(x->key, p->cause_key)) &&
+		    (str_eq(x->name, name) || str_eq(x->key, name)))
+			return true;
+	return false;
+}
+
 void
 control_problem_acknowledge(struct control *c)
 {
@@ -370,8 +386,7 @@ control_problem_acknowledge(struct control *c)
 	for (size_t i = 0; i < all.count; i++) {
 		const struct problem *p = &all.v[i];
 
-		if (!p->is_event ||
-		    (!str_eq(p->name, name) && !str_eq(p->key, name)))
+		if (!p->is_event || !is_named(all, p, name))
 			continue;
 		to->acknowledged =
 			kvs_with(&to->acknowledged, a, arena_strdup(a, p->key),

@@ -506,6 +506,7 @@ find_failed_over(const struct search *s, const void *object,
 		return false;
 	}
 	ret->since = loss.at;
+	ret->lost_ns = loss.lost_ns;
 	ret->is_event = true;
 	ret->cause = arena_printf(
 		s->a,

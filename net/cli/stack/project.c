@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "net/cli/cluster/pairs.h"
 #include "net/cli/format.h"
 #include "net/cli/rows.h"
@@ -261,6 +262,34 @@ find_project(struct cli *cli, const struct parsed *p, const char **ret,
 			    : r;
 }
 
+/* After a failure, the first lines say whether the sites work, what was lost,
+ * and what to do next. The list of problems reports errors. */
+static void
+put_outcome(struct cli *cli)
+{
+	json_auto_t *all = NULL;
+	const char *next = NULL;
+	struct err ignored;
+	struct strings said = { 0 };
+
+	(void)cli_get(cli, "/swarm/problems", &all, &ignored);
+	for (size_t i = 0; i < json_array_size(all); i++) {
+		const json_t *p = json_array_get(all, i);
+		const char *effect = tree_str(p, "Effect");
+
+		if (*effect == '\0' || strings_has(&said, effect))
+			continue;
+		strings_add(&said, &cli->arena, effect);
+		cli_put(cli->out, arena_printf(&cli->arena, "%s\n", effect));
+		next = next
+			       ?: str_or(tree_str(p, "NextStep"),
+					 tree_str(p, "Remedy"));
+	}
+	if (next != NULL)
+		cli_put(cli->out,
+			arena_printf(&cli->arena, "Next step: %s\n\n", next));
+}
+
 static int
 cmd_status(struct cli *cli, const struct parsed *p)
 {
@@ -278,6 +307,7 @@ cmd_status(struct cli *cli, const struct parsed *p)
 				stack);
 	if (flag_given(p, "format"))
 		return format_value(cli, flag_str(p, "format"), risks);
+	put_outcome(cli);
 	rc = run_plain(cli, p, stack != NULL ? "stack services" : "stack ls",
 		       stack);
 	if (rc != CLI_OK)

@@ -198,6 +198,9 @@ const ACTIONS = {
 	/** @type {ActionOn<Words>} */
 	reopen: (r) => ({ verb: 'End maintenance', title: `Maintenance of ${maintenanceOf(r)}`, line: `route maintenance off ${maintenanceOf(r)}`,
 		effect: 'Visitors can reach the service again.' }),
+	/** @type {ActionOn<Named & { Key?: string }>} */
+	acknowledge: (p) => ({ verb: 'Acknowledge', title: 'Acknowledge the loss', line: `problems --acknowledge ${p.Key}`,
+		effect: 'The loss is no longer listed as a problem. No data is changed or deleted.' }),
 	/** @type {ActionOn<Service>} */
 	run: (d) => ({ verb: 'Run', line: `service run ${d.Name}`, effect: 'Runs the job now.' }),
 	/** @type {ActionOn<Host>} */

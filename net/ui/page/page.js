@@ -13,6 +13,8 @@ const LATE_MS = 6000;   // an answer takes at most 2 s, unless something is wron
 const OLD_MS = 20000;   // a host's numbers; it reports them every 5 s
 const MANY = 150;       // tasks, from which on they are drawn smaller
 const MOVES = 60;       // tasks that move at once; more only appear
+// Of services. Green, amber and red are reserved for states.
+const HUES = [210, 230, 250, 270, 290, 310, 330];
 
 // Returns a value that cannot be missing.
 /** @template T @param {T} value */
@@ -156,7 +158,10 @@ const isShown = (t) => !FINAL.has(t.State) ||
 const isBad = (t) => ['failed', 'rejected', 'orphaned', 'unhealthy'].includes(taskState(t));
 
 /** @param {Task | Service} o */
-const image = (o) => (o.Image || '').replace(/@sha256:.*/, '');
+function image(o) {
+	const [name, digest = o.Digest] = (o.Image || '').split('@sha256:');
+	return digest ? `${name} (${digest.slice(0, 7)})` : name;
+}
 
 /** @param {number} ms */
 function ago(ms) {
@@ -171,12 +176,12 @@ function ago(ms) {
 /** @param {string} name */
 function hueOf(name) {
 	const taken = new Set([...services.values()].map((s) => s.hue));
-	let hue = 7;
+	let at = 0;
 	for (const c of name)
-		hue = (hue * 31 + must(c.codePointAt(0))) % 12;
-	for (let i = 0; i < 12 && taken.has(hue * 25 + 50); i++)
-		hue = (hue + 5) % 12;
-	return hue * 25 + 50; // without red, which means trouble
+		at = (at * 31 + must(c.codePointAt(0))) % HUES.length;
+	for (let i = 0; i < HUES.length && taken.has(HUES[at]); i++)
+		at = (at + 3) % HUES.length;
+	return HUES[at];
 }
 
 /** @param {HTMLElement} e @param {string | undefined} id */
@@ -318,7 +323,9 @@ function drawService(s) {
 	const d = s.data;
 	const all = d.Mode.startsWith('replicated') ? Math.max(d.Replicas, isJob(d) ? 0 : s.wanted) : s.wanted;
 	const serves = !isJob(d) && !d.Stopped;
-	const update = !d.Stopped && d.Update && UPDATES[d.Update.State];
+	// That state lasts until the service itself is updated again.
+	const isPast = d.Update?.State === 'rollback_completed' && !problemOf('service', d.Name);
+	const update = !d.Stopped && !isPast && d.Update && UPDATES[d.Update.State];
 	const moves = !d.Stopped && d.Update && ['updating', 'rollback_started'].includes(d.Update.State);
 	say(s.count, d.Stopped ? 'stopped' : `${isJob(d) ? s.done : s.running}/${isJob(d) ? all : d.Mode === 'replicated' ? d.Replicas : all}`);
 	flag(s.count, 'quiet', d.Stopped);

@@ -12,6 +12,7 @@ const HEADLINES = { // other kinds are shown by their names
 	'update-rolled-back': 'failed to update, and was rolled back',
 	'deployment-rolled-back': 'failed to deploy, and was rolled back',
 	'job-failed': 'failed',
+	'data-failed-over': 'failed over',
 	'no-leader': 'has no leader',
 };
 /** @type {Words} */
@@ -22,6 +23,8 @@ const VIEW_OF = { node: 'hosts', service: 'services', volume: 'volumes', backup:
 /** @type {Problem[]} */
 let problems = [];
 let unfolded = false;
+/** @type {Set<string | undefined>} */
+const opened = new Set(); // keys of the problems whose details are shown
 
 /** @param {string | undefined} name */
 const serviceNamed = (name) => [...services.values()].find((s) => s.data.Name === name);
@@ -67,20 +70,37 @@ async function takeProblems(list) {
 const withCommands = (text) => text.split(/(?:"|(?<=: |^))(swarm [^";,]+)"?/).map((part, i) => i % 2 ? make('code', {}, part) : part);
 
 /** @param {Problem} p */
+const problemDetails = (p) => [p.Cause && make('p', {}, p.Cause),
+	p.Remedy && make('p', { className: 'quiet' }, 'Fix: ', ...withCommands(p.Remedy)),
+	...consequences(p).map((x) => make('p', { className: 'quiet' }, `${x.Name}: ${kindText(x)}: ${x.Cause}`,
+		...x.Remedy && x.Kind.startsWith('data-') ? ['; ', ...withCommands(x.Remedy)] : []))];
+
+// If there is a single next step, the rest is shown on request.
+/** @param {Problem} p @param {string} step */
+function nextStep(p, step) {
+	const isOpened = opened.has(p.Key);
+	const toggle = make('button', { type: 'button', className: 'link', ariaExpanded: String(isOpened), onclick() {
+		opened.delete(p.Key) || opened.add(p.Key);
+		drawView();
+	} }, isOpened ? 'Hide details' : 'Details');
+	return [make('p', {}, 'Next step: ', ...withCommands(step), ' ', toggle), ...isOpened ? problemDetails(p) : []];
+}
+
+/** @param {Problem} p */
 function problemItem(p) {
 	const since = p.SinceMs || Date.parse(p.Since ?? ''), type = p.Type ?? '', view = VIEW_OF[type];
 	const name = view ? link(view, ['backup', 'certificate', 'point'].includes(type) ? '' : p.Name, p.Name) : p.Name;
 	const s = p.Remedy && p.Remedy.includes('swarm service rollback') && serviceNamed(p.Name);
 	const volume = /swarm volume promote ([\w.-]*\w)(?![\w.-]*\w| --)/.exec(p.Remedy || '')?.[1];
+	const hasLoss = [p, ...consequences(p)].some((x) => x.Acknowledgeable);
 	return make('li', {},
-		make('div', {}, make('b', { className: 'bad' }, p.Effect && `${p.Effect} `, NOUNS[type], name,
+		p.Effect ? make('b', { className: p.Recovered ? 'effect' : 'effect bad' }, p.Effect) : null,
+		make('div', {}, make('b', { className: p.Recovered ? 'warn' : 'bad' }, NOUNS[type], name,
 			!name ? kindText(p) : HEADLINES[p.Kind] ? ` ${HEADLINES[p.Kind]}` : `: ${kindText(p)}`),
 		since > 0 && remark(`began ${ago(since)}`)),
-		make('div', {}, p.Cause && make('p', {}, p.Cause),
-			p.Remedy && make('p', { className: 'quiet' }, 'Fix: ', ...withCommands(p.Remedy)),
-			...consequences(p).map((x) => make('p', { className: 'quiet' }, `${x.Name}: ${kindText(x)}: ${x.Cause}`,
-				...x.Remedy && x.Kind.startsWith('data-') ? ['; ', ...withCommands(x.Remedy)] : []))),
-		buttons(s && actionButton(ACTIONS.rollBack, s.data), volume && actionButton(ACTIONS.promote, { Name: volume })));
+		make('div', {}, ...p.NextStep ? nextStep(p, p.NextStep) : problemDetails(p)),
+		buttons(s && actionButton(ACTIONS.rollBack, s.data), volume && actionButton(ACTIONS.promote, { Name: volume }),
+			hasLoss && actionButton(ACTIONS.acknowledge, { Name: p.Name ?? '', Key: p.Key })));
 }
 
 function drawVerdict() {
@@ -107,6 +127,7 @@ function drawProblems(here) {
 	const first = all.filter((p) => isOwn(p) || consequences(p).some(isOwn)).slice(0, FOLDED);
 	const names = [...new Set(all.map((p) => p.Name || kindText(p)))];
 	$('wrong').hidden = problems.length === 0;
+	flag($('wrong'), 'recovered', all.every((p) => p.Recovered));
 	say($('wrong-title'), problems.length === 0 ? '' : `${count(all.length, 'problem')}: ${names.join(', ')}`);
 	patch($('problems'), (unfolded ? all : first).map(problemItem));
 	$('unfold').hidden = first.length === all.length;

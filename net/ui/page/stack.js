@@ -54,12 +54,18 @@ const needsStandby = (v) => v.Standby.includes(' old') &&
 /** @param {string} stack */
 const volumesOf = (stack) => rowsOf(VOLUMES).filter((v) => !isFormer(v) && isOfStack(v, stack));
 
+/** @param {Words} v */
+function volumeTrouble(v) {
+	const p = problemOf('volume', v.Name);
+	return p && toned(p.Acknowledgeable ? 'warn' : 'bad', HEADLINES[p.Kind] || kindText(p));
+}
+
 /** @type {Columns<Words>} */
 const VOLUME_COLUMNS = {
 	Volume: (v) => link('volumes', v.Name),
 	Host: (v) => v.Node && link('hosts', v.Node),
 	Size: (v) => v.Size.replace('N/A', ''),
-	Status: (v) => toned(isFormer(v) ? 'quiet' : problemOf('volume', v.Name) && 'bad', v.Status.replace(' of epoch', '')),
+	Status: (v) => lines([toned(isFormer(v) && 'quiet', v.Status.replace(' of epoch', '')), !isFormer(v) && volumeTrouble(v)]),
 	Standbys: (v) => alarming(v.Standby.replaceAll(', armed', ', fails over automatically')) || toned('quiet', 'none'),
 	'Last backup': (v) => v.Backup && problemOf('backup', v.Name) ? toned('bad', v.Backup) : alarming(v.Backup) || toned('quiet', 'none'),
 	'': (v) => !isFormer(v) && buttons(needsStandby(v) && actionButton(ACTIONS.promote, v),

@@ -41,7 +41,7 @@ interface Port { Published: number; Target: number; Protocol: string; Mode: stri
 
 interface Service extends Named {
 	ID: string; Mode: string; Replicas: number; Ports: Port[];
-	Stack?: string; Image?: string; Update?: { State: string }; Stopped?: boolean;
+	Stack?: string; Image?: string; Digest?: string; Update?: { State: string }; Stopped?: boolean;
 }
 
 interface Amounts { MemoryBytes?: number; NanoCPUs?: number; Pids?: number }
@@ -53,7 +53,7 @@ interface Inspected { Spec: { TaskTemplate: { ContainerSpec: ContainerSpec; Reso
 
 interface Task {
 	ID: string; State: string; Wanted: boolean; Current: boolean; Made: number; SinceMs: number;
-	Service?: string; Name?: string; Slot?: number; Node?: string; Image?: string;
+	Service?: string; Name?: string; Slot?: number; Node?: string; Image?: string; Digest?: string;
 	Health?: string; Message?: string; Err?: string; Container?: string; ExitCode?: number;
 }
 
@@ -61,6 +61,7 @@ interface Problem {
 	Kind: string; Type?: string; Name?: string; Since?: string; SinceMs?: number;
 	Cause?: string | false; Remedy?: string | false;
 	Key?: string; CauseKey?: string; Effect?: string; Follows?: boolean;
+	NextStep?: string; Recovered?: boolean; Acknowledgeable?: boolean;
 }
 
 interface Overview {

@@ -6,8 +6,10 @@ import json
 import os
 import re
 import threading
+import time
 
 import backups
+import data
 import images
 import releases
 import routes
@@ -375,13 +377,69 @@ def test_a_shop_that_works_and_breaks():
             shows(b, "#page", "Without h3")
             shot(b, "broken-service")
             b.run("location.hash = ''")
-            shows(b, "#wrong", "h3 is down", "swarm node rm h3")
+            shows(b, "#wrong", "h3 is down", "Next step: start h3")
+            click(b, "the details", "#problems .link")
+            shows(b, "#wrong", "swarm node rm h3")
             shot(b, "broken")
             visit(b, "checks", "Last passed", "broken")
             on_a_phone(b)
             act(b, "Roll back", "swarm service rollback --expect PLAN shop_api",
                 within="#wrong")
             b.see("the repair", "!$('wrong').innerText.includes('shop_api')")
+            check(b.complaints() == [], b.complaints())
+
+
+def look(b, name):
+    """No word is broken at 1440 pixels, and nothing is too wide at 390."""
+    for width in 390, 1440:
+        b.resize(width, 1100)
+        for address, word in ("stacks/shop", "succeeded"), ("", ""):
+            visit(b, address, word)
+            shows(b, "main", "used by shop_db", "https://shop.localhost")
+            check(b.run("document.documentElement.scrollWidth") <= width, (width, address))
+            check(b.run("""[...document.querySelectorAll('[data-title=Result] span')]
+                .every((e) => e.getClientRects().length == 1)"""), "a word is broken")
+            shot(b, f"{name}-{width}-{address.split('/')[0] or 'overview'}")
+
+
+@long
+def test_a_failover_says_first_that_the_site_works():
+    with Cluster(managers=1, workers=2) as c, Browser() as b:
+        m = load(c)
+        routes.prepare(c)
+        m.swarm("update", "--answer-timeout", "5s")
+        app = {"image": IMAGE, "init": True, "restart": "always"}
+        m.swarm("stack", "deploy", "-m", "Show the cart on every page of the shop. " * 5, "-c", "-",
+                "shop", stdin=json.dumps({"x-protect": "failover", "services": {
+                    "web": {"image": "swarm/whoami", "x-routes": ["shop.localhost:80"],
+                            "restart": "always", "deploy": {"replicas": 2}},
+                    "db": {**app, "volumes": ["data:/data", "media:/media"], "command": [
+                        "sh", "-c", "while sleep 1; do echo row >>/data/t; echo f >>/media/f; done"],
+                        "deploy": {"placement": {"constraints": ["node.role==worker"]}}}},
+                    "volumes": {"data": {}, "media": {}}}).encode())
+        data.standby(c, "shop_data", time.time(), armed=True)
+        with Ui(m.host, "--no-open") as ui:
+            b.open(ui.address)
+            shows(b, "#verdict", "No problems")
+            look(b, "healthy")
+            check(re.search(r"app:1 \(\w{7}\)", text(b, "#services")), "the image has no version")
+            lost = data.home(c, "shop_db")
+            lost.power_off()
+            wait_for("the banner", lambda: "Writes lost" in text(b, "#wrong"), 120)
+            shows(b, "#wrong", "Sites up", "Acknowledge")
+            outcome = (r"Sites up: shop.localhost. Writes lost \(up to \w+\): shop_data, shop_media.\n"
+                       rf"(?s:.*)Next step: start {lost} again, or replace it")
+            status = m.swarm("status", "-p", "shop", ok=False)
+            print(status)
+            check(re.match(outcome, status) and re.match(outcome, text(b, "#problems")), text(b, "#wrong"))
+            check(not b.run("document.querySelectorAll('#problems code').length"), "it shows commands")
+            look(b, "dead-host")
+            check(not b.run("document.querySelectorAll('[data-title=Status] .bad').length"), "it is red")
+            lost.boot()
+            shows(b, "#wrong", "Sites up", "shop_data, shop_media", "Next step: check your data")
+            click(b, "the button", "#wrong .act", "Acknowledge…")
+            confirm(b)
+            shows(b, "#verdict", "No problems")
             check(b.complaints() == [], b.complaints())
 
 

@@ -241,6 +241,20 @@ def test_a_deployer_ships_and_previews_a_project_with_paths():
         ci.ssh("status -p bank", 1)
 
 
+def test_a_preview_says_that_it_gets_the_variables_of_production():
+    project = tar({".env": "KEY=live", "test.env": "KEY=test", "compose.yaml": json.dumps({
+        "x-swarm-meaning": "compose", "volumes": {"data": {}},
+        "services": {"db": team_service(volumes=["data:/d"], environment=["KEY=${KEY}"])}})})
+    with Team() as c:
+        def deploy(*words):
+            return c.hosts[0].swarm("stack", "deploy", "--archive", "-", *words, stdin=project,
+                                    stderr=True)
+        check("Warning: this copy" not in deploy("shop"), "production is warned")
+        check_in("this copy of shop gets KEY from .env", deploy("--data-from", "shop", "one"))
+        check("Warning: this copy" not in deploy("--data-from", "shop", "--env-file", "test.env", "two"),
+              "it has its own")
+
+
 @long
 def test_no_other_checkout_or_command_takes_data_away():
     db = service("./data/db:/d")

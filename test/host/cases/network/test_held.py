@@ -240,3 +240,14 @@ def test_a_client_of_a_broken_url_fails_no_update():
         with Visitor(status, m, "status/500") as v:
             release(c, "V=2")
         check(500 in v.results, v.results)
+
+
+@long
+def test_a_new_version_is_not_blamed_for_earlier_errors():
+    with Cluster(1, 0) as c:
+        m = open_routed(c)
+        with Visitor(status, m, "status/500"):
+            wait_for("the errors are a problem",
+                     lambda: "route-failing" in m.swarm("problems", "-q", ok=None), 90)
+        said = release(c, "V=2")
+        check("5xx" not in said, said)
