@@ -11,7 +11,7 @@ let following = { key: '', end() {} }; // the stream of this view
 /** @param {string} what @param {string} name */
 const missing = (what, name) => [heading(name), remark(`There is no ${what} with this name.`)];
 /** @param {string} text */
-const alarming = (text) => text && toned(/fail|\(down|damaged|unusable|lost|missed|missing|expired|timed/.test(text) && 'bad', text);
+const alarming = (text) => text && toned(/fail(?!s over)|\(down|damaged|unusable|lost|missed|missing|expired|timed/.test(text) && 'bad', text);
 /** @template T @param {Map<unknown, { data: T }>} list @param {(data: T) => boolean} test */
 const where = (list, test) => dataOf(list).filter(test);
 
