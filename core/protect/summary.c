@@ -125,12 +125,16 @@ static const char *
 version_text(struct homes_view *v, const char *stack, bool has_data)
 {
 	struct arena *a = &v->arena;
-	const struct stack_entry *good =
-		rollback_target(history_entries(v->state, stack, a));
+	const struct entries all = history_entries(v->state, stack, a);
+	const struct stack_entry *good = rollback_target(all);
 	const char *why = NULL;
 	const struct point *p;
 	struct err ignored;
 
+	if (good == NULL && all.count > 0 &&
+	    all.v[rollback_last_change(all)]->kind == ENTRY_ROLLBACK)
+		return "this is already a rollback; choose another revision "
+		       "with swarm rollback --to";
 	if (good == NULL)
 		return has_data && data_settings(v->state, stack).is_protected
 			       ? "no earlier version to roll back to; the next "

@@ -226,7 +226,7 @@ def test_errors_need_not_wait_for_the_health_check():
         m = open_routed(c)
         with Visitor(status, m, "") as v:
             wait_for("visitors are served", lambda: v.results.count(200) > 20)
-            check_in("requests with a status of 5xx",
+            check_in("returned a 5xx status",
                      release(c, "STATUS=500", ok=False, more=CHECKED))
 
 
