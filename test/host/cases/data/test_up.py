@@ -173,7 +173,8 @@ def test_a_dead_host_loses_no_more_than_the_summary_says():
         dead = home(c, "shop_db")
         m = next(h for h in c.hosts if h is not dead)
         q = Project("shop", {"compose.yml": p.get("compose.yml"), **dict.fromkeys(files, "two")}, m)
-        wait_for("rows", lambda: int(sh(q, "db", "wc -l </d/log")) > 20)
+        wait_for("more rows than may be lost",
+                 lambda: int(sh(q, "db", "wc -l </d/log")) > int(told[1]), 120)
         dead.power_off()
         died = time.time()
         c.leader([h for h in c.hosts if h is not dead])

@@ -416,7 +416,9 @@ def test_stop_and_start_keep_the_order_and_say_what_does_not_run():
         equal((sorted(lines[:2]), lines[2:], len(f.ids("new"))), (["+db", "migrated2"], ["+web2"], 2))
 
         f.stack("stop", "web")
-        f.deploy(files(FAILS="1"))
+        failing = files(FAILS="1")
+        del failing["web"]["deploy"]["update_config"]  # its crash may take longer than 300 ms
+        f.deploy(failing)
         f.stack("start", status=1)
         check_in("shop_web", f.err)
         f.stack("stop")

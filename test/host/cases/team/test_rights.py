@@ -150,6 +150,7 @@ MAY = {
     "Mode.Replicated.Replicas": 0, "UpdateConfig": {"Parallelism": 3},
     "RollbackConfig": {"Parallelism": 3}, H + "CpuShares": 512, H + "CpuPeriod": 50000,
     H + "CpuQuota": 25000, H + "MemoryReservation": 1 << 24, "Labels.x": "y", C + "Labels.x": "y",
+    C + "PostStart": [{"Command": ["true"]}], C + "PreStop": [{"Command": ["true"]}],
 }
 DISK = [{"Path": "/dev/loop0", "Rate": 1000}]
 MAY_NOT = {
