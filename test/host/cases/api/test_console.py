@@ -289,7 +289,7 @@ def routed(b, m):
 
 def protected(b):
     """After a backup."""
-    visit(b, "stacks/shop", "No drill", "used by shop_db", "https://shop.localhost")
+    visit(b, "stacks/shop", "restore test", "used by shop_db", "https://shop.localhost")
     act(b, "Test restore", "swarm backup drill shop")
     act(b, "Create restore point", "swarm stack point create shop")
     shows(b, "#page", "Last passed", "Origin")

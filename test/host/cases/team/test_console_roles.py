@@ -14,7 +14,7 @@ VIEWS = (("stacks", "db, job, web"), ("services", "https://shop.localhost"),
          ("hosts", "Memory"), ("hosts/h1", "shop_db.1", " free"),
          ("volumes", "used by shop_db"), ("routes", "ready"), ("jobs", "No runs yet"),
          ("events", "service create"), ("checks", "proved"),
-         ("stacks/shop", "new prices", "1.1", "No drill", "used by shop_db"))
+         ("stacks/shop", "new prices", "1.1", "restore test", "used by shop_db"))
 
 
 def project(version):
@@ -97,13 +97,13 @@ def test_a_deployer_changes_its_stack_and_no_host():
             b.open(ui.address)
             shows(b, "#user", "ci deployer")
             found = tour(b)
-            check(found == {"Begin maintenance", "Changes", "Make a point", "Restart",
+            check(found == {"Begin maintenance", "Changes", "Create restore point", "Restart",
                             "Roll back", "Roll back with data", "Run", "Scale", "Stop"}, found)
             act(b, "Begin maintenance", "swarm route maintenance on shop.localhost")
             act(b, "End maintenance", "swarm route maintenance off shop.localhost")
             act(b, "Roll back", "swarm stack rollback --expect PLAN shop")
             act(b, "Roll back with data", "swarm stack rollback --expect PLAN --with-data --to 1.1 shop")
-            act(b, "Make a point", "swarm stack point create shop")
+            act(b, "Create restore point", "swarm stack point create shop")
             act(b, "Stop", "swarm stack stop --stack shop")
             act(b, "Start", "swarm stack start --stack shop")
             visit(b, "services/shop_job", "Run")
