@@ -11,7 +11,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
+#include <sys/stat.h>
 #include <sys/statfs.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "core/base/buf.h"
@@ -22,6 +24,7 @@
 #define CONTROLLERS_BYTES_MAX 4096
 #define PROCS_BYTES_MAX (4U << 20)
 #define OWN_BYTES_MAX 65536
+#define THREAD_LINE_MAX 256
 /* name of the cgroup that contains those of all tasks */
 #define NAME "/swarm"
 #define NOTE "cgroup" /* in a task's directory: a link to its cgroup */
@@ -379,6 +382,82 @@ bool
 cgroup_is_frozen(const char *task_dir)
 {
 	return each(task_dir, is_frozen) > 0;
+}
+
+/* Returns the first line of /proc/TID/name, or "". */
+static const char *
+about_thread(long tid, const char *name, char ret[THREAD_LINE_MAX])
+{
+	own_fd int fd = -1;
+	ssize_t len;
+
+	snprintf(ret, THREAD_LINE_MAX, "/proc/%ld/%s", tid, name);
+	fd = open(ret, O_RDONLY | O_CLOEXEC);
+	len = read(fd, ret, THREAD_LINE_MAX - 1);
+	ret[len > 0 ? len : 0] = '\0';
+	return ret;
+}
+
+/*
+ * Returns false if the thread may write to a file before it is frozen, or if
+ * that is unknown. Since Linux 6.1, v1 freezes some sleeping threads in place.
+ * The workers of io_uring show their creator's call, with a program counter of
+ * 0.
+ */
+static bool
+is_thread_still(long tid)
+{
+	/* No pointers: a shim has dropped its relocated data. */
+	static const char places[][32] = { "__refrigerator", "do_freezer_trap",
+					   "get_signal",
+					   "unix_stream_data_wait",
+					   "unix_stream_read_generic" };
+	static const long calls[] = {
+		SYS_fsync,     SYS_fdatasync,	    SYS_sync_file_range,
+		SYS_nanosleep, SYS_clock_nanosleep, SYS_restart_syscall,
+		SYS_futex,     SYS_rt_sigtimedwait,
+	};
+	char line[THREAD_LINE_MAX], *end;
+	long call;
+
+	about_thread(tid, "wchan", line);
+	for (size_t i = 0; i < ARRAY_LEN(places); i++)
+		if (str_starts(line, places[i]))
+			return true;
+	call = strtol(about_thread(tid, "syscall", line), &end, 10);
+	for (size_t i = 0; i < ARRAY_LEN(calls); i++)
+		if (end != line && call == calls[i])
+			return !str_ends(line, " 0x0\n");
+	return false;
+}
+
+/* The list lacks the threads of nested cgroups. */
+static unsigned
+is_still(const char *dir)
+{
+	const bool is_v1 = says(dir, "freezer.state", "FREEZING");
+	owned(buf_fini) struct buf all = { 0 };
+	char path[PATH_MAX], *end;
+	struct stat st;
+	struct err e;
+
+	if (!(is_v1 || says(dir, "cgroup.freeze", "1")) || stat(dir, &st) < 0 ||
+	    st.st_nlink > 2 ||
+	    fs_path(path, sizeof(path), &e, "%s/%s", dir,
+		    is_v1 ? "tasks" : "cgroup.threads") < 0 ||
+	    fs_read(path, PROCS_BYTES_MAX, &all, &e) < 0)
+		return false;
+	for (const char *at = buf_cstr(&all); *at != '\0';
+	     at = end + (*end == '\n'))
+		if (!is_thread_still(strtol(at, &end, 10)))
+			return false;
+	return all.len > 0;
+}
+
+bool
+cgroup_is_still(const char *task_dir)
+{
+	return each(task_dir, is_still) > 0 || cgroup_is_frozen(task_dir);
 }
 
 /* v1 keeps the signal until the processes go on. */

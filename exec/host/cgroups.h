@@ -56,6 +56,9 @@ bool cgroup_oom_heard(struct oom_watch *w);
 int cgroup_freeze(const char *task_dir, bool frozen, struct err *e);
 /* Returns whether the kernel has halted them all. */
 bool cgroup_is_frozen(const char *task_dir);
+/* The same, but a thread that waits for the disk in fsync(2) counts as halted:
+ * it changes no file, and cannot return to its program. */
+bool cgroup_is_still(const char *task_dir);
 /* Sends SIGKILL to all processes in it. Returns their number. */
 unsigned cgroup_kill(const char *task_dir);
 /* Removes the cgroup if it is empty. */

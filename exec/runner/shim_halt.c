@@ -12,6 +12,7 @@
 #include "exec/runner/shim_impl.h"
 
 #define LOOK_MS 1    /* until the kernel has halted all processes */
+#define BRISK_MS 2   /* in which most do; then each thread is examined */
 #define STUCK_MS 50  /* for the first try of that; the next ones get longer */
 #define TURN_SHARE 4 /* of a hold may pass while commands start */
 /* poll() does not count the time in which the host is suspended. */
@@ -105,7 +106,7 @@ try_hold(struct shim *s, struct shim_hold *h, uint64_t now)
 	if (s->halt.turn < 0 &&
 	    now - h->began_ms < (h->until_ms - h->began_ms) / TURN_SHARE)
 		return;
-	if (h->thaw_ms != 0 && now >= h->thaw_ms && !cgroup_is_frozen(s->dir) &&
+	if (h->thaw_ms != 0 && now >= h->thaw_ms && !cgroup_is_still(s->dir) &&
 	    !has_halted(s)) {
 		(void)halt_end(s->dir, HALT_COPY, &e); /* the next try tells */
 		h->thaw_ms = 0;
@@ -115,7 +116,8 @@ try_hold(struct shim *s, struct shim_hold *h, uint64_t now)
 		h->thaw_ms = now + max_u64(now - h->began_ms, STUCK_MS);
 	s->halt.for_copy = true;
 	h->halted = halt_begin(s->dir, HALT_COPY, &e) == 0 &&
-		    cgroup_is_frozen(s->dir);
+		    (now - h->began_ms < BRISK_MS ? cgroup_is_frozen(s->dir)
+						  : cgroup_is_still(s->dir));
 	if (h->halted)
 		say(h->fd, HOLD_HALTED);
 }
