@@ -107,7 +107,7 @@ is_excused(const struct standby_group *g, const struct standby_look *l)
 	if (!g->wants.is_implied)
 		return false;
 	if (why == REASON_NONE)
-		return l->as_of == 0 &&
+		return l->as_of == 0 && !l->status.is_late &&
 		       (!l->status.is_overdue || l->status.done_bytes > 0);
 	return !g->wants.fails_over &&
 	       (why == REASON_PAUSE_TOO_SHORT || why == REASON_NEEDS_ROOM);
@@ -176,13 +176,33 @@ missed_node(const struct search *s, const struct standby_group *g)
 	return NULL;
 }
 
-/* Only "failover" promises a standby, and not on a single host. */
+/* A stack with the level "failover" has max-loss to become ready for that,
+ * from the creation or the last move of its volume. */
+static bool
+is_failover_due(const struct search *s, const struct standby_group *g)
+{
+	for (uint32_t i = 0; g->wants.fails_over && i < g->volumes.count; i++) {
+		const struct volume_object *o = g->volumes.v[i];
+		const int64_t since = o->news.at > o->head.created_at
+					      ? o->news.at
+					      : o->head.created_at;
+
+		if (protect_level_of(&o->labels) == PROTECT_FAILOVER &&
+		    s->env->now.wall_ns - since > g->wants.max_loss_ns)
+			return true;
+	}
+	return false;
+}
+
+/* Only "failover" promises a standby. Hosts may be added after the first
+ * deployment. */
 static bool
 may_lack(const struct search *s, const struct standby_group *g)
 {
 	const char *why;
 
 	return g->wants.is_implied && missed_node(s, g) == NULL &&
+	       !is_failover_due(s, g) &&
 	       (!g->wants.fails_over ||
 		state_count(s->homes->state, OBJECT_NODE) == 1 ||
 		standbys_choose(s->homes, g, &why) != NULL);
@@ -398,6 +418,20 @@ find_data_damaged(const struct search *s, const void *object,
 
 static const char not_armed[] = "no standby is ready for failover yet";
 
+static const char few_managers[] =
+	"it is a manager, and the others would have no majority";
+
+/* A manager that is down is a problem of its own. */
+static bool
+needs_home_for_majority(const struct search *s, const struct standby_group *g)
+{
+	unsigned managers = 0;
+
+	state_each (struct node_object, n, s->homes->state, OBJECT_NODE)
+		managers += n->role == ROLE_MANAGER;
+	return g->cargo.from->role == ROLE_MANAGER && managers < 3;
+}
+
 /* Returns NULL if one of them could take over. */
 static const char *
 why_unarmed(const struct search *s, const struct standby_group *g)
@@ -446,6 +480,9 @@ find_no_failover(const struct search *s, const void *object,
 	if (c.recent <= c.early)
 		return false;
 	why = why_unarmed(s, &g);
+	if (why == NULL && is_failover_due(s, &g) &&
+	    needs_home_for_majority(s, &g))
+		why = few_managers;
 	ret->cause = arena_printf(
 		s->a,
 		"despite %s, its tasks would not fail over if %s failed: %s",
@@ -457,6 +494,9 @@ find_no_failover(const struct search *s, const void *object,
 				"port between the two hosts, and replace tasks "
 				"that an older version of swarm started"
 			      : "fix the cause, or remove the label";
+	if (why == few_managers)
+		ret->remedy = "failover requires three managers: swarm node "
+			      "promote NODE";
 	return why != NULL;
 }
 

@@ -415,6 +415,19 @@ order_move(struct writer *w, const struct volume_move *m)
 
 /* ---- standbys ------------------------------------------------------------ */
 
+static struct standby_pace
+pace_of(const struct standby_group *g)
+{
+	const struct protection *p = &g->wants;
+
+	return (struct standby_pace){
+		g->id, (uint64_t)(p->every_ns / NS_PER_MS),
+		(uint64_t)(p->lease_ns / NS_PER_MS),
+		p->is_implied ? (uint64_t)(p->max_pause_ns / NS_PER_MS) : 0,
+		p->fails_over ? (uint64_t)(p->max_loss_ns / NS_PER_MS) : 0
+	};
+}
+
 static bool
 is_all_sealed(const struct writer *w, const struct volume_move *m)
 {
@@ -450,17 +463,7 @@ order_rounds(struct writer *w, const struct volume_object *o,
 		from.base_epoch = base->epoch;
 		from.base_as_of = base->left_at;
 	}
-	order(w, node_id,
-	      order_standby(live, from,
-			    (struct standby_pace){
-				    g.id,
-				    (uint64_t)(g.wants.every_ns / NS_PER_MS),
-				    (uint64_t)(g.wants.lease_ns / NS_PER_MS),
-				    g.wants.is_implied
-					    ? (uint64_t)(g.wants.max_pause_ns /
-							 NS_PER_MS)
-					    : 0,
-				    .max_loss_ms = 0 }));
+	order(w, node_id, order_standby(live, from, pace_of(&g)));
 	if (str_eq(g.id, o->head.id))
 		order_images(w, &g.cargo, node_id, NULL);
 }

@@ -186,6 +186,7 @@ add_status(struct standby_look *l, const struct standby_status *s)
 				 ? s->checked_at
 				 : shorter(to->checked_at, s->checked_at);
 	to->is_overdue |= s->is_overdue;
+	to->is_late |= s->is_late;
 	to->freezes_much |= s->freezes_much;
 	to->pause_ms = s->pause_ms;
 	to->done_bytes = s->done_bytes;
@@ -233,7 +234,8 @@ standbys_interval_ns(const struct standby_group *g,
 		IMPLIED_PAUSE_PART * NS_PER_MS;
 
 	return g->wants.is_implied && rest_ns > g->wants.every_ns
-		       ? rest_ns
+		       ? shorter(rest_ns,
+				 protection_longest_interval_ns(g->wants))
 		       : g->wants.every_ns;
 }
 

@@ -41,9 +41,9 @@ struct mirror {
 	uint64_t began_ms, due_ms, shown_ms;
 	uint64_t good_ms;  /* when the last good round began; 0: none has */
 	uint64_t fresh_ms; /* when it ended, or else the first order came */
-	bool is_overdue;
-	bool only_looks; /* as its job */
-	unsigned rests;	 /* rounds at rest, in a row */
+	bool is_overdue, is_late; /* as in struct standby_status */
+	bool only_looks;	  /* as its job */
+	unsigned rests;		  /* rounds at rest, in a row */
 	unsigned failures, doublings;
 	char *err;
 	const char *reason; /* the code of err, while there is one */
@@ -296,8 +296,26 @@ rested_ms(const struct mirror *m)
 	return m->paid_ms > AVERAGE_MS ? m->paid_ms - AVERAGE_MS : 0;
 }
 
+static int64_t
+as_ns(uint64_t ms)
+{
+	return (int64_t)min_u64(ms, UINT64_C(1) << 40) * NS_PER_MS;
+}
+
+static uint64_t
+longest_interval_ms(const struct volume_order *o)
+{
+	const struct protection p = { .every_ns = as_ns(o->every_ms),
+				      .fails_over = o->max_loss_ms != 0,
+				      .max_loss_ns = as_ns(o->max_loss_ms),
+				      .lease_ns = as_ns(o->lease_ms) };
+
+	return (uint64_t)(protection_longest_interval_ns(p) / NS_PER_MS);
+}
+
 /* Delays the next round if the tasks were frozen too much. paid_ms is when
- * they will have run long enough for all pauses so far. */
+ * they will have run long enough for all pauses so far. Automatic failover
+ * outranks that share. */
 static void
 ration(const struct node *n, struct mirror *m, const struct volume_result *r)
 {
@@ -309,7 +327,18 @@ ration(const struct node *n, struct mirror *m, const struct volume_result *r)
 		return;
 	m->paid_ms = max_u64(m->paid_ms, n->now.mono_ms) +
 		     IMPLIED_PAUSE_PART * (was_cut ? o->pause_ms : r->pause_ms);
+	m->paid_ms = min_u64(m->paid_ms,
+			     m->began_ms + longest_interval_ms(o) + AVERAGE_MS);
 	m->due_ms = max_u64(m->due_ms, rested_ms(m));
+}
+
+static uint64_t
+late_ms(const struct mirror *m)
+{
+	const uint64_t max_loss_ms = m->orders.all.v[0].max_loss_ms;
+
+	return m->is_late || max_loss_ms == 0 ? UINT64_MAX
+					      : m->fresh_ms + max_loss_ms;
 }
 
 static uint64_t
@@ -329,6 +358,8 @@ mirrors_step(struct node *n)
 
 		if (overdue_ms(m) <= n->now.mono_ms)
 			n->volumes.dirty = m->is_overdue = true;
+		if (late_ms(m) <= n->now.mono_ms)
+			n->volumes.dirty = m->is_late = true;
 		if (disk_probe_fault(n) != NULL &&
 		    m->orders.all.v[0].verb == VOLUME_STANDBY) {
 			m->due_ms = m->doublings =
@@ -384,6 +415,7 @@ mirrors_deadline(const struct node *n)
 
 	list_each (it, &n->volumes.mirrors) {
 		at = min_u64(at, overdue_ms(MIRROR(it)));
+		at = min_u64(at, late_ms(MIRROR(it)));
 		if (MIRROR(it)->job == 0 && MIRROR(it)->due_ms != 0)
 			at = min_u64(at, MIRROR(it)->due_ms);
 	}
@@ -427,7 +459,7 @@ succeeded(struct node *n, struct mirror *m, const struct volume_result *r)
 		m->long_pauses = 0;
 	m->good_ms = m->began_ms;
 	m->fresh_ms = n->now.mono_ms;
-	m->is_overdue = false;
+	m->is_overdue = m->is_late = false;
 	m->pause_ms = r->pause_ms;
 	m->is_ready = true;
 	m->due_ms = o->last ? UINT64_MAX
@@ -596,6 +628,7 @@ report(struct node *n, const struct mirror *m, const struct volume_order *o,
 	s->err = m->err;
 	s->reason = m->err != NULL ? m->reason : NULL;
 	s->is_overdue = m->is_overdue;
+	s->is_late = m->is_late;
 	s->freezes_much = m->long_pauses >= FROZEN_ROUNDS;
 	s->pause_ms = m->pause_ms;
 	s->done_bytes = m->done_bytes;

@@ -291,6 +291,7 @@ order_standby(struct copy_name live, struct copy_source from,
 	x.every_ms = pace.every_ms;
 	x.pause_ms = pace.pause_ms;
 	x.lease_ms = pace.lease_ms;
+	x.max_loss_ms = pace.max_loss_ms;
 	return x;
 }
 

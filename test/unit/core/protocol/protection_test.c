@@ -65,3 +65,16 @@ T(settings_have_defaults_and_other_labels_pass)
 	EQ_STR(protection_remove(&labels, &a).v[0].key, "team");
 	EQ(protection_merge((struct kvs){ 0 }, &labels, &a).count, 1);
 }
+
+T(the_longest_interval_leaves_time_for_failover)
+{
+	struct protection p = { .every_ns = 10 * NS_PER_S,
+				.max_loss_ns = 300 * NS_PER_S,
+				.lease_ns = 15 * NS_PER_S };
+
+	EQ(protection_longest_interval_ns(p), INT64_MAX);
+	p.fails_over = true;
+	p.every_ns = protection_longest_interval_ns(p);
+	OK(p.every_ns > 100 * NS_PER_S);
+	OK(protection_least_loss_ns(p) < p.max_loss_ns - 100 * NS_PER_S);
+}
