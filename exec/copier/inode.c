@@ -40,6 +40,7 @@ TYPE(inode, "Inode",
 	U64(number, "Number", 12, 0),
 	U64(links, "Links", 13, 0),
 	U64(stamp, "Stamp", 14, 0),
+	U64(identity, "Identity", 18, 0),
 	BOOL(settled, "Settled", 15, 0),
 	BYTES(target, "Target", 16, 0),
 	LIST(xattrs, "Xattrs", 17, 0, inode_xattr));
@@ -93,6 +94,15 @@ stamp_of(const struct statx *st)
 	return XXH3_64bits(facts, sizeof(facts)) | 1;
 }
 
+static uint64_t
+identity_of(const struct statx *st)
+{
+	const uint64_t facts[] = { st->stx_ino, st->stx_btime.tv_sec,
+				   st->stx_btime.tv_nsec };
+
+	return XXH3_64bits(facts, sizeof(facts)) | 1;
+}
+
 static bool
 is_before(const struct statx_timestamp *t, int64_t ns)
 {
@@ -127,6 +137,7 @@ look(int dir, const char *name, int64_t settled_ns, struct inode *ret)
 		.number = st.stx_ino,
 		.links = st.stx_nlink,
 		.stamp = stamp_of(&st),
+		.identity = identity_of(&st),
 		.settled = is_before(&st.stx_ctime, settled_ns),
 	};
 	return 0;

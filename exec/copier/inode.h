@@ -44,6 +44,7 @@ struct inode {
 	uint64_t device, number, links;
 	/* A hash of its identity, size, mtime and ctime; never 0. */
 	uint64_t stamp;
+	uint64_t identity; /* a hash of its number and its time of birth */
 	/* Its ctime is so old that any further change alters the stamp. */
 	bool settled;
 	struct bytes target; /* of a symbolic link */

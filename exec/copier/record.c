@@ -23,6 +23,7 @@ TYPE(copier_record, "CopierRecord",
 	U64(version, "Version", 9, 0),
 	I64(booted_ms, "BootedMs", 10, 0),
 	STRING(code, "Code", 120, 0),
+	BOOL(may_move, "MayMove", 14, 0),
 	STRING(reason, "Reason", 11, 0));
 #undef THIS
 /* clang-format on */
@@ -63,6 +64,7 @@ copier_record_is_valid(const struct copier_record *r)
 	case COPIER_REMOVE:
 		return is_below_top(r->path);
 	case COPIER_LINK:
+	case COPIER_MOVE:
 		return is_below_top(r->path) && is_below_top(r->payload);
 	case COPIER_SAME:
 	case COPIER_HOLE:

@@ -36,6 +36,7 @@ enum copier_kind {
 	COPIER_MKDIR,
 	COPIER_LINK,
 	COPIER_REMOVE,
+	COPIER_MOVE, /* only to a receiver that has offered it */
 };
 
 struct copier_record {
@@ -53,6 +54,7 @@ struct copier_record {
 	uint64_t version;
 	int64_t booted_ms; /* the wall clock minus the time since the boot */
 	const char *reason, *code; /* FAILED: the message and its reason code */
+	bool may_move;		   /* STATE: the receiver takes MOVE */
 	/* Follows the record: the secret, the pieces, or the data. */
 	struct bytes payload;
 };

@@ -145,6 +145,8 @@ on_entry(struct walk *w, const struct walk_entry *n)
 
 	if (r < 0 || twice.kind != 0)
 		return catalog_fail(r, c->e);
+	if (twice.stamp != 0) /* the copy's file has moved to another name */
+		old = (struct catalog_row){ 0 };
 	c->is_linked = !S_ISDIR(n->inode.mode) && n->inode.links > 1;
 	r = capture_check_pause(c) ?: take_entry(c, n, old);
 	c->is_linked = false;
@@ -338,8 +340,7 @@ put_removal(struct capture *c, const char *path)
 	if (c->walk.origin.can_clone && old.kind == CATALOG_FILE)
 		shadow_remove(&c->next, path);
 	if (c->is_short)
-		r = catalog_put(&c->next, path,
-				(struct catalog_row){ .stamp = 1 });
+		r = catalog_put(&c->next, path, CATALOG_REMOVED);
 	return catalog_fail(r, c->e)
 		       ?: capture_put(c,
 				      (struct copier_record){
@@ -420,6 +421,7 @@ capture_new(const struct capture_config *config, struct err *e)
 	c->walk.origin.can_clone &= config->may_clone;
 	c->out = config->wire;
 	c->links.fd = c->dirs.fd = c->ranges.fd = c->spool_fd = -1;
+	c->moved.fd = c->moved_names.fd = -1;
 	c->room_until = MIRROR_ROOM_BYTES;
 	c->e = e;
 	return c;
@@ -439,6 +441,8 @@ capture_free(struct capture *c)
 	backlog_fini(&c->links);
 	backlog_fini(&c->dirs);
 	backlog_fini(&c->ranges);
+	disk_map_close(&c->moved);
+	backlog_fini(&c->moved_names);
 	workdir_fini(&c->walk.origin.workdir);
 	arena_fini(&c->arena);
 	mem_free(c);

@@ -15,37 +15,13 @@
 
 /* ---- contents ------------------------------------------------------------ */
 
-/* Returns 1 if the copy has the piece, 0, or -errno. */
-static int
-find_piece(struct capture *c, struct catalog_row *old, struct piece ours)
-{
-	struct piece theirs;
-	int r = 0;
-
-	for (; r == 0 && old->pieces_count > 0; old->pieces_count--) {
-		r = backlog_read(&c->c.catalog->pieces, old->pieces_at, &theirs,
-				 sizeof(theirs));
-		if (r == 0 && theirs.offset >= ours.offset)
-			return memcmp(&theirs, &ours, sizeof(ours)) == 0;
-		old->pieces_at += sizeof(theirs);
-	}
-	return catalog_fail(r, c->e);
-}
-
-static int
-add_piece(struct capture *c, struct file *f, struct piece piece)
-{
-	f->row.pieces_count++;
-	f->digest += piece.hash.low;
-	return backlog_append(&c->next.pieces, &piece, sizeof(piece));
-}
-
-/* As find_piece(), and the next catalog gets the piece. */
+/* As capture_find_piece(), and the next catalog gets the piece. */
 static int
 note_piece(struct capture *c, struct file *f, struct piece ours)
 {
-	return catalog_fail(add_piece(c, f, ours), c->e)
-		       ?: find_piece(c, &f->old, ours);
+	const int same = capture_find_piece(c, &f->old, ours);
+
+	return same < 0 ? same : capture_add_piece(c, f, ours) ?: same;
 }
 
 static int
@@ -116,7 +92,7 @@ put_two_stretches(struct capture *c, struct file *f,
 	for (size_t i = 0; r >= 0 && i < c->scout.count; i++) {
 		const struct piece piece = c->scout.pieces[i];
 
-		r = find_piece(c, &old, piece);
+		r = capture_find_piece(c, &old, piece);
 		if (r <= 0)
 			continue;
 		r = put_until(c, f, reader, piece.offset)
@@ -136,22 +112,33 @@ is_for_scout(const struct capture *c, const struct file *f,
 		       min_u64(reader->data_end, f->inode.size);
 }
 
-static int
-begin_content(struct capture *c, struct file *f)
+int
+capture_begin_content(struct capture *c, struct file *f)
 {
-	f->row.pieces_at = backlog_len(&c->next.pieces);
-	f->digest = 1;
-	return capture_put(c, (struct copier_record){
-				      COPIER_FILE, bytes_of_string(f->path),
-				      &f->inode,
-				      .fresh = f->old.kind != CATALOG_FILE });
+	return capture_begin_pieces(c, f)
+		       ?: capture_put(c, (struct copier_record){
+						 COPIER_FILE,
+						 bytes_of_string(f->path),
+						 &f->inode,
+						 .fresh = f->old.kind !=
+							  CATALOG_FILE });
 }
 
-static int
-put_content(struct capture *c, struct file *f, int fd)
+int
+capture_put_range(struct capture *c, struct file *f,
+		  struct piece_reader *reader, uint64_t from, uint64_t to)
+{
+	const int r = capture_keep_pieces(c, f, reader->at, from);
+
+	reader->at = from;
+	return r ?: put_until(c, f, reader, to);
+}
+
+int
+capture_put_content(struct capture *c, struct file *f, int fd)
 {
 	struct piece_reader reader = { fd, .buffer = c->buffer };
-	int r = begin_content(c, f);
+	int r = capture_begin_content(c, f);
 
 	while (r == 0 && reader.at < f->inode.size)
 		r = is_for_scout(c, f, &reader)
@@ -172,31 +159,11 @@ was_like_copy(struct capture *c, const struct file *f)
 	int r = 0;
 
 	for (uint64_t i = 0; r == 0 && i < f->old.pieces_count; i++) {
-		r = backlog_read(&c->c.catalog->pieces,
-				 f->old.pieces_at + i * sizeof(piece), &piece,
-				 sizeof(piece));
+		r = catalog_piece(c->c.catalog,
+				  f->old.pieces_at + i * sizeof(piece), &piece);
 		digest += piece.hash.low;
 	}
 	return r ?: f->old.kind == CATALOG_FILE && digest == f->shadow.digest;
-}
-
-/* Takes over the old pieces from one offset up to another. */
-static int
-keep_pieces(struct capture *c, struct file *f, uint64_t from, uint64_t to)
-{
-	struct piece piece;
-	int r = 0;
-
-	for (; r == 0 && f->old.pieces_count > 0; f->old.pieces_count--) {
-		r = backlog_read(&c->c.catalog->pieces, f->old.pieces_at,
-				 &piece, sizeof(piece));
-		if (r < 0 || piece.offset >= to)
-			break;
-		if (piece.offset >= from)
-			r = add_piece(c, f, piece);
-		f->old.pieces_at += sizeof(piece);
-	}
-	return catalog_fail(r, c->e);
 }
 
 static int
@@ -204,18 +171,16 @@ put_ranges(struct capture *c, struct file *f)
 {
 	struct piece_reader reader = { f->shadow.fd, .buffer = c->buffer };
 	struct shadow_range range;
-	int r = begin_content(c, f);
+	int r = capture_begin_content(c, f);
 
 	for (uint64_t at = f->shadow.ranges_at;
-	     r == 0 && at < f->shadow.ranges_end; at += sizeof(range)) {
+	     r == 0 && at < f->shadow.ranges_end; at += sizeof(range))
 		r = catalog_fail(
 			    backlog_read(&c->ranges, at, &range, sizeof(range)),
 			    c->e)
-			    ?: keep_pieces(c, f, reader.at, range.from);
-		reader.at = range.from;
-		r = r ?: put_until(c, f, &reader, range.to);
-	}
-	return r ?: keep_pieces(c, f, reader.at, f->inode.size);
+			    ?: capture_put_range(c, f, &reader, range.from,
+						 range.to);
+	return r ?: capture_keep_pieces(c, f, reader.at, f->inode.size);
 }
 
 /* Closes the shadow. */
@@ -225,7 +190,8 @@ put_shadow(struct capture *c, struct file *f)
 	int r = was_like_copy(c, f);
 
 	if (r >= 0)
-		r = r > 0 ? put_ranges(c, f) : put_content(c, f, f->shadow.fd);
+		r = r > 0 ? put_ranges(c, f)
+			  : capture_put_content(c, f, f->shadow.fd);
 	else
 		r = catalog_fail(r, c->e);
 	if (r == 0)
@@ -267,19 +233,33 @@ defer(struct capture *c, const struct file *f)
 
 /* ---- regular files ------------------------------------------------------- */
 
+static int
+check_still(struct capture *c, const struct file *f)
+{
+	return c->c.pass == PASS_PAUSED && origin_stamp(f->fd) != f->inode.stamp
+		       ? walk_fail(&c->walk, f->path, -EAGAIN)
+		       : 0;
+}
+
+int
+capture_end_file(struct capture *c, struct file *f, bool is_sure)
+{
+	if (is_sure && origin_stamp(f->fd) == f->inode.stamp)
+		f->row.stamp = f->inode.stamp;
+	else if (c->c.pass != PASS_PAUSED)
+		watch_add(c->c.watch, WATCH_NAME, f->path);
+	return check_still(c, f) ?: capture_note(c, f->path, f->row);
+}
+
 /* Flushing would wait for the disk, so the next pass reads the file again. */
 static int
 take_paused(struct capture *c, struct file *f)
 {
-	int r = 0;
-
-	if (take_shadow(c, f))
-		defer(c, f);
-	else
-		r = put_content(c, f, f->fd);
-	if (r == 0 && origin_stamp(f->fd) != f->inode.stamp)
-		r = walk_fail(&c->walk, f->path, -EAGAIN);
-	return r ?: capture_note(c, f->path, f->row);
+	if (!take_shadow(c, f))
+		return capture_put_content(c, f, f->fd)
+			       ?: capture_end_file(c, f, false);
+	defer(c, f);
+	return check_still(c, f) ?: capture_note(c, f->path, f->row);
 }
 
 /* The pause is not to wait for the disk. So a busy file is read before. */
@@ -287,37 +267,36 @@ static int
 take_live(struct capture *c, struct file *f)
 {
 	const bool sure = f->inode.settled && origin_flush(f->fd);
-	int r;
 
-	if (!sure)
-		watch_add(c->c.watch, WATCH_NAME, f->path);
-	if (take_shadow(c, f)) {
-		r = put_shadow(c, f);
-	} else if (!sure && c->c.pass == PASS_QUICK &&
-		   f->old.kind == CATALOG_FILE) {
-		piece_prefetch(f->fd, f->inode.size);
-		return capture_keep(c, f->path, f->old);
-	} else {
-		r = put_content(c, f, f->fd);
-	}
-	if (sure && origin_stamp(f->fd) == f->inode.stamp)
-		f->row.stamp = f->inode.stamp;
-	return r ?: capture_note(c, f->path, f->row);
+	if (take_shadow(c, f))
+		return put_shadow(c, f) ?: capture_end_file(c, f, sure);
+	if (sure || c->c.pass != PASS_QUICK || f->old.kind != CATALOG_FILE)
+		return capture_put_content(c, f, f->fd)
+			       ?: capture_end_file(c, f, sure);
+	watch_add(c->c.watch, WATCH_NAME, f->path);
+	piece_prefetch(f->fd, f->inode.size);
+	return capture_keep(c, f->path, f->old);
 }
 
 int
 capture_regular(struct capture *c, struct file *f)
 {
 	own_fd int fd = origin_open(&c->walk.origin, f->path);
+	int r;
 
 	if (fd < 0)
 		return walk_fail(&c->walk, f->path, fd);
 	f->fd = fd;
 	f->row.kind = CATALOG_FILE;
+	f->now.identity = f->inode.identity;
 	if (f->old.kind != CATALOG_FILE) {
 		f->old.pieces_count = 0;
 		c->touched = true;
 	}
+	r = catalog_fail(catalog_get_file(c->c.catalog, f->old, &f->had), c->e)
+		    ?: capture_find_moved(c, f);
+	if (r != 0)
+		return r;
 	return c->c.pass == PASS_PAUSED ? take_paused(c, f) : take_live(c, f);
 }
 

@@ -1,4 +1,4 @@
-/* capture_impl.h - the state of one pass, for capture.c and capture_file.c. */
+/* capture_impl.h - the state of one pass, for the files capture*.c. */
 #ifndef EXEC_COPIER_MIRROR_CAPTURE_IMPL_H
 #define EXEC_COPIER_MIRROR_CAPTURE_IMPL_H
 
@@ -7,6 +7,8 @@
 #include "exec/copier/mirror/shadow.h"
 #include "exec/copier/mirror/shortlist.h"
 
+#define IDENTIFIED_BYTES_MIN (64U << 10) /* has a struct catalog_file */
+
 /* A regular file that may differ. */
 struct file {
 	const char *path;
@@ -14,6 +16,7 @@ struct file {
 	struct inode inode;
 	struct catalog_row old; /* its pieces are consumed */
 	struct catalog_row row;
+	struct catalog_file had, now; /* of these two rows */
 	struct shadow shadow;
 	uint64_t digest; /* of its pieces so far */
 };
@@ -29,7 +32,10 @@ struct capture {
 	int spool_fd;
 	struct backlog links, dirs; /* the end of the patch */
 	struct backlog ranges;	    /* of shadows */
-	struct arena arena;	    /* has the clones */
+	/* From the identities of the catalog's files to their names. */
+	struct disk_map moved;
+	struct backlog moved_names;
+	struct arena arena; /* has the clones */
 	LIST_OF(struct file) clones;
 	bool touched; /* the patch changes the directory that is being listed */
 	bool is_linked; /* the name that is being visited */
@@ -39,6 +45,12 @@ struct capture {
 	struct scout scout;
 	uint8_t buffer[PIECE_SPAN_MAX];
 };
+
+static inline bool
+capture_is_large(const struct capture *c, uint64_t size, uint64_t least)
+{
+	return size >= (c->c.is_eager ? 1 : least);
+}
 
 /* Fails if the pause is over, or its file has no room. */
 int capture_check_pause(struct capture *c);
@@ -53,5 +65,30 @@ int capture_keep(struct capture *c, const char *path, struct catalog_row old);
 int capture_regular(struct capture *c, struct file *f);
 /* Sends the files of which the pause has only updated the shadows. */
 int capture_put_clones(struct capture *c);
+/* A file's part of the patch is either its whole content, or begins, and has
+ * ascending ranges. The last one, which may be empty, ends with the file. */
+int capture_put_content(struct capture *c, struct file *f, int fd);
+int capture_begin_content(struct capture *c, struct file *f);
+int capture_put_range(struct capture *c, struct file *f,
+		      struct piece_reader *reader, uint64_t from, uint64_t to);
+/* With is_sure, any later write alters the stamp. Returns 1, for the walk. */
+int capture_end_file(struct capture *c, struct file *f, bool is_sure);
+
+/* ---- capture_pieces.c ---------------------------------------------------- */
+
+/* Returns 1 if the copy has the piece, 0, or -errno. */
+int capture_find_piece(struct capture *c, struct catalog_row *old,
+		       struct piece ours);
+int capture_begin_pieces(struct capture *c, struct file *f);
+int capture_add_piece(struct capture *c, struct file *f, struct piece piece);
+/* Takes over the old pieces from one offset up to another. */
+int capture_keep_pieces(struct capture *c, struct file *f, uint64_t from,
+			uint64_t to);
+
+/* ---- capture_moved.c ----------------------------------------------------- */
+
+/* Has the copy rename its file if it has f under another name, whose row then
+ * becomes f->old. */
+int capture_find_moved(struct capture *c, struct file *f);
 
 #endif

@@ -15,8 +15,11 @@
 #define NAMES "names"
 #define PIECES "pieces"
 #define UNTIDY_BYTES (64U << 10)
-#define FORMAT 2
-#define IS_LINKED 0x100 /* with the kind */
+#define FORMAT 3
+#define FORMAT_0_5 2 /* has no rows with HAS_FILE */
+/* With the kind: */
+#define IS_LINKED 0x100
+#define HAS_FILE 0x200
 #define ROWS_HELD 1024
 #define SURVEY_EVERY_MS (UINT64_C(7) * 24 * 3600 * 1000)
 
@@ -64,12 +67,19 @@ first_error(const struct catalog *l)
 }
 
 static bool
-read_head(int dir, struct head *h)
+read_any_head(int dir, struct head *h)
 {
 	own_fd int fd = open_part(dir, HEAD);
 
 	return fd >= 0 && read(fd, h, sizeof(*h)) == sizeof(*h) &&
-	       h->format == FORMAT && h->checksum == checksum(h) &&
+	       (h->format == FORMAT || h->format == FORMAT_0_5) &&
+	       h->checksum == checksum(h);
+}
+
+static bool
+read_head(int dir, struct head *h)
+{
+	return read_any_head(dir, h) &&
 	       origin_same_boot(h->booted_ms, origin_booted_ms()) &&
 	       clock_mono_ms() - h->surveyed_ms < SURVEY_EVERY_MS;
 }
@@ -86,36 +96,58 @@ begin_files(struct catalog *l, int pieces_fd)
 	return first_error(l);
 }
 
+static bool
+open_parts(struct catalog *l, int dir, const struct head *h)
+{
+	*l = (struct catalog){
+		dir,
+		h->secret,
+		h->booted_ms,
+		h->surveyed_ms,
+		h->walk_due_ms,
+		.newer.fd = -1,
+		.newer_names.fd = -1,
+		.rows = { open_part(dir, ROWS), h->rows_at, h->rows_bits,
+			  .count = h->rows_count },
+		.names = { open_part(dir, NAMES), .written = h->names_len },
+		.pieces = { open_part(dir, PIECES), .written = h->pieces_len },
+		.pieces_used = h->pieces_used,
+	};
+	if (first_error(l) == 0)
+		return true;
+	catalog_fini(l);
+	return false;
+}
+
 int
 catalog_open(struct catalog *l, int dir, uint64_t stamp)
 {
 	struct head h;
 
-	if (stamp != 0 && read_head(dir, &h) && h.stamp == stamp) {
-		*l = (struct catalog){
-			dir,
-			h.secret,
-			h.booted_ms,
-			h.surveyed_ms,
-			h.walk_due_ms,
-			.newer.fd = -1,
-			.newer_names.fd = -1,
-			.rows = { open_part(dir, ROWS), h.rows_at, h.rows_bits,
-				  .count = h.rows_count },
-			.names = { open_part(dir, NAMES),
-				   .written = h.names_len },
-			.pieces = { open_part(dir, PIECES),
-				    .written = h.pieces_len },
-			.pieces_used = h.pieces_used,
-		};
-		if (first_error(l) == 0)
-			return 1;
-		catalog_fini(l);
-	}
+	if (stamp != 0 && read_head(dir, &h) && h.stamp == stamp &&
+	    open_parts(l, dir, &h))
+		return 1;
 	*l = (struct catalog){ dir, .booted_ms = origin_booted_ms(),
 			       .surveyed_ms = clock_mono_ms() };
 	random_fill(&l->secret, sizeof(l->secret));
 	return begin_files(l, backlog_scratch(dir));
+}
+
+bool
+catalog_open_kept(struct catalog *l, int dir, uint64_t stamp)
+{
+	struct head h;
+
+	return stamp != 0 && read_any_head(dir, &h) && h.stamp == stamp &&
+	       open_parts(l, dir, &h);
+}
+
+int
+catalog_sync(const struct catalog *l)
+{
+	own_fd int head = open_part(l->dir, HEAD);
+
+	return fsync(head) < 0 || fsync(l->dir) < 0 ? -errno : 0;
 }
 
 uint64_t
@@ -250,8 +282,12 @@ find_row(struct catalog *l, const char *path, struct catalog_row *ret)
 	const int r = disk_map_get(&l->newer, key, &x)
 			      ?: disk_map_get(&l->rows, key, &x);
 
-	*ret = (struct catalog_row){ x.v[0] & ~IS_LINKED, x.v[1], x.v[2],
-				     x.v[3], (x.v[0] & IS_LINKED) != 0 };
+	*ret = (struct catalog_row){ x.v[0] & ~(IS_LINKED | HAS_FILE),
+				     x.v[1],
+				     x.v[2],
+				     x.v[3],
+				     (x.v[0] & IS_LINKED) != 0,
+				     (x.v[0] & HAS_FILE) != 0 };
 	return r;
 }
 
@@ -259,8 +295,9 @@ static struct disk_map_value
 value_of(struct catalog_row row)
 {
 	return (struct disk_map_value){
-		{ row.kind | (row.is_linked ? IS_LINKED : 0), row.stamp,
-		  row.pieces_at, row.pieces_count }
+		{ row.kind | (row.is_linked ? IS_LINKED : 0) |
+			  (row.has_file ? HAS_FILE : 0),
+		  row.stamp, row.pieces_at, row.pieces_count }
 	};
 }
 
@@ -279,7 +316,7 @@ catalog_put(struct catalog *l, const char *path, struct catalog_row row)
 	const uint64_t count = l->rows.count;
 	int r = disk_map_put(&l->rows, key_of(l, path), &x);
 
-	l->pieces_used += row.pieces_count;
+	l->pieces_used += catalog_weight(row);
 	return r < 0 || l->rows.count == count
 		       ? r
 		       : backlog_put_text(&l->names, path);
@@ -289,14 +326,16 @@ int
 catalog_keep(struct catalog *l, struct catalog *old, const char *path,
 	     struct catalog_row row)
 {
-	const uint64_t from = row.pieces_at;
+	const struct catalog_row from = row;
+	const uint64_t len = row.pieces_count * sizeof(struct piece);
+	struct catalog_file file;
 	int r = 0;
 
-	if (!l->shares_pieces) {
-		row.pieces_at = backlog_len(&l->pieces);
-		r = backlog_copy(&l->pieces, &old->pieces, from,
-				 row.pieces_count * sizeof(struct piece));
-	}
+	if (!l->shares_pieces)
+		r = catalog_get_file(old, from, &file)
+			    ?: catalog_begin_pieces(l, &row, &file)
+			    ?: backlog_copy(&l->pieces, &old->pieces,
+					    from.pieces_at, len);
 	return r < 0 ? r : catalog_put(l, path, row);
 }
 
@@ -307,7 +346,7 @@ take_in_row(struct catalog *l, const char *path, struct catalog_row row)
 	struct catalog_row old;
 	int r = find_row(l, path, &old);
 
-	l->pieces_used += row.pieces_count - old.pieces_count;
+	l->pieces_used += catalog_weight(row) - catalog_weight(old);
 	if (r == 0)
 		r = backlog_put_text(&l->names, path);
 	if (r >= 0)

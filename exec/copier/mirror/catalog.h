@@ -23,6 +23,14 @@ struct catalog_row {
 	uint64_t stamp; /* of the source that the copy equals; 0: unknown */
 	uint64_t pieces_at, pieces_count;
 	bool is_linked; /* the copy's file may have other names */
+	bool has_file;	/* a struct catalog_file comes before its pieces */
+};
+/* The row of a name that this pass has removed already. */
+#define CATALOG_REMOVED ((struct catalog_row){ .stamp = 1 })
+
+/* More about a large file. */
+struct catalog_file {
+	uint64_t identity, size; /* as in struct inode */
 };
 
 struct catalog {
@@ -47,6 +55,11 @@ struct catalog {
  * begins an empty one, for a survey. That also happens after a week without a
  * scrub, so that all contents are compared. */
 int catalog_open(struct catalog *l, int dir, uint64_t stamp);
+/* Opens one of any age or boot, whose stamps must not be used. Returns false if
+ * there is none. */
+bool catalog_open_kept(struct catalog *l, int dir, uint64_t stamp);
+/* Lets a committed catalog survive a power cut. */
+int catalog_sync(const struct catalog *l);
 /* Returns the number of rows of the one in dir, or UINT64_MAX without one. */
 uint64_t catalog_peek(int dir);
 bool catalog_is_untidy(const struct catalog *l);
@@ -72,5 +85,20 @@ int catalog_keep(struct catalog *l, struct catalog *old, const char *path,
 
 /* Returns 0, or code if that is negative, and describes it. */
 int catalog_fail(int code, struct err *e);
+
+/* ---- catalog_pieces.c ---------------------------------------------------- */
+
+/* at is a position in l->pieces. */
+int catalog_piece(struct catalog *l, uint64_t at, struct piece *ret);
+/* *ret is zeroed for a row without has_file. */
+int catalog_get_file(struct catalog *l, struct catalog_row row,
+		     struct catalog_file *ret);
+/* Drops the pieces before that offset from row. */
+int catalog_seek(struct catalog *l, struct catalog_row *row, uint64_t offset);
+/* Sets pieces_at. The pieces are appended next. */
+int catalog_begin_pieces(struct catalog *l, struct catalog_row *row,
+			 const struct catalog_file *file);
+/* Returns what a row adds to pieces_used. */
+uint64_t catalog_weight(struct catalog_row row);
 
 #endif

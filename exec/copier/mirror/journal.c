@@ -213,8 +213,10 @@ next_record(void *wire, struct copier_record *ret, struct err *e)
 }
 
 static int
-apply(int dir, const char *name, struct err *e)
+apply(int dir, unsigned pass, struct err *e)
 {
+	const struct name n = name_of(pass);
+	const char *name = n.text;
 	own_fd int fd = subpath_open_name(dir, name, O_RDONLY);
 	const struct copier_stream file = wire_file(&fd);
 	struct wire *w;
@@ -223,9 +225,17 @@ apply(int dir, const char *name, struct err *e)
 	if (fd < 0)
 		return fd == -ENOENT ? 0 : failed("open", name, e);
 	w = wire_new(&file, "journal");
-	r = patch_apply(dir, next_record, w, e);
+	r = patch_apply(dir, pass, next_record, w, e);
 	wire_free(w);
 	return r ?: remove_synced(dir, name, e);
+}
+
+/* The next commit syncs the directory. */
+static int
+remove_moved(int dir, struct err *e)
+{
+	errno = -fs_remove_at(dir, MIRROR_MOVED, NULL);
+	return errno != 0 ? failed("remove", MIRROR_MOVED, e) : 0;
 }
 
 static int
@@ -235,7 +245,7 @@ undo(int dir, struct err *e)
 
 	for (unsigned i = 0; r == 0 && i < MIRROR_PASSES_MAX; i++)
 		r = remove_synced(dir, name_of(i).text, e);
-	return r;
+	return r ?: remove_moved(dir, e);
 }
 
 static bool
@@ -257,7 +267,8 @@ journal_settle(int dir, struct err *e)
 	if (!is_committed(dir))
 		return undo(dir, e);
 	for (unsigned i = 0; r == 0 && i < MIRROR_PASSES_MAX; i++)
-		r = apply(dir, name_of(i).text, e);
+		r = apply(dir, i, e);
+	r = r ?: remove_moved(dir, e);
 	if (r < 0 && !fs_is_full(r) && mirror_forget(dir, &ignored) == 0)
 		(void)undo(dir, &ignored);
 	if (r == 0 &&

@@ -8,7 +8,8 @@
  * differences while the writers pause, without waiting for the network. The
  * receiver collects the differences in journals, commits, and applies them.
  *
- *   the directory of a copy     _data, state; next and journal.N in a round
+ *   the directory of a copy     _data, state; next, journal.N and moved in a
+ *                               round
  *                               checked, source-damage: see scrub.h
  *   the sender's directory      the catalog or snapshots; may be deleted any
  * time
@@ -111,5 +112,14 @@ int mirror_lock(int dir, struct err *e);
 int mirror_settle(int dir, struct err *e);
 /* Call this before anything else changes _data. */
 int mirror_forget(int dir, struct err *e);
+
+/* ---- a copy on the sender's host, with its catalog ----------------------- */
+
+/* Syncs the catalog, and returns about how many bytes it describes; 0 if it is
+ * not that of the copy's state. */
+uint64_t mirror_cataloged_bytes(int dir, int catalog);
+/* Fails with -EBADMSG if the content of a file differs from such a catalog.
+ * Changes the working directory. */
+int mirror_check_copy(int dir, int catalog, struct err *e);
 
 #endif

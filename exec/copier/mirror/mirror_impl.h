@@ -17,6 +17,11 @@
  * file follow as DATA and HOLE. It changes each name once, and ends with a FILE
  * for each directory whose attributes may differ. So it can be applied again
  * after a crash.
+ *
+ * A MOVE gives its path the file at the path in its payload, which the patch
+ * has not changed yet, and removes that name. Both names may then get a FILE.
+ * The receiver keeps a link to the file until the round is settled, and takes
+ * that if it applies the patch again.
  */
 #ifndef EXEC_COPIER_MIRROR_MIRROR_IMPL_H
 #define EXEC_COPIER_MIRROR_MIRROR_IMPL_H
@@ -30,6 +35,7 @@
 #define MIRROR_STATE "state"
 #define MIRROR_CHECKED "checked"
 #define MIRROR_DAMAGE "source-damage"
+#define MIRROR_MOVED "moved" /* a directory with those links */
 #define MIRROR_PASSES_MAX 6
 #define CLONE_BYTES_MIN (1U << 20)    /* smaller files are read in the pause */
 #define MIRROR_ROOM_BYTES (16U << 20) /* between two checks of the room */
@@ -53,7 +59,7 @@ struct capture_config {
 	/* Has the names that may have changed; the pass replaces them by those
 	 * that the next one has to look at again. */
 	struct watch *watch;
-	bool may_clone, is_eager;
+	bool may_clone, is_eager, may_move;
 };
 struct capture;
 
@@ -101,7 +107,8 @@ int survey_receive(struct catalog *l, struct wire *w, struct err *e);
 /* Returns the next record of a patch. */
 typedef int patch_next_fn(void *ctx, struct copier_record *ret, struct err *e);
 /* Changes the copy's _data, up to END, and syncs. */
-int patch_apply(int dir, patch_next_fn *next, void *ctx, struct err *e);
+int patch_apply(int dir, unsigned pass, patch_next_fn *next, void *ctx,
+		struct err *e);
 
 /* ---- journal.c ----------------------------------------------------------- */
 

@@ -122,6 +122,17 @@ was_changed(const struct receiver *r, size_t i)
 	return is_due;
 }
 
+/* A link cannot leave a subvolume. */
+static bool
+can_move(int dir)
+{
+	struct inode top, data;
+
+	return inode_stat(dir, "", &top) == 0 &&
+	       inode_stat(dir, MIRROR_DATA, &data) == 0 &&
+	       top.device == data.device;
+}
+
 static int
 agree_on_state(struct receiver *r, size_t i)
 {
@@ -131,7 +142,8 @@ agree_on_state(struct receiver *r, size_t i)
 	struct copier_record state = { COPIER_STATE,
 				       .stamp = as_of == 0 || was_changed(r, i)
 							? 0
-							: (uint64_t)as_of };
+							: (uint64_t)as_of,
+				       .may_move = can_move(dir) };
 	struct piece_secret secret;
 	int code = ask_and_scrub(r, dir, &state);
 
@@ -216,7 +228,8 @@ take_pass(struct receiver *r, enum mirror_pass pass)
 			code = next_record(r, &(struct copier_record){ 0 },
 					   r->e);
 		else if (r->in_place[i])
-			code = patch_apply(dir, next_record, r, r->e);
+			code = patch_apply(dir, r->passes, next_record, r,
+					   r->e);
 		else
 			code = fill_journal(r, dir);
 	}

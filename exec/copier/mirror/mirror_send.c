@@ -17,6 +17,7 @@ struct sender {
 	struct catalog catalogs[MIRROR_VOLUMES_MAX];
 	struct series series[MIRROR_VOLUMES_MAX];
 	struct watch watches[MIRROR_VOLUMES_MAX];
+	bool may_move[MIRROR_VOLUMES_MAX];
 	size_t opened;
 	bool is_first;	  /* a copy is still empty */
 	uint64_t pass_ms; /* that the last live pass took */
@@ -99,6 +100,7 @@ open_volume(struct sender *s)
 				   err_set(s->e, -EBUSY, MIRROR_STILL_BUSY));
 	s->opened++;
 	s->is_first |= state.stamp == 0;
+	s->may_move[i] = state.may_move;
 	r = recall(s, i, state.stamp);
 	if (r > 0 && state.len > 0)
 		r = scrub(s, i, state);
@@ -125,7 +127,7 @@ begin(struct sender *s, size_t i, enum mirror_pass pass, uint64_t until_ms)
 		&(struct capture_config){ data, &s->catalogs[i], s->wire, pass,
 					  s->config->settle_ms, until_ms,
 					  &s->watches[i], !has_snapshots(s, i),
-					  s->config->is_eager },
+					  s->config->is_eager, s->may_move[i] },
 		s->e);
 }
 

@@ -1,6 +1,7 @@
 /* patch.c - applies a patch to a copy; see mirror_impl.h. */
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -12,6 +13,9 @@
 #define WRITEBACK_BYTES (8U << 20)
 
 struct patcher {
+	int dir; /* of the copy */
+	unsigned pass;
+	uint64_t moves; /* so far */
 	struct workdir workdir;
 	struct unsynced unsynced;
 	/* The last FILE, until it has its attributes; or no path. */
@@ -180,6 +184,47 @@ remove_name(struct patcher *p, const char *path)
 	return origin_is_gone(r) ? 0 : r;
 }
 
+/* The link must be on the disk before the old name is gone. */
+static int
+keep_moved(struct patcher *p, const char *from, int kept, const char *name)
+{
+	own_fd int dir = -1;
+	struct inode file;
+	int r = inode_stat(kept, name, &file);
+
+	if (r != -ENOENT)
+		return r;
+	dir = subpath_open_parent(p->workdir.root, from);
+	r = dir < 0 ? dir : inode_stat(dir, subpath_name(from), &file);
+	if (r < 0 || !S_ISREG(file.mode))
+		return r ?: -ESTALE;
+	return linkat(dir, subpath_name(from), kept, name, 0) < 0 ||
+			       fsync(kept) < 0
+		       ? -errno
+		       : 0;
+}
+
+static int
+move_name(struct patcher *p, const char *from, const char *path)
+{
+	own_fd int kept = -1;
+	char name[40];
+	int r;
+
+	snprintf(name, sizeof(name), "%u.%llu", p->pass,
+		 (unsigned long long)p->moves++);
+	if (mkdirat(p->dir, MIRROR_MOVED, 0700) < 0 ? errno != EEXIST
+						    : fsync(p->dir) < 0)
+		return -errno;
+	kept = subpath_open_name(p->dir, MIRROR_MOVED, O_RDONLY | O_DIRECTORY);
+	r = kept < 0 ? kept : keep_moved(p, from, kept, name);
+	r = r ?: remove_name(p, from) ?: clear(p, path);
+	if (r == 0 &&
+	    linkat(kept, name, p->workdir.fd, subpath_name(path), 0) < 0)
+		r = -errno;
+	return r;
+}
+
 static int
 take_name(struct patcher *p, const struct copier_record *record)
 {
@@ -193,6 +238,9 @@ take_name(struct patcher *p, const struct copier_record *record)
 	case COPIER_LINK:
 		return fail(p, "create the hard link", path,
 			    make_link(p, bytes_string(record->payload), path));
+	case COPIER_MOVE:
+		return fail(p, "rename a file to", path,
+			    move_name(p, bytes_string(record->payload), path));
 	case COPIER_REMOVE:
 		return fail(p, "remove", path, remove_name(p, path));
 	case COPIER_END:
@@ -203,11 +251,13 @@ take_name(struct patcher *p, const struct copier_record *record)
 }
 
 int
-patch_apply(int dir, patch_next_fn *next, void *ctx, struct err *e)
+patch_apply(int dir, unsigned pass, patch_next_fn *next, void *ctx,
+	    struct err *e)
 {
 	own_fd int data =
 		subpath_open_name(dir, MIRROR_DATA, O_RDONLY | O_DIRECTORY);
-	struct patcher p = { .workdir = { data, .fd = -1 }, .fd = -1, .e = e };
+	struct patcher p = { dir, pass, .workdir = { data, .fd = -1 }, .fd = -1,
+			     .e = e };
 	struct copier_record record = { 0 };
 	int r = fail(&p, "open", "", data);
 

@@ -111,7 +111,7 @@ static int
 receive_entry(struct catalog *l, struct wire *w, struct copier_record *record,
 	      struct err *e)
 {
-	static const uint8_t kinds[COPIER_REMOVE + 1] = {
+	static const uint8_t kinds[COPIER_MOVE + 1] = {
 		[COPIER_MKDIR] = CATALOG_DIR,
 		[COPIER_FILE] = CATALOG_FILE,
 		[COPIER_LINK] = CATALOG_LINK,

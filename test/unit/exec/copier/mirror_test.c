@@ -140,6 +140,62 @@ T(only_differences_are_sent_and_a_quiet_volume_is_not_paused)
 }
 
 static void
+rename_files(void)
+{
+	static const struct {
+		const char *command;
+		uint64_t bytes;
+	} steps[] = {
+		{ "mv 0 new", 0 },
+		{ "mkdir d && mv new 1 d", 0 },
+		{ "mv d e", 0 },
+		{ "mv e/1 2 && echo >>2", 1 },
+		{ "mv e/new f && rmdir e && mv f e", 0 },
+		/* A new file may take the old name before or after it. */
+		{ "mkdir z && mv e z/e && mv 2 z/2", 0 },
+		{ "mv z/e a && echo >z/e", 1 },
+	};
+
+	for (unsigned i = 0; i < 3; i++)
+		sh("head -c 2M /dev/urandom >" SOURCE "/%u", i);
+	exact_mirror();
+	for (size_t i = 0; i < ARRAY_LEN(steps); i++) {
+		sh("cd " SOURCE " && %s", steps[i].command);
+		EQ(exact_mirror().result.bytes_differed, steps[i].bytes);
+		sh("test ! -e b/moved");
+	}
+}
+
+T(a_renamed_file_is_not_sent_again)
+{
+	on_file_systems("ext4", "ext4", rename_files);
+	on_file_systems("xfs", "ext4", rename_files);
+}
+
+/* The test keeps the journals, as a crash before their removal would. */
+static void
+keep_journal(void)
+{
+	sh("ln b/journal.0 b/kept");
+}
+
+T(a_patch_with_renames_can_be_applied_again)
+{
+	two_hosts();
+	sh("cd " SOURCE " && mkdir old && head -c 2M /dev/urandom >old/f");
+	exact_mirror();
+	sh("cd " SOURCE " && mv old/f f && echo new >old/f && echo >>f");
+	settle();
+	at_pause = keep_journal;
+	exact_mirror();
+	sh("cd b && mv kept journal.0 && cp state next && ln next two/next && "
+	   "mkdir moved && ln _data/f moved/0.0");
+	(void)settle_both();
+	same_tree(SOURCE, COPY);
+	sh("test ! -e b/moved -a ! -e b/journal.0");
+}
+
+static void
 look_around_changes(void)
 {
 	static const char *const changes[] = {
