@@ -45,36 +45,86 @@ is_in_use(const struct state *s, const struct point *p)
 	return p->stops_deploy;
 }
 
-/* Repeating a deployment that fails displaces no point of a version that has
- * worked. A failure stays until the next attempt has ended. */
+/* Each kind has its own limit. So repeating a deployment that fails displaces
+ * no point of a version that has worked. */
+enum kind { KIND_SCHEDULED, KIND_GOOD, KIND_OTHER, KINDS };
+
+static enum kind
+kind_of(const struct point *p)
+{
+	return p->origin == POINT_BY_SCHEDULE ? KIND_SCHEDULED
+	       : p->has_worked		      ? KIND_GOOD
+					      : KIND_OTHER;
+}
+
+static int64_t
+limit_of(struct homes_view *v, const char *stack, enum kind kind)
+{
+	const struct kvs keep =
+		kvs_with(&(struct kvs){ 0 }, &v->arena, LABEL_POINT_KEEP,
+			 str_or(data_settings(v->state, stack).point_keep, ""));
+
+	if (kind != KIND_SCHEDULED)
+		return kind == KIND_GOOD ? DEPLOYS_KEPT : 1;
+	return schedule_of_stack(v->state, stack) != NULL
+		       ? settings_number(&keep, LABEL_POINT_KEEP)
+		       : POINTS_MAX;
+}
+
+/* A failure stays until the next attempt has ended. */
 static void
 retain(struct homes_view *v, const char *stack)
 {
 	const struct points all = take_list(v->state, stack, &v->arena);
-	const struct kvs keep =
-		kvs_with(&(struct kvs){ 0 }, &v->arena, LABEL_POINT_KEEP,
-			 str_or(data_settings(v->state, stack).point_keep, ""));
-	int64_t scheduled = schedule_of_stack(v->state, stack) != NULL
-				    ? settings_number(&keep, LABEL_POINT_KEEP)
-				    : POINTS_MAX;
-	int64_t good = DEPLOYS_KEPT, others = 1;
 	bool has_later[POINT_FOUND] = { false };
+	int64_t left[KINDS];
 
+	for (int kind = 0; kind < KINDS; kind++)
+		left[kind] = limit_of(v, stack, (enum kind)kind);
 	for (uint32_t i = all.count; i > 0; i--) {
 		const struct point *p = all.v[i - 1];
-		int64_t *left = p->origin == POINT_BY_SCHEDULE ? &scheduled
-				: p->has_worked		       ? &good
-							       : &others;
 
 		if (!is_automatic(p) || p->phase == POINT_TAKING ||
 		    p->phase == POINT_DELETING)
 			continue;
-		if ((p->phase == POINT_READY ? (*left)-- <= 0
+		if ((p->phase == POINT_READY ? left[kind_of(p)]-- <= 0
 					     : has_later[p->origin]) &&
 		    !is_in_use(v->state, p))
 			take_delete(v, p);
 		has_later[p->origin] = true;
 	}
+}
+
+static bool
+is_usable(struct homes_view *v, const struct point *p)
+{
+	for (uint32_t i = 0; i < p->snapshots.count; i++)
+		if (data_trouble(v, &p->snapshots.v[i]) != NULL)
+			return false;
+	return true;
+}
+
+/* The new point may fail. So a later one of the same kind has to stay, and has
+ * to be usable. */
+const struct point *
+due_displaced(struct homes_view *v, const struct point *p)
+{
+	const struct points all = take_list(v->state, p->stack, &v->arena);
+	int64_t left = limit_of(v, p->stack, kind_of(p)) - 1;
+	bool has_later = false;
+
+	for (uint32_t i = all.count; is_automatic(p) && i > 0; i--) {
+		const struct point *x = all.v[i - 1];
+
+		if (!is_automatic(x) || x->phase != POINT_READY ||
+		    kind_of(x) != kind_of(p))
+			continue;
+		if (left-- <= 0 && has_later && !is_in_use(v->state, x) &&
+		    is_usable(v, x))
+			return x;
+		has_later |= is_usable(v, x);
+	}
+	return NULL;
 }
 
 static bool

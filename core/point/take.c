@@ -17,6 +17,8 @@
 
 #define FAILED_KEPT_NS (600 * NS_PER_S) /* of a point that is made by hand */
 
+#define REFRESHED_BYTES_MIN (64U << 20) /* a smaller copy is quickly made */
+
 /* ---- the start ----------------------------------------------------------- */
 
 static int
@@ -129,23 +131,66 @@ check_source(struct homes_view *v, const struct snapshot *s, struct err *e)
 				     stay_word(s->name, &v->arena), why);
 }
 
+/* Returns the ID of the snapshot of old that s can be made from, or NULL. old
+ * may be NULL. A pool's snapshots cost nothing. */
+static const char *
+base_in(struct homes_view *v, const struct point *old, const struct snapshot *s)
+{
+	struct node_usage u = { 0 };
+
+	(void)controllers_usage_of(v->m, s->node_id,
+				   &u); /* or it has no pool */
+	if (old == NULL || (u.has_pool && !source_is_path(s->name)) ||
+	    !upgrade_allows(v->state, RELEASE_0_6))
+		return NULL;
+	for (uint32_t i = 0; i < old->snapshots.count; i++) {
+		const struct snapshot *had = &old->snapshots.v[i];
+
+		if (str_eq(had->volume_id, s->volume_id) &&
+		    str_eq(had->node_id, s->node_id) &&
+		    data_size(v, had) >= REFRESHED_BYTES_MIN)
+			return str_or(had->id, NULL);
+	}
+	return NULL;
+}
+
+/* A refreshed snapshot has most of its room already. */
+static int
+check_room(struct homes_view *v, const struct point *old,
+	   const struct snapshots *all, struct err *e)
+{
+	struct snapshots copied = { 0 };
+
+	for (uint32_t i = 0; i < all->count; i++)
+		if (base_in(v, old, &all->v[i]) == NULL)
+			*array_push(&copied, &v->arena) = all->v[i];
+	return data_check_copies(v, &copied, e);
+}
+
 int
 take_begin(struct homes_view *v, uint64_t *rand_state, struct point *p,
 	   const struct stack_data *data, struct err *e)
 {
+	const struct point *old =
+		str_empty(p->stack) ? NULL : due_displaced(v, p);
 	struct arena *a = object_arena(p);
+	bool refreshes = false;
 
 	for (uint32_t i = 0; i < data->snapshots.count; i++)
 		if (check_source(v, &data->snapshots.v[i], e) < 0)
 			return -EBUSY;
-	if (data_check_copies(v, &data->snapshots, e) < 0)
+	if (check_room(v, old, &data->snapshots, e) < 0)
 		return -ENOSPC;
 	for (uint32_t i = 0; i < data->snapshots.count; i++) {
 		struct snapshot s = data->snapshots.v[i];
 
 		s.id = homes_new_id(v, rand_state);
+		s.base_id = base_in(v, old, &s);
+		refreshes |= s.base_id != NULL;
 		model_copy(&snapshot_type, &s, a, array_add(&p->snapshots, a));
 	}
+	if (refreshes)
+		take_delete(v, old);
 	p->uncovered = strings_copy(&data->uncovered, a);
 	p->phase = POINT_TAKING;
 	return 0;
@@ -212,8 +257,10 @@ take_delete(struct homes_view *v, const struct point *p)
 static struct snapshot_wish
 wish_of(const struct point *p, const struct snapshot *s)
 {
-	return (struct snapshot_wish){ p->head.id, s->node_id, s->volume_id,
-				       s->name,	   s->epoch,   .id = s->id };
+	return (struct snapshot_wish){
+		p->head.id, s->node_id,	 s->volume_id,	       s->name,
+		s->epoch,   .id = s->id, .base_id = s->base_id
+	};
 }
 
 static const char *
@@ -257,9 +304,11 @@ advance(struct plan *plan, const struct point *p)
 		return;
 	to = homes_edit(v, p);
 	to->phase = POINT_READY;
-	for (uint32_t i = 0; i < p->snapshots.count; i++)
+	for (uint32_t i = 0; i < p->snapshots.count; i++) {
 		to->snapshots.v[i].as_of =
 			data_fact(v, &p->snapshots.v[i])->as_of;
+		to->snapshots.v[i].base_id = NULL;
+	}
 }
 
 /* A node that is down deletes its snapshots when it is back. */
@@ -375,6 +424,17 @@ take_step(struct controllers *m, struct plan *p)
 
 /* ---- orders and holds ---------------------------------------------------- */
 
+static bool
+is_base(const struct state *state, const char *id)
+{
+	state_each (struct point, p, state, OBJECT_POINT)
+		for (uint32_t i = 0;
+		     p->phase == POINT_TAKING && i < p->snapshots.count; i++)
+			if (str_eq(p->snapshots.v[i].base_id, id))
+				return true;
+	return false;
+}
+
 /* One that no point has is adopted, if it is complete. */
 static bool
 is_needed(struct homes_view *v, const char *node_id,
@@ -383,7 +443,8 @@ is_needed(struct homes_view *v, const char *node_id,
 	const struct point *p = owner_of(v->state, f).p;
 
 	(void)node_id;
-	return p != NULL ? p->phase < POINT_FAILED : f->complete;
+	return p != NULL ? p->phase < POINT_FAILED || is_base(v->state, f->id)
+			 : f->complete;
 }
 
 void

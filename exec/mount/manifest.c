@@ -13,7 +13,9 @@
 
 #include "core/base/hash.h"
 #include "core/base/mem.h"
+#include "exec/copier/mirror/mirror.h"
 #include "exec/copier/piece.h"
+#include "exec/mount/volumes_copies.h"
 #include "exec/os/fs.h"
 #include "exec/os/subvolume.h"
 
@@ -21,6 +23,9 @@
 #define DEPTH_MAX 200
 #define DIGEST_LEN 16
 #define BLOCK_LEN 4096
+#define DIGESTED_BYTES_MAX                                                     \
+	(64U << 20) /* larger snapshots have their catalog                     \
+		     */
 
 struct sums {
 	uint64_t names, contents;
@@ -154,14 +159,31 @@ manifest_remove(int copy, struct err *e)
 		     : 0;
 }
 
+static bool
+shares_blocks(int copy)
+{
+	struct statfs fs;
+
+	return fstatfs(copy, &fs) == 0 &&
+	       (fs.f_type == BTRFS_SUPER_MAGIC || fs.f_type == XFS_SUPER_MAGIC);
+}
+
+static int
+open_catalog(int copy)
+{
+	return openat(copy, COPY_CATALOG COPY_HERE,
+		      O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+}
+
 int
 manifest_write(int copy, struct err *e)
 {
-	struct statfs fs;
-	const bool shares_blocks =
-		fstatfs(copy, &fs) == 0 && (fs.f_type == BTRFS_SUPER_MAGIC ||
-					    fs.f_type == XFS_SUPER_MAGIC);
-	const size_t len = shares_blocks ? DIGEST_LEN : 2 * DIGEST_LEN;
+	own_fd int catalog = open_catalog(copy);
+	const size_t len =
+		shares_blocks(copy) || mirror_cataloged_bytes(copy, catalog) >
+					       DIGESTED_BYTES_MAX
+			? DIGEST_LEN
+			: 2 * DIGEST_LEN;
 	char digest[2 * DIGEST_LEN + 1];
 
 	if (set_read_only(copy, true) == 0)
@@ -175,6 +197,7 @@ int
 manifest_check(int copy, struct err *e)
 {
 	own_fd int fd = openat(copy, MANIFEST_FILE, O_RDONLY | O_CLOEXEC);
+	own_fd int catalog = -1;
 	char had[2 * DIGEST_LEN + 1] = "", has[sizeof(had)];
 	int r;
 
@@ -184,7 +207,11 @@ manifest_check(int copy, struct err *e)
 		return err_set(e, -errno,
 			       "cannot read the manifest of the snapshot: %s",
 			       strerror(errno));
+	catalog = open_catalog(copy);
 	r = digest_of(copy, strlen(had), has, e);
+	if (r == 0 && strcmp(had, has) == 0 && strlen(had) == DIGEST_LEN &&
+	    !shares_blocks(copy))
+		return mirror_check_copy(copy, catalog, e);
 	return r < 0 || strcmp(had, has) == 0
 		       ? r
 		       : err_set(e, -EBADMSG,

@@ -480,6 +480,19 @@ begin_with_former(struct change *c, const char *to, struct err *e)
 	return r < 0 ? r : rename_synced(c->dir, c->path, to, e);
 }
 
+/* The label of its state has the old ID, so it is incomplete under the new
+ * name. Returns false if the snapshot has to be made anew. */
+static bool
+begin_with_point(struct change *c, const char *to)
+{
+	const struct volume_fact base = { COPY_POINT,
+					  .id = str_or(c->o->text, "") };
+
+	return c->o->verb == VOLUME_STILL && c->o->role == COPY_POINT &&
+	       id_valid(base.id) &&
+	       rename(copies_path(c->dir, &base, &c->arena), to) == 0;
+}
+
 static int
 open_target(const char *dir, const struct volume_order *o, enum copy_role role,
 	    struct err *e)
@@ -491,7 +504,7 @@ open_target(const char *dir, const struct volume_order *o, enum copy_role role,
 	int r = check_order(o, e);
 	const char *path = r < 0 ? NULL : copies_path(dir, &target, &c.arena);
 
-	if (r == 0 && !fs_exists(path))
+	if (r == 0 && !fs_exists(path) && !begin_with_point(&c, path))
 		r = begin_with_former(&c, path, e);
 	if (r == 0)
 		r = fs_sync_dir(dir, e);

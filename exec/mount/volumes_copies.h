@@ -28,6 +28,7 @@
 #define COPY_SEAL "sealed."
 #define COPY_GUARD "guard."
 #define COPY_CATALOG "catalog."
+#define COPY_HERE "here" /* the peer of the catalog in a snapshot */
 #define COPY_FILLED "filled."
 #define COPY_MOUNTED "mounted"
 

@@ -13,18 +13,19 @@ snapshot_order(struct homes_view *v, struct snapshot_wish w,
 		homes_get(v, OBJECT_VOLUME, w.volume_id);
 	const struct copy_name live = { COPY_LIVE, w.name, w.volume_id, w.epoch,
 					w.job_id };
+	struct volume_order x;
 	uint64_t pause_ms;
 
 	if (o == NULL)
 		return;
 	pause_ms =
 		(uint64_t)(protection_of(&o->labels).max_pause_ns / NS_PER_MS);
-	*array_push(&to->all, &v->arena) = (struct addressed_order){
-		w.node_id, w.id != NULL
-				   ? order_point_snapshot(live, w.id, pause_ms)
-				   : order_backup_snapshot(live, pause_ms)
-	};
-	to->all.v[to->all.count - 1].order.last = w.is_final;
+	x = w.id != NULL ? order_point_snapshot(live, w.id, pause_ms)
+			 : order_backup_snapshot(live, pause_ms);
+	x.last = w.is_final;
+	x.text = w.base_id;
+	*array_push(&to->all, &v->arena) =
+		(struct addressed_order){ w.node_id, x };
 }
 
 bool

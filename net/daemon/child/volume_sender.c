@@ -282,7 +282,7 @@ volume_send_still(const char *dir, const struct volume_orders *orders,
 			o.was_id = o.id;
 			o.was_epoch = o.epoch;
 		}
-		o.peer = "here";
+		o.peer = COPY_HERE;
 		r = add_volume(w, &o, false, &copy);
 	}
 	return r < 0 ? answer(s, VOLUME_REFUSED, w->e.msg) : run(w, true);

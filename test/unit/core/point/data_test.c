@@ -514,3 +514,84 @@ T(a_backup_that_is_newer_than_the_standby_is_named)
 	shop_do(&s, "POST /swarm/volumes/promote?name=shop_data", NULL);
 	SAYS(&s, "its backup is newer");
 }
+
+static const char *
+snapshot_at(struct shop *s, uint32_t from_end)
+{
+	const struct points all = take_list(s->c.state, "shop", &s->arena);
+
+	return arena_strdup(&s->arena,
+			    all.v[all.count - from_end]->snapshots.v[0].id);
+}
+
+static bool
+has_snapshot(struct shop *s, const char *id)
+{
+	struct shop_host *h =
+		shop_host(s, shop_volume(s, "shop_data")->node_id);
+
+	for (uint32_t i = 0; i < h->facts.count; i++)
+		if (str_eq(h->facts.v[i].id, id))
+			return true;
+	return false;
+}
+
+static void
+make_large(struct shop *s)
+{
+	for (struct shop_host *h = s->hosts; h < s->hosts + HOSTS; h++)
+		for (uint32_t i = 0; i < h->facts.count; i++)
+			h->facts.v[i].size_bytes =
+				(struct opt_u64){ .set = true, .v = 1U << 30 };
+	shop_disks(s);
+}
+
+T(a_refresh_takes_the_displaced_point_and_never_the_newest)
+{
+	owned(shop_close) struct shop s;
+	const char *older, *newest, *base = NULL;
+
+	shop_open(&s);
+	shop_do(&s, "POST /stacks/shop/deploy?snapshot=1", SHOP("2"));
+	make_large(&s);
+	older = snapshot_at(&s, 1);
+	shop_do(&s, "POST /stacks/shop/deploy?snapshot=1", SHOP("3"));
+	make_large(&s);
+	newest = snapshot_at(&s, 1);
+	OK(has_snapshot(&s, older));
+	(void)shop_ask(&s, "POST /stacks/shop/deploy?snapshot=1", SHOP("4"));
+	state_each (struct point, p, s.c.state, OBJECT_POINT)
+		if (p->phase == POINT_TAKING) {
+			base = arena_strdup(
+				&s.arena,
+				str_or(p->snapshots.v[0].base_id, ""));
+			s.held_job = arena_strdup(&s.arena, p->head.id);
+		}
+	EQ_STR(base, older);
+	for (int i = 0; i < 5; i++)
+		shop_disks(&s);
+	OK(has_snapshot(&s, older));
+	OK(has_snapshot(&s, newest));
+}
+
+T(a_failover_stack_that_cannot_fail_over_for_max_loss_is_a_problem)
+{
+	owned(shop_close) struct shop s;
+	struct volume_object *o;
+	const struct problem *p;
+
+	shop_open(&s);
+	for (struct shop_host *h = s.hosts; h < s.hosts + HOSTS; h++)
+		if (!str_eq(h->id, shop_volume(&s, "shop_data")->node_id))
+			ct_delete(&s.c, OBJECT_NODE, h->id);
+	o = object_clone(shop_volume(&s, "shop_data"));
+	o->labels = kvs_with(&(struct kvs){ 0 }, object_arena(o), LABEL_PROTECT,
+			     "failover");
+	o->standbys.count = 0;
+	o->news.at = s.c.now.wall_ns;
+	ct_put(&s.c, o, TX_ANY);
+	p = shop_problem(&s, "standby-missing");
+	EQ_STR(p != NULL ? p->cause : "", "");
+	s.c.now.wall_ns += 301 * NS_PER_S;
+	OK(shop_problem(&s, "standby-missing") != NULL);
+}
