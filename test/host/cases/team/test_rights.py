@@ -150,10 +150,10 @@ MAY = {
     "Mode.Replicated.Replicas": 0, "UpdateConfig": {"Parallelism": 3},
     "RollbackConfig": {"Parallelism": 3}, H + "CpuShares": 512, H + "CpuPeriod": 50000,
     H + "CpuQuota": 25000, H + "MemoryReservation": 1 << 24, "Labels.x": "y", C + "Labels.x": "y",
-    C + "PostStart": [{"Command": ["true"]}], C + "PreStop": [{"Command": ["true"]}],
 }
 DISK = [{"Path": "/dev/loop0", "Rate": 1000}]
 MAY_NOT = {
+    C + "PostStart": [{"Command": ["true"]}], C + "PreStop": [{"Command": ["true"]}],
     "Labels.caddy": "y", C + "Labels.caddy": "y", C + "Hostname": "db", C + "Dir": "/tmp",
     C + "User": "1", C + "Groups": ["1"], C + "Init": False, C + "StopSignal": "HUP",
     C + "TTY": True, C + "OpenStdin": True, C + "ReadOnly": True,
@@ -377,7 +377,7 @@ def test_a_deployers_image_moves_no_tag():
         ci.docker("service", "scale", "shop_web=2")
         check_in("shop_web", ci.docker("stack", "ps", "shop"))
         check_in("new", ci.docker("exec", "shop-web-2", "cat", "/version"))
-        check_in("requires the admin role", ci.docker("run", "-v", "/:/h", IMAGE, status=None))
+        check_in("is only for admins", ci.docker("run", "-v", "/:/h", IMAGE, status=None))
         ci.ssh("stack rollback --to 1 shop")
         check(version("shop") == "admin", "the rollback has another image")
         ci.deploy(both)
