@@ -33,7 +33,7 @@ cmd_start(struct cli *cli, const struct parsed *p)
 		    strings_has(&names, v.present.v[i]))
 			strings_add(&stopped, &cli->arena, v.present.v[i]);
 	return renew_files(&v, &stopped, &replaced)
-		       ?: verb_control(&v, "stack start", &names);
+		       ?: verb_control(&v, "stack start", &names) ?: replicas_check_unpaused(&v, &names);
 }
 
 static int

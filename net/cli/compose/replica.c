@@ -224,3 +224,26 @@ replica_inspect(struct verb *v, const struct replica *r)
 			      &ignored);
 	return ret;
 }
+
+int
+replicas_check_unpaused(struct verb *v, const struct strings *services)
+{
+	owned(replicas_fini) struct replicas all = { 0 };
+	const struct strings old = verb_among(v, services, &v->present);
+
+	if (v->is_dry || old.count == 0 || replicas_ask(v, &old, &all) < 0)
+		return CLI_OK;
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct replica *r = &all.v[i];
+		json_auto_t *it = replica_runs(r) && !r->is_one_off
+					  ? replica_inspect(v, r)
+					  : NULL;
+
+		if (tree_bool(it, "State.Paused"))
+			return cli_fail(v->cli,
+					"container %s is paused: run \"swarm "
+					"compose unpause %s\"",
+					r->name, r->service);
+	}
+	return CLI_OK;
+}

@@ -32,6 +32,11 @@ const struct replica *replicas_choose(struct verb *v,
 				      const struct replicas *all,
 				      const char *service);
 
+/* The managers do not know that a container is paused, and call it ready.
+ * Returns CLI_FAILED after a message if one of these services has such a
+ * container. */
+int replicas_check_unpaused(struct verb *v, const struct strings *services);
+
 bool replica_runs(const struct replica *r);
 /* Returns "/containers/ID" with the rest. */
 const char *replica_path(struct verb *v, const struct replica *r,

@@ -10,6 +10,7 @@
 #include "core/model/short_mount.h"
 #include "core/model/text.h"
 #include "core/protocol/one_off.h"
+#include "net/cli/compose/replica.h"
 #include "net/cli/compose/up.h"
 #include "net/cli/service/edit.h"
 #include "net/cli/service/text.h"
@@ -153,9 +154,33 @@ own_node(struct verb *v, struct arena *a)
 	return arena_strdup(a, tree_str(info, "Swarm.NodeID"));
 }
 
+/* Returns whether the service has volumes, and only ever ran on other nodes. */
+static bool
+has_data_elsewhere(struct verb *v, const struct container_spec *c,
+		   const char *node_id)
+{
+	owned(replicas_fini) struct replicas all = { 0 };
+	bool has_volume = false, is_elsewhere = false;
+
+	for (uint32_t i = 0; i < c->mounts.count; i++)
+		has_volume |= c->mounts.v[i].type == MOUNT_VOLUME &&
+			      !str_empty(c->mounts.v[i].source);
+	(void)replicas_ask(v, &v->named, &all); /* or the scheduler decides */
+	for (uint32_t i = 0; i < all.count; i++) {
+		const char *at = tree_str(all.v[i].task, "NodeID");
+
+		if (all.v[i].is_one_off || str_empty(at))
+			continue;
+		if (str_eq(at, node_id))
+			return false;
+		is_elsewhere = true;
+	}
+	return has_volume && is_elsewhere;
+}
+
 /* The user expects to find on this computer what the command writes to a path
  * of --volume, such as a dump. */
-static void
+static int
 place_output(struct verb *v, const char *text, struct task_spec *t,
 	     struct arena *a)
 {
@@ -166,15 +191,22 @@ place_output(struct verb *v, const char *text, struct task_spec *t,
 	if (short_mount_read(volume_of(&v->files.in, text, a).text, a, &given,
 			     &ignored) < 0 ||
 	    given.type != MOUNT_BIND || given.read_only)
-		return;
+		return 0;
 	node_id = own_node(v, a);
 	for (uint32_t i = 0; node_id != NULL && i < t->container->mounts.count;
-	     i++)
-		if (str_eq(t->container->mounts.v[i].source, given.source)) {
-			strings_add(&task_placement(t, a)->constraints, a,
-				    arena_printf(a, "node.id==%s", node_id));
-			return;
-		}
+	     i++) {
+		if (!str_eq(t->container->mounts.v[i].source, given.source))
+			continue;
+		if (has_data_elsewhere(v, t->container, node_id))
+			return err_set(&v->e, -EXDEV,
+				       "the volumes of %s are on another node, "
+				       "so it cannot mount %s from this one: "
+				       "use standard input or output instead",
+				       v->named.v[0], given.source);
+		strings_add(&task_placement(t, a)->constraints, a,
+			    arena_printf(a, "node.id==%s", node_id));
+		return 0;
+	}
 	cli_put(v->cli->err,
 		arena_printf(
 			a,
@@ -182,6 +214,7 @@ place_output(struct verb *v, const char *text, struct task_spec *t,
 			"and do not appear in %s on this computer; "
 			"redirect the command's output instead\n",
 			given.target, given.source));
+	return 0;
 }
 
 /* A one-off task has only the login that its service has stored. The nodes get
@@ -221,7 +254,8 @@ run(struct up *u, struct arena *a)
 		return verb_fail(v);
 	s = (struct stack_service *)stack_service_in(&f.stack, v->named.v[0]);
 	for (uint32_t i = 0; i < volumes->count; i++)
-		place_output(v, volumes->v[i], &s->spec.task, a);
+		if (place_output(v, volumes->v[i], &s->spec.task, a) < 0)
+			return verb_fail(v);
 	if (read_options(v, deployment, *s, a, &options) < 0)
 		return verb_fail(v);
 	if (fetch_private_image(v, s) != CLI_OK)

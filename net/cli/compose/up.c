@@ -6,6 +6,7 @@
 
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "net/cli/compose/replica.h"
 #include "net/cli/service/release.h"
 
 static bool
@@ -334,6 +335,12 @@ deploy(struct up *u)
 }
 
 static int
+deploy_and_start(struct up *u)
+{
+	return deploy(u) ?: replicas_check_unpaused(&u->v, &u->chosen);
+}
+
+static int
 cmd_up(struct cli *cli, const struct parsed *p)
 {
 	owned(up_fini) struct up u = { 0 };
@@ -356,10 +363,11 @@ cmd_up(struct cli *cli, const struct parsed *p)
 		u.v.options.has_summary = false;
 	}
 	verb_show_progress(&u.v);
-	if (!starts || u.v.is_dry || flag_bool(p, "detach") ||
-	    flag_bool(p, "wait"))
+	if (!starts || u.v.is_dry)
 		return deploy(&u);
-	return attach_deploy(&u, deploy);
+	if (flag_bool(p, "detach") || flag_bool(p, "wait"))
+		return deploy_and_start(&u);
+	return attach_deploy(&u, deploy_and_start);
 }
 
 static int

@@ -85,6 +85,10 @@ def test_a_project_from_another_computer():
         write(p, db={**db, "environment": ["NEW=yes"]})
         said = compose(p, "run", "--rm", "--entrypoint", "sh", "db", "-c", "cat /d/page; echo $NEW")
         check(said == "homeyes\n", said)
+        check_in("do not appear in /mnt/shop/out on this computer",
+                 compose(p, "run", "--rm", "-v", "./out:/out", "--entrypoint", "true", "db"))
+        here = Project("shop", {"compose.yml": p.get("compose.yml")}, c.hosts[0])
+        check_in("are on another node", compose(here, "run", "-v", "/mnt/out:/out", "db", "true", ok=False))
         said = subprocess.run([SWARM, "-H", p.door, "exec", "db", "cat"], cwd=p.folder, input=b"dump",
                               capture_output=True, check=True)
         check_in("standard input was not passed", said.stderr.decode())

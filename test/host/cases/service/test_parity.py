@@ -9,8 +9,8 @@ from node import REPO, SWARM, check, long
 PARITY = REPO + "/test/parity"
 # Together, these use each verb that reaches the cluster.
 ON_THREE_HOSTS = """attach build-push cp create-start down-volumes events exec-input images-volumes kill logs-format
-    ls pause port-errors ps-json pull-down-up restart-no-deps rm-volumes run-flags run-name-label run-ports scale-zero
-    secret-restart top-stats up-exit-code-from wait""".split()
+    ls pause port-errors ps-json pull-down-up restart-no-deps rm-volumes run-flags run-name-label run-output run-ports
+    scale-zero secret-restart top-stats up-exit-code-from wait""".split()
 
 
 def playing(target, paths):
