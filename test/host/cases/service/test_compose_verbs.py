@@ -85,10 +85,7 @@ def test_a_project_from_another_computer():
         write(p, db={**db, "environment": ["NEW=yes"]})
         said = compose(p, "run", "--rm", "--entrypoint", "sh", "db", "-c", "cat /d/page; echo $NEW")
         check(said == "homeyes\n", said)
-        check_in("do not appear in /mnt/shop/out on this computer",
-                 compose(p, "run", "--rm", "-v", "./out:/out", "--entrypoint", "true", "db"))
-        here = Project("shop", {"compose.yml": p.get("compose.yml")}, c.hosts[0])
-        check_in("are on another node", compose(here, "run", "-v", "/mnt/out:/out", "db", "true", ok=False))
+        check_in("are on another node", compose(p, "run", "-v", "./out:/out", "db", "true", ok=False))
         said = subprocess.run([SWARM, "-H", p.door, "exec", "db", "cat"], cwd=p.folder, input=b"dump",
                               capture_output=True, check=True)
         check_in("standard input was not passed", said.stderr.decode())
@@ -168,7 +165,9 @@ def test_a_deployer_uses_the_verbs_within_its_role():
         project["services"]["web"]["environment"] = ["V=2"]
         check_in("2 2", ssh("run --rm --entrypoint sh web -c 'echo $V $(cat /version)'"))
         check_in("may not change", ssh("run --rm --cap-add SYS_ADMIN web true", 1))
-        check_in("may not change", ssh("run --rm -v /etc:/etc2 web true", 1))
+        said = ssh("run --rm -v /etc:/etc2 web true", 1)
+        check_in("may not change", said)
+        check_in("do not appear in /etc on this computer", said)
         ssh("up -d")
         check_in("2", ci.ssh("compose -p shop exec web cat /version"))
         ssh("run --rm --name shop-tool -l team=a web true")
