@@ -206,8 +206,12 @@ choose_questions(struct merge *m, struct arena *a)
 		x->is_asked |=
 			is_changed(x) || has_new_mode(x) || is_watched(x, a);
 	}
-	for (uint32_t i = m->items.count; i-- > 1;)
-		m->items.v[i].parent->is_asked |= m->items.v[i].is_asked;
+	for (uint32_t i = m->items.count; i-- > 0;) {
+		const struct merge_item *x = &m->items.v[i];
+
+		if (x->parent != NULL)
+			x->parent->is_asked |= x->is_asked;
+	}
 }
 
 struct merge
