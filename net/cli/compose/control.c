@@ -32,8 +32,10 @@ cmd_start(struct cli *cli, const struct parsed *p)
 		if (v.files.in.project->deployed.v[i].stopped_at != 0 &&
 		    strings_has(&names, v.present.v[i]))
 			strings_add(&stopped, &cli->arena, v.present.v[i]);
-	return renew_files(&v, &stopped, &replaced)
-		       ?: verb_control(&v, "stack start", &names) ?: replicas_check_unpaused(&v, &names);
+	if (renew_files(&v, &stopped, &replaced) != CLI_OK)
+		return CLI_FAILED;
+	return verb_control(&v, "stack start", &names)
+		       ?: replicas_check_unpaused(&v, &names);
 }
 
 static int
