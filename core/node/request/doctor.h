@@ -84,8 +84,7 @@ struct doctor_view {
 	size_t count;
 	const struct doctor_network *networks;
 	size_t network_count;
-	struct strings syncs;	  /* the method of each volume with a standby */
-	struct problems problems; /* of the cluster, or of the one node */
+	struct problems problems;  /* of the cluster, or of the one node */
 	const struct lacks *lacks; /* NULL: the checklist was not applied */
 	uint64_t data_path_port;   /* at which the probes arrive */
 	bool needs_encryption;	   /* each host must be able to encrypt */
