@@ -285,7 +285,7 @@ async function preview(a) {
 	const code = await run(a.line, (piece) => text += piece, stop.signal).catch((e) => (text = failure(e).message, NaN));
 	if (stop.signal.aborted)
 		return;
-	const [, changes = text, plan] = /^(.*\n|)To make exactly these changes: --expect (\w+)\n$/s.exec(text) || [];
+	const [, changes = text, plan] = /^(.*\n|)To apply exactly these changes: --expect (\w+)\n$/s.exec(text) || [];
 	const { line, why = '' } = a.onlyReads ? {} :
 		/^Refused: /m.test(changes) ? { why: 'This change is destructive. To accept the risk, use a terminal.' } : confirmedLine(a.line, code, plan);
 	$('action-changes').replaceChildren(...plain(changes).split('\n').filter(Boolean).map((l) => make('div', {}, l)));

@@ -79,7 +79,7 @@ def logs_and_shell(b):
     b.type("busybox stty size\n")
     b.see("its size", "/\\n(2|3|4)\\d \\d{2,3}\\n/.test($('view').innerText)")
     b.type("exit 3\n")
-    b.see("its end", "$('view').innerText.includes('ended with code 3')")
+    b.see("its end", "$('view').innerText.includes('exited with code 3')")
     b.key("Escape", 27)
     b.see("the panel is closed", "$('panel').hidden")
 
