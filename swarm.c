@@ -59,7 +59,7 @@ struct loop {
 	struct daemon d;
 	ev_prepare turn;
 	ev_timer timer;	    /* until the node's deadline */
-	uint64_t persisted; /* the last batch that the node has heard of */
+	uint64_t persisted; /* the last batch reported to the node as stored */
 };
 
 _Noreturn void

@@ -41,8 +41,8 @@ store_error(int r)
 	return r > 0 ? -r : -EIO;
 }
 
-/* LMDB reports EIO for a write that a full disk cut short. errno tells it from
- * an error of the device. */
+/* LMDB reports EIO for a write that a full disk cut short. errno distinguishes
+ * it from an error of the device. */
 int
 store_txn_commit(MDB_txn *txn)
 {

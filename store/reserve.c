@@ -41,7 +41,7 @@ allocate(int fd, uint64_t from, uint64_t to)
 }
 
 /* A full XFS refuses to allocate even blocks that the file has already. So the
- * second attempt begins behind them, and takes what it can get. */
+ * second attempt starts after them, and takes what it can get. */
 static bool
 extend(struct store *s, int fd, const struct stat *st, uint64_t end)
 {

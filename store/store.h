@@ -8,7 +8,7 @@
  * go to LMDB in one transaction. An idle store writes nothing.
  *
  * The store keeps a reserve: space that is allocated to LMDB's file beyond its
- * end. No other program can take it, so the store goes on writing on a full
+ * end. No other program can take it, so the store can keep writing on a full
  * disk. It is renewed as the file grows, whenever the disk has space.
  *
  * Values are sealed (ChaCha20-Poly1305) with a data key, which is in
@@ -90,9 +90,9 @@ void store_relock(struct store *s, const uint8_t unlock_key[STORE_LOCK_LEN],
  * follow the last one without a gap (see batch.h).
  *
  * A full disk matters only when the reserve and the tail are used up; then the
- * write is retried every second. Any other error, such as EIO, ends the process
- * with fatal(): nothing was acknowledged, and the next start reads what is on
- * the disk.
+ * write is retried every second. Any other error, such as EIO, terminates the
+ * process with fatal(): nothing was acknowledged, and the next start reads what
+ * is on the disk.
  */
 void store_submit(struct store *s, const struct batch *b);
 

@@ -135,7 +135,8 @@ store_put_fold(struct store *s, MDB_txn *txn, const struct fold *f)
 
 /*
  * A large transaction writes pages before its commit, and LMDB reports EIO if a
- * full disk cuts that short. f_bfree would count blocks that nobody can have.
+ * full disk cuts that short. f_bfree would count blocks that cannot be
+ * allocated.
  */
 static bool
 is_full(const struct store *s, int r)

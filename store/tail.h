@@ -45,7 +45,7 @@ bool tail_has_room(const struct tail *t, size_t len);
 int tail_append(struct tail *t, const struct buf *record, uint32_t salt,
 		struct err *e);
 
-/* Reads record seq at *at and moves *at behind it. Start with *at = 0. */
+/* Reads record seq at *at and advances *at past it. Start with *at = 0. */
 int tail_read(struct tail *t, size_t *at, uint64_t seq, struct buf *ret,
 	      struct err *e);
 
@@ -53,7 +53,7 @@ int tail_read(struct tail *t, size_t *at, uint64_t seq, struct buf *ret,
 void tail_reset(struct tail *t);
 
 /* Doubles the size, up to TAIL_SIZE_MAX. The file must have no records. A full
- * disk is not an error; the size stays then. */
+ * disk is not an error; the size is then unchanged. */
 int tail_grow(struct tail *t, struct err *e);
 
 /* Overwrites old records. The file must have no current ones. */

@@ -234,7 +234,7 @@ has_ports(const struct local_task *lt)
 	       !task_state_ended(lt->r.status.state) && standalone_wanted(lt);
 }
 
-/* Returns what else on this host has the port, or NULL. */
+/* Returns the other user of the port on this host, or NULL. */
 static const char *
 port_owner(struct agent *a, struct local_task *lt, const struct port_config *p)
 {
@@ -280,8 +280,9 @@ is_wanted(const struct local_task *lt)
 	return lt->assigned && lt->task != NULL && task_is_wanted(lt->task);
 }
 
-/* Orders tasks that want the same port. A task that is to run comes first, then
- * the younger one, which was wanted while the older one was not. */
+/* Orders tasks that want the same port. A task that should run comes first.
+ * Otherwise the newer task comes first, because it was wanted while the older
+ * one was not. */
 static bool
 comes_before(const struct local_task *a, const struct local_task *b)
 {

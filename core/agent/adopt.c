@@ -92,8 +92,8 @@ adopt_exited(struct agent *a, struct local_task *lt)
 		life_exited(a, lt, &r);
 }
 
-/* The supervisor died, and the container's state with it: remove what is
- * left. */
+/* The supervisor died, and the container's state was lost with it. Remove what
+ * is left. */
 static void
 adopt_gone(struct agent *a, struct local_task *lt)
 {
@@ -124,7 +124,7 @@ adopt_task(struct agent *a, struct local_task *lt)
 		kept_adopt(a, lt, what);
 		return;
 	}
-	/* The managers may not know the last one. */
+	/* The managers may not have received the last status. */
 	lt->status_dirty = lt->assigned;
 	/* Release 0.2.0 wrote no records. */
 	lt->row_dirty |= kept_is_due(lt) && !lt->has_record;

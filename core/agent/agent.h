@@ -22,11 +22,11 @@
 
 struct agent;
 
-/* Containers may use the live copy until then; see core/node/volumes/lease.h.
- */
+/* Containers may use the live copy until the lease expires; see
+ * core/node/volumes/lease.h. */
 struct volume_lease {
 	const char *name;
-	uint64_t until_ms; /* 0: there is none since the daemon started */
+	uint64_t until_ms; /* 0: no lease since the daemon started */
 };
 
 /* The copies and orders against which gate.c checks the volumes of a task. */
@@ -34,7 +34,7 @@ struct volume_gate {
 	bool known; /* the disk was read */
 	struct volume_report report;
 	bool has_orders;    /* since the daemon started */
-	bool awaits_orders; /* it has none, but they may come in a moment */
+	bool awaits_orders; /* no orders yet, but they may arrive shortly */
 	struct volume_orders orders;
 	struct strings busy; /* volumes that are being changed */
 	LIST_OF(struct volume_lease) leases; /* one for each guard */
@@ -55,8 +55,8 @@ struct agent_config {
 
 struct agent *agent_new(const struct agent_config *config, struct now now);
 void agent_free(struct agent *a);
-/* The node enters or has left a cluster: takes the containers of its former
- * agent, whose output was read. */
+/* Call when the node joins or leaves a cluster. Takes over the containers of
+ * the previous agent, whose output must have been read. */
 void agent_take_over(struct agent *a, struct agent *from);
 
 /* Loads one row of TABLE_WORKER. At start, before any other call. */
@@ -79,7 +79,7 @@ void agent_tick(struct agent *a, struct now now);
  * it has, the agent restarts tasks itself, by their restart policy; the status
  * of a restarted task stays RUNNING. When a manager is back, a task that still
  * waits for its restart delay is reported as ended, and the managers restart
- * it; a restart that has begun goes on.
+ * it; a restart that has already begun continues.
  */
 void agent_alone(struct agent *a, bool alone, struct now now);
 /*
@@ -94,10 +94,11 @@ void agent_report_all(struct agent *a, struct now now);
 /* Returns the image that t runs on this node, with the digest of its pin. */
 const char *agent_image_of(const struct agent *a, const struct task *t,
 			   struct arena *arena);
-/* Returns the task if it waits since RUNNER_LACKS, or NULL. */
+/* Returns the task if it is waiting after a RUNNER_LACKS report, or NULL. */
 const struct task *agent_lacking(const struct agent *a, const char *task_id);
-/* Prepares such a task again. pull_error is NULL if no pull was tried, and ""
- * if it succeeded. A task that lacks its image after a pull is rejected. */
+/* Prepares a task again after RUNNER_LACKS. pull_error is NULL if no pull was
+ * tried, and "" if it succeeded. If the image is still missing after a pull,
+ * the task is rejected. */
 void agent_supplied(struct agent *a, const char *task_id,
 		    const char *pull_error, struct now now);
 /*
@@ -124,7 +125,7 @@ void agent_discard(struct agent *a, const char *task_id, struct now now);
 /* Sends a signal to a running container. */
 void agent_signal(struct agent *a, const char *task_id, const char *signal,
 		  struct now now);
-/* Halts all processes of a running container, or lets them go on. */
+/* Freezes or thaws all processes of a running container. */
 void agent_freeze(struct agent *a, const char *task_id, bool frozen,
 		  struct now now);
 /* The state that clients wait for. The texts are valid until the next call. */
@@ -135,7 +136,7 @@ struct container_look {
 	bool is_up, frozen;
 	int64_t started_at, finished_at, exit_code;
 	const char *err; /* why it did not start; or "" */
-	/* How often agent_freeze() has ended, and why it last failed, or
+	/* The number of completed agent_freeze() calls, and the last error or
 	 * NULL. */
 	uint64_t freezes;
 	const char *freeze_err;
@@ -172,9 +173,9 @@ enum agent_out_type {
 	AGENT_ROW,
 	AGENT_STATUS, /* report this status to the managers */
 	AGENT_PORTS, /* the wanted host ports have changed, see agent_ports() */
-	AGENT_API_EVENT, /* clients that follow events are to be told */
-	/* The managers no longer know the container name. NULL: nor does this
-	 * node, because its record is damaged. */
+	AGENT_API_EVENT, /* send this to clients that follow events */
+	/* The managers no longer know the container with this name. The name is
+	 * NULL if the container's record is damaged. */
 	AGENT_KEPT,
 };
 struct agent_out {
@@ -207,13 +208,13 @@ struct agent_tasks {
 	const struct task **v;
 	size_t count;
 };
-/* See core/protocol/socket_scope.h. The list also has those of the tasks that
- * run on other nodes. */
+/* See core/protocol/socket_scope.h. The list also includes the containers of
+ * the given tasks that run on other nodes. */
 int agent_containers_with(const struct agent *a, const struct request *r,
 			  struct agent_tasks tasks, struct now now,
 			  struct buf *body);
-/* Makes the event of such a task that has begun or ceased to run. Returns false
- * if there is none. before and after may be NULL. */
+/* Builds the event for a task on another node that has started or stopped
+ * running. Returns false if there is no event. before and after may be NULL. */
 bool agent_remote_event(const struct agent *a, const struct task *before,
 			const struct task *after, struct arena *arena,
 			struct api_event *ret);
@@ -236,8 +237,8 @@ const struct task_status *agent_status(const struct agent *a,
 bool agent_has_ended(const struct agent *a, const char *task_id);
 
 /* Lists the images of all tasks that have not ended: by the name in the task's
- * spec and, if known, also by ID; and those that kept files lie upon. The
- * strings are in arena. */
+ * spec and, if known, also by ID; and the images that kept writable layers are
+ * based on. The strings are in arena. */
 void agent_images(const struct agent *a, struct arena *arena,
 		  struct strings *ret);
 
@@ -249,12 +250,12 @@ void agent_contents(const struct agent *a, struct arena *arena,
 /* Lists the volumes of all containers of this host, ended ones too. Each key is
  * a volume, its value the names of the containers that use it. In arena. */
 void agent_volumes(const struct agent *a, struct arena *arena, struct kvs *ret);
-/* Returns whether only ended tasks of services have this volume. */
+/* Returns whether the volume is used only by service tasks that have ended. */
 bool agent_volume_is_history(const struct agent *a, const char *name);
 /* What the files of a container consist of, besides its own layer. In arena. */
 struct container_files {
 	const char *image_id; /* or NULL */
-	/* Its folders and whole volumes, each with a path as source. */
+	/* The bind mounts and whole volumes, each with a path as its source. */
 	struct mount *binds;
 	uint32_t bind_count;
 };
@@ -264,16 +265,18 @@ void agent_container_files(const struct agent *a, const char *task_id,
  * further check of the gate. */
 bool agent_uses_volume(const struct agent *a, const char *name);
 /* Adds the IDs of the tasks that may be writing to the volume or folder.
- * Returns a number that changes when one starts. */
+ * Returns a number that changes whenever such a task starts. */
 uint64_t agent_writers(const struct agent *a, const char *name,
 		       struct arena *arena, struct strings *to);
-/* Orders such tasks to stop, for a shutdown of the host, and changes no state.
- * Returns the longest grace period in ms. */
+/* Orders the given tasks to stop because the host is shutting down, without
+ * changing their state. Returns the longest grace period in ms. */
 uint64_t agent_stop_writers(struct agent *a, const struct strings *tasks,
 			    struct now now);
-/* Returns whether the supervisors of all its writers have confirmed a lease. */
+/* Returns whether the supervisors of all the volume's writers have confirmed a
+ * lease. */
 bool agent_enforces_lease(const struct agent *a, const char *name);
-/* Lets the tasks that wait at the gate try again, and passes the leases on. */
+/* Retries the tasks that are waiting for their volumes, and forwards the leases
+ * to the supervisors. */
 void agent_gate_changed(struct agent *a, struct now now);
 /* Sets whether the next removal of this container also removes its volumes
  * without a name, as "docker rm -v" does. */
@@ -297,34 +300,34 @@ struct container_uses {
 void agent_container_uses(const struct agent *a, struct arena *arena,
 			  struct container_uses *ret);
 
-/* The tasks of the service with this name that have a container, but are not to
- * run any more. The list is in arena; the tasks are borrowed. */
+/* The tasks of the service with this name that have a container, but should no
+ * longer run. The list is in arena; the tasks are borrowed. */
 struct agent_tasks agent_unwanted(const struct agent *a, const char *service,
 				  struct arena *arena);
 
 /* The tasks of services that have a container, and the one-off tasks that run.
  */
 struct agent_tasks agent_evictable(const struct agent *a, struct arena *arena);
-/* Fails such a task, because it fills the disk. A service's task also loses
- * its container. */
+/* Fails a task from agent_evictable() because it is filling the disk. If the
+ * task belongs to a service, its container is also removed. */
 void agent_evict(struct agent *a, const char *task_id, struct now now);
 
 /* Counts the containers of protected stacks that were started or adopted. */
 uint64_t agent_protected_starts(const struct agent *a);
-/* The tasks of such services that have not ended. */
+/* The tasks of protected stacks that have not ended. */
 struct agent_tasks agent_protected(const struct agent *a, struct arena *arena);
-/* Sets task_status.layer of such a task. */
+/* Sets task_status.layer for a task from agent_protected(). */
 void agent_layer(struct agent *a, const char *task_id,
 		 const struct layer_dirs *dirs, struct now now);
 
 /* Stops and removes all tasks, for "swarm leave". agent_is_empty() returns true
- * when none is left but those that are kept. */
+ * when only kept containers remain. */
 void agent_leave(struct agent *a, struct now now);
-/* Undoes that for the tasks that are assigned from now on. */
+/* Undoes agent_leave() for tasks that are assigned from now on. */
 void agent_stay(struct agent *a);
 bool agent_is_empty(const struct agent *a);
 
-/* Returns whether the container of this task runs, and is to go on. */
+/* Returns whether the task's container is running and should keep running. */
 bool agent_task_runs(const struct agent *a, const char *task_id);
 
 /* Adds the running tasks of services to o's programs. */
@@ -332,8 +335,8 @@ struct host_check_order;
 void agent_list_programs(const struct agent *a, struct arena *arena,
 			 struct host_check_order *o);
 
-/* The container of this node's proxy; all zero unless it runs, and is to. A
- * successor counts as the proxy as soon as it serves. */
+/* The container of this node's proxy. All zero unless it is running and should
+ * keep running. A successor counts as the proxy as soon as it serves. */
 struct agent_proxy {
 	const char *task_id;
 	int64_t pid;
@@ -342,7 +345,7 @@ struct agent_proxy {
 struct agent_proxy agent_proxy(const struct agent *a);
 /* Returns a successor that has yet to get the proxy's sockets. */
 struct agent_proxy agent_proxy_next(const struct agent *a);
-/* Returns the proxy that was replaced last, while it runs. */
+/* Returns the most recently replaced proxy, as long as it is still running. */
 struct agent_proxy agent_proxy_former(const struct agent *a);
 void agent_proxy_status(struct agent *a, const char *task_id,
 			const struct proxy_status *s, struct now now);

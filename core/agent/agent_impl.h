@@ -16,10 +16,10 @@
  * resolver. An unwanted task that runs and is on a network enters STOPPING when
  * no node sends it new connections, or after AGENT_DRAIN_MS.
  *
- * Without contact to a manager, a task that ends by itself goes from RUNNING to
- * WAITING for the delay of its restart policy, then to REMOVING, NEW and so on;
- * its reported status stays RUNNING. If a manager comes back during the delay,
- * the task goes to ENDED.
+ * Without contact to a manager, a task that exits goes from RUNNING to WAITING
+ * for the delay of its restart policy, then to REMOVING, NEW and so on; its
+ * reported status stays RUNNING. If a manager comes back during the delay, the
+ * task goes to ENDED.
  *
  * A container without a service also goes from RUNNING to WAITING, and back to
  * NEW when a client or its restart policy starts it. It keeps its files. One
@@ -81,12 +81,12 @@ struct local_task_row {
 	uint64_t restarts;
 	int64_t restarts_since;
 	const char *complaint; /* last output of the failed health check */
-	/* Of a container without a service: it is to run, or to be started
-	 * again after its end. */
+	/* For a standalone container: whether it should run, and whether it
+	 * should be started again after it exits. */
 	bool wanted, again;
 	bool frozen; /* see freeze.c */
 	bool kept;   /* see kept.c: only its files are left */
-	/* It was made for "swarm run", which has not started it. */
+	/* Created for "swarm run", which has not started it yet. */
 	bool unclaimed;
 };
 
@@ -105,32 +105,35 @@ struct local_task {
 	bool spares_layer; /* REMOVING: its files stay, see layer.c */
 	bool keeps;	   /* REMOVING: its files stay, and it is kept */
 	bool abandoned;	   /* it was unclaimed for too long */
-	/* The runner has found a record of it; and there was no row. */
+	/* Whether the runner found a record of the task, and whether the task
+	 * was read from that record because it had no row. */
 	bool has_record, from_record;
-	bool drops_volumes; /* those without a name, with the container */
+	bool drops_volumes; /* remove anonymous volumes with the container */
 	bool moved_unnamed; /* this daemon has given the order RUNNER_KEEP */
-	bool stop_asked;    /* RUNNING: a client stops it */
+	bool stop_asked;    /* RUNNING: a client is stopping it */
 	bool restart_asked; /* the same, and its service shall start another */
 	bool oom_told;	    /* by an event, since the container's start */
 	bool is_evicted;    /* it is being stopped by agent_evict() */
-	bool discarded;	    /* after its end, a client removes its container */
+	/* a client wants the container removed after it exits */
+	bool discarded;
 	/* The runner's answers to FREEZE: their number, and the last error. */
 	uint64_t freezes;
 	const char *freeze_err;
 	/* See writers.c: the last lease that was ordered, and confirmed; or 0.
 	 */
 	uint64_t lease_ms, leased_ms;
-	bool has_lease; /* or may have */
+	bool has_lease; /* also true if it may have a lease */
 	bool lacks;	/* PREPARING: see agent_lacking() */
 	/* See agent_supplied(); until the runner has answered again. */
 	char *pull_error;
-	/* PREPARING to READY: it gets no way out of the cluster */
+	/* PREPARING to READY: the task gets no route out of the cluster */
 	bool internal;
-	/* REMOVING: repeat the order then; UINT64_MAX: never */
+	/* REMOVING: when to repeat the order; UINT64_MAX: never */
 	uint64_t retry_ms;
-	uint64_t restart_ms;	  /* WAITING: start it again then */
+	uint64_t restart_ms;	  /* WAITING: when to restart it */
 	int64_t restart_delay_ns; /* the last one of local_restart.c */
-	uint64_t abandon_ms;	  /* if it is unclaimed; UINT64_MAX: never */
+	/* when to give up if unclaimed; UINT64_MAX: never */
+	uint64_t abandon_ms;
 	/*
 	 * PLUGGING: the generation of the view that has all of the task's
 	 * facts; since when one of them has failed (UINT64_MAX: none has), and
@@ -139,11 +142,12 @@ struct local_task {
 	uint64_t generation, plug_failed_ms;
 	const char *plug_error;
 	int32_t ns_pid;	       /* a process in its network namespace, */
-	uint64_t ns_born;      /* and the start time of that */
-	bool lets_go;	       /* RUNNING: it waits for its followers to stop */
+	uint64_t ns_born;      /* and that process's start time */
+	bool lets_go;	       /* RUNNING: waiting for its sidecars to stop */
 	bool drained;	       /* no node sends it new connections */
 	uint8_t layer_changes; /* each has taken room in the arena */
-	uint64_t drain_ms; /* RUNNING: stop it then; UINT64_MAX: not draining */
+	/* RUNNING: when to stop it; UINT64_MAX: not draining */
+	uint64_t drain_ms;
 	/* tasks that the runner found when the daemon started */
 	enum runner_phase found;
 	uint64_t found_born;
@@ -170,8 +174,8 @@ struct agent {
 	struct view *view;
 	struct view *own_view; /* an empty one, outside of a cluster */
 	const struct volume_gate *gate;
-	bool has_followers;    /* or has had: see follow.c */
-	bool gated;	       /* a task may be waiting there */
+	bool has_followers; /* also if it had sidecars earlier; see follow.c */
+	bool gated;	    /* a task may be waiting for its volumes */
 	uint64_t mesh_version; /* of the last mesh ports that were put out */
 	bool scanned, leaving, alone;
 	uint64_t protected_starts; /* see agent_protected_starts() */
@@ -205,7 +209,7 @@ void out_api_event(struct agent *a, const struct api_event *n); /* copies n */
 void event_emit(struct agent *a, const struct local_task *lt,
 		const char *action);
 void event_emit_health(struct agent *a, const struct local_task *lt);
-/* signal: NULL is that of the container. */
+/* If signal is NULL, the container's stop signal is used. */
 void event_emit_stop_signal(struct agent *a, const struct local_task *lt,
 			    const char *signal);
 /* stopped: the agent stopped it. */
@@ -226,12 +230,13 @@ void status_set(struct agent *a, struct local_task *lt, enum task_state state,
 void status_shutdown(struct agent *a, struct local_task *lt, enum reason r);
 void status_container(struct local_task *lt);
 void status_health(struct agent *a, struct local_task *lt);
-/* Tells which image a task without a pin has got: core/model/image/pin.h. */
+/* Reports which image an unpinned task resolved to; see
+ * core/model/image/pin.h. */
 void status_pin(struct agent *a, struct local_task *lt);
 /* A failure before STARTING counts as a rejection. */
 void status_fail(struct agent *a, struct local_task *lt, const char *why);
 void status_end(struct agent *a, struct local_task *lt); /* by its exit code */
-/* Keeps them if the task has failed. */
+/* Saves the last log lines if the task has failed. */
 void status_last_lines(struct local_task *lt, const struct strings *lines);
 
 /* ---- local_task.c ------------------------------------------------------- */
@@ -246,7 +251,7 @@ int local_task_unpack(struct local_task *lt, const void *row, size_t len,
 		      struct err *e);
 /* has an address and ports */
 bool local_task_is_live(const struct local_task *lt);
-/* Shrinks its arena to what the row needs. */
+/* Shrinks the task's arena to what its row needs. */
 void local_task_tidy(struct local_task *lt);
 
 /* ---- addresses.c: addresses, host ports and labels ----------------------- */
@@ -257,7 +262,7 @@ int addresses_choose(struct agent *a, struct local_task *lt, struct err *e);
 int addresses_choose_ports(struct agent *a, struct local_task *lt,
 			   struct err *e);
 /* Returns why a container that is about to start cannot have its host ports, or
- * NULL. The managers see to that for services. */
+ * NULL. For services, the managers prevent such conflicts. */
 const char *addresses_taken_port(struct agent *a, struct local_task *lt);
 const char *addresses_gateway(const struct agent *a, struct arena *arena);
 struct kvs addresses_labels(const struct agent *a, const struct local_task *lt,
@@ -272,7 +277,7 @@ int prepare_furnish(struct agent *a, struct local_task *lt,
 void prepare_fill(struct agent *a, const struct local_task *lt,
 		  struct task *expanded, struct runner_order *o);
 
-/* For the templates of its spec. */
+/* Returns the values for the templates in the task's spec. */
 struct expand_names prepare_names(const struct agent *a,
 				  const struct local_task *lt,
 				  struct arena *arena);
@@ -290,35 +295,36 @@ struct mounts volumes_mounts(const struct agent *a, const struct local_task *lt,
 /* Returns where on this host the source of m is. */
 const char *volumes_path(const struct agent *a, const struct mount *m,
 			 struct arena *arena);
-/* Gives the volumes of c that have no name one, unless they end with
- * the task. */
+/* Names the anonymous volumes of c, unless they are deleted with the task. */
 void volumes_name(const struct agent *a, const struct local_task *lt,
 		  struct container_spec *c, struct arena *arena);
-/* A folder that has had the task's data is not made anew if it is missing: its
- * disk may not be mounted. */
+/* A missing bind mount source is not recreated if it has held the task's data,
+ * because its disk may not be mounted. */
 void volumes_keep_folders(const struct local_task *lt, struct container_spec *c,
 			  struct arena *arena);
-/* Orders the removal of those that go with the container. */
+/* Orders the removal of the volumes that are deleted with the container. */
 void volumes_forget(struct agent *a, struct local_task *lt);
 
 /* ---- unnamed.c ----------------------------------------------------------- */
 
-/* Returns whether the leader wants the task's unnamed volumes to last. */
+/* Returns whether the leader wants the task's anonymous volumes to persist. */
 bool unnamed_are_wanted(const struct agent *a, const struct local_task *lt);
-/* Puts their paths into the status. The image must be known. */
+/* Adds the anonymous volumes' paths to the status. The image must be known. */
 void unnamed_report(struct local_task *lt);
-/* After that, returns why it must not start; or NULL. */
+/* Call after unnamed_report(). Returns why the task must not start, or NULL. */
 const char *unnamed_refusal(const struct local_task *lt, struct arena *a);
-/* Takes them out of a container that was started before they were to last. */
+/* Moves the anonymous volumes out of a container that was started before they
+ * had to persist. */
 void unnamed_rescue(struct agent *a, struct local_task *lt);
-/* Returns the name of one that the leader has yet to adopt, or NULL. */
+/* Returns the name of an anonymous volume that the leader has not adopted yet,
+ * or NULL. */
 const char *unnamed_awaited(const struct agent *a, const struct local_task *lt,
 			    struct arena *arena);
 
 /* ---- gate.c -------------------------------------------------------------- */
 
-/* Return false if the task has to wait, and then set its status: before it is
- * prepared, and before it starts. The first may also fail it. */
+/* Checked before a task is prepared and before it starts. Both return false and
+ * set the task's status if it has to wait. The first may also fail the task. */
 bool gate_lets_prepare(struct agent *a, struct local_task *lt);
 bool gate_lets_start(struct agent *a, struct local_task *lt);
 /* Lets the tasks that wait try again. */
@@ -331,7 +337,7 @@ bool layer_lasts(const struct agent *a, const struct local_task *lt);
 /* Returns what the task must wait for before it is prepared, or NULL. */
 const char *layer_wait(const struct agent *a, const struct local_task *lt,
 		       struct arena *arena);
-/* Names the tasks of which one may have lt's layer. */
+/* Adds to the order the tasks that may own lt's writable layer. */
 void layer_order(struct agent *a, const struct local_task *lt,
 		 struct runner_order *o);
 
@@ -340,7 +346,7 @@ void layer_order(struct agent *a, const struct local_task *lt,
 /* Returns the volume for which the task lacks a lease, or NULL. */
 const char *writers_lacks_lease(const struct agent *a,
 				const struct local_task *lt);
-/* Tells the supervisor of a task that has started if its lease has changed. */
+/* Notifies the supervisor of a started task if the task's lease has changed. */
 void writers_pass_lease(struct agent *a, struct local_task *lt);
 
 /* ---- follow.c: tasks in another task's network namespace ----------------- */
@@ -348,27 +354,31 @@ void writers_pass_lease(struct agent *a, struct local_task *lt);
 /* Returns what the task must wait for before it is prepared, or NULL. */
 const char *follow_wait(const struct agent *a, const struct local_task *lt,
 			struct arena *arena);
-/* Gives the order of a follower its owner's network. */
+/* Adds the owner's network namespace to the order for a sidecar. */
 void follow_order(struct agent *a, const struct local_task *lt,
 		  struct runner_order *o);
-/* Returns whether lt is a follower that must stop, because its owner does. */
+/* Returns whether lt is a sidecar that must stop because its owner is
+ * stopping. */
 bool follow_is_orphan(struct agent *a, const struct local_task *lt);
-/* For an unwanted task that runs: returns whether it waits for a relative. */
+/* Returns whether a running, unwanted task must wait for its owner or its
+ * sidecars before it stops. */
 bool follow_delays_stop(struct agent *a, struct local_task *lt);
-/* For a follower that was stopped as an orphan. Returns true if lt now waits to
- * be started again here. */
+/* For a sidecar that was stopped because its owner stopped. Returns true if lt
+ * now waits to be restarted on this node. */
 bool follow_comes_back(struct agent *a, struct local_task *lt);
-/* The same for one that has ended so, if no manager has heard of that. */
+/* Like follow_comes_back(), for a sidecar that has already ended that way, if
+ * its end was not reported to a manager. */
 bool follow_take_back(struct agent *a, struct local_task *lt);
-/* Returns the status message of a task that was stopped. */
+/* Returns the reason code for the status of a stopped task. */
 enum reason follow_reason(const struct agent *a, const struct local_task *lt);
-/* Steps the tasks that depend on a relative. */
+/* Steps the tasks that are waiting for an owner or a sidecar. */
 void follow_retry(struct agent *a);
 
 /* ---- plug.c: a task's networks ------------------------------------------ */
 
 /* Returns the ID of a network that the task must wait for: it is not known here
- * yet, or its process is still attached to it as another task. NULL: go on. */
+ * yet, or its process is still attached to it as another task. Returns NULL if
+ * the task can proceed. */
 const char *plug_missing(const struct agent *a, const struct local_task *lt);
 /* Fills in what the runner must know about the task's networks. */
 void plug_order(const struct agent *a, const struct local_task *lt,
@@ -397,34 +407,37 @@ bool local_restart_is_due(struct agent *a, struct local_task *lt);
 /* ---- standalone.c: containers without a service -------------------------- */
 
 bool standalone_is(const struct local_task *lt);
-/* Whether its client wants it to run. True for all other tasks. */
+/* Returns whether a client wants the standalone container to run. Always true
+ * for other tasks. */
 bool standalone_wanted(const struct local_task *lt);
-/* Called when lt has ended. Returns true if lt now rests: until the delay of
- * its restart policy is over, or until a client starts it. */
+/* Called when lt has ended. Returns true if lt now waits, either for its
+ * restart delay or for a client to start it. */
 bool standalone_rests(struct agent *a, struct local_task *lt);
-/* The same when it could not be started. */
+/* Like standalone_rests(), for a container that failed to start. */
 bool standalone_fails(struct agent *a, struct local_task *lt, const char *why);
 /* Enters WAITING. */
 void standalone_rest(struct agent *a, struct local_task *lt);
 /* After a restart of the daemon. */
 void standalone_adopt(struct agent *a, struct local_task *lt);
-/* Gives lt up if the "swarm run" that made it does not start it. */
+/* Abandons lt if the "swarm run" that created it does not start it in time. */
 void standalone_await_start(struct agent *a, struct local_task *lt);
 
 /* ---- kept.c: containers that the managers no longer know ----------------- */
 
-/* Returns whether lt's files must stay, because nobody asked to delete them. */
+/* Returns whether lt's files must be kept, because no user asked to delete
+ * them. */
 bool kept_is_due(const struct local_task *lt);
-/* Returns whether lt is kept, or on its way there or to its removal. */
+/* Returns whether lt is kept, is about to be kept, or is being removed. */
 bool kept_is_unknown(const struct agent *a, const struct local_task *lt);
 /* The runner has removed everything but lt's files. */
 void kept_rest(struct agent *a, struct local_task *lt);
-/* If lt is kept, and the managers have its task t after all, it can be started
- * again. */
+/* Makes a kept container startable again, because the managers know its task t
+ * after all. */
 void kept_take_back(struct agent *a, struct local_task *lt,
 		    const struct task *t);
 void kept_pack_record(const struct local_task *lt, struct buf *out);
-/* Without a row, reads lt from the record; then kept_adopt() is for it. */
+/* Reads lt from its record if it has no row. Such a task must then be adopted
+ * with kept_adopt(). */
 void kept_found(struct local_task *lt, const struct bytes *record);
 void kept_adopt(struct agent *a, struct local_task *lt,
 		enum runner_phase found);

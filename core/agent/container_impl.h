@@ -11,7 +11,7 @@ bool container_is_shown(const struct local_task *lt);
 bool container_is_running(const struct local_task *lt);
 /* "running", "exited" ... */
 const char *container_state(const struct local_task *lt);
-/* To Docker, a container that is about to start again runs. */
+/* Docker lists a container that is about to restart as running. */
 bool container_is_listed(const struct local_task *lt);
 int64_t container_created_at(const struct local_task *lt);
 const struct container_spec *container_spec_of(const struct local_task *lt);
@@ -35,9 +35,8 @@ void container_put_host_config(struct json *w, const struct local_task *lt);
 
 /* ---- container_list.c --------------------------------------------------- */
 
-/* Describes the container of a task that runs on another node, as far as the
- * tables tell. Returns false if t is no such task. ret borrows from t and
- * arena. */
+/* Describes the container of a task that runs on another node, using only the
+ * tables. Returns false if t is no such task. ret borrows from t and arena. */
 bool container_of_remote(const struct agent *a, const struct task *t,
 			 struct arena *arena, struct local_task *ret);
 
@@ -45,7 +44,7 @@ bool container_of_remote(const struct agent *a, const struct task *t,
 
 /* "host" ... */
 const char *container_network_mode(const struct local_task *lt);
-/* As HostConfig has it: the network that it was created with. */
+/* Returns the network that the container was created with, as in HostConfig. */
 const char *container_network_given(const struct local_task *lt);
 void container_put_networks(struct json *w, const struct agent *a,
 			    const struct local_task *lt);

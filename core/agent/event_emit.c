@@ -1,10 +1,10 @@
-/* event_emit.c - tells what happened to a container, with Docker's actions and
+/* event_emit.c - emits the events of a container, with Docker's actions and
  * attributes. */
 #include "core/agent/container_impl.h"
 #include "core/base/signal_name.h"
 #include "core/base/str.h"
 
-/* Adds what Docker says with each event of a container. */
+/* Adds the attributes that Docker includes in every container event. */
 static void
 describe(const struct agent *a, const struct local_task *lt,
 	 struct arena *arena, struct api_event *n)

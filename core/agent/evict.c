@@ -2,7 +2,7 @@
 #include "core/agent/agent_impl.h"
 #include "core/base/str.h"
 
-/* The task may go on writing in that time. */
+/* The task may keep writing during this period. */
 #define GRACE_NS NS_PER_S
 
 struct agent_tasks

@@ -2,14 +2,13 @@
  * follow.c - runs a follower in the network namespace of its owner; see
  * core/model/follower.h. This needs no manager.
  *
- * A follower is prepared only while its owner runs, and is stopped as soon as
- * that ends. An owner is prepared again only when its followers have stopped.
- * So a follower that runs beside its owner has that one's namespace, also
- * after a restart of the daemon.
+ * A sidecar (follower) is prepared only while its owner is running, and is
+ * stopped as soon as the owner stops. An owner is prepared again only after its
+ * sidecars have stopped. A running sidecar therefore always has its running
+ * owner's namespace, even after a daemon restart.
  *
- * An owner that is to stop first lets its connections drain, which its
- * followers may serve. Then the followers stop, while they still have a
- * network.
+ * An owner that must stop first drains its connections, which its sidecars may
+ * be serving. Then the sidecars stop, while they still have a network.
  */
 #include "core/agent/agent_impl.h"
 #include "core/model/follower.h"
@@ -151,7 +150,8 @@ await_owner(struct agent *a, struct local_task *lt)
 	life_enter(a, lt, PHASE_WAITING);
 }
 
-/* No restart policy applies: the task has not ended by itself. */
+/* No restart policy applies, because the task was stopped and did not exit on
+ * its own. */
 bool
 follow_comes_back(struct agent *a, struct local_task *lt)
 {

@@ -12,7 +12,7 @@
 #include "core/protocol/volume/tracking.h"
 #include "core/protocol/volume/verbs.h"
 
-/* A wait is an error if only a user can end it. */
+/* A wait counts as an error if only a user can resolve it. */
 struct wait {
 	const char *text;
 	bool is_error;
@@ -126,8 +126,8 @@ gets_other_mark(const struct volume_gate *g, const struct hold *h)
 	return false;
 }
 
-/* Returns whether the volume is not in the live copy, but in another one that
- * is to take its place. o is h's order, or NULL. */
+/* Returns whether the volume's data is in another copy that is about to replace
+ * the live one. o is the order for h, or NULL. */
 static bool
 is_elsewhere(const struct volume_gate *g, const struct hold *h,
 	     const struct volume_order *o)
@@ -138,9 +138,9 @@ is_elsewhere(const struct volume_gate *g, const struct hold *h,
 	       volume_report_copy(&g->report, COPY_INCOMING, h->id, 0) != NULL;
 }
 
-/* A new volume is used only once the leader knows that it exists. Otherwise it
- * could order it made again. So a task's first container waits for the orders.
- */
+/* A new volume is used only once the leader knows that it exists, because the
+ * leader could otherwise order it to be created again. A task's first container
+ * therefore waits for the orders. */
 static struct wait
 check_hold(const struct agent *a, const struct local_task *lt,
 	   const struct hold *h, struct arena *arena)
@@ -185,8 +185,8 @@ is_unsettled(const struct volume_gate *g, const struct volume_fact *f)
 	return !str_empty(f->move);
 }
 
-/* A task from before the upgrade has no holds, and its restart would make a
- * missing volume anew. */
+/* A task from before the upgrade has no holds, and its restart would recreate a
+ * missing volume. */
 static struct wait
 check_restart(const struct agent *a, const struct local_task *lt,
 	      const char *name, struct arena *arena)
@@ -202,7 +202,7 @@ check_restart(const struct agent *a, const struct local_task *lt,
 	};
 }
 
-/* The task of a global service would make a missing volume anew. */
+/* The task of a global service would recreate a missing volume. */
 static struct wait
 check_global(const struct agent *a, const struct hold *h, struct arena *arena)
 {
@@ -215,8 +215,8 @@ check_global(const struct agent *a, const struct hold *h, struct arena *arena)
 	return (struct wait){ 0 };
 }
 
-/* Only the managers can tell that this host was set back. If none answers in
- * time, the tasks go on as they would in any outage. */
+/* Only the managers can detect that this host was reverted to a snapshot. If
+ * none answers in time, the tasks proceed as in any other outage. */
 static struct wait
 check_lineage(const struct agent *a, const struct hold *h, struct arena *arena)
 {
@@ -279,8 +279,8 @@ check_volumes(const struct agent *a, const struct local_task *lt,
 	return w;
 }
 
-/* A task that this node restarts by itself counts as running, so it must not
- * wait for a user. */
+/* A task that this node restarts locally counts as running, so it must not wait
+ * for a user. */
 bool
 gate_lets_prepare(struct agent *a, struct local_task *lt)
 {

@@ -55,7 +55,7 @@ void health_hurry(struct health *h, const struct healthcheck *spec,
 bool health_due(struct health *h, uint64_t now_ms, uint64_t id);
 void health_result(struct health *h, uint64_t now_ms, bool healthy);
 
-/* Stops the checks and forgets a running one, until health_go_on(). */
+/* Suspends the checks until health_go_on(), and discards a running check. */
 void health_hold(struct health *h);
 void health_go_on(struct health *h, uint64_t now_ms);
 

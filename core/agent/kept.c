@@ -14,7 +14,8 @@
 bool
 kept_is_due(const struct local_task *lt)
 {
-	/* It has this ID since it was first ready, and so may have files. */
+	/* The task has had a container ID since it was first ready, so with an
+	 * ID it may have files. */
 	return standalone_is(lt) && !str_empty(lt->r.container.container_id) &&
 	       !lt->task->standalone->auto_remove && !lt->r.unclaimed &&
 	       !lt->discarded && lt->task->desired_state <= TASK_RUNNING;
@@ -26,7 +27,8 @@ kept_is_unknown(const struct agent *a, const struct local_task *lt)
 	return standalone_is(lt) && (lt->r.kept || !lt->assigned || a->leaving);
 }
 
-/* The store is encrypted, and the record is not: it has no environment. */
+/* Unlike the store, the record is not encrypted, so it omits the
+ * environment. */
 void
 kept_pack_record(const struct local_task *lt, struct buf *out)
 {

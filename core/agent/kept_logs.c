@@ -121,7 +121,8 @@ kept_logs_sort(struct kept_log *v, size_t count)
 
 /* ---- giving way ---------------------------------------------------------- */
 
-/* A log, and the bytes that its service takes with it and all newer ones. */
+/* A log, and the bytes that its service uses for this log and all newer
+ * ones. */
 struct ranked {
 	struct kept_log log;
 	uint64_t behind; /* UINT64_MAX: it is too old */

@@ -1,11 +1,11 @@
 /*
  * kept_logs.h - the logs of removed tasks, which their node keeps for a while:
- * how their files are named, which of them a reader gets, and which must go.
- * exec/log/kept.h does the I/O.
+ * how their files are named, which of them a reader gets, and which have
+ * expired. exec/log/kept.h does the I/O.
  *
  * Each is ROOT/logs/SERVICE/SERVICE_ID.SLOT.TASK_ID.FIRST.LAST.LINES.gz. The
- * name says all that is needed to choose among them, so no index can be wrong,
- * and anybody may delete the files.
+ * name contains everything needed to select a log, so no index can be wrong,
+ * and the files can be deleted at any time.
  */
 #ifndef CORE_AGENT_KEPT_LOGS_H
 #define CORE_AGENT_KEPT_LOGS_H
@@ -14,7 +14,7 @@
 #include "core/model/objects.h"
 
 #define KEPT_LOG_AGE_S (7 * 86400)
-#define KEPT_LOG_BYTES_MAX (UINT64_C(64) << 20) /* of one, not compressed */
+#define KEPT_LOG_BYTES_MAX (UINT64_C(64) << 20) /* per log, uncompressed */
 #define KEPT_LOGS_PERCENT 5			/* of the disk, for all .. */
 #define KEPT_LOGS_BYTES_MAX (UINT64_C(1) << 30) /* .. and at most this */
 #define KEPT_LOGS_MAX 50000
@@ -32,7 +32,7 @@ struct kept_log {
 	int64_t kept_s; /* wall clock: when the task was removed */
 };
 
-/* Returns whether the name of a service is safe as that of a directory. */
+/* Returns whether a service's name is safe to use as a directory name. */
 bool kept_logs_is_service(const char *name);
 void kept_log_name(const struct kept_log *k, char ret[KEPT_LOG_NAME_MAX]);
 /* Returns false unless kept_log_name() could have written name. */
@@ -50,10 +50,10 @@ size_t kept_logs_select(const struct kept_wish *wish, struct kept_log *v,
 void kept_logs_sort(struct kept_log *v, size_t count);
 
 /*
- * Moves the logs that must go to the front of v, and returns their number:
- * those that are too old, and then as many as the budget or a nearly full disk
- * demand. The service that takes most gives its oldest log first, so that a
- * loud one does not displace the others.
+ * Moves the logs that must be deleted to the front of v, and returns their
+ * number: those that are too old, plus as many as the budget or a nearly full
+ * disk requires. The service that uses the most space loses its oldest log
+ * first, so that a noisy service does not displace the others.
  */
 size_t kept_logs_expire(const struct disk_space *disk, int64_t now_s,
 			struct kept_log *v, size_t count);

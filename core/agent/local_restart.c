@@ -47,8 +47,8 @@ count_one(const struct agent *a, struct local_task *lt)
 	return true;
 }
 
-/* Called when lt has ended by itself. Returns true if lt now waits to be
- * restarted here. */
+/* Called when lt has exited. Returns true if lt now waits to be restarted
+ * here. */
 bool
 local_restart_is_due(struct agent *a, struct local_task *lt)
 {

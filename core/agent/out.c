@@ -93,7 +93,7 @@ out_row(struct agent *a, struct local_task *lt)
 	out_record(a, lt);
 }
 
-/* Puts out an order, after the row that records it. */
+/* Emits an order, after the row that records it. */
 struct runner_order *
 out_order(struct agent *a, struct local_task *lt, enum runner_verb verb,
 	  const void *hold)

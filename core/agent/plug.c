@@ -220,8 +220,9 @@ plug_drain_ms(const struct local_task *lt)
 /*
  * A distant client sends its request well after it has connected, and many
  * servers close such a connection on SIGTERM. So a task behind the routing mesh
- * that has connections goes on for a moment, unless that prolongs an outage.
- * If new connections are held, the moment is short: they wait for it, too.
+ * that has connections keeps running for a moment, unless that prolongs an
+ * outage. If new connections are held, the delay is shorter, because they also
+ * have to wait for it.
  */
 static uint64_t
 grace_ms(const struct agent *a, const struct local_task *lt)

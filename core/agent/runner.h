@@ -31,8 +31,8 @@
  * After LACKS, the runner has forgotten the task: the host does not have its
  * secrets, configs or image. The node gets them (core/node/supply/supply.h).
  *
- * WAITS arrives between PREPARE and PREPARED if the host lacks a resource for
- * now.
+ * WAITS arrives between PREPARE and PREPARED if the host is temporarily short
+ * of a resource.
  *
  * When the daemon starts, the runner reports FOUND with a phase for each
  * container of the previous daemon, and then SCANNED. Phase GONE: there is a
@@ -87,16 +87,16 @@ struct runner_order {
 	const char *overlay_address;
 	const char *nameserver; /* "127.0.0.11"; NULL: the host's */
 	const char *network;	/* "host", "none"; NULL: by address */
-	/* With "none": it uses the network namespace of this task instead,
-	 * which has that process. */
+	/* With the network "none": the task whose network namespace is joined
+	 * instead, and that task's process. */
 	const char *owner_id;
 	int64_t owner_pid;
 	uint64_t owner_born;
 	const char *node_id, *node_hostname;
 	struct kvs labels;	   /* of the container, Docker's own included */
 	struct expand_names names; /* for templates of secrets and configs */
-	/* It takes over the writable layer from one of these tasks. A value is
-	 * the ID of that task's image, or empty if it is unknown. */
+	/* The task takes over the writable layer from one of these tasks. A
+	 * value is the ID of that task's image, or empty if it is unknown. */
 	struct kvs earlier;
 	/* PROBE */
 	struct strings argv;
@@ -109,10 +109,10 @@ struct runner_order {
 	/* REMOVE: the container's files and logs stay, because it will be
 	 * prepared again or is kept */
 	bool keep_files;
-	/* REMOVE: keep its log (kept_logs.h) as that of names.service_name */
+	/* REMOVE: keep the log under names.service_name (kept_logs.h) */
 	bool keep_log;
 	bool keep_layer; /* with keep_log: see exec/runner/kept_layer.h */
-	/* FREEZE: halt them */
+	/* FREEZE: true to freeze, false to thaw */
 	bool frozen;
 	/* DROP: names */
 	struct strings volumes;
@@ -186,10 +186,11 @@ struct runner_report {
 	int64_t exit_code; /* 128 + n after signal n */
 	int64_t finished_at;
 	bool oom_killed;
-	/* Of its log, if exit_code is not 0 or it is a system task. */
+	/* The last lines of the log, if exit_code is not 0 or this is a system
+	 * task. */
 	struct strings last_lines;
-	/* FROZEN: whether the processes are halted now. PROBED: they were, so
-	 * the result is void. */
+	/* FROZEN: whether the processes are frozen now. PROBED: they were
+	 * frozen, so the result is invalid. */
 	bool frozen;
 	uint64_t lease_ms; /* LEASED */
 	/* FAILED, PORT_LOST, WAITS: one sentence. FROZEN: why nothing changed,
@@ -199,8 +200,9 @@ struct runner_report {
 	/* PROBED */
 	uint64_t probe_id;
 	bool timed_out; /* if false, exit_code is the probe's */
-	/* LACKS: the IDs of contents. If there are none, the images of large
-	 * parcels, and whether it has the task's own. */
+	/* LACKS: the IDs of the missing contents. If none is missing: the
+	 * images of large file bundles, and whether the task's own image is
+	 * present. */
 	struct strings contents, files;
 	bool has_image;
 	/* FOUND */

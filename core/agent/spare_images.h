@@ -34,11 +34,11 @@ struct spare_rule {
 /* Returns whether one of the image's keys is among these, which are sorted. */
 bool spare_images_is_among(const struct local_image *image,
 			   const struct bytes *keys);
-/* Moves the images that may be removed to the front of v, the longest unused
+/* Moves the images that may be removed to the front of v, least recently used
  * first. Returns their number. */
 size_t spare_images_choose(const struct spare_rule *rule, struct local_image *v,
 			   size_t count);
-/* Returns how many bytes must go until the disk is goal per cent full. */
+/* Returns how many bytes must be freed until the disk is goal per cent full. */
 uint64_t spare_images_excess(uint64_t used, uint64_t size, unsigned goal);
 
 #endif

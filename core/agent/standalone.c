@@ -1,7 +1,8 @@
 /*
- * standalone.c - containers without a service, as of "docker run". The managers
- * know them as tasks that run until they are removed. Meanwhile this node
- * starts and stops them, as their clients and restart policies want.
+ * standalone.c - containers without a service, as created by "docker run". The
+ * managers know them as tasks that run until they are removed. Meanwhile this
+ * node starts and stops them, according to client requests and restart
+ * policies.
  */
 #include "core/agent/agent_impl.h"
 #include "core/base/signal_name.h"
@@ -10,7 +11,7 @@
 #include "core/model/stack/origin.h"
 
 #define DOUBLINGS_MAX 16     /* the delay has reached its limit by then */
-#define EXIT_NOT_STARTED 127 /* as a shell says it */
+#define EXIT_NOT_STARTED 127 /* the exit code that a shell uses */
 /* From a container of "swarm run" being ready to its start. The client may
  * have to wait for a new leader in between. */
 #define START_WAIT_MS UINT64_C(60000)

@@ -1,5 +1,5 @@
-/* status.c - what the managers are told about a task: its state, its health,
- * and why it has ended. */
+/* status.c - the task status that is reported to the managers: its state, its
+ * health, and why it ended. */
 #include <stdio.h>
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /*
  * usage_history.h - the processor time and memory that each service used on
  * this host in each minute of the last hour. It is kept by service, so it
- * outlasts updates and crashes of tasks, and only in memory: about 500 bytes
+ * survives updates and crashes of tasks, and only in memory: about 500 bytes
  * for a service and 40 for a task.
  */
 #ifndef CORE_AGENT_USAGE_HISTORY_H
@@ -26,8 +26,8 @@ void usage_history_free(struct usage_history *h);
 
 /* Returns whether a minute has ended since the last samples. */
 bool usage_history_is_due(const struct usage_history *h, uint64_t now_ms);
-/* Takes the samples of all running tasks, which are borrowed. More calls than
- * are due refine the current minute; those within a second are ignored. */
+/* Takes the samples of all running tasks, which are borrowed. Additional calls
+ * refine the current minute; calls less than a second apart are ignored. */
 void usage_history_add(struct usage_history *h, uint64_t now_ms,
 		       const struct usage_sample *v, size_t count);
 

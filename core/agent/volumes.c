@@ -1,7 +1,7 @@
 /*
- * volumes.c - the volumes of the containers on this host. Those without a name
- * get one and stay, as in Docker, unless the container is a service's: for
- * those, see core/protocol/volume/unnamed.h.
+ * volumes.c - the volumes of the containers on this host. As in Docker,
+ * anonymous volumes get a name and are kept, unless the container belongs to a
+ * service. For that case, see core/protocol/volume/unnamed.h.
  */
 #include "core/agent/agent_impl.h"
 #include "core/base/str.h"
@@ -101,8 +101,8 @@ is_history(const struct local_task *lt)
 	       task_state_ended(lt->r.status.state);
 }
 
-/* A service's container that has ended goes with its task. The managers may
- * have deleted that a moment before this node hears of it. */
+/* A service's stopped container is removed with its task. The managers may have
+ * deleted the task a moment before this node learns of it. */
 static bool
 keeps_container(const struct local_task *lt)
 {

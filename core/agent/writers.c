@@ -1,5 +1,5 @@
-/* writers.c - the containers that write to a volume: they pause for a copy of
- * it, and run on its lease. */
+/* writers.c - the containers that write to a volume: they are paused while the
+ * volume is copied, and may run only while it has a lease. */
 #include "core/agent/agent_impl.h"
 #include "core/base/hash.h"
 #include "core/base/str.h"
@@ -107,7 +107,7 @@ writers_lacks_lease(const struct agent *a, const struct local_task *lt)
 	return l.until_ms <= a->now.mono_ms ? l.name : NULL;
 }
 
-/* A volume that has vanished from the disk has taken its guards along. */
+/* If a volume has vanished from the disk, its guards have vanished with it. */
 static bool
 knows_guards(const struct agent *a, const struct local_task *lt)
 {

@@ -34,8 +34,9 @@ beside_may_join(const struct state *s, const struct kvs *labels,
 	       str_eq(kvs_get(labels, COMPOSE_LABEL "oneoff"), "True");
 }
 
-/* Images that Compose has built have its labels of project and service, and
- * pass them on. Only its containers have the label "oneoff". */
+/* Images that Compose has built carry its project and service labels, and
+ * containers inherit them. Only Compose's own containers have the label
+ * "oneoff". */
 int
 beside_check(const struct state *s, const struct kvs *labels, struct err *e)
 {

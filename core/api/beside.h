@@ -12,12 +12,12 @@
 
 /* Returns the stack that has the name of their project, or NULL. */
 const char *beside_stack(const struct state *s, const struct kvs *labels);
-/* Returns whether a container on this node may use n, though that is not
- * attachable: it is one of "docker compose run", and n is of its stack. Only on
- * a manager, which can reach all networks anyway. */
+/* Returns whether a container on this node may use the non-attachable network
+ * n. That is allowed for a container of "docker compose run" if n belongs to
+ * its stack, and only on a manager, which can reach all networks anyway. */
 bool beside_may_join(const struct state *s, const struct kvs *labels,
 		     const char *node_id, const struct network *n);
-/* Fails with -EEXIST for a container that would double a stack's service. */
+/* Fails with -EEXIST for a container that would duplicate a stack's service. */
 int beside_check(const struct state *s, const struct kvs *labels,
 		 struct err *e);
 

@@ -121,7 +121,8 @@ check_token(const struct state *s, const struct token_params *w, struct err *e)
 	return upgrade_check_managers(s, RELEASE_0_3, e);
 }
 
-/* The client makes the token, so that no answer and no receipt contains it. */
+/* The client generates the token, so that no answer and no receipt contains
+ * it. */
 void
 control_token_create(struct control *c)
 {

@@ -31,13 +31,13 @@ struct control_member {
 	const char *node_id;
 	bool leader;
 	enum reachability reachability;
-	/* Whether the other members keep a quorum without it, and for the
-	 * message: how many of the voters answer, and how many are needed. */
+	/* Whether the other members keep a quorum without this one. For the
+	 * error message: how many voters respond, and how many are needed. */
 	bool may_go;
 	uint32_t answer, voters, needed;
 };
 
-/* The node's knowledge in addition to the tables. */
+/* What the node knows in addition to the tables. */
 struct control_env {
 	const struct state *state;	       /* NULL: not in a cluster */
 	const struct controllers *controllers; /* NULL: not the leader */
@@ -62,8 +62,9 @@ struct control_env {
 				      if the request came from another node */
 	const struct control_member *members; /* for OP_NODE_* */
 	size_t member_count;
-	/* This manager finds no leader, since then (wall ns; 0: unknown). Its
-	 * members are reachable if it has a link to them. */
+	/* This manager has had no leader since leaderless_since (wall ns; 0:
+	 * unknown). Members then count as reachable if it has a link to
+	 * them. */
 	bool leaderless;
 	int64_t leaderless_since;
 	/* Then, the advice for a host whose address has changed; or NULL. */
@@ -78,16 +79,17 @@ struct control_env {
 	 * NULL). */
 	const char *local_state; /* "pending", "locked", ...; NULL: inactive */
 	const char *node_addr;
-	/* Where the data path could be instead of at a public address. */
+	/* Private addresses that the data path could use instead of a public
+	 * one. */
 	struct strings private_addrs;
 	const char *trouble; /* one sentence, or NULL */
 	bool path_untested;  /* it is behind NAT, and trouble may follow */
 	const struct control_manager *managers;
 	size_t manager_count;
-	/* The problems are for its user; NULL: for an admin. */
+	/* The request whose user will see the problems; NULL means an admin. */
 	const struct request *asker;
-	/* Of the leader's own request: the pending entry that it runs, or the
-	 * failed one that it rolls back. Else NULL. */
+	/* For a request by the leader itself: the pending revision that it
+	 * runs, or the failed revision that it rolls back. Otherwise NULL. */
 	const struct stack_entry *record;
 	const struct control_secrets *secrets;
 	struct control_page *page; /* NULL: lists are written in one piece */
@@ -96,7 +98,7 @@ struct control_manager {
 	const char *node_id, *addr;
 };
 
-/* A host that has the identity of a node, and is kept out. */
+/* A clone: a host that has a node's identity and is denied access. */
 /* Two clocks that differ by more than this are a problem. */
 #define CLOCK_SKEW_MAX_MS 60000
 #define CLOCK_REMEDY "run a time service on each host: timedatectl set-ntp true"
@@ -126,13 +128,15 @@ struct control_reply {
 	bool propose;	 /* apply tx first, then send status and body */
 	bool is_amended; /* by the features */
 	bool later;	 /* refused for a moment only: decide it again */
-	/* Not empty: decide it again when the host has read this time zone. */
+	/* If not empty, process the request again once the host has loaded this
+	 * time zone. */
 	char zone[ZONE_NAME_MAX + 1];
-	/* Not 0: there is no news yet. Decide it again after this time, which
-	 * is deducted from its parameter "wait". */
+	/* If not 0, nothing has changed yet. Process the request again after
+	 * this delay, which is deducted from its "wait" parameter. */
 	uint64_t again_ms;
 	struct tx tx;
-	/* Of a deployment or rollback, while it is decided; NULL: they stay. */
+	/* The variables of a deployment or rollback while it is being
+	 * processed; NULL leaves them unchanged. */
 	const struct variables *variables;
 	int status;
 	struct buf body;
@@ -172,11 +176,12 @@ struct init_params {
 	/* The SHA-256 of the uploaded backup, in hex; empty: a new cluster. */
 	const char *restore;
 	bool new_identity;
-	/* No later data is restored: a time, RESTORE_TO_STATE, or 0 for any. */
+	/* Data newer than this is not restored: a time, RESTORE_TO_STATE, or 0
+	 * for no limit. */
 	int64_t restore_to;
 	int64_t cert_expiry_ns;
 	struct ca_config ca;
-	const char *root; /* PEM, of its external CAs; NULL: make one */
+	const char *root; /* PEM root of the external CAs; NULL: generate one */
 };
 bool control_init_read(const struct control_env *env, const struct request *r,
 		       struct arena *a, struct init_params *ret,
@@ -224,7 +229,7 @@ enum control_root { ROOT_AS_IS = 1, ROOT_NEW, ROOT_GIVEN };
 struct update_params {
 	enum control_root root;
 	const char *cert, *key; /* ROOT_GIVEN: PEM or NULL, allocated in a */
-	/* External CAs that must first sign a certificate on trial; or NULL. */
+	/* External CAs that must first sign a test certificate, or NULL. */
 	const struct ca_config *untried;
 };
 bool control_update_read(const struct control_env *env, const struct request *r,
@@ -253,16 +258,16 @@ bool control_attach_read(const struct control_env *env, const struct request *r,
 void control_count_tasks(const struct state *state, const struct service *s,
 			 struct service_status *ret);
 
-/* Describes a change for GET /events, with data in a. Returns false if it is no
- * event. s has the change; without it (NULL), no task is known to replace
- * another. */
+/* Describes a change for GET /events, with data in a. Returns false if the
+ * change is not an event. s must already include the change. If s is NULL,
+ * replacements of tasks are not detected. */
 bool control_event(const struct state *s, const struct change *c,
 		   struct now now, struct arena *a, struct api_event *ret);
 
 /* The services of a stack whose logs are read. */
 struct log_stack {
 	const char *name;	 /* NULL: the logs are not those of a stack */
-	struct strings services; /* whole names; none: all */
+	struct strings services; /* full names; empty: all services */
 	bool is_system;		 /* name is a feature, with system tasks */
 };
 /* Returns whether a service with this name and these labels is among them. */
@@ -280,8 +285,9 @@ struct log_selection {
 	/* With ?removed=1: the names of the services, whose removed tasks are
 	 * wanted, too. The services themselves may be gone. */
 	struct strings past;
-	/* Unless ?earlier=1: only those of the service with this ID, and not of
-	 * removed services that had its name. May be NULL. */
+	/* Unless ?earlier=1 is given, select only the tasks of the service with
+	 * this ID, and not those of removed services with the same name. May be
+	 * NULL. */
 	const char *past_id;
 	bool tty; /* the tasks write to a terminal: the log has no frames */
 };

@@ -99,11 +99,11 @@ void control_reply_text(struct control *c, const char *body);
 /* Proposes ret->tx; status and body are sent once it is applied. */
 void control_propose(struct control *c, int status, const char *body);
 
-/* Checks the rights for the transaction and its impact, and has the features
- * add to it, once: see struct feature. */
+/* Checks the permissions for the transaction and its impact, and lets the
+ * features amend it once; see struct feature. */
 struct stack_answer;
 void control_amend(struct control *c, struct stack_answer *said);
-/* Takes the place of that for a request that is only stored for later. */
+/* Replaces control_amend() for a request that is only queued. */
 void control_audit(struct control *c, struct stack_answer *said);
 
 /* An operation of a feature. */
@@ -149,8 +149,8 @@ void control_network_create(struct control *c);
 void control_network_remove(struct control *c);
 void control_network_prune(struct control *c);
 void control_attach(struct control *c);
-/* Returns false after a reply: the network does not have this address, or
- * something else has it. An empty one is fine. */
+/* Returns false after a reply if the address is outside the network or already
+ * in use. An empty address is accepted. */
 bool control_address_is_fine(struct control *c, const struct network *n,
 			     const char *address);
 void control_container_create(struct control *c);
@@ -197,7 +197,7 @@ void control_one_off_add(struct control *c, struct service_spec *spec,
 void control_one_offs_remove(struct control *c, const char *stack);
 /* Returns the warning for a change of a service that is stopped. */
 const char *control_stopped_text(const struct service *s, struct arena *a);
-/* Has the updater replace these tasks of s, a copy that may be changed. */
+/* Makes the updater replace these tasks of s, which must be a writable copy. */
 void control_replace_tasks(struct control *c, struct service *s,
 			   const struct strings *task_ids, const char *message);
 
@@ -212,15 +212,17 @@ bool control_service_complete(struct control *c,
 /* Decide on the creation of a service, and on its change to another spec. The
  * spec is complete. c->r has only the credentials for the image. */
 void control_service_add(struct control *c, struct service_spec *spec);
-/* The same with an ID that is valid and unused, unless it is empty. */
+/* Like control_service_add(), with a given ID. The ID must be empty, or valid
+ * and unused. */
 void control_service_add_as(struct control *c, struct service_spec *spec,
 			    const char *id);
 void control_service_change(struct control *c, const struct service *s,
 			    struct service_spec *spec);
-/* Goes to the last version that worked: core/manager/update/revision.h. */
+/* Rolls back to the last working version; see
+ * core/manager/update/revision.h. */
 void control_service_roll_back(struct control *c, const struct service *s);
-/* Returns false if it has answered that request: it asks for a preview, or
- * expects another plan. */
+/* Returns false after replying to a rollback request that only asks for a
+ * preview, or that expects a different plan. */
 bool control_plan_holds(struct control *c, const struct service *s,
 			const struct revision *to);
 /* Counts the failed tasks of s that a deployment would try again. */
@@ -228,7 +230,7 @@ uint64_t control_count_failing(const struct state *state,
 			       const struct service *s);
 /* Keeps the old spelling of the image if an update means the same one: Docker's
  * client adds ":latest" to an image without a tag, and that would replace every
- * task. The same goes for empty privileges and none. */
+ * task. Empty and absent privileges are treated the same way. */
 void control_keep_spelling(struct control *c, const struct service_spec *from,
 			   struct service_spec *to);
 

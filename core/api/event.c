@@ -145,7 +145,7 @@ put_failed_move(const struct volume_move *before, const struct volume_move *m,
 	return true;
 }
 
-/* Returns false if the change is no event. */
+/* Returns false if the change is not an event. */
 static bool
 put_own(const struct state *s, const struct change *c, struct arena *a,
 	struct api_event *ret)
@@ -158,7 +158,7 @@ put_own(const struct state *s, const struct change *c, struct arena *a,
 }
 
 /* Returns true if the leader has only dropped the service's fallback, or has
- * noted why its update waits. Docker has no such changes. */
+ * recorded why its update waits. Docker has no such changes. */
 static bool
 is_bookkeeping(const struct service *before, const struct service *after)
 {

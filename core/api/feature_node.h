@@ -27,16 +27,18 @@ struct feature_node {
 	const char *node_id, *cluster_id, *hostname;
 	const char *default_addr; /* of the host; or NULL */
 	const char *root_dir;
-	const struct disk_space *space;	 /* of that */
-	const struct evidence *disk;	 /* of the volumes */
-	bool can_check;			 /* see struct node_config */
-	const struct state *state;	 /* NULL unless it is a manager */
-	struct controllers *controllers; /* NULL unless it leads */
-	struct agent *agent;		 /* NULL while the store is locked */
-	struct view *view;		 /* NULL until its networks are known */
+	const struct disk_space *space; /* of root_dir */
+	const struct evidence *disk;	/* of the volumes */
+	bool can_check;			/* see struct node_config */
+	const struct state *state;	/* NULL unless this node is a manager */
+	/* NULL unless this node is the leader */
+	struct controllers *controllers;
+	struct agent *agent; /* NULL while the store is locked */
+	struct view *view;   /* NULL until its networks are known */
 	uint64_t view_generation;
-	bool has_networks;   /* the kernel has them */
-	bool has_containers; /* the agent knows those found at the start */
+	bool has_networks; /* the networks exist in the kernel */
+	/* the agent knows the containers found at startup */
+	bool has_containers;
 	bool is_member, is_removed, has_session;
 	bool is_leaderless; /* a manager, for longer than an election */
 	bool is_quiet;	    /* it may be a clone, and waits for the managers */
@@ -51,7 +53,7 @@ struct feature_node {
 		      struct buf *body);
 	void (*refuse)(struct node *n, uint64_t request_id, int status,
 		       const char *fmt, ...) printf_like(4, 5);
-	/* A datagram, over the socket of gossip. */
+	/* Sends a datagram over the gossip socket. */
 	void (*send)(struct node *n, const char *node_id,
 		     const struct buf *packet);
 	/* For the feature's driver. The order is in the arena. */
@@ -70,17 +72,19 @@ struct feature_part {
 	void (*fini)(void *self);
 	void (*step)(struct feature_node *n); /* in each step of the node */
 	uint64_t (*deadline)(const struct feature_node *n);
-	/* In each step outside of the cluster. send() still works in the first.
-	 */
+	/* Called in each step while the node is not in a cluster. send() still
+	 * works in the first such step. */
 	void (*leave)(struct feature_node *n);
 
-	/* At the start, with the row of store(). Its key is the feature's name.
-	 */
+	/* Called at startup with the row that store() wrote. The row's key is
+	 * the feature's name. */
 	void (*load)(struct feature_node *n, const void *row, size_t len);
-	/* Ends each propose(), perhaps at once. */
+	/* Called with the result of each propose(), possibly immediately. */
 	void (*proposed)(struct feature_node *n, bool is_applied);
 	void (*take_event)(struct feature_node *n, const void *from_driver);
-	/* These also get those of other features, and then return false. */
+	/* These also receive results, packets and requests meant for other
+	 * features, and must ignore them (returning false where there is a
+	 * result). */
 	void (*take_result)(struct feature_node *n,
 			    const struct call_result *r);
 	bool (*take_packet)(struct feature_node *n, struct bytes packet);

@@ -6,8 +6,9 @@
 #include "core/base/err.h"
 #include "core/model/objects.h"
 
-/* Fails with -EINVAL. A mistake that from has, too, passes: the service must
- * stay changeable, and has a problem. from may be NULL. */
+/* Fails with -EINVAL. A mistake that from already has is accepted, so that the
+ * service can still be updated; it is reported as a problem instead. from may
+ * be NULL. */
 int guard_labels_check(const struct service_spec *from,
 		       const struct service_spec *spec, struct err *e);
 

@@ -268,7 +268,7 @@ control_node_remove(struct control *c)
 	ca_delete_node(state_cluster(c->env->state), n, c->env->now,
 		       &c->ret->tx);
 	control_propose(c, 200, "");
-	/* A user must know what --force would lose before being told of it. */
+	/* Show what --force would lose before suggesting it to the user. */
 	control_amend(c, NULL);
 	if (c->ret->propose && n->status.state == NODE_READY &&
 	    !request_query_bool(c->r, "force"))

@@ -3,8 +3,8 @@
  * line of JSON each. A client resumes with the Version of its last line.
  *
  * No history is kept. The client gets the objects that have changed since, as
- * they are now, and the IDs of all, by which it finds those that are gone. So
- * it can resume on any manager and after any time.
+ * they are now, and the IDs of all, from which it can tell which were deleted.
+ * So it can resume on any manager and after any time.
  */
 #ifndef CORE_API_OBJECT_EVENTS_H
 #define CORE_API_OBJECT_EVENTS_H

@@ -17,7 +17,7 @@
 #include "core/model/naming.h"
 #include "core/model/status.h"
 
-/* Its client may still ask how it ended. */
+/* The task's client may still ask for its exit status. */
 #define ASKED_NS (10 * NS_PER_S)
 
 /* ---- the spec ------------------------------------------------------------ */
@@ -37,7 +37,8 @@ own_labels(const struct kvs *all, struct arena *a)
 	return ret;
 }
 
-/* It reserves nothing, because its node may have no room for that twice. */
+/* A one-off task reserves no resources, because its node may not have room for
+ * them twice. */
 static void
 take_out_of_service(struct task_spec *t, const struct one_off_options *o,
 		    struct arena *a)

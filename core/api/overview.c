@@ -1,9 +1,9 @@
 /*
- * overview.c - GET /swarm/overview: what the page of the cluster shows
- * (net/ui). It has no environment, labels of services, commands or secrets, so
- * it may be shown to people who have no access to the API.
+ * overview.c - GET /swarm/overview: the data for the web console (net/ui). It
+ * has no environment, labels of services, commands or secrets, so it may be
+ * shown to people who have no access to the API.
  *
- * The page asks again and again. since is the index of its last answer, and
+ * The console polls repeatedly. since is the index of its last answer, and
  * known the number of services and tasks that it has: it gets only those that
  * changed and, if others were removed, the IDs of all that exist. With wait=1,
  * it is answered after the next change (core/node/request/overview.c).
@@ -242,9 +242,9 @@ service_of(const struct overview *o, const struct task *t)
 			 str_or(t->service_id, ""));
 }
 
-/* A container without a service that has ended can be started again. So its
- * task still runs, but has no process. Somebody stopped it if a signal ended
- * it. */
+/* A stopped standalone container can be started again, so its task is still
+ * running but has no process. If a signal ended the process, the container is
+ * shown as stopped by a user. */
 static int
 state_of(const struct task *t)
 {
@@ -349,7 +349,8 @@ put_changed(struct overview *o, const char *key, enum object_type type,
 
 /* ---- problems ----------------------------------------------------------- */
 
-/* Without cause and remedy, and with no name that this answer lacks anyway. */
+/* Omits the cause and the remedy, and any name that is not already in this
+ * response. */
 static void
 put_problems(struct overview *o)
 {

@@ -14,27 +14,28 @@ struct control;
 struct pins_wanted {
 	struct strings images;
 	struct kvs query; /* of the request, with the pins of recorded loads */
-	/* Of a single service, whose client may not have asked the registry. A
-	 * stack's client has, unless its user forbade it. */
+	/* True for a single service, whose client may not have queried the
+	 * registry. A stack's client has done so, unless the user disabled
+	 * it. */
 	bool asks_registry;
 	const char *registry_auth; /* or NULL */
 	const char *new_image; /* of a service that is being created; or NULL */
 };
 
-/* Finds none in a request that is invalid or replaces no task. ret points into
- * a, r and the state of env, which may be somewhat behind the leader's. */
+/* Finds no images in a request that is invalid or replaces no task. ret points
+ * into a, r and the state of env, which may lag behind the leader's. */
 void pins_find(const struct control_env *env, const struct request *r,
 	       struct arena *a, struct pins_wanted *ret);
 
-/* Fails with -EAGAIN if the registry has not said what a tag means, for the
- * reason why, and the service would get a version that the cluster had before.
+/* Fails with -EAGAIN if the registry could not resolve the tag (why gives the
+ * reason), and the service would get a version that the cluster already had.
  * from and why may be NULL. */
 int pins_check_unknown(const struct control_env *env,
 		       const struct service *from, const char *image,
 		       const char *why, struct err *e);
-/* Returns a sentence if a worker has a load of the image's tag that the service
- * may not get, or NULL. A worker must not decide what other hosts run. pin may
- * be NULL. */
+/* Returns a warning if a worker has an uploaded image with this tag that the
+ * service may not use, or NULL. A worker must not decide what other hosts run.
+ * pin may be NULL. */
 const char *pins_doubt_of_workers(const struct control *c, const char *image,
 				  const struct image_pin *pin);
 

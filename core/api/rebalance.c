@@ -1,6 +1,6 @@
 /*
- * rebalance.c - service rebalance: lists the tasks to move and has the
- * updater move them.
+ * rebalance.c - service rebalance: lists the tasks to move and lets the updater
+ * move them.
  */
 #include <stdlib.h>
 

@@ -1,6 +1,6 @@
 /*
  * registry.c - the cluster's logins for registries, and its trust in them:
- * list, add, remove. No answer has the credentials.
+ * list, add, remove. Responses never contain the credentials.
  */
 #include <errno.h>
 #include <string.h>

@@ -112,7 +112,8 @@ disarm_standbys(const struct state *s, struct tx *tx)
 	}
 }
 
-/* Their jobs and hosts are gone, which says nothing about the backups. */
+/* The drills' jobs and hosts are gone, which says nothing about the quality of
+ * the backups. */
 static void
 interrupt_drills(const struct state *s, struct tx *tx)
 {

@@ -13,8 +13,8 @@
 
 #define NEXT_SHOWN 3
 
-/* Without an answer, the request is decided again when the host has given
- * one. */
+/* If the zone is not loaded yet, the request is processed again once the host
+ * has read it. */
 static struct zone_answer
 find_zone(struct control *c, const struct service *s, const char *name)
 {

@@ -21,8 +21,8 @@
 int control_secret_check(const struct state *s, enum object_type type,
 			 const struct content_spec *spec, struct err *e);
 
-/* Checks that the features which read it in s can take this data. Fails with
- * -EINVAL. */
+/* Checks that the features in s that read this secret or config accept the new
+ * data. Fails with -EINVAL. */
 int control_secret_suits(const struct state *s, enum object_type type,
 			 const struct content_spec *spec, struct err *e);
 
@@ -32,16 +32,16 @@ const struct content_owner *
 control_secret_create(enum object_type type, const struct content_spec *spec,
 		      uint64_t *rand_state, struct tx *tx);
 
-/* Adds to tx what makes from the same as spec: labels, and data unless that is
- * empty. With new data, every service that uses from gets a spec with it, which
- * its updater then carries out. Returns whether anything differs. */
+/* Adds to tx the changes that make from match spec: the labels, and the data
+ * unless it is empty. New data is also written into the spec of every service
+ * that uses from, which starts an update. Returns whether anything differs. */
 bool control_secret_change(const struct state *s,
 			   const struct content_owner *from,
 			   const struct content_spec *spec,
 			   uint64_t *rand_state, struct tx *tx);
 
-/* Adds to tx, which puts o, that no rollback of a service returns to other data
- * than o has. */
+/* Extends tx, which puts o, so that no service rollback can restore older data
+ * of o. */
 void control_secret_forget(const struct state *s, const struct content_owner *o,
 			   struct tx *tx);
 
@@ -54,10 +54,12 @@ struct ref_list control_secret_list_of(const struct container_spec *c,
 				       enum object_type type);
 bool control_secret_is_used(const struct service_spec *spec,
 			    const struct content_owner *o);
-/* Returns whether spec names o with another content than o has. */
+/* Returns whether spec refers to o with a content other than o's current
+ * one. */
 bool control_secret_is_outdated(const struct service_spec *spec,
 				const struct content_owner *o);
-/* Makes the references to o name the content. Returns whether there are any. */
+/* Points spec's references to o at this content. Returns whether there are
+ * any. */
 bool control_secret_pin(struct service_spec *spec,
 			const struct content_owner *o, const char *content);
 

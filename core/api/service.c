@@ -264,7 +264,8 @@ answer_for(struct control *c, const char *id, const struct service_spec *spec)
 	return arena_printf(c->a, "%s\n", buf_cstr(&body));
 }
 
-/* Ties credentials that name no registry to that of the spec's image. */
+/* Binds credentials that name no registry to the registry of the spec's
+ * image. */
 static const char *
 bound(struct control *c, const char *auth, const struct service_spec *spec)
 {
@@ -298,7 +299,7 @@ read_auth(struct control *c, const char **ret)
 		return false;
 	}
 	*ret = registry_auth_read(header, c->a, &auth) ? header : "";
-	/* A manager that knows no logins would lose them. */
+	/* A manager whose release does not support logins would lose them. */
 	r = **ret ? upgrade_check(c->env->state, OBJECT_REGISTRY, &e) : 0;
 	if (r < 0)
 		control_spec_error(
@@ -400,7 +401,7 @@ control_count_failing(const struct state *state, const struct service *s)
 	return count;
 }
 
-/* The cause of a failure may have been mended, perhaps by a new image. */
+/* The cause of a failure may have been fixed, perhaps by a new image. */
 static void
 try_again(struct control *c, const struct service *from, struct service *s)
 {
@@ -477,7 +478,7 @@ may_become(struct control *c, const struct service_spec *from,
 	return true;
 }
 
-/* Without credentials in the request, those of an earlier spec stay. */
+/* Without credentials in the request, those of an earlier spec are kept. */
 static bool
 choose_auth(struct control *c, const struct service *s, const char **ret)
 {

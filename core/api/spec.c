@@ -140,7 +140,8 @@ drop_newer(struct service_spec *spec, unsigned minor)
 		c->oom_score_adj = 0;
 }
 
-/* control_match() does not find those networks. Sets the reply if it is one. */
+/* control_match() does not find the networks of other hosts. Sets the reply if
+ * id is such a network. */
 static bool
 is_of_other_host(struct control *c, const char *id)
 {

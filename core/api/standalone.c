@@ -395,8 +395,8 @@ control_task_create(struct control *c)
 	struct standalone standalone = {
 		.auto_remove = request_query_bool(c->r, "rm"),
 		.stdin_once = true,
-		/* Its client wants the exit code. Only a detached one with "rm"
-		 * must go at its end. */
+		/* The client wants the exit code. Only a detached task with
+		 * "rm" must be removed when it exits. */
 		.lingers = !request_query_bool(c->r, "detach") ||
 			   !request_query_bool(c->r, "rm"),
 		.lingers_if_rejected = true,
@@ -523,7 +523,7 @@ control_container_rename(struct control *c)
 	for (uint32_t i = 0; i < to->networks.count; i++)
 		replace(&to->networks.v[i].aliases, t->name, name);
 	to->name = name;
-	to->spec_version++; /* its node gets it again */
+	to->spec_version++; /* resends the task to its node */
 	tx_put(&c->ret->tx, to, t->head.version.index);
 	control_propose(c, 200, t->head.id);
 }
@@ -546,7 +546,7 @@ control_container_update(struct control *c)
 		control_error(c->ret, 400, "%s", e.msg);
 		return;
 	}
-	to->spec_version++; /* its node gets it again */
+	to->spec_version++; /* resends the task to its node */
 	tx_put(&c->ret->tx, to, t->head.version.index);
 	control_propose(c, 200, "{\"Warnings\":[]}\n");
 }

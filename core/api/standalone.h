@@ -1,6 +1,6 @@
 /*
- * standalone.h - containers without a service, as of "docker run": tasks
- * that a client creates and removes. Pure.
+ * standalone.h - containers without a service, as created by "docker run":
+ * tasks that a client creates and removes. Pure.
  */
 #ifndef CORE_API_STANDALONE_H
 #define CORE_API_STANDALONE_H
@@ -8,12 +8,13 @@
 #include "core/model/objects.h"
 
 /* Reads the body of Docker's request to create a container. Fails with -EINVAL,
- * or -EOPNOTSUPP for settings that services lack. ret is allocated in a. */
+ * or -EOPNOTSUPP for settings that services do not support. ret is allocated in
+ * a. */
 int standalone_read(const char *body, size_t len, struct arena *a,
 		    struct service_spec *ret, struct standalone *ret_standalone,
 		    struct err *e);
-/* Changes ret as the body of Docker's request to update a container says: only
- * its restart policy. Fails like standalone_read(). */
+/* Applies the body of Docker's container update request to ret. Only the
+ * restart policy can change. Fails like standalone_read(). */
 int standalone_read_update(const char *body, size_t len, struct arena *a,
 			   struct standalone *ret, struct err *e);
 /* Sets the restart policy of ret from a name such as "on-failure" and a number

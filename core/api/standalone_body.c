@@ -340,7 +340,7 @@ copy_container(const struct create_body *b, struct container_spec *c)
 
 	c->image = b->image;
 	c->labels = b->labels;
-	/* An empty entry point is none, not even the image's. */
+	/* An empty entry point means no entry point, not even the image's. */
 	if (b->entrypoint.count == 1 && str_empty(b->entrypoint.v[0]) &&
 	    b->cmd.count > 0) {
 		c->command = b->cmd;

@@ -3,12 +3,12 @@
  * one.
  *
  * The content of a backup is a stream of records (core/state/records.h): its
- * head, then the objects. net/tls/backup_file.h seals it. Later releases must
- * be able to read it.
+ * head, then the objects. net/tls/backup_file.h encrypts it. Later releases
+ * must be able to read it.
  *
  * A restored cluster is on hold until a user resumes it. Nodes join and report,
- * but the controllers rest, and no node gets tasks or orders. So a node that
- * has survived goes on as if it had no manager.
+ * but the controllers are paused, and no node gets tasks or orders. A surviving
+ * node therefore keeps running as if it had no manager.
  */
 #ifndef CORE_API_STATE_BACKUP_H
 #define CORE_API_STATE_BACKUP_H
@@ -22,8 +22,9 @@
 
 struct backup_head {
 	int64_t created_at;
-	const char *version;  /* of the leader */
-	uint64_t needs;	      /* enum swarm_release, which may be a later one */
+	const char *version; /* of the leader */
+	/* enum swarm_release; may be a release newer than this one */
+	uint64_t needs;
 	uint64_t index, term; /* of the log */
 };
 
@@ -31,7 +32,7 @@ struct backup {
 	struct arena arena;
 	struct backup_head head;
 	int64_t restore_to;  /* as in struct init_params */
-	struct state *state; /* owned; it has the cluster's object */
+	struct state *state; /* owned; contains the cluster object */
 };
 
 /* Fails with -EFBIG. */
@@ -61,9 +62,9 @@ enum backup_identity {
 	BACKUP_REHEARSAL, /* a copy that has no contact with the old nodes */
 };
 
-/* Makes b->state the first tables of the restored cluster, and b->head the
- * position of its log. fresh is the transaction of control_init(), with its
- * time set. */
+/* Converts b->state into the initial tables of the restored cluster, and
+ * b->head into its log position. fresh is the transaction of control_init(),
+ * with its time set. */
 int backup_revive(struct backup *b, const struct tx *fresh,
 		  enum backup_identity identity, struct err *e);
 
@@ -72,8 +73,8 @@ int backup_revive(struct backup *b, const struct tx *fresh,
 #define HOLD_REMEDY "swarm update --resume"
 
 bool hold_is_on(const struct state *s);
-/* Turns the reply into a refusal if its change would wait for the controllers.
- */
+/* Turns the reply into an error if the cluster is on hold and the change needs
+ * the controllers. */
 void hold_check(const struct state *s, struct control_reply *reply);
 
 #endif

@@ -186,7 +186,8 @@ put_traffic_gaps(const struct state *s, struct json *w)
 	json_close(w, ']');
 }
 
-/* Docker lacks these fields, so a cluster on a private network has none. */
+/* Docker does not have these fields, so they are omitted for a cluster on a
+ * private network. */
 static void
 put_traffic(const struct control_env *env, struct json *w)
 {
@@ -320,7 +321,8 @@ put_index(struct json *w, const char *name, const struct strings *mirrors)
 	json_close(w, '}');
 }
 
-/* As Docker does, lists CIDR blocks and names of insecure registries apart. */
+/* As Docker does, lists CIDR blocks and names of insecure registries
+ * separately. */
 static void
 put_registries(struct control *c, const struct registry_hosts *own,
 	       struct json *w)

@@ -1,11 +1,12 @@
 /*
  * audit.h - keeps the records of users' actions (core/model/team/audit.h).
  *
- * 1. A change of the tables has its record in the same transaction.
+ * 1. A change to the tables and its audit record are in the same transaction.
  * 2. The node that answers any other audited request, or refuses one, sends the
  *    record to the leader by OP_AUDIT_ADD (net/daemon/api/audit.c).
- * 3. A page closes the way back to 0.3.0. So in an upgraded cluster, the first
- *    one comes with another change that does.
+ * 3. Storing an audit page prevents a downgrade to 0.3.0. In an upgraded
+ *    cluster, the first page is therefore written only with another change that
+ *    also prevents it.
  * 4. All pages together stay within AUDIT_BYTES_MAX. The owner with the most
  *    bytes loses its oldest page, so no user can push out another's records.
  */
@@ -17,9 +18,10 @@
 #include "core/base/str.h"
 
 #define AUDIT_BYTES_MAX 400000
-#define AUDIT_PAGE_BYTES 4000 /* a page with so many gets no further record */
-#define AUDIT_LOOSE_USUAL 32  /* so many loose pages are gathered */
-#define AUDIT_LOOSE_MAX 256   /* then also those that await a result */
+#define AUDIT_PAGE_BYTES 4000 /* a page of this size gets no more records */
+#define AUDIT_LOOSE_USUAL 32  /* merge loose pages when there are this many */
+/* at this many, also merge those awaiting a result */
+#define AUDIT_LOOSE_MAX 256
 
 extern const struct feature audit_feature;
 
@@ -34,7 +36,7 @@ audit_page_waits(const struct audit_page *p)
 
 /* results.c: returns the IDs of the objects whose work the request begins. */
 struct strings audit_awaited(const struct control *c);
-/* Returns whether it has changed a page. */
+/* Returns whether the step changed a page. */
 bool audit_results_step(struct controllers *m, struct plan *p);
 bool audit_results_changed(struct controllers *m, const struct change *c);
 

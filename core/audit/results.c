@@ -1,5 +1,6 @@
-/* results.c - gives the record of work that goes on its final result. The page
- * names the objects of that work until they have ended. */
+/* results.c - adds the final result to the audit record of a long-running
+ * operation. The page refers to the operation's objects until they have
+ * finished. */
 #include "core/audit/audit.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"

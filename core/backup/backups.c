@@ -56,7 +56,8 @@ is_recovering(const struct state *state, const struct backup_series *s)
 	return s->is_lost;
 }
 
-/* Its tasks are tied to nothing, and would begin with an empty volume. */
+/* A global service's tasks are not tied to a volume, and would start with an
+ * empty one. */
 static const struct why *
 hold_global(const struct state *state, const struct service *s, struct arena *a)
 {

@@ -1,16 +1,16 @@
 /*
- * backups.h - the leader's controller of backups. It keeps a series for all
- * that is to be backed up (series.c), starts jobs when they are due (due.c),
- * and takes each through its phases (jobs.c, capture.c, restore.c). restic runs
- * as a system task (restic.c), and its findings stay in the series
+ * backups.h - the leader's controller of backups. It keeps a series for
+ * everything that must be backed up (series.c), starts jobs when they are due
+ * (due.c), and takes each through its phases (jobs.c, capture.c, restore.c).
+ * restic runs as a system task (restic.c), and its findings stay in the series
  * (evidence.c).
  *
  * It keeps nothing in memory. Queries for the volumes are in homes/backed_up.h.
  *
  *  1. At most one job writes to a repository, and none while one restores.
- *  2. A restore fills a new copy. The volume changes only when that is whole,
- *     and keeps its former copy.
- *  3. No task starts without data that is still to be restored.
+ *  2. A restore fills a new copy. The volume switches to it only when it is
+ *     complete, and the previous copy is kept.
+ *  3. No task starts while its data is still waiting to be restored.
  */
 #ifndef CORE_BACKUP_BACKUPS_H
 #define CORE_BACKUP_BACKUPS_H
@@ -40,10 +40,10 @@ extern const struct backup_subject series_state;
 /* Returns NULL if there is none. */
 const struct backup_series *series_get(const struct homes_view *v,
 				       const struct backup_subject *of);
-/* Returns NULL if the image of s needs no backup, as a registry has it. */
+/* Returns NULL if the image of s needs no backup because a registry has it. */
 const struct backup_series *series_of_image(struct homes_view *v,
 					    const struct service *s);
-/* Returns the volume's series, which is made if necessary. */
+/* Returns the volume's series, and creates it if necessary. */
 const struct backup_series *series_need(struct homes_view *v,
 					const struct volume_object *o);
 /* Returns the repository of the first volume with this name. */
@@ -54,11 +54,11 @@ struct backup_policy series_volume_policy(struct homes_view *v,
 					  const struct volume_object *o);
 /* "volume data", "the cluster's state" */
 const char *series_word(const struct backup_subject *of, struct arena *a);
-/* Returns whether a restored cluster is to bring it back: it has a backup, and
- * no node that is up has it. */
+/* Returns whether a restored cluster should restore this data: it has a backup,
+ * and no running node has a copy. */
 bool series_is_gone(struct homes_view *v, const struct backup_series *s);
-/* Returns whether that is left to a user, because several volumes have its
- * name. */
+/* Returns whether that restore is left to the user, because several volumes
+ * have the same name. */
 bool series_is_left(struct homes_view *v, const struct backup_series *s);
 
 /* ---- due.c --------------------------------------------------------------- */
@@ -70,17 +70,18 @@ int64_t due_too_old_at(struct homes_view *v, const struct backup_series *s);
 struct backup_job *due_add_job(struct homes_view *v, uint64_t *rand_state,
 			       const struct backup_job *like);
 /* Adds the job that backs up the subject, and those for its partners. Returns
- * the first, or NULL if the run has it already. */
+ * the first, or NULL if the run already includes the subject. */
 struct backup_job *due_add_run(struct homes_view *v, uint64_t *rand_state,
 			       const struct backup_subject *of,
 			       const char *run);
-/* Returns the other volumes that are backed up at one instant with o: those of
- * its tasks, and of its stack, that have the same schedule. */
+/* Returns the other volumes that are backed up at the same instant as o: the
+ * volumes of its tasks and of its stack that have the same schedule. */
 struct volumes due_partners(struct homes_view *v,
 			    const struct volume_object *o);
 /* Returns the first time after after_ns, or BACKUP_NEVER. */
 int64_t due_next(const char *schedule, int64_t after_ns);
-/* Returns from when work that was due at this time is too late. */
+/* Returns the time after which work that was due at due_ns counts as
+ * overdue. */
 int64_t due_late_at(const char *schedule, int64_t due_ns);
 
 /* ---- restore.c, restic.c ------------------------------------------------- */
@@ -101,7 +102,7 @@ void control_hold_end(struct control *c);
 void control_target_inspect(struct control *c);
 void control_target_set(struct control *c);
 void control_target_remove(struct control *c);
-/* Returns NULL after a reply if the cluster has none. */
+/* Returns NULL after an error reply if the cluster has no backup target. */
 const struct backup_target *control_backup_target(struct control *c);
 
 #endif

@@ -26,7 +26,7 @@ struct job_turn {
 void jobs_step(struct controllers *m, struct plan *p);
 struct backup_job *jobs_edit(struct job_turn *t);
 const char *jobs_copy(struct job_turn *t, const char *text);
-/* Ends the phase. */
+/* Advances the job to its next phase. */
 void jobs_go_on(struct job_turn *t);
 /* The first reason stays. */
 void jobs_fail(struct job_turn *t, const char *fmt, ...) printf_like(2, 3);
@@ -50,10 +50,11 @@ void restore_orders(struct homes_view *v, struct addressed_orders *to);
 /* Returns whether the job's node has listed the copy that restic has filled. */
 bool restore_is_reported(const struct homes_view *v,
 			 const struct backup_job *j);
-/* Returns whether it would bring back unasked what a rollback has undone. */
+/* Returns whether the restore would bring back data that a rollback has undone,
+ * without the user asking for that. */
 bool restore_is_of_undone(const struct homes_view *v,
 			  const struct backup_job *j);
-/* Returns the node to which a lost volume goes, or NULL. */
+/* Returns the node to which a lost volume is restored, or NULL. */
 const struct node_object *restore_new_home(struct job_turn *t);
 
 /* repeat.c */
@@ -67,15 +68,15 @@ bool repeat_is_queued(const struct backup_job *j);
 bool repeat_waits(struct job_turn *t);
 
 /* together.c */
-/* Returns why a restore that has filled its copy is not to use it, or NULL.
- * Sets *ret_waits if other volumes have to catch up first. */
+/* Returns why a restore must not use the copy that it has filled, or NULL. Sets
+ * *ret_waits if other volumes have to catch up first. */
 const char *together_obstacle(struct job_turn *t, bool *ret_waits);
 /* Returns false while a job that follows has to wait for the first. */
 bool together_follow(struct job_turn *t);
 
 /* evidence.c */
-/* Returns whether the job's node reports facts, and the tables may have them.
- */
+/* Returns whether the job's node reports backup facts, and the tables may store
+ * them. */
 bool evidence_is_given(const struct job_turn *t);
 /* Returns the lineage of the data that the job saves. */
 const char *evidence_lineage(const struct job_turn *t);
@@ -86,16 +87,17 @@ void evidence_note(struct job_turn *t, const struct backup_facts *f);
 /* The cluster was restored, and resumes. */
 void inquiry_doubt(struct homes_view *v, uint64_t *rand_state,
 		   const struct backup_series *s);
-/* Starts the job, unless the target has answered. s may be NULL. */
+/* Starts the inquiry job, unless the target has already answered. s may be
+ * NULL. */
 void inquiry_begin(struct homes_view *v, uint64_t *rand_state,
 		   const struct backup_series *s);
-/* For each step of that job, and for its end. */
+/* Called for each step of the inquiry job, and when it finishes. */
 void inquiry_watch(struct job_turn *t);
 void inquiry_note(struct job_turn *t, const struct backup_facts *f);
 
 /* series.c */
 void series_step(struct plan *p);
-/* That of the state always is, and so are those of lost volumes. */
+/* The series of the cluster state and of lost volumes are always in focus. */
 struct object_span series_in_focus(struct homes_view *v);
 /* Records the end of a job. */
 void series_note(struct job_turn *t);
@@ -106,7 +108,7 @@ const char *series_image(const struct service *s, struct arena *a);
 /* Returns a node that is up and has loaded the image, or NULL. */
 const struct node_object *series_image_node(const struct homes_view *v,
 					    const char *image);
-/* The SHA-256 of both with a space between them, in hex. */
+/* Writes the SHA-256 of x and y, joined by a space, in hex. */
 void series_digest(const char *x, const char *y, char ret[DIGEST_LEN + 1]);
 
 /* Returns about how many backups are due in 30 days: 1 to BACKUP_PARTS_MAX. */

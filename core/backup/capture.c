@@ -1,5 +1,5 @@
-/* capture.c - makes a volume fit to be read: runs its hooks, and has it copied
- * under a pause, or waits until its tasks have stopped. */
+/* capture.c - prepares a volume for a backup: runs its hooks, and copies it
+ * during a pause, or waits until its tasks have stopped. */
 #include <stdlib.h>
 
 #include "core/backup/backups_impl.h"
@@ -244,7 +244,7 @@ needs_snapshot(const struct backup_job *j)
 	return j->phase == BACKUP_CAPTURE && j->policy.mode == BACKUP_PAUSE;
 }
 
-/* The node would begin anew if the orders of a run changed half-way. */
+/* The node would start over if the orders of a run changed half-way. */
 static bool
 has_all_copies(const struct job_turn *t)
 {

@@ -43,7 +43,8 @@ backups_are_declined(const struct volume_object *o)
 	return str_eq(kvs_get(&o->labels, LABEL_BACKUP), "off");
 }
 
-/* A schedule is no backup, so the first one counts, too. */
+/* A schedule alone is not a backup, so the first backup must also have been
+ * made. */
 static bool
 lacks_backups(const struct audit *au, struct lack *ret)
 {

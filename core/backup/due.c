@@ -14,7 +14,7 @@
 #define GRACE_MAX_NS (6 * HOUR_NS)
 #define MONTH_NS (HOUR_NS * 24 * 30)
 #define YIELD_NS (20 * NS_PER_S)
-/* Before its first backup, a new database has this time to make its files. */
+/* Before its first backup, a new database has this time to create its files. */
 #define INFANCY_NS MINUTE_NS
 /* After so many recent backups of images, a new image waits as long. */
 #define RUSH_JOBS 8
@@ -116,8 +116,8 @@ due_count_in_month(struct homes_view *v, const struct backup_series *s)
 	return max_u64(count, 1);
 }
 
-/* The last state may have a version that was rolled back since, and a restored
- * cluster would run it. */
+/* The last backup of the state may contain a version that has since been rolled
+ * back, and a restored cluster would run it. */
 static int64_t
 due_after_rollback(const struct homes_view *v,
 		   const struct backup_series *state)
@@ -334,9 +334,9 @@ has_to_wait(struct plan *p, const struct homes_view *v,
 	return s->is_lost && restores >= RESTORES_MAX;
 }
 
-/* A volume or image that is away or not made yet gets no backup.
- * Nor does any before the state is stored: the target may be that of
- * another cluster. */
+/* A volume or image that is unreachable or not created yet is not backed up.
+ * Nothing is backed up before the cluster state, because the target may belong
+ * to another cluster. */
 static bool
 is_in_reach(const struct homes_view *v, const struct backup_series *s)
 {

@@ -1,5 +1,5 @@
-/* evidence.c - what the cluster knows of its target: it goes into each order,
- * and comes back as the facts of a job. */
+/* evidence.c - what the cluster knows about its backup target. It is sent with
+ * each order, and is updated from the facts that a job reports. */
 #include <string.h>
 
 #include "core/backup/backups_impl.h"
@@ -108,8 +108,8 @@ evidence_describe(struct job_turn *t, struct backup_order *o)
 	o->cluster = cluster_incarnation(c);
 	o->former = c->former_incarnation;
 	o->claim = state != NULL ? state->known.claim : 0;
-	/* Until a new target has the state, no other job can tell it from an
-	 * empty mount point, unless it finds a claim there. */
+	/* Until a new target has the state, no other job can distinguish it
+	 * from an empty mount point, unless it finds a claim there. */
 	if (o->claim == 0 && o->verb == BACKUP_SAVE &&
 	    o->kind != BACKUP_OF_STATE &&
 	    (state == NULL || state->good_at == 0))

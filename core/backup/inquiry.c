@@ -1,8 +1,9 @@
 /*
  * inquiry.c - the tables of a restored cluster are older than its backups, so a
- * host that returns may have less than the target. A job asks the target for
- * the lineage of the volume's latest backup. Once the tables have that, the
- * rules of core/manager/homes/identity.h apply to a copy that lacks its writes.
+ * host that returns may have older data than the target. A job asks the target
+ * for the lineage of the volume's latest backup. Once the tables have that, the
+ * rules of core/manager/homes/identity.h apply to a copy that is missing the
+ * backup's writes.
  */
 #include "core/backup/backups_impl.h"
 #include "core/base/str.h"
@@ -63,8 +64,8 @@ inquiry_watch(struct job_turn *t)
 			     "will be checked again before the next backup");
 }
 
-/* On a host that was installed anew, a folder begins another lineage without
- * another epoch, also if its files have just come from the backup. */
+/* On a reinstalled host, a folder starts a new lineage without a new epoch,
+ * even if its files have just been restored from the backup. */
 static bool
 has_more(const char *backup, const struct volume_object *o)
 {

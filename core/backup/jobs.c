@@ -15,7 +15,7 @@
 #include "core/model/naming.h"
 #include "core/model/reason/reason.h"
 
-#define KEPT_NS (5 * MINUTE_NS)	      /* a job that has ended, with its log */
+#define KEPT_NS (5 * MINUTE_NS) /* retention of a finished job and its log */
 #define FAILED_KEPT_NS (24 * HOUR_NS) /* unless there are .. */
 #define EARLIER "an earlier job"
 #define TO_MOVE "the volume to move"
@@ -147,8 +147,8 @@ jobs_go_on(struct job_turn *t)
 
 /* ---- the start ----------------------------------------------------------- */
 
-/* The jobs of a run have one age, so two runs never wait for each other. A
- * recovery may lack a node for long, so a user's restore overtakes it. */
+/* The jobs of a run have the same age, so two runs never wait for each other. A
+ * recovery may wait a long time for a node, so a user's restore goes first. */
 static bool
 goes_first(const struct backup_job *x, const struct backup_job *y)
 {
@@ -284,7 +284,7 @@ begin_on(struct job_turn *t, const struct node_object *n)
 			evidence_is_given(t);
 }
 
-/* The job goes on waiting, but its series says that a user has to act. */
+/* The job keeps waiting, but its series says that a user has to act. */
 static void
 await_node(struct job_turn *t)
 {

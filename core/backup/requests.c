@@ -60,7 +60,7 @@ save_state(struct wish *w)
 	add_run(w, &series_state);
 }
 
-/* Replicas have a volume each, and all are meant. */
+/* Each replica has its own volume, and the request covers all of them. */
 static int
 save_volumes(struct wish *w, struct err *e)
 {
@@ -136,7 +136,8 @@ warn_of_folders(struct wish *w, const struct service *s)
 	}
 }
 
-/* All that is in use or has a schedule, unless its label says no. */
+/* Backs up every volume that is in use or has a schedule, unless its label
+ * disables backups. */
 static void
 save_all_volumes(struct wish *w)
 {
@@ -247,7 +248,7 @@ find_subject(struct wish *w, struct backup_subject *ret, struct err *e)
 
 /* ---- restores ------------------------------------------------------------ */
 
-/* Finds the volume that the restore replaces; NULL: it makes a new one. */
+/* Finds the volume that the restore replaces; NULL if it creates a new one. */
 static int
 find_replaced(struct wish *w, const struct backup_job *j,
 	      const struct volume_object **ret, struct err *e)
@@ -277,7 +278,7 @@ find_replaced(struct wish *w, const struct backup_job *j,
 	return 0;
 }
 
-/* A host that was installed anew has the name of a node that is down. */
+/* A reinstalled host has the same name as a node that is down. */
 static const struct node_object *
 node_named(const struct wish *w, const char *ref)
 {

@@ -61,7 +61,8 @@ location(const char *target, const char *name, struct arena *a)
 	return arena_printf(a, "%s%s%s", target, between, name);
 }
 
-/* An image outlasts the last state that names it, which is kept 6 months. */
+/* An image is kept longer than the last state backup that refers to it, which
+ * is kept for 6 months. */
 static struct strings
 retention(struct job_turn *t, const char *tag)
 {
@@ -170,7 +171,8 @@ mount_to_save(struct job_turn *t, struct system_task *s)
 		->read_only = true;
 }
 
-/* A folder is filled beside its place, so that one rename puts it there. */
+/* A folder is restored next to its final path, so that one rename puts it in
+ * place. */
 static void
 mount_to_restore(struct job_turn *t, struct system_task *s)
 {

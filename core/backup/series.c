@@ -205,8 +205,8 @@ series_need(struct homes_view *v, const struct volume_object *o)
 	return homes_get(v, OBJECT_SERIES, s->head.id);
 }
 
-/* A volume that is to be made, or was given up, has none of the stored data.
- * Only a series of an earlier release is compared by the clock. */
+/* A volume that is yet to be created, or was given up, has none of the stored
+ * data. Only a series of an earlier release is compared by the clock. */
 static void
 follow_volume(struct homes_view *v, const struct backup_series *s)
 {
@@ -430,7 +430,7 @@ tend(struct homes_view *v, const struct backup_series *s)
 		   reason_is(s->reason, s->err, REASON_CANCELLED) &&
 		   !series_is_gone(v, s)) {
 		to = homes_edit(v, s);
-		/* Its next loss is not given up. */
+		/* The next loss must not count as cancelled. */
 		to->err = to->reason = NULL;
 	}
 	save_choice(v, s);
@@ -514,8 +514,9 @@ is_ahead_of_state(const struct homes_view *v, const struct backup_series *s)
 }
 
 /* A restored cluster brings back only the series in its state. So the state
- * follows each first backup, and each from a new home: with an earlier home in
- * the tables, that host's older copy would pass for the live one. */
+ * follows each first backup, and each backup from a new home: with an earlier
+ * home in the tables, that host's older copy would be mistaken for the live
+ * one. */
 static void
 note_good(struct job_turn *t, struct backup_series *s)
 {

@@ -231,8 +231,8 @@ control_backup_key(struct control *c)
 	mem_wipe(text, sizeof(text));
 }
 
-/* Of two clients that offer the first key at once, one wins, and both read it.
- */
+/* Of two clients that offer the first key concurrently, one wins, and both read
+ * it. */
 void
 control_backup_key_set(struct control *c)
 {

@@ -31,8 +31,8 @@ void *arena_alloc(struct arena *a, size_t size);
 void *arena_array(struct arena *a, size_t count, size_t size);
 
 /* Return an array with the count elements of v and room for one more, zeroed.
- * arena_grow() copies only when count is a power of two, so v must be its own
- * last result. */
+ * arena_grow() copies only when count is a power of two, so v must be the
+ * result of the previous call. */
 void *arena_extend(struct arena *a, const void *v, size_t count, size_t size);
 void *arena_grow(struct arena *a, void *v, size_t count, size_t size);
 

@@ -27,8 +27,8 @@ base64_put(struct buf *out, const void *p, size_t len)
 	}
 }
 
-/* Returns -1 if c is no digit. Has no branches, which random digits would make
- * slow: each pull decodes the host's certificates. */
+/* Returns -1 if c is not a digit. Has no branches, which random digits would
+ * make slow: each pull decodes the host's certificates. */
 static int
 digit_value(char c)
 {

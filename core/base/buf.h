@@ -15,7 +15,7 @@ struct buf {
 	size_t cap;
 	size_t max; /* bytes; 0: no limit */
 	bool full;
-	bool secret; /* zeroes memory before it frees it */
+	bool secret; /* zero the memory before freeing it */
 };
 
 void buf_fini(struct buf *b);
@@ -29,7 +29,7 @@ char *buf_room(struct buf *b, size_t len);
 void buf_drop(struct buf *b, size_t len); /* removes the first len bytes */
 const char *buf_cstr(struct buf *b);	  /* valid until the next change */
 /* Returns the content as a terminated heap string that the caller frees; b is
- * empty then. */
+ * left empty. */
 char *buf_take(struct buf *b);
 
 #endif

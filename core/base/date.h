@@ -6,7 +6,7 @@
 #include "core/base/base.h"
 
 #define S_PER_DAY 86400
-/* The year 2255; nanoseconds in 64 bits end soon after it. */
+/* The year 2255. A 64-bit count of nanoseconds overflows soon after it. */
 #define DATE_END_S INT64_C(9000000000)
 
 struct date {

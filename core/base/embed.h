@@ -1,5 +1,5 @@
-/* embed.h - makes a text file of the source tree a string in the program. The
- * Makefile must name the file as a prerequisite of the object. */
+/* embed.h - embeds a text file from the source tree in the program as a string.
+ * The Makefile must name the file as a prerequisite of the object. */
 #ifndef CORE_BASE_EMBED_H
 #define CORE_BASE_EMBED_H
 

@@ -45,14 +45,16 @@ list_remove(struct list *node)
 #define list_each(it, head)                                                    \
 	for (struct list *it = (head)->next; it != (head); it = it->next)
 
-/* Returns the struct that has it at this offset; NULL if it is the head. */
+/* Returns the struct that contains the node at this offset, or NULL if the node
+ * is the head. */
 static inline void *
 list_item(const struct list *head, const struct list *it, size_t offset)
 {
 	return it != head ? (char *)it - offset : NULL;
 }
 
-/* Has x be each struct of the list, which is in it by its member "link". */
+/* Iterates x over the structs in the list, which are linked by their member
+ * "link". */
 #define list_each_of(type, x, head)                                            \
 	for (type *x = list_item(head, (head)->next, offsetof(type, link));    \
 	     x != NULL;                                                        \

@@ -14,7 +14,7 @@ void *mem_dup(const void *p, size_t size);
 char *mem_strdup(const char *s);     /* s may be NULL, then returns NULL */
 void mem_free(void *p);		     /* p may be NULL */
 void mem_wipe(void *p, size_t size); /* zeroes memory; never optimised away */
-/* Compares in a time that does not depend on the bytes. */
+/* Compares in constant time. */
 bool mem_same_secret(const void *a, const void *b, size_t len);
 
 /* For owned(mem_freep): frees the memory that the variable points to. */

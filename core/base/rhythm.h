@@ -1,7 +1,8 @@
 /*
- * rhythm.h - the times of a node's periodic messages. Periods that are
- * multiples of each other end together, because at rest a wake-up costs more
- * than a packet. Each node has its own phase, so nodes do not send together.
+ * rhythm.h - schedules a node's periodic messages. Periods that are multiples
+ * of each other expire together, because on an idle node a wake-up costs more
+ * than a packet. Each node has its own phase, so nodes do not send
+ * simultaneously.
  */
 #ifndef CORE_BASE_RHYTHM_H
 #define CORE_BASE_RHYTHM_H

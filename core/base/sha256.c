@@ -31,9 +31,9 @@ _Alignas(16) static const uint32_t k[ROUNDS] = {
 
 /*
  * The rounds of a block depend on the block before it, but its message schedule
- * does not. So the schedules of LANES blocks are computed at once, one in each
- * lane of a vector (Gueron and Krasnov, "Parallelizing message schedules",
- * 2012). The compiler makes SSE2, AVX2 or NEON of this code.
+ * does not. So the schedules of LANES blocks are computed in parallel, one in
+ * each lane of a vector (Gueron and Krasnov, "Parallelizing message schedules",
+ * 2012). The compiler compiles this code to SSE2, AVX2 or NEON.
  */
 #define LANES 8
 #define ROTATE(x, bits) ((x) >> (bits) | (x) << (32 - (bits)))

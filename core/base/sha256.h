@@ -20,7 +20,7 @@ struct sha256 {
 
 void sha256_init(struct sha256 *s);
 void sha256_put(struct sha256 *s, const void *p, size_t len);
-/* Returns the digest of the data so far. More may follow afterwards. */
+/* Returns the digest of the data so far. More data may be added afterwards. */
 void sha256_get(const struct sha256 *s, uint8_t ret[SHA256_LEN]);
 
 /* From the slowest to the fastest. */
@@ -32,8 +32,8 @@ enum sha256_way {
 	SHA256_WAYS,
 };
 
-/* For tests and benchmarks: makes this process use the fastest way up to most
- * that the processor has. Returns that way. */
+/* For tests and benchmarks: selects the fastest implementation that the
+ * processor supports, up to most. Returns the selected one. */
 enum sha256_way sha256_choose(enum sha256_way most);
 
 #endif

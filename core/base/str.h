@@ -30,8 +30,8 @@ void str_hex(const void *p, size_t len, char *ret);
 int str_cmp_natural(const char *a, const char *b);
 
 /* Returns how many characters must be added, dropped, replaced or swapped to
- * turn a into b, without regard to case. Returns limit if there are as many or
- * more, or if b has over 64 characters. */
+ * turn a into b, without regard to case. Returns limit if the distance is at
+ * least limit, or if b has over 64 characters. */
 size_t str_typos(const char *a, const char *b, size_t limit);
 
 /* For qsort() of an array of strings. */

@@ -9,7 +9,7 @@
 #include "core/base/err.h"
 
 /* Returns the file's bytes as UTF-8 with lines separated by "\n", in a. Fails
- * with -EINVAL if they are no text; e has "PATH:LINE: " and the reason. */
+ * with -EINVAL if they are not text; e has "PATH:LINE: " and the reason. */
 int text_decode(const char *path, const char *bytes, size_t len,
 		struct arena *a, char **ret, struct err *e);
 

@@ -60,8 +60,8 @@ first_local(const struct cron *c, int64_t from)
 }
 
 /* Returns the local time at which a search from at_s begins. For certain hours,
- * it goes on from what the clock showed before its last change: that includes a
- * gap, and leaves out a repetition. */
+ * it continues from what the clock showed before its last change: this covers
+ * skipped times, and omits repeated ones. */
 static int64_t
 local_begin(const struct cron *c, const struct zone *z, struct zone_span span,
 	    int64_t at_s)

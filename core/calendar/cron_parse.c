@@ -93,7 +93,8 @@ read_step(const struct field_row *f, const char *text, uint64_t *ret,
 		       text, f->name, (int)(f->most - f->least + 1));
 }
 
-/* "*", "5" or "1-5", each with an optional step. "5/10" goes on to the end. */
+/* "*", "5" or "1-5", each with an optional step. "5/10" continues to the
+ * end. */
 static int
 read_item(enum cron_field which, char *text, uint64_t *bits, struct err *e)
 {

@@ -20,7 +20,8 @@ struct zone {
 	const char *name;
 	int64_t offset_s; /* before the first change */
 	LIST_OF(struct zone_change) changes;
-	/* From the last change on, in the syntax of TZ; empty: it stays. */
+	/* The rule from the last transition on, in TZ syntax. Empty if the
+	 * offset stays constant. */
 	const char *rule;
 };
 extern const struct type zone_type;
@@ -32,7 +33,7 @@ bool zone_is_name(const char *name);
 int zone_read(struct bytes file, int64_t since_s, struct arena *a,
 	      struct zone *ret, struct err *e);
 
-/* A time with one offset. The next span may have the same. */
+/* A period with a constant offset. The next span may have the same offset. */
 struct zone_span {
 	int64_t from_s, until_s; /* INT64_MIN, INT64_MAX: without limit */
 	int64_t offset_s;

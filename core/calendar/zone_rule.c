@@ -87,7 +87,7 @@ take_turn(const char **p, struct turn *ret)
 	       (!take(p, '/') || take_time(p, &ret->time_s));
 }
 
-/* Its offsets count to the west. */
+/* The offsets in a rule count westwards. */
 static bool
 parse(const char *p, struct rule *ret)
 {

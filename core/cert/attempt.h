@@ -1,7 +1,8 @@
 /*
  * attempt.h - one attempt to get a certificate, or to learn when to renew it;
- * private to this folder. It is in the leader's memory, and may be lost at any
- * stage: the next one skips what the tables have.
+ * private to this folder. An attempt exists only in the leader's memory, and
+ * may be lost at any stage. The next attempt skips the steps whose results are
+ * in the tables.
  *
  *   RESOLVE > DIRECTORY > ACCOUNT_KEY > ACCOUNT > KEY > ORDER > POLL
  *                 `> WINDOW
@@ -65,12 +66,12 @@ struct attempt {
 	struct list link;
 	enum purpose purpose;
 	enum stage stage;
-	uint64_t since_ms;    /* at this stage */
-	uint64_t wake_ms;     /* it does nothing before */
+	uint64_t since_ms;    /* when this stage began */
+	uint64_t wake_ms;     /* the attempt is idle until then */
 	uint64_t fingerprint; /* of the settings */
 
-	struct arena exchange;	      /* owns the following two; wiped */
-	struct errand *errand;	      /* NULL: the stage has to ask */
+	struct arena exchange; /* owns the following two; wiped */
+	struct errand *errand; /* NULL: the stage has to send a request */
 	struct errand_result *result; /* stays until the stage ends or pauses */
 	bool is_sent, wants_nonce;
 
@@ -98,7 +99,7 @@ struct turn {
 	struct list *attempts;
 	struct acme_settings settings;
 	const struct issuer *account; /* at settings.url; or NULL */
-	bool adds_account;	      /* this step does already */
+	bool adds_account;	      /* this step already adds an account */
 	struct strings for_own_ca;    /* names that are due */
 	struct attempt *at;
 	const struct site_cert *cert; /* as committed */
@@ -109,7 +110,7 @@ struct turn {
  * A stage has two functions. ask_X() sends an errand, and take_X() gets its
  * result. A function that neither sends, moves nor pauses is called again in
  * the next step. That is how a stage writes to the tables: it repeats its
- * change until it finds it there.
+ * change until the change appears there.
  */
 typedef void stage_fn(struct turn *t);
 stage_fn ask_root, take_root, ask_issue, take_issue; /* own_ca.c */
@@ -132,7 +133,7 @@ void attempt_start(struct turn *t, enum purpose purpose); /* for t->cert */
 void attempt_free(struct attempt *at);
 void attempt_run(struct turn *t);
 void attempt_move(struct turn *t, enum stage to);
-/* Has the stage ask again, after this time. */
+/* Makes the stage repeat its request after this delay. */
 void attempt_pause(struct turn *t, uint64_t ms);
 uint64_t attempt_waited_ms(const struct turn *t);
 const char *attempt_keep(struct turn *t, const char *text);
@@ -149,8 +150,8 @@ bool exchange_take(struct turn *t);
 void account_add(struct turn *t, const char *name);
 bool account_is_ready(const struct turn *t);
 
-/* own_ca.c: returns whether c's next pair is from the own CA. That may be an
- * interim one. */
+/* own_ca.c: returns whether c's next key pair comes from the cluster's own CA,
+ * possibly as a temporary certificate. */
 bool own_ca_serves(const struct turn *t, const struct site_cert *c);
 
 /* challenge.c: looks at t->cert's name, for an answer if token is set. */
@@ -173,13 +174,14 @@ void record_sweep(struct turn *t);
 /* times.c */
 void attempt_fail(struct turn *t, enum setback kind, const char *fmt, ...)
 	printf_like(3, 4);
-/* Gives c the pair, and the time of its renewal. */
+/* Installs the key pair in c, and sets its renewal time. */
 void times_install(struct turn *t, const struct site_cert *c,
 		   const struct key_pair *pair);
 bool times_need_pair(const struct turn *t, const struct site_cert *c);
-/* Returns when t->cert needs an attempt, in wall ns, and for what. */
+/* Returns when t->cert needs an attempt, in wall ns, and the attempt's
+ * purpose. */
 int64_t times_next(const struct turn *t, enum purpose *ret);
-/* Returns 0 if c has not failed, or a user has ended the wait. */
+/* Returns 0 if c has not failed, or a user has cancelled the wait. */
 int64_t times_retry_at(const struct site_cert *c);
 void times_count_order(struct turn *t);
 

@@ -401,7 +401,8 @@ complete_service(struct control *c, struct service_spec *spec, struct err *e)
 				    c->a, e);
 }
 
-/* Its orders would use up the real cluster's limits, or change DNS. */
+/* A rehearsal's orders would use up the real cluster's rate limits, or change
+ * DNS. */
 static void
 rehearse(const struct cluster *real, struct cluster *to)
 {

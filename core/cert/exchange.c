@@ -6,7 +6,7 @@
 #include "core/cert/attempt.h"
 
 #define REPEATS_MAX 20 /* of a request whose nonce is refused */
-/* A CA that reads from replicas may not find what it has just made. */
+/* A CA that reads from replicas may not find what it has just created. */
 #define LAG_MS 15000
 #define LAG_PAUSE_MS 1000
 #define LOST_MAX 12 /* attempts, in half an hour, to fetch a certificate */

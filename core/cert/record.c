@@ -141,7 +141,7 @@ take_propagation(struct turn *t)
 	attempt_move(t, STAGE_RESPOND);
 }
 
-/* A record that cannot be removed does no harm, and is forgotten. */
+/* A record that cannot be removed is harmless, and is forgotten. */
 static void
 take_outcome(struct turn *t, const struct site_cert *of, const char *outcome)
 {

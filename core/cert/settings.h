@@ -13,11 +13,11 @@ struct acme_settings {
 	const char *eab_id, *eab_key;
 	struct hook hook;
 	struct strings hook_zones;
-	uint64_t fingerprint; /* changes with any of them */
+	uint64_t fingerprint; /* changes whenever a setting changes */
 	const char *trouble;  /* why they cannot be used; or NULL */
 };
 
-/* The result points into labels and a, which gets secrets. */
+/* The result points into labels and a. Secrets are copied into a. */
 struct acme_settings acme_settings(const struct state *s,
 				   const struct kvs *labels, struct arena *a);
 

@@ -84,7 +84,7 @@ wait_after(const struct turn *t, enum setback kind)
 		return ASK_NS;
 	if (r != NULL && r->status == 429 && r->retry_after_ns == 0)
 		return HOUR_NS;
-	/* A new account mends the first loss of one. */
+	/* Creating a new account fixes the first loss of an account. */
 	if (kind == SETBACK_OUTAGE ||
 	    (kind == SETBACK_ACCOUNT && t->cert->refusals == 0))
 		least = NTH(outage_waits_s, t->cert->failures) * NS_PER_S;
@@ -132,7 +132,7 @@ store_failure(struct turn *t, struct site_cert *c)
 		edits_delete(&t->p->edits, t->account);
 }
 
-/* A failed question about the time of renewal is no problem. */
+/* A failed query for the renewal time is not reported as a problem. */
 void
 ask_failed(struct turn *t)
 {

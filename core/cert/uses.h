@@ -8,7 +8,7 @@
 
 struct cert_use {
 	const char *name; /* of the certificate, which may not exist yet */
-	/* If its hosts disagree, USER comes before ACME, and that before
+	/* If its hosts disagree, the precedence is USER, then ACME, then
 	 * INTERNAL. */
 	enum cert_source source;
 	struct strings services;

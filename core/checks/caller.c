@@ -1,10 +1,11 @@
-/* caller.c - a node asks another one to send SYNs to its ports, and that says
- * when it has. Both are datagrams on the socket of gossip. */
+/* caller.c - a node asks another node to send SYNs to its ports, and the other
+ * node confirms when it has done so. Both messages are datagrams on the gossip
+ * socket. */
 #include "core/base/str.h"
 #include "core/checks/checks_impl.h"
 #include "core/codec/fields.h"
 
-#define FIRST_BYTE 'C' /* of a packet; that of gossip is its version */
+#define FIRST_BYTE 'C' /* of our packets; gossip's is its version */
 
 struct call {
 	const char *from;

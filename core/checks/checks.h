@@ -1,8 +1,8 @@
 /*
  * checks.h - evidence that each host can serve. Each node repeats the checks of
  * core/model/evidence.h, also without a manager, and reports its verdicts. The
- * leader keeps them in memory, and writes only failures and their ends to the
- * tables. So a failure outlasts an election and a restart of the daemon.
+ * leader keeps them in memory, and writes only failures and recoveries to the
+ * tables. So a failure survives an election and a restart of the daemon.
  */
 #ifndef CORE_CHECKS_CHECKS_H
 #define CORE_CHECKS_CHECKS_H
@@ -14,7 +14,8 @@ extern const struct feature checks_feature;
 /* ---- for the parts of other features ------------------------------------- */
 
 /* While this node holds a floating address, its checks are urgent. address may
- * be "" if the host does not have it on a device, and NULL ends the hurry. */
+ * be "" if the host does not have it on a device, and NULL restores the normal
+ * pace. */
 void checks_hurry(struct feature_node *n, const char *address);
 bool checks_are_urgent(const struct feature_node *n);
 /* Returns why visitors are not served on this host, or NULL. The text can

@@ -18,7 +18,8 @@
 #define CHECK_TEXT_MAX 2000 /* of a cause or a remedy */
 #define CHECK_PEERS_MAX 128
 
-/* From a node to the leader. It lacks the checks that have no verdict yet. */
+/* Sent from a node to the leader. Checks that have no verdict yet are
+ * omitted. */
 struct checks_report {
 	int64_t wall_ns;
 	LIST_OF(struct check_verdict) verdicts;
@@ -64,8 +65,9 @@ struct port_history {
 	uint16_t number;
 	bool peer_has_worked;
 	bool misses[CALLER_COUNT];
-	/* A visitor has got through although this caller did not. So the
-	 * firewall admits only some, and the caller's misses say nothing. */
+	/* A real client got through although this caller did not. The firewall
+	 * therefore admits only some sources, and this caller's failures are
+	 * ignored. */
 	bool is_excused[CALLER_COUNT];
 };
 struct port_histories {
@@ -83,7 +85,7 @@ struct ports_verdict {
 /* Puts the ports that this node has open into o. */
 void ports_choose(const struct feature_node *n, struct port_histories *h,
 		  struct host_check_order *o);
-/* Returns whether the excuses have changed. */
+/* Returns whether is_excused has changed for any port. */
 bool ports_judge(struct port_histories *all, const struct host_check_result *r,
 		 bool peer_has_sent, struct arena *a,
 		 struct ports_verdict *ret);
@@ -102,7 +104,7 @@ struct visitors {
 		char address[IP_TEXT_MAX]; /* one of the order's */
 		bool has_served, is_stuck;
 	} doors[HOST_CHECK_ADDRESSES];
-	char lost[IP_TEXT_MAX];		 /* an own address that had visitors */
+	char lost[IP_TEXT_MAX]; /* an address of this host that had visitors */
 	struct ip known[VISITORS_KNOWN]; /* the last ones that got through */
 	uint32_t known_count;		 /* ever */
 	bool wants_answers;
@@ -135,11 +137,12 @@ struct check_verdict words_of_paths(const struct view_peers *all,
 
 /* ---- caller.c: one node calls the ports of another ----------------------- */
 
-/* Has that node send the SYNs of o to address. */
+/* Asks that node to send the SYNs of o to address. */
 void caller_ask(struct feature_node *n, const char *node_id,
 		const struct host_check_order *o, const char *address);
-/* Returns false if the packet is of another feature. If it says that a node has
- * sent the SYNs of a run, *ret_nonce is that of the run. */
+/* Returns false if the packet belongs to another feature. If the packet
+ * confirms that a node has sent the SYNs of a run, *ret_nonce is that run's
+ * nonce. */
 bool caller_take_packet(struct feature_node *n, struct bytes packet,
 			uint64_t *ret_nonce);
 

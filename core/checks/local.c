@@ -15,7 +15,7 @@
 /* Between two tries that may take all of their patience each time. */
 #define SLOW_MS 14000
 #define RUNTIME_MS 28000 /* between two trials of the runtime */
-#define EARLY_MS 1000	 /* a check that is due so soon goes along with a run */
+#define EARLY_MS 1000	 /* a check due within this time joins a run */
 #define CLOCK_SLACK_MS 5000
 #define ROUTE_MAX 96
 #define ALONE_MS 10000 /* without a leader or a peer; then it is isolated */
@@ -374,7 +374,7 @@ judge_ports(struct feature_node *n, const struct host_check_result *r)
 		ports_pack_excuses(&self->histories, &row);
 		n->store(n, &row);
 	}
-	/* A former holder that still has the address would call itself. */
+	/* A previous holder that still has the address would call itself. */
 	if (self->order.awaits_peer && !ports_rely_on_peer(&self->histories))
 		self->calls_own_address = !self->calls_own_address;
 	if (v.outcome == CHECK_MISSED) {
@@ -493,7 +493,7 @@ is_on(const struct feature_node *n)
 	       n->agent != NULL && n->has_containers;
 }
 
-/* One run has all checks but that of the overlay. */
+/* One run includes all checks except the overlay check. */
 static uint64_t
 run_due_ms(struct node_checks *self)
 {
@@ -608,7 +608,8 @@ checks_fini(void *part)
 	arena_fini(&self->report_arena);
 }
 
-/* An order without ports makes the driver remove what it has made for them. */
+/* An order without ports makes the driver remove what it has created for
+ * them. */
 static void
 checks_leave(struct feature_node *n)
 {

@@ -1,5 +1,5 @@
 /*
- * ports.c - chooses the ports to check, and judges what was seen of them.
+ * ports.c - chooses the ports to check, and evaluates the results.
  *
  * A firewall may admit only some callers on purpose, such as a CDN. Then the
  * checks miss, but visitors get through. So while a caller misses, the driver

@@ -91,8 +91,8 @@ find_task_stopped(const struct search *s, const void *object,
 	return find_failure(s, object, PROBLEM_TASK_STOPPED, ret);
 }
 
-/* Both ends see a broken path. It is the problem of the end that has more of
- * them, so one bad host makes one problem. */
+/* Both ends see a broken path. The problem is assigned to the end with more
+ * broken paths, so one bad host causes one problem. */
 static bool
 find_overlay_broken(const struct search *s, const void *object,
 		    struct problem *ret)

@@ -2,10 +2,10 @@
  * visitors.c - finds the faults that only real visitors meet: a ban of their
  * addresses, answers that get lost, or a new address of the host.
  *
- * An address of the host is stuck if a caller repeats its SYN there in vain,
- * and no caller gets through. A scanner does not repeat. A firewall drops
- * strangers on purpose, so its drops count only for callers that got through
- * lately.
+ * An address of the host is stuck if a caller repeats its SYN there without a
+ * response, and no caller gets through. A scanner does not repeat. A firewall
+ * drops unknown callers on purpose, so its drops count only for callers that
+ * got through recently.
  */
 #include <stdio.h>
 #include <string.h>

@@ -122,8 +122,8 @@ struct commands {
 				  (c)->text != NULL ? " && " : "",             \
 				  arena_printf((c)->a, __VA_ARGS__)))
 
-/* iptables refuses a table with rules that it cannot read, so its own tables
- * get rules by it. */
+/* iptables refuses a table with rules that it cannot read, so rules for its own
+ * tables are added with iptables. */
 static bool
 is_of_iptables(const struct foreign_chain *c)
 {

@@ -46,7 +46,8 @@
 #define SET(m, name, tag, fl) PLAIN(m, name, tag, FIELD_SET, fl, struct strings)
 #define KVS(m, name, tag, fl) PLAIN(m, name, tag, FIELD_KVS, fl, struct kvs)
 
-/* what names the enum (what_names), or the struct and its table (what_type). */
+/* The argument "what" names the enum (what_names), or the struct and its table
+ * (what_type). */
 #define ENUM(m, name, tag, fl, what)                                           \
 	ROW(m, name, tag, FIELD_ENUM, fl, SAME(MEMBER(m), int), NULL,          \
 	    &what##_names)
@@ -63,7 +64,7 @@
 	ROW(m, name, tag, FIELD_LIST, fl, SAME(MEMBER(m.v), struct what *),    \
 	    &what##_type, NULL)
 
-/* A list of struct what with another table than what_type. */
+/* A list of "struct what" that uses a table other than what_type. */
 #define LIST_AS(m, name, tag, fl, what, table)                                 \
 	ROW(m, name, tag, FIELD_LIST, fl, SAME(MEMBER(m.v), struct what *),    \
 	    &table, NULL)
@@ -92,7 +93,7 @@
 	const struct enum_names what##_names = { what##_words,                 \
 						 ARRAY_LEN(what##_words), 0 }
 
-/* With the value of a FILL field that is absent. */
+/* Like NAMES(), with the default value for an absent FILL field. */
 #define NAMES_FILL(what, fill, ...)                                            \
 	static const char *const what##_words[] = { NULL, __VA_ARGS__ };       \
 	const struct enum_names what##_names = { what##_words,                 \

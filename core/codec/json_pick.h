@@ -13,8 +13,9 @@ struct json_pick {
 	/* "ID Spec{Name Mode}": a name without braces is copied whole. Arrays
 	 * have no name of their own. NULL: all. */
 	const char *fields;
-	/* A row is a value of the text, or an element if that is an array. With
-	 * this, it is an element of one of the value's members. */
+	/* Normally, a row is a top-level value, or an element of a top-level
+	 * array. If this is set, the rows are the elements of the value's array
+	 * members. */
 	bool has_lists;
 	/* Each of these may be NULL. */
 	bool (*keeps_row)(const struct json_pick *p, const struct json_t *row);
@@ -24,8 +25,8 @@ struct json_pick {
 	size_t (*text_len)(const char *text); /* how much of it is copied */
 };
 
-/* The text has any number of values; each result ends a line. Fails with
- * -EINVAL if it is not JSON. */
+/* The text may contain any number of values; each result is followed by a
+ * newline. Fails with -EINVAL if it is not JSON. */
 int json_pick(const struct json_pick *p, struct bytes text, struct buf *out);
 
 /* Returns the string at a path such as "Spec/Labels/a.b" or "Tags/0", or NULL.

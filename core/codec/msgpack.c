@@ -17,7 +17,7 @@ put(void *data, const char *p, size_t len)
 }
 
 /* Replaces bytes that are not UTF-8 by question marks: our reader accepts only
- * UTF-8, and what is packed here may stay in the log for good. */
+ * UTF-8, and what is packed here may stay in the log permanently. */
 static void
 pack_string(msgpack_packer *pk, const char *s)
 {

@@ -1,7 +1,7 @@
 /*
  * release.h - the releases of swarm. Each field, type of object and operation
- * names the release that brought it, and core/manager/upgrade.h keeps it from
- * earlier ones.
+ * names the release that introduced it, and core/manager/upgrade.h prevents its
+ * use with earlier releases.
  */
 #ifndef CORE_CODEC_RELEASE_H
 #define CORE_CODEC_RELEASE_H
@@ -16,7 +16,8 @@ enum swarm_release {
 };
 #define RELEASE_THIS RELEASE_0_6
 
-/* An empty version counts as the first release, a later one as this. */
+/* An empty version counts as the first release, and a future version as the
+ * current one. */
 enum swarm_release release_of_version(const char *version);
 /* Returns a version such as "0.3.0". */
 const char *release_name(enum swarm_release r);

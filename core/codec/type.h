@@ -1,5 +1,5 @@
 /*
- * type.h - field tables, and what they drive.
+ * type.h - field tables, and the generic operations that use them.
  *
  * Each record type of the program (objects, specs, messages, image manifests)
  * is described once, by a table of fields. The table is used to read and write
@@ -40,8 +40,8 @@ struct kv {
 	((list)->v = arena_extend(arena, (list)->v, (list)->count,             \
 				  sizeof(*(list)->v)),                         \
 	 &(list)->v[(list)->count++])
-/* The same for a list that began empty, and grows only by this. It takes
- * constant time on average. */
+/* Like array_add(), for a list that started empty and grows only through this
+ * macro. Takes amortized constant time. */
 #define array_push(list, arena)                                                \
 	((list)->v = arena_grow(arena, (list)->v, (list)->count,               \
 				sizeof(*(list)->v)),                           \
@@ -99,8 +99,8 @@ enum field_flag {
 	FIELD_INTERNAL = 2, /* never in the API's JSON, only in msgpack */
 	FIELD_NULL = 4, /* JSON: null if the list, map or pointer is absent */
 	FIELD_FILL = 8, /* set to its default if its block is read without it */
-	/* Of a FIELD_LIST; JSON: an object of arrays. The first field of the
-	 * elements, an internal string, is the name of their array. */
+	/* For a FIELD_LIST that is an object of arrays in JSON. The first field
+	 * of the elements, an internal string, is the name of their array. */
 	FIELD_KEYED = 16,
 };
 /* One more flag: earlier releases ignore the field and would lose it. It must
@@ -154,8 +154,8 @@ struct type {
 int model_json_read(const struct type *t, const char *text, size_t len,
 		    struct arena *a, void *ret, struct err *e);
 
-/* For each struct among t's fields that the text omits, gives obj a copy of
- * that of was. obj was read from this text. */
+/* For each struct field of t that the text omits, copies the value from was
+ * into obj. obj must have been read from this text. */
 void model_json_keep(const struct type *t, struct bytes text, const void *was,
 		     struct arena *a, void *obj);
 
@@ -163,9 +163,9 @@ void model_json_keep(const struct type *t, struct bytes text, const void *was,
  * Messages name an element as "[3].Name". */
 int model_json_read_list(const struct type *t, const char *text, size_t len,
 			 struct arena *a, void *ret, struct err *e);
-/* As model_json_read(), for the texts of images, which Docker reads with less
- * care: one string may stand for a list of strings, and NUL and bytes that are
- * not UTF-8 become U+FFFD. */
+/* As model_json_read(), for image metadata, which Docker parses more leniently:
+ * one string may stand for a list of strings, and NUL and bytes that are not
+ * UTF-8 become U+FFFD. */
 int model_json_read_loose(const struct type *t, const char *text, size_t len,
 			  struct arena *a, void *ret, struct err *e);
 

@@ -45,7 +45,8 @@ struct where {
 int where_fail(const struct where *w, struct err *e, const char *fmt, ...)
 	printf_like(3, 4);
 
-/* Returns the length of a prefix that is ASCII, not always of the longest. */
+/* Returns the length of an ASCII prefix, which is not necessarily the longest
+ * one. */
 static inline size_t
 type_ascii_len(const char *s, size_t len)
 {

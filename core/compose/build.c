@@ -45,7 +45,7 @@ add_word(struct reader *r, const char *word)
 	*array_push(&r->build.words, r->a) = word;
 }
 
-/* One word, so that no value can pass for a flag. */
+/* One word, so that no value can be mistaken for a flag. */
 static void
 add_flag(struct reader *r, const char *flag, const char *name,
 	 const char *value)

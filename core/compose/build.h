@@ -13,7 +13,7 @@ struct build {
 
 /* Reads the build of the service at this position in d, which compose_convert()
  * has accepted. Returns 1, 0 if it has none, or -EINVAL if it needs something
- * that the builders do not share. */
+ * that not all builders support. */
 int compose_build(const struct compose_input *in, const struct doc *d,
 		  uint32_t service, struct arena *a, struct build *ret,
 		  struct err *e);
@@ -25,7 +25,7 @@ const char *compose_built_name(const char *stack, const char *service,
 enum image_source {
 	SOURCE_NEWEST = 1, /* each deployment asks the registry */
 	SOURCE_ONCE,	   /* a deployed service keeps its version */
-	SOURCE_CLUSTER,	   /* no registry has it: a node must */
+	SOURCE_CLUSTER,	   /* not in a registry; must exist on a node */
 };
 /* fallback is the pull_policy of a service without one, or NULL. */
 enum image_source compose_image_source(const struct doc *d, uint32_t service,

@@ -1,7 +1,7 @@
 /*
- * compose.h - compose files, as people have them for docker stack and docker
- * compose, made into a stack (core/protocol/stack.h). Pure: the caller reads
- * the files that this asks for.
+ * compose.h - converts compose files for docker stack and docker compose into a
+ * stack (core/protocol/stack.h). Pure: the caller reads the files through
+ * callbacks.
  */
 #ifndef CORE_COMPOSE_COMPOSE_H
 #define CORE_COMPOSE_COMPOSE_H
@@ -21,7 +21,7 @@ struct service_list {
 const struct service_spec *deployed_service(const struct service_list *d,
 					    const char *name);
 
-/* What compose_load() finds out beside the document. */
+/* The results of compose_load() other than the document. */
 struct compose_project {
 	const char *name;	/* of the stack; empty: there is none */
 	struct reading reading; /* compose_convert() adds to it */
@@ -30,7 +30,7 @@ struct compose_project {
 	/* Identifies the directory, if the name is taken from it; or NULL. */
 	const char *origin;
 	struct strings left_out; /* services that no profile selects */
-	struct strings profiles; /* all that the files name */
+	struct strings profiles; /* all profiles that the files name */
 	struct kvs switches; /* COMPOSE_REMOVE_ORPHANS and the like, if set */
 };
 
@@ -40,22 +40,24 @@ struct compose_input {
 	 * the first one, or at folder if that is "-". */
 	const char *const *files;
 	uint32_t file_count;
-	/* The override file that lies beside a file which the user did not
-	 * name, or NULL. Only the meaning of Compose reads it. */
+	/* The override file next to a compose file that was found
+	 * automatically, or NULL. It is read only in Compose mode. */
 	const char *override;
-	const char *folder; /* the current one, absolute */
-	/* Relative paths start here, whatever the files are; or NULL. */
+	const char *folder; /* the current directory, absolute */
+	/* The base directory for relative paths, regardless of the files, or
+	 * NULL. */
 	const char *project_folder;
 	const char *home; /* for "~"; NULL: unknown */
 	struct kvs env;	  /* the client's environment */
-	/* --env-file; none: ".env" beside the first file, if it exists. */
+	/* --env-file. If empty, ".env" next to the first file is used if it
+	 * exists. */
 	const char *const *env_files;
 	uint32_t env_file_count;
 	struct strings profiles;
 	bool knows_profiles;  /* no notice names the services that are left out
 			       */
 	struct strings named; /* services whose profiles are selected, too */
-	const char *stack;    /* name; NULL: the project has its own */
+	const char *stack;    /* stack name; NULL: use the project's name */
 	bool keep_variables;  /* leave ${...} as it is, for stack config */
 	/* Reads a whole file into a. Returns 0, or -errno with a message that
 	 * has no path. */
@@ -71,12 +73,12 @@ struct compose_input {
 	 */
 	const struct variables *(*variables)(void *ctx, const char *stack,
 					     struct arena *a);
-	/* Returns the level that a stack without services is to have if its
-	 * files name none, or NULL. May be NULL. */
+	/* Returns the protection level for a stack without services whose files
+	 * specify none, or NULL. The callback may be NULL. */
 	const char *(*level)(void *ctx, const char *stack, struct arena *a);
 	bool is_compose; /* unless the files or the deployed stack say otherwise
 			  */
-	bool declared_jobs_only; /* the name of a service makes it no job */
+	bool declared_jobs_only; /* never infer a job from a service's name */
 	/* Returns whether volumes of a stack exist. May be NULL. */
 	bool (*has_volumes)(void *ctx, const char *stack);
 	/* Fills ret, in a. NULL: bind mounts stay as they are written. */
@@ -100,9 +102,9 @@ int compose_name(const struct compose_input *in, struct arena *a,
 int compose_load(const struct compose_input *in, struct arena *a,
 		 struct doc **ret, struct strings *notices, struct err *e);
 
-/* Gives each service without x-routes those that its labels for Traefik or
- * Caddy describe. Fails for a label that it cannot carry over: without its
- * route, the requests might take another one that lacks the guard. */
+/* Derives routes from Traefik or Caddy labels for each service without
+ * x-routes. Fails if a label cannot be translated, because requests for the
+ * missing route might match another route without its access rule. */
 int compose_routes_from_labels(struct doc *d, struct arena *a,
 			       struct strings *notices, struct err *e);
 
@@ -111,9 +113,9 @@ int compose_convert(const struct compose_input *in, const struct doc *d,
 		    struct arena *a, struct stack *ret, struct strings *notices,
 		    struct err *e);
 
-/* Puts the places of the stack's objects into the lines of a manager's refusal:
- * from "service shop_web: ..." becomes "shop.yml:2: services.web: ...". Returns
- * false, and leaves e as it is, if they name no object of the document. */
+/* Adds source locations to the lines of a manager's error: "service shop_web:
+ * ..." becomes "shop.yml:2: services.web: ...". Returns false, and leaves the
+ * error unchanged, if the lines name no object in the document. */
 bool compose_locate(const struct doc *d, const char *stack,
 		    const struct stack_refusal *r, struct err *e);
 

@@ -56,7 +56,7 @@ old_mount(const struct bind *b)
 	return NULL;
 }
 
-/* A path that has files on the client is never made as an empty folder. A
+/* A path that has files on the client is never created as an empty folder. A
  * service that runs keeps what it has, or its first files would replace it. */
 static void
 require(const struct bind *b)
@@ -122,7 +122,7 @@ runs_once(const struct service_spec *s)
 }
 
 /* A stack file's service that runs with the bind mount keeps it. A job's files
- * always travel, so that a change of them runs it again. */
+ * are always uploaded, so that a change of them runs it again. */
 static bool
 is_to_travel(const struct project *p, const struct bind *b)
 {
@@ -197,8 +197,8 @@ say_it_stays(const struct project *p, const struct bind *b, const char *why)
 		f != NULL ? f->node : "HOST", b->m->source);
 }
 
-/* A node accepts a new checkout in the place of a folder. Its report may be a
- * minute old, so the leader cannot tell of this. */
+/* A node accepts a new checkout as a replacement for a folder. Its report may
+ * be a minute old, so the leader cannot warn about this. */
 static void
 say_if_replaced(const struct project *p, const struct bind *b)
 {
@@ -283,14 +283,15 @@ use_path(struct project *p, const struct bind *b, struct err *why)
 				     : "it has no files");
 }
 
-/* A protected stack does not go on without its files unasked. */
+/* A protected stack is not deployed without its files unless the user allows
+ * that. */
 static bool
 insists(const struct project *p)
 {
 	return p->level >= PROTECT_ON && !p->site.may_skip_files;
 }
 
-/* A new checkout lacks the files that were built. */
+/* A fresh checkout does not contain the files that were built. */
 static int
 check_not_gone(const struct project *p, const struct bind *b)
 {

@@ -217,7 +217,7 @@ set_ulimits(const struct convert *c, const struct cursor *p,
 	return 0;
 }
 
-/* A test that is one text is run by a shell. */
+/* A test that is a single string is run by a shell. */
 static int
 set_test(const struct convert *c, const struct cursor *health,
 	 struct strings *ret)

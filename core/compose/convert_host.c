@@ -1,4 +1,4 @@
-/* convert_host.c - what a service gets of its host: devices, GPUs, and the
+/* convert_host.c - a service's access to its host: devices, GPUs, and the
  * limits that Compose has outside of deploy. */
 #include <errno.h>
 #include <string.h>

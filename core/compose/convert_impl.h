@@ -1,5 +1,5 @@
 /* convert_impl.h - the parts of compose_convert(). Each fails with -EINVAL and
- * a message in c->e that has the place. */
+ * a message in c->e that includes the source location. */
 #ifndef CORE_COMPOSE_CONVERT_IMPL_H
 #define CORE_COMPOSE_CONVERT_IMPL_H
 
@@ -34,8 +34,8 @@ void convert_label(const struct convert *c, struct kvs *labels);
 #define convert_notice(c, p, ...)                                              \
 	cursor_notice(p, (c)->notices, (c)->a, __VA_ARGS__)
 
-/* Call it where the two meanings of a file give different results. Returns
- * whether the file has that of Compose. */
+/* Call this wherever the two compatibility modes give different results.
+ * Returns whether the file is in Compose mode. */
 bool convert_as_compose(const struct convert *c, const struct cursor *p,
 			enum difference d);
 
@@ -45,13 +45,14 @@ struct shared {
 	const char *name;    /* complete */
 	bool external;
 };
-/* Finds what user refers to. Fails if the file does not define it. */
+/* Finds the object that the value at user refers to. Fails if the file does not
+ * define it. */
 int convert_find(const struct convert *c, const char *kind, const char *key,
 		 const struct cursor *user, struct shared *ret);
-/* Of a network, volume, secret or config: "external: true", or in the old form
- * "external: {name: x}". */
+/* Returns whether a network, volume, secret or config has "external: true", or
+ * in the old form "external: {name: x}". */
 bool convert_is_external(const struct doc *object);
-/* Returns the name that it gives in either form, or NULL. */
+/* Returns the explicit name of the object in either form, or NULL. */
 const char *convert_given_name(const struct doc *object);
 /* Fills obj from a shared object that is not external. */
 int convert_shared(const struct convert *c, const struct shared *s,

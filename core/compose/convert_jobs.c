@@ -73,7 +73,8 @@ declare(const struct convert *c, const struct cursor *p,
 		s->task.restart->condition = RESTART_NONE;
 }
 
-/* A job that a released command has made of it stays as it is. */
+/* A service that a released command has already turned into a job stays a
+ * job. */
 static bool
 is_deployed_job(const struct convert *c, const struct service_spec *s)
 {

@@ -51,7 +51,7 @@ append(struct strings *list, struct arena *a, const char *s)
 	*list = (struct strings){ v, list->count + 1 };
 }
 
-/* A bridge may name the address of the ports that have none. */
+/* A bridge may set the default address for ports that have none. */
 static int
 bind_ports(const struct convert *c, const struct shared *s,
 	   struct endpoint_spec *e)

@@ -114,7 +114,7 @@ set_links(const struct convert *c, const struct cursor *p, struct task_spec *t)
 	return 0;
 }
 
-/* A global service is meant to look at each node by itself. */
+/* A global service is meant to look at each node separately. */
 static void
 set_socket_scope(const struct convert *c, const struct cursor *p,
 		 struct service_spec *s)
@@ -203,7 +203,7 @@ follow(const struct convert *c, const struct cursor *at, struct service_spec *s)
 	return 0;
 }
 
-/* Compose drops the ports, too. One that was private would now be open. */
+/* Compose also drops the ports. A port that was private would now be open. */
 static int
 drop_ports(const struct convert *c, const struct cursor *at,
 	   struct endpoint_spec *e)

@@ -1,7 +1,7 @@
 /*
  * convert_one_host.c - Compose has a single host, and some files rely on that.
  * Services that meet on the host are kept together, and notices name what a
- * cluster cannot give.
+ * cluster cannot provide.
  */
 #include <string.h>
 
@@ -56,7 +56,8 @@ is_spread(const struct service_spec *s)
 	       (is_on_host(s) && service_replicas(s) > 1);
 }
 
-/* Such a folder holds no service by itself, because it ends with a boot. */
+/* Such a folder does not tie a service to a node, because it does not survive a
+ * reboot. */
 static bool
 is_for_sockets(const struct mount *m)
 {

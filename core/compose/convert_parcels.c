@@ -9,7 +9,8 @@
 #include "core/compose/home.h"
 #include "core/model/secret_data.h"
 
-/* Of all parcels: they are a part of the stack's one transaction. */
+/* The limit for all parcels together, because they are part of the stack's
+ * single transaction. */
 #define TRAVEL_BYTES_MAX (2U << 20)
 
 /* "shop_nginx.conf-1a2b3c4d" */

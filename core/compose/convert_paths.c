@@ -34,7 +34,8 @@ is_file(const struct project *p, const char *tail)
 }
 
 /* Returns the volume that the stack's services have used for a tail, or NULL. A
- * file that was missing at first has got a folder, which gives way to it. */
+ * file that was missing at first was given a folder, which the file now
+ * replaces. */
 static const struct site_folder *
 volume_for(const struct project *p, const char *tail)
 {

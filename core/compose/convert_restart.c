@@ -132,8 +132,8 @@ is_tried_once(const struct convert *c, const struct cursor *p)
 			    : c->in->declared_jobs_only);
 }
 
-/* Without a policy, Compose never restarts. A cluster does so after a failure:
- * that includes the loss of a host. */
+/* Without a policy, Compose never restarts. A cluster restarts after a failure,
+ * which includes the loss of a host. */
 int
 convert_restart(const struct convert *c, const struct cursor *p,
 		struct task_spec *t)

@@ -1,5 +1,5 @@
 /*
- * convert_seeds.c - makes the seed for a path that a service may write to. It
+ * convert_seeds.c - builds the seed for a path that a service may write to. It
  * runs the node's merge in advance (core/protocol/volume/merge.h), so that a
  * conflict stops the deployment before anything has changed.
  */

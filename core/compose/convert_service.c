@@ -134,7 +134,7 @@ sorted(const struct doc *d, struct arena *a)
 }
 
 /* A list says only that the others are started first. In a stack file, Docker's
- * client ignores it, and both clients are to make the same service. */
+ * client ignores it, and both clients must produce the same service. */
 static void
 set_order(const struct convert *c, const struct doc *list,
 	  struct service_spec *s)
@@ -157,8 +157,8 @@ set_order(const struct convert *c, const struct doc *list,
 				     buf_cstr(&b));
 }
 
-/* Many expect a list to wait for health checks. "swarm up" says once that it
- * does not. */
+/* Many users expect a list to wait for health checks. "swarm up" warns once
+ * that it does not. */
 static void
 say_health_is_ignored(const struct convert *c, const struct cursor *list,
 		      const struct service_spec *s)

@@ -76,8 +76,8 @@ put_names(const struct cursor *p, char *text, size_t size)
 	}
 }
 
-/* A message that quotes the text gets it as it is written. It may have cut it.
- */
+/* A message that quotes the value shows it as written in the file instead. The
+ * quote may have been truncated. */
 static void
 hide_value(const struct doc *d, struct err *e)
 {

@@ -1,7 +1,7 @@
 /*
- * doc.h - a YAML document as a tree that remembers where each value stands in
- * which file, so that every later message can say it. Aliases and merge keys
- * are resolved. Everything is in the caller's arena.
+ * doc.h - a YAML document as a tree that records the file and line of each
+ * value, for use in messages. Aliases and merge keys are resolved. Everything
+ * is in the caller's arena.
  */
 #ifndef CORE_COMPOSE_DOC_H
 #define CORE_COMPOSE_DOC_H
@@ -26,14 +26,15 @@ enum doc_kind {
 	DOC_MAP,
 };
 
-/* How a member of an override file replaces that of the file before. */
+/* How a member of an override file is combined with the member in the previous
+ * file. */
 enum doc_tag {
 	DOC_MERGE,
-	DOC_RESET,    /* !reset: there is none then */
+	DOC_RESET,    /* !reset: removes the member */
 	DOC_OVERRIDE, /* !override: nothing of the other one stays */
 };
 
-/* Where a path began before it was made absolute. */
+/* What a path was relative to before it was made absolute. */
 enum doc_anchor { DOC_AT_ROOT, DOC_AT_FILE, DOC_AT_HOME };
 
 struct doc {
@@ -55,10 +56,10 @@ struct doc {
 
 /*
  * Reads the documents of a file into a list that has at least one member. Empty
- * documents are left out. Accepts UTF-8 with and without a byte
- * order mark, UTF-16 with one, and CRLF. Fails with -EINVAL and "FILE:LINE:
- * ..." for a tab in the indentation, a duplicate key, an unknown alias, another
- * encoding, and whatever is no YAML.
+ * documents are left out. Accepts UTF-8 with and without a byte order mark,
+ * UTF-16 with one, and CRLF. Fails with -EINVAL and "FILE:LINE: ..." for a tab
+ * in the indentation, a duplicate key, an unknown alias, another encoding, and
+ * any other invalid YAML.
  */
 int doc_read_all(const char *file, const void *text, size_t len,
 		 struct arena *a, struct doc **ret, struct err *e);
@@ -70,7 +71,7 @@ int doc_read(const char *file, const void *text, size_t len, struct arena *a,
 struct doc *doc_get(const struct doc *d, const char *key);
 /* Sets *ret to a copy whose lists and maps can be changed. */
 void doc_copy(const struct doc *d, struct arena *a, struct doc *ret);
-/* Whether both have the same values. The order of members is no difference. */
+/* Returns whether both have the same values, ignoring the order of members. */
 bool doc_equal(const struct doc *x, const struct doc *y);
 /* Puts the member, which has a key, into the map, in place of one with the same
  * key. The map's members may move. */

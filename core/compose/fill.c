@@ -43,7 +43,7 @@ field_named(const struct type *t, const char *name, size_t len)
 	unreachable(); /* the table of keys is wrong */
 }
 
-/* Returns the member "Resources.Limits.Pids" of obj, and makes the records on
+/* Returns the member "Resources.Limits.Pids" of obj, and creates the records on
  * the way to it. */
 static void *
 member_at(const struct type *t, void *obj, const char *path, struct arena *a,

@@ -308,8 +308,8 @@ find_formers(struct project *p, bool has_data)
 }
 
 /* Returns whether a former folder shows the home. Only a client on its node can
- * tell a removed folder from a disk that is not mounted, so for others the home
- * has no node, and the folder is not made again. */
+ * distinguish a removed folder from a disk that is not mounted, so for others
+ * the home has no node, and the folder is not recreated. */
 static bool
 recall_home(struct project *p)
 {
@@ -330,8 +330,8 @@ recall_home(struct project *p)
 	return last != NULL;
 }
 
-/* A checkout lacks its data. A folder that has all of it is a home, too, and
- * only the user knows which one is meant. */
+/* A fresh checkout does not contain the project's data. A folder that has all
+ * of it could also be the home, and only the user knows which one is meant. */
 static int
 check_one_home(const struct project *p)
 {

@@ -1,10 +1,10 @@
 /*
  * home.h - the bind mounts of a project, and where their data is.
  *
- * A project's home is a folder on a node: that of its first deployment, or
- * ROOT/projects/STACK if that came from another computer. Labels of its
- * services record the home. After their removal, the folders that they have
- * used still show it.
+ * A project's home is a folder on a node: the directory of its first
+ * deployment, or ROOT/projects/STACK if it was deployed from another computer.
+ * Labels of its services record the home. After the services are removed, the
+ * home is derived from the folders that they used.
  */
 #ifndef CORE_COMPOSE_HOME_H
 #define CORE_COMPOSE_HOME_H
@@ -15,7 +15,7 @@
 struct bind {
 	struct cursor place;
 	struct service_spec *s;
-	const struct service_spec *old; /* as it is deployed; or NULL */
+	const struct service_spec *old; /* the deployed spec, or NULL */
 	struct mount *m;
 	const char *path;  /* on the client, clean */
 	const char *shown; /* "./data", "../db/init" or "~/data" */
@@ -23,7 +23,7 @@ struct bind {
 	unsigned ups;	   /* how often ".." leads to the tail */
 	bool is_personal;  /* the tail begins at "~" */
 	bool is_data;	   /* a service writes to it */
-	/* The folder that the stack has used for it, or NULL. */
+	/* The folder that the stack previously used for this mount, or NULL. */
 	const char *former;
 	bool is_recalled; /* no deployed service mounts that folder */
 };
@@ -38,7 +38,7 @@ struct project {
 	struct convert *c;
 	struct site site;
 	bool as_compose;
-	/* That of the stack; or off, if it mounts the project's real paths. */
+	/* The stack's level, or off if it mounts the project's real paths. */
 	enum protect_level level;
 	bool has_real_paths;
 	struct strings used_choices; /* of site.choices */
@@ -49,8 +49,9 @@ struct project {
 	size_t travel_bytes;
 };
 
-/* Sets the home, and the former folders of the binds. Fails if the stack has
- * had other data than the client's host has in the project's folder. */
+/* Sets the home, and the previous folder of each bind. Fails if the stack's
+ * existing data is not the data in the project's folder on the client's
+ * host. */
 int home_find(struct project *p);
 /* Returns the path that b has on the stack's node. */
 const char *home_path(const struct project *p, const struct bind *b);
@@ -84,14 +85,15 @@ struct site_filter binds_filter(const struct project *p, const struct bind *b,
  * an empty directory. */
 int binds_deliver(struct project *p, const struct bind *b, enum delivery how,
 		  struct err *e);
-/* Its steps. The first returns false unless the stack has the secret already;
- * the second makes the image of a large parcel; the third adds the secret. */
+/* The steps of uploading a bind's files. The first returns false unless the
+ * stack already has the secret. The second builds the image for a large parcel.
+ * The third adds the secret. */
 bool binds_attach(struct project *p, const struct bind *b, enum delivery how);
 int binds_prepare(struct project *p, const struct bind *b, enum delivery how,
 		  struct parcel *files, struct err *e);
 int binds_add(struct project *p, const struct bind *b, enum delivery how,
 	      const struct parcel *files, struct err *e);
-/* These two are about the service of b as it is deployed. */
+/* These two examine the deployed version of b's service. */
 bool binds_has_travelled(const struct project *p, const struct bind *b,
 			 enum delivery how);
 bool binds_runs_with_folder(const struct bind *b);
@@ -113,12 +115,13 @@ struct seeding {
 	bool may_exist;		     /* otherwise no node is asked */
 };
 
-/* Gives the service of s->b the client's files as a seed. Fails with -EINVAL
- * or -EIO and a reason if they cannot be sent, and with -EEXIST if the cluster
- * has them from another source. With -EPERM the deployment must stop, and the
- * conversion has the message. */
+/* Attaches the client's files to the service of s->b as a seed. Fails with
+ * -EINVAL or -EIO and a reason if they cannot be sent, and with -EEXIST if the
+ * cluster has them from another source. -EPERM means that the deployment must
+ * stop; the message is then in the conversion's error. */
 int seeds_deliver(struct project *p, const struct seeding *s, struct err *why);
-/* Returns whether the client's empty directory needs a seed for its mode. */
+/* Returns whether the client's empty directory needs a seed to preserve its
+ * permissions. */
 bool seeds_carry_mode(const struct project *p, const struct seeding *s);
 /* Asks with the question of releases before 0.6.0. */
 int seeds_compare(const struct project *p, const struct seeding *s,
@@ -129,8 +132,8 @@ int seeds_check_choices(const struct project *p);
 
 /* ---- convert_paths.c ---- */
 
-/* Makes volumes of the paths that a protected stack writes to, and takes them
- * out of p->binds. */
+/* Converts the paths that a protected stack writes to into volumes, and removes
+ * them from p->binds. */
 int convert_paths(struct project *p);
 /* Returns whether the stack has or had such a volume for one of its mounts. */
 bool paths_have_volume(const struct project *p);

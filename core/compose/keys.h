@@ -1,17 +1,18 @@
 /*
  * keys.h - all keys of the Compose specification, as a table: which values a
- * key takes, how two files are merged there, and what becomes of it.
+ * key takes, how two files are merged there, and how it is converted.
  *
- * The path of a key has no names that the user chose and no positions:
+ * The path of a key contains neither user-chosen names nor list indexes:
  * "services.ports.target" is the target of a port of a service. A member of
- * KEY_NAMED or KEY_OBJECTS has the path of the whole.
+ * KEY_NAMED or KEY_OBJECTS has its parent's path.
  */
 #ifndef CORE_COMPOSE_KEYS_H
 #define CORE_COMPOSE_KEYS_H
 
 #include "core/base/arena.h"
 
-/* The values, and what happens if an override file has the key, too. */
+/* The types of values, and how each is merged if an override file also sets the
+ * key. */
 enum key_type {
 	/* Scalars; the override replaces them. */
 	KEY_TEXT = 1, /* numbers and booleans are taken as they are written */
@@ -34,11 +35,10 @@ enum key_type {
 	KEY_PAIRS,
 	/* A map with keys of this table. Merged by key. */
 	KEY_RECORD,
-	/* Records by names that the user chose. Merged by name, then by
-	 * key. */
+	/* Records with user-chosen names. Merged by name, then by key. */
 	KEY_NAMED,
-	/* The same, with values that may be absent; or a list of names. The
-	 * override replaces each key that it has. */
+	/* Like KEY_NAMED, with values that may be absent; or a list of names.
+	 * The override replaces each key that it has. */
 	KEY_NAMES,
 	/* As KEY_NAMED, but in a stack file the override replaces a whole
 	 * record. */
@@ -69,8 +69,8 @@ struct key {
 
 /* Returns the key with this name below parent (NULL: the top), or NULL. */
 const struct key *key_below(const struct key *parent, const char *name);
-/* Returns the key with this prefix whose field is the longest beginning of a
- * path such as "UpdateConfig.Delay", or NULL. */
+/* Returns the key with this prefix whose field is the longest prefix of a path
+ * such as "UpdateConfig.Delay", or NULL. */
 const struct key *key_of_field(const char *prefix, const char *field);
 /* Returns the key below parent ("services.deploy"; "": the top) with a similar
  * name, for "did you mean", or NULL. */

@@ -1,6 +1,6 @@
 /*
  * label_forms.h - Docker's client drops keys that begin with "x-", so each of
- * ours has a form as a label of the service:
+ * our keys can also be written as a service label:
  *
  *   swarm.routes       the value of x-routes as YAML, or short routes between
  *                      commas
@@ -18,9 +18,9 @@
 
 /*
  * Sets the fields of to that its labels describe, and clears those whose label
- * only from has. from is the spec before an update, or NULL. Returns 1 if the
- * routes were read: they name secrets and configs as the label does. Otherwise
- * returns 0, or -EINVAL.
+ * exists only in from. from is the spec before an update, or NULL. Returns 1 if
+ * the routes were read: they name secrets and configs as the label does.
+ * Otherwise returns 0, or -EINVAL.
  */
 int label_forms_apply(const struct service_spec *from, struct service_spec *to,
 		      struct arena *a, struct err *e);

@@ -9,7 +9,8 @@
 #include "core/compose/value.h"
 
 /* Returns whether the member of a top-level map has this name in the cluster:
- * its own one, that of an external object, or the one with the stack's. */
+ * its explicit name, the name of an external object, or its key with the
+ * stack's prefix. */
 static bool
 is_named(const struct doc *d, const char *stack, const char *name)
 {

@@ -58,8 +58,8 @@ static const struct sign {
 	enum meaning meaning;
 	const char *path[4];
 	const char *value; /* NULL: any */
-	/* Compose takes a weak sign of Swarm, too. A strong sign of Compose,
-	 * which Swarm ignores, outweighs it. */
+	/* Compose also accepts the keys that are weak signs of Swarm. A strong
+	 * sign of Compose, which Swarm ignores, outweighs them. */
 	enum weight { WEAK = -1, PLAIN, STRONG } weight;
 } signs[] = {
 	{ MEANING_STACK, { "services", "*", "deploy", "mode" }, NULL, WEAK },
@@ -170,7 +170,7 @@ is_named_compose(const struct doc *file)
 	return strstr(slash != NULL ? slash : file->file, "compose") != NULL;
 }
 
-/* Old Compose files have a version too, but those have Compose's names. */
+/* Old Compose files also have a version, but they use Compose's file names. */
 static const char *
 stack_reason(const struct doc *files, uint32_t count, struct arena *a)
 {
@@ -278,7 +278,7 @@ meaning_choose(const struct doc *files, uint32_t count, enum meaning deployed,
 	}
 	if (deployed == MEANING_COMPOSE)
 		ret->needs_notice =
-			false; /* the first deployment has said it */
+			false; /* the first deployment already showed it */
 	if (deployed != 0 && deployed != ret->meaning)
 		*ret = (struct reading){
 			.meaning = deployed,

@@ -1,7 +1,8 @@
 /*
  * meaning.h - "docker stack deploy" and "docker compose" read a few keys
- * differently, so a file has one of two meanings. This is the rule that chooses
- * it, and the list of all places where the two differ.
+ * differently, so a file is read in one of two compatibility modes, called
+ * meanings. This header has the rule that selects the mode, and the list of all
+ * differences.
  */
 #ifndef CORE_COMPOSE_MEANING_H
 #define CORE_COMPOSE_MEANING_H
@@ -16,7 +17,7 @@ enum meaning {
 	MEANING_COMPOSE,
 };
 
-/* meaning.c says what each meaning does there. */
+/* meaning.c describes how each mode handles each difference. */
 enum difference {
 	DIFFERENCE_OVERRIDE_FILE,
 	DIFFERENCE_MERGE,
@@ -33,7 +34,8 @@ enum difference {
 	DIFFERENCE_COUNT,
 };
 
-/* The meaning of a project, and where it has mattered so far. */
+/* A project's compatibility mode, and the places where it has affected the
+ * result so far. */
 struct reading {
 	enum meaning meaning;
 	const char *why; /* "because of the file's name" */
@@ -45,8 +47,8 @@ struct reading {
 };
 
 /*
- * Chooses the meaning of the files, whose variables need not be filled in.
- * deployed is the meaning of the stack that runs already, or 0. Fails with
+ * Selects the compatibility mode of the files, whose variables need not be
+ * expanded yet. deployed is the mode of the running stack, or 0. Fails with
  * -EINVAL if MEANING_KEY has an unknown value.
  */
 int meaning_choose(const struct doc *files, uint32_t count,
@@ -55,15 +57,15 @@ int meaning_choose(const struct doc *files, uint32_t count,
 
 const char *meaning_name(enum meaning m); /* as MEANING_KEY takes it */
 
-/* Notes that the two meanings give different results at p. Returns whether the
- * file has that of Compose. */
+/* Records that the two modes give different results at p. Returns whether the
+ * file is in Compose mode. */
 bool meaning_is_compose_at(struct reading *r, const struct cursor *p,
 			   enum difference d);
 
-/* Returns a sentence that names the meaning and where it has mattered, or NULL
- * if the user need not know. */
+/* Returns a notice that names the mode and where it affected the result, or
+ * NULL if no notice is needed. */
 const char *meaning_notice(const struct reading *r, struct arena *a);
-/* Returns what a stack file does at d, and how to get the other meaning. */
+/* Returns what a stack file does at d, and how to get the other mode. */
 const char *meaning_advice(enum difference d, struct arena *a);
 
 #endif

@@ -14,8 +14,8 @@ struct mistakes {
 };
 
 void mistakes_add(struct mistakes *m, const char *line);
-/* Frees m. Returns 0 if it is empty, else -EINVAL; e has the lines that it has
- * room for, and the number of the others. */
+/* Frees m. Returns 0 if it is empty. Otherwise returns -EINVAL, and e contains
+ * as many lines as fit, plus the number of omitted lines. */
 int mistakes_end(struct mistakes *m, struct err *e);
 
 #endif

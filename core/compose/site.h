@@ -1,6 +1,7 @@
 /*
- * site.h - where a deployment happens: the client's files, and what runs
- * already. convert_binds.c decides from this what a path of the project means.
+ * site.h - the environment of a deployment: the client's files, and what is
+ * already running. convert_binds.c uses it to decide how to handle each path of
+ * the project.
  */
 #ifndef CORE_COMPOSE_SITE_H
 #define CORE_COMPOSE_SITE_H
@@ -21,15 +22,16 @@ enum sight {
 	SIGHT_SHARED, /* on a file server */
 };
 
-/* A folder or file that holds services on a node, or has done so. */
+/* A bind-mounted folder or file that ties services to a node, or did so in the
+ * past. */
 struct site_folder {
 	const char *path, *node_id, *node;
-	struct strings users;  /* services that have it now */
-	struct strings claims; /* all that have had it */
+	struct strings users;  /* services that use it now */
+	struct strings claims; /* all services that have used it */
 	int64_t claimed_at;
 };
 
-/* What is gathered below a path. */
+/* Selects the files that are collected under a path. */
 struct site_filter {
 	struct strings hollow; /* directories whose contents are left out */
 	bool skips_special;    /* a socket, pipe or device is no error */
@@ -46,15 +48,15 @@ struct site {
 	LIST_OF(struct site_folder) folders; /* of the cluster */
 	LIST_OF(struct site_folder) volumes; /* their names are the paths */
 	/* The nodes' folder for projects from other computers. NULL: the
-	 * managers' release has neither that nor seeds. */
+	 * managers' release supports neither that folder nor seeds. */
 	const char *projects;
 	uint64_t room;	     /* for a copy of a mount on the client's node */
 	bool copies_folders; /* from Docker, whatever their size */
 	bool may_skip_files; /* which a volume cannot take */
-	/* "swarm compose": it mounts real paths if it can, and a conflict stops
-	 * an unprotected stack, too. */
+	/* "swarm compose": mount real paths where possible, and stop at a
+	 * conflict even if the stack is unprotected. */
 	bool is_compose;
-	bool merges;		/* the cluster's release has merge.h */
+	bool merges;		/* the cluster's release supports merge.h */
 	struct strings choices; /* SITE_KEEP and SITE_FOLLOW, as given */
 	bool is_archive;	/* the project's paths exist on no computer */
 	enum sight (*look)(void *ctx, const char *path);
@@ -63,8 +65,9 @@ struct site {
 	 * the names and sizes. Fails with a reason that has no path. */
 	int (*gather)(void *ctx, const char *path, const struct site_filter *f,
 		      struct parcel *ret, struct err *e);
-	/* Makes a large parcel of the files that were gathered at path, for the
-	 * secret with this name. NULL: the cluster's release has none. */
+	/* Builds a large parcel from the files that were collected at path, for
+	 * the secret with this name. NULL if the cluster's release does not
+	 * support large parcels. */
 	int (*make_image)(void *ctx, const char *path, const char *name,
 			  struct parcel *files, struct err *e);
 	/* Asks the node of f, or else the connected node. */

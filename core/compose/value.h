@@ -14,8 +14,8 @@ struct value { /* the member that the type of the key needs; texts are in a */
 	struct kvs pairs;     /* a value is NULL if the file has none */
 };
 
-/* Reads a scalar, texts or pairs. Fails with -EINVAL and
- * what is wrong with the value, without its place. */
+/* Reads a scalar, texts or pairs. Fails with -EINVAL and a message without the
+ * source location. */
 int value_read(enum key_type type, const struct doc *d, struct arena *a,
 	       struct value *ret, struct err *e);
 

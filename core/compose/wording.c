@@ -35,7 +35,8 @@ static const struct kv read_keys[] = {
 	{ "Labels[" STACK_DEPENDS_LABEL "]", "depends_on" },
 };
 
-/* "ReadOnly" becomes "read_only". What is in brackets is the user's. */
+/* "ReadOnly" becomes "read_only". Text in brackets comes from the user, and is
+ * left unchanged. */
 static const char *
 snake_case(const char *s, struct arena *a)
 {

@@ -1,5 +1,5 @@
-/* wording.h - says a changed field of a service with the key and the units that
- * a compose file has for it. */
+/* wording.h - describes a changed field of a service using the key and the
+ * units of a compose file. */
 #ifndef CORE_COMPOSE_WORDING_H
 #define CORE_COMPOSE_WORDING_H
 
@@ -8,7 +8,7 @@
 /* "TaskTemplate.ContainerSpec.Env[A]" becomes "environment[A]". A field without
  * a key stays as it is; one that only repeats another gets no path. */
 struct stack_field wording_of(const struct stack_field *f, struct arena *a);
-/* Returns whether the values of the field may have a password. */
+/* Returns whether the values of the field may contain a password. */
 bool wording_is_private(const struct stack_field *f);
 
 #endif

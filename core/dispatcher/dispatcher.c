@@ -90,7 +90,7 @@ orphan_ms(const struct node_object *o, struct now now)
 	return now.mono_ms + DISPATCHER_ORPHAN_MS - (uint64_t)down_ms;
 }
 
-/* The node has no session yet and gets time to ask for one. */
+/* The node has no session yet, and gets time to request one. */
 static void
 worker_add(struct dispatcher *d, const struct node_object *o, struct now now)
 {
@@ -431,7 +431,7 @@ dispatcher_applied(struct dispatcher *d, const struct dispatcher_from *f,
 		dispatcher_drain_applied(d, w, ack);
 }
 
-/* Ignores a status that is too long: none of ours is. */
+/* Ignores a status that is too long. Our own nodes never send one. */
 static void
 keep_status(struct report *r, const struct status_item *v)
 {

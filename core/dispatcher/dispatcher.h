@@ -15,7 +15,7 @@
  *
  * A draining task takes no new connections and is stopped only when no node
  * sends it any. The nodes that were told to stop sending confirm once their
- * kernel has the change; when all have, the task's node is told.
+ * kernel has the change; when all have confirmed, the task's node is notified.
  */
 #ifndef CORE_DISPATCHER_DISPATCHER_H
 #define CORE_DISPATCHER_DISPATCHER_H
@@ -32,10 +32,10 @@
 #define DISPATCHER_ANSWER_MS 1000 /* after gossip reported a node dead */
 #define DISPATCHER_COME_MS 3000	  /* for all nodes to find a new leader */
 #define DISPATCHER_AWAIT_MS 10000 /* for the slowest of them */
-/* The tasks of a node are given up after it was down for so long. */
+/* A node's tasks are orphaned after it has been down for this long. */
 #define DISPATCHER_ORPHAN_MS UINT64_C(86400000)
 #define DISPATCHER_REPORTS_MAX 8192 /* status messages that may be queued */
-#define DISPATCHER_REPORTS_EACH 16  /* of them from one node */
+#define DISPATCHER_REPORTS_EACH 16  /* queued status messages per node */
 /* Maximum packed size, in bytes, of a node's description and of a task's
  * status: larger ones do not fit in the log. */
 #define DISPATCHER_DESCRIPTION_MAX 262144
@@ -130,9 +130,9 @@ void dispatcher_manager_at(struct dispatcher *d, const char *node_id,
 void dispatcher_disk(struct dispatcher *d, const char *node_id,
 		     enum disk_level level, enum volumes_level volumes);
 
-/* Names the previous leader and when it was last heard from. It does not look
- * for the new leader, so once gossip reports it dead it gets only
- * DISPATCHER_ANSWER_MS from heard_ms, not DISPATCHER_COME_MS. */
+/* Names the previous leader and when it was last heard from. That node will not
+ * be searching for the new leader, so once gossip reports it dead, it gets only
+ * DISPATCHER_ANSWER_MS from heard_ms instead of DISPATCHER_COME_MS. */
 void dispatcher_led(struct dispatcher *d, const char *node_id,
 		    uint64_t heard_ms);
 
@@ -157,7 +157,8 @@ enum dispatch {
 };
 struct dispatcher_settings {
 	int64_t heartbeat_ns;
-	struct peer_addr *managers, *gossip; /* without addr: it is gone */
+	/* an entry without addr has been removed */
+	struct peer_addr *managers, *gossip;
 	uint32_t manager_count, gossip_count;
 	bool gossip_full;
 	const struct cluster *cluster;	/* keys, roots, data path port */

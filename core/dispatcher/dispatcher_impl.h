@@ -28,13 +28,13 @@ struct node_edit {
 	bool has_disk;
 	int disk;	  /* enum disk_level */
 	int volumes_disk; /* enum volumes_level */
-	bool orphan;	  /* its tasks are given up for good */
+	bool orphan;	  /* its tasks are orphaned permanently */
 };
 
 /* A task of a worker that may have changed since the last message. */
 struct touched {
 	const struct task *task; /* a reference */
-	uint64_t before; /* assignment_hash() as it was sent; 0: it was not */
+	uint64_t before; /* assignment_hash() as last sent; 0: not sent */
 	size_t order;
 };
 
@@ -95,11 +95,13 @@ struct worker {
 	uint64_t call;	    /* answered by the first SETTINGS; 0: it was */
 	struct list busy;   /* linked while there is something to send */
 	struct list edited; /* linked while edit is set */
-	uint64_t due_ms;    /* when it is down or, if it is, loses its tasks */
+	/* when it is declared down; if it is down, when its tasks are
+	 * orphaned */
+	uint64_t due_ms;
 	size_t heap_at;
 	uint64_t heard_ms; /* last heartbeat, or the session's start */
 	uint64_t led_ms; /* as heard_ms, for the previous leader; otherwise 0 */
-	uint64_t asked_ms; /* of an open request for a heartbeat, or 0 */
+	uint64_t asked_ms; /* time of an unanswered heartbeat request, or 0 */
 	uint64_t begun_ms[DISPATCHER_RATE_MAX];
 	struct topic_peer topics;
 	uint64_t peers_sent_seq;
@@ -163,7 +165,7 @@ struct dispatcher {
 	struct arena out_arena;
 	struct map net_index; /* id -> net */
 	struct list nets, dirty;
-	uint64_t item_changes; /* counts them */
+	uint64_t item_changes; /* total number of item changes */
 	bool nets_due; /* the changes of networks may not wait any longer */
 	bool sending;  /* changes of networks are being sent */
 	struct drain drains[DISPATCHER_DRAINS_MAX];
@@ -201,12 +203,13 @@ void dispatcher_net_attach(struct dispatcher *d, struct worker *w,
 			   const struct node_object *o);
 void dispatcher_net_detach(struct dispatcher *d,
 			   struct worker *w); /* from all networks */
-/* A session begins. The worker has the items as last sent, or (full) none. */
+/* Call when a session begins. The worker has the items as last sent, or no
+ * items for the "full" variant. */
 void dispatcher_net_begin(struct dispatcher *d, struct worker *w);
 void dispatcher_net_begin_full(struct dispatcher *d, struct worker *w);
 void dispatcher_net_sum(const struct worker *w, struct assignment_sum *s);
-/* From the first call until the second one the changes are being sent, if they
- * are due. */
+/* Call these before and after sending the changes. Changes are only sent if
+ * they are due. */
 void dispatcher_net_send(struct dispatcher *d, struct now now);
 void dispatcher_net_sent(struct dispatcher *d);
 bool dispatcher_net_pending(const struct worker *w);
@@ -226,7 +229,8 @@ void dispatcher_drain_applied(struct dispatcher *d, struct worker *w,
 			      uint64_t ack);
 /* Removes the worker from all drains that wait for it. */
 void dispatcher_drain_forget(struct dispatcher *d, struct worker *w);
-/* A task has changed, which may be that of a proxy. Either may be NULL. */
+/* Call when a task has changed, in case it is a proxy. before or after may be
+ * NULL. */
 void dispatcher_proxy_changed(struct dispatcher *d, const struct task *before,
 			      const struct task *after);
 void dispatcher_drain_tick(struct dispatcher *d, struct now now);

@@ -5,7 +5,7 @@
  * in a message.
  *
  * The two versions differ only from a change of the tables until all messages
- * about it are made: see dispatcher_net_send() and dispatcher_net_sent().
+ * about it are built: see dispatcher_net_send() and dispatcher_net_sent().
  * Changes of nodes without tasks may wait for that. A worker that needs all
  * items meanwhile gets the ones that the others have.
  */

@@ -225,7 +225,8 @@ put_orphans(struct dispatcher *d, const struct worker *w, struct now now,
 		    t->status.state > TASK_RUNNING || task_outlasts_absence(t))
 			continue;
 		next = object_clone(t);
-		/* No service ends it, and its node may yet return. */
+		/* No service will stop this task, and its node may still
+		 * return. */
 		if (str_empty(t->service_id) &&
 		    t->desired_state < TASK_SHUTDOWN)
 			next->desired_state = TASK_SHUTDOWN;

@@ -1,5 +1,5 @@
-/* copy.c - makes the stack of a drill from the real one, deploys it, and
- * removes it. */
+/* copy.c - derives a drill's stack from the real one, deploys it, and removes
+ * it. */
 #include <errno.h>
 #include <string.h>
 
@@ -55,7 +55,8 @@ need_network(struct maker *w, const char *real_name)
 	return name;
 }
 
-/* Its peers may call it by its whole name, or by that of its container. */
+/* Other services may address it by its full name, or by its container's
+ * name. */
 static void
 attach(struct maker *w, struct task_spec *t, const struct service *real,
        struct network_attachment_config at)
@@ -136,8 +137,9 @@ folder_with(const struct maker *w, const char *path)
 	return NULL;
 }
 
-/* Returns false if the copy does without the mount. What it would write to a
- * host, or to a volume that was not restored, ends with its task. */
+/* Returns false if the test copy omits the mount. Anything that it would write
+ * to a host, or to a volume that was not restored, is discarded with its
+ * task. */
 static bool
 close_mount(struct maker *w, const struct service *real, struct mount *m)
 {
@@ -193,8 +195,8 @@ close_mounts(struct maker *w, struct container_spec *c,
 
 /* ---- services ------------------------------------------------------------ */
 
-/* That of its data, or else that of a real task, which has the files that it
- * reads. NULL: any. */
+/* Returns the node that has the service's data, or else the node of a real
+ * task, which has the files that it reads. NULL means any node. */
 static const char *
 node_for(const struct maker *w, const struct service *real)
 {

@@ -1,13 +1,13 @@
 /*
  * drills.h - a drill restores the latest backups of a stack under other names
  * (steps.c), and starts a copy of the stack on them (copy.c). All of its
- * progress is in the tables (core/model/drill.h), so a new leader goes on with
- * it, and removes what it has made.
+ * progress is in the tables (core/model/drill.h), so a new leader continues it,
+ * and removes what it has created.
  *
  *  1. The copy has no ports, routes or schedules, writes to no path of a host,
- *     and has only networks without a way out.
- *  2. It gets only memory and disk that are free.
- *  3. A drill deletes only the volumes that it has made.
+ *     and has only networks without outside access.
+ *  2. The copy uses only free memory and disk space.
+ *  3. A drill deletes only the volumes that it has created.
  */
 #ifndef CORE_DRILL_DRILLS_H
 #define CORE_DRILL_DRILLS_H
@@ -17,12 +17,13 @@
 
 extern const struct feature drill_feature;
 
-/* Returns the name of the stack that is the copy. */
+/* Returns the name of the stack's test copy. */
 const char *drill_stack_name(const char *stack, struct arena *a);
-/* Returns the stack's object, which is made if necessary, for a change. */
+/* Returns the stack's drill object for modification, and creates it if
+ * necessary. */
 struct drill *drill_edit(struct homes_view *v, const char *stack);
 
-/* Returns why the last drill that came to a result has failed, or NULL. */
+/* Returns why the last completed drill failed, or NULL. */
 const char *drill_failure(const struct drill *d);
 
 /* ---- steps.c ------------------------------------------------------------- */

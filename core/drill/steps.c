@@ -249,7 +249,8 @@ await_restores(struct plan *p, const struct drill *d)
 	to->data_at = oldest;
 }
 
-/* The services are gone when a user reads this, and their logs stay. */
+/* By the time a user reads this, the services are gone, but their logs
+ * remain. */
 static const char *
 with_logs(struct homes_view *v, const struct drill *d, const char *why)
 {

@@ -1,10 +1,10 @@
 /*
- * evict.h - keeps the end of a disk from the programs of a deployer. A node
- * measures what these containers have written outside of volumes: whenever the
- * free space has changed much, and while the disk is about to fill. If a stack
- * has more than its share (core/model/disk_space.h), and has taken most of the
- * room that has gone, the container that has grown most is ended and removed,
- * as by its next deployment.
+ * evict.h - stops deployers' containers from filling the disk. A node measures
+ * what these containers have written outside of volumes whenever the free space
+ * has changed significantly, and while the disk is nearly full. If a stack
+ * exceeds its share (core/model/disk_space.h) and accounts for most of the lost
+ * space, its fastest-growing container is stopped and removed, as in a
+ * deployment.
  */
 #ifndef CORE_EVICT_EVICT_H
 #define CORE_EVICT_EVICT_H
@@ -20,7 +20,8 @@ struct scratch {
 	uint64_t bytes, inodes;
 };
 
-/* The request of scratch_call; and with the figures, its result. */
+/* The request of scratch_call. With the sizes filled in, it is also the
+ * result. */
 struct scratches {
 	const char *root;
 	LIST_OF(struct scratch) all;
@@ -29,7 +30,7 @@ struct scratches {
 
 extern const struct call_kind scratch_call;
 
-/* Returns the container that has to go, or NULL. */
+/* Returns the container to evict, or NULL. */
 const struct scratch *evict_choose(const struct scratches *before,
 				   const struct scratches *now);
 

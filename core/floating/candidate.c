@@ -13,7 +13,7 @@
 #include "core/overlay/view.h"
 #include "core/proxy/proxy.h"
 
-#define FIRST_BYTE 'A' /* of a packet; that of gossip is its version */
+#define FIRST_BYTE 'A' /* of our packets; gossip's is its version */
 /* The first route must not move an address to the node whose proxy starts
  * first: the connections to published ports would end after a while. */
 #define FIRST_PROXY_MS 30000
@@ -320,9 +320,9 @@ may_linger(const struct feature_node *n, const struct candidacy *c)
 			       (lacks_proxy ? FINISH_MS : LINGER_MAX_MS);
 }
 
-/* A holder that is cut off from the cluster and its tasks gives way to a
- * candidate that it sees on the link. It then stops probing, so the next holder
- * does not give way in turn. */
+/* A holder that is cut off from the cluster and its tasks yields to a candidate
+ * that it sees on the link. It then stops probing, so the next holder does not
+ * yield in turn. */
 static void
 watch_isolation(const struct feature_node *n, struct candidacy *c)
 {

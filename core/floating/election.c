@@ -470,7 +470,8 @@ meet_holder(struct election *e, const struct election_beat *b, uint64_t now_ms)
 	stand_by(e, now_ms + SILENCE_MS);
 }
 
-/* An heir probes, too: the beat may have waited in the socket for long. */
+/* The heir also probes, because the heartbeat may have waited in the socket for
+ * a long time. */
 void
 election_on_beat(struct election *e, const struct election_beat *b,
 		 uint64_t now_ms)
@@ -536,8 +537,9 @@ election_on_claim(struct election *e, uint64_t mac, uint64_t now_ms)
 	e->announcements = 0;
 }
 
-/* Of two hosts that probe at once, the one with the lower MAC goes on. A peer
- * that begins to probe may be a rival from the other side of a split. */
+/* If two hosts probe at the same time, the one with the lower MAC continues. A
+ * peer that starts probing may be a rival from the other side of a
+ * partition. */
 void
 election_on_probe(struct election *e, uint64_t mac, uint64_t now_ms)
 {

@@ -4,9 +4,9 @@
  *
  * The holder sends heartbeats. When they stop, the other candidates ask the
  * link in turn whether a host still has the address (RFC 5227, RFC 4862). The
- * holder's kernel answers that, so a stalled daemon or lost heartbeats make no
- * second holder. Only a split of the link does; after it, the higher term
- * stays.
+ * holder's kernel answers that, so a stalled daemon or lost heartbeats do not
+ * create a second holder. Only a partition of the link does; when it heals, the
+ * higher term wins.
  *
  *            silence, or named as heir           no answer
  *   STANDBY ---------------------------> PROBING ---------> HOLDING
@@ -33,7 +33,7 @@ enum election_state { ELECTION_STANDBY, ELECTION_PROBING, ELECTION_HOLDING };
 enum election_action {
 	ELECTION_RELEASE = 1,
 	ELECTION_LEASE = 2, /* configure the address for ELECTION_LIFETIME_S */
-	ELECTION_KEEP = 4,  /* configure it without an end */
+	ELECTION_KEEP = 4,  /* configure it without an expiry time */
 	ELECTION_ANNOUNCE = 8,
 	ELECTION_PROBE = 16,
 	ELECTION_ASK_ROUTER = 32,
@@ -46,8 +46,9 @@ struct election_beat {
 	uint64_t term;
 	int fitness; /* enum fitness */
 	bool holds;
-	bool asks;	  /* for a beat in return */
-	const char *heir; /* the sender has just released the address for it */
+	bool asks; /* for a beat in return */
+	/* the node to which the sender has just released the address */
+	const char *heir;
 	uint64_t lingers; /* see struct election */
 	struct bytes own; /* a struct link_ips, if it lingers */
 };
@@ -107,11 +108,11 @@ struct link_ips election_predecessor(const struct election *e, uint64_t now_ms);
 void election_set_peers(struct election *e,
 			const struct floating_candidates *all);
 void election_set_fitness(struct election *e, enum fitness f, uint64_t now_ms);
-/* The device has changed, or has lost the address. */
+/* Call when the device has changed or has lost the address. */
 void election_set_link(struct election *e, uint64_t mac,
 		       const struct link_ips *own, bool has_router);
 void election_end_lingering(struct election *e);
-/* An earlier daemon has left the address on this host. */
+/* Call when a previous daemon has left the address on this host. */
 void election_resume(struct election *e, uint64_t now_ms);
 /* A user wants this node to hold it. The wish lasts for FLOATING_MOVE_MS. */
 void election_wish(struct election *e, const char *node_id, uint64_t now_ms);

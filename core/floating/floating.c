@@ -194,7 +194,8 @@ is_bounded(const void *report)
 	return r->all.count <= FLOATING_MAX;
 }
 
-/* Nodes store it, so it omits what changes with each failover. */
+/* Nodes store this copy, so it omits the fields that change with each
+ * failover. */
 static struct floating
 for_nodes(const struct floating *f, struct arena *a)
 {

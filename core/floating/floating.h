@@ -1,6 +1,6 @@
 /*
  * floating.h - the leader's controller of floating addresses. It lists their
- * candidates and records what those report (floating.c), and runs the hooks of
+ * candidates and records what they report (floating.c), and runs the hooks of
  * providers' addresses (provider.c).
  */
 #ifndef CORE_FLOATING_FLOATING_H
@@ -29,8 +29,9 @@ void provider_take_outcome(struct controllers *m, struct plan *p,
 			   struct floating *f);
 void provider_assign(struct controllers *m, struct plan *p, struct floating *f);
 
-/* Removes the hooks' tasks but for those in kept. Returns true if a hook that
- * was given up has ended since: it may have undone the work of a later one. */
+/* Removes the hooks' tasks except those in kept. Returns true if an abandoned
+ * hook has finished in the meantime, since it may have undone the work of a
+ * later hook. */
 bool provider_sweep(struct plan *p, struct strings *kept, bool hook_runs);
 
 #endif

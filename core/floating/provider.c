@@ -1,7 +1,7 @@
 /*
- * provider.c - moves an address that a provider routes, by the user's hook. A
- * hook that has failed may still have moved it. So runs follow until one
- * succeeds, if need be for the node that had the address.
+ * provider.c - moves an address that a provider routes, using the user's hook.
+ * A failed hook may still have moved the address, so the hook is rerun until it
+ * succeeds, if necessary for the node that had the address.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -53,7 +53,7 @@ fitness_of(const struct floating *f, const char *node_id)
 	return c != NULL ? c->status.fitness : FITNESS_UNABLE;
 }
 
-/* Returns the ID of the node that is to have the address, or NULL. */
+/* Returns the ID of the node that should have the address, or NULL. */
 static const char *
 choose(const struct floating *f, struct arena *a)
 {

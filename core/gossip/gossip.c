@@ -324,7 +324,7 @@ is_credible(const struct member *m, uint64_t incarnation)
 }
 
 /* Our previous run used a higher incarnation. Continue from there, so that its
- * PACKET_AWAY is void, and tell the others. */
+ * PACKET_AWAY is invalidated, and notify the other members. */
 static void
 outlive(struct gossip *g, uint64_t incarnation)
 {

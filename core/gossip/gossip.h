@@ -10,8 +10,8 @@
  * probe fails, and GOSSIP_SUSPECT_MS. If its host answers with ICMP "port
  * unreachable", the host and its containers are up and the program may be
  * restarting: that takes GOSSIP_REFUSED_MS instead, and GOSSIP_AWAY_MS more if
- * the member has announced its end with gossip_away(). A node calls a member
- * dead only after a probe of its own has failed.
+ * the member has announced its shutdown with gossip_away(). A node calls a
+ * member dead only after a probe of its own has failed.
  *
  * A member sends at most 16 packets a second in a cluster of any size, and
  * about 60 more when a member dies. It needs 250 bytes of memory for each other
@@ -65,7 +65,7 @@ void gossip_packet(struct gossip *g, const char *addr, const void *p,
  * again at once. */
 void gossip_refused(struct gossip *g, const char *addr, uint64_t now_ms);
 /*
- * Hand in all received packets first: an unread answer counts as no answer. A
+ * Pass in all received packets first: an unread answer counts as no answer. A
  * late tick means that this node was stalled; no member is blamed for that
  * time.
  */
@@ -73,9 +73,9 @@ void gossip_tick(struct gossip *g, uint64_t now_ms);
 uint64_t gossip_deadline(const struct gossip *g); /* ms; UINT64_MAX: none */
 
 /*
- * Announces that this program ends and will be restarted: the other members
- * ignore refused packets for GOSSIP_AWAY_MS. Silence still counts, but is
- * detected 2.5 s later than usual, because hosts do not refuse every packet.
+ * Announces that this process is exiting and will be restarted: the other
+ * members ignore refused packets for GOSSIP_AWAY_MS. Silence still counts, but
+ * is detected 2.5 s later than usual, because hosts do not refuse every packet.
  */
 void gossip_away(struct gossip *g, uint64_t now_ms);
 

@@ -7,9 +7,9 @@
  * a failure is detected. The random walk finds what the ring misses: dead
  * members that answer again, and members whose watchers died with them.
  *
- * No message says that a member is dead. An accusation makes every member probe
- * the accused itself; if that fails, the accused is dead for the prober when
- * its time to refute has passed.
+ * No message declares a member dead. An accusation makes every member probe the
+ * accused itself; if that fails, the accused is dead for the prober when its
+ * time to refute has passed.
  */
 #ifndef CORE_GOSSIP_IMPL_H
 #define CORE_GOSSIP_IMPL_H
@@ -32,7 +32,7 @@
 /* All members hear an accusation at once: random delay of their probes. */
 #define ASK_SPREAD_MS 150
 #define ASK_AGAIN_MS 100
-#define REFUSALS 2 /* refused packets in one probe until it has failed */
+#define REFUSALS 2 /* refused packets that fail a probe */
 /* Hosts refuse about one packet a second per peer and drop the rest
  * (net.ipv4.icmp_ratelimit). */
 #define REFUSED_LATELY_MS 2500
@@ -75,9 +75,9 @@ struct member {
 	uint32_t seq;			 /* of our probe; 0: no probe runs */
 	uint64_t ref;			 /* hash of id; sorts the ring */
 	uint64_t incarnation;
-	uint64_t since_ms;   /* since when it is SUSPECT */
-	uint64_t away_ms;    /* refused packets are excused until then */
-	uint64_t away_of;    /* incarnation of the PACKET_AWAY that said so */
+	uint64_t since_ms; /* since when it is SUSPECT */
+	uint64_t away_ms;  /* refused packets are ignored until then */
+	uint64_t away_of;  /* incarnation of the PACKET_AWAY that set away_ms */
 	uint64_t refused_ms; /* when its host last refused a packet */
 	uint64_t step_ms;    /* end of phase; IDLE and SUSPECT: next probe */
 	struct list active;  /* members that are probed or suspect */

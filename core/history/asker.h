@@ -15,7 +15,7 @@ bool asker_may_ask(struct feature_node *n);
 const char *asker_trouble(const struct feature_node *n);
 /* Proposes the transaction, and frees the reply. */
 void asker_propose(struct feature_node *n, struct control_reply *reply);
-/* Frees the reply of a request that was refused, and waits for a while. */
+/* Frees the reply to a refused request, and delays the next attempt. */
 void asker_give_up(struct feature_node *n, struct control_reply *reply);
 void asker_proposed(struct feature_node *n, bool is_applied);
 uint64_t asker_deadline(const struct feature_node *n);

@@ -15,8 +15,8 @@
  * So no outcome depends on a client or on one leader. A client only follows the
  * entry (progress.c).
  *
- * While a manager may have release 0.3.0, core/api/stack/undo.c notes one step
- * instead. That step becomes entry 0 when the history begins.
+ * While a manager may have release 0.3.0, core/api/stack/undo.c records one
+ * undo step instead. That step becomes entry 0 when the history begins.
  */
 #ifndef CORE_HISTORY_HISTORY_H
 #define CORE_HISTORY_HISTORY_H
@@ -37,7 +37,8 @@ struct entries {
 /* Returns the entries that have a number. */
 struct entries history_entries(const struct state *s, const char *stack,
 			       struct arena *a);
-/* Returns the others: the pending one, and those that ended while pending. */
+/* Returns the entries without a number: the pending one, and those that ended
+ * while pending. */
 struct entries history_unnumbered(const struct state *s, const char *stack,
 				  struct arena *a);
 /* Returns 0 if the stack has no entry. */
@@ -45,7 +46,7 @@ uint64_t history_newest(const struct state *s, const char *stack);
 /* Returns whether the transaction of c adds its changes to e. */
 bool history_is_joined(const struct control *c, const struct stack_entry *e);
 /* Writes an ID that two concurrent requests both choose, so that one of them is
- * decided again. */
+ * processed again. */
 void history_id(const char *stack, uint64_t x, uint64_t y,
 		char ret[ID_LEN + 1]);
 /* Returns "ann@manager1", in c->a. */
@@ -61,22 +62,26 @@ struct stack_state capture_stack(const struct state *s, const char *stack,
  * is in a, and points into both. */
 struct stack_state capture_before(const struct stack_state *now,
 				  const struct stack_undo *u, struct arena *a);
-/* Returns whether all its services have proved to work. */
+/* Returns whether all services of the stack have been seen to work. */
 bool capture_is_settled(const struct state *s, const struct stack_state *now);
-/* Returns whether the state names other data for o than o has now. */
+/* Returns whether the saved state refers to data of o other than its current
+ * data. */
 bool capture_has_old_data(const struct stack_state *state,
 			  const struct content_owner *o);
-/* Replaces that data. The state belongs to an object that is being changed. */
+/* Replaces that old data with o's current data. The state must belong to an
+ * object that is being modified. */
 void capture_forget(struct stack_state *state, const struct content_owner *o,
 		    struct arena *a);
-/* Returns the secret or config whose old data c is to forget, or NULL. */
+/* Returns the secret or config whose old data the request c asks to discard, or
+ * NULL. */
 const struct content_owner *capture_forgotten(const struct control *c);
 
 /* ---- rollback.c ---------------------------------------------------------- */
 
 /* Decides the request c as the return of the stack c->r->target to a state. */
 void rollback_to_state(struct control *c, const struct stack_state *to);
-/* Returns the index of the last entry that is no scaling. all is not empty. */
+/* Returns the index of the last entry that is not just a scaling. all must not
+ * be empty. */
 uint32_t rollback_last_change(struct entries all);
 /* Returns the entry that a rollback without a number goes to: the last one that
  * worked before the last change, or else the oldest. NULL: there is none. */
@@ -85,7 +90,8 @@ void rollback_request(struct control *c);
 
 /* ---- verdict.c ----------------------------------------------------------- */
 
-/* What a leader has seen when. A new leader watches the services again. */
+/* The leader's in-memory record of when it observed each state. A new leader
+ * starts observing the services again. */
 struct judge {
 	struct map clocks; /* by "ENTRY/MADE/SERVICE" */
 	struct arena arena;
@@ -98,7 +104,7 @@ struct judge {
 struct entry_verdict {
 	int result; /* enum entry_result */
 	const char *why;
-	/* Of a failure; each may be NULL. */
+	/* Set for a failure; each may be NULL. */
 	const struct service *culprit;
 	const struct task *task;
 	/* While it is running: */
@@ -107,8 +113,8 @@ struct entry_verdict {
 	struct deployment shown; /* its services, and what it waits for */
 };
 
-/* Judges a numbered entry. Only verdict_reach() moves the clocks of j, so a
- * client that watches has no effect. The result is in a. */
+/* Evaluates a numbered entry. Only verdict_reach() advances the timers in j, so
+ * a watching client has no effect. The result is in a. */
 struct entry_verdict verdict_reach(struct judge *j,
 				   const struct control_env *env,
 				   const struct stack_entry *e,
@@ -116,11 +122,12 @@ struct entry_verdict verdict_reach(struct judge *j,
 struct entry_verdict verdict_peek(const struct judge *j,
 				  const struct control_env *env,
 				  const struct stack_entry *e, struct arena *a);
-/* Judges one service for another object than an entry, which awaits it. */
+/* Evaluates a single service on behalf of an object other than an entry that is
+ * waiting for it. */
 enum progress_state verdict_on_service(struct judge *j, struct plan *p,
 				       const struct object *o,
 				       const struct service *s);
-/* Returns whether s lacks running tasks, or has failed. */
+/* Returns whether s has too few running tasks, or has failed. */
 bool verdict_is_failing(const struct state *state, const struct service *s,
 			struct arena *a);
 /* Returns the weightiest objection of all features about these services. */
@@ -131,15 +138,16 @@ struct objection verdict_objection(const struct control_env *env,
 /* ---- recovery.c ---------------------------------------------------------- */
 
 /* Stores the details of a failure in e, which is being changed, and decides
- * whether the stack is to be rolled back. */
+ * whether the stack should be rolled back. */
 void recovery_plan(const struct state *s, struct stack_entry *e,
 		   const struct entry_verdict *v, struct arena *a);
-/* Decides the rollback of c->env->record. Proposes nothing if it must wait. */
+/* Runs the rollback of c->env->record. Proposes nothing if it must wait. */
 void recovery_run(struct control *c);
 /* Gives up instead. */
 void recovery_give_up(struct control *c, const char *why);
-/* An automatic rollback is a problem until the next deployment or rollback.
- * This is for such a request that changes nothing, and so makes no entry. */
+/* An automatic rollback is reported as a problem until the next deployment or
+ * rollback. This clears the problem for such a request if it changes nothing
+ * and therefore creates no entry. */
 void recovery_acknowledge(const struct control *c, struct edits *edits);
 extern const struct finder recovery_problems[];
 
@@ -151,15 +159,16 @@ void queue_deploy(struct control *c);
 void queue_rollback(struct control *c);
 void queue_remove(struct control *c);
 void queue_cancel(struct control *c);
-/* Decides the request of c->env->record. Proposes nothing if it must still
+/* Runs the request of c->env->record. Proposes nothing if it must still
  * wait. */
 void queue_run(struct control *c);
-/* Fails that entry instead. */
+/* Fails the entry c->env->record instead of running it. */
 void queue_give_up(struct control *c, const char *why);
-/* Ends the stack's pending entry, if there is one, because c is newer. */
+/* Cancels the stack's pending entry, if there is one, because c is newer. */
 void queue_supersede(const struct control *c, struct edits *edits,
 		     const char *stack, struct stack_answer *said);
-/* Returns why the refused request must wait, or NULL if waiting is no use. */
+/* Returns why the refused request must wait, or NULL if waiting would not
+ * help. */
 const char *queue_reason(const struct control_reply *reply, struct arena *a);
 
 /* ---- for the row --------------------------------------------------------- */
@@ -171,7 +180,8 @@ void members_record(const struct control *c, const struct stack_answer *said,
 /* Returns NULL if e does not list the service. */
 const struct entry_member *members_find(const struct stack_entry *e,
 					const char *id);
-/* Deletes the entries that are not to be kept beside a new one. */
+/* Deletes the entries that exceed the retention limits once a new one is
+ * added. */
 void retention_apply(struct edits *e, struct entries all, struct arena *a);
 
 void progress_request(struct control *c);

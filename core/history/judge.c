@@ -5,7 +5,7 @@
 #include "core/history/history.h"
 #include "core/manager/controllers_impl.h"
 
-/* A look reads all tasks of the services, so changes share one. */
+/* An evaluation reads all tasks of the services, so changes are batched. */
 #define LOOK_MS 100
 #define SLOW_LOOK_MS 1000
 #define FEW_SERVICES 32

@@ -1,5 +1,5 @@
 /* members.c - the services that an entry's verdict covers, with the facts about
- * them that only the time of the request has. */
+ * them that are only known at the time of the request. */
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/history/history.h"

@@ -1,8 +1,8 @@
 /*
  * queue.c - requests that the leader stores and runs later: a deployment or
  * rollback that must wait for running work, and a removal that first stops the
- * services. When it runs, a request is decided from scratch, with the rights
- * that its user has then.
+ * services. When it runs, a request is processed from scratch, with its user's
+ * permissions at that time.
  */
 #include <string.h>
 
@@ -313,7 +313,7 @@ find_started(const struct control *c)
 
 /* ---- running a request --------------------------------------------------- */
 
-/* The services of a removal that has come to nothing run again. */
+/* If a removal is abandoned, its stopped services are started again. */
 static void
 abandon(struct control *c, enum entry_result result, const char *why)
 {

@@ -1,5 +1,5 @@
-/* record.c - reads from a request's transaction what it changes of stacks, and
- * adds the entries for that. */
+/* record.c - reads from a request's transaction how it changes stacks, and adds
+ * the corresponding entries. */
 #include <stdlib.h>
 
 #include "core/api/impact/impact.h"
@@ -242,7 +242,8 @@ has_stopped_service(const struct recording *r)
 	return false;
 }
 
-/* Those of a request for several stacks may be about another one. */
+/* If a request affects several stacks, its impacts may concern a different
+ * stack. */
 static void
 add_impacts(const struct recording *r, struct stack_entry *e)
 {
@@ -415,8 +416,8 @@ overtake(const struct recording *r, const struct stack_entry *e,
 	}
 }
 
-/* A stack that was removed goes on after the numbers that features still have.
- */
+/* A stack that was removed continues its numbering after the highest number
+ * that features still refer to. */
 static uint64_t
 first_number(const struct recording *r)
 {
@@ -452,7 +453,7 @@ put_variables(struct stack_entry *e, const struct variables *v)
 			       : NULL;
 }
 
-/* For a request that changes no specification, and so makes no entry. */
+/* For a request that changes no specification, and so creates no entry. */
 static void
 record_variables(struct recording r)
 {
@@ -590,7 +591,7 @@ add_step(struct recordings *all, struct recording like, struct step x)
 		return;
 	if (!str_eq(like.stack, like.c->r->target))
 		like.said = NULL;
-	/* A deployment that only tries failed tasks again is an entry, too. */
+	/* A deployment that only retries failed tasks also gets an entry. */
 	if (like.said == NULL && !changes_spec(x))
 		return;
 	while (at < all->count && !str_eq(all->v[at].stack, like.stack))
@@ -666,7 +667,8 @@ record_changes(struct control *c, struct stack_answer *said)
 	}
 	if (all.count == 0 && said != NULL && c->ret->variables != NULL)
 		record_variables((struct recording){ c, &edits, .said = said });
-	/* Its user wants the stack as it is, and not as it is queued to be. */
+	/* The user wants the stack as it is now, not as the queued request
+	 * would make it. */
 	if (all.count == 0 && said != NULL) {
 		queue_supersede(c, &edits, c->r->target, said);
 		recovery_acknowledge(c, &edits);

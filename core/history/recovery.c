@@ -340,7 +340,7 @@ recovery_acknowledge(const struct control *c, struct edits *edits)
 		((struct stack_entry *)edits_change(edits, e))->failure = NULL;
 }
 
-/* Otherwise nobody would learn of it after "swarm up -d". */
+/* Without this problem, a rollback after "swarm up -d" would go unnoticed. */
 static bool
 find_rolled_back(const struct search *s, const void *object,
 		 struct problem *ret)

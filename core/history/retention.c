@@ -5,8 +5,8 @@
 #include "core/manager/references.h"
 #include "core/state/edits.h"
 
-/* With the new entry. Scaling has its own count, so that it pushes no
- * deployment out. */
+/* These limits include the new entry. Scaling has its own limit, so that it
+ * does not push deployments out. */
 #define ENTRIES_MAX 10
 #define SCALINGS_MAX 3
 #define RUNNING_MAX 20 /* later entries, until one goes without a result */

@@ -1,5 +1,5 @@
 /* rollback.c - chooses the entry that a rollback returns to, and lists what
- * differs from it. core/api/stack/rollback.c makes that a transaction. */
+ * differs from it. core/api/stack/rollback.c turns that into a transaction. */
 #include "core/api/secret.h"
 #include "core/api/stack/stack.h"
 #include "core/base/name_list.h"
@@ -14,8 +14,8 @@ struct way {
 	struct control *c;
 	const char *stack;
 	struct stack_state to; /* a copy, which may be changed */
-	/* Only objects in which this differs from to are set back; NULL: all.
-	 */
+	/* Only the objects in which this state differs from "to" are reverted.
+	 * NULL means all objects. */
 	const struct stack_state *only;
 	struct stack_undo undo;
 };
@@ -69,7 +69,7 @@ add_newcomers(struct way *w)
 				now.networks.v[i].name;
 }
 
-/* The services of other stacks get the former data, too. */
+/* Services of other stacks also get the previous data. */
 static void
 add_readers(struct way *w, const struct content_owner *was)
 {

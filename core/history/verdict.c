@@ -141,8 +141,8 @@ judge_progress(struct trial *t, struct subject *x, struct progress_clock *c)
 	enum progress_state state;
 	const char *text;
 
-	/* A user's change would have overtaken the entry. Another, such as a
-	 * new certificate, belongs to it. */
+	/* A change by a user would have superseded the entry. Any other change,
+	 * such as a new certificate, is part of it. */
 	if (c->version != 0)
 		c->version = x->view.version;
 	if (!x->is_awaited)
@@ -267,8 +267,8 @@ excuse_crashes(struct trial *t, struct subject *x, struct service_clock *c,
 
 /* ---- conditions ---------------------------------------------------------- */
 
-/* Nothing tries a failed dependency again if the deployment has left it out.
- * Returns why x therefore waits in vain, or NULL. */
+/* A failed dependency is never retried if the deployment did not include it.
+ * Returns why x would therefore wait forever, or NULL. */
 static const char *
 lost_dependency(const struct trial *t, const struct subject *x)
 {
@@ -294,7 +294,7 @@ lost_dependency(const struct trial *t, const struct subject *x)
 	return NULL;
 }
 
-/* Docker's message for a failed update is no sentence. */
+/* Docker's message for a failed update is not a sentence. */
 static const char *
 explain_update(const struct subject *x, struct arena *a)
 {
@@ -460,8 +460,8 @@ conclude(struct trial *t, enum entry_result result, const char *why)
 	t->ret.why = why;
 }
 
-/* The entry has no say about a service that it has not changed, so another user
- * may remove or stop that. */
+/* The entry does not depend on a service that it has not changed, so another
+ * user may remove or stop such a service. */
 static void
 add_subject(struct trial *t, const struct entry_member *m, bool is_awaited)
 {

@@ -1,5 +1,5 @@
-/* copies.c - chooses a second host for each loaded image that is needed, and
- * tells of those that lack one. */
+/* copies.c - chooses a second host for each uploaded image that is needed, and
+ * reports the images that have none. */
 #include <string.h>
 
 #include "core/api/rights/rights.h"
@@ -15,10 +15,11 @@
 
 #define PATIENCE_MS 60000 /* with a copy, until it is a problem */
 
-/* An image that one host has, although a second one could. */
+/* An image that only one host has, although a second host could store it. */
 struct lack {
-	const struct sched_node *holder; /* NULL: there is no such lack */
-	const struct sched_node *next; /* is to get it; NULL: all have failed */
+	const struct sched_node *holder; /* NULL: no copy is missing */
+	/* the next node to try; NULL: all have failed */
+	const struct sched_node *next;
 	const struct sched_node *failed;
 	const char *error;
 };
@@ -107,7 +108,7 @@ lack_of(const struct controllers *m, const struct image_need *x)
 
 /* ---- orders -------------------------------------------------------------- */
 
-/* A node that has failed goes on trying, beside the next one. */
+/* A node that has failed keeps trying, concurrently with the next node. */
 static void
 order_copy(struct controllers *m, struct image_need *x, uint64_t now_ms)
 {
@@ -128,7 +129,8 @@ order_copy(struct controllers *m, struct image_need *x, uint64_t now_ms)
 	}
 }
 
-/* The images that run go before those of rollbacks. */
+/* Images that are in use are copied before those that are only needed for
+ * rollbacks. */
 void
 image_copies_step(struct controllers *m, uint64_t now_ms)
 {

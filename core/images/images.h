@@ -1,12 +1,12 @@
 /*
  * images.h - the cluster keeps the images that no registry has.
  *
- * - A manager records each load in the tables before it answers (requests.c).
- * - The leader has a second host copy each such image that a service, a
+ * - A manager records each upload in the tables before it answers (requests.c).
+ * - The leader orders a second host to copy each such image that a service, a
  *   feature or the history needs (copies.c, part.c).
- * - It has the nodes remove the loads that nothing needs (sweep.c).
+ * - The leader orders the nodes to remove uploads that nothing needs (sweep.c).
  *
- * Which node has which image is in no table: the nodes report it.
+ * Image locations are not stored in the tables; the nodes report them.
  */
 #ifndef CORE_IMAGES_IMAGES_H
 #define CORE_IMAGES_IMAGES_H

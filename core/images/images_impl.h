@@ -11,14 +11,14 @@
 
 #define IMAGE_ORDERS_MAX 64 /* copies, and drops, of one node at a time */
 
-/* An image that objects name. */
+/* An image that stored objects refer to. */
 struct image_need {
 	struct list link;
 	uint64_t key; /* image_key() of its digest, or else of its tag */
 	size_t count, count_now; /* of references; without those of rollbacks */
-	uint64_t alone_ms;	 /* since when it has one copy; 0: it has not */
+	uint64_t alone_ms;	 /* since when it has had only one copy, or 0 */
 	const char *text;	 /* that digest or tag, as a part of name */
-	char name[];		 /* by which a node pulls it */
+	char name[];		 /* the name that a node pulls it by */
 };
 
 /* The state of the leader's controller. */

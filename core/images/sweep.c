@@ -1,10 +1,10 @@
 /*
- * sweep.c - has the nodes remove the loads that nothing needs. No registry has
- * such an image, so one that a user may still want stays:
+ * sweep.c - orders the nodes to remove uploaded images that nothing needs. No
+ * registry has such an image, so an image that a user may still want is kept:
  *
- * - A load is outdated if its tag has moved on, or if it was deployed and a
- *   later load of its repository has taken its place. It goes after a week, or
- *   after ten later loads.
+ * - An upload is outdated if its tag now refers to another image, or if it was
+ *   deployed and a later upload of the same repository has replaced it. It is
+ *   removed after a week, or after ten later uploads.
  * - A deployer's load that was never deployed goes after a week, or with the
  *   user's role.
  * - A copy of a project's files goes once nothing needs it any more, or after a
@@ -146,7 +146,8 @@ tend(struct controllers *m, struct plan *p, const struct load_record *l,
 		to->was_used = true;
 		to->dropped_at = 0;
 	} else if (l->dropped_at != 0) {
-		/* Another tag or a container may keep the image for good. */
+		/* Another tag or a container may keep the image
+		 * indefinitely. */
 		if (!order_removal(m, l) || is_a_week_ago(p, l->dropped_at))
 			edits_delete(&p->edits, l);
 	} else if (!is_needed && is_spare(p, l, later)) {

@@ -150,7 +150,7 @@ ca_end_rotation(struct cluster *c)
 	c->root_rotation_in_progress = false;
 	c->join_tokens.worker = renew_token(c, c->join_tokens.worker);
 	c->join_tokens.manager = renew_token(c, c->join_tokens.manager);
-	c->grants.count = 0; /* their tokens name the former root */
+	c->grants.count = 0; /* their tokens name the previous root */
 	show_issuer(c, &c->root);
 }
 

@@ -1,8 +1,8 @@
 /*
  * ca.h - decisions about the cluster's certificates: which node gets one and
  * for which role, which roots are trusted, the join tokens, and the controller
- * that rotates the root. Pure; core/node/member/identity_trust.h has the
- * cryptography done.
+ * that rotates the root. Pure; core/node/member/identity_trust.h arranges the
+ * cryptography.
  *
  * During a rotation the next root signs. Its certificates carry the next root
  * cross-signed by the old one, so nodes that trust only the old root accept
@@ -27,8 +27,9 @@
 struct ca_signer {
 	struct bytes key;
 	const char *cert;
-	const char *chain;		/* sent after each leaf; or NULL */
-	const struct ca_config *config; /* has those who sign if key is empty */
+	const char *chain; /* sent after each leaf; or NULL */
+	/* lists the external CAs, which sign if key is empty */
+	const struct ca_config *config;
 };
 struct ca_signer ca_signer(const struct cluster *c);
 int64_t ca_expiry_ns(const struct cluster *c);
@@ -40,8 +41,7 @@ const char *ca_roots(const struct cluster *c, struct arena *a);
 int ca_role_of(const struct cluster *c, const char *token);
 bool ca_is_removed(const struct cluster *c, const char *node_id);
 
-/* These change a cluster object that is still being made; they copy into its
- * arena. */
+/* These modify an uncommitted cluster object, and copy into its arena. */
 void ca_make_tokens(struct cluster *c, const uint8_t secrets[CA_SECRETS_BYTES]);
 void ca_make_worker_token(struct cluster *c,
 			  const uint8_t secret[TOKEN_SECRET_BYTES]);

@@ -72,7 +72,8 @@ named(const struct cert_finder *f, const char *name)
 }
 
 /* A wildcard in a certificate for another host may be there by chance, and only
- * a CDN may trust it. So it yields to what a user has added for this host. */
+ * a CDN may trust it. A certificate that a user has added therefore takes
+ * precedence for this host. */
 static bool
 yields(const struct cert_finder *f, const struct site_cert *c, const char *host)
 {

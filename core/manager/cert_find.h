@@ -19,14 +19,16 @@ struct cert_finder cert_finder(const struct state *s, int64_t now_ns,
 
 /* In all of these, host is in lower case, and the result may be NULL. */
 
-/* Returns the user's certificate for the host; of several, the last to expire.
- * Their wildcards yield to a certificate that was added by the host's name. */
+/* Returns the user-supplied certificate for the host. If there are several,
+ * returns the one that expires last. A certificate added under the host's own
+ * name takes precedence over a wildcard. */
 const struct site_cert *cert_of_user(const struct cert_finder *f,
 				     const char *host);
 /*
- * Returns the certificate that the cluster is to keep valid for the host:
+ * Returns the certificate that the cluster should keep valid for the host:
  * - A wildcard that source has issued, or that the user has asked an ACME
- *   server for. One from a staging server hides no other pair.
+ *   server for. A wildcard from a staging server does not take precedence over
+ *   another pair.
  * - Otherwise the one that is named like the host. It may have no pair yet.
  */
 const struct site_cert *cert_of_cluster(const struct cert_finder *f,

@@ -411,7 +411,7 @@ slots_step(struct work *k)
 		runs_finish(k);
 }
 
-/* Returns whether the job's slots are to be handled. */
+/* Returns whether the job's slots should be handled. */
 static bool
 job_step(struct work *k, struct task_span tasks)
 {
@@ -562,7 +562,7 @@ controllers_images(struct controllers *m, const char *node_id,
 {
 	sched_nodes_images(&m->nodes, node_id, keys);
 	m->homes.focus.has_images = true;
-	/* A standby is ordered to pull what it lacks. */
+	/* A standby's node is ordered to pull its missing images. */
 	m->homes.orders_focus.is_wide = true;
 	m->schedule = true;
 }
@@ -719,8 +719,8 @@ task_in_tx(struct tx *tx, const char *task_id)
 	return NULL;
 }
 
-/* The enforcer's reason for stopping the task stays: the node knows only that
- * it was told to. */
+/* Keep the enforcer's reason for stopping the task, because the node only knows
+ * that it was told to stop it. */
 static void
 take_status(struct task *t, const struct task_status *status)
 {
@@ -751,7 +751,7 @@ note_running(struct task *t, const struct task_status *status)
 }
 
 /* Returns the status to store. The feature that asks for proof also ends the
- * wait, and says meanwhile what is missing. */
+ * wait, and reports what is missing until then. */
 static struct task_status
 status_for(const struct controllers *m, const struct task *t,
 	   const struct task_status *reported)

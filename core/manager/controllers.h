@@ -3,7 +3,7 @@
  * supervisor, allocator, scheduler, constraint enforcer, task reaper.
  *
  * They read the tables, are notified of changes, and return one transaction at
- * a time. A new leader rebuilds all that they keep in memory from the tables:
+ * a time. A new leader rebuilds their in-memory state from the tables:
  * controllers_new() on any state converges to the same result.
  */
 #ifndef CORE_MANAGER_CONTROLLERS_H
@@ -30,8 +30,8 @@ void controllers_changed(struct controllers *m, const struct changes *changes,
  * be. Call it only while no transaction of the controllers is pending: after
  * controllers_changed(), at controllers_deadline(), and once after each of
  * their transactions, applied or not. Each put names the version that it is
- * based on, so a transaction that lost a race fails as a whole and is made
- * again. */
+ * based on, so a transaction that lost a race fails as a whole and is
+ * rebuilt. */
 void controllers_step(struct controllers *m, struct now now, struct tx *tx);
 
 /* Stores which images a node has: image_key()s as uint64_t, in any order. Tasks
@@ -44,9 +44,9 @@ void controllers_images(struct controllers *m, const char *node_id,
  * Nodes of earlier releases report none. */
 void controllers_given(struct controllers *m, const char *node_id,
 		       const struct bytes *keys);
-/* Stores what a node says about its volumes and paths. A node of an earlier
- * release has only names, each of which ends with NUL; or NULL if it does not
- * know them either. */
+/* Stores what a node reports about its volumes and paths. A node of an earlier
+ * release reports only NUL-terminated names, or NULL if it does not know those
+ * either. */
 struct volume_report;
 void controllers_volumes(struct controllers *m, const char *node_id,
 			 const struct volume_report *report);
@@ -55,7 +55,7 @@ void controllers_volume_names(struct controllers *m, const char *node_id,
 /* The node has a new session, and needs its orders again. */
 void controllers_volume_session(struct controllers *m, const char *node_id);
 /* Returns the orders of the nodes for which they have changed since the last
- * call. They are valid until a ends, the next step, or the next call. */
+ * call. They are valid until a is freed, the next step, or the next call. */
 struct node_orders {
 	const char *node_id;
 	struct volume_orders *orders;
@@ -68,29 +68,31 @@ struct node_orders_list controllers_volume_orders(struct controllers *m,
 						  struct now now,
 						  struct arena *a);
 
-/* Stores what a node uses, and tells it. Returns false if it is not known. */
+/* Store and read a node's resource usage. Reading returns false if the usage is
+ * unknown. */
 void controllers_usage(struct controllers *m, const char *node_id,
 		       const struct node_usage *usage, struct now now);
 bool controllers_usage_of(const struct controllers *m, const char *node_id,
 			  struct node_usage *ret);
-/* Returns how long ago the node has reported that. */
+/* Returns how long ago the node reported its usage. */
 uint64_t controllers_usage_age_ms(const struct controllers *m,
 				  const char *node_id, struct now now);
-/* Says where a node gets an image from; see scheduler/sharing.h. */
+/* Decides where a node should get an image; see scheduler/sharing.h. */
 struct share_ask;
 struct share_answer;
 void controllers_share(struct controllers *m, const char *node_id,
 		       const struct share_ask *ask, struct now now,
 		       struct arena *a, struct share_answer *ret);
-/* Returns "ip:port", where a node gives images to others; "" if it does not. */
+/* Returns the "ip:port" at which a node serves images to others, or "" if it
+ * does not. */
 const char *controllers_image_addr(const struct controllers *m,
 				   const char *node_id, struct arena *a);
 
 /* Try again to place waiting tasks, for example because an image arrived. */
 void controllers_retry(struct controllers *m);
 
-/* Returns how many tasks of the service ended by themselves and were replaced,
- * as far as the tables showed since controllers_new(). */
+/* Returns how many tasks of the service exited and were replaced, as far as the
+ * tables showed since controllers_new(). */
 uint64_t controllers_restarts(const struct controllers *m,
 			      const char *service_id);
 
@@ -100,11 +102,11 @@ bool controllers_has_encrypted(const struct controllers *m);
 /* Returns when to call controllers_step(), in mono ms; 0: now; UINT64_MAX: only
  * after a change. */
 uint64_t controllers_deadline(const struct controllers *m);
-/* Returns whether that has come, or the wall clock was set. */
+/* Returns whether the deadline has passed, or the wall clock was changed. */
 bool controllers_are_due_at(const struct controllers *m, struct now now);
 
-/* Time zones: see runs/zones.h. The host is to be asked for each name that
- * controllers_next_zone() returns; NULL: none is left. */
+/* Time zones: see runs/zones.h. Load each zone that controllers_next_zone()
+ * returns from the host, until it returns NULL. */
 struct zone_file;
 void controllers_want_zone(struct controllers *m, const char *name);
 const char *controllers_next_zone(struct controllers *m);
@@ -121,8 +123,9 @@ uint64_t controllers_outdated(const struct state *s, const struct service *next,
 bool controllers_replaces(const struct state *state, const struct service *s,
 			  const struct task *t);
 
-/* Returns whether an update leaves t alone, as task_is_current() does, also if
- * only the placement has changed and t's node satisfies the new one. */
+/* Returns whether an update leaves t alone. Like task_is_current(), but also
+ * true if only the placement has changed and t's node satisfies the new
+ * placement. */
 bool controllers_is_current(const struct state *state, const struct service *s,
 			    const struct task *t);
 

@@ -49,7 +49,7 @@ struct plan {
 	size_t count, cap;
 	size_t ops;	    /* drafts that become operations */
 	struct edits edits; /* of other objects; they come first in the tx */
-	uint64_t wake_ms;   /* for the feature that has its turn */
+	uint64_t wake_ms;   /* wake-up time of the feature being stepped */
 	struct sched_node *
 		*promised; /* nodes that this step attaches to networks */
 	size_t promised_count, promised_cap;
@@ -80,10 +80,11 @@ const struct node_object *plan_node(struct plan *p,
 				    const struct node_object *n);
 
 const char *plan_new_id(struct plan *p);
-/* Give the feature its next step within ms, or by a time of the wall clock. */
+/* Schedule the feature's next step within ms, or by a wall clock time. */
 void plan_wake_in(struct plan *p, uint64_t ms);
 void plan_wake_at(struct plan *p, int64_t wall_ns);
-/* If the span has not passed yet, the feature gets a step at its end. */
+/* Returns whether span_ns has passed since since_ns. If not, schedules a step
+ * of the feature for when it has. */
 bool plan_has_lasted(struct plan *p, int64_t since_ns, int64_t span_ns);
 uint64_t plan_ms_until(struct now now, int64_t wall_ns); /* at most an hour */
 
@@ -98,7 +99,7 @@ draft_task(const struct draft *d)
 struct slot {
 	uint64_t number;     /* replicated services: from 1 */
 	const char *node_id; /* global services; otherwise "" */
-	struct draft **v;    /* oldest first; without those to REMOVE */
+	struct draft **v;    /* oldest first; excludes tasks to REMOVE */
 	size_t count, cap;
 };
 
@@ -155,7 +156,7 @@ struct watched { /* a service, or the tasks left by a deleted one, or by none */
 	size_t flight_count, flight_cap;
 	bool endpoint_due; /* check its ports and addresses */
 	bool endpoint_in_flight;
-	char *endpoint_why; /* why some cannot be allocated; NULL: it has all */
+	char *endpoint_why; /* why allocation failed; NULL: all allocated */
 	uint64_t watched_until_ms; /* end of the final monitoring; 0: not yet */
 	uint64_t flights_of;	   /* spec version of flights; 0: unknown */
 	uint64_t first_ran_ms;	   /* when its first task ran; 0: none did */
@@ -179,10 +180,11 @@ struct controllers {
 	/* The services that need attention, longest waiting first, so that a
 	 * step does not have to read thousands that do not. */
 	struct list todo;
-	uint64_t wake_ms;     /* no service's wake_ms is earlier */
-	bool schedule;	      /* try to place all tasks without a node */
-	bool schedule_more;   /* some of them have not been tried yet */
-	uint64_t schedule_ms; /* at this time, too: a task waits for its node */
+	uint64_t wake_ms;   /* no service's wake_ms is earlier */
+	bool schedule;	    /* try to place all tasks without a node */
+	bool schedule_more; /* some of them have not been tried yet */
+	/* also due then: a task is waiting for its node */
+	uint64_t schedule_ms;
 	uint64_t now_ms;      /* of the latest event */
 	bool services_may_go; /* some may have nothing left to watch */
 	bool held;	      /* some wait for other services */
@@ -205,14 +207,15 @@ struct controllers {
 	uint64_t contents_ms;  /* when to look for contents out of use */
 };
 
-/* Has the next step handle the service. */
+/* Makes the next step handle the service. */
 void controllers_mark(struct controllers *m, const char *service_id);
 void watched_wake_at(struct watched *w, uint64_t at_ms);
 /* Returns why the service has to wait for others, or NULL; see depends.h. It is
  * handled again when any service or its tasks make progress. */
 const struct why *controllers_hold(struct controllers *m,
 				   const char *service_id, struct arena *a);
-/* The same for the tasks of its last working version. */
+/* Like controllers_hold(), but also applies to tasks of the service's last
+ * working version. */
 const struct why *controllers_stop(struct controllers *m,
 				   const struct service *s, struct arena *a);
 
@@ -258,15 +261,15 @@ void orchestrator_global(struct work *k);
 void orchestrator_fill(struct work *k, uint64_t missing);
 /* Removes the tasks of a deleted service. */
 void orchestrator_remove(struct work *k, struct task_span tasks);
-/* Sets the desired state to REMOVE. Deletes tasks that never ran or have
- * stopped at once. */
+/* Sets the desired state to REMOVE. A task that never ran or has stopped is
+ * deleted immediately. */
 void orchestrator_remove_task(struct work *k, struct draft *d);
 /* Returns the desired state of tasks that may run: for jobs, COMPLETE. */
 enum task_state orchestrator_goal(const struct service *s);
 struct draft *orchestrator_new_task(struct work *k, struct slot *slot,
 				    enum task_state desired);
-/* The same in the place of old, which may be NULL. The task is of the last
- * version that worked if update/fallback.h says so. */
+/* Creates a task to replace old, which may be NULL. It uses the last working
+ * version if update/fallback.h requires that. */
 struct draft *orchestrator_replace(struct work *k, struct slot *slot,
 				   const struct task *old,
 				   enum task_state desired);
@@ -274,7 +277,7 @@ struct draft *orchestrator_replace(struct work *k, struct slot *slot,
 /* Removes tasks of earlier runs. Returns false while some of them have not
  * stopped, so the current run cannot begin. */
 bool job_begin(struct work *k, struct task_span tasks);
-/* Between the runs of a schedule: stops whatever is left of them. */
+/* Stops any tasks that remain between the runs of a scheduled job. */
 void job_rest(struct work *k, struct task_span tasks);
 /* After the slots were handled: returns whether no task runs, or will. */
 bool job_has_ended(const struct work *k);
@@ -286,7 +289,7 @@ bool job_has_completed(const struct task *t); /* false if t is of no job */
 /* Returns false if t belongs to a job and its slot has completed. */
 bool job_restarts(const struct slot *slot, const struct task *t);
 
-/* stop.c: returns false if the slots are to be handled as usual. */
+/* stop.c: returns false if the slots should be handled as usual. */
 bool stop_slots(struct work *k);
 
 void restart_slots(struct work *k);
@@ -306,8 +309,9 @@ bool restart_ended_by_itself(const struct task *t);
 /* Returns the task that t replaced: the newest of its slot that is older. */
 const struct task *restart_predecessor(const struct state *s,
 				       const struct task *t);
-/* Returns whether t is the last task of its slot, and has failed or waits out
- * the delay after a failure. A deployment replaces it at once. */
+/* Returns whether t is the last task of its slot, and has failed or is in the
+ * restart delay after a failure. A deployment replaces such a task
+ * immediately. */
 bool restart_needs_retry(const struct state *s, const struct task *t);
 /* Returns how long t ran until its last status; 0 if it never ran. */
 int64_t restart_ran_ns(const struct task *t);
@@ -321,16 +325,17 @@ void restart_task_changed(struct controllers *m, struct watched *w,
 uint64_t node_grace_wait_ms(const struct controllers *m, const char *service_id,
 			    const char *node_id);
 
-/* Before any task of the step is replaced, and after that. */
+/* Call the first before the step replaces any task, and the second
+ * afterwards. */
 void update_begin(struct work *k);
 void update_slots(struct work *k);
 /* next replaces old, and takes over its turn from an earlier update. */
 void update_pass_turn(struct work *k, const struct slot *slot,
 		      const struct task *old, struct task *next);
-/* Returns whether t has run for the monitoring period. If it is about to, the
- * service gets a step then. */
+/* Returns whether t has run for the monitoring period. If that is still to
+ * come, schedules a step of the service for that time. */
 bool update_has_lasted(const struct work *k, const struct task *t);
-/* Returns whether t is unhealthy since its start, and has had time enough. */
+/* Returns whether t has never been healthy, although it has had enough time. */
 bool update_has_stalled(const struct work *k, const struct task *t);
 void update_forget(struct watched *w);
 /* Returns the settings of the current update, or of the rollback if that is
@@ -343,9 +348,9 @@ int64_t update_monitor_ns(const struct service *s);
 bool update_is_active(const struct service *s);
 /* Returns whether t differs from the service's current spec. */
 bool update_is_dirty(const struct work *k, const struct task *t);
-/* Counts the update's tasks that ended by themselves. If they are too many,
- * pauses the update or rolls it back. Returns true after a rollback: the
- * service then has another spec, which the next step uses. */
+/* Counts the update's tasks that have exited. If there are too many, pauses the
+ * update or rolls it back. Returns true after a rollback: the service then has
+ * another spec, which the next step uses. */
 bool update_judge(struct work *k);
 void update_pause(struct work *k, const struct task *t, const char *more);
 /* Returns whether a task of the slot failed and counts against this update. */
@@ -370,11 +375,12 @@ bool succession_restarts(const struct work *k, const struct task *old);
 /* Returns the last task of the container that t continues, or NULL. */
 const struct task *succession_previous(const struct state *s,
 				       const struct task *t);
-/* Returns the ID of its node; or NULL, also if it could not start there. */
+/* Returns the ID of the previous task's node. Returns NULL if there is none, or
+ * if the task could not start there. */
 const char *succession_node(const struct state *s, const struct task *t);
 void succession_place(const struct state *s, struct task *t); /* has a node */
 /* Returns whether the task at this index may have the writable layer that the
- * slot's newest task is to take over. */
+ * slot's newest task will take over. */
 bool succession_needs(const struct slot *slot, size_t at);
 
 /* reaper_secret_data.c: the contents of secrets and configs. The deletions are
@@ -391,7 +397,7 @@ bool enforcer_refuses(const struct task *t);
 void enforcer_remark(struct controllers *m, bool again);
 
 /* Before a step: retries allocations that failed, if something became free. If
- * again, repeats what the last transaction was about. */
+ * again, repeats the work of the last transaction. */
 void allocator_begin(struct controllers *m, bool again);
 void allocator_networks(struct controllers *m, struct plan *p);
 #define INGRESS_BITS 16 /* default prefix length of the ingress subnet */
@@ -402,8 +408,8 @@ void allocator_grow(struct controllers *m, struct plan *p);
 void allocator_services(struct controllers *m, struct plan *p);
 void allocator_endpoint(struct controllers *m, struct plan *p,
 			struct watched *w);
-/* Allocates addresses for new tasks, and tells those that must wait why. Moves
- * the others to the front of v and returns their count. */
+/* Allocates addresses for new tasks, and records the reason in those that must
+ * wait. Moves the others to the front of v and returns their count. */
 size_t allocator_tasks(struct controllers *m, struct plan *p, struct draft **v,
 		       size_t count);
 /* For a task that runs already: returns whether the network has an address for
@@ -427,8 +433,8 @@ void allocator_end(struct controllers *m, struct plan *p); /* after a step */
 bool allocator_is_due(const struct controllers *m);
 /* Notifies the allocator of a change, after the ledger and the nodes. */
 void allocator_changed(struct controllers *m, const struct change *c);
-/* Returns whether t lacks only addresses in full networks, and old has one in
- * each of them. */
+/* Returns whether t is only missing addresses in full networks, and old has an
+ * address in each of them. */
 bool allocator_needs_room_of(const struct controllers *m, const struct task *t,
 			     const struct task *old);
 /* Return reasons as sentences. */
@@ -460,7 +466,8 @@ bool scheduler_is_due(const struct controllers *m);
 	"scheduler confirmed task can run on preassigned node"
 void scheduler_assign(struct controllers *m, struct plan *p, struct draft *d,
 		      struct sched_node *node, const char *message);
-/* The task waits and says why. Writes nothing if the reason is unchanged. */
+/* Leaves the task pending with this reason. Writes nothing if the reason is
+ * unchanged. */
 void scheduler_wait(struct plan *p, struct draft *d, const char *why);
 /* The same, for a reason on which decisions depend. */
 void scheduler_wait_for(struct plan *p, struct draft *d, const struct why *why);

@@ -31,7 +31,7 @@ struct dependency {
 	bool optional;
 };
 
-/* Returns 0 if the word of this length is no condition. */
+/* Returns 0 if the word of this length is not a condition. */
 static enum condition
 condition_from(const char *word, size_t len)
 {
@@ -42,7 +42,7 @@ condition_from(const char *word, size_t len)
 	return 0;
 }
 
-/* Reads one dependency, "db:service_healthy:false", and moves *at behind it.
+/* Reads one dependency, "db:service_healthy:false", and advances *at past it.
  * Returns false if it is invalid. */
 static bool
 read_one(const char **at, struct dependency *ret)
@@ -205,7 +205,7 @@ holds(const struct state *state, const struct service *s, enum condition c)
 			return true;
 	if (c != COMPLETED && schedule_of(&s->spec, NULL))
 		return true; /* it rests most of the time */
-	/* A job may complete before anything looks at it. */
+	/* A job may complete before it has been seen running. */
 	return (c == COMPLETED || s->job != NULL) && has_completed(state, s);
 }
 
@@ -217,7 +217,7 @@ is_rolled_back(const struct service *s)
 }
 
 /* Returns whether its update is paused, or the managers have rolled it back.
- * Any later update or deployment of s ends that. */
+ * Any later update or deployment of s clears that state. */
 static bool
 update_has_failed(const struct service *s)
 {

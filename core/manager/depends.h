@@ -2,8 +2,8 @@
  * depends.h - the order in which the services of a stack start: depends_on of
  * its compose file, from the label STACK_DEPENDS_LABEL (core/protocol/stack.h).
  *
- * A condition is about the version of the other service that is being deployed.
- * If that replaces a version that worked, its update must have succeeded. An
+ * A condition applies to the version of the dependency that is being deployed.
+ * If that version replaces a working one, its update must have succeeded. An
  * optional dependency is waited for until it fails.
  *
  * A condition holds back only tasks that have not been placed yet. If a
@@ -21,7 +21,7 @@
 
 /* Checks all services of a stack before it is deployed. Fails with -EINVAL and
  * names the service if its label is invalid, or if services wait for each other
- * in a circle. Services that the stack lacks are allowed: they may exist
+ * in a cycle. Dependencies outside the stack are allowed: they may exist
  * already. */
 int depends_check(const struct stack *stack, struct err *e);
 
@@ -31,13 +31,15 @@ int depends_check(const struct stack *stack, struct err *e);
 const struct why *depends_wait(const struct state *state,
 			       const struct service *s, struct arena *a);
 
-/* The same for the first tasks after a stop, also those of a rollback or of the
- * last version that worked. All dependencies count as optional. */
+/* Like depends_wait(), for the first tasks after a stop, including those of a
+ * rollback or of the last working version. All dependencies count as
+ * optional. */
 const struct why *depends_wait_after_stop(const struct state *state,
 					  const struct service *s,
 					  struct arena *a);
 
-/* The same at any time, for a one-off task. */
+/* Like depends_wait_after_stop(), but applies at any time. Used for one-off
+ * tasks. */
 const struct why *depends_wait_if_coming(const struct state *state,
 					 const struct service *s,
 					 struct arena *a);

@@ -130,7 +130,8 @@ drain_returns(struct controllers *m, struct plan *p)
 
 /* ---- the tasks of one service -------------------------------------------- */
 
-/* A task that stands by in vain does not keep the old one on its node. */
+/* A prepared replacement that is not going to start does not keep the old task
+ * on its node. */
 static bool
 counts(const struct slot *slot, const struct draft *d)
 {
@@ -208,8 +209,8 @@ drain_successor(const struct state *state, const struct service *s,
 	return NULL;
 }
 
-/* A task whose successor fails, or finds no node, is not leaving. One that
- * stands by is cancelled when t has its turn. */
+/* A task whose successor fails, or finds no node, is not leaving. A prepared
+ * successor is cancelled when it is t's turn. */
 static bool
 is_leaving(const struct homes_view *v, const struct service *s,
 	   const struct node_object *n, const struct task *t)
@@ -312,8 +313,8 @@ drain_needs_data(struct homes_view *v, const struct node_object *n)
 	       job_would_prolong(state_tasks_of_node(v->state, n->head.id));
 }
 
-/* A task that no node can take holds up nothing. One that waits for another
- * service does: that may just be moving. */
+/* A task that no node can take does not block the drain. A task that waits for
+ * another service does, because that service may just be moving. */
 static bool
 takes_turn(struct work *k, const struct slot *slot)
 {
@@ -415,8 +416,8 @@ relieve(struct work *k, struct slot *slot, struct draft *d,
 			->next->relieves = true;
 }
 
-/* Returns the slot's only task that is to run, or NULL. Stops those that
- * another one has relieved. */
+/* Returns the slot's only task that should run, or NULL. Stops the tasks that
+ * have been replaced. */
 static struct draft *
 finish(struct work *k, const struct slot *slot)
 {
@@ -440,8 +441,8 @@ finish(struct work *k, const struct slot *slot)
 	return count == 1 ? only : NULL;
 }
 
-/* A task whose successor has failed for good stays, until the node is drained
- * again. */
+/* A task whose successor has failed permanently stays, until the node is
+ * drained again. */
 void
 drain_slots(struct work *k)
 {

@@ -12,10 +12,10 @@
 void drain_slots(struct work *k);
 /* Returns whether a task on a drained node is replaced at once. */
 bool drain_displaces(const struct controllers *m, const struct task *t);
-/* Returns whether a newer task of the slot is to take the place of t. */
+/* Returns whether a newer task in the slot is going to replace t. */
 bool drain_is_relieved(const struct slot *slot, const struct task *t);
-/* Returns the task that is to take the place of the replica t, or NULL. It is
- * the older one if t was restarted during a start-first update. */
+/* Returns the task that will replace the replica t, or NULL. It is the older
+ * one if t was restarted during a start-first update. */
 const struct task *drain_successor(const struct state *state,
 				   const struct service *s,
 				   const struct task *t);
@@ -29,11 +29,12 @@ bool drain_is_leaving(struct homes_view *v, const struct node_object *n,
 /* Returns whether n has such a task with routes. */
 bool drain_has_routed_leavers(struct homes_view *v,
 			      const struct node_object *n);
-/* Returns whether the tasks with data are to go on at n for now: the last
- * requests of a leaving task with routes may need them, and a backup that the
- * drain waits for would prolong their outage. */
+/* Returns whether the tasks with data should keep running on n for now. A
+ * departing task with routes may need them for its last requests, and a backup
+ * that the drain waits for would prolong their outage. */
 bool drain_needs_data(struct homes_view *v, const struct node_object *n);
-/* Returns whether t may yet start by itself, although it has an error. */
+/* Returns whether t may still start without intervention, although it has an
+ * error. */
 bool drain_has_patience(const struct homes_view *v, const struct task *t);
 
 /* Returns the node that wants the slot back, or NULL. */
@@ -41,8 +42,8 @@ const struct node_object *
 drain_wants_back(struct plan *p, const struct service *s, uint64_t slot);
 void drain_forget(struct plan *p, const struct node_object *n,
 		  const struct service *s, uint64_t slot);
-/* Ends the returns that are complete or impossible. Returns whether any
- * remain. */
+/* Ends the moves back to a drained node that are complete or impossible.
+ * Returns whether any remain. */
 bool drain_returns(struct controllers *m, struct plan *p);
 
 #endif

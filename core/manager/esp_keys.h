@@ -15,7 +15,7 @@
 
 /* Returns when to rotate, in wall ns; 0 if there are no keys yet. */
 int64_t esp_keys_due_ns(const struct cluster *c);
-/* Adds one key to c, which is still being made, or all three if it has none.
+/* Adds one key to c, which must be uncommitted, or all three if it has none.
  * random must come from a secure generator. rand_state makes the tags, which
  * are public and distinct. */
 void esp_keys_rotate(struct cluster *c, const uint8_t random[ESP_RANDOM_BYTES],

@@ -1,7 +1,8 @@
 /*
- * feature.h - the row by which a feature joins the cluster. A feature is a
- * folder between core/api and core/node that exports one such constant, and
- * core/node/features.c lists them. The centre knows them only by that list.
+ * feature.h - the struct through which a feature plugs into the cluster. A
+ * feature is a folder between core/api and core/node that exports one such
+ * constant, and core/node/features.c lists them. The rest of core knows them
+ * only through that list.
  *
  * Each member may be zero.
  */
@@ -36,8 +37,8 @@ _Static_assert(OBJECT_TYPE_COUNT <= 61, "each type has a bit");
 
 /* A feature's objection to the success of a deployment whose tasks all run. */
 struct objection {
-	/* In the order of their weight; 0: there is none. A warning delays the
-	 * success for a while, and the other two prevent it. */
+	/* In order of severity; 0 means no objection. A warning delays success
+	 * for a while, and the other two prevent it. */
 	enum { OBJECTION_WARNS = 1, OBJECTION_WAITS, OBJECTION_FAILS } weight;
 	const char *text;
 	const char *failure; /* the text if it fails the deployment */
@@ -48,21 +49,21 @@ struct objection {
 struct update_doubt {
 	bool is_watched;     /* the answer may change with time */
 	bool is_pending;     /* the update must not complete yet */
-	const char *failure; /* why it has failed; or NULL */
+	const char *failure; /* why the update has failed, or NULL */
 };
 
 struct feature {
-	const char *name; /* also of its topic, so it never changes */
+	const char *name; /* also names its topic, so it must never change */
 
-	/* The leader's controller. Its state begins as size zeroed bytes, and
-	 * ends with the leadership. */
+	/* The leader's controller. Its state starts as size zeroed bytes, and
+	 * is freed when this node loses the leadership. */
 	size_t size;
 	void (*init)(void *state);
 	void (*fini)(void *state);
-	/* It gets a step on a new leader, after a step that changed anything,
-	 * at the time of plan_wake_at(), after a report, for these causes, and
-	 * if changed() returns true. It rests while a restored cluster is on
-	 * hold. */
+	/* The controller is stepped on a new leader, after a step that changed
+	 * anything, at the time set by plan_wake_at(), after a report, for the
+	 * triggers in wakes, and if changed() returns true. It is paused while
+	 * a restored cluster is on hold. */
 	uint64_t wakes;
 	bool (*changed)(struct controllers *m, const struct change *c);
 	void (*step)(struct controllers *m, struct plan *p);
@@ -74,13 +75,14 @@ struct feature {
 			      struct addressed_orders *to);
 
 	const struct feature_part *part; /* on each node: feature_node.h */
-	/* The reports of that part, which the leader keeps if they are valid.
-	 */
+	/* The type of the part's reports. The leader keeps those that are
+	 * valid. */
 	const struct type *report;
 	bool (*report_is_valid)(const void *report);
-	/* The leader's orders for it: core/node/link/topics.h. They are made
-	 * anew after a change of a type in orders_follow, and when its
-	 * controller sets controllers.has_new_orders. */
+	/* The type of the leader's orders to the part; see
+	 * core/node/link/topics.h. They are regenerated after a change to a
+	 * type in orders_follow, and when the controller sets
+	 * controllers.has_new_orders. */
 	const struct type *orders;
 	uint64_t orders_follow;
 	bool orders_rest;	  /* while a restored cluster is on hold */
@@ -92,28 +94,32 @@ struct feature {
 	const struct promise *promises;
 	const struct checklist_item *checklist;
 
-	/* Adds to the transaction of any request that is to be proposed, or
-	 * refuses the request. said is the answer of a request for a whole
-	 * stack, or else NULL. */
+	/* Amends the transaction of any request before it is proposed, or
+	 * refuses the request. said is the response to a request for a whole
+	 * stack, and otherwise NULL. */
 	void (*amend)(struct control *c, struct stack_answer *said);
-	/* The same after all features have amended it. It refuses nothing. */
+	/* Like amend, but called after all features have amended the
+	 * transaction. It cannot refuse. */
 	void (*audit)(struct control *c, struct stack_answer *said);
-	/* Returns its weightiest objection about these services, in a. */
+	/* Returns the feature's most severe objection to these services, in
+	 * a. */
 	struct objection (*check_deployed)(const struct control_env *env,
 					   struct object_span services,
 					   struct arena *a);
-	/* Returns the highest number of a stack's entry that its objects name.
-	 */
+	/* Returns the highest entry number of the stack that the feature's
+	 * objects refer to. */
 	uint64_t (*last_entry)(const struct state *s, const char *stack);
 
-	/* These fail with -EINVAL. A cluster that is being made has no s. */
+	/* These fail with -EINVAL. There is no s while the cluster is being
+	 * created. */
 	int (*check_settings)(const struct state *s, const struct kvs *labels,
 			      struct err *e);
 	int (*complete_service)(struct control *c, struct service_spec *spec,
 				struct err *e);
 	int (*check_service)(const struct state *s,
 			     const struct service_spec *spec, struct err *e);
-	/* For new data of a secret or config, which s may lack. */
+	/* Checks new data for a secret or config, which may not exist in s
+	 * yet. */
 	int (*check_content)(const struct state *s, enum object_type type,
 			     const struct content_spec *spec, struct err *e);
 	/* Returns why no task of the service may start yet, or NULL. It is
@@ -126,10 +132,11 @@ struct feature {
 					   const struct service *s,
 					   struct arena *a);
 	uint64_t releases;
-	/* Returns whether t, which has begun to run, is to be STARTING until
-	 * the controller has evidence: see task_status.is_unproved. */
+	/* Returns whether t, which has started running, should stay STARTING
+	 * until the controller has confirmed it; see
+	 * task_status.is_unproved. */
 	bool (*wants_proof)(const struct state *s, const struct task *t);
-	/* It is asked in each step of an update, but not of a rollback. */
+	/* Called in each step of an update, but not of a rollback. */
 	struct update_doubt (*doubts_update)(const struct plan *p,
 					     const struct service *s,
 					     struct arena *a);
@@ -137,9 +144,9 @@ struct feature {
 	/* The secrets, configs and images that its objects name. */
 	const struct reference_source *references;
 
-	/* Types whose objects a restored cluster does not get; and those that
-	 * only a rehearsal, which runs beside the real cluster, does not get.
-	 */
+	/* The object types that a restore drops, and those that only a
+	 * rehearsal drops. A rehearsal runs concurrently with the real
+	 * cluster. */
 	uint64_t restore_drops, rehearsal_drops;
 	void (*rehearse)(const struct cluster *real, struct cluster *to);
 };
@@ -148,7 +155,7 @@ struct feature {
 extern const struct feature *const feature_rows[]; /* ends with NULL */
 extern const size_t feature_count;
 
-/* Has *f be each feature that has the member. */
+/* Iterates *f over the features that set the member. */
 #define feature_each(f, member)                                                \
 	for (const struct feature *const *f = feature_rows; *f != NULL; f++)   \
 		if ((*f)->member)
@@ -159,7 +166,7 @@ void *feature_state(const struct controllers *m, const struct feature *f);
 bool feature_take_new_orders(struct controllers *m);
 void feature_wake(struct controllers *m, const struct feature *f);
 
-/* Keeps a copy in the place of the node's last report. NULL: it has none. */
+/* Replaces the node's last report with a copy of this one. NULL clears it. */
 void feature_take_report(struct controllers *m, const struct feature *f,
 			 const char *node_id, const void *report,
 			 uint64_t now_ms);

@@ -1,7 +1,8 @@
 /*
  * former_images.h - the image versions of removed services with Compose's
- * rules. Under Compose, "down" and "up" are no upgrade, because the host keeps
- * the image under its tag. A cluster has no such tag, so it keeps these notes.
+ * rules. Under Compose, "down" and "up" do not upgrade an image, because the
+ * host keeps the image under its tag. A cluster has no such tag, so it records
+ * the versions.
  */
 #ifndef CORE_MANAGER_FORMER_IMAGES_H
 #define CORE_MANAGER_FORMER_IMAGES_H
@@ -13,7 +14,8 @@
 struct controllers;
 struct plan;
 
-/* Notes the version of a service that was just removed. tasks are its own. */
+/* Records the image version of a service that was just removed. tasks are that
+ * service's tasks. */
 void former_images_note(struct plan *p, struct task_span tasks);
 /* Returns the stack's notes about images that a node still has, in a. */
 struct former_images former_images_of(const struct controllers *m,

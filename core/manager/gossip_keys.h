@@ -14,7 +14,7 @@
 
 /* Returns when to rotate, in wall ns; INT64_MAX if there are no keys. */
 int64_t gossip_keys_due_ns(const struct cluster *c);
-/* Adds a key to c, which is still being made and has at least one. */
+/* Adds a key to c, which must be uncommitted and already have a key. */
 void gossip_keys_rotate(struct cluster *c,
 			const uint8_t secret[GOSSIP_KEY_BYTES], int64_t now_ns);
 

@@ -84,7 +84,7 @@ grants_add(struct cluster *c, const char *token, const struct grant *limits,
 	struct arena *a = object_arena(c);
 	char *hash = arena_alloc(a, HASH_SIZE);
 
-	/* The oldest grant that has ended makes room. */
+	/* Remove the oldest expired grant to make room. */
 	for (uint32_t i = 0; c->grants.count >= GRANTS_MAX; i++) {
 		if (i >= c->grants.count)
 			return false;

@@ -1,7 +1,7 @@
 /*
- * grants.h - join tokens with a limit of time or of uses. They have the form of
- * the two permanent tokens, so any release joins with one. The cluster keeps
- * only a hash of each, as a struct grant.
+ * grants.h - join tokens that expire or have a limited number of uses. They
+ * have the form of the two permanent tokens, so any release can join with them.
+ * The cluster keeps only a hash of each, as a struct grant.
  */
 #ifndef CORE_MANAGER_GRANTS_H
 #define CORE_MANAGER_GRANTS_H
@@ -11,8 +11,8 @@
 
 #define GRANTS_MAX 100
 
-/* Returns NULL for any other token. Also finds a grant that has ended: a node
- * whose answer was lost asks again with it. */
+/* Returns NULL for any other token. Also finds an expired grant, because a node
+ * whose response was lost retries with it. */
 const struct grant *grants_find(const struct cluster *c, const char *token);
 /* Returns why the grant admits no new node, or NULL if it does. */
 const char *grants_refusal(const struct grant *g, int64_t wall_ns);
@@ -21,12 +21,13 @@ const char *grants_refusal(const struct grant *g, int64_t wall_ns);
  * node. Returns false if the grant has ended in the meantime. */
 bool grants_use(const struct cluster *c, const char *hash, struct tx *tx);
 
-/* These change a cluster object that is still being made. The first takes all
- * but the hash from limits, and fails if GRANTS_MAX are in force. */
+/* These modify an uncommitted cluster object. The first copies everything but
+ * the hash from limits, and fails if GRANTS_MAX grants are active. */
 bool grants_add(struct cluster *c, const char *token,
 		const struct grant *limits, int64_t wall_ns);
 void grants_revoke(struct cluster *c, enum node_role role);
-/* For a state that has gone back in time, whose counts may be too low. */
+/* Revokes the grants with a use limit after the state was restored, because
+ * their counts may be too low. */
 void grants_end_counted(struct cluster *c);
 
 #endif

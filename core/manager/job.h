@@ -15,10 +15,10 @@ bool job_is_complete(const struct state *state, const struct service *s);
 enum job_run {
 	JOB_AT_REST,  /* all its tasks have completed, or it has none */
 	JOB_BUSY,     /* a task runs, or is still to be tried */
-	JOB_GIVEN_UP, /* it has ended without completing */
+	JOB_GIVEN_UP, /* it ended without completing */
 };
 
-/* Returns how far the job's current run is. */
+/* Returns the state of the job's current run. */
 enum job_run job_run_of(const struct state *state, const struct service *s);
 /* Returns the newest task of the current run that has an error, or NULL. */
 const struct task *job_trouble(const struct state *state,

@@ -32,7 +32,8 @@ by_weight(const void *x, const void *y)
 	return strcmp(a->head.id, b->head.id);
 }
 
-/* Returns the task that counts of each slot or node. The caller frees them. */
+/* Returns the relevant task of each slot or node. The caller frees the
+ * array. */
 static const struct task **
 counting(const struct state *state, const struct service *s, size_t *ret_count)
 {

@@ -98,7 +98,8 @@ name_owners(struct service_span all, const struct service *caller,
 	};
 }
 
-/* As in http://db/, user@db, db:5432, DB_HOST=db and -h db. */
+/* Recognizes a host name in text such as http://db/, user@db, db:5432,
+ * DB_HOST=db and -h db. */
 static bool
 is_host(const char *text, const char *at, const char *end)
 {

@@ -25,10 +25,10 @@ struct name_owners {
 struct name_owners name_owners(struct service_span all,
 			       const struct service *caller, const char *name,
 			       struct arena *a);
-/* Returns the names of hosts in the variables and the command of s. Its files
- * are not known. */
+/* Returns the host names in the environment and the command of s. Its files are
+ * not searched. */
 struct strings name_all_called(const struct service *s, struct arena *a);
-/* The same for its health check. */
+/* Like name_all_called(), for the service's health check. */
 struct strings name_all_checked(const struct service *s, struct arena *a);
 /* Returns whether one of the names leads from caller to s. */
 bool name_is_among(const struct service *s, const struct service *caller,

@@ -24,16 +24,16 @@
 /* The default for replicas with volumes; see node_grace_is_endless(). */
 #define NODE_GRACE_VOLUMES_NS (60 * NS_PER_S)
 
-/* Returns by how much the cluster's --answer-timeout exceeds its default. Each
- * wait that ends with a session or a leader given up is longer by that. */
+/* Returns by how much the cluster's --answer-timeout exceeds its default. Every
+ * timeout for a session or a leader is extended by that amount. */
 uint64_t node_grace_extra_ms(const struct state *state);
 
 bool node_grace_is_silent(const struct node_object *n);
 /* Returns whether t belongs to a job and may still run on a silent node that no
- * user has given up. The job starts nothing in its place. */
+ * user has abandoned. The job does not start a replacement. */
 bool node_grace_holds_job(const struct state *state, const struct task *t);
-/* Returns whether t's node is silent, and t is not replaced: it holds its job,
- * or another task could only wait for its data. */
+/* Returns whether t's node is silent and t will not be replaced, either because
+ * it blocks its job or because a replacement could only wait for its data. */
 bool node_grace_is_endless(const struct state *state, const struct task *t);
 
 /* Returns how long after its node was marked down a task of s is replaced. s is

@@ -187,7 +187,7 @@ remove_slot(struct work *k, struct slot *slot)
 		orchestrator_remove_task(k, slot->v[i]);
 }
 
-/* Returns whether the tasks that have stopped are to be deleted now. */
+/* Returns whether the tasks that have stopped should be deleted now. */
 static bool
 is_time_to_delete(struct work *k)
 {
@@ -295,8 +295,8 @@ rank_count(struct rank *v, size_t count)
 	mem_free(sorted);
 }
 
-/* Such a service keeps its first slots: they were there before it grew, and
- * they come back after it had none. */
+/* A service with data keeps its lowest slots. They existed before it was scaled
+ * up, and they come back after it was scaled to zero. */
 static bool
 has_data(const struct work *k)
 {

@@ -1,4 +1,4 @@
-/* plan.c - the drafts of one step, and the transaction made of them. */
+/* plan.c - the drafts of one step, and the transaction built from them. */
 #include <stdlib.h>
 
 #include "core/base/check.h"

@@ -53,8 +53,8 @@ pull_auth_for(const struct state *s, const char *image, const char *own,
 		       : NULL;
 }
 
-/* A login that names no registry is for that of the image it was stored with.
- */
+/* A login that names no registry applies to the registry of the image that it
+ * was stored with. */
 static const char *
 login_of(const struct service *of, const struct task *t, struct arena *a)
 {

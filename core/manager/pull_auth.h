@@ -12,13 +12,14 @@
 /*
  * Returns one X-Registry-Auth with the logins to try for an image, or NULL:
  * own, unless it is NULL or for another registry; the cluster's for the image's
- * registry; and those of its mirrors. All but the first are in its others,
- * which earlier releases skip. The result is in a, which is to be wiped.
+ * registry; and those of its mirrors. All but the first are in its "others"
+ * field, which earlier releases skip. The result is in a, which the caller must
+ * wipe.
  */
 const char *pull_auth_for(const struct state *s, const char *image,
 			  const char *own, struct arena *a);
-/* The same with the login of the task's service. NULL also if the task has its
- * image already. */
+/* Like pull_auth_for(), with the login of the task's service. Also returns NULL
+ * if the task already has its image. */
 const char *pull_auth_of(const struct state *s, const struct task *t,
 			 struct arena *a);
 

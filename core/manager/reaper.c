@@ -77,8 +77,9 @@ reaper_slots(struct work *k)
 		reap_slot(k, k->slots.v[i], limit);
 }
 
-/* Returns whether the wait that began at from goes on. If it began in a far
- * future, the clock of an earlier leader was wrong, and it is over. */
+/* Returns whether the wait that began at "from" is still running. If that time
+ * is far in the future, an earlier leader's clock was wrong, and the wait is
+ * over. */
 static bool
 is_waiting(struct work *k, int64_t wait, int64_t from)
 {
@@ -149,7 +150,7 @@ is_same_attachment(const struct task *a, const struct task *b)
 }
 
 /* A client that never learned the outcome of its request may have connected the
- * same process again. The new task t takes the place of the earlier one. */
+ * same process again. The new task t replaces the earlier one. */
 static void
 replace_earlier(struct work *k, const struct task *t)
 {

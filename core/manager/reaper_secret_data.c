@@ -1,8 +1,8 @@
 /*
- * reaper_secret_data.c - deletes contents of secrets and configs that are out
- * of use. An update leaves the old content behind, for rollbacks and for the
- * tasks that have it. It goes when no secret, no service, no task that may
- * still start, and no stack's history name it.
+ * reaper_secret_data.c - deletes contents of secrets and configs that are no
+ * longer used. An update leaves the old content behind, for rollbacks and for
+ * the tasks that have it. It is deleted when no secret, no service, no task
+ * that may still start, and no stack's history refers to it.
  */
 #include "core/base/rand.h"
 #include "core/base/str.h"
@@ -13,7 +13,7 @@
 #include "core/protocol/stack.h"
 #include "core/state/tags.h"
 
-/* A sweep reads all tasks, so changes that come together share one. */
+/* A sweep reads all tasks, so changes that arrive together share one sweep. */
 #define SWEEP_MS 10000
 
 /* The contents that nothing has been found to use so far, by ID. */
@@ -75,7 +75,7 @@ controllers_has_stack(const struct state *s, const char *name)
 }
 
 /* Docker's client removes a stack piece by piece, and leaves its notes. Their
- * contents go with the next sweep. */
+ * contents are deleted in the next sweep. */
 static void
 drop_notes(struct sweep *w, const struct stack_undo *u, struct tx *tx)
 {

@@ -16,7 +16,7 @@ enum reference_need {
 	NEED_RESTORE = 4, /* restic's image, which no backup can bring back */
 	NEED_ROLLBACK = 8,
 	NEED_TASK = 16,	   /* of a task that has not ended */
-	NEED_UPGRADE = 32, /* the program that the hosts are to install */
+	NEED_UPGRADE = 32, /* the binary that the hosts will install */
 	NEED_ANY = 63,
 };
 
@@ -39,7 +39,7 @@ struct references {
 struct reference_list {
 	struct arena *a;
 	struct references all;
-	/* Of the references that are added next: */
+	/* These apply to the references that are added next. */
 	enum reference_need need;
 	const char *user, *remedy;
 };
@@ -71,8 +71,8 @@ struct reference_walk {
 };
 const struct reference *references_next(struct reference_walk *w);
 
-/* What keeps a secret or config from being removed. A rollback does not: it
- * keeps the content. */
+/* The objects that prevent the removal of a secret or config. A rollback
+ * version does not, because it keeps the content itself. */
 struct keepers {
 	const char *feature;  /* with the remedy; or NULL */
 	const char *services; /* "api, web" */

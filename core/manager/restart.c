@@ -4,7 +4,8 @@
  * runs after the restart delay once the old one has stopped.
  *
  * Attempts are counted from the tasks in the slot, of which the reaper keeps
- * one more than the maximum. Replacing a task that lost its node is no attempt.
+ * one more than the maximum. Replacing a task that lost its node does not count
+ * as an attempt.
  */
 #include <string.h>
 
@@ -114,7 +115,7 @@ restart_is_wanted(const struct slot *slot, const struct task *t)
 }
 
 /* Returns whether the slot counts as filled: it has a live task, or its last
- * task ended for good. */
+ * task ended permanently. */
 bool
 restart_slot_is_held(const struct slot *slot)
 {
@@ -247,7 +248,7 @@ delay_left_ms(struct controllers *m, const struct task *t, struct now now)
 			    was_restarted(old) || restart_is_displaced(m, old)))
 		return 0;
 	if (passed < 0)
-		passed = 0; /* the clock was set back */
+		passed = 0; /* the clock was turned back */
 	if (passed >= delay)
 		return 0;
 	return (uint64_t)((delay - passed - 1) / NS_PER_MS + 1);
@@ -430,7 +431,7 @@ is_retried(const struct work *k, const struct draft *d)
 }
 
 /* Returns whether t has failed an update that stopped a task of the fallback
- * for it. That one returns, whatever t's restart policy says. */
+ * for it. The fallback task is restored, whatever t's restart policy says. */
 static bool
 yields_to_fallback(struct work *k, const struct slot *slot,
 		   const struct task *t)

@@ -19,7 +19,8 @@ void spec_change_put(struct service *s, const struct service_spec *spec,
 struct service *spec_change_next(const struct state *state,
 				 const struct service *from,
 				 const struct revision *to);
-/* The same for a user's rollback to what revision_earlier() has found. */
+/* Like spec_change_next(), for a user's rollback to the version that
+ * revision_earlier() found. */
 struct service *spec_change_back(const struct state *state,
 				 const struct service *from,
 				 const struct revision *to, int64_t now_ns);
@@ -28,7 +29,7 @@ struct service *spec_change_back(const struct state *state,
 void spec_change_undo(struct service *s, const struct service *from,
 		      const struct revision *to);
 
-/* Undoes that a change of from, which gave s, runs a job again. */
+/* Prevents the change that turned from into s from running the job again. */
 void spec_change_keep_run(struct service *s, const struct service *from);
 /* Begins the next run of a job without a schedule. */
 void spec_change_run_again(struct service *s);

@@ -11,7 +11,7 @@
 #include "core/manager/depends.h"
 
 /* The longest wait for the services that depend on this one. Labels may even
- * form a circle. */
+ * form a cycle. */
 #define ORDER_NS (120 * NS_PER_S)
 #define LOOK_MS 100
 
@@ -80,7 +80,8 @@ is_live(const struct work *k)
 	return false;
 }
 
-/* After a quick start, new tasks must not run beside those that still stop. */
+/* After a quick start, new tasks must not run concurrently with those that are
+ * still stopping. */
 static bool
 is_still_stopping(const struct work *k)
 {

@@ -149,8 +149,8 @@ upgrade_task_needs(const struct task *t)
 	return r;
 }
 
-/* Release 0.1.0 would take two hosts' networks with the same name for one, go
- * on using one that is leaving, and allocate excluded addresses. */
+/* Release 0.1.0 would confuse two hosts' networks of the same name, keep using
+ * one that is leaving, and allocate excluded addresses. */
 static enum swarm_release
 network_needs(const struct network *n)
 {
@@ -272,7 +272,7 @@ put_again(const void *object, struct tx *tx)
 	       ((const struct object *)object)->version.index);
 }
 
-/* The tables have this node's former release until it has reported. */
+/* The tables have this node's previous release until it has reported. */
 static bool
 has_first_manager(const struct state *s, const char *self_id)
 {

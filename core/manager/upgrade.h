@@ -1,6 +1,6 @@
 /*
- * upgrade.h - keeps earlier releases from what they would damage. They skip
- * fields that they do not know, and lose them when they write the object. So:
+ * upgrade.h - protects new data from earlier releases, which skip unknown
+ * fields and lose them when they write the object. Therefore:
  *
  * - A request for something new is refused until the nodes are upgraded, and
  *   "swarm upgrade finish" has closed the way back.
@@ -17,7 +17,7 @@
 
 /* Returns the first release that keeps the object intact. */
 enum swarm_release upgrade_needs(const void *object);
-/* Returns the first release that runs the task as it is meant. */
+/* Returns the first release that runs the task correctly. */
 enum swarm_release upgrade_task_needs(const struct task *t);
 
 /* These fail with -EAGAIN, and name the nodes to upgrade. For a new object, all
@@ -25,13 +25,13 @@ enum swarm_release upgrade_task_needs(const struct task *t);
 int upgrade_check(const struct state *s, enum object_type type, struct err *e);
 int upgrade_check_managers(const struct state *s, enum swarm_release r,
 			   struct err *e);
-/* For a spec that needs a later release than from, which may be NULL, workers
- * count as well, because they run the tasks; but not those that are down. */
+/* Checks a spec that needs a later release than from, which may be NULL.
+ * Workers are checked too, because they run the tasks, unless they are down. */
 int upgrade_check_spec(const struct state *s, const struct service_spec *from,
 		       const struct service_spec *spec, struct err *e);
 int upgrade_check_nodes(const struct state *s, enum swarm_release r,
 			struct err *e);
-/* For a request that is to go to a leader of this release and name. */
+/* Checks a request before it is sent to a leader with this release and name. */
 int upgrade_check_leader(const struct request *r, enum swarm_release release,
 			 const char *name, struct err *e);
 
@@ -50,21 +50,22 @@ int upgrade_check_manager(enum swarm_release needs, const char *version,
 #define UPGRADE_REWRITES_MAX 5 /* other changes may come between */
 void upgrade_rewrite(const struct state *s, const char *self_id, struct tx *tx);
 
-/* Returns whether the tables may hold what came with r: all managers have it,
- * and no rollback can take it away. */
+/* Returns whether the tables may contain data that release r introduced: all
+ * managers run r, and the upgrade can no longer be rolled back. */
 bool upgrade_allows(const struct state *s, enum swarm_release r);
 
 /* These return false for nodes that have not reported their version yet. */
 bool upgrade_is_older(const struct node_object *n, enum swarm_release r);
 bool upgrade_has_older_node(const struct state *s, enum swarm_release r);
 bool upgrade_has_older_manager(const struct state *s, enum swarm_release r);
-/* Returns whether the node has a release that does not know the homes of
- * volumes. */
+/* Returns whether the node has a release that does not track the primary nodes
+ * of volumes. */
 bool upgrade_is_due(const struct node_object *n);
 /* Returns whether a manager is known to have such a release. */
 bool upgrade_has_old_manager(const struct state *s);
 
-/* Returns whether its release lists its volumes, as 0.1.0 does not. */
+/* Returns whether a node of this version reports its volumes. 0.1.0 does
+ * not. */
 bool upgrade_lists_volumes(const char *version);
 /* Returns whether all managers know networks that are leaving. */
 bool upgrade_knows_leaving(const struct state *s);

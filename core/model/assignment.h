@@ -16,7 +16,7 @@ struct assignment_sum {
 	uint64_t count;
 	uint64_t sum; /* of assignment_hash() and net_item_hash() */
 };
-/* Instead of a count: there is no set yet. */
+/* A count that means that there is no set yet. */
 #define ASSIGNMENT_NONE UINT64_MAX
 
 uint64_t assignment_hash(const struct task *t); /* never 0 */

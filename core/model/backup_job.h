@@ -1,6 +1,6 @@
 /*
- * backup_job.h - the target of backups, its series of backups, and the jobs on
- * it. core/backup keeps these objects.
+ * backup_job.h - the backup target, its series of backups, and the jobs that
+ * run on it. core/backup maintains these objects.
  *
  * The target has several repositories of restic: "state", "images", and one for
  * each volume and folder. The tables do not list their snapshots.
@@ -24,7 +24,8 @@ enum backup_kind { BACKUP_OF_STATE = 1, BACKUP_OF_IMAGE, BACKUP_OF_VOLUME };
 
 struct backup_subject {
 	int kind; /* enum backup_kind */
-	/* Of the volume; a folder's path; an image with its digest. */
+	/* The volume's name, the folder's path, or the image with its
+	 * digest. */
 	const char *name;
 	const char *repository; /* below the target */
 	const char *volume_id;
@@ -40,44 +41,45 @@ struct backup_evidence {
 	int64_t read_at;      /* when the last turn ended */
 	bool is_damaged;
 	/* Only for the state, and about the whole target: */
-	uint64_t claim; /* the number of our last one */
+	uint64_t claim; /* the number of our last claim */
 	bool is_taken;	/* another cluster claims it */
 };
 
-/* The backups of one subject. It outlives its volume. */
+/* The backups of one subject. The series is kept after its volume is
+ * removed. */
 struct backup_series {
 	struct object head;
 	struct backup_subject of;
 	struct kvs labels;		/* the own_labels of its volume */
 	const char *node_id, *hostname; /* of the last good backup */
-	/* When the volume last began empty. Retention leaves earlier backups
-	 * alone, so that empty ones never displace them. */
+	/* When the volume last started empty. Retention ignores earlier
+	 * backups, so that backups of the empty volume never displace them. */
 	int64_t began_at;
 	int64_t seen_news_at; /* names the volume's last news; 1: none */
-	int64_t scheduled_at; /* since then it has a schedule; 0: it has none */
+	int64_t scheduled_at; /* when it got a schedule; 0: it has none */
 	int64_t good_at;      /* the start of the last good backup; 0: none */
 	int64_t tried_at;     /* the end of the last attempt */
 	uint64_t failures;    /* in a row */
 	const char *err, *reason;
 	bool is_unseen; /* no client waited for the last attempt */
-	/* The cluster was restored, and this is still to come back; to that
-	 * node, once one is chosen. */
+	/* The cluster was restored, and this data has not been restored yet.
+	 * new_home is the node that will receive it, once chosen. */
 	bool is_lost;
 	const char *new_home;
 	struct backup_evidence known;
-	/* Of the last good backup: its volume's epoch, and the index of the log
-	 * at its end. 0: an earlier release has made it. */
+	/* For the last good backup: its volume's epoch, and the log index at
+	 * which it finished. 0 if an earlier release made the backup. */
 	uint64_t good_epoch, good_index;
 	const char *good_run, *good_lineage;
 	/* A user has since restored another backup, or promoted an earlier
 	 * copy. */
 	bool is_passed_over;
 	bool was_unwanted; /* series_is_unwanted(), at the last step */
-	bool is_missing;   /* a job has not found it in the target */
+	bool is_missing;   /* a job could not find it in the target */
 	/* The target may have newer data than the volume's copy of this epoch.
 	 */
 	uint64_t doubted_epoch;
-	const char *restored_run; /* that has made the backup which came back */
+	const char *restored_run; /* the run that made the restored backup */
 };
 
 enum backup_verb {
@@ -108,9 +110,9 @@ enum backup_phase {
 /* A user's choices for one job. */
 struct backup_options {
 	bool takes_over;  /* the target, from another cluster */
-	bool accepts;	  /* the volume, though it has lost data */
+	bool accepts;	  /* back up the volume although it has lost data */
 	bool repairs;	  /* the repository */
-	bool salvages;	  /* restore what is sound */
+	bool salvages;	  /* restore whatever is intact */
 	const char *path; /* restore only this */
 };
 bool backup_has_options(const struct backup_options *o);
@@ -119,8 +121,8 @@ struct backup_job {
 	struct object head;
 	int verb; /* enum backup_verb */
 	struct backup_subject of;
-	/* Shared by the jobs of one command or due time. Their volumes are
-	 * captured at one instant. */
+	/* Shared by the jobs of one command or scheduled time. Their volumes
+	 * are captured at the same instant. */
 	const char *run;
 	struct backup_policy policy;
 	const char *node_id;
@@ -128,7 +130,7 @@ struct backup_job {
 	/* RESTORE. of.volume_id is that of the volume that it fills. */
 	const char *as;	      /* that volume's name */
 	const char *snapshot; /* the beginning of its ID; or else .. */
-	int64_t at;	      /* the last one until then; 0: the latest */
+	int64_t at; /* the last backup up to this time; 0: the latest */
 	uint64_t next_epoch;
 	bool recovers; /* it was started because of is_lost */
 	bool inquires; /* LIST: it was started because of doubted_epoch */
@@ -149,8 +151,9 @@ struct backup_job {
 	bool is_partial;     /* RESTORE: some files were damaged */
 	bool is_by_hand;     /* SAVE: a schedule's backups do not displace it */
 	bool is_detached;    /* SAVE: its client does not wait for the result */
-	/* RESTORE: its run has other volumes, and all change together. One that
-	 * follows takes the backup that was made with that of the first. */
+	/* RESTORE: is_joint means that the run includes other volumes, which
+	 * all switch together. A job with follows set uses the backup that was
+	 * made together with the first job's. */
 	bool is_joint, follows;
 	const char
 		*made_by; /* RESTORE: the run of its backup; may be unknown */

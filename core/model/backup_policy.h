@@ -28,7 +28,7 @@ struct backup_policy {
 	const char *keep;
 	int mode;		    /* enum backup_mode */
 	const char *before, *after; /* commands for a shell */
-	const char *service;	    /* in whose task they run */
+	const char *service;	    /* the service in whose task they run */
 };
 
 struct backup_policy backup_policy_of(const struct cluster *c,
@@ -43,7 +43,7 @@ int backup_keep_read(const char *text, struct arena *a, struct strings *ret,
 
 bool backup_is_label(const char *key); /* of a volume */
 /* A service's labels are the defaults for its volumes and folders. Returns own
- * with those that it lacks, in a. */
+ * plus the inherited labels that it does not set, in a. */
 struct kvs backup_inherit(struct kvs own, const struct kvs *service,
 			  struct arena *a);
 /* These fail with -EINVAL. */

@@ -1,7 +1,7 @@
 /*
  * cert.h - a certificate for the host names of routes and services, with the
- * order that gets the next one. core/cert/certs.h decides on both. The
- * certificates of nodes have nothing to do with these.
+ * order that gets the next one. core/cert/certs.h manages both. These are
+ * unrelated to node certificates.
  */
 #ifndef CORE_MODEL_CERT_H
 #define CORE_MODEL_CERT_H
@@ -37,18 +37,18 @@ struct dns_challenge {
 	int state; /* enum record_state; 0: there is no record */
 	const char *name, *value;
 	const char *task_id; /* of the hook that runs; or empty */
-	const char *failure; /* of the hook that was to add it; or empty */
-	bool is_spent;	     /* it is to be removed */
+	const char *failure; /* error of the hook that adds it, or empty */
+	bool is_spent;	     /* the record should be removed */
 };
 
-/* What a new leader needs to go on with an order. */
+/* The state that a new leader needs to continue an order. */
 struct cert_order {
 	const char *url; /* empty: there is no order */
 	const char *account_url;
 	const char *key, *csr;
 };
 
-/* What the leader finds when it looks at a name as a CA will. */
+/* The result of checking a name the way a CA will. */
 struct name_sight {
 	const char *addresses; /* sorted, in one line; empty: there are none */
 	bool leads_here;       /* the proxies answer at all of them */
@@ -58,7 +58,7 @@ struct refusal {
 	int64_t at;
 };
 
-/* Of a name whose attempts fail: see core/cert/watch.c. */
+/* Monitoring of a name whose attempts fail; see core/cert/watch.c. */
 struct name_watch {
 	bool is_on;
 	struct name_sight sight; /* at the last failure */
@@ -71,13 +71,14 @@ struct site_cert {
 	struct object head;
 	const char *name; /* the host; for CERT_USER, one of its hosts */
 	int source;	  /* enum cert_source */
-	bool kept; /* a user has added it, so it stays if nothing uses it */
-	bool is_unused; /* and not kept: it is not renewed */
+	bool kept;	  /* added by a user, so kept even if unused */
+	bool is_unused;	  /* and not kept: it is not renewed */
 	struct key_pair pair;
 	/* The name of the pair's struct issuer; empty: a user has added it. */
 	const char *directory;
-	/* From the own CA, while an ACME server has issued no pair. It lets a
-	 * CDN pass a challenge on by TLS, and is not a valid certificate. */
+	/* A temporary pair from the cluster's own CA, used until an ACME server
+	 * issues one. It lets a CDN forward a challenge over TLS, and is not a
+	 * valid certificate. */
 	struct key_pair *interim;
 	int64_t issued_at, renew_at;
 	int64_t ask_at; /* when to ask the CA about the time of renewal */
@@ -87,8 +88,8 @@ struct site_cert {
 	struct dns_challenge dns;
 	const char *failure; /* of the last attempt; or empty */
 	int64_t failing_since, retry_at;
-	uint64_t failures; /* in a row */
-	uint64_t refusals; /* those of them that count against a CA's limits */
+	uint64_t failures;    /* in a row */
+	uint64_t refusals;    /* failures that count against a CA's limits */
 	uint64_t failed_with; /* the fingerprint of the settings */
 	struct name_watch watch;
 	/* Only in answers of the API: */
@@ -115,7 +116,7 @@ extern const struct type issuer_type;
 /* The body of the request that adds a certificate. */
 struct cert_create {
 	const char *name;
-	const char *chain, *key; /* empty: the cluster gets them */
+	const char *chain, *key; /* empty: the cluster obtains them */
 	bool internal, acme;	 /* neither: the name decides */
 };
 extern const struct type cert_create_type;
@@ -123,19 +124,19 @@ extern const struct type cert_create_type;
 /* Forget the order with its challenges, and the failed attempts. */
 void cert_drop_order(struct site_cert *c);
 void cert_drop_failure(struct site_cert *c);
-/* The pair serves until that source has issued one. */
+/* The current pair stays in use until the new source has issued one. */
 void cert_set_source(struct site_cert *c, enum cert_source to);
 
 /* Returns whether a user has added c's pair. The cluster may be about to
  * replace it. */
 bool cert_has_users_pair(const struct site_cert *c);
-/* Returns whether the URL, which may be NULL, is that of a CA for tests, whose
+/* Returns whether the URL, which may be NULL, belongs to a staging CA, whose
  * certificates no browser accepts. */
 bool cert_is_staging(const char *directory);
 /* Returns whether name is a host name in lower case, perhaps after "*.". */
 bool cert_name_is_valid(const char *name);
 bool key_pair_covers(const struct key_pair *p, const char *host);
-/* Returns whether name, which may be "*.DOMAIN", stands for host. */
+/* Returns whether name, which may be "*.DOMAIN", matches host. */
 bool cert_name_covers(const char *name, const char *host);
 /* Returns CERT_INTERNAL for addresses and for names that exist only in local
  * networks, and otherwise CERT_ACME. */

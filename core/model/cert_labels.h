@@ -5,7 +5,8 @@
 
 #include "core/codec/type.h"
 
-/* Of the cluster. Each has a flag of "swarm update", without "swarm.". */
+/* Cluster labels. Each has a "swarm update" flag of the same name without
+ * "swarm.". */
 #define LABEL_ACME "swarm.acme-"
 #define LABEL_ACME_URL LABEL_ACME "url"
 #define LABEL_ACME_CA LABEL_ACME "ca" /* the name of a config */
@@ -22,8 +23,8 @@
 #define LABEL_CERTS "swarm.certs" /* of a service */
 #define LABEL_HOSTS_MAX 100
 
-/* Reads a label with host names between commas. They are in a, in lower case,
- * each once. Fails with -EINVAL. */
+/* Reads a label with comma-separated host names. The results are in a, in lower
+ * case, without duplicates. Fails with -EINVAL. */
 int cert_label_hosts(const struct kvs *labels, const char *key, struct arena *a,
 		     struct strings *ret, struct err *e);
 /* These check the value of a setting, and fail with -EINVAL. */

@@ -6,10 +6,11 @@
 #include "core/model/objects.h"
 
 #define STACK_LABEL "com.docker.stack.namespace"
-/* "compose" on the services of a stack whose file has that meaning
- * (core/compose/meaning.h). The services of a stack file lack the label. */
+/* Set to "compose" on the services of a stack in Compose mode
+ * (core/compose/meaning.h). The services of a stack file do not have the
+ * label. */
 #define STACK_MEANING_LABEL "swarm.meaning"
-/* Of a container: its container_name. */
+/* A container label with its container_name. */
 #define LABEL_CONTAINER_NAME "swarm.container-name"
 
 /* Returns "" if s has none. */
@@ -17,10 +18,11 @@ const char *service_stack(const struct service *s);
 
 /* Returns STACK-SERVICE-SLOT, or NULL if t has no stack or no slot. */
 const char *compose_names_generated(const struct task *t, struct arena *a);
-/* Returns whether name is that one, t's container_name or its slot's host name.
- */
+/* Returns whether name is t's generated name, t's container_name or its slot's
+ * host name. */
 bool compose_names_has(const struct task *t, const char *name);
-/* Of two tasks with the name, returns whether x is meant. y may be NULL. */
+/* Returns whether x takes precedence over y, if both tasks have the name. y may
+ * be NULL. */
 bool compose_names_prefer(const struct task *x, const struct task *y);
 
 #endif

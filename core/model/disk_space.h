@@ -7,24 +7,24 @@
 
 #include "core/model/objects.h"
 
-/* Returns the level of a disk that had the level was. A level is left only well
- * above its limit, so that a log that rotates does not change it each time. */
+/* Returns a disk's new level, given its previous level. A level is left only
+ * well above its threshold, so that a rotating log does not make it flap. */
 enum disk_level disk_level_next(enum disk_level was,
 				const struct disk_space *d);
 /* Returns how many bytes must be freed until the disk is not nearly full. */
 uint64_t disk_lacks_bytes(const struct disk_space *d);
 uint64_t disk_lacks_inodes(const struct disk_space *d); /* the same */
 bool disk_is_short(const struct disk_space *d);		/* it lacks either */
-/* Returns the free bytes and inodes that one load of a deployer may take: half
- * of those beyond the limit of a nearly full disk, less the bytes that the user
- * holds already. So each leaves room for the next. */
+/* Returns the free bytes and inodes that one upload by a deployer may use: half
+ * of the space above the "nearly full" threshold, minus the bytes that the user
+ * already holds. Each upload therefore leaves room for the next. */
 struct disk_space disk_share(const struct disk_space *d, uint64_t held_bytes);
 /* Returns the bytes that the image of a task may take, so that the disk stays
  * well short of full. */
 uint64_t disk_room(const struct disk_space *d);
-/* What the containers of a deployer's stack may hold outside of volumes: as
- * much as the limit of a nearly full disk, once half of that is left. Until
- * then, UINT64_MAX. */
+/* How much the containers of a deployer's stack may store outside of volumes.
+ * The limit equals the "nearly full" threshold, and applies once the free space
+ * has dropped to half of that threshold. Until then, it is UINT64_MAX. */
 struct disk_scratch {
 	uint64_t bytes, inodes;
 };
@@ -36,7 +36,8 @@ unsigned disk_percent_used(const struct disk_space *d);
 /* The same as disk_level_next(); d is all 0 if the volumes are with ROOT. */
 enum volumes_level volumes_level_next(enum volumes_level was,
 				      const struct disk_space *d);
-/* Of the disk that has a node's volumes, whichever that is. */
+/* These describe the disk that holds a node's volumes, which may or may not be
+ * the disk of ROOT. */
 enum disk_level disk_level_of_volumes(const struct node_status *s);
 const struct disk_space *disk_of_volumes(const struct node_usage *u);
 

@@ -5,7 +5,7 @@
 
 #include "core/model/point.h"
 
-/* Of the cluster, or of any service of a stack: a schedule. */
+/* A label with a schedule, on the cluster or on any service of a stack. */
 #define LABEL_DRILL "swarm.drill"
 #define LABEL_DRILL_CHECK LABEL_DRILL ".check" /* of a service: a command */
 /* The managers put this on the services of a drill. It names the real stack. */
@@ -34,14 +34,14 @@ struct drill {
 	int phase; /* enum drill_phase */
 	const char *err, *reason;
 	struct strings notes;
-	/* Each is 0 until the drill has come so far. */
+	/* Each is 0 until the drill has reached that phase. */
 	int64_t started_at, restored_at, healthy_at, checked_at, ended_at;
 	int64_t data_at;      /* of the oldest backup that it has restored */
 	int64_t good_at;      /* the end of the last drill that passed */
-	int64_t scheduled_at; /* since then it has a schedule; 0: it has none */
+	int64_t scheduled_at; /* when it got a schedule; 0: it has none */
 	/* Internal: */
-	/* Of the drill before it, so that the problem lasts until one passes.
-	 */
+	/* The error of the previous drill, so that the problem persists until a
+	 * drill passes. */
 	const char *last_err;
 	int64_t failing_since;
 	LIST_OF(struct drill_volume) volumes;

@@ -1,10 +1,10 @@
 /*
- * evidence.h - the checks that a node repeats, and what they have shown. One
- * table has the pace of all checks, and one scheduler follows it. Pure.
+ * evidence.h - a node's periodic checks and their results. One table defines
+ * the intervals of all checks, and one scheduler applies it. Pure.
  *
- * A single miss proves nothing: the check is repeated soon, and has failed only
- * after several misses in a row. Only a success of the same check ends a
- * failure. A check that could not be run changes nothing.
+ * A single failed attempt proves nothing: the check is repeated soon, and
+ * counts as failed only after several in a row. Only a success of the same
+ * check ends a failure. A check that could not be run changes nothing.
  */
 #ifndef CORE_MODEL_EVIDENCE_H
 #define CORE_MODEL_EVIDENCE_H
@@ -15,7 +15,7 @@ enum check_kind {
 	CHECK_HOST,	/* its settings, its runtime and its routes */
 	CHECK_PORTS,	/* connections from outside reach its open ports */
 	CHECK_OVERLAY,	/* packets of each size reach the other hosts */
-	CHECK_PROGRAMS, /* no signal has stopped that of a task */
+	CHECK_PROGRAMS, /* no task's program is stopped by a signal */
 	CHECK_VISITORS, /* their connections to the proxy are completed */
 	CHECK_DISK,	/* the disk of the volumes takes a write */
 	CHECK_PROXY,	/* the proxy answers a request */
@@ -45,12 +45,13 @@ void evidence_record(struct evidence *e, enum check_kind kind,
 /* Returns the age of the last success plus one, for reports; 0: never. */
 uint64_t evidence_age_ms(const struct evidence *e, uint64_t now_ms);
 
-/* Each node reports its evidence when a verdict changes, and at this interval.
- * Evidence that the leader has not heard of for the second one has expired. */
+/* Each node reports its results when a verdict changes, and at the first
+ * interval. Results expire if the leader receives no report for the second
+ * interval. */
 #define EVIDENCE_REPORT_MS UINT64_C(30000)
 #define EVIDENCE_EXPIRY_MS UINT64_C(120000)
 
-/* The verdict of a check of a node. The tables have only those that failed. */
+/* The verdict of a check of a node. Only failures are stored in the tables. */
 struct check_verdict {
 	const char *check;	    /* the kind of problem that a failure is */
 	const char *cause, *remedy; /* empty: it has passed */

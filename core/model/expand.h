@@ -35,7 +35,8 @@ int expand_content(const char *text, const struct expand_names *n,
 
 /* Checks the syntax of such a template, without expanding it. */
 int expand_check(const struct bytes *data, struct err *e);
-/* Messages about templates quote them: leaves only the position in e. */
+/* Template errors quote the template. This removes everything but the position
+ * from e. */
 int expand_hide_text(int r, struct err *e);
 
 /* Expands all fields of s that may have templates, in place; strings are

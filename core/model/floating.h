@@ -27,8 +27,8 @@ struct floating_spec {
 
 enum fitness {
 	FITNESS_UNABLE = 1,
-	FITNESS_STARTING,    /* it keeps the address, but does not take it */
-	FITNESS_LAST_RESORT, /* it has the address only if no node is ready */
+	FITNESS_STARTING,    /* keeps the address, but does not acquire it */
+	FITNESS_LAST_RESORT, /* holds the address only if no node is ready */
 	FITNESS_READY,
 };
 extern const struct enum_names fitness_names;
@@ -84,7 +84,7 @@ struct floating_list {
 extern const struct type floating_type, floating_spec_type,
 	floating_report_type, floating_list_type;
 
-/* Returns NULL if the node is no candidate. */
+/* Returns NULL if the node is not a candidate. */
 const struct floating_candidate *floating_candidate(const struct floating *f,
 						    const char *node_id);
 uint32_t floating_count_ready(const struct floating *f);

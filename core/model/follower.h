@@ -1,7 +1,7 @@
 /*
- * follower.h - a follower is a service whose tasks run in the network
+ * follower.h - a follower (sidecar) is a service whose tasks run in the network
  * namespaces of another service's tasks, their owners: "network_mode:
- * service:NAME". It is attached to the network none, so a task that lacks its
+ * service:NAME". It is attached to the network "none", so a task without its
  * owner has no network at all.
  *
  * core/manager/homes/follow.h places such tasks, core/agent/follow.c runs them.

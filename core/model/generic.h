@@ -1,7 +1,7 @@
 /*
- * generic.h - what nodes have besides CPUs and memory, such as GPUs. A node has
- * a number of a kind ("gpu=4") or names each one ("gpu=GPU-1"); services
- * reserve numbers.
+ * generic.h - what nodes have besides CPUs and memory, such as GPUs. A node
+ * either gives a count for a kind ("gpu=4") or names each one ("gpu=GPU-1");
+ * services reserve numbers.
  */
 #ifndef CORE_MODEL_GENERIC_H
 #define CORE_MODEL_GENERIC_H
@@ -22,7 +22,7 @@ const char *generic_kind(const struct generic_resource *r);
 int64_t generic_count(struct generic_list list, const char *kind);
 
 /* Appends a variable for each kind, as Docker does: "DOCKER_RESOURCE_GPU=2", or
- * the names with commas between them. A kind of CDI gets none. */
+ * the comma-separated names. CDI kinds get no variable. */
 void generic_env(struct generic_list list, struct arena *a,
 		 struct strings *env);
 

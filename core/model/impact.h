@@ -1,12 +1,12 @@
-/* impact.h - one consequence of a request for what the cluster has already.
- * core/api/impact finds them. */
+/* impact.h - one effect of a request on existing objects or data.
+ * core/api/impact finds these effects. */
 #ifndef CORE_MODEL_IMPACT_H
 #define CORE_MODEL_IMPACT_H
 
 #include "core/codec/type.h"
 
 enum impact_kind {
-	IMPACT_DATA = 1, /* is left behind, set back or deleted */
+	IMPACT_DATA = 1, /* data is left behind, reverted or deleted */
 	IMPACT_OTHERS,	 /* another stack is changed */
 	IMPACT_WORK,	 /* under way is ended */
 	IMPACT_VALUE,	 /* is lost */
@@ -33,7 +33,7 @@ struct impacts {
 	uint32_t count;
 };
 
-/* The body of the answer to a request that its impact has stopped. */
+/* The response body for a request that was blocked because of its impact. */
 struct impact_refusal {
 	const char *message;
 	struct impacts impacts;
@@ -44,7 +44,7 @@ struct impact_refusal {
 extern const struct type impact_type, impact_refusal_type;
 extern const struct enum_names impact_kind_names, impact_verdict_names;
 
-/* Returns the gravest one; 0 if there is no impact. */
+/* Returns the most severe verdict, or 0 if there is no impact. */
 enum impact_verdict impacts_verdict(const struct impacts *all);
 /* Returns its text, and how to accept it if that is needed. */
 const char *impact_line(const struct impact *x, struct arena *a);

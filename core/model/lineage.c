@@ -68,7 +68,7 @@ print(const struct history *h, struct arena *a)
 	return arena_strdup(a, buf_cstr(&text));
 }
 
-/* Returns how far h has come in a period; 0: it has not been in it. */
+/* Returns h's count in a period, or 0 if h does not include that period. */
 static uint64_t
 count_in(const struct history *h, uint64_t period)
 {

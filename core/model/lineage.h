@@ -1,17 +1,19 @@
 /*
- * lineage.h - the history of a copy of data, by which two copies are compared.
- * A name and an epoch do not identify data: disks are cloned and set back to
- * snapshots, and rehearsals make look-alikes. No clock takes part.
+ * lineage.h - the history of a copy of data, used to compare two copies. A name
+ * and an epoch are not enough to identify data: disks can be cloned or reverted
+ * to snapshots, and rehearsals create copies that look the same. No clocks are
+ * involved.
  *
  * A lineage is a text that fits into a file name, with numbers in hex:
  *
  *   INCARNATION_PERIOD-COUNT_PERIOD-COUNT...       the newest period first
  *
  * A period is the time in which one daemon writes to one copy, and has a random
- * ID. The count grows through all periods. A copy that is set back begins a new
- * period at its old count, and so never catches up with what it has lost.
+ * ID. The count grows through all periods. A copy that is reverted to a
+ * snapshot begins a new period at its old count, and so never catches up with
+ * what it has lost.
  *
- * NULL, "" and invalid texts mean that a copy has no lineage, as those of
+ * NULL, "" and invalid texts mean that a copy has no lineage, like copies from
  * releases before 0.4.0.
  */
 #ifndef CORE_MODEL_LINEAGE_H
@@ -21,19 +23,19 @@
 
 #define LINEAGE_PERIODS_MAX 10 /* older ones are forgotten */
 
-/* What x is to y. */
+/* The relation of x to y. */
 enum kinship {
 	LINEAGE_SAME = 1,
 	LINEAGE_ANCESTOR,
 	LINEAGE_DESCENDANT,
-	/* x has forgotten all periods of y's time. It is newer, but cannot
-	 * prove that it has the writes of y. */
+	/* x has dropped all periods from y's time. It is newer, but cannot
+	 * prove that it contains the writes of y. */
 	LINEAGE_FAR_AHEAD,
 	LINEAGE_DIVERGED, /* each may have writes that the other lacks */
 	LINEAGE_FOREIGN,  /* they have no known past in common */
 };
 enum kinship lineage_compare(const char *x, const char *y);
-/* Returns whether x may take the place of y. Any x may if y has no lineage. */
+/* Returns whether x may replace y. Always true if y has no lineage. */
 bool lineage_continues(const char *x, const char *y);
 
 enum lineage_cause {
@@ -47,20 +49,22 @@ struct lineage_step {
 	uint32_t incarnation; /* 0: as before */
 };
 /* Returns the lineage after the step, in a. Only a step with a period and an
- * incarnation begins one; otherwise the result for no lineage is NULL. */
+ * incarnation starts a new lineage; otherwise a copy without a lineage yields
+ * NULL. */
 const char *lineage_advance(const char *lineage, struct lineage_step step,
 			    struct arena *a);
 /* Returns x with only its newest period and those that y knows. Without this,
- * restarts would make an outdated x forget its past, and pass for far ahead. */
+ * restarts would make an outdated x forget its past, and appear to be far
+ * ahead. */
 const char *lineage_keep_fork(const char *x, const char *y, struct arena *a);
 /* Returns whether x continues y by more than being copied. The tables record
- * only that, so the syncs of an idle volume do not reach the log. */
+ * only such changes, so the syncs of an idle volume do not reach the log. */
 bool lineage_is_news(const char *x, const char *y);
 
 bool lineage_is_valid(const char *lineage);
-/* Returns that of the cluster that last used the copy, or 0. */
+/* Returns the incarnation of the cluster that last used the copy, or 0. */
 uint32_t lineage_incarnation(const char *lineage);
-/* Makes a period or an incarnation of a random text. */
+/* Derives a period or incarnation ID from a random string. */
 uint32_t lineage_id_of(const char *id);
 /* Returns a number that is new at each restore of the cluster, and never 0. */
 uint32_t cluster_incarnation(const struct cluster *c);

@@ -1,8 +1,8 @@
 /*
  * log_driver.h - where the output of a task goes, by the names and options of
- * Docker's log drivers. "json-file" keeps it on the node. The others send it
- * away as well, and keep a part on the node, so that "service logs" works with
- * every driver but "none".
+ * Docker's log drivers. "json-file" keeps it on the node. The others send it to
+ * a remote destination, and keep a part on the node, so that "service logs"
+ * works with every driver but "none".
  */
 #ifndef CORE_MODEL_LOG_DRIVER_H
 #define CORE_MODEL_LOG_DRIVER_H
@@ -38,13 +38,13 @@ const char *log_option(const struct driver *d, const char *name);
 /* Returns whether an option is true, in any of Go's spellings. */
 bool log_option_is_set(const struct driver *d, const char *name);
 /* Checks the name, the options and the address. Fails with -EOPNOTSUPP for what
- * Docker has and this program lacks, otherwise with -EINVAL. */
+ * Docker supports and swarm does not, otherwise with -EINVAL. */
 int log_driver_check(const struct driver *d, struct err *e);
-/* Checks what earlier releases accepted, and so may be in a stored task: the
- * mode and the tag. Only for new settings. */
+/* Checks the mode and the tag. Use it only for new settings: earlier releases
+ * accepted any values, so stored tasks may have invalid ones. */
 int log_driver_check_new(const struct driver *d, struct err *e);
-/* Reads the address of a driver that sends the output away, or its default;
- * strings are in a. */
+/* Reads the address of a driver that sends the output to a remote destination,
+ * or its default; strings are in a. */
 int log_driver_target(const struct driver *d, struct arena *a,
 		      struct log_target *ret, struct err *e);
 /* Returns the code of the option syslog-facility, or -1. */

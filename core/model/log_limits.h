@@ -32,7 +32,8 @@ int log_limits_check(const struct driver *d, struct err *e);
 struct driver *log_limits_inherit(const struct driver *own,
 				  const struct driver *cluster,
 				  struct arena *a);
-/* The same, but a service without a driver gets that of the cluster. */
+/* Like log_limits_inherit(), but a service without a driver gets the cluster's
+ * driver. */
 struct driver *log_limits_of_task(const struct driver *service,
 				  const struct driver *cluster,
 				  struct arena *a);

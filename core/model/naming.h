@@ -10,15 +10,16 @@
  * its own name. */
 const char *task_name(const struct task *t, struct arena *a);
 
-/* Returns its hostname or, if it has not told that yet, its ID. */
+/* Returns the node's hostname, or its ID if it has not reported a hostname
+ * yet. */
 const char *node_name(const struct node_object *n);
 
-/* Returns the name under which the tables have a network of one host; a user
- * cannot choose such a name. */
+/* Returns the name under which a single-host network is stored in the tables. A
+ * user cannot choose such a name. */
 const char *network_name_on(const char *node_id, const char *name,
 			    struct arena *a);
 
-/* In the place of a network that a container has left. */
+/* The placeholder for a network that a container has left. */
 #define NETWORK_NONE "-"
 
 /* A task with this runtime has no container. It connects an existing process to
@@ -36,10 +37,11 @@ const char *network_name_on(const char *node_id, const char *name,
 #define LABEL_RESCHEDULE_AFTER "swarm.reschedule-after"
 /* Labels of a service: see core/manager/homes/source.h. */
 #define LABEL_UNTIE "swarm.untie"
-/* Paths of unnamed volumes that end with their task. */
+/* The paths of anonymous volumes that are deleted with their task. */
 #define LABEL_EPHEMERAL "swarm.ephemeral"
 #define LABEL_SHARED_WRITES "swarm.shared-writes"
-/* Volumes that may begin empty beside Docker's. */
+/* Volumes that may start empty although Docker has a volume of the same
+ * name. */
 #define LABEL_IGNORE_DOCKER "swarm.ignore-docker"
 /* Services with the same value run on one node: core/manager/homes/together.h.
  */
@@ -50,8 +52,8 @@ const char *network_name_on(const char *node_id, const char *name,
 /* The folder of the compose file, and the ID of the node that has it. */
 #define LABEL_PROJECT_FOLDER "swarm.project.folder"
 #define LABEL_PROJECT_NODE "swarm.project.node"
-/* Of a node's engine: the first digits of the program's build ID. Unlike a new
- * field, a label passes through managers of all releases. */
+/* An engine label of a node: the first digits of the program's build ID. Unlike
+ * a new field, a label passes through managers of all releases. */
 #define LABEL_BUILD "swarm.build"
 
 /* The sysctl with a container's domain, which /etc/hosts gets too. */
@@ -66,14 +68,15 @@ void container_words(const struct container_spec *c, struct strings *entrypoint,
 enum restart_condition restart_condition_of(const struct task_spec *s);
 int64_t restart_delay_ns(const struct task_spec *s);
 int64_t stop_grace_ns(const struct task_spec *s);
-/* The same, unless the command that stops the task has given a timeout. */
+/* Returns the task's stop grace period, or the timeout given by the command
+ * that stops the task. */
 int64_t task_stop_grace_ns(const struct task *t);
 uint64_t
 service_replicas(const struct service_spec *s); /* for replicated services */
 /* Returns MODE_REPLICATED if the spec has no mode. */
 enum mode mode_of(const struct service_spec *s);
-/* For replicated jobs: how often it completes, and how many of its tasks run at
- * once. */
+/* For replicated jobs: the total number of completions, and the maximum number
+ * of concurrent tasks. */
 uint64_t job_completions(const struct service_spec *s);
 uint64_t job_concurrent(const struct service_spec *s);
 bool mode_is_job(enum mode mode);
@@ -82,7 +85,8 @@ bool mode_is_per_node(enum mode mode);
 /* Makes the default explicit: one replica. */
 void mode_complete(struct service_mode *m, struct arena *a);
 /* An absent endpoint spec equals one in mode vip without ports. The order of
- * ports means nothing: Docker's client sends more than 12 in another one. */
+ * ports is ignored, because Docker's client reorders them if there are more
+ * than 12. */
 bool endpoint_spec_same(const struct endpoint_spec *a,
 			const struct endpoint_spec *b);
 bool task_state_ended(int state); /* > RUNNING */
@@ -93,7 +97,7 @@ bool task_is_wanted(const struct task *t);
  * Its service starts another one at once. */
 #define TASK_RESTARTED "restarted"
 /* Returns whether an update would leave t alone, or t belongs to the current
- * run of a job. The versions alone do not tell: scaling changes the spec's
+ * run of a job. The versions alone are not enough: scaling changes the spec's
  * version and no task. */
 bool task_is_current(const struct service *s, const struct task *t);
 
@@ -118,16 +122,16 @@ int image_ref_parse(const char *s, struct arena *a, struct image_ref *ret,
  * invalid or may be a prefix of an image ID. */
 #define IMAGE_KEYS_MAX 4096 /* per node; a node with more reports none */
 uint64_t image_key(const char *text);
-/* With each key of an image that it can give and that no registry is known to
- * have, a node reports this one. */
+/* Returns the additional key that a node reports for each image that it can
+ * serve and that no registry is known to have. */
 static inline uint64_t
 image_key_loaded(uint64_t key)
 {
 	return ~key;
 }
 
-/* Returns whether a bind mount of this path gets the API on a host without
- * Docker. */
+/* Returns whether a bind mount of this path gets swarm's API socket on a host
+ * without Docker. */
 bool path_is_docker_socket(const char *path);
 
 /* Translates the kernel's name of an architecture to Docker's: "amd64". */
@@ -138,8 +142,8 @@ bool image_ref_key(const char *ref, uint64_t *ret);
 const char *image_ref_familiar(const struct image_ref *r, struct arena *a,
 			       bool with_digest);
 
-/* Writes where the node's gossip and images are, "10.0.0.1:7946". Returns false
- * if it has not said so yet. */
+/* Writes the node's address for gossip and images, such as "10.0.0.1:7946".
+ * Returns false if the node has not reported it yet. */
 #define NODE_ADDR_MAX (IP_TEXT_MAX + 8)
 bool node_gossip_addr(const struct node_object *o, char ret[NODE_ADDR_MAX]);
 

@@ -30,14 +30,14 @@ struct net_service {
 	const char *name;
 	const char *vip;	/* address; empty in mode dnsrr */
 	struct strings aliases; /* on this network */
-	/* Only on the ingress network: the published ports. Those with limits
-	 * (port.h) are apart: a release before 0.3.0 would open them to all.
-	 * So are those with a mesh_port: before 0.4.0, it would mix up
-	 * services. */
+	/* The published ports; only on the ingress network. Ports with access
+	 * limits (port.h) are in a separate list, because releases before 0.3.0
+	 * would open them to everyone. So are ports with a mesh_port, because
+	 * releases before 0.4.0 would confuse the services. */
 	LIST_OF(struct port_config) ports, limited_ports, shared_ports;
 	struct proxy_service *routed; /* only on PROXY_NETWORK */
 	int balance;	   /* of these: enum balance; 0: round robin */
-	bool is_compose;   /* it has the meaning of Compose */
+	bool is_compose;   /* it uses Compose mode */
 	bool is_single;	   /* and one replica */
 	const char *stack; /* or empty */
 	/* Connections wait while its tasks are replaced: see view_hold.c. */
@@ -64,15 +64,16 @@ struct net_task {
 	LIST_OF(struct port_config) ports;
 	struct route_specs routes; /* likewise; see routes_ports() */
 	bool is_unproved;	   /* see struct task_status */
-	/* With the meaning of Compose, it has started but is not healthy yet.
-	 * It gets connections while no task of its service is up. */
+	/* In Compose mode: the task has started but is not healthy yet. It gets
+	 * connections as long as no task of its service is up. */
 	bool is_early;
 	bool is_starting; /* the same in either meaning; only for DNS */
-	/* With Compose's rules: it is no restart, and it replaces a task or has
-	 * a health check. Connections are held for a while when it comes up. */
+	/* With Compose's rules: the task is not a restart, and it either
+	 * replaces a task or has a health check. Connections are held for a
+	 * while as it starts. */
 	bool is_awaited;
 };
-/* In a name of a task, it stands for the host name of its node. */
+/* A placeholder in a task's DNS name for the host name of its node. */
 #define NET_NODE_MARK "{}"
 
 struct net_item {

@@ -84,13 +84,14 @@ struct object_traits {
 	bool indexed; /* names are not unique, but state_all_named() works */
 	bool by_age;  /* listed by age, not by ID */
 	bool events;  /* changes are events of the type word */
-	/* Requests write them in passing. After any conflict over one, the
-	 * request is decided again. */
+	/* Requests write these objects as a side effect. After a conflict on
+	 * one of them, the request is processed again. */
 	bool is_incidental;
 	/* The part of the objects that nodes get (net_item.h); NULL: none. */
 	const struct item_source *items;
-	/* The release that brought the type, whose objects are created only
-	 * when all managers have it (core/manager/upgrade.h). 0: the first. */
+	/* The release that introduced the type. Its objects are created only
+	 * when all managers run that release (core/manager/upgrade.h). 0: the
+	 * first release. */
 	enum swarm_release since;
 };
 const struct object_traits *object_traits(enum object_type type);

@@ -41,8 +41,8 @@ struct port_config {
 	uint64_t target_port;
 	uint64_t published_port; /* 0: any */
 	int publish_mode;	 /* enum publish_mode; absent is ingress */
-	/* See port.h: where it is open, and for which callers. Empty: at all
-	 * addresses, and for all. */
+	/* The port's bind address and allow list; see port.h. Empty means all
+	 * addresses and all clients. */
 	const char *host_ip;
 	struct strings allow;
 	uint64_t mesh_port; /* only in an endpoint: see port_in_mesh() */
@@ -127,13 +127,13 @@ struct job_status {
 	struct runs *runs; /* internal: run.h; NULL without a schedule */
 };
 
-/* What the tag of an image meant when a spec without a digest was made. */
+/* The image that a tag resolved to when a spec without a digest was created. */
 struct image_pin {
 	const char *digest;
 	const char *architecture; /* of a loaded image; empty: it is for any */
 };
 
-/* A version of a service, with all that its tasks are made from. */
+/* A version of a service, with everything needed to create its tasks. */
 struct revision {
 	struct service_spec spec;
 	uint64_t spec_version;
@@ -164,15 +164,16 @@ struct service {
 	struct revision *fallback;
 	/* internal: for the spec, and for the previous one; or NULL */
 	struct image_pin *pin, *previous_pin;
-	/* internal: tasks that had failed by then are replaced at once */
+	/* internal: tasks that failed before this time are replaced
+	 * immediately */
 	int64_t retry_at;
-	/* internal: the paths of its unnamed volumes that last */
+	/* internal: the paths of its persistent anonymous volumes */
 	struct strings unnamed;
-	/* internal, with such paths: the previous spec never ran; and the spec
-	 * is one of those, to which a rollback has led */
+	/* internal, only with such paths: whether the previous spec never ran;
+	 * and whether a rollback has returned to a spec that never ran */
 	bool previous_never_ran, never_ran;
-	/* Not 0: a user stopped it then, and it gets no task until it is
-	 * started. See core/manager/stop.c. */
+	/* If not 0, the time at which a user stopped the service. It gets no
+	 * tasks until it is started. See core/manager/stop.c. */
 	int64_t stopped_at;
 	/* internal: a plain service whose tasks end like those of a job; see
 	 * struct stack_service */
@@ -233,8 +234,8 @@ struct task_status {
 	const char *reason, *awaited; /* see task_why() in status.h */
 	struct container_status *container;
 	struct port_status ports;
-	/* Of the log of a task that failed. They may hold passwords, so nothing
-	 * that is public shows them. */
+	/* The last log lines of a failed task. They may contain passwords, so
+	 * they are never shown publicly. */
 	struct strings last_lines;
 	/* Computed for the API, never stored: it has not ended, but its node is
 	 * down. */
@@ -244,7 +245,8 @@ struct task_status {
 	int64_t applied_at;	/* by the manager's clock */
 	const char *address;	/* of the task, on the egress network */
 	const char *health;	/* "", starting, healthy, unhealthy */
-	struct image_pin *pin;	/* what its node took for a task without one */
+	/* the image that the node chose for an unpinned task */
+	struct image_pin *pin;
 	/* Of a system task's image; may be unknown. */
 	const char *image_id;
 	int64_t image_built_at;
@@ -259,8 +261,8 @@ struct task_status {
 	/* A project file that was changed on both sides, so that the node has
 	 * not updated its directory: see core/protocol/volume/seed.h. */
 	const char *conflict;
-	/* Set by the leader: its node says that it runs, but it is STARTING
-	 * until a feature has evidence that it works. */
+	/* Set by the leader: the node reports the task as running, but it stays
+	 * STARTING until a feature has confirmed that it works. */
 	bool is_unproved;
 	const char *hostname; /* the task's, if its node has applied it */
 };
@@ -307,8 +309,8 @@ struct hold {
 	const char *name; /* of the volume, or the folder's path */
 	const char *id;	  /* of a volume that the node checks; or empty */
 	uint64_t epoch;
-	bool sole;   /* the task starts when the writers before it have ended */
-	bool exists; /* a folder that must not be made anew */
+	bool sole;   /* start only after the previous writers have stopped */
+	bool exists; /* a folder that must not be recreated */
 };
 struct holds {
 	struct hold *v;
@@ -325,19 +327,19 @@ enum rerun {
 	RERUN_UNLESS_STOPPED
 };
 
-/* What a container without a service has in addition: one of "docker run". The
- * managers place and remove it; its node starts and stops it. */
+/* The additional fields of a standalone container, as created by "docker run".
+ * The managers place and remove it; its node starts and stops it. */
 struct standalone {
 	int rerun;	     /* enum rerun; absent is no */
 	uint64_t reruns_max; /* of ON_FAILURE; 0: no limit */
-	bool auto_remove;    /* after its end */
-	bool stdin_once;     /* its input ends with that of its first client */
-	/* After its end, the task stays for a while: its client asks how it
-	 * ended, and then removes it. */
+	bool auto_remove;    /* remove it after it exits */
+	bool stdin_once;     /* close stdin when its first client does */
+	/* Keep the task for a while after it exits, so that its client can read
+	 * the exit status and then remove it. */
 	bool lingers;
 	bool lingers_if_rejected; /* the same, for the reason */
-	/* Its client starts it at once. If that does not happen, the client
-	 * was interrupted, and the node ends the task. */
+	/* The client starts the container immediately. If that does not happen,
+	 * the client was interrupted, and the node ends the task. */
 	bool for_run;
 	const char *network; /* the value of its client's --network */
 };
@@ -361,9 +363,10 @@ struct task {
 	struct kvs service_labels;
 	struct endpoint_spec *endpoint; /* the service's ports at that time */
 	struct driver *log_driver; /* the service's, or else the cluster's */
-	bool is_restart;    /* the task that it replaced had ended on its own */
-	int64_t running_at; /* by the worker's clock; 0: it never ran */
-	int64_t restart_delay_ns; /* before it runs; 0: that of the policy */
+	bool is_restart;	   /* the task that it replaced had exited */
+	int64_t running_at;	   /* by the worker's clock; 0: it never ran */
+	/* delay before it runs; 0: use the policy's */
+	int64_t restart_delay_ns;
 	/* An update stopped a running task for this one, which therefore counts
 	 * towards the update's parallelism until it runs. */
 	bool took_turn;
@@ -375,31 +378,35 @@ struct task {
 	LIST_OF(struct generic_resource) generic;
 	struct standalone *standalone; /* NULL: the task of a service */
 	struct holds holds;
-	/* It is stopped because its data goes elsewhere: another one follows,
-	 * whatever the restart policy says. */
+	/* The task is stopped because its data is moving. It is replaced
+	 * regardless of the restart policy. */
 	bool follows_data;
 	/* The first task of its container, if it continues one; see
 	 * core/model/stack/origin.h. */
 	const char *origin;
-	/* See core/manager/drain.c: a task was started to take its place, for
-	 * this version of a node's spec; and it is such a task. */
+	/* relieved: the version of the node's spec for which a replacement of
+	 * this task was started. relieves: this task is such a replacement. See
+	 * core/manager/drain.c. */
 	uint64_t relieved;
 	bool relieves;
 	/* It is prepared while the task that it replaces still runs; see
 	 * core/manager/update/standby.h. */
 	bool stands_by;
-	/* A version that is not known to work has had the data of its slot. */
+	/* A version that is not known to work has used the data of this
+	 * slot. */
 	bool is_ahead;
 	struct image_pin *pin; /* or NULL */
 	/* The ID of the task whose network namespace it shares: see
 	 * core/manager/homes/follow.h. */
 	const char *owner_id;
-	bool keeps_unnamed; /* its node is to keep its unnamed volumes */
-	struct strings needs_unnamed; /* paths; it fails if it lacks one */
+	bool keeps_unnamed; /* its node must keep its anonymous volumes */
+	/* paths; the task fails if one is missing */
+	struct strings needs_unnamed;
 	/* The feature whose system task it is: core/manager/system. */
 	const char *system;
-	/* It was the last of its slot when its service was stopped. Another one
-	 * follows at the start, whatever the restart policy says. */
+	/* This was the last task of its slot when the service was stopped. It
+	 * is replaced when the service is started, regardless of the restart
+	 * policy. */
 	bool was_stopped;
 	struct opt_i64 stop_timeout_ns; /* see task_stop_grace_ns() */
 	const char *hostname; /* of its slot; empty: its container's short ID */
@@ -415,9 +422,9 @@ enum node_maintenance {
 	NODE_SHUTS_DOWN,  /* its daemon has announced a shutdown of the host */
 };
 enum node_state { NODE_UNKNOWN = 1, NODE_DOWN, NODE_READY, NODE_DISCONNECTED };
-/* Of the disk that holds ROOT; see disk_space.h. */
+/* The level of the disk that holds ROOT; see disk_space.h. */
 enum disk_level { DISK_FINE, DISK_NEARLY_FULL, DISK_FULL };
-/* The same of ROOT/volumes, if that is a pool or another disk. */
+/* The level of ROOT/volumes, if that is a pool or another disk. */
 enum volumes_level {
 	VOLUMES_WITH_ROOT,
 	VOLUMES_FINE,
@@ -489,8 +496,8 @@ struct disk_space {
 /* What a node uses now; for ?usage=true, never stored. */
 struct node_usage {
 	uint64_t cpu_permille; /* of all its processors */
-	uint64_t memory_bytes; /* without what the kernel can drop */
-	uint64_t tasks;	       /* that have not ended; the leader adds them */
+	uint64_t memory_bytes; /* excluding reclaimable memory */
+	uint64_t tasks; /* tasks that have not ended; set by the leader */
 	struct disk_space disk;
 	struct disk_space volumes; /* all 0: they are on that disk */
 	int volumes_level;	   /* enum volumes_level */
@@ -530,8 +537,8 @@ struct node_object {
 	bool brings_back; /* those slots return to it */
 	int maintenance;  /* enum node_maintenance, or 0 */
 	LIST_OF(struct check_verdict) failed_checks; /* see evidence.h */
-	/* Of a manager: its earlier version, while what the upgrade has changed
-	 * is not accepted. */
+	/* For a manager: its previous version, until the changes of the upgrade
+	 * are accepted. */
 	const char *upgraded_from;
 };
 
@@ -646,16 +653,17 @@ struct cluster {
 	LIST_OF(struct removed_node) removed;
 	struct bytes unlock_key; /* 32 bytes; empty: autolock is off */
 	LIST_OF(struct gossip_key) gossip_keys; /* the first one encrypts */
-	/* Newest first. The first key is only accepted until all nodes have it,
-	 * the second one encrypts, and the third is still accepted. */
+	/* Newest first. The first key is accepted but not used until all nodes
+	 * have it, the second one encrypts, and the third is still accepted. */
 	LIST_OF(struct esp_key) esp_keys;
 	uint64_t forces; /* increases when a manager continues without a quorum
 			    by force: core/node/member/force_new_cluster.c */
 	struct bytes recovery_key; /* seals backups; empty: none yet */
-	/* Not 0: it was restored then, from a backup of backup_at, and is on
-	 * hold (core/api/state_backup.h). */
+	/* If not 0, the cluster was restored at held_since from a backup taken
+	 * at backup_at, and is on hold (core/api/state_backup.h). */
 	int64_t held_since, backup_at;
-	/* Set by a restore: cluster_incarnation(), and that of the backup. */
+	/* Set by a restore: the new cluster_incarnation(), and the backup's
+	 * incarnation. */
 	uint64_t incarnation, former_incarnation;
 	int64_t restored_to; /* by --at: no later data is restored; or 0 */
 	struct backup_target *backup_target; /* backup_job.h; or NULL */
@@ -698,7 +706,7 @@ struct network {
 	struct ipam_config ipam;
 	/* The allocator's choice. If it found none, why has the reason. */
 	const char *subnet;  /* CIDR */
-	const char *gateway; /* address; nothing has it, as in Docker */
+	const char *gateway; /* address; unused, as in Docker */
 	uint64_t vni;
 	const char *why;
 	/* For an ingress network that was enlarged: subnets within its own
@@ -721,7 +729,7 @@ struct registry_login {
 	const char *host;	   /* as registry_host() returns it */
 	const char *username;	   /* "" for a token */
 	const char *registry_auth; /* internal: X-Registry-Auth; "": none */
-	bool insecure;		   /* it may have any certificate, or none */
+	bool insecure;		   /* accept any certificate, or none */
 	bool mirror;		   /* of Docker Hub */
 	const char *ca;		   /* PEM; trusted for this registry only */
 };

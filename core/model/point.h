@@ -1,9 +1,10 @@
 /*
  * point.h - restore points, and the jobs that fill volumes from them.
- * core/point keeps these objects.
+ * core/point maintains these objects.
  *
- * A point is a stack at one time: its specifications, and a snapshot of each
- * volume and folder. A snapshot lies on the node that had the data.
+ * A restore point is the state of a stack at one time: its specs, and a
+ * snapshot of each volume and folder. Each snapshot is stored on the node that
+ * had the data.
  */
 #ifndef CORE_MODEL_POINT_H
 #define CORE_MODEL_POINT_H
@@ -35,13 +36,13 @@ struct snapshot {
 	const char *volume_id;
 	uint64_t epoch;
 	const char *node_id, *hostname;
-	/* Of its copy with the role COPY_POINT. Empty: a return has set the
-	 * data aside, as the former copy of that epoch, or as the folder at
-	 * path. */
+	/* The ID of the copy with the role COPY_POINT. If it is empty, a
+	 * rollback has set the data aside instead: as the former copy of that
+	 * epoch, or as the folder at path. */
 	const char *id, *path;
 	LIST_OF(struct snapshot_use) uses;
 	int64_t as_of;	 /* by its node's clock */
-	bool is_damaged; /* a fill has found that */
+	bool is_damaged; /* a fill found it damaged */
 	/* While it is taken: the snapshot of a deleted point that it reuses. */
 	const char *base_id;
 	/* Computed for the API, never stored: */
@@ -58,7 +59,7 @@ enum point_origin {
 	POINT_BY_SCHEDULE,
 	POINT_BEFORE_DEPLOY,
 	POINT_BEFORE_RETURN,
-	POINT_FOR_COPY, /* a fill uses it up */
+	POINT_FOR_COPY, /* consumed by a fill */
 	POINT_FOUND,	/* on a disk; it is newer than the restored tables */
 };
 enum point_phase {
@@ -78,18 +79,18 @@ struct point {
 	const char *err;
 	struct snapshots snapshots;
 	struct strings uncovered; /* data of which it has no snapshot */
-	bool is_optional;	  /* its deployment goes on if it fails */
+	bool is_optional; /* the deployment continues if the point fails */
 	/* Internal: */
 	struct stack_state state;
 	bool has_worked;   /* its version of the stack had succeeded */
-	bool stops_deploy; /* it has failed, and the stack is to be set back */
+	bool stops_deploy; /* it failed, so the deployment must be reverted */
 };
 
 /*
  *   WAITING -> COPYING -> STOPPING -> COMMITTING -> ARRIVING -> ENDED
  *                 `-- without a stack to set back -----^
  *
- * A carry begins with STOPPING, and goes on with WAITING.
+ * A carry (data migration) begins with STOPPING, and continues with WAITING.
  * Until the commit, a failure leads to CLEANING, and changes nothing.
  */
 enum fill_phase {
@@ -108,7 +109,8 @@ struct fill_item {
 	const char *name, *volume_id;
 	uint64_t epoch; /* at the start; 0: the volume is new */
 	uint64_t next_epoch;
-	/* Of a folder: where the present one goes, and whether it has gone. */
+	/* For a folder: where the current folder is moved, and whether that has
+	 * happened. */
 	const char *aside;
 	bool is_swapped;
 };
@@ -116,7 +118,7 @@ struct fill_item {
 struct fill {
 	struct object head;
 	int purpose;	   /* enum fill_purpose */
-	const char *stack; /* that gets the data; empty for a clone */
+	const char *stack; /* receives the data; empty for a clone */
 	const char *point_id;
 	const char *author, *message;
 	int phase; /* enum fill_phase */

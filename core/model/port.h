@@ -30,9 +30,9 @@ port_protocol(const struct port_config *p)
 	return p->protocol == 0 ? PROTO_TCP : p->protocol;
 }
 
-/* Returns the number to which a host translates a port of the routing mesh, and
- * by which its load balancer knows it. That is the published one, unless
- * another service had that first, at other addresses. */
+/* Returns the number to which a host translates a routing mesh port, and under
+ * which its load balancer knows the port. That is the published port, unless
+ * another service published the same port first on other addresses. */
 static inline uint16_t
 port_in_mesh(const struct port_config *p)
 {
@@ -43,7 +43,7 @@ port_in_mesh(const struct port_config *p)
 bool port_subnet(const char *text, struct ip_net *ret);
 /* Returns false if host_ip is invalid, or stands for all addresses. */
 bool port_address(const char *host_ip, struct ip_net *ret);
-/* Returns whether a host may have an address that both stand for. */
+/* Returns whether x and y can both match one address of a host. */
 bool port_addresses_overlap(const char *x, const char *y);
 
 /* Returns whether p has a host_ip or allows only some callers. */

@@ -1,6 +1,6 @@
 /*
- * receiver.h - an address to which the cluster sends its problems, or a
- * heartbeat, with the notices sent there. core/notify/desk.h chooses those.
+ * receiver.h - a destination for alerts or heartbeats, with the notices that
+ * were sent to it. core/notify/desk.h chooses the notices.
  */
 #ifndef CORE_MODEL_RECEIVER_H
 #define CORE_MODEL_RECEIVER_H
@@ -24,7 +24,8 @@ struct receiver_spec {
 	const char *name;
 	int format;		 /* enum receiver_format; 0 for a heartbeat */
 	struct opt_i64 after_ns; /* how long a problem must last, or be gone */
-	int64_t heartbeat_ns;	 /* not 0: it gets that, and no problems */
+	/* not 0: it gets heartbeats instead of problems */
+	int64_t heartbeat_ns;
 };
 
 /*
@@ -34,14 +35,15 @@ struct receiver_spec {
 enum notice_state { NOTICE_NEW = 1, NOTICE_OPEN, NOTICE_OVER };
 extern const struct enum_names notice_state_names;
 
-/* A problem (core/api/problems/problems.h) that has lasted. */
+/* A problem (core/api/problems/problems.h) that has persisted long enough to be
+ * reported. */
 struct notice {
 	const char *key, *kind, *type, *id, *name, *cause, *remedy;
-	int state;	      /* enum notice_state; 0: it has not lasted yet */
+	int state;	      /* enum notice_state; 0: too recent to report */
 	int64_t since, until; /* wall ns */
 	int64_t told_at;      /* of the last message about it; 0: none */
-	/* As of a problem. With another cause, it shares the state of that one.
-	 */
+	/* As in struct problem. A notice that is caused by another one shares
+	 * that notice's state. */
 	const char *cause_key, *effect;
 };
 extern const struct type notice_type;

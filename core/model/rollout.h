@@ -15,7 +15,8 @@
 #include "core/model/object.h"
 
 #define ROLLOUT_FILES_MAX 4
-/* A file travels as the only member of an image, whose tag is its digest. */
+/* A file is distributed as the only member of an image, whose tag is the file's
+ * digest. */
 #define ROLLOUT_IMAGE "localhost/swarm-release:"
 #define ROLLOUT_MEMBER "release"
 /* A daemon may be away for 15 s before tasks are replaced and leases end. */
@@ -51,7 +52,7 @@ struct rollout_file {
 };
 struct rollout_spec {
 	LIST_OF(struct rollout_file) files; /* of an upgrade */
-	struct strings nodes;		    /* of a reboot; none: all */
+	struct strings nodes;		    /* nodes to reboot; empty: all */
 	int64_t timeout_ns; /* of a trial, or of each step of a reboot */
 	bool if_required;
 	bool force; /* reboot even if that interrupts something */
@@ -91,7 +92,7 @@ enum upkeep_verb {
 	UPKEEP_RESTART, /* the daemon with the other program, or the host */
 	UPKEEP_INSTALL,
 	UPKEEP_FORGET,	/* never sent: a node does it when it has no order */
-	UPKEEP_DISMISS, /* never sent: ends the guard of a finished upgrade */
+	UPKEEP_DISMISS, /* never sent: stops a finished upgrade's watchdog */
 };
 struct upkeep_order {
 	int kind, verb; /* enum rollout_kind, enum upkeep_verb */
@@ -103,7 +104,8 @@ struct upkeep_order {
 };
 enum upkeep_state {
 	UPKEEP_READY = 1,
-	UPKEEP_UNDER_WAY, /* the other program runs, or the host goes down */
+	/* the other binary is running, or the host is shutting down */
+	UPKEEP_UNDER_WAY,
 	UPKEEP_DONE,
 	UPKEEP_SKIPPED,
 	UPKEEP_FAILED,
@@ -113,7 +115,7 @@ struct upkeep_report {
 	const char *id;
 	uint64_t attempt;
 	const char *note;
-	bool is_guarded; /* it is done, but may still go back by itself */
+	bool is_guarded; /* done, but may still roll back automatically */
 };
 /* The leader's answer to a host that shuts down. */
 enum shutdown_answer { SHUTDOWN_WAIT = 1, SHUTDOWN_PROCEED };
@@ -136,11 +138,12 @@ const char *rollout_digest_for(const struct rollout_spec *s,
 			       const char *machine);
 /* Returns whether it is the host's turn. */
 bool rollout_host_is_busy(const struct rollout_host *h);
-/* Returns whether the node is to take no requests, because it reboots. */
+/* Returns whether the node should receive no requests, because it is
+ * rebooting. */
 bool rollout_closes(const struct rollout *r, const char *node_id);
 /* Returns whether any host has a step left. r may be NULL. */
 bool rollout_has_work(const struct rollout *r);
-/* Returns whether the hosts must keep their files for it. */
+/* Returns whether the hosts must keep their files for the rollout. */
 bool rollout_is_open(const struct rollout *r);
 /* Returns false if the node has no order. ret points into r. */
 bool rollout_order_for(const struct rollout *r, const char *node_id,

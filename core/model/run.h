@@ -1,5 +1,5 @@
-/* run.h - what a job with a schedule has done so far. It is a part of the
- * service; core/manager/runs keeps it. */
+/* run.h - the run history of a scheduled job. It is part of the service;
+ * core/manager/runs maintains it. */
 #ifndef CORE_MODEL_RUN_H
 #define CORE_MODEL_RUN_H
 
@@ -22,14 +22,16 @@ struct run {
 	uint64_t number; /* the job's iteration; 0: it did not start */
 	int result;	 /* enum run_result */
 	int64_t due_s;	 /* 0: a user started it */
-	/* If it did not start, it stands for this many due times in a row. */
+	/* If the run did not start, the number of consecutive scheduled times
+	 * that it represents. */
 	uint64_t times;
 	int64_t started_at, ended_at;
 	int64_t exit_code; /* FAILED: of a task that failed; or 0 */
 	const char *why;
 };
 
-/* Due times that never start a run again; both ends belong to it. */
+/* A range of scheduled times, inclusive at both ends, that will never start a
+ * run again. */
 struct due_span {
 	int64_t from_s, to_s;
 };

@@ -14,7 +14,7 @@
 #define LABEL_SCHEDULE_PAUSED LABEL_SCHEDULE ".paused"
 #define SCHEDULE_KEEP_MAX 100
 
-/* The choices for a due time that comes during a run. */
+/* What to do if a scheduled time arrives during a run. */
 enum overlap { OVERLAP_SKIP = 1, OVERLAP_QUEUE, OVERLAP_REPLACE };
 
 /* Its strings are borrowed from the spec. */
@@ -22,20 +22,20 @@ struct schedule {
 	const char *text, *zone;
 	struct cron cron;
 	enum overlap overlap;
-	int64_t late_ns;    /* a run starts at most so long after its time */
+	int64_t late_ns;    /* a run may start at most this late */
 	int64_t timeout_ns; /* 0: none */
 	uint64_t keep;	    /* runs in the history */
 	bool paused;
 };
 
-/* Fails with -EINVAL if a label is wrong or unknown, or the service is no
+/* Fails with -EINVAL if a label is wrong or unknown, or the service is not a
  * job. */
 int schedule_check(const struct service_spec *spec, struct err *e);
 int schedule_check_zone(const char *text, struct err *e);
 /* Returns false unless the spec has a valid schedule. ret may be NULL. */
 bool schedule_of(const struct service_spec *spec, struct schedule *ret);
 /* Returns the spec's restart policy, which may be NULL. A job with a schedule
- * and without a policy gets one, in a, that repeats no task. */
+ * and without a policy gets one, in a, that never restarts a task. */
 struct restart_policy *schedule_restart(const struct service_spec *spec,
 					struct arena *a);
 /* Returns the labels without those of the schedule. */

@@ -27,11 +27,11 @@ bool secret_data_is_used(const struct container_spec *c,
 void secret_data_list(const struct container_spec *c, struct arena *a,
 		      struct strings *ret);
 
-/* Of a container: the images that have the files of its large parcels
- * (core/protocol/volume/parcel.h), between commas. */
+/* A container label with the comma-separated images that hold the files of its
+ * large parcels (core/protocol/volume/parcel.h). */
 #define LABEL_FILES "swarm.files"
 #define FILES_DOMAIN "files.invalid"
-#define FILES_REPOSITORY FILES_DOMAIN "/" /* begins their names */
+#define FILES_REPOSITORY FILES_DOMAIN "/" /* the prefix of their names */
 
 struct strings secret_data_images(const struct container_spec *c,
 				  struct arena *a);

@@ -1,8 +1,8 @@
 /*
  * settings.h - the settings that swarm adds to Docker's; settings_table.h lists
  * them. They are stored as labels, because Docker's clients drop unknown
- * fields. Rules about several settings, or about a whole service, are their
- * feature's.
+ * fields. Rules about several settings, or about a whole service, belong to the
+ * respective feature.
  */
 #ifndef CORE_MODEL_SETTINGS_H
 #define CORE_MODEL_SETTINGS_H
@@ -64,13 +64,14 @@ int64_t settings_number(const struct kvs *labels, const char *label);
 /* Checks the values of the owner's settings. Fails with -EINVAL. */
 int settings_check(enum setting_owner of, const struct kvs *labels,
 		   struct err *e);
-/* Returns the cluster's labels after an update that has sent these. A setting
- * that it omits stays, and an empty value resets one. Strings are borrowed. */
+/* Returns the cluster's labels after an update that sent these labels. Omitted
+ * settings are unchanged, and an empty value resets a setting. Strings are
+ * borrowed. */
 struct kvs settings_update(const struct kvs *was, const struct kvs *sent,
 			   struct arena *a);
 
 /* These add a warning for each label that has no effect, but looks like a
- * setting. subject begins it: "volume data". */
+ * setting. Each warning starts with subject, such as "volume data". */
 void settings_warn(enum setting_owner of, const struct kvs *labels,
 		   const char *subject, struct arena *a, struct strings *to);
 void settings_warn_service(const struct service_spec *spec, struct arena *a,

@@ -4,9 +4,9 @@
 
 #include "core/model/objects.h"
 
-/* Reads "SOURCE:TARGET" or "SOURCE:TARGET:ro,nocopy". A source that is no path
- * names a volume, and "TARGET" alone is a volume without a name. A directory is
- * created if it is missing. Fails with -EINVAL. */
+/* Reads "SOURCE:TARGET" or "SOURCE:TARGET:ro,nocopy". A source that is not a
+ * path names a volume, and "TARGET" alone is an anonymous volume. A directory
+ * is created if it is missing. Fails with -EINVAL. */
 int short_mount_read(const char *s, struct arena *a, struct mount *m,
 		     struct err *e);
 

@@ -52,7 +52,7 @@ enum entry_result {
 	ENTRY_RUNNING = 1,
 	ENTRY_SUCCEEDED,
 	ENTRY_FAILED,
-	ENTRY_OVERTAKEN, /* a later entry has changed one of its services */
+	ENTRY_OVERTAKEN, /* a later entry changed one of its services */
 	ENTRY_UNTRIED,	 /* a stopped service has a version that has not run */
 };
 
@@ -79,7 +79,7 @@ struct entry_member {
 struct entry_request {
 	uint64_t op; /* enum op */
 	struct kvs query;
-	const char *body; /* has secrets, so it is erased when the entry ends */
+	const char *body; /* contains secrets, so erased when the entry ends */
 	const char *login, *user_id, *node_id;
 	int64_t withdraw_at;	/* 0: it waits without a limit */
 	const char *waits;	/* why it is queued */
@@ -125,9 +125,9 @@ struct stack_entry {
 	int64_t asked_at;	     /* its request may have waited since */
 	struct variables *variables; /* of the newest entry; or NULL */
 	struct strings awaited; /* IDs of the services that it has changed */
-	/* The stack as it was when the next entry began, so with the images
-	 * that its tasks had found. NULL: it is the newest entry, and the
-	 * tables have that; or the stack was too large. */
+	/* The stack as it was when the next entry began, including the images
+	 * that its tasks had resolved. NULL for the newest entry, whose state
+	 * is in the tables, or if the stack was too large. */
 	struct stack_state *state;
 	bool was_settled; /* all its services worked at that time */
 };

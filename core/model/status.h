@@ -17,9 +17,9 @@ bool update_was_undone(const struct service *s);
 struct why update_why(const struct service *s, struct arena *a);
 /* Returns only the text, or NULL. */
 const char *update_wait(const struct service *s);
-/* Returns whether an update or rollback keeps the old tasks for a cause that
- * may never end, unlike another service, which reports its own failures, or a
- * move. */
+/* Returns whether an update or rollback is keeping the old tasks for a reason
+ * that may never clear. That excludes waiting for a move, or for another
+ * service, which reports its own failures. */
 bool update_is_stranded(const struct service *s);
 /* Records why an update waits; NULL if it does not. The caller writes the
  * message. */
@@ -33,7 +33,8 @@ struct update_failure {
 /* Returns false unless a task has paused the update or rolled it back. */
 bool update_failure_of(const struct service *s, struct arena *a,
 		       struct update_failure *ret);
-/* Records that. The caller writes the state and the message. */
+/* Records that a task has failed the update. The caller writes the state and
+ * the message. */
 void update_status_fail(struct update_status *u, const char *task_id,
 			const char *text, struct arena *a);
 
@@ -43,15 +44,15 @@ enum reason task_reason_code(const struct task *t);
 /* Sets the error and its code, with copies in a. */
 void task_status_explain(struct task_status *s, struct why why,
 			 struct arena *a);
-/* Returns a task's error without the "task: " that Docker's begin with. */
+/* Returns a task's error without Docker's "task: " prefix. */
 const char *task_reason(const char *err);
 /* Returns whether t is pending until another service, which exists, is ready
  * (depends_on). */
 bool task_waits_for_service(const struct task *t);
-/* The same for work on its volumes that ends automatically: a move, a copy, or
- * the comparison with a backup. */
+/* Returns whether t is waiting for work on its volumes that finishes
+ * automatically: a move, a copy, or the comparison with a backup. */
 bool task_waits_for_data(const struct task *t);
-/* Its error is then the progress of the pull. */
+/* While a task is pulling, its error field shows the progress of the pull. */
 bool task_is_pulling(const struct task *t);
 /* Returns whether t is RUNNING, or would be if it were proved to work. */
 bool task_node_runs_it(const struct task *t);
@@ -60,8 +61,8 @@ bool task_is_unreachable(const struct task *t);
 /* Returns whether the task was stopped in order to be replaced, regardless of
  * its restart policy. */
 bool task_status_is_restart(const struct task_status *s);
-/* Returns whether t stays however long its node is down. Nothing replaces a
- * container without a service. */
+/* Returns whether t is kept no matter how long its node is down. A standalone
+ * container is never replaced. */
 bool task_outlasts_absence(const struct task *t);
 /* Orders the tasks of a service by slot or, if it has none, by node. */
 int task_cmp_place(const struct task *a, const struct task *b);

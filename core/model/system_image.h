@@ -10,13 +10,14 @@
 
 struct system_image {
 	const char *feature;
-	/* Of the last image that has worked. */
+	/* These describe the last image that worked. */
 	const char *image, *digest, *version;
 	int64_t built_at;
 	int64_t checked_at; /* when a user last asked for an update; or 0 */
-	/* The rest holds while the feature's setting names this image. */
+	/* The remaining fields are valid while the feature's setting names this
+	 * image. */
 	const char *tried;
-	struct image_pin *next; /* what its tag means now; or NULL */
+	struct image_pin *next; /* what its tag resolves to now, or NULL */
 	const char *failure;
 	int64_t failed_at, paused_at; /* of the first and the last failure */
 	int64_t retry_at;	      /* 0 if next was given up */
@@ -29,7 +30,7 @@ bool system_image_is_used(const struct cluster *c, const char *feature);
 /* Returns the record as it is stored, or NULL. */
 struct system_image *system_image_find(const struct cluster *c,
 				       const char *feature);
-/* Returns a copy without what no longer holds. It points into c. */
+/* Returns a copy without the outdated fields. It points into c. */
 struct system_image system_image_of(const struct cluster *c,
 				    const char *feature);
 /* Returns the same within the draft c. */

@@ -159,7 +159,8 @@ struct resource_limits {
 	int64_t memory_bytes;
 	int64_t pids;
 };
-/* What a node has a number of, or one by name, such as a GPU. One is set. */
+/* A generic resource of a node, such as a GPU: either a count or a name.
+ * Exactly one is set. */
 struct named_resource {
 	const char *kind, *value;
 };

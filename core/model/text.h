@@ -23,7 +23,7 @@ int text_to_short_ports(const char *s, struct arena *a, struct ports *ret,
 const char *text_to_host_ip(const char *s, struct arena *a);
 bool text_to_port(const char *s, uint64_t *ret); /* 1 to 65535 */
 int text_to_protocol(const char *s, int *ret, struct err *e);
-/* Instead of an address: that of the host which runs the task. */
+/* A placeholder for the address of the host that runs the task. */
 #define HOST_GATEWAY "host-gateway"
 /* Converts "host:ip" to "ip host", the format of the API. */
 int text_to_host(const char *s, struct arena *a, const char **ret,

@@ -117,7 +117,7 @@ token_write(const char *digest, const uint8_t secret[TOKEN_SECRET_BYTES],
 	check(strlen(ret) == TOKEN_LEN);
 }
 
-/* The length of a token is no secret. */
+/* The length of a token is not secret. */
 bool
 token_same(const char *expected, const char *given)
 {

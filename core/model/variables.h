@@ -1,5 +1,6 @@
 /* variables.h - the values that a stack's compose files were read with. The
- * newest entry of its history keeps them for checkouts that lack them. */
+ * newest entry of its history stores them for checkouts that do not define
+ * them. */
 #ifndef CORE_MODEL_VARIABLES_H
 #define CORE_MODEL_VARIABLES_H
 

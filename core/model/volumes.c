@@ -290,8 +290,8 @@ volume_accept(struct volume_object *v, uint64_t its_epoch)
 }
 
 /* An epoch above that of the tables means that they were restored from a
- * backup, and the volume has moved since. A copy with a lower one is marked
- * anew. */
+ * backup, and the volume has moved since. A copy with a lower one gets a new
+ * mark. */
 struct volume_copy *
 volume_adopt(struct volume_object *v, const struct node_object *n,
 	     uint64_t its_epoch, int64_t now_ns)

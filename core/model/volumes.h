@@ -1,10 +1,11 @@
 /*
  * volumes.h - where data is: the volumes and folders of all nodes, and their
- * moves. core/manager/homes keeps these objects.
+ * moves. core/manager/homes maintains these objects.
  *
- * A volume has one home. Its epoch rises whenever another copy becomes the live
- * one, and each copy on a disk is marked with the volume's ID and an epoch. So
- * a node can tell an old copy from the current one.
+ * A volume has one primary node, its home. Its epoch rises whenever another
+ * copy becomes the live one, and each copy on a disk is marked with the
+ * volume's ID and an epoch. So a node can tell an old copy from the current
+ * one.
  */
 #ifndef CORE_MODEL_VOLUMES_H
 #define CORE_MODEL_VOLUMES_H
@@ -19,9 +20,9 @@ enum volume_kind {
 };
 
 enum volume_state {
-	VOLUME_NEW = 1,	 /* its home is to create it */
-	VOLUME_FOUND,	 /* its home has it, but not marked with its ID */
-	VOLUME_ARRIVING, /* its home is to revive the copy of was_epoch */
+	VOLUME_NEW = 1,	 /* its home must create it */
+	VOLUME_FOUND,	 /* exists on its home, but without its mark */
+	VOLUME_ARRIVING, /* its home must revive the copy of was_epoch */
 	VOLUME_THERE,
 };
 
@@ -37,45 +38,50 @@ struct volume_copy {
 	const char *node_id;
 	uint64_t epoch;
 	int64_t left_at;
-	/* A move took all its data along. Other copies stay until a user
-	 * removes them, unless their lineage shows them to be ancestors. */
+	/* A move copied all its data to the new home. Other copies are kept
+	 * until a user removes them, unless their lineage shows that they are
+	 * ancestors. */
 	bool superseded;
 	int64_t until; /* of an ancestor: when it is deleted; 0: not known */
-	bool expired;  /* its node is to delete it */
-	/* The volume went on empty, because of --reschedule-after. */
+	bool expired;  /* its node should delete it */
+	/* The service continued with an empty volume because of
+	 * --reschedule-after. */
 	bool given_up;
-	/* A standby took over by itself, without this span of its writes. */
+	/* The time span of this copy's writes that was lost in an automatic
+	 * failover. */
 	int64_t lost_ns;
-	/* A standby took over with all of them, but its blocks were not all
-	 * checked. It stays until a new standby has read them all, or until
-	 * the next such copy supersedes it. */
+	/* A standby took over with all writes, but not all of its blocks were
+	 * verified. This copy is kept until a new standby has read all blocks,
+	 * or until the next such copy supersedes it. */
 	bool was_synced;
-	bool is_deleted; /* by a user, who can still undo that */
-	/* It was live without the tables knowing it. A user is to choose. */
+	bool is_deleted; /* deleted by a user, who can still undo that */
+	/* This copy was live without the tables knowing it. A user must choose
+	 * between the copies. */
 	bool is_rival;
 };
 
 /* A node that keeps a recent copy; see core/manager/homes/standbys.h. */
 struct volume_standby {
 	const char *node_id;
-	/* That of the volume, as long as the live copy continues the data that
-	 * this one follows. Otherwise it is to become a former copy: with this
-	 * epoch if that is above the volume's, else with its own. */
+	/* The volume's epoch, as long as the live copy continues the data that
+	 * this standby follows. Otherwise the standby must become a former
+	 * copy: with this epoch if it is above the volume's, and otherwise with
+	 * its own. */
 	uint64_t epoch;
-	bool expired; /* its node is to delete it */
-	/* The home is to write only while this node promises not to take over.
-	 * Each such demand has a new number; 0: there is none. */
+	bool expired; /* its node should delete it */
+	/* The home may write only while it has a lease from this node. Each
+	 * such requirement gets a new number; 0 means none. */
 	uint64_t guard;
-	bool armed; /* the home obeys, so this node may take over */
-	/* The time of the copy when its last guard ended. The next guard waits
-	 * for another round. */
+	bool armed; /* the home enforces the lease, so failover is safe */
+	/* The timestamp of the copy when its last guard ended. The next guard
+	 * waits for another sync. */
 	int64_t failed_as_of;
 };
 
 /* What last happened to the data; each is an event. */
 enum volume_turn {
 	VOLUME_MOVED = 1,
-	VOLUME_EMPTIED,	    /* tasks go on without the data that from has */
+	VOLUME_EMPTIED,	    /* tasks continue without the data on from */
 	VOLUME_ABANDONED,   /* the same, by a user's command */
 	VOLUME_PROMOTED,    /* another copy became the live one */
 	VOLUME_FAILED_OVER, /* a standby did, without a user */
@@ -88,7 +94,7 @@ struct volume_news {
 	int64_t at;
 	const char *from; /* hostname */
 	int64_t as_of;	  /* PROMOTED: when that copy was left; or 0 */
-	int64_t lost_ns;  /* a standby was promoted: the span that it lacks */
+	int64_t lost_ns;  /* after a failover: the span of lost writes */
 	int cause;	  /* MOVED: enum move_cause, or 0 */
 };
 
@@ -97,8 +103,8 @@ struct volume_object {
 	const char *name; /* unique among the volumes of its home */
 	int kind;	  /* enum volume_kind */
 	int state;	  /* enum volume_state */
-	/* Its home. Empty: it has none, and is created anew for its next
-	 * task. */
+	/* The primary node. If empty, there is none, and the volume is
+	 * recreated for its next task. */
 	const char *node_id;
 	const char *hostname; /* of its home, which may be removed */
 	uint64_t epoch, was_epoch;
@@ -113,15 +119,15 @@ struct volume_object {
 	struct kvs own_labels; /* those of "volume create" */
 	LIST_OF(struct volume_standby) standbys;
 	uint64_t last_guard;
-	/* The newest that is known of its data (lineage.h); or empty. */
+	/* The newest known lineage of its data (lineage.h), or empty. */
 	const char *lineage;
 	const char *cloned_for; /* a preview, which may delete it; or empty */
-	/* Of an unnamed volume in a protected stack: its service's ID, and its
-	 * path there. Else empty. */
+	/* For an anonymous volume in a protected stack: its service's ID, and
+	 * its path in the container. Otherwise empty. */
 	const char *unnamed_of, *unnamed_at;
-	/* The last rollback gave it this epoch, and the data that it had at
-	 * this index of the log. 0: there was none, or other data has replaced
-	 * that. */
+	/* The epoch that the last rollback gave the volume, and the log index
+	 * whose data it restored. 0 if there was no rollback, or if other data
+	 * has since replaced the restored data. */
 	uint64_t back_epoch, back_index;
 };
 
@@ -142,7 +148,7 @@ enum move_phase {
 enum move_way {
 	MOVE_BY_COPY = 1,
 	MOVE_BY_STANDBY, /* the target's standby gets one last round */
-	MOVE_TAKEOVER,	 /* it is used as it is, because the source is lost */
+	MOVE_TAKEOVER,	 /* use the standby as it is: the source is lost */
 };
 #define MOVE_CANCELLED "a user cancelled it"
 struct move_item {
@@ -156,7 +162,8 @@ struct volume_move {
 	int phase;		/* enum move_phase */
 	int way;		/* enum move_way */
 	int64_t as_of, lost_ns; /* of a takeover, as in struct volume_news */
-	/* By a user's command; otherwise because the tasks have to leave. */
+	/* True if a user requested the move; false if the tasks have to leave
+	 * the node. */
 	bool asked;
 	int cause; /* enum move_cause, or 0 */
 	/* There is no time to read the whole standby before the switch. */
@@ -164,7 +171,7 @@ struct volume_move {
 	uint64_t failures;	  /* of the attempts before it */
 	const char *why, *reason; /* FAILED */
 	int64_t ended_at;
-	int64_t retry_at; /* FAILED: no move begins by itself before this */
+	int64_t retry_at; /* FAILED: no automatic move before this time */
 };
 
 extern const struct type volume_object_type, volume_move_type;
@@ -193,7 +200,7 @@ void volume_add_standby(struct volume_object *v, const char *node_id,
 /* An invalid lineage counts as none. */
 void volume_set_lineage(struct volume_object *v, const char *lineage);
 /* Keeps the sources of finished moves until a user removes them, because the
- * copy that took their data along may be lost. */
+ * copy that received their data may be lost. */
 void volume_keep_copies(struct volume_object *v);
 
 /*
@@ -204,46 +211,49 @@ void volume_keep_copies(struct volume_object *v);
  * and the copy that loses is recorded.
  */
 
-/* A volume without a home, whose copies on the disks are of this epoch. */
+/* Initializes a volume without a home, whose copies on disk have this epoch. */
 void volume_begin(struct volume_object *v, const char *name,
 		  enum volume_kind kind, uint64_t epoch);
-/* n is to make it, or has it: also the same host under a new name or ID. */
+/* Makes n the home. Either n must create the volume, or it already has it,
+ * perhaps as the same host under a new name or ID. */
 void volume_set_home(struct volume_object *v, const struct node_object *n,
 		     enum volume_state state);
-/* Its home has something of its name already, which is to get its mark. */
+/* Adopts a directory of the volume's name that already exists on its home, and
+ * still has to be marked. */
 void volume_take_found(struct volume_object *v);
-/* Of a folder: its home has it, or is to make it anew. */
+/* Records whether a folder exists on its home, or must be recreated. */
 void volume_set_folder(struct volume_object *v, bool exists);
 /* Makes the directory at its home the live copy. its_epoch is that of the
  * directory's mark, or 0 without one. A folder keeps its state. */
 void volume_accept(struct volume_object *v, uint64_t its_epoch);
-/* n has a live copy with its ID and this epoch. Returns the copy that loses, or
- * NULL. */
+/* Adopts n's live copy, which has the volume's ID and this epoch. Returns the
+ * copy that it replaces, or NULL. */
 struct volume_copy *volume_adopt(struct volume_object *v,
 				 const struct node_object *n,
 				 uint64_t its_epoch, int64_t now_ns);
 /* The commit of a move, whose source must be recorded as a copy. */
 void volume_move_home(struct volume_object *v, const struct volume_move *m,
 		      const char *hostname);
-/* The former copy of this epoch on n becomes the live one. Returns whether
- * another gives way. */
+/* Makes the former copy of this epoch on n the live one. Returns whether it
+ * replaces another live copy. */
 bool volume_promote(struct volume_object *v, const struct node_object *n,
 		    uint64_t epoch, int64_t now_ns);
-/* Its home has no copy any more, and no slot keeps its claim. */
+/* Records that the home no longer has a copy, and drops the claims of all
+ * slots. */
 void volume_forget_home(struct volume_object *v);
 /* Makes the live copy a former one, raises the epoch, and leaves the volume
  * without a home. Returns that copy, or NULL if there is none. */
 struct volume_copy *volume_leave_home(struct volume_object *v,
 				      enum volume_turn turn, int64_t now_ns);
 /* Makes the copy of next_epoch that a job has filled on n the live one. A
- * folder is in its place already. */
+ * folder has already been moved into place. */
 void volume_take_filled(struct volume_object *v, const struct node_object *n,
 			uint64_t next_epoch, int64_t now_ns);
-/* Has its nodes delete the volume with all its copies. */
+/* Makes the nodes delete the volume and all its copies. */
 void volume_give_up(struct volume_object *v, int64_t now_ns);
 void move_end(struct volume_move *m, const char *why, int64_t now_ns);
 
-/* Returns whether s gets rounds from the live copy. s may be NULL. */
+/* Returns whether s receives syncs from the live copy. s may be NULL. */
 static inline bool
 volume_standby_follows(const struct volume_object *v,
 		       const struct volume_standby *s)

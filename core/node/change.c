@@ -90,7 +90,8 @@ change_propose_own(struct node *n, struct tx *tx, struct err *e)
 
 /* ---- the end of a proposal ---------------------------------------------- */
 
-/* Ends the own change, whose last part was applied, or some part was not. */
+/* Finishes this node's own change, after its last part was applied or any part
+ * failed. */
 static void
 own_done(struct node *n, bool applied)
 {
@@ -161,8 +162,9 @@ request_done(struct node *n, struct proposal *p, int result, const char *why)
 		effect_reply(n, p->request_id, p->status, &p->body);
 		return;
 	}
-	/* An object was changed or removed, so decide again. A request that
-	 * names that object, or an old version of its spec, is refused then. */
+	/* An object was changed or removed, so process the request again. A
+	 * request that names that object, or an old version of its spec, is
+	 * then refused. */
 	if (has_lost_race(p, result)) {
 		request_lost(n, p, false);
 		return;

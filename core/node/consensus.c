@@ -436,7 +436,7 @@ consensus_forget_read(struct node *n, uint64_t request_id)
 	}
 }
 
-/* Returns true if the other voters are a majority by themselves. This node
+/* Returns true if the other voters are a majority without this node. This node
  * cannot vote, as it cannot store its vote. */
 static bool
 others_can_elect(const struct node *n)

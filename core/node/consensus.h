@@ -12,8 +12,8 @@
 /* ---- consensus.c -------------------------------------------------------- */
 
 const char *consensus_leader(const struct node *n); /* node ID; NULL: unknown */
-/* Returns the leader before this node, and when it was last heard; NULL:
- * unknown. */
+/* Returns the previous leader, and when it was last heard from. Returns NULL if
+ * it is unknown. */
 const char *consensus_followed(const struct node *n, uint64_t *ret_heard_ms);
 uint32_t consensus_voters(const struct node *n);
 /* Voters that this node has links to, itself included. */

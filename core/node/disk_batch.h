@@ -28,7 +28,7 @@ enum batch_table {
 _Static_assert(TABLE_OBJECT_LAST < TABLE_IDENTITY, "objects sort first");
 
 struct batch_row {
-	int table; /* enum batch_table; for objects, their type */
+	int table; /* enum batch_table; for objects, the object type */
 	char *key;
 	char *value; /* NULL: delete the row */
 	size_t len;

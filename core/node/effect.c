@@ -198,10 +198,10 @@ release(struct node *n, struct held_order *h)
 }
 
 /*
- * The store cannot write. Orders that create nothing go ahead of their rows,
- * since they may be what frees the disk. After a crash, the agent takes such a
- * container for one that ended by itself. The orders of a task keep their
- * sequence.
+ * The store cannot write. Orders that create nothing are released before their
+ * rows are on disk, since they may be what frees the disk. After a crash, the
+ * agent assumes that such a container exited on its own. The orders of a task
+ * keep their sequence.
  */
 static void
 release_harmless(struct node *n)

@@ -19,7 +19,7 @@ void features_fini(struct node *n);
 void features_load(struct node *n, const struct batch_row *row);
 void features_take_result(struct node *n, const struct call_result *r);
 void features_take_event(struct node *n, const struct event *ev);
-/* These return false if it is for no feature. */
+/* These return false if no feature handles the packet or request. */
 bool features_take_packet(struct node *n, const struct gossip_packet *p);
 bool features_take_request(struct node *n, const struct request *r);
 

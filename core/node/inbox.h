@@ -9,8 +9,8 @@
 #include "core/base/list.h"
 #include "core/node/node.h"
 
-/* If more events are queued, the host cannot keep up: inbox_put() ends the
- * process. */
+/* If more events are queued, the host cannot keep up: inbox_put() terminates
+ * the process. */
 #define INBOX_MAX 65536
 
 struct inbox {

@@ -14,7 +14,8 @@
 /*
  * A task that is being removed: 0.2.0 finds nothing of it, and deletes the row.
  * Its container has the tag 0 twice. 0.2.0 skips that as unknown; 0.1.0 uses
- * the tag there for fields that it lacks, and refuses the repetition.
+ * the tag there for fields that it does not support, and refuses the
+ * repetition.
  */
 static const char row_0_2[] = "\x82\x02\x09"		 /* Phase: removing */
 			      "\x01\xc4\x2b\x83"	 /* Task, 43 bytes */
@@ -61,7 +62,7 @@ needs_note(struct node *n, const void *object)
 		needs_raise(n, upgrade_needs(object));
 }
 
-/* Returns RELEASE_0_1 if the row is no mark. */
+/* Returns RELEASE_0_1 if the row is not a mark. */
 static enum swarm_release
 release_of(const struct batch_row *row)
 {
@@ -89,8 +90,9 @@ needs_load(struct node *n, const struct stored *stored)
 
 /* ---- the log ------------------------------------------------------------ */
 
-/* Returns RELEASE_0_1 if a manager is known to be too old. An earlier leader
- * has admitted it then, and the majority may depend on it. */
+/* Returns RELEASE_0_1 if a manager is known to be too old. In that case, an
+ * earlier leader has admitted that manager, and the majority may depend on
+ * it. */
 static enum swarm_release
 tx_needs(const struct node *n, const struct tx *tx)
 {

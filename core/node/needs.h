@@ -1,9 +1,10 @@
 /*
  * needs.h - makes earlier releases refuse a store or a log that they would
- * damage. They cannot be changed, and skip unknown tables and fields. But they
- * stop, with a message, at a stored task that they cannot read, and at a log
- * entry with an unknown type of object. So such a task marks the store, and
- * such an operation marks an entry.
+ * damage. Those releases cannot be changed, and they skip unknown tables and
+ * fields. They do stop with an error at a stored task that they cannot read,
+ * and at a log entry with an unknown object type. An unreadable task is
+ * therefore used to mark the store, and an unknown operation to mark a log
+ * entry.
  *
  * The mark of a store stays until the node leaves its cluster, because the log
  * and the volumes keep traces of objects that are gone.
@@ -19,7 +20,8 @@ struct node;
 /* Marks the store with the current batch, unless it has this or a later mark.
  */
 void needs_raise(struct node *n, enum swarm_release r);
-/* The same for an object that goes into the current batch. */
+/* Like needs_raise(), with the release that an object in the current batch
+ * needs. */
 void needs_note(struct node *n, const void *object);
 
 /* Reads the mark at start, before the other rows. */

@@ -58,8 +58,9 @@ make_wanted(struct node *n)
 	return w;
 }
 
-/* An order costs by the size of the view. So a long run of changes is sent in
- * batches that grow with it, and costs by its length. A few go out at once. */
+/* The cost of an order is proportional to the size of the view. A long run of
+ * changes is therefore sent in batches that grow with the view, so that its
+ * cost is linear in its length. A few changes are sent immediately. */
 static uint64_t
 rested_ms(const struct node *n)
 {

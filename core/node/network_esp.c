@@ -51,8 +51,8 @@ esp_step(struct node *n)
 {
 	if (due_ns(n) > n->now.wall_ns || n->changes.open > 0)
 		return;
-	/* Every trust report has fresh random bytes; the key that it makes is
-	 * not used. */
+	/* Every trust report has fresh random bytes; the key that it generates
+	 * is not used. */
 	n->network.esp_order =
 		trust_ask(n, &(struct trust_order){ .verb = TRUST_MAKE_KEY },
 			  on_random, NULL);

@@ -182,7 +182,7 @@ on_room(struct node *n, uint64_t request_id, bool room)
 	forward_room(n, request_id, room);
 }
 
-/* Heartbeats report what was measured, but not those of the leader. */
+/* Measurements are reported by heartbeats, except on the leader. */
 static void
 on_measured(struct node *n, const struct event *ev)
 {

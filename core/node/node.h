@@ -66,14 +66,14 @@ enum event_type {
 	EVENT_DESCRIPTION,  /* the description of this host changed */
 	EVENT_IMAGES,	    /* the set of local images changed */
 	EVENT_VOLUMES,	    /* result of an EFFECT_VOLUMES, or other news */
-	/* something that GET /events tells: see struct api_event */
+	/* an event for GET /events; see struct api_event */
 	EVENT_API_EVENT,
 	EVENT_DISK_USED,  /* the disk that holds ROOT was measured */
 	EVENT_USAGE,	  /* the host's processors and memory were measured */
 	EVENT_DISK_FULL,  /* the disk is full; unwritten batches are kept */
 	EVENT_DISK_SPACE, /* batches can be written again */
 	EVENT_RESERVE_SHORT, /* the store cannot renew its reserve of space */
-	EVENT_RESERVE_WHOLE, /* it can again */
+	EVENT_RESERVE_WHOLE, /* the reserve has been restored */
 	EVENT_LINK,	     /* report about a link to another node */
 	EVENT_TRUST,	     /* result of an EFFECT_TRUST */
 	EVENT_GOSSIP,	   /* packet received, or refused by its destination */
@@ -89,7 +89,7 @@ enum event_type {
 	EVENT_PROXY,	  /* how far the proxy is */
 	EVENT_HOST_CHECK, /* news of an EFFECT_HOST_CHECK */
 	EVENT_UPKEEP,	  /* ends an EFFECT_UPKEEP, unless the program exits */
-	EVENT_STOP, /* the program is to exit; answered by EFFECT_STOPPED */
+	EVENT_STOP, /* the daemon should exit; answered by EFFECT_STOPPED */
 	EVENT_HOST_DOWN, /* as EVENT_STOP, but the host shuts down, too */
 };
 
@@ -226,7 +226,7 @@ struct gossip_order {
  * precedes them. When the service is gone, a last EFFECT_LOGS without sources
  * and without log_endless tells the driver that no task will join, so that it
  * ends the stream after the current ones. If the driver ends a followed stream
- * by itself, it reports that by EVENT_REQUEST_GONE.
+ * on its own, it reports that with EVENT_REQUEST_GONE.
  */
 struct log_source {
 	const char *task_id;
@@ -352,9 +352,9 @@ bool node_is_leader(const struct node *n);
 /* The swarm state that the API's _ping reports: "inactive", "pending",
  * "active/manager", "active/worker" or "locked". */
 const char *node_swarm_state(const struct node *n);
-/* Returns own, an X-Registry-Auth or NULL, and on a manager with it the
- * cluster's logins for the image. The result may be in a, which is to be wiped.
- */
+/* Returns own, which is an X-Registry-Auth or NULL. On a manager, the cluster's
+ * logins for the image are added. The result may be in a, which the caller must
+ * wipe. */
 const char *node_registry_auth(const struct node *n, const char *image,
 			       const char *own, struct arena *a);
 /* Returns the daemon's trust in registries, and the cluster's. Valid until the
@@ -373,12 +373,14 @@ bool node_volume_ignores_history(const struct node *n, const struct request *r);
 /* Returns whether a service names the volume, or may: no manager is in reach.
  */
 bool node_volume_is_needed(const struct node *n, const char *name);
-/* Returns whether it has a standby or backups, or no leader has said yet. */
+/* Returns whether the volume has a standby or backups. Also true until a leader
+ * has sent that information. */
 bool node_volume_is_protected(const struct node *n, const char *name);
-/* Returns whether a container has it that runs, or is ready to. */
+/* Returns whether a container that is running or ready to run mounts the
+ * volume. */
 bool node_volume_is_mounted(const struct node *n, const char *name);
-/* Returns the tasks that have to pause for a copy of the volumes that the facts
- * name, for at least needs_ms; in a. */
+/* Returns the tasks that must pause for at least needs_ms while the volumes in
+ * names are copied. The result is in a. */
 struct volume_pause node_volume_pause(const struct node *n,
 				      const struct volume_report *names,
 				      uint64_t needs_ms, struct arena *a);
@@ -393,7 +395,7 @@ struct container_found {
 };
 bool node_container(const struct node *n, const char *ref,
 		    struct container_found *ret);
-/* Of a container that node_container() has found. */
+/* Lists the files of a container that node_container() has found. */
 struct container_files;
 void node_container_files(const struct node *n, const char *task_id,
 			  struct arena *a, struct container_files *ret);
@@ -426,7 +428,8 @@ void node_container_uses(const struct node *n, struct arena *a,
 void node_containers(const struct node *n, const struct request *r,
 		     struct buf *body);
 
-/* Returns whether r only begins a "stack run", which the audit has already. */
+/* Returns whether r only starts a "stack run" that is already in the audit
+ * log. */
 bool node_is_step_of_run(const struct node *n, const struct request *r);
 
 #endif

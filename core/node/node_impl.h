@@ -216,7 +216,7 @@ void effect_reply(struct node *n, uint64_t request_id, int status,
 void effect_error(struct node *n, uint64_t request_id, int status,
 		  const char *fmt, ...) printf_like(4, 5);
 void effect_disk_full(struct node *n, uint64_t request_id);
-/* Says that a change that was accepted already waits for space. */
+/* Responds that an accepted change is waiting for disk space. */
 void effect_disk_waits(struct node *n, uint64_t request_id);
 void effect_stream(struct node *n, uint64_t request_id, enum stream_kind kind,
 		   const void *p, size_t len);
@@ -256,12 +256,14 @@ void disk_identity(struct node *n, const char *key, const void *p, size_t len);
 /* ---- space.c ------------------------------------------------------------ */
 
 void space_measured(struct node *n, const struct disk_space *disk);
-/* A store that is short of space makes it DISK_FULL, whatever was measured. */
+/* Returns DISK_FULL if the store is short of space, regardless of the measured
+ * level. */
 enum disk_level space_level(const struct node *n);
 /* Returns "1.2MB of 48MB are free", in the step's arena. */
 const char *space_text(struct node *n);
 void space_refuse(struct node *n, uint64_t request_id); /* nothing is added */
-/* Returns true, after an answer, if the disk is too full for this change. */
+/* Returns true, after an error reply, if the disk is too full for this
+ * change. */
 bool space_refuses(struct node *n, uint64_t request_id, const struct tx *tx);
 void space_step(struct node *n);
 
@@ -369,14 +371,14 @@ void work_drain(struct node *n);
 /* Sends the wanted host ports to the driver if they changed. */
 void work_send_ports(struct node *n);
 bool work_has_statuses(const struct node *n); /* some are in no message yet */
-/* Returns up to max statuses that are in no message yet and marks them as sent
- * with batch. They are borrowed until work_statuses_done(). */
+/* Returns up to max statuses that have not been sent yet, and marks them as
+ * sent with batch. They are borrowed until work_statuses_done(). */
 uint32_t work_statuses_take(struct node *n, uint64_t batch,
 			    struct status_item *ret, size_t max);
 /* Ends the message with that batch number. known: the managers have its
  * statuses, so they are dropped; otherwise they are sent again. */
 void work_statuses_done(struct node *n, uint64_t batch, bool known);
-/* The session ended: all statuses are to be sent again. */
+/* The session ended: all statuses must be sent again. */
 void work_statuses_unsent(struct node *n);
 /* No manager is connected: drops statuses of tasks that are restarted
  * locally. */

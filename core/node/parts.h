@@ -116,7 +116,7 @@ struct node_member {
 	bool removed;
 };
 
-/* The networks that the kernel is to have: network.c. */
+/* The desired state of the kernel's networks: network.c. */
 struct node_network {
 	struct view *view; /* exists as long as the agent */
 	uint64_t base;	   /* sum of the generations of earlier views */
@@ -124,7 +124,7 @@ struct node_network {
 	uint64_t kernel_generation;
 	bool paths_tested;  /* see struct network_progress */
 	bool names_owed;    /* DNS names follow in the next step */
-	bool is_resting;    /* the view has changes that wait */
+	bool is_resting;    /* the view has pending changes */
 	uint64_t paid_ms;   /* see rested_ms() */
 	uint64_t esp_order; /* pending order for IPsec keys; 0: none */
 };
@@ -237,7 +237,7 @@ struct node_attach {
 	size_t count;
 };
 
-/* Questions of pages that wait for a change: request/overview.c. */
+/* Web console requests that wait for a change: request/overview.c. */
 struct node_overviews {
 	struct list list;
 	size_t count;

@@ -1,8 +1,8 @@
 /*
  * space.c - what a node does when its disk fills. The store has a reserve
- * (store/store.h), so the node goes on writing. To make the reserve last, the
- * leader places no task on the node, and a leader with a full disk hands over,
- * or else accepts only changes that add nothing.
+ * (store/store.h), so the node can keep writing. To make the reserve last, the
+ * leader places no task on the node, and a leader with a full disk hands over
+ * the leadership, or else accepts only changes that add nothing.
  */
 #include "core/base/str.h"
 #include "core/base/time_text.h"
@@ -77,14 +77,15 @@ makes_tasks(const struct service_spec *was, const struct service_spec *now)
 	       service_replicas(now) > service_replicas(was);
 }
 
-/* Of a service, the spec that it had becomes the previous one, which is not
- * counted: otherwise a large service could not be scaled down. */
+/* A service's old spec becomes its previous spec, which is not counted.
+ * Otherwise a large service could not be scaled down. */
 static bool
 adds(const struct state *s, const struct tx_op *op)
 {
 	const struct object *now = op->object, *was;
 
-	/* These have their own bounds, and come with removals, too. */
+	/* Audit pages and history entries have their own limits, and are also
+	 * written by removals. */
 	if (now == NULL || op->type == OBJECT_AUDIT || op->type == OBJECT_ENTRY)
 		return false;
 	was = state_get(s, op->type, now->id);
@@ -143,8 +144,8 @@ find_heir(const struct node *n)
 	return 0;
 }
 
-/* Waits until the tables say that this node is full, so that an heir that is
- * full, too, does not hand back. */
+/* Waits until the tables say that this node is full, so that a successor whose
+ * disk is also full does not hand the leadership back. */
 static void
 hand_over(struct node *n)
 {

@@ -123,8 +123,9 @@ keep_status(struct node *n, const char *task_id,
 	n->work.status_count++;
 }
 
-/* The managers replace a task that has ended. After a crash, the node must know
- * of that end, too, or it would start the task beside its successor. */
+/* The managers replace a task that has ended. After a crash, the node must also
+ * know that the task ended, or it would start the task alongside its
+ * successor. */
 static bool
 is_to_send(const struct node *n, const struct pending_status *x)
 {

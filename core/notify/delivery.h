@@ -13,15 +13,15 @@ struct delivery {
 /* The call succeeds if the receiver answers at all. */
 struct delivery_answer {
 	int64_t status, retry_after_ns;
-	const char *refusal; /* empty: it has taken the message */
+	const char *refusal; /* empty: the receiver accepted the message */
 };
-/* Neither a failure nor a refusal has the URL. */
+/* Neither a failure nor a refusal contains the URL. */
 extern const struct call_kind delivery_call;
 
 struct delivery_news {
 	const char *cluster_id, *hostname; /* of the manager that sends it */
 	int64_t now_ns;
-	struct notices notices; /* none: it is a test */
+	struct notices notices; /* empty: this is a test message */
 };
 
 /* Returns the request, allocated in a. */

@@ -151,7 +151,8 @@ describe(struct entry *x, const struct problem *p, struct now now)
 	entry_set(x, n);
 }
 
-/* The tables' time counts, too: leaders may change more often than that. */
+/* The start time in the tables also counts, because leaders may change more
+ * often than the "after" period. */
 static bool
 has_lasted(const struct entry *x, const struct problem *p, int64_t after_ns,
 	   struct now now)
@@ -206,7 +207,8 @@ is_gone(struct desk *d, struct entry *x, struct now now)
 	}
 }
 
-/* A problem that was told before its cause was known keeps its own messages. */
+/* A problem that was reported before its cause was known keeps its own
+ * messages. */
 static bool
 is_told_alone(const struct desk *d, const struct problem *p)
 {
@@ -216,7 +218,7 @@ is_told_alone(const struct desk *d, const struct problem *p)
 	       (x != NULL && x->notice.state != 0);
 }
 
-/* Only the first message about a cause introduces what follows from it. */
+/* Only the first message about a cause introduces its consequences. */
 static void
 add_consequence(struct desk *d, const struct problem *p, struct now now)
 {
@@ -230,7 +232,8 @@ add_consequence(struct desk *d, const struct problem *p, struct now now)
 		describe(x, p, now);
 }
 
-/* A problem that outlasts its cause is not over, and is told by itself. */
+/* A problem that persists after its cause is resolved stays open, and is
+ * reported separately. */
 static void
 follow_cause(struct desk *d, struct entry *x)
 {
@@ -269,7 +272,8 @@ desk_look(struct desk *d, const struct receiver *r, struct problems all,
 	d->looked_ms = now.mono_ms;
 }
 
-/* Rare looks could miss its short returns, and send its end too early. */
+/* Infrequent polls could miss brief recurrences of the problem, and report it
+ * as resolved too early. */
 static bool
 may_be_over(const struct desk *d, const struct entry *x)
 {

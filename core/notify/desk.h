@@ -1,13 +1,13 @@
 /*
- * desk.h - decides what one receiver has yet to be told. It gets one message
- * when a problem has lasted for its time "after", a reminder each day, and one
- * message when the problem has been gone for as long. So a problem that comes
- * and goes is told once. What follows from a problem is told only together with
- * it, except for a loss.
+ * desk.h - a receiver's outbox, which decides what still has to be sent. The
+ * receiver gets one message when a problem has lasted for its "after" period, a
+ * daily reminder, and one message when the problem has been gone for the same
+ * period. A flapping problem is therefore reported once. The consequences of a
+ * problem are only reported together with it, except for data loss.
  *
- * A desk works in memory, which also works on a full disk. Its notices are
- * copied to the tables, from which the next leader goes on. A message may then
- * be repeated, but none is lost.
+ * The outbox is kept in memory, so it also works on a full disk. Its notices
+ * are copied to the tables, from which the next leader continues. A message may
+ * then be repeated, but none is lost.
  */
 #ifndef CORE_NOTIFY_DESK_H
 #define CORE_NOTIFY_DESK_H
@@ -16,13 +16,13 @@
 #include "core/base/list.h"
 #include "core/model/receiver.h"
 
-/* Further problems of a kind are told when earlier ones are over. */
+/* Further problems of a kind are reported once earlier ones are resolved. */
 #define DESK_KIND_MAX 50
 
 struct desk {
 	struct list entries;
 	uint64_t looked_ms; /* of the last desk_look() */
-	bool changed;	    /* the tables lack a change; the caller clears it */
+	bool changed; /* the tables are out of date; the caller clears this */
 };
 
 void desk_init(struct desk *d);

@@ -12,8 +12,9 @@
 #define RETRY_MAX_MS 300000
 #define FAILURES_MIN 3 /* in a row, to be a problem */
 /* A message waits until the tables have its notices, so that the next leader
- * sends their end. But the disk may be full. The wait is counted in looks: a
- * leader that was suspended has had no time to write. */
+ * can report their resolution. The wait is limited, because the disk may be
+ * full. It is counted in polls, because a leader that was suspended has had no
+ * time to write. */
 #define WRITE_LOOKS 15 /* for the disks of other managers */
 #define FULL_DISK_LOOKS 2
 #define ASKED_MAX_MS 3600000 /* of the pause that a receiver demands */
@@ -24,12 +25,12 @@
 struct channel {
 	struct list link;
 	const struct receiver *to; /* a reference; only its spec is current */
-	bool leads;		   /* false: it only reports a lack of leader */
+	bool leads;		   /* false: it only reports a missing leader */
 	bool is_demoted;	   /* the node has given up its tables since */
 	struct desk desk;
 	uint64_t delivery; /* that is under way; 0: none */
 	uint64_t next_ms;  /* the next one is not before */
-	unsigned waits; /* 1 + the looks for which a message has waited; or 0 */
+	unsigned waits;	   /* 1 + the polls that a message has waited; or 0 */
 	unsigned failures;
 	struct err failure; /* empty unless it is a problem */
 	int64_t failing_since, sent_at;
@@ -87,8 +88,8 @@ channel_free(struct channel *s)
 	mem_free(s);
 }
 
-/* A manager that was demoted still tells the end of its lack of a leader. It
- * cannot know whether the receiver exists, so it gives up in time. */
+/* A manager that was demoted still reports that its missing leader is resolved.
+ * It cannot know whether the receiver exists, so it eventually gives up. */
 static bool
 is_needed(const struct feature_node *n, const struct channel *s)
 {
@@ -286,7 +287,7 @@ take_result(struct feature_node *n, struct channel *s,
 
 /* ---- tests --------------------------------------------------------------- */
 
-/* Answers when the receiver has. */
+/* Responds once the receiver has responded. */
 static void
 notify_test(struct feature_node *n, const struct request *r)
 {
@@ -392,7 +393,7 @@ notify_step(struct feature_node *n)
 	}
 }
 
-/* Whatever else becomes due waits for the next look. */
+/* Whatever else becomes due waits for the next poll. */
 static uint64_t
 notify_deadline(const struct feature_node *n)
 {
@@ -453,6 +454,6 @@ const struct feature notify_feature = {
 	.problems = notify_problems,
 	.checklist = notify_checklist,
 	.part = &part,
-	/* Its heartbeat would hide the death of the real cluster. */
+	/* A rehearsal's heartbeats would hide a failure of the real cluster. */
 	.rehearsal_drops = ON(RECEIVER),
 };

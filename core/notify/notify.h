@@ -1,7 +1,8 @@
 /*
- * notify.h - sends problems and heartbeats to the cluster's receivers. The
- * leader does that. A manager without a leader reports that itself, from its
- * memory alone, and later its end. A message is repeated until it arrives.
+ * notify.h - sends problems and heartbeats to the cluster's receivers. Normally
+ * the leader sends them. A manager without a leader reports the missing leader
+ * itself, using only its memory, and later reports the recovery. A message is
+ * repeated until it arrives.
  */
 #ifndef CORE_NOTIFY_NOTIFY_H
 #define CORE_NOTIFY_NOTIFY_H

@@ -33,7 +33,7 @@ const struct finder notify_problems[] = {
 
 enum gets { GETS_PROBLEMS = 1, GETS_HEARTBEAT };
 
-/* Returns how the cluster lacks such a receiver, or NULL. */
+/* Describes how the cluster is missing such a receiver, or returns NULL. */
 static const char *
 lack_of(const struct audit *au, enum gets gets)
 {

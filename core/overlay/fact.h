@@ -78,7 +78,7 @@ enum fact_flag {
 /*
  * UDP source port of the VXLAN packets of encrypted networks, and of no others.
  * The kernel's IPsec policies match it, so they work whatever happens to the
- * firewall's rules. The usual purpose of the source port, to tell flows apart,
+ * firewall's rules. The usual purpose of the source port, to distinguish flows,
  * does not apply to encrypted packets.
  */
 #define FACT_ESP_SOURCE_PORT 789
@@ -153,7 +153,8 @@ struct fact {
 struct ip fact_ipv6(const struct ip *v4);
 
 /* Rendezvous hashing for FACT_HASHED: a client goes to the backend with the
- * highest score. So only the clients of a backend that comes or goes move. */
+ * highest score. So only the clients of a backend that is added or removed are
+ * reassigned. */
 uint64_t fact_score(uint64_t client, uint32_t backend);
 
 void fact_init(struct fact *f, enum fact_kind kind, uint32_t vni);
@@ -183,7 +184,7 @@ size_t facts_sort(struct fact *v, size_t count);
 #define FACT_TEXT_MAX 192
 void fact_text(const struct fact *f, char ret[FACT_TEXT_MAX]);
 /* Explains why the kernel has refused the fact with this -errno. Returns NULL
- * if the code alone does not tell. */
+ * if the code alone does not explain it. */
 const char *fact_why(const struct fact *f, int code);
 
 #endif

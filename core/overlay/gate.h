@@ -3,8 +3,9 @@
  * the load balancer of the ingress network. Each port of a task that has a
  * route gets a gate there, an address and port with this one backend.
  *
- * The address tells which of the task's ports it is, and the port which task.
- * So nothing is allocated, and a gate never changes while its task lives.
+ * The address identifies the task's port, and the port identifies the task.
+ * Nothing has to be allocated, and a gate never changes during its task's
+ * lifetime.
  */
 #ifndef CORE_OVERLAY_GATE_H
 #define CORE_OVERLAY_GATE_H

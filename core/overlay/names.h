@@ -15,13 +15,14 @@
  * A name of the task's own stack hides the same name of others, in all
  * networks.
  *
- * A task that is not healthy yet has its own names, if no healthy one has them.
- * For tasks.SERVICE, it also gets the other tasks of its service that start.
+ * A task that is not healthy yet resolves under its own names, unless a healthy
+ * task has the same names. For tasks.SERVICE, it also receives the other
+ * starting tasks of its service.
  *
  * While no task of a service runs, a task that is starting gets its own address
- * for its names and those of the service: its health check may use them. With
- * the meaning of Compose, a single replica always does, and a task that is not
- * healthy yet counts like one on an unresponsive node.
+ * for its names and those of the service: its health check may use them. In
+ * Compose mode, a single replica always does, and a task that is not healthy
+ * yet counts like one on an unresponsive node.
  */
 #ifndef CORE_OVERLAY_NAMES_H
 #define CORE_OVERLAY_NAMES_H

@@ -2,9 +2,9 @@
 #include "core/overlay/path.h"
 
 #define MISSES_MAX 4
-/* Among 32 requests. An outage is one gap, however long. A path that loses a
- * fifth of its packets has five on average, and one that loses 2% hardly ever.
- */
+/* The limit of gaps among 32 requests. An outage is one gap, however long it
+ * is. A path that loses a fifth of its packets has five gaps on average, and
+ * one that loses 2% hardly ever does. */
 #define GAPS_MAX 4
 
 static unsigned

@@ -1,5 +1,6 @@
-/* path.h - judges the way to another node by the echoes that have come back:
- * each round has a small request and one of the network's full size. Pure. */
+/* path.h - evaluates the network path to another node from the echo replies.
+ * Each round sends one small request and one of the network's full size.
+ * Pure. */
 #ifndef CORE_OVERLAY_PATH_H
 #define CORE_OVERLAY_PATH_H
 
@@ -7,8 +8,8 @@
 
 enum path_state {
 	PATH_GOOD,
-	PATH_LOSSY,  /* it loses packets again and again */
-	PATH_NARROW, /* it carries only the small ones */
+	PATH_LOSSY,  /* it repeatedly loses packets */
+	PATH_NARROW, /* only the small packets get through */
 	PATH_CUT,
 };
 

@@ -1,6 +1,6 @@
 /*
  * reconcile.h - brings the kernel's state to the wanted state, for the networks
- * of one node: decides what to do next and is told the result. Pure;
+ * of one node: decides what to do next and receives the result. Pure;
  * net/overlay talks to the kernel, and tests use a model of it.
  *
  * It keeps the wanted facts and the presumed state of the kernel: what was

@@ -60,7 +60,7 @@ struct reconciler {
 	bool was_read;
 	bool doubt; /* read again at read_after_ms */
 	uint64_t read_after_ms;
-	uint64_t period_ms;  /* read again then in any case */
+	uint64_t period_ms;  /* time of the next unconditional read */
 	unsigned read_fails; /* consecutive failures */
 	bool settled;	     /* nothing to do before wake_ms */
 	uint64_t wake_ms;    /* when the first failed operation is retried */

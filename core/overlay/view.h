@@ -43,8 +43,8 @@ void view_set(struct view *v, const struct view_settings *s);
 /*
  * Whether a node responds, according to gossip. Tasks on a SILENT node get no
  * new connections if others can take them. Open connections to a DEAD node end
- * too, as soon as other tasks are running or the managers have given the task
- * up: gossip alone ends none.
+ * too, as soon as other tasks are running or the managers have orphaned the
+ * task. Gossip alone never closes a connection.
  */
 enum doubt { DOUBT_NONE, DOUBT_SILENT, DOUBT_DEAD };
 void view_doubt(struct view *v, const char *node_id, enum doubt d);
@@ -52,7 +52,7 @@ void view_doubt(struct view *v, const char *node_id, enum doubt d);
  * addresses on the ingress network. They count as SILENT until the next call.
  */
 void view_cut(struct view *v, const struct ip *balancers, size_t count);
-/* The same for the paths that work badly. They still get connections. */
+/* Like view_cut(), for degraded paths. Those nodes still get connections. */
 void view_flaws(struct view *v, const struct path_flaw *all, size_t count);
 /* Returns how many nodes of view_cut() respond according to gossip. */
 size_t view_cut_count(const struct view *v);
@@ -118,7 +118,7 @@ void view_task_remove(struct view *v, const char *task_id);
 bool view_changed(const struct view *v);
 /* The facts that the kernel must hold, sorted. Valid until the next call. */
 const struct fact *view_facts(struct view *v, size_t *ret_count);
-/* Returns what view_facts() did, whatever has changed since. */
+/* Returns the last result of view_facts(), ignoring later changes. */
 const struct fact *view_last_facts(const struct view *v, size_t *ret_count);
 /* The difference from the previous facts. Returns false if it is not known.
  * Valid as long as the facts. */
@@ -133,8 +133,8 @@ struct names *view_names(struct view *v);
  * It grows with each change. */
 uint64_t view_generation(const struct view *v);
 
-/* How far the kernel's thread is: it has applied generation, except what
- * failed. */
+/* The progress of the overlay thread: it has applied generation, except for the
+ * failed facts. */
 struct network_progress {
 	uint64_t generation;
 	const struct fact *failed;

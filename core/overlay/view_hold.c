@@ -6,8 +6,9 @@
  * derives its holds from the items that it gets anyway, before it takes the
  * task out of its load balancer, and the leader stores nothing.
  *
- * A hold outlasts the start of the new task, because nobody knows when a
- * program opens its ports. It delays only connections that would be refused.
+ * A hold continues after the new task has started, because there is no way to
+ * know when a program opens its ports. It delays only connections that would be
+ * refused.
  */
 #include <stdio.h>
 #include <string.h>

@@ -51,7 +51,7 @@ struct view_hold {
 struct swaps {
 	bool off; /* something else has changed, or too many tasks */
 	struct {
-		/* the old item, freed with this; or NULL */
+		/* the old item, freed with this struct; or NULL */
 		struct view_item *was;
 		/* the new one, part of the items; or NULL */
 		struct view_item *is;
@@ -122,7 +122,7 @@ bool view_same_guest(const struct view_local *a, const struct view_local *b);
 /* A guest on several networks is several tasks. The first one gets the
  * resolver. */
 bool view_has_resolver(const struct view *v, const struct view_local *l);
-/* Returns true if all is known that the network needs on this node. */
+/* Returns true if everything that the network needs on this node is known. */
 bool view_network_is_whole(const struct view_item *network,
 			   const struct view_item *own);
 

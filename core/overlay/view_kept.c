@@ -1,6 +1,6 @@
 /*
  * view_kept.c - encodes the managers' data about the networks, so that a node
- * that starts while no manager is reachable can go on with them.
+ * that starts while no manager is reachable can keep using the networks.
  */
 
 #include "core/codec/fields.h"

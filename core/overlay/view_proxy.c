@@ -59,7 +59,7 @@ view_gate_addresses(const struct view *v, uint32_t vni, struct facts *to)
 	}
 }
 
-/* A task that was given up with its node loses its gates, which ends the
+/* A task that was orphaned with its node loses its gates, which aborts the
  * requests that wait for it. */
 void
 view_gates(const struct view *v, uint32_t vni, const struct view_item *task,

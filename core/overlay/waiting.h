@@ -14,7 +14,7 @@
 /* Further connections rely on their clients' retransmissions. */
 #define WAITING_MAX 1024
 #define WAITING_REPLAY_MS 100
-#define WAITING_LIMIT_MS 30000 /* then the connection is refused */
+#define WAITING_LIMIT_MS 30000 /* after this, the connection is refused */
 #define WAITING_PACKET_MAX 120 /* the longest headers of IPv4 and TCP */
 #define WAITING_MAC_LEN 6
 

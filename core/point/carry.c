@@ -1,8 +1,8 @@
 /*
- * carry.c - brings the data along when a change makes a folder of a project a
- * volume, or the reverse. The stack stops, a restore point is taken, and that
- * fills the new places. If any of this fails, the change is taken back. The old
- * places are never changed.
+ * carry.c - migrates the data when a change turns a project's folder into a
+ * volume, or the reverse. The stack is stopped, a restore point is taken, and
+ * the new places are filled from it. If any of this fails, the change is rolled
+ * back. The old places are never modified.
  */
 #include <errno.h>
 
@@ -28,8 +28,8 @@ struct carrying {
 
 /* ---- the request --------------------------------------------------------- */
 
-/* A service that returned to its last version by itself would leave the new
- * writes behind. A rollback of the stack carries them back. */
+/* An automatic rollback of just the service would leave the new writes behind.
+ * A rollback of the whole stack migrates them back. */
 static void
 note_service(struct carrying *w, const struct service *from, struct service *to)
 {
@@ -167,7 +167,7 @@ begin(struct carrying *w, struct stack_answer *said, struct err *e)
 	return why != NULL ? err_set(e, -EBUSY, "%s", why) : r;
 }
 
-/* The data is still in its old places then. */
+/* After a rollback of the deployment, the data is still in its old places. */
 static bool
 is_taken_back(const struct state *s, const char *stack)
 {

@@ -63,8 +63,8 @@ add_undo_point(struct homes_view *v, const struct fill *f)
 		       : NULL;
 }
 
-/* No task of the version that gives way is left, and none may follow: the data
- * is older than that version. Returns the number of the new entry. */
+/* No task of the replaced version is left, and none may follow: the data is
+ * older than that version. Returns the number of the new entry. */
 static uint64_t
 begin_afresh(const struct tx *tx, const char *stack)
 {
@@ -86,8 +86,8 @@ begin_afresh(const struct tx *tx, const char *stack)
 	return entry;
 }
 
-/* A service that has returned to this version by itself is not changed, but its
- * failure is over, too. */
+/* A service that has already rolled back to this version automatically is not
+ * changed, but its failure is also cleared. */
 static void
 forget_failures(struct homes_view *v, const struct tx *tx, const char *stack)
 {

@@ -209,7 +209,7 @@ add_uncovered_folders(struct homes_view *v, const struct user *u,
 	}
 }
 
-/* Those of a stack file end with their task. */
+/* The anonymous volumes of a stack file are deleted with their task. */
 static void
 add_uncovered_unnamed(struct homes_view *v, const struct service *s,
 		      struct stack_data *to)
@@ -229,7 +229,7 @@ add_uncovered_unnamed(struct homes_view *v, const struct service *s,
 	}
 }
 
-/* A node makes a folder for its first task, and reports it seconds later. */
+/* A node creates a folder for its first task, and reports it seconds later. */
 static bool
 exists(struct homes_view *v, const struct volume_object *o)
 {

@@ -1,5 +1,5 @@
-/* expiry.c - removes a preview when its time is over, by the request that a
- * user would make. */
+/* expiry.c - removes a preview when it expires, using the request that a user
+ * would make. */
 #include "core/api/stack/stack.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"

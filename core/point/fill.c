@@ -64,7 +64,8 @@ fill_add(struct homes_view *v, struct fill *f, const struct snapshot *from,
 	struct fill_item *item = array_add(&f->items, object_arena(f));
 
 	if (o != NULL) {
-		(void)homes_edit(v, o); /* so that two cannot begin at once */
+		/* so that two cannot start concurrently */
+		(void)homes_edit(v, o);
 		like.volume_id = o->head.id;
 		like.epoch = o->epoch;
 	} else {
@@ -203,7 +204,7 @@ fill_obstacle(struct homes_view *v, const struct fill *f)
 	return f->purpose == FILL_CARRY ? carry_obstacle(v, f, p) : NULL;
 }
 
-/* Returns whether all copies are complete, and no other job is to go first. */
+/* Returns whether all copies are complete, and no other job has to go first. */
 static bool
 are_ready(struct homes_view *v, const struct fill *f)
 {
@@ -231,8 +232,9 @@ is_absent(struct homes_view *v, const struct fill *f,
 	       str_eq(kvs_get(&s->spec.labels, STACK_LABEL), f->stack);
 }
 
-/* The slot may have gone on with another volume of that name. Absent services
- * that shared this come along, so that they share one when they return. */
+/* The slot may have continued with another volume of that name. Removed
+ * services that shared this volume also move their claims, so that they share
+ * one volume when they return. */
 static void
 take_claim(struct homes_view *v, const struct fill *f,
 	   const struct volume_object *o, const struct snapshot_use *use)
@@ -258,7 +260,8 @@ take_claim(struct homes_view *v, const struct fill *f,
 	claim_add(v, o, use->service, use->slot);
 }
 
-/* The copy that gives way stays as a point, and has all their writes. */
+/* The replaced copy is kept as a restore point, and contains all writes of the
+ * standbys. */
 static void
 keep_synced(const struct homes_view *v, struct volume_object *o)
 {
@@ -533,8 +536,7 @@ await_cleaning(struct plan *p, const struct fill *f)
 	go_on(&p->homes, f, FILL_ENDED);
 }
 
-/* A preview without its data stays held until it is removed or deployed anew.
- */
+/* A preview without its data stays held until it is removed or redeployed. */
 static void
 expire(struct plan *p, const struct fill *f)
 {

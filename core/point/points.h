@@ -1,15 +1,15 @@
 /*
- * points.h - restore points of stacks (core/model/point.h): takes them
- * (take.c), also when they are due (due.c), and fills volumes from them
- * (fill.c), to return to one (commit.c), for a clone, for a preview
- * (preview.c), or when a folder of a project becomes a volume (carry.c).
+ * points.h - restore points of stacks (core/model/point.h). This feature takes
+ * them on request (take.c) or on schedule (due.c), and fills volumes from them
+ * (fill.c): for a rollback (commit.c), a clone, a preview (preview.c), or when
+ * a project's folder becomes a volume (carry.c).
  *
  *  1. While a point is taken, no task of another version of its stack starts.
- *  2. A snapshot is deleted only with its point. A point that a user has made,
- *     or that undoes a return, is deleted only by a user.
- *  3. A return changes nothing until all its copies are complete and all tasks
- *     have stopped. One transaction then changes specifications and volumes,
- *     and makes a point of what they were.
+ *  2. A snapshot is deleted only with its point. A point that a user created,
+ *     or that undoes a rollback, is deleted only by a user.
+ *  3. A rollback (a "return") changes nothing until all its copies are complete
+ *     and all tasks have stopped. One transaction then changes the specs and
+ *     volumes, and saves their previous state as a point.
  *  4. No task of the stack starts until all its data is in place.
  */
 #ifndef CORE_POINT_POINTS_H
@@ -27,15 +27,15 @@ extern const struct feature point_feature;
 /* ---- data.c: the volumes of a stack -------------------------------------- */
 
 struct stack_data {
-	struct snapshots snapshots; /* that are to be taken */
+	struct snapshots snapshots; /* the snapshots to take */
 	struct strings uncovered;
 };
 /* The results are in the view's arena, and point into the tables. */
 struct stack_data data_of_stack(struct homes_view *v, const char *stack);
 struct snapshot data_of_volume(const struct volume_object *o);
 struct stack_settings data_settings(const struct state *s, const char *stack);
-/* Returns the stacks in focus with a service that has this label; with NULL,
- * with any service. */
+/* Returns the stacks in focus that have a service with this label. If key is
+ * NULL, any service matches. */
 struct strings data_stacks(struct homes_view *v, const char *key);
 /* Returns the node's report of the snapshot if that is complete, or NULL. */
 const struct volume_fact *data_fact(const struct homes_view *v,
@@ -56,7 +56,7 @@ int data_check_restores(struct homes_view *v, const struct snapshots *all,
 /* Returns the name of the volume that a slot of s has at the path, or NULL. */
 const char *data_name_at(struct homes_view *v, const struct service *s,
 			 const struct snapshot_use *use, const char *node_id);
-/* Returns the name that an object of the stack from has in the stack to. */
+/* Translates an object's name from the stack "from" to the stack "to". */
 const char *data_rename(const char *name, const char *from, const char *to,
 			struct arena *a);
 
@@ -70,11 +70,12 @@ struct points take_list(const struct state *s, const char *stack,
 			struct arena *a);
 /* Adds a point of like->stack as it is now, without snapshots. */
 struct point *take_new(struct homes_view *v, const struct point *like);
-/* Has the point's nodes take these snapshots. Fails with the reason why they
+/* Orders the point's nodes to take these snapshots. Fails with a reason if they
  * cannot. */
 int take_begin(struct homes_view *v, uint64_t *rand_state, struct point *p,
 	       const struct stack_data *data, struct err *e);
-/* Does both for like->stack, unless it is busy. */
+/* Calls take_new() and take_begin() for like->stack, unless the stack is
+ * busy. */
 int take_stack(struct homes_view *v, uint64_t *rand_state,
 	       const struct point *like, struct point **ret, struct err *e);
 void take_fail(struct point *p, const char *why);
@@ -100,7 +101,8 @@ const struct fill *fill_of(const struct state *s, const char *stack);
 /* Adds a job without items, with the other members of like. */
 struct fill *fill_new(struct homes_view *v, uint64_t *rand_state,
 		      const struct fill *like);
-/* o is the volume that it replaces; NULL: it makes one with this name. */
+/* o is the volume that the item replaces. If it is NULL, a volume with this
+ * name is created. */
 struct fill_item *fill_add(struct homes_view *v, struct fill *f,
 			   const struct snapshot *from, const char *name,
 			   const struct volume_object *o);
@@ -120,8 +122,8 @@ const struct why *fill_hold(const struct state *state, const struct service *s,
 /* ---- carry.c ------------------------------------------------------------- */
 
 void carry_amend(struct control *c, struct stack_answer *said);
-/* Returns whether p is for a carry whose tasks may still write. Makes w
- * final if its data is carried. */
+/* Returns whether p belongs to a data migration (carry) whose tasks may still
+ * be writing. Makes w final if its data is being migrated. */
 struct snapshot_wish;
 bool carry_delays(const struct state *s, const struct point *p,
 		  struct snapshot_wish *w);
@@ -130,11 +132,11 @@ bool carry_is_wanted(struct homes_view *v, const struct fill_item *item);
 /* Names data that f, whose point is p, would leave behind; NULL if none. */
 const char *carry_obstacle(struct homes_view *v, const struct fill *f,
 			   const struct point *p);
-/* Returns whether the nodes have reported the end of all writers. */
+/* Returns whether the nodes have reported that all writers have stopped. */
 bool carry_may_copy(const struct homes_view *v, const struct fill *f);
-/* The source of the item stays, but is no longer that of any service. */
+/* The item's source is kept, but no service uses it any more. */
 void carry_switch(struct homes_view *v, const struct fill_item *item);
-/* Has the change taken back for which f has failed. */
+/* Rolls back the change for which f has failed. */
 void carry_give_up(struct homes_view *v, const struct fill *f);
 
 /* ---- commit.c ------------------------------------------------------------ */
@@ -148,7 +150,8 @@ struct expiry {
 	bool is_due; /* a preview has expired */
 };
 void expiry_step(struct controllers *m, struct plan *p);
-/* Has a deployment count for all services, also if it changes nothing. */
+/* Renews the expiry of all services on a deployment, even if it changes
+ * nothing. */
 void expiry_renew(struct control *c);
 void expiry_ask(struct feature_node *n);
 
@@ -159,7 +162,7 @@ extern const struct control_handler point_handlers[];
  */
 int point_find(struct homes_view *v, const char *stack, const char *name,
 	       const struct point **ret, struct err *e);
-/* Sets the reply for an error of this folder. */
+/* Sets the reply for an error from a function of core/point. */
 void point_refuse(struct control *c, int code, const struct err *e);
 void return_request(struct control *c);
 int preview_complete(struct control *c, struct service_spec *spec,

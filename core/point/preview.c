@@ -218,7 +218,8 @@ check_names(const struct control *c, const struct service_spec *spec,
 				      &twin->spec.task.container->labels, e);
 }
 
-/* A later deployment keeps the time, unless it names another one. */
+/* A later deployment keeps the expiry period, unless it specifies another
+ * one. */
 static void
 note_expiry(const struct control *c, struct service_spec *spec,
 	    const char *stack)
@@ -529,7 +530,8 @@ reads(const struct state *s, const char *stack, const char *secret_id)
 	return false;
 }
 
-/* With them, the preview may send real mail, or charge real cards. */
+/* With the source's secrets, the preview may send real mail, or charge real
+ * cards. */
 static void
 warn_of_secrets(struct copying *w)
 {

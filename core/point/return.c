@@ -1,6 +1,6 @@
-/* return.c - the request that returns a stack to a restore point, with its
- * data. It checks all that it can, says what will be lost, and starts a fill.
- */
+/* return.c - the request that rolls a stack back to a restore point, with its
+ * data. It checks all that it can, reports what will be lost, and starts a
+ * fill. */
 #include <errno.h>
 #include <string.h>
 
@@ -69,8 +69,8 @@ point_between(struct planning *w, const struct stack_entry *first,
 }
 
 /* Deployments may have failed between the good entry and the last change. If
- * the good version has served on after them, its latest data is meant. If the
- * last change has failed, too, each attempt may have harmed the data. */
+ * the good version kept serving after them, its latest data is used. If the
+ * last change has also failed, each attempt may have damaged the data. */
 static int
 choose_point(struct planning *w, struct err *e)
 {
@@ -200,7 +200,8 @@ is_named_after(const char *name, const char *stack)
 	       name[strlen(stack)] == '_';
 }
 
-/* A stack that only mounts another one's volume does not set it back. */
+/* A stack that only mounts another stack's volume does not roll that volume
+ * back. */
 static bool
 belongs_to_stranger(struct planning *w, const struct volume_object *o)
 {

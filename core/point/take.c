@@ -15,7 +15,7 @@
 #include "core/point/points.h"
 #include "core/state/tags.h"
 
-#define FAILED_KEPT_NS (600 * NS_PER_S) /* of a point that is made by hand */
+#define FAILED_KEPT_NS (600 * NS_PER_S) /* for a manually created point */
 
 #define REFRESHED_BYTES_MIN (64U << 20) /* a smaller copy is quickly made */
 
@@ -435,7 +435,7 @@ is_base(const struct state *state, const char *id)
 	return false;
 }
 
-/* One that no point has is adopted, if it is complete. */
+/* A snapshot that belongs to no point is adopted if it is complete. */
 static bool
 is_needed(struct homes_view *v, const char *node_id,
 	  const struct volume_fact *f)

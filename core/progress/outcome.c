@@ -92,8 +92,8 @@ struct group {
 	uint32_t count;
 };
 
-/* Returns whether t ended like the task after it. The tasks of a job are to
- * complete, those of other services to go on. */
+/* Returns whether t ended like the task after it. The tasks of a job should
+ * complete, and those of other services should keep running. */
 static bool
 ended_likewise(const struct task *t, const struct task *next)
 {
@@ -117,7 +117,7 @@ changed_at(const struct service *s)
 
 /* Returns how many of the latest tasks failed in a row, or completed. If the
  * newest is from after the last change, older ones do not count: their cause
- * may be mended. */
+ * may have been fixed. */
 static uint32_t
 ends_in_a_row(const struct service *s, const struct group *g)
 {

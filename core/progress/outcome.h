@@ -8,7 +8,8 @@
 
 #include "core/model/objects.h"
 
-#define OUTCOME_ENDS_MAX 3 /* this many failures in a row end the waiting */
+/* stop waiting after this many consecutive failures */
+#define OUTCOME_ENDS_MAX 3
 
 struct outcome {
 	/* Slots whose task completed and will not be replaced. */
@@ -17,9 +18,9 @@ struct outcome {
 	uint64_t given_up;
 	/* Why the service will not reach the desired state; NULL: it may. */
 	const char *failure;
-	/* The same because of tasks from before the latest change of the
-	 * service. If they are of an earlier try of the same update, they are
-	 * replaced soon. */
+	/* Like failure, but caused by tasks from before the service's latest
+	 * change. If they belong to an earlier attempt at the same update, they
+	 * will be replaced soon. */
 	const char *old_failure;
 	/* The time of creation of a task that is starting after these failures,
 	 * or 0. */

@@ -47,7 +47,7 @@ bar_of(struct progress_view *v, const struct task *t)
 
 /*
  * During an update, the updater decides how to react to failures, unless its
- * settings tolerate them: then it may try for ever.
+ * settings tolerate them: then it may try forever.
  */
 static bool
 updater_decides(const struct service *s)

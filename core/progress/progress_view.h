@@ -1,7 +1,7 @@
 /*
- * progress_view.h - judges from a service and its tasks how far the service is,
- * and whether waiting for it makes sense. Pure. The parts of a view point into
- * the service and the tasks, or are in the arena.
+ * progress_view.h - determines a service's progress from the service and its
+ * tasks, and whether waiting for it makes sense. Pure. The parts of a view
+ * point into the service and the tasks, or are in the arena.
  */
 #ifndef CORE_PROGRESS_PROGRESS_VIEW_H
 #define CORE_PROGRESS_PROGRESS_VIEW_H
@@ -27,7 +27,7 @@ struct progress_bar {
 struct progress_view {
 	const char *name;
 	bool is_per_node, is_job;
-	bool has_schedule, is_stopped; /* then there is nothing to wait for */
+	bool has_schedule, is_stopped; /* if so, there is nothing to wait for */
 	uint64_t wanted, running;      /* of a job: completions */
 	struct progress_bar *bars;
 	uint32_t bar_count;
@@ -54,13 +54,13 @@ bool progress_is_partial(const struct progress_view *v);
 void progress_add_outdated(struct task_list *tasks, struct arena *a,
 			   struct progress_view *v);
 
-/* What was seen when; starts as { 0 }. */
+/* When each state was observed. Starts as { 0 }. */
 struct progress_clock {
 	int64_t stable_since;	  /* 0: not converged */
 	int64_t stuck_since;	  /* 0: no task waits for a node */
 	int64_t old_since;	  /* 0: there is no old failure */
 	uint64_t running;	  /* number of running tasks at stuck_since */
-	bool saw_failure;	  /* in the look before */
+	bool saw_failure;	  /* in the previous poll */
 	uint64_t version, wanted; /* at the first look */
 	int64_t attempt_at;	  /* the outcome's, at the first look */
 };

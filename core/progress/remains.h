@@ -1,5 +1,5 @@
-/* remains.h - the services that a failed deployment has not returned to their
- * version before. */
+/* remains.h - the services that a failed deployment has not rolled back to
+ * their previous version. */
 #ifndef CORE_PROGRESS_REMAINS_H
 #define CORE_PROGRESS_REMAINS_H
 

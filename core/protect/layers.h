@@ -1,8 +1,9 @@
 /*
  * layers.h - files that a task of a protected stack has written outside of its
- * volumes. Nobody can know whether they matter, so they stop no change. Its
- * node measures them, and reports the largest directories in its status. After
- * the task, the node keeps them for a while (exec/runner/kept_layer.h).
+ * volumes. There is no way to know whether they matter, so they never block a
+ * change. The task's node measures them, and reports the largest directories in
+ * the task's status. After the task is removed, the node keeps them for a while
+ * (exec/runner/kept_layer.h).
  */
 #ifndef CORE_PROTECT_LAYERS_H
 #define CORE_PROTECT_LAYERS_H
@@ -15,7 +16,8 @@ struct layer_task {
 	struct layer_dirs dirs;
 };
 
-/* The request of layers_call; and with the directories, its result. */
+/* The request of layers_call. With the directories filled in, it is also the
+ * result. */
 struct layers {
 	const char *root;
 	LIST_OF(struct layer_task) tasks;

@@ -1,7 +1,7 @@
 /*
- * protect.h - a stack keeps its level (core/model/stack/protect.h), whichever
- * client changes it; and its summary says what a failure would lose. The
- * features of standbys, points, backups and drills read the level themselves.
+ * protect.h - preserves a stack's protection level (core/model/stack/protect.h)
+ * when any client changes the stack, and summarizes what a failure would lose.
+ * Standbys, points, backups and drills read the level themselves.
  */
 #ifndef CORE_PROTECT_PROTECT_H
 #define CORE_PROTECT_PROTECT_H
@@ -36,7 +36,7 @@ struct summary {
 };
 
 void summary_request(struct control *c);
-/* data has the volumes and folders that hold the stack's tasks. */
+/* data has the volumes and folders that the stack's tasks are tied to. */
 void host_loss_describe(struct homes_view *v, struct volumes data,
 			struct summary *to);
 /* Returns a span that is rounded up: "32s", "5m", "24h". */

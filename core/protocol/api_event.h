@@ -1,7 +1,7 @@
 /*
- * api_event.h - what GET /events tells clients, and the filters that select it.
- * A notice is about a change of the replicated tables (core/manager/ event.c),
- * or about a container or an image of the node that is asked.
+ * api_event.h - the events of GET /events, and the filters that select them. An
+ * event describes a change to the replicated tables, or to a container or an
+ * image on the node that receives the request.
  */
 #ifndef CORE_PROTOCOL_API_EVENT_H
 #define CORE_PROTOCOL_API_EVENT_H
@@ -18,9 +18,10 @@ struct api_event {
 	const char *type;   /* "container" */
 	const char *action; /* "start" */
 	struct api_event_actor actor;
-	const char *scope; /* "local", or "swarm": all managers tell it */
+	const char *scope; /* "local", or "swarm" if all managers report it */
 	int64_t time_s, time_ns;
-	/* "service=web": what else filters find it by. Not in its JSON. */
+	/* Additional keys that filters can match, such as "service=web". Not
+	 * included in the JSON. */
 	struct strings about;
 };
 extern const struct type api_event_type;

@@ -1,4 +1,4 @@
-/* api_proxy.h - an order to pass a request on to the API of another node
+/* api_proxy.h - an order to forward a request to the API of another node
  * (net/remote/api_proxy.h), or to open a tunnel to it. Only a field table. */
 #ifndef CORE_PROTOCOL_API_PROXY_H
 #define CORE_PROTOCOL_API_PROXY_H

@@ -2,7 +2,7 @@
  * call.h - one request that the host carries out for the node, and its result.
  * Each call runs in a child process of its own, and gets exactly one result.
  *
- * A new kind of call is a struct call_kind beside its records, and a row in
+ * A new kind of call is a struct call_kind next to its records, and a row in
  * net/daemon/call/calls.c.
  */
 #ifndef CORE_PROTOCOL_CALL_H

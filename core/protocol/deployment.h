@@ -1,5 +1,5 @@
 /*
- * deployment.h - the answer to OP_STACK_PROGRESS, by which a client follows an
+ * deployment.h - the answer to OP_STACK_PROGRESS, which lets a client follow an
  * entry of a stack's history (core/model/stack_entry.h). The leader makes all
  * decisions; the client only prints them.
  *
@@ -43,7 +43,7 @@ struct deployment {
 	const char *why;
 	LIST_OF(struct service_progress) services;
 	const char *blocker; /* the service that the others wait for */
-	const char *waits;   /* what else it waits for; or empty */
+	const char *waits;   /* what else it is waiting for, or empty */
 	const char *warning;
 	const char *answer; /* of a request that was pending and has run */
 	struct entry_failure *failure;

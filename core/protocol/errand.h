@@ -20,9 +20,10 @@ enum errand_verb {
 	/* These return the answer of url, whose server root may certify. */
 	ERRAND_GET,
 	ERRAND_POST, /* sends text, signed by key */
-	/* Returns the addresses of name as text. With a url, it gets that path
-	 * from port 80 of each, and sets found if all answer with text. What is
-	 * wrong is the finding. Fails if DNS does not answer. */
+	/* Returns the addresses of name as text. With a url, it also fetches
+	 * that path from port 80 of each address, and sets found if all respond
+	 * with text. The finding describes any problem. Fails if DNS does not
+	 * answer. */
 	ERRAND_LOOK,
 	/* Returns as text where the aliases (CNAME) of name lead. */
 	ERRAND_ALIAS,
@@ -46,7 +47,7 @@ struct errand {
 extern const struct type errand_type;
 
 struct errand_result {
-	const char *failure; /* of the call; an HTTP status is none */
+	const char *failure; /* of the call; an HTTP error status is not one */
 	const char *text, *key, *thumbprint;
 	const char *csr; /* base64url */
 	LIST_OF(struct key_pair) pairs;

@@ -14,15 +14,15 @@ struct exec_config {
 	bool attach_stdin, attach_stdout, attach_stderr;
 	bool tty;
 	bool privileged;
-	/* Its terminal hangs up when the client is gone, as one of ssh does.
-	 * Without a terminal, its process group gets SIGHUP.
-	 * Not Docker's, whose commands go on. */
+	/* Hang up the terminal when the client disconnects, as ssh does.
+	 * Without a terminal, the process group gets SIGHUP. This is an
+	 * extension; in Docker, the command keeps running. */
 	bool hang_up;
-	/* All output has frames, also that of a terminal, and an empty frame is
-	 * its end. Not Docker's, whose clients cannot tell the end from a
-	 * connection that broke. */
+	/* Frame all output, even from a terminal, and end it with an empty
+	 * frame. This is an extension; Docker's clients cannot distinguish the
+	 * end from a broken connection. */
 	bool marks_end;
-	const char *detach_keys; /* "ctrl-p,ctrl-q"; NULL: that */
+	const char *detach_keys; /* NULL means "ctrl-p,ctrl-q" */
 	const char *user;	 /* NULL: the container's */
 	const char *working_dir; /* NULL: the container's */
 	struct strings env;
@@ -42,10 +42,10 @@ struct exec_order {
 	const char *task_id;
 	const char *runtime; /* path of the program */
 	struct exec_config config;
-	bool detach;	  /* it has no client */
-	bool attach;	  /* to the container's own process; cmd is empty */
-	bool stdin_once;  /* attach: its input ends with that of the client */
-	const char *head; /* attach: the answer's header; sent when it is so */
+	bool detach;	    /* it has no client */
+	bool attach;	    /* to the container's own process; cmd is empty */
+	bool stdin_once;    /* attach: close stdin when the client does */
+	const char *head;   /* attach: response header, sent once attached */
 	struct bytes typed; /* input that the client has sent already */
 	const char *root;   /* attach: directory ROOT */
 	bool awaits_start;  /* attach: may wait for the next start */
@@ -54,11 +54,12 @@ struct exec_order {
 /* Between the daemon and the process of a command. */
 struct exec_message {
 	uint64_t pid; /* the command has started */
-	/* It has ended, or did not start. The daemon sends this back: a client
-	 * that sees the end of the data asks for the code at once. */
+	/* The command has exited, or failed to start. The daemon echoes this
+	 * report, because a client that sees the end of the data immediately
+	 * asks for the exit code. */
 	bool ended;
 	uint64_t code;
-	const char *why; /* it did not start; or NULL */
+	const char *why; /* why it did not start, or NULL */
 	bool resizes;	 /* from the daemon: the terminal's new size */
 	uint64_t lines, columns;
 };
@@ -83,7 +84,7 @@ struct files_left {
 struct files_order {
 	const char *run; /* directory RUN */
 	const char *task_id;
-	const char *volume;    /* its directory, in the place of a task */
+	const char *volume;    /* its directory, instead of a task */
 	uint64_t op;	       /* enum op */
 	const char *container; /* as the client named it */
 	struct bytes path;     /* need not be UTF-8 */
@@ -95,8 +96,8 @@ struct files_order {
 	uint64_t body_len;	 /* or HTTP_CHUNKED */
 	struct bytes typed;	 /* the first bytes of the body */
 	struct files_left *left; /* NULL: it runs, or its image is gone */
-	/* OP_SERVICE_LAYERS. container is the service's name, and task_id the
-	 * beginning of an ID; without that, the layers are listed. */
+	/* OP_SERVICE_LAYERS. container is the service's name, and task_id a
+	 * prefix of an ID; without task_id, the layers are listed. */
 	const char *root;
 	struct strings running, ended; /* its tasks that have a container */
 };

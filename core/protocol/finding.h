@@ -1,4 +1,5 @@
-/* finding.h - the faults that a node can find on its host, and their words. */
+/* finding.h - the faults that a node can find on its host, and their
+ * messages. */
 #ifndef CORE_PROTOCOL_FINDING_H
 #define CORE_PROTOCOL_FINDING_H
 
@@ -37,9 +38,9 @@ enum finding_kind {
 	FINDING_DISK_FULL,	   /* what: the directory; why: what is free */
 	FINDING_DISK_NEARLY_FULL,  /* the same */
 	FINDING_CGROUPS_READ_ONLY, /* what: the mount point */
-	FINDING_BEHIND_NAT,	/* what: the outer address; why: the own one */
-	FINDING_NO_RUNTIME,	/* what: its path */
-	FINDING_ROOT_READ_ONLY, /* what: the directory; why */
+	FINDING_BEHIND_NAT, /* what: the outer address; why: its own address */
+	FINDING_NO_RUNTIME, /* what: its path */
+	FINDING_ROOT_READ_ONLY,	       /* what: the directory; why */
 	FINDING_DEVICE_NOT_FORWARDING, /* what: the device */
 	FINDING_NO_GATEWAY,	       /* what: its address; why: the device */
 	FINDING_NO_LOCAL_PORTS,	       /* why: net.ipv4.ip_local_port_range */

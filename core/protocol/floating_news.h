@@ -17,8 +17,7 @@ enum floating_news_kind {
 	NEWS_CLAIM,
 	NEWS_PROBE,
 	NEWS_ROUTER,
-	NEWS_FINISHED, /* it has no connections to linger for, or cannot linger
-			*/
+	NEWS_FINISHED, /* no connections to linger for, or it cannot linger */
 };
 
 struct floating_news {

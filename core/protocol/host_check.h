@@ -1,11 +1,11 @@
 /*
  * host_check.h - one run of the checks that each node repeats: the order for
- * the driver (net/doctor/routine.h), and what that has seen. core/checks judges
- * it.
+ * the driver (net/doctor/routine.h), and the driver's observations. core/checks
+ * evaluates them.
  *
- * A port is checked by the first packet of a connection, a SYN, which is never
- * completed, so no program gets a connection. Each port gets one from a caller
- * that this host takes for one from outside, and one from another host.
+ * A port is checked with a single SYN. The handshake is never completed, so no
+ * program sees a connection. Each port gets one SYN from a caller that appears
+ * to this host to be external, and one from another host.
  */
 #ifndef CORE_PROTOCOL_HOST_CHECK_H
 #define CORE_PROTOCOL_HOST_CHECK_H
@@ -43,7 +43,7 @@ struct checked_program {
 	const char *stopped; /* in the result: PIDs, between spaces */
 };
 
-/* A connection that a caller outside of the cluster has begun, to the proxy. */
+/* A connection to the proxy that was opened from outside the cluster. */
 struct visit {
 	const char *from, *to; /* addresses */
 	bool is_completed;
@@ -55,12 +55,12 @@ struct visit {
 
 struct host_check_order {
 	uint64_t nonce; /* marks the packets of this run */
-	/* Not empty: this node is only the other host. It sends the SYNs to
-	 * this address at once, and there is no result. */
+	/* If not empty, this node only acts as the other host. It immediately
+	 * sends the SYNs to this address, and reports no result. */
 	const char *call;
 	LIST_OF(struct checked_port) ports;
 	struct strings addresses; /* the own caller takes the first local one */
-	struct strings insiders;  /* addresses that are no visitors */
+	struct strings insiders;  /* addresses that do not count as visitors */
 	bool awaits_peer;
 	bool has_tasks;
 	const char *ingress;	   /* an address that the proxy must reach */

@@ -18,7 +18,7 @@ enum image_news {
 	NEWS_LOADING,
 	NEWS_PUSHING,
 	NEWS_REMARK,   /* text: a sentence */
-	NEWS_LOADED,   /* the image with the name text, or without one: id */
+	NEWS_LOADED,   /* the image id, with the name text if it has one */
 	NEWS_IMPORTED, /* the image id */
 	NEWS_PUSHED,   /* the tag id has the digest text now, of size bytes */
 	NEWS_FAILED,   /* text: why */
@@ -30,7 +30,8 @@ struct image_report {
 	int news; /* enum image_news */
 	const char *id, *text;
 	uint64_t done, size;
-	/* FAILED: for a client that has had no line yet; 0: send it a line. */
+	/* FAILED: the HTTP status for a client that has not received a line
+	 * yet. 0: send a line instead. */
 	uint64_t status;
 	struct share_ask ask;
 };

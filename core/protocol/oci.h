@@ -40,7 +40,7 @@ struct oci_platform {
 	struct strings os_features;
 	const char *variant;
 };
-/* In the archive of a pull: the image is a copy of one that was loaded. */
+/* In the archive of a pull: the image is a copy of one that was uploaded. */
 #define PULL_ANNOTATION_LOADED "swarm.loaded"
 
 struct oci_descriptor {

@@ -15,11 +15,11 @@
 
 #include "core/model/objects.h"
 
-/* Of the task and its container, beside STACK_LABEL: the whole name of the
- * service. */
+/* A label on the task and its container, in addition to STACK_LABEL, with the
+ * service's full name. */
 #define LABEL_ONE_OFF "swarm.one-off"
 
-/* A task that has ended stays with its log, for so long and so many of a
+/* How long a finished task is kept with its log, and how many are kept per
  * stack. */
 #define ONE_OFF_KEPT_NS (24 * 3600 * NS_PER_S)
 #define ONE_OFFS_KEPT 10
@@ -27,7 +27,8 @@
 /* Empty members leave the service's settings. */
 struct one_off {
 	struct strings command;
-	/* Drops the service's command, too. With [""] there is none. */
+	/* Setting it also drops the service's command. [""] means no
+	 * entrypoint. */
 	struct strings entrypoint;
 	struct strings env; /* "K=V"; these are added */
 	const char *user, *dir;

@@ -31,8 +31,8 @@
 /* ROW(handler, who answers, what changes, how it is forwarded, when locked) */
 static const struct op_row rows[] = {
 	[OP_PING] = {
-		/* OPTIONS applies to every path. The server tells it from a
-		 * ping by the method. */
+		/* OPTIONS applies to every path. The server distinguishes it
+		 * from a ping by the method. */
 		ROUTES("GET /_ping", "HEAD /_ping", "OPTIONS /{name}"),
 		ROW(SERVER, ASKED, NOTHING, NEVER, WORKS) },
 	[OP_VERSION] = { ROUTES("GET /version"),
@@ -397,7 +397,8 @@ static const struct op_row rows[] = {
 		ABOUT(NODE) },
 	[OP_MIGRATION] = { ROUTES("POST /volumes/{id}/migration"),
 		ROW(FILES, ASKED, HOST, NEVER, WORKS), ABOUT(NODE) },
-	/* It tells of any file of the host, so it counts as a change. */
+	/* It reveals information about any file on the host, so it is treated
+	 * as a change. */
 	[OP_FOLDER_COMPARE] = { ROUTES("POST /swarm/folders/compare"),
 		ROW(VOLUMES, ASKED, HOST, NEVER, WORKS), JSON, ABOUT(NODE) },
 	[OP_VOLUME_CREATE] = { ROUTES("POST /volumes/create"),

@@ -15,8 +15,8 @@
 /*
  * Managers of different versions send these numbers to each other, and stored
  * receipts were computed from them (core/api/receipt.c). So a number never
- * changes, and that of a removed operation is not used again. A new operation
- * takes the next free number.
+ * changes, and the number of a removed operation is never reused. A new
+ * operation takes the next free number.
  */
 enum op {
 	OP_PING = 1,
@@ -135,7 +135,7 @@ enum op {
 	OP_VOLUME_PROMOTE = 109,
 	OP_VOLUME_DISCARD = 110, /* a former copy */
 	OP_MOVE_INSPECT = 111,
-	OP_NODE_DRAIN = 112, /* how far it has come */
+	OP_NODE_DRAIN = 112, /* the progress of a drain */
 	OP_SERVICE_TIES = 113,
 	OP_VOLUME_EXPORT = 114,
 	OP_VOLUME_IMPORT = 115,

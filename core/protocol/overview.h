@@ -19,8 +19,8 @@
 /* Portainer's agent mounts it. Without Docker, it gets ROOT/volumes. */
 #define DOCKER_VOLUMES "/var/lib/docker/volumes"
 
-/* Returns whether a bind mount of this path gets something of the daemon's if
- * the host lacks the path. */
+/* Returns whether the daemon supplies the source for a bind mount of this path
+ * if the host does not have it. */
 static inline bool
 path_is_given(const char *path)
 {

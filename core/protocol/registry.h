@@ -17,7 +17,8 @@ struct registry_hosts {
 	struct strings insecure; /* "host:5000", "10.0.0.0/8" */
 	struct kvs authorities;	 /* by registry: PEM */
 };
-/* Returns the hosts of both, those of first first. Points into both and a. */
+/* Returns the hosts of both lists, starting with those of first. The result
+ * points into both lists and a. */
 struct registry_hosts registry_hosts_join(const struct registry_hosts *first,
 					  const struct registry_hosts *second,
 					  struct arena *a);
@@ -42,8 +43,8 @@ struct pull_order {
 	struct registry_hosts hosts;
 	/* Manifests and configurations that this host has under that name. */
 	struct strings known;
-	/* Of a question: if the tag has this digest, the answer is only that.
-	 */
+	/* For a lookup: if the tag has this digest, the answer contains only
+	 * the digest. */
 	const char *expected;
 	bool probes; /* of server: only find out whether it answers */
 };
@@ -71,9 +72,8 @@ struct load_order {
 	bool quiet; /* no progress */
 	bool pulls, queries;
 	const char *user; /* a deployer: see user_image_name(); or NULL */
-	/* Of a deployer's load or a project's files; the first also of a task's
-	 * pull. 0: no limit.
-	 */
+	/* Limits for a deployer's upload or a project's files. bytes_max also
+	 * applies to a task's pull. 0: no limit. */
 	uint64_t bytes_max, files_max;
 };
 
@@ -122,7 +122,7 @@ const char *registry_host(const char *server, struct arena *a);
 #define REGISTRY_AUTH_MAX 16384
 
 /* Decodes X-Registry-Auth. Returns false if it has no credentials, or is not
- * valid: Docker's daemon ignores it then. */
+ * valid: Docker's daemon ignores such a header. */
 bool registry_auth_read(const char *header, struct arena *a,
 			struct registry_auth *ret);
 const char *registry_auth_write(const struct registry_auth *auth,
@@ -131,11 +131,11 @@ bool registry_auth_has_login(const struct registry_auth *auth);
 
 /* Returns whether two names of registry_host() mean the same registry. */
 bool registry_is_same(const char *a, const char *b);
-/* Returns whether the login may be sent to this registry: it names that one,
- * or none. */
+/* Returns whether the login may be sent to this registry: it names either this
+ * registry or none. */
 bool registry_auth_is_for(const struct registry_auth *auth, const char *host);
-/* Returns the header with the registry of the image, if it names none; so the
- * login goes to no other one later. header may be NULL. */
+/* Binds a header that names no registry to the image's registry, so that the
+ * login is never sent to another one later. header may be NULL. */
 const char *registry_auth_bind(const char *header, const char *image,
 			       struct arena *a);
 

@@ -17,7 +17,8 @@
 #define REQUEST_BODY_MAX 4194304 /* bytes; image load streams instead */
 #define REQUEST_CHUNKED UINT64_MAX
 #define REQUEST_KEY_MAX 128 /* bytes of an Idempotency-Key */
-/* A client that begins its key so repeats the request only within this time. */
+/* A client whose key has this prefix retries the request only for a short
+ * time. */
 #define REQUEST_BRIEF_KEY "swarm-brief-"
 #define REQUEST_BRIEF_KEY_SIZE                                                 \
 	(sizeof(REQUEST_BRIEF_KEY) + 32) /* with hex digits */
@@ -65,7 +66,7 @@ struct request {
 	struct container_sizes sizes; /* if asked for: op_row.sized */
 };
 
-#define API_MINOR_MAX 50 /* that of docker 28.2 */
+#define API_MINOR_MAX 50 /* the API version of docker 28.2 */
 /* Clients of Docker compare the engine's version with those that they know. */
 #define ENGINE_VERSION "28.2.2"
 #define API_MINOR_MIN 24

@@ -33,12 +33,12 @@ struct share_sources {
 };
 struct share_answer {
 	/* One for each key. If none has an address, and wait_ms is 0, the
-	 * registry is to be asked. */
+	 * registry should be asked. */
 	LIST_OF(struct share_sources) keys;
 	int64_t wait_ms; /* ask again after this time */
-	bool loaded;	 /* one key: it is that of a loaded image */
-	/* One key: the name of a node that has the image and cannot give it,
-	 * because 0.1.0 loaded it; or NULL. */
+	bool loaded;	 /* single key: it belongs to an uploaded image */
+	/* For a single key: the name of a node that has the image but cannot
+	 * serve it, because 0.1.0 loaded it. Otherwise NULL. */
 	const char *keeper;
 	struct bytes needed; /* as in struct spare_rule */
 	struct kvs features; /* image -> the feature that needs it */
@@ -49,9 +49,10 @@ struct share_identity {
 	const char *chain, *roots; /* PEM */
 	struct bytes key;	   /* DER */
 	/*
-	 * Made from the keys of the cluster's gossip, which change regularly. A
-	 * node shows the first, and accepts each. So a node that was removed
-	 * gets nothing after a while, though its certificate is still valid.
+	 * Derived from the cluster's gossip keys, which are rotated regularly.
+	 * A node presents the first token, and accepts any of them. A removed
+	 * node therefore loses access after a while, although its certificate
+	 * is still valid.
 	 */
 	struct strings tokens;
 };

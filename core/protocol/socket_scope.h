@@ -1,8 +1,8 @@
 /*
  * socket_scope.h - a proxy that Compose runs sees all containers of its project
- * through Docker's socket. Here those are on several hosts. So a manager can
- * add the running tasks of other hosts to its list of containers and to its
- * events.
+ * through Docker's socket. In a cluster, those containers are on several hosts,
+ * so a manager can add the running tasks of other hosts to its list of
+ * containers and to its events.
  */
 #ifndef CORE_PROTOCOL_SOCKET_SCOPE_H
 #define CORE_PROTOCOL_SOCKET_SCOPE_H
@@ -14,15 +14,15 @@
 /* A container's label. With the value SOCKET_SCOPE_CLUSTER, all requests
  * through its socket have that parameter. */
 #define LABEL_SOCKET_SCOPE "swarm.socket-scope"
-/* A container's label: the daemon that its mount of Docker's socket reaches on
- * a host with both. */
+/* A container label that selects which daemon its mount of Docker's socket
+ * reaches, on a host that runs both. */
 #define LABEL_SOCKET "swarm.socket"
 #define SOCKET_OWN "swarm"
 #define SOCKET_DOCKER "docker"
 #define SOCKET_READ "read" /* swarm's, with the role USER_READER */
 
-/* Returns whether the container is plainly meant to have the whole API. Others
- * find only the socket that reads, also in a mount of /run or of /. */
+/* Returns whether the container is clearly meant to have the whole API. Other
+ * containers see only the read-only socket, even in a mount of /run or /. */
 bool socket_is_meant(const struct container_spec *c);
 
 #endif

@@ -9,10 +9,10 @@
  * may be of this stack or exist already.
  *
  * Parameters of the request: dry-run=true changes nothing; prune=true removes
- * the services, networks, secrets and configs of the stack that the body lacks;
- * message is for the stack's history; from-docker=true says that the client
- * brings the data of Docker's volumes, and asks for the answer's places;
- * only=web,db deploys these services and what they use, and no others;
+ * the services, networks, secrets and configs of the stack that are not in the
+ * body; message is for the stack's history; from-docker=true says that the
+ * client migrates the data of Docker's volumes, and asks for the answer's
+ * places; only=web,db deploys these services and what they use, and no others;
  * start=true also starts those that are stopped or have completed, and
  * start=false leaves new ones stopped; start=stopped-stack only starts a stack
  * whose services are all stopped.
@@ -20,17 +20,17 @@
  * With base=N, the request fails with 412 if the stack has changed since entry
  * N, which the client read its variables from. With queue=true, a request that
  * must wait is stored and answered with 202, and queue-timeout=NS limits that
- * wait: see deployment.h. The same goes for a rollback, and for a removal with
- * ordered=true, which first stops the services in the order of their
+ * wait: see deployment.h. The same applies to a rollback, and for a removal
+ * with ordered=true, which first stops the services in the order of their
  * dependencies.
  *
  * OP_STACK_REMOVE has the same answer, without changes if there is no such
- * stack. So has OP_STACK_ROLLBACK, which takes dry-run and message, too. With
+ * stack. So does OP_STACK_ROLLBACK, which also takes dry-run and message. With
  * expect=PLAN, it is refused unless it does what the dry run of that plan
  * showed.
  *
- * OP_STACK_STOP, OP_STACK_START and OP_STACK_RESTART take services=web,db, or
- * else mean all. Their answer has a change for each service that they mean.
+ * OP_STACK_STOP, OP_STACK_START and OP_STACK_RESTART take services=web,db, and
+ * default to all services. Their answer has a change for each selected service.
  * These and a deployment take t=SECONDS, the grace period of the tasks that
  * they stop.
  */
@@ -45,7 +45,7 @@
 /* "db:service_healthy:false,cache:service_started:false": service names without
  * the stack's, and conditions, as docker compose writes it on containers. The
  * third word says whether a restart of the other restarts this one, too; it is
- * not obeyed. */
+ * ignored. */
 #define STACK_DEPENDS_LABEL "com.docker.compose.depends_on"
 #define STACK_DEPENDS_OPTIONAL                                                 \
 	":optional" /* a fourth word: required: false                          \
@@ -59,15 +59,16 @@ bool spec_names_digest(const struct service_spec *spec, const char *digest);
 struct stack_service {
 	struct service_spec spec;
 	const char *registry_auth; /* X-Registry-Auth; empty: none */
-	bool local_image; /* no registry has the image, so a node must */
-	bool follows_tag; /* use the tag's current image */
+	bool local_image;	   /* not in a registry; must exist on a node */
+	bool follows_tag;	   /* use the tag's current image */
 	const char
 		*tag_error; /* why the client has not learnt that; or empty */
-	/* For a new service whose unnamed volumes exist already: the ID that
-	 * their names are made of, and their paths. */
+	/* For a new service whose anonymous volumes already exist: the ID that
+	 * their names are derived from, and their paths. */
 	const char *id;
 	struct strings unnamed;
-	/* It is no job, but its tasks end, and changes wait for that. */
+	/* The service is not a job, but its tasks exit, and changes wait for
+	 * that. */
 	bool is_step;
 	/* For a new service whose data exists already: as in struct service. */
 	struct kvs hostnames;
@@ -83,9 +84,9 @@ struct stack {
 	LIST_OF(struct content_spec) secrets, configs;
 	/* These must exist already. */
 	struct strings external_networks, external_volumes;
-	/* Services that the body omits, but that are no orphans. */
+	/* Services that the body omits, but that are not orphans. */
 	struct strings spared;
-	struct variables *variables; /* NULL: the client does not tell them */
+	struct variables *variables; /* NULL: the client did not send them */
 	const char *origin; /* a hash of the project's directory; or NULL */
 };
 
@@ -103,7 +104,7 @@ struct stack_place {
 struct stack_answer {
 	struct stack_changes changes; /* unchanged objects, too */
 	struct strings warnings;
-	struct strings ties; /* sentences: what holds a service on a node */
+	struct strings ties; /* messages about what ties a service to a node */
 	uint64_t entry; /* of the stack's history; 0: the request made none */
 	/* IDs of a restore point and a fill that the services wait for; or
 	 * empty. */

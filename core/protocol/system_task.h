@@ -10,8 +10,8 @@
 /* The data of a copy of a volume. Its struct volume_fact follows, in JSON. For
  * an incoming copy that is "complete": the directory that has its marks. */
 #define SYSTEM_SOURCE_COPY "copy:"
-/* A socket of the API. The number of the only operation that it answers
- * follows, or 0 for all. */
+/* An API socket. It is followed by the number of the only operation that it
+ * serves, or 0 for all. */
 #define SYSTEM_SOURCE_API "api:"
 #define SYSTEM_SOURCE_TEXT "text:" /* a file, whose content follows */
 

@@ -14,8 +14,8 @@
 /* Docker's label of volumes that were created without a name. */
 #define VOLUME_ANONYMOUS "com.docker.volume.anonymous"
 
-/* In GET /swarm/data, a loss is one of these, or the span of writes that the
- * best copy lacks. */
+/* In GET /swarm/data, a loss is one of these values, or the time span of the
+ * writes that the best copy is missing. */
 #define LOSS_NONE 0
 #define LOSS_ALL (-1)
 #define LOSS_UNKNOWN (-2)
@@ -37,8 +37,8 @@ extern const struct type volume_type, volume_body_type;
 
 bool volume_name_valid(const char *name);
 
-/* The name of the volume that a container has at target, and that nobody named:
- * 64 hex digits, as in Docker, which depend on nothing else. */
+/* The name of a container's anonymous volume at target: 64 hex digits, as in
+ * Docker, derived only from the container's ID and the target. */
 #define VOLUME_ID_LEN 64
 void volume_anonymous_name(const char *container_id, const char *target,
 			   char ret[VOLUME_ID_LEN + 1]);
@@ -57,7 +57,8 @@ int volume_check_options(const struct kvs *options, struct err *e);
 bool volume_type_is_shared(const char *type);
 /* Returns what a volume with these options is. */
 enum volume_kind volume_kind_of(const struct kvs *options);
-/* Options may have a password, so the tables get only this. 0: none. */
+/* Options may contain a password, so the tables store only this hash. 0: no
+ * options. */
 uint64_t volume_options_hash(const struct kvs *options);
 
 /* Returns whether both have the same keys and values. */

@@ -140,8 +140,8 @@ value_of(const struct proxy_entry *e, struct arena *a)
 			    e->text);
 }
 
-/* A path comes before its parent, and goes after it. So the parent never gets
- * requests that the guards of the path are meant for. */
+/* A path is added before its parent, and removed after it. The parent therefore
+ * never gets requests that the path's access rules should handle. */
 static void
 change_map(struct step *s)
 {
@@ -162,7 +162,7 @@ change_map(struct step *s)
 			    s->from->entries.v[i]->key);
 }
 
-/* Names the peers of t that other lacks. */
+/* Lists the peers of t that are not in other. */
 static void
 change_peers(struct step *s, const char *verb, const struct proxy_table *t,
 	     const struct proxy_table *other)

@@ -98,7 +98,7 @@ put_redirect(const struct route_spec *r, struct buf *out)
 		   str_or(r->redirect, "%[req.fhdr(host)]"));
 }
 
-/* Programs go on getting the answers of the tasks. */
+/* Non-browser clients still get the tasks' own responses. */
 static void
 put_pages(const struct kvs *pages, struct buf *out)
 {
@@ -272,8 +272,8 @@ put_certs(const struct source *s, struct buf *out)
 				   s->t->certs.v[i]->host);
 }
 
-/* Without the first lines, HAProxy would take addresses of IPv6 that contain
- * one of IPv4, such as those of 6to4, for that one. */
+/* Without the first lines, HAProxy would treat IPv6 addresses that embed an
+ * IPv4 address, such as 6to4 addresses, as that IPv4 address. */
 static void
 put_peers(const struct source *s, struct buf *out)
 {
@@ -336,7 +336,8 @@ proxy_files(const struct proxy_table *t, const struct proxy_host *h,
 	return ret;
 }
 
-/* Metrics have the name of the section, so a spare one will not do for them. */
+/* Metrics have the name of the section, so a spare section cannot be used with
+ * metrics. */
 void
 proxy_reloaded(struct proxy_table *t, const struct proxy_host *h)
 {

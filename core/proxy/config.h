@@ -3,8 +3,8 @@
  * commands for its running worker. Pure.
  *
  * HAProxy cannot add a backend while it runs, so each worker has spare ones.
- * Guards are lines of a map. Only other rules, new lists of users, other
- * settings and a lack of spares need a reload.
+ * Access rules (guards) are lines in a map. Only other rules, new lists of
+ * users, other settings and a lack of spares need a reload.
  */
 #ifndef CORE_PROXY_CONFIG_H
 #define CORE_PROXY_CONFIG_H
@@ -29,7 +29,7 @@ struct proxy_host {
  */
 struct kvs proxy_files(const struct proxy_table *t, const struct proxy_host *h,
 		       struct arena *a);
-/* Notes in t that a worker runs with those files. */
+/* Records in t that a worker is running with those files. */
 void proxy_reloaded(struct proxy_table *t, const struct proxy_host *h);
 
 const char *proxy_server_text(const struct proxy_backend *b,
@@ -43,17 +43,18 @@ struct proxy_change {
 	struct strings commands;
 	struct strings retired; /* servers to delete, once they are idle */
 };
-/* Gives t what is known about the gates and certificates of from. */
+/* Copies the known state of from's gates and certificates to t. */
 void proxy_inherit(struct proxy_table *t, const struct proxy_table *from);
-/* Returns whether the worker that runs from cannot serve all of t. */
+/* Returns whether the worker that was configured with the table "from" cannot
+ * serve all of t. */
 bool proxy_needs_reload(const struct proxy_table *t,
 			const struct proxy_table *from);
-/* Changes that worker as far as possible: routes whose backend it lacks are
- * closed. from may be t, when gates have opened. Certificates are left to the
- * caller. */
+/* Changes that worker as far as possible: routes whose backend it does not have
+ * are closed. from may be t, when gates have opened. Certificates are left to
+ * the caller. */
 void proxy_change(struct proxy_table *t, const struct proxy_table *from,
 		  struct arena *a, struct proxy_change *ret);
-/* Returns whether this is an answer to such a command that had its effect. */
+/* Returns whether this answer means that such a command succeeded. */
 bool proxy_is_done(const char *answer);
 
 /* Many load balancers send no name by SNI, and check no certificate. Returns

@@ -1,7 +1,8 @@
 /*
  * crash.c - a proxy that crashes is replaced within seconds, but has closed all
  * connections of its node. So its task stays for an hour, with its log, as a
- * PROXY_CRASHED, and is a problem that long. A node keeps only its latest one.
+ * PROXY_CRASHED, and is reported as a problem for that time. A node keeps only
+ * its latest one.
  */
 #include <stdlib.h>
 #include <string.h>

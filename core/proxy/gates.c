@@ -193,7 +193,8 @@ gates_settle(struct proxy_table *t)
 	return changed;
 }
 
-/* Gossip alone is no proof: only the task's daemon may have stopped. */
+/* Gossip alone proves nothing, because only the task's daemon may have
+ * stopped. */
 bool
 gate_is_lost(const struct proxy_gate *g)
 {
@@ -203,7 +204,8 @@ gate_is_lost(const struct proxy_gate *g)
 
 /* ---- the report ---------------------------------------------------------- */
 
-/* A task that refuses, or whose host is silent, fails other hosts, too. */
+/* A task that refuses connections, or whose host is silent, is also unreachable
+ * from other hosts. */
 static bool
 is_stranded(const struct proxy_backend *b)
 {
@@ -272,7 +274,7 @@ is_tunnel(const char *line)
 	return at != NULL && at[strspn(at, "0123456789")] == 'd';
 }
 
-/* A tunnel never ends by itself, so nobody is kept waiting for one. */
+/* A tunnel never finishes on its own, so the drain does not wait for one. */
 bool
 drain_is_over(struct proxy_drain *d, const char *sessions, uint64_t now_ms)
 {

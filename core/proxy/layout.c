@@ -389,7 +389,8 @@ is_guarded(const struct build *b, const struct routed *x,
 	       r->request_headers.count > 0 || page_for(b, x, r) != NULL;
 }
 
-/* A wildcard gets the requests for the paths that a host lacks. */
+/* A wildcard gets the requests for the paths that the exact host has no route
+ * for. */
 static void
 note_path(struct build *b, const struct routed *x, const struct route_spec *r)
 {

@@ -14,7 +14,7 @@
 
 struct node_proxy {
 	bool is_wanted;
-	/* Of the last order; its hash is 0 if it was to end. */
+	/* Of the last order; its hash is 0 if it was an order to stop. */
 	uint64_t generation, hash;
 	struct proxy_base *base; /* a reference, or NULL */
 	uint64_t base_hash;

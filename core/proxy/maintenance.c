@@ -22,7 +22,7 @@ name_of(struct control *c, const char *text)
 	return NULL;
 }
 
-/* Without a route for the very path, a part of it would stay open. */
+/* Without a route for exactly this path, a part of it would stay open. */
 static int
 check_covers(struct control *c, const struct route_maintenance *m,
 	     struct err *e)

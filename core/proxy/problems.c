@@ -456,7 +456,7 @@ lapse_of(const struct survey *v, const struct reach *reach, struct fault rules)
 }
 
 /* The reason of row is that of its certificate so far. A name may not point
- * here yet, so that fails no deployment. */
+ * here yet, so a missing certificate does not fail a deployment. */
 static void
 judge(const struct survey *v, const struct service *s, struct fault rules,
       struct route_row *row)
@@ -495,7 +495,7 @@ judge(const struct survey *v, const struct service *s, struct fault rules,
 	row->verdict = row->rules;
 }
 
-/* Without a proxy, not even the page is served. */
+/* Without a proxy, not even the maintenance page is served. */
 static void
 judge_maintenance(const struct survey *v, struct route_row *row)
 {
@@ -542,7 +542,8 @@ put_row(struct control_list *l, const struct filters *f, const struct survey *v,
 		control_list_put(l, &route_row_type, row);
 }
 
-/* A maintenance outlasts its routes, and would surprise their next user. */
+/* A maintenance setting survives its routes, and would surprise their next
+ * user. */
 static void
 put_orphans(struct control_list *l, const struct filters *f,
 	    const struct survey *v)

@@ -20,9 +20,10 @@ struct objection proxy_check_deployed(const struct control_env *env,
 				      struct object_span services,
 				      struct arena *a);
 
-/* Returns false if there are proxies, and n is to have none. */
+/* Returns false if there are proxies, and n should not have one. */
 bool proxy_runs_on(const struct state *s, const struct node_object *n);
-/* Returns whether the node's proxy is to end, or stay ended, for a reboot. */
+/* Returns whether the node's proxy should stop, or stay stopped, for a
+ * reboot. */
 bool proxy_is_closed(const struct state *s, const char *node_id);
 /* Returns whether a proxy serves, and those of all ready nodes have the
  * certificates up to this version. */
@@ -37,7 +38,8 @@ struct system_task proxy_describe(const char *node_id, const char *image,
 
 /* ---- trial.c and successor.c: the two ways to a new image ---------------- */
 
-/* Returns whether the image has passed on the node; tries it until it has. */
+/* Returns whether the image has passed its trial on the node. Until then, keeps
+ * running the trial. */
 bool proxy_trial_step(struct plan *p, const char *node_id);
 /* Returns the node's task of this kind that tries the image, or NULL. */
 const struct task *proxy_trial_on(const struct state *s, const char *node_id,
@@ -46,9 +48,11 @@ void proxy_trials_sweep(struct plan *p); /* and all other side tasks */
 
 /* Returns whether n's release lets a successor take the proxy's sockets. */
 bool proxy_hands_over(const struct state *s, const struct node_object *n);
-/* Returns whether the former proxy t is still needed; wakes at the end. */
+/* Returns whether the previous proxy t is still needed, and schedules a step
+ * for when it no longer is. */
 bool proxy_former_stays(struct plan *p, const struct task *t);
-/* Replaces t, which serves. Begins only unless *replacing, which it sets. */
+/* Replaces the serving proxy t. Starts only if *replacing is false, and then
+ * sets it. */
 void proxy_successor_step(struct plan *p, const struct task *t,
 			  bool *replacing);
 
@@ -58,8 +62,8 @@ struct task *proxy_make_into(struct plan *p, const struct task *t,
 
 /* ---- crash.c ------------------------------------------------------------- */
 
-/* t has served and ended. Returns whether it has crashed, and is kept for that.
- */
+/* Call when t has served and exited. Returns whether it crashed, and is
+ * therefore kept. */
 bool proxy_keep_crashed(struct plan *p, const struct task *t);
 /* Returns whether the crashed proxy t is still kept; wakes at the end. */
 bool proxy_crashed_stays(struct plan *p, const struct task *t);
@@ -68,8 +72,8 @@ find_fn find_proxy_crashed;
 /* ---- readiness.c --------------------------------------------------------- */
 
 bool readiness_wants_proof(const struct state *s, const struct task *t);
-/* Returns whether s has a task that began before any proxy could prove it, and
- * that still has time to listen. */
+/* Returns whether s has a task that started before any proxy could confirm it,
+ * and that still has time to start listening. */
 bool readiness_is_open(const struct state *state, const struct service *s,
 		       int64_t now_ns);
 void readiness_step(struct plan *p);
@@ -115,9 +119,10 @@ void proxy_maintenance_off(struct control *c);
 /* ---- local.c ------------------------------------------------------------- */
 
 extern const struct feature_part proxy_part;
-/* Has the proxy close each kept connection after its next answer. */
+/* Makes the proxy close each keep-alive connection after its next response. */
 void proxy_dismiss_clients(struct feature_node *n);
-/* Returns whether this node is to have a proxy, and that does not serve. */
+/* Returns whether this node should have a proxy, but has none that is
+ * serving. */
 bool proxy_is_missing(const struct feature_node *n);
 bool proxy_is_wanted(const struct feature_node *n);
 /* As checks_why_unfit(), for a proxy that runs. */

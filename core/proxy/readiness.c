@@ -16,7 +16,8 @@
 #include "core/proxy/proxy.h"
 #include "core/proxy/rules.h"
 
-#define SAY_NS (3 * NS_PER_S) /* then the task says what it waits for */
+/* after this, the task shows what it waits for */
+#define SAY_NS (3 * NS_PER_S)
 /* Then a majority of the proxies suffices, so one bad host stops no update. */
 #define ALL_NS (15 * NS_PER_S)
 /* Then it has failed, unless the update's monitor is longer. */

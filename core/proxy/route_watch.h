@@ -34,8 +34,8 @@ void route_watch_count(struct route_counts *w, struct route_answers since,
 		       uint64_t open, uint64_t now_ms);
 void route_watch_set(struct route_counts *w,
 		     bool is_on); /* call it after each count */
-/* Returns whether the route's own path should be requested. That tells a broken
- * site from a client that keeps requesting a broken URL. */
+/* Returns whether the route's own path should be requested. That distinguishes
+ * a broken site from a client that keeps requesting a broken URL. */
 bool route_watch_is_suspect(const struct route_counts *w);
 /* Takes that request's status, or 0 without an answer. */
 void route_watch_note_root(struct route_counts *w, int status);

@@ -24,8 +24,7 @@ digest_of(const struct type *t, const void *record)
 	return net_item_hash(packed.p, packed.len);
 }
 
-/* Returns 0 for an item without rules. The keys of tickets change by
- * themselves. */
+/* Returns 0 for an item without rules. The ticket keys rotate automatically. */
 static uint64_t
 digest_of_item(const struct net_item *i)
 {

@@ -24,7 +24,7 @@ const struct proxy_news *proxy_news_of(const struct controllers *m,
 enum rules_state {
 	RULES_IN_FORCE, /* or the node takes no connections */
 	RULES_AWAITED,	/* its proxy has not confirmed them yet */
-	RULES_OLD,	/* it is down, and its proxy serves on with others */
+	RULES_OLD,	/* it is down, and its proxy still serves other rules */
 };
 struct rules_digests {
 	uint64_t settings, service;

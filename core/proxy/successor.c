@@ -6,9 +6,9 @@
  *    (net/proxy/handover.h). Both accept connections from then on.
  * 3. When it has served for a moment, one transaction makes it the proxy, and
  *    the old one a PROXY_FORMER.
- * 4. Its node reloads that without ports. It stays for the connections that it
- *    has: a proxy that stops can no longer ask for forward auth, nor take the
- *    requests of its earlier workers.
+ * 4. Its node reloads the old proxy without ports. It keeps running for its
+ *    existing connections, because a stopping proxy can no longer do forward
+ *    authentication, nor take the requests of its earlier workers.
  *
  * So a node has one proxy in the tables at any time, and a successor that fails
  * is simply removed.

@@ -1,5 +1,5 @@
-/* survey.h - what the proxies say about routes and tasks, for the problems and
- * for the list of routes. */
+/* survey.h - what the proxies report about routes and tasks, for the problems
+ * and for the list of routes. */
 #ifndef CORE_PROXY_SURVEY_H
 #define CORE_PROXY_SURVEY_H
 
@@ -20,7 +20,7 @@ struct survey {
 	struct arena *a;
 	LIST_OF(struct serving) serving;
 	const char *trouble; /* of one that does not serve all; or NULL */
-	bool is_starting;    /* that is all its trouble */
+	bool is_starting;    /* starting is its only trouble */
 	bool fails_serving;  /* it takes connections nevertheless */
 };
 struct survey survey_of(const struct control_env *env, struct arena *a);
@@ -36,7 +36,7 @@ struct reach {
 	uint64_t ready;	 /* a proxy can use them */
 	uint64_t closed; /* the others */
 	bool all_hang;	 /* those accept connections, but do not answer */
-	/* A task that is proved, and that some proxies cannot use; or NULL. */
+	/* A confirmed task that some proxies cannot use, or NULL. */
 	const struct task *faulty;
 	struct name_list blind; /* the hosts of those proxies */
 	bool hangs;

@@ -95,8 +95,8 @@ locate(struct build *b, const struct net_item *task, int nth,
 	return ip_parse(text, &g->ip);
 }
 
-/* Returns NULL if the task lacks the port. While an update changes the only
- * port of a service, the old tasks go on with theirs. */
+/* Returns NULL if the task does not have the port. While an update changes the
+ * only port of a service, the old tasks keep using their own. */
 static struct proxy_gate *
 gate_of(struct build *b, const struct routed *x, const struct net_item *task,
 	uint64_t port)

@@ -1,10 +1,11 @@
 /*
- * table.h - what one node's HAProxy is to serve, as a pure function of the
- * node's items. config.h makes files and commands of it.
+ * table.h - what one node's HAProxy should serve, as a pure function of the
+ * node's items. config.h turns it into files and commands.
  *
  * Everything has a name that is a hash of its content, so nothing changes in
  * place: it is added, or removed. Each route is checked again here. An invalid
- * one, or one whose guard lacks something, answers 503 and affects no other.
+ * one, or one whose access rule is incomplete, answers 503 and affects no
+ * other.
  */
 #ifndef CORE_PROXY_TABLE_H
 #define CORE_PROXY_TABLE_H
@@ -49,15 +50,15 @@ struct proxy_gate {
 	int protocol;	  /* enum route_protocol, or 0 */
 	bool is_doubted;  /* its node is silent */
 	bool is_unproved; /* the leader waits until it is reached */
-	/* Set by the caller: it is to get requests, and the running worker has
-	 * it. */
+	/* Set by the caller: whether the gate should get requests, and whether
+	 * the running worker has it. */
 	bool is_open, is_added;
 	struct gate_watch { /* see gates.h */
 		struct evidence evidence;
 		int code;	   /* of the last knock */
 		uint64_t since_ms; /* of the first of the misses in a row */
 		bool is_knocked;   /* an answer is awaited */
-		bool is_cut;	   /* its requests were ended */
+		bool is_cut;	   /* its requests were aborted */
 		uint64_t begun, answered; /* by HAProxy's last count */
 		bool is_suspect;   /* requests began, and none was answered */
 		uint64_t asked_ms; /* 0: no question is open */
@@ -69,7 +70,7 @@ struct proxy_gate {
 	} watch;
 };
 
-/* A task that is to stop when its requests have ended. */
+/* A task that should stop once its requests have finished. */
 struct proxy_drain {
 	const char *task_id, *server;
 	bool holds_up;	   /* new requests wait for its successor */
@@ -81,9 +82,9 @@ struct proxy_backend {
 	const char *section; /* in the running worker: name, a spare, NULL */
 	struct route_spec route; /* without what only the map needs */
 	bool is_plain;		 /* it has no rules of its own */
-	bool is_guarded;	 /* it has those for the guards in the map */
-	bool is_asked;		 /* by forward auth, not by clients */
-	struct kvs pages;	 /* a status -> the text of its page */
+	bool is_guarded;  /* it has the rules for the guards in the map */
+	bool is_asked;	  /* by forward auth, not by clients */
+	struct kvs pages; /* a status -> the text of its page */
 	LIST_OF(struct proxy_gate *) gates;
 	const struct routed *of; /* its service */
 	const char *host;	 /* of its first route */
@@ -114,7 +115,8 @@ struct proxy_users {
 struct proxy_cert {
 	const char *file, *host;
 	const struct key_pair *pair;
-	/* Set by the caller: the running worker has it, or why it has not. */
+	/* Set by the caller: whether the running worker has loaded it, and if
+	 * not, why. */
 	bool is_loaded;
 	const char *refusal;
 };
@@ -141,7 +143,7 @@ struct proxy_table {
 	struct map entry_index, backend_index, gate_index, cert_index;
 	uint32_t spares_used[2]; /* of the running worker, by is_guarded */
 	/* Only of a layout: */
-	unsigned sharers; /* its tables, minus one */
+	unsigned sharers; /* number of tables that share it, minus one */
 	struct proxy_base *base;
 	struct proxy_order source; /* order, without the items of base */
 	struct map service_index, host_index; /* by ID */

@@ -19,7 +19,7 @@ struct routed {
 /* Fills in a layout that has its order and base. Returns false if they are
  * invalid. */
 bool table_lay_out(struct proxy_table *t);
-/* Returns a hash of the bytes that only the cluster can make. */
+/* Returns a hash of the bytes that only the cluster can compute. */
 const char *table_name(struct proxy_table *t, const void *p, size_t len);
 /* Returns the entry that has the key already, if there is one. */
 struct proxy_entry *table_add_entry(struct proxy_table *t, const char *key,
@@ -48,7 +48,7 @@ const char *guards_fields(struct proxy_table *t, const struct route_spec *r,
 			  const struct guards *g);
 /* Notes how a route spells its path. */
 void guards_add_spelling(struct proxy_table *t, const struct route_spec *r);
-/* Returns r without what its line has. */
+/* Returns r without the settings that are in its line of the map. */
 struct route_spec guards_removed(const struct route_spec *r);
 
 #endif

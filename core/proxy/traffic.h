@@ -1,9 +1,10 @@
 /*
- * traffic.h - what one proxy concludes from HAProxy's counters: each route's
- * requests of the last hour, and whether the route fails its visitors. Pure.
+ * traffic.h - derives statistics from HAProxy's counters: each route's requests
+ * in the last hour, and whether the route is failing. Pure.
  *
- * It fails if many requests get a status of 5xx for some time, and it stalls if
- * visitors give up while its tasks answer none. Later answers end both.
+ * A route is failing if many requests get a 5xx status for some time. It is
+ * stalled if clients give up while its tasks answer no requests. Later
+ * responses clear both states.
  */
 #ifndef CORE_PROXY_TRAFFIC_H
 #define CORE_PROXY_TRAFFIC_H
@@ -22,7 +23,8 @@ struct traffic {
 	LIST_OF(struct site) sites; /* sorted; only those that had requests */
 };
 
-/* Takes the counters of the worker that runs t. Tells t's gates theirs. */
+/* Processes the counters of the worker that runs t, and updates t's gates with
+ * them. */
 void traffic_count(struct traffic *tr, struct proxy_table *t, struct stats all,
 		   uint64_t now_ms);
 /* Returns NULL if the route has had no requests. Valid until the next count. */

@@ -1,6 +1,6 @@
 /* trial.c - runs "haproxy -v" from a new image on a node, before the node's
- * proxy is stopped for it. That also brings the image there. It is the way for
- * a proxy that cannot hand its sockets over. */
+ * proxy is stopped for it. That also pulls the image. This method is used for a
+ * proxy that cannot hand its sockets over. */
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/system/images.h"

@@ -372,8 +372,8 @@ raft_msg_next(struct raft *r, struct raft_msg *ret)
 		return true;
 	}
 	r->out_next = r->out_count = 0;
-	/* Made as late as possible, so that one message covers all that
-	 * happened. */
+	/* Messages are built as late as possible, so that one message covers
+	 * all that happened. */
 	raft_read_begin(r);
 	if (!raft_answer_next(r, &m) && !raft_replicate_next(r, &m) &&
 	    !raft_transfer_next(r, &m))

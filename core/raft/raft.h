@@ -178,8 +178,8 @@ void raft_bootstrap_at(struct raft *r, uint64_t index, uint64_t term,
 /*
  * Continues alone after the majority was lost, with all that the log holds.
  * Uncommitted entries are kept: the lost members may have acknowledged them,
- * and nobody can tell any more. One more entry, in a new term, makes this
- * member the only one. Called once, after raft_new(); the log must not be
+ * and that can no longer be determined. One more entry, in a new term, makes
+ * this member the only one. Called once, after raft_new(); the log must not be
  * empty. start->id must be a new ID, because the lost members may come back and
  * would count the old one as theirs.
  */
@@ -263,8 +263,8 @@ void raft_leader_gone(struct raft *r);
  * hosts. Safety does not depend on it, so members need not agree. */
 void raft_extend(struct raft *r, uint64_t extra_ms);
 /*
- * Tells a leader that a member has connected anew. Its disk may have been set
- * back to a snapshot, so the leader finds out again which entries it has.
+ * Tells a leader that a member has reconnected. Its disk may have been reverted
+ * to a snapshot, so the leader finds out again which entries it has.
  */
 void raft_peer_returned(struct raft *r, uint64_t id);
 /* For tests. */
@@ -359,7 +359,7 @@ void raft_snapshot_abort(struct raft *r);
  * is the entry at the snapshot's index; it is copied. The next write replaces
  * the log with that entry; the driver must store the state in the same batch.
  * Everything up to at then counts as committed and applied, and the leader is
- * told when the write is done. Fails without any effect: -ESTALE if the
+ * notified when the write is done. Fails without any effect: -ESTALE if the
  * snapshot is no longer wanted, -EINVAL if at does not match it.
  */
 int raft_install(struct raft *r, const struct raft_entry *at);

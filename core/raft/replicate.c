@@ -179,7 +179,7 @@ raft_peer_heard(struct raft *r, struct raft_peer *p, uint64_t round)
 	p->round = max_u64(p->round, min_u64(round, r->round));
 }
 
-/* Otherwise on_refused() would take each refusal for an outdated one. The
+/* Otherwise on_refused() would mistake each refusal for an outdated one. The
  * commit index never falls, so forgetting is safe. */
 void
 raft_peer_returned(struct raft *r, uint64_t id)

@@ -35,8 +35,8 @@ is_up(const struct control_env *env, const char *node_id)
 	       (m == NULL || m->reachability == REACH_REACHABLE);
 }
 
-/* One or two managers never have one to spare. A daemon's restart is short
- * enough to accept that; a reboot needs the user's word. */
+/* A cluster of one or two managers can never spare one. A daemon restart is
+ * short enough to accept that; a reboot needs the user's confirmation. */
 const char *
 rollout_majority_needs(const struct control_env *env, const struct rollout *r,
 		       const char *node_id, struct arena *a)
@@ -80,7 +80,7 @@ rollout_must_pause(const struct control_env *env, const struct rollout *r)
 
 /* ---- one host ------------------------------------------------------------ */
 
-/* The state is 0 if the host has said nothing about this attempt. */
+/* The state is 0 if the host has reported nothing about this attempt. */
 static struct upkeep_report
 report_of(const struct rollout *r, const struct map *reports,
 	  const struct rollout_host *h)
@@ -187,8 +187,8 @@ continue_waiting(const struct turn *t)
 		turn_wait(t, NULL);
 }
 
-/* After a power cut the host has its former program again, and is ready. It
- * loses its turn then, so that the rules are checked anew. */
+/* After a power cut the host has its previous binary again, and is ready. It
+ * loses its turn then, so that the rules are checked again. */
 static void
 continue_upgrade(const struct turn *t)
 {

@@ -9,8 +9,8 @@
  *    workers, managers, the leader.
  * 3. A manager restarts only while the other managers are a majority.
  * 4. A program is installed only after it has run as that host's daemon.
- * 5. After a failure, no further host gets its turn.
- * 6. An upgrade and a reboot never have hosts under way together.
+ * 5. After a failure, no further host is started.
+ * 6. An upgrade and a reboot never work on hosts at the same time.
  */
 #ifndef CORE_ROLLOUT_ADVANCE_H
 #define CORE_ROLLOUT_ADVANCE_H
@@ -33,7 +33,7 @@ void rollout_advance(const struct rollout_facts *f, const struct rollout *r,
 		     struct tx *tx);
 /* Returns whether a host has a step left, or has failed after its last one. */
 bool rollout_may_advance(const struct rollout *r, const struct map *reports);
-/* Returns whether the majority needs a manager whose turn it is to restart. */
+/* Returns whether the next manager to restart is needed for the quorum. */
 bool rollout_must_pause(const struct control_env *env, const struct rollout *r);
 /* Returns NULL if there is none. */
 const struct rollout *rollout_of(const struct state *s, enum rollout_kind kind);

@@ -23,11 +23,12 @@ struct turn {
 
 void turn_move(const struct turn *t, enum host_step step, const char *note);
 void turn_fail(const struct turn *t, const char *why);
-/* Notes the reason, and fails if it has lasted too long. */
+/* Records why the host is waiting, and fails the step if it has waited too
+ * long. */
 void turn_wait(const struct turn *t, const char *why);
 /* Returns whether the node is up and, if it is a manager, votes. */
 bool turn_is_back(const struct turn *t);
-/* These return why the majority needs this node now, or NULL. */
+/* These return why this node is currently needed for the quorum, or NULL. */
 const char *turn_majority_needs(const struct turn *t);
 const char *rollout_majority_needs(const struct control_env *env,
 				   const struct rollout *r, const char *node_id,
@@ -40,7 +41,7 @@ bool reboot_awaits_standby(const struct state *state, const struct rollout *r,
 			   const char *node_id);
 void reboot_begin(const struct turn *t);
 void reboot_continue(const struct turn *t);
-/* Gives the node the availability that it had, if the reboot has drained it. */
+/* Restores the node's previous availability, if the reboot has drained it. */
 void reboot_undrain(const struct turn *t);
 
 #endif

@@ -286,7 +286,7 @@ find_tight_losses(struct look *l)
 	}
 }
 
-/* A stack that is alone in its cluster harms no other. */
+/* A stack that is alone in its cluster cannot affect other stacks. */
 static void
 find_evictable(struct look *l)
 {
@@ -362,7 +362,7 @@ mounts_run(const struct service_spec *s)
 static const struct row {
 	enum swarm_release since;
 	const char *what, *remedy;
-	bool is_silent; /* it acts at once, and no other problem would tell */
+	bool is_silent; /* acts immediately, and no other problem shows it */
 	bool (*route)(const struct look *l, const struct route_spec *r);
 	bool (*service)(const struct service_spec *s);
 	void (*find)(struct look *l);

@@ -1,12 +1,13 @@
 /*
- * changes.h - what a release changes for objects that an earlier one has
- * stored, where that can harm a running site or end a protection. One table has
- * these changes; man/guide/releases.md describes them.
+ * changes.h - changes in how a release treats objects that an earlier release
+ * stored, where they could break a running site or remove a protection. One
+ * table lists these changes; man/guide/releases.md describes them.
  *
- * Only the later program knows them. As a client, it reads the objects from the
- * earlier daemon, and asks before the upgrade. As the leader, it notes in each
- * manager's node which version that had. "swarm upgrade finish" asks then, and
- * the changes that act at once and unnoticed are a problem until it has.
+ * Only the newer binary knows these changes. As a client, it reads the objects
+ * from the older daemon, and asks for confirmation before the upgrade. As the
+ * leader, it records each manager's previous version in the node object. "swarm
+ * upgrade finish" then asks for confirmation. Until then, changes that take
+ * effect immediately and silently are reported as a problem.
  */
 #ifndef CORE_ROLLOUT_CHANGES_H
 #define CORE_ROLLOUT_CHANGES_H
@@ -39,7 +40,7 @@ struct changed_list {
 
 /* Returns whether a later release than from has any row in the table. */
 bool changes_exist(enum swarm_release from);
-/* Returns those that concern the cluster, in a. */
+/* Returns the changes that affect the cluster, in a. */
 struct changed_list changes_since(enum swarm_release from,
 				  const struct holdings *h, struct arena *a);
 /* Returns the oldest release that these nodes run. */

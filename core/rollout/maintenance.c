@@ -61,7 +61,7 @@ restart(struct upkeep_record *r, const struct host_facts *f, struct arena *a)
 }
 
 /* The guard of an earlier trial may have written what the daemon has not read.
- * Then the record is the answer. */
+ * In that case, the stored record is the answer. */
 enum maintenance
 maintenance_begin(struct upkeep_record *r, const struct upkeep_order *o,
 		  const struct host_facts *f, struct arena *a)

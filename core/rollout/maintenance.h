@@ -1,13 +1,14 @@
 /*
- * maintenance.h - what a host decides about its own upgrade or reboot. Three
+ * maintenance.h - a host's decisions about its own upgrade or reboot. Three
  * processes share a record on its disk: the daemon, a job for each order, and a
- * guard that watches a new program. net/daemon/upkeep does their I/O.
+ * watchdog (the guard) that monitors a new binary. net/daemon/upkeep does their
+ * I/O.
  *
  *           prepare        restart             install, or boot
  *   (none) --------> READY -------> UNDER_WAY -----------------> DONE
  *                      ^--------------' a power cut in a trial
  *
- * A job that fails, and the guard, lead from any state to FAILED.
+ * From any state, a failed job or the guard can lead to FAILED.
  */
 #ifndef CORE_ROLLOUT_MAINTENANCE_H
 #define CORE_ROLLOUT_MAINTENANCE_H
@@ -23,9 +24,9 @@
 struct upkeep_record {
 	struct upkeep_report report;
 	const char *installed; /* the path of the program */
-	const char *candidate; /* the path of the other one, beside it */
+	const char *candidate; /* path of the other binary, next to it */
 	bool is_packaged;      /* dpkg has installed it */
-	const char *old_of;    /* the upgrade that saved the former program */
+	const char *old_of;    /* the upgrade that saved the previous binary */
 	uint64_t trial;	       /* random; 0: no guard watches the daemon */
 	uint64_t trial_count;  /* of this attempt */
 	struct strings images; /* to be removed at the end */
@@ -42,7 +43,7 @@ struct host_facts {
 
 enum maintenance {
 	MAINTAIN_NOTHING = 1,
-	MAINTAIN_STAGE,	  /* put the other program beside the installed one */
+	MAINTAIN_STAGE,	  /* put the other binary next to the installed one */
 	MAINTAIN_GUARD,	  /* start a guard for its trial */
 	MAINTAIN_INSTALL, /* and dismiss the guard, unless report.is_guarded */
 	MAINTAIN_REBOOT,
@@ -60,8 +61,8 @@ struct upkeep_report maintenance_failure(const struct upkeep_order *o,
 
 /* ---- the daemon ---------------------------------------------------------- */
 
-/* Returns whether the daemon now executes the other program. The leader hears
- * of a trial only from that. */
+/* Returns whether the daemon should now execute the other binary. Only that
+ * binary reports the trial to the leader. */
 bool maintenance_starts_trial(const struct upkeep_order *o,
 			      const struct upkeep_report *r);
 /* Corrects the stored report for a daemon that starts, unless it is on trial.
@@ -86,17 +87,18 @@ struct trial_look {
 	uint64_t starved_ms;
 	bool is_blocked;
 };
-/* Returns for how long the daemon has been silent through its own fault. Looks
- * count for nothing while the host is slow or suspended. */
+/* Returns how long the daemon has been unresponsive through its own fault.
+ * Polls are ignored while the host is slow or suspended. */
 uint64_t maintenance_silence(uint64_t silent_ms, const struct trial_look *l);
 
-/* After the last two, the guard kills the daemon and starts the former one. */
+/* After the last two, the guard kills the daemon and starts the previous
+ * binary. */
 enum trial_verdict {
 	TRIAL_RUNS = 1,
 	TRIAL_PASSED, /* the guard stays */
 	TRIAL_OVER,
 	TRIAL_FAILED,
-	TRIAL_REVOKED, /* the former program has to be installed again */
+	TRIAL_REVOKED, /* the previous binary must be reinstalled */
 };
 
 /* After a failure, the report in r says why. */

@@ -200,7 +200,7 @@ reboot_undrain(const struct turn *t)
 	t->h->availability = 0;
 }
 
-/* A start-first task stays if no node takes its successor. It is stopped like
+/* A start-first task stays if no node accepts its successor. It is stopped like
  * any other, so that it gets no requests when the host goes down. */
 static bool
 stop_remaining(const struct turn *t)

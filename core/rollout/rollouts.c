@@ -108,7 +108,7 @@ look_at(struct feature_node *n, const struct rollout *r)
 	if (facts.still_ms < SLOW_AFTER_MS)
 		all->look_ms = n->now.mono_ms + LOOK_MS;
 	rollout_advance(&facts, r, &tx);
-	/* Only a write has the orders made anew. */
+	/* Only a write causes the orders to be regenerated. */
 	if (tx.count == 0 && all->withheld_at == r->head.version.index &&
 	    !rollout_must_pause(&env, r))
 		tx_put(&tx, object_clone(r), r->head.version.index);

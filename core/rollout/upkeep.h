@@ -1,8 +1,8 @@
 /*
  * upkeep.h - this node's part in upgrades and reboots: it compares the leader's
  * orders with the host's reports, and gives the driver one job at a time. The
- * driver keeps the reports on the disk, outside of the store, because a process
- * beside the daemon has to write them, too.
+ * driver keeps the reports on the disk, outside of the store, because another
+ * process also has to write them.
  */
 #ifndef CORE_ROLLOUT_UPKEEP_H
 #define CORE_ROLLOUT_UPKEEP_H

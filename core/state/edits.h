@@ -1,7 +1,8 @@
 /*
- * edits.h - the draft of a transaction. Each object is tracked once, so all who
- * write to a draft see each other's changes, and the transaction has one
- * operation for each object. That names the version that it is based on.
+ * edits.h - the draft of a transaction. Each object is tracked once, so all
+ * writers of a draft see each other's changes, and the transaction has one
+ * operation for each object. Each operation names the version that it is based
+ * on.
  */
 #ifndef CORE_STATE_EDITS_H
 #define CORE_STATE_EDITS_H
@@ -31,7 +32,7 @@ void *edits_new(struct edits *e, enum object_type type, const char *id);
 /* Returns the object of all.v[i] if it is new and of this type, or NULL. */
 const void *edits_new_at(const struct edits *e, enum object_type type,
 			 uint32_t i);
-/* The same for an object that was changed, and is not new. */
+/* Like edits_new_at(), for an existing object that was changed. */
 const void *edits_changed_at(const struct edits *e, enum object_type type,
 			     uint32_t i);
 

@@ -28,7 +28,8 @@ void records_put_object(struct buf *out, const void *object);
 /* Takes the first record from rest and returns 1. Returns 0 if rest has no
  * complete record, or -EFBIG. */
 int records_next(struct bytes *rest, struct state_record *ret);
-/* Adds the object to s. Returns false if it is malformed, or s has it. */
+/* Adds the object to s. Returns false if it is malformed, or already exists in
+ * s. */
 bool records_load(struct state *s, const struct state_record *r);
 
 #endif

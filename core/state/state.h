@@ -21,10 +21,10 @@
 #define TX_ANY UINT64_MAX	    /* expect: any version, or no such object */
 #define TX_PRESENT (UINT64_MAX - 1) /* expect: any version */
 #define TX_OPS_MAX 20000	    /* operations in one transaction */
-#define TX_BYTES_MAX 3145728	    /* of a packed one: an entry of the log */
+#define TX_BYTES_MAX 3145728	    /* packed size, which is one log entry */
 
-/* As the type of a packed operation: tx_unpack() of earlier releases fails, and
- * that of others skips it. */
+/* Used as the type of a packed operation. tx_unpack() fails on it in earlier
+ * releases, and skips it in others. */
 #define TX_MARK(release) (1000 + (release))
 
 struct tx_op {
@@ -114,13 +114,15 @@ struct object_span {
 };
 struct object_span state_all(const struct state *s, enum object_type type);
 const void *state_end(const struct state *s, enum object_type type);
-/* Has o be each object of the type. The tables must not change meanwhile. */
+/* Iterates o over the objects of the type. The tables must not change during
+ * the loop. */
 #define state_each(c_type, o, s, type)                                         \
 	for (const c_type *o,                                                  \
 		     *const *o##_at = (const void *)state_all(s, type).v,      \
 			    *const *o##_end = state_end(s, type);              \
 	     o##_at != o##_end && (o = *o##_at, true); o##_at++)
-/* Those with this name, ignoring case, of a type whose names are indexed. */
+/* Returns the objects with this name, ignoring case. The type's names must be
+ * indexed. */
 struct object_span state_all_named(const struct state *s, enum object_type type,
 				   const char *name);
 
@@ -141,7 +143,7 @@ struct task_span state_tasks_of_node(const struct state *s,
 				     const char *node_id);
 
 /* Returns whether t's node is down or was removed. Its status is then only the
- * last one that was heard of. */
+ * last one reported. */
 bool state_task_is_lost(const struct state *s, const struct task *t);
 /* Returns whether t runs, and is not lost. */
 bool state_task_runs(const struct state *s, const struct task *t);

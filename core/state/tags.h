@@ -1,5 +1,5 @@
 /*
- * tags.h - finds the objects that name something, without a walk over their
+ * tags.h - finds the objects that refer to something, without scanning their
  * table. The tables keep these indexes up to date, also in a branch.
  */
 #ifndef CORE_STATE_TAGS_H
@@ -26,7 +26,8 @@ enum tag {
 struct object_span tags_find(const struct state *s, enum tag tag,
 			     const char *key);
 
-/* Has o be each of them. The tables must not change meanwhile. */
+/* Iterates o over the results of tags_find(). The tables must not change during
+ * the loop. */
 #define tags_each(c_type, o, s, tag, key)                                      \
 	for (const c_type *o,                                                  \
 		     *const *o##_end,                                          \

@@ -129,7 +129,7 @@ control_image_list(struct control *c)
 	control_list_end(&l);
 }
 
-/* Without a pin, the feature's first task finds out what the tag means. */
+/* Without a pin, the feature's first task resolves the tag. */
 static void
 store(struct control *c, const char *feature, const struct image_pin *pin)
 {

@@ -1,7 +1,7 @@
 /*
  * system_images.h - lists the images of the proxies and of backups, and brings
  * them up to date. core/manager/system/images.h has the rules. The proxies try
- * a new image themselves; this feature tries that of backups.
+ * a new image themselves; this feature tries the backup image.
  */
 #ifndef CORE_SYSTEM_IMAGE_SYSTEM_IMAGES_H
 #define CORE_SYSTEM_IMAGE_SYSTEM_IMAGES_H

@@ -633,7 +633,7 @@ parse_action(struct parser *p, struct node *n, enum ending *ret_ending)
 	}
 	if (take_word(p, "else")) {
 		*ret_ending = ENDING_ELSE;
-		return 0; /* the caller goes on with a possible "if" */
+		return 0; /* the caller continues with a possible "if" */
 	}
 	if (take_word(p, "break")) {
 		n->kind = NODE_BREAK;

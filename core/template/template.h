@@ -3,7 +3,7 @@
  * fields, variables, pipelines, if / else if / with / range with else, break,
  * continue, comments, trimming, and Docker's functions (json split join title
  * lower upper pad truncate print println printf len index slice eq ne lt le gt
- * ge and or not). Methods and "define" are missing.
+ * ge and or not). Methods and "define" are not supported.
  *
  * Text, nodes, nesting, steps, values and output are limited. Messages are
  * those of Go: "template: :1:9: function "x" not defined" (line and column).

@@ -5,7 +5,7 @@
 #include "core/base/base.h"
 
 /* As zlib's crc32(), but faster where the processor can multiply polynomials.
- * crc is that of the data before, or 0. */
+ * crc is the checksum of the preceding data, or 0. */
 uint32_t crc_add(uint32_t crc, const void *p, size_t len);
 
 #endif

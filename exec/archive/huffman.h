@@ -40,8 +40,8 @@ enum huffman_kind {
 /*
  * Fills a table of 1 << bits entries, and its subtables. lengths has the length
  * of each symbol's code, or 0 if it has none. Returns false if there are no
- * such codes. As in zlib, one code of one bit may stand alone, and there may be
- * no distances at all.
+ * such codes. As in zlib, one code of one bit may be the only code, and there
+ * may be no distances at all.
  */
 bool huffman_build(enum huffman_kind kind, const uint8_t *lengths, int count,
 		   int bits, uint32_t *ret);

@@ -8,9 +8,11 @@
 
 #include "core/base/base.h"
 
-/* Input that is needed to make progress, unless it is all that is left. */
+/* The minimum input needed to make progress, except at the end of the
+ * stream. */
 #define INFLATE_NEEDS 1024
-/* Readable bytes behind the input. They are not used. */
+/* Bytes after the end of the input that must be readable. Their values are
+ * ignored. */
 #define INFLATE_SLACK 64
 
 struct inflate;
@@ -26,8 +28,8 @@ struct inflate_input {
 };
 
 /*
- * Returns at most cap bytes. If there are none, *ended tells whether the
- * stream has ended (p is then behind it), or needs more input. Returns NULL, or
+ * Returns at most cap bytes. If there are none, *ended tells whether the stream
+ * has ended (p then points past its end), or needs more input. Returns NULL, or
  * why the stream is damaged.
  */
 const char *inflate_read(struct inflate *f, struct inflate_input *in, void *ret,

@@ -41,7 +41,7 @@
 #define REAL_NAME_MAX (PATH_MAX + NAME_MAX + 2)
 
 /* Modification times of directories are set last, because adding files changes
- * them. So are modes that may forbid that. */
+ * them. So are modes that may forbid adding files. */
 struct dir_time {
 	char *path;
 	mode_t mode;

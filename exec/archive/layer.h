@@ -46,10 +46,11 @@ struct layer_files {
 	/* Fail rather than replace a directory by something else, or something
 	 * else by a directory. */
 	bool keep_types;
-	/* Set all attributes that tar_xattr_is_data() names, or fail. Fail,
-	 * too, if the archive lacks its end. */
+	/* Set all attributes that tar_xattr_is_data() names, or fail. Also fail
+	 * if the archive has no end marker. */
 	bool is_volume;
-	/* Without the owners, set-user-ID bits would mean another user. */
+	/* If the owners are not kept, set-user-ID bits would apply to a
+	 * different user. */
 	enum layer_owners {
 		LAYER_OWNERS_KEPT = 1, /* those of the archive */
 		LAYER_OWNERS_GIVEN,    /* uid and gid */

@@ -14,8 +14,9 @@ enum package_kind { PACKAGE_PROGRAM = 1, PACKAGE_DEB, PACKAGE_TAR };
 
 struct package {
 	enum package_kind kind;
-	const char *arch;    /* of the program, as Debian says it: "amd64" */
-	const char *machine; /* the same as "uname -m" says it: "x86_64" */
+	const char *arch; /* of the binary, in Debian's notation: "amd64" */
+	/* the same in the notation of "uname -m": "x86_64" */
+	const char *machine;
 	struct buf file, program;
 };
 

@@ -49,8 +49,8 @@ int tar_drain(struct tar *t, struct err *e);
  * more. */
 bool tar_xattr(struct tar *t, const char **ret_name, const void **ret,
 	       size_t *ret_len);
-/* Returns whether an archive of a volume has this attribute. The others, such
- * as SELinux labels, belong to a host or a file system. */
+/* Returns whether a volume's archive includes this attribute. Other attributes,
+ * such as SELinux labels, belong to a host or a file system. */
 bool tar_xattr_is_data(const char *name);
 /* After the last entry: returns whether a block of zeros followed it. Without
  * that, the archive may have been cut between two entries. */

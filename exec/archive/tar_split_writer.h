@@ -4,7 +4,8 @@
  *
  * The caller passes all bytes of the stream, and says which of them it wrote to
  * which file. These are compared with the stream; everything else is stored in
- * the record itself. So the record is correct however the tar is to be read.
+ * the record itself. So the record is correct regardless of how the tar is
+ * interpreted.
  */
 #ifndef EXEC_ARCHIVE_TAR_SPLIT_WRITER_H
 #define EXEC_ARCHIVE_TAR_SPLIT_WRITER_H

@@ -12,7 +12,7 @@
 
 #define TAR_TREE_FILES_MAX 200000
 /* A larger file is kept in the spare memory, or else listed without its data.
- * No config may have so much. */
+ * No config may be that large. */
 #define TAR_TREE_FILE_BYTES_MAX (1U << 20)
 #define TAR_TREE_MIB_MAX 256 /* without the spare memory */
 
@@ -28,7 +28,7 @@ struct tar_node {
 
 struct tar_tree;
 
-/* Zeroed memory, such as a mapped file, which outlasts the tree. */
+/* Zeroed memory, such as a mapped file, which must outlive the tree. */
 struct tar_spare {
 	uint8_t *p;
 	uint64_t size;
@@ -41,7 +41,7 @@ int tar_tree_read(decompress_read_fn *read, void *ctx, struct tar_spare spare,
 void tar_tree_free(struct tar_tree *t); /* wipes the data; t may be NULL */
 
 const struct tar_node *tar_tree_top(const struct tar_tree *t);
-/* Makes a folder the top; it must be in the present one. */
+/* Makes a folder the root of the tree. It must be in the current root. */
 void tar_tree_descend(struct tar_tree *t, const struct tar_node *folder);
 
 enum tar_last_link { TAR_FOLLOW = 1, TAR_NO_FOLLOW };

@@ -9,9 +9,11 @@ struct writeback;
 
 /* Returns NULL if no thread can be started. */
 struct writeback *writeback_new(void);
-/* Takes fd and closes it. If w is NULL or behind, the caller does the work. */
+/* Takes fd and closes it. If w is NULL or lagging, the work is done on the
+ * caller's thread. */
 void writeback_put(struct writeback *w, int fd);
-/* The same for the part of a file that is written so far. fd stays open. */
+/* Like writeback_put(), for the part of a file that has been written so far. fd
+ * stays open. */
 void writeback_part(struct writeback *w, int fd);
 /* Waits until all files are closed. */
 void writeback_free(struct writeback *w);

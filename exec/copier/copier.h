@@ -3,13 +3,13 @@
  * differences. One call on each side is one round; several rounds may follow
  * each other on one stream.
  *
- * After a round in which the source was still, the copy equals it: contents,
- * holes, types, owners, modes, access and modification times, extended
- * attributes and hard links. Not copied are the flags of chattr(1), and space
- * that is reserved but unwritten, which becomes a hole. A file that was renamed
- * is sent again. Changes of the source during a round do not make it fail.
- * Either side may be killed or lose power at any moment: the next round then
- * compares all files.
+ * After a round in which the source did not change, the copy equals it:
+ * contents, holes, types, owners, modes, access and modification times,
+ * extended attributes and hard links. The flags of chattr(1) are not copied,
+ * and space that is reserved but unwritten becomes a hole. A file that was
+ * renamed is sent again. Changes of the source during a round do not make it
+ * fail. Either side may be killed or lose power at any moment: the next round
+ * then compares all files.
  *
  * Neither side trusts the other, follows a symbolic link, or enters a mount.
  * Both change the working directory, need root's capabilities, and should be
@@ -49,7 +49,7 @@ struct copier_sender {
 };
 
 /* Serves one round, and writes to no file. Returns 0 once the receiver has
- * everything on its disk. The receiver is told the reason of a failure. */
+ * everything on its disk. On failure, the reason is sent to the receiver. */
 int copier_send(const struct copier_sender *config, struct err *e);
 
 /* Bytes do not include holes. Whatever is unchanged counts as done. */

@@ -30,7 +30,7 @@ int disk_map_get(struct disk_map *m, struct piece_hash key,
 		 struct disk_map_value *ret);
 int disk_map_put(struct disk_map *m, struct piece_hash key,
 		 const struct disk_map_value *value);
-/* Makes room for count keys in all. Putting does that, too. */
+/* Makes room for count keys in all. Inserting a key also grows the map. */
 int disk_map_reserve(struct disk_map *m, uint64_t count);
 
 /* Keeps a small table in memory until it grows. The file then gets the changes

@@ -80,7 +80,8 @@ inode_looks_same(const struct inode *x, const struct inode *y)
 
 /* ---- reading ------------------------------------------------------------- */
 
-/* Without the device, a file has the same stamp in each snapshot. */
+/* The device number is omitted, so that a file has the same stamp in each
+ * snapshot. */
 static uint64_t
 stamp_of(const struct statx *st)
 {
@@ -159,8 +160,8 @@ is_local(const char *xattr)
 	       str_eq(xattr, "security.evm");
 }
 
-/* An attribute that this type cannot have is of a file that has just taken the
- * name. The receiver could not set it. */
+/* An attribute that this type cannot have belongs to a file that has just
+ * replaced this one. The receiver could not set it. */
 static bool
 fits_type(const char *xattr, uint64_t mode)
 {

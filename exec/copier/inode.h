@@ -45,7 +45,8 @@ struct inode {
 	/* A hash of its identity, size, mtime and ctime; never 0. */
 	uint64_t stamp;
 	uint64_t identity; /* a hash of its number and its time of birth */
-	/* Its ctime is so old that any further change alters the stamp. */
+	/* The ctime is old enough that any further change will alter the
+	 * stamp. */
 	bool settled;
 	struct bytes target; /* of a symbolic link */
 	LIST_OF(struct inode_xattr) xattrs;

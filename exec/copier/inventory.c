@@ -239,8 +239,8 @@ inventory_keep_pieces(struct inventory *v, struct inventory_row *row)
 			    row->pieces_count * sizeof(struct piece));
 }
 
-/* The key has NUL bytes, so it is no path. It has the type, because an inode's
- * number can be reused during a round. */
+/* The key has NUL bytes, so it cannot be a path. It has the type, because an
+ * inode's number can be reused during a round. */
 int
 inventory_claim(struct inventory *v, enum inventory_side side,
 		const struct inode *inode, uint64_t *value)

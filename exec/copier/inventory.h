@@ -4,8 +4,8 @@
  * compares all contents.
  *
  * A round removes the old inventory from the disk before it changes the copy,
- * and commits a new one after it has synced the copy. So an inventory is true
- * after any crash. The functions return -errno on failure.
+ * and commits a new one after it has synced the copy. So an inventory is
+ * accurate after any crash. The functions return -errno on failure.
  */
 #ifndef EXEC_COPIER_INVENTORY_H
 #define EXEC_COPIER_INVENTORY_H
@@ -32,9 +32,10 @@ struct inventory {
 
 /* Reads the old inventory, if there is a valid one. */
 void inventory_init(struct inventory *v, int dir);
-/* Before that: lets the round compare all contents. */
+/* Call before inventory_init() to make the round compare all contents. */
 void inventory_forget(int dir);
-/* Replaces it on the disk by an empty one. booted_ms is the sender's. */
+/* Replaces the inventory on disk with an empty one. booted_ms is the
+ * sender's. */
 int inventory_begin(struct inventory *v, int64_t booted_ms);
 /* Call it after the copy was synced. */
 int inventory_commit(struct inventory *v);

@@ -108,7 +108,8 @@ check_regular(int dir, const char *name)
 	return r < 0 ? r : S_ISREG(inode.mode) ? 0 : -ENOENT;
 }
 
-/* Looks first, because opening a FIFO or a device has effects. */
+/* Checks the type first, because opening a FIFO or a device has side
+ * effects. */
 int
 origin_open(struct origin *o, const char *path)
 {

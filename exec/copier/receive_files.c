@@ -302,7 +302,7 @@ begin_file(struct fetch *f, const struct inode *source)
 	};
 }
 
-/* Of a file that vanished, the inventory knows nothing. */
+/* A file that has vanished is not recorded in the inventory. */
 static int
 finish_file(struct fetch *f, const struct range *g)
 {

@@ -1,8 +1,9 @@
 /*
  * receive_impl.h - the receiver, which drives a round:
  *
- * 1. It has the sender list all directories, breadth first. It deletes what the
- *    source lacks, and notes a job for whatever differs (receive_list.c).
+ * 1. It asks the sender to list all directories, breadth first. It deletes what
+ *    is not in the source, and queues a job for whatever differs
+ *    (receive_list.c).
  * 2. It checks the room, and creates the directories.
  * 3. It fetches the contents of files (receive_files.c).
  * 4. It creates links and special files, then sets the attributes of the
@@ -24,7 +25,8 @@ struct copier_job {
 	bool absent;	    /* the copy has no such file */
 	/* Of a regular file: its pieces in the old inventory. */
 	uint64_t pieces_at, pieces_count;
-	/* Of a further name of a file: 1 + the place in first_names. */
+	/* For an additional hard link of a file: 1 + the index in
+	 * first_names. */
 	uint64_t first_name;
 };
 
@@ -66,8 +68,8 @@ int receive_get_job(struct receiver *r, struct backlog *b, uint64_t *at,
 /* Removes path and all below it; the working directory must hold it. */
 int receive_remove(struct receiver *r, const char *path);
 
-/* Both return code. If it is negative, they describe it: as a failure with a
- * file of the copy, or with the inventory or a backlog. */
+/* Both return code. If it is negative, they set an error message: the first
+ * about a file of the copy, the second about the inventory or a backlog. */
 int receive_fail(struct receiver *r, const char *verb, const char *path,
 		 int code);
 int receive_own(struct receiver *r, int code);

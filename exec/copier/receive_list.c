@@ -167,7 +167,7 @@ compare(struct receiver *r, const struct copier_job *dir, struct entry *n)
 	return plan(r, n, &r->dirs);
 }
 
-/* Removes what the listing did not have. */
+/* Removes the names that were not in the listing. */
 static int
 sweep(struct receiver *r, const char *dir, struct buf *path)
 {

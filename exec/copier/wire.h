@@ -5,7 +5,8 @@
  * A frame is its length in 32 bits, of which the highest means zstd, and whole
  * records. A record is two lengths of 32 bits, msgpack, and a payload. Numbers
  * are little-endian. Each turn of the receiver is one frame, which the sender
- * reads completely before it answers, so both never write at once.
+ * reads completely before it answers, so the two sides never write at the same
+ * time.
  */
 #ifndef EXEC_COPIER_WIRE_H
 #define EXEC_COPIER_WIRE_H
@@ -42,7 +43,7 @@ int wire_forward(struct wire *w, struct wire *file, struct err *e);
 /* Reads a valid record, which lives until the next call. Flushes before it
  * waits. Fails with -EREMOTE if the record is FAILED. */
 int wire_next(struct wire *w, struct copier_record *ret, struct err *e);
-/* The same, and fails unless it is of this kind. */
+/* Reads the next record, and fails unless it is of this kind. */
 int wire_expect(struct wire *w, enum copier_kind kind,
 		struct copier_record *ret, struct err *e);
 /* Returns whether the last record was the last of its frame. */

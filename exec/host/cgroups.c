@@ -460,7 +460,7 @@ cgroup_is_still(const char *task_dir)
 	return each(task_dir, is_still) > 0 || cgroup_is_frozen(task_dir);
 }
 
-/* v1 keeps the signal until the processes go on. */
+/* In v1, the signal stays pending until the processes are thawed. */
 unsigned
 cgroup_kill(const char *task_dir)
 {

@@ -23,7 +23,8 @@
 
 /* Returns true if only the unified hierarchy of v2 is mounted. */
 bool cgroup_is_v2(void);
-/* name is that of v2, such as "memory" or "io". top is CGROUP_TOP. */
+/* name is the controller's v2 name, such as "memory" or "io". top is
+ * CGROUP_TOP. */
 bool cgroup_has_controller(const char *top, const char *name);
 /* Returns the PARENT of new tasks. The caller frees it. */
 char *cgroup_parent(void);
@@ -43,7 +44,7 @@ bool cgroup_limits_swap(const char *top);
 /* Returns true if the kernel has killed a process in it because of its memory
  * limit. */
 bool cgroup_oom_killed(const char *task_dir);
-/* Tells of such kills while the container runs. */
+/* Reports OOM kills while the container runs. */
 struct oom_watch {
 	int fd;	      /* -1: none */
 	short events; /* to poll it for */
@@ -52,9 +53,10 @@ struct oom_watch {
 struct oom_watch cgroup_oom_watch(const char *task_dir);
 /* Call when poll() reports the events. Returns true if there was a kill. */
 bool cgroup_oom_heard(struct oom_watch *w);
-/* Begins to halt all processes in it, or lets them go on. Use halt.h. */
+/* Starts freezing or thawing all processes in the cgroup. Use halt.h instead of
+ * calling this directly. */
 int cgroup_freeze(const char *task_dir, bool frozen, struct err *e);
-/* Returns whether the kernel has halted them all. */
+/* Returns whether the kernel has frozen all processes. */
 bool cgroup_is_frozen(const char *task_dir);
 /* The same, but a thread that waits for the disk in fsync(2) counts as halted:
  * it changes no file, and cannot return to its program. */

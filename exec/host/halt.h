@@ -1,7 +1,7 @@
 /*
- * halt.h - a container's processes are frozen while there is a reason for it.
- * The daemon and the shim have reasons of their own, so each is a file in
- * task_dir, which is RUN/tasks/ID.
+ * halt.h - a container's processes are frozen as long as there is a reason for
+ * it. The daemon and the shim each have their own reasons, so each reason is a
+ * file in task_dir, which is RUN/tasks/ID.
  */
 #ifndef EXEC_HOST_HALT_H
 #define EXEC_HOST_HALT_H
@@ -19,9 +19,9 @@ enum halt_reason {
 int halt_begin(const char *task_dir, enum halt_reason why, struct err *e);
 int halt_end(const char *task_dir, enum halt_reason why, struct err *e);
 
-/* The runtime starts no command in a frozen container. So that takes turns with
- * HALT_COPY. Both return a descriptor that holds the turn, or -errno; only the
- * first waits. */
+/* The runtime cannot start a command in a frozen container, so starting a
+ * command and HALT_COPY exclude each other. Both functions return a descriptor
+ * that holds the lock, or -errno. Only the first waits. */
 int halt_turn_of_command(const char *task_dir);
 int halt_turn_of_copy(const char *task_dir);
 

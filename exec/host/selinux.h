@@ -4,9 +4,9 @@
  * Tasks are labelled if SELinux is enforcing, container-selinux is installed,
  * and the daemon runs in the domain that its policy expects of a container
  * runtime (container_runtime_t). That requires the label
- * container_runtime_exec_t on the daemon's file. It does not have it by
- * default, so tasks get no label: labelled tasks could not access existing bind
- * mounts and volumes.
+ * container_runtime_exec_t on the daemon's file. The file does not have that
+ * label by default, so tasks get no label: labelled tasks could not access
+ * existing bind mounts and volumes.
  */
 #ifndef EXEC_HOST_SELINUX_H
 #define EXEC_HOST_SELINUX_H

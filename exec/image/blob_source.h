@@ -1,7 +1,7 @@
 /*
- * blob_source.h - what this host gives other nodes of its images: manifests,
- * configurations, and layers as tar streams. Runs in a process of its own,
- * which sees nothing but ROOT/images.
+ * blob_source.h - serves this host's images to other nodes: manifests,
+ * configurations, and layers as tar streams. Runs in a separate process, which
+ * sees nothing but ROOT/images.
  */
 #ifndef EXEC_IMAGE_BLOB_SOURCE_H
 #define EXEC_IMAGE_BLOB_SOURCE_H

@@ -1,6 +1,6 @@
 /*
- * builtin.c - swarm/whoami:latest and swarm/ui:latest, images made of this
- * program. They are identical on all nodes with the same version. Nothing is
+ * builtin.c - swarm/whoami:latest and swarm/ui:latest, images that contain this
+ * binary. They are identical on all nodes with the same version. Nothing is
  * read, hashed or written before a container uses one.
  */
 #include <errno.h>

@@ -41,10 +41,10 @@ void images_on_lost(struct images *im,
  * task's image. */
 void images_keys(struct images *im, struct buf *ret);
 
-/* The same for images and layers that other nodes can get from this one: the
- * names and digests of images whose layers all have a record of their stream
- * (tar_split.h), and the diff IDs of these layers. See image_key_loaded(), too.
- */
+/* Like images_keys(), for images and layers that other nodes can get from this
+ * one: the names and digests of images whose layers all have a record of their
+ * stream (tar_split.h), and the diff IDs of these layers. See also
+ * image_key_loaded(). */
 void images_given(struct images *im, struct buf *ret);
 
 /* The properties of an image that a container needs. All data is in the
@@ -125,12 +125,12 @@ size_t images_add_loaded(struct images *im, const struct bytes *needed,
  * or ref is NULL. */
 bool images_describe(struct images *im, const char *ref, struct arena *a,
 		     struct load_record *ret);
-/* Where a tag of this host is from. Its registry may never have had one that a
- * user has given. */
+/* The origin of a tag on this host. A tag that a user assigned may never have
+ * existed in its registry. */
 enum tag_source {
 	TAG_PULLED = 1, /* or it is not here */
-	TAG_UNCLEAR, /* a user has tagged the image, but that repository has had
-			it */
+	/* tagged by a user, but the image has been in that repository */
+	TAG_UNCLEAR,
 	TAG_GIVEN,
 };
 enum tag_source images_tag_source(struct images *im, const char *ref);
@@ -142,8 +142,8 @@ int images_drop(struct images *im, const struct load_orders *o,
 /* Remembers that a task was started from the image. */
 void images_touch(struct images *im, const char *id);
 
-/* Removes spare images until that has freed so many bytes. Returns the number
- * of bytes freed, and of images removed. */
+/* Removes spare images until this many bytes are freed. Returns the number of
+ * bytes freed, and of images removed. */
 struct spare_rule;
 int images_collect(struct images *im, const struct spare_rule *rule,
 		   int64_t bytes, int64_t *ret_bytes, size_t *ret_count,

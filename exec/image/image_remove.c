@@ -81,7 +81,7 @@ trash_layer(int dir, const char *hex)
 		if (fs_is_full(-errno))
 			break;
 	}
-	(void)fs_remove_at(dir, from, NULL); /* unused files do no harm */
+	(void)fs_remove_at(dir, from, NULL); /* unused files are harmless */
 }
 
 /* A crash before the end leaves unused files, but does no harm. */

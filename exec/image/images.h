@@ -37,8 +37,8 @@ struct images {
  * the reference is ambiguous. */
 int images_resolve(struct images *im, const char *ref, struct arena *a,
 		   const struct image_record **ret, struct err *e);
-/* The same, but also finds an image without a tag by the one that it was pulled
- * for, as "swarm image ls" shows it. */
+/* Like images_resolve(), but also finds an untagged image by the tag that it
+ * was pulled for, as "swarm image ls" shows it. */
 int images_resolve_listed(struct images *im, const char *ref, struct arena *a,
 			  const struct image_record **ret, struct err *e);
 /* Reads and verifies the configuration of r, which is JSON. */

@@ -18,8 +18,9 @@ struct image_record {
 	struct strings tags;	/* full names: docker.io/library/nginx:latest */
 	struct strings digests; /* full: docker.io/library/nginx@sha256:... */
 	/*
-	 * Full names with the tags that it was pulled for, when that was by
-	 * digest. Tasks find it by them if no image has the tag.
+	 * The full tagged names that the image was pulled for, if it was pulled
+	 * by digest. Tasks find the image by these names if no image has the
+	 * tag.
 	 */
 	struct strings meant;
 	const char *manifest_type;
@@ -32,7 +33,7 @@ struct image_record {
 	const char *os;
 	struct kvs labels;
 	struct strings layers; /* hex part of the diff IDs, lowest first */
-	bool pulled;	       /* a registry has had it */
+	bool pulled;	       /* the image came from a registry */
 	int64_t tagged_at;     /* by a load or a user; 0: unknown */
 	int64_t pulled_at;     /* by a tag; 0: never, or unknown */
 };

@@ -71,7 +71,8 @@ put_sorted(struct keys *k, struct buf *ret)
 	mem_free(k->v);
 }
 
-/* The leader checks by these that a digest is of the repository before it. */
+/* The leader uses these keys to check that a digest belongs to the repository
+ * that precedes it. */
 static void
 add_repositories(struct keys *k, const struct image_record *r)
 {
@@ -113,7 +114,8 @@ images_tag_source(struct images *im, const char *ref)
 	return source_of(r, str_or(image_full_tag(ref, &a), ""));
 }
 
-/* "TAG@" says that a user has given the tag here, and "TAG@DIGEST" to what. */
+/* "TAG@" means that a user assigned the tag on this host, and "TAG@DIGEST" says
+ * to which image. */
 static void
 add_meanings(struct keys *k, const struct image_record *r)
 {

@@ -124,7 +124,7 @@ remote_blobs_add(struct remote_blobs *f, const char *hex,
 	for (uint32_t i = 0; i < form->repositories.count; i++)
 		buf_printf(&line, "%s %s %lld %s\n", hex, form->digest,
 			   (long long)form->size, form->repositories.v[i]);
-	/* Without it, the layer is compressed again next time. */
+	/* If this write fails, the layer is compressed again next time. */
 	if (write(f->pushed_fd, line.p, line.len) < 0)
 		buf_clear(&line);
 	buf_fini(&line);

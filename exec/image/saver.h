@@ -11,8 +11,8 @@
 
 /*
  * dir is ROOT/images. The archive depends only on the images and their names.
- * Nothing is written before all parts were found; *ret_begun says whether
- * something was. An archive that ends with a failure is incomplete.
+ * Nothing is written before all parts were found; *ret_begun says whether any
+ * output was written. An archive that ends with a failure is incomplete.
  */
 int images_save(int dir, const struct send_order *order, int fd,
 		bool *ret_begun, struct err *e);

@@ -1,4 +1,4 @@
-/* about.h - what the messages of a log driver say of a container. */
+/* about.h - the container metadata in the messages of a log driver. */
 #ifndef EXEC_LOG_ABOUT_H
 #define EXEC_LOG_ABOUT_H
 

@@ -6,7 +6,7 @@
 #include "core/model/log_driver.h"
 #include "exec/log/split.h"
 
-/* What the messages say of the container. */
+/* The container metadata in the messages. */
 struct log_about {
 	const char *id, *name, *image, *image_id, *command, *hostname;
 	const char *tag;  /* expanded */

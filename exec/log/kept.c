@@ -21,7 +21,8 @@
 #define LINK_TRIES 3
 #define LISTED_MAX (4 * KEPT_LOGS_MAX)
 
-/* Without a service, the directory of all. Returns false if it is too long. */
+/* Without a service, returns the directory of all services. Returns false if
+ * the path is too long. */
 static bool
 dir_of(const char *root, const char *service, char ret[PATH_MAX])
 {
@@ -138,8 +139,8 @@ keep(struct log_reader *from, const char *root, const char *service,
 	return k->lines > 0 ? give_name(fd, root, service, k, e) : 0;
 }
 
-/* The current file goes first: without it, a second attempt after a crash does
- * not keep what is left of the rotated ones. */
+/* The current file is deleted first, so that a second attempt after a crash
+ * does not keep the remains of the rotated files. */
 int
 kept_add(const char *root, const char *service, const struct kept_log *task,
 	 struct err *e)

@@ -1,7 +1,7 @@
 /*
  * kept.h - the files of the logs that outlive their tasks, below ROOT/logs; see
- * core/agent/kept_logs.h. Each holds the lines of one task as its log did,
- * compressed with gzip. It appears complete or not at all.
+ * core/agent/kept_logs.h. Each file holds one task's log lines, compressed with
+ * gzip. Files are created atomically.
  */
 #ifndef EXEC_LOG_KEPT_H
 #define EXEC_LOG_KEPT_H
@@ -18,15 +18,16 @@ struct kept_list {
 	struct kept_log *v;
 	size_t count, cap;
 };
-/* Appends the logs of a service, in no order. It opens none of them. */
+/* Appends the logs of a service, in no particular order, without opening
+ * them. */
 void kept_list(const char *root, const char *service, struct kept_list *ret);
 void kept_list_fini(struct kept_list *l);
 int kept_open(const char *root, const char *service, const struct kept_log *k,
 	      struct log_reader **ret, struct err *e);
 
 bool kept_any(const char *root);
-/* Deletes the logs that must go, and returns their bytes. It looks at each
- * file, so it is not for the loop. */
+/* Deletes the expired logs, and returns the number of bytes freed. It examines
+ * every file, so do not call it on the event loop. */
 uint64_t kept_expire(const char *root, const struct disk_space *disk,
 		     int64_t now_s);
 int kept_remove_all(const char *root, struct err *e);

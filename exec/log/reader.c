@@ -33,8 +33,8 @@ struct log_reader {
 	/* text of a compressed file; -1 if it is not compressed */
 	int unpacked;
 	gzFile packed; /* of log_reader_open_packed(), instead of the above */
-	/* Reading ends in this file, at its st.st_size; fd is -1 if it goes on.
-	 */
+	/* Reading ends in this file, at its st.st_size; fd is -1 if reading
+	 * continues. */
 	struct log_file last;
 	bool in_last;
 	uint64_t pos;

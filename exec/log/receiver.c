@@ -250,7 +250,8 @@ send_all(struct log_receiver *s, const char *p, size_t len)
 	return 0;
 }
 
-/* An error is that of an earlier datagram, and this one was not sent. */
+/* An error here belongs to an earlier datagram, and means that this one was not
+ * sent. */
 static int
 send_datagram(struct log_receiver *s, const char *p, size_t len)
 {

@@ -12,7 +12,7 @@ struct log_receiver {
 	const struct net_hooks *net;
 	const char *name; /* of the container */
 	int shim;	  /* the socket to the supervisor, which gets advice */
-	bool blocking;	  /* the container may be made to wait */
+	bool blocking;	  /* the container may be blocked */
 	int fd;		  /* -1 while there is no connection */
 	uint64_t opened_ms;
 	bool has_name; /* the target is not an address */
@@ -22,8 +22,8 @@ struct log_receiver {
 
 /* Call before each batch of messages: drops a connection that is stale. */
 void log_receiver_check(struct log_receiver *s);
-/* Sends one message, whenever the receiver takes it. Returns false if the
- * receiver stays away after the container's end. */
+/* Sends one message, and waits until the receiver accepts it. Returns false if
+ * the receiver stays unavailable after the container has exited. */
 bool log_receiver_send(struct log_receiver *s, const struct buf *message);
 
 #endif

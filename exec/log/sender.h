@@ -1,12 +1,12 @@
 /*
- * sender.h - the process that sends a container's output to the receiver of
- * its log driver. It may wait for names and connections, which the supervisor
- * must not. The output waits in the socket between them.
+ * sender.h - the process that sends a container's output to the receiver of its
+ * log driver. Unlike the supervisor, it may block on name resolution and
+ * connections. The output is buffered in the socket between them.
  *
  * When that socket is full and the receiver is up, the supervisor stops reading
- * the container's pipes, so nothing is lost. If the receiver is away, or with
- * mode=non-blocking, it drops the output instead, and the receiver is told how
- * many lines it has missed. The node's own log has all of them.
+ * the container's pipes, so nothing is lost. If the receiver is unavailable, or
+ * with mode=non-blocking, it drops the output instead, and the receiver is told
+ * how many lines it has missed. The node's own log has all of them.
  */
 #ifndef EXEC_LOG_SENDER_H
 #define EXEC_LOG_SENDER_H
@@ -30,7 +30,7 @@ struct log_copy {
 	struct log_line late[2]; /* waits for room, unless its len is 0 */
 };
 
-/* Passes on a piece of at most LOG_PART_MAX bytes. Returns false if it has to
+/* Forwards a piece of at most LOG_PART_MAX bytes. Returns false if it has to
  * wait: then keep its text, and call log_copy_again() until that succeeds. */
 bool log_copy_put(struct log_copy *c, const struct log_line *piece);
 bool log_copy_again(struct log_copy *c, int stream);
@@ -39,7 +39,8 @@ bool log_copy_is_late(const struct log_copy *c);
  * log_copy_ready(). */
 bool log_copy_wants_room(const struct log_copy *c);
 void log_copy_ready(struct log_copy *c);
-/* The container has ended: lets this many further bytes wait in the socket. */
+/* Call when the container has exited. Lets the socket buffer this many more
+ * bytes. */
 void log_copy_make_room(struct log_copy *c, int bytes);
 void log_copy_close(struct log_copy *c);
 

@@ -1,4 +1,4 @@
-/* split.h - makes the pieces of one stream of output into lines. Pure. */
+/* split.h - assembles the pieces of one output stream into lines. Pure. */
 #ifndef EXEC_LOG_SPLIT_H
 #define EXEC_LOG_SPLIT_H
 

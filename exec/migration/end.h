@@ -1,11 +1,11 @@
 /*
  * end.h - carries out the orders of link.h for one place: a folder, a file or a
- * volume. On a node, a child of the daemon does that. On Docker's host it is
- * this program in a container, so that access to Docker is all that a user
- * needs there.
+ * volume. On a node, this runs in a child of the daemon. On Docker's host, it
+ * runs in a container, so the user only needs access to Docker there.
  *
- * A copy grows beside the place, and takes its name in one step. If the stream
- * ends before that, the copy is deleted. The place itself never is.
+ * A copy is built next to the place, and is then renamed atomically. If the
+ * stream ends before that, the copy is deleted. The place itself is never
+ * deleted.
  */
 #ifndef EXEC_MIGRATION_END_H
 #define EXEC_MIGRATION_END_H
@@ -17,7 +17,7 @@
 struct migration_end {
 	int in, out;
 	const char *path; /* may be empty */
-	/* A new volume is to be filled in the place of path; or NULL. */
+	/* A new volume to fill instead of path, or NULL. */
 	struct volume_import *import;
 	const char *refusal; /* why nothing is copied here; or NULL */
 	bool reads_processes;

@@ -22,7 +22,7 @@ enum migration_kind {
 	MIGRATION_PORT,	   /* fails if the port number is in use; text: "udp" */
 	MIGRATION_READ, /* for the file text of the process number, in data */
 	MIGRATION_SEND,
-	MIGRATION_RECEIVE, /* into a copy beside the place */
+	MIGRATION_RECEIVE, /* into a copy next to the place */
 	/* The place gets text appended to its name, unless it is empty. */
 	MIGRATION_COMMIT, /* and the copy takes its name */
 	MIGRATION_RETIRE,
@@ -43,7 +43,7 @@ struct migration_message {
 	const char *text;
 	uint64_t number, total;
 	bool is_final; /* RECEIVE: the source is still */
-	bool is_file;  /* RECEIVE: the source is one */
+	bool is_file;  /* RECEIVE: the source is a file */
 	struct migration_facts facts;
 };
 

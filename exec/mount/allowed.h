@@ -1,7 +1,7 @@
 /*
- * allowed.h - holds mounts to the folders of "swarm daemon --allow-bind". A
- * container can put a link into such a folder, and exchange it at any moment.
- * So a path is opened first; the open file is checked, and then mounted.
+ * allowed.h - restricts mounts to the folders of "swarm daemon --allow-bind". A
+ * container can put a link into such a folder, and swap it at any moment. So a
+ * path is opened first; the open file is checked, and then mounted.
  */
 #ifndef EXEC_MOUNT_ALLOWED_H
 #define EXEC_MOUNT_ALLOWED_H
@@ -19,8 +19,9 @@ int allowed_to_create(const struct host_policy *p, const char *path,
  * namespace. */
 int allowed_pin(const struct host_policy *p, const char *source, const char *at,
 		struct err *e);
-/* Checks what the options of a volume mount. They may then name a descriptor,
- * which the caller closes after the mount: *ret_fd, unless that stays -1. */
+/* Checks what the options of a volume mount. The options may then refer to a
+ * descriptor, which the caller closes after the mount: *ret_fd, unless that
+ * stays -1. */
 int allowed_volume(const struct host_policy *p, struct kvs *options,
 		   struct arena *a, int *ret_fd, struct err *e);
 

@@ -59,8 +59,8 @@ has_lasting_inodes(uint32_t type)
 	       type == ZFS_MAGIC;
 }
 
-/* Returns 0 if the path is no directory. Numbers of devices change at a boot,
- * and with them the ID of an XFS, so the time of birth stands for the disk. */
+/* Returns 0 if the path is not a directory. Device numbers change at a boot,
+ * and with them the ID of an XFS, so the birth time identifies the disk. */
 static uint64_t
 identify(const char *path, bool *ret_is_mount)
 {

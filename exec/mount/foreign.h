@@ -8,7 +8,7 @@
 
 #include "core/protocol/volume/volume_report.h"
 
-bool foreign_has_docker(void); /* or its volumes */
+bool foreign_has_docker(void); /* also true if only its volumes exist */
 /* Sets has_docker and docker_volumes. */
 void foreign_list_volumes(struct arena *a, struct volume_report *ret);
 
@@ -20,8 +20,9 @@ struct foreign_processes {
 struct foreign_processes foreign_find(struct arena *a);
 
 enum foreign_use {
-	FOREIGN_MAY_WRITE = 1, /* it has mounted the path or a part, writable */
-	FOREIGN_WRITES,	       /* and has a file there open for writing */
+	/* has a writable mount of the path or a part of it */
+	FOREIGN_MAY_WRITE = 1,
+	FOREIGN_WRITES, /* and has a file there open for writing */
 };
 /* Returns for example "container 3f2a91c0d1e2 (postgres)", in a; or NULL. A
  * mount of a folder above path does not count: monitoring agents have "/". */

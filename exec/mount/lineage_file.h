@@ -1,7 +1,7 @@
 /*
  * lineage_file.h - a lineage on a disk: an empty file "lineage.TEXT" in a
  * directory of swarm's. A change is one rename, so it works on a full disk, and
- * fails if another process has come first.
+ * fails if another process renamed the file first.
  */
 #ifndef EXEC_MOUNT_LINEAGE_FILE_H
 #define EXEC_MOUNT_LINEAGE_FILE_H

@@ -14,9 +14,10 @@
 
 #define MANIFEST_FILE "manifest"
 
-/* copy is the directory that has _data. All work in a confined process. */
+/* copy is the directory that contains _data. All these functions work in a
+ * confined process. */
 int manifest_write(int copy, struct err *e);
-/* Undoes that, so that the files may change again. */
+/* Undoes manifest_write(), so that the files may change again. */
 int manifest_remove(int copy, struct err *e);
 /* Fails with -EBADMSG if a file was lost, added or changed. A snapshot of
  * release 0.4.0 has no manifest, and passes. */

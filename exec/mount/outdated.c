@@ -35,7 +35,8 @@ add_entries(struct search *s, const char *path)
 	closedir(dir);
 }
 
-/* Not by its path: a running task could have put a device there. */
+/* Opens the file through its descriptor, because a running task could have put
+ * a device at its path. */
 static bool
 read_whole(int path_fd, off_t size, struct arena *a, struct buf *ret)
 {

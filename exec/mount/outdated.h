@@ -1,6 +1,7 @@
 /*
  * outdated.h - a volume gets an image's files only while it is empty, and then
- * hides those of each later image. This finds such a file, for a warning.
+ * hides the files of later images. This module finds such a hidden file, for a
+ * warning.
  */
 #ifndef EXEC_MOUNT_OUTDATED_H
 #define EXEC_MOUNT_OUTDATED_H

@@ -1,5 +1,5 @@
-/* parcels.c - see parcels.h. A client has made the image, so no name in it is
- * taken for a file unseen. */
+/* parcels.c - see parcels.h. A client built the image, so no name in it is
+ * assumed to be a regular file without a check. */
 #include "exec/mount/parcels.h"
 
 #include <errno.h>

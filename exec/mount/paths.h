@@ -9,8 +9,8 @@
 
 /*
  * Fills in ret->paths, in a. A path that does not answer within two seconds is
- * taken to be on a file server. The thread that asked for it stays, so the
- * process has to end without freeing a or paths.
+ * assumed to be on a file server. The thread that checks it keeps running, so
+ * the process must exit without freeing a or paths.
  */
 void paths_look(const struct strings *paths, struct arena *a,
 		struct volume_report *ret);

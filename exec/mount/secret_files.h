@@ -2,7 +2,8 @@
  * secret_files.h - the contents of secrets and configs on this host. They are
  * only in memory: in RUN/contents/ID, on a tmpfs, as long as a task of this
  * host needs them. So a new daemon, and a host without managers, can start the
- * task again. Each container has its own copies, on a tmpfs that ends with it.
+ * task again. Each container has its own copies, on a tmpfs that is removed
+ * with the container.
  */
 #ifndef EXEC_MOUNT_SECRET_FILES_H
 #define EXEC_MOUNT_SECRET_FILES_H

@@ -219,8 +219,8 @@ write_large(struct placing w, const char *top, const struct parcel *p,
 
 /* ---- all files ----------------------------------------------------------- */
 
-/* The runtime cannot make one in a read-only mount, and reports a missing one.
- */
+/* The runtime cannot create a mount point in a read-only mount, and reports a
+ * missing one. */
 static void
 make_mount_points(const struct placing *w, const struct plan_volume *f)
 {
@@ -239,8 +239,8 @@ make_mount_points(const struct placing *w, const struct plan_volume *f)
 	}
 }
 
-/* A parcel may have programs, so it gets a tmpfs that allows them. A large one
- * is among the container's files. */
+/* A parcel may contain executables, so it gets a tmpfs that allows them. A
+ * large parcel is stored among the container's files. */
 static int
 place_parcel(const struct placing *w, struct bytes data, struct plan_volume *f,
 	     struct err *e)

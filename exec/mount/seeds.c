@@ -122,7 +122,7 @@ data_of(const char *root, const char *volume, struct arena *a)
 	return arena_printf(a, "%s/volumes/%s/_data", root, volume);
 }
 
-/* Returns the name that the record of a volume has, or is to get. */
+/* Returns the name that the record of a volume has, or will get. */
 static const char *
 record_in(int data, struct arena *a)
 {
@@ -165,7 +165,7 @@ compare(const struct plot *p, struct parcel *digests)
 
 /* ---- questions ----------------------------------------------------------- */
 
-/* A file without a kind is one that the client lacks. */
+/* A file without a kind is one that the client does not have. */
 static struct bytes
 look_at_list(const struct plot *p, const struct parcel *list)
 {
@@ -324,8 +324,8 @@ seeds_write(struct seeds_job *j, const char *path, struct err *e)
 
 /* ---- volumes that stand for paths ---------------------------------------- */
 
-/* As for a bind mount, a missing folder is made. The mount reports a failure.
- */
+/* As for a bind mount, a missing folder is created. The mount reports a
+ * failure. */
 static void
 make_part(const struct plot *p, const char *part, struct user_ids user)
 {

@@ -1,7 +1,7 @@
 /*
  * seeds.h - merges the seeds of a task into the sources of its bind mounts
  * (core/protocol/volume/merge.h). The record of a path is in its directory
- * below ROOT/folders (folders.h); that of a volume is among its files.
+ * below ROOT/folders (folders.h); a volume's record is stored among its files.
  *
  * A merge first writes the new files to a staging directory, then its intended
  * record, and only then changes the service's files. After an interruption, the
@@ -21,8 +21,8 @@ struct seeds_job {
 	const struct parcel *seed;
 	struct user_ids user; /* the container's */
 	struct arena *a;
-	/* The result, in a: a file that has prevented the merge, unless the
-	 * client has known of a conflict. Its path is empty for the top. */
+	/* The result, in a: a file that prevented the merge, unless the client
+	 * already knew of a conflict. An empty path means the top directory. */
 	const char *conflict;
 };
 
@@ -32,8 +32,8 @@ int seeds_write(struct seeds_job *j, const char *path, struct err *e);
 int seeds_fill_volume(struct seeds_job *j, const struct mount *m,
 		      struct err *e);
 /* Answers for a path or for such a volume. For the digests of a folder without
- * files, the conflict is "" if another directory has taken the place of the one
- * that the tasks use. */
+ * files, the conflict is "" if another directory has replaced the one that the
+ * tasks use. */
 int seeds_answer(const char *root, const struct seed_question *q,
 		 struct arena *a, struct seed_answer *ret, struct err *e);
 

@@ -333,8 +333,8 @@ seeds_unstage(struct applying *w)
 
 /* ---- the service's files ------------------------------------------------- */
 
-/* A folder in the place of a file or link may have the only copy of its files.
- */
+/* A folder that has replaced a file or link may have the only copy of its
+ * files. */
 static int
 set_aside(const struct applying *w, int dir, const char *name)
 {

@@ -10,8 +10,8 @@
 /* The file or directory that a seed is merged into. */
 struct plot {
 	const char *above, *name; /* its folder, with a slash; its name there */
-	/* The host limits bind mounts, and a link above could lead past that.
-	 */
+	/* The host restricts bind mounts, and a link in a parent directory
+	 * could bypass that. */
 	bool is_confined;
 	int records;	    /* the directory with its record, or -1 */
 	const char *record; /* the record's name there */
@@ -38,7 +38,7 @@ int seeds_walk_to(struct walk *w, const char *path, const char **ret_name);
 const char *seeds_path(const struct plot *p, const struct merge_item *x);
 /* Opens a regular file. A device or a pipe in its place is never opened. */
 int seeds_open_file(int dir, const char *name, int flags);
-/* Fills in what the host has at the items that are asked for. */
+/* Fills in the host's state for the requested items. */
 void seeds_look(const struct plot *p, struct merge *m);
 
 /* ---- seeds_apply.c ---- */

@@ -27,7 +27,7 @@
 
 /* ---- volumes that are mounted while tasks use them ----------------------- */
 
-/* Appends the path that a link points to. Returns false if it is no link. */
+/* Appends the path that a link points to. Returns false if it is not a link. */
 static bool
 read_link(const char *link, char ret[PATH_MAX])
 {

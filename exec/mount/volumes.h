@@ -1,7 +1,7 @@
 /*
  * volumes.h - the volumes of tasks: ROOT/volumes/NAME/_data, or a directory of
- * the container for a volume without a name. They are created on first use,
- * except those of the tables (volumes_copies.h).
+ * the container for an anonymous volume. They are created on first use, except
+ * those of the tables (volumes_copies.h).
  *
  * If a volume has options (core/protocol/volume.h), its file system is mounted
  * on _data as long as a task uses it. RUN/tasks/ID/mounted has a link to each

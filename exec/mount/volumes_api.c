@@ -324,8 +324,8 @@ create_volume(const struct volumes_host *h, struct volume_body *b,
 		r = protection_check(&v.labels, &v.options, e);
 	if (r < 0)
 		return err_wrap(e, r, "create %.255s", v.name);
-	/* It may be on another host. A container that needs it here makes it.
-	 */
+	/* The volume may be on another host. A container that needs it here
+	 * creates it. */
 	if (v.options.count == 0 && h->is_of_stack != NULL &&
 	    h->is_of_stack(h->ctx, &v.labels))
 		return 0;

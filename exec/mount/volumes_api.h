@@ -15,15 +15,16 @@ struct volumes_host {
 	bool is_member; /* of a cluster */
 	/* Returns whether a service may need the volume. */
 	bool (*is_needed)(void *ctx, const char *name);
-	/* Returns whether a deletion is to leave a former copy. */
+	/* Returns whether a deletion should leave a former copy. */
 	bool (*is_protected)(void *ctx, const char *name);
-	/* Returns whether a container has it that runs, or is ready to. */
+	/* Returns whether a container that is running or ready to run mounts
+	 * the volume. */
 	bool (*is_mounted)(void *ctx, const char *name);
-	/* Returns whether a volume with these labels is one of a stack, which
-	 * Compose asks for. May be NULL. */
+	/* Returns whether a volume with these labels, which Compose is asking
+	 * for, belongs to a stack. May be NULL. */
 	bool (*is_of_stack)(void *ctx, const struct kvs *labels);
-	/* A live copy was created or is being filled; or it was removed, and
-	 * has another role. */
+	/* Called when a live copy was created or is being filled, or when it
+	 * was removed and now has another role. */
 	void (*changed)(void *ctx, const struct volume_fact *f);
 	void *ctx;
 };
@@ -51,7 +52,7 @@ struct strings volumes_names(const char *root, struct arena *a);
  */
 struct volumes_pruned {
 	struct strings names, paths;
-	struct strings kept; /* those of names that can be brought back */
+	struct strings kept; /* the subset of names that can be restored */
 };
 int volumes_prune(const struct volumes_host *h, const struct request *r,
 		  struct arena *a, struct volumes_pruned *ret, struct err *e);

@@ -118,7 +118,8 @@ make(struct change *c, struct err *e)
 	return r == -EEXIST ? 0 : r;
 }
 
-/* A live copy is never without a mark, since it would pass for any volume. */
+/* A live copy is never without a mark, since it could be mistaken for any
+ * volume. */
 static int
 mark(struct change *c, struct err *e)
 {
@@ -169,7 +170,8 @@ retire(struct change *c, struct err *e)
 	if (c->copy.role == COPY_STANDBY && c->o->epoch != 0)
 		former.epoch = c->o->epoch;
 	to = copies_path(c->dir, &former, &c->arena);
-	/* A volume that was out of reach before its first use is made twice. */
+	/* A volume that was unreachable before its first use is created
+	 * twice. */
 	if (c->copy.empty && fs_exists(to))
 		return volume_set_aside(c->path, &c->arena, &gone, e);
 	if (c->copy.role != COPY_LIVE && !c->copy.complete &&
@@ -282,7 +284,7 @@ add_copy(struct change *c, const struct volume_fact *named,
 		*array_push(&to->facts, &c->arena) = f;
 }
 
-/* Looks at the disk again: an earlier order, or a user, may have changed it. */
+/* Rereads the disk, because an earlier order or a user may have changed it. */
 static bool
 applies(struct change *c)
 {
@@ -372,7 +374,8 @@ note_data(const char *path, const struct volume_fact *f, struct arena *a)
 }
 
 /* A catalog may have a snapshot or clones, which keep old data for a standby
- * that is away or gone. Without it, the next round compares all files. */
+ * that is unreachable or removed. Without it, the next round compares all
+ * files. */
 static void
 drop_old_catalogs(const char *path)
 {

@@ -1,6 +1,7 @@
 /*
- * volumes_copies.h - the copies of volumes in ROOT/volumes. Names say all that
- * swarm knows of them, so each change is one rename, and works on a full disk.
+ * volumes_copies.h - the copies of volumes in ROOT/volumes. Everything that
+ * swarm knows about a copy is in its name, so each change is one rename, and
+ * works on a full disk.
  *
  *   NAME/                     the live copy, with _data and volume.json
  *     copy.ID.EPOCH           its mark; none: it is not adopted yet
@@ -42,10 +43,11 @@ const char *copies_mark(const char *id, uint64_t epoch, struct arena *a);
 const char *copies_label(const char *label, const char *id, uint64_t epoch,
 			 struct arena *a);
 
-/* Returns false if the entry of dir is no copy. */
+/* Returns false if the entry of dir is not a copy. */
 bool copies_read(const char *dir, const char *entry, struct arena *a,
 		 struct volume_fact *ret);
-/* Returns whether _data of the copy at path is on another mount than that. */
+/* Returns whether the _data of the copy at path is on a different mount from
+ * path itself. */
 bool copies_is_mounted(const char *path);
 /* Returns the name COPY_FILLED for the present _data of the copy at path. */
 const char *copies_filled(const char *path, struct arena *a);
@@ -67,15 +69,15 @@ int copies_open_incoming(const char *dir, const struct volume_order *o,
  * until this process ends. */
 int copies_open_mirror(const char *dir, const struct volume_order *o,
 		       struct err *e);
-/* Opens the copy that a VOLUME_FILL fills. If the order uses its snapshot up,
- * that becomes the copy. */
+/* Opens the copy that a VOLUME_FILL fills. If the order consumes its snapshot,
+ * the snapshot becomes the copy. */
 int copies_open_filled(const char *dir, const struct volume_order *o,
 		       struct err *e);
 /* Marks the incoming copy that fd refers to as complete. */
 int copies_complete(int fd, struct err *e);
 /* Seals the copy that fd refers to. */
 int copies_seal(int fd, const char *move, struct err *e);
-/* Leaves the note that a user removes this live copy. */
+/* Records on disk that a user is removing this live copy. */
 void copies_note_deleted(const char *dir, const struct volume_fact *live);
 
 #endif

@@ -29,8 +29,8 @@ volume_dir_lock(const char *dir, struct err *e)
 	return fs_take(&lock);
 }
 
-/* Without its options, a mount would pass for an empty local volume after a
- * power cut. Without its labels, a volume would lose its protection. */
+/* Without its options, a mount would be mistaken for an empty local volume
+ * after a power cut. Without its labels, a volume would lose its protection. */
 static int
 write_synced(const char *dir, const struct buf *text, struct err *e)
 {

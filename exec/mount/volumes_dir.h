@@ -13,7 +13,8 @@
  * (volumes_copies.h), may be NULL. Fails with -EEXIST. */
 int volume_dir_create(const char *dir, const struct volume *v, const char *mark,
 		      struct err *e);
-/* The same unless it exists. A volume with a name gets a new ID. */
+/* Creates the volume's directory unless it exists. A named volume gets a new
+ * ID. */
 int volume_dir_make(const char *dir, const struct volume *v, struct err *e);
 /* Makes dir and its _data, unless they exist. On btrfs, that is a subvolume. */
 int volume_dir_make_data(const char *dir, struct err *e);

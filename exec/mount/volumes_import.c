@@ -89,8 +89,8 @@ volume_import_open(const struct volume_import *v, struct err *e)
 			       "name, or remove it first",
 			       name_of(v));
 	fd = openat(v->lock, VOLUME_IMPORTING, O_PATH | O_CLOEXEC);
-	/* An import that was killed has left files. Making it fails if they
-	 * stay. */
+	/* A killed import may have left files. Creating the directory fails if
+	 * they cannot be removed. */
 	(void)fs_remove_at(fd, "_data", NULL);
 	fs_closep(&fd);
 	errno = -subvolume_mkdir(v->lock, FILES, 0755);

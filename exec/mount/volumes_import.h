@@ -1,7 +1,7 @@
 /*
- * volumes_import.h - fills an empty volume, completely or not at all. The files
- * are unpacked into DIR/importing/_data, which then replaces DIR/_data. The
- * volume is locked meanwhile, so its tasks wait, and it cannot be sealed.
+ * volumes_import.h - fills an empty volume, atomically. The files are unpacked
+ * into DIR/importing/_data, which then replaces DIR/_data. The volume is locked
+ * meanwhile, so its tasks wait, and it cannot be sealed.
  */
 #ifndef EXEC_MOUNT_VOLUMES_IMPORT_H
 #define EXEC_MOUNT_VOLUMES_IMPORT_H

@@ -82,7 +82,7 @@ is_smb(const char *type)
 	return str_eq(type, "cifs") || str_eq(type, "smb3");
 }
 
-/* In the password of SMB, the kernel takes two commas for one. */
+/* In an SMB password, the kernel reads two commas as one. */
 static size_t
 word_len(const char *type, const char *words)
 {

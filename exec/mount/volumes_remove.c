@@ -24,7 +24,7 @@
 
 #define GONE "~removed" /* volume names cannot contain "~" */
 #define STUCK GONE "-stuck"
-#define DRAFT_S 3600 /* then its process has died */
+#define DRAFT_S 3600 /* after this, its process is assumed dead */
 
 static void
 add_room(const struct stat *st, struct tree_measure *to)

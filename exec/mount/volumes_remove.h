@@ -6,12 +6,13 @@
 #include "core/base/err.h"
 #include "core/codec/type.h"
 
-/* Takes an entry of ROOT/volumes out of the list at once. Returns where its
- * files are until volumes_sweep(), allocated in a. A power cut undoes it,
- * until that directory is synced. */
+/* Takes an entry of ROOT/volumes out of the list immediately. Returns where its
+ * files are until volumes_sweep(), allocated in a. A power cut can undo the
+ * removal until that directory is synced. */
 int volume_set_aside(const char *path, struct arena *a, const char **ret,
 		     struct err *e);
-/* Syncs it. Call it once for all removals, because the daemon waits for it. */
+/* Syncs the removals to disk. Call it once for all removals, because the daemon
+ * waits for it. */
 int volumes_sync_removals(const char *root, struct err *e);
 /* Returns whether such an entry was removed, or has never been completed. */
 bool volumes_is_garbage(const char *name);

@@ -52,8 +52,7 @@ find_key(const struct strings *env, const char *entry)
 	return NULL;
 }
 
-/* "K=V" sets a variable, in the place of an existing K. "K" alone removes
- * it. */
+/* "K=V" sets a variable, replacing an existing K. "K" alone removes it. */
 static void
 put_env(struct strings *env, const char *entry)
 {

@@ -25,8 +25,8 @@ struct bundle {
 	const char *apparmor; /* name of the profile; NULL: none */
 	struct selinux_labels selinux;
 	bool limits_swap; /* the kernel can limit swap */
-	/* The host lacks these controllers of cgroups. The runtime would refuse
-	 * their settings, so they are left out, as in Docker. */
+	/* The cgroup controllers that the host does not have. The runtime would
+	 * refuse their settings, so they are left out, as in Docker. */
 	struct {
 		bool memory, cpu, cpuset, pids, io;
 	} lacks;

@@ -1,4 +1,4 @@
-/* build_id.h - tells one build of this program from another. */
+/* build_id.h - distinguishes builds of this program. */
 #ifndef EXEC_OS_BUILD_ID_H
 #define EXEC_OS_BUILD_ID_H
 

@@ -12,7 +12,7 @@
 #include "core/base/list.h"
 #include "core/codec/type.h"
 
-/* In a child, beside MESSAGE_FD: */
+/* A child's descriptors in addition to MESSAGE_FD: */
 #define CHILD_OUT 1
 #define CHILD_EXTRA 3
 
@@ -30,7 +30,8 @@ struct children {
 };
 
 void children_init(struct children *all, struct ev_loop *loop);
-/* Hangs up on all, and calls ended(). It does not wait for them. */
+/* Closes the sockets of all children, and calls ended(). Does not wait for them
+ * to exit. */
 void children_fini(struct children *all);
 
 /* All callbacks may be NULL. */
@@ -40,7 +41,7 @@ struct child_config {
 	const struct type *order_type;
 	const void *order;
 	int out_fd, extra_fd; /* borrowed; 0: none */
-	bool detached;	      /* it goes on while the daemon restarts */
+	bool detached;	      /* it keeps running while the daemon restarts */
 
 	/* The child sends either reports or descriptors. */
 	const struct type *report_type;
@@ -75,6 +76,6 @@ void child_resume(struct child *c);
 void child_hang_up(struct child *c);
 /* The same, and ended() is not called either. */
 void child_forget(struct child *c);
-void child_kill(struct child *c); /* and forgets it */
+void child_kill(struct child *c); /* also forgets the child */
 
 #endif

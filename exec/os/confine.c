@@ -18,7 +18,7 @@
 #include "core/base/str.h"
 #include "exec/os/fs.h"
 
-/* A mount point that each host has, and that has no volumes below it. */
+/* A mount point that exists on every host, and has no volumes below it. */
 #define GATHERING "/sys"
 #define NOWHERE_TRIES 10
 #define CAP_BIT(cap) (UINT64_C(1) << (cap))
@@ -123,7 +123,7 @@ lock_in(int dir, uint64_t keep, struct err *e)
 	return r;
 }
 
-/* Without flags, dir is not mounted anew, and may be a deleted directory. */
+/* Without flags, dir is not remounted, and may be a deleted directory. */
 static int
 confine(int dir, uint64_t keep, unsigned long flags, struct err *e)
 {

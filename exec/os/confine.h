@@ -15,13 +15,15 @@ int confine_to(int dir, struct err *e);
 /* Opens a directory that is deleted, so nothing can ever be in it. It is made
  * in parent, which is a short name in dir. */
 int confine_open_nowhere(int dir, const char *parent, int *ret, struct err *e);
-/* For processes that pull or notify: keeps no capability and no file but those
- * that are open, and allows internet sockets. dir becomes its root. */
+/* For processes that pull or notify: drops all capabilities and all access to
+ * files that are not already open, and allows internet sockets. dir becomes its
+ * root. */
 int confine_source(int dir, struct err *e);
-/* The same, with an empty root that is made in the directory run. */
+/* Like confine_source(), with an empty root that is created in the directory
+ * run. */
 int confine_client(const char *run, struct err *e);
 
-/* For processes that save images, push them, or give them to other nodes: they
+/* For processes that save images, push them, or serve them to other nodes: they
  * may read everything below dir, but not write. dir refers to a read-only mount
  * afterwards. Call confine_calls() or confine_calls_but_network() next. */
 int confine_server(int dir, struct err *e);

@@ -173,7 +173,8 @@ refuse_other_sockets(struct program *p)
 
 /*
  * Allows threads, which are as confined as this one, but no processes. The
- * flags of clone3(2) are out of reach; without it, the C library uses clone().
+ * flags of clone3(2) cannot be inspected; without that call, the C library uses
+ * clone().
  */
 static void
 refuse_processes(struct program *p)

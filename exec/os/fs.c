@@ -314,7 +314,8 @@ move_up(struct removal *rm, int dir, const char *name)
 	rm->again = true;
 	for (;;) {
 		snprintf(to, sizeof(to), "~%lu", ++rm->moved);
-		/* Replaces an empty directory, which would go anyway. */
+		/* Replaces an empty directory, which would be removed
+		 * anyway. */
 		if (renameat(dir, name, rm->top, to) == 0 || errno == ENOENT)
 			return 0;
 		if (errno == EXDEV) /* dir is a subvolume */

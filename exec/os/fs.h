@@ -56,7 +56,8 @@ int fs_mkdir_at(int dir, const char *name, mode_t mode, struct err *e);
 
 /* Returns whether a negative errno means that the disk or a quota is full. */
 bool fs_is_full(int code);
-/* The same for a disk or a file system that has failed, or is read-only. */
+/* Returns whether the error means that a disk or file system has failed or is
+ * read-only. */
 bool fs_is_broken(int code);
 /* Makes the names in a directory survive a power cut. */
 int fs_sync_dir(const char *path, struct err *e);

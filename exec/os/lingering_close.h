@@ -6,8 +6,9 @@
 #ifndef EXEC_OS_LINGERING_CLOSE_H
 #define EXEC_OS_LINGERING_CLOSE_H
 
-/* Ends the output of a socket, and drops its input until the peer ends that, or
- * has had all output for two seconds. Blocks. The caller closes fd. */
+/* Shuts down a socket's output, and discards its input until the peer closes
+ * it, or until the peer has had all output for two seconds. Blocks. The caller
+ * closes fd. */
 void lingering_close(int fd);
 
 #endif

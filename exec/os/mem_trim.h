@@ -9,11 +9,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* For the daemon: each page of the program's file stays in memory once it is
- * used. A kernel that is short of memory would drop it, and read it again for
- * every timer, until the other hosts take this one for dead. */
+/* For the daemon: locks each page of the binary in memory once it is used.
+ * Otherwise, a kernel that is short of memory would drop the page, and read it
+ * again for every timer, until the other hosts declare this host dead. */
 void mem_lock_code(void);
-/* Gives those pages back. They are locked again at their next use. */
+/* Releases the locked pages. They are locked again at their next use. */
 void mem_trim_code(void);
 
 /*

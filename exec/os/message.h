@@ -9,8 +9,8 @@
 
 #include "core/codec/type.h"
 
-/* In a child: the socket. Its order comes first. The daemon hangs up to cancel
- * the work. */
+/* In a child: the socket. Its order comes first. The daemon closes the socket
+ * to cancel the work. */
 #define MESSAGE_FD 0
 #define MESSAGE_BYTES_MAX (16U << 20)
 

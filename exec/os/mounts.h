@@ -16,8 +16,8 @@ const char *mounts_type(const char *mounts, dev_t device, struct arena *a);
 /* Returns a mount point below the directory, in a; or NULL. If the mounts
  * cannot be read, it returns dir. */
 const char *mounts_below(const char *dir, struct arena *a);
-/* Returns the text by which any process's mountinfo names the parts of dir, or
- * NULL. mounts is that of this process. */
+/* Returns the string under which dir appears as a mount source in any process's
+ * mountinfo, or NULL. mounts is this process's mountinfo. */
 const char *mounts_source(const char *mounts, const char *dir, struct arena *a);
 /* Returns whether such a part is mounted. source may be NULL. */
 bool mounts_have_part(const char *mounts, const char *source);

@@ -1,6 +1,6 @@
 /*
- * random.h - random bytes from the kernel, good for keys. The process ends if
- * the kernel has none.
+ * random.h - random bytes from the kernel, good for keys. The process exits if
+ * the kernel cannot provide any.
  */
 #ifndef EXEC_OS_RANDOM_H
 #define EXEC_OS_RANDOM_H

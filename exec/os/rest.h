@@ -1,8 +1,8 @@
 /*
- * rest.h - the pause after a reading of the kernel's state. A reading takes
- * longer with more tasks, and the devices of each new task cause one. A pause
- * that grows with its processor time keeps the time to start many tasks from
- * growing quadratically.
+ * rest.h - the delay after reading the kernel's state. A read takes longer with
+ * more tasks, and each new task's devices trigger one. A delay proportional to
+ * the read's processor time keeps the start of many tasks from taking quadratic
+ * time.
  */
 #ifndef EXEC_OS_REST_H
 #define EXEC_OS_REST_H

@@ -6,9 +6,9 @@
 #include <unistd.h>
 
 /*
- * Ignored and blocked signals would stay so across exec. Uses the system call,
- * because the C library refuses to change two signals that it uses itself, and
- * its posix_spawn() leaves them ignored.
+ * Ignored and blocked signals would remain so across exec. Uses the system
+ * call, because the C library refuses to change two signals that it uses
+ * itself, and its posix_spawn() leaves them ignored.
  */
 void
 signals_reset(void)

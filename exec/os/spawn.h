@@ -11,8 +11,9 @@
 #define SPAWN_SELF "/proc/self/exe"
 
 struct spawn {
-	int fds[3];	     /* stdin, stdout, stderr; -1: /dev/null */
-	int death_signal;    /* sent to it when this thread ends; 0: none */
+	int fds[3]; /* stdin, stdout, stderr; -1: /dev/null */
+	/* sent to the child when this thread exits; 0: none */
+	int death_signal;
 	int fourth_fd;	     /* becomes descriptor 3; 0: none */
 	const char *program; /* NULL: argv[0]; without a slash, in PATH */
 	bool keeps_env;	     /* otherwise it gets only PATH and TZ */

@@ -23,12 +23,12 @@ int subvolume_read(int fd, struct subvolume *ret);
 
 /* Makes a subvolume, or on another file system a directory. */
 int subvolume_mkdir(int dir, const char *path, mode_t mode);
-/* Removes it with all its files, at once. Fails if path is no subvolume, or has
- * another one in it. */
+/* Removes it with all its files, immediately. Fails if path is not a subvolume,
+ * or contains another one. */
 int subvolume_remove(int dir, const char *path);
 
-/* Returns whether a snapshot in the directory to would have all files of from.
- * It would lack those of mounts and of inner subvolumes. Reads /proc. */
+/* Returns whether a snapshot in the directory "to" would contain all files of
+ * "from". A snapshot omits mounts and nested subvolumes. Reads /proc. */
 bool subvolume_can_snapshot(int from, int to);
 /* Writes the changes of from to the disk first. */
 int subvolume_snapshot(int from, int dir, const char *name, bool is_read_only);

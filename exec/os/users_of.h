@@ -4,9 +4,10 @@
 
 #include "core/base/arena.h"
 
-/* Returns for example "process 812 (postgres)", in a; or NULL. It has a file
- * there open, works there, or has mounted a part, as a container does. This
- * process does not count. dir has no symbolic links. */
+/* Returns a process that uses dir, such as "process 812 (postgres)", in a, or
+ * NULL. A process uses dir if it has a file there open, has its working
+ * directory there, or has mounted a part of it, as a container does. The
+ * calling process is ignored. dir must contain no symbolic links. */
 const char *users_of(const char *dir, struct arena *a);
 
 #endif

@@ -1,4 +1,4 @@
-/* loop.h - the loop device that makes a disk of a file. */
+/* loop.h - the loop device that exposes a file as a disk. */
 #ifndef EXEC_POOL_LOOP_H
 #define EXEC_POOL_LOOP_H
 

@@ -1,7 +1,7 @@
 /*
  * move.c - copies ROOT/volumes into the pool, or out of it. The copier brings
- * each _data to STAGE/NAME, first while the host runs. When it has stopped,
- * swarm's own files follow, and each _data joins them.
+ * each _data to STAGE/NAME, first while the host runs. Once the host has
+ * stopped, swarm's own files are copied, and each _data is moved in with them.
  */
 #include <errno.h>
 #include <fcntl.h>

@@ -77,7 +77,7 @@ pool_inspect(const char *root, struct arena *a, struct pool_facts *ret,
 
 /* ---- the file ------------------------------------------------------------ */
 
-/* All its blocks are allocated, so a full disk does not harm the pool. */
+/* All its blocks are allocated, so a full disk does not affect the pool. */
 static int
 allocate(struct site *s, uint64_t size_bytes, struct err *e)
 {

@@ -1,7 +1,8 @@
 /*
  * pool.h - a btrfs in a file, for a host whose disk cannot take snapshots. It
- * is mounted on ROOT/volumes, and hides its own file there. So it lies on the
- * disk that had the volumes, and one new name decides where they are.
+ * is mounted on ROOT/volumes, and hides its own file there. The file is
+ * therefore on the disk that held the volumes, and a single new name switches
+ * between the old and new location.
  *
  *   ROOT/volumes/~pool        the file; while it exists, it has the volumes
  *   ROOT/volumes/~pool.litter all else beside the file is left from a copy
@@ -27,7 +28,7 @@ struct pool_facts {
 	uint64_t size_bytes, used_bytes, free_bytes;
 	uint64_t room_bytes; /* free on the disk with the file */
 };
-/* Fails with -ENOENT if the host has none. */
+/* Fails with -ENOENT if the host has no pool. */
 int pool_inspect(const char *root, struct arena *a, struct pool_facts *ret,
 		 struct err *e);
 /* The same size completes a call that was interrupted. */
@@ -37,8 +38,9 @@ enum pool_step { POOL_COPYING, POOL_COMPARING, POOL_FINISHING };
 
 struct pool_move {
 	const char *root;
-	/* Ends the daemon and all containers, when most is copied. NULL: they
-	 * must have ended before. No daemon starts until the move is over. */
+	/* Stops the daemon and all containers once most data is copied. If
+	 * NULL, they must already be stopped. No daemon can start until the
+	 * move is finished. */
 	int (*stop_host)(void *ctx, struct err *e);
 	/* Called in a child process, a few times a second. */
 	void (*progress)(void *ctx, enum pool_step step, const char *name,

@@ -35,8 +35,8 @@ lacks_docker(const struct mount *m, const char *run)
 		own.st_ino == st.st_ino);
 }
 
-/* ROOT/sockets/SERVICE has what the service's first task got. Without that
- * note, the next task decides anew. */
+/* ROOT/sockets/SERVICE records which socket the service's first task got.
+ * Without that record, the next task decides again. */
 static bool
 had_own_first(const struct order *o, bool gets_own)
 {

@@ -2,11 +2,11 @@
  * api_socket.h - gives a container the daemon's API where a service mounts
  * Docker's socket and the host has no Docker.
  *
- * A connection to a socket file reaches the socket that was bound there, so the
- * file of a daemon is useless after its end. Therefore each such container has
- * a socket of its own. Its supervisor keeps it open, and each daemon gets a
- * descriptor of it and accepts its connections. While no daemon runs, they
- * wait.
+ * A connection to a socket file reaches the socket that was bound there, so a
+ * daemon's socket file is useless after that daemon exits. Therefore each such
+ * container has a socket of its own. Its supervisor keeps it open, and each
+ * daemon gets a descriptor of it and accepts its connections. While no daemon
+ * runs, connections wait in the backlog.
  */
 #ifndef EXEC_RUNNER_API_SOCKET_H
 #define EXEC_RUNNER_API_SOCKET_H
@@ -30,7 +30,7 @@
 
 /* Returns true for a bind mount of Docker's socket on a host without it, or
  * where that leads to RUN/swarm.sock. A service whose first task here got the
- * API keeps it when Docker is installed. LABEL_SOCKET overrules all that. */
+ * API keeps it when Docker is installed. LABEL_SOCKET overrides these rules. */
 struct order;
 bool api_socket_wanted(const struct mount *m, const struct order *o,
 		       const char *run);

@@ -1,9 +1,10 @@
 /*
  * attach_barrier.h - clients that attach to a container which has ended, in
- * order to start it again. There is no supervisor to connect to yet. So each
- * holds a shared lock on ROOT/containers/ID until the next supervisor has its
- * request, and the next start waits for these locks. So a busy host loses no
- * output, unless the client's process is more than ten seconds late.
+ * order to start it again. There is no supervisor to connect to yet. Each such
+ * client therefore holds a shared lock on ROOT/containers/ID until the next
+ * supervisor has its request, and the next start waits for these locks. As a
+ * result, a busy host loses no output, unless the client's process is more than
+ * ten seconds late.
  */
 #ifndef EXEC_RUNNER_ATTACH_BARRIER_H
 #define EXEC_RUNNER_ATTACH_BARRIER_H

@@ -10,8 +10,8 @@
 void cleanup_release(const struct runtime *rt);
 
 /*
- * "swarm shim --cleanup DIR ROOT RUNTIME ACTION [OWNER]": cleans up
- * after a container whose shim is dead or is being ended. Kills the remaining
+ * "swarm shim --cleanup DIR ROOT RUNTIME ACTION [OWNER]": cleans up after a
+ * container whose shim is dead or is being terminated. Kills the remaining
  * processes and calls cleanup_release(). "keep" keeps the container's files and
  * records in its state that it has ended; "reset" keeps only its files in ROOT,
  * and it can be prepared again; "remove" deletes them, too. With an OWNER,

@@ -41,8 +41,8 @@ struct options {
 
 /* ---- the state of the host ----------------------------------------------- */
 
-/* Uses the printed state: the exit status does not tell "stopping" from
- * others. */
+/* Uses the printed state: the exit status does not distinguish "stopping" from
+ * other states. */
 static bool
 host_is_stopping(void)
 {

@@ -1,8 +1,8 @@
 /*
  * host_down.h - "swarm host-down": stops all containers before the host shuts
- * down. Otherwise the host's init would kill them all at once. Ends the daemon
- * first, so that it restarts nothing, then each container with its own stop
- * signal and grace period.
+ * down. Otherwise the host's init would kill them all simultaneously. Stops the
+ * daemon first, so that it restarts nothing, then each container with its own
+ * stop signal and grace period.
  */
 #ifndef EXEC_RUNNER_HOST_DOWN_H
 #define EXEC_RUNNER_HOST_DOWN_H

@@ -42,8 +42,8 @@ run(char **argv, const sigset_t *mask)
 	signals_reset(); /* main() ignores SIGPIPE */
 	(void)sigprocmask(SIG_SETMASK, mask, NULL);
 	(void)execvp(argv[0], argv);
-	/* A whole command line in the place of a program may have a password.
-	 */
+	/* A whole command line given instead of a program may contain a
+	 * password. */
 	fprintf(stderr, "exec %.*s%s failed: %s\n", (int)strcspn(argv[0], " "),
 		argv[0],
 		strchr(argv[0], ' ') != NULL ? " ... (one name with spaces)"

@@ -1,7 +1,7 @@
 /*
  * kept_layer.h - the writable layers of a protected stack's removed containers.
- * Each is moved to ROOT/layers, where it stays for a week if there is room.
- * All functions but kept_layers_exist() walk directories, so they are not for
+ * Each is moved to ROOT/layers, where it stays for a week if there is room. All
+ * functions but kept_layers_exist() walk directories, so do not call them on
  * the event loop.
  */
 #ifndef EXEC_RUNNER_KEPT_LAYER_H
@@ -36,9 +36,10 @@ int kept_layer_add(const char *root, const char *service, const char *task_id,
 /* Returns all, oldest first, in a. */
 struct kept_layers kept_layers_list(const char *root, struct arena *a);
 bool kept_layers_exist(const char *root);
-/* Deletes those that are older than a week; the smallest of a service that has
- * too many; and the oldest while they take more than the disk has free, or the
- * disk is nearly full. Returns their bytes. */
+/* Deletes the layers that are older than a week, the smallest layers of a
+ * service that has too many, and the oldest layers while the layers use more
+ * space than is free or the disk is nearly full. Returns the number of bytes
+ * freed. */
 uint64_t kept_layers_expire(const char *root, struct disk_space disk,
 			    uint64_t now_s);
 

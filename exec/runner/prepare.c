@@ -393,8 +393,8 @@ make_netns(const char *path, struct err *e)
 	return r;
 }
 
-/* The mark comes first: if the owner lives after that, its supervisor sees it.
- */
+/* The mark is written first, so that if the owner is still alive afterwards,
+ * its supervisor sees the mark. */
 static int
 join_netns(struct work *w, struct err *e)
 {

@@ -172,7 +172,7 @@ find_profile(const struct work *w, uint64_t caps)
 }
 
 /* Applies the service's own settings for seccomp and SELinux. As in Docker, a
- * container that is to reach the host's processes gets no label. */
+ * container that needs access to the host's processes gets no label. */
 static int
 apply_privileges(struct work *w, struct bundle *b, struct err *e)
 {

@@ -1,7 +1,7 @@
 /*
  * prepare_cover.c - a mount of /run or of / contains RUN, with the API's socket
- * and the secrets of other tasks. Unless that is meant, the container sees a
- * folder there that has only the socket that reads.
+ * and the secrets of other tasks. Unless that access is intended, the container
+ * sees a folder there that contains only the read-only socket.
  */
 #include <errno.h>
 #include <limits.h>

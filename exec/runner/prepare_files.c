@@ -41,7 +41,7 @@ note_conflict(struct work *w, const struct mount *m, const struct seeds_job *j)
 		       &ignored);
 }
 
-/* A folder that has held data is not made again: see volumes_keep_folders(). */
+/* A folder that has held data is not recreated: see volumes_keep_folders(). */
 static int
 write_seed(struct work *w, const struct mount *m, const struct content_ref *ref,
 	   struct err *e)

@@ -66,7 +66,8 @@ give_text(struct work *w, const char *text, const char **ret, struct err *e)
 	return r < 0 ? r : fs_write(*ret, text, strlen(text), 0444, e);
 }
 
-/* An incoming copy is made. Any other must be the one that the leader means. */
+/* An incoming copy is created. Any other copy must be the one that the leader
+ * specified. */
 static int
 give_copy(struct work *w, const char *json, const char **ret, struct err *e)
 {

@@ -29,7 +29,7 @@
 /* With 4, starting 50 tasks takes about 5% longer; more than 8 gain nothing. */
 #define PREPARING_PER_CPU 8
 #define FIND_WAIT_S 10.0 /* for shims that are busy or still preparing */
-#define HUNG_WAIT_S 15.0 /* for a shim that was told to end */
+#define HUNG_WAIT_S 15.0 /* wait for a shim that was told to exit */
 
 /* ---- tasks --------------------------------------------------------------- */
 
@@ -325,7 +325,7 @@ want_removal(struct runner_task *t, const struct runner_order *o)
 	t->keep_log = buf_take(&owner);
 }
 
-/* Ends the shim first, if there is one. After that, as for a dead shim, the
+/* Stops the shim first, if there is one. After that, as for a dead shim, the
  * cleaner removes everything. */
 static void
 remove_task(struct runner_task *t, const struct runner_order *o)

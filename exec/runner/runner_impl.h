@@ -68,8 +68,8 @@ struct runner_task {
 	enum cleaner_mode cleaner_mode;
 	bool remove_wanted;
 	bool keep_files; /* of the removal */
-	/* Of the removal: "SERVICE/SERVICE_ID/SLOT"; NULL: the log goes, too.
-	 */
+	/* For a removal: "SERVICE/SERVICE_ID/SLOT" to keep the log, or NULL to
+	 * delete it. */
 	char *keep_log;
 	bool keep_layer;
 	bool reported_wait;

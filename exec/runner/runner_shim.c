@@ -1,7 +1,8 @@
 /*
- * runner_shim.c - the connection to a task's shim, and what follows from its
- * end. A shim that ends normally has written its final state. If it was killed,
- * the state is missing: then the container is killed, too, and cleaned up.
+ * runner_shim.c - the connection to a task's shim, and the handling of its
+ * exit. A shim that exits normally has written its final state. If it was
+ * killed, the state is missing: then the container is killed, too, and cleaned
+ * up.
  */
 #include <errno.h>
 #include <limits.h>

@@ -295,8 +295,8 @@ shim_stop(struct shim *s, int number, int64_t grace_ns)
 	s->kill_ms = now + max_u64((uint64_t)(grace_ns / NS_PER_MS), 1);
 }
 
-/* Followers keep the namespace. Without the VPN that the container may have
- * been, their traffic would leave directly. */
+/* Sidecars keep the network namespace alive. If the container was a VPN, their
+ * traffic would now bypass it. */
 static void
 cut_off_followers(const struct shim *s)
 {
@@ -693,8 +693,8 @@ release(struct shim *s)
 		cleanup_release(&rt);
 }
 
-/* A copy waits for a word from each writer, while the others are frozen. So
- * each request for a hold gets one, or its sender gets an error. */
+/* A copy waits for a reply from each writer, while the others are frozen. Each
+ * request for a hold therefore gets a reply, or its sender gets an error. */
 static void
 refuse_holds(struct shim *s, int conn)
 {

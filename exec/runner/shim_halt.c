@@ -69,8 +69,8 @@ shim_halt_lease(struct shim *s, int64_t until_ns)
 	shim_report_event(s, SHIM_LEASED, 0, until_ns);
 }
 
-/* cgroup v1 needs a thaw even for SIGKILL. Without a lease, no process may be
- * left that has not got it. */
+/* cgroup v1 needs a thaw even for SIGKILL. Without a lease, no process may
+ * remain that has not received the signal. */
 void
 shim_halt_signalled(struct shim *s, int number)
 {
@@ -93,9 +93,9 @@ has_halted(const struct shim *s)
 	return false;
 }
 
-/* In cgroup v1, a freeze that is stuck has to be asked for again. It also needs
+/* In cgroup v1, a freeze that is stuck has to be requested again. It also needs
  * a thaw if a process is in its exec, and waits for its frozen threads to end:
- * so does runc's, at each start. */
+ * runc's process does that at each start. */
 static void
 try_hold(struct shim *s, struct shim_hold *h, uint64_t now)
 {
@@ -146,7 +146,7 @@ tick_holds(struct shim *s, uint64_t now)
 	fs_closep(&s->halt.turn);
 }
 
-/* A container that cannot be halted must not go on. */
+/* A container that cannot be frozen must not keep running. */
 static void
 tick_lease(struct shim *s, uint64_t now)
 {

@@ -28,8 +28,8 @@ put_log(struct shim *s, const char *text, size_t len)
 				     clock_wall_ns());
 }
 
-/* A container without its setup must not pass for ready. But a failed pre_stop
- * must not keep it from stopping. */
+/* A container without its setup must not be considered ready. But a failed
+ * pre_stop must not keep it from stopping. */
 static void
 end_hooks(struct shim *s, const char *failure)
 {

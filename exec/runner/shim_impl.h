@@ -47,7 +47,7 @@ struct shim_hold {
 	int fd; /* -1: none */
 	uint64_t began_ms, until_ms;
 	bool halted;
-	uint64_t thaw_ms; /* when to begin anew, unless it has halted */
+	uint64_t thaw_ms; /* when to retry, unless the freeze has completed */
 };
 struct shim_halt {
 	struct shim_hold holds[SHIM_HOLDS_MAX];
@@ -95,7 +95,7 @@ struct shim {
 	uint64_t drain_ms;
 	struct shim_halt halt;
 	struct shim_hooks hooks;
-	bool has_failed_hook; /* so its exit is a failure, even with 0 */
+	bool has_failed_hook; /* makes its exit a failure, even with code 0 */
 	bool stopping;
 	bool done;
 	/* output */

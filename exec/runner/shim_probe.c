@@ -284,7 +284,7 @@ has_time_left(const struct shim *s, struct shim_probe *p, uint64_t now_ms)
 	ran_ns = clock_wall_ns() - st.st_mtim.tv_sec * NS_PER_S -
 		 st.st_mtim.tv_nsec;
 	if (ran_ns < 0)
-		ran_ns = 0; /* the clock was set back */
+		ran_ns = 0; /* the clock was turned back */
 	p->until_ms = now_ms + p->limit_ms -
 		      min_u64((uint64_t)(ran_ns / NS_PER_MS), p->limit_ms);
 	return p->until_ms > now_ms;

@@ -93,7 +93,7 @@ enum shim_event_type {
 	SHIM_OOM, /* a process was killed for memory; older daemons skip it */
 	SHIM_DNS,
 	SHIM_LEASED,
-	SHIM_PROBE_VOID, /* its failure says nothing of the container */
+	SHIM_PROBE_VOID, /* the failure says nothing about the container */
 };
 
 struct shim_event {

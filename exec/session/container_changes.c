@@ -33,7 +33,7 @@ struct walk {
 	struct json json;
 };
 
-/* The runtime makes these to mount on them. */
+/* The runtime creates these as mount points. */
 static const char *const made[] = {
 	"dev",		"proc",	     "sys",
 	"etc/hostname", "etc/hosts", "etc/resolv.conf",

@@ -1,5 +1,5 @@
 /* container_file.h - finds a file in a container by its path, as "docker cp"
- * does. No link leads out of the container's root directory. */
+ * does. Symbolic links cannot escape the container's root directory. */
 #ifndef EXEC_SESSION_CONTAINER_FILE_H
 #define EXEC_SESSION_CONTAINER_FILE_H
 
@@ -19,8 +19,8 @@ struct container_file {
 };
 
 /*
- * A link is found itself, unless the path ends with "/" or "/.": that wants a
- * directory. Fails with -ENOENT, or -ENOTDIR.
+ * A link is not followed, unless the path ends with "/" or "/.": which requires
+ * a directory. Fails with -ENOENT, or -ENOTDIR.
  */
 int container_file_find(int root, const char *path, struct container_file *ret,
 			struct err *e);

@@ -65,7 +65,8 @@ text_of(const json_t *row, const char *key, struct arena *a)
 	return arena_strdup(a, json_string_value(json_object_get(row, key)));
 }
 
-/* What is gone, like secrets and file systems of other hosts, stays out. */
+/* Mounts that no longer exist, such as secrets and file systems of other hosts,
+ * are skipped. */
 static void
 mount_again(int root, const struct mount *m)
 {
@@ -150,7 +151,8 @@ mount_all(const char *dir, const struct files_left *left, int *ret_space,
 
 /* ---- its layer -------------------------------------------------------- */
 
-/* Mounts the image by itself. Only the descriptors refer to both then. */
+/* Mounts the image separately. Afterwards, only the descriptors refer to the
+ * two mounts. */
 static int
 open_layer(const char *dir, const struct files_left *left,
 	   struct container_root *ret, struct err *e)

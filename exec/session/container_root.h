@@ -1,7 +1,7 @@
 /*
  * container_root.h - the root directory of a container, for a process that
  * copies files from or to it. It has all mounts, as the container sees them.
- * That of a container that has ended is mounted again, as long as this host has
+ * The root of a stopped container is mounted again, as long as this host has
  * its files.
  */
 #ifndef EXEC_SESSION_CONTAINER_ROOT_H
@@ -26,9 +26,9 @@ enum container_view {
 };
 
 /*
- * Afterwards, this process sees no other files than
- * those of the container, can start no program and open no socket: what it
- * reads comes from strangers. ret is in a. Needs root and a single thread.
+ * Afterwards, this process sees only the container's files, and can neither
+ * start programs nor open sockets, because what it reads is untrusted. ret is
+ * in a. Needs root and a single thread.
  */
 int container_root_open(const struct files_order *order,
 			enum container_view view, struct arena *a,

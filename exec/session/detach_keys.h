@@ -1,5 +1,5 @@
-/* detach_keys.h - finds the keys by which a user leaves a command that goes on.
- * Pure. */
+/* detach_keys.h - detects the key sequence with which a user detaches from a
+ * running command. Pure. */
 #ifndef EXEC_SESSION_DETACH_KEYS_H
 #define EXEC_SESSION_DETACH_KEYS_H
 
@@ -20,7 +20,7 @@ int detach_keys_read(const char *text, struct detach_keys *ret, struct err *e);
 /*
  * Looks for the keys in the *len bytes at p, which has room for DETACH_KEYS_MAX
  * more. Returns true if they were typed; *len bytes came before them. Keys that
- * may be the first ones are held back until the next call.
+ * may start the sequence are held back until the next call.
  */
 bool detach_keys_take(struct detach_keys *k, char *p, size_t *len);
 

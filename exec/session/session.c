@@ -33,8 +33,8 @@
 #define CLIENT_BUFFER (1 << 20) /* so that it is woken up less often */
 #define MARGIN 16 /* for a frame's head, or keys that were held back */
 _Static_assert(MARGIN >= OUTPUT_HEAD && MARGIN >= DETACH_KEYS_MAX, "margin");
-/* After its end, for output of processes that it left behind. A slow client
- * then still gets what the two pipes can hold. */
+/* How long to wait after the command exits, for output from processes that it
+ * left behind. A slow client then still gets what the two pipes can hold. */
 #define DRAIN_MS 2000
 #define DRAIN_BYTES (2 << 20)
 #define NESTED_SHELLS 4
@@ -104,8 +104,8 @@ close_input(struct session *s)
 }
 
 /* The shim keeps the terminal of a container open. Ctrl-U drops a half-typed
- * line, and Ctrl-D ends a shell, or a few in each other. A migration goes on.
- */
+ * line, and Ctrl-D ends a shell, or a few nested ones. A migration keeps
+ * running. */
 static void
 type_end_of_input(const struct session *s)
 {
@@ -115,9 +115,9 @@ type_end_of_input(const struct session *s)
 		(void)poll(NULL, 0, SHELL_END_MS);
 }
 
-/* The command goes on, as with Docker, whose client leaves it so if the detach
- * keys are typed. Its output is read and dropped. If the terminal is to hang
- * up, the kernel tells the command, which usually ends then. */
+/* The command keeps running, as it does in Docker when the user types the
+ * detach keys. Its output is read and discarded. If the terminal should hang
+ * up, the kernel signals the command, which then usually exits. */
 static void
 lose_client(struct session *s)
 {
@@ -235,7 +235,7 @@ flush_client(struct session *s)
 	}
 }
 
-/* Closes the connection of a client that has got all that is meant for it. */
+/* Closes the connection of a client that has received all its output. */
 static void
 dismiss_client(struct session *s)
 {
@@ -275,7 +275,7 @@ watch(const struct session *s, struct pollfd v[FDS])
 
 	for (int i = 0; i < FDS; i++)
 		v[i] = (struct pollfd){ .fd = -1 };
-	/* Without events it still tells that the client has hung up. */
+	/* Even without events, poll() reports that the client has hung up. */
 	v[CLIENT].fd = s->client;
 	if (s->up.len == 0 && !s->typed_all)
 		v[CLIENT].events |= POLLIN;
@@ -376,7 +376,7 @@ discard_output(struct session *s)
 }
 
 /* A start that failed may have left a process in the container, which cannot
- * end before that one is reaped. Not every init would do it. */
+ * exit until that process is reaped. Not every init would reap it. */
 static void
 reap_all(void)
 {
@@ -496,7 +496,7 @@ exec_session_main(int argc, char **argv)
 	s->control = MESSAGE_FD;
 	s->pid_fd = -1;
 	arena_init(&s->arena);
-	/* The runtime ends, and its child becomes that of this process. */
+	/* The runtime exits, and its child is reparented to this process. */
 	(void)prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);
 	if (start(s, &e) == 0) {
 		pass_data(s);

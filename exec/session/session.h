@@ -1,8 +1,8 @@
 /*
  * session.h - runs a command inside a container for a client, as "docker exec"
- * does. Each has a process of its own, "swarm exec-session", which passes data
- * between the client's connection and the command. So the daemon never sees the
- * data, and the command goes on while the daemon restarts.
+ * does. Each command has its own process, "swarm exec-session", which passes
+ * data between the client's connection and the command. So the daemon never
+ * sees the data, and the command keeps running while the daemon restarts.
  *
  * It gets a struct exec_order, and the connection as CHILD_OUT. Then both sides
  * send struct exec_message.

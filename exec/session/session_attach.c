@@ -1,5 +1,5 @@
-/* session_attach.c - connects the client with the container's own process
- * instead of a new one: its supervisor passes the output on. */
+/* session_attach.c - connects the client with the container's main process
+ * instead of a new one. The container's supervisor forwards the output. */
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -144,7 +144,7 @@ int
 exec_session_attach_next(const struct exec_order *o, int client, int *hold,
 			 struct exec_session_command *ret, struct err *e)
 {
-	/* Without events it still tells that the client has hung up. */
+	/* Even without events, poll() reports that the client has hung up. */
 	struct pollfd gone = { .fd = client };
 
 	for (int i = 0; i < TRIES_MAX && poll(&gone, 1, TRY_MS) <= 0; i++) {

@@ -19,15 +19,15 @@ struct exec_session_command {
 int exec_session_start(const struct exec_order *o,
 		       struct exec_session_command *ret, struct err *e);
 
-/* session_attach.c: the same with the container's own process. Its pid is 0.
- * Fails with -ESRCH if the container has ended. */
+/* session_attach.c: like exec_session_start(), but attaches to the container's
+ * main process. Its pid is 0. Fails with -ESRCH if the container has ended. */
 int exec_session_attach(const struct exec_order *o,
 			struct exec_session_command *ret, struct err *e);
 /* Waits for the container's next start, while the client is there. Closes *hold
- * (see attach_barrier.h) when that start may go on. */
+ * (see attach_barrier.h) when that start may proceed. */
 int exec_session_attach_next(const struct exec_order *o, int client, int *hold,
 			     struct exec_session_command *ret, struct err *e);
-/* That process reads the end of its input. */
+/* Closes the input of the container's main process. */
 void exec_session_end_input(const struct exec_order *o);
 
 /* Returns the exit code for a command that could not be started. */
@@ -38,8 +38,8 @@ struct exec_container {
 	int root_fd;	       /* users are looked up in the files below it */
 	struct strings groups; /* that it adds to those of any user */
 };
-/* session_process.c: writes the description of the process for the runtime:
- * that of the container's health checks, changed by c. */
+/* session_process.c: writes the description of the process for the runtime: the
+ * one for the container's health checks, modified by c. */
 int exec_session_process(const struct exec_container *in,
 			 const struct exec_config *c, struct buf *ret,
 			 struct err *e);

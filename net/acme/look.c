@@ -175,7 +175,7 @@ follow(struct errand_run *x, const char *location, struct url *url)
 }
 
 /* Returns what is wrong at this address, or NULL. An address to which this host
- * has no route tells nothing. */
+ * has no route gives no information. */
 static const char *
 probe(struct errand_run *x, const struct ip *ip)
 {
@@ -233,7 +233,7 @@ errand_look(struct errand_run *x, struct err *e)
 
 /* ---- TXT records --------------------------------------------------------- */
 
-/* Returns NULL if name is no alias. */
+/* Returns NULL if name is not an alias. */
 static const char *
 target_of(struct errand_run *x, const char *name)
 {
@@ -245,8 +245,8 @@ target_of(struct errand_run *x, const char *name)
 	return got.texts.v[0];
 }
 
-/* An alias that a made-up neighbour has, too, comes from a wildcard. It
- * delegates nothing, and the new record will hide it. */
+/* If a made-up sibling name has the same alias, the alias comes from a
+ * wildcard. It delegates nothing, and the new record will hide it. */
 int
 errand_alias(struct errand_run *x, struct err *e)
 {

@@ -26,7 +26,7 @@ enum cli_exit {
 	/* The daemon refused the request or was unreachable. */
 	CLI_FAILED = 1,
 	CLI_DIFFERS = 2, /* stack diff: something would change */
-	/* As after SIGPIPE: the reader of the output has gone. */
+	/* As after SIGPIPE: the output's reader has exited. */
 	CLI_NO_READER = 141,
 	CLI_TEMPLATE = 64, /* inspect: invalid --format */
 	CLI_USAGE = 125,   /* invalid flag */
@@ -84,7 +84,8 @@ enum command_mark {
 	   current context. */
 	COMMAND_NO_CONTEXT = 32,
 	COMMAND_IMAGE_FLAG = 64, /* --image stands for the first argument */
-	/* Of a group: a word that names none of its commands is for "start". */
+	/* For a group: a word that is not one of its commands is passed to
+	 * "start". */
 	COMMAND_STARTS = 64,
 };
 
@@ -127,8 +128,8 @@ struct other_name {
 	const char *theirs, *ours;
 	bool is_same; /* it takes the same values, and is accepted */
 };
-/* Returns a sentence about what to type for a command that does not exist, or
- * NULL. group is "" for the program. */
+/* Returns a hint about what to type instead of a command that does not exist,
+ * or NULL. group is "" for the program. */
 const char *other_command_hint(const char *group, const char *word,
 			       struct arena *a);
 /* Returns NULL if neither SwarmKit nor Compose has a flag of this name. */
@@ -232,8 +233,9 @@ struct cli {
 	/* Not NULL: requests go to a manager of this context, and host is only
 	 * for messages. */
 	const char *context;
-	/* Not NULL: the command has come by a user's key, and is confined. Only
-	 * this function can connect: see net/cli/team/login.c. */
+	/* If not NULL, the command was invoked through a user's SSH key, and is
+	 * confined. It can connect only through this function; see
+	 * net/cli/team/login.c. */
 	int (*connect)(struct err *e);
 	const struct tls_files *tls; /* for tcp://HOST; NULL: without TLS */
 	FILE *out, *err;
@@ -246,13 +248,13 @@ struct cli {
 	int64_t (*clock_ns)(struct cli *cli); /* wall clock */
 	struct arena arena;		      /* freed when the command ends */
 	const struct cli_hooks *hooks;
-	const struct parsed *accepting; /* NULL: the command lacks --accept */
+	const struct parsed *accepting; /* NULL: the command has no --accept */
 	bool shows_values;		/* --show-values */
 	int out_errno; /* why the output could not be written; 0: it could */
 };
 
-/* Writes the buffered output to stdout. Commands that run for long call it, and
- * end if it fails. */
+/* Writes the buffered output to stdout. Long-running commands call it, and exit
+ * if it fails. */
 int cli_flush(struct cli *cli, struct err *e);
 
 /*
@@ -276,7 +278,7 @@ int cli_get_each(struct cli *cli, const char *path,
 		 struct err *e);
 int cli_get(struct cli *cli, const char *path, struct json_t **ret,
 	    struct err *e);
-/* Deletes path/REF for each argument and prints those that are gone, then all
+/* Deletes path/REF for each argument and prints the deleted ones, then all
  * errors. path may end with a query. Returns enum cli_exit. */
 int cli_remove_each(struct cli *cli, const struct strings *refs,
 		    const char *path);
@@ -351,8 +353,8 @@ int cli_run_into(struct cli *cli, const char *const *words, FILE *out);
 /* help.c: prints the help of a command, or of the program if c is NULL. */
 void help_print(FILE *out, const struct command *c, int width);
 void help_print_all(FILE *out, int width);
-/* Returns the word by which a group lists the command, or NULL if it does not.
- * The group "" is the program. */
+/* Returns the word under which a group lists the command, or NULL if it does
+ * not. The group "" is the program. */
 const char *help_word_in(const char *group, const struct command *c,
 			 struct arena *a);
 

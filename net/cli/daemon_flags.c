@@ -251,8 +251,7 @@ read_dirs(const struct parsed *p, struct arena *a, struct daemon_options *ret)
 	return -1;
 }
 
-/* A unix socket takes the place of the usual one; the others are in addition to
- * it. */
+/* A unix socket replaces the default one; the others are in addition to it. */
 static int
 read_hosts(const struct parsed *p, struct arena *a, struct daemon_options *ret)
 {

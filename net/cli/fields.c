@@ -19,7 +19,7 @@ misquoted(const char *s, const char *at, const char *why, struct err *e)
 		       (size_t)(at - s) + 1, why);
 }
 
-/* Reads from behind the opening quote. Returns the position behind the closing
+/* Reads from after the opening quote. Returns the position after the closing
  * one, or NULL if it is missing. */
 static const char *
 read_quoted(const char *p, struct buf *b)

@@ -81,8 +81,8 @@ int format_compile(const char *format, struct template **ret, struct err *e);
  * is invalid. */
 int format_check(struct cli *cli, const char *format);
 
-/* Print the API's lists, also those of the disk usage, whose members have more
- * fields: cmd_ps.c, cmd_image.c, volume/list.c. */
+/* Print the API's lists, including those of the disk usage, whose members have
+ * more fields: cmd_ps.c, cmd_image.c, volume/list.c. */
 int containers_print(struct cli *cli, const json_t *list, const char *format,
 		     bool trunc, bool quiet);
 int images_print(struct cli *cli, const json_t *list, const char *format);

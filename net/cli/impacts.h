@@ -1,5 +1,5 @@
-/* impacts.h - how each command deals with a request that its impact stops
- * (core/model/impact.h): it waits, asks on a terminal, or fails. */
+/* impacts.h - how each command handles a request that is blocked by its impact
+ * (core/model/impact.h): it waits, prompts on a terminal, or fails. */
 #ifndef NET_CLI_IMPACTS_H
 #define NET_CLI_IMPACTS_H
 

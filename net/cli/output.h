@@ -17,7 +17,7 @@ struct output {
 int output_open(struct output *s);
 /* ctx is a struct output. Returns false after an error. */
 bool output_write(void *ctx, const void *p, size_t len);
-/* rc is the result so far: unless it is 0, the file is dropped. They return the
+/* rc is the result so far: unless it is 0, the file is deleted. They return the
  * final result. */
 int output_close(struct output *s, int rc);
 int output_close_synced(struct output *s, int rc);

@@ -1,4 +1,4 @@
-/* prompt.h - a line that the user types or that stdin has: a name, a password
+/* prompt.h - reads a line from the terminal or from stdin: a name, a password
  * or a key. */
 #ifndef NET_CLI_PROMPT_H
 #define NET_CLI_PROMPT_H

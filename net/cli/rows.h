@@ -3,7 +3,7 @@
  * of its commands, in an array NAME_commands that table.c lists.
  *
  * A description says what the command or flag does in this program, in our own
- * words, with the default. The help adds a flag's fallback by itself. If a
+ * words, with the default. The help adds a flag's fallback automatically. If a
  * description has several lowercase words in double quotes, the completion
  * offers them as the values of the flag.
  */

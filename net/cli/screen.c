@@ -5,7 +5,7 @@
 
 #include "net/cli/format.h"
 
-/* Returns the next line, with its end, and moves *at behind it. */
+/* Returns the next line, including its newline, and advances *at past it. */
 static struct bytes
 next_line(const char **at)
 {

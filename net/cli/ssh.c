@@ -1,4 +1,4 @@
-/* ssh.c - see ssh.h. As Docker's client does it with "docker system
+/* ssh.c - see ssh.h. This works like Docker's client with "docker system
  * dial-stdio". */
 #include "net/cli/ssh.h"
 
@@ -18,7 +18,7 @@
 #include "exec/os/spawn.h"
 #include "net/cli/machine/transcript.h"
 
-#define SAID_MAX 16384	 /* bytes that are kept of what ssh says */
+#define SAID_MAX 16384	 /* bytes of ssh's error output that are kept */
 #define ANSWER_MAX 65536 /* header of the daemon's first answer */
 #define ARGS_MAX 24	 /* without the command */
 #define LOGIN_S 25	 /* once connected, perhaps with a passphrase to type */
@@ -158,8 +158,8 @@ launch(const struct ssh_address *to, const char *const *options,
 				      : strerror(-pid));
 }
 
-/* It keeps the terminal, to ask for a password. A key such as Ctrl-C is for the
- * command that runs here, and ssh ends with it. */
+/* ssh keeps the terminal, so that it can ask for a password. A key such as
+ * Ctrl-C is meant for the local command, and ssh exits with that command. */
 int
 ssh_start(struct ssh *s, const char *const *options,
 	  const struct strings *command, struct err *e)

@@ -10,7 +10,8 @@
 
 #define SSH_SCHEME "ssh://"
 #define SSH_FAILED 255 /* ssh's status after an error of its own */
-/* Options against settings that users have for their interactive logins. */
+/* Options that override settings that users have for their interactive
+ * logins. */
 #define SSH_PLAIN "-oRemoteCommand=none", "-oClearAllForwardings=yes"
 
 /* "ssh://[USER@]HOST[:PORT][/SOCKET]", where users have aliases for hosts in
@@ -30,17 +31,18 @@ int ssh_address_read(const char *text, struct arena *a, struct ssh_address *ret,
 
 /*
  * Runs "swarm system dial-stdio" there. Returns a socket that the daemon has
- * answered on. Otherwise the message is a sentence with the cause: what ssh
- * says, or that there is no swarm, or no daemon.
+ * answered on. Otherwise the message is a sentence with the cause: ssh's error,
+ * or that swarm is not installed, or that no daemon is running.
  */
 int ssh_connect(const char *text, struct err *e);
-/* The same with short timeouts, for a caller that has other hosts to try. */
+/* Like ssh_connect() with short timeouts, for a caller that has other hosts to
+ * try. */
 int ssh_connect_soon(const char *text, struct err *e);
 
 /* Returns the ConnectTimeout that the user's configuration has for the host, or
  * else usual_s. */
 int ssh_timeout_s(const struct ssh_address *to, int usual_s);
-/* The options that end a connection to a host that is silent. */
+/* The options that close a connection to an unresponsive host. */
 #define SSH_TIMEOUTS(a, seconds)                                               \
 	arena_printf(a, "-oConnectTimeout=%d", seconds),                       \
 		arena_printf(a, "-oServerAliveInterval=%d", seconds)
@@ -64,7 +66,7 @@ void ssh_set_timeout(const struct ssh *s, int seconds);
 int ssh_wait(struct ssh *s, struct err *ret_said);
 /* Ends the process, if there is one. */
 void ssh_close(struct ssh *s);
-/* Makes the next ssh to this host log in anew, even with ControlMaster. Open
+/* Makes the next ssh to this host log in again, even with ControlMaster. Open
  * sessions continue. */
 void ssh_stop_sharing(const struct ssh *s);
 

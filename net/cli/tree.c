@@ -166,7 +166,7 @@ tree_of_pairs(const struct strings *rows, struct arena *a)
 	return m;
 }
 
-/* Returns how many tasks of a job are to complete. */
+/* Returns how many tasks of a job must complete. */
 static int64_t
 job_total(const json_t *service)
 {

@@ -131,7 +131,7 @@ static struct {
 	int status;
 } interrupt;
 
-/* The handler ends the process itself, because a request may block. */
+/* The handler exits directly, because a request may block. */
 static void
 on_interrupt(int number)
 {

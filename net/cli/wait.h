@@ -1,7 +1,7 @@
 /*
- * wait.h - the one way in which a command waits for the cluster. The command
- * supplies a function that polls once. This file paces the polls, outlasts a
- * restart of the daemon and an election, and handles time limits and Ctrl-C.
+ * wait.h - how every command waits for the cluster. The command supplies a
+ * function that polls once. This file paces the polls, survives daemon restarts
+ * and elections, and handles time limits and Ctrl-C.
  */
 #ifndef NET_CLI_WAIT_H
 #define NET_CLI_WAIT_H
@@ -37,8 +37,8 @@ struct wait {
 /* After Ctrl-C, the process dies by SIGINT, so that a shell ends its script. */
 #define WAIT_BY_SIGNAL (-1)
 
-/* Polls to the end, prints any error, and returns an exit status. Ctrl-C ends
- * the process at once, with a message and interrupt_status. */
+/* Polls until done, prints any error, and returns an exit status. Ctrl-C exits
+ * immediately, with a message and interrupt_status. */
 int wait_run(struct wait *w, int interrupt_status);
 
 /* For a wait that is only a step of a command: handles no signal. Returns the

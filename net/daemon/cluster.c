@@ -291,10 +291,10 @@ open_gossip(struct daemon *d, const struct gossip_order *o)
 }
 
 /*
- * Warns, for a few seconds, that another program has the port of the overlay
- * networks, or that on which nodes get images from each other: the client that
- * asked for `init` or `join` shows it. Later the tasks that need the port say
- * so, and `swarm doctor`.
+ * Warns for a few seconds if another program holds the overlay networks' port
+ * or the image sharing port, so that the client that ran `init` or `join` can
+ * show the warning. Later, the tasks that need the port and `swarm doctor`
+ * report it.
  */
 static void
 warn_of_ports(struct daemon *d)
@@ -320,7 +320,7 @@ warn_of_ports(struct daemon *d)
 }
 
 /* Before `init` and `join`: a worker opens gossip only after the client had its
- * answer, and the answer is to name a port that is taken. */
+ * answer, and the answer should name a port that is taken. */
 void
 cluster_check_ports(struct daemon *d)
 {

@@ -2,7 +2,8 @@
  * docker_socket.h - lets programs that look for Docker find this daemon
  * (--docker-socket). Two links do that: one at Docker's socket, and one to this
  * program that is called docker, because "DOCKER_HOST=ssh://" runs "docker
- * system dial-stdio" on this host. What belongs to another program stays.
+ * system dial-stdio" on this host. Files that belong to another program are
+ * left alone.
  */
 #ifndef NET_DAEMON_DOCKER_SOCKET_H
 #define NET_DAEMON_DOCKER_SOCKET_H
@@ -13,8 +14,8 @@ struct daemon;
 
 void docker_socket_open(struct daemon *d); /* after the API listens */
 void docker_socket_close(struct daemon *d);
-/* Does it from now on, over restarts. Fails if another program has Docker's
- * socket. */
+/* Enables the links permanently, across restarts. Fails if another program has
+ * Docker's socket. */
 int docker_socket_keep(struct daemon *d, struct err *e);
 void docker_socket_forget(struct daemon *d); /* the node has left its swarm */
 /* Removes the command docker if it leads to this program. */

@@ -94,7 +94,7 @@ host_usage_memory_is_short(void)
 	return memory_used() + SPARE_MEMORY_BYTES > all;
 }
 
-/* Their space stays 0 if they are on the disk of ROOT. */
+/* The volumes' disk space stays 0 if they are on the disk of ROOT. */
 static void
 measure_volumes(const char *root, struct node_usage *ret)
 {

@@ -65,8 +65,9 @@ on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 	t->wrote = batches > 0 || is_busy;
 	t->trims = t->wrote ? 0 : t->trims;
 	t->looks = is_busy ? 0 : t->looks + 1;
-	/* Also at intervals: reads use free pages too, and a few writes may go
-	 * on for good, as those for a task that keeps failing. */
+	/* Also trim at intervals: reads use free pages too, and a few writes
+	 * may continue indefinitely, such as those for a task that keeps
+	 * failing. */
 	if (!has_ended && t->looks < TRIM_LOOKS)
 		return;
 	t->looks = 0;

@@ -15,7 +15,8 @@
 #include "net/daemon/local_images.h"
 #include "net/daemon/image_share.h"
 
-#define GOES_ON_S 10. /* how often the leader hears that a pull goes on */
+/* interval of a pull's progress reports to the leader */
+#define GOES_ON_S 10.
 #define LOADED_MAX 1024
 
 struct image_load {
@@ -63,7 +64,7 @@ ask_leader(struct image_load *l, uint64_t request_id,
 	l->told = ev_now(l->question.d->loop);
 }
 
-/* Nobody waits for the answer. */
+/* The answer is ignored. */
 static void
 tell_leader(struct image_load *l, enum share_about about)
 {
@@ -79,7 +80,8 @@ tell_leader(struct image_load *l, enum share_about about)
 static void
 on_question(struct image_load *l, const struct share_ask *ask)
 {
-	/* The pull goes on elsewhere, but a closed port makes each one slow. */
+	/* The pull continues from another source, but a closed port makes each
+	 * one slow. */
 	for (uint32_t i = 0; i < ask->failed.count; i++)
 		log_print(LOG_WARN,
 			  "got no image from %.80s: is TCP port %d open "

@@ -1,7 +1,7 @@
 /*
  * image_load.h - runs the process that loads, imports or pulls an image, and
- * takes its questions for other nodes to the leader. The node and the clients
- * of GET /events hear of the result.
+ * forwards its queries about other nodes to the leader. The node and the
+ * clients of GET /events are notified of the result.
  */
 #ifndef NET_DAEMON_IMAGE_LOAD_H
 #define NET_DAEMON_IMAGE_LOAD_H
@@ -30,9 +30,9 @@ bool image_load_put(struct image_load *l, const void *p, size_t len);
 /* Only ended() is called from now on. */
 void image_load_cancel(struct image_load *l);
 
-/* Questions about images for the leader. They need a pending request, whose
- * answer() gets the leader's or a refusal; with the ID REQUEST_SHARE, nobody
- * does. */
+/* Queries to the leader about images. They need a pending request, whose
+ * answer() receives the leader's response or a refusal. With the ID
+ * REQUEST_SHARE, the response is discarded. */
 struct pending;
 struct pending_ops;
 void image_question_add(struct daemon *d, struct pending *p,

@@ -1,6 +1,6 @@
 /*
  * image_share.h - this node's identity for the processes that talk with other
- * nodes, and the port on which it gives them its images.
+ * nodes, and the port on which it serves them its images.
  */
 #ifndef NET_DAEMON_IMAGE_SHARE_H
 #define NET_DAEMON_IMAGE_SHARE_H

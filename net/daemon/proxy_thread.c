@@ -29,7 +29,7 @@ order_fini(struct order *o)
 	proxy_base_unref(o->base);
 }
 
-/* Returns false if the thread is to end. */
+/* Returns false if the thread should exit. */
 static bool
 wait_until(struct proxy_thread *x, uint64_t at_ms, struct order *ret_order)
 {

@@ -51,7 +51,7 @@ struct start {
 	struct node *unlocked; /* replaces the node after this step */
 	ev_signal signals[3];
 	bool stopping;
-	bool locked;	/* the node is; its containers were not looked for */
+	bool locked;	/* the node is locked; containers not scanned yet */
 	bool disk_full; /* of the store's thread */
 };
 
@@ -265,8 +265,9 @@ start_replace_node(struct daemon *d)
 
 /* ---- start and end ------------------------------------------------------- */
 
-/* A host that has been in use starts without its runtime, too. It keeps its
- * containers and its vote, and the routine checks report the lack. */
+/* A host that has been in use starts even if its runtime is missing. It keeps
+ * its containers and its vote, and the routine checks report the missing
+ * runtime. */
 static int
 find_runtime(struct daemon *d, struct err *e)
 {

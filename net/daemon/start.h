@@ -15,7 +15,7 @@ void start_close(struct daemon *d); /* also if start_open() has failed */
 /* Carry out EFFECT_WIPE and EFFECT_UNLOCK. */
 void start_wipe(struct daemon *d);
 void start_unlock(struct daemon *d, const struct effect *f);
-/* After each step: replaces a locked node by the one that was unlocked. */
+/* After each step: replaces a locked node with the unlocked one. */
 void start_replace_node(struct daemon *d);
 
 #endif

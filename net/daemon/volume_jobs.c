@@ -21,7 +21,7 @@
 #include "net/daemon/image_share.h"
 #include "net/socket/kept_connections.h"
 
-#define SENDERS_MAX 64 /* at once */
+#define SENDERS_MAX 64 /* concurrent senders */
 /* How long a tunnel waits for its next look. The source waits longer. */
 #define TUNNEL_MS UINT64_C(15000)
 #define CHANGES                                                                \
@@ -30,7 +30,7 @@
 struct volume_jobs {
 	struct daemon *d;
 	const char *dir;
-	ev_io changes; /* of inotify; without it, the node looks every minute */
+	ev_io changes; /* inotify; without it, the node scans every minute */
 	struct list running;
 	unsigned senders;
 	/* By the other node's ID: the tunnels to it, and those from it. */

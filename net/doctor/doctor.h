@@ -6,7 +6,7 @@
  * nodes exchange VXLAN packets at the same time, with a VNI that no network
  * uses but through the port and devices of the overlay networks. Then the
  * thread connects to each manager's port, and then it checks the host.
- * Everything it creates is in a namespace that ends with the thread.
+ * Everything it creates is in a namespace that is destroyed with the thread.
  */
 #ifndef NET_DOCTOR_DOCTOR_H
 #define NET_DOCTOR_DOCTOR_H

@@ -27,7 +27,7 @@ void doctor_found(struct doctor_run *run, enum finding_kind kind,
 void doctor_check_paths(struct doctor_run *run);
 /* ports.c: connects to each manager. */
 void doctor_check_ports(struct doctor_run *run);
-/* host.c: all of the host's namespace, and parts of that. */
+/* host.c: checks the host's whole network namespace, or parts of it. */
 void doctor_check_host(struct doctor_run *run);
 void doctor_check_sysctls(struct doctor_run *run);
 void doctor_check_devices_forward(struct doctor_run *run);

@@ -126,7 +126,7 @@ struct description {
 	struct arena *a;
 };
 
-/* A name that a shell takes as it is. */
+/* Returns whether a shell takes the name literally, without quoting. */
 static bool
 is_word(const char *name)
 {

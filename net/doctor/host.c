@@ -123,7 +123,7 @@ doctor_check_local_ports(struct doctor_run *run)
 /* ---- the gateway ----------------------------------------------------- */
 
 /* A line of the file has the address, its type and its flags, which are 0x0 if
- * the kernel has asked for it in vain. */
+ * the kernel could not resolve it. */
 static bool
 is_unresolved(const char *address, struct arena *a)
 {
@@ -181,7 +181,7 @@ doctor_check_gateway(struct doctor_run *run)
 /* ---- ports ----------------------------------------------------------- */
 
 /* Returns whether the holder, "nginx (pid 123)", is this daemon or a child of
- * it, such as the one that gives images to other nodes. */
+ * it, such as the one that serves images to other nodes. */
 static bool
 is_own(const char *holder)
 {
@@ -246,7 +246,7 @@ check_card(void *ctx, const struct link *l)
 	return true;
 }
 
-/* Checks the card of the route to each peer. Most peers share one. */
+/* Checks the network card of the route to each peer. Most peers share one. */
 static void
 check_cards(struct doctor_run *run)
 {

@@ -24,7 +24,7 @@
 #include "net/netlink/route.h"
 
 /* The low bits of a SYN's sequence number say whose it is, and for which port.
- * The lowest is 0, so the acknowledgement has them, too. */
+ * The lowest is 0, so the acknowledgement number contains the same bits. */
 #define SEQ_RUN UINT32_C(0xffffff00)
 #define SEQ_PEER 0x80
 _Static_assert(2 * HOST_CHECK_PORTS_MAX <= SEQ_PEER, "the bits suffice");
@@ -61,7 +61,8 @@ syn_of(const struct host_check_order *o, enum caller c, uint32_t nth)
 	};
 }
 
-/* No socket has the source port, so the kernel resets what is answered. */
+/* No socket has the source port, so the kernel resets any connection that is
+ * answered. */
 void
 outside_call(const struct host_check_order *o)
 {
@@ -196,7 +197,7 @@ set_up(struct nl *host, const char *name, struct err *e)
 	return r;
 }
 
-/* Makes the device anew if another program has changed it. */
+/* Recreates the device if another program has changed it. */
 static void
 open_tun(struct outside *x, struct nl *host)
 {
@@ -229,7 +230,7 @@ is_local(struct nl *host, const char *address, uint32_t *ret)
 	return route_get(host, &ip, &way, &ignored) == 0 && way.local;
 }
 
-/* Sends the SYNs, or the RSTs that end what they have begun. */
+/* Sends the SYNs, or the RSTs that abort their connections. */
 static void
 send_own(const struct outside *x, struct nl *host,
 	 const struct host_check_order *o, enum segment_flag flag)

@@ -2,12 +2,12 @@
  * outside.h - finds out whether connections from outside reach this host's
  * ports; see core/protocol/host_check.h.
  *
- * The own caller writes its SYNs into a TUN device, so they pass the firewall
- * like those of a visitor. A packet socket sees packets before the firewall,
- * and after it. So it tells a SYN that has not arrived from one that this host
- * has dropped, and the host's own refusal from that of a task. That socket
- * costs time for each packet of the host, so it is open only during a check,
- * and while a port is blocked.
+ * The local caller writes its SYNs into a TUN device, so they pass through the
+ * firewall like those of a real client. A packet socket sees packets both
+ * before and after the firewall. It can therefore distinguish a SYN that never
+ * arrived from one that this host dropped, and the host's own refusal from a
+ * task's. That socket adds a cost to every packet on the host, so it is open
+ * only during a check, and while a port is blocked.
  */
 #ifndef NET_DOCTOR_OUTSIDE_H
 #define NET_DOCTOR_OUTSIDE_H

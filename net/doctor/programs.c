@@ -16,7 +16,7 @@
 #define WRAPPERS_MAX 3 /* such as an init, and a shell */
 #define PROCESSES_MAX 128
 
-/* A host that has no memory or process to spare says nothing of its runtime. */
+/* A failure for lack of memory or processes says nothing about the runtime. */
 void
 doctor_try_runtime(struct doctor_run *run, const char *path)
 {

@@ -113,8 +113,8 @@ check_programs(struct routine *x)
 	}
 }
 
-/* A port that is forwarded shows what the firewall does. Without one, its rules
- * can only be read. */
+/* A forwarded port shows what the firewall actually does. Without one, the
+ * firewall's rules can only be inspected. */
 static void
 check_network(struct routine *x)
 {

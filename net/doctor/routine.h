@@ -19,7 +19,7 @@ struct routine_config { /* its strings are borrowed */
 };
 
 struct routine *routine_open(const struct routine_config *config);
-/* Copies o. Unless o is a call, the last run must have told its result. */
+/* Copies o. Unless o is a call, the last run must have reported its result. */
 void routine_start(struct routine *x, const struct host_check_order *o);
 void routine_close(struct routine *x); /* x may be NULL */
 

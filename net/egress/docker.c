@@ -2,7 +2,7 @@
  * docker.c - lets the tasks' packets through Docker's firewall. dockerd sets
  * the policy of the chain FORWARD to drop, and a drop in any table is final.
  * Its chain DOCKER-USER is the place for other programs' rules. Ours come after
- * those of the host's owner, so these keep their say.
+ * those of the host's owner, so the owner's rules take precedence.
  */
 #include <errno.h>
 #include <linux/netlink.h>

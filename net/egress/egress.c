@@ -313,7 +313,7 @@ set_names(struct egress *g, const char *name)
 	egress_table_name(name, g->table);
 }
 
-/* Returns 0 if cidr is no candidate. */
+/* Returns 0 if cidr is not a candidate. */
 static unsigned
 candidate_of(const char *cidr)
 {

@@ -12,7 +12,8 @@
 struct egress;
 
 #define EGRESS_NAME_MAX 16
-/* Compose files often name subnets of 172.16.0.0/12, and hardly ever this. */
+/* Compose files often name subnets of 172.16.0.0/12, and hardly ever this
+ * one. */
 #define EGRESS_RARE_SUBNET "10.207.0.0/20"
 
 /* Returns the bridge's name for a daemon with this run directory: "swarm0" for
@@ -23,11 +24,11 @@ void egress_name(const char *run, char ret[EGRESS_NAME_MAX]);
  * Creates whatever is missing:
  * - the bridge and its address. An existing address is kept; otherwise it is
  *   from the first /20 of 172.20.0.0/14 and 10.200.0.0/13 that overlaps no
- *   address or route of this host. The search begins at the one that is first
- *   (may be NULL), and goes on in a circle;
+ *   address or route of this host. The search begins at the subnet "first" (may
+ *   be NULL), and wraps around;
  * - ip_forward;
  * - the table "swarm_NAME": masquerading, forwarding, port maps;
- * - two rules in the chain DOCKER-USER, if Docker has made that.
+ * - two rules in the chain DOCKER-USER, if Docker has created that chain.
  *
  * *ret_subnet ("172.20.0.0/20") is valid as long as the egress.
  */

@@ -89,8 +89,8 @@ int egress_write_table(const struct egress *g, const struct held_port *ports,
 		       size_t count, struct err *e);
 
 /* Keeps two rules for the bridge in Docker's chain for users, if that exists;
- * none after egress_remove(). Returns EGRESS_MET_DOCKER if it has added them.
- */
+ * removes them after egress_remove(). Returns EGRESS_MET_DOCKER if it has added
+ * them. */
 int egress_mend_docker(const struct egress *g, struct err *e);
 
 /* Returns EGRESS_SET_SYSCTLS if a kernel setting had been turned off. */

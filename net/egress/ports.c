@@ -382,7 +382,7 @@ forget_moved(const struct change *ch)
 		     g->ports[k].target != p->target))
 			m.v[m.count++] = p;
 	}
-	/* Without ctnetlink, the entries expire later by themselves. */
+	/* Without ctnetlink, the entries expire later on their own. */
 	if (m.count > 0)
 		(void)ct_forget(leads_elsewhere, &m, &ignored);
 	mem_free(m.v);

@@ -297,7 +297,7 @@ egress_write_table(const struct egress *g, const struct held_port *ports,
 		g->table, NFT_BASE_BYTES + count * NFT_ELEMENT_BYTES +
 				  2 * count_limited_rules(all) * RULE_BYTES);
 
-	/* No ports and no table, as after a leave: leave it so. */
+	/* No ports and no table, as after a leave: change nothing. */
 	if (count == 0 && nft_table_exists(g->table, e) == 0)
 		return 0;
 	nft_table_renew(n);

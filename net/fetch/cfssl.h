@@ -13,7 +13,8 @@ struct cfssl_wish {
 	const char *root; /* PEM */
 };
 
-/* Returns the certificate as PEM in a, after checking that it is as wished. */
+/* Returns the certificate as PEM in a, after checking that it matches the
+ * request. */
 int cfssl_sign(const struct dial_config *dial, const struct external_ca *ca,
 	       const struct cfssl_wish *w, struct arena *a, const char **ret,
 	       struct err *e);

@@ -211,7 +211,8 @@ say_cert(const struct fetch_conn *w, const struct dial_config *s,
 		       why, registry, registry);
 }
 
-/* The server has ended the handshake. When it did tells more than its alert. */
+/* The server has aborted the handshake. The point at which it did so is more
+ * informative than its alert. */
 static int
 say_alert(const struct fetch_conn *w, const struct dial_config *s,
 	  struct err *e)

@@ -19,8 +19,8 @@ struct dial_config {
 	struct authorities authorities;
 	/* Shown to servers that ask for a certificate; NULL: none. */
 	const struct client_cert *identity;
-	/* Accept certificates of the authorities for any host name: those of a
-	 * cluster's nodes have none. */
+	/* Accept certificates of the authorities for any host name: node
+	 * certificates contain no host names. */
 	bool any_name;
 	int connect_ms;		  /* limit for each address; 0: the usual one */
 	int silence_ms;		  /* limit for each answer; 0: the usual one */
@@ -48,8 +48,8 @@ struct fetch_conn;
 int fetch_conn_open(const struct dial_config *s, const struct url *u,
 		    struct fetch_conn **ret, struct err *e);
 void fetch_conn_close(struct fetch_conn *w); /* w may be NULL */
-/* Returns the proxy that reads the requests, which need the whole URL then; or
- * NULL. Behind TLS, a proxy only passes bytes on. */
+/* Returns the proxy that reads the requests, in which case they need the whole
+ * URL; or NULL. With TLS, a proxy only relays bytes. */
 const struct proxy *fetch_conn_proxy(const struct fetch_conn *w);
 
 struct http_io *fetch_conn_io(struct fetch_conn *w);

@@ -1,5 +1,5 @@
 /* server_cert.h - takes the certificates of a web server from BearSSL's engine,
- * lets cert_path.h judge them, and gives the engine the server's key. */
+ * lets cert_path.h validate them, and gives the engine the server's key. */
 #ifndef NET_FETCH_SERVER_CERT_H
 #define NET_FETCH_SERVER_CERT_H
 

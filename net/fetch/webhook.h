@@ -11,10 +11,9 @@ struct webhook_answer {
 };
 
 /*
- * Posts body, or gets the address if that is NULL. url may have a login. Fails
- * if there is no answer. Redirects are not followed, since they would take the
- * message to another receiver. No text has more of url than its
- * host.
+ * Posts body, or sends a GET if body is NULL. url may have a login. Fails if
+ * there is no answer. Redirects are not followed, since they would take the
+ * message to another receiver. Messages contain no part of url but its host.
  */
 int webhook_send(const struct dial_config *dial, const char *url,
 		 const struct http_body *body, struct webhook_answer *ret,

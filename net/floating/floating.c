@@ -258,7 +258,7 @@ look(struct floating_io *io, struct watch *w)
 	const char *trouble = r < 0 ? e.msg : "";
 
 	if (r == -EAGAIN && w->told.kind != 0)
-		return; /* the addresses are changing, so it looks again */
+		return; /* addresses are changing, so it checks again */
 	if (w->told.kind != 0 && str_eq(trouble, w->told.trouble) &&
 	    w->told.mac == mac_number(d->link.mac) &&
 	    memcmp(&w->told.own, &d->own, sizeof(d->own)) == 0 &&

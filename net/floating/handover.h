@@ -1,5 +1,5 @@
 /*
- * handover.h - the rules that let connections outlast a move of their address.
+ * handover.h - the rules that let connections survive a move of their address.
  *
  * A host that lingers has the address on its loopback device, and hides it from
  * ARP. Its successor sends it the packets that connection tracking does not

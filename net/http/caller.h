@@ -6,8 +6,8 @@
 #include "core/base/ip.h"
 #include "net/http/server.h"
 
-/* A manager that passes a request on adds parameters with this prefix. They
- * count only on its connections. */
+/* A manager that forwards a request adds parameters with this prefix. They are
+ * honoured only on a manager's connections. */
 #define CALLER_PARAMETER "caller-"
 #define CALLER_LOGIN_MAX 64
 

@@ -272,8 +272,8 @@ route(struct conn *c, const struct http_head *h)
 	return false;
 }
 
-/* The body stays in the connection, which the handler takes away. An answer
- * without that is the last one. */
+/* The body stays in the connection, which the handler takes away. If the
+ * handler answers without taking the connection, the connection is closed. */
 static void
 ask_with_body(struct conn *c, const struct http_head *h)
 {

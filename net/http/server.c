@@ -170,8 +170,8 @@ admit_group(const char *path, gid_t gid)
 			0) == 0;
 }
 
-/* Docker may come after users have joined the group swarm, so both groups are
- * admitted. Without ACLs, that of Docker gives way. */
+/* Docker may be installed after users have joined the group swarm, so both
+ * groups are admitted. Without ACLs, only the group swarm is admitted. */
 static int
 give_to_groups(const char *path, struct err *e)
 {

@@ -113,10 +113,10 @@ void http_stream_end(struct http_server *s, uint64_t request_id);
 /* The node that gets the request will call answered() instead. */
 void http_pass_on(struct http_server *s, uint64_t request_id);
 /*
- * Give the connection away, for a stream in both directions: the second one
- * also returns the header of an answer, and the third one sends it first. They
- * return the socket, which does not block and is owned by the caller, or -1 if
- * the client is gone. ret_typed gets what the client has sent after the
+ * These hand over the connection, for a bidirectional stream. The second also
+ * returns a response header, and the third sends that header first. They return
+ * the socket, which is non-blocking and owned by the caller, or -1 if the
+ * client is gone. ret_typed receives what the client has sent after the
  * request.
  */
 int http_take_away(struct http_server *s, uint64_t request_id,

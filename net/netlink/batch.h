@@ -2,19 +2,19 @@
  * batch.h - sends many netlink requests with few system calls and reports the
  * result of each one.
  *
- *	b = nl_batch_new(nl);
- *	for (...)
- *		fdb_set_request(nl_batch_next(b), &entries[i]);
- *	code = nl_batch_send(b, on_failure, ctx, e);
+ * 	b = nl_batch_new(nl);
+ * 	for (...)
+ * 		fdb_set_request(nl_batch_next(b), &entries[i]);
+ * 	code = nl_batch_send(b, on_failure, ctx, e);
  *
- * The kernel executes the requests in order and goes on after a failure. It
+ * The kernel executes the requests in order and continues after a failure. It
  * answers the failed ones, and the last one of each send.
  *
- * A send has only as many requests as the socket's receive buffer has room for
- * failures, so that no answer is lost. If one is lost nevertheless (ENOBUFS),
- * all requests of that send that are not known to have failed are sent again,
- * one by one. So requests should be idempotent (set, replace): a repeated "add"
- * would fail with -EEXIST, a repeated "delete" with -ENOENT.
+ * A send contains only as many requests as the receive buffer could hold error
+ * replies for, so that no answer is lost. If one is lost nevertheless
+ * (ENOBUFS), all requests of that send that are not known to have failed are
+ * sent again, one by one. So requests should be idempotent (set, replace): a
+ * repeated "add" would fail with -EEXIST, a repeated "delete" with -ENOENT.
  */
 #ifndef NET_NETLINK_BATCH_H
 #define NET_NETLINK_BATCH_H

@@ -1,8 +1,8 @@
 /*
- * ct.h - reads and deletes entries of the kernel's connection tracking.
- * If they stayed, UDP packets would follow their old entry to a task that is
- * gone for as long as they keep coming, and TCP clients would wait for an
- * answer that cannot come.
+ * ct.h - reads and deletes entries of the kernel's connection tracking. If
+ * stale entries were kept, UDP packets would follow their old entry to a task
+ * that is gone for as long as they keep coming, and TCP clients would wait for
+ * an answer that cannot come.
  */
 #ifndef NET_NETLINK_CT_H
 #define NET_NETLINK_CT_H

@@ -70,7 +70,7 @@ int ipvs_each_dest(const struct ipvs *v, const struct ipvs_service *s,
 /*
  * Returns the number of services in a namespace. fd is any IPv4 socket in it.
  * Takes one system call, however many services there are. Returns 0 also if the
- * kernel cannot tell.
+ * kernel cannot report it.
  */
 uint32_t ipvs_count(int fd);
 /* Removes all services and destinations of the namespace. */

@@ -44,7 +44,7 @@ int nl_dump_ip(struct nl *nl, uint16_t type, size_t extra_len, nl_each_fn each,
 int nl_stream(struct nl *nl, struct nl_request *q, nl_each_fn each, void *ctx,
 	      struct err *e);
 
-/* The same on a socket of its own, which reads no further once each() has
+/* Like nl_stream(), on its own socket, which stops reading once each() has
  * returned false. */
 int nl_search(int protocol, struct nl_request *q, nl_each_fn each, void *ctx,
 	      struct err *e);

@@ -31,7 +31,7 @@ note(struct sending *s, struct reconcile_op *op)
 	s->of[s->count++] = op;
 }
 
-/* An object that exists already, or is gone already, is no failure. */
+/* An object that exists already, or is gone already, is not a failure. */
 static void
 on_failure(void *ctx, size_t index, int code)
 {

@@ -218,8 +218,8 @@ policy_of(const struct fact *f)
 
 /*
  * An association that is not wanted any more is left to expire: the two nodes
- * may need it again, and its sequence numbers must then continue. Its key is
- * out of use by the time it expires.
+ * may need it again, and its sequence numbers must then continue. Its key is no
+ * longer in use by the time it expires.
  */
 static int
 change_state(struct esp *p, const struct reconcile_op *op, struct err *e)

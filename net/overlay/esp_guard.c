@@ -3,7 +3,8 @@
  * text, in three independent layers:
  *
  *   - a table of firewall rules that drops unencrypted packets
- *   - a copy of it that belongs to this process, so that nobody can flush it
+ *   - a copy of it that belongs to this process, so that no other process can
+ *     flush it
  *   - IPsec policies that block packets from the source port of encrypted
  *     networks, unless there is a policy for the peer (esp.c)
  *

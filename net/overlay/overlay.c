@@ -409,7 +409,7 @@ follow(struct overlay *o, const struct wanted *w)
 		reconciler_change(o->r, &changes, w->generation);
 }
 
-/* Returns false if the thread is to end. */
+/* Returns false if the thread should exit. */
 static bool
 take_wanted(struct overlay *o)
 {

@@ -1,14 +1,15 @@
 /*
  * overlay.h - this node's networks in the kernel. A thread changes the kernel's
- * configuration by netlink until it is as wanted (core/overlay/reconcile.h). It
- * reads the configuration when another program has changed it, and every 30 s.
+ * configuration by netlink until it matches the desired state
+ * (core/overlay/reconcile.h). It reads the configuration when another program
+ * has changed it, and every 30 s.
  *
  * The network with VXLAN ID N has a namespace, bound to the file
  * RUN/netns/net-N. It contains the bridge "br0", the VXLAN device "vx0", for
  * the ingress network the link "leg0" to the host, and the tasks' veth ends,
  * named "sw" and the start of the task ID. Networks with many tasks have
  * further bridges (annex.c). A namespace is removed with the network's last
- * fact. It persists when the daemon ends, and the next daemon continues with
+ * fact. It persists when the daemon exits, and the next daemon continues with
  * it.
  */
 #ifndef NET_OVERLAY_OVERLAY_H

@@ -68,7 +68,7 @@ struct esp {
 	char path[OVERLAY_PATH_MAX]; /* file of the epoch */
 	uint32_t epoch;		     /* see fact.h; 0: none */
 	struct nl *xfrm;
-	/* socket that owns the table which nobody can flush */
+	/* socket that owns the table, so that no other process can flush it */
 	struct nl *live;
 	bool no_live;	       /* the kernel has no owned tables */
 	bool tried;	       /* ESP was tested successfully */

@@ -45,8 +45,9 @@ plug_name(const struct fact *f, char ret[LINK_NAME_MAX])
 		 f->key.task);
 }
 
-/* The device's name in the task's namespace. That of a connected process
- * (guest) may have its own devices, so the name there must not collide. */
+/* The device's name in the task's namespace. The namespace of a connected
+ * process (guest) may have its own devices, so the name there must not
+ * collide. */
 static void
 device_name(const struct fact *f, char ret[LINK_NAME_MAX])
 {

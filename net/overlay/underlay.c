@@ -75,8 +75,9 @@ underlay_measure(struct underlay *u, struct nl *host, uint64_t now_ms)
 	}
 }
 
-/* The kernel sends nothing from an address that the host lacks. Encrypted
- * networks keep it: their policies would not match packets from another one. */
+/* The kernel sends nothing from an address that the host does not have.
+ * Encrypted networks keep it: their policies would not match packets from
+ * another one. */
 void
 underlay_adapt(struct nl *host, struct fact *facts, size_t count)
 {

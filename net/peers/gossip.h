@@ -3,7 +3,7 @@
  * with ChaCha20-Poly1305 and a fresh nonce; an identifier of the key is sent in
  * clear text. Any of the keys decrypts, the first one encrypts.
  *
- * A recorded packet that is sent again decrypts again. That does no harm in
+ * A recorded packet that is sent again still decrypts. That is harmless in
  * core/gossip: an answer must contain the number of the current question,
  * accusations and refutations carry a counter so that old ones are ignored, and
  * a question is answered by no more than one packet.

@@ -186,8 +186,8 @@ link_free(struct link *l)
 	if (l->inbound)
 		l->peers->inbound_count--;
 	list_remove(&l->node);
-	/* Not earlier: the receiver of a message may still be reading from
-	 * it. */
+	/* This must not be freed earlier, because the receiver of a message may
+	 * still be reading from it. */
 	frames_fini(&l->in);
 	cipher_fini(&l->cipher);
 	mem_free(l->who);

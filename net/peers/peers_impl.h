@@ -211,7 +211,7 @@ struct peers {
 	ev_timer trim;	   /* expires when no handshakes happen any more */
 	uint64_t inbound_last;
 	ev_prepare turn;
-	ev_timer later; /* expires at once, but outside of an order */
+	ev_timer later; /* fires immediately, but outside of an order */
 	ev_async wake;
 	pthread_mutex_t mutex;
 	struct list finished; /* under mutex: struct work */

@@ -126,7 +126,7 @@ discard(struct shake *s)
 		give_back(s, s->code);
 }
 
-/* The handshake has ended, well or not. */
+/* The handshake has finished, successfully or not. */
 static void
 conclude(struct shake *s, bool through)
 {

@@ -57,8 +57,8 @@ struct proxy_driver {
 	struct questions questions;
 	struct sample sample;
 	struct traffic traffic;
-	uint64_t count_ms; /* when the requests are to be counted next */
-	uint64_t apply_ms; /* when the worker is to be changed next */
+	uint64_t count_ms;	     /* when to count the requests next */
+	uint64_t apply_ms;	     /* when to change the worker next */
 	uint64_t told_ms, told_hash; /* of the last report */
 };
 

@@ -1,7 +1,7 @@
 /*
  * handover.h - starts the HAProxy of a successor (core/proxy/successor.c) with
  * the listening sockets of the one that serves. Both then accept from the same
- * queues, so no connection is refused or reset when one of them ends.
+ * queues, so no connection is refused or reset when one of them exits.
  */
 #ifndef NET_PROXY_HANDOVER_H
 #define NET_PROXY_HANDOVER_H
@@ -14,8 +14,8 @@
 void handover_run(int from, const struct proxy_table *t, struct arena *a,
 		  struct proxy_report *ret);
 
-/* Takes the ports from the former proxy that t names, and gives it the rules of
- * t for its last requests. Kills it if that fails. */
+/* Takes the ports from the previous proxy that t names, and gives it the rules
+ * of t for its last requests. Kills it if that fails. */
 void handover_end(const struct proxy_table *t, struct arena *a);
 
 /* Returns HAProxy's version in an answer to "show info", or NULL. */

@@ -83,7 +83,7 @@ write_file(int dir, const char *name, const char *text, struct err *e)
 		     : 0;
 }
 
-/* The certificate names no site, and nobody trusts its issuer. */
+/* The certificate names no site, and its issuer is not trusted by anyone. */
 static int
 write_nameless(int dir, struct err *e)
 {

@@ -22,12 +22,13 @@ int master_dial(int dir, const char *name);
  * that begin with "@1 ". */
 const char *master_ask(int dir, struct arena *a, const char *fmt, ...)
 	printf_like(3, 4);
-/* Has the master check its files and start a worker with them. Returns false,
- * and the old worker stays, if none with this description runs then. */
+/* Makes the master check its files and start a worker with them. Returns false
+ * if no worker with this description is running afterwards; the old worker then
+ * stays. */
 bool master_reload(int dir, const char *mark);
 /* Appends the open requests of all workers. Returns false if one is silent. */
 bool master_requests(int dir, struct buf *ret);
-/* Ends the requests and tunnels that any worker has at this server. */
+/* Aborts the requests and tunnels that any worker has to this server. */
 void master_cut(int dir, const char *server);
 /* Returns whether a worker from before a reload still accepts connections. */
 bool master_has_stray(int dir);

@@ -8,7 +8,8 @@
 
 #define WAIT_MS 10  /* for the answers to new knocks */
 #define AGAIN_MS 40 /* between two looks at the others */
-/* Gates that are due soon go along, which saves wake-ups. */
+/* Gates that are due within this time are probed early, which saves
+ * wake-ups. */
 #define EARLY_MS 1000
 
 static bool

@@ -1,9 +1,10 @@
 /*
- * pulse.h - finds out whether a proxy still does its work, and ends it if it
- * does not, so that the leader starts another. All calls block.
+ * pulse.h - checks whether a proxy still works, and kills it if it does not, so
+ * that the leader starts another. All calls block.
  *
- * A request goes the visitors' way. A proxy that does not answer it may only be
- * overloaded, so it is ended only if its master gets no answer either.
+ * A test request takes the same path as a real client's. A proxy that does not
+ * answer it may only be overloaded, so it is killed only if its master gets no
+ * answer either.
  */
 #ifndef NET_PROXY_PULSE_H
 #define NET_PROXY_PULSE_H
@@ -14,7 +15,7 @@
 struct pulse {
 	struct evidence answers;
 	uint64_t look_ms; /* when to ask the master next */
-	/* Since when a fault has lasted; 0: there is none. */
+	/* When each fault began; 0 if there is none. */
 	uint64_t silent_ms, deaf_ms, stray_ms;
 	bool has_reloaded; /* and the old worker is not yet known to stop */
 };

@@ -1,5 +1,5 @@
-/* question.h - asks new tasks, and those that seem to hang, for an answer; see
- * core/proxy/gates.h. */
+/* question.h - sends a test request to new tasks, and to tasks that seem to
+ * hang; see core/proxy/gates.h. */
 #ifndef NET_PROXY_QUESTION_H
 #define NET_PROXY_QUESTION_H
 
@@ -7,7 +7,7 @@
 
 #define QUESTIONS_MAX 32
 
-/* Those that wait for an answer. Begins as zeros. */
+/* The questions that await an answer. Starts zeroed. */
 struct questions {
 	struct question {
 		char gate[PROBE_KEY_MAX];

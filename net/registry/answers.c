@@ -62,7 +62,7 @@ scheme_of(const char *name)
 static void
 keep_better(struct challenge *best, const struct challenge *c)
 {
-	/* Without a realm nobody gives out tokens. */
+	/* Without a realm, there is no token server. */
 	if (c->scheme == CHALLENGE_BEARER && c->realm == NULL)
 		return;
 	if (c->scheme > best->scheme)
@@ -114,7 +114,8 @@ answer_token(const char *text, size_t len, struct arena *a)
 	    0)
 		return NULL;
 	token = str_or(t.token, t.access_token);
-	/* It goes into a header. */
+	/* The token goes into a header, so it must be printable ASCII without
+	 * spaces. */
 	for (const char *s = str_or(token, ""); *s != '\0'; s++)
 		if (*s <= ' ' || *s >= 0x7f)
 			return NULL;
@@ -235,8 +236,8 @@ platform_choose(const struct oci_index *index, const char *architecture)
 	}
 	if (best != NULL)
 		return best;
-	/* A single image without a platform may be for any: its configuration
-	 * says it. */
+	/* A single image without a platform may be for any platform; its
+	 * configuration says which. */
 	if (index->manifests.count == 1 && oci_is_image(index->manifests.v) &&
 	    index->manifests.v[0].platform == NULL)
 		return index->manifests.v;

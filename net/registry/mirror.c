@@ -33,7 +33,7 @@ mirrors_check(const struct strings *list, struct err *e)
 	return r;
 }
 
-/* Without a scheme, the first request finds out what the mirror speaks. */
+/* Without a scheme, the first request detects the mirror's protocol. */
 static int
 open_one(struct registry *r, const char *text, struct err *e)
 {
@@ -78,7 +78,7 @@ mirrors_open(struct registry *r, const struct registry_hosts *hosts,
 	return code;
 }
 
-/* Those that failed stay open: the process ends soon. */
+/* Those that failed stay open: the process exits soon. */
 void
 mirrors_close(struct registry *r)
 {

@@ -76,7 +76,7 @@ struct waiting {
 	unsigned unanswered;
 };
 
-/* Waits before the next question. Returns 1 if the registry is to be asked. */
+/* Waits before the next question. Returns 1 if the registry should be asked. */
 static int
 wait_for_others(struct pull *p, struct waiting *w,
 		const struct share_answer *answer, struct err *e)
@@ -207,7 +207,7 @@ read_from(struct pull *p, struct transfer *s, const char *addr, struct err *e)
 		       : code;
 }
 
-/* Fills up a file that nobody can complete. */
+/* Pads a file that no source can complete with zeros. */
 static int
 fill(struct pull *p, const struct transfer *s, struct err *e)
 {

@@ -97,7 +97,7 @@ peer_source_node(struct peer_source *n, const char *addr)
 	r->host = arena_strdup(&r->a, addr);
 	r->is_node = true;
 	r->authorization = n->authorization;
-	/* An address that is none fails when it is connected to. */
+	/* An invalid address causes a failure when it is connected to. */
 	if (url_parse(arena_printf(&r->a, "https://%s/", addr), NULL, &r->a,
 		      &r->origin, &ignored) < 0)
 		r->origin = (struct url){ .tls = true, .target = "/" };

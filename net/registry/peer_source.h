@@ -1,7 +1,7 @@
 /*
- * peer_source.h - other nodes of the cluster, from which a pull gets what they
- * have. They answer like a registry (peer_server.h). The leader says which ones
- * to ask (core/manager/scheduler/sharing.h).
+ * peer_source.h - other nodes of the cluster, from which a pull fetches the
+ * parts that they have. They answer like a registry (peer_server.h). The leader
+ * says which ones to ask (core/manager/scheduler/sharing.h).
  */
 #ifndef NET_REGISTRY_PEER_SOURCE_H
 #define NET_REGISTRY_PEER_SOURCE_H

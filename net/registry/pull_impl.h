@@ -12,7 +12,7 @@ struct pull {
 	const int *archive_fds; /* REGISTRY_PIPES */
 	struct output out;	/* the first of them */
 	bool started;		/* session_start() was called for r */
-	bool loaded; /* a node gives it, and no registry is known to have it */
+	bool loaded; /* a node serves it; no registry is known to have it */
 	const char *keeper; /* as in struct share_answer */
 	/* The nodes that can give each layer, or nothing. */
 	struct share_answer givers;
@@ -37,11 +37,11 @@ int parts_read(struct registry *from, struct parts *it, struct err *e);
 int pull_start(struct pull *p, struct err *e);
 const char *pull_blob_name(struct pull *p, const char *digest);
 /* Writes the layers and the ends of all archives. After a failure, threads may
- * still use p and it, and the process must end. */
+ * still use p and it, and the process must exit. */
 int pull_layers(struct pull *p, const struct parts *it, struct err *e);
 
-/* peer_pull.c: these return 0 if other nodes gave what is wanted, and 1 if the
- * registry is to be asked. They fail if the pull was cancelled. */
+/* peer_pull.c: these return 0 if other nodes supplied the data, and 1 if the
+ * registry should be asked. They fail if the pull was cancelled. */
 int peer_pull_parts(struct pull *p, enum share_about about, struct parts *ret,
 		    struct err *e);
 int peer_pull_layer(struct pull *p, const struct parts *it, uint32_t i,

@@ -1,7 +1,7 @@
 /*
- * pull_layers.c - pulls the layers of an image, several at once, each into the
- * archive of its lane. Blobs are hashed while they pass. A connection that
- * breaks is opened again, and goes on where it stopped.
+ * pull_layers.c - pulls the layers of an image, several in parallel, each into
+ * the archive of its lane. Blobs are hashed while they pass. A broken
+ * connection is reopened, and resumes where it stopped.
  */
 #include <errno.h>
 #include <pthread.h>
@@ -246,8 +246,8 @@ start_lane(struct queue *q, const struct pull *p, int i, struct err *e)
 	return 0;
 }
 
-/* After a failure, returns at once: the process ends, and all threads with
- * it. So what they share is never freed. */
+/* Returns immediately after a failure. The process then exits with all its
+ * threads, so their shared state is never freed. */
 static int
 run_lanes(struct queue *q, struct pull *p, struct err *e)
 {

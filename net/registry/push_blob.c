@@ -219,7 +219,8 @@ send_layer(struct push *p, const char *hex, struct layer_form *ret,
 	return end_upload(p, &url, ret->digest, NULL, e);
 }
 
-/* An upload that broke begins again: few registries can go on with it. */
+/* A broken upload restarts from the beginning, because few registries can
+ * resume one. */
 int
 blob_send_layer(struct push *p, const char *hex, struct layer_form *ret,
 		struct err *e)

@@ -38,8 +38,8 @@ int registry_open(const struct pull_order *order, int stop_fd,
  * have (the hex part) are left out. Sends struct image_report to report_fd.
  *
  * Every blob is verified. Fails with one sentence that says why, and with
- * -ECANCELED or -EPIPE if nobody wants the image any more. Then the process
- * must end, because threads may still run.
+ * -ECANCELED or -EPIPE if the pull was cancelled. After a failure, the process
+ * must exit, because threads may still run.
  */
 int registry_pull(struct registry *r, const struct strings *have,
 		  const int archive_fds[REGISTRY_PIPES], int report_fd,

@@ -43,7 +43,7 @@ struct registry {
 	struct peer_source
 		*peers; /* other nodes; NULL: this host is in no cluster */
 	bool for_task;	/* any node's image with this name will do */
-	bool is_node;	/* this is no registry, but another node */
+	bool is_node;	/* another node, not a registry */
 };
 
 /* pull.c: reads the authorities and the client certificate for r->host. */
@@ -72,7 +72,8 @@ bool session_may_retry(int code);
 #define SESSION_TRIES 5
 /* Waits before try number n, which is at least 1. */
 int session_pause(struct registry *r, int n, struct err *e);
-/* Returns whether f says to ask again soon, after waiting for that. */
+/* Returns whether f asks for a prompt retry. If so, waits for the requested
+ * delay first. */
 bool session_wait(struct registry *r, const struct fetch *f, int *waits);
 /* Returns whether plain HTTP to that host is allowed. */
 bool session_may_be_plain(struct registry *r, const struct url *u);
@@ -87,7 +88,7 @@ int session_location(struct registry *r, const struct fetch *f,
 /* Takes the logins that are for r->host. A mirror takes only those that name
  * it. */
 void auth_take(struct registry *r, const struct registry_logins *all);
-/* Goes on with this login, and forgets what the former one was granted. */
+/* Switches to this login, and forgets what the previous one was granted. */
 void auth_use(struct registry *r, size_t login_at);
 /* Answers the challenge in a 401 of url. Returns 1 if the request can be sent
  * again now, and 0 if there is nothing more to offer. */

@@ -90,8 +90,8 @@ is_registry(int status)
 	return status == 200 || status == 401;
 }
 
-/* One lost connection must not decide what a registry speaks. Where nothing
- * listens, there is none to lose. */
+/* A single lost connection must not decide a registry's protocol. If nothing is
+ * listening, no connection can have been lost. */
 static int
 find_plain(struct registry *r, const struct url *origin)
 {
@@ -108,8 +108,8 @@ find_plain(struct registry *r, const struct url *origin)
 
 /*
  * A registry on this host, or one that the user listed, may speak plain HTTP.
- * So it is asked first what it speaks, without credentials. If neither works,
- * the first request over HTTPS says why.
+ * Its protocol is therefore probed first, without credentials. If neither
+ * works, the first request over HTTPS says why.
  */
 int
 session_start(struct registry *r, struct err *e)
@@ -218,8 +218,8 @@ ask_root(struct registry *r, struct err *e)
 	return code;
 }
 
-/* Returns 1 if something can be done about an answer that is not the wanted
- * one, so that the request is to be sent again, or 0. */
+/* Returns 1 if an unexpected answer could be handled and the request should be
+ * sent again. Otherwise returns 0. */
 static int
 react(struct registry *r, const struct fetch *f, struct request_state *s,
       struct err *e)
@@ -324,7 +324,8 @@ get_with_any_login(struct registry *r, const struct session_ask *ask,
 
 		auth_use(r, (r->login_at + 1) % count);
 		next = get(r, ask, ret, &why);
-		/* That a login got in says more than that another did not. */
+		/* An error from a login that was accepted is more informative
+		 * than the rejection of another login. */
 		if (next != -EACCES || code != -ENOENT) {
 			code = next;
 			*e = why;

@@ -35,8 +35,8 @@ is_ours(const struct ip *ip)
 /*
  * Returns whether the task may see address a as its client. Excluded are
  * addresses that mean another host, or none, inside the namespace, and those of
- * the ingress network itself: with one of them an outside client could pass for
- * a task.
+ * the ingress network itself: with one of them an outside client could
+ * impersonate a task.
  */
 static bool
 is_seen(const struct in6_addr *a)

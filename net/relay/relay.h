@@ -56,7 +56,7 @@ void relay_ports(struct relay *r, const struct host_port *ports, size_t count);
 void relay_tasks(struct relay *r, const struct fact *facts, size_t count);
 
 /* Kills the processes, with their connections, and waits until they have ended.
- * No daemon may run: it would start another one. */
+ * The daemon must not be running, because it would start a new relay. */
 int relay_end(const char *run, struct err *e);
 
 /* Implements "swarm relay DIR"; returns its exit status. */

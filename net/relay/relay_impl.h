@@ -26,7 +26,8 @@ struct relay_goal { /* written to a file as it is: padding is zero */
 	 * mesh. */
 	char task[ID_LEN + 1];
 	struct ip at; /* the address that is listened on; zeros: all */
-	/* Not 0: only ::1 and the callers with this number may call. */
+	/* If not 0, only ::1 and the clients in the allow list with this number
+	 * may connect. */
 	uint32_t allow;
 };
 

@@ -276,8 +276,8 @@ turn_out(struct door_caller *caller)
 	reset(container_of(caller, struct conn, caller));
 }
 
-/* Deadlines are the task's business. One address, such as a proxy, may have all
- * places until others need them. */
+/* Timeouts are left to the task. One address, such as a proxy, may use all
+ * slots until other clients need them. */
 void
 relay_tcp_init(struct relay_server *r)
 {

@@ -9,7 +9,7 @@
 #include "core/base/err.h"
 #include "core/protocol/api_proxy.h"
 
-/* Sends the order's request, and passes data on until both sides have ended.
+/* Sends the order's request, and relays data until both sides have ended.
  * Returns -errno if the node cannot be reached; later failures only end the
  * connection. */
 int api_proxy(const struct api_proxy_order *o, int client_fd, struct err *e);

@@ -47,7 +47,7 @@ let_go(struct peer_listener *s)
 		child_hang_up(s->child);
 }
 
-/* If it failed at once, so may the next one. */
+/* If the process failed immediately, the next one may fail too. */
 static void
 on_ended(void *ctx, int code)
 {

@@ -28,7 +28,8 @@ void peer_listener_close(struct peer_listener *s); /* s may be NULL */
 
 /* Listens on this port of all addresses; 0: stops. */
 void peer_listener_listen(struct peer_listener *s, uint16_t port);
-/* id is borrowed until the next call. Without one, nobody is answered. */
+/* id is borrowed until the next call. Without an identity, no connection is
+ * served. */
 void peer_listener_identity(struct peer_listener *s,
 			    const struct share_identity *id);
 

@@ -11,7 +11,7 @@
  *                                      frames of duplex.h; for managers only
  *
  * A client that asks TLS for the server name "volume" is connected with the
- * daemon instead, which is told the client's node ID.
+ * daemon instead, which receives the client's node ID.
  */
 #ifndef NET_REMOTE_PEER_SERVER_H
 #define NET_REMOTE_PEER_SERVER_H
@@ -53,9 +53,10 @@ struct peer_server_config {
 #define PEER_SERVER_TOKEN "Bearer " /* begins the header Authorization */
 #define PEER_SERVER_API "/v2/api"
 #define PEER_SERVER_VOLUME "volume"
-/* At once: nodes that get images, to which the leader sends few others, and
- * managers that reach containers here, one for each command or forwarded
- * connection. Further ones are closed. */
+/* The limit of concurrent connections. It covers nodes that fetch images, of
+ * which the leader sends only a few, and managers that access containers here,
+ * with one connection per command or forwarded connection. Further connections
+ * are closed. */
 #define PEER_SERVER_CONNECTIONS_MAX 256
 
 /* Answers requests until the peer closes the connection, or something fails. */

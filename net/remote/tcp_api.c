@@ -188,7 +188,8 @@ read_host(const char *host, bool tls, struct arena *a, struct url *ret,
 		host);
 }
 
-/* In a process of its own. Nobody must wait for the end of its output. */
+/* Runs in its own process. No other process must be left waiting for the end of
+ * its output. */
 static _Noreturn void
 pass_on(struct fetch_conn *w, int fd)
 {

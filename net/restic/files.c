@@ -45,7 +45,7 @@ restic_file_new(struct err *e)
 
 	if (fd < 0)
 		return file_failed(-errno, e);
-	(void)unlink(path); /* or else it goes with the container */
+	(void)unlink(path); /* or else it is removed with the container */
 	return fd;
 }
 
@@ -143,7 +143,7 @@ restic_file_get(struct restic *r, int fd, struct err *e)
 	return code;
 }
 
-/* The state is sealed, so a log may have it. */
+/* The state is encrypted, so it may appear in a log. */
 static int
 print_state(struct transfer *t, struct err *e)
 {

@@ -9,7 +9,8 @@
 #define RESTIC_RETRIES "retrying after "
 #define RESTIC_NAMES_MAX 20000
 
-/* What one run has said so far. Zero it, and end it by restic_output_fini(). */
+/* The parsed output of one run so far. Start with zeros, and free it with
+ * restic_output_fini(). */
 struct restic_output {
 	struct arena arena;
 	unsigned version;	  /* 0.18.1: 18 */
@@ -18,18 +19,21 @@ struct restic_output {
 	struct backup_snapshots snapshots; /* the oldest first */
 	uint64_t done_bytes, total_bytes, added_bytes;
 	char snapshot_id[RESTIC_ID_LEN + 1]; /* of a new one; may be short */
-	/* The message with which it has ended, the last about a request that it
-	 * repeats, and the first other one on its standard error. */
+	/* The message with which restic exited, the last message about a
+	 * retried request, and the first other message on its standard
+	 * error. */
 	struct err fatal, retry, other;
-	/* Errors about single files, and those of them that say it is gone. */
+	/* The number of errors about single files, and how many of those say
+	 * that the file has vanished. */
 	uint64_t file_errors, vanished;
-	/* One request keeps failing. restic would go on for 15 minutes. */
+	/* One request keeps failing. restic would keep retrying for 15
+	 * minutes. */
 	bool is_hopeless;
 	bool cannot_forget; /* restic 0.18 exits with 0 nevertheless */
 	bool has_trouble;   /* with the target, of a kind that passes */
 	bool has_damage;
-	bool skips_snapshot; /* a list lacks one that cannot be read */
-	bool has_tried_all;  /* a restore has gone on after its errors */
+	bool skips_snapshot; /* a list omits an unreadable snapshot */
+	bool has_tried_all;  /* a restore continued despite errors */
 	/* Each has at most RESTIC_NAMES_MAX. Files are below BACKUP_DATA. */
 	struct strings bad_packs, bad_files;
 	const char *bad_attribute; /* the first that cannot be set; or NULL */

@@ -369,7 +369,7 @@ may_pass(const struct restic *r)
 	       r->failure != RESTIC_REFUSED && r->failure != RESTIC_EXISTS;
 }
 
-/* Each command of restic may be repeated, and goes on with what is there. */
+/* Each restic command can be repeated, and continues with the existing data. */
 int
 restic_run(struct restic *r, const struct restic_call *c, struct err *e)
 {

@@ -37,7 +37,7 @@ struct restic_call {
 	enum restic_place place; /* which repository */
 };
 
-/* Runs it again while the target has trouble that may pass. */
+/* Retries while the target has an error that may be temporary. */
 int restic_run(struct restic *r, const struct restic_call *c, struct err *e);
 /* Adds a clause to the result. */
 void restic_note(struct restic *r, const char *fmt, ...) printf_like(2, 3);
@@ -64,8 +64,8 @@ int restic_save(struct restic *r, struct err *e);
 int restic_list(struct restic *r, struct err *e);
 int restic_restore(struct restic *r, struct err *e);
 
-/* files.c: the state and images pass through a file without a name, so that
- * restic never takes a stream that broke for a whole one. */
+/* files.c: the state and images pass through an unnamed file, so that restic
+ * never mistakes a broken stream for a complete one. */
 int restic_file_new(struct err *e);
 const char *restic_file_name(const struct restic *r); /* in the snapshot */
 /* Fills the file from the daemon. */

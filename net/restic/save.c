@@ -8,8 +8,8 @@
 #include "exec/os/fs.h"
 #include "net/restic/run.h"
 
-/* restic keeps a snapshot that lacks the files that it could not read. A
- * restore would take that for the latest. */
+/* restic keeps a snapshot even if it is missing files that could not be read. A
+ * restore would treat that snapshot as the latest backup. */
 static int
 withdraw(struct restic *r, struct err *e)
 {
@@ -32,7 +32,8 @@ lacks_only_deleted_files(const struct restic *r)
 	       r->said.vanished == r->said.file_errors;
 }
 
-/* restic skips the files that the parent has, and would choose that by time. */
+/* restic skips the files that the parent snapshot has. By default, it would
+ * choose the parent by time. */
 static const char *
 parent_flag(struct restic *r)
 {

@@ -76,7 +76,8 @@ create(struct restic *r, enum restic_place place, struct err *e)
 	return r->failure == RESTIC_EXISTS ? 0 : code;
 }
 
-/* Of two clusters that claim at once, the next list tells the winner. */
+/* If two clusters claim the target concurrently, the next listing shows the
+ * winner. */
 static int
 add_claim(struct restic *r, struct err *e)
 {
@@ -137,7 +138,7 @@ open_subject(struct restic *r, struct err *e)
 	return code < 0 ? code : catalog_check(&r->catalog, e);
 }
 
-/* The first "restic init" also makes the bucket, so it precedes any list. */
+/* The first "restic init" also creates the bucket, so it precedes any list. */
 int
 restic_open(struct restic *r, struct err *e)
 {

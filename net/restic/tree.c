@@ -51,7 +51,7 @@ run_restore(struct restic *r, struct restic_call *c, struct err *e)
 	}
 }
 
-/* Such a file has zeros in the place of what was lost. */
+/* Such a file contains zeros where data was lost. */
 static int
 set_damaged_aside(struct restic *r, const char *dir, struct err *e)
 {
@@ -106,8 +106,8 @@ sync_tree(const char *path, struct err *e)
 	return 0;
 }
 
-/* Without the mark, a disk that is set back to a snapshot could present half of
- * the files as all. */
+/* Without the mark, a disk that was reverted to a snapshot could make a partial
+ * copy look complete. */
 static int
 mark_copy(struct err *e)
 {

@@ -102,7 +102,7 @@ has_waited(const struct door_caller *c, uint32_t ms)
 	       clock_mono_ms() - c->since_ms >= ms;
 }
 
-/* Closing an idle connection is no refusal. */
+/* Closing an idle connection does not count as a refusal. */
 static void
 turn_out(struct door *d, struct door_caller *c, const char *why)
 {

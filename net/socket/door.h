@@ -6,8 +6,9 @@
  * taken, the address with the most gives one up. Refusals are logged once a
  * minute, with their count.
  *
- * The door ends a connection with shutdown(2). So the thread or process that
- * serves it sees an ordinary end, and cleans up as usual.
+ * The door (connection limiter) ends a connection with shutdown(2). So the
+ * thread or process that serves it sees an ordinary end of file, and cleans up
+ * as usual.
  */
 #ifndef NET_SOCKET_DOOR_H
 #define NET_SOCKET_DOOR_H
@@ -25,7 +26,7 @@ struct door_rule {
 	const char *name; /* for the log: "the port for metrics" */
 	uint32_t places, share;
 	uint32_t deadline_ms; /* 0: none */
-	/* A caller that has waited this long gives its place to a new one. */
+	/* A caller that has waited this long loses its slot to a new one. */
 	uint32_t yield_ms;
 	/* Ends a connection instead of shutdown(2); may be NULL. */
 	void (*end)(struct door_caller *c);
@@ -56,12 +57,12 @@ void door_init(struct door *d, struct ev_loop *loop,
 /* Logs the last count. Connections stay open. */
 void door_fini(struct door *d);
 
-/* Gives the connection a place and starts its deadline. Returns false if there
+/* Gives the connection a slot and starts its deadline. Returns false if there
  * is none; close fd then. */
 bool door_enter(struct door *d, struct door_caller *c, int fd);
 
 /* These three do nothing if c has no place. */
-/* The caller has proved its identity, or its connection ends. */
+/* Call when the caller has authenticated, or when its connection ends. */
 void door_leave(struct door_caller *c);
 /* A request is complete: the caller keeps its place, without a deadline. */
 void door_busy(struct door_caller *c);

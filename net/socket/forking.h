@@ -7,7 +7,7 @@
 struct forking {
 	int listen_fd;	  /* does not block */
 	int stop_fd;	  /* the server ends when it is readable; -1: none */
-	uint32_t idle_ms; /* it ends after this without connections; 0: never */
+	uint32_t idle_ms; /* exit after being idle this long; 0: never */
 	struct door_rule rule;
 	uint32_t known_max; /* connections of callers that are known */
 	/* Runs in the new process and returns its exit code. fd blocks. door_fd
@@ -17,7 +17,7 @@ struct forking {
 };
 
 /* Reaps all children of this process. At the end it closes listen_fd and waits
- * for open handshakes; the other connections go on. */
+ * for open handshakes; the other connections stay open. */
 void forking_run(const struct forking *f);
 
 /* For door_leave(), door_busy() and door_wait(). */

@@ -1,6 +1,6 @@
 /*
- * kept_connections.h - sockets that wait for their next use. One is closed when
- * its other end is, or when it has waited too long.
+ * kept_connections.h - idle sockets that are kept for reuse. A socket is closed
+ * when its peer closes it, or when it has been idle too long.
  */
 #ifndef NET_SOCKET_KEPT_CONNECTIONS_H
 #define NET_SOCKET_KEPT_CONNECTIONS_H

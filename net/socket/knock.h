@@ -1,7 +1,8 @@
 /*
- * knock.h - finds out whether TCP ports accept connections, many at once. The
- * last packet of the handshake is held back, and a reset takes its place. So
- * the listening program gets no connection, unless the answer is read late.
+ * knock.h - checks many TCP ports in parallel for whether they accept
+ * connections. The last packet of the handshake is held back, and a reset is
+ * sent instead. So the listening program gets no connection, unless the answer
+ * is read late.
  */
 #ifndef NET_SOCKET_KNOCK_H
 #define NET_SOCKET_KNOCK_H
@@ -13,7 +14,7 @@
 
 struct knock {
 	int fd;	  /* -1: it has ended */
-	int code; /* then 0 if the port has accepted, or -errno */
+	int code; /* result: 0 if the port accepted, or -errno */
 };
 
 void knock_begin(struct knock *k, const struct ip *to, uint16_t port);
@@ -23,11 +24,11 @@ void knock_wait(struct knock *v, size_t count, uint64_t ms);
 /* Gives up, with -ETIMEDOUT, unless k has ended. */
 void knock_end(struct knock *k);
 
-/* Makes a whole connection, and sends a short text. Returns the socket, or
- * -1 if that is not done in time. */
+/* Completes a connection, and sends a short text. Returns the socket, or -1 if
+ * that is not done in time. */
 int knock_with(const struct ip *to, uint16_t port, struct bytes text,
 	       uint64_t until_ms);
-/* Returns whether that socket has bytes or has ended, by then. */
+/* Returns whether the socket has data or was closed by until_ms. */
 bool knock_has_answer(int fd, uint64_t until_ms);
 
 #endif

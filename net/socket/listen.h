@@ -12,12 +12,13 @@ bool listen_read(const char *text, struct ip *ret, uint16_t *ret_port);
  * IPv6, [::] falls back to 0.0.0.0. */
 int listen_at(const struct ip *ip, uint16_t port, int backlog);
 
-/* For a connection to another node: small pieces are sent at once, and a peer
- * that is silently lost is noticed within seconds. */
+/* For a connection to another node: small pieces are sent immediately, and a
+ * peer that is silently lost is noticed within seconds. */
 void socket_options(int fd);
-/* The same for a peer that may stop reading for any time, as "less" does, which
- * the above would take for a loss. The kernel then notices a lost peer quickly
- * only while there is nothing to send: the caller needs a limit of its own. */
+/* Like socket_options(), for a peer that may stop reading indefinitely, as
+ * "less" does. socket_options() would mistake that for a lost peer. The kernel
+ * then detects a lost peer quickly only while there is nothing to send, so the
+ * caller needs its own timeout. */
 void socket_options_patient(int fd);
 
 #endif

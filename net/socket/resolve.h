@@ -24,9 +24,10 @@ struct resolved {
 	size_t count;
 };
 
-/* Returns addresses of both families, IPv4 first, and if this host has a route
- * to any of them, only such. Gives up with -ECANCELED when stop_fd becomes
- * readable or is hung up. Fails with -ENOENT if the name does not exist. */
+/* Returns addresses of both families, IPv4 first, limited to those that this
+ * host has a route to, if there are any. Gives up with -ECANCELED when stop_fd
+ * becomes readable or is hung up. Fails with -ENOENT if the name does not
+ * exist. */
 int resolve_host(const struct resolve_files *f, const char *host, int stop_fd,
 		 struct resolved *ret, struct err *e);
 

@@ -6,7 +6,8 @@
  *   the content, sealed with the recovery key (seal.h)
  *   the SHA-256 of all before it
  *
- * The length and the digest tell a cut file and a damaged one from a wrong key.
+ * The length and the digest distinguish a truncated or damaged file from a
+ * wrong key.
  */
 #ifndef NET_TLS_BACKUP_FILE_H
 #define NET_TLS_BACKUP_FILE_H

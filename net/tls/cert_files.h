@@ -13,7 +13,7 @@
  * Reads what a user set for one registry, as Docker does: authorities from
  * *.crt, and a client certificate from NAME.cert with its key in NAME.key. Of
  * several, the first by name is used; without any, ret->count is 0. Fails if a
- * file cannot be read, or a certificate or key is alone.
+ * file cannot be read, or a certificate or key has no counterpart.
  */
 int cert_files_read(const char *dir, struct authorities *t,
 		    struct client_cert *ret, struct err *e);
@@ -23,8 +23,8 @@ int cert_files_load(const char *ca, const char *cert, const char *key,
 		    struct authorities *t, struct client_cert *ret,
 		    struct err *e);
 
-/* Adds the authorities that this host trusts. Those of SSL_CERT_FILE count
- * besides the bundle, as with Go, which also reads /etc/ssl/certs. */
+/* Adds the authorities that this host trusts. Those of SSL_CERT_FILE are used
+ * in addition to the bundle, as with Go, which also reads /etc/ssl/certs. */
 void cert_files_add_host(struct authorities *t);
 /* Adds those, and reads the directory of the registry host. */
 int cert_files_open(const char *host, struct authorities *t,

@@ -16,7 +16,7 @@ void cert_key_sign(const struct cert_key *k, const void *p, size_t len,
 		   struct buf *out);
 
 /*
- * Reads the next certificate of *at and moves *at behind it. Overwrites der,
+ * Reads the next certificate of *at and advances *at past it. Overwrites der,
  * which *ret points into. Returns 1 if it found one, 0 at the end, or -EINVAL.
  */
 int cert_next(const char **at, struct buf *der, struct der_cert *ret,

@@ -127,7 +127,7 @@ what_is_shown(const struct chain *c)
 }
 
 /*
- * Finds the certificate behind the leaf whose digest is the pin, and makes it
+ * Finds the certificate after the leaf whose digest is the pin, and makes it
  * the trusted root. Truncates shown before it.
  */
 static int

@@ -79,7 +79,7 @@ enum tls_trust {
 	TLS_ANONYMOUS = 1, /* a client without a certificate */
 	TLS_VERIFIED,
 	/* Valid except that it has expired or, for a client, is not valid yet:
-	 * a clock was set back. */
+	 * a clock was turned back. */
 	TLS_EXPIRED,
 };
 

@@ -66,8 +66,8 @@ read_pkcs1(struct bytes from, struct client_cert *i)
 	    !read_number(&seq, k->qlen, &i->a, &k->dq, &k->dqlen) ||
 	    !read_number(&seq, k->plen, &i->a, &k->iq, &k->iqlen))
 		return false;
-	/* Factors of very different lengths, or even ones, are no keys, and
-	 * BearSSL is not made for them. */
+	/* Factors that are even or have very different lengths do not form a
+	 * valid key, and BearSSL is not designed for them. */
 	if (n_len < RSA_BYTES_MIN || k->plen + k->qlen > n_len + 1 ||
 	    k->plen + k->qlen < n_len || k->plen > n_len / 2 + 2 ||
 	    k->qlen > n_len / 2 + 2 || (k->p[k->plen - 1] & 1) == 0 ||

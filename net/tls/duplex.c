@@ -18,8 +18,8 @@
 
 #define FRAME_HEAD 4
 #define RECORD_MAX 16384 /* bytes of data in a TLS record */
-/* A full frame is a full record, and several go at once: with smaller pieces,
- * the time goes into system calls. */
+/* A full frame is a full record, and several are sent together: with smaller
+ * pieces, system calls would dominate. */
 #define FRAME_MAX (RECORD_MAX - FRAME_HEAD)
 #define PIECE_MAX (4 * FRAME_MAX)
 #define RAW_MAX 65536
@@ -169,7 +169,7 @@ write_socket(struct duplex *d)
 		d->down_at = d->down_len = 0;
 }
 
-/* Its other end learns that no more will come. */
+/* Tells the socket's other end that no more data will arrive. */
 static void
 end_socket(struct duplex *d)
 {
@@ -284,7 +284,8 @@ receive_plain(struct duplex *d, struct err *e)
 	return r < 0 && r != -EAGAIN ? r : 0;
 }
 
-/* Decrypts what has come. Returns false if that is all, or has to wait. */
+/* Decrypts the received data. Returns false if there is none left, or if it has
+ * to wait. */
 static bool
 feed_tls(struct duplex *d)
 {
@@ -416,7 +417,7 @@ duplex_new(br_ssl_engine_context *tls, int tls_fd, int fd)
 	return d;
 }
 
-/* Frees it. */
+/* Runs the connection to its end, and frees d. */
 static int
 run(struct duplex *d, struct err *e)
 {

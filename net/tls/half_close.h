@@ -1,8 +1,8 @@
 /*
  * half_close.h - ends one direction of a TLS connection by a close_notify alert
  * (RFC 8446, 6.1), as Go's crypto/tls does: Docker's client ends a command's
- * input that way, and reads on. BearSSL would close both directions. So this
- * module encrypts and decrypts these alerts beside the engine.
+ * input that way, and keeps reading. BearSSL would close both directions. So
+ * this module encrypts and decrypts these alerts outside the engine.
  */
 #ifndef NET_TLS_HALF_CLOSE_H
 #define NET_TLS_HALF_CLOSE_H

@@ -25,7 +25,7 @@ pem_put(const char *label, const void *p, size_t len, struct buf *out)
 	buf_printf(out, END "%s" DASHES "\n", label);
 }
 
-/* Reads "-----BEGIN X-----" and moves *at behind it. */
+/* Reads "-----BEGIN X-----" and advances *at past it. */
 static bool
 read_begin(const char **at, char ret_label[PEM_LABEL_MAX])
 {

@@ -11,7 +11,7 @@
 void pem_put(const char *label, const void *p, size_t len, struct buf *out);
 
 /*
- * Finds the next block of *at, appends its bytes to out, and moves *at behind
+ * Finds the next block of *at, appends its bytes to out, and advances *at past
  * it. Skips text around blocks. Returns 1 if it found a block and 0 at the end.
  * Fails with -EINVAL if the block is malformed, longer than max bytes, or
  * encrypted (has headers).

@@ -1,5 +1,5 @@
-/* frame.h - WebSocket (RFC 6455), as far as a shell in the page needs it: the
- * server's side, without extensions. Pure. */
+/* frame.h - WebSocket (RFC 6455), as far as the web console's shell needs it:
+ * the server's side, without extensions. Pure. */
 #ifndef NET_UI_FRAME_H
 #define NET_UI_FRAME_H
 

@@ -87,7 +87,7 @@ is_own_origin(const struct http_head *h)
 }
 
 /* "gzip;q=0" is a refusal (RFC 9110, 12.5.3). Any client takes plain text, so
- * other weights below 1 need not be told from it. */
+ * other weights below 1 can be treated the same way. */
 static bool
 takes_gzip(const struct http_head *h)
 {

@@ -1,10 +1,10 @@
 /*
- * ui.h - the page that shows the cluster: its files, which requests it may
- * send, and from where. Pure; net/cli/ui/cmd_ui.c has the sockets.
+ * ui.h - the web console: its files, which requests it may send, and from
+ * where. Pure; net/cli/ui/cmd_ui.c has the sockets.
  *
- * The owner's page is below a secret path, /TOKEN/. That is in every request of
- * the page, and no other page can know it. Everybody's page has no token, and
- * may only read what core/api/overview.c shows.
+ * The owner's console is under a secret path, /TOKEN/. The token is in each of
+ * its requests, and no other page can know it. The public console has no token,
+ * and may only read what core/api/overview.c shows.
  */
 #ifndef NET_UI_UI_H
 #define NET_UI_UI_H

@@ -141,7 +141,7 @@ is_dropped_on_purpose(const struct appraisal *w, const struct use *u)
 	       request_query_bool(w->c->r, "complete");
 }
 
-/* A copy is out of date as long as the service goes on writing. */
+/* A copy is out of date as long as the service keeps writing. */
 static bool
 is_stale(struct appraisal *w, const struct use *u, const struct source *next)
 {
@@ -222,7 +222,7 @@ verdict_of_drop(struct appraisal *w, const struct use *u, bool is_elsewhere)
 }
 
 /* The last measurement may be a minute old, but a service that has never come
- * up has served nobody since. */
+ * up cannot have served any client since. */
 static bool
 has_no_data(struct appraisal *w, const struct use *u)
 {
@@ -334,7 +334,7 @@ impact_of_mounts(struct appraisal *w, const void *before, const void *after)
 	}
 }
 
-/* Only the node knows whether it can set these files back. */
+/* Only the node knows whether it can revert these files. */
 void
 impact_of_seeds(struct appraisal *w, const void *before, const void *after)
 {
@@ -363,7 +363,8 @@ impact_of_seeds(struct appraisal *w, const void *before, const void *after)
 					to->spec.name);
 }
 
-/* A claim outlasts its service, so "stack rm" is no way past a warning. */
+/* A claim survives its service, so "stack rm" cannot be used to bypass a
+ * warning. */
 void
 impact_of_return(struct appraisal *w, const void *before, const void *after)
 {

@@ -116,7 +116,7 @@ impact_on_uptime(struct appraisal *w, const void *before, const void *after)
 	}
 }
 
-/* Only the user can say whether the order or the limit is to give way. */
+/* Only the user can decide whether to give up the update order or the limit. */
 void
 impact_of_crowding(struct appraisal *w, const void *before, const void *after)
 {

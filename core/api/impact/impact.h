@@ -5,8 +5,9 @@
  *
  * The parameter accept=data:shop_db,work accepts impacts by name or by kind.
  * For a stack that is not protected, most impacts are only warnings. With
- * careful=true or strict=true they stop the request, too. So they do with
- * ask=true, for a user who can answer a question; but that request never waits.
+ * careful=true or strict=true they also block the request. The same applies
+ * with ask=true, which is for a user who can answer a prompt, except that such
+ * a request never waits.
  */
 #ifndef CORE_API_IMPACT_IMPACT_H
 #define CORE_API_IMPACT_IMPACT_H
@@ -19,22 +20,24 @@
 
 /* Adds the impact of c->ret->tx to the list, in c->a. */
 void impact_of(const struct control *c, struct impacts *to);
-/* Returns false after a refusal if one of these stops the request. */
+/* Returns false after an error reply if one of the impacts blocks the
+ * request. */
 bool impact_allows(struct control *c, const struct impacts *all);
-/* Adds them to the member Warnings of the reply. */
+/* Adds the impacts to the Warnings member of the reply. */
 void impact_warn(struct control *c, const struct impacts *all);
 
 /* Returns whether the removal of the node needs --force. */
 bool impact_needs_force(const struct control_env *env,
 			const struct node_object *n, struct arena *a);
-/* Returns when the user has asked: earlier than now, if the client has waited.
- */
+/* Returns when the user first made the request. That is earlier than now if the
+ * client has been waiting. */
 int64_t impact_asked_at(const struct control *c);
 /* Returns the newest entry of the stack's history, or NULL. */
 const struct stack_entry *impact_last_entry(const struct state *s,
 					    const char *stack);
-/* A stack's service keeps the replicas that were set by hand if to, which has
- * no defaults yet, lacks a number. Adds a line about that to the list. */
+/* Preserves a manually scaled replica count of a stack's service if to, which
+ * has no defaults applied yet, specifies none. Adds a note about that to the
+ * list. */
 void impact_keep_replicas(const struct control *c, struct service_spec *to,
 			  struct impacts *list);
 

@@ -13,9 +13,9 @@ struct appraisal {
 	struct homes_view v; /* of the present */
 	struct impacts *all;
 	enum impact_kind kind; /* of the finder that runs */
-	/* The finder's refusals hold for every client: see impact_add(). */
+	/* The finder's refusals apply to every client; see impact_add(). */
 	bool is_binding;
-	bool is_hint;		   /* the finder guesses, so it can only warn */
+	bool is_hint; /* the finder is a heuristic, so it can only warn */
 	struct service_span after; /* see impact_services() */
 	/* Of these, the ones outside of a stack; see others.c. */
 	const char *stack;
@@ -41,23 +41,25 @@ impact_fn impact_on_values, impact_on_unnamed, impact_on_secret,
 
 /*
  * Release 0.4.0 neither refused nor waited, and Docker's client cannot accept
- * an impact. So a request is only warned, unless data would be destroyed or get
- * two writers, a protected service is concerned, or the client asks for more
- * (impact.h).
+ * an impact. An impact is therefore only a warning, unless data would be
+ * destroyed or get two writers, a protected service is affected, or the client
+ * asks for stricter checks (impact.h).
  */
 void impact_add(struct appraisal *w, enum impact_verdict verdict,
 		const char *object, const char *fmt, ...) printf_like(4, 5);
-/* Returns the verdict for a harm to s that is not certain. A script of an
- * earlier release may mean it, but has neither "up" nor a protected stack. */
+/* Returns the verdict for an uncertain risk to s. A script written for an
+ * earlier release may intend the change, but such a script uses neither "up"
+ * nor a protected stack. */
 enum impact_verdict impact_in_doubt(const struct appraisal *w,
 				    const struct service *s);
-/* Returns all services as they will be. */
+/* Returns all services as they will be after the transaction. */
 struct service_span impact_services(struct appraisal *w);
 /* Returns whether the request removes a stack or service by its name. */
 bool impact_is_removal(const struct appraisal *w);
 /* Returns whether the request has the whole spec of s, from a compose file. */
 bool impact_is_from_file(const struct appraisal *w, const struct service *s);
-/* A task with a node may have started, although the tables do not know it. */
+/* A task that is assigned to a node may have started, even if the tables do not
+ * show that yet. */
 bool impact_is_at_work(const struct appraisal *w, const struct task *t);
 /* Returns whether the change stops or replaces a task that runs. to may be
  * NULL. */

@@ -21,7 +21,7 @@
 	"the version of swarm on that host deletes their files, so upgrade "   \
 	"it first"
 
-/* A node that has left has told its user of them. */
+/* A node that has left has already warned its user about these containers. */
 static const char *
 containers_lost(const struct control *c, const struct node_object *n)
 {

@@ -1,6 +1,6 @@
 /* originals.c - the impact on a service that looks in a project's folder for
- * data which a protected stack keeps in a volume. The tables lack the folders
- * of such projects, so only names tell of that. */
+ * data which a protected stack keeps in a volume. The folders of such projects
+ * are not in the tables, so this can only be inferred from names. */
 #include "core/api/impact/impact_impl.h"
 
 #include <string.h>

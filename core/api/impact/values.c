@@ -94,7 +94,7 @@ has_unset(const struct variables *v)
 	return false;
 }
 
-/* Docker's client and release 0.4.0 do not tell their variables. Without them,
+/* Docker's client and release 0.4.0 do not send their variables. Without them,
  * an empty value may as well be literal. */
 void
 impact_on_values(struct appraisal *w, const void *before, const void *after)

@@ -47,8 +47,8 @@ impact_ends_tasks(const struct appraisal *w, const struct service *from,
 	return false;
 }
 
-/* A removal means all that it names. Outside of stacks, an update is Docker's
- * way to start a job anew. */
+/* A removal deliberately includes everything that it names. Outside of stacks,
+ * an update is Docker's way to rerun a job. */
 static enum impact_verdict
 verdict_for(const struct appraisal *w, const struct service *s)
 {
@@ -169,7 +169,7 @@ impact_on_runs(struct appraisal *w, const void *before, const void *after)
 				job->spec.name, s->spec.name);
 }
 
-/* Servers can have this policy, too. */
+/* Long-running services can also have this restart policy. */
 void
 impact_on_undeclared(struct appraisal *w, const void *before, const void *after)
 {

@@ -335,7 +335,7 @@ place_of(const struct task *t, const struct network *n)
 	return i;
 }
 
-/* Returns whether the container has the interfaces of its host, or none. */
+/* Returns whether the container uses the host's network, or no network. */
 static bool
 has_no_own(const struct control *c, const struct task *t)
 {

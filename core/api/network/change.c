@@ -73,7 +73,7 @@ name_is_free(struct control *c, const struct network_body *b)
 
 /* ---- create ------------------------------------------------------------- */
 
-/* Makes ret a network of the host that asks. */
+/* Makes ret a local network of the requesting host. */
 static bool
 keep_on_host(struct control *c, struct network *ret)
 {
@@ -168,8 +168,8 @@ control_network_add(struct control *c, const struct network_body *b)
 /* ---- remove, prune ------------------------------------------------------ */
 
 /* The network stays until its last task has ended, and one may have started on
- * it a moment ago. The ID replaces the name, so that a new network can have
- * that. Without labels it does not belong to its stack any more. */
+ * it a moment ago. The ID replaces the name, so that a new network can reuse
+ * the name. Without labels it does not belong to its stack any more. */
 void
 control_network_drop(struct control *c, const struct network *n)
 {

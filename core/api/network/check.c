@@ -20,8 +20,8 @@ has_name(struct control *c, const struct network_body *b)
 			      "invalid name: a network name is required");
 }
 
-/* Only a client that asked for a network, not a stack, can mean its own
- * host. */
+/* Only a request for a single network, not for a stack, can refer to the
+ * client's own host. */
 static bool
 driver_is_fine(struct control *c, const struct network_body *b)
 {

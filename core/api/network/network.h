@@ -6,8 +6,8 @@
 #include "core/api/control_impl.h"
 #include "core/protocol/network_body.h"
 
-/* Returns whether the node that asks is a manager. A worker may only change the
- * networks of its own host. */
+/* Returns whether the requesting node is a manager. A worker may only change
+ * the networks of its own host. */
 bool control_asker_manages(const struct control *c);
 
 /* Checks what a network needs, without the tables. On failure sets the
@@ -28,7 +28,8 @@ bool control_network_in_use(const struct control *c, const struct network *n);
  * use by service ..."), allocated in c->a, or NULL if nothing does. */
 const char *control_network_users(const struct control *c,
 				  const struct network *n);
-/* The same without the tasks of services: an update may be replacing those. */
+/* Like control_network_users(), but ignores service tasks, which an update may
+ * be replacing. */
 const char *control_network_keepers(const struct control *c,
 				    const struct network *n);
 

@@ -301,7 +301,7 @@ put_peers(struct control *c, const struct network *n, struct json *w)
 	json_close(w, ']');
 }
 
-/* As in Docker's API 1.52; only we have Message. */
+/* Follows Docker's API 1.52. Message is our extension. */
 static void
 put_status(struct control *c, const struct network *n, struct json *w)
 {

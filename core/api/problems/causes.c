@@ -20,7 +20,8 @@
 struct outage {
 	const struct search *s;
 	const struct node_object *n;
-	struct service_span hit;  /* they lack a task because of it */
+	/* services that are missing a task because of it */
+	struct service_span hit;
 	struct name_list volumes; /* that they wait for */
 };
 
@@ -42,7 +43,8 @@ add_hit(struct outage *o, const struct service *s)
 		*array_push(&o->hit, o->s->a) = s;
 }
 
-/* Returns whether t was to run, and no other host has taken its slot. */
+/* Returns whether t was supposed to run, and no other host has taken its
+ * slot. */
 static bool
 is_missed(const struct state *state, const struct task *t)
 {

@@ -1,11 +1,11 @@
 /*
- * checklist.h - the items of the checklist for production that a cluster lacks.
- * A lack is no problem: everything works, but a failure would cost more than it
- * has to. Like the problems, the list is a pure function of the leader's
- * tables.
+ * checklist.h - the items of the production checklist that a cluster does not
+ * meet. An unmet item (a "lack") is not a problem: everything works, but a
+ * failure would cost more than necessary. Like the list of problems, this list
+ * is a pure function of the leader's tables.
  *
- * An item is silent about an object that has a problem of its subject, and
- * about one whose label says "off": the user knows of both.
+ * An item skips an object that already has a related problem, or whose label
+ * turns the feature off. In both cases, the user already knows.
  */
 #ifndef CORE_API_PROBLEMS_CHECKLIST_H
 #define CORE_API_PROBLEMS_CHECKLIST_H
@@ -38,7 +38,8 @@ struct audit {
 	struct problems problems;
 };
 
-/* Returns whether the cluster lacks the item, and then sets text and remedy. */
+/* Returns whether the cluster fails to meet the item, and if so sets text and
+ * remedy. */
 typedef bool lacks_fn(const struct audit *au, struct lack *ret);
 
 struct checklist_item {
@@ -54,12 +55,13 @@ lacks_fn lacks_managers, lacks_encryption, lacks_replicas, lacks_health_checks,
 bool checklist_has_problem(const struct audit *au, const struct object *o);
 /* Returns false for the services of drills and previews. */
 bool checklist_counts(const struct service *s);
-/* Returns the volumes and folders with data that no deployment brings back. */
+/* Returns the volumes and bind mounts whose data a deployment cannot
+ * recreate. */
 struct volumes checklist_data(const struct audit *au);
 /* Returns whether a URL, or [USER@]HOST[:REST], names a host, a floating
  * address or a route of this cluster. Names are not resolved. */
 bool checklist_is_inside(const struct audit *au, const char *url);
-/* Borrows the name, and adds it unless names has it. */
+/* Adds name, which is borrowed, to names unless it is already there. */
 void checklist_add(const struct audit *au, struct strings *names,
 		   const char *name);
 /* Returns "the stack a has", or "the stacks a, b have". */

@@ -123,7 +123,7 @@ is_unlimited(const struct audit *au, const struct service *s)
 	return r == NULL || r->limits == NULL || r->limits->memory_bytes <= 0;
 }
 
-/* An item that each service has or lacks by itself. */
+/* A checklist item that is evaluated separately for each service. */
 struct service_item {
 	bool (*lacks)(const struct audit *au, const struct service *s);
 	const char *text;	/* follows "the service NAME has" */

@@ -30,7 +30,7 @@ struct finder {
 
 /* What the cluster promises about each object of a type: a row of "swarm
  * problems --all". The promise is broken while the object has a problem of one
- * of the kinds. Old evidence is such a problem, too. */
+ * of the kinds. An overdue check also counts as such a problem. */
 struct promise {
 	const char *kind; /* users' scripts rely on it */
 	enum object_type of;
@@ -41,8 +41,8 @@ struct promise {
 		       int64_t *ret_at);
 	const char *broken_by[8];
 };
-/* Returns the wall time of evidence that had an age of evidence_age_ms() in
- * this report of a feature; 0: there is none. */
+/* Returns the wall time of a check whose age, from evidence_age_ms(), is given
+ * in this feature report. Returns 0 if there was no check. */
 int64_t promise_time(const struct search *s, const void *report,
 		     uint64_t age_ms);
 
@@ -63,7 +63,7 @@ bool find_run_failed(const struct search *s, const struct service *service,
 /* data.c */
 find_fn find_data_away, find_data_missing, find_data_emptied, find_data_split,
 	find_data_stuck;
-/* Returns how to go on without o's home. */
+/* Returns advice on how to continue without o's primary node. */
 const char *problem_going_on(const struct search *s,
 			     const struct volume_object *o);
 /* o must have a series of backups. */
@@ -84,7 +84,7 @@ bool standby_proved(const struct search *s, const void *object,
 		    int64_t *ret_at);
 bool standby_blocks_proved(const struct search *s, const void *object,
 			   int64_t *ret_at);
-/* Returns how to go on with a standby of o, or NULL. */
+/* Returns advice on how to fail over to a standby of o, or NULL. */
 const char *problem_standby_advice(const struct search *s,
 				   const struct volume_object *o);
 /* Returns the commands that move a node's volumes to their standbys, or NULL.

@@ -185,7 +185,7 @@ blames_clock(const struct search *s, const struct node_object *n,
 	return false;
 }
 
-/* Data goes first: a node is not removed while a service waits for it. */
+/* Data comes first: a node is not removed while a service is waiting for it. */
 static const char *
 going_on_without(const struct search *s, const struct node_object *n)
 {
@@ -218,7 +218,8 @@ successor_of(const struct search *s, const struct node_object *n)
 	return NULL;
 }
 
-/* A new node gets no labels by itself, because they may stand for trust. */
+/* A new node does not inherit labels automatically, because they may grant
+ * trust. */
 static bool
 blames_joining(const struct search *s, const struct node_object *n,
 	       struct problem *ret)
@@ -338,7 +339,8 @@ find_volumes_disk(const struct search *s, const struct node_object *n,
 	return true;
 }
 
-/* The cause has no figure, so that it does not change with each heartbeat. */
+/* The cause contains no number, so that it does not change with each
+ * heartbeat. */
 static bool
 find_disk(const struct search *s, const struct node_object *n,
 	  enum disk_level level, struct problem *ret)

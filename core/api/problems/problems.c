@@ -188,7 +188,7 @@ add(const struct search *s, const struct finder *f, const struct object *o,
 		buf_put(list, p, sizeof(*p));
 }
 
-/* The result of the drill tells of its services. */
+/* A drill's services are covered by the result of the drill. */
 static bool
 is_of_drill(const struct object *o)
 {

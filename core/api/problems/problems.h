@@ -1,7 +1,7 @@
 /*
  * problems.h - what is wrong in the cluster now, each with its cause and its
  * remedy. The list is a pure function of the tables and of what the leader
- * knows in addition. "swarm problems", top, the page, the doctor, the
+ * knows in addition. "swarm problems", top, the web console, the doctor, the
  * metrics and the notifications all show it.
  *
  * A problem is a condition, not an event: it is in the list for as long as it
@@ -22,8 +22,8 @@ struct problem {
 	/* The object that has the problem: "node", its ID, and its name. */
 	const char *type, *id, *name;
 	int64_t since; /* wall ns; 0: unknown */
-	/* These may quote programs, and name paths and sizes. So they are only
-	 * for clients with access to the API. */
+	/* These may contain program output, paths and sizes, so they are only
+	 * shown to clients with access to the API. */
 	const char *cause, *remedy;
 	const char *
 		cause_key; /* of the problem that it follows from, or its own */
@@ -41,8 +41,8 @@ struct problem {
 extern const struct type problem_type;
 
 bool problem_follows(const struct problem *p);
-/* Returns the name of a kind of problem, the gravest first, or NULL after the
- * last. */
+/* Returns the name of the problem kind at this index, most severe first, or
+ * NULL after the last. */
 const char *problem_kind(size_t index);
 
 struct problems {
@@ -50,12 +50,13 @@ struct problems {
 	size_t count;
 };
 
-/* Returns the problems, the gravest kinds first, allocated in a. env needs its
- * state and members. A manager without a leader has only that problem, because
- * its tables may be old. */
+/* Returns the problems, the most severe kinds first, allocated in a. env needs
+ * its state and members. A manager without a leader reports only that problem,
+ * because its tables may be stale. */
 struct problems problems_find(const struct control_env *env, struct arena *a);
 
-/* The same with only such texts as the user of the request may read. */
+/* Like problems_find(), with only the texts that the requesting user may
+ * read. */
 struct control;
 struct problems problems_for(const struct control *c);
 

@@ -11,7 +11,7 @@ struct promise_row {
 	const char *key, *kind, *type, *id, *name;
 	const char *text, *evidence, *state;
 	int64_t proved_at;
-	const char *problem; /* the key of the one that breaks it */
+	const char *problem; /* the key of the problem that breaks it */
 };
 
 /* clang-format off */

@@ -1,8 +1,8 @@
 /*
  * replicas.c - services that lack replicas or cannot replace them, and jobs
  * that fail. Each slot is judged by its tasks, the newest first. A slot that is
- * only between two tasks is no problem, and one whose host is down is a part of
- * that host's problem.
+ * only between two tasks is not a problem, and one whose host is down is a part
+ * of that host's problem.
  */
 #include <stdlib.h>
 #include <string.h>

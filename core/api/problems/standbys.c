@@ -1,5 +1,5 @@
 /* standbys.c - volumes that are less protected than their labels say, or have
- * gone on with a standby. */
+ * failed over. */
 #include "core/api/problems/finders.h"
 
 #include <string.h>
@@ -85,9 +85,9 @@ problem_moves_to_standbys(const struct search *s,
 	return text;
 }
 
-/* The volumes with the label speak for their group. A lost home or volume is a
- * problem of its own, but does not tell that the rest of its group lacks syncs.
- */
+/* The volumes with the label represent their group. A lost home or volume is a
+ * separate problem, which does not report that the rest of the group is not
+ * being synced. */
 static bool
 is_protected(const struct search *s, const struct volume_object *o,
 	     struct standby_group *ret)
@@ -562,7 +562,7 @@ find_failed_over(const struct search *s, const void *object,
 
 /* ---- promises ------------------------------------------------------------ */
 
-/* Returns false if the volume is to have no standby. */
+/* Returns false if the volume should have no standby. */
 static bool
 find_newest(const struct search *s, const void *object,
 	    struct standby_look *ret)

@@ -230,7 +230,7 @@ admit_pull(const struct admission *w, struct err *e)
 		       : 0;
 }
 
-/* The project's files outlast its services. */
+/* The project's files survive its services. */
 static bool
 is_own_unused_volume(const struct admission *w, const char *name)
 {

@@ -65,7 +65,7 @@ pin_of(const struct service *s)
 	return s->pin != NULL ? s->pin->digest : NULL;
 }
 
-/* A deployment writes all services, also those that stay as they are. */
+/* A deployment writes all services, including unchanged ones. */
 static bool
 is_left_alone(const struct review *w)
 {
@@ -224,7 +224,7 @@ is_own_maintenance(const struct review *w, const struct route_maintenance *m)
 			   state_named(w->h.state, OBJECT_CONFIG, m->page)));
 }
 
-/* Checks those of x that y lacks. */
+/* Checks the entries of x that are not in y. */
 static int
 check_maintenances(const struct review *w, const struct route_maintenances *x,
 		   const struct route_maintenances *y, struct err *e)

@@ -74,7 +74,8 @@ may_use(const struct holder *h, const struct content_owner *o,
 		str_eq(kvs_get(&o->spec.labels, STACK_LABEL), stack));
 }
 
-/* One that the tables lack comes with the transaction, and is checked there. */
+/* An object that is not in the tables is part of the transaction, and is
+ * checked there. */
 int
 contents_check_uses(const struct holder *h, const struct service_spec *from,
 		    const struct service_spec *to, struct err *e)

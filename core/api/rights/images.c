@@ -1,7 +1,7 @@
 /*
- * images.c - the images that a deployer may name. An image has its makers'
- * code, so a deployer gets the repositories of its own stacks, its own loads,
- * and those that anybody could pull.
+ * images.c - the images that a deployer may name. An image contains its
+ * authors' code, so a deployer may only use the repositories of its own stacks,
+ * its own uploads, and public images.
  */
 #include <errno.h>
 #include <string.h>

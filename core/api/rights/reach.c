@@ -1,5 +1,6 @@
-/* reach.c - finds out whether a task reaches its host, or other stacks' data.
- * Its program, and so its image or command, then decides about those, too. */
+/* reach.c - determines whether a task can access its host, or other stacks'
+ * data. Control of the task's image or command then also gives control of
+ * those. */
 #include <errno.h>
 
 #include "core/api/rights/rights_impl.h"

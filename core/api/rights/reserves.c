@@ -1,7 +1,7 @@
 /*
- * reserves.c - a deployer leaves room for the other stacks. A limit refuses
- * only a change that takes more, so a stack that an admin has made larger goes
- * on. core/model/disk_space.h has the limit of loads.
+ * reserves.c - limits that make a deployer leave room for the other stacks. A
+ * limit only refuses a change that uses more, so a stack that an admin has
+ * enlarged keeps working. core/model/disk_space.h has the limit for uploads.
  */
 #include <errno.h>
 

@@ -1,12 +1,13 @@
 /*
- * rights.h - the limits of requests and answers for other roles than admin.
+ * rights.h - restricts the requests and responses of users who are not admins.
  *
  * 1. One table (table.c) names the operations of each role. All others are for
  *    admins. rights_admit() applies it before any handler, and again on the
  *    leader.
- * 2. The leader checks the transaction that a deployer's request would make,
- *    so it does not matter which request or client has led to it.
- * 3. An answer is cut down to the user's stacks, and to listed fields.
+ * 2. The leader checks the transaction that a deployer's request would make, so
+ *    it does not matter which request or client produced it.
+ * 3. A response is filtered down to the user's stacks and to the allowed
+ *    fields.
  */
 #ifndef CORE_API_RIGHTS_RIGHTS_H
 #define CORE_API_RIGHTS_RIGHTS_H
@@ -22,7 +23,7 @@ rights_are_limited(const struct request *r)
 	return r->role != 0 && r->role != USER_ADMIN;
 }
 
-/* The facts about a request's target that the tables lack. */
+/* Facts about a request's target that are not in the tables. */
 struct rights_target {
 	const struct task *container; /* its task; or NULL */
 	bool has_image;		      /* this host has such an image */
@@ -32,11 +33,11 @@ struct rights_target {
 const char *rights_pulled_image(const struct request *r, struct arena *a);
 
 /* Sets the login and the role of r from its user. Returns 0, or 401 and a
- * reason if that is removed or has expired. */
+ * reason if the user was removed or has expired. */
 int rights_identify(const struct control_env *env, struct request *r,
 		    struct err *e);
-/* Returns 0, or the HTTP status of a refusal, whose reason has no value of the
- * request. Without a target, only the role is checked. */
+/* Returns 0, or the HTTP status of a refusal. The error message quotes nothing
+ * from the request. Without a target, only the role is checked. */
 int rights_admit(const struct control_env *env, const struct request *r,
 		 const struct rights_target *target, struct err *e);
 /* Returns false after a reply if c may not make its transaction. */
@@ -52,11 +53,11 @@ bool rights_allow_one_off(struct control *c, const char *stack,
 struct snapshot;
 int rights_check_copy(const struct control *c, const char *source,
 		      const struct snapshot *s, struct err *e);
-/* Cuts down the successful answer to r, or a piece of its stream. state may be
+/* Filters the successful response to r, or a piece of its stream. state may be
  * NULL. Returns 0, or -EINVAL if nothing can be shown. */
 int rights_filter(const struct state *state, const struct request *r,
 		  struct bytes answer, struct buf *out);
-/* Returns whether the answer to r is to pass through rights_filter(). */
+/* Returns whether the response to r must pass through rights_filter(). */
 bool rights_need_filter(const struct request *r);
 /* Returns whether the user of r may know of an object, which may be NULL. */
 bool rights_see(const struct state *state, const struct request *r,

@@ -11,8 +11,8 @@ enum subject {
 	OF_ANY = 1,
 	OF_ALL_STACKS, /* its answer cannot be cut down to some */
 	OF_STACK,
-	OF_STACK_LOGS,	  /* and its parameter names services of that */
-	OF_DEPLOYMENT,	  /* a stack, with the parameters of a deployer */
+	OF_STACK_LOGS, /* the parameter must also name services of that stack */
+	OF_DEPLOYMENT, /* a stack, with the parameters of a deployer */
 	OF_TRUSTED_STACK, /* all of whose services the user may change */
 	OF_PREVIEW,
 	OF_OBJECT,  /* of the row's type */
@@ -33,10 +33,11 @@ struct holder;
 /* The part of an answer that is shown. */
 struct sight {
 	const char *fields; /* see json_pick.h */
-	/* Returns whether a row is of the holder's stacks. NULL: all are. */
+	/* Returns whether a row belongs to the holder's stacks. If NULL, all
+	 * rows do. */
 	bool (*is_own)(const struct holder *h, const struct json_t *row);
 	bool has_lists;
-	bool has_plain_labels;	  /* they never have a credential */
+	bool has_plain_labels;	  /* its labels never contain a credential */
 	bool is_whole_for_owners; /* a deployer gets all fields */
 };
 
@@ -61,19 +62,21 @@ extern const struct sight sight_of_info, sight_of_events, sight_of_nodes,
 struct holder {
 	const struct state *state;
 	enum user_role role;
-	const struct user_spec *user; /* NULL: it has all stacks */
+	const struct user_spec *user; /* NULL: access to all stacks */
 	struct arena *a;
 };
-/* A user that the tables lack has no stack. */
+/* A user that is not in the tables has access to no stack. */
 struct holder holder_of(const struct state *state, const struct request *r,
 			struct arena *a);
 /* stack and object may be NULL. */
 bool holder_has_stack(const struct holder *h, const char *stack);
 bool holder_has(const struct holder *h, const void *object);
-/* Returns the permission by which the stack is a preview of h, or NULL. */
+/* Returns the permission that allows h to use the stack as a preview, or
+ * NULL. */
 const struct user_preview *holder_preview(const struct holder *h,
 					  const char *stack);
-/* Returns the name of a service's twin in the source, if it is of a preview. */
+/* For a service of a preview, returns the name of the corresponding service in
+ * the source stack. */
 const char *holder_original(const struct holder *h, const char *stack,
 			    const char *service);
 const char *task_stack(const struct task *t);
@@ -81,8 +84,8 @@ bool task_spec_mounts(const struct task_spec *t, const char *source);
 
 /* ---- reach.c ---- */
 
-/* Fails with -EACCES if the task reaches beyond the holder's stacks, and no
- * admin has trusted it with the service. */
+/* Fails with -EACCES if the task can access resources outside the holder's
+ * stacks, unless an admin has trusted the holder with that service. */
 int reach_check(const struct holder *h, const char *stack, const char *service,
 		const struct task_spec *t, struct err *e);
 
@@ -90,7 +93,7 @@ int reach_check(const struct holder *h, const char *stack, const char *service,
 
 /* Returns whether a service of the holder has or had the image's repository. */
 bool image_is_holders(const struct holder *h, const char *image);
-/* Returns whether one of them runs the image with this ID. */
+/* Returns whether one of the holder's services runs the image with this ID. */
 bool image_runs_for_holder(const struct holder *h, const char *id);
 /* Fails with -EACCES if the image may be private to others. */
 int image_check_name(const struct holder *h, const char *image,
@@ -105,15 +108,16 @@ int image_check_change(const struct holder *h, const struct control_env *env,
 
 /* ---- fields.c ---- */
 
-/* Returns the fields that differ although a deployer may not change them, as a
- * phrase; or NULL. */
+/* Returns a phrase that lists the changed fields that a deployer may not
+ * change, or NULL. */
 const char *fields_unlisted(const struct service_spec *from,
 			    const struct service_spec *to, struct arena *a);
-/* The same without the fields that preview_check_service() looks at. */
+/* Like fields_unlisted(), but skips the fields that preview_check_service()
+ * checks. */
 const char *fields_unlike_twin(const struct service_spec *twin,
 			       const struct service_spec *to, struct arena *a);
-/* The same for a task without a service, and without the fields that
- * one_off.c looks at. */
+/* Like fields_unlisted(), for a task without a service. Skips the fields that
+ * one_off.c checks. */
 const char *fields_unlike_sibling(const struct task_spec *sibling,
 				  const struct task_spec *to, struct arena *a);
 bool fields_have_label(const char *key); /* a deployer may change it */
@@ -122,8 +126,8 @@ bool fields_have_label(const char *key); /* a deployer may change it */
 
 int reserves_check(const struct holder *h, const struct control *c,
 		   struct err *e);
-/* Checks the secrets and configs that to has, and from, which may be NULL, has
- * not. */
+/* Checks the secrets and configs that are in to but not in from. from may be
+ * NULL. */
 int contents_check_uses(const struct holder *h, const struct service_spec *from,
 			const struct service_spec *to, struct err *e);
 /* Checks that only services of the holder read the secret or config. */

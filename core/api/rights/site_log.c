@@ -7,7 +7,8 @@
 #include "core/model/proxy/route.h"
 #include "core/protocol/http_text.h"
 
-/* An exact host goes before a wildcard, and then the longer path. */
+/* An exact host takes precedence over a wildcard, and then the longer path
+ * wins. */
 static size_t
 fit_of(const struct route_spec *r, const struct route_spec *asked)
 {

@@ -53,8 +53,8 @@ later_of(const struct load_record *x, const struct load_record *y)
 
 /* ---- for which services a load counts ------------------------------------ */
 
-/* Returns false unless its user is a deployer of the stack, and was one then.
- */
+/* Returns false unless the uploader is a deployer of the stack, and was one at
+ * the time of the upload. */
 static bool
 find_loader(const struct control_env *env, const struct load_record *l,
 	    const struct service_spec *spec, struct holder *h)
@@ -229,7 +229,7 @@ common_meaning(const struct control_env *env, const struct holder *h,
 	return ret;
 }
 
-/* The leader looks again when it knows the whole spec. */
+/* The leader checks again when it knows the whole spec. */
 static const struct load_record *
 for_new_service(const struct control_env *env, const struct holder *h,
 		const struct request *r)

@@ -14,7 +14,8 @@
 /* A node lists an image a moment after it has recorded the load. */
 #define REPORT_NS (10 * NS_PER_S)
 
-/* Writes what a client makes of the answer to GET /distribution. */
+/* Writes the fields that a client derives from the response to GET
+ * /distribution. */
 static void
 take_load(const struct load_record *l, struct task_spec *t, struct arena *a)
 {

@@ -90,7 +90,8 @@ deploy(struct stack_work *w, const struct network *from,
 	struct diff d = { 0 };
 
 	stack_part_begin(w, &p);
-	(void)control_network_supported(&p.c, b); /* the reply says so */
+	/* the error is in the reply */
+	(void)control_network_supported(&p.c, b);
 	if (!stack_part_end(w, &p, OBJECT_NETWORK, b->name))
 		return;
 	control_network_asked(b, &to);

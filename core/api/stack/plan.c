@@ -1,7 +1,8 @@
 /*
- * plan.c - lets a user confirm the very rollback that a dry run has shown. Its
- * plan is a hash of the present specifications and of those that replace them.
- * It has no state of tasks or updates, which change while the user reads.
+ * plan.c - lets a user confirm exactly the rollback that a dry run has shown.
+ * Its plan is a hash of the present specifications and of those that replace
+ * them. It excludes the state of tasks or updates, which change while the user
+ * reads.
  */
 #include <string.h>
 

@@ -7,7 +7,8 @@
 #include "core/model/schedule.h"
 #include "core/model/status.h"
 
-/* Returns whether the service ran to its end, and nothing will restart it. */
+/* Returns whether the service ran to completion, and nothing will restart
+ * it. */
 static bool
 has_completed(const struct state *state, const struct service *s)
 {

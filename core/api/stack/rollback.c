@@ -53,7 +53,8 @@ restore_networks(struct stack_work *w, const struct stack_undo *u)
 	stack_networks(w);
 }
 
-/* It gets its former ID, which the former services name. */
+/* The object gets its previous ID back, which the restored services refer
+ * to. */
 static void
 restore_owner(struct stack_work *w, enum object_type type,
 	      const struct content_owner *was)
@@ -69,7 +70,7 @@ restore_owner(struct stack_work *w, enum object_type type,
 		return;
 	}
 	if (is != NULL && !str_eq(is->head.id, was->head.id))
-		return; /* a user has made another one since */
+		return; /* a user has created another one since */
 	to = object_new(type);
 	model_copy(object_table(type), was, object_arena(to), to);
 	tx_put(&w->c->ret->tx, to,
@@ -89,7 +90,7 @@ restore_owners(struct stack_work *w, enum object_type type,
 
 /* ---- services ------------------------------------------------------------ */
 
-/* Returns the ID of the network that stands for a former one. */
+/* Returns the ID of the network that has replaced an earlier one. */
 static const char *
 network_now(struct stack_work *w, const struct stack_undo *u, const char *id)
 {
@@ -207,8 +208,8 @@ warn_of_old_secrets(struct stack_work *w, const struct service_spec *spec)
 					     o->spec.name));
 }
 
-/* An unchanged service may have failed because of the version that gives way.
- */
+/* An unchanged service may have failed because of the version that is being
+ * rolled back. */
 static void
 keep(struct stack_work *w, const struct service *s)
 {
@@ -233,8 +234,9 @@ keep(struct stack_work *w, const struct service *s)
 		->tasks = failing;
 }
 
-/* A former migration may not know the data of the later one, so a job that has
- * completed does not run again. Any other must: others may wait for it. */
+/* An older migration may not understand the data of the newer one, so a
+ * completed job does not run again. Any other job must run, because other
+ * services may wait for it. */
 static void
 return_to(struct stack_work *w, const struct service *from,
 	  const struct revision *to)
@@ -271,7 +273,7 @@ return_to(struct stack_work *w, const struct service *from,
 
 /* All are changed in the branch first, so that they can exchange ports. A
  * service outside of the stack may have got new data from it; if that service
- * is gone, it stays so. */
+ * was removed, it is not recreated. */
 static void
 restore_services(struct stack_work *w, const struct stack_undo *u)
 {

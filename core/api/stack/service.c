@@ -47,7 +47,7 @@ keep_digest(struct stack_work *w, const struct service_spec *from,
 		to->task.container->image = was;
 }
 
-/* Another order of ports is no change. */
+/* A different order of ports does not count as a change. */
 static void
 keep_order(const struct endpoint_spec *from, struct endpoint_spec *to)
 {
@@ -259,7 +259,8 @@ take_cronjob(struct stack_work *w, const struct service *from,
 		    (from == NULL || from->job == NULL))
 			return true;
 	stack_part_begin(w, &p);
-	(void)control_take_cronjob(&p.c, from, spec); /* the reply says so */
+	/* the error is in the reply */
+	(void)control_take_cronjob(&p.c, from, spec);
 	return stack_part_end(w, &p, OBJECT_SERVICE, spec->name);
 }
 
@@ -358,8 +359,8 @@ is_vacant(const struct stack_work *w, const char *id)
 	return state_get(w->branch, OBJECT_SERVICE, id) == NULL;
 }
 
-/* A new service takes the ID of a removed one with its name, and so the unnamed
- * volumes of that. */
+/* A new service takes the ID of a removed one with its name, and thereby
+ * inherits its anonymous volumes. */
 static void
 inherit_unnamed(struct stack_work *w, struct stack_service *x)
 {

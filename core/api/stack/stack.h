@@ -12,34 +12,38 @@
 const char *stack_of(const struct object *o);
 /* Returns false after a reply if the parameter "message" is too long. */
 bool stack_check_message(struct control *c);
-/* Returns whether the service's present version has not proved to work. */
+/* Returns whether the service's current version has not been seen to work
+ * yet. */
 bool stack_service_is_unsettled(const struct state *state, const char *service);
-/* rollback.c: decides c as the request to apply these notes. warning may be
- * NULL. */
+/* rollback.c: processes c as a request to apply these undo notes. warning may
+ * be NULL. */
 void stack_return(struct control *c, const struct stack_undo *u,
 		  const char *warning);
 
-/* A stack that is being deployed or removed. Its objects are decided one by
- * one, like single requests, but against a branch of the tables that has what
- * was decided before. */
+/* A stack that is being deployed or removed. Its objects are processed one by
+ * one, like separate requests, against a branch of the tables that includes the
+ * earlier objects. */
 struct stack_work {
 	struct control *c;
 	const char *name;
-	struct stack *want;	/* empty if the stack is removed */
-	struct map wanted;	/* "service shop_web": what want has */
+	struct stack *want; /* empty if the stack is removed */
+	/* the objects in want, keyed like "service shop_web" */
+	struct map wanted;
 	struct state *branch;	/* the tables as they will be */
 	struct control_env env; /* the request's, with the branch */
 	struct stack_change *changes;
 	size_t count, cap;
 	struct strings ties, warnings;
-	struct impacts impacts; /* those that no transaction shows */
+	/* impacts that are not visible in the transaction */
+	struct impacts impacts;
 	LIST_OF(struct stack_place) places;
 	struct stack_refusal refusal;
 	int status;	  /* of the first problem */
 	const char *plan; /* of a rollback; else NULL */
 };
 
-/* The end sets the reply: the problems, or else the changes. */
+/* stack_end() sets the reply: the errors if there are any, otherwise the
+ * changes. */
 void stack_begin(struct stack_work *w, struct control *c, struct stack *want);
 void stack_end(struct stack_work *w, bool dry_run);
 
@@ -60,11 +64,11 @@ void stack_part_begin(struct stack_work *w, struct stack_part *p);
 bool stack_part_end(struct stack_work *w, struct stack_part *p,
 		    enum object_type type, const char *name);
 
-/* Puts an object into the branch only, and takes it over. */
+/* Puts an object into the branch only, and takes ownership of it. */
 void stack_foresee(struct stack_work *w, void *object);
 /* Removes an object of the stack. */
 void stack_drop(struct stack_work *w, const struct object *o);
-/* The same, and adds it to the answer. */
+/* Like stack_drop(), and also lists the object in the response. */
 void stack_remove(struct stack_work *w, const struct object *o);
 /* Reports removed and replaced objects that others use. */
 void stack_check_removed(struct stack_work *w);
@@ -78,8 +82,8 @@ void stack_note_tasks(struct stack_work *w, struct stack_change *x,
 		      const struct service *next);
 
 /* Finds the stack's object in the request's tables. Sets *ret to NULL if there
- * is none. Returns false if another stack or nobody's object has the name,
- * which is then reported. */
+ * is none. Reports an error and returns false if an object outside this stack
+ * has the name. */
 bool stack_find(struct stack_work *w, enum object_type type, const char *name,
 		const void **ret);
 
@@ -87,7 +91,7 @@ bool stack_find(struct stack_work *w, enum object_type type, const char *name,
 bool stack_wants(const struct stack_work *w, const struct object *o);
 
 /* Puts the service into the branch as it will be with this spec, once the
- * allocator has taken back the ports that it no longer publishes. */
+ * allocator has released the ports that it no longer publishes. */
 void stack_service_foresee(struct stack_work *w, const struct service *from,
 			   const struct service_spec *spec);
 /* Adds an update of the service to the answer, with the fields that differ. */
@@ -105,11 +109,11 @@ const char *stack_plan(struct control *c, const struct stack_undo *u);
 void stack_undo_note(struct stack_work *w);
 void stack_undo_drop(struct stack_work *w);
 
-/* only.c: cuts the stack down to the services of the parameter "only", if there
- * is one. Returns false after a reply. */
+/* only.c: restricts the stack to the services in the "only" parameter, if it is
+ * given. Returns false after a reply. */
 bool stack_select(struct control *c, struct stack *s);
-/* Reports the services outside of that choice that tx changes, because a secret
- * or config has changed. */
+/* Reports the unselected services that tx changes because a secret or config
+ * has changed. */
 void stack_check_others(struct stack_work *w, const struct tx *tx,
 			const struct object *changed);
 
@@ -118,12 +122,12 @@ void stack_check_others(struct stack_work *w, const struct tx *tx,
 const struct service *stack_service_named(struct control *c, const char *name);
 /* Returns the parts of a parameter such as "web,db". */
 struct strings stack_query_names(struct control *c, const char *key);
-/* Marks the new services of a stopped stack as stopped, and warns of all that
- * are; or obeys the parameter "start". */
+/* Marks the new services of a stopped stack as stopped, and warns about all
+ * stopped services. The "start" parameter starts them instead. */
 void stack_keep_stopped(struct stack_work *w);
 
-/* recreate.c: decides which of the services that exist get new tasks without a
- * change. from has the present services, in the order of the request. */
+/* recreate.c: decides which existing services get new tasks although their spec
+ * is unchanged. from has the current services, in the order of the request. */
 void stack_recreate(struct stack_work *w, const struct service *const *from);
 
 void stack_networks(struct stack_work *w);
@@ -133,7 +137,8 @@ void stack_check_contents(struct stack_work *w);
 /* image.c. Returns false if the service was refused. from may be NULL. */
 bool stack_image(struct stack_work *w, struct stack_service *x,
 		 const struct service *from);
-/* Gives spec the loaded image that its tag means, if there is one. */
+/* Sets spec's image to the uploaded image that its tag refers to, if there is
+ * one. */
 void stack_take_load(struct control *c, struct service_spec *spec);
 void stack_services(struct stack_work *w);
 void stack_volumes(struct stack_work *w); /* after the services */

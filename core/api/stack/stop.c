@@ -217,8 +217,8 @@ control_stack_stop(struct control *c)
 
 /* ---- start and restart --------------------------------------------------- */
 
-/* Failed tasks are tried again, as by a deployment. A restart that has failed
- * ends, so that its failure is not taken for one of this start. */
+/* Failed tasks are tried again, as by a deployment. A failed restart is
+ * cancelled, so that its failure is not attributed to this start. */
 static struct service *
 start(struct control *c, const struct service *s)
 {

@@ -16,7 +16,8 @@
 #include "core/model/image/pin.h"
 #include "core/model/schedule.h"
 
-/* Of a transaction; the rest is for the answer, which is stored with it. */
+/* The share of a transaction that the notes may use. The rest is for the
+ * response, which is stored with it. */
 #define NOTED_BYTES_MAX (TX_BYTES_MAX / 4 * 3)
 
 struct notes {

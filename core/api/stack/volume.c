@@ -11,8 +11,8 @@
 #include "core/manager/homes/foreign.h"
 #include "core/manager/homes/together.h"
 
-/* Compose refuses it. Docker's stacks create it, and their users rely on that.
- */
+/* Compose refuses a missing volume. Docker's stacks create it, and their users
+ * rely on that. */
 static void
 lack(struct stack_work *w, const char *name)
 {

@@ -22,12 +22,12 @@ struct former {
 	unsigned count;
 };
 
-/* Answers the request with what change has done. */
+/* Calls change, and answers the request with its result. */
 void asked_decide(struct control *c, void (*change)(struct asked *q));
 /* Returns NULL, for the callers. */
 void *asked_refuse(struct asked *q, int status, const char *fmt, ...)
 	printf_like(3, 4);
-/* hostname is for a node that was removed. */
+/* hostname identifies a node that has been removed. */
 bool asked_is_on(const struct asked *q, const char *node_id,
 		 const char *hostname);
 struct former asked_find_former(struct asked *q);

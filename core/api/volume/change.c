@@ -82,9 +82,10 @@ asked_is_on(const struct asked *q, const char *node_id, const char *hostname)
 	       (n != NULL && str_eq(n->head.id, node_id));
 }
 
-/* A volume that a service uses goes before others of its name. --on cannot tell
- * a reinstalled host from its former node: a move is about the volume that is
- * there, and anything else about one that is away or missing. */
+/* A volume that a service uses takes precedence over others of the same name.
+ * --on cannot distinguish a reinstalled host from its previous node: a move
+ * refers to the volume that is present, and any other request to one that is
+ * unreachable or missing. */
 static int
 rank_of(struct asked *q, const struct volume_object *o)
 {
@@ -207,7 +208,7 @@ begin_move(struct asked *q, const struct volume_object *o,
 	q->move = m->head.id;
 }
 
-/* A host that was installed anew has the name of its former node, which stays
+/* A reinstalled host has the same name as its previous node, which is kept
  * while it has volumes. Returns NULL after a reply. */
 static const struct node_object *
 find_target(struct asked *q, const char *ref)

@@ -176,7 +176,7 @@ put_unnamed(struct listing *l, const struct task *t)
 	}
 }
 
-/* The tables lack folders that hold no task on its node. */
+/* Folders that tie no task to a node are not in the tables. */
 static void
 put_folders(struct listing *l, const struct task *t, struct strings *seen)
 {

@@ -1,6 +1,6 @@
 /*
  * list.c - GET /swarm/volumes: the volumes of all nodes, their former copies,
- * and the folders that hold services.
+ * and the folders that services are tied to.
  */
 #include "core/api/volume/volume.h"
 #include "core/base/str.h"

@@ -18,7 +18,7 @@
 
 enum step_state {
 	STEP_BUSY = 1,
-	STEP_STUCK, /* it does not end by itself */
+	STEP_STUCK, /* it will not finish without help */
 	STEP_STAYS, /* as intended */
 };
 struct step {
@@ -71,7 +71,7 @@ struct watch {
 	struct homes_view v;
 	struct progress progress;
 	struct map seen; /* by the names of steps */
-	bool holds_back; /* a service does not run again by itself */
+	bool holds_back; /* a service will not restart without help */
 };
 
 static void

@@ -18,9 +18,9 @@ may_run_on(struct asked *q, const struct service *s, const char *node_id)
 	return s != NULL && n != NULL && stay_suits(&s->spec.task, n);
 }
 
-/* Replicas that have each their own volume keep it, unless it is missing on the
- * same node. So do services that constraints keep from the winner's, unless
- * they have no data and may run on its node. */
+/* Replicas that each have their own volume keep it, unless it is missing on the
+ * same node. So do services whose constraints exclude the winner's node, unless
+ * they have no data and may run on that node. */
 static bool
 gives_way(struct asked *q, const struct volume_object *o, const char *winner_id,
 	  const char *node_id)
@@ -52,7 +52,8 @@ take_claims_of(struct asked *q, const struct volume_object *o, const char *id)
 }
 
 /* The other volumes of the name lose their services to this one. Services that
- * may run on its node come first, since they keep those away that may not. */
+ * may run on its node come first, since they exclude the services that may
+ * not. */
 static void
 take_claims(struct asked *q, const char *id, const char *node_id)
 {
@@ -311,8 +312,8 @@ is_awaited(struct asked *q)
 	return false;
 }
 
-/* A live volume goes before a former copy, unless all services that want it use
- * it already. */
+/* A live volume takes precedence over a former copy, unless all services that
+ * want it use it already. */
 static void
 promote(struct asked *q)
 {

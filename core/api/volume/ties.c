@@ -1,4 +1,4 @@
-/* ties.c - says what holds a service on which node, and why. */
+/* ties.c - explains what ties a service to which node, and why. */
 #include "core/api/volume/volume.h"
 #include "core/base/json.h"
 #include "core/base/str.h"

@@ -109,7 +109,8 @@ returns_to(const struct service *s, const struct volume_object *o,
 	return false;
 }
 
-/* Those of a removed service of the same name are not used again. */
+/* The anonymous volumes of a removed service with the same name are not
+ * reused. */
 static void
 warn_of_unnamed(struct homes_view *v, const struct service *s, struct arena *a,
 		struct strings *to)

@@ -1,5 +1,5 @@
 /* labels.h - the parts of compose_routes_from_labels(); private to this folder.
- * They fail with -EINVAL, and a message that has the place. */
+ * They fail with -EINVAL, and a message that includes the source location. */
 #ifndef CORE_COMPOSE_LABELS_LABELS_H
 #define CORE_COMPOSE_LABELS_LABELS_H
 
@@ -25,7 +25,7 @@ struct translation {
 	struct doc routes;	  /* of the service */
 	uint32_t secure_count;	  /* its first ones are from routers with TLS */
 	struct doc secrets;	  /* of the file */
-	const struct label *from; /* new values get its place */
+	const struct label *from; /* new values get this label's location */
 };
 
 /* Returns the labels whose keys begin with a prefix; the rest is their option.

@@ -429,7 +429,7 @@ check_options(struct use *u)
 	return 0;
 }
 
-/* A guard that lacks its main option lets no request pass in Traefik. */
+/* In Traefik, an access rule without its main option blocks all requests. */
 static int
 check_guard(struct use *u)
 {

@@ -59,8 +59,8 @@ read_plain(struct reader *r)
 	return arena_strndup(r->v->a, s, (size_t)(end - s));
 }
 
-/* Puts what "\\" and the characters at s stand for, and returns how many these
- * are. Unknown sequences stay as they are. */
+/* Writes the expansion of the escape sequence at s, and returns how many
+ * characters it consumed. Unknown sequences are left unchanged. */
 static size_t
 put_escape(struct buf *b, const char *s)
 {
@@ -150,7 +150,7 @@ read_line(struct reader *r)
 	skip_blanks(r);
 	if (r->names != NULL)
 		buf_put(r->names, name, len + 1);
-	/* A name alone has its value from the client's environment, where
+	/* A bare name takes its value from the client's environment, where
 	 * vars_get() looks anyway. */
 	if (len > 0 && (*r->s == '\n' || *r->s == '\0'))
 		return 0;

@@ -1,4 +1,4 @@
-/* extends.c - load_extends(): services that are made from others. */
+/* extends.c - load_extends(): services that extend other services. */
 #include <errno.h>
 
 #include "core/base/str.h"

@@ -1,13 +1,15 @@
 /*
- * kept.h - notes the variables that the files use, and takes those that this
- * checkout lacks from the stack's last deployment (core/model/variables.h).
+ * kept.h - records the variables that the files use. Variables that are missing
+ * from this checkout are taken from the stack's last deployment
+ * (core/model/variables.h).
  *
- * A stored value stands in for a missing env file, and for nothing else: if the
- * file exists or the value came from the shell, an unset variable is gone,
- * unless the user asks to keep it.
+ * A stored value is only a substitute for a missing env file: if the file
+ * exists or the value came from the shell, an unset variable is gone, unless
+ * the user asks to keep it.
  *
- * Release 0.5.0 also reused values from the shell. Without an env file, its
- * features still do: "swarm up", and "stack deploy" of a protected stack.
+ * Release 0.5.0 also reused values from the shell. Without an env file, the
+ * commands of that release still do so: "swarm up", and "stack deploy" of a
+ * protected stack.
  */
 #ifndef CORE_COMPOSE_LOAD_KEPT_H
 #define CORE_COMPOSE_LOAD_KEPT_H
@@ -40,7 +42,7 @@ void kept_note_file(struct kept *k, const char *path,
 /* Adds the rows that a missing env_file had. Returns false if none is kept. */
 bool kept_file(struct kept *k, const char *path, struct strings *to);
 
-/* Says which values were not those of this checkout. */
+/* Adds notices about the values that did not come from this checkout. */
 void kept_tell(const struct kept *k, struct strings *notices);
 
 #endif

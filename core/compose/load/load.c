@@ -202,8 +202,8 @@ drop_named(struct doc *d, const char *name)
 	d->count = kept;
 }
 
-/* Removes what the tags of over say. The recursion is limited by
- * DOC_DEPTH_MAX. */
+/* Removes the members that the tags in over reset or override. The recursion is
+ * limited by DOC_DEPTH_MAX. */
 static void
 take_tags(struct doc *base, struct doc *over)
 {

@@ -1,5 +1,5 @@
 /* load_impl.h - the parts of compose_load(). Each returns -EINVAL if it fails,
- * with a message that has the place. */
+ * with a message that includes the source location. */
 #ifndef CORE_COMPOSE_LOAD_LOAD_IMPL_H
 #define CORE_COMPOSE_LOAD_LOAD_IMPL_H
 
@@ -7,7 +7,7 @@
 #include "core/compose/compose.h"
 #include "core/compose/load/vars.h"
 
-#define LOAD_FILES_MAX 1000   /* that are read for one stack */
+#define LOAD_FILES_MAX 1000   /* files read for one stack */
 #define LOAD_DEPTH_MAX 16     /* files that include or extend each other */
 #define LOAD_COPIES_MAX 10000 /* volumes that volumes_from copies */
 
@@ -20,7 +20,7 @@ struct loader {
 	/* The lists of documents that load_project() has read, by path.
 	 * Standard input can be read only once. */
 	struct map parsed;
-	uint32_t file_count; /* that were read */
+	uint32_t file_count; /* files read so far */
 	uint32_t copied_count;
 	struct kept kept;
 	struct map extended; /* struct doc of files with services to extend */
@@ -29,9 +29,9 @@ struct loader {
 /* A file that is being read. */
 struct source {
 	const struct source *up; /* the file that needs this one, or NULL */
-	const char *path;	 /* as messages name it */
-	const char *folder;	 /* relative paths start here; "": the current
-				  * one */
+	const char *path;	 /* as shown in messages */
+	/* base for relative paths; "": the current folder */
+	const char *folder;
 	struct vars *vars;
 };
 
@@ -40,9 +40,8 @@ struct source {
 /* Returns the path that a file in folder names. */
 const char *load_path(struct loader *l, const char *folder, const char *path);
 const char *load_folder(struct loader *l, const char *path);
-/* Reads values for variables, either from the files that list names (a text, a
- * list, or NULL), which are looked for in from, or from s->folder/.env, if that
- * exists. */
+/* Reads variable values from the files in list (a string, a list or NULL),
+ * relative to from. Without such files, reads s->folder/.env if it exists. */
 int load_variables(struct loader *l, const struct source *s,
 		   const struct doc *list, const char *from);
 /* Reads the files of --env-file, or .env beside the first file. */
@@ -53,8 +52,9 @@ int load_parse(struct loader *l, const struct source *s, const struct doc *by,
 /* Reads a file, fills in its variables, checks it and merges its documents. */
 int load_read(struct loader *l, const struct source *s, const struct doc *by,
 	      struct doc **ret);
-/* The same, with the files that it includes and the services that it extends.
- * The result is merged into *base, which is NULL for the first file. */
+/* Like load_read(), but also loads the files that it includes and the services
+ * that it extends. The result is merged into *base, which is NULL for the first
+ * file. */
 int load_file(struct loader *l, const struct source *s, const struct doc *by,
 	      struct doc **base);
 

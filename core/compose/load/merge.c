@@ -17,7 +17,7 @@ struct merger {
 
 /* ---- one form for values that have several ------------------------------- */
 
-/* Returns a list as it is, and another value as the only member of one. */
+/* Returns a list unchanged, and wraps any other value in a list. */
 static struct doc
 as_list(const struct doc *d, struct arena *a)
 {

@@ -5,10 +5,9 @@
 #include "core/compose/meaning.h"
 
 /*
- * Changes base so that it says what both files say together; over wins. Both
- * have passed compose_check(). How the values of a key are merged is said with
- * the types of keys (keys.h). Parts of over become part of base. Everything new
- * is in a.
+ * Merges over into base; over takes precedence. Both must have passed
+ * compose_check(). The type of each key (keys.h) defines how its values are
+ * merged. Parts of over become part of base. New values are allocated in a.
  */
 int compose_merge(struct doc *base, const struct doc *over, struct reading *r,
 		  struct arena *a, struct err *e);

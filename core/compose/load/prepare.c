@@ -68,7 +68,8 @@ prepare_build(struct loader *l, struct doc *build)
 	doc_put(build, &context, l->a);
 }
 
-/* An argument without a value gets that of the client or of .env. */
+/* An argument without a value takes it from the client's environment or from
+ * .env. */
 static void
 prepare_args(struct loader *l, const struct vars *v, struct doc *args)
 {

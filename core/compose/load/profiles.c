@@ -55,7 +55,7 @@ check_need(struct loader *l, const struct strings *left_out,
 		       need->file, need->line, service->key, name);
 }
 
-/* A service cannot need one that is left out. */
+/* A service must not depend on a service that no profile selects. */
 static int
 check_needs(struct loader *l, const struct strings *left_out,
 	    const struct doc *services)

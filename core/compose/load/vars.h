@@ -1,14 +1,15 @@
 /*
  * vars.h - the variables of compose files:
  *
- *	$NAME ${NAME}		the value; empty if it is not set
- *	${NAME:-text}		text, if the value is not set or empty
- *	${NAME-text}		text, if the value is not set
- *	${NAME:?text} ${NAME?text}	the same cases fail with text
- *	${NAME:+text} ${NAME+text}	text in the other cases, else empty
- *	$$			a "$"
+ * 	$NAME ${NAME}		the value; empty if it is not set
+ * 	${NAME:-text}		text, if the value is not set or empty
+ * 	${NAME-text}		text, if the value is not set
+ * 	${NAME:?text} ${NAME?text}	the same cases fail with text
+ * 	${NAME:+text} ${NAME+text}	text in the other cases, else empty
+ * 	$$			a "$"
  *
- * Each text may have variables, too. A "$" that begins none of these stays.
+ * Each text may itself contain variables. A "$" that starts none of these forms
+ * is left as it is.
  */
 #ifndef CORE_COMPOSE_LOAD_VARS_H
 #define CORE_COMPOSE_LOAD_VARS_H
@@ -26,14 +27,14 @@
 
 struct vars {
 	struct arena *a; /* for all texts */
-	/* Where a name is looked for: the file that includes this one, and the
-	 * client's environment. Each may be NULL. */
+	/* Where names are looked up: in the including file, and in the client's
+	 * environment. Each may be NULL. */
 	struct vars *up;
 	const struct kvs *client;
 	struct map files;    /* then the values of env files */
 	const char *project; /* the value of VARS_PROJECT, once it is known */
-	/* Names that had neither value nor default. That of the first file has
-	 * them, up to one more than VARS_NAMED_MAX. */
+	/* Names that had neither a value nor a default. They are collected in
+	 * the first file's vars, up to VARS_NAMED_MAX + 1. */
 	struct strings unset;
 	const char
 		*unset_at[VARS_NAMED_MAX]; /* where the first ones are used */
@@ -49,7 +50,8 @@ const char *vars_get(const struct vars *v, const char *name); /* or NULL */
 /* The same for a value that gets into the stack: see kept.h. */
 const char *vars_use(const struct vars *v, const char *name, enum kept_use use);
 
-/* Returns text itself if it has no "$". Messages never have a value. */
+/* Returns text itself if it has no "$". Error messages never contain a
+ * variable's value. */
 int vars_expand(struct vars *v, const char *text, const char **ret,
 		struct err *e);
 /* A variable as the files write it. */

@@ -13,7 +13,7 @@
 
 /* ---- order ---- */
 
-/* Docker's order of keys, where it is not that of the alphabet. */
+/* Docker's order of keys, where it is not alphabetical. */
 static const struct order {
 	const char *path, *keys;
 } orders[] = {
@@ -155,7 +155,7 @@ pairs(const struct cursor *p, const struct kvs *from, struct arena *a)
 	return ret;
 }
 
-/* A test that is one text is run by a shell. */
+/* A test that is a single string is run by a shell. */
 static struct doc
 test(const struct doc *d, const struct value *v, struct arena *a)
 {

@@ -6,7 +6,7 @@
 #include "core/compose/doc.h"
 
 /*
- * Sets *ret to a document that says the same as d, which compose_load()
+ * Sets *ret to a document that is equivalent to d, which compose_load()
  * returned: ports and volumes are maps, commands lists, durations like "1m30s";
  * services and other names are sorted, and so are keys, in Docker's order.
  * Everything new is in a.

@@ -7,8 +7,9 @@
 struct doc normal_text(const char *key, const char *text);
 struct doc normal_number(const char *key, int64_t number, struct arena *a);
 
-/* Returns lists of ports, volumes, secrets and configs with maps alone, a list
- * of networks as a map, and what is external with its name. */
+/* Returns the long form of a value: lists of ports, volumes, secrets and
+ * configs contain only maps, a list of networks becomes a map, and external
+ * objects get their name. */
 struct doc normal_long_form(const struct cursor *p, struct arena *a);
 
 #endif

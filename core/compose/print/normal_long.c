@@ -1,4 +1,4 @@
-/* normal_long.c - normal_long_form(): what short forms stand for. */
+/* normal_long.c - normal_long_form(): expands short forms. */
 #include <string.h>
 
 #include "core/base/str.h"
@@ -101,7 +101,7 @@ long_file(const struct convert *c, const struct cursor *p, struct doc **ret)
 
 static const struct part {
 	const char *path;
-	/* Returns how many maps a text stands for, or 0 if it is invalid. */
+	/* Returns how many maps a string expands to, or 0 if it is invalid. */
 	uint32_t (*expand)(const struct convert *c, const struct cursor *p,
 			   struct doc **ret);
 } parts[] = {

@@ -92,7 +92,7 @@ put_own(struct reader *r, struct map *seen, struct doc *d)
 		       d->key, before->line);
 }
 
-/* Adds the members of from that to lacks. */
+/* Adds the members of "from" that are missing in "to". */
 static void
 merge_map(struct map *seen, const struct doc *from, struct doc *to)
 {

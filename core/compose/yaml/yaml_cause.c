@@ -52,7 +52,7 @@ is_conflict(const char *line)
 	       str_starts(line, "=======");
 }
 
-/* Returns the mistake that the line shows by itself, or NULL. */
+/* Returns a mistake that is visible in this line alone, or NULL. */
 static const char *
 line_cause(const char *line)
 {
@@ -96,7 +96,7 @@ is_passed_over(const char *line)
 	       str_starts(line, "- ");
 }
 
-/* Without a ":" after its key, a line is a text, which goes on in the next
+/* Without a ":" after its key, a line is a string, which continues in the next
  * lines until one of them has a ":". Returns NULL if that is not the cause. */
 static const char *
 missing_colon(const char *text, struct arena *a, size_t *line)

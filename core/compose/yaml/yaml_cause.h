@@ -1,5 +1,5 @@
-/* yaml_cause.h - what is wrong with a text that libyaml refused, in the words
- * of its author. libyaml often notices a mistake only lines after it. */
+/* yaml_cause.h - explains a libyaml parse error in terms that the file's author
+ * understands. libyaml often notices a mistake only several lines later. */
 #ifndef CORE_COMPOSE_YAML_YAML_CAUSE_H
 #define CORE_COMPOSE_YAML_YAML_CAUSE_H
 

@@ -119,8 +119,8 @@ excludes(const struct network *n, const struct ip_net *subnet)
 	return false;
 }
 
-/* A subnet that was requested and not allocated yet counts, too. That of a
- * network that is leaving does not (network.c). */
+/* A subnet that was requested but not allocated yet also counts. The subnet of
+ * a network that is leaving does not (network.c). */
 int
 allocator_clash(const struct state *s, const char *network_id,
 		const struct ip_net *subnet, struct err *e)

@@ -10,8 +10,8 @@
 #include "core/base/ip.h"
 #include "core/state/state.h"
 
-/* Returns whether the cluster allocates a subnet for n. Networks that users
- * create have one, also those of one host; host, none and bridge need none. */
+/* Returns whether the cluster allocates a subnet for n. User-created networks
+ * have one, even single-host ones; host, none and bridge need none. */
 bool network_is_overlay(const struct network *n);
 
 /* Counts the network's addresses that tasks, services and nodes use, and those

@@ -3,8 +3,8 @@
  * that the allocator need not read all tables for each allocation.
  *
  * Built from the tables and updated with each change: it always equals a newly
- * built one. Allocations of a step are entered at once and taken back when the
- * step ends, since its transaction may be refused.
+ * built one. Allocations of a step are recorded immediately and reverted when
+ * the step ends, since its transaction may be refused.
  */
 #ifndef CORE_MANAGER_ALLOCATOR_LEDGER_H
 #define CORE_MANAGER_ALLOCATOR_LEDGER_H
@@ -27,7 +27,8 @@ struct ledger_entry { /* an allocation of the current step */
 	bool node; /* an address of a node */
 };
 
-/* A service asks for this virtual address, whether it has it yet or not. */
+/* A virtual IP that a service has requested, whether or not it has been
+ * assigned yet. */
 struct ledger_wish {
 	char network_id[ID_LEN + 1];
 	uint32_t address;
@@ -73,8 +74,9 @@ struct pool *ledger_pool(const struct ledger *l, const char *network_id);
 bool ledger_is_wished(const struct ledger *l, const struct pool *p,
 		      uint32_t address);
 
-/* Allocate until ledger_step_end(). They return false if nothing is free. An
- * address that a service asks for is given to others only if it is the last. */
+/* These allocations last until ledger_step_end(). They return false if nothing
+ * is free. An address that a service has requested is given to others only if
+ * it is the last one. */
 bool ledger_give(struct ledger *l, struct pool *p, uint32_t *ret);
 /* Allocates this address; false if it is in use or cannot be allocated. */
 bool ledger_give_at(struct ledger *l, struct pool *p, uint32_t address);

@@ -17,15 +17,16 @@
 #define VNI_FIRST 4096
 #define VNI_LAST ((1 << 24) - 1)
 #define VNI_BLOCK 4096
-/* Without the lowest block, which all other swarms use. */
+/* Excludes the lowest block, which all other swarms use. */
 #define VNI_BLOCKS ((VNI_LAST + 1 - VNI_FIRST) / VNI_BLOCK - 1)
 #define INGRESS_SHARE_BITS 4 /* of a pool: 1/16 */
 #define VNI_OPTION "com.docker.network.driver.overlay.vxlanid_list"
 
 struct block { /* used addresses, inclusive */
 	uint32_t first, last;
-	/* Of a network that is leaving: only given to a network that asks for
-	 * it. No task is on both, and each is in a namespace of its own. */
+	/* The subnet belongs to a network that is leaving, and is only given to
+	 * a network that requests it. No task is on both, and each network has
+	 * its own namespace. */
 	bool leaving;
 };
 

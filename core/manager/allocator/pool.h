@@ -35,8 +35,8 @@ struct pool {
 /* Returns NULL if the network has no IPv4 subnet yet. */
 struct pool *pool_new(const struct network *n);
 void pool_free(struct pool *p); /* NULL is fine */
-/* The network's subnet was enlarged and contains the old one. Owners keep their
- * addresses. */
+/* Call when the network's subnet has been enlarged to contain the old one.
+ * Owners keep their addresses. */
 void pool_widen(struct pool *p, const struct network *n);
 
 /* Parses an address of the tables such as "10.0.1.2/24". Returns false if it is
@@ -48,7 +48,7 @@ const char *pool_text(const struct pool *p, uint32_t address, struct arena *a);
 /* Returns the bitmap that the address is recorded in. */
 struct numbers *pool_numbers(struct pool *p, uint32_t address);
 
-/* A task in the tables has, or had, this address. */
+/* Records that a task in the tables has, or had, this address. */
 void pool_saw(struct pool *p, uint64_t made, uint32_t address);
 
 /* Returns how many addresses may be allocated in total. */

@@ -121,7 +121,7 @@ lack_port(struct fit *f, const struct port_config *port)
 				     str_or(port_owner(f, port), "another")));
 }
 
-/* Allocates the number by which the mesh is to know a port. */
+/* Allocates the number under which the mesh knows a port. */
 static bool
 give_number(struct fit *f, struct port_config *port)
 {
@@ -257,7 +257,7 @@ kept_vip(const struct fit *f, const struct pool *pool, uint32_t wish)
 		       : addr;
 }
 
-/* Has the service that has the address give it up. */
+/* Makes the service that has the address release it. */
 static void
 claim_vip(struct fit *f, const struct network *n, const char *addr)
 {

@@ -132,6 +132,6 @@ allocator_standalones(struct work *k, struct task_span tasks)
 		to = plan_edit(k->p, plan_track(k->p, t));
 		disconnect(k->m, to);
 		connect(k, to);
-		to->spec_version++; /* its node gets it again */
+		to->spec_version++; /* resends the task to its node */
 	}
 }

@@ -52,7 +52,7 @@ successor_of(const struct homes_view *v, const struct volume_object *o)
 	return n != home ? n : NULL;
 }
 
-/* Returns NULL while the node has not said whether it has o. */
+/* Returns NULL while the node has not reported whether it has o. */
 static const struct volume_report *
 answer_of(const struct homes_view *v, const struct node_object *n,
 	  const struct volume_object *o)
@@ -66,7 +66,8 @@ answer_of(const struct homes_view *v, const struct node_object *n,
 	return r;
 }
 
-/* Without a mark, the name has to do. A new volume has no data yet. */
+/* Without a mark, the volume is identified by name alone. A new volume has no
+ * data yet. */
 static bool
 is_on_disk(const struct volume_report *r, const struct volume_object *o)
 {
@@ -145,7 +146,7 @@ adopt_as(struct survey *s, const struct volume_fact *f, const char *id,
 	volume_set_home(o, s->n, state);
 }
 
-/* Returns the volume that is to mark f as its own, or NULL. */
+/* Returns the volume that should mark f as its own, or NULL. */
 static const struct volume_object *
 taker_of(struct survey *s, const struct volume_fact *f)
 {
@@ -159,9 +160,9 @@ taker_of(struct survey *s, const struct volume_fact *f)
 	return NULL;
 }
 
-/* f has no ID, or that of another node's volume. A user may have put it in the
- * place of a missing copy, which must not pass for its successor if it returns.
- */
+/* f has no ID, or the ID of another node's volume. A user may have created it
+ * to replace a missing copy. If that copy returns, it must not be mistaken for
+ * f's successor. */
 static void
 adopt_unmarked(struct survey *s, const struct volume_fact *f)
 {
@@ -344,8 +345,8 @@ adopt_standby(struct survey *s, const struct volume_fact *f)
 				   f->epoch == o->epoch ? f->epoch : 0);
 }
 
-/* Only the tables may say that a move is over: a leader that was replaced does
- * not know the moves of its successor, but cannot write either. */
+/* Only the tables may say that a move has ended. A replaced leader does not
+ * know its successor's moves, but it cannot write either. */
 static void
 adopt_move(struct survey *s, const char *id)
 {
@@ -448,8 +449,9 @@ check_folder(struct homes_view *v, const struct volume_object *o)
 		volume_set_folder(homes_edit(v, o), true);
 }
 
-/* A user may create a volume while one of that name arrives. It becomes a
- * former copy then. So does one that a task got while a user promoted o. */
+/* A user may create a volume while another of the same name is arriving. The
+ * user's volume then becomes a former copy. So does a volume that a task got
+ * while a user was promoting o. */
 static void
 make_way(struct homes_view *v, const struct volume_object *o)
 {
@@ -476,7 +478,8 @@ make_way(struct homes_view *v, const struct volume_object *o)
 	}
 }
 
-/* Returns whether a missing volume has returned where o was to be made. */
+/* Returns whether a missing volume has returned where o was about to be
+ * created. */
 static bool
 is_displaced(const struct homes_view *v, const struct volume_object *o)
 {
@@ -547,8 +550,8 @@ is_gone(const struct homes_view *v, const struct volume_object *o,
 	       !homes_has_copy(r, o, c->epoch);
 }
 
-/* Returns whether the live copy is on a node that is well, and the tasks that
- * want it have run there. */
+/* Returns whether the live copy is on a node that is healthy, and the tasks
+ * that want it have run there. */
 static bool
 is_proven(struct homes_view *v, const struct volume_object *o)
 {
@@ -631,7 +634,7 @@ homes_age_copy(struct controllers *m, struct homes_view *v,
 }
 
 /* Returns whether f cannot become a former copy, because its node has another
- * with that epoch and with writes that f lacks. */
+ * with that epoch and with writes that f is missing. */
 static bool
 needs_new_epoch(const struct homes_view *v, const struct volume_object *o,
 		const struct volume_standby *s, const struct volume_fact *f)

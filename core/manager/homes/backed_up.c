@@ -130,7 +130,7 @@ series_note_return(struct homes_view *v, const struct volume_object *o,
 	series_note_choice(v, o, s != NULL && epoch < s->good_epoch);
 }
 
-/* Of a backup that an earlier release has made, only the time is known. */
+/* For a backup made by an earlier release, only the time is known. */
 bool
 series_is_of_other_data(const struct homes_view *v,
 			const struct backup_series *s)
@@ -168,7 +168,7 @@ series_is_new_to_target(const struct state *state,
 	       s->good_at < backups_target(state)->set_at;
 }
 
-/* The clock may have been set back since the volume began. */
+/* The clock may have been turned back since the volume was created. */
 static bool
 follows_beginning(const struct homes_view *v, const struct backup_series *s)
 {

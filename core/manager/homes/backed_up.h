@@ -21,30 +21,31 @@ bool series_is_of_global(const struct state *state, const struct service *s,
 /* Returns such a service, or NULL. */
 const struct service *series_global_user(struct homes_view *v,
 					 const struct volume_object *o);
-/* Returns whether o lies beside a compose file, and tasks only read it. */
+/* Returns whether o is next to a compose file, and tasks only read it. */
 bool series_is_configuration(struct homes_view *v,
 			     const struct volume_object *o);
 /* Returns whether the last backup has writes that a rollback has undone. */
 bool series_is_undone(const struct homes_view *v,
 		      const struct backup_series *s);
-/* Returns whether that is so, or a user has chosen earlier data in another way.
- */
+/* Returns whether series_is_undone() is true, or a user has otherwise chosen
+ * older data. */
 bool series_is_unwanted(const struct homes_view *v,
 			const struct backup_series *s);
-/* Says so, and how to choose a backup. */
+/* Returns a message that the last backup was undone, and how to choose a
+ * backup. */
 const char *series_undone_text(const struct backup_series *s, struct arena *a);
-/* A user has replaced the data of o: by a backup, or by a copy of this epoch.
- */
+/* Record that a user has replaced the data of o, either with a backup or with a
+ * copy of this epoch. */
 void series_note_choice(struct homes_view *v, const struct volume_object *o,
 			bool passes_over_last);
 void series_note_return(struct homes_view *v, const struct volume_object *o,
 			uint64_t epoch);
-/* Returns whether a user has returned to data that the last backup is not of. A
- * restore would undo that choice. */
+/* Returns whether a user has reverted to data other than that of the last
+ * backup. A restore would undo that choice. */
 bool series_is_of_other_data(const struct homes_view *v,
 			     const struct backup_series *s);
-/* Returns whether the target was set again since the last backup, as after its
- * disk was replaced. That backup may be gone. */
+/* Returns whether the target was configured again since the last backup, for
+ * example after its disk was replaced. That backup may be gone. */
 bool series_is_unconfirmed(const struct state *state,
 			   const struct backup_series *s);
 /* Returns whether the target has a sound backup of the volume's present data. s
@@ -63,7 +64,8 @@ const char *series_newer_text(const struct homes_view *v,
 /* Returns whether all volumes of the run have had their first hook. */
 bool capture_is_due(const struct state *s, const struct backup_job *j);
 bool backups_stop_users(const struct state *s, const char *volume_id);
-/* Returns whether a backup keeps t's slot stopped, or did so after since_ns. */
+/* Returns whether a backup keeps t's slot stopped, or kept it stopped after
+ * since_ns. */
 bool backups_stopped_slot(const struct state *s, const struct task *t,
 			  int64_t since_ns);
 /* Returns why tasks wait while a job asks the target for newer data, or NULL.

@@ -146,7 +146,7 @@ holds_by_id(const struct task *t, const char *name)
 	return false;
 }
 
-/* Returns a task that uses o and would not follow it: it would go on with an
+/* Returns a task that uses o and would not follow it: it would continue with an
  * empty volume. */
 static const struct task *
 left_behind(const struct homes_view *v, const struct volume_object *o)
@@ -458,7 +458,8 @@ cargo_bytes(const struct homes_view *v, const struct cargo *c)
 	return bytes;
 }
 
-/* Sizes count holes, too, so this refuses no node. The copier does that. */
+/* Sizes include holes, so this estimate never rejects a node. The copier does
+ * that. */
 static bool
 seems_too_small(const struct homes_view *v, const struct cargo *c,
 		const struct node_object *n)
@@ -598,7 +599,8 @@ cargo_send(struct homes_view *v, const struct cargo *c,
 	for (uint32_t i = 0; i < c->volumes.count; i++) {
 		const struct volume_object *o = c->volumes.v[i];
 
-		/* So that two moves cannot begin at once. */
+		/* Touch the volume, so that two moves cannot start
+		 * concurrently. */
 		(void)homes_edit(v, o);
 		*array_push(&m->items, a) =
 			(struct move_item){ arena_strdup(a, o->head.id),

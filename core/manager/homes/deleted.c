@@ -1,6 +1,7 @@
 /*
- * deleted.c - a protected volume outlasts its deletion by a day. Its home makes
- * it a former copy, also if it cannot tell whether the volume is protected.
+ * deleted.c - a protected volume is kept for a day after its deletion. Its home
+ * makes it a former copy, even if it does not know whether the volume is
+ * protected.
  */
 #include "core/manager/homes/backed_up.h"
 #include "core/manager/homes/homes.h"

@@ -1,11 +1,12 @@
 /*
- * focus.h - the volumes, services and stacks that recent changes may concern.
- * A step looks only at these, so its cost follows the change, not the cluster.
+ * focus.h - the volumes, services and stacks that recent changes may concern. A
+ * step looks only at these, so its cost depends on the size of the change, not
+ * of the cluster.
  *
- * A name brings its relatives in: a volume its services, a service its volumes,
- * its owner, its followers and its stack, and a stack its services. A change
- * whose reach is not known, such as that of a node, makes the focus wide: it
- * has everything then.
+ * Adding a name also adds the related names. A volume adds its services. A
+ * service adds its volumes, its owner, its sidecars and its stack. A stack adds
+ * its services. A change with unknown effects, such as a change to a node,
+ * makes the focus wide: it then includes everything.
  */
 #ifndef CORE_MANAGER_HOMES_FOCUS_H
 #define CORE_MANAGER_HOMES_FOCUS_H
@@ -24,21 +25,22 @@ struct focus {
 	struct arena arena;
 	struct strings names[FOCUS_KINDS];
 	struct map index[FOCUS_KINDS];
-	uint32_t followed[FOCUS_KINDS]; /* names whose relatives are in it */
+	/* names whose relatives have been added */
+	uint32_t followed[FOCUS_KINDS];
 };
 
-/* It begins wide. */
+/* A new focus is wide. */
 void focus_init(struct focus *f, const struct state *state, uint64_t seed);
 /* Makes it empty, and frees its memory. */
 void focus_clear(struct focus *f);
 
-/* For a change that the tables already have. */
+/* Call after the change has been applied to the tables. */
 void focus_on_change(struct focus *f, const struct change *c);
 /* For two successive reports of a node. */
 void focus_on_report(struct focus *f, const struct volume_report *before,
 		     const struct volume_report *after);
 
-/* Adds all that other has. */
+/* Adds everything in other to f. */
 void focus_join(struct focus *f, const struct focus *other);
 
 /* A focus of NULL is wide. */

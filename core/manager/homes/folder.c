@@ -49,8 +49,8 @@ has_path(struct homes_view *v, const struct node_object *n, const char *path)
 	return f != NULL && f->exists;
 }
 
-/* Returns whether the task is yet to find its folder: it has none, has given
- * none up, and nothing else holds it on a node. */
+/* Returns whether the task still has to find its folder: it has none, has not
+ * given one up, and nothing else ties it to a node. */
 static bool
 is_new(const struct stay *st, const struct source *src)
 {
@@ -61,7 +61,7 @@ is_new(const struct stay *st, const struct source *src)
 	       !mode_is_per_node(mode_of(&st->s->spec));
 }
 
-/* The author of a compose file means the paths of the host that has it. */
+/* The paths in a compose file refer to the host that has the file. */
 static const char *
 bar_away_from_project(struct homes_view *v, const struct stay *st,
 		      const struct source *src, const struct node_object *n)

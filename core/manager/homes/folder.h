@@ -1,6 +1,7 @@
 /*
- * folder.h - which nodes can give a task the source of a bind mount, while no
- * claim says so. An empty folder is made only if no node has that path.
+ * folder.h - decides which nodes can provide the source of a task's bind mount
+ * when no claim determines the node. An empty folder is created only if no node
+ * has that path.
  */
 #ifndef CORE_MANAGER_HOMES_FOLDER_H
 #define CORE_MANAGER_HOMES_FOLDER_H
@@ -14,8 +15,9 @@ const struct node_object *folder_project_node(const struct homes_view *v,
 /* Returns why n cannot take the task because of src, or NULL. */
 const char *folder_bar(struct homes_view *v, const struct stay *st,
 		       const struct source *src, const struct node_object *n);
-/* Returns whether the tie's folder is made again if it is missing: its service
- * was removed and is deployed anew from there, so the disk is mounted. */
+/* Returns whether the tie's folder may be recreated if it is missing. That is
+ * the case if its service was removed and is being deployed again from that
+ * node, which shows that the disk is mounted. */
 bool folder_may_begin_anew(const struct homes_view *v, const struct stay *st,
 			   const struct tie *t);
 

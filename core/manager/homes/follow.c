@@ -94,7 +94,8 @@ task_in_slot(const struct plan *p, const struct service *s, uint64_t slot,
 }
 
 /* An owner may have fewer slots than its follower, or gaps from earlier
- * scaling. Then the followers' slots take those that it has in turn. */
+ * scaling. The follower's slots are then assigned to the owner's slots
+ * round-robin. */
 static uint64_t
 owner_slot(struct plan *p, const struct service *owner, uint64_t slot)
 {
@@ -161,7 +162,7 @@ follow_node_of(struct plan *p, const struct service *s)
 
 /* ---- where an owner can go ----------------------------------------------- */
 
-/* What the node has free is checked for all relatives at once. */
+/* The node's free resources are checked for all relatives together. */
 static void
 add_follower(struct controllers *m, struct plan *p, const struct user *u,
 	     uint64_t slot, struct followers_needs *ret)
@@ -304,7 +305,7 @@ would_go_to(struct homes_view *v, const struct service *s, uint64_t slot,
 	       stay_bar(v, &st, n) == NULL;
 }
 
-/* An owner without data goes where that of its followers is, if it can. */
+/* An owner without data is placed with its followers' data, if possible. */
 static void
 stay_with_data(struct work *k, struct draft *d)
 {

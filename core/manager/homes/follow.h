@@ -1,12 +1,14 @@
 /*
- * follow.h - the tie between a follower and its owner (core/model/follower.h).
- * The two services are relatives, and so are the followers of one owner.
+ * follow.h - keeps a sidecar (follower) on the same node as its owner
+ * (core/model/follower.h). A sidecar and its owner are called relatives, and so
+ * are the sidecars of one owner.
  *
  *  1. A follower's task is placed on the node of its owner: the task in the
- * same slot of the other service. It names that task, and ends with it.
+ *     same slot of the other service. The follower's task refers to that task,
+ *     and stops with it.
  *  2. An owner is placed where its followers can run, and with their data.
- *  3. Only the owner leaves a node by itself, and only when its relatives' data
- *     does. For that, it has a hold on that data.
+ *  3. Only the owner initiates a move to another node, and only when its
+ *     relatives' data moves. For that purpose, it has a hold on that data.
  *  4. Both stop first when they are replaced. Two followers would listen on the
  *     same ports, and a new owner may need its follower to become healthy.
  */
@@ -25,8 +27,9 @@ bool follow_is_tied(struct homes_view *v, const char *service_name);
 /* Returns whether the two are different services in the same namespaces. */
 bool follow_are_relatives(const struct service *x, const struct service *y);
 
-/* Returns the task whose namespace the task t of a follower is to use, also if
- * it was placed in this step. NULL: t must wait, and *ret_why says for what. */
+/* Returns the task whose namespace the sidecar task t should join, even if that
+ * task was placed in this step. Returns NULL if t must wait, and sets
+ * *ret_why. */
 const struct task *follow_owner_of(struct plan *p, const struct task *t,
 				   const struct why **ret_why);
 /* Returns the node of a task of s, if s is an owner; or NULL. */

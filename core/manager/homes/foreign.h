@@ -1,7 +1,7 @@
 /*
- * foreign.h - keeps tasks from harming, or from missing, the data of another
- * program's containers. The nodes report Docker's volumes, and the foreign
- * containers that may write to a folder.
+ * foreign.h - keeps tasks from damaging, or starting without, the data of
+ * another program's containers. The nodes report Docker's volumes, and the
+ * foreign containers that may write to a folder.
  */
 #ifndef CORE_MANAGER_HOMES_FOREIGN_H
 #define CORE_MANAGER_HOMES_FOREIGN_H

@@ -89,7 +89,7 @@ homes_new_id(struct homes_view *v, uint64_t *rand_state)
 {
 	char *id = arena_alloc(&v->arena, ID_LEN + 1);
 
-	/* Nodes name IDs, too. */
+	/* Nodes also supply IDs, so check for a collision. */
 	do
 		id_make(rand_state, id);
 	while (homes_get(v, OBJECT_VOLUME, id) != NULL ||
@@ -159,8 +159,8 @@ has_sources(const struct service *s)
 			     follower_owner(&s->spec.task) != NULL);
 }
 
-/* Returns whether s may concern others than those that name its volumes: paths
- * overlap, and a template stands for many names. */
+/* Returns whether s may affect services other than those that name its volumes,
+ * because paths can overlap, and a template stands for many names. */
 static bool
 reaches_far(const struct controllers *m, const struct service *s)
 {
@@ -207,7 +207,8 @@ task_matters(const struct controllers *m, const struct task *x,
 		y->status.state >= TASK_RUNNING);
 }
 
-/* Says what an update waits for. A move may follow when that changes. */
+/* Returns what an update is waiting for. A move may follow when that
+ * changes. */
 static const char *
 update_text(const struct service *s)
 {

@@ -1,6 +1,6 @@
 /*
- * homes.h - the leader's controller of volumes. It keeps the tables in line
- * with what the nodes have (adopt.c), places tasks with their data (place.c),
+ * homes.h - the leader's controller of volumes. It keeps the tables consistent
+ * with the nodes' disks (adopt.c), places tasks with their data (place.c),
  * moves volumes (move.c), keeps standbys (standbys.h), and tells the nodes what
  * to do (orders.c).
  *
@@ -8,13 +8,14 @@
  *
  *  1. A task mounts only the live copy of the current epoch, and only if
  *     that continues the newest known lineage (identity.h).
- *  2. A volume begins empty only at its first use, or by a user's word.
- *     Replicas that share a name go on without a lost host's volume.
- *  3. Data goes back in time only by a user's word, or to a standby within
- *     swarm.max-loss, after the home's containers were halted.
+ *  2. A volume starts empty only at its first use, or at a user's request.
+ *     Replicas that have same-named volumes on several hosts continue without a
+ *     lost host's volume.
+ *  3. Data reverts to an older state only at a user's request, or in a failover
+ *     within swarm.max-loss after the home's containers were frozen.
  *  4. The epoch rises, in one transaction, when another copy becomes live.
- *  5. A copy that lost is renamed, and stays until a user removes it, unless
- *     another one has all its writes.
+ *  5. A replaced copy is renamed, and is kept until a user removes it, unless
+ *     another copy has all its writes.
  *  6. All volumes of a task move together, and arrive complete.
  *  7. Nothing drops the last copy of a volume that a service needs.
  */
@@ -42,29 +43,30 @@ struct host_volumes {
 	} orders;
 };
 
-/* What becomes of a volume whose tasks have to leave its home. */
+/* What happens to a volume whose tasks have to leave its home. */
 enum verdict_kind {
 	VERDICT_MOVES = 1,
-	VERDICT_STAYS,	/* it cannot move; its tasks go on */
+	VERDICT_STAYS,	/* it cannot move; its tasks keep running */
 	VERDICT_STOPS,	/* its tasks stop, and wait for the node */
-	VERDICT_LEAVES, /* its replicas go on elsewhere without it */
+	VERDICT_LEAVES, /* its replicas continue elsewhere without it */
 };
 struct verdict {
 	enum verdict_kind kind;
-	const char *why; /* it does not move */
+	const char *why; /* why the volume does not move */
 };
 
 struct homes {
-	/* While a manager's release does not know volumes, they must not be in
-	 * the log. They are in these tables then, which end with the leader,
-	 * and nodes are told nothing of them. */
+	/* While any manager's release does not support volume objects, they
+	 * must not be in the log. They are kept in these scratch tables
+	 * instead, which are lost with the leadership and are not sent to the
+	 * nodes. */
 	struct state *scratch;
 	uint64_t scratch_index;
 	bool due, in_flight, orders_due;
 	bool users_changed; /* the services with sources need a step */
 	bool put_off;	    /* a task was not placed because of due */
-	uint64_t at_ms;	    /* due at this time, too */
-	uint64_t since_ms;  /* this leader's start */
+	uint64_t at_ms;	    /* a step is also due at this time */
+	uint64_t since_ms;  /* when this node became leader */
 	/* The changes since the last step, and since the last orders. */
 	struct focus focus, orders_focus;
 	bool has_stepped;   /* in this plan */
@@ -77,9 +79,10 @@ struct homes {
 	struct map verdicts; /* by the volume's ID */
 	struct map asked;    /* has the paths */
 	struct strings paths;
-	uint64_t paths_hash, asked_ms; /* since when these are asked for */
-	struct strings returning;      /* nodes with brings_back */
-	struct strings owners;	       /* names of services: see follow.h */
+	/* asked_ms: when these paths were first requested */
+	uint64_t paths_hash, asked_ms;
+	struct strings returning; /* nodes with brings_back */
+	struct strings owners;	  /* names of services: see follow.h */
 	bool watches_tasks, has_followers;
 };
 
@@ -87,7 +90,8 @@ void homes_init(struct controllers *m);
 void homes_fini(struct controllers *m);
 void homes_host_free(struct host_volumes *h); /* h may be NULL */
 void homes_changed(struct controllers *m, const struct change *c);
-/* Before the other controllers of a step, and after them. */
+/* Call the first before the other controllers of a step, and the second after
+ * them. */
 void homes_step(struct controllers *m, struct plan *p);
 void homes_finish(struct controllers *m, struct plan *p);
 uint64_t homes_deadline(const struct controllers *m);
@@ -106,7 +110,7 @@ bool homes_asks_for(const struct controllers *m, const char *path);
 /* Returns whether t may belong on a certain node. */
 bool homes_may_hold(struct controllers *m, struct plan *p,
 		    const struct task *t);
-/* Assigns such a task to a node, or says why it waits. */
+/* Assigns such a task to a node, or records why it is waiting. */
 void homes_place(struct controllers *m, struct plan *p, struct draft *d);
 /* Returns the error of a task whose volume is on a node that is away. */
 const char *homes_away_text(const struct volume_object *o,
@@ -117,9 +121,9 @@ const char *homes_away_text(const struct volume_object *o,
 /* Adopts the volumes of tasks from earlier releases, and marks the tasks that
  * have to stop for their data. */
 void homes_slots(struct work *k);
-/* Returns why the slot's task is not to be replaced yet: the next one could not
- * start. Otherwise NULL, and *ret_stops_first says whether the two would be
- * writers of one volume. */
+/* Returns why the slot's task must not be replaced yet, because its successor
+ * could not start. Otherwise returns NULL, and sets *ret_stops_first if both
+ * tasks would write to one volume. */
 const struct why *homes_holds_update(struct work *k, const struct slot *slot,
 				     bool *ret_stops_first);
 /* Returns whether t stays the task of its slot for as long as its node is
@@ -131,29 +135,31 @@ const struct verdict *homes_verdict_of(struct homes_view *v,
 
 /* ---- unnamed.c ----------------------------------------------------------- */
 
-/* Notes in the service the paths of the unnamed volumes that nodes keep. */
+/* Records in the service the paths of the anonymous volumes that nodes keep. */
 void homes_learn_unnamed(struct work *k);
-/* For a new spec: a mount that returns must tie the service to its earlier
- * volume before a task is placed. */
+/* Call for a new spec. A mount that is added back must tie the service to its
+ * earlier volume before a task is placed. */
 void homes_recall_unnamed(const struct state *state, struct service *s);
-/* Returns whether s has such volumes, and its present version is known not to
- * have run with them. */
+/* Returns whether s has anonymous volumes, and its present version is known not
+ * to have run with them. */
 bool homes_never_ran(const struct state *state, const struct service *s);
 /* Sets needs_unnamed of a new task. */
 void homes_demand_unnamed(struct work *k, struct task *t);
-/* Returns the volume that t has at such a path. NULL: the files end with the
- * task, or its node has not listed the volume yet. */
+/* Returns t's anonymous volume at this path. Returns NULL if the files are
+ * deleted with the task, or if its node has not reported the volume yet. */
 const struct volume_object *
 homes_unnamed_of(struct homes_view *v, const struct task *t, const char *path);
 
 /* ---- deleted.c ----------------------------------------------------------- */
 
-/* Returns whether o has a standby or backups, or is meant to have them. */
+/* Returns whether o has a standby or backups, or is configured to have them. */
 bool homes_is_protected(const struct homes_view *v,
 			const struct volume_object *o);
-/* A user has deleted o. Gives the copy that its home has set aside its time. */
+/* Call when a user has deleted o. Sets how long the copy that its home has set
+ * aside is kept. */
 void homes_keep_deleted(const struct homes_view *v, struct volume_object *o);
-/* Returns whether the deleted copy was set back. Its standbys stay then. */
+/* Returns whether the deleted copy had been reverted to an older state. In that
+ * case, its standbys are kept. */
 bool homes_deleted_outdated(const struct homes_view *v,
 			    const struct volume_object *o);
 /* Returns the copy with which the deletion of o can be undone, or NULL. */
@@ -164,9 +170,10 @@ const struct volume_copy *homes_deleted_copy(const struct volume_object *o);
 /* For a move that is not committed. */
 void move_fail(struct homes_view *v, const struct volume_move *m,
 	       const char *why);
-/* Returns whether the target has all that m is to commit. */
+/* Returns whether the target has received everything that m will commit. */
 bool move_has_arrived(const struct homes_view *v, const struct volume_move *m);
-/* Returns whether m has failed, and no other move is to begin by itself yet. */
+/* Returns whether m has failed too recently for another move to start
+ * automatically. */
 bool move_is_too_early(const struct homes_view *v, const struct volume_move *m);
 /* Returns the volume's latest move, or NULL. */
 const struct volume_move *move_last_of(const struct homes_view *v,
@@ -181,8 +188,9 @@ void homes_wake_at(struct controllers *m, struct now now, int64_t wall_ns);
 const char *homes_new_id(struct homes_view *v, uint64_t *rand_state);
 /* Returns false if the plan is full. */
 bool homes_adopt(struct controllers *m, struct plan *p);
-/* Another copy has all writes of the former one at this index. Has that deleted
- * a day after the live one has run, or as soon as this has its standbys. */
+/* Call when another copy has all writes of the former copy at this index.
+ * Schedules the former copy for deletion a day after the live copy has run, or
+ * as soon as the live copy has its standbys. */
 void homes_age_copy(struct controllers *m, struct homes_view *v,
 		    const struct volume_object *o, uint32_t at);
 void homes_move(struct controllers *m, struct plan *p);
@@ -191,7 +199,7 @@ void homes_hold(struct homes_view *v, struct task *t, const struct source *src,
 		const struct volume_object *o);
 bool homes_is_sole(struct homes_view *v, const struct service *s, uint64_t slot,
 		   const struct volume_object *o);
-/* Returns whether the node has said that the source is on a disk of its own. */
+/* Returns whether the node has reported that the source is on a local disk. */
 bool homes_is_local(struct homes_view *v, const char *name,
 		    const char *node_id);
 

@@ -1,8 +1,8 @@
 /*
- * identity.h - the leader's use of lineages (core/model/lineage.h). The
- * tables have the newest one that is known of each volume and folder, from its
- * home or from a standby. A live copy that does not continue it counts as
- * missing, until a user accepts it.
+ * identity.h - the leader's use of lineages (core/model/lineage.h). The tables
+ * store the newest known lineage of each volume and folder, as reported by its
+ * home or a standby. A live copy that does not continue it counts as missing,
+ * until a user accepts it.
  */
 #ifndef CORE_MANAGER_HOMES_IDENTITY_H
 #define CORE_MANAGER_HOMES_IDENTITY_H
@@ -10,17 +10,17 @@
 #include "core/manager/homes/view.h"
 #include "core/protocol/volume/tracking.h"
 
-/* For what o's home has reported. */
+/* Classifies the copy that o's home has reported. */
 enum copy_standing identity_standing(const struct homes_view *v,
 				     const struct volume_object *o);
 bool identity_is_wrong(const struct homes_view *v,
 		       const struct volume_object *o);
-/* Returns whether its lineage proves that it lacks writes. Its tasks stop then.
- */
+/* Returns whether the live copy's lineage proves that it is missing writes. If
+ * so, its tasks are stopped. */
 bool identity_is_behind(const struct homes_view *v,
 			const struct volume_object *o);
-/* A user's word: the services go on with what the home has. All other copies
- * stay as former ones. */
+/* At a user's request, lets the services continue with the copy on the home
+ * node. All other copies are kept as former copies. */
 void identity_accept(struct homes_view *v, const struct volume_object *o);
 
 /* At a user's request, deletes the former copy c, and its former standbys
@@ -30,14 +30,15 @@ void identity_discard(struct homes_view *v, const struct volume_object *o,
 
 /* Records the lineage, and compares the standbys and former copies with it. */
 void identity_step(struct controllers *m, struct homes_view *v, const char *id);
-/* Returns whether the tables may have been set back with their only manager,
- * and a node that would show that has not reported yet. */
+/* Returns whether the tables may have been reverted along with the disk of
+ * their only manager, and a node that could reveal this has not reported
+ * yet. */
 bool identity_awaits_nodes(const struct homes_view *v);
 
 /* ---- live copies that the tables do not expect --------------------------- */
 
-/* Returns whether f, which has a higher epoch than o, is what this cluster has
- * made of o after the time of its tables. */
+/* Returns whether f, which has a higher epoch than o, is a later version of o
+ * that this cluster created after the state in its tables. */
 bool identity_is_successor(struct homes_view *v, const struct volume_object *o,
 			   const struct volume_fact *f);
 /* Returns whether another incarnation of the cluster has last used f. */

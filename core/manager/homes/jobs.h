@@ -1,7 +1,7 @@
 /*
- * jobs.h - all work on the data of a volume or a stack, read from the stored
- * objects, and the one table of what a new job does beside it. Requests and
- * controllers both ask that table.
+ * jobs.h - lists all running work on the data of a volume or stack, derived
+ * from the stored objects. One table defines how a new job interacts with each
+ * running one. Both requests and controllers consult it.
  */
 #ifndef CORE_MANAGER_HOMES_JOBS_H
 #define CORE_MANAGER_HOMES_JOBS_H
@@ -9,7 +9,8 @@
 #include "core/manager/homes/view.h"
 
 /*
- * A row is under way, and a column is the new job; both are in this order.
+ * Each row is a running job, and each column is a new job. Rows and columns are
+ * in the same order.
  *
  *   .  It runs beside it.
  *   w  It waits.
@@ -17,8 +18,8 @@
  *   c  The same, until that has committed; afterwards it runs beside it.
  *   e  It ends that job, as soon as it changes the volume.
  *
- * The last three take no time. All other work runs beside everything, such as a
- * drill, which has volumes of its own.
+ * The last three kinds complete instantly. All other work can run concurrently
+ * with any job. A drill, for example, has its own volumes.
  */
 /* clang-format off */
 #define JOB_KINDS(ROW) \
@@ -52,29 +53,29 @@ struct jobs {
 	uint32_t count;
 };
 
-/* The results are in the view's arena. A job that has committed and waits for a
- * node that is down is not on its volume: that must be free to go on elsewhere.
- */
+/* The results are in the view's arena. A job that has committed and is waiting
+ * for a node that is down is not listed for its volume, so that the volume can
+ * fail over. */
 struct jobs jobs_on_volume(struct homes_view *v, const char *volume_id);
 struct jobs jobs_on_stack(struct homes_view *v, const char *stack);
 
 struct conflict {
-	const struct job *job; /* NULL: the new one may go on */
+	const struct job *job; /* NULL: the new job may proceed */
 	bool is_refused;       /* otherwise it waits */
 };
 
 /* Returns the job that blocks the start or the commit. own_id may be NULL. */
 struct conflict jobs_conflict(struct jobs all, enum job_kind kind,
 			      const char *own_id);
-/* Returns whether one of them has come so far that it ends a job of this kind.
- */
+/* Returns whether one of the jobs has progressed far enough to cancel a job of
+ * this kind. */
 bool jobs_end(struct jobs all, enum job_kind kind);
 
 /* "volume db is moving" */
 const char *job_text(const struct job *j, struct arena *a);
-/* The same, and how to end the job. */
+/* Like job_text(), with advice on how to end the job. */
 const char *job_refusal(const struct job *j, struct arena *a);
-/* Fails with -EBUSY and that text if the new job is refused. */
+/* Fails with -EBUSY and the text of job_refusal() if the new job is refused. */
 int jobs_check(struct homes_view *v, struct jobs all, enum job_kind kind,
 	       struct err *e);
 

@@ -14,8 +14,8 @@
 #include "core/model/naming.h"
 #include "core/manager/depends.h"
 
-#define MOVES_FROM_MAX 2 /* that begin by themselves, from one node at once */
-#define LOOK_MS 5000	 /* for a target, while there is none */
+#define MOVES_FROM_MAX 2 /* concurrent automatic moves per source node */
+#define LOOK_MS 5000	 /* retry interval while no target is found */
 /* Until a failed move is tried again. It doubles, since each try may stop the
  * tasks for a moment. */
 #define RETRY_NS (15 * NS_PER_S)
@@ -34,7 +34,8 @@ move_fail(struct homes_view *v, const struct volume_move *m, const char *why)
 	struct volume_move *to = homes_edit(v, m);
 
 	move_end(to, why, v->now.wall_ns);
-	/* A user has taken the target away, so the next try has another one. */
+	/* A user has made the target unavailable, so the next try uses another
+	 * node. */
 	if (target == NULL || target->spec.availability > NODE_ACTIVE)
 		to->failures = 0;
 	to->retry_at = v->now.wall_ns +
@@ -64,7 +65,8 @@ trouble_on(struct homes_view *v, const struct volume_move *m,
 	return NULL;
 }
 
-/* Returns why the move cannot go on, or NULL and its cargo. */
+/* Returns why the move cannot continue. Otherwise returns NULL and the move's
+ * cargo. */
 static const char *
 trouble_of(struct homes_view *v, const struct volume_move *m, struct cargo *ret)
 {
@@ -322,7 +324,7 @@ advance(struct homes_view *v, const struct volume_move *m)
 	}
 }
 
-/* Only its object says that the target's copy counts. */
+/* Only the move's object shows that the target's copy is valid. */
 static bool
 is_needed(const struct homes_view *v, const struct volume_move *m)
 {
@@ -471,7 +473,7 @@ is_settling(const struct homes_view *v, const struct cargo *c)
 	return false;
 }
 
-/* A clock that was set back does not prolong the wait. */
+/* A clock that was turned back does not prolong the wait. */
 bool
 move_is_too_early(const struct homes_view *v, const struct volume_move *m)
 {
@@ -624,7 +626,7 @@ with_other_returns(struct mover *w, const struct cargo *part,
 	return ret;
 }
 
-/* One try: the volume is well where it is. */
+/* Try only once, because the volume works where it is. */
 static void
 bring_back(struct mover *w, const struct cargo *part,
 	   const struct node_object *to)
@@ -644,8 +646,8 @@ bring_back(struct mover *w, const struct cargo *part,
 		send_to(w, c, to)->asked = true;
 }
 
-/* New constraints do not stop a task that works while the update that brings
- * them cannot go on. */
+/* New constraints do not stop a working task while the update that introduces
+ * them is blocked. */
 static bool
 is_held_up(struct mover *w, const struct cargo *c)
 {

@@ -1,5 +1,5 @@
 /*
- * orders.c - what each node is to do with its volumes: a function of the
+ * orders.c - what each node should do with its volumes: a function of the
  * committed tables and the nodes' reports.
  */
 #include <string.h>
@@ -146,7 +146,8 @@ order_live(struct writer *w, const struct volume_object *o)
 		order(w, o->node_id, order_mark(o, f->id, f->epoch));
 }
 
-/* A rehearsal makes a look-alike of any volume with backups. */
+/* A rehearsal creates an identical-looking copy of any volume that has
+ * backups. */
 static bool
 is_tracked(struct writer *w, const struct volume_object *o)
 {
@@ -181,8 +182,9 @@ order_tracking(struct writer *w, const struct volume_object *o,
 	model_copy(&tracked_type, &t, w->a, array_push(&to->tracked, w->a));
 }
 
-/* Such a node may be the home, which has joined again with a disk that was set
- * back. A global task could start there before the node has reported. */
+/* Such a node may be the home, which has joined again with a disk that was
+ * reverted to a snapshot. A global task could start there before the node has
+ * reported. */
 static bool
 is_homes_namesake(const struct volume_object *o, const struct node_object *n)
 {
@@ -231,8 +233,8 @@ is_spoilt(const struct writer *w, const char *node_id,
 				       f->id, f->epoch);
 }
 
-/* A disk that was set back may bring a deleted volume back, as the source of a
- * move that has ended. */
+/* A disk that was reverted to a snapshot may bring back a deleted volume, as
+ * the source of a finished move. */
 static bool
 was_adopted_sealed(const struct writer *w, const char *node_id,
 		   const struct volume_fact *f, const struct volume_move *m)
@@ -245,7 +247,8 @@ was_adopted_sealed(const struct writer *w, const char *node_id,
 	       str_eq(o->node_id, node_id);
 }
 
-/* The note of a removal tells a user's new volume from an older disk. */
+/* The record of a removal distinguishes a user's new volume from an outdated
+ * disk. */
 static bool
 needs_note(const struct homes_view *v, const struct volume_object *o)
 {
@@ -280,8 +283,8 @@ order_fact(struct writer *w, const char *node_id, const struct volume_fact *f)
 	}
 }
 
-/* A host that has joined again becomes the home of its volumes only when its
- * former node is down. They must not be pruned meanwhile, nor be used by a
+/* A host that has rejoined becomes the home of its volumes only when its
+ * previous node is down. They must not be pruned meanwhile, nor be used by a
  * global service if they are outdated. */
 static void
 keep_unadopted(struct writer *w, const char *node_id,
@@ -686,9 +689,9 @@ insert_standing(struct volume_orders *o, uint32_t at,
 	o->incarnation = standing->incarnation;
 }
 
-/* A node carries out its orders in sequence: those of features, for leftovers,
- * the standing ones, those of moves. So a copy is renamed before it is needed.
- */
+/* A node carries out its orders in sequence: first those of features, then
+ * those for leftovers, then the standing orders, then those of moves. So a copy
+ * is renamed before it is needed. */
 static struct node_orders_list
 new_orders(struct controllers *m, struct writer *w)
 {

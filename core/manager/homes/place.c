@@ -1,7 +1,7 @@
 /*
  * place.c - places a task that has mounts: with its data (stay.h), or else
- * where its paths exist. Such a task waits for its home, unless it may go on
- * without.
+ * where its paths exist. Such a task waits for its home, unless it may continue
+ * without its data.
  */
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
@@ -19,8 +19,9 @@
 #include "core/model/follower.h"
 #include "core/model/naming.h"
 
-/* For the nodes' answers. Then a node that owes one about a path is passed
- * over, and one that owes the list of its volumes is named. */
+/* How long to wait for the nodes' answers. After that, a node that has not
+ * answered about a path is skipped, and a node that has not listed its volumes
+ * is named. */
 #define ANSWER_MS 2000
 
 struct placing {
@@ -87,7 +88,7 @@ homes_hold(struct homes_view *v, struct task *t, const struct source *src,
 }
 
 /* Returns the volume that the tie has on the node, which gets it if it has no
- * home yet. NULL: it is no tie there. */
+ * home yet. Returns NULL if the source does not tie the task on that node. */
 static const struct volume_object *
 settle(struct placing *w, const struct tie *t, const struct node_object *n)
 {
@@ -133,8 +134,8 @@ has_other_claims(struct placing *w, const struct volume_object *o)
 	return false;
 }
 
-/* A volume that only this task uses goes on, with a new epoch, so that its old
- * copy is never taken for the current one. Returns the hostname of a volume
+/* A volume that only this task uses continues with a new epoch, so that its old
+ * copy is never mistaken for the current one. Returns the hostname of a volume
  * that stays behind instead, or NULL. */
 static const char *
 give_up(struct placing *w, struct tie *t, const struct node_object *n)
@@ -186,7 +187,7 @@ take_tie(struct placing *w, struct tie *t, const struct node_object *n)
 		   homes_get(w->v, OBJECT_VOLUME, o->head.id));
 }
 
-/* The task of a global service has whatever its node has. */
+/* A global service's task uses whatever volumes its node has. */
 static void
 hold_global(struct placing *w, const struct node_object *n)
 {
@@ -388,7 +389,7 @@ is_away(const struct placing *w, const struct node_object *n)
 	       homes_is_on_failed_disk(w->v, w->stay.anchor);
 }
 
-/* Returns until when the task waits for a home that refuses it; 0: it goes on
+/* Returns until when the task waits for a home that refuses it; 0: it continues
  * without its data. n is NULL if the node was removed. */
 static uint64_t
 wait_ms(struct placing *w, const struct node_object *n, enum refusal r)
@@ -587,7 +588,8 @@ as_before(struct placing *w)
 		if (!str_empty(all.v[i]->node_id) &&
 		    (found == NULL || all.v[i]->head.made > found->head.made))
 			found = all.v[i];
-	/* While it is to run, it has the ports that the new task needs. */
+	/* As long as the old task should run, it holds the ports that the new
+	 * task needs. */
 	if (found == NULL || found->running_at == 0 ||
 	    task_is_wanted(draft_task(plan_track(w->p, found))))
 		return NULL;

@@ -31,7 +31,7 @@ is_global(const struct work *k)
 
 /* ---- tasks that were placed without claims ------------------------------- */
 
-/* A task that is prepared may run before the leader hears of it. */
+/* A prepared task may start running before the leader learns of it. */
 static bool
 had_container(const struct task *t)
 {
@@ -52,7 +52,8 @@ used_by(struct work *k, const struct task *t, const struct source *src,
 	const struct hold *h = hold_of(t, name);
 	struct volume_object *made;
 
-	/* A task without the volume's ID has not waited for it to be made. */
+	/* A task without the volume's ID has not waited for it to be
+	 * created. */
 	if (o != NULL && o->state == VOLUME_NEW && had_container(t) &&
 	    (h == NULL || str_empty(h->id)))
 		((struct volume_object *)homes_edit(v, o))->state =
@@ -67,8 +68,8 @@ used_by(struct work *k, const struct task *t, const struct source *src,
 	return made;
 }
 
-/* The volume of a task that is to go on wins over one that the slot has
- * claimed. */
+/* The volume of a task that should keep running takes precedence over a volume
+ * that the slot has claimed. */
 static void
 adopt_source(struct work *k, struct draft *d, const struct source *src,
 	     const char *name)
@@ -198,8 +199,8 @@ is_outdated(struct homes_view *v, const struct task *t, const struct hold *h)
 	       !switchover_stops_later(v, m, t);
 }
 
-/* The task of a global service has no ID in its hold. It keeps its node from
- * renaming a copy that has lost. */
+/* The task of a global service has no ID in its hold. Such a task prevents its
+ * node from renaming a copy that has been replaced. */
 static bool
 has_lost_copy(struct homes_view *v, const struct task *t)
 {
@@ -261,8 +262,8 @@ is_active(const struct draft *d)
 	       task_occupies_node(draft_task(d));
 }
 
-/* A task that runs goes on until the next one is prepared, if their node keeps
- * the two from writing at once. */
+/* A running task continues until its successor is prepared, if their node
+ * prevents the two from writing concurrently. */
 static bool
 is_its_turn(struct work *k, const struct task *next, const struct task *old)
 {

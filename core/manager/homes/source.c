@@ -15,8 +15,8 @@
 #include "core/protocol/volume/untie.h"
 #include "core/model/stack/protect.h"
 
-/* What belongs to a host's system, with everything below it. Each host has its
- * own, and no service keeps its data there. */
+/* Paths that belong to a host's system, including everything below them. Each
+ * host has its own, and no service keeps its data there. */
 static const char *const system_paths[] = {
 	"/bin",
 	"/boot",
@@ -51,7 +51,7 @@ static const char *const system_paths[] = {
 	"/var/log",
 	"/var/run",
 };
-/* These, but not what is below them. */
+/* System directories whose contents are not system paths. */
 static const char *const system_folders[] = {
 	"/",
 	"/etc",

@@ -1,10 +1,11 @@
 /*
  * source.h - what the mounts of a service mean for its placement.
  *
- * A volume, and a writable folder on a local disk, tie a task to the host that
- * has the data. System paths, file servers and what the label swarm.untie names
- * do not. The source of a bind mount must exist, unless the node is to make it.
- * A path beside the compose file holds a task on the node that has the file.
+ * A volume, or a writable folder on a local disk, ties a task to the host that
+ * has the data. System paths, file servers and the sources in the label
+ * swarm.untie do not. The source of a bind mount must exist, unless the node is
+ * told to create it. A path next to the compose file ties a task to the node
+ * that has that file.
  */
 #ifndef CORE_MANAGER_HOMES_SOURCE_H
 #define CORE_MANAGER_HOMES_SOURCE_H
@@ -15,14 +16,13 @@ struct source {
 	const char *text; /* a volume's name, or a path; may have templates */
 	bool folder;	  /* or a file, or a device */
 	bool writes;
-	bool device; /* it is no mount, and ties nothing */
+	bool device; /* not a mount, and does not tie the task */
 	bool must_exist;
-	bool is_made; /* if no node has it */
+	bool is_made; /* create it if no node has it */
 	bool may_tie;
-	bool in_project;	 /* it lies beside the compose file */
+	bool in_project;	 /* it is next to the compose file */
 	bool per_slot, per_node; /* its name depends on these */
-	const char
-		*unnamed; /* its path, if the user gave it no name; or NULL */
+	const char *unnamed;	 /* the path of an anonymous volume, or NULL */
 	const char *target, *subpath; /* of its first mount; or NULL */
 	const struct kvs *options;    /* of a volume; or NULL */
 	struct kvs labels;	      /* core/protocol/volume/protection.h */
@@ -36,7 +36,7 @@ struct sources {
  * use. spec is that of s, or of one of its tasks. s may be NULL. */
 struct sources sources_of(const struct service *s, const struct task_spec *spec,
 			  struct arena *a);
-/* Returns whether there is a volume that lasts, a bind mount or a device. */
+/* Returns whether there is a persistent volume, a bind mount or a device. */
 bool sources_any(const struct service *s, const struct task_spec *spec);
 
 /* Returns the name without templates. s and n may be NULL. */

@@ -14,7 +14,7 @@
 /* A standby whose node is down for longer is replaced. */
 #define AWAY_NS (300 * NS_PER_S)
 #define GROUP_MAX 64  /* volumes that the copier takes at one instant */
-#define LOOK_MS 30000 /* for a node, while there is none */
+#define LOOK_MS 30000 /* retry interval while no node is found */
 
 /* ---- groups -------------------------------------------------------------- */
 
@@ -305,8 +305,8 @@ refusal_of(struct homes_view *v, const struct standby_group *g,
 	return cargo_refusal(v, &g->cargo, n);
 }
 
-/* Without the managers, the tasks go on only while the standby is up. So it had
- * better not be one of them. */
+/* Without the managers, the tasks keep running only while the standby is up.
+ * The standby should therefore not be a manager. */
 static uint64_t
 rank_of(struct homes_view *v, const struct standby_group *g,
 	const struct node_object *n)
@@ -421,7 +421,7 @@ standbys_no_failover(struct homes_view *v, const struct standby_group *g)
 	return cargo_fixture(v, &g->cargo);
 }
 
-/* Returns what the standby s of o is to be. */
+/* Returns the desired state of the standby s of o. */
 static struct volume_standby
 next_guard(const struct homes_view *v, const struct volume_object *o,
 	   struct volume_standby s, bool wanted)

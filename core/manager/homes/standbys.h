@@ -1,20 +1,24 @@
 /*
  * standbys.h - the leader chooses the nodes that keep standbys (standbys.c),
  * and lets one take over when the home is lost (takeover.c). Volumes that move
- * together have their standbys together, by the strictest of their labels. So
- * do those of a stack on one node, if they have the same labels.
+ * together share their standby nodes, and the strictest of their labels
+ * applies. The same goes for a stack's volumes on one node, if they have the
+ * same labels.
  *
  * A takeover needs no word from the home:
  *
- *  1. The home gets a guard for the standby, and then runs its containers only
- * on that node's promise (core/node/volumes/lease.h).
- *  2. When it has confirmed that, the tables say that the standby is armed.
- *  3. An armed standby whose home is lost is sealed, so it promises no more.
- *  4. When its last promise has run out, the takeover is committed like a move.
+ *  1. The home gets a guard for the standby. From then on, it runs its
+ *     containers only while it has a lease from that node
+ *     (core/node/volumes/lease.h).
+ *  2. Once the home has confirmed the guard, the standby is marked as armed in
+ *     the tables.
+ *  3. If the home is lost, the armed standby is sealed, so it grants no more
+ *     leases.
+ *  4. When its last lease has expired, the takeover is committed like a move.
  *
- * If the home gets no promise, the tables first disarm the standby, and then
- * the home drops the guard. So it goes on while it reaches a leader, or all
- * standbys.
+ * If the home cannot get a lease, the standby is first disarmed in the tables,
+ * and then the home drops the guard. The home therefore keeps running as long
+ * as it can reach either a leader or all standbys.
  */
 #ifndef CORE_MANAGER_HOMES_STANDBYS_H
 #define CORE_MANAGER_HOMES_STANDBYS_H
@@ -37,21 +41,22 @@ bool standbys_group(struct homes_view *v, const struct volume_object *o,
 bool standbys_group_of_cargo(struct homes_view *v, const struct cargo *c,
 			     struct standby_group *ret);
 
-/* What a node has of a whole group. */
+/* The state of a whole group's standbys on one node. */
 struct standby_look {
 	const struct node_object *n;
 	bool follows; /* all volumes have a standby there */
-	/* The oldest of their states; 0: one has none, or it is not known. */
+	/* The timestamp of the oldest standby; 0 if one has no data or the time
+	 * is unknown. */
 	int64_t as_of;
 	bool is_one_state, is_sealed, is_guarded, is_armed;
-	bool misses_request; /* a promise has run out; status.lapsed: all have
-			      */
+	/* one lease has expired; status.lapsed: all have */
+	bool misses_request;
 	struct standby_status status;
 };
 struct standby_look standbys_look(const struct homes_view *v,
 				  const struct volumes *all,
 				  const struct node_object *n);
-/* Returns the longest time between two syncs that is meant. */
+/* Returns the longest intended time between two syncs. */
 int64_t standbys_interval_ns(const struct standby_group *g,
 			     const struct standby_look *l);
 /* Returns what a standby has found damaged in the live copy, or NULL. */
@@ -75,17 +80,17 @@ const struct volume_fact *standbys_fact(const struct homes_view *v,
 
 /* Returns whether the home is lost, or lacks one of the volumes. */
 bool takeover_is_due(const struct homes_view *v, const struct standby_group *g);
-/* Returns the newest standby that can be used, by a user's word or else
- * without. If there is none, n is NULL, and *ret_why says why. on may be NULL.
- */
+/* Returns the newest standby that is usable for a manual or an automatic
+ * failover. If there is none, n is NULL and *ret_why gives the reason. on may
+ * be NULL. */
 enum takeover_by { TAKEOVER_BY_USER = 1, TAKEOVER_BY_LABEL };
 struct standby_look takeover_choose(struct homes_view *v,
 				    const struct standby_group *g,
 				    enum takeover_by by,
 				    const struct node_object *on,
 				    const char **ret_why);
-/* Returns a bound of the span of writes that the standby lacks, in whole
- * seconds. */
+/* Returns an upper bound for the time span of the writes that the standby is
+ * missing, rounded to whole seconds. */
 int64_t takeover_loss_ns(const struct homes_view *v,
 			 const struct standby_group *g,
 			 const struct standby_look *l);
@@ -96,12 +101,12 @@ struct volume_move *takeover_begin(struct homes_view *v,
 /* Begins a takeover if the labels ask for it, and all is safe. */
 void takeover_consider(struct controllers *m, struct homes_view *v,
 		       const struct standby_group *g);
-/* Returns whether m can be committed; or fails it. */
+/* Returns whether m can be committed. May also fail the move. */
 bool takeover_advance(struct homes_view *v, const struct volume_move *m);
 /* Keeps the former home's copy until a new standby has read all blocks: the new
  * live copy has all its writes, but was not checked. */
 void takeover_keep_source(struct volume_object *o, struct volume_copy *source);
-/* Notes in o what m has cost. loser is the copy of the former home. */
+/* Records the data loss of m in o. loser is the copy on the previous home. */
 void takeover_note(const struct volume_move *m, struct volume_object *o,
 		   struct volume_copy *loser);
 

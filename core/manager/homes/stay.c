@@ -119,7 +119,8 @@ is_shared(struct homes_view *v, const char *name)
 				    : is_shared_volume(v, name);
 }
 
-/* Returns whether u shares with s what s has by src under this name. */
+/* Returns whether u shares with s the data that s mounts through src under this
+ * name. */
 static bool
 shares(struct homes_view *v, const struct service *s, const struct source *src,
        const char *name, const struct user *u)
@@ -391,8 +392,8 @@ is_used_everywhere(const struct pick *p)
 	return false;
 }
 
-/* Of two that no service has used, the constraints may choose one; but not one
- * that may turn out to be empty. */
+/* Between two volumes that no service has used, the constraints may decide, but
+ * not in favour of one that may turn out to be empty. */
 static const struct volume_object *
 choose(const struct pick *p, const struct volume_object *x,
        const struct volume_object *y)
@@ -412,7 +413,7 @@ choose(const struct pick *p, const struct volume_object *x,
 	return x;
 }
 
-/* A task that goes on without its data waits for no other volume. */
+/* A task that continues without its data waits for no other volume. */
 static const struct volume_object *
 pick_free(const struct pick *p)
 {
@@ -435,8 +436,8 @@ pick_free(const struct pick *p)
 	return unused;
 }
 
-/* Another service may have begun anew since o was given up. Returns its volume,
- * or else o. */
+/* Another service may have started with a new volume since o was given up.
+ * Returns that volume, or else o. */
 static const struct volume_object *
 pick_successor(const struct pick *p, const struct volume_object *o)
 {
@@ -562,8 +563,8 @@ anchor_at_partner(struct homes_view *v, struct stay *st,
 	}
 }
 
-/* Replicas go on without a volume that each host has for itself, so that counts
- * only while its home takes tasks. */
+/* Replicas continue without a per-host volume, so such a volume only counts
+ * while its home accepts tasks. */
 static bool
 holds_relatives(struct homes_view *v, const struct service *s,
 		const struct source *src, const struct volume_object *o)
@@ -735,7 +736,7 @@ bar_tie(struct homes_view *v, const struct stay *st, const struct tie *t,
 		return arena_printf(&v->arena, "folder %s is gone", o->name);
 	if (o->kind == VOLUME_FOLDER || !str_empty(o->node_id))
 		return NULL;
-	/* The volume is to begin empty. A node of an earlier release would use
+	/* The volume must start empty. A node of an earlier release would use
 	 * whatever it has. */
 	if (homes_at(v, o->name, n->head.id) != NULL ||
 	    (!homes_marks(v, n->head.id) &&

@@ -1,5 +1,5 @@
 /*
- * stay.h - what holds a task to a host.
+ * stay.h - volume affinity: what ties a task to a host.
  *
  * A slot stays with the volumes and folders that it has claimed. A slot without
  * claims goes where its partners' data is: partners are services that share a
@@ -25,7 +25,8 @@ struct stay {
 	const struct service *s; /* NULL for a single container */
 	const struct task_spec *spec;
 	uint64_t slot;
-	/* Its volumes on this node do not count: the task gives them up. */
+	/* The task's volumes on this node are ignored, because it is giving
+	 * them up. */
 	const char *lost;
 
 	/* From stay_find(): */
@@ -35,16 +36,17 @@ struct stay {
 	 * task is free. */
 	const struct volume_object *anchor;
 	LIST_OF(const struct service *) partners; /* also through others */
-	const char *why; /* it has to wait for a user; or NULL */
+	const char *why; /* why it must wait for a user, or NULL */
 };
 
 void stay_find(struct homes_view *v, struct stay *st);
 /* A one-off task goes where the first slot of its service has its data, but
- * claims nothing. Returns false if t is none, or there is no such place. */
+ * claims nothing. Returns false if t is not a one-off task, or there is no such
+ * node. */
 bool stay_of_one_off(struct homes_view *v, const struct task *t,
 		     struct stay *ret);
-/* Notes those volumes in t, which has got its node. So the node never gives it
- * an old copy, or a new and empty one. */
+/* Records those volumes in t once it has a node, so that the node never gives
+ * it an outdated copy or a new, empty one. */
 void one_off_hold(struct homes_view *v, struct task *t, const struct stay *st);
 /* Ends the one-off tasks whose volume was replaced before their start. */
 struct plan;
@@ -58,19 +60,20 @@ stay_of_relatives(struct homes_view *v, const struct service *s, uint64_t slot);
 const char *stay_bar(struct homes_view *v, const struct stay *st,
 		     const struct node_object *n);
 
-/* Returns whether src, with this name, can tie s: for a folder that depends on
- * its file system, and on who writes to it. */
+/* Returns whether src, with this name, can tie s: for a folder, the answer
+ * depends on its file system and its writers. */
 bool stay_may_tie(struct homes_view *v, const struct service *s,
 		  const struct source *src, const char *name);
 /* Returns a partner of s that shares src, or NULL. */
 const struct service *stay_sharer(struct homes_view *v, const struct service *s,
 				  const struct source *src);
-/* Returns whether several replicas have src each on their own host. They go on
- * without it if that host is lost. */
+/* Returns whether several replicas each have their own src on their own host.
+ * If such a host is lost, its replica continues without that data. */
 bool stay_is_spread(struct homes_view *v, const struct service *s,
 		    const struct source *src);
-/* Services that their constraints keep apart have each their own data. While no
- * node suits one of them, they stay partners. */
+/* Returns whether x and y can share a node. Services whose constraints keep
+ * them apart each have their own data. While no node suits one of them, they
+ * remain partners. */
 bool stay_can_meet(const struct homes_view *v, const struct service *x,
 		   const struct service *y);
 uint64_t stay_replicas(const struct service *s);

@@ -22,8 +22,8 @@ takeover_is_due(const struct homes_view *v, const struct standby_group *g)
 	return homes_is_lost(v, g->cargo.from);
 }
 
-/* A home that is silent may still confirm writes: until its lease ends, or
- * without one, until now. */
+/* A home that is silent may still acknowledge writes until its lease expires,
+ * or until now if it has no lease. */
 int64_t
 takeover_loss_ns(const struct homes_view *v, const struct standby_group *g,
 		 const struct standby_look *l)
@@ -93,7 +93,8 @@ refusal_of(struct homes_view *v, const struct standby_group *g,
 					  node_name(l->n), why);
 }
 
-/* Both are complete. Their times come from two clocks, so these count last. */
+/* Both standbys are complete. Their timestamps come from different clocks, so
+ * they are compared last. */
 static bool
 is_newer(const struct homes_view *v, const struct standby_group *g,
 	 const struct standby_look *x, const struct standby_look *y)

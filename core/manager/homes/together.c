@@ -120,7 +120,8 @@ owes_answer(struct homes_view *v, const struct stay *st,
 	return owes && stay_suits(st->spec, n);
 }
 
-/* A neighbour that can run nowhere says why itself, and holds up no other. */
+/* A neighbour that cannot run anywhere reports that itself, and does not block
+ * the others. */
 static bool
 needs_other_node(struct homes_view *v, const struct stay *st,
 		 const struct node_object *n)

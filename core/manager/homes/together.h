@@ -2,9 +2,9 @@
  * together.h - services with the same value of LABEL_TOGETHER are neighbours,
  * unless one is global or no node satisfies the constraints of both.
  *
- * A task that no data holds starts on the node that has its neighbours' data,
- * or else their tasks, as long as that node takes tasks. No running task is
- * moved.
+ * A task that is not tied to any data starts on the node that has its
+ * neighbours' data, or else their tasks, as long as that node takes tasks. No
+ * running task is moved.
  */
 #ifndef CORE_MANAGER_HOMES_TOGETHER_H
 #define CORE_MANAGER_HOMES_TOGETHER_H

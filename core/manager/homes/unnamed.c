@@ -40,7 +40,8 @@ homes_unnamed_of(struct homes_view *v, const struct task *t, const char *path)
 	return homes_at(v, unnamed_name(&names, path, &v->arena), t->node_id);
 }
 
-/* So the service gets it back after "swarm down". */
+/* Records the volume's origin, so that the service gets it back after "swarm
+ * down". */
 static void
 note_origin(struct work *k, const struct task *t, const char *path)
 {
@@ -96,8 +97,8 @@ homes_recall_unnamed(const struct state *state, struct service *s)
 	}
 }
 
-/* A path is forgotten when the service works without it, and no task of its
- * history has it, to which a rollback might return. */
+/* A path is forgotten when the service works without it, and no task in its
+ * history, to which a rollback might return, has it. */
 void
 homes_learn_unnamed(struct work *k)
 {

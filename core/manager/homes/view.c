@@ -144,8 +144,8 @@ is_claimed_in(struct homes_view *v, const struct volume_object *o,
 	return false;
 }
 
-/* Returns these volumes, those that the view has made, and those of the stack
- * that it has changed. A stack of NULL stands for all. */
+/* Returns these volumes, those that the view has created, and those of the
+ * stack that it has changed. A stack of NULL means all stacks. */
 static struct volumes
 with_edited(struct homes_view *v, struct volumes some, const char *stack)
 {
@@ -213,7 +213,8 @@ homes_named(struct homes_view *v, const char *name)
 	return ret;
 }
 
-/* A node has two of one name if it lost the first, and made another. */
+/* A node has two volumes with the same name if it lost the first, and created
+ * another. */
 const struct volume_object *
 homes_at(struct homes_view *v, const char *name, const char *node_id)
 {

@@ -13,8 +13,8 @@
 #include "core/protocol/volume/volume_report.h"
 #include "core/state/edits.h"
 
-/* For so long, a node may be down before its jobs fail: a daemon's restart ends
- * none. */
+/* How long a node may be down before its jobs fail. A daemon restart is shorter
+ * than that. */
 #define JOB_SILENCE_NS (30 * NS_PER_S)
 
 struct backup_series;
@@ -34,7 +34,7 @@ struct homes_view {
 	const struct state *volumes;
 	const struct controllers *m; /* NULL: no node has reported */
 	struct now now;
-	struct arena arena;	   /* has all results */
+	struct arena arena;	   /* results are allocated here */
 	struct edits *edits, own;  /* those of the plan, or else own */
 	const struct focus *focus; /* of a step; NULL: everything */
 	bool has_edits;
@@ -51,7 +51,7 @@ struct volumes {
 
 void homes_view_init(struct homes_view *v, const struct state *state,
 		     const struct controllers *m, struct now now);
-/* Appends its own changes to tx, or drops them if that is NULL. */
+/* Appends its own changes to tx, or drops them if tx is NULL. */
 void homes_view_end(struct homes_view *v, struct tx *tx);
 
 /* As in edits.h. */
@@ -61,18 +61,18 @@ void *homes_edit(struct homes_view *v, const void *object);
 void homes_delete(struct homes_view *v, const void *object);
 void *homes_new(struct homes_view *v, enum object_type type, const char *id);
 struct volume_move *homes_new_move(struct homes_view *v, const char *id);
-/* It has no home yet. */
+/* The new volume has no home yet. */
 struct volume_object *homes_new_volume(struct homes_view *v, const char *id,
 				       const char *name, enum volume_kind kind,
 				       uint64_t epoch);
 
 struct volumes homes_all(struct homes_view *v);
-/* These two return a part of them, in the same order. That of a stack has at
- * least the volumes that its services claim and name. */
+/* These two return a subset of the volumes, in the same order. The subset for a
+ * stack includes at least the volumes that its services claim or name. */
 struct volumes homes_in_focus(struct homes_view *v);
 struct volumes homes_of_stack(struct homes_view *v, const char *stack);
 struct volumes homes_named(struct homes_view *v, const char *name);
-/* Returns the volume of this name whose home the node is, or NULL. */
+/* Returns the volume with this name whose home is the node, or NULL. */
 const struct volume_object *homes_at(struct homes_view *v, const char *name,
 				     const char *node_id);
 /* Returns the move of the volume that has not ended, or NULL. */
@@ -84,14 +84,15 @@ const struct node_object *homes_node(const struct homes_view *v,
 				     const char *node_id);
 const struct volume_report *homes_report(const struct homes_view *v,
 					 const char *node_id);
-/* Returns whether the node has reported, and takes orders: those of earlier
- * releases do not. */
+/* Returns whether the node has reported and accepts orders. Nodes of earlier
+ * releases do not accept orders. */
 bool homes_marks(const struct homes_view *v, const char *node_id);
 /* Returns why the disk of the node's volumes is of no use, or NULL. */
 const char *homes_disk_fault(const struct homes_view *v, const char *node_id);
-/* Returns whether the node is down, or that disk has failed. */
+/* Returns whether the node is down, or its disk for volumes has failed. */
 bool homes_is_lost(const struct homes_view *v, const struct node_object *n);
-/* Returns whether o is on that disk; a folder or a mount is not. */
+/* Returns whether o is on its home's failed volume disk. A folder or a mount
+ * never is. */
 bool homes_is_on_failed_disk(const struct homes_view *v,
 			     const struct volume_object *o);
 /* Returns the live copy if its home has reported it, or NULL. */
@@ -104,16 +105,17 @@ bool homes_is_neighbour(const struct homes_view *v,
 /* Returns whether a report has o's copy of this epoch, in any role. */
 bool homes_has_copy(const struct volume_report *r,
 		    const struct volume_object *o, uint64_t epoch);
-/* Returns whether its home says that it lacks a volume that it should have. */
+/* Returns whether o's home has reported that the volume is missing. */
 bool homes_is_missing(const struct homes_view *v,
 		      const struct volume_object *o);
-/* Returns whether its tasks go on with a standby, and so never without data. o
- * may be NULL. */
+/* Returns whether o's tasks fail over to a standby, and therefore never
+ * continue without their data. o may be NULL. */
 bool homes_fails_over(const struct volume_object *o);
 
 /* labels.c: brings the volume's settings up to date. */
 void homes_update_labels(struct homes_view *v, const struct volume_object *o);
-/* For a volume that is made empty for s: a preview may delete its own. */
+/* Call for a volume that is created empty for s, so that a preview may later
+ * delete its own volumes. */
 void homes_note_preview(struct volume_object *o, const struct service *s);
 /* For a volume that is restored from the series, which may be NULL. */
 void homes_restore_labels(struct homes_view *v, struct volume_object *o,
@@ -121,8 +123,8 @@ void homes_restore_labels(struct homes_view *v, struct volume_object *o,
 
 /* Fills in v->users. */
 void homes_find_users(struct homes_view *v);
-/* Returns NULL if there is no such service, or it is no user. Fills in
- * v->users only if the service is tied. */
+/* Returns NULL if there is no such service, or if it has neither a source nor a
+ * relative. Fills in v->users only if the service is tied. */
 const struct user *homes_user(struct homes_view *v, const char *service_name);
 
 /* ---- claims.c ------------------------------------------------------------ */
@@ -161,8 +163,8 @@ const char *claims_stack(struct homes_view *v, const struct volume_object *o);
 const struct service *claims_waiting(struct homes_view *v,
 				     const struct volume_object *o);
 
-/* Returns whether the replicas of s are to share the volume, as with Compose.
- * Those that have one on each of several hosts already keep them. */
+/* Returns whether the replicas of s should share the volume, as with Compose.
+ * Replicas that already have separate volumes on several hosts keep them. */
 bool claims_share_volume(struct homes_view *v, const struct service *s,
 			 const struct source *src);
 /* Returns a service with a current claim that cannot run on a host with s, or
@@ -173,11 +175,12 @@ const struct service *claims_apart(struct homes_view *v,
 /* Drops the claims of the services that cannot run on a host with s. */
 void claims_drop_apart(struct homes_view *v, const struct volume_object *o,
 		       const struct service *s);
-/* For a volume without a home whose services are gone. If another service has
- * begun a volume of its name since, they are to share that when they return. */
+/* For a volume without a home whose services were removed. If another service
+ * has since created a volume with the same name, the removed services will
+ * share that volume when they are deployed again. */
 void claims_drop_overtaken(struct homes_view *v, const struct volume_object *o);
 
-/* Returns the newest task of the slot that is to run, or NULL. Slot 0: any. */
+/* Returns the newest task of the slot that should run, or NULL. Slot 0: any. */
 const struct task *claim_task(const struct state *state,
 			      const struct service *s, uint64_t slot);
 

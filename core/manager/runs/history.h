@@ -1,7 +1,7 @@
 /*
- * history.h - changes the runs of a job with a schedule. The service is one
- * that is not committed. All changes to it are one transaction, so
- * a due time is taken together with the start of its run, or not at all.
+ * history.h - modifies the run history of a scheduled job. The service must be
+ * an uncommitted copy. All changes to it are in one transaction, so a scheduled
+ * time is claimed atomically with the start of its run.
  */
 #ifndef CORE_MANAGER_RUNS_HISTORY_H
 #define CORE_MANAGER_RUNS_HISTORY_H
@@ -9,18 +9,18 @@
 #include "core/model/run.h"
 #include "core/model/schedule.h"
 
-/* Returns the job's runs, which it gets if it has none yet. */
+/* Returns the job's run history, and creates it if necessary. */
 struct runs *history_of(struct service *s);
 
-/* Begins a run, and ends the current run as replaced. due_s is 0 if a user asks
- * for it. */
+/* Begins a run, and ends the current run as replaced. due_s is 0 for a run that
+ * a user requested. */
 void history_start(struct service *s, int64_t due_s, int64_t now_ns);
-/* Notes that the job's current iteration is under way. */
+/* Records that the job's current iteration is running. */
 void history_adopt(struct service *s, int64_t now_ns);
-/* Ends the run that is under way, and returns it. why is copied. */
+/* Ends the run that is in progress, and returns it. why is copied. */
 struct run *history_end(struct service *s, enum run_result result,
 			const char *why, int64_t now_ns);
-/* Notes due times that start no run: RUN_SKIPPED or RUN_MISSED. */
+/* Records scheduled times that start no run: RUN_SKIPPED or RUN_MISSED. */
 void history_pass(struct service *s, enum run_result result, int64_t first_s,
 		  uint64_t times);
 /* Forgets the oldest runs beyond keep, but neither the current one nor the last
@@ -31,8 +31,9 @@ void history_trim(struct service *s, uint64_t keep);
 const struct run *history_outcome(const struct runs *r);
 
 /*
- * The times that are taken are spans, not one mark. So a clock that was years
- * ahead for a moment does not end the schedule for years.
+ * Claimed times are stored as spans instead of a single high-water mark. A
+ * clock that briefly jumps years ahead therefore does not suspend the schedule
+ * for years.
  */
 /* Returns the end of the last span that begins by now_s, or 0 without one. */
 int64_t history_taken_until(const struct runs *r, int64_t now_s);

@@ -84,8 +84,8 @@ runs_zone(const struct controllers *m, const struct service *s,
 	return (struct zone_answer){ r->zone, NULL, ret.is_fresh };
 }
 
-/* Stores it for leaders that lack the database. Returns false if it is not
- * known. */
+/* Stores the zone for leaders that have no time zone database. Returns false if
+ * the zone is unknown. */
 static bool
 find_zone(struct turn *t)
 {

@@ -1,6 +1,7 @@
 /*
- * runs.h - starts the runs of jobs that have a schedule, and notes how they
- * end. Such a job rests between its runs, and no update starts or ends one.
+ * runs.h - starts the runs of jobs that have a schedule, and records their
+ * outcome. Such a job is idle between its runs, and no update starts or ends
+ * one.
  *
  * Each due time starts at most one run: see history.h. After a time without a
  * leader, only the latest one starts, unless it is too late.
@@ -19,7 +20,7 @@ struct work;
 enum runs_verdict {
 	RUNS_GO_ON = 1, /* a run is under way, or the job has no schedule */
 	RUNS_REST,
-	RUNS_CHANGED, /* one has started or ended; the next step goes on */
+	RUNS_CHANGED, /* a run started or ended; continue in the next step */
 };
 /* Call it before the slots of a job are handled. */
 enum runs_verdict runs_step(struct work *k);
@@ -31,9 +32,9 @@ void runs_finish(struct work *k);
 struct zone_answer runs_zone(const struct controllers *m,
 			     const struct service *s, const char *name,
 			     uint64_t now_ms);
-/* Has the next step handle all jobs with a schedule. */
+/* Makes the next step handle all scheduled jobs. */
 void runs_mark(struct controllers *m);
-/* Returns whether the wall clock was set since runs_step() has set a timer. */
+/* Returns whether the wall clock was changed since runs_step() set a timer. */
 bool runs_clock_was_set(const struct controllers *m, struct now now);
 
 #endif

@@ -1,7 +1,7 @@
 /*
  * zones.h - the time zones that the leader has read from its host. A zone is
- * asked for when a request or a schedule needs it, and again when it has grown
- * old, so that jobs follow an update of the host's tz database.
+ * loaded when a request or a schedule needs it, and again when it has become
+ * stale, so that jobs follow an update of the host's tz database.
  */
 #ifndef CORE_MANAGER_RUNS_ZONES_H
 #define CORE_MANAGER_RUNS_ZONES_H
@@ -14,7 +14,7 @@
 struct zone_file {
 	const char *name;
 	struct bytes data;
-	const char *why; /* it cannot be read; or NULL */
+	const char *why; /* why it cannot be read, or NULL */
 };
 /* Takes a struct zone_file with a name, and returns all of it. Never fails. */
 extern const struct call_kind zone_call;
@@ -22,7 +22,7 @@ extern const struct call_kind zone_call;
 struct zones {
 	struct list all; /* the oldest first */
 	size_t count;
-	bool wants; /* some are still to be asked for */
+	bool wants; /* some zones still have to be loaded */
 };
 
 struct zone_answer {

@@ -1,8 +1,8 @@
 /*
  * enforcer.c - checks after a change of a node that its tasks still satisfy the
  * constraints of their services, that their reservations fit, and that the
- * node's owner still allows them. Gives up the tasks of nodes that were
- * deleted, or down for a day.
+ * node's owner still allows them. Orphans the tasks of nodes that were deleted,
+ * or down for a day.
  */
 #include <errno.h>
 

@@ -15,7 +15,7 @@
 /* ---- requirements of a task ------------------------------------------- */
 
 /* A container whose client chose the node needs its ports when it is started,
- * which may be after the end of another one. */
+ * which may be after another container has stopped. */
 static void
 needs_ports(struct needs *n, const struct task *t, struct arena *a)
 {

@@ -86,11 +86,12 @@ void group_begin(struct group *g, struct sched_nodes *nodes,
 		 const struct task *like, struct now now);
 void group_end(struct group *g);
 
-/* Refuses the node for this reason, unless why is NULL. It is borrowed, and
- * reads well before " on 2 nodes". */
+/* Refuses the node for this reason, unless why is NULL. why is borrowed, and
+ * must read well when followed by " on 2 nodes". */
 void group_bar(struct group *g, const struct sched_node *n, const char *why);
-/* Nodes that lack the image are refused if others have it. Call this after
- * group_bar(): that does not hold if those others are barred. */
+/* Refuses the nodes that do not have the image if other nodes have it. Call
+ * this after group_bar(), because the rule does not apply if those other nodes
+ * are barred. */
 void group_reconsider_image(struct group *g);
 /* Builds the heaps. Call it before the first group_next(). */
 void group_rank(struct group *g);

@@ -1,7 +1,6 @@
 /*
- * image.c - which images each node has and can give to others, as it
- * reported them (controllers.h). Nodes of earlier releases may have any, and
- * give none.
+ * image.c - which images each node has and can serve to others, as it reported
+ * them (controllers.h). Nodes of earlier releases may have any, and serve none.
  */
 #include <stdlib.h>
 #include <string.h>

@@ -62,8 +62,8 @@ image_gc_needed(const struct state *state, struct buf *ret)
 		key = image_key(str_or(r->pin->digest, ""));
 		buf_put(ret, &key, sizeof(key));
 	}
-	/* A pipeline is about to deploy these; otherwise they go by themselves.
-	 */
+	/* A pipeline is about to deploy these; otherwise they expire
+	 * automatically. */
 	state_each (struct load_record, l, state, OBJECT_LOAD) {
 		key = image_key(l->digest);
 		if (!str_empty(l->user_id) && l->state == LOAD_CURRENT &&

@@ -372,7 +372,7 @@ orphan_time(const struct sched_node *sn, const struct node_object *n,
 		return sn->orphan_at_ms;
 	passed = n->down_since == 0 ? 0 : now.wall_ns - n->down_since;
 	if (passed < 0)
-		passed = 0; /* the clock was set back */
+		passed = 0; /* the clock was turned back */
 	if (passed / NS_PER_MS >= SCHED_ORPHAN_MS)
 		return now.mono_ms;
 	return now.mono_ms + SCHED_ORPHAN_MS - (uint64_t)(passed / NS_PER_MS);

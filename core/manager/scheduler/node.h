@@ -17,7 +17,7 @@
 #include "core/model/naming.h"
 #include "core/state/state.h"
 
-#define SCHED_FAILURES_BAD 5	 /* so many make others preferred */
+#define SCHED_FAILURES_BAD 5 /* with this many failures, prefer other nodes */
 #define SCHED_FAILURE_MS 300000	 /* failures older than this are forgotten */
 #define SCHED_FAILURES_MAX 4096	 /* per service */
 #define SCHED_RULES_MAX 1024	 /* if there are more, all are dropped */
@@ -47,7 +47,7 @@ struct sched_node { /* a node, or a deleted one that tasks still name */
 	struct sched_use *uses;
 	size_t use_count, use_cap;
 	uint64_t held;	 /* assigned tasks that have not ended */
-	uint64_t tasks;	 /* those of them that are not to be stopped */
+	uint64_t tasks;	 /* those that should keep running */
 	uint32_t *ports; /* published on the host: see host_port_of(); one
 			    entry per task and port */
 	size_t port_count, port_cap;
@@ -58,7 +58,8 @@ struct sched_node { /* a node, or a deleted one that tasks still name */
 	uint64_t *images; /* sorted keys (core/model/naming.h) .. */
 	size_t image_count;
 	bool images_known; /* .. or unknown: it may have any image */
-	/* Sorted keys of what it can give to other nodes; see sharing.h. */
+	/* Sorted keys of the images and layers that it can serve to other
+	 * nodes; see sharing.h. */
 	uint64_t *given;
 	size_t given_count;
 	bool shares;		      /* it can get images from other nodes */
@@ -132,7 +133,7 @@ struct sched_node *sched_nodes_get(const struct sched_nodes *nodes,
 				   const char *node_id);
 void sched_nodes_mark(struct sched_nodes *nodes, struct sched_node *n);
 
-/* A task of a service failed on its node. */
+/* Records that a service's task failed on its node. */
 void sched_nodes_failed(struct sched_nodes *nodes, const struct task *t,
 			struct now now);
 
@@ -144,7 +145,7 @@ void sched_nodes_close(struct sched_nodes *nodes, const char *service_id);
 
 /* Returns whether t occupies resources of its node. */
 bool task_occupies_node(const struct task *t);
-/* Returns a key if the nth port of t is one of its host, otherwise 0. */
+/* Returns a key if the nth port of t is a host port, otherwise 0. */
 uint32_t host_port_of(const struct task *t, uint32_t nth);
 uint32_t host_port_count(const struct task *t);
 bool host_port_keys_clash(uint32_t x, uint32_t y);
@@ -157,8 +158,9 @@ void sched_nodes_book(struct sched_nodes *nodes, struct sched_node *n,
 /* Adds (sign 1) or removes (-1) what t reserves. */
 void sched_node_use(struct sched_node *n, const struct task *t, int sign);
 void sched_node_uses_fini(struct sched_node *n);
-/* Returns the first kind of which too little is left for a task like this, and
- * in *ret_want how much the task needs; or NULL if there is enough. */
+/* Returns the first kind of generic resource of which too little is left for
+ * such a task, and sets *ret_want to the amount needed. Returns NULL if there
+ * is enough. */
 const char *sched_node_lacks_generic(const struct sched_node *n,
 				     const struct task *like,
 				     int64_t *ret_want);
@@ -174,8 +176,8 @@ void sched_nodes_book_nets(struct sched_nodes *nodes, struct sched_node *n,
 			   const struct task *t, int sign);
 /* p->node changed: reads its attachments. */
 void sched_nodes_attachments(struct sched_nodes *nodes, struct sched_node *n);
-/* The current step attaches the node to this network. sched_node_break() ends
- * it. */
+/* The current step attaches the node to this network. sched_node_break() clears
+ * that reservation. */
 void sched_node_promise(struct sched_node *n, const char *network_id);
 void sched_node_break(struct sched_node *n);
 void sched_nodes_nets_due(struct sched_nodes *nodes, struct sched_node *n,
@@ -201,15 +203,15 @@ bool sched_node_has_image(const struct sched_node *n, uint64_t key);
 /* Store the image keys that a node reported; ignores an unknown node. */
 void sched_nodes_images(struct sched_nodes *nodes, const char *node_id,
 			const struct bytes *keys);
-/* Store the keys of images and layers that a node can give to others. Nodes of
+/* Store the keys of images and layers that a node can serve to others. Nodes of
  * earlier releases do not report them. */
 void sched_nodes_given(struct sched_nodes *nodes, const char *node_id,
 		       const struct bytes *keys);
 bool sched_node_gives(const struct sched_node *n, uint64_t key);
-/* Returns whether any node can give this image. */
+/* Returns whether any node can serve this image. */
 bool sched_nodes_give(const struct sched_nodes *nodes, const char *ref);
-/* Writes where the node gives images to others. Returns false if it does
- * not. */
+/* Writes the address at which the node serves images. Returns false if it
+ * serves none. */
 bool sched_node_addr(const struct sched_node *n, char ret[NODE_ADDR_MAX]);
 /* Copies the image keys of all nodes of from. */
 void sched_nodes_copy_images(struct sched_nodes *nodes,

@@ -150,7 +150,7 @@ run_alike(struct controllers *m, struct plan *p, struct draft **v, size_t count)
 	group_end(&g);
 }
 
-/* A task that stands by may have the place of the task that it replaces. */
+/* A prepared task may use the resources of the task that it replaces. */
 static void
 run_group(struct controllers *m, struct plan *p, struct draft **all,
 	  size_t count)
@@ -215,8 +215,8 @@ same_group(const struct draft *x, const struct draft *y)
 	       str_eq(a->service_id, b->service_id) && same_networks(a, b);
 }
 
-/* Returns whether the task is to be placed. A task that was to be stopped
- * before it was placed counts as stopped. */
+/* Returns whether the task needs placing. A task that was told to stop before
+ * it was placed counts as stopped. */
 static bool
 is_pending(struct plan *p, struct draft *d)
 {

@@ -62,7 +62,7 @@ served_by(const struct sharing *s, const char *node_id)
 	return count;
 }
 
-/* Returns whether the node was to ask the registry. */
+/* Returns whether the node had been told to ask the registry. */
 static bool
 drop(struct sharing *s, const char *node_id, uint64_t key)
 {
@@ -149,9 +149,9 @@ insert(struct giver v[SHARE_SOURCES_MAX], size_t count, const struct giver *g)
 }
 
 /*
- * Finds the best nodes to get the image from. Begins with another node for each
- * that asks, so that equal ones get equal load. *ret_any says whether any has
- * it.
+ * Finds the best nodes to get the image from. Starts at a different node for
+ * each requester, so that equivalent nodes get equal load. *ret_any says
+ * whether any has it.
  */
 static size_t
 find_givers(const struct sharing *s, const struct sched_nodes *nodes,
@@ -202,11 +202,11 @@ ask_layer(struct sharing *s, const struct sched_nodes *nodes,
 }
 
 /*
- * One node fetches an image that nobody has. After a failure twice as many may
- * try: the reason may be of that node only, and if it is not, all are to learn
- * it soon. The same holds for a node that could not use several others: perhaps
- * a firewall is between them. After one, it waits for those that get the image
- * now.
+ * One node fetches an image that no node has. After a failure, twice as many
+ * may try: the cause may be specific to that node, and if it is not, all nodes
+ * should learn of it soon. The same applies to a node that could not use
+ * several other nodes, perhaps because of a firewall. After only one such
+ * failure, it waits for the nodes that are fetching the image now.
  */
 static bool
 may_fetch(const struct sharing *s, uint64_t key, size_t unusable)
@@ -254,7 +254,7 @@ ask_image(struct sharing *s, const struct sched_nodes *nodes,
 	add(s, &l);
 }
 
-/* Returns NULL if any node gives the image, or if none has it. */
+/* Returns NULL if any node serves the image, or if none has it. */
 static const char *
 keeper_of(const struct sched_nodes *nodes, uint64_t key)
 {

@@ -1,12 +1,12 @@
 /*
  * sharing.h - the leader tells nodes that need an image where to get it: from
  * nodes that have it, or else from the registry, where one node at a time
- * fetches it for all. Each node that gets the image gives it to others, so that
- * copies spread like a tree.
+ * fetches it for all. Each node that gets the image serves it to others, so
+ * that copies spread along a tree.
  *
  * All of this is in memory only. Nodes report to each new leader what they can
- * give (sched_nodes_given()). A new leader does not know who fetches what,
- * until those nodes say that they go on.
+ * serve (sched_nodes_given()). A new leader learns about running fetches only
+ * when those nodes report their progress.
  */
 #ifndef CORE_MANAGER_SCHEDULER_SHARING_H
 #define CORE_MANAGER_SCHEDULER_SHARING_H
@@ -14,7 +14,7 @@
 #include "core/manager/scheduler/node.h"
 #include "core/protocol/sharing.h"
 
-#define SHARE_SERVES_MAX 2     /* nodes that get images from one at a time */
+#define SHARE_SERVES_MAX 2     /* concurrent downloads from one node */
 #define SHARE_SILENCE_MS 45000 /* after this a pull counts as ended */
 #define SHARE_FAILURE_MS 60000 /* how long a failure counts */
 #define SHARE_LEASES_MAX 16384 /* in total */
@@ -36,7 +36,8 @@ void sharing_ask(struct sharing *s, const struct sched_nodes *nodes,
 		 const char *node_id, const struct share_ask *ask,
 		 struct now now, struct arena *a, struct share_answer *ret);
 
-/* The node has reported what it can give: it has fetched what is there. */
+/* Call when the node has reported what it can serve. Its fetches of those
+ * images are complete. */
 void sharing_given(struct sharing *s, const struct sched_node *n);
 
 #endif

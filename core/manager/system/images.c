@@ -131,8 +131,8 @@ failure_of(const struct task *t, struct arena *a)
 			    *line != '\0' ? ": " : "", line);
 }
 
-/* A trial that ends after it has served may cost requests, so its pause grows.
- */
+/* A trial that exits after it has served may drop requests, so the pause before
+ * the next trial grows. */
 static int64_t
 pause_after(const struct task *t, int64_t failing_ns)
 {

@@ -1,7 +1,7 @@
 /*
- * images.h - which image the system tasks of a feature are to run. All get the
- * pin that has worked last. An update only names the next one, which takes its
- * place when a task has worked with it.
+ * images.h - selects the image for a feature's system tasks. They all use the
+ * last pin that worked. An update only records a candidate pin, which replaces
+ * the current one once a task has succeeded with it.
  */
 #ifndef CORE_MANAGER_SYSTEM_IMAGES_H
 #define CORE_MANAGER_SYSTEM_IMAGES_H
@@ -17,14 +17,16 @@ struct image_pin *system_wanted_pin(const struct state *s, const char *feature,
 /* Returns whether t has another image than the wanted one. */
 bool system_is_outdated(const struct state *s, const char *feature,
 			const struct task *t);
-/* Notes that t has worked, unless it is outdated. version may be NULL. */
+/* Records that t has succeeded, unless it is outdated. version may be NULL. */
 void system_confirm(struct plan *p, const char *feature, const struct task *t,
 		    const char *version);
 
-/* Returns false during the pause after a failed trial, and wakes at its end. */
+/* Returns false during the pause after a failed trial, and schedules a step for
+ * the end of the pause. */
 bool system_may_try(struct plan *p, const char *feature);
-/* Notes the end of the trial t. A failure gives up the next pin. Without one,
- * there is no way back, and the trial is to be repeated. */
+/* Record the outcome of the trial task t. A failure discards the candidate pin.
+ * If there is no candidate, there is no earlier pin to return to, so the trial
+ * is retried. */
 void system_pass(struct plan *p, const char *feature);
 void system_fail(struct plan *p, const char *feature, const struct task *t);
 

@@ -127,7 +127,8 @@ proxy_task_on(const struct state *s, const char *node_id)
 	"for s in sh bash; do $s -o pipefail -c : 2>/dev/null && "             \
 	"exec $s -o pipefail -c \"$0\"; done; exec sh -c \"$0\""
 
-/* The task has this program only, so no other gets the whole API. */
+/* The task contains only this binary, so no other program gets the whole
+ * API. */
 const char *
 system_exec(struct plan *p, const char *feature, const struct task *in,
 	    const char *command)

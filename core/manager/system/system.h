@@ -3,10 +3,10 @@
  * feature of its own, such as restic for backups.
  *
  * Such a task belongs to no service, and is not listed unless a client asks for
- * it. It runs once, unless it lasts, in the network of the node that its
- * feature has chosen, even if that node is paused or drained. Its status has
- * the last lines of its log, also after a success. It stays until its feature
- * removes it.
+ * it. Unless it is a server, it runs once. It uses the network of the node that
+ * its feature has chosen, even if that node is paused or drained. Its status
+ * has the last lines of its log, also after a success. It stays until its
+ * feature removes it.
  */
 #ifndef CORE_MANAGER_SYSTEM_SYSTEM_H
 #define CORE_MANAGER_SYSTEM_SYSTEM_H
@@ -15,7 +15,7 @@
 #include "core/protocol/system_task.h"
 #include "core/state/state.h"
 
-#define SYSTEM_OWN_IMAGE "swarm/whoami" /* has this program only */
+#define SYSTEM_OWN_IMAGE "swarm/whoami" /* contains only this binary */
 
 struct plan;
 
@@ -26,9 +26,10 @@ struct system_task {
 	int64_t memory_bytes; /* 0: no limit */
 	/* Becomes the file SYSTEM_ORDER, by the same way as a secret. */
 	struct bytes order;
-	/* It is a server, which its node restarts while no manager is there. */
+	/* The task is a server, which its node restarts while no manager is
+	 * reachable. */
 	bool lasts;
-	struct image_pin *pin; /* NULL: the one that has worked last */
+	struct image_pin *pin; /* NULL: the last pin that worked */
 };
 
 /* The result is valid until the next mount is added. */

@@ -32,8 +32,9 @@ update_failed_in(const struct work *k, const struct slot *slot)
 	return false;
 }
 
-/* Returns whether t's status is that old. If not, the service gets a step when
- * it is. A status from the future was stored by a clock that was wrong. */
+/* Returns whether t's status is at least this old. If not, schedules a step of
+ * the service for when it is. A status from the future was stored with a wrong
+ * clock. */
 static bool
 is_older(const struct work *k, const struct task *t, int64_t age_ns)
 {
@@ -103,7 +104,8 @@ is_done(const struct work *k, const struct slot *slot, const struct task *t)
 	return true;
 }
 
-/* A task that was told to stop or has to leave its node is no failure. */
+/* A task that was told to stop or has to leave its node does not count as a
+ * failure. */
 static bool
 is_failure(const struct work *k, const struct slot *slot, const struct task *t)
 {
@@ -265,7 +267,8 @@ blame(struct work *k, const char *why)
 	return NULL;
 }
 
-/* Tasks may run and yet not work. Returns one if a feature has found that. */
+/* Tasks may be running without working. Returns such a task if a feature has
+ * found one. */
 static const struct task *
 ask_features(struct work *k)
 {

@@ -9,7 +9,8 @@
 
 /* ---- from a change until its success ------------------------------------- */
 
-/* A task that is meant to end, such as a migration, is nothing to return to. */
+/* A task that is meant to exit, such as a migration, is not a version to fall
+ * back to. */
 static bool
 has_worked(const struct service *s, const struct task *t)
 {

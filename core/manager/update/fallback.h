@@ -1,11 +1,12 @@
 /*
- * fallback.h - the last version of a service that worked. The service keeps it
- * from a change of its tasks until the new version has proved itself, through
+ * fallback.h - the last working version of a service. The service keeps it from
+ * a change of its tasks until the new version has been seen to work, through
  * any number of failed updates. Meanwhile:
  *
- *  - A task that ends in a slot that the update has not reached is replaced by
- *    that version. If the update is paused, so is every task that ends.
- *  - A rollback goes to it (revision.h).
+ *  - A task that exits in a slot that the update has not reached is replaced
+ *    with that version. If the update is paused, this applies to every task
+ *    that exits.
+ *  - A rollback returns to that version (revision.h).
  *  - Its networks, secrets, configs and images are kept.
  *
  * There is one exception. A new version may convert its data, so once it has
@@ -20,17 +21,18 @@
 /* Sets the fallback of next, which is a changed copy of from. */
 void fallback_choose(const struct state *state, const struct service *from,
 		     struct service *next);
-/* Drops the fallback if the current version has proved itself. Call it when no
- * update is in progress. */
+/* Drops the fallback if the current version has been seen to work. Call it when
+ * no update is in progress. */
 void fallback_settle(struct work *k);
 
-/* Returns whether s has a fallback, and t is of that version or older. */
+/* Returns whether s has a fallback, and t runs that version or an older one. */
 bool fallback_has(const struct service *s, const struct task *t);
-/* Returns whether the next task of the slot is of the fallback. old is the task
- * that it replaces, or NULL. */
+/* Returns whether the next task of the slot uses the fallback version. old is
+ * the task that it replaces, or NULL. */
 bool fallback_is_due(struct work *k, const struct slot *slot,
 		     const struct task *old);
-/* Returns whether a version after the fallback has had the slot's data. */
+/* Returns whether a version newer than the fallback has used the slot's
+ * data. */
 bool fallback_is_overtaken(const struct service *s, const struct slot *slot);
 
 #endif

@@ -133,8 +133,8 @@ flight_is_over(struct work *k, struct flight *f, const struct slot *slot)
 		 * is filled or removed in the next step. */
 		if (!slot_is_live(slot) && !restart_slot_is_held(slot))
 			return slot->number == 0;
-		/* Only the old task exists: the transaction that was to start
-		 * the flight was refused. */
+		/* Only the old task exists: the transaction that would have
+		 * started the flight was refused. */
 		if (found.dirty && found.clean == NULL && slot_is_live(slot))
 			return true;
 		if (is_stranded(k, slot, &found))

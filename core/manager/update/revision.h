@@ -7,15 +7,15 @@
 
 /* Returns the current version; it points into s. */
 struct revision revision_of(const struct service *s);
-/* The same, with the pin that its tasks have agreed on if it has none. That
- * reads the tasks. */
+/* Like revision_of(). If the service has no pin, reads its tasks and uses the
+ * pin that they agree on. */
 struct revision revision_pinned(const struct state *state,
 				const struct service *s);
 struct revision *revision_copy(const struct revision *r, struct arena *a);
 
 /* Returns whether both would make the same tasks. */
 bool revision_same_tasks(const struct revision *x, const struct revision *y);
-/* Returns whether t is as r would make it. */
+/* Returns whether t matches the version r. */
 bool revision_made(const struct revision *r, const struct task *t);
 
 /* Returns whether s has a fallback (fallback.h) that differs from its current
@@ -25,8 +25,8 @@ bool revision_returns_to_fallback(const struct service *s);
 bool revision_has_earlier(const struct service *s);
 /*
  * Copies the version that a rollback goes to into a: the last one that worked,
- * or else the previous one. If the stack has replaced one of its networks, it
- * gets the new one where it would otherwise lose its peers. Fails as in
+ * or else the previous one. If the stack has replaced one of its networks, the
+ * copy uses the new network if it would otherwise lose its peers. Fails as in
  * validate.h if a network is gone, or another service has taken a port.
  */
 int revision_earlier(const struct state *state, const struct service *s,

@@ -55,8 +55,8 @@ has_port(const struct task *t, uint32_t key)
 	return false;
 }
 
-/* An earlier release would, as the leader, start the new task beside the old
- * one; and as their node, open the ports of both. */
+/* An earlier release would, as the leader, start the new task concurrently with
+ * the old one; and as their node, it would open the ports of both. */
 bool
 standby_is_possible(const struct work *k, const struct task *old)
 {

@@ -5,7 +5,8 @@
  * The new task stands by: it gets a node, its image, its secrets and its
  * container, but has the desired state READY and no host ports yet. The
  * scheduler may give it what the old task holds. Only when it is ready does the
- * updater stop the old task. If it fails before, the old one just goes on.
+ * updater stop the old task. If the new task fails before that, the old one
+ * keeps running.
  */
 #ifndef CORE_MANAGER_UPDATE_STANDBY_H
 #define CORE_MANAGER_UPDATE_STANDBY_H
@@ -14,7 +15,7 @@
 
 /* Returns whether t stands by and was not told to run or to stop yet. */
 bool standby_is(const struct task *t);
-/* Returns whether t stands by for other, which is to stop before t starts. */
+/* Returns whether t stands by for other, which must stop before t starts. */
 bool standby_replaces(const struct task *t, const struct task *other);
 /* Returns whether t stands by, and the slot has a task that it replaces. */
 bool standby_waits(const struct slot *slot, const struct task *t);
@@ -26,7 +27,8 @@ bool standby_is_ready(const struct work *k, const struct slot *slot,
 		      const struct task *t);
 /* Stops the tasks of the slot that wait for another one. */
 void standby_cancel(struct work *k, const struct slot *slot);
-/* Stops those of all slots whose update is paused, outdated or needless. */
+/* Stops the prepared tasks in all slots whose update is paused, outdated or no
+ * longer needed. */
 void standby_sweep(struct work *k);
 
 /* For the scheduler: takes the tasks that t replaces off their nodes (sign -1),

@@ -242,7 +242,7 @@ worth_of(const struct work *k, const struct task *t)
 	       (fallback_has(k->s, t) && !stuck);
 }
 
-/* Returns whether d is to take the place of keep, which leaves its node. */
+/* Returns whether d will replace keep, which leaves its node. */
 static bool
 is_relief(const struct slot *slot, const struct draft *d,
 	  const struct draft *keep)
@@ -318,8 +318,8 @@ update_pass_turn(struct work *k, const struct slot *slot,
 	flight_add(k->w, slot, 0);
 }
 
-/* old is the task to keep, or NULL. It also goes on while the next one would
- * have to wait for its data. */
+/* old is the task to keep, or NULL. It also keeps running while its successor
+ * would have to wait for its data. */
 static void
 slot_start(struct work *k, struct slot *slot, const struct task *old,
 	   bool interrupts)

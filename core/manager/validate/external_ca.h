@@ -1,5 +1,6 @@
-/* external_ca.h - the rules for CAs outside of the cluster. They sign exactly
- * when the cluster lacks the key of its root. All fail with -EINVAL. */
+/* external_ca.h - the rules for CAs outside the cluster. They sign if and only
+ * if the cluster does not have its root's key. All functions fail with
+ * -EINVAL. */
 #ifndef CORE_MANAGER_VALIDATE_EXTERNAL_CA_H
 #define CORE_MANAGER_VALIDATE_EXTERNAL_CA_H
 

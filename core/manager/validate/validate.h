@@ -24,12 +24,12 @@
 /* Fails with -EINVAL if the spec is wrong, -EOPNOTSUPP if it needs something
  * that is not supported yet, -ENOENT if it names an unknown network, -ENETDOWN
  * if it needs the ingress network and there is none. An existing service of the
- * same name is taken to be the one that spec is for. */
+ * same name is assumed to be the one that spec updates. */
 int validate_service_spec(const struct state *state,
 			  const struct service_spec *spec, struct err *e);
 
-/* The same for the parts of a single task. Its templates may use labels, those
- * of the service. */
+/* Like validate_service_spec(), for a single task. Its templates may use
+ * labels, which are the service's. */
 int validate_task_spec(const struct state *state, const struct task_spec *spec,
 		       const struct kvs *labels, struct err *e);
 int validate_mounts(const struct container_spec *c, struct err *e);
@@ -51,15 +51,17 @@ int validate_ports(const struct state *state, const char *name,
 int validate_network(const struct state *state, const struct network *n,
 		     struct err *e);
 
-/* Checks a name that DNS has to carry: letters and digits, with '-' and '_'
+/* Checks a name that must be valid in DNS: letters and digits, with '-' and '_'
  * inside. */
 int validate_name(const char *name, struct err *e);
-/* That of a stack begins other names, so it may also end with those two. */
+/* A stack's name is a prefix of other names, so it may also end with '-' or
+ * '_'. */
 int validate_stack_name(const char *name, struct err *e);
-/* In a stack, the DNS carries the name without the stack's, so it may be twice
- * as long. It may also have dots, as in Compose. */
+/* In a stack, DNS uses the name without the stack prefix, so the full name may
+ * be twice as long. It may also contain dots, as in Compose. */
 int validate_name_in_stack(const char *name, struct err *e);
-/* Applies one of the two to a service or a network, by its labels. */
+/* Checks the name of a service or network with validate_name() or
+ * validate_name_in_stack(), depending on its labels. */
 int validate_object_name(const char *name, const struct kvs *labels,
 			 struct err *e);
 

@@ -1,8 +1,7 @@
 /*
- * config.h - what a container gets of its host: devices, namespaces,
- * privileges, and a share of the processors, the memory and the disks. Docker's
- * services have none of this, so the fields have the names of a container's
- * HostConfig.
+ * config.h - a container's access to its host: devices, namespaces, privileges,
+ * and a share of the processors, the memory and the disks. Docker's services
+ * have none of this, so the fields have the names of a container's HostConfig.
  */
 #ifndef CORE_MODEL_HOST_CONFIG_H
 #define CORE_MODEL_HOST_CONFIG_H
@@ -68,7 +67,7 @@ struct device_rule {
 struct container_spec;
 /* Returns an empty config if c is NULL or has none. */
 const struct host_config *host_config_of(const struct container_spec *c);
-/* Returns the config of c for a change. Creates it in a if necessary. */
+/* Returns the config of c for modification. Creates it in a if necessary. */
 struct host_config *host_config_edit(struct container_spec *c, struct arena *a);
 /* Clears the values that mean the default, and removes an empty config. */
 void host_config_tidy(struct container_spec *c);

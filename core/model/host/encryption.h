@@ -17,7 +17,7 @@
 /* The values are sent to nodes and stored there, so they never change. */
 enum encryption {
 	ENCRYPTION_OFF,	 /* only networks with the option "encrypted" */
-	ENCRYPTION_AUTO, /* also those that span a node with a public address */
+	ENCRYPTION_AUTO, /* also networks with a node on a public address */
 	ENCRYPTION_ON,	 /* all networks */
 };
 

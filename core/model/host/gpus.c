@@ -213,7 +213,8 @@ gpus_kind(const struct device_request *q, const struct node_description *d)
 	return NULL;
 }
 
-/* The result names a device that the node lacks if there is no better one. */
+/* If there is no match, the result names a device that the node does not
+ * have. */
 static const char *
 name_of(const struct device_request *q, const char *id,
 	const struct node_description *d, struct arena *a)

@@ -20,7 +20,7 @@ int gpus_read(const char *text, struct arena *a, struct device_request *ret,
 	      struct err *e);
 int gpus_check_request(const struct device_request *q, struct err *e);
 /* Adds the request that NVIDIA's runtime reads from NVIDIA_VISIBLE_DEVICES,
- * unless c has one. Fails with -EOPNOTSUPP for other runtimes but the
+ * unless c has one. Fails with -EOPNOTSUPP for any other runtime except the
  * default. */
 int gpus_of_runtime(const char *runtime, struct container_spec *c,
 		    struct arena *a, struct err *e);

@@ -1,7 +1,7 @@
 /*
- * policy.h - what the owner of a host allows its containers: the flags
- * "swarm daemon --allow-...". The scheduler and the node ask the same function,
- * so a task waits for the reason that the node would reject it for.
+ * policy.h - what the owner of a host allows its containers: the flags "swarm
+ * daemon --allow-...". The scheduler and the node call the same function, so a
+ * task waits with the same reason for which the node would reject it.
  */
 #ifndef CORE_MODEL_HOST_POLICY_H
 #define CORE_MODEL_HOST_POLICY_H

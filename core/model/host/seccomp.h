@@ -11,7 +11,7 @@ struct seccomp_arg {
 	uint64_t index, value, value_two;
 	const char *op;
 };
-/* Where a rule applies, or does not: empty lists say nothing. */
+/* Where a rule applies, or does not. An empty list sets no condition. */
 struct seccomp_filter {
 	struct strings caps, arches; /* "CAP_SYS_ADMIN", "amd64" */
 	const char *min_kernel;	     /* "4.8" */

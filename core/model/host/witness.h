@@ -1,7 +1,7 @@
 /*
- * witness.h - a manager that is only there for its vote. It stays drained, so
- * it gets no tasks or standbys and hands the leadership on. Unlike other
- * drained nodes, it has no proxy and never holds a floating address.
+ * witness.h - a manager that exists only to vote. It stays drained, so it gets
+ * no tasks or standbys and transfers the leadership to another manager. Unlike
+ * other drained nodes, it has no proxy and never holds a floating address.
  */
 #ifndef CORE_MODEL_HOST_WITNESS_H
 #define CORE_MODEL_HOST_WITNESS_H

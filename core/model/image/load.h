@@ -1,7 +1,7 @@
 /*
- * load.h - the record of an image that was loaded, built or tagged on a
- * manager. core/images keeps these objects, and core/api/rights/tags.h says
- * which of them a tag means.
+ * load.h - the record of an uploaded image: one that was loaded, built or
+ * tagged on a manager. core/images maintains these objects, and
+ * core/api/rights/tags.h resolves a tag to one of them.
  */
 #ifndef CORE_MODEL_IMAGE_LOAD_H
 #define CORE_MODEL_IMAGE_LOAD_H
@@ -21,13 +21,14 @@ struct load_record {
 	const char *manifest; /* another digest by which a spec may name it */
 	const char *architecture;
 	const char *user_id, *user; /* a deployer; empty for an admin */
-	struct strings stacks;	    /* of that deployer, at the load */
-	uint64_t added_bytes;	    /* to the disk of the manager */
-	int64_t tagged_at;	    /* as in the image store of that manager */
-	int state;		    /* enum load_state */
+	/* the deployer's stacks at the time of the upload */
+	struct strings stacks;
+	uint64_t added_bytes; /* to the disk of the manager */
+	int64_t tagged_at;    /* as in the image store of that manager */
+	int state;	      /* enum load_state */
 	bool was_used;
 	struct strings rolled_back_in; /* for these stacks, the tag skips it */
-	int64_t dropped_at; /* since then, the nodes are to remove it; or 0 */
+	int64_t dropped_at; /* when the nodes were told to remove it, or 0 */
 };
 
 /* The body of OP_IMAGE_RECORD: the result of one request on a manager. */

@@ -1,22 +1,23 @@
 /*
- * pin.h - keeps the tasks of a service on one image if its spec names
- * only a tag. The pin is kept beside the spec, so clients read back what they
+ * pin.h - keeps the tasks of a service on one image if its spec names only a
+ * tag. The pin is stored outside the spec, so clients read back what they
  * wrote.
  *
- * The node that gets a request finds out what the tag means, and adds that to
- * the request. If it cannot, the first task that is prepared decides for those
- * that follow.
+ * The node that receives a request resolves the tag, and adds the result to the
+ * request. If it cannot, the first task to be prepared determines the image for
+ * all later tasks.
  */
 #ifndef CORE_MODEL_IMAGE_PIN_H
 #define CORE_MODEL_IMAGE_PIN_H
 
 #include "core/model/objects.h"
 
-/* The names of a request's parameters with pins begin with this. */
+/* The prefix of the request parameters that carry pins. */
 #define IMAGE_PIN_PARAMETER "pin:"
-/* This one says why the registry has given none. */
+/* The parameter that explains why the registry returned no pin. */
 #define IMAGE_PIN_FAILURE "pin-failure"
-/* With this one, a client wants no older version in the place of an answer. */
+/* With this parameter, a client rejects an older version as a substitute when
+ * the registry does not answer. */
 #define IMAGE_PIN_NEEDED "current"
 
 /* Returns whether the image is a name without a digest. */

@@ -2,8 +2,8 @@
  * proxy.h - what the managers and the proxy of a node tell each other.
  *
  * A node with a proxy's task gets the items (net_item.h) of PROXY_NETWORK,
- * which is no real network: the settings, the routes of each service, and the
- * certificates. It answers in the status of that task.
+ * which is not a real network: the settings, the routes of each service, and
+ * the certificates. It answers in the status of that task.
  */
 #ifndef CORE_MODEL_PROXY_PROXY_H
 #define CORE_MODEL_PROXY_PROXY_H
@@ -11,25 +11,26 @@
 #include "core/model/objects.h"
 
 #define PROXY_FEATURE "proxy"
-/* A task that is to take the place of its node's proxy, and one that has lost
- * it: see core/proxy/successor.c. */
+/* A task that will replace its node's proxy, and a proxy that has been
+ * replaced; see core/proxy/successor.c. */
 #define PROXY_NEXT "proxy-next"
 #define PROXY_FORMER "proxy-former"
 #define PROXY_CRASHED "proxy-crashed" /* see core/proxy/crash.c */
 #define PROXY_NETWORK "proxy"
 #define PROXY_DIR "/proxy"    /* a tmpfs in its container */
 #define PROXY_MASTER "master" /* the socket of HAProxy's master, in there */
-#define PROXY_CHECK_HOST "swarm.invalid" /* of its node's own requests */
-#define PROXY_GIVES "sockets" /* the socket that gives its listeners */
+/* the host name in the node's own requests */
+#define PROXY_CHECK_HOST "swarm.invalid"
+#define PROXY_GIVES "sockets" /* the socket that hands over its listeners */
 #define PROXY_TAKES "former"  /* the one from which a successor takes them */
 #define PROXY_HTTP_PORT 80
 #define PROXY_HTTPS_PORT 443
 /* With musl, HAProxy's threads spin on one lock to hash passwords, until its
- * watchdog ends them. A cluster that has begun with that image keeps it. */
+ * watchdog kills them. A cluster that started with that image keeps it. */
 #define PROXY_IMAGE_DEFAULT "haproxy:3.0"
 #define PROXY_IMAGE_MUSL "haproxy:3.0-alpine"
 
-/* Labels of the cluster. Lists have commas. */
+/* Cluster labels. Lists are comma-separated. */
 #define LABEL_PROXY_IMAGE "swarm.proxy-image"
 #define LABEL_PROXY_CONSTRAINT "swarm.proxy-constraint"
 #define LABEL_PROXY_LOG "swarm.proxy-log"
@@ -67,7 +68,7 @@ struct proxy_service {
 	struct route_specs routes;
 	bool is_stopped; /* or scaled to 0 */
 	uint64_t made;
-	bool shows_page; /* of maintenance, because it is stopped */
+	bool shows_page; /* show the maintenance page, because it is stopped */
 };
 
 struct proxy_status {
@@ -89,7 +90,8 @@ extern const struct type proxy_shared_type, proxy_settings_type,
 extern const struct item_source cluster_items, cert_items;
 
 bool proxy_is_task(const struct task *t); /* t may be NULL */
-/* Returns the status of a proxy that runs and is to go on, or else NULL. */
+/* Returns the status of a proxy that is running and should keep running, or
+ * else NULL. */
 const struct proxy_status *proxy_status_of(const struct task *t);
 const char *proxy_image_of(const struct cluster *c);
 struct strings proxy_label_list(const struct kvs *labels, const char *key,
@@ -101,8 +103,8 @@ int proxy_check_trusted(const char *text, struct err *e);
 struct proxy_service *proxy_service_of(const struct service *s,
 				       struct arena *a);
 
-/* HAProxy counts requests by backend. So many routes of a service have their
- * own; the others share one if they can. */
+/* HAProxy counts requests per backend. This many routes of a service get their
+ * own backend; the others share one if they can. */
 #define PROXY_COUNTED_ROUTES 64
 
 struct route_answers {
@@ -125,7 +127,7 @@ struct route_watch {
 /* The requests of a route at one proxy. */
 struct route_traffic {
 	const char *route; /* see route_name() */
-	/* Of the last hour. Errors are answers of 5xx. */
+	/* Totals for the last hour. Errors are 5xx responses. */
 	uint64_t requests, errors, latency_sum_ms;
 	uint64_t failing_percent; /* of the latest; 0: it does not fail */
 	bool is_stalled; /* visitors give up, and none gets an answer */
@@ -137,8 +139,9 @@ struct proxy_news {
 	const char *task_id;
 	struct bytes rules;	/* in force: see core/proxy/rules.h */
 	struct strings reached; /* unproved tasks that accept its connections */
-	/* Of the last answer, and of the oldest connection to a task in use:
-	 * see evidence_age_ms(). The driver gives their times instead. */
+	/* The ages of the last response and of the oldest connection to a task
+	 * in use; see evidence_age_ms(). The driver reports their times
+	 * instead. */
 	uint64_t answer_ms, connection_ms;
 	LIST_OF(struct route_traffic) traffic;
 };

@@ -26,13 +26,15 @@ struct route_spec {
 	bool strip;	      /* tasks get the path without the route's */
 	int tls;	      /* enum route_tls; absent is auto */
 	int protocol;	      /* to the tasks; absent is http */
-	bool proxy_protocol;  /* with passthrough: send its version 2 */
+	/* with passthrough: send PROXY protocol version 2 */
+	bool proxy_protocol;
 	struct strings allow; /* addresses and subnets; empty: all */
 	bool allows_cluster;  /* and its hosts and containers; also alone */
 	const char *users;    /* name of a secret with lines USER:HASH */
 	const char *forward;  /* "http://SERVICE:PORT/PATH", asked first */
 	struct strings forward_headers; /* passed on from its answer */
-	/* Set in answers, and in requests. An empty value removes one. */
+	/* Headers to set in responses and in requests. An empty value removes
+	 * the header. */
 	struct kvs headers, request_headers;
 	bool sticky;
 	int64_t max_body_bytes; /* 0: no limit */
@@ -73,8 +75,9 @@ const char *route_name(const struct route_spec *r, struct arena *a);
 const char *route_url(const struct route_spec *r, struct arena *a);
 bool route_has_name_of(const struct route_spec *x, const struct route_spec *y);
 
-/* The ports of e's routes, each once and in order, as routes that have nothing
- * else. A task keeps only these: other changes do not replace it. */
+/* Returns the distinct ports of e's routes in order, as routes with no other
+ * fields set. A task stores only these, so other changes to a route do not
+ * replace it. */
 struct route_specs routes_ports(const struct endpoint_spec *e, struct arena *a);
 bool routes_same_ports(const struct endpoint_spec *x,
 		       const struct endpoint_spec *y);
@@ -112,7 +115,8 @@ int route_page_read(struct bytes file, struct arena *a, const char **ret,
 		    struct err *e);
 
 #define ROUTE_USERS_BYTES_MAX 65536
-/* Reads a file of htpasswd as USER -> HASH. No message quotes it. */
+/* Reads a file of htpasswd as USER -> HASH. Error messages never quote the
+ * file. */
 int route_users_read(struct bytes file, struct arena *a, struct kvs *ret,
 		     struct err *e);
 

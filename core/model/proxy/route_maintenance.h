@@ -1,7 +1,7 @@
 /*
  * route_maintenance.h - routes that show a page instead of their service. The
- * cluster keeps these by name, so they outlast deployments, and the routes
- * themselves.
+ * cluster keeps these by name, so they survive deployments, and even the
+ * removal of the routes.
  */
 #ifndef CORE_MODEL_PROXY_ROUTE_MAINTENANCE_H
 #define CORE_MODEL_PROXY_ROUTE_MAINTENANCE_H

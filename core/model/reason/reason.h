@@ -1,6 +1,6 @@
 /*
- * reason.h - why a task, an update or a job waits or has failed, as a code
- * beside the text. Decisions read the code, so the text can be reworded.
+ * reason.h - why a task, an update or a job waits or has failed, as a code that
+ * accompanies the text. Decisions read the code, so the text can be reworded.
  *
  * A code is stored and sent as its name. A name that this release does not know
  * counts as REASON_OTHER, so adding a code needs no upgrade rule. Records
@@ -28,7 +28,7 @@ enum reason {
 	REASON_AWAITS_PROXY,
 	/* A task has failed or ended. */
 	REASON_UNREACHABLE,
-	REASON_CONSTRAINTS, /* its node no longer meets them */
+	REASON_CONSTRAINTS, /* its node no longer meets the constraints */
 	REASON_LACKS_DATA,  /* it would start without an anonymous volume */
 	REASON_RESTARTED,   /* replaced regardless of its restart policy */
 	/* An update does not wait. */

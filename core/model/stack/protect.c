@@ -50,7 +50,7 @@ protect_inherit(struct kvs own, const struct kvs *service, struct arena *a)
 
 /* ---- paths of the project ------------------------------------------------ */
 
-/* A hash tells "./db.data" from "./db/data". */
+/* A hash distinguishes "./db.data" from "./db/data". */
 const char *
 path_volume_name(const char *stack, const char *tail, enum path_kind kind,
 		 struct arena *a)

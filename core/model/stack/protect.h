@@ -1,7 +1,7 @@
 /*
- * protect.h - the level of a stack, which gives the labels for standbys,
- * restore points, backups and drills other defaults; and the volumes that stand
- * for the writable paths of a protected project.
+ * protect.h - a stack's protection level, which changes the defaults of the
+ * labels for standbys, restore points, backups and drills. Also defines the
+ * volumes that replace the writable paths of a protected project.
  */
 #ifndef CORE_MODEL_STACK_PROTECT_H
 #define CORE_MODEL_STACK_PROTECT_H
@@ -21,7 +21,7 @@ extern const struct enum_names protect_level_names;
 
 /* Returns 0 if the labels have no valid level. */
 enum protect_level protect_level_of(const struct kvs *labels);
-/* A preview has the level of its source, but gets no copies by it. */
+/* A preview has its source's level, but the level creates no copies for it. */
 bool protect_is_on(const struct kvs *labels);
 /* Returns the labels of a volume with the level of its service, in a. */
 struct kvs protect_inherit(struct kvs own, const struct kvs *service,
@@ -29,7 +29,7 @@ struct kvs protect_inherit(struct kvs own, const struct kvs *service,
 
 /* ---- paths of the project ---- */
 
-/* The volume of a single file has it under this name. */
+/* The name of the file inside a volume that replaces a single file. */
 #define PATH_VOLUME_FILE "file"
 
 enum path_kind { PATH_FOLDER = 1, PATH_FILE };

@@ -1,5 +1,5 @@
 /*
- * audit.h - records of users' actions. No member has the value of a secret,
+ * audit.h - records of users' actions. No field contains the value of a secret,
  * a variable or an argument. core/audit keeps them in pages.
  */
 #ifndef CORE_MODEL_TEAM_AUDIT_H
@@ -16,7 +16,7 @@ enum audit_result {
 	AUDIT_REFUSED,
 	AUDIT_UNKNOWN, /* the client or the leader was lost before the answer */
 	AUDIT_OVERTAKEN, /* see ENTRY_OVERTAKEN */
-	AUDIT_DROPPED,	 /* it stands for records that are gone */
+	AUDIT_DROPPED,	 /* a placeholder for dropped records */
 };
 
 struct audit_record {
@@ -42,8 +42,9 @@ struct audit_batch {
 struct audit_page {
 	struct object head;
 	struct bytes packed; /* a struct audit_batch */
-	/* A page begins loose, with the records of one request. The leader
-	 * gathers those of each owner: a user's deeds, or its failures. */
+	/* A page starts out loose, with the records of one request. The leader
+	 * merges the loose pages of each owner: a user's actions, or that
+	 * user's failures. */
 	const char *owner;	/* empty: loose */
 	uint64_t number;	/* rises among the owner's pages */
 	uint64_t dropped;	/* records of the owner's earlier pages */
@@ -53,8 +54,9 @@ struct audit_page {
 extern const struct type audit_record_type, audit_batch_type, audit_page_type;
 extern const struct enum_names audit_result_names;
 
-/* Appends a copy of r, whose texts are cut and lose their control characters.
- * If the last record says the same, that one counts it instead. */
+/* Appends a copy of r, with its strings truncated and control characters
+ * removed. If r equals the last record, increments that record's repeat count
+ * instead. */
 void audit_append(struct audit_records *all, const struct audit_record *r,
 		  struct arena *a);
 /* Returns the records of a page, in a; none if it is damaged. */

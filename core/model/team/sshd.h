@@ -1,5 +1,5 @@
-/* sshd.h - judges whether an sshd admits the users' account by its keys, and by
- * nothing else. A shell in that account could act as any user. */
+/* sshd.h - checks that sshd allows only key-based logins to the users' account.
+ * A shell in that account could act as any user. */
 #ifndef CORE_MODEL_TEAM_SSHD_H
 #define CORE_MODEL_TEAM_SSHD_H
 
@@ -8,7 +8,7 @@
 
 struct sshd_facts {
 	const char *settings; /* the output of "sshd -T" for the account */
-	const char *groups;   /* its groups, between blanks; NULL: unknown */
+	const char *groups;   /* its groups, space-separated; NULL: unknown */
 	/* "x" and the first byte of its field in /etc/shadow; NULL: unknown. */
 	const char *password;
 	const char *home;

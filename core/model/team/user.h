@@ -1,6 +1,7 @@
 /*
  * user.h - a person or pipeline that reaches the API by ssh keys, with a role.
- * core/user keeps these objects, and core/api/rights says what a role may do.
+ * core/user maintains these objects, and core/api/rights says what a role may
+ * do.
  */
 #ifndef CORE_MODEL_TEAM_USER_H
 #define CORE_MODEL_TEAM_USER_H
@@ -14,12 +15,12 @@
 /* Previews of "shop" by a deployer are called "shop-preview-NAME". */
 #define USER_PREVIEW_INFIX "-preview-"
 
-/* So long before a user expires, it and the admins are told. */
+/* The user and the admins are warned this long before the user expires. */
 #define USER_WARNING_NS (NS_PER_S * 3600 * 24 * 7)
 
 /* Each role has the operations of those before it. */
 enum user_role {
-	USER_READER = 1, /* of a container's socket; no user has it */
+	USER_READER = 1, /* used for a container's socket, never for a user */
 	USER_VIEWER,
 	USER_DEPLOYER,
 	USER_ADMIN,
@@ -67,8 +68,8 @@ user_has_expired(const struct user_spec *s, int64_t now_ns)
 bool user_has_lost_rights(const struct user_spec *was,
 			  const struct user_spec *is);
 
-/* The body of the request that changes a user. A role or a time in added takes
- * the place of the present one. */
+/* The body of the request that changes a user. A role or a time in added
+ * replaces the current one. */
 struct user_update {
 	struct user_spec added, removed;
 	bool never_expires;
@@ -91,9 +92,9 @@ struct manager_login {
 };
 extern const struct type manager_login_type;
 
-/* Returns the name under which a node keeps an image that this deployer has
- * loaded, so that it moves no tag of others. Returns NULL if image has no tag.
- */
+/* Returns the name under which a node stores an image that this deployer has
+ * uploaded, so that the upload cannot change other users' tags. Returns NULL if
+ * image has no tag. */
 const char *user_image_name(const char *user, const char *image,
 			    struct arena *a);
 /* Returns the user in such a name, in a; or NULL for another name. */

@@ -12,7 +12,7 @@
 #include "core/model/reason/reason.h"
 #include "core/node/node_impl.h"
 
-#define FIRST_BYTE 'T' /* of a packet; that of gossip is its version */
+#define FIRST_BYTE 'T' /* of our packets; gossip's is its version */
 #define TELL_MS 5000   /* a renewal of an expired certificate is quicker */
 #define FORGET_MS 30000
 

@@ -1,8 +1,8 @@
 /*
- * clocks.h - names the wrong clock that keeps a node out of its cluster. Such a
- * node accepts no certificate, so it has no session in which it could report.
- * Gossip's keys do not depend on the time: the node sends its time to the
- * managers that way. Only core/node uses it.
+ * clocks.h - diagnoses a wrong clock that keeps a node out of its cluster. Such
+ * a node accepts no certificate, so it has no session in which to report.
+ * Gossip keys do not depend on the time, so the node sends its time to the
+ * managers over gossip. Only core/node uses it.
  */
 #ifndef CORE_NODE_LINK_CLOCKS_H
 #define CORE_NODE_LINK_CLOCKS_H
@@ -33,9 +33,10 @@ struct node_clocks {
 void clocks_link_down(struct node *n, const struct link_report *r);
 /* Returns false if the packet is of another kind. */
 bool clocks_take_packet(struct node *n, const struct gossip_packet *p);
-/* Returns why this node's clock seems to keep it out, or NULL. */
+/* Returns why this node's clock seems to keep it out of the cluster, or
+ * NULL. */
 const char *clocks_trouble(const struct node *n);
-/* Adds the wrong clocks that other nodes have told lately. */
+/* Adds the wrong clocks that other nodes have reported recently. */
 void clocks_fill_env(struct node *n, struct control_env *env);
 
 void clocks_step(struct node *n);

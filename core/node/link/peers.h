@@ -51,7 +51,7 @@ struct peer_link {
 
 void peers_init(struct node *n);
 void peers_fini(struct node *n);
-/* Closes all links, because this node gets another identity or none. */
+/* Closes all links, because this node changes or loses its identity. */
 void peers_close_all(struct node *n);
 /* Closes the other links to the manager that this link leads to. */
 void peers_close_others(struct node *n, uint64_t link_id);
@@ -71,8 +71,8 @@ struct peer_link *peers_find(struct node *n, uint64_t id); /* NULL: closed */
 /* Returns an established link to that manager, or NULL. */
 struct peer_link *peers_to(struct node *n, const char *node_id);
 /* Returns a link to any manager, or NULL, for messages that every manager
- * relays. Each call returns another one, since a single manager may be cut off
- * itself. */
+ * relays. Successive calls return different managers, since any one of them may
+ * itself be cut off. */
 struct peer_link *peers_some_manager(struct node *n);
 
 void peers_send(struct node *n, struct peer_link *l, const struct message *m);

@@ -15,12 +15,12 @@
 
 /* ---- dialling ----------------------------------------------------------- */
 
-/* When to dial another manager again. There is one for each. */
+/* When to redial another manager. There is one such struct per manager. */
 struct dial {
 	struct list link;
 	char node_id[ID_LEN + 1];
-	/* From its last HELLO. The tables lack a new address if the majority
-	 * was lost before this node applied it. */
+	/* The address from its last HELLO. The tables are missing a new address
+	 * if the quorum was lost before this node applied the change. */
 	char said[LINK_ADDR_MAX];
 	uint64_t at_ms, wait_ms, tries, up_ms;
 	uint64_t link_id; /* the current link; 0: none */

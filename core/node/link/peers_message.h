@@ -100,7 +100,7 @@ struct hello_body {
  * either a contest, or is_clone and the place of the original. */
 struct claim_body {
 	uint64_t token;
-	uint64_t contest; /* from the CHALLENGE that it answers */
+	uint64_t contest; /* from the CHALLENGE that this answers */
 	const char *place;
 	uint64_t forces; /* as in hello_body */
 	uint64_t age_ms; /* of the daemon */
@@ -147,7 +147,8 @@ struct raft_body { /* all fields of struct raft_msg */
 
 struct gone_body { /* the count known to the sender: see force_new_cluster.c */
 	uint64_t forces;
-	/* A manager with that count, if the sender is none; else NULL. */
+	/* If the sender is not a manager: a manager with that count. Otherwise
+	 * NULL. */
 	struct peer_addr *manager;
 };
 
@@ -198,7 +199,7 @@ struct old_reports { /* only for topics_old.c */
 	struct image_list list;
 	struct bytes volumes; /* for 0.2.0: their names, each ends with NUL */
 	bool has_images;      /* in a heartbeat: it has all of these fields */
-	bool marks; /* it takes orders for volumes, and reports them: */
+	bool marks; /* the node accepts volume orders and reports volumes: */
 	struct volume_report *volume_report;
 	struct floating_report *floating;
 	struct upkeep_reports *upkeep;
@@ -254,15 +255,15 @@ struct settings_body {
 	bool gossip_full;
 	LIST_OF(struct gossip_key) keys;
 	const char *roots;     /* PEM */
-	bool manager;	       /* the role that this node is to have */
+	bool manager;	       /* the role that this node should have */
 	uint64_t renew;	       /* if it increased, request a new certificate */
 	struct node_spec spec; /* of this node, for templates and `info` */
 	uint64_t data_path_port;
 	LIST_OF(struct esp_key) esp_keys;
 	uint64_t encryption; /* enum encryption */
 	uint64_t forces;     /* see force_new_cluster.c */
-	bool on_hold;	     /* no assignments follow: the node goes on alone */
-	uint64_t extra_ms;   /* node_grace_extra_ms() */
+	bool on_hold;	   /* no assignments follow: the node runs on its own */
+	uint64_t extra_ms; /* node_grace_extra_ms() */
 	/* Only for topics_old.c. */
 	struct registry_hosts *registries; /* NULL: as before */
 	struct floating_list *floating;
@@ -330,7 +331,8 @@ struct doctor_check_peer {
 	uint64_t index;		  /* its number among all nodes, not 0 */
 	const char *manager_addr; /* "ip:port"; empty: not a manager */
 	const char *data_addr;	  /* VXLAN address */
-	/* "ip:port", where it gives images to others; empty: it does not. */
+	/* The "ip:port" at which it serves images to other nodes; empty if it
+	 * does not. */
 	const char *image_addr;
 };
 struct doctor_check_body {

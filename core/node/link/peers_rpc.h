@@ -66,7 +66,8 @@ void rpc_done(struct node *n, const struct sender *to, uint64_t call, int code,
 /*
  * Sends m to the leader: to this node (handled before this returns), over the
  * link to the leading manager, or, on a worker, over its session's link.
- * Returns false if there is no path to the leader; nothing was sent then.
+ * Returns false if there is no path to the leader; in that case, nothing was
+ * sent.
  */
 bool rpc_send_leader(struct node *n, const struct message *m);
 

@@ -87,7 +87,8 @@ note_clone(struct node *n, const char *node_id, const char *place)
 		    c->place, node_id);
 }
 
-/* A clone asks for no session, so the host in that place has joined anew. */
+/* A clone never requests a session, so the host in that place must have
+ * rejoined as a new node. */
 static void
 acquit(struct node *n, const char *place)
 {
@@ -141,8 +142,8 @@ contest_of(struct node *n, const char *node_id, enum prize prize)
 	return NULL;
 }
 
-/* The comer is challenged, too: its message may be a late one of a daemon that
- * has ended. Returns false if a third daemon is being judged. */
+/* The newcomer is also challenged, because its message may be a late one from a
+ * daemon that has exited. Returns false if a third daemon is being checked. */
 static bool
 contend(struct node *n, const char *node_id, const struct contest *wanted,
 	const struct claim_body *comer)

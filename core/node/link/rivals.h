@@ -1,19 +1,19 @@
 /*
- * rivals.h - a manager's judgement of two daemons that claim to be one node
- * (core/node/member/claim.h). Only core/node uses it.
+ * rivals.h - how a manager resolves a conflict between two daemons that claim
+ * to be the same node (core/node/member/claim.h). Only core/node uses it.
  *
  * Each manager compares the tokens on its links to other managers, and the
- * leader those of the sessions. A new token waits while the former one still
- * has a link or a session, and both are challenged. If both answer, one is a
- * clone, and is told so. Otherwise the daemon was restarted, and the silent one
- * is dropped. None of this is in the tables.
+ * leader also compares those of the sessions. A new token waits while the
+ * previous one still has a link or a session, and both are challenged. If both
+ * answer, one is a clone, and is notified. Otherwise the daemon was restarted,
+ * and the silent one is dropped. None of this is stored in the tables.
  */
 #ifndef CORE_NODE_LINK_RIVALS_H
 #define CORE_NODE_LINK_RIVALS_H
 
 #include "core/node/member/claim.h"
 
-#define RIVALS_FORGET_MS 30000 /* a clone that has not called is gone */
+#define RIVALS_FORGET_MS 30000 /* forget a clone that is silent this long */
 
 struct control_env;
 
@@ -39,7 +39,7 @@ void rivals_on_claim(struct node *n, const struct sender *from,
 /* Tells the daemon with that token that it is a clone. */
 void rivals_dismiss(struct node *n, const struct route *to, uint64_t token,
 		    const char *original);
-/* Adds the clones that have called lately. */
+/* Adds the clones that have made contact recently. */
 void rivals_fill_env(struct node *n, struct control_env *env);
 
 void rivals_init(struct node *n);

@@ -1,7 +1,7 @@
 /*
  * session.c - the worker's side of a session; see session.h. It finds a path to
- * the leader, reports what this node is and has, sends heartbeats, and finds
- * another path when this one fails.
+ * the leader, reports this node's description and state, sends heartbeats, and
+ * finds another path when this one fails.
  *
  *                 path is up              SETTINGS
  *   NONE -> DIALLING --------> ASKED -----------------> OPEN
@@ -400,8 +400,8 @@ beat(struct node *n, struct session *s)
 	s->doubted = false;
 }
 
-/* A new level of the disk does not wait for the next heartbeat. The leader
- * reports its own without one. */
+/* A new disk level is reported without waiting for the next heartbeat. The
+ * leader reports its own level without a heartbeat. */
 static void
 report_disk(struct node *n, struct session *s)
 {
@@ -548,7 +548,8 @@ session_deadline(const struct node *n)
 	return at;
 }
 
-/* Changed reports bring the next heartbeat forward. The leader needs none. */
+/* Changed reports trigger the next heartbeat early. The leader needs no
+ * heartbeat. */
 void
 session_send_reports(struct node *n)
 {
@@ -561,7 +562,8 @@ session_send_reports(struct node *n)
 		topics_put_reports(n, &s->topics, NULL);
 }
 
-/* The next heartbeat reports it. The leader asks itself. */
+/* The next heartbeat reports the disk usage. The leader handles its own usage
+ * directly. */
 void
 session_disk_used(struct node *n)
 {

@@ -36,7 +36,7 @@ const struct registry_hosts *session_registries(const struct node *n);
 uint64_t session_id(const struct node *n); /* 0: no session is open */
 /*
  * Returns true if the view has been complete at least once since the program
- * started: received from a manager, or recalled from disk. Before that, the
+ * started: received from a manager, or restored from disk. Before that, the
  * kernel may have networks that the view does not know, so nothing is removed
  * from the kernel. A node that restarts without managers thus keeps its
  * networks. Later the view is the best available information even if no manager
@@ -70,7 +70,7 @@ void session_on_lost(struct node *n, const struct sender *from,
 
 /* ---- session_dispatch.c: the leader's side ------------------------------ */
 
-/* Creates or frees the dispatcher when n->controllers appears or goes. */
+/* Creates or frees the dispatcher when n->controllers is created or freed. */
 void dispatch_update_leadership(struct node *n);
 void dispatch_step(struct node *n);
 void dispatch_changes(struct node *n, const struct changes *changes);
@@ -113,8 +113,8 @@ bool alive_host(const struct node *n, const char *node_id,
 		char ret[LINK_ADDR_MAX]);
 /* Reports gossip's current verdicts to a new dispatcher. */
 void alive_tell(struct node *n);
-/* For other packets on the socket of gossip. The address is NULL for an unknown
- * node; nothing is sent then. */
+/* For other packets on the gossip socket. The address is NULL for an unknown
+ * node; in that case, nothing is sent. */
 const char *alive_addr(const struct node *n, const char *node_id);
 void alive_send(struct node *n, const char *addr, const void *p, size_t len);
 /* Pings the node directly. alive_ping_unanswered() returns whether the answer

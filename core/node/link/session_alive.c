@@ -125,7 +125,7 @@ doubt(struct node *n, const char *id, enum doubt d)
 
 /*
  * Gossip gives no verdict when a forgotten node becomes a member again: it
- * counts as alive. It gives none about a removed node either, so that one is
+ * counts as alive. It gives none for a removed node either, so such a node is
  * doubted until its last task has left the view. Without gossip no node is
  * doubted.
  */
@@ -425,8 +425,8 @@ rotate(struct node *n)
 {
 	if (rotate_at_ns(n) > n->now.wall_ns || n->changes.open > 0)
 		return;
-	/* Every trust report has fresh random bytes; the key that it makes is
-	 * not used. */
+	/* Every trust report has fresh random bytes; the key that it generates
+	 * is not used. */
 	n->alive->key_order =
 		trust_ask(n, &(struct trust_order){ .verb = TRUST_MAKE_KEY },
 			  on_random, NULL);

@@ -1,6 +1,6 @@
 /*
  * session_assigned.c - applies the leader's assignments: the tasks that this
- * node is to run, and the network items that it needs. The leader sends a full
+ * node should run, and the network items that it needs. The leader sends a full
  * set and then a sequence of changes. If a change is missing or the checksum
  * differs, the node starts a new session and receives the full set again. Tasks
  * go to the agent, items to the view. A full set is applied only when it is

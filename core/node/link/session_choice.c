@@ -107,8 +107,8 @@ choose(struct node *n, struct session *s)
 
 /* Chooses the address of a manager. Until one answers, attempts alternate
  * between the address that the cluster knows and the one where gossip last
- * heard the manager. All managers may have moved at once, and then nobody could
- * report their new addresses. */
+ * heard the manager. All managers may have moved at the same time, in which
+ * case no node could report their new addresses. */
 static void
 place_of(const struct node *n, const struct session_peer *p,
 	 const struct peer_addr *m, char ret[LINK_ADDR_MAX])

@@ -43,7 +43,7 @@ seen_at(struct node *n, const struct sender *from)
 
 	if (from->ip[0] != '\0' || l == NULL)
 		return from->ip;
-	return l->peer.ip; /* a manager that speaks for itself */
+	return l->peer.ip; /* a manager's own, unrelayed message */
 }
 
 /* Stores the leader's own address, which only the leader reports. Addresses of
@@ -387,7 +387,8 @@ tell_workers(struct node *n)
 	}
 }
 
-/* Their nodes got no assignments. A new session brings all of them. */
+/* The nodes of held sessions received no assignments. A new session delivers
+ * all of them. */
 static void
 end_held_sessions(struct node *n)
 {

@@ -103,10 +103,11 @@ uint64_t describe_hash(struct node *n);
 
 /* ---- session_choice.c ---- */
 
-/* Sets s->manager. Returns false if there is none to dial. */
+/* Selects s->manager. Returns false if there is no manager to dial. */
 bool choice_next(struct node *n, struct session *s,
 		 char ret_addr[LINK_ADDR_MAX]);
-/* About s->manager: its link is up; it has opened a session; it has failed. */
+/* Report events for s->manager: its link is up, it has opened a session, or it
+ * has failed. */
 void choice_reached(struct session *s);
 void choice_worked(struct session *s);
 void choice_failed(struct session *s);

@@ -7,11 +7,11 @@
  * changes, and again in a new session: reports in SESSION and HEARTBEAT, orders
  * in SETTINGS, or in a HEARD without a call.
  *
- * The version of a report counts its changes; one heartbeat is under way at a
+ * The version of a report counts its changes; one heartbeat is in flight at a
  * time, so reports arrive in order. The version of an order is the leader's
- * term. A node ignores one below the last that it has taken in this session,
- * since a former leader's orders may come late through the same manager.
- * Both ends ignore unknown topics.
+ * term. A node ignores an order with a lower version than the last one of this
+ * session, since a previous leader's orders may arrive late through the same
+ * manager. Both ends ignore unknown topics.
  */
 #ifndef CORE_NODE_LINK_TOPICS_H
 #define CORE_NODE_LINK_TOPICS_H
@@ -45,14 +45,15 @@ void topics_take_reports(struct node *n, const char *node_id,
 			 const struct message *m, struct topic_set *set);
 /* Adds the changed results of orders_for() to a SETTINGS. */
 void topics_put_orders(struct node *n, const char *node_id, struct message *m);
-/* Sends other orders at once, for that session of the node; 0: for any. */
+/* Sends different orders immediately to that session of the node. Session 0
+ * means any session. */
 void topics_order(struct node *n, const struct feature *f, const char *node_id,
 		  uint64_t session, void *orders);
 
 /* topics_own.c: the topics that belong to no feature. */
 extern const struct feature images_topic, volumes_topic, registries_topic;
 void topics_order_volumes(struct node *n);
-/* Has a node remove images, if its disk is too full at disk_used per cent. */
+/* Orders a node to remove images if disk_used, in percent, is too high. */
 void topics_order_images(struct node *n, const char *node_id, uint64_t session,
 			 uint64_t disk_used);
 

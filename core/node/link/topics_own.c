@@ -99,7 +99,7 @@ note_volumes(struct feature_node *v, const char *node_id, const void *report)
 	controllers_volumes(v->controllers, node_id, report);
 }
 
-/* The controller makes the orders of all nodes in one pass. They precede the
+/* The controller builds the orders of all nodes in one pass. They precede the
  * tasks that need them, and may precede the ID of a new session. */
 void
 topics_order_volumes(struct node *n)

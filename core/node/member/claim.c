@@ -37,7 +37,7 @@ address_of(const char *place)
 }
 
 /* An address that the user gave to init or join is cloned with the disk, so
- * this takes the one that the host would choose by itself. */
+ * this uses the address that the host would choose by default. */
 void
 claim_describe(struct node *n)
 {

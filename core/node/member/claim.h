@@ -1,20 +1,21 @@
 /*
- * claim.h - a daemon's claim to be its node, and the life of a clone. Only
- * core/node uses it.
+ * claim.h - clone detection: how a daemon proves that it is the real node, and
+ * how a clone behaves. Only core/node uses it.
  *
- * A clone of a host has the node's certificate and all else on its disk. So
- * nothing that is stored tells it from a host that was restarted or set back to
- * a snapshot. Each daemon therefore draws a token and never stores it. Two
- * tokens of one node that answer at the same time prove a clone; the managers
- * look for that (core/node/link/rivals.h).
+ * A clone of a host has the node's certificate and everything else on its disk.
+ * Stored data therefore cannot distinguish it from a host that was restarted or
+ * reverted to a snapshot. Instead, each daemon generates a token that it never
+ * stores. If two tokens of one node respond at the same time, one daemon is a
+ * clone. The managers check for that (core/node/link/rivals.h).
  *
- * The store has the node's place: its hostname and address. A daemon in another
- * place has moved, and loses against one that has not. It also keeps quiet at
- * its start, until the leader admits it. A manager that has moved calls its
- * former address, because there may be no other manager to notice a clone.
+ * The store records the node's place: its hostname and address. A daemon in a
+ * different place counts as moved, and loses against one that has not moved. It
+ * also stays quiet after it starts, until the leader admits it. A manager that
+ * has moved contacts its previous address, because there may be no other
+ * manager to notice a clone.
  *
- * The loser stores that it is a clone. It behaves like a removed node, and only
- * tells the managers that it still exists.
+ * The loser records that it is a clone. It behaves like a removed node, and
+ * only tells the managers that it still exists.
  */
 #ifndef CORE_NODE_MEMBER_CLAIM_H
 #define CORE_NODE_MEMBER_CLAIM_H
@@ -23,7 +24,7 @@
 
 #define CLAIM_QUIET_MS 15000 /* at most, if no leader answers */
 #define CLAIM_CALL_MS 5000   /* between two calls */
-/* After so long in a new place, the node has not moved any more. */
+/* After this long in a new place, the node no longer counts as moved. */
 #define CLAIM_SETTLE_MS 3600000
 #define CLAIM_PLACE_MAX 160 /* bytes of "HOSTNAME at ADDRESS" */
 
@@ -36,11 +37,12 @@ struct node_claim {
 	/* The call to the former address, or a clone's call to a manager. */
 	uint64_t link, call_ms, hang_up_ms, calls;
 	bool has_called;
-	char trouble[2 * ERR_MSG_MAX]; /* "": this is no clone */
+	char trouble[2 * ERR_MSG_MAX]; /* "": this is not a clone */
 };
 
 bool claim_is_clone(const struct node *n);
-/* Returns true while the node must not gossip or stand for an address. */
+/* Returns true while the node must not gossip or be a candidate for a floating
+ * address. */
 bool claim_is_quiet(const struct node *n);
 /* Returns true while the node is quiet because it may be a clone. */
 bool claim_is_in_doubt(const struct node *n);
@@ -48,7 +50,7 @@ bool claim_lets_lead(const struct node *n);
 
 /* Returns this daemon's claim, which is valid for this step. */
 struct claim_body *claim_own(struct node *n);
-/* Returns whether a is the node, and b its clone. Both are alive. */
+/* Returns whether a is the real node and b is its clone. Both must be alive. */
 bool claim_beats(const struct claim_body *a, const struct claim_body *b);
 
 /* Returns true if the link has no other use. theirs may be NULL. */
@@ -58,8 +60,9 @@ void claim_on_challenge(struct node *n, const struct sender *from,
 			const struct message *m);
 void claim_admitted(struct node *n);
 void claim_describe(struct node *n); /* the hostname or an address changed */
-void claim_settle(struct node *n);   /* the node belongs in this place */
-void claim_again(struct node *n);    /* a clone asks to be judged anew */
+/* accepts the current place as the node's own */
+void claim_settle(struct node *n);
+void claim_again(struct node *n); /* a clone asks to be checked again */
 
 void claim_start(struct node *n, uint64_t seed);
 /* Takes the rows ROW_PLACE and ROW_CLONE; each may be NULL. */

@@ -246,8 +246,8 @@ sign(struct node *n, struct enrolment *x, struct bytes csr)
 
 /* ---- requests ----------------------------------------------------------- */
 
-/* Returns true if the cluster takes another manager. A node that replaces one
- * that is down takes its place. */
+/* Returns true if the cluster has room for another manager. A node that
+ * replaces a manager that is down reuses its place. */
 static bool
 has_room(const struct node *n, const struct sender *from,
 	 const struct enroll_body *b, int role, struct err *e)

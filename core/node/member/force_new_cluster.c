@@ -97,7 +97,7 @@ pass_on(struct node *n, struct gone_body news)
 	}
 }
 
-/* Becomes a worker of the newer cluster. This node's state is void: it is
+/* Becomes a worker of the newer cluster. This node's state is obsolete: it is
  * deleted, and the new cluster's state is used. The known managers were lost
  * together with this node, or have moved, so it keeps only the new one. */
 bool

@@ -82,7 +82,7 @@ identity_of(struct node *n)
  * Keeps the previous certificate as the one reported to managers until the new
  * one is on disk. Managers end a rotation of the root once all nodes report the
  * new one. A node that then lost its new certificate in a crash would be locked
- * out for good.
+ * out permanently.
  */
 static void
 keep_reported(struct node *n, struct arena *old, const struct certificate *was)

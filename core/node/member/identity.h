@@ -50,8 +50,8 @@ void identity_set(struct node *n, const struct certificate *c,
 void identity_use(struct node *n);
 void identity_store(struct node *n);
 /* For a state that may have been restored on another host: stores the addresses
- * that are given instead of the former ones. Fails with -EINVAL if one is
- * invalid, or if this node would go on advertising that of another host. */
+ * that are given instead of the previous ones. Fails with -EINVAL if one is
+ * invalid, or if this node would keep advertising another host's address. */
 int identity_move(struct node *n, const struct addresses *given, struct err *e);
 /* Returns whether self, this node's object, has an outdated address. */
 bool identity_has_moved(const struct node *n, const struct node_object *self);
@@ -71,9 +71,10 @@ const struct known_managers *identity_managers(const struct node *n);
 void identity_take_managers(struct node *n, const struct peer_addr *v,
 			    uint32_t count);
 /*
- * The same with a list that came over l, a link that this node dialled. The
- * manager at its other end is stored with the address that reached it: when
- * managers have moved, the list may still have their old ones.
+ * Like identity_take_managers(), for a list that arrived over l, a link that
+ * this node dialled. The manager at the other end is stored with the address
+ * that reached it, because the list may still have the old addresses of
+ * managers that have moved.
  */
 struct peer_link;
 void identity_take_managers_from(struct node *n, const struct peer_link *l,
@@ -83,8 +84,8 @@ void identity_take_managers_from(struct node *n, const struct peer_link *l,
 void identity_settings(struct node *n, const struct settings_body *s);
 /* Requests a new certificate now, with the role that the managers decide. */
 void identity_renew(struct node *n);
-/* A manager is reachable that was not asked before: retries a renewal that is
- * due without further delay. */
+/* Call when a manager that has not been asked yet becomes reachable. Retries a
+ * due renewal immediately. */
 void identity_renew_soon(struct node *n);
 
 /* Opens the manager's port, or reopens it (LINK_LISTEN). */
@@ -105,7 +106,7 @@ void identity_address(struct node *n);
 /* Takes the data path address from the node's label, and stores it. A label
  * that names no address of this host is ignored. */
 void identity_follow_label(struct node *n, const struct node_spec *spec);
-/* Its IP address or name; or "". */
+/* Returns the node's IP address or name, or "". */
 const char *identity_host(const struct node *n);
 struct tx;
 void identity_self_tx(struct node *n, struct tx *tx);

@@ -15,7 +15,8 @@ struct identity {
 	struct arena managers_arena;
 
 	/* The previous certificate. It is reported to the managers until the
-	 * new one is on disk with batch reported_seq; 0: it is. */
+	 * new one is on disk with batch reported_seq; 0 means that it is
+	 * already on disk. */
 	struct certificate reported;
 	struct arena reported_arena; /* wiped */
 	uint64_t reported_seq;
@@ -25,11 +26,11 @@ struct identity {
 	uint64_t describe_ms; /* when to report it to the managers */
 
 	/* the manager's port */
-	bool listening; /* is to be open */
+	bool listening; /* the port should be open */
 	/* When to retry; UINT64_MAX: the order was sent. */
 	uint64_t listen_at_ms;
 
-	/* Each is empty again when its cause has ended. */
+	/* Each is cleared when its cause is resolved. */
 	struct err addr_trouble, listen_trouble, lock_trouble;
 
 	/* versions of the objects that were last evaluated */

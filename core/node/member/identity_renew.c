@@ -17,7 +17,8 @@
 #define URGENT_MS 5000	   /* the same, if the renewal is urgent */
 #define CALL_MS 10000	   /* for the leader's answer */
 #define RECHECK_MS 3600000 /* because the wall clock may be set */
-/* After this the leader is asked for another one. */
+/* The validity of a self-signed certificate, after which the leader is asked
+ * for another. */
 #define SELF_SIGNED_NS (600 * NS_PER_S)
 
 /* Schedules the renewal for a random point between 50 and 80 % of the validity,
@@ -86,8 +87,8 @@ try_again(struct node *n)
 
 /* ---- use of a new certificate ------------------------------------------- */
 
-/* The node was removed from the managers and is to be one again, so it joins as
- * a new member. */
+/* The node was removed from the managers and should become a manager again, so
+ * it joins as a new member. */
 static void
 rejoin_as_manager(struct node *n)
 {

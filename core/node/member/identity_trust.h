@@ -62,8 +62,8 @@ struct trust_order {
 	/* SIGN: validity from now. One hour is added before and after, so that
 	 * clocks may differ. */
 	int64_t expiry_ns;
-	/* SIGN without a key: its external CAs sign. They are shown own_chain,
-	 * whose key is secret; trust_ask() adds both. */
+	/* For SIGN without a key, the external CAs in config sign. They are
+	 * shown own_chain, whose key is in secret; trust_ask() adds both. */
 	const struct ca_config *config;
 	struct ca_config
 		*external; /* its copy for the driver; NULL with a key */

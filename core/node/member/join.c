@@ -483,7 +483,8 @@ tick_asking(struct node *n)
 }
 
 /* A node that has received the log may have been given a vote without knowing.
- * If it left, a cluster that had one manager would lose its quorum for good. */
+ * If it left, a cluster that had one manager would lose its quorum
+ * permanently. */
 static void
 stop_waiting(struct node *n)
 {

@@ -48,8 +48,8 @@ manager_warning(struct node *n)
 					   : MANAGER RESTORE;
 }
 
-/* In Docker the containers of "docker run" go on. Here they need the managers.
- */
+/* In Docker, the containers of "docker run" keep running. Here they need the
+ * managers. */
 static const char *
 containers_warning(struct node *n)
 {
@@ -253,7 +253,8 @@ leave_removed(struct node *n)
 void
 member_removed(struct node *n)
 {
-	/* A leader has a majority behind it, so the report is wrong. */
+	/* A leader has the support of a majority, so on a leader the report
+	 * must be wrong. */
 	if (n->member.removed || !work_is_in_cluster(n) ||
 	    n->controllers != NULL)
 		return;

@@ -353,8 +353,8 @@ forced(struct node *n)
 	n->force.asked = false;
 }
 
-/* The client goes on to print how others join, from the tables. Those of a
- * backup have the address of another host at first. */
+/* The client next prints the join command, which it reads from the tables.
+ * Tables from a backup initially have another host's address. */
 static bool
 is_listed(const struct node *n)
 {

@@ -38,7 +38,7 @@ void member_become_manager(struct node *n);
 void member_become_worker(struct node *n);
 /* Frees the raft, the tables and everything that needs them. */
 void member_end_consensus(struct node *n);
-/* Leaves no trace of the cluster on this node. */
+/* Removes all traces of the cluster from this node. */
 void member_forget(struct node *n);
 void member_store_raft_id(struct node *n);
 /* Completes config with this node's timing, and sets n->raft. */
@@ -104,8 +104,8 @@ void enrol_fini(struct node *n);
 /* replace.c */
 /* Adds the next change that removes the old entry of a reinstalled host. */
 void replace_tx(struct node *n, struct tx *tx);
-/* Returns the node that the host of o, which is down, has joined as since; or
- * NULL. */
+/* If o is down and its host has since rejoined as a new node, returns that
+ * node. Otherwise returns NULL. */
 const struct node_object *replace_successor(const struct node *n,
 					    const struct node_object *o);
 /* Returns true if a manager with that hostname and IP address is down. */
@@ -129,16 +129,16 @@ bool leave_removed(struct node *n);
  * the tasks now. The node stays refused, and reports why, until `swarm
  * leave`. */
 void member_removed(struct node *n);
-/* A leader has opened a session. If its cluster was forced, a removal that it
- * does not know is void. */
+/* Call when a leader has opened a session. If its cluster was recreated with
+ * --force-new-cluster, a removal that it does not know about is cancelled. */
 void member_accepted(struct node *n, uint64_t forces);
 /* Leaves without a client's request: stops the containers and then forgets the
  * cluster. */
 void leave_at_once(struct node *n);
 uint64_t leave_deadline(const struct node *n);
 
-/* locked.c: a node whose store is encrypted. Returns false if the
- * request is to be handled as usual. */
+/* locked.c: a node whose store is encrypted. Returns false if the request
+ * should be handled as usual. */
 bool locked_takes(struct node *n, const struct request *r);
 
 /* Called with raft's view of this node: it may vote now; it is refused as a

@@ -1,7 +1,7 @@
 /*
- * restore.h - what "swarm init --restore" does before init.c takes over: it
- * collects the content of the backup from the client, and makes sure that no
- * manager of that cluster answers. Nothing is written meanwhile.
+ * restore.h - the first phase of "swarm init --restore", before init.c takes
+ * over. It collects the content of the backup from the client, and makes sure
+ * that no manager of that cluster answers. Nothing is written meanwhile.
  */
 #ifndef CORE_NODE_MEMBER_RESTORE_H
 #define CORE_NODE_MEMBER_RESTORE_H

@@ -63,7 +63,7 @@ change_member(struct node *n, enum raft_change change, uint64_t id)
 	check_again(n);
 }
 
-/* Returns false if the member cannot be removed yet. The caller then goes on
+/* Returns false if the member cannot be removed yet. The caller then continues
  * with other changes, which may make it possible. */
 static bool
 remove_member(struct node *n, uint64_t id)
@@ -382,8 +382,9 @@ roles_seen_all(struct node *n)
 
 /* ---- this node asks ----------------------------------------------------- */
 
-/* A refusal may be all that a former member hears of its demotion: it requests
- * no votes if its removal is in its log, or only from members that are gone. */
+/* A refusal may be the only sign of its demotion that a former member receives:
+ * it requests no votes if its removal is in its log, or requests them only from
+ * members that are gone. */
 static void
 on_answer(struct node *n, void *ctx, const struct message *m, const char *why)
 {
@@ -442,8 +443,8 @@ consensus_is_lost(const struct node *n)
 	       consensus_leader(n) == NULL;
 }
 
-/* Returns true if this node asks to be a member. A member without a leader does
- * that, too, since one of them may have moved. */
+/* Returns true if this node asks to be a member. A member without a leader also
+ * asks, since a member may have moved. */
 static bool
 asks(const struct node *n)
 {

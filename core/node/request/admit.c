@@ -16,7 +16,7 @@ env_of(const struct node *n, struct now now)
 }
 
 /* Without a leader, the user may have been removed. A request for the leader
- * can wait for an election, since the leader looks again. */
+ * can wait for an election, since the leader checks again. */
 static bool
 knows_users(const struct node *n, enum op op)
 {

@@ -251,7 +251,7 @@ step_connect(struct node *n, struct attach *x)
 	}
 }
 
-/* The kernel must have removed it, too. */
+/* A disconnect is complete only when the kernel has also applied it. */
 static void
 step_disconnect(struct node *n, struct attach *x)
 {
@@ -349,7 +349,7 @@ is_next(const struct node *n, const struct attach *x)
 }
 
 /* Another client may have found the container, and started it. Then it has
- * files, and its creation stands. */
+ * files, so its creation is not undone. */
 static bool
 is_too_late_to_undo(const struct node *n, const struct attach *x)
 {

@@ -263,7 +263,8 @@ container_wait(struct node *n, const struct request *r)
 
 	if (t == NULL)
 		return;
-	/* A status of 0 would say that its command has succeeded. */
+	/* A status of 0 would wrongly suggest that the task's command has
+	 * succeeded. */
 	if (task_is_one_off(t) && !l.runs && l.started_at == 0 &&
 	    l.exit_code == 0) {
 		effect_error(n, r->id, 409, "container %s has not been started",

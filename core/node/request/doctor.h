@@ -23,9 +23,10 @@
  * the port that encrypted traffic would use. A problem is "Tolerable" if the
  * node can still exchange traffic with the others.
  *
- * With ?production=1, a report on the whole cluster has a note for each item of
- * the checklist that it lacks, and their number is the summary's "Lacking".
- * Earlier clients would say "all is well" below these, so they get none.
+ * With ?production=1, a report on the whole cluster has a note for each unmet
+ * item of the checklist, and the summary's "Lacking" is their number. Older
+ * clients would print "all is well" below these notes, so they do not receive
+ * them.
  */
 #ifndef CORE_NODE_REQUEST_DOCTOR_H
 #define CORE_NODE_REQUEST_DOCTOR_H

@@ -150,7 +150,8 @@ forward_on_request(struct node *n, const struct sender *from,
 		return;
 	}
 	/* The first copy may still arrive, on a link that only its sender knows
-	 * to be broken. If this one is refused, no receipt would stop it. */
+	 * to be broken. If this copy is refused, no receipt would stop the
+	 * first one. */
 	if (m->request->resent)
 		peers_close_others(n, from->route.link);
 	read_request(n, from, m->request, foreign_new(n, from, m->call)->id,

@@ -1,8 +1,8 @@
 /*
- * log_mark.h - how far the log of one task was sent. When a log is asked for
- * again, the new stream begins earlier, and the mark tells which of its lines
- * are new. The time alone does not: lines that a container writes together
- * have the same.
+ * log_mark.h - tracks how much of a task's log has been sent. When a log is
+ * requested again, the new stream starts earlier, and the mark identifies the
+ * new lines. A timestamp alone is not enough, because lines that a container
+ * writes together have the same timestamp.
  */
 #ifndef CORE_NODE_REQUEST_LOG_MARK_H
 #define CORE_NODE_REQUEST_LOG_MARK_H

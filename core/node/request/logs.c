@@ -18,8 +18,8 @@
 #define REASONS_MAX 4096 /* bytes */
 /* A node may send a piece that it has begun, even without credit. */
 #define ROOM_SLACK 1048576
-/* A followed log waits this long for the old lines of a silent node. Those of
- * release 0.2.0 never say that they have caught up. */
+/* A followed log waits this long for the old lines of a silent node. Nodes of
+ * release 0.2.0 never report that they have caught up. */
 #define BEHIND_MS 2000
 /* For the session of a node that is not down, as after a change of leader. */
 #define SESSION_MS 10000
@@ -126,7 +126,7 @@ logs_details(struct node *n, const struct task *t, const char *service)
 	return log_details(&o, &n->step.arena);
 }
 
-/* Also the output of a terminal is asked for in frames, for merging. */
+/* Terminal output is also requested in frames, so that it can be merged. */
 static void
 request_of(struct node *n, const struct log_read *r, const struct task *t,
 	   struct log_request *ret)
@@ -434,7 +434,8 @@ is_last(struct node *n, const struct log_read *r)
 	return !has_service(n, r) && tasks_of(n, r, &one).count == 0;
 }
 
-/* Passes on what has arrived, and ends the read if nothing more can. */
+/* Forwards the data that has arrived, and ends the read if no more can
+ * arrive. */
 static void
 advance(struct node *n, struct log_read *r)
 {
@@ -493,8 +494,9 @@ read_new(struct node *n, const struct request *q,
 	return r;
 }
 
-/* All parts are made before the first is asked, because they share the credit.
- * No table says where the removed tasks ran, so each node is asked for them. */
+/* All parts are created before the first is asked, because they share the
+ * credit. No table says where the removed tasks ran, so each node is asked for
+ * them. */
 static void
 make_parts(struct node *n, struct log_read *r, const struct log_selection *sel)
 {
@@ -525,7 +527,8 @@ logs_read(struct node *n, const struct request *q,
 	}
 	r = read_new(n, q, sel, options);
 	/* Send the headers first: a followed log may not have a line yet. They
-	 * tell logs_resume.c of a terminal, even though frames follow. */
+	 * tell logs_resume.c that the task has a terminal, even though frames
+	 * follow. */
 	effect_stream(n, q->id, sel->tty ? STREAM_RAW : STREAM_FRAMES, NULL, 0);
 	make_parts(n, r, sel);
 	r->busy = true;
@@ -642,7 +645,7 @@ logs_room(struct node *n, uint64_t request_id, bool room)
 
 /* ---- lost nodes and clients --------------------------------------------- */
 
-/* The node is no longer connected. When it is back, it goes on at its mark. */
+/* The node is no longer connected. When it is back, it resumes at its mark. */
 static void
 part_lost(struct node *n, struct log_part *p)
 {

@@ -1,12 +1,12 @@
 /*
  * logs.h - reads the logs of tasks on other nodes. The leader, which has a
- * session with every node, asks those with matching tasks (logs.c). Each of
- * them has its driver read the logs and sends them (logs_feed.c). A node may
- * only send as many bytes as it was given credit for, and gets more as the
+ * session with every node, asks the nodes with matching tasks (logs.c). Each of
+ * them reads the logs through its driver and sends them (logs_feed.c). A node
+ * may only send as many bytes as it was given credit for, and gets more as the
  * client reads. So a long log fills neither memory nor the link that also
- * carries the session. The leader puts the lines of all nodes into the order of
- * their times (logs_merge.c). If a node loses its session, it goes on after its
- * last line; for a change of leader, see logs_resume.h.
+ * carries the session. The leader merges the lines of all nodes by timestamp
+ * (logs_merge.c). If a node loses its session, it resumes after its last line;
+ * for a change of leader, see logs_resume.h.
  *
  * A cluster of one node needs this only for a stack: see watch.c.
  */

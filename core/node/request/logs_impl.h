@@ -18,14 +18,15 @@ struct log_part {
 	 * removed ones. They are not followed, and may be missing. */
 	bool only_past;
 	/* The node is sending old lines, so the other parts wait for its next
-	 * one. Since heard_ms it has had credit, but sent nothing; or it has
-	 * had no session. */
+	 * line. heard_ms is the time since which it has had credit but sent
+	 * nothing, or has had no session. */
 	bool behind;
 	uint64_t heard_ms;
 	bool with_past; /* it has yet to send the logs of removed tasks */
 	bool was_lost;	/* a stream has ended with its session */
-	/* The time of its newest line, and the number of lines with that time.
-	 * A new stream begins there; repeats of them are yet to be left out. */
+	/* The timestamp of its newest line, and the number of lines with that
+	 * timestamp. A new stream starts there, and repeats counts the
+	 * duplicates that still have to be skipped. */
 	int64_t mark_ns;
 	uint64_t mark_count, repeats;
 	struct buf queue; /* valid frames with times; those from at on wait */
@@ -63,10 +64,10 @@ bool merge_put(struct log_part *p, struct bytes piece);
 /* Queues the last lines that the statuses of the node's failed tasks have. */
 void merge_put_last_lines(struct node *n, const struct log_read *r,
 			  struct log_part *p, struct task_span tasks);
-/* Appends the lines that no part can precede any more, as the client wants
- * them, and adds their bytes to what the parts are owed. Stops after
- * MERGE_BYTES, so that no line is spread over two messages to another manager:
- * the reason for a break can then follow any of them. */
+/* Appends the lines that no part can precede any more, in the client's format,
+ * and adds their bytes to the parts' credit. Stops after MERGE_BYTES, so that
+ * no line is spread over two messages to another manager: the reason for a
+ * break can then follow any of them. */
 #define MERGE_BYTES (FOREIGN_PIECE_MAX / 2)
 void merge_take(struct log_read *r, struct buf *out);
 

@@ -15,7 +15,7 @@
 #define GARBLED "the leader sent a garbled log"
 #define FRAME_MAX 1048576	  /* bytes */
 #define MARKS_MAX 16384		  /* a stream with more tasks is not resumed */
-#define DETAILS_MAX 512		  /* bytes that tell the tasks apart */
+#define DETAILS_MAX 512		  /* bytes used to distinguish the tasks */
 #define TRIES_MAX 6		  /* without an answer; each waits WAITING_MS */
 #define OVERLAP_NS (5 * NS_PER_S) /* for hosts whose clocks are behind */
 

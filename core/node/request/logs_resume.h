@@ -1,11 +1,11 @@
 /*
  * logs_resume.h - keeps a client's log stream going when the leader changes.
  *
- * The manager that has the client asks the leader, which may be itself, for
- * frames with times and details. It notes how far the log of each task has
- * come, and passes the lines on in the form that the client wants. If the
- * leader is lost, it asks the next one for a stream that begins earlier, and
- * leaves out the lines that the client has.
+ * The client's manager asks the leader, which may be itself, for frames with
+ * timestamps and details. It tracks the position in each task's log, and
+ * forwards the lines in the format that the client wants. If the leader is
+ * lost, it asks the next leader for a stream that starts earlier, and skips the
+ * lines that the client already has.
  */
 #ifndef CORE_NODE_REQUEST_LOGS_RESUME_H
 #define CORE_NODE_REQUEST_LOGS_RESUME_H

@@ -1,9 +1,9 @@
 /*
- * overview.c - the page of "swarm ui" shows changes at once: its
- * questions for what has changed (core/api/overview.c) wait here
- * until something has. Which managers are reachable is not in the tables, so
- * they do not wait long. So do the questions of a client that follows a
- * deployment, which are decided again in short intervals.
+ * overview.c - long polling. The web console shows changes immediately, because
+ * its requests for changes (core/api/overview.c) wait here until something has
+ * changed. The wait is short, because the reachability of managers is not in
+ * the tables. The requests of a client that follows a deployment also wait
+ * here, and are reevaluated at short intervals.
  */
 #include "core/base/mem.h"
 #include "core/base/str.h"

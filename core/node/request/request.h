@@ -17,14 +17,14 @@ void request_refuse(struct node *n, uint64_t request_id);
 void request_gone(struct node *n, uint64_t request_id);
 /* Returns this node's data for core/api/control.h, valid for this step. */
 struct control_env request_env(struct node *n);
-/* The same with the managers, for problems_find(). On a manager that does not
- * lead, it says that there is no leader. */
+/* Like request_env(), with the managers added for problems_find(). On a manager
+ * that is not the leader, the result says that there is no leader. */
 struct control_env request_env_for_problems(struct node *n);
 /* For a manager without a leader: returns what to do if it has lost the address
  * that the cluster knows, or else NULL. Valid for this step. */
 const char *request_rejoin_advice(struct node *n);
 /* Answers on a manager that finds no leader. Returns false if only the leader
- * can. */
+ * can answer. */
 bool request_answer_leaderless(struct node *n, const struct request *r);
 /* Calls control_request() with everything that this node knows. */
 void request_control(struct node *n, const struct request *r,
@@ -55,9 +55,9 @@ void container_fini(struct node *n);
 
 /* attach.c */
 void attach_take(struct node *n, const struct request *r);
-/* Has the leader create or end a task for r, and answers when the agent is done
- * with it. Requests for the same subject are executed in order; NULL: there is
- * none yet. Returns false if the request is refused instead. */
+/* Asks the leader to create or end a task for r, and answers when the agent is
+ * done with it. Requests for the same subject are executed in order; NULL:
+ * there is none yet. Returns false if the request is refused instead. */
 bool attach_ask(struct node *n, const struct request *r, const char *subject);
 /* Returns true while a request for this subject is not answered. */
 bool attach_is_open(const struct node *n, const char *subject);
@@ -88,7 +88,7 @@ void overview_changes(struct node *n, const struct changes *changes);
 /* Takes a request that is to be answered after the next change. Returns false
  * if it can be answered now. */
 bool overview_waits(struct node *n, const struct request *r);
-/* Has r decided again after ms. Returns false if it is to be answered now. */
+/* Processes r again after ms. Returns false if r should be answered now. */
 bool overview_postpone(struct node *n, const struct request *r, uint64_t ms);
 void overview_step(struct node *n);
 uint64_t overview_deadline(const struct node *n);

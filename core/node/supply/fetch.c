@@ -82,7 +82,7 @@ ask_leader(struct node *n, struct supply_job *j)
 	j->call = rpc_call(n, NULL, &m, ANSWER_MS, on_answer, j);
 }
 
-/* Fetches that fail do not count, so that they hold up no others. */
+/* Fetches that fail do not count, so that they do not block others. */
 void
 supply_fetch_step(struct node *n)
 {

@@ -21,7 +21,7 @@ enum supply_verb {
 	SUPPLY_KEEP,	/* a content, in memory only */
 	SUPPLY_TIDY,	/* remove all contents but the used ones */
 	SUPPLY_COLLECT, /* remove images; see core/agent/spare_images.h */
-	SUPPLY_DROP,	/* remove loads that nothing needs */
+	SUPPLY_DROP,	/* remove uploaded images that nothing needs */
 };
 struct supply_order {
 	enum supply_verb verb;

@@ -1,7 +1,7 @@
 /* pull.c - the queue of the images that tasks wait for; see supply.h. */
 #include "core/node/node_impl.h"
 
-/* Managers keep each status in their log, so they get few. */
+/* Managers store each status in their log, so progress is reported rarely. */
 #define STATUS_MS 2000
 
 void

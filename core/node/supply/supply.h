@@ -1,8 +1,8 @@
 /*
- * supply.h - gets what the runner lacks for a task (RUNNER_LACKS): first its
- * secrets and configs, from the leader, then its image. One job serves all
- * tasks that wait for the same thing, and ends when none does. The agent then
- * prepares the task again.
+ * supply.h - fetches what the runner is missing for a task (RUNNER_LACKS):
+ * first its secrets and configs, from the leader, then its image. One job
+ * serves all tasks that wait for the same thing, and ends when no task is
+ * waiting. The agent then prepares the task again.
  */
 #ifndef CORE_NODE_SUPPLY_SUPPLY_H
 #define CORE_NODE_SUPPLY_SUPPLY_H
@@ -44,14 +44,14 @@ void supply_init(struct node *n);
 void supply_step(struct node *n);
 uint64_t supply_deadline(const struct node *n);
 void supply_fini(struct node *n);
-/* Call it after the agent has had the report. */
+/* Call this after the agent has received the report. */
 void supply_runner(struct node *n, const struct runner_report *r);
-/* A task has ended, perhaps without a container: its secrets may go. */
+/* A task has ended, perhaps without a container: its secrets may be removed. */
 void supply_tidy_soon(struct node *n);
 void supply_report(struct node *n, const struct supply_report *r);
-/* Pulls an image for tasks that are to come; see transfers_pulled(). */
+/* Pulls an image for upcoming tasks; see transfers_pulled(). */
 void supply_prefetch(struct node *n, const char *image, const char *auth);
-/* Gets and removes loaded images: see core/images. */
+/* Fetches and removes uploaded images; see core/images. */
 void supply_follow(struct node *n, const struct load_orders *orders);
 /* The leader found this host's disk too full. */
 void supply_collect(struct node *n, unsigned disk_goal, struct bytes needed,
@@ -64,7 +64,7 @@ struct supply_order *supply_order(struct node *n, enum supply_verb verb,
 bool supply_note(struct supply_job *j, const char *text);
 /* Shows j->text in the status of the tasks that wait for j. */
 void supply_show(struct node *n, const struct supply_job *j);
-/* Frees j, and lets its tasks go on. pull_error: see agent_supplied(). */
+/* Frees j, and lets its tasks continue. pull_error: see agent_supplied(). */
 void supply_end(struct node *n, struct supply_job *j, const char *pull_error);
 
 /* pull.c */

@@ -107,7 +107,7 @@ find_peers(struct node *n)
 	}
 }
 
-/* With a disk that has failed, the standby is to take over as it is. */
+/* If the disk has failed, the standby should take over without a last sync. */
 bool
 last_sync_begin(struct node *n)
 {

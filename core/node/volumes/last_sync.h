@@ -3,11 +3,11 @@
  * it still has up to date.
  *
  *  1. The tasks that write to volumes with standbys are stopped.
- *  2. Each standby is asked for one more round, on the socket of gossip.
+ *  2. Each standby is asked for one more sync, over the gossip socket.
  *  3. A standby that fails or is silent is reported as unanswered, so that the
  *     leader disarms it. The service then waits for this host.
  *
- * Meanwhile the agent only passes leases on. It starts nothing and reports
+ * Meanwhile the agent only forwards leases. It starts nothing and reports
  * nothing, so after the boot these tasks are like all others of the host.
  */
 #ifndef CORE_NODE_VOLUMES_LAST_SYNC_H
@@ -43,7 +43,8 @@ void last_sync_step(struct node *n);
 uint64_t last_sync_deadline(const struct node *n);
 void last_sync_fini(struct node *n);
 
-/* These return false if the caller is to handle it as usual. */
+/* These return false if the caller should handle the packet or report as
+ * usual. */
 bool last_sync_take_packet(struct node *n, const struct gossip_packet *p);
 bool last_sync_take_report(struct node *n, const struct runner_report *r);
 bool last_sync_drops(const struct node *n, const struct agent_out *out);

@@ -10,7 +10,7 @@
 #define LEASE_MIN_MS 1000
 #define AGE_UNKNOWN_MS (INT64_C(1) << 40)
 #define UNANSWERED 5   /* requests, the last of which may be on its way */
-#define FIRST_BYTE 'L' /* of a packet; that of gossip is its version */
+#define FIRST_BYTE 'L' /* of our packets; gossip's is its version */
 
 /* For one guard of a live copy. */
 struct lease {
@@ -29,8 +29,8 @@ struct promise {
 	uint64_t asked_ms, until_ms;
 	int64_t as_of;
 	int64_t as_of_ms; /* the same on the clock that is never set */
-	/* Of the home's daemon that has asked last, and of the one that has
-	 * sent its last sync. */
+	/* The nonces of the home's daemon that asked most recently, and of the
+	 * daemon that has sent its last sync. */
 	uint64_t nonce, final_nonce;
 	bool lapsed;
 };
@@ -178,7 +178,7 @@ ordered_span(const struct node *n, const char *id)
 	return LEASE_MS;
 }
 
-/* A shorter lease does not take back a longer one. */
+/* A shorter lease does not revoke a longer one. */
 static void
 take_request(struct node *n, const char *addr, struct packet q)
 {

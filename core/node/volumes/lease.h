@@ -1,15 +1,15 @@
 /*
  * lease.h - keeps a volume from having writers on two nodes.
  *
- * A live copy has a guard for each standby that may take over. Its node asks
- * each of them often for a promise not to do so. The answer says for how long,
- * which is at most LEASE_MS. The containers run until the first of these leases
- * ends; then their supervisors halt them. A standby counts its promise from the
- * arrival of the request, and a little longer, so the two clocks need not
- * agree.
+ * A live copy has a guard for each standby that may take over. Its node
+ * frequently asks each of those standbys for a lease: a promise not to take
+ * over. The response gives the duration, which is at most LEASE_MS. The
+ * containers run until the first of these leases expires; then their
+ * supervisors freeze them. A standby counts the lease from the arrival of the
+ * request, and adds a margin, so the two clocks need not agree.
  *
- * Both sides decide from their disks alone, so this goes on without managers.
- * The leader removes the guard of a standby that does not answer, and seals a
+ * Both sides decide from their disks alone, so this works without managers. The
+ * leader removes the guard of a standby that does not answer, and seals a
  * standby before it takes over: core/manager/homes/standbys.h.
  */
 #ifndef CORE_NODE_VOLUMES_LEASE_H
@@ -27,8 +27,9 @@ struct node_leases {
 	struct arena arena;
 	LIST_OF(struct lease) leases;
 	LIST_OF(struct promise) promises;
-	uint64_t nonce;	 /* tells this daemon's requests from earlier ones */
-	bool is_renewed; /* and the agent has yet to hear of it */
+	/* distinguishes this daemon's requests from earlier ones */
+	uint64_t nonce;
+	bool is_renewed; /* renewed, but the agent does not know yet */
 };
 
 /* Call it whenever the gate has new facts, before the agent sees them. */
@@ -37,7 +38,8 @@ void lease_step(struct node *n);
 uint64_t lease_deadline(const struct node *n);
 /* Returns false if the packet is not about a lease. */
 bool lease_take_packet(struct node *n, const struct gossip_packet *p);
-/* The standby has all that was written under the daemon with this nonce. */
+/* Records that the standby has everything that was written under the daemon
+ * with this nonce. */
 void lease_take_last_sync(struct node *n, const char *id, uint64_t nonce);
 /* Adds the state of the guards to the facts, and a status for each standby. */
 void lease_report(struct node *n, struct volume_report *to);

@@ -1,6 +1,6 @@
 /*
- * lineages.c - finds out when the lineages of this node's copies are to
- * advance, and tells the jobs; see core/protocol/volume/tracking.h.
+ * lineages.c - decides when the lineages of this node's copies should advance,
+ * and tells the jobs; see core/protocol/volume/tracking.h.
  */
 #include "core/base/str.h"
 #include "core/codec/strings.h"

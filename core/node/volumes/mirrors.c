@@ -12,17 +12,17 @@
 #include "core/protocol/volume/protection.h"
 #include "core/model/settings.h"
 
-#define RUNNING_MAX 8 /* rounds at once; half of them may be first ones */
+#define RUNNING_MAX 8 /* concurrent syncs; half may be initial ones */
 #define PROGRESS_MS 1000
 #define GAP_MS 1000 /* between two rounds at least, or half their interval */
 /* The source may not have its order yet, or a task is starting. */
 #define AGAIN_MS 500
 #define AGAINS_MAX 20
-/* Other failures may have paused the tasks in vain, so the wait doubles. */
+/* Other failures may have paused the tasks for nothing, so the wait doubles. */
 #define RETRY_MS UINT64_C(10000)
 #define RETRY_DOUBLINGS_MAX 5
 #define SCAN_DELAY_MS 300 /* see join_the_idle() */
-#define RESTS_MIN 3	  /* rounds at rest, before a job only looks */
+#define RESTS_MIN 3	  /* idle syncs before a job becomes a look */
 #define LOOKED_MAX 32	  /* volumes of such a job */
 #define LOOK_MS 1000	  /* a slower group would delay the others */
 #define BEHIND_MS 300000
@@ -109,7 +109,7 @@ same_source(const struct volume_orders *x, const struct volume_orders *y)
 	return x->all.count == y->all.count;
 }
 
-/* A round that runs goes on. The next one follows at once. */
+/* A running sync continues, and the next one follows immediately. */
 static void
 renew(struct mirror *m)
 {
@@ -501,8 +501,8 @@ take_findings(struct node *n, struct mirror *m, const struct volume_result *r)
 	model_copy(&volume_report_type, &r->report, &m->found_arena, &m->found);
 }
 
-/* Standbys of data at rest begin their rounds together, and share the scan that
- * finds their new state. None begins later for that. */
+/* Standbys of unchanged data start their syncs together, and share the scan
+ * that finds their new state. This never delays a sync. */
 static void
 join_the_idle(struct node *n, struct mirror *m)
 {
@@ -521,8 +521,8 @@ was_idle(const struct mirror *m, const struct volume_result *r)
 	       r->pause_ms == 0 && o->every_ms > 2 * GAP_MS;
 }
 
-/* After a scrub, or a look that another group has spoilt, one round at rest is
- * enough. */
+/* After a scrub, or a look that failed because of another group, one idle sync
+ * is enough. */
 static void
 count_rest(const struct node *n, struct mirror *m,
 	   const struct volume_result *r)
@@ -535,7 +535,7 @@ count_rest(const struct node *n, struct mirror *m,
 		m->rests++;
 }
 
-/* It goes to the end of the list, so that all get their turn. */
+/* The mirror moves to the end of the list, so that all get their turn. */
 static void
 ended(struct node *n, struct mirror *m, const struct volume_result *r,
       bool needs_scan)

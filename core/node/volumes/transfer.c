@@ -10,7 +10,7 @@
 #include "core/node/node_impl.h"
 #include "core/protocol/volume/verbs.h"
 
-#define RUNNING_MAX 4	/* rounds at once */
+#define RUNNING_MAX 4	/* concurrent transfers */
 #define PROGRESS_MS 500 /* between two reports to the leader */
 /* Rounds are repeated until one is this quick, or no longer much shorter than
  * the one before. */

@@ -16,9 +16,9 @@
 
 #define SETTLE_MS 20 /* after a change of the disk: others may follow */
 #define SCAN_MS 60000
-#define DOCKER_SCAN_MS 5000 /* no event tells of its volumes */
+#define DOCKER_SCAN_MS 5000 /* no event reports Docker's volumes */
 #define RETRY_MS 5000
-#define ORDERS_MS 15000 /* for a new daemon to hear from the leader */
+#define ORDERS_MS 15000 /* for a new daemon to get the leader's orders */
 #define PATHS_MS 60000
 #define MISSING_PATHS_MS 3000
 /* Measuring takes at most this share of the time. */
@@ -188,7 +188,7 @@ gate_changed(struct node *n)
 
 /* ---- results ------------------------------------------------------------- */
 
-/* Copies r into the chore's arena, in the place of its last result. */
+/* Copies r into the chore's arena, replacing its last result. */
 static struct volume_report
 keep(struct volume_chore *c, const struct volume_report *r)
 {
@@ -498,8 +498,8 @@ is_in_use(const struct node *n, const struct volume_order *o)
 	       agent_uses_volume(n->agent, o->name);
 }
 
-/* The driver checks each order again. So those that wait for another one on the
- * same name go with it, and a move needs one job less. */
+/* The driver checks each order again. Orders that wait for another order on the
+ * same name are therefore sent along with it, and a move needs one job less. */
 static void
 change(struct node *n)
 {

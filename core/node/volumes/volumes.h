@@ -1,8 +1,8 @@
 /*
  * volumes.h - a node's side of volumes: it knows the copies on its disk,
  * reports them to the leader, and carries out the leader's orders when no
- * container is in their way. The agent starts no task on a copy that is old or
- * sealed.
+ * container is in their way. The agent starts no task on a copy that is
+ * outdated or sealed.
  */
 #ifndef CORE_NODE_VOLUMES_VOLUMES_H
 #define CORE_NODE_VOLUMES_VOLUMES_H
@@ -16,7 +16,7 @@
 
 struct node;
 
-/* Work that is done again and again, one job at a time. */
+/* Recurring work that runs one job at a time. */
 struct volume_chore {
 	uint64_t job; /* 0: none runs */
 	uint64_t began_ms, due_ms;
@@ -58,7 +58,7 @@ void volumes_take_orders(struct node *n, const struct volume_orders *orders);
 void volumes_take_result(struct node *n, const struct volume_result *r);
 /* A task has failed, perhaps because something changed on the disk. */
 void volumes_doubt(struct node *n);
-/* A task was prepared, which may have made folders that were missing. */
+/* A task was prepared, which may have created folders that were missing. */
 void volumes_seek_folders(struct node *n);
 /* Returns whether a live copy or a folder may be copied. */
 bool volumes_is_good(const struct node *n, const char *name);
@@ -71,8 +71,8 @@ struct bytes volumes_as_names(struct node *n);
  * arena. */
 struct volume_job *volumes_job(struct node *n, enum volume_job_kind kind);
 void volumes_cancel(struct node *n, uint64_t job);
-/* Enters the new times and lineages after a job that only looked. Returns false
- * if it takes a scan to learn them. */
+/* Records the new timestamps and lineages after a job that found no changes (a
+ * look). Returns false if a scan is needed to learn them. */
 bool volumes_take_look(struct node *n, const struct volume_orders *of,
 		       const struct volume_report *found);
 
@@ -104,8 +104,8 @@ uint64_t mirrors_deadline(const struct node *n);
 /* Returns false if the result is of another job. */
 bool mirrors_result(struct node *n, const struct volume_result *r);
 void mirrors_report(struct node *n, struct volume_report *to);
-/* Has the standby of a volume get one round that begins after the first call
- * with this nonce. Returns how far that is. */
+/* Makes the volume's standby run one sync that starts after the first call with
+ * this nonce. Returns the progress of that sync. */
 enum last_sync_word mirrors_hurry(struct node *n, const char *id,
 				  uint64_t epoch, uint64_t nonce);
 void mirrors_fini(struct node *n);

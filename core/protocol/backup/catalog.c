@@ -115,7 +115,7 @@ claim_of(const struct catalog *c, uint64_t cluster)
 	return NULL;
 }
 
-/* Returns the last claim that is no objection, or NULL. */
+/* Returns the last claim that is not an objection, or NULL. */
 static const struct backup_snapshot *
 holder_of(const struct catalog *c)
 {

@@ -1,13 +1,15 @@
 /*
  * catalog.h - the snapshots in a target, and what "swarm backup-job" decides
  * from them. Their tags have a number that grows within the repository, and the
- * incarnation of the cluster that wrote them. No clock decides their order,
- * except among those of 0.3.0, which have no number and come first.
+ * incarnation of the cluster that wrote them. Their order does not depend on
+ * clocks, except among snapshots from 0.3.0, which have no number and come
+ * first.
  *
- * The snapshots of the repository BACKUP_OWNER are claims. Only the cluster of
- * the last claim writes to the target. A restored cluster claims the target of
- * the cluster that it continues. If that one still lives, it objects, and both
- * wait for a user: nothing else tells a trial from a real restore.
+ * The snapshots in the repository BACKUP_OWNER are claims. Only the cluster
+ * with the latest claim writes to the target. A restored cluster claims the
+ * target of the original cluster. If the original is still running, it objects,
+ * and both wait for a user, because nothing else distinguishes a trial from a
+ * real restore.
  */
 #ifndef CORE_PROTOCOL_BACKUP_CATALOG_H
 #define CORE_PROTOCOL_BACKUP_CATALOG_H
@@ -29,16 +31,16 @@ struct backup_snapshots {
 void catalog_sort(struct backup_snapshots *list); /* the oldest first */
 /* Returns 0 if s is NULL or has none. */
 uint64_t catalog_number(const struct backup_snapshot *s);
-/* Returns the run that has made s; "" for a backup of 0.3.0. */
+/* Returns the run that created s; "" for a backup of 0.3.0. */
 const char *catalog_run(const struct backup_snapshot *s);
 /* Returns whether a repair has removed some of its data. */
 bool catalog_is_partial(const struct backup_snapshot *s);
 
-/* The lists are sorted. That of a missing repository is empty. */
+/* The lists are sorted. The list for a missing repository is empty. */
 struct catalog {
 	const struct backup_order *order;
 	struct backup_snapshots claims, backups;
-	bool has_unreadable; /* backups lacks a snapshot that is damaged */
+	bool has_unreadable; /* backups omits a damaged snapshot */
 };
 
 /* ---- a backup, in this order --------------------------------------------- */
@@ -58,7 +60,7 @@ enum catalog_right catalog_right(const struct catalog *c, struct err *e);
 bool catalog_lacks_last(const struct catalog *c);
 /* Fails if the repository or the volume is older than it should be. */
 int catalog_check(const struct catalog *c, struct err *e);
-/* These return the tags of the next snapshot, with commas between them. */
+/* These return the tags of the next snapshot, separated by commas. */
 const char *catalog_claim_tags(const struct catalog *c, struct arena *a);
 const char *catalog_backup_tags(const struct catalog *c, struct arena *a);
 uint64_t catalog_next_number(const struct catalog *c);
@@ -71,14 +73,15 @@ bool catalog_is_own(const struct catalog *c, const struct backup_snapshot *s);
 
 /* ---- a restore ----------------------------------------------------------- */
 
-/* Returns the last that fits the order, preferring those of this cluster and
- * then of its ancestors; or NULL. */
+/* Returns the last snapshot that matches the order, preferring this cluster's
+ * and then its ancestors'. Returns NULL if there is none. */
 const struct backup_snapshot *catalog_latest(const struct catalog *c);
-/* The same, but returns NULL and says why if a user has to choose. */
+/* Like catalog_latest(), but returns NULL and a reason if a user has to
+ * choose. */
 const struct backup_snapshot *catalog_choose(const struct catalog *c,
 					     struct err *e);
-/* Returns the lineage of the latest backup, if an ancestor of this cluster has
- * made that of the order's copy or of a later one; otherwise NULL. */
+/* Returns the lineage of the latest backup, if an ancestor of this cluster made
+ * that backup from the order's copy or a later one. Otherwise returns NULL. */
 const char *catalog_lineage(const struct catalog *c);
 /* Returns "this", "earlier" or "other", for the cluster that wrote s. */
 const char *catalog_origin(const struct catalog *c,

@@ -1,7 +1,7 @@
 /*
  * order.h - the request for a backup job, and the order for "swarm backup-job",
- * which runs restic in a system task. The leader may have another release than
- * that program, so tags and lines must stay.
+ * which runs restic in a system task. The leader may run a different release
+ * than that program, so the tags and output lines must not change.
  */
 #ifndef CORE_PROTOCOL_BACKUP_ORDER_H
 #define CORE_PROTOCOL_BACKUP_ORDER_H
@@ -15,7 +15,8 @@ struct backup_request {
 	const char *on, *to, *as, *snapshot;
 	int64_t at;
 	struct backup_options options;
-	/* RESTORE of a volume that is backed up at one instant with others: */
+	/* RESTORE of a volume that is backed up at the same instant as
+	 * others: */
 	bool together, alone;
 	bool all; /* SAVE of the state: all data, too */
 };
@@ -70,16 +71,17 @@ struct backup_order {
 	const char *copy,
 		*lineage;    /* the volume's "ID.EPOCH", and its history */
 	uint64_t size_bytes; /* as usual */
-	/* To read back, from 1. Without parts: a sample. Without a part: the
-	 * backup's number selects one. */
+	/* Which part of the data to read back, counted from 1. If parts is 0, a
+	 * sample is read. If part is 0, the backup's number selects one. */
 	uint64_t part, parts;
 	bool marks_copy; /* RESTORE: create COPY_COMPLETE in BACKUP_MARKS */
 	bool probes;	 /* SAVE: store and delete no backup */
-	/* The backups of one instant share it. RESTORE: empty for any. */
+	/* Shared by the backups taken at one instant. RESTORE: empty matches
+	 * any run. */
 	const char *run;
 };
 
-/* What a job has found, even if it has failed. */
+/* The findings of a job, even if it failed. */
 struct backup_facts {
 	uint64_t claim;		     /* the last, if it is ours */
 	uint64_t number, size_bytes; /* of the backup that it has stored */

@@ -46,7 +46,7 @@ share_period(const struct rule *r, int64_t x, int64_t y)
 	return r->len > 0 && strncmp(a, b, r->len) == 0;
 }
 
-/* A rule that is not used up keeps the oldest, too. */
+/* A rule whose count is not exhausted also keeps the oldest backup. */
 static void
 keep_periods(struct candidates all, const struct rule *r, uint64_t count)
 {

@@ -137,7 +137,7 @@ sort_items(struct merge *m)
 	m->items.count = count;
 }
 
-/* A rollback has an earlier choice, which must not undo a later one. */
+/* A rollback carries an earlier choice, which must not override a later one. */
 static struct parcel_notes
 notes_of(const struct parcel *last, const struct parcel *next)
 {

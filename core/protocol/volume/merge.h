@@ -1,16 +1,18 @@
 /*
  * merge.h - the three-way merge of a project's files. It compares each file as
  * it was last deployed (the record), as the client has it (the seed), and as it
- * is on the node. The client runs it to find conflicts, the node to apply it.
+ * is on the node. The client runs the merge to find conflicts, and the node
+ * runs it to apply the changes.
  *
  * - A file that the client has not changed stays as it is.
- * - A file that no service has changed follows the client, also into deletion.
+ * - A file that no service has changed follows the client, including deletions.
  * - A file that both have changed differently is a conflict. With a conflict
  *   nothing is written, so the files of two databases are never mixed.
  * - An SQLite database and its journal count as one file: each side may have
  *   changed only one of them.
- * - A directory of the first copy is spared if it is missing or empty on the
- *   client and a service has written to it. A new checkout lacks its data.
+ * - A directory from the first copy is left alone if a service has written to
+ *   it and it is missing or empty on the client. A fresh checkout does not
+ *   contain its data.
  * - A client may have only a part of a database. So nothing is deleted below a
  *   directory in which a service has changed several entries, if the client has
  *   changed nothing else there. Unless the seed is marked as partial, this
@@ -28,7 +30,7 @@
 
 #define MERGE_RESOLVED_MAX 100
 
-/* What the node has at a path. These bits are part of the API. */
+/* The state of a path on the node. These bits are part of the API. */
 enum merge_seen {
 	SEEN_AS_LAST = 1, /* the record's version; also if both are missing */
 	SEEN_AS_NEXT = 2, /* the same for the seed */
@@ -49,9 +51,10 @@ enum merge_step {
 
 struct merge_item {
 	const char *path;
-	const struct parcel_file *last, *next; /* NULL: it lacks the path */
-	struct merge_item *parent;	       /* NULL for the top */
-	bool is_asked; /* the caller must fill in seen */
+	/* NULL: that version does not have the path */
+	const struct parcel_file *last, *next;
+	struct merge_item *parent; /* NULL for the top */
+	bool is_asked;		   /* the caller must fill in seen */
 	uint8_t seen;
 	/* After merge_decide(): */
 	enum merge_step step;

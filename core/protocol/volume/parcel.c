@@ -154,7 +154,8 @@ parcel_unpack_list(struct bytes data, struct arena *a, struct parcel *ret,
 	return unpack(data, has_clean_paths, a, ret, e);
 }
 
-/* A node links to this file, so another mode needs another one. */
+/* A node creates hard links to this file, so a different mode needs a different
+ * file. */
 const char *
 parcel_member(const struct parcel_file *f, struct arena *a)
 {

@@ -1,11 +1,13 @@
 /*
- * parcel.h - a file or a small folder as the data of a secret. This is how the
- * read-only files of a project reach all nodes. The same files give the same
- * bytes: only a seed has times, which are those of its first copy.
+ * parcel.h - a file bundle: a file or a small folder, packed as the data of a
+ * secret. This is how the read-only files of a project reach all nodes. The
+ * same files always produce the same bytes. Only a seed has timestamps, which
+ * are those of its first copy.
  *
  * A large parcel is an image, which the cluster keeps, copies and backs up like
- * any load. Its secret only names that. The top layer has the parcel as the
- * file PARCEL_INDEX, and each other layer has the contents of some files.
+ * any uploaded image. Its secret only names the image. The top layer has the
+ * parcel as the file PARCEL_INDEX, and each other layer has the contents of
+ * some files.
  */
 #ifndef CORE_PROTOCOL_VOLUME_PARCEL_H
 #define CORE_PROTOCOL_VOLUME_PARCEL_H
@@ -17,7 +19,8 @@
 #define PARCEL_INDEX "index"
 #define PARCEL_INDEX_BYTES_MAX (64U << 20)
 #define PARCEL_PATH_MAX 1024
-/* A parcel's name has so much of the stack's name, and of the file's. */
+/* The maximum number of characters that a parcel's name takes from the stack's
+ * name, and from the file's. */
 #define PARCEL_NAME_PART_MAX 22
 
 enum parcel_kind { PARCEL_FILE = 1, PARCEL_FOLDER, PARCEL_LINK };
@@ -26,7 +29,7 @@ struct parcel_file {
 	int kind;	  /* enum parcel_kind */
 	uint64_t mode, uid, gid;
 	struct bytes data; /* of a link: its target */
-	/* It belongs to the user of the container, whatever uid says. */
+	/* The file is owned by the container's user, regardless of uid. */
 	bool is_users;
 	/* Not 0: the content is in this layer of a large parcel. data is then
 	 * its SHA-256 in a seed, and otherwise empty. */
@@ -41,7 +44,8 @@ struct parcel_file {
 struct parcel {
 	LIST_OF(struct parcel_file) files;
 	const char *image; /* of a large one: NAME@ID */
-	/* Of a seed; see seed.h. A large one has them in its secret. */
+	/* Notes for a seed; see seed.h. A large seed stores them in its
+	 * secret. */
 	struct parcel_notes {
 		struct strings kept; /* paths that are never updated */
 		uint64_t choice;     /* counts the changes of both lists */
@@ -63,7 +67,7 @@ struct parcel {
 bool parcel_is(struct bytes data); /* also true for a seed */
 bool parcel_is_seed(struct bytes data);
 void parcel_pack(const struct parcel *p, struct buf *out);
-/* Fails with -EINVAL unless each file lies in a folder of the parcel, so that
+/* Fails with -EINVAL unless each file is in a folder of the parcel, so that
  * none can be written through a link. ret is in a. */
 int parcel_unpack(struct bytes data, struct arena *a, struct parcel *ret,
 		  struct err *e);

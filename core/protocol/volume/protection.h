@@ -7,15 +7,15 @@
 
 #include "core/model/settings.h"
 
-/* A standby is too old after two intervals and this. */
+/* A standby is too old after two intervals plus this margin. */
 #define STANDBY_SLACK_NS (30 * NS_PER_S)
-/* An implied standby freezes the tasks for one part in so many of the time. */
+/* An implied standby may freeze the tasks for at most 1/N of the time. */
 #define IMPLIED_PAUSE_PART 100
-/* Tasks are frozen too much if so many syncs in a row take this share of their
- * time. */
+/* Tasks count as frozen too often if this many consecutive syncs take this
+ * share of their time. */
 #define FROZEN_PERCENT 2
 #define FROZEN_ROUNDS 6
-/* Each block of a standby is compared once in this time. */
+/* Each block of a standby is verified once per this period. */
 #define STANDBY_CHECK_NS (7 * 24 * 3600 * NS_PER_S)
 
 #define LEASE_MS 15000
@@ -34,19 +34,19 @@ struct protection {
 
 /* Fills in the defaults, also for labels that are invalid. */
 struct protection protection_of(const struct kvs *labels);
-/* Returns what a takeover may lose although no sync was late: the tasks write
- * until their lease ends. */
+/* Returns the data loss that a takeover may cause even if no sync was late,
+ * because the tasks keep writing until their lease expires. */
 int64_t protection_least_loss_ns(struct protection p);
 /* Returns the longest interval between syncs that keeps automatic failover
  * possible, with a margin for the syncs themselves; INT64_MAX without it. */
 int64_t protection_longest_interval_ns(struct protection p);
-/* Returns onto, with those of labels that begin with "swarm."; in a. */
+/* Returns onto plus the entries of labels that begin with "swarm.", in a. */
 struct kvs protection_merge(struct kvs onto, const struct kvs *labels,
 			    struct arena *a);
 /* Returns all other labels. */
 struct kvs protection_remove(const struct kvs *labels, struct arena *a);
 /* Returns the labels that a node reports, so that a restored copy gets them:
- * all settings, and other labels as far as they are short. */
+ * all settings, and other labels if they are short. */
 struct kvs protection_reported(const struct kvs *labels, struct arena *a);
 
 /* These fail with -EINVAL, also for a label that is unknown, or would have no

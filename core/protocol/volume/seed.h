@@ -5,17 +5,19 @@
  * (merge.h, exec/mount/seeds.h), and keeps a record of its digests.
  *
  * The client reads that record before it makes the next seed. Unchanged files
- * must give the same bytes from any checkout, or they would replace tasks. So
+ * must produce the same bytes from any checkout, or tasks would be replaced. So
  * a later seed repeats the record's times, modes and notes. The note "serial"
- * grows whenever the merge has work to do. So the tasks are also replaced if
- * only the cluster's side has changed, as after a conflict was resolved there.
+ * increases whenever the merge has work to do. So the tasks are also replaced
+ * if only the cluster's side has changed, as after a conflict was resolved
+ * there.
  */
 #ifndef CORE_PROTOCOL_VOLUME_SEED_H
 #define CORE_PROTOCOL_VOLUME_SEED_H
 
 #include "core/protocol/volume/parcel.h"
 
-/* Of a service in a protected stack whose project paths are the host's own. */
+/* A label on a service in a protected stack that mounts the host's real project
+ * paths. */
 #define LABEL_PROJECT_PATHS "swarm.project.paths"
 #define PROJECT_PATHS_REAL "real"
 

@@ -146,7 +146,7 @@ tracking_step(const struct volume_orders *job, const struct volume_fact *f,
 	return advance(job, f, (struct lineage_step){ .cause = cause }, a);
 }
 
-/* Otherwise the copy would pass for the same as its last standby. */
+/* Otherwise the copy would appear identical to its last standby. */
 const char *
 tracking_before(const struct volume_orders *job, const struct volume_order *o,
 		const struct volume_fact *f, struct arena *a)

@@ -1,10 +1,11 @@
 /*
- * tracking.h - how a home keeps the lineages of its live copies and folders
- * (core/model/lineage.h), and holds them against those of the leader.
+ * tracking.h - how a home maintains the lineages of its live copies and folders
+ * (core/model/lineage.h), and compares them with those of the leader.
  *
- * Each daemon begins a new period when it first reads a copy. The count grows
- * before the copy is sent, sealed or set aside, and when the daemon finds that
- * files have changed. It rests while the copy is sealed or outdated.
+ * Each daemon begins a new period when it first reads a copy. The count
+ * increases before the copy is sent, sealed or set aside, and when the daemon
+ * finds that files have changed. It stays constant while the copy is sealed or
+ * outdated.
  */
 #ifndef CORE_PROTOCOL_VOLUME_TRACKING_H
 #define CORE_PROTOCOL_VOLUME_TRACKING_H
@@ -15,8 +16,8 @@
 enum copy_standing {
 	STANDING_GOOD = 1, /* also if the leader knows no lineage */
 	STANDING_OPEN,	   /* an answer is still to come */
-	STANDING_OUTDATED, /* the leader knows of writes that it lacks */
-	STANDING_REPLACED, /* another directory is in its place */
+	STANDING_OUTDATED, /* it is missing writes that the leader knows of */
+	STANDING_REPLACED, /* another directory has replaced it */
 };
 /* For the live copy or the folder of this name. */
 enum copy_standing tracking_standing(const struct volume_orders *orders,
@@ -24,7 +25,7 @@ enum copy_standing tracking_standing(const struct volume_orders *orders,
 				     const char *name);
 enum copy_standing tracking_judge(const struct tracked *t,
 				  const struct volume_report *r);
-/* Returns whether a volume that has been there is not. */
+/* Returns whether a volume that used to exist is now missing. */
 bool tracking_is_missing(const struct tracked *t,
 			 const struct volume_report *r);
 /* These return what is wrong with the copy, what a user can do, and both. */
@@ -37,8 +38,8 @@ const char *tracking_error(enum copy_standing s, const char *name,
 
 /* ---- for the driver ------------------------------------------------------ */
 
-/* These return the next lineage of a copy, which may be the one that it has.
- * job has the orders of the job. */
+/* These return the next lineage of a copy, which may be unchanged. job has the
+ * orders of the job. */
 const char *tracking_step(const struct volume_orders *job,
 			  const struct volume_fact *f, enum lineage_cause cause,
 			  struct arena *a);
@@ -54,8 +55,8 @@ const char *tracking_follow(const struct volume_orders *job,
 bool tracking_may_sync(const struct volume_order *o, const char *source,
 		       const struct volume_fact *standby);
 
-/* Returns whether a standby that is retired may take the place of a former copy
- * with the same name. */
+/* Returns whether a standby that is retired may replace a former copy with the
+ * same name. */
 bool tracking_may_replace(const struct volume_fact *f,
 			  const struct volume_fact *former);
 

@@ -1,14 +1,14 @@
 /*
- * unnamed.h - the volumes of a service that have no name: mounts without a
- * source, and the paths that its image declares by VOLUME.
+ * unnamed.h - a service's anonymous volumes: mounts without a source, and the
+ * paths that its image declares by VOLUME.
  *
- * In a stack they end with their task, as in Docker's Swarm mode. With the
- * meaning of Compose they last as long as the service. Each slot then has an
- * ordinary volume, whose name both the node and the leader can work out:
+ * In a stack they are deleted with their task, as in Docker's Swarm mode. In
+ * Compose mode they last as long as the service. Each slot then has an ordinary
+ * volume, whose name both the node and the leader can derive:
  *
  *  1. Only the node knows the image. It creates the volumes when it prepares
  *     the first task, and reports their paths in the task's status.
- *  2. The leader notes the paths in the service, and adopts the volumes
+ *  2. The leader records the paths in the service, and adopts the volumes
  *     (core/manager/homes/unnamed.c). From then on they are sources.
  *  3. The task starts when the leader has ordered the node to keep them.
  */
@@ -20,7 +20,7 @@
 
 #define UNNAMED_MAX 32 /* paths of one service */
 /* In a container's directory, volumes have numbers: those of its mounts begin
- * at 1, and those of its image here. */
+ * at 1, and those of its image at this number. */
 #define UNNAMED_IMAGE_FIRST 1000000
 
 /* Returns whether t is of a service with the meaning of Compose, and no job. */
@@ -39,7 +39,7 @@ struct layer_sum unnamed_unkept_files(const struct task *t,
  * service's name and ID, and the slot. */
 const char *unnamed_name(const struct expand_names *n, const char *path,
 			 struct arena *a);
-/* Gives m that name, unless it is no data, or is ephemeral. */
+/* Gives m that name, unless it holds no data or is ephemeral. */
 void unnamed_name_mount(const struct expand_names *n, struct mount *m,
 			struct arena *a);
 

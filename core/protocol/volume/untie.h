@@ -1,6 +1,6 @@
 /*
- * untie.h - the label swarm.untie. It lists the mounts of a service of which
- * every host has its own, or which all hosts share.
+ * untie.h - the label swarm.untie. It lists the mounts of a service that exist
+ * separately on every host, or that all hosts share.
  */
 #ifndef CORE_PROTOCOL_VOLUME_UNTIE_H
 #define CORE_PROTOCOL_VOLUME_UNTIE_H

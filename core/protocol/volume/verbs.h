@@ -1,7 +1,8 @@
 /*
- * verbs.h - all that the leader can order about a volume: one row and one
- * constructor for each verb. The constructors name what the fields of struct
- * volume_order mean for their verb. An order points into their arguments.
+ * verbs.h - the orders that the leader can give for a volume: one row and one
+ * constructor for each verb. The constructors document what the fields of
+ * struct volume_order mean for their verb. An order points into their
+ * arguments.
  */
 #ifndef CORE_PROTOCOL_VOLUME_VERBS_H
 #define CORE_PROTOCOL_VOLUME_VERBS_H
@@ -35,13 +36,13 @@ struct verb {
 struct role {
 	bool is_mirror;	  /* syncs write it, and its name has no epoch */
 	bool is_snapshot; /* of a live copy on the same node */
-	bool has_state;	  /* it may say of which time it is */
+	bool has_state;	  /* the copy may have a timestamp */
 };
 
 const struct verb *verb_of(const struct volume_order *o);
 const struct role *role_of(enum copy_role role);
 
-/* Its texts become parts of paths. */
+/* An order's strings are used in paths, so they must be validated. */
 bool order_is_valid(const struct volume_order *o);
 
 struct copy_name {
@@ -58,7 +59,7 @@ struct copy_name copy_name_live(const struct volume_object *o);
 
 struct volume_order order_make(const struct volume_object *o,
 			       struct kvs labels);
-/* The live copy with this mark gets that of o. */
+/* Gives the live copy with this ID and epoch the mark of o. */
 struct volume_order order_mark(const struct volume_object *o,
 			       const char *had_id, uint64_t had_epoch);
 /* as_epoch is for a standby; 0: it keeps its own. */
@@ -76,7 +77,7 @@ struct volume_order order_unseal(struct copy_name c);
 
 /* ---- copying ------------------------------------------------------------- */
 
-/* Where a node gets a copy from, and what it may begin with. */
+/* Where a node gets a copy from, and which existing data it may start with. */
 struct copy_source {
 	const char *node_id, *addr;
 	bool is_sealed;
@@ -98,7 +99,7 @@ struct volume_order order_pull(const char *image, const char *registry_auth,
 			       const char *move_id);
 struct volume_order order_keep(const char *name, const char *service,
 			       bool is_awaited);
-/* live has the ID of the move that is to use the standby, if any. */
+/* live has the ID of the move that will use the standby, if any. */
 struct volume_order order_standby(struct copy_name live,
 				  struct copy_source from,
 				  struct standby_pace pace);
@@ -111,12 +112,12 @@ struct volume_order order_point_snapshot(struct copy_name live,
 
 /* ---- fills --------------------------------------------------------------- */
 
-/* A snapshot without a role is the folder at path. uses_up: it becomes the
- * copy. */
+/* A snapshot without a role is the folder at path. With uses_up, the snapshot
+ * itself becomes the copy. */
 struct volume_order order_fill(struct copy_name incoming,
 			       struct copy_name snapshot, const char *path,
 			       bool uses_up);
-/* The folder that gives way goes to the path aside. */
+/* The replaced folder is moved to the path aside. */
 struct volume_order order_swap(struct copy_name incoming, const char *aside);
 struct volume_order order_unfill(struct copy_name incoming);
 

@@ -28,10 +28,10 @@ enum volume_job_kind {
 	JOB_CANCEL,
 	JOB_FILL,
 };
-/* Which blocks of its copy a round reads from the disk, and compares. */
+/* Which blocks of its copy a sync reads from the disk and verifies. */
 enum volume_check {
 	CHECK_NONE,
-	CHECK_DUE, /* those whose turn it is */
+	CHECK_DUE, /* those that are due */
 	CHECK_ALL,
 	CHECK_ANEW, /* all, in the way that senders of release 0.3.0 know */
 };
@@ -41,11 +41,12 @@ struct volume_job {
 	struct volume_orders orders;
 	struct share_identity identity; /* the driver adds it, for a peer */
 	bool has_tunnel; /* the driver passes a connection, and no identity */
-	/* STANDBY: the last round has failed or is long ago, or the home shuts
-	 * down. The round then looks at all files before its pause. */
+	/* STANDBY: the last sync failed or was long ago, or the home is
+	 * shutting down. The sync then scans all files before its pause. */
 	bool is_behind;
-	/* STANDBY: it may have several groups. It gives their copies a new time
-	 * if all are at rest, and fails otherwise. It never pauses a task. */
+	/* STANDBY: the job is a look, and may cover several groups. It updates
+	 * the timestamps of their copies if none has changed, and fails
+	 * otherwise. It never pauses a task. */
 	bool only_looks;
 	uint64_t check; /* enum volume_check */
 };
@@ -72,7 +73,7 @@ struct volume_result {
 	uint64_t done_bytes, total_bytes, differed_bytes, pause_ms;
 	/* STANDBY: all blocks were compared and right; some were wrong. */
 	bool is_checked, was_repaired;
-	bool is_at_rest;  /* STANDBY: only_looks would have done */
+	bool is_at_rest;  /* STANDBY: a look would have been enough */
 	const char *err;  /* the whole job failed; or empty */
 	uint64_t reason;  /* enum reason, of err */
 	bool again;	  /* it was the connection that failed */

@@ -1,10 +1,10 @@
 /*
- * volume_report.h - what a node says about its volumes and paths, and what the
- * leader asks of it. Each side sends its whole list again when it changes.
+ * volume_report.h - a node's report of its volumes and paths, and the leader's
+ * orders to the node. Each side sends its whole list again when it changes.
  *
- * An order stays harmless if it comes late, or from a leader that was replaced:
- * it names the copy by ID and epoch, and the node skips it unless that copy is
- * there.
+ * An order is harmless even if it arrives late or comes from a replaced leader:
+ * it identifies the copy by ID and epoch, and the node skips the order unless
+ * that copy exists.
  */
 #ifndef CORE_PROTOCOL_VOLUME_VOLUME_REPORT_H
 #define CORE_PROTOCOL_VOLUME_VOLUME_REPORT_H
@@ -43,12 +43,14 @@ struct volume_fact {
 	const char *name; /* may be empty, except for a live one */
 	const char *id;	  /* empty: an earlier release or a user made it */
 	uint64_t epoch;
-	/* Incoming: its move. Live: the move that sealed it; no container
-	 * starts on it then. Standby: the same; it gets no more rounds, and
-	 * promises nothing. Still: as in its order. */
+	/* For an incoming copy: its move. For a live copy: the move that sealed
+	 * it, after which no container starts on it. For a standby: the move
+	 * that sealed it, after which it gets no syncs and grants no leases.
+	 * For a still copy: as in its order. */
 	const char *move;
-	/* Incoming: it has the sealed copy's data, synced. Standby, still: it
-	 * has the state of the time as_of. */
+	/* For an incoming copy: it has all data of the sealed copy, synced to
+	 * disk. For a standby or still copy: it has the state as of the time
+	 * as_of. */
 	bool complete;
 	int kind; /* enum volume_kind */
 	uint64_t options;
@@ -58,7 +60,7 @@ struct volume_fact {
 	struct kvs labels; /* see protection.h */
 	LIST_OF(struct volume_guard) guards;
 	const char *lineage; /* see tracking.h */
-	/* A mount point or an empty directory is in the place of its data. */
+	/* Its data has been replaced by a mount point or an empty directory. */
 	bool is_replaced;
 	/* Measured with the size. It changes with any file. */
 	uint64_t activity;
@@ -68,7 +70,7 @@ struct path_fact {
 	const char *path;
 	bool exists;
 	bool shared;	      /* it is on a file system that hosts share */
-	bool is_file;	      /* it is no directory */
+	bool is_file;	      /* not a directory */
 	const char *leads_to; /* if it is a symbolic link */
 	bool is_empty;
 	const char *writer; /* another program's container may write to it */
@@ -101,16 +103,16 @@ struct standby_status {
 	const char *reason;  /* the code of err */
 	uint64_t pause_ms;   /* of the last good round */
 	uint64_t done_bytes; /* of the first round, while it runs */
-	bool is_overdue;     /* it is too old by the clock that is never set */
+	bool is_overdue;     /* too old by the monotonic clock */
 	bool freezes_much;   /* see FROZEN_PERCENT */
 	/* All blocks were compared within STANDBY_CHECK_NS before this time, or
 	 * later. 0: it is not known. */
 	int64_t checked_at;
-	const char *damage; /* that this has found in the live copy; or empty */
-	/* All promises to the home have run out. loss_ms is the time from the
-	 * copy's state to the first request for a lease that has not come. The
-	 * tasks may have written for tail_ms more; 0: an earlier release does
-	 * not say. */
+	const char *damage; /* damage found in the live copy, or empty */
+	/* All leases granted to the home have expired. loss_ms is the time from
+	 * the copy's timestamp to the first missed lease request. The tasks may
+	 * have kept writing for another tail_ms; 0 means that an earlier
+	 * release did not report it. */
 	bool lapsed;
 	uint64_t loss_ms, tail_ms;
 	bool is_final; /* it has the last sync of a home that has shut down */
@@ -123,7 +125,8 @@ struct volume_report {
 	LIST_OF(struct path_fact) paths;
 	LIST_OF(struct volume_work) work;
 	LIST_OF(struct standby_status) standbys;
-	/* Why the disk is of no use, or empty. The facts may be old then. */
+	/* Why the disk is unusable, or empty. If it is set, the facts may be
+	 * outdated. */
 	const char *disk_fault;
 	const char *undeleted; /* the path of a removed copy whose files stay */
 	bool has_docker;       /* or its directory of volumes */
@@ -151,13 +154,13 @@ enum volume_verb {
 	VOLUME_STILL,	/* make a still copy, once; move is the group */
 	/* For the job in move, which fills a volume or folder from a snapshot:
 	 */
-	VOLUME_FILL,   /* make an incoming copy, or a folder beside the path */
-	VOLUME_SWAP,   /* put that folder in the place of the path */
+	VOLUME_FILL, /* create an incoming copy, or a folder next to the path */
+	VOLUME_SWAP, /* replace the path with that folder */
 	VOLUME_UNFILL, /* delete that folder */
 	VOLUME_VERBS
 };
 
-/* verbs.h makes these. */
+/* Constructed by the functions in verbs.h. */
 struct volume_order {
 	int verb;	  /* enum volume_verb */
 	const char *name; /* of the volume; PULL: of the image */
@@ -167,8 +170,8 @@ struct volume_order {
 	int role;
 	const char *was_id;
 	uint64_t was_epoch;
-	/* MAKE, MARK, REVIVE, RECEIVE: what the copy is afterwards. So also for
-	 * STANDBY and STILL, and the RETIRE of a sealed standby. */
+	/* MAKE, MARK, REVIVE, RECEIVE: the copy's identity afterwards. The same
+	 * applies to STANDBY, STILL, and the RETIRE of a sealed standby. */
 	const char *id;
 	uint64_t epoch;
 	const char *move;
@@ -187,8 +190,8 @@ struct volume_order {
 	const char *group;
 	uint64_t every_ms, lease_ms;
 	int64_t as_of; /* of the former copy to begin with */
-	/* OFFER, STILL: the longest pause of the tasks. So also for a STANDBY
-	 * that has to keep to IMPLIED_PAUSE_PART. */
+	/* OFFER, STILL: the longest pause of the tasks. Also set for a STANDBY
+	 * that must stay within IMPLIED_PAUSE_PART. */
 	uint64_t pause_ms;
 	uint64_t guard;	      /* GUARD, UNGUARD: its number */
 	uint64_t max_loss_ms; /* STANDBY: 0 without automatic failover */
@@ -199,7 +202,7 @@ struct tracked {
 	const char *name, *id;
 	uint64_t epoch;
 	const char *lineage; /* the newest that the leader knows */
-	bool is_open;	     /* the leader may yet hear of a newer one */
+	bool is_open;	     /* the leader may still learn of a newer one */
 	bool is_elsewhere;   /* the tables give it another home */
 	/* A copy without a mark is from before the cluster knew the volume. */
 	bool needs_mark;
@@ -255,7 +258,7 @@ bool volume_order_applies(const struct volume_order *o,
 			  const struct volume_report *r);
 
 /* For a move or a restore that has filled its incoming copy. Returns whether
- * the disk was set back to a time before that. r may be NULL. */
+ * the disk was reverted to a time before that. r may be NULL. */
 bool volume_report_is_spoilt(const struct volume_report *r, const char *move,
 			     const char *id, uint64_t epoch);
 

@@ -52,10 +52,11 @@ capture_is_large(const struct capture *c, uint64_t size, uint64_t least)
 	return size >= (c->c.is_eager ? 1 : least);
 }
 
-/* Fails if the pause is over, or its file has no room. */
+/* Fails if the pause has expired, or its file has no room. */
 int capture_check_pause(struct capture *c);
 int capture_put(struct capture *c, struct copier_record record);
-/* These two give the next catalog a row. They return 1, for the walk. */
+/* These two add a row to the next catalog. They return 1, as the walk
+ * expects. */
 int capture_note(struct capture *c, const char *path, struct catalog_row row);
 int capture_keep(struct capture *c, const char *path, struct catalog_row old);
 

@@ -1,8 +1,8 @@
 /*
  * catalog.h - what the sender knows about one copy: a row for each name, and
- * the pieces of each file. Each pass makes a new catalog in files without
- * names, or only rows that the last one takes in. The one on the disk changes
- * when the receiver has committed.
+ * the pieces of each file. Each pass writes a new catalog to unnamed files, or
+ * only the changed rows, which are merged into the last catalog. The catalog on
+ * disk is replaced when the receiver has committed.
  *
  * The functions return -errno on failure.
  */
@@ -45,7 +45,7 @@ struct catalog {
 	struct disk_map newer;
 	struct backlog newer_names;
 	/* A catalog appends to the pieces of the one before it, until most of
-	 * them are out of use. */
+	 * them are unused. */
 	struct backlog pieces;
 	uint64_t pieces_used;
 	bool shares_pieces;
@@ -60,7 +60,8 @@ int catalog_open(struct catalog *l, int dir, uint64_t stamp);
 bool catalog_open_kept(struct catalog *l, int dir, uint64_t stamp);
 /* Lets a committed catalog survive a power cut. */
 int catalog_sync(const struct catalog *l);
-/* Returns the number of rows of the one in dir, or UINT64_MAX without one. */
+/* Returns the number of rows of the catalog in dir, or UINT64_MAX if there is
+ * none. */
 uint64_t catalog_peek(int dir);
 bool catalog_is_untidy(const struct catalog *l);
 
@@ -69,7 +70,7 @@ enum catalog_extent {
 	CATALOG_ALL,
 	CATALOG_TIDY, /* all, perhaps with a new file of pieces */
 };
-/* Begins the next one. */
+/* Starts the next catalog. */
 int catalog_follow(struct catalog *l, struct catalog *old,
 		   enum catalog_extent extent);
 int catalog_take_in(struct catalog *l, struct catalog *some);
@@ -83,7 +84,8 @@ int catalog_put(struct catalog *l, const char *path, struct catalog_row row);
 int catalog_keep(struct catalog *l, struct catalog *old, const char *path,
 		 struct catalog_row row);
 
-/* Returns 0, or code if that is negative, and describes it. */
+/* Returns 0, or code if it is negative. In that case, sets the error
+ * message. */
 int catalog_fail(int code, struct err *e);
 
 /* ---- catalog_pieces.c ---------------------------------------------------- */

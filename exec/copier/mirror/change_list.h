@@ -3,8 +3,8 @@
  * a subvolume. btrfs finds them without looking at the other files.
  *
  * A name is listed as it was at some step on the way from one snapshot to the
- * other. So it may be in neither, and nothing is known of the names below one
- * that was replaced. The functions return -errno on failure.
+ * other. It may therefore exist in neither snapshot, and nothing is known about
+ * the names below a replaced name. The functions return -errno on failure.
  */
 #ifndef EXEC_COPIER_MIRROR_CHANGE_LIST_H
 #define EXEC_COPIER_MIRROR_CHANGE_LIST_H

@@ -235,8 +235,8 @@ is_same_inode(const struct pair *n)
 	       ((n->was.mode ^ n->is.mode) & S_IFMT) == 0;
 }
 
-/* Returns whether the copy's file can stay at its name. A special file is made
- * anew for each change. */
+/* Returns whether the copy's file can stay at its name. A special file is
+ * recreated for each change. */
 static bool
 is_kept(const struct pair *n)
 {

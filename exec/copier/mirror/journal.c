@@ -256,7 +256,7 @@ is_committed(int dir)
 	return journal_read_note(dir, NEXT, &a).as_of != 0;
 }
 
-/* A full disk can be mended. After other failures the copy has no state, and
+/* A full disk is recoverable. After other failures the copy has no state, and
  * the next round compares all of it. */
 int
 journal_settle(int dir, struct err *e)

@@ -1,8 +1,8 @@
 /*
  * mirror.h - keeps copies of volumes that are in use. After a round, the copies
  * have what the volumes had at one instant, as copier.h describes it, except
- * for access times. After a failure or a power cut, they all have the state of
- * the round before, or all that of this one.
+ * for access times. After a failure or a power cut, either all copies have the
+ * state of the previous round, or all have the state of this one.
  *
  * The sender knows from its catalog what the copy has. So it can find the last
  * differences while the writers pause, without waiting for the network. The
@@ -30,8 +30,8 @@
 enum mirror_way {
 	MIRROR_BY_CATALOG,
 	MIRROR_BY_SNAPSHOTS, /* see series.h */
-	/* The sender's directory is that of a copy that is changed in place,
-	 * and a snapshot becomes its _data. */
+	/* The sender's directory belongs to a copy that is changed in place,
+	 * and a snapshot becomes that copy's _data. */
 	MIRROR_AS_SNAPSHOT,
 };
 
@@ -42,14 +42,14 @@ struct mirror_sender {
 	enum mirror_way ways[MIRROR_VOLUMES_MAX];
 	int watchers[MIRROR_VOLUMES_MAX]; /* see watch.h; 0: none */
 	struct copier_stream stream;
-	bool is_local; /* compressing would be in vain */
-	bool is_last;  /* no later round would mend a watcher's omission */
+	bool is_local; /* compression would be pointless */
+	bool is_last;  /* no later round can fix what the watcher missed */
 	bool is_eager; /* for tests: each volume and file counts as large */
 	uint64_t settle_ms; /* as in struct copier_sender */
 	uint64_t limit_ms;  /* of a pause; 0: unknown */
-	/* Halts all writers, and returns when they go on by themselves
-	 * (clock_mono_ms()). The pause will take at least needs_ms. Not called
-	 * if nothing has changed. */
+	/* Freezes all writers, and returns the time at which they resume
+	 * automatically (clock_mono_ms()). The pause will take at least
+	 * needs_ms. Not called if nothing has changed. */
 	int (*pause)(void *ctx, uint64_t needs_ms, uint64_t *ret_until_ms,
 		     struct err *e);
 	/* Fails if a writer has run since. */
@@ -72,9 +72,9 @@ struct mirror_receiver {
 	 */
 	bool is_behind;
 	bool only_looks; /* as in struct volume_job */
-	/* For a look: from this copy on, the state is another file. A later
-	 * round of one group must not touch that of another: see
-	 * survey_is_due(). */
+	/* For a look: marks the copies that start a new group, with its own
+	 * state file. A later round of one group must not touch another group's
+	 * state; see survey_is_due(). */
 	bool begins_group[MIRROR_VOLUMES_MAX];
 	enum volume_check check;
 	uint64_t every_ms; /* between two rounds, for CHECK_DUE */
@@ -103,7 +103,7 @@ struct mirror_state {
 };
 /* _data has that state only when the copy is settled. */
 struct mirror_state mirror_state_of(int dir, struct arena *a);
-/* For a copy that no round has made. */
+/* Sets the state of a copy that was not created by a round. */
 int mirror_set_state(int dir, struct mirror_state state, struct err *e);
 /* Returns a descriptor that holds the lock. Waits for a few seconds, then fails
  * with -EBUSY. */

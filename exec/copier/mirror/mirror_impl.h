@@ -44,7 +44,8 @@ enum mirror_pass {
 	PASS_QUICK = 1, /* leaves out files that are being changed */
 	PASS_THOROUGH,
 	PASS_PAUSED,
-	/* Fails at a changed file. Before 0.5.0 it is a thorough one. */
+	/* Fails at the first changed file. Releases before 0.5.0 treat it as a
+	 * thorough pass. */
 	PASS_LOOK,
 };
 
@@ -56,8 +57,8 @@ struct capture_config {
 	struct wire *wire;
 	enum mirror_pass pass;
 	uint64_t settle_ms, until_ms;
-	/* Has the names that may have changed; the pass replaces them by those
-	 * that the next one has to look at again. */
+	/* Holds the names that may have changed. The pass replaces them with
+	 * the names that the next pass must check again. */
 	struct watch *watch;
 	bool may_clone, is_eager, may_move;
 };

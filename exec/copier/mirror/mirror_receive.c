@@ -49,7 +49,7 @@ write_all(void *ctx, const void *p, size_t len)
 	return r->config->stream.write(r->config->stream.ctx, p, len);
 }
 
-/* Call this before any work beyond a look at the names. */
+/* Call this before any work other than checking the names. */
 static int
 leave_rest(struct receiver *r)
 {

@@ -185,7 +185,7 @@ live_pass(struct sender *s, enum mirror_pass pass)
 	return r;
 }
 
-/* A small volume goes without its watcher, which ends with the round. */
+/* A small volume does not use its watcher, which exits when the round ends. */
 static void
 prepare_watchers(struct sender *s)
 {

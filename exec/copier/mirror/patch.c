@@ -64,7 +64,7 @@ resize(int fd, uint64_t size)
 	return is_hole ? piece_punch(fd, last, size - last, size) : 0;
 }
 
-/* Looks first, because opening a FIFO would wait. */
+/* Checks the type first, because opening a FIFO would block. */
 static int
 open_regular(struct patcher *p, bool fresh)
 {
@@ -144,7 +144,7 @@ take_run(struct patcher *p, const struct copier_record *run)
 		    fs_write_all_at(p->fd, run->payload.p, len, run->from));
 }
 
-/* Whatever the directory is to have follows in the same patch. */
+/* The directory's contents follow in the same patch. */
 static int
 make_dir(struct patcher *p, const char *path)
 {

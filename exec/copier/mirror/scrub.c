@@ -336,7 +336,8 @@ scrub_due(int dir, uint64_t every_ms)
 	const struct mirror_state damage =
 		journal_read_note(dir, MIRROR_DAMAGE, &a);
 	const uint64_t now = (uint64_t)(clock_wall_ns() / SLICE_NS);
-	/* After a clock was set back, this overflows, and all are due. */
+	/* After a clock was turned back, this overflows, and all slices are
+	 * due. */
 	const uint64_t due =
 		min_u64(now - (uint64_t)(scrub_checked_at(dir) / SLICE_NS),
 			min_u64(now, SCRUB_SLICES));

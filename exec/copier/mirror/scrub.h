@@ -1,8 +1,8 @@
 /*
  * scrub.h - finds blocks that have changed on a disk without a write. Both
- * sides compare their files with the hashes in the sender's catalog, so it is
- * known which of them is damaged. The blocks of a volume are spread over
- * slices, and a round compares only the slices that are due.
+ * sides compare their files with the hashes in the sender's catalog, which
+ * shows which side is damaged. The blocks of a volume are spread over slices,
+ * and a round compares only the slices that are due.
  *
  * The sender writes a READ with pieces for each stripe of these slices, and
  * END.
@@ -28,8 +28,8 @@ int scrub_send_snapshot(int snapshot, struct catalog *l,
 
 /* ---- the receiver; dir is that of the copy ------------------------------- */
 
-/* Returns the slices that are due, at most so many that they catch up soon if a
- * round comes every_ms. */
+/* Returns the slices that are due. Their number is limited to what is needed to
+ * catch up soon with one round per every_ms. */
 struct scrub_slices scrub_due(int dir, uint64_t every_ms);
 /* Returns 1 if the copy is damaged, 0, or -errno. Notes its findings in dir. */
 int scrub_receive(int dir, const struct piece_secret *secret,

@@ -47,7 +47,7 @@ drop(const struct series *s, struct series_member *m)
 	fs_closep(&m->fd);
 }
 
-/* A user may have put another subvolume in the place of the volume's. */
+/* A user may have replaced the volume's subvolume with another one. */
 static bool
 is_of_live(const struct series *s, int snapshot)
 {

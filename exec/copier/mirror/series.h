@@ -1,7 +1,7 @@
 /*
- * series.h - the sender's snapshots of a volume that is a subvolume. They take
- * the place of the catalog: the copy equals snapshot.STAMP. Each pass takes a
- * new snapshot, and sends the differences. So a pause lasts only as long as a
+ * series.h - the sender's snapshots of a volume that is a subvolume. They
+ * replace the catalog: the copy equals snapshot.STAMP. Each pass takes a new
+ * snapshot, and sends the differences. So a pause lasts only as long as a
  * snapshot takes.
  */
 #ifndef EXEC_COPIER_MIRROR_SERIES_H
@@ -10,7 +10,8 @@
 #include "core/base/err.h"
 
 #define SERIES_PREFIX "snapshot."
-/* In the directory of a copy on this host: it is to become the _data. */
+/* In the directory of a copy on this host: the snapshot that will become its
+ * _data. */
 #define SERIES_HANDED SERIES_PREFIX "handed"
 
 struct series_member {
@@ -21,13 +22,13 @@ struct series_member {
 
 struct series {
 	int live, dir;		   /* borrowed */
-	struct series_member sent; /* the copy has it, after this round */
+	struct series_member sent; /* what the copy contains after this round */
 	struct series_member taken;
 	unsigned count;
 };
 
-/* Removes all snapshots in dir but that of the stamp, and returns whether it is
- * there. Stamp 0 keeps none. */
+/* Removes all snapshots in dir except the one with this stamp, and returns
+ * whether that one exists. Stamp 0 keeps none. */
 bool series_open(struct series *s, int live, int dir, uint64_t stamp);
 /* A snapshot for handing over is writable. */
 int series_take(struct series *s, bool is_handed, struct err *e);

@@ -217,7 +217,7 @@ shadow_update(const struct catalog *l, const char *path, int file,
 	return false;
 }
 
-/* Without the note, the next pass reads all of it. */
+/* If the attribute cannot be set, the next pass reads the whole file. */
 void
 shadow_seal(const struct shadow *s, uint64_t digest)
 {

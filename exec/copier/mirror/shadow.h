@@ -1,7 +1,7 @@
 /*
  * shadow.h - a clone of a large file that the sender keeps from pass to pass.
- * Both share their blocks until the file is written to. So the places of their
- * blocks on the disk show the changed ranges, and no data is read for that.
+ * Both share their blocks until the file is written to. The disk locations of
+ * their blocks therefore reveal the changed ranges without reading any data.
  */
 #ifndef EXEC_COPIER_MIRROR_SHADOW_H
 #define EXEC_COPIER_MIRROR_SHADOW_H
@@ -26,7 +26,7 @@ bool shadow_exists(const struct catalog *l, const char *path);
  * and removes it, if that fails. Otherwise the caller closes ret->fd. */
 bool shadow_update(const struct catalog *l, const char *path, int file,
 		   uint64_t size, struct backlog *ranges, struct shadow *ret);
-/* Notes which pieces it has. */
+/* Records the digest of the shadow's pieces. */
 void shadow_seal(const struct shadow *s, uint64_t digest);
 /* Removes all shadows, or those without an update for an hour. */
 void shadow_sweep(const struct catalog *l, bool all);

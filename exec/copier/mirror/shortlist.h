@@ -1,7 +1,7 @@
 /*
- * shortlist.h - the names that a pass visits instead of all: those of the
- * watcher, the directories above them, and all below a directory that is new at
- * its place. A directory comes before the names in it.
+ * shortlist.h - the names that a pass visits instead of the whole tree: the
+ * watcher's names, the directories above them, and everything below a directory
+ * that is new at its path. A directory comes before the names in it.
  */
 #ifndef EXEC_COPIER_MIRROR_SHORTLIST_H
 #define EXEC_COPIER_MIRROR_SHORTLIST_H
@@ -18,8 +18,9 @@ struct shortlist {
 	bool has_replaced;
 };
 
-/* Returns 1, or -errno, or 0 if the pass has to visit all names: a file with
- * several of them may have changed. Call shortlist_fini() in any case. */
+/* Returns 1, or -errno, or 0 if the pass has to visit all names because a file
+ * with several hard links may have changed. Call shortlist_fini() in any
+ * case. */
 int shortlist_make(struct shortlist *s, const struct watch *w, int data,
 		   struct catalog *l, struct err *e);
 void shortlist_fini(struct shortlist *s);

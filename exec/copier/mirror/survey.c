@@ -1,5 +1,5 @@
-/* survey.c - the receiver reads its whole copy, and the sender makes a catalog
- * of that. */
+/* survey.c - the receiver reads its whole copy, and the sender builds a catalog
+ * from the result. */
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -60,7 +60,7 @@ send_pieces(struct survey *s, const struct walk_entry *n)
 	return r;
 }
 
-/* A special file is made anew like a link, so it passes for one. */
+/* A special file is recreated like a link, so it is reported as one. */
 static int
 send_entry(struct walk *w, const struct walk_entry *n)
 {
@@ -165,7 +165,7 @@ changed_ns(int dir, const char *name)
 	return st.st_ctim.tv_sec * NS_PER_S + st.st_ctim.tv_nsec;
 }
 
-/* A time in the future means that the clock was set back. */
+/* A time in the future means that the clock was turned back. */
 static bool
 is_touched(const struct search *s, int dir, const char *name)
 {
@@ -174,8 +174,8 @@ is_touched(const struct search *s, int dir, const char *name)
 	return ns > s->since_ns && ns <= s->until_ns;
 }
 
-/* The sync waits for other volumes, too. So it is not worth it for few names.
- */
+/* The sync also waits for other volumes, so it is not worthwhile for a few
+ * names. */
 static bool
 is_untouched_subvolume(const struct search *s)
 {

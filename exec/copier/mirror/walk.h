@@ -19,8 +19,8 @@ struct walk {
 	/* In the directory of the entry. Returns 1, or 0 if the entry is to
 	 * count as absent, or -errno. */
 	int (*entry)(struct walk *w, const struct walk_entry *n);
-	/* After the entries of a directory, with what it was before them. May
-	 * be NULL. */
+	/* Called after the entries of a directory, with the directory's state
+	 * from before they were read. May be NULL. */
 	int (*listed)(struct walk *w, const char *path, struct inode *dir);
 	bool is_strict; /* fail if a name vanishes */
 
@@ -31,7 +31,7 @@ struct walk {
 
 /* scratch is a directory for files without names. */
 int walk_run(struct walk *w, int scratch);
-/* The steps of that, for a walk below some directories only. */
+/* The individual steps of a walk, for walking only some directories. */
 int walk_open(struct walk *w, int scratch);
 int walk_add(struct walk *w, const char *dir);
 int walk_drain(struct walk *w);

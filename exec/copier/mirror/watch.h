@@ -1,13 +1,13 @@
 /*
  * watch.h - the names of a large volume that may have changed, so that a pass
- * need not look at the others. A process of its own, the watcher, collects them
+ * need not look at the others. A separate process, the watcher, collects them
  * with fanotify(7), also between two rounds.
  *
- * The kernel reports no write through a mapping, and not every asynchronous
- * one. But it reports when such a file is closed. So the watcher adds the files
- * that are open for writing. It misses a write through a hard link outside of
- * the volume, or by a process that it cannot see. The sender therefore still
- * walks through all names now and then.
+ * The kernel does not report writes through a mapping, nor all asynchronous
+ * writes. But it reports when such a file is closed. So the watcher adds the
+ * files that are open for writing. It misses a write through a hard link
+ * outside of the volume, or by a process that it cannot see. The sender
+ * therefore still walks through all names periodically.
  *
  * A client sends one byte of enum watch_verb. An answer is a length of 32 bits,
  * or WATCH_ALL, and that many bytes of entries: a byte of enum watch_mark, a
@@ -26,11 +26,11 @@
 
 enum watch_verb {
 	WATCH_LIST = 'l', /* the names since the last answer */
-	/* Looks for open files now, and notes each later opening. So the
-	 * next WATCH_LIST is quick. It has no entries. */
+	/* Looks for open files now, and notes each later opening. That makes
+	 * the next WATCH_LIST fast. The answer has no entries. */
 	WATCH_PREPARE = 'p',
-	/* The round has succeeded. Without this, the watcher ends with the
-	 * connection. No answer. */
+	/* The round has succeeded. Without this, the watcher exits when the
+	 * connection closes. No answer. */
 	WATCH_STAY = 's',
 };
 enum watch_mark {

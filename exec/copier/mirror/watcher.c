@@ -26,7 +26,7 @@
 /* The kernel merges equal events while they wait. */
 #define REST_MS 250
 #define IDLE_MS (2 * 3600 * 1000)
-#define READS_MAX 1000 /* of one batch; then events come too fast */
+#define READS_MAX 1000 /* per batch; more means events come too fast */
 
 struct watcher {
 	int group, data, owner;
@@ -130,8 +130,8 @@ read_handle(const char *record, union handle *ret)
 	return p + sizeof(ret->head) + ret->head.handle_bytes;
 }
 
-/* An event has a record with the directory and the name, and unless that comes
- * or goes, one with the file. */
+/* An event has a record with the directory and the name, and, unless the name
+ * was created or removed, a record with the file. */
 static void
 take_event(struct watcher *w, const char *p,
 	   const struct fanotify_event_metadata *event)
@@ -300,7 +300,7 @@ await(struct watcher *w, int fd)
 	return all[0].revents != 0 && all[1].revents == 0;
 }
 
-/* Returns whether the watcher is to stay. */
+/* Returns whether the watcher should keep running. */
 static bool
 serve(struct watcher *w, int listener)
 {

@@ -242,8 +242,7 @@ search_index(struct planner *p, const struct member *from, struct nest *n,
 	return r;
 }
 
-/* Of an index of one image for several platforms, adds the one for this
- * host. */
+/* From a multi-platform index, adds the image for this host. */
 static int
 add_nested(struct planner *p, const struct oci_descriptor *d, const char *name,
 	   struct err *e)

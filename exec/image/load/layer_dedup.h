@@ -1,7 +1,7 @@
 /*
- * layer_dedup.h - recognises a layer that this host has, while it arrives
- * again: its bytes are compared with the tar stream of the unpacked layer
- * (tar_split.h). So nothing is written for it.
+ * layer_dedup.h - recognises an incoming layer that this host already has. Its
+ * bytes are compared with the tar stream of the unpacked layer (tar_split.h).
+ * Nothing is written for such a layer.
  */
 #ifndef EXEC_IMAGE_LOAD_LAYER_DEDUP_H
 #define EXEC_IMAGE_LOAD_LAYER_DEDUP_H
@@ -13,9 +13,9 @@ struct member_reader;
 struct layer_dedup;
 
 /*
- * Reads in until it differs from the layer hex, which should have the same
- * size. Returns true if all of it is the same. If not, layer_dedup_read()
- * returns everything again. in is borrowed.
+ * Reads from "in" until the data differs from the layer hex, which should have
+ * the same size. Returns true if all of it is the same. If not,
+ * layer_dedup_read() returns everything again. in is borrowed.
  */
 bool layer_dedup_new(int images_dir, const char *hex, struct member_reader *in,
 		     struct layer_dedup **ret);

@@ -333,8 +333,8 @@ make_tmp(struct loader *l, struct err *e)
 }
 
 /*
- * Ends the process that pulls, which needs readers. Returns whether it has
- * reported why it failed; the archive then ended early.
+ * Stops the pulling process, which needs readers. Returns whether it has
+ * reported a failure, in which case the archive ended early.
  */
 static bool
 end_source(const struct loader *l, struct err *e)

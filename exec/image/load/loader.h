@@ -20,8 +20,8 @@
 struct loader_config {
 	int dir;   /* ROOT/images, borrowed */
 	int in_fd; /* the archive */
-	/* Further archives, which arrive at the same time and have other
-	 * members of the same image. Of a pulled image, the loader closes all
+	/* Further archives, which arrive at the same time and contain other
+	 * members of the same image. For a pulled image, the loader closes all
 	 * of them. */
 	int more_fds[LOADER_MORE_MAX];
 	size_t more_count;

@@ -49,8 +49,8 @@ struct loader {
 	_Atomic int failed; /* the first lane that did; -1: none */
 	struct archive_plan plan;
 	struct image_index index; /* when the load started */
-	/* Of the tar streams of the index's layers; NULL: a pull leaves out
-	 * what is on this host. */
+	/* The sizes of the tar streams of the indexed layers. NULL for a pull,
+	 * which omits the layers that are on this host. */
 	uint64_t *layer_sizes;
 	struct layer_budget budget;
 	struct new_layer *layers;

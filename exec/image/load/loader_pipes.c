@@ -176,8 +176,9 @@ unpack(void *ctx, struct member_reader *in, struct member *m, struct err *e)
 	return r < 0 ? refuse(lane, m, a, r, e) : 0;
 }
 
-/* A lane that fails closes its pipe, which ends the process that pulls, and so
- * the other lanes. They fail later, and their reasons do not matter. */
+/* A lane that fails closes its pipe, which stops the pulling process, and
+ * therefore the other lanes. They fail later, and their reasons do not
+ * matter. */
 static void *
 read_lane(void *ctx)
 {

@@ -1,6 +1,6 @@
 /*
  * member_reader.h - the contents of an archive's member while they arrive:
- * hashes them, and tells by their first bytes whether they may be a layer.
+ * hashes them, and detects from their first bytes whether they may be a layer.
  */
 #ifndef EXEC_IMAGE_LOAD_MEMBER_READER_H
 #define EXEC_IMAGE_LOAD_MEMBER_READER_H

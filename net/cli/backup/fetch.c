@@ -1,8 +1,8 @@
 /*
  * fetch.c - gets a backup of the state from the target.
  *
- * Only a cluster runs system tasks. So a host that is in none makes one for
- * that moment, and leaves it again.
+ * Only a cluster can run system tasks. A host that is not in a cluster
+ * therefore creates a temporary one, and leaves it afterwards.
  */
 #include <errno.h>
 #include <signal.h>
@@ -56,7 +56,8 @@ is_empty(struct cli *cli, const char *path)
 	return ret;
 }
 
-/* Also for the cluster of a command that was killed, unless it is in use. */
+/* This also removes the temporary cluster of a killed command, unless it is in
+ * use. */
 static int
 leave_temporary(struct cli *cli, struct err *e)
 {

@@ -57,7 +57,8 @@ collect(void *ctx, const void *p, size_t len)
 	return true;
 }
 
-/* Each frame is one line. Only the last line says that none is missing. */
+/* Each frame is one line. Only the last line confirms that the output is
+ * complete. */
 static int
 read_lines(struct cli *cli, const char *path, const char *prefix,
 	   struct strings *ret, struct err *e)
@@ -160,8 +161,8 @@ refresh(struct waiting *w, struct err *e)
 	return cli_get(w->wait.cli, w->path, &w->answer, e);
 }
 
-/* Without a terminal each is a new line, so it waits; for new numbers alone,
- * longer. */
+/* Without a terminal, each update prints a new line, so updates are
+ * rate-limited, and more so if only the numbers have changed. */
 static bool
 is_worth_showing(struct waiting *w, const char *text)
 {

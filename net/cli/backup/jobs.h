@@ -8,7 +8,7 @@
 #include "core/protocol/backup/order.h"
 #include "net/cli/command.h"
 
-/* Without a name, a request would be about the state. */
+/* A request without a name would refer to the cluster state. */
 #define BACKUP_NO_NAME "the name of the volume is empty"
 
 /* Sends a POST, and returns the ID of the run that this has started. */
@@ -22,7 +22,7 @@ int backup_read_at(struct cli *cli, const struct parsed *p,
 int backup_do(struct cli *cli, const struct parsed *p,
 	      const struct backup_request *r);
 int backup_await(struct cli *cli, const struct parsed *p, const char *run);
-/* Waits until a resumed cluster has its volumes and images back. */
+/* Waits until a resumed cluster has restored its volumes and images. */
 int backup_await_recovery(struct cli *cli);
 
 /* Runs a job, and returns the lines of its output that have the prefix, without
@@ -32,7 +32,7 @@ int backup_query(struct cli *cli, const struct backup_request *r,
 
 /* "volume data"; of a job or a series in JSON. */
 const char *backup_word(struct cli *cli, const json_t *of);
-/* Returns what the job does now, or how it has ended. */
+/* Returns the job's current activity, or its outcome. */
 const char *backup_status(struct cli *cli, const json_t *job);
 /* Returns the age of the last good backup. series may be NULL. */
 const char *backup_age(struct cli *cli, const json_t *series);
@@ -45,12 +45,13 @@ int backup_await_services(struct cli *cli, const json_t *names);
 
 /* ---- list.c -------------------------------------------------------------- */
 
-/* Returns whether no filter has this key ("name="), or the value of one begins
- * text. */
+/* Returns whether no filter has this key ("name="), or one such filter's value
+ * is a prefix of text. */
 bool backup_passes(const struct parsed *p, const char *key, const char *text);
 /* Checks that each filter has one of the keys, which are separated by ", ". */
 int backup_check_keys(const struct parsed *p, const char *keys, struct err *e);
-/* Checks that the values of a key begin one of the words, which are, too. */
+/* Checks that each value of the key is a prefix of one of the words, which are
+ * separated by ", ". */
 int backup_check_values(const struct parsed *p, const char *key,
 			const char *words, struct err *e);
 

@@ -17,7 +17,7 @@ struct backup_source {
 /* Opens the backup of --restore and sends its content to the daemon. */
 int backup_upload(struct cli *cli, const struct parsed *p,
 		  struct backup_source *ret, struct err *e);
-/* Returns what --at asks for, as struct cluster's restored_to. */
+/* Returns the value of --at, in the form of struct cluster's restored_to. */
 int64_t backup_restore_to(struct cli *cli, const struct parsed *p);
 /* These return enum cli_exit. The first is for the restored cluster. */
 int backup_finish(struct cli *cli, const struct parsed *p,
@@ -29,7 +29,7 @@ int backup_find_key(struct cli *cli, const struct parsed *p,
 		    uint8_t ret[UNLOCK_KEY_BYTES], struct err *e);
 int backup_offer_key(struct cli *cli, const struct backup_key *key,
 		     struct err *e);
-/* Makes the cluster's key and prints it, unless there is one. */
+/* Creates and prints the cluster's backup key, unless one exists. */
 int backup_need_key(struct cli *cli, struct err *e);
 /* Reads the file, "-" for stdin, and returns its content. */
 int backup_read(struct cli *cli, const struct parsed *p, const char *path,

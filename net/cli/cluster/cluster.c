@@ -57,7 +57,7 @@ set_label(json_t *spec, const char *name, const char *value)
 	(void)json_object_set_new(labels, name, json_string(value));
 }
 
-/* Another driver does not know the options of the former one. */
+/* Another driver does not know the options of the previous one. */
 static void
 set_log_driver(json_t *spec, const char *name)
 {

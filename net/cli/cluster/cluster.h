@@ -98,7 +98,7 @@ int u32_check(const char *s, struct err *e);
 int cmd_init_install(struct cli *cli, const struct parsed *p);
 int cmd_join_token_limited(struct cli *cli, const struct parsed *p);
 
-/* Has the cluster find out anew what the image of "proxy" or "backup" is. */
+/* Makes the cluster resolve the image of "proxy" or "backup" again. */
 int cluster_update_image(struct cli *cli, const char *name, struct err *e);
 
 #endif

@@ -37,7 +37,8 @@ struct waiting {
 	unsigned idle_looks;
 };
 
-/* Waits until a node has the address; that one, if node_id is set. */
+/* Waits until a node has the address. If node_id is set, it must be that
+ * node. */
 static int
 poll_holder(struct wait *wait, struct err *e)
 {

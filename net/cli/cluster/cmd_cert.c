@@ -95,7 +95,8 @@ read_pem(struct cli *cli, const char *path, struct arena *a, const char **ret,
 	return r;
 }
 
-/* That is right only for a CA whose root signs directly. */
+/* A chain without an issuer is correct only for a CA whose root signs
+ * directly. */
 static bool
 lacks_issuer(const char *chain)
 {

@@ -212,7 +212,7 @@ cmd_network_prune(struct cli *cli, const struct parsed *p)
 	if (rc == 0 && !flag_bool(p, "force") &&
 	    !cli_confirm(cli, "All networks that no service or container uses "
 			      "will be removed."))
-		return CLI_OK; /* declining is no error, as in Docker */
+		return CLI_OK; /* declining is not an error, as in Docker */
 	if (rc == 0)
 		rc = cli_ask(cli, "POST",
 			     cli_path(cli, "/networks/prune", "filters",

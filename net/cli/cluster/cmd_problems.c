@@ -172,7 +172,7 @@ static const struct table_source promises = { "/swarm/promises",
 					      ARRAY_LEN(promise_columns),
 					      add_promise, P_KEY };
 
-/* Such a manager has no evidence, but knows why. */
+/* A manager without a leader has no check results, but knows why. */
 static bool
 is_leaderless(const json_t *problems)
 {

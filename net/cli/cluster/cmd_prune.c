@@ -39,7 +39,7 @@ cmd_system_prune(struct cli *cli, const struct parsed *p)
 	int code;
 
 	if (!flag_bool(p, "force") && !cli_confirm(cli, warning))
-		return CLI_OK; /* declining is no error, as in Docker */
+		return CLI_OK; /* declining is not an error, as in Docker */
 	code = prune(cli, "container", NULL);
 	if (code == CLI_OK)
 		code = prune(cli, "network", NULL);

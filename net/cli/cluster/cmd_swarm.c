@@ -408,8 +408,8 @@ changes_rules(const struct parsed *p)
 	return false;
 }
 
-/* The setting is stored in any case. A new name may be that of an image which
- * only other hosts have, and an earlier release lacks the request. */
+/* The setting is stored in any case. A new name may refer to an image that only
+ * other hosts have, and earlier releases do not support the request. */
 static void
 follow_tags(struct cli *cli, const struct parsed *p)
 {

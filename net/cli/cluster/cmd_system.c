@@ -126,8 +126,8 @@ version_format(struct cli *cli, const char *format, json_t *client,
 	return rc;
 }
 
-/* Other clients compare the version of a daemon with Docker's, so it is beside
- * that of swarm. Here, the latter is meant. */
+/* Other clients compare a daemon's version with Docker's, so the daemon reports
+ * Docker's version alongside swarm's. This command shows swarm's. */
 static void
 use_own_version(json_t *t, const char *key, const json_t *own)
 {

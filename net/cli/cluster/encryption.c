@@ -26,7 +26,8 @@ turns_on(const struct parsed *p)
 	       (str_eq(word, "on") || str_eq(word, "auto"));
 }
 
-/* Prints why not. */
+/* Returns whether all pairs of nodes pass the test, and prints the reason if
+ * not. */
 static bool
 pairs_pass(struct cli *cli, enum pairs_goal goal)
 {

@@ -9,8 +9,8 @@
 
 /* Before the update: fails unless all pairs of hosts could encrypt. */
 int encryption_check_hosts(struct cli *cli, const struct parsed *p);
-/* After it: fails unless encrypted packets pass between all pairs, and then
- * restores the earlier setting. */
+/* Call this after changing the setting. Fails unless encrypted packets pass
+ * between all pairs, and then restores the earlier setting. */
 int encryption_confirm(struct cli *cli, const struct parsed *p,
 		       const char *earlier);
 /* Returns the setting in an answer to GET /swarm, in a; "" if it has none. */

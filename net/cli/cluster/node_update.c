@@ -242,7 +242,8 @@ poll_role(struct wait *w, struct err *e)
 		       : WAIT_RUNNING;
 }
 
-/* The next command may stop a host, so the majority has to be as it is told. */
+/* The next command may stop a host, so the role change must have taken effect
+ * in the quorum. */
 static void
 await_role(struct cli *cli, const char *ref, const char *id, const char *role)
 {

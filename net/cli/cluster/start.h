@@ -11,7 +11,8 @@
  * does not.
  */
 int start_daemon(const char *host, struct err *e);
-/* Returns whether that would start the daemon that runs now, with its flags. */
+/* Returns whether start_daemon() would start the currently running daemon, with
+ * the same flags. */
 bool start_is_managed(const char *host);
 
 #endif

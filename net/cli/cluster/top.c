@@ -388,7 +388,7 @@ tell_subject(struct screen *s)
 		s->told = *open;
 }
 
-/* Returns 1 to go on, 0 to quit, or -errno. */
+/* Returns 1 to continue, 0 to quit, or -errno. */
 static int
 turn(struct screen *s, struct err *e)
 {

@@ -324,8 +324,8 @@ make_rows(const struct top_view *v, enum top_pane pane, struct arena *a)
 
 /* ---- drawing ------------------------------------------------------------ */
 
-/* As wide as their longest cell. If that is too much, the widest columns lose
- * some. */
+/* Columns are as wide as their longest cell. If the total is too wide, the
+ * widest columns shrink. */
 static void
 fit_columns(const struct top_view *v, enum top_pane pane, struct rows *rows)
 {
@@ -357,7 +357,7 @@ put_line(const struct top_view *v, struct buf *out, const char *mark,
 	struct buf line = { 0 };
 
 	put_text(&line, text, (size_t)v->width);
-	if (v->height == 0) /* nobody needs blanks at the end */
+	if (v->height == 0) /* omit trailing blanks */
 		while (line.len > 0 && line.p[line.len - 1] == ' ')
 			line.len--;
 	if (v->height > 0 && *mark != '\0')

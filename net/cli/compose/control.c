@@ -85,7 +85,8 @@ restart(struct verb *v, const struct strings *names)
 	return rc ?: verb_control(v, "stack restart", &others);
 }
 
-/* Returns those that wait for none of the others. In a circle, that is all. */
+/* Returns the services that wait for none of the others. If they form a cycle,
+ * returns all of them. */
 static struct strings
 first_to_restart(const struct verb *v, const struct strings *all)
 {

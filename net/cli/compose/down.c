@@ -231,7 +231,7 @@ rmi_check(const char *value, struct err *e)
 
 /* ---- the verbs ----------------------------------------------------------- */
 
-/* Returns the services that are meant, also those that are not present. */
+/* Returns the selected services, including those that are not present. */
 static struct strings
 choose_services(struct verb *v)
 {

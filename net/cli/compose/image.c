@@ -187,7 +187,7 @@ cmd_push(struct cli *cli, const struct parsed *p)
 
 /* ---- build --------------------------------------------------------------- */
 
-/* Each is one word, so that no value can pass for a flag. */
+/* Each is one word, so that no value can be mistaken for a flag. */
 static struct strings
 builder_flags(const struct parsed *p, struct arena *a)
 {

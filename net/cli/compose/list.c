@@ -148,7 +148,8 @@ static const struct column image_columns[] = {
 	{ "Created", "", NULL, COLUMN_EXTRA },
 };
 
-/* Only an image that the daemon's host has, too, gets a size and a date. */
+/* An image gets a size and a date only if it also exists on the daemon's
+ * host. */
 static void
 add_image(struct verb *v, const struct replica *r, struct table *t)
 {

@@ -81,7 +81,7 @@ is_same_place(const struct replica *x, const struct replica *y)
 }
 
 /* Keeps the task that runs, or else the newest. A task that waits to replace a
- * failed one makes that one's container "restarting". */
+ * failed one makes the failed task's container show as "restarting". */
 static void
 merge(struct replica *kept, const struct replica *other)
 {

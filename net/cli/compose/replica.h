@@ -26,8 +26,8 @@ struct replicas {
 int replicas_ask(struct verb *v, const struct strings *services,
 		 struct replicas *ret);
 void replicas_fini(struct replicas *all);
-/* Returns the replica that --index names, or else the first; it has a container
- * that runs. Sets v->e and returns NULL if there is none. */
+/* Returns the replica that --index selects, or else the first. It must have a
+ * running container. Sets v->e and returns NULL if there is none. */
 const struct replica *replicas_choose(struct verb *v,
 				      const struct replicas *all,
 				      const char *service);
@@ -41,8 +41,8 @@ bool replica_runs(const struct replica *r);
 /* Returns "/containers/ID" with the rest. */
 const char *replica_path(struct verb *v, const struct replica *r,
 			 const char *rest);
-/* Returns what the node says of the container, or NULL if it cannot be asked.
- */
+/* Returns the node's description of the container, or NULL if the node cannot
+ * be asked. */
 json_t *replica_inspect(struct verb *v, const struct replica *r);
 
 /* These are about any task of the project. */

@@ -22,7 +22,7 @@ struct parsed *up_derive(struct up *u);
 /* Deploys u->chosen and waits for the verdict. Returns enum cli_exit. */
 int up_deploy(struct up *u);
 
-/* attach.c: the same, and then shows the services' output until they end. */
+/* attach.c: deploys, and then shows the services' output until they exit. */
 int attach_deploy(struct up *u, int (*deploy)(struct up *u));
 
 /* down.c: these return enum cli_exit. The last one is for services that were

@@ -1,6 +1,6 @@
 /*
  * verb.h - one run of a verb of "swarm compose": its project, and the services
- * that it means. A verb does its work by running other commands of the table
+ * that it selects. A verb does its work by running other commands of the table
  * with Compose's options (net/cli/stack/options.h).
  */
 #ifndef NET_CLI_COMPOSE_VERB_H
@@ -80,8 +80,7 @@ enum verb_edge {
 /* Returns the active services that this one needs directly. */
 struct strings verb_needs(const struct verb *v, const char *name,
 			  enum verb_edge edge);
-/* These return the list with all that its members need, and with all that need
- * its members. */
+/* These return the list extended by its dependencies, and by its dependents. */
 struct strings verb_with_needs(const struct verb *v, struct strings list);
 struct strings verb_with_dependents(const struct verb *v, struct strings list,
 				    enum verb_edge edge);

@@ -62,8 +62,8 @@ add_users(struct verb *v, const json_t *row, struct project_volume *x)
 	}
 }
 
-/* A name proves nothing: "shop_test_data" may be of the project "shop_test". So
- * the volume's node is asked for its labels. */
+/* A name proves nothing: "shop_test_data" may belong to the project
+ * "shop_test". So the volume's node is asked for its labels. */
 static int
 add_row(struct verb *v, const struct doc *model, const json_t *row,
 	struct project_volumes *to)

@@ -8,7 +8,7 @@ struct project_volume {
 	const char *name, *node;
 	const char *path;	  /* of requests about it */
 	const char *anonymous_of; /* a service of the file; NULL: it is named */
-	/* The files have it, and not as external; or no file was read. */
+	/* The files declare it and it is not external, or no file was read. */
 	bool is_declared;
 	const char *key;      /* in the files; or NULL */
 	struct strings users; /* services: those of the file by their keys */

@@ -185,7 +185,7 @@ cmd_container_prune(struct cli *cli, const struct parsed *p)
 				      flag_given(p, "filter")
 					      ? "that match the filters "
 					      : "")))
-		return CLI_OK; /* declining is no error, as in Docker */
+		return CLI_OK; /* declining is not an error, as in Docker */
 	if (cli_ask(cli, "POST",
 		    cli_path(cli, "/containers/prune", "filters", filters,
 			     NULL),

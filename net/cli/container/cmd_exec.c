@@ -11,7 +11,7 @@
 #include "net/cli/service/edit.h"
 #include "net/cli/tree.h"
 
-#define GONE_ON 0 /* the user left, and the command goes on */
+#define GONE_ON 0 /* the user detached; the command continues */
 
 static int
 read_config(struct cli *cli, const struct parsed *p, struct exec_config *ret,

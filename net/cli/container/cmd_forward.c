@@ -143,7 +143,7 @@ run(struct cli *cli, const struct target *to, const struct forwarded *v,
 			to->id);
 	}
 	(void)fflush(cli->out);
-	/* Nobody waits for the processes. */
+	/* The child processes are never waited for. */
 	(void)sigaction(SIGCHLD, &(struct sigaction){ .sa_handler = SIG_IGN },
 			NULL);
 	while (poll(p, count, -1) >= 0 || errno == EINTR)

@@ -1,7 +1,7 @@
 /*
- * cmd_run.c - swarm run: runs one container, wherever it fits; its input and
- * output, and its exit code, are here. swarm create: only prepares one. swarm
- * attach: connects with one.
+ * cmd_run.c - swarm run: runs one container, on any suitable node, and relays
+ * its input, output and exit code. swarm create: only prepares one. swarm
+ * attach: attaches to one.
  */
 #include <errno.h>
 #include <signal.h>
@@ -45,7 +45,7 @@ struct run {
 	const char *detach_keys;
 	const char *ended_before; /* State.FinishedAt, at first */
 	bool start_is_sent;	  /* and was not refused */
-	bool started, left;	  /* left: the user went, and it goes on */
+	bool started, left; /* left: the user detached, and it keeps running */
 };
 
 /* ---- the container ------------------------------------------------------ */
@@ -235,7 +235,7 @@ drop(struct run *r)
 		      &ignored, &e);
 }
 
-/* Says what a container waits for that is not ready soon. */
+/* Shows what a container is waiting for if it is slow to become ready. */
 static void
 show_wait(struct run *r, const json_t *task, int64_t waited_ms)
 {
@@ -402,8 +402,9 @@ attach(struct run *r, struct container_stream *s, struct err *e)
 	return rc;
 }
 
-/* At a terminal, the user may have left a container that runs on. Then there is
- * no exit code. A container that was restarted has one. */
+/* At a terminal, the user may have detached from a container that keeps
+ * running. Then there is no exit code. A container that was restarted has
+ * one. */
 static int
 poll_end(struct wait *w, struct err *e)
 {
@@ -507,9 +508,9 @@ code_of(const struct err *e)
 }
 
 /* Without --rm, a container that has run stays until a user removes it. With
- * --rm, it is removed here after its end, or when its output cannot be written.
- * If its host cannot be reached, or the user detached, it goes on, and the
- * managers remove it at its end. */
+ * --rm, it is removed here after it exits, or when its output cannot be
+ * written. If its host cannot be reached, or the user detached, it keeps
+ * running, and the managers remove it when it exits. */
 static bool
 is_to_go(const struct run *r, const struct parsed *p, int rc)
 {

@@ -20,7 +20,7 @@ int container_any(struct cli *cli, const char *ref, const char **ret_id,
 int containers_named(struct cli *cli, const char *ref, struct strings *to,
 		     struct err *e);
 /* Returns whether ref is the name of a service, such as "db", that the daemon
- * could take for the beginning of a container's ID. */
+ * could mistake for a prefix of a container's ID. */
 bool container_ref_is_service(struct cli *cli, const char *ref);
 
 /* Finds the newest task of a slot, as web.3, even if it has ended. Fails with
@@ -37,25 +37,26 @@ struct container_stream {
 	/* Requests the terminal's size, as "POST PATH?h=..&w=..". */
 	const char *resize;
 	const char *name; /* of the container, for the user */
-	/* Passes signals on to the container, as "POST PATH?signal=..". NULL:
-	 * they end this program. */
+	/* The path for forwarding signals to the container, as "POST
+	 * PATH?signal=..". If NULL, signals terminate this program. */
 	const char *kill;
-	/* SIGHUP and SIGTERM are not passed on, but end the stream with
-	 * -ECONNRESET: a session has ended, and no user wants to interrupt. */
+	/* SIGHUP and SIGTERM are not forwarded, but end the stream with
+	 * -ECONNRESET. They mean that a login session has ended, not that the
+	 * user wants to interrupt the container. */
 	bool outlives;
 };
 
 /* Gives the container's terminal the size of the user's, if both have one. */
 void container_stream_resize(struct cli *cli, const struct container_stream *s);
-/* Passes data on until the container's side ends the stream, which must have
- * been requested with exec_config.marks_end. Fails with -ECONNRESET if the
+/* Relays data until the container's side ends the stream, which must have been
+ * requested with exec_config.marks_end. Fails with -ECONNRESET if the
  * connection ends before that. */
 int container_stream_run(struct cli *cli, struct container_stream *s,
 			 struct err *e);
 
-/* A command in a container: creates it, and returns its path, /exec/ID; starts
- * it, with the stream ret, whose fd and first the caller owns; tells its exit
- * code when it has ended. */
+/* These run a command in a container. The first creates it, and returns its
+ * path, /exec/ID. The second starts it with the stream ret, whose fd and first
+ * the caller owns. The third returns its exit code once it has exited. */
 struct exec_config;
 int container_exec_new(struct cli *cli, const char *container,
 		       const struct exec_config *c, const char **ret_path,
@@ -78,7 +79,7 @@ struct container_one_off {
 	bool has_ports;
 };
 /* Starts it once, and returns its exit status. Returns CLI_USAGE, 126 or 127 if
- * it has not started, and 255 if its end was not seen. */
+ * it has not started, and 255 if its exit was not observed. */
 int container_run_one_off(struct cli *cli, const struct container_one_off *o);
 
 #endif

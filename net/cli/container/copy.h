@@ -33,7 +33,7 @@ void copy_show(struct copy *c, size_t len);
 
 /* ---- copy_plan.c ----------------------------------------------------- */
 
-/* Where an archive is unpacked, and what its names begin with then. */
+/* Where an archive is unpacked, and the prefix that its names get. */
 struct copy_plan {
 	const char *dir;
 	const char *top; /* "" for the root directory */
@@ -47,7 +47,7 @@ int copy_plan(const struct copy_end *from, const struct copy_end *to,
 const char *copy_absolute(const char *dir, const char *path, struct arena *a);
 
 /* Looks up a path of the container, and follows a link if the user wants that:
- * path then names its target. A missing file is no failure. */
+ * path then names its target. A missing file is not an error. */
 int copy_look(struct copy *c, struct copy_end *end, bool follow, struct err *e);
 
 #endif

@@ -1,7 +1,7 @@
 /*
  * copy_from.c - copies files of a container to this computer. A thread unpacks
- * the archive while it arrives. The container may have made it to do harm, so
- * nothing of it gets outside of the directory that the user has named.
+ * the archive while it arrives. The container may have crafted a malicious
+ * archive, so nothing is written outside the directory that the user has named.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -43,7 +43,7 @@ on_piece(void *ctx, const void *p, size_t len)
 		if (n < 0 && errno == EINTR)
 			continue;
 		if (n < 0) {
-			/* Of a pipe, the thread says why. */
+			/* For a pipe, the thread reports the reason. */
 			s->why = errno;
 			return false;
 		}

@@ -66,7 +66,7 @@ service_of(struct cli *cli, const char *name, const char **ret_id,
 }
 
 /* The name of a stack's service may have dots: "shop_php8.2" is asked for if
- * "shop_php8" is no service. */
+ * "shop_php8" is not a service. */
 static int
 find_service(struct cli *cli, struct asked *q, const char **ret_id,
 	     struct err *e)

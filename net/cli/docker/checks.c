@@ -265,7 +265,7 @@ check_new(struct migration *m, struct pair *x, struct err *e)
 		       word, tree_str(row, "Node"), x->ours);
 }
 
-/* Returns 1 if the pair has no data, and is to be forgotten. */
+/* Returns 1 if the pair has no data, and should be dropped. */
 static int
 check_pair(struct migration *m, struct pair *x, struct err *e)
 {

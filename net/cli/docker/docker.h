@@ -1,9 +1,10 @@
 /*
  * docker.h - moves a project from Docker into the cluster, and back.
  *
- * Nothing of Docker's is deleted. All that can fail is tried while its project
- * runs. A record in Docker says how to start the project again, and a second
- * process does that if this one fails or is killed before the deployment.
+ * Nothing in Docker is deleted. Every step that can fail is tried while the
+ * project is still running there. A record in Docker says how to restart the
+ * project. A second process restarts it if this one fails or is killed before
+ * the deployment.
  */
 #ifndef NET_CLI_DOCKER_DOCKER_H
 #define NET_CLI_DOCKER_DOCKER_H

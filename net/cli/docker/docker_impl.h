@@ -62,11 +62,11 @@ struct stopped {
 	const char *restart; /* of a container: its policy */
 	bool is_service, ran;
 	uint64_t replicas;     /* 0: the service is global */
-	struct strings mounts; /* give it back its volumes without a name */
+	struct strings mounts; /* restores its anonymous volumes */
 };
 
 enum phase {
-	PHASE_COPYING = 1, /* Docker's data is the true one */
+	PHASE_COPYING = 1, /* Docker has the current data */
 	PHASE_MOVED,	   /* the cluster's is */
 	PHASE_RETURNED,	   /* Docker's is again, but nothing runs yet */
 };
@@ -116,8 +116,8 @@ const char *docker_said(int said, struct arena *a);
 
 /* ---- survey.c ------------------------------------------------------------ */
 
-/* hosts has addresses between commas. Takes the lock of the stack on this
- * computer, and finds out what Docker and the cluster have. */
+/* hosts is a comma-separated list of addresses. Takes the lock of the stack on
+ * this computer, and finds out what Docker and the cluster have. */
 int survey_begin(struct migration *m, const char *hosts, struct err *e);
 int survey_again(struct migration *m, struct err *e);
 void survey_end(struct migration *m);
@@ -203,8 +203,8 @@ int ours_remove_stack(struct migration *m, struct err *e);
 
 enum step {
 	STEP_NONE = 'n',    /* Docker's project is as it should be */
-	STEP_STOPPED = 's', /* it is to start again */
-	STEP_COPIED = 'c',  /* and the cluster has copies that are to go */
+	STEP_STOPPED = 's', /* it must be started again */
+	STEP_COPIED = 'c',  /* and the cluster has copies to remove */
 	STEP_PLACED = 'p',  /* and tasks were placed with these copies */
 };
 int rescue_start(struct migration *m, struct err *e);
@@ -217,7 +217,7 @@ int rescue_undo(struct migration *m, enum step step, struct err *e);
 /* Fills next.pairs, and gives services with unnamed volumes their IDs. */
 int plan_pairs(struct migration *m, struct stack *s,
 	       const struct stack_answer *places, struct err *e);
-/* Returns the node that is to get the service's data, or NULL. */
+/* Returns the node that will receive the service's data, or NULL. */
 const char *plan_home(struct migration *m, const struct stack_answer *places,
 		      const char *service, const struct docker *d);
 
@@ -231,7 +231,7 @@ int check_pairs(struct migration *m, struct stack *s, struct err *e);
 /* The copy takes long, and the project may be changed meanwhile. */
 int check_still_there(struct migration *m, const struct pair *x, struct err *e);
 
-/* Returns s with stand-ins for the external objects that only Docker has. */
+/* Returns s with placeholders for the external objects that only Docker has. */
 struct stack externals_foresee(struct migration *m, const struct stack *s);
 int externals_create(struct migration *m, const struct stack *s, struct err *e);
 /* Returns how many labels the nodes lack, or -errno. */

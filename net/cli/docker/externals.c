@@ -125,7 +125,7 @@ secret_path(struct migration *m, const struct member *c, const char *name)
 	return NULL;
 }
 
-/* Docker's API does not tell a secret, but its tasks have it. */
+/* Docker's API does not reveal a secret's data, but its tasks have it. */
 static int
 copy_secret(struct migration *m, const char *name, struct err *e)
 {
@@ -275,7 +275,7 @@ label_node(struct migration *m, const json_t *ours, const char *label,
 				      label, tree_str(ours, "ID"));
 }
 
-/* Returns how many it lacks. */
+/* Returns how many labels the node is missing. */
 static int
 label_namesake(struct migration *m, const json_t *theirs,
 	       const struct strings *keys, bool dry_run, struct err *e)

@@ -1,4 +1,4 @@
-/* images.c - see docker_impl.h. A tag may have moved on since Docker pulled it,
+/* images.c - see docker_impl.h. A tag may have changed since Docker pulled it,
  * and a newer database may not read the data, so the image itself is copied. */
 #include <errno.h>
 #include <string.h>

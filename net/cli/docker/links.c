@@ -113,7 +113,7 @@ helper_remove(struct migration *m)
 
 /* ---- ends ---------------------------------------------------------------- */
 
-/* A field of --mount is one of CSV. */
+/* Each field of --mount is a CSV field. */
 static const char *
 mount_flag(const char *source, const char *rest, struct arena *a)
 {
@@ -153,7 +153,7 @@ link_docker(struct migration *m, struct docker *d, const char *name,
 		r = find_path(m, d, &name, e);
 	if (r < 0)
 		return r;
-	if (use == LINK_WRITES) { /* the copy is made beside it */
+	if (use == LINK_WRITES) { /* the copy is created next to it */
 		access =
 			mount_flag(dirname(arena_strdup(m->a, name)), "", m->a);
 		path = arena_printf(m->a, "/data%s",
@@ -229,7 +229,7 @@ link_ask(struct migration *m, struct link *l, struct migration_message *order,
 		       str_or(order->text, "its response is invalid"));
 }
 
-/* The container ends with its input, and Docker removes it. */
+/* The container exits when its input is closed, and Docker removes it. */
 void
 link_close(struct link *l)
 {

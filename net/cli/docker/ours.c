@@ -86,7 +86,7 @@ warn(struct migration *m, const struct pair *x, const struct err *e)
 		cli_clean(m->a, e->msg));
 }
 
-/* Another stack would go on without its data if that were set aside. */
+/* Another stack would continue without its data if that were set aside. */
 static void
 say_shared(struct migration *m, const struct pair *x, const json_t *row)
 {

@@ -1,5 +1,5 @@
 /*
- * project.c - stops Docker's project for good, and starts it again; see
+ * project.c - stops Docker's project permanently, and starts it again; see
  * docker_impl.h. Containers lose their restart policy, so that a reboot starts
  * no second writer. Services get no replicas, or a constraint that no node
  * meets.
@@ -49,7 +49,7 @@ note_container(struct migration *m, const struct member *c)
 	*array_push(&m->next.stopped, m->a) = x;
 }
 
-/* Docker gives each task new volumes in the place of those without a name. */
+/* Docker gives each task new volumes instead of its anonymous ones. */
 static struct strings
 unnamed_mounts(struct migration *m, const json_t *service)
 {

@@ -15,7 +15,8 @@ rescue_undo(struct migration *m, enum step step, struct err *e)
 	int r;
 
 	fprintf(m->cli->err, "Starting %s in Docker again\n", m->stack);
-	/* A stop that has begun goes on in Docker, and would end them again. */
+	/* A stop that has already begun continues in Docker, and would stop the
+	 * containers again. */
 	r = project_stop(m, &m->found, e) ?: project_start(m, &m->found, e);
 	for (uint32_t i = 0; i < m->found.pairs.count; i++)
 		if (m->found.pairs.v[i].ours[0] == '/')

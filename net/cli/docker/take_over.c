@@ -43,8 +43,8 @@ await_docker(struct migration *m, struct err *e)
 	return 0;
 }
 
-/* Only Docker's running project shows all that it has, so an attempt that was
- * cut off is taken back first. */
+/* Only Docker's running project shows everything that it has, so an interrupted
+ * attempt is undone first. */
 static int
 clear_attempt(struct taking *t, struct err *e)
 {
@@ -82,7 +82,7 @@ resume(struct taking *t, struct err *e)
 
 /* ---- before the stop ----------------------------------------------------- */
 
-/* A proxy or an agent is to see the cluster, also while dockerd runs. */
+/* A proxy or an agent should see the cluster, also while dockerd runs. */
 static void
 give_own_socket(struct stack *s, struct arena *a)
 {
@@ -240,7 +240,7 @@ check_all(struct taking *t, struct err *e)
 	return r;
 }
 
-/* A volume that the managers do not know would be made anew, elsewhere. */
+/* A volume that the managers do not know would be recreated on another node. */
 static int
 await_volume(struct migration *m, const struct pair *x, struct err *e)
 {

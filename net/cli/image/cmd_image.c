@@ -328,7 +328,7 @@ cmd_image_prune(struct cli *cli, const struct parsed *p)
 		with.v[with.count++] = rows->v[i];
 	rc = cli_filters(cli, &with, &filters, &e);
 	if (rc == 0 && !flag_bool(p, "force") && !confirmed(cli, all))
-		return CLI_OK; /* declining is no error, as in Docker */
+		return CLI_OK; /* declining is not an error, as in Docker */
 	if (rc == 0)
 		rc = cli_ask(cli, "POST",
 			     cli_path(cli, "/images/prune", "filters", filters,

@@ -46,7 +46,8 @@ ask_text(struct cli *cli, const struct prompt *l, const char **ret,
 		       : r;
 }
 
-/* As with Docker, it may have several lines, as the key files of Google do. */
+/* As with Docker, the password may have several lines, like Google's key
+ * files. */
 static int
 read_password(struct cli *cli, const char **ret, struct err *e)
 {

@@ -15,7 +15,7 @@
 
 #define FILE_MAX (UINT32_C(4) << 20)
 
-/* Copies the certificates only: a key beside them stays on this host. */
+/* Copies the certificates only: a key in the same file stays on this host. */
 static int
 copy_certificates(const char *pem, struct buf *out, struct err *e)
 {

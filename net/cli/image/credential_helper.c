@@ -66,7 +66,7 @@ send_input(struct child *c, const char *input)
 		ssize_t n = write(c->in, input, strlen(input));
 
 		if (n < 0)
-			break; /* it has ended, and its output says why */
+			break; /* it has exited, and its output says why */
 		input += n;
 	}
 	(void)close(c->in);

@@ -12,7 +12,7 @@
 /* registry is as registry_host() returns it: "docker.io", "host:5000". */
 
 /* Returns the X-Registry-Auth for a registry, or NULL if there is no login.
- * Says on stderr if one cannot be read. */
+ * Warns on stderr if one cannot be read. */
 const char *credentials_for(const char *registry, struct arena *a);
 
 /* Returns 1 and the login, 0 if there is none, or -errno. */

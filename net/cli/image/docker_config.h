@@ -1,5 +1,5 @@
 /* docker_config.h - Docker's config.json, which its client, this one and other
- * programs share. What we do not know in it stays as it is. */
+ * programs share. Unknown entries are preserved. */
 #ifndef NET_CLI_IMAGE_DOCKER_CONFIG_H
 #define NET_CLI_IMAGE_DOCKER_CONFIG_H
 

@@ -200,5 +200,5 @@ contexts_refresh(struct cli *cli)
 	if (json_array_size(kept) == 0)
 		return;
 	tree_set(context, "Hosts", json_incref(kept));
-	(void)contexts_save(&c, &e); /* the former list works, too */
+	(void)contexts_save(&c, &e); /* the previous list also works */
 }

@@ -29,7 +29,8 @@ struct contexts {
 };
 
 /* c starts as { 0 }, and needs contexts_fini() after a failure, too. A missing
- * file is an empty one. contexts_edit() keeps other writers out until then. */
+ * file is an empty one. contexts_edit() locks out other writers until
+ * contexts_fini(). */
 int contexts_read(struct contexts *c, struct err *e);
 int contexts_edit(struct contexts *c, struct err *e);
 int contexts_save(struct contexts *c, struct err *e);
@@ -58,8 +59,8 @@ void contexts_refresh(struct cli *cli);
  * NULL; without it, a host that is set already stays. */
 int contexts_choose(struct cli *cli, const struct command *command,
 		    const char *name, struct err *e);
-/* Returns a socket to a manager of cli->context, which comes first from then
- * on. A host that has joined another cluster is never taken. */
+/* Returns a socket to a manager of cli->context, and moves that manager to the
+ * front of the list. A host that has joined another cluster is never used. */
 int contexts_connect(const struct cli *cli, struct err *e);
 /* Returns a socket to one host, and its answer to GET /info. */
 int contexts_greet(const char *address, json_t **ret_info, struct err *e);

@@ -121,8 +121,8 @@ contexts_connect(const struct cli *cli, struct err *e)
 {
 	owned(contexts_fini) struct contexts c = { 0 };
 	own_fd int spare_fd = -1;
-	/* A command that waits says itself, and once, that managers are away.
-	 */
+	/* A command that waits reports unavailable managers itself, and only
+	 * once. */
 	const bool is_polling = cli->silence_ms != 0;
 	json_t *context = NULL, *host;
 	const char *why = "";

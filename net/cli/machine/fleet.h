@@ -8,7 +8,8 @@
 #include "net/cli/command.h"
 #include "net/cli/ssh.h"
 
-/* By default, the sshd of a jump host drops logins beyond ten at once. */
+/* By default, the sshd of a jump host drops logins beyond ten concurrent
+ * ones. */
 #define FLEET_THREADS_MAX 8
 #define FLEET_PASSWORD_MAX 1024
 
@@ -39,7 +40,7 @@ typedef int fleet_fn(struct machine *m, void *ctx);
 struct fleet_work {
 	fleet_fn *each;
 	/* Runs when all hosts are done, and may still set their results. It has
-	 * the cli for itself, and calls no function of this file but
+	 * exclusive use of the cli, and calls no function of this file but
 	 * fleet_note(). May be NULL. */
 	void (*finish)(struct cli *cli, struct machine *all, size_t count,
 		       void *ctx);
@@ -57,8 +58,8 @@ void fleet_note(struct machine *m, const char *change);
 /* Prints a warning about the host. */
 void fleet_warn(struct machine *m, const char *text);
 
-/* Between these, the thread has the cli and the terminal for itself, and must
- * call no other function of this file. */
+/* Between these, the thread has exclusive use of the cli and the terminal, and
+ * must call no other function of this file. */
 struct cli *fleet_lock(struct machine *m);
 void fleet_unlock(struct machine *m);
 

@@ -30,7 +30,7 @@ int network_plan_read(struct cli *cli, const json_t *swarm, const json_t *self,
 /* Before a host joins: sets m->private_addr if it is on the private network.
  * Fails if the host could not take part in the cluster's networks. */
 int network_prepare(struct machine *m, struct network_plan *plan);
-/* After all have joined: settles the data path, tests each pair of nodes, and
+/* After all have joined: finalizes the data path, tests each pair of nodes, and
  * fails the hosts that have a fault. See struct fleet_work. */
 void network_finish(struct cli *cli, struct machine *all, size_t count,
 		    const struct network_plan *plan);

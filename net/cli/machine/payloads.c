@@ -34,7 +34,7 @@ add(const struct cli *cli, const char *path, const char *name,
 	return 0;
 }
 
-/* "make ARCH=..." and the client image put the program for other processors
+/* "make ARCH=..." and the client image put the binaries for other architectures
  * next to this one. */
 static int
 add_siblings(struct cli *cli, struct payloads *all, struct err *e)

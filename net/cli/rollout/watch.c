@@ -88,7 +88,8 @@ print_news(struct watch *w, const struct rollout *r, struct arena *a)
 	}
 }
 
-/* A node that follows later is no failure, but one that was skipped is. */
+/* A node that is upgraded later does not count as a failure, but a skipped node
+ * does. */
 static int
 conclude(struct cli *cli, const struct rollout *r, struct arena *a)
 {
@@ -132,7 +133,8 @@ poll_rollout(struct wait *wait, struct err *e)
 	return r.state == ROLLOUT_RUNNING ? WAIT_RUNNING : conclude(cli, &r, a);
 }
 
-/* The host that answers has its turn, too, and may take long to boot. */
+/* The host that answers these requests is also restarted, and may take a long
+ * time to boot. */
 int
 rollout_watch(struct cli *cli, const struct parsed *p, const char *kind)
 {

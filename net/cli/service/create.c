@@ -252,7 +252,8 @@ cmd_service_create(struct cli *cli, const struct parsed *p)
 	if (edit_create(p, &spec, &cli->arena, &e) < 0 ||
 	    edit_check(cli, p, &spec.task, &e) < 0)
 		return cli_fail_err(cli, &e);
-	(void)service_image_resolve(cli, p, true, &spec); /* it has warned */
+	/* it has printed a warning */
+	(void)service_image_resolve(cli, p, true, &spec);
 	r = service_send(cli, p, "/services/create", &spec, &answer, &e);
 	if (r == 0)
 		id = read_created(cli, &answer);

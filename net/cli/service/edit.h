@@ -81,7 +81,7 @@ struct container_spec *container_of_spec(struct service_spec *s,
 					 struct arena *a);
 
 /* Whether an edit failed because another client changed the service since it
- * was read. The edit is then made again, up to EDIT_TRIES_MAX times in all. */
+ * was read. The edit is then retried, up to EDIT_TRIES_MAX times in all. */
 #define EDIT_TRIES_MAX 10
 bool edit_lost_race(const struct err *e);
 /* Returns r, the result of a rollback, with Docker's error in our words. */

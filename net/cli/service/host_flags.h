@@ -1,5 +1,5 @@
-/* host_flags.h - the flags for what a container gets of its host
- * (core/model/host/config.h), of "service create", "service update" and
+/* host_flags.h - the flags for a container's access to its host
+ * (core/model/host/config.h), in "service create", "service update" and
  * "run". */
 #ifndef NET_CLI_SERVICE_HOST_FLAGS_H
 #define NET_CLI_SERVICE_HOST_FLAGS_H

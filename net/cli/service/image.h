@@ -11,10 +11,10 @@ struct service_spec;
  * Asks the daemon which digest and platforms the image has in its registry, and
  * records them in the spec ("nginx:1.25@sha256:..."), as Docker's client does.
  * If that fails, the name stays unchanged and a warning is printed on stderr.
- * changed says whether the command names an image; a forced update asks, too.
- * The flags resolve-image and no-resolve-image of p can demand or forbid the
- * question. Returns why a version that the user has asked for is unknown, or
- * NULL.
+ * changed says whether the command names an image; a forced update also queries
+ * the registry. The flags resolve-image and no-resolve-image of p can force or
+ * disable the query. Returns why a version that the user has asked for is
+ * unknown, or NULL.
  */
 const char *service_image_resolve(struct cli *cli, const struct parsed *p,
 				  bool changed, struct service_spec *s);
@@ -24,7 +24,7 @@ struct image_question {
 	bool needs_registry; /* the daemon's earlier pull is no answer */
 	bool is_anonymous;   /* the user's login is not sent */
 	/* If the tag has this digest, the platforms may stay unknown, because
-	 * the registry would count that question as a pull. May be NULL. */
+	 * the registry would count that query as a pull. May be NULL. */
 	const char *expected;
 	/* Results: */
 	bool is_expected;

@@ -23,7 +23,7 @@ struct log_tail {
 	LIST_OF(struct held_line) lines;
 };
 
-/* Takes over line.text. replica must outlast t. */
+/* Takes over line.text. replica must outlive t. */
 void log_tail_hold(struct log_tail *t, const char *replica,
 		   struct held_line line);
 /* Returns whether the line is among the last ones. Call it once for each, in

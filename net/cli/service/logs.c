@@ -464,7 +464,7 @@ logs_stream_on(struct logs *l, const struct parsed *p, const char *path)
 }
 
 /* No service has this name now, but the nodes may have kept logs of one. If
- * they have none, the error that l->e has stays. */
+ * they have none, the error in l->e is kept. */
 static int
 stream_removed(struct logs *l, const struct parsed *p, const char *name)
 {

@@ -10,7 +10,7 @@
 /* A task whose lines have appeared. */
 struct speaker {
 	const char *task_id, *node_id, *prefix, *replica;
-	uint64_t skips; /* so many of its first lines are not in the tail */
+	uint64_t skips; /* number of leading lines outside the tail */
 	uint64_t seen;	/* lines that were printed or skipped */
 	bool is_muted;
 	/* Of stdout and stderr: the parts of a long line, as it is printed. */
@@ -36,7 +36,7 @@ struct logs {
 	const char *services;  /* of a stack, with commas; NULL: all */
 	bool by_task;	       /* lines need details, which name their task */
 	bool unframed;	       /* the output of a terminal comes as it is */
-	bool of_service;       /* its removed tasks are asked for, too */
+	bool of_service;       /* also request its removed tasks */
 	bool earlier;	       /* and removed services of its name */
 	struct site_log *site; /* takes the lines of the proxies; or NULL */
 	bool got;	       /* any piece of the log has arrived */

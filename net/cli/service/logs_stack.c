@@ -73,7 +73,7 @@ is_member_here(struct logs *l, const struct parsed *p, const char **ret_stack)
 }
 
 /* Without --stack, the first argument is a stack if there is one of that name.
- * It is then taken from names. */
+ * In that case, it is removed from names. */
 static int
 find_stack(struct logs *l, const struct parsed *p, const char **ret_stack,
 	   struct strings *names)

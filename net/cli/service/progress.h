@@ -16,7 +16,7 @@ enum progress_mode { PROGRESS_SHOW, PROGRESS_QUIET };
  */
 int progress_wait(struct cli *cli, const char *service_id,
 		  enum progress_mode mode, int interrupt_status);
-/* The same, as the flags --detach and --quiet say. */
+/* Like progress_wait(), but obeys the flags --detach and --quiet. */
 int progress_follow(struct cli *cli, const struct parsed *p,
 		    const char *service_id, int interrupt_status);
 

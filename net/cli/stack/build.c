@@ -148,8 +148,8 @@ add_arch(void *ctx, const json_t *node)
 		strings_add(&b->archs, b->a, arch_name(machine));
 }
 
-/* A service is pinned to one image, which has one architecture. That of this
- * computer needs no emulator. */
+/* A service is pinned to one image, which has one architecture. This computer's
+ * architecture needs no emulator. */
 static const char *
 choose_platform(const struct building *b, const char *service)
 {
@@ -170,9 +170,9 @@ choose_platform(const struct building *b, const char *service)
 
 /* ---- one image ----------------------------------------------------------- */
 
-/* Other builders of buildx than Docker's own keep their result without --load,
- * and Docker's old image would be deployed. Without buildx, there is no such
- * flag. */
+/* Without --load, buildx builders other than Docker's own keep their result to
+ * themselves, and Docker's old image would be deployed. Without buildx, the
+ * flag does not exist. */
 static bool
 needs_load(const struct building *b)
 {

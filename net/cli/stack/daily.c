@@ -117,8 +117,8 @@ struct ending {
 	const struct strings *service_ids;
 };
 
-/* A task without a node never gets a state that has ended. One that ended
- * earlier holds its volumes until it is to be removed. */
+/* A task without a node never reaches a final state. A task that ended earlier
+ * holds its volumes until it is marked for removal. */
 static bool
 is_awaited(const struct ending *w, const json_t *t)
 {

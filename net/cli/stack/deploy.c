@@ -306,8 +306,8 @@ attempt(struct cli *cli, const struct parsed *p, struct submission *s,
 	return r ?: stack_send(cli, p, f, s->dry_run, s->answer, e);
 }
 
-/* Sends what the compose files say. *ret_name and the answer are in the cli's
- * arena. */
+/* Sends the stack that the compose files describe. *ret_name and the answer are
+ * in the cli's arena. */
 static int
 deploy(struct cli *cli, const struct parsed *p, bool dry_run,
        const char **ret_name, struct buf *ret_body, struct err *e)

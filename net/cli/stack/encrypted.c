@@ -37,7 +37,7 @@ uses(const struct service_spec *spec, const char *network)
 struct search {
 	struct cli *cli;
 	const char *network;
-	struct strings node_ids; /* that run tasks which are to use it */
+	struct strings node_ids; /* nodes that run tasks which will use it */
 };
 
 static void

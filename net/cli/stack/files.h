@@ -1,6 +1,7 @@
 /*
  * files.h - the files of a project: those of this computer, or with --archive
- * those of a tar. That is seen as the folder FILES_FOLDER, and nothing else is.
+ * those of a tar. The archive appears as the folder FILES_FOLDER, and no other
+ * files are visible.
  *
  * Each function takes the archive, or NULL for this computer, and returns 0 or
  * -errno.
@@ -39,8 +40,8 @@ const char *files_data(const struct tar_tree *t, const char *path);
  */
 int files_stat(const struct tar_tree *t, const char *path,
 	       enum tar_last_link last, struct stat *ret);
-/* Lists the names in a folder, sorted, without those of macOS, in which
- * checkouts differ. */
+/* Lists the names in a folder, sorted, omitting macOS metadata files, which
+ * differ between checkouts. */
 int files_list(const struct tar_tree *t, const char *path, struct arena *a,
 	       struct strings *ret);
 /* Reads a file, or with TAR_NO_FOLLOW the target of a link. */

@@ -227,8 +227,8 @@ text_of(struct follower *f, const struct deployment *d, uint32_t at)
 	return cli_clean(a, arena_printf(a, "%s: %s", p->name, l->schedule));
 }
 
-/* Prints a service when it has settled, or when its tasks have an error that
- * does not pass. */
+/* Prints a service when it has settled, or when its tasks have a persistent
+ * error. */
 static void
 write_plain(struct follower *f, const struct deployment *d, uint32_t at)
 {
@@ -373,8 +373,8 @@ lines_of_log(const struct buf *log, struct arena *a)
 	return ret;
 }
 
-/* The record has the last lines only of a task that has ended. The user's role
- * decides whether it gets those of another one. */
+/* The record contains the last log lines only for a task that has ended. The
+ * user's role decides whether the user may read those of another task. */
 static void
 keep_failure(struct follower *f, const struct deployment *d)
 {

@@ -7,7 +7,8 @@
 #include "net/cli/command.h"
 
 /* Asks for the number of the stack's newest entry. It is not set if the
- * managers have no such records: then they also queue nothing. */
+ * managers have no such records, in which case they do not queue requests
+ * either. */
 struct opt_u64 follow_ask_newest(struct cli *cli, const char *stack);
 /* Returns path with the parameters that let the leader queue the request. */
 const char *follow_allow_queue(struct cli *cli, const struct parsed *p,

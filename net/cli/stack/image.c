@@ -91,9 +91,9 @@ loader_of(const json_t *image, struct arena *a)
 	return ret;
 }
 
-/* Returns whether another user's load, or one on another host, has replaced the
- * load is. A copy from another node has no time of its load, so that of its
- * deployment counts. was may be NULL. */
+/* Returns whether the upload "is" has been replaced by another user's upload,
+ * or by one on another host. A copy from another node has no upload time, so
+ * the time of its deployment is used. was may be NULL. */
 static bool
 is_replaced(const json_t *is, const json_t *was, const struct service *s,
 	    struct arena *a)
@@ -165,8 +165,8 @@ keep_later_load(struct cli *cli, struct service_spec *s,
 		cli_clean(a, s->name), cli_clean(a, written(s)));
 }
 
-/* Asks the daemon. If that fails, the leader decides whether the service may go
- * on with the version that it has. */
+/* Asks the daemon. If that fails, the leader decides whether the service may
+ * keep its current version. */
 static void
 pin(struct cli *cli, struct stack_service *x, const struct service_spec *old,
     struct arena *a)
@@ -352,9 +352,9 @@ pulled_digest(struct cli *cli, const struct service_spec *s, const char *had,
 	return ret;
 }
 
-/* Returns the digest that s is to get, or NULL if it keeps that of old, or
- * needs a registry. A pull from before the service got its version does not
- * count. */
+/* Returns the digest that s should get. Returns NULL if s keeps the digest of
+ * old, or needs a registry. A pull from before the service got its version is
+ * ignored. */
 static const char *
 present_digest(struct cli *cli, const struct stack_files *f,
 	       const struct service_spec *s, const struct service_spec *old,
@@ -391,8 +391,9 @@ other_user(struct cli *cli, const struct stack_files *f,
 	return NULL;
 }
 
-/* Uses the version of the tag that the cluster has, as Compose uses that of its
- * host. Only a missing image is looked up. The leader knows of later loads. */
+/* Uses the version of the tag that the cluster has, as Compose uses the version
+ * on its host. Only a missing image is looked up. The leader knows of later
+ * uploads. */
 static void
 pin_present(struct cli *cli, const struct stack_files *f,
 	    struct stack_service *s, enum image_source source, struct arena *a)
@@ -436,7 +437,7 @@ pin_service(struct cli *cli, const char *when, struct stack_files *f,
 		pin_present(cli, f, s, source, a);
 		return;
 	}
-	/* Each image is one version in the whole stack. */
+	/* Each image has a single version throughout the stack. */
 	for (uint32_t k = 1; !str_eq(written(first), written(&s->spec)); k++)
 		first = &all[k].spec;
 	if (old != NULL &&

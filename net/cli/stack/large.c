@@ -23,7 +23,8 @@
 #define HELPERS 3 /* threads beside the first */
 #define GROUPS (SMALL_LAYERS_MAX + LARGE_LAYERS)
 
-/* A power of 4, so that it seldom changes: all small files travel then. */
+/* The count is a power of 4, so that it seldom changes: a change uploads all
+ * small files again. */
 static uint64_t
 count_small_layers(const struct parcel *p)
 {

@@ -25,7 +25,7 @@
 
 #define PIECE 65536
 
-/* What a pipe has given, as with --env-file <(COMMAND). */
+/* The data that was read from a pipe, as with --env-file <(COMMAND). */
 struct piped {
 	const char *path;
 	struct bytes text;
@@ -102,7 +102,7 @@ read_member(const struct tar_tree *t, const char *path, struct arena *a,
 	struct stat st;
 
 	/* compose_find() looks in the folders above. A file that is optional,
-	 * such as .env, must not pass for missing if it is a link. */
+	 * such as .env, must not be treated as missing if it is a link. */
 	if (r == -EXDEV)
 		return err_set(e,
 			       files_stat(t, path, TAR_NO_FOLLOW, &st) == 0
@@ -207,8 +207,8 @@ has_volumes(void *ctx, const char *stack)
 	return json_array_size(json_object_get(all, "Volumes")) > 0;
 }
 
-/* For compose_input. An earlier release keeps none: it lists the history, or
- * lacks that, too. */
+/* For compose_input. An earlier release stores no variables: it responds with
+ * the history, or does not support that either. */
 static const struct variables *
 ask_variables(void *ctx, const char *stack, struct arena *a)
 {
@@ -416,7 +416,7 @@ read_flags(const struct parsed *p, struct arena *a, struct compose_input *in,
 	return compose_find(in, a, notices, e);
 }
 
-/* Other commands than those of deploy.c have no --archive. */
+/* Only the commands in deploy.c have --archive. */
 static bool
 has_archive(const struct parsed *p)
 {
@@ -606,7 +606,7 @@ stack_check_service_name(struct cli *cli, const struct parsed *p,
 		       name, own.name, own.name);
 }
 
-/* Many projects have a "db". Two values of container_name tell them apart. */
+/* Many projects have a "db". Two values of container_name distinguish them. */
 static bool
 is_deployed(const struct compose_project *own, const struct doc *service,
 	    struct arena *a)
@@ -633,8 +633,8 @@ is_from_here(const struct compose_project *own)
 }
 
 /* Returns whether the stack was deployed only from other directories, and has a
- * service that this file lacks. Another checkout may have dropped that service,
- * but then it rarely adds one as well. */
+ * service that is not in this file. Another checkout may have dropped that
+ * service, but then it rarely adds one as well. */
 static bool
 is_from_elsewhere(const struct compose_project *own, const struct doc *all,
 		  struct arena *a)

@@ -39,7 +39,7 @@ read_variables(struct cli *cli, const struct parsed *p, struct strings *ret,
 	return 0;
 }
 
-/* As in Compose, the input is passed on, and a terminal is passed on, too. */
+/* As in Compose, both the input and a terminal are forwarded. */
 static int
 read_process(struct cli *cli, const struct parsed *p, struct one_off *ret,
 	     struct err *e)
@@ -266,8 +266,8 @@ ask_for_files(struct asking *q, struct err *e)
 	return r;
 }
 
-/* The leader has no such service, as e says. One behind a profile comes from
- * the file. */
+/* The leader has no such service, as e says. A service that is behind a profile
+ * is taken from the file. */
 static int
 ask_for_profile(struct asking *q, struct err *e)
 {

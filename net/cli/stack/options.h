@@ -13,8 +13,8 @@ struct stack_input;
 struct stack_options {
 	/* ---- The defaults of a command. ---- */
 
-	/* It means the project in this directory: a new stack gets Compose's
-	 * rules and is protected, and missing images are built. */
+	/* The command refers to the project in this directory: a new stack gets
+	 * Compose's rules and is protected, and missing images are built. */
 	bool is_project;
 	bool is_compose;  /* it is a verb of "swarm compose" */
 	bool has_summary; /* a deployment ends with the stack's risks */

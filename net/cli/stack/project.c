@@ -15,7 +15,7 @@
 #include "net/cli/wait.h"
 #include "net/cli/service/image.h"
 
-/* The summary tells of a standby that takes longer. */
+/* A standby that takes longer is mentioned in the summary. */
 #define STANDBY_WAIT_NS (20 * NS_PER_S)
 #define STANDBY_PAUSE_MS 2000
 #define TITLE_WIDTH 24

@@ -1,4 +1,4 @@
-/* project.h - the commands that mean the project in this folder: up, status,
+/* project.h - the commands that act on the project in this folder: up, status,
  * down. */
 #ifndef NET_CLI_STACK_PROJECT_H
 #define NET_CLI_STACK_PROJECT_H

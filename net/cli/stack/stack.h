@@ -103,7 +103,7 @@ bool stack_is_changed(const struct stack_answer *answer);
 void stack_put_difference(struct cli *cli, const struct stack_change *c);
 /* Prints the change, in the words of Docker's client. */
 void stack_put_done(struct cli *cli, const struct stack_change *c);
-/* Prints the answer as the flag format wants it, or each change with put(). */
+/* Prints the answer as --format specifies, or each change with put(). */
 int stack_put_answer(struct cli *cli, const struct parsed *p,
 		     const struct buf *body, const struct stack_answer *answer,
 		     void (*put)(struct cli *cli,
@@ -129,11 +129,13 @@ struct stack_files {
 	const struct stack_options *options;
 	struct compose_input in;
 	struct doc *doc;
-	struct stack stack;	      /* its images are not pinned yet */
-	struct files_archive archive; /* only commit outlasts stack_read() */
+	struct stack stack; /* its images are not pinned yet */
+	/* only commit is valid after stack_read() */
+	struct files_archive archive;
 	LIST_OF(struct large_parcel) large; /* which stack_read() sends */
 	/* The stack's newest entry before anything else was read from the
-	 * cluster. Not set: this is no deployment, or the managers are old. */
+	 * cluster. Not set if this is not a deployment, or the managers are
+	 * old. */
 	struct opt_u64 base;
 };
 
@@ -142,7 +144,7 @@ struct stack_files {
 int stack_read(struct cli *cli, const struct parsed *p, struct arena *a,
 	       struct stack_files *ret, struct err *e);
 /* Fails if the cluster did not say which services the stack has. The files may
- * then have been read with the wrong meaning. */
+ * then have been read in the wrong compatibility mode. */
 int stack_check_deployed(const struct stack_files *f, struct err *e);
 /* Returns the command's first argument, or else the name of the project in this
  * folder. */
@@ -150,16 +152,17 @@ int stack_name(struct cli *cli, const struct parsed *p, const char **ret,
 	       struct err *e);
 
 /* Fails if the stack is new and has the name of one of its services, while the
- * project runs under its own name: the user means that service. */
+ * project runs under its own name: the user probably meant that service. */
 int stack_check_service_name(struct cli *cli, const struct parsed *p,
 			     const struct stack_files *f, struct err *e);
 
-/* Fails if a stack of that name has only other services, and was not named.
- * The commands below "stack" only warn: scripts may rely on them. */
+/* Fails if the user did not name the stack, and an existing stack of that name
+ * has only different services. The "stack" subcommands only warn, because
+ * scripts may rely on them. */
 int stack_check_same_project(struct cli *cli, const struct parsed *p,
 			     const struct stack_files *f, struct err *e);
-/* The same for the project in this folder. Files with mistakes pass, so that
- * they prevent no rollback. */
+/* Like stack_check_same_project(), for the project in this folder. Invalid
+ * files pass, so that they cannot block a rollback. */
 int stack_check_folder(struct cli *cli, const struct parsed *p, struct err *e);
 
 /* ---- deploy.c ---- */
@@ -192,8 +195,9 @@ const struct json_t *stack_member(const struct json_t *services,
 				  const char *stack, const char *name);
 /* Returns "web,db", or NULL if there are no names. */
 const char *stack_join(const struct strings *names, struct arena *a);
-/* Waits until the tasks that the stack's services have by these IDs have ended;
- * with NULL, all. done is for a message: "removed". Returns enum cli_exit. */
+/* Waits until the tasks of the stack's services with these IDs have ended. NULL
+ * means all services. done is a word for the message, such as "removed".
+ * Returns enum cli_exit. */
 int stack_await_end(struct cli *cli, const char *stack,
 		    const struct strings *service_ids, const char *done);
 /* Before its removal, stops a stack in the order of its dependencies, as far as
@@ -228,8 +232,8 @@ int stack_ask_entry(struct cli *cli, const char *stack, uint64_t number,
 
 /* ---- point.c ---- */
 
-/* Says on stderr in which ways the point is not the whole stack at one instant.
- */
+/* Warns on stderr if the point does not cover the whole stack at a single
+ * instant. */
 struct point;
 void stack_put_point(struct cli *cli, const struct point *p);
 
@@ -241,8 +245,8 @@ int stack_site(struct cli *cli, struct stack_files *f, struct arena *a,
 
 /* ---- image.c ---- */
 
-/* Pins the images of the stack's services, each different one with one question
- * to its registry, when a value of the flag resolve-image wants it. */
+/* Pins the images of the stack's services, with one registry query per distinct
+ * image, if the value of --resolve-image asks for that. */
 void stack_pin_images(struct cli *cli, const char *when, struct stack_files *f,
 		      struct arena *a);
 

@@ -1,8 +1,8 @@
 /*
- * wait.c - waits until all services of a stack have converged; see
- * stack.h. It judges them itself only if the leader has no record to follow:
- * the managers are older than 0.6.0, or no specification was changed. All are
- * watched at once, so the first failure ends the waiting.
+ * wait.c - waits until all services of a stack have converged; see stack.h. It
+ * evaluates them itself only if the leader has no record to follow: the
+ * managers are older than 0.6.0, or no specification was changed. All services
+ * are watched concurrently, so the first failure ends the wait.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -256,8 +256,8 @@ judge(struct stack_watch *w, struct member *m, const struct service *s,
 	return why != NULL ? sentence(s, tasks, why, a) : NULL;
 }
 
-/* Nothing tries a failed dependency again if this command has left it out.
- * Returns why m therefore waits in vain, or NULL. */
+/* A failed dependency is never retried if this command did not include it.
+ * Returns why m would therefore wait forever, or NULL. */
 static const char *
 judge_need(const struct stack_watch *w, const struct member *m,
 	   const struct service_list *services, const struct task_list *all,
@@ -310,8 +310,8 @@ line_of(const struct member *m, struct arena *a)
 			    (unsigned long long)m->wanted, what);
 }
 
-/* Returns whether the service has converged, or its tasks have an error that
- * does not pass by itself. */
+/* Returns whether the service has converged, or its tasks have a persistent
+ * error. */
 static bool
 is_worth_a_line(const struct member *m, int64_t now)
 {

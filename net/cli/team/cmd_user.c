@@ -237,7 +237,8 @@ cmd_user_rm(struct cli *cli, const struct parsed *p)
 	struct err ignored;
 	int rc, waited;
 
-	(void)cli_get(cli, "/swarm/user", &self, &ignored); /* rm says why */
+	/* rm reports the error */
+	(void)cli_get(cli, "/swarm/user", &self, &ignored);
 	rc = cli_remove_each(cli, &p->args, "/users");
 	if (strings_has(&p->args, tree_str(self, "Name")) ||
 	    !str_eq(tree_str(self, "Role"), "admin"))

@@ -1,11 +1,11 @@
 /*
  * login.c - the forced command of users' keys (core/protocol/user_keys.h).
  *
- * "swarm system login ID" can speak for any user, so it reads nothing that the
- * client has sent. It starts "swarm system confined", which gives up all files,
- * programs and sockets, and only then reads and runs the client's command. That
- * asks its parent for each connection to the daemon. The parent also ends it
- * when the user has lost its rights.
+ * "swarm system login ID" can act as any user, so it reads nothing that the
+ * client has sent. It starts "swarm system confined", which drops access to all
+ * files, programs and sockets, and only then reads and runs the client's
+ * command. The confined process asks its parent for each connection to the
+ * daemon. The parent also kills it when the user's rights are revoked.
  */
 #include <errno.h>
 #include <poll.h>
@@ -32,7 +32,7 @@
 #include "net/cli/stack/files.h"
 
 #define PARENT_FD 3
-/* A session outlasts an election, and a restart of the daemon. */
+/* A session survives an election, and a restart of the daemon. */
 #define ABSENCE_MS 10000
 #define ANSWER_MS 5000
 #define BRIEF_NS                                                               \
@@ -65,7 +65,7 @@ connect_as_user(void *ctx, const char *host, struct err *e)
 	return fs_take(&fd);
 }
 
-/* A shell or a log that is open would outlast the right to it. */
+/* An open shell or log stream must not survive the user's right to it. */
 static bool
 keeps_rights(struct login *l, struct buf *answer)
 {
@@ -132,8 +132,8 @@ give_connection(struct login *l, int child)
 	return true;
 }
 
-/* Returns false if the child must be ended. Without a terminal, sshd sends no
- * signal when its client has gone. */
+/* Returns false if the child must be killed. Without a terminal, sshd sends no
+ * signal when its client disconnects. */
 static bool
 serve(struct login *l, int child)
 {

@@ -4,7 +4,7 @@
 
 #include "net/cli/command.h"
 
-/* A session asks so often whether its user still exists. */
+/* How often a session checks whether its user still exists. */
 #define LOGIN_CHECK_MS 400
 
 /* unavailable.c. Fails with -ENOTSUP and an alternative if a confined process

@@ -59,7 +59,7 @@ listen_here(struct ui *ui, struct err *e)
 
 /* ---- the browser --------------------------------------------------------- */
 
-/* The desktop of somebody who typed sudo is not that of root. */
+/* Under sudo, the desktop belongs to the invoking user, not to root. */
 static bool
 has_desktop(void)
 {

@@ -1,5 +1,5 @@
-/* session.c - tells the page its cluster's name, its user, and what that user
- * may do; see ui.h. */
+/* session.c - gives the web console the cluster's name, its user, and what that
+ * user may do; see ui.h. */
 #include <errno.h>
 
 #include "core/base/str.h"
@@ -46,8 +46,8 @@ ui_check_role(struct cli *cli, enum op op, struct err *e)
 		       tree_str(user, "Role"));
 }
 
-/* A cluster has no name of its own. Returns that of its context on this
- * computer, or else that of the manager. */
+/* A cluster has no name of its own. Returns the name of its context on this
+ * computer, or else the manager's name. */
 static const char *
 cluster_name(struct cli *cli)
 {

@@ -12,7 +12,7 @@
 #include "net/socket/forking.h"
 #include "net/ui/ui.h"
 
-/* Without a request. The page of everybody has many visitors. */
+/* Idle timeouts. The public console has many visitors. */
 #define IDLE_S 75
 #define PUBLIC_IDLE_S 10
 #define FILE_MAX (4 << 20) /* bytes of a file of the page, unpacked */
@@ -220,7 +220,7 @@ answer(struct ui_visit *v, const struct http_head *h)
 	       h->keep_alive;
 }
 
-/* A request that waits for the daemon, such as for a log that goes on, does not
+/* A request that waits for the daemon, such as for a followed log, does not
  * read from the browser. */
 static void *
 watch(void *ctx)

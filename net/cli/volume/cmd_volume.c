@@ -134,8 +134,8 @@ struct adoption {
 	const char *path;
 };
 
-/* The next command may ask the managers, who hear of the volume a moment later.
- * A worker cannot ask them. */
+/* The next command may ask the managers, which learn of the volume a moment
+ * later. A worker cannot ask them. */
 static int
 poll_adoption(struct wait *w, struct err *e)
 {
@@ -243,7 +243,7 @@ cmd_volume_prune(struct cli *cli, const struct parsed *p)
 			  "service uses will be deleted, with their data."
 			: "This node's anonymous volumes that no container "
 			  "uses will be deleted, with their data."))
-		return CLI_OK; /* declining is no error, as in Docker */
+		return CLI_OK; /* declining is not an error, as in Docker */
 	if (rc == 0)
 		rc = cli_ask(cli, "POST",
 			     cli_path(cli, "/volumes/prune", "filters", filters,

@@ -130,7 +130,8 @@ add_volume(struct table *t, const json_t *volume)
 	return cell;
 }
 
-/* Scripts look for the words of the API, so only people get the plain ones. */
+/* Scripts match the API's terms, so only output for people uses the plain
+ * ones. */
 static const char *
 in_plain_words(const char *text, struct arena *a)
 {
@@ -206,7 +207,7 @@ cmd_volume_ls(struct cli *cli, const struct parsed *p)
 	struct err e = { 0 };
 	struct table t;
 	size_t count;
-	/* Fails on a host that is no manager. */
+	/* Fails on a host that is not a manager. */
 	bool all = wants_all_nodes(p) &&
 		   cli_get(cli, "/swarm/volumes", &answer, &e) == 0;
 	int rc = cli_filters(cli, flag_list(p, "filter"), &filters, &e);

@@ -75,7 +75,7 @@ volume_find(struct cli *cli, const char *name, const char *on,
 {
 	const char *self = "";
 	json_t *answer = NULL;
-	/* Fails on a node that is no manager. */
+	/* Fails on a node that is not a manager. */
 	int r = cli_get(cli,
 			cli_path(cli, "/swarm/volumes", "name", name, NULL),
 			&answer, e);

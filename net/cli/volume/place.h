@@ -14,7 +14,8 @@ struct volume_place {
 	json_t *row;
 };
 
-/* Which volume a name without --on means, if several nodes have one. */
+/* Which volume a name without --on refers to, if several nodes have a volume of
+ * that name. */
 enum volume_choice {
 	CHOOSE_LOCAL = 1, /* that of this node */
 	CHOOSE_USED,	  /* the one that is in use */
@@ -28,7 +29,7 @@ int volume_find(struct cli *cli, const char *name, const char *on,
 /* Returns the path of a request for it. rest is "", or begins with "/". */
 const char *volume_path(struct cli *cli, const struct volume_place *v,
 			const char *rest);
-/* Returns whether its node is away, or has lost it. */
+/* Returns whether the volume's node is unavailable, or has lost the volume. */
 bool volume_is_lost(const struct volume_place *v);
 /* Returns the services that use it, as "a, b"; or "". */
 const char *volume_users(const json_t *row, struct arena *a);

@@ -10,9 +10,9 @@
 struct steps {
 	const char *path;   /* of the API's progress */
 	int64_t timeout_ns; /* 0: none */
-	const char *done; /* printed after a success; a move says that itself */
+	const char *done;   /* printed on success; a move prints its own */
 	const char *failed; /* the beginning of the error */
-	const char *again;  /* the command that goes on waiting */
+	const char *again;  /* the command that resumes waiting */
 };
 
 /* Returns enum cli_exit. It is CLI_OK only if all steps are done. */

@@ -1,5 +1,5 @@
-/* warnings.h - tells the user of data that a service does not have where it
- * seems to. All of it goes to stderr, and failures are ignored. */
+/* warnings.h - warns about data that is not where a service appears to have it.
+ * All output goes to stderr, and failures are ignored. */
 #ifndef NET_CLI_VOLUME_WARNINGS_H
 #define NET_CLI_VOLUME_WARNINGS_H
 

@@ -1,5 +1,5 @@
 /*
- * api.h - the daemon's side of the API: takes each request to the part that
+ * api.h - the daemon's side of the API: routes each request to the part that
  * answers it (op_row.at), and the node's answers to their clients.
  */
 #ifndef NET_DAEMON_API_API_H
@@ -29,14 +29,14 @@ int api_users_open(struct daemon *d, struct err *e);
 
 void api_refuse(struct daemon *d, uint64_t request_id, int status,
 		const char *fmt, ...) printf_like(4, 5);
-/* Sends the progress line for r, unless a slow client can do without it. */
+/* Sends the progress line for r, unless a slow client can skip it. */
 void api_progress(struct daemon *d, uint64_t request_id,
 		  const struct image_report *r);
 /* Answers 404 and returns false if the request's container is not here. */
 bool api_find_container(struct daemon *d, const struct request *r,
 			struct container_found *ret);
-/* Gives the client's connection to "swarm COMMAND", which goes on while the
- * daemon restarts. If that fails, the client sees the connection closed. */
+/* Gives the client's connection to "swarm COMMAND", which keeps running while
+ * the daemon restarts. If that fails, the client sees the connection closed. */
 void api_hand_over(struct daemon *d, struct child_config config, int client);
 
 /* Each answers the operations of one enum op_at. */
@@ -52,7 +52,7 @@ void api_image_send(struct daemon *d, const struct request *r);
 void api_image_upload(struct daemon *d, const struct request *r);
 void api_metrics(struct daemon *d, const struct request *r);
 void api_registry_query(struct daemon *d, const struct request *r);
-/* Finds out what the tags in r mean, and then passes it to the node. */
+/* Resolves the image tags in r, and then passes r to the node. */
 void api_pin_first(struct daemon *d, const struct request *r);
 void api_volumes(struct daemon *d, const struct request *r);
 
@@ -62,8 +62,8 @@ void api_resize(struct daemon *d, const struct request *r,
 		const struct task *t);
 void api_port_forward(struct daemon *d, const struct request *r, int64_t pid);
 void api_prune_volumes(struct daemon *d, const struct request *r);
-/* Passes a request on to the node that has its container. Returns false if
- * that is this node, or if there is none. */
+/* Forwards a request to the node that has its container. Returns false if that
+ * is this node, or if there is none. */
 bool api_proxy_request(struct daemon *d, const struct request *r);
 /* Calls volumes_for_archive(). Returns false after a refusal. */
 struct volume_import;

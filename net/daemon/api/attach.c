@@ -10,8 +10,8 @@
 #include "exec/runner/runner.h"
 #include "net/daemon/api/api.h"
 
-/* The query "thisRun" is not Docker's: with it, a container that has ended is
- * refused, although another client might start it again. */
+/* The query parameter "thisRun" is our extension. With it, a stopped container
+ * is refused, although another client might start it again. */
 void
 api_attach(struct daemon *d, const struct request *r, const struct task *t)
 {

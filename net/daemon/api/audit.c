@@ -1,7 +1,7 @@
 /*
- * audit.c - sends the leader those records of the audit that no transaction has
- * (core/audit). They wait in memory while there is no leader. The records of
- * users also go to the daemon's log, which a host may keep longer.
+ * audit.c - sends the leader the audit records that are not part of a
+ * transaction (core/audit). They wait in memory while there is no leader. The
+ * records of users also go to the daemon's log, which a host may keep longer.
  */
 #include "core/model/team/audit.h"
 

@@ -1,7 +1,7 @@
 /*
  * dir_size.h - adds up the sizes of files. A thread does it, because there may
- * be millions. Requests for containers with their sizes wait for it, and then
- * go on to the node.
+ * be millions. Requests for containers with their sizes wait for it, and are
+ * then passed to the node.
  */
 #ifndef NET_DAEMON_API_DIR_SIZE_H
 #define NET_DAEMON_API_DIR_SIZE_H

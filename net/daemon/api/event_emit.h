@@ -1,7 +1,7 @@
 /*
- * event_emit.h - what clients of GET /events are told about the images of this
- * host, and about commands and signals that clients send to containers. The
- * actions and attributes are Docker's.
+ * event_emit.h - the events of GET /events about the images of this host, and
+ * about commands and signals that clients send to containers. The actions and
+ * attributes are Docker's.
  */
 #ifndef NET_DAEMON_API_EVENT_EMIT_H
 #define NET_DAEMON_API_EVENT_EMIT_H

@@ -1,7 +1,7 @@
 /*
- * exec.c - commands that clients run in the containers of this host:
- * POST /containers/ID/exec and what follows. Each has a process of its own,
- * which gets the client's connection (exec/session/session.h).
+ * exec.c - commands that clients run in the containers of this host: POST
+ * /containers/ID/exec and what follows. Each has its own process, which gets
+ * the client's connection (exec/session/session.h).
  */
 #include <stdio.h>
 #include <string.h>
@@ -93,7 +93,7 @@ answer_start(struct exec *x, const char *why)
 	x->request_id = 0;
 }
 
-/* Tells clients that follow events. */
+/* Notifies the clients that follow events. */
 static void
 emit_event(const struct exec *x, const char *action)
 {

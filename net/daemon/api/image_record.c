@@ -110,8 +110,9 @@ answer(struct image_recording *x, int status, const char *error)
 	image_record_free(x);
 }
 
-/* A tag without a record means the image of the manager that is asked. A record
- * without its image makes a deployment fail, which says why. */
+/* A tag without a record refers to the image on the manager that receives the
+ * request. A record without its image makes a deployment fail with an
+ * explanation. */
 static bool
 needs_leader(const struct image_recording *x)
 {

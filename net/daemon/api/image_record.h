@@ -25,7 +25,7 @@ struct image_recording {
 
 struct image_recording *image_record_begin(struct daemon *d,
 					   const struct request *r);
-/* Notes what a tag or an ID now means on this host. */
+/* Records the image that a tag or an ID now refers to on this host. */
 void image_record_name(struct image_recording *x, const char *image);
 /* Returns the IDs of the records whose tags this host has now. */
 struct strings image_record_held(struct image_recording *x);

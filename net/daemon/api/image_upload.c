@@ -22,7 +22,7 @@
 #include "core/codec/strings.h"
 #include "core/model/secret_data.h"
 
-#define IMPORTED "Imported from -" /* as Docker says it */
+#define IMPORTED "Imported from -" /* Docker's wording */
 #define NAMES_MAX 1024		   /* of one archive, that are recorded */
 
 struct upload {
@@ -33,7 +33,7 @@ struct upload {
 	uint64_t bytes_before, bytes_max;
 	bool is_restored; /* from a backup, so it is no new version */
 	bool is_pull, is_refused;
-	bool begun;    /* the client has a line, so it gets no other status */
+	bool begun;    /* a line was sent, so the status cannot change */
 	bool answered; /* with a status */
 };
 
@@ -232,8 +232,8 @@ import_order(const struct request *r, struct arena *a, struct load_order *ret,
 	return 0;
 }
 
-/* A deployer holds the loads that it has not deployed, and those under way.
- * user_id is NULL for an admin. */
+/* A deployer is charged for the uploads that it has not deployed, and for those
+ * in progress. user_id is NULL for an admin. */
 static void
 limit_load(struct daemon *d, const char *user_id, struct load_order *o)
 {

@@ -30,7 +30,8 @@ struct prune {
 	struct request request;
 };
 
-/* Notes the tag that a request has made, or those that it has removed. */
+/* Records the tag that a request has created, or the tags that it has
+ * removed. */
 static void
 note_tags(struct image_recording *x, const struct request *r,
 	  const struct strings *held)
@@ -106,7 +107,7 @@ prune_now(struct pending *p, const struct effect *f)
 	prune_free(p);
 }
 
-/* Returns whether image is a loaded one, and ref is its name or its ID. */
+/* Returns whether image is an uploaded image, and ref is its name or its ID. */
 static bool
 is_meant(struct images *im, const char *ref, const char *image, struct arena *a)
 {

@@ -1,4 +1,5 @@
-/* pending.h - requests that the daemon is still answering, by their IDs. */
+/* pending.h - requests that the daemon has not finished answering, indexed by
+ * ID. */
 #ifndef NET_DAEMON_API_PENDING_H
 #define NET_DAEMON_API_PENDING_H
 
@@ -13,13 +14,14 @@ struct pending_ops {
 	/* A piece of the request's body; see struct http_server_config. */
 	bool (*body)(struct pending *p, const void *piece, size_t len);
 	void (*drained)(struct pending *p); /* the client has caught up */
-	/* The client has gone, or the daemon stops. p has been removed. */
+	/* Called when the client has disconnected or the daemon is stopping. p
+	 * has already been removed. */
 	void (*gone)(struct pending *p);
 	/* The node's answer to the question with this ID (REQUEST_SHARE). */
 	void (*answer)(struct pending *p, const struct effect *f);
 };
 
-/* Part of the struct of whoever answers. */
+/* Embedded in the struct of the component that answers. */
 struct pending {
 	struct list link;
 	struct daemon *d;

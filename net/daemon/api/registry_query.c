@@ -23,7 +23,7 @@
 #include "core/manager/pull_auth.h"
 #include "exec/os/clock.h"
 
-#define QUESTIONS_MAX 16 /* at once */
+#define QUESTIONS_MAX 16 /* concurrent queries */
 /* Clients ask before they create a service, and should not wait long for a
  * registry that they may not need. */
 #define HERE_S 3.0
@@ -37,11 +37,11 @@ struct query {
 	struct child *child;
 	char *image; /* NULL: this host does not have it */
 	ev_timer timer;
-	bool is_needed; /* the version that this host has is no answer */
+	bool is_needed; /* do not fall back to this host's version */
 	enum tag_source source;
 	uint64_t tag_key; /* of a question whose failure is remembered; or 0 */
 	struct arena arena;
-	struct request *next;	/* goes on with the answer; or NULL */
+	struct request *next;	/* continues with the answer; or NULL */
 	const char *next_image; /* what it names */
 };
 
@@ -138,8 +138,8 @@ key_of_tag(const char *image)
 	return tag != NULL ? image_key(tag) : 0;
 }
 
-/* A client creates its service whatever the answer was, and Docker's does not
- * say that it has asked. */
+/* A client creates its service whatever the answer was, and Docker's client
+ * does not say that it has queried the registry. */
 static void
 remember_failure(struct daemon *d, uint64_t key)
 {
@@ -149,7 +149,8 @@ remember_failure(struct daemon *d, uint64_t key)
 		(struct unanswered){ key, clock_now().mono_ms + REMEMBERED_MS };
 }
 
-/* Returns whether a question for the tag has just failed, and forgets that. */
+/* Returns whether a query for the tag has just failed, and clears that
+ * record. */
 static bool
 take_failure(struct daemon *d, uint64_t key)
 {
@@ -325,7 +326,7 @@ is_name(const char *image, struct err *e)
 	return image_ref_parse(image, &a, &ref, e) == 0;
 }
 
-/* A pipeline has no login, so that of its service stands in. */
+/* A pipeline has no registry login, so its service's login is used instead. */
 static const char *
 login_for(struct daemon *d, const struct request *r, struct arena *a)
 {
@@ -410,7 +411,8 @@ api_registry_query(struct daemon *d, const struct request *r)
 		find_digest(d, r);
 }
 
-/* Without a pin, the first task decides. So no failure refuses the request. */
+/* Without a pin, the first task resolves the tag, so a failure here never
+ * rejects the request. */
 void
 api_pin_first(struct daemon *d, const struct request *r)
 {

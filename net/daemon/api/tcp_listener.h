@@ -1,9 +1,9 @@
 /*
  * tcp_listener.h - the API over TCP (swarm daemon -H tcp://ADDRESS). The daemon
- * only accepts. A process for each client, "swarm tcp-api", does TLS and passes
- * the data on: so requests can be given to other processes, which live longer
- * than the daemon. Without TLS, which is for clients of this host, there is no
- * such process. The port of --metrics-addr is here, too.
+ * only accepts. A process for each client, "swarm tcp-api", terminates TLS and
+ * relays the data, so that requests can be handed to other processes that
+ * outlive the daemon. Without TLS, which is for clients of this host, there is
+ * no such process. The port of --metrics-addr is here, too.
  */
 #ifndef NET_DAEMON_API_TCP_LISTENER_H
 #define NET_DAEMON_API_TCP_LISTENER_H

@@ -29,7 +29,8 @@ on_login(void *ctx, int fd)
 			 &(struct http_access){ .origin = HTTP_FROM_SSH });
 }
 
-/* Only the folder keeps others out, so it outlasts the daemon. */
+/* Only the directory's permissions keep others out, so the directory is kept
+ * after the daemon exits. */
 int
 api_users_open(struct daemon *d, struct err *e)
 {
@@ -84,8 +85,8 @@ record_of_local(struct daemon *d, const char *tag, const char *user_id,
 	return NULL;
 }
 
-/* Only the tables say what a recorded load means. An earlier user of the same
- * name may have left its loads. */
+/* Only the tables determine what a recorded upload refers to. An earlier user
+ * of the same name may have left uploads behind. */
 const char *
 api_image_meant(struct daemon *d, const struct request *r, const char *image,
 		struct arena *a)

@@ -1,5 +1,5 @@
-/* user_keys.c - writes the users' keys for sshd, makes their account, and
- * checks that sshd lets them in, and nobody else; see
+/* user_keys.c - writes the users' keys for sshd, creates their account, and
+ * checks that sshd lets them in, and no one else; see
  * core/protocol/user_keys.h. */
 #include "core/protocol/user_keys.h"
 
@@ -183,7 +183,7 @@ prepare_account(const struct call_run *x, const char *home)
 	"for c in $(grep -lsx -e sshd -e dropbear /proc/[0-9]*/comm); do "     \
 	"[ ${c%%comm}ns/net -ef /proc/self/ns/net ] && exit; done; "           \
 	"systemctl -q is-active ssh.socket sshd.socket"
-/* sshd tells whether it would take a key before it asks for a signature. */
+/* sshd reveals whether it would accept a key before it asks for a signature. */
 #define SSH_OFFERS                                                             \
 	"timeout 10 ssh -v -F none -o BatchMode=yes -o IdentitiesOnly=yes "    \
 	"-o IdentityAgent=none -o StrictHostKeyChecking=no "                   \

@@ -106,7 +106,7 @@ refuse(struct talk *t, int code, const struct err *e)
 }
 
 /* Closing a socket with unread data resets the connection, and the client could
- * lose the answer. It may go on sending for ever. */
+ * lose the answer. It may keep sending forever. */
 static void
 linger(void)
 {
@@ -255,7 +255,7 @@ find_owner(struct talk *t, struct layer_files *to, struct err *e)
 static int
 unpack(struct talk *t, const struct layer_files *to, struct err *e)
 {
-	/* Whoever may use this API may fill the disk. */
+	/* A client of this API is allowed to fill the disk. */
 	const struct decompress_limits none = { UINT64_MAX, UINT64_MAX,
 						UINT64_MAX };
 	struct decompress *u =

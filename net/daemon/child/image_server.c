@@ -24,7 +24,7 @@
 #include "exec/os/message.h"
 #include "net/daemon/child/child.h"
 
-#define IDLE_MS 12000 /* outlasts the interval of a protected standby */
+#define IDLE_MS 12000 /* longer than a protected standby's interval */
 #define LISTEN_FD CHILD_OUT
 
 struct server {

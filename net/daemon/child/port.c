@@ -62,7 +62,7 @@ connect_to(uint16_t port, struct err *e)
 
 	if (connect(fd, (const struct sockaddr *)&v4, sizeof(v4)) == 0)
 		return fs_take(&fd);
-	why = errno; /* that of IPv6 is often that there is none */
+	why = errno; /* IPv6 often fails only because it is unavailable */
 	if (connect(fd6, (const struct sockaddr *)&v6, sizeof(v6)) == 0)
 		return fs_take(&fd6);
 	own = connect_to_own(port);

@@ -2,8 +2,8 @@
  * volume_fill.c - fills a volume or a folder from a snapshot on this node. Each
  * order may be repeated after any step.
  *
- * A folder is filled in a hidden directory beside its path, so that one rename
- * puts it there:
+ * A folder is filled in a hidden directory next to its path, so that one rename
+ * puts it in place:
  *
  *   .NAME.swarm-JOB/_data
  *   .NAME.swarm-JOB/filled.NUMBER    _data is complete, and has this identity

@@ -16,7 +16,7 @@
 #include "net/daemon/child/child.h"
 #include "net/daemon/child/volume_link.h"
 
-#define NICE 19 /* the disk's scheduler heeds it, too */
+#define NICE 19 /* the I/O scheduler also honours it */
 
 static int
 change(const char *dir, const struct volume_job *job, struct arena *a,

@@ -1,5 +1,5 @@
 /*
- * volume_link.h - what two nodes say before a round of the copier
+ * volume_link.h - the handshake between two nodes before a round of the copier
  * (exec/copier/copier.h).
  *
  *   the target   a volume_ask for each volume

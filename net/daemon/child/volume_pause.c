@@ -1,5 +1,5 @@
-/* volume_pause.c - a sender has the writers of its volumes halted. The daemon
- * chooses them, and the sender then talks to their shims (SHIM_HOLD). */
+/* volume_pause.c - freezes the writers of a sender's volumes. The daemon
+ * selects the writers, and the sender then talks to their shims (SHIM_HOLD). */
 #include <errno.h>
 #include <poll.h>
 #include <sys/socket.h>

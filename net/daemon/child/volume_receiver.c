@@ -174,7 +174,8 @@ describe(struct round *w, const struct volume_order *o, int dir, struct err *e)
 	return fs_write_synced_at(dir, VOLUME_DESCRIPTION, out.p, out.len, e);
 }
 
-/* Only after the data, so that a copy never claims more than it has. */
+/* The lineage is written only after the data, so that a copy never claims
+ * writes that it does not have. */
 static int
 take_lineage(struct round *w, size_t at, int dir, struct err *e)
 {
@@ -226,7 +227,7 @@ on_bytes(void *ctx, uint64_t bytes)
 	on_progress(ctx, &(struct copier_progress){ .bytes_done = bytes });
 }
 
-/* The sender ends when this process does. */
+/* The sender exits when this process does. */
 static int
 fork_sender(struct round *w, const char *dir, struct err *e)
 {

@@ -127,8 +127,8 @@ round_new(const char *dir, const struct volume_orders *job, struct stream *s)
 	return w;
 }
 
-/* Returns a descriptor of the data. A disk that takes no writes is still read,
- * with the lineage that it has. */
+/* Returns a descriptor of the data. A read-only disk can still be read, with
+ * its existing lineage. */
 static int
 open_offer(struct round *w, const struct volume_order *o, bool last,
 	   struct buf *ret_preface)
@@ -155,7 +155,8 @@ open_offer(struct round *w, const struct volume_order *o, bool last,
 	return open_dir(arena_printf(&a, "%s/_data", path), &w->e);
 }
 
-/* path is that of the live copy, or of the copy on this host that is made. */
+/* path is that of the live copy, or of the copy that is being created on this
+ * host. */
 static int
 open_catalog(struct round *w, size_t i, const char *path, const char *peer)
 {

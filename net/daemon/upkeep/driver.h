@@ -16,8 +16,8 @@ void upkeep_driver_init(struct daemon *d, int argc, char **argv);
 void upkeep_driver_open(struct daemon *d);
 struct upkeep_reports *upkeep_driver_reports(struct daemon *d, struct arena *a);
 void upkeep_driver_start(struct daemon *d, const struct upkeep_order *o);
-/* Call it when all but the loop is closed. It does not return if the daemon has
- * stopped for a trial, and no signal has asked it to. */
+/* Call this when everything but the loop is closed. It does not return if the
+ * daemon has stopped to try a new binary, unless a signal asked it to stop. */
 void upkeep_driver_close(struct daemon *d, bool was_signalled);
 
 #endif

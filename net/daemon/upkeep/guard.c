@@ -1,8 +1,8 @@
 /*
- * guard.c - a process of the former program that watches a daemon on trial. If
- * the daemon exits, hangs, or is not installed in time, the guard records that,
- * kills it, and sees to it that the former program runs again. With autolock,
- * it unlocks either daemon.
+ * guard.c - a watchdog process that runs the previous binary and monitors a
+ * daemon on trial. If the daemon exits, hangs, or is not installed in time, the
+ * guard records that, kills it, and makes sure that the previous binary runs
+ * again. With autolock, it unlocks either daemon.
  */
 #include <errno.h>
 #include <poll.h>
@@ -147,7 +147,7 @@ read_thread(pid_t pid)
 	return t;
 }
 
-/* A daemon that exits ends the look at once. */
+/* If the daemon exits, the poll ends immediately. */
 static struct trial_look
 look_at(const struct upkeep_work *w, int daemon, pid_t pid)
 {

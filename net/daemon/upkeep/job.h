@@ -2,9 +2,10 @@
  * job.h - the process "swarm upkeep-job", which does one step of an upgrade or
  * a reboot, and answers with a struct upkeep_report.
  *
- * The daemon executes a new program in its own process, from a file beside the
- * installed one. That is replaced only after the trial. So whatever starts the
- * daemon after a crash or a power cut starts a program that has worked here.
+ * The daemon executes a new binary in its own process, from a file next to the
+ * installed one. The installed binary is replaced only after the trial.
+ * Whatever starts the daemon after a crash or a power cut therefore starts a
+ * binary that has worked on this host.
  */
 #ifndef NET_DAEMON_UPKEEP_JOB_H
 #define NET_DAEMON_UPKEEP_JOB_H

@@ -53,7 +53,8 @@ upkeep_record_load(const char *dir, int kind, struct arena *a,
 		   struct upkeep_record *ret)
 {
 	owned(buf_fini) struct buf data = { 0 };
-	/* Before the record: a guard saves that, and then removes its mark. */
+	/* Check the mark before reading the record, because a guard saves the
+	 * record first and then removes its mark. */
 	const bool has_guard = fs_exists(guard_mark(dir, a));
 	struct err e;
 

@@ -1,5 +1,5 @@
 /*
- * record.h - how far this host is in an upgrade or a reboot, in the files
+ * record.h - this host's progress in an upgrade or a reboot, in the files
  * ROOT/upkeep/upgrade and ROOT/upkeep/reboot. Two releases read and write them.
  * Writers hold flock(2) on the directory.
  */

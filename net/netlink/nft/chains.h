@@ -62,7 +62,7 @@ struct nft_plain_query {
 /* Calls each() for every rule of the chain, until it returns false. */
 int nft_each_plain_rule(struct nl *nl, struct nft_plain_query *q,
 			struct err *e);
-/* Parses a message. Returns false if it is no rule. Pure. */
+/* Parses a message. Returns false if it is not a rule. Pure. */
 bool nft_plain_rule_read(const struct nlmsghdr *h, const char *device,
 			 struct nft_plain_rule *ret);
 
