@@ -282,9 +282,7 @@ static const char *const of_0_6[] = {
 	/* Such a node refuses connections while a task is replaced. */
 	"Service.MayHold", "Task.IsAwaited",
 	/* Writes are not tracked, and a late first sync is no problem. */
-	"VolumeOrder.MayTrack", "VolumeOrder.MaxLossMs", "StandbyStatus.IsLate",
-	"StandbyStatus.Method", "StandbyStatus.MethodWhy",
-	"VolumeReport.MissedWrite",
+	"VolumeOrder.MaxLossMs", "StandbyStatus.IsLate",
 	/* Such a node accepts visitors even if it reaches no task. */
 	"ChecksOrders.OthersServe",
 	/* The restore point is a new copy. */
@@ -302,6 +300,9 @@ static const char *const of_0_6[] = {
 	"UpdateStatus.Awaited", "UpdateStatus.Waits", "UpdateStatus.FailedTask",
 	"UpdateStatus.Failure", "NodeStatus.Reason", "BackupSeries.Reason",
 	"BackupJob.Reason", "Move.Reason", "AddressStatus.Code",
+	"ProxyStatus.Reason", "VolumeWork.Reason", "StandbyStatus.Reason",
+	/* The failure of a detached backup is no problem, as in 0.5.0. */
+	"BackupSeries.Unseen", "BackupJob.Detached",
 	/* A warning or a question is left out, or a change does not wait. */
 	"TaskStatus.Layer", "Service.IsStep", "Service.Origin",
 	/* Tasks stay on a host that reboots or shuts down, as in 0.5.0. */
