@@ -146,7 +146,7 @@ cut_power() {
 	echo "The standby first waits until $lost can no longer be writing."
 	since "$began" 60 "the site answers again" has_entry
 	echo "${bold}curl https://$site/$plain"
-	visit
+	visit --connect-timeout 4 --max-time 10 # the first address is dead
 	wait_for 10 "the site runs on another host" test -n "$(host_of_site)"
 	show $asked swarm node ls
 	show $asked swarm volume ls

@@ -23,7 +23,7 @@ def test_there_and_back():
     with OwnCluster(1, 1) as c:
         m, new, before = c.hosts[0], other_build(c), everywhere(c)
         m.swarm("upgrade", "--dry-run", new)
-        check_in("no upgrade", m.swarm("upgrade", "status", ok=False))
+        check_in("no record of any upgrade", m.swarm("upgrade", "status", ok=False))
         check_in("completed on 2 of 2", m.swarm("upgrade", new))
         c.wait_running(new)
         check_in("h2: done: unchanged", m.swarm("upgrade", new))

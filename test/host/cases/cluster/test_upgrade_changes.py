@@ -62,7 +62,7 @@ def test_the_upgrade_names_the_objects_and_asks():
         check_in("Authorization\n  Concerns: route admin.test\n", said)
         check_in("containers\n  Concerns: route office.test\n", said)
         check_in("--accept-changes", m.swarm("upgrade", SWARM, ok=False))
-        check_in("no upgrade", m.swarm("upgrade", "status", ok=False))
+        check_in("no record of any upgrade", m.swarm("upgrade", "status", ok=False))
         m.swarm("upgrade", "-d", "--accept-changes", SWARM)
         c.wait_running(SWARM)
         wait_end(m)

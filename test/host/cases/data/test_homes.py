@@ -181,7 +181,7 @@ def test_services_that_share_data_stay_and_move_together():
         own_folder(has, "site")
         deploy = ["stack", "deploy", "--resolve-image", "never", "-c", "-", "s"]
         text = (STACK % {"image": IMAGE}).encode()
-        check_in("with volume s_y, which it shares with s_b",
+        check_in("by volume s_y, which it shares with s_b",
                  m.swarm(*deploy, "--dry-run", stdin=text, ok=False))
         m.swarm(*deploy, stdin=text)
         first = home(c, "s_a")
