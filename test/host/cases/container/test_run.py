@@ -119,11 +119,11 @@ def test_a_host_port_belongs_to_one_that_runs():
             n.docker("create", "--name", name, "-p", "18080:80",
                      "swarm/whoami")
         n.docker("start", "one")
-        check_in("port 18080/tcp is already allocated to container one ",
+        check_in("port 18080/tcp is already allocated to container one\n",
                  n.docker("start", "two", ok=False))
         check_in("GET / HTTP/1.1", curl("http://127.0.0.1:18080/"))
         n.create("--name", "web", "--publish", "18081:80", "swarm/whoami")
-        check_in("port 18081/tcp is already allocated to service web ",
+        check_in("port 18081/tcp is already allocated to service web\n",
                  n.docker("run", "-p", "18081:80", "swarm/whoami", ok=False))
         n.docker("stop", "one")
         n.docker("start", "two")

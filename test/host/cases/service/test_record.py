@@ -227,7 +227,7 @@ def test_up_gives_advice_that_works():
         s.up({"web": service(**ports), "job": job})
         said = s.up({"web": service(**ports), "job": job}, "--dry-run", "job", ok=False)
         check("runs again" in said and "failed" not in said, said)
-        check_in("--remove-orphans to remove it", s.up({"app": service(**ports)}, ok=False))
+        check_in("--remove-orphans removes it", s.up({"app": service(**ports)}, ok=False))
         s.up({"app": service(**ports)}, "--remove-orphans")
         s.m.swarm("stack", "stop", "--stack", "shop")
         s.up({"app": service(**ports)})
