@@ -37,6 +37,7 @@
 #define DRAIN_MS 1000
 #define CLIENT_MS 10000 /* after the end, for a client that does not read */
 /* poll() reports room in a socket only when most of it is free. */
+#define HANDLER_LOOK_MS 200
 #define COPY_AGAIN_MS 100
 /* like Docker's shims: among the last ones to be killed */
 #define OOM_SCORE "-998"
@@ -504,6 +505,8 @@ timeout_ms(const struct shim *s)
 
 	if (s->kill_ms != 0)
 		first = min_u64(first, s->kill_ms);
+	if (s->kill_ms != 0 && s->dropped_signal != 0)
+		first = min_u64(first, now + HANDLER_LOOK_MS);
 	if (s->drain_ms != 0)
 		first = min_u64(first, drained_at(s));
 	if (log_copy_is_late(&s->copy))
@@ -595,6 +598,7 @@ tick(struct shim *s)
 	shim_probe_tick(s, now);
 	if (log_copy_is_late(&s->copy))
 		shim_output_retry(s);
+	shim_hooks_repeat_signal(s);
 	if (s->kill_ms != 0 && now >= s->kill_ms) {
 		shim_signal(s, SIGKILL);
 		s->kill_ms = 0;

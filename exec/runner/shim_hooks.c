@@ -1,7 +1,8 @@
 /*
  * shim_hooks.c - the commands of post_start and pre_stop. They run one after
  * the other, like health checks, and their output goes to the container's log.
- * The preparation has written the process of each into a file.
+ * The preparation has written the process of each into a file. The stop signal
+ * follows pre_stop.
  */
 #include <limits.h>
 #include <signal.h>
@@ -18,6 +19,29 @@
 /* A request with so much grace is a signal, and no stop. */
 #define ONLY_SIGNAL_NS (INT64_C(365) * 86400 * NS_PER_S)
 #define FAILED_GRACE_NS (10 * NS_PER_S)
+
+/* The kernel drops a signal for which the first process has no handler, as
+ * while it starts. */
+static void
+signal_stop(struct shim *s, int number)
+{
+	const bool had_handler = process_catches(s->state.pid, number);
+
+	shim_signal(s, number);
+	if (number != SIGKILL && !had_handler &&
+	    !process_catches(s->state.pid, number))
+		s->dropped_signal = number;
+}
+
+void
+shim_hooks_repeat_signal(struct shim *s)
+{
+	if (s->kill_ms == 0 ||
+	    !process_catches(s->state.pid, s->dropped_signal))
+		return;
+	shim_signal(s, s->dropped_signal);
+	s->dropped_signal = 0;
+}
 
 static void
 put_log(struct shim *s, const char *text, size_t len)
@@ -43,7 +67,7 @@ end_hooks(struct shim *s, const char *failure)
 		put_log(s, line, strlen(line));
 	}
 	if (was.signal != 0) {
-		shim_signal(s, was.signal);
+		signal_stop(s, was.signal);
 	} else if (failure != NULL) {
 		s->has_failed_hook = true;
 		shim_stop(s, 0, FAILED_GRACE_NS);
@@ -84,9 +108,13 @@ shim_hooks_pre_stop(struct shim *s, int number, int64_t grace_ns)
 	const uint64_t limit_ms =
 		(uint64_t)(grace_ns / NS_PER_MS) * PRE_STOP_PERCENT / 100;
 
-	if (number == SIGKILL || limit_ms == 0 || grace_ns >= ONLY_SIGNAL_NS ||
-	    s->state.phase != SHIM_RUNNING) {
+	if (grace_ns >= ONLY_SIGNAL_NS) {
 		shim_signal(s, number);
+		return;
+	}
+	if (number == SIGKILL || limit_ms == 0 ||
+	    s->state.phase != SHIM_RUNNING) {
+		signal_stop(s, number);
 		return;
 	}
 	if (s->hooks.signal != 0)

@@ -88,9 +88,10 @@ struct shim {
 	/* while running */
 	int init_pidfd;
 	struct oom_watch oom;
-	pid_t starter;	  /* the runtime's start command; 0: none */
-	int fifo;	  /* or the FIFO that the created process waits for */
-	uint64_t kill_ms; /* when to send SIGKILL; 0: never */
+	pid_t starter;	    /* the runtime's start command; 0: none */
+	int fifo;	    /* or the FIFO that the created process waits for */
+	uint64_t kill_ms;   /* when to send SIGKILL; 0: never */
+	int dropped_signal; /* the stop signal, if it had no handler */
 	/* when to stop waiting for output after the end; 0: not ended */
 	uint64_t drain_ms;
 	struct shim_halt halt;
@@ -119,6 +120,8 @@ void shim_stop(struct shim *s, int number, int64_t grace_ns);
  * follows the others. */
 void shim_hooks_post_start(struct shim *s);
 void shim_hooks_pre_stop(struct shim *s, int number, int64_t grace_ns);
+/* Sends a dropped stop signal again, once, if it now has a handler. */
+void shim_hooks_repeat_signal(struct shim *s);
 void shim_hooks_exited(struct shim *s, const struct shim_probe *p, int code);
 
 /* shim_report.c: events for the daemon. */

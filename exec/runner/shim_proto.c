@@ -74,10 +74,10 @@ shim_state_write(const char *dir, const struct shim_state *s, struct err *e)
 	return fs_write(path, s, sizeof(*s), 0600, e);
 }
 
-/* The start time is field 22. Field 2 is the name and may contain anything, so
- * count from its end. */
-uint64_t
-process_born(int64_t pid)
+/* Returns a number of /proc/PID/stat, or 0. Field 2 is the name and may contain
+ * anything, so count from its end. */
+static uint64_t
+stat_field(int64_t pid, int number)
 {
 	char path[40], text[1024];
 	own_fd int fd = -1;
@@ -93,7 +93,20 @@ process_born(int64_t pid)
 		return 0;
 	text[n] = '\0';
 	at = strrchr(text, ')');
-	for (int i = 0; at != NULL && i < 20; i++)
+	for (int i = 0; at != NULL && i < number - 2; i++)
 		at = strchr(at + 1, ' ');
 	return at != NULL ? strtoull(at, NULL, 10) : 0;
+}
+
+uint64_t
+process_born(int64_t pid)
+{
+	return stat_field(pid, 22);
+}
+
+bool
+process_catches(int64_t pid, int number)
+{
+	return number >= 1 && number <= 31 &&
+	       (stat_field(pid, 34) >> (number - 1) & 1) != 0;
 }

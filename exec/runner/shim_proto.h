@@ -121,5 +121,7 @@ int shim_state_write(const char *dir, const struct shim_state *s,
 
 /* Returns the start time of a process in ticks, 0 if it does not exist. */
 uint64_t process_born(int64_t pid);
+/* Returns whether it has a handler for the signal. */
+bool process_catches(int64_t pid, int number);
 
 #endif

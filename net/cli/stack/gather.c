@@ -75,7 +75,7 @@ cmd_stack_gather(struct cli *cli, const struct parsed *p)
 
 const struct command gather_commands[] = {
 	{ "stack gather", NULL, "[OPTIONS] [STACK]",
-	  "Move a stack's volumes to one host, so that they fail over together",
+	  "Move a stack's volumes to one host, to fail over together",
 	  "swarm stack gather shop",
 	  FLAGS(ACCEPT, ON("The host that gets the volumes (default: the one "
 			   "that has most of the data)")),

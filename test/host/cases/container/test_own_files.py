@@ -43,3 +43,16 @@ def test_a_reboot_keeps_the_files():
             c.hosts[0].power_off()
             c.hosts[0].boot()
             expect_starts(p, count)
+
+
+def test_a_program_that_is_still_starting_gets_its_stop_signal():
+    """The kernel drops a signal for which PID 1 has no handler yet."""
+    slow = "sleep 5; trap 'echo stopped >/d/end; exit' TERM; while :; do sleep 0.1; done"
+    with Cluster(managers=1) as c:
+        p = shop(c)
+        write(p, web={**service("./data:/d", entrypoint=["sh", "-c", slow]),
+                      "init": False, "stop_grace_period": "40s"})
+        p.swarm("up", "-d")
+        p.host.wait_running("shop_web", 1)
+        p.swarm("stack", "restart")
+        check(sh(p, "web", "cat /d/end") == "stopped", "it was not killed")

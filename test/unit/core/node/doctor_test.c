@@ -278,7 +278,7 @@ T(each_cause_of_a_broken_path_has_its_own_text)
 		EQ(problems(), 1);
 		SAYS(rows[i].says);
 		EQ(strstr(buf_cstr(&told), "Tolerable") != NULL,
-		   str_starts(rows[i].says, "broken up"));
+		   str_starts(rows[i].says, "fragmented"));
 		snprintf(check, sizeof(check), "\"ok\",\"Check\":\"%s\"",
 			 rows[i].check);
 		SAYS_NOT(check);

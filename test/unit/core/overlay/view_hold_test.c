@@ -55,6 +55,7 @@ T(only_planned_changes_hold_connections)
 		{ "told to stop", NET_TASK_UP, NET_TASK_DRAINING, 0, 1, 1 },
 		{ "stopped", NET_TASK_DRAINING, GONE, 0, 1, 1 },
 		{ "its successor", NET_TASK_THERE, NET_TASK_UP, 1, 1, 1 },
+		{ "one that has moved", GONE, NET_TASK_THERE, 1, 1, 1 },
 		{ "crashed", NET_TASK_UP, GONE, 1, 1, 0 },
 		{ "restarted", NET_TASK_THERE, NET_TASK_UP, 0, 1, 0 },
 		{ "first heard of", GONE, NET_TASK_UP, 1, 1, 0 },
@@ -69,9 +70,10 @@ T(only_planned_changes_hold_connections)
 		one_network(v);
 		put_web(v, "net", rows[i].may_hold);
 		put_task(v, rows[i].from, rows[i].is_awaited);
-		OK(!is_held_at(v, 1000));
+		view_tick(v, 1000);
+		OK(!is_held_at(v, 60000));
 		put_task(v, rows[i].to, rows[i].is_awaited);
-		EQ(is_held_at(v, 2000), rows[i].holds);
+		EQ(is_held_at(v, 61000), rows[i].holds);
 		view_free(v);
 	}
 }
