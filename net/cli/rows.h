@@ -118,8 +118,7 @@ int accept_check(const char *value, struct err *e);
 	     "Return immediately; do not wait until " what)
 #define NO_PROGRESS                                                            \
 	FLAG("quiet", 'q', FLAG_BOOL, "Wait without showing progress")
-#define DO_NOT_ASK                                                             \
-	FLAG("force", 'f', FLAG_BOOL, "Do not prompt for confirmation")
+#define DO_NOT_ASK FLAG("force", 'f', FLAG_BOOL, "Skip the confirmation prompt")
 #define OUTPUT                                                                 \
 	FLAG("output", 'o', FLAG_STRING,                                       \
 	     "File for the archive (default standard output)")
@@ -302,7 +301,7 @@ int accept_check(const char *value, struct err *e);
 	     "Grant all capabilities and devices, without seccomp or " \
 	     "AppArmor"), \
 	FLAG("shm-size", 0, FLAG_BYTES, \
-	     "Size of /dev/shm (default 64MiB)"), \
+	     "Shared memory limit (/dev/shm) (default 64MiB)"), \
 	FLAG("uts", 0, FLAG_STRING, \
 	     "UTS namespace: \"private\" (the default) or \"host\"")
 #define CONTAINER_FLAGS \

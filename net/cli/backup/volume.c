@@ -99,7 +99,7 @@ static const struct flag restore_flags[] = {
 	     "unchanged"),
 	BACKUP_AT,
 	DETACH("it is restored"),
-	FLAG("force", 'f', FLAG_BOOL, "Do not prompt for confirmation"),
+	FLAG("force", 'f', FLAG_BOOL, "Skip the confirmation prompt"),
 	ON_WHICH,
 	FLAG("path", 0, FLAG_STRING,
 	     "With --as: restore only this file or directory of the volume"),
