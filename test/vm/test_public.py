@@ -221,7 +221,7 @@ def a_failing_pair_changes_nothing(w):
 def a_failed_switch_is_undone(w):
     """The plain probes pass the port, but ESP does not."""
     block("udp dport 4790 @th,64,32 != 0x08000000")
-    check_in('"off" again', w.a.swarm("update", "--encryption", "on", ok=False))
+    check_in('reset to "off"', w.a.swarm("update", "--encryption", "on", ok=False))
     check(w.setting() == "off", w.setting())
     wait_for("the port is closed", lambda: not holders(w.a) and not holders(w.b))
     w.goes_on("the failed switch")
