@@ -52,12 +52,19 @@ host_of_site() {
 		--format '{{.Node}} {{.CurrentState}}' | sed -n 's/ Running.*//p'
 }
 
-# The name has an address record for each host. Like a browser, curl tries the
-# next one if a host does not answer.
-visit() { # CURL-FLAG...
-	curl -fsS --max-time 3 --connect-timeout 1 --noproxy '*' \
+ask_host() { # NUMBER CURL-FLAG...
+	address=$net.$1
+	shift
+	curl -fsS --max-time 5 --connect-timeout 1 --noproxy '*' \
 		--cacert "$dir/root.pem" \
-		--resolve "$site:443:$net.1,$net.2,$net.3" "$@" "https://$site/"
+		--resolve "$site:443:$address" "$@" "https://$site/"
+}
+
+# The name has an address record for each host. Like a browser, this tries the
+# next one if a host does not answer. Debian's curl does not do so reliably.
+visit() { # CURL-FLAG...
+	ask_host 1 "$@" 2>/dev/null || ask_host 2 "$@" 2>/dev/null ||
+		ask_host 3 "$@"
 }
 
 has_entry() {
@@ -146,7 +153,7 @@ cut_power() {
 	echo "The standby first waits until $lost can no longer be writing."
 	since "$began" 60 "the site answers again" has_entry
 	echo "${bold}curl https://$site/$plain"
-	visit --connect-timeout 4 --max-time 10 # the first address is dead
+	visit
 	wait_for 10 "the site runs on another host" test -n "$(host_of_site)"
 	show $asked swarm node ls
 	show $asked swarm volume ls
