@@ -300,7 +300,7 @@ gate_lets_prepare(struct agent *a, struct local_task *lt)
 }
 
 /* Only the leader can say which volume a copy without a mark is. Without any
- * orders, the node goes on as in check_lineage(). */
+ * orders, the node proceeds as in check_lineage(). */
 static bool
 awaits_mark(const struct volume_gate *g, const struct hold *h)
 {

@@ -484,7 +484,7 @@ begin_with_former(struct change *c, const char *to, struct err *e)
 }
 
 /* The label of its state has the old ID, so it is incomplete under the new
- * name. Returns false if the snapshot has to be made anew. */
+ * name. Returns false if the snapshot must be copied whole. */
 static bool
 begin_with_point(struct change *c, const char *to)
 {
