@@ -139,7 +139,7 @@ is_adopted(const struct volume_orders *orders, const struct task *t,
 	return false;
 }
 
-/* Otherwise a task that fails at once could be replaced on another node. */
+/* Otherwise a task that fails immediately could be replaced on another node. */
 const char *
 unnamed_awaited(const struct agent *a, const struct local_task *lt,
 		struct arena *arena)

@@ -37,7 +37,7 @@ struct control_member {
 	uint32_t answer, voters, needed;
 };
 
-/* What the node knows in addition to the tables. */
+/* The node's knowledge that is not in the tables. */
 struct control_env {
 	const struct state *state;	       /* NULL: not in a cluster */
 	const struct controllers *controllers; /* NULL: not the leader */

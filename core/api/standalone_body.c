@@ -1,7 +1,7 @@
 /*
  * standalone_body.c - reads the body of Docker's request to create a
  * container, and makes it into the spec of a service with one task. A setting
- * that services lack is refused by name.
+ * that services do not have is refused by name.
  */
 #include <errno.h>
 #include <string.h>

@@ -460,8 +460,8 @@ control_init_read(const struct control_env *env, const struct request *r,
 	return true;
 }
 
-/* A new cluster has no earlier release to go back to, so its audit begins at
- * once (core/audit/audit.h). */
+/* A new cluster has no earlier release to go back to, so its audit begins
+ * immediately (core/audit/audit.h). */
 static void
 put_audit(struct control *c)
 {

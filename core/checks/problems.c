@@ -7,7 +7,7 @@
 #include "core/checks/checks_impl.h"
 #include "core/codec/strings.h"
 
-/* Less does no harm, and may be the delay of a report. */
+/* Less is harmless, and may be the delay of a report. */
 
 static const struct checks_report *
 report_of(const struct search *s, const struct node_object *n)

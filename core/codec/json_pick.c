@@ -36,7 +36,7 @@ after_braces(const char *s)
 	return s;
 }
 
-/* Returns false if the list lacks the name. */
+/* Returns false if the name is not in the list. */
 static bool
 find_field(const char *fields, const char *name, const char **ret_inner)
 {

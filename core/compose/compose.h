@@ -98,7 +98,8 @@ int compose_name(const struct compose_input *in, struct arena *a,
 		 struct err *e);
 
 /* Reads and merges the files. Fails with one or several lines, each "FILE:LINE:
- * services.web.ports: ...". notices has lines for people: what is ignored. */
+ * services.web.ports: ...". notices has messages for the user about ignored
+ * settings. */
 int compose_load(const struct compose_input *in, struct arena *a,
 		 struct doc **ret, struct strings *notices, struct err *e);
 

@@ -34,7 +34,7 @@ enum doc_tag {
 	DOC_OVERRIDE, /* !override: nothing of the other one stays */
 };
 
-/* What a path was relative to before it was made absolute. */
+/* The directory that a path was relative to before it was made absolute. */
 enum doc_anchor { DOC_AT_ROOT, DOC_AT_FILE, DOC_AT_HOME };
 
 struct doc {

@@ -193,7 +193,7 @@ apply_allows(const struct service_spec *from, struct service_spec *to,
 
 /* ---- all labels ---------------------------------------------------------- */
 
-/* The services of a stack file lack the label. */
+/* The services of a stack file do not have the label. */
 static int
 apply_meaning(struct kvs *labels, struct arena *a, struct err *e)
 {

@@ -66,8 +66,8 @@ bytes_text(uint64_t n, struct arena *a)
 	return arena_printf(a, "%llu%c", (unsigned long long)n, *unit);
 }
 
-/* A member of a list comes as JSON, which may be cut. Returns "" if it lacks
- * the name. */
+/* A member of a list comes as JSON, which may be cut. Returns "" if the name is
+ * missing. */
 static const char *
 member_of(const char *json, const char *name, struct arena *a)
 {

@@ -14,7 +14,7 @@
  * are attached to it.
  *
  * A draining task takes no new connections and is stopped only when no node
- * sends it any. The nodes that were told to stop sending confirm once their
+ * sends it any. The nodes that were asked to stop sending confirm once their
  * kernel has the change; when all have confirmed, the task's node is notified.
  */
 #ifndef CORE_DISPATCHER_DISPATCHER_H
@@ -184,7 +184,7 @@ struct dispatcher_out {
 	enum dispatch what;
 	struct route route;
 	uint64_t call, session;
-	int64_t period_ns; /* HEARD: until the next heartbeat; 0: at once */
+	int64_t period_ns; /* HEARD: until the next heartbeat; 0: immediately */
 	int code;	   /* DONE */
 	const char *why;
 	struct dispatcher_settings settings;

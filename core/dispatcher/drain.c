@@ -1,11 +1,11 @@
 /*
  * drain.c - lets a task's connections finish before it is stopped. All nodes
- * that share a network with the task are told that it takes no new connections,
- * and confirm once their kernel has the change. When all have confirmed, the
- * task's node is notified. Silent nodes cause only a short delay, and nodes
- * that are gone or suspected dead cause none. A node that is between two
- * sessions, as after a change of leader, is waited for, because its kernel
- * still sends traffic.
+ * that share a network with the task are notified that it takes no new
+ * connections, and confirm once their kernel has the change. When all have
+ * confirmed, the task's node is notified. Silent nodes cause only a short
+ * delay, and nodes that are gone or suspected dead cause none. A node that is
+ * between two sessions, as after a change of leader, is waited for, because its
+ * kernel still sends traffic.
  *
  * All tasks that start to drain at the same time form one drain. Its number
  * (the mark) comes back in the confirmations. Each worker has a bit for each

@@ -211,8 +211,9 @@ update_item(struct dispatcher *d, enum object_type type, const char *network_id,
 	set_item(d, network_id, key, NULL);
 }
 
-/* No task depends on a node without tasks. A removed node is shut out at once.
- */
+/* No task depends on a node without tasks. A removed node is shut out
+ *
+ * immediately. */
 static bool
 may_wait(const struct dispatcher *d, enum object_type type,
 	 const struct object *after)
@@ -319,7 +320,8 @@ dispatcher_net_attach(struct dispatcher *d, struct worker *w,
 		struct worker_net *s = &w->nets[i - 1];
 
 		s->attached = strings_has(&wanted, s->net->id);
-		/* Workers that have the items must be told to remove them. */
+		/* Workers that have the items must be ordered to remove
+		 * them. */
 		if (!s->attached && (!s->sent || w->session == 0))
 			worker_net_remove(d, w, i - 1);
 	}

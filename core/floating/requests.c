@@ -173,7 +173,8 @@ put(struct control *c, const struct floating_spec *spec)
 	f->since = c->env->now.wall_ns;
 	model_copy(&floating_spec_type, spec, object_arena(f), &f->spec);
 	tx_put(&c->ret->tx, f, TX_ABSENT);
-	/* Two requests at once must not both get an IP, or the last place. */
+	/* Two requests concurrently must not both get an IP, or the last
+	 * place. */
 	tx_put(&c->ret->tx, object_clone(cluster), cluster->head.version.index);
 	control_propose(c, 201, arena_printf(c->a, "{\"ID\":\"%s\"}\n", id));
 }

@@ -48,8 +48,8 @@ void gossip_free(struct gossip *g); /* g may be NULL */
 /*
  * Sets the list of all current members, each once, at most GOSSIP_MEMBERS_MAX.
  * It may contain this node. New members start alive. A changed address is used
- * at once. Members not in v are forgotten without a verdict. Cheap if v is the
- * same list as last time in the same order.
+ * immediately. Members not in v are forgotten without a verdict. Cheap if v is
+ * the same list as last time in the same order.
  */
 void gossip_members(struct gossip *g, const struct gossip_member *v,
 		    size_t count, uint64_t now_ms);
@@ -62,7 +62,7 @@ void gossip_members(struct gossip *g, const struct gossip_member *v,
 void gossip_packet(struct gossip *g, const char *addr, const void *p,
 		   size_t len, uint64_t now_ms);
 /* The host at addr refused a packet (ICMP port unreachable): probes its member
- * again at once. */
+ * again immediately. */
 void gossip_refused(struct gossip *g, const char *addr, uint64_t now_ms);
 /*
  * Pass in all received packets first: an unread answer counts as no answer. A

@@ -29,7 +29,7 @@
 #define HELPS_MAX 64
 #define ACCUSERS_MAX 3
 #define SUSPECT_MAX_MS (2 * GOSSIP_SUSPECT_MS) /* with a single accuser */
-/* All members hear an accusation at once: random delay of their probes. */
+/* All members hear an accusation concurrently: random delay of their probes. */
 #define ASK_SPREAD_MS 150
 #define ASK_AGAIN_MS 100
 #define REFUSALS 2 /* refused packets that fail a probe */

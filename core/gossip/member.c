@@ -142,8 +142,8 @@ move(struct gossip *g, struct member *m, enum gossip_state to)
 	gossip_out_verdict(g, m);
 }
 
-/* Returns true if the member has announced its absence and nothing newer was
- * heard of it. */
+/* Returns true if the member has announced its absence and nothing newer is
+ * known about it. */
 static bool
 is_away(const struct gossip *g, const struct member *m)
 {

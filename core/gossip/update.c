@@ -3,7 +3,7 @@
  * receiver, if any; then updates, each sent a number of times that grows with
  * the logarithm of the members; then a few of the suspect and dead members in
  * turn, for nodes that started late or lost packets. New updates are also
- * pushed to a few members at once, which pass them on.
+ * pushed to a few members immediately, which pass them on.
  *
  * There is at most one update per member, made from its state when it is sent:
  * the queue cannot outgrow the members.

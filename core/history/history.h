@@ -110,7 +110,7 @@ struct entry_verdict {
 	/* While it is running: */
 	bool is_verifying;
 	uint64_t wake_ms; /* look again after this time; 0: after a change */
-	struct deployment shown; /* its services, and what it waits for */
+	struct deployment shown; /* its services, and why it waits */
 };
 
 /* Evaluates a numbered entry. Only verdict_reach() advances the timers in j, so

@@ -259,7 +259,7 @@ last_deployment(struct entries all)
 	return all.count;
 }
 
-/* A user may mean the last deployment, which release 0.3.0 took back. Returns
+/* A user may mean the last deployment, which release 0.3.0 rolled back. Returns
  * NULL unless a rollback to this entry leaves that in effect. */
 static const char *
 what_stays(struct entries all, const struct stack_entry *to, struct arena *a)

@@ -117,7 +117,7 @@ image_loads_record(struct control *c)
 		control_reply_text(c, "");
 }
 
-/* A client that names no service may have been told the tag of another one. */
+/* A client that names no service may have received the tag of another one. */
 static void
 guard_digests(struct control *c)
 {

@@ -6,9 +6,9 @@
  *
  * During a rotation the next root signs. Its certificates carry the next root
  * cross-signed by the old one, so nodes that trust only the old root accept
- * them, too. All nodes are told to trust both roots and are asked in batches to
- * renew. Once every node has a certificate of the next root, that root replaces
- * the old one.
+ * them, too. All nodes are ordered to trust both roots, and are asked in
+ * batches to renew. Once every node has a certificate of the next root, that
+ * root replaces the old one.
  */
 #ifndef CORE_MANAGER_CA_H
 #define CORE_MANAGER_CA_H

@@ -1,7 +1,7 @@
 /*
  * job.c - jobs: their tasks run until they complete. A replicated job completes
- * a number of times, at most so many at once, and each completion has its own
- * slot; a global job completes once on each node.
+ * a number of times, at most so many concurrently, and each completion has its
+ * own slot; a global job completes once on each node.
  *
  * Tasks know by their job_iteration which run they belong to. A run begins when
  * the tasks of the earlier ones have stopped, so that no two runs overlap. The
@@ -125,7 +125,7 @@ job_skip_done(struct work *k, struct task_span tasks)
 }
 
 /* Returns whether a task of the slot runs, or will. A task that has failed
- * stays wanted until its restart delay is over. */
+ * stays wanted until its restart delay has passed. */
 static bool
 is_busy(const struct work *k, const struct slot *slot)
 {

@@ -1,8 +1,8 @@
 /*
  * node_grace.h - how long a silent node may take to come back before its tasks
- * are replaced. Load balancers skip its tasks at once. Replacing them waits,
- * because a host that loses packets for a moment still runs the tasks and still
- * has their volumes.
+ * are replaced. Load balancers skip its tasks immediately. Replacing them
+ * waits, because a host that loses packets for a moment still runs the tasks
+ * and still has their volumes.
  *
  * The grace period is a label, so that Docker's clients and stack files can set
  * it and keep it when they change something else: they drop fields that they do
@@ -16,7 +16,8 @@
 #include "core/state/state.h"
 
 /* The status message of a node that is down because it fell silent. A node that
- * left the cluster has another message, and its tasks are replaced at once. */
+ * left the cluster has another message, and its tasks are replaced immediately.
+ */
 #define NODE_GRACE_SILENT "heartbeat failure"
 /* Time from a node's last packet until it is marked down. The periods in the
  * labels include it. */

@@ -1,6 +1,6 @@
 /*
  * pull_auth.h - finds the trust and the credentials with which a node pulls a
- * task's image. The credentials are sent beside the task and never become part
+ * task's image. The credentials are sent with the task but never become part
  * of it, so that no node stores them and no answer of the API shows them.
  */
 #ifndef CORE_MANAGER_PULL_AUTH_H

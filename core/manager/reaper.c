@@ -78,8 +78,8 @@ reaper_slots(struct work *k)
 }
 
 /* Returns whether the wait that began at "from" is still running. If that time
- * is far in the future, an earlier leader's clock was wrong, and the wait is
- * over. */
+ * is far in the future, an earlier leader's clock was wrong, and the wait
+ * ends. */
 static bool
 is_waiting(struct work *k, int64_t wait, int64_t from)
 {

@@ -66,7 +66,7 @@ slot_for(struct slots *s, const struct task *t, enum mode mode)
 }
 
 /* Returns whether t was to be removed and has stopped: such tasks are deleted
- * at once. */
+ * immediately. */
 static bool
 is_removed(const struct task *t)
 {

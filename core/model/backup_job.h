@@ -31,7 +31,8 @@ struct backup_subject {
 	const char *volume_id;
 };
 
-/* What jobs have found in the target; see core/protocol/backup/catalog.h. */
+/* The results of jobs that read the target; see core/protocol/backup/catalog.h.
+ */
 struct backup_evidence {
 	uint64_t number, size_bytes; /* of the last backup */
 	int64_t set_at;		     /* of the target at that backup */

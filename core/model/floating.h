@@ -33,7 +33,7 @@ enum fitness {
 };
 extern const struct enum_names fitness_names;
 
-/* What a node reports about one address. */
+/* A node's report about one address. */
 struct floating_status {
 	const char *address_id;
 	int fitness;	    /* enum fitness */

@@ -94,7 +94,7 @@ bool task_state_ended(int state); /* > RUNNING */
  * complete. */
 bool task_is_wanted(const struct task *t);
 /* The status message of a task that a user restarted, with the state SHUTDOWN.
- * Its service starts another one at once. */
+ * Its service starts another one immediately. */
 #define TASK_RESTARTED "restarted"
 /* Returns whether an update would leave t alone, or t belongs to the current
  * run of a job. The versions alone are not enough: scaling changes the spec's

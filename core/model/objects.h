@@ -493,7 +493,7 @@ struct disk_space {
 	uint64_t free_bytes; /* without what is reserved for root */
 	uint64_t total_inodes, free_inodes;
 };
-/* What a node uses now; for ?usage=true, never stored. */
+/* A node's current resource usage; for ?usage=true, never stored. */
 struct node_usage {
 	uint64_t cpu_permille; /* of all its processors */
 	uint64_t memory_bytes; /* excluding reclaimable memory */

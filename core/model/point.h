@@ -88,7 +88,7 @@ struct point {
 
 /*
  *   WAITING -> COPYING -> STOPPING -> COMMITTING -> ARRIVING -> ENDED
- *                 `-- without a stack to set back -----^
+ *                 `-- without a stack to restore ------^
  *
  * A carry (data migration) begins with STOPPING, and continues with WAITING.
  * Until the commit, a failure leads to CLEANING, and changes nothing.

@@ -17,7 +17,7 @@ struct system_image {
 	/* The remaining fields are valid while the feature's setting names this
 	 * image. */
 	const char *tried;
-	struct image_pin *next; /* what its tag resolves to now, or NULL */
+	struct image_pin *next; /* the current target of its tag, or NULL */
 	const char *failure;
 	int64_t failed_at, paused_at; /* of the first and the last failure */
 	int64_t retry_at;	      /* 0 if next was given up */

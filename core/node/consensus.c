@@ -274,11 +274,11 @@ is_outsider(const struct node *n, const struct raft_msg *m)
 }
 
 /*
- * Returns true if the sender is a former member that has to be told so. The
- * leader knows its members. Another manager is sure only if it follows a
- * leader, has applied everything committed, and its tables give the sender
- * another raft ID or none. It has to answer, too, because the sender may be
- * unable to reach the leader.
+ * Returns true if the sender is a former member that has to be notified of
+ * that. The leader knows its members. Another manager is sure only if it
+ * follows a leader, has applied everything committed, and its tables give the
+ * sender another raft ID or none. It has to answer, too, because the sender may
+ * be unable to reach the leader.
  */
 static bool
 is_gone(const struct node *n, const struct sender *from,

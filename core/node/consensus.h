@@ -27,7 +27,7 @@ void consensus_on_gone(struct node *n, const struct sender *from,
 /*
  * Answers a request that was served from the current tables, once a quorum has
  * confirmed that this node was still the leader when the request arrived
- * (Ongaro 2014, section 6.4). With a single voter it answers at once. If
+ * (Ongaro 2014, section 6.4). With a single voter it answers immediately. If
  * leadership was lost, the request is retried. Takes over the content of body.
  */
 void consensus_reply(struct node *n, const struct request *r, int status,

@@ -1,5 +1,5 @@
 /*
- * consensus_snapshot.c - transfers the state to a manager that lacks more
+ * consensus_snapshot.c - transfers the state to a manager that is missing more
  * entries than the log still has. The sender references the immutable objects
  * of one applied index and packs them piece by piece, while writes continue.
  * The receiver puts them together.

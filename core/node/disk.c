@@ -56,7 +56,7 @@ disk_fini(struct node *n)
 	batch_free(n->disk.filling);
 }
 
-/* Returns true if the batch is urgent, or its delay is over. */
+/* Returns true if the batch is urgent, or its delay has passed. */
 static bool
 is_due(const struct node *n)
 {
@@ -91,7 +91,7 @@ take_raft_write(struct node *n)
 }
 
 /* Adds the applied index and the trimming of the log, which do not justify a
- * write by themselves. */
+ * write on their own. */
 static void
 add_passengers(struct node *n, struct batch *b)
 {

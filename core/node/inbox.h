@@ -1,7 +1,7 @@
 /*
  * inbox.h - the queue of events for the next turn of the event loop. Each event
  * is stored with a copy of everything it points to, so that callbacks may free
- * their data at once.
+ * their data immediately.
  */
 #ifndef CORE_NODE_INBOX_H
 #define CORE_NODE_INBOX_H

@@ -147,7 +147,7 @@ struct event {
 	const struct host_check_result *host_check; /* HOST_CHECK */
 	const struct call_result *result;	    /* RESULT */
 	const struct upkeep_reports *upkeep;	    /* UPKEEP */
-	const char *trouble; /* PORT: what is wrong; NULL: the port is usable */
+	const char *trouble; /* PORT: the error; NULL: the port is usable */
 };
 
 enum effect_type {

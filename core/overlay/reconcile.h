@@ -93,7 +93,8 @@ void reconciler_found(struct reconciler *r, const struct fact *facts,
  * it as broken instead: nothing is done before a first successful read. */
 void reconciler_not_found(struct reconciler *r, uint64_t mono_ms);
 void reconciler_done(struct reconciler *r, uint64_t mono_ms);
-/* mono_ms. 0: at once; UINT64_MAX: when the result of the step is reported. */
+/* mono_ms. 0: immediately; UINT64_MAX: when the result of the step is reported.
+ */
 uint64_t reconciler_deadline(const struct reconciler *r);
 
 /*

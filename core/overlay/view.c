@@ -379,7 +379,7 @@ has_task_of(const struct view *v, const char *node_id)
 }
 
 /* Doubts concern the tasks of a node. Of nodes without any, there may be many
- * that come and go at once. */
+ * that come and go simultaneously. */
 static void
 doubt_set(struct view *v, const char *node_id, enum doubt d, bool cut)
 {

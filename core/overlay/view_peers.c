@@ -1,4 +1,4 @@
-/* view_peers.c - the other nodes, and what is known of the paths to them. */
+/* view_peers.c - the other nodes, and the state of the paths to them. */
 #include <string.h>
 
 #include "core/base/mem.h"

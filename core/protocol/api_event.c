@@ -110,7 +110,7 @@ api_event_filter_free(struct api_event_filter *f)
 	mem_free(f);
 }
 
-/* The name of an image may lack its tag, but is no prefix otherwise. */
+/* The name of an image may omit its tag, but is no prefix otherwise. */
 static bool
 fits(const char *type, const char *name, const char *wanted)
 {

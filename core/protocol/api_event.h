@@ -32,7 +32,8 @@ void api_event_put(struct api_event *n, struct arena *a, const char *key,
 		   const char *value);
 void api_event_about(struct api_event *n, struct arena *a, const char *type,
 		     const char *name);
-/* Sets the time and what follows from the other members. Call it last. */
+/* Sets the time and the members that are derived from the other members. Call
+ * it last. */
 void api_event_finish(struct api_event *n, const char *scope, int64_t wall_ns);
 
 /* A line of JSON. */

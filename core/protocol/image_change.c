@@ -22,7 +22,7 @@ LOCAL_TYPE(json_form, "instruction",
 #undef THIS
 /* clang-format on */
 
-/* What the functions for the instructions need. */
+/* The context of the instruction handlers. */
 struct change {
 	struct oci_config *c;
 	const char *rest; /* after the instruction's name; not empty */

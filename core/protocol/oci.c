@@ -126,7 +126,7 @@ oci_architecture(void)
 
 /* Platforms a host runs besides its own architecture without a variant, the
  * best first, as in containerd. Higher variants of its own, such as amd64/v3,
- * need instructions that it may lack. */
+ * need instructions that it may not have. */
 static const struct {
 	const char *host, *architecture, *variant;
 } also_runs[] = {

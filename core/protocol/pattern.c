@@ -22,7 +22,7 @@ struct patterns {
 
 /* ---- translating Go's syntax to POSIX ----------------------------------- */
 
-/* Returns a class that POSIX lacks as text for a bracket expression, or
+/* Returns a class that POSIX does not have as text for a bracket expression, or
  * NULL. */
 static const char *
 class_of(char c)

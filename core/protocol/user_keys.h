@@ -3,9 +3,9 @@
  * and the way from sshd to the daemon.
  *
  * RUN/users is the home of the account USER_ACCOUNT. Each key there runs only
- * "swarm system login ID", which connects to RUN/users/api/sock. Nobody but the
- * account can reach that socket, and each connection begins with a line
- * "ID ADDRESS".
+ * "swarm system login ID", which connects to RUN/users/api/sock. Only the
+ * account can reach that socket, and each connection begins with a line "ID
+ * ADDRESS".
  */
 #ifndef CORE_PROTOCOL_USER_KEYS_H
 #define CORE_PROTOCOL_USER_KEYS_H

@@ -14,7 +14,7 @@ struct proxy_base {
 	struct net_items items;
 };
 
-/* What a node gives to its proxy's driver. */
+/* The data that a node passes to its proxy's driver. */
 struct proxy_parcel {
 	struct bytes order;	 /* a packed struct proxy_order */
 	struct proxy_base *base; /* its further items; or NULL */

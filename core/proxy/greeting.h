@@ -1,5 +1,5 @@
 /* greeting.h - the first bytes of a connection to a task, which any working
- * server of the route's protocol answers at once. Pure. */
+ * server of the route's protocol answers immediately. Pure. */
 #ifndef CORE_PROXY_GREETING_H
 #define CORE_PROXY_GREETING_H
 

@@ -341,7 +341,7 @@ add_challenged(struct build *b)
 	}
 }
 
-/* Two requests at once may give two services the same route. */
+/* Two requests concurrently may give two services the same route. */
 static bool
 is_taken(struct build *b, const struct route_spec *r)
 {

@@ -1,7 +1,7 @@
 /*
  * successor.c - replaces a proxy that serves, without a refused connection.
  *
- * 1. The successor, a task PROXY_NEXT, starts beside the proxy and waits.
+ * 1. The successor, a task PROXY_NEXT, starts alongside the proxy and waits.
  * 2. Its node gives it the configuration and the proxy's listening sockets
  *    (net/proxy/handover.h). Both accept connections from then on.
  * 3. When it has served for a moment, one transaction makes it the proxy, and

@@ -30,7 +30,7 @@ struct proxy_entry *table_add_entry(struct proxy_table *t, const char *key,
 
 #define GUARDS_FIELD_MAX 8192 /* HAProxy cuts the lines of maps at 16 KiB */
 
-/* What the guards of a route need from elsewhere. Each may be NULL. */
+/* The external data that the access rules of a route need. Each may be NULL. */
 struct guards {
 	const char *users;   /* the name of their list */
 	const char *dropped; /* "NAME,NAME": identity headers */

@@ -1,7 +1,7 @@
 /*
  * follow.c - a follower and the entries that it receives (3.5). Heartbeats are
- * answered at once and entries when they are on the disk: a slow disk must make
- * neither the leader nor this follower look dead.
+ * answered immediately and entries when they are on the disk: a slow disk must
+ * make neither the leader nor this follower look dead.
  */
 #include "core/base/check.h"
 #include "core/raft/raft_impl.h"

@@ -11,7 +11,7 @@
  * driver confirms the write (RAFT_PERSISTED). The same holds for this member's
  * own share in a commit. Writes are confirmed by number, not by index: an index
  * that was cut and written again has two writes, and only the second one
- * counts. Heartbeats are answered at once, even if the disk is slow.
+ * counts. Heartbeats are answered immediately, even if the disk is slow.
  */
 #ifndef CORE_RAFT_RAFT_H
 #define CORE_RAFT_RAFT_H
@@ -94,7 +94,7 @@ enum raft_msg_type {
 	RAFT_VOTED,
 	RAFT_APPEND, /* entries, or none: a heartbeat */
 	RAFT_APPENDED,
-	RAFT_TIMEOUT_NOW, /* campaign at once: the leader hands over */
+	RAFT_TIMEOUT_NOW, /* campaign immediately: the leader hands over */
 	/* a piece of the state, for a member that is far behind */
 	RAFT_SNAPSHOT,
 	RAFT_SNAPPED, /* how much of it was received */
@@ -318,9 +318,9 @@ uint64_t raft_commit(const struct raft *r);
 const struct raft_entry *raft_entry_at(const struct raft *r, uint64_t index);
 /*
  * Call when the stored state includes all entries up to index. Frees older
- * ones, except the last one, the slack for slow followers, and what an active
- * member still lacks. Returns the first index that is kept: the store may
- * delete the entries before it.
+ * ones, except the last one, the slack for slow followers, and those that an
+ * active member still needs. Returns the first index that is kept: the store
+ * may delete the entries before it.
  */
 uint64_t raft_trim(struct raft *r, uint64_t index);
 

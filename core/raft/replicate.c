@@ -99,7 +99,7 @@ send_entries(const struct raft *r, struct raft_peer *p, struct raft_msg *ret)
 /*
  * An empty append. If it matches, all earlier appends have arrived; if not, one
  * was lost. Entries cannot replace it: they are answered when they are on the
- * disk, a heartbeat at once.
+ * disk, a heartbeat immediately.
  */
 static bool
 send_heartbeat(const struct raft *r, struct raft_peer *p, uint64_t after,

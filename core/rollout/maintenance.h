@@ -37,7 +37,7 @@ struct upkeep_record {
 struct host_facts {
 	bool is_allowed;   /* by the daemon's flags */
 	bool has_daemon;   /* the one that gave the order still runs */
-	bool needs_reboot; /* its distribution says so */
+	bool needs_reboot; /* as reported by the distribution */
 	bool owns_machine; /* a reboot hits no other node */
 };
 

@@ -29,8 +29,8 @@
 enum template_mode {
 	TEMPLATE_NO_VALUE, /* a missing key prints "<no value>" */
 	TEMPLATE_STRICT,   /* a missing key is an error */
-	/* Like STRICT, but a map that has only strings may lack the key: Go has
-	 * such data as maps, and all else as structs. */
+	/* Like STRICT, but a map that has only strings may be missing the key:
+	 * Go has such data as maps, and all else as structs. */
 	TEMPLATE_TYPED,
 	/* The data are the headings of a table: json, title, lower, upper and
 	 * truncate return them unchanged. */

@@ -44,7 +44,7 @@ attachment_of(const struct task *t, const struct network *n)
 }
 
 /* Tasks that are being stopped do not count, so "stack rm" can remove the
- * networks at once. */
+ * networks immediately. */
 static bool
 keeps_it(const struct control *c, const struct task *t, const struct network *n)
 {

@@ -385,7 +385,7 @@ is_orphan(struct stack_work *w, const struct object *o)
 			: spared->count == 0 || users_of(w, o) == NULL);
 }
 
-/* Removes the stack's objects of a type that the request lacks. */
+/* Removes the stack's objects of a type that are not in the request. */
 static void
 prune(struct stack_work *w, enum object_type type)
 {

@@ -9,7 +9,7 @@
 #define DEPTH_MAX 8
 #define MATCHES_MAX 256
 
-/* What was read within one pair of parentheses: done || term. */
+/* The expression within one pair of parentheses: done || term. */
 struct group {
 	struct matches done, term;
 };

@@ -44,7 +44,7 @@ const char *load_folder(struct loader *l, const char *path);
  * relative to from. Without such files, reads s->folder/.env if it exists. */
 int load_variables(struct loader *l, const struct source *s,
 		   const struct doc *list, const char *from);
-/* Reads the files of --env-file, or .env beside the first file. */
+/* Reads the files of --env-file, or .env in the first file's directory. */
 int load_env_files(struct loader *l, const struct source *s);
 /* Reads the list of a file's documents. by names the file, or is NULL. */
 int load_parse(struct loader *l, const struct source *s, const struct doc *by,

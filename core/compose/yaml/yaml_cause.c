@@ -87,7 +87,7 @@ find_line_cause(const char *text, size_t first, size_t last, size_t *ret_line)
 
 /* ---- a ":" that is missing, or too many ---------------------------------- */
 
-/* Returns whether a line above can be the one that lacks a ":". */
+/* Returns whether a line above can be the one that is missing a ":". */
 static bool
 is_passed_over(const char *line)
 {

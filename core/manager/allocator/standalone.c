@@ -1,7 +1,7 @@
 /*
  * standalone.c - a container without a service can be connected to
  * networks and disconnected while it exists. The request changes the spec of
- * its task; here the task gets the addresses that it lacks and loses the
+ * its task; here the task gets the addresses that it is missing and loses the
  * others.
  *
  * The interface of attachment N is ethN. So an attachment that ends leaves an

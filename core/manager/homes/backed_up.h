@@ -76,8 +76,8 @@ const struct why *series_doubt(const struct state *state,
 const struct why *backups_hold_volume(struct homes_view *v,
 				      const struct volume_object *o);
 
-/* Returns whether the present target may lack the repository of s, which may be
- * NULL. There must be a target. */
+/* Returns whether the present target may be missing the repository of s, which
+ * may be NULL. There must be a target. */
 bool series_is_new_to_target(const struct state *state,
 			     const struct backup_series *s);
 

@@ -35,7 +35,7 @@ const struct task *follow_owner_of(struct plan *p, const struct task *t,
 /* Returns the node of a task of s, if s is an owner; or NULL. */
 const char *follow_node_of(struct plan *p, const struct service *s);
 
-/* What the followers of one slot need of its node. */
+/* The requirements of one slot's followers on its node. */
 struct followers_needs {
 	const char *
 		*bars; /* by the node's slot; NULL: there are no followers */

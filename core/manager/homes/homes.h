@@ -43,7 +43,7 @@ struct host_volumes {
 	} orders;
 };
 
-/* What happens to a volume whose tasks have to leave its home. */
+/* The decision for a volume whose tasks have to leave its home. */
 enum verdict_kind {
 	VERDICT_MOVES = 1,
 	VERDICT_STAYS,	/* it cannot move; its tasks keep running */

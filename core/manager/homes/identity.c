@@ -162,7 +162,7 @@ identity_is_successor(struct homes_view *v, const struct volume_object *o,
 /* ---- standbys ------------------------------------------------------------ */
 
 /* The tables lag behind the syncs, so a descendant is ahead of the home only if
- * its node says so. */
+ * its node reports that. */
 static bool
 is_apart(const struct homes_view *v, const struct volume_object *o,
 	 const char *node_id, const struct volume_fact *f)

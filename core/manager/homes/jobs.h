@@ -12,10 +12,10 @@
  * Each row is a running job, and each column is a new job. Rows and columns are
  * in the same order.
  *
- *   .  It runs beside it.
+ *   .  Both run concurrently.
  *   w  It waits.
  *   r  It is refused. If no user has asked for it, it waits.
- *   c  The same, until that has committed; afterwards it runs beside it.
+ *   c  The same, until that has committed; afterwards both run concurrently.
  *   e  It ends that job, as soon as it changes the volume.
  *
  * The last three kinds complete instantly. All other work can run concurrently

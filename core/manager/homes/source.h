@@ -3,9 +3,9 @@
  *
  * A volume, or a writable folder on a local disk, ties a task to the host that
  * has the data. System paths, file servers and the sources in the label
- * swarm.untie do not. The source of a bind mount must exist, unless the node is
- * told to create it. A path next to the compose file ties a task to the node
- * that has that file.
+ * swarm.untie do not. The source of a bind mount must exist, unless the node
+ * has an order to create it. A path next to the compose file ties a task to the
+ * node that has that file.
  */
 #ifndef CORE_MANAGER_HOMES_SOURCE_H
 #define CORE_MANAGER_HOMES_SOURCE_H

@@ -78,7 +78,7 @@ const struct volume_fact *standbys_fact(const struct homes_view *v,
 
 /* ---- takeover.c ---------------------------------------------------------- */
 
-/* Returns whether the home is lost, or lacks one of the volumes. */
+/* Returns whether the home is lost, or is missing one of the volumes. */
 bool takeover_is_due(const struct homes_view *v, const struct standby_group *g);
 /* Returns the newest standby that is usable for a manual or an automatic
  * failover. If there is none, n is NULL and *ret_why gives the reason. on may

@@ -28,7 +28,7 @@ struct rebalance_question {
 size_t rebalance_find(const struct rebalance_question *q, struct arena *a,
 		      struct rebalance_move **ret);
 
-/* Returns whether s moves t, and t was not told to stop yet. */
+/* Returns whether s moves t, and t was not ordered to stop yet. */
 bool rebalance_moves(const struct service *s, const struct task *t);
 
 #endif

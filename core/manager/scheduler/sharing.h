@@ -31,7 +31,7 @@ struct sharing {
 void sharing_fini(struct sharing *s);
 
 /* Answers a question of the node. ret->keys is allocated in a, and has one
- * element for each key, or none for SHARE_GOES_ON and SHARE_GAVE_UP. */
+ * element for each key, or none for SHARE_PROGRESS and SHARE_GAVE_UP. */
 void sharing_ask(struct sharing *s, const struct sched_nodes *nodes,
 		 const char *node_id, const struct share_ask *ask,
 		 struct now now, struct arena *a, struct share_answer *ret);

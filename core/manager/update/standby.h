@@ -13,7 +13,7 @@
 
 #include "core/manager/controllers_impl.h"
 
-/* Returns whether t stands by and was not told to run or to stop yet. */
+/* Returns whether t stands by and was not ordered to run or to stop yet. */
 bool standby_is(const struct task *t);
 /* Returns whether t stands by for other, which must stop before t starts. */
 bool standby_replaces(const struct task *t, const struct task *other);

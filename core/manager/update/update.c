@@ -273,8 +273,8 @@ keep_one(struct work *k, struct slot *slot)
 	return keep != NULL ? draft_task(keep) : NULL;
 }
 
-/* An old task that has no node and has never worked would only wait beside the
- * new one, with an error that no longer applies. */
+/* An old task that has no node and has never worked would only wait alongside
+ * the new one, with an error that no longer applies. */
 static void
 retire_unplaced(struct work *k, struct slot *slot)
 {
@@ -490,8 +490,8 @@ urgency_of(const struct work *k, const struct slot *slot)
 	return u;
 }
 
-/* Returns whether a task of an abandoned version runs in a slot that only lacks
- * a turn. */
+/* Returns whether a task of an abandoned version runs in a slot that is only
+ * waiting for its turn. */
 static bool
 unproved_waits(const struct work *k)
 {

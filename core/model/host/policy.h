@@ -26,8 +26,8 @@ struct task_spec;
 
 /* Returns whether some host could refuse the spec. */
 bool policy_matters(const struct task_spec *spec);
-/* Fails with -EPERM if the host forbids the task, and with -ENODEV if it lacks
- * a GPU. The message reads well before " on 2 nodes". Paths are compared as
+/* Fails with -EPERM if the host forbids the task, and with -ENODEV if a GPU is
+ * missing. The message reads well before " on 2 nodes". Paths are compared as
  * text: the node checks where their links lead. */
 int policy_check(const struct task_spec *spec, const struct node_description *d,
 		 struct err *e);

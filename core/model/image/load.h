@@ -28,7 +28,7 @@ struct load_record {
 	int state;	      /* enum load_state */
 	bool was_used;
 	struct strings rolled_back_in; /* for these stacks, the tag skips it */
-	int64_t dropped_at; /* when the nodes were told to remove it, or 0 */
+	int64_t dropped_at; /* when the nodes were ordered to remove it, or 0 */
 };
 
 /* The body of OP_IMAGE_RECORD: the result of one request on a manager. */

@@ -311,7 +311,7 @@ sshd_address(const struct sshd_facts *f, struct arena *a)
 	const struct strings all = values_of(f, "listenaddress", a);
 
 	for (uint32_t i = 0; i < all.count; i++)
-		if (all.v[i][0] != '[') /* the host may lack IPv6 */
+		if (all.v[i][0] != '[') /* the host may not have IPv6 */
 			return all.v[i];
 	return all.count > 0 ? all.v[0] : NULL;
 }

@@ -231,7 +231,7 @@ struct heartbeat_body {
 	/* HEARTBEAT: how full the disk with the images is, in per cent; 0: not
 	 * measured since the last one. */
 	uint64_t disk_used;
-	/* HEARTBEAT: what the host uses now; NULL: not measured yet */
+	/* HEARTBEAT: the host's resource usage; NULL: not measured yet */
 	struct node_usage *usage;
 	int disk; /* HEARTBEAT: enum disk_level */
 	struct old_reports old;
@@ -401,7 +401,8 @@ extern const struct type message_type, doctor_check_body_type,
 extern const struct enum_names message_kind_names;
 
 /* message_unpack() allocates everything that ret points to in a. It fails with
- * -EINVAL if p is not a message, or lacks the field that its kind needs. */
+ * -EINVAL if p is not a message, or is missing the field that its kind needs.
+ */
 void message_pack(const struct message *m, struct buf *out);
 int message_unpack(const void *p, size_t len, struct arena *a,
 		   struct message *ret, struct err *e);

@@ -293,8 +293,8 @@ to_leader(struct node *n, const struct sender *from, const struct message *m,
 			 "the cluster has no leader at the moment");
 }
 
-/* Refuses a message. A removed node is told even if it sent no call, because it
- * may not know that it was removed. */
+/* Refuses a message. A removed node is notified even if it sent no call,
+ * because it may not know that it was removed. */
 static void
 refuse(struct node *n, struct peer_link *l, const struct message *m,
        const char *why)

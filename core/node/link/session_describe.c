@@ -18,8 +18,8 @@ by_text(const void *x, const void *y)
 	return strcmp(*a, *b);
 }
 
-/* Returns the IP address that this node was told to advertise, or "" if other
- * nodes use the one that they see. */
+/* Returns the IP address that this node is configured to advertise, or "" if
+ * other nodes use the one that they see. */
 static const char *
 advertised(struct node *n)
 {

@@ -92,7 +92,7 @@ struct session {
 	uint64_t applied; /* generation that the kernel has */
 };
 
-/* session.c: starts a new session at once. */
+/* session.c: starts a new session immediately. */
 void session_again(struct node *n);
 
 /* session_assigned.c */

@@ -1,7 +1,7 @@
 /*
  * take_over.c - a manager takes the leadership from one of an earlier release.
- * Only the later release knows what the earlier one lacks, and can refuse or
- * adapt it (core/manager/upgrade.h); and it understands all requests.
+ * Only the later release knows what the earlier one is missing, and can refuse
+ * or adapt it (core/manager/upgrade.h); and it understands all requests.
  */
 #include "core/node/member/member.h"
 

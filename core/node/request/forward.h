@@ -32,7 +32,7 @@
 #define FOREIGN_WINDOW 1048576	     /* bytes sent but not confirmed */
 #define FORWARD_BODY_MAX (256 << 20) /* of a complete answer */
 
-/* A request of a local client that cannot be answered at once. */
+/* A request of a local client that cannot be answered immediately. */
 struct waiter {
 	struct list link;
 	uint64_t retry_ms;

@@ -3,7 +3,7 @@
  * thousand services for each of twenty clients in one step, it would send no
  * heartbeats for seconds and lose leadership. Therefore long lists are written
  * piece by piece, one piece per step, and one list after the other. Short lists
- * are answered at once.
+ * are answered immediately.
  */
 
 #include "core/base/mem.h"

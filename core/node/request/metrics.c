@@ -325,7 +325,7 @@ tasks_desired(const struct node *n, const struct service *s)
 	struct service_status count;
 
 	control_count_tasks(n->state, s, &count);
-	/* A job that is nearly complete runs fewer tasks at once. */
+	/* A job that is nearly complete runs fewer tasks concurrently. */
 	if (s->job != NULL && !mode_is_per_node(mode_of(&s->spec)))
 		count.desired_tasks =
 			min_u64(count.desired_tasks,
@@ -379,7 +379,7 @@ update_state(struct scrape *s)
 
 /* ---- the table ---------------------------------------------------------- */
 
-/* What only the leader reports belongs to the whole cluster. */
+/* The metrics that only the leader reports apply to the whole cluster. */
 /* clang-format off */
 static const struct metric metrics[] = {
 	{ "swarm_build_info", "gauge", OF_EACH,

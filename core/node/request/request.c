@@ -188,7 +188,7 @@ view_members(struct node *n, struct control_env *env)
 	v = arena_array(&n->step.arena, RAFT_MEMBERS_MAX, sizeof(*v));
 	state_each (struct node_object, o, n->state, OBJECT_NODE) {
 		/* After a forced new cluster the tables do not have this node's
-		 * new raft ID at once. */
+		 * new raft ID immediately. */
 		if ((str_eq(o->head.id, n->node_id) ||
 		     (o->raft_id != 0 &&
 		      raft_is_member(n->raft, o->raft_id))) &&

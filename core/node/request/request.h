@@ -11,7 +11,7 @@ void request_take(struct node *n, const struct request *r);
 void request_answer(struct node *n, const struct request *r);
 /* Answers with the stored receipt of key. Returns false if there is none. */
 bool request_receipt(struct node *n, uint64_t request_id, const char *key);
-/* Answers that this node is not a manager, and what it is instead. */
+/* Answers that this node is not a manager, and names its actual role. */
 void request_refuse(struct node *n, uint64_t request_id);
 /* The client of a request disconnected: tells all parts. */
 void request_gone(struct node *n, uint64_t request_id);
@@ -39,7 +39,7 @@ void share_take(struct node *n, const struct request *r);
 void share_on_ask(struct node *n, const struct sender *from,
 		  const struct message *m);
 
-/* container.c: the handlers, and what they wait for. */
+/* container.c: the handlers, and their wait conditions. */
 void container_change(struct node *n, const struct request *r);
 void container_kill(struct node *n, const struct request *r);
 void container_pause(struct node *n, const struct request *r);

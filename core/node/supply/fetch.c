@@ -15,7 +15,9 @@
 
 #define ANSWER_MS 5000
 #define RETRY_MS 1000
-#define FETCHES_MAX 8 /* at once: each is in memory until it is complete */
+#define FETCHES_MAX                                                            \
+	8 /* concurrently: each is in memory until it is complete              \
+	   * \ */
 #define PACKED_MAX (CONFIG_BYTES_MAX + CONTENT_PIECE_MAX)
 #define OFFSET "offset"
 

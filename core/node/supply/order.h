@@ -13,7 +13,7 @@
 #include "core/codec/type.h"
 #include "core/model/image/load.h"
 
-#define SUPPLY_PULLS_MAX 3 /* at once; others wait */
+#define SUPPLY_PULLS_MAX 3 /* in parallel; others wait */
 
 enum supply_verb {
 	SUPPLY_PULL = 1,

@@ -1,5 +1,5 @@
 /*
- * supply.h - fetches what the runner is missing for a task (RUNNER_LACKS):
+ * supply.h - fetches what the runner is missing for a task (RUNNER_MISSING):
  * first its secrets and configs, from the leader, then its image. One job
  * serves all tasks that wait for the same thing, and ends when no task is
  * waiting. The agent then prepares the task again.
