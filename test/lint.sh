@@ -13,7 +13,7 @@ say() {
 	bad=1
 }
 
-# needs COMMAND: false, and a skip, if this host lacks it.
+# needs COMMAND: false, and a skip, if the command is missing.
 needs() {
 	command -v "$1" >/dev/null && return
 	echo "skipped ${1##*/}: [programs] ${1##*/} is not installed"

@@ -1,7 +1,7 @@
 /*
  * model_kernel.h - what a kernel does with the facts of core/overlay/fact.h,
- * for tests of what programs it: which operation needs what, and what goes
- * along with what. It holds few facts and looks through all of them.
+ * for tests of the code that programs it: the preconditions and side effects of
+ * each operation. It holds few facts and looks through all of them.
  */
 #ifndef TEST_MODEL_KERNEL_H
 #define TEST_MODEL_KERNEL_H
@@ -131,7 +131,7 @@ model_drop_with(struct model *m, const struct fact *gone)
 	m->count = kept;
 }
 
-/* With what goes along. */
+/* Includes the side effects. */
 static inline void
 model_drop(struct model *m, const struct fact_key *key)
 {
@@ -189,7 +189,7 @@ model_remove(struct model *m, const struct fact *f)
 	return 0;
 }
 
-/* Devices are made anew for some changes, and lose what they had. */
+/* Devices are recreated for some changes, and lose their configuration. */
 static inline void
 model_lose(struct model *m, const struct fact *was, const struct fact *f)
 {

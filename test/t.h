@@ -43,15 +43,15 @@ void t_add(struct t *t, const char *path);
 #define T_ROW(name) t_row(name)
 
 /*
- * Ends a test that this machine cannot run, because it lacks a capability of
- * test/capabilities. The test counts as neither passed nor failed. Ask the
+ * Ends a test that this machine cannot run, because it is missing a capability
+ * of test/capabilities. The test counts as neither passed nor failed. Ask the
  * kernel or another program what is missing, never the code under test: its
  * faults would become skips.
  */
 #define T_SKIP(capability, why) t_skip(capability, why)
 /* Whether this is root with all its privileges, unlike in most containers. */
 bool t_is_root(void);
-/* Each skips the test if the machine lacks this. */
+/* Each skips the test if the machine does not support this. */
 void t_needs_root(void);
 void t_needs_program(const char *name);
 void t_needs_ipv6(void);

@@ -1,7 +1,8 @@
 /*
  * t_run.c - main() of the unit tests; see t.h. Each file of tests runs in a
- * process of its own, several at once, and the slowest of test/times first.
- * Each test runs in a child of that, so that one that aborts fails alone.
+ * process of its own, several concurrently, and the slowest of test/times
+ * first. Each test runs in a child of that, so that one that aborts fails
+ * alone.
  *
  * With words as arguments, only the tests run whose names, such as
  * core/raft/log_test.a_name, contain one of them. T_FORK=0 runs them in this

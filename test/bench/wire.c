@@ -314,8 +314,8 @@ begin_call(const struct way *w, int i)
 	watch(calls_poll, EPOLL_CTL_ADD, c->fd, EPOLLOUT, (uint64_t)i);
 }
 
-/* Closes with a reset, which frees the port at once: there are many more calls
- * than ports. */
+/* Closes with a reset, which frees the port immediately: there are many more
+ * calls than ports. */
 static void
 end_call(struct way *w, struct call *c)
 {

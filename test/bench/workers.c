@@ -258,7 +258,7 @@ carry_out(struct worker *w, const struct effect *f)
 	case EFFECT_NAMES:
 		names_unref(f->names);
 		break;
-	case EFFECT_NETWORK: /* a kernel that is done at once */
+	case EFFECT_NETWORK: /* a kernel that is done immediately */
 		inbox_add(&w->inbox, EVENT_NETWORK,
 			  .network = &(struct network_progress){
 				  .generation = f->network->generation });
@@ -284,7 +284,7 @@ step(struct worker *w, const struct event *ev)
 		carry_out(w, &f);
 }
 
-/* A disk that is done at once. */
+/* A disk that is done immediately. */
 static void
 take_persisted(struct worker *w)
 {

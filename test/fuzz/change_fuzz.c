@@ -1,4 +1,4 @@
-/* change_fuzz.c - any line as an instruction of a Dockerfile. What it makes can
+/* change_fuzz.c - any line as an instruction of a Dockerfile. Its result can
  * be written as JSON and read again. */
 #include <stdint.h>
 

@@ -1,5 +1,5 @@
 /* compose_fuzz.c - any bytes as a compose file and, after a zero byte, its
- * override. What passes the check can be merged and converted. */
+ * override. A file that passes the check can be merged and converted. */
 #include <errno.h>
 #include <string.h>
 

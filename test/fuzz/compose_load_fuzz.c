@@ -1,8 +1,8 @@
 /*
  * compose_load_fuzz.c - any bytes as the files of a stack, with a zero byte
  * between them: a.yml, b.yml, which the first may include or extend, .env, and
- * any other file. What can be loaded can be printed, and the printed file says
- * the same.
+ * any other file. A file that can be loaded can be printed, and the printed
+ * file says the same.
  */
 #include <errno.h>
 #include <string.h>

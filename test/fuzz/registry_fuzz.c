@@ -1,7 +1,7 @@
 /*
  * registry_fuzz.c - what a registry may answer, and a user's certificates: the
  * first byte chooses between a challenge, an address, JSON, a time, a request
- * of another node, and PEM. What is read must be fit for a request.
+ * of another node, and PEM. The parsed input must be fit for a request.
  */
 #include <stdint.h>
 #include <string.h>

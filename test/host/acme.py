@@ -86,7 +86,7 @@ class Zone(Ear):
 
 
 class Pebble:
-    """It refuses a fifth of the nonces, and validates each order anew."""
+    """It refuses a fifth of the nonces, and validates each order again."""
 
     def __init__(self, where, **config):
         self.dir, self.process = where, None

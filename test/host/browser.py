@@ -26,7 +26,7 @@ SOCKET_CALL = {"x86_64": 41, "aarch64": 198}
 def hide_interfaces():
     """Chromium fails the requests that are connecting whenever an interface gets
     an address, as that of each new container does a second after its start. This
-    seccomp filter refuses the socket on which it would hear of that."""
+    seccomp filter refuses the socket on which it would learn of that."""
     load, unless, answer = 0x20, 0x15, 0x06
     steps = [(load, 0, 0, 0), (unless, 0, 5, SOCKET_CALL[os.uname().machine]),
              (load, 0, 0, 16), (unless, 0, 3, socket.AF_NETLINK),

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """screenshot.py - retakes man/guide/ui.png, the README's picture of swarm ui: a
-shop on three simulated hosts. As root, after make."""
+shop on three simulated hosts. As root, after make; it needs pngquant."""
 import json
 import os
 import subprocess

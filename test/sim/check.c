@@ -265,8 +265,8 @@ is_live(const struct task *t)
 
 /*
  * A slot never has two wanted tasks of the same version of its service. With
- * start-first, an old task may run beside a new one, also in a drain. Tasks of
- * a node that is down are not wanted any more, though they may still run.
+ * start-first, an old task may run alongside a new one, also in a drain. Tasks
+ * of a node that is down are not wanted any more, though they may still run.
  */
 static void
 check_slot(struct host *h, const struct task_span *span, size_t i)
@@ -441,7 +441,7 @@ check_started(struct host *h)
 }
 
 /* After force-new-cluster, the lost members may form a cluster of their own
- * until they hear of the new one. What that cluster does is void. */
+ * until they learn of the new one. That cluster's actions are ignored. */
 bool
 check_is_obsolete(const struct host *h)
 {

@@ -90,8 +90,8 @@ connects(const struct host *h, const struct ip *to, uint32_t vni)
 	return false;
 }
 
-/* While managers are upgraded, a stack's network is deleted at once, and its
- * tasks end without it. Returns NULL then. */
+/* While managers are upgraded, a stack's network is deleted immediately, and
+ * its tasks end without it. Returns NULL then. */
 static const struct network *
 find_network(struct world *w, uint32_t vni)
 {

@@ -449,8 +449,8 @@ check_changes(struct host *h)
 
 /* ---- messages ----------------------------------------------------------- */
 
-/* Called through the linker (planted.c) for each message that is sent. What it
- * reports as stored must be on the disk. */
+/* Called through the linker (planted.c) for each message that is sent. The data
+ * that it reports as stored must be on the disk. */
 void
 raft_view_sent(struct host *h, const struct raft_msg *m)
 {

@@ -1,7 +1,7 @@
 /*
  * check_update.c - invariants of a running service update: it stops no more
- * running tasks than its parallelism allows, and pauses only if its policy says
- * so.
+ * running tasks than its parallelism allows, and pauses only if its policy
+ * requires that.
  */
 #include "core/base/str.h"
 #include "core/model/naming.h"
@@ -14,9 +14,10 @@
 struct slot_view {
 	const struct task *now; /* the newest one with the current spec */
 	bool has_run;
-	bool displaces; /* it takes the place of a task that was to go on */
-	/* The update has gone on after a failure here, and the container's spec
-	 * has stayed the same since. */
+	bool displaces; /* it takes the place of a task that was to keep
+			 * running */
+	/* The update has continued after a failure here, and the container's
+	 * spec has stayed the same since. */
 	bool passed_over;
 	size_t count;
 };

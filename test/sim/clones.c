@@ -1,7 +1,7 @@
 /*
- * clones.c - a copy of a running host boots beside it, at times during a change
- * of leader. It must never act as the node. In all seeds, no other host may be
- * taken for a clone.
+ * clones.c - a copy of a running host boots alongside it, at times during a
+ * change of leader. It must never act as the node. In all seeds, no other host
+ * may be taken for a clone.
  *
  * The copy is the host after the last one, so other checks do not count it.
  */

@@ -98,7 +98,7 @@ disk_write(struct disk *d, const struct batch *b)
 		d->hard = b->hard;
 	if (b->truncate_from != 0)
 		cut(d, b->truncate_from);
-	/* A log that begins anew, after a snapshot, comes with its rows. */
+	/* A log that starts over, after a snapshot, comes with its rows. */
 	check(d->entry_count > 0 || b->entry_count == 0 || b->rows_replace ||
 	      b->entries[0].index <= d->applied + 1);
 	if (b->applied != 0)

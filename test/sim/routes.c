@@ -98,7 +98,7 @@ routes_some(struct world *w)
 	if (!host_answers(h) || w->leaving || leader == NULL)
 		return;
 	if (at == 0)
-		admin_token(w); /* which sets the labels anew */
+		admin_token(w); /* which sets the labels again */
 	else if (at == 10 && w->plan.every_ms[FAULT_ROUTES] != 0 &&
 		 state_cluster(node_state(leader->node)) != NULL)
 		update_image(h, node_state(leader->node));

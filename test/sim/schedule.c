@@ -1,7 +1,7 @@
 /*
  * schedule.c - a user with a job that is due every few seconds. No due time
  * starts two runs, none starts early, only runs make tasks, no update starts or
- * ends one, and after the faults the schedule goes on.
+ * ends one, and after the faults the schedule continues.
  */
 #include <stdio.h>
 

@@ -68,7 +68,7 @@ single_some(struct world *w)
 	create(h);
 }
 
-/* A container has its user's files from the time that it is first told to
+/* A container has its user's files from the time that it is first asked to
  * start. */
 void
 single_check_order(struct host *h, struct container *c,

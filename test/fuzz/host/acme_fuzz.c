@@ -25,7 +25,7 @@ read_dns(const uint8_t *p, size_t len, enum dns_type type, struct arena *a)
 		check(strlen(texts.v[i]) < DNS_TEXT_MAX);
 }
 
-/* What is accepted is accepted again, and stays the same. */
+/* Accepted input is accepted again, and stays the same. */
 static void
 read_pair(const char *text, struct arena *a)
 {

@@ -196,7 +196,7 @@ program_read(struct program *p, struct files *ret)
 	return NULL;
 }
 
-/* Containers go on with the folder that is renamed. The node keeps a lineage
+/* Containers keep using the folder that is renamed. The node keeps a lineage
  * for the path. */
 static const char *
 make_folder(struct program *p)

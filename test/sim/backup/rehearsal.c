@@ -120,7 +120,7 @@ backup_try_rehearsal(struct world *w)
 	world_mix(w, &spare.hash, sizeof(spare.hash));
 	join(w, data_of(spare.hosts));
 	sim_end(&spare);
-	back_up_state(w); /* to hear of a claim that came last */
+	back_up_state(w); /* to learn of a claim that came last */
 	backup_await_jobs(w);
 	return !w->failed;
 }

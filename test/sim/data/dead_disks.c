@@ -1,6 +1,6 @@
 /*
  * dead_disks.c - the disk of a host's volumes fails while the host stays up: it
- * turns read-only, cannot be read either, or hangs. Containers go on writing to
+ * turns read-only, cannot be read either, or hangs. Containers keep writing to
  * the page cache, so only their lease keeps them from being second writers.
  */
 #include "core/base/str.h"

@@ -15,7 +15,7 @@ standbys_is_halted(const struct host *h, const struct container *c)
 	return c->lease_ms != 0 && c->lease_ms <= host_now(h).mono_ms;
 }
 
-/* What is told is a bound, by a clock that may be slow. */
+/* The reported value is a bound, by a clock that may be slow. */
 static void
 check_loss(struct world *w, const struct volume_move *m,
 	   const struct copy *from, const struct copy *to)
@@ -242,7 +242,7 @@ boot_cut_off(struct host *h)
 	}
 	world_trace(w, "%s boots, cut off", h->name);
 	host_die(h);
-	runner_forget_writers(h); /* so that the agent starts them anew */
+	runner_forget_writers(h); /* so that the agent starts them again */
 	host_power_on(h);
 	w->keeps_cuts = true;
 	world_run(w, w->us + OUTAGE_S * US_PER_S);

@@ -34,7 +34,7 @@ struct release {
 	enum conduct conduct;
 };
 
-/* What the log has shown of a service. */
+/* A service's history according to the log. */
 struct record {
 	uint64_t spec_version;
 	uint64_t worked;   /* the last version that did; 0: it is not certain */

@@ -186,7 +186,7 @@ is_given_up(const struct decision *d)
 	       !upgrade_has_old_manager(d->st);
 }
 
-/* A task that lacks an address in a full network cannot be prepared first. */
+/* A task that has no address in a full network cannot be prepared first. */
 static void
 check_image_first(const struct decision *d)
 {

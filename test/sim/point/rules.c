@@ -110,7 +110,7 @@ fill_committed(struct world *w, const struct fill *f, uint64_t index,
 	}
 }
 
-/* A host that is cut off goes on with a task that was replaced long ago. */
+/* A host that is cut off keeps running a task that was replaced long ago. */
 void
 point_check_start(struct host *h, const struct container *c,
 		  const struct mounted *m)

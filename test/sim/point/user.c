@@ -1,5 +1,5 @@
 /* user.c - a user who takes points, deletes them, and returns to points and to
- * entries, whatever else goes on. */
+ * entries, regardless of other activity. */
 #include "core/model/drill.h"
 #include "core/model/naming.h"
 #include "core/point/points.h"

@@ -248,7 +248,7 @@ def test_tcp_with_certificates():
         os.environ.update(DOCKER_TLS_VERIFY="1", DOCKER_CERT_PATH=where)
         n.door = TCP
         try:
-            # Its command goes on while the daemon restarts.
+            # Its command continues while the daemon restarts.
             box = through(n)
             unread_input(n, box)
             stalls(n, box)

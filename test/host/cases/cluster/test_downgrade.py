@@ -12,7 +12,7 @@ BY_LOG = "the raft log holds an entry that this version of swarm cannot read"
 
 
 def stops(h, version):
-    """Returns the words with which the release ends by itself. The daemon is
+    """Returns the words with which the release ends on its own. The daemon is
     started again with the program under test."""
     h.stop()
     seen = len(h.log())

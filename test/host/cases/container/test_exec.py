@@ -135,13 +135,13 @@ def terminal(n, client, c):
     t.shows("42 xterm")
     t.types("exit 5\n")
     check(t.ends() == 5, "the exit code")
-    # The user leaves, and the command goes on.
+    # The user leaves, and the command continues.
     t = Terminal(n, client, c, "sh", "-c", "echo ready; sleep 500")
     t.shows("ready")
     t.types("\x10\x11")
     t.ends()
     check_in("sleep 500", n.docker("exec", c, "busybox", "ps"))
-    # The daemon stops, and the command goes on.
+    # The daemon stops, and the command continues.
     t = Terminal(n, client, c, "sh")
     t.shows("# ")
     n.kill()
@@ -253,7 +253,7 @@ def breaks(m, *words):
 
 
 def test_a_connection_that_breaks_is_no_success():
-    """Both hosts and the command go on, as after a firewall has dropped the
+    """Both hosts and the command continue, as after a firewall has dropped the
     connection. A script must not take a part of the output for all of it."""
     with Cluster(managers=1, workers=1) as c:
         m, worker = c.hosts

@@ -84,7 +84,7 @@ def test_one_does_not_cut_output_that_waits_for_its_reader():
 
 
 def test_at_a_terminal_one_ends_the_client():
-    """The terminal is as before then, and the container goes on."""
+    """The terminal is as before then, and the container continues."""
     with box() as n:
         for verb, *args in (("run", "--name", "box", "busybox", "sh"),
                             ("exec", "box", "sh")):

@@ -8,7 +8,7 @@ from team import Team, make_key, service
 
 
 def session(user, command):
-    """Starts a command that prints a line, and then goes on."""
+    """Starts a command that prints a line, and then continues."""
     p = subprocess.Popen(user.argv(command), stdin=subprocess.PIPE, text=True,
                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
     check_in("began", p.stdout.readline())

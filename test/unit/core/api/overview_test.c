@@ -37,7 +37,7 @@ index_of(const char *text)
 	return v;
 }
 
-/* What the allocator does. */
+/* Imitates the allocator. */
 static void
 allocate_ports(struct world *w)
 {

@@ -1,4 +1,4 @@
-/* check_test.c - mistakes in compose files, and what is said about them. */
+/* check_test.c - mistakes in compose files, and their error messages. */
 #include "core/compose/check.h"
 
 #include <errno.h>

@@ -1,5 +1,5 @@
-/* convert_test.c - keys of compose files that test/stacks lacks, and the fields
- * that they become. */
+/* convert_test.c - keys of compose files that are not in test/stacks, and the
+ * fields that they become. */
 #include "core/compose/compose.h"
 
 #include <errno.h>

@@ -1,7 +1,7 @@
 /*
  * leader.h - a leader with three nodes and the stack shop. A task follows its
- * variable DOES: "work", "exit" at once with 1, "complete", or "hang" before it
- * is running.
+ * variable DOES: "work", "exit" immediately with 1, "complete", or "hang"
+ * before it is running.
  */
 #ifndef TEST_UNIT_CORE_HISTORY_LEADER_H
 #define TEST_UNIT_CORE_HISTORY_LEADER_H

@@ -21,8 +21,8 @@ show(const struct cluster *c)
 	return text;
 }
 
-/* No node encrypts with a key that others may not have yet, or lacks a key that
- * others may still encrypt with. */
+/* No node encrypts with a key that others may not have yet, or is missing a key
+ * that others may still encrypt with. */
 T(a_new_key_encrypts_only_from_the_next_rotation_on)
 {
 	struct cluster *c = object_new(OBJECT_CLUSTER), *next;

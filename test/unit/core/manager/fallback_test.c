@@ -101,7 +101,7 @@ state(struct cluster_test *c, const char *id)
 	return u != NULL ? u->state : 0;
 }
 
-/* The first new task runs, and fails at once. */
+/* The first new task runs, and fails immediately. */
 static void
 fail_update(struct cluster_test *c, const char *id, const char *image)
 {

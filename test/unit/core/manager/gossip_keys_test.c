@@ -43,8 +43,8 @@ rotate(struct cluster *c, uint8_t key)
 	EQ(gossip_keys_due_ns(c), due + GOSSIP_KEYS_NS);
 }
 
-/* No node encrypts with a key that others may not have yet, or lacks a key that
- * others may still encrypt with. */
+/* No node encrypts with a key that others may not have yet, or is missing a key
+ * that others may still encrypt with. */
 T(a_new_key_encrypts_only_from_the_next_rotation_on)
 {
 	struct cluster *c = cluster_new();

@@ -204,7 +204,7 @@ T(an_empty_volume_takes_over_only_after_a_removal)
 	}
 }
 
-/* Returns the epoch with which node2 is told to retire its standby. */
+/* Returns the epoch with which node2 is asked to retire its standby. */
 static uint64_t
 retired_as(struct cluster_test *c)
 {

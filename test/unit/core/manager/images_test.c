@@ -242,7 +242,7 @@ shares(struct cluster_test *c, const char *node, const char *image)
 }
 
 /* Except on nodes of an earlier release, and with an image that an earlier
- * release unpacked, which nobody can give. */
+ * release unpacked, which no node can provide. */
 T(nodes_that_can_fetch_an_image_get_tasks)
 {
 	for (int given = 0; given < 2; given++) {

@@ -82,7 +82,7 @@ T(a_job_completes_as_often_as_asked_and_a_few_at_a_time)
 	EQ(ct_tasks(&c, "job").count, 3);
 	ct_wait_ms(&c, 3600000);
 	ct_new_leader(&c);
-	EQ(ct_tasks(&c, "job").count, 3); /* nothing runs again by itself */
+	EQ(ct_tasks(&c, "job").count, 3); /* nothing runs again on its own */
 	ct_fini(&c);
 }
 

@@ -208,7 +208,7 @@ T(tasks_move_within_the_limits_of_the_update_config)
 	static const struct {
 		const char *name;
 		struct update_config u;
-		size_t first; /* stopped at once */
+		size_t first; /* stopped immediately */
 	} rows[] = {
 		{ "one by one", { .parallelism = 1 }, 1 },
 		{ "three by three", { .parallelism = 3 }, 3 },

@@ -40,7 +40,7 @@ T(a_delay_continues_under_a_new_leader)
 	ct_new_leader(&c);
 	EQ(ct_count(&c, "web", 0, TASK_READY), 1);
 	EQ(controllers_deadline(c.controllers), c.now.mono_ms + 2 * SECOND);
-	c.now.wall_ns -= 3600 * NS_PER_S; /* the clock was set back */
+	c.now.wall_ns -= 3600 * NS_PER_S; /* the clock stepped backwards */
 	ct_new_leader(&c);
 	EQ(controllers_deadline(c.controllers), c.now.mono_ms + 5 * SECOND);
 	ct_wait_ms(&c, 5 * SECOND);
@@ -54,7 +54,7 @@ T(a_task_that_fails_during_its_delay_waits_for_the_delay)
 
 	ct_init(&c, 1);
 	ct_service_put(&c, ct_service_new("web", 1));
-	for (int i = 0; i < 3; i++) { /* no image: rejected at once */
+	for (int i = 0; i < 3; i++) { /* no image: rejected immediately */
 		ct_reports(&c, ct_task(&c, "web", 1), TASK_REJECTED);
 		ct_wait_ms(&c, 1);
 	}
@@ -390,14 +390,14 @@ T(the_longest_delay_does_not_overflow)
 	ct_work(&c);
 	ct_reports(&c, ct_task(&c, "web", 1), TASK_FAILED);
 	EQ(ct_count(&c, "web", 0, TASK_READY), 1);
-	c.now.wall_ns -= 3600 * NS_PER_S; /* the clock was set back */
+	c.now.wall_ns -= 3600 * NS_PER_S; /* the clock stepped backwards */
 	ct_new_leader(&c);
 	OK(controllers_deadline(c.controllers) > c.now.mono_ms + 1000 * SECOND);
 	EQ(ct_count(&c, "web", 0, TASK_READY), 1);
 	ct_fini(&c);
 }
 
-/* All tasks start at once, as after a reboot; each has its own delay. */
+/* All tasks start simultaneously, as after a reboot; each has its own delay. */
 T(many_delayed_tasks_all_start)
 {
 	struct cluster_test c;

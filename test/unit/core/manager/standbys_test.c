@@ -121,7 +121,7 @@ T(the_lineage_tells_the_newer_standby)
 	ct_fini(&c);
 }
 
-/* node4 is silent, and node2 says that it lacks the copy. */
+/* node4 is silent, and node2 says that it is missing the copy. */
 T(lost_writes_are_a_problem_while_their_copy_exists_or_else_for_a_day)
 {
 	for (int exists = 0; exists < 2; exists++) {

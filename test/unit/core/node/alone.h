@@ -1,5 +1,5 @@
 /* alone.h - a cluster of one node, driven by its events. The test can delay
- * disk writes, and the runner executes orders at once. */
+ * disk writes, and the runner executes orders immediately. */
 #ifndef TEST_UNIT_CORE_NODE_ALONE_H
 #define TEST_UNIT_CORE_NODE_ALONE_H
 

@@ -1,4 +1,4 @@
-/* disk.h - a simulated disk for nodes in tests, which writes at once. */
+/* disk.h - a simulated disk for nodes in tests, which writes immediately. */
 #ifndef TEST_UNIT_CORE_NODE_DISK_H
 #define TEST_UNIT_CORE_NODE_DISK_H
 

@@ -89,7 +89,7 @@ T(a_full_disk_loses_images)
 		measure(i, 85);
 		EQ(hosts[i].disk_goal, 75);
 		hosts[i].disk_goal = 0;
-		pass(20000); /* told once */
+		pass(20000); /* reported once */
 		EQ(hosts[i].disk_goal, 0);
 	}
 	hosts_end();

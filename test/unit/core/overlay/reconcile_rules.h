@@ -163,7 +163,8 @@ check_making(struct sim *s, const struct reconcile_op *op)
 		check(model_state(&s->m, f) != NULL);
 }
 
-/* Checked only if nobody else has changed the facts since the last read. */
+/* Checked only if no other program has changed the facts since the last read.
+ */
 static inline void
 check_op(struct sim *s, const struct reconcile_op *op)
 {

@@ -260,7 +260,7 @@ T(reserved_space_reads_as_zeros)
 	sh("cmp " SOURCE "/wal " COPY "/wal");
 }
 
-/* Each subvolume numbers its inodes anew. */
+/* Each subvolume numbers its inodes from the start. */
 T_LONG(subvolumes_of_btrfs_become_directories)
 {
 	two_hosts_on("btrfs", "xfs");

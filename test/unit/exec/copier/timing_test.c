@@ -88,7 +88,7 @@ stall_a_write(void)
 
 	stalled_faults = (int)syscall(SYS_userfaultfd, O_CLOEXEC);
 	if (stalled_faults < 0)
-		return; /* the kernel lacks it */
+		return; /* the kernel does not support it */
 	stalled_page = mmap(NULL, 4096, PROT_READ | PROT_WRITE,
 			    MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 	EQ(ioctl(stalled_faults, UFFDIO_API,

@@ -1,4 +1,4 @@
-/* wait_test.c - which answers end a wait, and what the user is told then. */
+/* wait_test.c - which answers end a wait, and the resulting messages. */
 #include "net/cli/wait.h"
 
 #include <stdlib.h>

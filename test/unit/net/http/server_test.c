@@ -394,7 +394,7 @@ T(a_regular_file_at_the_sockets_path_is_kept)
 	end();
 }
 
-/* Docker's client asks for an upgrade. What it sends at once, before the
+/* Docker's client asks for an upgrade. What it sends immediately, before the
  * answer, belongs to the stream. */
 T(a_connection_is_given_away)
 {

@@ -28,7 +28,7 @@ T(a_stream_is_chunked_except_for_http_1_0)
 		say(fd, rows[i].request);
 		until_logged(";");
 		OK(http_stream(w.server, w.last_id, "a/b", "", 0));
-		/* The header is sent at once. */
+		/* The header is sent immediately. */
 		hear_until(fd, &out, "\r\n\r\n");
 		OK(strstr(buf_cstr(&out), "Content-Type: a/b\r\n") != NULL);
 		OK(http_stream(w.server, w.last_id, "a/b", "abc", 3));

@@ -65,7 +65,7 @@ T(addresses_of_both_families_are_added_and_removed)
 		EQ(has_addr(nl, a.link, rows[i]), 1);
 		EQ(addr_find(nl, &a.net.ip, &e), a.link);
 	}
-	/* Usable at once, without duplicate address detection. */
+	/* Usable immediately, without duplicate address detection. */
 	fd = socket(AF_INET6, SOCK_DGRAM, 0);
 	memcpy(&sa.sin6_addr, ip("fd00:1::2").b, 16);
 	EQ(bind(fd, (struct sockaddr *)&sa, sizeof(sa)), 0);

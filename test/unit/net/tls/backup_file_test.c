@@ -1,4 +1,4 @@
-/* backup_file_test.c - each kind of harm to a backup is named. */
+/* backup_file_test.c - each kind of damage to a backup is reported. */
 #include "net/tls/backup_file.h"
 
 #include <errno.h>
