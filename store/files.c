@@ -117,7 +117,7 @@ write_pid(int fd, const char *path, struct err *e)
 }
 
 /* A killed daemon ends only when its system calls return, which can take
- * seconds. A script that starts the next one at once must not fail. */
+ * seconds. A script that starts the next one immediately must not fail. */
 static void
 wait_for_killed_daemon(int fd)
 {

@@ -1,7 +1,7 @@
 /*
  * reserve.c - the store's reserve; see store.h. A file of ballast that is
  * deleted in an emergency would not do: the program that filled the disk would
- * take that space at once.
+ * take that space immediately.
  */
 #include <errno.h>
 #include <fcntl.h>

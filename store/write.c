@@ -4,7 +4,7 @@
  * changes are also kept in memory. When the tail is nearly full, or after a
  * quiet period, they are written to the tables in one transaction (a
  * checkpoint), and the tail starts again. Batches that do not fit into the tail
- * go to the tables at once.
+ * go to the tables immediately.
  */
 #include <string.h>
 

@@ -152,7 +152,7 @@ parent(struct layer *l, const char *path, const char **ret_name, struct err *e)
 	return 0;
 }
 
-/* What the owner and the mode of an entry become. */
+/* The resulting owner and mode of an entry. */
 struct owner {
 	uid_t uid; /* -1: unchanged; as for chown(2) */
 	gid_t gid;
@@ -240,8 +240,8 @@ set_xattrs(struct layer *l, int fd, const struct tar_entry *en, struct err *e)
 		if (len > LAYER_XATTR_MAX)
 			return refuse(en, "an extended attribute is too long",
 				      e);
-		/* If the file system lacks user.* attributes, skip them, as
-		 * Docker does. */
+		/* If the file system does not support user.* attributes, skip
+		 * them, as Docker does. */
 		if (fsetxattr(fd, name, p, len, 0) < 0 && errno != ENOTSUP &&
 		    !(errno == EPERM && l->files != NULL))
 			return cannot(en, "set an extended attribute of", e);

@@ -14,7 +14,7 @@ struct tar_split_writer;
 struct decompress;
 
 /* The space and files that a load may still use. Each layer reduces them;
- * several may be unpacked at once. */
+ * several may be unpacked concurrently. */
 struct layer_budget {
 	_Atomic uint64_t bytes;
 	_Atomic uint64_t entries;

@@ -52,7 +52,7 @@ read_block(struct tar *t, uint64_t parsed, size_t *ret_len, struct err *e)
 
 /*
  * Returns how many zeros libarchive needs after the end of a layer. Go reads an
- * empty stream, and one that lacks the padding of its last file, so builders
+ * empty stream, and one that omits the padding of its last file, so builders
  * write them. Nothing is added to a file's content.
  */
 static size_t

@@ -33,8 +33,8 @@ struct tar_split_writer {
 	int dir;
 	int fd;
 	z_stream z;
-	/* The stream before this position is in the record. What follows is in
-	 * early, then in the last piece. */
+	/* The stream before this position is in the record. The remaining data
+	 * is in early, then in the last piece. */
 	uint64_t done;
 	struct buf early;
 	const char *last;

@@ -132,7 +132,7 @@ put_record(struct buf *out, const char *key, const void *value, size_t len)
 	buf_putc(out, '\n');
 }
 
-/* Writes a text to a field, and what does not fit to a record. */
+/* Writes a text to a field, and the overflow to a record. */
 static void
 put_text(char *field, size_t size, const char *text, const char *key,
 	 struct buf *records)

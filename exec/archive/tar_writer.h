@@ -24,7 +24,7 @@ struct tar_writer;
 struct tar_writer_source {
 	int dir;	  /* borrowed for the call */
 	const char *name; /* in dir; a link is not followed */
-	/* What the entries' names begin with: "etc" for etc/ and etc/passwd.
+	/* The prefix of the entries' names: "etc" for etc/ and etc/passwd.
 	 * NULL: only the contents of the directory, without itself. */
 	const char *top;
 	bool refuses_special; /* fail at a FIFO, a socket or a device */

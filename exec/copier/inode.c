@@ -287,7 +287,7 @@ has_xattr(const struct inode *n, const struct inode_xattr *x)
 }
 
 /* Removes first, which makes room. Even a new file may have attributes: an ACL
- * from its directory, and a label that SELinux lets nobody remove. */
+ * from its directory, and a label that SELinux does not allow to be removed. */
 static int
 apply_xattrs(struct applying *p)
 {

@@ -36,8 +36,8 @@ struct piece_span {
 
 struct piece_hash piece_hash(const struct piece_secret *s, const void *p,
 			     size_t len);
-/* piece_wide.c: the same result, by AVX2. Returns false if the processor lacks
- * that. */
+/* piece_wide.c: the same result, by AVX2. Returns false if the processor does
+ * not support that. */
 bool piece_hash_wide(const struct piece_secret *s, const void *p, size_t len,
 		     struct piece_hash *ret);
 /* Removes the first piece from a span of data, and returns it. */

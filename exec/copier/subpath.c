@@ -87,8 +87,8 @@ open_below(int dir, const char *path, int flags)
 	return fd < 0 ? -errno : (int)fd;
 }
 
-/* O_NOATIME needs CAP_FOWNER. A confined sender lacks it, but has a read-only
- * mount, on which no time changes. */
+/* O_NOATIME needs CAP_FOWNER. A confined sender does not have it, but has a
+ * read-only mount, on which no time changes. */
 int
 subpath_open_name(int dir, const char *name, int flags)
 {

@@ -28,7 +28,7 @@ struct usage_cpu {
 void usage_put(const char *task_dir, int64_t pid, struct usage_cpu *last,
 	       struct json *w);
 
-/* What a container uses, for metrics. */
+/* A container's resource usage, for metrics. */
 struct usage_sum {
 	uint64_t cpu_ns;
 	uint64_t memory_bytes; /* without the cache of files, as in "stats" */

@@ -431,7 +431,7 @@ is_thread_still(long tid)
 	return false;
 }
 
-/* The list lacks the threads of nested cgroups. */
+/* The list omits the threads of nested cgroups. */
 static unsigned
 is_still(const char *dir)
 {

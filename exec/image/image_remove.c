@@ -84,7 +84,7 @@ trash_layer(int dir, const char *hex)
 	(void)fs_remove_at(dir, from, NULL); /* unused files are harmless */
 }
 
-/* A crash before the end leaves unused files, but does no harm. */
+/* A crash before the end leaves unused files, but is harmless. */
 static void
 drop_files(struct removal *x)
 {

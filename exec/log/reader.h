@@ -19,7 +19,7 @@ int log_reader_open_written(const char *path, int64_t tail,
  */
 int log_reader_open_last(const char *path, uint64_t bytes,
 			 struct log_reader **ret, struct err *e);
-/* Opens one compressed file that nobody writes to. */
+/* Opens one compressed file that is no longer written to. */
 int log_reader_open_packed(const char *path, struct log_reader **ret,
 			   struct err *e);
 void log_reader_close(struct log_reader *r); /* r may be NULL */

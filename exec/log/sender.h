@@ -5,8 +5,8 @@
  *
  * When that socket is full and the receiver is up, the supervisor stops reading
  * the container's pipes, so nothing is lost. If the receiver is unavailable, or
- * with mode=non-blocking, it drops the output instead, and the receiver is told
- * how many lines it has missed. The node's own log has all of them.
+ * with mode=non-blocking, it drops the output instead, and reports the number
+ * of dropped lines to the receiver. The node's own log has all of them.
  */
 #ifndef EXEC_LOG_SENDER_H
 #define EXEC_LOG_SENDER_H

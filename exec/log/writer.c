@@ -226,7 +226,7 @@ put_partial(struct log_writer *w, struct partial *p, size_t len)
 	return r;
 }
 
-/* Splits the bytes into lines. Complete lines are written at once. */
+/* Splits the bytes into lines. Complete lines are written immediately. */
 static int
 put_bytes(struct log_writer *w, struct partial *p, const char *s, size_t len)
 {

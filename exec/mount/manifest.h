@@ -1,11 +1,11 @@
 /*
  * manifest.h - tells whether the snapshot of a restore point still has its
- * files. A digest of their names, types, sizes and times lies beside its _data.
- * A second one has their contents, except on btrfs, which has checksums, and on
- * XFS, where a snapshot reads no data either. The contents of a large snapshot
- * are compared with its catalog instead, so that refreshing it reads only what
- * has changed. A subvolume is made read-only, in a time that does not depend on
- * its files.
+ * files. A digest of their names, types, sizes and times is stored next to its
+ * _data. A second one has their contents, except on btrfs, which has checksums,
+ * and on XFS, where a snapshot reads no data either. The contents of a large
+ * snapshot are compared with its catalog instead, so that refreshing it reads
+ * only what has changed. A subvolume is made read-only, in a time that does not
+ * depend on its files.
  */
 #ifndef EXEC_MOUNT_MANIFEST_H
 #define EXEC_MOUNT_MANIFEST_H

@@ -65,7 +65,7 @@ set_mode(int fd, const struct parcel_file *f)
 	return result(fchmod(fd, mode));
 }
 
-/* Docker creates a missing source as root, which is nobody's choice. */
+/* Docker creates a missing source as root, which the user did not choose. */
 static struct user_ids
 owner_of(const struct applying *w, const struct parcel_file *f)
 {

@@ -196,7 +196,7 @@ volume_mount(const char *dir, const struct kvs *options, resolve_fn *resolve,
 	if (r == 0)
 		r = mount_it(&w, at, e);
 	if (r < 0)
-		volume_unmount(dir); /* it may lack its flags */
+		volume_unmount(dir); /* its flags may be missing */
 	buf_fini(&w.data);
 	return r;
 }

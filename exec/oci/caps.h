@@ -15,8 +15,8 @@ extern const int cap_defaults[];
 
 /*
  * Returns a bit mask: the 14 default capabilities, minus drop, plus add. "ALL"
- * in either list means all bits of possible. Names may be in any case and may
- * lack the prefix CAP_.
+ * in either list means all bits of possible. Names may be in any case and the
+ * prefix CAP_ is optional.
  */
 int caps_compute(const struct strings *add, const struct strings *drop,
 		 uint64_t possible, uint64_t *ret, struct err *e);

@@ -86,8 +86,9 @@ is_higher_up(const struct strings *layers, uint32_t at)
 	return false;
 }
 
-/* Makes the lowest layer: files that images may lack, and that Docker adds.
- * Scripts look for .dockerenv to learn whether they run in a container. */
+/* Makes the lowest layer: files that images may be missing, and that Docker
+ * adds. Scripts look for .dockerenv to learn whether they run in a
+ * container. */
 static int
 make_base(struct err *e)
 {

@@ -257,7 +257,8 @@ filter_calls(enum allowed allowed, struct err *e)
 	prog.len = p.count;
 	if (prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &prog, 0, 0) == 0)
 		return 0;
-	/* The kernel lacks seccomp filters: rely on the other restrictions. */
+	/* The kernel does not support seccomp filters: rely on the other
+	 * restrictions. */
 	if (errno == EINVAL || errno == ENOSYS)
 		return 0;
 	return err_set(e, -errno,

@@ -15,12 +15,12 @@ bool log_level_named(const char *name, enum log_level *ret);
 /*
  * Writes a line with time and level, cut at 2 KiB. If a warning or error is
  * repeated within a minute, it is only counted, and written again with the
- * count when the minute is over.
+ * count when the minute has passed.
  */
 void log_print(enum log_level level, const char *fmt, ...) printf_like(2, 3);
 /* The same for events, each of which is written even if the text is equal. */
 void log_event(enum log_level level, const char *line);
-/* Writes the counts of repeated messages whose minute is over, or of all. */
+/* Writes the counts of repeated messages whose minute has passed, or of all. */
 void log_counts(bool all);
 
 #endif

@@ -16,7 +16,7 @@
 
 /* Returns 0 or -errno. */
 int message_send(int socket, const struct type *t, const void *record);
-/* What ret points to is in a. Fails with -EPIPE at the end, and with -EAGAIN
+/* The message is allocated in a. Fails with -EPIPE at the end, and with -EAGAIN
  * if the socket does not block. */
 int message_receive(int socket, const struct type *t, struct arena *a,
 		    void *ret, struct err *e);

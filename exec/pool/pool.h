@@ -5,7 +5,7 @@
  * between the old and new location.
  *
  *   ROOT/volumes/~pool        the file; while it exists, it has the volumes
- *   ROOT/volumes/~pool.litter all else beside the file is left from a copy
+ *   ROOT/volumes/~pool.litter the other files are left over from a copy
  *   ROOT/pool/                the commands' locks and private mount points
  *
  * root has no symbolic links. Only pool_mount() may be called by a process with

@@ -15,7 +15,7 @@
 /* The result that is sent to the shim. */
 struct prepared {
 	/* In case of a failure err has the reason. PREPARE_FAILED is reported
-	 * at once, PREPARE_CANNOT_START when the task is started. */
+	 * immediately, PREPARE_CANNOT_START when the task is started. */
 	enum prepare_outcome {
 		PREPARE_OK,
 		PREPARE_FAILED,

@@ -38,8 +38,8 @@ start(struct runner_task *t, const char *const argv[], int listen_fd,
 	return spawn(argv, &how, e);
 }
 
-/* Creates the socket here and passes it on. So the daemon can connect at once,
- * and gets an answer when the shim is ready. */
+/* Creates the socket here and passes it on. So the daemon can connect
+ * immediately, and gets an answer when the shim is ready. */
 int
 runner_spawn_shim(struct runner_task *t, struct err *e)
 {

@@ -270,7 +270,8 @@ on_fifo(struct shim *s)
 		start_failed(s, &e);
 }
 
-/* Stops the container. A container that was not started is killed at once. */
+/* Stops the container. A container that was not started is killed
+ * immediately. */
 void
 shim_stop(struct shim *s, int number, int64_t grace_ns)
 {
@@ -323,7 +324,7 @@ on_init_exited(struct shim *s, int code)
 	s->drain_ms = clock_mono_ms() + DRAIN_MS;
 }
 
-/* The container's output has ended, or DRAIN_MS are over. */
+/* The container's output has ended, or DRAIN_MS have passed. */
 static void
 finish(struct shim *s)
 {
@@ -353,8 +354,9 @@ on_child(struct shim *s, pid_t pid, int status)
 	}
 }
 
-/* The container's init may end before the runtime's start command, or both at
- * once. Process the start command first, since the container was started. */
+/* The container's init may end before the runtime's start command, or both
+ * simultaneously. Process the start command first, since the container was
+ * started. */
 static void
 reap(struct shim *s)
 {

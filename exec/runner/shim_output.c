@@ -12,7 +12,7 @@
 #define READ_BYTES LOG_PART_MAX
 #define READS_PER_TURN 8 /* so that constant output does not block the loop */
 
-static char parts[2][READ_BYTES]; /* what was read last of each stream */
+static char parts[2][READ_BYTES]; /* the last data read from each stream */
 
 static void
 set_nonblocking(int fd)

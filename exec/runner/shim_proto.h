@@ -49,7 +49,7 @@ enum shim_verb {
 	/* sends signal (0: the default one), and SIGKILL after time_ns */
 	SHIM_STOP,
 	SHIM_PROBE, /* text: arguments, each with its NUL; time_ns: limit */
-	SHIM_END,   /* sends SIGKILL at once, in any phase */
+	SHIM_END,   /* sends SIGKILL immediately, in any phase */
 	/* With two descriptors, for the container's output and errors. The
 	 * answer is SHIM_ATTACHED, with that of its input, if it has one. A
 	 * refused client sees the end of the connection. */

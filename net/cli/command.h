@@ -346,7 +346,7 @@ int cli_main(int argc, char **argv, const struct cli_hooks *hooks);
 /* Runs a command in an existing context, for tests. */
 int cli_run(struct cli *cli, int argc, char **argv);
 /* Runs another command with the daemon and the connection of cli, without input
- * or a terminal. words lack the program's name and end with NULL. Output and
+ * or a terminal. words exclude the program's name and end with NULL. Output and
  * errors go to out. Returns enum cli_exit. */
 int cli_run_into(struct cli *cli, const char *const *words, FILE *out);
 

@@ -15,7 +15,7 @@
 #define ARENAS 1
 /* Blocks of this size are mapped separately, so freeing them returns them to
  * the kernel. During many writes the limit is higher, because the blocks would
- * be needed again at once, page by page. */
+ * be needed again immediately, page by page. */
 #define LARGE_BYTES (128 << 10)
 #define LARGE_BUSY_BYTES (4 << 20)
 #define BUSY_BATCHES 250 /* in QUIET_S */

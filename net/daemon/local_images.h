@@ -1,6 +1,6 @@
 /*
  * local_images.h - tells the node which images this host has, and removes the
- * spare ones when the node says so.
+ * spare ones at the node's request.
  */
 #ifndef NET_DAEMON_LOCAL_IMAGES_H
 #define NET_DAEMON_LOCAL_IMAGES_H

@@ -2,7 +2,7 @@
  * forward.c - forwards queries for names outside the task's networks to a DNS
  * server, over the same transport (UDP or TCP), with a random ID and port. If a
  * server is slow, the next one is asked as well; if it reports an error, the
- * next one is asked at once. The first useful answer counts. Only "no such
+ * next one is asked immediately. The first useful answer counts. Only "no such
  * name" waits for the servers before it in the list, which may know names that
  * the others do not.
  *
@@ -307,7 +307,7 @@ open_here(void *ctx, struct err *e)
 	return o->fd >= 0 ? 0 : err_set(e, -errno, "no socket");
 }
 
-/* Discards the reason for a failure, because nobody could use it. */
+/* Discards the reason for a failure, because no caller could use it. */
 int
 dns_socket(const struct dns_peer *peer, int family, int type, uint32_t mark)
 {

@@ -23,7 +23,7 @@ struct doctor_run {
 void doctor_found(struct doctor_run *run, enum finding_kind kind,
 		  const char *what, const char *why);
 
-/* paths.c: exchanges VXLAN packets with all peers at once. */
+/* paths.c: exchanges VXLAN packets with all peers in parallel. */
 void doctor_check_paths(struct doctor_run *run);
 /* ports.c: connects to each manager. */
 void doctor_check_ports(struct doctor_run *run);

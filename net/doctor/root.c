@@ -1,7 +1,7 @@
 /*
  * root.c - checks whether the state directory can hold the tasks' writable
  * layers. Overlayfs needs a file system with extended attributes, whiteouts and
- * file types in directories, which NFS and some others lack. So mount an
+ * file types in directories, which NFS and some others do not have. So mount an
  * overlay there, as for a task, and replace a directory in it.
  */
 #include <dirent.h>

@@ -17,7 +17,7 @@
 
 #define LOOPBACK UINT32_C(0x7f000000)
 #define LOOPBACK_BITS 8
-/* Constants that the kernel's UAPI headers lack. */
+/* Constants that are missing from the kernel's UAPI headers. */
 #define PRIORITY_RAW (-300)
 #define PRIORITY_DNAT (-100)
 #define PRIORITY_FILTER 0
@@ -234,7 +234,7 @@ masquerade_rules(const struct egress *g, struct nft *n)
 
 /*
  * The tasks' devices have an MTU of 1500, but many clouds carry less and drop
- * larger packets without ICMP. So both ends of a connection are told the
+ * larger packets without ICMP. So both ends of a connection receive the
  * segment size that fits its route.
  */
 static void

@@ -22,7 +22,7 @@ struct cert_path {
 /*
  * Fails with a clause about "its certificate", and with
  * - -ENOKEY if no trusted authority issued it;
- * - -ENOTSUP if BearSSL lacks an algorithm for it;
+ * - -ENOTSUP if BearSSL does not support its algorithm;
  * - -EACCES if it is not acceptable for another reason.
  */
 int cert_path_check(const struct cert_path *p, struct err *e);

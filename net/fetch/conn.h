@@ -30,7 +30,7 @@ struct dial_config {
 	const struct strings *insecure;
 	struct resolve_files files;
 	int stop_fd; /* hung up: the pull is cancelled; -1: never */
-	/* What to do if a certificate is refused; NULL: for a registry. */
+	/* The advice if a certificate is refused; NULL: for a registry. */
 	const char *advice;
 	const char *registry; /* for that advice: "host:5000"; NULL: none */
 };

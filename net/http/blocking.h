@@ -11,7 +11,7 @@
 #include "net/http/parse.h"
 #include "net/tls/stream.h"
 
-/* What a request sends: len bytes at p, or if next is set, all pieces that it
+/* The body of a request: len bytes at p, or if next is set, all pieces that it
  * returns. *ret_len is 0 at the end. */
 struct http_body {
 	const char *type;

@@ -40,8 +40,8 @@ int http_ask(struct http_client *c, const char *method, const char *path,
  * returns false to close the connection. upload() may be NULL; otherwise it
  * produces the request body (chunked): it writes up to cap bytes to p and
  * returns their number, 0 at the end, or -errno to give up. A response that
- * arrives during the upload is read at once. Only 2xx responses are streamed;
- * others are returned in ret_body.
+ * arrives during the upload is read immediately. Only 2xx responses are
+ * streamed; others are returned in ret_body.
  */
 struct http_exchange {
 	const char *method, *path, *content_type;

@@ -81,7 +81,7 @@ struct http_server_config {
 
 /*
  * Listens with mode 0660, owned by the group docker or swarm if one exists.
- * Replaces a socket file that nobody listens on. Fails with -EADDRINUSE if
+ * Replaces a stale socket file. Fails with -EADDRINUSE if
  * another daemon uses it.
  */
 int http_server_open(const struct http_server_config *config,

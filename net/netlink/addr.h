@@ -15,8 +15,8 @@ struct addr {
 
 /*
  * Adds an address. IPv6 skips duplicate address detection, so the address is
- * usable at once. IPv4 gets a broadcast address if the prefix has room for one.
- * Fails with -EEXIST if the device has the address already.
+ * usable immediately. IPv4 gets a broadcast address if the prefix has room for
+ * one. Fails with -EEXIST if the device has the address already.
  */
 void addr_request(struct nl_request *q, const struct addr *a);
 int addr_add(struct nl *nl, const struct addr *a, struct err *e);

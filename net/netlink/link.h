@@ -81,7 +81,7 @@ bool link_from_message(const struct nlmsghdr *h, struct link *ret);
 /* ---- new devices --------------------------------------------------------- */
 
 /* A bridge that only forwards: no multicast snooping, VLAN filtering or STP,
- * and no forward delay. It is up at once. */
+ * and no forward delay. It is up immediately. */
 struct bridge {
 	const char *name;
 	uint8_t mac[MAC_LEN]; /* fixed, not taken from a port */

@@ -1,5 +1,5 @@
 /* nl.h - a netlink socket: requests and dumps. Calls wait for the kernel's
- * answer, which comes at once; they time out after NL_WAIT_S. */
+ * answer, which comes immediately; they time out after NL_WAIT_S. */
 #ifndef NET_NETLINK_NL_H
 #define NET_NETLINK_NL_H
 

@@ -258,8 +258,8 @@ change_policy(struct esp *p, const struct reconcile_op *op, struct err *e)
 
 /*
  * Tries out ESP once, with an association to loopback: a kernel with IPsec may
- * lack ESP or the cipher. In that case the guard fails, so neither the network
- * nor its tasks are created, and the tasks report the reason.
+ * be missing ESP or the cipher. In that case the guard fails, so neither the
+ * network nor its tasks are created, and the tasks report the reason.
  */
 static int
 try_esp(struct esp *p, struct err *e)

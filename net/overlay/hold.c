@@ -139,7 +139,7 @@ bind_socket(int fd, int link)
 					.sll_ifindex = link };
 	const int room = BUFFER_BYTES;
 
-	/* The default suffices unless many clients connect at once. */
+	/* The default suffices unless many clients connect simultaneously. */
 	(void)setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, &room, sizeof(room));
 	if (setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter,
 		       sizeof(filter)) < 0)

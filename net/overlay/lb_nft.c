@@ -114,8 +114,8 @@ read_once(struct lb *lb, struct err *e)
 	return code;
 }
 
-/* While the kernel resizes a set, a dump may lack elements. So a table that
- * looks broken is read again a few times. */
+/* While the kernel resizes a set, a dump may be missing elements. So a table
+ * that looks broken is read again a few times. */
 static int
 read_table(struct lb *lb, struct err *e)
 {

@@ -4,7 +4,7 @@
  * core/node/link/peers_link.h and decides nothing.
  *
  * Handshakes run on a small pool of threads, so that a thousand nodes that
- * reconnect at once do not delay heartbeats.
+ * reconnect concurrently do not delay heartbeats.
  */
 #ifndef NET_PEERS_PEERS_H
 #define NET_PEERS_PEERS_H

@@ -19,8 +19,8 @@
 #include "net/tls/cert.h"
 #include "net/tls/pair.h"
 
-/* A thousand nodes joining at once cause a thousand orders. More than this
- * indicates a bug, and further orders fail. */
+/* A thousand nodes joining simultaneously cause a thousand orders. More than
+ * this indicates a bug, and further orders fail. */
 #define QUEUE_MAX 16384
 
 struct queued {
@@ -371,7 +371,8 @@ on_done(struct ev_loop *loop, ev_async *w, int revents)
 	}
 }
 
-/* If the queue is full, the order fails at once. It still needs a report. */
+/* If the queue is full, the order fails immediately. It still needs a
+ * report. */
 static void
 refuse(struct trust *t, struct queued *q)
 {

@@ -11,7 +11,7 @@ struct output {
 	uint64_t progress_ms; /* when the last progress was reported */
 };
 
-/* These fail with -ECANCELED if nobody reads the archive any more. */
+/* These fail with -ECANCELED if the archive's reader is gone. */
 int output_file(struct output *o, const char *name, uint64_t size,
 		struct err *e);
 int output_piece(struct output *o, const void *p, size_t len, struct err *e);

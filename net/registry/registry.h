@@ -29,7 +29,7 @@ struct registry_ways registry_ways_of(const struct registry_hosts *hosts,
 int registry_open(const struct pull_order *order, int stop_fd,
 		  struct registry **ret, struct err *e);
 
-#define REGISTRY_PIPES 3 /* layers that are pulled at once */
+#define REGISTRY_PIPES 3 /* layers that are pulled concurrently */
 
 /*
  * Writes the image to archive_fds: to the first a tar of an OCI layout, whose

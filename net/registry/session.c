@@ -44,8 +44,8 @@ session_pause(struct registry *r, int n, struct err *e)
 	return fetch_conn_pause(&r->dial, PAUSE_MS << n, e);
 }
 
-/* Others may answer at once instead of a mirror or node. Registries that limit
- * by the second, such as GHCR, name no time. */
+/* Others may answer immediately instead of a mirror or node. Registries that
+ * limit by the second, such as GHCR, name no time. */
 bool
 session_wait(struct registry *r, const struct fetch *f, int *waits)
 {

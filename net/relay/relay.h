@@ -34,8 +34,8 @@ struct relay_config {
 	/* of the program; processes of older versions finish their connections
 	 * and exit */
 	const char *version;
-	/* Runs "swarm relay DIR" and waits for it to exit, which it does at
-	 * once: the relay continues in the background. */
+	/* Runs "swarm relay DIR" and waits for it to exit, which it does
+	 * immediately: the relay continues in the background. */
 	void (*start)(void *ctx, const char *dir);
 	void *ctx;
 }; /* everything but version is copied */

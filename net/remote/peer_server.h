@@ -62,7 +62,8 @@ struct peer_server_config {
 /* Answers requests until the peer closes the connection, or something fails. */
 int peer_server_run(struct peer_server_config *config, struct err *e);
 
-/* What a request asks for; pure. Returns false if it is none of the above. */
+/* A parsed request. Parsing does no I/O. Returns false if it is none of the
+ * above. */
 struct peer_server_request {
 	const char *name, *reference; /* in a */
 	bool blob;

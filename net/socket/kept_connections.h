@@ -29,7 +29,7 @@ struct kept_connections {
 void kept_connections_init(struct kept_connections *k, struct ev_loop *loop,
 			   uint64_t wait_ms, kept_connection_woken *woken,
 			   void *ctx);
-/* Owns fd, and closes it at once if there is no room. Copies name. */
+/* Owns fd, and closes it immediately if there is no room. Copies name. */
 void kept_connections_add(struct kept_connections *k, int fd, const char *name);
 /* Returns a socket that the caller owns, or -1. */
 int kept_connections_take(struct kept_connections *k, const char *name);

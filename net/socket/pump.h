@@ -1,4 +1,5 @@
-/* pump.h - passes data between two sockets, in both directions at once. */
+/* pump.h - passes data between two sockets, in both directions simultaneously.
+ */
 #ifndef NET_SOCKET_PUMP_H
 #define NET_SOCKET_PUMP_H
 

@@ -1,8 +1,8 @@
 /*
  * duplex.h - passes data between a TLS connection and a socket, in both
- * directions at once, until both have ended. Two nodes send each other data in
- * frames: four bytes with the length, most significant first, and the data. A
- * length of 0 ends this direction.
+ * directions simultaneously, until both have ended. Two nodes send each other
+ * data in frames: four bytes with the length, most significant first, and the
+ * data. A length of 0 ends this direction.
  */
 #ifndef NET_TLS_DUPLEX_H
 #define NET_TLS_DUPLEX_H

@@ -14,7 +14,7 @@
 #define RECORD_HEAD 5
 #define ALERT_MAX 512 /* bytes of an encrypted alert, with its header */
 
-/* What is received, record by record. Zeroed after the handshake. */
+/* The received data, record by record. Zeroed after the handshake. */
 struct records {
 	unsigned char alert[ALERT_MAX]; /* or the header of another record */
 	size_t len, left;

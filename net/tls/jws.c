@@ -8,7 +8,7 @@
 #include "core/base/str.h"
 #include "net/tls/cert_impl.h"
 
-/* The thumbprint depends on this order, and on the lack of spaces. */
+/* The thumbprint depends on this order, and on the absence of spaces. */
 static void
 put_public_key(const struct cert_key *k, struct buf *out)
 {

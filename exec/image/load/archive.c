@@ -83,7 +83,7 @@ read_json(struct planner *p, const struct member *m, const struct type *t,
 }
 
 /*
- * Finds the blob of a descriptor; *ret is NULL if the archive lacks it.
+ * Finds the blob of a descriptor; *ret is NULL if it is not in the archive.
  * Compares the hash again, because a link with the blob's name was not checked
  * yet. That proves the content, so the size is not compared: some tools wrote
  * wrong sizes into indexes.
@@ -550,7 +550,7 @@ find_named(struct planner *p, const char *name, const struct member **ret,
 	return 0;
 }
 
-/* As with Docker, an archive may lack a layer that this host has. Its member
+/* As with Docker, an archive may omit a layer that this host has. Its member
  * has no contents, and only serves the manifest. */
 static int
 find_named_layer(struct planner *p, const char *name, const char *diff_id,

@@ -13,7 +13,7 @@
 struct layer_dedup {
 	struct member_reader *in;
 	struct tar_split *layer;
-	/* What is read again from the layer, and then from piece. */
+	/* The bytes that are read again from the layer, and then from piece. */
 	uint64_t same;
 	size_t at, len;
 	int code; /* why the layer cannot be read again; 0: it can */

@@ -36,7 +36,7 @@ struct puller {
 int puller_start(const struct puller *s, int dir, pid_t *ret_pid,
 		 int ret_fds[PULLER_PIPES], struct err *e);
 /* Waits for the process to exit. Returns whether it failed and has reported
- * why. If it was killed, e says so. */
+ * why. If it was killed, e reports that. */
 bool puller_failed(pid_t pid, struct err *e);
 
 /* Makes this process ask the registry instead, and report its answer. */

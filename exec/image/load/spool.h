@@ -1,8 +1,8 @@
 /*
  * spool.h - the members of an image archive. A tar on a pipe can be read only
  * once, and its members come in any order. So each is hashed, and stored in a
- * numbered file, or unpacked at once if it looks like a layer. Names from the
- * archive are never used as file names; they are keys of a sorted table.
+ * numbered file, or unpacked immediately if it looks like a layer. Names from
+ * the archive are never used as file names; they are keys of a sorted table.
  */
 #ifndef EXEC_IMAGE_LOAD_SPOOL_H
 #define EXEC_IMAGE_LOAD_SPOOL_H

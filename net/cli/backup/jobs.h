@@ -37,7 +37,7 @@ const char *backup_status(struct cli *cli, const json_t *job);
 /* Returns the age of the last good backup. series may be NULL. */
 const char *backup_age(struct cli *cli, const json_t *series);
 
-/* ---- comeback.c ---------------------------------------------------------- */
+/* ---- recovery.c ---------------------------------------------------------- */
 
 /* Waits for the services of protected stacks that have one of the names, which
  * is an array; NULL: for all. Returns enum cli_exit. */

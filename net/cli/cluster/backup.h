@@ -8,7 +8,7 @@
 #include "core/model/token.h"
 #include "net/cli/command.h"
 
-/* What "swarm init --restore" keeps until the cluster exists. */
+/* The data that "swarm init --restore" keeps until the cluster exists. */
 struct backup_source {
 	const char *digest;	     /* names the upload; NULL: no restore */
 	struct backup_target target; /* without a repository for a file */

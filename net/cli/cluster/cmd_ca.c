@@ -172,8 +172,8 @@ put_root(struct cli *cli, struct err *e)
 		if (*root == '\0')
 			rc = err_set(e, -ENOENT, "No CA information available");
 		fputs(cli_clean(&cli->arena, root), cli->out);
-		/* PEM ends with a newline. Add it if the given file lacked
-		 * it. */
+		/* PEM ends with a newline. Add it if it was missing from the
+		 * file. */
 		if (*root != '\0' && !str_ends(root, "\n"))
 			fputc('\n', cli->out);
 	}

@@ -43,7 +43,7 @@ send_all(void *ctx)
 	return NULL;
 }
 
-/* Until the daemon's end, or nobody reads stdout any more. */
+/* Runs until the daemon closes the connection, or stdout is closed. */
 static void
 receive_all(int fd)
 {

@@ -1,6 +1,7 @@
 /*
- * cmd_cp.c - swarm cp: copies files between this computer and a container. What
- * a path means, whether it exists and how it ends, is as in "docker cp".
+ * cmd_cp.c - swarm cp: copies files between this computer and a container.
+ * Paths are interpreted, including their existence and ending, as in "docker
+ * cp".
  */
 #include <errno.h>
 #include <fcntl.h>

@@ -1,4 +1,5 @@
-/* cmd_top.c - swarm top, swarm stats: what containers do, and what they use. */
+/* cmd_top.c - swarm top, swarm stats: the processes and resource usage of
+ * containers. */
 #include <stdio.h>
 #include <string.h>
 #include <time.h>

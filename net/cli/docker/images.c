@@ -57,7 +57,7 @@ struct source {
 	const char *name;
 	const char
 		*platform; /* the flag that selects it in an index; or NULL */
-	json_t *json;	   /* as inspected; NULL: Docker lacks it */
+	json_t *json;	   /* as inspected; NULL: Docker does not have it */
 };
 
 static void

@@ -1,6 +1,6 @@
 /*
- * fleet.h - works on several hosts at once, on threads, with a line of progress
- * for each. They share the terminal and the cli under one lock.
+ * fleet.h - works on several hosts in parallel, on threads, with a line of
+ * progress for each. They share the terminal and the cli under one lock.
  */
 #ifndef NET_CLI_MACHINE_FLEET_H
 #define NET_CLI_MACHINE_FLEET_H
@@ -22,7 +22,7 @@ struct machine {
 	struct ssh ssh;
 	struct buf output;    /* of the last remote command */
 	const char *line;     /* of progress */
-	const char *changes;  /* what was done to the host; NULL: nothing */
+	const char *changes;  /* the changes made to the host; NULL: nothing */
 	const char *password; /* for sudo */
 	unsigned password_tries;
 	unsigned password_number; /* of the typed password that it tried last */

@@ -69,8 +69,8 @@ explain_end(struct machine *m)
 	return err_wrap(&m->e, -ECONNRESET, "ssh");
 }
 
-/* Returns the next enum transcript_mark, or -errno. What follows a mark in the
- * same piece is the rest of sudo's prompt. */
+/* Returns the next enum transcript_mark, or -errno. The text after a mark in
+ * the same piece is the rest of sudo's prompt. */
 static int
 await_mark(struct machine *m)
 {

@@ -392,8 +392,8 @@ edit_update_config(const struct parsed *p, const char *which,
 	return 0;
 }
 
-/* Sets the number of tasks. Those of a job run all at once, unless a smaller
- * number was chosen. */
+/* Sets the number of tasks. Those of a job run all concurrently, unless a
+ * smaller number was chosen. */
 static void
 edit_scale(struct service_spec *s, uint64_t count, struct arena *a)
 {

@@ -198,7 +198,8 @@ put_head(struct logs *l, struct span time, struct span details, struct buf *out)
 		buf_printf(out, "%s ", cli_clean(&a, buf_cstr(&l->others)));
 }
 
-/* The last line of a task may lack its newline, but a prefix begins a line. */
+/* The last line of a task may be missing its newline, but a prefix begins a
+ * line. */
 static void
 print_line(struct logs *l, struct buf *line, bool err)
 {

@@ -27,7 +27,7 @@ struct logs {
 	FILE *last;	   /* the stream written to last */
 	struct speaker *speakers;
 	size_t speaker_count, speaker_cap;
-	/* The details of the last line, and what they say. */
+	/* The details of the last line, and their parsed values. */
 	struct buf heard, others;
 	struct speaker *speaker;
 	struct speaker anybody; /* if there are no details, or too many tasks */

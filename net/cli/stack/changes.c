@@ -159,7 +159,8 @@ stack_check_plan(const struct parsed *p, const struct stack_answer *answer,
 	return 0;
 }
 
-/* The web console reads this line: net/ui/page/commands.js. */
+/* The web console takes the flag from the end of this line:
+ * net/ui/page/commands.js. */
 int
 stack_put_plan(struct cli *cli, const struct stack_answer *answer)
 {

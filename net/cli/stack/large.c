@@ -20,7 +20,7 @@
 #define SMALL_LAYER_BYTES (4U << 20)
 #define SMALL_LAYERS_MAX 64
 #define LARGE_LAYERS 128
-#define HELPERS 3 /* threads beside the first */
+#define HELPERS 3 /* threads besides the first */
 #define GROUPS (SMALL_LAYERS_MAX + LARGE_LAYERS)
 
 /* The count is a power of 4, so that it seldom changes: a change uploads all

@@ -209,7 +209,7 @@ bool stack_is_chosen(const struct parsed *p, const struct stack *s, uint32_t i);
 
 /* ---- one_off.c ---- */
 
-/* What "compose run" adds to "stack run". */
+/* The options that "compose run" adds to "stack run". */
 struct stack_run_from {
 	/* The service has the settings of these files, whose images are pinned,
 	 * instead of the deployed ones. */

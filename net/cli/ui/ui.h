@@ -11,7 +11,7 @@
 struct ui_visit {
 	struct cli *cli; /* its arena is empty between requests */
 	int fd;		 /* of the browser */
-	int door_fd;	 /* for forking_tell() */
+	int door_fd;	 /* for forking_notify() */
 	const char *token;
 	struct http_io io; /* of fd */
 };

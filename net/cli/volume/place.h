@@ -9,7 +9,7 @@
 struct volume_place {
 	const char *name;
 	const char *node_id; /* NULL: the node that the command talks to */
-	/* What the managers know of it, as in GET /swarm/volumes; or NULL. The
+	/* The managers' record of it, as in GET /swarm/volumes; or NULL. The
 	 * caller releases it. */
 	json_t *row;
 };

@@ -1,5 +1,5 @@
 /* container.c - requests about a running container of this host: its
- * processes, and what they use. */
+ * processes, and their resource usage. */
 #include <limits.h>
 #include <string.h>
 #include <unistd.h>

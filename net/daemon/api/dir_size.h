@@ -15,7 +15,7 @@ struct daemon;
 typedef void (*dir_size_done)(void *ctx, const int64_t *sizes);
 void dir_size_measure(struct daemon *d, const struct strings *dirs,
 		      dir_size_done done, void *ctx);
-/* The directory with a container's own files; and what the containers take,
+/* The directory with a container's own files; and the containers' disk usage,
  * from the sizes of these directories. In a. */
 const char *dir_size_container(const char *root, const char *task_id,
 			       struct arena *a);

@@ -1,7 +1,7 @@
 /*
  * exec.c - commands that clients run in the containers of this host: POST
- * /containers/ID/exec and what follows. Each has its own process, which gets
- * the client's connection (exec/session/session.h).
+ * /containers/ID/exec and the requests that follow it. Each has its own
+ * process, which gets the client's connection (exec/session/session.h).
  */
 #include <stdio.h>
 #include <string.h>

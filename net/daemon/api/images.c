@@ -1,4 +1,4 @@
-/* images.c - requests that the image store answers: at once, except that a
+/* images.c - requests that the image store answers: immediately, except that a
  * prune first asks the leader which images the cluster needs. */
 #include <string.h>
 

@@ -408,7 +408,7 @@ migrate(struct talk *t, struct err *e)
 
 	if (!str_empty(end.path) && end.path[0] != '/')
 		return err_set(e, -EINVAL, "the path must be absolute");
-	/* After a failure of these, the stream ends at once. */
+	/* After a failure of these, the stream ends immediately. */
 	(void)fcntl(CHILD_OUT, F_SETFL, 0);
 	(void)send(CHILD_OUT, HTTP_UPGRADED, strlen(HTTP_UPGRADED),
 		   MSG_NOSIGNAL);

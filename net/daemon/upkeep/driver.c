@@ -310,7 +310,7 @@ upkeep_driver_open(struct daemon *d)
 	set_report(u, &r.report);
 }
 
-/* A daemon that is told to stop has not failed, and must stay stopped. */
+/* A daemon that is asked to stop has not failed, and must stay stopped. */
 static void
 dismiss_guard(struct upkeep_driver *u)
 {

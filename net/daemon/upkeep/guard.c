@@ -121,7 +121,7 @@ go_back(const struct upkeep_work *w, struct upkeep_record *now,
 
 /* ---- after the trial ----------------------------------------------------- */
 
-/* What the kernel knows of the thread of the daemon's loop. */
+/* The kernel's state of the thread that runs the daemon's loop. */
 struct thread {
 	uint64_t starved_ms; /* 0 without CONFIG_SCHED_INFO */
 	bool is_blocked;
