@@ -284,7 +284,7 @@ $(SAN_OBJS): $(U)/%.o: %.c $(B)/%.o
 unit_uses = $(foreach o,$(foreach f,$(filter $(if $(filter core,$(1)),core/)%, \
 	$(FOLDERS)),$(call objs,$(f))),$(or $(filter $(o:$(B)/%=$(U)/%), \
 	$(SAN_OBJS)),$(o)))
-# Always linked anew, since the lists above may differ from the last time.
+# Always linked again, since the lists above may differ from the last time.
 define unit_rules
 $(U)/unit-$(1): $(call unit_objs,$(1)) $(B)/test/t.o $(B)/test/t_run.o \
 		$(call unit_uses,$(1)) always
@@ -332,7 +332,7 @@ SIM_WRAP += state_apply gate_lets_prepare gate_lets_start agent_uses_volume \
 	node_volume_is_needed stay_is_spread homes_view_end volume_next_epoch \
 	volume_leave_home cargo_find volume_report_copy impact_allows \
 	cargo_of_move drain_displaces node_grace_holds_job node_grace_is_endless
-SIM_WRAP += writers_lacks_lease agent_writers lease_take_packet standbys_look
+SIM_WRAP += writers_missing_lease agent_writers lease_take_packet standbys_look
 SIM_WRAP += homes_is_lost last_sync_begin features_shutdown_ms gather_place
 SIM_WRAP += tracking_standing tracking_may_sync lineages_fill_job \
 	find_standby_old
@@ -345,7 +345,7 @@ SIM_WRAP += capture_step restic_step series_is_gone settings_update \
 	due_too_old_at catalog_right catalog_lineage series_is_undone \
 	backups_are_declined
 SIM_WRAP += times_next election_step find_too_few_replicas find_host_down \
-	desk_load desk_message
+	outbox_load outbox_message
 SIM_WRAP += rollout_advance rollout_must_pause maintenance_resume
 SIM_WRAP += rollback_to_state fill_switch due_points_step carry_delays
 SIM_OBJS = $(patsubst %.c,$(B)/%.o,$(wildcard test/sim/*.c test/sim/*/*.c))
@@ -446,7 +446,7 @@ times:
 test-vm: deps-test
 	@$(MAKE) --no-print-directory build-vm
 	@test/vm/run ./swarm
-build-vm: swarm $(B)/unit-net
+build-vm: swarm $(B)/unit-net $(B)/unit-exec
 
 demo:
 	@etc/demo.sh check
@@ -537,7 +537,7 @@ programs:
 		$(MAKE) --no-print-directory ARCH=$$a \
 		PROGRAM=build/programs/swarm-$$a build/programs/swarm-$$a || exit; done
 
-# All objects are compiled anew, whatever the flags of earlier builds and of the
+# All objects are compiled again, whatever the flags of earlier builds and of the
 # environment. Debug information has the tree's path, which would change the
 # build ID; and make sorts files by the locale.
 RELEASE = $(shell sed -n 's/.*define SWARM_VERSION "\(.*\)"/\1/p' \

@@ -172,7 +172,7 @@ carry_out(struct daemon *d, const struct effect *f)
 		proxy_thread_order(d, f->proxy);
 		break;
 	case EFFECT_CALL:
-		calls_start(d, f->call, calls_tell_node);
+		calls_start(d, f->call, calls_notify_node);
 		break;
 	case EFFECT_UPKEEP:
 		upkeep_driver_start(d, f->upkeep);

@@ -60,6 +60,9 @@ clean_up() {
 		rm_cgroups "$dir/$h/run"
 	done
 	rm -rf "$dir"
+	# What killed write trackers have left. Instances in use cannot be removed.
+	unshare --mount sh -c 'mount -t tracefs none /sys/kernel/tracing &&
+		rmdir /sys/kernel/tracing/instances/swarm-tracker-*' 2>/dev/null || true
 	# Ours if no other swarm has a task: it is empty then.
 	find /sys/fs/cgroup -mindepth 1 -maxdepth 2 -type d -name swarm \
 		-exec rmdir {} + 2>/dev/null || true
@@ -78,7 +81,7 @@ end_all() {
 	clean_up
 }
 
-lacks() { # PRIVILEGE
+fail_without() { # PRIVILEGE
 	fail "$1. In a container, start it with: docker run --privileged -v /tmp ..."
 }
 
@@ -86,14 +89,14 @@ lacks() { # PRIVILEGE
 check_privileges() {
 	[ "$(id -u)" = 0 ] || fail "containers need root. Run: sudo make demo"
 	unshare --mount --pid --fork mount --make-rprivate / 2>/dev/null ||
-		lacks "creating hosts needs the capability CAP_SYS_ADMIN"
+		fail_without "creating hosts needs the capability CAP_SYS_ADMIN"
 	effective=$(sed -n 's/^CapEff:[[:space:]]*//p' /proc/self/status)
 	[ $((0x$effective >> 12 & 1)) = 1 ] ||
-		lacks "connecting hosts needs the capability CAP_NET_ADMIN"
+		fail_without "connecting hosts needs the capability CAP_NET_ADMIN"
 	findmnt -rn -t cgroup,cgroup2 -O rw | grep -q . ||
-		lacks "containers need write access to /sys/fs/cgroup"
+		fail_without "containers need write access to /sys/fs/cgroup"
 	[ "$(stat -f -c %T "${TMPDIR:-/tmp}")" != overlayfs ] ||
-		lacks "containers cannot be stored on ${TMPDIR:-/tmp}, an overlay"
+		fail_without "containers cannot be stored on ${TMPDIR:-/tmp}, an overlay"
 }
 
 enter() {

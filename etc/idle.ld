@@ -46,11 +46,11 @@
 .text.doctor_tick .text.doctor_try_runtime .text.drop_dead .text.drop_lost
 .text.echo_conclude .text.echo_step .text.edits_end .text.edits_init
 .text.effect_add .text.effect_release_orders .text.effect_step_begin
-.text.egress_lacks .text.egress_make_timeouts .text.egress_mend_docker
+.text.egress_missing_ports .text.egress_make_timeouts .text.egress_repair_docker
 .text.egress_repair .text.end .text.enforcer_nodes .text.enforcer_remark
 .text.entries_read .text.err_set .text.err_wrap .text.esp_deadline
 .text.esp_read .text.esp_step .text.evidence_age_ms .text.evidence_due_ms
-.text.evidence_patience_ms .text.evidence_record .text.fact_compare_keys
+.text.evidence_timeout_ms .text.evidence_record .text.fact_compare_keys
 .text.fact_init .text.fact_same_value .text.facts_add .text.facts_sort
 .text.fdb_each .text.fdb_from_message .text.feature_deadline .text.feature_index
 .text.feature_reports .text.feature_state .text.feature_step_all

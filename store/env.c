@@ -642,7 +642,7 @@ take_entry(struct store *s, const MDB_val *k, const MDB_val *v,
 	     ret->entries[ret->entry_count - 1].index + 1 == index))
 		r = unseal(s, STORE_LOG, k, v, &plain, e);
 	else
-		(void)err_set(e, -EIO, "an entry before it is missing");
+		(void)err_set(e, -EIO, "the previous log entry is missing");
 	if (r == 0)
 		r = record_entry_unpack(&plain, index, &entry, e);
 	buf_fini(&plain);

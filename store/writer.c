@@ -110,20 +110,20 @@ static bool
 wait_for_space(struct store *s)
 {
 	struct timespec until = clock_after_ms(FULL_RETRY_S * 1000);
-	bool go_on;
+	bool continues;
 	int r = 0;
 
 	pthread_mutex_lock(&s->mutex);
 	while (!s->closing && !s->wiping && r != ETIMEDOUT)
 		r = pthread_cond_clockwait(&s->cond, &s->mutex, CLOCK_MONOTONIC,
 					   &until);
-	go_on = !s->closing && !s->wiping;
+	continues = !s->closing && !s->wiping;
 	pthread_mutex_unlock(&s->mutex);
-	return go_on;
+	return continues;
 }
 
 static void
-say_full(struct store *s, const char *why)
+report_full(struct store *s, const char *why)
 {
 	if (s->full != NULL)
 		s->full(s->ctx, why);
@@ -152,7 +152,7 @@ until_done(struct store *s, try_fn try, struct work *w)
 
 	while (will_pass(r = try(s, w, &e))) {
 		if (!full)
-			say_full(s, e.msg);
+			report_full(s, e.msg);
 		full = true;
 		if (!wait_for_space(s))
 			break;
@@ -160,7 +160,7 @@ until_done(struct store *s, try_fn try, struct work *w)
 	if (r < 0 && !will_pass(r))
 		fatal(e.msg);
 	if (full && (r == 0 || s->wiping))
-		say_full(s, NULL);
+		report_full(s, NULL);
 	return r == 0;
 }
 
@@ -285,13 +285,13 @@ writer(void *ctx)
 {
 	struct store *s = ctx;
 	struct work w = { 0 };
-	bool go_on = true;
+	bool continues = true;
 
-	while (go_on && take_work(s, &w)) {
+	while (continues && take_work(s, &w)) {
 		if (w.is_quiet)
 			tidy_in_quiet(s);
 		if (w.count > 0)
-			go_on = write_batches(s, &w);
+			continues = write_batches(s, &w);
 		if (w.has_ask)
 			relock(s, &w.ask);
 		if (s->keys->has_old)

@@ -82,7 +82,7 @@ has() { # WANT WORD...: among others
 	esac
 }
 
-lacks() { # WORD-THAT-IS-NOT-OFFERED WORD...
+omits() { # WORD-THAT-IS-NOT-OFFERED WORD...
 	local want=$1 got
 	shift
 	got=$(offers "$@")
@@ -149,7 +149,7 @@ has join-token join
 is '--token --token-file' join --tok
 is 'manager worker' join-token ''
 has stack ''
-lacks plugin ''
+omits plugin ''
 is 'cert db' secret rm ''
 is 'site' config inspect ''
 is 'shop' stack rm ''

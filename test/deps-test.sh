@@ -106,7 +106,7 @@ After this operation, 1,020 MB of additional disk space will be used.' ;; esac"
 	deps "$1" --size gate
 	asked=" $(cat "$here/sized" 2>/dev/null) "
 }
-lacks() { # PACKAGE...
+omits() { # PACKAGE...
 	for package; do
 		is "${asked#* $package }" "$asked"
 	done
@@ -115,7 +115,7 @@ what='the gate says its size beforehand, without programs of long tests'
 gate 0
 is "$said" '*7 packages*12.5 MB to download*1,020 MB on disk*about 85 MB*'
 is "$asked" '* gcc * shellcheck * docker.io *'
-lacks ansible clang-tidy
+omits ansible clang-tidy
 
 what='a change needs them'
 CHANGED=core/a.c gate 0
@@ -124,7 +124,7 @@ is "$asked" '* clang-tidy * ansible *'
 what='a container gets nothing for the host tests'
 CONTAINER=1 CHANGED=core/a.c gate 0
 is "$asked" '* shellcheck * clang-tidy *'
-lacks docker.io runc ansible
+omits docker.io runc ansible
 
 what='without root, the gate needs only the build'
 host gcc make python3

@@ -1,5 +1,5 @@
 /* settings.c - copies swarm-settings(7) from stdin to stdout, with its lists
- * written anew from the table. "make docs" runs it. */
+ * regenerated from the table. "make docs" runs it. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -50,10 +50,10 @@ put_setting(const struct setting *s)
 	if (s->needs != NULL)
 		printf("Requires\n.Li %s .\n", s->needs);
 	if (s->also & OF_SERVICE)
-		puts("A service can override it for its volumes and bind "
-		     "mounts.");
+		puts("A service can override this setting for its volumes and "
+		     "bind mounts.");
 	if (s->also & OF_VOLUME)
-		puts("A volume can override it.");
+		puts("A volume can override this setting.");
 }
 
 static void

@@ -154,7 +154,7 @@ assign(struct agent *a, const struct task *t)
 		return;
 	}
 	lt->assigned = true;
-	kept_take_back(a, lt, t);
+	kept_reclaim(a, lt, t);
 	if (was_changed(lt, t)) {
 		if (standalone_is(lt))
 			view_task_change(a->view, t);
@@ -327,7 +327,7 @@ agent_restart_unreported(struct agent *a, const char *task_id, struct now now)
 
 	out_begin(a, now);
 	return lt != NULL && a->alone &&
-	       (follow_take_back(a, lt) || life_take_back(a, lt));
+	       (follow_revive(a, lt) || life_revive(a, lt));
 }
 
 void

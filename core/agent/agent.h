@@ -94,9 +94,10 @@ void agent_report_all(struct agent *a, struct now now);
 /* Returns the image that t runs on this node, with the digest of its pin. */
 const char *agent_image_of(const struct agent *a, const struct task *t,
 			   struct arena *arena);
-/* Returns the task if it is waiting after a RUNNER_LACKS report, or NULL. */
-const struct task *agent_lacking(const struct agent *a, const char *task_id);
-/* Prepares a task again after RUNNER_LACKS. pull_error is NULL if no pull was
+/* Returns the task if it is waiting after a RUNNER_MISSING report, or NULL. */
+const struct task *agent_awaiting_contents(const struct agent *a,
+					   const char *task_id);
+/* Prepares a task again after RUNNER_MISSING. pull_error is NULL if no pull was
  * tried, and "" if it succeeded. If the image is still missing after a pull,
  * the task is rejected. */
 void agent_supplied(struct agent *a, const char *task_id,
@@ -116,9 +117,10 @@ void agent_plugged(struct agent *a, const struct network_progress *progress,
  * be stopped; the managers replace it by its restart policy. A container
  * without a service is started and stopped as often as clients ask.
  */
-enum agent_wish { AGENT_START = 1, AGENT_STOP, AGENT_RESTART };
-void agent_wish(struct agent *a, const char *task_id, enum agent_wish wish,
-		const char *signal, int64_t grace_ns, struct now now);
+enum agent_command { AGENT_START = 1, AGENT_STOP, AGENT_RESTART };
+void agent_command(struct agent *a, const char *task_id,
+		   enum agent_command command, const char *signal,
+		   int64_t grace_ns, struct now now);
 /* Removes the container of a service's task, or one that is unknown to the
  * managers, once it has ended. The task stays. */
 void agent_discard(struct agent *a, const char *task_id, struct now now);
@@ -252,7 +254,8 @@ void agent_contents(const struct agent *a, struct arena *arena,
 void agent_volumes(const struct agent *a, struct arena *arena, struct kvs *ret);
 /* Returns whether the volume is used only by service tasks that have ended. */
 bool agent_volume_is_history(const struct agent *a, const char *name);
-/* What the files of a container consist of, besides its own layer. In arena. */
+/* The sources of a container's files, other than its writable layer. In arena.
+ */
 struct container_files {
 	const char *image_id; /* or NULL */
 	/* The bind mounts and whole volumes, each with a path as its source. */

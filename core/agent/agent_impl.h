@@ -112,7 +112,7 @@ struct local_task {
 	bool moved_unnamed; /* this daemon has given the order RUNNER_KEEP */
 	bool stop_asked;    /* RUNNING: a client is stopping it */
 	bool restart_asked; /* the same, and its service shall start another */
-	bool oom_told;	    /* by an event, since the container's start */
+	bool oom_reported;  /* by an event, since the container's start */
 	bool is_evicted;    /* it is being stopped by agent_evict() */
 	/* a client wants the container removed after it exits */
 	bool discarded;
@@ -122,8 +122,8 @@ struct local_task {
 	/* See writers.c: the last lease that was ordered, and confirmed; or 0.
 	 */
 	uint64_t lease_ms, leased_ms;
-	bool has_lease; /* also true if it may have a lease */
-	bool lacks;	/* PREPARING: see agent_lacking() */
+	bool has_lease;		  /* also true if it may have a lease */
+	bool is_missing_contents; /* PREPARING: see agent_awaiting_contents() */
 	/* See agent_supplied(); until the runner has answered again. */
 	char *pull_error;
 	/* PREPARING to READY: the task gets no route out of the cluster */
@@ -204,7 +204,7 @@ void out_kept(struct agent *a, const struct local_task *lt);
 void out_forgotten(struct agent *a, const char *task_id);
 void out_api_event(struct agent *a, const struct api_event *n); /* copies n */
 
-/* ---- event_emit.c: what GET /events tells about containers --------------- */
+/* ---- event_emit.c: container events for GET /events ---------------------- */
 
 void event_emit(struct agent *a, const struct local_task *lt,
 		const char *action);
@@ -343,9 +343,9 @@ void layer_order(struct agent *a, const struct local_task *lt,
 
 /* ---- writers.c ----------------------------------------------------------- */
 
-/* Returns the volume for which the task lacks a lease, or NULL. */
-const char *writers_lacks_lease(const struct agent *a,
-				const struct local_task *lt);
+/* Returns the volume for which the task has no lease, or NULL. */
+const char *writers_missing_lease(const struct agent *a,
+				  const struct local_task *lt);
 /* Notifies the supervisor of a started task if the task's lease has changed. */
 void writers_pass_lease(struct agent *a, struct local_task *lt);
 
@@ -368,7 +368,7 @@ bool follow_delays_stop(struct agent *a, struct local_task *lt);
 bool follow_comes_back(struct agent *a, struct local_task *lt);
 /* Like follow_comes_back(), for a sidecar that has already ended that way, if
  * its end was not reported to a manager. */
-bool follow_take_back(struct agent *a, struct local_task *lt);
+bool follow_revive(struct agent *a, struct local_task *lt);
 /* Returns the reason code for the status of a stopped task. */
 enum reason follow_reason(const struct agent *a, const struct local_task *lt);
 /* Steps the tasks that are waiting for an owner or a sidecar. */
@@ -433,8 +433,7 @@ bool kept_is_unknown(const struct agent *a, const struct local_task *lt);
 void kept_rest(struct agent *a, struct local_task *lt);
 /* Makes a kept container startable again, because the managers know its task t
  * after all. */
-void kept_take_back(struct agent *a, struct local_task *lt,
-		    const struct task *t);
+void kept_reclaim(struct agent *a, struct local_task *lt, const struct task *t);
 void kept_pack_record(const struct local_task *lt, struct buf *out);
 /* Reads lt from its record if it has no row. Such a task must then be adopted
  * with kept_adopt(). */
@@ -454,7 +453,7 @@ void probe_keep(const struct agent *a, struct local_task *lt,
 void life_step(struct agent *a, struct local_task *lt);
 void life_report(struct agent *a, struct local_task *lt,
 		 const struct runner_report *r);
-bool life_take_back(struct agent *a, struct local_task *lt);
+bool life_revive(struct agent *a, struct local_task *lt);
 void life_plugged(struct agent *a, struct local_task *lt,
 		  const struct network_progress *progress);
 void life_tick(struct agent *a, struct local_task *lt);

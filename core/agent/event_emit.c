@@ -117,7 +117,7 @@ event_emit_end(struct agent *a, const struct local_task *lt, bool stopped)
 	struct api_event n = { .action = "die" };
 	int64_t ran_ns = lt->r.finished_at - lt->r.started_at;
 
-	if (lt->r.oom_killed && !lt->oom_told)
+	if (lt->r.oom_killed && !lt->oom_reported)
 		event_emit(a, lt, "oom");
 	api_event_put(&n, arena, "exitCode",
 		      arena_printf(arena, "%lld",

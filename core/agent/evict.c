@@ -37,5 +37,5 @@ agent_evict(struct agent *a, const char *task_id, struct now now)
 		return;
 	}
 	lt->is_evicted = true;
-	agent_wish(a, task_id, AGENT_STOP, NULL, GRACE_NS, now);
+	agent_command(a, task_id, AGENT_STOP, NULL, GRACE_NS, now);
 }

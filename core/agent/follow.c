@@ -163,7 +163,7 @@ follow_comes_back(struct agent *a, struct local_task *lt)
 
 /* The node may have noticed only later that it has no manager. */
 bool
-follow_take_back(struct agent *a, struct local_task *lt)
+follow_revive(struct agent *a, struct local_task *lt)
 {
 	if (!is_follower(lt) || life_is_unwanted(a, lt) ||
 	    lt->r.phase != PHASE_ENDED || lt->r.status.state != TASK_SHUTDOWN ||

@@ -26,7 +26,7 @@ set(struct agent *a, struct local_task *lt, bool frozen)
 	if (frozen)
 		health_hold(&lt->health);
 	else
-		health_go_on(&lt->health, a->now.mono_ms);
+		health_resume(&lt->health, a->now.mono_ms);
 }
 
 void

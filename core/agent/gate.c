@@ -355,7 +355,7 @@ bool
 gate_lets_start(struct agent *a, struct local_task *lt)
 {
 	owned(arena_fini) struct arena arena = { 0 };
-	const char *unleased = writers_lacks_lease(a, lt);
+	const char *unleased = writers_missing_lease(a, lt);
 	const char *unadopted = unnamed_awaited(a, lt, &arena);
 	const struct task *t = lt->task;
 	const struct wait wrong = check_marks(a, t, &arena);

@@ -163,7 +163,7 @@ health_hold(struct health *h)
 }
 
 void
-health_go_on(struct health *h, uint64_t now_ms)
+health_resume(struct health *h, uint64_t now_ms)
 {
 	if (h->state != HEALTH_NONE)
 		h->next_ms = now_ms + pause_ms(h, now_ms);

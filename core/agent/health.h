@@ -55,9 +55,9 @@ void health_hurry(struct health *h, const struct healthcheck *spec,
 bool health_due(struct health *h, uint64_t now_ms, uint64_t id);
 void health_result(struct health *h, uint64_t now_ms, bool healthy);
 
-/* Suspends the checks until health_go_on(), and discards a running check. */
+/* Suspends the checks until health_resume(), and discards a running check. */
 void health_hold(struct health *h);
-void health_go_on(struct health *h, uint64_t now_ms);
+void health_resume(struct health *h, uint64_t now_ms);
 
 const char *health_name(enum health_state s); /* "" for HEALTH_NONE */
 

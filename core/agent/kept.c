@@ -54,7 +54,7 @@ kept_rest(struct agent *a, struct local_task *lt)
 }
 
 void
-kept_take_back(struct agent *a, struct local_task *lt, const struct task *t)
+kept_reclaim(struct agent *a, struct local_task *lt, const struct task *t)
 {
 	if (!lt->r.kept || lt->r.phase != PHASE_ENDED || a->leaving ||
 	    !kept_is_due(lt) || task_state_ended(t->status.state) ||

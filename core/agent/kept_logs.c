@@ -85,26 +85,27 @@ by_newest_last(const void *x, const void *y)
 }
 
 static bool
-is_within(const struct kept_wish *wish, const struct kept_log *k)
+is_within(const struct kept_filter *filter, const struct kept_log *k)
 {
-	return (wish->since_ns == 0 || k->last_ns >= wish->since_ns) &&
-	       (wish->until_ns == 0 || k->first_ns <= wish->until_ns);
+	return (filter->since_ns == 0 || k->last_ns >= filter->since_ns) &&
+	       (filter->until_ns == 0 || k->first_ns <= filter->until_ns);
 }
 
 size_t
-kept_logs_select(const struct kept_wish *wish, struct kept_log *v, size_t count)
+kept_logs_select(const struct kept_filter *filter, struct kept_log *v,
+		 size_t count)
 {
-	uint64_t left = wish->tail < 0 ? UINT64_MAX : (uint64_t)wish->tail;
+	uint64_t left = filter->tail < 0 ? UINT64_MAX : (uint64_t)filter->tail;
 	size_t chosen = 0;
 
 	if (count == 0)
 		return 0;
 	qsort(v, count, sizeof(*v), by_newest_last);
 	for (size_t i = 0; i < count && left > 0; i++) {
-		if (!is_within(wish, &v[i]))
+		if (!is_within(filter, &v[i]))
 			continue;
 		v[i].skip = v[i].lines - min_u64(v[i].lines, left);
-		if (wish->tail >= 0)
+		if (filter->tail >= 0)
 			left -= v[i].lines - v[i].skip;
 		v[chosen++] = v[i];
 	}
@@ -181,7 +182,7 @@ kept_logs_expire(const struct disk_space *disk, int64_t now_s,
 		 struct kept_log *v, size_t count)
 {
 	uint64_t budget = KEPT_LOGS_BYTES_MAX, sum = 0, freed = 0, must_free;
-	uint64_t must_go = disk_lacks_inodes(disk);
+	uint64_t must_go = disk_inodes_to_free(disk);
 	size_t gone = 0;
 
 	if (count == 0)
@@ -191,7 +192,8 @@ kept_logs_expire(const struct disk_space *disk, int64_t now_s,
 				 disk->total_bytes / 100 * KEPT_LOGS_PERCENT);
 	for (size_t i = 0; i < count; i++)
 		sum += v[i].bytes;
-	must_free = max_u64(sum - min_u64(sum, budget), disk_lacks_bytes(disk));
+	must_free =
+		max_u64(sum - min_u64(sum, budget), disk_bytes_to_free(disk));
 	must_go = max_u64(must_go, count - min_u64(count, KEPT_LOGS_MAX));
 	rank(v, count, now_s);
 	while (gone < count && (is_too_old(&v[gone], now_s) ||

@@ -38,13 +38,13 @@ void kept_log_name(const struct kept_log *k, char ret[KEPT_LOG_NAME_MAX]);
 /* Returns false unless kept_log_name() could have written name. */
 bool kept_log_parse(const char *name, struct kept_log *ret);
 
-struct kept_wish {
+struct kept_filter {
 	int64_t since_ns, until_ns; /* 0: no limit */
 	int64_t tail;		    /* lines of all logs together; -1: all */
 };
 /* Moves the logs that a reader gets to the front of v, ordered by their first
  * line. Returns their number. */
-size_t kept_logs_select(const struct kept_wish *wish, struct kept_log *v,
+size_t kept_logs_select(const struct kept_filter *filter, struct kept_log *v,
 			size_t count);
 /* Orders the logs by their first line. */
 void kept_logs_sort(struct kept_log *v, size_t count);

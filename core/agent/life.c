@@ -21,7 +21,7 @@ life_enter(struct agent *a, struct local_task *lt, enum local_phase phase)
 	lt->r.phase = phase;
 	lt->row_dirty = true;
 	lt->drain_ms = UINT64_MAX;
-	lt->lacks = lt->lets_go = false;
+	lt->is_missing_contents = lt->lets_go = false;
 	if (phase > PHASE_PREPARING) {
 		mem_free(lt->pull_error);
 		lt->pull_error = NULL;
@@ -256,7 +256,7 @@ step_waiting(struct agent *a, struct local_task *lt)
 /* If lt's end may be undone (see agent_restart_unreported()), makes lt wait for
  * its restart and returns true. */
 bool
-life_take_back(struct agent *a, struct local_task *lt)
+life_revive(struct agent *a, struct local_task *lt)
 {
 	int state = lt->r.status.state;
 
@@ -377,7 +377,7 @@ prepared(struct agent *a, struct local_task *lt, const struct runner_report *r)
 	if (refusal != NULL) {
 		lt->r.status.unnamed = (struct strings){ 0 }; /* unused */
 		fail_and_stop(a, lt, refusal);
-		lt->r.status.reason = reason_name(REASON_LACKS_DATA);
+		lt->r.status.reason = reason_name(REASON_MISSING_DATA);
 		return;
 	}
 	if (r->pid != 0 && !lt->comes_back)
@@ -519,15 +519,16 @@ failed(struct agent *a, struct local_task *lt, const char *why)
 }
 
 static void
-lacks(struct agent *a, struct local_task *lt, const struct runner_report *r)
+missing(struct agent *a, struct local_task *lt, const struct runner_report *r)
 {
 	const char *host = a->description->hostname;
 	struct err e;
 
 	if (lt->r.phase != PHASE_PREPARING)
 		return;
-	lt->lacks = r->contents.count > 0 || lt->pull_error == NULL;
-	if (lt->lacks)
+	lt->is_missing_contents =
+		r->contents.count > 0 || lt->pull_error == NULL;
+	if (lt->is_missing_contents)
 		return;
 	(void)err_set(&e, -ENOENT, "No such image: %s%s%s%s%s",
 		      str_or(lt->task->spec.container->image, ""),
@@ -544,11 +545,11 @@ lacks(struct agent *a, struct local_task *lt, const struct runner_report *r)
 }
 
 const struct task *
-agent_lacking(const struct agent *a, const char *task_id)
+agent_awaiting_contents(const struct agent *a, const char *task_id)
 {
 	const struct local_task *lt = local_task_find(a, task_id);
 
-	return lt != NULL && lt->lacks ? lt->task : NULL;
+	return lt != NULL && lt->is_missing_contents ? lt->task : NULL;
 }
 
 void
@@ -558,7 +559,7 @@ agent_supplied(struct agent *a, const char *task_id, const char *pull_error,
 	struct local_task *lt = local_task_find(a, task_id);
 
 	out_begin(a, now);
-	if (lt == NULL || !lt->lacks)
+	if (lt == NULL || !lt->is_missing_contents)
 		return;
 	mem_free(lt->pull_error);
 	lt->pull_error = mem_strdup(pull_error);
@@ -601,7 +602,7 @@ probed(struct agent *a, struct local_task *lt, const struct runner_report *r)
 		return;
 	if (r->frozen) {
 		health_hold(&lt->health);
-		health_go_on(&lt->health, a->now.mono_ms);
+		health_resume(&lt->health, a->now.mono_ms);
 		return;
 	}
 	probe_keep(a, lt, r);
@@ -676,7 +677,7 @@ life_report(struct agent *a, struct local_task *lt,
 		if (!local_task_is_live(lt))
 			break;
 		event_emit(a, lt, "start");
-		lt->oom_told = lt->is_evicted = false;
+		lt->oom_reported = lt->is_evicted = false;
 		life_runs(a, lt, r->pid, r->started_at);
 		break;
 	case RUNNER_EXITED:
@@ -696,15 +697,15 @@ life_report(struct agent *a, struct local_task *lt,
 		if (r->is_pull && lt->r.status.state == TASK_PREPARING)
 			lt->r.status.reason = reason_name(REASON_PULLING);
 		break;
-	case RUNNER_LACKS:
-		lacks(a, lt, r);
+	case RUNNER_MISSING:
+		missing(a, lt, r);
 		break;
 	case RUNNER_PROBED:
 		probed(a, lt, r);
 		break;
 	case RUNNER_OOM:
 		event_emit(a, lt, "oom");
-		lt->oom_told = true;
+		lt->oom_reported = true;
 		break;
 	case RUNNER_LEASED:
 		lt->leased_ms = r->lease_ms;

@@ -42,7 +42,7 @@ prepare_names(const struct agent *a, const struct local_task *lt,
 
 /* Gives the task its container ID and name, its address and its ports. */
 static int
-furnish(struct agent *a, struct local_task *lt, struct err *e)
+assign_identity(struct agent *a, struct local_task *lt, struct err *e)
 {
 	char id[CONTAINER_ID_LEN + 1];
 	const char *slash;
@@ -130,7 +130,7 @@ prepare_furnish(struct agent *a, struct local_task *lt, struct task *expanded,
 		return 0; /* the process exists; only networks are missing */
 	if (expanded->spec.container == NULL)
 		return err_set(e, -EINVAL, "the task describes no container");
-	r = furnish(a, lt, e);
+	r = assign_identity(a, lt, e);
 	if (r < 0)
 		return r;
 	names = prepare_names(a, lt, arena);

@@ -3,19 +3,19 @@
  * runner's reports. The runner (exec/) carries out the orders of a task in
  * their sequence, and decides nothing.
  *
- *   PREPARE -> PREPARED | FAILED | LACKS
+ *   PREPARE -> PREPARED | FAILED | MISSING
  *   START   -> STARTED | FAILED           then, at any time, EXITED
  *   PROBE   -> PROBED                     (health check, while it runs)
  *   FREEZE  -> FROZEN                     (halts its processes while it runs,
- *                                          or lets them go on)
+ *                                          or resumes them)
  *   LEASE   -> LEASED                     (its supervisor halts it at that
  *                                          time; an old one does not answer)
  *   LOOK    -> UNUSED                     (only if it has no TCP connection)
- *   STOP    -> EXITED                     (signal, grace, SIGKILL; at once if
- *                                          the task is not running)
+ *   STOP    -> EXITED                     (signal, grace, SIGKILL; immediately
+ *                                          if the task is not running)
  *   REMOVE  -> REMOVED | FAILED           (stops it if necessary; frees mounts,
  *                                          namespaces, logs and cgroup)
- *   DROP                                  (deletes volumes that nobody named)
+ *   DROP                                  (deletes anonymous volumes)
  *   KEEP                                  (names volumes of the container)
  *   RECORD                                (stores a record among its files,
  *                                          which FOUND reports)
@@ -28,7 +28,7 @@
  * that the task wants (task_id NULL: the routing mesh) is not available. The
  * container is not touched.
  *
- * After LACKS, the runner has forgotten the task: the host does not have its
+ * After MISSING, the runner has forgotten the task: the host does not have its
  * secrets, configs or image. The node gets them (core/node/supply/supply.h).
  *
  * WAITS arrives between PREPARE and PREPARED if the host is temporarily short
@@ -152,7 +152,7 @@ enum runner_event {
 	RUNNER_PORT_LOST,
 	RUNNER_WAITS,
 	RUNNER_FROZEN,
-	RUNNER_LACKS,
+	RUNNER_MISSING,
 	RUNNER_OOM, /* a process of the container was killed for memory */
 	RUNNER_LEASED,
 	RUNNER_UNUSED,
@@ -200,7 +200,7 @@ struct runner_report {
 	/* PROBED */
 	uint64_t probe_id;
 	bool timed_out; /* if false, exit_code is the probe's */
-	/* LACKS: the IDs of the missing contents. If none is missing: the
+	/* MISSING: the IDs of the missing contents. If none is missing: the
 	 * images of large file bundles, and whether the task's own image is
 	 * present. */
 	struct strings contents, files;

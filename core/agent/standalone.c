@@ -214,8 +214,8 @@ agent_signal(struct agent *a, const char *task_id, const char *signal,
 }
 
 void
-agent_wish(struct agent *a, const char *task_id, enum agent_wish wish,
-	   const char *signal, int64_t grace_ns, struct now now)
+agent_command(struct agent *a, const char *task_id, enum agent_command command,
+	      const char *signal, int64_t grace_ns, struct now now)
 {
 	struct local_task *lt = local_task_find(a, task_id);
 	bool runs;
@@ -224,18 +224,19 @@ agent_wish(struct agent *a, const char *task_id, enum agent_wish wish,
 	if (lt == NULL || lt->task == NULL)
 		return;
 	runs = runs_or_begins(lt);
-	if (standalone_is(lt) && !runs && wish != AGENT_STOP) {
+	if (standalone_is(lt) && !runs && command != AGENT_STOP) {
 		start(a, lt);
 		return;
 	}
-	if (wish == AGENT_START)
+	if (command == AGENT_START)
 		return;
-	lt->r.again = standalone_is(lt) && wish == AGENT_RESTART;
+	lt->r.again = standalone_is(lt) && command == AGENT_RESTART;
 	lt->r.wanted &= lt->r.again;
 	lt->restart_ms = UINT64_MAX;
 	lt->row_dirty = true;
 	lt->stop_asked = runs;
-	lt->restart_asked = runs && !standalone_is(lt) && wish == AGENT_RESTART;
+	lt->restart_asked =
+		runs && !standalone_is(lt) && command == AGENT_RESTART;
 	if (runs)
 		out_stop(a, lt, signal, grace_ns);
 	out_flush(a, lt);

@@ -119,7 +119,7 @@ status_fail(struct agent *a, struct local_task *lt, const char *why)
 
 /* Many programs exit with 0 when they are stopped for being unhealthy. */
 static void
-say_exit(const struct local_task *lt, bool oom, char *out, size_t len)
+describe_exit(const struct local_task *lt, bool oom, char *out, size_t len)
 {
 	int64_t code = lt->r.container.exit_code;
 	const char *cause = "", *complaint = "";
@@ -156,7 +156,7 @@ status_end(struct agent *a, struct local_task *lt)
 		return;
 	}
 	if (lt->r.container.exit_code != 0 || lt->r.unhealthy) {
-		say_exit(lt, lt->r.oom_killed, why, sizeof(why));
+		describe_exit(lt, lt->r.oom_killed, why, sizeof(why));
 		status_fail(a, lt, why);
 		return;
 	}

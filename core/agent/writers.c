@@ -96,7 +96,7 @@ lease_of(const struct agent *a, const struct local_task *lt)
 
 /* Until the disk was read, any volume may have guards. */
 const char *
-writers_lacks_lease(const struct agent *a, const struct local_task *lt)
+writers_missing_lease(const struct agent *a, const struct local_task *lt)
 {
 	const struct volume_lease l = lease_of(a, lt);
 

@@ -115,9 +115,10 @@ check_token(const struct state *s, const struct token_params *w, struct err *e)
 			       "invalid Role: expected worker or manager");
 	if (w->lifetime_ns < 0 || w->lifetime_ns > LIFETIME_MAX_NS ||
 	    (w->lifetime_ns == 0 && w->uses == 0))
-		return err_set(e, -EINVAL,
-			       "invalid limits: expected a lifetime of up to "
-			       "ten years, or a number of uses");
+		return err_set(
+			e, -EINVAL,
+			"invalid join token limits: the token must expire "
+			"within ten years, or be limited to a number of uses");
 	return upgrade_check_managers(s, RELEASE_0_3, e);
 }
 

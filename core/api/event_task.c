@@ -1,5 +1,5 @@
-/* event_task.c - reports failed tasks, and what the managers decided
- * about tasks, as events. Docker has none of these. */
+/* event_task.c - reports failed tasks, and the managers' decisions about tasks,
+ * as events. Docker has none of these. */
 #include "core/base/str.h"
 #include "core/api/control_impl.h"
 #include "core/manager/spread.h"
@@ -56,7 +56,7 @@ reason(const struct state *s, const struct task *old, const struct task *t,
 	if (old->spec_version != t->spec_version &&
 	    !model_equal(&task_spec_type, &old->spec, &t->spec))
 		return "the service was updated";
-	if (restart_ended_by_itself(old))
+	if (restart_ended_on_its_own(old))
 		return str_empty(old->status.err) ? "it had exited"
 						  : old->status.err;
 	if (!str_empty(old->owner_id) && old->follows_data)

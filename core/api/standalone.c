@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "core/api/volume/volume.h"
-#include "core/api/beside.h"
+#include "core/api/compose_client.h"
 #include "core/base/id.h"
 #include "core/base/rand.h"
 #include "core/base/str.h"
@@ -151,7 +151,7 @@ doubles_no_service(struct control *c, const struct kvs *labels)
 {
 	struct err e;
 
-	if (beside_check(c->env->state, labels, &e) == 0)
+	if (compose_client_check(c->env->state, labels, &e) == 0)
 		return true;
 	control_error(c->ret, 409, "%s", e.msg);
 	return false;
@@ -168,8 +168,9 @@ is_attachable(struct control *c, const struct task_spec *spec)
 
 		if (n == NULL || n->attachable || n->node_id != NULL ||
 		    !network_is_overlay(n) ||
-		    beside_may_join(c->env->state, &spec->container->labels,
-				    control_asker(c), n))
+		    compose_client_may_join(c->env->state,
+					    &spec->container->labels,
+					    control_asker(c), n))
 			continue;
 		control_error(c->ret, 403,
 			      "Could not attach to network %s: rpc error: code "

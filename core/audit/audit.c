@@ -187,7 +187,7 @@ record_change(struct control *c, struct stack_answer *said)
 				  .source = r->source,
 				  .action = op_action(r->op),
 				  .object = action_object(r),
-				  .result = action_goes_on(r->op) || e != NULL
+				  .result = action_is_async(r->op) || e != NULL
 						    ? AUDIT_STARTED
 						    : AUDIT_DONE };
 	struct audit_page *p;

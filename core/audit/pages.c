@@ -31,7 +31,7 @@ struct gathering {
 static const char *
 owner_of(const struct audit_record *r, struct arena *a)
 {
-	return arena_printf(a, "%c%s", audit_is_deed(r) ? '+' : '-',
+	return arena_printf(a, "%c%s", audit_had_effect(r) ? '+' : '-',
 			    str_or(r->user, ""));
 }
 

@@ -98,7 +98,7 @@ starts_tasks(const struct control *c, const struct service *to)
 	const struct service *from =
 		state_get(c->env->state, OBJECT_SERVICE, to->head.id);
 
-	if (action_goes_on(c->r->op))
+	if (action_is_async(c->r->op))
 		return true;
 	return (c->r->op == OP_SERVICE_CREATE ||
 		c->r->op == OP_SERVICE_UPDATE) &&
@@ -121,7 +121,7 @@ audit_awaited(const struct control *c)
 		if (o != NULL &&
 		    (o->type == OBJECT_SERVICE
 			     ? starts_tasks(c, (const void *)o)
-			     : action_goes_on(c->r->op) &&
+			     : action_is_async(c->r->op) &&
 				       results[o->type] != NULL &&
 				       results[o->type](o) == AUDIT_STARTED))
 			*array_push(&ret, c->a) = o->id;

@@ -27,7 +27,7 @@ void jobs_step(struct controllers *m, struct plan *p);
 struct backup_job *jobs_edit(struct job_turn *t);
 const char *jobs_copy(struct job_turn *t, const char *text);
 /* Advances the job to its next phase. */
-void jobs_go_on(struct job_turn *t);
+void jobs_advance(struct job_turn *t);
 /* The first reason stays. */
 void jobs_fail(struct job_turn *t, const char *fmt, ...) printf_like(2, 3);
 /* Fails the job once this wait has lasted for limit_ns; 0: never. */

@@ -203,7 +203,7 @@ capture_hook(struct job_turn *t)
 		return;
 	if (*why != '\0')
 		jobs_fail(t, "%s: %s", label, why);
-	jobs_go_on(t);
+	jobs_advance(t);
 }
 
 /* ---- the capture --------------------------------------------------------- */
@@ -228,14 +228,15 @@ await_stop(struct job_turn *t)
 		jobs_wait(t, "its tasks to stop", TASK_NS);
 		return;
 	}
-	jobs_go_on(t);
+	jobs_advance(t);
 }
 
-static struct snapshot_wish
-wish_of(const struct backup_job *j)
+static struct snapshot_request
+request_of(const struct backup_job *j)
 {
-	return (struct snapshot_wish){ j->run,	   j->node_id, j->of.volume_id,
-				       j->of.name, j->epoch,   .id = NULL };
+	return (struct snapshot_request){ j->run,	   j->node_id,
+					  j->of.volume_id, j->of.name,
+					  j->epoch,	   .id = NULL };
 }
 
 static bool
@@ -251,7 +252,7 @@ has_all_copies(const struct job_turn *t)
 	state_each (struct backup_job, j, t->v->state, OBJECT_BACKUP_JOB)
 		if (needs_snapshot(j) && str_eq(j->run, t->j->run) &&
 		    str_eq(j->node_id, t->j->node_id) &&
-		    !snapshot_is_taken(t->v, wish_of(j)))
+		    !snapshot_is_taken(t->v, request_of(j)))
 			return false;
 	return true;
 }
@@ -259,10 +260,10 @@ has_all_copies(const struct job_turn *t)
 static void
 await_copy(struct job_turn *t)
 {
-	const char *why = snapshot_failure(t->v, wish_of(t->j));
+	const char *why = snapshot_failure(t->v, request_of(t->j));
 
 	if (has_all_copies(t))
-		jobs_go_on(t);
+		jobs_advance(t);
 	else if (why != NULL)
 		jobs_fail(t,
 			  "cannot make a consistent copy: %s; the modes "
@@ -282,7 +283,7 @@ capture_step(struct job_turn *t)
 	else if (t->j->policy.mode == BACKUP_STOP)
 		await_stop(t);
 	else
-		jobs_go_on(t);
+		jobs_advance(t);
 }
 
 /* A copy is kept for the next due time, which then copies only differences. */
@@ -313,5 +314,5 @@ capture_orders(struct homes_view *v, struct addressed_orders *to)
 	snapshot_drop_all_but(v, COPY_STILL, is_needed, to);
 	state_each (struct backup_job, j, v->state, OBJECT_BACKUP_JOB)
 		if (needs_snapshot(j) && capture_is_due(v->state, j))
-			snapshot_order(v, wish_of(j), to);
+			snapshot_order(v, request_of(j), to);
 }

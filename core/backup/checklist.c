@@ -17,7 +17,7 @@ is_on_own_host(const struct audit *au, const char *repository)
 }
 
 static bool
-lacks_target(const struct audit *au, struct lack *ret)
+is_missing_target(const struct audit *au, struct unmet_item *ret)
 {
 	const struct backup_target *t = backups_target(au->env->state);
 
@@ -46,7 +46,7 @@ backups_are_declined(const struct volume_object *o)
 /* A schedule alone is not a backup, so the first backup must also have been
  * made. */
 static bool
-lacks_backups(const struct audit *au, struct lack *ret)
+is_missing_backups(const struct audit *au, struct unmet_item *ret)
 {
 	const struct volumes data = checklist_data(au);
 	struct strings unscheduled = { 0 }, unsaved = { 0 };
@@ -81,7 +81,7 @@ lacks_backups(const struct audit *au, struct lack *ret)
 }
 
 const struct checklist_item backup_checklist[] = {
-	{ 50, "backup-target", lacks_target },
-	{ 60, "backups", lacks_backups },
+	{ 50, "backup-target", is_missing_target },
+	{ 60, "backups", is_missing_backups },
 	{ 0 },
 };

@@ -15,13 +15,13 @@
 #define MONTH_NS (HOUR_NS * 24 * 30)
 #define YIELD_NS (20 * NS_PER_S)
 /* Before its first backup, a new database has this time to create its files. */
-#define INFANCY_NS MINUTE_NS
+#define FIRST_BACKUP_DELAY_NS MINUTE_NS
 /* After so many recent backups of images, a new image waits as long. */
 #define RUSH_JOBS 8
 /* The wait after a rollback, so that one backup covers a whole stack's. */
 #define ROLLBACK_NS MINUTE_NS
 #define DOUBLINGS_MAX 6
-#define RESTORES_MAX 4 /* lost volumes and images restored at once */
+#define RESTORES_MAX 4 /* lost volumes and images restored concurrently */
 
 int64_t
 due_next(const char *schedule, int64_t after_ns)
@@ -71,10 +71,10 @@ first_missed(const struct homes_view *v, const struct backup_series *s,
 	    backup_policy_of(state_cluster(v->state), o).mode != BACKUP_STOP)
 		return (int64_t)max_u64(past(v, s->scheduled_at),
 					past(v, o->head.created_at) +
-						INFANCY_NS);
+						FIRST_BACKUP_DELAY_NS);
 	if (s->good_at == 0 && s->of.kind == BACKUP_OF_IMAGE &&
 	    images_are_rushing(v->state))
-		return past(v, s->scheduled_at) + INFANCY_NS;
+		return past(v, s->scheduled_at) + FIRST_BACKUP_DELAY_NS;
 	if (s->good_at == 0 && s->of.kind != BACKUP_OF_VOLUME)
 		return past(v, s->scheduled_at);
 	return due_next(schedule, past(v, s->good_at != 0 ? s->good_at

@@ -209,7 +209,7 @@ note_absence(struct job_turn *t, const struct backup_series *s,
 {
 	const struct backup_target *target = backups_target(t->v->state);
 	const bool is_missing =
-		f->lacks_last ||
+		f->is_missing_last ||
 		failure_reason(f->reason, t->j->err) == REASON_NO_REPOSITORY;
 
 	if (is_missing == s->is_missing || s->good_at == 0 ||

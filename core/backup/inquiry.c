@@ -11,7 +11,7 @@
 #include "core/model/lineage.h"
 
 /* For so long, a target that does not answer holds up new tasks. */
-#define PATIENCE_NS (5 * MINUTE_NS)
+#define TIMEOUT_NS (5 * MINUTE_NS)
 
 /* With another epoch, a user or a restore has chosen the data since. */
 static bool
@@ -59,7 +59,7 @@ inquiry_doubt(struct homes_view *v, uint64_t *rand_state,
 void
 inquiry_watch(struct job_turn *t)
 {
-	if (plan_has_lasted(t->p, t->j->head.created_at, PATIENCE_NS))
+	if (plan_has_lasted(t->p, t->j->head.created_at, TIMEOUT_NS))
 		jobs_fail(t, "the backup target did not respond in time; it "
 			     "will be checked again before the next backup");
 }

@@ -130,7 +130,7 @@ next_of(const struct backup_job *j)
 }
 
 void
-jobs_go_on(struct job_turn *t)
+jobs_advance(struct job_turn *t)
 {
 	struct backup_job *j = jobs_edit(t);
 
@@ -277,7 +277,7 @@ begin_on(struct job_turn *t, const struct node_object *n)
 	j->next_epoch = replace_reserve(t->o);
 	if (t->o != NULL && j->verb == BACKUP_SAVE && evidence_is_given(t))
 		j->lineage = jobs_copy(t, t->o->lineage);
-	jobs_go_on(t);
+	jobs_advance(t);
 	j->probes = j->policy.mode == BACKUP_STOP && evidence_is_given(t);
 	j->marks_copy = j->verb == BACKUP_RESTORE &&
 			j->of.kind == BACKUP_OF_VOLUME && j->as[0] != '/' &&
@@ -368,7 +368,7 @@ check_volume(struct job_turn *t)
 }
 
 static void
-check_premises(struct job_turn *t)
+check_preconditions(struct job_turn *t)
 {
 	const struct backup_target *target = backups_target(t->v->state);
 	const struct backup_job *j = t->j;
@@ -404,7 +404,7 @@ wind_up(struct job_turn *t)
 		    !has_lost_node(t))
 			return;
 	}
-	jobs_go_on(t);
+	jobs_advance(t);
 }
 
 /* ---- a step -------------------------------------------------------------- */
@@ -448,17 +448,17 @@ step(struct job_turn *t)
 		[BACKUP_ENDED] = expire,
 	};
 	const int phase = t->j->phase;
-	bool goes_on = true;
+	bool continues = true;
 
 	check(phase >= BACKUP_QUEUED);
 	if (phase < BACKUP_ARRIVE && has_lost_node(t)) {
 		jobs_fail(t, "its node went down: see \"swarm node ls\"");
-		goes_on = false;
+		continues = false;
 	} else if (phase < BACKUP_ARRIVE && phase != BACKUP_AFTER) {
-		check_premises(t);
-		goes_on = str_empty(t->j->err);
+		check_preconditions(t);
+		continues = str_empty(t->j->err);
 	}
-	if (goes_on)
+	if (continues)
 		phases[t->j->probes ? BACKUP_RESTIC : phase](t);
 	else
 		wind_up(t);

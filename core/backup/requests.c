@@ -19,7 +19,7 @@
 #define JOBS_MAX 2000
 #define PATH_LEN_MAX 4096
 
-struct wish {
+struct job_request {
 	struct control *c;
 	struct homes_view v;
 	struct backup_request r;
@@ -29,7 +29,7 @@ struct wish {
 };
 
 static bool
-is_on(const struct wish *w, const char *node_id, const char *hostname)
+is_on(const struct job_request *w, const char *node_id, const char *hostname)
 {
 	return str_empty(w->r.on) || str_eq(w->r.on, node_id) ||
 	       str_eq(w->r.on, hostname);
@@ -38,7 +38,7 @@ is_on(const struct wish *w, const char *node_id, const char *hostname)
 /* ---- backups ------------------------------------------------------------- */
 
 static void
-add_run(struct wish *w, const struct backup_subject *of)
+add_run(struct job_request *w, const struct backup_subject *of)
 {
 	struct backup_job *j =
 		due_add_run(&w->v, w->c->env->rand_state, of, w->run);
@@ -50,7 +50,7 @@ add_run(struct wish *w, const struct backup_subject *of)
 
 /* The state is of no use without its images. */
 static void
-save_state(struct wish *w)
+save_state(struct job_request *w)
 {
 	state_each (struct backup_series, s, w->v.state, OBJECT_SERIES)
 		if (s->of.kind == BACKUP_OF_IMAGE && !s->is_lost &&
@@ -62,7 +62,7 @@ save_state(struct wish *w)
 
 /* Each replica has its own volume, and the request covers all of them. */
 static int
-save_volumes(struct wish *w, struct err *e)
+save_volumes(struct job_request *w, struct err *e)
 {
 	struct volumes all = homes_named(&w->v, w->r.volume);
 	unsigned count = 0;
@@ -104,7 +104,7 @@ is_data(struct homes_view *v, const struct volume_object *o)
 }
 
 static void
-warn_of_volume(struct wish *w, const struct volume_object *o)
+warn_of_volume(struct job_request *w, const struct volume_object *o)
 {
 	const struct volume_fact *f = homes_fact(&w->v, o);
 
@@ -117,7 +117,7 @@ warn_of_volume(struct wish *w, const struct volume_object *o)
 }
 
 static void
-warn_of_folders(struct wish *w, const struct service *s)
+warn_of_folders(struct job_request *w, const struct service *s)
 {
 	const struct container_spec *c = s->spec.task.container;
 
@@ -131,7 +131,8 @@ warn_of_folders(struct wish *w, const struct service *s)
 			*array_push(&w->warnings, w->c->a) = arena_printf(
 				w->c->a,
 				"folder %s of service %s was skipped, because "
-				"the service is not pinned to one host by it",
+				"this bind mount does not pin the service to a "
+				"host",
 				path, s->spec.name);
 	}
 }
@@ -139,7 +140,7 @@ warn_of_folders(struct wish *w, const struct service *s)
 /* Backs up every volume that is in use or has a schedule, unless its label
  * disables backups. */
 static void
-save_all_volumes(struct wish *w)
+save_all_volumes(struct job_request *w)
 {
 	const struct volumes all = homes_all(&w->v);
 
@@ -161,7 +162,7 @@ save_all_volumes(struct wish *w)
 
 /* Images share their tags. */
 static void
-mark_by_hand(struct wish *w)
+mark_by_hand(struct job_request *w)
 {
 	struct edits *all = w->v.edits;
 
@@ -179,7 +180,7 @@ mark_by_hand(struct wish *w)
 }
 
 static int
-save(struct wish *w, struct err *e)
+save(struct job_request *w, struct err *e)
 {
 	int r = 0;
 
@@ -201,7 +202,7 @@ save(struct wish *w, struct err *e)
 /* ---- which backups ------------------------------------------------------- */
 
 static bool
-is_meant(const struct wish *w, const struct backup_series *s)
+is_meant(const struct job_request *w, const struct backup_series *s)
 {
 	const struct volume_object *o =
 		homes_get(&w->v, OBJECT_VOLUME, s->of.volume_id);
@@ -216,7 +217,7 @@ is_meant(const struct wish *w, const struct backup_series *s)
 
 /* The target may have a volume that is newer than the restored tables. */
 static int
-find_subject(struct wish *w, struct backup_subject *ret, struct err *e)
+find_subject(struct job_request *w, struct backup_subject *ret, struct err *e)
 {
 	struct object_span all =
 		state_all_named(w->v.state, OBJECT_SERIES, w->r.volume);
@@ -250,7 +251,7 @@ find_subject(struct wish *w, struct backup_subject *ret, struct err *e)
 
 /* Finds the volume that the restore replaces; NULL if it creates a new one. */
 static int
-find_replaced(struct wish *w, const struct backup_job *j,
+find_replaced(struct job_request *w, const struct backup_job *j,
 	      const struct volume_object **ret, struct err *e)
 {
 	const struct volume_object *own =
@@ -280,7 +281,7 @@ find_replaced(struct wish *w, const struct backup_job *j,
 
 /* A reinstalled host has the same name as a node that is down. */
 static const struct node_object *
-node_named(const struct wish *w, const char *ref)
+node_named(const struct job_request *w, const char *ref)
 {
 	state_each (struct node_object, n, w->v.state, OBJECT_NODE)
 		if (n->status.state == NODE_READY &&
@@ -290,8 +291,8 @@ node_named(const struct wish *w, const char *ref)
 }
 
 static int
-place(struct wish *w, const struct volume_object *o, struct backup_job *j,
-      struct err *e)
+place(struct job_request *w, const struct volume_object *o,
+      struct backup_job *j, struct err *e)
 {
 	const struct node_object *home =
 		o != NULL && !homes_is_on_failed_disk(&w->v, o)
@@ -302,7 +303,8 @@ place(struct wish *w, const struct volume_object *o, struct backup_job *j,
 
 	if (!str_empty(w->r.to) && n == NULL)
 		return err_set(e, -ENOENT,
-			       "no node %.100s is ready: see \"swarm node ls\"",
+			       "node %.100s does not exist or is not ready: "
+			       "see \"swarm node ls\"",
 			       w->r.to);
 	if (n != NULL && home != NULL && n != home)
 		return err_set(e, -EEXIST,
@@ -324,7 +326,8 @@ place(struct wish *w, const struct volume_object *o, struct backup_job *j,
 }
 
 static int
-check_not_undone(struct wish *w, const struct backup_job *j, struct err *e)
+check_not_undone(struct job_request *w, const struct backup_job *j,
+		 struct err *e)
 {
 	const struct backup_series *s = series_get(&w->v, &j->of);
 
@@ -335,7 +338,7 @@ check_not_undone(struct wish *w, const struct backup_job *j, struct err *e)
 }
 
 static int
-plan_restore(struct wish *w, struct backup_job *j, struct err *e)
+plan_restore(struct job_request *w, struct backup_job *j, struct err *e)
 {
 	const struct volume_object *o = NULL;
 	int r;
@@ -347,7 +350,7 @@ plan_restore(struct wish *w, struct backup_job *j, struct err *e)
 
 /* Returns those of o's partners that have a backup. o may be NULL. */
 static struct volumes
-stored_partners(struct wish *w, const struct volume_object *o)
+stored_partners(struct job_request *w, const struct volume_object *o)
 {
 	const struct volumes all =
 		o != NULL ? due_partners(&w->v, o) : (struct volumes){ 0 };
@@ -365,7 +368,8 @@ stored_partners(struct wish *w, const struct volume_object *o)
 }
 
 static int
-add_follower(struct wish *w, const struct volume_object *o, struct err *e)
+add_follower(struct job_request *w, const struct volume_object *o,
+	     struct err *e)
 {
 	struct backup_job j = { .verb = BACKUP_RESTORE,
 				.of = series_of_volume(w->v.state, o)->of,
@@ -385,7 +389,7 @@ add_follower(struct wish *w, const struct volume_object *o, struct err *e)
 
 /* Tables of one time and a log of another are no database. */
 static int
-plan_partners(struct wish *w, struct backup_job *j, struct err *e)
+plan_partners(struct job_request *w, struct backup_job *j, struct err *e)
 {
 	const struct volumes all = stored_partners(
 		w, homes_get(&w->v, OBJECT_VOLUME, j->of.volume_id));
@@ -411,7 +415,7 @@ plan_partners(struct wish *w, struct backup_job *j, struct err *e)
 }
 
 static int
-read_back(struct wish *w, struct err *e)
+read_back(struct job_request *w, struct err *e)
 {
 	struct backup_job j = { .verb = w->r.verb,
 				.of = series_state,
@@ -442,7 +446,7 @@ clean_name(const char **name, struct arena *a, struct err *e)
 }
 
 static int
-check_options(struct wish *w, struct err *e)
+check_options(struct job_request *w, struct err *e)
 {
 	struct backup_options *o = &w->r.options;
 
@@ -466,7 +470,7 @@ check_options(struct wish *w, struct err *e)
 }
 
 static int
-decide(struct wish *w, struct err *e)
+decide(struct job_request *w, struct err *e)
 {
 	if (w->r.verb == 0 || w->v.m == NULL)
 		return err_set(e, -EINVAL, "the request has no verb");
@@ -485,7 +489,7 @@ decide(struct wish *w, struct err *e)
 }
 
 static void
-propose(struct wish *w)
+propose(struct job_request *w)
 {
 	owned(buf_fini) struct buf body = { 0 };
 	struct json out = { .out = &body };
@@ -507,7 +511,7 @@ propose(struct wish *w)
 static void
 control_backup_job_new(struct control *c)
 {
-	struct wish w = { .c = c };
+	struct job_request w = { .c = c };
 	struct err e;
 	int r;
 

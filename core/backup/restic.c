@@ -388,7 +388,7 @@ finish(struct job_turn *t, const char *why)
 		j->task_id = NULL;
 		j->phase_at = t->v->now.wall_ns;
 	} else {
-		jobs_go_on(t);
+		jobs_advance(t);
 	}
 }
 

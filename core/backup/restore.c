@@ -218,7 +218,7 @@ restore_commit(struct job_turn *t)
 	} else if (waits) {
 		jobs_wait(t, "the other volumes", 0);
 	} else if (is_folder(j) && t->o == NULL) {
-		jobs_go_on(t);
+		jobs_advance(t);
 	} else if (there != NULL && !str_eq(there->head.id, j->of.volume_id)) {
 		jobs_fail(t,
 			  "node %s now has another %s: restore it under a "
@@ -230,7 +230,7 @@ restore_commit(struct job_turn *t)
 		jobs_wait(t, "its node to report the new copy", REPORT_NS);
 	} else {
 		switch_over(t);
-		jobs_go_on(t);
+		jobs_advance(t);
 	}
 }
 
@@ -253,7 +253,7 @@ restore_arrive(struct job_turn *t)
 	if (t->j->is_partial)
 		jobs_fail(t, "only part of the data was %s",
 			  str_or(t->j->result, "restored"));
-	jobs_go_on(t);
+	jobs_advance(t);
 }
 
 void

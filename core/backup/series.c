@@ -167,7 +167,7 @@ save_state(struct homes_view *v)
 
 /* A restored cluster must not take the earlier backups for those of o. */
 static void
-begin_anew(struct homes_view *v, const struct backup_series *s,
+start_over(struct homes_view *v, const struct backup_series *s,
 	   const struct volume_object *o)
 {
 	struct backup_series *to = homes_edit(v, s);
@@ -197,7 +197,7 @@ series_need(struct homes_view *v, const struct volume_object *o)
 	for (unsigned n = 2; s == NULL; n++) {
 		s = find_or_add(v, &of);
 		if (is_free_for(v, s, o))
-			begin_anew(v, s, o);
+			start_over(v, s, o);
 		else if (!str_eq(s->of.volume_id, o->head.id))
 			s = NULL;
 		of.repository = arena_printf(&v->arena, "%s.%u", first, n);
@@ -222,7 +222,7 @@ follow_volume(struct homes_view *v, const struct backup_series *s)
 	     !str_empty(o->node_id)) ||
 	    (is_news && (o->news.turn == VOLUME_EMPTIED ||
 			 o->news.turn == VOLUME_ABANDONED)))
-		begin_anew(v, s, o);
+		start_over(v, s, o);
 	if (s->seen_news_at != news_at)
 		((struct backup_series *)homes_edit(v, s))->seen_news_at =
 			news_at;
@@ -306,7 +306,7 @@ add_images(struct homes_view *v, struct map *used)
 
 /* Returns whether a node without such a volume has the name of its home. */
 static bool
-has_heir(struct homes_view *v, const struct volume_object *o)
+has_successor(struct homes_view *v, const struct volume_object *o)
 {
 	state_each (struct node_object, n, v->state, OBJECT_NODE)
 		if (str_eq(node_name(n), o->hostname) &&
@@ -323,7 +323,8 @@ is_spare(struct homes_view *v, const struct volume_object *o)
 	if (claims_current(v, o) != NULL)
 		return false;
 	if (series_global_user(v, o) != NULL)
-		return homes_named(v, o->name).count > 1 && !has_heir(v, o);
+		return homes_named(v, o->name).count > 1 &&
+		       !has_successor(v, o);
 	homes_find_users(v);
 	for (uint32_t i = 0; i < v->users.count; i++)
 		for (uint32_t k = 0; k < v->users.v[i]->sources.count; k++)
@@ -405,7 +406,7 @@ is_only_in_backup(struct homes_view *v, const struct backup_series *s)
 }
 
 static void
-tend(struct homes_view *v, const struct backup_series *s)
+maintain(struct homes_view *v, const struct backup_series *s)
 {
 	const struct backup_target *target = backups_target(v->state);
 	bool scheduled = series_policy(v, &s->of).schedule != NULL &&
@@ -488,7 +489,7 @@ series_step(struct plan *p)
 		if (is_obsolete(v, s, &images))
 			homes_delete(v, s);
 		else
-			tend(v, s);
+			maintain(v, s);
 	}
 }
 

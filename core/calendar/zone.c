@@ -162,10 +162,9 @@ zone_read(struct bytes file, int64_t since_s, struct arena *a, struct zone *ret,
 	    !read_changes(&b, since_s, a, &z) || !read_rule(file, a, &z))
 		return err_set(e, -EINVAL, "its file is not a time zone file");
 	if (b.leap_count > 0)
-		return err_set(
-			e, -EINVAL,
-			"it counts leap seconds, which the hosts' clocks "
-			"do not");
+		return err_set(e, -EINVAL,
+			       "the zone includes leap seconds, which are not "
+			       "supported");
 	drop_implied(&z, since_s);
 	*ret = z;
 	return 0;

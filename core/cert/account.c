@@ -35,7 +35,7 @@ take_directory(struct turn *t)
 	if (str_empty(d->new_nonce) || str_empty(d->new_account) ||
 	    str_empty(d->new_order))
 		attempt_fail(
-			t, SETBACK_OUTAGE,
+			t, FAILURE_OUTAGE,
 			"--acme-url is not the directory of an ACME server");
 	else
 		attempt_move(t, t->at->purpose == FOR_WINDOW
@@ -105,7 +105,7 @@ ask_account(struct turn *t)
 		attempt_move(t, STAGE_KEY);
 	else if (is_new && t->at->directory.meta.needs_eab &&
 		 str_empty(e.eab_id))
-		attempt_fail(t, SETBACK_OBSTACLE,
+		attempt_fail(t, FAILURE_OBSTACLE,
 			     "the CA needs an external account binding: swarm "
 			     "update --acme-eab-secret SECRET");
 	else
@@ -122,7 +122,7 @@ take_account(struct turn *t)
 	if (account_is_ready(t)) {
 		attempt_move(t, STAGE_KEY);
 	} else if (str_empty(url)) {
-		attempt_fail(t, SETBACK_REFUSAL,
+		attempt_fail(t, FAILURE_REFUSAL,
 			     "the CA returned no account URL");
 	} else {
 		to = edits_change(&t->p->edits, t->account);

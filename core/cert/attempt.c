@@ -113,7 +113,7 @@ take(struct turn *t)
 	bool is_look = verb >= ERRAND_LOOK;
 
 	if (!is_look && !str_empty(at->result->failure))
-		attempt_fail(t, SETBACK_OUTAGE, "%s", at->result->failure);
+		attempt_fail(t, FAILURE_OUTAGE, "%s", at->result->failure);
 	else if (!is_request || exchange_take(t))
 		stages[at->stage].take(t);
 }

@@ -52,14 +52,14 @@ enum stage {
 
 enum purpose { FOR_OWN_CA = 1, FOR_ORDER, FOR_WINDOW, FOR_WATCH };
 
-enum setback {
-	SETBACK_OUTAGE =
+enum attempt_failure {
+	FAILURE_OUTAGE =
 		1,	 /* costs nothing: the order is taken up again soon */
-	SETBACK_REFUSAL, /* ends the order, and counts against the CA's limits
+	FAILURE_REFUSAL, /* ends the order, and counts against the CA's limits
 			  */
-	SETBACK_NO_ADDRESS, /* the CA has not been asked */
-	SETBACK_OBSTACLE,   /* lasts until the settings change */
-	SETBACK_ACCOUNT,    /* a refusal, after which a new account is needed */
+	FAILURE_NO_ADDRESS, /* the CA has not been asked */
+	FAILURE_OBSTACLE,   /* lasts until the settings change */
+	FAILURE_ACCOUNT,    /* a refusal, after which a new account is needed */
 };
 
 struct attempt {
@@ -82,16 +82,16 @@ struct attempt {
 	const char *nonce;
 	const char *url;		     /* of the next request */
 	const char *token, *answer, *record; /* of the challenge */
-	const char *finding; /* what the leader found wrong with it; or NULL */
+	const char *finding;	 /* the fault that the leader found; or NULL */
 	struct name_sight sight; /* of the last look */
 	unsigned polls, repeats;
 	bool has_responded, has_finalized, omits_replaces;
 	int64_t stamp; /* a time that tells whether the tables have a change */
-	enum setback setback;
+	enum attempt_failure attempt_failure;
 	const char *failure;
 };
 
-/* What a stage works with, for one step. */
+/* The context of a stage during one step. */
 struct turn {
 	struct controllers *m;
 	struct plan *p;
@@ -172,8 +172,8 @@ void order_poll_later(struct turn *t);
 void record_sweep(struct turn *t);
 
 /* times.c */
-void attempt_fail(struct turn *t, enum setback kind, const char *fmt, ...)
-	printf_like(3, 4);
+void attempt_fail(struct turn *t, enum attempt_failure kind, const char *fmt,
+		  ...) printf_like(3, 4);
 /* Installs the key pair in c, and sets its renewal time. */
 void times_install(struct turn *t, const struct site_cert *c,
 		   const struct key_pair *pair);

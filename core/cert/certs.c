@@ -144,7 +144,8 @@ await_turn(struct turn *t, const struct site_cert *c)
 }
 
 static void
-tend(struct turn *t, const struct cert_uses *uses, const struct site_cert *c)
+maintain(struct turn *t, const struct cert_uses *uses,
+	 const struct site_cert *c)
 {
 	bool is_unused = !c->kept && cert_use_of(uses, c) == NULL;
 
@@ -326,7 +327,7 @@ certs_step(struct controllers *m, struct plan *p)
 	for (uint32_t i = 0; i < uses.all.count; i++)
 		provide(&t, uses.all.v[i]);
 	for (size_t i = 0; i < all.count; i++)
-		tend(&t, &uses, all.v[i]);
+		maintain(&t, &uses, all.v[i]);
 	record_sweep(&t);
 	run_attempts(&t, &uses);
 	while (start_next(&t, &uses))

@@ -58,9 +58,9 @@ ask_resolve(struct turn *t)
 	const char *obstacle = acme_obstacle(&t->settings, c->name);
 
 	if (obstacle != NULL)
-		attempt_fail(t, SETBACK_OBSTACLE, "%s", obstacle);
+		attempt_fail(t, FAILURE_OBSTACLE, "%s", obstacle);
 	else if (would_lose_trust(t))
-		attempt_fail(t, SETBACK_OBSTACLE,
+		attempt_fail(t, FAILURE_OBSTACLE,
 			     "a staging CA cannot replace a valid certificate: "
 			     "set --acme-url back to the production CA");
 	else if (acme_uses_hook(&t->settings, c->name) || c->forced ||
@@ -79,7 +79,7 @@ take_resolve(struct turn *t)
 	if (!str_empty(r->text) || !str_empty(r->failure))
 		attempt_move(t, STAGE_DIRECTORY);
 	else
-		attempt_fail(t, SETBACK_NO_ADDRESS, "%s", r->finding);
+		attempt_fail(t, FAILURE_NO_ADDRESS, "%s", r->finding);
 }
 
 void
@@ -107,11 +107,11 @@ give_up(struct turn *t)
 	const char *why = error_of(t), *finding = t->at->finding;
 
 	if (why != NULL && finding != NULL && !str_eq(why, finding))
-		attempt_fail(t, SETBACK_REFUSAL, "%s; the CA says: %s", finding,
+		attempt_fail(t, FAILURE_REFUSAL, "%s; the CA says: %s", finding,
 			     why);
 	else
 		attempt_fail(
-			t, SETBACK_REFUSAL, "the CA says: %s",
+			t, FAILURE_REFUSAL, "the CA says: %s",
 			str_or(why, str_or(t->at->failure,
 					   "the authorization has expired")));
 }
@@ -128,7 +128,7 @@ choose(struct turn *t)
 		if (str_eq(t->answer.challenges.v[i].type, type))
 			c = &t->answer.challenges.v[i];
 	if (c == NULL || !acme_token_is_valid(c->token)) {
-		attempt_fail(t, SETBACK_REFUSAL,
+		attempt_fail(t, FAILURE_REFUSAL,
 			     "the CA offers no usable %s challenge", type);
 	} else if (at->has_responded || !str_eq(c->status, "pending")) {
 		if (at->finding == NULL)
@@ -163,7 +163,7 @@ ask_publish(struct turn *t)
 	struct site_cert *c;
 
 	if (rival != NULL) {
-		attempt_fail(t, SETBACK_OUTAGE,
+		attempt_fail(t, FAILURE_OUTAGE,
 			     "service %s publishes port %d, so no proxy can "
 			     "answer the CA: use --acme-hook-image",
 			     rival->spec.name,

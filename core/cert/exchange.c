@@ -55,28 +55,28 @@ may_turn_up(const struct turn *t)
 }
 
 /* A deactivated account is "unauthorized", but so is much else. */
-static enum setback
-setback_of(const struct turn *t)
+static enum attempt_failure
+failure_kind_of(const struct turn *t)
 {
 	int64_t status = t->at->result->status;
 
 	if (status / 100 != 4 || status == 429 || is_error(t, "badNonce") ||
 	    t->at->errand->verb == ERRAND_GET || may_turn_up(t))
-		return SETBACK_OUTAGE;
+		return FAILURE_OUTAGE;
 	if (is_error(t, "accountDoesNotExist") ||
 	    (is_error(t, "unauthorized") &&
 	     strstr(str_or(t->answer.error.detail, ""), "deactivated") !=
 		     NULL &&
 	     t->at->stage <= STAGE_ORDER))
-		return SETBACK_ACCOUNT;
-	return SETBACK_REFUSAL;
+		return FAILURE_ACCOUNT;
+	return FAILURE_REFUSAL;
 }
 
 static void
 take_error(struct turn *t)
 {
 	struct attempt *at = t->at;
-	enum setback kind = setback_of(t);
+	enum attempt_failure kind = failure_kind_of(t);
 
 	if (is_error(t, "badNonce") && at->repeats++ < REPEATS_MAX) {
 		attempt_pause(t, 0);
@@ -85,7 +85,7 @@ take_error(struct turn *t)
 		attempt_pause(t, LAG_PAUSE_MS);
 	} else if (at->result->status == 409 && at->stage == STAGE_RESPOND) {
 		take_respond(t); /* the last leader's request came first */
-	} else if (kind == SETBACK_REFUSAL && at->stage == STAGE_ORDER &&
+	} else if (kind == FAILURE_REFUSAL && at->stage == STAGE_ORDER &&
 		   !at->omits_replaces) {
 		/* A lost order may have replaced the certificate. CAs name
 		 * that differently. */
@@ -115,7 +115,7 @@ exchange_take(struct turn *t)
 		attempt_pause(t, 0);
 	else if (acme_read(r->status, r->body, t->a, &t->answer, &e) < 0 ||
 		 (at->wants_nonce && r->status / 100 == 2))
-		attempt_fail(t, SETBACK_OUTAGE,
+		attempt_fail(t, FAILURE_OUTAGE,
 			     "the server at --acme-url does not follow the "
 			     "ACME protocol");
 	else if (r->status / 100 != 2)

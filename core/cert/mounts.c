@@ -15,7 +15,7 @@
 #define CHAIN_END ".crt"
 #define KEY_END ".key"
 #define FILE_NAME_MAX 255
-#define PATIENCE_NS (3600 * NS_PER_S) /* with an update */
+#define TIMEOUT_NS (3600 * NS_PER_S) /* with an update */
 
 /* A reference has the host as its ID, and the file as its name. s may be NULL.
  */
@@ -157,11 +157,11 @@ has_to_wait(struct plan *p, const struct service *s)
 {
 	const struct update_status *u = s->update_status;
 
-	if (u == NULL || llabs(p->now.wall_ns - u->started_at) >= PATIENCE_NS ||
+	if (u == NULL || llabs(p->now.wall_ns - u->started_at) >= TIMEOUT_NS ||
 	    (!update_is_active(s) && s->previous_spec != NULL) ||
 	    u->state == UPDATE_COMPLETED)
 		return false;
-	plan_wake_at(p, u->started_at + PATIENCE_NS);
+	plan_wake_at(p, u->started_at + TIMEOUT_NS);
 	return true;
 }
 

@@ -71,7 +71,7 @@ void
 take_order(struct turn *t)
 {
 	if (str_empty(t->at->result->location))
-		attempt_fail(t, SETBACK_REFUSAL,
+		attempt_fail(t, FAILURE_REFUSAL,
 			     "the CA returned no order URL");
 	else if (str_eq(t->cert->order.key, t->at->order.key))
 		take_poll(t);
@@ -90,11 +90,11 @@ order_poll_later(struct turn *t)
 	bool is_late = ++at->polls > POLLS_MAX;
 
 	if (is_late && at->stage == STAGE_AUTHORIZATION) {
-		attempt_fail(t, SETBACK_REFUSAL,
+		attempt_fail(t, FAILURE_REFUSAL,
 			     "the CA has not finished its validation: %s",
 			     str_or(at->finding, "no reason was given"));
 	} else if (is_late || asked_ns > PAUSE_MAX_NS) {
-		attempt_fail(t, SETBACK_OUTAGE,
+		attempt_fail(t, FAILURE_OUTAGE,
 			     "the CA is still working on the order");
 	} else {
 		attempt_move(t, STAGE_POLL);
@@ -113,7 +113,7 @@ follow(struct turn *t, const char *url, enum stage to)
 {
 	if (str_empty(url)) {
 		attempt_fail(
-			t, SETBACK_REFUSAL,
+			t, FAILURE_REFUSAL,
 			"the CA's order is missing the URL of the next step");
 		return;
 	}
@@ -176,7 +176,7 @@ take_download(struct turn *t)
 	const struct errand_result *r = t->at->result;
 
 	if (r->pairs.count == 0 || !key_pair_covers(r->pairs.v, t->cert->name))
-		attempt_fail(t, SETBACK_REFUSAL,
+		attempt_fail(t, FAILURE_REFUSAL,
 			     "the CA has sent no certificate for this name");
 	else
 		times_install(t, t->cert, r->pairs.v);

@@ -101,15 +101,15 @@ ask_record(struct turn *t)
 
 	if (d->state == 0 && !is_busy(t, want.name) &&
 	    run_hook(t, t->cert, want, &e) < 0)
-		attempt_fail(t, SETBACK_OBSTACLE, "%s", e.msg);
+		attempt_fail(t, FAILURE_OBSTACLE, "%s", e.msg);
 	if (d->state != RECORD_ADDED || d->is_spent)
 		return;
 	if (!str_empty(d->failure))
-		attempt_fail(t, SETBACK_OUTAGE, "%s", d->failure);
+		attempt_fail(t, FAILURE_OUTAGE, "%s", d->failure);
 	else if (str_eq(d->value, want.value))
 		attempt_move(t, STAGE_PROPAGATION);
 	else
-		attempt_fail(t, SETBACK_REFUSAL,
+		attempt_fail(t, FAILURE_REFUSAL,
 			     "the CA has changed its challenge");
 }
 

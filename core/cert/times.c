@@ -63,7 +63,7 @@ if_sane(const struct turn *t, int64_t at)
 static int64_t
 wait_after_refusal(const struct site_cert *c)
 {
-	if (c->watch.is_hastened)
+	if (c->watch.is_expedited)
 		return refusal_waits_min[0] * MINUTE_NS;
 	return c->refusals < HOURLY_MAX
 		       ? NTH(refusal_waits_min, c->refusals) * MINUTE_NS
@@ -71,22 +71,22 @@ wait_after_refusal(const struct site_cert *c)
 }
 
 static int64_t
-wait_after(const struct turn *t, enum setback kind)
+wait_after(const struct turn *t, enum attempt_failure kind)
 {
 	const struct errand_result *r = t->at->result;
 	int64_t least = wait_after_refusal(t->cert);
 
-	if (kind == SETBACK_NO_ADDRESS)
+	if (kind == FAILURE_NO_ADDRESS)
 		return NO_ADDRESS_WAIT_NS;
-	if (kind == SETBACK_OBSTACLE)
+	if (kind == FAILURE_OBSTACLE)
 		return DAY_NS;
 	if (t->at->purpose == FOR_WINDOW)
 		return ASK_NS;
 	if (r != NULL && r->status == 429 && r->retry_after_ns == 0)
 		return HOUR_NS;
 	/* Creating a new account fixes the first loss of an account. */
-	if (kind == SETBACK_OUTAGE ||
-	    (kind == SETBACK_ACCOUNT && t->cert->refusals == 0))
+	if (kind == FAILURE_OUTAGE ||
+	    (kind == FAILURE_ACCOUNT && t->cert->refusals == 0))
 		least = NTH(outage_waits_s, t->cert->failures) * NS_PER_S;
 	if (r == NULL)
 		return least;
@@ -97,7 +97,7 @@ wait_after(const struct turn *t, enum setback kind)
 }
 
 void
-attempt_fail(struct turn *t, enum setback kind, const char *fmt, ...)
+attempt_fail(struct turn *t, enum attempt_failure kind, const char *fmt, ...)
 {
 	char text[FAILURE_MAX];
 	va_list args;
@@ -107,7 +107,7 @@ attempt_fail(struct turn *t, enum setback kind, const char *fmt, ...)
 	va_end(args);
 	text[str_utf8_whole(text, strlen(text))] = '\0';
 	t->at->failure = attempt_keep(t, text);
-	t->at->setback = kind;
+	t->at->attempt_failure = kind;
 	t->at->stamp = t->p->now.wall_ns + wait_after(t, kind);
 	attempt_move(t, STAGE_FAILED);
 }
@@ -123,12 +123,13 @@ store_failure(struct turn *t, struct site_cert *c)
 	c->retry_at = at->stamp;
 	c->failed_with = at->fingerprint;
 	c->dns.is_spent = c->dns.state != 0; /* others may wait for its name */
-	if (at->setback != SETBACK_OUTAGE)
+	if (at->attempt_failure != FAILURE_OUTAGE)
 		cert_drop_order(c);
-	if (at->setback == SETBACK_REFUSAL || at->setback == SETBACK_ACCOUNT)
+	if (at->attempt_failure == FAILURE_REFUSAL ||
+	    at->attempt_failure == FAILURE_ACCOUNT)
 		c->refusals++;
 	watch_failure(t, c);
-	if (at->setback == SETBACK_ACCOUNT && t->account != NULL)
+	if (at->attempt_failure == FAILURE_ACCOUNT && t->account != NULL)
 		edits_delete(&t->p->edits, t->account);
 }
 
@@ -179,7 +180,7 @@ ask_window(struct turn *t)
 	const char *base = t->at->directory.renewal_info;
 
 	if (str_empty(base) || str_empty(t->cert->pair.ari_id))
-		attempt_fail(t, SETBACK_OBSTACLE, "the CA has no ARI");
+		attempt_fail(t, FAILURE_OBSTACLE, "the CA has no ARI");
 	else
 		exchange_get(t, arena_printf(t->a, "%s%s%s", base,
 					     str_ends(base, "/") ? "" : "/",

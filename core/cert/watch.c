@@ -18,7 +18,7 @@
 /* Some names change all the time. Each day of failures allows one more than
  * these, and addresses alone cannot use up all. */
 #define BY_ADDRESS_MAX 3
-#define HASTENED_MAX 6
+#define EXPEDITED_MAX 6
 #define CONFIRM_MS 10000 /* for which new addresses must stay the same */
 
 bool
@@ -56,14 +56,14 @@ watch_failure(struct turn *t, struct site_cert *c)
 {
 	const struct site_cert *was = t->cert;
 	const struct attempt *at = t->at;
-	bool is_refusal = at->setback == SETBACK_REFUSAL;
+	bool is_refusal = at->attempt_failure == FAILURE_REFUSAL;
 	struct arena *a = object_arena(c);
 
 	if (is_refusal && !(was->forced && was->retry_at == 0))
 		count_refusal(c, t->p->now.wall_ns);
-	if (at->setback != SETBACK_OUTAGE)
-		c->watch.is_hastened = false;
-	c->watch.is_on = at->setback == SETBACK_NO_ADDRESS ||
+	if (at->attempt_failure != FAILURE_OUTAGE)
+		c->watch.is_expedited = false;
+	c->watch.is_on = at->attempt_failure == FAILURE_NO_ADDRESS ||
 			 (is_refusal && !str_empty(was->http.token));
 	c->watch.sight =
 		(struct name_sight){ arena_strdup(a, at->sight.addresses),
@@ -82,24 +82,24 @@ ask_watch(struct turn *t)
 }
 
 static bool
-may_hasten(const struct turn *t, int64_t max)
+may_expedite(const struct turn *t, int64_t max)
 {
 	const struct site_cert *c = t->cert;
 
-	return (int64_t)c->watch.hastened <
+	return (int64_t)c->watch.expedited <
 	       max + (t->p->now.wall_ns - c->failing_since) / DAY_NS;
 }
 
 /* The look ends when the tables have this. */
 static void
-hasten(struct turn *t)
+expedite(struct turn *t)
 {
 	struct site_cert *c = edits_change(&t->p->edits, t->cert);
 
 	c->retry_at = t->p->now.wall_ns;
 	c->watch.is_on = false;
-	c->watch.is_hastened = true;
-	c->watch.hastened++;
+	c->watch.is_expedited = true;
+	c->watch.expedited++;
 }
 
 void
@@ -108,14 +108,14 @@ take_watch(struct turn *t)
 	const struct name_sight *was = &t->cert->watch.sight;
 	const struct errand_result *r = t->at->result;
 	bool has_come =
-		r->found && !was->leads_here && may_hasten(t, HASTENED_MAX);
+		r->found && !was->leads_here && may_expedite(t, EXPEDITED_MAX);
 	bool has_moved = !str_empty(r->text) &&
 			 !str_eq(r->text, was->addresses) &&
-			 may_hasten(t, BY_ADDRESS_MAX);
+			 may_expedite(t, BY_ADDRESS_MAX);
 	const char *before = t->at->sight.addresses;
 
 	if (has_come || (has_moved && str_eq(r->text, before))) {
-		hasten(t);
+		expedite(t);
 	} else if (has_moved && before == NULL) {
 		t->at->sight = challenge_sight(t);
 		attempt_pause(t, CONFIRM_MS);

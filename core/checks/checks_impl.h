@@ -68,7 +68,7 @@ struct port_history {
 	/* A real client got through although this caller did not. The firewall
 	 * therefore admits only some sources, and this caller's failures are
 	 * ignored. */
-	bool is_excused[CALLER_COUNT];
+	bool is_exempt[CALLER_COUNT];
 };
 struct port_histories {
 	struct port_history v[HOST_CHECK_PORTS_MAX];
@@ -85,14 +85,14 @@ struct ports_verdict {
 /* Puts the ports that this node has open into o. */
 void ports_choose(const struct feature_node *n, struct port_histories *h,
 		  struct host_check_order *o);
-/* Returns whether is_excused has changed for any port. */
+/* Returns whether is_exempt has changed for any port. */
 bool ports_judge(struct port_histories *all, const struct host_check_result *r,
 		 bool peer_has_sent, struct arena *a,
 		 struct ports_verdict *ret);
 bool ports_rely_on_peer(const struct port_histories *h);
 void ports_forget_peer(struct port_histories *h);
-void ports_pack_excuses(const struct port_histories *h, struct buf *out);
-void ports_unpack_excuses(struct port_histories *all, struct bytes row);
+void ports_pack_exemptions(const struct port_histories *h, struct buf *out);
+void ports_unpack_exemptions(struct port_histories *all, struct bytes row);
 
 /* ---- visitors.c: judges the connections of real visitors ----------------- */
 

@@ -82,7 +82,7 @@ has_verdict(const struct local_check *c)
 }
 
 static void
-say_failure(struct feature_node *n, const struct check_verdict *v)
+report_failure(struct feature_node *n, const struct check_verdict *v)
 {
 	owned(buf_fini) struct buf text = { 0 };
 
@@ -106,7 +106,7 @@ note(struct feature_node *n, enum check_kind kind, enum check_outcome outcome,
 	self->has_news |=
 		c->evidence.has_failed != had_failed || has_verdict(c) != had;
 	if (c->evidence.has_failed && !had_failed)
-		say_failure(n, failure);
+		report_failure(n, failure);
 	if (outcome != CHECK_MISSED)
 		return;
 	self->has_news |= had_failed && !model_equal(&check_verdict_type,
@@ -272,8 +272,8 @@ begin_run(struct feature_node *n)
 		.nonce = rand_next(n->rand_state) | 1,
 		.wants_answers = self->visits.wants_answers,
 		.has_tasks = agent_count(n->agent).running > 0,
-		.patience_ms = evidence_patience_ms(&self->ports.evidence,
-						    CHECK_PORTS),
+		.timeout_ms =
+			evidence_timeout_ms(&self->ports.evidence, CHECK_PORTS),
 	};
 
 	arena_fini(&self->run_arena);
@@ -371,7 +371,7 @@ judge_ports(struct feature_node *n, const struct host_check_result *r)
 	}
 	if (ports_judge(&self->histories, r, self->peer_has_sent, n->arena,
 			&v)) {
-		ports_pack_excuses(&self->histories, &row);
+		ports_pack_exemptions(&self->histories, &row);
 		n->store(n, &row);
 	}
 	/* A previous holder that still has the address would call itself. */
@@ -594,7 +594,7 @@ checks_load(struct feature_node *n, const void *row, size_t len)
 {
 	struct node_checks *self = n->self;
 
-	ports_unpack_excuses(&self->histories, (struct bytes){ row, len });
+	ports_unpack_exemptions(&self->histories, (struct bytes){ row, len });
 }
 
 static void

@@ -16,7 +16,7 @@
 #include "core/model/proxy/proxy.h"
 
 #define LOOPBACK_BYTE 127
-#define EXCUSE_BYTES 3 /* a port and a caller */
+#define EXEMPTION_BYTES 3 /* a port and a caller */
 
 static struct port_history *
 find(struct port_histories *h, uint64_t number)
@@ -64,12 +64,12 @@ add(struct port_histories *next, struct port_histories *was,
 
 /* Excuses stay while their port is closed, as during a boot. */
 static void
-keep_excuses(struct port_histories *next, const struct port_histories *was)
+keep_exemptions(struct port_histories *next, const struct port_histories *was)
 {
 	for (uint32_t i = 0;
 	     i < was->count && next->count < HOST_CHECK_PORTS_MAX; i++)
-		if ((was->v[i].is_excused[CALLER_OWN] ||
-		     was->v[i].is_excused[CALLER_PEER]) &&
+		if ((was->v[i].is_exempt[CALLER_OWN] ||
+		     was->v[i].is_exempt[CALLER_PEER]) &&
 		    find(next, was->v[i].number) == NULL)
 			next->v[next->count++] = was->v[i];
 }
@@ -102,7 +102,7 @@ ports_choose(const struct feature_node *n, struct port_histories *h,
 		if (is_public(n, &all[i]))
 			add(&next, h, p, o);
 	}
-	keep_excuses(&next, h);
+	keep_exemptions(&next, h);
 	*h = next;
 }
 
@@ -113,14 +113,14 @@ static bool
 take_sighting(struct port_history *h, enum caller c, enum sighting seen,
 	      bool has_visitor)
 {
-	const bool was_excused = h->is_excused[c];
+	const bool was_exempt = h->is_exempt[c];
 
 	if (seen == SIGHTING_ANSWERED)
-		h->is_excused[c] = false;
+		h->is_exempt[c] = false;
 	else if (seen == SIGHTING_DROPPED && h->misses[c] && has_visitor)
-		h->is_excused[c] = true;
-	h->misses[c] = seen == SIGHTING_DROPPED && !h->is_excused[c];
-	return h->is_excused[c] != was_excused;
+		h->is_exempt[c] = true;
+	h->misses[c] = seen == SIGHTING_DROPPED && !h->is_exempt[c];
+	return h->is_exempt[c] != was_exempt;
 }
 
 bool
@@ -166,7 +166,7 @@ ports_rely_on_peer(const struct port_histories *h)
 	for (uint32_t i = 0; i < h->count; i++)
 		if (h->v[i].misses[CALLER_PEER] ||
 		    (h->v[i].peer_has_worked &&
-		     !h->v[i].is_excused[CALLER_PEER]))
+		     !h->v[i].is_exempt[CALLER_PEER]))
 			return true;
 	return false;
 }
@@ -181,25 +181,26 @@ ports_forget_peer(struct port_histories *h)
 /* ---- the store ----------------------------------------------------------- */
 
 void
-ports_pack_excuses(const struct port_histories *h, struct buf *out)
+ports_pack_exemptions(const struct port_histories *h, struct buf *out)
 {
 	for (uint32_t i = 0; i < h->count; i++)
 		for (unsigned c = 0; c < CALLER_COUNT; c++) {
-			const uint8_t row[EXCUSE_BYTES] = {
+			const uint8_t row[EXEMPTION_BYTES] = {
 				(uint8_t)(h->v[i].number >> 8),
 				(uint8_t)h->v[i].number, (uint8_t)c
 			};
 
-			if (h->v[i].is_excused[c])
+			if (h->v[i].is_exempt[c])
 				buf_put(out, row, sizeof(row));
 		}
 	buf_putc(out, 0); /* a row is never empty */
 }
 
 void
-ports_unpack_excuses(struct port_histories *all, struct bytes row)
+ports_unpack_exemptions(struct port_histories *all, struct bytes row)
 {
-	for (size_t at = 0; at + EXCUSE_BYTES <= row.len; at += EXCUSE_BYTES) {
+	for (size_t at = 0; at + EXEMPTION_BYTES <= row.len;
+	     at += EXEMPTION_BYTES) {
 		const uint16_t number =
 			(uint16_t)(row.p[at] << 8 | row.p[at + 1]);
 		struct port_history *h = find(all, number);
@@ -209,6 +210,6 @@ ports_unpack_excuses(struct port_histories *all, struct bytes row)
 			*h = (struct port_history){ .number = number };
 		}
 		if (h != NULL && row.p[at + 2] < CALLER_COUNT)
-			h->is_excused[row.p[at + 2]] = true;
+			h->is_exempt[row.p[at + 2]] = true;
 	}
 }

@@ -548,7 +548,8 @@ model_unpack(const struct type *t, const void *p, size_t len, struct arena *a,
 	type_clear(t, ret);
 	code = take_struct(&c, NULL, t, ret);
 	if (code == 0 && left(&c) > 0)
-		code = err_set(e, -EINVAL, "%zu bytes after the record",
+		code = err_set(e, -EINVAL,
+			       "%zu unexpected bytes after the record",
 			       left(&c));
 	if (code < 0) {
 		err_wrap(e, code, "%s", t->name);

@@ -154,7 +154,7 @@ seeding_of(const struct project *p, const struct bind *b)
 
 /* Fails like seeds_deliver(). */
 static int
-sow(struct project *p, const struct bind *b, struct err *e)
+add_seed(struct project *p, const struct bind *b, struct err *e)
 {
 	const struct seeding seeding = seeding_of(p, b);
 	int r;
@@ -183,7 +183,8 @@ sow(struct project *p, const struct bind *b, struct err *e)
 }
 
 static void
-say_it_stays(const struct project *p, const struct bind *b, const char *why)
+note_not_uploaded(const struct project *p, const struct bind *b,
+		  const char *why)
 {
 	const struct site_folder *f = home_folder_at(p, b->m->source);
 
@@ -200,7 +201,7 @@ say_it_stays(const struct project *p, const struct bind *b, const char *why)
 /* A node accepts a new checkout as a replacement for a folder. Its report may
  * be a minute old, so the leader cannot warn about this. */
 static void
-say_if_replaced(const struct project *p, const struct bind *b)
+note_if_replaced(const struct project *p, const struct bind *b)
 {
 	const struct site_folder *f = home_folder_at(p, b->m->source);
 	struct parcel_file top = { "", .kind = PARCEL_FOLDER };
@@ -238,12 +239,12 @@ use_home(struct project *p, const struct bind *b, struct err *why)
 			       "%s is %s, as before the service was removed",
 			       b->shown, b->m->source);
 	if (is_here && !b->m->read_only)
-		say_if_replaced(p, b);
+		note_if_replaced(p, b);
 	seeding = seeding_of(p, b);
 	if (sight < SIGHT_FILLED)
 		return !is_here && b->is_data &&
 				       seeds_carry_mode(p, &seeding) &&
-				       sow(p, b, why) == -EPERM
+				       add_seed(p, b, why) == -EPERM
 			       ? -EINVAL
 			       : 0;
 	if (is_here && str_eq(b->m->source, b->path)) {
@@ -251,7 +252,7 @@ use_home(struct project *p, const struct bind *b, struct err *why)
 		return 0;
 	}
 	if (b->is_data && sight == SIGHT_FILLED)
-		r = sow(p, b, why);
+		r = add_seed(p, b, why);
 	if (r == 0 || r == -EPERM)
 		return r;
 	require(b);
@@ -259,7 +260,7 @@ use_home(struct project *p, const struct bind *b, struct err *why)
 	    (is_here || (b->is_recalled && !str_empty(p->site.node_id))))
 		return home_refuse(p, b);
 	if (!is_here && sight != SIGHT_SHARED && !p->site.copies_folders)
-		say_it_stays(p, b, why->msg);
+		note_not_uploaded(p, b, why->msg);
 	return 0;
 }
 
@@ -273,14 +274,14 @@ use_path(struct project *p, const struct bind *b, struct err *why)
 		return use_home(p, b, why);
 	if (!p->site.is_archive)
 		return 0;
-	return cursor_fail(
-		&b->place, p->c->e,
-		"%s is a path inside the archive, and is not uploaded with the "
-		"stack, because %s: use a named volume or a path on the nodes",
-		b->shown,
-		b->is_data	     ? "it is mounted without :ro"
-		: is_to_travel(p, b) ? why->msg
-				     : "it has no files");
+	return cursor_fail(&b->place, p->c->e,
+			   "%s is a path inside the project archive, but is "
+			   "not uploaded with the stack, because %s: use a "
+			   "named volume or a path on the nodes",
+			   b->shown,
+			   b->is_data		? "it is mounted without :ro"
+			   : is_to_travel(p, b) ? why->msg
+						: "it has no files");
 }
 
 /* A protected stack is not deployed without its files unless the user allows

@@ -149,8 +149,8 @@ join_callers(const struct convert *c, const struct cursor *p,
 /* ---- notices ------------------------------------------------------------- */
 
 static void
-say_no_gateway(const struct convert *c, const struct cursor *p,
-	       const char *address)
+note_no_gateway(const struct convert *c, const struct cursor *p,
+		const char *address)
 {
 	convert_notice(c, p,
 		       "the gateway %s is not the host: to reach the host, add "
@@ -180,7 +180,7 @@ check_gateways(const struct convert *c, const struct cursor *p,
 	       const struct service_spec *s)
 {
 	if (mentions(s->task.container, DOCKER_GATEWAY))
-		say_no_gateway(c, p, DOCKER_GATEWAY);
+		note_no_gateway(c, p, DOCKER_GATEWAY);
 	for (uint32_t i = 0; i < c->stack->networks.count; i++) {
 		const struct ipam_body *ipam = &c->stack->networks.v[i].ipam;
 
@@ -189,7 +189,7 @@ check_gateways(const struct convert *c, const struct cursor *p,
 
 			if ((is_on_host(s) && !str_empty(n->gateway)) ||
 			    mentions(s->task.container, gateway_of(n, c->a)))
-				say_no_gateway(c, p, gateway_of(n, c->a));
+				note_no_gateway(c, p, gateway_of(n, c->a));
 		}
 	}
 }

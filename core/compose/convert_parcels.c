@@ -200,7 +200,7 @@ add_hidden(const struct project *p, const char *top, const struct bind *b,
 		path = arena_printf(a, "%s%s", b->path, target + strlen(own));
 		if (is_hidden_everywhere(p, path) &&
 		    !has_files_in(to->record, path + strlen(top)))
-			strings_add(&to->hollow, a, path + strlen(top));
+			strings_add(&to->emptied, a, path + strlen(top));
 	}
 }
 
@@ -332,7 +332,7 @@ static int
 deliver_copy(struct project *p, const struct bind *b,
 	     const struct site_filter *filter, struct err *e)
 {
-	const enum delivery how = filter->hollow.count > 0 ? AS_PART : AS_COPY;
+	const enum delivery how = filter->emptied.count > 0 ? AS_PART : AS_COPY;
 	struct parcel files;
 
 	if (binds_attach(p, b, how))
@@ -359,7 +359,7 @@ binds_deliver(struct project *p, const struct bind *b, enum delivery how,
 					   &(struct parcel){
 						   .files = { &top, 1 } },
 					   e);
-	if (filter.hollow.count > 0 && runs_with_hidden_files(p, b) &&
+	if (filter.emptied.count > 0 && runs_with_hidden_files(p, b) &&
 	    deliver_copy(p, b, &all, e) == 0)
 		return 0;
 	return deliver_copy(p, b, &filter, e);

@@ -15,12 +15,12 @@
 #define FILE_BYTES 100		  /* of a packed file without its path */
 #define NAMED_MAX 3		  /* files in a message */
 
-struct sowing {
+struct seed_work {
 	struct project *p;
 	const struct seeding *s;
 	struct arena *a;
-	enum { ASKS_NOBODY, ASKS_OLD_NODE, ASKS_IN_VAIN, ASKS } asks;
-	struct err failure; /* with ASKS_IN_VAIN */
+	enum { ASKS_NOBODY, ASKS_OLD_NODE, ASKS_FAILED, ASKS } asks;
+	struct err failure; /* with ASKS_FAILED */
 	struct parcel record;
 	bool has_files; /* the node's path has some */
 	struct parcel files;
@@ -60,7 +60,7 @@ seeds_compare(const struct project *p, const struct seeding *s,
 
 /* An older node fails without digests, and ignores the rest. */
 static void
-ask_record(struct sowing *w)
+ask_record(struct seed_work *w)
 {
 	struct parcel_file top = { "", .kind = PARCEL_FILE };
 	const struct seed_question q = {
@@ -77,7 +77,7 @@ ask_record(struct sowing *w)
 		 (got.record.len > 0 &&
 		  parcel_unpack(got.record, w->a, &w->record, &w->failure) < 0))
 		w->asks = w->s->f != NULL || binds_have_seed(w->p, w->s->b)
-				  ? ASKS_IN_VAIN
+				  ? ASKS_FAILED
 				  : ASKS_NOBODY;
 	else
 		w->asks = got.merges ? ASKS : ASKS_OLD_NODE;
@@ -88,7 +88,7 @@ ask_record(struct sowing *w)
 
 /* Asks about the items from *at on, as many as fit into a request. */
 static int
-ask_some(struct sowing *w, struct merge *m, uint32_t *at)
+ask_some(struct seed_work *w, struct merge *m, uint32_t *at)
 {
 	struct seed_question q = { .path = w->s->source };
 	struct seed_answer got = { 0 };
@@ -124,7 +124,7 @@ ask_some(struct sowing *w, struct merge *m, uint32_t *at)
 
 /* Returns the part of a choice's path below the mount, or NULL. */
 static const char *
-chosen_in(const struct sowing *w, const char *choice, const char *prefix)
+chosen_in(const struct seed_work *w, const char *choice, const char *prefix)
 {
 	const char *given = choice + strlen(prefix), *path;
 
@@ -159,7 +159,7 @@ without_below(const struct strings *paths, const char *folder, struct arena *a)
 }
 
 static void
-read_choices(struct sowing *w)
+read_choices(struct seed_work *w)
 {
 	const struct strings *all = &w->p->site.choices;
 	struct parcel_notes *n = &w->notes;
@@ -200,7 +200,7 @@ seeds_check_choices(const struct project *p)
 
 /* Returns for example "./conf/a, ./conf/b, ./conf/c and 4 more". */
 static const char *
-named(const struct sowing *w, const struct strings *paths)
+named(const struct seed_work *w, const struct strings *paths)
 {
 	const char *text = "";
 	uint32_t i = 0;
@@ -217,7 +217,7 @@ named(const struct sowing *w, const struct strings *paths)
 /* A database may span directories, so this is the whole mount. For the
  * project's own folder, it is the outermost directory with the conflict. */
 static const char *
-directory_of(const struct sowing *w, const char *conflict)
+directory_of(const struct seed_work *w, const char *conflict)
 {
 	const struct bind *b = w->s->b;
 
@@ -229,7 +229,7 @@ directory_of(const struct sowing *w, const char *conflict)
 
 /* "swarm cp" cannot replace a file that is a mount point. */
 static const char *
-copy_command(const struct sowing *w)
+copy_command(const struct seed_work *w)
 {
 	const struct bind *b = w->s->b;
 
@@ -241,7 +241,7 @@ copy_command(const struct sowing *w)
 }
 
 static int
-refuse(const struct sowing *w, const struct strings *conflicts,
+refuse(const struct seed_work *w, const struct strings *conflicts,
        bool offers_files)
 {
 	const char *directory = directory_of(w, conflicts->v[0]);
@@ -277,7 +277,7 @@ refuse(const struct sowing *w, const struct strings *conflicts,
 
 /* The commands of 0.5.0 do not refuse for a folder of a host. */
 static int
-report_conflicts(const struct sowing *w, const struct strings *conflicts,
+report_conflicts(const struct seed_work *w, const struct strings *conflicts,
 		 bool offers_files)
 {
 	const struct bind *b = w->s->b;
@@ -303,7 +303,7 @@ report_conflicts(const struct sowing *w, const struct strings *conflicts,
 }
 
 static void
-report_steps(const struct sowing *w, const struct merge *m)
+report_steps(const struct seed_work *w, const struct merge *m)
 {
 	const struct cursor *at = &w->s->b->place;
 	struct strings kept = strings_copy(&m->notes.kept, w->a);
@@ -337,12 +337,12 @@ report_steps(const struct sowing *w, const struct merge *m)
 /* ---- the check ----------------------------------------------------------- */
 
 static int
-check_on_old_node(struct sowing *w)
+check_on_old_node(struct seed_work *w)
 {
 	struct seed_answer got = { 0 };
 
 	if (seeds_compare(w->p, w->s, &w->files, &got, &w->failure) < 0) {
-		w->asks = ASKS_IN_VAIN;
+		w->asks = ASKS_FAILED;
 		return 0;
 	}
 	if (got.conflict != NULL)
@@ -357,7 +357,7 @@ check_on_old_node(struct sowing *w)
 }
 
 static int
-check_merge(struct sowing *w)
+check_merge(struct seed_work *w)
 {
 	struct parcel next = seed_digests(&w->files, w->a);
 	struct merge m;
@@ -368,7 +368,7 @@ check_merge(struct sowing *w)
 	m = merge_begin(&w->record, &next, w->a);
 	for (uint32_t at = 0; at < m.items.count;)
 		if (ask_some(w, &m, &at) < 0) {
-			w->asks = ASKS_IN_VAIN;
+			w->asks = ASKS_FAILED;
 			return 0;
 		}
 	m.notes = w->notes;
@@ -394,7 +394,7 @@ check_merge(struct sowing *w)
 }
 
 static int
-check_arrival(struct sowing *w)
+check_arrival(struct seed_work *w)
 {
 	const struct bind *b = w->s->b;
 	const int r = w->asks == ASKS		 ? check_merge(w)
@@ -404,14 +404,15 @@ check_arrival(struct sowing *w)
 	w->notes.choice +=
 		!strings_equal(&w->notes.kept, &w->record.notes.kept) ||
 		!strings_equal(&w->notes.resolved, &w->record.notes.resolved);
-	if (r < 0 || w->asks != ASKS_IN_VAIN)
+	if (r < 0 || w->asks != ASKS_FAILED)
 		return r;
 	if (w->p->site.choices.count == 0 &&
 	    !(w->p->site.is_compose && binds_have_seed(w->p, b) &&
 	      !w->p->site.may_skip_files)) {
 		convert_notice(w->p->c, &b->place,
-			       "changes to %s are only applied if they do not "
-			       "conflict, which could not be checked: %s",
+			       "cannot check yet whether your changes to %s "
+			       "conflict with the deployed files; they are "
+			       "applied only if they do not: %s",
 			       b->shown, w->failure.msg);
 		return 0;
 	}
@@ -431,7 +432,7 @@ check_arrival(struct sowing *w)
  * deployment.
  */
 static int
-check_not_original(struct sowing *w, struct err *why)
+check_not_original(struct seed_work *w, struct err *why)
 {
 	struct seed_answer got = { 0 };
 	struct parcel names = { 0 };
@@ -446,7 +447,7 @@ check_not_original(struct sowing *w, struct err *why)
 		*f = w->files.files.v[i];
 		f->size = 0;
 	}
-	if (w->asks == ASKS_IN_VAIN ||
+	if (w->asks == ASKS_FAILED ||
 	    seeds_compare(w->p, w->s, &names, &got, &w->failure) < 0)
 		return err_set(why, -EIO,
 			       "it cannot be compared with volume %s (%s)",
@@ -459,7 +460,7 @@ check_not_original(struct sowing *w, struct err *why)
 }
 
 static bool
-is_first_copy(const struct sowing *w)
+is_first_copy(const struct seed_work *w)
 {
 	if (!w->p->site.merges || w->record.files.count > 0)
 		return false;
@@ -471,7 +472,7 @@ is_first_copy(const struct sowing *w)
 
 /* Without a record, a repository that is left out might be deleted. */
 static int
-gather(struct sowing *w, struct err *why)
+gather(struct seed_work *w, struct err *why)
 {
 	const struct bind *b = w->s->b;
 	const bool has_record = w->record.files.count > 0;
@@ -480,7 +481,7 @@ gather(struct sowing *w, struct err *why)
 
 	filter.is_exact = w->p->site.merges && w->asks != ASKS_OLD_NODE;
 	for (uint32_t i = 0; i < w->notes.kept.count; i++)
-		strings_add(&filter.hollow, w->a, w->notes.kept.v[i]);
+		strings_add(&filter.emptied, w->a, w->notes.kept.v[i]);
 	if (w->p->site.gather(w->p->site.ctx, b->path, &filter, &w->files,
 			      why) < 0)
 		return -EINVAL;
@@ -493,7 +494,7 @@ gather(struct sowing *w, struct err *why)
 /* An upgrade must not replace a task only because this release copies more
  * permissions. They arrive with the next change of a file. */
 static int
-prepare(struct sowing *w, struct err *why)
+prepare(struct seed_work *w, struct err *why)
 {
 	const struct bind *b = w->s->b;
 	struct parcel earlier;
@@ -513,7 +514,7 @@ prepare(struct sowing *w, struct err *why)
 int
 seeds_deliver(struct project *p, const struct seeding *s, struct err *why)
 {
-	struct sowing w = { p, s, .a = p->c->a };
+	struct seed_work w = { p, s, .a = p->c->a };
 	int r;
 
 	if (binds_attach(p, s->b, AS_SEED))
@@ -535,7 +536,7 @@ bool
 seeds_carry_mode(const struct project *p, const struct seeding *s)
 {
 	const struct site_filter filter = {
-		.is_exact = true, .hollow = { (const char *[]){ "" }, 1 }
+		.is_exact = true, .emptied = { (const char *[]){ "" }, 1 }
 	};
 	struct parcel top;
 	struct err ignored;

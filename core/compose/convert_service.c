@@ -160,8 +160,8 @@ set_order(const struct convert *c, const struct doc *list,
 /* Many users expect a list to wait for health checks. "swarm up" warns once
  * that it does not. */
 static void
-say_health_is_ignored(const struct convert *c, const struct cursor *list,
-		      const struct service_spec *s)
+note_ignored_health(const struct convert *c, const struct cursor *list,
+		    const struct service_spec *s)
 {
 	if (!c->in->is_compose || c->in->project == NULL ||
 	    deployed_service(&c->in->project->deployed, s->name) != NULL)
@@ -197,7 +197,7 @@ set_depends(const struct convert *c, const struct cursor *p,
 		return 0;
 	if (all.d->kind != DOC_MAP) {
 		set_order(c, all.d, s);
-		say_health_is_ignored(c, &all, s);
+		note_ignored_health(c, &all, s);
 		return 0;
 	}
 	members = sorted(all.d, c->a);
@@ -308,9 +308,10 @@ set_generic(const struct convert *c, const struct cursor *p,
 				&r->generic.v[i], c->e) < 0)
 			return -EINVAL;
 		if (r->generic.v[i].discrete == NULL)
-			return cursor_fail(&one, c->e,
-					   "write \"discrete_resource_spec\" "
-					   "with kind and value");
+			return cursor_fail(
+				&one, c->e,
+				"expected \"discrete_resource_spec\" with a "
+				"kind and a value");
 		r->generic.count++;
 	}
 	return 0;

@@ -380,9 +380,9 @@ has_files_written(const struct project *p)
 	return false;
 }
 
-/* Returns whether the client lacks a path that the home has had. */
+/* Returns whether the client is missing a path that the home has had. */
 static bool
-lacks_data(const struct project *p)
+is_missing_data(const struct project *p)
 {
 	bool has_empty = false;
 
@@ -405,7 +405,7 @@ lacks_data(const struct project *p)
 /* On its node, the home follows a folder that was renamed. So does any home
  * that has no data to stay with. */
 static bool
-begins_anew(const struct project *p, bool has_data)
+starts_over(const struct project *p, bool has_data)
 {
 	if (p->home_folder == NULL)
 		return true;
@@ -415,7 +415,7 @@ begins_anew(const struct project *p, bool has_data)
 	return home_is_here(p) &&
 	       (!has_data ||
 		(p->site.look(p->site.ctx, p->home_folder) == SIGHT_MISSING &&
-		 !lacks_data(p)));
+		 !is_missing_data(p)));
 }
 
 int
@@ -426,7 +426,7 @@ home_find(struct project *p)
 	if (p->as_compose)
 		find_formers(p, has_data);
 	has_data = has_data || recall_home(p);
-	if (begins_anew(p, has_data)) {
+	if (starts_over(p, has_data)) {
 		p->home_folder = p->folder;
 		p->home_node = p->site.node_id;
 		if (str_empty(p->home_node) &&

@@ -1,7 +1,7 @@
 /*
- * site.h - the environment of a deployment: the client's files, and what is
- * already running. convert_binds.c uses it to decide how to handle each path of
- * the project.
+ * site.h - the environment of a deployment: the client's files, and the running
+ * services. convert_binds.c uses it to decide how to handle each path of the
+ * project.
  */
 #ifndef CORE_COMPOSE_SITE_H
 #define CORE_COMPOSE_SITE_H
@@ -33,8 +33,8 @@ struct site_folder {
 
 /* Selects the files that are collected under a path. */
 struct site_filter {
-	struct strings hollow; /* directories whose contents are left out */
-	bool skips_special;    /* a socket, pipe or device is no error */
+	struct strings emptied; /* directories whose contents are left out */
+	bool skips_special;	/* a socket, pipe or device is no error */
 	/* Exact modes, times, and git repositories other than the project's. */
 	bool is_exact;
 	/* Sorted, or NULL. A repository that is missing from a directory of

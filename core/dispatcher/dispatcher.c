@@ -357,7 +357,9 @@ dispatcher_session(struct dispatcher *d, const struct dispatcher_from *f,
 	}
 	/* A request from before this node led may arrive late. */
 	if (f->route.link != 0 && is_local(w)) {
-		done(d, f, -EAGAIN, "this node has a session with itself");
+		done(d, f, -EAGAIN,
+		     "this node is now the leader, and needs no remote "
+		     "session");
 		return;
 	}
 	if (f->route.link != 0 && begins_too_often(w, f, now)) {

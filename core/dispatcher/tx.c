@@ -222,7 +222,7 @@ put_orphans(struct dispatcher *d, const struct worker *w, struct now now,
 		struct task *next;
 
 		if (t->status.state < TASK_ASSIGNED ||
-		    t->status.state > TASK_RUNNING || task_outlasts_absence(t))
+		    t->status.state > TASK_RUNNING || task_survives_absence(t))
 			continue;
 		next = object_clone(t);
 		/* No service will stop this task, and its node may still

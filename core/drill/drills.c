@@ -126,8 +126,8 @@ due_at(const struct drill *d, const char *schedule, int64_t now_ns)
 	return next < d->ended_at + RETRY_NS ? next : d->ended_at + RETRY_NS;
 }
 
-/* The first implied drill is due at once. A drill that cannot begin waits, and
- * so raises no alarm. */
+/* The first implied drill is due immediately. A drill that cannot begin waits,
+ * and so raises no alarm. */
 static int64_t
 implied_at(struct homes_view *v, const struct drill *d, int64_t due_ns)
 {
@@ -278,7 +278,7 @@ is_unproved(const struct audit *au, const char *stack)
 }
 
 static bool
-lacks_drills(const struct audit *au, struct lack *ret)
+is_missing_drills(const struct audit *au, struct unmet_item *ret)
 {
 	const struct volumes data = checklist_data(au);
 	struct strings stacks = { 0 };
@@ -410,7 +410,7 @@ static const struct promise promises[] = {
 };
 
 static const struct checklist_item checklist[] = {
-	{ 70, "drills", lacks_drills },
+	{ 70, "drills", is_missing_drills },
 	{ 0 },
 };
 

@@ -112,8 +112,8 @@ check_room(struct homes_view *v, const struct snapshots *all, struct err *e)
 }
 
 static int
-check_premises(struct homes_view *v, const struct drill *d,
-	       const struct stack_data *data, struct err *e)
+check_preconditions(struct homes_view *v, const struct drill *d,
+		    const struct stack_data *data, struct err *e)
 {
 	const char *name = drill_stack_name(d->stack, &v->arena);
 	const struct snapshot *unsaved = NULL;
@@ -162,7 +162,7 @@ steps_check(struct homes_view *v, const struct drill *d, struct err *e)
 	struct stack ignored;
 	struct kvs pins;
 
-	return check_premises(v, d, &data, e)
+	return check_preconditions(v, d, &data, e)
 		       ?: copy_make(v, d, &ignored, &pins, e);
 }
 

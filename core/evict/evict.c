@@ -230,7 +230,7 @@ static void
 remember(struct evictor *f, const struct scratches *now)
 {
 	const enum unit u =
-		disk_lacks_bytes(&now->space) > 0 ? UNIT_BYTES : UNIT_INODES;
+		disk_bytes_to_free(&now->space) > 0 ? UNIT_BYTES : UNIT_INODES;
 
 	if (disk_is_short(&now->space) &&
 	    room_of(&now->space, u) <= room_of(&f->before.space, u))

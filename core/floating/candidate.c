@@ -124,7 +124,7 @@ enter(struct feature_node *n, struct candidacy *c, const struct floating *f,
 	c->of = f;
 	election_set_peers(&c->election, &f->candidates);
 	if (had != NULL && had->of->move_at != f->move_at)
-		election_wish(&c->election, f->move_to, n->now.mono_ms);
+		election_prefer(&c->election, f->move_to, n->now.mono_ms);
 }
 
 static void
@@ -311,13 +311,13 @@ may_linger(const struct feature_node *n, const struct candidacy *c)
 {
 	const struct floating_candidate *self =
 		floating_candidate(c->of, n->node_id);
-	const bool lacks_proxy =
+	const bool is_missing_proxy =
 		proxy_is_missing(n) || self == NULL || self->gets_no_proxy;
 
 	return c->device.trouble[0] == '\0' &&
 	       n->now.mono_ms <
 		       c->election.handed_ms +
-			       (lacks_proxy ? FINISH_MS : LINGER_MAX_MS);
+			       (is_missing_proxy ? FINISH_MS : LINGER_MAX_MS);
 }
 
 /* A holder that is cut off from the cluster and its tasks yields to a candidate

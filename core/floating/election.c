@@ -20,7 +20,7 @@
 #define PROBES_MAX 5
 #define SURE_PROBES 2
 #define PROBE_MS 25
-#define HEIR_PROBE_MS 4
+#define SUCCESSOR_PROBE_MS 4
 /* The holder looks for rivals: often while a peer is silent. After a split,
  * heartbeats may wait a second for the kernel's next ARP request. */
 #define SEARCH_MS 250
@@ -45,7 +45,7 @@ TYPE(election_beat, "ElectionBeat",
 	ENUM(fitness, "Fitness", 4, 0, fitness),
 	BOOL(holds, "Holds", 5, 0),
 	BOOL(asks, "Asks", 6, 0),
-	STRING(heir, "Heir", 7, 0),
+	STRING(successor, "Heir", 7, 0),
 	U64(lingers, "Lingers", 8, 0),
 	BYTES(own, "Own", 9, 0));
 #undef THIS
@@ -146,7 +146,7 @@ stand_by(struct election *e, uint64_t until_ms)
 		e->actions = ELECTION_RELEASE | ELECTION_BEAT;
 	e->state = ELECTION_STANDBY;
 	e->silence_ms = until_ms;
-	e->is_heir = false;
+	e->is_successor = false;
 }
 
 /* A slow router's answer to the last attempt counts for this one. */
@@ -157,7 +157,7 @@ begin_probing(struct election *e, uint64_t now_ms)
 	e->state = ELECTION_PROBING;
 	e->probes = e->sure_probes = 0;
 	e->probe_ms = now_ms;
-	e->has_contact = (e->is_cut_off && e->has_contact) || e->is_heir ||
+	e->has_contact = (e->is_cut_off && e->has_contact) || e->is_successor ||
 			 !e->has_router || e->peer_count == 0;
 }
 
@@ -182,7 +182,7 @@ hand_over(struct election *e, struct election_peer *to, uint64_t now_ms)
 	stand_by(e, now_ms + SILENCE_MS);
 	if (to == NULL)
 		return;
-	copy_id(e->heir, to->id);
+	copy_id(e->successor, to->id);
 	to->live_until_ms = 0;
 	e->lingers = e->highest_term + 1;
 	e->handed_ms = now_ms;
@@ -198,7 +198,7 @@ step_probing(struct election *e, uint64_t now_ms)
 {
 	if (e->probe_ms > now_ms)
 		return;
-	if (e->probe_ms + HEIR_PROBE_MS < now_ms && e->probes < PROBES_MAX)
+	if (e->probe_ms + SUCCESSOR_PROBE_MS < now_ms && e->probes < PROBES_MAX)
 		e->sure_probes =
 			(unsigned)min_u64(e->sure_probes, SURE_PROBES - 1);
 	if (e->probes >= PROBES && e->sure_probes >= SURE_PROBES) {
@@ -209,7 +209,8 @@ step_probing(struct election *e, uint64_t now_ms)
 	} else {
 		e->probes++;
 		e->sure_probes += e->has_contact;
-		e->probe_ms = now_ms + (e->is_heir ? HEIR_PROBE_MS : PROBE_MS);
+		e->probe_ms = now_ms +
+			      (e->is_successor ? SUCCESSOR_PROBE_MS : PROBE_MS);
 		e->actions |= ELECTION_PROBE;
 		if (!e->has_contact)
 			e->actions |= ELECTION_ASK_ROUTER | ELECTION_BEAT;
@@ -220,13 +221,13 @@ static void
 consider_leaving(struct election *e, uint64_t now_ms)
 {
 	struct election_peer *best = best_peer(e, now_ms);
-	struct election_peer *wished = peer_by_id(e, e->wish);
+	struct election_peer *preferred = peer_by_id(e, e->preferred);
 
 	if (e->is_leased && e->configured_ms + LIFETIME_MS <= now_ms)
 		stand_by(e, now_ms); /* the kernel has removed it */
-	else if (e->wish_until_ms > now_ms && wished != NULL &&
-		 can_take(wished, now_ms))
-		hand_over(e, wished, now_ms);
+	else if (e->preferred_until_ms > now_ms && preferred != NULL &&
+		 can_take(preferred, now_ms))
+		hand_over(e, preferred, now_ms);
 	else if (e->fitness == FITNESS_UNABLE ||
 		 (e->fitness == FITNESS_LAST_RESORT && best != NULL &&
 		  best->fitness == FITNESS_READY))
@@ -297,7 +298,7 @@ election_step(struct election *e, uint64_t now_ms)
 {
 	unsigned actions;
 
-	e->heir[0] = '\0';
+	e->successor[0] = '\0';
 	if (e->stranger_until_ms <= now_ms)
 		e->stranger = 0;
 	if (e->state == ELECTION_HOLDING)
@@ -348,7 +349,7 @@ election_beat(const struct election *e)
 		.fitness = (int)e->fitness,
 		.holds = holds,
 		.asks = e->state == ELECTION_PROBING && !e->has_contact,
-		.heir = e->heir,
+		.successor = e->successor,
 		.lingers = e->lingers,
 		.own = { (const uint8_t *)&e->own,
 			 e->lingers != 0 ? sizeof(e->own) : 0 },
@@ -447,10 +448,10 @@ election_resume(struct election *e, uint64_t now_ms)
 }
 
 void
-election_wish(struct election *e, const char *node_id, uint64_t now_ms)
+election_prefer(struct election *e, const char *node_id, uint64_t now_ms)
 {
-	copy_id(e->wish, node_id);
-	e->wish_until_ms = now_ms + FLOATING_MOVE_MS;
+	copy_id(e->preferred, node_id);
+	e->preferred_until_ms = now_ms + FLOATING_MOVE_MS;
 }
 
 /* ---- other hosts --------------------------------------------------------- */
@@ -464,8 +465,8 @@ meet_holder(struct election *e, const struct election_beat *b, uint64_t now_ms)
 		e->announcements = 0;
 		return;
 	}
-	if (str_eq(b->from, e->wish))
-		e->wish_until_ms = 0;
+	if (str_eq(b->from, e->preferred))
+		e->preferred_until_ms = 0;
 	e->stranger = 0; /* the holder reports it */
 	stand_by(e, now_ms + SILENCE_MS);
 }
@@ -498,9 +499,10 @@ election_on_beat(struct election *e, const struct election_beat *b,
 	e->is_cut_off = false;
 	if (b->holds) {
 		meet_holder(e, b, now_ms);
-	} else if (str_eq(b->heir, e->self) && e->state != ELECTION_HOLDING &&
+	} else if (str_eq(b->successor, e->self) &&
+		   e->state != ELECTION_HOLDING &&
 		   e->fitness >= FITNESS_LAST_RESORT) {
-		e->is_heir = true;
+		e->is_successor = true;
 		begin_probing(e, now_ms);
 	}
 }

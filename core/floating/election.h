@@ -48,7 +48,7 @@ struct election_beat {
 	bool holds;
 	bool asks; /* for a beat in return */
 	/* the node to which the sender has just released the address */
-	const char *heir;
+	const char *successor;
 	uint64_t lingers; /* see struct election */
 	struct bytes own; /* a struct link_ips, if it lingers */
 };
@@ -68,7 +68,7 @@ struct election_peer {
 
 /* Callers only read it. */
 struct election {
-	char self[ID_LEN + 1], wish[ID_LEN + 1], heir[ID_LEN + 1];
+	char self[ID_LEN + 1], preferred[ID_LEN + 1], successor[ID_LEN + 1];
 	struct election_peer peers[FLOATING_CANDIDATES_MAX];
 	uint32_t peer_count;
 	enum election_state state;
@@ -78,11 +78,11 @@ struct election {
 	bool has_router;
 	unsigned actions; /* that the next step returns */
 	uint64_t term, highest_term;
-	uint64_t beat_ms, silence_ms, probe_ms, wish_until_ms;
+	uint64_t beat_ms, silence_ms, probe_ms, preferred_until_ms;
 	unsigned probes, sure_probes; /* the latter since has_contact */
-	bool is_heir;
+	bool is_successor;
 	bool has_contact; /* with a peer or the router, since it asked */
-	bool is_cut_off;  /* it has asked in vain */
+	bool is_cut_off;  /* its requests got no answer */
 	uint64_t yields_until_ms; /* a holder that was cut off */
 	uint64_t configured_ms, announced_ms;
 	bool is_leased;
@@ -115,7 +115,7 @@ void election_end_lingering(struct election *e);
 /* Call when a previous daemon has left the address on this host. */
 void election_resume(struct election *e, uint64_t now_ms);
 /* A user wants this node to hold it. The wish lasts for FLOATING_MOVE_MS. */
-void election_wish(struct election *e, const char *node_id, uint64_t now_ms);
+void election_prefer(struct election *e, const char *node_id, uint64_t now_ms);
 
 void election_on_beat(struct election *e, const struct election_beat *b,
 		      uint64_t now_ms);

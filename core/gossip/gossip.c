@@ -326,7 +326,7 @@ is_credible(const struct member *m, uint64_t incarnation)
 /* Our previous run used a higher incarnation. Continue from there, so that its
  * PACKET_AWAY is invalidated, and notify the other members. */
 static void
-outlive(struct gossip *g, uint64_t incarnation)
+supersede_previous_run(struct gossip *g, uint64_t incarnation)
 {
 	if (incarnation <= g->self.incarnation ||
 	    !is_credible(&g->self, incarnation))
@@ -341,7 +341,7 @@ apply_to_self(struct gossip *g, const struct packet_entry *entry)
 	if (entry->accuser_count > 0)
 		refute(g, entry->incarnation);
 	else
-		outlive(g, entry->incarnation);
+		supersede_previous_run(g, entry->incarnation);
 }
 
 static void
@@ -380,7 +380,7 @@ on_ping(struct gossip *g, const char *addr, const struct packet_head *head,
 {
 	if (head->subject != g->self.ref)
 		return; /* meant for the previous user of this address */
-	outlive(g, head->subject_incarnation);
+	supersede_previous_run(g, head->subject_incarnation);
 	update_send(g, addr, from,
 		    (struct packet_head){ .type = PACKET_ACK,
 					  .seq = head->seq,

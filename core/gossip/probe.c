@@ -208,8 +208,8 @@ probe_period(struct gossip *g)
 /* ---- indirect probes for others ----------------------------------------- */
 
 static void
-say_no(struct gossip *g, const char *addr, uint64_t target, uint32_t seq,
-       uint8_t flags)
+send_nack(struct gossip *g, const char *addr, uint64_t target, uint32_t seq,
+	  uint8_t flags)
 {
 	update_send(g, addr, NULL,
 		    (struct packet_head){ .type = PACKET_NACK,
@@ -226,7 +226,7 @@ help_start(struct gossip *g, const char *addr, uint64_t target, uint32_t seq)
 
 	if (m == NULL || g->help_count == HELPS_MAX ||
 	    strlen(addr) >= sizeof(h->addr)) {
-		say_no(g, addr, target, seq, 0);
+		send_nack(g, addr, target, seq, 0);
 		return;
 	}
 	while (h->target != 0)
@@ -270,7 +270,7 @@ help_tick(struct gossip *g)
 			return;
 		if (h->target == 0 || g->now_ms < h->due_ms)
 			continue;
-		say_no(g, h->addr, h->target, h->seq_from, 0);
+		send_nack(g, h->addr, h->target, h->seq_from, 0);
 		help_end(g, h);
 	}
 }
@@ -287,7 +287,7 @@ help_refused(struct gossip *g, const char *addr)
 		if (m == NULL || strcmp(m->addr, addr) != 0)
 			continue;
 		m->refused_ms = g->now_ms;
-		say_no(g, h->addr, h->target, h->seq_from, PACKET_REFUSED);
+		send_nack(g, h->addr, h->target, h->seq_from, PACKET_REFUSED);
 		help_end(g, h);
 	}
 }

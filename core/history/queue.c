@@ -397,7 +397,7 @@ decide(struct control c)
 }
 
 static void
-go_on_waiting(struct control *c, const char *waits)
+keep_waiting(struct control *c, const char *waits)
 {
 	const struct entry_request *q = c->env->record->request;
 	struct stack_entry *e;
@@ -436,7 +436,7 @@ queue_run(struct control *c)
 	if (c->ret->later || c->ret->zone[0] != '\0')
 		control_error_text(c->ret, 503, "it is decided again");
 	else if (waits != NULL)
-		go_on_waiting(c, waits);
+		keep_waiting(c, waits);
 	else if (c->ret->status >= 400)
 		abandon(c, ENTRY_FAILED, arena_strdup(c->a, c->ret->why));
 	else

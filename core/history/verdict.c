@@ -253,7 +253,7 @@ is_rolling_out(const struct trial *t, const struct subject *x)
 /* An unchanged service may crash for as long as one that it calls is being
  * replaced. Only its later crashes count. */
 static void
-excuse_crashes(struct trial *t, struct subject *x, struct service_clock *c,
+ignore_crashes(struct trial *t, struct subject *x, struct service_clock *c,
 	       bool others_roll_out)
 {
 	if (!x->member.is_new && others_roll_out && x->s->job == NULL)
@@ -368,7 +368,7 @@ condition_of(struct trial *t, struct subject *x, bool others_roll_out)
 	enum progress_state state;
 
 	x->crash = last_failure(t, x->s);
-	excuse_crashes(t, x, c, others_roll_out);
+	ignore_crashes(t, x, c, others_roll_out);
 	if (!x->is_awaited) {
 		x->view.undone &= x->s->spec_version != x->member.spec_version;
 		x->view.monitor_ns =
@@ -533,9 +533,9 @@ hear_objections(struct trial *t)
 	c->failing_since_ns = o.weight == OBJECTION_FAILS
 				      ? c->failing_since_ns ?: mono_ns(t)
 				      : 0;
-	is_over = o.patience_ns != 0 &&
+	is_over = o.max_wait_ns != 0 &&
 		  mono_ns(t) - (c->failing_since_ns ?: c->began_ns) >=
-			  o.patience_ns;
+			  o.max_wait_ns;
 	if (o.weight == OBJECTION_WARNS)
 		t->ret.shown.warning = o.text;
 	else

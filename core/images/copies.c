@@ -13,10 +13,10 @@
 #include "core/model/host/witness.h"
 #include "core/codec/strings.h"
 
-#define PATIENCE_MS 60000 /* with a copy, until it is a problem */
+#define TIMEOUT_MS 60000 /* with a copy, until it is a problem */
 
 /* An image that only one host has, although a second host could store it. */
-struct lack {
+struct shortfall {
 	const struct sched_node *holder; /* NULL: no copy is missing */
 	/* the next node to try; NULL: all have failed */
 	const struct sched_node *next;
@@ -82,12 +82,12 @@ error_on(const struct controllers *m, const struct sched_node *n,
 }
 
 /* x may be NULL. */
-static struct lack
-lack_of(const struct controllers *m, const struct image_need *x)
+static struct shortfall
+find_missing(const struct controllers *m, const struct image_need *x)
 {
 	const struct sched_node *holder =
 		x != NULL ? only_holder(&m->nodes, x->key) : NULL;
-	struct lack l = { 0 };
+	struct shortfall l = { 0 };
 
 	for (size_t i = 0; holder != NULL && i < m->nodes.count; i++) {
 		const struct sched_node *n = m->nodes.v[i];
@@ -113,7 +113,7 @@ static void
 order_copy(struct controllers *m, struct image_need *x, uint64_t now_ms)
 {
 	struct image_keeper *k = feature_state(m, &images_feature);
-	const struct lack l = lack_of(m, x);
+	const struct shortfall l = find_missing(m, x);
 
 	x->alone_ms = l.holder != NULL ? x->alone_ms ?: now_ms : 0;
 	for (size_t i = 0; l.holder != NULL && i < m->nodes.count; i++) {
@@ -156,7 +156,7 @@ need_of(const struct controllers *m, const char *image,
 }
 
 static const char *
-lack_text(const struct lack *l, const char *image, struct arena *a)
+shortfall_text(const struct shortfall *l, const char *image, struct arena *a)
 {
 	return arena_printf(
 		a,
@@ -168,19 +168,19 @@ lack_text(const struct lack *l, const char *image, struct arena *a)
 		l->next != NULL ? "" : l->error);
 }
 
-static struct lack
-first_lack(const struct controllers *m, const struct service *s,
-	   struct arena *a, const char **ret_image)
+static struct shortfall
+first_shortfall(const struct controllers *m, const struct service *s,
+		struct arena *a, const char **ret_image)
 {
 	const struct references all = references_of(&s->head, a);
-	struct lack l = { 0 };
+	struct shortfall l = { 0 };
 
 	for (uint32_t i = 0; i < all.count && l.holder == NULL; i++) {
 		const struct reference *r = &all.v[i];
 
 		if (r->kind != REF_IMAGE || r->need != NEED_SERVICE)
 			continue;
-		l = lack_of(m, need_of(m, r->name, r->pin, a));
+		l = find_missing(m, need_of(m, r->name, r->pin, a));
 		*ret_image = r->name;
 	}
 	return l;
@@ -195,7 +195,7 @@ image_copies_list(struct control *c)
 	control_list_begin(c, (struct object_span){ 0 }, &out);
 	state_each (struct service, s, c->env->state, OBJECT_SERVICE) {
 		const char *image = NULL;
-		const struct lack l = first_lack(m, s, c->a, &image);
+		const struct shortfall l = first_shortfall(m, s, c->a, &image);
 		struct json w = { 0 };
 
 		if (l.holder == NULL || !rights_see(c->env->state, c->r, s))
@@ -205,7 +205,7 @@ image_copies_list(struct control *c)
 		json_put_str(&w, "ServiceID", s->head.id);
 		json_put_str(&w, "State",
 			     l.next != NULL ? "copying" : "failed");
-		json_put_str(&w, "Message", lack_text(&l, image, c->a));
+		json_put_str(&w, "Message", shortfall_text(&l, image, c->a));
 		json_close(&w, '}');
 	}
 	control_list_end(&out);
@@ -218,12 +218,12 @@ image_copies_check(const struct control_env *env, struct object_span services,
 {
 	for (size_t i = 0; i < services.count; i++) {
 		const char *image = NULL, *text;
-		const struct lack l =
-			first_lack(env->controllers, services.v[i], a, &image);
+		const struct shortfall l = first_shortfall(
+			env->controllers, services.v[i], a, &image);
 
 		if (l.holder == NULL)
 			continue;
-		text = lack_text(&l, image, a);
+		text = shortfall_text(&l, image, a);
 		if (l.next != NULL)
 			return (struct objection){ OBJECTION_WAITS,
 						   .text = text };
@@ -250,16 +250,16 @@ find_at_risk(const struct search *s, const void *object, struct problem *ret)
 		const struct image_need *x =
 			r->kind == REF_IMAGE ? need_of(m, r->name, r->pin, s->a)
 					     : NULL;
-		struct lack l;
+		struct shortfall l;
 
 		if (x == NULL || x->alone_ms == 0)
 			continue;
-		l = lack_of(m, x);
+		l = find_missing(m, x);
 		if (l.holder == NULL ||
 		    (l.next != NULL &&
-		     s->env->now.mono_ms < x->alone_ms + PATIENCE_MS))
+		     s->env->now.mono_ms < x->alone_ms + TIMEOUT_MS))
 			continue;
-		ret->cause = lack_text(&l, r->name, s->a);
+		ret->cause = shortfall_text(&l, r->name, s->a);
 		ret->remedy = "the hosts retry automatically; to find out why "
 			      "they cannot reach each other: swarm doctor";
 		return true;

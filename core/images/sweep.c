@@ -135,8 +135,8 @@ order_removal(struct controllers *m, const struct load_record *l)
 }
 
 static void
-tend(struct controllers *m, struct plan *p, const struct load_record *l,
-     struct successors *later)
+maintain(struct controllers *m, struct plan *p, const struct load_record *l,
+	 struct successors *later)
 {
 	const bool is_needed = images_need_load(m, l);
 	struct load_record *to;
@@ -172,6 +172,6 @@ image_sweep_step(struct controllers *m, struct plan *p)
 	for (size_t i = 0; i < all.count && !plan_is_full(p); i++) {
 		if (i > 0 && by_repository(v[i - 1], v[i]) != 0)
 			later = (struct successors){ 0 };
-		tend(m, p, v[i], &later);
+		maintain(m, p, v[i], &later);
 	}
 }

@@ -419,7 +419,7 @@ job_step(struct work *k, struct task_span tasks)
 
 	if (verdict == RUNS_REST)
 		job_rest(k, tasks);
-	return verdict == RUNS_GO_ON && job_begin(k, tasks);
+	return verdict == RUNS_CONTINUE && job_begin(k, tasks);
 }
 
 static void
@@ -720,7 +720,7 @@ task_in_tx(struct tx *tx, const char *task_id)
 }
 
 /* Keep the enforcer's reason for stopping the task, because the node only knows
- * that it was told to stop it. */
+ * that it was ordered to stop it. */
 static void
 take_status(struct task *t, const struct task_status *status)
 {

@@ -134,7 +134,7 @@ struct flight {
 	uint64_t number;
 	char *node_id;
 	uint64_t until_ms; /* end of its delay; 0: its task does not run yet */
-	bool goes_on;	   /* scratch for the updater: the flight continues */
+	bool continues;	   /* scratch for the updater: the flight continues */
 };
 
 /* The ID under which tasks without a service are watched. */
@@ -201,10 +201,10 @@ struct controllers {
 	int64_t timers_lead_ms; /* the same for volumes and features */
 	bool networks_due;	/* some may need a subnet */
 	bool networks_in_flight;
-	bool ingress_is_stuck; /* it cannot grow, or is growing */
-	bool endpoints_due;    /* of at least one service */
-	bool lacking;	       /* something waits for a free address or port */
-	uint64_t contents_ms;  /* when to look for contents out of use */
+	bool ingress_is_stuck;	/* it cannot grow, or is growing */
+	bool endpoints_due;	/* of at least one service */
+	bool awaits_allocation; /* something waits for a free address or port */
+	uint64_t contents_ms;	/* when to look for contents out of use */
 };
 
 /* Makes the next step handle the service. */
@@ -305,7 +305,7 @@ bool restart_has_stopped(const struct controllers *m, const struct task *t);
 /* Returns whether t must move: its node is gone or no longer suitable. */
 bool restart_is_displaced(const struct controllers *m, const struct task *t);
 /* Returns whether t is complete, failed or rejected, not shut down or lost. */
-bool restart_ended_by_itself(const struct task *t);
+bool restart_ended_on_its_own(const struct task *t);
 /* Returns the task that t replaced: the newest of its slot that is older. */
 const struct task *restart_predecessor(const struct state *s,
 				       const struct task *t);

@@ -18,7 +18,7 @@ enum condition { STARTED = 1, HEALTHY, COMPLETED };
 
 static const struct {
 	const char *word;
-	const char *wish; /* "waiting for service db ..." */
+	const char *waits_for; /* "waiting for service db ..." */
 } conditions[] = {
 	[STARTED] = { "service_started", " to run" },
 	[HEALTHY] = { "service_healthy", " to be healthy" },
@@ -233,7 +233,7 @@ has_trouble(const struct task *t, enum condition c)
 	if (t->status.state == TASK_STARTING || t->status.state <= TASK_PENDING)
 		return !str_empty(t->status.err) &&
 		       !task_waits_for_service(t) && !task_waits_for_data(t);
-	return restart_ended_by_itself(t);
+	return restart_ended_on_its_own(t);
 }
 
 /* Returns whether a task has failed or finds no node, or none is wanted. */
@@ -313,7 +313,7 @@ wait_for(const struct state *state, const struct service *s,
 			      ", which is stopped");
 	if (!holds(state, to, d->condition))
 		return awaits(a, REASON_AWAITS_SERVICE, name,
-			      conditions[d->condition].wish);
+			      conditions[d->condition].waits_for);
 	if (update_is_active(to) && revision_returns_to_fallback(to))
 		return awaits(a, REASON_AWAITS_SERVICE, name, " to be updated");
 	return NULL;

@@ -183,7 +183,7 @@ drain_is_busy(const struct state *state, const struct service *s,
 }
 
 bool
-drain_has_patience(const struct homes_view *v, const struct task *t)
+drain_may_still_start(const struct homes_view *v, const struct task *t)
 {
 	return task_is_pulling(t) ||
 	       (t->status.state == TASK_STARTING &&
@@ -224,7 +224,7 @@ is_leaving(const struct homes_view *v, const struct service *s,
 	    (next == NULL || standby_is(next)))
 		return true;
 	return next != NULL && !next->is_restart &&
-	       (str_empty(next->status.err) || drain_has_patience(v, next));
+	       (str_empty(next->status.err) || drain_may_still_start(v, next));
 }
 
 /* Tasks with data that have stopped do not start again for a later job. */

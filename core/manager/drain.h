@@ -10,7 +10,7 @@
 #include "core/manager/controllers_impl.h"
 
 void drain_slots(struct work *k);
-/* Returns whether a task on a drained node is replaced at once. */
+/* Returns whether a task on a drained node is replaced immediately. */
 bool drain_displaces(const struct controllers *m, const struct task *t);
 /* Returns whether a newer task in the slot is going to replace t. */
 bool drain_is_relieved(const struct slot *slot, const struct task *t);
@@ -35,7 +35,7 @@ bool drain_has_routed_leavers(struct homes_view *v,
 bool drain_needs_data(struct homes_view *v, const struct node_object *n);
 /* Returns whether t may still start without intervention, although it has an
  * error. */
-bool drain_has_patience(const struct homes_view *v, const struct task *t);
+bool drain_may_still_start(const struct homes_view *v, const struct task *t);
 
 /* Returns the node that wants the slot back, or NULL. */
 const struct node_object *

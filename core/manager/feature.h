@@ -42,10 +42,10 @@ struct objection {
 	enum { OBJECTION_WARNS = 1, OBJECTION_WAITS, OBJECTION_FAILS } weight;
 	const char *text;
 	const char *failure; /* the text if it fails the deployment */
-	int64_t patience_ns; /* how long it may last; 0: for ever */
+	int64_t max_wait_ns; /* how long it may last; 0: for ever */
 };
 
-/* What a feature knows about an update whose tasks may all run. */
+/* A feature's objection to an update whose tasks may all be running. */
 struct update_doubt {
 	bool is_watched;     /* the answer may change with time */
 	bool is_pending;     /* the update must not complete yet */

@@ -1,7 +1,7 @@
 /*
  * restart.c - the restart supervisor: replaces ended tasks if their restart
- * policy says so. The new task is prepared at once (desired state READY), and
- * runs after the restart delay once the old one has stopped.
+ * policy requires that. The new task is prepared immediately (desired state
+ * READY), and runs after the restart delay once the old one has stopped.
  *
  * Attempts are counted from the tasks in the slot, of which the reaper keeps
  * one more than the maximum. Replacing a task that lost its node does not count
@@ -78,7 +78,7 @@ restarts_before(const struct slot *slot, const struct task *t)
 }
 
 bool
-restart_ended_by_itself(const struct task *t)
+restart_ended_on_its_own(const struct task *t)
 {
 	return t->status.state == TASK_COMPLETE ||
 	       t->status.state == TASK_FAILED ||
@@ -110,7 +110,7 @@ restart_is_wanted(const struct slot *slot, const struct task *t)
 		return false;
 	if (c == RESTART_ON_FAILURE && t->status.state == TASK_COMPLETE)
 		return false;
-	return max == 0 || !restart_ended_by_itself(t) ||
+	return max == 0 || !restart_ended_on_its_own(t) ||
 	       restarts_before(slot, t) < max;
 }
 
@@ -229,7 +229,7 @@ restart_predecessor(const struct state *s, const struct task *t)
  * an update, restarted by a user, or its node was drained, down, removed or
  * unsuitable. A
  * delay that began under another leader continues. If the old task is missing,
- * it was reaped at once, so it had ended on its own. */
+ * it was reaped immediately, so it had ended on its own. */
 static uint64_t
 delay_left_ms(struct controllers *m, const struct task *t, struct now now)
 {
@@ -338,7 +338,7 @@ static bool
 costs_attempt(const struct work *k, const struct task *t,
 	      const struct task *next)
 {
-	return restart_ended_by_itself(t) &&
+	return restart_ended_on_its_own(t) &&
 	       t->spec_version == next->spec_version &&
 	       !restart_is_displaced(k->m, t);
 }
@@ -520,7 +520,7 @@ takes_over(const struct slot *slot, const struct task *t)
 /* Only a node that hangs takes longer. Requests may drain for as long as the
  * grace period, before that begins. */
 static uint64_t
-patience_ms(const struct work *k, const struct slot *slot)
+timeout_ms(const struct work *k, const struct slot *slot)
 {
 	uint64_t ms = OLD_TASK_WAIT_MS;
 
@@ -553,10 +553,10 @@ start_ready(struct work *k, const struct slot *slot, struct draft *d)
 		return;
 	}
 	if (r != NULL &&
-	    (k->s->job != NULL || now < r->due_ms + patience_ms(k, slot)) &&
+	    (k->s->job != NULL || now < r->due_ms + timeout_ms(k, slot)) &&
 	    !old_ones_stopped(k, slot, d)) {
 		if (k->s->job == NULL)
-			watched_wake_at(k->w, r->due_ms + patience_ms(k, slot));
+			watched_wake_at(k->w, r->due_ms + timeout_ms(k, slot));
 		return;
 	}
 	plan_desire(k->p, d, orchestrator_goal(k->s));

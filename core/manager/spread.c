@@ -22,7 +22,7 @@ has_data(const struct work *k, const struct task *t)
 {
 	const struct container_spec *c = t->spec.container;
 	const struct layer_sum files =
-		unnamed_unkept_files(t, &k->s->spec.labels, &k->p->arena);
+		unnamed_unsaved_files(t, &k->s->spec.labels, &k->p->arena);
 
 	for (uint32_t i = 0; c != NULL && i < c->mounts.count; i++)
 		if (!str_empty(c->mounts.v[i].source) &&

@@ -65,8 +65,8 @@ LOCAL_TYPE(refusal, "Refusal",
 LOCAL_TYPE(name_watch, "NameWatch",
 	BOOL(is_on, "On", 1, 0),
 	STRUCT(sight, "Sight", 2, 0, name_sight),
-	U64(hastened, "Hastened", 3, 0),
-	BOOL(is_hastened, "IsHastened", 4, 0),
+	U64(expedited, "Hastened", 3, 0),
+	BOOL(is_expedited, "IsHastened", 4, 0),
 	LIST(refusals, "Refusals", 5, 0, refusal));
 #undef THIS
 

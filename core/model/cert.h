@@ -62,8 +62,8 @@ struct refusal {
 struct name_watch {
 	bool is_on;
 	struct name_sight sight; /* at the last failure */
-	uint64_t hastened; /* attempts that a change has brought forward */
-	bool is_hastened;  /* the next one is such an attempt */
+	uint64_t expedited; /* attempts that a change has brought forward */
+	bool is_expedited;  /* the next one is such an attempt */
 	LIST_OF(struct refusal) refusals; /* the latest, oldest first */
 };
 

@@ -28,8 +28,9 @@ cert_label_hosts(const struct kvs *labels, const char *key, struct arena *a,
 				       "%s: \"%.100s\" is not a host name", key,
 				       host);
 		if (hosts.count == LABEL_HOSTS_MAX)
-			return err_set(e, -EINVAL, "%s has more than %d names",
-				       key, LABEL_HOSTS_MAX);
+			return err_set(e, -EINVAL,
+				       "%s lists more than %d host names", key,
+				       LABEL_HOSTS_MAX);
 		strings_add(&hosts, a, host);
 	}
 	*ret = hosts;

@@ -40,7 +40,7 @@ disk_level_next(enum disk_level was, const struct disk_space *d)
 }
 
 uint64_t
-disk_lacks_bytes(const struct disk_space *d)
+disk_bytes_to_free(const struct disk_space *d)
 {
 	const struct limit *l = &limits[DISK_NEARLY_FULL];
 	uint64_t want = limit_of(d->total_bytes, l->percent, l->bytes_max);
@@ -49,7 +49,7 @@ disk_lacks_bytes(const struct disk_space *d)
 }
 
 uint64_t
-disk_lacks_inodes(const struct disk_space *d)
+disk_inodes_to_free(const struct disk_space *d)
 {
 	const struct limit *l = &limits[DISK_NEARLY_FULL];
 	uint64_t want = limit_of(d->total_inodes, l->percent, l->inodes_max);

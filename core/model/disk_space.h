@@ -12,9 +12,9 @@
 enum disk_level disk_level_next(enum disk_level was,
 				const struct disk_space *d);
 /* Returns how many bytes must be freed until the disk is not nearly full. */
-uint64_t disk_lacks_bytes(const struct disk_space *d);
-uint64_t disk_lacks_inodes(const struct disk_space *d); /* the same */
-bool disk_is_short(const struct disk_space *d);		/* it lacks either */
+uint64_t disk_bytes_to_free(const struct disk_space *d);
+uint64_t disk_inodes_to_free(const struct disk_space *d); /* the same */
+bool disk_is_short(const struct disk_space *d); /* of bytes or of inodes */
 /* Returns the free bytes and inodes that one upload by a deployer may use: half
  * of the space above the "nearly full" threshold, minus the bytes that the user
  * already holds. Each upload therefore leaves room for the next. */

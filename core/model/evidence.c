@@ -18,7 +18,7 @@ TYPE(check_verdict, "CheckVerdict",
 /* An urgent check of ports, proxy or task fails within 2.5 s, which leaves half
  * a second for the handover of a floating address. */
 static const struct pace {
-	uint32_t every_ms, retry_ms, patience_ms;
+	uint32_t every_ms, retry_ms, timeout_ms;
 	unsigned misses_max;
 } paces[CHECK_KIND_COUNT][2] = {
 	/*                   usual                    urgent */
@@ -57,9 +57,9 @@ evidence_due_ms(const struct evidence *e, enum check_kind kind)
 }
 
 uint64_t
-evidence_patience_ms(const struct evidence *e, enum check_kind kind)
+evidence_timeout_ms(const struct evidence *e, enum check_kind kind)
 {
-	return pace_of(e, kind)->patience_ms;
+	return pace_of(e, kind)->timeout_ms;
 }
 
 void

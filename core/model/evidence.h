@@ -39,7 +39,7 @@ struct evidence {
 
 uint64_t evidence_due_ms(const struct evidence *e, enum check_kind kind);
 /* Returns how long the check may wait for an answer. */
-uint64_t evidence_patience_ms(const struct evidence *e, enum check_kind kind);
+uint64_t evidence_timeout_ms(const struct evidence *e, enum check_kind kind);
 void evidence_record(struct evidence *e, enum check_kind kind,
 		     enum check_outcome outcome, uint64_t now_ms);
 /* Returns the age of the last success plus one, for reports; 0: never. */

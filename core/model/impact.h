@@ -15,7 +15,7 @@ enum impact_kind {
 
 /* From IMPACT_WAITS on, the request changes nothing. */
 enum impact_verdict {
-	IMPACT_TOLD = 1,
+	IMPACT_REPORTED = 1,
 	IMPACT_ACCEPTED,
 	IMPACT_WAITS, /* the client may ask again */
 	IMPACT_REFUSED,

@@ -84,7 +84,7 @@ contains(const struct history *x, const struct history *y)
 	return count_in(x, y->periods[0].id) >= y->periods[0].count;
 }
 
-enum kinship
+enum lineage_relation
 lineage_compare(const char *x, const char *y)
 {
 	const struct history a = parse(x), b = parse(y);
@@ -107,7 +107,7 @@ lineage_compare(const char *x, const char *y)
 bool
 lineage_continues(const char *x, const char *y)
 {
-	enum kinship k;
+	enum lineage_relation k;
 
 	if (str_empty(y) || str_eq(x, y))
 		return true;

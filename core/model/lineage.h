@@ -24,17 +24,17 @@
 #define LINEAGE_PERIODS_MAX 10 /* older ones are forgotten */
 
 /* The relation of x to y. */
-enum kinship {
+enum lineage_relation {
 	LINEAGE_SAME = 1,
 	LINEAGE_ANCESTOR,
 	LINEAGE_DESCENDANT,
 	/* x has dropped all periods from y's time. It is newer, but cannot
 	 * prove that it contains the writes of y. */
 	LINEAGE_FAR_AHEAD,
-	LINEAGE_DIVERGED, /* each may have writes that the other lacks */
+	LINEAGE_DIVERGED, /* each may have writes missing in the other */
 	LINEAGE_FOREIGN,  /* they have no known past in common */
 };
-enum kinship lineage_compare(const char *x, const char *y);
+enum lineage_relation lineage_compare(const char *x, const char *y);
 /* Returns whether x may replace y. Always true if y has no lineage. */
 bool lineage_continues(const char *x, const char *y);
 

@@ -29,7 +29,7 @@ TYPE(notice, "Notice",
 	ENUM(state, "State", 8, 0, notice_state),
 	TIME(since, "Since", 9, 0),
 	TIME(until, "Until", 10, OMIT),
-	TIME(told_at, "ToldAt", 11, INTERNAL),
+	TIME(notified_at, "ToldAt", 11, INTERNAL),
 	STRING(cause_key, "CauseKey", 12, 0),
 	STRING(effect, "Effect", 13, OMIT));
 #undef THIS

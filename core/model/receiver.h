@@ -1,6 +1,6 @@
 /*
  * receiver.h - a destination for alerts or heartbeats, with the notices that
- * were sent to it. core/notify/desk.h chooses the notices.
+ * were sent to it. core/notify/outbox.h chooses the notices.
  */
 #ifndef CORE_MODEL_RECEIVER_H
 #define CORE_MODEL_RECEIVER_H
@@ -29,7 +29,7 @@ struct receiver_spec {
 };
 
 /*
- *   NEW -> OPEN -> OVER    The receiver has yet to be told of NEW and OVER.
+ *   NEW -> OPEN -> OVER    The receiver has yet to be notified of NEW and OVER.
  *    `-------------^
  */
 enum notice_state { NOTICE_NEW = 1, NOTICE_OPEN, NOTICE_OVER };
@@ -41,7 +41,7 @@ struct notice {
 	const char *key, *kind, *type, *id, *name, *cause, *remedy;
 	int state;	      /* enum notice_state; 0: too recent to report */
 	int64_t since, until; /* wall ns */
-	int64_t told_at;      /* of the last message about it; 0: none */
+	int64_t notified_at;  /* of the last message about it; 0: none */
 	/* As in struct problem. A notice that is caused by another one shares
 	 * that notice's state. */
 	const char *cause_key, *effect;

@@ -21,7 +21,7 @@
 #define ROLLOUT_MEMBER "release"
 /* A daemon may be away for 15 s before tasks are replaced and leases end. */
 #define ROLLOUT_TRIAL_NS (10 * NS_PER_S)
-#define ROLLOUT_PATIENCE_NS (900 * NS_PER_S)
+#define ROLLOUT_TIMEOUT_NS (900 * NS_PER_S)
 
 enum rollout_kind { ROLLOUT_UPGRADE = 1, ROLLOUT_REBOOT, ROLLOUT_KIND_END };
 /* After ROLLOUT_DONE, hosts that were down may still follow. */

@@ -26,16 +26,19 @@
 	ROW(LABEL_ACME_CA, "acme-ca", CONFIG, NULL, \
 	    "Config with the root certificate of a private ACME server"), \
 	ROW(LABEL_ACME_EAB, "acme-eab-secret", SECRET, NULL, \
-	    "Secret with the key ID and HMAC key of an external account"), \
+	    "Secret with the key ID and HMAC key for ACME external account " \
+	    "binding"), \
 	ROW(LABEL_ACME_EMAIL, "acme-email", TEXT, NULL, \
-	    "Email address at which the CA can contact you", \
+	    "Email address at which the ACME CA can contact you", \
 	    .accept = cert_check_email), \
 	ROW(LABEL_ACME_HOOK_IMAGE, "acme-hook-image", IMAGE, NULL, \
-	    "Image that sets TXT records, for DNS-01"), \
+	    "Hook image that sets DNS TXT records for ACME DNS-01 " \
+	    "challenges"), \
 	ROW(LABEL_ACME_HOOK_SECRET, "acme-hook-secret", SECRET, NULL, \
-	    "Secret to pass to the hook image"), \
+	    "Secret to pass to the ACME hook image"), \
 	ROW(LABEL_ACME_HOOK_ZONES, "acme-hook-zones", LIST, NULL, \
-	    "Comma-separated domains that use the hook (default all)", \
+	    "Comma-separated domains that the ACME hook validates (default " \
+	    "all)", \
 	    .accept = cert_check_hosts), \
 	ROW(LABEL_ACME_PROFILE, "acme-profile", TEXT, NULL, \
 	    "ACME profile of the certificates to order (default chosen by " \
@@ -67,8 +70,8 @@
 	    "Image that contains restic, used for backups"), \
 	ROW(LABEL_ENCRYPTION, "encryption", WORD, "off", \
 	    "Encrypt overlay traffic between nodes: \"on\", \"off\", or " \
-	    "\"auto\" if a node has a public address, which is the default " \
-	    "of init --install", \
+	    "\"auto\", which encrypts if a node has a public address; init " \
+	    "--install defaults to auto", \
 	    .words = "on, off or auto"), \
 	ROW(LABEL_IMAGE_GC, "image-gc", TEXT, IMAGE_GC_DEFAULT, \
 	    "Disk usage at which a node starts and stops removing unused " \
@@ -113,13 +116,14 @@
 	    "Run the job at these times: \"30 2 * * *\", @daily, " \
 	    "\"@every 90s\"; or none"), \
 	ROW(LABEL_SCHEDULE_KEEP, "schedule-keep", COUNT, "10", \
-	    "Number of runs to keep in the history", \
+	    "Number of the job's runs to keep in its history", \
 	    .least = "1", .most = TEXT_OF(SCHEDULE_KEEP_MAX)), \
 	ROW(LABEL_SCHEDULE_LATE, "schedule-late", DURATION, "1h", \
-	    "How late a run may still start", .least = "1s"), \
+	    "How long after its scheduled time a run may still start", \
+	    .least = "1s"), \
 	ROW(LABEL_SCHEDULE_OVERLAP, "schedule-overlap", WORD, "skip", \
-	    "What to do if the previous run has not finished: \"skip\", " \
-	    "\"queue\" or \"replace\"", \
+	    "What to do if a run is due before the previous run has " \
+	    "finished: \"skip\", \"queue\" or \"replace\"", \
 	    .words = "skip, queue or replace"), \
 	ROW(LABEL_SCHEDULE_PAUSED, "schedule-paused", BOOL, NULL, \
 	    "Pause the schedule; runs only start with 'swarm service run'"), \
@@ -158,22 +162,26 @@
 	ROW(LABEL_POINT_ON_DEPLOY, NULL, BOOL, "false", \
 	    "Create a restore point of the stack before each deployment"), \
 	ROW(LABEL_DRILL_CHECK, NULL, TEXT, NULL, \
-	    "Shell command that must succeed in the service's task during a " \
-	    "restore test", \
+	    "Shell command that must succeed in the service's task during " \
+	    "a restore test, which starts a copy of the stack from its " \
+	    "backups", \
 	    .accept = backup_check_text), \
 	ROW(LABEL_PREVIEW, NULL, TEXT, NULL, \
-	    "Set by swarm: the stack whose data this preview was copied " \
-	    "from"), \
+	    "Set by swarm on a preview, which is a stack that runs on a " \
+	    "copy of another stack's data; the value is the name of that " \
+	    "other stack"), \
 	ROW(LABEL_PREVIEW_EXPIRES, NULL, DURATION, NULL, \
-	    "How long after its last change a preview is removed with its " \
-	    "volumes; set by stack deploy --expires", \
+	    "A preview (a stack that runs on a copy of another stack's " \
+	    "data) is removed with its volumes when it has not been " \
+	    "deployed or changed for this long; stack deploy --expires " \
+	    "sets this label", \
 	    .least = "1s", .most = "8760h"), \
 	ROW(LABEL_DRILL_OF, NULL, TEXT, NULL, \
-	    "Set by swarm: the stack whose backup this restore test " \
-	    "verifies"), \
+	    "Set by swarm on the temporary services of a restore test; the " \
+	    "value is the name of the stack whose backups are tested"), \
 	ROW(LABEL_TOGETHER, NULL, TEXT, NULL, \
-	    "Any name: services with the same value start their tasks on the " \
-	    "same node"), \
+	    "Placement group: services with the same group name start their " \
+	    "tasks on the same node"), \
 	ROW(LABEL_ROUTES, NULL, TEXT, NULL, \
 	    "The service's routes, in the format of x-routes in a compose " \
 	    "file"), \
@@ -184,33 +192,39 @@
 
 #define VOLUME_SETTINGS(ROW) \
 	ROW(LABEL_BACKUP_BEFORE, NULL, TEXT, NULL, \
-	    "Shell command that runs in the volume's task before a backup", \
+	    "Shell command that runs before a backup, in a task that " \
+	    "mounts the volume", \
 	    .accept = backup_check_text, .also = OF_SERVICE), \
 	ROW(LABEL_BACKUP_AFTER, NULL, TEXT, NULL, \
-	    "Shell command that runs in that task after a backup, even if " \
-	    "the backup failed", \
+	    "Shell command that runs after a backup, even a failed one, in " \
+	    "a task that mounts the volume", \
 	    .accept = backup_check_text, .also = OF_SERVICE), \
 	ROW(LABEL_BACKUP_SERVICE, NULL, TEXT, NULL, \
-	    "Service in whose task these commands run, if several use the " \
-	    "volume", \
+	    "Service in whose task swarm.backup.before and " \
+	    "swarm.backup.after run, if several services use the volume", \
 	    .accept = backup_check_text, .also = OF_SERVICE), \
 	ROW(LABEL_STANDBY, NULL, COUNT, "0", \
-	    "Number of other nodes that keep a standby copy", \
+	    "Number of other nodes that keep a standby, which is a " \
+	    "regularly synced copy of the volume", \
 	    .least = "0", .most = TEXT_OF(STANDBYS_MAX)), \
 	ROW(LABEL_STANDBY_EVERY, NULL, DURATION, "1m", \
-	    "How often the standbys are synced", \
+	    "How often the volume's changes are sent to its standby copies", \
 	    .least = "1s", .most = "8760h", .needs = LABEL_STANDBY), \
 	ROW(LABEL_ON_LOSS, NULL, WORD, "wait", \
-	    "Whether tasks wait for a failed host, or fail over to a standby", \
+	    "Whether tasks wait if the volume's host fails, or fail over " \
+	    "to a standby copy on another node", \
 	    .words = "wait or standby"), \
 	ROW(LABEL_MAX_LOSS, NULL, DURATION, "5m", \
-	    "Maximum period of writes that an automatic failover may lose", \
+	    "Longest period of recent writes that an automatic failover " \
+	    "may lose", \
 	    .least = "10s", .most = "8760h", .needs = LABEL_ON_LOSS), \
 	ROW(LABEL_LEASE, NULL, DURATION, "15s", \
-	    "How long tasks keep running without contact with their standby", \
+	    "How long the volume's tasks keep running without contact with " \
+	    "the node that has the standby copy", \
 	    .least = "5s", .most = "15s", .needs = LABEL_ON_LOSS), \
 	ROW(LABEL_MAX_PAUSE, NULL, DURATION, "5s", \
-	    "Maximum time that tasks are paused to take a consistent copy", \
+	    "Maximum time for which tasks are paused while a consistent " \
+	    "copy of the volume is taken", \
 	    .least = "100ms", .most = "8760h")
 
 /* clang-format on */

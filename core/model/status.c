@@ -155,7 +155,7 @@ task_status_is_restart(const struct task_status *s)
 }
 
 bool
-task_outlasts_absence(const struct task *t)
+task_survives_absence(const struct task *t)
 {
 	return t->standalone != NULL && t->desired_state <= TASK_RUNNING;
 }

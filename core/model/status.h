@@ -63,7 +63,7 @@ bool task_is_unreachable(const struct task *t);
 bool task_status_is_restart(const struct task_status *s);
 /* Returns whether t is kept no matter how long its node is down. A standalone
  * container is never replaced. */
-bool task_outlasts_absence(const struct task *t);
+bool task_survives_absence(const struct task *t);
 /* Orders the tasks of a service by slot or, if it has none, by node. */
 int task_cmp_place(const struct task *a, const struct task *b);
 

@@ -78,7 +78,7 @@ struct volume_standby {
 	int64_t failed_as_of;
 };
 
-/* What last happened to the data; each is an event. */
+/* The last change to the data; each is an event. */
 enum volume_turn {
 	VOLUME_MOVED = 1,
 	VOLUME_EMPTIED,	    /* tasks continue without the data on from */

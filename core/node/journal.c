@@ -30,7 +30,7 @@ journal_say(struct node *n, bool warns, const char *fmt, ...)
 /* ---- nodes, on the leader ----------------------------------------------- */
 
 static void
-say_state(struct node *n, const struct node_object *before,
+log_state(struct node *n, const struct node_object *before,
 	  const struct node_object *after)
 {
 	const char *name = node_name(after);
@@ -46,7 +46,7 @@ say_state(struct node *n, const struct node_object *before,
 }
 
 static void
-say_removed(struct node *n, const struct node_object *o)
+log_removed(struct node *n, const struct node_object *o)
 {
 	const struct node_object *now = replace_successor(n, o);
 
@@ -61,7 +61,7 @@ say_removed(struct node *n, const struct node_object *o)
 }
 
 static void
-say_node(struct node *n, const struct node_object *before,
+log_node(struct node *n, const struct node_object *before,
 	 const struct node_object *after)
 {
 	const char *was, *now;
@@ -69,11 +69,11 @@ say_node(struct node *n, const struct node_object *before,
 	if (before == NULL)
 		return; /* logged once the node is ready */
 	if (after == NULL) {
-		say_removed(n, before);
+		log_removed(n, before);
 		return;
 	}
 	if (before->status.state != after->status.state)
-		say_state(n, before, after);
+		log_state(n, before, after);
 	was = str_or(before->status.addr, "");
 	now = str_or(after->status.addr, "");
 	if (was[0] != '\0' && now[0] != '\0' && strcmp(was, now) != 0)
@@ -88,13 +88,13 @@ journal_changes(struct node *n, const struct changes *changes)
 		return;
 	for (size_t i = 0; i < changes->count; i++)
 		if (changes->v[i].type == OBJECT_NODE)
-			say_node(n, changes->v[i].before, changes->v[i].after);
+			log_node(n, changes->v[i].before, changes->v[i].after);
 }
 
 /* ---- managers ----------------------------------------------------------- */
 
 static void
-say_leader(struct node *n, const char *id)
+log_leader(struct node *n, const char *id)
 {
 	const struct node_object *o = state_get(n->state, OBJECT_NODE, id);
 
@@ -109,7 +109,7 @@ say_leader(struct node *n, const char *id)
 
 /* The link to a host without power stays open for a while. */
 static void
-say_lost(struct node *n)
+log_lost(struct node *n)
 {
 	uint32_t voters = consensus_voters(n);
 
@@ -143,7 +143,7 @@ journal_step(struct node *n)
 		if (j->lost_ms == 0)
 			j->lost_ms = n->now.mono_ms;
 		else if (!j->logged && n->now.mono_ms >= j->lost_ms + LOST_MS)
-			say_lost(n);
+			log_lost(n);
 		return;
 	}
 	if (j->logged)
@@ -153,7 +153,7 @@ journal_step(struct node *n)
 	j->lost_ms = 0;
 	j->logged = false;
 	if (!str_eq(leader, j->leader))
-		say_leader(n, leader);
+		log_leader(n, leader);
 }
 
 uint64_t

@@ -146,7 +146,7 @@ struct node {
 	struct alive *alive;
 	uint64_t session_link; /* a worker's link to a manager; 0: none */
 	/* The link to the leader that workers connected to this manager were
-	 * last notified about; see tell_workers(). */
+	 * last notified about; see notify_workers(). */
 	uint64_t notified_leader_link;
 	bool has_held_sessions; /* some began while the cluster was on hold */
 
@@ -235,7 +235,7 @@ void effect_step_begin(struct node *n);
 void effect_fini(struct node *n);
 
 /* disk.c */
-/* The current batch, to be written at once. */
+/* The current batch, to be written immediately. */
 struct batch *disk_batch(struct node *n);
 /* The current batch, for rows that may wait LATER_MS. */
 struct batch *disk_batch_later(struct node *n);
@@ -382,7 +382,7 @@ void work_statuses_done(struct node *n, uint64_t batch, bool known);
 void work_statuses_unsent(struct node *n);
 /* No manager is connected: drops statuses of tasks that are restarted
  * locally. */
-void work_statuses_take_back(struct node *n);
+void work_statuses_requeue(struct node *n);
 void work_fini(struct node *n);
 
 /* work_auth.c: the X-Registry-Auth for a task's image; NULL or "": none. */

@@ -60,12 +60,13 @@ struct node_trust {
 
 /* Ways to enter a cluster. Each pointer is NULL unless that is in progress. */
 struct node_entry {
-	struct begin *begin;	    /* swarm init: member/init.c */
-	struct join *join;	    /* swarm join: join.c */
-	struct join_papers *papers; /* key and request of the last join */
-	struct rejoin *rejoin;	    /* join --rejoin: rejoin.c */
-	struct restore *restore;    /* init --restore: restore.h */
-	struct first *first;	    /* the daemon's --init or --join: first.c */
+	struct begin *begin; /* swarm init: member/init.c */
+	struct join *join;   /* swarm join: join.c */
+	struct join_credentials
+		*credentials;	 /* key and request of the last join */
+	struct rejoin *rejoin;	 /* join --rejoin: rejoin.c */
+	struct restore *restore; /* init --restore: restore.h */
+	struct first *first;	 /* the daemon's --init or --join: first.c */
 };
 
 /* The leader's side of joining: enrol.c, wrong_tokens.c. */
@@ -157,8 +158,8 @@ struct sent_batch {
 struct node_disk {
 	struct batch *filling;
 	uint64_t seq; /* of filling */
-	/* Write filling at once. If false, it holds only rows that the log can
-	 * restore. */
+	/* Write filling immediately. If false, it holds only rows that the log
+	 * can restore. */
 	bool urgent;
 	/* When to write a batch that is not urgent; 0: unset. */
 	uint64_t due_ms;

@@ -129,7 +129,7 @@ space_refuses(struct node *n, uint64_t request_id, const struct tx *tx)
 
 /* Returns the raft ID of a manager that answers and has space, or 0. */
 static uint64_t
-find_heir(const struct node *n)
+find_successor(const struct node *n)
 {
 	state_each (struct node_object, o, n->state, OBJECT_NODE) {
 		struct raft_peer_status peer;
@@ -151,13 +151,13 @@ hand_over(struct node *n)
 {
 	const struct node_object *self =
 		state_get(n->state, OBJECT_NODE, n->node_id);
-	uint64_t heir;
+	uint64_t successor;
 
 	if (self == NULL || self->status.disk != DISK_FULL ||
 	    n->now.mono_ms < n->space.hand_over_ms)
 		return;
-	heir = find_heir(n);
-	if (heir != 0 && raft_transfer(n->raft, heir) == 0)
+	successor = find_successor(n);
+	if (successor != 0 && raft_transfer(n->raft, successor) == 0)
 		n->space.hand_over_ms = n->now.mono_ms + HAND_OVER_MS;
 }
 

@@ -186,7 +186,7 @@ work_statuses_done(struct node *n, uint64_t batch, bool known)
 /* No manager is reachable. Drops the statuses of tasks that the agent is going
  * to restart, since they have not ended then. */
 void
-work_statuses_take_back(struct node *n)
+work_statuses_requeue(struct node *n)
 {
 	size_t kept = 0;
 
@@ -260,7 +260,7 @@ take_row(struct node *n, const struct agent_out *out)
 }
 
 static void
-say_kept(struct node *n, const struct agent_out *out)
+report_kept(struct node *n, const struct agent_out *out)
 {
 	if (out->name != NULL)
 		journal_say(n, true,
@@ -305,7 +305,7 @@ work_drain(struct node *n)
 			watch_described(n, out.api_event);
 			break;
 		case AGENT_KEPT:
-			say_kept(n, &out);
+			report_kept(n, &out);
 			break;
 		}
 	}

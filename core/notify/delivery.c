@@ -114,7 +114,7 @@ put_notice(struct writer *w, const struct notice *n,
 
 	put_line(w, headline(n, news->now_ns, &a));
 	details = w->text.len;
-	if (n->state != NOTICE_OVER || n->told_at == 0)
+	if (n->state != NOTICE_OVER || n->notified_at == 0)
 		put_line(w, arena_printf(&a, "Cause: %s", n->cause));
 	if (n->state != NOTICE_OVER)
 		put_line(w, arena_printf(&a, "Remedy: %s", n->remedy));

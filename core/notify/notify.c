@@ -5,7 +5,7 @@
 #include "core/base/rand.h"
 #include "core/base/str.h"
 #include "core/notify/delivery.h"
-#include "core/notify/desk.h"
+#include "core/notify/outbox.h"
 
 #define LOOK_MS 2000
 #define RETRY_FIRST_MS 1000
@@ -27,7 +27,7 @@ struct channel {
 	const struct receiver *to; /* a reference; only its spec is current */
 	bool leads;		   /* false: it only reports a missing leader */
 	bool is_demoted;	   /* the node has given up its tables since */
-	struct desk desk;
+	struct outbox outbox;
 	uint64_t delivery; /* that is under way; 0: none */
 	uint64_t next_ms;  /* the next one is not before */
 	unsigned waits;	   /* 1 + the polls that a message has waited; or 0 */
@@ -69,11 +69,11 @@ channel_add(struct feature_node *n, const struct receiver *r, bool leads)
 
 	s->to = object_ref(r);
 	s->leads = leads;
-	desk_init(&s->desk);
+	outbox_init(&s->outbox);
 	list_append(&self->channels, &s->link);
 	if (!leads)
 		return;
-	desk_load(&s->desk, r->notices, n->now);
+	outbox_load(&s->outbox, r->notices, n->now);
 	(void)err_set(&s->failure, -1, "%s", str_or(r->failure, ""));
 	s->failing_since = r->failing_since;
 	s->sent_at = r->sent_at;
@@ -84,7 +84,7 @@ channel_free(struct channel *s)
 {
 	list_remove(&s->link);
 	object_unref(s->to);
-	desk_fini(&s->desk);
+	outbox_fini(&s->outbox);
 	mem_free(s);
 }
 
@@ -96,11 +96,11 @@ is_needed(const struct feature_node *n, const struct channel *s)
 	if (s->is_demoted)
 		return !s->leads && n->is_member &&
 		       s->failures < DEMOTED_TRIES_MAX &&
-		       !list_empty(&s->desk.entries);
+		       !list_empty(&s->outbox.entries);
 	if (state_get(n->state, OBJECT_RECEIVER, s->to->head.id) == NULL)
 		return false;
 	return s->leads ? n->controllers != NULL
-			: n->is_leaderless || !list_empty(&s->desk.entries);
+			: n->is_leaderless || !list_empty(&s->outbox.entries);
 }
 
 static void
@@ -138,11 +138,11 @@ look(struct feature_node *n)
 		if (s->to->spec.heartbeat_ns != 0)
 			continue;
 		s->waits += s->waits > 0;
-		/* Another leader may have told it all. A write finds that out.
-		 */
-		s->desk.changed |=
-			was_suspended && desk_has_message(&s->desk, n->now);
-		if (desk_can_wait(&s->desk, s->to, n->now))
+		/* Another leader may have sent everything. A write finds that
+		 * out. */
+		s->outbox.changed |=
+			was_suspended && outbox_has_message(&s->outbox, n->now);
+		if (outbox_can_wait(&s->outbox, s->to, n->now))
 			continue;
 		if (!listed && n->state != NULL &&
 		    (leads || n->is_leaderless)) {
@@ -151,8 +151,8 @@ look(struct feature_node *n)
 			all = problems_find(&env, n->arena);
 			listed = true;
 		}
-		desk_look(&s->desk, s->to, s->leads == leads ? all : none,
-			  n->now);
+		outbox_look(&s->outbox, s->to, s->leads == leads ? all : none,
+			    n->now);
 	}
 }
 
@@ -166,7 +166,7 @@ on_written(struct feature_node *n, bool is_applied)
 		return;
 	self->write_ms = n->now.mono_ms + LOOK_MS;
 	list_each (it, &self->channels)
-		container_of(it, struct channel, link)->desk.changed = true;
+		container_of(it, struct channel, link)->outbox.changed = true;
 }
 
 static void
@@ -176,12 +176,12 @@ write_down(struct feature_node *n, struct channel *s)
 	struct receiver *r = object_clone(s->to);
 	struct tx tx = { .wall_ns = n->now.wall_ns };
 
-	r->notices = desk_stored(&s->desk, object_arena(r));
+	r->notices = outbox_stored(&s->outbox, object_arena(r));
 	r->failure = arena_strdup(object_arena(r), s->failure.msg);
 	r->failing_since = s->failing_since;
 	r->sent_at = s->sent_at;
 	tx_put(&tx, r, TX_PRESENT);
-	s->desk.changed = false;
+	s->outbox.changed = false;
 	self->writing = true;
 	n->propose(n, &tx);
 	tx_fini(&tx);
@@ -210,7 +210,7 @@ waits_for_tables(struct feature_node *n, struct channel *s)
 	const struct node_notify *self = n->self;
 
 	s->waits += s->waits == 0;
-	return s->leads && (s->desk.changed || self->writing) &&
+	return s->leads && (s->outbox.changed || self->writing) &&
 	       s->waits <= (n->disk_is_full ? FULL_DISK_LOOKS : WRITE_LOOKS);
 }
 
@@ -222,12 +222,12 @@ send_due(struct feature_node *n, struct channel *s)
 	if (s->delivery != 0 || n->now.mono_ms < s->next_ms)
 		return;
 	if (heartbeat_ns == 0 &&
-	    (!desk_has_message(&s->desk, n->now) || waits_for_tables(n, s)))
+	    (!outbox_has_message(&s->outbox, n->now) || waits_for_tables(n, s)))
 		return;
 	s->waits = 0;
 	s->next_ms = n->now.mono_ms + (uint64_t)(heartbeat_ns / NS_PER_MS);
 	s->delivery =
-		deliver(n, s->to, desk_message(&s->desk, n->now, n->arena));
+		deliver(n, s->to, outbox_message(&s->outbox, n->now, n->arena));
 }
 
 static void
@@ -239,7 +239,7 @@ has_worked(struct feature_node *n, struct channel *s)
 	n->say(n->node, false, "receiver %s works again", s->to->spec.name);
 	s->failure.msg[0] = '\0';
 	s->failing_since = 0;
-	s->desk.changed = true;
+	s->outbox.changed = true;
 }
 
 static void
@@ -266,7 +266,7 @@ has_failed(struct feature_node *n, struct channel *s,
 	(void)err_set(&s->failure, -1, "%s", why);
 	if (s->failing_since == 0)
 		s->failing_since = n->now.wall_ns;
-	s->desk.changed = true;
+	s->outbox.changed = true;
 }
 
 static void
@@ -281,7 +281,7 @@ take_result(struct feature_node *n, struct channel *s,
 	has_worked(n, s);
 	if (s->to->spec.heartbeat_ns != 0)
 		return;
-	desk_sent(&s->desk, n->now);
+	outbox_sent(&s->outbox, n->now);
 	s->sent_at = n->now.wall_ns;
 }
 
@@ -326,7 +326,7 @@ test_free(struct node_notify *self, struct test *t)
 	mem_free(t);
 }
 
-/* After a success, the messages that wait are sent at once. */
+/* After a success, the messages that wait are sent immediately. */
 static void
 end_test(struct feature_node *n, struct test *t,
 	 const struct delivery_answer *a)
@@ -386,7 +386,7 @@ notify_step(struct feature_node *n)
 	if (n->now.mono_ms >= self->look_ms)
 		look(n);
 	list_each_of (struct channel, s, &self->channels) {
-		if (s->leads && s->desk.changed && !self->writing &&
+		if (s->leads && s->outbox.changed && !self->writing &&
 		    !n->disk_is_full && n->now.mono_ms >= self->write_ms)
 			write_down(n, s);
 		send_due(n, s);

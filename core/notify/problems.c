@@ -35,7 +35,7 @@ enum gets { GETS_PROBLEMS = 1, GETS_HEARTBEAT };
 
 /* Describes how the cluster is missing such a receiver, or returns NULL. */
 static const char *
-lack_of(const struct audit *au, enum gets gets)
+find_missing(const struct audit *au, enum gets gets)
 {
 	const char *ret = "no receiver";
 
@@ -50,35 +50,36 @@ lack_of(const struct audit *au, enum gets gets)
 }
 
 static bool
-lacks_alerts(const struct audit *au, struct lack *ret)
+is_missing_alerts(const struct audit *au, struct unmet_item *ret)
 {
-	const char *lack = lack_of(au, GETS_PROBLEMS);
+	const char *unmet_item = find_missing(au, GETS_PROBLEMS);
 
-	if (lack == NULL)
+	if (unmet_item == NULL)
 		return false;
-	ret->text = arena_printf(au->a, "%s is notified of problems", lack);
+	ret->text =
+		arena_printf(au->a, "%s is notified of problems", unmet_item);
 	ret->remedy = "swarm notify add --format FORMAT --url-file FILE NAME";
 	return true;
 }
 
 static bool
-lacks_heartbeat(const struct audit *au, struct lack *ret)
+is_missing_heartbeat(const struct audit *au, struct unmet_item *ret)
 {
-	const char *lack = lack_of(au, GETS_HEARTBEAT);
+	const char *unmet_item = find_missing(au, GETS_HEARTBEAT);
 
-	if (lack == NULL)
+	if (unmet_item == NULL)
 		return false;
 	ret->text = arena_printf(
 		au->a,
 		"%s gets a heartbeat: the failure of all hosts would go "
 		"unnoticed without an external monitor, such as Healthchecks",
-		lack);
+		unmet_item);
 	ret->remedy = "swarm notify add --heartbeat 1m --url-file FILE NAME";
 	return true;
 }
 
 const struct checklist_item notify_checklist[] = {
-	{ 100, "alerts", lacks_alerts },
-	{ 110, "heartbeat", lacks_heartbeat },
+	{ 100, "alerts", is_missing_alerts },
+	{ 110, "heartbeat", is_missing_heartbeat },
 	{ 0 },
 };

@@ -228,9 +228,9 @@ static bool
 step_one(const struct waiting *w, struct waiter *x, uint64_t now_ms,
 	 waiting_send_fn *send, void *ctx)
 {
-	const bool goes_on = is_held(w, x->syn.to);
+	const bool continues = is_held(w, x->syn.to);
 
-	if (goes_on && now_ms < x->due_ms)
+	if (continues && now_ms < x->due_ms)
 		return true;
 	if (now_ms - x->since_ms >= WAITING_LIMIT_MS) {
 		const struct waiting_packet refusal = refusal_of(x);
@@ -240,7 +240,7 @@ step_one(const struct waiting *w, struct waiter *x, uint64_t now_ms,
 	}
 	send(ctx, WAITING_TO_BALANCER, &x->packet);
 	x->due_ms = now_ms + WAITING_REPLAY_MS;
-	return goes_on;
+	return continues;
 }
 
 void

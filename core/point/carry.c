@@ -169,7 +169,7 @@ begin(struct carrying *w, struct stack_answer *said, struct err *e)
 
 /* After a rollback of the deployment, the data is still in its old places. */
 static bool
-is_taken_back(const struct state *s, const char *stack)
+is_rolled_back(const struct state *s, const char *stack)
 {
 	state_each (struct point, p, s, OBJECT_POINT)
 		if (p->stops_deploy && str_eq(p->stack, stack))
@@ -201,7 +201,7 @@ carry_amend(struct control *c, struct stack_answer *said)
 			strings_add(&w.services, c->a, from->spec.name);
 	}
 	if (w.stack == NULL || c->r->op == OP_STACK_RESTORE ||
-	    is_taken_back(c->env->state, w.stack))
+	    is_rolled_back(c->env->state, w.stack))
 		return;
 	control_view(c->env, &w.v);
 	r = begin(&w, said, &e);
@@ -218,7 +218,7 @@ carry_amend(struct control *c, struct stack_answer *said)
 /* Only its node knows of a container that it has restarted while cut off. */
 bool
 carry_delays(const struct state *s, const struct point *p,
-	     struct snapshot_wish *w)
+	     struct snapshot_request *w)
 {
 	const struct fill *f = fill_of(s, p->stack);
 

@@ -8,8 +8,8 @@
 #include "core/point/points.h"
 
 static void
-set_back(struct feature_node *n, const struct point *p, struct request r,
-	 struct control_reply *ret)
+roll_back_to(struct feature_node *n, const struct point *p, struct request r,
+	     struct control_reply *ret)
 {
 	const struct control_env env = n->env(n->node);
 	struct control c = { &env, &r, ret, n->arena };
@@ -66,7 +66,7 @@ add_undo_point(struct homes_view *v, const struct fill *f)
 /* No task of the replaced version is left, and none may follow: the data is
  * older than that version. Returns the number of the new entry. */
 static uint64_t
-begin_afresh(const struct tx *tx, const char *stack)
+start_new_history(const struct tx *tx, const char *stack)
 {
 	uint64_t entry = 0;
 
@@ -128,13 +128,13 @@ commit(struct feature_node *n, const struct fill *f, const struct point *p)
 	homes_view_init(&v, n->state, n->controllers, n->now);
 	why = asker_trouble(n) ?: fill_obstacle(&v, f);
 	if (why == NULL)
-		set_back(n, p, r, &reply);
+		roll_back_to(n, p, r, &reply);
 	to = homes_edit(&v, f);
 	if (why != NULL || reply.status >= 400) {
 		fill_fail(to, str_or(why, reply.why));
 	} else {
 		undo = add_undo_point(&v, f);
-		to->entry = begin_afresh(&reply.tx, f->stack);
+		to->entry = start_new_history(&reply.tx, f->stack);
 		to->undo = undo != NULL ? point_name(undo, object_arena(to))
 					: NULL;
 		forget_failures(&v, &reply.tx, f->stack);
@@ -147,7 +147,7 @@ commit(struct feature_node *n, const struct fill *f, const struct point *p)
 /* ---- a deployment without its point -------------------------------------- */
 
 static void
-take_back(struct feature_node *n, const struct point *p)
+undo_switch(struct feature_node *n, const struct point *p)
 {
 	const char *why = arena_printf(
 		n->arena,
@@ -162,7 +162,7 @@ take_back(struct feature_node *n, const struct point *p)
 	struct point *to = object_clone(p);
 
 	if (controllers_has_stack(n->state, p->stack))
-		set_back(n, p, r, &reply);
+		roll_back_to(n, p, r, &reply);
 	for (size_t i = 0; i < reply.tx.count; i++) {
 		struct stack_entry *e = reply.tx.ops[i].object;
 
@@ -196,7 +196,7 @@ step(struct feature_node *n)
 		}
 	state_each (struct point, p, n->state, OBJECT_POINT)
 		if (p->stops_deploy) {
-			take_back(n, p);
+			undo_switch(n, p);
 			return;
 		}
 	expiry_ask(n);

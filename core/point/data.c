@@ -370,7 +370,7 @@ data_check_room(struct homes_view *v, const char *node_id, uint64_t bytes,
 		struct err *e)
 {
 	const struct node_object *n = homes_node(v, node_id);
-	char need[TIME_TEXT_MAX], lack[TIME_TEXT_MAX];
+	char need[TIME_TEXT_MAX], shortfall[TIME_TEXT_MAX];
 	struct node_usage u = { 0 };
 	uint64_t taken;
 
@@ -384,12 +384,13 @@ data_check_room(struct homes_view *v, const char *node_id, uint64_t bytes,
 			  (u.disk.total_bytes == 0 || !disk_is_short(&u.disk))))
 		return 0;
 	size_human(bytes, need);
-	size_human(max_u64(disk_lacks_bytes(&u.disk) + bytes - taken, 1), lack);
+	size_human(max_u64(disk_bytes_to_free(&u.disk) + bytes - taken, 1),
+		   shortfall);
 	return err_set(
 		e, -ENOSPC,
 		"a copy of %s would leave the disk of %s nearly full: free %s "
 		"there, for example with \"swarm stack point rm\"",
-		need, node_name(n), lack);
+		need, node_name(n), shortfall);
 }
 
 /* In a pool, a copy shares its blocks with the volume. */

@@ -318,27 +318,32 @@ starts_new_version(const struct state *state, const struct service *to)
 }
 
 /* In the order of their weight. */
-enum wish { WISH_NONE, WISH_IMPLIED, WISH_DECLINED, WISH_STATED };
+enum point_setting {
+	SETTING_NONE,
+	SETTING_IMPLIED,
+	SETTING_DECLINED,
+	SETTING_STATED
+};
 
-static enum wish
-wish_of(const struct service *s, const char *stack)
+static enum point_setting
+setting_of(const struct service *s, const char *stack)
 {
 	if (s == NULL || !str_eq(stack_of(&s->head), stack))
-		return WISH_NONE;
+		return SETTING_NONE;
 	if (kvs_get(&s->spec.labels, LABEL_POINT_ON_DEPLOY) != NULL)
 		return settings_number(&s->spec.labels, LABEL_POINT_ON_DEPLOY)
-			       ? WISH_STATED
-			       : WISH_DECLINED;
-	return protect_is_on(&s->spec.labels) ? WISH_IMPLIED : WISH_NONE;
+			       ? SETTING_STATED
+			       : SETTING_DECLINED;
+	return protect_is_on(&s->spec.labels) ? SETTING_IMPLIED : SETTING_NONE;
 }
 
 /* The labels count as they are after the request. A carry has its point. */
-static enum wish
-wish_for_point(const struct control *c, const char *stack)
+static enum point_setting
+point_setting(const struct control *c, const char *stack)
 {
 	const struct tx *tx = &c->ret->tx;
 	struct strings changed = { 0 };
-	enum wish wish = WISH_NONE;
+	enum point_setting setting = SETTING_NONE;
 
 	for (size_t i = 0; i < tx->count; i++) {
 		const struct service *s = put_by(tx, i);
@@ -346,21 +351,22 @@ wish_for_point(const struct control *c, const char *stack)
 
 		if (tx->ops[i].type == OBJECT_FILL && f != NULL &&
 		    f->purpose == FILL_CARRY)
-			return WISH_DECLINED;
+			return SETTING_DECLINED;
 		if (tx->ops[i].type != OBJECT_SERVICE)
 			continue;
 		*array_push(&changed, c->a) =
 			s != NULL ? s->head.id : tx->ops[i].id;
-		wish = (enum wish)max_u64(wish, wish_of(s, stack));
+		setting = (enum point_setting)max_u64(setting,
+						      setting_of(s, stack));
 	}
 	if (!str_empty(request_query(c->r, "snapshot")))
-		return request_query_bool(c->r, "snapshot") ? WISH_STATED
-							    : WISH_DECLINED;
+		return request_query_bool(c->r, "snapshot") ? SETTING_STATED
+							    : SETTING_DECLINED;
 	tags_each (struct service, s, c->env->state, SERVICES_OF_STACK, stack)
-		if (wish_of(s, stack) > wish &&
+		if (setting_of(s, stack) > setting &&
 		    !strings_has(&changed, s->head.id))
-			wish = wish_of(s, stack);
-	return wish;
+			setting = setting_of(s, stack);
+	return setting;
 }
 
 /* Its failure has to stop the deployment, too. */
@@ -422,16 +428,16 @@ point_before(struct control *c, const struct point *like,
 }
 
 static void
-follow_wish(struct control *c, const char *stack, struct stack_answer *said)
+follow_setting(struct control *c, const char *stack, struct stack_answer *said)
 {
-	const enum wish wish = wish_for_point(c, stack);
+	const enum point_setting setting = point_setting(c, stack);
 	const struct point like = { .stack = stack,
 				    .origin = POINT_BEFORE_DEPLOY,
 				    .author = history_author(c),
-				    .is_optional = wish == WISH_IMPLIED };
+				    .is_optional = setting == SETTING_IMPLIED };
 	struct err e;
 
-	if (wish == WISH_NONE || wish == WISH_DECLINED ||
+	if (setting == SETTING_NONE || setting == SETTING_DECLINED ||
 	    has_point(c, &like, said) || point_before(c, &like, said, &e) == 0)
 		return;
 	if (!like.is_optional)
@@ -467,5 +473,5 @@ due_points_before(struct control *c, struct stack_answer *said)
 			stack = stack_of(&s->head);
 	}
 	if (stack != NULL)
-		follow_wish(c, stack, said);
+		follow_setting(c, stack, said);
 }

@@ -84,7 +84,7 @@ fill_fail(struct fill *f, const char *why)
 }
 
 static void
-go_on(struct homes_view *v, const struct fill *f, enum fill_phase phase)
+enter_phase(struct homes_view *v, const struct fill *f, enum fill_phase phase)
 {
 	struct fill *to = homes_edit(v, f);
 
@@ -314,7 +314,7 @@ fill_switch(struct homes_view *v, const struct fill *f)
 	for (uint32_t i = 0; i < f->items.count; i++)
 		if (!is_folder(&f->items.v[i]))
 			switch_item(v, f, &f->items.v[i]);
-	go_on(v, f, FILL_ARRIVING);
+	enter_phase(v, f, FILL_ARRIVING);
 }
 
 const char *
@@ -432,7 +432,7 @@ await_point(struct plan *p, const struct fill *f)
 
 	if (from->phase != POINT_READY)
 		return;
-	go_on(&p->homes, f, FILL_COPYING);
+	enter_phase(&p->homes, f, FILL_COPYING);
 	to = homes_edit(&p->homes, f);
 	for (uint32_t i = 0; i < to->items.count; i++)
 		for (uint32_t k = 0; k < from->snapshots.count; k++)
@@ -449,7 +449,7 @@ await_copies(struct plan *p, const struct fill *f)
 	if (!are_ready(&p->homes, f))
 		return;
 	if (f->purpose == FILL_RETURN)
-		go_on(&p->homes, f, FILL_STOPPING);
+		enter_phase(&p->homes, f, FILL_STOPPING);
 	else
 		fill_switch(&p->homes, f);
 }
@@ -460,9 +460,9 @@ await_stop(struct plan *p, const struct fill *f)
 	if (!stop_stack(p, f) || f->phase != FILL_STOPPING)
 		return;
 	if (f->purpose == FILL_CARRY && carry_may_copy(&p->homes, f))
-		go_on(&p->homes, f, FILL_WAITING);
+		enter_phase(&p->homes, f, FILL_WAITING);
 	else if (f->purpose != FILL_CARRY && are_ready(&p->homes, f))
-		go_on(&p->homes, f, FILL_COMMITTING);
+		enter_phase(&p->homes, f, FILL_COMMITTING);
 }
 
 /* Returns what the item waits for; NULL if it has arrived, or never will. */
@@ -515,7 +515,7 @@ await_arrival(struct plan *p, const struct fill *f)
 	if (waits != NULL)
 		wait_for(&p->homes, f, waits);
 	else
-		go_on(&p->homes, f, FILL_ENDED);
+		enter_phase(&p->homes, f, FILL_ENDED);
 }
 
 static void
@@ -533,7 +533,7 @@ await_cleaning(struct plan *p, const struct fill *f)
 	}
 	if (f->purpose == FILL_CARRY)
 		carry_give_up(&p->homes, f);
-	go_on(&p->homes, f, FILL_ENDED);
+	enter_phase(&p->homes, f, FILL_ENDED);
 }
 
 /* A preview without its data stays held until it is removed or redeployed. */

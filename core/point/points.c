@@ -128,7 +128,7 @@ has_chosen_points(const struct state *state, const char *stack)
 }
 
 static bool
-lacks_points(const struct audit *au, struct lack *ret)
+is_missing_points(const struct audit *au, struct unmet_item *ret)
 {
 	const struct volumes data = checklist_data(au);
 	const struct state *state = au->env->state;
@@ -157,7 +157,7 @@ lacks_points(const struct audit *au, struct lack *ret)
 }
 
 static const struct checklist_item checklist[] = {
-	{ 90, "restore-points", lacks_points },
+	{ 90, "restore-points", is_missing_points },
 	{ 0 },
 };
 

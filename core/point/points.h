@@ -124,9 +124,9 @@ const struct why *fill_hold(const struct state *state, const struct service *s,
 void carry_amend(struct control *c, struct stack_answer *said);
 /* Returns whether p belongs to a data migration (carry) whose tasks may still
  * be writing. Makes w final if its data is being migrated. */
-struct snapshot_wish;
+struct snapshot_request;
 bool carry_delays(const struct state *s, const struct point *p,
-		  struct snapshot_wish *w);
+		  struct snapshot_request *w);
 /* Returns whether a service still mounts the new place. */
 bool carry_is_wanted(struct homes_view *v, const struct fill_item *item);
 /* Names data that f, whose point is p, would leave behind; NULL if none. */

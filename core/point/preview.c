@@ -386,7 +386,7 @@ has_volume(struct copying *w, const char *name)
 	return false;
 }
 
-/* Returns the snapshots that the preview lacks. */
+/* Returns the snapshots that the preview is missing. */
 static struct snapshots
 choose_snapshots(struct copying *w, const struct snapshots *all)
 {
@@ -623,7 +623,7 @@ check_stacks(struct copying *w, struct err *e)
 
 /* Returns a service or container that needs o after the preview, or NULL. */
 static const char *
-heir_of(struct copying *w, const struct volume_object *o)
+remaining_user_of(struct copying *w, const struct volume_object *o)
 {
 	const struct dependents all = dependents_outside(&w->v, o, w->stack);
 
@@ -648,7 +648,7 @@ delete_clones(struct copying *w, struct err *e)
 		const struct volume_object *o = all.v[i];
 
 		if (!str_eq(o->cloned_for, w->stack) || str_empty(o->node_id) ||
-		    heir_of(w, o) != NULL)
+		    remaining_user_of(w, o) != NULL)
 			continue;
 		volume_give_up(homes_edit(&w->v, o), w->v.now.wall_ns);
 		*array_add(&w->said->changes, w->c->a) =
@@ -658,7 +658,8 @@ delete_clones(struct copying *w, struct err *e)
 	for (uint32_t i = 0; i < own.snapshots.count; i++) {
 		const struct volume_object *o = homes_get(
 			&w->v, OBJECT_VOLUME, own.snapshots.v[i].volume_id);
-		const char *user = str_empty(o->node_id) ? NULL : heir_of(w, o);
+		const char *user =
+			str_empty(o->node_id) ? NULL : remaining_user_of(w, o);
 
 		if (!str_empty(o->node_id))
 			warn(w,

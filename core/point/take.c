@@ -254,10 +254,10 @@ take_delete(struct homes_view *v, const struct point *p)
 	}
 }
 
-static struct snapshot_wish
-wish_of(const struct point *p, const struct snapshot *s)
+static struct snapshot_request
+request_of(const struct point *p, const struct snapshot *s)
 {
-	return (struct snapshot_wish){
+	return (struct snapshot_request){
 		p->head.id, s->node_id,	 s->volume_id,	       s->name,
 		s->epoch,   .id = s->id, .base_id = s->base_id
 	};
@@ -268,7 +268,7 @@ failure_of(struct plan *plan, const struct point *p, const struct snapshot *s)
 {
 	struct homes_view *v = &plan->homes;
 	const struct node_object *n = homes_node(v, s->node_id);
-	const char *failure = snapshot_failure(v, wish_of(p, s));
+	const char *failure = snapshot_failure(v, request_of(p, s));
 	const char *word = stay_word(s->name, &v->arena), *why = obstacle(v, s);
 
 	if (why != NULL)
@@ -298,7 +298,7 @@ advance(struct plan *plan, const struct point *p)
 			return;
 		}
 		is_whole &=
-			snapshot_is_taken(v, wish_of(p, &p->snapshots.v[i]));
+			snapshot_is_taken(v, request_of(p, &p->snapshots.v[i]));
 	}
 	if (!is_whole)
 		return;
@@ -330,7 +330,7 @@ has_left_nothing(const struct homes_view *v, const struct point *p)
 }
 
 static void
-tend(struct plan *plan, const struct point *p)
+maintain(struct plan *plan, const struct point *p)
 {
 	struct homes_view *v = &plan->homes;
 	const int64_t until = p->head.updated_at + FAILED_KEPT_NS;
@@ -408,7 +408,7 @@ take_step(struct controllers *m, struct plan *p)
 {
 	state_each (struct point, o, m->state, OBJECT_POINT)
 		if (!plan_is_full(p))
-			tend(p, o);
+			maintain(p, o);
 	state_each (struct node_object, n, m->state, OBJECT_NODE) {
 		const struct volume_report *r =
 			homes_report(&p->homes, n->head.id);
@@ -454,7 +454,8 @@ take_orders(struct homes_view *v, struct addressed_orders *to)
 	state_each (struct point, p, v->state, OBJECT_POINT)
 		for (uint32_t i = 0;
 		     p->phase == POINT_TAKING && i < p->snapshots.count; i++) {
-			struct snapshot_wish w = wish_of(p, &p->snapshots.v[i]);
+			struct snapshot_request w =
+				request_of(p, &p->snapshots.v[i]);
 
 			if (!carry_delays(v->state, p, &w))
 				snapshot_order(v, w, to);

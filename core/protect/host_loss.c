@@ -139,7 +139,7 @@ group_with(struct homes_view *v, const struct volume_object *o)
 
 static void
 add_data(struct homes_view *v, struct volumes data, struct summary *to,
-	 struct strings *told)
+	 struct strings *reported)
 {
 	struct strings seen = { 0 };
 	struct arena *a = &v->arena;
@@ -162,7 +162,7 @@ add_data(struct homes_view *v, struct volumes data, struct summary *to,
 		for (uint32_t k = 0; k < g.cargo.volumes.count; k++)
 			strings_add(&seen, a, g.cargo.volumes.v[k]->head.id);
 		for (uint32_t k = 0; k < g.cargo.passengers.count; k++)
-			strings_add(told, a,
+			strings_add(reported, a,
 				    g.cargo.passengers.v[k].s->head.id);
 		strings_add(&to->host, a,
 			    arena_printf(a, "%s: %s",
@@ -325,7 +325,7 @@ void
 host_loss_describe(struct homes_view *v, struct volumes data,
 		   struct summary *to)
 {
-	struct strings told = { 0 };
+	struct strings reported = { 0 };
 	struct arena *a = &v->arena;
 
 	if (state_count(v->state, OBJECT_NODE) == 1) {
@@ -335,12 +335,12 @@ host_loss_describe(struct homes_view *v, struct volumes data,
 			"more hosts: swarm node add --manager HOST HOST");
 		return;
 	}
-	add_data(v, data, to, &told);
+	add_data(v, data, to, &reported);
 	add_spread(v, to);
 	state_each (struct service, s, v->state, OBJECT_SERVICE) {
 		if (!str_eq(service_stack(s), to->stack))
 			continue;
-		if (strings_has(&told, s->head.id))
+		if (strings_has(&reported, s->head.id))
 			add_memory_hint(v, s, to);
 		else
 			add_stateless(v, s, to);

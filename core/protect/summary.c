@@ -103,7 +103,7 @@ add_layers(struct homes_view *v, struct summary *to)
 		struct layer_sum most = { 0 };
 
 		for (size_t i = 0; i < all.count && s->job == NULL; i++) {
-			const struct layer_sum sum = unnamed_unkept_files(
+			const struct layer_sum sum = unnamed_unsaved_files(
 				all.v[i], &s->spec.labels, &v->arena);
 
 			if (task_is_wanted(all.v[i]) && sum.bytes > most.bytes)
@@ -186,8 +186,8 @@ cover(struct homes_view *v, const struct volume_object *o, struct coverage *to)
 }
 
 static void
-add_lack(struct homes_view *v, const struct name_list *names,
-	 const char *remedy, struct summary *to)
+add_missing(struct homes_view *v, const struct name_list *names,
+	    const char *remedy, struct summary *to)
 {
 	const char *text = name_list_text(names, &v->arena);
 
@@ -214,7 +214,8 @@ add_images(struct homes_view *v, struct summary *to)
 	}
 	for (uint32_t i = 0; i < seen.count; i++)
 		name_list_add(&names, &v->arena, seen.v[i]);
-	add_lack(v, &names, " yet; to create one now: swarm backup create", to);
+	add_missing(v, &names, " yet; to create one now: swarm backup create",
+		    to);
 }
 
 static void
@@ -233,12 +234,14 @@ add_backups(struct homes_view *v, struct volumes data, struct summary *to)
 	}
 	for (uint32_t i = 0; i < data.count; i++)
 		cover(v, data.v[i], &x);
-	add_lack(v, &x.awaited, " yet; the first backup starts automatically",
-		 to);
-	add_lack(v, &x.failing, " at the moment: see \"swarm backup ls\"", to);
-	add_lack(v, &x.unscheduled,
-		 "; to schedule backups: swarm update --backup-volumes @daily",
-		 to);
+	add_missing(v, &x.awaited,
+		    " yet; the first backup starts automatically", to);
+	add_missing(v, &x.failing, " at the moment: see \"swarm backup ls\"",
+		    to);
+	add_missing(
+		v, &x.unscheduled,
+		"; to schedule backups: swarm update --backup-volumes @daily",
+		to);
 	if (x.oldest_at != 0) {
 		add_images(v, to);
 		strings_add(

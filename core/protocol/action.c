@@ -163,7 +163,7 @@ op_action(enum op op)
 }
 
 bool
-action_goes_on(enum op op)
+action_is_async(enum op op)
 {
 	const struct op_row *row = op_row(op);
 
@@ -221,11 +221,11 @@ result_of(const struct request *r, int status)
 		return AUDIT_UNKNOWN;
 	if (status >= 400)
 		return AUDIT_FAILED;
-	return action_goes_on(r->op) ? AUDIT_STARTED : AUDIT_DONE;
+	return action_is_async(r->op) ? AUDIT_STARTED : AUDIT_DONE;
 }
 
 static bool
-is_told_to_wait(struct bytes answer, struct arena *a)
+asks_to_wait(struct bytes answer, struct arena *a)
 {
 	struct impact_refusal r;
 	struct err ignored;
@@ -257,7 +257,7 @@ action_record(const struct request *r, int status, struct bytes answer,
 		return false;
 	/* A command that waits for a job repeats its request twice a second. */
 	if (status == 409 && !str_empty(request_query(r, "asked")) &&
-	    is_told_to_wait(answer, a))
+	    asks_to_wait(answer, a))
 		return false;
 	/* The client then looks for the service behind a profile. */
 	if (status == 404 && r->op == OP_STACK_RUN)

@@ -13,7 +13,7 @@ const char *op_action(enum op op);
 bool op_is_audited(enum op op);
 
 /* Returns whether the answer says only that the work has begun. */
-bool action_goes_on(enum op op);
+bool action_is_async(enum op op);
 /* Returns the name that r has for its object, or "". */
 const char *action_object(const struct request *r);
 

@@ -65,7 +65,7 @@ struct host_check_order {
 	bool has_tasks;
 	const char *ingress;	   /* an address that the proxy must reach */
 	struct strings down_hosts; /* do they accept connections for routes? */
-	uint64_t patience_ms;
+	uint64_t timeout_ms;
 	LIST_OF(struct checked_program) programs;
 	bool tries_runtime;
 	bool takes_visits;     /* those since the last such run */

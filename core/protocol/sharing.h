@@ -16,7 +16,7 @@
 enum share_about {
 	SHARE_IMAGE = 1, /* one key: of a whole image, by digest or name */
 	SHARE_HOLDERS,	 /* which nodes have these images or layers now */
-	SHARE_GOES_ON,	 /* the pull of that image makes progress */
+	SHARE_PROGRESS,	 /* the pull of that image makes progress */
 	SHARE_GAVE_UP,	 /* it has failed */
 	SHARE_NEEDED, /* no key: which images the cluster needs, for a prune */
 };

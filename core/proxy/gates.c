@@ -11,8 +11,8 @@
 #define PAUSE_MIN_MS 10
 #define PAUSE_MAX_MS 2000
 #define CUT_PAUSE_MS 5000
-#define PATIENCE_MS 2000 /* before a gate that never opened is reported */
-#define URGENT_MAX 16	 /* backends, while all answer */
+#define TIMEOUT_MS 2000 /* before a gate that never opened is reported */
+#define URGENT_MAX 16	/* backends, while all answer */
 #define REPORTED_MAX 256
 #define GREETING_MS 15000 /* then it is given up, for the turn of others */
 #define HUNG_MS 19000	  /* without an answer to a question */
@@ -100,7 +100,7 @@ gate_note(struct proxy_gate *g, int code, uint64_t now_ms)
 }
 
 static void
-acquit(struct gate_watch *w)
+clear_suspicion(struct gate_watch *w)
 {
 	w->is_suspect = w->is_hung = false;
 	w->asked_ms = 0;
@@ -113,7 +113,7 @@ gate_note_requests(struct proxy_gate *g, uint64_t begun, uint64_t answered)
 	struct gate_watch *w = &g->watch;
 
 	if (answered > w->answered)
-		acquit(w);
+		clear_suspicion(w);
 	else if (answered == w->answered && begun > w->begun)
 		w->is_suspect = true;
 	w->begun = begun;
@@ -126,16 +126,16 @@ gate_question_ms(const struct proxy_gate *g)
 	const struct gate_watch *w = &g->watch;
 
 	if (needs_greeting(g) && accepts(g))
-		return w->rebuffed_ms +
-		       min_u64(w->rebuffs * UINT64_C(100), PAUSE_MAX_MS);
+		return w->rejected_ms +
+		       min_u64(w->rejections * UINT64_C(100), PAUSE_MAX_MS);
 	return w->is_suspect && accepts(g) ? w->unsent_until_ms : UINT64_MAX;
 }
 
 void
 gate_note_unsent(struct proxy_gate *g, uint64_t now_ms)
 {
-	g->watch.rebuffs += needs_greeting(g);
-	g->watch.rebuffed_ms = now_ms;
+	g->watch.rejections += needs_greeting(g);
+	g->watch.rejected_ms = now_ms;
 	g->watch.unsent_until_ms = now_ms + PAUSE_MAX_MS;
 }
 
@@ -149,16 +149,16 @@ gate_note_question(struct proxy_gate *g, const struct bytes *answer,
 		w->asked_ms = now_ms;
 	if (answer == NULL && !needs_greeting(g)) {
 		if (!w->is_suspect)
-			acquit(w);
+			clear_suspicion(w);
 		w->is_hung = w->is_suspect && now_ms >= w->asked_ms + HUNG_MS;
 		return w->is_suspect;
 	}
 	if (answer == NULL && now_ms < w->asked_ms + GREETING_MS)
 		return true;
 	w->is_greeted = answer != NULL && greeting_is_answered(g, *answer);
-	w->rebuffs += !w->is_greeted;
-	w->rebuffed_ms = now_ms;
-	acquit(w);
+	w->rejections += !w->is_greeted;
+	w->rejected_ms = now_ms;
+	clear_suspicion(w);
 	return false;
 }
 
@@ -225,7 +225,7 @@ closed_at_ms(const struct gate_watch *w)
 {
 	if (w->evidence.proved_ms != 0)
 		return w->evidence.has_failed ? 0 : UINT64_MAX;
-	return w->evidence.misses > 0 ? w->since_ms + PATIENCE_MS : UINT64_MAX;
+	return w->evidence.misses > 0 ? w->since_ms + TIMEOUT_MS : UINT64_MAX;
 }
 
 uint64_t

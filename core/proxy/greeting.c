@@ -74,7 +74,8 @@ greeting_write(const struct proxy_gate *g, struct buf *out)
 		buf_printf(out,
 			   "%s /.well-known/swarm/health HTTP/1.1\r\nHost: "
 			   "%s\r\nConnection: close\r\n\r\n",
-			   g->watch.rebuffs % 2 == 0 ? "OPTIONS" : "GET", host);
+			   g->watch.rejections % 2 == 0 ? "OPTIONS" : "GET",
+			   host);
 }
 
 bool

@@ -627,7 +627,7 @@ control_route_list(struct control *c)
 static struct objection
 objection_of(const struct route_row *row, struct arena *a)
 {
-	struct objection o = { .patience_ns = 5 * NS_PER_S };
+	struct objection o = { .max_wait_ns = 5 * NS_PER_S };
 
 	if (str_eq(row->verdict, ROUTE_FAILS))
 		o.weight = OBJECTION_FAILS;
@@ -635,7 +635,7 @@ objection_of(const struct route_row *row, struct arena *a)
 		o.weight = OBJECTION_WARNS;
 	else if (str_eq(row->verdict, ROUTE_WAITS))
 		o = (struct objection){ OBJECTION_WAITS,
-					.patience_ns = 300 * NS_PER_S };
+					.max_wait_ns = 300 * NS_PER_S };
 	else
 		return (struct objection){ 0 };
 	o.text = arena_printf(a, "%s: %s", row->url, str_or(row->reason, ""));

@@ -89,7 +89,7 @@ ports_of(const struct task *t, struct arena *a)
 }
 
 static int64_t
-patience_ns(const struct state *s, const struct task *t)
+max_wait_ns(const struct state *s, const struct task *t)
 {
 	const struct service *of = state_get(s, OBJECT_SERVICE, t->service_id);
 	const int64_t monitor = of != NULL ? update_monitor_ns(of) : 0;
@@ -115,7 +115,7 @@ readiness_is_open(const struct state *state, const struct service *s,
 		    state_task_runs(state, all.v[i]) &&
 		    all.v[i]->running_at < first_ns + ALL_NS &&
 		    llabs(now_ns - all.v[i]->status.applied_at) <
-			    patience_ns(state, all.v[i]))
+			    max_wait_ns(state, all.v[i]))
 			return true;
 	return false;
 }
@@ -162,8 +162,8 @@ judge(struct plan *p, const struct task *t)
 {
 	const struct tally v = count_witnesses(p, t);
 	const int64_t age_ns = llabs(p->now.wall_ns - t->status.applied_at);
-	const int64_t patience = patience_ns(p->m->state, t);
-	const int64_t steps[] = { SAY_NS, ALL_NS, patience };
+	const int64_t timeout = max_wait_ns(p->m->state, t);
+	const int64_t steps[] = { SAY_NS, ALL_NS, timeout };
 	const char *err;
 	struct task *to;
 
@@ -177,12 +177,12 @@ judge(struct plan *p, const struct task *t)
 			plan_wake_at(p, p->now.wall_ns + steps[i] - age_ns);
 	if (age_ns < SAY_NS || task_is_unreachable(t))
 		return;
-	err = complaint(t, &v, age_ns >= patience ? patience : 0, &p->arena);
+	err = complaint(t, &v, age_ns >= timeout ? timeout : 0, &p->arena);
 	if (str_eq(err, t->status.err))
 		return;
 	to = plan_edit(p, plan_track(p, t));
 	task_status_explain(&to->status,
-			    (struct why){ age_ns >= patience
+			    (struct why){ age_ns >= timeout
 						  ? REASON_UNREACHABLE
 						  : REASON_AWAITS_PROXY,
 					  .text = err },

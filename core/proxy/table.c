@@ -31,7 +31,7 @@ TYPE(proxy_order, "ProxyOrder",
 /* clang-format on */
 
 /* The tasks of a service that are up. */
-struct crew {
+struct up_tasks {
 	LIST_OF(const struct net_item *) tasks;
 	bool has_heard_task; /* on a node that responds */
 };
@@ -39,7 +39,7 @@ struct crew {
 struct build {
 	struct proxy_table *t;
 	struct arena *a;
-	struct crew *crews; /* by the number of their service */
+	struct up_tasks *up_by_service; /* by the number of their service */
 };
 
 /* ---- tasks --------------------------------------------------------------- */
@@ -67,8 +67,8 @@ take_task(struct build *b, const struct net_item *i)
 	if (i->task->is_unproved)
 		*array_push(&b->t->unproved, b->a) = i->id;
 	if (x != NULL) {
-		*array_push(&b->crews[x->number].tasks, b->a) = i;
-		b->crews[x->number].has_heard_task |= is_heard(b, i);
+		*array_push(&b->up_by_service[x->number].tasks, b->a) = i;
+		b->up_by_service[x->number].has_heard_task |= is_heard(b, i);
 	}
 }
 
@@ -129,7 +129,7 @@ gate_of(struct build *b, const struct routed *x, const struct net_item *task,
 static void
 add_gates(struct build *b, struct proxy_backend *to)
 {
-	const struct crew *x = &b->crews[to->of->number];
+	const struct up_tasks *x = &b->up_by_service[to->of->number];
 
 	for (uint32_t i = 0; to->route.port != 0 && i < x->tasks.count; i++) {
 		struct proxy_gate *g =
@@ -153,7 +153,8 @@ add_draining(struct build *b, const struct net_item *i)
 
 	*array_push(&b->t->draining, b->a) = (struct proxy_drain){
 		i->id, table_name(b->t, i->id, strlen(i->id)),
-		.holds_up = x != NULL && b->crews[x->number].tasks.count == 0 &&
+		.holds_up = x != NULL &&
+			    b->up_by_service[x->number].tasks.count == 0 &&
 			    !x->s->is_stopped
 	};
 	if (!is_heard(b, i) && i->task->routes.count > 0)
@@ -166,7 +167,7 @@ add_tasks(struct proxy_table *t)
 {
 	struct build b = { t, &t->arena,
 			   arena_array(&t->arena, t->layout->service_count,
-				       sizeof(*b.crews)) };
+				       sizeof(*b.up_by_service)) };
 	const struct net_items all = t->order.items;
 	struct err ignored;
 

@@ -226,7 +226,7 @@ sum_up(struct stats all, struct map *sums, struct arena *a)
 }
 
 static void
-tell_gates(struct proxy_table *t, const struct map *sums, struct arena *a)
+update_gates(struct proxy_table *t, const struct map *sums, struct arena *a)
 {
 	owned(map_fini) struct map gates = { 0 };
 
@@ -290,7 +290,7 @@ traffic_count(struct traffic *tr, struct proxy_table *t, struct stats all,
 	LIST_OF(struct site) sites = { 0 };
 
 	sum_up(all, &sums, &a);
-	tell_gates(t, &sums, &a);
+	update_gates(t, &sums, &a);
 	for (uint32_t i = 0; i < t->backends.count; i++) {
 		const struct proxy_backend *b = t->backends.v[i];
 		const struct site *was;

@@ -91,8 +91,8 @@ raft_new(const struct raft_start *config, uint64_t now_ms)
 	r->snapshot_index = config->applied;
 	raft_use_members(r);
 	raft_election_reset(r);
-	/* A single voter cannot have missed another leader: campaign at
-	 * once. */
+	/* A single voter cannot have missed another leader: campaign
+	 * immediately. */
 	if (raft_votes_alone(r) && r->log.count > 0)
 		r->election_due_ms = now_ms;
 	return r;
@@ -396,10 +396,10 @@ raft_entry_at(const struct raft *r, uint64_t index)
 	return raft_log_at(&r->log, index);
 }
 
-/* Returns the first entry that an active member still lacks, as far as
+/* Returns the first entry that an active member still needs, as far as
  * RAFT_KEEP_BYTES_MAX allows. */
 static uint64_t
-lacked_from(const struct raft *r, uint64_t index)
+first_missing_entry(const struct raft *r, uint64_t index)
 {
 	uint64_t from = index;
 
@@ -430,7 +430,7 @@ raft_trim(struct raft *r, uint64_t index)
 		from = index > r->slack ? index - r->slack : 1;
 		from = max_u64(from, raft_log_from(&r->log, index,
 						   RAFT_SLACK_BYTES_MAX));
-		from = min_u64(from, lacked_from(r, index));
+		from = min_u64(from, first_missing_entry(r, index));
 	}
 	if (from > r->log.first) {
 		r->base = raft_members_as_of(r, min_u64(from, index));

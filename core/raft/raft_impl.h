@@ -122,10 +122,10 @@ struct raft {
 	/*
 	 * Sequence numbers of reads: the newest one; the last one of the open
 	 * round; all up to read_confirmed are confirmed; all up to read_lost
-	 * have failed. The read_told ones were passed to the driver.
+	 * have failed. The read_reported ones were passed to the driver.
 	 */
 	uint64_t read_seq, read_asked, read_confirmed, read_lost;
-	uint64_t read_told, read_lost_told;
+	uint64_t read_reported, read_lost_reported;
 
 	/* as follower, about this term's leader */
 	uint64_t verified; /* the log agrees with the leader's up to here */

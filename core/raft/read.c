@@ -1,6 +1,6 @@
 /*
  * read.c - linearizable reads (6.4). The leader's appends carry the number of a
- * round. A member that answers with this number had not heard of a newer term
+ * round. A member that answers with this number had not learned of a newer term
  * when it was asked. There is one round at a time, and it confirms all reads
  * that began before it. No clock is involved, so a leader that was suspended
  * for an hour gives no stale answers either.
@@ -75,9 +75,9 @@ raft_read_lose(struct raft *r)
 bool
 raft_read_next(struct raft *r, uint64_t *ret_seq, uint64_t *ret_index)
 {
-	if (r->read_confirmed <= r->read_told)
+	if (r->read_confirmed <= r->read_reported)
 		return false;
-	r->read_told = r->read_confirmed;
+	r->read_reported = r->read_confirmed;
 	*ret_seq = r->read_confirmed;
 	*ret_index = r->commit;
 	return true;
@@ -86,10 +86,10 @@ raft_read_next(struct raft *r, uint64_t *ret_seq, uint64_t *ret_index)
 bool
 raft_read_failed(struct raft *r, uint64_t *ret_seq)
 {
-	if (r->read_lost <= r->read_lost_told)
+	if (r->read_lost <= r->read_lost_reported)
 		return false;
 	check(r->read_lost <= r->read_seq);
-	r->read_lost_told = r->read_lost;
+	r->read_lost_reported = r->read_lost;
 	*ret_seq = r->read_lost;
 	return true;
 }

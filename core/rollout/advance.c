@@ -157,7 +157,7 @@ turn_wait(const struct turn *t, const char *why)
 	const struct rollout *r = t->x->r;
 	const int64_t limit_ns =
 		r->spec.timeout_ns +
-		(r->kind == ROLLOUT_UPGRADE ? ROLLOUT_PATIENCE_NS : 0);
+		(r->kind == ROLLOUT_UPGRADE ? ROLLOUT_TIMEOUT_NS : 0);
 
 	t->h->note = why;
 	if (t->x->f->still_ms > (uint64_t)(limit_ns / NS_PER_MS))

@@ -331,7 +331,7 @@ control_rollout_reboot(struct control *c)
 {
 	struct rollout_spec spec;
 
-	if (!read_spec(c, ROLLOUT_PATIENCE_NS, &spec))
+	if (!read_spec(c, ROLLOUT_TIMEOUT_NS, &spec))
 		return;
 	spec.files.count = 0;
 	for (uint32_t i = 0; i < spec.nodes.count; i++) {

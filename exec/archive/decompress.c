@@ -239,7 +239,10 @@ gzip_next(struct decompress *u, struct err *e)
 	size_t len;
 
 	if (u->in[u->in_pos] != 0x1f)
-		return damaged(u, "there is data after its end", e);
+		return damaged(u,
+			       "unexpected data follows the end of the "
+			       "compressed stream",
+			       e);
 	while ((len = gzip_head_len(u->in + u->in_pos,
 				    u->in_len - u->in_pos)) == 0) {
 		int r;
@@ -342,7 +345,10 @@ static int
 bzip2_next(struct decompress *u, struct err *e)
 {
 	if (u->in[u->in_pos] != 'B')
-		return damaged(u, "there is data after its end", e);
+		return damaged(u,
+			       "unexpected data follows the end of the "
+			       "compressed stream",
+			       e);
 	/* Cannot fail on an initialised stream. */
 	(void)BZ2_bzDecompressEnd(&u->state.bzip2);
 	memset(&u->state.bzip2, 0, sizeof(u->state.bzip2));
@@ -397,7 +403,8 @@ xz_error(lzma_ret r)
 {
 	if (r == LZMA_MEMLIMIT_ERROR)
 		return "more than 128 MiB are needed to decompress it";
-	return r == LZMA_FORMAT_ERROR ? "there is data after its end"
+	return r == LZMA_FORMAT_ERROR ? "unexpected data follows the end of "
+					"the compressed stream"
 				      : "not xz";
 }
 
@@ -537,7 +544,10 @@ skip_padding(struct decompress *u, struct err *e)
 
 	for (size_t n = 0; r == 0 && u->in_pos < u->in_len; n++) {
 		if (u->in[u->in_pos++] != 0 || n == UNZIP_PADDING_MAX)
-			return damaged(u, "there is data after its end", e);
+			return damaged(u,
+				       "unexpected data follows the end of the "
+				       "compressed stream",
+				       e);
 		r = fill(u, e);
 	}
 	return r;

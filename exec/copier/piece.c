@@ -9,7 +9,7 @@
 #include "core/base/check.h"
 
 #define PREFETCH_BYTES (128 << 10)
-#define PREFETCHES_AT_ONCE 32
+#define PREFETCH_BATCH 32
 
 struct piece_hash
 piece_hash(const struct piece_secret *s, const void *p, size_t len)
@@ -92,7 +92,7 @@ piece_prefetch(int fd, uint64_t size)
 		for (; at < end && (uint64_t)at < size; at += PREFETCH_BYTES) {
 			(void)readahead(fd, at,
 					PREFETCH_BYTES); /* a read fails, too */
-			if (++calls % PREFETCHES_AT_ONCE == 0 ||
+			if (++calls % PREFETCH_BATCH == 0 ||
 			    at + PREFETCH_BYTES >= end)
 				(void)!pread(fd, &byte, 1, at);
 		}

@@ -1,4 +1,4 @@
-/* receive.c - a round of the receiver, and what its steps share; see
+/* receive.c - a round of the receiver, and the code that its steps share; see
  * receive_impl.h. */
 #include <errno.h>
 #include <fcntl.h>
@@ -200,7 +200,7 @@ commit(struct receiver *r)
 }
 
 static int
-say_done(struct receiver *r)
+send_done(struct receiver *r)
 {
 	report_now(r);
 	wire_put(r->wire, &(struct copier_record){ .kind = COPIER_DONE });
@@ -213,7 +213,7 @@ run(struct receiver *r)
 	static int (*const steps[])(struct receiver *) = {
 		greet_and_list, check_room,    receive_new_dirs,
 		receive_files,	receive_nodes, receive_dir_attributes,
-		commit,		say_done,
+		commit,		send_done,
 	};
 	int code = 0;
 

@@ -12,8 +12,8 @@
 #define SPARE_BYTES_MAX (UINT64_C(1) << 30)
 
 static int
-lacks_room(uint64_t bytes, uint64_t free_bytes, uint64_t spare_bytes,
-	   struct err *e)
+fail_for_room(uint64_t bytes, uint64_t free_bytes, uint64_t spare_bytes,
+	      struct err *e)
 {
 	char needed[TIME_TEXT_MAX], left[TIME_TEXT_MAX], spare[TIME_TEXT_MAX];
 
@@ -42,7 +42,7 @@ room_check(int fd, uint64_t bytes, uint64_t inodes, struct err *e)
 	spare_bytes = min_u64(fs.f_blocks * fs.f_frsize / 20, SPARE_BYTES_MAX);
 	if (fs.f_blocks > 0 &&
 	    bytes > free_bytes - min_u64(spare_bytes, free_bytes))
-		return lacks_room(bytes, free_bytes, spare_bytes, e);
+		return fail_for_room(bytes, free_bytes, spare_bytes, e);
 	if (fs.f_files > 0 && inodes > fs.f_favail)
 		return err_because(
 			e, REASON_NEEDS_ROOM,

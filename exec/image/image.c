@@ -120,7 +120,7 @@ images_on_lost(struct images *im,
 
 /* Compares the index with the next one. */
 static void
-tell_losses(const struct images *im, const struct image_index *next)
+report_losses(const struct images *im, const struct image_index *next)
 {
 	for (uint32_t i = 0; im->lost != NULL && i < im->index.images.count;
 	     i++) {
@@ -151,7 +151,7 @@ images_reload(struct images *im, struct err *e)
 		arena_fini(&a);
 		return r;
 	}
-	tell_losses(im, &index);
+	report_losses(im, &index);
 	arena_fini(&im->arena);
 	im->arena = a;
 	im->index = index;

@@ -369,7 +369,7 @@ await_until(struct log_stream *s)
 }
 
 static void
-say_caught_up(struct log_stream *s)
+send_caught_up(struct log_stream *s)
 {
 	if (!s->caught_up && s->config.caught_up != NULL)
 		s->config.caught_up(s->config.ctx);
@@ -393,7 +393,7 @@ pump(struct log_stream *s)
 		if (s->read_left <= 0)
 			break;
 		if (!more) {
-			say_caught_up(s);
+			send_caught_up(s);
 			drop_ended(s);
 			await_until(s);
 			return;
@@ -442,8 +442,9 @@ start_following(struct log_stream *s, struct err *e)
 static void
 add_kept(struct log_stream *s, uint32_t service, const struct map *open)
 {
-	const struct kept_wish wish = { s->options.since_ns,
-					s->options.until_ns, s->options.tail };
+	const struct kept_filter filter = { s->options.since_ns,
+					    s->options.until_ns,
+					    s->options.tail };
 	const char *id = s->past.service_id;
 	size_t first = s->kept.count, count = first;
 
@@ -456,7 +457,7 @@ add_kept(struct log_stream *s, uint32_t service, const struct map *open)
 	}
 	s->kept.count = first;
 	if (count > first)
-		s->kept.count += kept_logs_select(&wish, s->kept.v + first,
+		s->kept.count += kept_logs_select(&filter, s->kept.v + first,
 						  count - first);
 }
 

@@ -17,7 +17,7 @@
 #include "exec/os/clock.h"
 #include "exec/os/mounts.h"
 
-#define AT_ONCE 64
+#define PATHS_PER_BATCH 64
 #define ANSWER_MS 2000
 #define STACK_BYTES (256U << 10)
 
@@ -99,8 +99,8 @@ paths_look(const struct strings *paths, struct arena *a,
 
 	for (uint32_t i = 0; i < paths->count; i++)
 		v[i].path = str_or(paths->v[i], "");
-	for (uint32_t i = 0; i < paths->count; i += AT_ONCE)
-		ask_all(v + i, min_u64(AT_ONCE, paths->count - i));
+	for (uint32_t i = 0; i < paths->count; i += PATHS_PER_BATCH)
+		ask_all(v + i, min_u64(PATHS_PER_BATCH, paths->count - i));
 	/* Only now: asking may have mounted something. */
 	mounts = mounts_read(a);
 	for (uint32_t i = 0; i < paths->count; i++)

@@ -187,7 +187,7 @@ look_at_list(const struct plot *p, const struct parcel *list)
 }
 
 static void
-tell_record(const struct plot *p, struct seed_answer *ret)
+report_record(const struct plot *p, struct seed_answer *ret)
 {
 	struct parcel_file top = { .path = "" };
 	const uint8_t seen =
@@ -200,8 +200,8 @@ tell_record(const struct plot *p, struct seed_answer *ret)
 
 /* For clients before 0.6.0, and to detect a replaced folder. */
 static void
-tell_conflict(const char *root, const char *source, const struct plot *p,
-	      struct parcel *digests, struct seed_answer *ret)
+report_conflict(const char *root, const char *source, const struct plot *p,
+		struct parcel *digests, struct seed_answer *ret)
 {
 	struct merge m;
 
@@ -235,11 +235,11 @@ seeds_answer(const char *root, const struct seed_question *q, struct arena *a,
 	*ret = (struct seed_answer){ .merges = q->wants_record ||
 					       q->files.len > 0 };
 	if (q->wants_record)
-		tell_record(&p, ret);
+		report_record(&p, ret);
 	else if (q->files.len > 0)
 		ret->seen = look_at_list(&p, &files);
 	else
-		tell_conflict(root, q->path, &p, &files, ret);
+		report_conflict(root, q->path, &p, &files, ret);
 	return 0;
 }
 

@@ -139,7 +139,7 @@ look_into(const struct plot *p, int above, const char *name, const char *path)
 }
 
 static unsigned
-likeness(const struct merge_item *x, const struct parcel_file *found)
+match_flags(const struct merge_item *x, const struct parcel_file *found)
 {
 	return (seed_same(found, x->last) ? SEEN_AS_LAST : 0) |
 	       (seed_same(found, x->next) ? SEEN_AS_NEXT : 0);
@@ -161,7 +161,7 @@ look_at(const struct plot *p, struct walk *w, const struct merge_item *x)
 
 		return code == ENOENT || code == ENOTDIR || code == ELOOP ||
 				       code == ENAMETOOLONG
-			       ? likeness(x, NULL)
+			       ? match_flags(x, NULL)
 			       : SEEN_EXISTS;
 	}
 	if (S_ISREG(st.st_mode)) {
@@ -173,7 +173,7 @@ look_at(const struct plot *p, struct walk *w, const struct merge_item *x)
 		return (may_have_size(x->last, size) ||
 			may_have_size(x->next, size)) &&
 				       hash_file(dir, name, size, data)
-			       ? ret | likeness(x, &f)
+			       ? ret | match_flags(x, &f)
 			       : ret;
 	}
 	len = readlinkat(dir, name, (char *)data, sizeof(data));
@@ -184,7 +184,7 @@ look_at(const struct plot *p, struct walk *w, const struct merge_item *x)
 		return SEEN_EXISTS;
 	}
 	f = seed_digest(&f, p->a);
-	return SEEN_EXISTS | likeness(x, &f) |
+	return SEEN_EXISTS | match_flags(x, &f) |
 	       (len > 0 ? 0 : SEEN_FOLDER | look_into(p, dir, name, x->path));
 }
 
@@ -201,7 +201,7 @@ seeds_look(const struct plot *p, struct merge *m)
 			continue;
 		if (up != NULL &&
 		    ((up->seen & SEEN_EXISTS) == 0 || (up->seen & SEEN_EMPTY)))
-			x->seen = (uint8_t)likeness(x, NULL);
+			x->seen = (uint8_t)match_flags(x, NULL);
 		else
 			x->seen = (uint8_t)look_at(p, &w, x);
 	}

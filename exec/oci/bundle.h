@@ -29,7 +29,7 @@ struct bundle {
 	 * refuse their settings, so they are left out, as in Docker. */
 	struct {
 		bool memory, cpu, cpuset, pids, io;
-	} lacks;
+	} missing;
 	/* The service's own profile, and the kernel's version for its rules;
 	 * NULL: the default one. */
 	const struct seccomp_profile *seccomp;

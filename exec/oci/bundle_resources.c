@@ -135,18 +135,18 @@ put_cpu(struct json *w, const struct bundle *b, int64_t nano_cpus,
 				   : h->cpu_quota_us;
 
 	json_put_open(w, "cpu", '{');
-	if (quota_us > 0 && !b->lacks.cpu) {
+	if (quota_us > 0 && !b->missing.cpu) {
 		json_put_i64(w, "quota", quota_us);
 		json_put_i64(w, "period",
 			     nano_cpus > 0 || h->cpu_period_us == 0
 				     ? CPU_PERIOD_US
 				     : h->cpu_period_us);
 	}
-	if (h->cpu_shares > 0 && !b->lacks.cpu)
+	if (h->cpu_shares > 0 && !b->missing.cpu)
 		json_put_i64(w, "shares", h->cpu_shares);
-	if (!str_empty(h->cpuset_cpus) && !b->lacks.cpuset)
+	if (!str_empty(h->cpuset_cpus) && !b->missing.cpuset)
 		json_put_str(w, "cpus", h->cpuset_cpus);
-	if (!str_empty(h->cpuset_mems) && !b->lacks.cpuset)
+	if (!str_empty(h->cpuset_mems) && !b->missing.cpuset)
 		json_put_str(w, "mems", h->cpuset_mems);
 	json_close(w, '}');
 }
@@ -207,12 +207,12 @@ bundle_put_resources(struct json *w, const struct bundle *b)
 
 	json_put_open(w, "resources", '{');
 	put_rules(w, b, h);
-	if (!b->lacks.memory)
+	if (!b->missing.memory)
 		put_memory(w, b, h);
 	put_cpu(w, b, l->nano_cpus, h);
-	if (!b->lacks.io)
+	if (!b->missing.io)
 		put_disks(w, b, h);
-	if (l->pids > 0 && !b->lacks.pids) {
+	if (l->pids > 0 && !b->missing.pids) {
 		json_put_open(w, "pids", '{');
 		json_put_i64(w, "limit", l->pids);
 		json_close(w, '}');

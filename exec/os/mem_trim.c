@@ -58,7 +58,7 @@ is_traced(void)
  * maps them again when they are used. It drops none that are locked. The calls
  * are direct, because the sanitizers replace munlock(). */
 static void
-lock_anew(uintptr_t begin, size_t len, bool drops)
+lock_again(uintptr_t begin, size_t len, bool drops)
 {
 	if (drops && syscall(SYS_munlock, begin, len) == 0)
 		mem_trim_pages(begin, begin + len, (size_t)getpagesize());
@@ -75,7 +75,7 @@ lock_code(struct dl_phdr_info *program, size_t size, void *drops)
 		const uintptr_t begin = program->dlpi_addr + p->p_vaddr;
 
 		if (p->p_type == PT_LOAD && (p->p_flags & PF_W) == 0)
-			lock_anew(begin, p->p_memsz, *(bool *)drops);
+			lock_again(begin, p->p_memsz, *(bool *)drops);
 	}
 	return 1; /* not the libraries of a sanitizer */
 }

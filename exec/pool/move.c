@@ -46,7 +46,7 @@ bool
 move_is_fixed(const char *name)
 {
 	return str_eq(name, ".") || str_eq(name, "..") ||
-	       str_eq(name, POOL_FILE) || str_eq(name, POOL_LITTER) ||
+	       str_eq(name, POOL_FILE) || str_eq(name, POOL_LEFTOVERS) ||
 	       str_eq(name, "lost+found");
 }
 

@@ -146,7 +146,7 @@ pool_grow(const char *root, uint64_t size_bytes, struct err *e)
 
 /* ---- litter -------------------------------------------------------------- */
 
-/* Returns the name of something beside the pool's file, or NULL. */
+/* Returns the name of an entry next to the pool's file, or NULL. */
 static const char *
 next_stranger(DIR *dir)
 {
@@ -159,18 +159,18 @@ next_stranger(DIR *dir)
 }
 
 static int
-mark_litter(struct site *s, struct err *e)
+mark_leftovers(struct site *s, struct err *e)
 {
-	const int r = fs_write_synced_at(s->outside, POOL_LITTER, "", 0, e);
+	const int r = fs_write_synced_at(s->outside, POOL_LEFTOVERS, "", 0, e);
 
 	return r == 0 && fsync(s->outside) < 0 ? site_fail("sync", s->dir, e)
 					       : r;
 }
 
 static int
-unmark_litter(struct site *s, struct err *e)
+unmark_leftovers(struct site *s, struct err *e)
 {
-	if (fs_remove_at(s->outside, POOL_LITTER, NULL) < 0 ||
+	if (fs_remove_at(s->outside, POOL_LEFTOVERS, NULL) < 0 ||
 	    fs_remove_at(s->outside, GONE, NULL) < 0 || fsync(s->outside) < 0)
 		return site_fail("clean", s->dir, e);
 	return 0;
@@ -191,7 +191,7 @@ unprotect(const char *path, const struct stat *st, int kind, struct FTW *where)
 }
 
 static int
-remove_litter(struct site *s, const char *name, struct err *e)
+remove_leftover(struct site *s, const char *name, struct err *e)
 {
 	int r = fs_remove_at(s->outside, name, NULL);
 
@@ -213,23 +213,24 @@ remove_litter(struct site *s, const char *name, struct err *e)
 static int
 sweep(struct site *s, struct err *e)
 {
-	const bool is_litter = faccessat(s->outside, POOL_LITTER, F_OK, 0) == 0;
+	const bool has_leftovers =
+		faccessat(s->outside, POOL_LEFTOVERS, F_OK, 0) == 0;
 	DIR *dir = fs_open_dir(s->outside, ".");
 	const char *name;
 	int r = dir == NULL ? site_fail("list", s->dir, e) : 0;
 
 	while (r == 0 && (name = next_stranger(dir)) != NULL) {
-		if (!is_litter)
+		if (!has_leftovers)
 			r = err_set(e, -EEXIST,
 				    "the pool hides %s/%s: stop the daemon, "
 				    "unmount %s, and move that away",
 				    s->dir, name, s->dir);
 		else
-			r = remove_litter(s, name, e);
+			r = remove_leftover(s, name, e);
 	}
 	if (dir != NULL)
 		closedir(dir);
-	return r ?: unmark_litter(s, e);
+	return r ?: unmark_leftovers(s, e);
 }
 
 /* ---- create and remove --------------------------------------------------- */
@@ -247,7 +248,7 @@ prepare(struct site *s, uint64_t size_bytes, struct err *e)
 		return err_set(e, -EEXIST,
 			       "%s is on btrfs, so it does not need a pool",
 			       s->dir);
-	if (unmark_litter(s, e) < 0)
+	if (unmark_leftovers(s, e) < 0)
 		return -EIO;
 	s->file = openat(s->outside, ".", O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
 	if (s->file < 0)
@@ -266,7 +267,7 @@ pool_create(const struct pool_move *m, uint64_t size_bytes, struct err *e)
 
 	if (r == 0)
 		r = move_all(&s, m, s.outside, s.inside, e)
-			    ?: mark_litter(&s, e);
+			    ?: mark_leftovers(&s, e);
 	if (r == 0 &&
 	    (linkat(s.file, "", s.outside, POOL_FILE, AT_EMPTY_PATH) < 0 ||
 	     fsync(s.file) < 0 || fsync(s.outside) < 0))
@@ -292,14 +293,16 @@ pool_remove(const struct pool_move *m, struct err *e)
 {
 	owned(site_close) struct site s;
 	struct err ignored; /* the next command sweeps */
-	int r = open_pool(&s, m->root, e) ?: sweep(&s, e) ?: mark_litter(&s, e);
+	int r = open_pool(&s, m->root, e) ?: sweep(&s, e);
 
+	if (r == 0)
+		r = mark_leftovers(&s, e);
 	if (r == -ENOENT && faccessat(s.outside, GONE, F_OK, 0) == 0)
-		return unmark_litter(&s, e);
+		return unmark_leftovers(&s, e);
 	if (r < 0)
 		return r;
 	r = move_all(&s, m, s.inside, s.outside, e);
 	if (r < 0)
 		(void)sweep(&s, &ignored);
-	return r ?: leave(&s, e) ?: unmark_litter(&s, e);
+	return r ?: leave(&s, e) ?: unmark_leftovers(&s, e);
 }

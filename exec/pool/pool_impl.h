@@ -6,7 +6,7 @@
 #include "exec/pool/pool.h"
 
 #define POOL_FILE "~pool"
-#define POOL_LITTER POOL_FILE ".litter"
+#define POOL_LEFTOVERS POOL_FILE ".litter"
 
 /* ---- site.c: both sides of the mount point ------------------------------- */
 

@@ -21,7 +21,7 @@
 #define RETRY_S 1.0
 
 static bool
-lacks_docker(const struct mount *m, const char *run)
+is_missing_docker(const struct mount *m, const char *run)
 {
 	struct stat st, own;
 	char api[PATH_MAX];
@@ -66,7 +66,7 @@ api_socket_wanted(const struct mount *m, const struct order *o, const char *run)
 		return false;
 	if (str_eq(label, SOCKET_READ))
 		return true;
-	gets_own = str_eq(label, SOCKET_OWN) || lacks_docker(m, run);
+	gets_own = str_eq(label, SOCKET_OWN) || is_missing_docker(m, run);
 	return (!str_empty(o->names.service_name) &&
 		had_own_first(o, gets_own)) ||
 	       gets_own;

@@ -28,7 +28,7 @@
 #define STEP_MS 5
 #define TRIES_MAX 2000 /* 10 s in total */
 /* after 2 s, kill a supervisor that still holds the lock */
-#define PATIENCE_TRIES 400
+#define TRIES_BEFORE_KILL 400
 /* The PARENT (see cgroups.h) of the unit that is installed with the program. */
 #define UNIT_PARENT "/swarm.slice/swarm"
 
@@ -139,7 +139,7 @@ wait_for_silence(const char *dir, int *ret_lock)
 			*ret_lock = fs_take(&lock);
 			return 0;
 		}
-		if (held && i == PATIENCE_TRIES)
+		if (held && i == TRIES_BEFORE_KILL)
 			kill_holder(lock);
 		wait_a_step();
 	}

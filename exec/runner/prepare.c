@@ -524,7 +524,7 @@ write_etc_files(struct work *w, const char *hostname, struct err *e)
 		.hostname = hostname,
 		.spec = w->order.spec.container,
 	};
-	struct err ignored; /* the host may lack these files */
+	struct err ignored; /* the host may not have these files */
 	int r;
 
 	(void)fs_read("/etc/hosts", ETC_BYTES_MAX, &hosts, &ignored);
@@ -668,7 +668,7 @@ create(struct work *w, struct err *e)
 
 	w->out->limits_memory =
 		q != NULL && q->limits != NULL && q->limits->memory_bytes > 0;
-	if (w->out->limits_memory && w->bundle.lacks.memory) {
+	if (w->out->limits_memory && w->bundle.missing.memory) {
 		fputs("this task runs without its memory limit: boot the host "
 		      "with cgroup_enable=memory\n",
 		      stderr);

@@ -222,11 +222,11 @@ describe_host(struct bundle *b)
 	b->files_max = files.rlim_max;
 	b->cgroup_v2 = cgroup_is_v2();
 	b->limits_swap = cgroup_limits_swap(CGROUP_TOP);
-	b->lacks.memory = !cgroup_has_controller(CGROUP_TOP, "memory");
-	b->lacks.cpu = !cgroup_has_controller(CGROUP_TOP, "cpu");
-	b->lacks.cpuset = !cgroup_has_controller(CGROUP_TOP, "cpuset");
-	b->lacks.pids = !cgroup_has_controller(CGROUP_TOP, "pids");
-	b->lacks.io = !cgroup_has_controller(CGROUP_TOP, "io");
+	b->missing.memory = !cgroup_has_controller(CGROUP_TOP, "memory");
+	b->missing.cpu = !cgroup_has_controller(CGROUP_TOP, "cpu");
+	b->missing.cpuset = !cgroup_has_controller(CGROUP_TOP, "cpuset");
+	b->missing.pids = !cgroup_has_controller(CGROUP_TOP, "pids");
+	b->missing.io = !cgroup_has_controller(CGROUP_TOP, "io");
 }
 
 /* Writes the process of each hook into KIND-1, KIND-2 ... for shim_hooks.c. */

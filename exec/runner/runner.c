@@ -29,7 +29,7 @@
 /* With 4, starting 50 tasks takes about 5% longer; more than 8 gain nothing. */
 #define PREPARING_PER_CPU 8
 #define FIND_WAIT_S 10.0 /* for shims that are busy or still preparing */
-#define HUNG_WAIT_S 15.0 /* wait for a shim that was told to exit */
+#define HUNG_WAIT_S 15.0 /* wait for a shim that was asked to exit */
 
 /* ---- tasks --------------------------------------------------------------- */
 
@@ -520,7 +520,7 @@ check_scanned(struct runner *r)
 	if (!r->scanning || r->finding > 0)
 		return;
 	r->scanning = false;
-	ev_timer_stop(r->c.loop, &r->patience);
+	ev_timer_stop(r->c.loop, &r->timeout);
 	r->c.report(r->c.ctx, &done);
 }
 
@@ -547,7 +547,7 @@ scan(struct runner *r)
 {
 	scan_dir(r, r->c.run, "tasks", find);
 	scan_dir(r, r->c.root, "containers", find_files);
-	ev_timer_start(r->c.loop, &r->patience);
+	ev_timer_start(r->c.loop, &r->timeout);
 }
 
 /* Reports results of orders, and scans: from the loop, never during an
@@ -576,9 +576,9 @@ on_files_retry(struct ev_loop *loop, ev_timer *timer, int revents)
 }
 
 static void
-on_patience(struct ev_loop *loop, ev_timer *timer, int revents)
+on_timeout(struct ev_loop *loop, ev_timer *timer, int revents)
 {
-	struct runner *r = container_of(timer, struct runner, patience);
+	struct runner *r = container_of(timer, struct runner, timeout);
 
 	(void)loop;
 	(void)revents;
@@ -701,7 +701,7 @@ runner_open(const struct runner_config *config, struct runner **ret,
 	/* no random seed needed: managers create the IDs, not users */
 	map_init(&r->by_id, 0);
 	ev_timer_init(&r->later, on_later, 0., 0.);
-	ev_timer_init(&r->patience, on_patience, FIND_WAIT_S, 0.);
+	ev_timer_init(&r->timeout, on_timeout, FIND_WAIT_S, 0.);
 	ev_timer_init(&r->files_retry, on_files_retry, 0., 0.);
 	*ret = r;
 	return 0;
@@ -719,7 +719,7 @@ runner_close(struct runner *r)
 	children_fini(&r->children);
 	reports_drop(r);
 	ev_timer_stop(r->c.loop, &r->later);
-	ev_timer_stop(r->c.loop, &r->patience);
+	ev_timer_stop(r->c.loop, &r->timeout);
 	ev_timer_stop(r->c.loop, &r->files_retry);
 	fs_closep(&r->null_fd);
 	map_fini(&r->by_id);

@@ -40,7 +40,7 @@ struct runner {
 	int null_fd;	      /* to find the lowest free descriptor */
 	ev_timer files_retry; /* while tasks wait for descriptors */
 	ev_timer later;	      /* sends reports; starts and ends the scan */
-	ev_timer patience;
+	ev_timer timeout;
 };
 
 /*
@@ -73,7 +73,7 @@ struct runner_task {
 	char *keep_log;
 	bool keep_layer;
 	bool reported_wait;
-	/* the shim was told to end, or no cleaner could be started */
+	/* the shim was asked to exit, or no cleaner could be started */
 	ev_timer hung;
 };
 
@@ -102,8 +102,8 @@ bool guest_order(struct runner *r, const struct runner_order *o);
 bool guest_found(struct runner *r, const char *id);
 void guests_drop(struct runner *r);
 
-/* runner_report.c: report_state() reports at once, the others from the loop,
- * since they are called during orders. */
+/* runner_report.c: report_state() reports immediately, the others from the
+ * loop, since they are called during orders. */
 void report_state(struct runner_task *t, enum runner_event event,
 		  const struct shim_state *s);
 void report_failed(struct runner *r, const char *id, const char *why);

@@ -210,9 +210,9 @@ has_image(struct runner *r, const char *name, struct arena *a)
 
 /* Returns false if the host has all that the container needs. */
 static bool
-report_lacks(struct runner *r, const struct runner_order *o)
+report_missing(struct runner *r, const struct runner_order *o)
 {
-	struct runner_report report = { .event = RUNNER_LACKS,
+	struct runner_report report = { .event = RUNNER_MISSING,
 					.task_id = o->task_id };
 	const struct container_spec *c = o->task->spec.container;
 	owned(arena_fini) struct arena a = { 0 };
@@ -263,7 +263,7 @@ runner_prepare(struct runner *r, const struct runner_order *o)
 		report_failed(r, o->task_id, "the task was prepared before");
 		return;
 	}
-	if (report_lacks(r, o))
+	if (report_missing(r, o))
 		return;
 	t = runner_task_new(r, o->task_id);
 	note_routed_ports(t, o->task);

@@ -11,10 +11,10 @@
 #include "exec/os/fs.h"
 #include "exec/runner/shim_impl.h"
 
-#define LOOK_MS 1    /* until the kernel has halted all processes */
-#define BRISK_MS 2   /* in which most do; then each thread is examined */
-#define STUCK_MS 50  /* for the first try of that; the next ones get longer */
-#define TURN_SHARE 4 /* of a hold may pass while commands start */
+#define LOOK_MS 1      /* until the kernel has halted all processes */
+#define FAST_HALT_MS 2 /* in which most do; then each thread is examined */
+#define STUCK_MS 50    /* for the first try of that; the next ones get longer */
+#define TURN_SHARE 4   /* of a hold may pass while commands start */
 /* poll() does not count the time in which the host is suspended. */
 #define LEASE_LOOK_MS 1000
 
@@ -115,8 +115,9 @@ try_hold(struct shim *s, struct shim_hold *h, uint64_t now)
 	if (h->thaw_ms == 0)
 		h->thaw_ms = now + max_u64(now - h->began_ms, STUCK_MS);
 	s->halt.for_copy = true;
-	h->halted = halt_begin(s->dir, HALT_COPY, &e) == 0 &&
-		    (now - h->began_ms < BRISK_MS ? cgroup_is_frozen(s->dir)
+	h->halted =
+		halt_begin(s->dir, HALT_COPY, &e) == 0 &&
+		(now - h->began_ms < FAST_HALT_MS ? cgroup_is_frozen(s->dir)
 						  : cgroup_is_still(s->dir));
 	if (h->halted)
 		say(h->fd, HOLD_HALTED);

@@ -45,7 +45,7 @@ refuse(struct shim *s, uint64_t id, const char *why)
 	report(s, id, -1, false, why, strlen(why));
 }
 
-/* Writes the process description: probe.json, which lacks the arguments, with
+/* Writes the process description: probe.json, which has no arguments, with
  * those of q. */
 static int
 write_process(struct shim *s, const struct shim_request *q, const char *path,
@@ -154,7 +154,7 @@ shim_probe_start(struct shim *s, const struct shim_request *q)
 		return;
 	}
 	if (p == NULL) {
-		refuse(s, q->probe_id, "too many health checks at once");
+		refuse(s, q->probe_id, "too many concurrent health checks");
 		return;
 	}
 	*p = (struct shim_probe){

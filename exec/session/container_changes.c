@@ -22,7 +22,7 @@ enum kind { CHANGED, ADDED, REMOVED }; /* numbers of Docker's API */
 struct level {
 	DIR *dir;
 	size_t path_len;
-	bool told; /* the directory itself is in the answer */
+	bool reported; /* the directory itself is in the answer */
 };
 
 struct walk {
@@ -68,15 +68,15 @@ static void
 tell(struct walk *w, enum kind kind)
 {
 	for (unsigned i = 1; i < w->depth; i++) {
-		if (!w->levels[i].told)
+		if (!w->levels[i].reported)
 			put(w, w->levels[i].path_len - 1, CHANGED);
-		w->levels[i].told = true;
+		w->levels[i].reported = true;
 	}
 	put(w, strlen(w->path), kind);
 }
 
 static int
-enter(struct walk *w, int dir, const char *name, bool told, struct err *e)
+enter(struct walk *w, int dir, const char *name, bool reported, struct err *e)
 {
 	own_fd int fd = openat(dir, name,
 			       O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
@@ -87,7 +87,7 @@ enter(struct walk *w, int dir, const char *name, bool told, struct err *e)
 		return err_set(e, -ELOOP, "%.300s: deeper than %d directories",
 			       w->path, DEPTH_MAX);
 	*l = (struct level){ fd >= 0 ? fdopendir(fd) : NULL,
-			     len > 0 ? len + 1 : 0, told };
+			     len > 0 ? len + 1 : 0, reported };
 	if (l->dir == NULL)
 		return errno == ENOENT
 			       ? 0
@@ -109,7 +109,7 @@ static int
 look_at(struct walk *w, int dir, const char *name, struct err *e)
 {
 	struct stat is, was;
-	bool told;
+	bool reported;
 
 	if (fstatat(dir, name, &is, AT_SYMLINK_NOFOLLOW) < 0 ||
 	    is_made(w->path))
@@ -120,13 +120,13 @@ look_at(struct walk *w, int dir, const char *name, struct err *e)
 	}
 	if (fstatat(w->image, w->path, &was, AT_SYMLINK_NOFOLLOW) < 0) {
 		tell(w, ADDED);
-		told = true;
+		reported = true;
 	} else {
-		told = !S_ISDIR(is.st_mode) || !same_attributes(&is, &was);
-		if (told)
+		reported = !S_ISDIR(is.st_mode) || !same_attributes(&is, &was);
+		if (reported)
 			tell(w, CHANGED);
 	}
-	return S_ISDIR(is.st_mode) ? enter(w, dir, name, told, e) : 0;
+	return S_ISDIR(is.st_mode) ? enter(w, dir, name, reported, e) : 0;
 }
 
 static int

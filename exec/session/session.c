@@ -330,7 +330,7 @@ has_output(const struct session *s)
 
 /* Returns the time for which more output is awaited; -1: without limit. */
 static int
-patience_ms(const struct session *s)
+timeout_ms(const struct session *s)
 {
 	if (s->pid_fd >= 0 || s->down.len > 0 || s->order.attach)
 		return -1;
@@ -343,7 +343,7 @@ pass_data(struct session *s)
 	struct pollfd v[FDS];
 
 	while (s->pid_fd >= 0 || has_output(s)) {
-		int ms = patience_ms(s), n;
+		int ms = timeout_ms(s), n;
 
 		if (ms == 0 && s->late_bytes > DRAIN_BYTES)
 			return;

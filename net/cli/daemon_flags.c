@@ -316,8 +316,8 @@ daemon_flags_read(int argc, char **argv, struct arena *a,
 static const struct flag daemon_command_flags[] = {
 	TYPED("state-dir", 'd', FLAG_STRING, "dir",
 	      "Act as SwarmKit's swarmd: use this --root and port 4242, share "
-	      "the machine with other nodes, and create a cluster unless told "
-	      "to join",
+	      "the machine with other nodes, and create a cluster unless asked "
+	      "to join one",
 	      NULL),
 	TYPED("listen-control-api", 0, FLAG_STRING, "path",
 	      "Listen at this socket, as with --host unix://PATH", NULL),

@@ -84,7 +84,8 @@ static const struct {
 	{ ",plugin,", "swarm has no plugins: see swarm-docker(7)." },
 	{ ",search,manifest,scout,trust,bridge,publish,compose bridge,"
 	  "compose publish,",
-	  "Use Docker's client for that; it needs no cluster." },
+	  "Use the Docker client for that command, which does not need a "
+	  "cluster." },
 };
 
 /* Returns the command of the group that word is a typing error of, or NULL. */

@@ -382,10 +382,12 @@ int accept_check(const char *value, struct err *e);
 	     "Also listen on /var/run/docker.sock, unless Docker is using it")
 #define ON(help) TYPED("on", 0, FLAG_STRING, "node", help, NULL)
 #define ON_WHICH                                                               \
-	ON("Node of the volume, if several nodes have one with this name")
+	ON("Node that stores the volume; required if several nodes have a "    \
+	   "volume with this name")
 #define EPOCH                                                                  \
 	FLAG("epoch", 0, FLAG_U64,                                             \
-	     "Which previous primary copy, if the node has several")
+	     "Epoch (generation number) of the previous primary copy to "      \
+	     "select; required if the node has several copies")
 #define LOGIN_FLAGS                                                            \
 	SECRET("password", 'p',                                                \
 	       "Password or token; other users may see it here, so prefer "    \

@@ -31,7 +31,7 @@
 /* ---- the address ----------------------------------------------------- */
 
 static int
-say_form(const char *text, const char *why, struct err *e)
+explain_syntax(const char *text, const char *why, struct err *e)
 {
 	return err_set(e, -EINVAL,
 		       "The host \"%.200s\" is invalid: %s; want "
@@ -109,17 +109,18 @@ ssh_address_read(const char *text, struct arena *a, struct ssh_address *ret,
 	}
 	split_port(host, ret);
 	if (ret->user != NULL && strchr(ret->user, ':') != NULL)
-		return say_form(text, "a password cannot be part of an ssh URL",
-				e);
+		return explain_syntax(
+			text, "a password cannot be part of an ssh URL", e);
 	if (!is_plain(ret->host))
-		return say_form(text, "it has no host name", e);
+		return explain_syntax(text, "it has no host name", e);
 	if (ret->user != NULL && !is_plain(ret->user))
-		return say_form(text, "it has an empty user name", e);
+		return explain_syntax(text, "it has an empty user name", e);
 	if (ret->port != NULL && !is_port(ret->port))
-		return say_form(text, "the port is not a number up to 65535",
-				e);
+		return explain_syntax(
+			text, "the port is not a number up to 65535", e);
 	if (ret->path != NULL && !is_plain(ret->path))
-		return say_form(text, "the path has special characters", e);
+		return explain_syntax(text, "the path has special characters",
+				      e);
 	return 0;
 }
 

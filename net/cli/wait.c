@@ -15,7 +15,7 @@
 #define RETRY_MS_MAX 2500
 #define ANSWER_MS 20000		  /* longer than a manager waits for a leader */
 #define SILENCE_NS (5 * NS_PER_S) /* before a missing daemon is mentioned */
-#define PATIENCE_NS (60 * NS_PER_S)
+#define TIMEOUT_NS (60 * NS_PER_S)
 
 /* Returns whether a poll has learnt nothing. A refusal (400, 404, 409) is an
  * answer. */
@@ -71,9 +71,9 @@ struct outage {
 
 /* Returns false if the daemon has been away for too long. */
 static bool
-endure(struct wait *w, struct outage *o, const struct err *e)
+tolerate_outage(struct wait *w, struct outage *o, const struct err *e)
 {
-	if (o->length_ns >= (w->patience_ns ?: PATIENCE_NS))
+	if (o->length_ns >= (w->max_outage_ns ?: TIMEOUT_NS))
 		return false;
 	if (o->length_ns >= SILENCE_NS && !o->is_mentioned && w->see != NULL) {
 		(void)cli_fail(w->cli, "Waiting for a manager: %s",
@@ -96,7 +96,7 @@ poll_all(struct wait *w, struct err *e)
 		int64_t passed_ns;
 
 		if (w->is_late ||
-		    (is_away ? !endure(w, &o, e) : r != WAIT_RUNNING))
+		    (is_away ? !tolerate_outage(w, &o, e) : r != WAIT_RUNNING))
 			return r;
 		if (is_away ? !rest(w, RETRY_MS_MAX, &o.slept_ms)
 			    : !rest(w, ms, &slept_ms))

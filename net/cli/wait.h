@@ -19,10 +19,10 @@ struct wait {
 	/* Returns WAIT_RUNNING, WAIT_FAILED, the error of a request, or at the
 	 * end an exit status. cli->arena is emptied after each call. */
 	int (*poll)(struct wait *w, struct err *e);
-	const char *see;     /* the command that shows the outcome later */
-	int64_t timeout_ns;  /* 0: none */
-	int64_t patience_ns; /* with a daemon that is away; 0: a minute */
-	unsigned pause_ms;   /* at least, between two polls; 0: 100 */
+	const char *see;       /* the command that shows the outcome later */
+	int64_t timeout_ns;    /* 0: none */
+	int64_t max_outage_ns; /* with a daemon that is away; 0: a minute */
+	unsigned pause_ms;     /* at least, between two polls; 0: 100 */
 	/* Printed in place of the error if the daemon is expected to be away.
 	 */
 	const char *absence;

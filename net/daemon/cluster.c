@@ -25,7 +25,7 @@
 
 #define GOSSIP_AGAIN_S 1.
 /* Attempts between two log messages about the port. */
-#define GOSSIP_TELL_TRIES 60
+#define GOSSIP_LOG_TRIES 60
 #define NODES_PER_MACHINE_MAX 50
 
 struct cluster_io {
@@ -191,12 +191,12 @@ open_gossip_at(const struct gossip_socket_config *config,
 /* Finding the process that uses the port takes a scan of all processes, so this
  * is not done on every attempt. */
 static void
-tell_trouble(struct daemon *d, int code, struct err *e)
+report_trouble(struct daemon *d, int code, struct err *e)
 {
 	struct cluster_io *c = d->cluster;
 	char holder[PORT_OWNER_TEXT_MAX] = "another process";
 
-	if (c->tries++ % GOSSIP_TELL_TRIES != 0)
+	if (c->tries++ % GOSSIP_LOG_TRIES != 0)
 		return;
 	if (code == -EADDRINUSE) {
 		(void)port_owner_find(true, d->gossip_port, holder);
@@ -221,7 +221,7 @@ try_gossip(struct daemon *d)
 	int r = open_gossip_at(&config, &d->cluster->gossip, &e);
 
 	if (r < 0) {
-		tell_trouble(d, r, &e);
+		report_trouble(d, r, &e);
 		ev_timer_again(d->loop, &c->again);
 		return;
 	}
@@ -337,7 +337,7 @@ cluster_check_ports(struct daemon *d)
 	r = open_gossip_at(&config, &s, &e);
 	d->cluster->tries = 0;
 	if (r < 0) {
-		tell_trouble(d, r, &e);
+		report_trouble(d, r, &e);
 		return;
 	}
 	gossip_socket_close(s);

@@ -16,7 +16,7 @@
 #include "net/daemon/image_share.h"
 
 /* interval of a pull's progress reports to the leader */
-#define GOES_ON_S 10.
+#define PROGRESS_REPORT_S 10.
 #define LOADED_MAX 1024
 
 struct image_load {
@@ -27,7 +27,7 @@ struct image_load {
 	const char *action;    /* for the event */
 	struct strings loaded; /* names or IDs */
 	uint64_t key;	       /* of the image that it asked for; 0: none yet */
-	ev_tstamp told;
+	ev_tstamp reported;
 };
 
 /* ---- questions for other nodes ------------------------------------------- */
@@ -61,12 +61,12 @@ ask_leader(struct image_load *l, uint64_t request_id,
 	   const struct share_ask *ask)
 {
 	image_question_ask(l->question.d, request_id, ask);
-	l->told = ev_now(l->question.d->loop);
+	l->reported = ev_now(l->question.d->loop);
 }
 
 /* The answer is ignored. */
 static void
-tell_leader(struct image_load *l, enum share_about about)
+notify_leader(struct image_load *l, enum share_about about)
 {
 	const struct share_ask ask = {
 		.want = { (const uint8_t *)&l->key, sizeof(l->key) },
@@ -127,8 +127,8 @@ on_report(void *ctx, const void *report)
 		on_question(l, &r->ask);
 		return;
 	}
-	if (ev_now(l->question.d->loop) >= l->told + GOES_ON_S)
-		tell_leader(l, SHARE_GOES_ON);
+	if (ev_now(l->question.d->loop) >= l->reported + PROGRESS_REPORT_S)
+		notify_leader(l, SHARE_PROGRESS);
 	if ((r->news == NEWS_LOADED || r->news == NEWS_IMPORTED) &&
 	    l->loaded.count < LOADED_MAX)
 		strings_add(&l->loaded, &l->arena,
@@ -181,7 +181,7 @@ on_ended(void *ctx, int code)
 	if (code == 0)
 		announce(l);
 	else
-		tell_leader(l, SHARE_GAVE_UP);
+		notify_leader(l, SHARE_GAVE_UP);
 	host_usage_disk(l->question.d);
 	l->config.ended(l->config.ctx, code == 0);
 	load_free(l);

@@ -30,7 +30,7 @@ struct image_share {
 
 /* A new identity ends the connections that the old one allowed. */
 static void
-tell_server(struct daemon *d)
+notify_server(struct daemon *d)
 {
 	struct image_share *s = d->image_share;
 	owned(buf_fini) struct buf packed = { .secret = true };
@@ -61,7 +61,7 @@ image_share_trust(struct daemon *d, const struct trust_order *o)
 		id->key.p = arena_dup(a, o->key.p, o->key.len);
 		id->key.len = o->key.len;
 	}
-	tell_server(d);
+	notify_server(d);
 }
 
 void
@@ -85,7 +85,7 @@ image_share_keys(struct daemon *d, const struct gossip_order *o)
 		d->image_share->tokens,
 		(uint32_t)min_u64(o->key_count, GOSSIP_KEYS_MAX),
 	};
-	tell_server(d);
+	notify_server(d);
 }
 
 struct share_identity *
@@ -132,7 +132,7 @@ on_trouble(void *ctx, const char *why)
 			 d->gossip_port, holder);
 	else
 		snprintf(text, sizeof(text),
-			 "cannot listen on TCP port %d, to give images to "
+			 "cannot listen on TCP port %d, to serve images to "
 			 "other nodes: %s",
 			 d->gossip_port, why);
 	log_print(LOG_ERROR, "%s", text);

@@ -116,11 +116,11 @@ log_tidy_measured(struct daemon *d, const struct disk_space *disk)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	struct log_tidy *t = d->log_tidy;
-	bool lacks = disk_is_short(disk);
+	bool is_short = disk_is_short(disk);
 
-	if (!lacks)
+	if (!is_short)
 		t->exhausted = false;
-	if (!lacks || t->runs || t->exhausted)
+	if (!is_short || t->runs || t->exhausted)
 		return;
 	t->exhausted = true;
 	run(t, ended_tasks(d, &a));

@@ -166,7 +166,7 @@ on_docker(void *ctx)
 
 /* Logs a repair of this host, and reports it as an event. */
 static void
-tell_repair(struct daemon *d, const char *repair, const char *text)
+report_repair(struct daemon *d, const char *repair, const char *text)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	struct api_event e = { .type = "node", .action = "repair" };
@@ -178,18 +178,18 @@ tell_repair(struct daemon *d, const char *repair, const char *text)
 }
 
 static void
-on_mended(void *ctx, int result, const char *why)
+on_repaired(void *ctx, int result, const char *why)
 {
 	if (result < 0) {
 		log_print(LOG_WARN, "%s", why);
 		return;
 	}
 	if (result & EGRESS_RESTORED)
-		tell_repair(ctx, "network",
-			    "restored the bridge or the firewall rules that "
-			    "tasks need; another program had changed them");
+		report_repair(ctx, "network",
+			      "restored the bridge or the firewall rules that "
+			      "tasks need; another program had changed them");
 	if (result & EGRESS_SET_SYSCTLS)
-		tell_repair(
+		report_repair(
 			ctx, "sysctl",
 			"turned IP forwarding on again, because tasks need "
 			"it; check /etc/sysctl.d for net.ipv4.ip_forward=0");
@@ -206,12 +206,12 @@ network_visitors(struct daemon *d, const struct host_check_order *o)
 	else if (egress_refuse(d->egress, !str_empty(o->ingress), &e) < 0)
 		log_print(LOG_WARN, "cannot refuse visitors: %s", e.msg);
 	if (refused && !egress_refuses(d->egress))
-		tell_repair(d, "accept-visitors",
-			    "this host accepts visitors again");
+		report_repair(d, "accept-visitors",
+			      "this host accepts visitors again");
 	if (!refused && egress_refuses(d->egress))
-		tell_repair(d, "refuse-visitors",
-			    "this host cannot reach the tasks, so it refuses "
-			    "visitors, who then try another host");
+		report_repair(d, "refuse-visitors",
+			      "this host cannot reach the tasks, so it refuses "
+			      "visitors, who then try another host");
 }
 
 void
@@ -322,7 +322,7 @@ network_open(struct daemon *d, struct err *e)
 	};
 	const struct egress_watching watching = { .loop = d->loop,
 						  .egress = d->egress,
-						  .mended = on_mended,
+						  .repaired = on_repaired,
 						  .retry = take_ports,
 						  .met_docker = on_docker,
 						  .ctx = d };

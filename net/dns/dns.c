@@ -148,7 +148,7 @@ take_task(struct dns *d, const char *id, int udp, int tcp)
 	if (is_known(p))
 		listen_again(p);
 	else
-		pause_for(p, d->patience_s);
+		pause_for(p, d->timeout_s);
 }
 
 static void
@@ -317,7 +317,7 @@ dns_open(const struct dns_options *o, struct dns **ret, struct err *e)
 	d->next_s = seconds(o->next_ms, DNS_NEXT_MS);
 	d->silent_s = seconds(o->silent_ms, DNS_SILENT_MS);
 	d->forward_s = seconds(o->forward_ms, DNS_FORWARD_MS);
-	d->patience_s = seconds(o->patience_ms, DNS_PATIENCE_MS);
+	d->timeout_s = seconds(o->timeout_ms, DNS_TIMEOUT_MS);
 	d->tcp_idle_s = seconds(o->tcp_idle_ms, DNS_TCP_IDLE_MS);
 	list_init(&d->messages);
 	list_init(&d->peers);

@@ -5,9 +5,9 @@
  *
  * After a restart of the daemon, the sockets exist before the names are known.
  * Until then, queries wait unread in the sockets' buffers: a late answer still
- * serves the client, while SERVFAIL would make it give up at once, and a lost
- * query would cost it its whole timeout. After DNS_PATIENCE_MS the client would
- * retry anyway, so the thread then answers without the names.
+ * serves the client, while SERVFAIL would make it give up immediately, and a
+ * lost query would cost it its whole timeout. After DNS_TIMEOUT_MS the client
+ * would retry anyway, so the thread then answers without the names.
  */
 #ifndef NET_DNS_DNS_H
 #define NET_DNS_DNS_H
@@ -23,8 +23,8 @@
 #define DNS_NEXT_MS 400
 /* To wait for an answer after the last server was asked. */
 #define DNS_FORWARD_MS 4000
-#define DNS_SILENT_MS 30000  /* until a silent server is tried again */
-#define DNS_PATIENCE_MS 3000 /* stub resolvers time out after 5 s */
+#define DNS_SILENT_MS 30000 /* until a silent server is tried again */
+#define DNS_TIMEOUT_MS 3000 /* stub resolvers time out after 5 s */
 #define DNS_TCP_IDLE_MS 10000
 
 struct dns;
@@ -32,7 +32,7 @@ struct dns;
 struct dns_options {
 	const char *resolv_conf; /* path; read again when the file changes */
 	/* 0: the defaults above */
-	unsigned next_ms, forward_ms, silent_ms, patience_ms, tcp_idle_ms;
+	unsigned next_ms, forward_ms, silent_ms, timeout_ms, tcp_idle_ms;
 };
 
 /* The thread starts with the first socket, in the network namespace of the

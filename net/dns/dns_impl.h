@@ -47,12 +47,12 @@ struct dns_servers {
 	/* Option of resolv.conf: each query starts with another server. */
 	bool rotate;
 	/* A server's address names an interface that does not exist yet. */
-	bool lacks_link;
+	bool is_missing_link;
 };
 
 struct dns {
 	char *resolv_conf;
-	double next_s, forward_s, silent_s, patience_s, tcp_idle_s;
+	double next_s, forward_s, silent_s, timeout_s, tcp_idle_s;
 	pthread_t thread;
 	bool started;
 	struct ev_loop *loop;
@@ -136,7 +136,7 @@ void dns_doubts_drop(struct dns *d, const struct dns_peer *peer);
 void dns_servers_read(const struct strings *given, struct dns_servers *ret);
 const struct dns_servers *dns_servers_host(struct dns *d);
 /* Returns the host's servers in the order for one query; rotates them if
- * resolv.conf says so. */
+ * resolv.conf requests that. */
 void dns_servers_turn(struct dns *d, struct dns_servers *ret);
 /* For a namespace that swarm did not create: first the resolver that it already
  * had at our address, then the host's servers. */

@@ -53,7 +53,7 @@ add(struct dns_servers *s, const char *text)
 		memcpy(&s->v[s->count++], &v4, sizeof(v4));
 	else if (read_v6(copy, &v6)) {
 		memcpy(&s->v[s->count++], &v6, sizeof(v6));
-		s->lacks_link |=
+		s->is_missing_link |=
 			strchr(text, '%') != NULL && v6.sin6_scope_id == 0;
 	}
 }
@@ -129,7 +129,7 @@ dns_servers_host(struct dns *d)
 	if (d->host.count == 0) /* the file never existed */
 		add(&d->host, "127.0.0.1");
 	if (stat(d->resolv_conf, &now) < 0 ||
-	    (is_same_file(&now, &d->host_as_read) && !d->host.lacks_link))
+	    (is_same_file(&now, &d->host_as_read) && !d->host.is_missing_link))
 		return &d->host;
 	fd = open(d->resolv_conf, O_RDONLY | O_CLOEXEC);
 	if (fd < 0)

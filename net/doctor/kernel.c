@@ -27,7 +27,7 @@
 #define PROBE_PORT 47890
 
 static void
-lacks(struct doctor_run *run, const char *what, const char *module)
+report_missing(struct doctor_run *run, const char *what, const char *module)
 {
 	doctor_found(run, FINDING_NO_FEATURE, what, module);
 }
@@ -48,11 +48,11 @@ check_devices(struct doctor_run *run, struct nl *nl)
 	struct err e;
 
 	if (link_add_bridge(nl, &bridge, &e) < 0)
-		lacks(run, "bridges", "bridge");
+		report_missing(run, "bridges", "bridge");
 	if (link_add_veth(nl, &veth, &e) < 0)
-		lacks(run, "veth devices", "veth");
+		report_missing(run, "veth devices", "veth");
 	if (link_add_vxlan(nl, &vxlan, &e) < 0)
-		lacks(run, "VXLAN", "vxlan");
+		report_missing(run, "VXLAN", "vxlan");
 }
 
 /* ---- netfilter ------------------------------------------------------- */
@@ -84,16 +84,16 @@ check_netfilter(struct doctor_run *run)
 	struct err e;
 
 	if (try_nftables(false, &e) < 0) {
-		lacks(run, "nftables", "nf_tables");
+		report_missing(run, "nftables", "nf_tables");
 		return;
 	}
 	/* Twice, in case the first attempt only loaded the modules.
 	 * NOLINTNEXTLINE(misc-redundant-expression) */
 	if (try_nftables(true, &e) < 0 && try_nftables(true, &e) < 0)
-		lacks(run,
-		      "connection tracking and address translation in "
-		      "nftables",
-		      "nft_ct, nft_masq and nf_conntrack");
+		report_missing(run,
+			       "connection tracking and address translation in "
+			       "nftables",
+			       "nft_ct, nft_masq and nf_conntrack");
 }
 
 /* ---- IPVS, ESP ------------------------------------------------------- */
@@ -136,7 +136,7 @@ check_overlayfs(struct doctor_run *run)
 	if (fd >= 0)
 		close((int)fd);
 	else if (errno == ENODEV)
-		lacks(run, "overlayfs", "overlay");
+		report_missing(run, "overlayfs", "overlay");
 }
 
 /* With v1, the top directory is a tmpfs, and usually read-only. */
@@ -181,7 +181,8 @@ doctor_check_kernel(struct doctor_run *run)
 	check_overlayfs(run);
 	check_cgroups(run);
 	if (unshare(CLONE_NEWNET) < 0) {
-		lacks(run, "network namespaces", "none: CONFIG_NET_NS");
+		report_missing(run, "network namespaces",
+			       "none: CONFIG_NET_NS");
 		return;
 	}
 	if (nl_open(NETLINK_ROUTE, &nl, &e) < 0)

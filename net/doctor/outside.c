@@ -322,7 +322,7 @@ outside_check(struct outside *x, struct nl *host, struct host_check_order *o)
 	open_tun(x, host);
 	take_packets(x, &l); /* visitors may have filled its queue */
 	send_own(x, host, o, SEGMENT_SYN);
-	until_ms = clock_mono_ms() + o->patience_ms;
+	until_ms = clock_mono_ms() + o->timeout_ms;
 	do {
 		now_ms = clock_mono_ms();
 		take_packets(x, &l);

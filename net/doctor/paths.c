@@ -68,8 +68,8 @@ static const uint16_t ladder[] = { 576,	 1024, 1280, 1300, 1320, 1340,
 enum progress { HEARD_NOTHING, HEARD_SOME, HEARD_ALL };
 
 struct partner {
-	enum progress told; /* when this node last sent to it */
-	bool has_all;	    /* of this node's packets */
+	enum progress reported; /* when this node last sent to it */
+	bool has_all;		/* of this node's packets */
 };
 
 struct paths {
@@ -336,7 +336,7 @@ send_each_kind(struct paths *p, uint32_t peer)
 	send_one(p, peer, PACKET_PLAIN, SMALL);
 	send_one(p, peer, PACKET_UNBROKEN, full_for(p, peer));
 	send_one(p, peer, PACKET_BROKEN, full_for(p, peer));
-	p->partners[peer].told = progress_of(&p->run->peers[peer]);
+	p->partners[peer].reported = progress_of(&p->run->peers[peer]);
 }
 
 static void
@@ -360,7 +360,7 @@ answer(struct paths *p)
 	for (uint32_t i = 0; i < p->run->order.peers.count; i++) {
 		const enum progress progress = progress_of(&p->run->peers[i]);
 
-		if (p->partners[i].told != progress)
+		if (p->partners[i].reported != progress)
 			send_each_kind(p, i);
 		is_done &= progress == HEARD_ALL && p->partners[i].has_all;
 	}

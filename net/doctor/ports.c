@@ -1,6 +1,7 @@
 /*
  * ports.c - checks whether each manager's port is reachable, and the port where
- * each node gives images: connects to all of them at once and sends nothing.
+ * each node gives images: connects to all of them in parallel and sends
+ * nothing.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -126,7 +127,7 @@ wait_for(struct doctor_run *run, struct try *v, size_t count)
 /* A host that has not joined yet has no node IDs: name the managers by
  * address. */
 static void
-tell_by_name(struct doctor_run *run)
+report_by_name(struct doctor_run *run)
 {
 	for (uint32_t i = 0; i < run->order.peers.count; i++) {
 		const struct doctor_check_peer *p = &run->order.peers.v[i];
@@ -180,5 +181,5 @@ doctor_check_ports(struct doctor_run *run)
 	wait_for(run, v, count);
 	for (size_t i = 0; i < count; i++)
 		close(v[i].fd);
-	tell_by_name(run);
+	report_by_name(run);
 }

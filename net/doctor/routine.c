@@ -73,7 +73,7 @@ check_connections(struct routine *x)
 			knock_begin(&all[i], &to,
 				    i == 0 ? CLOSED_PORT : PROXY_HTTPS_PORT);
 	}
-	knock_wait(all, count, o->patience_ms);
+	knock_wait(all, count, o->timeout_ms);
 	for (size_t i = 0; i < count; i++) {
 		knock_end(&all[i]);
 		if (i > 0 && all[i].code == 0)

@@ -71,7 +71,7 @@ is_right(const struct survey *s, bool is_wanted)
 }
 
 int
-egress_mend_docker(const struct egress *g, struct err *e)
+egress_repair_docker(const struct egress *g, struct err *e)
 {
 	owned(nl_closep) struct nl *nf = NULL;
 	owned(nft_freep) struct nft *n = NULL;

@@ -215,7 +215,7 @@ set_sysctls(const char *bridge, struct err *e)
 }
 
 int
-egress_mend_sysctls(const struct egress *g, struct err *e)
+egress_repair_sysctls(const struct egress *g, struct err *e)
 {
 	char path[NL_PATH_MAX];
 
@@ -259,7 +259,7 @@ make_rest(struct nl *nl, const struct egress *g, int link, struct err *e)
 	if (code == 0)
 		code = set_sysctls(g->name, e);
 	if (code == 0) /* or the repair reports it */
-		(void)egress_mend_docker(g, e);
+		(void)egress_repair_docker(g, e);
 	return code < 0 ? code : link_up(nl, link, e);
 }
 
@@ -412,7 +412,7 @@ egress_remove(struct egress *g, struct err *e)
 	if (code == 0)
 		code = nft_commit(n, e);
 	nft_free(n);
-	return code ?: egress_mend_docker(g, e);
+	return code ?: egress_repair_docker(g, e);
 }
 
 int

@@ -73,7 +73,7 @@ enum { EGRESS_RESTORED = 1, EGRESS_MET_DOCKER = 2, EGRESS_SET_SYSCTLS = 4 };
 int egress_repair(struct egress *g, struct err *e);
 /* Returns how many ports egress_ports() could not take, and whether one of them
  * is free now. */
-size_t egress_lacks(const struct egress *g, bool *ret_free);
+size_t egress_missing_ports(const struct egress *g, bool *ret_free);
 
 struct ev_loop;
 struct egress_watch;
@@ -82,7 +82,7 @@ struct egress_watching {
 	struct egress *egress;
 	/* Gets each result of egress_repair() other than 0. why is the message
 	 * of a negative one. */
-	void (*mended)(void *ctx, int result, const char *why);
+	void (*repaired)(void *ctx, int result, const char *why);
 	/* Call egress_ports() again: a port became free. */
 	void (*retry)(void *ctx);
 	void (*met_docker)(void *ctx); /* dockerd has started; may be NULL */

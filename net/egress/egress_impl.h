@@ -91,10 +91,10 @@ int egress_write_table(const struct egress *g, const struct held_port *ports,
 /* Keeps two rules for the bridge in Docker's chain for users, if that exists;
  * removes them after egress_remove(). Returns EGRESS_MET_DOCKER if it has added
  * them. */
-int egress_mend_docker(const struct egress *g, struct err *e);
+int egress_repair_docker(const struct egress *g, struct err *e);
 
 /* Returns EGRESS_SET_SYSCTLS if a kernel setting had been turned off. */
-int egress_mend_sysctls(const struct egress *g, struct err *e);
+int egress_repair_sysctls(const struct egress *g, struct err *e);
 
 /* Returns the n-th candidate subnet, or false if n is past the last. Pure. */
 bool egress_candidate(unsigned n, struct subnet *ret);

@@ -2,9 +2,9 @@
  * ports.c - the host ports that are published. table.c translates their
  * addresses.
  *
- * Each port is also held by a socket that nobody reads, so that another program
- * cannot take it unnoticed, and so that we detect one already in use. The
- * socket never sees traffic: the address translation comes first.
+ * Each port is also held by a socket that is never read, so that another
+ * program cannot take it unnoticed, and so that we detect one already in use.
+ * The socket never sees traffic: the address translation comes first.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -65,8 +65,8 @@ hold(const struct held_port *h)
 			 : socket(AF_INET, p->socket | SOCK_CLOEXEC, p->number);
 	int code;
 
-	/* If the kernel lacks SCTP, no other program can take the port
-	 * either. */
+	/* If the kernel does not support SCTP, no other program can take the
+	 * port either. */
 	if (fd < 0 && (is_subnet || errno == EPROTONOSUPPORT)) {
 		fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
 		return fd < 0 ? -errno : fd;
@@ -263,7 +263,7 @@ note_lost(struct egress *g, const struct held_port *h)
 }
 
 size_t
-egress_lacks(const struct egress *g, bool *ret_free)
+egress_missing_ports(const struct egress *g, bool *ret_free)
 {
 	*ret_free = false;
 	for (size_t i = 0; i < g->lost_count && !*ret_free; i++) {

@@ -5,7 +5,7 @@
  * may turn forwarding off.
  *
  * A netlink watch reports any change in the host's namespace. The check runs
- * MEND_MS later, and every PERIOD_S in any case.
+ * REPAIR_MS later, and every PERIOD_S in any case.
  */
 #include <errno.h>
 #include <ev.h>
@@ -19,7 +19,7 @@
 #include "net/netlink/nl.h"
 #include "exec/os/rest.h"
 
-#define MEND_MS 300
+#define REPAIR_MS 300
 #define CHEAP_US 2000 /* a check with a few tasks */
 #define RETRY_S 1.0   /* while another program holds one of our ports */
 #define PERIOD_S 30.0
@@ -105,7 +105,7 @@ plug_again(const struct ports *p, struct err *e)
 
 /* Returns 1 if something was missing. */
 static int
-mend_bridge(struct egress *g, struct ports *p, struct err *e)
+repair_bridge(struct egress *g, struct ports *p, struct err *e)
 {
 	struct gateway gateway = { 0 };
 	int code = link_each(p->nl, see_link, p, e);
@@ -164,7 +164,7 @@ count_all(const struct egress *g, struct counts *c, struct err *e)
 }
 
 static int
-mend_table(const struct egress *g, struct err *e)
+repair_table(const struct egress *g, struct err *e)
 {
 	struct counts c = { 0 }, want;
 	int code = count_all(g, &c, e);
@@ -195,14 +195,14 @@ egress_repair(struct egress *g, struct err *e)
 		return 0;
 	bridge = nl_open(NETLINK_ROUTE, &p.nl, e);
 	if (bridge == 0)
-		bridge = mend_bridge(g, &p, e);
+		bridge = repair_bridge(g, &p, e);
 	nl_close(p.nl);
 	mem_free(p.loose);
 	if (bridge < 0)
 		return bridge;
-	table = mend_table(g, e);
-	docker = table < 0 ? table : egress_mend_docker(g, e);
-	sysctls = docker < 0 ? docker : egress_mend_sysctls(g, e);
+	table = repair_table(g, e);
+	docker = table < 0 ? table : egress_repair_docker(g, e);
+	sysctls = docker < 0 ? docker : egress_repair_sysctls(g, e);
 	return sysctls < 0 ? sysctls : bridge | table | docker | sysctls;
 }
 
@@ -230,8 +230,8 @@ look(struct egress_watch *w)
 	    w->c.met_docker != NULL)
 		w->c.met_docker(w->c.ctx);
 	if (code != 0)
-		w->c.mended(w->c.ctx, code, code < 0 ? e.msg : NULL);
-	if (egress_lacks(w->c.egress, &is_free) > 0 && is_free)
+		w->c.repaired(w->c.ctx, code, code < 0 ? e.msg : NULL);
+	if (egress_missing_ports(w->c.egress, &is_free) > 0 && is_free)
 		w->c.retry(w->c.ctx);
 }
 
@@ -251,8 +251,8 @@ on_period(struct ev_loop *loop, ev_timer *t, int revents)
 
 	(void)revents;
 	look(w);
-	t->repeat =
-		egress_lacks(w->c.egress, &ignored) > 0 ? RETRY_S : PERIOD_S;
+	t->repeat = egress_missing_ports(w->c.egress, &ignored) > 0 ? RETRY_S
+								    : PERIOD_S;
 	ev_timer_again(loop, t);
 }
 
@@ -261,7 +261,7 @@ on_change(struct ev_loop *loop, ev_io *io, int revents)
 {
 	struct egress_watch *w = io->data;
 	bool rules = io == &w->on_rules;
-	uint64_t ms = rules ? MEND_MS : rest_left_ms(&w->rest, MEND_MS);
+	uint64_t ms = rules ? REPAIR_MS : rest_left_ms(&w->rest, REPAIR_MS);
 
 	(void)revents;
 	if (monitor_drain(rules ? w->rules : w->links) == 0)

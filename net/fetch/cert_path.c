@@ -155,8 +155,8 @@ check_common(const struct cert_path *p, const struct der_cert *c,
 				       what);
 	if (!der_cert_is_for(c, DER_FOR_SERVERS))
 		return err_set(e, -EACCES,
-			       "%s is not for servers: its extended key usage "
-			       "lacks serverAuth",
+			       "%s is not a server certificate: its extended "
+			       "key usage does not include serverAuth",
 			       what);
 	return 0;
 }

@@ -54,7 +54,7 @@ put_subject(struct json *j, const struct cert_subject *s)
 
 /* Subject and hosts replace those that the node may have put in its request. */
 static void
-put_request(const struct external_ca *ca, const struct cfssl_wish *w,
+put_request(const struct external_ca *ca, const struct cfssl_request *w,
 	    struct buf *out)
 {
 	owned(buf_fini) struct buf pem = { 0 };
@@ -98,7 +98,7 @@ cfssl_read(struct bytes text, struct arena *a, const char **ret, struct err *e)
 
 /* This also refuses the certificate of a CA, for which a node could ask. */
 static int
-check_cert(const struct cfssl_wish *w, const char *pem, struct arena *a,
+check_cert(const struct cfssl_request *w, const char *pem, struct arena *a,
 	   struct err *e)
 {
 	struct tls_roots *roots = NULL;
@@ -132,7 +132,7 @@ check_cert(const struct cfssl_wish *w, const char *pem, struct arena *a,
 
 int
 cfssl_sign(const struct dial_config *dial, const struct external_ca *ca,
-	   const struct cfssl_wish *w, struct arena *a, const char **ret,
+	   const struct cfssl_request *w, struct arena *a, const char **ret,
 	   struct err *e)
 {
 	owned(buf_fini) struct buf request = { 0 }, answer = { 0 };

@@ -7,7 +7,7 @@
 
 #define CFSSL_ANSWER_MAX 262144
 
-struct cfssl_wish {
+struct cfssl_request {
 	struct bytes csr; /* DER */
 	struct cert_subject subject;
 	const char *root; /* PEM */
@@ -16,7 +16,7 @@ struct cfssl_wish {
 /* Returns the certificate as PEM in a, after checking that it matches the
  * request. */
 int cfssl_sign(const struct dial_config *dial, const struct external_ca *ca,
-	       const struct cfssl_wish *w, struct arena *a, const char **ret,
+	       const struct cfssl_request *w, struct arena *a, const char **ret,
 	       struct err *e);
 /* Reads an answer. Pure. */
 int cfssl_read(struct bytes text, struct arena *a, const char **ret,

@@ -182,8 +182,8 @@ is_not_tls(const br_ssl_engine_context *eng)
 
 /* host is the server, which need not be the registry itself. */
 static int
-say_cert(const struct fetch_conn *w, const struct dial_config *s,
-	 const char *host, struct err *e)
+explain_cert(const struct fetch_conn *w, const struct dial_config *s,
+	     const char *host, struct err *e)
 {
 	const char *why = w->cert.why.msg,
 		   *registry = str_or(s->registry, host);
@@ -214,8 +214,8 @@ say_cert(const struct fetch_conn *w, const struct dial_config *s,
 /* The server has aborted the handshake. The point at which it did so is more
  * informative than its alert. */
 static int
-say_alert(const struct fetch_conn *w, const struct dial_config *s,
-	  struct err *e)
+explain_alert(const struct fetch_conn *w, const struct dial_config *s,
+	      struct err *e)
 {
 	int code = br_ssl_engine_last_error(&w->client.eng);
 	int alert = code - BR_ERR_RECV_FATAL_ALERT;
@@ -251,21 +251,21 @@ say_alert(const struct fetch_conn *w, const struct dial_config *s,
 }
 
 static int
-say_tls(const struct fetch_conn *w, const struct dial_config *s,
-	const struct url *u, struct err *e)
+explain_tls(const struct fetch_conn *w, const struct dial_config *s,
+	    const struct url *u, struct err *e)
 {
 	int code = br_ssl_engine_last_error(&w->client.eng);
 	owned(buf_fini) struct buf host = { 0 };
 
 	url_put_host(u, &host);
 	if (w->cert.code < 0)
-		return say_cert(w, s, buf_cstr(&host), e);
+		return explain_cert(w, s, buf_cstr(&host), e);
 	if (code >= BR_ERR_X509_OK && code <= BR_ERR_X509_NOT_TRUSTED)
 		return err_set(e, -EACCES,
 			       "its certificate is not accepted: %s",
 			       tls_error(code));
 	if (is_alert(code))
-		return say_alert(w, s, e);
+		return explain_alert(w, s, e);
 	if (is_not_tls(&w->client.eng) && s->registry != NULL)
 		return err_set(
 			e, -EPROTO,
@@ -303,10 +303,10 @@ start_tls(struct fetch_conn *w, const struct dial_config *s,
 	if (s->identity != NULL)
 		client_cert_to_client(s->identity, &w->client);
 	if (br_ssl_client_reset(&w->client, name, 0) == 0)
-		return say_tls(w, s, u, e);
+		return explain_tls(w, s, u, e);
 	r = stream_handshake(&w->io.stream);
 	if (r == -EPROTO)
-		return say_tls(w, s, u, e);
+		return explain_tls(w, s, u, e);
 	return r < 0 ? stream_explain(&w->io.stream, r, e) : 0;
 }
 

@@ -29,7 +29,7 @@ listing_fini(struct listing *l)
 }
 
 bool
-device_wishes(const struct device_wish *w, const struct ip *ip)
+device_wants(const struct device_config *w, const struct ip *ip)
 {
 	for (size_t i = 0; i < w->count; i++)
 		if (memcmp(&w->ips[i], ip, sizeof(*ip)) == 0)
@@ -49,7 +49,7 @@ is_hosts_own(const struct listing *l, const struct ip *ip)
 
 /* The first and the last address of an IPv4 subnet belong to no host. */
 static bool
-is_beside(const struct addr *a, const struct ip *ip)
+is_in_same_subnet(const struct addr *a, const struct ip *ip)
 {
 	struct subnet s;
 	uint32_t host;
@@ -63,7 +63,7 @@ is_beside(const struct addr *a, const struct ip *ip)
 }
 
 static bool
-has_subnets(const struct listing *l, const struct device_wish *w, int link)
+has_subnets(const struct listing *l, const struct device_config *w, int link)
 {
 	bool found = true;
 
@@ -71,21 +71,21 @@ has_subnets(const struct listing *l, const struct device_wish *w, int link)
 		found = false;
 		for (uint32_t i = 0; i < l->all.count; i++)
 			found |= l->all.v[i].link == link &&
-				 is_beside(&l->all.v[i], &w->ips[k]);
+				 is_in_same_subnet(&l->all.v[i], &w->ips[k]);
 	}
 	return found;
 }
 
 static void
 find_by_subnet(struct nl *nl, const struct listing *l,
-	       const struct device_wish *w, struct floating_device *d)
+	       const struct device_config *w, struct floating_device *d)
 {
 	for (uint32_t i = 0; i < l->all.count; i++) {
 		const struct addr *a = &l->all.v[i];
 		struct err ignored;
 		struct link link;
 
-		if (!is_beside(a, &w->ips[0]) ||
+		if (!is_in_same_subnet(a, &w->ips[0]) ||
 		    link_get_index(nl, a->link, &link, &ignored) < 0)
 			continue;
 		if (d->mac_count < DEVICE_MACS_MAX)
@@ -98,7 +98,7 @@ find_by_subnet(struct nl *nl, const struct listing *l,
 /* Prefers what the other candidates can reach without a router. The kernel
  * lists link-local addresses last. */
 static void
-find_own(const struct listing *l, const struct device_wish *w,
+find_own(const struct listing *l, const struct device_config *w,
 	 struct floating_device *d)
 {
 	for (uint32_t i = 0; i < l->all.count; i++) {
@@ -112,7 +112,7 @@ find_own(const struct listing *l, const struct device_wish *w,
 		}
 		for (size_t k = 0; k < w->count; k++)
 			if (nl_ip_is_none(&d->own.v4) ||
-			    is_beside(a, &w->ips[k]))
+			    is_in_same_subnet(a, &w->ips[k]))
 				d->own.v4 = a->net.ip;
 	}
 }
@@ -141,7 +141,7 @@ find_router(struct nl *nl, struct floating_device *d)
 }
 
 static int
-check_link(const struct listing *l, const struct device_wish *w,
+check_link(const struct listing *l, const struct device_config *w,
 	   const struct link *link, struct err *e)
 {
 	for (size_t i = 0; i < w->count; i++)
@@ -163,7 +163,7 @@ check_link(const struct listing *l, const struct device_wish *w,
 }
 
 int
-device_find(struct nl *nl, const struct device_wish *w,
+device_find(struct nl *nl, const struct device_config *w,
 	    struct floating_device *ret, struct err *e)
 {
 	owned(listing_fini) struct listing l = { 0 };
@@ -182,7 +182,7 @@ device_find(struct nl *nl, const struct device_wish *w,
 		return r;
 	for (uint32_t i = 0; i < l.all.count; i++)
 		d.configured +=
-			device_wishes(w, &l.all.v[i].net.ip) &&
+			device_wants(w, &l.all.v[i].net.ip) &&
 			(w->is_routed || l.all.v[i].link == d.link.index);
 	find_own(&l, w, &d);
 	find_router(nl, &d);
@@ -191,7 +191,7 @@ device_find(struct nl *nl, const struct device_wish *w,
 }
 
 int
-device_configure(struct nl *nl, const struct device_wish *w, int link,
+device_configure(struct nl *nl, const struct device_config *w, int link,
 		 uint32_t lifetime_s, struct err *e)
 {
 	owned(listing_fini) struct listing l = { 0 };
@@ -208,7 +208,7 @@ device_configure(struct nl *nl, const struct device_wish *w, int link,
 }
 
 int
-device_release(struct nl *nl, const struct device_wish *w, int kept_link,
+device_release(struct nl *nl, const struct device_config *w, int kept_link,
 	       struct err *e)
 {
 	owned(listing_fini) struct listing l = { 0 };
@@ -218,7 +218,7 @@ device_release(struct nl *nl, const struct device_wish *w, int kept_link,
 		const struct addr *a = &l.all.v[i];
 
 		if (a->floats && a->link != kept_link &&
-		    (w == NULL || device_wishes(w, &a->net.ip)))
+		    (w == NULL || device_wants(w, &a->net.ip)))
 			r = addr_delete(nl, a, e);
 		if (r == -EADDRNOTAVAIL || r == -ENODEV)
 			r = 0;

@@ -8,7 +8,7 @@
 
 #define DEVICE_MACS_MAX 4
 
-struct device_wish {
+struct device_config {
 	struct ip ips[FLOATING_IPS_MAX];
 	size_t count;
 	char interface[LINK_NAME_MAX]; /* "": by subnet */
@@ -26,15 +26,15 @@ struct floating_device {
 };
 
 /* An error continues a sentence about the host: "has no carrier on eth0". */
-int device_find(struct nl *nl, const struct device_wish *w,
+int device_find(struct nl *nl, const struct device_config *w,
 		struct floating_device *ret, struct err *e);
 /* lifetime_s 0: without an end. */
-int device_configure(struct nl *nl, const struct device_wish *w, int link,
+int device_configure(struct nl *nl, const struct device_config *w, int link,
 		     uint32_t lifetime_s, struct err *e);
 /* Removes the IPs from all devices but kept_link, which may be 0. w NULL: all
  * floating addresses. */
-int device_release(struct nl *nl, const struct device_wish *w, int kept_link,
+int device_release(struct nl *nl, const struct device_config *w, int kept_link,
 		   struct err *e);
-bool device_wishes(const struct device_wish *w, const struct ip *ip);
+bool device_wants(const struct device_config *w, const struct ip *ip);
 
 #endif

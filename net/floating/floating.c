@@ -26,9 +26,9 @@
 
 struct watch {
 	struct list link;
-	struct device_wish wish;
+	struct device_config wanted;
 	struct floating_device device;
-	struct floating_news told; /* the last NEWS_DEVICE */
+	struct floating_news reported; /* the last NEWS_DEVICE */
 	bool is_configured, asks_router;
 	struct handover handover;
 	ev_timer look;	    /* for open connections, while it lingers */
@@ -89,7 +89,7 @@ take_frame(struct floating_io *io, struct watch *w, const struct frame *f,
 	if (meaning == FRAME_OTHER || from->link == 0 ||
 	    from->link != w->device.link.index || is_own(&w->device, from->mac))
 		return;
-	if (device_wishes(&w->wish, &ip))
+	if (device_wants(&w->wanted, &ip))
 		news.kind = meaning == FRAME_CLAIM ? NEWS_CLAIM : NEWS_PROBE;
 	else if (w->asks_router &&
 		 memcmp(&ip, &w->device.router, sizeof(ip)) == 0)
@@ -97,7 +97,7 @@ take_frame(struct floating_io *io, struct watch *w, const struct frame *f,
 	else
 		return;
 	w->asks_router &= news.kind != NEWS_ROUTER;
-	memcpy(news.id, w->told.id, sizeof(news.id));
+	memcpy(news.id, w->reported.id, sizeof(news.id));
 	inbox_add(io->inbox, EVENT_FLOATING, .floating = &news);
 }
 
@@ -151,8 +151,8 @@ send_frames(struct floating_io *io, struct watch *w, unsigned actions)
 	const uint8_t *mac = d->link.mac;
 	const int link = d->link.index;
 
-	for (size_t i = 0; i < w->wish.count; i++) {
-		const struct ip *ip = &w->wish.ips[i], any = ip_any(ip);
+	for (size_t i = 0; i < w->wanted.count; i++) {
+		const struct ip *ip = &w->wanted.ips[i], any = ip_any(ip);
 		const int fd = packets_for(io, ip)->io.fd;
 
 		if ((actions & ELECTION_ANNOUNCE) && ip_is_v4(ip))
@@ -162,7 +162,7 @@ send_frames(struct floating_io *io, struct watch *w, unsigned actions)
 		if (actions & ELECTION_PROBE)
 			packet_send(fd, link, frame_question(mac, &any, ip));
 	}
-	if (!(actions & ELECTION_ASK_ROUTER) || !w->told.has_router)
+	if (!(actions & ELECTION_ASK_ROUTER) || !w->reported.has_router)
 		return;
 	w->asks_router = true;
 	packet_send(packets_for(io, &d->router)->io.fd, link,
@@ -209,18 +209,18 @@ find_device(struct floating_io *io, struct watch *w, struct err *e)
 	int r = open_netlink(io, e);
 
 	if (r == 0)
-		r = device_find(io->nl, &w->wish, &w->device, e);
-	if (r < 0 || w->wish.is_routed)
+		r = device_find(io->nl, &w->wanted, &w->device, e);
+	if (r < 0 || w->wanted.is_routed)
 		return r;
-	for (size_t i = 0; i < w->wish.count && r == 0; i++)
-		r = open_packets(io, &w->wish.ips[i], e);
+	for (size_t i = 0; i < w->wanted.count && r == 0; i++)
+		r = open_packets(io, &w->wanted.ips[i], e);
 	return r < 0 ? r : open_packets(io, &w->device.router, e);
 }
 
 static void
 tell(struct floating_io *io, struct watch *w, const char *trouble)
 {
-	struct floating_news *news = &w->told;
+	struct floating_news *news = &w->reported;
 
 	news->kind = NEWS_DEVICE;
 	news->mac = mac_number(w->device.link.mac);
@@ -244,7 +244,7 @@ release(struct floating_io *io, const struct watch *w, int kept_link)
 	struct err e;
 
 	if (io->nl != NULL &&
-	    device_release(io->nl, &w->wish, kept_link, &e) < 0)
+	    device_release(io->nl, &w->wanted, kept_link, &e) < 0)
 		log_event(LOG_WARN, e.msg);
 }
 
@@ -257,13 +257,13 @@ look(struct floating_io *io, struct watch *w)
 	int r = find_device(io, w, &e);
 	const char *trouble = r < 0 ? e.msg : "";
 
-	if (r == -EAGAIN && w->told.kind != 0)
+	if (r == -EAGAIN && w->reported.kind != 0)
 		return; /* addresses are changing, so it checks again */
-	if (w->told.kind != 0 && str_eq(trouble, w->told.trouble) &&
-	    w->told.mac == mac_number(d->link.mac) &&
-	    memcmp(&w->told.own, &d->own, sizeof(d->own)) == 0 &&
-	    w->told.has_router != nl_ip_is_none(&d->router) &&
-	    (!w->is_configured || d->configured >= w->wish.count))
+	if (w->reported.kind != 0 && str_eq(trouble, w->reported.trouble) &&
+	    w->reported.mac == mac_number(d->link.mac) &&
+	    memcmp(&w->reported.own, &d->own, sizeof(d->own)) == 0 &&
+	    w->reported.has_router != nl_ip_is_none(&d->router) &&
+	    (!w->is_configured || d->configured >= w->wanted.count))
 		return;
 	if (d->configured == 0)
 		release(io, w, is_lingering(w) ? LOOPBACK : 0);
@@ -299,8 +299,8 @@ configure(struct floating_io *io, struct watch *w, uint32_t lifetime_s)
 	struct err e;
 
 	w->is_configured = true;
-	if (device_configure(io->nl, &w->wish, w->device.link.index, lifetime_s,
-			     &e) == 0)
+	if (device_configure(io->nl, &w->wanted, w->device.link.index,
+			     lifetime_s, &e) == 0)
 		return;
 	w->retry_at = ev_now(io->loop) + RETRY_S;
 	tell(io, w, e.msg);
@@ -325,9 +325,9 @@ change_rules(struct watch *w, const struct floating_handover *to)
 }
 
 static void
-tell_finished(struct floating_io *io, const struct watch *w)
+report_finished(struct floating_io *io, const struct watch *w)
 {
-	struct floating_news news = w->told;
+	struct floating_news news = w->reported;
 
 	news.kind = NEWS_FINISHED;
 	inbox_add(io->inbox, EVENT_FLOATING, .floating = &news);
@@ -338,7 +338,7 @@ linger(struct floating_io *io, struct watch *w, ev_tstamp look_s)
 {
 	struct err e;
 
-	if (is_lingering(w) && device_configure(io->nl, &w->wish, LOOPBACK,
+	if (is_lingering(w) && device_configure(io->nl, &w->wanted, LOOPBACK,
 						ELECTION_LIFETIME_S, &e) == 0) {
 		w->look.repeat = look_s;
 		ev_timer_again(io->loop, &w->look);
@@ -346,7 +346,7 @@ linger(struct floating_io *io, struct watch *w, ev_tstamp look_s)
 	}
 	ev_timer_stop(io->loop, &w->look);
 	release(io, w, 0);
-	tell_finished(io, w);
+	report_finished(io, w);
 }
 
 /* Reading the connections takes long on a busy host, so the pauses grow. */
@@ -356,12 +356,12 @@ on_look(struct ev_loop *loop, ev_timer *t, int revents)
 	struct watch *w = container_of(t, struct watch, look);
 
 	(void)loop, (void)revents;
-	if (ct_has_open(w->wish.ips, w->wish.count))
+	if (ct_has_open(w->wanted.ips, w->wanted.count))
 		linger(t->data, w,
 		       t->repeat < RETRY_S / 2 ? t->repeat + LOOK_S / 2
 					       : t->repeat);
 	else
-		tell_finished(t->data, w);
+		report_finished(t->data, w);
 }
 
 /* ---- orders -------------------------------------------------------------- */
@@ -373,24 +373,24 @@ watch_of(struct floating_io *io, const struct floating_order *o)
 	struct watch *w;
 
 	list_each (it, &io->watches)
-		if (str_eq(container_of(it, struct watch, link)->told.id,
+		if (str_eq(container_of(it, struct watch, link)->reported.id,
 			   o->id))
 			return container_of(it, struct watch, link);
 	w = mem_new(sizeof(*w));
-	snprintf(w->told.id, sizeof(w->told.id), "%s", o->id);
-	w->wish.is_routed = o->spec->hook != NULL;
-	snprintf(w->wish.interface, sizeof(w->wish.interface), "%s",
-		 str_or(o->spec->interface, w->wish.is_routed ? "lo" : ""));
+	snprintf(w->reported.id, sizeof(w->reported.id), "%s", o->id);
+	w->wanted.is_routed = o->spec->hook != NULL;
+	snprintf(w->wanted.interface, sizeof(w->wanted.interface), "%s",
+		 str_or(o->spec->interface, w->wanted.is_routed ? "lo" : ""));
 	for (uint32_t i = 0; i < ips->count && i < FLOATING_IPS_MAX; i++)
-		w->wish.count +=
-			ip_parse(ips->v[i], &w->wish.ips[w->wish.count]);
+		w->wanted.count +=
+			ip_parse(ips->v[i], &w->wanted.ips[w->wanted.count]);
 	list_append(&io->watches, &w->link);
 	look(io, w);
 	ev_init(&w->look, on_look);
 	w->look.data = io;
-	w->handover =
-		(struct handover){ w->told.id, &w->wish, .device = &w->device };
-	if (!w->wish.is_routed)
+	w->handover = (struct handover){ w->reported.id, &w->wanted,
+					 .device = &w->device };
+	if (!w->wanted.is_routed)
 		set_rules(w, &o->handover);
 	return w;
 }
@@ -402,7 +402,7 @@ act(struct floating_io *io, struct watch *w, const struct floating_order *o)
 {
 	const bool lingered = is_lingering(w);
 	const bool ends = lingered && !o->handover.lingers;
-	const bool takes = w->told.trouble[0] == '\0' &&
+	const bool takes = w->reported.trouble[0] == '\0' &&
 			   (o->actions & (ELECTION_LEASE | ELECTION_KEEP));
 
 	if (!ends)
@@ -422,7 +422,7 @@ act(struct floating_io *io, struct watch *w, const struct floating_order *o)
 		release(io, w, takes ? w->device.link.index : 0);
 		change_rules(w, &o->handover);
 	}
-	if (w->told.trouble[0] == '\0')
+	if (w->reported.trouble[0] == '\0')
 		send_frames(io, w, o->actions);
 }
 

@@ -107,10 +107,10 @@ write_table(const struct handover *h, const struct table *t, struct err *e)
 
 	nft_table_drop(n);
 	nft_table_own(n);
-	for (size_t i = 0; i < h->wish->count; i++) {
-		if (ip_is_v4(&h->wish->ips[i]) != t->is_v4)
+	for (size_t i = 0; i < h->wanted->count; i++) {
+		if (ip_is_v4(&h->wanted->ips[i]) != t->is_v4)
 			continue;
-		t->put(n, h, &h->wish->ips[i]);
+		t->put(n, h, &h->wanted->ips[i]);
 		any = true;
 	}
 	return any ? nft_commit_by(n, h->nl, e) : 0;

@@ -13,7 +13,7 @@
 
 struct handover {
 	const char *address_id; /* these three are borrowed */
-	const struct device_wish *wish;
+	const struct device_config *wanted;
 	const struct floating_device *device;
 	struct nl
 		*nl; /* owns the rules, so they end with the daemon; or NULL */

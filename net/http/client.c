@@ -118,7 +118,7 @@ name_group(gid_t gid, char ret[GROUP_NAME_MAX])
 }
 
 static int
-say_denied(const struct http_client *c, int code, struct err *e)
+explain_denied(const struct http_client *c, int code, struct err *e)
 {
 	char group[GROUP_NAME_MAX];
 	struct stat st;
@@ -144,7 +144,7 @@ cannot_connect(const struct http_client *c, int code, struct err *e)
 			"\"swarm daemon\"; on a new host, run \"swarm init\".",
 			c->host);
 	if (code == -EACCES || code == -EPERM)
-		return say_denied(c, code, e);
+		return explain_denied(c, code, e);
 	return err_set(e, code, "Cannot connect to the swarm daemon at %s: %s.",
 		       c->host, strerror(-code));
 }

@@ -44,7 +44,7 @@ struct http_parser {
 	struct buf kept[ARRAY_LEN(kept)];
 	unsigned fields, content_types, keys;
 	size_t head_max;
-	size_t fruitless_bytes; /* since the last event */
+	size_t unparsed_bytes; /* since the last event */
 	bool midway, fresh, in_head, no_body;
 	char why[WHY_MAX];
 };
@@ -218,7 +218,7 @@ begin_message(struct http_parser *ps)
 	buf_clear(&ps->content_type);
 	buf_clear(&ps->key);
 	ps->fields = ps->content_types = ps->keys = 0;
-	ps->fruitless_bytes = 0;
+	ps->unparsed_bytes = 0;
 	ps->midway = false;
 	ps->in_head = true;
 	ps->fresh = false;
@@ -320,7 +320,7 @@ after_pause(struct http_parser *ps, const char *p, size_t len)
 	check(at >= p && at <= p + len);
 	ps->got.used = (size_t)(at - p);
 	llhttp_resume(&ps->ll);
-	ps->fruitless_bytes = 0;
+	ps->unparsed_bytes = 0;
 	ps->midway = ps->got.event != HTTP_GOT_END;
 	if (ps->got.event == HTTP_GOT_END) {
 		ps->fresh = true;
@@ -355,7 +355,7 @@ http_parse(struct http_parser *ps, const char *p, size_t len)
 	 * so for a large piece only the last head_max bytes are deferred
 	 * to the next call.
 	 */
-	room = ps->head_max - ps->fruitless_bytes;
+	room = ps->head_max - ps->unparsed_bytes;
 	take = len < room ? len : room;
 	ps->got = (struct http_parsed){ .event = HTTP_MORE };
 	code = llhttp_execute(&ps->ll, p, take);
@@ -363,9 +363,9 @@ http_parse(struct http_parser *ps, const char *p, size_t len)
 		return after_pause(ps, p, take);
 	if (code != HPE_OK)
 		return bad_syntax(ps);
-	ps->fruitless_bytes += take;
+	ps->unparsed_bytes += take;
 	ps->midway = ps->midway || take > 0;
-	if (ps->fruitless_bytes >= ps->head_max)
+	if (ps->unparsed_bytes >= ps->head_max)
 		return too_long(ps);
 	ps->got.used = take;
 	return ps->got;

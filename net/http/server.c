@@ -183,7 +183,7 @@ give_to_groups(const char *path, struct err *e)
 	if ((has_docker || has_own) &&
 	    chown(path, (uid_t)-1, has_docker ? docker : own) < 0 &&
 	    errno != EPERM)
-		return err_set(e, -errno, "Cannot give %s to its group: %s.",
+		return err_set(e, -errno, "Cannot set the group of %s: %s.",
 			       path, strerror(errno));
 	return 0;
 }

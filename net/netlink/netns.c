@@ -178,6 +178,7 @@ netns_id(struct nl *nl, int netns_fd, struct err *e)
 		return err_wrap(e, code, "Cannot identify a network namespace");
 	if (id < 0)
 		return err_set(e, -ENOENT,
-			       "The network namespace has no ID in this one.");
+			       "The network namespace has no ID (nsid) in the "
+			       "current namespace.");
 	return id;
 }

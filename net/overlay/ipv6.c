@@ -88,11 +88,11 @@ ipv6_make(struct space *x)
 /* Rejects IPv6 connections that the task opens, so that its programs need not
  * wait for a timeout. */
 static int
-put_rules(struct nl *nf, const char *device, bool anew, struct err *e)
+put_rules(struct nl *nf, const char *device, bool recreate, struct err *e)
 {
 	owned(nft_freep) struct nft *n = nft_new(TABLE, NFT_BASE_BYTES);
 
-	if (anew)
+	if (recreate)
 		nft_table_renew(n);
 	else
 		nft_table_new(n);

@@ -58,11 +58,11 @@ balance(struct lb *lb, struct err *e)
 	lb_apply(lb, list, count);
 	for (size_t i = 0; i < count; i++)
 		if (ops[i].code < 0)
-			return err_set(e, ops[i].code,
-				       "The kernel rejects a service of %s: "
-				       "%s. Are its modules installed?",
-				       lb_name(lb->kind),
-				       strerror(-ops[i].code));
+			return err_set(
+				e, ops[i].code,
+				"The kernel rejects a load balancer service "
+				"(%s): %s. Are its kernel modules installed?",
+				lb_name(lb->kind), strerror(-ops[i].code));
 	code = count_whole(lb, &found, e);
 	if (code == 0 && found != count)
 		code = err_set(e, -EPROTO,

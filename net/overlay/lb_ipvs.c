@@ -51,7 +51,7 @@ set_sysctls(void *ctx, struct err *e)
 {
 	static const struct {
 		const char *name, *value;
-		bool may_lack;
+		bool may_be_missing;
 	} sysctls[] = {
 		/* Connection tracking must see the translation by IPVS:
 		 * masquerading a task that connects to itself depends on it. */
@@ -77,7 +77,7 @@ set_sysctls(void *ctx, struct err *e)
 	for (size_t i = 0; i < ARRAY_LEN(sysctls); i++) {
 		int code = sysctl_set(sysctls[i].name, sysctls[i].value, e);
 
-		if (code < 0 && !(code == -ENOENT && sysctls[i].may_lack))
+		if (code < 0 && !(code == -ENOENT && sysctls[i].may_be_missing))
 			return code;
 	}
 	return 0;
@@ -437,7 +437,7 @@ remove_foreign(const struct reading *r, const struct ipvs_service *s,
 }
 
 static void
-say_service(const struct reading *r, const struct lb_key *k, uint32_t flags)
+report_service(const struct reading *r, const struct lb_key *k, uint32_t flags)
 {
 	struct fact f;
 
@@ -459,7 +459,7 @@ read_service(struct reading *r, const struct seen *seen, bool whole,
 	}
 	if (!whole || !has_mark(r, &seen->key))
 		flags |= FACT_BROKEN;
-	say_service(r, &seen->key, flags);
+	report_service(r, &seen->key, flags);
 	r->key = &seen->key;
 	r->foreign_count = 0;
 	code = ipvs_each_dest(&r->lb->ipvs, &seen->service, got_dest, r, e);
@@ -478,7 +478,7 @@ by_seen_key(const void *a, const void *b)
 
 /* Reports set elements that have no IPVS service. */
 static void
-say_lone_marks(const struct reading *r)
+report_lone_marks(const struct reading *r)
 {
 	for (size_t i = 0; i < r->mark_count; i++) {
 		const struct seen key = { .key = r->marks[i] };
@@ -488,7 +488,7 @@ say_lone_marks(const struct reading *r)
 			seen = bsearch(&key, r->services, r->service_count,
 				       sizeof(key), by_seen_key);
 		if (seen == NULL || seen->foreign)
-			say_service(r, &r->marks[i], FACT_BROKEN);
+			report_service(r, &r->marks[i], FACT_BROKEN);
 	}
 }
 
@@ -509,7 +509,7 @@ read_all(struct reading *r, struct err *e)
 	for (size_t i = 0; i < r->service_count && code == 0; i++)
 		code = read_service(r, &r->services[i], whole, e);
 	if (code == 0)
-		say_lone_marks(r);
+		report_lone_marks(r);
 	return code;
 }
 
@@ -557,7 +557,8 @@ put_op(struct nl_request *q, const struct ipvs *v,
 						       .weight = b.weight });
 }
 
-/* A broken service may lack its IPVS service, so a change adds it first. */
+/* A broken service may be missing its IPVS service, so a change adds it
+ * first. */
 static enum ipvs_verb
 first_verb(const struct reconcile_op *op)
 {

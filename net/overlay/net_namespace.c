@@ -441,8 +441,8 @@ make_bridge(struct space *x, uint32_t mtu, struct err *e)
 /* Fails with -EEXIST while another VXLAN device has this VNI and port, for
  * example in an old namespace that a process keeps open. */
 static int
-make_vxlan(struct spaces *s, struct space *x, const struct fact *f, bool anew,
-	   struct err *e)
+make_vxlan(struct spaces *s, struct space *x, const struct fact *f,
+	   bool recreate, struct err *e)
 {
 	struct vxlan v = {
 		.name = SPACE_VXLAN,
@@ -463,12 +463,12 @@ make_vxlan(struct spaces *s, struct space *x, const struct fact *f, bool anew,
 	};
 	int r;
 
-	if (anew && x->vxlan != 0) {
+	if (recreate && x->vxlan != 0) {
 		r = link_delete_index(x->nl, x->vxlan, e);
 		if (r < 0 && r != -ENODEV)
 			return r;
 	}
-	if (anew || x->vxlan == 0) {
+	if (recreate || x->vxlan == 0) {
 		x->vxlan = 0;
 		r = link_add_vxlan(s->host, &v, e);
 		if (r < 0)

@@ -92,7 +92,8 @@ task_of(const struct fact *f)
 	return f->key.kind == FACT_BACKEND ? &f->key.to : &f->key.ip;
 }
 
-/* An address that is in use again may have new connections. */
+/* An address that is in use again may have new connections. A task may also get
+ * the address of a removed service. */
 static void
 spare(struct resets *r, const struct fact *added)
 {

@@ -250,8 +250,8 @@ put_sourceless(struct nft *n, const struct fact *f, int netns_fd)
 }
 
 static int
-put_closed(const struct fact *f, int netns_fd, const char *device, bool anew,
-	   struct err *e)
+put_closed(const struct fact *f, int netns_fd, const char *device,
+	   bool recreate, struct err *e)
 {
 	owned(nft_freep) struct nft *n = nft_new(MESH_TABLE, NFT_BASE_BYTES);
 	owned(nl_closep) struct nl *nf = NULL;
@@ -259,7 +259,7 @@ put_closed(const struct fact *f, int netns_fd, const char *device, bool anew,
 
 	if (r < 0)
 		return r;
-	if (anew)
+	if (recreate)
 		nft_table_renew(n);
 	else
 		nft_table_new(n);
@@ -278,8 +278,8 @@ put_closed(const struct fact *f, int netns_fd, const char *device, bool anew,
 /*
  * On the ingress network a task only answers and must not open connections: all
  * services with published ports are on it, with all their ports. These rules
- * reject such connections at once. callers.c enforces the same outside of the
- * task's control.
+ * reject such connections immediately. callers.c enforces the same outside of
+ * the task's control.
  */
 static int
 close_mesh(const struct fact *f, int netns_fd, const char *device,

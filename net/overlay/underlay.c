@@ -82,7 +82,7 @@ void
 underlay_adapt(struct nl *host, struct fact *facts, size_t count)
 {
 	struct ip asked = { 0 };
-	bool lacks = false;
+	bool is_missing = false;
 	struct err ignored;
 
 	for (size_t i = 0; i < count; i++) {
@@ -92,10 +92,10 @@ underlay_adapt(struct nl *host, struct fact *facts, size_t count)
 		    (v->flags & FACT_ENCRYPTED) != 0)
 			continue;
 		if (by_bytes(&asked, &v->vtep) != 0)
-			lacks = addr_find(host, &v->vtep, &ignored) ==
-				-EADDRNOTAVAIL;
+			is_missing = addr_find(host, &v->vtep, &ignored) ==
+				     -EADDRNOTAVAIL;
 		asked = v->vtep;
-		if (lacks)
+		if (is_missing)
 			v->vtep = (struct ip){ 0 };
 	}
 }

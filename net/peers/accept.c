@@ -35,7 +35,7 @@ accept_one(struct peers *p, int fd, const struct sockaddr_storage *sa)
 	ip_format(&ip, who);
 	l = link_new(p, LINK_INBOUND | ++p->inbound_last, who);
 	l->ip = ip;
-	link_move(l, STATE_SHAKES);
+	link_move(l, STATE_HANDSHAKES);
 	if (door_enter(&p->door, &l->caller, fd)) {
 		handshake_start(l, fd, NULL);
 		return;
@@ -84,12 +84,12 @@ on_retry(struct ev_loop *loop, ev_timer *w, int revents)
 void
 listener_init(struct peers *p)
 {
-	/* The link has the deadlines, SHAKE_S and ANONYMOUS_S. */
+	/* The link has the deadlines, HANDSHAKE_S and ANONYMOUS_S. */
 	static const struct door_rule rule = {
 		.name = "the port for nodes",
 		.places = UNKNOWN_MAX,
 		.share = UNKNOWN_PER_ADDRESS_MAX,
-		.yield_ms = (uint32_t)SHAKE_S * 1000,
+		.yield_ms = (uint32_t)HANDSHAKE_S * 1000,
 	};
 	struct listener *ls = &p->listener;
 

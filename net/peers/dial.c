@@ -42,7 +42,7 @@ drop_socket(struct link *l)
 }
 
 static void
-shake(struct link *l)
+handshake(struct link *l)
 {
 	int fd = l->fd;
 
@@ -50,7 +50,7 @@ shake(struct link *l)
 	ev_timer_stop(l->peers->config.loop, &l->timer);
 	l->ip = l->dial->ips[l->dial->at];
 	l->fd = -1;
-	link_move(l, STATE_SHAKES);
+	link_move(l, STATE_HANDSHAKES);
 	handshake_start(l, fd, l->dial->pin);
 	dial_free(l->dial);
 	l->dial = NULL;
@@ -124,7 +124,7 @@ dial_connected(struct link *l)
 	if (getsockopt(l->fd, SOL_SOCKET, SO_ERROR, &why, &len) < 0)
 		why = errno;
 	if (why == 0) {
-		shake(l);
+		handshake(l);
 		return;
 	}
 	drop_socket(l);

@@ -194,7 +194,7 @@ write_some(struct link *l)
 
 /* Everything is sent: send close_notify and wait for the peer to close. */
 static void
-say_bye(struct link *l)
+send_bye(struct link *l)
 {
 	uint8_t *record = l->peers->out_stage;
 
@@ -214,7 +214,7 @@ link_write(struct link *l)
 	check(l->state == STATE_UP || l->state == STATE_CLOSES);
 	write_some(l);
 	if (l->state == STATE_CLOSES && !l->said_bye && !has_output(l))
-		say_bye(l);
+		send_bye(l);
 	if (l->state != STATE_DEAD)
 		watch(l);
 }

@@ -20,7 +20,7 @@ context_size(bool client)
 }
 
 static bool
-start_client(struct shake *s, br_ssl_client_context *cc)
+start_client(struct handshake *s, br_ssl_client_context *cc)
 {
 	if (s->identity != NULL)
 		tls_identity_to_client(s->identity, cc);
@@ -29,7 +29,7 @@ start_client(struct shake *s, br_ssl_client_context *cc)
 }
 
 static bool
-start_server(struct shake *s, br_ssl_server_context *sc)
+start_server(struct handshake *s, br_ssl_server_context *sc)
 {
 	tls_identity_to_server(s->identity, sc);
 	chain_to_server(s->chain, sc);
@@ -37,7 +37,7 @@ start_server(struct shake *s, br_ssl_server_context *sc)
 }
 
 br_ssl_engine_context *
-handshake_engine_new(struct shake *s)
+handshake_engine_new(struct handshake *s)
 {
 	size_t len = context_size(s->client);
 	uint8_t *p = mem_new(len + RECORD_IN_LEN + RECORD_OUT_LEN);

@@ -1,8 +1,8 @@
 /*
  * peers.c - finds links by number, carries out orders, reports what happens to
  * links; see peers.h. Work that must follow an order runs from a timer that
- * expires at once: the loop then turns once more, and the node can process the
- * reports.
+ * expires immediately: the loop then turns once more, and the node can process
+ * the reports.
  */
 #include "net/peers/peers.h"
 
@@ -21,8 +21,8 @@
 
 static const uint32_t moves[] = {
 	[STATE_RESOLVES] = TO(CONNECTS) | TO(DEAD),
-	[STATE_CONNECTS] = TO(SHAKES) | TO(DEAD),
-	[STATE_SHAKES] = TO(UP) | TO(DEAD),
+	[STATE_CONNECTS] = TO(HANDSHAKES) | TO(DEAD),
+	[STATE_HANDSHAKES] = TO(UP) | TO(DEAD),
 	[STATE_UP] = TO(CLOSES) | TO(DEAD),
 	[STATE_CLOSES] = TO(DEAD),
 	[STATE_DEAD] = 0,
@@ -72,7 +72,7 @@ on_link_timer(struct ev_loop *loop, ev_timer *w, int revents)
 	case STATE_CLOSES:
 		link_fail(l, "this node closed it");
 		return;
-	case STATE_SHAKES:
+	case STATE_HANDSHAKES:
 	case STATE_DEAD:
 		break;
 	}
@@ -123,9 +123,9 @@ link_new(struct peers *p, uint64_t id, const char *who)
 }
 
 /*
- * A thousand connections that arrive at once leave more free memory than used
- * memory behind, fragmented. Return it to the kernel once all handshakes are
- * done.
+ * A thousand connections that arrive simultaneously leave more free memory than
+ * used memory behind, fragmented. Return it to the kernel once all handshakes
+ * are done.
  */
 static void
 on_trim(struct ev_loop *loop, ev_timer *w, int revents)
@@ -165,9 +165,10 @@ link_strip(struct link *l)
 	if (l->fd >= 0)
 		close(l->fd);
 	l->fd = -1;
-	if (l->shake != NULL)
-		l->shake->link = NULL; /* freed when the thread returns it */
-	l->shake = NULL;
+	if (l->handshake != NULL)
+		l->handshake->link =
+			NULL; /* freed when the thread returns it */
+	l->handshake = NULL;
 	dial_free(l->dial);
 	l->dial = NULL;
 	link_known(l);
@@ -290,14 +291,14 @@ make_stages(struct peers *p)
 }
 
 void
-link_established(struct link *l, struct shake *s)
+link_established(struct link *l, struct handshake *s)
 {
 	struct peers *p = l->peers;
 
 	check(s->code == 0 && l->fd < 0);
 	link_move(l, STATE_UP);
 	make_stages(p);
-	l->shake = NULL;
+	l->handshake = NULL;
 	l->fd = s->fd;
 	cipher_init(&l->cipher, s->engine);
 	s->fd = -1;

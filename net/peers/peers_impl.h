@@ -3,13 +3,13 @@
  *
  * States of a link:
  *
- *	RESOLVES -> CONNECTS -> SHAKES -> UP -> CLOSES -> DEAD
+ *	RESOLVES -> CONNECTS -> HANDSHAKES -> UP -> CLOSES -> DEAD
  *
  * A link starts in any of the first three states and may become DEAD from any
  * state. It belongs to the loop's thread; only during the TLS handshake its
- * socket and engine belong to a thread of the pool (struct shake). A dead link
- * is kept until the loop has reported its end, which never happens from within
- * an order.
+ * socket and engine belong to a thread of the pool (struct handshake). A dead
+ *link is kept until the loop has reported its end, which never happens from
+ *within an order.
  */
 #ifndef NET_PEERS_PEERS_IMPL_H
 #define NET_PEERS_PEERS_IMPL_H
@@ -39,7 +39,7 @@
 #define RESOLVE_S 4.
 #define CONNECT_S 3.
 #define CONNECT_NEXT_S 1. /* if there is another address to try */
-#define SHAKE_S 5.
+#define HANDSHAKE_S 5.
 #define CLOSE_S 1.     /* without any progress in sending */
 #define CLOSE_MAX_S 5. /* for sending everything */
 #define TRIM_S 5.
@@ -61,7 +61,7 @@
 enum link_state {
 	STATE_RESOLVES = 1,
 	STATE_CONNECTS,
-	STATE_SHAKES,
+	STATE_HANDSHAKES,
 	STATE_UP,
 	STATE_CLOSES,
 	STATE_DEAD,
@@ -90,11 +90,11 @@ struct link {
 	ev_timer timer;
 	ev_tstamp closes_until;
 	struct ip ip;
-	char *who;	      /* address or node, for error messages */
-	char *err;	      /* why the link died */
-	struct dial *dial;    /* until the handshake starts */
-	struct shake *shake;  /* in SHAKES */
-	struct cipher cipher; /* from UP on */
+	char *who;		     /* address or node, for error messages */
+	char *err;		     /* why the link died */
+	struct dial *dial;	     /* until the handshake starts */
+	struct handshake *handshake; /* in HANDSHAKES */
+	struct cipher cipher;	     /* from UP on */
 	struct frames in;
 	uint32_t messages; /* received on an anonymous link */
 	struct out *first, *last;
@@ -132,7 +132,7 @@ struct dial {
 
 /* A TLS handshake; belongs to a thread from handshake_start() until it is
  * finished. */
-struct shake {
+struct handshake {
 	struct work work;
 	/* loop only; NULL: the result is not needed any more */
 	struct link *link;
@@ -163,7 +163,7 @@ struct pool_thread {
 	struct list inbox; /* under mutex */
 	bool stop;	   /* under mutex */
 	/* This thread only: */
-	struct list shakes;
+	struct list handshakes;
 	struct list hellos, late; /* wait for their turn; the oldest first */
 	ev_idle turn;		  /* active while any does */
 };
@@ -229,7 +229,7 @@ void link_move(struct link *l, enum link_state to);
  * reason. */
 void link_fail(struct link *l, const char *fmt, ...) printf_like(2, 3);
 /* Takes the socket and the ciphers of a completed handshake. */
-void link_established(struct link *l, struct shake *s);
+void link_established(struct link *l, struct handshake *s);
 /* Frees a new link without a report. */
 void link_discard(struct link *l);
 void peers_later(struct peers *p);
@@ -264,7 +264,7 @@ struct resolve *resolve_start(struct link *l, const char *host);
 
 /* handshake.c */
 /* Allocates the engine's context and its buffers as one block. */
-br_ssl_engine_context *handshake_engine_new(struct shake *s);
+br_ssl_engine_context *handshake_engine_new(struct handshake *s);
 void engine_free(br_ssl_engine_context *e); /* wipes the keys; e may be NULL */
 
 /* engine.c */

@@ -5,9 +5,10 @@
  * times out. Each thread starts with its first connection, so a single-node
  * cluster has none.
  *
- * A thousand nodes may call at once. If all their handshakes advanced together,
- * all would miss their deadlines, and the work would be lost. So handshakes
- * that were begun go first, and each turn of the loop begins only one more.
+ * A thousand nodes may call simultaneously. If all their handshakes advanced
+ * together, all would miss their deadlines, and the work would be lost. So
+ * handshakes that were begun go first, and each turn of the loop begins only
+ * one more.
  */
 #include <errno.h>
 #include <poll.h>
@@ -30,7 +31,7 @@
 
 /* s may be NULL */
 static void
-shake_free(struct shake *s)
+handshake_free(struct handshake *s)
 {
 	if (s == NULL)
 		return;
@@ -46,9 +47,9 @@ shake_free(struct shake *s)
 
 /* Called on the main loop. */
 static void
-finish_shake(struct work *work)
+finish_handshake(struct work *work)
 {
-	struct shake *s = container_of(work, struct shake, work);
+	struct handshake *s = container_of(work, struct handshake, work);
 	struct link *l = s->link;
 
 	if (l != NULL && s->code == 0) {
@@ -56,17 +57,17 @@ finish_shake(struct work *work)
 	} else if (l != NULL) {
 		if (l->inbound && s->code == -ETIMEDOUT)
 			door_refuse(&l->peers->door, s->fd, s->err.msg);
-		l->shake = NULL;
+		l->handshake = NULL;
 		l->reason = s->err.reason;
 		link_fail(l, "%s", s->err.msg);
 	}
-	shake_free(s);
+	handshake_free(s);
 }
 
 /* ---- on the pool's threads ------------------------------------------ */
 
 static void
-give_back(struct shake *s, int code)
+give_back(struct handshake *s, int code)
 {
 	ev_io_stop(s->thread->loop, &s->io);
 	ev_timer_stop(s->thread->loop, &s->timer);
@@ -77,7 +78,7 @@ give_back(struct shake *s, int code)
 }
 
 static void
-wait_for(struct shake *s, int events)
+wait_for(struct handshake *s, int events)
 {
 	if (ev_is_active(&s->io) &&
 	    (s->io.events & (EV_READ | EV_WRITE)) == events)
@@ -92,7 +93,7 @@ wait_for(struct shake *s, int events)
  * handshake is not encrypted at that point, so the alert is a constant.
  */
 static void
-say_bad_certificate(const struct shake *s)
+send_cert_alert(const struct handshake *s)
 {
 	static const uint8_t alert[] = { 0x15, 0x03, 0x03, 0, 2, 2, 42 };
 
@@ -105,7 +106,7 @@ say_bad_certificate(const struct shake *s)
  * alert. So wait for the peer to close first.
  */
 static void
-linger(struct shake *s, int code)
+linger(struct handshake *s, int code)
 {
 	s->lingers = true;
 	s->code = code;
@@ -117,7 +118,7 @@ linger(struct shake *s, int code)
 }
 
 static void
-discard(struct shake *s)
+discard(struct handshake *s)
 {
 	uint8_t bytes[4096];
 	ssize_t n = recv(s->fd, bytes, sizeof(bytes), 0);
@@ -128,7 +129,7 @@ discard(struct shake *s)
 
 /* The handshake has finished, successfully or not. */
 static void
-conclude(struct shake *s, bool through)
+conclude(struct handshake *s, bool through)
 {
 	int error = br_ssl_engine_last_error(s->engine);
 	int r = chain_peer(s->chain, &s->peer, &s->err);
@@ -138,7 +139,7 @@ conclude(struct shake *s, bool through)
 		return;
 	}
 	if (r == -EACCES)
-		say_bad_certificate(s);
+		send_cert_alert(s);
 	if (r == -EAGAIN) {
 		check(!through);
 		r = err_set(&s->err, -EPROTO, "the TLS handshake failed: %s",
@@ -164,7 +165,7 @@ after(ssize_t n, struct err *e)
 }
 
 static int
-put_record(struct shake *s)
+put_record(struct handshake *s)
 {
 	size_t len;
 	const uint8_t *p = br_ssl_engine_sendrec_buf(s->engine, &len);
@@ -176,7 +177,7 @@ put_record(struct shake *s)
 }
 
 static int
-get_record(struct shake *s)
+get_record(struct handshake *s)
 {
 	size_t len;
 	uint8_t *p = br_ssl_engine_recvrec_buf(s->engine, &len);
@@ -188,7 +189,7 @@ get_record(struct shake *s)
 }
 
 static void
-go_on(struct shake *s)
+proceed(struct handshake *s)
 {
 	for (;;) {
 		unsigned state = br_ssl_engine_current_state(s->engine);
@@ -217,7 +218,7 @@ go_on(struct shake *s)
 }
 
 static void
-start_engine(struct shake *s)
+start_engine(struct handshake *s)
 {
 	struct chain_config config = { .roots = s->roots,
 				       .pin = s->pin,
@@ -229,18 +230,18 @@ start_engine(struct shake *s)
 
 /* Spends no cryptography on a caller that has given up. */
 static void
-answer(struct shake *s)
+answer(struct handshake *s)
 {
 	struct pollfd p = { .fd = s->fd, .events = POLLRDHUP };
 
 	if (poll(&p, 1, 0) > 0)
 		give_back(s, after(0, &s->err));
 	else
-		go_on(s);
+		proceed(s);
 }
 
 static void
-enqueue(struct shake *s)
+enqueue(struct handshake *s)
 {
 	struct pool_thread *t = s->thread;
 
@@ -251,11 +252,11 @@ enqueue(struct shake *s)
 }
 
 /* Returns the oldest caller that is not late, or else the newest, or NULL. */
-static struct shake *
+static struct handshake *
 next_in_turn(struct pool_thread *t)
 {
 	list_each_safe (it, tmp, &t->hellos) {
-		struct shake *s = container_of(it, struct shake, queue);
+		struct handshake *s = container_of(it, struct handshake, queue);
 
 		if (ev_now(t->loop) - s->queued_at < LATE_S)
 			return s;
@@ -264,13 +265,13 @@ next_in_turn(struct pool_thread *t)
 	}
 	return list_empty(&t->late)
 		       ? NULL
-		       : container_of(t->late.prev, struct shake, queue);
+		       : container_of(t->late.prev, struct handshake, queue);
 }
 
 static void
 on_turn(struct ev_loop *loop, ev_idle *w, int revents)
 {
-	struct shake *s =
+	struct handshake *s =
 		next_in_turn(container_of(w, struct pool_thread, turn));
 
 	(void)revents;
@@ -286,13 +287,13 @@ on_turn(struct ev_loop *loop, ev_idle *w, int revents)
 static void
 on_io(struct ev_loop *loop, ev_io *w, int revents)
 {
-	struct shake *s = container_of(w, struct shake, io);
+	struct handshake *s = container_of(w, struct handshake, io);
 
 	(void)loop, (void)revents;
 	if (s->lingers)
 		discard(s);
 	else if (s->client)
-		go_on(s);
+		proceed(s);
 	else if (s->engine == NULL)
 		enqueue(s);
 	else
@@ -302,7 +303,7 @@ on_io(struct ev_loop *loop, ev_io *w, int revents)
 static void
 on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 {
-	struct shake *s = container_of(w, struct shake, timer);
+	struct handshake *s = container_of(w, struct handshake, timer);
 
 	(void)loop, (void)revents;
 	if (s->lingers)
@@ -311,18 +312,18 @@ on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 		give_back(s,
 			  err_set(&s->err, -ETIMEDOUT,
 				  "the TLS handshake took more than %d seconds",
-				  (int)SHAKE_S));
+				  (int)HANDSHAKE_S));
 }
 
 static void
-begin(struct shake *s)
+begin(struct handshake *s)
 {
 	struct pool_thread *t = s->thread;
 
-	list_append(&t->shakes, &s->work.node);
+	list_append(&t->handshakes, &s->work.node);
 	list_init(&s->queue);
 	ev_init(&s->io, on_io);
-	ev_timer_init(&s->timer, on_timer, SHAKE_S, 0.);
+	ev_timer_init(&s->timer, on_timer, HANDSHAKE_S, 0.);
 	ev_set_priority(&s->timer, EV_MINPRI); /* as in link_new() */
 	ev_timer_start(t->loop, &s->timer);
 	if (!s->client) {
@@ -330,19 +331,19 @@ begin(struct shake *s)
 		return;
 	}
 	start_engine(s);
-	go_on(s);
+	proceed(s);
 }
 
 /* Returns NULL if the inbox is empty. */
-static struct shake *
+static struct handshake *
 next_of_inbox(struct pool_thread *t, bool *stop)
 {
-	struct shake *s = NULL;
+	struct handshake *s = NULL;
 
 	pthread_mutex_lock(&t->mutex);
 	*stop = t->stop;
 	if (!list_empty(&t->inbox)) {
-		s = container_of(t->inbox.next, struct shake, work.node);
+		s = container_of(t->inbox.next, struct handshake, work.node);
 		list_remove(&s->work.node);
 	}
 	pthread_mutex_unlock(&t->mutex);
@@ -353,14 +354,14 @@ static void
 on_wake(struct ev_loop *loop, ev_async *w, int revents)
 {
 	struct pool_thread *t = container_of(w, struct pool_thread, wake);
-	struct shake *s;
+	struct handshake *s;
 	bool stop;
 
 	(void)revents;
 	ev_now_update(loop); /* timers are relative to this time */
 	while ((s = next_of_inbox(t, &stop)) != NULL) {
 		if (stop)
-			shake_free(s);
+			handshake_free(s);
 		else
 			begin(s);
 	}
@@ -377,13 +378,14 @@ run(void *ctx)
 	 * hosts. */
 	(void)setpriority(PRIO_PROCESS, (id_t)gettid(), POOL_NICE);
 	ev_run(t->loop, 0);
-	list_each_safe (it, tmp, &t->shakes) {
-		struct shake *s = container_of(it, struct shake, work.node);
+	list_each_safe (it, tmp, &t->handshakes) {
+		struct handshake *s =
+			container_of(it, struct handshake, work.node);
 
 		ev_io_stop(t->loop, &s->io);
 		ev_timer_stop(t->loop, &s->timer);
 		list_remove(it);
-		shake_free(s);
+		handshake_free(s);
 	}
 	return NULL;
 }
@@ -412,12 +414,12 @@ handshake_start(struct link *l, int fd, const char *pin)
 {
 	struct peers *p = l->peers;
 	struct pool_thread *t = &p->pool[p->pool_next++ % POOL_THREADS];
-	struct shake *s = mem_new(sizeof(*s));
+	struct handshake *s = mem_new(sizeof(*s));
 
 	if (t->loop == NULL)
 		start_thread(t);
 
-	s->work = (struct work){ .finish = finish_shake, .peers = p };
+	s->work = (struct work){ .finish = finish_handshake, .peers = p };
 	s->link = l;
 	s->fd = fd;
 	s->client = !l->inbound;
@@ -427,7 +429,7 @@ handshake_start(struct link *l, int fd, const char *pin)
 		s->identity = tls_identity_ref(p->identity);
 		s->roots = tls_roots_ref(p->roots);
 	}
-	l->shake = s;
+	l->handshake = s;
 	pthread_mutex_lock(&t->mutex);
 	list_append(&t->inbox, &s->work.node);
 	pthread_mutex_unlock(&t->mutex);
@@ -443,7 +445,7 @@ pool_init(struct peers *p)
 		t->peers = p;
 		pthread_mutex_init(&t->mutex, NULL);
 		list_init(&t->inbox);
-		list_init(&t->shakes);
+		list_init(&t->handshakes);
 		list_init(&t->hellos);
 		list_init(&t->late);
 	}

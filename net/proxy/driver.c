@@ -33,9 +33,9 @@
 #define FEW_BACKENDS 8
 #define POLL_MS 25
 #define RETRY_MS 3000
-#define PATIENCE_MS 2000 /* before a closed port or socket is reported */
+#define TIMEOUT_MS 2000	 /* before a closed port or socket is reported */
 #define RETIRED_MAX 4096 /* more stay until the next reload */
-#define TELL_MS 9000	 /* a report is repeated with new times */
+#define REPORT_MS 9000	 /* a report is repeated with new times */
 #define REPORTED_MAX 256
 #define REFUSAL_MAX 200
 #define PEM_MAX 24000 /* a command must fit HAProxy's buffer */
@@ -57,9 +57,9 @@ struct proxy_driver {
 	struct questions questions;
 	struct sample sample;
 	struct traffic traffic;
-	uint64_t count_ms;	     /* when to count the requests next */
-	uint64_t apply_ms;	     /* when to change the worker next */
-	uint64_t told_ms, told_hash; /* of the last report */
+	uint64_t count_ms; /* when to count the requests next */
+	uint64_t apply_ms; /* when to change the worker next */
+	uint64_t reported_ms, reported_hash; /* of the last report */
 };
 
 struct proxy_driver *
@@ -119,7 +119,7 @@ proxy_driver_order(struct proxy_driver *d, struct proxy_parcel order)
 	if (d->wanted != d->running)
 		proxy_table_free(d->wanted);
 	d->wanted = t;
-	d->apply_ms = d->told_ms = 0;
+	d->apply_ms = d->reported_ms = 0;
 }
 
 static void
@@ -274,7 +274,7 @@ count_requests(struct proxy_driver *d)
 
 /* Returns whether another program listens on a port that HAProxy needs. */
 static bool
-lacks_port(struct proxy_driver *d)
+is_missing_port(struct proxy_driver *d)
 {
 	const uint16_t ports[] = {
 		PROXY_HTTP_PORT, PROXY_HTTPS_PORT,
@@ -317,7 +317,7 @@ reload(struct proxy_driver *d, struct arena *a)
 						  (long long)clock_wall_ns()) };
 	/* A master that cannot bind would pause the worker that serves. */
 	bool may = (d->serves && d->wanted->settings->metrics_port == 0) ||
-		   !lacks_port(d);
+		   !is_missing_port(d);
 	bool done = may && try_reload(d, &h);
 
 	h.only_loaded = !done;
@@ -490,7 +490,8 @@ describe(struct proxy_driver *d, struct arena *a, struct proxy_report *r)
 
 /* Most steps change only the times of the evidence. */
 static bool
-is_worth_telling(struct proxy_driver *d, struct proxy_report r, struct arena *a)
+is_worth_reporting(struct proxy_driver *d, struct proxy_report r,
+		   struct arena *a)
 {
 	struct bytes packed;
 	uint64_t hash;
@@ -499,11 +500,11 @@ is_worth_telling(struct proxy_driver *d, struct proxy_report r, struct arena *a)
 	r.news.connection_ms = r.news.connection_ms != 0;
 	packed = model_packed(&proxy_report_type, &r, a);
 	hash = net_item_hash(packed.p, packed.len);
-	if (hash == d->told_hash && d->told_ms != 0 &&
-	    clock_mono_ms() < d->told_ms + TELL_MS)
+	if (hash == d->reported_hash && d->reported_ms != 0 &&
+	    clock_mono_ms() < d->reported_ms + REPORT_MS)
 		return false;
-	d->told_hash = hash;
-	d->told_ms = clock_mono_ms();
+	d->reported_hash = hash;
+	d->reported_ms = clock_mono_ms();
 	return true;
 }
 
@@ -516,7 +517,7 @@ hand_over(struct proxy_driver *d, struct arena *a, struct proxy_report *ret)
 	if (d->running != d->wanted || pid == 0 || pid == d->next_pid)
 		return false;
 	d->next_pid = pid;
-	d->told_ms = 0;
+	d->reported_ms = 0;
 	handover_run(d->dir, d->wanted, a, ret);
 	return true;
 }
@@ -531,7 +532,7 @@ proxy_driver_step(struct proxy_driver *d, struct arena *a,
 		return UINT64_MAX;
 	if (d->is_met || meet(d, a))
 		work(d, a);
-	else if (clock_mono_ms() < d->began_ms + PATIENCE_MS)
+	else if (clock_mono_ms() < d->began_ms + TIMEOUT_MS)
 		return clock_mono_ms() + POLL_MS;
 	else
 		wake_at(d, clock_mono_ms() + RETRY_MS);
@@ -554,7 +555,7 @@ proxy_driver_step(struct proxy_driver *d, struct arena *a,
 		describe(d, a, ret);
 	pulse_describe(&d->pulse, ret);
 	traffic_describe(&d->traffic, a, &ret->news);
-	if (!is_worth_telling(d, *ret, a))
+	if (!is_worth_reporting(d, *ret, a))
 		ret->task_id = NULL;
 	return d->next_ms;
 }

@@ -38,7 +38,7 @@ begin(struct probes *p, struct proxy_table *t, uint64_t now_ms)
 		snprintf(p->of[p->count].gate, PROBE_KEY_MAX, "%s", g->key);
 		p->of[p->count].until_ms =
 			now_ms +
-			evidence_patience_ms(&g->watch.evidence, CHECK_TASK);
+			evidence_timeout_ms(&g->watch.evidence, CHECK_TASK);
 		knock_begin(&p->knocks[p->count++], &g->ip, g->port);
 	}
 	return p->count > before;

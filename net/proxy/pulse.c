@@ -38,12 +38,12 @@ expects_proxy_protocol(const struct proxy_settings *s)
 /* The kernel accepts the connection for a proxy that hangs. If it does not, the
  * cause may be a firewall, which is the subject of another check. */
 static enum check_outcome
-ask(const struct proxy_table *t, uint64_t patience_ms)
+ask(const struct proxy_table *t, uint64_t timeout_ms)
 {
 	const char *request = expects_proxy_protocol(t->settings)
 				      ? "PROXY UNKNOWN\r\n" REQUEST
 				      : REQUEST;
-	const uint64_t until_ms = clock_mono_ms() + patience_ms;
+	const uint64_t until_ms = clock_mono_ms() + timeout_ms;
 	const struct ip here = nl_ip_v4(INADDR_LOOPBACK);
 	own_fd int fd = knock_with(
 		&here, PROXY_HTTP_PORT,
@@ -107,7 +107,7 @@ pulse_step(struct pulse *p, const struct proxy_table *t, int dir)
 	e->pace = t->order.is_urgent ? PACE_URGENT : PACE_USUAL;
 	if (evidence_due_ms(e, CHECK_PROXY) <= clock_mono_ms()) {
 		const enum check_outcome outcome =
-			ask(t, evidence_patience_ms(e, CHECK_PROXY));
+			ask(t, evidence_timeout_ms(e, CHECK_PROXY));
 
 		evidence_record(e, CHECK_PROXY, outcome, clock_mono_ms());
 		note_fault(&p->silent_ms, e->has_failed, clock_mono_ms());

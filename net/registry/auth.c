@@ -154,8 +154,9 @@ follow(struct registry *r, const struct fetch *f, struct token_ask *t,
 	    (t->url.tls || !to.tls || !str_eq(to.host, t->url.host))) {
 		if (t->send.body != NULL || r->is_login)
 			return err_set(e, -EPROTO,
-				       "it redirects to %s port %u, which is "
-				       "not sent this registry's login",
+				       "it redirects to %s port %u, but this "
+				       "registry's credentials are not sent to "
+				       "other hosts",
 				       to.host, to.port);
 		t->send.authorization = NULL;
 		t->dial.identity = NULL;

@@ -41,12 +41,12 @@ static void
 give_all_layers(struct pull *p, const struct share_sources *from,
 		uint32_t count)
 {
-	p->givers.keys.v = arena_array(&p->r->a, count, sizeof(*from));
-	p->givers.keys.count = count;
+	p->providers.keys.v = arena_array(&p->r->a, count, sizeof(*from));
+	p->providers.keys.count = count;
 	for (uint32_t i = 0; i < count; i++)
 		/* Begins with another node for each layer. */
 		for (uint32_t k = 0; k < from->addrs.count; k++)
-			strings_add(&p->givers.keys.v[i].addrs, &p->r->a,
+			strings_add(&p->providers.keys.v[i].addrs, &p->r->a,
 				    from->addrs.v[(i + k) % from->addrs.count]);
 }
 
@@ -84,7 +84,7 @@ wait_for_others(struct pull *p, struct waiting *w,
 	const struct image_ref *ref = &p->r->ref;
 	int64_t ms = answer->wait_ms;
 
-	/* The leader told this node to wait, and is gone. There will be a new
+	/* The leader asked this node to wait, and is gone. There will be a new
 	 * one soon, and the nodes that wait must not all ask the registry. */
 	if (answer->keys.count == 0 && w->said && w->unanswered++ < AGAIN_MAX)
 		ms = AGAIN_MS;
@@ -224,10 +224,10 @@ fill(struct pull *p, const struct transfer *s, struct err *e)
 }
 
 static struct strings
-givers_of(struct pull *p, uint32_t i)
+providers_of(struct pull *p, uint32_t i)
 {
-	return i < p->givers.keys.count ? p->givers.keys.v[i].addrs
-					: (struct strings){ 0 };
+	return i < p->providers.keys.count ? p->providers.keys.v[i].addrs
+					   : (struct strings){ 0 };
 }
 
 /* Asks for more nodes. */
@@ -271,7 +271,7 @@ peer_pull_layer(struct pull *p, const struct parts *it, uint32_t i,
 		struct err *e)
 {
 	const struct strings *ids = &it->image.rootfs.diff_ids;
-	struct strings from = givers_of(p, i);
+	struct strings from = providers_of(p, i);
 	unsigned attempts = 0;
 	int code = 1;
 
@@ -314,5 +314,5 @@ peer_pull_find_layers(struct pull *p, const struct parts *it, struct err *e)
 	if (p->r->peers == NULL)
 		return 0;
 	return peer_source_ask(p->r->peers, p->out.report_fd, SHARE_HOLDERS,
-			       &it->image.rootfs.diff_ids, &p->givers, e);
+			       &it->image.rootfs.diff_ids, &p->providers, e);
 }

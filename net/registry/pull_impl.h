@@ -15,10 +15,10 @@ struct pull {
 	bool loaded; /* a node serves it; no registry is known to have it */
 	const char *keeper; /* as in struct share_answer */
 	/* The nodes that can give each layer, or nothing. */
-	struct share_answer givers;
+	struct share_answer providers;
 };
 
-/* What an image consists of, except for the layers' contents. */
+/* The parts of an image, except for the layers' contents. */
 struct parts {
 	struct text root, manifest, config;
 	struct text indexes[OCI_INDEXES_MAX - 1]; /* below the root */

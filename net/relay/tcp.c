@@ -12,7 +12,7 @@
 #define IDLE_S 300 /* before keepalive probes start */
 #define PROBE_S 30
 #define PROBES 5
-#define PATIENCE_S 0.25 /* for a task that may not answer on IPv6 */
+#define TIMEOUT_S 0.25 /* for a task that may not answer on IPv6 */
 
 struct side {
 	struct conn *c;
@@ -32,7 +32,7 @@ struct conn {
 	struct relay_goal goal;
 	/* with the client's address; zeros if connected over IPv4 */
 	struct relay_task called;
-	ev_timer patience; /* runs while connecting with the client's address */
+	ev_timer timeout; /* runs while connecting with the client's address */
 };
 
 static void
@@ -45,7 +45,7 @@ drop(struct conn *c)
 		close(both[i]->fd);
 		buf_fini(&both[i]->out);
 	}
-	ev_timer_stop(c->r->loop, &c->patience);
+	ev_timer_stop(c->r->loop, &c->timeout);
 	list_remove(&c->link);
 	door_leave(&c->caller);
 	mem_free(c);
@@ -139,7 +139,7 @@ call_again(struct conn *c)
 {
 	int fd = relay_dial(&c->goal, SOCK_STREAM);
 
-	ev_timer_stop(c->r->loop, &c->patience);
+	ev_timer_stop(c->r->loop, &c->timeout);
 	if (fd < 0)
 		return false;
 	c->called = (struct relay_task){ 0 };
@@ -150,9 +150,9 @@ call_again(struct conn *c)
 }
 
 static void
-on_patience_end(struct ev_loop *loop, ev_timer *t, int revents)
+on_timeout(struct ev_loop *loop, ev_timer *t, int revents)
 {
-	struct conn *c = container_of(t, struct conn, patience);
+	struct conn *c = container_of(t, struct conn, timeout);
 
 	(void)loop, (void)revents;
 	relay_no_answer(c->r, &c->called);
@@ -173,8 +173,8 @@ connected(struct side *s)
 
 	if (getsockopt(s->fd, SOL_SOCKET, SO_ERROR, &code, &len) < 0 ||
 	    code != 0)
-		return ev_is_active(&c->patience) && call_again(c);
-	ev_timer_stop(c->r->loop, &c->patience);
+		return ev_is_active(&c->timeout) && call_again(c);
+	ev_timer_stop(c->r->loop, &c->timeout);
 	s->connecting = false;
 	return true;
 }
@@ -209,11 +209,11 @@ call_task(struct conn *c, const struct in6_addr *client)
 {
 	int fd = relay_dial_as(c->r, &c->goal, client, &c->called);
 
-	ev_timer_init(&c->patience, on_patience_end, PATIENCE_S, 0.);
+	ev_timer_init(&c->timeout, on_timeout, TIMEOUT_S, 0.);
 	/* If both are due together, the answer counts. */
-	ev_set_priority(&c->patience, EV_MINPRI);
+	ev_set_priority(&c->timeout, EV_MINPRI);
 	if (fd >= 0) {
-		ev_timer_start(c->r->loop, &c->patience);
+		ev_timer_start(c->r->loop, &c->timeout);
 	} else {
 		c->called = (struct relay_task){ 0 };
 		fd = relay_dial(&c->goal, SOCK_STREAM);

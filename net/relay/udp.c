@@ -13,7 +13,7 @@
 #define ROUNDS 64 /* datagrams per readiness event */
 /* bytes; larger first datagrams are not kept for a retry */
 #define FIRST_MAX 2048
-#define PATIENCE_S 0.25
+#define TIMEOUT_S 0.25
 
 struct flow {
 	struct list link;
@@ -28,7 +28,7 @@ struct flow {
 	/* socket of a probe in progress (relay_probe()), or -1 */
 	int probe;
 	ev_io probe_io;
-	ev_timer patience;
+	ev_timer timeout;
 	int fd;
 	ev_io io;
 	ev_timer idle;
@@ -39,7 +39,7 @@ end_probe(struct flow *f)
 {
 	struct ev_loop *loop = f->p->r->loop;
 
-	ev_timer_stop(loop, &f->patience);
+	ev_timer_stop(loop, &f->timeout);
 	ev_io_stop(loop, &f->probe_io);
 	if (f->probe >= 0)
 		close(f->probe);
@@ -156,9 +156,9 @@ on_probe(struct ev_loop *loop, ev_io *io, int revents)
 }
 
 static void
-on_patience_end(struct ev_loop *loop, ev_timer *t, int revents)
+on_timeout(struct ev_loop *loop, ev_timer *t, int revents)
 {
-	struct flow *f = container_of(t, struct flow, patience);
+	struct flow *f = container_of(t, struct flow, timeout);
 
 	(void)loop, (void)revents;
 	relay_no_answer(f->p->r, &f->called);
@@ -179,7 +179,7 @@ probe(struct flow *f)
 	}
 	ev_io_set(&f->probe_io, f->probe, EV_WRITE);
 	ev_io_start(r->loop, &f->probe_io);
-	ev_timer_start(r->loop, &f->patience);
+	ev_timer_start(r->loop, &f->timeout);
 }
 
 static void
@@ -263,8 +263,8 @@ begin(struct relay_port *p, const struct sockaddr_in6 *client,
 	ev_init(&f->idle, on_idle);
 	f->idle.repeat = RELAY_UDP_IDLE_S;
 	ev_init(&f->probe_io, on_probe);
-	ev_timer_init(&f->patience, on_patience_end, PATIENCE_S, 0.);
-	ev_set_priority(&f->patience, EV_MINPRI); /* as in tcp.c */
+	ev_timer_init(&f->timeout, on_timeout, TIMEOUT_S, 0.);
+	ev_set_priority(&f->timeout, EV_MINPRI); /* as in tcp.c */
 	if (as_client)
 		f->called = called;
 	if (f->called.vni != 0)

@@ -93,7 +93,7 @@ on_caller(struct ev_loop *loop, ev_io *w, int revents)
 	ev_io_stop(loop, w);
 	if (child_start(s->c.children, &config, &s->child, &e) == 0)
 		return;
-	log_print(LOG_ERROR, "cannot give images to other nodes: %s", e.msg);
+	log_print(LOG_ERROR, "cannot serve images to other nodes: %s", e.msg);
 	on_ended(s, CHILD_KILLED);
 }
 

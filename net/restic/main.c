@@ -85,7 +85,7 @@ prepare(struct restic *r, struct err *e)
 
 /* The leader gets only short lines, and joins them. */
 static void
-say_in_pieces(const char *prefix, const char *text)
+print_in_pieces(const char *prefix, const char *text)
 {
 	while (*text != '\0') {
 		size_t len = max_u64(
@@ -97,13 +97,13 @@ say_in_pieces(const char *prefix, const char *text)
 }
 
 static void
-say_outcome(const struct restic *r)
+print_outcome(const struct restic *r)
 {
 	owned(buf_fini) struct buf facts = { 0 };
 	char when[TIME_TEXT_MAX];
 
 	model_json_write(&backup_facts_type, &r->facts, &facts);
-	say_in_pieces(BACKUP_SAYS_FACTS, buf_cstr(&facts));
+	print_in_pieces(BACKUP_SAYS_FACTS, buf_cstr(&facts));
 	time_format(r->data_at, when);
 	if (r->data_at != 0)
 		printf(BACKUP_SAYS_DONE "%s %s\n", when, r->result);
@@ -127,9 +127,9 @@ restic_main(int argc, char **argv)
 		code = restic_list(&r, &e);
 	if (code < 0)
 		r.facts.reason = reason_code((enum reason)e.reason);
-	say_outcome(&r);
+	print_outcome(&r);
 	if (code < 0)
-		say_in_pieces(BACKUP_SAYS_ERROR, e.msg);
+		print_in_pieces(BACKUP_SAYS_ERROR, e.msg);
 	restic_output_fini(&r.said);
 	arena_wipe(&r.arena);
 	return code < 0;

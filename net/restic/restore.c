@@ -17,7 +17,8 @@ read_catalog(struct restic *r, struct err *e)
 {
 	int code = restic_read_backups(r, e);
 
-	r->facts.lacks_last = code == 0 && catalog_lacks_last(&r->catalog);
+	r->facts.is_missing_last =
+		code == 0 && catalog_is_missing_last(&r->catalog);
 	return code < 0 || !str_empty(r->order.snapshot)
 		       ? code
 		       : restic_read_claims(r, e);
@@ -96,8 +97,9 @@ restore_folder(struct restic *r, const char *id, struct err *e)
 	if (code == 0 && readlink(to, (char[1]){ 0 }, 1) >= 0)
 		return err_set(
 			e, -ELOOP,
-			"that path is a symbolic link: mount the disk that it "
-			"points to, or pass its destination with --as");
+			"that path is a symbolic link: if it points to a disk "
+			"that is not mounted, mount the disk; otherwise pass "
+			"the link's target with --as");
 	if (code == 0 && has_files(to) && !r->order.may_replace)
 		return err_set(
 			e, -EEXIST,

@@ -29,8 +29,8 @@
 /* The number of the dead process may be that of a thread of the first try. */
 #define UNLOCKS_MAX 2
 /* How long trouble may last, before and after the target's first answer. */
-#define FIRST_PATIENCE_MS 30000
-#define PATIENCE_MS 900000
+#define FIRST_TIMEOUT_MS 30000
+#define TIMEOUT_MS 900000
 #define REST_S 5
 #define OPTIONS_VARIABLE "SWARM_RESTIC_OPTIONS"
 #define REST_SERVER_LEVELS 2
@@ -157,7 +157,7 @@ tick(struct watch *w)
 }
 
 static bool
-lacks_room(const struct watch *w)
+fail_for_room(const struct watch *w)
 {
 	struct statvfs s;
 
@@ -185,7 +185,8 @@ follow(struct watch *w)
 				drain(w, i);
 		if (clock_mono_ms() >= w->ticked_ms + TICK_MS)
 			tick(w);
-		if (w->r->said.is_hopeless || has_stalled(w) || lacks_room(w))
+		if (w->r->said.is_hopeless || has_stalled(w) ||
+		    fail_for_room(w))
 			return false;
 	}
 	return true;
@@ -306,7 +307,7 @@ finish(struct watch *w, struct err *e)
 		return err_wrap(e, -EIO,
 				"rest-server allows two levels of folders, and "
 				"swarm adds one: use rest:https://HOST/NAME");
-	if (lacks_room(w))
+	if (fail_for_room(w))
 		return err_set(
 			e, -ENOSPC,
 			"the node's disk would be full: free some space, or "
@@ -376,7 +377,7 @@ restic_run(struct restic *r, const struct restic_call *c, struct err *e)
 	int code = run_unlocked(r, c, e);
 	const uint64_t until_ms =
 		clock_mono_ms() +
-		(r->has_reached ? PATIENCE_MS : FIRST_PATIENCE_MS);
+		(r->has_reached ? TIMEOUT_MS : FIRST_TIMEOUT_MS);
 
 	while (code == -EIO && may_pass(r) && clock_mono_ms() < until_ms) {
 		printf(BACKUP_SAYS_PROGRESS "waiting for the target\n");

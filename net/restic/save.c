@@ -26,7 +26,7 @@ withdraw(struct restic *r, struct err *e)
 }
 
 static bool
-lacks_only_deleted_files(const struct restic *r)
+missed_only_deleted_files(const struct restic *r)
 {
 	return r->order.is_live && r->said.vanished > 0 &&
 	       r->said.vanished == r->said.file_errors;
@@ -71,8 +71,9 @@ store(struct restic *r, struct err *e)
 	}
 	code = restic_run(r, &c, e);
 	if (!str_empty(r->said.snapshot_id))
-		return code < 0 && !lacks_only_deleted_files(r) ? withdraw(r, e)
-								: 0;
+		return code < 0 && !missed_only_deleted_files(r)
+			       ? withdraw(r, e)
+			       : 0;
 	return code < 0 ? code
 			: err_set(e, -EPROTO,
 				  "restic did not report a snapshot ID");

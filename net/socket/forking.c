@@ -31,7 +31,7 @@ struct process {
 };
 
 void
-forking_tell(int door_fd, enum forking_news news)
+forking_notify(int door_fd, enum forking_news news)
 {
 	const char byte = (char)news;
 

@@ -11,7 +11,7 @@ struct forking {
 	struct door_rule rule;
 	uint32_t known_max; /* connections of callers that are known */
 	/* Runs in the new process and returns its exit code. fd blocks. door_fd
-	 * is for forking_tell(). */
+	 * is for forking_notify(). */
 	int (*serve)(void *ctx, int fd, int door_fd);
 	void *ctx;
 };
@@ -23,6 +23,6 @@ void forking_run(const struct forking *f);
 /* For door_leave(), door_busy() and door_wait(). */
 enum forking_news { FORKING_KNOWN = 1, FORKING_BUSY, FORKING_WAITS };
 /* Does nothing if door_fd is -1. */
-void forking_tell(int door_fd, enum forking_news news);
+void forking_notify(int door_fd, enum forking_news news);
 
 #endif

@@ -22,7 +22,7 @@
 #define CONF_MAX 16384
 #define LINES_MAX 100000
 #define DNS_PORT 53
-#define PATIENCE_MS 5000 /* for one question, with all servers */
+#define TIMEOUT_MS 5000 /* for one question, with all servers */
 /* For IPv6 addresses, if there is an IPv4 address with a route: some servers
  * never answer that question. */
 #define SECOND_MS 500
@@ -372,12 +372,12 @@ static int
 ask_name(struct resolve *r, const struct servers *rc, const char *name)
 {
 	struct question four = { .rc = rc, .stop_fd = r->stop_fd }, six = four;
-	int code = ask(&four, name, DNS_TYPE_A, PATIENCE_MS), second;
+	int code = ask(&four, name, DNS_TYPE_A, TIMEOUT_MS), second;
 
 	if (code == -ECANCELED || code == -ENOENT || code == -ETIMEDOUT)
 		return code;
 	second = ask(&six, name, DNS_TYPE_AAAA,
-		     keep_routed(&four.found) ? SECOND_MS : PATIENCE_MS);
+		     keep_routed(&four.found) ? SECOND_MS : TIMEOUT_MS);
 	if (second == -ECANCELED)
 		return second;
 	interleave(&four.found, &six.found, &r->found);
@@ -462,7 +462,7 @@ resolve_records(const struct resolve_files *f, const struct resolve_ask *what,
 		rc.servers[0] = *what->server;
 	else
 		read_conf(f->conf, &rc);
-	code = ask(&q, what->name, what->type, PATIENCE_MS);
+	code = ask(&q, what->name, what->type, TIMEOUT_MS);
 	if (code < 0 && code != -ENOENT)
 		return false;
 	*ret = (struct resolve_answer){ q.found, q.texts };

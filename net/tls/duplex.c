@@ -37,7 +37,7 @@ struct duplex {
 	struct buf out;
 	size_t at;
 	char piece[PIECE_MAX];
-	bool read_all, told_end;
+	bool read_all, sent_end;
 	/* From TLS to the socket: records, from offset raw_at. */
 	unsigned char raw[RAW_MAX];
 	size_t raw_at, raw_len;
@@ -77,7 +77,7 @@ put_frame(struct duplex *d, const void *p, size_t len)
 	if (!d->plain)
 		buf_put(&d->out, head, sizeof(head));
 	buf_put(&d->out, p, len);
-	d->told_end = len == 0;
+	d->sent_end = len == 0;
 }
 
 static void
@@ -200,7 +200,7 @@ drain_tls(struct duplex *d)
 /* ---- records --------------------------------------------------------- */
 
 static int
-say_broken(struct err *e)
+explain_broken(struct err *e)
 {
 	return err_set(e, -errno, "the connection broke: %s", strerror(errno));
 }
@@ -228,7 +228,7 @@ send_end(struct duplex *d, struct err *e)
 		return 0;
 	n = transmit(d, d->end, d->end_len);
 	if (n < 0)
-		return would_block() ? 0 : say_broken(e);
+		return would_block() ? 0 : explain_broken(e);
 	d->end += n;
 	d->end_len -= (size_t)n;
 	d->moved = true;
@@ -244,12 +244,12 @@ send_record(struct duplex *d, struct err *e)
 	ssize_t n;
 
 	if (p == NULL)
-		return d->plain && d->told_end && d->out.len == 0
+		return d->plain && d->sent_end && d->out.len == 0
 			       ? send_end(d, e)
 			       : 0;
 	n = transmit(d, p, len);
 	if (n < 0)
-		return would_block() ? 0 : say_broken(e);
+		return would_block() ? 0 : explain_broken(e);
 	br_ssl_engine_sendrec_ack(d->tls, (size_t)n);
 	d->moved = true;
 	return (size_t)n == len;
@@ -265,7 +265,7 @@ receive_records(struct duplex *d, struct err *e)
 		return 0;
 	n = recv(d->tls_fd, d->raw, sizeof(d->raw), MSG_DONTWAIT);
 	if (n < 0)
-		return would_block() ? 0 : say_broken(e);
+		return would_block() ? 0 : explain_broken(e);
 	if (n == 0)
 		return err_set(e, -EPIPE, "the connection ended too early");
 	d->raw_at = 0;
@@ -375,7 +375,7 @@ wait_for_more(struct duplex *d)
 static bool
 is_over(const struct duplex *d)
 {
-	bool sent = d->told_end && d->out.len == 0 &&
+	bool sent = d->sent_end && d->out.len == 0 &&
 		    !(br_ssl_engine_current_state(d->tls) & BR_SSL_SENDREC) &&
 		    (!d->plain || (d->end != NULL && d->end_len == 0));
 

@@ -143,10 +143,11 @@ read_chain(const struct client_cert *from, struct arena *a,
 		if (i > 0)
 			continue;
 		if (!der_cert_is_for(&c, DER_FOR_SERVERS))
-			return err_set(e, -EINVAL,
-				       "the certificate is not for servers "
-				       "(extendedKeyUsage lacks serverAuth), "
-				       "so clients refuse it");
+			return err_set(
+				e, -EINVAL,
+				"the certificate is not a server certificate "
+				"(extendedKeyUsage does not include "
+				"serverAuth), so clients reject it");
 		ret->hosts = hosts_of(&c, a);
 		ret->issuer = issuer_of(&c, a);
 		ret->not_before = c.not_before > 0 ? c.not_before : 0;

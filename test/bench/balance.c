@@ -178,7 +178,7 @@ fill(const char *kind, const char *netns, size_t services, char **backends,
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t heard = PTHREAD_COND_INITIALIZER;
-static uint64_t told;
+static uint64_t reported;
 
 static void
 on_report(void *ctx, const struct overlay_report *n)
@@ -193,7 +193,7 @@ on_report(void *ctx, const struct overlay_report *n)
 		exit(1);
 	}
 	pthread_mutex_lock(&mutex);
-	told = n->generation;
+	reported = n->generation;
 	pthread_cond_signal(&heard);
 	pthread_mutex_unlock(&mutex);
 }
@@ -216,7 +216,7 @@ wait_for(uint64_t generation)
 	clock_gettime(CLOCK_REALTIME, &until);
 	until.tv_sec += WAIT_S;
 	pthread_mutex_lock(&mutex);
-	while (told < generation && r == 0)
+	while (reported < generation && r == 0)
 		r = pthread_cond_timedwait(&heard, &mutex, &until);
 	pthread_mutex_unlock(&mutex);
 	if (r != 0)

@@ -118,7 +118,7 @@ def kill(daemons, silent):
     for w in writers:
         w.end()
     if silent:
-        lead.host.mend()
+        lead.host.reconnect()
     lead.start()
     return took
 
@@ -283,7 +283,7 @@ def workers():
             wait_for("its replacement runs", lambda: any(
                 t["NodeID"] != gone.id for t in running(lead, "w")), 60)
             took.append(time.monotonic() - began)
-            gone.host.mend()
+            gone.host.reconnect()
             gone.start()
     took.sort()
     say("a worker's host is gone, to the replacement Running: p50",

@@ -129,7 +129,7 @@ class Host:
     def cut(self):
         command("ip", "link", "set", self.link, "down")
 
-    def mend(self):
+    def reconnect(self):
         command("ip", "link", "set", self.link, "up")
 
     def close(self):

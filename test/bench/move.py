@@ -119,18 +119,18 @@ def database():
 
 
 def from_docker():
-    with beside.BesideDebians(managers=1) as c:
+    with beside.Beside(managers=1) as c:
         m = c.hosts[0]
         beside.with_docker(m, PROJECT)
         m.swarm("image", "load", "-i", images.postgres(c.dir))
         beside.sh(m, "swarm image save postgres | docker load && swarm image rm postgres "
-                  "&& docker-compose up -d")
+                  "&& docker compose up -d")
         fill(m)
         ours, theirs = [], []
         for i in range(ROUNDS):
             theirs.append(outage(m, lambda: beside.sh(
-                m, "docker stop shop_db_1 && rsync -aHAX /var/lib/docker/volumes/shop_data/"
-                "_data /srv/copy && sync -f /srv && docker start shop_db_1")))
+                m, "docker stop shop-db-1 && rsync -aHAX /var/lib/docker/volumes/shop_data/"
+                "_data /srv/copy && sync -f /srv && docker start shop-db-1")))
             beside.sh(m, "rm -r /srv/copy; sync")
             ours.append(outage(m, lambda: beside.sh(m, "swarm stack deploy --from-docker")))
             if i + 1 < ROUNDS:

@@ -191,7 +191,7 @@ def syncs(c, load):
             pauses, age, busy = watch(m)
             w.pause()
             without = watch(m)[2]
-            w.go_on()
+            w.resume()
     return pauses, age, (busy - without) / len(pauses)
 
 

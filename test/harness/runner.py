@@ -73,15 +73,15 @@ class Runner:
 
     def run(self, tests):
         """Runs tests of one stage and one seed, as far as they fit in the time."""
-        stage, began, lacks = tests[0].stage, time.time(), tests[0].stage.lacks()
+        stage, began, missing = tests[0].stage, time.time(), tests[0].stage.missing_capability()
         until = self.deadline(stage)
-        tests = [t for t in tests if lacks or t.seconds < self.until - began]
+        tests = [t for t in tests if missing or t.seconds < self.until - began]
         if not tests:
             return
         print("==", stage.name)
-        if lacks:
+        if missing:
             for test in tests:
-                self.record(test, Result("", SKIPPED, skips=[[test.name or stage.name, *lacks]]))
+                self.record(test, Result("", SKIPPED, skips=[[test.name or stage.name, *missing]]))
         elif self.prepare(stage):
             self.run_command(stage, tests, until)
         else:

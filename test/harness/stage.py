@@ -16,7 +16,7 @@ from journal import FAILED, PASSED, SKIPPED, Result
 
 SUM = re.compile(r"(?:[a-z-]+: )?(\d+) passed, (\d+) failed(?:, (\d+) skipped)?")
 SKIP = re.compile(r"skipped (\S+): (?:\[([\w-]+)\] )?(.*)")
-# For tests that test/times lacks. It omits unit tests that take less than a second.
+# For tests that are not in test/times. It omits unit tests that take less than a second.
 UNKNOWN_S, UNKNOWN_UNIT_S = 30, 0.5
 
 
@@ -65,7 +65,7 @@ class Stage:
     has_budget: bool = False
     variables: dict = dataclasses.field(default_factory=dict)
 
-    def lacks(self):
+    def missing_capability(self):
         """Returns the capability that is missing here and a reason, or None."""
         for capability in self.needs:
             if not machine.has(capability):

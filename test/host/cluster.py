@@ -50,6 +50,12 @@ def run(*argv, ok=True):
     return out
 
 
+def in_trace_instances(script):
+    """Runs a script among the instances of tracefs. Those in use cannot be removed."""
+    return run("unshare", "--mount", "sh", "-c", "mount -t tracefs none /sys/kernel/tracing && "
+               f"cd /sys/kernel/tracing/instances && {{ {script}; }}")
+
+
 def cgroups_of(tasks):
     """Returns the cgroup directories of these tasks, innermost first."""
     return [where for where, _, _ in os.walk(CGROUP, topdown=False)
@@ -134,6 +140,8 @@ class Host(Node):
             self.process.wait()
         self.holder = self.process = None
         self.sweep_cgroups()
+        if os.path.exists(self.run + "/tracker"):  # a real host loses its kernel, too
+            in_trace_instances("rmdir swarm-tracker-* || :")
         shutil.rmtree(self.run, ignore_errors=True)
         self.paused = False
 
@@ -233,7 +241,7 @@ class Host(Node):
         wait_for("nsenter stops", lambda: open(
             f"/proc/{self.process.pid}/stat").read().split()[2] == "T")
 
-    def go_on(self):
+    def resume(self):
         os.kill(self.pid, signal.SIGCONT)
         os.kill(self.process.pid, signal.SIGCONT)
         self.paused = False
@@ -547,7 +555,7 @@ class Cluster:
             yield
         finally:
             for x in others:
-                x.go_on()
+                x.resume()
 
     def start_all(self):
         """Starts all hosts after they were killed. Each is paused until the
@@ -556,7 +564,7 @@ class Cluster:
             h.start()
             h.pause()
         for h in self.hosts:
-            h.go_on()
+            h.resume()
 
     def write(self, at, name, seconds=None):
         """Creates a service without tasks, which must succeed soon."""
@@ -662,7 +670,7 @@ class DiskHost(Host):
     disk = None
 
     def boot(self, clock=None, wait=True):
-        """Its clock since boot begins anew. Only that tells the copier that
+        """Its clock since boot starts over. Only that tells the copier that
         the times of files may have been lost."""
         if clock is None:
             clock = 1 - int(time.clock_gettime(time.CLOCK_BOOTTIME))

@@ -84,5 +84,5 @@ class Disk:
     def hang(self):
         self.ioctl(FREEZE)
 
-    def go_on(self):
+    def resume(self):
         self.ioctl(THAW)

@@ -221,6 +221,12 @@ class LaptopReader(Reader):
         self.host = self.c.laptop()
         self.do("cp .curlrc ~")
 
+    def write(self, name, data):
+        """The user owns the files that the page has told them to save."""
+        super().write(name, data)
+        if self.host:
+            self.host.sh('chown me "$1"', os.path.join(self.home, name))
+
     def package(self, version):
         machine.deb(self.home, version=version)
 

@@ -457,7 +457,7 @@ class Stream(Meanwhile):
     def fine(self, after):
         """Checks that the connection has not failed and data still flows."""
         so_far = self.back
-        wait_for(f"{self.name} goes on after {after}", lambda: self.failure or
+        wait_for(f"{self.name} continues after {after}", lambda: self.failure or
                  self.back > so_far + 2 * self.step)
         check(self.failure is None,
               f"{self.name} after {after}, {self.back} bytes: {self.failure}")

@@ -185,7 +185,7 @@ def wait_for(what, fn, seconds=None):
         # checked before fn(): it always gets a last try
         late = time.monotonic() > end
         try:
-            got = fn()
+            got, why = fn(), ""
         except Gone as e:
             got, why = None, f": {e}"
         if got:

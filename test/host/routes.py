@@ -217,5 +217,5 @@ class Load(Meanwhile):
 
     def check(self, what):
         count = self.count
-        wait_for("requests go on", lambda: self.count > count + 6, 40)
+        wait_for("requests continue", lambda: self.count > count + 6, 40)
         check(not self.failures, f"{what}: {self.failures[:5]}")

@@ -38,7 +38,7 @@ unknown_images_are_asked_for(void)
 	container_setup(&c, sleep_argv);
 	c.spec.image = "nowhere";
 	runner_order(d.runner, &c.order);
-	OK(wait_for(RUNNER_LACKS, c.id)->r.contents.count == 0);
+	OK(wait_for(RUNNER_MISSING, c.id)->r.contents.count == 0);
 	remove_container(&c);
 }
 
@@ -350,7 +350,7 @@ busy_shims_keep_their_containers(void)
 
 /* Simulates a power failure: RUN is lost. */
 static void
-files_outlive_the_host_until_they_are_removed(void)
+files_survive_the_host_until_they_are_removed(void)
 {
 	const char *argv[] = { "sh", "-c", "echo up; sleep 1000", NULL };
 	struct container c;
@@ -432,7 +432,7 @@ terminals_and_inits_work(void)
 	OK(log_has(&c, "/dev/pts/0"));
 	OK(log_has(&c, "xterm\\r\\n"));
 	remove_container(&c);
-/* a sanitized binary needs libraries that the container lacks */
+/* a sanitized binary needs libraries that are not in the container */
 #ifdef SWARM_SANITIZED
 	return;
 #endif
@@ -619,7 +619,7 @@ static const struct {
 	TEST(the_next_daemon_adopts_containers),
 	TEST(containers_that_died_meanwhile_are_reported),
 	TEST(busy_shims_keep_their_containers),
-	TEST(files_outlive_the_host_until_they_are_removed),
+	TEST(files_survive_the_host_until_they_are_removed),
 	TEST(files_of_former_tasks_are_removed_one_by_one),
 	TEST(failed_removals_are_reported_and_can_be_repeated),
 	TEST(terminals_and_inits_work),

@@ -5,10 +5,10 @@ A CA issues the certificate, a bucket takes a backup each minute, and a receiver
 gets the notifications. From another network, a visitor orders at each door: at
 the floating address and at each host by HTTPS, and at a published port.
 
-A fault is a generator: it does the harm, yields the host that it concerns, and
-undoes the harm. The cluster must not be silent about it:
+A fault is a generator: it does the damage, yields the host that it concerns, and
+undoes the damage. The cluster must not be silent about it:
 
-- If the visitor suffers, that has ended after PATIENCE_S, or a problem names the
+- If the visitor suffers, that has ended after TIMEOUT_S, or a problem names the
   cause by then.
 - If only a protection has lapsed, a problem says so within the check's time.
 - The problem's remedy works as printed.
@@ -39,11 +39,11 @@ from odd_registry import Odd
 
 NAME, ADDRESS, PORT = "shop.example.com", NET + "50", 8080
 VISITOR = "198.51.100.7"
-PATIENCE_S = 60
+TIMEOUT_S = 60
 CALM_S = 12  # without a failed order: the suffering has ended
 RECOVERY_S = 240
 SKEWED = f"{REPO}/{os.environ.get('B', 'build/gcc')}/test/host/skewed"
-# A health check must find a database that hangs within PATIENCE_S. With the default
+# A health check must find a database that hangs within TIMEOUT_S. With the default
 # timeout, its three tries take two minutes.
 STACK = f"""
 services:
@@ -265,7 +265,7 @@ class Fault:
     must be in the text "KIND: NAME: CAUSE" of a problem. The group of remedy is
     a command, which is run on that host; without one, the fault's own end does
     what the remedy says. lapse_s is the time of a protection's check."""
-    harm: object
+    inject: object
     cause: str
     remedy: str
     lapse_s: int = 0
@@ -273,7 +273,7 @@ class Fault:
 
 def fault(into, cause, remedy, lapse_s=0):
     """Decorates a generator, and adds it to the list into."""
-    return lambda harm: into.append(Fault(harm, cause, remedy, lapse_s)) or harm
+    return lambda inject: into.append(Fault(inject, cause, remedy, lapse_s)) or inject
 
 
 def names(f, host, p):
@@ -283,7 +283,7 @@ def names(f, host, p):
 
 def watch(s, f, host):
     """Returns the problem that names the cause, or None if none is needed."""
-    end = time.monotonic() + (f.lapse_s or PATIENCE_S)
+    end = time.monotonic() + (f.lapse_s or TIMEOUT_S)
     while True:
         is_late, found = time.monotonic() > end, s.problems()
         for p in found:
@@ -298,20 +298,20 @@ def watch(s, f, host):
 
 def follow(s, f, host, p):
     """Returns whether the remedy had a command, which has worked."""
-    told = re.search(f.remedy.replace("HOST", str(host)), p["Remedy"])
-    check(told, f"a wrong remedy: {p}")
-    if not told.groups():
+    reported = re.search(f.remedy.replace("HOST", str(host)), p["Remedy"])
+    check(reported, f"a wrong remedy: {p}")
+    if not reported.groups():
         return False
     host.inside("env", "SWARM_HOST=" + host.host, "sh", "-c",
-                f'swarm() {{ {SWARM} "$@"; }}; {told[1]}')
-    s.wait_until("the remedy works: " + told[1], lambda x: names(f, host, x))
+                f'swarm() {{ {SWARM} "$@"; }}; {reported[1]}')
+    s.wait_until("the remedy works: " + reported[1], lambda x: names(f, host, x))
     return True
 
 
 def try_fault(s, f):
     """Returns what has become of it."""
-    harm = f.harm(s)
-    host, began = next(harm), time.monotonic()
+    inject = f.inject(s)
+    host, began = next(inject), time.monotonic()
     try:
         p = watch(s, f, host)
         took = time.monotonic() - began
@@ -321,23 +321,23 @@ def try_fault(s, f):
         has_command = follow(s, f, host, p)
         remedies.FOLLOWED.add(p["Kind"])  # wait_well() sees the problem end
         return (f"{p['Kind']} after {took:.0f} s"
-                + (", mended as printed" if has_command else "")
+                + (", repaired as printed" if has_command else "")
                 + f"\n#   {p['Name']}: {p['Cause']}\n#   {p['Remedy']}")
     finally:
-        next(harm, None)
+        next(inject, None)
         s.wait_well()
 
 
 def try_faults(faults):
     """A fault that fails may leave traces, so the next one gets a new shop."""
     left = [f for f in faults if re.search(os.environ.get("FAULTS", ""),
-                                           f.harm.__name__)]
+                                           f.inject.__name__)]
     failed = []
     while left:
         with shop() as s:
             try:
                 while left:
-                    name = left[0].harm.__name__
+                    name = left[0].inject.__name__
                     print(f"# {name}: {try_fault(s, left.pop(0))}", flush=True)
             except Failed:
                 failed.append(name)

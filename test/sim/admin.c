@@ -17,11 +17,11 @@
 #include "core/raft/raft_impl.h"
 #include "test/sim/sim.h"
 
-/* until an unknown host is told to leave */
+/* until an unknown host is asked to leave */
 #define STRANGER_US (3 * US_PER_S)
 #define LOST_US (20 * US_PER_S)
 #define ROLE_US (20 * US_PER_S) /* enough for any change of roles */
-#define PATIENCE_US (70 * US_PER_S)
+#define TIMEOUT_US (70 * US_PER_S)
 
 struct admin {
 	bool made; /* a cluster was or may have been created */
@@ -108,7 +108,7 @@ is_intact(const struct world *w, uint64_t raft_id, const struct host *but)
 	for (int i = 0; i < w->host_count; i++) {
 		const struct host *h = &w->hosts[i];
 
-		if (h != but && !h->gone && !h->told_to_leave &&
+		if (h != but && !h->gone && !h->asked_to_leave &&
 		    is_member(h, raft_id))
 			return true;
 	}
@@ -126,9 +126,9 @@ has_moved(struct world *w, const struct node_object *o)
 	       net_host_at(w, o->manager_addr, &port) == NULL;
 }
 
-/* Returns true if no role change, move or leave is in progress: several at once
- * may cost the majority, even if each alone would not. Until the others have a
- * change of the members, the earlier majority decides. */
+/* Returns true if no role change, move or leave is in progress: several
+ * simultaneously may cost the majority, even if each alone would not. Until the
+ * others have a change of the members, the earlier majority decides. */
 static bool
 is_settled(struct world *w, const struct host *leader)
 {
@@ -216,7 +216,7 @@ on_answer(struct world *w, void *ctx, uint64_t arg, const struct answer *a)
 }
 
 static void
-on_patience(struct world *w, void *ctx, uint64_t id)
+on_timeout(struct world *w, void *ctx, uint64_t id)
 {
 	struct host *h = ctx;
 
@@ -237,7 +237,7 @@ do_ask(struct host *h, struct question *q)
 	h->question = w->next_request + 1;
 	(void)ask(h, q);
 	if (h->question != 0)
-		world_at(w, NULL, w->us + PATIENCE_US, on_patience, h,
+		world_at(w, NULL, w->us + TIMEOUT_US, on_timeout, h,
 			 h->question);
 }
 
@@ -305,7 +305,7 @@ join(struct host *h, const struct state *s)
 		 "\"RemoteAddrs\":[%s],\"JoinToken\":\"%s\"}",
 		 advertise[dice(w, 3)], remote, join_token(h, s));
 	q.body = body;
-	h->told_to_leave = false;
+	h->asked_to_leave = false;
 	do_ask(h, &q);
 }
 
@@ -316,7 +316,7 @@ leave(struct host *h)
 			      .query = { { "force", "1" } },
 			      .query_count = 1 };
 
-	h->told_to_leave = true;
+	h->asked_to_leave = true;
 	do_ask(h, &q);
 }
 
@@ -417,7 +417,7 @@ maintain(struct host *h)
 }
 
 /*
- * Returns true if the host was told to leave and does not: the request was
+ * Returns true if the host was asked to leave and does not: the request was
  * refused, or a crash undid it. The response does not tell: a node that refuses
  * may be leaving because of an earlier request.
  */
@@ -430,7 +430,7 @@ did_not_leave(const struct host *h)
 	       (n->phase == NODE_MANAGER || n->phase == NODE_WORKER);
 }
 
-/* After the only node was told to leave: finds out if it has left or has
+/* After the only node was asked to leave: finds out if it has left or has
  * refused. */
 static void
 await_leave(struct world *w)
@@ -445,7 +445,7 @@ await_leave(struct world *w)
 	} else if (admin_leader(w) != h) {
 		return; /* still in progress */
 	}
-	w->leaving = h->told_to_leave = false;
+	w->leaving = h->asked_to_leave = false;
 }
 
 static void demote(struct host *via, const struct node_object *o);
@@ -481,8 +481,8 @@ on_look(struct world *w, void *ctx, uint64_t arg)
 	(void)ctx, (void)arg;
 	await_leave(w);
 	for (int i = 0; i < w->host_count; i++)
-		w->hosts[i].told_to_leave = w->hosts[i].told_to_leave &&
-					    !did_not_leave(&w->hosts[i]);
+		w->hosts[i].asked_to_leave = w->hosts[i].asked_to_leave &&
+					     !did_not_leave(&w->hosts[i]);
 	for (int i = 0; i < w->host_count && !w->failed; i++)
 		if (w->calm || dice(w, 3) == 0)
 			maintain(&w->hosts[i]);
@@ -618,7 +618,7 @@ admin_leave(struct world *w)
 	if (!host_answers(h) || h->question != 0 || node_id(h->node) == NULL)
 		return;
 	if (w->host_count == 1) {
-		w->leaving = h->told_to_leave = true;
+		w->leaving = h->asked_to_leave = true;
 		do_ask(h, &q);
 	} else if (admin_may_lose(w, h)) {
 		leave(h);

@@ -14,7 +14,7 @@
 #define NETWORK "open"
 #define PROCESSES 3	      /* per host */
 #define FIRST_PROCESS 1000000 /* above the PIDs of containers */
-#define PATIENCE_US (60 * US_PER_S)
+#define TIMEOUT_US (60 * US_PER_S)
 
 /* ---- checking answers --------------------------------------------------- */
 
@@ -47,7 +47,7 @@ on_answer(struct world *w, void *ctx, uint64_t arg, const struct answer *a)
 }
 
 static void
-on_patience(struct world *w, void *ctx, uint64_t id)
+on_timeout(struct world *w, void *ctx, uint64_t id)
 {
 	struct host *h = ctx;
 
@@ -115,8 +115,7 @@ attach_some(struct world *w)
 	h->attaching = w->next_request + 1;
 	(void)ask(h, &q);
 	if (h->attaching != 0)
-		world_at(w, h, w->us + PATIENCE_US, on_patience, h,
-			 h->attaching);
+		world_at(w, h, w->us + TIMEOUT_US, on_timeout, h, h->attaching);
 }
 
 /* ---- at rest ------------------------------------------------------------ */

@@ -14,7 +14,7 @@
 #include "core/protocol/request.h"
 #include "test/sim/sim.h"
 
-#define PATIENCE_MS 15000
+#define TIMEOUT_MS 15000
 #define RECORDS_MAX 400 /* per service */
 #define BODY_MAX 1600
 
@@ -210,7 +210,7 @@ on_read(struct world *w, void *ctx, uint64_t at, const struct answer *a)
 /* ---- requests ----------------------------------------------------------- */
 
 static void
-on_patience(struct world *w, void *ctx, uint64_t id)
+on_timeout(struct world *w, void *ctx, uint64_t id)
 {
 	struct client *c = ctx;
 
@@ -222,8 +222,8 @@ static void
 wait_for(struct world *w, struct client *c)
 {
 	if (c->question != 0)
-		world_at(w, NULL, w->us + PATIENCE_MS * US_PER_MS, on_patience,
-			 c, c->question);
+		world_at(w, NULL, w->us + TIMEOUT_MS * US_PER_MS, on_timeout, c,
+			 c->question);
 }
 
 static void

@@ -9,7 +9,7 @@ static const struct {
 	unsigned features;
 } families[] = {
 	{ SNAPSHOT_SEEDS,
-	  WITH_DATA | WITH_STANDBYS | WITH_SNAPSHOTS | WITH_HARM },
+	  WITH_DATA | WITH_STANDBYS | WITH_SNAPSHOTS | WITH_INCIDENTS },
 	{ STANDBY_SEEDS, WITH_DATA | WITH_STANDBYS },
 	{ FOLLOWER_SEEDS, WITH_DATA | WITH_FOLLOWERS },
 	{ DATA_SEEDS, WITH_DATA },
@@ -38,7 +38,7 @@ static const struct draw mixed_draws[] = {
 	{ WITH_DISASTER, 30, WITH_BACKUPS, 0 },
 	{ WITH_STALE, 50, WITH_DISASTER, 0 },
 	{ WITH_SNAPSHOTS, 25, WITH_DATA, 0 },
-	{ WITH_HARM, 15, WITH_DATA, 0 },
+	{ WITH_INCIDENTS, 15, WITH_DATA, 0 },
 	{ WITH_SCHEDULE, 10, 0, 0 },
 	{ WITH_ROUTES, 10, 0, 0 },
 	/* Its rules measure times, and the user with data lets days pass. */
@@ -106,7 +106,7 @@ features_of(uint64_t seed)
 	if (seed >= DRILL_SEEDS)
 		return WITH_DATA | WITH_POINTS | WITH_COPIES | WITH_DRILLS |
 		       WITH_BACKUPS | WITH_STANDBYS | WITH_SNAPSHOTS |
-		       WITH_HARM | (seed >= LEVEL_SEEDS ? WITH_LEVELS : 0);
+		       WITH_INCIDENTS | (seed >= LEVEL_SEEDS ? WITH_LEVELS : 0);
 	if (seed >= POINT_SEEDS)
 		return draw(seed, point_draws, ARRAY_LEN(point_draws)) |
 		       (seed >= COPY_SEEDS ? WITH_COPIES : 0);

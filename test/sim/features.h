@@ -26,7 +26,7 @@
 #define POINT_SEEDS UINT64_C(45000000000)
 /* The same, and the data is cloned for volumes and previews. */
 #define COPY_SEEDS UINT64_C(50000000000)
-/* The same, always with drills, backups, standbys and disks that are set back.
+/* The same, always with drills, backups, standbys and disks that are reverted.
  */
 #define DRILL_SEEDS UINT64_C(55000000000)
 /* The same, and the services have levels of protection, which change. */
@@ -42,15 +42,15 @@ enum seed_feature {
 	WITH_FOLLOWERS = 1 << 4, /* core/model/follower.h */
 	WITH_STANDBYS = 1 << 5,	 /* and longer faults */
 	WITH_BACKUPS = 1 << 6,	 /* backup/backup.h; and at the end: */
-	WITH_LAPSE = 1 << 7,	 /* the backups come to harm */
+	WITH_LAPSE = 1 << 7,	 /* the backups are damaged */
 	WITH_REHEARSAL = 1 << 8,
 	WITH_DISASTER = 1 << 9,	  /* the cluster is restored */
 	WITH_CERTS = 1 << 10,	  /* cert/cert.h */
 	WITH_ADDRESSES = 1 << 11, /* address/address.h */
 	WITH_PROBLEMS = 1 << 12,  /* problems/problems.h */
 	WITH_RECEIVERS = 1 << 13,
-	WITH_SNAPSHOTS = 1 << 16, /* disks are set back, or cloned */
-	WITH_HARM = 1 << 17,	  /* at the end, to see that it is listed */
+	WITH_SNAPSHOTS = 1 << 16, /* disks are reverted, or cloned */
+	WITH_INCIDENTS = 1 << 17, /* at the end, to see that it is listed */
 	WITH_CLONE = 1 << 24,	  /* clones.c */
 	WITH_ROLLOUTS = 1 << 14,  /* rollout/rollout.h */
 	WITH_POINTS = 1 << 15,	  /* point/point.h */

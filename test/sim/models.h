@@ -13,7 +13,7 @@
 /* Damage to a cluster at rest, which has to be listed as a problem of this
  * kind. begin returns the name of the damaged object, or NULL if the cluster
  * has none that suits. */
-struct harm {
+struct incident {
 	const char *kind;
 	const char *(*begin)(struct world *w);
 };
@@ -30,14 +30,15 @@ struct model {
 			  const struct task *t); /* it is being prepared */
 	void (*daemon_died)(struct host *h);
 	void (*host_died)(struct host *h);
-	void (*heal)(struct world *w); /* ends its faults and harms */
-	/* After the faults, these return NULL or the rule that does not hold
-	 * yet. rest may act as a user; verdict is asked if all else rests. */
+	void (*heal)(struct world *w); /* ends its faults and incidents */
+	/* After the faults, these return NULL or the rule that is still
+	 * violated. rest may act as a user; verdict is asked if all else rests.
+	 */
 	const char *(*rest)(struct world *w);
 	const char *(*verdict)(struct world *w);
 	/* Once, at rest. Afterwards the cluster heals and comes to rest. */
 	void (*trial)(struct world *w);
-	const struct harm *harms; /* ends with an empty one */
+	const struct incident *incidents; /* ends with an empty one */
 };
 extern const struct model cert_model, address_model, problem_model,
 	notify_model, rollout_model, point_model, stop_model, team_model,

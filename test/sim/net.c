@@ -2,7 +2,8 @@
  * net.c - links between hosts, with the behaviour of net/peers/peers.c over TCP
  * and TLS: a link is established after a delay or refused, delivers whole
  * messages in order, and each side learns of its end at another time. If the
- * network is cut, messages wait; after some time, each side gives up by itself.
+ * network is cut, messages wait; after some time, each side gives up on its
+ * own.
  */
 #include <stdio.h>
 #include <string.h>
@@ -71,7 +72,7 @@ bool
 wire_has_ended(const struct wire *x)
 {
 	for (int i = 0; i < 2; i++)
-		if (!x->side[i].closed || !x->side[i].told)
+		if (!x->side[i].closed || !x->side[i].reported)
 			return false;
 	return x->waits == 0;
 }
@@ -159,8 +160,8 @@ on_down(struct world *w, void *ctx, uint64_t arg)
 				 .refused = s->refused };
 
 	(void)w;
-	if (!s->told) {
-		s->told = true;
+	if (!s->reported) {
+		s->reported = true;
 		/* the daemon does not know failed incoming connections */
 		if (s->id != 0 && (arg == 0 || s->up))
 			give(s, &r);
@@ -205,7 +206,7 @@ on_lost(struct world *w, void *ctx, uint64_t arg)
 }
 
 uint64_t
-net_patience_us(struct world *w)
+net_timeout_us(struct world *w)
 {
 	return (GIVE_UP_MS + dice(w, GIVE_UP_MORE_MS)) * US_PER_MS;
 }
@@ -217,7 +218,7 @@ side_lose(struct wire *x, struct side *s, uint64_t after_us)
 
 	if (s->closed || s->give_up_us != 0)
 		return;
-	s->give_up_us = w->us + net_patience_us(w);
+	s->give_up_us = w->us + net_timeout_us(w);
 	wire_at(x, s->host, w->us + after_us, on_lost,
 		(uint64_t)(s == &x->side[1]));
 }
@@ -333,7 +334,7 @@ refuse(struct wire *x, const char *why)
 {
 	struct side *in = &x->side[1];
 
-	in->closed = in->told = true; /* the daemon never knew of it */
+	in->closed = in->reported = true; /* the daemon never knew of it */
 	side_close(x, &x->side[0], net_latency_us(x->w), why);
 }
 
@@ -374,7 +375,7 @@ on_shake(struct world *w, void *ctx, uint64_t arg)
 	    !str_eq(x->ip[0], x->side[0].host->ip) ||
 	    !str_eq(x->ip[1], in->host->ip)) {
 		/* the dialling side will time out */
-		in->closed = in->told = true;
+		in->closed = in->reported = true;
 	} else if (!side_is_alive(in) || !in->host->identity.is_set) {
 		refuse(x, "the other end closed it");
 	} else {
@@ -451,7 +452,7 @@ order_open(struct host *h, const struct link_order *o)
 	if (o->pin == NULL && !h->identity.is_set) {
 		refuse(x, "this node has no certificate");
 	} else if (to == NULL || !both_ways(w, h, to)) {
-		x->side[1].closed = x->side[1].told = true;
+		x->side[1].closed = x->side[1].reported = true;
 		wire_at(x, h, w->us + CONNECT_MS * US_PER_MS, on_dial_timeout,
 			0);
 	} else {

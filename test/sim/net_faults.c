@@ -31,7 +31,7 @@ vanish(struct wire *x, struct side *s)
 {
 	struct side *to = wire_other(x, s);
 
-	s->closed = s->told = true;
+	s->closed = s->reported = true;
 	side_drop_frames(s);
 	if (to->closed)
 		return;
@@ -123,7 +123,7 @@ net_break_one(struct world *w)
 /* Called long after a cut, to see if it lasts. arg is the side, and the time of
  * the cut. */
 static void
-on_patience(struct world *w, void *ctx, uint64_t arg)
+on_timeout(struct world *w, void *ctx, uint64_t arg)
 {
 	struct wire *x = ctx;
 	struct side *s = &x->side[arg & 1];
@@ -140,7 +140,7 @@ on_patience(struct world *w, void *ctx, uint64_t arg)
 /* Delivers waiting frames, with a delay like TCP's growing retransmission
  * timeout. */
 static void
-go_on(struct wire *x, struct side *to)
+proceed(struct wire *x, struct side *to)
 {
 	struct world *w = x->w;
 	uint64_t at = w->us + net_latency_us(w) + dice(w, US_PER_S);
@@ -171,11 +171,11 @@ net_cut(struct world *w, int from, int to, bool cut)
 			int there = wire_other(x, s)->host->index;
 
 			if (!cut && here == to && there == from)
-				go_on(x, s);
+				proceed(x, s);
 			if (cut && ((here == to && there == from) ||
 				    (here == from && there == to)))
-				wire_at(x, s->host, w->us + net_patience_us(w),
-					on_patience, w->us << 1 | i);
+				wire_at(x, s->host, w->us + net_timeout_us(w),
+					on_timeout, w->us << 1 | i);
 		}
 	}
 }

@@ -18,9 +18,9 @@ struct side {
 	uint64_t id;	/* of the link; 0: the daemon does not know it */
 	struct list in; /* frames for this side */
 	uint64_t in_until_us, in_bytes;
-	bool up;     /* LINK_UP was reported */
-	bool closed; /* accepts nothing any more */
-	bool told;   /* LINK_DOWN was reported, or will not be */
+	bool up;       /* LINK_UP was reported */
+	bool closed;   /* accepts nothing any more */
+	bool reported; /* LINK_DOWN was reported, or will not be */
 	/* when it notices that the other end is gone; or 0 */
 	uint64_t give_up_us;
 	char err[96];
@@ -57,6 +57,6 @@ void wire_at(struct wire *x, struct host *h, uint64_t at_us, due_fn fn,
 	     uint64_t arg);
 void wire_done(struct wire *x);
 void wire_on_frame(struct world *w, void *ctx, uint64_t arg);
-uint64_t net_patience_us(struct world *w);
+uint64_t net_timeout_us(struct world *w);
 
 #endif

@@ -131,7 +131,7 @@ plan_history(struct world *w, struct scenario *p)
 		p->chaos_ms *= 2;
 	}
 	if (sim_has(w, WITH_PROBLEMS))
-		p->subnet_bits = 24; /* a harm needs addresses */
+		p->subnet_bits = 24; /* an incident needs addresses */
 	p->clients = 0;
 	p->after_forming = true;
 	/* Over so long a time, these together may cost the majority. */
@@ -240,7 +240,7 @@ static void
 on_power(struct world *w, void *ctx, uint64_t arg)
 {
 	(void)arg;
-	if (!w->calm || w->monitor == NULL) /* or it could end a harm */
+	if (!w->calm || w->monitor == NULL) /* or it could end an incident */
 		host_power_on(ctx);
 }
 
@@ -276,7 +276,7 @@ static void
 on_freed(struct world *w, void *ctx, uint64_t arg)
 {
 	(void)arg;
-	if (!w->calm || w->monitor == NULL) /* or it could end a harm */
+	if (!w->calm || w->monitor == NULL) /* or it could end an incident */
 		host_on_reserve(ctx, false);
 }
 
@@ -339,8 +339,8 @@ change_image(struct world *w)
 }
 
 /*
- * Managers move one at a time: if all moved at once, no node would know an
- * address of another one. A single manager never moves, because its workers
+ * Managers move one at a time: if all moved simultaneously, no node would know
+ * an address of another one. A single manager never moves, because its workers
  * could not find it.
  */
 static bool
@@ -358,7 +358,7 @@ may_move(struct world *w, const struct host *moving)
 		if (o == NULL || o->raft_id == 0)
 			continue;
 		managers++;
-		if (o->status.state != NODE_READY || h->told_to_leave ||
+		if (o->status.state != NODE_READY || h->asked_to_leave ||
 		    strncmp(str_or(o->manager_addr, ""), h->ip,
 			    strlen(h->ip)) != 0)
 			return false;

@@ -64,7 +64,7 @@ enum bug {
 	BUG_LEADER_ONLY,
 	BUG_SPREAD,
 	/* in clusters with snapshots */
-	BUG_SET_BACK,
+	BUG_REVERTED,
 	BUG_SYNC_BACK,
 	BUG_UNCOUNTED,
 	BUG_OLD_STANDBY,

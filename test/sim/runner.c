@@ -36,7 +36,7 @@ forget(struct host *h, struct container *c)
 }
 
 static bool
-lacks_content(const struct host *h, const struct container *c)
+is_missing_content(const struct host *h, const struct container *c)
 {
 	return c->content[0] != '\0' && !supply_has_content(h, c->content);
 }
@@ -69,7 +69,7 @@ report(struct host *h, const struct container *c, enum runner_event event,
 	r.record = (struct bytes){ (const uint8_t *)record.p, record.len };
 	memcpy(content, c->content, sizeof(content));
 	r.contents = (struct strings){ &(const char *){ content },
-				       lacks_content(h, c) };
+				       is_missing_content(h, c) };
 	if (c->program != NULL && c->phase == RUNNER_PHASE_EXITED)
 		r.last_lines = program_lines(c);
 	if (event == RUNNER_PROBED) {
@@ -420,9 +420,10 @@ do_prepare(struct host *h, struct container *c)
 {
 	const char *why;
 
-	if (c->guest == 0 && (lacks_content(h, c) || !h->has_image[c->image] ||
-			      c->conduct == CONDUCT_NO_IMAGE)) {
-		report(h, c, RUNNER_LACKS, NULL);
+	if (c->guest == 0 &&
+	    (is_missing_content(h, c) || !h->has_image[c->image] ||
+	     c->conduct == CONDUCT_NO_IMAGE)) {
+		report(h, c, RUNNER_MISSING, NULL);
 		return;
 	}
 	h->image_used_s[c->image] = host_now(h).wall_ns / NS_PER_S;
@@ -488,7 +489,7 @@ carry_out(struct host *h, struct container *c)
 	case RUNNER_FREEZE: /* the simulated clients pause none */
 	case RUNNER_DROP:   /* and have no volumes without a name */
 	case RUNNER_KEEP:
-	case RUNNER_RECORD: /* these are done at once */
+	case RUNNER_RECORD: /* these are done immediately */
 	case RUNNER_LEASE:
 	case RUNNER_LOOK:
 		break;

@@ -248,7 +248,7 @@ live(struct world *w)
 		faults_stop(w);
 		wait_for_rest(w);
 	}
-	if (!w->failed && sim_has(w, WITH_HARM) && data_try_harm(w))
+	if (!w->failed && sim_has(w, WITH_INCIDENTS) && data_try_incident(w))
 		wait_for_rest(w);
 	if (!w->failed && sim_has(w, WITH_CLONE) && clones_try(w))
 		wait_for_rest(w);
@@ -437,7 +437,7 @@ find_bug(enum bug b)
 				: b < BUG_NO_STANDBY  ? CLONE_SEEDS
 				: b < BUG_OLD_COPY    ? DEPLOY_SEEDS
 				: b < BUG_NO_LEASE    ? DATA_SEEDS
-				: b < BUG_SET_BACK    ? STANDBY_SEEDS
+				: b < BUG_REVERTED    ? STANDBY_SEEDS
 				: b < BUG_DUE_TWICE   ? SNAPSHOT_SEEDS
 				: b < BUG_NO_STOP     ? SCHEDULE_SEEDS
 				: b < BUG_NO_RENEWAL  ? MIXED_SEEDS

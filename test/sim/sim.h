@@ -89,7 +89,7 @@ struct mounted { /* a volume or folder of a container */
 	uint64_t inode; /* of the copy that the shim has mounted */
 };
 
-/* What the version of a container does; see deploy/deploy.h. */
+/* The behaviour of a container's version; see deploy/deploy.h. */
 enum conduct {
 	CONDUCT_ANY, /* it is of no such version */
 	CONDUCT_WORKS,
@@ -110,7 +110,7 @@ struct container {
 	uint64_t probe_id[8];
 	size_t todo_count;
 	uint64_t due_us;  /* when the first order is done */
-	uint64_t exit_us; /* when the container ends by itself */
+	uint64_t exit_us; /* when the container exits on its own */
 	uint64_t up_us;	  /* when it was started */
 	int image;
 	enum conduct conduct;
@@ -119,7 +119,7 @@ struct container {
 	char overlay[24]; /* on its first overlay network; "": none */
 	char owner[32];	  /* the task whose namespace it uses; "": none */
 	int64_t owner_pid;
-	bool stopping;	    /* it was told to stop */
+	bool stopping;	    /* it was asked to stop */
 	int64_t guest;	    /* PID of an attached process; 0: a container */
 	bool networks;	    /* it is on overlay networks, and has .. */
 	bool plugs;	    /* .. to be connected to them before it starts */
@@ -165,8 +165,8 @@ enum proxy_fault { PROXY_WORKS, PROXY_FAILS, PROXY_IS_REFUSED /* by tasks */ };
 
 enum host_fault {
 	HOST_WORKS,
-	HOST_LACKS_RUNTIME, /* but only the checks notice these */
-	HOST_LACKS_ROUTE,
+	HOST_MISSING_RUNTIME, /* but only the checks notice these */
+	HOST_MISSING_ROUTE,
 	HOST_BLOCKS_PROXY,
 	HOST_BLOCKS_PORTS,
 };
@@ -204,7 +204,7 @@ struct host {
 	struct disk disk;
 	uint64_t sync_us;  /* when the next sync is due; UINT64_MAX: none */
 	uint64_t wiped_by; /* the last daemon that has left a cluster */
-	bool disk_full, disk_full_told;
+	bool disk_full, disk_full_reported;
 	bool on_reserve; /* the disk is full, but the store can write */
 	bool is_crowded; /* the disk was measured as nearly full */
 	uint64_t stall_until_us;
@@ -214,7 +214,7 @@ struct host {
 	uint8_t unlock_key[32];	 /* the key to try, for .. */
 	uint64_t unlock_request; /* .. this request; or 0 */
 
-	bool told_to_leave;
+	bool asked_to_leave;
 	uint64_t question;  /* open request of the administrator; 0: none */
 	uint64_t attaching; /* open request of attach.c; 0: none */
 	/* since when all managers that it knows are none any more */
@@ -339,7 +339,7 @@ struct world {
 	bool is_restored;
 	bool recovers; /* so the administrator removes no lost node yet */
 
-	/* models.h; NULL: the seed lacks the feature */
+	/* models.h; NULL: the seed omits the feature */
 	struct arena arena;
 	struct authority *authority;
 	struct segment *segment;
@@ -643,10 +643,10 @@ void data_write(struct host *h, const struct container *c);
  * whether the cluster has to come to rest again. */
 bool data_try_outage(struct world *w);
 bool data_try_shop(struct world *w);
-/* The same for harm that has to be listed as a problem. */
-bool data_try_harm(struct world *w);
+/* The same for an incident that has to be listed as a problem. */
+bool data_try_incident(struct world *w);
 /* The user follows the remedy for a volume that no task's error may name: one
- * of a global service, or one that was set back. */
+ * of a global service, or one that was reverted. */
 void data_follow_problems(struct world *w);
 bool data_is_job(const struct container *c);
 /* Returns whether data_rest() checks the service of this name. */

@@ -29,7 +29,7 @@ key_of(int image)
 static void on_work(struct world *w, void *ctx, uint64_t arg);
 
 static void
-go_on_later(struct host *h, const struct supply_work *x)
+continue_later(struct host *h, const struct supply_work *x)
 {
 	uint64_t most_ms = h->w->calm || x->image < 0 ? 50 : 2500;
 
@@ -53,7 +53,7 @@ on_work(struct world *w, void *ctx, uint64_t arg)
 		r = (struct supply_report){ SUPPLY_FAILED, x->id, "refused" };
 	} else if (x->image >= 0 && dice(w, PULL_STEPS) != 0) {
 		r = (struct supply_report){ SUPPLY_PROGRESS, x->id, text };
-		go_on_later(h, x);
+		continue_later(h, x);
 	} else if (x->image >= 0) {
 		h->has_image[x->image] = true;
 		host_poke(h, EVENT_IMAGES);
@@ -75,7 +75,7 @@ begin_work(struct host *h, const struct supply_order *o, int image)
 		*x = (struct supply_work){ o->id, image, false, chance(h->w, 4),
 					   image_key(o->name) };
 		x->failed |= h->w->deploys != NULL && image == MISSING_IMAGE;
-		go_on_later(h, x);
+		continue_later(h, x);
 		return !x->failed;
 	}
 	world_fail(h->w, "%s: too much work for its supply", h->name);

@@ -19,8 +19,8 @@ on_sync(struct world *w, void *ctx, uint64_t at_us)
 	if (d->pending_count == 0)
 		return;
 	if (h->disk_full) {
-		if (!h->disk_full_told) {
-			h->disk_full_told = true;
+		if (!h->disk_full_reported) {
+			h->disk_full_reported = true;
 			ev.type = EVENT_DISK_FULL;
 			host_give(h, &ev);
 		}
@@ -79,8 +79,8 @@ host_disk_full(struct host *h, bool full)
 	h->disk_full = full;
 	if (full)
 		return;
-	if (h->disk_full_told) {
-		h->disk_full_told = false;
+	if (h->disk_full_reported) {
+		h->disk_full_reported = false;
 		host_poke(h, EVENT_DISK_SPACE);
 	}
 	sync_arm(h);
@@ -112,7 +112,7 @@ writer_lose_pending(struct host *h)
 	}
 	d->pending_count = 0;
 	h->sync_us = UINT64_MAX;
-	h->disk_full_told = false;
+	h->disk_full_reported = false;
 }
 
 static void

@@ -40,7 +40,7 @@ def restart(n, wrap):
     n.stop()
     n.wrap = wrap
     n.start()
-    check(pids(n) == before, "containers go on")
+    check(pids(n) == before, "containers continue")
 
 
 def test_the_slice_of_the_unit_binds_tasks():
@@ -130,7 +130,7 @@ def test_openrc():
     check(places(n, "a") == {"0::/swarm.tasks"}, places(n, "a"))
     subprocess.run(["rc-service", "swarm", "restart"], check=True)
     wait_for("the daemon answers", n.answers)
-    check(pids(n) == before, "the container goes on")
+    check(pids(n) == before, "the container continues")
     subprocess.run(["openrc", "shutdown"], check=True)
     logs = glob.glob("/var/lib/swarm/containers/*/*.log")
     with open(logs[0]) as f:

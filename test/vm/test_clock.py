@@ -98,7 +98,7 @@ def test_clock_jumps_cause_no_election():
             for by in (HOUR, -HOUR, 0, 86400, 0, 10 * YEAR, -10 * YEAR, 0):
                 ahead(by)
                 so_far = load.acknowledged()
-                wait_for(f"writes go on at {by}",
+                wait_for(f"writes continue at {by}",
                          lambda n=so_far: load.acknowledged() > n + 20, 20)
                 for h in c.hosts[:3]:
                     wait_for(f"{h.name}'s certificate is good at {by}",

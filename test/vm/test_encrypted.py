@@ -54,7 +54,7 @@ class Asker(Meanwhile):
         top = self.sent - int(1 / self.pause) * SLOW
         return [n for n in range(top) if n not in self.heard]
 
-    def goes_on(self, after, seconds=None):
+    def check_works(self, after, seconds=None):
         begin = self.sent
         wait_for(f"it is answered after {after}", lambda: any(
             n >= begin for n in set(self.heard)), seconds)
@@ -139,8 +139,8 @@ def starts_closed(w):
     """The first packet is already encrypted. Large packets pass, so the MTU is
     right."""
     with w.ask("h2", "h3") as a, w.ask("h1", "h2") as b:
-        a.goes_on("the start")
-        b.goes_on("the start")
+        a.check_works("the start")
+        b.check_works("the start")
         for t in w.tasks.values():
             check(f"mtu {w.mtu}" in t.run("ip", "link", "show", "eth0"),
                   "its MTU")
@@ -202,9 +202,9 @@ def forged_are_dropped(w):
 def rejections_quote_nothing(w):
     """An ICMP error would contain the beginning of the decrypted packet."""
     with w.ask("h2", "h3") as a:
-        a.goes_on("nothing")
+        a.check_works("nothing")
         reject_some(w.c.hosts[2])
-        a.goes_on("the rejections")
+        a.check_works("the rejections")
     w.secret.some("while a firewall rejects packets")
 
 
@@ -217,16 +217,16 @@ def keys_rotate(w):
     seen = before
     with w.ask("h2", "h3", a_second=50) as a, w.ask("h3", "h2") as b, \
             w.stream("h3", "h2") as s:
-        a.goes_on("nothing")
+        a.check_works("nothing")
         for n in range(1, 4):
             time.clock_settime(time.CLOCK_REALTIME, began[0] +
                                time.monotonic() - began[1] + n * 12.1 * HOUR)
             wait_for("all send with another key", lambda: all(
                 spis(h) and not spis(h) & seen for h in w.c.hosts))
             seen = set().union(*(spis(h) for h in w.c.hosts))
-            a.goes_on(f"rotation {n}")
+            a.check_works(f"rotation {n}")
             s.fine(f"rotation {n}")
-        b.goes_on("all rotations")
+        b.check_works("all rotations")
         wait_for("no packet is lost", lambda: not a.lost() and not b.lost())
     time.clock_settime(time.CLOCK_REALTIME, began[0] + time.monotonic() -
                        began[1])
@@ -238,11 +238,11 @@ def rules_are_flushed(w):
     """A reloaded firewall flushes the rules, once or repeatedly."""
     h = w.c.hosts[1]
     with w.ask("h2", "h3") as a, w.stream("h2", "h3") as s:
-        a.goes_on("nothing")
+        a.check_works("nothing")
         for _ in range(5):
             h.inside("nft", "flush", "ruleset")
             wait_for("they are back", lambda: guards(h) == (1, 1, 2), SOON)
-        a.goes_on("a flush")
+        a.check_works("a flush")
         s.fine("a flush")
         check(not a.lost(), f"lost {a.lost()} of {a.sent}")
     w.secret.some("while rules are flushed")
@@ -257,12 +257,12 @@ def ipsec_is_flushed(w):
             was = spis(h)
             with w.ask("h2", "h3") as a, w.ask("h3", "h2") as b, \
                     w.stream("h2", "h3") as s:
-                a.goes_on("nothing")
+                a.check_works("nothing")
                 for x in what:
                     h.inside("ip", "xfrm", x, "flush")
                 began = time.monotonic()
-                a.goes_on(f"flush of {what}")
-                b.goes_on(f"flush of {what}")
+                a.check_works(f"flush of {what}")
+                b.check_works(f"flush of {what}")
                 print(f"#     {h.name} {what}: "
                       f"{time.monotonic() - began:.1f} s", flush=True)
                 s.fine(f"flush of {what}")
@@ -276,11 +276,11 @@ def daemons_end(w):
     the only manager, so that its slow start does not make it count as down."""
     h = w.c.hosts[0]
     with w.ask("h1", "h3") as a, w.stream("h1", "h3") as s:
-        a.goes_on("nothing")
+        a.check_works("nothing")
         for end in (h.stop, h.kill):
             end()
             check(guards(h)[0::2] == (1, 2), guards(h))
-            a.goes_on("the daemon's end")
+            a.check_works("the daemon's end")
             h.start()
             wait_for("all is there", lambda: guards(h) == (1, 1, 2))
             s.fine("the daemon's start")
@@ -289,7 +289,7 @@ def daemons_end(w):
                                                 "flush"],
                   ["ip", "xfrm", "state", "flush"]):
         with w.ask("h1", "h3") as a, w.ask("h3", "h1") as b:
-            a.goes_on("nothing")
+            a.check_works("nothing")
             wait_for("all is there", lambda: guards(h) == (1, 1, 2))
             h.kill()
             h.inside(*flush)
@@ -297,8 +297,8 @@ def daemons_end(w):
             wait_for("something is to be sent", lambda: a.sent > count + 10)
             w.secret.kept(f"without a daemon after {flush}")
             h.start()
-            a.goes_on(f"its start after {flush}")
-            b.goes_on(f"its start after {flush}")
+            a.check_works(f"its start after {flush}")
+            b.check_works(f"its start after {flush}")
     w.secret.some("while the daemon is away")
 
 
@@ -308,7 +308,7 @@ def peer_is_lost(w):
     start again."""
     h = w.c.hosts[2]
     with w.ask("h2", "h3") as a:
-        a.goes_on("nothing")
+        a.check_works("nothing")
         for e in w.ears:  # they would keep the namespaces of its tasks
             e.__exit__()
         h.power_off()
@@ -322,8 +322,8 @@ def peer_is_lost(w):
     w.ears = [Server(t.ns, 9000, udp=True) for t in w.tasks.values()]
     w.ears += [Server(t.ns, 9001) for t in w.tasks.values()]
     with w.ask("h2", "h3") as a, w.ask("h3", "h1") as b:
-        a.goes_on("its return")
-        b.goes_on("its return")
+        a.check_works("its return")
+        b.check_works("its return")
     w.secret.some("after a peer returned")
 
 

@@ -21,7 +21,7 @@ def test_modules():
 
 def unit(name, **env):
     """Runs the unit tests whose names contain this one."""
-    path = os.path.join(REPO, "build/gcc/unit-net")
+    path = os.path.join(REPO, "build/gcc/unit-" + name.split("/")[0])
     if not os.path.exists(path):
         raise Skipped("programs", f"{path} is not built (make test-vm does)")
     # The guest's changes end with it.

@@ -88,7 +88,7 @@ class Visitor(Meanwhile):
                     if who:
                         self.seen.add((kind, who))
 
-    def goes_on(self, after):
+    def check_works(self, after):
         self.seen.clear()
         wait_for(f"the mesh and the proxy reach both tasks after {after}",
                  lambda: len(self.seen) == 4)
@@ -136,13 +136,13 @@ class World(contextlib.ExitStack):
     def exposed(self):
         return {**self.taps[0].exposed, **self.taps[1].exposed}
 
-    def goes_on(self, after):
-        self.asker.goes_on(after)
-        self.visitor.goes_on(after)
+    def check_works(self, after):
+        self.asker.check_works(after)
+        self.visitor.check_works(after)
 
     def is_secret(self, after):
         """Checks that all traffic passes, and that none has been readable so far."""
-        self.goes_on(after)
+        self.check_works(after)
         check(not self.exposed(), f"plain text after {after}: {self.exposed()}")
         check(all(tap.count and not tap.missed() for tap in self.taps), "a bad capture")
 
@@ -205,7 +205,7 @@ def plain_text_is_seen(w):
     """Proves that the capture works."""
     check_in("not encrypted", w.a.swarm("update", "--encryption", "off", stderr=True))
     wait_for("the port is closed", lambda: not holders(w.a) and not holders(w.b))
-    w.goes_on("the switch to plain text")
+    w.check_works("the switch to plain text")
     wait_for("each kind is seen", lambda: set(w.exposed()) == {*KINDS, "port"})
 
 
@@ -215,7 +215,7 @@ def a_failing_pair_changes_nothing(w):
     said = w.a.swarm("update", "--encryption", "on", ok=False)
     check("UDP 4790" in said and "Nothing was changed" in said, said)
     check(w.a.ask("GET", "/swarm").json()["Version"] == before, "the cluster has changed")
-    w.goes_on("the refusal")
+    w.check_works("the refusal")
 
 
 def a_failed_switch_is_undone(w):
@@ -224,7 +224,7 @@ def a_failed_switch_is_undone(w):
     check_in('reset to "off"', w.a.swarm("update", "--encryption", "on", ok=False))
     check(w.setting() == "off", w.setting())
     wait_for("the port is closed", lambda: not holders(w.a) and not holders(w.b))
-    w.goes_on("the failed switch")
+    w.check_works("the failed switch")
 
 
 def the_switch_keeps_tasks_and_connections(w):

@@ -21,7 +21,7 @@ struct use {
 };
 
 static const char *
-name_in(struct appraisal *w, const struct use *u, const struct service *s,
+name_in(struct assessment *w, const struct use *u, const struct service *s,
 	const struct source *src)
 {
 	return source_name(src, s, u->slot, homes_node(&w->v, u->o->node_id),
@@ -29,7 +29,7 @@ name_in(struct appraisal *w, const struct use *u, const struct service *s,
 }
 
 static const struct path_fact *
-path_beside(struct appraisal *w, const struct use *u, const char *path)
+path_beside(struct assessment *w, const struct use *u, const char *path)
 {
 	const struct volume_report *r = homes_report(&w->v, u->o->node_id);
 
@@ -38,7 +38,7 @@ path_beside(struct appraisal *w, const struct use *u, const char *path)
 
 /* Returns the source by which s has the data, or NULL. */
 static const struct source *
-source_with(struct appraisal *w, const struct use *u, const struct service *s)
+source_with(struct assessment *w, const struct use *u, const struct service *s)
 {
 	const struct sources all = sources_of(s, &s->spec.task, w->a);
 
@@ -59,7 +59,7 @@ source_with(struct appraisal *w, const struct use *u, const struct service *s)
 
 /* Returns the source that takes its place, or NULL. */
 static const struct source *
-successor_of(struct appraisal *w, const struct use *u)
+successor_of(struct assessment *w, const struct use *u)
 {
 	const struct sources all = sources_of(u->to, &u->to->spec.task, w->a);
 
@@ -70,7 +70,7 @@ successor_of(struct appraisal *w, const struct use *u)
 }
 
 static bool
-stays_in_use(struct appraisal *w, const struct use *u)
+stays_in_use(struct assessment *w, const struct use *u)
 {
 	const struct service_span all = impact_services(w);
 
@@ -87,7 +87,7 @@ enum filling { FILLING_NONE = 1, FILLING_OTHER, FILLING_EARLIER };
 
 /* A user has prepared a file server, and a folder that no node is to make. */
 static enum filling
-filling_of(struct appraisal *w, const struct use *u, const struct source *next)
+filling_of(struct assessment *w, const struct use *u, const struct source *next)
 {
 	const char *name = name_in(w, u, u->to, next);
 	const struct volumes all = homes_named(&w->v, name);
@@ -108,7 +108,7 @@ filling_of(struct appraisal *w, const struct use *u, const struct source *next)
 }
 
 static const char *
-how_to_bring(struct appraisal *w, const struct use *u,
+how_to_bring(struct assessment *w, const struct use *u,
 	     const struct source *next)
 {
 	const char *name = name_in(w, u, u->to, next),
@@ -134,7 +134,7 @@ how_to_bring(struct appraisal *w, const struct use *u,
 
 /* A file can lose a mount by mistake. A user's command or label names it. */
 static bool
-is_dropped_on_purpose(const struct appraisal *w, const struct use *u)
+is_dropped_on_purpose(const struct assessment *w, const struct use *u)
 {
 	return u->to == NULL || u->src->unnamed != NULL ||
 	       *service_stack(u->from) == '\0' ||
@@ -143,7 +143,7 @@ is_dropped_on_purpose(const struct appraisal *w, const struct use *u)
 
 /* A copy is out of date as long as the service keeps writing. */
 static bool
-is_stale(struct appraisal *w, const struct use *u, const struct source *next)
+is_stale(struct assessment *w, const struct use *u, const struct source *next)
 {
 	return !next->folder && next->may_tie && !is_dropped_on_purpose(w, u) &&
 	       impact_ends_tasks(w, u->from, NULL);
@@ -151,25 +151,25 @@ is_stale(struct appraisal *w, const struct use *u, const struct source *next)
 
 /* "swarm up" also asks about data that a user seems to leave on purpose. */
 static enum impact_verdict
-verdict_if_meant(const struct appraisal *w)
+verdict_if_meant(const struct assessment *w)
 {
 	return request_query_bool(w->c->r, "strict") ? IMPACT_REFUSED
-						     : IMPACT_TOLD;
+						     : IMPACT_REPORTED;
 }
 
 /* A volume for a stopped service is the way that how_to_bring() advises. */
 static enum impact_verdict
-verdict_of_copy(struct appraisal *w, const struct use *u,
+verdict_of_copy(struct assessment *w, const struct use *u,
 		const struct source *next)
 {
 	if (is_stale(w, u, next))
 		return IMPACT_REFUSED;
-	return u->from->stopped_at != 0 && !next->folder ? IMPACT_TOLD
+	return u->from->stopped_at != 0 && !next->folder ? IMPACT_REPORTED
 							 : verdict_if_meant(w);
 }
 
 static void
-judge_successor(struct appraisal *w, const struct use *u,
+judge_successor(struct assessment *w, const struct use *u,
 		const struct source *next)
 {
 	const char *name = u->from->spec.name;
@@ -210,7 +210,7 @@ keeps_target(const struct use *u, const struct source *same)
 
 /* The report that a volume is empty may be a minute old. */
 static enum impact_verdict
-verdict_of_drop(struct appraisal *w, const struct use *u, bool is_elsewhere)
+verdict_of_drop(struct assessment *w, const struct use *u, bool is_elsewhere)
 {
 	const struct volume_fact *f = homes_fact(&w->v, u->o);
 
@@ -224,7 +224,7 @@ verdict_of_drop(struct appraisal *w, const struct use *u, bool is_elsewhere)
 /* The last measurement may be a minute old, but a service that has never come
  * up cannot have served any client since. */
 static bool
-has_no_data(struct appraisal *w, const struct use *u)
+has_no_data(struct assessment *w, const struct use *u)
 {
 	const struct task_span all =
 		state_tasks_of_service(w->v.state, u->from->head.id);
@@ -240,7 +240,7 @@ has_no_data(struct appraisal *w, const struct use *u)
 }
 
 static void
-judge(struct appraisal *w, const struct use *u)
+judge(struct assessment *w, const struct use *u)
 {
 	const struct source *same =
 		u->to != NULL ? source_with(w, u, u->to) : NULL;
@@ -275,7 +275,7 @@ judge(struct appraisal *w, const struct use *u)
 }
 
 static void
-judge_slot(struct appraisal *w, struct use u, const struct sources *all)
+judge_slot(struct assessment *w, struct use u, const struct sources *all)
 {
 	u.what = arena_printf(w->a, "%s on %s", stay_word(u.o->name, w->a),
 			      u.o->hostname);
@@ -303,7 +303,7 @@ has_same_sources(const struct sources *x, const struct sources *y)
 
 /* A rollback with data lists its volumes in its own answer. */
 void
-impact_of_mounts(struct appraisal *w, const void *before, const void *after)
+impact_of_mounts(struct assessment *w, const void *before, const void *after)
 {
 	struct use u = { .from = before, .to = after };
 	struct sources had, has = { 0 };
@@ -336,7 +336,7 @@ impact_of_mounts(struct appraisal *w, const void *before, const void *after)
 
 /* Only the node knows whether it can revert these files. */
 void
-impact_of_seeds(struct appraisal *w, const void *before, const void *after)
+impact_of_seeds(struct assessment *w, const void *before, const void *after)
 {
 	const struct service *from = before, *to = after;
 	const struct container_spec *was, *is;
@@ -354,7 +354,7 @@ impact_of_seeds(struct appraisal *w, const void *before, const void *after)
 			    !str_eq(is->secrets.v[i].content,
 				    was->secrets.v[k].content))
 				impact_add(
-					w, IMPACT_TOLD, to->spec.name,
+					w, IMPACT_REPORTED, to->spec.name,
 					"the project files at %s of %s are "
 					"only rolled back if the service has "
 					"not changed any of them; use "
@@ -366,7 +366,7 @@ impact_of_seeds(struct appraisal *w, const void *before, const void *after)
 /* A claim survives its service, so "stack rm" cannot be used to bypass a
  * warning. */
 void
-impact_of_return(struct appraisal *w, const void *before, const void *after)
+impact_of_return(struct assessment *w, const void *before, const void *after)
 {
 	const struct service *s = after;
 	const struct source none = { 0 };
@@ -374,7 +374,7 @@ impact_of_return(struct appraisal *w, const void *before, const void *after)
 
 	/* A new service does not know its unnamed volumes yet. */
 	if (before != NULL || !(sources_any(s, &s->spec.task) ||
-				impact_in_doubt(w, s) != IMPACT_TOLD))
+				impact_in_doubt(w, s) != IMPACT_REPORTED))
 		return;
 	all = homes_all(&w->v);
 	for (uint32_t i = 0; i < all.count; i++) {
@@ -398,7 +398,7 @@ impact_of_return(struct appraisal *w, const void *before, const void *after)
 
 /* A former copy may be the only one of the data from before a rollback. */
 void
-impact_of_discard(struct appraisal *w, const void *before, const void *after)
+impact_of_discard(struct assessment *w, const void *before, const void *after)
 {
 	const struct volume_object *from = before, *to = after;
 
@@ -422,10 +422,11 @@ impact_of_discard(struct appraisal *w, const void *before, const void *after)
 	}
 }
 
-/* A host that is down may only be cut off, or lack its daemon. The volume would
- * then have two writers, so this holds for unprotected stacks, too. */
+/* A host that is down may only be cut off, or its daemon may be stopped. The
+ * volume would then have two writers, so this holds for unprotected stacks,
+ * too. */
 void
-impact_of_lost_writers(struct appraisal *w, const void *before,
+impact_of_lost_writers(struct assessment *w, const void *before,
 		       const void *after)
 {
 	const struct fill *f = after;

@@ -14,7 +14,7 @@
 
 /* Returns why the order start-first is ignored, or NULL. */
 static const char *
-why_stops_first(struct appraisal *w, const struct service *s)
+why_stops_first(struct assessment *w, const struct service *s)
 {
 	const struct sources all = sources_of(s, &s->spec.task, w->a);
 
@@ -45,7 +45,7 @@ is_announced(const struct request *r)
 
 /* Returns whether data is carried between a folder and its volume. */
 static bool
-add_carries(struct appraisal *w, const struct service *from,
+add_carries(struct assessment *w, const struct service *from,
 	    const struct service *to)
 {
 	const struct sources all = sources_of(from, &from->spec.task, w->a);
@@ -56,7 +56,7 @@ add_carries(struct appraisal *w, const struct service *from,
 		if (!path_volume_changes(&from->spec, &to->spec,
 					 all.v[i].target, w->a, &x))
 			continue;
-		impact_add(w, IMPACT_TOLD, to->spec.name,
+		impact_add(w, IMPACT_REPORTED, to->spec.name,
 			   "the stack is down while %s is copied to %s; the "
 			   "original is kept, but is no longer used",
 			   stay_word(x.from, w->a), stay_word(x.to, w->a));
@@ -66,7 +66,7 @@ add_carries(struct appraisal *w, const struct service *from,
 }
 
 static const char *
-interruption_of(struct appraisal *w, const struct service *s)
+interruption_of(struct assessment *w, const struct service *s)
 {
 	const struct endpoint_spec *e = s->spec.endpoint;
 
@@ -84,7 +84,7 @@ interruption_of(struct appraisal *w, const struct service *s)
 
 /* A user expects a restart or a stop to interrupt. */
 void
-impact_on_uptime(struct appraisal *w, const void *before, const void *after)
+impact_on_uptime(struct assessment *w, const void *before, const void *after)
 {
 	const struct service *from = before, *to = after;
 	const struct update_config *u;
@@ -106,11 +106,11 @@ impact_on_uptime(struct appraisal *w, const void *before, const void *after)
 	why = why_stops_first(w, to);
 	if (u != NULL && u->order == ORDER_START_FIRST) {
 		if (why != NULL)
-			impact_add(w, IMPACT_TOLD, to->spec.name,
+			impact_add(w, IMPACT_REPORTED, to->spec.name,
 				   "%s: start-first is ignored, because %s",
 				   interruption_of(w, to), why);
 	} else if (is_announced(w->c->r)) {
-		impact_add(w, IMPACT_TOLD, to->spec.name,
+		impact_add(w, IMPACT_REPORTED, to->spec.name,
 			   "%s, because its only replica stops first",
 			   interruption_of(w, to));
 	}
@@ -118,7 +118,7 @@ impact_on_uptime(struct appraisal *w, const void *before, const void *after)
 
 /* Only the user can decide whether to give up the update order or the limit. */
 void
-impact_of_crowding(struct appraisal *w, const void *before, const void *after)
+impact_of_crowding(struct assessment *w, const void *before, const void *after)
 {
 	const struct service *s = after;
 	const struct placement *p = s != NULL ? s->spec.task.placement : NULL;
@@ -136,7 +136,7 @@ impact_of_crowding(struct appraisal *w, const void *before, const void *after)
 			room += min_u64(p->max_replicas, UINT32_MAX);
 	if (room <= service_replicas(&s->spec) &&
 	    impact_ends_tasks(w, before, s) && why_stops_first(w, s) == NULL)
-		impact_add(w, IMPACT_TOLD, s->spec.name,
+		impact_add(w, IMPACT_REPORTED, s->spec.name,
 			   "the update of %s will be blocked, because "
 			   "start-first needs one more task than the limit per "
 			   "node allows: use stop-first, or raise the limit",
@@ -146,7 +146,7 @@ impact_of_crowding(struct appraisal *w, const void *before, const void *after)
 /* Only with the meaning of Compose does a service's name lead to a task that is
  * not healthy yet. A task's own host name always leads to itself. */
 static struct strings
-awaited_by_check(struct appraisal *w, const struct service *s)
+awaited_by_check(struct assessment *w, const struct service *s)
 {
 	struct strings ret = { 0 };
 
@@ -161,7 +161,7 @@ awaited_by_check(struct appraisal *w, const struct service *s)
 }
 
 void
-impact_of_checks(struct appraisal *w, const void *before, const void *after)
+impact_of_checks(struct assessment *w, const void *before, const void *after)
 {
 	const struct service *s = after;
 	const struct strings names = awaited_by_check(w, s);
@@ -173,7 +173,7 @@ impact_of_checks(struct appraisal *w, const void *before, const void *after)
 	for (uint32_t i = 0; i < all.count; i++)
 		if (name_is_among(all.v[i], s, names) &&
 		    name_is_among(s, all.v[i], awaited_by_check(w, all.v[i])))
-			impact_add(w, IMPACT_TOLD, s->spec.name,
+			impact_add(w, IMPACT_REPORTED, s->spec.name,
 				   "%s may never become healthy: its health "
 				   "check calls %s, which only routes to "
 				   "healthy tasks; call tasks.%s instead",
@@ -200,7 +200,7 @@ is_closed_to(const struct content_file *f, const struct container_spec *c,
 }
 
 void
-impact_of_modes(struct appraisal *w, const void *before, const void *after)
+impact_of_modes(struct assessment *w, const void *before, const void *after)
 {
 	const struct service *s = after;
 	const struct container_spec *c =
@@ -212,7 +212,7 @@ impact_of_modes(struct appraisal *w, const void *before, const void *after)
 	     i++)
 		if (!c->secrets.v[i].is_parcel &&
 		    is_closed_to(c->secrets.v[i].file, c, w->a))
-			impact_add(w, IMPACT_TOLD, s->spec.name,
+			impact_add(w, IMPACT_REPORTED, s->spec.name,
 				   "%s cannot read its secret %s, which is "
 				   "owned by root: set the secret's uid as "
 				   "well as its mode",

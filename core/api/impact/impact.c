@@ -9,7 +9,7 @@
 #include "core/api/rights/rights.h"
 #include "core/model/stack/protect.h"
 
-#define TOLD_MAX 100 /* impacts that stop nothing; more are left out */
+#define REPORTED_MAX 100 /* impacts that stop nothing; more are left out */
 
 static const struct {
 	enum impact_kind kind;
@@ -61,7 +61,7 @@ static const struct {
 /* ---- for the finders ----------------------------------------------------- */
 
 static bool
-is_accepted(const struct appraisal *w, const char *name)
+is_accepted(const struct assessment *w, const char *name)
 {
 	return strstr(arena_printf(w->a, ",%s,",
 				   request_query(w->c->r, "accept")),
@@ -70,7 +70,7 @@ is_accepted(const struct appraisal *w, const char *name)
 
 /* A deployer cannot speak for another team. */
 static bool
-may_accept(const struct appraisal *w, const char *service)
+may_accept(const struct assessment *w, const char *service)
 {
 	return rights_see(w->v.state, w->c->r,
 			  state_named(w->v.state, OBJECT_SERVICE, service));
@@ -89,7 +89,7 @@ is_protected(const void *object)
 }
 
 static enum impact_verdict
-verdict_for_client(const struct appraisal *w, enum impact_verdict verdict,
+verdict_for_client(const struct assessment *w, enum impact_verdict verdict,
 		   const char *object)
 {
 	const struct request *r = w->c->r;
@@ -98,12 +98,12 @@ verdict_for_client(const struct appraisal *w, enum impact_verdict verdict,
 	    request_query_bool(r, "careful") ||
 	    is_protected(state_named(w->v.state, OBJECT_SERVICE, object)))
 		return verdict;
-	return request_query_bool(r, "ask") ? IMPACT_REFUSED : IMPACT_TOLD;
+	return request_query_bool(r, "ask") ? IMPACT_REFUSED : IMPACT_REPORTED;
 }
 
 void
-impact_add(struct appraisal *w, enum impact_verdict verdict, const char *object,
-	   const char *fmt, ...)
+impact_add(struct assessment *w, enum impact_verdict verdict,
+	   const char *object, const char *fmt, ...)
 {
 	const char *kind = enum_name(&impact_kind_names, (int)w->kind);
 	struct impact x = { (int)w->kind, (int)verdict,
@@ -114,7 +114,7 @@ impact_add(struct appraisal *w, enum impact_verdict verdict, const char *object,
 	x.text = arena_vprintf(w->a, fmt, ap);
 	va_end(ap);
 	if (w->is_hint)
-		x.verdict = IMPACT_TOLD;
+		x.verdict = IMPACT_REPORTED;
 	else if (verdict == IMPACT_REFUSED && w->kind == IMPACT_OTHERS &&
 		 !may_accept(w, object))
 		x.verdict = IMPACT_FORBIDDEN;
@@ -126,18 +126,18 @@ impact_add(struct appraisal *w, enum impact_verdict verdict, const char *object,
 	for (uint32_t i = 0; i < w->all->count; i++)
 		if (str_eq(w->all->v[i].text, x.text))
 			return;
-	if (w->all->count < TOLD_MAX ||
+	if (w->all->count < REPORTED_MAX ||
 	    x.verdict > (int)impacts_verdict(w->all))
 		*array_add(w->all, w->a) = x;
 }
 
 enum impact_verdict
-impact_in_doubt(const struct appraisal *w, const struct service *s)
+impact_in_doubt(const struct assessment *w, const struct service *s)
 {
 	return request_query_bool(w->c->r, "strict") ||
 			       protect_is_on(&s->spec.labels)
 		       ? IMPACT_REFUSED
-		       : IMPACT_TOLD;
+		       : IMPACT_REPORTED;
 }
 
 static const char *
@@ -148,7 +148,7 @@ id_of(const struct tx_op *op)
 }
 
 struct service_span
-impact_services(struct appraisal *w)
+impact_services(struct assessment *w)
 {
 	const struct tx *tx = &w->c->ret->tx;
 	struct map changed;
@@ -171,7 +171,7 @@ impact_services(struct appraisal *w)
 }
 
 bool
-impact_is_removal(const struct appraisal *w)
+impact_is_removal(const struct assessment *w)
 {
 	return w->c->r->op == OP_STACK_REMOVE ||
 	       w->c->r->op == OP_SERVICE_REMOVE;
@@ -179,7 +179,7 @@ impact_is_removal(const struct appraisal *w)
 
 /* Our "service update" changes only the fields of its flags. */
 bool
-impact_is_from_file(const struct appraisal *w, const struct service *s)
+impact_is_from_file(const struct assessment *w, const struct service *s)
 {
 	const struct request *r = w->c->r;
 
@@ -221,7 +221,7 @@ impact_asked_at(const struct control *c)
 /* Of two deployments that have waited, the earlier must not replace the later.
  */
 static void
-check_turn(struct appraisal *w)
+check_turn(struct assessment *w)
 {
 	const struct request *r = w->c->r;
 
@@ -245,7 +245,7 @@ check_turn(struct appraisal *w)
 }
 
 static bool
-changes_protected(const struct appraisal *w)
+changes_protected(const struct assessment *w)
 {
 	const struct tx *tx = &w->c->ret->tx;
 
@@ -260,7 +260,7 @@ changes_protected(const struct appraisal *w)
 void
 impact_of(const struct control *c, struct impacts *to)
 {
-	struct appraisal w = { c, c->a, .all = to };
+	struct assessment w = { c, c->a, .all = to };
 	const struct tx *tx = &c->ret->tx;
 	bool is_protected_change;
 

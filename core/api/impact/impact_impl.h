@@ -7,7 +7,7 @@
 #include "core/manager/name_clash.h"
 #include "core/model/compose_names.h"
 
-struct appraisal {
+struct assessment {
 	const struct control *c;
 	struct arena *a;
 	struct homes_view v; /* of the present */
@@ -23,7 +23,7 @@ struct appraisal {
 };
 
 /* Looks at one object of the transaction. One of the two may be NULL. */
-typedef void impact_fn(struct appraisal *w, const void *before,
+typedef void impact_fn(struct assessment *w, const void *before,
 		       const void *after);
 
 impact_fn impact_of_mounts, impact_of_return, impact_of_seeds,
@@ -45,29 +45,29 @@ impact_fn impact_on_values, impact_on_unnamed, impact_on_secret,
  * destroyed or get two writers, a protected service is affected, or the client
  * asks for stricter checks (impact.h).
  */
-void impact_add(struct appraisal *w, enum impact_verdict verdict,
+void impact_add(struct assessment *w, enum impact_verdict verdict,
 		const char *object, const char *fmt, ...) printf_like(4, 5);
 /* Returns the verdict for an uncertain risk to s. A script written for an
  * earlier release may intend the change, but such a script uses neither "up"
  * nor a protected stack. */
-enum impact_verdict impact_in_doubt(const struct appraisal *w,
+enum impact_verdict impact_in_doubt(const struct assessment *w,
 				    const struct service *s);
 /* Returns all services as they will be after the transaction. */
-struct service_span impact_services(struct appraisal *w);
+struct service_span impact_services(struct assessment *w);
 /* Returns whether the request removes a stack or service by its name. */
-bool impact_is_removal(const struct appraisal *w);
+bool impact_is_removal(const struct assessment *w);
 /* Returns whether the request has the whole spec of s, from a compose file. */
-bool impact_is_from_file(const struct appraisal *w, const struct service *s);
+bool impact_is_from_file(const struct assessment *w, const struct service *s);
 /* A task that is assigned to a node may have started, even if the tables do not
  * show that yet. */
-bool impact_is_at_work(const struct appraisal *w, const struct task *t);
+bool impact_is_at_work(const struct assessment *w, const struct task *t);
 /* Returns whether the change stops or replaces a task that runs. to may be
  * NULL. */
-bool impact_ends_tasks(const struct appraisal *w, const struct service *from,
+bool impact_ends_tasks(const struct assessment *w, const struct service *from,
 		       const struct service *to);
 
 /* Returns the tasks of a node that the change begins to drain. */
-struct task_span impact_drained(const struct appraisal *w,
+struct task_span impact_drained(const struct assessment *w,
 				const struct node_object *from,
 				const struct node_object *to);
 

@@ -8,16 +8,16 @@
 #include "core/protocol/volume/unnamed.h"
 
 static void
-add_task(struct appraisal *w, const struct service *s, const struct task *t,
+add_task(struct assessment *w, const struct service *s, const struct task *t,
 	 const char *when)
 {
 	const struct layer_sum sum =
-		unnamed_unkept_files(t, &s->spec.labels, w->a);
+		unnamed_unsaved_files(t, &s->spec.labels, w->a);
 
 	if (s->job != NULL || !impact_is_at_work(w, t) || !layer_is_large(&sum))
 		return;
 	impact_add(
-		w, IMPACT_TOLD, s->spec.name,
+		w, IMPACT_REPORTED, s->spec.name,
 		"%s has %s outside of volumes; %s, you can recover these files "
 		"for a week: swarm service recover --task %.12s %s DIRECTORY",
 		s->spec.name, layer_text(&sum, w->a), when, t->head.id,
@@ -34,7 +34,7 @@ shrinks(const struct service *from, const struct service *to)
 }
 
 void
-impact_on_layers(struct appraisal *w, const void *before, const void *after)
+impact_on_layers(struct assessment *w, const void *before, const void *after)
 {
 	const struct service *from = before, *to = after;
 	struct task_span all = { 0 };
@@ -57,7 +57,7 @@ impact_on_layers(struct appraisal *w, const void *before, const void *after)
 }
 
 void
-impact_of_drain_on_layers(struct appraisal *w, const void *before,
+impact_of_drain_on_layers(struct assessment *w, const void *before,
 			  const void *after)
 {
 	const struct task_span all = impact_drained(w, before, after);

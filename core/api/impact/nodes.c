@@ -103,7 +103,7 @@ impact_needs_force(const struct control_env *env, const struct node_object *n,
 }
 
 static void
-add_needed(struct appraisal *w, const struct node_object *n,
+add_needed(struct assessment *w, const struct node_object *n,
 	   const struct volume_object *o, const struct service *s)
 {
 	const char *host = node_name(n);
@@ -131,11 +131,11 @@ add_needed(struct appraisal *w, const struct node_object *n,
 }
 
 static void
-add_unless_forced(struct appraisal *w, const struct node_object *n,
+add_unless_forced(struct assessment *w, const struct node_object *n,
 		  const char *loss)
 {
 	if (loss != NULL && request_query_bool(w->c->r, "force"))
-		impact_add(w, IMPACT_TOLD, node_name(n), "%s", loss);
+		impact_add(w, IMPACT_REPORTED, node_name(n), "%s", loss);
 	else if (loss != NULL)
 		impact_add(w, IMPACT_FORBIDDEN, node_name(n),
 			   "%s. Use --force to remove it anyway.", loss);
@@ -143,7 +143,7 @@ add_unless_forced(struct appraisal *w, const struct node_object *n,
 
 /* The points are usable again if the host joins again. */
 void
-impact_of_node_removal(struct appraisal *w, const void *before,
+impact_of_node_removal(struct assessment *w, const void *before,
 		       const void *after)
 {
 	const struct node_object *n = before;
@@ -156,7 +156,7 @@ impact_of_node_removal(struct appraisal *w, const void *before,
 	add_unless_forced(w, n, images_lost(w->c, n));
 	points = points_lost(w->c, n);
 	if (points != NULL)
-		impact_add(w, IMPACT_TOLD, node_name(n), "%s", points);
+		impact_add(w, IMPACT_REPORTED, node_name(n), "%s", points);
 	all = homes_all(&w->v);
 	for (uint32_t i = 0; i < all.count; i++)
 		if (str_eq(all.v[i]->node_id, n->head.id) &&

@@ -19,7 +19,7 @@
 /* ---- a mount such as ../shop/data ---------------------------------------- */
 
 static bool
-is_in_use(struct appraisal *w, const char *volume)
+is_in_use(struct assessment *w, const char *volume)
 {
 	const struct volumes all = homes_named(&w->v, volume);
 
@@ -28,7 +28,7 @@ is_in_use(struct appraisal *w, const char *volume)
 
 /* Returns the volume of the stack that contains the path tail, or NULL. */
 static const char *
-volume_with(struct appraisal *w, const char *stack, const char *tail)
+volume_with(struct assessment *w, const char *stack, const char *tail)
 {
 	for (size_t n = 0, len = 0; n < DEPTH_MAX && tail[len] != '\0'; n++) {
 		owned(arena_fini) struct arena a = { 0 };
@@ -46,7 +46,7 @@ volume_with(struct appraisal *w, const char *stack, const char *tail)
 }
 
 static void
-judge_path(struct appraisal *w, const struct service *s, const char *path)
+judge_path(struct assessment *w, const struct service *s, const char *path)
 {
 	const char *at = path;
 
@@ -58,7 +58,7 @@ judge_path(struct appraisal *w, const struct service *s, const char *path)
 		at += 1 + strlen(stack);
 		volume = volume_with(w, stack, at);
 		if (volume != NULL && !str_eq(stack, service_stack(s)))
-			impact_add(w, IMPACT_TOLD, s->spec.name,
+			impact_add(w, IMPACT_REPORTED, s->spec.name,
 				   "%s will not find the data of stack %s in "
 				   "%s: mount the external volume %s instead",
 				   s->spec.name, stack, path, volume);
@@ -75,7 +75,7 @@ has_source(const struct sources *all, const char *text)
 }
 
 void
-impact_of_originals(struct appraisal *w, const void *before, const void *after)
+impact_of_originals(struct assessment *w, const void *before, const void *after)
 {
 	const struct service *from = before, *to = after;
 	struct sources had = { 0 }, has = { 0 };
@@ -94,7 +94,7 @@ impact_of_originals(struct appraisal *w, const void *before, const void *after)
 /* Returns whether the other stack is gone, or has each new service with its
  * image. */
 static bool
-is_alike(struct appraisal *w, const char *stack, const char *other)
+is_alike(struct assessment *w, const char *stack, const char *other)
 {
 	const struct tx *tx = &w->c->ret->tx;
 
@@ -118,7 +118,7 @@ is_alike(struct appraisal *w, const char *stack, const char *other)
 
 /* Returns the same path's volume of a stack that is like that of s, or NULL. */
 static const struct volume_object *
-twin_of(struct appraisal *w, const struct service *s, const char *volume)
+twin_of(struct assessment *w, const struct service *s, const char *volume)
 {
 	const char *stack = service_stack(s);
 
@@ -143,7 +143,7 @@ twin_of(struct appraisal *w, const struct service *s, const char *volume)
 
 /* It may as well be a second instance, so nothing is refused. */
 void
-impact_of_renaming(struct appraisal *w, const void *before, const void *after)
+impact_of_renaming(struct assessment *w, const void *before, const void *after)
 {
 	const struct service *s = after;
 	struct sources all = { 0 };
@@ -165,7 +165,7 @@ impact_of_renaming(struct appraisal *w, const void *before, const void *after)
 		if (o == NULL)
 			continue;
 		other = kvs_get(&o->labels, LABEL_PROTECT_STACK);
-		impact_add(w, IMPACT_TOLD, service_stack(s),
+		impact_add(w, IMPACT_REPORTED, service_stack(s),
 			   "%s is a new stack, and does not have the data of "
 			   "%s; if you only renamed the project directory, run "
 			   "\"swarm down\" and add \"name: %s\" to the compose "

@@ -15,7 +15,7 @@
 /* ---- data ---------------------------------------------------------------- */
 
 static void
-add_strangers(struct appraisal *w, const struct volume_object *o,
+add_strangers(struct assessment *w, const struct volume_object *o,
 	      const char *stack)
 {
 	const struct dependents all = dependents_outside(&w->v, o, stack);
@@ -29,7 +29,7 @@ add_strangers(struct appraisal *w, const struct volume_object *o,
 
 /* A folder may lie within another service's, or contain it. */
 void
-impact_of_fill(struct appraisal *w, const void *before, const void *after)
+impact_of_fill(struct assessment *w, const void *before, const void *after)
 {
 	const struct fill *f = after;
 	struct volumes all;
@@ -51,11 +51,11 @@ impact_of_fill(struct appraisal *w, const void *before, const void *after)
 
 /* Services without a stack may well be one application. */
 static void
-add_if_shared(struct appraisal *w, const struct volume_object *o,
+add_if_shared(struct assessment *w, const struct volume_object *o,
 	      const char *fate)
 {
 	const char *names = o != NULL ? dependents_if_shared(&w->v, o) : NULL;
-	enum impact_verdict verdict = IMPACT_TOLD;
+	enum impact_verdict verdict = IMPACT_REPORTED;
 	struct dependents all;
 
 	if (names == NULL)
@@ -70,7 +70,7 @@ add_if_shared(struct appraisal *w, const struct volume_object *o,
 }
 
 void
-impact_of_restore(struct appraisal *w, const void *before, const void *after)
+impact_of_restore(struct assessment *w, const void *before, const void *after)
 {
 	const struct backup_job *j = after;
 
@@ -81,7 +81,7 @@ impact_of_restore(struct appraisal *w, const void *before, const void *after)
 }
 
 void
-impact_of_choice(struct appraisal *w, const void *before, const void *after)
+impact_of_choice(struct assessment *w, const void *before, const void *after)
 {
 	const struct volume_object *from = before, *to = after;
 
@@ -116,7 +116,7 @@ is_own(const struct service *s, const char *volume)
 
 /* Volume test_db of stack shop has the same name as db of stack shop_test. */
 void
-impact_of_namesake(struct appraisal *w, const void *before, const void *after)
+impact_of_namesake(struct assessment *w, const void *before, const void *after)
 {
 	const struct service *s = after;
 	const struct sources all = s != NULL
@@ -164,7 +164,7 @@ has_same_names(const struct service *x, const struct service *y)
 /* Each stack behind one proxy may have a "web", which no service calls by that
  * name. */
 static void
-judge_name(struct appraisal *w, const struct service *s,
+judge_name(struct assessment *w, const struct service *s,
 	   const struct service *caller, const char *name)
 {
 	const struct name_owners was =
@@ -174,14 +174,14 @@ judge_name(struct appraisal *w, const struct service *s,
 	const bool is_called = name_is_called(caller, name);
 
 	if (is.stacks > 1 && is.stacks > was.stacks)
-		impact_add(w, IMPACT_TOLD, caller->spec.name,
+		impact_add(w, IMPACT_REPORTED, caller->spec.name,
 			   "for %s, the name \"%s\" resolves to services in "
 			   "several stacks (%s): use their full names instead",
 			   is_called ? caller->spec.name
 				     : "others on a shared network",
 			   name, is.names);
 	else if (is_called && is.stacks == 0 && was.stacks > 0)
-		impact_add(w, IMPACT_TOLD, caller->spec.name,
+		impact_add(w, IMPACT_REPORTED, caller->spec.name,
 			   "%s belongs to another stack, and will no longer "
 			   "reach %s by the name \"%s\"",
 			   caller->spec.name, s->spec.name, name);
@@ -189,7 +189,7 @@ judge_name(struct appraisal *w, const struct service *s,
 
 /* A deployment asks this for each of its services. */
 static struct service_span
-services_outside(struct appraisal *w, const char *stack)
+services_outside(struct assessment *w, const char *stack)
 {
 	const struct service_span all = impact_services(w);
 
@@ -204,7 +204,7 @@ services_outside(struct appraisal *w, const char *stack)
 }
 
 static void
-judge_callers(struct appraisal *w, const struct service *s)
+judge_callers(struct assessment *w, const struct service *s)
 {
 	struct service_span all = { 0 };
 
@@ -221,7 +221,7 @@ judge_callers(struct appraisal *w, const struct service *s)
 }
 
 void
-impact_of_names(struct appraisal *w, const void *before, const void *after)
+impact_of_names(struct assessment *w, const void *before, const void *after)
 {
 	if (before != NULL && after != NULL && has_same_names(before, after))
 		return;
@@ -235,7 +235,7 @@ impact_of_names(struct appraisal *w, const void *before, const void *after)
 
 /* Counts its virtual address, too. */
 static uint64_t
-addresses_of(const struct appraisal *w, const struct service *s,
+addresses_of(const struct assessment *w, const struct service *s,
 	     const char *network_id)
 {
 	if (s == NULL || s->stopped_at != 0 ||
@@ -250,7 +250,7 @@ addresses_of(const struct appraisal *w, const struct service *s,
 
 /* An update of the other service needs one more. */
 static void
-judge_network(struct appraisal *w, const struct service *s,
+judge_network(struct assessment *w, const struct service *s,
 	      const struct network *n)
 {
 	const struct pool *p = ledger_pool(&w->v.m->ledger, n->head.id);
@@ -275,7 +275,7 @@ judge_network(struct appraisal *w, const struct service *s,
 }
 
 void
-impact_of_addresses(struct appraisal *w, const void *before, const void *after)
+impact_of_addresses(struct assessment *w, const void *before, const void *after)
 {
 	const struct service *s = after;
 
@@ -296,14 +296,14 @@ impact_of_addresses(struct appraisal *w, const void *before, const void *after)
 
 /* The other stack has chosen to follow that secret. */
 void
-impact_of_reach(struct appraisal *w, const void *before, const void *after)
+impact_of_reach(struct assessment *w, const void *before, const void *after)
 {
 	const struct request *r = w->c->r;
 	const struct service *s = before;
 
 	if ((r->op == OP_STACK_DEPLOY || r->op == OP_STACK_ROLLBACK) &&
 	    s != NULL && after != NULL && !str_eq(service_stack(s), r->target))
-		impact_add(w, IMPACT_TOLD, s->spec.name,
+		impact_add(w, IMPACT_REPORTED, s->spec.name,
 			   "%s is not part of this stack, but will also be "
 			   "updated, because it uses one of the stack's "
 			   "secrets or configs",

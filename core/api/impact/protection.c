@@ -23,7 +23,8 @@ leaves_path_volume(const struct container_spec *from,
 /* The level itself is inherited (core/protect/protect.c). Since release 0.5.0,
  * a client sends its variables, and knows which folders are volumes. */
 void
-impact_on_protection(struct appraisal *w, const void *before, const void *after)
+impact_on_protection(struct assessment *w, const void *before,
+		     const void *after)
 {
 	const struct service *from = before, *to = after;
 

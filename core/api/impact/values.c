@@ -44,11 +44,11 @@ has_rows(const struct variables *v, const struct variable *file)
 
 /* Only its user knows whether it was meant for one deployment. */
 static void
-add_unset(struct appraisal *w, const struct service *s, const char *name)
+add_unset(struct assessment *w, const struct service *s, const char *name)
 {
 	impact_add(w,
 		   protect_is_on(&s->spec.labels) ? IMPACT_REFUSED
-						  : IMPACT_TOLD,
+						  : IMPACT_REPORTED,
 		   name,
 		   "variable %s is no longer set, so stack %s would lose its "
 		   "value; to keep the deployed value, add --keep-variable %s",
@@ -56,7 +56,7 @@ add_unset(struct appraisal *w, const struct service *s, const char *name)
 }
 
 static void
-compare_variables(struct appraisal *w, const struct service *s,
+compare_variables(struct assessment *w, const struct service *s,
 		  const struct variables *kept, const struct variables *now)
 {
 	struct name_list emptied = { 0 }; /* variables and env files */
@@ -97,7 +97,7 @@ has_unset(const struct variables *v)
 /* Docker's client and release 0.4.0 do not send their variables. Without them,
  * an empty value may as well be literal. */
 void
-impact_on_values(struct appraisal *w, const void *before, const void *after)
+impact_on_values(struct assessment *w, const void *before, const void *after)
 {
 	const struct service *from = before, *to = after;
 	const struct variables *now = w->c->ret->variables;
@@ -114,7 +114,7 @@ impact_on_values(struct appraisal *w, const void *before, const void *after)
 	names = emptied_in(from->spec.task.container, to->spec.task.container,
 			   w->a);
 	if (names.count > 0)
-		impact_add(w, has_unset(now) ? IMPACT_REFUSED : IMPACT_TOLD,
+		impact_add(w, has_unset(now) ? IMPACT_REFUSED : IMPACT_REPORTED,
 			   from->spec.name,
 			   "%s would lose the value of %s; if that is not "
 			   "intended, set the variables that its compose file "
@@ -133,7 +133,7 @@ is_blank(const struct content *c)
 
 /* As after "echo $PASSWORD >password.txt" without that variable. */
 void
-impact_on_secret(struct appraisal *w, const void *before, const void *after)
+impact_on_secret(struct assessment *w, const void *before, const void *after)
 {
 	const struct content *c = after;
 	const struct content_owner *o;
@@ -165,7 +165,7 @@ is_within_a_mount(const struct container_spec *c, const struct mount *m)
 /* A mount such as /app/node_modules is there to let the image's files through.
  */
 void
-impact_on_unnamed(struct appraisal *w, const void *before, const void *after)
+impact_on_unnamed(struct assessment *w, const void *before, const void *after)
 {
 	const struct service *from = before, *to = after;
 
@@ -181,7 +181,7 @@ impact_on_unnamed(struct appraisal *w, const void *before, const void *after)
 		if (m != NULL && unnamed_is_data(m) &&
 		    !unnamed_is_ephemeral(&to->spec.labels, path) &&
 		    is_within_a_mount(to->spec.task.container, m))
-			impact_add(w, IMPACT_TOLD, to->spec.name,
+			impact_add(w, IMPACT_REPORTED, to->spec.name,
 				   "%s keeps its existing files at %s; to get "
 				   "the files of the new image instead, "
 				   "set " LABEL_EPHEMERAL
@@ -245,7 +245,7 @@ impact_keep_replicas(const struct control *c, struct service_spec *to,
 		return;
 	to->mode.replicated->replicas = from->spec.mode.replicated->replicas;
 	*array_add(list, c->a) = (struct impact){
-		IMPACT_VALUE, IMPACT_TOLD,
+		IMPACT_VALUE, IMPACT_REPORTED,
 		arena_printf(c->a, "value:%s", to->name),
 		arena_printf(c->a,
 			     "%s keeps its %llu replicas, because the compose "
@@ -255,7 +255,7 @@ impact_keep_replicas(const struct control *c, struct service_spec *to,
 }
 
 void
-impact_on_replicas(struct appraisal *w, const void *before, const void *after)
+impact_on_replicas(struct assessment *w, const void *before, const void *after)
 {
 	const struct service *from = before, *to = after;
 	const struct stack_entry *origin;
@@ -273,7 +273,7 @@ impact_on_replicas(struct appraisal *w, const void *before, const void *after)
 	if (origin != NULL &&
 	    (origin->kind == ENTRY_SCALE ||
 	     (origin->kind == ENTRY_CHANGE && w->c->r->op == OP_STACK_DEPLOY)))
-		impact_add(w, IMPACT_TOLD, from->spec.name,
+		impact_add(w, IMPACT_REPORTED, from->spec.name,
 			   "%s was scaled to %llu replicas by %s, and this "
 			   "change resets it to %llu",
 			   from->spec.name,

@@ -14,7 +14,7 @@
 #define STEP_MAX_NS (24 * 3600 * NS_PER_S)
 
 bool
-impact_is_at_work(const struct appraisal *w, const struct task *t)
+impact_is_at_work(const struct assessment *w, const struct task *t)
 {
 	return task_is_wanted(t) && t->desired_state >= TASK_RUNNING &&
 	       t->status.state >= TASK_ASSIGNED &&
@@ -24,7 +24,7 @@ impact_is_at_work(const struct appraisal *w, const struct task *t)
 }
 
 bool
-impact_ends_tasks(const struct appraisal *w, const struct service *from,
+impact_ends_tasks(const struct assessment *w, const struct service *from,
 		  const struct service *to)
 {
 	const struct task_span all =
@@ -50,14 +50,15 @@ impact_ends_tasks(const struct appraisal *w, const struct service *from,
 /* A removal deliberately includes everything that it names. Outside of stacks,
  * an update is Docker's way to rerun a job. */
 static enum impact_verdict
-verdict_for(const struct appraisal *w, const struct service *s)
+verdict_for(const struct assessment *w, const struct service *s)
 {
-	return impact_is_removal(w) || *service_stack(s) == '\0' ? IMPACT_TOLD
-								 : IMPACT_WAITS;
+	return impact_is_removal(w) || *service_stack(s) == '\0'
+		       ? IMPACT_REPORTED
+		       : IMPACT_WAITS;
 }
 
 static bool
-depends_on(struct appraisal *w, const struct service *s, const char *name)
+depends_on(struct assessment *w, const struct service *s, const char *name)
 {
 	struct strings all = depends_names(s, w->a);
 
@@ -76,7 +77,8 @@ depends_on(struct appraisal *w, const struct service *s, const char *name)
 /* A job may need the services that it depends on, directly or not, and each
  * service of its stack that writes to a volume. */
 static bool
-needs(struct appraisal *w, const struct service *s, const struct service *other)
+needs(struct assessment *w, const struct service *s,
+      const struct service *other)
 {
 	struct sources all;
 
@@ -92,7 +94,7 @@ needs(struct appraisal *w, const struct service *s, const struct service *other)
 
 /* A step that has run for a day is a server after all. */
 static bool
-is_job(struct appraisal *w, const struct service *s)
+is_job(struct assessment *w, const struct service *s)
 {
 	const struct task_span all =
 		state_tasks_of_service(w->v.state, s->head.id);
@@ -106,7 +108,7 @@ is_job(struct appraisal *w, const struct service *s)
 
 /* A shell on a terminal may stay open for days, so no change waits for it. */
 static void
-add_one_offs(struct appraisal *w, const struct service *s)
+add_one_offs(struct assessment *w, const struct service *s)
 {
 	const struct task_span all = state_tasks_of_service(w->v.state, "");
 
@@ -118,7 +120,7 @@ add_one_offs(struct appraisal *w, const struct service *s)
 		if (w->c->r->op == OP_STACK_REMOVE) {
 			if (str_eq(t->service_name, s->spec.name))
 				impact_add(
-					w, IMPACT_TOLD, t->name,
+					w, IMPACT_REPORTED, t->name,
 					"the one-off task %s is still running, "
 					"and this change would stop it",
 					t->name);
@@ -128,7 +130,7 @@ add_one_offs(struct appraisal *w, const struct service *s)
 					     t->service_name),
 				 s)) {
 			impact_add(w,
-				   t->spec.container->tty ? IMPACT_TOLD
+				   t->spec.container->tty ? IMPACT_REPORTED
 							  : verdict_for(w, s),
 				   t->name,
 				   "the one-off task %s is still running, and "
@@ -140,7 +142,7 @@ add_one_offs(struct appraisal *w, const struct service *s)
 }
 
 void
-impact_on_runs(struct appraisal *w, const void *before, const void *after)
+impact_on_runs(struct assessment *w, const void *before, const void *after)
 {
 	const struct service *s = before;
 	const char *stack;
@@ -171,7 +173,8 @@ impact_on_runs(struct appraisal *w, const void *before, const void *after)
 
 /* Long-running services can also have this restart policy. */
 void
-impact_on_undeclared(struct appraisal *w, const void *before, const void *after)
+impact_on_undeclared(struct assessment *w, const void *before,
+		     const void *after)
 {
 	const struct service *s = before;
 
@@ -180,7 +183,7 @@ impact_on_undeclared(struct appraisal *w, const void *before, const void *after)
 	    s->endpoint.ports.count + routes_of(s->spec.endpoint).count == 0 &&
 	    !container_has_check(s->spec.task.container) &&
 	    impact_ends_tasks(w, s, after) && !is_job(w, s))
-		impact_add(w, IMPACT_TOLD, s->spec.name,
+		impact_add(w, IMPACT_REPORTED, s->spec.name,
 			   "%s is still running, and this change would stop "
 			   "it; if it is a job, declare it as one so that "
 			   "changes wait for it: see swarm-changes(7)",
@@ -188,7 +191,7 @@ impact_on_undeclared(struct appraisal *w, const void *before, const void *after)
 }
 
 struct task_span
-impact_drained(const struct appraisal *w, const struct node_object *from,
+impact_drained(const struct assessment *w, const struct node_object *from,
 	       const struct node_object *to)
 {
 	if (from == NULL || to == NULL ||
@@ -199,7 +202,7 @@ impact_drained(const struct appraisal *w, const struct node_object *from,
 }
 
 void
-impact_of_drain(struct appraisal *w, const void *before, const void *after)
+impact_of_drain(struct assessment *w, const void *before, const void *after)
 {
 	const struct task_span all = impact_drained(w, before, after);
 
@@ -218,7 +221,7 @@ impact_of_drain(struct appraisal *w, const void *before, const void *after)
 /* A one-off task never waits for a dependency that has failed: it may be meant
  * to debug that. */
 void
-impact_of_early_run(struct appraisal *w, const void *before, const void *after)
+impact_of_early_run(struct assessment *w, const void *before, const void *after)
 {
 	const struct task *t = after;
 	const struct service *s =
@@ -237,7 +240,7 @@ impact_of_early_run(struct appraisal *w, const void *before, const void *after)
 		impact_add(w, IMPACT_WAITS, s->spec.name, "this task is %s",
 			   coming->text);
 	else if (why != NULL)
-		impact_add(w, IMPACT_TOLD, s->spec.name,
+		impact_add(w, IMPACT_REPORTED, s->spec.name,
 			   "this task starts now, although %s is still %s",
 			   s->spec.name, why->text);
 }
@@ -261,7 +264,7 @@ stack_at_work(enum op op, const struct object *o)
 
 /* The rollback would undo the change, or wait for it. */
 void
-impact_on_rollback(struct appraisal *w, const void *before, const void *after)
+impact_on_rollback(struct assessment *w, const void *before, const void *after)
 {
 	const struct object *o = after;
 	const char *stack = o != NULL ? stack_at_work(w->c->r->op, o) : NULL;

@@ -6,7 +6,7 @@
  */
 #include <string.h>
 
-#include "core/api/beside.h"
+#include "core/api/compose_client.h"
 #include "core/base/id.h"
 #include "core/base/str.h"
 #include "core/manager/allocator/allocator.h"
@@ -170,7 +170,8 @@ network_is_fine(struct control *c, const struct network *n, const char *address,
 {
 	if (network_is_overlay(n) &&
 	    (n->attachable || n->node_id != NULL ||
-	     beside_may_join(c->env->state, labels, control_asker(c), n)))
+	     compose_client_may_join(c->env->state, labels, control_asker(c),
+				     n)))
 		return has_subnet(c, n) &&
 		       (!str_empty(address) || has_room(c, n));
 	control_error(c->ret, 403,

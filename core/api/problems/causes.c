@@ -1,6 +1,6 @@
 /*
- * causes.c - which problem follows from which, and what people suffer. A cause
- * is named only if the tables show the connection.
+ * causes.c - which problem follows from which, and how users are affected. A
+ * cause is named only if the tables show the connection.
  */
 #include "core/api/problems/finders.h"
 #include "core/base/str.h"
@@ -110,7 +110,7 @@ runs(const struct search *s, const struct service *service)
 /* Returns a service that is down, and that s needs; or NULL. A site counts on
  * all services of its stack. */
 static const struct service *
-lack_of(const struct outage *o, const struct service *s, bool is_site)
+find_missing(const struct outage *o, const struct service *s, bool is_site)
 {
 	const struct service *sibling = NULL;
 
@@ -160,26 +160,27 @@ add_effect(struct problem *p, const char *what, const struct name_list *names,
 static void
 describe(const struct outage *o, struct problem *p)
 {
-	struct name_list sites = { 0 }, lame = { 0 }, others = { 0 };
+	struct name_list sites = { 0 }, degraded = { 0 }, others = { 0 };
 	struct arena *a = o->s->a;
 
 	state_each (struct service, s, o->s->env->state, OBJECT_SERVICE) {
 		const char *site = s->stopped_at == 0 ? site_of(s, a) : NULL;
-		const struct service *lack =
-			site != NULL ? lack_of(o, s, true) : NULL;
+		const struct service *missing =
+			site != NULL ? find_missing(o, s, true) : NULL;
 
 		if (!problem_may_name(o->s, s))
 			continue;
-		if ((is_hit(o, s) || lack != NULL) && is_down(o->s, s))
+		if ((is_hit(o, s) || missing != NULL) && is_down(o->s, s))
 			name_list_add(site != NULL ? &sites : &others, a,
 				      site ?: s->spec.name);
-		else if (lack != NULL)
-			name_list_add(&lame, a,
-				      arena_printf(a, "%s lacks %s", site,
-						   lack->spec.name));
+		else if (missing != NULL)
+			name_list_add(&degraded, a,
+				      arena_printf(a,
+						   "%s is running without %s",
+						   site, missing->spec.name));
 	}
 	add_effect(p, "Sites down", &sites, a);
-	add_effect(p, "Sites affected", &lame, a);
+	add_effect(p, "Sites affected", &degraded, a);
 	add_effect(p, "Data unavailable", &o->volumes, a);
 	add_effect(p, "Services down", &others, a);
 }
@@ -198,7 +199,7 @@ has_failing_route(struct problems all, const struct service *s)
 }
 
 static bool
-lacks_sibling(const struct search *s, const struct service *of)
+is_missing_sibling(const struct search *s, const struct service *of)
 {
 	state_each (struct service, x, s->env->state, OBJECT_SERVICE)
 		if (*service_stack(of) != '\0' && x->stopped_at == 0 &&
@@ -227,7 +228,7 @@ describe_recovery(const struct search *s, struct problems all,
 			continue;
 		running++;
 		site = site_of(x, s->a);
-		if (site != NULL && !lacks_sibling(s, x))
+		if (site != NULL && !is_missing_sibling(s, x))
 			name_list_add(has_failing_route(all, x) ? &failing
 								: &up,
 				      s->a, site);
@@ -308,13 +309,13 @@ follows(const struct outage *o, const struct problem *p)
 		return v != NULL && str_eq(v->node_id, o->n->head.id);
 	if (s != NULL && str_starts(p->kind, "route-"))
 		return (is_hit(o, s) && is_down(o->s, s)) ||
-		       lack_of(o, s, true) != NULL;
+		       find_missing(o, s, true) != NULL;
 	if (str_eq(p->kind, "too-few-replicas") ||
 	    str_eq(p->kind, "update-stuck") || str_starts(p->kind, "job-"))
 		return (is_hit(o, s) && !mode_is_per_node(mode_of(&s->spec))) ||
-		       lack_of(o, s,
-			       is_down(o->s, s) &&
-				       site_of(s, o->s->a) != NULL) != NULL;
+		       find_missing(o, s,
+				    is_down(o->s, s) && site_of(s, o->s->a) !=
+								NULL) != NULL;
 	return false;
 }
 

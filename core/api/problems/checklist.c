@@ -14,12 +14,12 @@
 
 /* Features have rows of their own, with the ranks between these. */
 static const struct checklist_item own_items[] = {
-	{ 10, "managers", lacks_managers },
-	{ 15, "encryption", lacks_encryption },
-	{ 20, "replicas", lacks_replicas },
-	{ 30, "health-checks", lacks_health_checks },
-	{ 40, "memory-limits", lacks_memory_limits },
-	{ 80, "standbys", lacks_standbys },
+	{ 10, "managers", is_missing_managers },
+	{ 15, "encryption", is_missing_encryption },
+	{ 20, "replicas", is_missing_replicas },
+	{ 30, "health-checks", is_missing_health_checks },
+	{ 40, "memory-limits", is_missing_memory_limits },
+	{ 80, "standbys", is_missing_standbys },
 	{ 0 },
 };
 
@@ -68,21 +68,21 @@ checklist_names(struct arena *a)
 	return ret;
 }
 
-struct lacks
+struct unmet_items
 checklist_find(const struct control_env *env, struct problems problems,
 	       struct arena *a)
 {
 	const struct items all = all_items(a);
 	struct homes_view homes;
 	const struct audit au = { env, a, &homes, problems };
-	struct lacks ret = { 0 };
+	struct unmet_items ret = { 0 };
 
 	check(!env->leaderless);
 	homes_view_init(&homes, env->state, env->controllers, env->now);
 	for (uint32_t i = 0; i < all.count; i++) {
-		struct lack l = { .item = all.v[i].name };
+		struct unmet_item l = { .item = all.v[i].name };
 
-		if (!all.v[i].lacks(&au, &l))
+		if (!all.v[i].unmet_items(&au, &l))
 			continue;
 		check(!str_empty(l.text));
 		check(!str_empty(l.remedy));

@@ -1,6 +1,6 @@
 /*
  * checklist.h - the items of the production checklist that a cluster does not
- * meet. An unmet item (a "lack") is not a problem: everything works, but a
+ * meet. An unmet item is not a problem: everything works, but a
  * failure would cost more than necessary. Like the list of problems, this list
  * is a pure function of the leader's tables.
  *
@@ -12,20 +12,20 @@
 
 #include "core/api/problems/finders.h"
 
-struct lack {
+struct unmet_item {
 	const char *item; /* its name in man/guide/production.md */
 	const char *text, *remedy;
 };
-struct lacks {
-	struct lack *v;
+struct unmet_items {
+	struct unmet_item *v;
 	uint32_t count;
 };
 
-/* Returns at most one lack for each item, in the order of the guide and in a.
+/* Returns the unmet items, in the order of the guide, allocated in a.
  * problems are all that problems_find() returns for env, which is the leader's.
  */
-struct lacks checklist_find(const struct control_env *env,
-			    struct problems problems, struct arena *a);
+struct unmet_items checklist_find(const struct control_env *env,
+				  struct problems problems, struct arena *a);
 /* Returns the names of all items, in that order. */
 struct strings checklist_names(struct arena *a);
 
@@ -40,17 +40,17 @@ struct audit {
 
 /* Returns whether the cluster fails to meet the item, and if so sets text and
  * remedy. */
-typedef bool lacks_fn(const struct audit *au, struct lack *ret);
+typedef bool unmet_fn(const struct audit *au, struct unmet_item *ret);
 
 struct checklist_item {
 	unsigned rank;	  /* its place among all items */
 	const char *name; /* users' scripts rely on it */
-	lacks_fn *lacks;
+	unmet_fn *unmet_items;
 };
 
 /* checklist_items.c */
-lacks_fn lacks_managers, lacks_encryption, lacks_replicas, lacks_health_checks,
-	lacks_memory_limits, lacks_standbys;
+unmet_fn is_missing_managers, is_missing_encryption, is_missing_replicas,
+	is_missing_health_checks, is_missing_memory_limits, is_missing_standbys;
 
 bool checklist_has_problem(const struct audit *au, const struct object *o);
 /* Returns false for the services of drills and previews. */

@@ -13,7 +13,7 @@
 #define MANAGERS_MIN 3
 
 bool
-lacks_managers(const struct audit *au, struct lack *ret)
+is_missing_managers(const struct audit *au, struct unmet_item *ret)
 {
 	unsigned managers = 0;
 	struct strings workers = { 0 };
@@ -47,7 +47,7 @@ lacks_managers(const struct audit *au, struct lack *ret)
 }
 
 bool
-lacks_encryption(const struct audit *au, struct lack *ret)
+is_missing_encryption(const struct audit *au, struct unmet_item *ret)
 {
 	const struct traffic_gaps gaps = traffic_gaps_of(au->env->state, au->a);
 
@@ -125,21 +125,21 @@ is_unlimited(const struct audit *au, const struct service *s)
 
 /* A checklist item that is evaluated separately for each service. */
 struct service_item {
-	bool (*lacks)(const struct audit *au, const struct service *s);
+	bool (*is_unmet)(const struct audit *au, const struct service *s);
 	const char *text;	/* follows "the service NAME has" */
 	const char *flag, *key; /* of "service update", and of compose files */
 };
 
 static bool
-any_service_lacks(const struct audit *au, const struct service_item *item,
-		  struct lack *ret)
+any_service_fails(const struct audit *au, const struct service_item *item,
+		  struct unmet_item *ret)
 {
 	struct strings names = { 0 };
 	bool in_stack = false;
 
 	state_each (struct service, s, au->env->state, OBJECT_SERVICE) {
 		if (s->spec.task.container == NULL || !checklist_counts(s) ||
-		    !item->lacks(au, s))
+		    !item->is_unmet(au, s))
 			continue;
 		checklist_add(au, &names, s->spec.name);
 		in_stack |= kvs_get(&s->spec.labels, STACK_LABEL) != NULL;
@@ -158,7 +158,7 @@ any_service_lacks(const struct audit *au, const struct service_item *item,
 }
 
 bool
-lacks_replicas(const struct audit *au, struct lack *ret)
+is_missing_replicas(const struct audit *au, struct unmet_item *ret)
 {
 	static const struct service_item item = {
 		is_single,
@@ -166,11 +166,11 @@ lacks_replicas(const struct audit *au, struct lack *ret)
 		"--replicas 2", "deploy.replicas"
 	};
 
-	return any_service_lacks(au, &item, ret);
+	return any_service_fails(au, &item, ret);
 }
 
 bool
-lacks_health_checks(const struct audit *au, struct lack *ret)
+is_missing_health_checks(const struct audit *au, struct unmet_item *ret)
 {
 	static const struct service_item item = {
 		is_unchecked,
@@ -178,11 +178,11 @@ lacks_health_checks(const struct audit *au, struct lack *ret)
 		"--health-cmd COMMAND", "healthcheck"
 	};
 
-	return any_service_lacks(au, &item, ret);
+	return any_service_fails(au, &item, ret);
 }
 
 bool
-lacks_memory_limits(const struct audit *au, struct lack *ret)
+is_missing_memory_limits(const struct audit *au, struct unmet_item *ret)
 {
 	static const struct service_item item = {
 		is_unlimited,
@@ -190,7 +190,7 @@ lacks_memory_limits(const struct audit *au, struct lack *ret)
 		"--limit-memory SIZE", "deploy.resources.limits.memory"
 	};
 
-	return any_service_lacks(au, &item, ret);
+	return any_service_fails(au, &item, ret);
 }
 
 /* ---- standbys ------------------------------------------------------------ */
@@ -209,7 +209,7 @@ is_of_project(struct homes_view *v, const struct volume_object *o)
 
 /* A standby that a label asks for and that does not exist is a problem. */
 static bool
-lacks_standby(struct homes_view *v, const struct volume_object *o)
+is_missing_standby(struct homes_view *v, const struct volume_object *o)
 {
 	struct standby_group g;
 	const char *why;
@@ -224,7 +224,7 @@ lacks_standby(struct homes_view *v, const struct volume_object *o)
 }
 
 bool
-lacks_standbys(const struct audit *au, struct lack *ret)
+is_missing_standbys(const struct audit *au, struct unmet_item *ret)
 {
 	const struct volumes data = checklist_data(au);
 	struct strings names = { 0 }, services = { 0 };
@@ -233,7 +233,7 @@ lacks_standbys(const struct audit *au, struct lack *ret)
 	for (uint32_t i = 0; i < data.count; i++) {
 		const struct service *s = claims_waiting(au->homes, data.v[i]);
 
-		if (s == NULL || !lacks_standby(au->homes, data.v[i]))
+		if (s == NULL || !is_missing_standby(au->homes, data.v[i]))
 			continue;
 		checklist_add(au, &names, data.v[i]->name);
 		checklist_add(au, &services, s->spec.name);

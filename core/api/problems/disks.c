@@ -51,7 +51,7 @@ find_data_on_failed_disk(const struct search *s, const void *object,
 		s->a, "service %s has its data on %s, whose disk has failed",
 		user->spec.name, o->hostname);
 	ret->remedy = arena_printf(s->a, "repair the disk; %s",
-				   problem_going_on(s, o));
+				   problem_failover_remedy(s, o));
 	/* Without a standby, that advice names the backup already. */
 	if (problem_standby_advice(s, o) != NULL &&
 	    series_of_volume(s->homes->state, o) != NULL)

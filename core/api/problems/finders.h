@@ -28,7 +28,7 @@ struct finder {
 	find_fn *find;
 };
 
-/* What the cluster promises about each object of a type: a row of "swarm
+/* A property that is checked for each object of a type: a row of "swarm
  * problems --all". The promise is broken while the object has a problem of one
  * of the kinds. An overdue check also counts as such a problem. */
 struct promise {
@@ -64,8 +64,8 @@ bool find_run_failed(const struct search *s, const struct service *service,
 find_fn find_data_away, find_data_missing, find_data_emptied, find_data_split,
 	find_data_stuck;
 /* Returns advice on how to continue without o's primary node. */
-const char *problem_going_on(const struct search *s,
-			     const struct volume_object *o);
+const char *problem_failover_remedy(const struct search *s,
+				    const struct volume_object *o);
 /* o must have a series of backups. */
 const char *problem_restoring(const struct search *s,
 			      const struct volume_object *o);
@@ -74,10 +74,10 @@ find_fn find_disk_failed, find_data_on_failed_disk, find_data_undeleted;
 /* identity.c */
 find_fn find_data_wrong, find_data_diverged, find_folder_swapped,
 	find_second_writer;
-/* unkept.c */
-find_fn find_data_unkept, find_files_not_updated, find_data_deleted;
+/* unsaved.c */
+find_fn find_data_unsaved, find_files_not_updated, find_data_deleted;
 /* standbys.c */
-find_fn find_standby_missing, find_standby_old, find_standby_lacks_image,
+find_fn find_standby_missing, find_standby_old, find_standby_without_image,
 	find_standby_unchecked, find_often_frozen, find_data_damaged,
 	find_no_failover, find_failed_over;
 bool standby_proved(const struct search *s, const void *object,

@@ -187,7 +187,7 @@ blames_clock(const struct search *s, const struct node_object *n,
 
 /* Data comes first: a node is not removed while a service is waiting for it. */
 static const char *
-going_on_without(const struct search *s, const struct node_object *n)
+failover_remedies(const struct search *s, const struct node_object *n)
 {
 	const struct volumes all = homes_all(s->homes);
 	const char *name = argument_for(s, n);
@@ -195,8 +195,9 @@ going_on_without(const struct search *s, const struct node_object *n)
 	for (uint32_t i = 0; i < all.count; i++)
 		if (str_eq(all.v[i]->node_id, n->head.id) &&
 		    claims_waiting(s->homes, all.v[i]) != NULL)
-			return arena_printf(s->a, ", %s",
-					    problem_going_on(s, all.v[i]));
+			return arena_printf(
+				s->a, ", %s",
+				problem_failover_remedy(s, all.v[i]));
 	return arena_printf(
 		s->a, ": %sswarm node rm %s%s",
 		n->spec.role == ROLE_MANAGER
@@ -225,26 +226,26 @@ blames_joining(const struct search *s, const struct node_object *n,
 	       struct problem *ret)
 {
 	const struct node_object *next = successor_of(s, n);
-	struct name_list lacks = { 0 };
+	struct name_list missing = { 0 };
 
 	for (uint32_t i = 0; next != NULL && i < n->spec.labels.count; i++)
 		if (kvs_get(&next->spec.labels, n->spec.labels.v[i].key) ==
 			    NULL &&
 		    !str_starts(n->spec.labels.v[i].key, "swarm."))
 			name_list_add(
-				&lacks, s->a,
+				&missing, s->a,
 				arena_printf(
 					s->a, "%s=%s", n->spec.labels.v[i].key,
 					str_or(n->spec.labels.v[i].value, "")));
-	if (lacks.count == 0)
+	if (missing.count == 0)
 		return false;
 	ret->cause = arena_printf(
 		s->a, "the host has rejoined as node %s, without its labels %s",
-		next->head.id, name_list_text(&lacks, s->a));
+		next->head.id, name_list_text(&missing, s->a));
 	ret->remedy = arena_printf(s->a,
 				   "add each label with \"swarm node update %s "
 				   "--label-add\"; then, for the old node%s",
-				   next->head.id, going_on_without(s, n));
+				   next->head.id, failover_remedies(s, n));
 	return true;
 }
 
@@ -281,7 +282,7 @@ find_host_down(const struct search *s, const void *object, struct problem *ret)
 				   "run \"swarm doctor\" on that host"
 				 : "start the host and its daemon, or run "
 				   "\"swarm doctor\" there",
-		going_on_without(s, n));
+		failover_remedies(s, n));
 	if (!is_cut_off(s, n))
 		ret->next = arena_printf(s->a, "start %s again, or replace it",
 					 problem_host_name(s, n->head.id));

@@ -80,10 +80,11 @@ find_folder_swapped(const struct search *s, const void *object,
 			     "still uses the old one, which will not be backed "
 			     "up or seen by its next task",
 			     o->hostname, user->spec.name);
-	ret->remedy = arena_printf(s->a,
-				   "put the old directory back; or, to use the "
-				   "new one: swarm service update --force %s",
-				   user->spec.name);
+	ret->remedy =
+		arena_printf(s->a,
+			     "restore the old directory; or, to use the new "
+			     "one, run: swarm service update --force %s",
+			     user->spec.name);
 	return true;
 }
 

@@ -47,7 +47,7 @@ static const struct finder finders[] = {
 	{ 80, "data-wrong-copy", OBJECT_VOLUME, find_data_wrong },
 	{ 90, "data-diverged", OBJECT_VOLUME, find_data_diverged },
 	{ 100, "data-deleted", OBJECT_VOLUME, find_data_deleted },
-	{ 110, "data-not-kept", OBJECT_SERVICE, find_data_unkept },
+	{ 110, "data-not-kept", OBJECT_SERVICE, find_data_unsaved },
 	{ 115, "files-not-updated", OBJECT_SERVICE, find_files_not_updated },
 	{ 120, "folder-replaced", OBJECT_VOLUME, find_folder_swapped },
 	{ 125, "second-writer", OBJECT_VOLUME, find_second_writer },
@@ -64,7 +64,8 @@ static const struct finder finders[] = {
 	{ 360, "job-missed", OBJECT_SERVICE, find_job_missed },
 	{ 370, "standby-missing", OBJECT_VOLUME, find_standby_missing },
 	{ 380, "standby-too-old", OBJECT_VOLUME, find_standby_old },
-	{ 385, "standby-lacks-image", OBJECT_VOLUME, find_standby_lacks_image },
+	{ 385, "standby-lacks-image", OBJECT_VOLUME,
+	  find_standby_without_image },
 	{ 390, "standby-unchecked", OBJECT_VOLUME, find_standby_unchecked },
 	{ 395, "often-frozen", OBJECT_VOLUME, find_often_frozen },
 	{ 400, "no-failover", OBJECT_VOLUME, find_no_failover },
@@ -202,7 +203,7 @@ is_stopped_for(const struct finder *f, const struct object *o)
 {
 	return o->type == OBJECT_SERVICE &&
 	       ((const struct service *)o)->stopped_at != 0 &&
-	       f->find != find_data_unkept;
+	       f->find != find_data_unsaved;
 }
 
 /* Appends to list, which is an array of struct problem. */
@@ -337,7 +338,7 @@ control_problem_list(struct control *c)
 		return;
 	all = problems_for(c);
 	control_list_begin(c, (struct object_span){ 0 }, &l);
-	/* No filter hides the lack of a leader: other problems are unknown. */
+	/* No filter hides a missing leader: other problems are unknown. */
 	for (size_t i = 0; i < all.count; i++)
 		if (c->env->leaderless || matches(&f, &all.v[i]))
 			control_list_put(&l, &problem_type, &all.v[i]);

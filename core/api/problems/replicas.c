@@ -1,8 +1,8 @@
 /*
- * replicas.c - services that lack replicas or cannot replace them, and jobs
- * that fail. Each slot is judged by its tasks, the newest first. A slot that is
- * only between two tasks is not a problem, and one whose host is down is a part
- * of that host's problem.
+ * replicas.c - services that are missing replicas or cannot replace them, and
+ * jobs that fail. Each slot is judged by its tasks, the newest first. A slot
+ * that is only between two tasks is not a problem, and one whose host is down
+ * is a part of that host's problem.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -26,16 +26,16 @@
 #define STEADY_NS (30 * NS_PER_S)
 #define FAILURES_MIN 2
 
-enum lack {
-	LACK_NONE,
-	LACK_OUTDATED, /* a task runs, but its successor finds no node */
-	LACK_WAITS,
-	LACK_FAILS,
-	LACK_GIVEN_UP,
+enum shortfall {
+	SHORTFALL_NONE,
+	SHORTFALL_OUTDATED, /* a task runs, but its successor finds no node */
+	SHORTFALL_WAITS,
+	SHORTFALL_FAILS,
+	SHORTFALL_GIVEN_UP,
 };
 
 struct finding {
-	enum lack lack;
+	enum shortfall shortfall;
 	const struct task *task; /* that has the reason */
 	size_t failures;	 /* in a row */
 	int64_t since;
@@ -72,7 +72,7 @@ has_failed(const struct task *t)
 	const struct restart_policy *r = t->spec.restart;
 
 	if (t->status.state != TASK_COMPLETE)
-		return restart_ended_by_itself(t) && !enforcer_refuses(t);
+		return restart_ended_on_its_own(t) && !enforcer_refuses(t);
 	return t->job_iteration == NULL &&
 	       restart_condition_of(&t->spec) == RESTART_ANY &&
 	       (r == NULL || !r->delay_ns.set);
@@ -121,7 +121,7 @@ has_running(const struct search *s, const struct history *h, bool wanted)
 }
 
 static int64_t
-patience_ns(const struct search *s, const struct service *service,
+max_wait_ns(const struct search *s, const struct service *service,
 	    const struct history *h)
 {
 	const struct task *t = h->v[0];
@@ -166,7 +166,7 @@ judge_ended(const struct search *s, const struct service *service,
 		return (struct finding){ 0 };
 	if (is_to_be_replaced(t) && age_ns(s, t->head.updated_at) < PLACE_NS)
 		return (struct finding){ 0 };
-	v.lack = LACK_GIVEN_UP;
+	v.shortfall = SHORTFALL_GIVEN_UP;
 	if (v.failures == 0)
 		v.since = t->head.updated_at;
 	return v;
@@ -197,9 +197,9 @@ judge_successor(const struct search *s, const struct service *service,
 
 	if (!update_is_active(service) || service->moving.count > 0 ||
 	    !task_is_wanted(t) || t->status.state > TASK_PENDING ||
-	    age_ns(s, t->head.created_at) < patience_ns(s, service, h))
+	    age_ns(s, t->head.created_at) < max_wait_ns(s, service, h))
 		return (struct finding){ 0 };
-	return (struct finding){ LACK_OUTDATED, t,
+	return (struct finding){ SHORTFALL_OUTDATED, t,
 				 .since = t->head.created_at };
 }
 
@@ -221,13 +221,13 @@ judge(const struct search *s, const struct service *service,
 		return (struct finding){ 0 };
 	v = count_failures(h);
 	if (v.failures >= FAILURES_MIN)
-		v.lack = LACK_FAILS;
+		v.shortfall = SHORTFALL_FAILS;
 	else if (t->status.state < TASK_RUNNING &&
-		 age_ns(s, v.since) >= patience_ns(s, service, h) &&
+		 age_ns(s, v.since) >= max_wait_ns(s, service, h) &&
 		 !backups_stopped_slot(s->env->state, t,
 				       s->env->now.wall_ns - START_NS))
-		v.lack = LACK_WAITS;
-	if (v.lack == LACK_WAITS && !str_empty(t->status.err))
+		v.shortfall = SHORTFALL_WAITS;
+	if (v.shortfall == SHORTFALL_WAITS && !str_empty(t->status.err))
 		v.task = t;
 	return v;
 }
@@ -268,17 +268,17 @@ sorted_tasks(const struct search *s, const struct service *service,
 	return v;
 }
 
-/* The slots whose lack is from least to most. */
-struct lacking {
+/* The slots whose shortfall is between least and most. */
+struct shortfalls {
 	size_t count;
 	struct finding first; /* the oldest finding */
 };
 
-static struct lacking
-count_lacking(const struct search *s, const struct service *service,
-	      enum lack least, enum lack most)
+static struct shortfalls
+count_shortfalls(const struct search *s, const struct service *service,
+		 enum shortfall least, enum shortfall most)
 {
-	struct lacking ret = { 0 };
+	struct shortfalls ret = { 0 };
 	size_t count;
 	const struct task **v = sorted_tasks(s, service, &count);
 
@@ -291,7 +291,7 @@ count_lacking(const struct search *s, const struct service *service,
 			h.count++;
 		i += h.count;
 		it = judge(s, service, &h);
-		if (it.lack < least || it.lack > most)
+		if (it.shortfall < least || it.shortfall > most)
 			continue;
 		if (ret.count++ == 0 || it.since < ret.first.since)
 			ret.first = it;
@@ -320,23 +320,23 @@ cause_of(const struct search *s, const struct finding *v)
 	const struct task *t = v->task;
 	const char *what = "keeps failing";
 
-	if (v->lack == LACK_GIVEN_UP && is_to_be_replaced(t))
+	if (v->shortfall == SHORTFALL_GIVEN_UP && is_to_be_replaced(t))
 		return arena_printf(
 			s->a,
 			"%s has exited, and has not been replaced yet: %s",
 			problem_task_name(s, t), reason_of(t));
-	if (v->lack == LACK_GIVEN_UP && v->failures == 0)
+	if (v->shortfall == SHORTFALL_GIVEN_UP && v->failures == 0)
 		return arena_printf(
 			s->a,
 			"%s had to leave %s, and its restart policy "
 			"does not replace it",
 			problem_task_name(s, t),
 			problem_host_name(s, t->node_id));
-	if (v->lack == LACK_GIVEN_UP)
+	if (v->shortfall == SHORTFALL_GIVEN_UP)
 		what = "failed, and its restart policy does not replace it";
-	else if (v->lack == LACK_WAITS && has_failed(t))
+	else if (v->shortfall == SHORTFALL_WAITS && has_failed(t))
 		what = "failed, and has not run since";
-	else if (v->lack == LACK_WAITS)
+	else if (v->shortfall == SHORTFALL_WAITS)
 		what = t->status.state <= TASK_PENDING ? "is pending"
 						       : "has not started";
 	return arena_printf(s->a, "%s %s: %s", problem_task_name(s, t), what,
@@ -355,7 +355,7 @@ remedy_of(const struct search *s, const struct service *service,
 			(t->status.container != NULL &&
 			 t->status.container->exit_code != 0);
 
-	if (t->status.state <= TASK_PENDING && v->lack <= LACK_WAITS)
+	if (t->status.state <= TASK_PENDING && v->shortfall <= SHORTFALL_WAITS)
 		return arena_printf(
 			s->a,
 			"provide what the task is waiting for, or change the "
@@ -369,7 +369,7 @@ remedy_of(const struct search *s, const struct service *service,
 
 static bool
 describe(const struct search *s, const struct service *service,
-	 struct lacking l, struct problem *ret)
+	 struct shortfalls l, struct problem *ret)
 {
 	if (l.count == 0)
 		return false;
@@ -389,9 +389,11 @@ find_too_few_replicas(const struct search *s, const void *object,
 		      struct problem *ret)
 {
 	const struct service *service = object;
-	enum lack most = service->job != NULL ? LACK_WAITS : LACK_GIVEN_UP;
+	enum shortfall most =
+		service->job != NULL ? SHORTFALL_WAITS : SHORTFALL_GIVEN_UP;
 
-	return describe(s, service, count_lacking(s, service, LACK_WAITS, most),
+	return describe(s, service,
+			count_shortfalls(s, service, SHORTFALL_WAITS, most),
 			ret);
 }
 
@@ -407,7 +409,8 @@ find_job_failed(const struct search *s, const void *object, struct problem *ret)
 	return (service->job->runs == NULL ||
 		runs_current(service->job->runs) != NULL) &&
 	       describe(s, service,
-			count_lacking(s, service, LACK_FAILS, LACK_GIVEN_UP),
+			count_shortfalls(s, service, SHORTFALL_FAILS,
+					 SHORTFALL_GIVEN_UP),
 			ret);
 }
 
@@ -442,7 +445,8 @@ find_update_stuck(const struct search *s, const void *object,
 	struct finding v = { 0 };
 
 	if (update_is_active(service))
-		v = count_lacking(s, service, LACK_OUTDATED, LACK_OUTDATED)
+		v = count_shortfalls(s, service, SHORTFALL_OUTDATED,
+				     SHORTFALL_OUTDATED)
 			    .first;
 	if (v.task == NULL)
 		return find_update_held(s, service, ret);

@@ -100,7 +100,7 @@ is_protected(const struct search *s, const struct volume_object *o,
 
 /* The limits of the level "true" go into the summary, and raise no alarm. */
 static bool
-is_excused(const struct standby_group *g, const struct standby_look *l)
+is_exempt(const struct standby_group *g, const struct standby_look *l)
 {
 	const enum reason why = failure_reason(l->status.reason, l->status.err);
 
@@ -125,7 +125,7 @@ fault_of(const struct search *s, const struct standby_group *g,
 		return "is unavailable, because that host is down";
 	if (homes_is_lost(s->homes, l->n))
 		return "is on a disk that has failed";
-	if (homes_awaits_report(s->homes, l->n->head.id) || is_excused(g, l) ||
+	if (homes_awaits_report(s->homes, l->n->head.id) || is_exempt(g, l) ||
 	    (!l->status.is_overdue &&
 	     age_ns <= 2 * standbys_interval_ns(g, l) + STANDBY_SLACK_NS &&
 	     (!g->wants.fails_over || age_ns <= g->wants.max_loss_ns)))
@@ -157,7 +157,7 @@ count_standbys(const struct search *s, const struct standby_group *g)
 
 		c.count += l.follows;
 		c.recent += l.follows && fault == NULL;
-		c.early += l.follows && is_excused(g, &l);
+		c.early += l.follows && is_exempt(g, &l);
 		if (fault != NULL) {
 			c.faulty = l.n;
 			c.fault = fault;
@@ -197,7 +197,7 @@ is_failover_due(const struct search *s, const struct standby_group *g)
 /* Only "failover" promises a standby. Hosts may be added after the first
  * deployment. */
 static bool
-may_lack(const struct search *s, const struct standby_group *g)
+may_be_missing(const struct search *s, const struct standby_group *g)
 {
 	const char *why;
 
@@ -219,7 +219,7 @@ find_standby_missing(const struct search *s, const void *object,
 	if (!is_protected(s, object, &g))
 		return false;
 	c = count_standbys(s, &g);
-	if (c.count >= g.wants.standbys || may_lack(s, &g))
+	if (c.count >= g.wants.standbys || may_be_missing(s, &g))
 		return false;
 	if (standbys_choose(s->homes, &g, &why) != NULL)
 		why = str_or(
@@ -300,8 +300,8 @@ pull_error(const struct search *s, const struct volume_object *o,
 }
 
 bool
-find_standby_lacks_image(const struct search *s, const void *object,
-			 struct problem *ret)
+find_standby_without_image(const struct search *s, const void *object,
+			   struct problem *ret)
 {
 	state_each (struct node_object, n, s->homes->state, OBJECT_NODE) {
 		const char *error = pull_error(s, object, n);

@@ -41,7 +41,7 @@ has_repository(const struct service_spec *spec, const char *repository,
 
 /* The source of a preview gives it its images. */
 static bool
-lends_images(const struct holder *h, const char *stack)
+provides_images(const struct holder *h, const char *stack)
 {
 	for (uint32_t i = 0; i < h->user->previews.count; i++)
 		if (str_eq(h->user->previews.v[i].stack, stack))
@@ -50,9 +50,9 @@ lends_images(const struct holder *h, const char *stack)
 }
 
 static bool
-is_lender(const struct holder *h, const struct service *s)
+is_image_source(const struct holder *h, const struct service *s)
 {
-	return lends_images(h, kvs_get(&s->spec.labels, STACK_LABEL));
+	return provides_images(h, kvs_get(&s->spec.labels, STACK_LABEL));
 }
 
 bool
@@ -65,7 +65,7 @@ image_is_holders(const struct holder *h, const char *image)
 	     str_eq(user_of_image_name(image, h->a), h->user->name)))
 		return true;
 	state_each (struct service, s, h->state, OBJECT_SERVICE)
-		if (is_lender(h, s) &&
+		if (is_image_source(h, s) &&
 		    (has_repository(&s->spec, repository, h->a) ||
 		     has_repository(s->previous_spec, repository, h->a)))
 			return true;
@@ -108,8 +108,9 @@ is_in_own_folder(const struct holder *h, const char *repository)
 		if (!str_starts(repository_of(spec_image(&s->spec), h->a),
 				folder))
 			continue;
-		if (!is_lender(h, s) &&
-		    !lends_images(h, kvs_get(&s->spec.labels, LABEL_PREVIEW)))
+		if (!is_image_source(h, s) &&
+		    !provides_images(h,
+				     kvs_get(&s->spec.labels, LABEL_PREVIEW)))
 			return false;
 		is_own = true;
 	}
@@ -198,7 +199,7 @@ image_check_pull(const struct holder *h, const char *image, struct err *e)
 	const char *tag = image_full_tag(image, h->a), *why = NULL;
 
 	if (tag == NULL || strchr(image, '@') != NULL)
-		why = "it is not named by a tag alone";
+		why = "the image name must have a tag and no digest";
 	else if (!image_is_holders(h, image))
 		why = "its stacks have not used that repository";
 	else if (is_tag_of_others(h, tag))
@@ -233,10 +234,11 @@ static bool
 was_deployed(const struct holder *h, const char *digest)
 {
 	state_each (struct service, s, h->state, OBJECT_SERVICE)
-		if (is_lender(h, s) && names_digest(s, digest, h->a))
+		if (is_image_source(h, s) && names_digest(s, digest, h->a))
 			return true;
 	state_each (struct stack_entry, x, h->state, OBJECT_ENTRY)
-		if (lends_images(h, x->stack) && names_digest(x, digest, h->a))
+		if (provides_images(h, x->stack) &&
+		    names_digest(x, digest, h->a))
 			return true;
 	return false;
 }

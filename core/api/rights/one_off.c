@@ -87,7 +87,7 @@ odd_fields(const struct siblings *all, const struct task_spec *t,
 }
 
 static const char *
-first_oddity(const struct holder *h, const struct task *t)
+first_violation(const struct holder *h, const struct task *t)
 {
 	const struct siblings all = siblings_of(h, task_stack(t));
 	const struct container_spec *c = t->spec.container;
@@ -119,7 +119,7 @@ one_off_check(const struct holder *h, const struct control *c,
 						.labels = t->service_labels,
 						.task = t->spec },
 				      .pin = t->pin };
-	const char *odd = first_oddity(h, t);
+	const char *odd = first_violation(h, t);
 
 	if (odd != NULL)
 		return err_set(e, -EACCES,

@@ -248,7 +248,7 @@ odd_route(const struct comparison *w)
 /* ---- objects ------------------------------------------------------------- */
 
 static const char *
-first_oddity(const struct comparison *w)
+first_violation(const struct comparison *w)
 {
 	const struct container_spec *c = w->spec->task.container;
 	const char *odd = fields_unlike_twin(w->twin, w->spec, w->h->a);
@@ -277,7 +277,7 @@ twin_of(const struct holder *h, enum object_type type, const char *stack,
 }
 
 static int
-lacks_twin(const char *kind, const char *name, struct err *e)
+fail_without_twin(const char *kind, const char *name, struct err *e)
 {
 	return err_set(e, -EACCES,
 		       "the source of the preview has no %s like %s: ask an "
@@ -297,14 +297,14 @@ preview_check_service(const struct holder *h, const struct tx *tx,
 
 	if (twin == NULL ||
 	    !str_eq(kvs_get(&twin->spec.labels, STACK_LABEL), w.right->stack))
-		return lacks_twin("service", spec->name, e);
+		return fail_without_twin("service", spec->name, e);
 	if (!str_eq(kvs_get(&spec->labels, LABEL_PREVIEW), w.right->stack))
 		return err_set(e, -EACCES,
 			       "%s may create %s only as a preview: add "
 			       "--data-from %s",
 			       h->user->name, stack, w.right->stack);
 	w.twin = &twin->spec;
-	odd = first_oddity(&w);
+	odd = first_violation(&w);
 	if (odd == NULL)
 		return 0;
 	return err_set(e, -EACCES,
@@ -323,7 +323,7 @@ preview_check_network(const struct holder *h, const struct network *n,
 
 	if (twin == NULL || n->ingress || !str_empty(n->ipam.subnet) ||
 	    !str_eq(n->driver, twin->driver) || n->internal != twin->internal)
-		return lacks_twin("network", n->name, e);
+		return fail_without_twin("network", n->name, e);
 	return 0;
 }
 

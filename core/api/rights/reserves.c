@@ -73,7 +73,7 @@ take_cpu(const struct task_spec *t, const char *network_id)
 static uint64_t
 tasks_of(const struct measure *w, const struct service_spec *spec)
 {
-	const uint64_t at_once =
+	const uint64_t parallel =
 		spec->update != NULL ? spec->update->parallelism : 1;
 	uint64_t count = mode_is_job(mode_of(spec)) ? job_concurrent(spec)
 						    : service_replicas(spec);
@@ -82,7 +82,7 @@ tasks_of(const struct measure *w, const struct service_spec *spec)
 		count = state_count(w->h->state, OBJECT_NODE);
 	count = min_u64(count, UINT16_MAX);
 	return w->network_id != NULL
-		       ? 1 + count + min_u64(at_once ?: count, count)
+		       ? 1 + count + min_u64(parallel ?: count, count)
 		       : count;
 }
 

@@ -181,7 +181,8 @@ const struct sight sight_of_images = {
 	.is_own = is_own_image, .is_whole_for_owners = true };
 const struct sight sight_of_problems = {
 	.fields = "Key Kind Type ID Name Since Cause Remedy Promise Evidence "
-		"State ProvedAt Problem CauseKey Effect",
+		"State ProvedAt Problem CauseKey Effect NextStep Recovered "
+		"Acknowledgeable",
 	.is_own = is_own_problem };
 const struct sight sight_of_routes = {
 	.fields = "URL Service Spec{" ROUTE "} Tasks Proxies Certificate State "

@@ -55,10 +55,10 @@ is_due(const struct stack_work *w, const struct service *const *from,
 void
 stack_recreate(struct stack_work *w, const struct service *const *from)
 {
-	bool goes_on = w->refusal.problems.count == 0;
+	bool continues = w->refusal.problems.count == 0;
 
-	while (goes_on) {
-		goes_on = false;
+	while (continues) {
+		continues = false;
 		for (uint32_t i = 0; i < w->want->services.count; i++) {
 			struct stack_service *x = &w->want->services.v[i];
 
@@ -67,7 +67,7 @@ stack_recreate(struct stack_work *w, const struct service *const *from)
 				continue;
 			x->spec.task.force_update++;
 			stack_service_foresee(w, from[i], &x->spec);
-			goes_on = true;
+			continues = true;
 		}
 	}
 }

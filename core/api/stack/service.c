@@ -231,7 +231,7 @@ note_change(struct stack_work *w, const struct service *from,
 
 /* The network's own problem is the cause; the service would add "not found". */
 static bool
-lacks_network(const struct stack_work *w, const struct task_spec *t)
+is_missing_network(const struct stack_work *w, const struct task_spec *t)
 {
 	for (uint32_t i = 0; i < w->refusal.problems.count; i++) {
 		const struct stack_problem *p = &w->refusal.problems.v[i];
@@ -273,12 +273,12 @@ prepare(struct stack_work *w, struct stack_service *x,
 	struct stack_part p;
 	const void *found;
 
-	if (lacks_network(w, &x->spec.task))
+	if (is_missing_network(w, &x->spec.task))
 		return false;
 	impact_keep_replicas(w->c, &x->spec, &w->impacts);
 	stack_part_begin(w, &p);
 	(void)control_service_complete(&p.c, NULL,
-				       &x->spec); /* the reply says so */
+				       &x->spec); /* the reply reports that */
 	if (!stack_part_end(w, &p, OBJECT_SERVICE, name) ||
 	    !stack_find(w, OBJECT_SERVICE, name, &found) ||
 	    !take_cronjob(w, found, &x->spec))

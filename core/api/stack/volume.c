@@ -14,7 +14,7 @@
 /* Compose refuses a missing volume. Docker's stacks create it, and their users
  * rely on that. */
 static void
-lack(struct stack_work *w, const char *name)
+note_missing(struct stack_work *w, const char *name)
 {
 	const struct stack *s = w->want;
 
@@ -79,7 +79,7 @@ stack_volumes(struct stack_work *w)
 		if (strstr(name, "{{") == NULL &&
 		    !request_query_bool(w->c->r, "from-docker") &&
 		    !control_volume_may_exist(w->c->env, name))
-			lack(w, name);
+			note_missing(w, name);
 	}
 	control_view(&w->env, &v);
 	for (uint32_t i = 0; i < s->services.count; i++) {

@@ -174,7 +174,8 @@ cancel(struct asked *q, const struct volume_object *o)
 }
 
 static const char *
-hindrance(struct asked *q, const struct cargo *c, const struct node_object *to)
+why_blocked(struct asked *q, const struct cargo *c,
+	    const struct node_object *to)
 {
 	const struct job *busy = cargo_awaits(&q->v, c, JOB_MOVE);
 	const char *why = cargo_obstacle(&q->v, c);
@@ -194,7 +195,7 @@ begin_move(struct asked *q, const struct volume_object *o,
 
 	if (homes_node(&q->v, o->node_id) != NULL) {
 		cargo_find(&q->v, o, &c);
-		why = hindrance(q, &c, to);
+		why = why_blocked(q, &c, to);
 	}
 	if (why != NULL) {
 		asked_refuse(q, 409, "cannot move %s to %s: %s",

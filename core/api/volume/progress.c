@@ -1,6 +1,6 @@
 /*
  * progress.c - how far a move, a drain, or the return from a drain has come: a
- * list of steps that are not done. It is over when none is busy.
+ * list of steps that are not done. It has finished when none is busy.
  */
 #include "core/api/volume/volume.h"
 #include "core/base/str.h"
@@ -142,7 +142,7 @@ add_unstarted(struct watch *w, const struct task *t)
 	struct arena *a = &w->v.arena;
 
 	if (old != NULL && old->spec_version >= t->spec_version &&
-	    restart_ended_by_itself(old) && !str_empty(old->status.err))
+	    restart_ended_on_its_own(old) && !str_empty(old->status.err))
 		add(w, name, STEP_STUCK,
 		    arena_printf(a, "failing on %s: %s",
 				 control_host(&w->v, old->node_id),
@@ -150,7 +150,7 @@ add_unstarted(struct watch *w, const struct task *t)
 	else if (*err != '\0')
 		add(w, name,
 		    task_waits_for_service(t) || task_waits_for_data(t) ||
-				    drain_has_patience(&w->v, t)
+				    drain_may_still_start(&w->v, t)
 			    ? STEP_BUSY
 			    : STEP_STUCK,
 		    err);
@@ -283,7 +283,7 @@ add_judged(struct watch *w, const struct node_object *n,
 		add(w, name, claims_waiting(&w->v, o) ? STEP_STUCK : STEP_STAYS,
 		    "cannot move while its node is down");
 	else if (x == NULL || x->kind == VERDICT_MOVES)
-		add(w, name, STEP_BUSY, "waiting for its turn");
+		add(w, name, STEP_BUSY, "queued");
 	else if (x->kind == VERDICT_LEAVES)
 		add(w, name, STEP_STAYS,
 		    arena_printf(a, "not moved; %s continues without it: %s",
@@ -379,7 +379,7 @@ add_task(struct watch *w, const struct node_object *n, const struct task *t)
 		add(w, name, STEP_STUCK,
 		    "keeps running here, because its replacement failed");
 	} else {
-		add(w, name, STEP_BUSY, "waiting for its turn");
+		add(w, name, STEP_BUSY, "queued");
 	}
 }
 

@@ -20,9 +20,9 @@ warn_of_hidden(const struct service *s, const struct task *t, struct arena *a,
 	if (!str_empty(t->status.conflict))
 		strings_add(to, a,
 			    arena_printf(a,
-					 "%s runs with its previous project "
-					 "files, because a service has changed "
-					 "%s",
+					 "%s still runs with the previously "
+					 "deployed project files, because a "
+					 "service has changed %s",
 					 s->spec.name, t->status.conflict));
 	if (!str_empty(t->status.outdated))
 		strings_add(to, a,
@@ -52,7 +52,7 @@ warn_of_hidden(const struct service *s, const struct task *t, struct arena *a,
 	}
 }
 
-/* Returns NULL unless the volume begins empty beside earlier data. */
+/* Returns NULL unless the volume starts empty although earlier data exists. */
 static const char *
 earlier_data(struct homes_view *v, const char *name, struct arena *a)
 {

@@ -187,9 +187,10 @@ read_router(struct translation *t, const char *name, struct router *r)
 			name);
 	if (str_eq(r->kind, "tcp") &&
 	    !label_is_true(labels_find(r->options, "tls.passthrough")))
-		return label_refuse(t, r->rule,
-				    "a TCP router needs tls.passthrough: "
-				    "otherwise publish a port");
+		return label_refuse(
+			t, r->rule,
+			"TCP routers are only supported with tls.passthrough: "
+			"set that, or publish a port instead");
 	return check_known(t, r->options, known) < 0 ? -EINVAL
 						     : read_entry_points(t, r);
 }

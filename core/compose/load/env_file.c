@@ -8,7 +8,7 @@
 #include "core/compose/load/dotenv.h"
 #include "core/codec/strings.h"
 
-#define UNLIKE_MAX 5
+#define DIFFERENT_MAX 5
 
 struct env_file {
 	const struct kvs *client;
@@ -39,7 +39,7 @@ put(struct env_file *f, const char *name, const char *row)
 /* Returns whether docker compose, which knows quotes, comments and variables
  * and drops blanks, reads another value. */
 static bool
-is_unlike(const char *value)
+is_read_differently(const char *value)
 {
 	if (*value == '\0')
 		return false;
@@ -67,8 +67,8 @@ read_line(struct env_file *f, const char *line)
 	if (strpbrk(name, " \t") != NULL)
 		return "a space in the name before the \"=\"";
 	if (strchr(line, '=') != NULL) {
-		if (f->unlike != NULL && f->unlike->count < UNLIKE_MAX &&
-		    is_unlike(line + strlen(name) + 1))
+		if (f->unlike != NULL && f->unlike->count < DIFFERENT_MAX &&
+		    is_read_differently(line + strlen(name) + 1))
 			strings_add(f->unlike, f->a, name);
 		put(f, name, line);
 		return NULL;

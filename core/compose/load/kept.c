@@ -133,7 +133,7 @@ kept_file(struct kept *k, const char *path, struct strings *to)
 }
 
 void
-kept_tell(const struct kept *k, struct strings *notices)
+kept_add_notices(const struct kept *k, struct strings *notices)
 {
 	if (k->taken.count > 0)
 		strings_add(notices, k->a,

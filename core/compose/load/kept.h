@@ -43,6 +43,6 @@ void kept_note_file(struct kept *k, const char *path,
 bool kept_file(struct kept *k, const char *path, struct strings *to);
 
 /* Adds notices about the values that did not come from this checkout. */
-void kept_tell(const struct kept *k, struct strings *notices);
+void kept_add_notices(const struct kept *k, struct strings *notices);
 
 #endif

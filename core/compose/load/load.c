@@ -363,7 +363,7 @@ compose_load(const struct compose_input *in, struct arena *a, struct doc **ret,
 	l.kept = (struct kept){ in, l.project, .a = a };
 	map_init(&l.kept.places, 0);
 	rc = load_all(&l, &v, ret);
-	kept_tell(&l.kept, notices);
+	kept_add_notices(&l.kept, notices);
 	map_fini(&l.kept.places);
 	name_unset(&l, &v); /* it may be why a value is refused */
 	map_fini(&l.extended);

@@ -25,7 +25,7 @@ ledger_fini(struct ledger *l)
 		numbers_fini(&l->ports[i]);
 	mem_free(l->v);
 	mem_free(l->step);
-	mem_free(l->wishes);
+	mem_free(l->requests);
 	map_fini(&l->index);
 }
 
@@ -134,28 +134,29 @@ enter_address(struct ledger *l, const char *network_id, const char *cidr,
 
 /* Returns the index of the wish, or their count. */
 static size_t
-find_wish(const struct ledger *l, const char *network_id, uint32_t address)
+find_request(const struct ledger *l, const char *network_id, uint32_t address)
 {
 	size_t i = 0;
 
-	while (i < l->wish_count &&
-	       (l->wishes[i].address != address ||
-		!str_eq(l->wishes[i].network_id, network_id)))
+	while (i < l->request_count &&
+	       (l->requests[i].address != address ||
+		!str_eq(l->requests[i].network_id, network_id)))
 		i++;
 	return i;
 }
 
 bool
-ledger_is_wished(const struct ledger *l, const struct pool *p, uint32_t address)
+ledger_is_requested(const struct ledger *l, const struct pool *p,
+		    uint32_t address)
 {
-	return find_wish(l, p->network_id, address) < l->wish_count;
+	return find_request(l, p->network_id, address) < l->request_count;
 }
 
 static void
-enter_wish(struct ledger *l, const struct network_attachment_config *c,
-	   int sign)
+enter_request(struct ledger *l, const struct network_attachment_config *c,
+	      int sign)
 {
-	struct ledger_wish w = { 0 };
+	struct ledger_request w = { 0 };
 	struct ip ip;
 	size_t at;
 
@@ -164,13 +165,13 @@ enter_wish(struct ledger *l, const struct network_attachment_config *c,
 	snprintf(w.network_id, sizeof(w.network_id), "%s",
 		 str_or(c->target, ""));
 	w.address = ip_v4(&ip);
-	at = find_wish(l, w.network_id, w.address);
+	at = find_request(l, w.network_id, w.address);
 	if (sign > 0) {
-		l->wishes = mem_grow(l->wishes, l->wish_count, &l->wish_cap,
-				     sizeof(w));
-		l->wishes[l->wish_count++] = w;
-	} else if (at < l->wish_count) {
-		l->wishes[at] = l->wishes[--l->wish_count];
+		l->requests = mem_grow(l->requests, l->request_count,
+				       &l->request_cap, sizeof(w));
+		l->requests[l->request_count++] = w;
+	} else if (at < l->request_count) {
+		l->requests[at] = l->requests[--l->request_count];
 	}
 }
 
@@ -180,7 +181,7 @@ enter_service(struct ledger *l, const struct service *s, int sign)
 	const struct endpoint *e = &s->endpoint;
 
 	for (uint32_t i = 0; i < s->spec.task.networks.count; i++)
-		enter_wish(l, &s->spec.task.networks.v[i], sign);
+		enter_request(l, &s->spec.task.networks.v[i], sign);
 	for (uint32_t i = 0; i < e->ports.count; i++) {
 		const struct port_config *c = &e->ports.v[i];
 
@@ -346,8 +347,8 @@ ledger_give(struct ledger *l, struct pool *p, uint32_t *ret)
 	after = p->step_last != 0 ? p->step_last : p->last;
 	if (!numbers_next(&p->numbers, after, ret))
 		return false;
-	for (size_t i = 0; i < l->wish_count && ledger_is_wished(l, p, *ret);
-	     i++)
+	for (size_t i = 0;
+	     i < l->request_count && ledger_is_requested(l, p, *ret); i++)
 		check(numbers_next(&p->numbers, *ret, ret));
 	p->step_last = *ret;
 	note(l, (struct ledger_entry){ &p->numbers, p, *ret, false });

@@ -29,7 +29,7 @@ struct ledger_entry { /* an allocation of the current step */
 
 /* A virtual IP that a service has requested, whether or not it has been
  * assigned yet. */
-struct ledger_wish {
+struct ledger_request {
 	char network_id[ID_LEN + 1];
 	uint32_t address;
 };
@@ -42,8 +42,8 @@ struct ledger {
 	size_t encrypted;     /* number of encrypted networks */
 	struct pool *ingress; /* NULL: no ingress network has a subnet */
 	struct numbers ports[PORT_PROTOCOLS]; /* of the mesh */
-	struct ledger_wish *wishes;	      /* in no order */
-	size_t wish_count, wish_cap;
+	struct ledger_request *requests;      /* in no order */
+	size_t request_count, request_cap;
 	struct ledger_entry *step;
 	size_t step_count, step_cap;
 	bool room; /* something was released since this was last set to false */
@@ -71,8 +71,8 @@ void ledger_node(struct ledger *l, const struct node_object *before,
 struct pool *ledger_pool(const struct ledger *l, const char *network_id);
 
 /* Returns whether a service asks for this address. */
-bool ledger_is_wished(const struct ledger *l, const struct pool *p,
-		      uint32_t address);
+bool ledger_is_requested(const struct ledger *l, const struct pool *p,
+			 uint32_t address);
 
 /* These allocations last until ledger_step_end(). They return false if nothing
  * is free. An address that a service has requested is given to others only if

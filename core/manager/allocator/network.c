@@ -334,8 +334,8 @@ is_free(const struct net_allocation *g, struct block b)
 
 /* Reports what the subnet overlaps with, if the tables show it. */
 static int
-say_clash(const struct net_allocation *g, const struct network *n,
-	  struct err *e)
+explain_clash(const struct net_allocation *g, const struct network *n,
+	      struct err *e)
 {
 	struct ip_net net;
 
@@ -363,7 +363,7 @@ choose_subnet(const struct net_allocation *g, const struct network *n,
 						  .last = subnet_end(
 							  *ret, *ret_bits) })
 			       ? 0
-			       : say_clash(g, n, e);
+			       : explain_clash(g, n, e);
 	}
 	*ret_bits = c == NULL || c->subnet_size == 0 ? 24
 						     : (unsigned)c->subnet_size;

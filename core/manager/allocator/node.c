@@ -128,7 +128,7 @@ get_on(struct controllers *m, struct plan *p, struct sched_node *node,
 		return false;
 	if (attach(m, p, node->object, pool))
 		return true;
-	m->lacking = node->nets_lack = true;
+	m->awaits_allocation = node->nets_are_full = true;
 	return false;
 }
 
@@ -160,7 +160,7 @@ node_step(struct controllers *m, struct plan *p, struct sched_node *node)
 {
 	bool changed = false;
 
-	node->nets_lack = false;
+	node->nets_are_full = false;
 	if (node->object != NULL) {
 		changed = detach(m, p, node);
 		changed |= get_on(m, p, node, m->ledger.ingress);
@@ -194,7 +194,7 @@ allocator_nodes(struct controllers *m, struct plan *p)
 void
 allocator_begin(struct controllers *m, bool again)
 {
-	bool retry = m->lacking && m->ledger.room;
+	bool retry = m->awaits_allocation && m->ledger.room;
 	struct sched_nodes *nodes = &m->nodes;
 
 	m->ledger.room = false;
@@ -215,10 +215,10 @@ allocator_begin(struct controllers *m, bool again)
 	}
 	if (!retry)
 		return;
-	m->lacking = false;
+	m->awaits_allocation = false;
 	m->schedule = true;
 	for (size_t i = 0; i < nodes->count; i++)
-		if (nodes->v[i]->nets_lack)
+		if (nodes->v[i]->nets_are_full)
 			sched_nodes_nets_due(nodes, nodes->v[i], true);
 }
 
@@ -239,7 +239,8 @@ bool
 allocator_is_due(const struct controllers *m)
 {
 	return m->networks_due || allocator_may_grow(m) || m->endpoints_due ||
-	       m->nodes.nets_due > 0 || (m->lacking && m->ledger.room);
+	       m->nodes.nets_due > 0 ||
+	       (m->awaits_allocation && m->ledger.room);
 }
 
 static bool

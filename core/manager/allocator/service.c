@@ -27,16 +27,16 @@ struct fit {
 	struct plan *p;
 	const struct service *s; /* including the changes of this step */
 	struct endpoint want;	 /* allocated in the plan's arena */
-	bool lacks;
-	struct err why; /* if lacks: the first reason */
+	bool is_short;
+	struct err why; /* if is_short: the first reason */
 };
 
 static void
-lack(struct fit *f, const char *why)
+note_missing(struct fit *f, const char *why)
 {
-	if (!f->lacks)
+	if (!f->is_short)
 		err_set(&f->why, -1, "%s", why);
-	f->lacks = true;
+	f->is_short = true;
 }
 
 /* ---- ports ------------------------------------------------------------ */
@@ -103,17 +103,21 @@ port_owner(const struct fit *f, const struct port_config *port)
 }
 
 static void
-lack_port(struct fit *f, const struct port_config *port)
+note_missing_port(struct fit *f, const struct port_config *port)
 {
 	static const char *const words[] = { "", "tcp", "udp", "sctp" };
 	struct arena *a = &f->p->arena;
 
 	if (port->published_port == 0)
-		lack(f, arena_printf(a, "no %s port is free between %d and %d",
+		note_missing(
+			f,
+			arena_printf(a, "no %s port is free between %d and %d",
 				     words[port_protocol(port)],
 				     PORT_DYNAMIC_FIRST, PORT_DYNAMIC_LAST));
 	else
-		lack(f, arena_printf(a,
+		note_missing(
+			f,
+			arena_printf(a,
 				     "port %d/%s is already published by "
 				     "service %s",
 				     (int)port->published_port,
@@ -157,7 +161,7 @@ give_asked(struct fit *f, struct port_config *port,
 	if ((has_at_address(has, port) || port_owner(f, port) == NULL) &&
 	    (twin != NULL || give_number(f, port)))
 		return true;
-	lack_port(f, port);
+	note_missing_port(f, port);
 	return false;
 }
 
@@ -188,7 +192,7 @@ give_any(struct fit *f, const struct port_config *v, uint32_t count,
 		port->published_port = got;
 		return true;
 	}
-	lack_port(f, port);
+	note_missing_port(f, port);
 	return false;
 }
 
@@ -241,18 +245,18 @@ vip_of(const struct endpoint *e, const char *network_id)
 /* Returns the service's address if it may keep it. It gives up one that another
  * service asks for. */
 static const char *
-kept_vip(const struct fit *f, const struct pool *pool, uint32_t wish)
+kept_vip(const struct fit *f, const struct pool *pool, uint32_t requested)
 {
 	const char *addr = vip_of(&f->s->endpoint, pool->network_id);
 	uint32_t address;
 
 	if (addr == NULL || !pool_address(pool, addr, &address))
-		return wish == 0 ? addr : NULL;
-	if (wish != 0)
-		return wish == address ? addr : NULL;
-	return ledger_is_wished(&f->m->ledger, pool, address) &&
+		return requested == 0 ? addr : NULL;
+	if (requested != 0)
+		return requested == address ? addr : NULL;
+	return ledger_is_requested(&f->m->ledger, pool, address) &&
 			       numbers_free(&pool->numbers) >
-				       f->m->ledger.wish_count
+				       f->m->ledger.request_count
 		       ? NULL
 		       : addr;
 }
@@ -275,27 +279,28 @@ claim_vip(struct fit *f, const struct network *n, const char *addr)
 /* Returns the new address, or NULL. wish 0: any. */
 static const char *
 give_vip(struct fit *f, const struct network *n, struct pool *pool,
-	 uint32_t wish)
+	 uint32_t requested)
 {
 	struct arena *a = &f->p->arena;
 	char text[IP_TEXT_MAX];
 	struct err e;
 
-	if (wish != 0 ? ledger_give_at(&f->m->ledger, pool, wish)
-		      : ledger_give(&f->m->ledger, pool, &wish))
-		return pool_text(pool, wish, a);
-	if (wish == 0) {
+	if (requested != 0 ? ledger_give_at(&f->m->ledger, pool, requested)
+			   : ledger_give(&f->m->ledger, pool, &requested))
+		return pool_text(pool, requested, a);
+	if (requested == 0) {
 		allocator_is_full(f->m, pool, &e);
-		lack(f, e.msg);
+		note_missing(f, e.msg);
 		return NULL;
 	}
-	claim_vip(f, n, pool_text(pool, wish, a));
-	ip_v4_format(wish, text);
-	lack(f,
-	     arena_printf(a,
-			  "address %s of network %s is in use: choose another "
-			  "one, or remove the stack and deploy it again",
-			  text, n->name));
+	claim_vip(f, n, pool_text(pool, requested, a));
+	ip_v4_format(requested, text);
+	note_missing(
+		f, arena_printf(
+			   a,
+			   "address %s of network %s is in use: choose another "
+			   "one, or remove the stack and deploy it again",
+			   text, n->name));
 	return NULL;
 }
 
@@ -314,7 +319,7 @@ give_usual_vip(struct fit *f, struct pool *pool)
 			   max_u64(half, 1));
 
 	if (pool->ingress || !protect_is_on(&f->s->spec.labels) ||
-	    ledger_is_wished(&f->m->ledger, pool, usual) ||
+	    ledger_is_requested(&f->m->ledger, pool, usual) ||
 	    !ledger_give_at(&f->m->ledger, pool, usual))
 		return NULL;
 	return pool_text(pool, usual, &f->p->arena);
@@ -325,24 +330,25 @@ static void
 fit_vip(struct fit *f, const struct network *n, const char *fixed)
 {
 	struct pool *pool = ledger_pool(&f->m->ledger, n->head.id);
-	uint32_t wish = 0;
+	uint32_t requested = 0;
 	const char *addr;
 	struct ip ip;
 
 	if (vip_of(&f->want, n->head.id) != NULL)
 		return;
 	if (pool == NULL) {
-		lack(f, allocator_no_subnet(f->m, n->head.id, &f->p->arena));
+		note_missing(
+			f, allocator_no_subnet(f->m, n->head.id, &f->p->arena));
 		return;
 	}
 	if (ip_parse(fixed, &ip) && ip_is_v4(&ip))
-		wish = ip_v4(&ip);
-	addr = kept_vip(f, pool, wish);
-	if (addr == NULL && wish == 0 &&
+		requested = ip_v4(&ip);
+	addr = kept_vip(f, pool, requested);
+	if (addr == NULL && requested == 0 &&
 	    !str_eq(kvs_get(&n->labels, STACK_LABEL), service_stack(f->s)))
 		addr = give_usual_vip(f, pool);
 	if (addr == NULL)
-		addr = give_vip(f, n, pool, wish);
+		addr = give_vip(f, n, pool, requested);
 	if (addr != NULL)
 		f->want.virtual_ips.v[f->want.virtual_ips.count++] =
 			(struct virtual_ip){ n->head.id, addr };
@@ -379,7 +385,8 @@ fit_vips(struct fit *f)
 
 		n = state_get(f->m->state, OBJECT_NETWORK, id);
 		if (n == NULL)
-			lack(f, allocator_no_subnet(f->m, id, &f->p->arena));
+			note_missing(
+				f, allocator_no_subnet(f->m, id, &f->p->arena));
 		else if (network_is_overlay(n))
 			fit_vip(f, n, spec->task.networks.v[i].virtual_ip);
 	}
@@ -463,9 +470,9 @@ allocator_endpoint(struct controllers *m, struct plan *p, struct watched *w)
 	    (f.want.virtual_ips.count > 0 || s->spec.endpoint->ports.count > 0))
 		f.want.spec = *s->spec.endpoint;
 	f.want.spec.routes = (struct route_specs){ 0 };
-	if (f.lacks) {
+	if (f.is_short) {
 		w->endpoint_why = mem_strdup(f.why.msg);
-		m->lacking = true;
+		m->awaits_allocation = true;
 	}
 	if (same_endpoint(&f.want, &f.s->endpoint))
 		return;

@@ -154,7 +154,7 @@ former_address(const struct controllers *m, const struct task *t,
 		    x->addresses.count > 0 &&
 		    pool_address(p, x->addresses.v[0], &address) &&
 		    numbers_may_give(&p->numbers, address) &&
-		    !ledger_is_wished(&m->ledger, p, address))
+		    !ledger_is_requested(&m->ledger, p, address))
 			return address;
 	}
 	return 0;
@@ -241,15 +241,15 @@ allocator_needs_room_of(const struct controllers *m, const struct task *t,
 		arena_array(&a, t->spec.networks.count + 1, sizeof(*v));
 	struct err ignored;
 	const int count = needs_of(m, t, v, &a, &ignored);
-	bool lacks = false;
+	bool is_short = false;
 
 	for (int i = 0; i < count; i++) {
 		if (fills(old, v[i].pool))
-			lacks = true;
+			is_short = true;
 		else if (!has_room(m, &v[i], &ignored))
 			return false;
 	}
-	return lacks;
+	return is_short;
 }
 
 void
@@ -268,7 +268,7 @@ leave_new(struct controllers *m, struct plan *p, struct draft *d,
 {
 	const struct task_status *s = &draft_task(d)->status;
 
-	m->lacking = true;
+	m->awaits_allocation = true;
 	if (!str_eq(s->err, why))
 		plan_status(p, d, TASK_NEW, str_or(s->message, ""), why);
 }

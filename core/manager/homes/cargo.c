@@ -535,8 +535,8 @@ strands(struct homes_view *v, const struct cargo *c,
 		    !stay_suits(&t->spec, n))
 			return arena_printf(
 				&v->arena,
-				"the old version of %s cannot run there, and "
-				"the new one needs %s on %s",
+				"the old version of %s cannot run on that "
+				"node, and the new version needs %s on %s",
 				x->s->spec.name, stay_word(o->name, &v->arena),
 				o->hostname);
 	}

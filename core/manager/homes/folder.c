@@ -22,7 +22,7 @@ folder_project_node(const struct homes_view *v, const struct service *s)
 }
 
 bool
-folder_may_begin_anew(const struct homes_view *v, const struct stay *st,
+folder_may_start_over(const struct homes_view *v, const struct stay *st,
 		      const struct tie *t)
 {
 	const struct node_object *n = folder_project_node(v, st->s);
@@ -98,8 +98,8 @@ is_missing(struct homes_view *v, const struct source *src, const char *path,
 }
 
 bool
-folder_lacks_answer(struct homes_view *v, const struct stay *st,
-		    const struct source *src, const struct node_object *n)
+folder_awaits_answer(struct homes_view *v, const struct stay *st,
+		     const struct source *src, const struct node_object *n)
 {
 	const char *path = source_name(src, st->s, st->slot, n, &v->arena);
 

@@ -18,11 +18,12 @@ const char *folder_bar(struct homes_view *v, const struct stay *st,
 /* Returns whether the tie's folder may be recreated if it is missing. That is
  * the case if its service was removed and is being deployed again from that
  * node, which shows that the disk is mounted. */
-bool folder_may_begin_anew(const struct homes_view *v, const struct stay *st,
+bool folder_may_start_over(const struct homes_view *v, const struct stay *st,
 			   const struct tie *t);
 
 /* Returns whether the node has yet to report if it has the path. */
-bool folder_lacks_answer(struct homes_view *v, const struct stay *st,
-			 const struct source *src, const struct node_object *n);
+bool folder_awaits_answer(struct homes_view *v, const struct stay *st,
+			  const struct source *src,
+			  const struct node_object *n);
 
 #endif

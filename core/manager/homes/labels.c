@@ -69,8 +69,8 @@ with_mounts(struct homes_view *v, const struct volume_object *o, struct kvs all)
 
 /* The series outlives the volume, which may be restored after its removal. */
 static void
-tell_series(struct homes_view *v, const struct volume_object *o,
-	    const struct kvs *own)
+update_series(struct homes_view *v, const struct volume_object *o,
+	      const struct kvs *own)
 {
 	const struct backup_series *s = series_of_volume(v->state, o);
 	struct backup_series *to;
@@ -91,7 +91,7 @@ homes_update_labels(struct homes_view *v, const struct volume_object *o)
 	struct kvs all = settings_in(v, &own);
 	struct volume_object *to;
 
-	tell_series(v, o, &own);
+	update_series(v, o, &own);
 	if (homes_fact(v, o) == NULL || !claims_name(v, o))
 		all = merge(all, &o->labels, &v->arena);
 	all = with_mounts(v, o, all);

@@ -225,12 +225,12 @@ order_volume(struct writer *w, const struct volume_object *o)
 /* ---- what moves and removals have left ----------------------------------- */
 
 static bool
-is_spoilt(const struct writer *w, const char *node_id,
-	  const struct volume_fact *f, const struct volume_move *m)
+is_invalidated(const struct writer *w, const char *node_id,
+	       const struct volume_fact *f, const struct volume_move *m)
 {
 	return m->phase == MOVE_DONE && f->role == COPY_INCOMING &&
-	       volume_report_is_spoilt(homes_report(&w->view, node_id), f->move,
-				       f->id, f->epoch);
+	       volume_report_is_invalidated(homes_report(&w->view, node_id),
+					    f->move, f->id, f->epoch);
 }
 
 /* A disk that was reverted to a snapshot may bring back a deleted volume, as
@@ -270,9 +270,9 @@ order_fact(struct writer *w, const char *node_id, const struct volume_fact *f)
 		if (o == NULL || !str_eq(o->node_id, node_id) ||
 		    !needs_note(&w->view, o))
 			order(w, node_id, order_drop(copy));
-	} else if (m != NULL &&
-		   (m->phase == MOVE_FAILED || is_spoilt(w, node_id, f, m) ||
-		    was_adopted_sealed(w, node_id, f, m))) {
+	} else if (m != NULL && (m->phase == MOVE_FAILED ||
+				 is_invalidated(w, node_id, f, m) ||
+				 was_adopted_sealed(w, node_id, f, m))) {
 		order(w, node_id,
 		      f->role == COPY_INCOMING ? order_drop(copy)
 					       : order_unseal(copy));
@@ -440,7 +440,7 @@ is_all_sealed(const struct writer *w, const struct volume_move *m)
 	return m != NULL;
 }
 
-/* m is a move to the standby, or NULL. A standby that hears of it before the
+/* m is a move to the standby, or NULL. A standby that learns of it before the
  * source is sealed checks its whole copy. */
 static void
 order_rounds(struct writer *w, const struct volume_object *o,

@@ -170,7 +170,7 @@ take_tie(struct placing *w, struct tie *t, const struct node_object *n)
 
 	if (o == NULL)
 		return;
-	if (folder_may_begin_anew(w->v, &w->stay, t)) {
+	if (folder_may_start_over(w->v, &w->stay, t)) {
 		to = homes_edit(w->v, o);
 		volume_set_folder(to, false);
 		to->claimed_at = w->p->now.wall_ns;
@@ -642,7 +642,7 @@ place_anywhere(struct placing *w)
 		return;
 	}
 	group_explain(&w->g, &why);
-	w->m->lacking |= w->g.needs.net_count > 0;
+	w->m->awaits_allocation |= w->g.needs.net_count > 0;
 	scheduler_wait(w->p, w->d, buf_cstr(&why));
 }
 

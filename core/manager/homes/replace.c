@@ -83,8 +83,8 @@ replace_arrival(const struct homes_view *v, struct replacement r)
 
 	if (o == NULL || !str_eq(o->node_id, r.node_id) ||
 	    homes_node(v, r.node_id) == NULL || homes_is_missing(v, o) ||
-	    volume_report_is_spoilt(homes_report(v, r.node_id), r.job_id,
-				    r.volume_id, r.next_epoch))
+	    volume_report_is_invalidated(homes_report(v, r.node_id), r.job_id,
+					 r.volume_id, r.next_epoch))
 		return ARRIVAL_LOST;
 	return o->state == VOLUME_ARRIVING ? ARRIVAL_AWAITED : ARRIVAL_DONE;
 }

@@ -78,10 +78,10 @@ adopt_source(struct work *k, struct draft *d, const struct source *src,
 	const struct task *t = draft_task(d);
 	uint64_t slot = claim_slot(k->s, src, t->slot);
 	struct volumes all = homes_named(v, name);
-	bool goes_on = task_occupies_node(t) && task_is_wanted(t);
+	bool continues = task_occupies_node(t) && task_is_wanted(t);
 	const struct volume_object *o;
 
-	for (uint32_t i = 0; i < all.count && !goes_on; i++)
+	for (uint32_t i = 0; i < all.count && !continues; i++)
 		if (claim_exists(all.v[i], k->s->spec.name, slot))
 			return;
 	o = used_by(k, t, src, name);
@@ -97,8 +97,8 @@ adopt_source(struct work *k, struct draft *d, const struct source *src,
 
 /* A hold without an ID is from a leader that could not store volumes. */
 static bool
-lacks_claim(struct work *k, const struct task *t, const struct source *src,
-	    const char *name)
+is_missing_claim(struct work *k, const struct task *t, const struct source *src,
+		 const char *name)
 {
 	struct homes_view *v = &k->p->homes;
 	const struct hold *h = hold_of(t, name);
@@ -125,7 +125,7 @@ adopt_task(struct work *k, struct draft *d)
 		const char *name =
 			source_name(src, k->s, t->slot, n, &v->arena);
 
-		if (!lacks_claim(k, draft_task(d), src, name) ||
+		if (!is_missing_claim(k, draft_task(d), src, name) ||
 		    !stay_may_tie(v, k->s, src, name) ||
 		    !homes_is_local(v, name, n->head.id))
 			continue;

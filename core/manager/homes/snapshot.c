@@ -6,7 +6,7 @@
 #include "core/protocol/volume/protection.h"
 
 void
-snapshot_order(struct homes_view *v, struct snapshot_wish w,
+snapshot_order(struct homes_view *v, struct snapshot_request w,
 	       struct addressed_orders *to)
 {
 	const struct volume_object *o =
@@ -29,7 +29,7 @@ snapshot_order(struct homes_view *v, struct snapshot_wish w,
 }
 
 bool
-snapshot_is_taken(const struct homes_view *v, struct snapshot_wish w)
+snapshot_is_taken(const struct homes_view *v, struct snapshot_request w)
 {
 	const struct volume_report *r = homes_report(v, w.node_id);
 	const struct volume_fact *f =
@@ -42,7 +42,7 @@ snapshot_is_taken(const struct homes_view *v, struct snapshot_wish w)
 }
 
 const char *
-snapshot_failure(const struct homes_view *v, struct snapshot_wish w)
+snapshot_failure(const struct homes_view *v, struct snapshot_request w)
 {
 	const struct volume_report *r = homes_report(v, w.node_id);
 	const struct volume_work *work =

@@ -9,7 +9,7 @@
 #include "core/manager/homes/view.h"
 
 /* Rebuilt from the stored job in each step. */
-struct snapshot_wish {
+struct snapshot_request {
 	const char *job_id, *node_id, *volume_id, *name;
 	uint64_t epoch;
 	/* The ID of a restore point's snapshot. A backup's snapshot uses its
@@ -21,13 +21,13 @@ struct snapshot_wish {
 };
 
 /* Adds nothing if the volume is gone. */
-void snapshot_order(struct homes_view *v, struct snapshot_wish w,
+void snapshot_order(struct homes_view *v, struct snapshot_request w,
 		    struct addressed_orders *to);
 /* Returns whether the node has the complete snapshot. */
-bool snapshot_is_taken(const struct homes_view *v, struct snapshot_wish w);
+bool snapshot_is_taken(const struct homes_view *v, struct snapshot_request w);
 /* Returns why its node has failed to take it, or NULL. */
 const char *snapshot_failure(const struct homes_view *v,
-			     struct snapshot_wish w);
+			     struct snapshot_request w);
 
 typedef bool snapshot_test(struct homes_view *v, const char *node_id,
 			   const struct volume_fact *f);

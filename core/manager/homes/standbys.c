@@ -26,7 +26,7 @@ shorter(int64_t x_ns, int64_t y_ns)
 
 /* The pause has to be long enough for each volume. Labels override a level. */
 static void
-add_wishes(struct protection *to, struct protection p)
+merge_protection(struct protection *to, struct protection p)
 {
 	if (to->standbys == 0 ||
 	    (to->is_implied && !p.is_implied && p.standbys > 0))
@@ -43,7 +43,7 @@ add_wishes(struct protection *to, struct protection p)
 }
 
 static bool
-has_wishes(const struct homes_view *v, const struct volume_object *o)
+wants_standbys(const struct homes_view *v, const struct volume_object *o)
 {
 	return (o->standbys.count > 0 ||
 		(o->labels.count > 0 &&
@@ -62,7 +62,7 @@ group_of(struct homes_view *v, struct cargo c)
 		if (o->kind != VOLUME_PLAIN)
 			continue;
 		*array_push(&g.volumes, &v->arena) = o;
-		add_wishes(&g.wants, protection_of(&o->labels));
+		merge_protection(&g.wants, protection_of(&o->labels));
 		if (g.id == NULL || strcmp(o->head.id, g.id) < 0)
 			g.id = o->head.id;
 	}
@@ -124,7 +124,7 @@ add_stack(struct homes_view *v, struct standby_group *g)
 		struct cargo c;
 
 		if (!str_eq(o->node_id, whole.from->head.id) ||
-		    !has_wishes(v, o) || !str_eq(claims_stack(v, o), stack))
+		    !wants_standbys(v, o) || !str_eq(claims_stack(v, o), stack))
 			continue;
 		cargo_find(v, o, &c);
 		other = group_of(v, c);
@@ -143,7 +143,7 @@ standbys_group(struct homes_view *v, const struct volume_object *o,
 {
 	struct cargo c;
 
-	if (!has_wishes(v, o))
+	if (!wants_standbys(v, o))
 		return false;
 	cargo_find(v, o, &c);
 	*ret = group_of(v, c);

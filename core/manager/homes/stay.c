@@ -252,7 +252,7 @@ struct pick {
 /* Returns whether o is a path of the project on another node than the
  * project's. A restored one stands in while that node is down. */
 static bool
-is_astray(const struct pick *p, const struct volume_object *o)
+is_misplaced(const struct pick *p, const struct volume_object *o)
 {
 	const struct node_object *n = folder_project_node(p->v, p->s);
 
@@ -272,7 +272,7 @@ add_named(struct pick *p, const char *name)
 
 	for (uint32_t i = 0; i < all.count; i++)
 		if (all.v[i]->kind != VOLUME_SHARED &&
-		    (is_data || !is_astray(p, all.v[i])) &&
+		    (is_data || !is_misplaced(p, all.v[i])) &&
 		    (p->st->lost == NULL ||
 		     !str_eq(all.v[i]->node_id, p->st->lost)))
 			*array_push(&p->all, &p->v->arena) = all.v[i];
@@ -729,7 +729,7 @@ bar_tie(struct homes_view *v, const struct stay *st, const struct tie *t,
 	    is_awaited(v, t->src->text, n))
 		return arena_printf(&v->arena, "another volume %s is arriving",
 				    t->src->text);
-	if (o == NULL || folder_may_begin_anew(v, st, t))
+	if (o == NULL || folder_may_start_over(v, st, t))
 		return NULL;
 	if (o->kind == VOLUME_FOLDER && homes_is_missing(v, o) &&
 	    !identity_is_wrong(v, o))

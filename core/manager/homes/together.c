@@ -116,7 +116,7 @@ owes_answer(struct homes_view *v, const struct stay *st,
 
 	for (uint32_t i = 0; i < st->sources.count && !owes; i++)
 		owes = st->sources.v[i].folder &&
-		       folder_lacks_answer(v, st, &st->sources.v[i], n);
+		       folder_awaits_answer(v, st, &st->sources.v[i], n);
 	return owes && stay_suits(st->spec, n);
 }
 

@@ -161,7 +161,7 @@ earlier_paths(const struct work *k)
 	for (size_t i = 0; i < all.count; i++) {
 		const struct task *t = all.v[i];
 
-		if (task_reason_code(t) == REASON_LACKS_DATA &&
+		if (task_reason_code(t) == REASON_MISSING_DATA &&
 		    task_is_current(s, t))
 			goes_back = false;
 		if (t->running_at != 0 && t->desired_state != TASK_REMOVE &&

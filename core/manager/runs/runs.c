@@ -247,7 +247,7 @@ runs_step(struct work *k)
 	const struct service *s;
 
 	if (!schedule_of(&k->s->spec, &t.schedule))
-		return RUNS_GO_ON;
+		return RUNS_CONTINUE;
 	t.now_s = t.now_ns / NS_PER_S;
 	t.schedule.paused |= k->s->stopped_at != 0;
 	if (k->s->job->runs == NULL)
@@ -265,7 +265,7 @@ runs_step(struct work *k)
 		history_trim(edit(&t), t.schedule.keep);
 		return RUNS_CHANGED;
 	}
-	return runs_current(s->job->runs) != NULL ? RUNS_GO_ON : RUNS_REST;
+	return runs_current(s->job->runs) != NULL ? RUNS_CONTINUE : RUNS_REST;
 }
 
 void

@@ -18,7 +18,7 @@ struct controllers;
 struct work;
 
 enum runs_verdict {
-	RUNS_GO_ON = 1, /* a run is under way, or the job has no schedule */
+	RUNS_CONTINUE = 1, /* a run is under way, or the job has no schedule */
 	RUNS_REST,
 	RUNS_CHANGED, /* a run started or ended; continue in the next step */
 };

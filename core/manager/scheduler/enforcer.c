@@ -22,7 +22,7 @@ enforcer_refuses(const struct task *t)
 /* Returns the constraints that apply to t. A task that an update has yet to
  * replace is checked against its own constraints; the updater replaces it in
  * its turn. With those of the new spec, a constraint that no node satisfies
- * would stop all tasks at once. */
+ * would stop all tasks simultaneously. */
 static const struct placement *
 placement_of(const struct controllers *m, const struct task *t)
 {
@@ -106,7 +106,7 @@ orphan_tasks(struct controllers *m, struct plan *p,
 	for (size_t i = 0; i < tasks.count; i++)
 		if (task_occupies_node(tasks.v[i]) &&
 		    (node->object == NULL ||
-		     !task_outlasts_absence(tasks.v[i])))
+		     !task_survives_absence(tasks.v[i])))
 			plan_status(p, plan_track(p, tasks.v[i]), TASK_ORPHANED,
 				    why, "");
 }

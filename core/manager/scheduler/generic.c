@@ -64,8 +64,8 @@ sched_node_uses_fini(struct sched_node *n)
 }
 
 const char *
-sched_node_lacks_generic(const struct sched_node *n, const struct task *like,
-			 int64_t *ret_want)
+sched_node_missing_generic(const struct sched_node *n, const struct task *like,
+			   int64_t *ret_want)
 {
 	struct generic_list list = needed_by(like);
 

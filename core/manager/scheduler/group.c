@@ -117,8 +117,8 @@ has_address(const struct sched_node *n, const char *address)
 				     str_eq(n->object->data_addr, address));
 }
 
-/* Not all addresses of the nodes are known here. A node that lacks an unknown
- * one rejects the task. */
+/* Not all addresses of the nodes are known here. A node that is missing an
+ * unknown one rejects the task. */
 static void
 needs_address(struct group *g, const struct port_config *p)
 {
@@ -239,7 +239,7 @@ has_resources(const struct group *g, const struct sched_node *sn)
 
 	return needs_cpus_fit(&g->needs, sn) &&
 	       needs_memory_fit(&g->needs, sn) &&
-	       sched_node_lacks_generic(sn, g->like, &want) == NULL;
+	       sched_node_missing_generic(sn, g->like, &want) == NULL;
 }
 
 static bool

@@ -57,7 +57,7 @@ explain_resources(const struct group *g, const struct sched_node *n,
 		size_human_binary((uint64_t)needs->memory_bytes, size);
 		buf_printf(out, "%s of memory", size);
 	} else {
-		kind = sched_node_lacks_generic(n, g->like, &want);
+		kind = sched_node_missing_generic(n, g->like, &want);
 		buf_printf(out, "%lld %.64s", (long long)want, kind);
 	}
 	buf_puts(out, " wanted");

@@ -53,9 +53,9 @@ struct sched_node { /* a node, or a deleted one that tasks still name */
 	size_t port_count, port_cap;
 	struct sched_node_net *nets; /* in no order */
 	size_t net_count, net_cap;
-	bool nets_due;	  /* may have too many or too few attachments */
-	bool nets_lack;	  /* a network had no free address for it */
-	uint64_t *images; /* sorted keys (core/model/naming.h) .. */
+	bool nets_due;	    /* may have too many or too few attachments */
+	bool nets_are_full; /* a network had no free address for it */
+	uint64_t *images;   /* sorted keys (core/model/naming.h) .. */
 	size_t image_count;
 	bool images_known; /* .. or unknown: it may have any image */
 	/* Sorted keys of the images and layers that it can serve to other
@@ -161,9 +161,9 @@ void sched_node_uses_fini(struct sched_node *n);
 /* Returns the first kind of generic resource of which too little is left for
  * such a task, and sets *ret_want to the amount needed. Returns NULL if there
  * is enough. */
-const char *sched_node_lacks_generic(const struct sched_node *n,
-				     const struct task *like,
-				     int64_t *ret_want);
+const char *sched_node_missing_generic(const struct sched_node *n,
+				       const struct task *like,
+				       int64_t *ret_want);
 
 /* ---- networks ---- */
 
@@ -192,8 +192,8 @@ const struct rule *sched_nodes_platforms(struct sched_nodes *nodes,
 					 const struct placement *where);
 const uint64_t *rule_bits(const struct rule *r);
 /* Returns the nodes that are known to have an image (IMAGE_THERE), all that are
- * not known to lack it (IMAGE_MAYBE), or these and all that can get it from
- * another node (IMAGE_FETCHED). Returns NULL if ref does not identify one
+ * not known to be missing it (IMAGE_MAYBE), or these and all that can get it
+ * from another node (IMAGE_FETCHED). Returns NULL if ref does not identify one
  * image. */
 enum image_rule { IMAGE_THERE = 1, IMAGE_MAYBE, IMAGE_FETCHED };
 const struct rule *sched_nodes_image_rule(struct sched_nodes *nodes,

@@ -69,7 +69,7 @@ lift(struct finder *f, struct task_span all)
 
 /* Places the same number of new tasks of the service. */
 static void
-place_anew(struct finder *f, const struct service *s, struct now now)
+place_again(struct finder *f, const struct service *s, struct now now)
 {
 	struct task *like = object_new(OBJECT_TASK);
 	struct group g;
@@ -161,7 +161,7 @@ rebalance_find(const struct rebalance_question *q, struct arena *a,
 	if (q->controllers != NULL)
 		sched_nodes_copy_images(&f.nodes, &q->controllers->nodes);
 	lift(&f, state_tasks_of_service(q->state, q->service->head.id));
-	place_anew(&f, q->service, q->now);
+	place_again(&f, q->service, q->now);
 	*ret = arena_array(a, f.count, sizeof(**ret));
 	count = pair(&f, *ret);
 	check(count <= f.count);

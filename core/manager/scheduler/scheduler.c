@@ -74,7 +74,7 @@ place_group(struct controllers *m, struct plan *p, struct group *g,
 		}
 		if (why.len == 0)
 			group_explain(g, &why);
-		m->lacking |= g->needs.net_count > 0;
+		m->awaits_allocation |= g->needs.net_count > 0;
 		scheduler_wait(p, v[i], buf_cstr(&why));
 	}
 	buf_fini(&why);
@@ -99,7 +99,7 @@ scheduler_fits(struct controllers *m, struct plan *p, struct group *g,
 		return true;
 	}
 	group_explain_one(g, r, sn, &why);
-	m->lacking |= g->needs.net_count > 0;
+	m->awaits_allocation |= g->needs.net_count > 0;
 	scheduler_wait(p, d, buf_cstr(&why));
 	return false;
 }
@@ -215,8 +215,8 @@ same_group(const struct draft *x, const struct draft *y)
 	       str_eq(a->service_id, b->service_id) && same_networks(a, b);
 }
 
-/* Returns whether the task needs placing. A task that was told to stop before
- * it was placed counts as stopped. */
+/* Returns whether the task needs placing. A task that was ordered to stop
+ * before it was placed counts as stopped. */
 static bool
 is_pending(struct plan *p, struct draft *d)
 {

@@ -62,7 +62,7 @@ served_by(const struct sharing *s, const char *node_id)
 	return count;
 }
 
-/* Returns whether the node had been told to ask the registry. */
+/* Returns whether the node had been ordered to ask the registry. */
 static bool
 drop(struct sharing *s, const char *node_id, uint64_t key)
 {
@@ -97,7 +97,8 @@ lease(enum lease_kind kind, const char *node_id, uint64_t key, uint64_t until)
 }
 
 static void
-goes_on(struct sharing *s, const char *node_id, uint64_t key, uint64_t until_ms)
+extend_pull(struct sharing *s, const char *node_id, uint64_t key,
+	    uint64_t until_ms)
 {
 	struct share_lease l = lease(LEASE_REGISTRY, node_id, key, until_ms);
 	bool known = false;
@@ -115,7 +116,7 @@ goes_on(struct sharing *s, const char *node_id, uint64_t key, uint64_t until_ms)
 
 /* ---- nodes that can give ------------------------------------------------ */
 
-struct giver {
+struct provider {
 	const struct sched_node *node;
 	size_t serves;
 };
@@ -133,7 +134,8 @@ may_give(const struct sched_node *n, const char *to, uint64_t key,
 
 /* Keeps the nodes that serve the fewest, the first of them first. */
 static size_t
-insert(struct giver v[SHARE_SOURCES_MAX], size_t count, const struct giver *g)
+insert(struct provider v[SHARE_SOURCES_MAX], size_t count,
+       const struct provider *g)
 {
 	size_t at = count;
 
@@ -154,16 +156,16 @@ insert(struct giver v[SHARE_SOURCES_MAX], size_t count, const struct giver *g)
  * whether any has it.
  */
 static size_t
-find_givers(const struct sharing *s, const struct sched_nodes *nodes,
-	    const char *to, uint64_t key, const struct strings *failed,
-	    struct giver ret[SHARE_SOURCES_MAX], bool *ret_any)
+find_providers(const struct sharing *s, const struct sched_nodes *nodes,
+	       const char *to, uint64_t key, const struct strings *failed,
+	       struct provider ret[SHARE_SOURCES_MAX], bool *ret_any)
 {
 	const struct sched_node *asks = sched_nodes_get(nodes, to);
 	size_t first = asks != NULL ? asks->rank : 0, count = 0;
 
 	*ret_any = false;
 	for (size_t i = 0; i < nodes->count; i++) {
-		struct giver g = { nodes->v[(first + i) % nodes->count], 0 };
+		struct provider g = { nodes->v[(first + i) % nodes->count], 0 };
 
 		if (!may_give(g.node, to, key, failed))
 			continue;
@@ -176,7 +178,7 @@ find_givers(const struct sharing *s, const struct sched_nodes *nodes,
 }
 
 static void
-put_addrs(const struct giver *v, size_t count, struct arena *a,
+put_addrs(const struct provider *v, size_t count, struct arena *a,
 	  struct share_sources *ret)
 {
 	char addr[NODE_ADDR_MAX];
@@ -194,10 +196,10 @@ ask_layer(struct sharing *s, const struct sched_nodes *nodes,
 	  const char *node_id, uint64_t key, const struct strings *failed,
 	  struct arena *a, struct share_sources *ret)
 {
-	struct giver v[SHARE_SOURCES_MAX];
+	struct provider v[SHARE_SOURCES_MAX];
 	bool any;
 
-	put_addrs(v, find_givers(s, nodes, node_id, key, failed, v, &any), a,
+	put_addrs(v, find_providers(s, nodes, node_id, key, failed, v, &any), a,
 		  ret);
 }
 
@@ -225,7 +227,7 @@ ask_image(struct sharing *s, const struct sched_nodes *nodes,
 	  const char *node_id, const struct share_ask *ask, uint64_t key,
 	  struct now now, struct arena *a, struct share_answer *ret)
 {
-	struct giver v[SHARE_SOURCES_MAX];
+	struct provider v[SHARE_SOURCES_MAX];
 	struct share_lease l =
 		lease(LEASE_NODE, node_id, key, now.mono_ms + SHARE_SILENCE_MS);
 	size_t waiting, count;
@@ -233,7 +235,7 @@ ask_image(struct sharing *s, const struct sched_nodes *nodes,
 
 	(void)drop(s, node_id, key);
 	waiting = count_of(s, LEASE_WAITS, key);
-	count = find_givers(s, nodes, node_id, key, &ask->failed, v, &any);
+	count = find_providers(s, nodes, node_id, key, &ask->failed, v, &any);
 	/* While others wait, each gets it from one node. */
 	count = waiting > 0 ? min_u64(count, 1) : count;
 	for (size_t i = 0; i < count; i++) {
@@ -306,8 +308,8 @@ sharing_ask(struct sharing *s, const struct sched_nodes *nodes,
 			ask_layer(s, nodes, node_id, keys[i], &ask->failed, a,
 				  &ret->keys.v[i]);
 		return;
-	case SHARE_GOES_ON:
-		goes_on(s, node_id, keys[0], until_ms);
+	case SHARE_PROGRESS:
+		extend_pull(s, node_id, keys[0], until_ms);
 		return;
 	case SHARE_GAVE_UP:
 		failed = lease(LEASE_FAILED, node_id, keys[0],

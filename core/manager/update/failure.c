@@ -104,7 +104,7 @@ is_done(const struct work *k, const struct slot *slot, const struct task *t)
 	return true;
 }
 
-/* A task that was told to stop or has to leave its node does not count as a
+/* A task that was ordered to stop or has to leave its node does not count as a
  * failure. */
 static bool
 is_failure(const struct work *k, const struct slot *slot, const struct task *t)
@@ -112,7 +112,7 @@ is_failure(const struct work *k, const struct slot *slot, const struct task *t)
 	if (t->spec_version != k->s->spec_version ||
 	    t->desired_state > TASK_RUNNING || restart_is_displaced(k->m, t))
 		return false;
-	if (!restart_ended_by_itself(t))
+	if (!restart_ended_on_its_own(t))
 		return update_has_stalled(k, t);
 	return ended_early(k, t) && !is_done(k, slot, t);
 }

@@ -173,18 +173,18 @@ flights_land(struct work *k)
 		struct flight *f = flight_of(w, k->slots.v[i]);
 
 		if (f != NULL)
-			f->goes_on = is_changing(k->slots.v[i]) ||
-				     !flight_is_over(k, f, k->slots.v[i]);
+			f->continues = is_changing(k->slots.v[i]) ||
+				       !flight_is_over(k, f, k->slots.v[i]);
 	}
 	for (size_t i = 0; i < w->flight_count; i++) {
-		if (w->flights[i].goes_on)
+		if (w->flights[i].continues)
 			w->flights[kept++] = w->flights[i];
 		else
 			mem_free(w->flights[i].node_id);
 	}
 	w->flight_count = kept;
 	for (size_t i = 0; i < kept; i++)
-		w->flights[i].goes_on = false;
+		w->flights[i].continues = false;
 }
 
 /* Returns whether the new task has lost its node before it ran. Its replacement

@@ -123,7 +123,7 @@ standby_cancel(struct work *k, const struct slot *slot)
 /* A relieved task runs until the next one does. If it is up to date, as after a
  * rollback, no update stops it first. */
 static bool
-waits_in_vain(const struct work *k, const struct task *t,
+waits_forever(const struct work *k, const struct task *t,
 	      const struct task *old)
 {
 	return update_is_dirty(k, t) ||
@@ -143,7 +143,7 @@ standby_sweep(struct work *k)
 			const struct task *old = awaited_by(slot, t);
 
 			if (!slot->v[j]->deleted && old != NULL &&
-			    (paused || waits_in_vain(k, t, old)))
+			    (paused || waits_forever(k, t, old)))
 				plan_desire(k->p, slot->v[j], TASK_SHUTDOWN);
 		}
 	}

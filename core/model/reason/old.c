@@ -29,7 +29,7 @@ static const struct {
 	{ REASON_UNREACHABLE, "unreachable: ", "" },
 	{ REASON_CONSTRAINTS, "assigned node no longer meets constraints",
 	  NULL },
-	{ REASON_LACKS_DATA, "it would start without its data at ", "" },
+	{ REASON_MISSING_DATA, "it would start without its data at ", "" },
 	{ REASON_RESTARTED, "restarted", NULL },
 	/* Of other records. */
 	{ REASON_CANCELLED, "a user cancelled it", NULL },

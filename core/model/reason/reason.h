@@ -28,16 +28,16 @@ enum reason {
 	REASON_AWAITS_PROXY,
 	/* A task has failed or ended. */
 	REASON_UNREACHABLE,
-	REASON_CONSTRAINTS, /* its node no longer meets the constraints */
-	REASON_LACKS_DATA,  /* it would start without an anonymous volume */
-	REASON_RESTARTED,   /* replaced regardless of its restart policy */
+	REASON_CONSTRAINTS,  /* its node no longer meets the constraints */
+	REASON_MISSING_DATA, /* it would start without an anonymous volume */
+	REASON_RESTARTED,    /* replaced regardless of its restart policy */
 	/* An update does not wait. */
 	REASON_PROGRESSING,
 	REASON_TASK_FAILED,
 
 	/* Backups and restore tests. */
 	REASON_CANCELLED,
-	REASON_INTERRUPTED, /* by a restore of the cluster */
+	REASON_INTERRUPTED, /* by a restore of the cluster, or a host */
 	REASON_VOLUME_CHANGED,
 	/* Nodes. */
 	REASON_NODE_SILENT,

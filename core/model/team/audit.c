@@ -96,7 +96,7 @@ repeats(const struct audit_record *first, struct audit_record next)
 }
 
 bool
-audit_is_deed(const struct audit_record *r)
+audit_had_effect(const struct audit_record *r)
 {
 	return r->result != AUDIT_REFUSED && r->result != AUDIT_FAILED;
 }

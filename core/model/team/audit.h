@@ -64,6 +64,6 @@ struct audit_records audit_unpack(const struct audit_page *p, struct arena *a);
 /* p is not committed yet. */
 void audit_pack(struct audit_page *p, struct audit_records all);
 /* Returns false if the request has had no effect. */
-bool audit_is_deed(const struct audit_record *r);
+bool audit_had_effect(const struct audit_record *r);
 
 #endif

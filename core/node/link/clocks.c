@@ -13,7 +13,7 @@
 #include "core/node/node_impl.h"
 
 #define FIRST_BYTE 'T' /* of our packets; gossip's is its version */
-#define TELL_MS 5000   /* a renewal of an expired certificate is quicker */
+#define REPORT_MS 5000 /* a renewal of an expired certificate is quicker */
 #define FORGET_MS 30000
 
 struct packet {
@@ -42,8 +42,8 @@ static void
 doubt(struct node *n)
 {
 	n->clocks.why_ms = n->now.mono_ms;
-	if (n->clocks.tell_ms == 0)
-		n->clocks.tell_ms = n->now.mono_ms + TELL_MS;
+	if (n->clocks.report_ms == 0)
+		n->clocks.report_ms = n->now.mono_ms + REPORT_MS;
 }
 
 void
@@ -77,13 +77,13 @@ clocks_trouble(const struct node *n)
 {
 	const struct node_clocks *c = &n->clocks;
 
-	return c->tell_ms != 0 && n->now.mono_ms < c->why_ms + FORGET_MS
+	return c->report_ms != 0 && n->now.mono_ms < c->why_ms + FORGET_MS
 		       ? c->why
 		       : NULL;
 }
 
 static void
-tell_managers(struct node *n)
+notify_managers(struct node *n)
 {
 	const struct known_managers *all = identity_managers(n);
 	owned(buf_fini) struct buf b = { 0 };
@@ -104,7 +104,7 @@ clocks_step(struct node *n)
 	struct node_clocks *c = &n->clocks;
 
 	if (!is_kept_out(n)) {
-		c->tell_ms = 0;
+		c->report_ms = 0;
 		c->is_logged = false;
 		return;
 	}
@@ -112,18 +112,18 @@ clocks_step(struct node *n)
 		doubt_own_certificate(n);
 	if (clocks_deadline(n) > n->now.mono_ms)
 		return;
-	c->tell_ms = n->now.mono_ms + TELL_MS;
+	c->report_ms = n->now.mono_ms + REPORT_MS;
 	if (!c->is_logged)
 		journal_say(n, true, "no session with the managers: %s",
 			    c->why);
 	c->is_logged = true;
-	tell_managers(n);
+	notify_managers(n);
 }
 
 uint64_t
 clocks_deadline(const struct node *n)
 {
-	return n->clocks.tell_ms ?: UINT64_MAX;
+	return n->clocks.report_ms ?: UINT64_MAX;
 }
 
 /* ---- the clocks of others, on a manager ---------------------------------- */

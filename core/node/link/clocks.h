@@ -22,7 +22,8 @@ struct other_clock {
 };
 
 struct node_clocks {
-	uint64_t tell_ms; /* the next packets; 0: this clock is not in doubt */
+	uint64_t
+		report_ms; /* the next packets; 0: this clock is not in doubt */
 	bool is_logged;
 	char why[ERR_MSG_MAX]; /* the last reason for the doubt */
 	uint64_t why_ms;

@@ -205,7 +205,7 @@ peers_send(struct node *n, struct peer_link *l, const struct message *m)
 /* ---- reports from the driver -------------------------------------------- */
 
 static void
-say_hello(struct node *n, struct peer_link *l)
+send_hello(struct node *n, struct peer_link *l)
 {
 	struct hello_body body = {
 		.wire_version = WIRE_VERSION,
@@ -272,7 +272,7 @@ on_up(struct node *n, const struct link_report *r)
 		list_append(&n->peers.managers, &l->managers);
 	/* With an expired certificate, a peer may only request a new one. */
 	if (l->use != USE_JOIN && l->peer.trust == LINK_VERIFIED && !l->expired)
-		say_hello(n, l);
+		send_hello(n, l);
 	peers_link_up(n, l);
 }
 

@@ -77,7 +77,7 @@ is_lost_manager(const struct node *n, const struct node_object *o)
 	       o->status.state == NODE_DOWN && !str_empty(o->manager_addr);
 }
 
-/* Dials the managers that this node was told about. A joining node has no
+/* Dials the managers that this node has learned of. A joining node has no
  * tables yet, and a manager without links may have been given new addresses. */
 static void
 dial_known(struct node *n)
@@ -221,7 +221,7 @@ dial_ended(struct node *n, uint64_t link_id, bool up, bool refused)
 			d->up_ms = n->now.mono_ms;
 			continue;
 		}
-		/* A peer that hangs up at once is not dialled in a loop. */
+		/* A peer that hangs up immediately is not dialled in a loop. */
 		if (d->tries == 0 && n->now.mono_ms - d->up_ms >= DIAL_MAX_MS)
 			d->wait_ms = 0;
 		d->link_id = 0;
@@ -263,7 +263,7 @@ peers_link_down(struct node *n, struct peer_link *l,
  * was demoted, or when a new cluster was forced, and its certificate still says
  * manager. */
 static void
-tell_gone(struct node *n, struct peer_link *l)
+notify_former_manager(struct node *n, struct peer_link *l)
 {
 	const struct node_object *o;
 
@@ -294,7 +294,7 @@ peers_hello(struct node *n, struct peer_link *l)
 		raft_peer_returned(n->raft, l->raft_id);
 	note_address(n, l);
 	roles_seen(n, l);
-	tell_gone(n, l);
+	notify_former_manager(n, l);
 }
 
 void

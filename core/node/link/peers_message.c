@@ -458,7 +458,7 @@ message_unpack(const void *p, size_t len, struct arena *a, struct message *ret,
 		return err_set(e, -EINVAL, "a message without a kind");
 	if (!is_whole(ret))
 		return err_set(e, -EINVAL,
-			       "a message of kind %s lacks its content",
+			       "a message of kind %s has no content",
 			       enum_name(&message_kind_names, ret->kind));
 	return 0;
 }

@@ -16,7 +16,7 @@
 #define ANSWER_STRANGER_MS 5000
 #define CLONES_MAX 64 /* that are listed */
 
-enum prize { PRIZE_LINK = 1, PRIZE_SESSION };
+enum contested { CONTESTED_LINK = 1, CONTESTED_SESSION };
 
 struct rival {
 	struct route route;
@@ -29,9 +29,9 @@ struct rival {
 struct contest {
 	struct list link;
 	char node_id[ID_LEN + 1];
-	enum prize prize;
+	enum contested contested;
 	uint64_t id, until_ms;
-	struct rival holder, comer;
+	struct rival holder, challenger;
 };
 
 struct clone {
@@ -90,7 +90,7 @@ note_clone(struct node *n, const char *node_id, const char *place)
 /* A clone never requests a session, so the host in that place must have
  * rejoined as a new node. */
 static void
-acquit(struct node *n, const char *place)
+clear_suspicion(struct node *n, const char *place)
 {
 	list_each_of (struct clone, c, &n->rivals.clones)
 		if (str_eq(c->place, place))
@@ -134,10 +134,10 @@ rivals_dismiss(struct node *n, const struct route *to, uint64_t token,
 }
 
 static struct contest *
-contest_of(struct node *n, const char *node_id, enum prize prize)
+contest_of(struct node *n, const char *node_id, enum contested contested)
 {
 	list_each_of (struct contest, c, &n->rivals.contests)
-		if (c->prize == prize && str_eq(c->node_id, node_id))
+		if (c->contested == contested && str_eq(c->node_id, node_id))
 			return c;
 	return NULL;
 }
@@ -146,25 +146,25 @@ contest_of(struct node *n, const char *node_id, enum prize prize)
  * daemon that has exited. Returns false if a third daemon is being checked. */
 static bool
 contend(struct node *n, const char *node_id, const struct contest *wanted,
-	const struct claim_body *comer)
+	const struct claim_body *challenger)
 {
-	struct contest *c = contest_of(n, node_id, wanted->prize);
+	struct contest *c = contest_of(n, node_id, wanted->contested);
 
 	if (c == NULL) {
 		c = mem_dup(wanted, sizeof(*wanted));
 		snprintf(c->node_id, sizeof(c->node_id), "%s", node_id);
 		c->id = rand_next(&n->rand_state) | 1;
-		c->until_ms =
-			n->now.mono_ms +
-			(is_stranger(comer) ? ANSWER_STRANGER_MS : ANSWER_MS);
-		c->comer.claim.token = comer->token;
+		c->until_ms = n->now.mono_ms + (is_stranger(challenger)
+							? ANSWER_STRANGER_MS
+							: ANSWER_MS);
+		c->challenger.claim.token = challenger->token;
 		list_append(&n->rivals.contests, &c->link);
 		challenge(n, c, &c->holder);
 	}
-	if (c->comer.claim.token != comer->token)
+	if (c->challenger.claim.token != challenger->token)
 		return false;
-	c->comer.route = wanted->comer.route;
-	challenge(n, c, &c->comer);
+	c->challenger.route = wanted->challenger.route;
+	challenge(n, c, &c->challenger);
 	return true;
 }
 
@@ -172,7 +172,8 @@ bool
 rivals_hold_link(struct node *n, struct peer_link *l,
 		 const struct claim_body *claim)
 {
-	struct contest c = { .prize = PRIZE_LINK, .comer.route.link = l->id };
+	struct contest c = { .contested = CONTESTED_LINK,
+			     .challenger.route.link = l->id };
 
 	if (n->phase != NODE_MANAGER || !l->is_manager || l->token == 0)
 		return false;
@@ -214,12 +215,12 @@ bool
 rivals_hold_session(struct node *n, const struct sender *from,
 		    const struct message *m)
 {
-	struct contest c = { .prize = PRIZE_SESSION,
-			     .comer.route = from->route };
+	struct contest c = { .contested = CONTESTED_SESSION,
+			     .challenger.route = from->route };
 
 	if (m->claim == NULL)
 		return false;
-	acquit(n, m->claim->place);
+	clear_suspicion(n, m->claim->place);
 	if (rivals_is_other(n, from, m) &&
 	    dispatch_route(n, from->node_id, &c.holder.route)) {
 		c.holder.claim.token = session_token(n, from->node_id);
@@ -255,7 +256,7 @@ rivals_take_answer(struct node *n, const struct sender *from,
 		    !str_eq(c->node_id, from->node_id))
 			continue;
 		take_answer(&c->holder, m->claim);
-		take_answer(&c->comer, m->claim);
+		take_answer(&c->challenger, m->claim);
 		return true;
 	}
 	return false;
@@ -276,7 +277,7 @@ still_holds(struct node *n, const struct contest *c)
 {
 	const struct peer_link *l = peers_find(n, c->holder.route.link);
 
-	if (c->prize == PRIZE_SESSION)
+	if (c->contested == CONTESTED_SESSION)
 		return session_token(n, c->node_id) == c->holder.claim.token;
 	return l != NULL && !l->closing;
 }
@@ -285,7 +286,7 @@ still_holds(struct node *n, const struct contest *c)
 static void
 send_back(struct node *n, const struct contest *c, const struct rival *r)
 {
-	if (c->prize == PRIZE_SESSION) {
+	if (c->contested == CONTESTED_SESSION) {
 		rpc_send(n, &r->route,
 			 &(struct message){ .kind = MESSAGE_SESSION_LOST });
 		if (r == &c->holder && r->route.link != 0)
@@ -304,12 +305,12 @@ send_back(struct node *n, const struct contest *c, const struct rival *r)
 static void
 decide(struct node *n, const struct contest *c)
 {
-	const struct rival *winner = &c->holder, *loser = &c->comer;
-	const bool both = c->holder.has_answered && c->comer.has_answered;
+	const struct rival *winner = &c->holder, *loser = &c->challenger;
+	const bool both = c->holder.has_answered && c->challenger.has_answered;
 
 	if (!c->holder.has_answered ||
-	    (both && claim_beats(&c->comer.claim, &c->holder.claim))) {
-		winner = &c->comer;
+	    (both && claim_beats(&c->challenger.claim, &c->holder.claim))) {
+		winner = &c->challenger;
 		loser = &c->holder;
 	}
 	if (both)
@@ -317,7 +318,7 @@ decide(struct node *n, const struct contest *c)
 			       winner->place);
 	if (loser == &c->holder && still_holds(n, c))
 		send_back(n, c, &c->holder);
-	send_back(n, c, &c->comer);
+	send_back(n, c, &c->challenger);
 }
 
 void
@@ -327,7 +328,7 @@ rivals_step(struct node *n)
 	list_each_safe (it, tmp, &n->rivals.contests) {
 		struct contest *c = container_of(it, struct contest, link);
 
-		if (!(c->holder.has_answered && c->comer.has_answered) &&
+		if (!(c->holder.has_answered && c->challenger.has_answered) &&
 		    n->now.mono_ms < c->until_ms && still_holds(n, c))
 			continue;
 		list_remove(it);

@@ -44,7 +44,7 @@ go_alone(struct node *n)
 	if (!work_is_in_cluster(n))
 		return; /* the node is leaving its cluster */
 	agent_alone(n->agent, true, n->now);
-	work_statuses_take_back(n);
+	work_statuses_requeue(n);
 	work_drain(n);
 }
 
@@ -127,8 +127,8 @@ close_link(struct node *n)
 
 /* ---- loss of the session ------------------------------------------------ */
 
-/* Reconnects at once after an open session, otherwise with exponential backoff
- * and a random delay. */
+/* Reconnects immediately after an open session, otherwise with exponential
+ * backoff and a random delay. */
 static void
 wait_longer(struct node *n, struct session *s)
 {

@@ -112,7 +112,7 @@ void alive_away(struct node *n);
 bool alive_host(const struct node *n, const char *node_id,
 		char ret[LINK_ADDR_MAX]);
 /* Reports gossip's current verdicts to a new dispatcher. */
-void alive_tell(struct node *n);
+void alive_report(struct node *n);
 /* For other packets on the gossip socket. The address is NULL for an unknown
  * node; in that case, nothing is sent. */
 const char *alive_addr(const struct node *n, const char *node_id);

@@ -20,7 +20,7 @@
 #define MANY 50
 #define MANY_MS 1000
 #define ROTATE_AGAIN_NS (60 * NS_PER_S)
-/* Delay that combines changes; the first is stored at once. */
+/* Delay that combines changes; the first is stored immediately. */
 #define KEEP_MS 5000
 #define EXTRA_MAX_MS 600000 /* that a worker accepts */
 
@@ -673,7 +673,7 @@ answers(const struct node *n, const char *node_id)
 }
 
 void
-alive_tell(struct node *n)
+alive_report(struct node *n)
 {
 	state_each (struct node_object, o, n->state, OBJECT_NODE)
 		if (!answers(n, o->head.id))

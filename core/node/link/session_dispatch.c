@@ -349,7 +349,7 @@ dispatch_update_leadership(struct node *n)
 		before = consensus_followed(n, &heard_ms);
 		if (before != NULL)
 			dispatcher_led(n->dispatcher, before, heard_ms);
-		alive_tell(n);
+		alive_report(n);
 	}
 }
 
@@ -368,7 +368,7 @@ leader_link(struct node *n)
 /* Tells the workers connected to this manager when the leader, or the path to
  * it, has changed. They would only notice with their next heartbeat. */
 static void
-tell_workers(struct node *n)
+notify_workers(struct node *n)
 {
 	uint64_t link = leader_link(n);
 
@@ -409,7 +409,7 @@ dispatch_step(struct node *n)
 {
 	struct dispatcher_out o;
 
-	tell_workers(n);
+	notify_workers(n);
 	if (n->dispatcher == NULL)
 		return;
 	dispatcher_tick(n->dispatcher, n->now);

@@ -51,7 +51,7 @@ force_new_cluster_say_gone(struct node *n, const struct route *to)
 
 /* Sends the new count on existing links, whose HELLO had the old one. */
 void
-force_new_cluster_tell(struct node *n)
+force_new_cluster_announce(struct node *n)
 {
 	list_each (it, &n->peers.managers) {
 		const struct peer_link *l =
@@ -70,13 +70,14 @@ force_new_cluster_tell(struct node *n)
  * that kept its certificate is not trusted.
  */
 static bool
-is_believed(const struct node *n, const struct peer_link *teller)
+is_believed(const struct node *n, const struct peer_link *reporter)
 {
 	const struct node_object *o =
-		state_get(n->state, OBJECT_NODE, teller->peer.node_id);
+		state_get(n->state, OBJECT_NODE, reporter->peer.node_id);
 
-	return teller->is_manager && (o == NULL || o->role == ROLE_MANAGER ||
-				      teller->peer.not_after > o->cert_expiry);
+	return reporter->is_manager &&
+	       (o == NULL || o->role == ROLE_MANAGER ||
+		reporter->peer.not_after > o->cert_expiry);
 }
 
 /* The managers that were lost together with this node may know no address of
@@ -101,15 +102,15 @@ pass_on(struct node *n, struct gone_body news)
  * deleted, and the new cluster's state is used. The known managers were lost
  * together with this node, or have moved, so it keeps only the new one. */
 bool
-force_new_cluster_give_in(struct node *n, const struct peer_link *teller,
+force_new_cluster_give_in(struct node *n, const struct peer_link *reporter,
 			  struct gone_body news)
 {
-	struct peer_addr at = { teller->peer.node_id,
-				roles_addr(teller->manager_addr,
-					   teller->peer.ip, &n->step.arena) };
+	struct peer_addr at = { reporter->peer.node_id,
+				roles_addr(reporter->manager_addr,
+					   reporter->peer.ip, &n->step.arena) };
 
 	if (news.forces <= force_new_cluster_known(n) ||
-	    !is_believed(n, teller))
+	    !is_believed(n, reporter))
 		return false;
 	force_new_cluster_heard(n, news.forces);
 	if (news.manager == NULL)

@@ -1,6 +1,5 @@
-/* identity.c - the stored rows, the manager's port, and what the tables or a
- * session say about this node; see identity.h. Renewal is in
- * identity_renew.c. */
+/* identity.c - the stored rows, the manager's port, and this node's state in
+ * the tables or a session; see identity.h. Renewal is in identity_renew.c. */
 #include "core/node/member/identity.h"
 
 #include <errno.h>
@@ -152,11 +151,11 @@ use(struct node *n, bool kept)
 	const struct certificate *c = &n->identity->certificate;
 
 	n->identity->used = true;
-	trust_tell(n, &(struct trust_order){ .verb = TRUST_USE,
-					     .key = c->key,
-					     .own_chain = c->chain,
-					     .roots = c->roots,
-					     .kept = kept });
+	trust_announce(n, &(struct trust_order){ .verb = TRUST_USE,
+						 .key = c->key,
+						 .own_chain = c->chain,
+						 .roots = c->roots,
+						 .kept = kept });
 }
 
 void
@@ -269,7 +268,7 @@ identity_forget(struct node *n)
 	n->force.count = 0;
 	n->reach.data_addr[0] = '\0';
 	identity_describe(n);
-	trust_tell(n, &(struct trust_order){ .verb = TRUST_FORGET });
+	trust_announce(n, &(struct trust_order){ .verb = TRUST_FORGET });
 }
 
 const struct certificate *
@@ -347,14 +346,14 @@ identity_take_managers(struct node *n, const struct peer_addr *v,
 
 void
 identity_take_managers_from(struct node *n, const struct peer_link *l,
-			    const struct peer_addr *told, uint32_t count)
+			    const struct peer_addr *advertised, uint32_t count)
 {
 	struct peer_addr *v =
 		arena_array(&n->step.arena, count + 1, sizeof(*v));
 	bool found = l == NULL || l->addr == NULL;
 
 	for (uint32_t i = 0; i < count; i++) {
-		v[i] = told[i];
+		v[i] = advertised[i];
 		if (l == NULL || l->addr == NULL ||
 		    !str_eq(v[i].node_id, l->peer.node_id))
 			continue;

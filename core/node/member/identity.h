@@ -4,8 +4,8 @@
  * of TABLE_IDENTITY. Only core/node uses it.
  *
  * The certificate is renewed at a random point between 50 and 80 % of its
- * validity, and at once when the node's role changes or the managers request
- * it.
+ * validity, and immediately when the node's role changes or the managers
+ * request it.
  */
 #ifndef CORE_NODE_MEMBER_IDENTITY_H
 #define CORE_NODE_MEMBER_IDENTITY_H
@@ -78,7 +78,8 @@ void identity_take_managers(struct node *n, const struct peer_addr *v,
  */
 struct peer_link;
 void identity_take_managers_from(struct node *n, const struct peer_link *l,
-				 const struct peer_addr *told, uint32_t count);
+				 const struct peer_addr *advertised,
+				 uint32_t count);
 
 /* Applies what a manager says about this node: roots, role, renewal. */
 void identity_settings(struct node *n, const struct settings_body *s);

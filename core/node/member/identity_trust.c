@@ -76,7 +76,7 @@ trust_ask(struct node *n, const struct trust_order *o, trust_done fn, void *ctx)
 }
 
 void
-trust_tell(struct node *n, const struct trust_order *o)
+trust_announce(struct node *n, const struct trust_order *o)
 {
 	check(o->verb == TRUST_USE || o->verb == TRUST_FORGET);
 	order(n, o, 0);

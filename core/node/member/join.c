@@ -35,7 +35,7 @@ enum join_step {
 /* The key and request of a join. They are kept if it fails, because a manager
  * may have enrolled this node and only its answer was lost. Then the next join
  * gets the same node instead of a second one. */
-struct join_papers {
+struct join_credentials {
 	struct arena arena; /* wiped */
 	const char *token;
 	struct bytes key, csr;
@@ -78,13 +78,13 @@ join_free(struct node *n)
 }
 
 static void
-papers_free(struct node *n)
+credentials_free(struct node *n)
 {
-	if (n->entry.papers == NULL)
+	if (n->entry.credentials == NULL)
 		return;
-	arena_wipe(&n->entry.papers->arena);
-	mem_free(n->entry.papers);
-	n->entry.papers = NULL;
+	arena_wipe(&n->entry.credentials->arena);
+	mem_free(n->entry.credentials);
+	n->entry.credentials = NULL;
 }
 
 /* why is copied, because it may belong to the join. */
@@ -97,7 +97,7 @@ fail(struct node *n, int status, const char *why)
 
 	join_free(n);
 	if (enrolled)
-		leave_at_once(n); /* the managers list it as a node */
+		leave_immediately(n); /* the managers list it as a node */
 	else
 		n->phase = NODE_OUTSIDE;
 	effect_error(n, id, status, "%s", copy);
@@ -138,7 +138,7 @@ become(struct node *n, const struct enrolled_body *b)
 				   .advertise = j->params.advertise_addr,
 				   .data_path = j->params.data_path_addr };
 	struct certificate c = {
-		.key = n->entry.papers->key,
+		.key = n->entry.credentials->key,
 		.chain = b->chain,
 		.roots = b->roots,
 		.manager = b->manager,
@@ -160,7 +160,7 @@ become(struct node *n, const struct enrolled_body *b)
 			"node IDs: rename one of the hosts (hostnamectl "
 			"set-hostname NAME), and restart its daemon",
 			b->namesake, n->host.description.hostname);
-	papers_free(n);
+	credentials_free(n);
 	identity_store(n);
 	identity_use(n);
 	work_start(n);
@@ -174,7 +174,7 @@ become(struct node *n, const struct enrolled_body *b)
 
 /* ---- asking managers ---------------------------------------------------- */
 
-static void make_papers(struct node *n);
+static void make_credentials(struct node *n);
 
 /* Continues with the next manager after a temporary refusal or no answer. */
 static void
@@ -196,7 +196,7 @@ refused(struct node *n, const char *why)
 {
 	struct join *j = n->entry.join;
 
-	papers_free(n);
+	credentials_free(n);
 	if (!j->again) {
 		fail(n, 500, why);
 		return;
@@ -206,7 +206,7 @@ refused(struct node *n, const char *why)
 	j->again = false;
 	peers_hang_up(n, peers_find(n, j->link));
 	j->link = 0;
-	make_papers(n);
+	make_credentials(n);
 }
 
 static void
@@ -246,12 +246,12 @@ join_link_up(struct node *n, struct peer_link *l)
 	}
 	body = (struct enroll_body){
 		.token = j->params.join_token,
-		.csr = n->entry.papers->csr,
+		.csr = n->entry.credentials->csr,
 		.availability =
 			j->params.witness ? NODE_DRAIN : j->params.availability,
 		.witness = j->params.witness,
 		.hostname = n->host.description.hostname,
-		.key = n->entry.papers->once,
+		.key = n->entry.credentials->once,
 		.version = n->host.version,
 	};
 	j->call = rpc_call(n, &(struct route){ .link = l->id }, &m, ANSWER_MS,
@@ -294,15 +294,15 @@ static void
 on_key(struct node *n, void *ctx, const struct trust_report *r)
 {
 	struct join *j = ctx;
-	struct join_papers *p;
+	struct join_credentials *p;
 
 	j->order = 0;
 	if (r->err != NULL) {
 		fail(n, 500, r->err);
 		return;
 	}
-	papers_free(n);
-	p = n->entry.papers = mem_new(sizeof(*p));
+	credentials_free(n);
+	p = n->entry.credentials = mem_new(sizeof(*p));
 	arena_init(&p->arena);
 	p->token = arena_strdup(&p->arena, j->params.join_token);
 	p->key.p = arena_dup(&p->arena, r->key.p, r->key.len);
@@ -314,7 +314,7 @@ on_key(struct node *n, void *ctx, const struct trust_report *r)
 }
 
 static void
-make_papers(struct node *n)
+make_credentials(struct node *n)
 {
 	n->entry.join->order =
 		trust_ask(n, &(struct trust_order){ .verb = TRUST_MAKE_KEY },
@@ -354,12 +354,12 @@ start(struct node *n, struct join *j)
 	j->step = JOIN_ASKS;
 	j->until_ms = n->now.mono_ms + JOIN_MS;
 	j->again_ms = UINT64_MAX;
-	j->again = n->entry.papers != NULL &&
-		   str_eq(n->entry.papers->token, j->params.join_token);
+	j->again = n->entry.credentials != NULL &&
+		   str_eq(n->entry.credentials->token, j->params.join_token);
 	if (j->again)
 		dial(n);
 	else
-		make_papers(n);
+		make_credentials(n);
 }
 
 void
@@ -535,5 +535,5 @@ join_fini(struct node *n)
 {
 	if (n->entry.join != NULL)
 		join_free(n);
-	papers_free(n);
+	credentials_free(n);
 }

@@ -183,7 +183,7 @@ leave_now(struct node *n)
 }
 
 void
-leave_at_once(struct node *n)
+leave_immediately(struct node *n)
 {
 	leave_now(n);
 }
@@ -193,7 +193,7 @@ on_removing(struct node *n, void *ctx, const struct message *m, const char *why)
 {
 	(void)ctx, (void)why;
 	n->leave.call = 0;
-	/* The removal failed or nobody answered, but leaving is forced. */
+	/* The removal failed or no manager answered, but leaving is forced. */
 	if (n->leave.removing &&
 	    (m == NULL || m->kind != MESSAGE_DONE || m->done->code != 0))
 		leave_now(n);

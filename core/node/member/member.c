@@ -111,7 +111,7 @@ load_rows(struct node *n, const struct stored *stored)
  * raft ID, since the lost members may come back and still count the old one as
  * theirs. */
 static void
-go_on_alone(struct node *n)
+continue_alone(struct node *n)
 {
 	member_store_raft_id(n);
 	claim_settle(n);
@@ -157,7 +157,7 @@ load_raft(struct node *n, const struct stored *stored, bool force)
 	n->disk.applied = n->disk.applied_sent = n->disk.trimmed =
 		stored->applied;
 	if (force)
-		go_on_alone(n);
+		continue_alone(n);
 	else if (members == NULL || is_learner(n))
 		consensus_join(n);
 }
@@ -396,7 +396,7 @@ raft_again(struct node *n)
 	n->raft_id = config.id = rand_next(&n->rand_state) | 1;
 	member_start_raft(n, &config);
 	raft_free(old);
-	go_on_alone(n);
+	continue_alone(n);
 }
 
 void

@@ -16,7 +16,7 @@ typedef void (*trust_done)(struct node *n, void *ctx,
 uint64_t trust_ask(struct node *n, const struct trust_order *o, trust_done fn,
 		   void *ctx);
 /* For orders without a report. */
-void trust_tell(struct node *n, const struct trust_order *o);
+void trust_announce(struct node *n, const struct trust_order *o);
 void trust_forget(struct node *n, uint64_t id);
 void trust_take(struct node *n, const struct trust_report *r);
 void trust_init(struct node *n);
@@ -134,7 +134,7 @@ void member_removed(struct node *n);
 void member_accepted(struct node *n, uint64_t forces);
 /* Leaves without a client's request: stops the containers and then forgets the
  * cluster. */
-void leave_at_once(struct node *n);
+void leave_immediately(struct node *n);
 uint64_t leave_deadline(const struct node *n);
 
 /* locked.c: a node whose store is encrypted. Returns false if the request
@@ -171,11 +171,11 @@ void force_new_cluster_load(struct node *n, const char *text);
 void force_new_cluster_heard(struct node *n, uint64_t forces);
 /* Tells a peer that it is no longer a raft member. */
 void force_new_cluster_say_gone(struct node *n, const struct route *to);
-void
-force_new_cluster_tell(struct node *n); /* this node's count has increased */
+void force_new_cluster_announce(
+	struct node *n); /* this node's count has increased */
 /* Another manager reported its count of forced clusters. Returns true if that
  * is newer, in which case this node has become a worker of that cluster. */
-bool force_new_cluster_give_in(struct node *n, const struct peer_link *teller,
+bool force_new_cluster_give_in(struct node *n, const struct peer_link *reporter,
 			       struct gone_body news);
 /* The same for the count in a HELLO. */
 bool force_new_cluster_on_hello(struct node *n, const struct peer_link *l);

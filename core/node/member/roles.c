@@ -195,7 +195,7 @@ roles_tx(struct node *n, struct tx *tx)
 	if (!n->force.demote_others || tx->count > 0)
 		return;
 	n->force.demote_others = false;
-	force_new_cluster_tell(n);
+	force_new_cluster_announce(n);
 }
 
 static bool
@@ -460,8 +460,9 @@ ask_to_join(struct node *n)
 	struct message m = { .kind = MESSAGE_RAFT_JOIN, .raft_join = &body };
 	struct peer_link *l = some_manager(n);
 
-	/* A manager that continued by force says so in its HELLO. This node
-	 * must then drop its state before it joins, so wait for the HELLO. */
+	/* A manager that continued by force announces that in its HELLO. This
+	 * node must then drop its state before it joins, so wait for the
+	 * HELLO. */
 	if (l != NULL && (n->member.joining || l->helloed))
 		n->member.join_call =
 			rpc_call(n, &(struct route){ .link = l->id }, &m,

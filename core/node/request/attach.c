@@ -307,7 +307,7 @@ step_rename(struct node *n, struct attach *x)
 }
 
 /* Fails a request that took too long. A late connection is undone, because the
- * client has been told that it failed. */
+ * client has been informed that it failed. */
 static void
 give_up(struct node *n, struct attach *x)
 {

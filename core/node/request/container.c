@@ -99,7 +99,7 @@ answer_pause(struct node *n, const struct container_wait *w, bool is_there)
 
 /* As in Docker, the event follows those of the stop and the start. */
 static void
-tell_restart(struct node *n, const struct container_wait *w)
+report_restart(struct node *n, const struct container_wait *w)
 {
 	struct api_event e = { .type = "container", .action = "restart" };
 
@@ -141,7 +141,7 @@ look(struct node *n, struct container_wait *w)
 		done = answer_start(n, w, is_there);
 	}
 	if (done && w->op == OP_CONTAINER_RESTART && is_there)
-		tell_restart(n, w);
+		report_restart(n, w);
 	if (done)
 		wait_free(n, w);
 }
@@ -343,9 +343,10 @@ has_had_its_start(const struct node *n, const struct task *t,
 void
 container_change(struct node *n, const struct request *r)
 {
-	enum agent_wish wish = r->op == OP_CONTAINER_START  ? AGENT_START
-			       : r->op == OP_CONTAINER_STOP ? AGENT_STOP
-							    : AGENT_RESTART;
+	enum agent_command command = r->op == OP_CONTAINER_START ? AGENT_START
+				     : r->op == OP_CONTAINER_STOP
+					     ? AGENT_STOP
+					     : AGENT_RESTART;
 	struct container_look l;
 	const struct task *t = find(n, r, &l);
 	const char *signal;
@@ -353,15 +354,15 @@ container_change(struct node *n, const struct request *r)
 
 	if (t == NULL || !read_how(n, r, &signal, &grace_ns))
 		return;
-	if (l.runs ? wish == AGENT_START : wish == AGENT_STOP) {
+	if (l.runs ? command == AGENT_START : command == AGENT_STOP) {
 		effect_reply(n, r->id, 304, NULL);
 		return;
 	}
-	if (l.unknown && wish != AGENT_STOP) {
+	if (l.unknown && command != AGENT_STOP) {
 		refuse_unknown(n, r);
 		return;
 	}
-	if (wish != AGENT_STOP && has_had_its_start(n, t, &l)) {
+	if (command != AGENT_STOP && has_had_its_start(n, t, &l)) {
 		effect_error(n, r->id, 409,
 			     "container %s can only run once: run a new one",
 			     r->target);
@@ -372,8 +373,8 @@ container_change(struct node *n, const struct request *r)
 		return;
 	}
 	if (wait_for(n, r, t, &l))
-		agent_wish(n->agent, t->head.id, wish, signal, grace_ns,
-			   n->now);
+		agent_command(n->agent, t->head.id, command, signal, grace_ns,
+			      n->now);
 }
 
 /* As in Docker, only SIGKILL is answered after the container's end. */
@@ -483,8 +484,8 @@ remove_of_service(struct node *n, const struct request *r, const struct task *t,
 	if (!wait_for(n, r, t, l))
 		return;
 	if (l->runs)
-		agent_wish(n->agent, t->head.id, AGENT_STOP, SIGKILL_NAME, 0,
-			   n->now);
+		agent_command(n->agent, t->head.id, AGENT_STOP, SIGKILL_NAME, 0,
+			      n->now);
 	agent_discard(n->agent, t->head.id, n->now);
 }
 
@@ -510,8 +511,8 @@ container_remove(struct node *n, const struct request *r)
 		return;
 	}
 	if (l.runs)
-		agent_wish(n->agent, t->head.id, AGENT_STOP, SIGKILL_NAME, 0,
-			   n->now);
+		agent_command(n->agent, t->head.id, AGENT_STOP, SIGKILL_NAME, 0,
+			      n->now);
 	agent_drop_volumes(n->agent, t->head.id, request_query_bool(r, "v"));
 	ask.target = t->head.id;
 	if (!l.unknown)

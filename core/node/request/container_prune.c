@@ -5,14 +5,14 @@
 #include "core/base/mem.h"
 #include "core/node/request/request.h"
 
-#define AT_ONCE_MAX 16
+#define PARALLEL_MAX 16
 
 struct container_prune {
 	struct arena arena;
 	/* An id becomes NULL if the container runs again, and so stays. */
 	struct ended_containers ended;
-	uint32_t done, begun;	 /* how many of them, from the first on */
-	bool local[AT_ONCE_MAX]; /* results of begin() for those between */
+	uint32_t done, begun;	  /* how many of them, from the first on */
+	bool local[PARALLEL_MAX]; /* results of begin() for those between */
 };
 
 static void
@@ -120,15 +120,15 @@ container_prune_step(struct node *n, struct container_prune *p,
 		struct container_look l;
 
 		for (; p->begun < p->ended.count &&
-		       p->begun - p->done < AT_ONCE_MAX;
+		       p->begun - p->done < PARALLEL_MAX;
 		     p->begun++)
-			p->local[p->begun % AT_ONCE_MAX] =
+			p->local[p->begun % PARALLEL_MAX] =
 				begin(n, &p->ended.v[p->begun]);
 		if (attach_is_open(n, c->task_id))
 			return false;
 		if (c->id == NULL || !look(n, c, &l))
 			continue;
-		if (p->local[p->done % AT_ONCE_MAX])
+		if (p->local[p->done % PARALLEL_MAX])
 			return false;
 		effect_error(n, request_id, 503,
 			     "cannot remove container %.12s: the leader did "

@@ -191,10 +191,11 @@ view_problems(struct node *n, struct doctor *d, struct doctor_view *v)
 	struct problems all = problems_find(&env, &n->step.arena);
 
 	if (d->has_checklist) {
-		const struct lacks lacks =
+		const struct unmet_items unmet_items =
 			checklist_find(&env, all, &n->step.arena);
 
-		v->lacks = arena_dup(&n->step.arena, &lacks, sizeof(lacks));
+		v->unmet_items = arena_dup(&n->step.arena, &unmet_items,
+					   sizeof(unmet_items));
 	}
 	v->problems.v = all.v;
 	for (size_t i = 0; i < all.count; i++) {
@@ -234,7 +235,7 @@ finish(struct node *n, struct doctor *d)
 		view_networks(n, &v);
 	if (!d->alone && n->controllers != NULL)
 		view_problems(n, d, &v);
-	doctor_tell(&v, &lines);
+	doctor_print(&v, &lines);
 	effect_stream(n, d->request_id, STREAM_JSON, lines.p, lines.len);
 	effect_stream_end(n, d->request_id);
 	buf_fini(&lines);
@@ -242,7 +243,7 @@ finish(struct node *n, struct doctor *d)
 }
 
 static void
-say_progress(struct node *n, const struct doctor *d, const struct part *p)
+send_progress(struct node *n, const struct doctor *d, const struct part *p)
 {
 	struct buf line = { 0 };
 	struct json w = { .out = &line };
@@ -282,7 +283,7 @@ ask_alone(struct node *n, const struct request *r)
 		b.peers.v = &manager;
 		b.peers.count = 1;
 	}
-	say_progress(n, d, NULL);
+	send_progress(n, d, NULL);
 	doctor_check_alone(n, &b);
 }
 
@@ -296,7 +297,7 @@ take_findings(struct node *n, struct doctor *d, struct part *p,
 	model_copy(&findings_body_type, f, &p->arena, p->findings);
 	p->done = true;
 	d->done++;
-	say_progress(n, d, p);
+	send_progress(n, d, p);
 	if (d->done == d->of)
 		finish(n, d);
 }
@@ -432,7 +433,7 @@ ask_all(struct node *n, const struct request *r)
 		doctor_free(d);
 		return;
 	}
-	say_progress(n, d, NULL);
+	send_progress(n, d, NULL);
 	if (d->of == 0)
 		finish(n, d);
 	else

@@ -3,11 +3,11 @@
  * between them, and describes each cause in one sentence. Only core/node uses
  * it.
  *
- * The leader asks all nodes at once (doctor.c). Each node has its driver check
- * the host and exchange probes with the others (doctor_check.c), and reports
- * its findings. The leader combines them with what it knows about the cluster
- * and describes the result (doctor_text.c). On a node that is not a manager,
- * only that node is checked.
+ * The leader asks all nodes in parallel (doctor.c). Each node has its driver
+ * check the host and exchange probes with the others (doctor_check.c), and
+ * reports its findings. The leader combines them with what it knows about the
+ * cluster and describes the result (doctor_text.c). On a node that is not a
+ * manager, only that node is checked.
  *
  * The answer is a stream of JSON objects, one per line:
  *   {"Progress":{"Hostname":"h1","Done":1,"Of":3}}
@@ -35,7 +35,7 @@
 #include "core/base/buf.h"
 #include "core/node/link/peers_rpc.h"
 
-struct lacks;
+struct unmet_items;
 struct request;
 
 #define DOCTORS_MAX 4	      /* concurrent examinations */
@@ -86,7 +86,7 @@ struct doctor_view {
 	const struct doctor_network *networks;
 	size_t network_count;
 	struct problems problems;  /* of the cluster, or of the one node */
-	const struct lacks *lacks; /* NULL: the checklist was not applied */
+	const struct unmet_items *unmet_items; /* NULL: the checklist was not applied */
 	uint64_t data_path_port;   /* at which the probes arrive */
 	bool needs_encryption;	   /* each host must be able to encrypt */
 	bool is_encrypted;	   /* the probes were encrypted */
@@ -95,13 +95,13 @@ struct doctor_view {
 	size_t left_out;	   /* number of nodes beyond DOCTOR_PEERS_MAX */
 };
 /* Writes all lines except progress, with the summary last. */
-void doctor_tell(const struct doctor_view *v, struct buf *out);
+void doctor_print(const struct doctor_view *v, struct buf *out);
 
 /* ---- doctor_check.c: checks this node ----------------------------------- */
 
 void doctor_on_check(struct node *n, const struct sender *from,
 		     const struct message *m);
-/* Checks only this node. Calls doctor_alone_done(), possibly at once. */
+/* Checks only this node. Calls doctor_alone_done(), possibly immediately. */
 void doctor_check_alone(struct node *n, const struct doctor_check_body *b);
 void doctor_check_done(struct node *n, const struct findings_body *f);
 void doctor_check_tick(struct node *n);

@@ -217,7 +217,7 @@ check_new(struct node *n, const struct doctor_check_body *b)
 
 /* The driver runs one check at a time. None takes long. */
 static void
-say_busy(struct node *n, uint64_t number)
+answer_busy(struct node *n, uint64_t number)
 {
 	struct finding busy = { .kind = FINDING_BUSY };
 	struct findings_body f = { .number = number,
@@ -241,7 +241,7 @@ doctor_on_check(struct node *n, const struct sender *from,
 		return;
 	send_findings(n, &clock);
 	if (n->doctor.check != NULL) {
-		say_busy(n, b->number);
+		answer_busy(n, b->number);
 		return;
 	}
 	ask_peers(n, check_new(n, b));

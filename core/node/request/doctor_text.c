@@ -17,7 +17,7 @@ struct tell {
 	const struct doctor_view *v;
 	struct buf *out;
 	size_t problems;
-	const char *key; /* of the problem that is being told, or NULL */
+	const char *key; /* of the problem that is being reported, or NULL */
 	bool bad;	 /* there was a problem in the current check */
 	/* Of the line that is being written. */
 	struct strings peers;
@@ -94,7 +94,7 @@ node_of(const struct doctor_view *v, const char *id)
 }
 
 static void
-tell_problems(struct tell *t)
+report_problems(struct tell *t)
 {
 	for (size_t i = 0; i < t->v->problems.count; i++) {
 		const struct problem *p = &t->v->problems.v[i];
@@ -123,10 +123,10 @@ is_listed(const struct doctor_view *v, const struct doctor_node *node,
 /* ---- the checklist for production --------------------------------------- */
 
 static void
-tell_lacks(struct tell *t, const struct lacks *all)
+report_unmet(struct tell *t, const struct unmet_items *all)
 {
 	for (uint32_t i = 0; i < all->count; i++) {
-		const struct lack *l = &all->v[i];
+		const struct unmet_item *l = &all->v[i];
 		struct buf name = { 0 };
 
 		buf_printf(&name, "production/%s", l->item);
@@ -165,8 +165,8 @@ repeats_a_problem(const struct doctor_view *v, const struct doctor_node *node,
 }
 
 static void
-say_finding(struct tell *t, const struct doctor_node *node,
-	    const struct finding *f)
+report_finding(struct tell *t, const struct doctor_node *node,
+	       const struct finding *f)
 {
 	const struct sentence *s = finding_sentence(f);
 	enum doctor_level level = s->level;
@@ -192,7 +192,7 @@ say_finding(struct tell *t, const struct doctor_node *node,
 }
 
 static void
-tell_host(struct tell *t, const struct doctor_node *node)
+report_host(struct tell *t, const struct doctor_node *node)
 {
 	const struct findings_body *f = node->findings;
 
@@ -200,7 +200,7 @@ tell_host(struct tell *t, const struct doctor_node *node)
 	for (uint32_t i = 0; i < f->findings.count && i < DOCTOR_FINDINGS_MAX;
 	     i++)
 		if (finding_sentence(&f->findings.v[i]) != NULL)
-			say_finding(t, node, &f->findings.v[i]);
+			report_finding(t, node, &f->findings.v[i]);
 	if (!t->bad)
 		say(t, DOCTOR_OK, "host", node,
 		    "{0} meets the requirements: kernel features, cgroups, "
@@ -209,7 +209,7 @@ tell_host(struct tell *t, const struct doctor_node *node)
 }
 
 static void
-tell_hosts(struct tell *t)
+report_hosts(struct tell *t)
 {
 	for (size_t i = 0; i < t->v->count; i++) {
 		const struct doctor_node *node = &t->v->nodes[i];
@@ -236,7 +236,7 @@ tell_hosts(struct tell *t)
 			    "log of the daemon there",
 			    NULL, NULL);
 		else
-			tell_host(t, node);
+			report_host(t, node);
 	}
 }
 
@@ -249,7 +249,7 @@ magnitude(int64_t v)
 }
 
 static void
-say_clock(struct tell *t, const struct doctor_node *node)
+report_clock(struct tell *t, const struct doctor_node *node)
 {
 	struct buf by = { 0 };
 	int64_t off = magnitude(node->clock_ms);
@@ -265,7 +265,7 @@ say_clock(struct tell *t, const struct doctor_node *node)
 }
 
 static void
-tell_clocks(struct tell *t)
+report_clocks(struct tell *t)
 {
 	int64_t most = 0;
 	struct buf by = { 0 };
@@ -278,7 +278,7 @@ tell_clocks(struct tell *t)
 		if (!node->shown || !node->has_clock)
 			continue;
 		if (off > node->slack_ms + DOCTOR_CLOCK_MS)
-			say_clock(t, node);
+			report_clock(t, node);
 		else if (off + node->slack_ms > most)
 			most = off + node->slack_ms;
 	}
@@ -306,8 +306,8 @@ overlap(const char *a, const char *b)
 }
 
 static void
-tell_clash(struct tell *t, const struct doctor_node *node,
-	   const struct doctor_network *net)
+report_clash(struct tell *t, const struct doctor_node *node,
+	     const struct doctor_network *net)
 {
 	struct buf of = { 0 };
 
@@ -329,7 +329,7 @@ tell_clash(struct tell *t, const struct doctor_node *node,
 }
 
 static void
-tell_subnets(struct tell *t)
+report_subnets(struct tell *t)
 {
 	const struct doctor_view *v = t->v;
 
@@ -337,7 +337,7 @@ tell_subnets(struct tell *t)
 	for (size_t i = 0; i < v->count; i++)
 		for (size_t k = 0; v->nodes[i].shown && k < v->network_count;
 		     k++)
-			tell_clash(t, &v->nodes[i], &v->networks[k]);
+			report_clash(t, &v->nodes[i], &v->networks[k]);
 	if (!t->bad)
 		say(t, DOCTOR_OK, "subnet", NULL,
 		    "no network's subnet overlaps with a host's subnet", "",
@@ -473,8 +473,8 @@ static const struct sentence causes[CAUSE_COUNT] = {
 		"Give the devices of the data path the MTU of the whole path" },
 	[CAUSE_SOME_LOST] = { DOCTOR_PROBLEM, "vxlan",
 		"some VXLAN packets of {1} do not reach {0}",
-		"Check the load and the error counters of the devices "
-		"between them" },
+		"Check the load and the error counters of the network devices "
+		"between these hosts" },
 };
 /* clang-format on */
 
@@ -552,8 +552,8 @@ put_word(const struct doctor_view *v, enum cause cause, const struct named *of,
 
 /* Sets seen[] for each cause that was reported. */
 static void
-tell_peers(struct tell *t, const struct doctor_node *node,
-	   bool seen[CAUSE_COUNT])
+report_peers(struct tell *t, const struct doctor_node *node,
+	     bool seen[CAUSE_COUNT])
 {
 	struct named to[CAUSE_COUNT] = { 0 };
 	const struct findings_body *f = node->findings;
@@ -593,7 +593,7 @@ only_one(const struct doctor_view *v)
 }
 
 static void
-tell_pairs(struct tell *t)
+report_pairs(struct tell *t)
 {
 	static const struct {
 		const char *check, *all, *one;
@@ -625,7 +625,7 @@ tell_pairs(struct tell *t)
 
 	for (size_t i = 0; i < t->v->count; i++)
 		if (took_part(&t->v->nodes[i])) {
-			tell_peers(t, &t->v->nodes[i], seen);
+			report_peers(t, &t->v->nodes[i], seen);
 			examined++;
 			unprobed += !probed(&t->v->nodes[i]);
 		}
@@ -673,23 +673,23 @@ put_summary(const struct tell *t)
 	json_put_u64(&w, "Nodes", v->count + v->left_out);
 	json_put_u64(&w, "Examined", examined);
 	json_put_u64(&w, "Problems", t->problems);
-	if (v->lacks != NULL)
-		json_put_u64(&w, "Lacking", v->lacks->count);
+	if (v->unmet_items != NULL)
+		json_put_u64(&w, "Lacking", v->unmet_items->count);
 	json_close(&w, '}');
 	json_close(&w, '}');
 	buf_putc(t->out, '\n');
 }
 
 void
-doctor_tell(const struct doctor_view *v, struct buf *out)
+doctor_print(const struct doctor_view *v, struct buf *out)
 {
 	struct tell t = { .v = v, .out = out };
 
-	tell_hosts(&t);
+	report_hosts(&t);
 	if (!v->alone) {
-		tell_clocks(&t);
-		tell_subnets(&t);
-		tell_pairs(&t);
+		report_clocks(&t);
+		report_subnets(&t);
+		report_pairs(&t);
 	} else if (v->why_alone != NULL) {
 		say(&t, DOCTOR_NOTE, "nodes", NULL, "{1}", "", v->why_alone,
 		    NULL);
@@ -699,8 +699,8 @@ doctor_tell(const struct doctor_view *v, struct buf *out)
 		    "only the first " TEXT_OF(
 			    DOCTOR_PEERS_MAX) " nodes were checked",
 		    "Check the others with --node", NULL, NULL);
-	if (v->lacks != NULL)
-		tell_lacks(&t, v->lacks);
-	tell_problems(&t);
+	if (v->unmet_items != NULL)
+		report_unmet(&t, v->unmet_items);
+	report_problems(&t);
 	put_summary(&t);
 }

@@ -20,7 +20,7 @@ struct foreign {
 	size_t sent;
 	bool full; /* a stream whose source was paused */
 	/* Workers do not confirm: they ask for short answers. */
-	bool at_once;
+	bool parallel;
 };
 
 static struct foreign *
@@ -180,7 +180,7 @@ forward_on_attach(struct node *n, const struct sender *from,
 		return;
 	}
 	f = foreign_new(n, from, m->call);
-	f->at_once = true;
+	f->parallel = true;
 	read_request(n, from, m->request, f->id, &r);
 	request_decide(n, &r, NULL);
 }
@@ -228,7 +228,7 @@ send_pieces(struct node *n, struct foreign *f)
 {
 	bool more = true;
 
-	while (more && (f->at_once || f->open < FOREIGN_WINDOW)) {
+	while (more && (f->parallel || f->open < FOREIGN_WINDOW)) {
 		size_t left = f->body.len - f->sent;
 		size_t len = min_u64(left, FOREIGN_PIECE_MAX);
 		struct reply_body body = {

@@ -187,7 +187,7 @@ request_again(struct node *n, uint64_t id, struct waiter *again, bool asked)
 /* ---- requests to the leader --------------------------------------------- */
 
 static void
-tell_gone(struct node *n, const struct waiter *w)
+notify_former_manager(struct node *n, const struct waiter *w)
 {
 	rpc_send(n, &(struct route){ .link = w->link_id },
 		 &(struct message){ .kind = MESSAGE_REQUEST_GONE,
@@ -318,7 +318,7 @@ step_call(struct node *n, struct waiter *w)
 
 	if (!late && !other)
 		return;
-	tell_gone(n, w);
+	notify_former_manager(n, w);
 	rpc_forget(n, w->call);
 	if (late) {
 		w->call = 0;
@@ -475,7 +475,7 @@ forward_gone(struct node *n, uint64_t request_id)
 		if (w->request.id != request_id)
 			continue;
 		if (w->call != 0)
-			tell_gone(n, w);
+			notify_former_manager(n, w);
 		waiter_free(n, w);
 	}
 }

@@ -48,7 +48,7 @@ share_take(struct node *n, const struct request *r)
 }
 
 static void
-tell_needed(const struct node *n, struct arena *a, struct share_answer *ret)
+report_needed(const struct node *n, struct arena *a, struct share_answer *ret)
 {
 	owned(buf_fini) struct buf keys = { 0 };
 
@@ -82,7 +82,7 @@ share_on_ask(struct node *n, const struct sender *from, const struct message *m)
 		controllers_share(n->controllers, from->node_id, &ask, n->now,
 				  &a, &answer);
 		if (ask.about == SHARE_NEEDED)
-			tell_needed(n, &a, &answer);
+			report_needed(n, &a, &answer);
 		model_json_write(&share_answer_type, &answer, &body);
 		reply.body = (struct bytes){ (uint8_t *)body.p, body.len };
 		rpc_send(n, &from->route,

@@ -188,7 +188,7 @@ watch_objects(struct node *n, const struct request *r)
 
 /* The change belongs to the entry that is being applied. */
 static void
-tell_object(struct node *n, const struct watcher *w, const struct change *c)
+report_object(struct node *n, const struct watcher *w, const struct change *c)
 {
 	owned(buf_fini) struct buf line = { 0 };
 
@@ -248,7 +248,7 @@ watch_api_event(struct node *n, const struct api_event *e)
 }
 
 static void
-tell_change(struct node *n, const struct change *c)
+report_change(struct node *n, const struct change *c)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	const struct network *o = c->after != NULL ? c->after : c->before;
@@ -263,7 +263,7 @@ tell_change(struct node *n, const struct change *c)
 }
 
 static void
-tell_remote(struct node *n, const struct watcher *w, const struct change *c)
+report_remote(struct node *n, const struct watcher *w, const struct change *c)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	struct api_event e;
@@ -544,7 +544,7 @@ watch_changes(struct node *n, const struct changes *changes)
 
 		if (!object_traits(c->type)->events)
 			continue;
-		tell_change(n, c);
+		report_change(n, c);
 		list_each_safe (it, tmp, &n->watch.list) {
 			struct watcher *w =
 				container_of(it, struct watcher, link);
@@ -552,9 +552,9 @@ watch_changes(struct node *n, const struct changes *changes)
 			if (w->filter == NULL)
 				join_logs(n, w, c);
 			else if (w->has_objects)
-				tell_object(n, w, c);
+				report_object(n, w, c);
 			else if (w->of_cluster)
-				tell_remote(n, w, c);
+				report_remote(n, w, c);
 			end_if_over(n, w);
 		}
 	}

@@ -1,5 +1,5 @@
 /*
- * supply.c - the tasks that wait, and what pulls and fetches have in common;
+ * supply.c - the tasks that wait, and the code shared by pulls and fetches;
  * see supply.h.
  */
 #include "core/node/supply/supply.h"
@@ -13,7 +13,9 @@
 #include "core/model/status.h"
 #include "core/node/node_impl.h"
 
-#define TIDY_MS 500 /* after a task has ended: others may end at once */
+#define TIDY_MS                                                                \
+	500 /* after a task has ended: others may end simultaneously           \
+	     * \ */
 
 /* A task has one for each job that it needs. */
 struct wait {
@@ -111,7 +113,7 @@ why_content(struct node *n, const struct task *t, const struct supply_job *j)
 static void
 show(struct node *n, const struct wait *w)
 {
-	const struct task *t = agent_lacking(n->agent, w->task_id);
+	const struct task *t = agent_awaiting_contents(n->agent, w->task_id);
 	struct runner_report r = { .event = RUNNER_WAITS,
 				   .task_id = w->task_id };
 	const struct supply_job *j = w->job;
@@ -202,7 +204,8 @@ supply_prefetch(struct node *n, const char *image, const char *auth)
 }
 
 static void
-lacks(struct node *n, const struct task *t, const struct runner_report *r)
+fetch_missing(struct node *n, const struct task *t,
+	      const struct runner_report *r)
 {
 	const struct strings *contents = &r->contents;
 	const char *id = t->head.id;
@@ -238,13 +241,14 @@ supply_tidy_soon(struct node *n)
 void
 supply_runner(struct node *n, const struct runner_report *r)
 {
-	const struct task *t = r->event == RUNNER_LACKS && n->agent != NULL
-				       ? agent_lacking(n->agent, r->task_id)
-				       : NULL;
+	const struct task *t =
+		r->event == RUNNER_MISSING && n->agent != NULL
+			? agent_awaiting_contents(n->agent, r->task_id)
+			: NULL;
 
 	if (t != NULL) {
 		work_drain(n);
-		lacks(n, t, r);
+		fetch_missing(n, t, r);
 	}
 	if (r->event == RUNNER_EXITED || r->event == RUNNER_FAILED ||
 	    r->event == RUNNER_REMOVED || r->event == RUNNER_SCANNED)
@@ -323,7 +327,7 @@ supply_step(struct node *n)
 		struct wait *w = container_of(it, struct wait, link);
 
 		if (n->agent == NULL ||
-		    agent_lacking(n->agent, w->task_id) == NULL)
+		    agent_awaiting_contents(n->agent, w->task_id) == NULL)
 			wait_free(w);
 	}
 	supply_fetch_step(n);

@@ -90,7 +90,7 @@ disk_probe_step(struct node *n)
 		p->job = volumes_job(n, JOB_PROBE)->id;
 	while (!p->write.evidence.has_failed &&
 	       p->waited_ms >=
-		       evidence_patience_ms(&p->write.evidence, CHECK_DISK))
+		       evidence_timeout_ms(&p->write.evidence, CHECK_DISK))
 		note(n, &p->write, CHECK_MISSED,
 		     arena_printf(&n->step.arena,
 				  "the disk with %s/volumes has not responded "

@@ -24,7 +24,7 @@
 #define ANCESTORS_MAX 64
 enum { UNTAGGED = ANCESTORS_MAX, STRANGER };
 
-#define BEGIN_ANEW                                                             \
+#define START_OVER                                                             \
 	"mount the right disk on this node, or accept the target's current "   \
 	"contents with \"swarm backup target set\""
 
@@ -231,7 +231,7 @@ catalog_is_own(const struct catalog *c, const struct backup_snapshot *s)
 
 /* The tables of a restored cluster may be too old to know that. */
 static bool
-is_set_back(const struct catalog *c, const struct backup_snapshot *s)
+is_reverted(const struct catalog *c, const struct backup_snapshot *s)
 {
 	return s != NULL && !catalog_is_own(c, s) &&
 	       str_eq(text_of(s, TAG_COPY), c->order->copy) &&
@@ -240,7 +240,7 @@ is_set_back(const struct catalog *c, const struct backup_snapshot *s)
 }
 
 bool
-catalog_lacks_last(const struct catalog *c)
+catalog_is_missing_last(const struct catalog *c)
 {
 	return catalog_number(last_of(&c->backups)) < c->order->number &&
 	       !c->has_unreadable;
@@ -252,13 +252,13 @@ catalog_check(const struct catalog *c, struct err *e)
 	const struct backup_order *o = c->order;
 	const struct backup_snapshot *latest = catalog_latest(c);
 
-	if (catalog_lacks_last(c) && !o->options.repairs &&
+	if (catalog_is_missing_last(c) && !o->options.repairs &&
 	    (!o->may_create || right_of(c) == CATALOG_UNKNOWN))
 		return err_set(
 			e, -ESTALE,
 			"the last backup is missing from the target, so the "
-			"target was replaced or reverted: " BEGIN_ANEW);
-	if (!o->options.accepts && is_set_back(c, latest))
+			"target was replaced or reverted: " START_OVER);
+	if (!o->options.accepts && is_reverted(c, latest))
 		return err_set(e, -ESTALE,
 			       "backup %.8s contains writes that the volume is "
 			       "missing: recover them with \"swarm volume "
@@ -405,9 +405,10 @@ check_choice(const struct catalog *c, const struct backup_snapshot *s,
 			name_of(s, &a));
 	if (rival_of(c, s) != NULL)
 		return err_set(e, -EEXIST,
-			       "two clusters have backed it up: use --at ID to "
-			       "choose between %s, and %s from the cluster "
-			       "that took over the target most recently",
+			       "the backup target contains backups of it from "
+			       "two clusters: choose one with --at ID, either "
+			       "%s, or %s from the cluster that took over the "
+			       "target most recently",
 			       name_of(s, &a), name_of(rival_of(c, s), &a));
 	if (is_latest && hidden_by(c, s) != NULL)
 		return err_set(e, -EEXIST,

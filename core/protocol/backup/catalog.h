@@ -48,8 +48,8 @@ struct catalog {
 enum catalog_right {
 	CATALOG_OWNED = 1,
 	CATALOG_TO_CLAIM, /* add a claim, and ask again */
-	/* The target lacks our claim, so it may be an empty mount point. Create
-	 * no repository; one that passes catalog_check() may be used. */
+	/* Our claim is missing, so the target may be an empty mount point.
+	 * Create no repository; one that passes catalog_check() may be used. */
 	CATALOG_UNKNOWN,
 	CATALOG_TO_OBJECT, /* add a claim, which is the objection, and fail */
 	CATALOG_TAKEN,
@@ -57,7 +57,7 @@ enum catalog_right {
 /* Needs only the claims. For the last three, e has the reason. */
 enum catalog_right catalog_right(const struct catalog *c, struct err *e);
 /* Returns whether the last backup that the cluster knows is gone. */
-bool catalog_lacks_last(const struct catalog *c);
+bool catalog_is_missing_last(const struct catalog *c);
 /* Fails if the repository or the volume is older than it should be. */
 int catalog_check(const struct catalog *c, struct err *e);
 /* These return the tags of the next snapshot, separated by commas. */

@@ -76,7 +76,7 @@ TYPE(backup_facts, "BackupFacts",
 	BOOL(is_partial, "Partial", 8, OMIT),
 	STRING(run, "Run", 10, OMIT),
 	STRING(lineage, "Lineage", 11, OMIT),
-	BOOL(lacks_last, "LacksLast", 12, OMIT),
+	BOOL(is_missing_last, "LacksLast", 12, OMIT),
 	STRING(reason, "Reason", 120, OMIT),
 	STRING(version, "Version", 9, OMIT));
 #undef THIS
@@ -251,7 +251,7 @@ has_password(const char *text)
 
 /* restic would take the first directory that swarm appends for the bucket. */
 static bool
-lacks_bucket(const char *text)
+is_missing_bucket(const char *text)
 {
 	const char *scheme_end = strstr(text, "://"), *path;
 
@@ -272,7 +272,7 @@ backup_check_repository(const char *text, struct err *e)
 			"invalid repository: want an absolute path, or one of "
 			"restic's, such as s3:https://HOST/BUCKET or "
 			"sftp:USER@HOST:/PATH");
-	if (lacks_bucket(text))
+	if (is_missing_bucket(text))
 		return err_set(e, -EINVAL,
 			       "the repository has no bucket name: use "
 			       "s3:https://HOST/BUCKET");

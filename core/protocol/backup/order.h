@@ -87,11 +87,11 @@ struct backup_facts {
 	uint64_t number, size_bytes; /* of the backup that it has stored */
 	uint64_t part, parts;	     /* that it has read, sound or damaged */
 	bool is_taken, is_damaged, is_partial;
-	const char *version; /* of restic */
-	const char *run;     /* of the backup that it has restored */
-	bool lacks_last;     /* LIST, RESTORE: see catalog_lacks_last() */
-	const char *lineage; /* LIST: see catalog_lineage() */
-	const char *reason;  /* the code of its error */
+	const char *version;  /* of restic */
+	const char *run;      /* of the backup that it has restored */
+	bool is_missing_last; /* LIST, RESTORE: see catalog_is_missing_last() */
+	const char *lineage;  /* LIST: see catalog_lineage() */
+	const char *reason;   /* the code of its error */
 };
 extern const struct type backup_request_type, backup_order_type,
 	backup_facts_type;

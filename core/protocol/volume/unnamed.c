@@ -58,8 +58,8 @@ is_within_ephemeral(const struct kvs *labels, const char *dir, struct arena *a)
 }
 
 struct layer_sum
-unnamed_unkept_files(const struct task *t, const struct kvs *labels,
-		     struct arena *a)
+unnamed_unsaved_files(const struct task *t, const struct kvs *labels,
+		      struct arena *a)
 {
 	struct layer_sum sum = { 0 };
 

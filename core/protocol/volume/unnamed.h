@@ -31,9 +31,9 @@ bool unnamed_is_data(const struct mount *m);
 bool unnamed_is_ephemeral(const struct kvs *labels, const char *path);
 /* Adds up the files of a protected task that are in no volume, and that the
  * labels do not declare ephemeral. */
-struct layer_sum unnamed_unkept_files(const struct task *t,
-				      const struct kvs *labels,
-				      struct arena *a);
+struct layer_sum unnamed_unsaved_files(const struct task *t,
+				       const struct kvs *labels,
+				       struct arena *a);
 
 /* Returns a name such as "shop_db.1.data-3f2a91c0", in a. It needs the
  * service's name and ID, and the slot. */

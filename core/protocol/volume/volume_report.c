@@ -339,8 +339,8 @@ volume_order_applies(const struct volume_order *o,
 
 /* The failure shows that the report is from after the order to use the copy. */
 bool
-volume_report_is_spoilt(const struct volume_report *r, const char *move,
-			const char *id, uint64_t epoch)
+volume_report_is_invalidated(const struct volume_report *r, const char *move,
+			     const char *id, uint64_t epoch)
 {
 	const struct volume_work *failure;
 	const struct volume_fact *f;

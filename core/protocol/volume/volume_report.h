@@ -259,7 +259,8 @@ bool volume_order_applies(const struct volume_order *o,
 
 /* For a move or a restore that has filled its incoming copy. Returns whether
  * the disk was reverted to a time before that. r may be NULL. */
-bool volume_report_is_spoilt(const struct volume_report *r, const char *move,
-			     const char *id, uint64_t epoch);
+bool volume_report_is_invalidated(const struct volume_report *r,
+				  const char *move, const char *id,
+				  uint64_t epoch);
 
 #endif

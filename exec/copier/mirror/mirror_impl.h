@@ -9,6 +9,9 @@
  *   PASS paused            * patch, END len: the pause in ms
  *   DONE stamp               DONE
  *
+ * The END of a patch also says how the sender finds changes, and why. It may
+ * ask for another pass before the pause.
+ *
  * A STATE may ask for slices, by from and len. A sender that can scrub them
  * answers with len, the secret and the scrub (scrub.h), and is asked again.
  *
@@ -90,7 +93,7 @@ int delta_send(const struct delta_config *config, uint64_t *ret_changes,
 
 /* Does the reading of a paused pass while the writers run, but stops after
  * limit_ms. Returns the time that it took, with is_watched only for contents.
- */
+ * It leaves out the files that the tracker knows. */
 uint64_t rehearse_pause(int data, struct catalog *l, bool is_watched,
 			uint64_t limit_ms);
 

@@ -113,8 +113,8 @@ take_layer(struct loader *l, const struct member *m, const char *hex,
 	/* It was left out, or only hashed. */
 	if (m == NULL || (a != NULL ? a->dir : m->file) == NULL)
 		return err_set(e, -EAGAIN,
-			       "it was removed from this host meanwhile; try "
-			       "again");
+			       "it was removed from this host in the meantime; "
+			       "try again");
 	if (a == NULL)
 		r = unpack_stored(l, m, &a, e);
 	if (r == 0)
@@ -142,7 +142,7 @@ report_text(struct loader *l, enum image_news news, const char *id,
 
 /* Docker shows the digest of the blob for a pulled layer, else the diff ID. */
 static void
-say_layer(struct loader *l, const struct image_plan *it, uint32_t i)
+report_layer(struct loader *l, const struct image_plan *it, uint32_t i)
 {
 	const struct load_order *o = &l->config->order;
 
@@ -170,14 +170,14 @@ take_layers(struct loader *l, struct err *e)
 			if (r < 0)
 				return err_wrap(e, r, "layer %.12s", hex);
 			if (r == 1)
-				say_layer(l, it, k);
+				report_layer(l, it, k);
 		}
 	}
 	return 0;
 }
 
 static void
-say_loaded(struct loader *l)
+report_loaded(struct loader *l)
 {
 	for (size_t i = 0; i < l->plan.count; i++) {
 		const struct image_plan *it = &l->plan.images[i];
@@ -191,7 +191,7 @@ say_loaded(struct loader *l)
 }
 
 static void
-say_pulled(struct loader *l)
+report_pulled(struct loader *l)
 {
 	for (size_t i = 0; i < l->plan.count; i++) {
 		const struct image_plan *it = &l->plan.images[i];
@@ -284,9 +284,9 @@ load(struct loader *l, struct err *e)
 	if (imports)
 		report_text(l, NEWS_IMPORTED, l->plan.images[0].id, NULL);
 	else if (l->config->source != 0)
-		say_pulled(l);
+		report_pulled(l);
 	else
-		say_loaded(l);
+		report_loaded(l);
 	return 0;
 }
 

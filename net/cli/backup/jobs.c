@@ -234,7 +234,7 @@ waiting_for(struct cli *cli, const char *run, bool shows)
 }
 
 static int
-tell_failure(struct cli *cli, const json_t *of, const char *verb)
+report_failure(struct cli *cli, const json_t *of, const char *verb)
 {
 	return cli_fail(cli, "%s: the %s failed: %s", backup_word(cli, of),
 			verb, tree_str(of, "Err"));
@@ -252,7 +252,7 @@ backup_await(struct cli *cli, const struct parsed *p, const char *run)
 		const json_t *j = json_array_get(w.answer, i);
 
 		if (!str_empty(tree_str(j, "Err")))
-			rc = tell_failure(cli, j, tree_str(j, "Verb"));
+			rc = report_failure(cli, j, tree_str(j, "Verb"));
 		else if (shows)
 			cli_put(cli->out, arena_printf(&cli->arena, "%s: %s\n",
 						       backup_word(cli, j),
@@ -289,7 +289,7 @@ backup_await_recovery(struct cli *cli)
 
 	for (size_t i = 0; i < json_array_size(all); i++)
 		if (tree_bool(json_array_get(all, i), "Lost"))
-			rc = tell_failure(
+			rc = report_failure(
 				cli, json_array_get(all, i),
 				"restore (which the cluster will retry)");
 	return rc;

@@ -82,8 +82,8 @@ cmd_volume_restore(struct cli *cli, const struct parsed *p)
 
 static const struct flag backup_flags[] = {
 	FLAG("accept", 0, FLAG_BOOL,
-	     "Confirm that the data is correct, even though it is empty, has "
-	     "shrunk or was reverted"),
+	     "Confirm that the volume's data is correct, even though it is "
+	     "empty, has shrunk or was reverted"),
 	DETACH("the backup is stored"),
 	ON_WHICH,
 	NO_PROGRESS,

@@ -112,9 +112,9 @@ read_key(struct cli *cli, const char *path, const char **ret, struct err *e)
 
 	if (str_starts(path, RECOVERY_KEY_PREFIX))
 		return err_set(e, -EINVAL,
-			       "the key is a secret, so it cannot be passed as "
-			       "an argument: put it in a file, or pipe it to "
-			       "--key-file -");
+			       "the key is confidential, so it cannot be "
+			       "passed as an argument: put it in a file, or "
+			       "pipe it to --key-file -");
 	r = text_file_read(is_stdin ? "STDIN" : path,
 			   is_stdin ? cli->in_fd : -1, TOKEN_TEXT_MAX,
 			   &cli->arena, &text, e);

@@ -98,7 +98,7 @@ read_pem(struct cli *cli, const char *path, struct arena *a, const char **ret,
 /* A chain without an issuer is correct only for a CA whose root signs
  * directly. */
 static bool
-lacks_issuer(const char *chain)
+is_missing_issuer(const char *chain)
 {
 	owned(buf_fini) struct buf der = { .secret = true };
 	char label[PEM_LABEL_MAX];
@@ -162,7 +162,7 @@ cmd_cert_add(struct cli *cli, const struct parsed *p)
 	r = post_and_wait(cli, p, "/certs/create", buf_cstr(&body));
 	if (r == CLI_OK && want.chain != NULL)
 		warn_of_wildcard(cli, want.name);
-	if (r == CLI_OK && lacks_issuer(str_or(want.chain, "")))
+	if (r == CLI_OK && is_missing_issuer(str_or(want.chain, "")))
 		fputs("Warning: the file does not include the issuer's "
 		      "certificate, so clients will reject it unless they "
 		      "trust the issuer directly: use the full chain, such as "

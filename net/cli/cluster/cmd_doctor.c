@@ -20,11 +20,11 @@ struct doctor {
 	struct cli *cli;
 	struct lines lines;
 	bool json, quiet, all;
-	bool strict; /* --production: a lack counts like a problem */
+	bool strict; /* --production: an unmet item counts as a problem */
 	bool has_checklist;
 	bool over;     /* the summary was received */
 	bool progress; /* the terminal currently shows the progress line */
-	int64_t problems, lacking;
+	int64_t problems, unmet;
 	int rc;
 	struct err e;
 };
@@ -102,22 +102,22 @@ put_summary(struct doctor *d, const json_t *s)
 {
 	d->over = true;
 	d->problems = tree_i64(s, "Problems");
-	d->lacking = tree_i64(s, "Lacking");
+	d->unmet = tree_i64(s, "Lacking");
 	d->has_checklist = tree_get(s, "Lacking") != NULL;
 	if (d->quiet || d->json)
 		return;
 	fprintf(d->cli->out, "%lld of %lld hosts checked, ",
 		(long long)tree_i64(s, "Examined"),
 		(long long)tree_i64(s, "Nodes"));
-	if (d->problems == 0 && d->lacking == 0)
+	if (d->problems == 0 && d->unmet == 0)
 		fputs("all is well", d->cli->out);
 	else
 		fprintf(d->cli->out, "%lld problem%s", (long long)d->problems,
 			d->problems == 1 ? "" : "s");
-	if (d->lacking > 0)
+	if (d->unmet > 0)
 		fprintf(d->cli->out,
 			"; %lld item%s of the production checklist not met",
-			(long long)d->lacking, d->lacking == 1 ? "" : "s");
+			(long long)d->unmet, d->unmet == 1 ? "" : "s");
 	fputc('\n', d->cli->out);
 }
 
@@ -215,8 +215,8 @@ cmd_doctor(struct cli *cli, const struct parsed *p)
 				"the production checklist was not checked: run "
 				"this on a manager, without --node; the leader "
 				"needs version 0.4.0 or later");
-	return d.problems > 0 || (d.strict && d.lacking > 0) ? CLI_FAILED
-							     : CLI_OK;
+	return d.problems > 0 || (d.strict && d.unmet > 0) ? CLI_FAILED
+							   : CLI_OK;
 }
 
 const struct command doctor_commands[] = {

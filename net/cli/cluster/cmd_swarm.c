@@ -122,7 +122,7 @@ warn_of_trouble(struct cli *cli, const json_t *info)
 }
 
 static int
-tell_how_to_join(struct cli *cli, const struct parsed *p, const char *id)
+print_how_to_join(struct cli *cli, const struct parsed *p, const char *id)
 {
 	const bool by_hand = !flag_given(p, "install");
 	const char *key = "";
@@ -173,7 +173,7 @@ cluster_create(struct cli *cli, const struct parsed *p)
 		json_decref(tree);
 	}
 	buf_fini(&answer);
-	rc = rc == 0 ? tell_how_to_join(cli, p, id) : fail_init(cli, &e);
+	rc = rc == 0 ? print_how_to_join(cli, p, id) : fail_init(cli, &e);
 	return rc == CLI_OK && backup.digest != NULL
 		       ? backup_finish(cli, p, &backup, id)
 		       : rc;
@@ -340,7 +340,7 @@ cmd_join(struct cli *cli, const struct parsed *p)
 /* ---- leave, update --------------------------------------------------- */
 
 static void
-tell_of_kept(struct cli *cli)
+warn_of_kept(struct cli *cli)
 {
 	json_t *list = NULL;
 	struct err ignored;
@@ -371,7 +371,7 @@ cmd_leave(struct cli *cli, const struct parsed *p)
 	if (rc != 0)
 		return cli_fail_err(cli, &e);
 	fputs("Node left the swarm.\n", cli->out);
-	tell_of_kept(cli);
+	warn_of_kept(cli);
 	return CLI_OK;
 }
 

@@ -180,8 +180,8 @@ static const struct flag events_flags[] = {
 	     "Print each change of the cluster's objects as JSON, with the "
 	     "whole object"),
 	FLAG("since-version", 0, FLAG_U64,
-	     "Like --objects, but start with the objects that have changed "
-	     "since this version; 0 gives all"),
+	     "Like --objects, but first list the objects that have changed "
+	     "since this cluster state version; 0 lists all"),
 	FLAG("since", 0, FLAG_STRING,
 	     "Show past events since this time" TIME_FORMS),
 	FLAG("until", 0, FLAG_STRING,

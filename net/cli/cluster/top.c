@@ -63,7 +63,8 @@ time_param(struct cli *cli, int64_t ns)
 			    (long long)(ns % NS_PER_S));
 }
 
-/* The stream ends at once, because "until" has passed on the daemon's clock. */
+/* The stream ends immediately, because "until" has passed on the daemon's
+ * clock. */
 static int
 read_events(struct source *s, struct cli *cli, struct err *e)
 {
@@ -222,10 +223,10 @@ await_round(struct source *s, int fd)
 static _Noreturn void
 ask_for_ever(struct source *s, int fd)
 {
-	bool goes_on = true;
+	bool continues = true;
 
 	(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
-	while (goes_on) {
+	while (continues) {
 		struct err e;
 		json_t *data;
 		int rc;
@@ -233,7 +234,7 @@ ask_for_ever(struct source *s, int fd)
 		await_round(s, fd);
 		rc = read_all(s, &e);
 		data = as_data(s, rc == 0 ? "" : e.msg);
-		goes_on = write_line(fd, data);
+		continues = write_line(fd, data);
 		json_decref(data);
 	}
 	_exit(0);
@@ -316,8 +317,8 @@ struct screen {
 	struct cli *cli;
 	struct top_view view;
 	struct lines lines;
-	int answers;		 /* from the child */
-	struct top_subject told; /* to the child */
+	int answers;		     /* from the child */
+	struct top_subject reported; /* to the child */
 };
 
 static void
@@ -378,14 +379,14 @@ take_keys(struct screen *s)
 
 /* If the socket is full, the next turn tries again. */
 static void
-tell_subject(struct screen *s)
+report_subject(struct screen *s)
 {
 	const struct top_subject *open = &s->view.open;
 
-	if (memcmp(open, &s->told, sizeof(*open)) != 0 &&
+	if (memcmp(open, &s->reported, sizeof(*open)) != 0 &&
 	    send(s->answers, open, sizeof(*open), MSG_DONTWAIT | MSG_NOSIGNAL) >
 		    0)
-		s->told = *open;
+		s->reported = *open;
 }
 
 /* Returns 1 to continue, 0 to quit, or -errno. */
@@ -397,7 +398,7 @@ turn(struct screen *s, struct err *e)
 	char piece[65536];
 	ssize_t n;
 
-	tell_subject(s);
+	report_subject(s);
 	if (is_stale)
 		draw(s);
 	if (ferror(s->cli->out))

@@ -192,7 +192,7 @@ note_exits(struct attachment *t, const struct replicas *all, bool is_stopped)
 }
 
 static bool
-goes_on(const struct attachment *t, const struct replica *r)
+is_still_active(const struct attachment *t, const struct replica *r)
 {
 	const bool has_crashed =
 		str_eq(tree_str(r->task, "Status.State"), "failed");
@@ -217,7 +217,7 @@ poll_exits(struct wait *w, struct err *e)
 		return r;
 	note_exits(t, &all, false);
 	for (uint32_t i = 0; i < all.count && !t->is_aborted; i++)
-		if (goes_on(t, &all.v[i]))
+		if (is_still_active(t, &all.v[i]))
 			return WAIT_RUNNING;
 	return CLI_OK;
 }

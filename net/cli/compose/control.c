@@ -129,8 +129,8 @@ cmd_restart(struct cli *cli, const struct parsed *p)
 /* ---- requests to each container ------------------------------------------ */
 
 static int
-tell_each(struct verb *v, const struct strings *names, const char *what,
-	  const char *query)
+send_to_each(struct verb *v, const struct strings *names, const char *what,
+	     const char *query)
 {
 	owned(replicas_fini) struct replicas all = { 0 };
 	struct arena *a = &v->cli->arena;
@@ -169,7 +169,8 @@ cmd_pause(struct cli *cli, const struct parsed *p)
 	if (open_for_change(&v, cli, p) < 0)
 		return verb_fail(&v);
 	names = verb_targets(&v);
-	return tell_each(&v, &names, p->command->path + sizeof("compose"), "");
+	return send_to_each(&v, &names, p->command->path + sizeof("compose"),
+			    "");
 }
 
 /* Otherwise the cluster would take the exits for crashes, and restart the
@@ -206,7 +207,7 @@ kill_for_good(struct verb *v, const struct strings *names)
 static int
 cmd_kill(struct cli *cli, const struct parsed *p)
 {
-	const char *deadly[] = { "sigkill", "kill", "9" };
+	const char *kill_names[] = { "sigkill", "kill", "9" };
 	owned(verb_fini) struct verb v = { 0 };
 	struct strings names;
 
@@ -216,10 +217,10 @@ cmd_kill(struct cli *cli, const struct parsed *p)
 	for (uint32_t i = 0;
 	     flag_bool(p, "remove-orphans") && i < v.orphans.count; i++)
 		strings_add(&names, &cli->arena, v.orphans.v[i]);
-	if (strings_has(&(struct strings){ deadly, ARRAY_LEN(deadly) },
+	if (strings_has(&(struct strings){ kill_names, ARRAY_LEN(kill_names) },
 			text_lower(flag_str(p, "signal"), &cli->arena)))
 		return kill_for_good(&v, &names);
-	return tell_each(
+	return send_to_each(
 		&v, &names, "kill",
 		cli_path(cli, "", "signal", flag_str(p, "signal"), NULL));
 }

@@ -45,7 +45,7 @@ int pull_policy_check(const char *value, struct err *e);
 	     "Build images first, even those that exist already")
 #define PULL_POLICY \
 	TYPED("pull", 0, FLAG_STRING, NULL, \
-	      "Ask the registries \"always\", only for \"missing\" images, or " \
+	      "When to pull images: \"always\", if they are \"missing\", or " \
 	      "\"never\" (default the key pull_policy, else missing)", \
 	      pull_policy_check)
 #define QUIET_BUILD \

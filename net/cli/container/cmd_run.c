@@ -91,7 +91,8 @@ make_spec(const struct run *r, const struct parsed *p, struct service_spec *ret,
 	    edit_check(cli, p, &ret->task, e) < 0)
 		return -EINVAL;
 	if (flag_bool(p, "rm") && !r->detach && !flag_given(p, "log-driver")) {
-		/* The output is here, and a log would be removed at once. */
+		/* The output is here, and a log would be removed
+		 * immediately. */
 		ret->task.log_driver =
 			arena_alloc(a, sizeof(*ret->task.log_driver));
 		ret->task.log_driver->name = "none";
@@ -257,7 +258,7 @@ show_wait(struct run *r, const json_t *task, int64_t waited_ms)
 
 /* A leader of release 0.2.0 ignores the parameter "restart". */
 static bool
-lacks_policy(const struct run *r, const json_t *task)
+is_missing_policy(const struct run *r, const json_t *task)
 {
 	return r->restart.policy != NULL &&
 	       !str_eq(tree_str(task, "Single.RestartPolicy"),
@@ -300,7 +301,7 @@ judge_task(struct run *r, const json_t *task, struct err *e)
 		return err_set(e, WAIT_FAILED,
 			       "the daemon's response does not include the "
 			       "state of the new container");
-	if (lacks_policy(r, task))
+	if (is_missing_policy(r, task))
 		return err_set(e, WAIT_FAILED,
 			       "the leader does not support --restart: upgrade "
 			       "the managers");
@@ -394,7 +395,7 @@ attach(struct run *r, struct container_stream *s, struct err *e)
 		.name = arena_strndup(&r->cli->arena, r->container, 12),
 		.resize = r->tty ? path_of(r, "resize") : NULL,
 		.kill = r->tty && r->cli->in_tty ? NULL : path_of(r, "kill"),
-		.outlives = r->one_off != NULL,
+		.survives_hangup = r->one_off != NULL,
 	};
 	rc = cli_exchange(r->cli, &x, &s->first, e);
 	if (rc == 0)
@@ -583,9 +584,9 @@ await_record(struct run *r)
 {
 	struct err ignored;
 
-	r->wait =
-		(struct wait){ r->cli, poll_record, .timeout_ns = RECORD_NS,
-			       .patience_ns = RECORD_NS, .pause_ms = LOOK_MS };
+	r->wait = (struct wait){ r->cli, poll_record, .timeout_ns = RECORD_NS,
+				 .max_outage_ns = RECORD_NS,
+				 .pause_ms = LOOK_MS };
 	(void)wait_until(&r->wait, &ignored);
 }
 

@@ -31,7 +31,7 @@ int task_named(struct cli *cli, const char *ref, const char **ret_id,
 /* A stream in both directions, as from http_client_take(). */
 struct container_stream {
 	int fd;
-	struct buf first; /* what came with the answer */
+	struct buf first; /* data that arrived with the response */
 	bool tty;	  /* the container has a terminal */
 	bool input;	  /* pass stdin on */
 	/* Requests the terminal's size, as "POST PATH?h=..&w=..". */
@@ -43,7 +43,7 @@ struct container_stream {
 	/* SIGHUP and SIGTERM are not forwarded, but end the stream with
 	 * -ECONNRESET. They mean that a login session has ended, not that the
 	 * user wants to interrupt the container. */
-	bool outlives;
+	bool survives_hangup;
 };
 
 /* Gives the container's terminal the size of the user's, if both have one. */

@@ -116,7 +116,7 @@ take_signal(struct talk *t, int number, struct err *e)
 		container_stream_resize(t->cli, t->s);
 		return 0;
 	}
-	if (t->s->outlives && (number == SIGHUP || number == SIGTERM))
+	if (t->s->survives_hangup && (number == SIGHUP || number == SIGTERM))
 		return err_set(e, -ECONNRESET,
 			       "this command received the signal %s",
 			       number == SIGHUP ? "HUP" : "TERM");

@@ -278,14 +278,14 @@ check_pair(struct migration *m, struct pair *x, struct err *e)
 			       ? 1
 			       : err_wrap(e, r, "cannot read %s",
 					  pair_word(x->theirs, m->a));
-	if (str_starts(x->ours, UNKEPT) && !look.facts.is_empty)
+	if (str_starts(x->ours, UNSAVED) && !look.facts.is_empty)
 		return err_set(
 			e, -EINVAL,
 			"%s has files at %s, in an anonymous volume that would "
 			"be lost with its task: name the volume in the compose "
 			"file, or discard the files with the label %s=%s",
 			x->service, x->target, LABEL_EPHEMERAL, x->target);
-	if (str_starts(x->ours, UNKEPT) ||
+	if (str_starts(x->ours, UNSAVED) ||
 	    !(look.facts.is_folder || look.facts.is_file))
 		return 1;
 	x->is_file = look.facts.is_file;

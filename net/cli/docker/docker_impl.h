@@ -10,7 +10,7 @@
 #define COMPOSE_PROJECT "com.docker.compose.project"
 #define HELPER_LABEL "swarm.migration.helper"
 #define RECORD_LABEL "swarm.migration.stack"
-#define UNKEPT "~" /* begins the name of data that no volume would keep */
+#define UNSAVED "~" /* begins the name of data that no volume would keep */
 #define WORDS(...) ((const char *const[]){ __VA_ARGS__, NULL })
 
 /* A daemon of Docker. */
@@ -208,7 +208,7 @@ enum step {
 	STEP_PLACED = 'p',  /* and tasks were placed with these copies */
 };
 int rescue_start(struct migration *m, struct err *e);
-void rescue_tell(const struct migration *m, enum step step);
+void rescue_print(const struct migration *m, enum step step);
 void rescue_end(struct migration *m); /* waits for its work */
 int rescue_undo(struct migration *m, enum step step, struct err *e);
 
@@ -234,7 +234,7 @@ int check_still_there(struct migration *m, const struct pair *x, struct err *e);
 /* Returns s with placeholders for the external objects that only Docker has. */
 struct stack externals_foresee(struct migration *m, const struct stack *s);
 int externals_create(struct migration *m, const struct stack *s, struct err *e);
-/* Returns how many labels the nodes lack, or -errno. */
+/* Returns how many labels the nodes are missing, or -errno. */
 int externals_label_nodes(struct migration *m, const struct stack *s,
 			  bool dry_run, struct err *e);
 

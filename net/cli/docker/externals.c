@@ -37,7 +37,7 @@ has_spec(const struct stack *s, bool is_secret, const char *name)
 
 /* Returns the names that neither the file nor the cluster has. */
 static struct strings
-lacking(struct migration *m, const struct stack *s, bool is_secret)
+count_missing(struct migration *m, const struct stack *s, bool is_secret)
 {
 	struct strings all = { 0 };
 
@@ -62,8 +62,8 @@ externals_foresee(struct migration *m, const struct stack *s)
 {
 	const struct kvs own =
 		kvs_with(&(struct kvs){ 0 }, m->a, STACK_LABEL, m->stack);
-	const struct strings secrets = lacking(m, s, true);
-	const struct strings configs = lacking(m, s, false);
+	const struct strings secrets = count_missing(m, s, true);
+	const struct strings configs = count_missing(m, s, false);
 	const struct bytes any = { (const uint8_t *)"?", 1 };
 	struct stack all = *s;
 
@@ -204,8 +204,8 @@ externals_create(struct migration *m, const struct stack *s, struct err *e)
 		int (*copy)(struct migration *m, const char *name,
 			    struct err *e);
 	} kinds[] = {
-		{ "secret", lacking(m, s, true), copy_secret },
-		{ "config", lacking(m, s, false), copy_config },
+		{ "secret", count_missing(m, s, true), copy_secret },
+		{ "config", count_missing(m, s, false), copy_config },
 		{ "network", s->external_networks, copy_network },
 	};
 

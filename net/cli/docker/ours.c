@@ -88,7 +88,7 @@ warn(struct migration *m, const struct pair *x, const struct err *e)
 
 /* Another stack would continue without its data if that were set aside. */
 static void
-say_shared(struct migration *m, const struct pair *x, const json_t *row)
+report_shared(struct migration *m, const struct pair *x, const json_t *row)
 {
 	if (x->is_same && !str_eq(tree_str(row, "Kind"), "plain"))
 		return; /* a mount has the same files on both sides */
@@ -112,7 +112,7 @@ ours_set_aside(struct migration *m, const struct record *r)
 			continue;
 		code = ours_find(m, x, NULL, &row, &e);
 		if (x->is_same || tree_get(row, "Services") != NULL) {
-			say_shared(m, x, row);
+			report_shared(m, x, row);
 			continue;
 		}
 		if (code == 0) {

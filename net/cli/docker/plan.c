@@ -171,7 +171,7 @@ unnamed_of(struct planning *w, const char *target)
 
 	if (kvs_get(&w->s->spec.labels, STACK_MEANING_LABEL) == NULL ||
 	    mode_of(&w->s->spec) != MODE_REPLICATED)
-		return arena_printf(a, UNKEPT "%s.%s%s", w->s->spec.name,
+		return arena_printf(a, UNSAVED "%s.%s%s", w->s->spec.name,
 				    w->slot, target);
 	if (w->s->id == NULL) {
 		char *id = arena_alloc(a, ID_LEN + 1);

@@ -1,5 +1,6 @@
-/* rescue.c - see docker_impl.h. The guard is told each step through a pipe, and
- * acts on the last one when the pipe ends, however the command has ended. */
+/* rescue.c - see docker_impl.h. The guard receives each step through a pipe,
+ * and acts on the last one when the pipe ends, however the command has
+ * ended. */
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -75,7 +76,7 @@ rescue_start(struct migration *m, struct err *e)
 }
 
 void
-rescue_tell(const struct migration *m, enum step step)
+rescue_print(const struct migration *m, enum step step)
 {
 	(void)!write(m->guard, &(char){ (char)step }, 1); /* it was killed */
 }

@@ -312,19 +312,19 @@ switch_over(struct taking *t, struct err *e)
 	r = r ?: project_note(m, e) ?: record_store(m, e);
 	if (r < 0)
 		return r;
-	rescue_tell(m, STEP_STOPPED);
+	rescue_print(m, STEP_STOPPED);
 	fprintf(m->cli->err, "Stopping %s in Docker\n", m->stack);
 	r = project_stop(m, &m->next, e) ?: copy_rest(m, e);
 	if (r < 0)
 		return r;
-	rescue_tell(m, STEP_COPIED);
+	rescue_print(m, STEP_COPIED);
 	r = copy_commit(m, e) ?: promote_all(m, e);
 	if (r < 0)
 		return r;
-	rescue_tell(m, STEP_NONE);
+	rescue_print(m, STEP_NONE);
 	r = stack_send(m->cli, m->p, &t->f, false, &t->body, e);
 	if (r == -EINVAL || r == -EEXIST || r == -ENOENT)
-		rescue_tell(m, STEP_COPIED);
+		rescue_print(m, STEP_COPIED);
 	else if (r < 0)
 		err_wrap(e, r,
 			 "%s is stopped in Docker, and may not be running "
@@ -374,7 +374,7 @@ follow(struct taking *t)
 	if (rc != CLI_FAILED)
 		return rc;
 	if (!was_moved && !has_started(m) && ours_remove_stack(m, &e) == 0)
-		rescue_tell(m, STEP_PLACED);
+		rescue_print(m, STEP_PLACED);
 	else
 		fprintf(m->cli->err,
 			"%s stays stopped in Docker, because its data may have "

@@ -385,7 +385,7 @@ const struct command image_commands[] = {
 		FILTER(0, "until, label, label! and dangling"), DO_NOT_ASK),
 	  0, 0, 0, cmd_image_prune },
 	{ "image rm", "image remove, rmi", "[OPTIONS] IMAGE [IMAGE...]",
-	  "Remove tags, and each image with its last tag",
+	  "Remove tags; an image is deleted when its last tag is removed",
 	  "swarm image rm nginx:1.27", FLAG_ARRAY(rm_flags), 1, ARGS_MANY, 0,
 	  cmd_image_rm },
 	{ 0 },

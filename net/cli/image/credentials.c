@@ -20,7 +20,7 @@
 /* The user name with which a helper keeps an identity token. */
 #define TOKEN_USER "<token>"
 
-/* What Docker's client calls the registry. */
+/* Returns the registry's name in Docker's client. */
 static const char *
 key_of(const char *registry)
 {
@@ -171,8 +171,8 @@ ask_helper(const char *name, const char *registry, struct arena *a,
 }
 
 static int
-tell_helper(const char *name, const char *registry,
-	    const struct registry_auth *login, struct err *e)
+send_to_helper(const char *name, const char *registry,
+	       const struct registry_auth *login, struct err *e)
 {
 	bool token = !str_empty(login->identity_token);
 	json_t *o = json_object();
@@ -250,7 +250,7 @@ credentials_store(const char *registry, const struct registry_auth *login,
 	helper = helper_of(config, registry);
 	*ret_file = helper == NULL ? path : NULL;
 	if (helper != NULL)
-		r = tell_helper(helper, registry, login, e);
+		r = send_to_helper(helper, registry, login, e);
 	/* With a helper, an empty entry says that there is a login. */
 	if (r == 0)
 		r = set_entry(config, path, registry,

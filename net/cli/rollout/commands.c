@@ -39,8 +39,8 @@ start(struct cli *cli, const struct parsed *p, struct package *all)
 	    rollout_show_changes(cli, true, &changes) != CLI_OK)
 		return CLI_FAILED;
 	if (flag_bool(p, "dry-run")) {
-		fputs("There is a file for each node, and the upgrade can "
-		      "start.\n",
+		fputs("Dry run: the given packages cover every node, so the "
+		      "upgrade can start.\n",
 		      cli->out);
 		return CLI_OK;
 	}

@@ -142,7 +142,7 @@ rollout_watch(struct cli *cli, const struct parsed *p, const char *kind)
 				  ? "swarm upgrade status"
 				  : "swarm node reboot --status";
 	struct watch w = {
-		{ cli, poll_rollout, see, .patience_ns = ROLLOUT_PATIENCE_NS,
+		{ cli, poll_rollout, see, .max_outage_ns = ROLLOUT_TIMEOUT_NS,
 		  .absence = "no manager responds during this restart" },
 		kind,
 		.is_quiet = flag_bool(p, "quiet")

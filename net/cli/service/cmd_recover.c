@@ -16,11 +16,11 @@
 enum { TASK, NODE, STATE, WRITTEN, FILES, NODE_ID };
 
 static const struct column columns[] = {
-	[TASK] = { "Task", "TASK" },
-	[NODE] = { "Node", "NODE" },
-	[STATE] = { "State", "STATE" },
-	[WRITTEN] = { "Written", "LAST WRITTEN" },
-	[FILES] = { "Files", "FILES" },
+	[TASK] = { "Task", "TASK", NULL, 0 },
+	[NODE] = { "Node", "NODE", NULL, 0 },
+	[STATE] = { "State", "STATE", NULL, 0 },
+	[WRITTEN] = { "Written", "LAST WRITTEN", NULL, 0 },
+	[FILES] = { "Files", "FILES", NULL, 0 },
 	[NODE_ID] = { "NodeID", "NODE ID", NULL, COLUMN_EXTRA },
 };
 

@@ -46,7 +46,7 @@ line_of(struct cli *cli, const json_t *row)
 }
 
 static void
-say_once(struct route_wait *r, struct wait *w, const char *line)
+print_once(struct route_wait *r, struct wait *w, const char *line)
 {
 	if (w->now_ns - r->began_ns < SAY_NS || str_eq(line, r->said))
 		return;
@@ -73,7 +73,7 @@ judge(struct route_wait *r, struct wait *w, const json_t *list,
 			"%s; see: swarm problems",
 			line_of(w->cli, failed != NULL ? failed : waits));
 	if (waits != NULL)
-		say_once(r, w, line_of(w->cli, waits));
+		print_once(r, w, line_of(w->cli, waits));
 	if (failed != NULL || waits != NULL ||
 	    (warns != NULL && !is_late && w->now_ns - r->began_ns < SETTLE_NS))
 		return WAIT_RUNNING;

@@ -162,7 +162,7 @@ find_run(const json_t *answer, int64_t number)
 }
 
 static void
-say_once(struct waiting *w, const char *text)
+print_once(struct waiting *w, const char *text)
 {
 	if (w->quiet || str_empty(text) || str_eq(text, w->said))
 		return;
@@ -180,14 +180,14 @@ judge(struct waiting *w, const json_t *run, struct arena *a)
 	int64_t code = tree_i64(run, "ExitCode");
 
 	if (str_eq(result, "running")) {
-		say_once(w, str_empty(reason)
-				    ? arena_printf(a, "%s is running", it)
-				    : reason);
+		print_once(w, str_empty(reason)
+				      ? arena_printf(a, "%s is running", it)
+				      : reason);
 		return WAIT_RUNNING;
 	}
 	if (str_eq(result, "succeeded")) {
-		say_once(w, arena_printf(a, "%s succeeded after %s", it,
-					 duration_text(a, run)));
+		print_once(w, arena_printf(a, "%s succeeded after %s", it,
+					   duration_text(a, run)));
 		return CLI_OK;
 	}
 	(void)cli_fail(w->wait.cli, "%s %s: %s; see: swarm service logs %s", it,

@@ -30,9 +30,9 @@ check_site(struct site_log *s, struct err *e)
 		       s->site.host);
 }
 
-/* An empty log must not look as if nobody had come. */
+/* An empty log must not look as if there had been no visitors. */
 static int
-tell_level(struct cli *cli, struct err *e)
+report_level(struct cli *cli, struct err *e)
 {
 	json_auto_t *self = NULL;
 	json_t *cluster = NULL;
@@ -78,7 +78,7 @@ site_log_init(struct site_log *s, struct cli *cli, const struct parsed *p,
 	if (!str_eq(tail, "all"))
 		s->held = mem_new((s->held_cap + 1) * sizeof(*s->held));
 	rc = check_site(s, e);
-	return rc != 0 ? rc : tell_level(cli, e);
+	return rc != 0 ? rc : report_level(cli, e);
 }
 
 void

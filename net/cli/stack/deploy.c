@@ -230,7 +230,7 @@ stack_prepare_images(struct cli *cli, const struct parsed *p, bool builds,
 	if (r == 0 && !stack_options(p)->is_project)
 		r = stack_check_service_name(cli, p, f, e);
 	if (r == 0)
-		r = docker_check_beside(cli, p, f, a, e);
+		r = docker_check_coexistence(cli, p, f, a, e);
 	if (r == 0)
 		r = encrypted_check_hosts(cli, &f->stack, e);
 	if (r == 0 && builds && flag_bool(p, "build"))

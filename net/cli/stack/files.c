@@ -118,11 +118,10 @@ files_read_archive(struct cli *cli, const char *path, struct files_archive *ret,
 		return err_set(e, -errno, "cannot open the archive %s: %s",
 			       path, strerror(errno));
 	if (is_stdin && cli->in_tty)
-		return err_set(
-			e, -EINVAL,
-			"--archive - reads a tar, but standard input is a "
-			"terminal: pipe \"git archive HEAD\" into it, and "
-			"give ssh no -t");
+		return err_set(e, -EINVAL,
+			       "--archive - reads a tar, but standard input is "
+			       "a terminal: pipe \"git archive HEAD\" into it, "
+			       "and run ssh without -t");
 	files_prepare_archive();
 	r = tar_tree_read(read_source, &s, spare, &ret->tree, e);
 	spare = (struct tar_spare){ 0 };

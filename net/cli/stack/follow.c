@@ -20,7 +20,7 @@
 #define REDRAW_MS 400
 #define FRAME_HEAD 8 /* bytes before each piece of a log */
 
-/* What was printed about a service, without a terminal. */
+/* The last output about a service, without a terminal. */
 struct line {
 	const char *id, *said;
 	const char *schedule;
@@ -307,7 +307,7 @@ show(struct follower *f, const struct deployment *d)
 /* ---- the end ------------------------------------------------------------- */
 
 static void
-put_afterword(struct follower *f, const struct deployment *d)
+put_closing_notes(struct follower *f, const struct deployment *d)
 {
 	struct cli *cli = f->wait.cli;
 
@@ -336,7 +336,7 @@ put_success(struct follower *f, const struct deployment *d, struct err *e)
 		return r;
 	if (!str_empty(d->warning))
 		say(f, arena_printf(&cli->arena, "Warning: %s", d->warning));
-	put_afterword(f, d);
+	put_closing_notes(f, d);
 	for (uint32_t i = 0; i < d->services.count; i++)
 		for (uint32_t k = 0; k < all.count; k++)
 			if (str_eq(all.v[k].head.id, d->services.v[i].id))
@@ -422,7 +422,7 @@ put_log(struct follower *f)
 static int
 put_failure(struct follower *f, const struct deployment *d, const char *outcome)
 {
-	put_afterword(f, d);
+	put_closing_notes(f, d);
 	(void)fflush(f->wait.cli->out);
 	(void)cli_fail(f->wait.cli, "%s", str_or(f->failure->cause, ""));
 	put_log(f);
@@ -505,7 +505,7 @@ poll_record(struct wait *w, struct err *e)
 		return put_success(f, &d, e);
 	if (d.result == ENTRY_RUNNING && !w->is_late)
 		return WAIT_RUNNING;
-	put_afterword(f, &d);
+	put_closing_notes(f, &d);
 	if (d.result == ENTRY_OVERTAKEN)
 		return cli_fail(w->cli,
 				"a newer change superseded this one before it "

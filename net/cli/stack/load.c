@@ -502,7 +502,7 @@ convert(struct stack_files *f, struct arena *a, struct strings *notices,
  * customers.
  */
 static void
-tell_of_shared_variables(const struct compose_input *in, struct arena *a,
+warn_of_shared_variables(const struct compose_input *in, struct arena *a,
 			 struct strings *notices)
 {
 	const struct loading *l = in->ctx;
@@ -552,7 +552,7 @@ stack_read(struct cli *cli, const struct parsed *p, struct arena *a,
 	if (r == 0)
 		r = convert(ret, a, &notices, e);
 	if (r == 0)
-		tell_of_shared_variables(in, a, &notices);
+		warn_of_shared_variables(in, a, &notices);
 	if (ret->archive.tree == NULL && deploys(p))
 		ret->stack.origin = in->project->origin;
 	ret->base = base_of(in->ctx, ret->stack.name);
@@ -697,8 +697,9 @@ stack_check_same_project(struct cli *cli, const struct parsed *p,
 	return 0;
 }
 
-/* Services that the file lacks may be from another file with the same "name:".
- */
+/* Services that are not in the file may be from another file with the same
+ *
+ * "name:". */
 static int
 check_no_others(const struct stack_files *f, struct err *e)
 {

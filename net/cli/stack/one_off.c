@@ -302,8 +302,9 @@ ask_for_profile(struct asking *q, struct err *e)
 		r = ask_for_undeployed(q, s, &a, e);
 	if (r == -ENOENT)
 		return err_wrap(e, r,
-				"service %s needs an object that only a "
-				"deployment with its --profile creates",
+				"service %s needs a network, secret or config "
+				"that does not exist yet (deploy with the "
+				"service's --profile first)",
 				q->service);
 	return r;
 }
@@ -413,7 +414,7 @@ choose_task(const json_t *tasks, const char *service_id, uint64_t slot)
 }
 
 static void
-say_which(struct cli *cli, const char *service, const json_t *task)
+print_task(struct cli *cli, const char *service, const json_t *task)
 {
 	const char *place = tree_str(task, "NodeID");
 
@@ -455,7 +456,7 @@ find_container(struct cli *cli, const struct parsed *p, const char *stack,
 				       ? "has no running task with this --index"
 				       : "has no running task");
 	if (!flag_bool(p, "quiet"))
-		say_which(cli, tree_str(s, "Spec.Name"), t);
+		print_task(cli, tree_str(s, "Spec.Name"), t);
 	*ret = arena_strdup(&cli->arena,
 			    tree_str(t, "Status.ContainerStatus.ContainerID"));
 	return 0;

@@ -278,7 +278,7 @@ gather(void *ctx, const char *path, const struct site_filter *filter,
 	struct gathering g = { c->archive, path, c->project, filter,
 			       .a = c->a };
 	const char *writer =
-		c->archive == NULL && !strings_has(&filter->hollow, "")
+		c->archive == NULL && !strings_has(&filter->emptied, "")
 			? writer_of(path, c->a)
 			: NULL;
 	int r;
@@ -291,7 +291,7 @@ gather(void *ctx, const char *path, const struct site_filter *filter,
 			   : add_file(&g, "", e);
 	for (uint32_t i = 0; r == 0 && i < g.parcel.files.count; i++)
 		if (g.parcel.files.v[i].kind == PARCEL_FOLDER &&
-		    !strings_has(&filter->hollow, g.parcel.files.v[i].path))
+		    !strings_has(&filter->emptied, g.parcel.files.v[i].path))
 			r = add_contents(&g, g.parcel.files.v[i].path, e);
 	map_fini(&g.inodes);
 	g.parcel.is_large = g.bytes >= SECRET_BYTES_MAX ||
@@ -441,21 +441,23 @@ stack_site(struct cli *cli, struct stack_files *f, struct arena *a,
 	const struct service_list *before = &f->in.project->deployed;
 	const struct client c = { cli, f->archive.tree,
 				  compose_folder(&f->in, a), f, a };
-	bool is_older = false, lacks_large = false, lacks_merge = false;
+	bool is_older = false, is_missing_large = false,
+	     is_missing_merge = false;
 	json_t *info = NULL;
 	int r = cli_get(cli, "/info", &info, e)
 			?: release_is_older(cli, RELEASE_0_4, &is_older, e);
 
-	r = r ?: release_is_older(cli, RELEASE_0_5, &lacks_large, e);
-	r = r ?: release_is_older(cli, RELEASE_0_6, &lacks_merge, e);
+	r = r ?: release_is_older(cli, RELEASE_0_5, &is_missing_large, e);
+	r = r ?: release_is_older(cli, RELEASE_0_6, &is_missing_merge, e);
 	*ret = (struct site){ .deployed = { before->v, before->count },
 			      .is_archive = c.archive != NULL,
 			      .look = look,
 			      .is_folder = is_folder,
 			      .gather = gather,
-			      .make_image = lacks_large ? NULL : make_image,
+			      .make_image =
+				      is_missing_large ? NULL : make_image,
 			      .ask = ask,
-			      .merges = !lacks_merge,
+			      .merges = !is_missing_merge,
 			      .ctx = arena_dup(a, &c, sizeof(c)) };
 	if (r == 0 && str_starts(cli->host, "unix://") && c.archive == NULL)
 		ret->node_id = arena_strdup(a, tree_str(info, "Swarm.NodeID"));

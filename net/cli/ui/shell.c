@@ -150,7 +150,7 @@ talk(struct shell *sh)
 }
 
 static void
-tell_end(const struct shell *sh, const char *path)
+report_end(const struct shell *sh, const char *path)
 {
 	char text[ERR_MSG_MAX + 64];
 	int code = 0;
@@ -186,7 +186,7 @@ ui_shell(struct ui_visit *v, const char *container, const char *key)
 		(void)tell(&sh, FRAME_DATA, sh.s.first.p, sh.s.first.len);
 		take_frames(&sh);
 		talk(&sh);
-		tell_end(&sh, path);
+		report_end(&sh, path);
 		(void)close(sh.s.fd);
 	}
 	(void)tell(&sh, FRAME_CLOSE, NULL, 0);

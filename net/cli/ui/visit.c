@@ -202,8 +202,8 @@ answer(struct ui_visit *v, const struct http_head *h)
 	if (status != 200)
 		return send_error(v, status, why) && !h->has_body &&
 		       h->keep_alive;
-	forking_tell(v->door_fd,
-		     v->token != NULL ? FORKING_KNOWN : FORKING_BUSY);
+	forking_notify(v->door_fd,
+		       v->token != NULL ? FORKING_KNOWN : FORKING_BUSY);
 	r = asked.op != 0 ? ui_check_role(v->cli, asked.op, &e) : 0;
 	if (r < 0)
 		return send_error(v, status_of(r), e.msg) && h->keep_alive;
@@ -246,7 +246,7 @@ take_event(struct ui_visit *v)
 	if (r < 0 || got.event != HTTP_GOT_HEAD)
 		return r == 0;
 	stays = answer(v, http_parser_head(v->io.parser));
-	forking_tell(v->door_fd, FORKING_WAITS);
+	forking_notify(v->door_fd, FORKING_WAITS);
 	arena_fini(&v->cli->arena);
 	arena_init(&v->cli->arena);
 	return stays;

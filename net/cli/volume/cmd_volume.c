@@ -357,7 +357,8 @@ cmd_volume_rm(struct cli *cli, const struct parsed *p)
 static const struct flag create_flags[] = {
 	LATER("availability", 0, FLAG_STRING),
 	PRESET("driver", 'd', FLAG_STRING, "local",
-	       "Only the default is supported; for a file server, see --opt"),
+	       "Volume driver; only the default is supported. For a file "
+	       "server, see --opt"),
 	LATER("group", 0, FLAG_STRING),
 	TYPED("label", 0, FLAG_LIST, NULL, "Set the label KEY=VALUE",
 	      label_check),

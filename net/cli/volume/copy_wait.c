@@ -47,8 +47,8 @@ copy_start(struct cli *cli, const char *path, const char **ret_id,
 
 /* Returns the result of the poll. */
 static int
-go_on(struct watch *w, const char *what, uint64_t done, uint64_t total,
-      struct err *e)
+show_progress(struct watch *w, const char *what, uint64_t done, uint64_t total,
+	      struct err *e)
 {
 	struct cli *cli = w->wait.cli;
 	struct arena *a = &cli->arena;
@@ -112,10 +112,10 @@ poll_point(struct wait *wait, struct err *e)
 		done += all.v->snapshots.v[i].done_bytes;
 		total += all.v->snapshots.v[i].size_bytes;
 	}
-	return go_on(w,
-		     arena_printf(a, "creating restore point %s",
-				  point_name(all.v, a)),
-		     done, total, e);
+	return show_progress(w,
+			     arena_printf(a, "creating restore point %s",
+					  point_name(all.v, a)),
+			     done, total, e);
 }
 
 static int
@@ -146,12 +146,12 @@ poll_fill(struct wait *wait, struct err *e)
 	if (f.phase == FILL_ENDED)
 		return conclude(w, &fill_type, &f, f.err, e);
 	if (!str_empty(f.waits))
-		return go_on(
+		return show_progress(
 			w, arena_printf(&cli->arena, "waiting for %s", f.waits),
 			0, 0, e);
-	return go_on(w, doing[f.phase],
-		     f.phase <= FILL_COPYING ? f.done_bytes : 0, f.total_bytes,
-		     e);
+	return show_progress(w, doing[f.phase],
+			     f.phase <= FILL_COPYING ? f.done_bytes : 0,
+			     f.total_bytes, e);
 }
 
 static int

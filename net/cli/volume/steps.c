@@ -54,7 +54,8 @@ put_move(const json_t *move, struct arena *a, struct buf *to)
 	else
 		buf_printf(to, "copying to %s, pass %lld: %s of %s\n", host,
 			   (long long)tree_i64(move, "Round") +
-				   (tree_i64(move, "Done") < total),
+					   (tree_i64(move, "Done") < total)
+				   ?: 1,
 			   text_size(a, tree_i64(move, "Done")),
 			   text_size(a, total));
 	return total + tree_i64(move, "Done") > 0 && str_eq(phase, "copying");

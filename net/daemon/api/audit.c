@@ -123,7 +123,7 @@ queue(struct daemon *d, const struct audit_record *r)
 		o->d = d;
 		ev_init(&o->timer, on_rested);
 	}
-	fits = o->waiting.count < WAITING_MAX / (audit_is_deed(r) ? 1 : 2);
+	fits = o->waiting.count < WAITING_MAX / (audit_had_effect(r) ? 1 : 2);
 	if (fits)
 		audit_append(&o->waiting, r, &o->arena);
 	o->lost += !fits;

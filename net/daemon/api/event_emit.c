@@ -24,8 +24,8 @@ event_emit_container(struct daemon *d, const char *container_id,
 
 /* id: what the event is about, NULL: the image; name: NULL: the same. */
 static void
-tell_image(struct daemon *d, const char *action, const char *image_id,
-	   const char *id, const char *name, const struct kvs *labels)
+report_image(struct daemon *d, const char *action, const char *image_id,
+	     const char *id, const char *name, const struct kvs *labels)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	struct api_event n = { .type = "image",
@@ -48,13 +48,13 @@ event_emit_image(struct daemon *d, const char *action, const char *id,
 
 	/* It may have been removed meanwhile. */
 	if (images_find(d->images, ref, &a, &image, &ignored) == 0)
-		tell_image(d, action, image.id, id, name, &image.labels);
+		report_image(d, action, image.id, id, name, &image.labels);
 }
 
 static void
 on_lost(void *ctx, const char *action, const char *id, const struct kvs *labels)
 {
-	tell_image(ctx, action, id, NULL, NULL, labels);
+	report_image(ctx, action, id, NULL, NULL, labels);
 }
 
 void

@@ -1,7 +1,7 @@
 /* volumes.c - requests about the volumes of this host. */
 #include <errno.h>
 
-#include "core/api/beside.h"
+#include "core/api/compose_client.h"
 #include "exec/mount/volumes_api.h"
 #include "net/daemon/api/api.h"
 #include "core/base/str.h"
@@ -31,7 +31,7 @@ is_of_stack(void *ctx, const struct kvs *labels)
 {
 	const struct state *state = node_state(((struct daemon *)ctx)->node);
 
-	return state != NULL && beside_stack(state, labels) != NULL;
+	return state != NULL && compose_client_stack(state, labels) != NULL;
 }
 
 static void

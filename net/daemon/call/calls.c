@@ -187,7 +187,7 @@ calls_start(struct daemon *d, const struct call_order *o, call_done_fn *done)
 }
 
 void
-calls_tell_node(struct daemon *d, const struct call_result *r)
+calls_notify_node(struct daemon *d, const struct call_result *r)
 {
 	inbox_add(&d->inbox, EVENT_RESULT, .result = r);
 }

@@ -15,7 +15,7 @@ struct trust_order;
 typedef void call_done_fn(struct daemon *d, const struct call_result *r);
 void calls_start(struct daemon *d, const struct call_order *o,
 		 call_done_fn *done);
-call_done_fn calls_tell_node;
+call_done_fn calls_notify_node;
 
 /* The child: "swarm COMMAND RUN PROGRAM". */
 bool calls_have(const char *command);

@@ -47,9 +47,9 @@ static int
 ask_each(const struct dial_config *dial, const struct trust_order *o,
 	 struct arena *a, const char **ret, struct err *e)
 {
-	const struct cfssl_wish w = { o->csr,
-				      { o->node_id, o->cluster_id, o->manager },
-				      o->cert };
+	const struct cfssl_request w = {
+		o->csr, { o->node_id, o->cluster_id, o->manager }, o->cert
+	};
 	const uint64_t count = o->external ? o->external->external.count : 0,
 		       first = (uint32_t)random_u64();
 	int r = err_set(e, -ENOENT, "the cluster has no external CA");

@@ -117,8 +117,8 @@ make_api(struct peer_server_config *c)
 static void
 on_known(struct peer_server_config *c)
 {
-	forking_tell(container_of(c, struct server, config)->door_fd,
-		     FORKING_KNOWN);
+	forking_notify(container_of(c, struct server, config)->door_fd,
+		       FORKING_KNOWN);
 }
 
 static int
@@ -205,7 +205,7 @@ child_image_server(int argc, char **argv)
 	if (r == 0)
 		r = confine_server(dir, &e);
 	if (r < 0) {
-		log_print(LOG_ERROR, "cannot give images to other nodes: %s",
+		log_print(LOG_ERROR, "cannot serve images to other nodes: %s",
 			  e.msg);
 		return 1;
 	}

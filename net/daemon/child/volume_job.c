@@ -1,5 +1,5 @@
 /*
- * volume_job.c - "swarm volume-job DIR" does one job
+ * volume_job.c - "swarm volume-job DIR RUN" does one job
  * (core/protocol/volume/volume_job.h) on ROOT/volumes.
  */
 #include <errno.h>

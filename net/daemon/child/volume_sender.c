@@ -1,6 +1,6 @@
 /*
- * volume_sender.c - "swarm volume-sender DIR" serves one round of a move or a
- * standby to the node at CHILD_OUT. Its order lists what the leader offers to
+ * volume_sender.c - "swarm volume-sender DIR RUN" serves one round of a move or
+ * a standby to the node at CHILD_OUT. Its order lists what the leader offers to
  * that node. After status 0, the connection can serve another round.
  */
 #include <errno.h>
@@ -203,7 +203,7 @@ add_volume(struct round *w, const struct volume_order *o, bool last,
 }
 
 static int
-run(struct round *w, bool mirrors)
+send_round(struct round *w, bool mirrors)
 {
 	const struct mirror_sender *c = &w->config;
 	int r = mirrors ? confine_mirror_sender(c->data, c->catalogs, c->count,
@@ -263,7 +263,7 @@ serve(struct round *w)
 			       asks[i].is_standby ? &live : NULL) < 0)
 			return answer(w->stream, VOLUME_REFUSED, w->e.msg);
 	}
-	return count < 0 ? count : run(w, asks[0].is_standby);
+	return count < 0 ? count : send_round(w, asks[0].is_standby);
 }
 
 int
@@ -286,7 +286,8 @@ volume_send_still(const char *dir, const struct volume_orders *orders,
 		o.peer = COPY_HERE;
 		r = add_volume(w, &o, false, &copy);
 	}
-	return r < 0 ? answer(s, VOLUME_REFUSED, w->e.msg) : run(w, true);
+	return r < 0 ? answer(s, VOLUME_REFUSED, w->e.msg)
+		     : send_round(w, true);
 }
 
 /* The receiver reports what fails. */

@@ -10,12 +10,12 @@ import time
 import psycopg2
 
 VERSION = sys.argv[1]
-PATIENCE_S = 50
+TIMEOUT_S = 50
 
 
 def sql(text):
     """Waits for a database that restarts."""
-    end = time.monotonic() + PATIENCE_S
+    end = time.monotonic() + TIMEOUT_S
     while True:
         try:
             with contextlib.closing(psycopg2.connect(

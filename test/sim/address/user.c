@@ -117,7 +117,7 @@ rest(struct world *w)
 	return NULL;
 }
 
-/* ---- harms --------------------------------------------------------------- */
+/* ---- incidents ---------------------------------------------------------- */
 
 static const char *
 unplug_others(struct world *w)
@@ -156,7 +156,7 @@ break_hook(struct world *w)
 	return names[ROUTED];
 }
 
-static const struct harm harms[] = {
+static const struct incident incidents[] = {
 	{ "address-at-risk", unplug_others },
 	{ "address-down", unplug_all },
 	{ "address-conflict", add_stranger },
@@ -178,5 +178,5 @@ const struct model address_model = {
 	.host_died = segment_host_died,
 	.heal = segment_heal,
 	.rest = rest,
-	.harms = harms,
+	.incidents = incidents,
 };

@@ -10,8 +10,8 @@
  *               cluster that is restored with the same identity, and otherwise
  *               only by a user's command. None deletes another's backups, and
  *               the real cluster never restores those of a rehearsal.
- *  lapse        If a volume with a schedule has no recent and sound backup, the
- *               problems say so. They call no recent one too old.
+ *  lapse        If a volume with a schedule has no recent and sound backup, a
+ *               problem is listed. No recent backup is reported as too old.
  *  recovery     After the loss of all hosts, each sound backup comes back, and
  *               no task runs without it.
  *  undone       Unless a user names it, no backup is restored that has writes
@@ -63,7 +63,7 @@ struct targets {
 	struct arena arena; /* has all that this folder allocates */
 	struct target directory, remote;
 	uint64_t last_serial, last_cluster;
-	uint64_t heir; /* the cluster that may take a target from another */
+	uint64_t successor; /* the cluster that may take over a target */
 };
 
 struct target *target_named(struct world *w, const char *repository);
@@ -109,7 +109,7 @@ const char *restic_play(struct program *p);
 
 /* ---- rules.c ------------------------------------------------------------- */
 
-/* What a job has to store or to bring at least. */
+/* The minimum that a job has to store or to restore. */
 struct assurance {
 	const char *job_id;
 	struct files files;
@@ -137,7 +137,7 @@ void restore_resume(struct host *h);
 /* ---- stale.c ------------------------------------------------------------- */
 
 struct stale {
-	struct host *host; /* that is to be set back; NULL: none suits */
+	struct host *host; /* that is to be reverted; NULL: none suits */
 	struct volume_fact copy;
 	/* The backups between these serials have more than the copy. */
 	uint64_t after, until;

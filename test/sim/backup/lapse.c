@@ -1,5 +1,5 @@
-/* lapse.c - harms the backups of a cluster at rest, and lets hours pass without
- * a user. */
+/* lapse.c - damages the backups of a cluster at rest, and lets hours pass
+ * without a user. */
 #include "core/base/str.h"
 #include "test/sim/backup/backup.h"
 #include "test/sim/backup/hooks.h"
@@ -65,16 +65,17 @@ update_blindly(struct world *w, struct target *t)
 bool
 backup_try_lapse(struct world *w)
 {
-	static void (*const harms[])(struct world * w, struct target * t) = {
+	static void (*const incidents[])(struct world * w,
+					 struct target * t) = {
 		take_away, unmount, damage_all, remove_target, update_blindly,
 	};
-	const uint64_t at = dice(w, ARRAY_LEN(harms));
+	const uint64_t at = dice(w, ARRAY_LEN(incidents));
 	const int64_t since = backup_true_time(w);
 
 	if (admin_leader(w) == NULL)
 		return false;
 	world_trace(w, "harm %d comes to the backups", (int)at);
-	harms[at](w, target_named(w, w->backups->where));
+	incidents[at](w, target_named(w, w->backups->where));
 	pass(w, LAPSE_NS);
 	if (!w->failed)
 		backup_check_lapse(w, since);

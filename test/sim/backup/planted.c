@@ -8,7 +8,7 @@
 WRAP(void, capture_step, struct job_turn *t)
 {
 	if (planted_bug == BUG_NO_STOP && t->j->policy.mode == BACKUP_STOP)
-		jobs_go_on(t);
+		jobs_advance(t);
 	else
 		__real_capture_step(t);
 }
@@ -17,7 +17,7 @@ WRAP(void, restic_step, struct job_turn *t)
 {
 	if (planted_bug == BUG_HALF_RESTORED && t->j->verb == BACKUP_RESTORE &&
 	    t->task != NULL && t->task->status.state == TASK_FAILED)
-		jobs_go_on(t);
+		jobs_advance(t);
 	else
 		__real_restic_step(t);
 }

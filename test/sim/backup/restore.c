@@ -53,7 +53,7 @@ upload(struct host *h, struct bytes all, size_t from, size_t to)
 	must(h, (struct question){ OP_BACKUP_UPLOAD, .body = buf_cstr(&body) });
 }
 
-/* The log begins anew, and the tables know no later write. */
+/* The log starts over, and the tables know no later write. */
 static void
 forget_cluster(struct world *w)
 {
@@ -85,7 +85,7 @@ restore_cluster(struct host *h, bool new_identity)
 
 	forget_cluster(w);
 	if (!new_identity)
-		w->backups->targets->heir = w->backups->cluster;
+		w->backups->targets->successor = w->backups->cluster;
 	buf_put(&all, state.p, state.len);
 	backup_digest(&all, digest);
 	world_run(w, w->us + BOOT_S * US_PER_S);

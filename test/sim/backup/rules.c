@@ -62,7 +62,7 @@ flaw_of(struct world *w, const struct backup_job *j, const struct program *p)
 	if (p->snapshot->files.torn)
 		return "is not of one instant";
 	if (!copies_contain(w, p->snapshot->files, promise_of(w, j).files) &&
-	    !rules_turns(w, j->of.name)->is_set_back)
+	    !rules_turns(w, j->of.name)->is_reverted)
 		return "lacks earlier writes";
 	return NULL;
 }
@@ -93,7 +93,7 @@ is_undone(struct world *w, const struct backup_job *j, const struct snapshot *s)
 	return t->returned_in != 0 && t->returned_in == t->by_user &&
 	       s->is_good && s->good_in < t->returned_in && j->at == 0 &&
 	       str_empty(j->snapshot) &&
-	       str_eq(s->volume_id, j->of.volume_id) && !t->is_set_back &&
+	       str_eq(s->volume_id, j->of.volume_id) && !t->is_reverted &&
 	       copies_contain(w, s->files, t->returned_to) &&
 	       !copies_contain(w, t->returned_to, s->files);
 }
@@ -207,7 +207,7 @@ backup_check_write(struct program *p)
 	struct target *t = p->target;
 
 	if (t->writer != 0 && t->writer != p->cluster &&
-	    p->cluster != w->backups->targets->heir)
+	    p->cluster != w->backups->targets->successor)
 		world_fail(w,
 			   "one cluster: %s writes to the target of another "
 			   "cluster",

@@ -62,7 +62,7 @@ stale_prepare(struct world *w, struct stale *ret)
 	snapshots_take(h);
 	mounts_write(h);
 	world_run(w, w->us + NOTICE_S * US_PER_S);
-	if (!lineages_lacks_known(w, &old))
+	if (!lineages_is_missing_known(w, &old))
 		return;
 	*ret = (struct stale){ h, old.fact,
 			       .after = w->backups->targets->last_serial };

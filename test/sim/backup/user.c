@@ -11,7 +11,7 @@
 
 #define ADVICE_US (2 * US_PER_S)
 #define STEP_US (100 * US_PER_MS)
-#define PATIENCE_US (120 * US_PER_S)
+#define TIMEOUT_US (120 * US_PER_S)
 #define TEXT(w, ...) arena_printf(backup_arena(w), __VA_ARGS__)
 
 static const struct state *
@@ -38,7 +38,7 @@ int
 backup_ask(struct host *h, struct question q)
 {
 	struct world *w = h->w;
-	const uint64_t until_us = w->us + PATIENCE_US;
+	const uint64_t until_us = w->us + TIMEOUT_US;
 
 	if (w->failed || !host_answers(h))
 		return -1;
@@ -283,7 +283,7 @@ needs_user(struct world *w, const struct backup_job *j)
 
 /* Returns a job that has not ended, or NULL. */
 static const char *
-tend_jobs(struct world *w)
+maintain_jobs(struct world *w)
 {
 	struct object_span all = state_all(tables(w), OBJECT_BACKUP_JOB);
 	const char *why = NULL;
@@ -311,12 +311,12 @@ tend_jobs(struct world *w)
 void
 backup_await_jobs(struct world *w)
 {
-	const uint64_t until_us = w->us + 2 * PATIENCE_US;
+	const uint64_t until_us = w->us + 2 * TIMEOUT_US;
 	const char *why = NULL;
 
 	for (int quiet = 0; quiet < 3 && !w->failed;) {
 		world_run(w, w->us + 5 * STEP_US);
-		why = admin_leader(w) != NULL ? tend_jobs(w) : "no leader";
+		why = admin_leader(w) != NULL ? maintain_jobs(w) : "no leader";
 		quiet = why == NULL ? quiet + 1 : 0;
 		if (why != NULL && w->us > until_us)
 			world_fail(w, "the backups do not end: %s", why);
@@ -380,7 +380,7 @@ repeat_failed(struct world *w)
 			r.volume = s->of.name;
 		r.options.accepts = strstr(why, "--accept") != NULL;
 		if (r.options.takes_over)
-			w->backups->targets->heir = w->backups->cluster;
+			w->backups->targets->successor = w->backups->cluster;
 		if (w->us >= w->backups->advice_us + ADVICE_US) {
 			w->backups->advice_us = w->us;
 			start_job(w, r);
@@ -400,7 +400,7 @@ backup_rest(struct world *w)
 	target_heal(w);
 	if (!set_up(w, RARELY))
 		return "backups are not set up";
-	why = tend_jobs(w);
+	why = maintain_jobs(w);
 	if (why != NULL)
 		return why;
 	return gives_up(w) ? "a recovery has failed" : repeat_failed(w);

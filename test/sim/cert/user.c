@@ -6,8 +6,8 @@
 
 #define CA_URL "https://ca.test"
 #define WILDCARD "*.zone.org"
-#define SPARE "spare.org"	    /* no service uses it */
-#define PATIENCE_NS (25 * NS_PER_S) /* longer waits are skipped */
+#define SPARE "spare.org"	   /* no service uses it */
+#define TIMEOUT_NS (25 * NS_PER_S) /* longer waits are skipped */
 #define PAUSE_US (2 * US_PER_S)
 
 static const struct site {
@@ -211,7 +211,8 @@ on_noticed(struct world *w, void *ctx, uint64_t skipped_ns,
 }
 
 /* The leader looks at the wall clock each hour, which would take long here, and
- * when a certificate changes. All other waits have to end by themselves. */
+ * when a certificate changes. All other waits have to end without
+ * intervention. */
 static void
 show_clock(struct world *w)
 {
@@ -231,7 +232,7 @@ skip(struct world *w, int64_t ns)
 
 /* Returns whether the user has acted. */
 static bool
-tend(struct world *w, const struct site_cert *c)
+maintain(struct world *w, const struct site_cert *c)
 {
 	const int64_t now = world_wall_ns(w);
 
@@ -239,7 +240,7 @@ tend(struct world *w, const struct site_cert *c)
 		user_send(w, OP_CERT_REMOVE, SPARE, NULL);
 	else if (c->source == CERT_USER && c->pair.not_after < now + 4 * DAY_NS)
 		add_own(w, arena_strdup(&w->arena, c->name));
-	else if (!c->is_unused && c->retry_at > now + PATIENCE_NS)
+	else if (!c->is_unused && c->retry_at > now + TIMEOUT_NS)
 		skip(w, c->retry_at - now - 3 * NS_PER_S);
 	else
 		return false;
@@ -260,7 +261,7 @@ act(struct world *w)
 		return true;
 	}
 	for (size_t i = 0; i < all.count; i++)
-		if (tend(w, all.v[i]))
+		if (maintain(w, all.v[i]))
 			return true;
 	return false;
 }
@@ -353,10 +354,10 @@ trial(struct world *w)
 		skip(w, life_ns);
 }
 
-/* ---- harms --------------------------------------------------------------- */
+/* ---- incidents ---------------------------------------------------------- */
 
 static const char *
-order_in_vain(struct world *w)
+cause_failed_order(struct world *w)
 {
 	struct authority *y = w->authority;
 
@@ -368,7 +369,7 @@ order_in_vain(struct world *w)
 
 /* The first order fails if the CA has forgotten the account. */
 static const char *
-renew_in_vain(struct world *w)
+cause_failed_renewal(struct world *w)
 {
 	const struct site_cert *c;
 
@@ -394,9 +395,9 @@ let_expire(struct world *w)
 	return SPARE;
 }
 
-static const struct harm harms[] = {
-	{ "cert-missing", order_in_vain },
-	{ "cert-not-renewed", renew_in_vain },
+static const struct incident incidents[] = {
+	{ "cert-missing", cause_failed_order },
+	{ "cert-not-renewed", cause_failed_renewal },
 	{ "cert-expired", let_expire },
 	{ 0 },
 };
@@ -415,5 +416,5 @@ const struct model cert_model = {
 	.heal = ca_heal,
 	.rest = rest,
 	.trial = trial,
-	.harms = harms,
+	.incidents = incidents,
 };

@@ -3,7 +3,7 @@
  * driver that changes and moves them, containers that write, a user, and the
  * rules of core/manager/homes/homes.h as invariants.
  *
- * What a copy contains is a point in a history of writes. So the checks know
+ * The content of a copy is a point in a history of writes. So the checks know
  * whether a task finds what the one before it wrote, whatever the tables say.
  */
 #ifndef TEST_SIM_DATA_DATA_H
@@ -77,8 +77,8 @@ struct copy {
 	bool discarded;	   /* a user has asked for that */
 	uint64_t state_us; /* of its last write, or of a standby's pause */
 	bool is_clone;	   /* of another host's */
-	bool is_outdated; /* it was set back past writes that the tables know */
-	bool has_lost;	  /* a standby has taken over by itself */
+	bool is_outdated; /* it was reverted past writes that the tables know */
+	bool has_lost;	  /* a standby took over automatically */
 };
 
 /* The copies are valid until the next one is added or removed. These return
@@ -151,7 +151,7 @@ struct path_fact lineages_look(struct host *h, const struct volume_orders *job,
 const char *lineages_send(struct host *h, uint64_t inode);
 void lineages_note_known(struct world *w, const struct volume_object *o);
 void lineages_forget(struct world *w, const struct volume_object *o);
-bool lineages_lacks_known(const struct world *w, const struct copy *c);
+bool lineages_is_missing_known(const struct world *w, const struct copy *c);
 void lineages_check_mount(struct host *h, const struct container *c,
 			  const struct copy *copy);
 void lineages_check_sync(struct host *h, const struct copy *to,
@@ -174,7 +174,7 @@ bool dead_disks_outage(struct host *h, uint64_t seconds);
 
 /* ---- rules.c, tables.c --------------------------------------------------- */
 
-/* What the tasks of a volume have last seen. Replicas that share a name have
+/* The data that the tasks of a volume saw last. Replicas that share a name have
  * one for each slot, and services that are kept apart have one each. */
 struct trail {
 	const char *name;
@@ -186,7 +186,7 @@ struct trail {
 	const char *task_id, *volume_id;
 	const char *service_id; /* NULL: it does not always mount it */
 };
-/* What has happened to the volumes of a name. */
+/* The history of the volumes of a name. */
 struct turns {
 	const char *name;
 	unsigned abandons, promotes; /* requested, and not yet in the tables */
@@ -200,7 +200,7 @@ struct turns {
 	char gone_id[ID_LEN + 1];
 	uint64_t gone_epoch;
 	bool awaits_restore; /* all hosts were lost, and it has a backup */
-	bool is_set_back;    /* a disk with a copy was: lineages.c has the rule
+	bool is_reverted;    /* a disk with a copy was: lineages.c has the rule
 				then */
 };
 struct turns *rules_turns(struct world *w, const char *name);
@@ -241,7 +241,7 @@ struct data_host {
 	struct list jobs;
 	enum disk_death death;
 	uint64_t no_rounds_us; /* those of its standbys fail until then */
-	bool notified;	       /* the daemon is about to be told */
+	bool notified;	       /* the daemon is about to be notified */
 };
 struct data {
 	struct arena arena; /* has the lists and all strings */

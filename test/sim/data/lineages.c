@@ -1,7 +1,7 @@
 /*
  * lineages.c - the driver's part of core/protocol/volume/tracking.h, and the
- * rule that it is for: no task starts on a copy that lacks writes of which the
- * tables know, and no sync overwrites writes that its source lacks.
+ * rule that it is for: no task starts on a copy that is missing writes of which
+ * the tables know, and no sync overwrites writes that its source is missing.
  *
  * The checks go by the files that a copy had when it got each lineage. They
  * never compare two lineages.
@@ -100,7 +100,7 @@ lineages_forget(struct world *w, const struct volume_object *o)
 }
 
 bool
-lineages_lacks_known(const struct world *w, const struct copy *c)
+lineages_is_missing_known(const struct world *w, const struct copy *c)
 {
 	for (uint32_t i = 0; i < w->data->stamps.count; i++) {
 		const struct stamp *s = &w->data->stamps.v[i];
@@ -121,7 +121,7 @@ lineages_check_mount(struct host *h, const struct container *c,
 	if (copy->is_clone && c->service->habit == HABIT_GLOBAL)
 		return; /* it is about to become this host's own volume */
 	if (copy->is_outdated && c->had_orders &&
-	    lineages_lacks_known(h->w, copy))
+	    lineages_is_missing_known(h->w, copy))
 		world_fail(h->w,
 			   "lineage: %s: task %.5s gets %s without writes that "
 			   "the tables know of",

@@ -172,11 +172,12 @@ WRAP(bool, node_grace_is_endless, const struct state *state,
 
 /* ---- standbys ------------------------------------------------------------ */
 
-WRAP(const char *, writers_lacks_lease, const struct agent *a,
+WRAP(const char *, writers_missing_lease, const struct agent *a,
      const struct local_task *lt)
 {
-	return planted_bug == BUG_NO_LEASE ? NULL
-					   : __real_writers_lacks_lease(a, lt);
+	return planted_bug == BUG_NO_LEASE
+		       ? NULL
+		       : __real_writers_missing_lease(a, lt);
 }
 
 WRAP(uint64_t, agent_writers, const struct agent *a, const char *name,
@@ -232,7 +233,7 @@ WRAP(struct sched_node *, gather_place, struct plan *p, const struct group *g,
 WRAP(enum copy_standing, tracking_standing, const struct volume_orders *orders,
      const struct volume_report *r, const char *name)
 {
-	if (planted_bug == BUG_SET_BACK || planted_bug == BUG_SYNC_BACK)
+	if (planted_bug == BUG_REVERTED || planted_bug == BUG_SYNC_BACK)
 		return STANDING_GOOD;
 	return __real_tracking_standing(orders, r, name);
 }

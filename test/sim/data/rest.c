@@ -1,6 +1,6 @@
 /*
- * rest.c - what has to hold for data some time after the last fault: no move
- * goes on, nothing is left of one, tasks run, and drained hosts are empty.
+ * rest.c - what has to hold for data some time after the last fault: no move is
+ * in progress, nothing is left of one, tasks run, and drained hosts are empty.
  */
 #include <stdio.h>
 #include <string.h>
@@ -168,7 +168,7 @@ runs(const struct rest *r, const struct task *t)
 }
 
 static bool
-lacks_owner(const struct rest *r, const struct data_service *d)
+is_missing_owner(const struct rest *r, const struct data_service *d)
 {
 	const struct service *s =
 		state_named(r->st, OBJECT_SERVICE, str_or(d->owner, ""));
@@ -207,7 +207,7 @@ service_rest(const struct rest *r, const struct data_service *d)
 		error = str_or(error, s->update_status->message);
 	}
 	if ((good >= stay_replicas(s) && others == 0) ||
-	    (good == 0 && lacks_owner(r, d)) ||
+	    (good == 0 && is_missing_owner(r, d)) ||
 	    (error != NULL && strstr(error, "without it") == NULL &&
 	     may_wait(r, d->group)) ||
 	    (s->job != NULL && others == 0))

@@ -11,7 +11,7 @@
 #include "test/sim/point/point.h"
 #include "core/codec/strings.h"
 
-/* The rules go on through a carry. */
+/* The rules also apply during a carry. */
 static const char *
 place_of(const char *name)
 {
@@ -145,7 +145,7 @@ check_files(struct host *h, const struct container *c, const struct mounted *m,
 			   c->service->habit == HABIT_GIVES_UP;
 
 	if (!l->known || m->id == NULL || copies_contain(h->w, found, last) ||
-	    is_since(t->by_user, l) || t->is_set_back ||
+	    is_since(t->by_user, l) || t->is_reverted ||
 	    (may_give_up && is_since(t->by_event, l)))
 		return;
 	world_fail(h->w,
@@ -163,7 +163,7 @@ trail_slot(const struct container *c)
 	return c->service->habit == HABIT_SPREAD ? c->slot : 0;
 }
 
-/* A host that is cut off goes on with a task that was replaced long ago. Each
+/* A host that is cut off keeps running a task that was replaced long ago. Each
  * task of a global service has what its host has. */
 void
 rules_start(struct host *h, const struct container *c, const struct mounted *m)
@@ -192,7 +192,7 @@ rules_start(struct host *h, const struct container *c, const struct mounted *m)
 		return;
 	l->lineage = copy->files.lineage;
 	/* A replica that was removed before its start may have lost its claim,
-	 * and the next one begins anew without an event. */
+	 * and the next one starts over without an event. */
 	l->known = m->id != NULL && (habit != HABIT_SPREAD ||
 				     check_unwanted_us(h->w, c->task_id) == 0);
 	l->assigned = assigned;

@@ -1,7 +1,7 @@
 /*
- * silence.c - harms a volume of a cluster at rest, without a user who mends it.
- * Each write of a running task counts as acknowledged. If one is then missing
- * from the copy in use, or has reached no standby for long, the list of
+ * silence.c - damages a volume of a cluster at rest, without a user who repairs
+ * it. Each write of a running task counts as acknowledged. If one is then
+ * missing from the copy in use, or has reached no standby for long, the list of
  * problems has to name that volume.
  */
 #include "core/api/problems/problems.h"
@@ -103,7 +103,7 @@ stall_syncs(struct world *w, const struct victim *v)
 
 /* The snapshot may be from before the volume. */
 static void
-set_back(struct world *w, const struct victim *v)
+revert_disk(struct world *w, const struct victim *v)
 {
 	struct files acknowledged;
 
@@ -119,7 +119,7 @@ set_back(struct world *w, const struct victim *v)
 }
 
 bool
-data_try_harm(struct world *w)
+data_try_incident(struct world *w)
 {
 	struct victim v;
 
@@ -129,6 +129,6 @@ data_try_harm(struct world *w)
 	if (v.has_standby && dice(w, 3) == 0)
 		stall_syncs(w, &v);
 	else
-		set_back(w, &v);
+		revert_disk(w, &v);
 	return !w->failed;
 }

@@ -1,5 +1,5 @@
 /*
- * snapshots.c - the disk with a host's volumes is set back to a snapshot, or
+ * snapshots.c - the disk with a host's volumes is reverted to a snapshot, or
  * its volumes are cloned to another host.
  */
 #include "core/base/str.h"
@@ -30,7 +30,7 @@ put(struct host *h, const struct copy *like)
 
 	*c = *like;
 	c->inode = inode;
-	c->is_outdated = lineages_lacks_known(h->w, c);
+	c->is_outdated = lineages_is_missing_known(h->w, c);
 }
 
 void
@@ -41,11 +41,11 @@ snapshots_go_back(struct host *h)
 	host_die(h);
 	world_trace(h->w, "%s: disk: it is set back", h->name);
 	for (uint32_t i = 0; i < d->copies.count; i++)
-		rules_turns(h->w, d->copies.v[i].fact.name)->is_set_back = true;
+		rules_turns(h->w, d->copies.v[i].fact.name)->is_reverted = true;
 	data_disk_lost(h);
 	for (uint32_t i = 0; i < d->snapshot.count; i++) {
 		put(h, &d->snapshot.v[i]);
-		rules_turns(h->w, d->snapshot.v[i].fact.name)->is_set_back =
+		rules_turns(h->w, d->snapshot.v[i].fact.name)->is_reverted =
 			true;
 	}
 }

@@ -98,7 +98,7 @@ check_epoch(const struct entry *e, const struct volume_object *x,
 	/* Nothing tells a renamed home from a clone with all known writes. */
 	if (leaves && h != NULL && data_of(h)->is_clone &&
 	    state_get(e->st, OBJECT_NODE, x->node_id) == NULL) {
-		rules_turns(e->w, y->name)->is_set_back = true;
+		rules_turns(e->w, y->name)->is_reverted = true;
 		leaves = false;
 	}
 	if (y->epoch < x->epoch + leaves)
@@ -182,7 +182,7 @@ volume_changed(const struct entry *e, const struct volume_object *x,
 
 /* ---- moves --------------------------------------------------------------- */
 
-/* A disk that was lost since has no copy, and one that was set back has an
+/* A disk that was lost since has no copy, and one that was reverted has an
  * earlier one. */
 static void
 check_arrival(const struct entry *e, const struct volume_move *m,
@@ -200,7 +200,7 @@ check_arrival(const struct entry *e, const struct volume_move *m,
 					   item->next_epoch);
 	}
 	if (from != NULL && to != NULL &&
-	    !rules_turns(e->w, item->name)->is_set_back &&
+	    !rules_turns(e->w, item->name)->is_reverted &&
 	    (to->files.torn || !copies_contain(e->w, to->files, from->files)))
 		world_fail(e->w,
 			   "rule 6: the move of %s is committed, but %s lacks "
@@ -403,7 +403,7 @@ has_joined_again(const struct entry *e, const struct node_object *n)
 }
 
 /* A user who removes a node gives up the data on it that no service needs. The
- * entry of a host that has joined again goes by itself. */
+ * entry of a host that has joined again is removed automatically. */
 static void
 node_removed(const struct entry *e, const struct node_object *n)
 {

@@ -293,7 +293,7 @@ misses_unmarked(struct host *h, const char *name)
 
 		if (str_eq(o->hostname, h->name) &&
 		    (o->state == VOLUME_FOUND ||
-		     rules_turns(h->w, name)->is_set_back))
+		     rules_turns(h->w, name)->is_reverted))
 			return true;
 	}
 	return false;
@@ -409,7 +409,7 @@ is_lost(struct command *c, const struct volume_object *o)
 	struct host *h = tables_named(c->w, o->hostname);
 	const struct copy *copy = copies_live(h, o->name);
 
-	if (copy != NULL && rules_turns(c->w, o->name)->is_set_back &&
+	if (copy != NULL && rules_turns(c->w, o->name)->is_reverted &&
 	    !lineage_continues(copy->fact.lineage, o->lineage))
 		return true;
 	if (copy != NULL && o->kind == VOLUME_FOLDER)
@@ -482,7 +482,7 @@ move_to(struct command *c, const char *name, const char *to)
 
 /* A refusal advises to abandon the volume. */
 static void
-go_on_with_standby(struct command *c, const char *name)
+promote_standby(struct command *c, const char *name)
 {
 	struct object_span all = state_all_named(c->st, OBJECT_VOLUME, name);
 	const struct volume_object *o = all.v[dice(c->w, all.count)];
@@ -545,7 +545,7 @@ user_follow_advice(struct world *w, const struct service *s, const char *error)
 	    (has_lost(&c, name, on) || strstr(error, "constraints") != NULL)) {
 		send_about(&c, OP_VOLUME_ABANDON, name, on);
 	} else if (str_eq(verb, "promote") && str_empty(on)) {
-		go_on_with_standby(&c, name);
+		promote_standby(&c, name);
 	} else if (str_eq(verb, "promote") && str_eq(on, "HOST")) {
 		send_about(&c, OP_VOLUME_PROMOTE, name, host_with(w, name));
 	} else if (str_eq(verb, "promote") &&
@@ -584,7 +584,7 @@ data_follow_problems(struct world *w)
 
 		if (o == NULL || str_empty(o->node_id) || !is_lost(&c, o) ||
 		    (o->claims.count > 0 && o->state != VOLUME_FOUND &&
-		     !rules_turns(w, o->name)->is_set_back) ||
+		     !rules_turns(w, o->name)->is_reverted) ||
 		    dice(w, 3) == 0)
 			continue;
 		if (str_eq(all.v[i].kind, "data-wrong-copy"))

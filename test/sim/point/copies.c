@@ -103,7 +103,7 @@ remove_preview(struct world *w)
 }
 
 static void
-take_back(struct world *w)
+undo_change(struct world *w)
 {
 	send(w, &(struct question){ OP_STACK_RESTORE, .target = POINT_STACK });
 }
@@ -186,7 +186,7 @@ trial(struct world *w)
 static void (*const commands[])(struct world *w) = {
 	clone_volume,	clone_volume,	deploy_preview,
 	deploy_preview, deploy_preview, remove_preview,
-	take_back,	look,		NULL
+	undo_change,	look,		NULL
 };
 
 const struct model copy_model = {

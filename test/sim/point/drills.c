@@ -1,8 +1,8 @@
 /*
- * drills.c - a user who starts and cancels drills, whatever else goes on. A
- * drill that passes has restored each volume that a task of the stack had at
- * its start, and its own tasks mount none of the real ones. At rest, it has
- * left nothing.
+ * drills.c - a user who starts and cancels drills, regardless of other
+ * activity. A drill that passes has restored each volume that a task of the
+ * stack had at its start, and its own tasks mount none of the real ones. At
+ * rest, it has left nothing.
  */
 #include "core/codec/strings.h"
 #include "core/drill/drills.h"
@@ -152,7 +152,7 @@ rest(struct world *w)
 		return "the stack of a drill is left";
 	state_each (struct volume_object, o, st, OBJECT_VOLUME)
 		if (str_starts(o->name, COPY) && !str_empty(o->node_id) &&
-		    !rules_turns(w, o->name)->is_set_back)
+		    !rules_turns(w, o->name)->is_reverted)
 			return FORMAT(w, "volume %s of a drill is left",
 				      o->name);
 	return NULL;

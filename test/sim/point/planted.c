@@ -30,7 +30,7 @@ WRAP(void, due_points_step, struct controllers *m, struct plan *p)
 }
 
 WRAP(bool, carry_delays, const struct state *s, const struct point *p,
-     struct snapshot_wish *w)
+     struct snapshot_request *w)
 {
 	return planted_bug != BUG_EARLY_CARRY && __real_carry_delays(s, p, w);
 }

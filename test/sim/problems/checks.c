@@ -1,4 +1,4 @@
-/* checks.c - the driver of the checks that each node repeats, and the harms
+/* checks.c - the driver of the checks that each node repeats, and the incidents
  * that only these checks find. */
 #include "core/base/str.h"
 #include "core/protocol/host_check.h"
@@ -50,9 +50,10 @@ on_ended(struct world *w, void *ctx, uint64_t nonce)
 	const enum host_fault fault = x->host->fault;
 	struct host_check_result r = {
 		nonce,
-		.findings = { &no_runtime, fault == HOST_LACKS_RUNTIME },
+		.findings = { &no_runtime, fault == HOST_MISSING_RUNTIME },
 		.ports = { x->order.ports.v, x->order.ports.count },
-		.default_route = fault != HOST_LACKS_ROUTE ? "dev eth0" : NULL,
+		.default_route =
+			fault != HOST_MISSING_ROUTE ? "dev eth0" : NULL,
 		.misses_ingress =
 			fault == HOST_BLOCKS_PROXY && x->order.ingress != NULL,
 		.firewall = { "swarm0", .has_ufw = dice(w, 4) == 0,
@@ -88,20 +89,20 @@ checks_take_order(struct host *h, const struct host_check_order *o)
 	model_copy(&host_check_order_type, o, &w->arena, &x->order);
 	if (o->awaits_peer)
 		world_at(w, h, w->us, on_listening, x, o->nonce);
-	world_at(w, h, w->us + 1 + dice(w, o->patience_ms * US_PER_MS + 1),
+	world_at(w, h, w->us + 1 + dice(w, o->timeout_ms * US_PER_MS + 1),
 		 on_ended, x, o->nonce);
 }
 
-/* ---- harms --------------------------------------------------------------- */
+/* ---- incidents ---------------------------------------------------------- */
 
 const char *
 checks_spoil_host(struct world *w)
 {
-	static const enum host_fault faults[] = { HOST_LACKS_RUNTIME,
-						  HOST_LACKS_ROUTE,
+	static const enum host_fault faults[] = { HOST_MISSING_RUNTIME,
+						  HOST_MISSING_ROUTE,
 						  HOST_BLOCKS_PROXY };
 
-	if (harms_deploy_route(w) == NULL)
+	if (incidents_deploy_route(w) == NULL)
 		return NULL;
 	/* A route can only be lost if a check has seen it. */
 	world_run(w, w->us + 20 * US_PER_S);
@@ -113,7 +114,7 @@ const char *
 checks_block_ports(struct world *w)
 {
 	w->hosts->fault = HOST_BLOCKS_PORTS;
-	return harms_deploy_route(w) != NULL ? w->hosts->name : NULL;
+	return incidents_deploy_route(w) != NULL ? w->hosts->name : NULL;
 }
 
 const char *

@@ -9,7 +9,7 @@
 
 #define READ_US US_PER_S
 #define LISTED_S 100
-#define HARMS_MAX 64
+#define INCIDENTS_MAX 64
 
 /* clang-format off */
 #define THIS struct problem_list
@@ -116,7 +116,7 @@ census_of(struct world *w, const struct service *s)
 }
 
 static bool
-lacks_containers(struct world *w, const struct service *s)
+is_missing_containers(struct world *w, const struct service *s)
 {
 	return mode_of(&s->spec) == MODE_REPLICATED && s->stopped_at == 0 &&
 	       census_of(w, s).running < service_replicas(&s->spec);
@@ -129,7 +129,7 @@ service_has(struct world *w, const struct service *s, const char *kind)
 	    census_of(w, s).outdated > 0)
 		return true;
 	if (str_eq(kind, "too-few-replicas") || str_eq(kind, "update-stuck"))
-		return lacks_containers(w, s) || census_of(w, s).idle > 0;
+		return is_missing_containers(w, s) || census_of(w, s).idle > 0;
 	if (str_eq(kind, "update-paused"))
 		return update_is_paused(s);
 	if (str_eq(kind, "update-rolled-back"))
@@ -177,7 +177,7 @@ verdict(struct world *w)
 	for (size_t i = 0; i < all.count; i++) {
 		const struct service *s = all.v[i];
 
-		if (lacks_containers(w, s) &&
+		if (is_missing_containers(w, s) &&
 		    !census_of(w, s).waits_for_service &&
 		    !is_listed(w, "", s->spec.name))
 			return FORMAT(w, "unlisted: %s lacks containers",
@@ -195,18 +195,18 @@ rest(struct world *w)
 	return "a service cannot be removed";
 }
 
-/* ---- harms --------------------------------------------------------------- */
+/* ---- incidents ---------------------------------------------------------- */
 
-static const struct harm *
-some_harm(struct world *w)
+static const struct incident *
+some_incident(struct world *w)
 {
-	const struct harm *all[HARMS_MAX];
+	const struct incident *all[INCIDENTS_MAX];
 	const struct model *m;
 	size_t count = 0;
 
 	for (size_t i = 0; (m = models_at(w, i)) != NULL; i++)
-		for (const struct harm *h = m->harms;
-		     h != NULL && h->kind != NULL && count < HARMS_MAX; h++)
+		for (const struct incident *h = m->incidents;
+		     h != NULL && h->kind != NULL && count < INCIDENTS_MAX; h++)
 			all[count++] = h;
 	return all[dice(w, count)];
 }
@@ -214,17 +214,19 @@ some_harm(struct world *w)
 static void
 trial(struct world *w)
 {
-	const struct harm *harm = some_harm(w);
+	const struct incident *incident = some_incident(w);
 	const char *name;
 
-	world_trace(w, "harm: %s", harm->kind);
-	name = harm->begin(w);
+	world_trace(w, "harm: %s", incident->kind);
+	name = incident->begin(w);
 	if (name == NULL)
 		return;
-	w->monitor->is_harmed = true;
-	for (int s = 0; !w->failed && !is_listed(w, harm->kind, name); s++) {
+	w->monitor->is_affected = true;
+	for (int s = 0; !w->failed && !is_listed(w, incident->kind, name);
+	     s++) {
 		if (s == LISTED_S)
-			world_fail(w, "unlisted: %s of %s", harm->kind, name);
+			world_fail(w, "unlisted: %s of %s", incident->kind,
+				   name);
 		world_run(w, w->us + US_PER_S);
 	}
 	user_send(w, OP_ROUTE_LIST, NULL, NULL);
@@ -236,7 +238,7 @@ trial(struct world *w)
 static void
 heal(struct world *w)
 {
-	w->monitor->is_harmed = false;
+	w->monitor->is_affected = false;
 	for (int i = 0; i < w->host_count; i++) {
 		routes_set_fault(&w->hosts[i], PROXY_WORKS);
 		w->hosts[i].fault = HOST_WORKS;
@@ -264,10 +266,10 @@ const struct model problem_model = {
 	.init = init,
 	.commands = commands,
 	.every_ms = 20000,
-	.note_task = harms_note_task,
+	.note_task = incidents_note_task,
 	.heal = heal,
 	.rest = rest,
 	.verdict = verdict,
 	.trial = trial,
-	.harms = common_harms,
+	.incidents = common_incidents,
 };

@@ -1,6 +1,6 @@
 /* planted.c - deliberate bugs for the rules of problems.h; see ../planted.c. */
 #include "core/api/problems/finders.h"
-#include "core/notify/desk.h"
+#include "core/notify/outbox.h"
 #include "test/sim/sim.h"
 
 WRAP(bool, find_too_few_replicas, const struct search *s, const void *object,
@@ -21,19 +21,19 @@ WRAP(bool, find_host_down, const struct search *s, const void *object,
 	return __real_find_host_down(s, &n, ret);
 }
 
-WRAP(void, desk_load, struct desk *d, struct notices stored, struct now now)
+WRAP(void, outbox_load, struct outbox *d, struct notices stored, struct now now)
 {
 	if (planted_bug != BUG_NO_END)
-		__real_desk_load(d, stored, now);
+		__real_outbox_load(d, stored, now);
 }
 
-WRAP(struct notices, desk_message, struct desk *d, struct now now,
+WRAP(struct notices, outbox_message, struct outbox *d, struct now now,
      struct arena *a)
 {
-	const struct notices all = __real_desk_message(d, now, a);
+	const struct notices all = __real_outbox_message(d, now, a);
 
 	if (planted_bug == BUG_SENT_ONCE && all.count > 0 &&
 	    all.v[0].state == NOTICE_NEW)
-		desk_sent(d, now);
+		outbox_sent(d, now);
 	return all;
 }

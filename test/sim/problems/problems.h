@@ -2,12 +2,12 @@
  * problems.h - a monitor that reads "swarm problems" all the time, and the
  * receivers of notifications.
  *
- *  unlisted  Each harm (../models.h) is listed soon, under its kind and name.
- *            At rest, so is each service that lacks containers.
+ *  unlisted  Each incident (../models.h) is listed soon, under its kind and
+ *            name. At rest, so is each service that is missing containers.
  *  all well  At rest, the list has only problems for which the model knows a
  *            reason. ../data and ../backup judge those of volumes and backups.
- *  notified  Each receiver hears of each problem that lasts. At rest, it takes
- *            exactly the listed ones for open, or gets heartbeats.
+ *  notified  Each receiver is notified of each lasting problem. At rest, it
+ *            considers exactly the listed ones open, or gets heartbeats.
  */
 #ifndef TEST_SIM_PROBLEMS_PROBLEMS_H
 #define TEST_SIM_PROBLEMS_PROBLEMS_H
@@ -15,7 +15,7 @@
 #include "core/api/problems/problems.h"
 #include "test/sim/models.h"
 
-#define PATIENT "patient" /* the service that comes to harm */
+#define PATIENT "patient" /* the service that incidents affect */
 #define AFTER_MAX_S 4	  /* of a receiver */
 /* For the leader to look, and to store a notice. */
 #define NOTICE_S 8
@@ -28,15 +28,16 @@ struct monitor {
 	struct problem_list last;
 	const char *text; /* of that answer */
 	uint64_t request, asked_us, read_us;
-	bool is_harmed;
+	bool is_affected;
 };
 
-/* harms.c */
-extern const struct harm common_harms[];
-const char *harms_deploy_route(struct world *w); /* returns the service */
-void harms_note_task(struct host *h, struct container *c, const struct task *t);
+/* incidents.c */
+extern const struct incident common_incidents[];
+const char *incidents_deploy_route(struct world *w); /* returns the service */
+void incidents_note_task(struct host *h, struct container *c,
+			 const struct task *t);
 
-/* checks.c: harms, see struct harm */
+/* checks.c: incidents, see struct incident */
 const char *checks_spoil_host(struct world *w);
 const char *checks_block_ports(struct world *w);
 const char *checks_set_clock(struct world *w);

@@ -21,7 +21,7 @@ struct matter {
 	bool is_open, is_owed;
 	bool is_unsure;
 	bool follows; /* the message about its cause stands for it */
-	const struct host *reporter; /* of a lack of leader; or NULL */
+	const struct host *reporter; /* of a missing leader; or NULL */
 	uint64_t daemon, disk_made;  /* that it had then */
 };
 
@@ -137,7 +137,7 @@ sight(struct world *w, const struct receiver *r, const struct problem *p)
 	struct matter *m = matter_of(w, box_at(w, r->url), p->key);
 	const uint64_t long_us =
 		(uint64_t)r->spec.after_ns.v / 1000 + NOTICE_S * US_PER_S;
-	bool can_store = admin_leader(w) != NULL || w->monitor->is_harmed;
+	bool can_store = admin_leader(w) != NULL || w->monitor->is_affected;
 
 	for (int i = 0; i < w->host_count; i++)
 		can_store &= !w->hosts[i].disk_full;
@@ -279,7 +279,8 @@ cut_off(struct world *w)
 	return "heartbeat";
 }
 
-static const struct harm harms[] = { { "notify-failing", cut_off }, { 0 } };
+static const struct incident incidents[] = { { "notify-failing", cut_off },
+					     { 0 } };
 
 static void (*const commands[])(struct world *w) = { give_command, give_command,
 						     disturb, NULL };
@@ -292,5 +293,5 @@ const struct model notify_model = {
 	.heal = heal,
 	.rest = rest,
 	.verdict = verdict,
-	.harms = harms,
+	.incidents = incidents,
 };

@@ -242,8 +242,9 @@ upgrade_badly(struct world *w)
 	return "upgrade";
 }
 
-static const struct harm harms[] = { { "rollout-stopped", upgrade_badly },
-				     { 0 } };
+static const struct incident incidents[] = {
+	{ "rollout-stopped", upgrade_badly }, { 0 }
+};
 
 static void (*const commands[])(struct world *w) = {
 	upgrade, upgrade, reboot,  reboot, roll_back,
@@ -259,5 +260,5 @@ const struct model rollout_model = {
 	.host_died = machine_host_died,
 	.rest = rest,
 	.trial = trial,
-	.harms = harms,
+	.incidents = incidents,
 };

@@ -293,7 +293,7 @@ T(data_without_its_key_is_refused)
 	EQ(access(path, F_OK), -1);
 }
 
-T(a_wiped_store_is_empty_and_goes_on)
+T(a_wiped_store_is_empty_and_usable)
 {
 	struct stored got = { 0 };
 	struct store *s;

@@ -691,7 +691,7 @@ heap_bytes(void)
 }
 
 /* An idle store appends nothing afterwards, so no later call would free it. */
-T(the_buffer_of_zeros_is_freed_at_once)
+T(the_buffer_of_zeros_is_freed_immediately)
 {
 	const size_t kept_max = 4096;
 	struct tail *t;

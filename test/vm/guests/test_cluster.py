@@ -1,5 +1,5 @@
 """The life of a cluster on three hosts with their own kernels: host1 has ufw on,
-host2 runs Docker, and host3 has firewalld on. Each test goes on with what those
+host2 runs Docker, and host3 has firewalld on. Each test continues with what those
 before it have left. The user types on the laptop, and calls from there."""
 import atexit
 import functools
@@ -167,8 +167,8 @@ def test_a_power_cut(c, *hosts):
     for g in hosts:
         g.power_off()
     c.boot()
-    soon("the row is back", lambda: c.swarm("exec", "db.1", "cat", "/data/f")
-         .endswith("row\n"))
+    soon("the row is back", lambda: "row" in c.swarm(
+        "exec", "db.1", "cat", "/data/f").splitlines())
     check_in("last", c.swarm("config", "ls"))
     each_host_serves(c)
     route_answers(c)
@@ -177,7 +177,7 @@ def test_a_power_cut(c, *hosts):
 
 @step
 def test_a_greedy_container(c, host1, host2, host3):
-    """The daemon goes on answering while a task takes all memory. The pages that
+    """The daemon keeps answering while a task takes all memory. The pages that
     it has used stay, so it has to read few from the disk."""
     def faults():
         return int(host2.sh("cut -d' ' -f12 /proc/$(systemctl show -P MainPID swarm)/stat"))

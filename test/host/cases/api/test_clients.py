@@ -42,9 +42,10 @@ box = c.api.create_container("busybox", "sleep 1000",
 c.api.start(box)
 assert {"a", "b"} <= set(endpoint(box)["Aliases"]), endpoint(box)
 assert endpoint(box)["IPAMConfig"]["IPv4Address"] == "172.28.0.23", endpoint(box)
-own.disconnect(box["Id"])
-own.connect(box["Id"], aliases=["c"], ipv4_address="172.28.5.24")
-assert "c" in endpoint(box)["Aliases"], endpoint(box)
+for _ in range(30):  # the container's task may reach the node before its network does
+    own.disconnect(box["Id"])
+    own.connect(box["Id"], aliases=["c"], ipv4_address="172.28.5.24")
+    assert "c" in endpoint(box)["Aliases"], endpoint(box)
 assert endpoint(box)["IPAMConfig"]["IPv4Address"] == "172.28.5.24", endpoint(box)
 c.api.remove_container(box, force=True)
 own.remove()

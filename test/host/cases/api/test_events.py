@@ -80,15 +80,15 @@ def test_containers_and_images_as_dockers():
 
 def test_pulled_images():
     """A pull is an event, whether a client or a task wanted the image."""
-    with Node() as n, Followed(n, "event=pull") as told, \
+    with Node() as n, Followed(n, "event=pull") as reported, \
          registry.Registry([registry.Image(t) for t in "12"]):
         n.init()
         name = f"{registry.HOST}/{registry.NAME}"
         n.docker("pull", name + ":1")
         n.swarm("service", "create", "--detach", "--restart-condition", "none",
                 name + ":2")
-        wait_for("both", lambda: len(told.all()) == 2)
-        for event, tag in zip(told.all(), "12"):
+        wait_for("both", lambda: len(reported.all()) == 2)
+        for event, tag in zip(reported.all(), "12"):
             said = event["Actor"]["Attributes"]
             check(event["id"].startswith(f"{name}:{tag}") and
                   (said["name"], said["made.by"]) == (name, "test"), event)
@@ -116,9 +116,9 @@ def test_a_moved_task_says_why():
         a = c.hosts[0]
         a.create("--name", "web", "swarm/whoami")
         node = a.live("web")[0]["NodeID"]
-        with Followed(a, "type=task") as told:
+        with Followed(a, "type=task") as reported:
             a.swarm("node", "update", "--availability", "drain", node)
-            said = told.until("move")[-1]["Actor"]["Attributes"]
+            said = reported.until("move")[-1]["Actor"]["Attributes"]
             check(said["name"] == "web.1" and said["host.old"] !=
                   said["host.new"], said)
             check_in("is drained", said["reason"])

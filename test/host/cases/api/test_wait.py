@@ -39,7 +39,7 @@ class Relay(Meanwhile):
         self.host = "unix://" + self.path
         self.listener = socket.create_server(self.path, family=socket.AF_UNIX)
         self.pid, self.refused = None, 0
-        self.holds, self.goes_on = threading.Event(), threading.Event()
+        self.holds, self.released = threading.Event(), threading.Event()
 
     def command_waits(self):
         """A command catches SIGINT only while it waits."""
@@ -55,7 +55,7 @@ class Relay(Meanwhile):
                 return
             if source is client and self.command_waits():
                 self.holds.set()
-                self.goes_on.wait()
+                self.released.wait()
             (daemon if source is client else client).sendall(piece)
 
     def serve(self, client):
@@ -72,7 +72,7 @@ class Relay(Meanwhile):
                 if select.select([self.listener], [], [], 0.05)[0]:
                     threading.Thread(target=self.serve, daemon=True,
                                      args=self.listener.accept()[:1]).start()
-        self.goes_on.set()
+        self.released.set()
         os.remove(self.path)
 
 
@@ -80,7 +80,7 @@ class Relay(Meanwhile):
 
 def restart(_, relay, command, __):
     relay.to.stop()
-    relay.goes_on.set()
+    relay.released.set()
     wait_for("it tries again", lambda: relay.refused > 3 or command.has_ended())
     relay.to.start()
     return 0
@@ -89,7 +89,7 @@ def restart(_, relay, command, __):
 def lose_leader(c, relay, *_):
     leader = c.leader()
     leader.kill()
-    relay.goes_on.set()
+    relay.released.set()
     c.leader()
     leader.start()
     return 0
@@ -98,7 +98,7 @@ def lose_leader(c, relay, *_):
 def interrupt(_, relay, command, status):
     command.process.send_signal(signal.SIGINT)
     if status == 125:  # "swarm run" removes its container
-        relay.goes_on.set()
+        relay.released.set()
     command.process.wait(30)
     check_in("was not started" if status == 125 else "outcome is not known",
              command.text())
@@ -229,7 +229,7 @@ def fails(command, why, seconds=30):
 
 
 def test_a_command_that_is_overtaken_fails():
-    """No node has the label, and the job's task never ends by itself."""
+    """No node has the label, and the job's task never ends on its own."""
     with Node() as n:
         n.init()
         n.create("--name", "web", "--update-monitor", "1s", "--rollback-monitor", "1s",

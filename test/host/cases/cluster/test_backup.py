@@ -105,7 +105,7 @@ def test_hosts_that_survived_keep_their_tasks_and_newer_data():
         for h in first, second:
             h.swarm("join", "--rejoin", new.ip)
             wait_for("it is back", lambda: f"{h.name} is back" in plan(new))
-        check((containers(first), containers(second)) == before, "all go on")
+        check((containers(first), containers(second)) == before, "all continue")
         second.swarm("kill", second.swarm("ps", "-qf", "name=later").strip())
         log(second, "later", "start start")
 

@@ -101,7 +101,8 @@ class Mac(Laptop):
 @contextlib.contextmanager
 def agent(c):
     """Runs an agent with the user's key, at the socket of Docker Desktop."""
-    os.makedirs(os.path.dirname(AGENT))
+    os.makedirs(os.path.dirname(AGENT), exist_ok=True)
+    run("mount", "-t", "tmpfs", "none", os.path.dirname(AGENT))  # tests share /run
     with subprocess.Popen(["ssh-agent", "-D", "-a", AGENT + ".own"],
                           stdout=subprocess.DEVNULL) as own:
         try:

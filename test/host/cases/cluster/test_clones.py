@@ -9,7 +9,7 @@ from remedies import by_hand, follows
 def copy_disk(of, to):
     of.pause()
     run("cp", "-ax", of.root + "/.", to)
-    of.go_on()
+    of.resume()
 
 
 def is_kept_out(c, m, original):

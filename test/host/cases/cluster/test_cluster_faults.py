@@ -129,7 +129,7 @@ def test_a_worker_host_dies_and_comes_back():
             w.boot(clock=-int(time.clock_gettime(time.CLOCK_BOOTTIME)) + 60)
             c.wait_ready()
             c.wait_converged()
-            check(not w.supervisors(), "nothing moves by itself")
+            check(not w.supervisors(), "nothing moves on its own")
             if in_time(took, 5 * SLOW):
                 break
             w, other = other, w
@@ -241,7 +241,7 @@ def test_a_paused_leader_serves_no_stale_read():
         for i in range(5):
             c.write(new, f"new{i}")
         time.sleep(10 if SLOW == 1 else 5)
-        old.go_on()
+        old.resume()
         said.append(old.ask("GET", "/services"))
         for t in asked:
             t.join(60)
@@ -372,7 +372,7 @@ def write_until(c, at, done, limit=3000):
 
 
 def test_a_wiped_manager_is_a_new_member():
-    """A wiped manager neither returns by itself nor votes with its old
+    """A wiped manager neither returns on its own nor votes with its old
     identity. It joins as a new node, and its old entry is removed
     automatically, so that one of three hosts may fail again."""
     with Cluster(managers=3) as c:

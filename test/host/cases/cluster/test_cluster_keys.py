@@ -60,7 +60,7 @@ def test_autolock():
         new = key_in(m.swarm("unlock-key", "--rotate"))
         check(new != key, "another one")
         for x in c.hosts:
-            wait_for(f"{x.name} is sealed anew",
+            wait_for(f"{x.name} is sealed again",
                      lambda x=x: opens(c, x, key, new))
         for x in c.hosts:
             x.kill()
@@ -71,12 +71,12 @@ def test_autolock():
             unlock(x, new)
             x.pause()  # pause each one until all are unlocked
         for x in c.hosts:
-            x.go_on()
+            x.resume()
         c.wait_ready()
         check(pids(c.leader()) == before, "no task was touched")
         m = c.leader()
         m.swarm("update", "--autolock=false")
-        wait_for("it opens by itself", lambda: not opens(c, h, "", new))
+        wait_for("it opens on its own", lambda: not opens(c, h, "", new))
 
 
 def is_locked(h):

@@ -58,7 +58,7 @@ class Nemesis:
     def pause(self, h):
         h.pause()
         self.rest(4)
-        h.go_on()
+        h.resume()
 
     def cut_off(self, h):
         self.c.cut([h], self.others(h))
@@ -132,7 +132,7 @@ def test_storm():
                     time.sleep(rnd.uniform(0, 1))
                     before = load.acknowledged()
                     nemesis.strike()
-                    wait_for("writes go on", lambda b=before:
+                    wait_for("writes continue", lambda b=before:
                              load.acknowledged() > b + 5)
             c.wait_ready()
             c.wait_converged()

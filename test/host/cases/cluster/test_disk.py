@@ -84,7 +84,7 @@ def runs(n, name, *flags):
 
 def test_a_full_disk_is_reported_and_nothing_acknowledged_is_lost():
     """The disk becomes full during requests. The daemon reports it, loses no
-    acknowledged write, and continues by itself when there is space."""
+    acknowledged write, and continues on its own when there is space."""
     with Small() as small:
         n = small.n
         n.init()
@@ -99,7 +99,7 @@ def test_a_full_disk_is_reported_and_nothing_acknowledged_is_lost():
             again = n.swarm("service", "create", "--detach", "--name", "no",
                             "swarm/whoami", ok=False)
             check_in("until there is space", again)
-            check(known <= names(n), "reading goes on, and all is there")
+            check(known <= names(n), "reading continues, and all is there")
             small.free()
             wait_for("it can be changed again", lambda: n.ask(
                 "POST", "/services/create", {

@@ -51,7 +51,7 @@ def drop(h, rule):
         f"prerouting priority -400; }}; add rule ip broken in {rule} drop")
 
 
-def mend(h):
+def repair(h):
     nft(h, "add table ip broken; delete table ip broken")
 
 
@@ -87,7 +87,7 @@ def test_each_cause_is_named_and_nothing_else():
                        x["Check"] == kind], f"{kind}: {lines}")
         text = h1.swarm("doctor")
         check("\nok " not in text and "\nok " in h1.swarm("doctor", "--all"), text)
-        check_in("3 of 3 hosts checked, 0 problems;  4", text)
+        check_in("3 of 3 hosts checked, 0 problems; 4", text)
         check(h1.swarm("doctor", "--quiet") == "", "quiet without problems")
 
         drop(h2, f"ip saddr {h1.ip} udp dport 4789")
@@ -120,7 +120,7 @@ def test_each_cause_is_named_and_nothing_else():
         nft(h2, "add rule ip filter FORWARD iifname "
             f"{bridge.split(':')[1].strip()} accept")
         for h in c.hosts:
-            mend(h)
+            repair(h)
         h3.inside("umount", FORWARDING)
         wait_for("the hosts' own checks have seen the repair",
                  lambda: h1.swarm("problems", "--quiet", ok=None) == "")
@@ -134,7 +134,7 @@ def test_each_cause_is_named_and_nothing_else():
         h3.stop()
         with held(h3, 7946):
             h3.start()
-            wait_for("the error is told", lambda: h3.info()["Error"])
+            wait_for("the error is reported", lambda: h3.info()["Error"])
             check_in("UDP port 7946", h3.info()["Error"])
             check_in("(pid ", h3.info()["Error"])
             got = problems(doctor(h3, ok=None)[0])

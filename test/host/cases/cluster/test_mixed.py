@@ -25,7 +25,7 @@ def all_meet(c, count):
                      lambda t=t, ip=ip: reaches(t.ns, ip))
 
 
-def goes_on(c):
+def check_works(c):
     """Creates tasks and networks, checks that they work, and removes them."""
     m = c.hosts[0]
     for _ in range(2):
@@ -77,7 +77,7 @@ def try_with(version, old):
             h.join(c.hosts[0])
         c.wait_ready()
         images(c, old if version == "0.1.0" else ())
-        goes_on(c)
+        check_works(c)
 
 
 def upgrade_from(version):
@@ -107,7 +107,7 @@ def upgrade_from(version):
                      lambda h=h: reaches(None, h.ip, 8081))
         check([h.supervisors() for h in c.hosts] == before, "tasks were replaced")
         m.swarm("service", "rm", "stays")
-        goes_on(c)
+        check_works(c)
 
 
 @long

@@ -24,7 +24,7 @@ def add(n, name, url, *flags):
             stdin=url.encode() + b"\r\n")
 
 
-def told(r):
+def reported(r):
     return [(p["Kind"], p["State"]) for q in r.asked if q.command == "POST"
             for p in json.loads(q.body)["Problems"]]
 
@@ -45,12 +45,12 @@ def test_a_problem_and_its_end_arrive_by_https():
                    True), vars(q))
             n.create("--name", "web", "--restart-condition", "none",
                      "--entrypoint", "/nosuch", "swarm/whoami", wait=False)
-            wait_for("the problem", lambda: told(r))
+            wait_for("the problem", lambda: reported(r))
             check_in("/nosuch", json.loads(r.asked[-1].body)["Text"])
             n.swarm("service", "rm", "web")
-            wait_for("its end", lambda: len(told(r)) > 1)
-            check(told(r) == [("too-few-replicas", "new"),
-                              ("too-few-replicas", "over")], told(r))
+            wait_for("its end", lambda: len(reported(r)) > 1)
+            check(reported(r) == [("too-few-replicas", "new"),
+                              ("too-few-replicas", "over")], reported(r))
 
 
 def test_a_refusal_is_shown_without_the_url():
@@ -119,8 +119,8 @@ def test_a_silent_receiver_holds_up_no_other():
         n.init()
         add(n, "silent", silent.url + PATH, "--heartbeat", "1s")
         add(n, "ops", r.url + PATH, "--after", "0s")
-        wait_for("the other is told", lambda: told(r), 90)
-        check(told(r) == [("notify-failing", "new")], told(r))
+        wait_for("the other is reported", lambda: reported(r), 90)
+        check(reported(r) == [("notify-failing", "new")], reported(r))
         check_in("did not respond within 15 s", n.swarm("problems", ok=False))
         follow(n, "notify-failing", "notify rm")
 
@@ -133,9 +133,9 @@ def test_the_loss_of_the_leader_is_told_by_the_next_one():
         add(lost, "alive", r.url + "/ping", "--heartbeat", "1s")
         left = c.followers()
         lost.power_off()
-        wait_for("the host", lambda: ("host-down", "new") in told(r), 60)
+        wait_for("the host", lambda: ("host-down", "new") in reported(r), 60)
         left[0].power_off()
-        wait_for("no leader", lambda: ("no-leader", "new") in told(r), 60)
+        wait_for("no leader", lambda: ("no-leader", "new") in reported(r), 60)
         beats = sum(q.command == "GET" for q in r.asked)
         time.sleep(3)
         check(sum(q.command == "GET" for q in r.asked) == beats > 0, beats)
@@ -143,7 +143,7 @@ def test_the_loss_of_the_leader_is_told_by_the_next_one():
             h.boot()
         kinds = ("host-down", "majority-at-risk", "no-leader")
         wait_for("their ends", lambda: all(
-            (kind, "over") in told(r) for kind in kinds), 90)
+            (kind, "over") in reported(r) for kind in kinds), 90)
 
 
 @long

@@ -11,7 +11,7 @@ from silence import SKEWED
 def stall(h, seconds):
     h.pause()
     time.sleep(seconds)
-    h.go_on()
+    h.resume()
 
 
 @long
@@ -29,7 +29,7 @@ def test_slow_hosts_can_be_given_more_time():
         leader.swarm("update", "--answer-timeout", "1s")
         worker.pause()
         wait_for("it is down", lambda: leader.node(worker)["Status"]["State"] == "down")
-        worker.go_on()
+        worker.resume()
 
 
 def cause_of_loss(m, h):

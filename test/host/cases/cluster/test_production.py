@@ -10,7 +10,7 @@ from shop import Shop, service
 from test_notify import receiver
 
 
-def lacks(m):
+def unmet_items(m):
     """Returns the remedy of each item that the cluster lacks."""
     def ask():
         out = m.swarm("doctor", "--format", "json", ok=None)
@@ -36,7 +36,7 @@ def test_the_commands_of_the_doctor_mend_each_item():
         s.deploy({"db": service(0, "rows:/d"),
                   "web": service(1, ports=["8080:80"])}, volumes={"rows": {}})
         s.sh("shop_db", "echo row >/d/f")
-        todo = lacks(m)
+        todo = unmet_items(m)
         check(len(todo) == 11, todo)
         check("all is well" not in m.swarm("doctor"), "all is not well")
         strict = c.hosts[1].swarm("doctor", "--production", "-q", ok=False)
@@ -56,7 +56,7 @@ def test_the_commands_of_the_doctor_mend_each_item():
         follow(m, todo["restore-points"])
         s3.use(c)
         follow(m, todo["backups"])
-        todo = lacks(m)
+        todo = unmet_items(m)
         check(list(todo) == ["backups", "drills", "alerts", "heartbeat"], todo)
         follow(m, todo["backups"])
         follow(m, todo["drills"])

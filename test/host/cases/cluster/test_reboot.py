@@ -111,6 +111,7 @@ def test_both_replicas_on_one_host():
 
 @long
 def test_data_without_a_standby_waits_for_a_slow_boot():
+    """The standby's host reboots first, so the other volume switches only once."""
     with OwnCluster(1, 2) as c:
         m, home, other = c.hosts
         workers = ("--constraint", "node.role==worker")
@@ -120,7 +121,7 @@ def test_data_without_a_standby_waits_for_a_slow_boot():
         data.keeper(c, "soon", *workers, "--reschedule-after", "5s", on=home)
         data.standby(c, "db", armed=True)
         m.swarm("node", "reboot", "--detach", "h2", "h3")
-        for away, seconds, runs, tasks in ((home, 70, other, 1), (other, 25, home, 2)):
+        for away, seconds, runs, tasks in ((other, 25, home, 2), (home, 70, other, 1)):
             check(next_off(c) is away, "the order")
             end = time.monotonic() + seconds
             while time.monotonic() < end:
@@ -129,9 +130,9 @@ def test_data_without_a_standby_waits_for_a_slow_boot():
             check("Paused" not in runs.swarm("ps"), "the task pauses without its standby")
             away.boot()
         wait_end(m, "reboot")
-        data.log(home, "db", "start stop start stop start")
+        data.log(other, "db", "start stop start")
         data.log(home, "soon", "start stop start")
-        check(data.standby(c, "db", armed=True) is other, "the standby has moved")
+        check(data.standby(c, "db", armed=True) is home, "the former primary is not the standby")
 
 
 @long
@@ -179,7 +180,7 @@ def test_a_locked_manager_holds_up_the_next():
             locked = next_off(c).boot()
             time.sleep(3)
             check_in("swarm unlock", m.swarm("node", "reboot", "--status"))
-            check(not any(os.path.exists(h.run + "/off") for h in c.hosts), "it went on")
+            check(not any(os.path.exists(h.run + "/off") for h in c.hosts), "it continued")
             locked.swarm("unlock", stdin=key)
         wait_end(m, "reboot")
 

@@ -165,9 +165,9 @@ def test_of_tasks_that_fail():
         for name, flags in (("job", ["--mode", "replicated-job"]), ("web", [])):
             m.create("--name", name, *flags, "--restart-condition", "none", "--init", "--mount",
                      "src=db,dst=/d", "--entrypoint", "sh", IMAGE, "-c",
-                     f"test -e /d/mended && sleep {0 if flags else 1000}", wait=False)
+                     f"test -e /d/repaired && sleep {0 if flags else 1000}", wait=False)
         wait_for("both fail", lambda: listed(m, "job-failed") and listed(m, "too-few-replicas"))
-        pathlib.Path(path(m, "db", "mended")).touch()
+        pathlib.Path(path(m, "db", "repaired")).touch()
         follow(m, "job-failed", "logs", "--force")
         follow(m, "too-few-replicas", "logs", "--force")
         routes.app(m, "site", "shop.localhost:8000")
@@ -251,6 +251,7 @@ def test_of_a_standby_that_costs_much_or_is_not_compared():
         m.program = SKEWED
         m.start()
         c.wait_ready()
+        m.swarm("update", "--write-tracking", "off")
         s = Shop(c)
         busy = "(while sleep 0.02; do echo >>/d/big; done &)"
         services = {"db": service(0, "rows:/d", start=busy)}

@@ -87,7 +87,7 @@ def test_bad_releases_stop_at_the_first_host():
             check_in("rollout-stopped", m.swarm("problems", ok=False))
             c.wait_running(SWARM)
             check(c.containers() == before, f"{code}: containers restarted")
-        check("trying" not in m.log() + c.hosts[2].log(), "it went on")
+        check("trying" not in m.log() + c.hosts[2].log(), "it continued")
         m.swarm("upgrade", other_build(c))
         m.swarm("upgrade", "finish")
         m.swarm("problems")
@@ -166,7 +166,7 @@ def test_hosts_that_are_off_limited_or_full():
         off.power_off()
         run("sh", "-c", f"cat /dev/zero >{full.root}/ballast", ok=False)
         check_in("stopped at h4", m.swarm("upgrade", new, ok=False))
-        check(m.has(SWARM), "it went on")
+        check(m.has(SWARM), "it continued")
         os.remove(full.root + "/ballast")
         said = m.swarm("upgrade", new, ok=False)
         check_in("h3 was skipped: the host does not allow it", said)
@@ -181,7 +181,7 @@ def test_hosts_that_are_off_limited_or_full():
 
 @long
 def test_a_full_disk_is_not_taken_for_a_bad_release():
-    """One host is stopped after its trial; the other hears of the finish."""
+    """One host is stopped after its trial; the other learns of the finish."""
     with OwnCluster(1) as c:
         m, new = c.hosts[0], other_build(c)
         stopped, other = full = c.host("400m"), c.host("400m")

@@ -65,7 +65,7 @@ def by_hand(version, order):
             check(f.read() == "old", "the release's backup is restored")
         keeps_the_unnamed_volume(c)
         backups.settle(m)
-        refuses(c, m, "0.3.0", "0.4.0")
+        refuses(c, m, "0.3.0", max(version, "0.4.0"))
 
 
 @long

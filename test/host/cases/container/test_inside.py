@@ -30,7 +30,7 @@ def test_exec_keeps_settings_and_background_processes():
                 "(until test -e /host/go; do echo busy; sleep 0.2; done; "
                 "echo more; touch /host/done) &")
         open(n.dir + "/go", "w").close()
-        wait_for("it went on", lambda: os.path.exists(n.dir + "/done"))
+        wait_for("it continued", lambda: os.path.exists(n.dir + "/done"))
 
 
 @long

@@ -178,7 +178,7 @@ def test_an_interrupted_run_leaves_no_container():
             for p in runs:
                 p.kill()
                 p.wait()
-            w.go_on()
+            w.resume()
         wait_for("they are created", lambda: len(listed(w)) == 4)
         wait_for("they are gone", lambda: listed(w) == {"later": "Created"}, 150)
         wait_for("and their tasks", lambda: len(tasks(m)) == 1)

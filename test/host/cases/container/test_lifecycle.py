@@ -77,7 +77,7 @@ def test_attempts_are_counted_in_their_window():
         n.sh("w", "sleep 0.4; exit 1", "--restart-max-attempts", "1",
              "--restart-window", "300ms", *FAST)
         seen = set()
-        wait_for("it goes on and on", lambda: seen.update(
+        wait_for("it keeps restarting", lambda: seen.update(
             t["ID"] for t in n.tasks("w")) or len(seen) >= 4)
         check(len(n.tasks("w")) <= 3, "history: the attempts, and one")
         n.swarm("service", "rm", "w")
@@ -351,7 +351,7 @@ def test_a_shutdown_stops_each_task_with_its_signal_and_time():
 
 def test_host_clean_removes_what_only_a_reboot_would():
     """After host-down it removes the networks and the run directory, and ends
-    the relay, even one that would not end by itself. The next daemon then
+    the relay, even one that would not end on its own. The next daemon then
     finds the host as after a reboot, and runs the services."""
     with Box() as n:
         n.swarm("network", "create", "-d", "overlay", "back")

@@ -97,7 +97,7 @@ def test_a_receiver_may_come_and_go():
              f"sleep 0.1; done; touch /host/done; {SLEEP}",
              "--log-driver", "syslog", "--log-opt",
              f"syslog-address=unix://{path}", *QUICK)
-        wait_for("the container goes on",
+        wait_for("the container continues",
                  lambda: os.path.exists(os.path.join(n.dir, "done")))
         with Receiver(socket.SOCK_STREAM, path) as r:
             wait_for("the lines come", lambda: b"line 30\n" in r.all())
@@ -152,7 +152,7 @@ def test_lines_that_cannot_wait_are_counted():
         def start(name, *options):
             n.sh(name, f"cat /host/lines; touch /host/{name}.done; {SLEEP}",
                  *syslog_to(f"unix://{n.dir}/{name}", *options))
-            wait_for("the container goes on",
+            wait_for("the container continues",
                      lambda: os.path.exists(f"{n.dir}/{name}.done"))
 
         def total(r):

@@ -262,7 +262,7 @@ def test_what_is_followed_ends_or_goes_on():
                          lambda: all_.text().count("mine") == 2)
             except Failed as e:
                 raise Failed(f"{e}: {all_.text()!r}") from None
-            check(not all_.has_ended(), "and goes on")
+            check(not all_.has_ended(), "and continues")
         check_in("bye", n.swarm("service", "logs", "--raw", task))
         n.swarm("service", "rm", "e")
         wait_for("all is gone", lambda: not n.tasks())
@@ -299,7 +299,7 @@ def test_following_goes_on_when_the_leader_dies():
         with follow(a, "ticks", "--no-task-ids") as f:
             wait_for("it is followed", lambda: "line 20\n" in f.text())
             leader.power_off()
-            wait_for("it goes on", lambda: "line 450\n" in f.text())
+            wait_for("it continues", lambda: "line 450\n" in f.text())
             got = [int(line.rsplit(" ", 1)[1]) for line in
                    f.text().splitlines() if "line " in line]
         check(got[:450] == list(range(1, 451)), got)
@@ -309,10 +309,10 @@ def test_following_goes_on_when_the_leader_dies():
 def test_dockers_client_follows_over_changes_of_leader():
     """On each manager, also for a terminal. First the leader is replaced while
     it is stopped, and returns; then the next one is killed."""
-    def go_on(readers):
+    def await_more(readers):
         for f in readers:
             goal = len(f.text().split()) + 90
-            wait_for("it goes on", lambda: f.has_ended() or
+            wait_for("it continues", lambda: f.has_ended() or
                      len(f.text().split()) > goal)
             check(f.text().split()[:goal] == [str(i + 1) for i in range(goal)],
                   f.text())
@@ -328,16 +328,16 @@ def test_dockers_client_follows_over_changes_of_leader():
         readers = {stack.enter_context(Background(
             h, "service", "logs", "-f", "--raw", name, program="docker")): h
             for h in (leader, *others) for name in ("plain", "tty")}
-        go_on(readers)
+        await_more(readers)
         leader.process.send_signal(signal.SIGSTOP)
         try:
-            go_on(f for f, h in readers.items() if h is not leader)
+            await_more(f for f, h in readers.items() if h is not leader)
         finally:
             leader.process.send_signal(signal.SIGCONT)
-        go_on(readers)
+        await_more(readers)
         leader = c.leader()
         leader.kill()
-        go_on(f for f, h in readers.items() if h is not leader)
+        await_more(f for f, h in readers.items() if h is not leader)
         leader.start()
 
 

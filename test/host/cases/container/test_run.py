@@ -262,11 +262,11 @@ def test_pause():
         worker.kill()
         worker.start()
         wait_for("the same state", lambda: states(worker) == {"box": "paused"})
-        check(lines() == before, "it went on")
+        check(lines() == before, "it continued")
         wait_for("the manager reaches it again", lambda: m.swarm(
             "inspect", "-f", "{{.State.Status}}", box, ok=None) == "paused\n")
         check(m.swarm("unpause", box) == box + "\n", "its name")
-        wait_for("it goes on", lambda: lines() > before)
+        wait_for("it continues", lambda: lines() > before)
         check_in("is not paused", worker.docker("unpause", "box", ok=False))
         worker.swarm("pause", "box")
         worker.docker("stop", "box")
@@ -356,7 +356,7 @@ def test_its_client_leaves():
                 check=False, timeout=20, env={**os.environ,
                                               "SWARM_HOST": n.host})
             check_in(b"write to stdout: No space left", got.stderr)
-            check(0 < got.returncode < 128, command)
+            check(got.returncode == (255 if " run " in command else 1), (command, got))
         subprocess.run(
             ["sh", "-c", "head -c 3000000 /dev/zero | "
              f"{SWARM} exec -i deaf sh -c 'sleep 1; cat >/f' | true"],
@@ -464,7 +464,7 @@ def test_swarm_run_takes_a_restart_policy():
             "inspect", "-f", "{{.State.Status}} {{.RestartCount}}", "fails") ==
             "exited 2\n")
         check(worker.swarm("logs", "fails") == "x\n" * 3, "two restarts")
-        # The client ends with the first run, and the container goes on.
+        # The client ends with the first run, and the container continues.
         first_fails = ("busybox", "sh", "-c", "test -e /f && exec sleep 1000; "
                        "touch /f; echo once; read line; exit 4")
         got = run(m, SWARM, "--on", m.name, "--name", "again", "--restart",
@@ -539,7 +539,7 @@ def test_ports_and_attached_clients():
             check(p.stdout.readline() == b"hello\n", client)
             p.kill()
             p.communicate()
-        check(states(n)["cat"] == "running", "it goes on")
+        check(states(n)["cat"] == "running", "it continues")
 
 
 @long

@@ -106,12 +106,12 @@ def sh(host, command, status=0, folder="/srv/shop"):
 
 
 def make_private(host):
-    """Call this or furnish() after each boot, before dockerd."""
+    """Call this or set_up() after each boot, before dockerd."""
     host.inside("sh", "-ec", PRIVATE, "sh", host.dir)
     os.makedirs(host.dir + "/srv/shop", exist_ok=True)
 
 
-def furnish(host):
+def set_up(host):
     c = host.cluster
     make_private(host)
     c.script("swarm", f'exec {SWARM} -H "${{TO:-{c.hosts[0].host}}}" "$@"')
@@ -149,7 +149,7 @@ def load_layout(host, layout, name):
 
 def with_docker(host, file=SHOP, flags=()):
     """Gives the host dockerd, the shop's image and its file."""
-    furnish(host)
+    set_up(host)
     start_dockerd(host, *flags)
     with open(host.dir + "/layer.tar", "wb") as f:
         f.write(registry.layer([("etc/take", TAKE)]))

@@ -39,8 +39,8 @@ def adopts_from(version, order):
         for i in order[:-1]:
             upgrade(c, c.hosts[i])
         if order[0] == 0:
-            check_in("upgrade", m.swarm("volume", "move", "db", m.name,
-                                        "--on", used.name, ok=False))
+            check_in("needs a newer version of swarm",
+                     m.swarm("volume", "move", "db", m.name, "--on", used.name, ok=False))
         upgrade(c, c.hosts[order[-1]])
         says(m, "used by db", "volume", "ls")
         says(m, "unused", "volume", "ls")

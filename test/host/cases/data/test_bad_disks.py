@@ -68,7 +68,7 @@ def test_a_user_promotes_the_standby_of_a_disk_that_hangs():
             m.swarm("volume", "promote", "db")
             log(two, "db", "start start")
         finally:
-            one.data.go_on()
+            one.data.resume()
         check(standby(c, "db", time.time()) is one, "its disk is used again")
 
 

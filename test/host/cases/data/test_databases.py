@@ -16,7 +16,7 @@ from node import (Background, Failed, Meanwhile, check, in_time, long, repetitio
 
 ROUNDS = repetitions("ROUNDS", 10, 50)
 CUTS = repetitions("CUTS", 3, 30)
-PATIENCE_S = 120
+TIMEOUT_S = 120
 INTERVAL_S, ROUND_S = 10, 3
 BALANCED = """select (select sum(abalance) from pgbench_accounts) = all (values
  ((select sum(bbalance) from pgbench_branches)),
@@ -37,7 +37,7 @@ class Database(Meanwhile):
 
     def insist(self, text):
         return wait_for(f"{self.name} answers {text}", lambda: self.sql(
-            text + "; select 'ok'") or time.sleep(self.gap_s), PATIENCE_S).split()[:-1]
+            text + "; select 'ok'") or time.sleep(self.gap_s), TIMEOUT_S).split()[:-1]
 
     def run(self):
         number = 0
@@ -49,7 +49,7 @@ class Database(Meanwhile):
     def verify(self):
         count = len(self.committed)
         wait_for(f"{self.name} takes rows again",
-                 lambda: len(self.committed) > count, PATIENCE_S)
+                 lambda: len(self.committed) > count, TIMEOUT_S)
         want = set(self.committed)
         lost = want - set(self.insist("select n from t"))
         check(not lost, f"{self.name} has lost {sorted(lost)}")
@@ -166,7 +166,7 @@ class Round:
             time.sleep(after)
             fault(host)
             try:
-                wait_for("the command ends", command.has_ended, PATIENCE_S)
+                wait_for("the command ends", command.has_ended, TIMEOUT_S)
                 check(fault != self.nothing or command.process.wait() == 0,
                       "it has failed without a fault")
             except Failed as e:
@@ -278,9 +278,9 @@ def is_sound(m, name):
              f"target=/data,source={name}", "postgres", wait=False)
     wait_for("it answers or ends", lambda: client(["pg_isready", "-h", m.ip], 5)
              or any(t["Status"]["State"] == "failed" for t in m.tasks(name)),
-             PATIENCE_S)
+             TIMEOUT_S)
     said = client(["psql", "-h", m.ip, "-U", "postgres", "-qAtc", BALANCED],
-                  PATIENCE_S)  # a damaged table makes it fail
+                  TIMEOUT_S)  # a damaged table makes it fail
     m.swarm("service", "rm", name)
     wait_for("it has stopped", lambda: not m.swarm("ps", "-q"))
     return said == "t\n"

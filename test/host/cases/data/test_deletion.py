@@ -62,7 +62,7 @@ def test_a_volume_with_backups_comes_back_after_a_restart():
         says(m, "orders", "exec", "shop_db", "cat", "/d/rows")
         m.swarm("volume", "backup", "shop_data")
         check(len(m.swarm("volume", "backups", "-q", "shop_data").split()) == 2,
-              "its backups go on")
+              "its backups continue")
 
         m.swarm("volume", "rm", "--former", "shop_data")
         remove_service(m, "shop_db")

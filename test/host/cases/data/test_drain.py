@@ -115,7 +115,7 @@ def test_replicas_take_their_volumes_along_one_by_one():
 
 @long
 def test_a_drain_copes_with_other_drains():
-    """Its target is drained meanwhile; no host is left; it is taken back."""
+    """Its target is drained meanwhile; no host is left; it is cancelled."""
     with Cluster(managers=1, workers=2) as c:
         m, one, two = c.hosts
         load(c)
@@ -256,7 +256,7 @@ def a_drain_ends_during_a_stuck_update(restarts):
             check_in("web.1: no suitable node", drain.text())
             check(drain.process.returncode == 1, drain.text())
         log(host, "db", "start stop")
-        check(home(c, "web") is host, "the old task goes on")
+        check(home(c, "web") is host, "the old task continues")
 
 
 @long

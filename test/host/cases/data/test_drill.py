@@ -48,7 +48,7 @@ def test_a_drill_finds_a_backup_that_does_not_start():
         s.m.swarm("volume", "backup", "--accept", "shop_rows")
         check_in("drill-shop_db", s.m.swarm("backup", "drill", "shop", ok=False))
         check_in("restore test failed", s.m.swarm("problems", ok=False))
-        s.write("mended")
+        s.write("repaired")
         s.m.swarm("volume", "backup", "shop_rows")
         s.m.swarm("backup", "drill", "shop")
         check("proved" not in s.m.swarm("problems", ok=None), "the problem stays")

@@ -6,7 +6,7 @@ import subprocess
 import time
 
 import data
-from beside import (IMAGE, SHOP, Beside, BesideDebians, Customer, argv, furnish, old_host,
+from beside import (IMAGE, SHOP, Beside, BesideDebians, Customer, argv, set_up, old_host,
                     order, sh, start_dockerd, stop_dockerd, with_docker, write)
 from node import check, check_in, long, seed, soak, wait_for
 from remedies import follow, follows
@@ -53,7 +53,7 @@ def reboot(host):
     sh(host, "sync")
     host.power_off()
     host.boot(wait=False).stop()
-    furnish(host)
+    set_up(host)
     start_dockerd(host)
     host.start()
 
@@ -70,7 +70,7 @@ def test_no_second_writer_and_no_empty_twin():
     host, until the user has chosen. A container that comes later is a problem."""
     with Beside(managers=1, workers=1) as c:
         m, w = c.hosts
-        furnish(m)
+        set_up(m)
         write(m, SHOP)
         with_docker(w)
         up(w)
@@ -296,7 +296,7 @@ def test_a_project_moves_by_ssh():
         write(old, "", "one")
         up(old)
         for h in (m, w):
-            furnish(h)
+            set_up(h)
         write(m, file.replace("restart:", "deploy: {placement: {constraints: "
                               "[node.role == worker]}}\n    restart:") +
               "x-swarm-meaning: compose\n")
@@ -315,7 +315,7 @@ def test_a_stack_of_dockers_swarm():
     with Beside(managers=1) as c:
         m = c.hosts[0]
         old = old_host(c, SWARM_STACK)
-        furnish(m)
+        set_up(m)
         sh(old, f"""set -e; docker swarm init --advertise-addr {old.ip}
             printf 'open sesame' | docker secret create password -
             printf 'colour=red' | docker config create settings -

@@ -81,7 +81,7 @@ def test_a_missing_volume_that_returns_is_not_taken_for_its_successor():
 
 def test_a_volume_has_one_writer():
     """Start-first, and a service that is created again, wait for the old task.
-    A volume that has vanished is not created anew, but can be restored."""
+    A volume that has vanished is not created again, but can be restored."""
     with Cluster(managers=1, workers=1) as c:
         m, host = c.hosts
         load(c)
@@ -250,7 +250,7 @@ def test_a_drain_moves_no_data_to_where_neither_version_can_run():
         says(m, "move them to the same node", "service", "inspect", "db")
         m.swarm("node", "update", "--availability", "pause", two.name)
         with Background(m, "node", "drain", one.name) as b:
-            b.says("the old version of db cannot run there")
+            b.says("the old version of db cannot run on that node")
         check(home(c, "db") is one, "the old version has stopped")
         m.swarm("node", "update", "--availability", "active", two.name)
         log(two, "db", "start stop start")

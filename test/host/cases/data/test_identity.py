@@ -1,4 +1,4 @@
-"""Copies that are not what they seem: of hosts that were set back, of disks that
+"""Copies that are not what they seem: of hosts that were reverted, of disks that
 are not mounted, and of rehearsals."""
 import functools
 import glob
@@ -33,7 +33,7 @@ def snapshot(c, host):
     host.pause()
     wait_for("the disk is copied", lambda: os.system(
         f"rm -rf {kept}; cp -ax {host.root} {kept}") == 0)
-    host.go_on()
+    host.resume()
 
     def go_back():
         host.power_off()

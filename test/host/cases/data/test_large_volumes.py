@@ -45,7 +45,7 @@ def test_a_refreshed_point_has_the_data_of_its_time():
             run("cp", big, f"{c.dir}/before{version}")
             deploy(version)
             inodes.append({os.stat(x).st_ino for x in glob.glob(s.m.root + "/volumes/~*/_data/big")})
-        check(inodes[2] == inodes[3] == inodes[4], f"the points are copied anew: {inodes}")
+        check(inodes[2] == inodes[3] == inodes[4], f"the points are copied again: {inodes}")
         for version, point in zip((4, 5), sorted(s.points())):
             s.back("--to", point)
             check(filecmp.cmp(big, f"{c.dir}/before{version}", shallow=False), f"{point} differs")

@@ -226,7 +226,7 @@ def test_a_rollback_can_be_cancelled_while_it_copies():
         with Background(s.m, "stack", "rollback", "--with-data", "-f", "--to", "1", "shop") as b:
             b.says("copying")
             s.m.swarm("stack", "rollback", "--cancel", "shop")
-            w.go_on()
+            w.resume()
             b.says("a user cancelled it")
         s.expect("noon")
         check(s.m.live("shop_web")[0]["ID"] == task, "a task was replaced")
@@ -245,7 +245,7 @@ def test_of_two_rollbacks_at_once_one_is_refused():
         s.m.pause()
         for one in both:
             one.request("POST", "/stacks/shop/restore?to=1.1")
-        s.m.go_on()
+        s.m.resume()
         answers = sorted(one.getresponse().status for one in both)
         check(answers == [200, 409], answers)
         wait_for("the rollback has ended", lambda: len(s.history()) == 2)

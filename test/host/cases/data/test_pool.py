@@ -203,7 +203,7 @@ def test_one_command_stops_the_host_and_starts_it_again():
         check_in("Nothing was changed", h.sh("swarm pool create --size 1g", ok=False))
         for words, kind in (("create --size 1g", "btrfs"), ("rm", "ext")):
             check_in("Finishing site", h.sh(f"echo y | swarm pool {words}"))
-            wait_for("it runs anew", lambda: "Up" in h.sh("swarm ps"))
+            wait_for("it runs again", lambda: "Up" in h.sh("swarm ps"))
             check_in("kept " + kind, " ".join(h.sh(
                 "cd /var/lib/swarm/volumes/site/_data; cat f; stat -fc %T .").split()))
             wait_for("all is well", lambda: "No problems" in h.sh("swarm problems", ok=False))

@@ -12,10 +12,10 @@ import registry
 from cluster import DiskCluster
 from data import IMAGE, copies, home, load, only_on, path, says, standby, with_standby
 from node import Background, check, check_in, long, repetitions, seed, soak, wait_for
-from test_databases import PATIENCE_S, Database, Postgres, client
+from test_databases import TIMEOUT_S, Database, Postgres, client
 
 CUTS = repetitions("CUTS", 10, 50)  # five in the life of each database
-# initdb cannot go on after a cut, so a database gets its name when it is whole.
+# initdb cannot continue after a cut, so a database gets its name when it is whole.
 START_POSTGRES = """cd /data; PATH=$PATH:$(echo /usr/lib/postgresql/*/bin)
 [ -d db ] || { rm -rf new && initdb -N -D new --locale=C --wal-segsize=1 &&
   echo host all all all trust >>new/pg_hba.conf && sync -f . && mv new db &&
@@ -113,7 +113,7 @@ def test_a_move_finds_a_write_whose_time_a_cut_has_lost():
             with open(path(first, "db", "row")) as f:
                 os.fdatasync(f)
             cut(first)
-            wait_for("the move ends", it.has_ended, PATIENCE_S)
+            wait_for("the move ends", it.has_ended, TIMEOUT_S)
             check(it.process.returncode == 0, it.text())
         check(row(second) == "new", row(second))
 
@@ -180,7 +180,7 @@ class Life:
         hosts = self.hosts()
         with Background(self.m, "volume", "move", self.volume, hosts[1].name) as it:
             self.cut_within(1.5, self.dice.choice(hosts))
-            wait_for("the move ends", it.has_ended, PATIENCE_S)
+            wait_for("the move ends", it.has_ended, TIMEOUT_S)
 
     def restore(self):
         """No rows are written, so the backup and the old copy both have all."""
@@ -190,7 +190,7 @@ class Life:
             wait_for("files arrive", lambda: copies(host, "incoming") or it.has_ended())
             check(not it.process.poll(), it.text())
             self.cut_within(3, host)
-            wait_for("the restore ends", it.has_ended, 2 * PATIENCE_S)
+            wait_for("the restore ends", it.has_ended, 2 * TIMEOUT_S)
         backups.settle(self.m)
         lost = set(self.db.committed) - set(self.db.insist("select n from t"))
         check(not lost, f"the restore has lost {sorted(lost)}")

@@ -75,7 +75,7 @@ def test_data_is_made_beside_the_file_and_other_files_travel():
         shutil.rmtree(p.path("data"))
         p.deploy("-d")
         check(home(c, "shop_db") is m and not os.listdir(p.path("data")) and
-              len(m.tasks("shop_db")) == 1, "the user begins anew")
+              len(m.tasks("shop_db")) == 1, "the user starts over")
 
 
 @long
@@ -95,7 +95,7 @@ def test_a_folder_is_not_made_where_another_host_has_it_or_had_it():
         check(not any(os.path.exists(on(h, "/mnt/db")) for h in c.hosts),
               "no empty folder takes its place")
         has.inside("mv", "/mnt/away", "/mnt/db")
-        check(home(c, "shop_db") is has, "it goes on")
+        check(home(c, "shop_db") is has, "it continues")
 
 
 @long

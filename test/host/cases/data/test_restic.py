@@ -122,7 +122,7 @@ volumes: {data: {}}""")
         new.swarm("volume", "backup", "shop_data")
         after = set(ids(new, "shop_data"))
         check(len(before) == 2 and before <= had < after and len(after - had) == 1,
-              f"its backups go on: {before}, {had}, {after}")
+              f"its backups continue: {before}, {had}, {after}")
         check_in("Secret: s3", new.swarm("backup", "target", "show"))
 
 
@@ -258,12 +258,14 @@ def test_a_backup_outlives_daemons_and_the_next_one_a_kill():
                 lambda: worker.swarm("kill", *worker.swarm("ps", "-q", "--system").split()),
                 lambda: m.swarm("backup", "cancel", *m.swarm(
                     "backup", "jobs", "-qf", "state=running").split()),
-                cut_power,
-                lambda: m.swarm("volume", "move", "db", m.name)):
+                cut_power):
             code, text = half_way(fault)
             check(code == 1 and glob.glob(locks), text)
             m.swarm("volume", "backup", "db")
             check(len(ids(m, "db")) == 1 and not glob.glob(locks), "it has pruned")
+        code, text = half_way(lambda: m.swarm("volume", "move", "db", m.name))
+        check(code == 0, f"a move must restart the backup: {text}")
+        check(len(ids(m, "db")) == 1 and not glob.glob(locks), "it has pruned")
         wait_for("the old home drops its copy",
                  lambda: not glob.glob(worker.root + "/volumes/~still*"))
 

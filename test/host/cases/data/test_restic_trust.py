@@ -19,7 +19,7 @@ def largest(target, kind):
     return max(glob.glob(f"{target}/volume-db/{kind}/*"), key=os.path.getsize)
 
 
-def spoil(name):
+def damage(name):
     with open(name, "r+b") as f:
         f.seek(os.path.getsize(name) // 2)
         f.write(b"rotten")
@@ -31,7 +31,7 @@ def damage_and_salvage(c, restic):
     for name in "a", "b", "c":
         put(path(m, "db", name), os.urandom(300000))
     m.swarm("volume", "backup", "db")
-    spoil(largest(target, "data/*"))
+    damage(largest(target, "data/*"))
     restore = "volume", "restore", "db"
     check_in("--salvage", m.swarm(*restore, ok=False))
     check_in("--repair db", problem(m, "backup-damaged"))
@@ -44,7 +44,7 @@ def damage_and_salvage(c, restic):
     check_in("damaged", m.swarm("volume", "backup", "db", ok=False))
     m.swarm(*restore, "--path", "[x]", "--as", "one")
     check(os.listdir(path(m, "one")) == ["[x]"], "only that file")
-    check_in("has no /x", m.swarm(*restore, "--path", "x", "--as", "none", ok=False))
+    check_in("does not contain /x", m.swarm(*restore, "--path", "x", "--as", "none", ok=False))
     problem(m, "backup-damaged")
     return m, target
 
@@ -66,14 +66,14 @@ def test_damage_is_a_problem_until_it_is_repaired():
         m.swarm("volume", "restore", "--as", "healed", "--at", ids(m, "db")[2], "db")
         for name in "a", "b", "c":
             put(path(m, "db", name), os.urandom(200000))
-        for harm, kind in (os.remove, "data/*"), (spoil, "index"):
-            harm(largest(target, kind))
+        for destroy, kind in (os.remove, "data/*"), (damage, "index"):
+            destroy(largest(target, kind))
             check_in("damaged", m.swarm("volume", "backup", "db", ok=False))
             m.swarm(*repair)
         check_in("is damaged", m.swarm("volume", "restore", "--at", ids(m, "db")[-2],
                                           "db", ok=False))
         last, = glob.glob(f"{target}/volume-db/snapshots/{ids(m, 'db')[0]}*")
-        spoil(last)
+        damage(last)
         run("rm", "-r", m.root + "/cache/backup")
         check_in("may be the latest", m.swarm("volume", "restore", "db", ok=False))
         os.remove(last)

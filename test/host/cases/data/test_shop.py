@@ -10,7 +10,7 @@ from cluster import Cluster, DiskCluster
 from data import home, path, standby
 from node import Meanwhile, check, check_in, long, repetitions, seed, soak, wait_for
 from shop import QUICK, Shop, service
-from test_databases import PATIENCE_S, Postgres
+from test_databases import TIMEOUT_S, Postgres
 
 ROUNDS = repetitions("ROUNDS", 3, 20)
 UPLOADS = "busybox nc -ll -p 7000 -e sh -c 'read n; : >/d/$$n; sync /d/$$n /d; echo ok' & :"
@@ -42,9 +42,9 @@ class Customers(Meanwhile):
                     "returning n"):
                 self.orders += 1
 
-    def go_on(self):
+    def await_orders(self):
         had = self.orders
-        wait_for("customers order", lambda: self.orders > had + 3, PATIENCE_S)
+        wait_for("customers order", lambda: self.orders > had + 3, TIMEOUT_S)
 
 
 class Store(Shop):
@@ -76,7 +76,7 @@ class Store(Shop):
         return Customers(self.pg)
 
     def verify(self, customers):
-        customers.go_on()
+        customers.await_orders()
         rows = set(self.pg.insist("select n from t"))
         files = set(os.listdir(path(home(self.c, "shop_web"), "shop_files")))
         check(rows and rows <= files, f"no files for the rows {sorted(rows - files)}")
@@ -106,7 +106,7 @@ def test_each_row_has_its_file_after_each_restore():
             for i in range(ROUNDS):
                 before = s.verify(customers)
                 point = s.point() if i % 5 else s.m.swarm("volume", "backup", "shop_rows")
-                customers.go_on()
+                customers.await_orders()
                 if i % 5:
                     s.back("--to", point)
                     s.m.swarm("stack", "point", "rm", "shop", *s.points())
@@ -145,7 +145,7 @@ def test_a_drill_finds_a_database_that_does_not_start():
         s = Store(c, {"swarm.backup": "@yearly"})
         backups.to_directory(c)
         with s.open() as customers:
-            customers.go_on()
+            customers.await_orders()
             s.m.swarm("volume", "backup", "shop_rows")
             s.m.swarm("backup", "drill", "shop")
             os.remove(path(s.m, "shop_rows", "global", "pg_control"))

@@ -147,7 +147,7 @@ def test_a_host_that_is_cut_off_halts_before_its_standby_takes_over():
         last = ticks(one)
         wait_for("the new task writes", lambda: writes(two))
         says(m, "of writes made on", "problems")
-        one.go_on()
+        one.resume()
         wait_for("the losers are kept", lambda: len(copies(one, "former")) == 2)
         check(max(os.path.getsize(d + "/n") for d in copies(one, "former"))
               == last, "the old task never ran again")
@@ -171,7 +171,7 @@ def test_the_task_goes_on_without_managers_or_without_its_standby():
         two.power_off()
         wait_for("alone, it is halted", lambda: not writes(one), LEASE_S + 3)
         two.boot()
-        wait_for("the standby lets it go on", lambda: writes(one))
+        wait_for("the standby lets it continue", lambda: writes(one))
         m.boot()
         standby(c, "db", time.time(), armed=True)
         two.power_off()
@@ -192,7 +192,7 @@ def test_an_old_standby_waits_for_a_user():
         ticker(c, one, "on-loss=standby", "max-loss=15s")
         standby(c, "db", armed=True)
         put(path(one, "db", "big"), os.urandom(220 * MB))
-        wait_for("it is told", lambda: "make room there" in m.swarm(
+        wait_for("it is reported", lambda: "make room there" in m.swarm(
             "problems", ok=None), 60)
         time.sleep(2)
         one.power_off()
@@ -221,7 +221,7 @@ def test_a_pause_is_bounded_and_harms_no_check_or_command():
                 m.swarm("exec", "db", "true")
                 return "raise the label swarm.max-pause" in str(standbys(m, "db"))
             wait_for("the round fails", fails, 120)
-        check(writes(one), "the task goes on")
+        check(writes(one), "the task continues")
         os.remove(path(one, "db", "big"))
         m.swarm("pause", "db")
         standby(c, "db", time.time())
@@ -253,7 +253,7 @@ def test_the_supervisor_ends_a_pause_whose_copier_hangs():
         os.kill(sender, signal.SIGSTOP)
         one.kill()
         check(not writes(one), "it is paused")
-        wait_for("it goes on", lambda: writes(one), 5)
+        wait_for("it continues", lambda: writes(one), 5)
         os.kill(sender, signal.SIGCONT)
         one.start()
         standby(c, "db", time.time(), by=m)
@@ -433,7 +433,7 @@ def test_a_run_whose_host_comes_back_after_a_takeover_gets_no_empty_volume():
             check(0 < command.process.returncode < 128, command.text())
         wait_for("the old copy is set aside", lambda: copies(w, "former"))
         standby(c, "db")
-        check(not os.path.exists(path(w, "db")), "the host has made the volume anew")
+        check(not os.path.exists(path(w, "db")), "the host has made the volume again")
 
 
 @long

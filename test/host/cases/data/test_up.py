@@ -168,19 +168,19 @@ def test_a_dead_host_loses_no_more_than_the_summary_says():
         write(p, "failover", db=service("./data:/d", "./conf:/conf", "./app.ini:/app.ini",
                                         "./site:/site:ro", entrypoint=stamps))
         p.swarm("up")
-        told = wait_for("a standby", lambda: re.search(
+        reported = wait_for("a standby", lambda: re.search(
             r"db: fails over automatically; may lose (\d+)s", p.swarm("status", ok=None)))
         dead = home(c, "shop_db")
         m = next(h for h in c.hosts if h is not dead)
         q = Project("shop", {"compose.yml": p.get("compose.yml"), **dict.fromkeys(files, "two")}, m)
         wait_for("more rows than may be lost",
-                 lambda: int(sh(q, "db", "wc -l </d/log")) > int(told[1]), 120)
+                 lambda: int(sh(q, "db", "wc -l </d/log")) > int(reported[1]), 120)
         dead.power_off()
         died = time.time()
         c.leader([h for h in c.hosts if h is not dead])
         wait_for("the takeover", lambda: [t for t in m.live("shop_db") if t["NodeID"] != dead.id], 120)
         last = max(t for t in map(int, sh(q, "db", "cat /d/log").split()) if t <= died)
-        check(died - last <= int(told[1]), f"{died - last} s are lost; it said: {told[0]}")
+        check(died - last <= int(reported[1]), f"{died - last} s are lost; it said: {reported[0]}")
         q.swarm("up")
         check(sh(q, "db", "cat /conf/a /app.ini /site/page") == "two" * 3, "changes arrive there")
         sh(q, "db", "echo own >/conf/a")

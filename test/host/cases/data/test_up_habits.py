@@ -222,7 +222,7 @@ def test_a_run_waits_for_a_dependency_that_starts():
         check_in("Waiting", p.swarm(*run))
         check(c.hosts[0].live("shop_db"), "it has not waited")
         p.swarm("stack", "stop", "db")
-        check("Waiting" not in p.swarm(*run), "it waits in vain")
+        check("Waiting" not in p.swarm(*run), "it waits needlessly")
 
 
 @long
@@ -310,7 +310,7 @@ def test_a_refused_version_stays_refused_without_its_tasks():
         time.sleep(12)
         check_in("without its data at /old", p.swarm("stack", "rollback", "--to", "2", ok=False))
         p.swarm("stack", "rollback", "--to", "1")
-        check(sh(p, "db", "cat /old/rows") == "row", "it has begun anew")
+        check(sh(p, "db", "cat /old/rows") == "row", "it has started over")
 
 
 @long
@@ -330,7 +330,7 @@ def test_an_unnamed_mount_that_returns_finds_its_volume():
         time.sleep(12)  # the earlier version is no fallback any more
         write(p, db=service("/d"))
         check("no longer uses" not in p.swarm("up"), "it advises to remove live data")
-        check(sh(p, "db", "cat /d/rows") == "row", "it has begun anew")
+        check(sh(p, "db", "cat /d/rows") == "row", "it has started over")
 
 
 @long

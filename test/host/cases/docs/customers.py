@@ -11,7 +11,7 @@ import time
 import routes
 from node import check, wait_for
 
-PATIENCE_S = 240
+TIMEOUT_S = 240
 # status is 200, another status, or an exception.
 Order = collections.namedtuple("Order", "number ip sent_at ended_at status")
 
@@ -85,9 +85,9 @@ class Customers:
         """Waits until each address answers, and earlier requests have ended."""
         for ip in set(self.ips) - {but}:
             wait_for(f"the shop answers at {ip}", lambda i=ip: self.ask(
-                "GET", ips=[i])[1] == 200 or time.sleep(0.2), PATIENCE_S)
+                "GET", ips=[i])[1] == 200 or time.sleep(0.2), TIMEOUT_S)
         earlier = set(self.under_way)
-        wait_for("earlier requests end", lambda: not earlier & self.under_way, PATIENCE_S)
+        wait_for("earlier requests end", lambda: not earlier & self.under_way, TIMEOUT_S)
 
     def excuse(self, since, but=None):
         """Accepts and returns the requests that fail from then until the shop is

@@ -86,6 +86,9 @@ class WordPress(Site):
             images.copy("/usr/share/zoneinfo/UTC", rootfs)
             shutil.copytree(cls.program, rootfs + "/usr/src/wordpress", symlinks=True,
                             ignore=shutil.ignore_patterns("wp-config.php", "*.js"))
+            # The health check requests this file, which Debian's package omits.
+            with open(rootfs + "/usr/src/wordpress/license.txt", "w") as f:
+                f.write("GPL\n")
             os.makedirs(rootfs + "/usr/local/etc/php")
         return image(where, "wordpress", fill, "--config.volume=/var/www/html",
                      "--config.env=PHPRC=/usr/local/etc/php")

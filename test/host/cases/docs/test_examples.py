@@ -23,7 +23,7 @@ class Example:
     """A copy of a project, on the test's computer."""
 
     def __init__(self, c, name):
-        self.host, self.folder = routes.prepare(c), f"{c.dir}/{name}"
+        self.host, self.folder = routes.prepare(c), f"{c.dir}/examples/{name}"
         self.env = os.environ | storage_env(c.dir, "buildah") | {"BUILDAH_ISOLATION": "chroot"}
         shutil.copytree(f"{REPO}/etc/examples/{name}", self.folder)
         for path in glob.glob("[cD]o[mc]*", root_dir=self.folder):

@@ -12,7 +12,7 @@ import beside
 import guide
 import routes
 import sites
-from customers import PATIENCE_S
+from customers import TIMEOUT_S
 from machine import Machines
 from node import REPO, SOAK, Gone, check, long, soak, wait_for
 from odd_registry import Odd
@@ -115,7 +115,7 @@ class Tutorial(guide.LaptopReader):
         """The first backup and its drill need no command."""
         first = self.members[0]
         wait_for("a drill", lambda: any(
-            "GoodAt" in d for d in first.ask("GET", "/drills").json()), PATIENCE_S)
+            "GoodAt" in d for d in first.ask("GET", "/drills").json()), TIMEOUT_S)
         said = self.host.type("swarm doctor --production", 1)
         lacks = set(re.findall(r"production/([\w-]+)", said))
         check(lacks and lacks <= NEED_THE_USER, said)
@@ -146,7 +146,7 @@ class Tutorial(guide.LaptopReader):
             if not all(found):
                 raise Gone(lines)
             return [seconds(m[1]) for m in found]
-        return max(wait_for("the summary has a figure", spans, PATIENCE_S))
+        return max(wait_for("the summary has a figure", spans, TIMEOUT_S))
 
     def failover_s(self):
         return self.summary("IfHostDies", r"automatically; may lose (\w+)")
@@ -160,18 +160,18 @@ class Tutorial(guide.LaptopReader):
         self.may_lose = (self.since, time.time())
 
     def database(self, name):
-        """Moves it to this host, if it is not there."""
+        """Moves the stack's volumes to this host, if the database is not there."""
         if not re.search(f"{self.kind.db_volume} +{name} ", self.host.type("swarm volume ls")):
             self.since = time.time()
-            self.host.type(f"swarm volume move {self.kind.db_volume} {name}")
+            self.host.type(f"swarm stack gather --on {name} blog")
             self.may_lose = (0, 0)
             self.back(None)
 
-    def cut_power(self, hosts, told_s):
+    def cut_power(self, hosts, reported_s):
         self.since = time.time()
         for host in hosts:
             host.unplug()
-        self.may_lose = (self.since - told_s, time.time())
+        self.may_lose = (self.since - reported_s, time.time())
         for host in hosts:
             host.power_off()
 
@@ -181,6 +181,9 @@ class Tutorial(guide.LaptopReader):
         self.back(None)
 
     def boot(self, name):
+        """The alert must come first: none is sent for a loss that was acknowledged."""
+        wait_for("an alert", lambda: any(
+            b"data-failed-over" in request.body for request in self.chat.asked), TIMEOUT_S)
         super().boot(name)
         self.site.wait_open(None)
 
@@ -189,8 +192,6 @@ class Tutorial(guide.LaptopReader):
         for name in names.split() if SOAK else ():
             self.dies(name)
             self.boot(name)
-        wait_for("an alert", lambda: any(
-            b"data-failed-over" in request.body for request in self.chat.asked), PATIENCE_S)
 
     def fire(self, _):
         self.cut_power(self.members, self.summary("IfAllHostsAreLost", r"backup \((\w+) old\)"))

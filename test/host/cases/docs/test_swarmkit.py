@@ -104,7 +104,7 @@ def test_events_go_on_after_more_than_the_daemon_queues():
             first = list(itertools.takewhile(lambda line: line != "cluster\n", live.stdout))
             check(first.count("task\n") == 200, first)
             m.swarm("config", "create", "later", "/etc/passwd")
-            check("config\n" in live.stdout, "the stream goes on")
+            check("config\n" in live.stdout, "the stream continues")
             live.terminate()
 
 
@@ -117,8 +117,8 @@ def make_cert(path, *flags):
 
 def make_root(c, algorithm="ecdsa", bits=256):
     root = c.dir + "/root.pem"
-    wish = json.dumps({"CN": "Test", "key": {"algo": algorithm, "size": bits}})
-    run("sh", "-ec", f"cd {c.dir}; echo '{wish}' | cfssl gencert -initca - | "
+    request = json.dumps({"CN": "Test", "key": {"algo": algorithm, "size": bits}})
+    run("sh", "-ec", f"cd {c.dir}; echo '{request}' | cfssl gencert -initca - | "
         "cfssljson -bare root; mv root-key.pem root.key")
     make_cert(c.dir + "/server", "-CA", root, "-CAkey", c.dir + "/root.key", "-addext",
               "basicConstraints=CA:false", "-addext", f"subjectAltName=IP:{NET}254")

@@ -15,7 +15,7 @@ import guide
 import images
 import rollouts
 import routes
-from customers import PATIENCE_S, Customers
+from customers import TIMEOUT_S, Customers
 from machine import HOME, Machines, deb
 from node import REPO, check, check_in, long, wait_for
 
@@ -174,7 +174,7 @@ class Year(guide.LaptopReader):
         now = time.time()
         self.promised_at = wait_for(f"a new {kind}", lambda: (
             at := self.proved_at(kind, "shop_data")) > now and at or time.sleep(0.5),
-            interval_s + PATIENCE_S)
+            interval_s + TIMEOUT_S)
         wait_for("the interval is nearly over",
                  lambda: time.time() > self.promised_at + 0.8 * interval_s, interval_s)
         self.since = time.time()
@@ -190,7 +190,7 @@ class Year(guide.LaptopReader):
         host = self.named(name)
         self.move_data(name)
         wait_for("the standby is armed", lambda: "armed" in self.swarm("volume ls")
-                 or time.sleep(1), PATIENCE_S)
+                 or time.sleep(1), TIMEOUT_S)
         self.cut_power([host], "standby", self.label_s("swarm.standby.every"))
         self.outage = self.customers.excuse(self.since, but=host.ip)
 
@@ -198,7 +198,7 @@ class Year(guide.LaptopReader):
         """The loss is within the last proof, the problem's figure and the label."""
         said = self.laptop.type("swarm problems", 1)
         check_in("it failed over to a standby", said)
-        said_s = int(re.search(r"without\s+the\s+last\s+(\d+)s", said)[1])
+        said_s = int(re.search(r"up\s+to\s+(\d+)s\s+of\s+writes", said)[1])
         check(said_s <= self.label_s("swarm.max-loss"), said)
         lost = self.customers.write_off(max(self.promised_at, self.since - said_s), self.dead_at)
         first = min(o.ended_at for o in self.customers.confirmed().values()
@@ -233,7 +233,7 @@ class Year(guide.LaptopReader):
 
     def night(self, _):
         wait_for("a backup", lambda: self.proved_at("backup", "shop_data")
-                 or time.sleep(1), NIGHT_S + PATIENCE_S)
+                 or time.sleep(1), NIGHT_S + TIMEOUT_S)
         self.since = time.time()
 
     def drilled(self, _):

@@ -59,8 +59,8 @@ def test_docker_save_before_25():
         for command, left in ((("ls",), 4), (("rm", "deep/er:x"), 3)):
             n.swarm("image", *command)  # includes the two built-in ones
             ids = set(n.swarm("image", "ls", "-q").split())
-            told = n.swarm("info", "--format", "{{.Images}}").strip()
-            check(len(ids) == left and told == str(left), (ids, told))
+            reported = n.swarm("info", "--format", "{{.Images}}").strip()
+            check(len(ids) == left and reported == str(left), (ids, reported))
 
 
 def test_docker_save_since_25():

@@ -377,7 +377,7 @@ def test_registries_that_lie():
             ("manifests/1", (200, {}, b" " * 5000000), "longer than"),
             ("manifests/1", (200, {}, json.dumps(both).encode()), "both an image and an index"),
             ("manifests/1", (200, {}, json.dumps(as_index).encode()),
-             "at once"),
+             "both an image and an index"),
             ("manifests/1", (200, {}, json.dumps(bomb_of).encode()), "times"),
             ("manifests/1", (401, {"WWW_Authenticate":
                                    f'Bearer realm="{far}/token"'}, b""),

@@ -116,7 +116,7 @@ def test_many_hosts_share_one_copy():
 
 @long
 def test_a_host_that_lies_is_not_believed():
-    """Its files differ from what the digests say. The pull goes on with another
+    """Its files differ from what the digests say. The pull continues with another
     host, or with the registry."""
     image = Big()
     with Cluster() as c, reachable(c.dir) as r:
@@ -153,7 +153,7 @@ def servers(host):
 
 @long
 def test_a_source_that_dies_is_replaced():
-    """Another host goes on where it stopped, so little is sent twice."""
+    """Another host continues where it stopped, so little is sent twice."""
     image = Big(size=60000000)
     with Cluster(1, 2) as c:
         m, a, b = c.hosts
@@ -183,7 +183,7 @@ def test_the_holder_of_the_port_is_named():
         load(w, image, c.dir)
         with held(w, 7946, tcp=True):
             w.join(m)
-            wait_for("the error is told", lambda: w.info()["Error"])
+            wait_for("the error is reported", lambda: w.info()["Error"])
             check_in("TCP port 7946", w.info()["Error"])
             check_in("(pid ", w.info()["Error"])
             got = problems(doctor(w, ok=None)[0])

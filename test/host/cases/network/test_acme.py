@@ -147,7 +147,7 @@ def test_a_name_behind_a_cdn_gets_its_certificate_when_the_origin_changes():
         check(serial_at(m, m.swarm("cert", "root")), "no interim certificate")
         check(cert(m, HOST)["State"] == "failed", cert(m, HOST))
         check_in("no certificate yet", m.swarm("route", "ls", "-f", "state=down"))
-        with by_hand(m, "cert-missing", "correct"):
+        with by_hand(m, "cert-missing", "fix the cause"):
             origin[0] = m.ip
         wait_served(m, [m], ca.root())
         m.swarm("cert", "add", "unrouted.example.com")

@@ -144,7 +144,7 @@ def survives_faults(c, ip):
     m = create(c, ip, to=a)
     a.pause()
     stays(c, a, 5, ip)
-    a.go_on()
+    a.resume()
     a.stop()
     a.start()
     stays(c, a, 1, ip)

@@ -78,7 +78,7 @@ def test_a_chain_that_clients_refuse_is_not_taken_in_silence():
     with Node() as n:
         n.init()
         ca, (crt, key) = mock_registry.certificates(n.dir, HOST)
-        check_in("not for servers", add(
+        check_in("not a server certificate", add(
             sign("client", ca, 2, "extendedKeyUsage=clientAuth"), ok=False))
         expired = sign("issuer", ca, -1, "basicConstraints=CA:true")
         check_in("not valid now", add(sign("leaf", expired, 2, ""), expired, ok=False))

@@ -119,7 +119,7 @@ def test_a_host_that_cannot_serve_gives_up_the_address():
                    flags=("--constraint", "node.role==manager"))
         routes.wait_ready(m)
         create(c, IP)
-        for name, harm in {
+        for name, inject in {
                 "a proxy that hangs": stop_haproxy,
                 "a firewall": wall("input", "tcp dport 443 drop"),
                 "a firewall of the address": wall("input", f"ip daddr {IP} drop"),
@@ -128,14 +128,14 @@ def test_a_host_that_cannot_serve_gives_up_the_address():
             listed(m, "Candidates", "2/2")
             m.swarm("address", "move", "web", w.name)
             routes.wait_status(IP, URL)
-            undo, began = harm(w), time.monotonic()
+            undo, began = inject(w), time.monotonic()
             try:
                 holder(c, but=w, seconds=30)
             except Failed as e:
                 raise Failed(f"{name}: {e}") from e
             took = time.monotonic() - began
             routes.wait_status(IP, URL)
-            # The address moves without the leader, which hears of it later.
+            # The address moves without the leader, which learns of it later.
             listed(m, "Candidates", "1/2")
             undo()
             print(f"# {name}: {took:.1f} s")

@@ -74,7 +74,7 @@ def test_followers():
             check_in("nameserver 127.0.0.1\n", f.read())
         kill(now[0][0])
         after = pairs(c, 2, now[:1])
-        check(after[1][1].id == now[1][1].id, "the other slot goes on")
+        check(after[1][1].id == now[1][1].id, "the other slot continues")
         m.swarm("service", "update", "--force", "f_vpn")
         now = pairs(c, 2, after)
         m.swarm("node", "drain", c.hosts[1].name)
@@ -95,7 +95,7 @@ def test_followers_without_a_way_out():
         now = pairs(c, 1)
         m.stop()
         m.start()
-        check(pairs(c, 1)[0][1].pid == now[0][1].pid, "it goes on")
+        check(pairs(c, 1)[0][1].pid == now[0][1].pid, "it continues")
         check(net.ping(now[0][1].ns, NET + "254"), "it has a way out")
         m.stop()
         kill(now[0][0])
@@ -110,7 +110,7 @@ def test_followers_without_a_way_out():
 
 @long
 def test_followers_without_managers():
-    """A host restarts both by itself, in one namespace, also after a reboot."""
+    """A host restarts both on its own, in one namespace, also after a reboot."""
     with DiskCluster(1, 1) as c:
         m, h = c.hosts
         m.swarm("node", "pause", m.name)
@@ -230,4 +230,4 @@ def test_followers_lose_no_request():
             now = pairs(c, 2, now)
         c.leader().stop()
         check([p[1].id for p in pairs(c, 2)] == [p[1].id for p in now],
-              "the followers go on")
+              "the followers continue")

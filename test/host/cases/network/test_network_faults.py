@@ -12,68 +12,68 @@ from cluster import SLOW, Cluster
 from net import CLIENT, Caller, Server, Stream, overlay, reaches, resolve
 from node import EMULATED, SWARM, Failed, check, in_time, long, timed, wait_for
 
-MENDED = 2 * SLOW  # seconds
+REPAIRED = 2 * SLOW  # seconds
 IPVS = "[ ! -e /proc/net/ip_vs ] || ipvsadm -C"
 
 
 # ---- damage by other programs ----
 
-def spoil(where, script):
+def damage(where, script):
     """where is "web" or "ingress" (the network's namespace), "host" or "task".
     """
     return where, script
 
 
-SPOILT = [
-    spoil("web", "ip link del br0"),
-    spoil("web", "ip link del vx0"),
-    spoil("web",
+DAMAGE = [
+    damage("web", "ip link del br0"),
+    damage("web", "ip link del vx0"),
+    damage("web",
           "ip -o link | grep -o 'sw[0-9a-z]\\{11\\}' | "
           "while read l; do ip link del $l; done"),
-    spoil("web", "nft flush ruleset"),
-    spoil("web", IPVS),
-    spoil("web", "ip addr flush dev br0"),
-    spoil("web", "ip neigh flush dev vx0 nud permanent"),
-    spoil("web", "bridge fdb show dev vx0 | grep dst | while read m _; do "
+    damage("web", "nft flush ruleset"),
+    damage("web", IPVS),
+    damage("web", "ip addr flush dev br0"),
+    damage("web", "ip neigh flush dev vx0 nud permanent"),
+    damage("web", "bridge fdb show dev vx0 | grep dst | while read m _; do "
           "bridge fdb del $m dev vx0; done"),
-    spoil("web", "ip link set vx0 down"),
-    spoil("web", "ip link set vx0 nomaster"),
-    spoil("web", "ip link set br0 down"),
-    spoil("web", "ip link set br0 mtu 1300; ip link set vx0 mtu 1300"),
-    spoil("web", "ip link set br0 address 02:42:00:00:00:01"),
-    spoil("ingress", "ip link del br0"),
-    spoil("ingress", "ip link del leg0"),
-    spoil("ingress", "ip addr flush dev leg0"),
-    spoil("ingress", "ip route del default"),
-    spoil("ingress", "ip link set leg0 down"),
-    spoil("ingress", "nft flush ruleset"),
-    spoil("ingress", IPVS),
-    spoil("host", "nft flush ruleset"),
-    spoil("host", "ip -o link | grep -o ' swarm-[0-9a-z]*' | "
+    damage("web", "ip link set vx0 down"),
+    damage("web", "ip link set vx0 nomaster"),
+    damage("web", "ip link set br0 down"),
+    damage("web", "ip link set br0 mtu 1300; ip link set vx0 mtu 1300"),
+    damage("web", "ip link set br0 address 02:42:00:00:00:01"),
+    damage("ingress", "ip link del br0"),
+    damage("ingress", "ip link del leg0"),
+    damage("ingress", "ip addr flush dev leg0"),
+    damage("ingress", "ip route del default"),
+    damage("ingress", "ip link set leg0 down"),
+    damage("ingress", "nft flush ruleset"),
+    damage("ingress", IPVS),
+    damage("host", "nft flush ruleset"),
+    damage("host", "ip -o link | grep -o ' swarm-[0-9a-z]*' | "
           "while read l; do ip link del $l; done"),
-    spoil("host", "ip -o link | grep -o ' swarm-[0-9a-z]*' | "
+    damage("host", "ip -o link | grep -o ' swarm-[0-9a-z]*' | "
           "while read l; do ip link set $l down; ip addr flush dev $l; done"),
-    spoil("host", "ip -o link | grep -o ' sl-[0-9a-z]*' | "
+    damage("host", "ip -o link | grep -o ' sl-[0-9a-z]*' | "
           "while read l; do ip link del $l; done"),
-    spoil("task", "ip link del eth0"),
-    spoil("task", "nft flush ruleset"),
+    damage("task", "ip link del eth0"),
+    damage("task", "nft flush ruleset"),
 ]
 
 # in an emulator reading takes seconds: only test the load balancers
 if EMULATED:
-    SPOILT = [(at, how) for at, how in SPOILT if at == "ingress" or how == IPVS]
+    DAMAGE = [(at, how) for at, how in DAMAGE if at == "ingress" or how == IPVS]
 
 
-def mended(what, before, state):
+def repaired(what, before, state):
     """Returns the seconds until the start of the last check that found damage.
     """
-    began, spoilt, said = time.monotonic(), 0, ""
-    while spoilt < 10 * SLOW:
+    began, damaged, said = time.monotonic(), 0, ""
+    while damaged < 10 * SLOW:
         look = time.monotonic() - began
         said = net.differs(before, state())
         if not said:
-            return spoilt
-        spoilt = look
+            return damaged
+        damaged = look
     raise Failed(f"{what}, it is not as it was: {said}")
 
 
@@ -108,22 +108,22 @@ def repair(c):
         return {**net.state_of(h), "task": set(net.lines(rules))}
     net.is_settled(c)
     before, slowest = state(), 0
-    for where, script in SPOILT:
+    for where, script in DAMAGE:
         for _ in range(3):  # a busy machine may delay any step
             at = {"host": net.ns_of(h), "task": who.ns}.get(where) or \
                 net.spaces(h)[vni[where]]
             net.in_ns(at, "sh", "-c", script, ok=False)
             began, what = time.monotonic(), f"in {where}, after \"{script}\""
-            took = mended(what, before, state)
+            took = repaired(what, before, state)
             if not EMULATED:  # in an emulator these requests take seconds
                 wait_for(f"{what}, all serve", serves)
             print(f"#      {where}: {script[:40]}: {took:.2f} s, served after "
                   f"{time.monotonic() - began:.2f} s")
-            if in_time(took, MENDED):
+            if in_time(took, REPAIRED):
                 break
         slowest = max(slowest, took)
     wait_for("all serve again", serves)
-    check(in_time(slowest, MENDED), f"mended within {slowest:.1f} s")
+    check(in_time(slowest, REPAIRED), f"repaired within {slowest:.1f} s")
 
 
 # ---- open connections ----
@@ -271,7 +271,7 @@ def is_reset(s):
     try:
         s.send(b"x")
         s.recv(100)
-    except (ConnectionResetError, BrokenPipeError):
+    except (ConnectionResetError, ConnectionAbortedError, BrokenPipeError):
         return True
     except socket.timeout:
         pass

@@ -147,7 +147,7 @@ def test_two_services_ask_for_one_route_at_once():
         other.pause()
         both = [pool.submit(app, m, name, "a.test:8000") for name in ("x", "y")]
         time.sleep(0.5)
-        other.go_on()
+        other.resume()
         if any("already has this route" in str(f.exception()) for f in both):
             raise Skipped("overlap", "the requests did not overlap")
         lost, won = wait_for("the problem", lambda: re.search(

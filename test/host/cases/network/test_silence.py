@@ -135,7 +135,7 @@ def the_leaders_daemon_is_stopped(s):
     h = s.c.leader()
     h.pause()
     yield h
-    h.go_on()
+    h.resume()
 
 
 @fault(PROCESSES, "host-unfit.*HOST.*runc", "Install")
@@ -162,7 +162,7 @@ def the_standbys_disk_hangs(s):
     h = s.standby_host()
     h.disk.hang()
     yield h
-    h.disk.go_on()
+    h.disk.resume()
 
 
 @fault(HOSTS, "host-down.*HOST", "start the host")
@@ -216,7 +216,7 @@ def the_name_points_elsewhere(s):
 
 
 @long
-@follows("port-blocked", "visitors-lost", "overlay-broken")
+@follows("port-blocked", "overlay-broken")
 def test_faults_of_the_network():
     silence.try_faults(NETWORK)
 

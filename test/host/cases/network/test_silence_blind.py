@@ -11,6 +11,7 @@ import data
 import silence
 from cluster import BRIDGE, NET, die_with_parent, port_open, run
 from node import check, check_in, long, wait_for
+from remedies import follows
 from silence import ADDRESS, NAME, VISITOR, fault
 from test_silence import COMMAND, send, sysctl, wall
 
@@ -183,7 +184,7 @@ def another_web_server_starts_first(s):
     with running("nsenter", "-t", str(h.inner), "-n", "python3", "-m", "http.server",
                  "-b", "0.0.0.0", "-d", empty, "443"):
         wait_for("the other server listens", lambda: port_open(h.ip, 443))
-        h.go_on()
+        h.resume()
         wait_for(f"{h} answers", h.answers)
         s.c.wait_ready()
         yield h
@@ -293,7 +294,7 @@ def a_lifecycle_rule_empties_the_bucket(s):
     yield None
     s.bucket.stop()
     # A backup that was under way has ended in the empty bucket. Without its files, the
-    # target would be set back.
+    # target would be reverted.
     shutil.copytree(bucket, kept, dirs_exist_ok=True)
     shutil.rmtree(bucket)
     shutil.move(kept, bucket)
@@ -319,6 +320,7 @@ def test_faults_of_firewalls_and_sysctls():
 
 
 @long
+@follows("visitors-lost")
 def test_faults_of_routes_links_and_addresses():
     silence.try_faults(NETWORK)
 

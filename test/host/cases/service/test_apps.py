@@ -14,7 +14,7 @@ from node import Failed, check, check_in, long, wait_for
 from project import Project, own_disks
 
 APPS = pathlib.Path(__file__).parents[2] / "apps"
-PATIENCE_S = 120
+TIMEOUT_S = 120
 
 
 @contextlib.contextmanager
@@ -48,7 +48,7 @@ def becomes(want, fn):
         last[0] = fn()
         return last[0] == want
     try:
-        wait_for(f"the answer is {want!r}", is_there, PATIENCE_S)
+        wait_for(f"the answer is {want!r}", is_there, TIMEOUT_S)
     finally:
         if last[0] != want:
             print("it is", last[0])
@@ -72,7 +72,7 @@ def restart_alone(c, works):
     m = c.hosts[0]
     if len(c.hosts) == 1:
         m.swarm("node", "drain", "--keep-volumes", m.name, ok=None)
-        wait_for("all has stopped", lambda: not m.supervisors(), PATIENCE_S)
+        wait_for("all has stopped", lambda: not m.supervisors(), TIMEOUT_S)
         m.swarm("node", "activate", m.name)
         works()
 

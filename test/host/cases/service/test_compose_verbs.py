@@ -224,7 +224,7 @@ def test_a_private_image_needs_only_the_login_of_the_client():
         ssh("pull")
         publish("3")
         check_in("another stack uses that tag", ssh("pull", 1))
-        check_in("not named by a tag alone", ci.ssh(f"image pull {r.host}/box@sha256:{'0' * 64}", 1))
+        check_in("a tag and no digest", ci.ssh(f"image pull {r.host}/box@sha256:{'0' * 64}", 1))
         check_in("have not used that repository", ci.ssh(f"image pull {r.host}/other:1", 1))
         ssh("up -d --pull always")
         check(compose(p, "exec", "web", "cat", "/version") == "3", "the remedy")

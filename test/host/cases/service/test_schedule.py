@@ -154,7 +154,7 @@ def test_a_schedule_goes_on_over_changes_of_leader():
             old, other = c.leader(), c.followers()[0]
             count = len(runs(other, "tick", "succeeded"))
             old.kill()
-            wait_for("it goes on", lambda n=other, least=count + 2:
+            wait_for("it continues", lambda n=other, least=count + 2:
                      len(runs(n, "tick", "succeeded")) >= least)
             old.start()
             c.wait_ready()

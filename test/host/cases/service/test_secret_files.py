@@ -151,7 +151,7 @@ def test_a_secret_is_only_in_memory_and_goes_with_the_task():
         leaks.search(c, image, old)
         c.start_all()
         c.wait_ready()
-        wait_for("they go on", lambda: has(c, first))
+        wait_for("they continue", lambda: has(c, first))
         m = c.leader()
         change(m, "pw", second)
         wait_for("they have the new one", lambda: has(c, second))

@@ -355,7 +355,7 @@ def test_a_stopped_stack_is_no_problem():
         equal(routes.get(m, "http://a.test/").status, 200)
         equal([len(f.ids(name)) for name in ("agent", "db", "web")], [3, 1, 2])
         equal(f.stack("exec", "db", "cat", "/d/f"), "kept\n")
-        wait_for("the schedule goes on", lambda: ticks()[0] != before[0])
+        wait_for("the schedule continues", lambda: ticks()[0] != before[0])
         check("missed" not in [r["Result"] for r in ticks()], ticks())
 
 

@@ -167,7 +167,7 @@ def test_the_same_deployment_tries_a_failing_service_again():
 services:
   web:
     image: sh:1
-    command: [sh, -c, "test -e /v/mended || exit 3; {RUNS}"]
+    command: [sh, -c, "test -e /v/repaired || exit 3; {RUNS}"]
     volumes: [vol:/v]
     deploy:
       restart_policy: {{delay: 100ms, max_attempts: 2}}
@@ -176,7 +176,7 @@ volumes: {{vol: {{}}}}
 """)
         check_in("status 3", n.swarm("stack", "deploy", "-c", path, "s",
                                      ok=False))
-        with open(os.path.join(n.root, "volumes/s_vol/_data/mended"), "w"):
+        with open(os.path.join(n.root, "volumes/s_vol/_data/repaired"), "w"):
             pass
         n.swarm("stack", "deploy", "-c", path, "s")
         n.swarm("stack", "diff", "-c", path, "s")

@@ -33,7 +33,7 @@ def test_each_deed_has_its_user_source_and_result():
         check(c.recorded(User="ci", Action="node rm", Result="refused")["Object"]
               == "?[2J?root???", "a user's text is not plain")
         check_in("audit: ci from ssh 10.9.0.254: node rm", ci.at.log())
-        check_in("requires the admin role", ci.ssh("audit", 1))
+        check_in("is only for admins", ci.ssh("audit", 1))
         check({r["User"] for r in c.audit("--user", "ci", "--since", "7d")} == {"ci"}, "--user")
         check(not c.audit("--until", "1d"), "--until")
         leader, (other, _) = c.leader(), c.followers()

@@ -116,13 +116,16 @@ def test_an_old_client_cannot_end_the_protection():
         for a in now, last, old, docker:
             a.put("compose.yml", project)
         now.run("up -q")
-        before = now.run("service inspect -f '{{json .Spec}}' shop_db shop_web")
-        for a in old, docker:
-            check_in("stack shop is protected", a.run(
-                "stack deploy --resolve-image never -c compose.yml shop", 1))
+        specs = "service inspect -f '{{json .Spec}}' "
+        deploy = "stack deploy --resolve-image never -c compose.yml shop"
+        before = now.run(specs + "shop_db shop_web")
+        check_in("stack shop is protected", old.run(deploy, 1))
         last.run("up -q")
-        check(now.run("service inspect -f '{{json .Spec}}' shop_db shop_web") == before,
-              "a service has changed")
+        check(now.run(specs + "shop_db shop_web") == before, "a service has changed")
+        # Docker's client updates the services one by one, in random order, so
+        # it may have updated shop_web before the refusal.
+        check_in("stack shop is protected", docker.run(deploy, 1))
+        check_in(now.run(specs + "shop_db"), before)
         for a in old, docker:
             a.run("service update -d --env-add A=" + a.user.name + " shop_web")
         check(now.level() == "true", "the protection has ended")

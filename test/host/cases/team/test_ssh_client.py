@@ -68,7 +68,7 @@ def test_nothing_leaves_the_archive():
         whole = tar(with_web() | {"more": "x" * 9000})
         for part in (b"", whole[:1024], whole[:3000]):
             check_in("cannot read the archive", boss.ssh("stack deploy --archive - shop", 1, part))
-        check_in("./data is a path inside the archive", boss.ssh(
+        check_in("./data is a path inside the project archive", boss.ssh(
             "stack deploy --archive - shop", 1, tar(with_web(volumes=["./data:/data"]))))
         check_in("pass it", boss.ssh("stack deploy --archive -", 1, whole))
         check_in("--archive - STACK", boss.ssh("stack deploy shop", 1))

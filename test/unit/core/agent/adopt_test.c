@@ -118,7 +118,7 @@ look(struct host *h)
 	return &l;
 }
 
-T(what_is_shown_of_a_container_outlives_the_daemon_and_the_host)
+T(what_is_shown_of_a_container_survives_the_daemon_and_the_host)
 {
 	struct runner_report found = { .event = RUNNER_FOUND,
 				       .task_id = "t1",

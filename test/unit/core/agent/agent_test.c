@@ -548,15 +548,15 @@ T(a_paused_container_is_not_checked)
 	h.task = checked_task();
 	run(&h, h.task);
 	probe_result(&h, 0);
-	buf_clear(&h.told);
+	buf_clear(&h.reported);
 	freeze(&h, true);
-	EQ_STR(buf_cstr(&h.told), "pause\n");
+	EQ_STR(buf_cstr(&h.reported), "pause\n");
 	OK(agent_look(h.a, "t1", &l) && l.runs && l.frozen);
 	EQ(agent_deadline(h.a), UINT64_MAX);
 	wait_ms(&h, 100000);
 	EQ(h.count, 0);
 	freeze(&h, false);
-	EQ_STR(buf_cstr(&h.told), "pause\nunpause\n");
+	EQ_STR(buf_cstr(&h.reported), "pause\nunpause\n");
 	OK(agent_look(h.a, "t1", &l) && !l.frozen);
 	probe_result(&h, 0);
 	fini(&h);
@@ -580,7 +580,7 @@ T(a_pause_changes_the_message_only_of_a_running_task)
 	fini(&h);
 }
 
-T(a_paused_container_goes_on_to_be_stopped)
+T(a_paused_container_is_resumed_to_be_stopped)
 {
 	struct container_look l;
 	struct host h;
@@ -589,7 +589,7 @@ T(a_paused_container_goes_on_to_be_stopped)
 	h.task = task_new("t1", 0);
 	run(&h, h.task);
 	freeze(&h, true);
-	agent_wish(h.a, "t1", AGENT_STOP, NULL, -1, h.now);
+	agent_command(h.a, "t1", AGENT_STOP, NULL, -1, h.now);
 	drain(&h);
 	OK(order(&h, RUNNER_STOP) != NULL);
 	OK(order(&h, RUNNER_FREEZE) > order(&h, RUNNER_STOP));
@@ -613,7 +613,7 @@ T(an_unhealthy_task_that_exits_with_0_has_failed)
 	fini(&h);
 }
 
-/* It would count as running, and an update would go on. */
+/* It would count as running, and an update would continue. */
 T(the_end_of_a_task_that_was_never_healthy_is_not_undone)
 {
 	struct host h;

@@ -1,25 +1,26 @@
-/* event_emit_test.c - what is told about containers, in Docker's words. */
+/* event_emit_test.c - container events, in Docker's terms. */
 #include "test/unit/core/agent/host.h"
 
-T(the_life_of_a_container_is_told_in_its_order)
+T(the_life_of_a_container_is_reported_in_its_order)
 {
 	struct host h;
 	struct task *t = task_new("t1", 1);
 
 	init(&h);
 	run(&h, t);
-	EQ_STR(buf_cstr(&h.told), "create\nstart\n");
-	buf_clear(&h.told);
+	EQ_STR(buf_cstr(&h.reported), "create\nstart\n");
+	buf_clear(&h.reported);
 	desire(&h, t, TASK_SHUTDOWN);
 	wait_ms(&h, AGENT_DRAIN_MS);
-	EQ_STR(buf_cstr(&h.told), "kill signal=15\n");
+	EQ_STR(buf_cstr(&h.reported), "kill signal=15\n");
 	exits(&h, "t1", 143);
-	EQ_STR(buf_cstr(&h.told), "kill signal=15\ndie exitCode=143\nstop\n");
-	buf_clear(&h.told);
+	EQ_STR(buf_cstr(&h.reported),
+	       "kill signal=15\ndie exitCode=143\nstop\n");
+	buf_clear(&h.reported);
 	agent_unassign(h.a, "t1", h.now);
 	drain(&h);
 	report(&h, "t1", RUNNER_REMOVED);
-	EQ_STR(buf_cstr(&h.told), "destroy\n");
+	EQ_STR(buf_cstr(&h.reported), "destroy\n");
 	object_unref(t);
 	fini(&h);
 }
@@ -35,9 +36,9 @@ T(a_container_that_needs_too_much_memory_says_so)
 
 	init(&h);
 	run(&h, t);
-	buf_clear(&h.told);
+	buf_clear(&h.reported);
 	report_full(&h, &r);
-	EQ_STR(buf_cstr(&h.told), "oom\ndie exitCode=137\n");
+	EQ_STR(buf_cstr(&h.reported), "oom\ndie exitCode=137\n");
 	object_unref(t);
 	fini(&h);
 }

@@ -46,7 +46,7 @@ struct host {
 	size_t count;
 	struct stored_row rows[ROWS_MAX]; /* the rows on the disk */
 	struct task *task;
-	struct buf told; /* what happened: "die exitCode=1\n" */
+	struct buf reported; /* what happened: "die exitCode=1\n" */
 };
 
 static MAY_BE_UNUSED void
@@ -108,12 +108,12 @@ note_happened(struct host *h, const struct api_event *n)
 {
 	static const char *const keys[] = { "signal", "exitCode" };
 
-	buf_puts(&h->told, n->action);
+	buf_puts(&h->reported, n->action);
 	for (size_t i = 0; i < ARRAY_LEN(keys); i++)
 		if (kvs_get(&n->actor.attributes, keys[i]) != NULL)
-			buf_printf(&h->told, " %s=%s", keys[i],
+			buf_printf(&h->reported, " %s=%s", keys[i],
 				   kvs_get(&n->actor.attributes, keys[i]));
-	buf_putc(&h->told, '\n');
+	buf_putc(&h->reported, '\n');
 }
 
 /* Records the agent's output and stores its rows. */
@@ -248,7 +248,7 @@ fini(struct host *h)
 {
 	die(h);
 	object_unref(h->task);
-	buf_fini(&h->told);
+	buf_fini(&h->reported);
 	for (size_t i = 0; i < ROWS_MAX; i++)
 		mem_free(h->rows[i].p);
 }

@@ -59,7 +59,7 @@ listed(const struct kept_log *v, size_t count)
 T(a_reader_gets_the_logs_of_its_time_and_one_tail_of_all)
 {
 	static const struct {
-		struct kept_wish wish;
+		struct kept_filter filter;
 		const char *want; /* tasks, with the lines that are skipped */
 	} rows[] = {
 		{ { 0, 0, -1 }, "abc" }, { { 25, 0, -1 }, "bc" },
@@ -75,7 +75,7 @@ T(a_reader_gets_the_logs_of_its_time_and_one_tail_of_all)
 			{ "", "b", 1, 20, 25, .lines = 5 },
 		};
 
-		EQ_STR(listed(v, kept_logs_select(&rows[i].wish, v, 3)),
+		EQ_STR(listed(v, kept_logs_select(&rows[i].filter, v, 3)),
 		       rows[i].want);
 	}
 }

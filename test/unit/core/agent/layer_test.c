@@ -85,7 +85,7 @@ T(a_restart_without_managers_keeps_the_files_and_has_dockers_delays)
 	fini(&h);
 }
 
-T(the_files_outlive_their_supervisor_but_not_their_task)
+T(the_files_survive_their_supervisor_but_not_their_task)
 {
 	init(&h);
 	h.task = compose_task("t1");

@@ -159,7 +159,7 @@ T(a_restart_that_has_begun_continues)
 }
 
 static bool
-take_back(void)
+revive(void)
 {
 	bool was = agent_restart_unreported(h.a, "t1", h.now);
 
@@ -171,13 +171,13 @@ T(an_unreported_end_is_undone_by_a_restart)
 {
 	begin(RESTART_ANY, 2 * NS_PER_S);
 	run(&h, h.task);
-	OK(!take_back());
+	OK(!revive());
 	exits(&h, "t1", 3);
 	EQ(status(&h)->state, TASK_FAILED);
-	OK(!take_back()); /* a manager is reachable */
+	OK(!revive()); /* a manager is reachable */
 	alone(true);
-	OK(take_back());
-	OK(!take_back());
+	OK(revive());
+	OK(!revive());
 	comes_back();
 	exits(&h, "t1", 3);
 	alone(false);
@@ -197,7 +197,7 @@ T(an_undone_end_keeps_its_reason)
 	report_full(&h, &r);
 	exits(&h, "t1", 0);
 	alone(true);
-	OK(take_back());
+	OK(revive());
 	alone(false);
 	EQ(status(&h)->state, TASK_FAILED);
 	EQ_STR(status(&h)->err, "no such thing");
@@ -211,7 +211,7 @@ T(a_stopped_task_is_not_restarted_without_managers)
 	desire(&h, h.task, TASK_SHUTDOWN);
 	exits(&h, "t1", 0);
 	alone(true);
-	OK(!take_back());
+	OK(!revive());
 	fini(&h);
 }
 

@@ -400,7 +400,8 @@ T(a_task_is_stopped_after_new_connections_have_ceased)
 	fini(&h);
 }
 
-/* Drains a task with a port in the mesh, beside another one in that state. */
+/* Drains a task with a port in the mesh, alongside another one in that
+ * state. */
 static void
 drain_behind_mesh(struct host *h, int other_state)
 {
@@ -477,7 +478,7 @@ T(the_wait_before_a_stop_is_limited)
 	fini(&h);
 }
 
-T(a_task_without_connections_is_stopped_at_once)
+T(a_task_without_connections_is_stopped_immediately)
 {
 	static const struct {
 		const char *name;

@@ -23,7 +23,7 @@ T(all_fields_of_an_order_but_the_task_are_in_its_field_table)
 	OK(sizeof(struct runner_order) - end < sizeof(void *));
 }
 
-T(a_copied_order_outlives_the_original)
+T(a_copied_order_survives_the_original)
 {
 	struct runner_order o = { 0 }, same = { 0 }, copy = { 0 };
 	struct arena a, b;

@@ -28,9 +28,9 @@ create(int rerun, bool auto_remove)
 }
 
 static void
-wish(enum agent_wish what)
+command(enum agent_command what)
 {
-	agent_wish(h.a, "t1", what, NULL, -1, h.now);
+	agent_command(h.a, "t1", what, NULL, -1, h.now);
 	drain(&h);
 }
 
@@ -59,7 +59,7 @@ T(it_waits_to_be_started)
 	OK(order(&h, RUNNER_START) == NULL);
 	EQ_STR(state(), "created");
 	EQ(status(&h)->state, TASK_READY);
-	wish(AGENT_START);
+	command(AGENT_START);
 	OK(order(&h, RUNNER_START) != NULL);
 	report(&h, "t1", RUNNER_STARTED);
 	EQ_STR(state(), "running");
@@ -71,7 +71,7 @@ T(after_its_end_it_can_be_started_again)
 	struct container_look l;
 
 	create(RERUN_NO, false);
-	wish(AGENT_START);
+	command(AGENT_START);
 	report(&h, "t1", RUNNER_STARTED);
 	exits(&h, "t1", 3);
 	EQ_STR(state(), "exited");
@@ -81,9 +81,9 @@ T(after_its_end_it_can_be_started_again)
 	EQ(l.exit_code, 3);
 	wait_ms(&h, 100000);
 	EQ(h.count, 0);
-	wish(AGENT_START);
+	command(AGENT_START);
 	runs_again();
-	wish(AGENT_RESTART);
+	command(AGENT_RESTART);
 	OK(order(&h, RUNNER_STOP) != NULL);
 	exits(&h, "t1", 143);
 	runs_again();
@@ -105,7 +105,7 @@ T(its_policy_restarts_it)
 
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
 		create(rows[i].rerun, false);
-		wish(AGENT_START);
+		command(AGENT_START);
 		report(&h, "t1", RUNNER_STARTED);
 		exits(&h, "t1", rows[i].code);
 		EQ_STR(state(), rows[i].again ? "restarting" : "exited");
@@ -120,9 +120,9 @@ T(its_policy_restarts_it)
 T(a_client_that_stops_it_overrides_the_policy)
 {
 	create(RERUN_ALWAYS, false);
-	wish(AGENT_START);
+	command(AGENT_START);
 	report(&h, "t1", RUNNER_STARTED);
-	wish(AGENT_STOP);
+	command(AGENT_STOP);
 	exits(&h, "t1", 143);
 	EQ_STR(state(), "exited");
 	wait_ms(&h, 100000);
@@ -133,7 +133,7 @@ T(a_client_that_stops_it_overrides_the_policy)
 T(the_managers_remove_one_that_is_not_to_stay)
 {
 	create(RERUN_NO, true);
-	wish(AGENT_START);
+	command(AGENT_START);
 	report(&h, "t1", RUNNER_STARTED);
 	exits(&h, "t1", 0);
 	EQ(status(&h)->state, TASK_COMPLETE);
@@ -151,7 +151,7 @@ T(what_does_not_start_stays_and_says_why)
 	struct container_look l;
 
 	create(RERUN_NO, false);
-	wish(AGENT_START);
+	command(AGENT_START);
 	report_full(&h, &r);
 	OK(agent_look(h.a, "t1", &l));
 	EQ_STR(l.err, "no such program");
@@ -166,10 +166,10 @@ T(what_does_not_start_stays_and_says_why)
 T(a_removal_during_a_restart_leaves_no_files)
 {
 	create(RERUN_NO, false);
-	wish(AGENT_START);
+	command(AGENT_START);
 	report(&h, "t1", RUNNER_STARTED);
 	exits(&h, "t1", 0);
-	wish(AGENT_START);
+	command(AGENT_START);
 	OK(order(&h, RUNNER_REMOVE)->keep_files);
 	desire(&h, h.task, TASK_REMOVE);
 	report(&h, "t1", RUNNER_REMOVED);
@@ -186,7 +186,7 @@ T(the_host_was_restarted)
 
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
 		create(rows[i].rerun, false);
-		wish(AGENT_START);
+		command(AGENT_START);
 		report(&h, "t1", RUNNER_STARTED);
 		die(&h);
 		boot(&h);
@@ -203,7 +203,7 @@ static void
 create_and_start(void)
 {
 	create(RERUN_ALWAYS, false);
-	wish(AGENT_START);
+	command(AGENT_START);
 	report(&h, "t1", RUNNER_STARTED);
 }
 
@@ -278,7 +278,7 @@ T(it_can_run_again_if_the_managers_know_it_after_all)
 	create_and_start();
 	is_forgotten_by_managers();
 	assign(&h, h.task);
-	wish(AGENT_START);
+	command(AGENT_START);
 	runs_again();
 	fini(&h);
 }
@@ -334,7 +334,7 @@ T(a_run_that_never_starts_it_leaves_nothing)
 T(a_run_that_has_started_it_is_not_given_up)
 {
 	create_as((struct standalone){ .for_run = true });
-	wish(AGENT_START);
+	command(AGENT_START);
 	report(&h, "t1", RUNNER_STARTED);
 	exits(&h, "t1", 0);
 	wait_ms(&h, 100000);

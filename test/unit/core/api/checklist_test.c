@@ -1,5 +1,5 @@
 /* checklist_test.c - which items of the checklist for production a cluster
- * lacks, while the real controllers work on the tables. */
+ * fails to meet, while the real controllers work on the tables. */
 #include "core/api/problems/checklist.h"
 
 #include <string.h>
@@ -18,8 +18,8 @@
 
 static struct arena arena;
 
-static struct lacks
-lacks_of(struct cluster_test *c)
+static struct unmet_items
+unmet_items_of(struct cluster_test *c)
 {
 	const struct control_env env = { .state = c->state,
 					 .controllers = c->controllers,
@@ -33,7 +33,7 @@ lacks_of(struct cluster_test *c)
 static const char *
 said(struct cluster_test *c, const char *item)
 {
-	const struct lacks all = lacks_of(c);
+	const struct unmet_items all = unmet_items_of(c);
 
 	for (uint32_t i = 0; i < all.count; i++)
 		if (str_eq(all.v[i].item, item))
@@ -187,7 +187,7 @@ T(the_guide_has_the_same_items_in_the_same_order)
 	ct_service_put(&c, web_new("web", 1));
 	ct_work(&c);
 	add_public_node(&c);
-	EQ(lacks_of(&c).count, names.count);
+	EQ(unmet_items_of(&c).count, names.count);
 	for (uint32_t i = 0; i < names.count; i++)
 		SAYS(&c, names.v[i], "swarm ");
 	end(&c);
@@ -288,7 +288,7 @@ T(only_a_limit_of_memory_is_a_memory_limit)
 	end(&c);
 }
 
-T(a_target_must_outlive_the_cluster)
+T(a_target_must_survive_the_cluster)
 {
 	static const struct {
 		const char *repository, *says;

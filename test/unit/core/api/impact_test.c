@@ -159,7 +159,7 @@ other_node(const char *id)
 		const char *text_ = text;                                      \
 		EQ_STR(strstr(text_, part) != NULL ? (part) : text_, part);    \
 	} while (0)
-#define LACKS(text, part)                                                      \
+#define MISSING(text, part)                                                    \
 	do {                                                                   \
 		const char *text_ = text;                                      \
 		EQ_STR(strstr(text_, part) != NULL ? text_ : "", "");          \
@@ -182,7 +182,7 @@ T(a_client_that_does_not_know_protection_moves_no_folder)
 	HAS(of_spec(&s, SPEC("shop", "web", SAFE,
 			     MOUNT("bind", "/srv/shop/up", ""), "")),
 	    "forbidden data:shop: stack shop is protected");
-	LACKS(of_spec(&s, web), "data:");
+	MISSING(of_spec(&s, web), "data:");
 }
 
 T(mounts_keep_their_data)
@@ -190,9 +190,9 @@ T(mounts_keep_their_data)
 	OPEN(s);
 	HAS(of_spec(&s, SPEC("shop", "db", "", VOLUME("shop_new"), "")),
 	    "refused data:shop_db: shop_db would start without its data");
-	LACKS(of_spec(&s,
-		      SPEC("shop", "db", "", VOLUME("shop_data") V("2"), "")),
-	      "data:");
+	MISSING(of_spec(&s,
+			SPEC("shop", "db", "", VOLUME("shop_data") V("2"), "")),
+		"data:");
 }
 
 static void
@@ -218,7 +218,7 @@ T(a_service_that_never_ran_may_leave_a_volume_without_files)
 	measure(&s, "shop_a", 1);
 	HAS(of_spec(&s, moved), "refused data:shop_pg");
 	measure(&s, "shop_a", 0);
-	LACKS(of_spec(&s, moved), "data:");
+	MISSING(of_spec(&s, moved), "data:");
 	s.holds_starts = false;
 	shop_run(&s);
 	HAS(of_spec(&s, moved), "refused data:shop_pg");
@@ -231,8 +231,8 @@ T(a_removed_service_returns_with_its_data)
 	HAS(of_spec(&s, SPEC("shop", "db", "", VOLUME("shop_new"), "")),
 	    "refused data:shop_db: shop_db would start without the data of an "
 	    "earlier");
-	LACKS(of_spec(&s, SPEC("shop", "db", "", VOLUME("shop_data"), "")),
-	      "data:");
+	MISSING(of_spec(&s, SPEC("shop", "db", "", VOLUME("shop_data"), "")),
+		"data:");
 }
 
 static struct service *
@@ -254,7 +254,7 @@ T(a_rollback_may_not_restore_project_files)
 	put(&s, with_seed(&s, "new"));
 	HAS(of_put(&s, ROLLBACK, with_seed(&s, "old")),
 	    "told data:shop_web: the project files at /app");
-	LACKS(of_put(&s, ROLLBACK, with_seed(&s, "new")), "data:");
+	MISSING(of_put(&s, ROLLBACK, with_seed(&s, "new")), "data:");
 }
 
 T(a_path_that_looks_like_another_projects_is_only_a_hint)
@@ -265,9 +265,9 @@ T(a_path_that_looks_like_another_projects_is_only_a_hint)
 			     MOUNT("bind", "/srv/shop/up", ""), "")),
 	    "told data:blog_web: blog_web will not find the data of stack "
 	    "shop");
-	LACKS(of_spec(&s, SPEC("blog", "web", SAFE,
-			       MOUNT("bind", "/srv/blog/up", ""), "")),
-	      "data:");
+	MISSING(of_spec(&s, SPEC("blog", "web", SAFE,
+				 MOUNT("bind", "/srv/blog/up", ""), "")),
+		"data:");
 }
 
 T(a_stack_that_looks_renamed_is_only_a_hint)
@@ -283,8 +283,8 @@ T(a_stack_that_looks_renamed_is_only_a_hint)
 	HAS(of_spec(&s, SPEC("new", "web", SAFE, VOLUME("new_up.dir"), "")),
 	    "told data:new: new is a new stack, and does not have the data of "
 	    "old");
-	LACKS(of_spec(&s, SPEC("new", "api", SAFE, VOLUME("new_up.dir"), "")),
-	      "data:");
+	MISSING(of_spec(&s, SPEC("new", "api", SAFE, VOLUME("new_up.dir"), "")),
+		"data:");
 }
 
 static void
@@ -305,7 +305,7 @@ T(files_outside_of_volumes_stop_nothing_and_can_be_recovered)
 	OPEN(s);
 	put(&s, with(&s, SPEC("shop", "web", SAFE, V("1"), "")));
 	write_layer(&s, "shop_web", 100);
-	LACKS(of_spec(&s, next), "data:");
+	MISSING(of_spec(&s, next), "data:");
 	write_layer(&s, "shop_web", 20000000);
 	HAS(of_spec(&s, next), "told data:shop_web: shop_web has 20MB in 3 "
 			       "files (/app/uploads) outside of volumes");
@@ -315,12 +315,13 @@ T(files_outside_of_volumes_stop_nothing_and_can_be_recovered)
 	HAS(of_put(&s, DEPLOY,
 		   scaled(with(&s, SPEC("shop", "web", SAFE, V("1"), "")), 0)),
 	    "told data:shop_web");
-	LACKS(of_spec(&s, SPEC("shop", "web", SAFE ",\"a\":\"b\"", V("1"), "")),
-	      "data:");
-	LACKS(of_spec(&s, SPEC("shop", "web",
-			       SAFE ",\"" LABEL_EPHEMERAL "\":\"/app\"", V("2"),
-			       "")),
-	      "data:");
+	MISSING(of_spec(&s,
+			SPEC("shop", "web", SAFE ",\"a\":\"b\"", V("1"), "")),
+		"data:");
+	MISSING(of_spec(&s, SPEC("shop", "web",
+				 SAFE ",\"" LABEL_EPHEMERAL "\":\"/app\"",
+				 V("2"), "")),
+		"data:");
 	EQ(shop_ask(&s, "GET /stacks/shop/risks", NULL), 200);
 	HAS(s.answer, "shop_web would lose 20MB in 3 files (/app/uploads)");
 }
@@ -335,8 +336,8 @@ T(a_drain_names_such_files_too)
 	node = task_of(&s, "shop_web")->node_id;
 	HAS(of_drain(&s, node, NODE_DRAIN),
 	    "told data:shop_web: shop_web has 20MB");
-	LACKS(of_drain(&s, node, NODE_PAUSE), "data:");
-	LACKS(of_drain(&s, other_node(node), NODE_DRAIN), "data:");
+	MISSING(of_drain(&s, node, NODE_PAUSE), "data:");
+	MISSING(of_drain(&s, other_node(node), NODE_DRAIN), "data:");
 }
 
 static const char *
@@ -352,7 +353,7 @@ of_discard(struct shop *s)
 T(a_copy_that_is_a_restore_point_is_not_discarded)
 {
 	OPEN(s);
-	LACKS(of_discard(&s), "data:");
+	MISSING(of_discard(&s), "data:");
 	shop_do(&s, "POST /stacks/shop/restore?to=1.1", NULL);
 	HAS(of_discard(&s), "forbidden data:shop_data: that copy of volume "
 			    "shop_data belongs to restore point");
@@ -378,7 +379,7 @@ of_fill(struct shop *s)
 T(a_host_that_is_down_may_still_write)
 {
 	OPEN(s);
-	LACKS(of_fill(&s), "data:");
+	MISSING(of_fill(&s), "data:");
 	shop_lose(&s, shop_volume(&s, "shop_data")->node_id);
 	HAS(of_fill(&s), "refused data:shop_data: ");
 }
@@ -392,9 +393,9 @@ T(a_node_with_a_volume_in_use_is_not_removed)
 	HAS(of_delete(&s, "DELETE /nodes/x",
 		      state_get(s.c.state, OBJECT_NODE, home)),
 	    "forbidden data:");
-	LACKS(of_delete(&s, "DELETE /nodes/x",
-			state_get(s.c.state, OBJECT_NODE, other_node(home))),
-	      "forbidden");
+	MISSING(of_delete(&s, "DELETE /nodes/x",
+			  state_get(s.c.state, OBJECT_NODE, other_node(home))),
+		"forbidden");
 }
 
 /* ---- other stacks -------------------------------------------------------- */
@@ -405,10 +406,10 @@ share_data(struct shop *s)
 	put(s, with(s, SPEC("blog", "web", "", VOLUME("shop_data"), "")));
 }
 
-T(a_rollback_sets_back_a_shared_volume)
+T(a_rollback_reverts_a_shared_volume)
 {
 	OPEN(s);
-	LACKS(of_fill(&s), "others:");
+	MISSING(of_fill(&s), "others:");
 	share_data(&s);
 	HAS(of_fill(&s), "refused others:blog_web");
 }
@@ -424,10 +425,10 @@ of_restore(struct shop *s)
 	return of_put(s, "POST /backups/jobs", j);
 }
 
-T(a_restore_sets_back_a_shared_volume)
+T(a_restore_reverts_a_shared_volume)
 {
 	OPEN(s);
-	LACKS(of_restore(&s), "others:");
+	MISSING(of_restore(&s), "others:");
 	share_data(&s);
 	HAS(of_restore(&s),
 	    "refused others:shop_data: volume shop_data is shared");
@@ -446,7 +447,7 @@ of_abandoning(struct shop *s)
 T(a_shared_volume_is_abandoned_for_all)
 {
 	OPEN(s);
-	LACKS(of_abandoning(&s), "others:");
+	MISSING(of_abandoning(&s), "others:");
 	share_data(&s);
 	HAS(of_abandoning(&s), "refused others:shop_data");
 }
@@ -459,8 +460,9 @@ T(two_stacks_do_not_both_own_a_volume)
 	HAS(of_spec(&s,
 		    SPEC("shop", "web", "", OWN("shop", "shop_test_db"), "")),
 	    "refused others:shop_test_db");
-	LACKS(of_spec(&s, SPEC("shop", "web", "", VOLUME("shop_test_db"), "")),
-	      "others:");
+	MISSING(of_spec(&s,
+			SPEC("shop", "web", "", VOLUME("shop_test_db"), "")),
+		"others:");
 }
 
 static struct service *
@@ -498,9 +500,9 @@ T(a_name_that_looks_called_is_only_a_hint)
 	HAS(of_put(&s, DEPLOY,
 		   attached(&s, SPEC("shop", "pg", SAFE, "", ""), "pg")),
 	    "told others:blog_web: for blog_web, the name \"pg\"");
-	LACKS(of_put(&s, DEPLOY,
-		     attached(&s, SPEC("shop", "api", SAFE, "", ""), "api")),
-	      "others:");
+	MISSING(of_put(&s, DEPLOY,
+		       attached(&s, SPEC("shop", "api", SAFE, "", ""), "api")),
+		"others:");
 }
 
 T(a_stack_leaves_addresses_for_others)
@@ -511,8 +513,8 @@ T(a_stack_leaves_addresses_for_others)
 	share_network(&s);
 	HAS(of_put(&s, DEPLOY, scaled(attached(&s, api, "api"), 40)),
 	    "refused others:shared");
-	LACKS(of_put(&s, DEPLOY, scaled(attached(&s, api, "api"), 4)),
-	      "others:");
+	MISSING(of_put(&s, DEPLOY, scaled(attached(&s, api, "api"), 4)),
+		"others:");
 }
 
 T(a_deployment_may_update_a_service_of_another_stack)
@@ -521,7 +523,7 @@ T(a_deployment_may_update_a_service_of_another_stack)
 	put(&s, with(&s, SPEC("blog", "web", "", "", "")));
 	HAS(of_spec(&s, SPEC("blog", "web", "", V("2"), "")),
 	    "told others:blog_web: blog_web is not part of this stack");
-	LACKS(of_spec(&s, SHOP_DB_SPEC), "others:");
+	MISSING(of_spec(&s, SHOP_DB_SPEC), "others:");
 }
 
 /* ---- work ---------------------------------------------------------------- */
@@ -548,10 +550,10 @@ T(only_a_declared_job_is_awaited_whatever_its_name)
 			      "", "")));
 	HAS(of_spec(&s, SPEC("shop", "prisma", SAFE, V("2"), NEVER)),
 	    "waits work:shop_prisma");
-	LACKS(of_spec(&s, SPEC("shop", "migrate", SAFE, V("2"), NEVER)),
-	      "waits");
+	MISSING(of_spec(&s, SPEC("shop", "migrate", SAFE, V("2"), NEVER)),
+		"waits");
 	HAS(of_spec(&s, SHOP_DB_SPEC), "waits work:shop_prisma");
-	LACKS(of_spec(&s, SHOP_DB_SPEC), "work:shop_migrate");
+	MISSING(of_spec(&s, SHOP_DB_SPEC), "work:shop_migrate");
 }
 
 T(a_job_needs_its_dependencies_and_theirs)
@@ -565,7 +567,7 @@ T(a_job_needs_its_dependencies_and_theirs)
 			  ",\"Env\":[\"A=http://shop_other/\"]", NEVER));
 	HAS(of_spec(&s, SPEC("shop", "far", "", V("2"), "")),
 	    "waits work:shop_step");
-	LACKS(of_spec(&s, SPEC("shop", "other", "", V("2"), "")), "work:");
+	MISSING(of_spec(&s, SPEC("shop", "other", "", V("2"), "")), "work:");
 }
 
 T(a_service_that_may_be_a_job_is_only_a_hint)
@@ -575,7 +577,7 @@ T(a_service_that_may_be_a_job_is_only_a_hint)
 	put(&s, with(&s, SPEC("shop", "worker", SAFE, "", "")));
 	HAS(of_spec(&s, SPEC("shop", "once", SAFE, V("2"), NEVER)),
 	    "told work:shop_once");
-	LACKS(of_spec(&s, SPEC("shop", "worker", SAFE, V("2"), "")), "work:");
+	MISSING(of_spec(&s, SPEC("shop", "worker", SAFE, V("2"), "")), "work:");
 }
 
 T(a_drain_waits_for_a_job)
@@ -586,7 +588,7 @@ T(a_drain_waits_for_a_job)
 	put_step(&s, SPEC("blog", "step", "", "", NEVER));
 	node = task_of(&s, "blog_step")->node_id;
 	HAS(of_drain(&s, node, NODE_DRAIN), "waits work:blog_step");
-	LACKS(of_drain(&s, other_node(node), NODE_DRAIN), "work:");
+	MISSING(of_drain(&s, other_node(node), NODE_DRAIN), "work:");
 }
 
 static const char *
@@ -612,14 +614,14 @@ T(a_one_off_task_waits_for_its_dependencies)
 	    "waits work:shop_web: this task is waiting for service shop_pg");
 	s.holds_starts = false;
 	shop_run(&s);
-	LACKS(of_one_off(&s, "shop_web"), "work:");
+	MISSING(of_one_off(&s, "shop_web"), "work:");
 }
 
 T(nothing_is_deployed_or_run_during_a_rollback_with_data)
 {
 	OPEN(s);
-	LACKS(of_spec(&s, SHOP_DB_SPEC), "work:");
-	LACKS(of_one_off(&s, "shop_db"), "work:");
+	MISSING(of_spec(&s, SHOP_DB_SPEC), "work:");
+	MISSING(of_one_off(&s, "shop_db"), "work:");
 	EQ(shop_ask(&s, "POST /stacks/shop/restore?to=1.1", NULL) < 400, true);
 	HAS(of_spec(&s, SHOP_DB_SPEC), "forbidden work:shop");
 	HAS(of_one_off(&s, "shop_db"), "forbidden work:shop");
@@ -633,7 +635,7 @@ T(a_variable_becomes_empty)
 	put(&s, with(&s, SPEC("shop", "web", "", V("16"), "")));
 	HAS(of_spec(&s, SPEC("shop", "web", "", V(""), "")),
 	    "value:shop_web: shop_web would lose the value of V");
-	LACKS(of_spec(&s, SPEC("shop", "web", "", V("6"), "")), "value:");
+	MISSING(of_spec(&s, SPEC("shop", "web", "", V("6"), "")), "value:");
 }
 
 static struct service *
@@ -654,8 +656,8 @@ T(a_nested_anonymous_volume_is_only_a_hint)
 	OPEN(s);
 	HAS(of_put(&s, DEPLOY, with_unnamed(with(&s, web), "/data/modules")),
 	    "told value:shop_web: shop_web keeps its existing files");
-	LACKS(of_put(&s, DEPLOY, with_unnamed(with(&s, web), "/modules")),
-	      "value:");
+	MISSING(of_put(&s, DEPLOY, with_unnamed(with(&s, web), "/modules")),
+		"value:");
 }
 
 static const char *
@@ -677,7 +679,7 @@ T(a_secret_becomes_blank)
 	shop_do(&s, "POST /secrets/create",
 		"{\"Name\":\"key\",\"Data\":\"YQ==\"}");
 	HAS(of_secret(&s, "\n"), "refused value:key");
-	LACKS(of_secret(&s, "b\n"), "value:");
+	MISSING(of_secret(&s, "b\n"), "value:");
 }
 
 T(a_deployment_undoes_scaling_by_hand)
@@ -688,7 +690,7 @@ T(a_deployment_undoes_scaling_by_hand)
 
 	OPEN(s);
 	put(&s, scaled(with(&s, web), 3));
-	LACKS(of_spec(&s, web), "value:");
+	MISSING(of_spec(&s, web), "value:");
 	e->head.id = "entry";
 	e->stack = "shop";
 	e->number = 9;
@@ -721,7 +723,8 @@ T(the_only_replica_stops_first)
 	OPEN(s);
 	put(&s, with(&s, SPEC("shop", "web", "", "", "")));
 	HAS(of_spec(&s, next), "told downtime:shop_web");
-	LACKS(of_put(&s, DEPLOY, starting_first(with(&s, next))), "downtime:");
+	MISSING(of_put(&s, DEPLOY, starting_first(with(&s, next))),
+		"downtime:");
 }
 
 T(start_first_needs_room_for_one_more_task)
@@ -733,9 +736,9 @@ T(start_first_needs_room_for_one_more_task)
 	put(&s, with(&s, SPEC("shop", "web", "", "", "")));
 	HAS(of_put(&s, DEPLOY, starting_first(scaled(with(&s, next), HOSTS))),
 	    "told downtime:shop_web: the update of shop_web will be blocked");
-	LACKS(of_put(&s, DEPLOY,
-		     starting_first(scaled(with(&s, next), HOSTS - 1))),
-	      "downtime:");
+	MISSING(of_put(&s, DEPLOY,
+		       starting_first(scaled(with(&s, next), HOSTS - 1))),
+		"downtime:");
 }
 
 #define CHECKED(url)                                                           \
@@ -748,9 +751,9 @@ T(a_health_check_that_calls_its_own_name_is_only_a_hint)
 	share_network(&s);
 	HAS(of_put(&s, DEPLOY, attached(&s, CHECKED("http://api/"), "api")),
 	    "told downtime:shop_api: shop_api may never become healthy");
-	LACKS(of_put(&s, DEPLOY,
-		     attached(&s, CHECKED("http://localhost/"), "api")),
-	      "downtime:");
+	MISSING(of_put(&s, DEPLOY,
+		       attached(&s, CHECKED("http://localhost/"), "api")),
+		"downtime:");
 }
 
 #define WITH_SECRET(uid)                                                       \
@@ -765,5 +768,5 @@ T(a_user_cannot_read_a_secret_of_root)
 	OPEN(s);
 	HAS(of_spec(&s, WITH_SECRET("0")),
 	    "told downtime:shop_web: shop_web cannot read its secret");
-	LACKS(of_spec(&s, WITH_SECRET("7")), "downtime:");
+	MISSING(of_spec(&s, WITH_SECRET("7")), "downtime:");
 }

@@ -213,7 +213,7 @@ T(a_command_that_is_meant_to_complete_is_none)
 	}
 }
 
-T(a_task_that_is_not_replaced_is_one_at_once)
+T(a_task_that_is_not_replaced_is_one_immediately)
 {
 	struct cluster_test c;
 	struct service *s = ct_service_new("web", 1);

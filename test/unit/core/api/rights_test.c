@@ -2,6 +2,10 @@
  * test/host/cases/team tries each operation and field through sshd. */
 #include "core/api/rights/rights.h"
 
+#include <string.h>
+
+#include "core/api/problems/problems.h"
+#include "core/api/rights/rights_impl.h"
 #include "core/base/str.h"
 #include "core/protocol/action.h"
 #include "core/protocol/stack.h"
@@ -137,4 +141,13 @@ T(a_deployer_leaves_a_quarter_of_the_hosts_that_are_up)
 	EQ(reserve_gb(&w, "shop", 3), 200);
 	EQ(reserve_gb(&w, "shop", 4), 403);
 	world_close(&w);
+}
+
+T(a_viewer_sees_every_field_of_a_problem)
+{
+	for (uint32_t i = 0; i < problem_type.field_count; i++) {
+		T_ROW(problem_type.fields[i].name);
+		OK(strstr(sight_of_problems.fields,
+			  problem_type.fields[i].name) != NULL);
+	}
 }

@@ -1,5 +1,5 @@
-/* backups_test.c - when backups run, and what their jobs may do at once. The
- * service db has the volumes aa and bb. */
+/* backups_test.c - when backups run, and what their jobs may do concurrently.
+ * The service db has the volumes aa and bb. */
 #include "core/backup/backups.h"
 
 #include <stdlib.h>
@@ -290,7 +290,7 @@ fail_by_a_move(struct cluster_test *c)
 	ct_put(c, x, TX_ANY);
 }
 
-T(a_backup_that_is_not_repeated_after_a_move_is_a_problem_at_once)
+T(a_backup_that_is_not_repeated_after_a_move_is_a_problem_immediately)
 {
 	owned(ct_fini) struct cluster_test c;
 
@@ -378,7 +378,7 @@ T(all_parts_are_read_in_turn_and_damage_stays)
 	}
 }
 
-/* Lets all go on, except the tasks of jobs in this phase. */
+/* Lets all continue, except the tasks of jobs in this phase. */
 static void
 hang_in(struct cluster_test *c, int phase)
 {
@@ -519,7 +519,7 @@ report_unmarked(struct cluster_test *c, const char *failure)
 	ct_settle(c);
 }
 
-T(a_restore_fails_if_its_disk_is_set_back_to_half_of_the_files)
+T(a_restore_fails_if_its_disk_is_reverted_to_half_of_the_files)
 {
 	owned(ct_fini) struct cluster_test c;
 

@@ -56,9 +56,9 @@ T(a_visitor_excuses_a_caller_until_that_works_again)
 	/* This visitor may have come before the firewall. */
 	EQ(run(&h, DROPPED, NONE, true), CHECK_MISSED);
 	EQ(run(&h, DROPPED, NONE, true), CHECK_PASSED);
-	ports_pack_excuses(&h, &row);
-	ports_unpack_excuses(&stored,
-			     (struct bytes){ (uint8_t *)row.p, row.len });
+	ports_pack_exemptions(&h, &row);
+	ports_unpack_exemptions(&stored,
+				(struct bytes){ (uint8_t *)row.p, row.len });
 	EQ(run(&stored, DROPPED, NONE, false), CHECK_PASSED);
 	EQ(run(&stored, DROPPED, DROPPED, false), CHECK_MISSED);
 	EQ(run(&stored, ANSWERED, ANSWERED, false), CHECK_PASSED);

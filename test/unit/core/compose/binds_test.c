@@ -1,4 +1,4 @@
-/* binds_test.c - what becomes of a path beside the compose file. */
+/* binds_test.c - what becomes of a path next to the compose file. */
 #include "core/compose/compose.h"
 
 #include <errno.h>
@@ -18,7 +18,7 @@ struct client {
 	const char *text, *node_id;
 	bool is_old;
 	bool is_compose, has_conflict;
-	struct strings choices, hollow;
+	struct strings choices, emptied;
 	LIST_OF(struct site_folder) folders;
 	struct stack stack;
 };
@@ -43,7 +43,7 @@ gather(void *ctx, const char *path, const struct site_filter *filter,
 	struct client *c = ctx;
 	struct arena *a = &c->arena;
 
-	c->hollow = filter->hollow;
+	c->emptied = filter->emptied;
 	if (str_ends(path, "/big"))
 		return err_set(e, -EFBIG, "it has more than 500 kB");
 	*ret = (struct parcel){ 0 };
@@ -271,7 +271,7 @@ T(a_project_without_data_follows_a_new_checkout)
 	arena_fini(&c.arena);
 }
 
-T(a_file_that_has_travelled_goes_on_travelling)
+T(a_file_that_was_uploaded_is_uploaded_again)
 {
 	struct client c = { 0 };
 
@@ -408,7 +408,7 @@ T(a_conflict_stops_swarm_compose_until_the_user_has_chosen)
 T(a_directory_that_every_service_hides_is_not_sent)
 {
 	static const struct {
-		const char *text, *hollow;
+		const char *text, *emptied;
 	} rows[] = {
 		{ WEB "[.:/app, /app/modules]", "/modules" },
 		{ WEB "[.:/app, /modules]", "" },
@@ -423,7 +423,8 @@ T(a_directory_that_every_service_hides_is_not_sent)
 
 		T_ROW(rows[i].text);
 		(void)deploy(&c, "", "/p", rows[i].text);
-		EQ_STR(c.hollow.count > 0 ? c.hollow.v[0] : "", rows[i].hollow);
+		EQ_STR(c.emptied.count > 0 ? c.emptied.v[0] : "",
+		       rows[i].emptied);
 		arena_fini(&c.arena);
 	}
 }

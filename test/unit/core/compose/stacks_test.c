@@ -243,7 +243,7 @@ without_ids(struct service_spec *s)
 
 /* Docker's client ignores these keys of laptop-habits. */
 static void
-take_back(struct service_spec *s)
+undo_change(struct service_spec *s)
 {
 	struct container_spec *c = s->task.container;
 
@@ -278,7 +278,7 @@ same_services(const struct sent *want, const struct stack *got)
 		OK(g != NULL);
 		without_ids(w);
 		order_ports(w);
-		take_back(g);
+		undo_change(g);
 		order_ports(g);
 		same(&service_spec_type, w, g);
 	}

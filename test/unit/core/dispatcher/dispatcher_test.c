@@ -143,7 +143,7 @@ T(a_heartbeat_is_answered_with_a_period_that_varies_by_a_tenth)
 	end();
 }
 
-T(an_unknown_session_is_told_to_start_again)
+T(an_unknown_session_is_asked_to_start_again)
 {
 	start();
 	ask("w1", 3);
@@ -178,7 +178,7 @@ T(a_node_is_down_after_three_periods_of_silence)
 	end();
 }
 
-T(a_node_that_comes_back_is_ready_at_once)
+T(a_node_that_comes_back_is_ready_immediately)
 {
 	start();
 	ask("w1", 3);
@@ -348,7 +348,7 @@ T(a_node_without_gossip_stays_up_while_it_sends_heartbeats)
 	end();
 }
 
-T(a_node_reported_dead_without_a_link_is_down_at_once)
+T(a_node_reported_dead_without_a_link_is_down_immediately)
 {
 	struct route r = { .link = 3 };
 

@@ -1,5 +1,5 @@
 /* election_test.c - elections on a simulated link. Each host has a kernel,
- * which answers probes by itself, and a daemon, which may stall or be away. */
+ * which answers probes on its own, and a daemon, which may stall or be away. */
 #include "core/floating/election.h"
 
 #include "core/base/rand.h"
@@ -80,7 +80,7 @@ transmit(int from, int to, unsigned actions)
 {
 	struct election_beat b = election_beat(&w.hosts[from].e);
 
-	b.heir = str_eq(b.heir, ids[to]) ? ids[to] : "";
+	b.successor = str_eq(b.successor, ids[to]) ? ids[to] : "";
 	if (actions & ELECTION_ANNOUNCE)
 		post(&w.hosts[to],
 		     (struct message){ CLAIM, .mac = mac_of(from) });
@@ -192,10 +192,10 @@ power_off(int i)
 }
 
 static void
-wish(int to)
+prefer(int to)
 {
 	for (int i = 0; i < w.count; i++) {
-		election_wish(&w.hosts[i].e, ids[to], w.now_ms);
+		election_prefer(&w.hosts[i].e, ids[to], w.now_ms);
 		w.hosts[i].due_ms = 0;
 	}
 }
@@ -223,7 +223,7 @@ begin(int seed, bool has_router)
 	for (int i = 0; i < w.count; i++)
 		start(i);
 	run(500);
-	wish((int)roll(w.count));
+	prefer((int)roll(w.count));
 	run(FLOATING_MOVE_MS + roll(1000));
 	return serving();
 }
@@ -280,7 +280,7 @@ T(a_planned_move_takes_20_ms)
 		const int next =
 			(begin(seed, true) + 1) % (2 + seed % (HOSTS_MAX - 1));
 
-		wish(next);
+		prefer(next);
 		run(20);
 		EQ(serving(), next);
 		set_fitness(next,
@@ -367,7 +367,7 @@ disturb(int i)
 	else if (what == 4)
 		set_fitness(i, FITNESS_UNABLE + roll(4));
 	else if (what == 5)
-		wish(i);
+		prefer(i);
 	else if (what == 6)
 		w.beats_lost = 50 * roll(3);
 	else
@@ -437,7 +437,7 @@ T(unknown_packets_visit_each_host_that_lingers_once)
 			const int from = serving(), k = (int)roll(w.count);
 			int lingering = 0;
 
-			wish((int)roll(w.count));
+			prefer((int)roll(w.count));
 			run(50);
 			OK(serving() == from || predecessor(serving()) == from);
 			if (roll(2))
@@ -457,7 +457,7 @@ T(a_move_waits_for_an_heir_that_stalls)
 		const int from = begin(seed, true), to = (from + 1) % w.count;
 
 		w.hosts[to].stalls_until_ms = w.now_ms + 500 + roll(1500);
-		wish(to);
+		prefer(to);
 		run(FLOATING_MOVE_MS);
 		EQ(serving(), to);
 	}
@@ -470,7 +470,7 @@ T(a_move_succeeds_although_another_host_took_it_meanwhile)
 		const int from = begin(seed, true), to = (from + 1) % w.count;
 
 		w.may_be_two = true;
-		wish(to);
+		prefer(to);
 		run(4);
 		w.hosts[to].side = 1;
 		run(500 + roll(1000));

@@ -137,7 +137,7 @@ T(an_absent_member_is_dead_in_time_if_its_host_dies)
 		gossip_away(n.hosts[0].g, n.now);
 		net_drain(&n, 0);
 		n.hosts[0].refuses = true;
-		net_run(&n, 100); /* some probe it before they hear of it */
+		net_run(&n, 100); /* some probe it before they learn of it */
 		n.suspect_said = 0;
 		net_run(&n, rand_next(&n.rand) % 5000);
 		EQ(n.suspect_said, 0);
@@ -299,7 +299,7 @@ time_to_return(int count, uint64_t seed, bool restarts)
 	return took;
 }
 
-T(a_dead_member_that_answers_is_alive_at_once)
+T(a_dead_member_that_answers_is_alive_immediately)
 {
 	static const int counts[] = { 2, 3, 5, 20, 50 };
 
@@ -415,7 +415,7 @@ T(a_reused_address_does_not_revive_a_dead_member)
 	net_end(&n);
 }
 
-T(a_new_address_in_the_member_list_is_used_at_once)
+T(a_new_address_in_the_member_list_is_used_immediately)
 {
 	struct net n;
 

@@ -68,7 +68,7 @@ T(a_queued_deployment_needs_neither_its_client_nor_its_leader)
 	leader_close(&l);
 }
 
-T(an_earlier_client_is_told_to_ask_again)
+T(an_earlier_client_is_asked_to_ask_again)
 {
 	struct leader l;
 

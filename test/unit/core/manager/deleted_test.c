@@ -52,7 +52,7 @@ T(a_protected_volume_is_kept_for_a_day)
 	ct_fini(&c);
 }
 
-T(one_that_its_node_kept_in_doubt_goes_at_once)
+T(one_that_its_node_kept_in_doubt_goes_immediately)
 {
 	struct cluster_test c;
 

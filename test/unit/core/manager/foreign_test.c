@@ -88,7 +88,7 @@ T(a_service_does_not_begin_beside_a_foreign_writer)
 	for (int shares = 0; shares <= 1; shares++) {
 		struct path_fact has = { "/srv/d", true,
 					 .writer = "container" };
-		struct path_fact lacks = { .path = "/srv/d" };
+		struct path_fact missing = { .path = "/srv/d" };
 		struct cluster_test c;
 
 		begin(&c);
@@ -98,7 +98,7 @@ T(a_service_does_not_begin_beside_a_foreign_writer)
 		report(&c, "node1",
 		       (struct volume_report){ .paths = { &has, 1 } });
 		report(&c, "node2",
-		       (struct volume_report){ .paths = { &lacks, 1 } });
+		       (struct volume_report){ .paths = { &missing, 1 } });
 		EQ(waits_with(&c, "which swarm does not manage"), !shares);
 		has.writer = NULL;
 		report(&c, "node1",

@@ -54,14 +54,14 @@ on_node(struct cluster_test *c, const char *service, const char *node,
 	return n;
 }
 
-T(the_tasks_of_a_lost_node_run_elsewhere_at_once)
+T(the_tasks_of_a_lost_node_run_elsewhere_immediately)
 {
 	static const struct {
 		const char *name;
 		enum loss how;
 		int state; /* of the old tasks */
 		size_t ended;
-		size_t runs; /* new tasks that may run at once */
+		size_t runs; /* new tasks that may run immediately */
 	} rows[] = {
 		{ "down", DOWN, TASK_RUNNING, 2, 2 },
 		/* one at a time, as in an update; it is still stopping */
@@ -176,7 +176,7 @@ T(a_new_leader_orphans_the_tasks_of_a_node_that_was_removed)
 	ct_service_put(&c, ct_service_new("web", 2));
 	ct_work(&c);
 	tx_delete(&tx, OBJECT_NODE, "node2", TX_ANY);
-	ct_apply(&c, &tx); /* and the leader fails at once */
+	ct_apply(&c, &tx); /* and the leader fails immediately */
 	ct_new_leader(&c);
 	EQ(ct_count(&c, "web", TASK_ORPHANED, TASK_SHUTDOWN), 1);
 	EQ_STR(ct_task(&c, "web", 1)->service_id, "web");
@@ -256,33 +256,33 @@ same_as_the_tables(struct cluster_test *c)
 {
 	static const char *const services[] = { "a", "b", "g" };
 	static const char *const rule = "node.labels.x==1";
-	struct sched_nodes *kept = &c->controllers->nodes, anew;
+	struct sched_nodes *kept = &c->controllers->nodes, fresh;
 
-	sched_nodes_init(&anew, 3);
-	sched_nodes_load(&anew, c->state, c->now);
-	EQ(kept->count, anew.count);
+	sched_nodes_init(&fresh, 3);
+	sched_nodes_load(&fresh, c->state, c->now);
+	EQ(kept->count, fresh.count);
 	for (size_t s = 0; s < ARRAY_LEN(services); s++) {
 		sched_nodes_open(kept, services[s], 0, c->now);
-		sched_nodes_open(&anew, services[s], 0, c->now);
-		for (size_t i = 0; i < anew.count; i++) {
-			struct sched_node *a = kept->v[i], *b = anew.v[i];
+		sched_nodes_open(&fresh, services[s], 0, c->now);
+		for (size_t i = 0; i < fresh.count; i++) {
+			struct sched_node *a = kept->v[i], *b = fresh.v[i];
 
 			EQ(a->rank, i);
 			OK(kept->at[a->slot] == a);
 			same_place(a, b);
 			EQ(bit_get(kept->ready, a->slot),
-			   bit_get(anew.ready, b->slot));
+			   bit_get(fresh.ready, b->slot));
 			EQ(bit_get(rule_bits(sched_nodes_rule(kept, rule)),
 				   a->slot),
-			   bit_get(rule_bits(sched_nodes_rule(&anew, rule)),
+			   bit_get(rule_bits(sched_nodes_rule(&fresh, rule)),
 				   b->slot));
 		}
 		sched_nodes_close(kept, services[s]);
-		sched_nodes_close(&anew, services[s]);
+		sched_nodes_close(&fresh, services[s]);
 		for (size_t i = 0; i < kept->count; i++)
 			EQ(kept->v[i]->of_service + kept->v[i]->failures, 0);
 	}
-	sched_nodes_fini(&anew);
+	sched_nodes_fini(&fresh);
 }
 
 static void

@@ -200,7 +200,7 @@ T(after_an_outage_only_the_latest_time_runs_unless_it_is_too_late)
 	ct_fini(&c);
 }
 
-T(a_clock_that_is_set_back_repeats_no_run)
+T(a_clock_that_steps_back_repeats_no_run)
 {
 	struct cluster_test c;
 

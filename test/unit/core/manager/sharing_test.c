@@ -68,10 +68,10 @@ ask(struct cluster_test *c, int node, enum share_about about,
 	return answer;
 }
 
-enum told { TO_REGISTRY, TO_NODE, TO_WAIT };
+enum advice { TO_REGISTRY, TO_NODE, TO_WAIT };
 
-static enum told
-told(const struct share_answer *a)
+static enum advice
+advice(const struct share_answer *a)
 {
 	EQ(a->keys.count, 1);
 	if (a->keys.v[0].addrs.count > 0)
@@ -79,15 +79,15 @@ told(const struct share_answer *a)
 	return a->wait_ms > 0 ? TO_WAIT : TO_REGISTRY;
 }
 
-static enum told
+static enum advice
 wants(struct cluster_test *c, int node)
 {
 	struct share_answer a = ask(c, node, SHARE_IMAGE, NULL);
 
-	return told(&a);
+	return advice(&a);
 }
 
-/* Each round, the nodes that were told to fetch it have it at its end. */
+/* Each round, the nodes that were asked to fetch it have it at its end. */
 T(copies_spread_like_a_tree)
 {
 	bool has[NODES + 1] = { false };
@@ -101,7 +101,7 @@ T(copies_spread_like_a_tree)
 		bool gets[NODES + 1] = { false };
 
 		for (int i = 1; i <= NODES; i++) {
-			enum told t = has[i] ? TO_WAIT : wants(&c, i);
+			enum advice t = has[i] ? TO_WAIT : wants(&c, i);
 
 			fetched += t == TO_REGISTRY;
 			gets[i] = t != TO_WAIT;
@@ -168,11 +168,11 @@ T(a_node_that_cannot_use_others_asks_the_registry_in_the_end)
 	EQ(wants(&c, 2), TO_NODE);
 	EQ(wants(&c, 3), TO_NODE);
 	a = ask(&c, 2, SHARE_IMAGE, addr_of(1));
-	EQ(told(&a), TO_WAIT);
+	EQ(advice(&a), TO_WAIT);
 	a = ask(&c, 3, SHARE_IMAGE, addr_of(1));
-	EQ(told(&a), TO_REGISTRY);
+	EQ(advice(&a), TO_REGISTRY);
 	a = ask(&c, 2, SHARE_IMAGE, addr_of(1));
-	EQ(told(&a), TO_WAIT);
+	EQ(advice(&a), TO_WAIT);
 	end(&c);
 }
 
@@ -184,7 +184,7 @@ T(a_silent_node_loses_its_turn)
 	EQ(wants(&c, 1), TO_REGISTRY);
 	for (int i = 0; i < 4; i++) {
 		c.now.mono_ms += SHARE_SILENCE_MS - 1;
-		(void)ask(&c, 1, SHARE_GOES_ON, NULL);
+		(void)ask(&c, 1, SHARE_PROGRESS, NULL);
 		EQ(wants(&c, 2), TO_WAIT);
 	}
 	c.now.mono_ms += SHARE_SILENCE_MS;
@@ -199,7 +199,7 @@ T(a_new_leader_learns_who_fetches)
 	begin(&c, 3);
 	EQ(wants(&c, 1), TO_REGISTRY);
 	ct_new_leader(&c);
-	(void)ask(&c, 1, SHARE_GOES_ON, NULL);
+	(void)ask(&c, 1, SHARE_PROGRESS, NULL);
 	EQ(wants(&c, 2), TO_WAIT);
 	end(&c);
 }
@@ -229,7 +229,7 @@ T(layers_are_not_waited_for)
 	begin(&c, 4);
 	EQ(wants(&c, 1), TO_REGISTRY);
 	a = ask(&c, 2, SHARE_HOLDERS, NULL);
-	EQ(told(&a), TO_REGISTRY);
+	EQ(advice(&a), TO_REGISTRY);
 	gives(&c, 3, BOX);
 	a = ask(&c, 2, SHARE_HOLDERS, NULL);
 	EQ_STR(a.keys.v[0].addrs.v[0], addr_of(3));

@@ -448,7 +448,7 @@ T(an_update_that_finds_no_node_stops_no_task)
 	}
 }
 
-T(tasks_that_never_ran_are_replaced_at_once)
+T(tasks_that_never_ran_are_replaced_immediately)
 {
 	const struct update_config u = { .parallelism = 1,
 					 .delay_ns = 60 * NS_PER_S };

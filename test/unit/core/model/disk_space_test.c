@@ -56,6 +56,6 @@ T(what_is_reserved_for_root_does_not_count)
 				      .free_bytes = 5 * MB };
 
 	EQ(disk_percent_used(&d), 95);
-	EQ(disk_lacks_bytes(&d), 5 * MB);
+	EQ(disk_bytes_to_free(&d), 5 * MB);
 	EQ(disk_percent_used(&(struct disk_space){ 0 }), 0);
 }

@@ -14,7 +14,7 @@ time_to_fail_ms(enum check_kind kind, enum check_pace pace)
 	while (!e.has_failed)
 		evidence_record(&e, kind, CHECK_MISSED,
 				evidence_due_ms(&e, kind) +
-					evidence_patience_ms(&e, kind));
+					evidence_timeout_ms(&e, kind));
 	return e.checked_ms;
 }
 

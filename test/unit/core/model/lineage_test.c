@@ -17,7 +17,7 @@ T(two_copies_have_one_kinship)
 {
 	static const struct {
 		const char *x, *y;
-		enum kinship is;
+		enum lineage_relation is;
 		bool continues;
 	} rows[] = {
 		{ "1_a-5", "1_a-5", LINEAGE_SAME, true },
@@ -59,7 +59,7 @@ T(other_texts_are_no_lineage)
 		EQ(lineage_is_valid(rows[i]), false);
 }
 
-T(a_copy_that_was_set_back_does_not_catch_up)
+T(a_copy_that_was_reverted_does_not_catch_up)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	const char *copy = "1_a-5";

@@ -23,7 +23,7 @@ T(a_new_object_is_zero_with_one_reference)
 	object_unref(NULL);
 }
 
-T(a_clone_is_equal_and_outlives_the_original)
+T(a_clone_is_equal_and_survives_the_original)
 {
 	for (int i = 1; i < OBJECT_TYPE_COUNT; i++) {
 		const struct type *t = object_table((enum object_type)i);

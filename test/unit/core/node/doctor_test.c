@@ -18,7 +18,7 @@ static struct finding finding;
 static struct peer_finding peer[NODES_MAX];
 static struct doctor_network network;
 static struct doctor_view view;
-static struct buf told;
+static struct buf reported;
 
 /* Sets up three nodes without problems. */
 static void
@@ -48,9 +48,9 @@ all_well(void)
 static const char *
 tell(void)
 {
-	buf_clear(&told);
-	doctor_tell(&view, &told);
-	return buf_cstr(&told);
+	buf_clear(&reported);
+	doctor_print(&view, &reported);
+	return buf_cstr(&reported);
 }
 
 static size_t
@@ -66,8 +66,8 @@ problems(void)
 	return n;
 }
 
-#define SAYS(text) OK(strstr(buf_cstr(&told), text) != NULL)
-#define SAYS_NOT(text) OK(strstr(buf_cstr(&told), text) == NULL)
+#define SAYS(text) OK(strstr(buf_cstr(&reported), text) != NULL)
+#define SAYS_NOT(text) OK(strstr(buf_cstr(&reported), text) == NULL)
 
 T(without_problems_each_check_reports_ok)
 {
@@ -85,19 +85,19 @@ T(without_problems_each_check_reports_ok)
 	SAYS_NOT("\"problem\"");
 }
 
-T(a_lack_is_a_note_and_is_counted_apart_from_problems)
+T(an_unmet_item_is_a_note_and_is_counted_apart_from_problems)
 {
-	struct lack lack = { "alerts", "a {0} text", "a command" };
-	struct lacks lacks = { &lack, 1 };
+	struct unmet_item unmet_item = { "alerts", "a {0} text", "a command" };
+	struct unmet_items unmet_items = { &unmet_item, 1 };
 
 	all_well();
-	view.lacks = &lacks;
+	view.unmet_items = &unmet_items;
 	EQ(problems(), 0);
 	SAYS("{\"Level\":\"note\",\"Check\":\"production/alerts\"");
 	SAYS("\"Text\":\"a {0} text\",\"Advice\":\"a command\"");
 	SAYS("\"Problems\":0,\"Lacking\":1}}");
 	SAYS_NOT("passes every item");
-	lacks.count = 0;
+	unmet_items.count = 0;
 	EQ(problems(), 0);
 	SAYS("passes every item");
 	SAYS("\"Lacking\":0}}");
@@ -127,8 +127,9 @@ T(each_kind_of_finding_has_a_sentence_with_its_node)
 		found[1].findings.v = &finding;
 		found[1].findings.count = 1;
 		(void)problems();
-		OK(strstr(buf_cstr(&told), "\"Level\":\"problem\"") != NULL ||
-		   strstr(buf_cstr(&told), "\"Level\":\"note\"") != NULL);
+		OK(strstr(buf_cstr(&reported), "\"Level\":\"problem\"") !=
+			   NULL ||
+		   strstr(buf_cstr(&reported), "\"Level\":\"note\"") != NULL);
 		SAYS("\"Hostname\":\"h2\"");
 		SAYS_NOT("{0}");
 		SAYS_NOT("{1}");
@@ -277,7 +278,7 @@ T(each_cause_of_a_broken_path_has_its_own_text)
 		found[0].peers.count = 1;
 		EQ(problems(), 1);
 		SAYS(rows[i].says);
-		EQ(strstr(buf_cstr(&told), "Tolerable") != NULL,
+		EQ(strstr(buf_cstr(&reported), "Tolerable") != NULL,
 		   str_starts(rows[i].says, "fragmented"));
 		snprintf(check, sizeof(check), "\"ok\",\"Check\":\"%s\"",
 			 rows[i].check);
@@ -462,9 +463,9 @@ T(for_one_node_the_others_check_only_their_path_to_it)
 
 	cluster(3);
 	EQ(ask(0, OP_SWARM_DOCTOR, NULL, NULL, "node=nobody")->status, 404);
-	buf_clear(&told);
-	buf_printf(&told, "node=%s", hosts[1].node->node_id);
-	a = ask(0, OP_SWARM_DOCTOR, NULL, NULL, buf_cstr(&told));
+	buf_clear(&reported);
+	buf_printf(&reported, "node=%s", hosts[1].node->node_id);
+	a = ask(0, OP_SWARM_DOCTOR, NULL, NULL, buf_cstr(&reported));
 	EQ(hosts[0].doctor_check_peers, 1);
 	EQ(hosts[1].doctor_check_peers, 2);
 	EQ(hosts[2].doctor_check_peers, 1);
@@ -535,5 +536,5 @@ T(a_disconnected_client_ends_the_examination)
 	driver_found(0, 0, NULL);
 	driver_found(1, 0, NULL);
 	hosts_end();
-	buf_fini(&told);
+	buf_fini(&reported);
 }

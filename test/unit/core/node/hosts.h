@@ -1,6 +1,6 @@
 /*
  * hosts.h - several nodes in one process. Each has a simulated disk without
- * delay, a runner that executes orders at once, fake keys and certificates
+ * delay, a runner that executes orders immediately, fake keys and certificates
  * (test/fake_trust.h), and links that a test can break.
  */
 #ifndef TEST_UNIT_CORE_NODE_HOSTS_H
@@ -67,10 +67,11 @@ take_order(struct host *h, const struct runner_order *o)
 	t->ev.report = &t->runner;
 	if (o->verb != RUNNER_PREPARE)
 		return;
-	if (h->lacks_content != NULL && h->kept.len == 0)
-		t->runner.contents = (struct strings){ &h->lacks_content, 1 };
-	if (t->runner.contents.count > 0 || h->lacks_images)
-		t->runner.event = RUNNER_LACKS;
+	if (h->is_missing_content != NULL && h->kept.len == 0)
+		t->runner.contents =
+			(struct strings){ &h->is_missing_content, 1 };
+	if (t->runner.contents.count > 0 || h->is_missing_images)
+		t->runner.event = RUNNER_MISSING;
 }
 
 static void

@@ -138,7 +138,7 @@ T(a_slow_client_pauses_the_nodes_and_nothing_is_lost)
 	id = asked;
 	driver_says(0, "", true);
 	driver_says(1, "12345", false);
-	EQ(hosts[1].log_credit, LOG_CREDIT_MAX); /* confirmed at once */
+	EQ(hosts[1].log_credit, LOG_CREDIT_MAX); /* confirmed immediately */
 	room(0, id, false);
 	driver_says(1, "678", false);
 	driver_says(1, "90", false);
@@ -268,7 +268,7 @@ cut_wires_of(size_t i)
 			wire_cut(&wires[w]);
 }
 
-T(a_node_goes_on_after_its_last_line_in_a_new_session)
+T(a_node_continues_after_its_last_line_in_a_new_session)
 {
 	struct answer *a;
 
@@ -581,7 +581,7 @@ T(each_node_is_asked_for_the_logs_of_a_removed_service)
 	hosts_end();
 }
 
-T(the_last_lines_of_a_failed_task_outlive_its_host)
+T(the_last_lines_of_a_failed_task_survive_its_host)
 {
 	const char *lines[] = { "no such table", "giving up" };
 	struct runner_report r = { .event = RUNNER_EXITED,

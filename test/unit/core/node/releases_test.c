@@ -215,7 +215,7 @@ static const char *const of_0_4[] = {
 	"VolumeCopy.Lost",
 	"VolumeCopy.WasSynced",
 	"Volume.Loss",
-	/* Without them, a restored volume lacks its labels, as in 0.3.0. */
+	/* Without them, a restored volume has no labels, as in 0.3.0. */
 	"Volume.OwnLabels", "BackupSeries.Labels", "VolumeOrder.Labels",
 	/* An earlier leader takes the node's word that the task runs, and an
 	 * earlier proxy is not asked. */
@@ -259,7 +259,7 @@ static const char *const of_0_5[] = {
 	"BackupSeries.GoodIndex",
 	/* A recovery takes the latest backup, as in 0.4.0. */
 	"BackupSeries.GoodRun", "BackupSeries.PassedOver", "BackupSeries.Unwanted",
-	/* Each problem is listed and told by itself. */
+	/* Each problem is listed and reported separately. */
 	"Cluster.Acknowledged", "Notice.CauseKey", "Notice.Effect",
 	/* The stack keeps no variables. */
 	"StackUndo.Variables",
@@ -282,7 +282,9 @@ static const char *const of_0_6[] = {
 	/* Such a node refuses connections while a task is replaced. */
 	"Service.MayHold", "Task.IsAwaited",
 	/* Writes are not tracked, and a late first sync is no problem. */
-	"VolumeOrder.MaxLossMs", "StandbyStatus.IsLate",
+	"VolumeOrder.MayTrack", "VolumeOrder.MaxLossMs", "StandbyStatus.IsLate",
+	"StandbyStatus.Method", "StandbyStatus.MethodWhy",
+	"VolumeReport.MissedWrite",
 	/* Such a node accepts visitors even if it reaches no task. */
 	"ChecksOrders.OthersServe",
 	/* The restore point is a new copy. */
@@ -310,9 +312,11 @@ static const char *const of_0_6[] = {
 	/* It finishes such a move like any other. No move skips its check
 	 * while a manager has an earlier release. */
 	"Move.Cause", "Move.SkipsCheck", "VolumeNews.Cause",
+	/* It refuses to promote a copy that is already live, as it always did. */
+	"VolumeNews.Epoch",
 };
 
-/* Earlier releases refuse an object or message with a word that they lack. */
+/* Earlier releases refuse an object or message with an unknown word. */
 static const char *const words[] = {
 	"bind volume tmpfs npipe cluster image",
 	"none on-failure any",
@@ -335,7 +339,7 @@ static const char *const words[] = {
 	 "rollback_completed"),
 	("new allocated pending assigned accepted preparing ready starting "
 	 "running complete shutdown failed rejected remove orphaned"),
-	/* 0.1.0 lacks doctor-check and 0.2.0 examine: each gets its own. */
+	/* 0.1.0 has no doctor-check and 0.2.0 examine: each gets its own. */
 	("hello done enroll renew enrolled raft raft-join raft-gone leave "
 	 "request reply request-gone session heartbeat statuses settings assign "
 	 "session-lost logs log-piece logs-stop relay heard more applied "
@@ -414,7 +418,7 @@ words_of(const struct enum_names *names, struct arena *a)
 	return all;
 }
 
-/* Appends what lacks a decision in t and the tables below it. */
+/* Appends the fields that have no decision in t and the tables below it. */
 static void
 find_undecided(const struct type *t, struct buf *out)
 {

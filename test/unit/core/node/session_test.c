@@ -102,7 +102,7 @@ T(a_manager_without_heartbeats_is_replaced_within_two_seconds)
 	end();
 }
 
-T(a_lost_link_leads_to_another_manager_at_once)
+T(a_lost_link_leads_to_another_manager_immediately)
 {
 	begin();
 	down(last_link());
@@ -166,7 +166,7 @@ T(a_lost_session_restarts_on_the_same_link_with_its_set)
 	end();
 }
 
-T(a_heartbeat_requested_by_the_leader_is_sent_at_once)
+T(a_heartbeat_requested_by_the_leader_is_sent_immediately)
 {
 	struct heartbeat_body b = { .session = 1 };
 
@@ -298,7 +298,7 @@ T(late_and_unknown_orders_are_ignored_and_malformed_ones_end_the_session)
 /* ---- gossip ------------------------------------------------------------- */
 
 static void
-tell_peers(bool full, const char *id, const char *addr, size_t keys)
+report_peers(bool full, const char *id, const char *addr, size_t keys)
 {
 	static const uint8_t secrets[2][GOSSIP_KEY_BYTES] = { { 1 }, { 2 } };
 	struct gossip_key key[2] = { { { secrets[0], GOSSIP_KEY_BYTES }, 1 },
@@ -320,21 +320,21 @@ T(gossip_starts_with_a_second_member_and_keys)
 {
 	begin();
 	EQ(gossips[GOSSIP_OPEN], 0);
-	tell_peers(true, "other", "10.0.0.7:7946", 0);
+	report_peers(true, "other", "10.0.0.7:7946", 0);
 	EQ(gossips[GOSSIP_OPEN], 0);
-	tell_peers(true, "other", "10.0.0.7:7946", 1);
+	report_peers(true, "other", "10.0.0.7:7946", 1);
 	EQ(gossips[GOSSIP_OPEN], 1);
 	EQ_STR(gossip_addr, "[::]:7946");
 	pass(2000);
 	OK(gossips[GOSSIP_PACKET] > 0);
-	tell_peers(false, "third", "10.0.0.8:7946", 1);
+	report_peers(false, "third", "10.0.0.8:7946", 1);
 	EQ(gossips[GOSSIP_OPEN], 1);
-	tell_peers(false, "third", "10.0.0.8:7946", 2); /* another key */
+	report_peers(false, "third", "10.0.0.8:7946", 2); /* another key */
 	EQ(gossips[GOSSIP_OPEN], 2);
 	EQ(gossip_keys, 2);
-	tell_peers(false, "third", NULL, 2);
+	report_peers(false, "third", NULL, 2);
 	EQ(gossips[GOSSIP_CLOSE], 0);
-	tell_peers(false, "other", NULL, 2);
+	report_peers(false, "other", NULL, 2);
 	EQ(gossips[GOSSIP_CLOSE], 1);
 	end();
 }

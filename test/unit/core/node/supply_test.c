@@ -1,5 +1,5 @@
 /* supply_test.c - nodes get the secrets, configs and images that their tasks
- * lack, and no others. */
+ * are missing, and no others. */
 #include "test/unit/core/node/asks.h"
 
 #include "core/agent/spare_images.h"
@@ -78,7 +78,7 @@ gets(size_t host, size_t len)
 	struct err e;
 
 	begin();
-	hosts[host].lacks_content = make_config("conf", len);
+	hosts[host].is_missing_content = make_config("conf", len);
 	make_service("web", host, 3, true);
 	pass(2000);
 	EQ(status_of("web", host)->state, TASK_RUNNING);
@@ -112,7 +112,7 @@ T(the_longest_config_reaches_a_worker_in_pieces)
 T(a_content_goes_only_to_the_nodes_whose_tasks_name_it)
 {
 	begin();
-	hosts[1].lacks_content = hosts[WORKER].lacks_content =
+	hosts[1].is_missing_content = hosts[WORKER].is_missing_content =
 		make_config("conf", 100);
 	make_service("web", 1, 1, true);
 	make_service("thief", WORKER, 1, false);
@@ -140,7 +140,7 @@ T(a_task_that_has_ended_gets_nothing)
 						.v[0]
 						->head.id } });
 	pass(1000);
-	hosts[WORKER].lacks_content =
+	hosts[WORKER].is_missing_content =
 		((const struct content_owner *)state_named(
 			 hosts[0].node->state, OBJECT_CONFIG, "conf"))
 			->content;
@@ -150,12 +150,12 @@ T(a_task_that_has_ended_gets_nothing)
 	hosts_end();
 }
 
-T(a_task_says_why_it_waits_and_goes_on_under_a_new_leader)
+T(a_task_says_why_it_waits_and_continues_under_a_new_leader)
 {
 	struct host *h = &hosts[WORKER];
 
 	begin();
-	h->lacks_content = make_config("conf", 100);
+	h->is_missing_content = make_config("conf", 100);
 	h->keep_error = "no space";
 	make_service("web", WORKER, 1, true);
 	pass(5000);
@@ -189,7 +189,7 @@ report(size_t pull, enum supply_event event, const char *text)
 T(one_pull_serves_all_tasks_and_shows_its_progress_rarely)
 {
 	begin();
-	hosts[WORKER].lacks_images = true;
+	hosts[WORKER].is_missing_images = true;
 	make_service("web", WORKER, 5, false);
 	pass(1000);
 	EQ(hosts[WORKER].pull_count, 1);
@@ -198,7 +198,7 @@ T(one_pull_serves_all_tasks_and_shows_its_progress_rarely)
 	EQ_STR(status_of("web", WORKER)->err, "pulling web");
 	pass(2000);
 	EQ_STR(status_of("web", WORKER)->err, "pulling 2 of 9 MB");
-	hosts[WORKER].lacks_images = false;
+	hosts[WORKER].is_missing_images = false;
 	report(0, SUPPLY_DONE, NULL);
 	EQ(hosts[WORKER].orders[RUNNER_START], 5);
 	hosts_end();
@@ -210,7 +210,7 @@ T(pulls_wait_for_their_turn_and_end_with_their_tasks)
 	struct host *h = &hosts[WORKER];
 
 	begin();
-	h->lacks_images = true;
+	h->is_missing_images = true;
 	for (size_t i = 0; i < ARRAY_LEN(names); i++) {
 		make_service(names[i], WORKER, 1, false);
 		pass(200);
@@ -223,7 +223,7 @@ T(pulls_wait_for_their_turn_and_end_with_their_tasks)
 	EQ(h->pull_count, SUPPLY_PULLS_MAX); /* until it has ended */
 	report(0, SUPPLY_FAILED, "cancelled");
 	report(1, SUPPLY_FAILED, "denied");
-	report(2, SUPPLY_DONE, NULL); /* and was removed at once */
+	report(2, SUPPLY_DONE, NULL); /* and was removed immediately */
 	EQ(h->pull_count, ARRAY_LEN(names) - 1);
 	EQ(status_of("b", WORKER)->state, TASK_REJECTED);
 	EQ_STR(status_of("b", WORKER)->err, "No such image: b on host: denied");

@@ -56,10 +56,11 @@ struct host {
 	uint64_t doctor_number, doctor_index;
 	size_t doctor_check_peers;
 	unsigned disk_goal; /* of the latest order to remove images */
-	/* Its runner lacks this content until one is kept, and images while
-	 * lacks_images is set. The test reports the ends of pulls. */
-	const char *lacks_content;
-	bool lacks_images;
+	/* Its runner is missing this content until one is kept, and images
+	 * while is_missing_images is set. The test reports the ends of pulls.
+	 */
+	const char *is_missing_content;
+	bool is_missing_images;
 	uint64_t pulls[16]; /* their IDs */
 	size_t pull_count, cancels;
 	struct buf kept;

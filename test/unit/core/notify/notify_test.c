@@ -109,7 +109,7 @@ T(the_next_leader_sends_the_end_of_what_the_last_one_may_have_sent)
 	hosts_end();
 }
 
-T(a_problem_that_ends_while_the_receiver_is_down_is_still_told)
+T(a_problem_that_ends_while_the_receiver_is_down_is_still_reported)
 {
 	struct answer *a;
 

@@ -71,7 +71,7 @@ forgive_changed(struct sim *s, const struct fact *v, size_t count)
 
 /* Reports the difference between the last wanted facts and v. */
 static void
-tell_changes(struct sim *s, struct fact *v, size_t count)
+report_changes(struct sim *s, struct fact *v, size_t count)
 {
 	const struct facts was = { s->wanted, s->wanted_count, 0 };
 	const struct facts is = { v, count, 0 };
@@ -100,7 +100,7 @@ want(struct sim *s)
 	forgive_changed(s, v, count);
 	s->generation++;
 	if (chance(s, 50))
-		tell_changes(s, v, count);
+		report_changes(s, v, count);
 	else
 		reconciler_want(s->r, v, count, s->generation);
 	memcpy(s->wanted, v, count * sizeof(*v));
@@ -291,7 +291,7 @@ take_snapshot(struct sim *s)
 
 /* Executes a part of the current step. */
 static void
-go_on(struct sim *s)
+proceed(struct sim *s)
 {
 	size_t n = chance(s, 50) ? s->step.count : 1 + below(s, 10);
 
@@ -404,7 +404,7 @@ run(struct sim *s, uint64_t end_ms, bool idle_ends)
 		if (s->world_ms <= s->now)
 			world(s);
 		if (s->out && s->event_ms <= s->now)
-			go_on(s);
+			proceed(s);
 	}
 	s->now = end_ms;
 }
@@ -493,8 +493,8 @@ fewest_ops(const struct sim *s)
 	return n;
 }
 
-/* Without failures, the reconciler needs the fewest possible operations, at
- * once. */
+/* Without failures, the reconciler needs the fewest possible operations,
+ * immediately. */
 static void
 run_calm(struct sim *s)
 {

@@ -492,14 +492,14 @@ T(failures_are_retried_with_backoff_and_reported)
 
 	g->now += 2 * RECONCILE_READ_GAP_MS;
 	for (int i = 1; i < 12; i++) {
-		bool told = i >= RECONCILE_TRIES;
+		bool reported = i >= RECONCILE_TRIES;
 
 		fails(g, "+A1", -EBUSY);
 		failed = g->now;
 		find(g, "N");
 		expect(g, "");
-		EQ(reconciler_failures(g->r, &f, &code, 1), told);
-		EQ(reconciler_generation(g->r), told ? g->generation : 0);
+		EQ(reconciler_failures(g->r, &f, &code, 1), reported);
+		EQ(reconciler_generation(g->r), reported ? g->generation : 0);
 		g->now = reconciler_deadline(g->r);
 		OK(g->now <= failed + delay);
 		OK(g->now >= failed + delay / 4 * 3);
@@ -512,7 +512,7 @@ T(failures_are_retried_with_backoff_and_reported)
 	end(g);
 }
 
-T(a_changed_fact_is_retried_at_once)
+T(a_changed_fact_is_retried_immediately)
 {
 	struct rig *g = begin("N T1", "N");
 

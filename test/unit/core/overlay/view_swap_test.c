@@ -105,9 +105,9 @@ take_facts(struct history *h)
 
 /* Checks that a new view with the same data has the same facts. */
 static bool
-is_as_told_anew(const struct history *h)
+matches_fresh_view(const struct history *h)
 {
-	struct view *anew = start();
+	struct view *fresh = start();
 	struct buf b = { 0 };
 	const struct fact *f;
 	struct err e;
@@ -115,16 +115,16 @@ is_as_told_anew(const struct history *h)
 	bool same;
 
 	view_pack(h->v, &b);
-	EQ(view_unpack(anew, b.p, b.len, &e), 0);
+	EQ(view_unpack(fresh, b.p, b.len, &e), 0);
 	for (unsigned i = 1; i <= NODES; i++) {
 		char at[16];
 
 		snprintf(at, sizeof(at), "node%u", i);
-		view_doubt(anew, at, h->doubts[i]);
+		view_doubt(fresh, at, h->doubts[i]);
 	}
-	f = view_facts(anew, &count);
+	f = view_facts(fresh, &count);
 	same = same_facts(f, count, h->kept.v, h->kept.count);
-	view_free(anew);
+	view_free(fresh);
 	buf_fini(&b);
 	return same;
 }
@@ -148,7 +148,7 @@ T(reported_changes_are_the_real_ones)
 				 (int)seed, i);
 			T_ROW(row);
 			OK(!view_changed(h.v) || take_facts(&h));
-			OK(is_as_told_anew(&h));
+			OK(matches_fresh_view(&h));
 		}
 		patched += h.patched;
 		mem_free(h.kept.v);

@@ -39,7 +39,7 @@ T(a_rollback_spares_the_volume_of_another_stack)
 	OK(shop_volume(&s, "shop_data")->epoch > epoch);
 }
 
-T(the_copy_that_undoes_a_rollback_goes_only_with_its_point)
+T(the_copy_that_undoes_a_rollback_is_only_removed_with_its_point)
 {
 	owned(shop_close) struct shop s;
 	const struct volume_object *o;
@@ -216,7 +216,7 @@ T(a_volume_that_only_a_preview_has_made_goes_with_it)
 	EQ(state_all_named(s.c.state, OBJECT_VOLUME, "pr_index").count, 0);
 }
 
-T(a_rollback_ends_the_failure_of_a_service_that_has_returned_by_itself)
+T(a_rollback_ends_the_failure_of_a_service_that_rolled_back_automatically)
 {
 	owned(shop_close) struct shop s;
 	struct service *db;
@@ -325,10 +325,9 @@ T(a_schedule_makes_no_point_before_the_data_exists)
 	EQ(take_list(s.c.state, "blog", &s.arena).count, 0);
 }
 
-/* As if the cluster had been restored from the present tables, without its
- * data. */
+/* As if the cluster had been restored from the present tables. */
 static void
-burn_and_hold(struct shop *s)
+hold(struct shop *s)
 {
 	struct cluster *c = object_clone(state_cluster(s->c.state));
 
@@ -403,7 +402,7 @@ T(the_choice_of_an_earlier_backup_needs_no_clock_and_outlasts_a_move)
 	OK(shop_problem(&s, "backup-of-other-data") == NULL);
 }
 
-T(the_source_of_a_move_goes_once_a_standby_follows_the_new_home)
+T(the_source_of_a_move_is_removed_once_a_standby_follows_the_new_home)
 {
 	owned(shop_close) struct shop s;
 	uint32_t unique;

@@ -54,7 +54,6 @@ static const struct {
  *   w  It ends well after the first.
  *   r  It is refused.
  *   e  It ends the first.
- *   h  It ends well, and the first waits for its host, which is lost.
  *
  * No cell may be f (it fails), x (both do) or ? (one never ends).
  */
@@ -80,7 +79,7 @@ static const struct pair_row {
 	{ "clone reads",       CLONE,     FILL_WAITING,    ITS_ORDERS, "we.w.w.......ee" },
 	{ "clone fills",       CLONE,     FILL_COPYING,    ITS_ORDERS, ".e............." },
 	{ "drill restores",    DRILL,     DRILL_RESTORING, ITS_ORDERS, ".eww...r......." },
-	{ "drill starts",      DRILL,     DRILL_STARTING,  STARTS,     ".h.....r......." },
+	{ "drill starts",      DRILL,     DRILL_STARTING,  STARTS,     ".e.....r......." },
 	{ "deployment",        DEPLOY,    0,               STARTS,     ".......w......." },
 	{ "stop",              STOP,      0,               STOPS,      ".....w........." },
 	{ "one-off run",       ONE_OFF,   0,               ITS_ORDERS, "r....r........." },

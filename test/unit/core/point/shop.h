@@ -1,6 +1,6 @@
 /*
  * shop.h - a leader with the stack shop on three nodes that carry out its
- * orders at once, unless a test holds them up. The service shop_db has the
+ * orders immediately, unless a test holds them up. The service shop_db has the
  * volume shop_data, with a standby, a backup, a former copy and the restore
  * point 1.1.
  */
@@ -46,7 +46,7 @@ struct shop {
 	struct shop_host hosts[HOSTS];
 	struct asker askers[2];
 	const char *answer; /* of the last request */
-	/* What the nodes do not do for now: */
+	/* Work that the nodes hold back for now: */
 	const char *held_job;
 	bool holds_starts, holds_stops;
 };

@@ -169,7 +169,7 @@ T(two_living_clusters_wait_for_a_user)
 	}
 }
 
-T(a_target_that_was_set_back_needs_a_word)
+T(a_reverted_target_needs_confirmation)
 {
 	owned(target_fini) struct target t = { 0 };
 	struct backup_order o = CLUSTER(1, 0);
@@ -188,7 +188,7 @@ T(a_target_that_was_set_back_needs_a_word)
 	EQ(catalog_right(&t.c, &t.e), CATALOG_UNKNOWN);
 }
 
-T(a_volume_that_was_set_back_outranks_no_backup)
+T(a_volume_that_was_reverted_outranks_no_backup)
 {
 	owned(target_fini) struct target t = { 0 };
 	struct backup_order a = CLUSTER(1, 0), b = CLUSTER(2, 1);

@@ -1,4 +1,4 @@
-/* change_test.c - what HAProxy is told when routes and tasks change. */
+/* change_test.c - the commands sent to HAProxy when routes and tasks change. */
 #include <string.h>
 
 #include "core/model/cert.h"
@@ -132,7 +132,7 @@ T(a_silent_node_gets_requests_only_if_no_other_can)
 	OK(strstr(step(&w), "disable server") != NULL);
 }
 
-T(new_rules_and_a_lack_of_spares_need_a_reload)
+T(new_rules_and_a_shortage_of_spares_need_a_reload)
 {
 	owned(world_fini) struct world w;
 	struct route_spec *r;
@@ -213,7 +213,7 @@ T(a_host_that_joins_becomes_a_peer)
 	EQ_STR(step(&w), "del map /proxy/peers.map 10.0.0.7 \n");
 }
 
-T(a_bad_route_is_closed_and_harms_no_other)
+T(a_bad_route_is_closed_and_affects_no_other)
 {
 	owned(world_fini) struct world w;
 	const char *said;

@@ -82,7 +82,7 @@ T(a_gate_closes_unless_it_is_the_last)
 	OK(knock(&p, -ECONNREFUSED, -ECONNREFUSED).unfit == NULL);
 }
 
-T(a_lack_of_descriptors_says_nothing_about_a_task)
+T(a_shortage_of_descriptors_says_nothing_about_a_task)
 {
 	owned(pair_fini) struct pair p;
 

@@ -53,7 +53,7 @@ T(a_server_that_ignores_options_gets_a_get)
 	struct proxy_gate g = { .host = "*.shop.test" };
 
 	greeting_write(&g, &first);
-	g.watch.rebuffs++;
+	g.watch.rejections++;
 	greeting_write(&g, &second);
 	OK(str_starts(buf_cstr(&first), "OPTIONS /"));
 	OK(str_starts(buf_cstr(&second), "GET /"));

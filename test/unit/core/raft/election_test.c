@@ -252,7 +252,7 @@ T(a_partial_partition_keeps_one_leader)
 	end();
 }
 
-T(a_lost_vote_ends_the_candidacy_at_once)
+T(a_lost_vote_ends_the_candidacy_immediately)
 {
 	struct raft_msg no = { .type = RAFT_VOTED, .to = 1, .pre = true };
 

@@ -4,7 +4,7 @@
 /* After pass(), the members' clocks are one step behind. All timeouts within
  * that step would end together. */
 static void
-tell_all_but(uint32_t lead)
+report_all_but(uint32_t lead)
 {
 	for (uint32_t i = 0; i < member_count; i++)
 		tick(i);
@@ -26,7 +26,7 @@ T(a_new_leader_is_elected_before_the_election_timeout)
 		for (uint64_t k = 0; k < n; k++)
 			pass(4000, BIT(lead)), lead = elect(0);
 		pass(300, 0);
-		tell_all_but(lead);
+		report_all_but(lead);
 		for (uint32_t ms = 0; ms <= RAFT_ELECTION_MS / 4; ms++) {
 			now_ms++;
 			for (uint32_t i = 0; i < member_count; i++)
@@ -64,7 +64,7 @@ T(a_leader_that_is_heard_again_stays)
 	lead = elect(0);
 	pass(300, 0);
 	term = raft_term(m[lead].raft);
-	tell_all_but(lead);
+	report_all_but(lead);
 	propose(lead, 7); /* the appends arrive before any member campaigns */
 	settle(0);
 	EQ(leader(0), (int)lead);

@@ -35,7 +35,7 @@ T(a_lone_voter_leads_as_soon_as_its_vote_is_on_the_disk)
 	raft_free(r);
 }
 
-T(a_lone_voter_campaigns_at_once_after_a_restart)
+T(a_lone_voter_campaigns_immediately_after_a_restart)
 {
 	cluster(1);
 	preset(0, 4, (uint64_t[]){ 4 }, 1);

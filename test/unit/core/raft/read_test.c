@@ -13,7 +13,7 @@ appends_from(uint32_t i)
 	return n;
 }
 
-T(a_single_member_confirms_reads_at_once)
+T(a_single_member_confirms_reads_immediately)
 {
 	uint64_t seq;
 

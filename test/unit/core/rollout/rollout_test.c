@@ -352,7 +352,7 @@ T(a_rollback_may_come_at_any_time)
 	}
 }
 
-T(upgrades_outlive_leaders_and_power_cuts)
+T(upgrades_survive_leaders_and_power_cuts)
 {
 	for (uint64_t seed = 0; seed < SEEDS; seed++) {
 		begin();

@@ -32,7 +32,7 @@ T(a_killed_round_leaves_no_false_knowledge)
 	final_round();
 }
 
-T(a_killed_first_copy_goes_on)
+T(a_killed_first_copy_continues)
 {
 	struct round r;
 

@@ -418,12 +418,12 @@ change_copy(void)
 	}
 }
 
-T(a_copy_that_a_user_has_changed_is_mended)
+T(a_copy_that_a_user_has_changed_is_repaired)
 {
 	change_copy();
 }
 
-T(a_watched_copy_that_a_user_has_changed_is_mended)
+T(a_watched_copy_that_a_user_has_changed_is_repaired)
 {
 	is_eager = true;
 	change_copy();

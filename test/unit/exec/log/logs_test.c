@@ -503,7 +503,7 @@ T(frames_carry_the_stream_and_the_length)
 	remove_dir(&d);
 }
 
-T(a_followed_stream_goes_on_until_its_tasks_have_ended)
+T(a_followed_stream_continues_until_its_tasks_have_ended)
 {
 	struct dir d = make_dir(only_a);
 	struct client c = { .room = -1, .loop = ev_loop_new(0) };

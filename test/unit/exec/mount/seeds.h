@@ -67,7 +67,7 @@ seed_of(struct host *h, const char *text)
 
 /* Returns the conflict, which the host must have foretold; or "". */
 static const char *
-sow_files(struct host *h, struct parcel p)
+seed_files(struct host *h, struct parcel p)
 {
 	const struct parcel digests = seed_digests(&p, &h->a);
 	struct seeds_job j = { &(struct order){ .root = h->root },
@@ -75,7 +75,7 @@ sow_files(struct host *h, struct parcel p)
 			       { geteuid(), .gid = getegid() },
 			       .a = &h->a };
 	owned(buf_fini) struct buf packed = { 0 };
-	struct seed_answer told;
+	struct seed_answer reported;
 	struct err e;
 
 	parcel_pack(&digests, &packed);
@@ -83,18 +83,18 @@ sow_files(struct host *h, struct parcel p)
 			&(struct seed_question){
 				h->path, .digests = { (uint8_t *)packed.p,
 						      packed.len } },
-			&h->a, &told, &e),
+			&h->a, &reported, &e),
 	   0);
 	p.notes.serial = ++h->notes.serial;
 	EQ(seeds_write(&j, h->path, &e), 0);
-	EQ_STR(str_or(j.conflict, ""), str_or(told.conflict, ""));
+	EQ_STR(str_or(j.conflict, ""), str_or(reported.conflict, ""));
 	return str_or(j.conflict, "");
 }
 
 static const char *
-sow(struct host *h, const char *text)
+apply_seed(struct host *h, const char *text)
 {
-	return sow_files(h, seed_of(h, text));
+	return seed_files(h, seed_of(h, text));
 }
 
 static struct seed_answer

@@ -2,7 +2,8 @@
  * seeds_random_test.c - a user and a service change files at random, between
  * deployments and rollbacks. No file of the service is lost, no database is
  * mixed, and all other files follow the project. The user also accepts
- * keep:conflicts, and deploys from checkouts that lack a part of the database.
+ * keep:conflicts, and deploys from checkouts that are missing a part of the
+ * database.
  */
 #include "core/base/rand.h"
 #include "test/unit/exec/mount/seeds.h"
@@ -42,7 +43,7 @@ struct world {
 	bool is_touched[FILES]; /* it has ever changed or removed the file */
 	bool runs_on_seed; /* the server has changed a database of the user */
 	bool is_stray[FILES];
-	bool had_part; /* a checkout has lacked files of that database */
+	bool had_part; /* a checkout was missing files of that database */
 	unsigned merges, conflicts, resolved, withheld;
 };
 
@@ -127,8 +128,8 @@ agree(const struct files *x, const struct files *y, size_t from, size_t to)
 	       0;
 }
 
-/* A file that an earlier checkout has lacked cannot be told from a new one. The
- * server does not use such a stray file. */
+/* A file that an earlier checkout was missing cannot be distinguished from a
+ * new one. The server does not use such a stray file. */
 static bool
 changes_only_strays(struct world *w, const struct files *before)
 {
@@ -158,7 +159,7 @@ static void
 deploy(struct world *w, const struct files *x)
 {
 	const struct files before = w->disk;
-	const bool has_conflict = *sow(&w->h, text_of(w, x)) != '\0';
+	const bool has_conflict = *apply_seed(&w->h, text_of(w, x)) != '\0';
 	const struct files *now = &w->disk;
 
 	for (size_t i = 0; i < FILES; i++) {

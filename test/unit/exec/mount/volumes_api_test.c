@@ -78,7 +78,7 @@ struct row {
 	const char *method, *path;
 	int status;
 	const char *has; /* text that the response must contain */
-	const char *lacks;
+	const char *missing;
 };
 
 static const struct row rows[] = {
@@ -145,8 +145,8 @@ T(volumes_are_listed_shown_and_removed)
 		   rows[i].status);
 		if (strstr(body, rows[i].has) == NULL)
 			EQ_STR(body, rows[i].has);
-		OK(rows[i].lacks == NULL ||
-		   strstr(body, rows[i].lacks) == NULL);
+		OK(rows[i].missing == NULL ||
+		   strstr(body, rows[i].missing) == NULL);
 		arena_fini(&a);
 	}
 	wait_until_removed(root);

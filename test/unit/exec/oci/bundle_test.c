@@ -146,11 +146,11 @@ T(limits_are_left_out_if_the_host_lacks_their_controller)
 
 	setup();
 	order.spec.resources = &r;
-	bundle.lacks.memory = true;
+	bundle.missing.memory = true;
 	has_not("\"memory\"");
 	has("\"quota\":50000");
 	has("\"pids\":{");
-	bundle.lacks.cpu = bundle.lacks.pids = true;
+	bundle.missing.cpu = bundle.missing.pids = true;
 	has_not("\"quota\"");
 	has_not("\"pids\":{");
 }

@@ -151,7 +151,7 @@ T(a_child_that_leaves_a_message_unread_is_still_heard)
 	EQ(code, CHILD_KILLED);
 }
 
-T(a_hang_up_ends_a_child_and_only_its_end_is_told)
+T(a_hang_up_ends_a_child_and_only_its_end_is_reported)
 {
 	start("wait", &(struct note){ .code = 3 });
 	child_hang_up(child);

@@ -37,7 +37,7 @@ T(a_command_is_the_containers_process_with_changes)
 		const char *name;
 		struct exec_config c;
 		const char *has[4];
-		const char *lacks;
+		const char *missing;
 	} rows[] = {
 		{ "as it is",
 		  { 0 },
@@ -89,7 +89,7 @@ T(a_command_is_the_containers_process_with_changes)
 		EQ(exec_session_process(&in, &c, &out, &e), 0);
 		for (int k = 0; k < 4 && rows[i].has[k] != NULL; k++)
 			OK(strstr(buf_cstr(&out), rows[i].has[k]) != NULL);
-		OK(strstr(buf_cstr(&out), rows[i].lacks) == NULL);
+		OK(strstr(buf_cstr(&out), rows[i].missing) == NULL);
 		buf_fini(&out);
 	}
 	EQ(exec_session_process(&in, &(struct exec_config){ .user = "bob" },

@@ -85,7 +85,7 @@ static const struct fake_answer everywhere[] = {
 };
 
 static int64_t
-clock_that_goes_on(struct cli *cli)
+advancing_clock(struct cli *cli)
 {
 	static int64_t now = FAKE_NOW;
 
@@ -101,7 +101,7 @@ T(a_global_service_converges_when_all_suitable_nodes_run_it)
 	free(f.out);
 	f.cli.out = open_memstream(&f.out, &f.out_len);
 	f.cli.err = stderr;
-	f.cli.clock_ns = clock_that_goes_on;
+	f.cli.clock_ns = advancing_clock;
 	EQ(progress_wait(&f.cli, "s", PROGRESS_SHOW, CLI_OK), 0);
 	fclose(f.cli.out);
 	EQ_STR(f.out, "overall progress: 0 out of 0 tasks\n"
@@ -180,7 +180,7 @@ T(an_update_can_be_tried_again)
 	EQ(fake_run(&f, second_try, "version"), 1);
 	f.cli.out = stdout;
 	f.cli.err = stderr;
-	f.cli.clock_ns = clock_that_goes_on;
+	f.cli.clock_ns = advancing_clock;
 	EQ(progress_wait(&f.cli, "s", PROGRESS_QUIET, CLI_OK), 0);
 	fake_fini(&f);
 }

@@ -1,4 +1,4 @@
-/* ssh_test.c - addresses, and what users are told when a program called ssh
+/* ssh_test.c - addresses, and the messages when a program called ssh
  * fails. test_remote_api.py has a real one. */
 #include "net/cli/ssh.h"
 
@@ -54,7 +54,7 @@ T(an_address_has_the_parts_that_ssh_takes)
 	arena_fini(&a);
 }
 
-T(users_are_told_why_there_is_no_connection)
+T(users_learn_why_there_is_no_connection)
 {
 	static const struct {
 		const char *script, *why;

@@ -429,7 +429,7 @@ T(a_query_waits_for_the_names_for_a_limited_time)
 	uint64_t began;
 	int fd;
 
-	rig.o.patience_ms = SILENCE_MS;
+	rig.o.timeout_ms = SILENCE_MS;
 	start_empty();
 	began = now_ms();
 	open_task(0);

@@ -344,7 +344,7 @@ T(a_silent_server_is_asked_last_until_it_answers)
 	end();
 }
 
-/* A closed port is detected at once. */
+/* A closed port is detected immediately. */
 T(the_next_server_is_asked_if_a_port_is_closed)
 {
 	struct sockaddr_in from;
@@ -393,7 +393,7 @@ T(silence_of_all_servers_gives_an_error)
 	end();
 }
 
-T(without_a_server_the_error_comes_at_once)
+T(without_a_server_the_error_comes_immediately)
 {
 	uint64_t began;
 	int fd;

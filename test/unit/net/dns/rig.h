@@ -459,7 +459,7 @@ start_empty(void)
 	rig.o.next_ms = or_long(rig.o.next_ms);
 	rig.o.silent_ms = or_long(rig.o.silent_ms);
 	rig.o.forward_ms = or_long(rig.o.forward_ms);
-	rig.o.patience_ms = or_long(rig.o.patience_ms);
+	rig.o.timeout_ms = or_long(rig.o.timeout_ms);
 	rig.o.tcp_idle_ms = or_long(rig.o.tcp_idle_ms);
 	OK(dns_open(&rig.o, &rig.dns, &e) == 0);
 }

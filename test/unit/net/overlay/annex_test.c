@@ -6,8 +6,8 @@
 #define OTHER "nsenter --net=/proc/$Q/ns/net "
 #define ON(bridge)                                                             \
 	SPACE "ip -o link show swzyxwvutsrqp | grep -q 'master " bridge " '"
-/* No program listens on the port: a reachable address refuses the connection at
- * once, an unreachable one leads to a timeout. */
+/* No program listens on the port: a reachable address refuses the connection
+ * immediately, an unreachable one leads to a timeout. */
 #define REACHES(address)                                                       \
 	"timeout 2 bash -c '</dev/tcp/" address "/9' 2>&1 | grep -q refused"
 
@@ -28,7 +28,7 @@ new_full_world(uint32_t flags)
 	    "| " SPACE "ip -batch -");
 	/* Counts the ports now, not when the kernel's events have arrived. */
 	overlay_close(w.o);
-	w.told = 0;
+	w.reported = 0;
 	open_overlay();
 	make();
 	other = new_task();
@@ -89,13 +89,13 @@ T_LONG(more_tasks_fit_than_a_bridge_has_ports)
 	run(OTHER "ip neigh | grep -q '10.0.1.2 .*02:42:0a:00:01:02'");
 	drop_other();
 	make();
-	OK(holds(MEND_MS, "! " SPACE "ip link show br1 >/dev/null 2>&1"));
+	OK(holds(REPAIR_MS, "! " SPACE "ip link show br1 >/dev/null 2>&1"));
 	end_full_world();
 }
 
 T_LONG(a_second_bridge_is_read_and_repaired)
 {
-	static const char *const harm[] = {
+	static const char *const incident[] = {
 		SPACE "ip link del br1",      SPACE "ip link del to1",
 		SPACE "ip link set br1 down", SPACE "ip link set to1 nomaster",
 		SPACE "ip link del br0",
@@ -106,14 +106,14 @@ T_LONG(a_second_bridge_is_read_and_repaired)
 	make();
 	run(SPACE "ip -o link | cut -d' ' -f1,2 > $D/before");
 	overlay_close(w.o);
-	w.told = 0;
+	w.reported = 0;
 	open_overlay();
 	make();
 	run(SPACE "ip -o link | cut -d' ' -f1,2 | cmp - $D/before");
-	for (size_t i = 0; i < ARRAY_LEN(harm); i++) {
-		run(harm[i]);
-		T_ROW(harm[i]);
-		OK(holds(MEND_MS, OTHER REACHES("10.0.1.5")));
+	for (size_t i = 0; i < ARRAY_LEN(incident); i++) {
+		run(incident[i]);
+		T_ROW(incident[i]);
+		OK(holds(REPAIR_MS, OTHER REACHES("10.0.1.5")));
 	}
 	end_full_world();
 }

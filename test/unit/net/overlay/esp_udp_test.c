@@ -162,14 +162,14 @@ send_full_packet(const struct host *from, const struct host *to)
 	const struct sockaddr_in at = {
 		AF_INET, htons(9000), { htonl(0x0a000100 + to->number) }, { 0 }
 	};
-	const struct timeval patience = { .tv_sec = 20 };
+	const struct timeval timeout = { .tv_sec = 20 };
 	char data[FULL] = WORD;
 	int in, out;
 
 	enter(to);
 	in = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 	EQ(bind(in, (const struct sockaddr *)&at, sizeof(at)), 0);
-	EQ(setsockopt(in, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience)),
+	EQ(setsockopt(in, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout)),
 	   0);
 	enter(from);
 	out = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);

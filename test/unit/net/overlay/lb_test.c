@@ -204,7 +204,7 @@ BOTH(moves_udp_flows_off_a_removed_backend)
 	EQ_STR(say(port), "b2 " CLIENT);
 }
 
-BOTH(refuses_at_once_when_there_is_no_backend)
+BOTH(refuses_immediately_when_there_is_no_backend)
 {
 	struct fact s = service(VIP, 0, 0), p = service(LEG, TCP, 8080);
 	int udp;
@@ -316,7 +316,7 @@ T(ipvs_keeps_an_idle_connection_as_long_as_conntrack)
 /* Returns after how many seconds without a packet IPVS forgets the
  * connection. */
 static unsigned
-patience_of(const char *state)
+timeout_of(const char *state)
 {
 	char line[512], is[16];
 	unsigned s = 0, at;
@@ -356,10 +356,10 @@ T(ipvs_keeps_a_connection_whose_client_has_finished)
 		client.fd = fd;
 		do {
 			EQ(poll(&client, 1, 500), 0);
-			before = patience_of("CLOSE_WAIT");
+			before = timeout_of("CLOSE_WAIT");
 		} while (before == 0 || before > 56);
 		lb_keep(w.balancer);
-		OK(patience_of("CLOSE_WAIT") > before);
+		OK(timeout_of("CLOSE_WAIT") > before);
 		EQ(poll(&client, 1, 500), 0); /* neither side sees the packet */
 		close(fd);
 		lb_close(w.balancer);

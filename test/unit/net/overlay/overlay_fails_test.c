@@ -4,7 +4,7 @@
 
 T(a_network_without_its_file_is_created_again)
 {
-	static const char *const harm[] = {
+	static const char *const incident[] = {
 		"umount -l $D/netns/net-4097",
 		"umount -l $D/netns/net-4097 && rm $D/netns/net-4097",
 	};
@@ -13,18 +13,18 @@ T(a_network_without_its_file_is_created_again)
 	want_network(0);
 	want_task();
 	make();
-	for (size_t i = 0; i < ARRAY_LEN(harm); i++) {
+	for (size_t i = 0; i < ARRAY_LEN(incident); i++) {
 		/* A deleted file causes no notification. It is noticed at the
 		 * next reading, which another change triggers. */
 		run(SPACE "ip addr add 10.0.1.77/24 dev br0");
-		run(harm[i]);
-		T_ROW(harm[i]);
-		all_is_there(MEND_MS);
+		run(incident[i]);
+		T_ROW(incident[i]);
+		all_is_there(REPAIR_MS);
 	}
 	/* The repaired network stays. */
 	run(SPACE "ip -o link | cut -d' ' -f1,2 > $D/before");
 	run(SPACE "ip addr add 10.0.1.77/24 dev br0");
-	OK(holds(MEND_MS, "! " SPACE "ip addr | grep -q 10.0.1.77"));
+	OK(holds(REPAIR_MS, "! " SPACE "ip addr | grep -q 10.0.1.77"));
 	run(SPACE "ip -o link | cut -d' ' -f1,2 | cmp - $D/before");
 	end_world();
 }

@@ -29,7 +29,7 @@ T(a_network_is_created_and_removed)
 
 T(damage_by_others_is_repaired)
 {
-	static const char *const harm[] = {
+	static const char *const incident[] = {
 		SPACE "ip link del vx0",
 		SPACE "ip link del br0",
 		SPACE "ip link set br0 down",
@@ -53,12 +53,12 @@ T(damage_by_others_is_repaired)
 	want_network(0);
 	want_task();
 	make();
-	for (size_t i = 0; i < ARRAY_LEN(harm); i++) {
-		run(harm[i]);
-		T_ROW(harm[i]);
+	for (size_t i = 0; i < ARRAY_LEN(incident); i++) {
+		run(incident[i]);
+		T_ROW(incident[i]);
 		/* The repair must be complete by now. */
 		nanosleep(&(struct timespec){ 1, 500000000 }, NULL);
-		all_is_there(MEND_MS - 1500);
+		all_is_there(REPAIR_MS - 1500);
 	}
 	end_world();
 }
@@ -71,7 +71,7 @@ T(a_new_thread_changes_nothing)
 	make();
 	run(SPACE "ip -o link | cut -d' ' -f1,2 > $D/before");
 	overlay_close(w.o);
-	w.told = 0;
+	w.reported = 0;
 	open_overlay();
 	make();
 	all_is_there(0);
@@ -89,15 +89,16 @@ T(the_ingress_network_has_a_link_to_the_host)
 	OK(holds(0, SPACE "ip route | grep -q 'default via 172.20.0.1'"));
 	OK(holds(0, "ip -o link show sl0 | grep -q 'master swarm0'"));
 	run(SPACE "ip route del default");
-	OK(holds(MEND_MS, SPACE "ip route | grep -q 'default via 172.20.0.1'"));
+	OK(holds(REPAIR_MS,
+		 SPACE "ip route | grep -q 'default via 172.20.0.1'"));
 	run("ip link del sl0");
-	OK(holds(MEND_MS, SPACE "ip -o addr show leg0 2>/dev/null | "
-				"grep -q 172.20.15.254/20"));
+	OK(holds(REPAIR_MS, SPACE "ip -o addr show leg0 2>/dev/null | "
+				  "grep -q 172.20.15.254/20"));
 	/* This change causes no notification. It is noticed at the next
 	 * reading, which another change triggers. */
 	run("ip link set sl0 nomaster && " SPACE
 	    "ip addr add 10.0.1.77/24 dev br0");
-	OK(holds(MEND_MS, "ip -o link show sl0 | grep -q 'master swarm0'"));
+	OK(holds(REPAIR_MS, "ip -o link show sl0 | grep -q 'master swarm0'"));
 	end_world();
 }
 
@@ -113,10 +114,10 @@ T(rules_of_an_ingress_task_are_restored)
 	make();
 	OK(holds(0, IS_CLOSED));
 	run(INSIDE "nft flush ruleset");
-	OK(holds(MEND_MS, IS_CLOSED));
+	OK(holds(REPAIR_MS, IS_CLOSED));
 	run(INSIDE "nft flush chain ip swarm_mesh output");
-	OK(holds(MEND_MS, IS_CLOSED));
-	all_is_there(MEND_MS);
+	OK(holds(REPAIR_MS, IS_CLOSED));
+	all_is_there(REPAIR_MS);
 	end_world();
 }
 
@@ -142,7 +143,7 @@ T(only_the_ingress_network_has_ipv6)
 	OK(holds(0, HAS_IPV6));
 	OK(holds(0, INSIDE "ip -6 addr show dev lo | grep -q ' ::1/128'"));
 	run(INSIDE "nft flush ruleset");
-	OK(holds(MEND_MS, HAS_IPV6));
+	OK(holds(REPAIR_MS, HAS_IPV6));
 	end_world();
 	new_world();
 	want_network(0);
@@ -173,7 +174,7 @@ T(a_hold_is_repaired_and_leaves_nothing)
 	make();
 	OK(holds(0, IS_HELD));
 	run(SPACE "nft flush chain ip swarm_holds refusals");
-	OK(holds(MEND_MS, IS_HELD));
+	OK(holds(REPAIR_MS, IS_HELD));
 	w.count = 0;
 	want_network(0);
 	make();
@@ -189,24 +190,24 @@ T(ingress_tasks_are_isolated)
 	make();
 	OK(holds(0, ARE_APART));
 	run(SPACE "nft flush ruleset");
-	OK(holds(MEND_MS, ARE_APART));
+	OK(holds(REPAIR_MS, ARE_APART));
 	run(SPACE "nft flush chain bridge swarm_callers forward");
-	OK(holds(MEND_MS, ARE_APART));
+	OK(holds(REPAIR_MS, ARE_APART));
 	run(SPACE "bridge link set " PORT "off");
-	OK(holds(MEND_MS, ARE_APART));
+	OK(holds(REPAIR_MS, ARE_APART));
 	run(SPACE "ip neigh flush dev br0 nud permanent");
-	OK(holds(MEND_MS, ARE_APART));
+	OK(holds(REPAIR_MS, ARE_APART));
 	/* The remains of a task that ended while it was attached. */
 	run(SPACE "ip neigh add 10.0.1.77 lladdr 02:42:0a:00:01:4d dev br0 "
 		  "nud permanent");
-	OK(holds(MEND_MS, "! " SPACE "ip neigh show dev br0 nud permanent | "
-			  "grep -q 10.0.1.77"));
+	OK(holds(REPAIR_MS, "! " SPACE "ip neigh show dev br0 nud permanent | "
+			    "grep -q 10.0.1.77"));
 	OK(holds(0, ARE_APART));
 	end_world();
 }
 
-/* No program listens on the port: a reachable address refuses the connection at
- * once, an unreachable one leads to a timeout. */
+/* No program listens on the port: a reachable address refuses the connection
+ * immediately, an unreachable one leads to a timeout. */
 #define REACHES(address)                                                       \
 	"timeout 3 bash -c '</dev/tcp/" address "/9' 2>/dev/null; test $? = 1"
 
@@ -253,7 +254,7 @@ T(dns_queries_are_not_refused_without_a_daemon)
 	run(ASKS("1", "tcp", "53") "; test $? = 124");
 	run(ASKS("30", "udp", "54") "; test $? = 1");
 	run(ASKS("30", "tcp", "54") "; test $? = 1");
-	w.told = 0;
+	w.reported = 0;
 	open_overlay();
 	make();
 	all_is_there(0);

@@ -30,7 +30,7 @@
 
 #define VNI 4097
 #define WAIT_MS 30000
-#define MEND_MS 20000 /* for repairs: above the longest pause of rest.h */
+#define REPAIR_MS 20000 /* for repairs: above the longest pause of rest.h */
 #define TASK_ID "0123456789abcdefghijklmno"
 
 static struct {
@@ -42,7 +42,7 @@ static struct {
 	uint64_t generation;
 	/* set by the overlay's thread */
 	pthread_mutex_t mutex;
-	uint64_t told;
+	uint64_t reported;
 	_Atomic size_t failed;
 	_Atomic int code;
 	_Atomic uint32_t path_mtu;
@@ -56,7 +56,7 @@ on_overlay_report(void *ctx, const struct overlay_report *n)
 {
 	(void)ctx;
 	pthread_mutex_lock(&w.mutex);
-	w.told = n->generation;
+	w.reported = n->generation;
 	w.failed = n->failed_count;
 	w.path_mtu = n->path_mtu;
 	for (size_t i = 0; i < n->failed_count; i++) {
@@ -274,14 +274,14 @@ within(int ms, bool (*cond)(void))
 }
 
 static inline bool
-is_told(void)
+is_reported(void)
 {
-	bool told;
+	bool reported;
 
 	pthread_mutex_lock(&w.mutex);
-	told = w.told >= w.generation;
+	reported = w.reported >= w.generation;
 	pthread_mutex_unlock(&w.mutex);
-	return told;
+	return reported;
 }
 
 static inline void
@@ -298,7 +298,7 @@ static inline void
 make(void)
 {
 	send_wanted();
-	OK(within(WAIT_MS, is_told));
+	OK(within(WAIT_MS, is_reported));
 	EQ(w.failed, 0);
 }
 

@@ -111,7 +111,7 @@ static int
 shake_by_hand(const char *addr, struct tls_identity *i, struct tls_roots *r,
 	      const char *pin)
 {
-	struct shake s = {
+	struct handshake s = {
 		.client = true, .identity = i, .roots = r, .pin = (char *)pin
 	};
 	struct chain_config config = { .roots = r,

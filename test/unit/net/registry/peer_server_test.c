@@ -1,5 +1,5 @@
 /* peer_server_test.c - a node gives images to nodes of its cluster, and to
- * nobody else. Over loopback, with real certificates. */
+ * no other client. Over loopback, with real certificates. */
 #include "net/remote/peer_server.h"
 
 #include <arpa/inet.h>
@@ -141,7 +141,7 @@ struct ca {
 	char *pem;
 };
 
-struct papers {
+struct credentials {
 	struct buf chain, key;
 	struct share_identity id;
 };
@@ -167,15 +167,15 @@ ca_make(struct ca *ca)
 }
 
 static void
-papers_make_as(bool manager, const struct ca *ca, const char *cluster_id,
-	       const char *token, struct papers *ret)
+credentials_make_as(bool manager, const struct ca *ca, const char *cluster_id,
+		    const char *token, struct credentials *ret)
 {
 	struct cert_subject s = { NODE, cluster_id, manager };
 	struct buf csr = { 0 };
 	struct cert_key key;
 	struct err e;
 
-	*ret = (struct papers){ 0 };
+	*ret = (struct credentials){ 0 };
 	cert_key_make(&key);
 	cert_make_request(&key, &csr);
 	EQ(cert_sign(&ca->key, ca->pem, csr.p, csr.len, &s, wall_ns(),
@@ -192,17 +192,17 @@ papers_make_as(bool manager, const struct ca *ca, const char *cluster_id,
 }
 
 static void
-papers_free(struct papers *p)
+credentials_free(struct credentials *p)
 {
 	buf_fini(&p->chain);
 	buf_fini(&p->key);
 }
 
 static void
-papers_make(const struct ca *ca, const char *cluster_id, const char *token,
-	    struct papers *ret)
+credentials_make(const struct ca *ca, const char *cluster_id, const char *token,
+		 struct credentials *ret)
 {
-	papers_make_as(false, ca, cluster_id, token, ret);
+	credentials_make_as(false, ca, cluster_id, token, ret);
 }
 
 struct server {
@@ -252,7 +252,8 @@ run(void *ctx)
 }
 
 static void
-server_start(struct server *s, const struct papers *p, const char *cluster_id)
+server_start(struct server *s, const struct credentials *p,
+	     const char *cluster_id)
 {
 	struct sockaddr_in sa = { .sin_family = AF_INET };
 	socklen_t len = sizeof(sa);
@@ -287,7 +288,7 @@ server_stop(struct server *s)
 
 /* Gets path from the server as a node with these papers. */
 static int
-get(const struct server *s, const struct papers *as, const char *path,
+get(const struct server *s, const struct credentials *as, const char *path,
     uint64_t from, struct buf *ret)
 {
 	struct registry r = { .dial.stop_fd = -1 };
@@ -315,7 +316,7 @@ get(const struct server *s, const struct papers *as, const char *path,
 
 T(nodes_of_the_cluster_get_images)
 {
-	struct papers mine, theirs;
+	struct credentials mine, theirs;
 	struct buf got = { 0 };
 	struct server s;
 	struct ca ca;
@@ -323,8 +324,8 @@ T(nodes_of_the_cluster_get_images)
 	for (size_t i = 0; i < sizeof(layer); i++)
 		layer[i] = (char)(i * 7 >> 3);
 	ca_make(&ca);
-	papers_make(&ca, CLUSTER, "new", &mine);
-	papers_make(&ca, CLUSTER, "old", &theirs);
+	credentials_make(&ca, CLUSTER, "new", &mine);
+	credentials_make(&ca, CLUSTER, "old", &theirs);
 	server_start(&s, &mine, CLUSTER);
 	EQ(get(&s, &theirs, "manifests/1", 0, &got), 0);
 	EQ_STR(buf_cstr(&got), MANIFEST);
@@ -339,8 +340,8 @@ T(nodes_of_the_cluster_get_images)
 	EQ(get(&s, &theirs, "manifests/2", 0, &got), -ENOENT);
 	server_stop(&s);
 	buf_fini(&got);
-	papers_free(&mine);
-	papers_free(&theirs);
+	credentials_free(&mine);
+	credentials_free(&theirs);
 	cert_key_wipe(&ca.key);
 	mem_free(ca.pem);
 }
@@ -355,26 +356,26 @@ T(others_get_nothing)
 		{ "a node of another cluster by the same CA", OTHER, "new", 0 },
 		{ "a node with another CA", CLUSTER, "new", 1 },
 	};
-	struct papers mine, theirs;
+	struct credentials mine, theirs;
 	struct buf got = { 0 };
 	struct server s;
 	struct ca ca[2];
 
 	ca_make(&ca[0]);
 	ca_make(&ca[1]);
-	papers_make(&ca[0], CLUSTER, "new", &mine);
+	credentials_make(&ca[0], CLUSTER, "new", &mine);
 	server_start(&s, &mine, CLUSTER);
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
 		T_ROW(rows[i].what);
-		papers_make(&ca[rows[i].ca], rows[i].cluster_id, rows[i].token,
-			    &theirs);
+		credentials_make(&ca[rows[i].ca], rows[i].cluster_id,
+				 rows[i].token, &theirs);
 		theirs.id.roots = ca[0].pem;
 		OK(get(&s, &theirs, "manifests/1", 0, &got) < 0);
 		EQ(got.len, 0);
-		papers_free(&theirs);
+		credentials_free(&theirs);
 	}
 	server_stop(&s);
-	papers_free(&mine);
+	credentials_free(&mine);
 	buf_fini(&got);
 	for (int i = 0; i < 2; i++) {
 		cert_key_wipe(&ca[i].key);
@@ -451,7 +452,7 @@ write_layer(void *ctx)
 }
 
 static int
-reach_as(struct server *s, const struct papers *as, const char *node_id,
+reach_as(struct server *s, const struct credentials *as, const char *node_id,
 	 struct buf *ret)
 {
 	const struct api_proxy_order o = {
@@ -495,7 +496,7 @@ take_client(void *ctx)
  * a process and a connection behind. */
 T(a_client_that_goes_away_ends_its_connection)
 {
-	struct papers mine, manager;
+	struct credentials mine, manager;
 	struct api_proxy_order o;
 	struct server s;
 	pthread_t thread;
@@ -505,8 +506,8 @@ T(a_client_that_goes_away_ends_its_connection)
 	struct ca ca;
 
 	ca_make(&ca);
-	papers_make(&ca, CLUSTER, "new", &mine);
-	papers_make_as(true, &ca, CLUSTER, "new", &manager);
+	credentials_make(&ca, CLUSTER, "new", &mine);
+	credentials_make_as(true, &ca, CLUSTER, "new", &manager);
 	server_start(&s, &mine, CLUSTER);
 	EQ(pthread_create(&thread, NULL, take_client, &s), 0);
 	EQ(socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
@@ -519,26 +520,26 @@ T(a_client_that_goes_away_ends_its_connection)
 	close(*(const int *)kept);
 	close(ends[0]);
 	server_stop(&s);
-	papers_free(&mine);
-	papers_free(&manager);
+	credentials_free(&mine);
+	credentials_free(&manager);
 	cert_key_wipe(&ca.key);
 	mem_free(ca.pem);
 }
 
-/* More data than all buffers on the way have room for, in both directions at
- * once; then the client's end, which the other side sees. */
+/* More data than all buffers on the way have room for, in both directions
+ * simultaneously; then the client's end, which the other side sees. */
 T(a_manager_reaches_the_api_of_a_node)
 {
-	struct papers mine, manager, worker;
+	struct credentials mine, manager, worker;
 	struct buf got = { 0 };
 	struct server s;
 	pthread_t thread;
 	struct ca ca;
 
 	ca_make(&ca);
-	papers_make(&ca, CLUSTER, "new", &mine);
-	papers_make_as(true, &ca, CLUSTER, "new", &manager);
-	papers_make(&ca, CLUSTER, "new", &worker);
+	credentials_make(&ca, CLUSTER, "new", &mine);
+	credentials_make_as(true, &ca, CLUSTER, "new", &manager);
+	credentials_make(&ca, CLUSTER, "new", &worker);
 	server_start(&s, &mine, CLUSTER);
 	EQ(reach_as(&s, &worker, NODE, &got), -EACCES);
 	buf_fini(&got);
@@ -553,9 +554,9 @@ T(a_manager_reaches_the_api_of_a_node)
 	EQ(memcmp(got.p + 5, layer, sizeof(layer)), 0);
 	buf_fini(&got);
 	server_stop(&s);
-	papers_free(&mine);
-	papers_free(&manager);
-	papers_free(&worker);
+	credentials_free(&mine);
+	credentials_free(&manager);
+	credentials_free(&worker);
 	cert_key_wipe(&ca.key);
 	mem_free(ca.pem);
 }
@@ -597,8 +598,8 @@ answer_all(void *ctx)
 #define REGISTRY "{\"keys\":[{}]}\n"
 #define NOBODY "{}\n"
 
-/* Without a leader, the registry is asked at once. A node that waits gives a
- * new leader some time. */
+/* Without a leader, the registry is asked immediately. A node that waits gives
+ * a new leader some time. */
 T(the_registry_is_asked_when_the_leader_says_so_or_is_not_there)
 {
 	static const struct {
@@ -610,11 +611,11 @@ T(the_registry_is_asked_when_the_leader_says_so_or_is_not_there)
 		{ { WAIT, WAIT, REGISTRY }, 3 },
 		{ { WAIT, NOBODY, REGISTRY }, 3 },
 	};
-	struct papers mine;
+	struct credentials mine;
 	struct ca ca;
 
 	ca_make(&ca);
-	papers_make(&ca, CLUSTER, "new", &mine);
+	credentials_make(&ca, CLUSTER, "new", &mine);
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
 		struct daemon d = { .answers = rows[i].answers };
 		struct registry r = { .dial.stop_fd = -1 };
@@ -637,7 +638,7 @@ T(the_registry_is_asked_when_the_leader_says_so_or_is_not_there)
 		arena_fini(&r.a);
 		close(d.ends[0]);
 	}
-	papers_free(&mine);
+	credentials_free(&mine);
 	cert_key_wipe(&ca.key);
 	mem_free(ca.pem);
 }

@@ -30,7 +30,7 @@
 #define BIG 3000000
 
 enum standing { GONE = -1, DRAINS, TAKES };
-static void tell_tasks(enum standing first, enum standing second);
+static void report_tasks(enum standing first, enum standing second);
 
 static bool is_mesh; /* see new_mesh() */
 static struct relay *relay;
@@ -88,7 +88,7 @@ static struct relay_config config = {
 };
 
 static void
-tell_ports(void)
+report_ports(void)
 {
 	const struct host_port ports[2] = {
 		{ .protocol = PROTO_TCP,
@@ -140,8 +140,8 @@ new_relay(void)
 	config.loop = ev_loop_new(0);
 	relay = relay_open(&config);
 	if (is_mesh) /* the relay must know the tasks before it has the port */
-		tell_tasks(TAKES, GONE);
-	tell_ports();
+		report_tasks(TAKES, GONE);
+	report_ports();
 }
 
 static bool
@@ -388,7 +388,7 @@ T(datagrams_are_answered_to_their_sender)
 	relay_close(relay);
 }
 
-T(connections_outlive_their_port)
+T(connections_survive_their_port)
 {
 	pthread_t server;
 	char bytes[8];
@@ -421,7 +421,7 @@ T(connections_outlive_their_port)
 
 /* A later daemon finds the running process. A daemon of another version lets it
  * finish its connections. */
-T(connections_outlive_the_daemon_and_its_version)
+T(connections_survive_the_daemon_and_its_version)
 {
 	pthread_t server;
 	char byte;
@@ -438,7 +438,7 @@ T(connections_outlive_the_daemon_and_its_version)
 		if (i == 1)
 			config.version = "2";
 		relay = relay_open(&config);
-		tell_ports();
+		report_ports();
 		EQ(send(fd, "a", 1, 0), 1);
 		EQ(recv(fd, &byte, 1, 0), 1);
 		EQ(starts, i < 1 ? 1 : 2);
@@ -528,14 +528,14 @@ run_until_served(void)
 T(a_failed_or_killed_process_is_restarted)
 {
 	ev_tstamp killed;
-	bool told = false;
+	bool reported = false;
 	int fd;
 
 	config.start = start_process;
 	new_relay();
 	OK(!is_served());
 	/* Retried, because this process may have been delayed. */
-	for (int i = 0; i < 5 && !told; i++) {
+	for (int i = 0; i < 5 && !reported; i++) {
 		run_until_served();
 		ev_run(config.loop, EVRUN_NOWAIT);
 		EQ(kill(process, SIGKILL), 0);
@@ -543,9 +543,9 @@ T(a_failed_or_killed_process_is_restarted)
 		OK(!is_served());
 		killed = ev_time();
 		ev_run(config.loop, EVRUN_ONCE);
-		told = ev_time() - killed < 1.;
+		reported = ev_time() - killed < 1.;
 	}
-	IN_TIME(told); /* inotify reported it, not the timer */
+	IN_TIME(reported); /* inotify reported it, not the timer */
 	run_until_served();
 	fd = dial(SOCK_STREAM);
 	OK(fd >= 0);
@@ -610,7 +610,7 @@ new_mesh(int type, int ret_tasks[2])
 }
 
 static void
-tell_tasks(enum standing first, enum standing second)
+report_tasks(enum standing first, enum standing second)
 {
 	const enum standing all[] = { first, second };
 	struct facts f = { 0 };
@@ -683,10 +683,10 @@ T(datagrams_move_when_their_task_is_removed)
 	new_mesh(SOCK_DGRAM, tasks);
 	client = client_of(tasks[0]);
 	OK(client >= 0);
-	tell_tasks(DRAINS, TAKES);
+	report_tasks(DRAINS, TAKES);
 	nap(200);
 	OK(gets_to(client, tasks[0]));
-	tell_tasks(GONE, TAKES);
+	report_tasks(GONE, TAKES);
 	OK(gets_to(client, tasks[1]));
 	relay_close(relay);
 }
@@ -700,12 +700,12 @@ T(a_connection_is_reset_when_its_task_is_removed)
 	client = dial_at(SOCK_STREAM, host);
 	OK(is_readable(tasks[0], WAIT_MS));
 	task = accept(tasks[0], NULL, NULL);
-	tell_tasks(DRAINS, TAKES);
+	report_tasks(DRAINS, TAKES);
 	nap(200);
 	OK(gets_to(client, task));
 	EQ(send(task, "b", 1, 0), 1);
 	EQ(recv(client, &byte, 1, 0), 1);
-	tell_tasks(GONE, TAKES);
+	report_tasks(GONE, TAKES);
 	EQ(recv(client, &byte, 1, 0), -1);
 	EQ(errno, ECONNRESET);
 	relay_close(relay);

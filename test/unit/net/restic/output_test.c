@@ -51,7 +51,7 @@ T(a_failed_login_by_ssh_has_a_remedy_without_the_words_of_ssh)
 	OK(strstr(e.msg, "the host key in the credentials") != NULL);
 }
 
-T(a_failure_is_told_by_its_cause)
+T(a_failure_is_reported_by_its_cause)
 {
 	static const struct {
 		const char *line;

@@ -19,7 +19,7 @@ static const struct row {
 	struct host_addrs have;
 	const char *want;
 	bool guessed, sole;
-} told[] = {
+} reported[] = {
 	{ "the route's address goes first",
 	  "",
 	  "10.0.0.9",
@@ -80,8 +80,8 @@ static const struct row {
 
 T(a_node_advertises_an_address_that_others_can_reach)
 {
-	for (size_t i = 0; i < ARRAY_LEN(told); i++) {
-		const struct row *w = &told[i];
+	for (size_t i = 0; i < ARRAY_LEN(reported); i++) {
+		const struct row *w = &reported[i];
 		struct addr at;
 		struct err e;
 

@@ -1,4 +1,4 @@
-/* claim_test.c - hosts that are cloned, moved, or set back to a snapshot. */
+/* claim_test.c - hosts that are cloned, moved, or reverted to a snapshot. */
 #include "test/unit/core/node/asks.h"
 
 enum { LEADER, FOLLOWER, THIRD, WORKER, COPY };
@@ -151,7 +151,7 @@ T_LONG(a_host_that_moved_long_ago_keeps_its_node)
 	hosts_end();
 }
 
-T(a_clone_takes_over_only_when_told_and_alone)
+T(a_clone_takes_over_only_on_request_and_alone)
 {
 	for (size_t i = 0; i < ARRAY_LEN(scenes); i++) {
 		const size_t via = scenes[i].managers > 1   ? THIRD
@@ -198,7 +198,7 @@ T(a_clone_that_leaves_before_its_verdict_signs_nobody_off)
 	hosts_end();
 }
 
-T(a_host_that_was_set_back_is_admitted_and_catches_up)
+T(a_host_that_was_reverted_is_admitted_and_catches_up)
 {
 	for (size_t of = LEADER; of <= WORKER; of++) {
 		begin(&(struct scene){ 3, of });

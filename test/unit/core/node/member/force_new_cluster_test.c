@@ -96,7 +96,7 @@ T(lost_managers_give_in_even_if_they_are_a_majority)
 /* Forces the first of three managers to continue, and returns the IDs of the
  * others. */
 static void
-go_on_without(char lost[2][ID_LEN + 1])
+continue_without(char lost[2][ID_LEN + 1])
 {
 	hosts_begin(3);
 	init(0);
@@ -116,7 +116,7 @@ T(a_lost_manager_that_is_promoted_again_joins)
 {
 	char lost[2][ID_LEN + 1];
 
-	go_on_without(lost);
+	continue_without(lost);
 	EQ(set_role_of(0, lost[0], "manager")->status, 200);
 	EQ(set_role_of(0, lost[1], "manager")->status, 200);
 	up(1);
@@ -164,7 +164,7 @@ T(a_lost_manager_that_was_removed_never_leads)
 {
 	char lost[2][ID_LEN + 1];
 
-	go_on_without(lost);
+	continue_without(lost);
 	EQ(ask(0, OP_NODE_REMOVE, lost[0], NULL, "force=true")->status, 200);
 	EQ(ask(0, OP_NODE_REMOVE, lost[1], NULL, "force=true")->status, 200);
 	up(1);
@@ -178,13 +178,13 @@ T(a_lost_manager_that_was_removed_never_leads)
 	hosts_end();
 }
 
-/* After a power failure all start at once. The forced manager does not lead yet
- * when the others connect to it. */
+/* After a power failure all start simultaneously. The forced manager does not
+ * lead yet when the others connect to it. */
 T(lost_managers_that_start_with_the_forced_one_give_in)
 {
 	char lost[2][ID_LEN + 1];
 
-	go_on_without(lost);
+	continue_without(lost);
 	down(0);
 	for (size_t i = 0; i < 3; i++)
 		up(i);

@@ -481,9 +481,9 @@ T(a_worker_is_promoted_and_demoted_and_keeps_no_secrets)
 }
 
 /* Its log lists it as a member and its role is as before, so only the answer to
- * its request for votes tells it. Later it would also ask to join by itself;
+ * its request for votes tells it. Later it would also ask to join on its own;
  * here it does not. */
-T(a_manager_demoted_and_promoted_while_down_is_told_to_join)
+T(a_manager_demoted_and_promoted_while_down_is_asked_to_join)
 {
 	char id[ID_LEN + 1];
 

@@ -125,7 +125,7 @@ T(hosts_that_all_moved_find_each_other_with_one_address)
 
 /* The leader of a cluster that moved sends old addresses at first. A worker
  * that believed them could never connect again after its link is lost. */
-T(the_address_that_reached_a_manager_outlives_an_old_list)
+T(the_address_that_reached_a_manager_survives_an_old_list)
 {
 	struct node *n;
 	struct peer_addr old[] = { { NULL, "10.9.9.9:2377" },

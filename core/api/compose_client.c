@@ -1,5 +1,5 @@
-/* beside.c - see beside.h. */
-#include "core/api/beside.h"
+/* compose_client.c - see compose_client.h. */
+#include "core/api/compose_client.h"
 
 #include <errno.h>
 
@@ -9,7 +9,7 @@
 #define COMPOSE_LABEL "com.docker.compose."
 
 const char *
-beside_stack(const struct state *s, const struct kvs *labels)
+compose_client_stack(const struct state *s, const struct kvs *labels)
 {
 	const char *project = kvs_get(labels, COMPOSE_LABEL "project");
 
@@ -22,8 +22,8 @@ beside_stack(const struct state *s, const struct kvs *labels)
 }
 
 bool
-beside_may_join(const struct state *s, const struct kvs *labels,
-		const char *node_id, const struct network *n)
+compose_client_may_join(const struct state *s, const struct kvs *labels,
+			const char *node_id, const struct network *n)
 {
 	const struct node_object *node = state_get(s, OBJECT_NODE, node_id);
 	const char *stack = kvs_get(&n->labels, STACK_LABEL);
@@ -38,10 +38,11 @@ beside_may_join(const struct state *s, const struct kvs *labels,
  * containers inherit them. Only Compose's own containers have the label
  * "oneoff". */
 int
-beside_check(const struct state *s, const struct kvs *labels, struct err *e)
+compose_client_check(const struct state *s, const struct kvs *labels,
+		     struct err *e)
 {
 	owned(arena_fini) struct arena a = { 0 };
-	const char *stack = beside_stack(s, labels), *name;
+	const char *stack = compose_client_stack(s, labels), *name;
 
 	if (stack == NULL ||
 	    !str_eq(kvs_get(labels, COMPOSE_LABEL "oneoff"), "False"))

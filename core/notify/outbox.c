@@ -1,5 +1,5 @@
-/* desk.c - see desk.h. */
-#include "core/notify/desk.h"
+/* outbox.c - see outbox.h. */
+#include "core/notify/outbox.h"
 
 #include <string.h>
 
@@ -17,15 +17,15 @@ struct entry {
 	struct list link;
 	struct arena arena; /* owns the strings of notice */
 	struct notice notice;
-	uint64_t first_ms, seen_ms; /* when this desk has had the problem */
+	uint64_t first_ms, seen_ms; /* when the problem was present */
 	uint64_t kept_until_ms;	    /* it is not over before */
 	int sent_as; /* its state in the message that is under way; or 0 */
 };
 
 void
-desk_init(struct desk *d)
+outbox_init(struct outbox *d)
 {
-	*d = (struct desk){ 0 };
+	*d = (struct outbox){ 0 };
 	list_init(&d->entries);
 }
 
@@ -38,14 +38,14 @@ entry_free(struct entry *x)
 }
 
 void
-desk_fini(struct desk *d)
+outbox_fini(struct outbox *d)
 {
 	list_each_safe (it, tmp, &d->entries)
 		entry_free(container_of(it, struct entry, link));
 }
 
 static struct entry *
-entry_new(struct desk *d, struct now now)
+entry_new(struct outbox *d, struct now now)
 {
 	struct entry *x = mem_new(sizeof(*x));
 
@@ -68,7 +68,7 @@ entry_set(struct entry *x, struct notice from)
 /* ---- the tables ---------------------------------------------------------- */
 
 void
-desk_load(struct desk *d, struct notices stored, struct now now)
+outbox_load(struct outbox *d, struct notices stored, struct now now)
 {
 	for (uint32_t i = 0; i < stored.count; i++) {
 		struct entry *x = entry_new(d, now);
@@ -79,7 +79,7 @@ desk_load(struct desk *d, struct notices stored, struct now now)
 }
 
 struct notices
-desk_stored(const struct desk *d, struct arena *a)
+outbox_stored(const struct outbox *d, struct arena *a)
 {
 	struct notices ret = { 0 };
 
@@ -93,7 +93,7 @@ desk_stored(const struct desk *d, struct arena *a)
 /* ---- problems ------------------------------------------------------------ */
 
 static struct entry *
-entry_find(const struct desk *d, const char *key, const char *cause_key)
+entry_find(const struct outbox *d, const char *key, const char *cause_key)
 {
 	list_each_of (struct entry, x, &d->entries)
 		if (str_eq(x->notice.key, key) &&
@@ -104,7 +104,7 @@ entry_find(const struct desk *d, const char *key, const char *cause_key)
 
 /* Returns NULL if the problem is new, and its kind has no room. */
 static struct entry *
-entry_for(struct desk *d, const struct problem *p, const char *cause_key,
+entry_for(struct outbox *d, const struct problem *p, const char *cause_key,
 	  struct now now)
 {
 	struct entry *known = entry_find(d, p->key, cause_key);
@@ -114,7 +114,7 @@ entry_for(struct desk *d, const struct problem *p, const char *cause_key,
 		return known;
 	list_each_of (struct entry, x, &d->entries)
 		of_kind += str_eq(x->notice.kind, p->kind);
-	if (of_kind >= DESK_KIND_MAX)
+	if (of_kind >= OUTBOX_KIND_MAX)
 		return NULL;
 	known = entry_new(d, now);
 	entry_set(known, (struct notice){ .cause_key = cause_key });
@@ -162,14 +162,14 @@ has_lasted(const struct entry *x, const struct problem *p, int64_t after_ns,
 }
 
 static void
-move(struct desk *d, struct entry *x, enum notice_state to)
+move(struct outbox *d, struct entry *x, enum notice_state to)
 {
 	x->notice.state = (int)to;
 	d->changed = true;
 }
 
 static void
-is_there(struct desk *d, const struct problem *p, int64_t after_ns,
+is_there(struct outbox *d, const struct problem *p, int64_t after_ns,
 	 struct now now)
 {
 	struct entry *x = entry_for(d, p, p->key, now);
@@ -195,7 +195,7 @@ is_there(struct desk *d, const struct problem *p, int64_t after_ns,
 }
 
 static void
-is_gone(struct desk *d, struct entry *x, struct now now)
+is_gone(struct outbox *d, struct entry *x, struct now now)
 {
 	if (x->notice.state == 0) {
 		entry_free(x);
@@ -210,7 +210,7 @@ is_gone(struct desk *d, struct entry *x, struct now now)
 /* A problem that was reported before its cause was known keeps its own
  * messages. */
 static bool
-is_told_alone(const struct desk *d, const struct problem *p)
+is_sent_separately(const struct outbox *d, const struct problem *p)
 {
 	const struct entry *x = entry_find(d, p->key, p->key);
 
@@ -220,7 +220,7 @@ is_told_alone(const struct desk *d, const struct problem *p)
 
 /* Only the first message about a cause introduces its consequences. */
 static void
-add_consequence(struct desk *d, const struct problem *p, struct now now)
+add_consequence(struct outbox *d, const struct problem *p, struct now now)
 {
 	const struct entry *cause = entry_find(d, p->cause_key, p->cause_key);
 	struct entry *x = NULL;
@@ -235,7 +235,7 @@ add_consequence(struct desk *d, const struct problem *p, struct now now)
 /* A problem that persists after its cause is resolved stays open, and is
  * reported separately. */
 static void
-follow_cause(struct desk *d, struct entry *x)
+follow_cause(struct outbox *d, struct entry *x)
 {
 	const struct entry *cause =
 		entry_find(d, x->notice.cause_key, x->notice.cause_key);
@@ -251,15 +251,15 @@ follow_cause(struct desk *d, struct entry *x)
 
 /* The entry of a cause comes before those that follow from it. */
 void
-desk_look(struct desk *d, const struct receiver *r, struct problems all,
-	  struct now now)
+outbox_look(struct outbox *d, const struct receiver *r, struct problems all,
+	    struct now now)
 {
 	for (size_t i = 0; i < all.count; i++)
 		if (!str_eq(all.v[i].id, r->head.id) && !all.v[i].is_routine &&
-		    is_told_alone(d, &all.v[i]))
+		    is_sent_separately(d, &all.v[i]))
 			is_there(d, &all.v[i], r->spec.after_ns.v, now);
 	for (size_t i = 0; i < all.count; i++)
-		if (!is_told_alone(d, &all.v[i]))
+		if (!is_sent_separately(d, &all.v[i]))
 			add_consequence(d, &all.v[i], now);
 	list_each_safe (it, tmp, &d->entries) {
 		struct entry *x = container_of(it, struct entry, link);
@@ -275,14 +275,15 @@ desk_look(struct desk *d, const struct receiver *r, struct problems all,
 /* Infrequent polls could miss brief recurrences of the problem, and report it
  * as resolved too early. */
 static bool
-may_be_over(const struct desk *d, const struct entry *x)
+may_be_over(const struct outbox *d, const struct entry *x)
 {
 	return x->notice.state != 0 && x->notice.state != NOTICE_OVER &&
 	       !notice_follows(&x->notice) && x->seen_ms != d->looked_ms;
 }
 
 bool
-desk_can_wait(const struct desk *d, const struct receiver *r, struct now now)
+outbox_can_wait(const struct outbox *d, const struct receiver *r,
+		struct now now)
 {
 	const uint64_t after_ms = (uint64_t)(r->spec.after_ns.v / NS_PER_MS);
 
@@ -299,7 +300,7 @@ desk_can_wait(const struct desk *d, const struct receiver *r, struct now now)
 static bool
 needs_reminder(const struct notice *n, struct now now)
 {
-	int64_t age_ns = now.wall_ns - n->told_at;
+	int64_t age_ns = now.wall_ns - n->notified_at;
 
 	return n->state == NOTICE_OPEN &&
 	       (age_ns >= REMIND_NS || age_ns <= -REMIND_NS);
@@ -312,7 +313,7 @@ is_news(const struct notice *n)
 }
 
 bool
-desk_has_message(const struct desk *d, struct now now)
+outbox_has_message(const struct outbox *d, struct now now)
 {
 	list_each_of (const struct entry, x, &d->entries)
 		if (is_news(&x->notice) || needs_reminder(&x->notice, now))
@@ -322,7 +323,7 @@ desk_has_message(const struct desk *d, struct now now)
 
 /* A reminder has all open problems, so that there is only one a day. */
 struct notices
-desk_message(struct desk *d, struct now now, struct arena *a)
+outbox_message(struct outbox *d, struct now now, struct arena *a)
 {
 	struct notices ret = { 0 };
 	bool reminds = false;
@@ -341,7 +342,7 @@ desk_message(struct desk *d, struct now now, struct arena *a)
 }
 
 void
-desk_sent(struct desk *d, struct now now)
+outbox_sent(struct outbox *d, struct now now)
 {
 	list_each_safe (it, tmp, &d->entries) {
 		struct entry *x = container_of(it, struct entry, link);
@@ -349,7 +350,7 @@ desk_sent(struct desk *d, struct now now)
 
 		x->sent_as = 0;
 		if (sent_as != 0)
-			x->notice.told_at = now.wall_ns;
+			x->notice.notified_at = now.wall_ns;
 		if (sent_as == NOTICE_OVER && x->notice.state == NOTICE_OVER)
 			entry_free(x);
 		else if (sent_as == NOTICE_NEW && x->notice.state == NOTICE_NEW)

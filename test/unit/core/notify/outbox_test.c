@@ -1,9 +1,9 @@
-/* desk_test.c - when a desk has a message, and how it is written. */
+/* outbox_test.c - when an outbox has a message, and how it is written. */
 #include <string.h>
 
 #include "core/base/str.h"
 #include "core/notify/delivery.h"
-#include "core/notify/desk.h"
+#include "core/notify/outbox.h"
 #include "test/t.h"
 
 #define HOUR_MS UINT64_C(3600000)
@@ -36,15 +36,15 @@ problem(const char *kind, size_t number, const char *cause, struct arena *a)
 
 /* Looks, and returns the message that is then sent; NULL: none. */
 static const char *
-sent(struct desk *d, struct problems all, uint64_t ms, struct arena *a)
+sent(struct outbox *d, struct problems all, uint64_t ms, struct arena *a)
 {
 	struct delivery_news news = { "c1", "m1", .now_ns = at(ms).wall_ns };
 
-	desk_look(d, &ops, all, at(ms));
-	if (!desk_has_message(d, at(ms)))
+	outbox_look(d, &ops, all, at(ms));
+	if (!outbox_has_message(d, at(ms)))
 		return NULL;
-	news.notices = desk_message(d, at(ms), a);
-	desk_sent(d, at(ms));
+	news.notices = outbox_message(d, at(ms), a);
+	outbox_sent(d, at(ms));
 	return delivery_write(&ops, &news, a).body;
 }
 
@@ -54,10 +54,10 @@ T(there_is_one_reminder_a_day_for_all_problems)
 	struct problem v[] = { problem("k", 1, "c", &a),
 			       problem("k", 2, "c", &a) };
 	const struct problems both = { v, 2 };
-	struct desk d;
+	struct outbox d;
 
 	ops.spec.format = RECEIVER_NTFY;
-	desk_init(&d);
+	outbox_init(&d);
 	OK(sent(&d, (struct problems){ v, 1 }, 0, &a) != NULL);
 	OK(str_starts(sent(&d, both, HOUR_MS, &a), "PROBLEM: web2"));
 	OK(sent(&d, both, 23 * HOUR_MS, &a) == NULL);
@@ -66,12 +66,12 @@ T(there_is_one_reminder_a_day_for_all_problems)
 	       "ONGOING: web2: k, for 23 hours\nCause: c\nRemedy: a && b\n\n"
 	       "(from swarm on m1)");
 	OK(sent(&d, both, 26 * HOUR_MS, &a) == NULL);
-	desk_fini(&d);
+	outbox_fini(&d);
 }
 
 /* Offers a look every two seconds for a minute. Returns how many it takes. */
 static int
-looks(struct desk *d, struct problems all, uint64_t minute)
+looks(struct outbox *d, struct problems all, uint64_t minute)
 {
 	const struct receiver patient = {
 		.head.id = "r2", .spec.after_ns = { true, 120 * NS_PER_S }
@@ -79,22 +79,22 @@ looks(struct desk *d, struct problems all, uint64_t minute)
 	int count = 0;
 
 	for (uint64_t s = 60 * minute; s < 60 * (minute + 1); s += 2) {
-		if (desk_can_wait(d, &patient, at(s * 1000)))
+		if (outbox_can_wait(d, &patient, at(s * 1000)))
 			continue;
-		desk_look(d, &patient, all, at(s * 1000));
+		outbox_look(d, &patient, all, at(s * 1000));
 		count++;
 	}
 	return count;
 }
 
-T(only_the_end_of_a_told_problem_needs_every_look)
+T(only_the_end_of_a_reported_problem_needs_every_look)
 {
 	static const struct {
 		size_t problems;
 		int looks;
 		bool has_message;
 	} minutes[] = {
-		/* A problem that is too short to be told. */
+		/* A problem that is too short to be reported. */
 		{ 1, 6, false },
 		{ 0, 6, false },
 		{ 0, 6, false },
@@ -111,29 +111,30 @@ T(only_the_end_of_a_told_problem_needs_every_look)
 	};
 	owned(arena_fini) struct arena a = { 0 };
 	struct problem p = problem("k", 1, "c", &a);
-	struct desk d;
+	struct outbox d;
 
-	desk_init(&d);
+	outbox_init(&d);
 	for (size_t i = 0; i < ARRAY_LEN(minutes); i++) {
 		const struct problems all = { &p, minutes[i].problems };
 		const struct now end = at((i + 2) * 60000);
 
 		EQ(looks(&d, all, i + 1), minutes[i].looks);
-		EQ(desk_message(&d, end, &a).count > 0, minutes[i].has_message);
-		desk_sent(&d, end);
+		EQ(outbox_message(&d, end, &a).count > 0,
+		   minutes[i].has_message);
+		outbox_sent(&d, end);
 	}
-	desk_fini(&d);
+	outbox_fini(&d);
 }
 
-T(a_loss_that_happens_again_is_told_again)
+T(a_loss_that_happens_again_is_reported_again)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	struct problem p = problem("k", 1, "c", &a);
 	const struct problems one = { &p, 1 };
-	struct desk d;
+	struct outbox d;
 
 	ops.spec.format = RECEIVER_NTFY;
-	desk_init(&d);
+	outbox_init(&d);
 	p.since = at(0).wall_ns;
 	OK(sent(&d, one, 1000, &a) != NULL);
 	p.since = at(2000).wall_ns;
@@ -141,41 +142,41 @@ T(a_loss_that_happens_again_is_told_again)
 	p.is_event = true;
 	OK(str_starts(sent(&d, one, 4000, &a), "PROBLEM: web1"));
 	OK(sent(&d, one, 5000, &a) == NULL);
-	desk_fini(&d);
+	outbox_fini(&d);
 }
 
-T(a_problem_that_returns_while_its_end_is_sent_is_told_again)
+T(a_problem_that_returns_while_its_end_is_sent_is_reported_again)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	struct problem p = problem("k", 1, "c", &a);
 	const struct problems one = { &p, 1 };
-	struct desk d;
+	struct outbox d;
 
 	ops.spec.format = RECEIVER_NTFY;
-	desk_init(&d);
+	outbox_init(&d);
 	OK(sent(&d, one, 0, &a) != NULL);
-	desk_look(&d, &ops, (struct problems){ 0 }, at(1000));
-	EQ(desk_message(&d, at(1000), &a).v[0].state, NOTICE_OVER);
-	desk_look(&d, &ops, one, at(2000));
-	desk_sent(&d, at(2000));
+	outbox_look(&d, &ops, (struct problems){ 0 }, at(1000));
+	EQ(outbox_message(&d, at(1000), &a).v[0].state, NOTICE_OVER);
+	outbox_look(&d, &ops, one, at(2000));
+	outbox_sent(&d, at(2000));
 	OK(str_starts(sent(&d, one, 3000, &a), "PROBLEM: web1"));
-	desk_fini(&d);
+	outbox_fini(&d);
 }
 
 T(a_programs_words_stay_text_in_slack)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	struct problem p = problem("k", 1, "<!channel>\n\"\x1b[2J\xff", &a);
-	struct desk d;
+	struct outbox d;
 
 	ops.spec.format = RECEIVER_SLACK;
-	desk_init(&d);
+	outbox_init(&d);
 	EQ_STR(sent(&d, (struct problems){ &p, 1 }, 0, &a),
 	       "{\"text\":\"PROBLEM: web1: k, for less than a second\\n"
 	       "Cause: &lt;!channel&gt; \\\" [2J \\n"
 	       "Remedy: a &amp;&amp; b\\n\\n(from swarm on m1)\","
 	       "\"mrkdwn\":false,\"unfurl_links\":false}");
-	desk_fini(&d);
+	outbox_fini(&d);
 }
 
 T(each_chat_gets_its_own_format_and_no_markup)
@@ -197,15 +198,15 @@ T(each_chat_gets_its_own_format_and_no_markup)
 	ops.spec.format = RECEIVER_SLACK;
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
 		const char *body;
-		struct desk d;
+		struct outbox d;
 
 		T_ROW(rows[i].host);
 		ops.host = rows[i].host;
-		desk_init(&d);
+		outbox_init(&d);
 		body = sent(&d, (struct problems){ &p, 1 }, 0, &a);
 		OK(str_starts(body, rows[i].begins));
 		OK(strstr(body, rows[i].has) != NULL);
-		desk_fini(&d);
+		outbox_fini(&d);
 	}
 }
 
@@ -215,19 +216,19 @@ T(a_thousand_problems_are_one_short_message_and_hide_no_other_kind)
 	struct problem *v = arena_array(&a, 1001, sizeof(*v));
 	char *cause = memset(arena_alloc(&a, 5001), '&', 5000);
 	const char *text;
-	struct desk d;
+	struct outbox d;
 
 	for (size_t i = 0; i < 1000; i++)
 		v[i] = problem("too-few-replicas", i, cause, &a);
 	v[1000] = problem("host-down", 0, "c", &a);
 	ops.spec.format = RECEIVER_SLACK;
-	desk_init(&d);
+	outbox_init(&d);
 	text = sent(&d, (struct problems){ v, 1000 }, 0, &a);
 	OK(strlen(text) < 2000 && strstr(text, "more: see") != NULL);
 	text = sent(&d, (struct problems){ v, 1001 }, 1000, &a);
 	OK(text != NULL && strstr(text, "host-down") != NULL);
-	EQ(desk_stored(&d, &a).count, DESK_KIND_MAX + 1);
-	desk_fini(&d);
+	EQ(outbox_stored(&d, &a).count, OUTBOX_KIND_MAX + 1);
+	outbox_fini(&d);
 }
 
 T(ntfy_rings_for_new_problems_only)
@@ -247,20 +248,20 @@ T(ntfy_rings_for_new_problems_only)
 	EQ_STR(delivery_write(&ops, &news, &a).url, ops.url);
 }
 
-T(what_follows_from_a_problem_is_told_with_it_unless_it_is_a_loss)
+T(what_follows_from_a_problem_is_reported_with_it_unless_it_is_a_loss)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	struct problem v[] = { problem("first", 1, "c", &a),
 			       problem("cause", 2, "c", &a),
 			       problem("later", 3, "c", &a),
 			       problem("loss", 4, "c", &a) };
-	struct desk d;
+	struct outbox d;
 
 	ops.spec.format = RECEIVER_NTFY;
 	v[0].cause_key = v[2].cause_key = v[3].cause_key = v[1].key;
 	v[1].effect = "Sites down: shop.";
 	v[3].is_event = true;
-	desk_init(&d);
+	outbox_init(&d);
 	EQ_STR(sent(&d, (struct problems){ v, 2 }, 0, &a),
 	       "PROBLEM: Sites down: shop. web2: cause, for less than a "
 	       "second\n"
@@ -273,6 +274,6 @@ T(what_follows_from_a_problem_is_told_with_it_unless_it_is_a_loss)
 		      "PROBLEM: web4"));
 	EQ_STR(sent(&d, (struct problems){ v + 3, 1 }, 3000, &a),
 	       "RESOLVED: web2: cause, after 2 seconds\n\n(from swarm on m1)");
-	EQ(desk_stored(&d, &a).count, 1);
-	desk_fini(&d);
+	EQ(outbox_stored(&d, &a).count, 1);
+	outbox_fini(&d);
 }

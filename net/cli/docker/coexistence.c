@@ -1,5 +1,5 @@
-/* beside.c - a deployment on a host that also has Docker; see docker.h. The
- * managers check all nodes, but by reports that are some seconds old. */
+/* coexistence.c - a deployment on a host that also has Docker; see docker.h.
+ * The managers check all nodes, but by reports that are some seconds old. */
 #include <errno.h>
 #include <string.h>
 #include <unistd.h>
@@ -223,8 +223,8 @@ check_mounts(struct migration *m, const struct service_spec *s, struct err *e)
 }
 
 int
-docker_check_beside(struct cli *cli, const struct parsed *p,
-		    struct stack_files *f, struct arena *a, struct err *e)
+docker_check_coexistence(struct cli *cli, const struct parsed *p,
+			 struct stack_files *f, struct arena *a, struct err *e)
 {
 	const struct service_list *deployed = &f->in.project->deployed;
 	const bool is_here = str_starts(cli->host, "unix://");

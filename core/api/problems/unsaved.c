@@ -1,5 +1,5 @@
-/* unkept.c - data that its user takes for kept, but that is about to be lost.
- */
+/* unsaved.c - data that the user assumes is persistent, but that is about to be
+ * lost. */
 #include "core/api/problems/finders.h"
 #include "core/base/str.h"
 #include "core/manager/homes/homes.h"
@@ -11,8 +11,8 @@
 
 /* Returns why the files at path end with t, or NULL if that is as meant. */
 static const char *
-why_unkept(const struct search *s, const struct service *service,
-	   const struct task *t, const char *path)
+why_unsaved(const struct search *s, const struct service *service,
+	    const struct task *t, const char *path)
 {
 	if (unnamed_is_ephemeral(&service->spec.labels, path) ||
 	    homes_unnamed_of(s->homes, t, path) != NULL)
@@ -34,7 +34,7 @@ find_in_task(const struct search *s, const struct service *service,
 {
 	for (uint32_t i = 0; i < t->status.unnamed.count; i++) {
 		const char *path = str_or(t->status.unnamed.v[i], "");
-		const char *why = why_unkept(s, service, t, path);
+		const char *why = why_unsaved(s, service, t, path);
 
 		if (why == NULL)
 			continue;
@@ -56,8 +56,8 @@ find_in_task(const struct search *s, const struct service *service,
 }
 
 bool
-find_data_unkept(const struct search *s, const void *object,
-		 struct problem *ret)
+find_data_unsaved(const struct search *s, const void *object,
+		  struct problem *ret)
 {
 	const struct service *service = object;
 	const struct task_span all =

@@ -1,4 +1,5 @@
-/* harms.c - the harms to hosts, services, jobs and proxies; see ../models.h. */
+/* incidents.c - the incidents to hosts, services, jobs and proxies; see
+ * ../models.h. */
 #include "core/model/schedule.h"
 #include "test/sim/problems/problems.h"
 
@@ -23,7 +24,7 @@ lose_managers(struct world *w, int count)
 
 	for (int i = 0; i < w->host_count; i++)
 		managers += admin_is_manager(&w->hosts[i]) &&
-			    !w->hosts[i].told_to_leave;
+			    !w->hosts[i].asked_to_leave;
 	if (managers != 3)
 		return NULL;
 	for (int i = 0; i < w->host_count; i++) {
@@ -71,7 +72,7 @@ fill_disk(struct world *w)
 
 /* The argument of the container is its conduct. */
 void
-harms_note_task(struct host *h, struct container *c, const struct task *t)
+incidents_note_task(struct host *h, struct container *c, const struct task *t)
 {
 	(void)h;
 	if (str_eq(t->service_name, PATIENT))
@@ -151,7 +152,7 @@ hang_job(struct world *w)
 /* ---- routes -------------------------------------------------------------- */
 
 const char *
-harms_deploy_route(struct world *w)
+incidents_deploy_route(struct world *w)
 {
 	return deploy(w, CONDUCT_WORKS, "", ROUTE(""));
 }
@@ -160,7 +161,7 @@ static const char *
 break_proxy(struct world *w)
 {
 	routes_set_fault(w->hosts, PROXY_FAILS);
-	return harms_deploy_route(w) != NULL ? w->hosts->name : NULL;
+	return incidents_deploy_route(w) != NULL ? w->hosts->name : NULL;
 }
 
 static const char *
@@ -168,7 +169,7 @@ close_port(struct world *w)
 {
 	for (int i = 0; i < w->host_count; i++)
 		routes_set_fault(&w->hosts[i], PROXY_IS_REFUSED);
-	return harms_deploy_route(w);
+	return incidents_deploy_route(w);
 }
 
 /* The other proxies reach the task. */
@@ -178,7 +179,7 @@ cut_off_proxy(struct world *w)
 	if (w->host_count < 3)
 		return NULL;
 	routes_set_fault(w->hosts, PROXY_IS_REFUSED);
-	return harms_deploy_route(w);
+	return incidents_deploy_route(w);
 }
 
 static const char *
@@ -188,7 +189,7 @@ forget_login(struct world *w)
 		      ROUTE(",\"Forward\":\"http://login:80/\""));
 }
 
-const struct harm common_harms[] = {
+const struct incident common_incidents[] = {
 	{ "majority-at-risk", lose_manager },
 	{ "no-leader", lose_majority },
 	{ "host-down", lose_worker },

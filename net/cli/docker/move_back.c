@@ -1,4 +1,4 @@
-/* give_back.c - swarm stack rm --to-docker; see docker.h. */
+/* move_back.c - swarm stack rm --to-docker; see docker.h. */
 #include <errno.h>
 #include <string.h>
 
@@ -272,7 +272,7 @@ give(struct migration *m, struct err *e)
 }
 
 int
-docker_give_back(struct cli *cli, const struct parsed *p, const char *name)
+docker_move_back(struct cli *cli, const struct parsed *p, const char *name)
 {
 	struct arena a = { 0 };
 	struct migration m = { cli, p, &a, .stack = name };

@@ -1,4 +1,4 @@
-/* comeback.c - waits until the services of protected stacks run again after
+/* recovery.c - waits until the services of protected stacks run again after
  * their volumes were restored. */
 #include "core/base/str.h"
 #include "core/model/stack/protect.h"
@@ -56,7 +56,7 @@ is_starting(struct cli *cli, const json_t *service)
 /* A service may also be missing another volume or a node. That is no failure of
  * this restore. */
 static int
-poll_comeback(struct wait *w, struct err *e)
+poll_recovery(struct wait *w, struct err *e)
 {
 	struct comeback *c = container_of(w, struct comeback, wait);
 	struct cli *cli = w->cli;
@@ -97,7 +97,7 @@ poll_comeback(struct wait *w, struct err *e)
 int
 backup_await_services(struct cli *cli, const json_t *names)
 {
-	struct comeback c = { { cli, poll_comeback, "swarm status",
+	struct comeback c = { { cli, poll_recovery, "swarm status",
 				.pause_ms = 250 },
 			      .names = names };
 
