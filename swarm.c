@@ -303,6 +303,7 @@ static const struct {
 	{ "upkeep-job", upkeep_job_main },
 	{ "volume-job", child_volume_job },
 	{ "volume-sender", child_volume_sender },
+	{ "volume-tracker", child_volume_tracker },
 	{ "volume-tunnel", child_volume_tunnel },
 	{ "volume-watcher", child_volume_watcher },
 };

@@ -15,8 +15,8 @@
 #   test   these four
 #   apps   real applications for long tests, most of them below build/deps
 #   vm     QEMU, for the tests that need a kernel of their own
-#   guests the same, and two systems of Debian 13 for it, below build/deps: the
-#          disk of a host, and the files of an arm64 machine
+#   guests the same, and from Debian 13, below build/deps: the disk of a host,
+#          the files of an arm64 machine, and a kernel for test/vm/boot
 #   bench  what make bench compares with
 #   arm64  what make ARCH=arm64 builds with: a compiler, an emulator for the
 #          tests, and the libraries, which come as below
@@ -293,6 +293,11 @@ haproxy_of_13() {
 	)
 }
 
+kernel_of_13() (
+	other_apt amd64 trixie "$(mirror)"
+	VM_WORK=$deps/vm13 test/vm/boot
+)
+
 # Installing WordPress would also install a web server.
 unpack_wordpress() {
 	(
@@ -400,7 +405,8 @@ hosts 150 conda conda
 apps 80 - wordpress
 apps 120 conda gitea
 apps 180 conda traefik
-guests 2000 - guest-arm64/ready'
+guests 2000 - guest-arm64/ready
+guests 130 - vm13/kernel'
 say_size() { # PART...
 	if [ -n "$packages" ]; then
 		LC_ALL=C apt-get install --assume-no --no-remove --no-install-recommends \
@@ -512,6 +518,7 @@ case " $* " in
 	[ -n "$(find $deps/guest/disk -newer test/vm/guests/image 2>/dev/null)" ] ||
 		again test/vm/guests/image $deps/guest "$(mirror)"
 	[ -e $deps/guest-arm64/ready ] || again arm64_guest $deps/guest-arm64
+	[ -d $deps/vm13/kernel ] || kernel_of_13
 	;;
 esac
 case " $* " in

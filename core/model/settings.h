@@ -15,6 +15,7 @@
 #define LABEL_MAX_LOSS "swarm.max-loss"
 #define LABEL_MAX_PAUSE "swarm.max-pause"
 #define LABEL_LEASE "swarm.lease"
+#define LABEL_WRITE_TRACKING "swarm.write-tracking"
 #define STANDBYS_MAX 4 /* of one volume */
 
 enum setting_owner {

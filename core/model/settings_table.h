@@ -100,7 +100,11 @@
 	ROW(LABEL_TRUSTED_PROXY, "trusted-proxy", LIST, NULL, \
 	    "Comma-separated subnets of load balancers that are trusted to " \
 	    "report the client's address", \
-	    .accept = proxy_check_trusted)
+	    .accept = proxy_check_trusted), \
+	ROW(LABEL_WRITE_TRACKING, "write-tracking", WORD, "auto", \
+	    "Track the writes to large volumes on ext4, so that " \
+	    "replication need not reread whole files: \"auto\" or \"off\"", \
+	    .words = "auto or off")
 
 /* Flags of "swarm service create" and "swarm service update". */
 #define SERVICE_SETTINGS(ROW) \

@@ -24,6 +24,8 @@ TYPE(copier_record, "CopierRecord",
 	I64(booted_ms, "BootedMs", 10, 0),
 	STRING(code, "Code", 120, 0),
 	BOOL(may_move, "MayMove", 14, 0),
+	U64(method, "Method", 15, 0),
+	BOOL(wants_pass, "WantsPass", 16, 0),
 	STRING(reason, "Reason", 11, 0));
 #undef THIS
 /* clang-format on */

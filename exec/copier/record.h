@@ -55,6 +55,9 @@ struct copier_record {
 	int64_t booted_ms; /* the wall clock minus the time since the boot */
 	const char *reason, *code; /* FAILED: the message and its reason code */
 	bool may_move;		   /* STATE: the receiver takes MOVE */
+	/* END of a patch; reason explains the method: */
+	uint64_t method; /* enum sync_method */
+	bool wants_pass;
 	/* Follows the record: the secret, the pieces, or the data. */
 	struct bytes payload;
 };

@@ -157,6 +157,8 @@ on_report(void *ctx, const void *report)
 
 	if (r.kind == RESULT_PAUSE)
 		pause_writers(j, &r);
+	if (r.kind == RESULT_STALE)
+		volume_jobs_rescan(j->d);
 	if (j->done || (r.kind != RESULT_DONE && r.kind != RESULT_PROGRESS))
 		return;
 	r.job = j->id;
@@ -216,6 +218,7 @@ start_child(struct job *j, struct child_config config, bool may_pause,
 	config.extra_fd = may_pause ? theirs : 0;
 	config.out_fd = j->peer_fd >= 0 ? j->peer_fd : 0;
 	config.argument = j->d->volume_jobs->dir;
+	config.second_argument = j->d->options.run;
 	config.report_type = &volume_result_type;
 	config.report = on_report;
 	config.ended = on_ended;

@@ -10,7 +10,7 @@ SEALED = "etc/sealed.sh --if-possible"
 LONG = {"TEST_LONG": "1"}
 SOAK = {**LONG, "TEST_SOAK": "1"}
 SIM = PRODUCT + ("test/sim",)
-VM = PRODUCT + ("test/host", "test/vm", "test/unit/net", "README.md")
+VM = PRODUCT + ("test/host", "test/vm", "test/unit/net", "test/unit/exec/copier", "README.md")
 HOST = f"{MAKE} build-host && test/host/released/build"
 # The long tests of a change need all releases. The others need the last two.
 RELEASES = "" if change()[0] else "0.4.0 0.5.0"
@@ -89,6 +89,8 @@ PLATFORMS = [
     Stage("guards", "test/guards", needs=("history",)),
     Stage("vm", "test/vm/run ./swarm", f"{MAKE} build-vm", needs=("root",), reads=VM,
           variables=LONG),
+    Stage("debian13", "test/vm/run --debian13 ./swarm", f"{MAKE} build-vm", needs=("root",),
+          reads=VM, variables=LONG),
     Stage("guests", "test/vm/run --guests ./swarm", f"{MAKE} all", needs=("root",), reads=VM,
           variables=LONG),
     Stage("arm64", "test/vm/run --arm64 ./swarm-arm64", f"{MAKE} ARCH=arm64", needs=("root",),

@@ -79,7 +79,7 @@ find_fn find_data_unsaved, find_files_not_updated, find_data_deleted;
 /* standbys.c */
 find_fn find_standby_missing, find_standby_old, find_standby_without_image,
 	find_standby_unchecked, find_often_frozen, find_data_damaged,
-	find_no_failover, find_failed_over;
+	find_no_failover, find_failed_over, find_write_missed;
 bool standby_proved(const struct search *s, const void *object,
 		    int64_t *ret_at);
 bool standby_blocks_proved(const struct search *s, const void *object,

@@ -67,6 +67,7 @@ static const struct finder finders[] = {
 	{ 385, "standby-lacks-image", OBJECT_VOLUME,
 	  find_standby_without_image },
 	{ 390, "standby-unchecked", OBJECT_VOLUME, find_standby_unchecked },
+	{ 392, "write-missed", OBJECT_NODE, find_write_missed },
 	{ 395, "often-frozen", OBJECT_VOLUME, find_often_frozen },
 	{ 400, "no-failover", OBJECT_VOLUME, find_no_failover },
 	{ 420, "data-cannot-move", OBJECT_VOLUME, find_data_stuck },

@@ -36,7 +36,8 @@ static const struct promise of_volumes[] = {
 	    "no-failover", "data-diverged", "data-wrong-copy" } },
 	{ "standby-blocks", OBJECT_VOLUME, "the standby has the same data",
 	  "a rolling comparison of all blocks", standby_blocks_proved,
-	  { "standby-missing", "standby-unchecked", "data-damaged" } },
+	  { "standby-missing", "standby-unchecked", "data-damaged",
+	    "write-missed" } },
 	{ 0 },
 };
 /* clang-format on */

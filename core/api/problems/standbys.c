@@ -13,6 +13,7 @@
 #include "core/model/reason/reason.h"
 #include "core/model/stack/protect.h"
 #include "core/model/disk_space.h"
+#include "core/protocol/volume/write_tracking.h"
 
 #define UNCHECKED_NS (2 * STANDBY_CHECK_NS)
 static const char no_state[] = "has not completed its first sync";
@@ -413,6 +414,30 @@ find_data_damaged(const struct search *s, const void *object,
 		"replace that file, or switch to the standby's copy before a "
 		"task writes to it: swarm volume move %s %s",
 		o->name, node_name(n));
+	return true;
+}
+
+bool
+find_write_missed(const struct search *s, const void *object,
+		  struct problem *ret)
+{
+	const struct node_object *n = object;
+	const struct volume_report *r = homes_report(s->homes, n->head.id);
+
+	if (r == NULL || str_empty(r->missed_write) ||
+	    homes_is_lost(s->homes, n) ||
+	    !write_tracking_is_allowed(state_cluster(s->homes->state)))
+		return false;
+	ret->cause = arena_printf(
+		s->a,
+		"write tracking missed a change of %.300s, so it is disabled "
+		"on "
+		"this kernel; standbys are repaired automatically, but restore "
+		"points from the last day may be damaged",
+		r->missed_write);
+	ret->remedy = "test the host's disk and memory, and create new restore "
+		      "points; then install another kernel, or run: swarm "
+		      "update --write-tracking off";
 	return true;
 }
 

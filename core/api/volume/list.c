@@ -14,6 +14,7 @@
 #include "core/manager/scheduler/node.h"
 #include "core/model/naming.h"
 #include "core/protocol/volume.h"
+#include "core/protocol/volume/write_tracking.h"
 #include "core/model/stack/protect.h"
 
 struct standby_row {
@@ -24,6 +25,7 @@ struct standby_row {
 	uint64_t done_bytes;
 	const char *err;
 	int64_t checked_at;
+	const char *method, *method_why;
 };
 struct row {
 	const char *id, *name, *driver, *scope;
@@ -63,6 +65,8 @@ LOCAL_TYPE(standby_row, "Standby",
 	I64(pause_ns, "Pause", 6, 0),
 	U64(done_bytes, "Done", 7, OMIT),
 	TIME(checked_at, "CheckedAt", 100, OMIT),
+	STRING(method, "Method", 101, OMIT),
+	STRING(method_why, "MethodReason", 102, OMIT),
 	STRING(err, "Err", 8, OMIT));
 #undef THIS
 
@@ -207,7 +211,9 @@ add_standby(struct homes_view *v, const struct volume_object *o,
 				NS_PER_MS,
 			l.status.done_bytes,
 			l.status.err,
-			l.status.checked_at
+			l.status.checked_at,
+			sync_method_name(l.status.method),
+			l.status.method_why
 		};
 }
 

@@ -19,6 +19,7 @@
 #include "core/model/naming.h"
 #include "core/protocol/volume/protection.h"
 #include "core/protocol/volume/verbs.h"
+#include "core/protocol/volume/write_tracking.h"
 #include "core/state/tags.h"
 
 #define SPARE_HASHES_MAX 256
@@ -452,15 +453,19 @@ order_rounds(struct writer *w, const struct volume_object *o,
 	struct copy_source from = { o->node_id, addr,
 				    .is_sealed = is_all_sealed(w, m) };
 	struct copy_name live = copy_name_live(o);
+	struct volume_order offer;
 	struct standby_group g;
 
 	if (!standbys_group(&w->view, o, &g))
 		return;
 	if (m != NULL && (from.is_sealed || !m->skips_check))
 		live.job_id = m->head.id;
-	order(w, o->node_id,
-	      order_offer(live, node_id,
-			  (uint64_t)(g.wants.max_pause_ns / NS_PER_MS)));
+	offer = order_offer(live, node_id,
+			    (uint64_t)(g.wants.max_pause_ns / NS_PER_MS));
+	offer.every_ms = pace_of(&g).every_ms;
+	offer.may_track =
+		write_tracking_is_allowed(state_cluster(w->view.state));
+	order(w, o->node_id, offer);
 	(void)node_gossip_addr(g.cargo.from, addr);
 	if (base != NULL) {
 		from.base_epoch = base->epoch;

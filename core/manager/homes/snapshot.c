@@ -4,6 +4,7 @@
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
 #include "core/protocol/volume/protection.h"
+#include "core/protocol/volume/write_tracking.h"
 
 void
 snapshot_order(struct homes_view *v, struct snapshot_request w,
@@ -24,6 +25,7 @@ snapshot_order(struct homes_view *v, struct snapshot_request w,
 			 : order_backup_snapshot(live, pause_ms);
 	x.last = w.is_final;
 	x.text = w.base_id;
+	x.may_track = write_tracking_is_allowed(state_cluster(v->state));
 	*array_push(&to->all, &v->arena) =
 		(struct addressed_order){ w.node_id, x };
 }

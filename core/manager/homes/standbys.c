@@ -189,6 +189,8 @@ add_status(struct standby_look *l, const struct standby_status *s)
 	to->is_late |= s->is_late;
 	to->freezes_much |= s->freezes_much;
 	to->pause_ms = s->pause_ms;
+	to->method = s->method;
+	to->method_why = s->method_why;
 	to->done_bytes = s->done_bytes;
 	to->loss_ms = max_u64(to->loss_ms, s->loss_ms);
 	to->tail_ms = max_u64(to->tail_ms, s->tail_ms);

@@ -10,10 +10,12 @@
 #include "core/base/rand.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/manager/homes/homes.h"
 #include "core/manager/traffic.h"
 #include "core/manager/upgrade.h"
 #include "core/model/host/encryption.h"
 #include "core/node/request/request.h"
+#include "core/protocol/volume/write_tracking.h"
 
 #define A_WORKER                                                               \
 	"this node is a worker, so only its host was checked: run this on a "  \
@@ -184,6 +186,48 @@ part_of(struct doctor *d, const char *node_id)
 	return NULL;
 }
 
+/* Returns the status of a standby that has been synced, or NULL. */
+static const struct standby_status *
+sync_of(const struct homes_view *v, const struct volume_object *o)
+{
+	for (uint32_t i = 0; i < o->standbys.count; i++) {
+		const struct volume_report *r =
+			homes_report(v, o->standbys.v[i].node_id);
+		const struct standby_status *s =
+			r != NULL ? volume_report_standby(r, o->head.id) : NULL;
+
+		if (s != NULL && sync_method_name(s->method) != NULL)
+			return s;
+	}
+	return NULL;
+}
+
+static void
+view_syncs(struct node *n, struct doctor *d, struct doctor_view *to)
+{
+	struct arena *a = &n->step.arena;
+	struct homes_view v;
+	struct volumes all;
+
+	homes_view_init(&v, n->state, n->controllers, n->now);
+	all = homes_all(&v);
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct standby_status *s = sync_of(&v, all.v[i]);
+		const struct part *p =
+			part_of(d, str_or(all.v[i]->node_id, ""));
+
+		if (s != NULL && p != NULL && p->shown)
+			*array_push(&to->syncs, a) = arena_printf(
+				a,
+				"volume %s uses the sync method \"%s\", "
+				"because "
+				"%.400s",
+				all.v[i]->name, sync_method_name(s->method),
+				str_or(s->method_why, ""));
+	}
+	homes_view_end(&v, NULL);
+}
+
 static void
 view_problems(struct node *n, struct doctor *d, struct doctor_view *v)
 {
@@ -233,8 +277,10 @@ finish(struct node *n, struct doctor *d)
 		view_part(&d->parts[i], &nodes[i]);
 	if (!d->alone)
 		view_networks(n, &v);
-	if (!d->alone && n->controllers != NULL)
+	if (!d->alone && n->controllers != NULL) {
+		view_syncs(n, d, &v);
 		view_problems(n, d, &v);
+	}
 	doctor_print(&v, &lines);
 	effect_stream(n, d->request_id, STREAM_JSON, lines.p, lines.len);
 	effect_stream_end(n, d->request_id);

@@ -85,14 +85,16 @@ struct doctor_view {
 	size_t count;
 	const struct doctor_network *networks;
 	size_t network_count;
-	struct problems problems;  /* of the cluster, or of the one node */
-	const struct unmet_items *unmet_items; /* NULL: the checklist was not applied */
-	uint64_t data_path_port;   /* at which the probes arrive */
-	bool needs_encryption;	   /* each host must be able to encrypt */
-	bool is_encrypted;	   /* the probes were encrypted */
-	bool alone;		   /* a node that does not know about others */
-	const char *why_alone;	   /* why, for the user; or NULL */
-	size_t left_out;	   /* number of nodes beyond DOCTOR_PEERS_MAX */
+	struct strings syncs;	  /* the method of each volume with a standby */
+	struct problems problems; /* of the cluster, or of the one node */
+	const struct unmet_items
+		*unmet_items;	 /* NULL: the checklist was not applied */
+	uint64_t data_path_port; /* at which the probes arrive */
+	bool needs_encryption;	 /* each host must be able to encrypt */
+	bool is_encrypted;	 /* the probes were encrypted */
+	bool alone;		 /* a node that does not know about others */
+	const char *why_alone;	 /* why, for the user; or NULL */
+	size_t left_out;	 /* number of nodes beyond DOCTOR_PEERS_MAX */
 };
 /* Writes all lines except progress, with the summary last. */
 void doctor_print(const struct doctor_view *v, struct buf *out);

@@ -699,6 +699,9 @@ doctor_print(const struct doctor_view *v, struct buf *out)
 		    "only the first " TEXT_OF(
 			    DOCTOR_PEERS_MAX) " nodes were checked",
 		    "Check the others with --node", NULL, NULL);
+	for (uint32_t i = 0; i < v->syncs.count; i++)
+		say(&t, DOCTOR_OK, "standbys", NULL, "{1}", "", v->syncs.v[i],
+		    NULL);
 	if (v->unmet_items != NULL)
 		report_unmet(&t, v->unmet_items);
 	report_problems(&t);

@@ -10,6 +10,7 @@
 #include "core/model/reason/reason.h"
 #include "core/node/node_impl.h"
 #include "core/protocol/volume/protection.h"
+#include "core/protocol/volume/write_tracking.h"
 #include "core/model/settings.h"
 
 #define RUNNING_MAX 8 /* concurrent syncs; half may be initial ones */
@@ -444,10 +445,21 @@ failed(struct node *n, struct mirror *m, const struct volume_result *r)
 		m->due_ms = UINT64_MAX;
 }
 
+static uint64_t
+interval_ms(const struct volume_order *o, const struct volume_result *r)
+{
+	for (uint32_t i = 0; i < r->report.standbys.count; i++)
+		if (r->report.standbys.v[i].method == SYNC_TRACKED &&
+		    r->differed_bytes > 0)
+			return write_tracking_interval_ms(o);
+	return o->every_ms;
+}
+
 static void
 succeeded(struct node *n, struct mirror *m, const struct volume_result *r)
 {
 	const struct volume_order *o = m->orders.all.v;
+	const uint64_t every_ms = interval_ms(o, r);
 
 	mem_free(m->err);
 	m->err = NULL;
@@ -463,9 +475,9 @@ succeeded(struct node *n, struct mirror *m, const struct volume_result *r)
 	m->pause_ms = r->pause_ms;
 	m->is_ready = true;
 	m->due_ms = o->last ? UINT64_MAX
-			    : max_u64(m->began_ms + o->every_ms,
+			    : max_u64(m->began_ms + every_ms,
 				      n->now.mono_ms +
-					      min_u64(GAP_MS, o->every_ms / 2));
+					      min_u64(GAP_MS, every_ms / 2));
 	/* An earlier order to drop the copy may still hit the new one. */
 	if (o->verb == VOLUME_STILL)
 		m->due_ms = n->now.mono_ms + RETRY_MS;
@@ -635,6 +647,8 @@ report(struct node *n, const struct mirror *m, const struct volume_order *o,
 	if (found != NULL) {
 		s->checked_at = found->checked_at;
 		s->damage = found->damage;
+		s->method = found->method;
+		s->method_why = found->method_why;
 	}
 }
 

@@ -96,6 +96,15 @@ struct volume_work {
 	const char *reason; /* the code of err */
 };
 
+/* How a sync finds the changed blocks of a volume. */
+enum sync_method {
+	SYNC_UNKNOWN, /* the home has an earlier release */
+	SYNC_REREAD,
+	SYNC_CLONES,
+	SYNC_SNAPSHOTS,
+	SYNC_TRACKED, /* see write_tracking.h */
+};
+
 /* How a standby on this node is doing. */
 struct standby_status {
 	const char *id;
@@ -117,6 +126,9 @@ struct standby_status {
 	uint64_t loss_ms, tail_ms;
 	bool is_final; /* it has the last sync of a home that has shut down */
 	bool is_late;  /* no sync has succeeded within its max_loss_ms */
+	/* Of the last good sync: an enum sync_method, and the reason for it. */
+	uint64_t method;
+	const char *method_why;
 };
 
 struct volume_report {
@@ -131,6 +143,8 @@ struct volume_report {
 	const char *undeleted; /* the path of a removed copy whose files stay */
 	bool has_docker;       /* or its directory of volumes */
 	struct strings docker_volumes; /* those with a name and with files */
+	/* The write that tracking has missed on the running kernel, or NULL. */
+	const char *missed_write;
 };
 
 enum volume_verb {
@@ -195,6 +209,9 @@ struct volume_order {
 	uint64_t pause_ms;
 	uint64_t guard;	      /* GUARD, UNGUARD: its number */
 	uint64_t max_loss_ms; /* STANDBY: 0 without automatic failover */
+	/* OFFER, STILL: the cluster allows write tracking. An OFFER for a
+	 * standby then has every_ms, too. */
+	bool may_track;
 };
 
 /* A live copy or a folder whose home keeps a lineage; see tracking.h. */

@@ -130,8 +130,9 @@ take_entry(struct capture *c, const struct walk_entry *n,
 	if (old.stamp != n->inode.stamp ||
 	    (old.kind == CATALOG_LINK) != (n->first != NULL))
 		return take_changed(c, n, old);
-	return n->first != NULL ? take_link(c, n, old.stamp)
-				: capture_keep(c, n->path, old);
+	if (n->first != NULL)
+		return take_link(c, n, old.stamp);
+	return capture_enrol(c, n, old) ?: capture_keep(c, n->path, old);
 }
 
 /* A directory that changes may list a name twice. */
@@ -259,8 +260,9 @@ int
 capture_read(struct capture *c)
 {
 	const bool paused = c->c.pass == PASS_PAUSED;
-	int *const fds[] = { &c->links.fd, &c->dirs.fd, &c->ranges.fd,
-			     &c->spool_fd };
+	int *const fds[] = { &c->links.fd, &c->dirs.fd,	 &c->ranges.fd,
+			     &c->spool_fd, &c->fresh.fd, &c->edits.fd };
+	const bool may_track = c->c.marking->round->client.fd > 0;
 	const struct copier_stream file = wire_file(&c->spool_fd);
 	const enum catalog_extent all = paused ? CATALOG_ALL : CATALOG_TIDY;
 	const uint64_t began_ms = clock_mono_ms();
@@ -271,7 +273,8 @@ capture_read(struct capture *c)
 	r = catalog_follow(&c->next, c->c.catalog,
 			   c->is_short ? CATALOG_SOME : all);
 	c->has_next = true;
-	for (size_t i = 0; r >= 0 && i < ARRAY_LEN(fds); i++)
+	for (size_t i = 0; r >= 0 && i < ARRAY_LEN(fds) - (may_track ? 0 : 2);
+	     i++)
 		r = *fds[i] = backlog_scratch(c->next.dir);
 	if (r < 0)
 		return catalog_fail(r, c->e);
@@ -392,16 +395,18 @@ put_dirs(struct capture *c)
 int
 capture_finish(struct capture *c, uint64_t *ret_changes)
 {
-	int r = put_spool(c) ?: capture_put_clones(c) ?: put_removals(c);
+	int r = put_spool(c) ?: capture_finish_deferred(c) ?: put_removals(c);
 
+	r = r
+		    ?: catalog_fail(catalog_take_edits(c->c.catalog, &c->edits),
+				    c->e);
 	*ret_changes = c->changes;
 	if (r < 0 || c->changes == 0)
 		return r;
 	if (c->is_short) {
 		r = catalog_fail(catalog_take_in(c->c.catalog, &c->next), c->e);
 	} else {
-		catalog_fini(c->c.catalog);
-		*c->c.catalog = c->next;
+		catalog_replace(c->c.catalog, &c->next);
 		c->has_next = false;
 	}
 	return r ?: put_links(c) ?: put_dirs(c);
@@ -421,7 +426,7 @@ capture_new(const struct capture_config *config, struct err *e)
 	c->walk.origin.can_clone &= config->may_clone;
 	c->out = config->wire;
 	c->links.fd = c->dirs.fd = c->ranges.fd = c->spool_fd = -1;
-	c->moved.fd = c->moved_names.fd = -1;
+	c->moved.fd = c->moved_names.fd = c->fresh.fd = c->edits.fd = -1;
 	c->room_until = MIRROR_ROOM_BYTES;
 	c->e = e;
 	return c;
@@ -430,8 +435,8 @@ capture_new(const struct capture_config *config, struct err *e)
 void
 capture_free(struct capture *c)
 {
-	for (uint32_t i = 0; i < c->clones.count; i++)
-		fs_closep(&c->clones.v[i].shadow.fd);
+	for (uint32_t i = 0; i < c->deferred.count; i++)
+		fs_closep(&c->deferred.v[i].shadow.fd);
 	if (c->has_list)
 		shortlist_fini(&c->list);
 	if (c->has_next)
@@ -441,6 +446,8 @@ capture_free(struct capture *c)
 	backlog_fini(&c->links);
 	backlog_fini(&c->dirs);
 	backlog_fini(&c->ranges);
+	backlog_fini(&c->fresh);
+	backlog_fini(&c->edits);
 	disk_map_close(&c->moved);
 	backlog_fini(&c->moved_names);
 	workdir_fini(&c->walk.origin.workdir);

@@ -6,6 +6,7 @@
 #include <errno.h>
 
 #include "exec/copier/mirror/capture_impl.h"
+#include "exec/os/clock.h"
 #include "exec/os/fs.h"
 
 /* A clone is read from the disk, and fragments the original. So the first bytes
@@ -65,9 +66,9 @@ put_next(struct capture *c, struct file *f, struct piece_reader *reader,
 	return put_span(c, f, span) ?: capture_check_pause(c);
 }
 
-static int
-put_until(struct capture *c, struct file *f, struct piece_reader *reader,
-	  uint64_t to)
+int
+capture_put_until(struct capture *c, struct file *f,
+		  struct piece_reader *reader, uint64_t to)
 {
 	int r = 0;
 
@@ -86,7 +87,7 @@ put_two_stretches(struct capture *c, struct file *f,
 	int r;
 
 	scout_start(&c->scout, &c->next.secret, reader, middle);
-	r = put_until(c, f, reader, middle);
+	r = capture_put_until(c, f, reader, middle);
 	scout_wait(&c->scout);
 	old = f->old;
 	for (size_t i = 0; r >= 0 && i < c->scout.count; i++) {
@@ -95,11 +96,12 @@ put_two_stretches(struct capture *c, struct file *f,
 		r = capture_find_piece(c, &old, piece);
 		if (r <= 0)
 			continue;
-		r = put_until(c, f, reader, piece.offset)
+		r = capture_put_until(c, f, reader, piece.offset)
 			    ?: note_piece(c, f, piece);
 		reader->at += PIECE_LEN_MAX;
 	}
-	return r < 0 ? r : put_until(c, f, reader, middle + SCOUT_BYTES);
+	return r < 0 ? r
+		     : capture_put_until(c, f, reader, middle + SCOUT_BYTES);
 }
 
 static bool
@@ -113,32 +115,35 @@ is_for_scout(const struct capture *c, const struct file *f,
 }
 
 int
-capture_begin_content(struct capture *c, struct file *f)
+capture_put_head(struct capture *c, struct file *f)
 {
-	return capture_begin_pieces(c, f)
-		       ?: capture_put(c, (struct copier_record){
-						 COPIER_FILE,
-						 bytes_of_string(f->path),
-						 &f->inode,
-						 .fresh = f->old.kind !=
-							  CATALOG_FILE });
+	return capture_put(c, (struct copier_record){
+				      COPIER_FILE, bytes_of_string(f->path),
+				      &f->inode,
+				      .fresh = f->old.kind != CATALOG_FILE });
 }
 
-int
-capture_put_range(struct capture *c, struct file *f,
-		  struct piece_reader *reader, uint64_t from, uint64_t to)
+static int
+begin_content(struct capture *c, struct file *f)
+{
+	return capture_begin_pieces(c, f) ?: capture_put_head(c, f);
+}
+
+static int
+put_range(struct capture *c, struct file *f, struct piece_reader *reader,
+	  uint64_t from, uint64_t to)
 {
 	const int r = capture_keep_pieces(c, f, reader->at, from);
 
 	reader->at = from;
-	return r ?: put_until(c, f, reader, to);
+	return r ?: capture_put_until(c, f, reader, to);
 }
 
-int
-capture_put_content(struct capture *c, struct file *f, int fd)
+static int
+put_content(struct capture *c, struct file *f, int fd)
 {
 	struct piece_reader reader = { fd, .buffer = c->buffer };
-	int r = capture_begin_content(c, f);
+	int r = begin_content(c, f);
 
 	while (r == 0 && reader.at < f->inode.size)
 		r = is_for_scout(c, f, &reader)
@@ -171,15 +176,14 @@ put_ranges(struct capture *c, struct file *f)
 {
 	struct piece_reader reader = { f->shadow.fd, .buffer = c->buffer };
 	struct shadow_range range;
-	int r = capture_begin_content(c, f);
+	int r = begin_content(c, f);
 
 	for (uint64_t at = f->shadow.ranges_at;
 	     r == 0 && at < f->shadow.ranges_end; at += sizeof(range))
 		r = catalog_fail(
 			    backlog_read(&c->ranges, at, &range, sizeof(range)),
 			    c->e)
-			    ?: capture_put_range(c, f, &reader, range.from,
-						 range.to);
+			    ?: put_range(c, f, &reader, range.from, range.to);
 	return r ?: capture_keep_pieces(c, f, reader.at, f->inode.size);
 }
 
@@ -190,8 +194,7 @@ put_shadow(struct capture *c, struct file *f)
 	int r = was_like_copy(c, f);
 
 	if (r >= 0)
-		r = r > 0 ? put_ranges(c, f)
-			  : capture_put_content(c, f, f->shadow.fd);
+		r = r > 0 ? put_ranges(c, f) : put_content(c, f, f->shadow.fd);
 	else
 		r = catalog_fail(r, c->e);
 	if (r == 0)
@@ -209,7 +212,7 @@ take_shadow(struct capture *c, struct file *f)
 	const bool paused = c->c.pass == PASS_PAUSED;
 	const bool is_busy = paused || !f->inode.settled;
 
-	if (!c->walk.origin.can_clone || c->clones.count == CLONES_MAX ||
+	if (!c->walk.origin.can_clone || c->deferred.count >= CLONES_MAX ||
 	    f->inode.size < (c->c.is_eager ? 1 : CLONE_BYTES_MIN))
 		return false;
 	c->busy_bytes += is_busy ? f->inode.size : 0;
@@ -223,7 +226,7 @@ take_shadow(struct capture *c, struct file *f)
 static void
 defer(struct capture *c, const struct file *f)
 {
-	struct file *later = array_push(&c->clones, &c->arena);
+	struct file *later = array_push(&c->deferred, &c->arena);
 
 	*later = *f;
 	later->path = arena_strdup(&c->arena, f->path);
@@ -241,8 +244,9 @@ check_still(struct capture *c, const struct file *f)
 		       : 0;
 }
 
-int
-capture_end_file(struct capture *c, struct file *f, bool is_sure)
+/* With is_sure, any later write alters the stamp. Returns 1, for the walk. */
+static int
+end_file(struct capture *c, struct file *f, bool is_sure)
 {
 	if (is_sure && origin_stamp(f->fd) == f->inode.stamp)
 		f->row.stamp = f->inode.stamp;
@@ -255,27 +259,64 @@ capture_end_file(struct capture *c, struct file *f, bool is_sure)
 static int
 take_paused(struct capture *c, struct file *f)
 {
-	if (!take_shadow(c, f))
-		return capture_put_content(c, f, f->fd)
-			       ?: capture_end_file(c, f, false);
+	int r = 0;
+
+	if (capture_ask_tracker(c, f)) {
+		r = capture_put_marked(c, f);
+	} else if (!take_shadow(c, f)) {
+		r = capture_check_marks(c, f) ?: put_content(c, f, f->fd);
+		return r ?: end_file(c, f, false);
+	}
 	defer(c, f);
-	return check_still(c, f) ?: capture_note(c, f->path, f->row);
+	return r ?: check_still(c, f) ?: capture_note(c, f->path, f->row);
 }
 
-/* The pause is not to wait for the disk. So a busy file is read before. */
+/* The pause is not to wait for the disk. So a busy file is read before. A
+ * tracked file has no writable mapping, so it needs no flush. */
 static int
 take_live(struct capture *c, struct file *f)
 {
-	const bool sure = f->inode.settled && origin_flush(f->fd);
+	bool sure;
 
+	if (capture_ask_tracker(c, f))
+		return capture_put_marked(c, f)
+			       ?: capture_splice(c, f)
+			       ?: end_file(c, f, f->inode.settled);
+	sure = f->inode.settled && origin_flush(f->fd);
 	if (take_shadow(c, f))
-		return put_shadow(c, f) ?: capture_end_file(c, f, sure);
-	if (sure || c->c.pass != PASS_QUICK || f->old.kind != CATALOG_FILE)
-		return capture_put_content(c, f, f->fd)
-			       ?: capture_end_file(c, f, sure);
+		return put_shadow(c, f) ?: end_file(c, f, sure);
+	if (sure || c->c.pass != PASS_QUICK || f->old.kind != CATALOG_FILE ||
+	    f->now.mark != 0)
+		return put_content(c, f, f->fd) ?: end_file(c, f, sure);
 	watch_add(c->c.watch, WATCH_NAME, f->path);
 	piece_prefetch(f->fd, f->inode.size);
 	return capture_keep(c, f->path, f->old);
+}
+
+/* The exact method would reread a busy file in the pause. The time for a new
+ * one is mostly that of sending it. */
+static int
+take_file(struct capture *c, struct file *f)
+{
+	const bool is_paused = c->c.pass == PASS_PAUSED;
+	const bool is_busy = !f->inode.settled || c->c.is_eager;
+	const bool is_timed = is_busy && f->old.pieces_count > 0;
+	const uint64_t bytes =
+		c->c.is_eager ? WRITE_TRACKING_BYTES_MIN : f->inode.size;
+	uint64_t began_ms;
+	int r;
+
+	if (is_busy && capture_is_large(c, f->inode.size, CLONE_BYTES_MIN))
+		marking_count(c->c.marking, (struct write_load){ bytes, 0 },
+			      is_paused);
+	began_ms = clock_mono_ms();
+	r = is_paused ? take_paused(c, f) : take_live(c, f);
+	if (is_timed)
+		marking_count(
+			c->c.marking,
+			(struct write_load){ 0, clock_mono_ms() - began_ms },
+			is_paused);
+	return r;
 }
 
 int
@@ -287,6 +328,7 @@ capture_regular(struct capture *c, struct file *f)
 	if (fd < 0)
 		return walk_fail(&c->walk, f->path, fd);
 	f->fd = fd;
+	f->shadow.fd = -1;
 	f->row.kind = CATALOG_FILE;
 	f->now.identity = f->inode.identity;
 	if (f->old.kind != CATALOG_FILE) {
@@ -295,20 +337,19 @@ capture_regular(struct capture *c, struct file *f)
 	}
 	r = catalog_fail(catalog_get_file(c->c.catalog, f->old, &f->had), c->e)
 		    ?: capture_find_moved(c, f);
-	if (r != 0)
-		return r;
-	return c->c.pass == PASS_PAUSED ? take_paused(c, f) : take_live(c, f);
+	return r ?: take_file(c, f);
 }
 
 int
-capture_put_clones(struct capture *c)
+capture_finish_deferred(struct capture *c)
 {
 	int r = 0;
 
-	for (uint32_t i = 0; r >= 0 && i < c->clones.count; i++) {
-		struct file *f = &c->clones.v[i];
+	for (uint32_t i = 0; r >= 0 && i < c->deferred.count; i++) {
+		struct file *f = &c->deferred.v[i];
 
-		r = put_shadow(c, f) ?: capture_note(c, f->path, f->row);
+		r = (f->is_marked ? capture_splice(c, f) : put_shadow(c, f))
+			    ?: capture_note(c, f->path, f->row);
 	}
 	return r < 0 ? r : 0;
 }

@@ -19,6 +19,10 @@ struct file {
 	struct catalog_file had, now; /* of these two rows */
 	struct shadow shadow;
 	uint64_t digest; /* of its pieces so far */
+	/* If only its marked ranges are read: */
+	bool is_marked;
+	struct catalog_row whole; /* old, with all pieces */
+	uint64_t fresh_at, splices_at, splices_end;
 };
 
 struct capture {
@@ -31,12 +35,14 @@ struct capture {
 	struct wire *out, *spool;
 	int spool_fd;
 	struct backlog links, dirs; /* the end of the patch */
-	struct backlog ranges;	    /* of shadows */
+	struct backlog ranges;	    /* of shadows, or splices of marked files */
+	struct backlog fresh;	    /* the pieces of marked ranges */
+	struct backlog edits;	    /* of the catalog's pieces */
 	/* From the identities of the catalog's files to their names. */
 	struct disk_map moved;
 	struct backlog moved_names;
-	struct arena arena; /* has the clones */
-	LIST_OF(struct file) clones;
+	struct arena arena;	       /* has the deferred files */
+	LIST_OF(struct file) deferred; /* until the pause is over */
 	bool touched; /* the patch changes the directory that is being listed */
 	bool is_linked; /* the name that is being visited */
 	uint64_t changes, found_again;
@@ -64,16 +70,28 @@ int capture_keep(struct capture *c, const char *path, struct catalog_row old);
 
 /* Returns as the entry() of a walk. */
 int capture_regular(struct capture *c, struct file *f);
-/* Sends the files of which the pause has only updated the shadows. */
-int capture_put_clones(struct capture *c);
-/* A file's part of the patch is either its whole content, or begins, and has
- * ascending ranges. The last one, which may be empty, ends with the file. */
-int capture_put_content(struct capture *c, struct file *f, int fd);
-int capture_begin_content(struct capture *c, struct file *f);
-int capture_put_range(struct capture *c, struct file *f,
-		      struct piece_reader *reader, uint64_t from, uint64_t to);
-/* With is_sure, any later write alters the stamp. Returns 1, for the walk. */
-int capture_end_file(struct capture *c, struct file *f, bool is_sure);
+/* Does the work on files that the pause has left for later. */
+int capture_finish_deferred(struct capture *c);
+/* A file's part of the patch is a head and ascending ranges. */
+int capture_put_head(struct capture *c, struct file *f);
+int capture_put_until(struct capture *c, struct file *f,
+		      struct piece_reader *reader, uint64_t to);
+
+/* ---- capture_tracked.c --------------------------------------------------- */
+
+/* Gets the file's next mark, if it is tracked. Returns whether reading the
+ * marked ranges is enough. */
+bool capture_ask_tracker(struct capture *c, struct file *f);
+/* Call it in a pause if that is not enough. Fails if a large file has lost its
+ * marks, because the next round can read it without a pause. */
+int capture_check_marks(const struct capture *c, const struct file *f);
+/* Sends the marked ranges. Call it before the next question to the tracker. */
+int capture_put_marked(struct capture *c, struct file *f);
+/* Then gives f->row its pieces. */
+int capture_splice(struct capture *c, struct file *f);
+/* Gets a mark for an unchanged file. */
+int capture_enrol(struct capture *c, const struct walk_entry *n,
+		  struct catalog_row row);
 
 /* ---- capture_pieces.c ---------------------------------------------------- */
 

@@ -40,6 +40,9 @@ capture_begin_pieces(struct capture *c, struct file *f)
 int
 capture_add_piece(struct capture *c, struct file *f, struct piece piece)
 {
+	if (f->is_marked)
+		return catalog_fail(backlog_append(&c->fresh, &piece, EACH),
+				    c->e);
 	f->row.pieces_count++;
 	f->digest += piece.hash.low;
 	return catalog_fail(backlog_append(&c->next.pieces, &piece, EACH),

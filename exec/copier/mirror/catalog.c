@@ -15,7 +15,7 @@
 #define NAMES "names"
 #define PIECES "pieces"
 #define UNTIDY_BYTES (64U << 10)
-#define FORMAT 3
+#define FORMAT 4
 #define FORMAT_0_5 2 /* has no rows with HAS_FILE */
 /* With the kind: */
 #define IS_LINKED 0x100
@@ -32,6 +32,7 @@ struct head {
 	uint64_t rows_at, rows_bits, rows_count;
 	uint64_t names_len, pieces_len, pieces_used;
 	uint64_t checksum;
+	struct catalog_tracking tracking; /* not in FORMAT_0_5 */
 };
 
 static uint64_t
@@ -70,10 +71,14 @@ static bool
 read_any_head(int dir, struct head *h)
 {
 	own_fd int fd = open_part(dir, HEAD);
+	ssize_t len;
 
-	return fd >= 0 && read(fd, h, sizeof(*h)) == sizeof(*h) &&
-	       (h->format == FORMAT || h->format == FORMAT_0_5) &&
-	       h->checksum == checksum(h);
+	*h = (struct head){ 0 };
+	len = read(fd, h, sizeof(*h));
+	return h->checksum == checksum(h) &&
+	       (h->format == FORMAT_0_5
+			? len == offsetof(struct head, tracking)
+			: h->format == FORMAT && len == sizeof(*h));
 }
 
 static bool
@@ -91,7 +96,7 @@ begin_files(struct catalog *l, int pieces_fd)
 	l->rows.fd = backlog_scratch(l->dir);
 	l->names.fd = backlog_scratch(l->dir);
 	l->pieces.fd = pieces_fd;
-	l->newer.fd = l->newer_names.fd = -1;
+	l->newer.fd = l->newer_names.fd = l->edits.fd = l->edit_log.fd = -1;
 	(void)posix_fadvise(l->rows.fd, 0, 0, POSIX_FADV_RANDOM);
 	return first_error(l);
 }
@@ -107,6 +112,9 @@ open_parts(struct catalog *l, int dir, const struct head *h)
 		h->walk_due_ms,
 		.newer.fd = -1,
 		.newer_names.fd = -1,
+		.edits.fd = -1,
+		.edit_log.fd = -1,
+		.tracking = h->tracking,
 		.rows = { open_part(dir, ROWS), h->rows_at, h->rows_bits,
 			  .count = h->rows_count },
 		.names = { open_part(dir, NAMES), .written = h->names_len },
@@ -150,19 +158,22 @@ catalog_sync(const struct catalog *l)
 	return fsync(head) < 0 || fsync(l->dir) < 0 ? -errno : 0;
 }
 
-uint64_t
+struct catalog_size
 catalog_peek(int dir)
 {
 	struct head h;
 
-	return read_head(dir, &h) ? h.rows_count : UINT64_MAX;
+	return read_head(dir, &h)
+		       ? (struct catalog_size){ h.rows_count, h.pieces_used }
+		       : (struct catalog_size){ UINT64_MAX, UINT64_MAX };
 }
 
 bool
 catalog_is_untidy(const struct catalog *l)
 {
-	return backlog_len(&l->pieces) >
-	       3 * l->pieces_used * sizeof(struct piece) + UNTIDY_BYTES;
+	return l->edits.count == 0 && /* a tidy copy would lose them */
+	       backlog_len(&l->pieces) >
+		       3 * l->pieces_used * sizeof(struct piece) + UNTIDY_BYTES;
 }
 
 int
@@ -221,6 +232,8 @@ store_all(struct catalog *l)
 	if (r == 0)
 		r = backlog_flush(&l->names) ?: backlog_flush(&l->pieces);
 	if (r == 0)
+		r = catalog_apply_edits(l);
+	if (r == 0)
 		r = backlog_store(l->dir, ROWS, l->rows.fd);
 	if (r == 0)
 		r = backlog_store(l->dir, NAMES, l->names.fd);
@@ -245,6 +258,7 @@ write_head(const struct catalog *l, uint64_t stamp)
 		.names_len = backlog_len(&l->names),
 		.pieces_len = backlog_len(&l->pieces),
 		.pieces_used = l->pieces_used,
+		.tracking = l->tracking,
 	};
 	own_fd int fd = -1;
 
@@ -262,8 +276,27 @@ catalog_commit(struct catalog *l, uint64_t stamp)
 }
 
 void
+catalog_discard(const struct catalog *l)
+{
+	(void)unlinkat(l->dir, HEAD, 0); /* a new catalog has none */
+}
+
+void
+catalog_replace(struct catalog *l, struct catalog *all)
+{
+	all->edits = l->edits;
+	all->edit_log = l->edit_log;
+	l->edits = (struct disk_map){ .fd = -1 };
+	l->edit_log = (struct backlog){ .fd = -1 };
+	catalog_fini(l);
+	*l = *all;
+}
+
+void
 catalog_fini(struct catalog *l)
 {
+	disk_map_close(&l->edits);
+	backlog_fini(&l->edit_log);
 	disk_map_close(&l->rows);
 	disk_map_close(&l->newer);
 	backlog_fini(&l->names);
@@ -329,14 +362,15 @@ catalog_keep(struct catalog *l, struct catalog *old, const char *path,
 	const struct catalog_row from = row;
 	const uint64_t len = row.pieces_count * sizeof(struct piece);
 	struct catalog_file file;
-	int r = 0;
+	int r;
 
-	if (!l->shares_pieces)
-		r = catalog_get_file(old, from, &file)
-			    ?: catalog_begin_pieces(l, &row, &file)
-			    ?: backlog_copy(&l->pieces, &old->pieces,
-					    from.pieces_at, len);
-	return r < 0 ? r : catalog_put(l, path, row);
+	if (l->shares_pieces)
+		return catalog_put(l, path, row);
+	r = catalog_get_file(old, from, &file);
+	file.room = 0;
+	return r ?: catalog_begin_pieces(l, &row, &file)
+		 ?: backlog_copy(&l->pieces, &old->pieces, from.pieces_at, len)
+		 ?: catalog_put(l, path, row);
 }
 
 static int

@@ -31,6 +31,17 @@ struct catalog_row {
 /* More about a large file. */
 struct catalog_file {
 	uint64_t identity, size; /* as in struct inode */
+	/* The tracker's mark from before the pieces were read; or 0. */
+	uint64_t mark;
+	uint64_t relied_ms; /* when marks last replaced reading it all; or 0 */
+	uint64_t room;	    /* for more pieces after its own */
+	uint64_t unused;
+};
+
+/* See core/protocol/volume/write_tracking.h. */
+struct catalog_tracking {
+	uint64_t needed_ms, audited_ms;
+	uint64_t has_relied; /* on marks, for any file since the survey */
 };
 
 struct catalog {
@@ -49,6 +60,10 @@ struct catalog {
 	struct backlog pieces;
 	uint64_t pieces_used;
 	bool shares_pieces;
+	/* Changes of pieces in place, until the commit. */
+	struct disk_map edits;
+	struct backlog edit_log;
+	struct catalog_tracking tracking;
 };
 
 /* Returns 1 if dir has a catalog of the copy with that stamp. Otherwise it
@@ -60,9 +75,11 @@ int catalog_open(struct catalog *l, int dir, uint64_t stamp);
 bool catalog_open_kept(struct catalog *l, int dir, uint64_t stamp);
 /* Lets a committed catalog survive a power cut. */
 int catalog_sync(const struct catalog *l);
-/* Returns the number of rows of the catalog in dir, or UINT64_MAX if there is
- * none. */
-uint64_t catalog_peek(int dir);
+/* The size of the catalog in dir. Both are UINT64_MAX if there is none. */
+struct catalog_size {
+	uint64_t rows, pieces;
+};
+struct catalog_size catalog_peek(int dir);
 bool catalog_is_untidy(const struct catalog *l);
 
 enum catalog_extent {
@@ -74,7 +91,11 @@ enum catalog_extent {
 int catalog_follow(struct catalog *l, struct catalog *old,
 		   enum catalog_extent extent);
 int catalog_take_in(struct catalog *l, struct catalog *some);
+/* Replaces l by the next one, which has all rows. */
+void catalog_replace(struct catalog *l, struct catalog *all);
 int catalog_commit(struct catalog *l, uint64_t stamp);
+/* Makes the next round begin with a survey. */
+void catalog_discard(const struct catalog *l);
 void catalog_fini(struct catalog *l); /* also after the first two have failed */
 
 int catalog_get(struct catalog *l, const char *path, struct catalog_row *ret);
@@ -102,5 +123,13 @@ int catalog_begin_pieces(struct catalog *l, struct catalog_row *row,
 			 const struct catalog_file *file);
 /* Returns what a row adds to pieces_used. */
 uint64_t catalog_weight(struct catalog_row row);
+
+/* Adds whole pieces, or a struct catalog_file, to the log of a pass. */
+int catalog_log_edit(struct backlog *log, uint64_t at, const void *p,
+		     size_t len);
+/* Makes the edits of such a log visible. */
+int catalog_take_edits(struct catalog *l, struct backlog *log);
+/* Writes them to the file of pieces, which must be flushed. */
+int catalog_apply_edits(struct catalog *l);
 
 #endif

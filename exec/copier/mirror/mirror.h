@@ -35,12 +35,26 @@ enum mirror_way {
 	MIRROR_AS_SNAPSHOT,
 };
 
+/* See marking.h. */
+struct mirror_tracking {
+	const char *name;     /* of the volume */
+	const char *obstacle; /* why it must not be tracked; or NULL */
+	/* For a standby: the pause that the exact method may take, and the time
+	 * between two rounds. */
+	uint64_t budget_ms, every_ms;
+	uint64_t ahead_ms; /* for tests: added to the rolling audit's clock */
+	bool verifies;	   /* the round begins with a full audit */
+};
+
 /* All descriptors are borrowed. */
 struct mirror_sender {
 	size_t count;
 	int data[MIRROR_VOLUMES_MAX], catalogs[MIRROR_VOLUMES_MAX];
 	enum mirror_way ways[MIRROR_VOLUMES_MAX];
 	int watchers[MIRROR_VOLUMES_MAX]; /* see watch.h; 0: none */
+	struct mirror_tracking trackings[MIRROR_VOLUMES_MAX];
+	int tracker;	 /* a connection; 0: none */
+	bool has_missed; /* a tracker has missed a write on this kernel */
 	struct copier_stream stream;
 	bool is_local; /* compression would be pointless */
 	bool is_last;  /* no later round can fix what the watcher missed */
@@ -54,10 +68,13 @@ struct mirror_sender {
 		     struct err *e);
 	/* Fails if a writer has run since. */
 	int (*resume)(void *ctx, struct err *e);
+	void (*missed)(void *ctx); /* an audit has failed; may be NULL */
 	void *ctx;
 };
 /* Returns false if the volume is known to be small, or cannot be watched. */
 bool mirror_wants_watcher(int catalog, int data);
+/* Returns false if the volume is known to be too small for a tracker. */
+bool mirror_may_need_tracker(int catalog);
 int mirror_send(const struct mirror_sender *config, struct err *e);
 
 struct mirror_receiver {
@@ -81,7 +98,12 @@ struct mirror_receiver {
 	void (*progress)(void *ctx, uint64_t bytes); /* may be NULL */
 	void *ctx;
 };
+struct mirror_method {
+	uint64_t method; /* enum sync_method */
+	char why[ERR_MSG_MAX];
+};
 struct mirror_result {
+	struct mirror_method methods[MIRROR_VOLUMES_MAX];
 	uint64_t bytes_differed, bytes_on_wire;
 	uint64_t pause_ms;
 	/* As in struct volume_result: */

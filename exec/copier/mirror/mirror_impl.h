@@ -31,6 +31,7 @@
 
 #include "exec/copier/mirror/catalog.h"
 #include "exec/copier/mirror/mirror.h"
+#include "exec/copier/mirror/marking.h"
 #include "exec/copier/mirror/watch.h"
 #include "exec/copier/wire.h"
 
@@ -64,6 +65,7 @@ struct capture_config {
 	 * the names that the next pass must check again. */
 	struct watch *watch;
 	bool may_clone, is_eager, may_move;
+	struct marking *marking;
 };
 struct capture;
 
@@ -95,7 +97,7 @@ int delta_send(const struct delta_config *config, uint64_t *ret_changes,
  * limit_ms. Returns the time that it took, with is_watched only for contents.
  * It leaves out the files that the tracker knows. */
 uint64_t rehearse_pause(int data, struct catalog *l, bool is_watched,
-			uint64_t limit_ms);
+			const struct marking *marking, uint64_t limit_ms);
 
 /* ---- survey.c ------------------------------------------------------------ */
 

@@ -1,5 +1,6 @@
 /* mirror_receive.c - the receiver's side of a round; see mirror_impl.h. */
 #include <errno.h>
+#include <stdio.h>
 #include <unistd.h>
 
 #include "exec/copier/mirror/mirror_impl.h"
@@ -26,6 +27,9 @@ struct receiver {
 	int journal_code;
 	unsigned passes;
 	uint64_t end_len; /* the largest of this pass */
+	bool wants_pass;
+	struct mirror_result *result;
+	struct mirror_method *method; /* of the volume that is being received */
 	uint64_t bytes_differed, unchecked_bytes, needed_bytes;
 	struct err *e;
 };
@@ -179,6 +183,10 @@ next_record(void *ctx, struct copier_record *ret, struct err *e)
 		return code;
 	if (ret->kind == COPIER_END) {
 		r->end_len = max_u64(r->end_len, ret->len);
+		r->wants_pass |= ret->wants_pass;
+		r->method->method = ret->method;
+		snprintf(r->method->why, sizeof(r->method->why), "%s",
+			 ret->reason ?: "");
 		return wire_is_drained(r->wire) ? 0
 						: wire_unexpected(r->wire, e);
 	}
@@ -221,9 +229,11 @@ take_pass(struct receiver *r, enum mirror_pass pass)
 
 	wire_put(r->wire, &(struct copier_record){ COPIER_PASS, .pass = pass });
 	r->end_len = 0;
+	r->wants_pass = false;
 	for (size_t i = 0; code == 0 && i < r->config->count; i++) {
 		const int dir = r->config->dirs[i];
 
+		r->method = &r->result->methods[i];
 		if (pass == PASS_LOOK)
 			code = next_record(r, &(struct copier_record){ 0 },
 					   r->e);
@@ -262,6 +272,8 @@ take_passes(struct receiver *r, int64_t *ret_as_of)
 		    r->bytes_differed - had > MIRROR_ROOM_BYTES &&
 		    r->passes + 1 < MIRROR_PASSES_MAX)
 			pass = PASS_THOROUGH;
+		else if (r->wants_pass && r->passes + 1 < MIRROR_PASSES_MAX)
+			pass = PASS_QUICK;
 		before_ms = took_ms;
 	}
 }
@@ -301,11 +313,12 @@ int
 mirror_receive(const struct mirror_receiver *config, struct mirror_result *ret,
 	       struct err *e)
 {
-	struct receiver r = { config, .journal = -1, .e = e };
+	struct receiver r = { config, .journal = -1, .result = ret, .e = e };
 	const struct copier_stream stream = { read_some, write_all, &r };
 	struct err later;
 	int code;
 
+	*ret = (struct mirror_result){ 0 };
 	r.wire = wire_new(&stream, "sender");
 	code = run(&r);
 	for (size_t i = 0; i < config->count; i++) {
@@ -316,9 +329,10 @@ mirror_receive(const struct mirror_receiver *config, struct mirror_result *ret,
 		if (code == 0 && r.has_survey[i] && !config->in_place)
 			code = scrub_note_survey(config->dirs[i], e);
 	}
-	*ret = (struct mirror_result){ r.bytes_differed, wire_bytes(r.wire),
-				       .pause_ms = r.end_len,
-				       .was_repaired = r.is_damaged };
+	ret->bytes_differed = r.bytes_differed;
+	ret->bytes_on_wire = wire_bytes(r.wire);
+	ret->pause_ms = r.end_len;
+	ret->was_repaired = r.is_damaged;
 	ret->is_checked = config->check == CHECK_ANEW ||
 			  (config->check == CHECK_ALL &&
 			   r.scrubbed == config->count && !r.is_damaged);

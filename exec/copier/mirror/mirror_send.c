@@ -11,12 +11,17 @@
 #include "exec/copier/origin.h"
 #include "exec/os/clock.h"
 
+/* After a longer pass over tracked files, another one shortens the pause. */
+#define TRACKED_PASS_MS 250
+
 struct sender {
 	const struct mirror_sender *config;
 	struct wire *wire;
 	struct catalog catalogs[MIRROR_VOLUMES_MAX];
 	struct series series[MIRROR_VOLUMES_MAX];
 	struct watch watches[MIRROR_VOLUMES_MAX];
+	struct marking_round tracker;
+	struct marking markings[MIRROR_VOLUMES_MAX];
 	bool may_move[MIRROR_VOLUMES_MAX];
 	size_t opened;
 	bool is_first;	  /* a copy is still empty */
@@ -50,6 +55,12 @@ recall(struct sender *s, size_t i, uint64_t stamp)
 	int r = catalog_open(&s->catalogs[i], c->catalogs[i],
 			     stamp - of_snapshot);
 
+	if (r > 0 && c->has_missed && s->catalogs[i].tracking.has_relied) {
+		catalog_fini(&s->catalogs[i]);
+		r = catalog_open(&s->catalogs[i], c->catalogs[i], 0);
+	}
+	s->markings[i] = (struct marking){ &s->tracker, &c->trackings[i],
+					   .state = s->catalogs[i].tracking };
 	return r < 0 ? catalog_fail(r, s->e)
 		     : r > 0 || is_known || c->ways[i] == MIRROR_AS_SNAPSHOT;
 }
@@ -85,6 +96,27 @@ scrub(struct sender *s, size_t i, struct copier_record q)
 	return recall(s, i, 0);
 }
 
+/* A move asks for all slices before it gives the source up. */
+static int
+audit(struct sender *s, size_t i, bool is_move)
+{
+	struct marking *t = &s->markings[i];
+	struct audit_config a = { s->config->data[i],
+				  .catalog = &s->catalogs[i] };
+
+	marking_update(t);
+	if ((is_move || t->config->verifies) &&
+	    (t->is_on || t->state.has_relied))
+		a.slices = write_audit_full(clock_mono_ms());
+	else if (t->state.has_relied && !s->config->is_local &&
+		 !s->config->is_last)
+		a.slices = write_audit_due(
+			t->state.audited_ms,
+			clock_mono_ms() + t->config->ahead_ms,
+			t->config->every_ms, a.catalog->rows.count);
+	return a.slices.count > 0 ? audit_run(t, a, s->e) : 0;
+}
+
 static int
 open_volume(struct sender *s)
 {
@@ -102,6 +134,11 @@ open_volume(struct sender *s)
 	s->is_first |= state.stamp == 0;
 	s->may_move[i] = state.may_move;
 	r = recall(s, i, state.stamp);
+	if (r > 0 && !has_snapshots(s, i)) {
+		const int audited = audit(s, i, state.len == SCRUB_SLICES);
+
+		r = audited < 0 ? audited : r;
+	}
 	if (r > 0 && state.len > 0)
 		r = scrub(s, i, state);
 	s->watches[i] =
@@ -122,12 +159,14 @@ begin(struct sender *s, size_t i, enum mirror_pass pass, uint64_t until_ms)
 	const int data = has_snapshots(s, i) ? s->series[i].taken.fd
 					     : s->config->data[i];
 
+	s->markings[i].load = (struct write_load){ 0 };
 	watch_ask(&s->watches[i], WATCH_LIST);
 	return capture_new(
 		&(struct capture_config){ data, &s->catalogs[i], s->wire, pass,
 					  s->config->settle_ms, until_ms,
 					  &s->watches[i], !has_snapshots(s, i),
-					  s->config->is_eager, s->may_move[i] },
+					  s->config->is_eager, s->may_move[i],
+					  &s->markings[i] },
 		s->e);
 }
 
@@ -140,6 +179,67 @@ send_by_catalog(struct sender *s, size_t i, enum mirror_pass pass,
 
 	capture_free(c);
 	return r;
+}
+
+/* The pass before has read the files in full, and has taken their marks. */
+static int
+audit_first(struct sender *s, size_t i)
+{
+	struct tracker_client *client = &s->tracker.client;
+	const struct audit_config a = { s->config->data[i], &s->catalogs[i],
+					write_audit_full(clock_mono_ms()),
+					.is_throttled = true };
+	const int r = s->markings[i].is_on && !client->answer.is_trusted
+			      ? audit_run(&s->markings[i], a, s->e)
+			      : 0;
+
+	if (r > 0) /* after a failure, it stays untrusted */
+		(void)tracker_ask(client, (struct tracker_question){
+						  .verb = TRACKER_PASSED });
+	return r < 0 ? r : 0;
+}
+
+static int
+send_live(struct sender *s, size_t i, enum mirror_pass pass,
+	  uint64_t *ret_changes)
+{
+	marking_update(&s->markings[i]);
+	return send_by_catalog(s, i, pass, ret_changes)
+		       ?: marking_check(&s->tracker, s->e)
+		       ?: *ret_changes > 0 ? audit_first(s, i) : 0;
+}
+
+static int
+answer_end(struct sender *s, size_t i, struct copier_record end)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const struct marking *t = &s->markings[i];
+	struct origin o;
+
+	origin_init(&o, s->config->data[i], 0, NULL);
+	if (has_snapshots(s, i)) {
+		end.method = SYNC_SNAPSHOTS;
+		end.reason = "the volume is on btrfs";
+	} else if (o.can_clone) {
+		end.method = SYNC_CLONES;
+		end.reason = "the file system can clone large files";
+	} else {
+		end.method = t->is_on && s->tracker.client.fd > 0 ? SYNC_TRACKED
+								  : SYNC_REREAD;
+		end.reason = marking_why(t, &a);
+	}
+	return answer(s, end);
+}
+
+/* Passes are repeated only while they get shorter. */
+static bool
+wants_pass(struct sender *s, struct marking *t, uint64_t took_ms)
+{
+	const bool has_begun = t->has_begun;
+
+	t->has_begun = false;
+	return has_begun || (t->is_on && took_ms > TRACKED_PASS_MS &&
+			     (s->pass_ms == 0 || took_ms < s->pass_ms / 4 * 3));
 }
 
 /* A snapshot before the pause writes the volume's changes to the disk. So it is
@@ -177,9 +277,10 @@ live_pass(struct sender *s, enum mirror_pass pass)
 			r = series_take(&s->series[i], false, s->e)
 				    ?: send_snapshot(s, i, &end.len);
 		else
-			r = send_by_catalog(s, i, pass, &end.len);
-		if (r == 0)
-			r = answer(s, end);
+			r = send_live(s, i, pass, &end.len);
+		end.wants_pass = wants_pass(s, &s->markings[i],
+					    clock_mono_ms() - began_ms);
+		r = r ?: answer_end(s, i, end);
 	}
 	s->pass_ms = clock_mono_ms() - began_ms;
 	return r;
@@ -208,9 +309,10 @@ least_pause_ms(struct sender *s)
 		return 0;
 	for (size_t i = 0; ms <= limit_ms && i < s->config->count; i++)
 		if (!has_snapshots(s, i))
-			ms += rehearse_pause(
-				s->config->data[i], &s->catalogs[i],
-				!s->watches[i].is_all, limit_ms - ms);
+			ms += rehearse_pause(s->config->data[i],
+					     &s->catalogs[i],
+					     !s->watches[i].is_all,
+					     &s->markings[i], limit_ms - ms);
 	return ms;
 }
 
@@ -249,12 +351,13 @@ paused_pass(struct sender *s)
 	if (resumed != 0)
 		r = resumed;
 	end.len = clock_mono_ms() - began_ms;
+	r = r ?: marking_check(&s->tracker, s->e);
 	for (size_t i = 0; i < count; i++) {
 		if (r == 0 && all[i] != NULL)
 			r = capture_finish(all[i], &changes);
 		else if (r == 0)
 			r = send_snapshot(s, i, &changes);
-		r = r ?: answer(s, end);
+		r = r ?: answer_end(s, i, end);
 		if (all[i] != NULL)
 			capture_free(all[i]);
 	}
@@ -268,6 +371,7 @@ commit_catalog(struct sender *s, size_t i, uint64_t stamp)
 {
 	struct catalog *l = &s->catalogs[i];
 
+	l->tracking = s->markings[i].state;
 	shadow_sweep(l, s->config->is_local);
 	if (catalog_commit(l, stamp) == 0 && !s->config->is_local &&
 	    (s->config->is_eager || l->rows.count >= WATCH_NAMES_MIN))
@@ -333,7 +437,16 @@ mirror_wants_watcher(int catalog, int data)
 	struct origin o;
 
 	origin_init(&o, data, 0, NULL);
-	return o.has_true_times && catalog_peek(catalog) >= WATCH_NAMES_MIN;
+	return o.has_true_times &&
+	       catalog_peek(catalog).rows >= WATCH_NAMES_MIN;
+}
+
+/* The volume may have grown since its last round. */
+bool
+mirror_may_need_tracker(int catalog)
+{
+	return catalog_peek(catalog).pieces >=
+	       WRITE_TRACKING_BYTES_MIN / 2 / PIECE_LEN_MAX;
 }
 
 int
@@ -344,6 +457,8 @@ mirror_send(const struct mirror_sender *config, struct err *e)
 
 	s->config = config;
 	s->wire = wire_new(&config->stream, "receiver");
+	s->tracker =
+		(struct marking_round){ config, .client.fd = config->tracker };
 	s->e = e;
 	r = serve(s);
 	if (r < 0)
@@ -352,6 +467,7 @@ mirror_send(const struct mirror_sender *config, struct err *e)
 		forget(s, i);
 		buf_fini(&s->watches[i].entries);
 	}
+	buf_fini(&s->tracker.client.bits);
 	wire_free(s->wire);
 	mem_free(s);
 	return r;

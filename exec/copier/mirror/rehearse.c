@@ -11,6 +11,7 @@
 struct rehearsal {
 	struct walk walk;
 	struct catalog *catalog;
+	const struct marking *marking;
 	bool is_watched;
 	uint64_t limit_ms, began_ms, reading_ms;
 	uint8_t buffer[PIECE_SPAN_MAX];
@@ -40,6 +41,16 @@ read_file(struct rehearsal *r, const struct walk_entry *n)
 	}
 }
 
+static bool
+is_tracked(const struct rehearsal *r, struct catalog_row row)
+{
+	struct catalog_file file;
+
+	return r->marking->is_on &&
+	       catalog_get_file(r->catalog, row, &file) == 0 &&
+	       tracker_knows(&r->marking->round->client, file.mark);
+}
+
 static int
 on_entry(struct walk *w, const struct walk_entry *n)
 {
@@ -48,14 +59,15 @@ on_entry(struct walk *w, const struct walk_entry *n)
 
 	if (catalog_get(r->catalog, n->path, &row) == 0 &&
 	    S_ISREG(n->inode.mode) && n->inode.links == 1 &&
-	    row.stamp != n->inode.stamp &&
+	    row.stamp != n->inode.stamp && !is_tracked(r, row) &&
 	    !(w->origin.can_clone && n->inode.size >= CLONE_BYTES_MIN))
 		read_file(r, n);
 	return took_ms(r) > r->limit_ms ? -ETIMEDOUT : 1;
 }
 
 uint64_t
-rehearse_pause(int data, struct catalog *l, bool is_watched, uint64_t limit_ms)
+rehearse_pause(int data, struct catalog *l, bool is_watched,
+	       const struct marking *marking, uint64_t limit_ms)
 {
 	struct rehearsal *r = mem_new(sizeof(*r));
 	struct err ignored; /* the pause will fail, too */
@@ -63,6 +75,7 @@ rehearse_pause(int data, struct catalog *l, bool is_watched, uint64_t limit_ms)
 
 	r->walk.entry = on_entry;
 	r->catalog = l;
+	r->marking = marking;
 	r->is_watched = is_watched;
 	r->limit_ms = limit_ms;
 	r->began_ms = clock_mono_ms();

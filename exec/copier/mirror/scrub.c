@@ -108,12 +108,24 @@ send_end(struct scrub *s, int code)
 				    s->walk.origin.e);
 }
 
+/* Until an audit has covered a tracked file, a difference may be a missed
+ * write, and is the audit's to find. */
+static bool
+awaits_audit(struct catalog *l, struct catalog_row row)
+{
+	struct catalog_file file;
+
+	return catalog_get_file(l, row, &file) == 0 &&
+	       !write_audit_has_covered(file.relied_ms, l->tracking.audited_ms);
+}
+
 /* The catalog says nothing about a file that was written since. This reads
  * through the page cache, which belongs to the tasks. */
 static bool
-is_damaged(struct scrub *s, const char *path, uint64_t stamp,
+is_damaged(struct scrub *s, const char *path, struct catalog_row row,
 	   struct bytes pieces)
 {
+	const uint64_t stamp = awaits_audit(s->catalog, row) ? 0 : row.stamp;
 	own_fd int fd = stamp != 0 ? origin_open(&s->walk.origin, path) : -1;
 
 	return fd >= 0 && origin_stamp(fd) == stamp &&
@@ -144,7 +156,7 @@ send_file(struct scrub *s, const char *path, struct catalog_row row,
 		if (r < 0)
 			return catalog_fail(r, e);
 		r = send_stripe(s, path, pieces.len / sizeof(struct piece));
-		if (is_damaged(s, path, row.stamp, pieces))
+		if (is_damaged(s, path, row, pieces))
 			distrust(s, path, slice);
 	}
 	return r;

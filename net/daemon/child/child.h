@@ -18,6 +18,7 @@ int child_tcp_api(int argc, char **argv);
 int child_volume_job(int argc, char **argv);
 int child_volume_sender(int argc, char **argv);
 int child_volume_tunnel(int argc, char **argv);
+int child_volume_tracker(int argc, char **argv);
 int child_volume_watcher(int argc, char **argv);
 
 #endif

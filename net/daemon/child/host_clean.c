@@ -18,6 +18,7 @@
 #include "net/overlay/overlay.h"
 #include "net/relay/relay.h"
 #include "net/daemon/child/child.h"
+#include "net/daemon/child/volume_link.h"
 #include "net/daemon/docker_socket.h"
 
 #define NETWORKS_MS 10000
@@ -93,6 +94,7 @@ clean(const char *run, struct err *e)
 				&ignored);
 	r = cleanup_all(run, runtime, e);
 	arena_fini(&a);
+	volume_stop_tracker(run);
 	egress_name(run, bridge);
 	if (r == 0)
 		r = relay_end(run, e);

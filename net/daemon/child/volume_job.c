@@ -3,20 +3,32 @@
  * (core/protocol/volume/volume_job.h) on ROOT/volumes.
  */
 #include <errno.h>
+#include <fcntl.h>
 #include <libgen.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "exec/copier/tracker/verdict.h"
 #include "exec/mount/folders.h"
 #include "exec/mount/foreign.h"
 #include "exec/mount/paths.h"
 #include "exec/mount/volumes_copies.h"
 #include "exec/mount/volumes_probe.h"
+#include "exec/os/fs.h"
 #include "exec/os/message.h"
 #include "net/daemon/child/child.h"
 #include "net/daemon/child/volume_link.h"
 
 #define NICE 19 /* the I/O scheduler also honours it */
+
+static const char *
+missed_write(const char *path, struct arena *a)
+{
+	own_fd int dir = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	const struct tracker_verdict v = verdict_read(dir);
+
+	return v.missed[0] != '\0' ? arena_strdup(a, v.missed) : NULL;
+}
 
 static int
 change(const char *dir, const struct volume_job *job, struct arena *a,
@@ -25,14 +37,17 @@ change(const char *dir, const struct volume_job *job, struct arena *a,
 	const int r = copies_change(dir, &job->orders, a, &ret->report, e);
 
 	foreign_list_volumes(a, &ret->report);
+	ret->report.missed_write = missed_write(dir, a);
 	ret->disk_failed = volumes_probe_read(dir, &ret->report, e) < 0;
 	return ret->disk_failed ? -EIO : r;
 }
 
 static int
-work(const char *dir, const struct volume_job *job, struct arena *a,
+work(char **argv, const struct volume_job *job, struct arena *a,
      struct volume_result *ret, struct err *e)
 {
+	const char *dir = argv[1], *run = argv[2];
+
 	switch (job->kind) {
 	case JOB_CHANGE:
 		return change(dir, job, a, ret, e);
@@ -50,7 +65,7 @@ work(const char *dir, const struct volume_job *job, struct arena *a,
 	case JOB_RECEIVE:
 	case JOB_STANDBY:
 	case JOB_STILL:
-		return volume_receive(dir, job, ret, e);
+		return volume_receive(dir, run, job, ret, e);
 	case JOB_FILL:
 		return volume_fill(dir, job, a, e);
 	default:
@@ -66,11 +81,11 @@ child_volume_job(int argc, char **argv)
 	struct arena a = { 0 };
 	struct err e;
 
-	if (argc != 2 ||
+	if (argc != 3 ||
 	    message_receive(MESSAGE_FD, &volume_job_type, &a, &job, &e) < 0)
 		return 2;
 	result.job = job.id;
-	if (work(argv[1], &job, &a, &result, &e) < 0) {
+	if (work(argv, &job, &a, &result, &e) < 0) {
 		result.err = e.msg;
 		result.reason = (uint64_t)e.reason;
 	}

@@ -10,6 +10,8 @@
 #ifndef NET_DAEMON_CHILD_VOLUME_LINK_H
 #define NET_DAEMON_CHILD_VOLUME_LINK_H
 
+#include <sys/types.h>
+
 #include "core/base/id.h"
 #include "core/protocol/volume.h"
 #include "core/protocol/volume/volume_job.h"
@@ -38,8 +40,9 @@ enum volume_verdict {
 };
 
 /* volume_receiver.c: does a job that is a round, and confines this process. */
-int volume_receive(const char *dir, const struct volume_job *job,
-		   struct volume_result *ret, struct err *e);
+int volume_receive(const char *dir, const char *run,
+		   const struct volume_job *job, struct volume_result *ret,
+		   struct err *e);
 
 /* volume_fill.c: does a JOB_FILL, and confines this process. */
 int volume_fill(const char *dir, const struct volume_job *job, struct arena *a,
@@ -47,13 +50,25 @@ int volume_fill(const char *dir, const struct volume_job *job, struct arena *a,
 
 /* volume_sender.c: serves one round of the orders of a JOB_STILL, and confines
  * this process. */
-int volume_send_still(const char *dir, const struct volume_orders *orders,
-		      struct stream *s);
+int volume_send_still(const char *dir, const char *run,
+		      const struct volume_orders *orders, struct stream *s);
 
 /* volume_watcher.c: returns a connection to the watcher whose socket is in dir,
  * or 0. With is_wanted, it starts a missing watcher, which ends with this
  * process's parent. */
 int volume_watch(int dir, int data, bool is_wanted);
+
+/* volume_tracker.c: connects to the node's tracker. dir is the directory of
+ * volumes. With may_start, a missing tracker is started at the first question.
+ */
+struct tracker_link {
+	int fd;	       /* 0: there is no tracker */
+	pid_t starter; /* a child process, if it is positive */
+};
+struct tracker_link volume_link_tracker(const char *run, int dir,
+					bool may_start);
+void volume_unlink_tracker(struct tracker_link link);
+void volume_stop_tracker(const char *run);
 
 /* volume_pause.c: the callbacks of struct mirror_sender. The shims have the
  * other end of CHILD_EXTRA. */

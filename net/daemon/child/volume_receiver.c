@@ -32,6 +32,7 @@
 #define UNANSWERED_MS 60000 /* by the source's kernel */
 
 struct round {
+	const char *run;
 	const struct volume_job *job;
 	const struct volume_order *o;
 	struct peer_client peer;
@@ -243,7 +244,8 @@ fork_sender(struct round *w, const char *dir, struct err *e)
 	(void)close(ends[pid != 0]);
 	if (pid == 0) {
 		(void)prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0);
-		_exit(volume_send_still(dir, &w->job->orders, &w->stream) < 0);
+		_exit(volume_send_still(dir, w->run, &w->job->orders,
+					&w->stream) < 0);
 	}
 	return 0;
 }
@@ -301,7 +303,8 @@ open_mirrors(struct round *w, const char *dir, struct mirror_receiver *c,
 }
 
 static void
-report_copy(struct round *w, size_t at, int dir, struct volume_report *to)
+report_copy(struct round *w, size_t at, int dir, const struct mirror_method *m,
+	    struct volume_report *to)
 {
 	struct arena *a = &w->arena;
 
@@ -314,7 +317,8 @@ report_copy(struct round *w, size_t at, int dir, struct volume_report *to)
 	else
 		*array_push(&to->standbys, a) = (struct standby_status){
 			w->o[at].id, .checked_at = scrub_checked_at(dir),
-			.damage = scrub_damage(dir, a)
+			.damage = scrub_damage(dir, a), .method = m->method,
+			.method_why = arena_strdup(a, m->why)
 		};
 }
 
@@ -357,17 +361,18 @@ run_mirror(struct round *w, const char *dir, struct volume_result *ret,
 	ret->is_at_rest = result.is_at_rest;
 	ret->was_repaired = result.was_repaired;
 	for (size_t i = 0; is_open && i < c.count; i++)
-		report_copy(w, i, c.dirs[i], &ret->report);
+		report_copy(w, i, c.dirs[i], &result.methods[i], &ret->report);
 	return r;
 }
 
 int
-volume_receive(const char *dir, const struct volume_job *job,
+volume_receive(const char *dir, const char *run, const struct volume_job *job,
 	       struct volume_result *ret, struct err *e)
 {
 	static struct round w; /* the process ends after it */
 	int r;
 
+	w.run = run;
 	w.job = job;
 	w.o = &job->orders.all.v[0];
 	w.had = arena_array(&w.arena, job->orders.all.count, sizeof(*w.had));

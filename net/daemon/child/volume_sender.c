@@ -5,15 +5,20 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/statfs.h>
 #include <unistd.h>
 
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/codec/fields.h"
 #include "core/protocol/volume/tracking.h"
+#include "core/protocol/volume/write_tracking.h"
 #include "exec/copier/mirror/mirror.h"
+#include "exec/copier/tracker/verdict.h"
 #include "exec/mount/lineage_file.h"
 #include "exec/mount/volumes_copies.h"
 #include "exec/mount/volumes_dir.h"
@@ -100,29 +105,43 @@ open_dir(const char *path, struct err *e)
 /* ---- a round ------------------------------------------------------------- */
 
 struct round {
-	const char *dir;
+	const char *dir, *run;
+	const struct volume_order *orders[MIRROR_VOLUMES_MAX];
 	const struct volume_orders *job;
 	struct stream *stream;
 	struct mirror_sender config;
+	struct tracker_link tracker;
 	struct pausing pausing;
 	struct buf descriptions[MIRROR_VOLUMES_MAX];
 	bool is_synced; /* a standby's round has ended without an error */
 	struct err e;
 };
 
+/* The node's next report then has the problem. */
+static void
+on_missed(void *ctx)
+{
+	(void)ctx;
+	(void)message_send(MESSAGE_FD, &volume_result_type,
+			   &(struct volume_result){ .kind = RESULT_STALE });
+}
+
 /* The process ends after it. */
 static struct round *
-round_new(const char *dir, const struct volume_orders *job, struct stream *s)
+round_new(const char *dir, const char *run, const struct volume_orders *job,
+	  struct stream *s)
 {
 	struct round *w = mem_new(sizeof(*w));
 
 	w->dir = dir;
+	w->run = run;
 	w->job = job;
 	w->stream = s;
 	w->config =
 		(struct mirror_sender){ .stream = { read_some, write_all, s },
 					.pause = volume_pause,
 					.resume = volume_resume,
+					.missed = on_missed,
 					.ctx = &w->pausing };
 	return w;
 }
@@ -182,6 +201,7 @@ add_volume(struct round *w, const struct volume_order *o, bool last,
 	const size_t i = w->config.count++;
 	struct arena *a = &w->pausing.arena;
 
+	w->orders[i] = arena_dup(a, o, sizeof(*o));
 	array_push(&w->pausing.names.facts, a)->name = o->name;
 	w->config.limit_ms = max_u64(w->config.limit_ms, o->pause_ms);
 	w->config.data[i] =
@@ -202,13 +222,59 @@ add_volume(struct round *w, const struct volume_order *o, bool last,
 	return w->config.catalogs[i];
 }
 
+/* The tracker watches the file system of the directory of volumes. */
+static bool
+is_on_ext4(int data, int dir)
+{
+	struct stat ours, theirs;
+	struct statfs fs;
+
+	return fstatfs(data, &fs) == 0 && fs.f_type == EXT4_SUPER_MAGIC &&
+	       fstat(data, &ours) == 0 && fstat(dir, &theirs) == 0 &&
+	       ours.st_dev == theirs.st_dev;
+}
+
+static void
+prepare_tracking(struct round *w)
+{
+	own_fd int dir = open_dir(w->dir, &w->e);
+	struct mirror_sender *c = &w->config;
+	bool is_wanted = false;
+
+	c->has_missed = verdict_read(dir).missed[0] != '\0';
+	for (size_t i = 0; i < c->count; i++) {
+		const struct volume_order *o = w->orders[i];
+
+		c->trackings[i] = (struct mirror_tracking){
+			o->name,
+			write_tracking_obstacle(o, is_on_ext4(c->data[i], dir),
+						c->has_missed),
+			write_tracking_budget_ms(o), o->every_ms,
+			.verifies = c->is_local &&
+				    volume_order_mirror(o) == COPY_STILL
+		};
+		is_wanted |= c->trackings[i].obstacle == NULL &&
+			     mirror_may_need_tracker(c->catalogs[i]);
+	}
+	if (is_wanted)
+		w->tracker = volume_link_tracker(w->run, dir,
+						 !c->is_local && !c->is_last);
+	else if (c->has_missed || !w->orders[0]->may_track)
+		volume_stop_tracker(w->run);
+	c->tracker = w->tracker.fd;
+}
+
 static int
 send_round(struct round *w, bool mirrors)
 {
 	const struct mirror_sender *c = &w->config;
-	int r = mirrors ? confine_mirror_sender(c->data, c->catalogs, c->count,
-						&w->e)
-			: confine_volume_sender(c->data[0], &w->e);
+	int r;
+
+	if (mirrors)
+		prepare_tracking(w);
+	r = mirrors ? confine_mirror_sender(c->data, c->catalogs, c->count,
+					    &w->e)
+		    : confine_volume_sender(c->data[0], &w->e);
 
 	if (r < 0)
 		return answer(w->stream, VOLUME_REFUSED, w->e.msg);
@@ -224,6 +290,7 @@ send_round(struct round *w, bool mirrors)
 						 .stream = c->stream },
 			&w->e);
 	r = mirror_send(c, &w->e);
+	volume_unlink_tracker(w->tracker);
 	w->is_synced = r == 0;
 	return r;
 }
@@ -267,10 +334,10 @@ serve(struct round *w)
 }
 
 int
-volume_send_still(const char *dir, const struct volume_orders *orders,
-		  struct stream *s)
+volume_send_still(const char *dir, const char *run,
+		  const struct volume_orders *orders, struct stream *s)
 {
-	struct round *w = round_new(dir, orders, s);
+	struct round *w = round_new(dir, run, orders, s);
 	int r = confine_close_dirs(-1, &w->e);
 
 	w->config.is_local = true;
@@ -300,12 +367,12 @@ child_volume_sender(int argc, char **argv)
 	struct arena a = { 0 };
 	struct err e;
 
-	if (argc != 2 || message_receive(MESSAGE_FD, &volume_orders_type, &a,
+	if (argc != 3 || message_receive(MESSAGE_FD, &volume_orders_type, &a,
 					 &offers, &e) < 0)
 		return 2;
 	(void)setsockopt(CHILD_OUT, SOL_SOCKET, SO_SNDBUFFORCE,
 			 &(int){ SOCKET_BYTES }, sizeof(int));
-	w = round_new(argv[1], &offers, &s);
+	w = round_new(argv[1], argv[2], &offers, &s);
 	/* The files that exit handlers need are out of reach. */
 	_exit(serve(w) < 0 || !w->is_synced);
 }

@@ -7,6 +7,7 @@
 #include "exec/copier/mirror/mirror.h"
 #include "exec/copier/mirror/watch.h"
 #include "exec/os/spawn.h"
+#include "exec/os/subvolume.h"
 #include "test/unit/exec/copier/two_hosts.h"
 
 #define SOURCE2 "a/two"
@@ -17,6 +18,8 @@ static void (*at_pause)(void), (*at_resume)(void);
 static uint64_t until_ms = UINT64_MAX, limit_ms;
 static enum volume_check checking;
 static bool has_rotted, is_eager, only_looks;
+/* Adds a tracker to the sender; may be NULL. */
+static void (*with_tracker)(struct mirror_sender *config);
 
 static uint64_t bytes_at_pause;
 
@@ -105,6 +108,8 @@ send_both(struct round *r, struct side *s)
 	if (is_eager)
 		config.watchers[0] =
 			watcher_of(config.catalogs[0], config.data[0]);
+	if (with_tracker != NULL)
+		with_tracker(&config);
 	if (!r->unconfined)
 		EQ(confine_mirror_sender(config.data, config.catalogs, 2,
 					 &s->e),

@@ -46,7 +46,8 @@ ask_sender(char *dir, const struct volume_orders *offers,
 		(void)dup2(link[1], CHILD_OUT);
 		close(order[0]);
 		close(link[0]);
-		_exit(child_volume_sender(2, (char *[]){ dir, dir, NULL }));
+		_exit(child_volume_sender(3,
+					  (char *[]){ dir, dir, dir, NULL }));
 	}
 	close(order[1]);
 	close(link[1]);
