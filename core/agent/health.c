@@ -11,6 +11,9 @@
 #define RETRIES 3
 
 #define QUICK_NS NS_PER_S
+/* The pause of an awaited container is this part of its age. */
+#define AWAITED_PART 4
+#define AWAITED_MIN_MS 100
 /* Quick probes end this long after the start period, even without a success. */
 #define QUICK_MAX_MS 600000
 
@@ -85,6 +88,17 @@ interval_ms(const struct health *h, uint64_t now_ms)
 	return ms(h->check.interval_ns);
 }
 
+/* An explicit start interval is obeyed, unless it equals the default. */
+static uint64_t
+quick_ms(const struct health *h, uint64_t now_ms)
+{
+	if (!h->is_awaited || h->quick_ms != ms(QUICK_NS))
+		return h->quick_ms;
+	return min_u64(h->quick_ms,
+		       max_u64(AWAITED_MIN_MS,
+			       (now_ms - h->started_ms) / AWAITED_PART));
+}
+
 static uint64_t
 pause_ms(const struct health *h, uint64_t now_ms)
 {
@@ -92,7 +106,7 @@ pause_ms(const struct health *h, uint64_t now_ms)
 	    now_ms - h->started_ms >=
 		    ms(h->check.start_period_ns) + QUICK_MAX_MS)
 		return interval_ms(h, now_ms);
-	return min_u64(h->quick_ms, interval_ms(h, now_ms));
+	return min_u64(quick_ms(h, now_ms), interval_ms(h, now_ms));
 }
 
 void
@@ -124,6 +138,13 @@ health_hurry(struct health *h, const struct healthcheck *spec,
 			      QUICK_NS));
 	h->count_ms = h->next_ms;
 	h->next_ms = now_ms + pause_ms(h, now_ms);
+}
+
+void
+health_await(struct health *h, uint64_t now_ms)
+{
+	h->is_awaited = true;
+	health_resume(h, now_ms);
 }
 
 bool

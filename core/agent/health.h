@@ -27,6 +27,7 @@ struct health {
 	/* See health_hurry(). Failures of probes before count_ms do not count.
 	 */
 	uint64_t quick_ms, count_ms;
+	bool is_awaited; /* see health_await() */
 };
 
 /* Merges the spec's check with the image's, which fills in what the spec leaves
@@ -50,6 +51,9 @@ void health_begin(struct health *h, const struct healthcheck *c,
  */
 void health_hurry(struct health *h, const struct healthcheck *spec,
 		  const struct healthcheck *image, uint64_t now_ms);
+/* Call it after health_hurry() if new connections wait for the container. The
+ * pauses between its first probes then grow from 100 ms to the usual second. */
+void health_await(struct health *h, uint64_t now_ms);
 /* If a probe is due, marks it as running with this ID, until health_result(),
  * and returns true. */
 bool health_due(struct health *h, uint64_t now_ms, uint64_t id);

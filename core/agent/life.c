@@ -406,10 +406,7 @@ life_runs(struct agent *a, struct local_task *lt, int64_t pid,
 	health_log_clear(&lt->health_log);
 	health_begin(&lt->health, &merged, a->now.mono_ms,
 		     age > 0 ? (uint64_t)(age / NS_PER_MS) : 0);
-	if (c != NULL &&
-	    kvs_get(&lt->task->service_labels, STACK_MEANING_LABEL) != NULL)
-		health_hurry(&lt->health, c->healthcheck, lt->r.image_check,
-			     a->now.mono_ms);
+	status_hurry_health(a, lt);
 	if (lt->r.frozen)
 		health_hold(&lt->health);
 	status_health(a, lt);

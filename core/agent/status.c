@@ -12,6 +12,7 @@
 #include "core/model/reason/old.h"
 #include "core/model/status.h"
 #include "core/protocol/host_check.h"
+#include "core/protocol/stack.h"
 
 /* Exit status of a shell, and of our init, for a missing command (POSIX). */
 #define EXIT_NOT_FOUND 127
@@ -50,6 +51,19 @@ status_container(struct local_task *lt)
 {
 	lt->r.container.container_id = lt->r.container_id;
 	lt->row_dirty = true;
+}
+
+void
+status_hurry_health(struct agent *a, struct local_task *lt)
+{
+	const struct container_spec *c = lt->task->spec.container;
+
+	if (c != NULL &&
+	    kvs_get(&lt->task->service_labels, STACK_MEANING_LABEL) != NULL)
+		health_hurry(&lt->health, c->healthcheck, lt->r.image_check,
+			     a->now.mono_ms);
+	if (view_holds(a->view, str_or(lt->task->service_id, "")))
+		health_await(&lt->health, a->now.mono_ms);
 }
 
 void

@@ -177,6 +177,23 @@ probe_until(struct health *h, enum health_state state, uint64_t good_ms,
 	return 0;
 }
 
+T(an_awaited_container_is_probed_sooner_and_fails_no_earlier)
+{
+	const struct healthcheck spec = { .test = { plain, 3 } };
+	const struct healthcheck c = health_merge(&spec, NULL);
+	struct health good, slow, bad;
+
+	health_begin(&good, &c, 0, 0);
+	health_hurry(&good, &spec, NULL, 0);
+	health_await(&good, 0);
+	slow = bad = good;
+	EQ(probe_until(&good, HEALTH_HEALTHY, 250, 100000), 300);
+	EQ(good.next_ms, 30300);
+	(void)probe_until(&slow, HEALTH_HEALTHY, UINT64_MAX, 10000);
+	EQ(slow.next_ms - slow.probe_ms, 1000);
+	OK(probe_until(&bad, HEALTH_UNHEALTHY, UINT64_MAX, 100000) >= 90000);
+}
+
 T(quick_probes_find_a_success_early_and_no_failure_earlier)
 {
 	static const struct {
