@@ -232,6 +232,8 @@ struct container_counts agent_count(const struct agent *a);
  * ID. */
 bool agent_is_on(const struct agent *a, const char *task_id,
 		 const char *network);
+/* Returns whether one of the task's networks has not reached this node yet. */
+bool agent_awaits_network(const struct agent *a, const char *task_id);
 /* Returns NULL if this node does not have the task. */
 const struct task_status *agent_status(const struct agent *a,
 				       const char *task_id);

@@ -55,6 +55,14 @@ plug_missing(const struct agent *a, const struct local_task *lt)
 	return NULL;
 }
 
+bool
+agent_awaits_network(const struct agent *a, const char *task_id)
+{
+	const struct local_task *lt = local_task_find(a, task_id);
+
+	return lt != NULL && lt->task != NULL && plug_missing(a, lt) != NULL;
+}
+
 static const char *
 first_address(const struct local_task *lt)
 {

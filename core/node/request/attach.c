@@ -224,7 +224,8 @@ step_container(struct node *n, struct attach *x)
 {
 	bool is_on = agent_is_on(n->agent, x->task_id, x->request.target);
 
-	if (is_on != (x->request.op == OP_NETWORK_CONNECT))
+	if (is_on != (x->request.op == OP_NETWORK_CONNECT) ||
+	    (is_on && agent_awaits_network(n->agent, x->task_id)))
 		return;
 	if (x->generation == 0)
 		x->generation = network_generation(n);
