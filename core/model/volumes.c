@@ -59,7 +59,8 @@ LOCAL_TYPE(volume_news, "VolumeNews",
 	STRING(from, "From", 3, 0),
 	TIME(as_of, "AsOf", 4, 0),
 	I64(lost_ns, "Lost", 5, OMIT),
-	ENUM(cause, "Cause", 6, OMIT, move_cause));
+	ENUM(cause, "Cause", 6, OMIT, move_cause),
+	U64(epoch, "Epoch", 7, OMIT));
 #undef THIS
 
 #define THIS struct volume_object

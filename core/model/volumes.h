@@ -96,6 +96,9 @@ struct volume_news {
 	int64_t as_of;	  /* PROMOTED: when that copy was left; or 0 */
 	int64_t lost_ns;  /* after a failover: the span of lost writes */
 	int cause;	  /* MOVED: enum move_cause, or 0 */
+	/* PROMOTED along with another volume: the epoch that the promoted copy
+	 * had. Otherwise 0. */
+	uint64_t epoch;
 };
 
 struct volume_object {

@@ -4,7 +4,9 @@
  */
 #include "core/api/problems/finders.h"
 #include "core/base/str.h"
+#include "core/base/time_text.h"
 #include "core/manager/homes/backed_up.h"
+#include "core/manager/homes/former.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/identity.h"
 #include "core/manager/homes/stay.h"
@@ -69,11 +71,36 @@ backup_advice(const struct search *s, const struct volume_object *o)
 		       : "";
 }
 
+/* Returns how to use the backup and the newest previous primary copy, the newer
+ * one first. A rollback with data turns the standbys into such copies. */
+static const char *
+copies_advice(const struct search *s, const struct volume_object *o)
+{
+	const struct backup_series *x = series_of_volume(s->env->state, o);
+	const struct volume_copy *c = former_newest(s->homes, o);
+	const char *backup = backup_advice(s, o), *host, *copy;
+	char age[TIME_TEXT_MAX];
+
+	if (c == NULL)
+		return backup;
+	host = problem_host_name(s, c->node_id);
+	duration_format(
+		(s->env->now.wall_ns - c->left_at) / NS_PER_S * NS_PER_S, age);
+	copy = arena_printf(s->a,
+			    "to use the copy on %s, as it was %s ago: swarm "
+			    "volume promote %s --on %s --epoch %llu; ",
+			    host, age, o->name, host,
+			    (unsigned long long)c->epoch);
+	return x != NULL && x->good_at > c->left_at
+		       ? arena_printf(s->a, "%s%s", backup, copy)
+		       : arena_printf(s->a, "%s%s", copy, backup);
+}
+
 const char *
-problem_going_on(const struct search *s, const struct volume_object *o)
+problem_failover_remedy(const struct search *s, const struct volume_object *o)
 {
 	return str_or(problem_standby_advice(s, o),
-		      arena_printf(s->a, "%s%s", backup_advice(s, o),
+		      arena_printf(s->a, "%s%s", copies_advice(s, o),
 				   abandoning(s, o)));
 }
 
@@ -98,7 +125,7 @@ find_data_away(const struct search *s, const void *object, struct problem *ret)
 		n != NULL ? "is down" : "was removed");
 	ret->remedy = arena_printf(
 		s->a, "start %s, or join it to the cluster again; %s",
-		o->hostname, problem_going_on(s, o));
+		o->hostname, problem_failover_remedy(s, o));
 	return true;
 }
 
@@ -119,7 +146,7 @@ find_data_missing(const struct search *s, const void *object,
 			     user->spec.name, o->hostname);
 	ret->remedy =
 		arena_printf(s->a, "mount its disk, or restore it there; %s",
-			     problem_going_on(s, o));
+			     problem_failover_remedy(s, o));
 	return true;
 }
 

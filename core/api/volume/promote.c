@@ -4,6 +4,7 @@
 #include "core/base/time_text.h"
 #include "core/manager/homes/backed_up.h"
 #include "core/manager/homes/dependents.h"
+#include "core/manager/homes/former.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/identity.h"
 #include "core/manager/homes/standbys.h"
@@ -89,7 +90,8 @@ promote_live(struct asked *q, const struct volume_object *o)
 }
 
 static const char *
-why_not_revived(struct asked *q, struct former f, const struct node_object *n)
+why_not_revived(struct asked *q, struct former_copy f,
+		const struct node_object *n)
 {
 	const struct volume_object *there =
 		homes_at(&q->v, q->name, n->head.id);
@@ -106,7 +108,7 @@ why_not_revived(struct asked *q, struct former f, const struct node_object *n)
 
 /* Returns false after a refusal. */
 static bool
-note_points(struct asked *q, struct former f)
+note_points(struct asked *q, struct former_copy f)
 {
 	const struct dependents all =
 		dependents_of(&q->v, place_of_former(f.o, f.copy),
@@ -128,39 +130,64 @@ note_points(struct asked *q, struct former f)
 	return q->c->ret->status == 0;
 }
 
-static void
-promote_former(struct asked *q, struct former f)
+/* Returns whether the copy has replaced a live one. */
+static bool
+revive(struct asked *q, struct former_copy f)
 {
 	const struct node_object *n = homes_node(&q->v, f.copy->node_id);
-	const char *why =
-		n != NULL ? why_not_revived(q, f, n) : "it was removed";
 	struct volume_object *to;
-	char age[TIME_TEXT_MAX];
+	const char *why;
+	bool has_loser;
 
+	q->name = f.o->name;
+	q->all = homes_named(&q->v, q->name);
+	why = n != NULL ? why_not_revived(q, f, n) : "it was removed";
 	if (why != NULL)
 		asked_refuse(
 			q, 409, "cannot use the copy of volume %s on %s: %s",
 			q->name, control_host(&q->v, f.copy->node_id), why);
 	if (why != NULL || !asked_may_begin(q, f.o, JOB_CHOICE))
-		return;
+		return false;
 	take_claims(q, f.o->head.id, n->head.id);
 	to = homes_edit(&q->v, f.o);
+	if (!note_points(q, f))
+		return false;
+	has_loser = volume_promote(to, n, f.copy->epoch, q->v.now.wall_ns);
+	to->claimed_at = q->v.now.wall_ns;
+	to->news.as_of = f.copy->left_at;
+	series_note_return(&q->v, to, f.copy->epoch);
+	return has_loser;
+}
+
+/* Switching only one volume of a group would leave its tasks without a node, or
+ * combine data from two points in time. */
+static void
+promote_former(struct asked *q, struct former f)
+{
+	const struct former_copies group =
+		former_group(&q->v, (struct former_copy){ f.o, f.copy });
+	char age[TIME_TEXT_MAX];
+
 	duration_format((q->v.now.wall_ns - f.copy->left_at) / NS_PER_S *
 				NS_PER_S,
 			age);
 	q->text = arena_printf(
 		q->c->a, "services now use volume %s of %s, as it was %s ago",
-		q->name, node_name(n), age);
-	if (!note_points(q, f))
-		return;
-	if (volume_promote(to, n, f.copy->epoch, q->v.now.wall_ns))
+		q->name, control_host(&q->v, f.copy->node_id), age);
+	if (revive(q, group.v[0]))
 		q->text = arena_printf(q->c->a,
 				       "%s; anything written since then stays "
 				       "on %s, in the previous primary copy",
-				       q->text, to->news.from);
-	to->claimed_at = q->v.now.wall_ns;
-	to->news.as_of = f.copy->left_at;
-	series_note_return(&q->v, to, f.copy->epoch);
+				       q->text, f.o->hostname);
+	for (uint32_t i = 1; i < group.count && q->c->ret->status == 0; i++) {
+		q->text = arena_printf(
+			q->c->a,
+			"%s; volume %s is switched to the same point in time",
+			q->text, group.v[i].o->name);
+		(void)revive(q, group.v[i]);
+		((struct volume_object *)homes_edit(&q->v, group.v[i].o))
+			->news.epoch = group.v[i].copy->epoch;
+	}
 }
 
 /* Leaves out the volumes of which the newest standby of o has no state. Their
@@ -293,7 +320,7 @@ refuse_promotion(struct asked *q)
 	else if (str_empty(q->on))
 		asked_refuse(q, 400,
 			     "%s has no standby: use --on to specify the node "
-			     "whose copy to use",
+			     "whose copy to use (see \"swarm volume ls\")",
 			     stay_word(q->name, q->c->a));
 	else
 		asked_refuse(q, 404, "node %.255s has no copy of %s", q->on,
@@ -310,6 +337,36 @@ is_awaited(struct asked *q)
 		    claims_current(&q->v, q->all.v[i]) != NULL)
 			return true;
 	return false;
+}
+
+/* Returns whether the copy that --epoch names is already live, because it was
+ * promoted along with another volume. */
+static bool
+is_promoted(struct asked *q)
+{
+	uint64_t epoch;
+
+	if (!str_to_u64(request_query(q->c->r, "epoch"), &epoch))
+		return false;
+	for (uint32_t i = 0; i < q->all.count; i++) {
+		const struct volume_object *o = q->all.v[i];
+
+		if (epoch != 0 && o->news.epoch == epoch &&
+		    !str_empty(o->node_id) && o->claims.count > 0 &&
+		    asked_is_on(q, o->node_id, o->hostname) &&
+		    !homes_is_missing(&q->v, o) && !identity_is_wrong(&q->v, o))
+			return true;
+	}
+	return false;
+}
+
+/* A user who promotes each volume of a group means the copy that has just
+ * become live, not the other one that remains on that node. */
+static bool
+is_ambiguous(struct former f)
+{
+	return f.count == 1 && f.o->news.epoch != 0 &&
+	       str_eq(f.o->node_id, f.copy->node_id);
 }
 
 /* A live volume takes precedence over a former copy, unless all services that
@@ -331,6 +388,12 @@ promote(struct asked *q)
 		      (f.count == 0 || o->claims.count == 0 || is_awaited(q)))))
 			live = o;
 	}
+	if (names_epoch && f.count == 0 && is_promoted(q)) {
+		q->text = arena_printf(
+			q->c->a, "services already use that copy of volume %s",
+			q->name);
+		return;
+	}
 	/* The named host may also have the standby of a namesake. */
 	if (!names_epoch &&
 	    (str_empty(q->on) || live == NULL ||
@@ -342,6 +405,13 @@ promote(struct asked *q)
 		refuse_promotion(q);
 	else if (live != NULL)
 		promote_live(q, live);
+	else if (!names_epoch && is_ambiguous(f))
+		asked_refuse(q, 409,
+			     "volume %s was already switched to %s along with "
+			     "another volume: to use its other copy there, add "
+			     "--epoch %llu",
+			     q->name, f.o->hostname,
+			     (unsigned long long)f.copy->epoch);
 	else if (asked_is_one(q, f))
 		promote_former(q, f);
 }

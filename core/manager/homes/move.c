@@ -16,6 +16,8 @@
 
 #define MOVES_FROM_MAX 2 /* concurrent automatic moves per source node */
 #define LOOK_MS 5000	 /* retry interval while no target is found */
+/* A switchover is urgent, and free space on a target triggers no step. */
+#define SWITCH_LOOK_MS 1000
 /* Until a failed move is tried again. It doubles, since each try may stop the
  * tasks for a moment. */
 #define RETRY_NS (15 * NS_PER_S)
@@ -109,7 +111,7 @@ is_ready(const struct volume_report *r, const struct volume_move *m,
 }
 
 static int64_t
-patience_end(const struct volume_move *m)
+wait_deadline(const struct volume_move *m)
 {
 	return m->head.created_at + (m->cause == MOVE_FOR_SHUTDOWN
 					     ? STATELESS_AT_SHUTDOWN_NS
@@ -124,7 +126,7 @@ may_stop(struct homes_view *v, const struct volume_move *m,
 {
 	const struct volume_report *r = homes_report(v, m->to);
 
-	if (v->now.wall_ns < patience_end(m) &&
+	if (v->now.wall_ns < wait_deadline(m) &&
 	    m->head.created_at <= v->now.wall_ns &&
 	    drain_has_routed_leavers(v, c->from))
 		return false;
@@ -176,9 +178,12 @@ leave_source(const struct homes_view *v, const struct volume_move *m,
 	struct volume_copy *c =
 		volume_add_copy(o, m->from, o->epoch, v->now.wall_ns);
 
-	o->news =
-		(struct volume_news){ VOLUME_MOVED, v->now.wall_ns, o->hostname,
-				      m->as_of,	    m->lost_ns,	    m->cause };
+	o->news = (struct volume_news){ .turn = VOLUME_MOVED,
+					.at = v->now.wall_ns,
+					.from = o->hostname,
+					.as_of = m->as_of,
+					.lost_ns = m->lost_ns,
+					.cause = m->cause };
 	if (m->way == MOVE_TAKEOVER)
 		takeover_note(m, o, c);
 	else if (m->skips_check)
@@ -259,8 +264,8 @@ set_phase(struct homes_view *v, const struct volume_move *m,
 
 /* Returns why a move that still copies has lost its purpose, or NULL. */
 static const char *
-in_vain(struct homes_view *v, const struct volume_move *m,
-	const struct cargo *c)
+why_pointless(struct homes_view *v, const struct volume_move *m,
+	      const struct cargo *c)
 {
 	const struct node_object *to = homes_node(v, m->to);
 
@@ -288,7 +293,7 @@ advance(struct homes_view *v, const struct volume_move *m)
 {
 	struct cargo c = { 0 };
 	const char *why = trouble_of(v, m, &c);
-	bool goes_on;
+	bool continues;
 
 	if (why == NULL && m->way == MOVE_TAKEOVER) {
 		if (takeover_advance(v, m))
@@ -296,19 +301,20 @@ advance(struct homes_view *v, const struct volume_move *m)
 		return;
 	}
 	if (why == NULL && m->phase == MOVE_COPYING)
-		why = in_vain(v, m, &c);
+		why = why_pointless(v, m, &c);
 	if (why != NULL) {
 		move_fail(v, m, why);
 		return;
 	}
 	if (homes_report(v, m->from) == NULL || homes_report(v, m->to) == NULL)
 		return;
-	goes_on = m->phase == MOVE_COPYING
-			  ? may_stop(v, m, &c) &&
-				    cargo_awaits(v, &c, JOB_SWITCH) == NULL
-			  : move_has_arrived(v, m);
+	continues = m->phase == MOVE_COPYING
+			    ? may_stop(v, m, &c) &&
+				      cargo_awaits(v, &c, JOB_SWITCH) == NULL
+			    : move_has_arrived(v, m);
 	why = cargo_obstacle(v, &c);
-	if (why == NULL && (goes_on || cargo_namesake(v, &c, m->to) != NULL)) {
+	if (why == NULL &&
+	    (continues || cargo_namesake(v, &c, m->to) != NULL)) {
 		why = cargo_refusal(v, &c, homes_node(v, m->to));
 		if (why != NULL)
 			why = arena_printf(&v->arena, "%s cannot take it: %s",
@@ -317,9 +323,9 @@ advance(struct homes_view *v, const struct volume_move *m)
 	}
 	if (why != NULL) {
 		move_fail(v, m, why);
-	} else if (goes_on && m->phase == MOVE_COPYING) {
+	} else if (continues && m->phase == MOVE_COPYING) {
 		set_phase(v, m, MOVE_STOPPING);
-	} else if (goes_on) {
+	} else if (continues) {
 		commit(v, m);
 	}
 }
@@ -343,8 +349,8 @@ step_move(struct controllers *ctl, struct homes_view *v,
 	  const struct volume_move *m)
 {
 	ctl->homes.watches_tasks |= move_is_active(m);
-	if (m->phase == MOVE_COPYING && v->now.wall_ns < patience_end(m))
-		homes_wake_at(ctl, v->now, patience_end(m));
+	if (m->phase == MOVE_COPYING && v->now.wall_ns < wait_deadline(m))
+		homes_wake_at(ctl, v->now, wait_deadline(m));
 	if (m->phase == MOVE_COMMITTED) {
 		if (!follow_commit(v, m))
 			move_end(homes_edit(v, m), NULL, v->now.wall_ns);
@@ -566,7 +572,7 @@ switch_over(struct mover *w, const struct cargo *part)
 
 	if (!switchover_find(v, part, &x))
 		return false;
-	homes_wake_in(w->m, LOOK_MS);
+	homes_wake_in(w->m, SWITCH_LOOK_MS);
 	last = move_last_of(v, x.group.id);
 	failed = last != NULL && last->phase == MOVE_FAILED &&
 		 last->cause == (int)x.cause;

@@ -267,7 +267,12 @@ remove_former(struct cli *cli, const struct parsed *p, const char *name,
 				 flag_str(p, "epoch"), "deleted",
 				 flag_bool(p, "deleted") ? "1" : NULL, NULL),
 			NULL, &body, e);
+	json_t *answer = json_loadb(buf_cstr(&body), body.len, 0, NULL);
 
+	if (r == 0 && *tree_str(answer, "Message") != '\0')
+		fprintf(cli->err, "%s\n",
+			cli_clean(&cli->arena, tree_str(answer, "Message")));
+	json_decref(answer);
 	return r == -ENOENT && flag_bool(p, "force") ? 0 : r;
 }
 

@@ -71,6 +71,24 @@ catches_up(const struct turns *t, const struct volume_object *o)
 	return str_eq(t->gone_id, o->head.id) && o->epoch <= t->gone_epoch;
 }
 
+/* Returns whether o was switched back together with a volume that the user has
+ * promoted. */
+static bool
+joins_promotion(const struct entry *e, const struct volume_object *o)
+{
+	for (size_t i = 0; i < e->all->count; i++) {
+		const struct volume_object *x = e->all->v[i].after;
+
+		if (e->all->v[i].type == OBJECT_VOLUME && x != NULL &&
+		    x->news.turn == VOLUME_PROMOTED && o->news.as_of != 0 &&
+		    x->news.as_of == o->news.as_of &&
+		    str_eq(x->node_id, o->node_id) &&
+		    rules_turns(e->w, x->name)->promotes > 0)
+			return true;
+	}
+	return false;
+}
+
 static void
 check_news(const struct entry *e, const struct volume_object *o)
 {
@@ -83,7 +101,9 @@ check_news(const struct entry *e, const struct volume_object *o)
 	else if (o->news.turn == VOLUME_ABANDONED)
 		use_word(e, o, t->abandons > 0);
 	else if (o->news.turn == VOLUME_PROMOTED)
-		use_word(e, o, t->promotes > 0 || catches_up(t, o));
+		use_word(e, o,
+			 t->promotes > 0 || catches_up(t, o) ||
+				 joins_promotion(e, o));
 }
 
 /* A host that has joined again is another node with the same disk. */

@@ -30,7 +30,8 @@
 	"{\"Name\":\"" name "\",\"Services\":[" services "]}"
 #define SHOP_DB(env) SERVICE("shop", "db", "shop_data", PROTECTED, env)
 #define SHOP(env) STACK("shop", SHOP_DB(env))
-#define SAVE "{\"Verb\":\"backup\",\"Volume\":\"shop_data\"}"
+#define SAVE_OF(name) "{\"Verb\":\"backup\",\"Volume\":\"" name "\"}"
+#define SAVE SAVE_OF("shop_data")
 #define RESTORE "{\"Verb\":\"restore\",\"Volume\":\"shop_data\"}"
 
 struct shop_host {

@@ -1,0 +1,200 @@
+/* former_test.c - switching back to previous primary copies, and the advice to
+ * do so. */
+#include "core/history/history.h"
+#include "test/unit/core/point/shop.h"
+
+#define DB(labels) SERVICE("site", "db", "rows", labels, "1")
+#define WEB(labels) SERVICE("site", "web", "files", labels, "1")
+#define MOUNT(name)                                                            \
+	"{\"Type\":\"volume\",\"Source\":\"" name "\",\"Target\":\"/" name "\"}"
+#define APP                                                                    \
+	"{\"Spec\":{\"Name\":\"site_db\",\"Labels\":{\"" STACK_LABEL           \
+	"\":\"site\"},\"TaskTemplate\":{\"ContainerSpec\":{\"Image\":\"x\","   \
+	"\"Mounts\":[" MOUNT("rows") "," MOUNT("files") "]}}}}"
+#define HAS(text, part)                                                        \
+	EQ_STR(strstr(text, part) != NULL ? (part) : (text), part)
+
+static const char *
+home(struct shop *s, const char *name)
+{
+	return arena_strdup(&s->arena, shop_volume(s, name)->node_id);
+}
+
+static const char *
+promotion(struct shop *s, const char *name, const char *on, uint64_t epoch)
+{
+	return arena_printf(
+		&s->arena,
+		"POST /swarm/volumes/promote?name=%s&on=%s&epoch=%llu", name,
+		on, (unsigned long long)epoch);
+}
+
+static void
+bring_back(struct shop *s, const char *node_id)
+{
+	struct node_object *n = ct_node(&s->c, node_id);
+
+	n->status.state = NODE_READY;
+	shop_host(s, node_id)->is_down = false;
+	ct_node_put(&s->c, n);
+	shop_run(s);
+}
+
+/* Returns the node that had both volumes before they failed over. */
+static const char *
+fail_over(struct shop *s)
+{
+	const char *from;
+
+	shop_open(s);
+	shop_do(s, "POST /stacks/site/deploy",
+		STACK("site", DB(PROTECTED) "," WEB(PROTECTED)));
+	from = home(s, "rows");
+	shop_lose(s, from);
+	shop_run(s);
+	shop_do(s, "POST /swarm/volumes/promote?name=rows", NULL);
+	OK(!str_eq(home(s, "files"), from));
+	bring_back(s, from);
+	return from;
+}
+
+T(volumes_that_failed_over_together_switch_back_together)
+{
+	owned(shop_close) struct shop s;
+	const char *from = fail_over(&s), *to = home(&s, "files");
+	const uint64_t epoch = shop_volume(&s, "files")->epoch;
+
+	shop_do(&s, promotion(&s, "rows", from, 1), NULL);
+	HAS(s.answer, "volume files is switched to the same point in time");
+	EQ_STR(home(&s, "rows"), from);
+	EQ_STR(home(&s, "files"), from);
+	OK(volume_copy_on(shop_volume(&s, "files"), to, epoch) != NULL);
+}
+
+T(a_script_may_still_promote_each_volume_of_a_group)
+{
+	owned(shop_close) struct shop s;
+	const char *from = fail_over(&s);
+	uint64_t epoch;
+
+	shop_do(&s, promotion(&s, "rows", from, 1), NULL);
+	epoch = shop_volume(&s, "files")->epoch;
+	shop_do(&s, promotion(&s, "files", from, 1), NULL);
+	shop_do(&s,
+		arena_printf(&s.arena,
+			     "POST /swarm/volumes/promote?name=files&on=%s",
+			     from),
+		NULL);
+	EQ(shop_volume(&s, "files")->epoch, epoch);
+	EQ(shop_ask(&s, promotion(&s, "files", from, 99), NULL), 404);
+}
+
+T(promoting_each_volume_does_not_switch_one_to_an_older_copy)
+{
+	owned(shop_close) struct shop s;
+	const char *from = fail_over(&s);
+	struct volume_object *o;
+
+	shop_do(&s, promotion(&s, "rows", from, 1), NULL);
+	o = object_clone(shop_volume(&s, "files"));
+	(void)volume_add_copy(o, from, 77, WALL_START);
+	ct_put(&s.c, o, TX_ANY);
+	*array_push(&shop_host(&s, from)->facts,
+		    &s.arena) = (struct volume_fact){
+		COPY_FORMER, "files",
+		arena_strdup(&s.arena, shop_volume(&s, "files")->head.id), 77,
+		.kind = VOLUME_PLAIN
+	};
+	shop_run(&s);
+	EQ(shop_ask(&s,
+		    arena_printf(&s.arena,
+				 "POST /swarm/volumes/promote?name=files&on=%s",
+				 from),
+		    NULL),
+	   409);
+	HAS(s.answer, "--epoch 77");
+	shop_do(&s, promotion(&s, "files", from, 77), NULL);
+}
+
+T(a_copy_from_another_instant_is_not_switched)
+{
+	owned(shop_close) struct shop s;
+	const char *from = fail_over(&s), *to = home(&s, "files");
+	struct volume_object *o = object_clone(shop_volume(&s, "files"));
+
+	volume_copy_on(o, from, 1)->left_at -= NS_PER_S;
+	ct_put(&s.c, o, TX_ANY);
+	shop_do(&s, promotion(&s, "rows", from, 1), NULL);
+	EQ_STR(home(&s, "rows"), from);
+	EQ_STR(home(&s, "files"), to);
+}
+
+T(the_volumes_of_one_task_switch_back_together_without_standbys)
+{
+	owned(shop_close) struct shop s;
+	const char *from;
+
+	shop_open(&s);
+	shop_do(&s, "POST /stacks/site/deploy", STACK("site", APP));
+	from = home(&s, "rows");
+	shop_do(&s,
+		arena_printf(&s.arena,
+			     "POST /swarm/volumes/move?name=rows&to=%s",
+			     str_eq(from, "node1") ? "node2" : "node1"),
+		NULL);
+	OK(!str_eq(home(&s, "files"), from));
+	shop_do(&s, promotion(&s, "rows", from, 1), NULL);
+	EQ_STR(home(&s, "files"), from);
+}
+
+/* Loses the primary node after the commit of a rollback, before the restored
+ * copy is live. Returns the node of the standby. */
+static const char *
+interrupt_rollback(struct shop *s)
+{
+	const char *from, *standby;
+	uint64_t epoch;
+
+	shop_open(s);
+	shop_do(s, "POST /stacks/site/deploy", STACK("site", DB(PROTECTED)));
+	shop_do(s, "POST /stacks/site/points", NULL);
+	from = home(s, "rows");
+	epoch = shop_volume(s, "rows")->epoch;
+	standby =
+		shop_host(s, shop_volume(s, "rows")->standbys.v[0].node_id)->id;
+	OK(shop_ask(s, "POST /stacks/site/restore?to=1.1", NULL) < 400);
+	for (int i = 0; i < ROUNDS && shop_volume(s, "rows")->epoch == epoch;
+	     i++)
+		shop_round(s);
+	EQ(shop_volume(s, "rows")->state, VOLUME_ARRIVING);
+	shop_lose(s, from);
+	shop_run(s);
+	return standby;
+}
+
+T(a_surviving_copy_is_offered_before_empty_volumes)
+{
+	owned(shop_close) struct shop s;
+	const char *standby = interrupt_rollback(&s);
+	const char *remedy = shop_problem(&s, "host-down")->remedy;
+
+	HAS(remedy, arena_printf(&s.arena,
+				 "swarm volume promote rows --on %s --epoch 1",
+				 standby));
+	OK(strstr(remedy, "volume promote") < strstr(remedy, "volume abandon"));
+	shop_lose(&s, standby);
+	shop_run(&s);
+	OK(strstr(shop_problem(&s, "host-down")->remedy, "--epoch") == NULL);
+}
+
+T(a_rollback_whose_data_was_lost_is_recorded_as_failed)
+{
+	owned(shop_close) struct shop s;
+	const char *standby = interrupt_rollback(&s);
+	struct entries all;
+
+	shop_do(&s, promotion(&s, "rows", standby, 1), NULL);
+	all = history_entries(s.c.state, "site", &s.arena);
+	EQ(all.v[all.count - 1]->result, ENTRY_FAILED);
+	HAS(all.v[all.count - 1]->why, "the new copy of volume rows was lost");
+}
