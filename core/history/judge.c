@@ -107,7 +107,7 @@ judge_changed(struct controllers *m, const struct change *c)
 	return c->type == OBJECT_ENTRY ||
 	       (j->is_busy &&
 		(c->type == OBJECT_TASK || c->type == OBJECT_SERVICE ||
-		 c->type == OBJECT_NODE));
+		 c->type == OBJECT_NODE || c->type == OBJECT_FILL));
 }
 
 void

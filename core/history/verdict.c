@@ -13,6 +13,7 @@
 #include "core/manager/update/revision.h"
 #include "core/model/drill.h"
 #include "core/model/naming.h"
+#include "core/model/point.h"
 #include "core/model/stack/protect.h"
 #include "core/model/status.h"
 
@@ -589,6 +590,17 @@ fail(struct trial *t, const struct subject *x)
 			 : arena_printf(t->a, "%s: %s", name, x->why));
 }
 
+/* A rollback with data commits before its copies are live. If one of them is
+ * then lost, the tasks may start on other data. */
+static void
+check_data(struct trial *t)
+{
+	state_each (struct fill, f, t->env->state, OBJECT_FILL)
+		if (f->entry == t->e->number && str_eq(f->stack, t->e->stack) &&
+		    !str_empty(f->err))
+			conclude(t, ENTRY_FAILED, f->err);
+}
+
 static struct entry_verdict
 try_entry(struct trial *t)
 {
@@ -596,6 +608,7 @@ try_entry(struct trial *t)
 	bool rolls_out = false;
 
 	t->ret.result = ENTRY_RUNNING;
+	check_data(t);
 	add_subjects(t);
 	for (uint32_t i = 0; i < t->all.count; i++)
 		rolls_out |= is_rolling_out(t, &t->all.v[i]);

@@ -410,7 +410,7 @@ fill_hold(const struct state *state, const struct service *s, struct arena *a)
 	state_each (struct fill, f, state, OBJECT_FILL) {
 		if (stack == NULL || !str_eq(f->stack, stack) || !holds(f))
 			continue;
-		if (str_empty(f->err) || f->purpose == FILL_CARRY)
+		if (str_empty(f->err) || f->purpose != FILL_PREVIEW)
 			return why_new(a, REASON_AWAITS_DATA,
 				       "waiting for a copy of data: restoring "
 				       "from a restore point");

@@ -10,6 +10,11 @@
 #define WITH_UPLOADS(labels)                                                   \
 	STACK("shop",                                                          \
 	      SHOP_DB("1") "," SERVICE("shop", "web", "shop_up", labels, "1"))
+#define BACKED_UP "\"swarm.backup\":\"@yearly\""
+#define BLOG_PART(name, volume) SERVICE("blog", name, volume, BACKED_UP, "1")
+#define BLOG                                                                   \
+	STACK("blog",                                                          \
+	      BLOG_PART("db", "blog_data") "," BLOG_PART("web", "blog_up"))
 #define SAYS(s, part)                                                          \
 	EQ_STR(strstr((s)->answer, part) != NULL ? (part) : (s)->answer, part)
 
@@ -174,6 +179,29 @@ T(a_drill_needs_a_backup_of_each_volume_and_one_command_makes_all)
 	OK(d->good_at != 0 && str_empty(d->err) && d->notes.count == 0);
 }
 
+T(a_drill_whose_host_leaves_is_no_problem)
+{
+	for (int is_planned = 0; is_planned < 2; is_planned++) {
+		owned(shop_close) struct shop s;
+		const struct drill *d;
+		struct node_object *n;
+
+		shop_open(&s);
+		s.holds_starts = true;
+		shop_do(&s, DRILL, NULL);
+		n = ct_node(&s.c, shop_volume(&s, "shop_data")->node_id);
+		n->spec.availability = is_planned ? NODE_DRAIN : NODE_ACTIVE;
+		n->status.state = is_planned ? NODE_READY : NODE_DOWN;
+		ct_node_put(&s.c, n);
+		s.holds_starts = false;
+		shop_run(&s);
+		d = state_at(s.c.state, OBJECT_DRILL, 0);
+		OK(d->phase >= DRILL_REMOVING && d->good_at == 0);
+		OK(str_starts(d->err, "it was interrupted"));
+		OK(shop_problem(&s, "drill-failed") == NULL);
+	}
+}
+
 T(a_volume_that_declines_backups_is_left_out)
 {
 	owned(shop_close) struct shop s;
@@ -333,6 +361,12 @@ hold(struct shop *s)
 
 	c->held_since = s->c.now.wall_ns;
 	ct_put(&s->c, c, TX_ANY);
+}
+
+static void
+burn_and_hold(struct shop *s)
+{
+	hold(s);
 	shop_lose(s, shop_volume(s, "shop_data")->standbys.v[0].node_id);
 	shop_lose(s, shop_volume(s, "shop_data")->node_id);
 }
@@ -359,6 +393,64 @@ T(a_restored_cluster_does_not_bring_back_what_a_rollback_undid)
 	shop_do(&s, "POST /backups/jobs", RESTORE_NAMED);
 	OK(shop_volume(&s, "shop_data")->epoch > epoch);
 	OK(shop_problem(&s, "restore-pending") == NULL);
+}
+
+T(the_state_is_saved_after_each_rollback_of_a_stack)
+{
+	const char *const requests[] = { "POST /stacks/shop/rollback",
+					 ROLLBACK };
+
+	for (size_t i = 0; i < ARRAY_LEN(requests); i++) {
+		owned(shop_close) struct shop s;
+		int64_t asked_at;
+
+		shop_open(&s);
+		shop_do(&s, "POST /stacks/shop/deploy", SHOP("2"));
+		for (int k = 0; k < 4; k++)
+			shop_run(&s);
+		asked_at = s.c.now.wall_ns;
+		shop_do(&s, requests[i], NULL);
+		for (int k = 0; k < 4; k++)
+			shop_run(&s);
+		OK(state_saved_at(&s) > asked_at);
+		asked_at = state_saved_at(&s);
+		for (int k = 0; k < 4; k++)
+			shop_run(&s);
+		EQ(state_saved_at(&s), asked_at);
+	}
+}
+
+/* Sets the availability of all nodes but the first. */
+static void
+set_others(struct shop *s, int availability)
+{
+	for (int i = 1; i < HOSTS; i++) {
+		struct node_object *n = ct_node(&s->c, s->hosts[i].id);
+
+		n->spec.availability = availability;
+		ct_node_put(&s->c, n);
+	}
+}
+
+T(a_restore_keeps_the_volumes_of_a_stack_on_one_node)
+{
+	owned(shop_close) struct shop s;
+	const char *lost;
+
+	shop_open(&s);
+	set_others(&s, NODE_PAUSE);
+	shop_do(&s, "POST /stacks/blog/deploy", BLOG);
+	set_others(&s, NODE_ACTIVE);
+	shop_do(&s, "POST /backups/jobs", SAVE_OF("blog_data"));
+	shop_do(&s, "POST /backups/jobs", SAVE_OF("blog_up"));
+	lost = arena_strdup(&s.arena, shop_volume(&s, "blog_data")->node_id);
+	EQ_STR(shop_volume(&s, "blog_up")->node_id, lost);
+	hold(&s);
+	shop_lose(&s, lost);
+	shop_do(&s, "DELETE /swarm/hold", NULL);
+	OK(!str_eq(shop_volume(&s, "blog_data")->node_id, lost));
+	EQ_STR(shop_volume(&s, "blog_up")->node_id,
+	       shop_volume(&s, "blog_data")->node_id);
 }
 
 T(a_restore_that_has_waited_for_a_rollback_does_not_undo_it)
