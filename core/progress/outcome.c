@@ -192,6 +192,22 @@ why_waiting(const struct service *s, const struct task *t, struct arena *a)
 	return NULL;
 }
 
+/* Returns whether a drain or the loss of its node has stopped the task of a job
+ * that is never restarted. */
+static bool
+was_displaced(const struct group *g)
+{
+	const struct task *t = &g->v[0];
+
+	for (uint32_t i = 0; i < g->count; i++)
+		if (task_is_wanted(&g->v[i]) ||
+		    g->v[i].status.state == TASK_COMPLETE)
+			return false;
+	return t->job_iteration != NULL && t->slot != 0 && !t->follows_data &&
+	       t->desired_state == TASK_SHUTDOWN &&
+	       restart_condition_of(&t->spec) == RESTART_NONE;
+}
+
 /* Returns why the slot will not reach the desired state, or NULL. */
 static const char *
 look_at(const struct service *s, const struct group *g, struct arena *a,
@@ -234,6 +250,16 @@ look_at(const struct service *s, const struct group *g, struct arena *a,
 				    "replace it; %s",
 				    name_of(s, t, a), end_of(t, a),
 				    details_of(t, a), where_to_look(s, t, a));
+	} else if (was_displaced(g) && task_state_ended(t->status.state)) {
+		ret->given_up++;
+		return arena_printf(
+			a,
+			"%s was interrupted before it completed, and its "
+			"restart policy does not replace it; see: swarm "
+			"service ps %s",
+			name_of(s, t, a), s->spec.name);
+	} else if (was_displaced(g) && t->status.lost) {
+		ret->waiting = ret->waiting ?: why_waiting(s, t, a);
 	}
 	return NULL;
 }

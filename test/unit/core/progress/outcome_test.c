@@ -183,6 +183,38 @@ T(distant_failures_are_not_a_series)
 	arena_fini(&a);
 }
 
+T(an_interrupted_job_that_is_never_restarted_does_not_complete)
+{
+	struct restart_policy never = { .condition = RESTART_NONE };
+	struct version run = { 1 };
+	const struct service s = { .spec.name = "migrate" };
+	struct task t = { .slot = 1,
+			  .job_iteration = &run,
+			  .spec.restart = &never,
+			  .desired_state = TASK_SHUTDOWN,
+			  .status.state = TASK_RUNNING };
+	struct outcome o;
+	struct arena a;
+
+	arena_init(&a);
+	outcome_of(&s, &t, 1, &a, &o); /* it may still complete */
+	OK(o.failure == NULL && o.waiting == NULL);
+	t.status.lost = true;
+	outcome_of(&s, &t, 1, &a, &o);
+	EQ_STR(o.waiting,
+	       "migrate.1 is on a host that is down; see: swarm problems");
+	t.status.lost = false;
+	t.status.state = TASK_SHUTDOWN;
+	outcome_of(&s, &t, 1, &a, &o);
+	EQ_STR(o.failure, "migrate.1 was interrupted before it completed, and "
+			  "its restart policy does not replace it; see: swarm "
+			  "service ps migrate");
+	t.was_stopped = true;
+	outcome_of(&s, &t, 1, &a, &o);
+	OK(o.failure == NULL);
+	arena_fini(&a);
+}
+
 T(a_job_that_may_run_no_task_does_not_complete)
 {
 	struct replicated_job_mode m = { .max_concurrent = { true, 0 },
