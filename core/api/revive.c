@@ -7,6 +7,7 @@
 #include "core/manager/grants.h"
 #include "core/manager/node_grace.h"
 #include "core/model/drill.h"
+#include "core/model/floating.h"
 #include "core/model/lineage.h"
 #include "core/model/reason/reason.h"
 #include "core/model/system_image.h"
@@ -112,6 +113,21 @@ disarm_standbys(const struct state *s, struct tx *tx)
 	}
 }
 
+/* A hook may have moved an address since the backup, so it has to run again. */
+static void
+reassign_addresses(const struct state *s, struct tx *tx)
+{
+	state_each (struct floating, f, s, OBJECT_ADDRESS) {
+		struct floating *to;
+
+		if (f->spec.hook == NULL || !str_empty(f->move_to))
+			continue;
+		to = object_clone(f);
+		to->move_to = to->holder;
+		tx_put(tx, to, TX_ANY);
+	}
+}
+
 /* The drills' jobs and hosts are gone, which says nothing about the quality of
  * the backups. */
 static void
@@ -176,6 +192,8 @@ backup_revive(struct backup *b, const struct tx *fresh,
 							   : b->restore_to;
 	tx_put(&tx, c, TX_ANY);
 	disarm_standbys(b->state, &tx);
+	if (identity != BACKUP_REHEARSAL)
+		reassign_addresses(b->state, &tx);
 	interrupt_drills(b->state, &tx);
 	renew_system_tasks(b->state, now_s * ENTRIES_PER_S, &tx);
 	state_each (struct node_object, n, b->state, OBJECT_NODE)

@@ -173,7 +173,9 @@ share_hook(struct job_turn *t, const char *command)
 		if (!shares_hooks(t, j))
 			continue;
 		first = first != NULL ? first : j;
-		captured &= is_captured(j);
+		/* A failed job does not wait for jobs that are still queued. */
+		captured &= is_captured(j) || (j->phase == BACKUP_QUEUED &&
+					       !str_empty(t->j->err));
 	}
 	if (t->j->phase == BACKUP_AFTER && !captured) {
 		jobs_wait(t, OTHERS, 0);

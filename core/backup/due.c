@@ -9,6 +9,7 @@
 #include "core/manager/homes/cargo.h"
 #include "core/model/reason/reason.h"
 #include "core/model/stack/protect.h"
+#include "core/model/stack_entry.h"
 #include "core/state/tags.h"
 
 #define GRACE_MAX_NS (6 * HOUR_NS)
@@ -130,6 +131,12 @@ due_after_rollback(const struct homes_view *v,
 		if (past(v, s->head.updated_at) >= state->good_at)
 			at = (int64_t)min_u64(at,
 					      s->head.updated_at + ROLLBACK_NS);
+	tags_each (struct stack_entry, e, v->state, ENTRIES_OF_ROLLBACKS, "") {
+		const int64_t last = e->ended_at ?: e->head.created_at;
+
+		if (past(v, last) >= state->good_at)
+			at = (int64_t)min_u64(at, last + ROLLBACK_NS);
+	}
 	return at;
 }
 

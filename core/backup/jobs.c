@@ -352,6 +352,26 @@ has_lost_node(struct job_turn *t)
 		 plan_has_lasted(t->p, n->down_since, JOB_SILENCE_NS)));
 }
 
+/* A job that returns to the queue keeps its age. A younger run may have started
+ * in the meantime, and hold one repository while it waits for another. It has
+ * to give way, or the two runs would wait for each other. */
+static bool
+blocks_repetition(const struct job_turn *t)
+{
+	const struct backup_job *j = t->j;
+	bool blocks = false, waits = false;
+
+	if (j->verb != BACKUP_SAVE || j->phase > BACKUP_CAPTURE)
+		return false;
+	state_each (struct backup_job, x, t->v->state, OBJECT_BACKUP_JOB) {
+		blocks |= repeat_is_queued(x) && goes_first(x, j) &&
+			  str_eq(x->of.repository, j->of.repository);
+		waits |= x->of.kind == BACKUP_OF_VOLUME &&
+			 x->phase == BACKUP_QUEUED && str_eq(x->run, j->run);
+	}
+	return blocks && waits;
+}
+
 /* A move does not wait for restic, because its service is stopped. */
 static void
 check_volume(struct job_turn *t)
@@ -380,7 +400,7 @@ check_preconditions(struct job_turn *t)
 		inquiry_watch(t);
 	if (j->phase != BACKUP_QUEUED &&
 	    (is_shutting_down(t, homes_node(t->v, j->node_id)) ||
-	     repeat_is_due(t)))
+	     repeat_is_due(t) || blocks_repetition(t)))
 		jobs_fail_for(t, REASON_VOLUME_CHANGED,
 			      "a move or a shutdown interrupted it");
 	if (j->of.kind != BACKUP_OF_VOLUME || j->verb == BACKUP_LIST)

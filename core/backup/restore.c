@@ -109,6 +109,37 @@ restore_choose_node(struct homes_view *v, const struct volume_object *o)
 	return best;
 }
 
+static void
+set_new_home(struct homes_view *v, const struct backup_series *s,
+	     const struct node_object *n)
+{
+	struct backup_series *to = homes_edit(v, s);
+
+	to->new_home = arena_strdup(object_arena(to), n->head.id);
+}
+
+/* Volumes of a stack that shared a node failed over from one instant, and
+ * should do so again. A volume that n does not suit makes its own choice. */
+static void
+keep_stack_together(struct homes_view *v, const struct volume_object *o,
+		    const struct node_object *n)
+{
+	const char *stack = claims_stack(v, o);
+	const struct volumes all = stack != NULL ? homes_of_stack(v, stack)
+						 : (struct volumes){ 0 };
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct volume_object *x = all.v[i];
+		const struct backup_series *s = series_of_volume(v->state, x);
+
+		s = s != NULL ? homes_get(v, OBJECT_SERIES, s->head.id) : NULL;
+		if (s != NULL && s->is_lost && str_empty(s->new_home) &&
+		    str_eq(x->node_id, o->node_id) &&
+		    cost_of(v, x, n) != UINT64_MAX)
+			set_new_home(v, s, n);
+	}
+}
+
 /* The choice holds for all volumes that tasks connect with this one. */
 const struct node_object *
 restore_new_home(struct job_turn *t)
@@ -123,15 +154,14 @@ restore_new_home(struct job_turn *t)
 	if (is_candidate(t->v, &c, n))
 		return n;
 	n = restore_choose_node(t->v, t->o);
-	for (uint32_t i = 0; i < c.volumes.count && n != NULL; i++) {
-		struct backup_series *to;
-
+	if (n == NULL)
+		return NULL;
+	for (uint32_t i = 0; i < c.volumes.count; i++) {
 		s = series_of_volume(t->v->state, c.volumes.v[i]);
-		if (s == NULL)
-			continue;
-		to = homes_edit(t->v, s);
-		to->new_home = arena_strdup(object_arena(to), n->head.id);
+		if (s != NULL)
+			set_new_home(t->v, s, n);
 	}
+	keep_stack_together(t->v, t->o, n);
 	return n;
 }
 

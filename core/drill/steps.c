@@ -457,6 +457,38 @@ steps_remove_returned(struct homes_view *v)
 			volume_give_up(homes_edit(v, o), v->now.wall_ns);
 }
 
+/* Returns why the node of a volume cannot continue the drill, or NULL. */
+static const char *
+interruption_of(struct homes_view *v, const struct drill_volume *x)
+{
+	const struct node_object *n = homes_node(v, x->of.node_id);
+
+	if (n != NULL &&
+	    (n->maintenance != 0 || n->spec.availability == NODE_DRAIN))
+		return "was taken out of service";
+	return n == NULL || homes_is_lost(v, n) ? "failed" : NULL;
+}
+
+/* Such an end says nothing about the backups, so it is not a problem. */
+static bool
+interrupt(struct homes_view *v, const struct drill *d)
+{
+	for (uint32_t i = 0; i < d->volumes.count; i++) {
+		const char *why = interruption_of(v, &d->volumes.v[i]);
+		struct drill *to;
+
+		if (why == NULL)
+			continue;
+		to = homes_edit(v, d);
+		to->reason = reason_name(REASON_INTERRUPTED);
+		steps_fail(to, arena_printf(&v->arena,
+					    "it was interrupted, because %s %s",
+					    d->volumes.v[i].of.hostname, why));
+		return true;
+	}
+	return false;
+}
+
 void
 steps_take(struct plan *p, const struct drill *d)
 {
@@ -468,6 +500,8 @@ steps_take(struct plan *p, const struct drill *d)
 		[DRILL_REMOVING] = remove_all,
 	};
 
+	if (d->phase < DRILL_REMOVING && interrupt(&p->homes, d))
+		return;
 	if (phases[d->phase] != NULL)
 		phases[d->phase](p, d);
 }

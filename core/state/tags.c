@@ -10,6 +10,7 @@
 #include "core/model/compose_names.h"
 #include "core/model/follower.h"
 #include "core/model/point.h"
+#include "core/model/stack_entry.h"
 #include "core/model/volumes.h"
 #include "core/state/state_impl.h"
 
@@ -110,6 +111,13 @@ visit_task(struct tag_index *all, const struct task *t, tag_fn *f)
 }
 
 static void
+visit_entry(struct tag_index *all, const struct stack_entry *e, tag_fn *f)
+{
+	if (e->kind == ENTRY_ROLLBACK)
+		f(&all[ENTRIES_OF_ROLLBACKS], "", e);
+}
+
+static void
 visit_series(struct tag_index *all, const struct backup_series *s, tag_fn *f)
 {
 	f(&all[SERIES_OF_VOLUME], s->of.volume_id, s);
@@ -128,6 +136,8 @@ visit(struct tag_index *all, const void *object, tag_fn *f)
 		visit_volume(all, object, f);
 	else if (type == OBJECT_TASK)
 		visit_task(all, object, f);
+	else if (type == OBJECT_ENTRY)
+		visit_entry(all, object, f);
 	else if (type == OBJECT_POINT)
 		f(&all[POINTS_OF_STACK], ((const struct point *)object)->stack,
 		  object);

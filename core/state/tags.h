@@ -15,6 +15,7 @@ enum tag {
 	SERVICES_ROLLED_BACK, /* as their last update; the key is "" */
 	VOLUMES_CLAIMED_BY,   /* the service of this name */
 	SYSTEM_TASKS_ON,      /* the node with this ID */
+	ENTRIES_OF_ROLLBACKS, /* in the history of any stack; the key is "" */
 	POINTS_OF_STACK,
 	SERIES_OF_VOLUME, /* with this ID */
 	SERIES_NAMED, /* as this volume; "": those of lost volumes, and of none

@@ -271,7 +271,7 @@ try_pair(const struct pair_row *row, enum deed work)
 	if (second.is_refused)
 		return 'x';
 	if (of_first == UNDER_WAY || of_second == UNDER_WAY)
-		return of_second == DONE && work == TAKEOVER ? 'h' : '?';
+		return '?';
 	if (of_second == FAILED)
 		return of_first == FAILED ? 'x' : 'f';
 	return of_first == FAILED ? 'e' : meanwhile == DONE ? '.' : 'w';
