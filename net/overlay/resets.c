@@ -100,10 +100,13 @@ spare(struct resets *r, const struct fact *added)
 	for (size_t i = 0; i < r->losses.count; i++) {
 		struct fact *f = &r->losses.v[i];
 
-		if (f->key.vni == added->key.vni &&
-		    (f->value.flags & FACT_LOST) == 0 &&
-		    same_ip(task_of(f), task_of(added)))
+		if (f->key.vni != added->key.vni ||
+		    (f->value.flags & FACT_LOST) != 0)
+			continue;
+		if (same_ip(task_of(f), task_of(added)))
 			*(struct ip *)task_of(f) = nl_ip_v4(0);
+		if (same_ip(&f->key.ip, task_of(added)))
+			f->key.ip = nl_ip_v4(0);
 	}
 }
 
