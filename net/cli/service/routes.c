@@ -184,7 +184,8 @@ enum {
 	REASON,
 	REQUESTS,
 	ERRORS,
-	LATENCY
+	LATENCY,
+	MAINTENANCE
 };
 
 static const struct column columns[] = {
@@ -199,6 +200,7 @@ static const struct column columns[] = {
 	[REQUESTS] = { "Requests", "REQUESTS/H", NULL, 0 },
 	[ERRORS] = { "Errors", "5XX/H", NULL, 0 },
 	[LATENCY] = { "Latency", "LATENCY", NULL, 0 },
+	[MAINTENANCE] = { "Maintenance", "MAINTENANCE", NULL, COLUMN_EXTRA },
 };
 
 static const char *
@@ -217,6 +219,7 @@ add_route(struct table *t, const json_t *row)
 		cell[i] = i == TASKS || i == PROXIES
 				  ? number_of(t, row, columns[i].field)
 				  : tree_str(row, columns[i].field);
+	cell[MAINTENANCE] = tree_str(row, "Maintenance.Name");
 	if (tree_bool(row, "Counted")) {
 		cell[REQUESTS] = number_of(t, row, "Requests");
 		cell[ERRORS] = number_of(t, row, "Errors");

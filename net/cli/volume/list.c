@@ -27,6 +27,10 @@ static const struct column columns[] = {
 	{ "Epoch", "EPOCH", NULL, COLUMN_EXTRA },
 	{ "Standby", "STANDBY", NULL, COLUMN_IF_USED },
 	{ "Backup", "BACKUP", NULL, COLUMN_IF_USED },
+	{ "Services", "SERVICES", NULL, COLUMN_EXTRA },
+	{ "Former", "FORMER", NULL, COLUMN_EXTRA | COLUMN_BOOL },
+	{ "HasStandby", "HAS STANDBY", NULL, COLUMN_EXTRA | COLUMN_BOOL },
+	{ "HasBackup", "HAS BACKUP", NULL, COLUMN_EXTRA | COLUMN_BOOL },
 };
 #define LOCAL_COLUMNS 8
 
@@ -94,6 +98,18 @@ standbys_of(struct cli *cli, const json_t *all)
 	return text;
 }
 
+static bool
+has_usable_standby(const json_t *volume)
+{
+	const json_t *all = tree_get(volume, "Standbys");
+
+	for (size_t i = 0; i < json_array_size(all); i++)
+		if (!tree_bool(json_array_get(all, i), "Down") &&
+		    tree_get(json_array_get(all, i), "AsOf") != NULL)
+			return true;
+	return false;
+}
+
 static const char **
 add_volume(struct table *t, const json_t *volume)
 {
@@ -118,8 +134,6 @@ add_volume(struct table *t, const json_t *volume)
 		cell[6] = text_size(a, tree_i64(volume, "Size"));
 	if (str_eq(tree_str(volume, "Kind"), "folder"))
 		cell[1] = "folder";
-	cell[ARRAY_LEN(columns) - 1] =
-		backup_age(t->cli, tree_get(volume, "Backup"));
 	cell[8] = tree_str(volume, "Node");
 	cell[9] = cell[6];
 	cell[10] = status_of(t->cli, volume);
@@ -127,6 +141,12 @@ add_volume(struct table *t, const json_t *volume)
 	cell[13] = standbys_of(t->cli, tree_get(volume, "Standbys"));
 	cell[12] =
 		arena_printf(a, "%lld", (long long)tree_i64(volume, "Epoch"));
+	cell[14] = backup_age(t->cli, tree_get(volume, "Backup"));
+	cell[15] = volume_users(volume, a);
+	cell[16] = tree_get(volume, "LeftAt") != NULL ? "true" : "false";
+	cell[17] = has_usable_standby(volume) ? "true" : "false";
+	cell[18] = tree_time(volume, "Backup.GoodAt") != TIME_ZERO ? "true"
+								   : "false";
 	return cell;
 }
 
@@ -169,8 +189,9 @@ cmp_volumes(const void *x, const void *y)
 static bool
 wants_all_nodes(const struct parsed *p)
 {
-	static const char *const fields[] = { ".Node", ".Sta", ".Epoch",
-					      ".Backup" };
+	static const char *const fields[] = { ".Node",	 ".Sta",      ".Epoch",
+					      ".Backup", ".Services", ".Former",
+					      ".Has" };
 	const char *format = flag_str(p, "format");
 	bool asks = str_empty(format) || flag_bool(p, "all");
 

@@ -104,19 +104,18 @@ function listing(line, everyMs = LIST_MS) {
 const rowsOf = (line) => /** @type {Words[]} */ (listing(line).rows || []);
 
 // Returns draw(rows), or false if the user may not see them.
-// explain(error) may return what is shown instead of an error.
 /**
  * @template [T=Words]
  * @param {string} line
  * @param {(rows: T[]) => Child} draw
- * @param {{ everyMs?: number, explain?: (error: string) => Child }} [options]
+ * @param {{ everyMs?: number }} [options]
  */
-function listed(line, draw, { everyMs, explain } = {}) {
+function listed(line, draw, { everyMs } = {}) {
 	const l = listing(line, everyMs);
 	if (!may(line))
 		return false;
 	if (l.error && !(trouble && l.rows)) // then the whole page is marked as old
-		return explain?.(l.error) || make('p', { className: 'warn' }, l.error);
+		return make('p', { className: 'warn' }, l.error);
 	return make('div', {}, l.rows ? draw(/** @type {T[]} */ (l.rows)) : remark('Loading …'));
 }
 
@@ -150,9 +149,6 @@ const gap = (d) => d.Replicas === 1 ? ' With only one task, the service may be b
 
 /** @param {Words} r */
 const siteOf = (r) => r.URL.replace(/^\w+:\/\//, '');
-// A route can be in maintenance as a part of its host.
-/** @param {Words} r */
-const maintenanceOf = (r) => /route maintenance off (\S+)$/.exec(r.Reason)?.[1];
 
 // Each returns what the dialog says about an object. n is the number typed. A
 // line with --dry-run runs at once, and the user confirms what it shows.
@@ -196,7 +192,7 @@ const ACTIONS = {
 	maintain: (r) => ({ verb: 'Begin maintenance', title: `Maintenance of ${siteOf(r)}`, line: `route maintenance on ${siteOf(r)}`,
 		interrupts: true, effect: 'All visitors of this address, and of the paths below it, get a maintenance page with status 503. The tasks keep running.' }),
 	/** @type {ActionOn<Words>} */
-	reopen: (r) => ({ verb: 'End maintenance', title: `Maintenance of ${maintenanceOf(r)}`, line: `route maintenance off ${maintenanceOf(r)}`,
+	reopen: (r) => ({ verb: 'End maintenance', title: `Maintenance of ${r.Maintenance}`, line: `route maintenance off ${r.Maintenance}`,
 		effect: 'Visitors can reach the service again.' }),
 	/** @type {ActionOn<Named & { Key?: string }>} */
 	acknowledge: (p) => ({ verb: 'Acknowledge', title: 'Acknowledge the loss', line: `problems --acknowledge ${p.Key}`,
@@ -274,6 +270,17 @@ function confirmedLine(line, code, plan) {
 		{ why: 'The leader is too old to guarantee exactly these changes. Use a terminal.' };
 }
 
+// Returns whether the managers would refuse the changes of this dry run.
+/** @param {string} line @param {AbortSignal} signal */
+async function isRefused(line, signal) {
+	const asJson = line.replace(DRY_RUN, ` --format json${DRY_RUN}`);
+	let text = '';
+	if (!may(asJson))
+		return false;
+	await run(asJson, (piece) => text += piece, signal);
+	return jsonLines(text)[0]?.Impacts?.some((/** @type {Words} */ x) => ['refused', 'forbidden'].includes(x.Verdict));
+}
+
 /** @param {Action} a */
 async function preview(a) {
 	const stop = performing = new AbortController();
@@ -283,11 +290,13 @@ async function preview(a) {
 	say($('cancel'), a.onlyReads ? 'Close' : 'Cancel');
 	tell('quiet', 'Loading …');
 	const code = await run(a.line, (piece) => text += piece, stop.signal).catch((e) => (text = failure(e).message, NaN));
+	const refused = code === 2 && await isRefused(a.line, stop.signal).catch(() => false);
 	if (stop.signal.aborted)
 		return;
-	const [, changes = text, plan] = /^(.*\n|)To apply exactly these changes: --expect (\w+)\n$/s.exec(text) || [];
+	// The plan must come from the same run as the changes that the user sees.
+	const [, changes = text, plan] = code === 2 && /^(.*\n|)[^\n]* --expect (\w+)\n$/s.exec(text) || [];
 	const { line, why = '' } = a.onlyReads ? {} :
-		/^Refused: /m.test(changes) ? { why: 'This change is destructive. To accept the risk, use a terminal.' } : confirmedLine(a.line, code, plan);
+		refused ? { why: 'This change is destructive. To accept the risk, use a terminal.' } : confirmedLine(a.line, code, plan);
 	$('action-changes').replaceChildren(...plain(changes).split('\n').filter(Boolean).map((l) => make('div', {}, l)));
 	tell('warn', why);
 	if (line)

@@ -333,7 +333,7 @@ function drawService(s) {
 	flag(s.count, 'warn', serves && s.running > 0 && s.running < all && !moves);
 	flag(s.mark, 'idle', s.running === 0);
 	s.moves = moves;
-	s.lacks = serves && s.running < all;
+	s.isShort = serves && s.running < all;
 	s.bar.hidden = !moves;
 	if (moves)
 		s.bar.value = all ? s.current / all : 1;
@@ -541,8 +541,8 @@ function addFinding(line) {
 
 /** @param {NonNullable<Finding['Summary']>} summary */
 function verdictOf(summary) {
-	const lacks = summary.Lacking ? `; production needs ${count(summary.Lacking, 'more item')}` : '';
-	return summary.Problems ? `no further problem${lacks}` : lacks ? `no problem${lacks}` : 'all is well';
+	const unmet = summary.Lacking ? `; production needs ${count(summary.Lacking, 'more item')}` : '';
+	return summary.Problems ? `no further problem${unmet}` : unmet ? `no problem${unmet}` : 'all is well';
 }
 
 /** @param {Finding} line */

@@ -5,7 +5,7 @@ const FOLDED = 3; // problems that the overview shows at first
 /** @type {Words} */
 const HEADLINES = { // other kinds are shown by their names
 	'host-down': 'is down',
-	'too-few-replicas': 'lacks tasks',
+	'too-few-replicas': 'is missing tasks',
 	'update-paused': 'failed to update',
 	'update-failing': 'is failing to update',
 	'update-stuck': 'is stuck in an update',
@@ -104,7 +104,7 @@ function problemItem(p) {
 }
 
 function drawVerdict() {
-	const busy = [...services.values()].filter((s) => s.moves || s.lacks);
+	const busy = [...services.values()].filter((s) => s.moves || s.isShort);
 	const said = busy.slice(0, FOLDED).map((s) => s.moves ?
 		`${s.data.Name}: ${s.more.textContent.split(' · ')[0].toLowerCase()}` : `${s.data.Name}: ${s.count.textContent} running`);
 	const found = $('findings').querySelectorAll('.bad').length;

@@ -30,7 +30,7 @@ const ROUTE_COLUMNS = {
 	Latency: (r) => r.Latency,
 	Certificate: (r) => r.Certificate,
 	Reason: (r) => r.Reason,
-	'': (r) => buttons(actionButton(maintenanceOf(r) ? ACTIONS.reopen : ACTIONS.maintain, r)),
+	'': (r) => buttons(actionButton(r.Maintenance ? ACTIONS.reopen : ACTIONS.maintain, r)),
 };
 
 /** @param {(r: Words) => boolean} test */
@@ -40,16 +40,15 @@ const routeSummary = (test) => summary('Routes', ROUTES, test,
 // ---- volumes ------------------------------------------------------------
 
 /** @param {Words} v */
-const isFormer = (v) => v.Status.includes(' copy of epoch ');
+const isFormer = (v) => Boolean(v.Former);
 /** @param {Words} v @param {string} stack */
 const isOfStack = (v, stack) => v.Labels.split(',').includes(`com.docker.stack.namespace=${stack}`) ||
-	membersOf(stack).some((d) => v.Status.split(/[ ,;]+/).some((word) => word.replace(/\.\d+$/, '') === d.Name));
+	membersOf(stack).some((d) => v.Services.split(', ').some((user) => user.replace(/\.\d+$/, '') === d.Name));
 /** @param {Words} v */
 const isReachable = (v) => dataOf(nodes).some((d) => d.Name === v.Node && d.State === 'ready');
-// The managers refuse a standby while the volume's own host has it. Only a
-// complete standby whose host is up has an age.
+// The managers refuse a standby while the volume's own host has it.
 /** @param {Words} v */
-const needsStandby = (v) => v.Standby.includes(' old') &&
+const needsStandby = (v) => v.HasStandby &&
 	(!isReachable(v) || problems.some((p) => p.Name === v.Name && p.Remedy && p.Remedy.includes('volume promote')));
 /** @param {string} stack */
 const volumesOf = (stack) => rowsOf(VOLUMES).filter((v) => !isFormer(v) && isOfStack(v, stack));
@@ -115,4 +114,4 @@ const drillSection = (stack) => listSection('Last restore test', 'backup drills 
 	Start: (d) => d.Start,
 	Check: (d) => d.Check,
 	'Last passed': (d) => d.GoodAt ? moment(d.GoodAt) : 'never',
-}, 'This stack has not passed a restore test yet.'), volumesOf(stack).some((v) => v.Backup.includes(' ago')) && actionButton(ACTIONS.drill, { Name: stack }));
+}, 'This stack has not passed a restore test yet.'), volumesOf(stack).some((v) => v.HasBackup) && actionButton(ACTIONS.drill, { Name: stack }));

@@ -49,7 +49,7 @@ interface ContainerSpec {
 	Env?: string[]; Mounts?: { Type: string; Source?: string; Target: string; ReadOnly?: boolean }[];
 	Secrets?: { File?: Named }[]; Configs?: { File?: Named }[];
 }
-interface Inspected { Spec: { TaskTemplate: { ContainerSpec: ContainerSpec; Resources?: { Limits?: Amounts; Reservations?: Amounts } } } }
+interface Inspected { Spec: { Labels?: Words; TaskTemplate: { ContainerSpec: ContainerSpec; Resources?: { Limits?: Amounts; Reservations?: Amounts } } } }
 
 interface Task {
 	ID: string; State: string; Wanted: boolean; Current: boolean; Made: number; SinceMs: number;
@@ -89,7 +89,7 @@ interface Card<Data = Named> {
 
 interface ServiceRow {
 	data: Service; hue: number; running: number; wanted: number; current: number; done: number;
-	starting: number; failed: number; moves?: boolean; lacks?: boolean;
+	starting: number; failed: number; moves?: boolean; isShort?: boolean;
 	row: HTMLElement; mark: HTMLElement; name: HTMLElement; count: HTMLElement; more: HTMLElement; bar: HTMLProgressElement;
 }
 

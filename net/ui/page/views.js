@@ -40,7 +40,7 @@ function serviceState(d) {
 		return toned('bad', HEADLINES[p.Kind] || kindText(p));
 	if (d.Stopped)
 		return toned('quiet', 'stopped');
-	if (s.moves || s.lacks)
+	if (s.moves || s.isShort)
 		return toned('warn', s.moves ? UPDATES[must(d.Update).State][0].toLowerCase() : 'incomplete');
 	if (s.starting > 0 || s.failed > 0 && (isJob(d) || s.running === 0))
 		return toned('warn', s.starting > 0 ? 'waiting' : 'failing');
@@ -73,17 +73,18 @@ const graphs = (d) => listed(`service usage --format json ${d.ID}`, (/** @type {
 	u.Missing.length > 0 && remark(`Without ${u.Missing.join(', ')}: no answer.`)), { everyMs: USAGE_MS });
 
 /** @param {Service} d */
-const runTable = (d) => listed(`service runs --format json ${d.Name}`, (list) => table(list, {
+const runList = (d) => listed(`service runs --format json ${d.Name}`, (list) => table(list, {
 	Run: (r) => r.Number,
 	Result: (r) => alarming(r.Result),
 	Due: (r) => Date.parse(r.Due) ? clock(Date.parse(r.Due)) : r.Due,
 	Started: (r) => r.Started && ago(Date.parse(r.Started)),
 	Duration: (r) => r.Duration,
 	Reason: (r) => r.Reason,
-}, 'No runs yet.'), {
-	explain: (error) => error.includes('has no schedule') &&
-		remark(`No schedule. Tasks of the last run that are complete: ${must(services.get(d.ID)).count.textContent}.`),
-});
+}, 'No runs yet.'));
+
+/** @param {Service} d */
+const runTable = (d) => listed(specLine(d), (/** @type {Inspected[]} */ [{ Spec }]) => 'swarm.schedule' in (Spec.Labels || {}) ? runList(d) :
+	remark(`No schedule. Tasks of the last run that are complete: ${must(services.get(d.ID)).count.textContent}.`));
 
 /** @param {Service} d */
 const specLine = (d) => `service inspect --format json ${d.ID}`;

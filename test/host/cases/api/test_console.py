@@ -230,6 +230,20 @@ def test_a_stack_goes_back_as_it_was_shown():
 
 
 @long
+def test_a_destructive_rollback_is_not_offered():
+    with Cluster(1) as c, Ui(c.hosts[0].host, "--no-open") as ui, Browser() as b:
+        s = Shop(c)
+        for mounts in (), ("rows:/d",):  # "up" protects the stack
+            s.m.swarm("up", "-p", "shop", "-f", s.file({"db": service(0, *mounts)}))
+        s.sh("shop_db", "echo row >/d/f")
+        b.open(ui.address + "#/stacks/shop")
+        b.see("both revisions", "document.querySelectorAll('[data-title=Revision]').length == 2")
+        ask(b, "Roll back", "swarm stack rollback --dry-run shop")
+        shows(b, "#action-result", "destructive")
+        check(b.run("$('confirm').disabled"), "it can be confirmed")
+
+
+@long
 def test_a_standby_is_promoted():
     with Cluster(managers=1, workers=1) as c, Browser() as b:
         m, home = c.hosts
