@@ -216,13 +216,12 @@ def php(where):
         "--config.stopsignal", "SIGQUIT"])
 
 
-def python(where):
-    """Debian's Python with rq and psycopg2."""
+def python(where, modules="rq redis click psycopg2 pkg-resources async-timeout packaging"):
+    """Debian's Python with these of its packages python3-*."""
     program = os.path.realpath("/usr/bin/python3")
     name = os.path.basename(program)
     packages = [f"lib{name}-minimal", f"lib{name}-stdlib"] + [
-        "python3-" + p for p in ("rq", "redis", "click", "psycopg2",
-                                 "pkg-resources", "async-timeout", "packaging")]
+        "python3-" + p for p in modules.split()]
     return layout(
         where, "python",
         fill_with_modules(packages, ["/usr/bin/python3", program]),

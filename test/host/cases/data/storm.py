@@ -1,6 +1,6 @@
 """storm.py - a shop with PostgreSQL and all its protections. A team works on it
 through ssh while hosts fail, a writer adds rows, and a visitor calls its site.
-test_storm.py judges what they have seen."""
+test_storm.py judges what they have seen. storm_photos.py extends the shop."""
 import collections
 import contextlib
 import glob
@@ -51,9 +51,12 @@ def project(s, web, db, is_bad=False, is_preview=False):
         services["db"]["ports"] = ["5432:5432"]
     if s.is_protected:
         del services["db"]["deploy"]["labels"]["swarm.point.on-deploy"]
+        volumes = ["data"] if is_preview else s.volumes
         return tar({"compose.yaml": json.dumps({
-            "x-protect": "failover", "services": services,
-            "volumes": {"data": {"labels": {"swarm.max-loss": f"{MAX_LOSS_S}s"}}}})})
+            "x-protect": "failover",
+            "services": services if is_preview else services | s.more_services(),
+            "volumes": {name: {"labels": {"swarm.max-loss": f"{MAX_LOSS_S}s"}}
+                        for name in volumes}})})
     labels = {"swarm.standby": "1", "swarm.standby.every": "15s", "swarm.on-loss": "standby",
               "swarm.max-loss": f"{MAX_LOSS_S}s", "swarm.backup": "*/4 * * * *"}
     return tar({"compose.yaml": json.dumps(
@@ -72,29 +75,38 @@ class StormHost(TeamHost, DiskHost):
 
 
 class Shop(Team, DiskCluster):
-    """A protected shop has x-protect in the place of most labels."""
     host_type = StormHost
+    is_protected = False  # by x-protect, in the place of most labels
+    volumes = ["data"]
+    move_command = "volume move shop_data {}"
 
-    def __init__(self, is_protected=False):
+    def __init__(self):
         super().__init__(3, 1, init=())
-        self.is_protected = is_protected
         self.began, self.versions, self.db_version = time.time(), itertools.count(2), 1
-        self.harmed, self.previews = set(), set()
+        self.affected, self.previews = set(), set()
         self.rollbacks, self.wrong, self.log = [], [], []
         self.done = collections.Counter()
         self.deployer = self.viewer = self.admin = None
 
+    def more_services(self):
+        return {}
+
+    def layouts(self):
+        return {"postgres": images.postgres(self.dir)}
+
     def open(self):
         m = routes.prepare(self)
         backups.to_directory(self, backups.newer("restic"))
-        layout = images.postgres(self.dir)
+        layouts = self.layouts()
         for h in self.hosts:
             data.load(self, h)
             backups.load(self, h)
-            h.swarm("image", "load", "-i", layout)
-            h.swarm("image", "tag", "postgres", "localhost/postgres:1")
+            for name, layout in layouts.items():
+                h.swarm("image", "load", "-i", layout)
+                h.swarm("image", "tag", name, f"localhost/{name}:1")
         m.swarm("address", "create", "web", ADDRESS)
-        m.swarm("stack", "deploy", "--archive", "-", "shop", stdin=project(self, 1, 1))
+        m.swarm("stack", "deploy", "--archive", "-", "shop", stdin=project(self, 1, 1),
+                timeout=COMMAND_S)
         self.admin, self.viewer = self.user("ann", "admin"), self.user("vic", "viewer")
         self.deployer = self.user("ci", "deployer", "--stack", "shop")
         wait_for("the shop has its table", lambda: sql(
@@ -105,7 +117,7 @@ class Shop(Team, DiskCluster):
         self.log.append(" ".join([f"{time.time() - self.began:6.1f}", *map(str, words)]))
 
     def manager(self):
-        return random.choice([h for h in self.hosts[:3] if h not in self.harmed])
+        return random.choice([h for h in self.hosts[:3] if h not in self.affected])
 
     def get(self, path):
         """Returns None if the manager does not know."""
@@ -177,11 +189,11 @@ class Writer(Witness):
 
 
 class Operator(Witness):
-    """Reads the problems. told has the seconds of each loss, by its time."""
+    """Reads the problems. reported has the seconds of each loss, by volume and time."""
 
     def __init__(self, shop):
         super().__init__(shop)
-        self.told = {}
+        self.reported = collections.defaultdict(dict)
 
     def look(self):
         problems = self.shop.get("/swarm/problems")
@@ -189,7 +201,7 @@ class Operator(Witness):
             if p["Kind"] == "data-failed-over":
                 minutes, seconds = re.search(r"up to (?:(\d+)m)?(\d*)", p["Cause"]).groups()
                 at = datetime.fromisoformat(p["Since"]).timestamp()
-                self.told[at] = 60 * int(minutes or 0) + int(seconds or 0)
+                self.reported[p["Name"]][at] = 60 * int(minutes or 0) + int(seconds or 0)
         return {"no answer"} if problems is None else {p["Kind"] for p in problems}
 
 
@@ -232,7 +244,7 @@ def roll_back_data(s, _):
     began = time.time()
     is_done = s.type(s.deployer,
                      f"stack rollback --with-data -f --to {p['Entry']}.{p['Number']} shop")
-    # It may go on without a client that has lost its manager.
+    # It may continue without a client that has lost its manager.
     s.rollbacks.append(Rollback(as_of, began, time.time() + (0 if is_done else ORPHAN_S)))
     return is_done
 
@@ -270,7 +282,7 @@ def drill(s, _):
 
 
 def move(s, dice):
-    return s.type(s.admin, f"volume move shop_data {dice.choice(s.hosts)}")
+    return s.type(s.admin, s.move_command.format(dice.choice(s.hosts)))
 
 
 WORK = {deploy: 5, deploy_a_crash: 2, exceed_rights: 1, roll_back: 1, roll_back_data: 2,
@@ -291,7 +303,7 @@ class Colleague(Meanwhile):
                 self.shop.wrong.append(f"{work.__name__}: {e!r}")
 
 
-# ---- faults: each does its harm, yields, and undoes it ----
+# ---- faults: each does its damage, yields, and undoes it ----
 
 def power_cut(_, h):
     h.power_off()
@@ -331,7 +343,7 @@ def choose_victim(s, dice):
     """The database's host is hit most often."""
     volumes = (s.get("/swarm/volumes?name=shop_data") or {}).get("Volumes", [])
     homes = [h for h in s.hosts for v in volumes if v["NodeID"] == h.id]
-    return dice.choice([h for h in s.hosts + 3 * homes if h not in s.harmed])
+    return dice.choice([h for h in s.hosts + 3 * homes if h not in s.affected])
 
 
 def strike(s, dice):
@@ -339,13 +351,13 @@ def strike(s, dice):
     that has booted them, so this runs in the main one."""
     fault = dice.choices(list(FAULTS), list(FAULTS.values()))[0]
     h = choose_victim(s, dice)
-    check(h.is_up(), f"the daemon of {h} has ended by itself")
-    s.harmed.add(h)
+    check(h.is_up(), f"the daemon of {h} has ended on its own")
+    s.affected.add(h)
     s.say(fault.__name__, "of", h)
     for _ in fault(s, h):
         time.sleep(dice.choice([1, 4, 10, 30, 45, 60]))
-        if len(s.harmed) == 1 and dice.random() < 0.2:
+        if len(s.affected) == 1 and dice.random() < 0.2:
             strike(s, dice)
     s.say(fault.__name__, "of", h, "ends")
-    s.harmed.remove(h)
+    s.affected.remove(h)
     s.done[fault.__name__] += 1
