@@ -19,10 +19,13 @@ class OldShop(storm.Shop):
     host_type = OldHost
 
 
-@long
-def test_no_request_row_point_or_user_is_lost():
+class OldProtectedShop(OldShop):
+    is_protected = True
+
+
+def upgrade_under_load(kind):
     dice = random.Random(1)
-    with OldShop() as s:
+    with kind() as s:
         s.open()
         m, writer, visitor = s.hosts[0], storm.Writer(s), storm.Visitor(s)
         storm.sql("insert into t values (-1)")
@@ -45,3 +48,14 @@ def test_no_request_row_point_or_user_is_lost():
         check(storm.deploy(s, dice), s.log[-1])
         s.deployer.ssh("stack rollback --with-data -f --to 1.1 shop")
         wait_for("the rows of the point", lambda: storm.sql("select n from t") == [-1])
+
+
+@long
+def test_no_request_row_point_or_user_is_lost():
+    upgrade_under_load(OldShop)
+
+
+@long
+def test_a_protected_stack_loses_no_request_row_or_task():
+    """It has x-protect instead of the labels for standbys, backups and restore points."""
+    upgrade_under_load(OldProtectedShop)
