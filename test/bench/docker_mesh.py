@@ -1,10 +1,11 @@
-"""docker_mesh.py - a published port of swarm and of Debian's dockerd, on a
+"""docker_mesh.py - a published port of swarm and of today's dockerd, on a
 kernel with the modules that dockerd's routing mesh needs (IPVS). Runs in a
 guest without KVM, so only the ratios are meaningful."""
 import os
 import shutil
 import subprocess
 
+import dockerd
 import hosts
 from hosts import ROOT, Daemon, Net, command, say, wait_for
 from networks import (CLIENTS, PORT, PUBLISHED, SECONDS, Spaces,
@@ -18,7 +19,7 @@ MODULES = ("ip_vs", "ip_vs_rr", "vxlan", "nft_compat", "xt_ipvs", "overlay",
 
 
 class Dockerd(Daemon):
-    """Debian's dockerd on a host, with the interface of Daemon."""
+    """Today's dockerd on a host, with the interface of Daemon."""
 
     def __init__(self, net, host):
         super().__init__(net, host)
@@ -72,6 +73,7 @@ def publish(daemons):
 
 def inside():
     """Runs in the guest: both clusters, each on two hosts."""
+    dockerd.use_current()
     for m in MODULES:
         command("modprobe", m, check=False)
     # New namespaces copy this from the first one, where dockerd would set it.

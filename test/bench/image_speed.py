@@ -1,4 +1,4 @@
-"""image_speed.py - how long swarm and Debian's dockerd need to pull and to load
+"""image_speed.py - how long swarm and today's dockerd need to pull and to load
 the same images. The images are made of this machine's own files. Each daemon is
 asked in turn over its API, by the same client, and the disk is synced before,
 so that nobody pays for what the other has written."""
@@ -181,7 +181,7 @@ class Both:
         self.stack = contextlib.ExitStack()
         try:
             self.swarm = self.stack.enter_context(node.Node())
-            self.docker = self.stack.enter_context(dockerd.Dockerd(debians=True))
+            self.docker = self.stack.enter_context(dockerd.Dockerd())
         except BaseException:
             self.stack.close()
             raise

@@ -190,7 +190,7 @@ def sides(c):
         ours.swarm("image", "load", "-i", layouts[name])
         ours.swarm("image", "tag", name, f"localhost/{name}:1")
     for host, names in (ours, ["python"]), (theirs, layouts):
-        beside.furnish(host)
+        beside.set_up(host)
         beside.start_dockerd(host)
         for name in names:
             beside.load_layout(host, layouts[name], f"localhost/{name}:1")

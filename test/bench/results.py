@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """results.py PAGE - make bench-docs: writes the results of make bench into PAGE,
-between its two marks. Exits with 1 if a figure was not measured.
+between its two marks. A part without results keeps the rows that PAGE has, and
+the note on when they were measured. Exits with 1 if a figure was not measured.
 
 In a part's output, a figure is a line with a name, a value and perhaps a goal,
 separated by at least two spaces. In table.md, {NAME} stands for the value of
@@ -12,6 +13,7 @@ import pathlib
 import re
 import shutil
 import sys
+import textwrap
 import time
 
 import hosts
@@ -23,6 +25,7 @@ MARK = "<!-- make bench-docs writes this from test/bench/table.md -->\n"
 END = "<!-- end of the results -->\n"
 FIGURE = re.compile(r"^([^#\s].*?) {2,}(\d.*?)(?: {2,}(at \w+ [\d.]+))? *$", re.M)
 NAME = re.compile(r"\{(.*?)\}")
+SETUP = re.compile(r"^- (Measured .*?)\n  Parts: (.*?)\.$", re.M | re.S)
 MISSING = "not measured"
 PEERS = {"dockerd": "--version", "docker": "--version", "runc": "--version",
          "etcd": "--version", "haproxy": "-v", "rsync": "--version"}
@@ -59,10 +62,11 @@ def is_missed(value, goal):
     return figure > limit if "most" in goal else figure < limit
 
 
-def lack(figures, names):
+def why_incomplete(figures, names):
     """Returns why the figures of a part are not enough, or None.
 
-    >>> lack({}, []), lack({"a": 1}, ["a", "b"]), lack({"a": 1}, ["a"])
+    >>> (why_incomplete({}, []), why_incomplete({"a": 1}, ["a", "b"]),
+    ...  why_incomplete({"a": 1}, ["a"]))
     ('it measured nothing', 'it did not measure "b"', None)
     """
     if not figures:
@@ -105,24 +109,57 @@ def machine():
     return (f"Measured on {time.strftime('%Y-%m-%d')} with swarm "
             f"{version(hosts.SWARM, '--version')}, on {os.cpu_count()} cores "
             f"({model}) with {memory / 2**30:.0f} GiB and Linux "
-            f"{os.uname().release.split('-')[0]}.\nCompared with {peers}.\n")
+            f"{os.uname().release.split('-')[0]}.\n  Compared with {peers}.")
 
 
 def begin(parts):
     """Removes their old results, which an interrupted run must not leave."""
     FOLDER.mkdir(parents=True, exist_ok=True)
+    setup = machine()
     for part in parts:
         path(part).unlink(missing_ok=True)
-    path("machine").write_text(machine())
+        path(part + ".machine").write_text(setup)
+
+
+def setups_in(text):
+    r"""Returns for each part the note on where and when it was measured.
+
+    >>> setups_in("- Measured on x.\n  With y.\n  Parts: `a`,\n  `b`.\n\n| `c` |")
+    {'a': 'Measured on x.\n  With y.', 'b': 'Measured on x.\n  With y.'}
+    """
+    return {part: setup for setup, parts in SETUP.findall(text)
+            for part in re.findall("`(.*?)`", parts)}
+
+
+def notes(setups):
+    """Yields one list item for each setup, the newest first."""
+    for setup in sorted(set(setups.values()), reverse=True):
+        parts = ", ".join(f"`{part}`" for part in setups if setups[part] == setup)
+        yield f"- {setup}\n" + textwrap.fill(
+            f"Parts: {parts}.", 120, initial_indent="  ", subsequent_indent="  ",
+            break_on_hyphens=False)
 
 
 def main(page):
-    if not path("machine").exists():
+    if not FOLDER.exists():
         return f"bench: {FOLDER} has no results: run make bench first"
-    rows = [fill(row, read(part_of(row))) for row in TABLE]
     head, rest = page.read_text().split(MARK)
-    page.write_text("\n".join([head + MARK, path("machine").read_text(), *rows,
-                               "", END + rest.split(END)[1]]))
+    old, tail = rest.split(END)
+    old_rows = [row for row in old.splitlines() if row.startswith("|")]
+    old_setups, setups, rows = setups_in(old), {}, []
+    for row in TABLE:
+        part = part_of(row)
+        kept = next((r for r in old_rows if part_of(r) == part), None)
+        if path(part).exists() and path(part + ".machine").exists():
+            setups[part] = path(part + ".machine").read_text()
+            rows.append(fill(row, read(part)))
+        elif kept and part in old_setups:
+            setups[part] = old_setups[part]
+            old_rows.remove(kept)
+            rows.append(kept)
+        else:
+            rows.append(fill(row, {}))
+    page.write_text("\n".join([head + MARK, *notes(setups), "", *rows, "", END + tail]))
     parts = sorted({part_of(row) for row in rows if MISSING in row})
     return f"bench: {MISSING}: {' '.join(parts)}" if parts else 0
 

@@ -1,5 +1,5 @@
 """stack_speed.py - a stack of 20 services and 60 tasks, deployed to swarm and to
-Debian's dockerd, and the time that the clients need to read 1 MB of YAML.
+today's dockerd, and the time that the clients need to read 1 MB of YAML.
 
 Each daemon has one node, in a network namespace of its own, and the same image
 and file. They take turns, so that only one works. A time begins when the client
@@ -55,7 +55,7 @@ def kill(path):
 
 class Docker(dockerd.Dockerd):
     """A dockerd whose containers end with it, also if it is busy starting them.
-    By itself it needs minutes to end 60 of them."""
+    On its own it needs minutes to end 60 of them."""
 
     def __exit__(self, kind, value, trace):
         if kind is not None:
@@ -116,7 +116,7 @@ class Way:
 def ways(scratch):
     ours = node.Node()
     ours.wrap = OWN_NETWORK
-    with ours, Docker(debians=True) as theirs:
+    with ours, Docker() as theirs:
         command(node.SWARM, "-H", "unix://" + ours.sock, *INIT[1:])
         command("docker", "-H", "unix://" + theirs.sock, *INIT)
         command("docker", "-H", "unix://" + theirs.sock, "import", "--change",

@@ -145,6 +145,7 @@ def on_own_disk(kind, scale, *beside):
         m.inside("sh", "-c", 'mount -o loop "$0" "$1" && losetup '
                  '--direct-io=on $(findmnt -no SOURCE "$1")', disk,
                  m.root + "/volumes")
+        m.swarm("update", "--write-tracking", "off")  # large_database.py measures it
         return pauses(c, scale, *beside)
 
 

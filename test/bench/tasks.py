@@ -2,7 +2,7 @@
 
 Compares the time from "service create" of 1, 10 and 50 replicas to running
 tasks with raw runc (create and start of the same bundle, all in parallel,
-as swarm does it) and with Debian's dockerd. Also measures the
+as swarm does it) and with today's dockerd. Also measures the
 memory of the daemon and of a shim, the time from the daemon's start to its
 first answer, "service ls" with 500 services, and an idle daemon's writes
 and wake-ups.
@@ -18,6 +18,7 @@ import tempfile
 import time
 from statistics import median
 
+import dockerd
 import hosts
 from docker_mesh import IMAGE, image
 from hosts import SWARM, Unix, say
@@ -199,12 +200,14 @@ def our_engine():
 @contextlib.contextmanager
 def docker_engine(scratch):
     """It has its own network, because it makes bridges and rules."""
+    dockerd.use_current()
+    dockerd.hide_containerd()
     sock = scratch + "/docker.sock"
     with Engine("dockerd", [
             "unshare", "-n", "sh", "-c", 'ip link set lo up; exec "$@"',
             "sh", "dockerd", "--data-root", scratch + "/dd", "--exec-root",
             scratch + "/dx", "-H", "unix://" + sock, "--pidfile",
-            scratch + "/docker.pid"], sock) as engine:
+            scratch + "/docker.pid", dockerd.CONTAINERD_STORE], sock) as engine:
         hosts.command("docker", "-H", "unix://" + sock, "import", "--change",
                       'ENTRYPOINT ["/swarm","whoami"]', image(scratch), IMAGE)
         engine.ask("POST", "/swarm/init", INIT)

@@ -30,6 +30,12 @@ def use_debians():
         raise Skipped("programs", "dockerd is not installed")
 
 
+def hide_containerd():
+    """Otherwise dockerd would keep its images in the machine's containerd."""
+    if os.path.exists("/run/containerd/containerd.sock"):
+        subprocess.run(["mount", "-t", "tmpfs", "none", "/run/containerd"], check=True)
+
+
 def add_plugins(config):
     """Gives the client with this DOCKER_CONFIG today's buildx and Compose."""
     if not os.path.exists(config + "/cli-plugins"):
@@ -47,10 +53,7 @@ class Dockerd:
         self.flags = [] if debians else ["--ip6tables=false"]
         if not debians and not classic:
             self.flags.append(CONTAINERD_STORE)
-            # dockerd would keep its images in the machine's containerd.
-            if os.path.exists("/run/containerd/containerd.sock"):
-                subprocess.run(["mount", "-t", "tmpfs", "none", "/run/containerd"],
-                               check=True)
+            hide_containerd()
         self.dir = tempfile.mkdtemp(prefix="swarm-dd-")
         self.sock = os.path.join(self.dir, "docker.sock")
         self.log_path = os.path.join(self.dir, "daemon.log")
