@@ -97,9 +97,10 @@ copies_advice(const struct search *s, const struct volume_object *o)
 }
 
 const char *
-problem_failover_remedy(const struct search *s, const struct volume_object *o)
+problem_failover_remedy(const struct search *s, const struct volume_object *o,
+			struct problem *p)
 {
-	return str_or(problem_standby_advice(s, o),
+	return str_or(problem_standby_advice(s, o, p),
 		      arena_printf(s->a, "%s%s", copies_advice(s, o),
 				   abandoning(s, o)));
 }
@@ -125,7 +126,7 @@ find_data_away(const struct search *s, const void *object, struct problem *ret)
 		n != NULL ? "is down" : "was removed");
 	ret->remedy = arena_printf(
 		s->a, "start %s, or join it to the cluster again; %s",
-		o->hostname, problem_failover_remedy(s, o));
+		o->hostname, problem_failover_remedy(s, o, ret));
 	return true;
 }
 
@@ -146,7 +147,7 @@ find_data_missing(const struct search *s, const void *object,
 			     user->spec.name, o->hostname);
 	ret->remedy =
 		arena_printf(s->a, "mount its disk, or restore it there; %s",
-			     problem_failover_remedy(s, o));
+			     problem_failover_remedy(s, o, ret));
 	return true;
 }
 

@@ -51,9 +51,9 @@ find_data_on_failed_disk(const struct search *s, const void *object,
 		s->a, "service %s has its data on %s, whose disk has failed",
 		user->spec.name, o->hostname);
 	ret->remedy = arena_printf(s->a, "repair the disk; %s",
-				   problem_failover_remedy(s, o));
+				   problem_failover_remedy(s, o, ret));
 	/* Without a standby, that advice names the backup already. */
-	if (problem_standby_advice(s, o) != NULL &&
+	if (ret->promotable != NULL &&
 	    series_of_volume(s->homes->state, o) != NULL)
 		ret->remedy = arena_printf(s->a, "%s; %s", ret->remedy,
 					   problem_restoring(s, o));

@@ -63,9 +63,11 @@ bool find_run_failed(const struct search *s, const struct service *service,
 /* data.c */
 find_fn find_data_away, find_data_missing, find_data_emptied, find_data_split,
 	find_data_stuck;
-/* Returns advice on how to continue without o's primary node. */
+/* Returns advice on how to continue without o's primary node. Like
+ * problem_standby_advice(), it sets p->promotable. */
 const char *problem_failover_remedy(const struct search *s,
-				    const struct volume_object *o);
+				    const struct volume_object *o,
+				    struct problem *p);
 /* o must have a series of backups. */
 const char *problem_restoring(const struct search *s,
 			      const struct volume_object *o);
@@ -84,9 +86,11 @@ bool standby_proved(const struct search *s, const void *object,
 		    int64_t *ret_at);
 bool standby_blocks_proved(const struct search *s, const void *object,
 			   int64_t *ret_at);
-/* Returns advice on how to fail over to a standby of o, or NULL. */
+/* Returns advice on how to fail over to a standby of o, and sets p->promotable.
+ * Returns NULL if no standby is usable. */
 const char *problem_standby_advice(const struct search *s,
-				   const struct volume_object *o);
+				   const struct volume_object *o,
+				   struct problem *p);
 /* Returns the commands that move a node's volumes to their standbys, or NULL.
  */
 const char *problem_moves_to_standbys(const struct search *s,

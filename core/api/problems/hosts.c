@@ -187,7 +187,8 @@ blames_clock(const struct search *s, const struct node_object *n,
 
 /* Data comes first: a node is not removed while a service is waiting for it. */
 static const char *
-failover_remedies(const struct search *s, const struct node_object *n)
+failover_remedies(const struct search *s, const struct node_object *n,
+		  struct problem *p)
 {
 	const struct volumes all = homes_all(s->homes);
 	const char *name = argument_for(s, n);
@@ -197,7 +198,7 @@ failover_remedies(const struct search *s, const struct node_object *n)
 		    claims_waiting(s->homes, all.v[i]) != NULL)
 			return arena_printf(
 				s->a, ", %s",
-				problem_failover_remedy(s, all.v[i]));
+				problem_failover_remedy(s, all.v[i], p));
 	return arena_printf(
 		s->a, ": %sswarm node rm %s%s",
 		n->spec.role == ROLE_MANAGER
@@ -245,7 +246,7 @@ blames_joining(const struct search *s, const struct node_object *n,
 	ret->remedy = arena_printf(s->a,
 				   "add each label with \"swarm node update %s "
 				   "--label-add\"; then, for the old node%s",
-				   next->head.id, failover_remedies(s, n));
+				   next->head.id, failover_remedies(s, n, ret));
 	return true;
 }
 
@@ -282,7 +283,7 @@ find_host_down(const struct search *s, const void *object, struct problem *ret)
 				   "run \"swarm doctor\" on that host"
 				 : "start the host and its daemon, or run "
 				   "\"swarm doctor\" there",
-		failover_remedies(s, n));
+		failover_remedies(s, n, ret));
 	if (!is_cut_off(s, n))
 		ret->next = arena_printf(s->a, "start %s again, or replace it",
 					 problem_host_name(s, n->head.id));

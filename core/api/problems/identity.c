@@ -16,7 +16,7 @@ find_data_wrong(const struct search *s, const void *object, struct problem *ret)
 	if (is < STANDING_OUTDATED)
 		return false;
 	backups = series_of_volume(s->homes->state, o);
-	standby = problem_standby_advice(s, o);
+	standby = problem_standby_advice(s, o, ret);
 	ret->cause = tracking_cause(is, o->name, o->hostname, s->a);
 	ret->remedy = tracking_remedy(is, o->name, o->hostname, s->a);
 	if (is == STANDING_OUTDATED && backups != NULL && backups->good_at != 0)

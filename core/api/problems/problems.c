@@ -31,7 +31,9 @@ TYPE(problem, "Problem",
 	STRING(effect, "Effect", 10, 0),
 	STRING(next, "NextStep", 11, OMIT),
 	BOOL(is_recovered, "Recovered", 12, OMIT),
-	BOOL(is_event, "Acknowledgeable", 13, OMIT));
+	BOOL(is_event, "Acknowledgeable", 13, OMIT),
+	STRING(promotable, "PromotableVolume", 14, OMIT),
+	BOOL(can_roll_back, "CanRollBack", 15, OMIT));
 #undef THIS
 /* clang-format on */
 
@@ -291,7 +293,7 @@ problems_for(const struct control *c)
 		if (may_name_others(&all.v[i]) ||
 		    str_eq(all.v[i].kind, PROBLEM_HOST_DOWN)) {
 			all.v[i].remedy = "notify an admin";
-			all.v[i].next = NULL;
+			all.v[i].next = all.v[i].promotable = NULL;
 		}
 	}
 	return all;

@@ -36,7 +36,10 @@ struct problem {
 	/* After a failure: all services run and all sites work again. */
 	bool is_recovered;
 	const char *next; /* the one step to take now; NULL: see remedy */
-	bool is_routine;  /* a step of ordinary work: sends no notification */
+	/* What the remedy offers, for clients that have a button for it. */
+	const char *promotable; /* a volume that can fail over; or NULL */
+	bool can_roll_back;	/* the service, to its previous version */
+	bool is_routine; /* a step of ordinary work: sends no notification */
 };
 extern const struct type problem_type;
 

@@ -431,6 +431,7 @@ find_update_held(const struct search *s, const struct service *service,
 	}
 	ret->cause = arena_printf(s->a, "the old version is still running: %s",
 				  update_wait(service));
+	ret->can_roll_back = true;
 	ret->remedy = arena_printf(
 		s->a, "fix the cause, or roll back: swarm service rollback %s",
 		service->spec.name);

@@ -30,7 +30,8 @@ seconds(const struct search *s, int64_t ns)
 }
 
 const char *
-problem_standby_advice(const struct search *s, const struct volume_object *o)
+problem_standby_advice(const struct search *s, const struct volume_object *o,
+		       struct problem *p)
 {
 	const char *why, *advice;
 	struct standby_group g;
@@ -41,6 +42,7 @@ problem_standby_advice(const struct search *s, const struct volume_object *o)
 	l = takeover_choose(s->homes, &g, TAKEOVER_BY_USER, NULL, &why);
 	if (l.n == NULL)
 		return NULL;
+	p->promotable = o->name;
 	advice = arena_printf(
 		s->a,
 		"to fail over to the standby on %s, losing the last %s of "

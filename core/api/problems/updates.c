@@ -41,7 +41,8 @@ find_update_paused(const struct search *s, const void *object,
 				   "fix the service and deploy it again, or "
 				   "retry: swarm service update %s",
 				   name);
-	if (!back && revision_has_earlier(service))
+	ret->can_roll_back = !back && revision_has_earlier(service);
+	if (ret->can_roll_back)
 		ret->remedy =
 			arena_printf(s->a,
 				     "fix the service and deploy it again, or "

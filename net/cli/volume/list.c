@@ -31,6 +31,9 @@ static const struct column columns[] = {
 	{ "Former", "FORMER", NULL, COLUMN_EXTRA | COLUMN_BOOL },
 	{ "HasStandby", "HAS STANDBY", NULL, COLUMN_EXTRA | COLUMN_BOOL },
 	{ "HasBackup", "HAS BACKUP", NULL, COLUMN_EXTRA | COLUMN_BOOL },
+	{ "StandbyFailing", "STANDBY FAILING", NULL,
+	  COLUMN_EXTRA | COLUMN_BOOL },
+	{ "BackupFailing", "BACKUP FAILING", NULL, COLUMN_EXTRA | COLUMN_BOOL },
 };
 #define LOCAL_COLUMNS 8
 
@@ -110,6 +113,25 @@ has_usable_standby(const json_t *volume)
 	return false;
 }
 
+static bool
+has_failing_standby(const json_t *volume)
+{
+	const json_t *all = tree_get(volume, "Standbys");
+
+	for (size_t i = 0; i < json_array_size(all); i++)
+		if (tree_bool(json_array_get(all, i), "Down") ||
+		    *tree_str(json_array_get(all, i), "Err") != '\0')
+			return true;
+	return false;
+}
+
+static bool
+has_failing_backup(const json_t *volume)
+{
+	return tree_bool(volume, "Backup.Known.Damaged") ||
+	       tree_i64(volume, "Backup.Failures") > 0;
+}
+
 static const char **
 add_volume(struct table *t, const json_t *volume)
 {
@@ -147,6 +169,8 @@ add_volume(struct table *t, const json_t *volume)
 	cell[17] = has_usable_standby(volume) ? "true" : "false";
 	cell[18] = tree_time(volume, "Backup.GoodAt") != TIME_ZERO ? "true"
 								   : "false";
+	cell[19] = has_failing_standby(volume) ? "true" : "false";
+	cell[20] = has_failing_backup(volume) ? "true" : "false";
 	return cell;
 }
 

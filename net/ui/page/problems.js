@@ -47,7 +47,7 @@ function failingUpdates(known) {
 		if (s?.moves && t.Current && isBad(t) && !known.some((p) => p.Name === s.data.Name) &&
 		    !tasksOfSlot(t).some((o) => o.Made > t.Made && o.Current && o.State === 'running') &&
 		    s.data.Update?.State === 'updating')
-			found.set(s, { Kind: 'update-failing', Type: 'service', Name: s.data.Name, SinceMs: t.SinceMs,
+			found.set(s, { Kind: 'update-failing', Type: 'service', Name: s.data.Name, SinceMs: t.SinceMs, CanRollBack: hasToken,
 				Cause: hasToken && `${taskName(t, true)} failed: ${t.Err || taskState(t)}`,
 				Remedy: hasToken && `check its log, or roll back: swarm service rollback ${s.data.Name}` });
 	}
@@ -90,8 +90,8 @@ function nextStep(p, step) {
 function problemItem(p) {
 	const since = p.SinceMs || Date.parse(p.Since ?? ''), type = p.Type ?? '', view = VIEW_OF[type];
 	const name = view ? link(view, ['backup', 'certificate', 'point'].includes(type) ? '' : p.Name, p.Name) : p.Name;
-	const s = p.Remedy && p.Remedy.includes('swarm service rollback') && serviceNamed(p.Name);
-	const volume = /swarm volume promote ([\w.-]*\w)(?![\w.-]*\w| --)/.exec(p.Remedy || '')?.[1];
+	const s = p.CanRollBack && serviceNamed(p.Name);
+	const volume = p.PromotableVolume;
 	const hasLoss = [p, ...consequences(p)].some((x) => x.Acknowledgeable);
 	return make('li', {},
 		p.Effect ? make('b', { className: p.Recovered ? 'effect' : 'effect bad' }, p.Effect) : null,

@@ -49,7 +49,7 @@ const isReachable = (v) => dataOf(nodes).some((d) => d.Name === v.Node && d.Stat
 // The managers refuse a standby while the volume's own host has it.
 /** @param {Words} v */
 const needsStandby = (v) => v.HasStandby &&
-	(!isReachable(v) || problems.some((p) => p.Name === v.Name && p.Remedy && p.Remedy.includes('volume promote')));
+	(!isReachable(v) || problems.some((p) => p.PromotableVolume === v.Name));
 /** @param {string} stack */
 const volumesOf = (stack) => rowsOf(VOLUMES).filter((v) => !isFormer(v) && isOfStack(v, stack));
 
@@ -65,8 +65,8 @@ const VOLUME_COLUMNS = {
 	Host: (v) => v.Node && link('hosts', v.Node),
 	Size: (v) => v.Size.replace('N/A', ''),
 	Status: (v) => lines([toned(isFormer(v) && 'quiet', v.Status.replace(' of epoch', '')), !isFormer(v) && volumeTrouble(v)]),
-	Standbys: (v) => alarming(v.Standby.replaceAll(', armed', ', fails over automatically')) || toned('quiet', 'none'),
-	'Last backup': (v) => v.Backup && problemOf('backup', v.Name) ? toned('bad', v.Backup) : alarming(v.Backup) || toned('quiet', 'none'),
+	Standbys: (v) => toned(v.StandbyFailing ? 'bad' : !v.Standby && 'quiet', v.Standby.replaceAll(', armed', ', fails over automatically') || 'none'),
+	'Last backup': (v) => v.Backup ? toned((v.BackupFailing || problemOf('backup', v.Name)) && 'bad', v.Backup) : toned('quiet', 'none'),
 	'': (v) => !isFormer(v) && buttons(needsStandby(v) && actionButton(ACTIONS.promote, v),
 		here.view === 'volumes' && v.Backup && actionButton(ACTIONS.backups, v),
 		here.view === 'volumes' && isReachable(v) && actionButton(ACTIONS.backUp, v)),
@@ -100,7 +100,7 @@ const pointSection = (stack) => listSection('Restore points', `stack point ls --
 	When: (p) => moment(p.CreatedAt),
 	Origin: (p) => p.Origin,
 	Size: (p) => p.Size,
-	Status: (p) => alarming(p.Status),
+	Status: (p) => toned(!['taking', 'ready', 'deleting'].includes(p.Status) && 'bad', p.Status),
 	Message: (p) => brief(p.Message),
 	Without: (p) => p.Uncovered && toned('warn', p.Uncovered),
 	'': (p) => buttons(p.Status === 'ready' && actionButton(ACTIONS.restore, { Name: stack, To: p.Name })),

@@ -62,6 +62,7 @@ interface Problem {
 	Cause?: string | false; Remedy?: string | false;
 	Key?: string; CauseKey?: string; Effect?: string; Follows?: boolean;
 	NextStep?: string; Recovered?: boolean; Acknowledgeable?: boolean;
+	PromotableVolume?: string; CanRollBack?: boolean;
 }
 
 interface Overview {

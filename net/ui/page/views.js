@@ -10,8 +10,8 @@ let following = { key: '', end() {} }; // the stream of this view
 
 /** @param {string} what @param {string} name */
 const missing = (what, name) => [heading(name), remark(`There is no ${what} with this name.`)];
-/** @param {string} text */
-const alarming = (text) => text && toned(/fail(?!s over)|\(down|damaged|unusable|lost|missed|missing|expired|timed/.test(text) && 'bad', text);
+/** @param {string} state @param {string[]} failures */
+const stateText = (state, failures) => toned(failures.includes(state) && 'bad', state);
 /** @template T @param {Map<unknown, { data: T }>} list @param {(data: T) => boolean} test */
 const where = (list, test) => dataOf(list).filter(test);
 
@@ -75,7 +75,7 @@ const graphs = (d) => listed(`service usage --format json ${d.ID}`, (/** @type {
 /** @param {Service} d */
 const runList = (d) => listed(`service runs --format json ${d.Name}`, (list) => table(list, {
 	Run: (r) => r.Number,
-	Result: (r) => alarming(r.Result),
+	Result: (r) => stateText(r.Result, ['failed', 'timed-out', 'missed']),
 	Due: (r) => Date.parse(r.Due) ? clock(Date.parse(r.Due)) : r.Due,
 	Started: (r) => r.Started && ago(Date.parse(r.Started)),
 	Duration: (r) => r.Duration,
@@ -255,7 +255,7 @@ const volumesView = (name) => [
 		Job: (j) => j.Verb,
 		Of: (j) => j.Name,
 		Began: (j) => j.Created,
-		State: (j) => alarming(j.State),
+		State: (j) => stateText(j.State, ['failed']),
 		Status: (j) => j.Status,
 	}, 'None are running or have finished recently.')),
 ];
@@ -265,7 +265,7 @@ const routesView = () => [
 	listed(ROUTES, (list) => table(list, ROUTE_COLUMNS, 'No routes. "swarm service update --route-add" gives a service a host name.')),
 	listSection('Certificates', 'cert ls --format json', (list) => table(list, {
 		Name: (c) => c.Name,
-		State: (c) => alarming(c.State),
+		State: (c) => stateText(c.State, ['failed', 'expired']),
 		Source: (c) => c.Source,
 		Expires: (c) => c.Expires,
 		Renews: (c) => c.Renews,
@@ -323,7 +323,7 @@ function followEvents() {
 
 const eventsView = () => [heading('Events'), table(events, {
 	Time: (e) => clock(e.time * 1000),
-	Event: (e) => alarming(`${e.Type} ${e.Action}`),
+	Event: (e) => toned(['fail', 'move-fail', 'failover'].includes(e.Action) && 'bad', `${e.Type} ${e.Action}`),
 	Of: ({ Type, Actor }) => ['service', 'node'].includes(Type) && Actor.Attributes?.name ?
 		link(VIEW_OF[Type], Actor.Attributes.name) : Actor.Attributes?.name,
 	Details: eventDetails,

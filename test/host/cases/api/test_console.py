@@ -256,6 +256,7 @@ def test_a_standby_is_promoted():
             b.open(ui.address + "#/stacks/shop")
             shows(b, "#page", "s old")
             check("Promote" not in text(b, "#page"), "its host is up")
+            check(not b.run("document.querySelector('[data-title=Standbys] .bad')"), "it is red")
             home.power_off()
             shows(b, "#wrong", "Promote")
             shows(b, "#page", "Promote")

@@ -51,6 +51,17 @@ listed(struct cluster_test *c)
 	return text_of(&env);
 }
 
+static bool
+offers_rollback(struct cluster_test *c)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const struct control_env env = env_of(c);
+	const struct problems all = problems_find(&env, &a);
+
+	EQ(all.count, 1);
+	return all.v[0].can_roll_back;
+}
+
 static void
 wait_s(struct cluster_test *c, int seconds)
 {
@@ -266,6 +277,7 @@ T(a_paused_update_names_the_task)
 	fail_update(&c, FAILURE_PAUSE);
 	EQ_STR(listed(&c), "update-paused/web 8: the update is paused, because "
 			   "web.1 failed: non-zero exit (3)\n");
+	OK(offers_rollback(&c));
 	ct_fini(&c);
 }
 
@@ -290,6 +302,7 @@ T(an_update_whose_task_finds_no_node_is_one)
 	       "update-stuck/web 0: the old version is still running, because "
 	       "the new web.1 is pending: no suitable node (scheduling "
 	       "constraints not satisfied on 1 node)\n");
+	OK(!offers_rollback(&c));
 	ct_fini(&c);
 }
 

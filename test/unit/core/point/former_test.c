@@ -52,6 +52,8 @@ fail_over(struct shop *s)
 	from = home(s, "rows");
 	shop_lose(s, from);
 	shop_run(s);
+	OK(shop_problem(s, "data-away")->promotable != NULL);
+	OK(shop_problem(s, "host-down")->promotable != NULL);
 	shop_do(s, "POST /swarm/volumes/promote?name=rows", NULL);
 	OK(!str_eq(home(s, "files"), from));
 	bring_back(s, from);
@@ -181,6 +183,7 @@ T(a_surviving_copy_is_offered_before_empty_volumes)
 	HAS(remedy, arena_printf(&s.arena,
 				 "swarm volume promote rows --on %s --epoch 1",
 				 standby));
+	OK(shop_problem(&s, "host-down")->promotable == NULL);
 	OK(strstr(remedy, "volume promote") < strstr(remedy, "volume abandon"));
 	shop_lose(&s, standby);
 	shop_run(&s);
