@@ -492,6 +492,21 @@ next_entry(struct recording *r, uint64_t number)
 	return e;
 }
 
+/* Records a stack that is older than its history. A concurrent restore point
+ * must conflict with this change: see anchor_of() in core/point/take.c. */
+static struct stack_entry *
+found_entry(struct recording *r)
+{
+	const struct tx *tx = &r->c->ret->tx;
+	bool writes_cluster = false;
+
+	for (size_t i = 0; i < tx->count; i++)
+		writes_cluster |= tx->ops[i].type == OBJECT_CLUSTER;
+	if (!writes_cluster)
+		(void)edits_change(r->edits, state_cluster(r->c->env->state));
+	return new_entry(r, 1, ENTRY_FOUND);
+}
+
 static struct stack_entry *
 begin_entry(struct recording *r)
 {
@@ -501,7 +516,7 @@ begin_entry(struct recording *r)
 	if (r->all.count > 0)
 		last = edits_change(r->edits, r->all.v[r->all.count - 1]);
 	else if (!is_empty(r, false))
-		last = new_entry(r, 1, ENTRY_FOUND);
+		last = found_entry(r);
 	if (last != NULL)
 		close_entry(r, last);
 	if (last != NULL && r->all.count == 0)

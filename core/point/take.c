@@ -59,8 +59,8 @@ number_point(struct homes_view *v, struct point *p)
 
 /* Returns the object that a new point writes, too. Each change of the stack
  * writes its newest entry, so an uncommitted change cannot come between the
- * point's specifications and its data. Without a history, only choose_id()
- * needs one. */
+ * point's specifications and its data. The first change of a stack without a
+ * history writes the cluster instead. */
 static const struct object *
 anchor_of(struct homes_view *v, const char *stack)
 {

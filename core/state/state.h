@@ -29,9 +29,8 @@
 
 struct tx_op {
 	enum object_type type;
-	void *object; /* put: owned by the tx; NULL: delete */
-	/* The object's ID. For a delete, owned by the tx. */
-	const char *id;
+	void *object;	 /* put: owned by the tx; NULL: delete */
+	const char *id;	 /* only of a delete; owned by the tx */
 	uint64_t expect; /* index of the version, or a TX_ value */
 };
 
