@@ -54,6 +54,10 @@ void controllers_volume_names(struct controllers *m, const char *node_id,
 			      const struct bytes *names);
 /* The node has a new session, and needs its orders again. */
 void controllers_volume_session(struct controllers *m, const char *node_id);
+/* Returns true between the upgrade of the last manager that had no volume
+ * objects and the next step, which drops their scratch tables (homes.h). A
+ * request must not edit those tables. */
+bool controllers_have_stale_volumes(const struct controllers *m);
 /* Returns the orders of the nodes for which they have changed since the last
  * call. They are valid until a is freed, the next step, or the next call. */
 struct node_orders {

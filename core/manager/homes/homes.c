@@ -449,13 +449,26 @@ mark_relatives(struct controllers *m, struct homes_view *v)
 	m->schedule |= h->has_followers;
 }
 
+static bool
+log_accepts_volumes(const struct state *s)
+{
+	struct err e;
+
+	return state_count(s, OBJECT_VOLUME) > 0 ||
+	       upgrade_check(s, OBJECT_VOLUME, &e) == 0;
+}
+
+bool
+controllers_have_stale_volumes(const struct controllers *m)
+{
+	return m->homes.scratch != NULL && log_accepts_volumes(m->state);
+}
+
 static void
 choose_tables(struct controllers *m)
 {
 	struct homes *h = &m->homes;
-	struct err e;
-	bool known = state_count(m->state, OBJECT_VOLUME) > 0 ||
-		     upgrade_check(m->state, OBJECT_VOLUME, &e) == 0;
+	const bool known = log_accepts_volumes(m->state);
 
 	if (known == (h->scratch == NULL))
 		return;

@@ -399,7 +399,9 @@ request_decide(struct node *n, const struct request *r,
 
 	if (was_done(n, r) || overview_waits(n, r))
 		return;
-	if (crosses_another(n, r->op)) {
+	if (crosses_another(n, r->op) ||
+	    (op_has_receipt(r->op) && n->controllers != NULL &&
+	     controllers_have_stale_volumes(n->controllers))) {
 		decide_later(n, r);
 		return;
 	}
