@@ -343,7 +343,7 @@ is_longer(const struct type *t, const void *record, size_t than)
 	return longer;
 }
 
-void
+bool
 dispatcher_session(struct dispatcher *d, const struct dispatcher_from *f,
 		   const struct dispatcher_hello *h, struct now now)
 {
@@ -353,30 +353,31 @@ dispatcher_session(struct dispatcher *d, const struct dispatcher_from *f,
 
 	if (o == NULL || w == NULL) {
 		done(d, f, -ENOENT, "the cluster does not know this node");
-		return;
+		return false;
 	}
 	/* A request from before this node led may arrive late. */
 	if (f->route.link != 0 && is_local(w)) {
 		done(d, f, -EAGAIN,
 		     "this node is now the leader, and needs no remote "
 		     "session");
-		return;
+		return false;
 	}
 	if (f->route.link != 0 && begins_too_often(w, f, now)) {
 		done(d, f, -EAGAIN,
 		     "this node started too many sessions; it has to wait "
 		     "before the next one");
-		return;
+		return false;
 	}
 	if (is_longer(&node_description_type, h->description,
 		      DISPATCHER_DESCRIPTION_MAX)) {
 		done(d, f, -EMSGSIZE,
 		     "the description of this node is too long: give its "
 		     "engine fewer labels");
-		return;
+		return false;
 	}
 	session_begin(d, w, f, h, now);
 	dispatcher_edit_describe(d, w, o, h);
+	return true;
 }
 
 /* Returns the node if this is its current session. Otherwise tells it to start

@@ -104,7 +104,8 @@ struct dispatcher_hello {
 	uint64_t esp_epoch;	   /* 0: none */
 	bool has_tables; /* a manager, which knows its peers from the tables */
 };
-void dispatcher_session(struct dispatcher *d, const struct dispatcher_from *f,
+/* Returns false after it has refused the session. */
+bool dispatcher_session(struct dispatcher *d, const struct dispatcher_from *f,
 			const struct dispatcher_hello *h, struct now now);
 
 void dispatcher_heartbeat(struct dispatcher *d, const struct dispatcher_from *f,

@@ -96,7 +96,9 @@ dispatch_on_session(struct node *n, const struct sender *from,
 	if (has_none(n, from, m) || rivals_hold_session(n, from, m) ||
 	    !topics_read_reports(n, from, m, &reports))
 		return;
-	dispatcher_session(n->dispatcher, &f, &h, n->now);
+	/* A refused request may be late, and its reports old. */
+	if (!dispatcher_session(n->dispatcher, &f, &h, n->now))
+		return;
 	topics_take_reports(n, from->node_id, m, &reports);
 	controllers_volume_session(n->controllers, from->node_id);
 	take_measured(n, from->node_id, b->usage, b->disk);
