@@ -28,6 +28,16 @@ former_newest(const struct homes_view *v, const struct volume_object *o)
 	return newest;
 }
 
+bool
+former_is_on(const struct volume_object *o, const char *node_id)
+{
+	for (uint32_t i = 0; i < o->copies.count; i++)
+		if (is_kept(&o->copies.v[i]) &&
+		    str_eq(o->copies.v[i].node_id, node_id))
+			return true;
+	return false;
+}
+
 static const struct volume_copy *
 left_with(const struct volume_object *o, const struct volume_copy *other)
 {
@@ -41,9 +51,9 @@ left_with(const struct volume_object *o, const struct volume_copy *other)
 	return NULL;
 }
 
-static bool
-belong_together(struct homes_view *v, const struct volume_object *x,
-		const struct volume_object *y)
+bool
+former_belong_together(struct homes_view *v, const struct volume_object *x,
+		       const struct volume_object *y)
 {
 	struct standby_group g;
 
@@ -84,7 +94,7 @@ former_group(struct homes_view *v, struct former_copy first)
 			if (next.copy != NULL &&
 			    !str_eq(next.o->node_id, first.copy->node_id) &&
 			    !has_name(group, next.o->name) &&
-			    belong_together(v, group.v[k].o, next.o))
+			    former_belong_together(v, group.v[k].o, next.o))
 				*array_push(&group, &v->arena) = next;
 		}
 	return group;

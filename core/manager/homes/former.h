@@ -17,9 +17,16 @@ struct former_copies {
 const struct volume_copy *former_newest(const struct homes_view *v,
 					const struct volume_object *o);
 
+/* Returns whether the node keeps a previous primary copy of o. */
+bool former_is_on(const struct volume_object *o, const char *node_id);
+
+/* Returns whether y is in use, and shares tasks or fails over with x. */
+bool former_belong_together(struct homes_view *v, const struct volume_object *x,
+			    const struct volume_object *y);
+
 /* Returns first, followed by the copies that must become live with it. They
  * were left on its node at the same instant, their volumes are now on other
- * nodes, and those volumes share tasks or fail over together. */
+ * nodes, and those volumes belong together. */
 struct former_copies former_group(struct homes_view *v,
 				  struct former_copy first);
 

@@ -51,6 +51,26 @@ def test_a_stack_starts_on_one_host_and_can_be_gathered():
 
 
 @long
+def test_half_of_a_stack_is_not_switched_back_unasked():
+    with Cluster(managers=1, workers=2) as c:
+        m, first = c.hosts[0], c.hosts[2]
+        load(c)
+        only_on(c, first, lambda: deploy(c))
+        for volume in "shop_rows", "shop_files":
+            second = standby(c, volume, time.time(), armed=True)
+        first.power_off()
+        wait_for("the failover", lambda: "shop_db" in second.swarm("ps"), 90)
+        first.boot()
+        wait_for("its return", lambda: "host-down" not in m.swarm("problems", ok=None), 60)
+        m.swarm("volume", "rm", "--former", "shop_files", "--on", first.name)
+        promote = ("volume", "promote", "shop_rows", "--on", first.name)
+        wait_for("the refusal", lambda: "--accept data:shop_web" in m.swarm(*promote, ok=False))
+        check(home(c, "shop_db") is second, "it was switched")
+        check_in("would disagree", m.swarm(*promote, "--accept", "data:shop_web", stderr=True))
+        wait_for("the switch", lambda: "shop_db" in first.swarm("ps"), 60)
+
+
+@long
 def test_a_drained_host_gets_only_the_changes_back():
     with Cluster(managers=1, workers=2) as c:
         m, first = c.hosts[0], c.hosts[2]

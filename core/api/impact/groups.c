@@ -1,0 +1,61 @@
+/* groups.c - the impact of switching only some volumes of a group to their
+ * previous primary copies. */
+#include "core/api/impact/impact_impl.h"
+#include "core/base/str.h"
+#include "core/manager/homes/former.h"
+
+static bool
+is_changed(const struct assessment *w, const struct volume_object *o)
+{
+	const struct tx *tx = &w->c->ret->tx;
+
+	for (size_t i = 0; i < tx->count; i++) {
+		const struct object *to = tx->ops[i].object;
+
+		if (to != NULL && to->type == OBJECT_VOLUME &&
+		    str_eq(to->id, o->head.id))
+			return true;
+	}
+	return false;
+}
+
+/* After the loss of a node, a user rescues its volumes one by one. */
+static bool
+stays_in_use(struct assessment *w, const struct volume_object *o)
+{
+	const struct node_object *home = homes_node(&w->v, o->node_id);
+
+	return home != NULL && !homes_is_lost(&w->v, home) &&
+	       !homes_is_missing(&w->v, o) && !is_changed(w, o);
+}
+
+/* If the other volume has a copy on that node, the user can still promote it
+ * next, so that is only a warning. */
+void
+impact_of_separation(struct assessment *w, const void *before,
+		     const void *after)
+{
+	const struct volume_object *from = before, *to = after;
+	struct volumes all;
+
+	if (w->c->r->op != OP_VOLUME_PROMOTE || from == NULL || to == NULL ||
+	    str_empty(to->node_id) || str_eq(from->node_id, to->node_id))
+		return;
+	all = homes_all(&w->v);
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct volume_object *o = all.v[i];
+
+		if (!str_eq(o->node_id, from->node_id) || !stays_in_use(w, o) ||
+		    !former_belong_together(&w->v, from, o))
+			continue;
+		impact_add(w,
+			   former_is_on(o, to->node_id) ? IMPACT_REPORTED
+							: IMPACT_REFUSED,
+			   claims_current(&w->v, o)->spec.name,
+			   "%s has no copy of volume %s from the same point in "
+			   "time as that of %s, so their data would disagree, "
+			   "and a service that uses both cannot start until "
+			   "they are on one host",
+			   to->hostname, o->name, to->name);
+	}
+}
