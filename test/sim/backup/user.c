@@ -269,12 +269,28 @@ backup_command(struct world *w)
 
 /* ---- after the faults ---------------------------------------------------- */
 
+static bool
+has_home_down(struct world *w, const struct backup_job *j)
+{
+	const struct volume_object *o = state_get(tables(w), OBJECT_VOLUME,
+						  str_or(j->of.volume_id, ""));
+	const struct node_object *n =
+		o != NULL ? state_get(tables(w), OBJECT_NODE,
+				      str_or(o->node_id, ""))
+			  : NULL;
+
+	return n != NULL && n->status.state == NODE_DOWN;
+}
+
 /* Such a job waits for minutes, or until a user acts, and says why. */
 static bool
 needs_user(struct world *w, const struct backup_job *j)
 {
 	const struct program *p = program_of(w, j->restic_id);
 
+	if (j->phase == BACKUP_QUEUED && j->started_at != 0 &&
+	    has_home_down(w, j))
+		return true;
 	if (j->phase == BACKUP_COMMIT) /* its disk has lost the new copy */
 		return p != NULL && copies_get(p->host, p->inode) == NULL;
 	return str_starts(str_or(j->waits, ""), "a running task") ||
