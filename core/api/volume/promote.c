@@ -360,8 +360,8 @@ is_promoted(struct asked *q)
 	return false;
 }
 
-/* A user who promotes each volume of a group means the copy that has just
- * become live, not the other one that remains on that node. */
+/* When a script promotes each volume of a group in turn, a later request means
+ * the copy that has just become live, not an older copy on the same node. */
 static bool
 is_ambiguous(struct former f)
 {

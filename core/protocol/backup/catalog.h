@@ -49,7 +49,8 @@ enum catalog_right {
 	CATALOG_OWNED = 1,
 	CATALOG_TO_CLAIM, /* add a claim, and ask again */
 	/* Our claim is missing, so the target may be an empty mount point.
-	 * Create no repository; one that passes catalog_check() may be used. */
+	 * Use an existing repository if it passes catalog_check(), but do not
+	 * create one. */
 	CATALOG_UNKNOWN,
 	CATALOG_TO_OBJECT, /* add a claim, which is the objection, and fail */
 	CATALOG_TAKEN,

@@ -32,9 +32,9 @@ client_of(const struct capture *c)
 
 /* ---- marks --------------------------------------------------------------- */
 
-/* A write that began before the question has its event before the answer, and
- * one that has had its event has ended before the file is read. The size is
- * from after that, so a truncation that it does not show has a later mark. */
+/* The answer includes each write that began before the question, and each
+ * included write has ended before the file is read. The size is read after
+ * that, so a truncation that the size does not show has a later mark. */
 bool
 capture_ask_tracker(struct capture *c, struct file *f)
 {

@@ -31,7 +31,7 @@ struct test {
 	selftest_ask_fn *ask;
 	void *ctx;
 	struct tracker_client client;
-	/* The content of each new file, what is written to it, and the result.
+	/* A new file's content, the bytes written to it, and the result.
 	 * One mapping has all three, aligned for O_DIRECT. */
 	uint8_t *before, *written, *after;
 	int source;
