@@ -13,8 +13,9 @@ enum swarm_release {
 	RELEASE_0_4,
 	RELEASE_0_5,
 	RELEASE_0_6,
+	RELEASE_0_7,
 };
-#define RELEASE_THIS RELEASE_0_6
+#define RELEASE_THIS RELEASE_0_7
 
 /* An empty version counts as the first release, and a future version as the
  * current one. */

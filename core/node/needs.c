@@ -35,6 +35,7 @@ static const struct mark {
 	[RELEASE_0_4] = { KEY("0.4.0"), empty_map, 1, TX_MARK(RELEASE_0_4) },
 	[RELEASE_0_5] = { KEY("0.5.0"), empty_map, 1, TX_MARK(RELEASE_0_5) },
 	[RELEASE_0_6] = { KEY("0.6.0"), empty_map, 1, TX_MARK(RELEASE_0_6) },
+	[RELEASE_0_7] = { KEY("0.7.0"), empty_map, 1, TX_MARK(RELEASE_0_7) },
 };
 _Static_assert(ARRAY_LEN(marks) == RELEASE_THIS + 1, "a release has no mark");
 

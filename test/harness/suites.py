@@ -13,7 +13,7 @@ SIM = PRODUCT + ("test/sim",)
 VM = PRODUCT + ("test/host", "test/vm", "test/unit/net", "test/unit/exec/copier", "README.md")
 HOST = f"{MAKE} build-host && test/host/released/build"
 # The long tests of a change need all releases. The others need the last two.
-RELEASES = "" if change()[0] else "0.4.0 0.5.0"
+RELEASES = "" if change()[0] else "0.4.0 0.5.0 0.6.0"
 NETWORKS = r"^(core/overlay|net/(egress|netlink|overlay)|test/vm)/"
 
 # The other tests are about time, or about other programs.

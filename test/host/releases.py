@@ -4,7 +4,7 @@ import shutil
 
 from node import REPO, SWARM, Skipped, wait_for
 
-ALL = "0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0"
+ALL = "0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0"
 OLDEST, OLD, LAST, NOW = ALL[0], ALL[1], ALL[-1], None
 
 

@@ -136,6 +136,11 @@ def test_a_worker_of_0_5():
 
 
 @long
+def test_a_worker_of_0_6():
+    try_with("0.6.0", {1})
+
+
+@long
 def test_a_manager_of_0_1():
     """With workers of both versions."""
     try_with("0.1.0", {0, 1})
@@ -166,6 +171,12 @@ def test_a_manager_of_0_5():
 
 
 @long
+def test_a_manager_of_0_6():
+    """With workers of both versions."""
+    try_with("0.6.0", {0, 1})
+
+
+@long
 def test_an_upgrade_from_0_1():
     upgrade_from("0.1.0")
 
@@ -188,6 +199,11 @@ def test_an_upgrade_from_0_4():
 @long
 def test_an_upgrade_from_0_5():
     upgrade_from("0.5.0")
+
+
+@long
+def test_an_upgrade_from_0_6():
+    upgrade_from("0.6.0")
 
 
 def topics_with(version, old):
@@ -236,6 +252,11 @@ def test_topics_with_a_leader_of_0_5():
 
 
 @long
+def test_topics_with_a_leader_of_0_6():
+    topics_with("0.6.0", 0)
+
+
+@long
 def test_topics_with_a_worker_of_0_4():
     topics_with("0.4.0", 1)
 
@@ -243,3 +264,8 @@ def test_topics_with_a_worker_of_0_4():
 @long
 def test_topics_with_a_worker_of_0_5():
     topics_with("0.5.0", 1)
+
+
+@long
+def test_topics_with_a_worker_of_0_6():
+    topics_with("0.6.0", 1)

@@ -316,6 +316,11 @@ static const char *const of_0_6[] = {
 	"VolumeNews.Epoch",
 };
 
+/* Added by 0.7.0, each below its reason. */
+static const char *const of_0_7[] = {
+	"",
+};
+
 /* Earlier releases refuse an object or message with an unknown word. */
 static const char *const words[] = {
 	"bind volume tmpfs npipe cluster image",
@@ -430,7 +435,8 @@ find_undecided(const struct type *t, struct buf *out)
 		const char *name = name_of(t, f, &a);
 
 		if (field_since(f) >= RELEASE_0_4 || IS_IN(of_0_4, name) ||
-		    IS_IN(of_0_5, name) || IS_IN(of_0_6, name))
+		    IS_IN(of_0_5, name) || IS_IN(of_0_6, name) ||
+		    IS_IN(of_0_7, name))
 			continue;
 		if (f->tag > last && field_since(f) == RELEASE_0_1 &&
 		    !IS_IN(of_0_2, name) && !IS_IN(of_0_3, name))
