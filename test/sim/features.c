@@ -3,6 +3,7 @@
 
 #include "core/base/base.h"
 #include "core/base/rand.h"
+#include "core/model/compose_names.h"
 
 static const struct {
 	uint64_t first;
@@ -120,4 +121,18 @@ features_of(uint64_t seed)
 		if (seed >= families[i].first)
 			return families[i].features;
 	return 0;
+}
+
+bool
+features_use_compose(uint64_t seed)
+{
+	return rand_next(&seed) % 2 == 0;
+}
+
+const char *
+features_mode_label(uint64_t seed)
+{
+	return features_use_compose(seed) ? ",\"" STACK_MEANING_LABEL
+					    "\":\"compose\""
+					  : "";
 }

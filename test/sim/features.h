@@ -3,6 +3,7 @@
 #ifndef TEST_SIM_FEATURES_H
 #define TEST_SIM_FEATURES_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 /* Each family reaches up to the next. Lower seeds have none of the features. */
@@ -65,5 +66,11 @@ enum seed_feature {
 };
 
 unsigned features_of(uint64_t seed);
+/* Returns whether the seed's stacks are in Compose mode. That is so for half of
+ * the seeds of each family. */
+bool features_use_compose(uint64_t seed);
+/* Returns the label of that mode as a JSON member with a leading comma, or "".
+ */
+const char *features_mode_label(uint64_t seed);
 
 #endif

@@ -35,8 +35,9 @@ service(struct world *w, const char *name, const char *more, uint64_t number,
 		"{\"RollsBack\":true,\"Spec\":{\"Name\":\"" STACK
 		"_%s\",\"TaskTemplate\":{\"ContainerSpec\":{\"Image\":"
 		"\"img:0\",\"Env\":[\"N=%llu\",\"K=%d\"]}%s,\"" STACK_LABEL
-		"\":\"" STACK "\"}}}",
-		name, (unsigned long long)number, (int)conduct, more);
+		"\":\"" STACK "\"%s}}}",
+		name, (unsigned long long)number, (int)conduct, more,
+		features_mode_label(w->seed));
 }
 
 static void

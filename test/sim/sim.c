@@ -308,7 +308,8 @@ begin(struct world *w, uint64_t seed, bool trace)
 	w->hash = UINT64_C(0xcbf29ce484222325);
 	w->us = US_PER_S;
 	w->features = features_of(seed);
-	world_trace(w, "features %#x", w->features);
+	world_trace(w, "features %#x, %s mode", w->features,
+		    features_use_compose(seed) ? "Compose" : "stack");
 	plan_make(w, &w->plan);
 	sim_populate(w);
 }

@@ -43,7 +43,7 @@ deploy(struct world *w, struct host *h)
 		"\"Mode\":{\"Replicated\":{\"Replicas\":3}},",
 		"\"Mode\":{\"Global\":{}},",
 	};
-	char labels[100], service[2][350], body[1100];
+	char labels[100], service[2][400], body[1200];
 	bool two = dice(w, 2) != 0;
 	struct question q = { .op = OP_STACK_DEPLOY,
 			      .target = STACK,
@@ -54,21 +54,22 @@ deploy(struct world *w, struct host *h)
 
 	snprintf(labels, sizeof(labels),
 		 "\"Labels\":{\"" STACK_LABEL "\":\"" STACK "\",\"" LABEL
-		 "\":\"%llu/%d\"}",
+		 "\":\"%llu/%d\"",
 		 (unsigned long long)++w->next_rev, two ? 4 : 3);
 	for (int i = 0; i < 2; i++)
 		snprintf(service[i], sizeof(service[i]),
 			 "{\"Spec\":{\"Name\":\"" STACK
-			 "_%d\",%s,%s\"TaskTemplate\":{\"ContainerSpec\":{"
+			 "_%d\",%s%s},%s\"TaskTemplate\":{\"ContainerSpec\":{"
 			 "\"Image\":\"img:0\",\"Env\":[\"R=%d\"]},"
 			 "\"Networks\":[{\"Target\":\"" STACK "_net\"}]}}}",
-			 i, labels, sim_has(w, WITH_STOPS) ? modes[i] : "",
+			 i, labels, features_mode_label(w->seed),
+			 sim_has(w, WITH_STOPS) ? modes[i] : "",
 			 (int)dice(w, 2));
 	snprintf(body, sizeof(body),
 		 "{\"Name\":\"" STACK "\",\"Networks\":[{\"Name\":\"" STACK
-		 "_net\",\"Driver\":\"overlay\",\"Internal\":%s,%s}],"
+		 "_net\",\"Driver\":\"overlay\",\"Internal\":%s,%s}}],"
 		 "\"Configs\":[{\"Name\":\"" STACK
-		 "_conf\",\"Data\":\"%s\",%s}],\"Services\":[%s%s%s]}",
+		 "_conf\",\"Data\":\"%s\",%s}}],\"Services\":[%s%s%s]}",
 		 dice(w, 3) == 0 ? "true" : "false", labels,
 		 dice(w, 2) ? "b25l" : "dHdv", labels, service[0],
 		 two ? "," : "", two ? service[1] : "");

@@ -236,8 +236,11 @@ services_spec(struct world *w, const struct data_service *d, struct arena *a)
 	if (d->habit != HABIT_GLOBAL)
 		labels = point_labels(w, backup_labels(w, labels, a), a);
 	if (sim_has(w, WITH_CARRY))
-		labels = "\"" STACK_LABEL "\":\"app\",\"" LABEL_PROJECT_FOLDER
-			 "\":\"/srv\"";
+		labels = arena_printf(a,
+				      "\"" STACK_LABEL
+				      "\":\"app\",\"" LABEL_PROJECT_FOLDER
+				      "\":\"/srv\"%s",
+				      features_mode_label(w->seed));
 	if (sim_has(w, WITH_LEVELS) && dice(w, 3) != 0)
 		labels = arena_printf(a, "%s,\"" LABEL_PROTECT "\":\"%s\"",
 				      labels,

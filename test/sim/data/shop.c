@@ -92,11 +92,13 @@ deploy(struct world *w, const struct data_service *d)
 		FORMAT(w,
 		       "\"Labels\":{\"" STACK_LABEL
 		       "\":\"shop\",\"" LABEL_PROTECT
-		       "\":\"failover\"},\"TaskTemplate\":{\"ContainerSpec\":{"
+		       "\":\"failover\"%s},\"TaskTemplate\":{\"ContainerSpec\":"
+		       "{"
 		       "\"Image\":\"img:0\",\"Mounts\":[{\"Type\":\"volume\","
 		       "\"Source\":\"%s\",\"Target\":\"/0\",\"VolumeOptions\":{"
 		       "\"Labels\":{\"" LABEL_MAX_LOSS "\":\"%ds\"}}}]}}",
-		       d->sources[0], MAX_LOSS_S));
+		       features_mode_label(w->seed), d->sources[0],
+		       MAX_LOSS_S));
 }
 
 static bool

@@ -115,9 +115,9 @@ put_service(struct world *w, enum member m, struct arena *a, struct buf *out)
 {
 	buf_printf(out,
 		   "%s{\"Spec\":{\"Name\":\"%s\"," OURS
-		   ",\"note\":\"%d\"%s},\"TaskTemplate\":%s,%s}}",
+		   ",\"note\":\"%d\"%s%s},\"TaskTemplate\":%s,%s}}",
 		   m > 0 ? "," : "", member_names[m],
-		   w->calm ? 0 : (int)dice(w, 2),
+		   w->calm ? 0 : (int)dice(w, 2), features_mode_label(w->seed),
 		   m == WEB ? ",\"" STACK_DEPENDS_LABEL
 			      "\":\"db:service_healthy,migrate:service_"
 			      "completed_successfully\""

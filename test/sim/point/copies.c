@@ -69,10 +69,10 @@ twin_text(struct world *w, const struct data_service *d)
 	return FORMAT(
 		w,
 		"{\"Spec\":{\"Name\":\"" PREVIEW "_%s\",\"Labels\":{"
-		"\"" STACK_LABEL "\":\"" PREVIEW "\"},\"Mode\":{"
+		"\"" STACK_LABEL "\":\"" PREVIEW "\"%s},\"Mode\":{"
 		"\"Replicated\":{\"Replicas\":0}},\"TaskTemplate\":{"
 		"\"ContainerSpec\":{\"Image\":\"img:0\",\"Mounts\":[%s]}}}}",
-		d->name, mounts);
+		d->name, features_mode_label(w->seed), mounts);
 }
 
 static void

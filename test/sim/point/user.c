@@ -29,8 +29,8 @@ point_labels(struct world *w, const char *labels, struct arena *a)
 				      w->seed % 4 == 0 ? "@every 2m"
 						       : "@weekly");
 	return arena_printf(
-		a, "%s%s\"" STACK_LABEL "\":\"" POINT_STACK "\"%s%s", labels,
-		*labels != '\0' ? "," : "",
+		a, "%s%s\"" STACK_LABEL "\":\"" POINT_STACK "\"%s%s%s", labels,
+		*labels != '\0' ? "," : "", features_mode_label(w->seed),
 		w->seed % 2 == 0 ? ",\"" LABEL_POINT_ON_DEPLOY "\":\"true\""
 				 : "",
 		w->seed % 3 == 0 ? ",\"" LABEL_POINT
