@@ -54,6 +54,9 @@ plant message_macro 'reads a message' core/base/mem.c \
 	'#define WAITS "it waits"\nbool x = strstr(str_or(t, ""), WAITS);\n'
 plant message_field 'reads a message' core/base/mem.c \
 	'bool x = str_eq(t->status.err, "gone");\n'
+plant mode_test 'add a row' core/base/mem.c \
+	'bool x = kvs_get(labels, STACK_MEANING_LABEL) != NULL;\n'
+plant level_test 'add a row' core/base/mem.c 'bool x = protect_is_on(labels);\n'
 plant upward_include 'may not call' core/base/mem.c \
 	'#include "core/codec/type.h"\n'
 plant sideways_include 'may not call' store/store.h \

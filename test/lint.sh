@@ -223,6 +223,16 @@ grep -nE -e '->(state = VOLUME_|was_epoch = )' \
 	$(echo "$sources" | grep '^core/' | grep -v '^core/model/volumes.c') /dev/null |
 	sed 's/^/lint: use a transition of core\/model\/volumes.h: /' | grep . && bad=1
 
+# Code asks core/model/stack/behavior.h for a behavior. Only the converter and
+# the list of past changes know the mode. Only the defaults of standbys and
+# backups know the protection level.
+{
+	grep -nE 'STACK_MEANING_LABEL\)|"swarm\.meaning"|behavior_mode\(|[!=]= MEANING_' $(echo "$sources" |
+		grep -vE '^core/(compose/|model/(stack/behavior\.|compose_names\.h)|rollout/changes)|^net/cli/(compose/config|stack/contents)\.c') /dev/null
+	grep -n 'protect_is_on(' $(echo "$sources" |
+		grep -vE '^core/(backup/|model/(backup_policy|stack/(behavior|protect|settings))\.|protocol/volume/protection\.)') /dev/null
+} | sed 's/^/lint: add a row to core\/model\/stack\/behavior.c: /' | grep . && bad=1
+
 # Decisions read codes, not messages (core/model/reason/reason.h). So nothing is
 # compared with words, nor an error with a constant, except in old.c and in the
 # readers of what other programs write.

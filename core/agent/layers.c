@@ -1,8 +1,8 @@
 /* layers.c - the tasks and their statuses for core/protect/layers.h. */
 #include "core/agent/agent_impl.h"
 #include "core/base/str.h"
+#include "core/model/stack/behavior.h"
 #include "core/model/stack/layer.h"
-#include "core/model/stack/protect.h"
 
 #define LAYER_CHANGES_MAX 32
 
@@ -21,7 +21,8 @@ agent_protected(const struct agent *a, struct arena *arena)
 		const struct local_task *lt = a->tasks[i];
 
 		if (lt->task != NULL && local_task_is_live(lt) &&
-		    protect_is_on(&lt->task->service_labels) &&
+		    behavior_has(&lt->task->service_labels,
+				 BEHAVIOR_REPORTS_UNSAVED_FILES) &&
 		    !str_empty(lt->task->service_id))
 			*array_push(&ret, arena) = lt->task;
 	}
@@ -60,5 +61,6 @@ agent_layer(struct agent *a, const char *task_id, const struct layer_dirs *dirs,
 bool
 layer_is_worth_keeping(const struct local_task *lt)
 {
-	return !lt->is_evicted && protect_is_on(&lt->task->service_labels);
+	return !lt->is_evicted && behavior_has(&lt->task->service_labels,
+					       BEHAVIOR_KEEPS_REMOVED_LAYERS);
 }

@@ -11,6 +11,7 @@
 #include "core/codec/strings.h"
 #include "core/model/naming.h"
 #include "core/base/mem.h"
+#include "core/model/stack/behavior.h"
 #include "core/protocol/stack.h"
 
 void
@@ -570,7 +571,8 @@ static bool
 may_start_slowly(const struct local_task *lt)
 {
 	return lt->r.status.state < TASK_RUNNING &&
-	       kvs_get(&lt->task->service_labels, STACK_MEANING_LABEL) != NULL;
+	       behavior_has(&lt->task->service_labels,
+			    BEHAVIOR_AWAITS_FIRST_HEALTH);
 }
 
 static void

@@ -10,6 +10,7 @@
 #include "core/model/naming.h"
 #include "core/model/proxy/proxy.h"
 #include "core/model/reason/old.h"
+#include "core/model/stack/behavior.h"
 #include "core/model/status.h"
 #include "core/protocol/host_check.h"
 #include "core/protocol/stack.h"
@@ -58,8 +59,8 @@ status_hurry_health(struct agent *a, struct local_task *lt)
 {
 	const struct container_spec *c = lt->task->spec.container;
 
-	if (c != NULL &&
-	    kvs_get(&lt->task->service_labels, STACK_MEANING_LABEL) != NULL)
+	if (c != NULL && behavior_has(&lt->task->service_labels,
+				      BEHAVIOR_CHECKS_HEALTH_EARLY))
 		health_hurry(&lt->health, c->healthcheck, lt->r.image_check,
 			     a->now.mono_ms);
 	if (view_holds(a->view, str_or(lt->task->service_id, "")))

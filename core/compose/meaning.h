@@ -8,14 +8,10 @@
 #define CORE_COMPOSE_MEANING_H
 
 #include "core/compose/cursor.h"
+#include "core/model/stack/behavior.h"
 
 /* At the top of a file: "compose" or "stack". It overrides the rule. */
 #define MEANING_KEY "x-swarm-meaning"
-
-enum meaning {
-	MEANING_STACK = 1,
-	MEANING_COMPOSE,
-};
 
 /* meaning.c describes how each mode handles each difference. */
 enum difference {

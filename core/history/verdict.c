@@ -14,7 +14,7 @@
 #include "core/model/drill.h"
 #include "core/model/naming.h"
 #include "core/model/point.h"
-#include "core/model/stack/protect.h"
+#include "core/model/stack/behavior.h"
 #include "core/model/status.h"
 
 #define LOOK_MS 100
@@ -444,7 +444,8 @@ show(struct trial *t, const struct subject *x)
 		x->view.running,
 		x->view.wanted,
 		.has_warnings = (c != NULL && c->mounts.count > 0) ||
-				protect_is_on(&x->s->spec.labels)
+				behavior_has(&x->s->spec.labels,
+					     BEHAVIOR_REPORTS_UNSAVED_FILES)
 	};
 	for (uint32_t i = 0; i < x->view.bar_count && str_empty(p->detail); i++)
 		p->detail = x->view.bars[i].err;

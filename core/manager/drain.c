@@ -13,6 +13,7 @@
 #include "core/manager/update/standby.h"
 #include "core/model/proxy/proxy.h"
 #include "core/model/proxy/route.h"
+#include "core/model/stack/behavior.h"
 #include "core/model/status.h"
 #include "core/state/tags.h"
 
@@ -391,7 +392,7 @@ starts_first(struct work *k, const struct task *t)
 		return false;
 	if (k->s->spec.update != NULL)
 		return k->s->spec.update->order == ORDER_START_FIRST;
-	return kvs_get(&k->s->spec.labels, STACK_MEANING_LABEL) != NULL &&
+	return behavior_has(&k->s->spec.labels, BEHAVIOR_DRAINS_START_FIRST) &&
 	       t->holds.count == 0 && !has_fixed_address(&t->spec) &&
 	       (routes_of(t->endpoint).count > 0 ||
 		endpoint_uses_ingress(t->endpoint, &t->spec) ||

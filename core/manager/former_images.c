@@ -8,6 +8,7 @@
 #include "core/manager/scheduler/image_gc.h"
 #include "core/model/compose_names.h"
 #include "core/model/point.h"
+#include "core/model/stack/behavior.h"
 
 static const char *
 image_of(const struct task *t)
@@ -28,7 +29,7 @@ newest_task(const struct controllers *m, struct task_span tasks)
 		if (t == NULL || tasks.v[i]->head.made > t->head.made)
 			t = tasks.v[i];
 	if (t == NULL || t->desired_state == TASK_REMOVE ||
-	    kvs_get(&t->service_labels, STACK_MEANING_LABEL) == NULL ||
+	    !behavior_has(&t->service_labels, BEHAVIOR_REMEMBERS_IMAGES) ||
 	    kvs_get(&t->service_labels, LABEL_PREVIEW) != NULL)
 		return NULL;
 	at = strchr(image_of(t), '@');

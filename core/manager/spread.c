@@ -7,8 +7,8 @@
 #include "core/manager/homes/follow.h"
 #include "core/manager/homes/together.h"
 #include "core/manager/scheduler/rebalance.h"
-#include "core/model/compose_names.h"
 #include "core/model/rollout.h"
+#include "core/model/stack/behavior.h"
 #include "core/model/stack/layer.h"
 #include "core/model/status.h"
 #include "core/protocol/volume/unnamed.h"
@@ -222,7 +222,7 @@ spread_slots(struct work *k)
 	uint64_t at;
 
 	w->is_crowded = false;
-	if (kvs_get(&k->s->spec.labels, STACK_MEANING_LABEL) == NULL)
+	if (!behavior_has(&k->s->spec.labels, BEHAVIOR_SPREADS_REPLICAS))
 		return;
 	note_attempt(k);
 	node_id = only_node(k);

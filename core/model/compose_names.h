@@ -7,7 +7,7 @@
 
 #define STACK_LABEL "com.docker.stack.namespace"
 /* Set to "compose" on the services of a stack in Compose mode
- * (core/compose/meaning.h). The services of a stack file do not have the
+ * (core/model/stack/behavior.h). The services of a stack file do not have the
  * label. */
 #define STACK_MEANING_LABEL "swarm.meaning"
 /* A container label with its container_name. */

@@ -12,6 +12,7 @@
 #include "core/model/cert.h"
 #include "core/model/compose_names.h"
 #include "core/model/expand.h"
+#include "core/model/stack/behavior.h"
 #include "core/model/stack/hostname.h"
 #include "core/model/naming.h"
 #include "core/model/port.h"
@@ -314,10 +315,15 @@ make_service(const void *object, const char *network_id, struct arena *a,
 	}
 	x->name = s->spec.name;
 	x->stack = service_stack(s);
-	x->is_compose = kvs_get(&s->spec.labels, STACK_MEANING_LABEL) != NULL;
-	x->is_single = x->is_compose && mode_of(&s->spec) == MODE_REPLICATED &&
-		       service_replicas(&s->spec) == 1;
-	x->may_hold = x->is_compose && is_to_serve(s);
+	x->is_compose =
+		behavior_has(&s->spec.labels, BEHAVIOR_SERVES_BEFORE_HEALTHY);
+	x->is_single =
+		behavior_has(&s->spec.labels, BEHAVIOR_RESOLVES_OWN_ADDRESS) &&
+		mode_of(&s->spec) == MODE_REPLICATED &&
+		service_replicas(&s->spec) == 1;
+	x->may_hold =
+		behavior_has(&s->spec.labels, BEHAVIOR_HOLDS_CONNECTIONS) &&
+		is_to_serve(s);
 	if (c != NULL)
 		x->aliases = c->aliases;
 	else
@@ -376,7 +382,7 @@ is_starting(const struct task *t)
 static bool
 is_awaited(const struct task *t)
 {
-	return kvs_get(&t->service_labels, STACK_MEANING_LABEL) != NULL &&
+	return behavior_has(&t->service_labels, BEHAVIOR_HOLDS_CONNECTIONS) &&
 	       !t->is_restart &&
 	       (t->took_turn || t->relieves || !str_empty(t->status.health));
 }
@@ -485,9 +491,10 @@ make_task(const void *object, const char *network_id, struct arena *a,
 			.state = state,
 			.name = task_name(t, a),
 			.names = names_of(t, at, a),
-			.is_early = is_starting(t) &&
-				    kvs_get(&t->service_labels,
-					    STACK_MEANING_LABEL) != NULL,
+			.is_early =
+				is_starting(t) &&
+				behavior_has(&t->service_labels,
+					     BEHAVIOR_SERVES_BEFORE_HEALTHY),
 			.is_awaited = is_awaited(t),
 			.is_starting =
 				is_starting(t) &&

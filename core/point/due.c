@@ -12,8 +12,8 @@
 #include "core/model/disk_space.h"
 #include "core/model/naming.h"
 #include "core/model/settings.h"
+#include "core/model/stack/behavior.h"
 #include "core/point/points.h"
-#include "core/model/stack/protect.h"
 #include "core/state/tags.h"
 
 #define RETRY_NS (300 * NS_PER_S)
@@ -334,7 +334,9 @@ setting_of(const struct service *s, const char *stack)
 		return settings_number(&s->spec.labels, LABEL_POINT_ON_DEPLOY)
 			       ? SETTING_STATED
 			       : SETTING_DECLINED;
-	return protect_is_on(&s->spec.labels) ? SETTING_IMPLIED : SETTING_NONE;
+	return behavior_has(&s->spec.labels, BEHAVIOR_CREATES_RESTORE_POINTS)
+		       ? SETTING_IMPLIED
+		       : SETTING_NONE;
 }
 
 /* The labels count as they are after the request. A carry has its point. */

@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "core/base/str.h"
-#include "core/model/compose_names.h"
 #include "core/model/naming.h"
 #include "core/model/reason/old.h"
+#include "core/model/stack/behavior.h"
 #include "core/model/status.h"
 
 /* Failures with a greater distance are considered unrelated. */
@@ -146,7 +146,7 @@ keeps_ending(const struct service *s, const struct group *g)
 
 	if (count < OUTCOME_ENDS_MAX)
 		return false;
-	return kvs_get(&s->spec.labels, STACK_MEANING_LABEL) == NULL ||
+	return !behavior_has(&s->spec.labels, BEHAVIOR_RESTARTS_QUICKLY) ||
 	       s->job != NULL || (r != NULL && r->delay_ns.set) ||
 	       last->status.timestamp - last[count - 1].status.timestamp >=
 		       QUICK_SPAN_NS;

@@ -9,6 +9,7 @@
 #include "core/manager/controllers_impl.h"
 #include "core/model/compose_names.h"
 #include "core/model/naming.h"
+#include "core/model/stack/behavior.h"
 #include "core/proxy/proxy.h"
 #include "core/proxy/survey.h"
 #include "core/proxy/route_watch.h"
@@ -20,7 +21,7 @@ is_verified(const struct service *s)
 	       s->update_status->state == UPDATE_UPDATING &&
 	       s->moving.count == 0 && s->stopped_at == 0 &&
 	       !str_empty(service_stack(s)) &&
-	       kvs_get(&s->spec.labels, STACK_MEANING_LABEL) != NULL &&
+	       behavior_has(&s->spec.labels, BEHAVIOR_VERIFIES_ROUTES) &&
 	       update_config_of(s)->failure_action != FAILURE_CONTINUE;
 }
 

@@ -13,6 +13,7 @@
 #include "core/model/port.h"
 #include "core/model/proxy/proxy.h"
 #include "core/model/receiver.h"
+#include "core/model/stack/behavior.h"
 #include "core/protocol/stack.h"
 #include "core/protocol/volume/protection.h"
 #include "core/protocol/socket_scope.h"
@@ -118,7 +119,7 @@ loses_client_headers(const struct look *l, const struct route_spec *r)
 static bool
 is_compose(const struct service_spec *s)
 {
-	return has_label(&s->labels, STACK_MEANING_LABEL) &&
+	return behavior_mode(&s->labels) == MEANING_COMPOSE &&
 	       !mode_is_job(mode_of(s));
 }
 

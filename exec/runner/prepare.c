@@ -20,6 +20,7 @@
 #include <signal.h>
 
 #include "core/base/str.h"
+#include "core/model/stack/behavior.h"
 #include "core/protocol/volume.h"
 #include "core/protocol/overview.h"
 #include "core/model/log_driver.h"
@@ -97,7 +98,8 @@ note_outdated(struct work *w, const struct mount *m, const char *data)
 	const char *path;
 	struct err ignored;
 
-	if (!protect_is_on(&w->order.names.service_labels) ||
+	if (!behavior_has(&w->order.names.service_labels,
+			  BEHAVIOR_REPORTS_OUTDATED_VOLUMES) ||
 	    (m->volume != NULL && m->volume->no_copy))
 		return;
 	path = outdated_find(w->root_fd, m->target, data, &w->arena);

@@ -5,6 +5,7 @@
 #include "core/manager/homes/dependents.h"
 #include "core/manager/homes/stay.h"
 #include "core/model/naming.h"
+#include "core/model/stack/behavior.h"
 #include "core/model/status.h"
 #include "core/protocol/volume/untie.h"
 #include "core/model/stack/protect.h"
@@ -342,7 +343,7 @@ impact_of_seeds(struct assessment *w, const void *before, const void *after)
 	const struct container_spec *was, *is;
 
 	if (from == NULL || to == NULL || w->c->r->op != OP_STACK_ROLLBACK ||
-	    !protect_is_on(&to->spec.labels))
+	    !behavior_has(&to->spec.labels, BEHAVIOR_GUARDS_PATH_VOLUMES))
 		return;
 	was = from->spec.task.container;
 	is = to->spec.task.container;

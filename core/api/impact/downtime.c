@@ -9,6 +9,7 @@
 #include "core/manager/scheduler/constraint.h"
 #include "core/model/naming.h"
 #include "core/model/settings.h"
+#include "core/model/stack/behavior.h"
 #include "core/model/stack/protect.h"
 #include "core/codec/strings.h"
 
@@ -70,7 +71,7 @@ interruption_of(struct assessment *w, const struct service *s)
 {
 	const struct endpoint_spec *e = s->spec.endpoint;
 
-	if (kvs_get(&s->spec.labels, STACK_MEANING_LABEL) == NULL ||
+	if (!behavior_has(&s->spec.labels, BEHAVIOR_HOLDS_CONNECTIONS) ||
 	    (e != NULL && e->mode == ENDPOINT_DNSRR))
 		return arena_printf(
 			w->a,
@@ -150,7 +151,8 @@ awaited_by_check(struct assessment *w, const struct service *s)
 {
 	struct strings ret = { 0 };
 
-	if (s != NULL && kvs_get(&s->spec.labels, STACK_MEANING_LABEL) == NULL)
+	if (s != NULL &&
+	    !behavior_has(&s->spec.labels, BEHAVIOR_SERVES_BEFORE_HEALTHY))
 		ret = name_all_checked(s, w->a);
 	if (ret.count > 0) {
 		(void)strings_remove(&ret, "localhost"); /* if it is there */

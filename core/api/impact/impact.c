@@ -7,7 +7,7 @@
 #include "core/base/str.h"
 #include "core/codec/json_pick.h"
 #include "core/api/rights/rights.h"
-#include "core/model/stack/protect.h"
+#include "core/model/stack/behavior.h"
 
 #define REPORTED_MAX 100 /* impacts that stop nothing; more are left out */
 
@@ -78,15 +78,17 @@ may_accept(const struct assessment *w, const char *service)
 }
 
 static bool
-is_protected(const void *object)
+refuses_risks(const void *object)
 {
 	const struct object *o = object;
 
 	if (o != NULL && o->type == OBJECT_TASK)
-		return protect_is_on(
-			&((const struct task *)object)->service_labels);
+		return behavior_has(
+			&((const struct task *)object)->service_labels,
+			BEHAVIOR_REFUSES_RISKS);
 	return o != NULL && o->type == OBJECT_SERVICE &&
-	       protect_is_on(&((const struct service *)object)->spec.labels);
+	       behavior_has(&((const struct service *)object)->spec.labels,
+			    BEHAVIOR_REFUSES_RISKS);
 }
 
 static enum impact_verdict
@@ -97,7 +99,7 @@ verdict_for_client(const struct assessment *w, enum impact_verdict verdict,
 
 	if (w->is_binding || request_query_bool(r, "strict") ||
 	    request_query_bool(r, "careful") ||
-	    is_protected(state_named(w->v.state, OBJECT_SERVICE, object)))
+	    refuses_risks(state_named(w->v.state, OBJECT_SERVICE, object)))
 		return verdict;
 	return request_query_bool(r, "ask") ? IMPACT_REFUSED : IMPACT_REPORTED;
 }
@@ -136,7 +138,8 @@ enum impact_verdict
 impact_in_doubt(const struct assessment *w, const struct service *s)
 {
 	return request_query_bool(w->c->r, "strict") ||
-			       protect_is_on(&s->spec.labels)
+			       behavior_has(&s->spec.labels,
+					    BEHAVIOR_REFUSES_RISKS)
 		       ? IMPACT_REFUSED
 		       : IMPACT_REPORTED;
 }
@@ -251,9 +254,9 @@ changes_protected(const struct assessment *w)
 	const struct tx *tx = &w->c->ret->tx;
 
 	for (size_t i = 0; i < tx->count; i++)
-		if (is_protected(tx->ops[i].object) ||
-		    is_protected(state_get(w->v.state, tx->ops[i].type,
-					   id_of(&tx->ops[i]))))
+		if (refuses_risks(tx->ops[i].object) ||
+		    refuses_risks(state_get(w->v.state, tx->ops[i].type,
+					    id_of(&tx->ops[i]))))
 			return true;
 	return false;
 }

@@ -9,6 +9,7 @@
 #include "core/manager/homes/stay.h"
 #include "core/manager/homes/source.h"
 #include "core/model/naming.h"
+#include "core/model/stack/behavior.h"
 #include "core/model/stack/protect.h"
 #include "core/model/image/load.h"
 #include "core/manager/controllers.h"
@@ -148,7 +149,8 @@ impact_of_renaming(struct assessment *w, const void *before, const void *after)
 	const struct service *s = after;
 	struct sources all = { 0 };
 
-	if (before == NULL && protect_is_on(&s->spec.labels) &&
+	if (before == NULL &&
+	    behavior_has(&s->spec.labels, BEHAVIOR_GUARDS_PATH_VOLUMES) &&
 	    w->c->r->role != USER_DEPLOYER &&
 	    str_starts(s->spec.name, service_stack(s)) &&
 	    impact_last_entry(w->v.state, service_stack(s)) == NULL)

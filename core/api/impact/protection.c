@@ -1,6 +1,7 @@
 /* protection.c - keeps a client that does not know x-protect from ending a
  * stack's protection. */
 #include "core/api/impact/impact_impl.h"
+#include "core/model/stack/behavior.h"
 #include "core/model/stack/protect.h"
 #include "core/protocol/volume/unnamed.h"
 
@@ -28,7 +29,8 @@ impact_on_protection(struct assessment *w, const void *before,
 {
 	const struct service *from = before, *to = after;
 
-	if (from != NULL && to != NULL && protect_is_on(&to->spec.labels) &&
+	if (from != NULL && to != NULL &&
+	    behavior_has(&to->spec.labels, BEHAVIOR_GUARDS_PATH_VOLUMES) &&
 	    impact_is_from_file(w, from) && w->c->ret->variables == NULL &&
 	    leaves_path_volume(from->spec.task.container,
 			       to->spec.task.container))

@@ -7,9 +7,9 @@
 #include "core/base/str.h"
 #include "core/model/naming.h"
 #include "core/model/image/load.h"
+#include "core/model/stack/behavior.h"
 #include "core/protocol/volume/unnamed.h"
 #include "core/model/text.h"
-#include "core/model/stack/protect.h"
 
 /* ---- variables ----------------------------------------------------------- */
 
@@ -47,8 +47,9 @@ static void
 add_unset(struct assessment *w, const struct service *s, const char *name)
 {
 	impact_add(w,
-		   protect_is_on(&s->spec.labels) ? IMPACT_REFUSED
-						  : IMPACT_REPORTED,
+		   behavior_has(&s->spec.labels, BEHAVIOR_REFUSES_RISKS)
+			   ? IMPACT_REFUSED
+			   : IMPACT_REPORTED,
 		   name,
 		   "variable %s is no longer set, so stack %s would lose its "
 		   "value; to keep the deployed value, add --keep-variable %s",
@@ -171,7 +172,8 @@ impact_on_unnamed(struct assessment *w, const void *before, const void *after)
 
 	if (to == NULL ||
 	    (from != NULL ? str_eq(service_digest(from), service_digest(to))
-			  : !protect_is_on(&to->spec.labels)))
+			  : !behavior_has(&to->spec.labels,
+					  BEHAVIOR_REPORTS_OUTDATED_VOLUMES)))
 		return;
 	for (uint32_t i = 0; i < to->unnamed.count; i++) {
 		const char *path = to->unnamed.v[i];

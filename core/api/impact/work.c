@@ -7,9 +7,9 @@
 #include "core/manager/depends.h"
 #include "core/manager/homes/jobs.h"
 #include "core/model/naming.h"
+#include "core/model/stack/behavior.h"
 #include "core/model/status.h"
 #include "core/state/tags.h"
-#include "core/model/stack/protect.h"
 
 #define STEP_MAX_NS (24 * 3600 * NS_PER_S)
 
@@ -213,7 +213,8 @@ impact_of_drain(struct assessment *w, const void *before, const void *after)
 
 		if (s == NULL || !impact_is_at_work(w, all.v[i]))
 			continue;
-		w->is_binding = protect_is_on(&s->spec.labels);
+		w->is_binding =
+			behavior_has(&s->spec.labels, BEHAVIOR_REFUSES_RISKS);
 		impact_on_runs(w, s, NULL);
 	}
 }
@@ -232,7 +233,8 @@ impact_of_early_run(struct assessment *w, const void *before, const void *after)
 	const struct why *why =
 		s != NULL ? depends_wait(w->v.state, s, w->a) : NULL;
 	const struct why *coming =
-		s != NULL && protect_is_on(&s->spec.labels)
+		s != NULL && behavior_has(&s->spec.labels,
+					  BEHAVIOR_RUN_AWAITS_DEPENDENCIES)
 			? depends_wait_if_coming(w->v.state, s, w->a)
 			: NULL;
 

@@ -14,6 +14,7 @@
 #include "core/codec/strings.h"
 #include "core/manager/job.h"
 #include "core/manager/spec_change.h"
+#include "core/model/stack/behavior.h"
 #include "core/model/stack/hostname.h"
 #include "core/model/naming.h"
 #include "core/model/schedule.h"
@@ -367,7 +368,7 @@ inherit_unnamed(struct stack_work *w, struct stack_service *x)
 	const struct volume_object *last = NULL;
 
 	if (!str_empty(x->id) || mode_of(&x->spec) != MODE_REPLICATED ||
-	    kvs_get(&x->spec.labels, STACK_MEANING_LABEL) == NULL)
+	    !behavior_has(&x->spec.labels, BEHAVIOR_KEEPS_ANONYMOUS_VOLUMES))
 		return;
 	state_each (struct volume_object, o, w->branch, OBJECT_VOLUME)
 		if (was_left_by(w, o, &x->spec) &&

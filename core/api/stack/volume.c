@@ -10,6 +10,7 @@
 #include "core/codec/strings.h"
 #include "core/manager/homes/foreign.h"
 #include "core/manager/homes/together.h"
+#include "core/model/stack/behavior.h"
 
 /* Compose refuses a missing volume. Docker's stacks create it, and their users
  * rely on that. */
@@ -19,7 +20,8 @@ note_missing(struct stack_work *w, const char *name)
 	const struct stack *s = w->want;
 
 	if (s->services.count > 0 &&
-	    kvs_get(&s->services.v[0].spec.labels, STACK_MEANING_LABEL) != NULL)
+	    behavior_has(&s->services.v[0].spec.labels,
+			 BEHAVIOR_REQUIRES_EXTERNAL_VOLUMES))
 		stack_problem(w, OBJECT_VOLUME, name, 404,
 			      "it is declared as external, but no node has it: "
 			      "fix the name, or create it with \"swarm volume "

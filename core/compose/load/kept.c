@@ -6,7 +6,7 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/compose/path.h"
-#include "core/model/stack/protect.h"
+#include "core/model/stack/behavior.h"
 
 static const struct variable *
 find(struct kept *k, const char *file, const char *name)
@@ -45,7 +45,9 @@ reuses_shell(const struct kept *k)
 
 	return k->in->may_reuse_shell &&
 	       (k->in->is_compose ||
-		(all->count > 0 && protect_is_on(&all->v[0].spec.labels)));
+		(all->count > 0 &&
+		 behavior_has(&all->v[0].spec.labels,
+			      BEHAVIOR_REUSES_SHELL_VARIABLES)));
 }
 
 static bool

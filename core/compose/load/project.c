@@ -84,7 +84,7 @@ static enum meaning
 deployed_meaning(const struct service_list *d)
 {
 	for (uint32_t i = 0; i < d->count; i++)
-		if (kvs_get(&d->v[i].spec.labels, STACK_MEANING_LABEL) != NULL)
+		if (behavior_mode(&d->v[i].spec.labels) == MEANING_COMPOSE)
 			return MEANING_COMPOSE;
 	return d->count > 0 ? MEANING_STACK : 0;
 }

@@ -15,7 +15,7 @@
 #include "core/manager/upgrade.h"
 #include "core/model/net_item.h"
 #include "core/base/hash.h"
-#include "core/model/stack/protect.h"
+#include "core/model/stack/behavior.h"
 #include "core/model/compose_names.h"
 #include "core/model/naming.h"
 
@@ -318,7 +318,8 @@ give_usual_vip(struct fit *f, struct pool *pool)
 		(uint32_t)(hash_add(HASH_BEGIN, name, strlen(name)) %
 			   max_u64(half, 1));
 
-	if (pool->ingress || !protect_is_on(&f->s->spec.labels) ||
+	if (pool->ingress ||
+	    !behavior_has(&f->s->spec.labels, BEHAVIOR_HAS_STABLE_VIP) ||
 	    ledger_is_requested(&f->m->ledger, pool, usual) ||
 	    !ledger_give_at(&f->m->ledger, pool, usual))
 		return NULL;

@@ -4,6 +4,7 @@
 #include "core/manager/homes/view.h"
 #include "core/model/compose_names.h"
 #include "core/model/naming.h"
+#include "core/model/stack/behavior.h"
 #include "core/protocol/stack.h"
 
 /* Beyond so many, a new claim takes the place of those of removed services. */
@@ -199,7 +200,7 @@ claims_share_volume(struct homes_view *v, const struct service *s,
 	unsigned count = 0;
 
 	if (src->per_node ||
-	    kvs_get(&s->spec.labels, STACK_MEANING_LABEL) == NULL)
+	    !behavior_has(&s->spec.labels, BEHAVIOR_SHARES_NAMED_VOLUMES))
 		return false;
 	all = homes_named(v, source_name(src, s, 1, NULL, &v->arena));
 	for (uint32_t i = 0; i < all.count; i++)

@@ -9,6 +9,7 @@
 #include "core/manager/scheduler/group.h"
 #include "core/model/compose_names.h"
 #include "core/model/naming.h"
+#include "core/model/stack/behavior.h"
 #include "core/model/stack/protect.h"
 #include "core/protocol/volume/protection.h"
 #include "core/protocol/volume/unnamed.h"
@@ -78,7 +79,8 @@ gather_may_get_volume(const struct state *state, const struct service *s,
 	struct task_span all;
 
 	if (s == NULL || !unnamed_may_last(t) || t->slot == 0 ||
-	    stay_replicas(s) != 1 || !protect_is_on(&s->spec.labels))
+	    stay_replicas(s) != 1 ||
+	    !behavior_has(&s->spec.labels, BEHAVIOR_GATHERS_VOLUMES))
 		return false;
 	all = state_tasks_of_service(state, s->head.id);
 	for (size_t i = 0; i < all.count; i++)
@@ -123,7 +125,7 @@ node_of_tasks(struct plan *p, const char *stack)
 	tags_each (struct service, s, p->m->state, SERVICES_OF_STACK, stack)
 		if (n == NULL && s->job == NULL && stay_replicas(s) == 1 &&
 		    !mode_is_per_node(mode_of(&s->spec)) &&
-		    protect_is_on(&s->spec.labels))
+		    behavior_has(&s->spec.labels, BEHAVIOR_GATHERS_VOLUMES))
 			n = together_node_of(&p->homes, p, s);
 	return n;
 }

@@ -6,15 +6,15 @@
 #include "core/manager/controllers_impl.h"
 #include "core/manager/homes/homes.h"
 #include "core/model/naming.h"
+#include "core/model/stack/behavior.h"
 #include "core/protocol/stack.h"
-#include "core/model/stack/protect.h"
 #include "core/model/text.h"
 
 static bool
 may_keep(const struct service *s)
 {
 	return s->job == NULL &&
-	       kvs_get(&s->spec.labels, STACK_MEANING_LABEL) != NULL;
+	       behavior_has(&s->spec.labels, BEHAVIOR_KEEPS_ANONYMOUS_VOLUMES);
 }
 
 static bool
@@ -65,7 +65,8 @@ add_paths(struct work *k, const struct task *t, struct strings *to)
 
 		if (!keeps(t, path))
 			continue;
-		if (protect_is_on(&k->s->spec.labels))
+		if (behavior_has(&k->s->spec.labels,
+				 BEHAVIOR_RECALLS_ANONYMOUS_VOLUMES))
 			note_origin(k, t, path);
 		if (may_keep(k->s) &&
 		    !unnamed_is_ephemeral(&k->s->spec.labels, path)) {
@@ -182,7 +183,9 @@ homes_demand_unnamed(struct work *k, struct task *t)
 	const struct service *s = k->s;
 	const struct strings *had;
 
-	if (s->unnamed.count == 0 || !protect_is_on(&s->spec.labels) ||
+	if (s->unnamed.count == 0 ||
+	    !behavior_has(&s->spec.labels,
+			  BEHAVIOR_REQUIRES_ANONYMOUS_VOLUMES) ||
 	    t->spec_version != s->spec_version)
 		return;
 	had = earlier_paths(k);

@@ -13,11 +13,11 @@
 #include "core/base/check.h"
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
-#include "core/model/compose_names.h"
 #include "core/model/naming.h"
 #include "core/manager/update/fallback.h"
 #include "core/manager/update/standby.h"
 #include "core/manager/update/flight.h"
+#include "core/model/stack/behavior.h"
 
 #define IN_PROGRESS "update in progress"
 #define ROLLBACK_WAITS "; the rollback waits: "
@@ -415,7 +415,7 @@ proof_ms(const struct service *s)
 {
 	const struct update_config *c = update_config_of(s);
 
-	if (kvs_get(&s->spec.labels, STACK_MEANING_LABEL) == NULL ||
+	if (!behavior_has(&s->spec.labels, BEHAVIOR_HAS_CANARY) ||
 	    c->parallelism != 1 || c->delay_ns != 0 || c->monitor_ns != 0)
 		return PROOF_MS;
 	return (uint64_t)(update_monitor_ns(s) / NS_PER_MS);

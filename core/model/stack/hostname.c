@@ -5,15 +5,15 @@
 
 #include "core/base/sha256.h"
 #include "core/base/str.h"
-#include "core/model/compose_names.h"
 #include "core/model/naming.h"
+#include "core/model/stack/behavior.h"
 
 #define HEX_DIGITS "0123456789abcdef"
 
 bool
 hostname_is_stable(const struct service_spec *spec)
 {
-	return kvs_get(&spec->labels, STACK_MEANING_LABEL) != NULL &&
+	return behavior_has(&spec->labels, BEHAVIOR_HAS_STABLE_HOSTNAME) &&
 	       !mode_is_job(mode_of(spec)) && spec->task.container != NULL &&
 	       str_empty(spec->task.container->hostname);
 }

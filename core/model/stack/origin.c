@@ -2,7 +2,7 @@
 #include "core/model/stack/origin.h"
 
 #include "core/base/str.h"
-#include "core/model/compose_names.h"
+#include "core/model/stack/behavior.h"
 
 #define DELAY_MIN_NS (100 * NS_PER_MS)
 #define DELAY_MAX_NS (60 * NS_PER_S)
@@ -12,7 +12,7 @@ bool
 origin_applies(const struct task *t)
 {
 	return !str_empty(t->service_id) && t->job_iteration == NULL &&
-	       kvs_get(&t->service_labels, STACK_MEANING_LABEL) != NULL;
+	       behavior_has(&t->service_labels, BEHAVIOR_KEEPS_CONTAINER);
 }
 
 const char *
@@ -32,7 +32,8 @@ origin_is_shared(const struct task *t, const struct task *other)
 bool
 origin_restarts_quickly(const struct task *t)
 {
-	return origin_applies(t) &&
+	return !str_empty(t->service_id) && t->job_iteration == NULL &&
+	       behavior_has(&t->service_labels, BEHAVIOR_RESTARTS_QUICKLY) &&
 	       (t->spec.restart == NULL || !t->spec.restart->delay_ns.set);
 }
 

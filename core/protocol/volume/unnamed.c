@@ -7,10 +7,10 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/model/naming.h"
+#include "core/model/stack/behavior.h"
 #include "core/model/text.h"
 #include "core/protocol/stack.h"
 #include "core/protocol/volume/untie.h"
-#include "core/model/stack/protect.h"
 
 #define WORD_CHARS "abcdefghijklmnopqrstuvwxyz0123456789_.-"
 #define WORD_MAX 24
@@ -19,7 +19,8 @@ bool
 unnamed_may_last(const struct task *t)
 {
 	return t->job_iteration == NULL &&
-	       kvs_get(&t->service_labels, STACK_MEANING_LABEL) != NULL;
+	       behavior_has(&t->service_labels,
+			    BEHAVIOR_KEEPS_ANONYMOUS_VOLUMES);
 }
 
 bool
@@ -63,8 +64,9 @@ unnamed_unsaved_files(const struct task *t, const struct kvs *labels,
 {
 	struct layer_sum sum = { 0 };
 
-	for (uint32_t i = 0; i < t->status.layer.count && i < LAYER_DIRS_MAX &&
-			     protect_is_on(labels);
+	for (uint32_t i = 0;
+	     i < t->status.layer.count && i < LAYER_DIRS_MAX &&
+	     behavior_has(labels, BEHAVIOR_REPORTS_UNSAVED_FILES);
 	     i++) {
 		const struct layer_dir *d = &t->status.layer.v[i];
 		const char *path = str_or(d->path, "/");

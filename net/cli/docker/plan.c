@@ -7,6 +7,7 @@
 #include "core/base/id.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/model/stack/behavior.h"
 #include "core/model/stack/hostname.h"
 #include "core/model/naming.h"
 #include "core/model/text.h"
@@ -169,7 +170,8 @@ unnamed_of(struct planning *w, const char *target)
 	struct arena *a = w->m->a;
 	struct expand_names names;
 
-	if (kvs_get(&w->s->spec.labels, STACK_MEANING_LABEL) == NULL ||
+	if (!behavior_has(&w->s->spec.labels,
+			  BEHAVIOR_KEEPS_ANONYMOUS_VOLUMES) ||
 	    mode_of(&w->s->spec) != MODE_REPLICATED)
 		return arena_printf(a, UNSAVED "%s.%s%s", w->s->spec.name,
 				    w->slot, target);

@@ -5,6 +5,7 @@
 #include "core/base/str.h"
 #include "core/model/image/load.h"
 #include "core/model/naming.h"
+#include "core/model/stack/behavior.h"
 #include "net/cli/docker/docker.h"
 #include "net/cli/image/credentials.h"
 #include "net/cli/format.h"
@@ -196,7 +197,8 @@ stack_send(struct cli *cli, const struct parsed *p, struct stack_files *f,
 	for (uint32_t i = 0; i < f->stack.services.count; i++)
 		f->stack.services.v[i].rolls_back &=
 			stack_options(p)->is_project ||
-			protect_is_on(&f->stack.services.v[i].spec.labels);
+			behavior_has(&f->stack.services.v[i].spec.labels,
+				     BEHAVIOR_ROLLS_BACK_FOR_ANY_COMMAND);
 	buf_clear(ret_body);
 	r = send_stack(cli, p, f, dry_run, ret_body, e);
 	if (r < 0)

@@ -12,6 +12,7 @@
 #include "core/codec/strings.h"
 #include "core/compose/value.h"
 #include "core/model/compose_names.h"
+#include "core/model/stack/behavior.h"
 #include "net/cli/service/edit.h"
 #include "net/cli/tree.h"
 #include "net/cli/stack/follow.h"
@@ -20,7 +21,6 @@
 #include "net/cli/stack/project.h"
 #include "net/cli/stack/contents.h"
 #include "net/cli/stack/large.h"
-#include "core/model/stack/protect.h"
 #include "core/model/naming.h"
 
 #define PIECE 65536
@@ -351,12 +351,12 @@ put_notices(struct cli *cli, const struct strings *notices, struct arena *a)
 }
 
 static bool
-is_protected_project(struct loading *l, const char *stack, struct arena *a)
+passes_its_mode(struct loading *l, const char *stack, struct arena *a)
 {
 	const struct service_list all = ask_services(l, stack, a);
 
-	return all.count > 0 && protect_is_on(&all.v[0].spec.labels) &&
-	       kvs_get(&all.v[0].spec.labels, STACK_MEANING_LABEL) != NULL;
+	return all.count > 0 && behavior_has(&all.v[0].spec.labels,
+					     BEHAVIOR_PASSES_MODE_TO_PREVIEWS);
 }
 
 static void
@@ -372,7 +372,7 @@ read_level_flags(const struct parsed *p, struct arena *a,
 	l->source =
 		str_or(arena_strndup(a, source, strcspn(source, "@")), NULL);
 	in->is_compose = is_project || (l->source != NULL &&
-					is_protected_project(l, l->source, a));
+					passes_its_mode(l, l->source, a));
 	in->level = is_project || l->source != NULL ? ask_level : NULL;
 }
 

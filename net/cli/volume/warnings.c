@@ -5,7 +5,7 @@
 
 #include "core/base/str.h"
 #include "core/codec/strings.h"
-#include "core/model/stack/protect.h"
+#include "core/model/stack/behavior.h"
 #include "core/model/text.h"
 #include "core/protocol/volume/unnamed.h"
 #include "net/cli/tree.h"
@@ -51,7 +51,8 @@ void
 warnings_print(struct cli *cli, const struct service *s,
 	       const struct strings *said)
 {
-	if (has_mounts(&s->spec) || protect_is_on(&s->spec.labels))
+	if (has_mounts(&s->spec) ||
+	    behavior_has(&s->spec.labels, BEHAVIOR_REPORTS_UNSAVED_FILES))
 		warnings_print_by_id(cli, s->head.id, said);
 }
 

@@ -1,0 +1,143 @@
+/* behavior.c - see behavior.h. */
+#include "core/model/stack/behavior.h"
+
+#include "core/base/check.h"
+#include "core/model/compose_names.h"
+#include "core/model/stack/protect.h"
+
+/* clang-format off */
+/*                                  stack mode        Compose mode
+ *                                  plain  protected  plain  protected */
+#define IN_COMPOSE		{ { false, false }, { true,  true } }
+#define IF_PROTECTED		{ { false, true  }, { false, true } }
+#define IN_PROTECTED_COMPOSE	{ { false, false }, { false, true } }
+
+/* Each row says who has the behavior, where the manual describes it, what
+ * happens without it, and what happens with it. */
+static const struct behavior_row rows[BEHAVIOR_COUNT] = {
+	/* ---- running services ---- */
+	[BEHAVIOR_AWAITS_FIRST_HEALTH] = { IN_COMPOSE, "health checks",
+		"a task that does not become healthy in time is replaced",
+		"it is left running until it is healthy" },
+	[BEHAVIOR_CHECKS_HEALTH_EARLY] = { IN_COMPOSE, "health checks",
+		"the first check waits for its interval",
+		"the check runs every second until it first passes" },
+	[BEHAVIOR_SERVES_BEFORE_HEALTHY] = { IN_COMPOSE, "health checks",
+		"a task gets no connections until it is healthy",
+		"it gets them while its service has no healthy task" },
+	[BEHAVIOR_KEEPS_ANONYMOUS_VOLUMES] = { IN_COMPOSE, "anonymous volumes",
+		"they are deleted with their task",
+		"each replica keeps them" },
+	[BEHAVIOR_SHARES_NAMED_VOLUMES] = { IN_COMPOSE, "named volumes",
+		"each node has its own copy",
+		"the replicas share one copy on one node" },
+	[BEHAVIOR_REQUIRES_EXTERNAL_VOLUMES] = { IN_COMPOSE, "named volumes",
+		"a missing external volume is created, with a warning",
+		"the deployment is rejected" },
+	[BEHAVIOR_HAS_STABLE_HOSTNAME] = { IN_COMPOSE, "the host name",
+		"each task has a new host name",
+		"each replica keeps its host name" },
+	[BEHAVIOR_KEEPS_CONTAINER] = { IN_COMPOSE, "a container's own files",
+		"each task gets a new container",
+		"the files survive a crash, a restart, a stop and a reboot" },
+	[BEHAVIOR_RESTARTS_QUICKLY] = { IN_COMPOSE, "restart delays",
+		"the first restart follows after 5 seconds",
+		"it follows after 100 ms" },
+	[BEHAVIOR_RESOLVES_OWN_ADDRESS] = { IN_COMPOSE, "a service's own name",
+		"it resolves to the virtual IP",
+		"a single replica resolves it to its own address" },
+	[BEHAVIOR_HOLDS_CONNECTIONS] = { IN_COMPOSE, "updates",
+		"connections are refused while no task listens",
+		"they wait for the new task" },
+	[BEHAVIOR_HAS_CANARY] = { IN_COMPOSE, "updates",
+		"the second replica is updated soon after the first one",
+		"the first one must survive the monitor period" },
+	[BEHAVIOR_VERIFIES_ROUTES] = { IN_COMPOSE, "updates",
+		"the responses of a route do not affect an update",
+		"an update fails if it breaks a route" },
+	[BEHAVIOR_SPREADS_REPLICAS] = { IN_COMPOSE, "placement",
+		"replicas stay on the nodes where they were started",
+		"replicas that all run on one node are spread again" },
+	[BEHAVIOR_DRAINS_START_FIRST] = { IN_COMPOSE, "placement",
+		"a drain stops a task before it starts the next one",
+		"a drain starts the next task of a stateless server first" },
+	[BEHAVIOR_REMEMBERS_IMAGES] = { IN_COMPOSE, "images of removed services",
+		"a service that is created again gets the tag's current image",
+		"it gets the image that it last ran" },
+
+	/* ---- protection ---- */
+	[BEHAVIOR_CREATES_RESTORE_POINTS] = { IF_PROTECTED, "restore points",
+		"a deployment creates one only if a label or a flag says so",
+		"each deployment creates one" },
+	[BEHAVIOR_GATHERS_VOLUMES] = { IF_PROTECTED, "placement of volumes",
+		"each new volume is placed independently",
+		"the stack's volumes are created on one node" },
+	[BEHAVIOR_RECALLS_ANONYMOUS_VOLUMES] = { IF_PROTECTED,
+		"removed services",
+		"a service that is created again gets new anonymous volumes",
+		"it gets its earlier ones" },
+	[BEHAVIOR_REQUIRES_ANONYMOUS_VOLUMES] = { IF_PROTECTED,
+		"changed images",
+		"a new image may drop a VOLUME that has data",
+		"a task of such an image is not started" },
+	[BEHAVIOR_REPORTS_OUTDATED_VOLUMES] = { IF_PROTECTED, "changed images",
+		"an anonymous volume silently hides the image's newer files",
+		"that is reported" },
+	[BEHAVIOR_REPORTS_UNSAVED_FILES] = { IF_PROTECTED,
+		"files outside of volumes",
+		"they are not measured",
+		"they are measured and reported" },
+	[BEHAVIOR_KEEPS_REMOVED_LAYERS] = { IF_PROTECTED,
+		"files outside of volumes",
+		"they are deleted with their container",
+		"they stay recoverable for a week" },
+	[BEHAVIOR_HAS_STABLE_VIP] = { IF_PROTECTED, "removed services",
+		"a service gets the next free virtual IP",
+		"its name determines its virtual IP, if that is free" },
+	[BEHAVIOR_REFUSES_RISKS] = { IF_PROTECTED, "risky changes",
+		"the client decides whether they are refused or only reported",
+		"they wait or are refused, for every client" },
+	[BEHAVIOR_GUARDS_PATH_VOLUMES] = { IF_PROTECTED, "risky changes",
+		"changes are not checked for volumes that replace paths",
+		"a change that would leave such a volume behind is reported" },
+	[BEHAVIOR_RUN_AWAITS_DEPENDENCIES] = { IF_PROTECTED, "one-off tasks",
+		"they start immediately",
+		"they wait for dependencies that are still starting" },
+	[BEHAVIOR_REUSES_SHELL_VARIABLES] = { IF_PROTECTED,
+		"variables from the shell",
+		"\"stack deploy\" does not reuse their deployed values",
+		"it reuses them as \"swarm up\" does" },
+	[BEHAVIOR_ROLLS_BACK_FOR_ANY_COMMAND] = { IF_PROTECTED,
+		"failed deployments",
+		"\"stack deploy\" never rolls the whole stack back",
+		"it rolls back as \"swarm up\" does" },
+	[BEHAVIOR_PASSES_MODE_TO_PREVIEWS] = { IN_PROTECTED_COMPOSE, "previews",
+		"the command and the file select a preview's mode",
+		"a preview is in Compose mode, like its source" },
+};
+/* clang-format on */
+
+const struct behavior_row *
+behavior_row(enum behavior b)
+{
+	check(b < BEHAVIOR_COUNT && rows[b].topic != NULL);
+	return &rows[b];
+}
+
+enum meaning
+behavior_mode(const struct kvs *labels)
+{
+	return kvs_get(labels, STACK_MEANING_LABEL) != NULL ? MEANING_COMPOSE
+							    : MEANING_STACK;
+}
+
+/* Controllers call this for each task, so the level is read only if it matters.
+ */
+bool
+behavior_has(const struct kvs *labels, enum behavior b)
+{
+	const bool *has =
+		behavior_row(b)->has[behavior_mode(labels) == MEANING_COMPOSE];
+
+	return has[has[0] != has[1] && protect_is_on(labels)];
+}
