@@ -42,6 +42,10 @@ struct oci_platform {
 };
 /* In the archive of a pull: the image is a copy of one that was uploaded. */
 #define PULL_ANNOTATION_LOADED "swarm.loaded"
+/* In a saved archive: REPOSITORY@DIGEST of the image's original manifest, which
+ * is one of the blobs. Saving writes a new manifest, so a service that names
+ * the original one would otherwise not find the image after a restore. */
+#define OCI_ANNOTATION_PINNED "swarm.pinned"
 
 struct oci_descriptor {
 	const char *media_type;

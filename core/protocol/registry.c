@@ -33,7 +33,8 @@ TYPE(pull_order, "order to pull",
 #define THIS struct send_image
 LOCAL_TYPE(send_image, "image to send",
 	STRING(id, "id", 1, 0),
-	STRINGS(names, "names", 2, 0));
+	STRINGS(names, "names", 2, 0),
+	STRING(pinned, "pinned", 3, 0));
 #undef THIS
 
 #define THIS struct send_order

@@ -53,6 +53,9 @@ struct pull_order {
 struct send_image {
 	const char *id;	      /* sha256:HEX */
 	struct strings names; /* in full, with tags */
+	/* REPOSITORY@DIGEST, if an uploaded image was requested by the digest
+	 * of a manifest; or empty. See OCI_ANNOTATION_PINNED. */
+	const char *pinned;
 };
 struct send_order {
 	LIST_OF(struct send_image) images;

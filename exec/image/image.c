@@ -193,6 +193,15 @@ find_name(struct images *im, const char *tag, const char *digest)
 	return NULL;
 }
 
+static bool
+has_digest(const struct image_record *r, const char *digest)
+{
+	for (uint32_t i = 0; i < r->digests.count; i++)
+		if (str_eq(image_digest(r->digests.v[i], NULL), digest))
+			return true;
+	return str_eq(r->id, digest) || str_eq(r->manifest_digest, digest);
+}
+
 /*
  * A service pins its image as NAME@DIGEST, but on this host the image may have
  * another name or none. The digest alone is enough to run it. It is the digest
@@ -206,8 +215,7 @@ find_digest(struct images *im, const char *ref, const struct image_record **ret)
 
 	for (size_t i = 0; digest != NULL && i < images_total(im); i++) {
 		*ret = images_at(im, i);
-		if (str_eq((*ret)->id, digest + 1) ||
-		    str_eq((*ret)->manifest_digest, digest + 1))
+		if (has_digest(*ret, digest + 1))
 			return 0;
 	}
 	return -ENOENT;
@@ -407,6 +415,15 @@ images_resolve_listed(struct images *im, const char *ref, struct arena *a,
 	    (*ret)->tags.count == 0)
 		return 0;
 	return code;
+}
+
+int
+images_resolve_pinned(struct images *im, const char *ref, struct arena *a,
+		      const struct image_record **ret, struct err *e)
+{
+	const int code = images_resolve_listed(im, ref, a, ret, e);
+
+	return code == -ENOENT ? find_digest(im, ref, ret) : code;
 }
 
 int

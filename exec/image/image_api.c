@@ -318,6 +318,8 @@ put_image(struct json *w, const struct image_record *r,
 	json_put_time(w, "LastTagTime", r->tagged_at ?: TIME_ZERO);
 	if (r->pulled_at != 0)
 		json_put_time(w, "LastPullTime", r->pulled_at);
+	if (!r->pulled && r->tagged_at != 0)
+		json_put_bool(w, "Uploaded", true);
 	json_close(w, '}');
 	put_descriptor(w, r);
 	json_close(w, '}');
@@ -332,7 +334,7 @@ images_api_inspect(struct images *im, const char *ref, unsigned api_minor,
 	struct oci_image image;
 	struct json w = { .out = body };
 	struct err e;
-	int code = images_resolve_listed(im, ref, &a, &r, &e);
+	int code = images_resolve_pinned(im, ref, &a, &r, &e);
 
 	if (code == 0)
 		code = images_config(im, r, &a, &image, &e);

@@ -9,7 +9,7 @@
 #include "exec/image/name.h"
 
 /* Adds an image once, and each of its names once. name may be NULL. */
-static void
+static struct send_image *
 add(struct send_order *order, struct arena *a, const char *id, const char *name)
 {
 	struct send_image *it = NULL;
@@ -30,6 +30,7 @@ add(struct send_order *order, struct arena *a, const char *id, const char *name)
 	}
 	if (name != NULL && !strings_has(&it->names, name))
 		strings_add(&it->names, a, arena_strdup(a, name));
+	return it;
 }
 
 /* "host:5000/app" has no tag. */
@@ -69,7 +70,8 @@ images_to_send(struct images *im, const char *ref, struct arena *a,
 {
 	const struct image_record *r;
 	const char *tag = NULL;
-	struct image_ref name;
+	struct image_ref name = { 0 };
+	struct send_image *it;
 	struct err ignored;
 	int code;
 
@@ -79,7 +81,7 @@ images_to_send(struct images *im, const char *ref, struct arena *a,
 		if (name.tag != NULL && name.digest == NULL)
 			tag = name_tagged(&name, a);
 	}
-	code = images_resolve_listed(im, ref, a, &r, e);
+	code = images_resolve_pinned(im, ref, a, &r, e);
 	if (code < 0)
 		return code;
 	if (builtin_is(im, r))
@@ -87,10 +89,12 @@ images_to_send(struct images *im, const char *ref, struct arena *a,
 			       "%s is built into this program and cannot be "
 			       "sent",
 			       ref);
-	add(order, a, r->id,
-	    tag != NULL && (strings_has(&r->tags, tag) ||
-			    strings_has(&r->meant, tag))
-		    ? tag
-		    : NULL);
+	it = add(order, a, r->id,
+		 tag != NULL && (strings_has(&r->tags, tag) ||
+				 strings_has(&r->meant, tag))
+			 ? tag
+			 : NULL);
+	if (!r->pulled && name.digest != NULL && !str_eq(name.digest, r->id))
+		it->pinned = name_digested(&name, name.digest, a);
 	return 0;
 }

@@ -41,6 +41,10 @@ int images_resolve(struct images *im, const char *ref, struct arena *a,
  * was pulled for, as "swarm image ls" shows it. */
 int images_resolve_listed(struct images *im, const char *ref, struct arena *a,
 			  const struct image_record **ret, struct err *e);
+/* Like images_resolve_listed(), but also finds NAME@DIGEST by the digest alone,
+ * as a task does. */
+int images_resolve_pinned(struct images *im, const char *ref, struct arena *a,
+			  const struct image_record **ret, struct err *e);
 /* Reads and verifies the configuration of r, which is JSON. */
 int images_config_text(struct images *im, const struct image_record *r,
 		       struct buf *ret, struct err *e);

@@ -11,6 +11,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/base/ustar.h"
+#include "core/model/image/load.h"
 #include "core/protocol/oci.h"
 #include "core/codec/strings.h"
 #include "exec/archive/digest.h"
@@ -30,6 +31,7 @@ struct text {
 struct saved {
 	const struct send_image *order;
 	struct text config, manifest;
+	struct text pinned; /* the original manifest; p may be NULL */
 	struct strings diff_ids;
 };
 struct saver {
@@ -62,22 +64,31 @@ set_text(struct saver *s, const struct buf *from, struct text *ret)
 /* ---- what is saved --------------------------------------------------- */
 
 static int
-read_config(struct saver *s, struct saved *it, struct err *e)
+read_blob(struct saver *s, const char *digest, struct text *ret, struct err *e)
 {
 	owned(buf_fini) struct buf text = { 0 };
 	char name[sizeof(BLOBS) + DIGEST_HEX_LEN];
-	struct oci_image image;
 	int r;
 
 	snprintf(name, sizeof(name), BLOBS "%s",
-		 str_or(digest_hex_part(it->order->id), "-"));
+		 str_or(digest_hex_part(digest), "-"));
 	r = fs_read_at(s->dir, name, SPOOL_TEXT_MAX, &text, e);
 	if (r == 0)
-		r = model_json_read_loose(&oci_image_type, buf_cstr(&text),
-					  text.len, &s->a, &image, e);
+		set_text(s, &text, ret);
+	return r;
+}
+
+static int
+read_config(struct saver *s, struct saved *it, struct err *e)
+{
+	struct oci_image image;
+	int r = read_blob(s, it->order->id, &it->config, e);
+
+	if (r == 0)
+		r = model_json_read_loose(&oci_image_type, it->config.p,
+					  it->config.len, &s->a, &image, e);
 	if (r < 0)
 		return r;
-	set_text(s, &text, &it->config);
 	it->diff_ids = image.rootfs.diff_ids;
 	return 0;
 }
@@ -147,6 +158,9 @@ find_images(struct saver *s, const struct send_order *order, struct err *e)
 		r = read_config(s, it, e);
 		if (r == 0)
 			r = make_manifest(s, it, e);
+		if (r == 0 && !str_empty(it->order->pinned))
+			r = read_blob(s, image_digest(it->order->pinned, NULL),
+				      &it->pinned, e);
 		if (r < 0)
 			return err_wrap(
 				e, r, "cannot save %s",
@@ -168,13 +182,19 @@ put_index_entry(struct saver *s, struct json *w, const struct saved *it,
 	json_open(w, '{');
 	put_descriptor(w, OCI_MEDIA_MANIFEST, it->manifest.hex,
 		       it->manifest.len, &s->a);
+	if (name == NULL && it->pinned.p == NULL) {
+		json_close(w, '}');
+		return;
+	}
+	json_put_open(w, "annotations", '{');
 	if (name != NULL) {
-		json_put_open(w, "annotations", '{');
 		json_put_str(w, "io.containerd.image.name", name);
 		json_put_str(w, "org.opencontainers.image.ref.name",
 			     str_or(strrchr(name, ':'), ":") + 1);
-		json_close(w, '}');
 	}
+	if (it->pinned.p != NULL)
+		json_put_str(w, OCI_ANNOTATION_PINNED, it->order->pinned);
+	json_close(w, '}');
 	json_close(w, '}');
 }
 
@@ -294,6 +314,19 @@ put_blob(struct saver *s, const struct text *t, struct err *e)
 }
 
 static int
+put_blobs(struct saver *s, const struct saved *it, struct err *e)
+{
+	int r = put_blob(s, &it->config, e);
+
+	if (r == 0)
+		r = put_blob(s, &it->manifest, e);
+	if (r == 0 && it->pinned.p != NULL &&
+	    !str_eq(it->pinned.hex, it->manifest.hex))
+		r = put_blob(s, &it->pinned, e);
+	return r;
+}
+
+static int
 put_layer(struct saver *s, const char *hex, struct err *e)
 {
 	struct tar_split *stream;
@@ -341,11 +374,8 @@ put_all(struct saver *s, struct err *e)
 		r = put_head(s, "blobs/", 0, e);
 	if (r == 0)
 		r = put_head(s, BLOBS, 0, e);
-	for (size_t i = 0; r == 0 && i < s->count; i++) {
-		r = put_blob(s, &s->images[i].config, e);
-		if (r == 0)
-			r = put_blob(s, &s->images[i].manifest, e);
-	}
+	for (size_t i = 0; r == 0 && i < s->count; i++)
+		r = put_blobs(s, &s->images[i], e);
 	for (uint32_t i = 0; r == 0 && i < s->layers.count; i++)
 		r = put_layer(s, s->layers.v[i], e);
 	return r < 0 ? r : put(s, end, sizeof(end), e);

@@ -109,8 +109,9 @@ get_state(struct restic *r, struct transfer *t, struct err *e)
 	return code;
 }
 
-/* The digest of a loaded image is its ID. The archive has the tag, too, unless
- * that was removed. */
+/* The image is requested by the digest that its service names, so that it has
+ * that digest again after a restore. The archive has the tag, too, unless that
+ * was removed. */
 static int
 get_image(struct restic *r, struct transfer *t, struct err *e)
 {
@@ -124,8 +125,9 @@ get_image(struct restic *r, struct transfer *t, struct err *e)
 		return code;
 	tag = arena_printf(&r->arena, "%s/%s:%s", ref.domain, ref.path,
 			   str_or(ref.tag, "latest"));
-	exact = arena_printf(&r->arena, "/images/get?names=%s",
-			     str_or(ref.digest, tag));
+	exact = arena_printf(&r->arena, "/images/get?names=%s%s%s", tag,
+			     ref.digest != NULL ? "@" : "",
+			     str_or(ref.digest, ""));
 	x.path = arena_printf(&r->arena, "%s&names=%s", exact, tag);
 	code = ask(t, x, e);
 	x.path = exact;

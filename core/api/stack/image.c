@@ -8,27 +8,47 @@
 #include "core/api/stack/stack.h"
 #include "core/base/str.h"
 #include "core/manager/scheduler/image_gc.h"
+#include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 #include "core/codec/strings.h"
 
 /* A node lists an image a moment after it has recorded the load. */
 #define REPORT_NS (10 * NS_PER_S)
 
-/* Writes the fields that a client derives from the response to GET
- * /distribution. */
-static void
-take_load(const struct load_record *l, struct task_spec *t, struct arena *a)
+/*
+ * An upload is identified by its ID, whichever digest the client has sent. But
+ * a service keeps the digest that it has for the same image, because another
+ * one would replace its tasks. Release 0.1.0 needs the client's digest.
+ */
+static const char *
+digest_for(const struct state *state, const struct load_record *l,
+	   const char *sent, const char *had)
 {
+	if (load_has_digest(l, sent) &&
+	    upgrade_has_older_node(state, RELEASE_0_2))
+		return sent;
+	return load_has_digest(l, had) ? had : l->digest;
+}
+
+/* Writes the fields that a client derives from the response to GET
+ * /distribution. had is the digest of the deployed service, or NULL. */
+static void
+take_load(struct control *c, const struct load_record *l, const char *had,
+	  struct task_spec *t)
+{
+	const char *sent = image_digest(t->container->image, NULL);
+	const char *digest = digest_for(c->env->state, l, sent, had);
+	struct arena *a = c->a;
 	const struct platform only = {
 		str_eq(l->architecture, "arm") ? "" : l->architecture, "linux"
 	};
 	struct image_ref ref;
 	struct err ignored;
 
-	if (load_has_digest(l, image_digest(t->container->image, NULL)) ||
+	if (str_eq(digest, sent) ||
 	    image_ref_parse(l->name, a, &ref, &ignored) < 0)
 		return;
-	ref.digest = l->digest;
+	ref.digest = digest;
 	t->container->image = image_ref_familiar(&ref, a, true);
 	if (t->placement == NULL)
 		t->placement = arena_alloc(a, sizeof(*t->placement));
@@ -45,7 +65,8 @@ stack_take_load(struct control *c, struct service_spec *spec)
 		tags_meant(c->env, spec_image(spec), spec);
 
 	if (l != NULL)
-		take_load(l, &spec->task, c->a);
+		take_load(c, l, image_digest(spec_image(spec), NULL),
+			  &spec->task);
 }
 
 static bool
@@ -97,7 +118,7 @@ follow_tag(struct stack_work *w, struct stack_service *x,
 		strings_add(&w->warnings, w->c->a, e->msg);
 	if (l != NULL) {
 		warn_of_hidden(w, l, from);
-		take_load(l, &x->spec.task, w->c->a);
+		take_load(w->c, l, image_digest(was, NULL), &x->spec.task);
 		x->local_image =
 			!load_has_digest(l, service_digest(from)) &&
 			l->head.created_at + REPORT_NS < env->now.wall_ns;

@@ -500,8 +500,40 @@ archive_make_manifest(struct image_plan *it, struct arena *a)
 		     arena_strndup(a, text.p, text.len), text.len);
 }
 
-static void
-find_manifest(struct planner *p, struct image_plan *it)
+/* Gives the image the digest of its original manifest, if the archive has it;
+ * see OCI_ANNOTATION_PINNED. */
+static int
+find_pinned(struct planner *p, const struct candidate *c, struct image_plan *it,
+	    struct err *e)
+{
+	const char *name = kvs_get(&c->d->annotations, OCI_ANNOTATION_PINNED);
+	struct oci_manifest original;
+	const struct member *m;
+	struct image_ref ref;
+	int r;
+
+	if (name == NULL)
+		return 0;
+	r = image_ref_parse(name, p->a, &ref, e);
+	if (r == 0)
+		r = need_blob(p,
+			      &(struct oci_descriptor){ .digest = ref.digest },
+			      "manifest", &m, e);
+	if (r == 0)
+		r = read_json(p, m, &oci_manifest_type, &original, e);
+	if (r < 0)
+		return r;
+	if (!str_eq(original.config.digest, it->id))
+		return err_set(
+			e, -EPROTO,
+			"the manifest %s describes another image than %s",
+			ref.digest, it->id);
+	it->repo_digest = name_digested(&ref, ref.digest, p->a);
+	return text_of(p, m, &it->index, &it->index_len, e);
+}
+
+static int
+find_manifest(struct planner *p, struct image_plan *it, struct err *e)
 {
 	for (size_t i = 0; i < p->candidate_count; i++) {
 		const struct candidate *c = &p->candidates[i];
@@ -511,9 +543,10 @@ find_manifest(struct planner *p, struct image_plan *it)
 		set_manifest(p->a, it,
 			     str_or(c->manifest.media_type, OCI_MEDIA_MANIFEST),
 			     c->text, c->len);
-		return;
+		return find_pinned(p, c, it, e);
 	}
 	archive_make_manifest(it, p->a);
+	return 0;
 }
 
 /* If the name contains a digest ("HEX.json", "blobs/sha256/HEX"), checks it. */
@@ -601,9 +634,7 @@ plan_docker(struct planner *p, const struct docker_manifest *d, struct err *e)
 				     &it->layers[i], e);
 	for (uint32_t i = 0; r == 0 && i < d->repo_tags.count; i++)
 		r = add_tag(p, it, d->repo_tags.v[i], e);
-	if (r == 0)
-		find_manifest(p, it);
-	return r;
+	return r < 0 ? r : find_manifest(p, it, e);
 }
 
 static int

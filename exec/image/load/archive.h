@@ -37,11 +37,12 @@ struct image_plan {
 	const char *manifest_type;
 	const char *manifest_digest;
 	/* Of a pulled image: NAME@DIGEST in the registry, where the digest may
-	 * be that of an index. */
+	 * be that of an index. Of a saved image: see OCI_ANNOTATION_PINNED. */
 	const char *repo_digest;
 	const char *meant; /* the full name with the tag that it was pulled for,
 			    * if that was by digest; or NULL */
-	/* That index; NULL: none. Other nodes need it to check the image. */
+	/* The index or original manifest with that digest; NULL: none. Other
+	 * nodes need it to check the image. */
 	const char *index;
 	size_t index_len;
 	bool pulled; /* as in struct image_record */

@@ -65,8 +65,11 @@ put_blobs(struct loader *l, struct err *e)
 	if (r == 0)
 		r = fs_mkdir_at(dir, BLOB_DIR, 0700, e);
 	for (size_t i = 0; r == 0 && i < l->plan.count; i++) {
-		const struct image_plan *it = &l->plan.images[i];
+		struct image_plan *it = &l->plan.images[i];
 
+		/* A deployer's archive cannot claim a repository. */
+		if (l->config->source == 0 && !str_empty(l->config->order.user))
+			it->repo_digest = NULL;
 		r = put_blob(l, it->id, it->config_text, it->config_len, e);
 		if (r == 0)
 			r = put_blob(l, it->manifest_digest, it->manifest,

@@ -322,7 +322,8 @@ former_version(struct cli *cli, const struct stack_files *f,
 }
 
 /* Returns the digest that the tag had when the daemon's host last pulled it; or
- * NULL, also if that is the digest of the image had. */
+ * NULL, also if that is the digest of the image had. The digest of an upload is
+ * for the daemon to choose. */
 static const char *
 pulled_digest(struct cli *cli, const struct service_spec *s, const char *had,
 	      int64_t *ret_at, struct arena *a)
@@ -336,7 +337,8 @@ pulled_digest(struct cli *cli, const struct service_spec *s, const char *had,
 	if (image_ref_parse(written(s), a, &ref, &ignored) < 0 ||
 	    cli_get(cli, arena_printf(a, "/images/%s/json", written(s)), &image,
 		    &ignored) < 0 ||
-	    loader_of(image, a) != NULL)
+	    loader_of(image, a) != NULL ||
+	    json_is_true(tree_get(image, "Metadata.Uploaded")))
 		return NULL;
 	names = tree_get(image, "RepoDigests");
 	for (size_t i = 0; i < json_array_size(names); i++) {

@@ -5,6 +5,7 @@
 #include "core/codec/type.h"
 #include "exec/image/answer.h"
 #include "exec/image/images.h"
+#include "exec/image/saver.h"
 #include "test/unit/exec/image/archive_make.h"
 #include "test/unit/exec/image/scratch.h"
 #include "core/agent/spare_images.h"
@@ -501,6 +502,56 @@ exists(struct scratch *s, const char *ref)
 
 	arena_fini(&a);
 	return found;
+}
+
+static void
+save(struct scratch *s, const char *ref, struct arena *a, struct buf *ret)
+{
+	own_fd int fd = memfd_create("archive", MFD_CLOEXEC);
+	struct send_order order = { 0 };
+	struct err e;
+	bool begun;
+
+	EQ(images_to_send(s->images, ref, a, &order, &e), 0);
+	EQ(images_save(s->images->dir, &order, fd, &begun, &e), 0);
+	read_whole(AT_FDCWD, arena_printf(a, "/proc/self/fd/%d", fd), ret);
+}
+
+T(a_saved_image_keeps_the_manifest_that_it_was_requested_by)
+{
+	owned(buf_fini) struct buf layer = { 0 }, archive = { 0 },
+				   saved = { 0 }, lines = { 0 };
+	owned(arena_fini) struct arena a = { 0 };
+	struct scratch from, to;
+	struct image_config c;
+	const char *pinned;
+	struct err e;
+	char diff[65];
+
+	scratch_open(&from);
+	scratch_open(&to);
+	diff_id(base, diff);
+	layer_make(&layer, GZIP, base);
+	docker_make(&archive, PLAIN, "web:1", &layer, diff);
+	EQ(scratch_load(&from, &archive, &lines, &e), 0);
+	pinned = arena_printf(&a, "web:1@%s",
+			      from.images->index.images.v[0].manifest_digest);
+	save(&from, pinned, &a, &saved);
+
+	to.limits.order.user = "ci";
+	EQ(scratch_load(&to, &saved, &lines, &e), 0);
+	EQ(images_find(to.images, pinned, &a, &c, &e), -ENOENT);
+	to.limits.order.user = NULL;
+	EQ(scratch_load(&to, &saved, &lines, &e), 0);
+	EQ_STR(id_of(&to, pinned, &a), id_of(&from, "web:1", &a));
+
+	/* Neither a later load nor a second backup loses the digest. */
+	load(&to, "web:2", base);
+	buf_clear(&saved);
+	save(&to, pinned, &a, &saved);
+	OK(memmem(saved.p, saved.len, strchr(pinned, '@'), 72) != NULL);
+	scratch_close(&from);
+	scratch_close(&to);
 }
 
 T(room_is_made_by_the_oldest_use)
