@@ -23,10 +23,9 @@ convert_label(const struct convert *c, struct kvs *labels)
 }
 
 bool
-convert_as_compose(const struct convert *c, const struct cursor *p,
-		   enum difference d)
+convert_has_at(const struct convert *c, const struct cursor *p, enum behavior b)
 {
-	return meaning_is_compose_at(c->reading, p, d);
+	return meaning_has_at(c->reading, p, b);
 }
 
 /* ---- networks, volumes, secrets and configs ------------------------------ */
@@ -136,7 +135,7 @@ rolls_back(const struct convert *c, const struct doc *service,
 	const struct doc *update =
 		doc_get(doc_get(service, "deploy"), "update_config");
 
-	return c->reading->meaning == MEANING_COMPOSE &&
+	return meaning_has(c->reading, BEHAVIOR_ROLLS_BACK_STACK) &&
 	       (doc_get(update, "failure_action") == NULL ||
 		(spec->update != NULL &&
 		 spec->update->failure_action == FAILURE_ROLLBACK));

@@ -525,8 +525,8 @@ int
 convert_binds(struct convert *c)
 {
 	struct project p = { c, .folder = compose_folder(c->in, c->a),
-			     .as_compose =
-				     c->reading->meaning == MEANING_COMPOSE };
+			     .as_compose = meaning_has(
+				     c->reading, BEHAVIOR_HAS_PROJECT_HOME) };
 	struct stack *s = c->stack;
 	bool any = false;
 	struct cursor all;

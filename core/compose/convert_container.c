@@ -39,7 +39,7 @@ quote_braces(const struct convert *c, const struct cursor *p, const char *s)
 	const char *at;
 
 	if (strstr(s, "{{") == NULL || names_task(s) ||
-	    !convert_as_compose(c, p, DIFFERENCE_TEMPLATE))
+	    !convert_has_at(c, p, BEHAVIOR_KEEPS_DOUBLE_BRACES))
 		return s;
 	for (; (at = strstr(s, "{{")) != NULL; s = at + 2) {
 		buf_put(&b, s, (size_t)(at - s));
@@ -265,7 +265,7 @@ set_health(const struct convert *c, const struct cursor *p,
 			       "it only applies during the start period: also "
 			       "set start_period, unless the image has one");
 	if (off.number == 0 && doc_get(health.d, "start_period") == NULL)
-		(void)convert_as_compose(c, &health, DIFFERENCE_FIRST_HEALTH);
+		(void)convert_has_at(c, &health, BEHAVIOR_AWAITS_FIRST_HEALTH);
 	if (off.number == 0)
 		return 0;
 	if (s->healthcheck->test.count > 0)

@@ -35,9 +35,9 @@ void convert_label(const struct convert *c, struct kvs *labels);
 	cursor_notice(p, (c)->notices, (c)->a, __VA_ARGS__)
 
 /* Call this wherever the two compatibility modes give different results.
- * Returns whether the file is in Compose mode. */
-bool convert_as_compose(const struct convert *c, const struct cursor *p,
-			enum difference d);
+ * Returns whether the file has the behavior. */
+bool convert_has_at(const struct convert *c, const struct cursor *p,
+		    enum behavior b);
 
 /* A network, volume, secret or config below the top-level key kind. */
 struct shared {

@@ -163,7 +163,7 @@ use_path(const struct convert *c, const struct cursor *p, struct mount *m)
 				 m->source, c->a);
 	if (doc_get(doc_get(p->d, "bind"), "create_host_path") != NULL ||
 	    path_is_given(m->source) ||
-	    !convert_as_compose(c, p, DIFFERENCE_BIND_SOURCE))
+	    !convert_has_at(c, p, BEHAVIOR_CREATES_BIND_SOURCES))
 		return 0;
 	if (m->bind == NULL)
 		m->bind = arena_alloc(c->a, sizeof(*m->bind));

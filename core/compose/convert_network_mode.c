@@ -56,9 +56,10 @@ set_container_name(const struct convert *c, const struct cursor *p,
 
 	if (first == NULL || !fill_get(p, "container_name", &at))
 		return 0;
-	if (!convert_as_compose(c, &at, DIFFERENCE_CONTAINER_NAME)) {
-		convert_notice(c, &at, "%s",
-			       meaning_advice(DIFFERENCE_CONTAINER_NAME, c->a));
+	if (!convert_has_at(c, &at, BEHAVIOR_RESOLVES_CONTAINER_NAME)) {
+		convert_notice(
+			c, &at, "%s",
+			meaning_advice(BEHAVIOR_RESOLVES_CONTAINER_NAME, c->a));
 		return 0;
 	}
 	if (!str_eq(first->key, p->d->key))
@@ -127,7 +128,7 @@ set_socket_scope(const struct convert *c, const struct cursor *p,
 			str_or(to->mounts.v[i].source, ""));
 	if (!has_socket || mode_is_per_node(mode_of(s)) ||
 	    kvs_get(&to->labels, LABEL_SOCKET_SCOPE) != NULL ||
-	    !convert_as_compose(c, p, DIFFERENCE_SOCKET))
+	    !convert_has_at(c, p, BEHAVIOR_SHOWS_ALL_CONTAINERS))
 		return;
 	to->labels = kvs_with(&to->labels, c->a, LABEL_SOCKET_SCOPE,
 			      SOCKET_SCOPE_CLUSTER);

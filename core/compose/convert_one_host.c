@@ -139,7 +139,7 @@ join_callers(const struct convert *c, const struct cursor *p,
 
 		if (!is_reached_by(s, caller) ||
 		    have_met_untied(c, s, caller) ||
-		    !convert_as_compose(c, p, DIFFERENCE_ONE_HOST))
+		    !convert_has_at(c, p, BEHAVIOR_GROUPS_BY_HOST))
 			continue;
 		keep_together(c, s);
 		keep_together(c, caller);

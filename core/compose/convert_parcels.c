@@ -112,7 +112,8 @@ may_be_large(const struct project *p, const struct bind *b, enum delivery how)
 	if (binds_has_travelled(p, b, how) ||
 	    (p->site.is_archive && !p->as_compose))
 		return true;
-	if (p->as_compose && p->level >= PROTECT_ON &&
+	if (behavior_in(p->c->reading->meaning, p->level >= PROTECT_ON,
+			BEHAVIOR_PATHS_BECOME_VOLUMES) &&
 	    (how == AS_COPY || b->m->type == MOUNT_VOLUME))
 		return how == AS_COPY || !binds_runs_with_folder(b);
 	return p->as_compose && !home_is_here(p) &&

@@ -160,7 +160,9 @@ may_begin(const struct project *p, const struct tree *t)
 static bool
 is_to_be_volume(const struct project *p, const struct tree *t)
 {
-	const bool is_protected = p->as_compose && p->level >= PROTECT_ON;
+	const bool is_protected =
+		behavior_in(p->c->reading->meaning, p->level >= PROTECT_ON,
+			    BEHAVIOR_PATHS_BECOME_VOLUMES);
 	const struct site_folder *left;
 
 	if (t->runs_as_volume)

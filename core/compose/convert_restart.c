@@ -127,7 +127,8 @@ is_tried_once(const struct convert *c, const struct cursor *p)
 {
 	const struct service_spec *old = deployed_spec(c, p);
 
-	return is_awaited(c, p) && c->reading->meaning == MEANING_COMPOSE &&
+	return is_awaited(c, p) &&
+	       meaning_has(c->reading, BEHAVIOR_TRIES_JOBS_ONCE) &&
 	       (old != NULL ? restart_condition_of(&old->task) == RESTART_NONE
 			    : c->in->declared_jobs_only);
 }
@@ -146,9 +147,10 @@ convert_restart(const struct convert *c, const struct cursor *p,
 	if (fill_get(p, "restart", &at) && read_restart(c, &at, &r) < 0)
 		return -EINVAL;
 	if (r.condition == RESTART_NONE && !is_awaited(c, p) &&
-	    !convert_as_compose(c, &at, DIFFERENCE_RESTART)) {
-		convert_notice(c, &at, "%s",
-			       meaning_advice(DIFFERENCE_RESTART, c->a));
+	    !convert_has_at(c, &at, BEHAVIOR_FOLLOWS_RESTART_KEY)) {
+		convert_notice(
+			c, &at, "%s",
+			meaning_advice(BEHAVIOR_FOLLOWS_RESTART_KEY, c->a));
 		return 0;
 	}
 	if (r.condition == 0 &&
@@ -156,7 +158,7 @@ convert_restart(const struct convert *c, const struct cursor *p,
 	    (is_awaited(c, p) ||
 	     ((!has_replicas(p->d) || runs_on_failure(c, p)) &&
 	      !runs_without_policy(c, p) &&
-	      convert_as_compose(c, p, DIFFERENCE_RESTART))))
+	      convert_has_at(c, p, BEHAVIOR_FOLLOWS_RESTART_KEY))))
 		r.condition =
 			is_tried_once(c, p) ? RESTART_NONE : RESTART_ON_FAILURE;
 	if (r.condition != 0)

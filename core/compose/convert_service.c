@@ -152,7 +152,7 @@ set_order(const struct convert *c, const struct doc *list,
 				   "%s%s:service_started:"
 				   "false" STACK_DEPENDS_OPTIONAL,
 				   b.len > 0 ? "," : "", names.v[i]);
-	if (b.len > 0 && c->reading->meaning == MEANING_COMPOSE)
+	if (b.len > 0 && meaning_has(c->reading, BEHAVIOR_ORDERS_BY_LIST))
 		s->labels = kvs_with(&s->labels, c->a, STACK_DEPENDS_LABEL,
 				     buf_cstr(&b));
 }

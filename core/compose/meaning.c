@@ -11,48 +11,6 @@
 #include "core/protocol/stack.h"
 
 /* clang-format off */
-static const struct {
-	const char *topic, *stack, *compose;
-} differences[DIFFERENCE_COUNT] = {
-	[DIFFERENCE_OVERRIDE_FILE] = { "the override file",
-		"it is only read if you pass it with -c",
-		"it is read after the first file" },
-	[DIFFERENCE_MERGE] = { "merging",
-		"a later definition replaces the earlier one",
-		"the definitions are merged" },
-	[DIFFERENCE_ENV_FILE] = { "env_file",
-		"a value is the rest of its line, taken literally",
-		"it is read like .env" },
-	[DIFFERENCE_EMPTY_VARIABLE] = { "empty variables",
-		"an empty variable gets the client's value",
-		"it stays empty" },
-	[DIFFERENCE_COMMENT] = { "\"#\" in a command",
-		"a word that begins with \"#\" starts a comment",
-		"it is passed to the program" },
-	[DIFFERENCE_TEMPLATE] = { "double braces",
-		"double braces are a template",
-		"they are text, unless they name .Service, .Node or .Task" },
-	[DIFFERENCE_RESTART] = { "restarts",
-		"a task that exits is restarted, even with restart: \"no\"",
-		"a task that completes is not restarted" },
-	[DIFFERENCE_FIRST_HEALTH] = { "health checks",
-		"a task that does not become healthy in time is replaced",
-		"it is left running until it is healthy" },
-	[DIFFERENCE_BIND_SOURCE] = { "bind mounts",
-		"the source must exist on the node",
-		"a missing directory is created" },
-	[DIFFERENCE_CONTAINER_NAME] = { "container_name",
-		"the service cannot be reached by this name",
-		"it is an alias on the service's networks" },
-	[DIFFERENCE_SOCKET] = { "Docker's socket",
-		"it shows the containers of the task's node",
-		"the task runs on a manager, and sees those of all nodes" },
-	[DIFFERENCE_ONE_HOST] = { "services that communicate through their "
-				  "host",
-		"they are placed independently",
-		"they run on one node" },
-};
-
 /* Keys that tell for which program a file was written. "*" is any name. */
 static const struct sign {
 	enum meaning meaning;
@@ -293,18 +251,23 @@ meaning_choose(const struct doc *files, uint32_t count, enum meaning deployed,
 /* ---- where it matters ---------------------------------------------------- */
 
 bool
-meaning_is_compose_at(struct reading *r, const struct cursor *p,
-		      enum difference d)
+meaning_has(const struct reading *r, enum behavior b)
+{
+	return behavior_in(r->meaning, false, b);
+}
+
+bool
+meaning_has_at(struct reading *r, const struct cursor *p, enum behavior b)
 {
 	struct err place;
 
-	check(d < DIFFERENCE_COUNT);
-	if (r->differences == 0) {
+	check(b < BEHAVIOR_COUNT);
+	if (r->first[0] == '\0') {
 		(void)cursor_fail(p, &place, "%s", ""); /* for its text */
 		(void)snprintf(r->first, sizeof(r->first), "%.159s", place.msg);
 	}
-	r->differences |= 1U << d;
-	return r->meaning == MEANING_COMPOSE;
+	r->matters[b] = true;
+	return meaning_has(r, b);
 }
 
 const char *
@@ -312,11 +275,11 @@ meaning_notice(const struct reading *r, struct arena *a)
 {
 	const char *topics = NULL;
 
-	for (uint32_t d = 0; d < DIFFERENCE_COUNT; d++)
-		if ((r->differences & 1U << d) != 0)
+	for (enum behavior b = 0; b < BEHAVIOR_COUNT; b++)
+		if (r->matters[b])
 			topics = arena_printf(a, "%s%s%s", str_or(topics, ""),
 					      topics != NULL ? ", " : "",
-					      differences[d].topic);
+					      behavior_row(b)->topic);
 	if (!r->needs_notice || topics == NULL)
 		return NULL;
 	if (r->was_stack_file)
@@ -338,10 +301,9 @@ meaning_notice(const struct reading *r, struct arena *a)
 }
 
 const char *
-meaning_advice(enum difference d, struct arena *a)
+meaning_advice(enum behavior b, struct arena *a)
 {
-	check(d < DIFFERENCE_COUNT);
 	return arena_printf(
 		a, "in a stack file, %s; with \"" MEANING_KEY ": compose\", %s",
-		differences[d].stack, differences[d].compose);
+		behavior_row(b)->without, behavior_row(b)->with);
 }

@@ -1,8 +1,8 @@
 /*
  * meaning.h - "docker stack deploy" and "docker compose" read a few keys
  * differently, so a file is read in one of two compatibility modes, called
- * meanings. This header has the rule that selects the mode, and the list of all
- * differences.
+ * meanings. This header has the rule that selects the mode. The differences are
+ * listed in core/model/stack/behavior.c.
  */
 #ifndef CORE_COMPOSE_MEANING_H
 #define CORE_COMPOSE_MEANING_H
@@ -13,23 +13,6 @@
 /* At the top of a file: "compose" or "stack". It overrides the rule. */
 #define MEANING_KEY "x-swarm-meaning"
 
-/* meaning.c describes how each mode handles each difference. */
-enum difference {
-	DIFFERENCE_OVERRIDE_FILE,
-	DIFFERENCE_MERGE,
-	DIFFERENCE_ENV_FILE,
-	DIFFERENCE_EMPTY_VARIABLE,
-	DIFFERENCE_COMMENT,
-	DIFFERENCE_TEMPLATE,
-	DIFFERENCE_RESTART,
-	DIFFERENCE_FIRST_HEALTH,
-	DIFFERENCE_BIND_SOURCE,
-	DIFFERENCE_CONTAINER_NAME,
-	DIFFERENCE_SOCKET,
-	DIFFERENCE_ONE_HOST,
-	DIFFERENCE_COUNT,
-};
-
 /* A project's compatibility mode, and the places where it has affected the
  * result so far. */
 struct reading {
@@ -37,9 +20,9 @@ struct reading {
 	const char *why; /* "because of the file's name" */
 	/* The user has not chosen, and the files may be meant for Compose. */
 	bool needs_notice;
-	bool was_stack_file;  /* for releases before 0.5.0 */
-	uint32_t differences; /* a bit for each enum difference */
-	char first[160];      /* the first place: "a.yml:7: services.web" */
+	bool was_stack_file; /* for releases before 0.5.0 */
+	bool matters[BEHAVIOR_COUNT];
+	char first[160]; /* the first place: "a.yml:7: services.web" */
 };
 
 /*
@@ -53,15 +36,16 @@ int meaning_choose(const struct doc *files, uint32_t count,
 
 const char *meaning_name(enum meaning m); /* as MEANING_KEY takes it */
 
-/* Records that the two modes give different results at p. Returns whether the
- * file is in Compose mode. */
-bool meaning_is_compose_at(struct reading *r, const struct cursor *p,
-			   enum difference d);
+/* Returns whether the files have a behavior that only depends on the mode. */
+bool meaning_has(const struct reading *r, enum behavior b);
+/* The same, and records that the two modes give different results at p. */
+bool meaning_has_at(struct reading *r, const struct cursor *p, enum behavior b);
 
 /* Returns a notice that names the mode and where it affected the result, or
  * NULL if no notice is needed. */
 const char *meaning_notice(const struct reading *r, struct arena *a);
-/* Returns what a stack file does at d, and how to get the other mode. */
-const char *meaning_advice(enum difference d, struct arena *a);
+/* Returns what a stack file does instead of b, and how to get the other mode.
+ */
+const char *meaning_advice(enum behavior b, struct arena *a);
 
 #endif

@@ -54,8 +54,8 @@ read_text(struct environment *env, const struct cursor *p, const char *name,
 	const char *names = "";
 
 	if (!is_plain(env->l, text))
-		(void)meaning_is_compose_at(reading, p, DIFFERENCE_ENV_FILE);
-	if (reading->meaning == MEANING_COMPOSE)
+		(void)meaning_has_at(reading, p, BEHAVIOR_PARSES_ENV_FILE);
+	if (meaning_has(reading, BEHAVIOR_PARSES_ENV_FILE))
 		return dotenv_read_rows(name, text, &env->vars, &env->rows,
 					env->l->e);
 	if (read_raw(env, name, text, &unlike) < 0)
@@ -65,7 +65,8 @@ read_text(struct environment *env, const struct cursor *p, const char *name,
 				     unlike.v[i]);
 	if (unlike.count > 0)
 		cursor_notice(p, env->l->notices, a, "%s of %s: %s", names,
-			      name, meaning_advice(DIFFERENCE_ENV_FILE, a));
+			      name,
+			      meaning_advice(BEHAVIOR_PARSES_ENV_FILE, a));
 	return 0;
 }
 
@@ -166,8 +167,8 @@ put(struct environment *env, struct doc d)
 		value = vars_use(env->s->vars, d.key, KEPT_PLAIN);
 	else if (str_empty(d.text) &&
 		 !str_empty(kvs_get(&env->l->in->env, d.key)) &&
-		 !meaning_is_compose_at(&env->l->project->reading, env->service,
-					DIFFERENCE_EMPTY_VARIABLE))
+		 !meaning_has_at(&env->l->project->reading, env->service,
+				 BEHAVIOR_KEEPS_EMPTY_VARIABLES))
 		value = kvs_get(&env->l->in->env, d.key);
 	if (value != NULL) {
 		d.kind = DOC_STRING;
@@ -210,7 +211,7 @@ resolve(struct loader *l, const struct source *s, const struct cursor *p,
 					 str_or(own->v[i].text, "")));
 	map_fini(&env.places);
 	doc_put(service, &d, l->a);
-	if (l->project->reading.meaning == MEANING_COMPOSE)
+	if (meaning_has(&l->project->reading, BEHAVIOR_PARSES_ENV_FILE))
 		doc_drop(service, "env_file");
 	return 0;
 }

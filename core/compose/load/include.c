@@ -104,7 +104,8 @@ include(struct loader *l, const struct source *up, struct doc *d,
 		rc = load_entry(l, &s, first, is_list ? paths->count : 1,
 				&from);
 	/* An included file has variables of its own. */
-	if (rc == 0 && l->project->reading.meaning == MEANING_COMPOSE)
+	if (rc == 0 &&
+	    meaning_has(&l->project->reading, BEHAVIOR_PARSES_ENV_FILE))
 		rc = load_environments(l, &s, from);
 	vars_fini(&v);
 	return rc < 0 ? rc : add_file(l, d, from);

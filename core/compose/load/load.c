@@ -154,9 +154,9 @@ load_read(struct loader *l, const struct source *s, const struct doc *by,
 /* Compose reads env files after merging, and only those of the services that
  * are wanted; "docker stack deploy" reads them with each file. */
 static bool
-is_compose(const struct loader *l)
+parses_env_file(const struct loader *l)
 {
-	return l->project->reading.meaning == MEANING_COMPOSE;
+	return meaning_has(&l->project->reading, BEHAVIOR_PARSES_ENV_FILE);
 }
 
 int
@@ -171,7 +171,7 @@ load_file(struct loader *l, const struct source *s, const struct doc *by,
 		struct doc *d = &list->v[i];
 
 		if (load_includes(l, s, d) < 0 || load_extends(l, s, d) < 0 ||
-		    (!is_compose(l) && load_environments(l, s, d) < 0))
+		    (!parses_env_file(l) && load_environments(l, s, d) < 0))
 			return -EINVAL;
 		load_rebase(l, s, d);
 		if (load_merge(l, *base, d) < 0)
@@ -286,14 +286,13 @@ load_override(struct loader *l, struct source *s, struct doc **base)
 	const struct doc file = { .file = l->in->override, .line = 1 };
 
 	s->path = l->in->override;
-	if (meaning_is_compose_at(&l->project->reading,
-				  &(struct cursor){ .d = &file },
-				  DIFFERENCE_OVERRIDE_FILE))
+	if (meaning_has_at(&l->project->reading, &(struct cursor){ .d = &file },
+			   BEHAVIOR_READS_OVERRIDE_FILE))
 		return load_file(l, s, NULL, base);
-	strings_add(
-		l->notices, l->a,
-		arena_printf(l->a, "%s is ignored: %s", s->path,
-			     meaning_advice(DIFFERENCE_OVERRIDE_FILE, l->a)));
+	strings_add(l->notices, l->a,
+		    arena_printf(l->a, "%s is ignored: %s", s->path,
+				 meaning_advice(BEHAVIOR_READS_OVERRIDE_FILE,
+						l->a)));
 	return 0;
 }
 
@@ -339,7 +338,7 @@ load_all(struct loader *l, struct vars *v, struct doc **ret)
 		rc = load_volumes(l, base);
 	if (rc == 0)
 		rc = load_profiles(l, v, base);
-	if (rc == 0 && is_compose(l))
+	if (rc == 0 && parses_env_file(l))
 		rc = load_environments(l, &s, base);
 	if (rc == 0)
 		*ret = base;

@@ -250,7 +250,7 @@ merge_parts(const struct cursor *p, struct doc *base, const struct doc *over,
 			find_part(p->key, &before, d, MEANING_COMPOSE, m->a);
 
 		if (at != other &&
-		    meaning_is_compose_at(m->reading, p, DIFFERENCE_MERGE))
+		    meaning_has_at(m->reading, p, BEHAVIOR_MERGES_DEFINITIONS))
 			at = other;
 		if (at == before.count)
 			at = base->count++;
@@ -325,12 +325,12 @@ merge_object(const struct cursor *p, struct doc *base, const struct doc *over,
 
 		*base = *over;
 		if (name != NULL && convert_given_name(over) == NULL &&
-		    meaning_is_compose_at(m->reading, p, DIFFERENCE_MERGE))
+		    meaning_has_at(m->reading, p, BEHAVIOR_MERGES_DEFINITIONS))
 			doc_put(base, name, m->a);
 		return;
 	}
 	if (!loses_keys(base, over) ||
-	    !meaning_is_compose_at(m->reading, p, DIFFERENCE_MERGE)) {
+	    !meaning_has_at(m->reading, p, BEHAVIOR_MERGES_DEFINITIONS)) {
 		*base = *over;
 		return;
 	}
@@ -372,7 +372,8 @@ merge_record(const struct cursor *p, struct doc *base, const struct doc *over,
 	else
 		merge_map(p, base, over,
 			  p->key == NULL || p->key->type != KEY_NAMES ||
-				  m->reading->meaning == MEANING_COMPOSE,
+				  meaning_has(m->reading,
+					      BEHAVIOR_MERGES_DEFINITIONS),
 			  m);
 }
 

@@ -44,11 +44,11 @@ prepare_command(struct loader *l, const struct cursor *service, const char *key)
 	p = cursor_below(service, d);
 	text = without_comments(d->text, l->a);
 	if (str_eq(text, d->text) ||
-	    meaning_is_compose_at(&l->project->reading, &p, DIFFERENCE_COMMENT))
+	    meaning_has_at(&l->project->reading, &p, BEHAVIOR_PASSES_COMMENTS))
 		return;
 	d->text = text;
 	cursor_notice(&p, l->notices, l->a, "%s",
-		      meaning_advice(DIFFERENCE_COMMENT, l->a));
+		      meaning_advice(BEHAVIOR_PASSES_COMMENTS, l->a));
 }
 
 /* "build: ./web" is short for "build: {context: ./web}". */

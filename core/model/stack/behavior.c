@@ -15,10 +15,61 @@
 /* Each row says who has the behavior, where the manual describes it, what
  * happens without it, and what happens with it. */
 static const struct behavior_row rows[BEHAVIOR_COUNT] = {
-	/* ---- running services ---- */
+	/* ---- modes: reading the files ---- */
+	[BEHAVIOR_READS_OVERRIDE_FILE] = { IN_COMPOSE, "the override file",
+		"it is only read if you pass it with -c",
+		"it is read after the first file" },
+	[BEHAVIOR_MERGES_DEFINITIONS] = { IN_COMPOSE, "merging",
+		"a later definition replaces the earlier one",
+		"the definitions are merged" },
+	[BEHAVIOR_PARSES_ENV_FILE] = { IN_COMPOSE, "env_file",
+		"a value is the rest of its line, taken literally",
+		"it is read like .env" },
+	[BEHAVIOR_KEEPS_EMPTY_VARIABLES] = { IN_COMPOSE, "empty variables",
+		"an empty variable gets the client's value",
+		"it stays empty" },
+	[BEHAVIOR_PASSES_COMMENTS] = { IN_COMPOSE, "\"#\" in a command",
+		"a word that begins with \"#\" starts a comment",
+		"it is passed to the program" },
+	[BEHAVIOR_KEEPS_DOUBLE_BRACES] = { IN_COMPOSE, "double braces",
+		"double braces are a template",
+		"they are text, unless they name .Service, .Node or .Task" },
+	[BEHAVIOR_FOLLOWS_RESTART_KEY] = { IN_COMPOSE, "restarts",
+		"a task that exits is restarted, even with restart: \"no\"",
+		"a task that completes is not restarted" },
 	[BEHAVIOR_AWAITS_FIRST_HEALTH] = { IN_COMPOSE, "health checks",
 		"a task that does not become healthy in time is replaced",
 		"it is left running until it is healthy" },
+	[BEHAVIOR_CREATES_BIND_SOURCES] = { IN_COMPOSE, "bind mounts",
+		"the source must exist on the node",
+		"a missing directory is created" },
+	[BEHAVIOR_RESOLVES_CONTAINER_NAME] = { IN_COMPOSE, "container_name",
+		"the service cannot be reached by this name",
+		"it is an alias on the service's networks" },
+	[BEHAVIOR_SHOWS_ALL_CONTAINERS] = { IN_COMPOSE, "Docker's socket",
+		"it shows the containers of the task's node",
+		"the task runs on a manager, and sees those of all nodes" },
+	[BEHAVIOR_GROUPS_BY_HOST] = { IN_COMPOSE,
+		"services that communicate through their host",
+		"they are placed independently",
+		"they run on one node" },
+	[BEHAVIOR_ORDERS_BY_LIST] = { IN_COMPOSE, "depends_on as a list",
+		"it has no effect",
+		"it orders the starts" },
+	[BEHAVIOR_TRIES_JOBS_ONCE] = { IN_COMPOSE, "restarts",
+		"a job that others wait for is repeated if it fails",
+		"it may be tried only once" },
+	[BEHAVIOR_ROLLS_BACK_STACK] = { IN_COMPOSE, "failed deployments",
+		"each service follows its own failure_action",
+		"the whole stack is rolled back" },
+	[BEHAVIOR_HAS_PROJECT_HOME] = { IN_COMPOSE, "bind mounts",
+		"a path of the project is a path on the task's node",
+		"the project's paths are stored on one host" },
+	[BEHAVIOR_FOLLOWS_SECRET_FILES] = { IN_COMPOSE, "secret files",
+		"only a deployment reads them, and ignores their owner",
+		"\"swarm compose\" keeps their owner, and rereads them" },
+
+	/* ---- modes: running services ---- */
 	[BEHAVIOR_CHECKS_HEALTH_EARLY] = { IN_COMPOSE, "health checks",
 		"the first check waits for its interval",
 		"the check runs every second until it first passes" },
@@ -111,6 +162,9 @@ static const struct behavior_row rows[BEHAVIOR_COUNT] = {
 		"failed deployments",
 		"\"stack deploy\" never rolls the whole stack back",
 		"it rolls back as \"swarm up\" does" },
+	[BEHAVIOR_PATHS_BECOME_VOLUMES] = { IN_PROTECTED_COMPOSE, "bind mounts",
+		"a writable path of the project stays a directory",
+		"it becomes a volume" },
 	[BEHAVIOR_PASSES_MODE_TO_PREVIEWS] = { IN_PROTECTED_COMPOSE, "previews",
 		"the command and the file select a preview's mode",
 		"a preview is in Compose mode, like its source" },
@@ -122,6 +176,12 @@ behavior_row(enum behavior b)
 {
 	check(b < BEHAVIOR_COUNT && rows[b].topic != NULL);
 	return &rows[b];
+}
+
+bool
+behavior_in(enum meaning mode, bool is_protected, enum behavior b)
+{
+	return behavior_row(b)->has[mode == MEANING_COMPOSE][is_protected];
 }
 
 enum meaning

@@ -18,8 +18,25 @@ enum meaning {
 };
 
 enum behavior {
-	/* Running services. */
+	/* Modes: reading the files. */
+	BEHAVIOR_READS_OVERRIDE_FILE,
+	BEHAVIOR_MERGES_DEFINITIONS,
+	BEHAVIOR_PARSES_ENV_FILE,
+	BEHAVIOR_KEEPS_EMPTY_VARIABLES,
+	BEHAVIOR_PASSES_COMMENTS,
+	BEHAVIOR_KEEPS_DOUBLE_BRACES,
+	BEHAVIOR_FOLLOWS_RESTART_KEY,
 	BEHAVIOR_AWAITS_FIRST_HEALTH,
+	BEHAVIOR_CREATES_BIND_SOURCES,
+	BEHAVIOR_RESOLVES_CONTAINER_NAME,
+	BEHAVIOR_SHOWS_ALL_CONTAINERS,
+	BEHAVIOR_GROUPS_BY_HOST,
+	BEHAVIOR_ORDERS_BY_LIST,
+	BEHAVIOR_TRIES_JOBS_ONCE,
+	BEHAVIOR_ROLLS_BACK_STACK,
+	BEHAVIOR_HAS_PROJECT_HOME,
+	BEHAVIOR_FOLLOWS_SECRET_FILES,
+	/* Modes: running services. */
 	BEHAVIOR_CHECKS_HEALTH_EARLY,
 	BEHAVIOR_SERVES_BEFORE_HEALTHY,
 	BEHAVIOR_KEEPS_ANONYMOUS_VOLUMES,
@@ -49,6 +66,7 @@ enum behavior {
 	BEHAVIOR_RUN_AWAITS_DEPENDENCIES,
 	BEHAVIOR_REUSES_SHELL_VARIABLES,
 	BEHAVIOR_ROLLS_BACK_FOR_ANY_COMMAND,
+	BEHAVIOR_PATHS_BECOME_VOLUMES,
 	BEHAVIOR_PASSES_MODE_TO_PREVIEWS,
 	BEHAVIOR_COUNT,
 };
@@ -63,6 +81,8 @@ struct behavior_row {
 /* Returns whether a service with these labels has the behavior. A task has them
  * in service_labels. */
 bool behavior_has(const struct kvs *labels, enum behavior b);
+/* The same for a service that has no labels yet. */
+bool behavior_in(enum meaning mode, bool is_protected, enum behavior b);
 const struct behavior_row *behavior_row(enum behavior b);
 
 /* Returns the mode of a service with these labels. */

@@ -15,7 +15,8 @@ contents_sources(const struct stack_files *f, struct arena *a)
 	struct doc model;
 
 	if (f->doc == NULL ||
-	    f->in.project->reading.meaning != MEANING_COMPOSE ||
+	    !meaning_has(&f->in.project->reading,
+			 BEHAVIOR_FOLLOWS_SECRET_FILES) ||
 	    (doc_get(f->doc, kinds[0]) == NULL &&
 	     doc_get(f->doc, kinds[1]) == NULL))
 		return ret;
