@@ -228,7 +228,7 @@ grep -nE -e '->(state = VOLUME_|was_epoch = )' \
 # backups know the protection level.
 {
 	grep -nE 'STACK_MEANING_LABEL\)|"swarm\.meaning"|behavior_mode\(|[!=]= MEANING_' $(echo "$sources" |
-		grep -vE '^core/(compose/|model/(stack/behavior\.|compose_names\.h)|rollout/changes)|^net/cli/compose/config\.c') /dev/null
+		grep -vE '^core/(compose/|model/(stack/behavior\.|compose_names\.h)|rollout/changes)') /dev/null
 	grep -n 'protect_is_on(' $(echo "$sources" |
 		grep -vE '^core/(backup/|model/(backup_policy|stack/(behavior|protect|settings))\.|protocol/volume/protection\.)') /dev/null
 } | sed 's/^/lint: add a row to core\/model\/stack\/behavior.c: /' | grep . && bad=1

@@ -76,8 +76,9 @@ struct compose_input {
 	/* Returns the protection level for a stack without services whose files
 	 * specify none, or NULL. The callback may be NULL. */
 	const char *(*level)(void *ctx, const char *stack, struct arena *a);
-	bool is_compose; /* unless the files or the deployed stack say otherwise
-			  */
+	/* Applies unless the files or the deployed stack choose a mode. 0: the
+	 * files' keys decide. */
+	enum meaning default_mode;
 	bool declared_jobs_only; /* never infer a job from a service's name */
 	/* Returns whether volumes of a stack exist. May be NULL. */
 	bool (*has_volumes)(void *ctx, const char *stack);

@@ -517,8 +517,9 @@ has_real_paths(const struct project *p)
 			return true;
 		is_new &= !uses_project_paths(p, s);
 	}
-	return is_new && p->site.is_compose && !str_empty(p->site.node_id) &&
-	       p->binds.count > 0 && !paths_have_volume(p);
+	return is_new && p->site.mounts_real_paths &&
+	       !str_empty(p->site.node_id) && p->binds.count > 0 &&
+	       !paths_have_volume(p);
 }
 
 int

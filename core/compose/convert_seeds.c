@@ -283,7 +283,8 @@ report_conflicts(const struct seed_work *w, const struct strings *conflicts,
 	const struct bind *b = w->s->b;
 	const struct site *site = &w->p->site;
 
-	if ((is_volume(w->s) || site->is_compose) && !site->may_skip_files)
+	if ((is_volume(w->s) || site->stops_at_conflicts) &&
+	    !site->may_skip_files)
 		return refuse(w, conflicts, offers_files);
 	if (is_volume(w->s))
 		convert_notice(w->p->c, &b->place,
@@ -407,7 +408,7 @@ check_arrival(struct seed_work *w)
 	if (r < 0 || w->asks != ASKS_FAILED)
 		return r;
 	if (w->p->site.choices.count == 0 &&
-	    !(w->p->site.is_compose && binds_have_seed(w->p, b) &&
+	    !(w->p->site.stops_at_conflicts && binds_have_seed(w->p, b) &&
 	      !w->p->site.may_skip_files)) {
 		convert_notice(w->p->c, &b->place,
 			       "cannot check yet whether your changes to %s "

@@ -163,7 +163,7 @@ static void
 note_ignored_health(const struct convert *c, const struct cursor *list,
 		    const struct service_spec *s)
 {
-	if (!c->in->is_compose || c->in->project == NULL ||
+	if (c->in->default_mode != MEANING_COMPOSE || c->in->project == NULL ||
 	    deployed_service(&c->in->project->deployed, s->name) != NULL)
 		return;
 	for (uint32_t i = 0; i < list->d->count; i++) {

@@ -50,15 +50,14 @@ struct site {
 	/* The nodes' folder for projects from other computers. NULL: the
 	 * managers' release supports neither that folder nor seeds. */
 	const char *projects;
-	uint64_t room;	     /* for a copy of a mount on the client's node */
-	bool copies_folders; /* from Docker, whatever their size */
-	bool may_skip_files; /* which a volume cannot take */
-	/* "swarm compose": mount real paths where possible, and stop at a
-	 * conflict even if the stack is unprotected. */
-	bool is_compose;
-	bool merges;		/* the cluster's release supports merge.h */
-	struct strings choices; /* SITE_KEEP and SITE_FOLLOW, as given */
-	bool is_archive;	/* the project's paths exist on no computer */
+	uint64_t room;		/* for a copy of a mount on the client's node */
+	bool copies_folders;	/* from Docker, whatever their size */
+	bool may_skip_files;	/* which a volume cannot take */
+	bool mounts_real_paths; /* where possible, even if it is protected */
+	bool stops_at_conflicts; /* even if the stack is unprotected */
+	bool merges;		 /* the cluster's release supports merge.h */
+	struct strings choices;	 /* SITE_KEEP and SITE_FOLLOW, as given */
+	bool is_archive;	 /* the project's paths exist on no computer */
 	enum sight (*look)(void *ctx, const char *path);
 	bool (*is_folder)(void *ctx, const char *path);
 	/* Reads a file or folder of the project; of a large one, only

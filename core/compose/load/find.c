@@ -64,7 +64,8 @@ find_usual(struct loader *l, struct strings *ret, const char **ret_override)
 			       "no compose file: specify one with %s FILE; "
 			       "there is no compose.yaml, docker-compose.yml "
 			       "or stack.yml in this directory or its parents",
-			       l->in->is_compose ? "-f" : "-c");
+			       l->in->default_mode == MEANING_COMPOSE ? "-f"
+								      : "-c");
 	if (*folder != '\0' && given == NULL)
 		strings_add(l->notices, l->a,
 			    arena_printf(l->a, "Using %s", path));

@@ -44,7 +44,7 @@ reuses_shell(const struct kept *k)
 	const struct service_list *all = &k->project->deployed;
 
 	return k->in->may_reuse_shell &&
-	       (k->in->is_compose ||
+	       (k->in->default_mode == MEANING_COMPOSE ||
 		(all->count > 0 &&
 		 behavior_has(&all->v[0].spec.labels,
 			      BEHAVIOR_REUSES_SHELL_VARIABLES)));

@@ -176,12 +176,12 @@ load_project(struct loader *l, struct vars *v)
 	choose_name(l, v, &all);
 	before = deployed_meaning(&l->project->deployed);
 	v->project = l->project->name;
-	if (before == 0 && l->in->is_compose)
-		before = MEANING_COMPOSE;
+	if (before == 0)
+		before = l->in->default_mode;
 	if (meaning_choose(all.v, all.count, before, l->a, &l->project->reading,
 			   l->e) < 0)
 		return -EINVAL;
-	if (l->in->is_compose && before == MEANING_COMPOSE)
+	if (before != 0 && before == l->in->default_mode)
 		l->project->reading.needs_notice = false;
 	return 0;
 }

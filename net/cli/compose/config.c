@@ -282,7 +282,7 @@ cmd_config(struct cli *cli, const struct parsed *p)
 	for (uint32_t i = 0; i < others.count; i++)
 		doc_drop(doc_get(v.files.doc, "services"), others.v[i]);
 	compose_detach(&v.files.in, v.files.doc, &cli->arena);
-	if (v.files.in.project->reading.meaning == MEANING_COMPOSE)
+	if (v.files.in.project->reading.meaning == v.options.default_mode)
 		doc_drop(v.files.doc, MEANING_KEY);
 	compose_model(&v.files.in, v.files.doc, flag_bool(p, "all-resources"),
 		      &cli->arena, &model);

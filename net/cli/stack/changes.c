@@ -222,7 +222,7 @@ stack_put_answer(struct cli *cli, const struct parsed *p,
 		put(cli, &answer->changes.v[i]);
 	impacts_print(cli, cli->err, &answer->impacts);
 	for (uint32_t i = 0;
-	     i < answer->ties.count && !stack_options(p)->is_project &&
+	     i < answer->ties.count && stack_options(p)->lists_details &&
 	     stack_is_changed(answer);
 	     i++)
 		fprintf(cli->err, "%s\n",

@@ -91,7 +91,7 @@ keep_owner(struct stack_files *f, const struct content_source *source,
 		struct content_file *file = contents_mounted(s, source);
 
 		if (file == NULL || !has_default_access(file) ||
-		    (!f->options->is_compose &&
+		    (!f->options->keeps_file_owners &&
 		     has_default_access(contents_mounted(old, source))))
 			continue;
 		file->uid = arena_printf(a, "%u", (unsigned)st->st_uid);

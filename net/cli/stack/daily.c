@@ -324,7 +324,7 @@ start(struct cli *cli, const struct parsed *p, const char *doing)
 		return cli_fail_err(cli, &e);
 	return flag_bool(p, "detach")
 		       ? CLI_OK
-		       : stack_wait_started(cli, p, o.stack, &o.answer);
+		       : stack_wait(cli, p, o.stack, &o.answer, AFTER_START);
 }
 
 static int

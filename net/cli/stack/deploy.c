@@ -144,7 +144,7 @@ send_stack(struct cli *cli, const struct parsed *p, const struct stack_files *f,
 	if (r < 0)
 		return r;
 	path = cli_path(cli, path, "strict",
-			stack_options(p)->is_project ? "true" : NULL, "start",
+			stack_options(p)->is_strict ? "true" : NULL, "start",
 			stack_options(p)->start, "t",
 			stack_options(p)->stop_timeout, "dry-run",
 			dry_run ? "true" : NULL, "prune",
@@ -196,7 +196,7 @@ stack_send(struct cli *cli, const struct parsed *p, struct stack_files *f,
 	/* Scripts for "stack deploy" count the entries of the history. */
 	for (uint32_t i = 0; i < f->stack.services.count; i++)
 		f->stack.services.v[i].rolls_back &=
-			stack_options(p)->is_project ||
+			stack_options(p)->rolls_back ||
 			behavior_has(&f->stack.services.v[i].spec.labels,
 				     BEHAVIOR_ROLLS_BACK_FOR_ANY_COMMAND);
 	buf_clear(ret_body);
@@ -229,7 +229,7 @@ stack_prepare_images(struct cli *cli, const struct parsed *p, bool builds,
 
 	if (r == 0)
 		r = stack_check_same_project(cli, p, f, e);
-	if (r == 0 && !stack_options(p)->is_project)
+	if (r == 0 && !stack_options(p)->has_name_flag)
 		r = stack_check_service_name(cli, p, f, e);
 	if (r == 0)
 		r = docker_check_coexistence(cli, p, f, a, e);
@@ -288,17 +288,17 @@ attempt(struct cli *cli, const struct parsed *p, struct submission *s,
 	const struct stack_files *earlier, struct err *e)
 {
 	struct stack_files *f = arena_alloc(&s->arena, sizeof(*f));
-	const bool builds_missing = stack_options(p)->is_project &&
+	const bool builds_missing = stack_options(p)->builds_missing &&
 				    !stack_options(p)->never_builds &&
 				    !flag_given(p, "archive");
-	bool builds = !s->dry_run &&
-		      (flag_bool(p, "build") || stack_options(p)->is_project);
+	bool builds = !s->dry_run && (flag_bool(p, "build") ||
+				      stack_options(p)->builds_missing);
 	int r = stack_read(cli, p, &s->arena, f, e)
 			?: stack_check_name(f->stack.name, e);
 
 	s->files = f;
 	if (r == 0 && earlier == NULL && !s->dry_run &&
-	    stack_options(p)->is_compose)
+	    stack_options(p)->confirms_ports)
 		r = exposure_confirm(cli, p, &f->stack, e);
 	if (r == 0 && earlier != NULL && flag_bool(p, "build"))
 		builds = !reuse_builds(earlier, f, &s->arena);
@@ -430,7 +430,7 @@ stack_follow(struct cli *cli, const struct parsed *p, const char *name,
 	if (rc != CLI_OK || flag_bool(p, "detach"))
 		return rc;
 	return await_copies(cli, p, name, &answer)
-		       ?: stack_wait(cli, p, name, &answer);
+		       ?: stack_wait(cli, p, name, &answer, AFTER_DEPLOYMENT);
 }
 
 static int

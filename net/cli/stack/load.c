@@ -279,7 +279,8 @@ read_file_choices(const struct parsed *p, struct arena *a, struct site *to)
 	for (uint32_t i = 0; i < all->count; i++)
 		if (accept_is_file_choice(all->v[i]))
 			strings_add(&to->choices, a, all->v[i]);
-	if (to->is_compose) /* its --yes does not drop a user's changes */
+	if (to->stops_at_conflicts) /* its --yes does not drop a user's changes
+				     */
 		to->may_skip_files = strings_has(all, SITE_SKIP_FILES);
 }
 
@@ -294,7 +295,8 @@ look_at_site(void *ctx, const char *stack, struct arena *a, struct site *ret,
 	(void)stack;
 	r = r ?: stack_site(l->cli, l->files, a, ret, e);
 	ret->copies_folders = l->is_from_docker;
-	ret->is_compose = l->files->options->is_compose;
+	ret->mounts_real_paths = l->files->options->mounts_real_paths;
+	ret->stops_at_conflicts = l->files->options->stops_at_conflicts;
 	ret->may_skip_files = may_skip_files(l->cli->accepting);
 	if (l->cli->accepting != NULL)
 		read_file_choices(l->cli->accepting, a, ret);
@@ -366,14 +368,17 @@ read_level_flags(const struct parsed *p, struct arena *a,
 	const char *source = flag_exists(p, "data-from", FLAG_STRING)
 				     ? flag_str(p, "data-from")
 				     : "";
-	const bool is_project = stack_options(p)->is_project;
 	struct loading *l = in->ctx;
 
 	l->source =
 		str_or(arena_strndup(a, source, strcspn(source, "@")), NULL);
-	in->is_compose = is_project || (l->source != NULL &&
-					passes_its_mode(l, l->source, a));
-	in->level = is_project || l->source != NULL ? ask_level : NULL;
+	in->default_mode = stack_options(p)->default_mode;
+	if (in->default_mode == 0 && l->source != NULL &&
+	    passes_its_mode(l, l->source, a))
+		in->default_mode = MEANING_COMPOSE;
+	in->level = stack_options(p)->protects_new_stack || l->source != NULL
+			    ? ask_level
+			    : NULL;
 }
 
 static int
@@ -391,7 +396,7 @@ read_flags(const struct parsed *p, struct arena *a, struct compose_input *in,
 	if (flag_exists(p, "keep-variable", FLAG_LIST))
 		in->kept_names = *flag_list(p, "keep-variable");
 	in->project_folder = stack_options(p)->folder;
-	in->knows_profiles = stack_options(p)->is_compose;
+	in->knows_profiles = stack_options(p)->knows_profiles;
 	in->named = stack_options(p)->named;
 	in->stack = p->args.count > 0 ? p->args.v[0] : NULL;
 	in->keep_variables = str_eq(p->command->path, "stack config") &&
@@ -402,8 +407,8 @@ read_flags(const struct parsed *p, struct arena *a, struct compose_input *in,
 		((struct loading *)in->ctx)->is_from_docker =
 			flag_given(p, "from-docker");
 	}
-	in->declared_jobs_only = stack_options(p)->is_compose;
-	in->may_reuse_shell = !stack_options(p)->is_compose;
+	in->declared_jobs_only = stack_options(p)->declared_jobs_only;
+	in->may_reuse_shell = stack_options(p)->may_reuse_shell;
 	read_level_flags(p, a, in);
 	if (in->stack != NULL && stack_check_name(in->stack, e) < 0)
 		return -EINVAL;
@@ -445,8 +450,8 @@ choose_files(struct cli *cli, const struct parsed *p, struct stack_files *f,
 					 "\"git archive HEAD | ssh ... %s "
 					 "--archive - %sSTACK\"",
 					 p->command->path,
-					 stack_options(p)->is_project ? "-p "
-								      : "");
+					 stack_options(p)->has_name_flag ? "-p "
+									 : "");
 	if (strings_has(files, "-"))
 		return err_set(e, -EINVAL,
 			       "with --archive, -c refers to files inside the "
@@ -473,8 +478,9 @@ check_named(const struct parsed *p, const struct stack_files *f, struct err *e)
 		return 0;
 	return err_set(e, -EINVAL,
 		       "the archive does not specify a stack name: pass it %s",
-		       stack_options(p)->is_project ? "by -p"
-						    : "as the last argument");
+		       stack_options(p)->has_name_flag
+			       ? "by -p"
+			       : "as the last argument");
 }
 
 static bool
@@ -675,7 +681,7 @@ stack_check_same_project(struct cli *cli, const struct parsed *p,
 
 	/* For Compose, the other services of this directory are orphans. */
 	if (own->deployed.count == 0 || p->args.count > 0 ||
-	    (stack_options(p)->is_compose && is_from_here(own)))
+	    (stack_options(p)->allows_orphans && is_from_here(own)))
 		return 0;
 	if (!shares_a_service(own, all, &cli->arena))
 		doubt = "has none of these services or container names";

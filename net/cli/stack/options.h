@@ -5,6 +5,7 @@
 #ifndef NET_CLI_STACK_OPTIONS_H
 #define NET_CLI_STACK_OPTIONS_H
 
+#include "core/model/stack/behavior.h"
 #include "net/cli/command.h"
 
 struct stack_files;
@@ -13,11 +14,22 @@ struct stack_input;
 struct stack_options {
 	/* ---- The defaults of a command. ---- */
 
-	/* The command refers to the project in this directory: a new stack gets
-	 * Compose's rules and is protected, and missing images are built. */
-	bool is_project;
-	bool is_compose;  /* it is a verb of "swarm compose" */
-	bool has_summary; /* a deployment ends with the stack's risks */
+	/* Of a new stack whose files choose none; 0: their keys decide. */
+	enum meaning default_mode;
+	bool protects_new_stack;
+	bool builds_missing; /* images, without --build */
+	bool rolls_back;     /* an unprotected stack whose deployment fails */
+	bool is_strict;	     /* see CAUTION_STRICT */
+	bool has_name_flag;  /* -p names the stack, and not an argument */
+	bool has_summary;    /* a deployment ends with the stack's risks */
+	/* It lists where tasks are tied to their data, and the routes. */
+	bool lists_details;
+	bool confirms_ports;	/* before it opens one to the Internet */
+	bool allows_orphans;	/* of a stack from the same directory */
+	bool keeps_file_owners; /* of secrets and configs; see contents.h */
+	/* These have the same names in core/compose/compose.h and site.h. */
+	bool knows_profiles, declared_jobs_only, may_reuse_shell;
+	bool mounts_real_paths, stops_at_conflicts;
 	/* When it stores a registry login without --with-registry-auth. */
 	enum { LOGIN_NEVER, LOGIN_IF_NEEDED, LOGIN_ALWAYS } login;
 	/* Of services without pull_policy. NULL: --resolve-image decides. */

@@ -114,7 +114,7 @@ roll_back(struct cli *cli, const struct parsed *p, const char *name)
 		return stack_put_plan(cli, &answer);
 	if (rc != CLI_OK || dry_run || flag_bool(p, "detach"))
 		return rc;
-	return stack_wait(cli, p, name, &answer);
+	return stack_wait(cli, p, name, &answer, AFTER_ROLLBACK);
 }
 
 /* ---- with data ----------------------------------------------------------- */
@@ -177,7 +177,7 @@ await_return(struct cli *cli, const struct parsed *p, const char *name,
 		then.record = made.head.id;
 	if (list_services(cli, name, &then, &e) < 0)
 		return cli_fail_err(cli, &e);
-	return stack_wait(cli, p, name, &then);
+	return stack_wait(cli, p, name, &then, AFTER_ROLLBACK);
 }
 
 /* The user agrees to a certain point, not to the newest of an entry.

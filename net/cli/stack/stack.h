@@ -263,14 +263,16 @@ int stack_builder_check(const char *value, struct err *e); /* of --builder */
 
 /* ---- wait.c ---- */
 
+enum stack_wait_mode {
+	AFTER_DEPLOYMENT = 1,
+	AFTER_ROLLBACK,
+	AFTER_START, /* which changes no spec */
+};
 /* Waits until the stack's services have converged, and shows the progress
  * unless the flag quiet is given. Returns CLI_OK, or CLI_FAILED after printing
  * the reason of the first failure. */
 int stack_wait(struct cli *cli, const struct parsed *p, const char *name,
-	       const struct stack_answer *answer);
-/* The same after a start, which changes no spec. */
-int stack_wait_started(struct cli *cli, const struct parsed *p,
-		       const char *name, const struct stack_answer *answer);
+	       const struct stack_answer *answer, enum stack_wait_mode mode);
 
 /* image.c: returns whether the cluster or a registry has the image of s. */
 bool stack_has_image(struct cli *cli, const struct stack_files *f,

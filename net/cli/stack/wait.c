@@ -539,10 +539,11 @@ choose_members(struct stack_watch *w, const struct stack_answer *answer)
 	}
 }
 
-static int
-watch(struct cli *cli, const struct parsed *p, const char *name,
-      const struct stack_answer *answer, bool is_start)
+int
+stack_wait(struct cli *cli, const struct parsed *p, const char *name,
+	   const struct stack_answer *answer, enum stack_wait_mode mode)
 {
+	const bool is_start = mode == AFTER_START;
 	const char *current = "_up-to-date=true", *filters = NULL;
 	const struct strings none = { 0 }, only = { &current, 1 };
 	struct stack_watch w = {
@@ -550,19 +551,15 @@ watch(struct cli *cli, const struct parsed *p, const char *name,
 		  arena_printf(&cli->arena, "swarm stack ps %s", name),
 		  .timeout_ns = flag_ns(p, "timeout") },
 		.warnings = &answer->warnings,
-		.deployed = str_eq(p->command->path, "stack deploy") ||
-					    (stack_options(p)->is_project &&
-					     !is_start)
-				    ? &answer->changes
-				    : NULL,
+		.deployed = mode == AFTER_DEPLOYMENT ? &answer->changes : NULL,
 		.name = name,
 		.entry = answer->entry,
 		.show = !flag_bool(p, "quiet") &&
 			(is_start || !flag_given(p, "format")),
 		.is_start = is_start,
-		.is_up = stack_options(p)->is_project,
-		.is_plain = cli->out_tty || stack_options(p)->is_project ||
-			    !str_starts(p->command->path, "stack "),
+		.is_up = !stack_options(p)->lists_details,
+		.is_plain =
+			cli->out_tty || !str_starts(p->command->path, "stack "),
 	};
 	struct err e;
 
@@ -580,18 +577,4 @@ watch(struct cli *cli, const struct parsed *p, const char *name,
 		return cli_fail_err(cli, &e);
 	w.tasks_path = cli_path(cli, "/tasks", "filters", filters, NULL);
 	return w.count > 0 ? wait_run(&w.wait, CLI_INTERRUPTED) : CLI_OK;
-}
-
-int
-stack_wait(struct cli *cli, const struct parsed *p, const char *name,
-	   const struct stack_answer *answer)
-{
-	return watch(cli, p, name, answer, false);
-}
-
-int
-stack_wait_started(struct cli *cli, const struct parsed *p, const char *name,
-		   const struct stack_answer *answer)
-{
-	return watch(cli, p, name, answer, true);
 }

@@ -90,7 +90,8 @@ site(void *ctx, const char *stack, struct arena *a, struct site *ret,
 			      .gather = gather,
 			      .ask = ask,
 			      .merges = true,
-			      .is_compose = c->is_compose,
+			      .mounts_real_paths = c->is_compose,
+			      .stops_at_conflicts = c->is_compose,
 			      .choices = c->choices,
 			      .ctx = ctx };
 	for (uint32_t i = 0; i < c->stack.services.count; i++)

@@ -162,7 +162,7 @@ T(a_bare_name_of_an_env_file_is_kept_by_that_name)
 	struct err e;
 
 	in.project = &project;
-	in.is_compose = true;
+	in.default_mode = MEANING_COMPOSE;
 	EQ(compose_load(&in, &a, &d, &notices, &e), 0);
 	OK(project.variables.all.count > 0);
 	EQ_STR(project.variables.all.v[0].name, "CLIENT");

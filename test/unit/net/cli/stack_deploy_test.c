@@ -299,7 +299,7 @@ wait_in(struct fake *f, enum stack_action action, const char *flag)
 	EQ(command_parse(flag != NULL ? 4 : 3, argv, &f->cli.arena, &p,
 			 &message),
 	   0);
-	return stack_wait(&f->cli, &p, "shop", &answer);
+	return stack_wait(&f->cli, &p, "shop", &answer, AFTER_DEPLOYMENT);
 }
 
 T(waiting_ends_with_the_first_failure)
