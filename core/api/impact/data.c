@@ -154,8 +154,7 @@ is_stale(struct assessment *w, const struct use *u, const struct source *next)
 static enum impact_verdict
 verdict_if_meant(const struct assessment *w)
 {
-	return request_query_bool(w->c->r, "strict") ? IMPACT_REFUSED
-						     : IMPACT_REPORTED;
+	return w->caution == CAUTION_STRICT ? IMPACT_REFUSED : IMPACT_REPORTED;
 }
 
 /* A volume for a stopped service is the way that how_to_bring() advises. */

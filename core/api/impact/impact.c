@@ -91,17 +91,24 @@ refuses_risks(const void *object)
 			    BEHAVIOR_REFUSES_RISKS);
 }
 
+enum caution
+impact_caution(const struct request *r)
+{
+	if (request_query_bool(r, "strict"))
+		return CAUTION_STRICT;
+	if (request_query_bool(r, "careful"))
+		return CAUTION_CAREFUL;
+	return request_query_bool(r, "ask") ? CAUTION_ASK : CAUTION_NONE;
+}
+
 static enum impact_verdict
 verdict_for_client(const struct assessment *w, enum impact_verdict verdict,
 		   const char *object)
 {
-	const struct request *r = w->c->r;
-
-	if (w->is_binding || request_query_bool(r, "strict") ||
-	    request_query_bool(r, "careful") ||
+	if (w->is_binding || w->caution >= CAUTION_CAREFUL ||
 	    refuses_risks(state_named(w->v.state, OBJECT_SERVICE, object)))
 		return verdict;
-	return request_query_bool(r, "ask") ? IMPACT_REFUSED : IMPACT_REPORTED;
+	return w->caution == CAUTION_ASK ? IMPACT_REFUSED : IMPACT_REPORTED;
 }
 
 void
@@ -137,7 +144,7 @@ impact_add(struct assessment *w, enum impact_verdict verdict,
 enum impact_verdict
 impact_in_doubt(const struct assessment *w, const struct service *s)
 {
-	return request_query_bool(w->c->r, "strict") ||
+	return w->caution == CAUTION_STRICT ||
 			       behavior_has(&s->spec.labels,
 					    BEHAVIOR_REFUSES_RISKS)
 		       ? IMPACT_REFUSED
@@ -264,7 +271,8 @@ changes_protected(const struct assessment *w)
 void
 impact_of(const struct control *c, struct impacts *to)
 {
-	struct assessment w = { c, c->a, .all = to };
+	struct assessment w = { c, c->a, .all = to,
+				.caution = impact_caution(c->r) };
 	const struct tx *tx = &c->ret->tx;
 	bool is_protected_change;
 

@@ -18,6 +18,18 @@
 /* For the leader's own requests, which finish what a user has asked for. */
 #define IMPACT_ACCEPT_ALL "data,others,work,value"
 
+/* What the client wants done about the risks of a change to an unprotected
+ * stack. Each level includes the ones before it. */
+enum caution {
+	CAUTION_NONE,	 /* report them */
+	CAUTION_ASK,	 /* refuse them, so that it can ask its user */
+	CAUTION_CAREFUL, /* also wait for those that pass */
+	/* Also refuse doubtful ones, and deploy as "docker compose up" does. */
+	CAUTION_STRICT,
+};
+/* Reads the parameters "ask", "careful" and "strict". */
+enum caution impact_caution(const struct request *r);
+
 /* Adds the impact of c->ret->tx to the list, in c->a. */
 void impact_of(const struct control *c, struct impacts *to);
 /* Returns false after an error reply if one of the impacts blocks the

@@ -12,6 +12,7 @@ struct assessment {
 	struct arena *a;
 	struct homes_view v; /* of the present */
 	struct impacts *all;
+	enum caution caution;
 	enum impact_kind kind; /* of the finder that runs */
 	/* The finder's refusals apply to every client; see impact_add(). */
 	bool is_binding;

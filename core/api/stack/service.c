@@ -114,7 +114,7 @@ is_due_by_up(const struct stack_work *w, const struct service *job)
 {
 	struct strings needs = { 0 };
 
-	if (!request_query_bool(w->c->r, "strict"))
+	if (!w->is_strict)
 		return false;
 	needs = depends_names(job, w->c->a);
 	for (uint32_t i = 0; i < needs.count; i++) {
@@ -396,9 +396,8 @@ advise_pruning(struct stack_work *w, struct control_reply *r)
 				      "%s; the compose files no longer define "
 				      "%s, and %s removes it",
 				      r->why, s->spec.name,
-				      request_query_bool(w->c->r, "strict")
-					      ? "--remove-orphans"
-					      : "--prune");
+				      w->is_strict ? "--remove-orphans"
+						   : "--prune");
 }
 
 /* Any other host name would bypass the checks of a spec's. */

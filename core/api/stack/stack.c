@@ -480,6 +480,7 @@ void
 stack_begin(struct stack_work *w, struct control *c, struct stack *want)
 {
 	*w = (struct stack_work){ .c = c, .name = c->r->target, .want = want };
+	w->is_strict = impact_caution(c->r) == CAUTION_STRICT;
 	w->branch = state_branch(c->env->state);
 	w->env = *c->env;
 	w->env.state = w->branch;
@@ -543,8 +544,7 @@ control_stack_deploy(struct control *c)
 	if (w.refusal.problems.count == 0) {
 		if (request_query_bool(c->r, "prune"))
 			prune_all(&w);
-		else if (request_query_bool(c->r, "strict") &&
-			 str_empty(request_query(c->r, "only")))
+		else if (w.is_strict && str_empty(request_query(c->r, "only")))
 			warn_of_orphans(&w);
 		stack_networks(&w);
 		stack_secrets(&w);

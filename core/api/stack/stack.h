@@ -26,6 +26,7 @@ void stack_return(struct control *c, const struct stack_undo *u,
 struct stack_work {
 	struct control *c;
 	const char *name;
+	bool is_strict;	    /* see CAUTION_STRICT */
 	struct stack *want; /* empty if the stack is removed */
 	/* the objects in want, keyed like "service shop_web" */
 	struct map wanted;
