@@ -402,6 +402,36 @@ def test_a_third_slow_test_does_not_start_in_a_lull():
     has(sh("rmdir c && test/host/run", 1, LOAD="100000", WAIT="2"), "not ok x.")
 
 
+def test_few_tests_run_at_once_and_real_timeouts_get_a_quiet_machine():
+    needs("root")
+    host_tests("import node, time\n"
+               "def visit(kind):\n"
+               "    assert ('TEST_PATIENT' in os.environ) == (kind == 'patient')\n"
+               "    os.mkdir(mine := f'running/{kind}.{os.getpid()}')\n"
+               "    time.sleep(1.5)\n"
+               "    print(*os.listdir('running'), file=open('ran', 'a'), flush=True)\n"
+               "    os.rmdir(mine)\n"
+               "for i in range(6): globals()[f'test_p{i}'] = lambda: visit('patient')\n"
+               "for i in range(3):\n"
+               "    globals()[f'test_q{i}'] = node.real_timeouts(lambda: visit('quiet'))\n")
+    sh(r"mkdir running && sed -i 's/^\(IDLE_MIN =\) [0-9.]*/\1 0/' test/host/run")
+    has(sh(f"taskset -c {min(os.sched_getaffinity(0))} test/host/run"), "9 passed")
+    for line in pathlib.Path("ran").read_text().splitlines():
+        kinds = [name.split(".")[0] for name in line.split()]
+        assert len(set(kinds)) == 1 and len(kinds) <= {"patient": 4, "quiet": 2}[kinds[0]], line
+
+
+def test_a_failed_check_shows_what_it_expected_and_what_it_got():
+    needs("root")
+    host_tests("from node import check\n"
+               "def test_a():\n"
+               "    queue = [1, 2]\n"
+               "    check(queue.pop(0) == 1 or 1 / 0, 'the first')\n"
+               "    check(queue and queue.pop(0) == 3, 'the second')\n")
+    has(sh("test/host/run", 1), "the second\nexpected: queue and queue.pop(0) == 3\n",
+        "got: queue.pop(0) = 2\n", "test_x.py\", line 6")
+
+
 def test_the_tables_cover_each_folder_and_what_always_runs():
     needs("root")
     tests = "def test_a(): pass\ndef test_b(): pass\ntest_b.long = True\n"

@@ -22,13 +22,14 @@ import tempfile
 import time
 
 from disk import Disk
-from node import (CGROUP, DEADLINE, EMULATED, SANITIZED, SWARM, Failed, Gone,
-                  Node, check, check_exit, thaw, wait_for)
+from node import (CGROUP, DEADLINE, EMULATED, PATIENCE, SANITIZED, SWARM, Failed,
+                  Gone, Node, check, check_exit, thaw, wait_for)
 
 BRIDGE = "swarm-test"
 NET = "10.9.0."
 DIE = ctypes.CDLL(None).prctl  # loaded before any fork
 SLOW = 3 if SANITIZED or EMULATED else 1   # factor for time limits
+WITHOUT_ANSWER_TIMEOUT = "0.1.0", "0.2.0", "0.3.0"
 
 # A host's first process. It ignores SIGCHLD, so that orphans are reaped.
 HOLD = """
@@ -249,6 +250,9 @@ class Host(Node):
     # ---- the cluster as this host reports it ----
 
     def init(self, *flags):
+        if "TEST_PATIENT" in os.environ and "--answer-timeout" not in flags and \
+                self.ask("GET", "/version").json()["Version"] not in WITHOUT_ANSWER_TIMEOUT:
+            flags = "--answer-timeout", PATIENCE, *flags
         self.swarm("init", "--advertise-addr", "eth0", *flags)
         return self.know()
 

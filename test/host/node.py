@@ -29,6 +29,7 @@ if SANITIZED:
 CGROUP = "/sys/fs/cgroup"
 LONG = "TEST_LONG" in os.environ  # make test-long
 SOAK = "TEST_SOAK" in os.environ  # make soak
+PATIENCE = "15s"  # see real_timeouts()
 GATE_SLACK = 10  # make test runs many tests at once, so it multiplies time limits
 CRASH_SIGNALS = {signal.SIGABRT, signal.SIGBUS, signal.SIGFPE, signal.SIGILL,
                  signal.SIGSEGV, signal.SIGSYS, signal.SIGTRAP}
@@ -61,11 +62,19 @@ def alone(test):
     return test
 
 
+def real_timeouts(test):
+    """Marks a test whose cluster must detect a failure, or is created with a command
+    of the manual. Its nodes are declared down as quickly as a user's, so it runs on a
+    quiet machine. The clusters of other tests wait PATIENCE for a slow node."""
+    test.real_timeouts = True
+    return test
+
+
 def timed(test):
     """Marks a test that uses in_time(), or needs the product to meet a time
     limit of its own. In make test-long, it runs alone."""
     test.timed = True
-    return test
+    return real_timeouts(test)
 
 
 def in_time(took, limit):
@@ -128,9 +137,10 @@ def check_exit(what, status, ok, said=""):
         raise Failed(f"{what}: exit {status}\n{said}")
 
 
-def check(cond, what):
+def check(cond, what, operands=None):
+    """test/harness/explain.py supplies the operands."""
     if not cond:
-        raise Failed(what)
+        raise Failed(f"{what}\n{operands}" if operands else what)
 
 
 def check_in(part, whole):

@@ -15,7 +15,7 @@ import releases
 import routes
 from browser import Browser
 from cluster import Cluster, DiskCluster, run
-from node import REPO, Node, check, check_in, long, wait_for
+from node import REPO, Node, check, check_in, long, real_timeouts, wait_for
 from shop import Shop, service
 from test_ui import EVIL, Ui, click, start, text
 
@@ -244,6 +244,7 @@ def test_a_destructive_rollback_is_not_offered():
 
 
 @long
+@real_timeouts
 def test_a_standby_is_promoted():
     with Cluster(managers=1, workers=1) as c, Browser() as b:
         m, home = c.hosts
@@ -374,6 +375,7 @@ def on_a_phone(b):
 
 
 @long
+@real_timeouts
 def test_a_shop_that_works_and_breaks():
     with Cluster(managers=1, workers=2) as c, Browser(1280, 900) as b:
         m = open_shop(c)
@@ -418,6 +420,7 @@ def look(b, name):
 
 
 @long
+@real_timeouts
 def test_a_failover_says_first_that_the_site_works():
     with Cluster(managers=1, workers=2) as c, Browser() as b:
         m = load(c)
@@ -477,6 +480,7 @@ def test_usage_is_recorded_while_nobody_looks():
 
 
 @long
+@real_timeouts
 def test_it_outlasts_its_leader_beside_old_and_full_hosts():
     with DiskCluster(managers=3) as c, Browser() as b:
         leader, m = c.leader(), c.followers()[0]
@@ -517,6 +521,7 @@ def test_it_outlasts_its_leader_beside_old_and_full_hosts():
 
 
 @long
+@real_timeouts
 def test_a_service_shows_its_settings_and_only_actions_that_fit():
     def buttons():
         return b.run("[...document.querySelectorAll('#page .act')].map((e) => e.innerText.slice(0, -2))")

@@ -13,7 +13,7 @@ import time
 import images
 from browser import Browser
 from cluster import Cluster
-from node import SWARM, Node, check, check_in, long, wait_for
+from node import SWARM, Node, check, check_in, long, real_timeouts, wait_for
 from test_remote_api import sshd
 from test_volumes import own_run
 
@@ -180,6 +180,7 @@ def test_containers_that_end_or_stand_still():
 
 
 @long
+@real_timeouts
 def test_tasks_leave_a_lost_host():
     with Cluster(managers=1, workers=2) as c, Browser() as b:
         m, lost = c.hosts[0], c.hosts[1]

@@ -11,7 +11,7 @@ import threading
 import backups
 import data
 from cluster import NET, Cluster
-from node import Background, Meanwhile, Node, check, check_in, long, wait_for
+from node import Background, Meanwhile, Node, check, check_in, long, real_timeouts, wait_for
 from rollouts import OwnCluster, other_build, wait_end
 from team import make_key
 
@@ -204,16 +204,19 @@ def each_command(faults, *tables, workers=2):
                     strike(c, fault, *row)
 
 
+@real_timeouts
 def test_the_usual_commands_meet_each_fault():
     each_command([restart, lose_leader, interrupt], usual, workers=1)
 
 
 @long
+@real_timeouts
 def test_all_commands_outlast_a_restart():
     each_command([restart], usual, services, volumes, hosts)
 
 
 @long
+@real_timeouts
 def test_all_commands_outlast_the_leader():
     each_command([lose_leader], usual, services, volumes, hosts)
 
@@ -258,6 +261,7 @@ def test_a_daemon_that_hangs_ends_the_wait():
 
 
 @long
+@real_timeouts
 def test_a_stop_on_a_lost_node_is_not_confirmed():
     with Cluster(managers=1, workers=1) as c:
         m, worker = c.hosts

@@ -3,7 +3,7 @@ import os
 
 from cluster import Cluster, DiskCluster, port_open
 from data import home, keeper, load, log, path, put, says
-from node import check, check_in, long, wait_for
+from node import check, check_in, long, real_timeouts, wait_for
 from remedies import follow, follows
 
 PASSWORD = b"correct horse"
@@ -31,6 +31,7 @@ def plan(m):
 
 
 @follows("on-hold")
+@real_timeouts
 def test_a_burnt_cluster_comes_back_on_a_new_host():
     """A wrong key, a cut file and a living cluster change nothing."""
     with DiskCluster(managers=2, init=["--autolock"]) as c:
@@ -85,6 +86,7 @@ def test_a_burnt_cluster_comes_back_on_a_new_host():
 
 
 @long
+@real_timeouts
 def test_hosts_that_survived_keep_their_tasks_and_newer_data():
     """Since the backup, a volume has moved, and a service was created."""
     with DiskCluster(managers=1, workers=2) as c:
@@ -146,6 +148,7 @@ def test_a_rehearsal_leaves_the_real_cluster_alone():
 
 
 @long
+@real_timeouts
 def test_a_full_disk_harms_no_backup_and_loses_no_restore():
     with DiskCluster(managers=1) as c:
         m = c.hosts[0]
@@ -170,6 +173,7 @@ def test_a_full_disk_harms_no_backup_and_loses_no_restore():
 
 
 @long
+@real_timeouts
 def test_a_manager_that_was_a_worker_in_the_backup_is_found():
     with Cluster(managers=1, workers=1) as c:
         m, worker = c.hosts

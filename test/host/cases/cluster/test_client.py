@@ -11,7 +11,7 @@ import urllib.request
 from cluster import run
 from dockerd import Dockerd
 from machine import PASSWORD, Machines
-from node import DEADLINE, REPO, SWARM, check, check_in, long, wait_for
+from node import DEADLINE, REPO, SWARM, check, check_in, long, real_timeouts, wait_for
 from test_compose import storage_env, write
 from test_hosts import INIT, Terminal, check_reason
 
@@ -150,6 +150,7 @@ def follow_tutorial(c, kind, engine, engine_env):
 
 
 @long
+@real_timeouts
 def test_the_tutorial_works_through_the_wrapper():
     with Machines() as c, agent(c), Dockerd(debians=True) as docker:
         os.symlink(docker.sock, "/run/docker.sock")  # as in Docker Desktop's virtual machine
@@ -157,12 +158,14 @@ def test_the_tutorial_works_through_the_wrapper():
 
 
 @long
+@real_timeouts
 def test_docker_on_linux():
     with Machines() as c, agent(c), Dockerd(debians=True) as docker:
         follow_tutorial(c, Laptop, "docker", [f"DOCKER_HOST=unix://{docker.sock}"])
 
 
 @long
+@real_timeouts
 def test_podman_on_linux():
     """Its socket is off, as after an installation."""
     with Machines() as c, agent(c):

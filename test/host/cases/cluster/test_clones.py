@@ -2,7 +2,7 @@
 import shutil
 
 from cluster import Cluster, run
-from node import check, check_in, long, wait_for
+from node import check, check_in, long, real_timeouts, wait_for
 from remedies import by_hand, follows
 
 
@@ -39,24 +39,28 @@ def is_kept_out(c, m, original):
 
 
 @follows("host-cloned")
+@real_timeouts
 def test_clone_of_a_worker():
     with Cluster(managers=1, workers=1) as c:
         is_kept_out(c, c.leader(), c.workers()[0])
 
 
 @long
+@real_timeouts
 def test_clone_of_the_only_manager():
     with Cluster(managers=1, workers=1) as c:
         is_kept_out(c, c.leader(), c.leader())
 
 
 @long
+@real_timeouts
 def test_clone_of_one_of_three_managers():
     with Cluster(managers=3) as c:
         is_kept_out(c, c.leader(), c.followers()[0])
 
 
 @long
+@real_timeouts
 def test_manager_that_was_set_back_catches_up():
     with Cluster(managers=3) as c:
         m = c.leader()

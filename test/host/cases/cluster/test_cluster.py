@@ -3,7 +3,7 @@ import re
 
 import net
 from cluster import Cluster, DiskCluster
-from node import check, check_in, wait_for
+from node import check, check_in, real_timeouts, wait_for
 
 
 def is_out(h):
@@ -74,6 +74,7 @@ def test_joins_that_are_refused():
         check(len(m.nodes()) == 2, m.nodes())
 
 
+@real_timeouts
 def test_a_worker_leaves_and_is_removed():
     """A node that is up cannot be removed. One that left is down and can be
     removed. One that was removed by force ends its tasks and is never admitted
@@ -107,6 +108,7 @@ def test_a_worker_leaves_and_is_removed():
         c.wait_ready([m, w, x], by=[m])
 
 
+@real_timeouts
 def test_roles_change():
     """A worker can be promoted. A demoted leader is replaced. A demotion that
     would cost the majority is rejected with the numbers."""
@@ -170,6 +172,7 @@ def test_managers_leave():
         check(second.swarm("service", "ls", "-q") == "", "all was forgotten")
 
 
+@real_timeouts
 def test_daemons_join_by_themselves():
     """Daemons with --init and --join form a cluster without commands, with the
     role of the token, also after restarts and if they start before the
@@ -202,6 +205,7 @@ def test_daemons_join_by_themselves():
         check(set(m.nodes()) == ids, "the same nodes")
 
 
+@real_timeouts
 def test_managers_that_are_seen_by_ipv6():
     """The managers have IPv4 and advertise it, but the one that they joined
     sees their IPv6 addresses. They still find each other when that one is

@@ -6,7 +6,7 @@ import threading
 import time
 
 from cluster import NET, SLOW, Cluster, DiskCluster, run
-from node import Failed, check, check_in, in_time, long, timed, wait_for
+from node import Failed, check, check_in, in_time, long, real_timeouts, timed, wait_for
 from writer import Load, spec_of
 
 NO_LEADER = "The swarm does not have a leader. It's possible that too few " \
@@ -44,6 +44,7 @@ def state_of(m, h):
     return m.node(h)["Status"]["State"]
 
 
+@real_timeouts
 def test_a_worker_cut_off_from_all_managers():
     """The worker's containers continue, and it restarts one that crashes. The
     managers replace them. After the link is restored, exactly the wanted tasks
@@ -89,6 +90,7 @@ def away_for_a_moment(c, w):
 
 
 @long
+@real_timeouts
 def test_a_link_to_one_manager_is_not_a_worker_down():
     """If a link between a worker and one manager fails, in one or both
     directions, no node is reported as down and no task moves. The same holds
@@ -136,6 +138,7 @@ def test_a_worker_host_dies_and_comes_back():
         check(in_time(took, 5 * SLOW), f"it took {took:.1f} s")
 
 
+@real_timeouts
 def test_a_restarted_host_keeps_files_as_long_as_their_tasks():
     """Logs can still be read after a restart. The files are deleted with the
     service. Those of unknown tasks are deleted at the start."""
@@ -178,6 +181,7 @@ def test_the_leaders_host_dies():
         check(in_time(took, 4 * SLOW), f"it took {took:.1f} s")
 
 
+@real_timeouts
 def test_a_worker_daemon_dies_and_comes_back():
     """If the daemon is away for a second, its containers stay. If it is away
     for longer, they are replaced, and it ends its own ones."""
@@ -200,6 +204,7 @@ def test_a_worker_daemon_dies_and_comes_back():
 
 
 @long
+@real_timeouts
 def test_a_daemon_that_is_stopped_keeps_its_tasks():
     """A daemon that is stopped for seven seconds, as for an upgrade, keeps its
     tasks, on workers and managers. If it does not return, they are replaced.
@@ -222,6 +227,7 @@ def test_a_daemon_that_is_stopped_keeps_its_tasks():
                  "down", 25 * SLOW)
 
 
+@real_timeouts
 def test_a_paused_leader_serves_no_stale_read():
     """A paused leader answers requests with current data when it wakes up."""
     with Cluster(managers=3) as c:
@@ -253,6 +259,7 @@ def test_a_paused_leader_serves_no_stale_read():
         c.write(old, "after")
 
 
+@real_timeouts
 def test_the_only_manager_moves_while_a_worker_is_off():
     """The worker only knows the old address. It learns the new one by gossip.
     """
@@ -267,6 +274,7 @@ def test_the_only_manager_moves_while_a_worker_is_off():
 
 
 @long
+@real_timeouts
 def test_addresses_change():
     """A manager's and a worker's host get new addresses without any command.
     All nodes find each other and no task is affected. If all hosts move at
@@ -371,6 +379,7 @@ def write_until(c, at, done, limit=3000):
     raise Failed("the disk never was full")
 
 
+@real_timeouts
 def test_a_wiped_manager_is_a_new_member():
     """A wiped manager neither returns on its own nor votes with its old
     identity. It joins as a new node, and its old entry is removed
@@ -416,6 +425,7 @@ def check_refused(m, *asks):
     check(any(NO_LEADER in a.json()["message"] for a in said), "a sentence")
 
 
+@real_timeouts
 def test_the_majority_is_lost_for_good():
     """Without a majority, reads and writes fail with an explanation.
     --force-new-cluster on a remaining manager keeps the cluster with its
@@ -456,6 +466,7 @@ def test_the_majority_is_lost_for_good():
 
 
 @long
+@real_timeouts
 def test_seven_managers():
     """The cluster works with three of seven managers dead, not with four, and
     works again when one of them returns."""
@@ -479,6 +490,7 @@ def test_seven_managers():
             "GET", "/services").json()) == ["again", "four"], "what was written")
 
 
+@real_timeouts
 def test_every_daemon_is_restarted():
     """Restarting all daemons one by one, as an upgrade does, interrupts
     neither writes nor tasks. A leader hands over first."""

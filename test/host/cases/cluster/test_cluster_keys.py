@@ -9,7 +9,7 @@ import socket
 import subprocess
 
 from cluster import Cluster, run
-from node import SWARM, check, check_in, long, wait_for
+from node import SWARM, check, check_in, long, real_timeouts, wait_for
 from test_cluster_faults import create, pids, state_of, stays
 
 LOCKED = "Swarm is encrypted and needs to be unlocked before it can be used"
@@ -35,6 +35,7 @@ def is_back(c, h):
     c.wait_ready()
 
 
+@real_timeouts
 def test_autolock():
     """With autolock, a manager is locked after each restart. It answers
     requests with that reason and keeps its tasks running. Only the current key
@@ -138,6 +139,7 @@ def command_lines():
                 pass
 
 
+@real_timeouts
 def test_secrets_are_never_unencrypted():
     """Tokens, the unlock key and private keys never appear unencrypted in
     state directories, logs, command lines, environments or core files, with
@@ -210,6 +212,7 @@ def roots_of(m, c):
 
 
 @long
+@real_timeouts
 def test_the_root_is_rotated():
     """During a rotation of the root, services continue and one host is away.
     All nodes get new certificates, the progress is shown, and afterwards the

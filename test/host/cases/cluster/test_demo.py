@@ -7,7 +7,7 @@ import signal
 import subprocess
 import tempfile
 
-from node import (CGROUP, REPO, SANITIZED, SWARM, Failed, check, check_in, long,
+from node import (CGROUP, REPO, SANITIZED, SWARM, Failed, check, check_in, long, real_timeouts,
                   wait_for)
 
 DEMO = os.path.join(REPO, "etc", "demo.sh")
@@ -93,6 +93,7 @@ class Demo:
         return pids
 
 
+@real_timeouts
 def test_the_demo_shows_what_it_says_and_leaves_nothing():
     with Demo() as d:
         check(d.ends() == 0, "the demo failed")
@@ -118,6 +119,7 @@ def test_the_demo_ends_whole_on_a_signal_at_any_time():
 
 
 @long
+@real_timeouts
 def test_the_demo_fails_when_the_cluster_does():
     """The demo reports a failure: all hosts are gone where it expects only one
     to be."""

@@ -8,7 +8,7 @@ import sys
 
 import net
 from cluster import BRIDGE, NET, Cluster, run
-from node import DEADLINE, check, check_in, long, wait_for
+from node import DEADLINE, check, check_in, long, real_timeouts, wait_for
 
 FORWARDING = "/proc/sys/net/ipv4/ip_forward"
 CHECKS = ("clock", "subnet", "tcp", "gossip", "images", "vxlan", "mtu")
@@ -72,6 +72,7 @@ def held(h, port, tcp=False):
 
 
 @long
+@real_timeouts
 def test_each_cause_is_named_and_nothing_else():
     """No problem is found on healthy hosts. Then a firewall, a route, a small
     MTU and a conflict are each caused on one side and found."""
@@ -164,6 +165,7 @@ def test_init_names_who_has_the_port_of_the_networks():
 
 
 @long
+@real_timeouts
 def test_mtu_and_subnet_problems():
     """Finds a small MTU on the way that is not signalled, a route with
     fragmentation, and a network's subnet that contains a host's address."""

@@ -5,7 +5,7 @@ import data
 import net
 import releases
 from cluster import Cluster
-from node import DEADLINE, SWARM, check, check_in, long, wait_for
+from node import DEADLINE, SWARM, check, check_in, long, real_timeouts, wait_for
 from releases import LAST, NOW, OLD, OLDEST
 
 BY_LOG = "the raft log holds an entry that this version of swarm cannot read"
@@ -43,6 +43,7 @@ def private_port(m):
 
 
 @long
+@real_timeouts
 def test_a_store_is_refused_only_for_what_it_has():
     with Cluster() as c:
         m = releases.upgraded(c)
@@ -77,6 +78,7 @@ def test_a_store_is_refused_only_for_what_it_has():
 
 
 @long
+@real_timeouts
 def test_the_store_of_a_worker():
     with Cluster() as c:
         m = releases.cluster(c, [NOW], [NOW])
@@ -101,6 +103,7 @@ def test_the_store_of_a_worker():
 
 
 @long
+@real_timeouts
 def test_an_old_node_becomes_no_manager():
     with Cluster() as c:
         m = releases.upgraded(c)
@@ -117,6 +120,7 @@ def test_an_old_node_becomes_no_manager():
 
 
 @long
+@real_timeouts
 def test_a_manager_that_comes_back_downgraded():
     with Cluster() as c:
         m = releases.upgraded(c, 3)
@@ -129,6 +133,7 @@ def test_a_manager_that_comes_back_downgraded():
 
 
 @long
+@real_timeouts
 def test_a_downgraded_manager_gets_no_snapshot():
     with Cluster() as c:
         m = releases.upgraded(c, 3)

@@ -15,7 +15,7 @@ import time
 
 from cluster import NET, Cluster
 from machine import DEBS, HOME, PASSWORD, Machines, deb
-from node import DEADLINE, Skipped, check, check_in, in_time, long, timed, wait_for
+from node import DEADLINE, Skipped, check, check_in, in_time, long, real_timeouts, timed, wait_for
 
 INIT = "swarm init --node-grace 1m --install "
 
@@ -73,6 +73,7 @@ def test_two_commands_make_a_cluster():
 
 
 @long
+@real_timeouts
 def test_bad_hosts_are_named_and_the_others_go_on():
     with Machines() as c:
         h = {name: c.named(name) for name in (
@@ -141,6 +142,7 @@ ODD = {
 
 
 @long
+@real_timeouts
 def test_many_odd_hosts_at_once():
     """More hosts than threads. One loses its power during the installation."""
     with machines("first", *ODD) as (laptop, _, *hosts), \
@@ -164,6 +166,7 @@ def test_many_odd_hosts_at_once():
 
 
 @long
+@real_timeouts
 def test_each_host_gets_the_file_that_fits():
     with machines("deb", "tar", "arm") as (laptop, with_apt, without, arm):
         package = deb(laptop.cluster.home)
@@ -187,6 +190,7 @@ def test_each_host_gets_the_file_that_fits():
 
 
 @long
+@real_timeouts
 def test_removing_the_runtime_removes_nothing_else():
     """Docker's instructions begin with that."""
     with machines("a") as (laptop, a):
@@ -210,6 +214,7 @@ mkdir /etc/apk; printf '%s\\n' '#/old/main' /v3/main '#/v3/community' >/etc/apk/
 
 
 @long
+@real_timeouts
 def test_other_distributions():
     if not glob.glob(DEBS + "/opendoas_*"):
         raise Skipped("programs", "doas is missing: make deps-test")
@@ -228,6 +233,7 @@ def test_other_distributions():
 
 
 @long
+@real_timeouts
 def test_a_context_outlives_managers():
     """Also with shared logins, which keep the groups that they began with."""
     with machines("a", "b", "c") as (laptop, a, b, c):
@@ -311,6 +317,7 @@ class Terminal:
 
 
 @long
+@real_timeouts
 def test_questions_come_one_at_a_time():
     """Those of ssh about unknown hosts, and those for different passwords."""
     with machines("a", "b", "c") as (laptop, _, b, c):
@@ -337,6 +344,7 @@ def test_questions_come_one_at_a_time():
 
 
 @long
+@real_timeouts
 def test_user_data_installs_and_joins_once():
     with machines("a", "b", "c") as (laptop, _, b, c):
         home = laptop.cluster.home
@@ -358,6 +366,7 @@ def test_user_data_installs_and_joins_once():
 
 
 @long
+@real_timeouts
 def test_limited_tokens():
     """The count holds for nodes that join at once, and across a restart. A
     state that may lack a use ends the token."""

@@ -8,7 +8,7 @@ import registry
 import releases
 from cluster import NET, Cluster
 from net import overlay, reaches, resolve
-from node import SWARM, check, check_in, long, wait_for
+from node import SWARM, check, check_in, long, real_timeouts, wait_for
 from rollouts import OwnCluster
 
 
@@ -177,31 +177,37 @@ def test_a_manager_of_0_6():
 
 
 @long
+@real_timeouts
 def test_an_upgrade_from_0_1():
     upgrade_from("0.1.0")
 
 
 @long
+@real_timeouts
 def test_an_upgrade_from_0_2():
     upgrade_from("0.2.0")
 
 
 @long
+@real_timeouts
 def test_an_upgrade_from_0_3():
     upgrade_from("0.3.0")
 
 
 @long
+@real_timeouts
 def test_an_upgrade_from_0_4():
     upgrade_from("0.4.0")
 
 
 @long
+@real_timeouts
 def test_an_upgrade_from_0_5():
     upgrade_from("0.5.0")
 
 
 @long
+@real_timeouts
 def test_an_upgrade_from_0_6():
     upgrade_from("0.6.0")
 

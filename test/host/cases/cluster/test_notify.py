@@ -6,7 +6,7 @@ import time
 
 import mock_registry
 from cluster import NET, DiskCluster
-from node import Node, check, check_in, long, wait_for
+from node import Node, check, check_in, long, real_timeouts, wait_for
 from odd_registry import Odd
 from remedies import follow, follows
 
@@ -126,6 +126,7 @@ def test_a_silent_receiver_holds_up_no_other():
 
 
 @long
+@real_timeouts
 def test_the_loss_of_the_leader_is_told_by_the_next_one():
     with DiskCluster(managers=3) as c, receiver(address=f"{NET}254") as r:
         lost = c.leader()

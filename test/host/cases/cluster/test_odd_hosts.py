@@ -4,7 +4,7 @@ import time
 
 from cluster import Cluster
 from machine import Machines
-from node import check, check_in, long, wait_for
+from node import check, check_in, long, real_timeouts, wait_for
 from silence import SKEWED
 
 
@@ -15,6 +15,7 @@ def stall(h, seconds):
 
 
 @long
+@real_timeouts
 def test_slow_hosts_can_be_given_more_time():
     """Neither a leader nor a worker is given up while it stands still."""
     with Cluster(managers=3, workers=1, init=("--answer-timeout", "20s")) as c:
@@ -39,6 +40,7 @@ def cause_of_loss(m, h):
 
 
 @long
+@real_timeouts
 def test_a_clock_that_keeps_a_host_out_is_named():
     with Cluster(managers=3, workers=1) as c:
         m, worker = c.leader(), c.hosts[3]
@@ -63,6 +65,7 @@ def test_a_clock_that_keeps_a_host_out_is_named():
 
 
 @long
+@real_timeouts
 def test_a_second_host_of_a_name_is_warned_of():
     with Machines() as c:
         first, twin = c.named("first"), c.named("twin")
@@ -74,6 +77,7 @@ def test_a_second_host_of_a_name_is_warned_of():
 
 
 @long
+@real_timeouts
 def test_the_client_waits_for_a_slow_and_a_rebooting_host():
     """ssh has the user's ConnectTimeout. A reboot that is asked for is no error."""
     with Machines() as c:

@@ -2,7 +2,7 @@
 import json
 
 from cluster import Cluster
-from node import Node, check, check_in, long, wait_for
+from node import Node, check, check_in, long, real_timeouts, wait_for
 
 
 def listed(n, *args):
@@ -17,6 +17,7 @@ def has(n, *kinds):
         lambda now: set(now) == set(kinds) and (now or True))(listed(n)))
 
 
+@real_timeouts
 def test_lost_hosts_show_everywhere():
     with Cluster(managers=3) as c:
         m = c.leader()
@@ -71,6 +72,7 @@ def test_a_removal_ends_the_problems_of_a_service():
 
 
 @long
+@real_timeouts
 def test_an_update_does_not_take_a_lost_task_for_running():
     with Cluster(managers=1, workers=1) as c:
         m, w = c.hosts

@@ -6,7 +6,7 @@ import backups
 import data
 import routes
 from cluster import NET
-from node import Background, Meanwhile, check, check_in, long, wait_for
+from node import Background, Meanwhile, check, check_in, long, real_timeouts, wait_for
 from remedies import follow, follows
 from rollouts import OwnCluster, wait_end, write
 
@@ -77,6 +77,7 @@ def with_witness(c):
 
 
 @long
+@real_timeouts
 def test_five_hosts_lose_no_request():
     with OwnCluster(3, 2) as c:
         m, leader = shop(c), c.leader()
@@ -90,6 +91,7 @@ def test_five_hosts_lose_no_request():
 
 
 @long
+@real_timeouts
 def test_two_servers_without_room_for_a_third_task():
     with OwnCluster(2) as c:
         witness = with_witness(c)
@@ -100,6 +102,7 @@ def test_two_servers_without_room_for_a_third_task():
 
 
 @long
+@real_timeouts
 def test_both_replicas_on_one_host():
     with OwnCluster(2) as c:
         with_witness(c)
@@ -110,6 +113,7 @@ def test_both_replicas_on_one_host():
 
 
 @long
+@real_timeouts
 def test_data_without_a_standby_waits_for_a_slow_boot():
     """The standby's host reboots first, so the other volume switches only once."""
     with OwnCluster(1, 2) as c:
@@ -136,6 +140,7 @@ def test_data_without_a_standby_waits_for_a_slow_boot():
 
 
 @long
+@real_timeouts
 def test_during_a_move():
     with OwnCluster(1, 2) as c:
         m, home, rows = *c.hosts[:2], os.urandom(8 << 20)
@@ -153,6 +158,7 @@ def test_during_a_move():
 
 
 @long
+@real_timeouts
 def test_during_a_backup():
     with OwnCluster(1, 1) as c:
         m, home = c.hosts
@@ -171,6 +177,7 @@ def test_during_a_backup():
 
 
 @long
+@real_timeouts
 def test_a_locked_manager_holds_up_the_next():
     with OwnCluster(3, init=("--autolock",)) as c:
         m = c.leader()
@@ -187,6 +194,7 @@ def test_a_locked_manager_holds_up_the_next():
 
 @long
 @follows("rollout-stopped")
+@real_timeouts
 def test_failures_stop_it():
     with OwnCluster(1, 2) as c:
         m, first, second = c.hosts
@@ -215,6 +223,7 @@ def test_failures_stop_it():
 
 
 @long
+@real_timeouts
 def test_a_witness_lets_either_server_fail():
     with OwnCluster(2) as c:
         witness = with_witness(c)

@@ -9,7 +9,7 @@ import backups
 import routes
 from cluster import Cluster, run
 from data import IMAGE, home, keeper, load, log, path, says, standby, standbys, with_standby
-from node import REPO, Failed, Node, check, check_in, long, wait_for
+from node import REPO, Failed, Node, check, check_in, long, real_timeouts, wait_for
 from project import Project, own_disks
 from remedies import by_hand, follow, follows, listed
 from shop import Shop, on, service
@@ -31,6 +31,7 @@ def test_a_test_follows_the_remedy_of_each_kind():
 
 @long
 @follows("data-away", "majority-at-risk", "host-down", "too-few-replicas", "no-leader")
+@real_timeouts
 def test_a_dead_host_is_one_entry():
     with Cluster(managers=3) as c:
         m, lost = routes.prepare(c), c.hosts[1]
@@ -57,6 +58,7 @@ def test_a_dead_host_is_one_entry():
 
 @long
 @follows("standby-too-old", "no-failover", "data-failed-over", "standby-missing")
+@real_timeouts
 def test_of_standbys():
     with Cluster(managers=1, workers=2) as c:
         m = c.hosts[0]
@@ -83,6 +85,7 @@ def test_of_standbys():
 
 @long
 @follows("data-cannot-move", "data-emptied", "data-missing")
+@real_timeouts
 def test_of_volumes_without_copies():
     with Cluster(managers=1, workers=1) as c:
         m, w = c.hosts
@@ -108,6 +111,7 @@ def test_of_volumes_without_copies():
 
 @long
 @follows("data-away")
+@real_timeouts
 def test_the_folders_of_a_dead_host_are_restored_as_printed():
     with Cluster(managers=3) as c:
         m, lost, _ = c.hosts
@@ -192,6 +196,7 @@ def test_of_two_volumes_with_one_name():
 
 @long
 @follows("restore-pending")
+@real_timeouts
 def test_of_a_restore_that_finds_no_host():
     with Cluster(managers=1) as c:
         target, m = backups.to_directory(c), c.hosts[0]
@@ -227,6 +232,7 @@ def test_of_a_small_disk():
 
 @long
 @follows("cert-expired")
+@real_timeouts
 def test_of_a_certificate_that_has_expired():
     with Cluster(managers=1) as c:
         m = c.hosts[0]
@@ -244,6 +250,7 @@ def test_of_a_certificate_that_has_expired():
 
 @long
 @follows("often-frozen", "standby-unchecked")
+@real_timeouts
 def test_of_a_standby_that_costs_much_or_is_not_compared():
     with Cluster(managers=1, workers=1) as c:
         m = c.hosts[0]
@@ -287,6 +294,7 @@ def test_of_a_drill_that_does_not_end():
 
 @long
 @follows("checks-overdue")
+@real_timeouts
 def test_of_checks_that_hang():
     """A pipe without a writer stands for a driver that does not answer."""
     sysctl = "/proc/sys/net/ipv4/ip_forward"

@@ -5,7 +5,7 @@ import os
 import net
 from cluster import NET, Cluster
 from machine import Machines
-from node import Skipped, check, check_in, long, wait_for
+from node import Skipped, check, check_in, long, real_timeouts, wait_for
 from provider import block, go_public, public
 from test_hosts import INIT, Terminal, check_reason, machines
 from test_network_refused import has_esp
@@ -43,6 +43,7 @@ def data_path(laptop):
 
 
 @long
+@real_timeouts
 def test_plain_iptables_is_opened_for_good():
     with Machines() as c:
         a = c.named("a")
@@ -63,6 +64,7 @@ def test_plain_iptables_is_opened_for_good():
 
 
 @long
+@real_timeouts
 def test_ready_means_that_each_pair_has_passed():
     with rented("ab") as (laptop, a, b):
         said = laptop.type(INIT + "a")
@@ -82,6 +84,7 @@ def test_ready_means_that_each_pair_has_passed():
 
 
 @long
+@real_timeouts
 def test_hosts_that_work_together_are_not_refused():
     """The hosts differ in their MTU, a witness is reachable only by TCP, and several
     commands run at the same time."""
@@ -101,6 +104,7 @@ def test_hosts_that_work_together_are_not_refused():
 
 
 @long
+@real_timeouts
 def test_a_shared_private_network_is_used():
     with rented("abc", private="ab") as (laptop, a, _, _):
         laptop.type(INIT + "a")
@@ -115,6 +119,7 @@ def test_a_shared_private_network_is_used():
 
 
 @long
+@real_timeouts
 def test_a_private_network_that_not_all_share_is_not_used():
     with rented("abc", private="ab") as (laptop, *hosts):
         laptop.type(INIT + "a")
@@ -150,6 +155,7 @@ def test_encryption_that_cannot_work_changes_nothing():
 
 
 @long
+@real_timeouts
 def test_compose_asks_once_before_it_opens_a_port():
     def write(*ports):
         with open(os.path.join(laptop.cluster.home, "compose.yaml"), "w") as f:

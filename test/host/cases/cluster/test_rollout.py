@@ -8,7 +8,7 @@ import data
 import routes
 from cluster import NET, run
 from machine import Machines, deb
-from node import SWARM, Background, check, check_in, long, wait_for
+from node import SWARM, Background, check, check_in, long, real_timeouts, wait_for
 from rollouts import (OwnCluster, build_of, fake, other_build, other_processor,
                       step_of, wait_end, write)
 
@@ -136,6 +136,7 @@ def test_a_release_that_crashes_everywhere_after_its_trial():
 
 
 @long
+@real_timeouts
 def test_a_power_cut_at_each_step():
     with OwnCluster(3, 1) as c:
         programs = [other_build(c), SWARM]
@@ -156,6 +157,7 @@ def test_a_power_cut_at_each_step():
 
 
 @long
+@real_timeouts
 def test_hosts_that_are_off_limited_or_full():
     with OwnCluster(1, 1) as c:
         m, off, new = *c.hosts, other_build(c)
@@ -180,6 +182,7 @@ def test_hosts_that_are_off_limited_or_full():
 
 
 @long
+@real_timeouts
 def test_a_full_disk_is_not_taken_for_a_bad_release():
     """One host is stopped after its trial; the other learns of the finish."""
     with OwnCluster(1) as c:
@@ -203,6 +206,7 @@ def test_a_full_disk_is_not_taken_for_a_bad_release():
 
 
 @long
+@real_timeouts
 def test_an_archive_a_link_and_a_read_only_folder():
     with OwnCluster(1) as c:
         m, new, archive = c.hosts[0], other_build(c), c.dir + "/new.tar.gz"
@@ -257,6 +261,7 @@ def test_a_task_with_a_lease_does_not_pause():
 
 
 @long
+@real_timeouts
 def test_dpkg_knows_what_is_installed():
     with Machines() as c:
         old, new = deb(c.home), other_build(c)

@@ -8,7 +8,7 @@ import subprocess
 from cluster import run
 from data import IMAGE, load
 from machine import DEBS, Machines
-from node import REPO, SWARM, check, check_in, long, wait_for
+from node import REPO, SWARM, check, check_in, long, real_timeouts, wait_for
 from rollouts import other_build
 
 RPM = "rpm --dbpath /var/lib/rpm"
@@ -43,6 +43,7 @@ def add_package(h, name, provides):
 
 
 @long
+@real_timeouts
 def test_install_upgrade_and_removal():
     with Machines() as c:
         h = c.named("first")

@@ -6,7 +6,7 @@ import data
 import net
 import releases
 from cluster import Cluster
-from node import SWARM, Meanwhile, check, check_in, long, wait_for
+from node import SWARM, Meanwhile, check, check_in, long, real_timeouts, wait_for
 from releases import NOW, OLD, OLDEST
 
 STACK = f"""
@@ -150,18 +150,21 @@ def upgrade(managers, workers, steps):
 
 
 @long
+@real_timeouts
 def test_the_leader_first():
     upgrade([OLDEST] * 3, [OLDEST],
             [(0, NOW, 0), (1, OLD, 2), (2, NOW, 1), (1, NOW, 2), (3, NOW, 1)])
 
 
 @long
+@real_timeouts
 def test_the_workers_first():
     upgrade([OLDEST, OLD, OLDEST], [OLD],
             [(3, NOW, 0), (2, NOW, 0), (1, NOW, 2), (0, NOW, 0)])
 
 
 @long
+@real_timeouts
 def test_with_a_step_back():
     upgrade([OLD] * 3, [OLD],
             [(1, NOW, 1), (3, NOW, 0), (1, OLD, 1), (0, NOW, 0), (2, NOW, 1),
@@ -174,6 +177,7 @@ def examines_all(m):
 
 
 @long
+@real_timeouts
 def test_what_an_old_leader_cannot_do_is_refused():
     with Cluster() as c:
         old = releases.cluster(c, [OLDEST, NOW, OLDEST], [OLD])
@@ -203,6 +207,7 @@ def test_what_an_old_leader_cannot_do_is_refused():
 
 
 @long
+@real_timeouts
 def test_a_worker_that_joins_later_gets_only_what_it_can_run():
     with Cluster() as c:
         m = releases.cluster(c, [NOW])
@@ -218,6 +223,7 @@ def test_a_worker_that_joins_later_gets_only_what_it_can_run():
 
 
 @long
+@real_timeouts
 def test_an_image_that_the_first_release_loaded():
     with Cluster() as c:
         m = releases.cluster(c, [OLDEST], [NOW])

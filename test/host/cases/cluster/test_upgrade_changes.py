@@ -4,7 +4,7 @@ import os
 import data
 import releases
 from cluster import NET, Cluster
-from node import SWARM, check, check_in, long, wait_for
+from node import SWARM, check, check_in, long, real_timeouts, wait_for
 from remedies import follow, follows
 from rollouts import OwnCluster, wait_end
 from test_identity import snapshot, start_again
@@ -74,6 +74,7 @@ def test_the_upgrade_names_the_objects_and_asks():
 
 @long
 @follows("changed-by-upgrade")
+@real_timeouts
 def test_an_upgrade_by_hand_is_a_problem_until_it_is_accepted():
     with Cluster() as c:
         m = releases.cluster(c, [VERSION])
@@ -87,6 +88,7 @@ def test_an_upgrade_by_hand_is_a_problem_until_it_is_accepted():
 
 
 @long
+@real_timeouts
 def test_routes_that_come_after_the_upgrade_are_no_problem():
     with Cluster() as c:
         m = releases.cluster(c, [VERSION])
@@ -99,6 +101,7 @@ def test_routes_that_come_after_the_upgrade_are_no_problem():
 
 
 @long
+@real_timeouts
 def test_the_step_back_outlasts_the_first_changes():
     def stack(version):
         more = ', "new": {"image": "swarm/whoami"}' if version == 2 else ""
@@ -128,6 +131,7 @@ def test_the_step_back_outlasts_the_first_changes():
 
 
 @long
+@real_timeouts
 def test_files_beside_a_standby_travel_with_the_next_image():
     with Cluster() as c:
         m = releases.cluster(c, [VERSION])
@@ -150,6 +154,7 @@ def test_files_beside_a_standby_travel_with_the_next_image():
 
 
 @long
+@real_timeouts
 def test_the_upgrade_from_0_4_names_empty_drills_and_old_copies():
     with OwnCluster() as c:
         m, w = releases.installed(c, "0.4.0"), c.hosts[1]

@@ -7,7 +7,7 @@ import releases
 from cluster import Cluster
 from data import (compose_file, copies, deploy, home, keeper, load,
                   load_declaring, log, path, put, says, standby, with_standby)
-from node import REPO, SWARM, check, check_in, long
+from node import REPO, SWARM, check, check_in, long, real_timeouts
 from releases import LAST
 from rollouts import OwnCluster, wait_end
 from test_downgrade import refuses
@@ -69,21 +69,25 @@ def by_hand(version, order):
 
 
 @long
+@real_timeouts
 def test_the_manager_first():
     by_hand("0.3.0", [0, 1])
 
 
 @long
+@real_timeouts
 def test_the_worker_first():
     by_hand("0.3.0", [1, 0])
 
 
 @long
+@real_timeouts
 def test_the_manager_of_the_last_release_first():
     by_hand(LAST, [0, 1])
 
 
 @long
+@real_timeouts
 def test_the_worker_of_the_last_release_first():
     by_hand(LAST, [1, 0])
 

@@ -5,7 +5,7 @@ import os
 import images
 from cluster import Cluster
 from data import IMAGE, home, load, says
-from node import Node, check, check_in, long, processes, wait_for
+from node import Node, check, check_in, long, processes, real_timeouts, wait_for
 
 CDI = """cdiVersion: 0.7.0
 kind: nvidia.com/gpu
@@ -176,6 +176,7 @@ def sleeper(m, name, *flags):
 
 
 @long
+@real_timeouts
 def test_a_task_goes_to_the_host_that_has_and_allows_its_device():
     with Cluster(managers=1, workers=2) as c:
         m, first, second = c.hosts

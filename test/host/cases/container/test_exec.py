@@ -13,7 +13,7 @@ import time
 
 import images
 from cluster import Cluster
-from node import (SWARM, Node, check, check_in, curl, in_time, long, processes,
+from node import (SWARM, Node, check, check_in, curl, in_time, long, processes, real_timeouts,
                   timed, wait_for)
 
 CLIENTS = (SWARM, "docker")
@@ -192,6 +192,7 @@ def forwards(n):
 
 
 @long
+@real_timeouts
 def test_a_container_of_another_host():
     """Any manager passes the request on to the host that has the container."""
     with Cluster(managers=2, workers=1) as c:
@@ -317,6 +318,7 @@ def too_many(m, container_id):
 
 
 @long
+@real_timeouts
 def test_streams_between_hosts_lose_nothing():
     with Cluster(managers=1, workers=1) as c:
         m, worker = c.hosts
@@ -346,6 +348,7 @@ def test_streams_between_hosts_lose_nothing():
 
 
 @long
+@real_timeouts
 def test_a_lost_host_is_noticed_while_it_does_not_read():
     """But one that merely does not read is awaited."""
     with Cluster(managers=1, workers=1) as c:

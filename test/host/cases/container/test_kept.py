@@ -8,7 +8,7 @@ import images
 import registry
 import releases
 from cluster import Cluster, DiskCluster
-from node import SWARM, check, check_in, long, wait_for
+from node import SWARM, check, check_in, long, real_timeouts, wait_for
 from test_share import load
 
 KEPT = "(in no cluster)"
@@ -56,6 +56,7 @@ def reboot(h):
     h.boot()
 
 
+@real_timeouts
 def test_files_outlast_a_reboot_and_the_cluster():
     with DiskCluster(managers=1) as c:
         m = c.hosts[0]
@@ -99,6 +100,7 @@ def test_a_removed_node_keeps_files_and_images():
 
 
 @long
+@real_timeouts
 def test_a_restore_on_another_host_keeps_later_containers():
     with DiskCluster(workers=3) as c:
         m, w, new = c.hosts
@@ -130,6 +132,7 @@ def test_a_restore_on_another_host_keeps_later_containers():
 
 
 @long
+@real_timeouts
 def test_a_locked_manager_that_leaves_keeps_files():
     with Cluster(managers=1, init=["--autolock"]) as c:
         m = c.hosts[0]
@@ -143,6 +146,7 @@ def test_a_locked_manager_that_leaves_keeps_files():
 
 
 @long
+@real_timeouts
 def test_a_container_of_0_2_is_kept():
     with DiskCluster() as c:
         m = c.host(boot=False)
@@ -163,6 +167,7 @@ def tasks(m):
 
 
 @long
+@real_timeouts
 def test_an_interrupted_run_leaves_no_container():
     """Its host gets the container only after the command has died."""
     with Cluster(managers=1, workers=1, init=["--node-grace", "1m"]) as c:
@@ -203,6 +208,7 @@ def test_prune_spares_the_loaded_image_of_a_service():
 
 
 @long
+@real_timeouts
 def test_prune_without_a_leader_spares_loaded_images():
     with Cluster(managers=1, workers=1) as c:
         m, w = c.hosts

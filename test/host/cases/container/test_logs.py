@@ -12,8 +12,8 @@ import time
 import archives
 from cluster import Cluster
 from data import IMAGE, load
-from node import (SANITIZED, SWARM, Background, Failed, Node, check, check_in,
-                  long, wait_for)
+from node import (SANITIZED, SWARM, Background, Failed, Node, check, check_in, long, real_timeouts,
+                  wait_for)
 
 
 def box(n):
@@ -285,6 +285,7 @@ def test_history_has_its_logs():
 
 
 @long
+@real_timeouts
 def test_following_goes_on_when_the_leader_dies():
     """Each line comes once, from tasks on other hosts than the leader. Lines
     that are written together have the same time."""
@@ -306,6 +307,7 @@ def test_following_goes_on_when_the_leader_dies():
 
 
 @long
+@real_timeouts
 def test_dockers_client_follows_over_changes_of_leader():
     """On each manager, also for a terminal. First the leader is replaced while
     it is stopped, and returns; then the next one is killed."""
@@ -342,6 +344,7 @@ def test_dockers_client_follows_over_changes_of_leader():
 
 
 @long
+@real_timeouts
 def test_a_large_log_is_complete_after_a_change_of_leader():
     """For a slow reader, and for a terminal's output. $LOG_MB is its size."""
     count = int(os.environ.get("LOG_MB", 20)) * 1000

@@ -6,7 +6,7 @@ import time
 
 import archives
 from cluster import DiskCluster
-from node import SANITIZED, SWARM, Node, check, check_in, long, wait_for
+from node import SANITIZED, SWARM, Node, check, check_in, long, real_timeouts, wait_for
 
 BOX = "localhost/box:1"
 
@@ -67,6 +67,7 @@ def test_logs_are_limited_unless_somebody_says_otherwise():
         check("max-size" not in n.ask("GET", "/swarm").body.decode(), "unset")
 
 
+@real_timeouts
 def test_earlier_runs_are_found_on_any_host_in_order():
     """Also through a follower, after a power cut, and without the service."""
     all_words = [day + k for day in "abcd" for k in "12"]

@@ -1,6 +1,6 @@
 """With Compose's rules, a container keeps its own files until its service changes."""
 from cluster import Cluster
-from node import check, check_in, long, wait_for
+from node import check, check_in, long, real_timeouts, wait_for
 from test_up import service, sh, shop, write
 
 # It notes each start in the writable layer, and crashes on request.
@@ -34,6 +34,7 @@ def test_a_crash_a_restart_and_a_stop_keep_the_files():
 
 
 @long
+@real_timeouts
 def test_a_reboot_keeps_the_files():
     with Cluster(managers=1) as c:
         p = shop(c)

@@ -6,7 +6,7 @@ import subprocess
 import backups
 import images
 from cluster import Cluster
-from node import SWARM, Node, Skipped, check, check_in, long, wait_for
+from node import SWARM, Node, Skipped, check, check_in, long, real_timeouts, wait_for
 
 OWN_USR = """mkdir /run/upper /run/work
 mount -t overlay none /usr -o lowerdir=/usr,upperdir=/run/upper,workdir=/run/work
@@ -28,6 +28,7 @@ def has_been_replaced(n, service, task):
 
 
 @long
+@real_timeouts
 def test_the_runtime_is_replaced_beside_services():
     """Docker's instructions remove runc, and install it at another path."""
     with Cluster(1) as c:

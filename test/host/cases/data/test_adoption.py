@@ -4,7 +4,7 @@ import os
 import releases
 from cluster import Cluster
 from data import home, keeper, load, log, path, put, says
-from node import SWARM, check, check_in, long
+from node import SWARM, check, check_in, long, real_timeouts
 
 
 def upgrade(c, host):
@@ -54,15 +54,18 @@ def adopts_from(version, order):
 
 
 @long
+@real_timeouts
 def test_the_volumes_of_0_1():
     adopts_from("0.1.0", (0, 1, 2))
 
 
 @long
+@real_timeouts
 def test_the_volumes_of_0_2():
     adopts_from("0.2.0", (0, 1, 2))
 
 
 @long
+@real_timeouts
 def test_the_volumes_of_0_2_if_the_manager_comes_last():
     adopts_from("0.2.0", (2, 1, 0))

@@ -10,7 +10,7 @@ from cluster import Cluster, DiskCluster, run
 from data import (IMAGE, copies, keeper, load, log, path, put, says, standby,
                   standbys, with_standby)
 from disk import Disk
-from node import SWARM, check, check_in, long, wait_for
+from node import SWARM, check, check_in, long, real_timeouts, wait_for
 from remedies import by_hand, follow, follows
 
 WORKERS = ["--constraint", "node.role==worker"]
@@ -34,6 +34,7 @@ def on_disks(*labels, workers=2):
 
 @long
 @follows("disk-failed")
+@real_timeouts
 def test_a_standby_takes_over_from_a_dead_disk_but_not_from_a_full_one():
     with on_disks("on-loss=standby") as c:
         m, one, two = c.hosts
@@ -142,6 +143,7 @@ def shut_down(m, host, standby_host):
 
 
 @long
+@real_timeouts
 def test_a_shutdown_loses_no_write():
     with DiskCluster(managers=1, workers=2) as c:
         m, one, two = c.hosts
@@ -193,6 +195,7 @@ def test_files_of_a_project_do_not_keep_a_volume_from_its_standby():
 
 
 @long
+@real_timeouts
 def test_a_host_of_0_3_neither_scrubs_nor_takes_a_last_sync():
     with Cluster() as c:
         m = releases.cluster(c, [None], ["0.3.0", None])

@@ -11,8 +11,8 @@ import time
 import images
 from cluster import Cluster, DiskCluster, run
 from data import home, path, standby, with_standby
-from node import (Background, Failed, Meanwhile, check, in_time, long, repetitions, seed, soak,
-                  timed, wait_for)
+from node import (Background, Failed, Meanwhile, check, in_time, long, real_timeouts, repetitions,
+                  seed, soak, timed, wait_for)
 
 ROUNDS = repetitions("ROUNDS", 10, 50)
 CUTS = repetitions("CUTS", 3, 30)
@@ -177,6 +177,7 @@ class Round:
 
 @long
 @soak
+@real_timeouts
 def test_no_committed_row_is_lost():
     dice = random.Random(seed())
     with DiskCluster(managers=1, workers=3) as c:

@@ -5,7 +5,7 @@ import backups
 from cluster import Cluster
 from data import (IMAGE, compose_file, copies, deploy, keeper, load,
                   load_declaring, log, says, standby, with_standby)
-from node import check, check_in, long, wait_for
+from node import check, check_in, long, real_timeouts, wait_for
 from remedies import follow, follows
 
 
@@ -43,6 +43,7 @@ def test_a_volume_with_a_standby_comes_back():
 
 
 @long
+@real_timeouts
 def test_a_volume_with_backups_comes_back_after_a_restart():
     with Cluster(managers=1) as c:
         m = c.hosts[0]

@@ -10,7 +10,7 @@ from cluster import Cluster
 from data import (IMAGE, home, keeper, load, log, only_on, own_folder, path,
                   put, says, slow)
 from net import Caller, reaches
-from node import DEADLINE, Background, check, check_in, long, wait_for
+from node import DEADLINE, Background, check, check_in, long, real_timeouts, wait_for
 
 
 def test_a_drain_takes_the_data_along_and_names_what_stays():
@@ -92,6 +92,7 @@ def test_a_drain_waits_for_a_slow_pull():
 
 
 @long
+@real_timeouts
 def test_many_drains_lose_no_request():
     no_request_is_lost(1, "start-first", 10)
     no_request_is_lost(4, "stop-first", 10)

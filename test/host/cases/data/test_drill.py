@@ -2,7 +2,7 @@
 import backups
 from cluster import NET, Cluster
 from data import says
-from node import Background, check, check_in, long, wait_for
+from node import Background, check, check_in, long, real_timeouts, wait_for
 from shop import Shop, service
 
 NEEDS_ROWS = "test -s /d/f -o ! -e /d/f || exit 3"
@@ -63,6 +63,7 @@ def in_its_check(c):
 
 
 @long
+@real_timeouts
 def test_the_copy_has_no_way_out_and_goes_after_a_crash():
     with Cluster(1) as c:
         s = in_its_check(c)
@@ -95,6 +96,7 @@ def test_a_deployment_with_a_new_secret_leaves_a_drill_alone():
 
 
 @long
+@real_timeouts
 def test_a_drill_in_a_restored_state_is_no_problem():
     with Cluster(1) as c:
         s = backed_up(c, {"swarm.drill.check": "sleep 1000"})

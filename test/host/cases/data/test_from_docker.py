@@ -8,7 +8,7 @@ import time
 import data
 from beside import (IMAGE, SHOP, Beside, BesideDebians, Customer, argv, set_up, old_host,
                     order, sh, start_dockerd, stop_dockerd, with_docker, write)
-from node import check, check_in, long, seed, soak, wait_for
+from node import check, check_in, long, real_timeouts, seed, soak, wait_for
 from remedies import follow, follows
 
 IN_DOCKER = "docker exec $(docker ps -qf name=shop.db)"
@@ -65,6 +65,7 @@ def leftovers(host):
 
 @long
 @follows("second-writer")
+@real_timeouts
 def test_no_second_writer_and_no_empty_twin():
     """A deployment beside Docker's project is refused, by each client and on each
     host, until the user has chosen. A container that comes later is a problem."""
@@ -115,6 +116,7 @@ def test_no_second_writer_and_no_empty_twin():
 
 
 @long
+@real_timeouts
 def test_docker_comes_and_goes():
     """Ports answer other computers, the owner's rules come first, and a service
     keeps its socket."""
@@ -145,6 +147,7 @@ def test_docker_comes_and_goes():
 
 
 @long
+@real_timeouts
 def test_a_project_moves_in_and_out():
     """On one host: no confirmed order is lost by a takeover, a reboot, the way back
     and another takeover."""
@@ -204,6 +207,7 @@ def test_a_project_with_only_a_volume():
 
 
 @long
+@real_timeouts
 def test_a_project_of_debians_docker_and_compose():
     check_only_a_volume(BesideDebians)
 
@@ -217,6 +221,7 @@ def wait_until_seen(m):
 
 
 @long
+@real_timeouts
 def test_a_project_that_was_built_again():
     """Docker then forgets the image of the container. Its tag is taken only if that
     has the same files. The diff does not warn of the volumes that it fills."""
@@ -241,6 +246,7 @@ def test_a_project_that_was_built_again():
 
 
 @long
+@real_timeouts
 def test_an_image_that_docker_cannot_export_is_pulled_by_its_digest():
     image = "localhost:5000/shop:1"
     with Beside(managers=1) as c:
@@ -259,6 +265,7 @@ def test_an_image_that_docker_cannot_export_is_pulled_by_its_digest():
 
 
 @long
+@real_timeouts
 def test_a_docker_with_other_user_ids_is_refused():
     """With userns-remap, its volumes are guarded, too, and the advice works."""
     with Beside(managers=1) as c:
@@ -284,6 +291,7 @@ def test_a_docker_with_other_user_ids_is_refused():
 
 
 @long
+@real_timeouts
 def test_a_project_moves_by_ssh():
     """From another host to a worker, with a folder and a single file, and back."""
     more = '"./folder:/folder", "./one:/file/rows", "./folder/inner:/inner"'
@@ -310,6 +318,7 @@ def test_a_project_moves_by_ssh():
 
 
 @long
+@real_timeouts
 def test_a_stack_of_dockers_swarm():
     """Its secret, config, network and unnamed volume come along."""
     with Beside(managers=1) as c:
@@ -344,6 +353,7 @@ def test_a_stack_of_dockers_swarm():
 
 
 @long
+@real_timeouts
 def test_a_failure_leaves_the_project_in_docker():
     """Most failures come before the stop. After one that comes before the first
     task, Docker's project runs again."""
@@ -392,6 +402,7 @@ def test_a_failure_leaves_the_project_in_docker():
 
 
 @long
+@real_timeouts
 def test_a_volume_of_another_stack_survives_a_failed_takeover():
     with Beside(managers=1) as c:
         m = c.hosts[0]
@@ -434,6 +445,7 @@ def killed(host, command, step, with_guard):
 
 @long
 @soak
+@real_timeouts
 def test_the_client_is_killed_at_each_step():
     """Then one of the two runs the shop, at the latest after the command is repeated,
     and it has all orders."""

@@ -6,7 +6,7 @@ import shutil
 from cluster import Cluster, DiskCluster
 from data import (IMAGE, home, keeper, load, log, own_folder, path,
                   put, says)
-from node import Background, check, check_in, long, wait_for
+from node import Background, check, check_in, long, real_timeouts, wait_for
 from remedies import follow, follows
 
 
@@ -14,6 +14,7 @@ def ps(service):
     return "service", "ps", "--no-trunc", service
 
 
+@real_timeouts
 def test_a_task_waits_for_its_data_until_a_user_gives_it_up():
     """The copy that lost is kept, and can be used again."""
     with DiskCluster(managers=1, workers=2) as c:
@@ -111,6 +112,7 @@ def test_a_volume_has_one_writer():
 
 
 @long
+@real_timeouts
 def test_reschedule_after_starts_on_an_empty_volume_and_tells():
     with DiskCluster(managers=1, workers=1) as c:
         m, first = c.hosts
@@ -133,6 +135,7 @@ def test_reschedule_after_starts_on_an_empty_volume_and_tells():
 
 
 @long
+@real_timeouts
 def test_neither_a_partition_nor_a_blackout_gives_a_second_copy():
     with DiskCluster(managers=3) as c:
         host = c.hosts[2]
@@ -289,6 +292,7 @@ def test_any_manager_reaches_the_volumes_of_all_hosts():
 
 
 @long
+@real_timeouts
 def test_the_options_of_a_new_volume_outlive_a_power_cut():
     """Without them, a service would start on an empty local volume."""
     with DiskCluster(managers=1, workers=0) as c:

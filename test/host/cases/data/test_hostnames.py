@@ -9,7 +9,7 @@ import data
 import images
 import releases
 from cluster import Cluster
-from node import SWARM, Skipped, check, long, wait_for
+from node import SWARM, Skipped, check, long, real_timeouts, wait_for
 
 START_S = 300  # Erlang starts slowly on a busy machine
 
@@ -85,6 +85,7 @@ def has(host, message):
 
 
 @long
+@real_timeouts
 def test_rabbitmq_keeps_a_message_through_a_restart_an_update_and_a_failover():
     with Cluster(managers=3) as c:
         m = c.hosts[0]
@@ -101,6 +102,7 @@ def test_rabbitmq_keeps_a_message_through_a_restart_an_update_and_a_failover():
 
 
 @long
+@real_timeouts
 def test_rabbitmq_keeps_a_message_through_the_upgrade_from_0_5_and_a_restart():
     with Cluster() as c:
         m = releases.cluster(c, ["0.5.0"])
@@ -119,6 +121,7 @@ def test_rabbitmq_keeps_a_message_through_the_upgrade_from_0_5_and_a_restart():
         has(m, "for-the-boot")
 
 
+@real_timeouts
 def test_a_replica_of_0_5_keeps_its_name_if_the_upgrade_comes_with_a_reboot():
     with Cluster() as c:
         m = releases.cluster(c, ["0.5.0"])

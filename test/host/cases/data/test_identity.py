@@ -8,7 +8,7 @@ import shutil
 import backups
 from cluster import Cluster, run
 from data import IMAGE, home, keeper, load, log, path, put, says, standby
-from node import check, check_in, long, wait_for
+from node import check, check_in, long, real_timeouts, wait_for
 from project import Project
 from remedies import follow, follows
 
@@ -57,6 +57,7 @@ def start_again(c, host):
 
 
 @long
+@real_timeouts
 def test_files_from_before_the_cluster_do_not_replace_a_standby():
     with Cluster(1, 1) as c:
         m, w = c.hosts
@@ -75,6 +76,7 @@ def test_files_from_before_the_cluster_do_not_replace_a_standby():
         log(w, "db", "old start")
 
 
+@real_timeouts
 def test_a_host_that_was_set_back_waits_for_a_word():
     with Cluster(1, 1) as c:
         m, w = c.hosts
@@ -97,6 +99,7 @@ def test_a_host_that_was_set_back_waits_for_a_word():
 
 
 @long
+@real_timeouts
 def test_restarts_do_not_make_an_outdated_copy_forget_its_past():
     with Cluster(1, 1) as c:
         m, w = c.hosts
@@ -115,6 +118,7 @@ def test_restarts_do_not_make_an_outdated_copy_forget_its_past():
 
 
 @long
+@real_timeouts
 def test_writes_to_a_folder_show_that_its_host_was_set_back():
     with Cluster(1, 1) as c:
         m, w = c.hosts
@@ -134,6 +138,7 @@ def test_writes_to_a_folder_show_that_its_host_was_set_back():
 
 
 @long
+@real_timeouts
 def test_a_standby_shows_that_the_only_manager_was_set_back():
     """The tables went back with the volume."""
     with Cluster(1, 1) as c:
@@ -155,6 +160,7 @@ def test_a_standby_shows_that_the_only_manager_was_set_back():
 
 
 @long
+@real_timeouts
 def test_a_standby_that_loses_stays_beside_a_former_copy_of_its_epoch():
     with Cluster(1, 1) as c:
         m, w = c.hosts
@@ -203,6 +209,7 @@ def waits_for_its_disk(c, mount_point, text, create):
     m.wait_running("db", 1)
 
 
+@real_timeouts
 def test_a_folder_whose_disk_is_not_mounted():
     with Cluster(1) as c:
         folder = os.path.join(c.dir, "data")
@@ -211,6 +218,7 @@ def test_a_folder_whose_disk_is_not_mounted():
 
 
 @long
+@real_timeouts
 def test_the_folder_of_a_global_service_whose_disk_is_not_mounted():
     with Cluster(1) as c:
         folder = os.path.join(c.dir, "data")
@@ -231,6 +239,7 @@ def reported_keeper(c, mode):
 
 
 @long
+@real_timeouts
 def test_volumes_whose_disk_is_not_mounted():
     for below, mode in (("volumes", "replicated"), ("volumes", "global"),
                         ("volumes/db", "replicated"),
@@ -242,6 +251,7 @@ def test_volumes_whose_disk_is_not_mounted():
                                functools.partial(reported_keeper, c, mode))
 
 
+@real_timeouts
 def test_a_service_that_is_created_again_waits_for_the_disk():
     with Cluster(1) as c:
         m, folder = c.hosts[0], os.path.join(c.dir, "data")
@@ -410,6 +420,7 @@ def test_an_empty_directory_is_in_the_place_of_a_volume():
 
 
 @long
+@real_timeouts
 def test_a_restored_cluster_finds_that_a_host_has_less_than_its_backup():
     """The restored tables know only the first of two backups."""
     with Cluster(1, 1) as c:

@@ -8,7 +8,7 @@ import shutil
 import backups
 from cluster import Cluster
 from data import home, load, says
-from node import SWARM, check, check_in, long, wait_for
+from node import SWARM, check, check_in, long, real_timeouts, wait_for
 from project import Project, own_disks
 from team import Team, tar
 from team import service as team_service
@@ -95,6 +95,7 @@ def test_many_files_come_from_a_laptop():
 
 
 @long
+@real_timeouts
 def test_large_files_outlive_their_host_and_are_in_the_drill():
     film = noise(2)
     with Cluster(managers=3) as c:

@@ -4,7 +4,7 @@ import stat
 
 from cluster import Cluster, DiskCluster
 from data import describe, home, keeper, load, log, path, put, says, slow
-from node import Background, check, check_in, long, wait_for
+from node import Background, check, check_in, long, real_timeouts, wait_for
 
 MB = 1 << 20
 
@@ -82,6 +82,7 @@ def is_clean(host):
                 for name in files if name == "big"]
 
 
+@real_timeouts
 def test_a_move_that_fails_leaves_the_task_running():
     with DiskCluster(managers=1, workers=2) as c:
         m, one, two = c.hosts
@@ -107,6 +108,7 @@ def test_a_move_that_fails_leaves_the_task_running():
 
 
 @long
+@real_timeouts
 def test_a_move_goes_on_over_restarts_and_a_change_of_leader():
     with Cluster(managers=3, workers=2) as c:
         one, two = c.hosts[3:]
@@ -129,6 +131,7 @@ def test_a_move_goes_on_over_restarts_and_a_change_of_leader():
         check(describe(path(two, "db"))["big"] == was, "the data")
 
 
+@real_timeouts
 def test_the_source_gives_the_image_when_the_host_that_loaded_it_is_gone():
     with Cluster(managers=3, workers=1) as c:
         loader, m, _, one = c.hosts
@@ -141,6 +144,7 @@ def test_the_source_gives_the_image_when_the_host_that_loaded_it_is_gone():
 
 
 @long
+@real_timeouts
 def test_a_host_without_room_is_refused():
     with Cluster(managers=1, workers=1) as c:
         m, one = c.hosts
@@ -163,6 +167,7 @@ def test_a_host_without_room_is_refused():
 
 
 @long
+@real_timeouts
 def test_a_source_that_dies_leaves_no_lock():
     """And a task that is slow to stop is waited for."""
     with DiskCluster(managers=1, workers=2) as c:
@@ -206,6 +211,7 @@ def test_a_volume_leaves_a_disk_that_it_has_filled():
 
 
 @long
+@real_timeouts
 def test_the_old_copy_stays_if_the_new_home_is_removed():
     with Cluster(managers=1, workers=1) as c:
         m, two = c.hosts

@@ -7,7 +7,7 @@ import routes
 from cluster import Cluster
 from data import IMAGE, KEEPS, copies, home, keeper, load, log, only_on, path, put, standby, \
     with_standby
-from node import SWARM, Meanwhile, check, check_in, long, wait_for
+from node import SWARM, Meanwhile, check, check_in, long, real_timeouts, wait_for
 from test_standby import MB, sent
 
 
@@ -51,6 +51,7 @@ def test_a_stack_starts_on_one_host_and_can_be_gathered():
 
 
 @long
+@real_timeouts
 def test_half_of_a_stack_is_not_switched_back_unasked():
     with Cluster(managers=1, workers=2) as c:
         m, first = c.hosts[0], c.hosts[2]
@@ -119,6 +120,7 @@ def test_a_slow_site_starts_elsewhere_before_a_drain_stops_it():
 
 
 @long
+@real_timeouts
 def test_a_shutdown_moves_what_would_fail_over_and_leaves_the_rest():
     with Cluster(managers=1, workers=2) as c:
         m, first = c.hosts[0], c.hosts[2]

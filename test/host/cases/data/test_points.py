@@ -9,7 +9,8 @@ import time
 
 from cluster import Cluster, DiskCluster
 from data import IMAGE, copies, describe, load, path, put, says, standby
-from node import Background, Meanwhile, Unix, check, check_in, long, seed, soak, wait_for
+from node import (Background, Meanwhile, Unix, check, check_in, long, real_timeouts, seed, soak,
+                  wait_for)
 from remedies import follow, follows
 from shop import Shop, on, service
 
@@ -94,6 +95,7 @@ def test_dockers_client_gets_one_point_before_its_changes():
 
 
 @long
+@real_timeouts
 def test_a_folder_goes_back_and_the_present_one_lies_beside_it():
     with Cluster(1) as c:
         s, folder = Shop(c), c.dir + "/uploads"
@@ -133,6 +135,7 @@ def test_a_removed_stack_comes_back_from_its_point():
 
 
 @long
+@real_timeouts
 def test_a_point_stays_usable_after_a_move_and_not_without_its_host():
     with Cluster(1, 2) as c:
         s, (_, a, b) = Shop(c), c.hosts
@@ -180,6 +183,7 @@ def test_a_schedule_keeps_its_number_of_points_and_those_by_hand():
 
 @long
 @soak
+@real_timeouts
 def test_power_cuts_never_leave_a_mixture():
     dice = random.Random(seed())
     with DiskCluster(3) as c:
@@ -214,6 +218,7 @@ def test_power_cuts_never_leave_a_mixture():
 
 
 @long
+@real_timeouts
 def test_a_rollback_can_be_cancelled_while_it_copies():
     with Cluster(1, 1) as c:
         s, w = Shop(c), c.hosts[1]
@@ -234,6 +239,7 @@ def test_a_rollback_can_be_cancelled_while_it_copies():
 
 
 @long
+@real_timeouts
 def test_of_two_rollbacks_at_once_one_is_refused():
     with Cluster(1) as c:
         s = Shop(c)
@@ -473,6 +479,7 @@ def test_no_writer_stays_frozen_for_a_supervisor_that_has_ended_without_a_word()
 
 
 @long
+@real_timeouts
 def test_a_rollback_makes_no_second_writer_beside_a_host_that_is_down():
     """Its daemon dies, and its containers run on."""
     with Cluster(1, 1) as c:

@@ -12,7 +12,7 @@ import registry
 from cluster import Cluster, DiskCluster
 from data import describe, keeper, load, only_on, put, says, standby, with_standby
 from machine import Machines, deb
-from node import SWARM, check, check_in, long, seed, soak, wait_for
+from node import SWARM, check, check_in, long, real_timeouts, seed, soak, wait_for
 from shop import Shop
 
 NAMES = "one", "two", "three"
@@ -30,6 +30,7 @@ def wait_running(host):
         says(host, "runs", "exec", name, "echo", "runs")
 
 
+@real_timeouts
 def test_volumes_move_into_the_pool_and_out_with_their_points():
     with DiskCluster(1) as c:
         s = Shop(c)
@@ -127,6 +128,7 @@ def test_each_way_to_a_new_volume_makes_a_subvolume():
 
 
 @long
+@real_timeouts
 def test_the_pool_works_on_a_full_disk_and_takes_none_that_is_in_use():
     with DiskCluster(1) as c:
         m = c.hosts[0]
@@ -163,6 +165,7 @@ def test_the_pool_works_on_a_full_disk_and_takes_none_that_is_in_use():
 
 @long
 @soak
+@real_timeouts
 def test_a_power_cut_during_a_move_leaves_all_volumes_in_one_place():
     chance = random.Random(seed())
     with DiskCluster(1) as c:
@@ -193,6 +196,7 @@ def test_a_power_cut_during_a_move_leaves_all_volumes_in_one_place():
 
 
 @long
+@real_timeouts
 def test_one_command_stops_the_host_and_starts_it_again():
     with Machines() as c:
         h = c.named("one").install(deb(c.dir))

@@ -11,7 +11,7 @@ import images
 import registry
 from cluster import DiskCluster
 from data import IMAGE, copies, home, load, only_on, path, says, standby, with_standby
-from node import Background, check, check_in, long, repetitions, seed, soak, wait_for
+from node import Background, check, check_in, long, real_timeouts, repetitions, seed, soak, wait_for
 from test_databases import TIMEOUT_S, Database, Postgres, client
 
 CUTS = repetitions("CUTS", 10, 50)  # five in the life of each database
@@ -85,6 +85,7 @@ def test_removed_volumes_stay_removed_after_a_cut():
 
 
 @long
+@real_timeouts
 def test_a_move_finds_a_write_whose_time_a_cut_has_lost():
     """fdatasync stores a file's blocks, but not its times."""
     writes = ("[ -e /d/row ] || echo old >/d/row; sync /d/row; "
@@ -212,6 +213,7 @@ class Life:
 
 @long
 @soak
+@real_timeouts
 def test_cuts_lose_no_confirmed_row():
     dice = random.Random(seed())
     with DiskCluster(managers=1, workers=2) as c:

@@ -5,7 +5,7 @@ import shutil
 
 import releases
 from cluster import Cluster
-from node import SWARM, check, check_in, long
+from node import SWARM, check, check_in, long, real_timeouts
 from remedies import by_hand, follows
 from test_large_files import live, noise
 from test_up import mount_types, service, sh, shop, write
@@ -113,6 +113,7 @@ def test_swarm_compose_mounts_the_real_paths_of_a_project_on_its_host():
 
 
 @long
+@real_timeouts
 def test_the_first_deployment_after_an_upgrade_replaces_nothing():
     """Release 0.5.0 did not copy the mode 777, and did copy hidden directories."""
     files = {"small/page": "1", "large/film": noise(1), "site/modules/x": "x", "films/modules/x": noise(1)}

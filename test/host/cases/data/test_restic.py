@@ -10,7 +10,7 @@ from backups import S3, newer, plain, settle, to_directory
 from cluster import NET, Cluster, DiskCluster, run
 from data import (IMAGE, describe, home, keeper, load, log, own_folder, path,
                   put, says, slow)
-from node import Background, Failed, check, check_in, long, wait_for
+from node import Background, Failed, check, check_in, long, real_timeouts, wait_for
 from remedies import by_hand, follows
 from test_databases import BALANCED, Pgbench, Postgres
 
@@ -40,6 +40,7 @@ def fill(top):
 
 
 @follows("backup-too-old")
+@real_timeouts
 def test_a_volume_goes_back_to_its_backup_and_to_a_new_host():
     with Cluster(managers=1) as c:
         m = c.hosts[0]
@@ -75,6 +76,7 @@ def test_a_volume_goes_back_to_its_backup_and_to_a_new_host():
 
 
 @long
+@real_timeouts
 def test_five_hosts_burn_and_one_command_brings_back_the_rows():
     with Cluster(managers=3, workers=2) as c, S3(c) as s3:
         m = c.hosts[0]
@@ -147,6 +149,7 @@ def one_volume(c, **more):
 
 
 @long
+@real_timeouts
 def test_a_target_that_is_down_refuses_or_is_full_is_told():
     with Cluster(managers=1) as c, S3(c) as s3:
         s3.use(c)
@@ -223,6 +226,7 @@ def test_the_credentials_have_the_files_for_sftp():
 
 
 @long
+@real_timeouts
 def test_a_backup_outlives_daemons_and_the_next_one_a_kill():
     """Elsewhere, the lock of a killed job stops all backups (volsync#646)."""
     with DiskCluster(managers=3, workers=1) as c, S3(c) as s3:
@@ -351,6 +355,7 @@ def test_files_that_come_and_go_fail_no_backup():
 
 
 @long
+@real_timeouts
 def test_restores_by_time_by_name_and_after_a_removal():
     with DiskCluster(managers=1) as c:
         small = c.host(size="400m")
@@ -454,6 +459,7 @@ def test_folders_and_replicas_come_back_in_a_rehearsal():
 
 
 @long
+@real_timeouts
 def test_global_services_wait_for_their_volumes():
     with DiskCluster(managers=1, workers=1) as c:
         m, worker = c.hosts
@@ -505,6 +511,7 @@ def test_a_disk_without_room_for_the_copy_is_told():
 
 
 @long
+@real_timeouts
 def test_a_standby_that_is_older_than_the_backup_waits_for_a_user():
     with Cluster(managers=1, workers=1) as c:
         m, worker = c.hosts
@@ -523,6 +530,7 @@ def test_a_standby_that_is_older_than_the_backup_waits_for_a_user():
 
 
 @long
+@real_timeouts
 def test_a_standby_follows_a_restore_and_goes_before_a_backup():
     with Cluster(managers=1, workers=1) as c:
         m, worker = c.hosts
@@ -554,6 +562,7 @@ def test_a_standby_follows_a_restore_and_goes_before_a_backup():
 
 
 @long
+@real_timeouts
 def test_a_host_that_has_survived_restores_and_keeps_its_newer_data():
     with Cluster(managers=1, workers=1) as c:
         m, worker = c.hosts

@@ -6,7 +6,7 @@ import backups
 from backups import S3, settle, to_directory
 from cluster import Cluster, run
 from data import IMAGE, keeper, limit, load, log, own_folder, path, put, says, slow
-from node import Background, check, check_in, long, wait_for
+from node import Background, check, check_in, long, real_timeouts, wait_for
 from remedies import by_hand, follow, follows
 from test_restic import ids, labels, one_volume
 
@@ -211,6 +211,7 @@ def test_attributes_and_linked_folders_come_back():
 
 
 @long
+@real_timeouts
 def test_a_read_only_folder_of_the_project_is_saved_with_the_data():
     with Cluster(managers=1) as c:
         m = c.hosts[0]
@@ -239,6 +240,7 @@ volumes:
 
 
 @long
+@real_timeouts
 def test_an_outage_of_the_target_ends_no_backup_and_no_restore():
     with Cluster(managers=1) as c, S3(c) as s3:
         s3.use(c)

@@ -5,7 +5,7 @@ import backups
 from backups import settle, to_directory
 from cluster import Cluster
 from data import IMAGE, keeper, load, log, standby
-from node import check_in, long, wait_for
+from node import check_in, long, real_timeouts, wait_for
 
 LABELS = {"swarm.backup": "@yearly", "swarm.standby": "1", "team": "shop"}
 
@@ -20,6 +20,7 @@ def is_protected(m, host):
 
 
 @long
+@real_timeouts
 def test_a_volume_keeps_the_labels_that_it_was_created_with():
     with Cluster(managers=1, workers=1) as c:
         m, other = c.hosts

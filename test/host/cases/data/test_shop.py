@@ -8,7 +8,7 @@ import backups
 import images
 from cluster import Cluster, DiskCluster
 from data import home, path, standby
-from node import Meanwhile, check, check_in, long, repetitions, seed, soak, wait_for
+from node import Meanwhile, check, check_in, long, real_timeouts, repetitions, seed, soak, wait_for
 from shop import QUICK, Shop, service
 from test_databases import TIMEOUT_S, Postgres
 
@@ -117,6 +117,7 @@ def test_each_row_has_its_file_after_each_restore():
 
 @long
 @soak
+@real_timeouts
 def test_each_row_has_its_file_after_each_failover():
     dice = random.Random(seed())
     with DiskCluster(1, 2) as c:

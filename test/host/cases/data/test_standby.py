@@ -10,7 +10,8 @@ import registry
 from cluster import Cluster, DiskCluster
 from data import (IMAGE, copies, describe, home, keeper, load, log, only_on,
                   path, put, says, standby, standbys, with_standby)
-from node import Background, check, check_in, in_time, long, processes, timed, wait_for
+from node import (Background, check, check_in, in_time, long, processes, real_timeouts, timed,
+                  wait_for)
 from remedies import by_hand, follows
 
 MB = 1 << 20
@@ -88,6 +89,7 @@ def test_a_standby_that_cannot_get_the_image_is_a_problem():
         says(spare, newer, "image", "ls", "--all", "--no-trunc")
 
 
+@real_timeouts
 def test_a_drain_sends_the_difference_and_a_lost_host_is_replaced():
     with DiskCluster(managers=1, workers=2) as c:
         m, one, two = c.hosts
@@ -132,6 +134,7 @@ def test_a_drain_sends_the_difference_and_a_lost_host_is_replaced():
         wait_for("its standby is deleted", lambda: not copies(two, "standby"))
 
 
+@real_timeouts
 def test_a_host_that_is_cut_off_halts_before_its_standby_takes_over():
     """Its daemon is stopped, too, so the supervisor has to do that."""
     with Cluster(managers=1, workers=2) as c:
@@ -155,6 +158,7 @@ def test_a_host_that_is_cut_off_halts_before_its_standby_takes_over():
 
 
 @long
+@real_timeouts
 def test_the_task_goes_on_without_managers_or_without_its_standby():
     with DiskCluster(managers=1, workers=2) as c:
         m, one, two = c.hosts
@@ -181,6 +185,7 @@ def test_the_task_goes_on_without_managers_or_without_its_standby():
 
 
 @long
+@real_timeouts
 def test_an_old_standby_waits_for_a_user():
     """Its disk is full, so its rounds fail."""
     with Cluster(managers=1, workers=1) as c:
@@ -260,6 +265,7 @@ def test_the_supervisor_ends_a_pause_whose_copier_hangs():
 
 
 @long
+@real_timeouts
 def test_a_lost_disk_fails_over_and_abandon_keeps_the_standby():
     with Cluster(managers=1, workers=2) as c:
         m, one, two = c.hosts
@@ -313,6 +319,7 @@ def test_labels_come_and_go():
 
 
 @long
+@real_timeouts
 def test_splits_and_returns_with_two_standbys():
     """The home is the leader, too."""
     with Cluster(managers=3, workers=1) as c:
@@ -349,6 +356,7 @@ def test_splits_and_returns_with_two_standbys():
 
 
 @long
+@real_timeouts
 def test_twenty_databases_fail_over_at_once():
     with Cluster(managers=1, workers=2) as c:
         m, one, two = c.hosts
@@ -390,6 +398,7 @@ def test_a_short_lease_gives_a_quick_takeover_of_a_fresh_standby():
 
 
 @long
+@real_timeouts
 def test_many_files_on_xfs_are_followed_by_watchers_that_end_with_the_daemon():
     def watchers(host):
         return host.inside("pgrep", "-fc", "^swarm volume-watcher", ok=False).strip()
@@ -413,6 +422,7 @@ def test_many_files_on_xfs_are_followed_by_watchers_that_end_with_the_daemon():
 
 
 @long
+@real_timeouts
 def test_a_run_whose_host_comes_back_after_a_takeover_gets_no_empty_volume():
     with Cluster(1, 1) as c:
         m, w = c.hosts
@@ -460,6 +470,7 @@ def test_standbys_at_rest_share_a_look_until_one_changes():
 
 
 @long
+@real_timeouts
 def test_looks_share_a_connection_and_survive_its_end():
     def tunnels():
         return processes("volume-tunnel\0" + other.run)

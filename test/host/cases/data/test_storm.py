@@ -13,7 +13,7 @@ import time
 import data
 import storm
 import storm_photos
-from node import SOAK, check, long, soak, soak_only, wait_for
+from node import SOAK, check, long, real_timeouts, soak, soak_only, wait_for
 
 MINUTES = float(os.environ.get("MINUTES", 10 if SOAK else 3))
 REGRESSION_SEED = 6  # the only storm of make test-long
@@ -139,4 +139,4 @@ def run(seed):
 
 for n in SEEDS:
     mark = soak if n == REGRESSION_SEED else soak_only
-    globals()[f"test_seed_{n}"] = mark(long(functools.partial(run, n)))
+    globals()[f"test_seed_{n}"] = mark(long(real_timeouts(functools.partial(run, n))))

@@ -10,7 +10,8 @@ import backups
 import images
 from cluster import DiskCluster, in_trace_instances
 from data import IMAGE, copies, home, load, only_on, path, says, standby, standbys, with_standby
-from node import SWARM, Meanwhile, check, check_in, long, repetitions, seed, soak, wait_for
+from node import (SWARM, Meanwhile, check, check_in, long, real_timeouts, repetitions, seed, soak,
+                  wait_for)
 from remedies import follow, follows
 from test_databases import BALANCED, TIMEOUT_S, Checkpoints, Postgres, client
 from test_large_volumes import BIG_MB, MB, Scribbler
@@ -85,6 +86,7 @@ def read_bytes(m):
 
 
 @long
+@real_timeouts
 def test_the_tracker_runs_only_while_it_is_needed_and_outlives_the_daemon():
     with DiskCluster(managers=1, workers=1) as c:
         m = c.hosts[0]
@@ -121,6 +123,7 @@ def test_the_tracker_runs_only_while_it_is_needed_and_outlives_the_daemon():
 
 
 @long
+@real_timeouts
 def test_host_clean_ends_the_tracker():
     with DiskCluster(managers=1, workers=1) as c:
         m = c.hosts[0]
@@ -239,6 +242,7 @@ def check_databases(pg, maria):
 
 @long
 @soak
+@real_timeouts
 def test_databases_are_sound_after_each_power_cut():
     """Each cut makes both databases start on a standby that tracked syncs have written."""
     dice = random.Random(seed())

@@ -6,7 +6,7 @@ import backups
 from cluster import Cluster
 from data import (compose_file, deploy, home, keeper, load, load_declaring,
                   says, standby)
-from node import check, check_in, long, wait_for
+from node import check, check_in, long, real_timeouts, wait_for
 from remedies import follow, follows
 
 
@@ -75,6 +75,7 @@ def test_each_replica_has_its_own_until_the_service_is_removed():
 
 
 @long
+@real_timeouts
 def test_a_hidden_part_fails_over_with_its_volume():
     with Cluster(managers=1, workers=2) as c:
         m = c.hosts[0]
@@ -101,6 +102,7 @@ def test_a_hidden_part_fails_over_with_its_volume():
 
 
 @long
+@real_timeouts
 def test_they_are_restored_and_outlast_a_power_cut():
     for mode in ("replicated", "global"):
         with Cluster(managers=1) as c:

@@ -7,7 +7,7 @@ import time
 import backups
 from cluster import Cluster
 from data import IMAGE, home, load, says
-from node import check, check_in, long, wait_for
+from node import check, check_in, long, real_timeouts, wait_for
 from project import Project, own_disks
 from team import Team, tar
 from team import service as team_service
@@ -160,6 +160,7 @@ def test_a_carry_that_fails_takes_the_change_back():
 
 
 @long
+@real_timeouts
 def test_a_dead_host_loses_no_more_than_the_summary_says():
     stamps = ["sh", "-c", "while :; do date +%s >>/d/log; sleep 1; done"]
     with Cluster(managers=3) as c:
@@ -208,6 +209,7 @@ def test_a_target_gives_a_backup_and_a_drill():
 
 
 @long
+@real_timeouts
 def test_a_restore_point_that_cannot_be_made_stops_no_deployment():
     with Cluster(managers=1, workers=1) as c:
         p, worker = shop(c), c.hosts[1]

@@ -12,7 +12,7 @@ import hub
 import routes
 import sites
 from cluster import Cluster
-from node import REPO, SWARM, Skipped, check, check_in, long, wait_for
+from node import REPO, SWARM, Skipped, check, check_in, long, real_timeouts, wait_for
 from test_compose import storage_env
 
 SITE = "shop.example.com"  # as in the README
@@ -130,6 +130,7 @@ class WithPostgres(guide.Reader):
 
 
 @long
+@real_timeouts
 def test_the_guide_to_upgrading_postgresql():
     with open(REPO + "/man/guide/postgres.md") as page, Cluster() as c:
         WithPostgres(c).follow("postgres.md", page.read())

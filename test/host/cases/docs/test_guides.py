@@ -9,7 +9,7 @@ import subprocess
 import tempfile
 
 import guide
-from node import REPO, SWARM, Failed, check, check_in, long
+from node import REPO, SWARM, Failed, check, check_in, long, real_timeouts
 
 SKIPPED_MAX = 5  # blocks of one page
 # Docker documents these. All other routes belong in swarm-api(7).
@@ -48,6 +48,8 @@ PAGES = ["README.md", *GUIDES, *files(".github/*.md")]
 def page_test(name):
     def test():
         guide.follow(name, read(name))
+    if re.search(r"<!-- test: off |swarm init|systemctl (stop|restart)", read(name)):
+        real_timeouts(test)
     return long(test) if "<!-- test: long -->" in read(name) else test
 
 

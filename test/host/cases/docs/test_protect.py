@@ -14,7 +14,7 @@ import routes
 import sites
 from customers import TIMEOUT_S
 from machine import Machines
-from node import REPO, SOAK, Gone, check, long, soak, wait_for
+from node import REPO, SOAK, Gone, check, long, real_timeouts, soak, wait_for
 from odd_registry import Odd
 
 PAGE = "man/guide/protect.md"
@@ -212,6 +212,7 @@ def follow(kind):
 
 @long
 @soak
+@real_timeouts
 def test_wordpress():
     """With MariaDB in named volumes. The site outlives each host, and all of them.
     It loses no more confirmed uploads than the summary has said."""
@@ -220,6 +221,7 @@ def test_wordpress():
 
 @long
 @soak
+@real_timeouts
 def test_gitea():
     """The same with PostgreSQL, and with all data in folders of the project."""
     follow(sites.Gitea)

@@ -9,7 +9,7 @@ import subprocess
 
 import archives
 from cluster import NET, Cluster, DiskCluster, die_with_parent, port_open, run
-from node import REPO, SWARM, check, check_in, long, wait_for
+from node import REPO, SWARM, check, check_in, long, real_timeouts, wait_for
 from remedies import by_hand, follows
 
 CA = f"protocol=cfssl,url=https://{NET}254:%d/api/v1/cfssl/sign"
@@ -45,6 +45,7 @@ def follow_tutorial(c, h):
 
 
 @long
+@real_timeouts
 def test_three_daemons_share_a_machine():
     with Cluster() as c:
         h = c.host()
@@ -141,6 +142,7 @@ def cfssl(c, port, *flags):
 
 @long
 @follows("node-not-renewed")
+@real_timeouts
 def test_a_cluster_begins_with_cfssl_and_is_restored():
     with Cluster(0, 4) as c:
         (a, b, d, new), root = c.hosts, make_root(c, "rsa", 2048)
@@ -175,6 +177,7 @@ def test_a_cluster_begins_with_cfssl_and_is_restored():
 
 
 @long
+@real_timeouts
 def test_a_cluster_moves_to_cfssl_and_back():
     with DiskCluster(3, 1) as c:
         a, root = c.leader(), make_root(c)
@@ -204,6 +207,7 @@ def test_a_cluster_moves_to_cfssl_and_back():
 
 
 @long
+@real_timeouts
 def test_roles_change_and_a_cluster_is_forced_while_cfssl_is_away():
     with Cluster(0, 3) as c:
         (a, b, d), root = c.hosts, make_root(c)

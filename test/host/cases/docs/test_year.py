@@ -17,7 +17,7 @@ import rollouts
 import routes
 from customers import TIMEOUT_S, Customers
 from machine import HOME, Machines, deb
-from node import REPO, check, check_in, long, wait_for
+from node import REPO, check, check_in, long, real_timeouts, wait_for
 
 PAGE = "man/guide/year.md"
 NAME = "shop.localhost"
@@ -265,6 +265,7 @@ def chapters():
 
 
 @long
+@real_timeouts
 def test_a_year():
     """Only a dead host and a fire lose confirmed orders, and no more than the page
     and the cluster promise. No request fails while the shop is open."""

@@ -4,7 +4,7 @@ import time
 
 import backups
 from cluster import Cluster
-from node import check, check_in, long, wait_for
+from node import check, check_in, long, real_timeouts, wait_for
 from remedies import by_hand, follows
 from team import IMAGE, image
 
@@ -32,6 +32,7 @@ def forbid_copies(host, hook):
                 "add rule ip wall c tcp dport 7946 reject with tcp reset")
 
 
+@real_timeouts
 def test_an_image_is_on_two_hosts_and_again_after_a_loss():
     with Cluster(1, 2, init=QUICK) as c:
         m = c.hosts[0]
@@ -78,6 +79,7 @@ def lose_workers(c):
 
 
 @long
+@real_timeouts
 def test_an_image_comes_back_from_its_backup():
     with Cluster(1, 2, init=QUICK) as c:
         m = c.hosts[0]
@@ -88,6 +90,7 @@ def test_an_image_comes_back_from_its_backup():
 
 
 @long
+@real_timeouts
 def test_a_restore_that_was_given_up_is_tried_after_the_next_loss():
     def restores():
         rows = m.swarm("backup", "jobs").splitlines()
@@ -113,6 +116,7 @@ def test_a_restore_that_was_given_up_is_tried_after_the_next_loss():
 
 
 @long
+@real_timeouts
 def test_a_backup_by_hand_has_each_image():
     names = [f"localhost/app:{n}" for n in range(3)]
     with Cluster(1) as c:
@@ -145,6 +149,7 @@ def test_a_backup_by_hand_has_each_image():
 
 
 @long
+@real_timeouts
 def test_a_restored_cluster_runs_no_version_that_was_rolled_back():
     with Cluster(1) as c:
         m = c.hosts[0]

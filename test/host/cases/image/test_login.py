@@ -13,7 +13,7 @@ import registry
 import releases
 import test_pull
 from mock_registry import MANIFEST, Mock, descriptor
-from node import Node, check, check_in, in_time, long, processes, timed, wait_for
+from node import Node, check, check_in, in_time, long, processes, real_timeouts, timed, wait_for
 
 
 def image_of(n, service):
@@ -181,6 +181,7 @@ def look_for_the_password(*hosts):
 
 
 @long
+@real_timeouts
 def test_a_service_keeps_its_login():
     """Only the host that pulls gets it, in memory. A task that is created
     later, an update and a rollback have it. The request goes through a manager
@@ -336,6 +337,7 @@ def test_logins_are_kept_as_docker_does():
 
 
 @long
+@real_timeouts
 def test_a_login_of_the_whole_swarm():
     """Hosts pull with it for services that have none of their own, also a host
     that joins later. No command shows it, and nobody finds it on a disk."""
@@ -369,6 +371,7 @@ def test_a_login_of_the_whole_swarm():
 
 
 @long
+@real_timeouts
 def test_managers_of_0_1_are_upgraded_first():
     """They would stop at a log entry that has the login."""
     with Private() as r, cluster.Cluster() as c:

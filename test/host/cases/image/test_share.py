@@ -6,7 +6,7 @@ import signal
 import registry
 from cluster import NET, Cluster
 from mock_registry import Mock, certificates
-from node import Gone, check, check_in, long, wait_for
+from node import Gone, check, check_in, long, real_timeouts, wait_for
 from test_doctor import doctor, held, problems
 from test_pull import trust
 
@@ -94,6 +94,7 @@ def test_run_takes_an_image_that_was_loaded_again():
 
 
 @long
+@real_timeouts
 def test_many_hosts_share_one_copy():
     """All hosts start an image at once, and the registry sends it about once.
     Then it goes down: hosts that lost the image get it from one that has it."""
@@ -115,6 +116,7 @@ def test_many_hosts_share_one_copy():
 
 
 @long
+@real_timeouts
 def test_a_host_that_lies_is_not_believed():
     """Its files differ from what the digests say. The pull continues with another
     host, or with the registry."""

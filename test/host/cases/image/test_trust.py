@@ -11,7 +11,7 @@ import images
 import mock_registry
 import registry
 import releases
-from node import check, check_in, long, wait_for
+from node import check, check_in, long, real_timeouts, wait_for
 from odd_registry import Odd, tar_of
 
 ADDRESS = f"{cluster.NET}254"
@@ -59,6 +59,7 @@ def pulls(h, r, ref=None):
 
 
 @long
+@real_timeouts
 def test_trust_is_set_once_for_the_cluster():
     """Also for a host that joins later, and after a restart of all."""
     with registries() as where, cluster.Cluster(managers=2, workers=1) as c:

@@ -10,7 +10,7 @@ import mock_registry
 import routes
 from acme import HERE, A, Zone, cert, cluster_with_ca, use_hook
 from cluster import BRIDGE, NET, run
-from node import check, check_in, long, wait_for
+from node import check, check_in, long, real_timeouts, wait_for
 from odd_registry import Odd
 from remedies import by_hand, follows
 
@@ -60,6 +60,7 @@ def test_a_route_gets_one_certificate_for_all_hosts():
 
 
 @long
+@real_timeouts
 def test_it_renews_itself_under_load_and_outlasts_the_managers():
     with cluster_with_ca(workers=1, certificateValidityPeriod=30) as (c, ca, zone):
         m, w = routes.prepare(c), c.hosts[1]
@@ -210,6 +211,7 @@ def test_the_cluster_relieves_your_own_certificate_before_it_expires():
 
 
 @long
+@real_timeouts
 def test_a_proxy_changes_its_certificate_without_a_manager():
     """It does so five minutes before the end."""
     with cluster_with_ca(workers=1) as (c, ca, zone):
@@ -248,6 +250,7 @@ def test_a_wildcard_and_your_own_take_over_and_give_back():
 
 
 @long
+@real_timeouts
 def test_a_wildcard_and_its_hook_survive_a_fire():
     """The images of the proxy and of the hook come from the backup."""
     with cluster_with_ca() as (c, ca, zone):
@@ -322,6 +325,7 @@ def test_ari_and_a_rate_limit_set_the_times():
 
 
 @long
+@real_timeouts
 def test_the_leader_is_killed_after_each_kind_of_request():
     steps = ["/dir", "/nonce", "/sign-me-up", "/order-plz", "/authZ", "/chalZ",
              "/my-order", "/finalize-order", "/certZ"]

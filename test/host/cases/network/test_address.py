@@ -14,7 +14,7 @@ import net
 import releases
 import routes
 from cluster import BRIDGE, NET, Cluster, DiskCluster, run
-from node import check, check_in, long, wait_for
+from node import check, check_in, long, real_timeouts, wait_for
 from remedies import by_hand, follows
 from test_backup import back_up
 
@@ -83,6 +83,7 @@ def cut_off(h):
     run("ip", "link", "set", f"sw-{h}", "arp", "off", "nomaster")
 
 
+@real_timeouts
 def test_it_floats():
     """It carries published ports, moves on request and in a drain, stays
     through a restart, and survives the only manager of two hosts."""
@@ -119,6 +120,7 @@ def test_it_floats():
 
 
 @long
+@real_timeouts
 def test_it_needs_no_manager():
     """Also after a boot of all candidates, and at their shutdown."""
     with DiskCluster(1, 2) as c:
@@ -166,12 +168,14 @@ def survives_faults(c, ip):
 
 
 @long
+@real_timeouts
 def test_stalls_and_splits():
     with Cluster(1, 2) as c:
         survives_faults(c, IP)
 
 
 @long
+@real_timeouts
 def test_stalls_and_splits_by_ipv6():
     with net.cluster_by_ipv6(3) as (c, router):
         for h in c.hosts:
@@ -180,6 +184,7 @@ def test_stalls_and_splits_by_ipv6():
 
 
 @long
+@real_timeouts
 def test_a_daemon_that_stays_away():
     """Blocked heartbeats move nothing. Without its daemon, a host loses the
     address; and it learns of a removal when the daemon is back."""
@@ -230,6 +235,7 @@ def test_it_says_why_it_does_not_work():
 
 
 @long
+@real_timeouts
 def test_its_interface_changes():
     """It follows a restart of the network, a new MAC address and a move to a
     bridge, and never becomes the host's own address or a source."""
@@ -263,6 +269,7 @@ def test_its_interface_changes():
 
 
 @long
+@real_timeouts
 def test_it_follows_the_proxies():
     """The first route and a restart of the daemon move nothing."""
     with Cluster(1, 1) as c:
@@ -288,6 +295,7 @@ def test_it_follows_the_proxies():
 
 
 @long
+@real_timeouts
 def test_connections_outlast_handovers():
     """Also over several hosts and back, with empty caches of neighbours, and
     behind firewalls that drop what belongs to no connection."""
@@ -349,6 +357,7 @@ def test_a_drain_waits_a_minute_for_a_connection_that_stays():
 
 
 @long
+@real_timeouts
 def test_a_host_that_lingers_fails():
     """Its clients get a reset, and it leaves no address behind."""
     with DiskCluster(1, 1) as c:
@@ -373,6 +382,7 @@ def test_a_host_that_lingers_fails():
 
 
 @long
+@real_timeouts
 def test_the_cluster_changes_around_it():
     """Roles, labels, a full disk, an earlier release, and a restore."""
     with Cluster(1) as c:
@@ -406,6 +416,7 @@ def test_the_cluster_changes_around_it():
 
 
 @long
+@real_timeouts
 def test_many_addresses():
     with Cluster(1, 2) as c:
         m = c.hosts[0]
@@ -464,6 +475,7 @@ def set_token(m, verb, token):
 
 @long
 @follows("address-hook-failed")
+@real_timeouts
 def test_a_providers_address():
     """A hook moves it, also when the leader dies with it."""
     with Cluster(3) as c, http.server.HTTPServer((NET + "254", 8099),
@@ -497,6 +509,7 @@ def test_a_providers_address():
 
 
 @long
+@real_timeouts
 def test_a_holder_that_is_cut_off_from_its_tasks_gives_way():
     with Cluster(1, 2) as c:
         m, cut, other = c.hosts
@@ -510,6 +523,7 @@ def test_a_holder_that_is_cut_off_from_its_tasks_gives_way():
 
 @long
 @follows("address-down", "address-at-risk")
+@real_timeouts
 def test_a_holder_without_its_daemon_is_not_said_to_lack_it():
     with Cluster(1, 1) as c:
         m, w = c.hosts

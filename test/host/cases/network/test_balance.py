@@ -3,7 +3,7 @@ import contextlib
 
 import net
 from cluster import BRIDGE, NET, Cluster, run
-from node import check, check_in, long, wait_for
+from node import check, check_in, long, real_timeouts, wait_for
 
 CLIENTS = [NET + str(100 + i) for i in range(40)]
 CLIENTS6 = [f"fd00:9::1:{i}" for i in range(40)]
@@ -113,6 +113,7 @@ def test_it_chooses():
 
 
 @long
+@real_timeouts
 def test_it_loses_nothing():
     """With the most ports: a restart, tasks that end, changes, and damage."""
     with Cluster(1, 1) as c:

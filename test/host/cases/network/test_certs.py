@@ -5,7 +5,7 @@ import images
 import mock_registry
 from acme import CNAME, TOKEN, cert, cluster_with_ca, use_hook, verify
 from cluster import run
-from node import Failed, Node, check, check_in, long, wait_for
+from node import Failed, Node, check, check_in, long, real_timeouts, wait_for
 from remedies import follow, follows
 
 HOST = "shop.example.com"
@@ -222,6 +222,7 @@ def test_a_service_mounts_its_certificate_through_renewals_and_rollbacks():
 
 
 @long
+@real_timeouts
 def test_a_restore_has_the_keys_and_a_rehearsal_orders_nothing():
     with cluster_with_ca() as (c, ca, zone):
         m, file, key = c.hosts[0], f"{c.dir}/backup", f"{c.dir}/key"
@@ -259,6 +260,7 @@ def test_a_thousand_local_names():
 
 
 @long
+@real_timeouts
 def test_the_next_leader_takes_over_a_hook_whose_host_is_lost():
     with cluster_with_ca(managers=3) as (c, ca, zone):
         use_hook(c, zone)

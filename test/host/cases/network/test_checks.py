@@ -8,7 +8,7 @@ import time
 import net
 import routes
 from cluster import NET, Cluster
-from node import Failed, check, check_in, in_time, long, timed, wait_for
+from node import Failed, check, check_in, in_time, long, real_timeouts, timed, wait_for
 from remedies import by_hand, follows
 from test_address import IP, create, holder, listed
 
@@ -53,6 +53,7 @@ def test_each_promise_is_listed_with_its_evidence():
 
 
 @long
+@real_timeouts
 def test_a_blocked_port_stays_a_problem_until_it_answers():
     """Neither a restart of the daemon nor a new leader forgets it."""
     with Cluster(3) as c:
@@ -75,6 +76,7 @@ def test_a_blocked_port_stays_a_problem_until_it_answers():
 
 
 @long
+@real_timeouts
 def test_a_firewall_that_admits_only_some_callers_is_no_problem():
     def proved_at():
         """Just after its start, a daemon may know of no port to check."""
@@ -160,6 +162,7 @@ def test_a_proxy_that_hangs_is_replaced():
 
 @long
 @follows("proxy-outdated")
+@real_timeouts
 def test_a_guard_is_not_called_done_while_a_host_lacks_it():
     with Cluster(1, 1) as c:
         m, w = routes.prepare(c), c.hosts[1]

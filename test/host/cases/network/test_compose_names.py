@@ -5,7 +5,7 @@ import os
 import data
 import net
 from cluster import Cluster, DiskCluster
-from node import Unix, check, check_in, long, wait_for
+from node import Unix, check, check_in, long, real_timeouts, wait_for
 
 COMPOSE = """
 x-swarm-meaning: compose
@@ -94,6 +94,7 @@ services:
 
 
 @long
+@real_timeouts
 def test_subnet_stays():
     """A host keeps its bridge's subnet across reboots, also one of an earlier
     release, which has no record of it."""

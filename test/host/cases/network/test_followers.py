@@ -6,7 +6,7 @@ import time
 import data
 import net
 from cluster import NET, Cluster, DiskCluster
-from node import check, check_in, long, wait_for
+from node import check, check_in, long, real_timeouts, wait_for
 
 COMPOSE = """
 services:
@@ -86,6 +86,7 @@ def test_followers():
 
 
 @long
+@real_timeouts
 def test_followers_without_a_way_out():
     """A follower has no network from the moment that its owner ends, also while
     no daemon runs. A restart of the daemon replaces nothing."""
@@ -109,6 +110,7 @@ def test_followers_without_a_way_out():
 
 
 @long
+@real_timeouts
 def test_followers_without_managers():
     """A host restarts both on its own, in one namespace, also after a reboot."""
     with DiskCluster(1, 1) as c:
@@ -211,6 +213,7 @@ services:
 
 
 @long
+@real_timeouts
 def test_followers_lose_no_request():
     """If the owner's health check calls the follower, updates of the owner lose
     no request. A new leader replaces nothing."""

@@ -10,7 +10,7 @@ import time
 import net
 from cluster import SLOW, Cluster
 from net import CLIENT, Caller, Server, Stream, overlay, reaches, resolve
-from node import EMULATED, SWARM, Failed, check, in_time, long, timed, wait_for
+from node import EMULATED, SWARM, Failed, check, in_time, long, real_timeouts, timed, wait_for
 
 REPAIRED = 2 * SLOW  # seconds
 IPVS = "[ ! -e /proc/net/ip_vs ] || ipvsadm -C"
@@ -243,6 +243,7 @@ def names_meanwhile(c):
 
 
 @long
+@real_timeouts
 def test_a_request_for_a_container_waits_for_its_daemon():
     with Cluster(1, 1) as c, concurrent.futures.ThreadPoolExecutor() as pool:
         m, w = c.hosts

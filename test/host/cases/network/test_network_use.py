@@ -11,7 +11,7 @@ import time
 import net
 from cluster import NET, Cluster, run
 from net import (CLIENT, Server, Stream, overlay, ping, reaches, resolve)
-from node import Failed, check, check_in, long, wait_for
+from node import Failed, check, check_in, long, real_timeouts, wait_for
 
 
 def answered(c, port, hosts=None):
@@ -484,6 +484,7 @@ globals().update(net.tests_of(SCENARIOS, managers=1, workers=2))
 
 
 @long
+@real_timeouts
 def test_networks_in_use():
     """Runs all scenarios in one cluster."""
     with Cluster(managers=1, workers=2) as c:

@@ -5,7 +5,7 @@ import net
 import releases
 from cluster import NET, Cluster, run
 from net import CLIENT, Server, reaches, reaches_udp
-from node import check, check_in, long, wait_for
+from node import check, check_in, long, real_timeouts, wait_for
 
 STRANGER = NET + "201"
 
@@ -67,6 +67,7 @@ def test_private_ports():
 
 
 @long
+@real_timeouts
 def test_private_ports_stay_private():
     """Neither Docker's client, which does not know the limits, nor a flushed
     firewall or a restart opens a port. A user's update does."""
@@ -131,6 +132,7 @@ services:
 
 
 @long
+@real_timeouts
 def test_services_share_a_port_at_different_addresses():
     with Cluster(1, 1) as c, net.ipv6(c) as (_, ips):
         m, h = c.hosts
@@ -163,6 +165,7 @@ def test_services_share_a_port_at_different_addresses():
 
 
 @long
+@real_timeouts
 def test_private_ports_and_an_old_release():
     """A host of release 0.2.0 that joins later does not open a private port,
     and gets no task that has one. While it is there, no new one is accepted,

@@ -6,7 +6,7 @@ import signal
 import net
 from cluster import Cluster
 from net import Server, Stream, overlay, reaches, resolve
-from node import check, wait_for
+from node import check, real_timeouts, wait_for
 
 
 class Process:
@@ -259,6 +259,7 @@ SCENARIOS = [on_each_host, survives, ends, on_two_networks, beside_docker,
              misuse, leaves]
 
 
+@real_timeouts
 def test_processes():
     """Runs all scenarios in one cluster."""
     with Cluster(managers=1, workers=2) as c:

@@ -5,7 +5,7 @@ import time
 
 import routes
 from cluster import Cluster
-from node import Background, check, check_in, in_time, long, timed, wait_for
+from node import Background, check, check_in, in_time, long, real_timeouts, timed, wait_for
 
 URL = "https://shop.localhost/"
 QUICK = ("--update-monitor", "1s")
@@ -134,6 +134,7 @@ def test_requests_end_with_their_host_but_not_with_its_daemon():
 
 
 @long
+@real_timeouts
 def test_a_request_to_a_lost_host_gets_an_answer():
     """A browser would repeat one whose connection is closed."""
     with Cluster(1, 1) as c, concurrent.futures.ThreadPoolExecutor(1) as pool:

@@ -6,7 +6,7 @@ import data
 import net
 import routes
 from cluster import Cluster, port_open
-from node import check, check_in, long, wait_for
+from node import check, check_in, long, real_timeouts, wait_for
 from test_checks import problem, wall
 from test_compose_names import deploy
 from test_held import Visitor, visit
@@ -56,6 +56,7 @@ def accepts(h):
 
 
 @long
+@real_timeouts
 def test_an_isolated_host_refuses_visitors():
     with Cluster(1, 2) as c:
         m, other, bad = c.hosts
@@ -99,6 +100,7 @@ def test_the_only_host_of_a_service_keeps_its_visitors():
 
 
 @long
+@real_timeouts
 def test_replicas_are_spread_when_a_host_returns():
     """Their program has no health check, and listens only after a while."""
     with Cluster(1, 1) as c:

@@ -5,7 +5,7 @@ import time
 
 import releases
 from cluster import Cluster, DiskCluster, port_open, run
-from node import check, check_in, long, wait_for
+from node import check, check_in, long, real_timeouts, wait_for
 from remedies import follow, follows
 from routes import (Client, Load, WebSocket, app, fill_newer, get, load,
                     prepare, proxy_of, seen, wait_ready, wait_status)
@@ -27,6 +27,7 @@ def wait_everywhere(c, url, status=200):
         wait_status(h, url, status)
 
 
+@real_timeouts
 def test_no_request_is_lost():
     with Cluster(1, 1) as c:
         m, w = prepare(c), c.hosts[1]
@@ -85,6 +86,7 @@ def test_no_request_is_lost():
 
 
 @long
+@real_timeouts
 def test_an_update_outlasts_its_leader():
     with Cluster(3) as c:
         m = prepare(c)
@@ -177,6 +179,7 @@ def test_a_crash_is_a_problem_and_a_stop_is_none():
 
 
 @long
+@real_timeouts
 def test_proxies_outlast_crashes_and_boots():
     with DiskCluster(1, 1) as c:
         m, w = prepare(c, newer=False), c.hosts[1]

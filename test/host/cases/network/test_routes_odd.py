@@ -6,7 +6,7 @@ import time
 
 from cluster import Cluster, DiskCluster
 from data import put
-from node import Skipped, check, check_in, long, wait_for
+from node import Skipped, check, check_in, long, real_timeouts, wait_for
 from routes import (HOST_IMAGE, IMAGE, Load, app, get, prepare, proxy_of,
                     wait_ready, wait_status)
 from test_backup import back_up
@@ -20,6 +20,7 @@ def create(m, name, *flags, count=None):
 
 
 @long
+@real_timeouts
 def test_a_bad_image_stops_no_proxy():
     """Also after a reboot, the proxy has the image that worked."""
     with DiskCluster(1) as c:
@@ -121,6 +122,7 @@ def test_a_service_in_the_network_of_its_host():
 
 
 @long
+@real_timeouts
 def test_routes_are_restored():
     """A loaded proxy image is missing on the new host, which is said."""
     with Cluster(1) as c:
@@ -139,6 +141,7 @@ def test_routes_are_restored():
 
 
 @long
+@real_timeouts
 def test_two_services_ask_for_one_route_at_once():
     """The stalled follower keeps the leader from committing the first."""
     with Cluster(2) as c, concurrent.futures.ThreadPoolExecutor() as pool:

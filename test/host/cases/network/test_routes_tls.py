@@ -8,7 +8,7 @@ import subprocess
 
 import browser
 from cluster import NET, Cluster, run
-from node import check, check_in, long, wait_for
+from node import check, check_in, long, real_timeouts, wait_for
 from routes import (HOST_IMAGE, WITH_USR, Client, WebSocket, app, get, prepare,
                     seen, wait_ready, wait_status)
 
@@ -143,6 +143,7 @@ def test_tls_reaches_tasks():
 
 
 @long
+@real_timeouts
 def test_a_refused_certificate_harms_no_other():
     with Cluster(1) as c:
         m = prepare(c)

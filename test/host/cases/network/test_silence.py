@@ -9,7 +9,7 @@ import acme
 import data
 import silence
 from cluster import NET, run
-from node import check, long, repetitions, soak, wait_for
+from node import check, long, real_timeouts, repetitions, soak, wait_for
 from remedies import follows
 from silence import NAME, fault
 
@@ -217,29 +217,34 @@ def the_name_points_elsewhere(s):
 
 @long
 @follows("port-blocked", "overlay-broken")
+@real_timeouts
 def test_faults_of_the_network():
     silence.try_faults(NETWORK)
 
 
 @long
 @follows("proxy-failing", "task-stopped", "host-unfit")
+@real_timeouts
 def test_faults_of_processes():
     silence.try_faults(PROCESSES)
 
 
 @long
 @follows("clock-wrong")
+@real_timeouts
 def test_faults_of_disks_and_clocks():
     silence.try_faults(HOSTS)
 
 
 @long
+@real_timeouts
 def test_faults_of_the_bucket_and_the_ca():
     silence.try_faults(OUTSIDE)
 
 
 @long
 @soak
+@real_timeouts
 def test_everyday_work_sends_no_notification():
     with silence.shop() as s:
         end, hosts = time.monotonic() + QUIET_S, itertools.cycle(s.c.hosts)

@@ -10,7 +10,7 @@ import backups
 import data
 import silence
 from cluster import BRIDGE, NET, die_with_parent, port_open, run
-from node import check, check_in, long, wait_for
+from node import check, check_in, long, real_timeouts, wait_for
 from remedies import follows
 from silence import ADDRESS, NAME, VISITOR, fault
 from test_silence import COMMAND, send, sysctl, wall
@@ -315,26 +315,31 @@ def the_provider_closes_port_80(s):
 
 
 @long
+@real_timeouts
 def test_faults_of_firewalls_and_sysctls():
     silence.try_faults(SETTINGS)
 
 
 @long
 @follows("visitors-lost")
+@real_timeouts
 def test_faults_of_routes_links_and_addresses():
     silence.try_faults(NETWORK)
 
 
 @long
+@real_timeouts
 def test_faults_of_processes():
     silence.try_faults(PROCESSES)
 
 
 @long
+@real_timeouts
 def test_faults_of_disks_and_clocks():
     silence.try_faults(HOSTS)
 
 
 @long
+@real_timeouts
 def test_faults_of_the_bucket_and_the_ca():
     silence.try_faults(OUTSIDE)

@@ -1,6 +1,6 @@
 """The default address ranges keep out of the way."""
 from cluster import NET, Cluster
-from node import check, long, wait_for
+from node import check, long, real_timeouts, wait_for
 
 
 def subnet_of(m, name):
@@ -21,6 +21,7 @@ def test_default_subnets_leave_the_common_ones_free():
 
 
 @long
+@real_timeouts
 def test_default_subnets_avoid_a_vpn_that_takes_all_of_ten():
     with Cluster() as c:
         m = c.host()

@@ -10,7 +10,7 @@ import registry
 from cluster import Cluster
 from data import IMAGE, load
 from dockerd import CURRENT
-from node import SWARM, Node, Skipped, check, check_in, long
+from node import SWARM, Node, Skipped, check, check_in, long, real_timeouts
 from project import Project, on, own_disks
 from team import Team, image, tar
 from team import service as team_service
@@ -190,6 +190,7 @@ def test_a_deployer_uses_the_verbs_within_its_role():
 
 
 @long
+@real_timeouts
 def test_a_private_image_needs_only_the_login_of_the_client():
     """A deployer without a login then pulls it, unless that would upgrade another stack."""
     def publish(version):

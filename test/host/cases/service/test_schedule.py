@@ -9,7 +9,7 @@ import zoneinfo
 
 import archives
 from cluster import Cluster
-from node import SWARM, Node, check, check_in, long, wait_for
+from node import SWARM, Node, check, check_in, long, real_timeouts, wait_for
 from remedies import by_hand, follows
 
 STACK = """
@@ -144,6 +144,7 @@ def test_a_stack_has_schedules_also_by_the_labels_of_swarm_cronjob():
 
 
 @long
+@real_timeouts
 def test_a_schedule_goes_on_over_changes_of_leader():
     with Cluster(managers=3, workers=1) as c:
         load(c.workers()[0])

@@ -7,7 +7,7 @@ import tempfile
 
 import leaks
 from cluster import Cluster, DiskCluster
-from node import Node, check, long, wait_for
+from node import Node, check, long, real_timeouts, wait_for
 
 ON_WORKERS = {"Constraints": ["node.role==worker"]}
 
@@ -125,6 +125,7 @@ def has(c, value, service="web"):
     return len(tasks) == 2
 
 
+@real_timeouts
 def test_a_secret_is_only_in_memory_and_goes_with_the_task():
     """The disks, processes, logs and answers of a cluster never have a secret,
     also after daemons were killed, and the secret changed and removed. Nor has
@@ -165,6 +166,7 @@ def test_a_secret_is_only_in_memory_and_goes_with_the_task():
 
 
 @long
+@real_timeouts
 def test_without_managers_a_task_starts_again_with_its_secrets():
     """A worker restarts a task without managers. After a reboot it has no
     secrets, and the task waits for a manager."""
@@ -228,6 +230,7 @@ configs:
 """
 
 
+@real_timeouts
 def test_a_stacks_secrets_are_on_no_disk():
     """Also when it was sent to a manager that does not lead, and when the
     deployment is refused."""

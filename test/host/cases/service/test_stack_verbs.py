@@ -13,7 +13,7 @@ import dockerd
 import routes
 from cluster import NET, Cluster
 from data import IMAGE
-from node import DEADLINE, SWARM, Background, check, check_in, long, wait_for
+from node import DEADLINE, SWARM, Background, check, check_in, long, real_timeouts, wait_for
 from odd_registry import Odd
 from project import Project, own_disks
 from routes import equal
@@ -190,6 +190,7 @@ def database(host):
 
 
 @long
+@real_timeouts
 def test_a_run_outlives_its_client_and_its_connection():
     with Cluster(1, 1) as c:
         f, w = Folder(c), c.hosts[1]
@@ -240,6 +241,7 @@ def test_a_run_outlives_its_client_and_its_connection():
 
 
 @long
+@real_timeouts
 def test_a_run_starts_once_across_a_change_of_leader():
     with Cluster(3, 1) as c:
         f = Folder(c)
@@ -294,6 +296,7 @@ def test_ended_runs_do_not_pile_up_nor_hold_data():
 
 
 @long
+@real_timeouts
 def test_a_stopped_stack_is_no_problem():
     with Cluster(3) as c, Odd(address=NET + "254") as hook:
         f = Folder(c)

@@ -94,12 +94,14 @@ def test_an_update_waits_for_the_first_health_check():
     """A task that was never healthy is not stable, however long it runs."""
     with Updates() as n:
         n.service("web", "--replicas", "2", "--update-monitor", "1s")
+        before = {t["ID"] for t in n.live("web")}
         out = n.update("web", "--health-cmd", "false", "--health-interval",
                        "2s", "--health-retries", "2", "--args",
                        f'sh -c "{ENDS_WITH_9}"', ok=False)
         check_in("task: non-zero exit (9): unhealthy container", out)
         check(n.status("web")["State"] == "paused", "it failed")
-        check(n.old("web") == 1, "the other task stays")
+        wait_for("the old version returns to the failed slot", lambda: n.old("web") == 2)
+        check(len(before & {t["ID"] for t in n.live("web")}) == 1, "the other task stays")
 
 
 def stack_file(n, text):

@@ -1,9 +1,10 @@
 """swarm audit: its records, and that they last."""
-from node import check, check_in, long, wait_for
+from node import check, check_in, long, real_timeouts, wait_for
 from team import IMAGE, Team, service, tar
 
 
 @long
+@real_timeouts
 def test_each_deed_has_its_user_source_and_result():
     with Team(managers=3, workers=1) as c:
         worker, project = c.hosts[3], {"services": {"web": service(deploy={
@@ -48,6 +49,7 @@ def test_each_deed_has_its_user_source_and_result():
 
 
 @long
+@real_timeouts
 def test_a_flood_pushes_out_only_its_own_refusals():
     with Team() as c:
         m = c.hosts[0]

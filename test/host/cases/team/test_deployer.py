@@ -4,7 +4,7 @@ import os
 import subprocess
 
 import routes
-from node import check, check_in, long, wait_for
+from node import check, check_in, long, real_timeouts, wait_for
 from remedies import follow, follows
 from team import Team, service, tar
 
@@ -170,6 +170,7 @@ def test_rights_change_in_place_and_end_open_sessions():
 
 
 @long
+@real_timeouts
 def test_a_dead_host_tells_a_team_only_of_its_own_stacks():
     project = {"services": {"db": service(volumes=["data:/data"], ports=["80"], deploy={
         "placement": {"constraints": ["node.role==worker"]}})}, "volumes": {"data": {}}}

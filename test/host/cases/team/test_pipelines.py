@@ -10,7 +10,7 @@ import guide
 import routes
 from cluster import run
 from dockerd import Dockerd, add_plugins
-from node import REPO, check, check_in, long, wait_for
+from node import REPO, check, check_in, long, real_timeouts, wait_for
 from team import Team, service
 
 SUDO = """#!/bin/sh
@@ -69,6 +69,7 @@ class Computer(guide.Reader):
 
 
 @long
+@real_timeouts
 def test_the_guide_about_users():
     with Team() as c:
         pc = Computer(c)
@@ -140,6 +141,7 @@ def play(c, pc, name, jobs):
 
 
 @long
+@real_timeouts
 def test_the_guide_about_pipelines():
     with Team() as c, Dockerd() as docker:
         m, pc = routes.prepare(c), Computer(c, "unix://" + docker.sock)

@@ -7,7 +7,7 @@ import images
 import releases
 import routes
 from cluster import Cluster
-from node import REPO, Skipped, Unix, check, check_in, long, wait_for
+from node import REPO, Skipped, Unix, check, check_in, long, real_timeouts, wait_for
 from remedies import by_hand, follows
 from team import IMAGE, Team, service
 
@@ -114,6 +114,7 @@ def test_the_socket_is_full_access_only_where_that_is_meant():
 
 @long
 @follows("guard-ignored")
+@real_timeouts
 def test_a_label_that_an_earlier_release_took_is_a_problem():
     with Cluster() as c:
         m = releases.cluster(c, ["0.4.0"], [])

@@ -6,7 +6,7 @@ import archives
 import registry
 import releases
 from cluster import Cluster
-from node import check, check_in, long, wait_for
+from node import check, check_in, long, real_timeouts, wait_for
 from team import IMAGE, Team, image, service, tar
 from test_share import reachable
 
@@ -91,6 +91,7 @@ def test_a_load_counts_for_the_stacks_that_its_user_had():
 
 
 @long
+@real_timeouts
 def test_an_upgraded_cluster_keeps_what_it_runs():
     def ships(host, word=None):
         if word:
@@ -144,6 +145,7 @@ def test_no_digest_or_layer_of_another_team_can_be_named():
 
 
 @long
+@real_timeouts
 def test_a_deployment_fails_if_its_registry_does_not_answer():
     with Team(managers=0) as c, reachable(c.dir) as r:
         c.build(1, 0)
@@ -175,6 +177,7 @@ def test_a_deployment_fails_if_its_registry_does_not_answer():
 
 
 @long
+@real_timeouts
 def test_a_new_service_gets_no_earlier_pull_without_a_word():
     with Team(managers=0) as c, reachable(c.dir) as r:
         c.build(1, 0)

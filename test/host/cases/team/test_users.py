@@ -2,7 +2,7 @@
 import subprocess
 import time
 
-from node import check, check_in, long, wait_for
+from node import check, check_in, long, real_timeouts, wait_for
 from remedies import by_hand, follows
 from team import Team, make_key, service
 
@@ -93,6 +93,7 @@ def test_an_sshd_that_keeps_users_out_is_a_problem():
 
 
 @long
+@real_timeouts
 def test_removal_and_expiry_end_open_streams():
     with Team(managers=2, workers=1) as c:
         m, other, worker = c.hosts
@@ -121,6 +122,7 @@ def test_removal_and_expiry_end_open_streams():
 
 
 @long
+@real_timeouts
 def test_keys_follow_the_managers():
     with Team(managers=3, workers=1) as c:
         first, second, third, worker = c.hosts
