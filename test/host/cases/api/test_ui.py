@@ -395,15 +395,14 @@ def test_of_a_thousand_tasks_only_what_changed_is_drawn(tmp="/run/swarm-many"):
                 b.open(ui.address)
                 b.see("all tasks",
                       "document.querySelectorAll('.task').length === 1000")
-                touched = b.run("""new Promise((done) => {
-                    const seen = new Set();
-                    new MutationObserver((list) => list.forEach((m) => seen.add(
+                b.run("""window.touched = [];
+                    new MutationObserver((list) => touched.push(...new Set(list.map((m) =>
                         (m.target.closest ? m.target : m.target.parentElement)
                         .closest('.task, .host, li, header, #panel')
-                        ?.dataset.id))).observe(document.body, {subtree: true,
-                        childList: true, characterData: true, attributes: true});
-                    setTimeout(() => done([...seen].filter(Boolean)), 4000);
-                })""")
+                        ?.dataset.id).filter(Boolean)))).observe(document.body, {subtree: true,
+                        childList: true, characterData: true, attributes: true});""")
+                b.see("eight changes are drawn", "touched.length >= 8")
+                touched = b.run("[...new Set(touched)]")
                 check(touched == ["task7"], touched)
                 check_in("1000", text(b, "#services"))
         finally:
