@@ -153,7 +153,6 @@ struct parsed {
 	/* A group with flags of its own, and their values; or NULL. */
 	const struct command *group;
 	struct flag_value *group_flags;
-	const struct stack_options *options; /* see net/cli/stack/options.h */
 	/* --help was given: print the help instead. */
 	bool help;
 	bool lists_all; /* with --all: the help of the program has all commands
@@ -174,6 +173,9 @@ struct parsed *command_derive(const struct parsed *p, const char *path,
 			      struct arena *a);
 /* Sets a flag of such a command. The values are borrowed, and must be valid. */
 void flag_put(const struct parsed *p, const char *name, struct strings values);
+/* Gives it the value of a flag of from that has the same name and kind. */
+void flag_copy(const struct parsed *p, const struct parsed *from,
+	       const char *name);
 
 bool flag_exists(const struct parsed *p, const char *name, enum flag_kind kind);
 /* Return the value of a flag, which must be in the command's table; otherwise
@@ -181,6 +183,8 @@ bool flag_exists(const struct parsed *p, const char *name, enum flag_kind kind);
 bool flag_given(const struct parsed *p, const char *name);
 bool flag_bool(const struct parsed *p, const char *name);
 const char *flag_str(const struct parsed *p, const char *name); /* never NULL */
+/* The same, but returns NULL if the flag is not given. */
+const char *flag_text(const struct parsed *p, const char *name);
 uint64_t flag_u64(const struct parsed *p, const char *name);
 int64_t flag_i64(const struct parsed *p, const char *name);
 /* of a FLAG_DURATION */

@@ -730,6 +730,16 @@ flag_put(const struct parsed *p, const char *name, struct strings values)
 		(struct flag_value){ values.count > 0, values };
 }
 
+void
+flag_copy(const struct parsed *p, const struct parsed *from, const char *name)
+{
+	const struct flag_value *v;
+	const enum flag_kind kind = row_of(from, name, &v)->kind;
+
+	check(flag_exists(p, name, kind));
+	flag_put(p, name, v->values);
+}
+
 bool
 flag_given(const struct parsed *p, const char *name)
 {
@@ -754,6 +764,12 @@ const char *
 flag_str(const struct parsed *p, const char *name)
 {
 	return text_of(p, name, "");
+}
+
+const char *
+flag_text(const struct parsed *p, const char *name)
+{
+	return flag_given(p, name) ? flag_str(p, name) : NULL;
 }
 
 const struct strings *

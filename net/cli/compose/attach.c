@@ -74,7 +74,7 @@ static int
 follower_start(struct follower *f, struct up *u, const char *since)
 {
 	struct verb *v = &u->v;
-	struct parsed *q = verb_derive(v, "stack logs");
+	struct parsed *q = verb_forward(v, "stack logs", "timestamps");
 	int ends[2];
 
 	q->args = shown_services(u);
@@ -282,7 +282,7 @@ stop_all(struct attachment *t)
 	owned(replicas_fini) struct replicas all = { 0 };
 	struct verb *v = &t->u->v;
 	const struct strings names = verb_among(v, &t->u->chosen, &v->present);
-	const int rc = verb_control(v, "stack stop", &names);
+	const int rc = verb_control(v, VERB_STOP, &names);
 
 	t->wait.kept = (struct arena){ 0 };
 	if (rc == CLI_OK && t->status < 0 && t->is_aborted &&

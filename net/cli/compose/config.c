@@ -246,18 +246,17 @@ put_model(struct verb *v, struct doc *model)
 	return CLI_OK;
 }
 
-/* "stack config" finds the mistakes that a deployment would find. */
+/* This finds the mistakes that a deployment would find. */
 static int
 check_files(struct verb *v)
 {
-	const struct parsed *q = verb_derive(v, "stack config");
 	int rc;
 
 	if (flag_bool(v->p, "no-consistency") ||
 	    flag_bool(v->p, "no-interpolate") || v->active.count == 0)
 		return CLI_OK;
 	v->cli->out = verb_sink(v);
-	rc = q->command->run(v->cli, q);
+	rc = stack_config(v->cli, &v->options);
 	verb_show_output(v);
 	return rc;
 }

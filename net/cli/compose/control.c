@@ -34,7 +34,7 @@ cmd_start(struct cli *cli, const struct parsed *p)
 			strings_add(&stopped, &cli->arena, v.present.v[i]);
 	if (renew_files(&v, &stopped, &replaced) != CLI_OK)
 		return CLI_FAILED;
-	return verb_control(&v, "stack start", &names)
+	return verb_control(&v, VERB_START, &names)
 		       ?: replicas_check_unpaused(&v, &names);
 }
 
@@ -47,7 +47,7 @@ cmd_stop(struct cli *cli, const struct parsed *p)
 	if (open_for_change(&v, cli, p) < 0)
 		return verb_fail(&v);
 	names = verb_targets(&v);
-	return verb_control(&v, "stack stop", &names);
+	return verb_control(&v, VERB_STOP, &names);
 }
 
 /* ---- restart ------------------------------------------------------------- */
@@ -77,12 +77,12 @@ restart(struct verb *v, const struct strings *names)
 		if (!is_job(v, one.v[0]) || !strings_has(&v->named, one.v[0]) ||
 		    verb_pretends(v, "run", &one))
 			continue;
-		q = verb_derive(v, "service run");
+		q = command_derive(v->p, "service run", &v->cli->arena);
 		strings_add(&q->args, &v->cli->arena,
 			    verb_whole_name(v, one.v[0]));
 		rc = q->command->run(v->cli, q);
 	}
-	return rc ?: verb_control(v, "stack restart", &others);
+	return rc ?: verb_control(v, VERB_RESTART, &others);
 }
 
 /* Returns the services that wait for none of the others. If they form a cycle,
@@ -179,7 +179,7 @@ static int
 kill_for_good(struct verb *v, const struct strings *names)
 {
 	owned(replicas_fini) struct replicas all = { 0 };
-	struct parsed *q = verb_derive(v, "stack stop");
+	struct stack_options o;
 	struct err ignored;
 	int rc;
 
@@ -188,9 +188,10 @@ kill_for_good(struct verb *v, const struct strings *names)
 	if (replicas_ask(v, names, &all) < 0)
 		return verb_fail(v);
 	v->options.stop_timeout = "0";
-	verb_set(v, q, "detach", "true");
-	q->args = *names;
-	rc = q->command->run(v->cli, q);
+	o = v->options;
+	o.name = v->name;
+	o.detaches = true;
+	rc = stack_control(v->cli, &o, VERB_STOP, names);
 	/* A container may wait for others, or have a longer timeout from an
 	 * earlier stop. The stop ends those that this request does not. */
 	for (uint32_t i = 0; rc == CLI_OK && i < all.count; i++) {
@@ -201,7 +202,7 @@ kill_for_good(struct verb *v, const struct strings *names)
 				      replica_path(v, &all.v[i], "/kill"), NULL,
 				      &body, &ignored);
 	}
-	return rc ?: verb_control(v, "stack stop", names);
+	return rc ?: verb_control(v, VERB_STOP, names);
 }
 
 static int

@@ -55,7 +55,7 @@ stop_instead(struct verb *v, const struct strings *all)
 	fputs("A deployer may not remove services, so they are only stopped. "
 	      "For new containers, use: swarm compose up -d --force-recreate\n",
 	      v->cli->err);
-	return verb_control(v, "stack stop", all);
+	return verb_control(v, VERB_STOP, all);
 }
 
 int
@@ -65,22 +65,20 @@ down_services(struct verb *v, const struct strings *all)
 		return CLI_OK;
 	if (verb_is_deployer(v))
 		return stop_instead(v, all);
-	return verb_control(v, "stack stop", all) ?: remove_each(v, all);
+	return verb_control(v, VERB_STOP, all) ?: remove_each(v, all);
 }
 
 int
 down_project(struct verb *v)
 {
-	const struct parsed *q = verb_derive(v, "down");
-
 	if (verb_pretends(v, "remove", &v->present))
 		return CLI_OK;
 	if (!may_remove(v))
 		return stop_instead(v, &v->present);
 	if (v->options.stop_timeout != NULL &&
-	    verb_control(v, "stack stop", &v->present) != CLI_OK)
+	    verb_control(v, VERB_STOP, &v->present) != CLI_OK)
 		return CLI_FAILED;
-	return q->command->run(v->cli, q);
+	return stack_take_down(v->cli, v->name);
 }
 
 /* ---- volumes ------------------------------------------------------------- */

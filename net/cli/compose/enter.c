@@ -12,7 +12,7 @@
  * first; or NULL with v->e set. */
 static struct parsed *
 derive_for_replica(struct verb *v, struct cli *cli, const struct parsed *p,
-		   const char *path)
+		   const char *path, const char *flags)
 {
 	owned(replicas_fini) struct replicas all = { 0 };
 	const struct strings named = { p->args.v, 1 };
@@ -25,7 +25,7 @@ derive_for_replica(struct verb *v, struct cli *cli, const struct parsed *p,
 	r = replicas_choose(v, &all, named.v[0]);
 	if (r == NULL)
 		return NULL;
-	q = verb_derive(v, path);
+	q = verb_forward(v, path, flags);
 	q->args = strings_copy(&p->args, &cli->arena);
 	q->args.v[0] = arena_strdup(&cli->arena, r->id);
 	return q;
@@ -35,7 +35,8 @@ static int
 cmd_exec(struct cli *cli, const struct parsed *p)
 {
 	owned(verb_fini) struct verb v = { 0 };
-	const struct parsed *q = derive_for_replica(&v, cli, p, "exec");
+	const struct parsed *q = derive_for_replica(
+		&v, cli, p, "exec", "detach,env,privileged,user,workdir");
 	const bool has_terminal = flag_given(p, "no-tty")
 					  ? !flag_bool(p, "no-tty")
 					  : cli->in_tty && cli->out_tty &&
@@ -55,7 +56,8 @@ static int
 cmd_attach(struct cli *cli, const struct parsed *p)
 {
 	owned(verb_fini) struct verb v = { 0 };
-	const struct parsed *q = derive_for_replica(&v, cli, p, "attach");
+	const struct parsed *q = derive_for_replica(
+		&v, cli, p, "attach", "detach-keys,no-stdin,sig-proxy");
 
 	if (q == NULL)
 		return verb_fail(&v);
@@ -78,7 +80,7 @@ service_len(const char *arg)
 static int
 copy(struct verb *v, const struct replica *r, uint32_t side)
 {
-	struct parsed *q = verb_derive(v, "cp");
+	struct parsed *q = verb_forward(v, "cp", "archive,follow-link");
 	const char *arg = v->p->args.v[side];
 
 	q->args = strings_copy(&v->p->args, &v->cli->arena);

@@ -230,7 +230,6 @@ cmd_build(struct cli *cli, const struct parsed *p)
 	owned(verb_fini) struct verb v = { 0 };
 	struct strings all, built = { 0 };
 	struct stack_files f;
-	struct parsed *q;
 
 	if (flag_given(p, "project-archive"))
 		return cli_fail(cli,
@@ -250,11 +249,11 @@ cmd_build(struct cli *cli, const struct parsed *p)
 	v.options.build_flags = builder_flags(p, &a);
 	v.options.builds_quietly = flag_bool(p, "quiet");
 	v.options.edit_files = drop_runtime_keys;
-	q = verb_derive(&v, "stack deploy");
-	verb_set(&v, q, "build", "true");
-	flag_put(q, "only", built);
-	if (stack_read(cli, q, &a, &f, &v.e) < 0 ||
-	    stack_build(cli, q, &f, &a, &v.e) < 0)
+	v.options.builds = true;
+	v.options.builder = flag_text(p, "builder");
+	v.options.only = built;
+	if (stack_read(cli, &v.options, &a, &f, &v.e) < 0 ||
+	    stack_build(cli, &f, &a, &v.e) < 0)
 		return verb_fail(&v);
 	return flag_bool(p, "push") ? push(&v, &built) : CLI_OK;
 }

@@ -166,6 +166,5 @@ renew_files(struct verb *v, const struct strings *services,
 	if (send_sources(v, &r.stack, false, &body) < 0)
 		return verb_fail(v);
 	*ret_replaced = running_among(v, &answer);
-	return stack_follow(v->cli, verb_derive(v, "stack deploy"), v->name,
-			    &body);
+	return stack_follow(v->cli, &v->options, v->name, &body);
 }

@@ -118,8 +118,7 @@ read_ports(struct verb *v, const struct service_spec *s, struct arena *a,
 }
 
 static int
-read_options(struct verb *v, const struct parsed *deployment,
-	     struct stack_service s, struct arena *a,
+read_options(struct verb *v, struct stack_service s, struct arena *a,
 	     struct one_off_options *ret)
 {
 	struct endpoint_spec endpoint = { 0 };
@@ -136,7 +135,7 @@ read_options(struct verb *v, const struct parsed *deployment,
 	endpoint.ports.count = ret->ports.count;
 	s.spec.endpoint = &endpoint;
 	return exposure_confirm(
-		v->cli, deployment,
+		v->cli, v->options.only,
 		&(struct stack){ .name = v->name, .services = { &s, 1 } },
 		&v->e);
 }
@@ -236,8 +235,9 @@ static int
 run(struct up *u, struct arena *a)
 {
 	struct verb *v = &u->v;
-	struct parsed *q = verb_derive(v, "stack run");
-	const struct parsed *deployment;
+	struct parsed *q = verb_forward(
+		v, "stack run",
+		"detach,entrypoint,interactive,no-tty,rm,user,workdir");
 	const struct strings *volumes = flag_list(v->p, "volume");
 	struct stack_service *s;
 	struct one_off_options options;
@@ -246,23 +246,23 @@ run(struct up *u, struct arena *a)
 
 	u->chosen = v->named;
 	u->edit_service = edit_service;
-	deployment = up_derive(u);
+	up_select(u);
 	if (env_read(flag_list(v->p, "env-from-file"), flag_list(v->p, "env"),
 		     a, &env, &v->e) < 0 ||
-	    stack_read(v->cli, deployment, a, &f, &v->e) < 0 ||
-	    stack_prepare_images(v->cli, deployment, true, &f, a, &v->e) < 0)
+	    stack_read(v->cli, &v->options, a, &f, &v->e) < 0 ||
+	    stack_prepare_images(v->cli, true, &f, a, &v->e) < 0)
 		return verb_fail(v);
 	s = (struct stack_service *)stack_service_in(&f.stack, v->named.v[0]);
 	for (uint32_t i = 0; i < volumes->count; i++)
 		if (place_output(v, volumes->v[i], &s->spec.task, a) < 0)
 			return verb_fail(v);
-	if (read_options(v, deployment, *s, a, &options) < 0)
+	if (read_options(v, *s, a, &options) < 0)
 		return verb_fail(v);
 	if (fetch_private_image(v, s) != CLI_OK)
 		return CLI_FAILED;
 	q->args = v->p->args;
 	flag_put(q, "env", with_values(&env, a));
-	flag_put(q, "tty", (struct strings){ 0 });
+	verb_set(v, q, "stack", v->name);
 	verb_set(v, q, "quiet", "true");
 	if (flag_given(v->p, "project-archive"))
 		verb_set(v, q, "archive", flag_str(v->p, "project-archive"));

@@ -155,6 +155,9 @@ up_begin(struct up *u, struct cli *cli, const struct parsed *p,
 	u->chosen = named.count == 0	   ? v->active
 		    : is_set(u, "no-deps") ? verb_among(v, &v->active, &named)
 					   : verb_with_needs(v, named);
+	v->options.builds = is_set(u, "build");
+	if (flag_exists(p, "message", FLAG_STRING))
+		v->options.message = flag_text(p, "message");
 	v->options.never_builds = is_set(u, "no-build");
 	v->options.builds_quietly =
 		is_set(u, "quiet-build") || is_set(u, "quiet");
@@ -169,29 +172,25 @@ up_fini(struct up *u)
 	verb_fini(&u->v);
 }
 
-struct parsed *
-up_derive(struct up *u)
+void
+up_select(struct up *u)
 {
 	struct verb *v = &u->v;
-	struct parsed *q = verb_derive(v, "stack deploy");
 
-	if (verb_without(v, &v->active, &u->chosen).count > 0)
-		flag_put(q, "only", u->chosen);
-	if (removes_orphans(u))
-		verb_set(v, q, "prune", "true");
-	if (is_set(u, "quiet-pull"))
-		verb_set(v, q, "quiet", "true");
-	if (v->is_dry)
-		verb_set(v, q, "dry-run", "true");
-	return q;
+	v->options.only = verb_without(v, &v->active, &u->chosen).count > 0
+				  ? u->chosen
+				  : (struct strings){ 0 };
+	v->options.prunes = removes_orphans(u);
 }
 
 int
 up_deploy(struct up *u)
 {
-	const struct parsed *q = up_derive(u);
-	const int rc = q->command->run(u->v.cli, q);
+	int rc;
 
+	up_select(u);
+	u->v.options.is_quiet = is_set(u, "quiet") || is_set(u, "quiet-pull");
+	rc = stack_deploy(u->v.cli, &u->v.options);
 	return rc == CLI_DIFFERS ? CLI_OK : rc;
 }
 
@@ -284,7 +283,6 @@ renew_volumes(struct up *u)
 {
 	struct verb *v = &u->v;
 	const struct strings owners = down_volume_owners(v, &u->recreated);
-	struct parsed *trial = up_derive(u);
 	FILE *out = v->cli->out;
 	int rc = CLI_OK;
 
@@ -293,13 +291,15 @@ renew_volumes(struct up *u)
 	if (owners.count == 0)
 		return CLI_OK;
 	if (!v->is_dry) {
-		verb_set(v, trial, "dry-run", "true");
-		flag_put(trial, "build", (struct strings){ 0 });
+		v->options.dry_run = true;
+		v->options.builds = false;
 		v->cli->out = verb_sink(v);
-		rc = trial->command->run(v->cli, trial);
+		rc = up_deploy(u);
 		v->cli->out = out;
+		v->options.dry_run = false;
+		v->options.builds = is_set(u, "build");
 	}
-	if (rc != CLI_OK && rc != CLI_DIFFERS)
+	if (rc != CLI_OK)
 		return rc;
 	return down_services(v, &owners) ?: down_anonymous_volumes(v, &owners);
 }
@@ -312,7 +312,7 @@ deploy_missing(struct up *u)
 	const struct strings all = u->chosen;
 	const struct strings old = verb_among(v, &all, &v->present);
 	int rc = str_eq(v->options.start, "true")
-			 ? verb_control(v, "stack start", &old)
+			 ? verb_control(v, VERB_START, &old)
 			 : CLI_OK;
 
 	u->chosen = verb_without(v, &all, &old);

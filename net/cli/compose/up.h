@@ -17,8 +17,8 @@ struct up {
 int up_begin(struct up *u, struct cli *cli, const struct parsed *p,
 	     struct strings named);
 void up_fini(struct up *u);
-/* Returns the arguments of "stack deploy" for u->chosen. */
-struct parsed *up_derive(struct up *u);
+/* Limits the options of u->v to u->chosen. */
+void up_select(struct up *u);
 /* Deploys u->chosen and waits for the verdict. Returns enum cli_exit. */
 int up_deploy(struct up *u);
 

@@ -25,97 +25,32 @@ verb_set(struct verb *v, const struct parsed *q, const char *flag,
 	flag_put(q, flag, values);
 }
 
-static struct strings
-env_files(const struct verb *v)
-{
-	struct strings ret = *flag_list(v->p, "env-file");
-	const char *listed = getenv("COMPOSE_ENV_FILES");
-	struct err ignored;
-
-	if (ret.count == 0 && !str_empty(listed))
-		(void)text_to_fields(listed, &v->cli->arena, &ret, &ignored);
-	if (ret.count == 0 && verb_switch(v, "COMPOSE_DISABLE_ENV_FILE"))
-		strings_add(&ret, &v->cli->arena, NO_FILE);
-	return ret;
-}
-
-/* The flag of "stack deploy" takes fields, so a name needs quotes. */
-static const char *
-quote_field(const char *name, struct arena *a)
-{
-	owned(buf_fini) struct buf b = { 0 };
-
-	for (; *name != '\0'; name++)
-		buf_put(&b, *name == '"' ? "\"\"" : name, *name == '"' ? 2 : 1);
-	return arena_printf(a, "\"%s\"", buf_cstr(&b));
-}
-
-static void
-put_project(struct verb *v, struct parsed *q)
-{
-	const struct strings *given = flag_list(v->p, "file");
-	struct arena *a = &v->cli->arena;
-	struct strings files = { 0 };
-
-	for (uint32_t i = 0; i < given->count; i++)
-		*array_push(&files, a) = quote_field(given->v[i], a);
-	flag_put(q, "compose-file", files);
-	flag_put(q, "env-file", env_files(v));
-	flag_put(q, "profile", *flag_list(v->p, "profile"));
-	if (flag_given(v->p, "project-archive"))
-		verb_set(v, q, "archive", flag_str(v->p, "project-archive"));
-	if (!str_empty(flag_str(v->p, "project-name")))
-		*array_push(&q->args, a) = flag_str(v->p, "project-name");
-}
-
 struct parsed *
-verb_derive(struct verb *v, const char *path)
+verb_forward(struct verb *v, const char *path, const char *flags)
 {
 	struct arena *a = &v->cli->arena;
 	struct parsed *q = command_derive(v->p, path, a);
-	const struct command *own = v->p->command;
+	struct strings names = { 0 };
+	struct err ignored;
 
-	q->options = &v->options;
-	for (size_t i = 0; i < own->flag_count; i++)
-		if (flag_exists(q, own->flags[i].name, own->flags[i].kind))
-			flag_put(q, own->flags[i].name, v->p->flags[i].values);
-	if (flag_exists(v->p, "wait-timeout", FLAG_U64) &&
-	    flag_exists(q, "timeout", FLAG_DURATION))
-		verb_set(v, q, "timeout",
-			 arena_printf(a, "%llus",
-				      (unsigned long long)min_u64(
-					      flag_u64(v->p, "wait-timeout"),
-					      INT32_MAX)));
-	if (flag_exists(q, "stack", FLAG_STRING))
-		verb_set(v, q, "stack", v->name);
-	if (flag_exists(q, "project-name", FLAG_STRING))
-		verb_set(v, q, "project-name", v->name);
-	if (flag_exists(q, "compose-file", FLAG_LIST))
-		put_project(v, q);
-	if (str_eq(path, "stack deploy")) {
-		/* Its messages name the command that the user has typed. */
-		struct command *c = arena_dup(a, q->command, sizeof(*c));
-
-		c->path = own->path;
-		q->command = c;
-		flag_put(q, "detach", (struct strings){ 0 });
-	}
+	(void)text_to_fields(flags, a, &names, &ignored); /* it is a constant */
+	for (uint32_t i = 0; i < names.count; i++)
+		flag_copy(q, v->p, names.v[i]);
 	return q;
 }
 
 int
-verb_control(struct verb *v, const char *path, const struct strings *all)
+verb_control(struct verb *v, enum stack_verb verb, const struct strings *all)
 {
-	struct parsed *q = verb_derive(v, path);
+	struct stack_options o = v->options;
 
-	if (all->count == 0 || verb_pretends(v, strchr(path, ' ') + 1, all))
+	if (all->count == 0 || verb_pretends(v, stack_verb_name(verb), all))
 		return CLI_OK;
-	if (v->options.stop_timeout != NULL &&
+	if (o.stop_timeout != NULL &&
 	    release_check_flag(v->cli, "--timeout", RELEASE_0_6, &v->e) < 0)
 		return verb_fail(v);
-	flag_put(q, "detach", (struct strings){ 0 });
-	q->args = *all;
-	return q->command->run(v->cli, q);
+	o.name = v->name;
+	return stack_control(v->cli, &o, verb, all);
 }
 
 /* ---- output -------------------------------------------------------------- */
@@ -214,23 +149,59 @@ verb_fail(struct verb *v)
 
 /* ---- the project --------------------------------------------------------- */
 
+static struct strings
+env_files(const struct verb *v)
+{
+	struct strings ret = *flag_list(v->p, "env-file");
+	const char *listed = getenv("COMPOSE_ENV_FILES");
+	struct err ignored;
+
+	if (ret.count == 0 && !str_empty(listed))
+		(void)text_to_fields(listed, &v->cli->arena, &ret, &ignored);
+	if (ret.count == 0 && verb_switch(v, "COMPOSE_DISABLE_ENV_FILE"))
+		strings_add(&ret, &v->cli->arena, NO_FILE);
+	return ret;
+}
+
+/* Reads the flags of the group "swarm compose". */
+static void
+read_project_flags(struct verb *v)
+{
+	struct stack_options *o = &v->options;
+
+	o->name = str_or(flag_str(v->p, "project-name"), NULL);
+	o->folder = str_or(flag_str(v->p, "project-directory"), NULL);
+	o->archive = flag_text(v->p, "project-archive");
+	o->files = *flag_list(v->p, "file");
+	o->env_files = env_files(v);
+	o->profiles = *flag_list(v->p, "profile");
+	o->dry_run = v->is_dry;
+}
+
 static void
 begin(struct verb *v, struct cli *cli, const struct parsed *p,
       struct strings named)
 {
-	*v = (struct verb){ *stack_options(p),
+	*v = (struct verb){ stack_options_of(p),
 			    .cli = cli,
 			    .p = p,
 			    .named = named,
 			    .is_dry = flag_bool(p, "dry-run"),
 			    .out = cli->out,
 			    .out_tty = cli->out_tty };
-	v->options.folder = str_or(flag_str(p, "project-directory"), NULL);
+	read_project_flags(v);
 	v->options.named = named;
 	if (flag_exists(p, "timeout", FLAG_U64) && flag_given(p, "timeout"))
 		v->options.stop_timeout = arena_printf(
 			&cli->arena, "%llu",
 			(unsigned long long)flag_u64(p, "timeout"));
+	if (flag_exists(p, "wait-timeout", FLAG_U64))
+		v->options.timeout_ns =
+			(int64_t)min_u64(flag_u64(p, "wait-timeout"),
+					 INT32_MAX) *
+			NS_PER_S;
+	if (flag_exists(p, "keep-variable", FLAG_LIST))
+		v->options.kept_variables = *flag_list(p, "keep-variable");
 	v->options.input = &v->input;
 }
 
@@ -278,20 +249,20 @@ load(struct verb *v)
 {
 	struct arena *a = &v->cli->arena;
 	const bool is_config = str_eq(v->p->command->path, "compose config");
-	const struct parsed *q =
-		verb_derive(v, is_config ? "stack config" : "stack deploy");
 	const struct doc *all;
 	int r;
 
-	if (is_config &&
-	    (flag_bool(v->p, "no-interpolate") || flag_bool(v->p, "variables")))
-		verb_set(v, q, "skip-interpolation", "true");
+	v->options.is_offline = is_config;
+	v->options.skips_interpolation =
+		is_config && (flag_bool(v->p, "no-interpolate") ||
+			      flag_bool(v->p, "variables"));
 	v->options.only_loads = true;
-	r = stack_read(v->cli, q, a, &v->files, &v->e);
+	r = stack_read(v->cli, &v->options, a, &v->files, &v->e);
 	v->options.only_loads = false;
 	if (r < 0)
 		return r;
 	v->name = v->files.in.project->name;
+	v->options.env_files = env_files(v); /* .env may have disabled itself */
 	all = doc_get(v->files.doc, "services");
 	for (uint32_t i = 0; all != NULL && i < all->count; i++)
 		strings_add(&v->active, a, all->v[i].key);
@@ -353,9 +324,7 @@ verb_check_project(struct verb *v)
 {
 	return v->files.doc == NULL
 		       ? 0
-		       : stack_check_same_project(
-				 v->cli, verb_derive(v, "stack deploy"),
-				 &v->files, &v->e);
+		       : stack_check_same_project(v->cli, &v->files, &v->e);
 }
 
 bool

@@ -1,7 +1,7 @@
 /*
  * verb.h - one run of a verb of "swarm compose": its project, and the services
- * that it selects. A verb does its work by running other commands of the table
- * with Compose's options (net/cli/stack/options.h).
+ * that it selects. A verb calls the functions of net/cli/stack with Compose's
+ * options (net/cli/stack/options.h).
  */
 #ifndef NET_CLI_COMPOSE_VERB_H
 #define NET_CLI_COMPOSE_VERB_H
@@ -92,14 +92,16 @@ struct strings verb_without(const struct verb *v, const struct strings *all,
 
 /* ---- other commands ---- */
 
-/* Returns the arguments of another command, with the project's name and files,
- * and with each flag of the verb that has the same name and type there. */
-struct parsed *verb_derive(struct verb *v, const char *path);
+/* For a verb that is another name of a command, such as "exec". Returns the
+ * arguments of that command, with these flags of the verb: "env,user". */
+struct parsed *verb_forward(struct verb *v, const char *path,
+			    const char *flags);
 void verb_set(struct verb *v, const struct parsed *q, const char *flag,
 	      const char *value);
-/* Runs "stack stop", "stack start" or "stack restart" for these services, if
- * there are any. Returns enum cli_exit. */
-int verb_control(struct verb *v, const char *path, const struct strings *all);
+/* Stops, starts or restarts these services, if there are any. Returns enum
+ * cli_exit. */
+int verb_control(struct verb *v, enum stack_verb verb,
+		 const struct strings *all);
 
 /* clang-format off */
 #define REPLICA_INDEX \

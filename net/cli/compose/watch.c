@@ -25,7 +25,8 @@ cmd_logs(struct cli *cli, const struct parsed *p)
 		return cli_fail(cli, "--index needs exactly one service");
 	if (verb_open(&v, cli, p, p->args) < 0)
 		return verb_fail(&v);
-	q = verb_derive(&v, "stack logs");
+	q = verb_forward(&v, "stack logs",
+			 "follow,since,tail,timestamps,until");
 	q->args = verb_targets(&v);
 	if (q->args.count == 0)
 		return CLI_OK;
@@ -45,7 +46,7 @@ cmd_stats(struct cli *cli, const struct parsed *p)
 	if (verb_open(&v, cli, p, p->args) < 0 ||
 	    replicas_ask(&v, &v.named, &all) < 0)
 		return verb_fail(&v);
-	q = verb_derive(&v, "stats");
+	q = verb_forward(&v, "stats", "format,no-stream");
 	for (uint32_t i = 0; i < all.count; i++)
 		if (replica_runs(&all.v[i]))
 			strings_add(&q->args, &cli->arena, all.v[i].id);

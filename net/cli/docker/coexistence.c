@@ -223,19 +223,19 @@ check_mounts(struct migration *m, const struct service_spec *s, struct err *e)
 }
 
 int
-docker_check_coexistence(struct cli *cli, const struct parsed *p,
-			 struct stack_files *f, struct arena *a, struct err *e)
+docker_check_coexistence(struct cli *cli, struct stack_files *f,
+			 struct arena *a, struct err *e)
 {
 	const struct service_list *deployed = &f->in.project->deployed;
 	const bool is_here = str_starts(cli->host, "unix://");
-	const bool ignores = flag_bool(p, "ignore-docker");
-	struct migration m = { cli, p, a, f->stack.name,
+	const bool ignores = f->options->ignores_docker;
+	struct migration m = { cli, f->options, a, f->stack.name,
 			       .folder = survey_folder(f, a) };
 	int r = is_here && !ignores && deployed->count == 0
 			? check_project(&m, e)
 			: 0;
 
-	if (!str_empty(flag_str(p, "on")))
+	if (!str_empty(f->options->on))
 		return err_set(
 			e, -EINVAL,
 			"--on only applies to the data of --from-docker: use "

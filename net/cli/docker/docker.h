@@ -13,13 +13,12 @@
 
 /* stack deploy and diff with --from-docker; stack rm with --to-docker. They
  * return enum cli_exit. */
-int docker_take_over(struct cli *cli, const struct parsed *p, bool dry_run);
-int docker_move_back(struct cli *cli, const struct parsed *p, const char *name);
+int docker_take_over(struct cli *cli, const struct stack_options *o);
+int docker_move_back(struct cli *cli, const char *name, const char *hosts);
 
 /* For any other deployment. Keeps the labels that a takeover or --ignore-docker
  * has set. Fails if Docker on this host has the project's data. */
-int docker_check_coexistence(struct cli *cli, const struct parsed *p,
-			     struct stack_files *f, struct arena *a,
-			     struct err *e);
+int docker_check_coexistence(struct cli *cli, struct stack_files *f,
+			     struct arena *a, struct err *e);
 
 #endif

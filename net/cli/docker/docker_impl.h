@@ -79,7 +79,7 @@ struct record {
 
 struct migration {
 	struct cli *cli;
-	const struct parsed *p;
+	const struct stack_options *options; /* NULL with --to-docker */
 	struct arena *a;
 	const char *stack;
 	const char *folder;		/* of the files on this computer */

@@ -231,7 +231,7 @@ check_paths(const json_t *services, struct err *e)
 }
 
 static int
-give(struct migration *m, struct err *e)
+give(struct migration *m, const char *hosts, struct err *e)
 {
 	json_auto_t *services = NULL;
 	const char *filters;
@@ -241,7 +241,7 @@ give(struct migration *m, struct err *e)
 		&filters, e);
 
 	r = r ?: release_check_flag(m->cli, "--to-docker", RELEASE_0_4, e);
-	r = r ?: survey_begin(m, flag_str(m->p, "to-docker"), e);
+	r = r ?: survey_begin(m, hosts, e);
 	r = r ?: rescue_start(m, e);
 	r = r
 		    ?: cli_get(m->cli,
@@ -272,12 +272,12 @@ give(struct migration *m, struct err *e)
 }
 
 int
-docker_move_back(struct cli *cli, const struct parsed *p, const char *name)
+docker_move_back(struct cli *cli, const char *name, const char *hosts)
 {
 	struct arena a = { 0 };
-	struct migration m = { cli, p, &a, .stack = name };
+	struct migration m = { cli, NULL, &a, .stack = name };
 	struct err e;
-	const int r = stack_check_name(name, &e) ?: give(&m, &e);
+	const int r = stack_check_name(name, &e) ?: give(&m, hosts, &e);
 	const int rc = r < 0 ? cli_fail_err(cli, &e) : CLI_OK;
 
 	rescue_end(&m);

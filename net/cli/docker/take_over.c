@@ -77,7 +77,7 @@ resume(struct taking *t, struct err *e)
 	fprintf(m->cli->err, "%s has already been migrated\n", m->stack);
 	stack_pin_images(m->cli, "changed", &t->f, m->a);
 	m->next = m->found;
-	return stack_send(m->cli, m->p, &t->f, t->dry_run, &t->body, e);
+	return stack_send(m->cli, &t->f, t->dry_run, &t->body, e);
 }
 
 /* ---- before the stop ----------------------------------------------------- */
@@ -129,7 +129,7 @@ try_deployment(struct taking *t, const char *filled, struct err *e)
 			labels, a, LABEL_IGNORE_DOCKER,
 			arena_printf(a, "%s,%s", filled, str_or(had, "")));
 	}
-	return stack_send(t->m.cli, t->m.p, &trial, true, &t->body, e)
+	return stack_send(t->m.cli, &trial, true, &t->body, e)
 		       ?: model_json_read(&stack_answer_type, t->body.p,
 					  t->body.len, t->m.a, &t->trial, e);
 }
@@ -215,7 +215,7 @@ check_all(struct taking *t, struct err *e)
 	struct stack *s = &t->f.stack;
 	int r = check_owners(m, e) ?: check_services(m, s, e);
 
-	if (r == 0 && (t->dry_run || !flag_bool(m->p, "build")))
+	if (r == 0 && (t->dry_run || !m->options->builds))
 		r = images_check(m, &t->f, e);
 	r = r ?: externals_label_nodes(m, s, t->dry_run, e);
 	if (r > 0 && t->dry_run) /* the rest depends on them */
@@ -234,7 +234,7 @@ check_all(struct taking *t, struct err *e)
 			       "the project has there",
 			       m->dockers.v[0].name, m->stack);
 	if (r == 0)
-		put_plan(m, t->dry_run && !flag_given(m->p, "format")
+		put_plan(m, t->dry_run && m->options->format == NULL
 				    ? m->cli->out
 				    : m->cli->err);
 	return r;
@@ -264,10 +264,10 @@ prepare(struct taking *t, struct err *e)
 	struct migration *m = &t->m;
 	int r = externals_create(m, &t->f.stack, e);
 
-	if (r == 0 && flag_bool(m->p, "build"))
-		r = stack_build(m->cli, m->p, &t->f, m->a, e);
+	if (r == 0 && m->options->builds)
+		r = stack_build(m->cli, &t->f, m->a, e);
 	r = r ?: images_bring(m, &t->f, e);
-	r = r ?: stack_send(m->cli, m->p, &t->f, true, &t->body, e);
+	r = r ?: stack_send(m->cli, &t->f, true, &t->body, e);
 	for (uint32_t i = 0; r == 0 && i < m->next.pairs.count; i++) {
 		struct pair *x = &m->next.pairs.v[i];
 
@@ -322,7 +322,7 @@ switch_over(struct taking *t, struct err *e)
 	if (r < 0)
 		return r;
 	rescue_print(m, STEP_NONE);
-	r = stack_send(m->cli, m->p, &t->f, false, &t->body, e);
+	r = stack_send(m->cli, &t->f, false, &t->body, e);
 	if (r == -EINVAL || r == -EEXIST || r == -ENOENT)
 		rescue_print(m, STEP_COPIED);
 	else if (r < 0)
@@ -370,7 +370,7 @@ follow(struct taking *t)
 	m->next.phase = PHASE_MOVED;
 	if (record_store(m, &e) < 0)
 		stored = cli_fail(m->cli, "%s: repeat the command", e.msg);
-	rc = stack_follow(m->cli, m->p, m->stack, &t->body) ?: stored;
+	rc = stack_follow(m->cli, m->options, m->stack, &t->body) ?: stored;
 	if (rc != CLI_FAILED)
 		return rc;
 	if (!was_moved && !has_started(m) && ours_remove_stack(m, &e) == 0)
@@ -381,8 +381,8 @@ follow(struct taking *t)
 			"changed here. Fix the compose file and deploy again, "
 			"or move back to Docker with: swarm stack rm "
 			"--to-docker%s%s %s\n",
-			m->stack, *flag_str(m->p, "from-docker") ? "=" : "",
-			flag_str(m->p, "from-docker"), m->stack);
+			m->stack, *m->options->from_docker ? "=" : "",
+			m->options->from_docker, m->stack);
 	return rc;
 }
 
@@ -390,9 +390,9 @@ static int
 take(struct taking *t, struct err *e)
 {
 	struct migration *m = &t->m;
-	const char *on = flag_str(m->p, "on");
+	const char *on = str_or(m->options->on, "");
 	json_auto_t *node = NULL;
-	int r = stack_read(m->cli, m->p, m->a, &t->f, e);
+	int r = stack_read(m->cli, m->options, m->a, &t->f, e);
 
 	m->stack = t->f.stack.name;
 	m->folder = survey_folder(&t->f, m->a);
@@ -405,7 +405,7 @@ take(struct taking *t, struct err *e)
 			arena_printf(m->a, "/nodes/%s", cli_escape(m->cli, on)),
 			&node, e);
 	m->on = arena_strdup(m->a, tree_str(node, "ID"));
-	r = r ?: survey_begin(m, flag_str(m->p, "from-docker"), e);
+	r = r ?: survey_begin(m, m->options->from_docker, e);
 	r = r ?: rescue_start(m, e);
 	if (r < 0)
 		return r;
@@ -417,20 +417,20 @@ take(struct taking *t, struct err *e)
 }
 
 int
-docker_take_over(struct cli *cli, const struct parsed *p, bool dry_run)
+docker_take_over(struct cli *cli, const struct stack_options *o)
 {
 	struct arena a = { 0 };
-	struct taking t = { { cli, p, .a = &a }, .dry_run = dry_run };
+	struct taking t = { { cli, o, .a = &a }, .dry_run = o->dry_run };
 	struct err e;
 	int rc;
 
-	if (flag_given(p, "data-from") || flag_bool(p, "ignore-docker"))
+	if (o->data_from != NULL || o->ignores_docker)
 		return cli_fail(cli, "--from-docker cannot be combined with "
 				     "--data-from or --ignore-docker");
 	if (take(&t, &e) < 0)
 		rc = cli_fail_err(cli, &e);
 	else
-		rc = dry_run ? stack_put_diff(cli, p, &t.body) : follow(&t);
+		rc = o->dry_run ? stack_put_diff(cli, o, &t.body) : follow(&t);
 	(void)fflush(NULL);
 	rescue_end(&t.m);
 	survey_end(&t.m);

@@ -326,14 +326,13 @@ build_service(struct building *b, struct stack *s,
 
 /* An archive has no folder to build in. */
 static bool
-is_to_build(struct cli *cli, const struct parsed *p,
-	    const struct stack_files *f, uint32_t service)
+is_to_build(struct cli *cli, const struct stack_files *f, uint32_t service)
 {
 	const struct doc *d = &doc_get(f->doc, "services")->v[service];
 
-	if (flag_bool(p, "build"))
+	if (f->options->builds)
 		return true;
-	if (doc_get(d, "build") == NULL || flag_given(p, "archive") ||
+	if (doc_get(d, "build") == NULL || f->options->archive != NULL ||
 	    f->options->never_builds)
 		return false;
 	return (f->options->pull_policy != NULL &&
@@ -342,8 +341,8 @@ is_to_build(struct cli *cli, const struct parsed *p,
 }
 
 int
-stack_build(struct cli *cli, const struct parsed *p, struct stack_files *f,
-	    struct arena *a, struct err *e)
+stack_build(struct cli *cli, struct stack_files *f, struct arena *a,
+	    struct err *e)
 {
 	struct stack *s = &f->stack;
 	struct build *plans = arena_array(a, s->services.count, sizeof(*plans));
@@ -352,7 +351,8 @@ stack_build(struct cli *cli, const struct parsed *p, struct stack_files *f,
 	int count = 0, r = 0;
 
 	for (uint32_t i = 0; r >= 0 && i < s->services.count; i++) {
-		if (!stack_is_chosen(p, s, i) || !is_to_build(cli, p, f, i))
+		if (!stack_is_chosen(f->options, s, i) ||
+		    !is_to_build(cli, f, i))
 			continue;
 		r = compose_build(&f->in, f->doc, i, a, &plans[i], e);
 		count += r > 0;
@@ -363,7 +363,7 @@ stack_build(struct cli *cli, const struct parsed *p, struct stack_files *f,
 	b.own_arch = arch_name(own.machine);
 	r = cli_get_each(cli, "/nodes", add_arch, &b, e);
 	if (r == 0)
-		r = choose_builder(&b, flag_str(p, "builder"), e);
+		r = choose_builder(&b, str_or(f->options->builder, ""), e);
 	for (uint32_t i = 0; r == 0 && i < s->services.count; i++)
 		if (plans[i].words.count > 0)
 			r = build_service(&b, s, &s->services.v[i].spec,

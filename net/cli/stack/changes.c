@@ -200,11 +200,11 @@ complete_tree(const struct buf *body)
 }
 
 int
-stack_put_answer(struct cli *cli, const struct parsed *p,
+stack_put_answer(struct cli *cli, const struct stack_options *o,
 		 const struct buf *body, const struct stack_answer *answer,
 		 void (*put)(struct cli *cli, const struct stack_change *c))
 {
-	const char *format = flag_str(p, "format");
+	const char *format = str_or(o->format, "");
 	json_t *tree;
 	int rc;
 
@@ -221,9 +221,8 @@ stack_put_answer(struct cli *cli, const struct parsed *p,
 	for (uint32_t i = 0; i < answer->changes.count; i++)
 		put(cli, &answer->changes.v[i]);
 	impacts_print(cli, cli->err, &answer->impacts);
-	for (uint32_t i = 0;
-	     i < answer->ties.count && stack_options(p)->lists_details &&
-	     stack_is_changed(answer);
+	for (uint32_t i = 0; i < answer->ties.count && o->lists_details &&
+			     stack_is_changed(answer);
 	     i++)
 		fprintf(cli->err, "%s\n",
 			cli_clean(&cli->arena, answer->ties.v[i]));

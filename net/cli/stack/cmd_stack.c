@@ -261,7 +261,8 @@ cmd_stack_rm(struct cli *cli, const struct parsed *p)
 		struct err e = { 0 };
 
 		if ((flag_given(p, "to-docker")
-			     ? docker_move_back(cli, p, p->args.v[i])
+			     ? docker_move_back(cli, p->args.v[i],
+						flag_str(p, "to-docker"))
 			     : remove_stack(cli, p->args.v[i], how, &e)) !=
 		    CLI_OK)
 			rc = CLI_FAILED;

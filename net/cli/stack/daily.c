@@ -98,15 +98,13 @@ stack_only_check(const char *value, struct err *e)
 }
 
 bool
-stack_is_chosen(const struct parsed *p, const struct stack *s, uint32_t i)
+stack_is_chosen(const struct stack_options *o, const struct stack *s,
+		uint32_t i)
 {
-	owned(arena_fini) struct arena a = { 0 };
-	const struct strings only = flag_fields(p, "only", &a);
-
-	for (uint32_t k = 0; k < only.count; k++)
-		if (stack_service_in(s, only.v[k]) == &s->services.v[i])
+	for (uint32_t k = 0; k < o->only.count; k++)
+		if (stack_service_in(s, o->only.v[k]) == &s->services.v[i])
 			return true;
-	return only.count == 0;
+	return o->only.count == 0;
 }
 
 /* ---- waiting for tasks to end ---------------------------------------- */
@@ -208,47 +206,60 @@ stack_await_end(struct cli *cli, const char *stack,
 
 /* ---- stop, start, restart -------------------------------------------- */
 
-struct outcome_of_verb {
-	const char *stack;
-	struct stack_answer answer;
+static const struct {
+	const char *name, *doing;
+} verbs[] = {
+	[VERB_STOP] = { "stop", "Stopping" },
+	[VERB_START] = { "start", "Starting" },
+	[VERB_RESTART] = { "restart", "Restarting" },
 };
 
-/* Sends the request, and prints its answer. doing is a word such as "Stopping".
- */
-static int
-ask(struct cli *cli, const struct parsed *p, const char *doing,
-    struct outcome_of_verb *ret, struct err *e)
+const char *
+stack_verb_name(enum stack_verb verb)
 {
-	const char *verb = strchr(p->command->path, ' ') + 1;
-	struct arena *a = &cli->arena;
-	owned(buf_fini) struct buf body = { 0 };
-	int r = check_names(&p->args, e) ?: stack_meant(cli, p, &ret->stack, e);
+	return verbs[verb].name;
+}
 
-	if (r == 0 && !flag_given(p, "stack"))
-		r = stack_check_folder(
-			cli, &(struct parsed){ .command = p->command }, e);
-	if (r == 0)
-		r = cli_ask(cli, "POST",
-			    cli_path(cli,
-				     arena_printf(a, "/stacks/%s/%s",
-						  cli_escape(cli, ret->stack),
-						  verb),
-				     "services", stack_join(&p->args, a), "t",
-				     stack_options(p)->stop_timeout, NULL),
-			    NULL, &body, e);
-	if (r == 0)
-		r = stack_read_answer(cli, &body, &ret->answer, e);
-	if (r < 0)
-		return r;
-	for (uint32_t i = 0; i < ret->answer.changes.count; i++)
-		if (ret->answer.changes.v[i].action != STACK_UNCHANGED)
-			fprintf(cli->out, "%s service %s\n", doing,
-				cli_clean(a, ret->answer.changes.v[i].name));
+static void
+put_answer(struct cli *cli, enum stack_verb verb,
+	   const struct stack_answer *answer)
+{
+	struct arena *a = &cli->arena;
+
+	for (uint32_t i = 0; i < answer->changes.count; i++)
+		if (answer->changes.v[i].action != STACK_UNCHANGED)
+			fprintf(cli->out, "%s service %s\n", verbs[verb].doing,
+				cli_clean(a, answer->changes.v[i].name));
 	(void)fflush(cli->out);
-	for (uint32_t i = 0; i < ret->answer.warnings.count; i++)
-		fprintf(cli->err, "%s\n",
-			cli_clean(a, ret->answer.warnings.v[i]));
-	return 0;
+	for (uint32_t i = 0; i < answer->warnings.count; i++)
+		fprintf(cli->err, "%s\n", cli_clean(a, answer->warnings.v[i]));
+}
+
+int
+stack_control(struct cli *cli, const struct stack_options *o,
+	      enum stack_verb verb, const struct strings *services)
+{
+	struct arena *a = &cli->arena;
+	const char *path = arena_printf(
+		a, "/stacks/%s/%s", cli_escape(cli, o->name), verbs[verb].name);
+	owned(buf_fini) struct buf body = { 0 };
+	struct stack_answer answer = { 0 };
+	struct strings ids = { 0 };
+	struct err e = { 0 };
+
+	path = cli_path(cli, path, "services", stack_join(services, a), "t",
+			o->stop_timeout, NULL);
+	if (cli_ask(cli, "POST", path, NULL, &body, &e) < 0 ||
+	    stack_read_answer(cli, &body, &answer, &e) < 0)
+		return cli_fail_err(cli, &e);
+	put_answer(cli, verb, &answer);
+	if (o->detaches)
+		return CLI_OK;
+	if (verb != VERB_STOP)
+		return stack_wait(cli, o, o->name, &answer, AFTER_START);
+	for (uint32_t i = 0; i < answer.changes.count; i++)
+		*array_push(&ids, a) = answer.changes.v[i].id;
+	return stack_await_end(cli, o->name, &ids, "stopped");
 }
 
 static bool
@@ -299,44 +310,40 @@ stack_stop_first(struct cli *cli, const char *stack)
 }
 
 static int
-cmd_stack_stop(struct cli *cli, const struct parsed *p)
+control(struct cli *cli, const struct parsed *p, enum stack_verb verb)
 {
-	struct outcome_of_verb o = { 0 };
-	struct strings ids = { 0 };
+	struct stack_options o = stack_options_of(p);
 	struct err e = { 0 };
+	int r = check_names(&p->args, &e) ?: stack_meant(cli, p, &o.name, &e);
 
-	if (ask(cli, p, "Stopping", &o, &e) < 0)
+	if (r == 0 && !flag_given(p, "stack"))
+		r = stack_check_folder(
+			cli, &(struct parsed){ .command = p->command }, &e);
+	if (r < 0)
 		return cli_fail_err(cli, &e);
-	for (uint32_t i = 0; i < o.answer.changes.count; i++)
-		*array_push(&ids, &cli->arena) = o.answer.changes.v[i].id;
-	return flag_bool(p, "detach")
-		       ? CLI_OK
-		       : stack_await_end(cli, o.stack, &ids, "stopped");
+	if (verb == VERB_STOP)
+		o.detaches = flag_bool(p, "detach");
+	else
+		stack_options_read_wait(&o, p);
+	return stack_control(cli, &o, verb, &p->args);
 }
 
 static int
-start(struct cli *cli, const struct parsed *p, const char *doing)
+cmd_stack_stop(struct cli *cli, const struct parsed *p)
 {
-	struct outcome_of_verb o = { 0 };
-	struct err e = { 0 };
-
-	if (ask(cli, p, doing, &o, &e) < 0)
-		return cli_fail_err(cli, &e);
-	return flag_bool(p, "detach")
-		       ? CLI_OK
-		       : stack_wait(cli, p, o.stack, &o.answer, AFTER_START);
+	return control(cli, p, VERB_STOP);
 }
 
 static int
 cmd_stack_start(struct cli *cli, const struct parsed *p)
 {
-	return start(cli, p, "Starting");
+	return control(cli, p, VERB_START);
 }
 
 static int
 cmd_stack_restart(struct cli *cli, const struct parsed *p)
 {
-	return start(cli, p, "Restarting");
+	return control(cli, p, VERB_RESTART);
 }
 
 static const struct flag start_flags[] = {

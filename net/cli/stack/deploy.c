@@ -28,7 +28,7 @@
 #define ATTEMPTS_MAX 10 /* while others keep changing the stack */
 
 struct submission {
-	bool dry_run;
+	const struct stack_options *options;
 	struct buf *answer;
 	struct arena arena;	   /* of all attempts */
 	struct stack_files *files; /* of the latest one */
@@ -37,16 +37,14 @@ struct submission {
 /* ---- the request ----------------------------------------------------- */
 
 static bool
-takes_login(struct cli *cli, const struct parsed *p, const struct stack *s,
-	    uint32_t i, bool dry_run)
+takes_login(struct cli *cli, const struct stack_options *o,
+	    const struct stack *s, uint32_t i, bool dry_run)
 {
 	const struct stack_service *it = &s->services.v[i];
 
-	if (flag_bool(p, "with-registry-auth") ||
-	    stack_options(p)->login == LOGIN_ALWAYS)
+	if (o->login == LOGIN_ALWAYS)
 		return true;
-	if (stack_options(p)->login == LOGIN_NEVER ||
-	    flag_given(p, "with-registry-auth") || !stack_is_chosen(p, s, i) ||
+	if (o->login == LOGIN_NEVER || !stack_is_chosen(o, s, i) ||
 	    !stack_needs_login(cli, it))
 		return false;
 	if (!dry_run)
@@ -59,7 +57,7 @@ takes_login(struct cli *cli, const struct parsed *p, const struct stack *s,
 
 /* Adds the user's login for the registry of each image. */
 static void
-add_logins(struct cli *cli, const struct parsed *p, struct stack *s,
+add_logins(struct cli *cli, const struct stack_options *o, struct stack *s,
 	   bool dry_run, struct arena *a)
 {
 	for (uint32_t i = 0; i < s->services.count; i++) {
@@ -67,20 +65,11 @@ add_logins(struct cli *cli, const struct parsed *p, struct stack *s,
 		struct image_ref ref;
 		struct err ignored;
 
-		if (takes_login(cli, p, s, i, dry_run) &&
+		if (takes_login(cli, o, s, i, dry_run) &&
 		    image_ref_parse(spec_image(&it->spec), a, &ref, &ignored) ==
 			    0)
 			it->registry_auth = credentials_for(ref.domain, a);
 	}
-}
-
-/* Returns NULL unless the flag is given. */
-static const char *
-snapshot_asked(const struct parsed *p)
-{
-	if (!flag_given(p, "snapshot"))
-		return NULL;
-	return flag_bool(p, "snapshot") ? "true" : "false";
 }
 
 static int
@@ -97,67 +86,63 @@ expiry_check(const char *value, struct err *e)
 
 /* The label knows no days. */
 static const char *
-expiry_asked(const struct parsed *p, struct arena *a)
+expiry_asked(const char *text, struct arena *a)
 {
-	const char *text = flag_str(p, "expires");
 	int64_t ns;
 
-	if (str_ends(text, "d") && time_flag_span(text, &ns))
+	if (text != NULL && str_ends(text, "d") && time_flag_span(text, &ns))
 		return arena_printf(a, "%lldh",
 				    (long long)(ns / NS_PER_S / 3600));
 	return str_or(text, NULL);
 }
 
 static int
-check_data_flags(struct cli *cli, const struct parsed *p, struct err *e)
+check_data_flags(struct cli *cli, const struct stack_options *o, struct err *e)
 {
-	if (flag_given(p, "data-from") && str_empty(flag_str(p, "data-from")))
+	if (o->data_from != NULL && str_empty(o->data_from))
 		return err_set(e, -EINVAL,
 			       "--data-from needs the name of a stack");
-	if (flag_given(p, "only") &&
+	if (o->only.count > 0 &&
 	    release_check_flag(cli, "--only", RELEASE_0_4, e) < 0)
 		return -EINVAL;
-	if (flag_given(p, "expires"))
+	if (o->expires != NULL)
 		return release_check_flag(cli, "--expires", RELEASE_0_5, e);
-	if (flag_given(p, "data-from"))
+	if (o->data_from != NULL)
 		return release_check_flag(cli, "--data-from", RELEASE_0_4, e);
-	return flag_bool(p, "snapshot")
+	return str_eq(o->snapshot, "true")
 		       ? release_check_flag(cli, "--snapshot", RELEASE_0_4, e)
 		       : 0;
 }
 
 static int
-send_stack(struct cli *cli, const struct parsed *p, const struct stack_files *f,
-	   bool dry_run, struct buf *ret_body, struct err *e)
+send_stack(struct cli *cli, const struct stack_files *f, bool dry_run,
+	   struct buf *ret_body, struct err *e)
 {
 	const struct stack *s = &f->stack;
 	const char *path = arena_printf(&cli->arena, "/stacks/%s/deploy",
 					cli_escape(cli, s->name));
-	const struct strings only = flag_fields(p, "only", &cli->arena);
+	const struct stack_options *o = f->options;
 	struct buf body = { 0 };
 	int r = release_check(cli, &stack_type, s, e)
-			?: check_data_flags(cli, p, e);
+			?: check_data_flags(cli, o, e);
 
 	if (r == 0 &&
 	    protect_level_of(&s->services.v[0].spec.labels) >= PROTECT_ON)
 		r = release_check_flag(cli, PROTECT_KEY, RELEASE_0_5, e);
 	if (r < 0)
 		return r;
-	path = cli_path(cli, path, "strict",
-			stack_options(p)->is_strict ? "true" : NULL, "start",
-			stack_options(p)->start, "t",
-			stack_options(p)->stop_timeout, "dry-run",
+	path = cli_path(cli, path, "strict", o->is_strict ? "true" : NULL,
+			"start", o->start, "t", o->stop_timeout, "dry-run",
 			dry_run ? "true" : NULL, "prune",
-			flag_bool(p, "prune") ? "true" : NULL, "message",
-			dry_run ? NULL : stack_message(p, f, &cli->arena),
-			"snapshot", snapshot_asked(p), "data-from",
-			str_or(flag_str(p, "data-from"), NULL), "from-docker",
-			flag_given(p, "from-docker") ? "true" : NULL, "only",
-			stack_join(&only, &cli->arena), "expires",
-			expiry_asked(p, &cli->arena), NULL);
+			o->prunes ? "true" : NULL, "message",
+			dry_run ? NULL : stack_message(f, &cli->arena),
+			"snapshot", o->snapshot, "data-from", o->data_from,
+			"from-docker", o->from_docker != NULL ? "true" : NULL,
+			"only", stack_join(&o->only, &cli->arena), "expires",
+			expiry_asked(o->expires, &cli->arena), NULL);
 	if (f->base.set && !dry_run)
 		path = follow_allow_queue(
-			cli, p,
+			cli, o->timeout_ns,
 			cli_path(cli, path, "base",
 				 arena_printf(&cli->arena, "%llu",
 					      (unsigned long long)f->base.v),
@@ -186,21 +171,21 @@ locate(const struct doc *d, const char *stack, const struct buf *body,
 }
 
 int
-stack_send(struct cli *cli, const struct parsed *p, struct stack_files *f,
-	   bool dry_run, struct buf *ret_body, struct err *e)
+stack_send(struct cli *cli, struct stack_files *f, bool dry_run,
+	   struct buf *ret_body, struct err *e)
 {
 	owned(arena_wipe) struct arena a = { 0 };
 	int r;
 
-	add_logins(cli, p, &f->stack, dry_run, &a);
+	add_logins(cli, f->options, &f->stack, dry_run, &a);
 	/* Scripts for "stack deploy" count the entries of the history. */
 	for (uint32_t i = 0; i < f->stack.services.count; i++)
 		f->stack.services.v[i].rolls_back &=
-			stack_options(p)->rolls_back ||
+			f->options->rolls_back ||
 			behavior_has(&f->stack.services.v[i].spec.labels,
 				     BEHAVIOR_ROLLS_BACK_FOR_ANY_COMMAND);
 	buf_clear(ret_body);
-	r = send_stack(cli, p, f, dry_run, ret_body, e);
+	r = send_stack(cli, f, dry_run, ret_body, e);
 	if (r < 0)
 		locate(f->doc, f->stack.name, ret_body, e);
 	return r;
@@ -222,25 +207,25 @@ check_alone(struct cli *cli, const struct stack_files *f, struct err *e)
 
 /* A build takes long, so mistakes in the files are found before it. */
 int
-stack_prepare_images(struct cli *cli, const struct parsed *p, bool builds,
-		     struct stack_files *f, struct arena *a, struct err *e)
+stack_prepare_images(struct cli *cli, bool builds, struct stack_files *f,
+		     struct arena *a, struct err *e)
 {
 	int r = stack_check_deployed(f, e);
 
 	if (r == 0)
-		r = stack_check_same_project(cli, p, f, e);
-	if (r == 0 && !stack_options(p)->has_name_flag)
-		r = stack_check_service_name(cli, p, f, e);
+		r = stack_check_same_project(cli, f, e);
+	if (r == 0 && !f->options->has_name_flag)
+		r = stack_check_service_name(cli, f, e);
 	if (r == 0)
-		r = docker_check_coexistence(cli, p, f, a, e);
+		r = docker_check_coexistence(cli, f, a, e);
 	if (r == 0)
 		r = encrypted_check_hosts(cli, &f->stack, e);
-	if (r == 0 && builds && flag_bool(p, "build"))
+	if (r == 0 && builds && f->options->builds)
 		r = check_alone(cli, f, e);
 	if (r == 0 && builds)
-		r = stack_build(cli, p, f, a, e);
+		r = stack_build(cli, f, a, e);
 	if (r == 0)
-		stack_pin_images(cli, flag_str(p, "resolve-image"), f, a);
+		stack_pin_images(cli, f->options->resolve_image, f, a);
 	return r;
 }
 
@@ -284,55 +269,52 @@ reuse_builds(const struct stack_files *earlier, struct stack_files *f,
 
 /* earlier is the last attempt, whose base was outdated; or NULL. */
 static int
-attempt(struct cli *cli, const struct parsed *p, struct submission *s,
+attempt(struct cli *cli, struct submission *s,
 	const struct stack_files *earlier, struct err *e)
 {
+	const struct stack_options *o = s->options;
 	struct stack_files *f = arena_alloc(&s->arena, sizeof(*f));
-	const bool builds_missing = stack_options(p)->builds_missing &&
-				    !stack_options(p)->never_builds &&
-				    !flag_given(p, "archive");
-	bool builds = !s->dry_run && (flag_bool(p, "build") ||
-				      stack_options(p)->builds_missing);
-	int r = stack_read(cli, p, &s->arena, f, e)
+	const bool builds_missing =
+		o->builds_missing && !o->never_builds && o->archive == NULL;
+	bool builds = !o->dry_run && (o->builds || o->builds_missing);
+	int r = stack_read(cli, o, &s->arena, f, e)
 			?: stack_check_name(f->stack.name, e);
 
 	s->files = f;
-	if (r == 0 && earlier == NULL && !s->dry_run &&
-	    stack_options(p)->confirms_ports)
-		r = exposure_confirm(cli, p, &f->stack, e);
-	if (r == 0 && earlier != NULL && flag_bool(p, "build"))
+	if (r == 0 && earlier == NULL && !o->dry_run && o->confirms_ports)
+		r = exposure_confirm(cli, o->only, &f->stack, e);
+	if (r == 0 && earlier != NULL && o->builds)
 		builds = !reuse_builds(earlier, f, &s->arena);
-	r = r ?: stack_prepare_images(cli, p, builds, f, &s->arena, e);
-	if (r == 0 && s->dry_run && builds_missing)
+	r = r ?: stack_prepare_images(cli, builds, f, &s->arena, e);
+	if (r == 0 && o->dry_run && builds_missing)
 		pretend_builds(cli, f);
-	return r ?: stack_send(cli, p, f, s->dry_run, s->answer, e);
+	return r ?: stack_send(cli, f, o->dry_run, s->answer, e);
 }
 
 /* Sends the stack that the compose files describe. *ret_name and the answer are
  * in the cli's arena. */
 static int
-deploy(struct cli *cli, const struct parsed *p, bool dry_run,
-       const char **ret_name, struct buf *ret_body, struct err *e)
+deploy(struct cli *cli, const struct stack_options *o, const char **ret_name,
+       struct buf *ret_body, struct err *e)
 {
-	struct submission s = { dry_run, .answer = ret_body };
-	struct stack_options options = *stack_options(p);
+	struct stack_options options = *o;
+	struct submission s = { o, .answer = ret_body };
 	struct stack_input input = { 0 };
-	struct parsed q = *p;
 	int r;
 
 	options.input = &input;
-	if (stack_options(p)->input == NULL)
-		q.options = &options;
-	r = attempt(cli, &q, &s, NULL, e);
+	if (o->input == NULL) /* the callbacks of a verb need its own options */
+		s.options = &options;
+	r = attempt(cli, &s, NULL, e);
 	for (int i = 1; r == -ESTALE && i < ATTEMPTS_MAX; i++) {
 		fputs("The stack was changed by someone else in the meantime, "
 		      "so its files and variables are being read again.\n",
 		      cli->err);
-		r = attempt(cli, &q, &s, s.files, e);
+		r = attempt(cli, &s, s.files, e);
 	}
 	if (r == 0)
 		stack_warn_of_images(cli, s.files);
-	if (r == 0 && !dry_run && flag_bool(p, "detach"))
+	if (r == 0 && !o->dry_run && o->detaches)
 		for (uint32_t i = 0; i < s.files->stack.services.count; i++)
 			warnings_print_of_image(
 				cli, &s.files->stack.services.v[i].spec);
@@ -342,10 +324,11 @@ deploy(struct cli *cli, const struct parsed *p, bool dry_run,
 	return r;
 }
 
-/* ---- commands -------------------------------------------------------- */
+/* ---- the result ------------------------------------------------------ */
 
 int
-stack_put_diff(struct cli *cli, const struct parsed *p, const struct buf *body)
+stack_put_diff(struct cli *cli, const struct stack_options *o,
+	       const struct buf *body)
 {
 	struct stack_answer answer = { 0 };
 	struct err e;
@@ -353,43 +336,24 @@ stack_put_diff(struct cli *cli, const struct parsed *p, const struct buf *body)
 
 	if (stack_read_answer(cli, body, &answer, &e) < 0)
 		return cli_fail_err(cli, &e);
-	rc = stack_put_answer(cli, p, body, &answer, stack_put_difference);
-	if (!stack_is_changed(&answer) && !flag_given(p, "format"))
+	rc = stack_put_answer(cli, o, body, &answer, stack_put_difference);
+	if (!stack_is_changed(&answer) && o->format == NULL)
 		fputs("No changes.\n", cli->err);
 	return rc == CLI_OK && stack_is_changed(&answer) ? CLI_DIFFERS : rc;
 }
 
-static int
-cmd_stack_diff(struct cli *cli, const struct parsed *p)
-{
-	owned(buf_fini) struct buf body = { 0 };
-	const char *name;
-	struct err e = { 0 };
-	const int rc = format_check(cli, flag_str(p, "format"));
-
-	if (rc != CLI_OK)
-		return rc;
-	if (flag_given(p, "archive") && flag_given(p, "from-docker"))
-		return cli_fail(cli, NEEDS_FOLDER, "--from-docker");
-	if (flag_given(p, "from-docker"))
-		return docker_take_over(cli, p, true);
-	return deploy(cli, p, true, &name, &body, &e) < 0
-		       ? cli_fail_err(cli, &e)
-		       : stack_put_diff(cli, p, &body);
-}
-
 /* The tasks of the new version wait for these copies. */
 static int
-await_copies(struct cli *cli, const struct parsed *p, const char *name,
+await_copies(struct cli *cli, const struct stack_options *o, const char *name,
 	     const struct stack_answer *answer)
 {
-	struct copy_wait w = { answer->point,
-			       "the deployment was rolled back, because its "
-			       "restore point failed",
-			       arena_printf(&cli->arena, "swarm stack ps %s",
-					    name),
-			       flag_bool(p, "quiet") || flag_given(p, "format"),
-			       flag_ns(p, "timeout") };
+	struct copy_wait w = {
+		answer->point,
+		"the deployment was rolled back, because its "
+		"restore point failed",
+		arena_printf(&cli->arena, "swarm stack ps %s", name),
+		o->is_quiet || o->format != NULL, o->timeout_ns
+	};
 	struct point made = { 0 };
 	struct fill filled = { 0 };
 	const int rc =
@@ -404,7 +368,7 @@ await_copies(struct cli *cli, const struct parsed *p, const char *name,
 		fprintf(cli->out, "Created restore point %s\n",
 			point_name(&made, &cli->arena));
 	w.id = answer->fill;
-	w.failed = flag_given(p, "data-from")
+	w.failed = o->data_from != NULL
 			   ? "the data could not be copied to the preview"
 			   : "the deployment was rolled back, because its data "
 			     "could not be copied";
@@ -414,7 +378,7 @@ await_copies(struct cli *cli, const struct parsed *p, const char *name,
 }
 
 int
-stack_follow(struct cli *cli, const struct parsed *p, const char *name,
+stack_follow(struct cli *cli, const struct stack_options *o, const char *name,
 	     struct buf *body)
 {
 	struct stack_answer answer = { 0 };
@@ -425,54 +389,51 @@ stack_follow(struct cli *cli, const struct parsed *p, const char *name,
 		return rc;
 	if (stack_read_answer(cli, body, &answer, &e) < 0)
 		return cli_fail_err(cli, &e);
-	rc = stack_put_answer(cli, p, body, &answer, stack_put_done);
+	rc = stack_put_answer(cli, o, body, &answer, stack_put_done);
 	(void)fflush(cli->out);
-	if (rc != CLI_OK || flag_bool(p, "detach"))
+	if (rc != CLI_OK || o->detaches)
 		return rc;
-	return await_copies(cli, p, name, &answer)
-		       ?: stack_wait(cli, p, name, &answer, AFTER_DEPLOYMENT);
+	return await_copies(cli, o, name, &answer)
+		       ?: stack_wait(cli, o, name, &answer, AFTER_DEPLOYMENT);
 }
 
-static int
-cmd_stack_deploy(struct cli *cli, const struct parsed *p)
+int
+stack_deploy(struct cli *cli, const struct stack_options *o)
 {
 	owned(buf_fini) struct buf body = { 0 };
 	const char *name;
 	struct err e = { 0 };
-	int rc = format_check(cli, flag_str(p, "format"));
+	int rc = format_check(cli, str_or(o->format, ""));
 
 	if (rc != CLI_OK)
 		return rc;
-	if (flag_bool(p, "dry-run") && flag_bool(p, "build"))
+	if (o->dry_run && o->builds)
 		return cli_fail(
 			cli,
 			"--dry-run does not load images, so it cannot show "
 			"what --build would change: omit one of them");
-	if (flag_given(p, "archive") &&
-	    (flag_bool(p, "build") || flag_given(p, "from-docker")))
+	if (o->archive != NULL && (o->builds || o->from_docker != NULL))
 		return cli_fail(cli, NEEDS_FOLDER,
-				flag_bool(p, "build") ? "--build"
-						      : "--from-docker");
-	if (flag_bool(p, "dry-run"))
-		return cmd_stack_diff(cli, p);
-	if (flag_given(p, "from-docker"))
-		return docker_take_over(cli, p, false);
-	if (deploy(cli, p, false, &name, &body, &e) < 0)
+				o->builds ? "--build" : "--from-docker");
+	if (o->from_docker != NULL)
+		return docker_take_over(cli, o);
+	if (deploy(cli, o, &name, &body, &e) < 0)
 		return cli_fail_err(cli, &e);
-	rc = stack_follow(cli, p, name, &body);
-	return rc == CLI_OK && stack_options(p)->has_summary
-		       ? project_conclude(cli, p, name)
-		       : rc;
+	if (o->dry_run)
+		return stack_put_diff(cli, o, &body);
+	rc = stack_follow(cli, o, name, &body);
+	return rc == CLI_OK && o->has_summary ? project_conclude(cli, o, name)
+					      : rc;
 }
 
-static int
-cmd_stack_config(struct cli *cli, const struct parsed *p)
+int
+stack_config(struct cli *cli, const struct stack_options *o)
 {
 	struct buf out = { 0 };
 	struct stack_files f;
 	struct err e = { 0 };
 
-	if (stack_read(cli, p, &cli->arena, &f, &e) < 0 ||
+	if (stack_read(cli, o, &cli->arena, &f, &e) < 0 ||
 	    check_alone(cli, &f, &e) < 0)
 		return cli_fail_err(cli, &e);
 	compose_detach(&f.in, f.doc, &cli->arena);
@@ -480,6 +441,67 @@ cmd_stack_config(struct cli *cli, const struct parsed *p)
 	cli_put(cli->out, buf_cstr(&out));
 	buf_fini(&out);
 	return CLI_OK;
+}
+
+/* ---- commands -------------------------------------------------------- */
+
+static struct stack_options
+read_file_flags(struct cli *cli, const struct parsed *p)
+{
+	struct stack_options o = stack_options_of(p);
+
+	o.name = p->args.count > 0 ? p->args.v[0] : NULL;
+	stack_options_read_files(&o, p, "compose-file", &cli->arena);
+	return o;
+}
+
+static struct stack_options
+read_change_flags(struct cli *cli, const struct parsed *p)
+{
+	struct stack_options o = read_file_flags(cli, p);
+
+	stack_options_read_images(&o, p);
+	o.format = flag_text(p, "format");
+	o.data_from = flag_text(p, "data-from");
+	o.expires = flag_text(p, "expires");
+	o.from_docker = flag_text(p, "from-docker");
+	o.ignores_docker = flag_bool(p, "ignore-docker");
+	o.on = flag_text(p, "on");
+	o.only = flag_fields(p, "only", &cli->arena);
+	o.prunes = flag_bool(p, "prune");
+	if (flag_given(p, "snapshot"))
+		o.snapshot = flag_bool(p, "snapshot") ? "true" : "false";
+	return o;
+}
+
+static int
+cmd_stack_config(struct cli *cli, const struct parsed *p)
+{
+	struct stack_options o = read_file_flags(cli, p);
+
+	o.is_offline = true;
+	o.skips_interpolation = flag_bool(p, "skip-interpolation");
+	return stack_config(cli, &o);
+}
+
+static int
+cmd_stack_deploy(struct cli *cli, const struct parsed *p)
+{
+	struct stack_options o = read_change_flags(cli, p);
+
+	stack_options_read_build(&o, p);
+	stack_options_read_wait(&o, p);
+	o.dry_run = flag_bool(p, "dry-run");
+	return stack_deploy(cli, &o);
+}
+
+static int
+cmd_stack_diff(struct cli *cli, const struct parsed *p)
+{
+	struct stack_options o = read_change_flags(cli, p);
+
+	o.dry_run = true;
+	return stack_deploy(cli, &o);
 }
 
 /* clang-format off */

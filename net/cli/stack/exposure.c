@@ -164,10 +164,9 @@ may_need_consent(const struct service_spec *spec)
 }
 
 int
-exposure_confirm(struct cli *cli, const struct parsed *p, const struct stack *s,
+exposure_confirm(struct cli *cli, struct strings only, const struct stack *s,
 		 struct err *e)
 {
-	const struct strings only = flag_fields(p, "only", &cli->arena);
 	owned(buf_fini) struct buf text = { 0 };
 
 	for (uint32_t i = 0; i < s->services.count; i++) {

@@ -12,7 +12,7 @@
 /* Asks before a service first publishes a port other than 80 and 443 that has
  * neither an address nor x-allow. Fails with -ECANCELED if the user declines,
  * or has no terminal. */
-int exposure_confirm(struct cli *cli, const struct parsed *p,
+int exposure_confirm(struct cli *cli, struct strings only,
 		     const struct stack *s, struct err *e);
 /* Prints the lines of the summary; titles are title_width columns wide. */
 void exposure_print(struct cli *cli, const char *stack, int title_width);

@@ -78,14 +78,12 @@ follow_ask_newest(struct cli *cli, const char *stack)
 }
 
 const char *
-follow_allow_queue(struct cli *cli, const struct parsed *p, const char *path)
+follow_allow_queue(struct cli *cli, int64_t timeout_ns, const char *path)
 {
-	const int64_t ns = flag_exists(p, "timeout", FLAG_DURATION)
-				   ? flag_ns(p, "timeout")
-				   : 0;
-
 	return cli_path(cli, path, "queue", "true", "queue-timeout",
-			ns > 0 ? number_text(cli, (uint64_t)ns) : NULL, NULL);
+			timeout_ns > 0 ? number_text(cli, (uint64_t)timeout_ns)
+				       : NULL,
+			NULL);
 }
 
 /* The leader answers when there is news. */

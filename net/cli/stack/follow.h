@@ -11,7 +11,7 @@
  * either. */
 struct opt_u64 follow_ask_newest(struct cli *cli, const char *stack);
 /* Returns path with the parameters that let the leader queue the request. */
-const char *follow_allow_queue(struct cli *cli, const struct parsed *p,
+const char *follow_allow_queue(struct cli *cli, int64_t timeout_ns,
 			       const char *path);
 
 /* If body is the answer to a request that is pending, waits until the leader

@@ -45,12 +45,11 @@ ask_git(const char *dir, struct arena *a)
 }
 
 const char *
-stack_message(const struct parsed *p, const struct stack_files *f,
-	      struct arena *a)
+stack_message(const struct stack_files *f, struct arena *a)
 {
-	if (flag_given(p, "message"))
-		return flag_str(p, "message");
-	if (flag_given(p, "archive"))
+	if (f->options->message != NULL)
+		return f->options->message;
+	if (f->options->archive != NULL)
 		return f->archive.commit;
 	if (f->in.file_count == 0 || str_eq(f->in.files[0], "-"))
 		return NULL;

@@ -309,12 +309,12 @@ is_file_name(const char *s)
 	return str_ends(s, ".yml") || str_ends(s, ".yaml");
 }
 
-/* Returns the profiles of --profile, or else those of COMPOSE_PROFILES. */
+/* Returns the profiles that are given, or else those of COMPOSE_PROFILES. */
 static struct strings
-choose_profiles(const struct parsed *p, struct arena *a)
+choose_profiles(const struct stack_options *o, struct arena *a)
 {
 	const char *text = getenv("COMPOSE_PROFILES");
-	struct strings ret = *flag_list(p, "profile");
+	struct strings ret = o->profiles;
 	struct err ignored;
 
 	if (ret.count == 0 && !str_empty(text))
@@ -362,57 +362,49 @@ passes_its_mode(struct loading *l, const char *stack, struct arena *a)
 }
 
 static void
-read_level_flags(const struct parsed *p, struct arena *a,
-		 struct compose_input *in)
+choose_level(const struct stack_options *o, struct arena *a,
+	     struct compose_input *in)
 {
-	const char *source = flag_exists(p, "data-from", FLAG_STRING)
-				     ? flag_str(p, "data-from")
-				     : "";
+	const char *source = str_or(o->data_from, "");
 	struct loading *l = in->ctx;
 
 	l->source =
 		str_or(arena_strndup(a, source, strcspn(source, "@")), NULL);
-	in->default_mode = stack_options(p)->default_mode;
+	in->default_mode = o->default_mode;
 	if (in->default_mode == 0 && l->source != NULL &&
 	    passes_its_mode(l, l->source, a))
 		in->default_mode = MEANING_COMPOSE;
-	in->level = stack_options(p)->protects_new_stack || l->source != NULL
-			    ? ask_level
-			    : NULL;
+	in->level =
+		o->protects_new_stack || l->source != NULL ? ask_level : NULL;
 }
 
 static int
-read_flags(const struct parsed *p, struct arena *a, struct compose_input *in,
-	   struct strings *notices, struct err *e)
+fill_input(const struct stack_options *o, struct arena *a,
+	   struct compose_input *in, struct strings *notices, struct err *e)
 {
-	const struct strings *env_files = flag_list(p, "env-file");
-	const struct strings files = flag_fields(p, "compose-file", a);
-
-	in->files = files.v;
-	in->file_count = files.count;
-	in->env_files = env_files->v;
-	in->env_file_count = env_files->count;
-	in->profiles = choose_profiles(p, a);
-	if (flag_exists(p, "keep-variable", FLAG_LIST))
-		in->kept_names = *flag_list(p, "keep-variable");
-	in->project_folder = stack_options(p)->folder;
-	in->knows_profiles = stack_options(p)->knows_profiles;
-	in->named = stack_options(p)->named;
-	in->stack = p->args.count > 0 ? p->args.v[0] : NULL;
-	in->keep_variables = str_eq(p->command->path, "stack config") &&
-			     flag_bool(p, "skip-interpolation");
-	if (!str_eq(p->command->path, "stack config")) {
+	in->files = o->files.v;
+	in->file_count = o->files.count;
+	in->env_files = o->env_files.v;
+	in->env_file_count = o->env_files.count;
+	in->profiles = choose_profiles(o, a);
+	in->kept_names = o->kept_variables;
+	in->project_folder = o->folder;
+	in->knows_profiles = o->knows_profiles;
+	in->named = o->named;
+	in->stack = o->name;
+	in->keep_variables = o->skips_interpolation;
+	if (!o->is_offline) {
 		in->site = look_at_site;
 		in->variables = ask_variables;
 		((struct loading *)in->ctx)->is_from_docker =
-			flag_given(p, "from-docker");
+			o->from_docker != NULL;
 	}
-	in->declared_jobs_only = stack_options(p)->declared_jobs_only;
-	in->may_reuse_shell = stack_options(p)->may_reuse_shell;
-	read_level_flags(p, a, in);
+	in->declared_jobs_only = o->declared_jobs_only;
+	in->may_reuse_shell = o->may_reuse_shell;
+	choose_level(o, a, in);
 	if (in->stack != NULL && stack_check_name(in->stack, e) < 0)
 		return -EINVAL;
-	if (files.count > 0)
+	if (o->files.count > 0)
 		return 0;
 	if (in->stack != NULL && is_file_name(in->stack))
 		return err_set(e, -EINVAL,
@@ -421,19 +413,10 @@ read_flags(const struct parsed *p, struct arena *a, struct compose_input *in,
 	return compose_find(in, a, notices, e);
 }
 
-/* Only the commands in deploy.c have --archive. */
-static bool
-has_archive(const struct parsed *p)
-{
-	return flag_exists(p, "archive", FLAG_STRING) &&
-	       flag_given(p, "archive");
-}
-
 static int
-choose_files(struct cli *cli, const struct parsed *p, struct stack_files *f,
-	     struct err *e)
+choose_files(struct cli *cli, struct stack_files *f, struct err *e)
 {
-	const struct strings *files = flag_list(p, "compose-file");
+	const struct strings *files = &f->options->files;
 	struct loading *l = f->in.ctx;
 
 	l->files = f;
@@ -441,7 +424,7 @@ choose_files(struct cli *cli, const struct parsed *p, struct stack_files *f,
 		l->input = f->options->input;
 		l->input_arena = &cli->arena;
 	}
-	if (!has_archive(p))
+	if (f->options->archive == NULL)
 		return cli->connect == NULL || strings_has(files, "-")
 			       ? 0
 			       : err_set(e, -EINVAL,
@@ -449,9 +432,9 @@ choose_files(struct cli *cli, const struct parsed *p, struct stack_files *f,
 					 "your files: send the project, as in "
 					 "\"git archive HEAD | ssh ... %s "
 					 "--archive - %sSTACK\"",
-					 p->command->path,
-					 stack_options(p)->has_name_flag ? "-p "
-									 : "");
+					 f->options->command,
+					 f->options->has_name_flag ? "-p "
+								   : "");
 	if (strings_has(files, "-"))
 		return err_set(e, -EINVAL,
 			       "with --archive, -c refers to files inside the "
@@ -461,7 +444,7 @@ choose_files(struct cli *cli, const struct parsed *p, struct stack_files *f,
 	f->archive = l->input->archive;
 	if (f->archive.tree != NULL)
 		return 0;
-	if (files_read_archive(cli, flag_str(p, "archive"), &f->archive, e) < 0)
+	if (files_read_archive(cli, f->options->archive, &f->archive, e) < 0)
 		return -EINVAL;
 	if (files->count == 0)
 		files_unwrap(f->archive.tree);
@@ -471,22 +454,15 @@ choose_files(struct cli *cli, const struct parsed *p, struct stack_files *f,
 
 /* An archive has no folder whose name the stack could take. */
 static int
-check_named(const struct parsed *p, const struct stack_files *f, struct err *e)
+check_named(const struct stack_files *f, struct err *e)
 {
-	if (f->archive.tree == NULL || p->args.count > 0 ||
+	if (f->archive.tree == NULL || f->options->name != NULL ||
 	    !str_eq(f->in.project->name, &FILES_FOLDER[1]))
 		return 0;
 	return err_set(e, -EINVAL,
 		       "the archive does not specify a stack name: pass it %s",
-		       stack_options(p)->has_name_flag
-			       ? "by -p"
-			       : "as the last argument");
-}
-
-static bool
-deploys(const struct parsed *p)
-{
-	return flag_exists(p, "dry-run", FLAG_BOOL) && !flag_bool(p, "dry-run");
+		       f->options->has_name_flag ? "by -p"
+						 : "as the last argument");
 }
 
 static int
@@ -537,39 +513,39 @@ warn_of_shared_variables(const struct compose_input *in, struct arena *a,
 }
 
 int
-stack_read(struct cli *cli, const struct parsed *p, struct arena *a,
+stack_read(struct cli *cli, const struct stack_options *o, struct arena *a,
 	   struct stack_files *ret, struct err *e)
 {
 	struct compose_input *in = &ret->in;
 	struct strings notices = { 0 };
+	const bool deploys = !o->dry_run && !o->is_offline;
 	const char *meaning;
 	int r;
 
-	*ret = (struct stack_files){ stack_options(p),
-				     .in = new_input(cli, a) };
+	*ret = (struct stack_files){ o, .in = new_input(cli, a) };
 	((struct loading *)in->ctx)->wants_base =
-		deploys(p) && !flag_given(p, "from-docker");
-	r = choose_files(cli, p, ret, e) ?: read_flags(p, a, in, &notices, e);
+		deploys && o->from_docker == NULL;
+	r = choose_files(cli, ret, e) ?: fill_input(o, a, in, &notices, e);
 	if (r == 0)
 		r = compose_load(in, a, &ret->doc, &notices, e)
-			    ?: check_named(p, ret, e);
-	if (r == 0 && flag_bool(p, "routes-from-labels"))
+			    ?: check_named(ret, e);
+	if (r == 0 && o->routes_from_labels)
 		r = compose_routes_from_labels(ret->doc, a, &notices, e);
 	if (r == 0)
 		r = convert(ret, a, &notices, e);
 	if (r == 0)
 		warn_of_shared_variables(in, a, &notices);
-	if (ret->archive.tree == NULL && deploys(p))
+	if (ret->archive.tree == NULL && deploys)
 		ret->stack.origin = in->project->origin;
 	ret->base = base_of(in->ctx, ret->stack.name);
 	meaning = meaning_notice(&in->project->reading, a);
 	if (meaning != NULL)
 		strings_add(&notices, a, meaning);
-	if (r < 0 || !ret->options->only_loads)
+	if (r < 0 || !o->only_loads)
 		put_notices(cli, &notices, a);
-	for (uint32_t i = 0; r == 0 && i < ret->large.count && deploys(p); i++)
+	for (uint32_t i = 0; r == 0 && i < ret->large.count && deploys; i++)
 		r = large_send(cli, &ret->large.v[i], e);
-	if (ret->options->input == NULL)
+	if (o->input == NULL)
 		tar_tree_free(ret->archive.tree);
 	ret->archive.tree = NULL;
 	((struct loading *)in->ctx)->files = NULL;
@@ -583,8 +559,8 @@ stack_check_deployed(const struct stack_files *f, struct err *e)
 }
 
 int
-stack_check_service_name(struct cli *cli, const struct parsed *p,
-			 const struct stack_files *f, struct err *e)
+stack_check_service_name(struct cli *cli, const struct stack_files *f,
+			 struct err *e)
 {
 	struct arena *a = &cli->arena;
 	const char *name = f->stack.name;
@@ -598,8 +574,8 @@ stack_check_service_name(struct cli *cli, const struct parsed *p,
 		is_service |= str_eq(f->stack.services.v[i].spec.name, twice);
 	in.stack = NULL;
 	in.project = &own;
-	if (!is_service || p->args.count == 0 || has_archive(p) ||
-	    f->in.project->deployed.count > 0 ||
+	if (!is_service || f->options->name == NULL ||
+	    f->options->archive != NULL || f->in.project->deployed.count > 0 ||
 	    compose_name(&in, a, &ignored) < 0 || str_empty(own.name) ||
 	    !deployed_service((const struct service_list[]){ ask_services(
 				      in.ctx, own.name, a) },
@@ -672,16 +648,16 @@ shares_a_service(const struct compose_project *own, const struct doc *all,
 }
 
 int
-stack_check_same_project(struct cli *cli, const struct parsed *p,
-			 const struct stack_files *f, struct err *e)
+stack_check_same_project(struct cli *cli, const struct stack_files *f,
+			 struct err *e)
 {
 	const struct compose_project *own = f->in.project;
 	const struct doc *all = doc_get(f->doc, "services");
-	const char *path = p->command->path, *doubt;
+	const char *path = f->options->command, *doubt;
 
 	/* For Compose, the other services of this directory are orphans. */
-	if (own->deployed.count == 0 || p->args.count > 0 ||
-	    (stack_options(p)->allows_orphans && is_from_here(own)))
+	if (own->deployed.count == 0 || f->options->name != NULL ||
+	    (f->options->allows_orphans && is_from_here(own)))
 		return 0;
 	if (!shares_a_service(own, all, &cli->arena))
 		doubt = "has none of these services or container names";
@@ -732,7 +708,8 @@ int
 stack_check_folder(struct cli *cli, const struct parsed *p, struct err *e)
 {
 	struct arena *a = &cli->arena;
-	struct stack_files f = { .in = new_input(cli, a) };
+	const struct stack_options o = stack_options_of(p);
+	struct stack_files f = { &o, .in = new_input(cli, a) };
 	struct strings notices = { 0 };
 	struct err ignored;
 
@@ -742,7 +719,7 @@ stack_check_folder(struct cli *cli, const struct parsed *p, struct err *e)
 	    compose_find(&f.in, a, &notices, &ignored) < 0 ||
 	    compose_load(&f.in, a, &f.doc, &notices, &ignored) < 0)
 		return 0;
-	return stack_check_same_project(cli, p, &f, e)
+	return stack_check_same_project(cli, &f, e)
 		       ?: str_eq(p->command->path, "down")
 			  ? check_no_others(&f, e)
 			  : 0;

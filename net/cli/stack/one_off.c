@@ -129,23 +129,16 @@ static int
 read_files(const struct asking *q, struct arena *a, struct stack_files *ret,
 	   struct err *e)
 {
-	char *argv[] = { arena_strdup(a, "swarm"),
-			 arena_strdup(a, "stack"),
-			 arena_strdup(a, "deploy"),
-			 arena_strdup(a, "--profile=*"),
-			 arena_printf(a, "--archive=%s", q->archive),
-			 arena_strdup(a, q->stack),
-			 NULL };
-	const int count =
-		(int)ARRAY_LEN(argv) - (str_empty(q->archive) ? 3 : 1);
-	const char *message = "";
-	struct parsed p;
+	struct stack_options *o = arena_alloc(a, sizeof(*o));
 
-	argv[count] = NULL;
-	if (command_parse(count, argv, a, &p, &message) != 0)
-		return err_set(e, -EINVAL, "%s", message);
-	return stack_read(q->cli, &p, a, ret, e)
-		       ?: stack_check_deployed(ret, e);
+	*o = stack_options_of(
+		&(struct parsed){ .command = command_find("stack deploy") });
+	strings_add(&o->profiles, a, "*");
+	if (!str_empty(q->archive)) {
+		o->archive = q->archive;
+		o->name = q->stack;
+	}
+	return stack_read(q->cli, o, a, ret, e) ?: stack_check_deployed(ret, e);
 }
 
 static bool

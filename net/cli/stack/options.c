@@ -42,14 +42,54 @@ static const struct stack_options of_compose = {
 	.start = "true",
 };
 
-const struct stack_options *
-stack_options(const struct parsed *p)
+struct stack_options
+stack_options_of(const struct parsed *p)
 {
-	const char *path = p->command != NULL ? p->command->path : "";
+	const char *path = p->command->path;
+	struct stack_options o = of_stack;
 
-	if (p->options != NULL)
-		return p->options;
 	if (str_starts(path, "compose "))
-		return &of_compose;
-	return str_eq(path, "up") || str_eq(path, "down") ? &of_up : &of_stack;
+		o = of_compose;
+	else if (str_eq(path, "up") || str_eq(path, "down"))
+		o = of_up;
+	o.command = path;
+	o.resolve_image = "always";
+	return o;
+}
+
+void
+stack_options_read_files(struct stack_options *o, const struct parsed *p,
+			 const char *files, struct arena *a)
+{
+	o->files = flag_fields(p, files, a);
+	o->archive = flag_text(p, "archive");
+	o->env_files = *flag_list(p, "env-file");
+	o->kept_variables = *flag_list(p, "keep-variable");
+	o->profiles = *flag_list(p, "profile");
+	o->routes_from_labels = flag_bool(p, "routes-from-labels");
+}
+
+void
+stack_options_read_build(struct stack_options *o, const struct parsed *p)
+{
+	o->builds = flag_bool(p, "build");
+	o->builder = flag_text(p, "builder");
+	o->message = flag_text(p, "message");
+}
+
+void
+stack_options_read_wait(struct stack_options *o, const struct parsed *p)
+{
+	o->detaches = flag_bool(p, "detach");
+	o->is_quiet = flag_bool(p, "quiet");
+	o->timeout_ns = flag_ns(p, "timeout");
+}
+
+void
+stack_options_read_images(struct stack_options *o, const struct parsed *p)
+{
+	o->resolve_image = flag_str(p, "resolve-image");
+	if (flag_given(p, "with-registry-auth"))
+		o->login = flag_bool(p, "with-registry-auth") ? LOGIN_ALWAYS
+							      : LOGIN_NEVER;
 }

@@ -94,13 +94,14 @@ poll_risks(struct wait *w, struct err *e)
 }
 
 int
-project_conclude(struct cli *cli, const struct parsed *p, const char *stack)
+project_conclude(struct cli *cli, const struct stack_options *o,
+		 const char *stack)
 {
 	struct conclusion c = {
 		{ cli, poll_risks, "swarm status", .pause_ms = 200 }, stack
 	};
 
-	if (!flag_bool(p, "detach"))
+	if (!o->detaches)
 		return wait_run(&c.wait, WAIT_BY_SIGNAL);
 	fputs("With -d, failures are not reported: check \"swarm status\".\n",
 	      cli->out);
@@ -188,50 +189,31 @@ project_complete_name(struct cli *cli, const struct parsed *p)
 
 /* ---- commands ------------------------------------------------------------ */
 
-static struct flag_value *
-value_of(const struct parsed *p, const char *name)
-{
-	for (size_t i = 0; i < p->command->flag_count; i++)
-		if (str_eq(p->command->flags[i].name, name))
-			return &p->flags[i];
-	return NULL;
-}
-
-static struct strings
-named_project(const struct parsed *p)
-{
-	const struct strings all = value_of(p, "project-name")->values;
-
-	return all.count > 0 ? (struct strings){ &all.v[all.count - 1], 1 }
-			     : all;
-}
-
 static int
 cmd_up(struct cli *cli, const struct parsed *p)
 {
-	struct command c = *command_find("stack deploy");
-	struct stack_options o = *stack_options(p);
-	const struct parsed q = { &c, p->global,
-				  arena_array(&cli->arena, c.flag_count,
-					      sizeof(*q.flags)),
-				  .args = named_project(p), .options = &o };
+	struct stack_options o = stack_options_of(p);
 	struct err e;
 
-	c.path = p->command->path;
-	for (uint32_t i = 0; i < p->args.count; i++)
-		if (stack_only_check(p->args.v[i], &e) < 0)
+	for (uint32_t i = 0; i < p->args.count; i++) {
+		struct strings names;
+
+		if (stack_only_check(p->args.v[i], &e) < 0 ||
+		    text_to_fields(p->args.v[i], &cli->arena, &names, &e) < 0)
 			return cli_fail_err(cli, &e);
-	for (size_t i = 0; i < c.flag_count; i++)
-		if (value_of(p, c.flags[i].name) != NULL)
-			q.flags[i] = *value_of(p, c.flags[i].name);
-	*value_of(&q, "compose-file") = *value_of(p, "file");
-	*value_of(&q, "prune") = *value_of(p, "remove-orphans");
-	*value_of(&q, "only") =
-		(struct flag_value){ p->args.count > 0, p->args };
-	o.named = flag_fields(&q, "only", &cli->arena);
-	if (flag_bool(p, "wait"))
-		*value_of(&q, "detach") = (struct flag_value){ 0 };
-	return c.run(cli, &q);
+		for (uint32_t k = 0; k < names.count; k++)
+			*array_push(&o.only, &cli->arena) = names.v[k];
+	}
+	o.named = o.only;
+	o.name = flag_text(p, "project-name");
+	stack_options_read_files(&o, p, "file", &cli->arena);
+	stack_options_read_images(&o, p);
+	stack_options_read_build(&o, p);
+	stack_options_read_wait(&o, p);
+	o.detaches &= !flag_bool(p, "wait");
+	o.dry_run = flag_bool(p, "dry-run");
+	o.prunes = flag_bool(p, "remove-orphans");
+	return stack_deploy(cli, &o);
 }
 
 /* Runs another command with its defaults, for a stack or for NULL. */
@@ -253,8 +235,10 @@ static int
 find_project(struct cli *cli, const struct parsed *p, const char **ret,
 	     struct err *e)
 {
+	const char *name = flag_text(p, "project-name");
 	const int r = stack_name(
-		cli, &(struct parsed){ .args = named_project(p) }, ret, e);
+		cli, &(struct parsed){ .args = { &name, name != NULL } }, ret,
+		e);
 
 	return r == -ENOENT ? err_set(e, r,
 				      "this directory has no compose file: "
@@ -328,10 +312,8 @@ cmd_down(struct cli *cli, const struct parsed *p)
 	struct err e;
 
 	if (find_project(cli, p, &stack, &e) < 0 ||
-	    stack_check_folder(
-		    cli,
-		    &(struct parsed){ p->command, .args = named_project(p) },
-		    &e) < 0)
+	    (!flag_given(p, "project-name") &&
+	     stack_check_folder(cli, p, &e) < 0))
 		return cli_fail_err(cli, &e);
 	return stack_take_down(cli, stack);
 }

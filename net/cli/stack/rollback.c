@@ -67,7 +67,7 @@ ask(struct cli *cli, const struct parsed *p, const char *name, const char *to,
 			chosen_volumes(cli, p), NULL);
 	if (!dry_run && !flag_bool(p, "with-data") &&
 	    follow_ask_newest(cli, name).set)
-		path = follow_allow_queue(cli, p, path);
+		path = follow_allow_queue(cli, flag_ns(p, "timeout"), path);
 	buf_clear(ret_body);
 	if (cli_ask(cli, "POST", path, NULL, ret_body, &e) < 0)
 		return cli_fail_err(cli, &e);
@@ -91,9 +91,20 @@ check_expected(struct cli *cli, const struct parsed *p, const char *name)
 	return ask(cli, p, name, flag_str(p, "to"), true, &body, &answer);
 }
 
+static struct stack_options
+options_of(const struct parsed *p)
+{
+	struct stack_options o = stack_options_of(p);
+
+	stack_options_read_wait(&o, p);
+	o.format = flag_text(p, "format");
+	return o;
+}
+
 static int
 roll_back(struct cli *cli, const struct parsed *p, const char *name)
 {
+	const struct stack_options o = options_of(p);
 	const char *to = flag_str(p, "to");
 	const bool dry_run = flag_bool(p, "dry-run");
 	owned(buf_fini) struct buf body = { 0 };
@@ -104,7 +115,7 @@ roll_back(struct cli *cli, const struct parsed *p, const char *name)
 	if (flag_given(p, "to") && check_entry(cli, name, to, &e) < 0)
 		return cli_fail_err(cli, &e);
 	rc = ask(cli, p, name, to, dry_run, &body, &answer)
-		     ?: stack_put_answer(cli, p, &body, &answer,
+		     ?: stack_put_answer(cli, &o, &body, &answer,
 					 dry_run ? stack_put_difference
 						 : stack_put_done);
 	if (rc == CLI_OK && !stack_is_changed(&answer))
@@ -114,7 +125,7 @@ roll_back(struct cli *cli, const struct parsed *p, const char *name)
 		return stack_put_plan(cli, &answer);
 	if (rc != CLI_OK || dry_run || flag_bool(p, "detach"))
 		return rc;
-	return stack_wait(cli, p, name, &answer, AFTER_ROLLBACK);
+	return stack_wait(cli, &o, name, &answer, AFTER_ROLLBACK);
 }
 
 /* ---- with data ----------------------------------------------------------- */
@@ -151,6 +162,7 @@ static int
 await_return(struct cli *cli, const struct parsed *p, const char *name,
 	     const char *id)
 {
+	const struct stack_options o = options_of(p);
 	const struct copy_wait w = {
 		id, "the rollback failed",
 		arena_printf(&cli->arena, "swarm stack history %s", name),
@@ -177,7 +189,7 @@ await_return(struct cli *cli, const struct parsed *p, const char *name,
 		then.record = made.head.id;
 	if (list_services(cli, name, &then, &e) < 0)
 		return cli_fail_err(cli, &e);
-	return stack_wait(cli, p, name, &then, AFTER_ROLLBACK);
+	return stack_wait(cli, &o, name, &then, AFTER_ROLLBACK);
 }
 
 /* The user agrees to a certain point, not to the newest of an entry.
@@ -185,13 +197,14 @@ await_return(struct cli *cli, const struct parsed *p, const char *name,
 static int
 roll_back_data(struct cli *cli, const struct parsed *p, const char *name)
 {
+	const struct stack_options o = options_of(p);
 	const bool dry_run = flag_bool(p, "dry-run");
 	const bool asks = !dry_run && cli->in_tty && !flag_bool(p, "force");
 	owned(buf_fini) struct buf body = { 0 };
 	struct stack_answer answer = { 0 };
 	int rc = ask(cli, p, name, flag_str(p, "to"), dry_run || asks, &body,
 		     &answer)
-			 ?: stack_put_answer(cli, p, &body, &answer,
+			 ?: stack_put_answer(cli, &o, &body, &answer,
 					     stack_put_difference);
 
 	if (rc != CLI_OK || dry_run)

@@ -104,7 +104,7 @@ void stack_put_difference(struct cli *cli, const struct stack_change *c);
 /* Prints the change, in the words of Docker's client. */
 void stack_put_done(struct cli *cli, const struct stack_change *c);
 /* Prints the answer as --format specifies, or each change with put(). */
-int stack_put_answer(struct cli *cli, const struct parsed *p,
+int stack_put_answer(struct cli *cli, const struct stack_options *o,
 		     const struct buf *body, const struct stack_answer *answer,
 		     void (*put)(struct cli *cli,
 				 const struct stack_change *c));
@@ -139,9 +139,10 @@ struct stack_files {
 	struct opt_u64 base;
 };
 
-/* Reads the compose files that the flags name, or else those of the project in
- * this folder. Everything is in a. Prints the notices on stderr. */
-int stack_read(struct cli *cli, const struct parsed *p, struct arena *a,
+/* Reads the compose files that the options name, or else those of the project
+ * in this folder. Everything is in a, and ret borrows o. Prints the notices on
+ * stderr. */
+int stack_read(struct cli *cli, const struct stack_options *o, struct arena *a,
 	       struct stack_files *ret, struct err *e);
 /* Fails if the cluster did not say which services the stack has. The files may
  * then have been read in the wrong compatibility mode. */
@@ -153,34 +154,46 @@ int stack_name(struct cli *cli, const struct parsed *p, const char **ret,
 
 /* Fails if the stack is new and has the name of one of its services, while the
  * project runs under its own name: the user probably meant that service. */
-int stack_check_service_name(struct cli *cli, const struct parsed *p,
-			     const struct stack_files *f, struct err *e);
+int stack_check_service_name(struct cli *cli, const struct stack_files *f,
+			     struct err *e);
 
 /* Fails if the user did not name the stack, and an existing stack of that name
  * has only different services. The "stack" subcommands only warn, because
  * scripts may rely on them. */
-int stack_check_same_project(struct cli *cli, const struct parsed *p,
-			     const struct stack_files *f, struct err *e);
+int stack_check_same_project(struct cli *cli, const struct stack_files *f,
+			     struct err *e);
 /* Like stack_check_same_project(), for the project in this folder. Invalid
  * files pass, so that they cannot block a rollback. */
 int stack_check_folder(struct cli *cli, const struct parsed *p, struct err *e);
 
 /* ---- deploy.c ---- */
 
+/* Deploys the stack and waits for it, or shows what a dry run would change.
+ * Returns enum cli_exit. */
+int stack_deploy(struct cli *cli, const struct stack_options *o);
+/* Validates the files, and prints the merged result. Returns enum cli_exit. */
+int stack_config(struct cli *cli, const struct stack_options *o);
 /* Checks that the files may be deployed here, builds if that is asked for, and
  * pins the images. */
-int stack_prepare_images(struct cli *cli, const struct parsed *p, bool builds,
-			 struct stack_files *f, struct arena *a, struct err *e);
+int stack_prepare_images(struct cli *cli, bool builds, struct stack_files *f,
+			 struct arena *a, struct err *e);
 /* Sends the stack. A refusal names the places in the files. */
-int stack_send(struct cli *cli, const struct parsed *p, struct stack_files *f,
-	       bool dry_run, struct buf *ret_body, struct err *e);
+int stack_send(struct cli *cli, struct stack_files *f, bool dry_run,
+	       struct buf *ret_body, struct err *e);
 /* These print that answer, and return enum cli_exit. The second one waits. */
-int stack_put_diff(struct cli *cli, const struct parsed *p,
+int stack_put_diff(struct cli *cli, const struct stack_options *o,
 		   const struct buf *body);
-int stack_follow(struct cli *cli, const struct parsed *p, const char *name,
-		 struct buf *body);
+int stack_follow(struct cli *cli, const struct stack_options *o,
+		 const char *name, struct buf *body);
 
 /* ---- daily.c ---- */
+
+enum stack_verb { VERB_STOP, VERB_START, VERB_RESTART };
+/* Applies the verb to these services of the stack o->name, or else to all of
+ * them. Returns enum cli_exit. */
+int stack_control(struct cli *cli, const struct stack_options *o,
+		  enum stack_verb verb, const struct strings *services);
+const char *stack_verb_name(enum stack_verb verb);
 
 /* Returns the flag stack, without reading any file; or else the name of the
  * project in this folder. */
@@ -204,8 +217,9 @@ int stack_await_end(struct cli *cli, const char *stack,
  * that is allowed. */
 void stack_stop_first(struct cli *cli, const char *stack);
 int stack_only_check(const char *value, struct err *e); /* of --only */
-/* Returns whether the flag only, if it is given, names service i. */
-bool stack_is_chosen(const struct parsed *p, const struct stack *s, uint32_t i);
+/* Returns whether o->only is empty, or names service i. */
+bool stack_is_chosen(const struct stack_options *o, const struct stack *s,
+		     uint32_t i);
 
 /* ---- one_off.c ---- */
 
@@ -223,9 +237,8 @@ int stack_run(struct cli *cli, const struct parsed *p,
 
 /* ---- history.c ---- */
 
-/* Returns the flag message, or else git's commit of the files; or NULL. */
-const char *stack_message(const struct parsed *p, const struct stack_files *f,
-			  struct arena *a);
+/* Returns the user's message, or else git's commit of the files; or NULL. */
+const char *stack_message(const struct stack_files *f, struct arena *a);
 /* *ret is in the cli's arena. Fails with -ENOENT if the entry is not kept. */
 int stack_ask_entry(struct cli *cli, const char *stack, uint64_t number,
 		    struct stack_entry *ret, struct err *e);
@@ -253,9 +266,9 @@ void stack_pin_images(struct cli *cli, const char *when, struct stack_files *f,
 /* ---- build.c ---- */
 
 /* Builds and loads the images of the services with "build", and pins the
- * services to them. Without the flag build, it builds only missing images. */
-int stack_build(struct cli *cli, const struct parsed *p, struct stack_files *f,
-		struct arena *a, struct err *e);
+ * services to them. Without --build, it builds only missing images. */
+int stack_build(struct cli *cli, struct stack_files *f, struct arena *a,
+		struct err *e);
 /* Pins the task to the image that the daemon has under this name. */
 int stack_pin_loaded(struct cli *cli, const char *name, struct task_spec *t,
 		     struct arena *a, struct err *e);
@@ -269,9 +282,9 @@ enum stack_wait_mode {
 	AFTER_START, /* which changes no spec */
 };
 /* Waits until the stack's services have converged, and shows the progress
- * unless the flag quiet is given. Returns CLI_OK, or CLI_FAILED after printing
+ * unless it is to be quiet. Returns CLI_OK, or CLI_FAILED after printing
  * the reason of the first failure. */
-int stack_wait(struct cli *cli, const struct parsed *p, const char *name,
+int stack_wait(struct cli *cli, const struct stack_options *o, const char *name,
 	       const struct stack_answer *answer, enum stack_wait_mode mode);
 
 /* image.c: returns whether the cluster or a registry has the image of s. */

@@ -540,7 +540,7 @@ choose_members(struct stack_watch *w, const struct stack_answer *answer)
 }
 
 int
-stack_wait(struct cli *cli, const struct parsed *p, const char *name,
+stack_wait(struct cli *cli, const struct stack_options *o, const char *name,
 	   const struct stack_answer *answer, enum stack_wait_mode mode)
 {
 	const bool is_start = mode == AFTER_START;
@@ -549,17 +549,15 @@ stack_wait(struct cli *cli, const struct parsed *p, const char *name,
 	struct stack_watch w = {
 		{ cli, poll_stack,
 		  arena_printf(&cli->arena, "swarm stack ps %s", name),
-		  .timeout_ns = flag_ns(p, "timeout") },
+		  .timeout_ns = o->timeout_ns },
 		.warnings = &answer->warnings,
 		.deployed = mode == AFTER_DEPLOYMENT ? &answer->changes : NULL,
 		.name = name,
 		.entry = answer->entry,
-		.show = !flag_bool(p, "quiet") &&
-			(is_start || !flag_given(p, "format")),
+		.show = !o->is_quiet && (is_start || o->format == NULL),
 		.is_start = is_start,
-		.is_up = !stack_options(p)->lists_details,
-		.is_plain =
-			cli->out_tty || !str_starts(p->command->path, "stack "),
+		.is_up = !o->lists_details,
+		.is_plain = cli->out_tty || !str_starts(o->command, "stack "),
 	};
 	struct err e;
 

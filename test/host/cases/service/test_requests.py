@@ -60,7 +60,8 @@ class Manager(socketserver.ThreadingUnixStreamServer):
         self.requests = []
         done = subprocess.run([SWARM, "-H", "unix://" + self.server_address, *line.split()],
                               cwd=folder, env={"HOME": folder, "PATH": folder, **variables},
-                              stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60)
+                              stdin=subprocess.DEVNULL, capture_output=True, errors="replace",
+                              timeout=60)
         check_no_crash(line, done.returncode, done.stderr)
         return done
 

@@ -293,13 +293,17 @@ wait_in(struct fake *f, enum stack_action action, const char *flag)
 	struct stack_answer answer = { .changes = { both, 2 } };
 	char words[2][20] = { "stack", "deploy" };
 	char *argv[] = { NULL, words[0], words[1], (char *)(uintptr_t)flag };
+	struct stack_options o;
 	struct parsed p;
 	const char *message;
 
 	EQ(command_parse(flag != NULL ? 4 : 3, argv, &f->cli.arena, &p,
 			 &message),
 	   0);
-	return stack_wait(&f->cli, &p, "shop", &answer, AFTER_DEPLOYMENT);
+	o = stack_options_of(&p);
+	stack_options_read_wait(&o, &p);
+	o.format = flag_text(&p, "format");
+	return stack_wait(&f->cli, &o, "shop", &answer, AFTER_DEPLOYMENT);
 }
 
 T(waiting_ends_with_the_first_failure)
