@@ -3,7 +3,7 @@
 # make check      the quick tests of what was changed
 # make test       the tests that each change must pass (all of them as root)
 # make test-long  the long regression tests, with fixed seeds
-# make test-platforms  sanitizers, virtual machines, arm64 and full lint
+# make test-platforms  sanitizers, virtual machines, arm64, other C libraries
 # make soak       an hour of searches: new seeds, fuzzers and storms
 # make lint       the rules that a machine can hold
 # make docs       man/md/: the manual as Markdown
@@ -19,7 +19,8 @@
 # UBSan; SAN=thread under ThreadSanitizer; CC=clang; FUZZ=1 for the fuzz targets
 # (clang's libFuzzer); ARCH=arm64 on another machine, whose program is
 # ./swarm-arm64 and whose tests are run by an emulator (make ARCH=arm64 unit);
-# likewise ARCH=amd64 on an ARM machine.
+# likewise ARCH=amd64 on an ARM machine. WERROR=1 makes warnings errors, as the
+# tests and CI do.
 
 HERE := $(patsubst aarch64,arm64,$(patsubst x86_64,amd64,$(shell uname -m)))
 ARCH = $(HERE)
@@ -128,9 +129,11 @@ $(call folder,net/daemon,exec/copier exec/session net/cli net/dns net/doctor \
 
 DEPS = build/deps$(CROSS:%=-%)
 CPPFLAGS += -I. -isystem $(DEPS)/include -D_GNU_SOURCE
+# A newer compiler or C library has new warnings, which must not stop a user.
+WERROR ?= $(CI)
 WARN = -Wall -Wextra -Wshadow -Wundef -Wvla -Wconversion -Wno-sign-conversion \
 	-Wwrite-strings -Wstrict-prototypes -Wmissing-prototypes \
-	-Wimplicit-fallthrough -Werror
+	-Wimplicit-fallthrough $(if $(WERROR),-Werror)
 HARDEN = -D_FORTIFY_SOURCE=2 -fstack-protector-strong \
 	-fstack-clash-protection $(HARDEN_$(ARCH))
 HARDEN_amd64 = -fcf-protection=full
@@ -147,8 +150,14 @@ override CFLAGS += $(if $(CROSS),-DSWARM_EMULATED)
 LDLIBS = -L$(DEPS)/lib $(DEPS_LIBS) -pthread -lm
 DEPS_LIBS = -lev -llmdb -lbearssl $(MSGPACK) -ljansson -larchive -lz -lbz2 \
 	-llzma -lzstd -lllhttp -lmnl -lyaml -lxxhash
-MSGPACK = $(if $(wildcard $(if $(CROSS),$(DEPS)/lib,/usr/lib/*)/libmsgpack-c.a \
-	),-lmsgpack-c,-lmsgpackc)
+MSGPACK = $(if $(wildcard $(if $(wildcard $(DEPS)/lib/libmsgpack*),$(DEPS)/lib, \
+	/usr/lib/*)/libmsgpack-c.a),-lmsgpack-c,-lmsgpackc)
+
+# if_links FLAGS,CONDITION: FLAGS, if the linker takes them without a warning and
+# the C library's headers fulfil CONDITION.
+if_links = $(shell echo '_Static_assert($(2), ""); int main(void) {}' | $(CC) \
+	$(GIVEN_CFLAGS) -include features.h -x c - -static-pie -fPIE $(1) \
+	-Wl,--fatal-warnings -o /dev/null 2>/dev/null && echo '$(1)')
 
 ASAN = -fsanitize=address,undefined -fno-sanitize-recover=all \
 	-fno-omit-frame-pointer
@@ -170,8 +179,9 @@ override CFLAGS += $(HARDEN) -fPIE -fno-asynchronous-unwind-tables \
 UNWIND_arm64 = -fno-unwind-tables
 LDMODE = -static-pie -Wl,-z,relro,-z,now,-z,noexecstack -Wl,--gc-sections \
 	$(PACK_$(ARCH))
-# Relocations take 2 KB instead of 180. Only tried on amd64.
-PACK_amd64 = -Wl,-z,pack-relative-relocs
+# Relocations take 2 KB instead of 180. Only tried on amd64. With a glibc before
+# 2.36, such a program links, but crashes at its start.
+PACK_amd64 = $(call if_links,-z pack-relative-relocs,__GLIBC_PREREQ(2, 36))
 LAYOUT = -Wl,-T,etc/layout.ld
 endif
 
@@ -193,7 +203,7 @@ $(B)/swarm $(SKEWED): $(B)/swarm.o $(call libs,$(FOLDERS)) $(wildcard etc/*.ld)
 	$(Q)$(CC) $(CFLAGS) $(LDMODE) $(LAYOUT) -o $@ $(filter %.o,$^) \
 		$(LDFLAGS) -Wl,--start-group $(filter %.a,$^) -Wl,--end-group \
 		$(LDLIBS)
-$(B)/swarm: LDFLAGS = -Wl,--dependency-file=$(B)/linked
+$(B)/swarm: LDFLAGS = $(call if_links,-Xlinker --dependency-file=$(B)/linked,1)
 $(SKEWED): LDFLAGS = -s -Wl,--wrap=clock_wall_ns,--wrap=clock_now
 $(SKEWED): $(SKEWED).o
 
@@ -418,6 +428,7 @@ $(B)/%.checked: %.c | $(DEPS)/ready
 # The program is compiled meanwhile; the stage "build" shows its errors.
 # Debug information beyond that for backtraces would cost a minute.
 test test-long test-platforms soak: export DEBUG_INFO = -g1
+test test-long test-platforms soak check: export WERROR = 1
 test: | deps-gate-size $(DEPS)/ready
 	@make -j$$(nproc) swarm >/dev/null 2>&1 & \
 		etc/deps.sh gate; rc=$$?; wait; exit $$rc
@@ -432,7 +443,7 @@ test-long:
 	@etc/deps.sh build run test apps
 	@test/run --long $(ARGS)
 test-platforms:
-	@etc/deps.sh build run test guests arm64
+	@etc/deps.sh build run test guests arm64 distributions
 	@test/run --platforms $(ARGS)
 soak:
 	@etc/deps.sh build run test apps

@@ -17,7 +17,7 @@ void
 ustar_head(char ret[USTAR_BLOCK], const char *name, uint64_t size)
 {
 	bool dir = str_ends(name, "/");
-	struct head h = { .type = dir ? '5' : '0', .magic = "ustar\00000" };
+	struct head h = { .type = dir ? '5' : '0' };
 	const unsigned char *byte = (const unsigned char *)&h;
 	char number[24];
 	unsigned sum = 0;
@@ -25,6 +25,7 @@ ustar_head(char ret[USTAR_BLOCK], const char *name, uint64_t size)
 	check(strlen(name) < USTAR_NAME_MAX);
 	check(size < USTAR_SIZE_MAX);
 	memcpy(h.name, name, strlen(name));
+	memcpy(h.magic, "ustar\00000", sizeof(h.magic));
 	memcpy(h.mode, dir ? "0000755" : "0000644", 8);
 	memcpy(h.uid, "0000000", 8);
 	memcpy(h.gid, "0000000", 8);

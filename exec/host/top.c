@@ -66,7 +66,7 @@ static bool
 read_stat(const char *pid, long long ret[STAT_FIELDS])
 {
 	owned(buf_fini) struct buf text = { 0 };
-	char *at;
+	const char *at;
 
 	read_proc(pid, "stat", &text);
 	at = strrchr(buf_cstr(&text), ')');
@@ -74,8 +74,12 @@ read_stat(const char *pid, long long ret[STAT_FIELDS])
 		return false;
 	at += 3; /* the state is a letter */
 	ret[0] = 0;
-	for (int i = 1; i < STAT_FIELDS; i++)
-		ret[i] = strtoll(at, &at, 10);
+	for (int i = 1; i < STAT_FIELDS; i++) {
+		char *end;
+
+		ret[i] = strtoll(at, &end, 10);
+		at = end;
+	}
 	return true;
 }
 

@@ -1,4 +1,6 @@
 /* pool.c - creates, grows and removes the pool; see pool.h. */
+#include <sys/mount.h> /* before glibc 2.36, it cannot follow linux/fs.h */
+
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
@@ -8,7 +10,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
-#include <sys/mount.h>
 #include <sys/stat.h>
 #include <unistd.h>
 

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include <jansson.h>
+#include <linux/mount.h> /* before glibc 2.36, it must follow sys/mount.h */
 
 #include "core/base/str.h"
 #include "exec/os/fs.h"

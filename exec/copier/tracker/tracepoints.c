@@ -3,10 +3,11 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/mount.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/mount.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
@@ -74,15 +75,17 @@ struct tracepoints {
 
 /* ---- the instance -------------------------------------------------------- */
 
-/* The mount is not attached anywhere, so the host need not have one. */
+/* The mount is not attached anywhere, so the host need not have one. glibc has
+ * no functions for these system calls before 2.36. */
 static int
 mount_tracefs(void)
 {
-	own_fd int fs = fsopen("tracefs", FSOPEN_CLOEXEC);
+	own_fd int fs = (int)syscall(SYS_fsopen, "tracefs", FSOPEN_CLOEXEC);
 
-	return fs < 0 || fsconfig(fs, FSCONFIG_CMD_CREATE, NULL, NULL, 0) < 0
-		       ? -1
-		       : fsmount(fs, FSMOUNT_CLOEXEC, 0);
+	if (fs < 0 ||
+	    syscall(SYS_fsconfig, fs, FSCONFIG_CMD_CREATE, NULL, NULL, 0) < 0)
+		return -1;
+	return (int)syscall(SYS_fsmount, fs, FSMOUNT_CLOEXEC, 0);
 }
 
 /* The kernel refuses to remove an instance that has open files. */

@@ -73,6 +73,8 @@ set_log_option(json_t *spec, const char *option)
 	const char *path = "TaskDefaults.LogDriver.Options";
 	size_t len = strcspn(option, "=");
 	const char *value = option + len + (option[len] == '=');
+	owned(arena_fini) struct arena a = { 0 };
+	const char *key = arena_printf(&a, "%.*s", (int)len, option);
 	json_t *options;
 
 	if (*tree_str(spec, "TaskDefaults.LogDriver.Name") == '\0')
@@ -82,10 +84,9 @@ set_log_option(json_t *spec, const char *option)
 		tree_set(spec, path, json_object());
 	options = tree_get(spec, path);
 	if (*value == '\0')
-		(void)json_object_deln(options, option, len);
+		(void)json_object_del(options, key);
 	else
-		(void)json_object_setn_new(options, option, len,
-					   json_string(value));
+		(void)json_object_set_new(options, key, json_string(value));
 }
 
 void
