@@ -17,6 +17,8 @@
 #   vm     QEMU, for the tests that need a kernel of their own
 #   guests the same, and from Debian 13, below build/deps: the disk of a host,
 #          the files of an arm64 machine, and a kernel for test/vm/boot
+#   distributions  what test/distributions builds with, below build/deps: an old
+#          compiler, C library and libraries, and the root of a Debian unstable
 #   bench  what make bench compares with
 #   arm64  what make ARCH=arm64 builds with: a compiler, an emulator for the
 #          tests, and the libraries, which come as below
@@ -87,6 +89,7 @@ arm64='make:make gcc-aarch64-linux-gnu:aarch64-linux-gnu-gcc
 	libc6-dev-arm64-cross qemu-user:qemu-aarch64 debian-archive-keyring'
 amd64='make:make gcc-x86-64-linux-gnu:x86_64-linux-gnu-gcc
 	libc6-dev-amd64-cross qemu-user:qemu-x86_64 debian-archive-keyring'
+distributions='gcc-11? mmdebstrap:mmdebstrap debian-archive-keyring'
 release='git:git rpm:rpmbuild'
 
 fail() {
@@ -379,6 +382,31 @@ libraries_of() { # ARCH
 	)
 }
 
+# Debian 11's libraries link against glibc 2.34, and are as old as Ubuntu 22.04's.
+old_libraries() (
+	deps=$deps/old
+	mkdir -p $deps/include $deps/lib
+	arch=$(dpkg --print-architecture)
+	(
+		other_apt "$arch" bullseye "$(mirror)"
+		for word in $libraries; do
+			[ "$word" = libbearssl-dev ] || unpack "$(offered "$word")"
+		done
+	)
+	libraries_of_13 "$arch" libbearssl-dev libmnl-dev libllhttp-dev
+	touch $deps/ready
+)
+
+# This script installs the compiler and the libraries there, as for a user.
+debian_unstable() { # FOLDER
+	rm -rf "$1"
+	mmdebstrap --quiet --variant=apt --aptopt="$(apt-config dump --no-empty Acquire)" \
+		--customize-hook='mkdir -p "$1/src/etc"' \
+		--customize-hook='copy-in etc/deps.sh /src/etc' \
+		--customize-hook='chroot "$1" /src/etc/deps.sh build >/dev/null' \
+		sid "$1" "deb $(mirror) sid main" && touch "$1/ready"
+}
+
 # The parts that these stand for. The probes need no package.
 expand() { # PART...
 	for part; do
@@ -406,7 +434,9 @@ apps 80 - wordpress
 apps 120 conda gitea
 apps 180 conda traefik
 guests 2000 - guest-arm64/ready
-guests 130 - vm13/kernel'
+guests 130 - vm13/kernel
+distributions 280 conda sysroot-old
+distributions 600 - unstable/ready'
 say_size() { # PART...
 	if [ -n "$packages" ]; then
 		LC_ALL=C apt-get install --assume-no --no-remove --no-install-recommends \
@@ -450,6 +480,7 @@ for part; do
 	apps) words="$words $apps" ;;
 	vm) words="$words $vm" ;;
 	guests) words="$words $vm $guests" ;;
+	distributions) words="$words $distributions" ;;
 	bench) words="$words $bench" ;;
 	arm64) words="$words $arm64" ;;
 	amd64) words="$words $amd64" ;;
@@ -519,6 +550,13 @@ case " $* " in
 		again test/vm/guests/image $deps/guest "$(mirror)"
 	[ -e $deps/guest-arm64/ready ] || again arm64_guest $deps/guest-arm64
 	[ -d $deps/vm13/kernel ] || kernel_of_13
+	;;
+esac
+case " $* " in
+*' distributions '*)
+	[ -d $deps/sysroot-old ] || conda_packages sysroot-old sysroot_linux-64=2.34
+	[ -e $deps/old/ready ] || old_libraries
+	[ -e $deps/unstable/ready ] || again debian_unstable $deps/unstable
 	;;
 esac
 case " $* " in

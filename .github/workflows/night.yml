@@ -14,6 +14,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
+          fetch-depth: 0 # some tests are those of the last release
           persist-credentials: false
       - run: sudo etc/deps.sh hosts # listing the host tests imports them
       - id: plan

@@ -134,9 +134,9 @@ class Units(Stage):
 
 
 @functools.cache
-def host_tests(changed):
+def host_tests(changed, *options):
     """Returns the rows of "test/host/run --list": all, or those for these changed files."""
-    done = subprocess.run(["test/host/run", "--list", *["--changed"] * bool(changed)],
+    done = subprocess.run(["test/host/run", "--list", *options, *["--changed"] * bool(changed)],
                           input=changed, text=True, capture_output=True, check=False,
                           env={**os.environ, "SWARM": "/bin/true"})
     if done.returncode != 0:
@@ -181,3 +181,16 @@ class Hosts(Stage):
             return None
         skips.clear()
         return result
+
+
+class PreviousHosts(Hosts):
+    """The host tests of the last release."""
+
+    def tests(self):
+        digest = inputs.digest((*inputs.PRODUCT, "test/host/run", "test/host/released"))
+        return [Test(self, row["name"], digest, plan.times().get(row["name"], UNKNOWN_S),
+                     "alone" in row["marks"])
+                for row in host_tests("", "--previous") if self.select(row)]
+
+    def command_for(self, _tests):
+        return f"exec test/host/run --previous --exactly {self.command}"

@@ -3,7 +3,7 @@ in which they run."""
 import os
 
 from inputs import PRODUCT
-from stage import Hosts, Stage, Units, change
+from stage import Hosts, PreviousHosts, Stage, Units, change
 
 MAKE = f"make -s -j{len(os.sched_getaffinity(0))}"
 SEALED = "etc/sealed.sh --if-possible"
@@ -70,11 +70,14 @@ LONG_TESTS = [
     Units("unit-long", f"{MAKE} unit", variables=LONG),
     Stage("sim-planted", f"{MAKE} sim-planted", reads=SIM),
     Hosts("host-long", "./swarm", HOST, variables=LONG, select=is_in_long),
+    PreviousHosts("previous", "./swarm", HOST, needs=("root", "history"), select=is_in_gate),
 ]
 
 # Other builds, kernels and processors.
 PLATFORMS = [
     Stage("build-clang", f"{MAKE} CC=clang build/clang/swarm", counts="checks", reads=PRODUCT),
+    *(Stage(f"glibc-{age}", f"test/distributions {age}", f"{MAKE} all", needs=("root",))
+      for age in ("old", "new")),
     Stage("lint-all", f"{MAKE} lint && python3 -B -m doctest test/bench/results.py && "
           "test/man.sh && test/lint-test.sh", counts="checks", variables=LONG),
     Units("unit-san", f"{MAKE} SAN=1 unit", variables=LONG),

@@ -69,6 +69,10 @@ def test_a_pipeline_with_the_client_of_0_5():
     pipeline(releases.program("0.5.0"))
 
 
+def test_a_pipeline_with_the_client_of_0_6():
+    pipeline(releases.program("0.6.0"))
+
+
 def test_a_pipeline_for_0_4_with_todays_client():
     pipeline(SWARM)
 
