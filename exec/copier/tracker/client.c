@@ -1,8 +1,10 @@
 /* client.c - a client of the tracker; see tracker.h. */
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -11,7 +13,9 @@
 #include "exec/os/fs.h"
 #include "exec/os/pass_fd.h"
 
-#define ANSWER_S 60 /* its self-test may wait for a slow disk */
+#define FIRST_ANSWER_S 60 /* its self-test may wait for a slow disk */
+#define ANSWER_S 5
+#define ACCEPT_MS 3000
 
 static bool
 receive(int fd, void *p, size_t len)
@@ -22,11 +26,14 @@ receive(int fd, void *p, size_t len)
 static bool
 exchange(struct tracker_client *c, const struct tracker_question *q)
 {
+	const struct timeval limit = { .tv_sec = c->has_asked
+							 ? ANSWER_S
+							 : FIRST_ANSWER_S };
 	struct tracker_answer *a = &c->answer;
 
-	if (setsockopt(c->fd, SOL_SOCKET, SO_RCVTIMEO,
-		       &(struct timeval){ .tv_sec = ANSWER_S },
-		       sizeof(struct timeval)) < 0 ||
+	c->has_asked = true;
+	if (setsockopt(c->fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof(limit)) <
+		    0 ||
 	    send(c->fd, q, sizeof(*q), MSG_NOSIGNAL) != sizeof(*q) ||
 	    !receive(c->fd, a, sizeof(*a)) ||
 	    a->chunk_count > TRACKER_CHUNKS_MAX)
@@ -89,6 +96,25 @@ tracker_wait_for_lock(int fd)
 	(void)lseek(fd, INT64_MAX, SEEK_DATA);
 }
 
+/* The tracker locks its directory while it works, which may be slow. */
+static bool
+is_working(const char *path)
+{
+	own_fd int dir = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	return dir >= 0 && flock(dir, LOCK_SH | LOCK_NB) < 0;
+}
+
+/* The tracker closes the link when it has taken the client. */
+static bool
+is_responsive(const char *path, int link)
+{
+	struct pollfd closed = { link, POLLIN, 0 };
+
+	return poll(&closed, 1, ACCEPT_MS) != 0 || is_working(path) ||
+	       poll(&closed, 1, ACCEPT_MS / 10) != 0;
+}
+
 int
 tracker_attach(const char *path, int socket, int dir)
 {
@@ -98,7 +124,9 @@ tracker_attach(const char *path, int socket, int dir)
 		fd < 0 ? fd
 		       : fd_send(fd, "", 1, (const int[]){ socket, dir }, 2);
 
-	return r < 0 ? r : 0;
+	if (r < 0)
+		return r;
+	return is_responsive(path, fd) ? 0 : -ETIMEDOUT;
 }
 
 void

@@ -99,12 +99,11 @@ recorder_check(struct recorder *r)
 {
 	uint64_t session;
 
-	if (!tracepoints_are_intact(r->tracepoints) ||
-	    !mappings_are_intact(r->mappings))
+	if (!mappings_are_intact(r->mappings))
 		return 0;
 	pthread_mutex_lock(&r->lock);
 	drain(r);
-	session = r->map.session;
+	session = tracepoints_are_intact(r->tracepoints) ? r->map.session : 0;
 	pthread_mutex_unlock(&r->lock);
 	return session;
 }

@@ -1,10 +1,12 @@
 /* server.c - the tracker's process: its clients, and when it exits. See
  * tracker.h. */
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/inotify.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
@@ -38,6 +40,8 @@ struct server {
 	struct err refusal;
 	struct tracker_verdict verdict;
 	struct tracker_client reply;
+	int busy; /* its directory, which is locked unless it waits for clients
+		   */
 	uint64_t until_ms;
 	bool must_exit;
 };
@@ -198,6 +202,7 @@ turn(struct server *s)
 
 	if (ready < 0)
 		return;
+	(void)flock(s->busy, LOCK_EX); /* see tracker_attach() */
 	s->must_exit = (wait_ms == 0 && !is_in_use) ||
 		       s->fds[SIGNALS].revents != 0 ||
 		       s->fds[REMOVALS].revents != 0;
@@ -207,6 +212,7 @@ turn(struct server *s)
 			drop_client(s, i);
 	if (!s->must_exit && s->fds[LISTENER].revents != 0)
 		accept_client(s);
+	(void)flock(s->busy, LOCK_UN);
 }
 
 static int
@@ -227,11 +233,14 @@ tracker_run(const struct tracker_config *config)
 {
 	own_fd int signals = open_signals();
 	own_fd int removals = inotify_init1(IN_CLOEXEC);
+	own_fd int busy =
+		open(config->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	struct server s = { config,
 			    { [SIGNALS] = { signals, POLLIN, 0 },
 			      [REMOVALS] = { removals, POLLIN, 0 },
 			      [LISTENER] = { config->listener, POLLIN, 0 } },
 			    .count = FIRST_CLIENT,
+			    .busy = busy,
 			    .until_ms = clock_mono_ms() + IDLE_MS };
 
 	s.must_exit = signals < 0 ||

@@ -55,6 +55,20 @@ trace_format_field(const char *text, const char *name, struct trace_field *ret)
 	       read_number(line, "\tsize:", &ret->size);
 }
 
+bool
+trace_format_read_events(const char *stats, uint64_t *ret)
+{
+	static const char label[] = "\nread events:";
+	const char *at = strstr(stats, label);
+	char *end;
+
+	if (at == NULL)
+		return false;
+	at += strlen(label);
+	*ret = strtoull(at, &end, 10);
+	return end > at;
+}
+
 size_t
 trace_format_page_bytes(const char *header_page, const char *header_event)
 {

@@ -16,6 +16,8 @@ struct trace_field {
 bool trace_format_id(const char *text, uint16_t *ret);
 bool trace_format_field(const char *text, const char *name,
 			struct trace_field *ret);
+/* Reads the number of consumed events from a processor's file "stats". */
+bool trace_format_read_events(const char *stats, uint64_t *ret);
 /* Returns the size of a page, or 0 unless its layout is the known one. */
 size_t trace_format_page_bytes(const char *header_page,
 			       const char *header_event);

@@ -59,6 +59,11 @@ struct layout {
 	struct trace_field inode, from, end;
 };
 
+struct trace_pipe {
+	int fd;
+	uint64_t events; /* that were read from it */
+};
+
 struct tracepoints {
 	int root, dir;
 	int owner; /* closing it stops the instance, and frees its buffers */
@@ -68,9 +73,11 @@ struct tracepoints {
 	uint64_t block_bytes;
 	size_t page_bytes, ring_pages;
 	uint8_t *page;
-	int *pipes;
+	struct trace_pipe *pipes; /* of each processor */
 	size_t count, cap;
-	struct write_map *map; /* while it is being drained */
+	/* While a pipe is being drained: */
+	struct write_map *map;
+	struct trace_pipe *pipe;
 };
 
 /* ---- the instance -------------------------------------------------------- */
@@ -237,8 +244,9 @@ open_pipes(struct tracepoints *t, struct err *e)
 				       ? 0
 				       : cannot("open the tracefs file", name,
 						e);
-		t->pipes = mem_grow(t->pipes, t->count, &t->cap, sizeof(int));
-		t->pipes[t->count++] = fd;
+		t->pipes = mem_grow(t->pipes, t->count, &t->cap,
+				    sizeof(*t->pipes));
+		t->pipes[t->count++] = (struct trace_pipe){ .fd = fd };
 	}
 }
 
@@ -271,7 +279,7 @@ tracepoints_free(struct tracepoints *t)
 	if (t == NULL)
 		return;
 	for (size_t i = 0; i < t->count; i++)
-		fs_closep(&t->pipes[i]);
+		fs_closep(&t->pipes[i].fd);
 	fs_closep(&t->owner);
 	fs_closep(&t->dir);
 	if (t->root >= 0) /* or else a later sweep removes it */
@@ -286,7 +294,21 @@ tracepoints_free(struct tracepoints *t)
 int
 tracepoints_fd(const struct tracepoints *t, size_t processor)
 {
-	return processor < t->count ? t->pipes[processor] : -1;
+	return processor < t->count ? t->pipes[processor].fd : -1;
+}
+
+/* Any reader of a trace pipe consumes its events, and the kernel counts those
+ * of all readers. A processor that was never online has no counters. */
+static bool
+has_all_events(const struct tracepoints *t, size_t processor, struct buf *text)
+{
+	char name[64];
+	uint64_t consumed = 0;
+
+	snprintf(name, sizeof(name), "per_cpu/cpu%zu/stats", processor);
+	return (*get(t->dir, name, text) == '\0' ||
+		trace_format_read_events(text->p, &consumed)) &&
+	       consumed == t->pipes[processor].events;
 }
 
 bool
@@ -294,6 +316,9 @@ tracepoints_are_intact(const struct tracepoints *t)
 {
 	owned(buf_fini) struct buf text = { 0 };
 
+	for (size_t i = 0; i < t->count; i++)
+		if (!has_all_events(t, i, &text))
+			return false;
 	return str_eq(get(t->dir, "tracing_on", &text), "1\n") &&
 	       str_eq(get(t->dir, "set_event", &text), t->enabled.p);
 }
@@ -320,6 +345,7 @@ take_record(void *ctx, struct trace_record r)
 	const struct tracepoints *t = ctx;
 	uint64_t id;
 
+	t->pipe->events++;
 	if (!trace_record_get(r, (struct trace_field){ 0, 2 }, &id) || id == 0)
 		return false;
 	for (size_t i = 0; i < ARRAY_LEN(all); i++) {
@@ -363,7 +389,9 @@ tracepoints_drain(struct tracepoints *t, struct write_map *to)
 	bool is_whole = true;
 
 	t->map = to;
-	for (size_t i = 0; i < t->count; i++)
-		is_whole &= drain_pipe(t, t->pipes[i]);
+	for (size_t i = 0; i < t->count; i++) {
+		t->pipe = &t->pipes[i];
+		is_whole &= drain_pipe(t, t->pipe->fd);
+	}
 	return is_whole;
 }

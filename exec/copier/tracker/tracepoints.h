@@ -26,7 +26,8 @@ void tracepoints_sweep(void);
 int tracepoints_fd(const struct tracepoints *t, size_t processor);
 /* Notes all events so far. Returns false if any were lost. */
 bool tracepoints_drain(struct tracepoints *t, struct write_map *to);
-/* Returns false if another program has changed the instance. */
+/* Returns false if another program has changed the instance, or has consumed
+ * events from it. Do not call it concurrently with tracepoints_drain(). */
 bool tracepoints_are_intact(const struct tracepoints *t);
 
 #endif

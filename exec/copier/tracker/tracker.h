@@ -54,6 +54,7 @@ struct tracker_answer {
 
 struct tracker_client {
 	int fd; /* borrowed; 0: there is no tracker */
+	bool has_asked;
 	struct tracker_answer answer;
 	struct buf bits; /* the owner frees them */
 };
@@ -71,7 +72,8 @@ void tracker_wait_for_lock(int fd);
 
 /* Hands one end of a stream socket pair to the tracker that listens in the
  * directory path. dir is a writable directory on the file system. Returns 0 or
- * -errno: -ECONNREFUSED if the tracker has exited. */
+ * -errno: -ECONNREFUSED if the tracker has exited, or -ETIMEDOUT if it hangs.
+ * A tracker that hangs may still get the socket, so close that afterwards. */
 int tracker_attach(const char *path, int socket, int dir);
 /* Makes that tracker exit, and removes what killed trackers have left. */
 void tracker_stop(const char *path);

@@ -39,15 +39,15 @@ lock(const char *run)
 	return fd;
 }
 
-/* Cleans up after a tracker that has exited. */
-static bool
+/* Cleans up after a tracker that has exited or hangs. */
+static int
 attach(const char *path, int socket, int dir)
 {
 	const int r = tracker_attach(path, socket, dir);
 
-	if (r == -ECONNREFUSED)
+	if (r == -ECONNREFUSED || r == -ETIMEDOUT)
 		tracker_stop(path);
-	return r == 0;
+	return r;
 }
 
 static void
@@ -74,15 +74,19 @@ static void
 start_on_demand(const char *run, const char *path, int socket, int dir)
 {
 	struct pollfd asked = { socket, POLLIN, 0 };
-	int turn;
+	int turn, r;
 
 	if (poll(&asked, 1, -1) != 1 || asked.revents != POLLIN)
 		return;
 	turn = lock(run);
-	if (!attach(path, socket, dir)) {
+	r = attach(path, socket, dir);
+	if (r < 0 && r != -ETIMEDOUT) {
 		start(path);
-		(void)attach(path, socket, dir);
+		r = attach(path, socket, dir);
 	}
+	if (r < 0)
+		(void)shutdown(socket,
+			       SHUT_RDWR); /* so the sender stops waiting */
 	if (turn >= 0)
 		close(turn);
 }
@@ -107,7 +111,7 @@ volume_link_tracker(const char *run, int dir, bool may_start)
 	own_fd int ours = -1, theirs = -1, turn = -1;
 	struct tracker_link link = { 0 };
 	char path[PATH_MAX];
-	int ends[2];
+	int ends[2], r;
 
 	if (!find_path(run, path) || (!may_start && !fs_exists(path)) ||
 	    socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0)
@@ -115,8 +119,11 @@ volume_link_tracker(const char *run, int dir, bool may_start)
 	ours = ends[0];
 	theirs = ends[1];
 	turn = lock(run);
-	if (attach(path, theirs, dir))
+	r = attach(path, theirs, dir);
+	if (r == 0)
 		return (struct tracker_link){ .fd = fs_take(&ours) };
+	if (r == -ETIMEDOUT)
+		return link; /* the next round starts another tracker */
 	fs_closep(&turn);
 	link.starter = may_start ? fork_starter(run, path, theirs, dir) : 0;
 	link.fd = link.starter > 0 ? fs_take(&ours) : 0;

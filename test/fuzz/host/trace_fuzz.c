@@ -27,6 +27,7 @@ LLVMFuzzerTestOneInput(const uint8_t *p, size_t len)
 
 	(void)trace_format_id(text, &id);
 	(void)trace_format_field(text, "ino", &field);
+	(void)trace_format_read_events(text, &(uint64_t){ 0 });
 	(void)trace_format_page_bytes(text, text);
 	(void)trace_page_read(p, len, take, &field);
 	return 0;

@@ -513,6 +513,37 @@ T(it_exits_when_another_program_stops_its_tracing)
 	end_tracker(0);
 }
 
+T(it_exits_when_another_reader_has_consumed_events)
+{
+	const char *name = begin_with_tracefs();
+
+	kill(tracker, SIGSTOP);
+	EQ(waitpid(tracker, NULL, WUNTRACED), tracker);
+	write_at(TABLE, 100000, 10, 2);
+	sh("dd if=trace/instances/%s/trace_pipe of=/dev/null bs=64k count=1 "
+	   "status=none",
+	   name);
+	kill(tracker, SIGCONT);
+	exact_mirror();
+	end_tracker(0);
+}
+
+T(a_stopped_tracker_takes_no_client)
+{
+	own_fd int dir = -1;
+
+	begin((struct tracker_config){ 0 });
+	dir = dir_of("a");
+	/* It must be stopped while it waits, not while it drops a client. */
+	do {
+		kill(tracker, SIGCONT);
+		settle();
+		kill(tracker, SIGSTOP);
+		EQ(waitpid(tracker, NULL, WUNTRACED), tracker);
+	} while (system("flock -n run true") != 0);
+	EQ(tracker_attach("run", dir, dir), -ETIMEDOUT);
+}
+
 /* ---- each safeguard is needed -------------------------------------------- */
 
 /* The copy is damaged now. A full audit must find that, and the next round must
