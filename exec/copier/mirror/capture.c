@@ -395,8 +395,9 @@ put_dirs(struct capture *c)
 int
 capture_finish(struct capture *c, uint64_t *ret_changes)
 {
-	int r = put_spool(c) ?: capture_finish_deferred(c) ?: put_removals(c);
+	int r = put_spool(c) ?: capture_finish_deferred(c);
 
+	r = r ?: capture_remove_parked(c) ?: put_removals(c);
 	r = r
 		    ?: catalog_fail(catalog_take_edits(c->c.catalog, &c->edits),
 				    c->e);

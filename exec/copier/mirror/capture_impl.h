@@ -25,6 +25,13 @@ struct file {
 	uint64_t fresh_at, splices_at, splices_end;
 };
 
+/* A file of the copy that has made way for another one; see capture_moved.c. */
+struct parked_file {
+	const char *path; /* NULL: it has got its new name */
+	uint64_t identity;
+	struct catalog_row row;
+};
+
 struct capture {
 	struct capture_config c;
 	struct walk walk;
@@ -41,7 +48,8 @@ struct capture {
 	/* From the identities of the catalog's files to their names. */
 	struct disk_map moved;
 	struct backlog moved_names;
-	struct arena arena;	       /* has the deferred files */
+	struct arena arena; /* has the deferred and parked files */
+	LIST_OF(struct parked_file) parked;
 	LIST_OF(struct file) deferred; /* until the pause is over */
 	bool touched; /* the patch changes the directory that is being listed */
 	bool is_linked; /* the name that is being visited */
@@ -109,5 +117,7 @@ int capture_keep_pieces(struct capture *c, struct file *f, uint64_t from,
 /* Has the copy rename its file if it has f under another name, whose row then
  * becomes f->old. */
 int capture_find_moved(struct capture *c, struct file *f);
+/* Removes the parked files that no name has claimed. */
+int capture_remove_parked(struct capture *c);
 
 #endif

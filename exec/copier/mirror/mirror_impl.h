@@ -22,9 +22,9 @@
  * after a crash.
  *
  * A MOVE gives its path the file at the path in its payload, which the patch
- * has not changed yet, and removes that name. Both names may then get a FILE.
- * The receiver keeps a link to the file until the round is settled, and takes
- * that if it applies the patch again.
+ * has not changed yet except by a MOVE, and removes that name. Both names may
+ * then get a FILE. The receiver keeps a link to the file until the round is
+ * settled, and takes that if it applies the patch again.
  */
 #ifndef EXEC_COPIER_MIRROR_MIRROR_IMPL_H
 #define EXEC_COPIER_MIRROR_MIRROR_IMPL_H

@@ -1,6 +1,7 @@
 /* mirror_send.c - the sender's side of a round; see mirror_impl.h. */
 #include <errno.h>
 #include <sys/file.h>
+#include <unistd.h>
 
 #include "core/base/mem.h"
 #include "core/model/reason/old.h"
@@ -10,9 +11,14 @@
 #include "exec/copier/mirror/shadow.h"
 #include "exec/copier/origin.h"
 #include "exec/os/clock.h"
+#include "exec/os/fs.h"
 
 /* After a longer pass over tracked files, another one shortens the pause. */
 #define TRACKED_PASS_MS 250
+/* An empty file next to the catalog: a round with many names has failed. */
+#define WATCHER_WANTED WATCH_SOCKET ".wanted"
+/* Volumes with fewer names cannot add up to WATCH_NAMES_MIN in one round. */
+#define SHARE_NAMES_MIN (WATCH_NAMES_MIN / MIRROR_VOLUMES_MAX)
 
 struct sender {
 	const struct mirror_sender *config;
@@ -286,13 +292,44 @@ live_pass(struct sender *s, enum mirror_pass pass)
 	return r;
 }
 
+static bool
+has_many_names(int catalog, uint64_t names)
+{
+	return names >= WATCH_NAMES_MIN ||
+	       faccessat(catalog, WATCHER_WANTED, F_OK, 0) == 0;
+}
+
+static bool
+uses_watcher(const struct sender *s, size_t i)
+{
+	return s->config->is_eager || has_many_names(s->config->catalogs[i],
+						     s->catalogs[i].rows.count);
+}
+
+/* A failed round commits no catalog, which would tell the next one how many
+ * names there are. The names of all volumes count, as they share the pause. */
+static void
+request_watchers(const struct sender *s)
+{
+	uint64_t names = 0;
+	struct err ignored; /* the next failure tries again */
+
+	for (size_t i = 0; i < s->opened; i++)
+		names += has_snapshots(s, i) ? 0 : s->catalogs[i].rows.count;
+	for (size_t i = 0; i < s->opened && names >= WATCH_NAMES_MIN; i++)
+		if (!has_snapshots(s, i) &&
+		    s->catalogs[i].rows.count >= SHARE_NAMES_MIN)
+			(void)fs_write_synced_at(s->config->catalogs[i],
+						 WATCHER_WANTED, "", 0,
+						 &ignored);
+}
+
 /* A small volume does not use its watcher, which exits when the round ends. */
 static void
 prepare_watchers(struct sender *s)
 {
 	for (size_t i = 0; i < s->config->count; i++) {
-		if (!s->config->is_eager &&
-		    s->catalogs[i].rows.count < WATCH_NAMES_MIN)
+		if (!uses_watcher(s, i))
 			s->watches[i].fd = 0;
 		watch_ask(&s->watches[i], WATCH_PREPARE);
 	}
@@ -373,8 +410,10 @@ commit_catalog(struct sender *s, size_t i, uint64_t stamp)
 
 	l->tracking = s->markings[i].state;
 	shadow_sweep(l, s->config->is_local);
+	if (l->rows.count < SHARE_NAMES_MIN)
+		(void)unlinkat(l->dir, WATCHER_WANTED, 0); /* if it exists */
 	if (catalog_commit(l, stamp) == 0 && !s->config->is_local &&
-	    (s->config->is_eager || l->rows.count >= WATCH_NAMES_MIN))
+	    uses_watcher(s, i))
 		watch_ask(&s->watches[i], WATCH_STAY);
 }
 
@@ -403,8 +442,12 @@ serve_passes(struct sender *s)
 					 ? (enum mirror_pass)q.pass
 					 : PASS_THOROUGH)
 			    ?: wire_next(s->wire, &q, s->e);
-	if (r == 0 && q.kind == COPIER_PASS)
-		r = paused_pass(s) ?: wire_next(s->wire, &q, s->e);
+	if (r == 0 && q.kind == COPIER_PASS) {
+		r = paused_pass(s);
+		if (r < 0)
+			request_watchers(s);
+		r = r ?: wire_next(s->wire, &q, s->e);
+	}
 	if (r < 0)
 		return r;
 	return q.kind == COPIER_DONE ? commit(s, q.stamp)
@@ -438,7 +481,7 @@ mirror_wants_watcher(int catalog, int data)
 
 	origin_init(&o, data, 0, NULL);
 	return o.has_true_times &&
-	       catalog_peek(catalog).rows >= WATCH_NAMES_MIN;
+	       has_many_names(catalog, catalog_peek(catalog).rows);
 }
 
 /* The volume may have grown since its last round. */

@@ -172,6 +172,35 @@ T(a_renamed_file_is_not_sent_again)
 	on_file_systems("xfs", "ext4", rename_files);
 }
 
+/* A directory lists its names in any order, so several sets of names are tried.
+ */
+static void
+rotate_logs(void)
+{
+	for (unsigned set = 0; set < 3; set++) {
+		sh("cd " SOURCE " && for n in 0 1 2; do "
+		   "head -c 1M /dev/urandom >log%u.$n; done",
+		   set);
+		exact_mirror();
+		sh("cd " SOURCE
+		   " && l=log%u && mv $l.2 $l.3 && mv $l.1 $l.2 && "
+		   "mv $l.0 $l.1 && echo >$l.0",
+		   set);
+		EQ(exact_mirror().result.bytes_differed, 1);
+		sh("cd " SOURCE
+		   " && l=log%u && mv $l.2 $l.3 && mv $l.1 $l.0 && "
+		   "mv $l.0 x && mv $l.3 $l.0 && mv x $l.3",
+		   set);
+		EQ(exact_mirror().result.bytes_differed, 0);
+	}
+}
+
+T(rotated_logs_are_not_sent_again)
+{
+	on_file_systems("ext4", "ext4", rotate_logs);
+	on_file_systems("xfs", "ext4", rotate_logs);
+}
+
 /* The test keeps the journals, as a crash before their removal would. */
 static void
 keep_journal(void)
@@ -531,6 +560,28 @@ T(a_pause_that_is_over_and_a_full_disk_leave_the_old_state)
 	copies_have(1);
 	sh("rm b/ballast && sync -f b");
 	exact_mirror();
+}
+
+T(a_pause_that_fails_over_many_names_gets_a_watcher_for_the_next_round)
+{
+	own_fd int data = -1, catalog = -1;
+
+	two_hosts();
+	exact_mirror();
+	data = dir_of(SOURCE);
+	catalog = dir_of("a/catalog");
+	OK(!mirror_wants_watcher(catalog, data));
+	/* Neither volume alone has enough names. */
+	sh("for d in " SOURCE " " SOURCE2
+	   "; do (cd $d && seq %d | xargs touch); done",
+	   WATCH_NAMES_MIN / 2 + 1);
+	until_ms = 0;
+	EQ(try_mirror((struct round){ 0 }).sender.code, -ETIMEDOUT);
+	OK(mirror_wants_watcher(catalog, data));
+	until_ms = UINT64_MAX;
+	sh("find " SOURCE " " SOURCE2 " -type f -delete");
+	exact_mirror();
+	OK(!mirror_wants_watcher(catalog, data));
 }
 
 T(a_pause_that_would_be_too_long_is_not_begun)
