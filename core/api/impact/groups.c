@@ -1,7 +1,8 @@
-/* groups.c - the impact of switching only some volumes of a group to their
- * previous primary copies. */
+/* groups.c - the impact of switching volumes to their previous primary copies,
+ * and of switching only some volumes of a group. */
 #include "core/api/impact/impact_impl.h"
 #include "core/base/str.h"
+#include "core/base/time_text.h"
 #include "core/manager/homes/former.h"
 
 static bool
@@ -58,4 +59,29 @@ impact_of_separation(struct assessment *w, const void *before,
 			   "they are on one host",
 			   to->hostname, o->name, to->name);
 	}
+}
+
+/* Only a user at a terminal is asked. For a script, naming the copy is the
+ * decision, and the reply says where the newer data stays. */
+void
+impact_of_older_copy(struct assessment *w, const void *before,
+		     const void *after)
+{
+	const struct volume_object *from = before, *to = after;
+	char span[TIME_TEXT_MAX];
+	const struct service *s;
+
+	if (w->c->r->op != OP_VOLUME_PROMOTE ||
+	    !request_query_bool(w->c->r, "ask") || from == NULL || to == NULL ||
+	    to->state != VOLUME_ARRIVING || to->epoch == from->epoch ||
+	    str_empty(from->node_id) || homes_is_missing(&w->v, from))
+		return;
+	s = claims_current(&w->v, from);
+	duration_format((w->v.now.wall_ns - to->news.as_of) / NS_PER_S *
+				NS_PER_S,
+			span);
+	impact_add(w, IMPACT_REFUSED, s != NULL ? s->spec.name : to->name,
+		   "services would no longer see what was written to volume %s "
+		   "in the last %s; it stays on %s, in a previous primary copy",
+		   to->name, span, from->hostname);
 }

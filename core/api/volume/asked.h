@@ -27,6 +27,8 @@ void asked_decide(struct control *c, void (*change)(struct asked *q));
 /* Returns NULL, for the callers. */
 void *asked_refuse(struct asked *q, int status, const char *fmt, ...)
 	printf_like(3, 4);
+/* Returns whether the request's changes are to be dropped. */
+bool asked_is_dry(const struct asked *q);
 /* hostname identifies a node that has been removed. */
 bool asked_is_on(const struct asked *q, const char *node_id,
 		 const char *hostname);

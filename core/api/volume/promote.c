@@ -11,6 +11,24 @@
 #include "core/manager/homes/stay.h"
 #include "core/model/naming.h"
 
+/* For so long, a request without a node may refer to the last failover. Later
+ * it is about the next one, whose primary node is not yet known to be down. */
+#define REPEATED_NS (10 * 60 * NS_PER_S)
+
+bool
+asked_is_dry(const struct asked *q)
+{
+	return q->c->r->op == OP_VOLUME_PROMOTE &&
+	       request_query_bool(q->c->r, "dry");
+}
+
+/* Chooses between the words for a change and those for its dry run. */
+static const char *
+in_mood(const struct asked *q, const char *done, const char *planned)
+{
+	return asked_is_dry(q) ? planned : done;
+}
+
 static bool
 may_run_on(struct asked *q, const struct service *s, const char *node_id)
 {
@@ -85,7 +103,8 @@ promote_live(struct asked *q, const struct volume_object *o)
 	to->claimed_at = q->v.now.wall_ns;
 	to->news =
 		(struct volume_news){ VOLUME_PROMOTED, .at = to->claimed_at };
-	q->text = arena_printf(q->c->a, "services now use %s of %s",
+	q->text = arena_printf(q->c->a, "services %s use %s of %s",
+			       in_mood(q, "now", "would"),
 			       stay_word(o->name, q->c->a), o->hostname);
 }
 
@@ -172,8 +191,9 @@ promote_former(struct asked *q, struct former f)
 				NS_PER_S,
 			age);
 	q->text = arena_printf(
-		q->c->a, "services now use volume %s of %s, as it was %s ago",
-		q->name, control_host(&q->v, f.copy->node_id), age);
+		q->c->a, "services %s use volume %s of %s, as it was %s ago",
+		in_mood(q, "now", "would"), q->name,
+		control_host(&q->v, f.copy->node_id), age);
 	if (revive(q, group.v[0]))
 		q->text = arena_printf(q->c->a,
 				       "%s; anything written since then stays "
@@ -182,8 +202,9 @@ promote_former(struct asked *q, struct former f)
 	for (uint32_t i = 1; i < group.count && q->c->ret->status == 0; i++) {
 		q->text = arena_printf(
 			q->c->a,
-			"%s; volume %s is switched to the same point in time",
-			q->text, group.v[i].o->name);
+			"%s; volume %s %s switched to the same point in time",
+			q->text, group.v[i].o->name,
+			in_mood(q, "is", "would be"));
 		(void)revive(q, group.v[i]);
 		((struct volume_object *)homes_edit(&q->v, group.v[i].o))
 			->news.epoch = group.v[i].copy->epoch;
@@ -260,7 +281,7 @@ take_over(struct asked *q, const struct volume_object *o,
 		node_name(l.n), loss, o->name,
 		series_newer_text(&q->v, o, l.as_of, o->epoch, q->c->a),
 		o->hostname);
-	if (request_query_bool(q->c->r, "dry"))
+	if (asked_is_dry(q))
 		return;
 	m = takeover_begin(&q->v, g, l.n, q->c->env->rand_state);
 	m->asked = true;
@@ -313,11 +334,7 @@ refuse_promotion(struct asked *q)
 			q->name, q->all.v[i]->hostname, q->name);
 		return;
 	}
-	if (request_query_bool(q->c->r, "dry"))
-		asked_refuse(q, 400,
-			     "--dry-run only works for a standby, and this "
-			     "copy is not one");
-	else if (str_empty(q->on))
+	if (str_empty(q->on))
 		asked_refuse(q, 400,
 			     "%s has no standby: use --on to specify the node "
 			     "whose copy to use (see \"swarm volume ls\")",
@@ -360,13 +377,49 @@ is_promoted(struct asked *q)
 	return false;
 }
 
-/* When a script promotes each volume of a group in turn, a later request means
- * the copy that has just become live, not an older copy on the same node. */
+/* Returns whether the last promotion or failover has brought o from another
+ * node to the one that the request means. */
 static bool
-is_ambiguous(struct former f)
+has_arrived(struct asked *q, const struct volume_object *o)
 {
-	return f.count == 1 && f.o->news.epoch != 0 &&
-	       str_eq(f.o->node_id, f.copy->node_id);
+	const struct node_object *home = homes_node(&q->v, o->node_id);
+
+	if ((o->news.turn != VOLUME_PROMOTED &&
+	     o->news.turn != VOLUME_FAILED_OVER) ||
+	    home == NULL || homes_is_lost(&q->v, home) ||
+	    homes_is_missing(&q->v, o) || identity_is_wrong(&q->v, o) ||
+	    o->claims.count == 0 || !asked_is_on(q, o->node_id, o->hostname))
+		return false;
+	if (str_empty(q->on) && q->v.now.wall_ns - o->news.at > REPEATED_NS)
+		return false;
+	return o->news.epoch != 0 ||
+	       (!str_empty(o->news.from) && !str_eq(o->news.from, o->hostname));
+}
+
+/* When a script promotes each volume of a group in turn, a later request means
+ * the copy that has just become live, not an older copy on the same node.
+ * Returns false if the request is not such a repetition. */
+static bool
+confirm_repetition(struct asked *q, struct former f)
+{
+	for (uint32_t i = 0; i < q->all.count; i++) {
+		const struct volume_object *o = q->all.v[i];
+
+		if (!has_arrived(q, o) ||
+		    (!str_empty(q->on) && f.count > 0 && f.o != o))
+			continue;
+		q->text = arena_printf(q->c->a,
+				       "volume %s was already switched to %s",
+				       q->name, o->hostname);
+		if (!str_empty(q->on) && f.count > 0)
+			q->text = arena_printf(
+				q->c->a,
+				"%s; to use its other copy there, add --epoch "
+				"%llu",
+				q->text, (unsigned long long)f.copy->epoch);
+		return true;
+	}
+	return false;
 }
 
 /* A live volume takes precedence over a former copy, unless all services that
@@ -400,18 +453,13 @@ promote(struct asked *q)
 	     !identity_is_wrong(&q->v, live)) &&
 	    promote_standby(q))
 		return;
-	if (str_empty(q->on) || request_query_bool(q->c->r, "dry") ||
-	    (live == NULL && f.count == 0 && !names_epoch))
+	if (!names_epoch && (live == NULL || str_empty(q->on)) &&
+	    confirm_repetition(q, f))
+		return;
+	if (str_empty(q->on) || (live == NULL && f.count == 0 && !names_epoch))
 		refuse_promotion(q);
 	else if (live != NULL)
 		promote_live(q, live);
-	else if (!names_epoch && is_ambiguous(f))
-		asked_refuse(q, 409,
-			     "volume %s was already switched to %s along with "
-			     "another volume: to use its other copy there, add "
-			     "--epoch %llu",
-			     q->name, f.o->hostname,
-			     (unsigned long long)f.copy->epoch);
 	else if (asked_is_one(q, f))
 		promote_former(q, f);
 }

@@ -108,7 +108,7 @@ const struct command volume_change_commands[] = {
 	  "swarm volume promote shop_db --on host3",
 	  FLAGS(ACCEPT,
 		FLAG("dry-run", 0, FLAG_BOOL,
-		     "Only show how far behind the standby is"),
+		     "Only show which copy would be used, and its age"),
 		EPOCH,
 		ON("Node whose copy to use (default: the newest standby)")),
 	  1, 1, 0, cmd_volume_promote },

@@ -113,9 +113,42 @@ T(promoting_each_volume_does_not_switch_one_to_an_older_copy)
 				 "POST /swarm/volumes/promote?name=files&on=%s",
 				 from),
 		    NULL),
-	   409);
+	   200);
 	HAS(s.answer, "--epoch 77");
+	OK(volume_copy_on(shop_volume(&s, "files"), from, 77) != NULL);
 	shop_do(&s, promotion(&s, "files", from, 77), NULL);
+}
+
+T(each_volume_of_a_group_may_be_promoted_to_its_standby)
+{
+	owned(shop_close) struct shop s;
+	const char *line = "POST /swarm/volumes/promote?name=files";
+	uint64_t epoch;
+
+	(void)fail_over(&s);
+	epoch = shop_volume(&s, "files")->epoch;
+	shop_do(&s, line, NULL);
+	HAS(s.answer, "was already switched");
+	EQ(shop_volume(&s, "files")->epoch, epoch);
+	s.c.now.wall_ns += 3600 * NS_PER_S;
+	EQ(shop_ask(&s, line, NULL), 409);
+}
+
+T(a_switch_back_has_a_dry_run_and_asks_on_a_terminal)
+{
+	owned(shop_close) struct shop s;
+	const char *from = fail_over(&s), *to = home(&s, "rows");
+	const char *line = promotion(&s, "rows", from, 1);
+
+	shop_do(&s, arena_printf(&s.arena, "%s&dry=true", line), NULL);
+	HAS(s.answer, "volume files would be switched");
+	EQ(shop_ask(&s, arena_printf(&s.arena, "%s&ask=true", line), NULL),
+	   409);
+	HAS(s.answer, "would no longer see what was written to volume rows");
+	EQ_STR(home(&s, "rows"), to);
+	shop_do(&s, arena_printf(&s.arena, "%s&ask=true&accept=data", line),
+		NULL);
+	EQ_STR(home(&s, "rows"), from);
 }
 
 T(a_copy_from_another_instant_is_not_switched)
