@@ -157,6 +157,28 @@ check_still_stopped(const struct ending *w, struct err *e)
 	return rc;
 }
 
+/* Returns whether t's node is down, and a later task of its slot has started
+ * elsewhere. The cluster had then given t up before the stop. */
+static bool
+was_replaced(const json_t *tasks, const json_t *t)
+{
+	for (size_t i = 0;
+	     i < json_array_size(tasks) && tree_bool(t, "Status.Lost"); i++) {
+		const json_t *x = json_array_get(tasks, i);
+
+		if (str_eq(tree_str(x, "ServiceID"),
+			   tree_str(t, "ServiceID")) &&
+		    tree_i64(t, "Slot") != 0 &&
+		    tree_i64(x, "Slot") == tree_i64(t, "Slot") &&
+		    tree_time(x, "CreatedAt") > tree_time(t, "CreatedAt") &&
+		    *tree_str(x, "Status.ContainerStatus.ContainerID") !=
+			    '\0' &&
+		    !str_eq(tree_str(x, "NodeID"), tree_str(t, "NodeID")))
+			return true;
+	}
+	return false;
+}
+
 static int
 poll_end(struct wait *wait, struct err *e)
 {
@@ -174,7 +196,8 @@ poll_end(struct wait *wait, struct err *e)
 	for (size_t i = 0; i < json_array_size(tasks); i++) {
 		const json_t *t = json_array_get(tasks, i);
 
-		if (!is_awaited(w, t))
+		if (!is_awaited(w, t) ||
+		    (w->service_ids != NULL && was_replaced(tasks, t)))
 			continue;
 		if (!tree_bool(t, "Status.Lost") ||
 		    wait->now_ns - wait->began_ns < LOST_NS)

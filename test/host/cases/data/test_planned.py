@@ -72,6 +72,21 @@ def test_half_of_a_stack_is_not_switched_back_unasked():
 
 
 @long
+@real_timeouts
+def test_a_stack_that_has_failed_over_stops_while_its_old_host_is_down():
+    with Cluster(managers=1, workers=2) as c:
+        m, first = c.hosts[0], c.hosts[2]
+        load(c)
+        only_on(c, first, lambda: deploy(c))
+        for volume in "shop_rows", "shop_files":
+            second = standby(c, volume, time.time(), armed=True)
+        first.power_off()
+        wait_for("the failover", lambda: "shop_web" in second.swarm("ps"), 90)
+        log(second, "shop_files", "start start")
+        m.swarm("stack", "stop", "--stack", "shop")
+
+
+@long
 def test_a_drained_host_gets_only_the_changes_back():
     with Cluster(managers=1, workers=2) as c:
         m, first = c.hosts[0], c.hosts[2]
