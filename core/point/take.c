@@ -131,9 +131,9 @@ check_source(struct homes_view *v, const struct snapshot *s, struct err *e)
 				     stay_word(s->name, &v->arena), why);
 }
 
-/* Returns the ID of the snapshot of old that s can be made from, or NULL. old
- * may be NULL. A pool's snapshots cost nothing. */
-static const char *
+/* Returns the snapshot of old that s can be made from, or NULL. old may be
+ * NULL. A pool's snapshots cost nothing. */
+static const struct snapshot *
 base_in(struct homes_view *v, const struct point *old, const struct snapshot *s)
 {
 	struct node_usage u = { 0 };
@@ -149,21 +149,49 @@ base_in(struct homes_view *v, const struct point *old, const struct snapshot *s)
 		if (str_eq(had->volume_id, s->volume_id) &&
 		    str_eq(had->node_id, s->node_id) &&
 		    data_size(v, had) >= REFRESHED_BYTES_MIN)
-			return str_or(had->id, NULL);
+			return str_empty(had->id) ? NULL : had;
 	}
 	return NULL;
 }
 
-/* A refreshed snapshot has most of its room already. */
+/* Returns the room that all snapshots need on a node, or 0 unless a volume has
+ * outgrown the snapshot that is refreshed for it. */
+static uint64_t
+room_with_growth(struct homes_view *v, const struct point *old,
+		 const struct snapshots *all, const char *node_id)
+{
+	uint64_t grown = 0, copied = 0;
+
+	for (uint32_t i = 0; i < all->count; i++) {
+		const struct snapshot *base = base_in(v, old, &all->v[i]);
+		const uint64_t size = data_size(v, &all->v[i]);
+
+		if (!str_eq(all->v[i].node_id, node_id))
+			continue;
+		if (base == NULL)
+			copied += size;
+		else
+			grown += size - min_u64(size, data_size(v, base));
+	}
+	return grown > 0 ? grown + copied : 0;
+}
+
+/* A refreshed snapshot needs room only for what its volume has grown. */
 static int
 check_room(struct homes_view *v, const struct point *old,
 	   const struct snapshots *all, struct err *e)
 {
 	struct snapshots copied = { 0 };
 
-	for (uint32_t i = 0; i < all->count; i++)
+	for (uint32_t i = 0; i < all->count; i++) {
+		const char *node_id = all->v[i].node_id;
+		const uint64_t bytes = room_with_growth(v, old, all, node_id);
+
 		if (base_in(v, old, &all->v[i]) == NULL)
 			*array_push(&copied, &v->arena) = all->v[i];
+		else if (bytes > 0 && data_check_room(v, node_id, bytes, e) < 0)
+			return -ENOSPC;
+	}
 	return data_check_copies(v, &copied, e);
 }
 
@@ -183,9 +211,10 @@ take_begin(struct homes_view *v, uint64_t *rand_state, struct point *p,
 		return -ENOSPC;
 	for (uint32_t i = 0; i < data->snapshots.count; i++) {
 		struct snapshot s = data->snapshots.v[i];
+		const struct snapshot *base = base_in(v, old, &s);
 
 		s.id = homes_new_id(v, rand_state);
-		s.base_id = base_in(v, old, &s);
+		s.base_id = base != NULL ? base->id : NULL;
 		refreshes |= s.base_id != NULL;
 		model_copy(&snapshot_type, &s, a, array_add(&p->snapshots, a));
 	}

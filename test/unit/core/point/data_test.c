@@ -665,6 +665,32 @@ T(a_refresh_takes_the_displaced_point_and_never_the_newest)
 	OK(has_snapshot(&s, newest));
 }
 
+T(a_refresh_needs_room_for_what_the_volume_has_grown)
+{
+	const struct node_usage u = {
+		.memory_bytes = 1,
+		.disk = { UINT64_C(20) << 30, UINT64_C(15) << 30,
+			  UINT64_C(5) << 30, 1000, 1000 }
+	};
+	owned(shop_close) struct shop s;
+	const struct volume_object *o;
+	struct shop_host *h;
+
+	shop_open(&s);
+	shop_do(&s, "POST /stacks/shop/deploy?snapshot=1", SHOP("2"));
+	make_large(&s);
+	shop_do(&s, "POST /stacks/shop/deploy?snapshot=1", SHOP("3"));
+	make_large(&s);
+	o = shop_volume(&s, "shop_data");
+	h = shop_host(&s, o->node_id);
+	shop_copy(h, COPY_LIVE, o->head.id, 0)->size_bytes =
+		(struct opt_u64){ true, UINT64_C(7) << 30 };
+	shop_disks(&s);
+	controllers_usage(s.c.controllers, h->id, &u, s.c.now);
+	(void)shop_ask(&s, "POST /stacks/shop/deploy?snapshot=1", SHOP("4"));
+	SAYS(&s, "nearly full");
+}
+
 T(a_failover_stack_that_cannot_fail_over_for_max_loss_is_a_problem)
 {
 	owned(shop_close) struct shop s;
