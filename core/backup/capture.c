@@ -1,9 +1,11 @@
 /* capture.c - prepares a volume for a backup: runs its hooks, and copies it
  * during a pause, or waits until its tasks have stopped. */
 #include <stdlib.h>
+#include <string.h>
 
 #include "core/backup/backups_impl.h"
 #include "core/base/str.h"
+#include "core/manager/homes/cargo.h"
 #include "core/manager/homes/snapshot.h"
 #include "core/manager/system/system.h"
 #include "core/model/naming.h"
@@ -173,9 +175,11 @@ share_hook(struct job_turn *t, const char *command)
 		if (!shares_hooks(t, j))
 			continue;
 		first = first != NULL ? first : j;
-		/* A failed job does not wait for jobs that are still queued. */
-		captured &= is_captured(j) || (j->phase == BACKUP_QUEUED &&
-					       !str_empty(t->j->err));
+		/* A failed job does not wait for jobs that are still queued. No
+		 * job waits for a repetition, which waits for its partners. */
+		captured &=
+			is_captured(j) || repeat_is_queued(j) ||
+			(j->phase == BACKUP_QUEUED && !str_empty(t->j->err));
 	}
 	if (t->j->phase == BACKUP_AFTER && !captured) {
 		jobs_wait(t, OTHERS, 0);
@@ -233,12 +237,33 @@ await_stop(struct job_turn *t)
 	jobs_advance(t);
 }
 
-static struct snapshot_request
-request_of(const struct backup_job *j)
+/* Each stack of a run has its own pause, so that one cannot fail another. The
+ * volumes of one task always share theirs. */
+static const char *
+pause_group(struct homes_view *v, const struct backup_job *j)
 {
-	return (struct snapshot_request){ j->run,	   j->node_id,
-					  j->of.volume_id, j->of.name,
-					  j->epoch,	   .id = NULL };
+	const struct volume_object *o =
+		homes_get(v, OBJECT_VOLUME, j->of.volume_id);
+	struct cargo c;
+
+	if (o == NULL || homes_node(v, o->node_id) == NULL)
+		return j->of.volume_id;
+	cargo_find(v, o, &c);
+	for (uint32_t i = 0; i < c.volumes.count; i++)
+		if (strcmp(c.volumes.v[i]->head.id, o->head.id) < 0)
+			o = c.volumes.v[i];
+	return claims_stack(v, o) ?: o->head.id;
+}
+
+static struct snapshot_request
+request_of(struct homes_view *v, const struct backup_job *j)
+{
+	return (struct snapshot_request){ repeat_attempt_id(v, j),
+					  j->node_id,
+					  j->of.volume_id,
+					  j->of.name,
+					  j->epoch,
+					  .group = pause_group(v, j) };
 }
 
 static bool
@@ -247,26 +272,37 @@ needs_snapshot(const struct backup_job *j)
 	return j->phase == BACKUP_CAPTURE && j->policy.mode == BACKUP_PAUSE;
 }
 
-/* The node would start over if the orders of a run changed half-way. */
+/* The node would start over if the orders of a group changed half-way. */
 static bool
 has_all_copies(const struct job_turn *t)
 {
-	state_each (struct backup_job, j, t->v->state, OBJECT_BACKUP_JOB)
-		if (needs_snapshot(j) && str_eq(j->run, t->j->run) &&
-		    str_eq(j->node_id, t->j->node_id) &&
-		    !snapshot_is_taken(t->v, request_of(j)))
+	const char *group = pause_group(t->v, t->j);
+
+	state_each (struct backup_job, j, t->v->state, OBJECT_BACKUP_JOB) {
+		struct snapshot_request w;
+
+		if (!needs_snapshot(j) || !str_eq(j->run, t->j->run) ||
+		    !str_eq(j->node_id, t->j->node_id))
+			continue;
+		w = request_of(t->v, j);
+		if (str_eq(w.group, group) && !snapshot_is_taken(t->v, w))
 			return false;
+	}
 	return true;
 }
 
 static void
 await_copy(struct job_turn *t)
 {
-	const char *why = snapshot_failure(t->v, request_of(t->j));
+	const char *why = snapshot_failure(t->v, request_of(t->v, t->j));
 
-	if (has_all_copies(t))
+	if (has_all_copies(t)) {
+		jobs_edit(t)->attempt_id =
+			jobs_copy(t, repeat_attempt_id(t->v, t->j));
 		jobs_advance(t);
-	else if (why != NULL)
+		return;
+	}
+	if (why != NULL)
 		jobs_fail(t,
 			  "cannot make a consistent copy: %s; the modes "
 			  "\"stop\" and \"live\" do not need one",
@@ -298,10 +334,6 @@ is_needed(struct homes_view *v, const char *node_id,
 		o != NULL ? series_of_volume(v->state, o) : NULL;
 
 	state_each (struct backup_job, j, v->state, OBJECT_BACKUP_JOB)
-		if (repeat_is_queued(j) && str_eq(j->of.volume_id, f->id) &&
-		    str_eq(j->run, f->move))
-			return false;
-	state_each (struct backup_job, j, v->state, OBJECT_BACKUP_JOB)
 		if (j->phase != BACKUP_ENDED && str_eq(j->of.volume_id, f->id))
 			return true;
 	return f->complete && s != NULL && s->scheduled_at != 0 &&
@@ -316,5 +348,5 @@ capture_orders(struct homes_view *v, struct addressed_orders *to)
 	snapshot_drop_all_but(v, COPY_STILL, is_needed, to);
 	state_each (struct backup_job, j, v->state, OBJECT_BACKUP_JOB)
 		if (needs_snapshot(j) && capture_is_due(v->state, j))
-			snapshot_order(v, request_of(j), to);
+			snapshot_order(v, request_of(v, j), to);
 }

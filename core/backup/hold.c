@@ -183,6 +183,23 @@ add_all(struct control *c, enum object_type type,
 					  outlook_of(c, all.v[i]) };
 }
 
+/* A volume's data may be much older than the restored cluster state. */
+static const char *
+latest_text(const struct control *c, const struct backup_series *s)
+{
+	const int64_t age_ns = c->env->now.wall_ns - s->good_at;
+	char when[TIME_TEXT_MAX], age[TIME_TEXT_MAX];
+
+	if (s->of.kind != BACKUP_OF_VOLUME)
+		return "is restored from its latest backup";
+	time_format(s->good_at / NS_PER_S * NS_PER_S, when);
+	duration_format(age_ns > 0 ? age_ns / NS_PER_S * NS_PER_S : 0, age);
+	return arena_printf(c->a,
+			    "is restored from its latest backup, taken at %s "
+			    "(%s ago)",
+			    when, age);
+}
+
 static const char *
 series_outlook(const struct control *c, const struct backup_series *s)
 {
@@ -202,7 +219,7 @@ series_outlook(const struct control *c, const struct backup_series *s)
 		text = "waits for you to choose a backup, because the latest "
 		       "one contains changes that were rolled back";
 	else if (series_is_gone(&v, s))
-		text = "is restored from its latest backup";
+		text = latest_text(c, s);
 	else if (s->of.kind == BACKUP_OF_IMAGE &&
 		 series_image_node(&v, s->of.name) == NULL)
 		text = "is NOT restored, because it was not backed up: load it "

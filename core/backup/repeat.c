@@ -5,7 +5,11 @@
  *
  * A job that has returned keeps the time of that in started_at.
  */
+#include <string.h>
+
 #include "core/backup/backups_impl.h"
+#include "core/base/hash.h"
+#include "core/base/id.h"
 #include "core/base/str.h"
 #include "core/manager/homes/jobs.h"
 #include "core/model/reason/reason.h"
@@ -59,6 +63,7 @@ repeat_queue(struct job_turn *t)
 	struct backup_job *j = jobs_edit(t);
 
 	j->phase = BACKUP_QUEUED;
+	j->repeats++;
 	j->started_at = j->phase_at = t->v->now.wall_ns;
 	j->node_id = j->task_id = j->restic_id = j->waits = NULL;
 	j->result = j->err = j->reason = j->lineage = NULL;
@@ -98,18 +103,20 @@ is_away(const struct homes_view *v, const struct volume_object *o)
 			     n->maintenance == NODE_SHUTS_DOWN);
 }
 
-/* The snapshot of the first attempt would pass for that of the second. */
-static bool
-is_unsettled(struct homes_view *v, const struct backup_job *j,
-	     const struct volume_object *o)
+const char *
+repeat_attempt_id(struct homes_view *v, const struct backup_job *j)
 {
-	const struct volume_report *r = homes_report(v, o->node_id);
-	const struct volume_fact *f =
-		r != NULL ? volume_report_copy(r, COPY_STILL, o->head.id, 0)
-			  : NULL;
+	uint64_t repeats = 0, seed;
+	char *id;
 
-	return is_away(v, o) || homes_move_of(v, o->head.id) != NULL ||
-	       (f != NULL && str_eq(f->move, j->run));
+	state_each (struct backup_job, x, v->state, OBJECT_BACKUP_JOB)
+		repeats += str_eq(x->run, j->run) ? x->repeats : 0;
+	if (repeats == 0)
+		return j->run;
+	seed = hash_add(hash_mix(repeats), j->run, strlen(j->run));
+	id = arena_alloc(&v->arena, ID_LEN + 1);
+	id_make(&seed, id);
+	return id;
 }
 
 bool
@@ -127,7 +134,9 @@ repeat_waits(struct job_turn *t)
 		    !(str_eq(x->head.id, t->j->head.id) || is_partner(t, x)))
 			continue;
 		waits |= is_earlier(x, t->j) ||
-			 (repeat_is_queued(x) && is_unsettled(t->v, x, o));
+			 (repeat_is_queued(x) &&
+			  (is_away(t->v, o) ||
+			   homes_move_of(t->v, o->head.id) != NULL));
 	}
 	if (waits)
 		jobs_wait(t, "its volumes, after an interruption", RETURN_NS);

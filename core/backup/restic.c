@@ -161,10 +161,11 @@ static void
 mount_to_save(struct job_turn *t, struct system_task *s)
 {
 	const struct backup_job *j = t->j;
-	const struct volume_fact f = {
-		j->policy.mode == BACKUP_PAUSE ? COPY_STILL : COPY_LIVE,
-		j->of.name, j->of.volume_id, j->epoch, .move = j->run
-	};
+	const struct volume_fact f = { j->policy.mode == BACKUP_PAUSE
+					       ? COPY_STILL
+					       : COPY_LIVE,
+				       j->of.name, j->of.volume_id, j->epoch,
+				       .move = str_or(j->attempt_id, j->run) };
 	bool as_is = f.role == COPY_LIVE && t->o->kind == VOLUME_FOLDER;
 
 	system_mount(s, as_is ? f.name : source_of(&f, t->a), BACKUP_DATA, t->a)

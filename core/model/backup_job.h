@@ -138,9 +138,11 @@ struct backup_job {
 
 	int phase; /* enum backup_phase */
 	int64_t started_at;
-	int64_t phase_at;      /* when the phase, or the wait in it, began */
-	const char *task_id;   /* of this phase */
-	const char *restic_id; /* the task that has run restic */
+	uint64_t repeats;	/* how often it has returned to the queue */
+	const char *attempt_id; /* that has sealed its snapshot; empty: run */
+	int64_t phase_at;	/* when the phase, or the wait in it, began */
+	const char *task_id;	/* of this phase */
+	const char *restic_id;	/* the task that has run restic */
 	const char *waits;
 	int64_t data_at; /* of the snapshot that was stored or restored */
 	const char *result, *err, *reason;

@@ -38,6 +38,8 @@ LOCAL_TYPE(volume_copy, "VolumeCopy",
 	BOOL(is_rival, "Rival", 70, OMIT),
 	I64(lost_ns, "Lost", 100, OMIT),
 	BOOL(was_synced, "WasSynced", 101, OMIT),
+	U64(comparison, "Comparison", 102, OMIT | INTERNAL),
+	STRING(damaged_file, "DamagedFile", 103, OMIT),
 	BOOL(is_deleted, "Deleted", 90, OMIT),
 	BOOL(given_up, "GivenUp", 7, OMIT));
 #undef THIS
@@ -219,6 +221,8 @@ volume_keep_copies(struct volume_object *v)
 	for (uint32_t i = 0; i < v->copies.count; i++) {
 		v->copies.v[i].superseded = false;
 		v->copies.v[i].was_synced = false;
+		if (v->copies.v[i].comparison != COMPARISON_DAMAGED)
+			v->copies.v[i].comparison = COMPARISON_NONE;
 		v->copies.v[i].until = 0;
 	}
 }

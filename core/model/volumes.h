@@ -33,6 +33,18 @@ struct volume_claim {
 	uint64_t slot; /* 0: all tasks of a job */
 };
 
+/* How a copy's contents compare with those of its successor; see
+ * core/manager/homes/successor.h. These numbers are stored and sent. */
+enum copy_comparison {
+	COMPARISON_NONE,
+	COMPARISON_DUE,
+	COMPARISON_SAME, /* the successor has each of its blocks */
+	/* The only differences are in files that were written or removed since.
+	 */
+	COMPARISON_CHANGED,
+	COMPARISON_DAMAGED, /* a file differs, although it was not written */
+};
+
 /* A copy that is not the live one. */
 struct volume_copy {
 	const char *node_id;
@@ -51,9 +63,10 @@ struct volume_copy {
 	 * failover. */
 	int64_t lost_ns;
 	/* A standby took over with all writes, but not all of its blocks were
-	 * verified. This copy is kept until a new standby has read all blocks,
-	 * or until the next such copy supersedes it. */
+	 * verified. */
 	bool was_synced;
+	uint64_t comparison;	  /* enum copy_comparison */
+	const char *damaged_file; /* for COMPARISON_DAMAGED */
 	bool is_deleted; /* deleted by a user, who can still undo that */
 	/* This copy was live without the tables knowing it. A user must choose
 	 * between the copies. */

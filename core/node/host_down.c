@@ -3,12 +3,16 @@
 
 #include "core/node/node_impl.h"
 
+#define RECORD_MS 10000 /* for a slow disk */
+
 uint64_t
 host_down_deadline(const struct node *n)
 {
-	return n->stop.host_down && !n->stop.is_handed_over && !n->stop.asked
-		       ? features_shutdown_ms(n)
-		       : UINT64_MAX;
+	if (!n->stop.host_down || n->stop.is_handed_over || n->stop.asked)
+		return UINT64_MAX;
+	return max_u64(features_shutdown_ms(n),
+		       lease_is_recording(n) ? n->stop.host_down_ms + RECORD_MS
+					     : 0);
 }
 
 void

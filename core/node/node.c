@@ -220,6 +220,7 @@ on_stop(struct node *n, bool host_down)
 	} else if (!n->stop.host_down) {
 		n->stop.host_down = true;
 		n->stop.host_down_ms = n->now.mono_ms;
+		lease_record_shutdown(n);
 	}
 }
 

@@ -31,6 +31,7 @@
 #define LATER_MS 100	   /* delay for writing rows that the log can restore */
 
 /* Rows of TABLE_IDENTITY. A feature may have one under its name. */
+#define ROW_SHUT_DOWN "shut-down" /* see volumes/lease.h */
 #define ROW_NODE "node"
 #define ROW_CLUSTER "cluster"
 #define ROW_RAFT "raft"		/* the raft ID, decimal */

@@ -171,6 +171,25 @@ add_data(struct homes_view *v, struct volumes data, struct summary *to,
 	}
 }
 
+/* For parts on one host. Returns whether they are in several standby groups. */
+static bool
+is_split(struct homes_view *v, const struct volumes *parts)
+{
+	const char *first_id = NULL;
+	struct standby_group g;
+
+	for (uint32_t i = 0; i < parts->count; i++) {
+		if (homes_move_of(v, parts->v[i]->head.id) != NULL)
+			return false;
+		if (!standbys_group(v, parts->v[i], &g))
+			continue;
+		if (first_id != NULL && !str_eq(first_id, g.id))
+			return true;
+		first_id = g.id;
+	}
+	return false;
+}
+
 static void
 add_spread(struct homes_view *v, struct summary *to)
 {
@@ -195,6 +214,17 @@ add_spread(struct homes_view *v, struct summary *to)
 					       : "",
 				g.node != NULL ? to->stack
 					       : str_or(g.why, "")));
+	else if (is_split(v, &g.parts))
+		strings_add(
+			&to->host, a,
+			arena_printf(
+				a,
+				"%s are synced separately, so their data may "
+				"disagree after a failover; to be synced "
+				"together, all their services must belong to "
+				"this stack and be able to move to one other "
+				"host, with at most 64 volumes",
+				name_list_text(&places, a)));
 	if (g.sharded != NULL)
 		strings_add(&to->host, a,
 			    arena_printf(a,

@@ -220,8 +220,8 @@ workdir_names_next(struct workdir_names *names, const char **ret)
 }
 
 /* Of a long path, shows the beginning and the end. */
-static void
-show(const char *path, struct buf *out)
+void
+subpath_show(const char *path, struct buf *out)
 {
 	size_t len = strlen(path);
 
@@ -251,7 +251,7 @@ subpath_fail(const char *verb, const char *path, int code, const char *reason,
 	if (*path == '\0')
 		buf_puts(&shown, "the volume's top directory");
 	else
-		show(path, &shown);
+		subpath_show(path, &shown);
 	if (reason == NULL && code == -EXDEV)
 		reason = "another file system is mounted there; unmount it";
 	return err_set(e, code, "cannot %s %s: %s", verb, buf_cstr(&shown),

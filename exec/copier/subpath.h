@@ -58,5 +58,7 @@ int workdir_names_next(struct workdir_names *names, const char **ret);
  * code. Returns code. */
 int subpath_fail(const char *verb, const char *path, int code,
 		 const char *reason, struct err *e);
+/* Appends the path for a message: in quotes, shortened, and as valid UTF-8. */
+void subpath_show(const char *path, struct buf *out);
 
 #endif

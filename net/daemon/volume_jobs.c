@@ -280,7 +280,8 @@ start(struct daemon *d, struct volume_job job)
 
 	for (uint32_t i = 0; i < job.orders.all.count; i++)
 		j->drops |= job.orders.all.v[i].verb == VOLUME_DROP;
-	if ((job.kind == JOB_RECEIVE || job.kind == JOB_STANDBY) &&
+	if ((job.kind == JOB_RECEIVE || job.kind == JOB_STANDBY ||
+	     job.kind == JOB_COMPARE) &&
 	    image_share_identity(d) != NULL)
 		prepare_connection(j, &job);
 	if (!has_work(d->volume_jobs, &job))

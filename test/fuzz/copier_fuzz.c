@@ -12,6 +12,7 @@
 #include "core/base/check.h"
 #include "exec/copier/copier.h"
 #include "exec/copier/mirror/mirror.h"
+#include "exec/copier/mirror/verify.h"
 #include "exec/os/fs.h"
 
 #define SECRET "outside-only"
@@ -170,6 +171,21 @@ run_mirrors(const uint8_t *data, size_t size)
 	}
 }
 
+static void
+run_comparison(const uint8_t *data, size_t size)
+{
+	own_fd int volume = openat(dir, "v", O_RDONLY | O_CLOEXEC);
+	own_fd int files = openat(dir, "v/_data", O_RDONLY | O_CLOEXEC);
+	owned(arena_fini) struct arena a = { 0 };
+	struct input in = { data, size };
+	const struct copier_stream stream = { give, take, &in };
+	struct err e;
+
+	(void)verify_serve(files, &stream, &e);
+	in = (struct input){ data, size };
+	(void)verify_copy(volume, &stream, &a, &(struct volume_fact){ 0 }, &e);
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -183,6 +199,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	make_volume();
 	before = outside_stamp();
 	run_both(data, size);
+	run_comparison(data, size);
 	run_mirrors(data, size);
 	check(fchdir(start) == 0);
 	check(outside_stamp() == before);

@@ -128,6 +128,11 @@ fault_of(const struct search *s, const struct standby_group *g,
 		return "is unavailable, because that host is down";
 	if (homes_is_lost(s->homes, l->n))
 		return "is on a disk that has failed";
+	/* After its services were removed, a late sync misses no new write. */
+	if (g->cargo.passengers.count == 0 &&
+	    g->volumes.v[0]->claimed_at != 0 && l->as_of != 0 &&
+	    l->status.err == NULL)
+		return NULL;
 	if (homes_awaits_report(s->homes, l->n->head.id) || is_exempt(g, l) ||
 	    (!l->status.is_overdue &&
 	     age_ns <= 2 * standbys_interval_ns(g, l) + STANDBY_SLACK_NS &&
@@ -400,6 +405,35 @@ find_standby_unchecked(const struct search *s, const void *object,
 	return false;
 }
 
+static bool
+find_damaged_copy(const struct search *s, const struct volume_object *o,
+		  struct problem *ret)
+{
+	for (uint32_t i = 0; i < o->copies.count; i++) {
+		const struct volume_copy *c = &o->copies.v[i];
+		const char *host = problem_host_name(s, c->node_id);
+
+		if (c->comparison < COMPARISON_DAMAGED || c->expired)
+			continue;
+		ret->cause = arena_printf(
+			s->a,
+			"its file %s differs from the previous primary copy on "
+			"%s, although it was not written since, so a disk has "
+			"damaged one of them",
+			str_or(c->damaged_file, "?"), host);
+		ret->remedy = arena_printf(
+			s->a,
+			"check that file, and restore it from "
+			"volumes/~former.%s.%llu/_data under that host's data "
+			"directory if needed; then delete that copy: swarm "
+			"volume rm --former %s --on %s --epoch %llu",
+			o->head.id, (unsigned long long)c->epoch, o->name, host,
+			(unsigned long long)c->epoch);
+		return true;
+	}
+	return false;
+}
+
 bool
 find_data_damaged(const struct search *s, const void *object,
 		  struct problem *ret)
@@ -409,7 +443,7 @@ find_data_damaged(const struct search *s, const void *object,
 	const char *damage = standbys_damage(s->homes, o, &n);
 
 	if (damage == NULL)
-		return false;
+		return find_damaged_copy(s, o, ret);
 	ret->cause = arena_printf(s->a, "%s %.400s", o->hostname, damage);
 	ret->remedy = arena_printf(
 		s->a,
@@ -486,8 +520,9 @@ why_unarmed(const struct search *s, const struct standby_group *g)
 				   node_name(l.n), why);
 	}
 	if (!g->wants.fails_over)
-		return "another volume of the same tasks has a standby without "
-		       "that label";
+		return "another volume of the same tasks or stack has a "
+		       "standby "
+		       "without that label";
 	return str_or(standbys_no_failover(s->homes, g), why);
 }
 

@@ -11,7 +11,9 @@
 #include "core/manager/homes/replace.h"
 #include "core/manager/homes/standbys.h"
 #include "core/manager/homes/stay.h"
+#include "core/manager/homes/successor.h"
 #include "core/manager/upgrade.h"
+#include "core/model/disk_space.h"
 #include "core/model/naming.h"
 #include "core/protocol/volume.h"
 #include "core/protocol/volume/verbs.h"
@@ -22,6 +24,8 @@
 
 /* After the first task has run on the new copy. */
 #define SUPERSEDED_KEPT_NS (24 * 3600 * NS_PER_S)
+/* The same for a copy whose successor could only be verified in part. */
+#define UNVERIFIED_KEPT_NS (7 * SUPERSEDED_KEPT_NS)
 
 /* One node's report, as it is compared with the tables. */
 struct survey {
@@ -605,17 +609,29 @@ may_return_to(const struct homes_view *v, const struct volume_object *o,
 		(m != NULL && str_eq(m->to, c->node_id)));
 }
 
+/* Returns whether the live copy took over from c unverified, and has written to
+ * files before they were compared. Then c stays while its disk has room. */
+static bool
+is_partly_verified(const struct homes_view *v, const struct volume_copy *c)
+{
+	const struct node_object *n = homes_node(v, c->node_id);
+
+	return c->was_synced && c->comparison == COMPARISON_CHANGED &&
+	       n != NULL && disk_level_of_volumes(&n->status) == DISK_FINE;
+}
+
 void
 homes_age_copy(struct controllers *m, struct homes_view *v,
 	       const struct volume_object *o, uint32_t at)
 {
 	const struct volume_copy *c = &o->copies.v[at];
 	bool removed = str_empty(o->node_id) && o->claims.count == 0;
-	const bool is_spare =
-		!c->is_deleted && is_mirrored(v, o) && !may_return_to(v, o, c);
+	const bool is_spare = !c->is_deleted && is_mirrored(v, o) &&
+			      !may_return_to(v, o, c) &&
+			      !is_partly_verified(v, c);
 	struct volume_object *to;
 
-	if (c->expired)
+	if (c->expired || (!c->superseded && !successor_confirms(v, o, at)))
 		return;
 	if (c->until > v->now.wall_ns && !is_spare) {
 		homes_wake_at(m, v->now, c->until);
@@ -628,7 +644,10 @@ homes_age_copy(struct controllers *m, struct homes_view *v,
 		return;
 	to = homes_edit(v, o);
 	if (c->until == 0 && !is_spare)
-		to->copies.v[at].until = v->now.wall_ns + SUPERSEDED_KEPT_NS;
+		to->copies.v[at].until =
+			v->now.wall_ns + (is_partly_verified(v, c)
+						  ? UNVERIFIED_KEPT_NS
+						  : SUPERSEDED_KEPT_NS);
 	else
 		to->copies.v[at].expired = true;
 }
@@ -689,8 +708,7 @@ check_copies(struct controllers *m, struct homes_view *v, const char *id)
 
 		if (!is_gone(v, o, &o->copies.v[i - 1])) {
 			if (o->copies.v[i - 1].superseded ||
-			    (o->copies.v[i - 1].was_synced &&
-			     is_mirrored(v, o)))
+			    o->copies.v[i - 1].was_synced)
 				homes_age_copy(m, v, o, i - 1);
 			o = homes_get(v, OBJECT_VOLUME, id);
 			continue;

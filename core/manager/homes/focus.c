@@ -225,8 +225,8 @@ keeps_images(const struct service *x, const struct service *y)
 static bool
 leaves_home(const struct volume_object *x, const struct volume_object *y)
 {
-	return x != NULL && y != NULL && !str_empty(x->node_id) &&
-	       !str_eq(x->node_id, y->node_id);
+	return x != NULL && !str_empty(x->node_id) &&
+	       (y == NULL || !str_eq(x->node_id, y->node_id));
 }
 
 void

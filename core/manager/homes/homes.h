@@ -15,7 +15,7 @@
  *     within swarm.max-loss after the home's containers were frozen.
  *  4. The epoch rises, in one transaction, when another copy becomes live.
  *  5. A replaced copy is renamed, and is kept until a user removes it, unless
- *     another copy has all its writes.
+ *     another copy has all its writes and was compared with it.
  *  6. All volumes of a task move together, and arrive complete.
  *  7. Nothing drops the last copy of a volume that a service needs.
  */
@@ -189,8 +189,9 @@ const char *homes_new_id(struct homes_view *v, uint64_t *rand_state);
 /* Returns false if the plan is full. */
 bool homes_adopt(struct controllers *m, struct plan *p);
 /* Call when another copy has all writes of the former copy at this index.
- * Schedules the former copy for deletion a day after the live copy has run, or
- * as soon as the live copy has its standbys. */
+ * Has the two compared (successor.h). Then schedules the former copy for
+ * deletion a day after the live copy has run, or as soon as the live copy has
+ * its standbys. */
 void homes_age_copy(struct controllers *m, struct homes_view *v,
 		    const struct volume_object *o, uint32_t at);
 void homes_move(struct controllers *m, struct plan *p);

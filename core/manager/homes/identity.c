@@ -6,6 +6,7 @@
 #include "core/manager/homes/dependents.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/standbys.h"
+#include "core/manager/homes/successor.h"
 #include "core/manager/upgrade.h"
 #include "core/manager/homes/backed_up.h"
 #include "core/model/reason/reason.h"
@@ -234,18 +235,14 @@ former_lineage(const struct homes_view *v, const struct volume_object *o,
 	return f != NULL ? f->lineage : NULL;
 }
 
-static bool
-has_descendant(const struct homes_view *v, const struct volume_object *o,
-	       const struct volume_copy *c)
+bool
+identity_precedes(const struct homes_view *v, const struct volume_object *o,
+		  const struct volume_copy *c, const struct volume_copy *later)
 {
-	const char *own = former_lineage(v, o, c);
-
-	for (uint32_t i = 0; i < o->copies.count; i++)
-		if (lineage_compare(own,
-				    former_lineage(v, o, &o->copies.v[i])) ==
-		    LINEAGE_ANCESTOR)
-			return true;
-	return lineage_compare(own, live_lineage(v, o)) == LINEAGE_ANCESTOR;
+	return lineage_compare(former_lineage(v, o, c),
+			       later != NULL ? former_lineage(v, o, later)
+					     : live_lineage(v, o)) ==
+	       LINEAGE_ANCESTOR;
 }
 
 void
@@ -276,7 +273,8 @@ age_ancestor(struct controllers *m, struct homes_view *v,
 {
 	const struct volume_copy *c = &o->copies.v[at];
 
-	if (!c->superseded && !c->given_up && has_descendant(v, o, c))
+	if (!c->superseded && !c->given_up && !c->was_synced &&
+	    successor_of_former(v, o, c).node_id != NULL)
 		homes_age_copy(m, v, o, at);
 }
 

@@ -50,4 +50,11 @@ bool identity_is_foreign(const struct homes_view *v,
 bool identity_needs_mark(const struct homes_view *v,
 			 const struct volume_object *o);
 
+/* Returns whether another former copy is seen to have all writes of c, and
+ * more. If later is NULL, the live copy is meant. */
+bool identity_precedes(const struct homes_view *v,
+		       const struct volume_object *o,
+		       const struct volume_copy *c,
+		       const struct volume_copy *later);
+
 #endif

@@ -187,7 +187,7 @@ leave_source(const struct homes_view *v, const struct volume_move *m,
 	if (m->way == MOVE_TAKEOVER)
 		takeover_note(m, o, c);
 	else if (m->skips_check)
-		takeover_keep_source(o, c);
+		c->was_synced = true;
 	else
 		c->superseded = true;
 }

@@ -14,6 +14,7 @@
 #include "core/manager/homes/identity.h"
 #include "core/manager/homes/standbys.h"
 #include "core/manager/homes/stay.h"
+#include "core/manager/homes/successor.h"
 #include "core/manager/pull_auth.h"
 #include "core/manager/upgrade.h"
 #include "core/model/naming.h"
@@ -43,6 +44,13 @@ order(struct writer *w, const char *node_id, struct volume_order o)
 		return;
 	to = &w->by_slot[sched_nodes_get(&w->view.m->nodes, node_id)->slot];
 	model_copy(&volume_order_type, &o, w->a, array_push(&to->all, w->a));
+}
+
+static void
+order_all(struct writer *w, struct addressed_orders some)
+{
+	for (uint32_t i = 0; i < some.all.count; i++)
+		order(w, some.all.v[i].node_id, some.all.v[i].order);
 }
 
 /* ---- volumes ------------------------------------------------------------- */
@@ -218,6 +226,8 @@ order_volume(struct writer *w, const struct volume_object *o)
 		loser.role = COPY_FORMER;
 		if (c->expired)
 			order(w, c->node_id, order_drop(loser));
+		else if (c->comparison == COMPARISON_DUE)
+			order_all(w, successor_order_former(&w->view, o, c));
 	}
 	if (o->state != VOLUME_THERE)
 		order_live(w, o);
@@ -491,7 +501,8 @@ direct_standby(struct writer *w, const struct volume_object *o,
 	if (f == NULL || !str_empty(f->move))
 		return;
 	if (!follows && (s->expired || !f->complete))
-		order(w, s->node_id, order_drop(copy_name_of(f)));
+		order_all(w,
+			  successor_order_expired(&w->view, o, s->node_id, f));
 	else if (!follows)
 		order(w, s->node_id,
 		      order_retire(copy_name_of(f),
@@ -535,8 +546,7 @@ order_features(struct writer *w)
 
 	feature_each (f, volume_orders)
 		(*f)->volume_orders(&w->view, &more);
-	for (uint32_t i = 0; i < more.all.count; i++)
-		order(w, more.all.v[i].node_id, more.all.v[i].order);
+	order_all(w, more);
 }
 
 static void

@@ -25,6 +25,7 @@ snapshot_order(struct homes_view *v, struct snapshot_request w,
 			 : order_backup_snapshot(live, pause_ms);
 	x.last = w.is_final;
 	x.text = w.base_id;
+	x.group = w.group;
 	x.may_track = write_tracking_is_allowed(state_cluster(v->state));
 	*array_push(&to->all, &v->arena) =
 		(struct addressed_order){ w.node_id, x };

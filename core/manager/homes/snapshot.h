@@ -18,6 +18,8 @@ struct snapshot_request {
 	const char *id;
 	bool is_final;	     /* wait until no container uses the volume */
 	const char *base_id; /* as in struct snapshot */
+	/* A node takes the snapshots of one job and group in one pause. */
+	const char *group;
 };
 
 /* Adds nothing if the volume is gone. */

@@ -10,9 +10,12 @@
 #include "core/model/compose_names.h"
 #include "core/model/disk_space.h"
 #include "core/model/naming.h"
+#include "core/model/reason/reason.h"
 
 /* A standby whose node is down for longer is replaced. */
 #define AWAY_NS (300 * NS_PER_S)
+/* If so many standbys cannot sync, another one would probably fail, too. */
+#define FAILING_MAX 3
 #define GROUP_MAX 64  /* volumes that the copier takes at one instant */
 #define LOOK_MS 30000 /* retry interval while no node is found */
 
@@ -24,15 +27,11 @@ shorter(int64_t x_ns, int64_t y_ns)
 	return x_ns < y_ns ? x_ns : y_ns;
 }
 
-/* The pause has to be long enough for each volume. Labels override a level. */
+/* The pause has to be long enough for each volume. */
 static void
-merge_protection(struct protection *to, struct protection p)
+take_strictest(struct protection *to, struct protection p)
 {
-	if (to->standbys == 0 ||
-	    (to->is_implied && !p.is_implied && p.standbys > 0))
-		*to = p;
-	if (p.standbys == 0 || p.is_implied != to->is_implied)
-		return;
+	to->is_implied &= p.is_implied;
 	to->standbys = max_u64(to->standbys, p.standbys);
 	to->every_ns = shorter(to->every_ns, p.every_ns);
 	to->fails_over &= p.fails_over;
@@ -40,6 +39,17 @@ merge_protection(struct protection *to, struct protection p)
 	to->lease_ns = shorter(to->lease_ns, p.lease_ns);
 	if (p.max_pause_ns > to->max_pause_ns)
 		to->max_pause_ns = p.max_pause_ns;
+}
+
+/* Among the volumes of one task, labels override a level. */
+static void
+merge_protection(struct protection *to, struct protection p)
+{
+	if (to->standbys == 0 ||
+	    (to->is_implied && !p.is_implied && p.standbys > 0))
+		*to = p;
+	if (p.standbys > 0 && p.is_implied == to->is_implied)
+		take_strictest(to, p);
 }
 
 static bool
@@ -86,19 +96,6 @@ stack_of_group(struct homes_view *v, const struct standby_group *g)
 		       : NULL;
 }
 
-/* A move takes only the volumes of its tasks, and so parts a group. */
-static bool
-are_alike(const struct homes_view *v, const struct standby_group *x,
-	  const struct standby_group *y)
-{
-	return x->wants.standbys == y->wants.standbys &&
-	       x->wants.every_ns == y->wants.every_ns &&
-	       x->wants.fails_over == y->wants.fails_over &&
-	       x->wants.max_loss_ns == y->wants.max_loss_ns &&
-	       x->wants.lease_ns == y->wants.lease_ns &&
-	       homes_move_of(v, x->id) == homes_move_of(v, y->id);
-}
-
 static bool
 suits_another_node(const struct homes_view *v, const struct cargo *c)
 {
@@ -109,7 +106,8 @@ suits_another_node(const struct homes_view *v, const struct cargo *c)
 }
 
 /* A database names the files in another volume of its stack. So both have to
- * fail over to one instant, as after a power cut. */
+ * fail over to one instant, as after a power cut. A move takes only the volumes
+ * of its tasks, and so parts a group. */
 static void
 add_stack(struct homes_view *v, struct standby_group *g)
 {
@@ -117,6 +115,7 @@ add_stack(struct homes_view *v, struct standby_group *g)
 	const struct volumes all = stack != NULL ? homes_of_stack(v, stack)
 						 : (struct volumes){ 0 };
 	struct cargo whole = { .from = g->cargo.from };
+	struct protection wants = g->wants;
 
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct volume_object *o = all.v[i];
@@ -128,13 +127,17 @@ add_stack(struct homes_view *v, struct standby_group *g)
 			continue;
 		cargo_find(v, o, &c);
 		other = group_of(v, c);
-		if (str_eq(stack_of_group(v, &other), stack) &&
-		    are_alike(v, g, &other))
-			cargo_add(v, &whole, o);
+		if (!str_eq(stack_of_group(v, &other), stack) ||
+		    homes_move_of(v, g->id) != homes_move_of(v, other.id))
+			continue;
+		cargo_add(v, &whole, o);
+		take_strictest(&wants, other.wants);
 	}
-	if (whole.volumes.count > g->cargo.volumes.count &&
-	    whole.volumes.count <= GROUP_MAX && suits_another_node(v, &whole))
-		*g = group_of(v, whole);
+	if (whole.volumes.count <= g->cargo.volumes.count ||
+	    whole.volumes.count > GROUP_MAX || !suits_another_node(v, &whole))
+		return;
+	*g = group_of(v, whole);
+	g->wants = wants;
 }
 
 bool
@@ -181,12 +184,16 @@ add_status(struct standby_look *l, const struct standby_status *s)
 	if (s == NULL)
 		return;
 	l->misses_request |= s->lapsed;
-	to->err = str_or(s->err, to->err);
+	if (!str_empty(s->err)) {
+		to->err = s->err;
+		to->reason = s->reason;
+	}
 	to->checked_at = to->checked_at == 0
 				 ? s->checked_at
 				 : shorter(to->checked_at, s->checked_at);
 	to->is_overdue |= s->is_overdue;
 	to->is_late |= s->is_late;
+	to->missed_last_sync |= s->missed_last_sync;
 	to->freezes_much |= s->freezes_much;
 	to->pause_ms = s->pause_ms;
 	to->method = s->method;
@@ -265,8 +272,8 @@ standbys_damage(const struct homes_view *v, const struct volume_object *o,
 /* A node keeps its standbys through a reboot, and then gets only the changes.
  */
 static bool
-is_of_use(struct homes_view *v, const struct standby_group *g,
-	  const struct node_object *n)
+may_keep_standby(struct homes_view *v, const struct standby_group *g,
+		 const struct node_object *n)
 {
 	if (n == g->cargo.from ||
 	    (n->spec.availability == NODE_DRAIN && n->maintenance == 0) ||
@@ -277,6 +284,44 @@ is_of_use(struct homes_view *v, const struct standby_group *g,
 		return v->now.wall_ns < n->down_since + AWAY_NS;
 	return homes_report(v, n->head.id) == NULL ||
 	       cargo_namesake(v, &g->cargo, n->head.id) == NULL;
+}
+
+/* Returns whether its syncs keep failing, and another node might do better. */
+static bool
+cannot_sync(const struct homes_view *v, const struct standby_group *g,
+	    const struct standby_look *l)
+{
+	const enum reason why = failure_reason(l->status.reason, l->status.err);
+	const struct node_object *witness;
+
+	if (why == REASON_NONE || why == REASON_PAUSE_TOO_SHORT ||
+	    why == REASON_PAUSE_BROKEN || why == REASON_STANDBY_IS_AHEAD)
+		return false;
+	for (uint32_t i = 0; i < g->volumes.count; i++)
+		if (standbys_damage(v, g->volumes.v[i], &witness) != NULL)
+			return false;
+	return l->status.is_overdue ||
+	       disk_level_of_volumes(&l->n->status) == DISK_FULL;
+}
+
+/* Returns whether its node is in service, but would refuse the failover. */
+static bool
+cannot_take_over(struct homes_view *v, const struct standby_group *g,
+		 const struct standby_look *l)
+{
+	return l->is_armed && l->n->status.state == NODE_READY &&
+	       l->n->maintenance == 0 && l->status.err == NULL &&
+	       homes_report(v, l->n->head.id) != NULL &&
+	       cargo_refusal(v, &g->cargo, l->n) != NULL;
+}
+
+/* This alone decides whether a standby has to be replaced. */
+static bool
+is_usable(struct homes_view *v, const struct standby_group *g,
+	  const struct standby_look *l)
+{
+	return may_keep_standby(v, g, l->n) && !cannot_sync(v, g, l) &&
+	       !cannot_take_over(v, g, l);
 }
 
 static const char *
@@ -376,7 +421,7 @@ place(struct controllers *m, struct homes_view *v,
 {
 	struct object_span all = state_all(v->state, OBJECT_NODE);
 	bool *stays = arena_array(&v->arena, all.count, sizeof(*stays));
-	uint64_t useful = 0, complete = 0;
+	uint64_t useful = 0, complete = 0, failing = 0;
 	const struct node_object *n;
 	const char *why;
 
@@ -384,8 +429,10 @@ place(struct controllers *m, struct homes_view *v,
 		const struct standby_look l =
 			standbys_look(v, &g->volumes, all.v[i]);
 
-		if (!l.follows || !is_of_use(v, g, l.n))
+		if (!l.follows || !is_usable(v, g, &l)) {
+			failing += l.follows && cannot_sync(v, g, &l);
 			continue;
+		}
 		useful++;
 		stays[i] = l.as_of != 0 && l.status.err == NULL &&
 			   l.n->status.state == NODE_READY &&
@@ -397,10 +444,10 @@ place(struct controllers *m, struct homes_view *v,
 	for (size_t i = 0; i < all.count && complete == g->wants.standbys; i++)
 		if (!stays[i])
 			expire_on(v, g, ((const struct object *)all.v[i])->id);
-	if (useful >= g->wants.standbys)
+	if (useful >= g->wants.standbys || failing >= FAILING_MAX)
 		return;
 	n = switchover_source(v, g);
-	if (n == NULL || !is_of_use(v, g, n))
+	if (n == NULL || !may_keep_standby(v, g, n))
 		n = standbys_choose(v, g, &why);
 	if (n != NULL)
 		add_on(v, g, n->head.id);

@@ -2,8 +2,7 @@
  * standbys.h - the leader chooses the nodes that keep standbys (standbys.c),
  * and lets one take over when the home is lost (takeover.c). Volumes that move
  * together share their standby nodes, and the strictest of their labels
- * applies. The same goes for a stack's volumes on one node, if they have the
- * same labels.
+ * applies. The same goes for a stack's volumes on one node.
  *
  * A takeover needs no word from the home:
  *
@@ -103,9 +102,6 @@ void takeover_consider(struct controllers *m, struct homes_view *v,
 		       const struct standby_group *g);
 /* Returns whether m can be committed. May also fail the move. */
 bool takeover_advance(struct homes_view *v, const struct volume_move *m);
-/* Keeps the former home's copy until a new standby has read all blocks: the new
- * live copy has all its writes, but was not checked. */
-void takeover_keep_source(struct volume_object *o, struct volume_copy *source);
 /* Records the data loss of m in o. loser is the copy on the previous home. */
 void takeover_note(const struct volume_move *m, struct volume_object *o,
 		   struct volume_copy *loser);

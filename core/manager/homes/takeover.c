@@ -51,6 +51,9 @@ why_only_by_user(struct homes_view *v, const struct standby_group *g,
 
 	if (!l->is_armed)
 		return "there is no guarantee that the tasks have stopped";
+	if (l->status.missed_last_sync)
+		return "it did not get the last writes before a clean "
+		       "shutdown, so the service waits for its host";
 	if (!l->is_one_state)
 		return "its volumes were not synced at the same point in time";
 	for (uint32_t i = 0; i < g->volumes.count && !l->status.is_final; i++) {
@@ -243,20 +246,12 @@ takeover_advance(struct homes_view *v, const struct volume_move *m)
 }
 
 void
-takeover_keep_source(struct volume_object *o, struct volume_copy *source)
-{
-	for (uint32_t i = 0; i < o->copies.count; i++)
-		o->copies.v[i].superseded |= o->copies.v[i].was_synced;
-	source->was_synced = true;
-}
-
-void
 takeover_note(const struct volume_move *m, struct volume_object *o,
 	      struct volume_copy *loser)
 {
 	o->news.turn = m->asked ? VOLUME_PROMOTED : VOLUME_FAILED_OVER;
 	if (m->lost_ns == 0) {
-		takeover_keep_source(o, loser);
+		loser->was_synced = true;
 		return;
 	}
 	volume_keep_copies(o);

@@ -89,6 +89,8 @@ load_rows(struct node *n, const struct stored *stored)
 	struct err e;
 
 	needs_load(n, stored);
+	n->volumes.shutdown.is_stored =
+		find_row(stored, TABLE_IDENTITY, ROW_SHUT_DOWN) != NULL;
 	for (size_t i = 0; i < stored->row_count; i++) {
 		const struct batch_row *row = &stored->rows[i];
 

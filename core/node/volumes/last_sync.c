@@ -192,8 +192,8 @@ last_sync_take_packet(struct node *n, const struct gossip_packet *p)
 		return true;
 	if (q.word == LAST_SYNC_ASK && str_eq(q.standby, n->node_id)) {
 		q.word = mirrors_hurry(n, q.id, q.epoch, q.nonce);
-		if (q.word == LAST_SYNC_DONE)
-			lease_take_last_sync(n, q.id, q.nonce);
+		lease_take_last_sync(n, q.id, q.nonce,
+				     q.word == LAST_SYNC_DONE);
 		send_to(n, p->addr, &q);
 	} else if (q.word > LAST_SYNC_ASK && q.word <= LAST_SYNC_FAILED &&
 		   q.nonce == n->volumes.leases.nonce) {

@@ -33,6 +33,9 @@ struct promise {
 	 * daemon that has sent its last sync. */
 	uint64_t nonce, final_nonce;
 	bool lapsed;
+	bool home_shuts_down; /* the daemon of nonce has asked for a last sync
+			       */
+	bool predates_boot;   /* no sync since this host's clean shutdown */
 };
 
 /* The answer repeats the request. */
@@ -129,6 +132,9 @@ add_promise(struct node *n, const struct node_leases *old,
 					     .until_ms = n->now.mono_ms +
 							 LEASE_PROMISE_MS };
 	p->id = arena_strdup(&all->arena, f->id);
+	p->predates_boot =
+		had != NULL ? had->predates_boot && had->as_of == f->as_of
+			    : n->volumes.shutdown.is_stored;
 	/* A state from the future has an unknown age. */
 	if (p->as_of != f->as_of)
 		p->as_of_ms = (int64_t)n->now.mono_ms -
@@ -155,6 +161,39 @@ lease_take_facts(struct node *n)
 			add_promise(n, &old, f);
 	}
 	arena_fini(&old.arena);
+}
+
+/* ---- clean shutdowns of this host ---------------------------------------- */
+
+void
+lease_record_shutdown(struct node *n)
+{
+	if (!work_is_in_cluster(n) || n->volumes.shutdown.is_stored ||
+	    (n->volumes.gate.known && n->volumes.leases.promises.count == 0))
+		return;
+	disk_identity(n, ROW_SHUT_DOWN, "1", 1);
+	n->volumes.shutdown = (struct shutdown_record){ true, n->disk.seq };
+}
+
+bool
+lease_is_recording(const struct node *n)
+{
+	return n->volumes.shutdown.seq > n->disk.durable_seq;
+}
+
+static void
+forget_shutdown(struct node *n)
+{
+	const struct node_leases *all = &n->volumes.leases;
+
+	if (!n->volumes.shutdown.is_stored || !n->volumes.gate.known ||
+	    n->stop.host_down)
+		return;
+	for (uint32_t i = 0; i < all->promises.count; i++)
+		if (all->promises.v[i].predates_boot)
+			return;
+	batch_row_delete(disk_batch(n), TABLE_IDENTITY, ROW_SHUT_DOWN);
+	n->volumes.shutdown.is_stored = false;
 }
 
 /* ---- packets ------------------------------------------------------------- */
@@ -193,6 +232,7 @@ take_request(struct node *n, const char *addr, struct packet q)
 	p->lapsed = false;
 	if (q.nonce != p->final_nonce)
 		p->final_nonce = 0;
+	p->home_shuts_down &= q.nonce == p->nonce;
 	p->nonce = q.nonce;
 	p->asked_ms = n->now.mono_ms;
 	q.lease_ms = q.lease_ms != 0 ? ordered_span(n, q.id) : LEASE_MS;
@@ -249,11 +289,15 @@ lease_take_packet(struct node *n, const struct gossip_packet *p)
 }
 
 void
-lease_take_last_sync(struct node *n, const char *id, uint64_t nonce)
+lease_take_last_sync(struct node *n, const char *id, uint64_t nonce,
+		     bool is_done)
 {
 	struct promise *p = promise_of(&n->volumes.leases, id);
 
-	if (p != NULL && p->nonce == nonce)
+	if (p == NULL || p->nonce != nonce)
+		return;
+	p->home_shuts_down = true;
+	if (is_done)
 		p->final_nonce = nonce;
 }
 
@@ -310,6 +354,7 @@ lease_step(struct node *n)
 	const struct node_leases *all = &n->volumes.leases;
 
 	step_leases(n);
+	forget_shutdown(n);
 	for (uint32_t i = 0; i < all->promises.count; i++) {
 		struct promise *p = &all->promises.v[i];
 
@@ -356,8 +401,12 @@ lease_report(struct node *n, struct volume_report *to)
 
 		*array_add(&to->standbys,
 			   &n->step.arena) = (struct standby_status){
-			p->id, .lapsed = p->lapsed,
+			p->id,
+			.lapsed = p->lapsed,
 			.is_final = p->lapsed && p->final_nonce != 0,
+			.missed_last_sync = p->predates_boot ||
+					    (p->lapsed && p->home_shuts_down &&
+					     p->final_nonce == 0),
 			.loss_ms = p->lapsed && loss_ms > 0 ? (uint64_t)loss_ms
 							    : 0,
 			.tail_ms = p->lapsed

@@ -11,6 +11,10 @@
  * Both sides decide from their disks alone, so this works without managers. The
  * leader removes the guard of a standby that does not answer, and seals a
  * standby before it takes over: core/manager/homes/standbys.h.
+ *
+ * When all hosts shut down, no leader may be left to do that. So a standby's
+ * host records its own clean shutdown. After the boot, its standbys report
+ * missed_last_sync until their next sync, and do not take over automatically.
  */
 #ifndef CORE_NODE_VOLUMES_LEASE_H
 #define CORE_NODE_VOLUMES_LEASE_H
@@ -32,15 +36,26 @@ struct node_leases {
 	bool is_renewed; /* renewed, but the agent does not know yet */
 };
 
+struct shutdown_record {
+	bool is_stored;
+	uint64_t
+		seq; /* of the batch that writes it; 0: an earlier daemon did */
+};
+
+/* Call it when the host begins to shut down. */
+void lease_record_shutdown(struct node *n);
+/* Returns whether that record has yet to reach the disk. */
+bool lease_is_recording(const struct node *n);
 /* Call it whenever the gate has new facts, before the agent sees them. */
 void lease_take_facts(struct node *n);
 void lease_step(struct node *n);
 uint64_t lease_deadline(const struct node *n);
 /* Returns false if the packet is not about a lease. */
 bool lease_take_packet(struct node *n, const struct gossip_packet *p);
-/* Records that the standby has everything that was written under the daemon
- * with this nonce. */
-void lease_take_last_sync(struct node *n, const char *id, uint64_t nonce);
+/* Records that the daemon with this nonce has asked for its last sync. With
+ * is_done, the standby has everything that was written under that daemon. */
+void lease_take_last_sync(struct node *n, const char *id, uint64_t nonce,
+			  bool is_done);
 /* Adds the state of the guards to the facts, and a status for each standby. */
 void lease_report(struct node *n, struct volume_report *to);
 

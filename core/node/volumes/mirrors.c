@@ -65,8 +65,8 @@ static bool
 same_group(const struct volume_order *x, const struct volume_order *y)
 {
 	return x->verb == y->verb &&
-	       (x->verb == VOLUME_STILL ? str_eq(x->move, y->move)
-					: str_eq(x->group, y->group));
+	       (x->verb != VOLUME_STILL || str_eq(x->move, y->move)) &&
+	       str_eq(str_or(x->group, ""), str_or(y->group, ""));
 }
 
 static void

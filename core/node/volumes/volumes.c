@@ -142,6 +142,7 @@ volumes_report(struct node *n)
 	transfers_report(n, r);
 	lease_report(n, r);
 	mirrors_report(n, r);
+	comparisons_report(n, r);
 	return r;
 }
 
@@ -412,7 +413,7 @@ volumes_take_result(struct node *n, const struct volume_result *r)
 		looked(n, r);
 	else if (ends(&v->measure, r))
 		measured(n, r);
-	else if (!mirrors_result(n, r))
+	else if (!mirrors_result(n, r) && !comparisons_result(n, r))
 		transfers_result(n, r);
 	gate_changed(n);
 }
@@ -478,6 +479,7 @@ volumes_take_orders(struct node *n, const struct volume_orders *orders)
 		due_in(n, &v->change, MISSING_PATHS_MS);
 	lineages_take_orders(n);
 	mirrors_take_orders(n);
+	comparisons_take_orders(n);
 	gate_changed(n);
 }
 
@@ -597,6 +599,7 @@ volumes_step(struct node *n)
 	if (due_of(&v->measure) <= n->now.mono_ms)
 		(void)begin(n, &v->measure, JOB_MEASURE);
 	mirrors_step(n);
+	comparisons_step(n);
 	disk_probe_step(n);
 	lease_step(n);
 	if (v->dirty)
@@ -619,6 +622,7 @@ volumes_deadline(const struct node *n)
 	at = min_u64(at, min_u64(due_of(&v->change), due_of(&v->paths)));
 	at = min_u64(at, min_u64(mirrors_deadline(n), lease_deadline(n)));
 	at = min_u64(at, disk_probe_deadline(n));
+	at = min_u64(at, comparisons_deadline(n));
 	return min_u64(at, min_u64(due_of(&v->measure), transfers_deadline(n)));
 }
 
@@ -629,6 +633,7 @@ volumes_init(struct node *n)
 
 	list_init(&v->transfers);
 	list_init(&v->mirrors);
+	list_init(&v->comparers);
 	v->change.due_ms = v->paths.due_ms = v->measure.due_ms = UINT64_MAX;
 }
 
@@ -639,6 +644,7 @@ volumes_fini(struct node *n)
 
 	transfers_fini(n);
 	mirrors_fini(n);
+	comparisons_fini(n);
 	disk_probe_fini(n);
 	arena_fini(&v->leases.arena);
 	arena_wipe(&v->orders_arena);

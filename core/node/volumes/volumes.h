@@ -34,7 +34,9 @@ struct node_volumes {
 	uint64_t retry_ms;     /* for orders that failed */
 	struct list transfers; /* transfer.c */
 	struct list mirrors;   /* mirrors.c */
+	struct list comparers; /* comparisons.c */
 	struct node_leases leases;
+	struct shutdown_record shutdown;
 	struct disk_probe probe;
 	struct last_sync last_sync;
 	/* lineages.c: */
@@ -109,5 +111,16 @@ void mirrors_report(struct node *n, struct volume_report *to);
 enum last_sync_word mirrors_hurry(struct node *n, const char *id,
 				  uint64_t epoch, uint64_t nonce);
 void mirrors_fini(struct node *n);
+
+/* ---- comparisons.c: old copies and their successors ---------------------- */
+
+void comparisons_take_orders(struct node *n);
+void comparisons_step(struct node *n);
+uint64_t comparisons_deadline(const struct node *n);
+/* Returns false if the result is of another job. */
+bool comparisons_result(struct node *n, const struct volume_result *r);
+/* Adds the results to the facts. */
+void comparisons_report(struct node *n, struct volume_report *to);
+void comparisons_fini(struct node *n);
 
 #endif

@@ -28,7 +28,7 @@
 	ROW(VOLUME_UNGUARD, VERB_CHANGES_DISK, LIVE, 0) \
 	ROW(VOLUME_SEAL, VERB_CHANGES_DISK, LIVE | STANDBY, NEEDS_JOB) \
 	ROW(VOLUME_UNSEAL, VERB_CHANGES_DISK, LIVE | STANDBY, 0) \
-	ROW(VOLUME_OFFER, VERB_INFORMS, LIVE, NEEDS_NAME) \
+	ROW(VOLUME_OFFER, VERB_INFORMS, LIVE | FORMER, NEEDS_NAME) \
 	ROW(VOLUME_RECEIVE, VERB_COPIES_ONCE, FORMER, NEEDS_MARK | NEEDS_JOB) \
 	ROW(VOLUME_PULL, VERB_COPIES_ONCE, NONE, 0) \
 	ROW(VOLUME_KEEP, VERB_INFORMS, NONE, 0) \
@@ -39,7 +39,8 @@
 	ROW(VOLUME_SWAP, VERB_COPIES_ONCE, NONE, NEEDS_MARK, \
 	    .is_of_fill = true) \
 	ROW(VOLUME_UNFILL, VERB_COPIES_ONCE, NONE, NEEDS_MARK, \
-	    .is_of_fill = true)
+	    .is_of_fill = true) \
+	ROW(VOLUME_COMPARE, VERB_READS, FORMER | STANDBY, NEEDS_MARK)
 #define AS_ROW(verb, ...) [verb] = { .class = __VA_ARGS__ },
 #define AS_NAME(verb, ...) HAS_ROW_##verb,
 /* clang-format on */
@@ -292,6 +293,19 @@ order_standby(struct copy_name live, struct copy_source from,
 	x.pause_ms = pace.pause_ms;
 	x.lease_ms = pace.lease_ms;
 	x.max_loss_ms = pace.max_loss_ms;
+	return x;
+}
+
+struct volume_order
+order_compare(struct copy_name c, uint64_t successor_epoch,
+	      struct copy_source from)
+{
+	struct volume_order x = about(VOLUME_COMPARE, c);
+
+	x.id = c.id;
+	x.epoch = successor_epoch;
+	x.peer = from.node_id;
+	x.addr = from.addr;
 	return x;
 }
 

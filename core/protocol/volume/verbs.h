@@ -15,6 +15,7 @@ enum verb_class {
 	VERB_COPIES_ONCE,
 	VERB_KEEPS_COPYING,
 	VERB_INFORMS,
+	VERB_READS,
 };
 
 enum verb_need {
@@ -103,6 +104,9 @@ struct volume_order order_keep(const char *name, const char *service,
 struct volume_order order_standby(struct copy_name live,
 				  struct copy_source from,
 				  struct standby_pace pace);
+/* The successor's node needs an offer of that copy, without a pause. */
+struct volume_order order_compare(struct copy_name c, uint64_t successor_epoch,
+				  struct copy_source from);
 /* live has the ID of the backup's run, or of the point. */
 struct volume_order order_backup_snapshot(struct copy_name live,
 					  uint64_t pause_ms);

@@ -9,6 +9,7 @@
  *    RECEIVE  -> PROGRESS, any number; then DONE       one round of the order
  *    STANDBY, STILL         the same, for the orders of one group
  *    FILL                   the same, for a VOLUME_FILL, SWAP or UNFILL
+ *    COMPARE  -> DONE       its one fact has the result of the order
  *    CANCEL                 the job reports nothing more
  */
 #ifndef CORE_PROTOCOL_VOLUME_VOLUME_JOB_H
@@ -27,6 +28,7 @@ enum volume_job_kind {
 	JOB_PROBE,
 	JOB_CANCEL,
 	JOB_FILL,
+	JOB_COMPARE,
 };
 /* Which blocks of its copy a sync reads from the disk and verifies. */
 enum volume_check {

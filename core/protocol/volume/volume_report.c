@@ -17,9 +17,9 @@ static const char *const role_words[] = { NULL,	    "live",    "incoming",
 static const struct enum_names copy_role_names = { role_words,
 						   ARRAY_LEN(role_words), 0 };
 static const char *const verb_words[] = {
-	NULL,	   "make",  "mark",   "retire", "revive",  "drop", "guard",
-	"unguard", "seal",  "unseal", "offer",	"receive", "pull", "keep",
-	"standby", "still", "fill",   "swap",	"unfill",
+	NULL,	   "make",  "mark",   "retire", "revive",  "drop",    "guard",
+	"unguard", "seal",  "unseal", "offer",	"receive", "pull",    "keep",
+	"standby", "still", "fill",   "swap",	"unfill",  "compare",
 };
 static const struct enum_names volume_verb_names = { verb_words,
 						     ARRAY_LEN(verb_words), 0 };
@@ -50,6 +50,8 @@ TYPE(volume_fact, "VolumeFact",
 	STRING(lineage, "Lineage", 70, SINCE(RELEASE_0_4)),
 	BOOL(is_replaced, "Replaced", 71, SINCE(RELEASE_0_4)),
 	U64(activity, "Activity", 72, SINCE(RELEASE_0_4)),
+	U64(comparison, "Comparison", 73, OMIT),
+	STRING(damaged_file, "DamagedFile", 74, OMIT),
 	LIST(guards, "Guards", 13, 0, volume_guard));
 #undef THIS
 
@@ -96,6 +98,7 @@ TYPE(standby_status, "StandbyStatus",
 	BOOL(is_late, "IsLate", 110, OMIT),
 	U64(method, "Method", 111, OMIT),
 	STRING(method_why, "MethodWhy", 112, OMIT),
+	BOOL(missed_last_sync, "MissedLastSync", 113, OMIT),
 	BOOL(lapsed, "Lapsed", 5, 0),
 	U64(loss_ms, "LossMs", 6, 0));
 #undef THIS

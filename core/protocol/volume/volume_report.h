@@ -64,6 +64,9 @@ struct volume_fact {
 	bool is_replaced;
 	/* Measured with the size. It changes with any file. */
 	uint64_t activity;
+	/* The result of a VOLUME_COMPARE, for as long as that order stands: */
+	uint64_t comparison; /* enum copy_comparison */
+	const char *damaged_file;
 };
 
 struct path_fact {
@@ -126,6 +129,8 @@ struct standby_status {
 	uint64_t loss_ms, tail_ms;
 	bool is_final; /* it has the last sync of a home that has shut down */
 	bool is_late;  /* no sync has succeeded within its max_loss_ms */
+	/* This host or the home was shut down cleanly, and no sync followed. */
+	bool missed_last_sync;
 	/* Of the last good sync: an enum sync_method, and the reason for it. */
 	uint64_t method;
 	const char *method_why;
@@ -159,18 +164,19 @@ enum volume_verb {
 	VOLUME_SEAL,
 	VOLUME_UNSEAL,
 	/* For a move: */
-	VOLUME_OFFER,	/* let peer read the live copy */
+	VOLUME_OFFER,	/* let peer read the copy */
 	VOLUME_RECEIVE, /* get it from peer */
 	VOLUME_PULL,	/* get an image */
 	VOLUME_KEEP,	/* a service needs the volume: do not prune it */
 	/* All orders of one group are copied at one instant: */
 	VOLUME_STANDBY, /* keep a standby of peer's live copy */
-	VOLUME_STILL,	/* make a still copy, once; move is the group */
+	VOLUME_STILL,	/* make a still copy, once, for the job in move */
 	/* For the job in move, which fills a volume or folder from a snapshot:
 	 */
 	VOLUME_FILL, /* create an incoming copy, or a folder next to the path */
 	VOLUME_SWAP, /* replace the path with that folder */
-	VOLUME_UNFILL, /* delete that folder */
+	VOLUME_UNFILL,	/* delete that folder */
+	VOLUME_COMPARE, /* compare a copy with its successor on peer */
 	VOLUME_VERBS
 };
 
@@ -200,8 +206,8 @@ struct volume_order {
 	 * way. STILL: the ID of a point's snapshot that it is to refresh. */
 	const char *text;
 	struct kvs labels; /* MAKE, REVIVE: for a copy without a description */
+	const char *group; /* STANDBY, STILL */
 	/* STANDBY: */
-	const char *group;
 	uint64_t every_ms, lease_ms;
 	int64_t as_of; /* of the former copy to begin with */
 	/* OFFER, STILL: the longest pause of the tasks. Also set for a STANDBY

@@ -6,8 +6,8 @@
  * used unless that does not fit into the sync interval. A tracker depends on
  * the kernel's tracepoints, so it has to prove itself: by a self-test, by a
  * full audit before the first sync relies on it, and by a rolling audit of each
- * file that a sync has relied on it for. A backup and a planned move begin with
- * a full audit.
+ * file that a sync has relied on it for. A backup, a restore point and a
+ * planned move begin with a full audit.
  */
 #ifndef CORE_PROTOCOL_VOLUME_WRITE_TRACKING_H
 #define CORE_PROTOCOL_VOLUME_WRITE_TRACKING_H

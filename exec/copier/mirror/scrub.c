@@ -26,11 +26,14 @@
 
 /* A piece ends with its block, with the file, or at a hole. */
 static bool
-has_piece(int fd, const struct piece_secret *secret, struct piece wanted)
+has_piece(int fd, const struct piece_secret *secret, struct piece wanted,
+	  uint64_t size)
 {
 	uint8_t block[PIECE_LEN_MAX];
 	ssize_t len =
-		pread(fd, block, PIECE_LEN_MAX - wanted.offset % PIECE_LEN_MAX,
+		pread(fd, block,
+		      min_u64(PIECE_LEN_MAX - wanted.offset % PIECE_LEN_MAX,
+			      size - wanted.offset),
 		      (off_t)wanted.offset);
 
 	for (; len > 0; len = (len - 1) / SECTOR_BYTES * SECTOR_BYTES) {
@@ -44,14 +47,15 @@ has_piece(int fd, const struct piece_secret *secret, struct piece wanted)
 	return false;
 }
 
-static bool
-has_pieces(int fd, const struct piece_secret *secret, struct bytes all)
+bool
+scrub_has_pieces(int fd, const struct piece_secret *secret, struct bytes all,
+		 uint64_t size)
 {
 	struct piece wanted;
 
 	for (size_t at = 0; at < all.len; at += sizeof(wanted)) {
 		memcpy(&wanted, all.p + at, sizeof(wanted));
-		if (!has_piece(fd, secret, wanted))
+		if (!has_piece(fd, secret, wanted, size))
 			return false;
 	}
 	return true;
@@ -129,7 +133,7 @@ is_damaged(struct scrub *s, const char *path, struct catalog_row row,
 	own_fd int fd = stamp != 0 ? origin_open(&s->walk.origin, path) : -1;
 
 	return fd >= 0 && origin_stamp(fd) == stamp &&
-	       !has_pieces(fd, &s->catalog->secret, pieces) &&
+	       !scrub_has_pieces(fd, &s->catalog->secret, pieces, UINT64_MAX) &&
 	       origin_stamp(fd) == stamp;
 }
 
@@ -369,7 +373,8 @@ copy_has(struct origin *o, const struct piece_secret *secret,
 	own_fd int fd = origin_open(o, bytes_string(stripe->path));
 
 	piece_uncache(fd);
-	return fd >= 0 && has_pieces(fd, secret, stripe->payload);
+	return fd >= 0 &&
+	       scrub_has_pieces(fd, secret, stripe->payload, UINT64_MAX);
 }
 
 static int

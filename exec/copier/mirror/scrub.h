@@ -15,6 +15,10 @@
 
 #define SCRUB_SLICES 1024
 
+/* Returns whether the file has all these pieces in its first size bytes. */
+bool scrub_has_pieces(int fd, const struct piece_secret *secret,
+		      struct bytes all, uint64_t size);
+
 struct scrub_slices {
 	uint64_t first, count; /* they wrap around */
 };

@@ -19,8 +19,6 @@
 #include "net/daemon/child/child.h"
 #include "net/daemon/child/volume_link.h"
 
-#define NICE 19 /* the I/O scheduler also honours it */
-
 static const char *
 missed_write(const char *path, struct arena *a)
 {
@@ -60,11 +58,12 @@ work(char **argv, const struct volume_job *job, struct arena *a,
 			       &ret->report);
 		return 0;
 	case JOB_MEASURE:
-		(void)setpriority(PRIO_PROCESS, 0, NICE);
+		(void)setpriority(PRIO_PROCESS, 0, VOLUME_BACKGROUND_NICE);
 		return copies_list(dir, true, a, &ret->report, e);
 	case JOB_RECEIVE:
 	case JOB_STANDBY:
 	case JOB_STILL:
+	case JOB_COMPARE:
 		return volume_receive(dir, run, job, ret, e);
 	case JOB_FILL:
 		return volume_fill(dir, job, a, e);

@@ -16,13 +16,17 @@
 #include "core/protocol/volume.h"
 #include "core/protocol/volume/volume_job.h"
 
+#define VOLUME_BACKGROUND_NICE 19 /* the I/O scheduler also honours it */
+
 struct stream;
+
+enum volume_purpose { ASK_FOR_MOVE, ASK_FOR_STANDBY, ASK_FOR_COMPARISON };
 
 struct volume_ask {
 	char move[ID_LEN], id[ID_LEN]; /* move may be all zero */
-	uint8_t epoch[8];	       /* of a standby; little-endian */
-	uint8_t is_last; /* the move must have sealed the volume */
-	uint8_t is_standby;
+	uint8_t epoch[8];	       /* not for a move; little-endian */
+	uint8_t is_last;  /* the move must have sealed the volume */
+	uint8_t purpose;  /* enum volume_purpose */
 	uint8_t has_next; /* another one follows */
 };
 

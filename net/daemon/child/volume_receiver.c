@@ -1,5 +1,6 @@
 /* volume_receiver.c - fetches one round: of a move or a standby from another
- * node, or of a still copy from a process on this one. */
+ * node, or of a still copy from a process on this one. It also compares an old
+ * copy with its successor. */
 #include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
@@ -7,14 +8,17 @@
 #include <signal.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "core/base/str.h"
 #include "core/model/reason/old.h"
 #include "core/protocol/volume/tracking.h"
+#include "core/protocol/volume/verbs.h"
 #include "exec/copier/mirror/mirror.h"
 #include "exec/copier/mirror/scrub.h"
+#include "exec/copier/mirror/verify.h"
 #include "exec/mount/lineage_file.h"
 #include "exec/mount/volumes_copies.h"
 #include "exec/mount/volumes_dir.h"
@@ -97,6 +101,14 @@ connect_to_source(struct round *w, struct err *e)
 	return r;
 }
 
+static enum volume_purpose
+purpose_of(const struct volume_order *o)
+{
+	if (o->verb == VOLUME_COMPARE)
+		return ASK_FOR_COMPARISON;
+	return o->verb == VOLUME_STANDBY ? ASK_FOR_STANDBY : ASK_FOR_MOVE;
+}
+
 static int
 ask(struct round *w, struct err *e)
 {
@@ -106,7 +118,7 @@ ask(struct round *w, struct err *e)
 	for (uint32_t i = 0; r == 0 && i < count; i++) {
 		const struct volume_order *o = &w->o[i];
 		struct volume_ask q = { .is_last = o->last,
-					.is_standby = o->verb == VOLUME_STANDBY,
+					.purpose = purpose_of(o),
 					.has_next = i + 1 < count };
 
 		if (!str_empty(o->move))
@@ -365,6 +377,37 @@ run_mirror(struct round *w, const char *dir, struct volume_result *ret,
 	return r;
 }
 
+/* ---- a comparison -------------------------------------------------------- */
+
+static int
+run_comparison(struct round *w, const char *dir, struct volume_result *ret,
+	       struct err *e)
+{
+	const struct volume_fact named = { w->o->role, .id = w->o->was_id,
+					   .epoch = w->o->was_epoch };
+	const struct copier_stream stream = { read_some, write_all, w };
+	const char *description;
+	int r;
+
+	if (!order_is_valid(w->o) || str_empty(named.id))
+		return err_set(e, -EINVAL, "the leader's order is invalid");
+	r = connect_to_source(w, e);
+	if (r < 0)
+		return r;
+	w->dir = open(copies_path(dir, &named, &w->arena),
+		      O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (w->dir < 0)
+		return err_set(e, -errno, "cannot open the copy: %s",
+			       strerror(errno));
+	(void)setpriority(PRIO_PROCESS, 0, VOLUME_BACKGROUND_NICE);
+	r = confine_volume_receiver(w->dir, e) ?: ask(w, e);
+	r = r ?: hear(w, &description, e);
+	return r
+		       ?: verify_copy(w->dir, &stream, &w->arena,
+				      array_push(&ret->report.facts, &w->arena),
+				      e);
+}
+
 int
 volume_receive(const char *dir, const char *run, const struct volume_job *job,
 	       struct volume_result *ret, struct err *e)
@@ -379,7 +422,12 @@ volume_receive(const char *dir, const char *run, const struct volume_job *job,
 	w.lineages = arena_array(&w.arena, job->orders.all.count,
 				 sizeof(*w.lineages));
 	w.stream = (struct stream){ -1, MESSAGE_FD, PEER_CONNECT_MS, NULL };
-	r = (job->kind == JOB_RECEIVE ? run_move : run_mirror)(&w, dir, ret, e);
+	if (job->kind == JOB_COMPARE)
+		r = run_comparison(&w, dir, ret, e);
+	else if (job->kind == JOB_RECEIVE)
+		r = run_move(&w, dir, ret, e);
+	else
+		r = run_mirror(&w, dir, ret, e);
 	ret->again = w.broke || r == -EBUSY ||
 		     (r == -EREMOTE && (e->reason == REASON_PAUSE_BROKEN ||
 					e->reason == REASON_STILL_BUSY));

@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <linux/magic.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
@@ -16,8 +17,10 @@
 #include "core/base/str.h"
 #include "core/codec/fields.h"
 #include "core/protocol/volume/tracking.h"
+#include "core/protocol/volume/verbs.h"
 #include "core/protocol/volume/write_tracking.h"
 #include "exec/copier/mirror/mirror.h"
+#include "exec/copier/mirror/verify.h"
 #include "exec/copier/tracker/verdict.h"
 #include "exec/mount/lineage_file.h"
 #include "exec/mount/volumes_copies.h"
@@ -73,20 +76,28 @@ is_id(const char *id, const char asked[ID_LEN])
 }
 
 /* An offer for a standby has a limit for the pause. */
+static bool
+serves(const struct volume_order *o, const struct volume_ask *ask)
+{
+	const bool has_epoch =
+		memcmp(ask->epoch, &o->was_epoch, sizeof(ask->epoch)) == 0;
+
+	if (ask->purpose == ASK_FOR_COMPARISON)
+		return has_epoch;
+	if (ask->purpose == ASK_FOR_STANDBY)
+		return has_epoch && o->pause_ms > 0 &&
+		       (!ask->is_last || is_id(o->move, ask->move));
+	return ask->purpose == ASK_FOR_MOVE && is_id(o->move, ask->move);
+}
+
 static const struct volume_order *
 offer_for(const struct volume_orders *offers, const struct volume_ask *ask)
 {
 	for (uint32_t i = 0; i < offers->all.count; i++) {
 		const struct volume_order *o = &offers->all.v[i];
 
-		if (!is_id(o->was_id, ask->id) ||
-		    !id_valid(str_or(o->peer, "")) ||
-		    ((ask->is_last || !ask->is_standby) &&
-		     !is_id(o->move, ask->move)))
-			continue;
-		if (!ask->is_standby ||
-		    (o->pause_ms > 0 && memcmp(ask->epoch, &o->was_epoch,
-					       sizeof(ask->epoch)) == 0))
+		if (is_id(o->was_id, ask->id) &&
+		    id_valid(str_or(o->peer, "")) && serves(o, ask))
 			return o;
 	}
 	return NULL;
@@ -250,8 +261,7 @@ prepare_tracking(struct round *w)
 			write_tracking_obstacle(o, is_on_ext4(c->data[i], dir),
 						c->has_missed),
 			write_tracking_budget_ms(o), o->every_ms,
-			.verifies = c->is_local &&
-				    volume_order_mirror(o) == COPY_STILL
+			.verifies = c->is_local
 		};
 		is_wanted |= c->trackings[i].obstacle == NULL &&
 			     mirror_may_need_tracker(c->catalogs[i]);
@@ -302,12 +312,37 @@ read_asks(struct stream *s, struct volume_ask ret[MIRROR_VOLUMES_MAX])
 	for (int i = 0; i < MIRROR_VOLUMES_MAX; i++) {
 		int r = stream_read_all(s, &ret[i], sizeof(*ret));
 
-		if (r < 0 || (!ret[i].is_standby && (i > 0 || ret[i].has_next)))
+		if (r < 0 || (ret[i].purpose != ASK_FOR_STANDBY &&
+			      (i > 0 || ret[i].has_next)))
 			return r < 0 ? r : -EPROTO;
 		if (!ret[i].has_next)
 			return i + 1;
 	}
 	return -E2BIG;
+}
+
+static int
+serve_comparison(struct round *w, const struct volume_order *o)
+{
+	struct arena *a = &w->pausing.arena;
+	const struct volume_fact named = { o->role, o->name, o->was_id,
+					   .epoch = o->was_epoch };
+	struct volume_fact f;
+	int data;
+
+	if (!order_is_valid(o) ||
+	    !copies_read(w->dir, copies_path("", &named, a) + 1, a, &f) ||
+	    !volume_fact_is(&f, o->was_id, o->was_epoch) || f.is_replaced)
+		return answer(w->stream, VOLUME_REFUSED,
+			      "the copy is no longer there");
+	data = open_dir(arena_printf(a, "%s/_data", copies_path(w->dir, &f, a)),
+			&w->e);
+	(void)setpriority(PRIO_PROCESS, 0, VOLUME_BACKGROUND_NICE);
+	if (data < 0 || confine_volume_sender(data, &w->e) < 0)
+		return answer(w->stream, VOLUME_REFUSED, w->e.msg);
+	w->stream->silence_ms = -1;
+	return answer(w->stream, VOLUME_GRANTED, "")
+		       ?: verify_serve(data, &w->config.stream, &w->e);
 }
 
 static int
@@ -325,12 +360,16 @@ serve(struct round *w)
 				w->stream, VOLUME_NOT_YET,
 				"the leader has not offered this volume to the "
 				"node that asks");
+		if (asks[i].purpose == ASK_FOR_COMPARISON)
+			return serve_comparison(w, o);
 		live.name = o->name;
 		if (add_volume(w, o, asks[i].is_last,
-			       asks[i].is_standby ? &live : NULL) < 0)
+			       asks[i].purpose == ASK_FOR_STANDBY ? &live
+								  : NULL) < 0)
 			return answer(w->stream, VOLUME_REFUSED, w->e.msg);
 	}
-	return count < 0 ? count : send_round(w, asks[0].is_standby);
+	return count < 0 ? count
+			 : send_round(w, asks[0].purpose == ASK_FOR_STANDBY);
 }
 
 int

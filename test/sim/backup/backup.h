@@ -156,6 +156,7 @@ struct backups {
 	uint64_t cluster;  /* is new at each restore */
 	const char *where; /* the user's choice of a target */
 	uint64_t set_in;   /* the index of the log that has last set it */
+	uint64_t lapse_in; /* the log index at which the hours began to pass */
 	bool is_tested;	   /* the state has had a good backup since */
 	struct target mount_points[HOSTS_MAX];
 	uint64_t unmounted_until_us[HOSTS_MAX];

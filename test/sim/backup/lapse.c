@@ -76,6 +76,7 @@ backup_try_lapse(struct world *w)
 		return false;
 	world_trace(w, "harm %d comes to the backups", (int)at);
 	incidents[at](w, target_named(w, w->backups->where));
+	w->backups->lapse_in = w->data->index;
 	pass(w, LAPSE_NS);
 	if (!w->failed)
 		backup_check_lapse(w, since);

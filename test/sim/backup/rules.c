@@ -263,7 +263,10 @@ backup_check_lapse(struct world *w, int64_t since)
 			h != NULL ? copies_live(h, o->name) : NULL;
 		const struct backup_series *s = series_of_volume(st, o);
 
-		if (c == NULL || c->files.lineage == 0)
+		/* A disk may be mounted after the hours have passed. The first
+		 * backup of its volumes is not late yet. */
+		if (c == NULL || c->files.lineage == 0 ||
+		    o->head.made > w->backups->lapse_in)
 			continue;
 		if (!is_protected(w, o, since) && !is_listed(w, s, ""))
 			world_fail(w,

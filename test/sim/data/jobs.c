@@ -414,6 +414,46 @@ open_standbys(struct job *j)
 			copies_standby(j->h, &j->job.orders.all.v[i])->inode;
 }
 
+/* ---- comparisons with a successor ---------------------------------------- */
+
+static const struct copy *
+offered_successor(struct job *j, const struct volume_order *o)
+{
+	const struct volume_orders all = node_volume_offers(
+		j->source->node, node_id(j->h->node), &j->arena);
+
+	for (uint32_t i = 0; i < all.all.count; i++)
+		if (str_eq(all.all.v[i].was_id, o->id) &&
+		    all.all.v[i].was_epoch == o->epoch)
+			return copies_find(j->source,
+					   (enum copy_role)all.all.v[i].role,
+					   o->id, o->epoch);
+	return NULL;
+}
+
+static void
+compare(struct job *j)
+{
+	const struct volume_order *o = &j->job.orders.all.v[0];
+	const struct copy *old = copies_find(j->h, (enum copy_role)o->role,
+					     o->was_id, o->was_epoch);
+	const struct copy *next =
+		is_connected(j) ? offered_successor(j, o) : NULL;
+
+	if (old == NULL || next == NULL) {
+		fail(j, "the successor is not offered", true);
+		return;
+	}
+	world_trace(j->h->w, "%s: disk: compared %s with its successor",
+		    j->h->name, o->name);
+	*array_push(&j->result.report.facts, &j->arena) = (struct volume_fact){
+		.comparison = copies_contain(j->h->w, old->files, next->files)
+				      ? COMPARISON_SAME
+				      : COMPARISON_CHANGED
+	};
+	then(j, report);
+}
+
 /* ---- still copies, for a backup or a point ------------------------------- */
 
 /* A folder's copy has no name. */
@@ -513,7 +553,10 @@ connect_to_source(struct job *j)
 	}
 	if (j->job.kind == JOB_RECEIVE)
 		j->to = copies_incoming(j->h, o)->inode;
-	then(j, j->job.kind == JOB_RECEIVE ? ask_source : capture);
+	if (j->job.kind == JOB_COMPARE)
+		then(j, compare);
+	else
+		then(j, j->job.kind == JOB_RECEIVE ? ask_source : capture);
 }
 
 /* 0: all. */
@@ -551,7 +594,8 @@ data_take_job(struct host *h, const struct volume_job *job)
 		then(j, copy_stills);
 	else if (job->kind == JOB_FILL)
 		then(j, begin_fill);
-	else if (job->kind == JOB_RECEIVE || job->kind == JOB_STANDBY)
+	else if (job->kind == JOB_RECEIVE || job->kind == JOB_STANDBY ||
+		 job->kind == JOB_COMPARE)
 		then(j, connect_to_source);
 	else
 		then(j, job->orders.all.count > 0 ? change : list);

@@ -54,6 +54,11 @@ standbys_check_takeover(struct world *w, const struct state *st,
 
 		if (from == NULL || to == NULL)
 			continue; /* a disk was lost */
+		/* An entry of the log may commit long after it was proposed.
+		 * No task starts on a copy that has lost its seal since. */
+		if (rules_turns(w, item->name)->is_reverted &&
+		    !str_eq(to->fact.move, m->head.id))
+			continue;
 		if (state_us != 0 && to->state_us != state_us)
 			world_fail(w, "rule 6: %s is of another instant",
 				   item->name);

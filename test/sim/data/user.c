@@ -550,7 +550,8 @@ user_follow_advice(struct world *w, const struct service *s, const char *error)
 		send_about(&c, OP_VOLUME_PROMOTE, name, host_with(w, name));
 	} else if (str_eq(verb, "promote") &&
 		   (strstr(error, "a different volume") != NULL ||
-		    (strstr(error, "current contents") != NULL &&
+		    ((strstr(error, "current contents") != NULL ||
+		      strstr(error, "use it anyway") != NULL) &&
 		     has_lost(&c, name, on)))) {
 		send_about(&c, OP_VOLUME_PROMOTE, name, on);
 	} else if (str_eq(verb, "move") &&

@@ -175,6 +175,47 @@ def test_a_shutdown_loses_no_write():
 
 
 @long
+@real_timeouts
+def test_the_copy_of_a_host_that_has_shut_down_stays_if_its_successor_is_damaged():
+    with on_disks("on-loss=standby") as c:
+        m, one, two = c.hosts
+        put(path(one, "db", "rows"), b"good")
+        standby(c, "db", time.time() + 4, armed=True)
+        rot(two, copies(two, "standby")[0] + "/rows")
+        shut_down(m, one, two)
+        log(two, "db", "start stop start")
+        check(from_disk(path(two, "db", "rows")) == b"bad!", "the standby has rotted")
+        one.boot()
+        check_in('"rows"', says(m, "data-damaged", "problems"))
+        standby(c, "db", time.time(), armed=True)
+        check(from_disk(copies(one, "former")[0] + "/rows") == b"good", "the intact copy stays")
+        follow(m, "data-damaged", "rm --former")
+
+
+@long
+@real_timeouts
+def test_after_a_shutdown_of_all_hosts_the_service_waits_for_the_host_with_its_last_writes():
+    with Cluster(managers=1, workers=2) as c:
+        m, one, two = c.hosts
+        load(c)
+        keeper(c, "db", *WORKERS, on=one, volume=with_standby("db", "on-loss=standby"))
+        standby(c, "db", armed=True)
+        for host in m, two, one:
+            host.inside(SWARM, "host-down", "--run", host.run)
+            host.power_off()
+        m.boot()
+        two.boot()
+        check_in("swarm volume promote db", says(m, "before a clean shutdown", "problems"))
+        time.sleep(25)  # longer than any lease
+        check(copies(two, "standby"), "the standby has taken over")
+        one.boot()
+        log(one, "db", "start stop start")
+        standby(c, "db", time.time(), armed=True)
+        one.power_off()
+        log(two, "db", "start stop start start")
+
+
+@long
 def test_files_of_a_project_do_not_keep_a_volume_from_its_standby():
     """The small file travels. The large one holds its service, not the data."""
     with Cluster(managers=1, workers=1) as c:

@@ -21,7 +21,8 @@ report(struct cluster_test *c, const char *node, enum copy_role role,
 				 .complete = true,
 				 .kind = VOLUME_PLAIN,
 				 .labels = { &label, 1 },
-				 .lineage = lineage };
+				 .lineage = lineage,
+				 .comparison = COMPARISON_SAME };
 
 	controllers_volumes(c->controllers, node,
 			    &(struct volume_report){ .facts = { &f, 1 } });

@@ -318,6 +318,13 @@ static const char *const of_0_6[] = {
 
 /* Added by 0.7.0, each below its reason. */
 static const char *const of_0_7[] = {
+	/* An earlier leader deletes copies without a comparison. */
+	"VolumeCopy.Comparison", "VolumeCopy.DamagedFile",
+	"VolumeFact.Comparison", "VolumeFact.DamagedFile",
+	/* An earlier leader fails over, and reports the loss. */
+	"StandbyStatus.MissedLastSync",
+	/* An earlier leader takes all snapshots of a backup under its run. */
+	"BackupJob.Repeats", "BackupJob.AttemptID",
 	"",
 };
 
@@ -359,10 +366,11 @@ static const char *const words[] = {
 	"http h2c https",
 	/* upgrade_needs() knows the last three. */
 	"json slack ntfy google-chat discord teams",
-	/* "point" and the last three verbs are only for nodes with 0.4.0. */
+	/* "point" and the verbs from "fill" on are only for nodes with 0.4.0,
+	 * and "compare" for those with 0.7.0. */
 	"live incoming former deleted standby still point",
 	("make mark retire revive drop guard unguard seal unseal offer "
-	 "receive pull keep standby still fill swap unfill"),
+	 "receive pull keep standby still fill swap unfill compare"),
 	"move empty abandon promote failover restore",
 	"nearly full full",
 	"new found arriving there",

@@ -39,6 +39,7 @@ struct shop_host {
 	bool is_down;
 	LIST_OF(struct volume_fact) facts;
 	struct volume_orders orders;
+	LIST_OF(struct standby_status) standbys; /* that a test makes up */
 };
 
 struct shop {
@@ -49,7 +50,8 @@ struct shop {
 	const char *answer; /* of the last request */
 	/* Work that the nodes hold back for now: */
 	const char *held_job;
-	bool holds_starts, holds_stops;
+	bool holds_starts, holds_stops, holds_comparisons;
+	uint64_t comparison; /* the result of each; 0: COMPARISON_SAME */
 };
 
 static inline struct control_env
@@ -106,6 +108,8 @@ shop_report(struct shop *s, const struct shop_host *h)
 
 	for (uint32_t i = 0; i < h->facts.count; i++)
 		*array_push(&r.facts, &s->arena) = h->facts.v[i];
+	for (uint32_t i = 0; i < h->standbys.count; i++)
+		*array_push(&r.standbys, &s->arena) = h->standbys.v[i];
 	volume_report_tidy(&r);
 	return r;
 }
@@ -137,6 +141,17 @@ shop_change(struct shop *s, struct shop_host *h, const struct volume_order *o)
 }
 
 static inline void
+shop_compare(struct shop *s, struct shop_host *h, const struct volume_order *o)
+{
+	struct volume_fact *f = shop_copy(h, o->role, o->was_id, o->was_epoch);
+
+	if (f == NULL || s->holds_comparisons)
+		return;
+	f->comparison = s->comparison ?: COMPARISON_SAME;
+	f->damaged_file = "table";
+}
+
+static inline void
 shop_carry_out(struct shop *s, struct shop_host *h,
 	       const struct volume_order *o, struct volume_report *to)
 {
@@ -145,6 +160,8 @@ shop_carry_out(struct shop *s, struct shop_host *h,
 	else if (o->verb == VOLUME_RECEIVE || o->verb == VOLUME_FILL)
 		shop_write(s, h, COPY_INCOMING, o)->complete =
 			o->last || o->verb == VOLUME_FILL;
+	else if (o->verb == VOLUME_COMPARE)
+		shop_compare(s, h, o);
 	else if (o->verb == VOLUME_STILL)
 		(void)shop_write(s, h, volume_order_mirror(o), o);
 	else if (o->verb == VOLUME_STANDBY && o->last)

@@ -67,9 +67,11 @@ word_of(const char *field, int value)
 
 T(it_has_the_table_of_orders)
 {
-	static const char *const classes[] = { NULL, "changes the disk",
-					       "copies once", "keeps copying",
-					       "only informs" };
+	static const char *const classes[] = {
+		NULL,		"changes the disk",
+		"copies once",	"keeps copying",
+		"only informs", "only reads"
+	};
 	owned(arena_fini) struct arena a = { 0 };
 
 	for (int verb = VOLUME_MAKE; verb < VOLUME_VERBS; verb++) {

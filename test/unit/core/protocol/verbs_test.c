@@ -25,7 +25,7 @@ static const char *const applies[VOLUME_VERBS + 1] = {
 	[VOLUME_UNGUARD] = ".x......",
 	[VOLUME_SEAL] =    ".x...x..",
 	[VOLUME_UNSEAL] =  ".x...x..",
-	[VOLUME_OFFER] =   ".x......",
+	[VOLUME_OFFER] =   ".x.x....",
 	[VOLUME_RECEIVE] = "...x....",
 	[VOLUME_PULL] =    "x.......",
 	[VOLUME_KEEP] =    "x.......",
@@ -34,6 +34,7 @@ static const char *const applies[VOLUME_VERBS + 1] = {
 	[VOLUME_FILL] =    "x..x...x",
 	[VOLUME_SWAP] =    "x.......",
 	[VOLUME_UNFILL] =  "x.......",
+	[VOLUME_COMPARE] = "...x.x..",
 	[VOLUME_VERBS] =   "........", /* of a later release */
 	/* clang-format on */
 };
