@@ -145,11 +145,11 @@ seeding_of(const struct project *p, const struct bind *b)
 	const char *path = b->m->source;
 	const struct site_folder *f = home_folder_at(p, path);
 
-	return (struct seeding){
-		b, path, f,
-		f != NULL || (p->site.projects != NULL &&
-			      path_is_within(path, p->site.projects))
-	};
+	return (struct seeding){ b, path, f,
+				 f != NULL || (p->site.projects != NULL &&
+					       path_is_within(
+						       path, p->site.projects)),
+				 false };
 }
 
 /* Fails like seeds_deliver(). */
@@ -427,23 +427,40 @@ locate(const struct project *p, const struct doc *written, struct bind *b)
 }
 
 static void
-add_binds(struct project *p, const struct cursor *at, struct service_spec *s)
+add_bind(struct project *p, struct bind b, const struct doc *written)
 {
 	const struct service_list deployed = { p->site.deployed.v,
 					       p->site.deployed.count };
 	struct arena *a = p->c->a;
+
+	b.old = deployed_service(&deployed, b.s->name);
+	b.path = home_source_of(b.m, a);
+	if (b.path != NULL && !untie_names(&b.s->labels, b.m, a) &&
+	    locate(p, written, &b))
+		*array_push(&p->binds, a) = b;
+}
+
+static void
+add_binds(struct project *p, const struct cursor *services, uint32_t at)
+{
+	const struct cursor place = cursor_at(services, at);
+	struct service_spec *s = &p->c->stack->services.v[at].spec;
+	struct mount *mounts = s->task.container->mounts.v;
 	struct cursor all;
 
-	if (!fill_get(arena_dup(a, at, sizeof(*at)), "volumes", &all))
-		return;
-	for (uint32_t i = 0; i < cursor_count(&all); i++) {
-		struct mount *m = &s->task.container->mounts.v[i];
-		struct bind b = { all, s, deployed_service(&deployed, s->name),
-				  m, .path = home_source_of(m, a) };
+	if (fill_get(arena_dup(p->c->a, &place, sizeof(place)), "volumes",
+		     &all))
+		for (uint32_t i = 0; i < cursor_count(&all); i++)
+			add_bind(p, (struct bind){ all, s, .m = &mounts[i] },
+				 cursor_at(&all, i).d);
+	for (uint32_t i = 0; i < p->generated.count; i++) {
+		const struct generated *g = &p->generated.v[i];
 
-		if (b.path != NULL && !untie_names(&s->labels, m, a) &&
-		    locate(p, cursor_at(&all, i).d, &b))
-			*array_push(&p->binds, a) = b;
+		if (g->service == at)
+			add_bind(p,
+				 (struct bind){ place, s,
+						.m = &mounts[g->mount] },
+				 g->file);
 	}
 }
 
@@ -538,11 +555,9 @@ convert_binds(struct convert *c)
 		return 0;
 	if (c->in->site(c->in->ctx, s->name, c->a, &p.site, c->e) < 0)
 		return -EINVAL;
-	for (uint32_t i = 0; i < s->services.count; i++) {
-		const struct cursor at = cursor_at(&all, i);
-
-		add_binds(&p, &at, &s->services.v[i].spec);
-	}
+	convert_generated(&p);
+	for (uint32_t i = 0; i < s->services.count; i++)
+		add_binds(&p, &all, i);
 	find_written(&p);
 	p.has_real_paths = has_real_paths(&p);
 	p.level = p.has_real_paths ? PROTECT_OFF : c->level;

@@ -329,18 +329,34 @@ runs_with_hidden_files(const struct project *p, const struct bind *b)
 	return hides;
 }
 
+/* The owner differs between checkouts, and matters only for such files. */
+static bool
+has_private_files(const struct parcel *p)
+{
+	for (uint32_t i = 0; i < p->files.count; i++)
+		if (p->files.v[i].is_users && (p->files.v[i].mode & 04) == 0)
+			return true;
+	return false;
+}
+
 static int
 deliver_copy(struct project *p, const struct bind *b,
 	     const struct site_filter *filter, struct err *e)
 {
 	const enum delivery how = filter->emptied.count > 0 ? AS_PART : AS_COPY;
+	struct parcel_notes notes = { 0 };
 	struct parcel files;
 
 	if (binds_attach(p, b, how))
 		return 0;
-	if (p->site.gather(p->site.ctx, b->path, filter, &files, e) < 0 ||
-	    binds_prepare(p, b, how, &files, e) < 0)
+	if (p->site.gather(p->site.ctx, b->path, filter, &files, e) < 0)
 		return -EINVAL;
+	if (p->site.knows_origins && p->as_compose && has_private_files(&files))
+		notes = files.notes;
+	files.notes = (struct parcel_notes){ 0 }; /* not in an image's index */
+	if (binds_prepare(p, b, how, &files, e) < 0)
+		return -EINVAL;
+	files.notes = notes;
 	return binds_add(p, b, how, &files, e);
 }
 
@@ -366,17 +382,25 @@ binds_deliver(struct project *p, const struct bind *b, enum delivery how,
 	return deliver_copy(p, b, &filter, e);
 }
 
-bool
-binds_have_seed(const struct project *p, const struct bind *b)
+struct strings
+binds_seed_users(const struct project *p, const struct bind *b)
 {
+	struct strings ret = { 0 };
+
 	for (uint32_t i = 0; i < p->site.deployed.count; i++) {
 		struct bind other = *b;
 
 		other.old = &p->site.deployed.v[i].spec;
 		if (binds_has_travelled(p, &other, AS_SEED))
-			return true;
+			*array_push(&ret, p->c->a) = other.old->name;
 	}
-	return false;
+	return ret;
+}
+
+bool
+binds_have_seed(const struct project *p, const struct bind *b)
+{
+	return binds_seed_users(p, b).count > 0;
 }
 
 int

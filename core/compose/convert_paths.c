@@ -33,6 +33,22 @@ is_file(const struct project *p, const char *tail)
 	       !p->site.is_folder(p->site.ctx, path);
 }
 
+static const struct site_folder *
+volume_named(const struct project *p, const char *name)
+{
+	const struct site_folder *found = NULL;
+
+	for (uint32_t i = 0; i < p->site.volumes.count; i++) {
+		const struct site_folder *f = &p->site.volumes.v[i];
+
+		if (str_eq(f->path, name) && f->claims.count > 0)
+			return f;
+		if (str_eq(f->path, name) && !str_empty(f->node_id))
+			found = f;
+	}
+	return found;
+}
+
 /* Returns the volume that the stack's services have used for a tail, or NULL. A
  * file that was missing at first was given a folder, which the file now
  * replaces. */
@@ -40,14 +56,13 @@ static const struct site_folder *
 volume_for(const struct project *p, const char *tail)
 {
 	for (enum path_kind k = PATH_FILE; k >= PATH_FOLDER; k--) {
-		const char *name =
-			path_volume_name(p->c->stack->name, tail, k, p->c->a);
+		const struct site_folder *f =
+			volume_named(p, path_volume_name(p->c->stack->name,
+							 tail, k, p->c->a));
 
-		for (uint32_t i = 0; i < p->site.volumes.count; i++)
-			if (p->site.volumes.v[i].claims.count > 0 &&
-			    str_eq(p->site.volumes.v[i].path, name) &&
-			    (k == PATH_FILE || !is_file(p, tail)))
-				return &p->site.volumes.v[i];
+		if (f != NULL && f->claims.count > 0 &&
+		    (k == PATH_FILE || !is_file(p, tail)))
+			return f;
 	}
 	return NULL;
 }
@@ -183,7 +198,8 @@ is_to_be_volume(const struct project *p, const struct tree *t)
 
 /* ---- the mounts ---------------------------------------------------------- */
 
-/* Each service has the whole seed, since any of them may start first. */
+/* Each service has the whole seed, since any of them may start first. A one-off
+ * task may have written to a volume that no service has used yet. */
 static int
 use_volume(struct project *p, const struct tree *t, const struct bind *b)
 {
@@ -193,9 +209,10 @@ use_volume(struct project *p, const struct tree *t, const struct bind *b)
 		path_volume_name(c->stack->name, t->top.tail, t->kind, c->a);
 	struct volume_options *o = arena_alloc(c->a, sizeof(*o));
 	struct bind whole = t->top;
-	const struct seeding seeding = {
-		&whole, name, t->volume, t->volume != NULL && !t->runs_as_folder
-	};
+	const struct site_folder *f = t->volume ?: volume_named(p, name);
+	const struct seeding seeding = { &whole, name, f,
+					 f != NULL && !t->runs_as_folder,
+					 t->runs_as_folder };
 	struct err why;
 	int r;
 
@@ -208,7 +225,7 @@ use_volume(struct project *p, const struct tree *t, const struct bind *b)
 				.read_only = b->m->read_only, .volume = o };
 	whole.s = b->s;
 	whole.m = b->m;
-	if (t->volume == NULL && !t->runs_as_folder && !t->runs_as_volume)
+	if (f == NULL && !t->runs_as_folder && !t->runs_as_volume)
 		convert_notice(c, &whole.place,
 			       "%s is stored in the cluster, as volume %s",
 			       whole.shown, name);

@@ -22,7 +22,9 @@ struct seed_work {
 	enum { ASKS_NOBODY, ASKS_OLD_NODE, ASKS_FAILED, ASKS } asks;
 	struct err failure; /* with ASKS_FAILED */
 	struct parcel record;
-	bool has_files; /* the node's path has some */
+	bool has_files;	       /* the node's path has some */
+	bool knows_origins;    /* the node does */
+	struct parcel fetched; /* see struct site */
 	struct parcel files;
 	struct parcel_notes notes;
 };
@@ -31,6 +33,16 @@ static bool
 is_volume(const struct seeding *s)
 {
 	return s->source[0] != '/';
+}
+
+/* An older node drops the origins from its record, so the next seed would have
+ * other bytes. */
+static bool
+knows_origins(const struct seed_work *w)
+{
+	return w->p->site.knows_origins &&
+	       (w->knows_origins || w->asks == ASKS_NOBODY ||
+		w->asks == ASKS_FAILED);
 }
 
 /* ---- questions to the node ----------------------------------------------- */
@@ -82,7 +94,9 @@ ask_record(struct seed_work *w)
 	else
 		w->asks = got.merges ? ASKS : ASKS_OLD_NODE;
 	w->has_files = got.has_files;
+	w->knows_origins = got.knows_origins;
 	w->notes = w->record.notes;
+	w->notes.caught_up = (struct strings){ 0 };
 	seed_sort(&w->record, w->a);
 }
 
@@ -117,6 +131,17 @@ ask_some(struct seed_work *w, struct merge *m, uint32_t *at)
 	for (size_t k = 0; *at < end; ++*at)
 		if (m->items.v[*at].is_asked && k < got.seen.len)
 			m->items.v[*at].seen = got.seen.p[k++];
+	return 0;
+}
+
+static int
+ask_all(struct seed_work *w, struct merge *m)
+{
+	for (uint32_t at = 0; at < m->items.count;)
+		if (ask_some(w, m, &at) < 0) {
+			w->asks = ASKS_FAILED;
+			return -EIO;
+		}
 	return 0;
 }
 
@@ -182,10 +207,17 @@ read_choices(struct seed_work *w)
 int
 seeds_check_choices(const struct project *p)
 {
+	if (strings_has(&p->site.choices, SITE_KEEP_CONFLICTS) &&
+	    strings_has(&p->site.choices, SITE_REPLACE_CONFLICTS))
+		return err_set(p->c->e, -EINVAL,
+			       "--accept " SITE_KEEP_CONFLICTS
+			       " and " SITE_REPLACE_CONFLICTS
+			       " contradict each other");
 	for (uint32_t i = 0; i < p->site.choices.count; i++) {
 		const char *choice = p->site.choices.v[i];
 
 		if (!str_eq(choice, SITE_KEEP_CONFLICTS) &&
+		    !str_eq(choice, SITE_REPLACE_CONFLICTS) &&
 		    !strings_has(&p->used_choices, choice))
 			return err_set(p->c->e, -EINVAL,
 				       "--accept %s: this path is not in a "
@@ -240,6 +272,12 @@ copy_command(const struct seed_work *w)
 			    b->s->name, b->m->target, b->shown);
 }
 
+static bool
+may_replace(const struct seed_work *w, const struct strings *conflicts)
+{
+	return w->knows_origins && conflicts->count <= MERGE_RESOLVED_MAX;
+}
+
 static int
 refuse(const struct seed_work *w, const struct strings *conflicts,
        bool offers_files)
@@ -263,8 +301,14 @@ refuse(const struct seed_work *w, const struct strings *conflicts,
 		choices = arena_printf(
 			w->a,
 			"%s. If no database is involved, you can keep single "
-			"files and update the rest: --accept " SITE_KEEP "%s%s",
+			"files: --accept " SITE_KEEP "%s%s",
 			choices, first, conflicts->count > 1 ? " ..." : "");
+	if (may_replace(w, conflicts))
+		choices =
+			arena_printf(w->a,
+				     "To overwrite the cluster's version: "
+				     "--accept " SITE_REPLACE_CONFLICTS ". %s",
+				     choices);
 	(void)cursor_fail(&w->s->b->place, w->p->c->e,
 			  "both you and a service have changed %s; nothing was "
 			  "deployed. %s",
@@ -328,6 +372,24 @@ report_steps(const struct seed_work *w, const struct merge *m)
 			       "a database that a service has changed: %s; to "
 			       "delete them, use \"swarm exec\"",
 			       named(w, &m->withheld));
+	if (m->absent.count > 0)
+		convert_notice(
+			w->p->c, at,
+			"the cluster keeps files that are missing here, "
+			"because git did not track them and they were not "
+			"uploaded from this checkout: %s; to delete them, "
+			"use \"swarm exec\"",
+			named(w, &m->absent));
+	if (m->is_new_choice && m->notes.replaced.count > 0)
+		convert_notice(w->p->c, at,
+			       "your version replaces the cluster's: %s",
+			       named(w, &m->notes.replaced));
+	if (w->files.fetched_count > 0)
+		convert_notice(
+			w->p->c, at,
+			"fetched files that you have not changed are not "
+			"uploaded: %u in %s",
+			w->files.fetched_count, w->s->b->shown);
 	if (kept.count > 0)
 		convert_notice(w->p->c, at,
 			       "the cluster keeps its own version of %s; to "
@@ -357,24 +419,165 @@ check_on_old_node(struct seed_work *w)
 	return 0;
 }
 
+/* Runs the merge with the present notes. */
+static int
+foresee(struct seed_work *w, struct merge *ret)
+{
+	struct parcel next = seed_digests(&w->files, w->a);
+
+	seed_sort(&next, w->a);
+	next.notes = w->notes;
+	next.notes.checkout = w->p->site.checkout;
+	next.notes.is_project = *w->s->b->tail == '\0';
+	next.notes.is_partial = true;
+	*ret = merge_begin(&w->record, &next, w->a);
+	ret->notes = next.notes;
+	if (ask_all(w, ret) < 0)
+		return -EIO;
+	merge_decide(ret, w->a);
+	return 0;
+}
+
+/* Releases before 0.7.0 did not record the origins, so git's history decides.
+ * Returns whether it has. */
+static bool
+add_deletions(struct seed_work *w, const struct merge *m)
+{
+	struct strings unknown = { 0 }, found = { 0 };
+
+	for (uint32_t i = 0; i < m->absent.count; i++)
+		if (seed_find(&w->record, m->absent.v[i])->origin == 0)
+			*array_push(&unknown, w->a) = m->absent.v[i];
+	if (unknown.count > 0)
+		found = w->p->site.find_deleted(w->p->site.ctx, w->s->b->path,
+						&unknown, MERGE_RESOLVED_MAX);
+	w->notes.deleted = found;
+	return found.count > 0;
+}
+
+/* Returns whether the merge would overwrite only what this checkout has
+ * fetched. The user has then seen the node's version, and edited it. */
+static bool
+replaces_only_fetched(struct seed_work *w, const struct merge *m)
+{
+	struct merge probe = { 0 };
+
+	for (uint32_t i = 0; i < m->items.count; i++) {
+		const struct merge_item *x = &m->items.v[i];
+
+		if (x->is_replaced && x->step != MERGE_NOTHING)
+			*array_push(&probe.items, w->a) = (struct merge_item){
+				x->path,
+				.next = seed_find(&w->fetched, x->path),
+				.is_asked = true
+			};
+	}
+	if (ask_all(w, &probe) < 0)
+		return false;
+	for (uint32_t i = 0; i < probe.items.count; i++)
+		if (probe.items.v[i].next == NULL ||
+		    (probe.items.v[i].seen & SEEN_AS_NEXT) == 0)
+			return false;
+	return true;
+}
+
+/* Decides the conflicts for the client, if the user wants that. */
+static int
+replace_conflicts(struct seed_work *w, struct merge *m)
+{
+	const struct strings *choices = &w->p->site.choices;
+	const bool is_chosen = strings_has(choices, SITE_REPLACE_CONFLICTS);
+	const struct parcel_notes before = w->notes;
+	struct merge with;
+
+	if (m->conflicts.count == 0 || !may_replace(w, &m->conflicts) ||
+	    strings_has(choices, SITE_KEEP_CONFLICTS) ||
+	    (!is_chosen &&
+	     (w->fetched.files.count == 0 || w->p->site.may_skip_files)))
+		return 0;
+	w->notes.replaced = m->conflicts;
+	w->notes.choice++;
+	if (foresee(w, &with) == 0 && with.conflicts.count == 0 &&
+	    (is_chosen || replaces_only_fetched(w, &with)))
+		*m = with;
+	else
+		w->notes = before;
+	return w->asks == ASKS ? 0 : -EIO;
+}
+
+/* Keeps the record's value unless it would change the merge, so that all
+ * checkouts make the same seed of the same files. */
+static uint64_t
+checkout_for(const struct seed_work *w, const struct merge *m)
+{
+	const uint64_t own = w->p->site.checkout,
+		       had = w->record.notes.checkout;
+
+	for (uint32_t i = 0; i < m->items.count; i++) {
+		const struct merge_item *x = &m->items.v[i];
+
+		if (x->last != NULL && x->next == NULL &&
+		    x->last->origin != 0 &&
+		    (x->last->origin == own || x->last->origin == had))
+			return own;
+	}
+	return had;
+}
+
+/* Completes the notes, with which the node reaches the same decisions. */
+static void
+note_merge(struct seed_work *w, const struct merge *m)
+{
+	const struct strings users = binds_seed_users(w->p, w->s->b);
+	struct parcel_notes *n = &w->notes;
+
+	n->resolved = m->notes.resolved;
+	n->is_partial = m->withheld.count > 0;
+	if (w->record.files.count > 0 &&
+	    (m->step_count > 0 ||
+	     (w->knows_origins && m->items.v[0].has_edits))) {
+		n->serial++;
+		n->bystanders = w->p->site.is_selective && knows_origins(w)
+					? seed_bystanders(&w->record.notes,
+							  &users, w->a)
+					: (struct strings){ 0 };
+	} else {
+		n->deleted = w->record.notes.deleted;
+	}
+	if (!w->knows_origins)
+		n->deleted = (struct strings){ 0 };
+	/* An unchanged seed of an earlier release must keep its bytes. */
+	n->is_project |= m->notes.is_project && n->serial > 0;
+}
+
+/* Release 0.6.0 deletes every file that the seed lacks. */
+static int
+refuse_absent(const struct seed_work *w, const struct merge *m)
+{
+	(void)cursor_fail(
+		&w->s->b->place, w->p->c->e,
+		"nothing was deployed, because the node's older version "
+		"of swarm would delete files that are missing here: %s. "
+		"Run \"swarm upgrade\", delete them with \"swarm exec\", "
+		"or keep them with --accept " SITE_KEEP "%s",
+		named(w, &m->absent), directory_of(w, m->absent.v[0]));
+	return -EPERM;
+}
+
+/* If the node stops answering, w->asks says so. */
 static int
 check_merge(struct seed_work *w)
 {
-	struct parcel next = seed_digests(&w->files, w->a);
 	struct merge m;
 
-	seed_sort(&next, w->a);
-	next.notes.is_project = *w->s->b->tail == '\0';
-	next.notes.is_partial = true;
-	m = merge_begin(&w->record, &next, w->a);
-	for (uint32_t at = 0; at < m.items.count;)
-		if (ask_some(w, &m, &at) < 0) {
-			w->asks = ASKS_FAILED;
-			return 0;
-		}
-	m.notes = w->notes;
-	m.notes.is_project = next.notes.is_project;
-	merge_decide(&m, w->a);
+	w->notes.deleted = (struct strings){ 0 };
+	if (foresee(w, &m) < 0 ||
+	    (add_deletions(w, &m) && foresee(w, &m) < 0) ||
+	    replace_conflicts(w, &m) < 0)
+		return 0;
+	w->notes.checkout = checkout_for(w, &m);
+	if (m.absent.count > 0 && !w->knows_origins)
+		return refuse_absent(w, &m);
 	if (m.conflicts.count > 0) {
 		const struct strings conflicts = m.conflicts;
 		const bool is_resolved = merge_resolve(&m, w->a);
@@ -385,11 +588,7 @@ check_merge(struct seed_work *w)
 		if (w->notes.has_conflict)
 			return report_conflicts(w, &conflicts, is_resolved);
 	}
-	w->notes.resolved = m.notes.resolved;
-	w->notes.is_partial = m.withheld.count > 0;
-	w->notes.serial += m.step_count > 0 && w->record.files.count > 0;
-	/* An unchanged seed of an earlier release must keep its bytes. */
-	w->notes.is_project |= m.notes.is_project && w->notes.serial > 0;
+	note_merge(w, &m);
 	report_steps(w, &m);
 	return 0;
 }
@@ -402,11 +601,15 @@ check_arrival(struct seed_work *w)
 		      : w->asks == ASKS_OLD_NODE ? check_on_old_node(w)
 						 : 0;
 
-	w->notes.choice +=
-		!strings_equal(&w->notes.kept, &w->record.notes.kept) ||
-		!strings_equal(&w->notes.resolved, &w->record.notes.resolved);
+	if (w->notes.choice == w->record.notes.choice &&
+	    (!strings_equal(&w->notes.kept, &w->record.notes.kept) ||
+	     !strings_equal(&w->notes.resolved, &w->record.notes.resolved))) {
+		w->notes.choice++;
+		w->notes.replaced = (struct strings){ 0 };
+	}
 	if (r < 0 || w->asks != ASKS_FAILED)
 		return r;
+	w->notes.checkout = w->p->site.checkout;
 	if (w->p->site.choices.count == 0 &&
 	    !(w->p->site.stops_at_conflicts && binds_have_seed(w->p, b) &&
 	      !w->p->site.may_skip_files)) {
@@ -439,7 +642,9 @@ check_not_original(struct seed_work *w, struct err *why)
 	struct parcel names = { 0 };
 
 	if (!is_volume(w->s) || !w->files.is_large || w->asks == ASKS_NOBODY ||
-	    w->record.files.count > 0 || binds_have_seed(w->p, w->s->b))
+	    w->record.files.count > 0 || binds_have_seed(w->p, w->s->b) ||
+	    w->s->f->claims.count == 0 || w->fetched.files.count > 0 ||
+	    strings_has(&w->p->site.choices, SITE_REPLACE_CONFLICTS))
 		return 0;
 	for (uint32_t i = 0;
 	     i < w->files.files.count && i < PARCEL_SMALL_FILES_MAX; i++) {
@@ -481,6 +686,11 @@ gather(struct seed_work *w, struct err *why)
 		binds_filter(w->p, b, has_record ? &w->record : NULL);
 
 	filter.is_exact = w->p->site.merges && w->asks != ASKS_OLD_NODE;
+	filter.wants_origins = knows_origins(w);
+	if (w->has_files && filter.wants_origins) {
+		w->fetched = w->p->site.read_fetched(w->p->site.ctx, b->path);
+		filter.fetched = &w->fetched;
+	}
 	for (uint32_t i = 0; i < w->notes.kept.count; i++)
 		strings_add(&filter.emptied, w->a, w->notes.kept.v[i]);
 	if (w->p->site.gather(w->p->site.ctx, b->path, &filter, &w->files,
@@ -489,6 +699,15 @@ gather(struct seed_work *w, struct err *why)
 	w->files.is_seed = true;
 	if (filter.is_exact && !is_first_copy(w))
 		seed_inherit(&w->files, &w->record);
+	if (filter.wants_origins)
+		seed_inherit_origins(&w->files, &w->record, w->a);
+	if (filter.wants_origins && !has_record) {
+		w->notes.must_arrive = !w->s->is_carried;
+		w->notes.uid = w->files.notes.uid;
+		w->notes.gid = w->files.notes.gid;
+	}
+	w->files.notes =
+		(struct parcel_notes){ 0 }; /* not in an image's index */
 	return 0;
 }
 
@@ -548,5 +767,7 @@ seeds_carry_mode(const struct project *p, const struct seeding *s)
 	       p->site.look(p->site.ctx, s->b->path) == SIGHT_EMPTY &&
 	       p->site.gather(p->site.ctx, s->b->path, &filter, &top,
 			      &ignored) == 0 &&
-	       (top.files.v[0].uid != 0 || (top.files.v[0].mode & 02) != 0);
+	       (top.files.v[0].uid != 0 || (top.files.v[0].mode & 02) != 0 ||
+		(p->site.knows_origins && top.notes.uid.v != 0 &&
+		 (s->b->old == NULL || binds_have_seed(p, s->b))));
 }

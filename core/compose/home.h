@@ -34,6 +34,12 @@ struct packed {
 	const char *image; /* of a large parcel */
 };
 
+/* A mount that stands for a secret or config. */
+struct generated {
+	uint32_t service, mount; /* indexes */
+	const struct doc *file;
+};
+
 struct project {
 	struct convert *c;
 	struct site site;
@@ -46,6 +52,7 @@ struct project {
 	const char *home_folder, *home_node;
 	LIST_OF(struct bind) binds;
 	LIST_OF(struct packed) parcels;
+	LIST_OF(struct generated) generated;
 	size_t travel_bytes;
 };
 
@@ -97,7 +104,8 @@ int binds_add(struct project *p, const struct bind *b, enum delivery how,
 bool binds_has_travelled(const struct project *p, const struct bind *b,
 			 enum delivery how);
 bool binds_runs_with_folder(const struct bind *b);
-/* Returns whether any deployed service has a seed of b->path. */
+/* These find the deployed services that have a seed of b->path. */
+struct strings binds_seed_users(const struct project *p, const struct bind *b);
 bool binds_have_seed(const struct project *p, const struct bind *b);
 int binds_check_room(const struct project *p, const struct parcel *files,
 		     struct err *e);
@@ -113,6 +121,7 @@ struct seeding {
 	const char *source; /* a path on the node, or a volume's name */
 	const struct site_folder *f; /* NULL: the cluster does not list it */
 	bool may_exist;		     /* otherwise no node is asked */
+	bool is_carried; /* the volume is about to get a folder's data */
 };
 
 /* Attaches the client's files to the service of s->b as a seed. Fails with
@@ -129,6 +138,12 @@ int seeds_compare(const struct project *p, const struct seeding *s,
 		  struct err *e);
 /* Fails if a choice names no such path. */
 int seeds_check_choices(const struct project *p);
+
+/* ---- convert_generated.c ---- */
+
+/* Replaces the secrets and configs whose files a service writes by mounts, and
+ * lists those in p->generated. */
+void convert_generated(struct project *p);
 
 /* ---- convert_paths.c ---- */
 

@@ -12,6 +12,7 @@
 /* For --accept. A path of the project follows the last two prefixes. */
 #define SITE_SKIP_FILES "data:files"
 #define SITE_KEEP_CONFLICTS SITE_KEEP "conflicts"
+#define SITE_REPLACE_CONFLICTS "replace:conflicts"
 #define SITE_KEEP "keep:"
 #define SITE_FOLLOW "follow:"
 
@@ -40,6 +41,10 @@ struct site_filter {
 	/* Sorted, or NULL. A repository that is missing from a directory of
 	 * this record stays out: the service may have its own by now. */
 	const struct parcel *record;
+	bool wants_origins; /* of a seed's files */
+	/* Sorted, or NULL. Its files stay out if they are unchanged, and the
+	 * record does not have them. */
+	const struct parcel *fetched;
 };
 
 struct site {
@@ -56,8 +61,12 @@ struct site {
 	bool mounts_real_paths; /* where possible, even if it is protected */
 	bool stops_at_conflicts; /* even if the stack is unprotected */
 	bool merges;		 /* the cluster's release supports merge.h */
-	struct strings choices;	 /* SITE_KEEP and SITE_FOLLOW, as given */
-	bool is_archive;	 /* the project's paths exist on no computer */
+	bool knows_origins;	 /* and the fields of release 0.7.0 */
+	bool is_selective;	 /* some deployed services keep their tasks */
+	/* Identifies this copy of the project; 0 if nothing does. */
+	uint64_t checkout;
+	struct strings choices; /* the values of --accept for conflicts */
+	bool is_archive;	/* the project's paths exist on no computer */
 	enum sight (*look)(void *ctx, const char *path);
 	bool (*is_folder)(void *ctx, const char *path);
 	/* Reads a file or folder of the project; of a large one, only
@@ -69,6 +78,14 @@ struct site {
 	 * support large parcels. */
 	int (*make_image)(void *ctx, const char *path, const char *name,
 			  struct parcel *files, struct err *e);
+	/* Returns those of the files below path whose deletion git has
+	 * recorded, at most max. */
+	struct strings (*find_deleted)(void *ctx, const char *path,
+				       const struct strings *files,
+				       uint32_t max);
+	/* Returns the files that this checkout has fetched from the cluster to
+	 * path, with their digests, sizes and local times; sorted. */
+	struct parcel (*read_fetched)(void *ctx, const char *path);
 	/* Asks the node of f, or else the connected node. */
 	int (*ask)(void *ctx, const struct site_folder *f,
 		   const struct seed_question *q, struct seed_answer *ret,

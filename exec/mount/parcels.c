@@ -4,10 +4,12 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/capability.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
 
 #include "core/base/str.h"
+#include "exec/oci/caps.h"
 #include "exec/os/fs.h"
 
 #define PIECE (1U << 30)
@@ -81,6 +83,24 @@ parcels_open(const struct order *o, struct bytes secret, struct arena *a,
 		return r;
 	}
 	return damaged(e);
+}
+
+struct user_ids
+parcels_owner(const struct order *o, const struct parcel *p,
+	      struct user_ids user)
+{
+	const struct container_spec *c = o->spec.container;
+	const uint64_t needed = 1U << CAP_DAC_OVERRIDE | 1U << CAP_SETUID;
+	struct err ignored;
+	uint64_t caps;
+
+	if (user.uid != 0 || p->notes.uid.v == 0 ||
+	    caps_compute(&c->capability_add, &c->capability_drop, UINT64_MAX,
+			 &caps, &ignored) < 0 ||
+	    (caps & needed) != needed)
+		return user;
+	return (struct user_ids){ (uint32_t)p->notes.uid.v,
+				  .gid = (uint32_t)p->notes.gid };
 }
 
 int

@@ -5,11 +5,17 @@
 
 #include "core/protocol/volume/parcel.h"
 #include "exec/oci/order.h"
+#include "exec/oci/passwd.h"
 
 /* Like parcel_unpack(), but for a large parcel it returns the index, with the
  * source of each content. */
 int parcels_open(const struct order *o, struct bytes secret, struct arena *a,
 		 struct parcel *ret, struct err *e);
+/* Returns the owner of the user's files in p. That is the container's user,
+ * except for a root that can use any file: such a container may switch to the
+ * user who owns the project, as it can under Compose. */
+struct user_ids parcels_owner(const struct order *o, const struct parcel *p,
+			      struct user_ids user);
 /* Writes the content of f to fd. Returns 0 or -errno. */
 int parcels_copy(const struct parcel_file *f, int fd);
 

@@ -120,11 +120,10 @@ make_file(const char *path, const struct parcel_file *f, struct arena *a)
 /* The user gets only files that others cannot read: programs such as sshd want
  * the rest to be root's. */
 static int
-set_owner(const char *path, const struct parcel_file *f,
-	  const struct secret_files *user)
+set_owner(const char *path, const struct parcel_file *f, struct user_ids user)
 {
 	if (f->is_users && (f->mode & S_IROTH) == 0)
-		return lchown(path, user->uid, user->gid);
+		return lchown(path, user.uid, user.gid);
 	return lchown(path, (uid_t)f->uid, (gid_t)f->gid);
 }
 
@@ -160,13 +159,16 @@ write_parcel(const struct placing *w, const char *top, const struct parcel *p,
 	     struct err *e)
 {
 	owned(arena_wipe) struct arena a = { 0 };
+	const struct user_ids owner = parcels_owner(
+		w->o, p,
+		(struct user_ids){ w->files->uid, .gid = w->files->gid });
 
 	for (uint32_t i = 0; i < p->files.count; i++) {
 		const struct parcel_file *f = &p->files.v[i];
 		const char *path = arena_printf(&a, "%s%s", top, f->path);
 		int r = link_file(w, path, f) ? 0 : make_file(path, f, &a);
 
-		if (r == 0 && (set_owner(path, f, w->files) < 0 ||
+		if (r == 0 && (set_owner(path, f, owner) < 0 ||
 			       (f->kind != PARCEL_LINK &&
 				chmod(path, (mode_t)f->mode & 0777) < 0)))
 			r = -errno;

@@ -233,7 +233,8 @@ seeds_answer(const char *root, const struct seed_question *q, struct arena *a,
 		return -EINVAL;
 	(void)load(&p);
 	*ret = (struct seed_answer){ .merges = q->wants_record ||
-					       q->files.len > 0 };
+					       q->files.len > 0,
+				     .knows_origins = true };
 	if (q->wants_record)
 		report_record(&p, ret);
 	else if (q->files.len > 0)
@@ -275,6 +276,7 @@ carry_out(const struct plot *p, const struct merge *m,
 static int
 merge_once(struct plot *p, struct seeds_job *j, bool adopts, struct err *e)
 {
+	const char *service = str_or(j->service, "");
 	struct parcel digests = seed_digests(j->seed, p->a);
 	struct merge m;
 	int r = load(p) ? write_record(p, p->record, &p->last, e) : 0;
@@ -283,9 +285,18 @@ merge_once(struct plot *p, struct seeds_job *j, bool adopts, struct err *e)
 		return r;
 	(void)unlinkat(p->records, SEED_INTENT,
 		       0); /* settled, or there is none */
+	if (seed_is_superseded(&digests, &p->last, service, p->a))
+		return 0;
 	m = compare(p, &digests);
+	if (!j->is_one_off)
+		seed_catch_up(&m.notes, service, p->a);
 	if (m.conflicts.count == 0)
 		return carry_out(p, &m, j, e);
+	if (p->last.files.count == 0 && digests.notes.must_arrive) {
+		if (!digests.notes.has_conflict)
+			j->conflict = arena_strdup(j->a, m.conflicts.v[0]);
+		return 0;
+	}
 	if (adopts && p->last.files.count == 0) {
 		digests.notes = m.notes;
 		return write_record(p, p->record, &digests, e);

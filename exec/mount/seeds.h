@@ -19,8 +19,10 @@
 struct seeds_job {
 	const struct order *order;
 	const struct parcel *seed;
-	struct user_ids user; /* the container's */
+	struct user_ids user; /* the owner of the seed's files */
 	struct arena *a;
+	const char *service; /* of the task; or NULL */
+	bool is_one_off;
 	/* The result, in a: a file that prevented the merge, unless the client
 	 * already knew of a conflict. An empty path means the top directory. */
 	const char *conflict;

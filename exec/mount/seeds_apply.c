@@ -127,17 +127,18 @@ static bool
 replaces_file(const struct merge_item *x)
 {
 	return x->last != NULL && x->last->kind == PARCEL_FILE &&
-	       x->next->kind == PARCEL_FILE;
+	       x->next->kind == PARCEL_FILE && (x->seen & SEEN_AS_LAST) != 0;
 }
 
 /* A small file keeps its inode: a running container that has mounted it alone
  * would otherwise write to one without a name. A hard link does not, or its
- * other names would change, too. */
+ * other names would change, too. Nor does a file that is replaced despite a
+ * conflict: a running database would keep writing to it. */
 static bool
 is_written_in_place(const struct merge_item *x)
 {
 	return replaces_file(x) && x->next->size < SECRET_BYTES_MAX &&
-	       x->last->inode == 0;
+	       x->last->inode == 0 && !x->is_replaced;
 }
 
 static struct user_ids
@@ -159,7 +160,9 @@ stage_file(struct applying *w, int dir, const char *name,
 	own_fd int fd = openat(dir, name,
 			       O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	const struct user_ids owner =
-		replaces_file(x) ? present_owner(w, x) : owner_of(w, x->next);
+		(x->seen & (SEEN_EXISTS | SEEN_FOLDER)) == SEEN_EXISTS
+			? present_owner(w, x)
+			: owner_of(w, x->next);
 
 	if (fd < 0)
 		return -errno;
@@ -353,7 +356,7 @@ set_aside(const struct applying *w, int dir, const char *name)
 static int
 remove_old(struct applying *w, const struct merge_item *x)
 {
-	const bool is_folder = x->last->kind == PARCEL_FOLDER;
+	const bool is_folder = (x->seen & SEEN_FOLDER) != 0;
 	const char *name;
 	const int dir = seeds_walk_to(&w->live, seeds_path(w->plot, x), &name);
 

@@ -431,6 +431,10 @@ volumes_for_archive(const struct volumes_host *h, const struct request *r,
 	*ret = (struct volume_import){ .lock = -1 };
 	if (r->op == OP_MIGRATION && str_eq(name, VOLUME_NONE))
 		return 0;
+	if (r->op == OP_VOLUME_EXPORT && str_eq(name, VOLUME_NONE)) {
+		ret->dir = arena_printf(a, "%s/projects", h->root);
+		return 0;
+	}
 	if (r->op == OP_VOLUME_EXPORT ||
 	    (r->op == OP_MIGRATION && !request_query_bool(r, "fill")))
 		return find_plain(h, name, a, &ret->dir, e);

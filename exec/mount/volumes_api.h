@@ -36,7 +36,8 @@ int volumes_answer(const struct volumes_host *h, const struct request *r,
 /* Finds the directory for OP_VOLUME_EXPORT or OP_VOLUME_IMPORT, in a. For an
  * import, it creates the volume and calls volume_import_begin(); that is
  * refused while the volume is in use. OP_MIGRATION with "fill" is an import,
- * and finds nothing for VOLUME_NONE. */
+ * and finds nothing for VOLUME_NONE. An export of that name reads
+ * ROOT/projects. */
 int volumes_for_archive(const struct volumes_host *h, const struct request *r,
 			struct arena *a, struct volume_import *ret,
 			struct err *e);

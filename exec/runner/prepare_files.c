@@ -5,6 +5,7 @@
 #include "core/base/str.h"
 #include "core/model/secret_data.h"
 #include "core/model/text.h"
+#include "core/protocol/one_off.h"
 #include "exec/mount/allowed.h"
 #include "exec/mount/seeds.h"
 #include "exec/os/fs.h"
@@ -19,6 +20,18 @@ find_owner(struct work *w, struct user_ids *ret, struct err *e)
 		w->root_fd,
 		str_or(w->order.spec.container->user, w->order.image.user),
 		&(struct strings){ 0 }, &w->arena, ret, e);
+}
+
+static struct seeds_job
+new_job(const struct work *w, const struct parcel *seed, struct arena *a)
+{
+	const struct expand_names *names = &w->order.names;
+
+	return (struct seeds_job){
+		&w->order, seed, .a = a, .service = names->service_name,
+		.is_one_off =
+			kvs_get(&names->service_labels, LABEL_ONE_OFF) != NULL
+	};
 }
 
 /* The runner reports it with the task's status. */
@@ -48,8 +61,8 @@ write_seed(struct work *w, const struct mount *m, const struct content_ref *ref,
 {
 	owned(arena_wipe) struct arena a = { 0 };
 	const char *path = path_clean(str_or(m->source, ""), &a);
-	struct parcel seed;
-	struct seeds_job j = { &w->order, &seed, .a = &a };
+	struct parcel seed = { 0 };
+	struct seeds_job j = new_job(w, &seed, &a);
 	struct content *c;
 	int r;
 
@@ -65,8 +78,10 @@ write_seed(struct work *w, const struct mount *m, const struct content_ref *ref,
 		r = secret_files_read(w->order.run, ref->content, &c, e);
 	if (r < 0)
 		return r;
-	r = parcels_open(&w->order, c->data, &a, &seed, e)
-		    ?: seeds_write(&j, path, e);
+	r = parcels_open(&w->order, c->data, &a, &seed, e);
+	j.user = parcels_owner(&w->order, &seed, j.user);
+	if (r == 0)
+		r = seeds_write(&j, path, e);
 	note_conflict(w, m, &j);
 	secret_files_free(c);
 	return r;
@@ -79,7 +94,7 @@ prepare_path_volume(struct work *w, const struct mount *m, struct err *e)
 	owned(arena_wipe) struct arena a = { 0 };
 	struct content *packed = NULL;
 	struct parcel seed = { 0 };
-	struct seeds_job j = { &w->order, &seed, .a = &a };
+	struct seeds_job j = new_job(w, &seed, &a);
 	int r;
 
 	if (path_volume_mounted(m) == 0)
@@ -94,6 +109,7 @@ prepare_path_volume(struct work *w, const struct mount *m, struct err *e)
 					      e);
 	if (r == 0 && packed != NULL)
 		r = parcels_open(&w->order, packed->data, &a, &seed, e);
+	j.user = parcels_owner(&w->order, &seed, j.user);
 	if (r == 0)
 		r = seeds_fill_volume(&j, m, e);
 	note_conflict(w, m, &j);

@@ -24,7 +24,8 @@ struct attempt {
 bool
 accept_is_file_choice(const char *value)
 {
-	return str_starts(value, SITE_KEEP) || str_starts(value, SITE_FOLLOW);
+	return str_starts(value, SITE_KEEP) || str_starts(value, SITE_FOLLOW) ||
+	       str_eq(value, SITE_REPLACE_CONFLICTS);
 }
 
 int

@@ -62,7 +62,7 @@ const struct command unlisted_commands[] = {
 	TOPIC("Deploy applications") \
 	X(compose) X(compose_up) X(compose_down) X(compose_control) \
 	X(compose_run) X(compose_enter) X(compose_ps) X(compose_list) \
-	X(compose_watch) X(compose_image) X(compose_config) \
+	X(compose_fetch) X(compose_watch) X(compose_image) X(compose_config) \
 	X(project) X(stack) X(deploy) X(daily) X(one_off) \
 	X(stack_logs) X(stack_history) X(point) X(rollback) X(gather) \
 	X(service) X(service_create) X(rebalance) X(recover) \

@@ -24,6 +24,7 @@ class Project:
     def __init__(self, name, files, host=None, door=None):
         self.folder, self.host = f"/mnt/{name}", host
         self.door, self.program = door or host.host, SWARM
+        self.variables = []  # "NAME=VALUE"
         for path, text in files.items():
             self.put(path, text)
 
@@ -50,7 +51,7 @@ class Project:
         enter = ["nsenter", "-t", str(self.host.inner), "-n", "-m", "-u", "-i",
                  "-p"] if self.host else []
         done = subprocess.run(
-            [*enter, "env", "-C", self.folder, self.program, "-H", self.door,
+            [*enter, "env", "-C", self.folder, *self.variables, self.program, "-H", self.door,
              *args], stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
             stdin=subprocess.DEVNULL, text=True, errors="replace", timeout=300, check=False)
         check_exit(f"swarm {args}", done.returncode, ok, done.stdout)

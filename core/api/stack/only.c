@@ -7,6 +7,7 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/manager/references.h"
+#include "core/manager/upgrade.h"
 
 /* Leaves the elements x of a list for which keep holds. */
 #define KEEP_IF(list, x, keep)                                                 \
@@ -121,6 +122,19 @@ stack_select(struct control *c, struct stack *s)
 	return true;
 }
 
+/* An older node would restore a service's earlier seed when it restarts. */
+bool
+stack_leaves_alone(const struct stack_work *w, const struct object *service)
+{
+	struct err ignored;
+
+	return (*request_query(w->c->r, "only") != '\0' ||
+		request_query_bool(w->c->r, "keep-services")) &&
+	       !stack_wants(w, service) && str_eq(stack_of(service), w->name) &&
+	       upgrade_check_nodes(w->c->env->state, RELEASE_0_7, &ignored) ==
+		       0;
+}
+
 void
 stack_check_others(struct stack_work *w, const struct tx *tx,
 		   const struct object *changed)
@@ -133,7 +147,8 @@ stack_check_others(struct stack_work *w, const struct tx *tx,
 		const struct service *s = tx->ops[i].object;
 
 		if (tx->ops[i].type == OBJECT_SERVICE &&
-		    !stack_wants(w, &s->head))
+		    !stack_wants(w, &s->head) &&
+		    !stack_leaves_alone(w, &s->head))
 			buf_printf(&names, "%s%s", names.len > 0 ? ", " : "",
 				   s->spec.name);
 	}

@@ -1,7 +1,10 @@
 /* secret.c - the secrets and configs of a stack. */
 #include "core/api/secret.h"
 #include "core/api/stack/stack.h"
+#include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "core/protocol/volume/parcel.h"
+#include "core/state/tags.h"
 
 /* ---- one secret or config ------------------------------------------------ */
 
@@ -26,7 +29,8 @@ take(struct stack_work *w, struct tx *tx)
 	for (size_t i = 0; i < tx->count; i++) {
 		struct object *o = tx->ops[i].object;
 
-		if (o->type == OBJECT_SERVICE && stack_wants(w, o))
+		if (o->type == OBJECT_SERVICE &&
+		    (stack_wants(w, o) || stack_leaves_alone(w, o)))
 			continue;
 		if (o->type == OBJECT_SERVICE)
 			note_user(w, (const void *)o);
@@ -58,6 +62,7 @@ change(struct stack_work *w, const struct content_owner *from,
 	struct diff d = { 0 };
 	struct tx tx = { 0 };
 
+	next.data = parcel_keep_owner(had, next.data, w->c->a);
 	if (parcel_is_earlier_form(had, next.data)) /* no task is replaced */
 		next.data = had;
 	if (!control_secret_change(w->branch, from, to, w->env.rand_state,
@@ -99,6 +104,40 @@ deploy(struct stack_work *w, enum object_type type,
 
 /* ---- all of them --------------------------------------------------------- */
 
+static bool
+has_earlier_version(const struct stack_work *w, const struct service *s,
+		    enum object_type type)
+{
+	const struct ref_list l =
+		control_secret_list_of(s->spec.task.container, type);
+
+	for (uint32_t i = 0; i < l.count; i++) {
+		const struct content_owner *o =
+			state_get(w->branch, type, str_or(l.v[i].id, ""));
+
+		if (o != NULL && stack_wants(w, &o->head) &&
+		    control_secret_is_outdated(&s->spec, o))
+			return true;
+	}
+	return false;
+}
+
+static void
+warn_of_earlier_versions(struct stack_work *w)
+{
+	tags_each (struct service, s, w->c->env->state, SERVICES_OF_STACK,
+		   w->name)
+		if (stack_leaves_alone(w, &s->head) &&
+		    (has_earlier_version(w, s, OBJECT_SECRET) ||
+		     has_earlier_version(w, s, OBJECT_CONFIG)))
+			strings_add(&w->warnings, w->c->a,
+				    arena_printf(w->c->a,
+						 "%s also uses a file that has "
+						 "changed, but is not updated "
+						 "until you deploy it",
+						 s->spec.name));
+}
+
 void
 stack_secrets(struct stack_work *w)
 {
@@ -108,6 +147,7 @@ stack_secrets(struct stack_work *w)
 		deploy(w, OBJECT_SECRET, &s->secrets.v[i]);
 	for (uint32_t i = 0; i < s->configs.count; i++)
 		deploy(w, OBJECT_CONFIG, &s->configs.v[i]);
+	warn_of_earlier_versions(w);
 }
 
 void

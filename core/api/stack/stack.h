@@ -113,8 +113,13 @@ void stack_undo_drop(struct stack_work *w);
 /* only.c: restricts the stack to the services in the "only" parameter, if it is
  * given. Returns false after a reply. */
 bool stack_select(struct control *c, struct stack *s);
-/* Reports the unselected services that tx changes because a secret or config
- * has changed. */
+/* Returns whether a service keeps its version of the secrets and configs that
+ * the request changes. It does if it belongs to the stack, but was not
+ * selected. The parameter "keep-services" selects none. */
+bool stack_leaves_alone(const struct stack_work *w,
+			const struct object *service);
+/* Reports the other unselected services that tx changes because a secret or
+ * config has changed. */
 void stack_check_others(struct stack_work *w, const struct tx *tx,
 			const struct object *changed);
 

@@ -69,26 +69,36 @@ database_of(const char *path, struct arena *a)
 	return NULL;
 }
 
-/* Returns the paths that would form one SQLite database with a changed file.
- * A new database has no journal yet. */
+/* Returns a database's path with those of its journals. */
 static struct strings
-unit_of(const struct merge_item *x, struct arena *a)
+with_journals(const char *base, struct arena *a)
 {
 	struct strings ret = { 0 };
-	const char *base;
 
-	if (!is_changed(x) || *x->path == '\0' ||
-	    !(is_file(x->last) || is_file(x->next)))
-		return ret;
-	base = database_of(x->path, a) ?: x->last != NULL ? x->path : NULL;
-	if (base == NULL ||
+	*array_push(&ret, a) = base;
+	if (*base == '\0' ||
 	    strlen(base) + strlen(journals[1]) > PARCEL_PATH_MAX)
 		return ret;
-	*array_push(&ret, a) = base;
 	for (size_t i = 0; i < ARRAY_LEN(journals); i++)
 		*array_push(&ret, a) =
 			arena_printf(a, "%s%s", base, journals[i]);
 	return ret;
+}
+
+/* Returns the paths that would form one SQLite database with a changed file.
+ * A new database has no journal yet, unless it replaces one. */
+static struct strings
+unit_of(const struct merge_item *x, struct arena *a)
+{
+	const char *base;
+
+	if (!is_changed(x) || *x->path == '\0' ||
+	    !(is_file(x->last) || is_file(x->next)))
+		return (struct strings){ 0 };
+	base = database_of(x->path, a);
+	if (base == NULL && x->last == NULL && !x->is_replaced)
+		return (struct strings){ 0 };
+	return with_journals(base ?: x->path, a);
 }
 
 static void
@@ -110,12 +120,18 @@ add_items(struct merge *m, const struct parcel *last, const struct parcel *next,
 				(struct merge_item){ f->path, .last = f };
 	}
 	for (uint32_t i = 0, count = m->items.count; i < count; i++) {
-		const struct strings unit = unit_of(&m->items.v[i], a);
+		const bool is_replaced =
+			m->is_new_choice &&
+			strings_has(&m->notes.replaced, m->items.v[i].path);
+		struct strings unit;
 
+		m->items.v[i].is_replaced = is_replaced;
+		unit = unit_of(&m->items.v[i], a);
 		for (uint32_t k = 0; k < unit.count; k++)
 			*array_push(&m->items, a) = (struct merge_item){
 				unit.v[k], seed_find(last, unit.v[k]),
-				seed_find(next, unit.v[k]), .is_asked = true
+				seed_find(next, unit.v[k]), .is_asked = true,
+				.is_replaced = is_replaced
 			};
 	}
 }
@@ -129,10 +145,12 @@ sort_items(struct merge *m)
 	for (uint32_t i = 0; i < m->items.count; i++) {
 		const struct merge_item *x = &m->items.v[i];
 
-		if (count > 0 && str_eq(m->items.v[count - 1].path, x->path))
+		if (count > 0 && str_eq(m->items.v[count - 1].path, x->path)) {
 			m->items.v[count - 1].is_asked |= x->is_asked;
-		else
+			m->items.v[count - 1].is_replaced |= x->is_replaced;
+		} else {
 			m->items.v[count++] = *x;
+		}
 	}
 	m->items.count = count;
 }
@@ -141,11 +159,16 @@ sort_items(struct merge *m)
 static struct parcel_notes
 notes_of(const struct parcel *last, const struct parcel *next)
 {
-	struct parcel_notes ret = next->notes.choice > last->notes.choice
-					  ? next->notes
-					  : last->notes;
+	struct parcel_notes ret = next->notes;
 
-	ret.serial = next->notes.serial;
+	if (next->notes.choice <= last->notes.choice) {
+		ret.choice = last->notes.choice;
+		ret.kept = last->notes.kept;
+		ret.resolved = last->notes.resolved;
+		ret.replaced = last->notes.replaced;
+	}
+	if (next->notes.serial == last->notes.serial)
+		ret.caught_up = last->notes.caught_up;
 	ret.is_project = last->notes.is_project || next->notes.is_project;
 	ret.has_conflict = ret.is_partial = false;
 	return ret;
@@ -220,8 +243,13 @@ merge_begin(const struct parcel *last, const struct parcel *next,
 {
 	struct merge m = { .notes = notes_of(last, next),
 			   .is_first = last->files.count <= 1,
-			   .is_partial = next->notes.is_partial };
+			   .is_partial = next->notes.is_partial,
+			   .is_related = seed_is_related(next, last) };
 
+	/* Without times, a rollback looks like a client without the record. */
+	m.is_related = m.is_related && last->files.v[0].mtime_ns != 0;
+	m.is_rollback = m.is_related && next->notes.serial < last->notes.serial;
+	m.is_new_choice = next->notes.choice > last->notes.choice;
 	add_items(&m, last, next, a);
 	sort_items(&m);
 	link_items(&m, a);
@@ -291,6 +319,65 @@ is_to_be_spared(const struct merge *m, const struct merge_item *x)
 	       (!x->had_files && !x->last->is_later);
 }
 
+/* For a file that the seed lacks. */
+static bool
+was_deleted(const struct merge *m, const struct merge_item *x)
+{
+	const uint64_t origin = x->last->origin;
+
+	if (m->is_related && x->last->added_in > m->notes.serial)
+		return true;
+	return !m->is_rollback &&
+	       (origin == PARCEL_ORIGIN_GIT ||
+		(origin != 0 && origin == m->notes.checkout) ||
+		strings_has(&m->notes.deleted, x->path));
+}
+
+/* A journal is deleted or kept with its database: either one alone would be
+ * damaged. */
+static bool
+is_absent(const struct merge *m, const struct merge_item *x, struct arena *a)
+{
+	struct strings unit;
+
+	if (x->last == NULL || x->next != NULL || x->is_kept ||
+	    x->is_replaced || !has_seen(x, SEEN_EXISTS))
+		return false;
+	if (is_folder(x->last))
+		return x->has_absent || (!x->had_files && !was_deleted(m, x));
+	unit = unit_of(x, a);
+	for (uint32_t i = 0; i < unit.count; i++) {
+		const struct merge_item *o = find(m, unit.v[i]);
+
+		if (is_file(o->next) && is_changed(o))
+			return false;
+	}
+	for (uint32_t i = 0; i < unit.count; i++) {
+		const struct merge_item *o = find(m, unit.v[i]);
+
+		if (is_file(o->last) && o->next == NULL &&
+		    has_seen(o, SEEN_EXISTS) && !was_deleted(m, o))
+			return true;
+	}
+	return !was_deleted(m, x);
+}
+
+static void
+mark_absent(struct merge *m, struct arena *a)
+{
+	for (uint32_t i = m->items.count; i-- > 0;) {
+		struct merge_item *x = &m->items.v[i];
+
+		x->is_absent = is_absent(m, x, a);
+		x->has_deleted |= x->last != NULL && x->next == NULL &&
+				  has_seen(x, SEEN_EXISTS) && !x->is_absent;
+		if (x->parent == NULL)
+			continue;
+		x->parent->has_absent |= x->is_absent;
+		x->parent->has_deleted |= x->has_deleted;
+	}
+}
+
 /* Opening a database only to read it creates an empty journal. */
 static bool
 is_unit_written(const struct merge *m, const struct merge_item *x,
@@ -308,11 +395,26 @@ is_unit_written(const struct merge *m, const struct merge_item *x,
 	return false;
 }
 
+/* A directory with the service's files is set aside, which the top cannot be.
+ */
+static enum merge_step
+replacing_step(const struct merge_item *x)
+{
+	if (has_seen(x, SEEN_AS_NEXT))
+		return MERGE_NOTHING;
+	if (x->next == NULL)
+		return has_seen(x, SEEN_FOLDER) ? MERGE_NOTHING : MERGE_DELETE;
+	return x->parent == NULL && has_seen(x, SEEN_FOLDER) ? MERGE_CONFLICT
+							     : MERGE_WRITE;
+}
+
 static enum merge_step
 step_of(const struct merge *m, const struct merge_item *x, struct arena *a)
 {
-	if (x->is_kept || x->is_spared || !x->is_asked)
+	if (x->is_kept || x->is_spared || x->is_absent || !x->is_asked)
 		return MERGE_NOTHING;
+	if (x->is_replaced)
+		return replacing_step(x);
 	if (x->last == NULL && is_folder(x->next) && has_seen(x, SEEN_FOLDER))
 		return has_seen(x, SEEN_EMPTY) ? MERGE_ADOPT : MERGE_NOTHING;
 	if (!is_changed(x) || has_seen(x, SEEN_AS_NEXT))
@@ -320,7 +422,7 @@ step_of(const struct merge *m, const struct merge_item *x, struct arena *a)
 			       ? MERGE_CHMOD
 			       : MERGE_NOTHING;
 	if (!has_seen(x, SEEN_AS_LAST) || is_unit_written(m, x, a) ||
-	    (x->parent == NULL && x->is_written))
+	    (x->parent == NULL && (x->is_written || x->has_absent)))
 		return MERGE_CONFLICT;
 	return x->next != NULL ? MERGE_WRITE : MERGE_DELETE;
 }
@@ -373,12 +475,20 @@ provide_folders(struct merge *m)
 	}
 }
 
+static bool
+is_in_missing_directory(const struct merge_item *x)
+{
+	while (x->parent != NULL && x->parent->is_spared)
+		x = x->parent;
+	return x->is_spared && is_missing_directory(x);
+}
+
 static void
 list_results(struct merge *m, struct arena *a)
 {
 	m->step_count = 0;
 	m->conflicts = m->deleted = (struct strings){ 0 };
-	m->spared = m->withheld = (struct strings){ 0 };
+	m->spared = m->withheld = m->absent = (struct strings){ 0 };
 	for (uint32_t i = 0; i < m->items.count; i++) {
 		const struct merge_item *x = &m->items.v[i];
 
@@ -388,12 +498,15 @@ list_results(struct merge *m, struct arena *a)
 			*array_push(&m->conflicts, a) = x->path;
 		if (x->step == MERGE_DELETE && !is_folder(x->last))
 			*array_push(&m->deleted, a) = x->path;
+		if (x->is_absent && !is_folder(x->last) &&
+		    !is_in_missing_directory(x))
+			*array_push(&m->absent, a) = x->path;
 		if (!x->is_spared ||
 		    (x->parent != NULL && x->parent->is_spared))
 			continue;
 		if (is_missing_directory(x))
 			*array_push(&m->spared, a) = x->path;
-		else if (x->had_files || x->last->is_later)
+		else if (x->has_deleted && (x->had_files || x->last->is_later))
 			*array_push(&m->withheld, a) = x->path;
 	}
 }
@@ -419,6 +532,7 @@ merge_decide(struct merge *m, struct arena *a)
 {
 	mark_kept(m, a);
 	sum_up(m, a);
+	mark_absent(m, a);
 	for (uint32_t i = 0; i < m->items.count; i++) {
 		struct merge_item *x = &m->items.v[i];
 		const struct merge_item *up = x->parent;
@@ -457,8 +571,32 @@ merge_resolve(struct merge *m, struct arena *a)
 
 /* ---- records ------------------------------------------------------------- */
 
-/* If the spared files exceed the limit, the record leaves them to the service.
- */
+/* A folder that becomes a file is set aside with its absent files. */
+static bool
+is_retained(const struct merge_item *x)
+{
+	const struct merge_item *up = x->parent;
+
+	if (x->is_spared || !x->is_absent)
+		return x->is_spared;
+	while (up->next == NULL && up->is_absent && !up->is_spared)
+		up = up->parent;
+	return is_folder(up->is_spared ? up->last : up->next);
+}
+
+/* A rollback must not delete a file that the node had before any seed. */
+static uint64_t
+added_in(const struct merge *m, const struct merge_item *x)
+{
+	if (x->last != NULL)
+		return min_u64(x->last->added_in, m->notes.serial);
+	return x->step == MERGE_WRITE && !has_seen(x, SEEN_EXISTS)
+		       ? m->notes.serial
+		       : 0;
+}
+
+/* If the files that the seed lacks exceed the limit, the record leaves them to
+ * the service. */
 struct parcel
 merge_record(const struct merge *m, struct arena *a)
 {
@@ -468,20 +606,22 @@ merge_record(const struct merge *m, struct arena *a)
 	for (uint32_t i = 0; i < m->items.count; i++) {
 		const struct merge_item *x = &m->items.v[i];
 
-		count += (x->is_spared ? x->last : x->next) != NULL;
+		count += (is_retained(x) ? x->last : x->next) != NULL;
 	}
 	for (uint32_t i = 0; i < m->items.count; i++) {
 		const struct merge_item *x = &m->items.v[i];
-		const bool is_spared =
-			x->is_spared && count <= PARCEL_FILES_MAX;
+		const struct parcel_file *from =
+			is_retained(x) && count <= PARCEL_FILES_MAX ? x->last
+								    : x->next;
 		struct parcel_file f;
 
-		if ((is_spared ? x->last : x->next) == NULL)
+		if (from == NULL)
 			continue;
-		f = *(is_spared ? x->last : x->next);
+		f = *from;
 		f.is_later = x->last != NULL && x->last->kind == f.kind
 				     ? x->last->is_later
 				     : !m->is_first;
+		f.added_in = added_in(m, x);
 		*array_push(&ret.files, a) = f;
 	}
 	return ret;

@@ -5,7 +5,10 @@
  * runs it to apply the changes.
  *
  * - A file that the client has not changed stays as it is.
- * - A file that no service has changed follows the client, including deletions.
+ * - A file that no service has changed follows the client.
+ * - A file that the client lacks counts as deleted only if git tracked it, or
+ *   if it came from the client's own checkout. Otherwise it stays. A rollback
+ *   deletes the files that later seeds have created.
  * - A file that both have changed differently is a conflict. With a conflict
  *   nothing is written, so the files of two databases are never mixed.
  * - An SQLite database and its journal count as one file: each side may have
@@ -22,13 +25,17 @@
  * - A conflict that the user has resolved leaves the node's file in place, but
  *   only if no other file of its scope changes: the two may be one database.
  *   The scope is the whole seed, or one entry of the project's own directory.
+ * - A conflict that the user has decided for the client overwrites the node's
+ *   file, once. The journal of a database follows it.
  */
 #ifndef CORE_PROTOCOL_VOLUME_MERGE_H
 #define CORE_PROTOCOL_VOLUME_MERGE_H
 
 #include "core/protocol/volume/seed.h"
 
-#define MERGE_RESOLVED_MAX 100
+#define MERGE_RESOLVED_MAX                                                     \
+	100 /* also for the other lists of paths in notes                      \
+	     */
 
 /* The state of a path on the node. These bits are part of the API. */
 enum merge_seen {
@@ -58,10 +65,11 @@ struct merge_item {
 	uint8_t seen;
 	/* After merge_decide(): */
 	enum merge_step step;
-	bool is_kept, is_spared;
+	bool is_kept, is_spared, is_replaced;
+	bool is_absent; /* the client lacks it, but nobody has deleted it */
 	/* Private. These describe the item and everything below it. */
 	bool has_files, had_files, loses_files, loses_originals, has_edits;
-	bool is_written, is_needed, has_steps;
+	bool is_written, is_needed, has_steps, has_absent, has_deleted;
 	/* Its entries that a service has changed: those that the client has,
 	 * and those that it lacks. */
 	uint32_t rewritten_count, lost_count;
@@ -75,11 +83,15 @@ struct merge {
 	struct parcel_notes notes;
 	bool is_first;	 /* the record has nothing but perhaps the top folder */
 	bool is_partial; /* as in the notes of the seed */
+	bool is_related; /* see seed_is_related() */
+	bool is_rollback;   /* the seed is older than the record */
+	bool is_new_choice; /* the record does not have the seed's choices */
 	/* After merge_decide(): */
 	uint32_t step_count; /* without conflicts */
 	struct strings conflicts, deleted;
 	struct strings spared;	 /* directories that the client lacks */
 	struct strings withheld; /* deletions that may damage a database */
+	struct strings absent;	 /* other files that the client lacks */
 };
 
 /* Both have digests, and are sorted and borrowed. last may have no files. */

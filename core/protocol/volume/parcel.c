@@ -32,7 +32,9 @@ LOCAL_TYPE(parcel_file, "ParcelFile",
 	U64(layer, "Layer", 9, OMIT),
 	I64(mtime_ns, "Modified", 10, OMIT),
 	BOOL(is_later, "IsLater", 11, OMIT),
-	U64(inode, "Inode", 12, OMIT));
+	U64(inode, "Inode", 12, OMIT),
+	U64(origin, "Origin", 13, OMIT),
+	U64(added_in, "AddedIn", 14, OMIT));
 #undef THIS
 
 #define THIS struct parcel
@@ -45,7 +47,15 @@ LOCAL_TYPE(parcel, "Parcel",
 	STRINGS(notes.resolved, "Resolved", 6, OMIT),
 	BOOL(notes.is_project, "IsProject", 7, OMIT),
 	BOOL(notes.has_conflict, "HasConflict", 8, OMIT),
-	BOOL(notes.is_partial, "IsPartial", 9, OMIT));
+	BOOL(notes.is_partial, "IsPartial", 9, OMIT),
+	STRINGS(notes.replaced, "Replaced", 10, OMIT),
+	U64(notes.checkout, "Checkout", 11, OMIT),
+	STRINGS(notes.deleted, "Deleted", 12, OMIT),
+	STRINGS(notes.bystanders, "Bystanders", 13, OMIT),
+	STRINGS(notes.caught_up, "CaughtUp", 14, OMIT),
+	BOOL(notes.must_arrive, "MustArrive", 15, OMIT),
+	OPT_U64(notes.uid, "UID", 16, OMIT),
+	U64(notes.gid, "GID", 17, OMIT));
 #undef THIS
 /* clang-format on */
 
@@ -119,6 +129,20 @@ has_clean_paths(struct parcel *p, struct arena *a)
 	return true;
 }
 
+static bool
+has_valid_notes(struct parcel_notes *n)
+{
+	struct strings *lists[] = {
+		&n->kept,    &n->resolved,   &n->replaced,
+		&n->deleted, &n->bystanders, &n->caught_up
+	};
+
+	for (size_t k = 0; k < ARRAY_LEN(lists); k++)
+		for (uint32_t i = 0; i < lists[k]->count; i++)
+			lists[k]->v[i] = str_or(lists[k]->v[i], "");
+	return n->uid.v < UINT32_MAX && n->gid < UINT32_MAX;
+}
+
 static int
 unpack(struct bytes data, bool (*is_good)(struct parcel *, struct arena *),
        struct arena *a, struct parcel *ret, struct err *e)
@@ -128,13 +152,9 @@ unpack(struct bytes data, bool (*is_good)(struct parcel *, struct arena *),
 	if (!parcel_is(data) ||
 	    model_unpack(&parcel_type, data.p + sizeof(magic),
 			 data.len - sizeof(magic), a, &p, e) < 0 ||
-	    !is_good(&p, a))
+	    !is_good(&p, a) || !has_valid_notes(&p.notes))
 		return err_set(e, -EINVAL,
 			       "its files are damaged: deploy the stack again");
-	for (uint32_t i = 0; i < p.notes.kept.count; i++)
-		p.notes.kept.v[i] = str_or(p.notes.kept.v[i], "");
-	for (uint32_t i = 0; i < p.notes.resolved.count; i++)
-		p.notes.resolved.v[i] = str_or(p.notes.resolved.v[i], "");
 	p.is_seed = parcel_is_seed(data);
 	*ret = p;
 	return 0;
@@ -175,12 +195,43 @@ is_same_file(struct parcel_file was, const struct parcel_file *is)
 {
 	if (was.is_users)
 		return false;
+	was.origin = is->origin;
 	if (is->is_users && ((was.mode ^ is->mode) & 0100) == 0 &&
 	    ((was.mode & 044) == 0) == ((is->mode & 044) == 0))
 		was = (struct parcel_file){ was.path,	     was.kind, is->mode,
 					    is->uid,	     is->gid,  was.data,
 					    .is_users = true };
 	return model_equal(&parcel_file_type, &was, is);
+}
+
+struct bytes
+parcel_keep_owner(struct bytes old, struct bytes now, struct arena *a)
+{
+	owned(arena_wipe) struct arena own = { 0 };
+	owned(buf_fini) struct buf packed = { .secret = true };
+	struct parcel was, is;
+	struct err ignored;
+
+	if (parcel_is_seed(now) ||
+	    parcel_unpack(old, &own, &was, &ignored) < 0 ||
+	    was.notes.uid.v == 0 ||
+	    parcel_unpack(now, &own, &is, &ignored) < 0 || !is.notes.uid.set)
+		return now;
+	is.notes.uid = was.notes.uid;
+	is.notes.gid = was.notes.gid;
+	parcel_pack(&is, &packed);
+	return packed.len < SECRET_BYTES_MAX
+		       ? (struct bytes){ arena_dup(a, packed.p, packed.len),
+					 packed.len }
+		       : now;
+}
+
+static bool
+lacks_only_owner(const struct parcel *was, struct parcel is)
+{
+	is.notes.uid = (struct opt_u64){ 0 };
+	is.notes.gid = 0;
+	return model_equal(&parcel_type, was, &is);
 }
 
 bool
@@ -192,10 +243,12 @@ parcel_is_earlier_form(struct bytes old, struct bytes now)
 	bool is_same = parcel_is(old) && parcel_is(now) &&
 		       parcel_unpack(old, &a, &was, &ignored) == 0 &&
 		       parcel_unpack(now, &a, &is, &ignored) == 0 &&
-		       was.is_seed == is.is_seed && str_empty(was.image) &&
-		       str_empty(is.image) && is.notes.serial == 0 &&
-		       was.files.count == is.files.count;
+		       was.is_seed == is.is_seed;
 
+	if (is_same && lacks_only_owner(&was, is))
+		return true;
+	is_same = is_same && str_empty(was.image) && str_empty(is.image) &&
+		  is.notes.serial == 0 && was.files.count == is.files.count;
 	for (uint32_t i = 0; is_same && i < is.files.count; i++)
 		is_same = is_same_file(was.files.v[i], &is.files.v[i]);
 	return is_same;

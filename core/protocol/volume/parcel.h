@@ -23,6 +23,9 @@
  * name, and from the file's. */
 #define PARCEL_NAME_PART_MAX 22
 
+/* The origin of a file that git tracks. Larger values identify checkouts. */
+#define PARCEL_ORIGIN_GIT 1
+
 enum parcel_kind { PARCEL_FILE = 1, PARCEL_FOLDER, PARCEL_LINK };
 struct parcel_file {
 	const char *path; /* "" for the first; "/a", "/a/b" in it */
@@ -37,6 +40,11 @@ struct parcel_file {
 	int64_t mtime_ns; /* of a seed; 0: the time of the copy */
 	bool is_later;	  /* in a record: the first copy did not have it */
 	uint64_t inode; /* of a seed: hard links share a number other than 0 */
+	/* Of a seed: PARCEL_ORIGIN_GIT, the checkout that uploaded the file, or
+	 * 0 if that is unknown. */
+	uint64_t origin;
+	/* In a record: the serial of the seed that created the file. */
+	uint64_t added_in;
 	const char
 		*source; /* not packed: where this computer has that content */
 };
@@ -48,18 +56,35 @@ struct parcel {
 	 * secret. */
 	struct parcel_notes {
 		struct strings kept; /* paths that are never updated */
-		uint64_t choice;     /* counts the changes of both lists */
+		uint64_t choice;     /* counts the changes of the choices */
 		uint64_t serial;     /* counts the merges that changed files */
 		struct strings
 			resolved; /* the node's version wins a conflict */
-		bool is_project;  /* the top is the project's own directory */
+		/* The seed's version wins, when this choice first arrives. */
+		struct strings replaced;
+		/* Files that the seed lacks are deleted if they have this
+		 * origin, or are in this list. */
+		uint64_t checkout;
+		struct strings deleted;
+		/* "SERVICE@SERIAL" for each service that may still run with an
+		 * earlier seed. A record also lists those that no longer do. */
+		struct strings bystanders, caught_up;
+		/* The first seed must not be recorded unless it is written. */
+		bool must_arrive;
+		bool is_project; /* the top is the project's own directory */
 		/* What the client has found. A record has neither. */
 		bool has_conflict;
 		bool is_partial; /* it may lack files of a database */
+		/* The owner of the project on the client, also in a parcel that
+		 * is not a seed. It stands in for a container's root. */
+		struct opt_u64 uid;
+		uint64_t gid;
 	} notes;
 	/* Not packed: */
 	const char *skipped; /* the path of a socket, pipe or device; or NULL */
-	bool is_seed;	     /* see seed.h */
+	uint32_t fetched_count; /* files that were left out as fetched */
+	bool has_git;		/* git has said which files it tracks */
+	bool is_seed;		/* see seed.h */
 	bool is_large;
 	const struct parcel_file **sorted; /* by seed_sort(); or NULL */
 };
@@ -77,8 +102,14 @@ int parcel_unpack_list(struct bytes data, struct arena *a, struct parcel *ret,
 		       struct err *e);
 /* Returns the name of a file's content in its layer. */
 const char *parcel_member(const struct parcel_file *f, struct arena *a);
-/* Returns whether old has the same files as now, with the client's owners and
- * modes, as releases before 0.4.0 have packed them. */
+/* Returns now with the owner of old, in a, so that all checkouts deploy the
+ * same bytes. Returns now itself if old is root's, or if either is no read-only
+ * parcel with an owner. */
+struct bytes parcel_keep_owner(struct bytes old, struct bytes now,
+			       struct arena *a);
+/* Returns whether old has the same files as now, in the form of an earlier
+ * release. Before 0.4.0, they had the client's owners and modes. Before 0.7.0,
+ * the project's owner was missing. */
 bool parcel_is_earlier_form(struct bytes old, struct bytes now);
 
 #endif

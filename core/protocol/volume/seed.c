@@ -8,6 +8,7 @@
 #include "core/base/str.h"
 #include "core/codec/fields.h"
 #include "core/base/check.h"
+#include "core/codec/strings.h"
 
 /* clang-format off */
 #define THIS struct seed_question
@@ -24,7 +25,8 @@ TYPE(seed_answer, "SeedAnswer",
 	BOOL(merges, "Merges", 1, OMIT),
 	BYTES(record, "Record", 2, OMIT),
 	BOOL(has_files, "HasFiles", 3, OMIT),
-	BYTES(seen, "Seen", 4, OMIT));
+	BYTES(seen, "Seen", 4, OMIT),
+	BOOL(knows_origins, "KnowsOrigins", 5, OMIT));
 #undef THIS
 /* clang-format on */
 
@@ -123,6 +125,108 @@ seed_inherit(struct parcel *p, const struct parcel *record)
 	}
 }
 
+/* The files of a large seed have not been read yet, so this misses an edit that
+ * keeps the size. */
+static bool
+is_edited(const struct parcel_file *f, const struct parcel_file *was,
+	  struct arena *a)
+{
+	const struct parcel_file digest = seed_digest(f, a);
+
+	return was == NULL ||
+	       (f->size > 0 ? f->size != was->size : !seed_same(&digest, was));
+}
+
+void
+seed_inherit_origins(struct parcel *p, const struct parcel *record,
+		     struct arena *a)
+{
+	bool is_changed = false;
+
+	for (uint32_t i = 0; i < p->files.count && !is_changed; i++) {
+		const struct parcel_file *f = &p->files.v[i];
+		const struct parcel_file *was = seed_find(record, f->path);
+
+		is_changed = is_edited(f, was, a) ||
+			     (p->has_git && f->kind != PARCEL_FOLDER &&
+			      was->origin == PARCEL_ORIGIN_GIT &&
+			      f->origin != PARCEL_ORIGIN_GIT);
+	}
+	for (uint32_t i = 0; i < p->files.count; i++) {
+		struct parcel_file *f = &p->files.v[i];
+		const struct parcel_file *was = seed_find(record, f->path);
+
+		if (was == NULL)
+			continue;
+		if (!is_changed ||
+		    (f->origin != PARCEL_ORIGIN_GIT && was->origin != 0 &&
+		     !(p->has_git && was->origin == PARCEL_ORIGIN_GIT) &&
+		     !is_edited(f, was, a)))
+			f->origin = was->origin;
+	}
+}
+
+bool
+seed_is_related(const struct parcel *seed, const struct parcel *record)
+{
+	return seed->files.count > 0 && record->files.count > 0 &&
+	       seed->files.v[0].mtime_ns == record->files.v[0].mtime_ns;
+}
+
+/* ---- bystanders ---------------------------------------------------------- */
+
+static const char *
+bystander(const char *service, uint64_t serial, struct arena *a)
+{
+	return arena_printf(a, "%s@%llu", service, (unsigned long long)serial);
+}
+
+/* Returns the entry of a bystander that has not caught up, or NULL. */
+static const char *
+find_bystander(const struct parcel_notes *record, const char *service)
+{
+	for (uint32_t i = 0; i < record->bystanders.count; i++) {
+		const char *entry = record->bystanders.v[i];
+
+		if (str_starts(entry, service) &&
+		    entry[strlen(service)] == '@' &&
+		    !strings_has(&record->caught_up, service))
+			return entry;
+	}
+	return NULL;
+}
+
+struct strings
+seed_bystanders(const struct parcel_notes *record,
+		const struct strings *services, struct arena *a)
+{
+	struct strings ret = { 0 };
+
+	for (uint32_t i = 0; i < services->count; i++)
+		*array_push(&ret, a) =
+			find_bystander(record, services->v[i])
+				?: bystander(services->v[i], record->serial, a);
+	return ret;
+}
+
+bool
+seed_is_superseded(const struct parcel *seed, const struct parcel *record,
+		   const char *service, struct arena *a)
+{
+	return seed_is_related(seed, record) &&
+	       str_eq(find_bystander(&record->notes, service),
+		      bystander(service, seed->notes.serial, a));
+}
+
+void
+seed_catch_up(struct parcel_notes *record, const char *service, struct arena *a)
+{
+	if (find_bystander(record, service) != NULL)
+		strings_add(&record->caught_up, a, service);
+}
+
+/* ---- earlier releases ---------------------------------------------------- */
+
 static bool
 is_of_earlier_release(const struct parcel *record)
 {
@@ -188,5 +292,6 @@ bool
 seed_is_own_name(const char *name)
 {
 	return str_starts(name, SEED_RECORD) || str_starts(name, SEED_STAGE) ||
-	       str_eq(name, SEED_INTENT) || str_eq(name, SEED_DRAFT);
+	       str_starts(name, SEED_BACKUP) || str_eq(name, SEED_INTENT) ||
+	       str_eq(name, SEED_DRAFT);
 }

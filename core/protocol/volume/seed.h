@@ -10,6 +10,10 @@
  * increases whenever the merge has work to do. So the tasks are also replaced
  * if only the cluster's side has changed, as after a conflict was resolved
  * there.
+ *
+ * A deployment of some services, or a one-off task, changes the files while
+ * other services keep an earlier seed. The new seed lists them as bystanders,
+ * so that their restart does not bring the earlier files back.
  */
 #ifndef CORE_PROTOCOL_VOLUME_SEED_H
 #define CORE_PROTOCOL_VOLUME_SEED_H
@@ -27,6 +31,11 @@
 #define SEED_INTENT ".swarm-intent" /* the record of an unfinished merge */
 #define SEED_DRAFT ".swarm-draft"
 #define SEED_STAGE ".swarm-staging-"
+/* On the client: the local files that a fetch has replaced. */
+#define SEED_BACKUP ".swarm-backup-"
+
+/* The top name in an export of a part of a volume. */
+#define SEED_EXPORTED "files"
 
 /* The body of OP_FOLDER_COMPARE. Releases before 0.6.0 know only the first two
  * fields, which is also true of the answer. */
@@ -44,6 +53,7 @@ struct seed_answer {
 	struct bytes record; /* packed; empty if there is none */
 	bool has_files;	     /* with wants_record: the path is not empty */
 	struct bytes seen;   /* enum merge_seen, a byte for each of the files */
+	bool knows_origins;  /* the node runs release 0.7.0 or later */
 };
 extern const struct type seed_question_type, seed_answer_type;
 
@@ -63,6 +73,24 @@ uint64_t seed_plain_mode(const struct parcel_file *f);
 /* Gives the files of a later seed the times, modes and hard links of the
  * record, which is sorted. Other files get a plain mode and no time. */
 void seed_inherit(struct parcel *p, const struct parcel *record);
+/* The same for the origins, which are updated only if the seed changes anyway.
+ */
+void seed_inherit_origins(struct parcel *p, const struct parcel *record,
+			  struct arena *a);
+/* Returns whether the seed was made from this record's predecessors. A seed
+ * whose client could not read the record has another time. */
+bool seed_is_related(const struct parcel *seed, const struct parcel *record);
+
+/* Returns the bystanders for the record's successor. */
+struct strings seed_bystanders(const struct parcel_notes *record,
+			       const struct strings *services, struct arena *a);
+/* Returns whether a task of the service must not merge this seed. */
+bool seed_is_superseded(const struct parcel *seed, const struct parcel *record,
+			const char *service, struct arena *a);
+/* Notes in a new record that the service has merged its seed. */
+void seed_catch_up(struct parcel_notes *record, const char *service,
+		   struct arena *a);
+
 /* Releases before 0.6.0 did not copy all permissions. If such a release has
  * made the record, and p differs from it in those, this returns true, and sets
  * *ret to a copy of p in a that has the record's. */

@@ -15,8 +15,8 @@
 #include "net/cli/tree.h"
 
 /* Returns NULL for a user without a home. */
-static const char *
-folder(struct arena *a)
+const char *
+contexts_folder(struct arena *a)
 {
 	const char *config = getenv("XDG_CONFIG_HOME"), *home = getenv("HOME");
 
@@ -29,7 +29,7 @@ folder(struct arena *a)
 int
 contexts_read(struct contexts *c, struct err *e)
 {
-	const char *dir = folder(&c->arena);
+	const char *dir = contexts_folder(&c->arena);
 	char *text = NULL;
 	json_error_t where;
 	int r = 0;
@@ -53,7 +53,7 @@ contexts_read(struct contexts *c, struct err *e)
 int
 contexts_edit(struct contexts *c, struct err *e)
 {
-	const char *dir = folder(&c->arena);
+	const char *dir = contexts_folder(&c->arena);
 	int r;
 
 	if (dir == NULL)

@@ -28,6 +28,9 @@ struct contexts {
 	int lock_fd; /* 0: not locked */
 };
 
+/* Returns the user's configuration directory, or NULL without a home. */
+const char *contexts_folder(struct arena *a);
+
 /* c starts as { 0 }, and needs contexts_fini() after a failure, too. A missing
  * file is an empty one. contexts_edit() locks out other writers until
  * contexts_fini(). */

@@ -2,21 +2,17 @@
 #include <errno.h>
 #include <libgen.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <unistd.h>
 
 #include "core/base/str.h"
 #include "core/base/time_text.h"
-#include "exec/os/fs.h"
-#include "exec/os/spawn.h"
 #include "net/cli/format.h"
 #include "net/cli/impacts.h"
 #include "net/cli/rows.h"
+#include "net/cli/stack/checkout.h"
 #include "net/cli/stack/stack.h"
 #include "net/cli/tree.h"
 
-#define SUBJECT_MAX 200 /* bytes of a commit's subject */
-#define GIT_ANSWER_MAX 65536
+#define SUBJECT_MAX 200	 /* bytes of a commit's subject */
 #define MESSAGE_SHOWN 50 /* columns */
 
 /* ---- the message --------------------------------------------------------- */
@@ -24,24 +20,14 @@
 static const char *
 ask_git(const char *dir, struct arena *a)
 {
-	const char *argv[] = {
-		"git", "log", "-1", "--no-show-signature", "--format=%h %s",
-		NULL
-	};
-	owned(buf_fini) struct buf text = { 0 };
-	own_fd int fd = memfd_create("commit", MFD_CLOEXEC);
-	struct err ignored;
-	const pid_t pid = spawn(argv,
-				&(struct spawn){ .fds = { -1, fd, -1 },
-						 .keeps_env = true,
-						 .dir = dir },
-				&ignored);
+	const char *text = checkout_commit(dir, a);
 
-	if (pid < 0 || spawn_wait(pid) != 0 || lseek(fd, 0, SEEK_SET) < 0 ||
-	    fs_read_fd(fd, GIT_ANSWER_MAX, &text, &ignored) < 0)
+	if (text == NULL)
 		return NULL;
-	text.len = str_utf8_whole(text.p, min_u64(text.len, SUBJECT_MAX));
-	return text_trim(buf_cstr(&text), a);
+	return text_trim(
+		arena_strndup(a, text,
+			      str_utf8_whole(text, strnlen(text, SUBJECT_MAX))),
+		a);
 }
 
 const char *

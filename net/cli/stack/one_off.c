@@ -134,6 +134,7 @@ read_files(const struct asking *q, struct arena *a, struct stack_files *ret,
 	*o = stack_options_of(
 		&(struct parsed){ .command = command_find("stack deploy") });
 	strings_add(&o->profiles, a, "*");
+	strings_add(&o->only, a, q->service);
 	if (!str_empty(q->archive)) {
 		o->archive = q->archive;
 		o->name = q->stack;
@@ -167,8 +168,8 @@ files_of(const struct stack *all, const struct container_spec *c,
 	return ret;
 }
 
-/* Deploys the secrets, configs and files that the run needs, unless that would
- * change a deployed service. */
+/* Deploys the secrets, configs and files that the run needs. The deployed
+ * services keep their versions, which a leader before 0.7.0 cannot arrange. */
 static int
 send_files(struct asking *q, struct stack files, struct err *e)
 {
@@ -181,7 +182,9 @@ send_files(struct asking *q, struct stack files, struct err *e)
 	if (files.secrets.count + files.configs.count + files.networks.count ==
 	    0)
 		return 0;
-	r = send_record(q, cli_path(cli, path, "dry-run", "true", NULL),
+	r = send_record(q,
+			cli_path(cli, path, "dry-run", "true", "keep-services",
+				 "true", NULL),
 			&stack_type, &files, e)
 		    ?: stack_read_answer(cli, &q->answer, &answer, e);
 	if (r < 0 || !stack_is_changed(&answer))
@@ -194,7 +197,8 @@ send_files(struct asking *q, struct stack files, struct err *e)
 				       "stack first",
 				       q->service, answer.changes.v[i].name);
 	return send_record(q,
-			   cli_path(cli, path, "message",
+			   cli_path(cli, path, "keep-services", "true",
+				    "message",
 				    arena_printf(&cli->arena, "the files of %s",
 						 q->service),
 				    NULL),

@@ -14,6 +14,7 @@
 #include "core/protocol/volume/seed.h"
 #include "exec/os/mounts.h"
 #include "net/cli/service/release.h"
+#include "net/cli/stack/checkout.h"
 #include "net/cli/stack/stack.h"
 #include "net/cli/tree.h"
 #include "core/protocol/volume.h"
@@ -180,6 +181,51 @@ takes_repository(const struct gathering *g, const char *below)
 			NULL);
 }
 
+/* Returns whether the file is the cluster's, as this computer has fetched it.
+ */
+static bool
+is_fetched(const struct site_filter *filter, const struct parcel_file *f)
+{
+	const struct parcel_file *was =
+		filter->fetched != NULL ? seed_find(filter->fetched, f->path)
+					: NULL;
+
+	return was != NULL && *f->path != '\0' && was->kind == f->kind &&
+	       (filter->record == NULL ||
+		seed_find(filter->record, f->path) == NULL) &&
+	       (f->kind == PARCEL_FOLDER ||
+		(was->size == f->size && was->mtime_ns == f->mtime_ns));
+}
+
+/* A folder's files follow it, so one pass from the end finds the empty ones. */
+static void
+drop_fetched_folders(struct gathering *g)
+{
+	struct parcel *p = &g->parcel;
+	uint32_t first = p->files.count;
+	struct map needed;
+
+	map_init(&needed, 0);
+	for (uint32_t i = p->files.count; i-- > 0;) {
+		const struct parcel_file f = p->files.v[i];
+		const char *name = strrchr(f.path, '/');
+
+		if (is_fetched(g->filter, &f) &&
+		    map_get(&needed, f.path) == NULL)
+			continue;
+		if (name != NULL)
+			(void)map_put(&needed,
+				      arena_strndup(g->a, f.path,
+						    (size_t)(name - f.path)),
+				      p);
+		p->files.v[--first] = f;
+	}
+	map_fini(&needed);
+	p->files.count -= first;
+	memmove(p->files.v, p->files.v + first,
+		p->files.count * sizeof(*p->files.v));
+}
+
 /* Only the top is followed if it is a link, as by a bind mount. */
 static int
 add_file(struct gathering *g, const char *below, struct err *e)
@@ -206,6 +252,11 @@ add_file(struct gathering *g, const char *below, struct err *e)
 		return err_set(e, -EINVAL, "%s is a socket, pipe or device",
 			       *below != '\0' ? below + 1 : "it");
 	f.size = f.kind == PARCEL_FILE ? (uint64_t)st.st_size : 0;
+	set_access(g, &st, &f);
+	if (f.kind != PARCEL_FOLDER && is_fetched(g->filter, &f)) {
+		g->parcel.fetched_count++;
+		return 0;
+	}
 	g->bytes += f.size;
 	if (g->bytes / 1000000000 >= GB_MAX)
 		return err_set(e, -EFBIG, "it is larger than %d GB", GB_MAX);
@@ -215,7 +266,6 @@ add_file(struct gathering *g, const char *below, struct err *e)
 	r = f.kind == PARCEL_LINK ? read_data(g, path, &f) : 0;
 	if (r < 0)
 		return unreadable(below, r, e);
-	set_access(g, &st, &f);
 	*array_push(&g->parcel.files, g->a) = f;
 	if (g->filter->is_exact && f.kind == PARCEL_FILE && st.st_nlink > 1)
 		note_hard_link(g, &st);
@@ -269,6 +319,17 @@ writer_of(const char *path, struct arena *a)
 	return foreign_writer(&all, path, FOREIGN_WRITES, a);
 }
 
+/* "git archive" has only tracked files. Nothing is known about another tar. */
+static void
+mark_origins(const struct client *c, const char *path, struct parcel *p)
+{
+	if (c->archive == NULL)
+		checkout_mark_origins(c->project, path, p, c->a);
+	else if (c->files->archive.commit != NULL)
+		for (uint32_t i = 0; i < p->files.count; i++)
+			p->files.v[i].origin = PARCEL_ORIGIN_GIT;
+}
+
 static int
 gather(void *ctx, const char *path, const struct site_filter *filter,
        struct parcel *ret, struct err *e)
@@ -286,6 +347,10 @@ gather(void *ctx, const char *path, const struct site_filter *filter,
 	(void)files_stat(c->archive, c->project, TAR_FOLLOW,
 			 &st); /* or st stays */
 	g.owner = st.st_uid;
+	if (c->archive == NULL)
+		g.parcel.notes =
+			(struct parcel_notes){ .uid = { true, st.st_uid },
+					       .gid = st.st_gid };
 	map_init(&g.inodes, 0);
 	r = writer != NULL ? err_set(e, -EBUSY, "%s is writing to it", writer)
 			   : add_file(&g, "", e);
@@ -294,6 +359,11 @@ gather(void *ctx, const char *path, const struct site_filter *filter,
 		    !strings_has(&filter->emptied, g.parcel.files.v[i].path))
 			r = add_contents(&g, g.parcel.files.v[i].path, e);
 	map_fini(&g.inodes);
+	if (r == 0 && filter->fetched != NULL &&
+	    filter->fetched->files.count > 0)
+		drop_fetched_folders(&g);
+	if (r == 0 && filter->wants_origins)
+		mark_origins(c, path, &g.parcel);
 	g.parcel.is_large = g.bytes >= SECRET_BYTES_MAX ||
 			    g.parcel.files.count > PARCEL_SMALL_FILES_MAX;
 	if (r == 0 && !g.parcel.is_large)
@@ -301,6 +371,29 @@ gather(void *ctx, const char *path, const struct site_filter *filter,
 	if (r == 0)
 		*ret = g.parcel;
 	return r;
+}
+
+static struct strings
+find_deleted(void *ctx, const char *path, const struct strings *files,
+	     uint32_t max)
+{
+	const struct client *c = ctx;
+
+	return c->archive == NULL ? checkout_find_deleted(c->project, path,
+							  files, max, c->a)
+				  : (struct strings){ 0 };
+}
+
+static struct parcel
+read_fetched(void *ctx, const char *path)
+{
+	const struct client *c = ctx;
+	struct parcel none = { 0 };
+
+	if (c->archive == NULL)
+		return checkout_read_fetched(c->project, path, c->a);
+	seed_sort(&none, c->a);
+	return none;
 }
 
 static bool
@@ -442,13 +535,14 @@ stack_site(struct cli *cli, struct stack_files *f, struct arena *a,
 	const struct client c = { cli, f->archive.tree,
 				  compose_folder(&f->in, a), f, a };
 	bool is_older = false, is_missing_large = false,
-	     is_missing_merge = false;
+	     is_missing_merge = false, is_missing_origins = false;
 	json_t *info = NULL;
 	int r = cli_get(cli, "/info", &info, e)
 			?: release_is_older(cli, RELEASE_0_4, &is_older, e);
 
 	r = r ?: release_is_older(cli, RELEASE_0_5, &is_missing_large, e);
 	r = r ?: release_is_older(cli, RELEASE_0_6, &is_missing_merge, e);
+	r = r ?: release_is_older(cli, RELEASE_0_7, &is_missing_origins, e);
 	*ret = (struct site){ .deployed = { before->v, before->count },
 			      .is_archive = c.archive != NULL,
 			      .look = look,
@@ -456,9 +550,15 @@ stack_site(struct cli *cli, struct stack_files *f, struct arena *a,
 			      .gather = gather,
 			      .make_image =
 				      is_missing_large ? NULL : make_image,
+			      .find_deleted = find_deleted,
+			      .read_fetched = read_fetched,
 			      .ask = ask,
+			      .knows_origins = !is_missing_origins,
+			      .is_selective = f->options->only.count > 0,
 			      .merges = !is_missing_merge,
 			      .ctx = arena_dup(a, &c, sizeof(c)) };
+	if (ret->knows_origins && c.archive == NULL)
+		ret->checkout = checkout_identify(c.project);
 	if (r == 0 && str_starts(cli->host, "unix://") && c.archive == NULL)
 		ret->node_id = arena_strdup(a, tree_str(info, "Swarm.NodeID"));
 	ret->room = ret->node_id != NULL

@@ -3,6 +3,7 @@
  * migration. */
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/openat2.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +11,7 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/wait.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 #include <poll.h>
 
@@ -18,7 +20,10 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/model/stack/layer.h"
+#include "core/protocol/volume.h"
+#include "core/model/text.h"
 #include "core/protocol/exec.h"
+#include "core/protocol/volume/seed.h"
 #include "exec/runner/kept_layer.h"
 #include "exec/session/container_changes.h"
 #include "exec/session/container_file.h"
@@ -316,12 +321,50 @@ export_dir(struct talk *t, const char *data, bool is_volume, struct err *e)
 			  HTTP_CLOSE, e);
 }
 
+/* Containers control the path, so no link in it is followed. */
+static int
+export_part(struct talk *t, const char *data, struct err *e)
+{
+	const struct open_how how = { O_RDONLY | O_DIRECTORY | O_CLOEXEC,
+				      .resolve = RESOLVE_BENEATH |
+						 RESOLVE_NO_SYMLINKS };
+	const char *path = path_clean(t->path, &t->arena);
+	own_fd int top = -1;
+	const char *name;
+	struct stat st;
+	int dir;
+
+	if (path == NULL)
+		return err_set(e, -EINVAL, "the path must be absolute");
+	name = strrchr(path, '/') + 1;
+	top = open(data, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	dir = top < 0 ? -1
+		      : (int)syscall(SYS_openat2, top,
+				     arena_printf(&t->arena, ".%.*s",
+						  (int)(name - path), path),
+				     &how, sizeof(how));
+	name = str_or(name, ".");
+	if (dir < 0 || fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) < 0)
+		return err_set(e, -errno, "cannot read %.200s: %s", path,
+			       strerror(errno));
+	fs_closep(&top);
+	return confine_volume_sender(dir, e)
+		       ?: send_files(t,
+				     &(struct tar_writer_source){
+					     dir, name, .top = SEED_EXPORTED },
+				     HTTP_CLOSE, e);
+}
+
 static int
 export_volume(struct talk *t, struct err *e)
 {
-	return export_dir(t,
-			  arena_printf(&t->arena, "%s/_data", t->order.volume),
-			  true, e);
+	const char *data =
+		str_eq(t->order.container, VOLUME_NONE)
+			? t->order.volume
+			: arena_printf(&t->arena, "%s/_data", t->order.volume);
+
+	return *t->path != '\0' ? export_part(t, data, e)
+				: export_dir(t, data, true, e);
 }
 
 struct outcome {

@@ -2,6 +2,7 @@
 import json
 import os
 import shutil
+import subprocess
 
 import releases
 from cluster import Cluster
@@ -37,6 +38,132 @@ def test_files_follow_the_project_and_a_conflict_offers_choices():
         p.put("app/db/table", "4")
         p.swarm("up")
         check(live(c.hosts[0]) == before, "the choice is not remembered")
+
+
+def git(p, *args):
+    p.host.inside("git", "-C", p.folder, "-c", "user.name=a", "-c", "user.email=a@localhost", *args)
+
+
+def clone_in_place(p):
+    p.host.inside("sh", "-ec", 'mv "$0" "$0.old"; git clone -q "$0.old" "$0"; rm -r "$0.old"', p.folder)
+
+
+def up(p, *args, **how):
+    return p.swarm("compose", "up", "-d", *args, **how)
+
+
+@long
+def test_a_fresh_checkout_deletes_only_what_git_has_tracked():
+    with Cluster(managers=1) as c:
+        p = shop(c, {".gitignore": "*.jpg", "www/page": "1", "www/old": "1", "www/a.jpg": "1", "www/b.jpg": "1"})
+        write(p, True, web=service("./www:/www"))
+        git(p, "init")
+        git(p, "add", ".")
+        git(p, "commit", "-m", "first")
+        up(p)
+        os.remove(p.path("www/b.jpg"))
+        check_in("deleted: ./www/b.jpg", up(p))
+        git(p, "rm", "www/old")
+        git(p, "commit", "-m", "second")
+        clone_in_place(p)
+        check_in("from this checkout: ./www/a.jpg", up(p))
+        check(sh(p, "web", "ls /www").split() == ["a.jpg", "page"], "the files")
+        before = live(c.hosts[0])
+        clone_in_place(p)
+        up(p)
+        check(live(c.hosts[0]) == before, "another checkout has replaced the task")
+        p.swarm("rollback")
+        check(sh(p, "web", "ls /www").split() == ["a.jpg", "old", "page"], "the rollback")
+
+
+@long
+def test_git_history_decides_about_the_files_of_an_earlier_release():
+    with Cluster() as c:
+        m = releases.cluster(c, ["0.6.0"])
+        p = shop(c, {"www/page": "1", "www/old": "1", "www/a.jpg": "1"})
+        write(p, True, web=service("./www:/www"))
+        git(p, "init")
+        git(p, "add", ".")
+        git(p, "commit", "-m", "first")
+        p.program = m.program
+        up(p)
+        before, p.program = live(m), SWARM
+        up(p)
+        check(live(m) == before, "the new client has replaced the task")
+        p.put(".gitignore", "*.jpg")
+        git(p, "add", ".gitignore")
+        git(p, "rm", "www/old", "www/a.jpg")
+        git(p, "commit", "-m", "second")
+        check_in("would delete files that are missing here: ./www/a.jpg.", up(p, ok=False))
+        releases.change(c, m)
+        check_in("deleted: ./www/old;", up(p))
+        check(sh(p, "web", "ls /www").split() == ["a.jpg", "page"], "the files")
+
+
+@long
+def test_a_generated_file_is_fetched_edited_and_deployed():
+    with Cluster(managers=1) as c:
+        p = shop(c)
+        write(p, True, web=service("./files:/data", entrypoint=[], command=["sleep", "1000"]))
+        p.variables = ["XDG_CONFIG_HOME=/mnt/config"]
+        p.put("files/notes", "mine")
+        p.swarm("compose", "run", "--rm", "web", "sh", "-c",
+                "cd /data; echo -n sqlite >conf; echo -n 1 >rows; mkdir empty; echo -n theirs >notes")
+        p.put("files/conf", "blind")
+        check_in("--accept replace:conflicts", up(p, ok=False))
+        check_in("2 files was moved to", p.swarm("compose", "fetch", "files"))
+        check(p.get("files/conf") == "sqlite" and p.get("files/notes") == "theirs", "the fetched files")
+        p.put("files/conf", "postgres")
+        p.swarm("compose", "run", "--rm", "web", "sh", "-c", "echo -n 2 >/data/rows")
+        up(p)
+        check(sh(p, "web", "cd /data; cat conf rows; echo -n own >conf") == "postgres2", "the edit")
+        p.swarm("compose", "down")
+        p.put("files/conf", "mysql")
+        up(p, ok=False)
+        up(p, "--accept", "replace:conflicts")
+        check(sh(p, "web", "cat /data/conf; echo -n later >/data/conf") == "mysql", "the replacement")
+        p.swarm("compose", "restart")
+        p.swarm("compose", "down")
+        p.swarm("compose", "fetch", "files/conf")
+        check(p.get("files/conf") == "later", "a restart has replaced the file again")
+        check_in("no writable copy", p.swarm("compose", "fetch", "other", ok=False))
+
+
+@long
+def test_run_and_one_service_get_new_files_and_leave_the_others_alone():
+    with Cluster(managers=1) as c:
+        m, p = c.hosts[0], shop(c, {"conf/a": "1", "app/code": "1"})
+        both = service("./conf:/conf:ro", "./app:/app", entrypoint=[], command=["sleep", "1000"])
+        write(p, True, web=both, db=both)
+        up(p)
+        before = live(m)
+        for name in "conf/a", "app/code":
+            p.put(name, "2")
+        check_in("22", p.swarm("compose", "run", "--rm", "web", "cat", "/conf/a", "/app/code"))
+        check(live(m) == before, "run has replaced a task")
+        check_in("shop_db also uses a file", up(p, "web"))
+        p.swarm("compose", "restart", "db")
+        read = "cat /conf/a /app/code"
+        check((sh(p, "web", read), sh(p, "db", read)) == ("22", "12"), "one service")
+        p.swarm("rollback")
+        check((sh(p, "web", read), sh(p, "db", read)) == ("11", "11"), "the rollback")
+        up(p)
+        check((sh(p, "web", read), sh(p, "db", read)) == ("22", "22"), "all services")
+
+
+@long
+def test_a_root_container_gets_the_files_of_the_projects_owner():
+    with Cluster(managers=1) as c:
+        p = shop(c, {"books/a": "1", "keys/key": "1", "keys/public": "1"})
+        os.mkdir(p.path("empty"))
+        os.chmod(p.path("keys/key"), 0o600)
+        write(p, True, web=service("./books:/books", "./empty:/empty", "./keys:/keys:ro"),
+              weak=service("./keys:/keys:ro", cap_drop=["ALL"]))
+        subprocess.run(["chown", "-R", "1000:1001", p.path("")], check=True)
+        up(p)
+        check(sh(p, "web", "busybox stat -c %u:%g /books /books/a /empty /keys/key /keys/public").split() ==
+              ["1000:1001"] * 4 + ["0:0"], "the owners")
+        sh(p, "weak", "cat /keys/key")
 
 
 @long

@@ -59,7 +59,8 @@ def test_a_deployer_runs_a_migration_behind_a_profile():
             check_in(sql, runs(0, sql, volumes=["./sql:/sql:ro"], entrypoint=["sh", "-c", "cat /sql/1"]))
         shop["services"]["web"]["volumes"].append("./sql:/sql:ro")
         ci.deploy(shop, **{"sql/1": "second"})
-        check_in("deploy the stack first", runs(125, "third", volumes=["./sql:/sql:ro"]))
+        check_in("third", runs(0, "third", volumes=["./sql:/sql:ro"], entrypoint=["sh", "-c", "cat /sql/1"]))
+        check_in("second", ci.ssh("exec shop_web cat /sql/1"))
         shop["volumes"]["theirs"] = {"external": True, "name": "bank_data"}
         shop["networks"] = {"theirs": {"external": True, "name": "bank_default"}}
         for more in ({"volumes": ["theirs:/data"]}, {"volumes": ["/:/data"]}, {"privileged": True},

@@ -106,6 +106,11 @@ read_file(void *ctx, const char *path, struct arena *a, struct bytes *ret,
 {
 	const struct client *c = ctx;
 
+	if (str_ends(path, "/placeholder") || str_ends(path, "/blank")) {
+		*ret = (struct bytes){ (const uint8_t *)"x",
+				       str_ends(path, "/placeholder") };
+		return 0;
+	}
 	if (!str_ends(path, "f.yml"))
 		return err_set(e, -ENOENT, "no such file");
 	*ret = (struct bytes){ (const uint8_t *)arena_strdup(a, c->text),
@@ -404,6 +409,46 @@ T(a_conflict_stops_swarm_compose_until_the_user_has_chosen)
 	choice = "keep:./typo";
 	OK(str_starts(deploy(&c, "", "/p", text), "--accept keep:./typo: "));
 	arena_fini(&c.arena);
+}
+
+#define GENERATES(file, condition, mount)                                      \
+	"name: s\nservices:\n"                                                 \
+	"  db: {image: i, secrets: [key], depends_on: {init: "                 \
+	"{condition: " condition "}}}\n"                                       \
+	"  init: {image: i, volumes: [\"" mount "\"]}\n"                       \
+	"secrets: {key: {file: keys/" file "}}"
+#define COMPLETED "service_completed_successfully"
+
+T(a_secret_that_a_service_writes_is_mounted)
+{
+	static const struct {
+		const char *text;
+		bool is_mounted;
+	} rows[] = {
+		{ GENERATES("placeholder", COMPLETED, "./keys:/k"), true },
+		{ GENERATES("blank", "service_started", "./keys:/k"), true },
+		{ GENERATES("placeholder", "service_started", "./keys:/k"),
+		  false },
+		{ GENERATES("placeholder", COMPLETED, "./keys:/k:ro"), false },
+		{ GENERATES("placeholder", COMPLETED, "./other:/k"), false },
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		struct client c = { 0 };
+		const struct container_spec *db;
+
+		T_ROW(rows[i].text);
+		OK(str_starts(deploy(&c, "n1", "/p", rows[i].text),
+			      rows[i].is_mounted ? "n1:/p /p/keys/"
+						 : ": @key"));
+		db = c.stack.services.v[0].spec.task.container;
+		EQ(c.stack.secrets.count > 0 &&
+			   str_eq(c.stack.secrets.v[0].name, "s_key"),
+		   !rows[i].is_mounted);
+		if (rows[i].is_mounted)
+			EQ_STR(db->mounts.v[0].target, "/run/secrets/key");
+		arena_fini(&c.arena);
+	}
 }
 
 T(a_directory_that_every_service_hides_is_not_sent)

@@ -16,13 +16,14 @@ struct host {
 	struct arena a;
 	const char *root, *path;
 	struct parcel_notes notes; /* of the next seed */
+	uint64_t origin;	   /* of its files */
 };
 
 /* In memory, syncs cost nothing. */
 static struct host
 host_new(void)
 {
-	struct host h = { 0 };
+	struct host h = { .origin = PARCEL_ORIGIN_GIT };
 
 	h.root = mkdtemp(arena_strdup(&h.a, "/dev/shm/swarm-seeds.XXXXXX"))
 			 ?: mkdtemp(arena_strdup(&h.a,
@@ -49,24 +50,26 @@ seed_of(struct host *h, const char *text)
 	char *rest = arena_strdup(&h->a, text), *word;
 
 	*array_push(&p.files, &h->a) =
-		(struct parcel_file){ "", PARCEL_FOLDER, 0755,
-				      .is_users = true };
+		(struct parcel_file){ "", PARCEL_FOLDER, 0755, .is_users = true,
+				      .origin = h->origin };
 	while ((word = strsep(&rest, " ")) != NULL && *word != '\0') {
 		const char *name = strsep(&word, "=");
 
 		*array_push(&p.files, &h->a) = (struct parcel_file){
 			arena_printf(&h->a, "/%s", name),
-			word != NULL ? PARCEL_FILE : PARCEL_FOLDER, 0755,
+			word != NULL ? PARCEL_FILE : PARCEL_FOLDER,
+			0755,
 			.data = { (const uint8_t *)word,
 				  word != NULL ? strlen(word) : 0 },
-			.is_users = true
+			.is_users = true,
+			.origin = h->origin
 		};
 	}
 	return p;
 }
 
 /* Returns the conflict, which the host must have foretold; or "". */
-static const char *
+static inline const char *
 seed_files(struct host *h, struct parcel p)
 {
 	const struct parcel digests = seed_digests(&p, &h->a);
@@ -91,13 +94,13 @@ seed_files(struct host *h, struct parcel p)
 	return str_or(j.conflict, "");
 }
 
-static const char *
+static inline const char *
 apply_seed(struct host *h, const char *text)
 {
 	return seed_files(h, seed_of(h, text));
 }
 
-static struct seed_answer
+static inline struct seed_answer
 ask(struct host *h, const struct parcel *files, bool wants_record)
 {
 	owned(buf_fini) struct buf packed = { 0 };
@@ -113,7 +116,7 @@ ask(struct host *h, const struct parcel *files, bool wants_record)
 
 /* Runs the merge in advance, as the client does, and leaves its notes in h.
  * With resolves, the user has passed --accept keep:conflicts. */
-static struct merge
+static inline struct merge
 foresee(struct host *h, const char *text, bool resolves)
 {
 	const struct parcel files = seed_of(h, text);
@@ -146,7 +149,7 @@ foresee(struct host *h, const char *text, bool resolves)
 	return m;
 }
 
-static const char *
+static inline const char *
 at(struct host *h, const char *name)
 {
 	return arena_printf(&h->a, "%s/%s", h->path, name);
@@ -163,7 +166,7 @@ put(struct host *h, const char *name, const char *text)
 	EQ(fs_write(at(h, name), text, strlen(text), 0644, &e), 0);
 }
 
-static const char *
+static inline const char *
 get(struct host *h, const char *name)
 {
 	owned(buf_fini) struct buf text = { 0 };

@@ -101,6 +101,47 @@ T(a_checkout_without_the_data_deletes_none_of_it)
 	EQ_STR(get(&h, "up/photo"), "mine");
 }
 
+T(a_journal_is_kept_or_deleted_with_its_database)
+{
+	owned(host_fini) struct host h = host_new();
+
+	h.origin = 7; /* another checkout */
+	EQ_STR(apply_seed(&h, "a=1 db=1 db-wal=1"), "");
+	EQ_STR(apply_seed(&h, "a=2 db=1"), "");
+	EQ_STR(get(&h, "db-wal"), "1");
+	EQ_STR(apply_seed(&h, "a=2 db=2"), "");
+	EQ_STR(get(&h, "db-wal"), "-");
+}
+
+T(a_replacement_happens_once_and_takes_the_journal_along)
+{
+	owned(host_fini) struct host h = host_new();
+	const char *replaced[] = { "/db" };
+
+	EQ_STR(apply_seed(&h, "a=1"), "");
+	put(&h, "db", "own");
+	put(&h, "db-wal", "own");
+	EQ_STR(apply_seed(&h, "a=2 db=mine"), "/db");
+	h.notes.replaced = (struct strings){ replaced, 1 };
+	h.notes.choice++;
+	EQ_STR(apply_seed(&h, "a=2 db=mine"), "");
+	EQ_STR(get(&h, "db"), "mine");
+	EQ_STR(get(&h, "db-wal"), "-");
+	put(&h, "db", "rows");
+	EQ_STR(apply_seed(&h, "a=2 db=other"), "/db");
+}
+
+T(a_folder_that_becomes_a_file_keeps_the_files_of_another_checkout)
+{
+	owned(host_fini) struct host h = host_new();
+
+	h.origin = 7;
+	EQ_STR(apply_seed(&h, "d d/e d/e/a=1"), "");
+	EQ_STR(apply_seed(&h, "d=2"), "");
+	EQ_STR(get(&h, "d.replaced-1/e/a"), "1");
+	EQ_STR(apply_seed(&h, "d=3"), "");
+}
+
 T(a_resolved_conflict_lets_no_other_file_of_its_scope_change)
 {
 	owned(host_fini) struct host h = host_new();
