@@ -279,8 +279,94 @@ check_volumes(const struct agent *a, const struct local_task *lt,
 	return w;
 }
 
+/* ---- one writer ---------------------------------------------------------- */
+
+/* Returns whether x shows that the services of t and o are meant to share the
+ * volume: x replaces o, or x came before t and has run concurrently with o. */
+static bool
+shows_sharing(const struct agent *a, const struct local_task *x,
+	      const struct local_task *o, const struct task *t)
+{
+	if (x->task == NULL || x == o || x->task == t)
+		return false;
+	if (str_eq(x->task->service_name, o->task->service_name))
+		return !life_is_unwanted(a, x) && x->task->standalone == NULL &&
+		       !task_state_ended(x->r.status.state);
+	return str_eq(x->task->service_name, t->service_name) &&
+	       x->r.started_at != 0 &&
+	       (has_container(x) || x->r.status.timestamp > o->r.started_at);
+}
+
+/* A worker may take long to finish its job, and the web server that shares its
+ * uploads need not wait for that. But a service that takes over the volume of
+ * another one, as after a renaming, must wait. */
+static bool
+is_shared_with(const struct agent *a, const struct local_task *other,
+	       const struct task *t, const char *name)
+{
+	if (str_empty(other->task->service_name) ||
+	    str_eq(other->task->service_name, t->service_name))
+		return false;
+	for (size_t i = 0; i < a->count; i++)
+		if (shows_sharing(a, a->tasks[i], other, t) &&
+		    mounts(a, a->tasks[i], name, true))
+			return true;
+	return false;
+}
+
+/* A service that was removed and created again has the same name. */
+static bool
+is_predecessor(const struct task *o, const struct task *t)
+{
+	return o->standalone == NULL && o->slot == t->slot &&
+	       str_eq(o->service_name, t->service_name);
+}
+
+static bool
+comes_before(const struct agent *a, const struct local_task *other,
+	     const struct task *t, const char *name)
+{
+	const struct task *o = other->task;
+
+	if (o == NULL || o == t || !has_container(other) ||
+	    other->r.phase < PHASE_STARTING || !mounts(a, other, name, true))
+		return false;
+	return is_predecessor(o, t) || (life_is_unwanted(a, other) &&
+					!is_shared_with(a, other, t, name));
+}
+
+enum writers { ALL_WRITERS, OTHER_SERVICES };
+
+/* Returns the wait for a writer that must stop before t starts, or NULL. */
+static const char *
+writer_wait(const struct agent *a, const struct task *t, enum writers which,
+	    struct arena *arena)
+{
+	for (uint32_t i = 0; i < t->holds.count; i++) {
+		const struct hold *h = &t->holds.v[i];
+
+		for (size_t k = 0; k < a->count && h->sole; k++) {
+			const struct local_task *other = a->tasks[k];
+
+			if (comes_before(a, other, t, h->name) &&
+			    (which == ALL_WRITERS ||
+			     !str_eq(other->task->service_name,
+				     t->service_name)))
+				return arena_printf(
+					arena,
+					"waiting for %s, which still uses %s",
+					str_or(other->r.name, other->id),
+					h->name);
+		}
+	}
+	return NULL;
+}
+
+/* ---- the gates ----------------------------------------------------------- */
+
 /* A task that this node restarts locally counts as running, so it must not wait
- * for a user. */
+ * for a user. The leader stops a task as soon as its successor is prepared, so
+ * the successor first waits for the other writers. */
 bool
 gate_lets_prepare(struct agent *a, struct local_task *lt)
 {
@@ -290,6 +376,8 @@ gate_lets_prepare(struct agent *a, struct local_task *lt)
 
 	if (w.text == NULL && a->gate != NULL)
 		w = check_volumes(a, lt, &arena);
+	if (w.text == NULL && lt->task->stands_by)
+		w.text = writer_wait(a, lt->task, OTHER_SERVICES, &arena);
 	if (w.text == NULL)
 		return true;
 	if (!w.is_error || lt->r.status.state <= TASK_PREPARING)
@@ -334,23 +422,6 @@ check_marks(const struct agent *a, const struct task *t, struct arena *arena)
 	return (struct wait){ 0 };
 }
 
-/* ---- one writer ---------------------------------------------------------- */
-
-/* A service that was removed and created again has the same name. */
-static bool
-comes_before(const struct agent *a, const struct local_task *other,
-	     const struct task *t)
-{
-	const struct task *o = other->task;
-
-	if (o == NULL || o == t || !has_container(other) ||
-	    other->r.phase < PHASE_STARTING)
-		return false;
-	return life_is_unwanted(a, other) ||
-	       (o->standalone == NULL && o->slot == t->slot &&
-		str_eq(o->service_name, t->service_name));
-}
-
 bool
 gate_lets_start(struct agent *a, struct local_task *lt)
 {
@@ -359,6 +430,7 @@ gate_lets_start(struct agent *a, struct local_task *lt)
 	const char *unadopted = unnamed_awaited(a, lt, &arena);
 	const struct task *t = lt->task;
 	const struct wait wrong = check_marks(a, t, &arena);
+	const char *writer = writer_wait(a, t, ALL_WRITERS, &arena);
 
 	if (wrong.text != NULL)
 		return say(a, lt, TASK_READY, wrong);
@@ -375,23 +447,8 @@ gate_lets_start(struct agent *a, struct local_task *lt)
 					   &arena,
 					   "waiting for the lease of volume %s",
 					   unleased) });
-	for (uint32_t i = 0; i < t->holds.count; i++) {
-		const struct hold *h = &t->holds.v[i];
-
-		for (size_t k = 0; k < a->count && h->sole; k++) {
-			const struct local_task *other = a->tasks[k];
-			struct wait w = { 0 };
-
-			if (!comes_before(a, other, t) ||
-			    !mounts(a, other, h->name, true))
-				continue;
-			w.text = arena_printf(
-				&arena, "waiting for %s, which still uses %s",
-				str_or(other->r.name, other->id), h->name);
-			return say(a, lt, TASK_READY, w);
-		}
-	}
-	return true;
+	return writer == NULL ||
+	       say(a, lt, TASK_READY, (struct wait){ .text = writer });
 }
 
 void
