@@ -191,6 +191,13 @@ roll_tags_back(struct control *c)
 	edits_end(&all, &c->ret->tx);
 }
 
+/* After an automatic rollback, no user has rejected the image. */
+static bool
+is_automatic(const struct control *c)
+{
+	return c->env->record != NULL && c->env->record->request == NULL;
+}
+
 void
 image_loads_amend(struct control *c, struct stack_answer *said)
 {
@@ -198,6 +205,7 @@ image_loads_amend(struct control *c, struct stack_answer *said)
 
 	if (op != OP_STACK_ROLLBACK && op != OP_STACK_RESTORE)
 		guard_digests(c);
-	else if (said != NULL && upgrade_allows(c->env->state, RELEASE_0_6))
+	else if (said != NULL && !is_automatic(c) &&
+		 upgrade_allows(c->env->state, RELEASE_0_6))
 		roll_tags_back(c);
 }
