@@ -148,6 +148,7 @@ struct local_task {
 	uint8_t layer_changes; /* each has taken room in the arena */
 	/* RUNNING: when to stop it; UINT64_MAX: not draining */
 	uint64_t drain_ms;
+	uint64_t listen_ms; /* when listen.c asks again */
 	/* tasks that the runner found when the daemon started */
 	enum runner_phase found;
 	uint64_t found_born;
@@ -443,12 +444,17 @@ void kept_found(struct local_task *lt, const struct bytes *record);
 void kept_adopt(struct agent *a, struct local_task *lt,
 		enum runner_phase found);
 
+/* ---- listen.c ----------------------------------------------------------- */
+
+uint64_t listen_deadline(const struct local_task *lt);
+void listen_tick(struct agent *a, struct local_task *lt);
+void listen_report(const struct agent *a, struct local_task *lt);
+
 /* ---- probe.c ------------------------------------------------------------ */
 
 void probe_order(struct agent *a, struct local_task *lt); /* if one is due */
-/* Keeps the check's output for docker inspect. Call before health_result(). */
-void probe_keep(const struct agent *a, struct local_task *lt,
-		const struct runner_report *r);
+void probe_report(struct agent *a, struct local_task *lt,
+		  const struct runner_report *r);
 
 /* ---- life.c ------------------------------------------------------------- */
 

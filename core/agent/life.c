@@ -11,7 +11,6 @@
 #include "core/codec/strings.h"
 #include "core/model/naming.h"
 #include "core/base/mem.h"
-#include "core/model/stack/behavior.h"
 #include "core/protocol/stack.h"
 
 void
@@ -565,56 +564,6 @@ agent_supplied(struct agent *a, const char *task_id, const char *pull_error,
 	life_step(a, lt);
 }
 
-/* Compose stops no container for its health, so its files often allow a program
- * too little time to start. */
-static bool
-may_start_slowly(const struct local_task *lt)
-{
-	return lt->r.status.state < TASK_RUNNING &&
-	       behavior_has(&lt->task->service_labels,
-			    BEHAVIOR_AWAITS_FIRST_HEALTH);
-}
-
-static void
-unhealthy(struct agent *a, struct local_task *lt)
-{
-	char complaint[HEALTH_COMPLAINT_MAX];
-	char why[HEALTH_COMPLAINT_MAX + 20];
-
-	health_log_complaint(&lt->health_log, complaint);
-	if (!may_start_slowly(lt)) {
-		lt->r.complaint = arena_strdup(&lt->arena, complaint);
-		lt->r.unhealthy = true;
-		life_order_stop(a, lt);
-	} else if (str_empty(lt->r.status.err)) {
-		snprintf(why, sizeof(why), "not healthy yet%s%s",
-			 complaint[0] != '\0' ? ": " : "", complaint);
-		status_set(a, lt, TASK_STARTING, "starting", why);
-	}
-}
-
-static void
-probed(struct agent *a, struct local_task *lt, const struct runner_report *r)
-{
-	if (lt->r.phase != PHASE_RUNNING || life_is_unwanted(a, lt) ||
-	    lt->health.probe_id == 0 || r->probe_id != lt->health.probe_id)
-		return;
-	if (r->frozen) {
-		health_hold(&lt->health);
-		health_resume(&lt->health, a->now.mono_ms);
-		return;
-	}
-	probe_keep(a, lt, r);
-	health_result(&lt->health, a->now.mono_ms,
-		      !r->timed_out && r->exit_code == 0);
-	status_health(a, lt);
-	if (lt->health.state == HEALTH_HEALTHY &&
-	    lt->r.status.state < TASK_RUNNING)
-		status_set(a, lt, TASK_RUNNING, "started", "");
-	if (lt->health.state == HEALTH_UNHEALTHY && !standalone_is(lt))
-		unhealthy(a, lt);
-}
-
 /* Returns true if lt was freed. */
 static bool
 removed(struct agent *a, struct local_task *lt)
@@ -700,7 +649,7 @@ life_report(struct agent *a, struct local_task *lt,
 		missing(a, lt, r);
 		break;
 	case RUNNER_PROBED:
-		probed(a, lt, r);
+		probe_report(a, lt, r);
 		break;
 	case RUNNER_OOM:
 		event_emit(a, lt, "oom");
@@ -711,6 +660,9 @@ life_report(struct agent *a, struct local_task *lt,
 		break;
 	case RUNNER_UNUSED:
 		lt->drained = true;
+		break;
+	case RUNNER_LISTENS:
+		listen_report(a, lt);
 		break;
 	case RUNNER_FROZEN:
 		freeze_report(a, lt, r);
@@ -769,6 +721,7 @@ void
 life_tick(struct agent *a, struct local_task *lt)
 {
 	probe_order(a, lt);
+	listen_tick(a, lt);
 	if (lt->r.phase == PHASE_REMOVING && lt->retry_ms <= a->now.mono_ms) {
 		remove_again(a, lt);
 		return;
@@ -791,6 +744,7 @@ life_deadline(const struct local_task *lt)
 
 	if (lt->r.phase == PHASE_RUNNING && lt->drain_ms == UINT64_MAX)
 		at = min_u64(at, lt->health.next_ms);
+	at = min_u64(at, listen_deadline(lt));
 	if (lt->r.phase == PHASE_WAITING)
 		at = min_u64(at, lt->restart_ms);
 	if (lt->r.phase == PHASE_PLUGGING)

@@ -98,7 +98,8 @@ struct runner_order *
 out_order(struct agent *a, struct local_task *lt, enum runner_verb verb,
 	  const void *hold)
 {
-	if (verb != RUNNER_PROBE && verb != RUNNER_LEASE && verb != RUNNER_LOOK)
+	if (verb != RUNNER_PROBE && verb != RUNNER_LEASE &&
+	    verb != RUNNER_LOOK && verb != RUNNER_LISTEN)
 		out_row(a, lt);
 	return add_order(a, lt, verb, hold);
 }

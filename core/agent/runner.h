@@ -11,6 +11,7 @@
  *   LEASE   -> LEASED                     (its supervisor halts it at that
  *                                          time; an old one does not answer)
  *   LOOK    -> UNUSED                     (only if it has no TCP connection)
+ *   LISTEN  -> LISTENS                    (only if it listens on a TCP port)
  *   STOP    -> EXITED                     (signal, grace, SIGKILL; immediately
  *                                          if the task is not running)
  *   REMOVE  -> REMOVED | FAILED           (stops it if necessary; frees mounts,
@@ -58,6 +59,7 @@ enum runner_verb {
 	RUNNER_LEASE,
 	RUNNER_KEEP,
 	RUNNER_LOOK,
+	RUNNER_LISTEN,
 };
 
 #define LEASE_ENDLESS UINT64_MAX
@@ -156,6 +158,7 @@ enum runner_event {
 	RUNNER_OOM, /* a process of the container was killed for memory */
 	RUNNER_LEASED,
 	RUNNER_UNUSED,
+	RUNNER_LISTENS,
 };
 
 enum runner_phase {

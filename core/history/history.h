@@ -23,6 +23,7 @@
 
 #include "core/api/feature_node.h"
 #include "core/base/id.h"
+#include "core/manager/update/policy.h"
 #include "core/model/stack_entry.h"
 #include "core/progress/progress_view.h"
 #include "core/protocol/deployment.h"
@@ -80,6 +81,16 @@ const struct content_owner *capture_forgotten(const struct control *c);
 
 /* Decides the request c as the return of the stack c->r->target to a state. */
 void rollback_to_state(struct control *c, const struct stack_state *to);
+/* Returns a copy of the state in which the named services are as they are now,
+ * and have their networks. It is in a, and points into the tables. */
+const struct stack_state *rollback_except(const struct state *s,
+					  const struct stack_state *to,
+					  const struct strings *kept,
+					  struct arena *a);
+/* If e has undone an automatic rollback, returns the deployment that it has
+ * returned to. Otherwise returns NULL. */
+const struct stack_entry *rollback_undone_for(struct entries all,
+					      const struct stack_entry *e);
 /* Returns the index of the last entry that is not just a scaling. all must not
  * be empty. */
 uint32_t rollback_last_change(struct entries all);
@@ -107,6 +118,7 @@ struct entry_verdict {
 	/* Set for a failure; each may be NULL. */
 	const struct service *culprit;
 	const struct task *task;
+	struct policy_facts facts; /* about the culprit */
 	/* While it is running: */
 	bool is_verifying;
 	uint64_t wake_ms; /* look again after this time; 0: after a change */
@@ -135,11 +147,25 @@ struct objection verdict_objection(const struct control_env *env,
 				   struct object_span services,
 				   struct arena *a);
 
+/* ---- slow.c -------------------------------------------------------------- */
+
+struct slow_start {
+	const char *text;	 /* what the service is waiting for; or NULL */
+	const struct task *task; /* whose log may say more; or NULL */
+};
+struct slow_start slow_explain(const struct control_env *env,
+			       struct task_list tasks);
+/* Warns if visitors need s, and its new container is not listening yet. */
+struct objection slow_objection(const struct control_env *env,
+				const struct service *s, struct arena *a);
+/* Returns whether s has a route or a published port. */
+bool slow_has_visitors(const struct service *s);
+
 /* ---- recovery.c ---------------------------------------------------------- */
 
 /* Stores the details of a failure in e, which is being changed, and decides
  * whether the stack should be rolled back. */
-void recovery_plan(const struct state *s, struct stack_entry *e,
+void recovery_plan(const struct control_env *env, struct stack_entry *e,
 		   const struct entry_verdict *v, struct arena *a);
 /* Runs the rollback of c->env->record. Proposes nothing if it must wait. */
 void recovery_run(struct control *c);

@@ -52,7 +52,7 @@ judge_entry(struct judge *j, struct plan *p, const struct stack_entry *e)
 	to->why = arena_strdup(object_arena(to), v.why);
 	to->ended_at = p->now.wall_ns;
 	if (v.result == ENTRY_FAILED)
-		recovery_plan(p->m->state, to, &v, &p->arena);
+		recovery_plan(&env, to, &v, &p->arena);
 	return true;
 }
 

@@ -87,13 +87,6 @@ presence_of(const struct state *state, const struct service *s)
 	return ret;
 }
 
-static bool
-has_visitors(const struct service *s)
-{
-	return routes_of(s->spec.endpoint).count > 0 ||
-	       (s->spec.endpoint != NULL && s->spec.endpoint->ports.count > 0);
-}
-
 static const char *
 availability_of(const struct control *c, const char *stack)
 {
@@ -112,7 +105,7 @@ availability_of(const struct control *c, const char *stack)
 		if (p == PRESENT)
 			continue;
 		name_list_add(&down, c->a, s->spec.name);
-		is_closed |= has_visitors(s);
+		is_closed |= slow_has_visitors(s);
 		returns &= p == RETURNING;
 	}
 	if (down.count > 0)
@@ -186,6 +179,11 @@ describe(const struct control *c, const struct stack_entry *e)
 	d.failure = e->failure;
 	if (request_query_bool(c->r, "answer"))
 		d.answer = e->answer;
+	if (e->result == ENTRY_RUNNING && e->request == NULL &&
+	    e->kind == ENTRY_DEPLOY &&
+	    rollback_target(history_entries(c->env->state, e->stack, c->a)))
+		d.way_back =
+			arena_printf(c->a, "swarm stack rollback %s", e->stack);
 	if (e->result == ENTRY_RUNNING || e->request != NULL)
 		return d;
 	settle(&d, c->env->state);
@@ -215,7 +213,8 @@ digest_of(const struct deployment *d, bool is_brief, struct arena *a)
 	for (uint32_t i = 0; i < d->services.count; i++) {
 		const struct service_progress *p = &d->services.v[i];
 		const uint64_t brief[] = { condition_is_settled(p->condition),
-					   str_empty(p->detail) };
+					   str_empty(p->detail),
+					   str_empty(p->task_id) };
 		const uint64_t whole[] = { (uint64_t)p->condition, p->running,
 					   p->wanted };
 

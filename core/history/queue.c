@@ -223,9 +223,11 @@ void
 queue_cancel(struct control *c)
 {
 	const struct stack_entry *e = find_pending(c, c->r->target);
+	const char *meant = request_query(c->r, "record");
 	struct stack_entry *to;
 
-	if (e == NULL || e->request->op == OP_STACK_REMOVE) {
+	if (e == NULL || e->request->op == OP_STACK_REMOVE ||
+	    (*meant != '\0' && !str_eq(meant, e->head.id))) {
 		control_error(c->ret, 409,
 			      "stack %s has no queued deployment; to undo one "
 			      "that has started: swarm stack rollback %s",

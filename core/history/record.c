@@ -260,12 +260,23 @@ add_impacts(const struct recording *r, struct stack_entry *e)
 			   array_add(&e->impacts, object_arena(e)));
 }
 
+static int64_t
+timeout_of(const struct request *q)
+{
+	uint64_t ns = 0;
+
+	return str_to_u64(request_query(q, "queue-timeout"), &ns)
+		       ? (int64_t)min_u64(ns, INT64_MAX)
+		       : 0;
+}
+
 static void
 add_changes(const struct recording *r, struct stack_entry *e)
 {
 	e->result = ENTRY_RUNNING;
 	e->ended_at = 0;
 	e->changed_at = r->c->env->now.wall_ns;
+	e->timeout_ns = timeout_of(r->c->r);
 	for (uint32_t i = 0; r->said != NULL && i < r->said->changes.count; i++)
 		add_change(r, e, r->said->changes.v[i]);
 	for (uint32_t i = 0; r->said == NULL && i < r->steps.count; i++)

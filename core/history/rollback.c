@@ -4,6 +4,7 @@
 #include "core/api/stack/stack.h"
 #include "core/base/name_list.h"
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "core/history/history.h"
 #include "core/manager/controllers.h"
 #include "core/manager/update/revision.h"
@@ -157,6 +158,46 @@ rollback_to_state(struct control *c, const struct stack_state *to)
 	go_back(c, to, NULL, NULL);
 }
 
+static void
+keep_networks(const struct state *s, const struct task_spec *t,
+	      struct stack_state *to, struct arena *a)
+{
+	for (uint32_t i = 0; i < t->networks.count; i++) {
+		const struct network *n =
+			state_get(s, OBJECT_NETWORK, t->networks.v[i].target);
+
+		if (n != NULL && stack_of(&n->head) != NULL &&
+		    !has_network(to, n->name))
+			*array_push(&to->networks, a) = *n;
+	}
+}
+
+const struct stack_state *
+rollback_except(const struct state *s, const struct stack_state *to,
+		const struct strings *kept, struct arena *a)
+{
+	struct stack_state *ret = arena_dup(a, to, sizeof(*to));
+
+	ret->services.v = NULL;
+	ret->networks.v = NULL;
+	ret->services.count = ret->networks.count = 0;
+	for (uint32_t i = 0; i < to->networks.count; i++)
+		*array_push(&ret->networks, a) = to->networks.v[i];
+	for (uint32_t i = 0; i < to->services.count; i++) {
+		const struct revision *r = &to->services.v[i];
+		const struct service *now =
+			strings_has(kept, r->spec.name)
+				? state_named(s, OBJECT_SERVICE, r->spec.name)
+				: NULL;
+
+		*array_push(&ret->services, a) =
+			now != NULL ? revision_of(now) : *r;
+		if (now != NULL)
+			keep_networks(s, &now->spec.task, ret, a);
+	}
+	return ret;
+}
+
 /* ---- which entry --------------------------------------------------------- */
 
 static void
@@ -223,6 +264,48 @@ has_worked(const struct stack_entry *e)
 	       (e->result == ENTRY_SUCCEEDED && e->kind != ENTRY_SCALE);
 }
 
+/* Returns NULL unless e is an automatic rollback whose target is still kept. */
+static const struct stack_entry *
+restored_by(struct entries all, const struct stack_entry *e)
+{
+	for (uint32_t i = 0; e->returns_to.set && i < all.count; i++)
+		if (all.v[i]->number == e->returns_to.v)
+			return all.v[i];
+	return NULL;
+}
+
+/* Returns the automatic rollback of e, or NULL. */
+static const struct stack_entry *
+rollback_of(struct entries all, const struct stack_entry *e)
+{
+	for (uint32_t i = 0; e->failure != NULL && i < all.count; i++)
+		if (str_eq(all.v[i]->head.id, e->failure->rollback_id))
+			return all.v[i];
+	return NULL;
+}
+
+const struct stack_entry *
+rollback_undone_for(struct entries all, const struct stack_entry *e)
+{
+	const struct stack_entry *to = restored_by(all, e);
+	const struct stack_entry *back =
+		to != NULL ? rollback_of(all, to) : NULL;
+
+	return back != NULL && rollback_of(all, back) == e ? to : NULL;
+}
+
+/* Returns the automatic rollback that the last change is, or has undone. */
+static const struct stack_entry *
+last_automatic(struct entries all)
+{
+	const struct stack_entry *last = all.v[rollback_last_change(all)];
+	const struct stack_entry *deployed = rollback_undone_for(all, last);
+
+	if (deployed != NULL)
+		return rollback_of(all, deployed);
+	return restored_by(all, last) != NULL ? last : NULL;
+}
+
 const struct stack_entry *
 rollback_target(struct entries all)
 {
@@ -230,9 +313,8 @@ rollback_target(struct entries all)
 	uint32_t to;
 
 	/* "swarm up || swarm rollback" means that same version. */
-	for (to = 0; to < last && all.v[last]->returns_to.set; to++)
-		if (all.v[to]->number == all.v[last]->returns_to.v)
-			return all.v[to];
+	if (all.count > 0 && last_automatic(all) != NULL)
+		return restored_by(all, last_automatic(all));
 	if (last == 0 || all.v[last]->kind == ENTRY_ROLLBACK)
 		return NULL;
 	to = last - 1;
@@ -291,7 +373,16 @@ static void
 take_last_back(struct control *c, struct entries all)
 {
 	const struct stack_entry *to = rollback_target(all);
+	const struct stack_entry *automatic = last_automatic(all);
+	struct stack_entry partly;
 
+	/* It downgrades no service that the automatic rollback has spared. */
+	if (automatic != NULL && to->state != NULL) {
+		partly = *to;
+		partly.state = (struct stack_state *)rollback_except(
+			c->env->state, to->state, &automatic->kept, c->a);
+		to = &partly;
+	}
 	if (to != NULL)
 		return_to_entry(c, to, all.v[rollback_last_change(all)]->state,
 				what_stays(all, to, c->a));

@@ -3,11 +3,12 @@
  * if one of its services will not converge (core/progress), if a new task
  * crashes while it runs, or if a feature keeps objecting, as the proxies do
  * about a route that does not work. It succeeds when all services are settled.
+ * core/manager/update/policy.h excuses some exits, and slow starts.
  */
 #include "core/api/stack/stack.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
-#include "core/history/history.h"
+#include "core/history/verdict_impl.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/depends.h"
 #include "core/manager/update/revision.h"
@@ -18,40 +19,10 @@
 #include "core/model/status.h"
 
 #define LOOK_MS 100
-#define SLOW_LOOK_MS 1000
 #define MONITOR_NS (5 * NS_PER_S)
 
-struct service_clock {
-	struct progress_clock progress;
-	int64_t counted_from; /* by the wall clock; earlier crashes are excused
-			       */
-};
 struct objection_clock {
 	int64_t began_ns, failing_since_ns;
-};
-
-/* A service of the entry. */
-struct subject {
-	const struct service *s;
-	struct entry_member member;
-	bool is_awaited; /* the entry has changed it */
-	struct task_list tasks;
-	struct progress_view view;
-	const struct task
-		*crash; /* the latest since the entry began; or NULL */
-	enum condition condition;
-	const char *why; /* it has failed */
-};
-
-struct trial {
-	const struct judge *judge;
-	struct judge *keeper; /* the same; NULL: the clocks must not move */
-	const struct control_env *env;
-	const struct object *of;
-	const struct stack_entry *e;
-	struct arena *a;
-	LIST_OF(struct subject) all;
-	struct entry_verdict ret;
 };
 
 /* ---- clocks -------------------------------------------------------------- */
@@ -74,22 +45,10 @@ clock_of(struct trial *t, const char *what, size_t size)
 	return c;
 }
 
-static int64_t
-mono_ns(const struct trial *t)
-{
-	return (int64_t)(t->env->now.mono_ms + 1) * NS_PER_MS;
-}
-
-static void
-wake_in(struct trial *t, uint64_t ms)
-{
-	t->ret.wake_ms = min_u64(t->ret.wake_ms ?: ms, ms);
-}
-
 /* ---- one service --------------------------------------------------------- */
 
-static struct task_list
-current_tasks(const struct state *state, const struct service *s,
+struct task_list
+verdict_tasks(const struct state *state, const struct service *s,
 	      struct arena *a)
 {
 	const struct task_span all = state_tasks_of_service(state, s->head.id);
@@ -113,7 +72,7 @@ current_tasks(const struct state *state, const struct service *s,
 static struct subject
 subject_of(const struct state *state, const struct service *s, struct arena *a)
 {
-	struct subject x = { s, .tasks = current_tasks(state, s, a) };
+	struct subject x = { s, .tasks = verdict_tasks(state, s, a) };
 
 	progress_look(s, &x.tasks, a, &x.view);
 	return x;
@@ -236,7 +195,8 @@ late_crash(const struct trial *t, const struct subject *x)
 		if (k->head.created_at >= t->e->changed_at &&
 		    k->status.state == TASK_FAILED && has_exit_status(k) &&
 		    !k->was_stopped &&
-		    restart_ran_ns(k) > update_monitor_ns(x->s))
+		    restart_ran_ns(k) > update_monitor_ns(x->s) &&
+		    !patience_excuses(x, k))
 			return k;
 	}
 	return NULL;
@@ -365,18 +325,24 @@ static enum condition
 condition_of(struct trial *t, struct subject *x, bool others_roll_out)
 {
 	struct service_clock *c = clock_of(t, x->s->head.id, sizeof(*c));
-	const struct task *late = late_crash(t, x);
+	const struct task *late;
 	enum progress_state state;
 
 	x->crash = last_failure(t, x->s);
+	x->slow = slow_explain(t->env, x->tasks);
+	patience_with_start(t, x, c);
+	late = late_crash(t, x);
 	ignore_crashes(t, x, c, others_roll_out);
 	if (!x->is_awaited) {
 		x->view.undone &= x->s->spec_version != x->member.spec_version;
 		x->view.monitor_ns =
 			x->crash != NULL && !x->view.is_job ? MONITOR_NS : 0;
 	}
+	patience_with_exits(t, x);
 	state = judge_progress(t, x, &c->progress);
-	if (state == PROGRESS_FAILED) {
+	if (x->is_out_of_patience) {
+		x->why = x->slow.text;
+	} else if (state == PROGRESS_FAILED) {
 		x->why = explain_update(x, t->a);
 	} else if (late != NULL) {
 		x->crash = late;
@@ -449,6 +415,13 @@ show(struct trial *t, const struct subject *x)
 	};
 	for (uint32_t i = 0; i < x->view.bar_count && str_empty(p->detail); i++)
 		p->detail = x->view.bars[i].err;
+	if (x->condition == CONDITION_FAILED)
+		return;
+	if (!condition_is_settled(x->condition))
+		p->detail = str_or(p->detail, x->slow.text);
+	if (x->slow.task != NULL &&
+	    x->slow.task->head.created_at >= t->e->changed_at)
+		p->task_id = x->slow.task->head.id;
 }
 
 /* ---- the whole entry ----------------------------------------------------- */
@@ -482,6 +455,8 @@ add_subject(struct trial *t, const struct entry_member *m, bool is_awaited)
 	*x = subject_of(t->env->state, s, t->a);
 	x->member = *m;
 	x->is_awaited = is_awaited;
+	if (t->e->members.count > 0)
+		(void)startup_of(t->env->state, s, t->a, &x->startup);
 }
 
 /* An entry without members covers only the services that it has changed. */
@@ -513,6 +488,8 @@ verdict_objection(const struct control_env *env, struct object_span services,
 		if (o.weight > ret.weight)
 			ret = o;
 	}
+	for (size_t i = 0; i < services.count && ret.weight == 0; i++)
+		ret = slow_objection(env, services.v[i], a);
 	return ret;
 }
 
@@ -540,7 +517,7 @@ hear_objections(struct trial *t)
 			  o.max_wait_ns;
 	if (o.weight == OBJECTION_WARNS)
 		t->ret.shown.warning = o.text;
-	else
+	if (o.weight != OBJECTION_WARNS || o.max_wait_ns > MONITOR_NS)
 		t->ret.shown.waits = o.text;
 	if (o.weight == 0 || (o.weight == OBJECTION_WARNS && is_over))
 		return true;
@@ -585,10 +562,30 @@ fail(struct trial *t, const struct subject *x)
 		return;
 	t->ret.culprit = x->s;
 	t->ret.task = x->crash;
+	t->ret.facts = (struct policy_facts){
+		x->is_out_of_patience ? SYMPTOM_NOT_READY : SYMPTOM_FAILED,
+		.is_overdue = true, .is_out_of_patience = true,
+		.has_data = patience_has_data(t)
+	};
 	conclude(t, ENTRY_FAILED,
 		 str_starts(x->why, name)
 			 ? x->why
 			 : arena_printf(t->a, "%s: %s", name, x->why));
+}
+
+static void
+fail_or_wait(struct trial *t, const struct subject *failed)
+{
+	const struct subject *slow = patience_protected(t, failed);
+
+	if (slow == NULL || slow->is_out_of_patience) {
+		fail(t, slow ?: failed);
+		return;
+	}
+	t->ret.shown.blocker = slow->s->spec.name;
+	t->ret.shown.waits = arena_printf(
+		t->a, "%s has failed, but the start of %s is not interrupted",
+		failed->s->spec.name, slow->s->spec.name);
 }
 
 /* A rollback with data commits before its copies are live. If one of them is
@@ -623,7 +620,7 @@ try_entry(struct trial *t)
 	t->ret.is_verifying = open == NULL;
 	open = open ?: first_with(t, CONDITION_VERIFYING);
 	if (failed != NULL)
-		fail(t, failed);
+		fail_or_wait(t, failed);
 	else if (open != NULL)
 		t->ret.shown.blocker = open->s->spec.name;
 	else if (hear_objections(t))

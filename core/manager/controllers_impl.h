@@ -250,6 +250,10 @@ struct work {
 	bool on_trial; /* the update's first task runs, and is monitored before
 		       more are replaced */
 	bool is_doubted; /* see struct update_doubt: it must not complete yet */
+	const struct why *doubt; /* why, or NULL */
+	/* A new task has exited with an excuse, and its successor has not
+	 * lasted yet. The update neither continues nor completes meanwhile. */
+	bool is_retrying;
 	struct revision current; /* for new tasks, .. */
 	bool has_current;	 /* .. once there is one */
 };

@@ -50,6 +50,14 @@ struct update_doubt {
 	bool is_watched;     /* the answer may change with time */
 	bool is_pending;     /* the update must not complete yet */
 	const char *failure; /* why the update has failed, or NULL */
+	const char *waits;   /* why it is pending, if that may take long */
+};
+
+/* The restore point from before a deployment. */
+enum point_standing {
+	POINT_IS_ABSENT,  /* or it cannot be used now */
+	POINT_IS_UNKNOWN, /* a node has not reported to this leader yet */
+	POINT_IS_USABLE,
 };
 
 struct feature {
@@ -109,6 +117,9 @@ struct feature {
 	/* Returns the highest entry number of the stack that the feature's
 	 * objects refer to. */
 	uint64_t (*last_entry)(const struct state *s, const char *stack);
+	/* Looks for the restore point that has the data of this entry. */
+	enum point_standing (*find_point)(const struct control_env *env,
+					  const char *stack, uint64_t entry);
 
 	/* These fail with -EINVAL. There is no s while the cluster is being
 	 * created. */

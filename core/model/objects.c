@@ -533,6 +533,7 @@ TYPE(task_status, "TaskStatus",
 	LIST(layer, "Layer", 122, INTERNAL, layer_dir),
 	STRING(outdated, "Outdated", 94, INTERNAL),
 	STRING(hostname, "Hostname", 95, INTERNAL),
+	TIME(listened_at, "ListenedAt", 171, INTERNAL),
 	BOOL(lost, "Lost", 11, OMIT),
 	STRINGS(last_lines, "LastLines", 12, OMIT));
 #undef THIS

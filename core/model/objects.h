@@ -265,6 +265,9 @@ struct task_status {
 	 * STARTING until a feature has confirmed that it works. */
 	bool is_unproved;
 	const char *hostname; /* the task's, if its node has applied it */
+	/* When its node first saw it listen on a TCP port; 0: not yet, or the
+	 * node does not look. See core/agent/listen.c. */
+	int64_t listened_at;
 };
 
 /* A task's attachment to a network. They have the order of the spec, with the

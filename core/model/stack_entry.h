@@ -129,7 +129,11 @@ struct stack_entry {
 	 * that its tasks had resolved. NULL for the newest entry, whose state
 	 * is in the tables, or if the stack was too large. */
 	struct stack_state *state;
-	bool was_settled; /* all its services worked at that time */
+	bool was_settled;   /* all its services worked at that time */
+	int64_t timeout_ns; /* of its client; or 0 */
+	/* Of an automatic rollback: the names of the services that it has not
+	 * downgraded. */
+	struct strings kept;
 };
 
 extern const struct type stack_entry_type, stack_change_type,

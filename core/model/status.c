@@ -55,7 +55,8 @@ update_is_stranded(const struct service *s)
 	const enum reason r = update_why(s, NULL).reason;
 
 	return r != REASON_NONE && s->stopped_at == 0 &&
-	       !reason_awaits_service(r) && r != REASON_AWAITS_DATA;
+	       !reason_awaits_service(r) && r != REASON_AWAITS_DATA &&
+	       r != REASON_AWAITS_APPLICATION;
 }
 
 void

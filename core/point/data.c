@@ -351,6 +351,51 @@ data_trouble(struct homes_view *v, const struct snapshot *s)
 	return NULL;
 }
 
+bool
+data_point_is_usable(struct homes_view *v, const struct point *p)
+{
+	for (uint32_t i = 0; i < p->snapshots.count; i++)
+		if (data_trouble(v, &p->snapshots.v[i]) != NULL)
+			return false;
+	return p->phase == POINT_READY;
+}
+
+static bool
+awaits_report(struct homes_view *v, const struct point *p)
+{
+	for (uint32_t i = 0; i < p->snapshots.count; i++) {
+		const char *id = p->snapshots.v[i].node_id;
+		const struct node_object *n = homes_node(v, id);
+
+		if (n != NULL && !homes_is_lost(v, n) &&
+		    homes_report(v, id) == NULL)
+			return true;
+	}
+	return false;
+}
+
+enum point_standing
+data_find_point(const struct control_env *env, const char *stack,
+		uint64_t entry)
+{
+	enum point_standing ret = POINT_IS_ABSENT;
+	struct homes_view v;
+
+	homes_view_init(&v, env->state, env->controllers, env->now);
+	state_each (struct point, p, env->state, OBJECT_POINT) {
+		if (p->origin != POINT_BEFORE_DEPLOY ||
+		    p->phase != POINT_READY || p->entry != entry ||
+		    !str_eq(p->stack, stack))
+			continue;
+		if (data_point_is_usable(&v, p))
+			ret = POINT_IS_USABLE;
+		else if (ret == POINT_IS_ABSENT && awaits_report(&v, p))
+			ret = POINT_IS_UNKNOWN;
+	}
+	homes_view_end(&v, NULL);
+	return ret;
+}
+
 uint64_t
 data_size(const struct homes_view *v, const struct snapshot *s)
 {

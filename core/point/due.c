@@ -95,15 +95,6 @@ retain(struct homes_view *v, const char *stack)
 	}
 }
 
-static bool
-is_usable(struct homes_view *v, const struct point *p)
-{
-	for (uint32_t i = 0; i < p->snapshots.count; i++)
-		if (data_trouble(v, &p->snapshots.v[i]) != NULL)
-			return false;
-	return true;
-}
-
 /* The new point may fail. So a later one of the same kind has to stay, and has
  * to be usable. */
 const struct point *
@@ -120,9 +111,9 @@ due_displaced(struct homes_view *v, const struct point *p)
 		    kind_of(x) != kind_of(p))
 			continue;
 		if (left-- <= 0 && has_later && !is_in_use(v->state, x) &&
-		    is_usable(v, x))
+		    data_point_is_usable(v, x))
 			return x;
-		has_later |= is_usable(v, x);
+		has_later |= data_point_is_usable(v, x);
 	}
 	return NULL;
 }

@@ -175,6 +175,7 @@ const struct feature point_feature = {
 	.problems = problems,
 	.checklist = checklist,
 	.amend = amend,
+	.find_point = data_find_point,
 	.last_entry = last_entry,
 	.complete_service = preview_complete,
 	.holds_service = take_hold,

@@ -42,6 +42,11 @@ const struct volume_fact *data_fact(const struct homes_view *v,
 				    const struct snapshot *s);
 /* Returns why the snapshot cannot be read now, or NULL. */
 const char *data_trouble(struct homes_view *v, const struct snapshot *s);
+/* Returns whether all snapshots of p can be read now. */
+bool data_point_is_usable(struct homes_view *v, const struct point *p);
+/* See struct feature. */
+enum point_standing data_find_point(const struct control_env *env,
+				    const char *stack, uint64_t entry);
 /* Returns the size of the snapshot, or else of its volume; 0: unknown. */
 uint64_t data_size(const struct homes_view *v, const struct snapshot *s);
 /* Fails with -ENOSPC if these bytes would leave the node's disk nearly full. */

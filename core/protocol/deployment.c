@@ -15,7 +15,8 @@ LOCAL_TYPE(service_progress, "ServiceProgress",
 	U64(running, "Running", 4, 0),
 	U64(wanted, "Wanted", 5, 0),
 	STRING(detail, "Detail", 6, OMIT),
-	BOOL(has_warnings, "HasWarnings", 7, OMIT));
+	BOOL(has_warnings, "HasWarnings", 7, OMIT),
+	STRING(task_id, "TaskID", 8, OMIT));
 #undef THIS
 
 #define THIS struct deployment
@@ -31,6 +32,7 @@ TYPE(deployment, "Deployment",
 	STRING(warning, "Warning", 9, OMIT),
 	STRING(answer, "Answer", 10, OMIT),
 	PTR(failure, "Failure", 11, OMIT, entry_failure),
-	STRING(availability, "Availability", 12, OMIT));
+	STRING(availability, "Availability", 12, OMIT),
+	STRING(way_back, "WayBack", 13, OMIT));
 #undef THIS
 /* clang-format on */

@@ -31,8 +31,9 @@ struct service_progress {
 	const char *id, *name;
 	int condition; /* enum condition */
 	uint64_t running, wanted;
-	const char *detail; /* why a task waits or has failed; or empty */
-	bool has_warnings;  /* OP_DATA_WARNINGS may have some */
+	const char *detail;  /* why a task waits or has failed; or empty */
+	bool has_warnings;   /* OP_DATA_WARNINGS may have some */
+	const char *task_id; /* whose log explains a long wait; or empty */
 };
 
 struct deployment {
@@ -49,6 +50,8 @@ struct deployment {
 	struct entry_failure *failure;
 	/* After a failure or an automatic rollback: whether the stack is up. */
 	const char *availability;
+	/* While it is running: how to roll back, if that is possible. */
+	const char *way_back;
 };
 
 extern const struct type deployment_type;

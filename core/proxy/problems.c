@@ -691,6 +691,8 @@ proxy_check_deployed(const struct control_env *env, struct object_span services,
 			judge(&v, s, rules_fault(&v, s, &shared), &row);
 			judge_maintenance(&v, &row);
 			o = objection_of(&row, a);
+			if (o.weight == 0)
+				o = verify_available(&v, s, &all.v[k]);
 			if (o.weight > ret.weight)
 				ret = o;
 		}

@@ -90,6 +90,11 @@ void verify_step(struct controllers *m);
 /* Returns the orders for each node, or NULL. */
 struct proxy_watches *verify_orders(const struct controllers *m,
 				    struct arena *a);
+/* Warns if the route's new version answers 503. */
+struct survey;
+struct objection verify_available(const struct survey *v,
+				  const struct service *s,
+				  const struct route_spec *r);
 struct update_doubt verify_update(const struct plan *p, const struct service *s,
 				  struct arena *a);
 

@@ -38,6 +38,8 @@ route_watch_count(struct route_counts *w, struct route_answers since,
 	};
 	if (since.good + since.errors > 0)
 		w->answer_ms = now_ms;
+	if (!w->is_on && since.good > since.errors)
+		w->has_root = false;
 	w->open = open;
 	w->open_before = min_u64(w->open_before, open);
 }
@@ -80,7 +82,7 @@ begin(struct route_counts *w)
 		max_u64(age_ms(w, i) != UINT64_MAX ? age_ms(w, i) : BEFORE_MS,
 			WATCH_COUNT_MS);
 	w->open_before = w->open;
-	w->root_works = w->root_fails = w->root_errs = false;
+	w->has_root = false;
 }
 
 void
@@ -103,32 +105,45 @@ route_watch_is_suspect(const struct route_counts *w)
 	return w->is_on && is_bad(answers_within(w, LATEST_MS), &most);
 }
 
-/* Any path may answer 404 or redirect while all others fail. But if few answers
- * show that the route has worked, only an error confirms that it is broken. */
 void
 route_watch_note_root(struct route_counts *w, int status)
 {
-	const int status_class = status / 100;
+	w->has_root = true;
+	w->root_status = status;
+}
 
-	w->root_errs = status == 500;
-	w->root_fails = status_class == 5;
-	w->root_works = status_class == 2 ||
-			(status_class != 5 && w->before.good < ANSWERS_MIN);
+/* The status is forgotten once the visitors get good answers again. */
+bool
+route_watch_is_unavailable(const struct route_counts *w)
+{
+	return w->has_root && w->root_status == 503;
+}
+
+/* Any path may answer 404 or redirect while all others fail. But if few answers
+ * show that the route has worked, only an error confirms that it is broken. */
+static void
+describe_root(const struct route_counts *w, struct route_watch *to)
+{
+	const int status = w->root_status;
+
+	to->root_fails = status / 100 == 5;
+	to->root_is_cut_off = status == 0 || status == 502 || status == 504;
+	to->root_errs = to->root_fails && !to->root_is_cut_off && status != 503;
+	to->root_works = status / 100 == 2 ||
+			 (!to->root_fails && w->before.good < ANSWERS_MIN);
 }
 
 struct route_watch *
 route_watch_describe(const struct route_counts *w, struct arena *a)
 {
-	struct route_watch r = { w->before,
-				 w->expected,
+	struct route_watch r = { w->before, w->expected,
 				 answers_within(w, WINDOW_MS),
-				 answers_within(w, LATEST_MS),
-				 .root_works = w->root_works,
-				 .root_fails = w->root_fails,
-				 .root_errs = w->root_errs };
+				 .latest = answers_within(w, LATEST_MS) };
 
 	if (!w->is_on)
 		return NULL;
+	if (w->has_root)
+		describe_root(w, &r);
 	for (size_t i = 0; age_ms(w, i) < WINDOW_MS; i++)
 		if (w->counts[i].errors > 0)
 			r.failing_ms = age_ms(w, i);
@@ -157,6 +172,7 @@ route_watch_add(struct route_watch *sum, const struct route_watch *x)
 	sum->quiet_ms = max_u64(sum->quiet_ms, min_u64(x->quiet_ms, SUM_MAX));
 	sum->root_works |= x->root_works;
 	sum->root_errs |= x->root_errs;
+	sum->root_is_cut_off |= x->root_is_cut_off;
 	sum->root_fails |= x->root_fails;
 }
 
@@ -166,18 +182,12 @@ has_worked(const struct route_watch *sum)
 	return sum->before.good > 0 && sum->before.errors <= sum->before.good;
 }
 
-enum watch_verdict
-route_watch_judge(const struct route_watch *sum, uint64_t settled_ms,
-		  bool is_starting)
+static enum watch_verdict
+judge_answers(const struct route_watch *sum, uint64_t settled_ms)
 {
 	const bool is_quiet = sum->latest.good + sum->latest.errors == 0;
 	const struct threshold *t = sum->root_fails ? &most : &almost_all;
 
-	if (!has_worked(sum) || sum->root_works)
-		return WATCH_FINE;
-	/* 502 and 503 only say that a program is not ready yet. */
-	if (is_starting ? !sum->root_errs : settled_ms >= PENDING_MAX_MS)
-		return WATCH_FINE;
 	/* Requests wait for a new program that does not listen yet. */
 	if (is_quiet && sum->quiet_ms > 0 &&
 	    sum->quiet_ms + LATEST_MS >= settled_ms)
@@ -194,4 +204,33 @@ route_watch_judge(const struct route_watch *sum, uint64_t settled_ms,
 			       sum->failing_ms >= FAILING_MS
 		       ? WATCH_BROKEN
 		       : WATCH_PENDING;
+}
+
+enum watch_verdict
+route_watch_judge(const struct route_watch *sum, uint64_t settled_ms,
+		  bool is_starting)
+{
+	enum watch_verdict verdict;
+
+	if (!has_worked(sum) || sum->root_works)
+		return WATCH_FINE;
+	/* The update is waiting for the health check anyway. */
+	if (is_starting && !sum->root_errs)
+		return WATCH_FINE;
+	verdict = judge_answers(sum, settled_ms);
+	return verdict == WATCH_PENDING && !is_starting &&
+			       settled_ms >= PENDING_MAX_MS
+		       ? WATCH_FINE
+		       : verdict;
+}
+
+/* A proxy of release 0.6.0 does not tell 502 from 503. */
+enum symptom
+route_watch_symptom(const struct route_watch *sum)
+{
+	if (sum->root_errs)
+		return SYMPTOM_ERRORS;
+	if (sum->root_is_cut_off)
+		return SYMPTOM_BAD_GATEWAY;
+	return sum->root_fails ? SYMPTOM_UNAVAILABLE : SYMPTOM_ERRORS;
 }

@@ -9,6 +9,7 @@
 #ifndef CORE_PROXY_ROUTE_WATCH_H
 #define CORE_PROXY_ROUTE_WATCH_H
 
+#include "core/manager/update/policy.h"
 #include "core/model/proxy/proxy.h"
 
 #define WATCH_COUNT_MS 1000 /* between two counts, while a stack is watched */
@@ -25,7 +26,8 @@ struct route_counts {
 	struct route_answers before;
 	uint64_t expected;
 	bool is_on;
-	bool root_works, root_fails, root_errs;
+	bool has_root;	 /* the route's own path has been requested */
+	int root_status; /* 0: it got no answer */
 };
 
 /* Takes the answers since the last count, and how many requests have been sent
@@ -39,6 +41,8 @@ void route_watch_set(struct route_counts *w,
 bool route_watch_is_suspect(const struct route_counts *w);
 /* Takes that request's status, or 0 without an answer. */
 void route_watch_note_root(struct route_counts *w, int status);
+/* Returns whether the route has answered 503 since its stack was updated. */
+bool route_watch_is_unavailable(const struct route_counts *w);
 struct route_watch *route_watch_describe(const struct route_counts *w,
 					 struct arena *a);
 
@@ -52,5 +56,8 @@ enum watch_verdict { WATCH_FINE, WATCH_PENDING, WATCH_BROKEN };
  * its start period for that long. */
 enum watch_verdict route_watch_judge(const struct route_watch *sum,
 				     uint64_t settled_ms, bool is_starting);
+/* Returns how a broken route fails. HAProxy counts only the classes of
+ * statuses, so the route's own path stands for the others. */
+enum symptom route_watch_symptom(const struct route_watch *sum);
 
 #endif

@@ -60,11 +60,12 @@ struct proxy_gate {
 		bool is_knocked;   /* an answer is awaited */
 		bool is_cut;	   /* its requests were aborted */
 		uint64_t begun, answered; /* by HAProxy's last count */
-		bool is_suspect;     /* requests began, and none was answered */
-		uint64_t asked_ms;   /* 0: no question is open */
-		bool is_hung;	     /* it accepts, but answers no request */
-		bool is_greeted;     /* it has answered in its protocol */
-		unsigned rejections; /* greetings without such an answer */
+		bool is_suspect;   /* requests began, and none was answered */
+		uint64_t asked_ms; /* 0: no question is open */
+		bool is_hung;	   /* it accepts, but answers no request */
+		bool is_greeted;   /* it has answered in its protocol */
+		unsigned unavailable; /* greetings in a row that got 503 */
+		unsigned rejections;  /* greetings without such an answer */
 		uint64_t rejected_ms;
 		uint64_t unsent_until_ms; /* the pause after a failure to ask */
 	} watch;

@@ -347,6 +347,8 @@ traffic_describe(const struct traffic *tr, struct arena *a,
 		};
 		int64_t latency_ms = 0;
 
+		if (route_watch_is_unavailable(&s->watch))
+			strings_add(&ret->unavailable, a, s->name);
 		for (size_t k = 0; k < SLOTS; k++) {
 			sum.requests += s->slots[k].requests;
 			sum.errors += s->slots[k].errors;

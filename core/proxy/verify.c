@@ -1,18 +1,25 @@
 /*
- * verify.c - fails an update after which a route that worked answers almost
- * only 5xx: see route_watch.h. It applies to services with Compose's rules, and
- * looks at all routes of their stack, because a route often leads to the
- * stack's own web server, which the update does not change.
+ * verify.c - judges an update after which a route that worked answers almost
+ * only 5xx: see route_watch.h and core/manager/update/policy.h. It applies to
+ * services with Compose's rules, and looks at all routes of their stack,
+ * because a route often leads to the stack's own web server, which the update
+ * does not change.
  */
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/manager/controllers_impl.h"
+#include "core/manager/depends.h"
+#include "core/manager/update/startup.h"
 #include "core/model/compose_names.h"
 #include "core/model/naming.h"
 #include "core/model/stack/behavior.h"
 #include "core/proxy/proxy.h"
 #include "core/proxy/survey.h"
 #include "core/proxy/route_watch.h"
+#include "core/state/tags.h"
+
+/* For a route that is not ready, in a stack without data. */
+#define ALLOWANCE_NS (60 * NS_PER_S)
 
 static bool
 is_verified(const struct service *s)
@@ -108,33 +115,136 @@ is_settled(const struct plan *p, const struct service *s, struct settling *to)
 	return true;
 }
 
+/* The update of s, and the routes of one service of its stack. */
+struct inquiry {
+	const struct plan *p;
+	const struct service *s, *routed;
+	struct settling since;
+	struct arena *a;
+};
+
+struct signs {
+	bool is_silent;
+	bool is_checked, is_unchecked; /* a task that listens is */
+};
+
 static void
-judge_routes(const struct plan *p, const struct service *s,
-	     struct settling since, struct arena *a, struct update_doubt *to)
+add_signs(const struct state *state, const struct service *s, struct signs *to)
 {
-	const struct control_env env = { .state = p->m->state,
-					 .controllers = p->m };
-	const struct survey v = { &env, env.state, .a = a };
-	const struct route_specs all = routes_of(s->spec.endpoint);
+	const struct task_span all = state_tasks_of_service(state, s->head.id);
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct task *t = all.v[i];
+		const bool is_healthy = str_eq(t->status.health, "healthy");
+
+		if (!task_is_wanted(t))
+			continue;
+		to->is_silent |= startup_is_silent(state, t);
+		to->is_checked |= is_healthy;
+		to->is_unchecked |= !is_healthy && t->status.listened_at != 0;
+	}
+}
+
+/* The answers may come from any new container that listens. Only a service that
+ * the policy applies to has a deployment that ends a long wait. */
+static struct policy_facts
+facts_of(const struct inquiry *q, const struct route_watch *w)
+{
+	const struct state *state = q->p->m->state;
+	const char *stack = service_stack(q->s);
+	struct signs all = { 0 }, own = { 0 };
+	struct startup u;
+
+	tags_each (struct service, x, state, SERVICES_OF_STACK, stack)
+		if (is_verified(x))
+			add_signs(state, x, &all);
+	if (is_verified(q->routed))
+		add_signs(state, q->routed, &own);
+	return (struct policy_facts){
+		route_watch_symptom(w),
+		.has_listened = !all.is_silent,
+		.is_healthy =
+			own.is_checked ||
+			(all.is_checked && !all.is_unchecked && !all.is_silent),
+		.is_overdue = q->since.ms >=
+			      max_u64(ALLOWANCE_NS,
+				      (uint64_t)update_monitor_ns(q->s)) /
+				      NS_PER_MS,
+		.others_are_starting = all.is_silent,
+		.has_data = startup_of(state, q->s, q->a, &u) &&
+			    startup_has_data(state, stack, q->a),
+	};
+}
+
+/* The rollback may spare the other services, so the blame must go to the one
+ * that is nearest to the route. A service that is not healthy has it anyway. */
+static bool
+is_suspect(const struct inquiry *q)
+{
+	const struct state *state = q->p->m->state;
+	const struct strings direct = depends_names(q->routed, q->a);
+
+	if (q->since.is_starting || q->s == q->routed)
+		return true;
+	if (is_verified(q->routed))
+		return false;
+	if (strings_has(&direct, q->s->spec.name))
+		return true;
+	for (uint32_t i = 0; i < direct.count; i++) {
+		const struct service *x =
+			state_named(state, OBJECT_SERVICE, direct.v[i]);
+
+		if (x != NULL && is_verified(x))
+			return false;
+	}
+	return true;
+}
+
+static void
+judge_broken(const struct inquiry *q, const struct route_traffic *t,
+	     struct update_doubt *to)
+{
+	const struct policy_facts f = facts_of(q, t->watch);
+	const enum policy_action action = policy_decide(f);
+	const struct route_answers *x = &t->watch->window;
+
+	to->is_pending |= action != POLICY_ACCEPT;
+	if (action == POLICY_WAIT)
+		to->waits = arena_printf(
+			q->a, "%s answers %s", t->route,
+			f.symptom == SYMPTOM_UNAVAILABLE
+				? "503, so its application is not ready yet"
+				: "with errors, and a new container is not "
+				  "listening yet");
+	else if (action != POLICY_ACCEPT && is_suspect(q))
+		to->failure = arena_printf(
+			q->a,
+			"%s worked before, but has now returned a 5xx status "
+			"for %llu of %llu requests",
+			t->route, (unsigned long long)x->errors,
+			(unsigned long long)(x->errors + x->good));
+}
+
+static void
+judge_routes(const struct inquiry *q, struct update_doubt *to)
+{
+	const struct control_env env = { .state = q->p->m->state,
+					 .controllers = q->p->m };
+	const struct survey v = { &env, env.state, .a = q->a };
+	const struct route_specs all = routes_of(q->routed->spec.endpoint);
 
 	for (uint32_t i = 0; i < all.count && to->failure == NULL; i++) {
 		const struct route_traffic t = survey_traffic(&v, &all.v[i]);
 		const enum watch_verdict verdict =
-			t.watch != NULL ? route_watch_judge(t.watch, since.ms,
-							    since.is_starting)
-					: WATCH_FINE;
+			t.watch != NULL
+				? route_watch_judge(t.watch, q->since.ms,
+						    q->since.is_starting)
+				: WATCH_FINE;
 
 		to->is_watched = true;
 		to->is_pending |= verdict == WATCH_PENDING;
 		if (verdict == WATCH_BROKEN)
-			to->failure = arena_printf(
-				a,
-				"%s worked before, but has now returned a 5xx "
-				"status for %llu of %llu requests",
-				t.route,
-				(unsigned long long)t.watch->window.errors,
-				(unsigned long long)(t.watch->window.errors +
-						     t.watch->window.good));
+			judge_broken(q, &t, to);
 	}
 }
 
@@ -179,6 +289,33 @@ verify_update(const struct plan *p, const struct service *s, struct arena *a)
 	state_each (struct service, x, state, OBJECT_SERVICE)
 		if (routes_of(x->spec.endpoint).count > 0 &&
 		    str_eq(service_stack(x), service_stack(s)))
-			judge_routes(p, x, since, a, &ret);
+			judge_routes(&(struct inquiry){ p, s, x, since, a },
+				     &ret);
 	return ret;
+}
+
+/* With a passing health check, the 503 is taken to be deliberate. */
+struct objection
+verify_available(const struct survey *v, const struct service *s,
+		 const struct route_spec *r)
+{
+	const char *name = route_name(r, v->a);
+	struct signs own = { 0 };
+	bool is_unavailable = false;
+
+	for (uint32_t i = 0; i < v->serving.count; i++)
+		is_unavailable |=
+			v->serving.v[i].news != NULL &&
+			strings_has(&v->serving.v[i].news->unavailable, name);
+	if (!is_unavailable)
+		return (struct objection){ 0 };
+	add_signs(v->state, s, &own);
+	return (struct objection){
+		OBJECTION_WARNS,
+		arena_printf(v->a,
+			     "%s answers 503: its application has not finished "
+			     "starting, or is closed for maintenance",
+			     route_url(r, v->a)),
+		.max_wait_ns = own.is_checked ? NS_PER_S : ALLOWANCE_NS
+	};
 }

@@ -262,6 +262,19 @@ report_if_unused(struct runner_task *t)
 }
 
 static void
+report_if_listening(struct runner_task *t)
+{
+	const struct runner_report report = { .event = RUNNER_LISTENS,
+					      .task_id = t->id };
+	struct shim_state state;
+	struct err e;
+
+	if (shim_state_read(t->dir, &state, &e) == 0 &&
+	    connections_are_accepted(state.pid))
+		report_later(t->r, &report);
+}
+
+static void
 report_frozen(struct runner *r, const struct runner_order *o, const char *why)
 {
 	const struct runner_report report = {
@@ -392,6 +405,7 @@ order_unknown(struct runner *r, const struct runner_order *o)
 	case RUNNER_PREPARE:
 	case RUNNER_LEASE:
 	case RUNNER_LOOK:
+	case RUNNER_LISTEN:
 		return;
 	case RUNNER_START:
 		report_failed(r, o->task_id, "the task was not prepared");
@@ -467,6 +481,9 @@ runner_order(struct runner *r, const struct runner_order *o)
 		return;
 	case RUNNER_LOOK:
 		report_if_unused(t);
+		return;
+	case RUNNER_LISTEN:
+		report_if_listening(t);
 		return;
 	case RUNNER_DROP:
 	case RUNNER_KEEP:

@@ -26,7 +26,7 @@ is_asked(const struct questions *q, const struct proxy_gate *g)
 static bool
 look(struct proxy_gate *g, int fd, uint64_t now_ms)
 {
-	uint8_t bytes[GREETING_ANSWER_MAX];
+	uint8_t bytes[GREETING_STATUS_LEN];
 	const ssize_t n = recv(fd, bytes, sizeof(bytes), MSG_DONTWAIT);
 	const struct bytes answer = { bytes, n > 0 ? (size_t)n : 0 };
 

@@ -38,6 +38,9 @@ enum bug {
 	BUG_LOST_NETWORK,
 	BUG_ANY_VERSION,
 	BUG_OLD_PIN,
+	/* in clusters with records */
+	BUG_IMPATIENT,
+	BUG_DOWNGRADES,
 	/* in clusters with data */
 	BUG_OLD_COPY,
 	BUG_SEAL,

@@ -13,11 +13,10 @@
 #include "core/model/naming.h"
 #include "core/node/node_impl.h"
 #include "test/sim/deploy/deploy.h"
-#include "test/sim/models.h"
+#include "test/sim/record.h"
 
-#define STACK "rec"
 #define STEP_MS 40
-#define LIMIT_S 240
+#define LIMIT_S 600
 
 struct release_pair {
 	uint64_t job, web; /* the numbers in their variables */
@@ -32,10 +31,10 @@ service(struct world *w, const char *name, const char *more, uint64_t number,
 {
 	return FORMAT(
 		w,
-		"{\"RollsBack\":true,\"Spec\":{\"Name\":\"" STACK
+		"{\"RollsBack\":true,\"Spec\":{\"Name\":\"" RECORD_STACK
 		"_%s\",\"TaskTemplate\":{\"ContainerSpec\":{\"Image\":"
 		"\"img:0\",\"Env\":[\"N=%llu\",\"K=%d\"]}%s,\"" STACK_LABEL
-		"\":\"" STACK "\"%s}}}",
+		"\":\"" RECORD_STACK "\"%s}}}",
 		name, (unsigned long long)number, (int)conduct, more,
 		features_mode_label(w->seed));
 }
@@ -47,15 +46,14 @@ on_answer(struct world *w, void *ctx, uint64_t arg, const struct answer *a)
 	*(int *)ctx = a->status;
 }
 
-/* In the trial, the user waits until the request is stored. */
-static void
-send(struct world *w, struct question q, bool waits)
+void
+record_send(struct world *w, struct question q, bool waits)
 {
 	int *status = arena_alloc(&w->arena, sizeof(*status));
 
 	if (admin_leader(w) == NULL || w->leaving)
 		return;
-	q.target = STACK;
+	q.target = RECORD_STACK;
 	q.fn = on_answer;
 	q.ctx = status;
 	*status = INT_MAX;
@@ -80,15 +78,17 @@ deploy(struct world *w, struct release_pair v)
 				  "false\"",
 				  v.web, v.web_does);
 
-	send(w,
-	     (struct question){
-		     OP_STACK_DEPLOY,
-		     .query = { { "queue", "true" }, { "strict", "true" } },
-		     .query_count = 2,
-		     .body = FORMAT(
-			     w, "{\"Name\":\"" STACK "\",\"Services\":[%s,%s]}",
-			     job, web) },
-	     w->calm);
+	record_send(
+		w,
+		(struct question){
+			OP_STACK_DEPLOY,
+			.query = { { "queue", "true" }, { "strict", "true" } },
+			.query_count = 2,
+			.body = FORMAT(w,
+				       "{\"Name\":\"" RECORD_STACK
+				       "\",\"Services\":[%s,%s]}",
+				       job, web) },
+		w->calm);
 }
 
 static struct release_pair
@@ -105,31 +105,34 @@ deploy_good(struct world *w)
 	deploy(w, good_version(w));
 }
 
-static void
-take_down(struct world *w, bool waits)
+void
+record_take_down(struct world *w, bool waits)
 {
-	send(w,
-	     (struct question){ OP_STACK_REMOVE,
-				.query = { { "ordered", "true" } },
-				.query_count = 1 },
-	     waits);
+	record_send(w,
+		    (struct question){ OP_STACK_REMOVE,
+				       .query = { { "ordered", "true" } },
+				       .query_count = 1 },
+		    waits);
 }
 
 static void
 cancel_or_take_down(struct world *w)
 {
 	if (dice(w, 2) == 0)
-		send(w, (struct question){ .op = OP_STACK_CANCEL }, false);
+		record_send(w, (struct question){ .op = OP_STACK_CANCEL },
+			    false);
 	else
-		take_down(w, false);
+		record_take_down(w, false);
 }
 
 static void
 note_task(struct host *h, struct container *c, const struct task *t)
 {
 	(void)h;
-	if (str_starts(str_or(t->service_name, ""), STACK "_"))
+	if (str_starts(str_or(t->service_name, ""), RECORD_STACK "_")) {
 		c->conduct = (enum conduct)deploy_variable(&t->spec, 'K');
+		upgrade_note_task(c, t);
+	}
 }
 
 /* ---- verdict ------------------------------------------------------------- */
@@ -141,7 +144,7 @@ open_entry(struct world *w)
 	const struct stack_entry *ret = NULL;
 
 	state_each (struct stack_entry, e, user_tables(w), OBJECT_ENTRY)
-		if (str_eq(e->stack, STACK) &&
+		if (str_eq(e->stack, RECORD_STACK) &&
 		    (e->result == ENTRY_RUNNING ||
 		     (e->failure != NULL && e->failure->is_rollback_due)) &&
 		    (ret == NULL || e->request != NULL))
@@ -155,9 +158,9 @@ rest(struct world *w)
 {
 	if (open_entry(w) != NULL)
 		return "verdict: an entry has none";
-	if (user_find(w, OBJECT_SERVICE, STACK "_web") == NULL)
+	if (user_find(w, OBJECT_SERVICE, RECORD_STACK "_web") == NULL)
 		return NULL;
-	take_down(w, false);
+	record_take_down(w, false);
 	return "verdict: the stack is not removed";
 }
 
@@ -182,7 +185,7 @@ disturb(struct world *w, const struct stack_entry *e)
 {
 	struct host *leader = admin_leader(w);
 	const struct question q = { OP_STACK_PROGRESS,
-				    STACK,
+				    RECORD_STACK,
 				    { { "record",
 					FORMAT(w, "%s", e->head.id) } },
 				    .query_count = 1 };
@@ -193,10 +196,8 @@ disturb(struct world *w, const struct stack_entry *e)
 	host_start_later(leader, dice(w, 3000));
 }
 
-/* Runs until no entry is open, and kills the leader once in each of the phases,
- * which is a set of bits. Returns false after a failure. */
-static bool
-see_through(struct world *w, unsigned phases)
+bool
+record_see_through(struct world *w, unsigned phases)
 {
 	const uint64_t until = w->us + LIMIT_S * US_PER_S;
 	uint64_t busy_us = w->us;
@@ -220,8 +221,8 @@ see_through(struct world *w, unsigned phases)
 	return !w->failed && admin_leader(w) != NULL;
 }
 
-static const struct task *
-running_task(struct world *w, const char *name)
+const struct task *
+record_running_task(struct world *w, const char *name)
 {
 	const struct service *s = user_find(w, OBJECT_SERVICE, name);
 	const struct task_span all =
@@ -238,9 +239,9 @@ static bool
 expect(struct world *w, enum entry_result result, uint64_t web)
 {
 	const struct entries all =
-		history_entries(user_tables(w), STACK, &w->arena);
+		history_entries(user_tables(w), RECORD_STACK, &w->arena);
 	const uint32_t count = result == ENTRY_FAILED ? 2 : 1;
-	const struct task *t = running_task(w, STACK "_web");
+	const struct task *t = record_running_task(w, RECORD_STACK "_web");
 
 	if (all.count < count ||
 	    all.v[all.count - count]->result != (int)result ||
@@ -263,7 +264,7 @@ deploy_twice(struct world *w, struct release_pair second)
 
 	deploy_good(w);
 	while (!w->failed && admin_leader(w) != NULL && w->us < until &&
-	       running_task(w, STACK "_job") == NULL)
+	       record_running_task(w, RECORD_STACK "_job") == NULL)
 		world_run(w, w->us + STEP_MS * US_PER_MS);
 	deploy(w, second);
 }
@@ -293,23 +294,25 @@ trial(struct world *w)
 	if (!has_room(w))
 		return;
 	deploy(w, good);
-	if (!see_through(w, some_phases(w)) ||
+	if (!record_see_through(w, some_phases(w)) ||
 	    !expect(w, ENTRY_SUCCEEDED, good.web))
 		return;
 	*(dice(w, 2) == 0 ? &bad.job_does : &bad.web_does) = CONDUCT_EXITS;
 	deploy(w, bad);
-	if (!see_through(w, some_phases(w)) ||
+	if (!record_see_through(w, some_phases(w)) ||
 	    !expect(w, ENTRY_FAILED, good.web))
 		return;
 	good = good_version(w);
 	deploy_twice(w, good);
-	if (!see_through(w, some_phases(w)) ||
+	if (!record_see_through(w, some_phases(w)) ||
 	    !expect(w, ENTRY_SUCCEEDED, good.web))
 		return;
-	take_down(w, true);
-	if (see_through(w, some_phases(w)) &&
-	    user_find(w, OBJECT_SERVICE, STACK "_web") != NULL)
+	record_take_down(w, true);
+	if (record_see_through(w, some_phases(w)) &&
+	    user_find(w, OBJECT_SERVICE, RECORD_STACK "_web") != NULL)
 		world_fail(w, "outcome: the stack is not removed");
+	if (!w->failed && admin_leader(w) != NULL)
+		upgrade_trial(w);
 }
 
 static void

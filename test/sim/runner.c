@@ -11,7 +11,7 @@
 #include "core/model/follower.h"
 #include "core/model/proxy/proxy.h"
 #include "test/sim/backup/hooks.h"
-#include "test/sim/models.h"
+#include "test/sim/record.h"
 #include "core/model/secret_data.h"
 
 static void arm(struct host *h);
@@ -78,7 +78,8 @@ report(struct host *h, const struct container *c, enum runner_event event,
 		r.timed_out = !h->w->calm && dice(h->w, 6) == 0;
 	}
 	if (event == RUNNER_PROBED && c->conduct != CONDUCT_ANY) {
-		r.exit_code = c->conduct == CONDUCT_SICK;
+		r.exit_code =
+			c->conduct == CONDUCT_SICK || h->w->us < c->ready_us;
 		r.timed_out = false;
 	}
 	world_trace(h->w, "report %d of %.5s phase %d %s", event, id, r.phase,
@@ -268,6 +269,13 @@ on_leased(struct world *w, void *ctx, uint64_t pid)
 	report_of_pid(ctx, pid, RUNNER_LEASED);
 }
 
+static void
+on_listens(struct world *w, void *ctx, uint64_t pid)
+{
+	(void)w;
+	report_of_pid(ctx, pid, RUNNER_LISTENS);
+}
+
 /* Every other container has a connection. */
 static void
 on_looked(struct world *w, void *ctx, uint64_t pid)
@@ -285,6 +293,12 @@ take_at_once(struct host *h, struct container *c, const struct runner_order *o)
 		buf_put(&c->record, o->record.p, o->record.len);
 		return;
 	}
+	if (o->verb == RUNNER_LISTEN) {
+		if (c->conduct != CONDUCT_EXITS && h->w->us >= c->listens_us)
+			world_at(h->w, h, h->w->us + 1000, on_listens, h,
+				 (uint64_t)c->pid);
+		return;
+	}
 	if (o->verb == RUNNER_LOOK) {
 		world_at(h->w, h, h->w->us + 1000, on_looked, h,
 			 (uint64_t)c->pid);
@@ -300,7 +314,7 @@ runner_take(struct host *h, const struct runner_order *o)
 	struct container *c = find(h, o->task_id);
 
 	if (o->verb == RUNNER_RECORD || o->verb == RUNNER_LEASE ||
-	    o->verb == RUNNER_LOOK) {
+	    o->verb == RUNNER_LOOK || o->verb == RUNNER_LISTEN) {
 		if (c != NULL)
 			take_at_once(h, c, o);
 		return;
@@ -385,6 +399,7 @@ begin_run(struct host *h, struct container *c)
 		c->exit_us = h->w->us + dice(h->w, 30 * US_PER_S);
 	if (c->conduct == CONDUCT_COMPLETES || c->conduct == CONDUCT_EXITS)
 		c->exit_us = h->w->us + dice(h->w, 800 * US_PER_MS);
+	upgrade_begin_run(h->w, c);
 	data_begin_run(h, c);
 }
 
@@ -492,6 +507,7 @@ carry_out(struct host *h, struct container *c)
 	case RUNNER_RECORD: /* these are done immediately */
 	case RUNNER_LEASE:
 	case RUNNER_LOOK:
+	case RUNNER_LISTEN:
 		break;
 	}
 	/* The report may have caused new orders, or removed the container. */
@@ -657,6 +673,7 @@ half_done(struct host *h, struct container *c)
 	case RUNNER_RECORD:
 	case RUNNER_LEASE:
 	case RUNNER_LOOK:
+	case RUNNER_LISTEN:
 		break;
 	case RUNNER_STOP:
 		if (c->phase == RUNNER_PHASE_RUNNING && is_done)

@@ -436,7 +436,8 @@ find_bug(enum bug b)
 		struct sums unused = { 0 };
 		uint64_t base = b < BUG_ANY_TOKEN     ? 0
 				: b < BUG_NO_STANDBY  ? CLONE_SEEDS
-				: b < BUG_OLD_COPY    ? DEPLOY_SEEDS
+				: b < BUG_IMPATIENT   ? DEPLOY_SEEDS
+				: b < BUG_OLD_COPY    ? RECORD_SEEDS
 				: b < BUG_NO_LEASE    ? DATA_SEEDS
 				: b < BUG_REVERTED    ? STANDBY_SEEDS
 				: b < BUG_DUE_TWICE   ? SNAPSHOT_SEEDS

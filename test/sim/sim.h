@@ -114,6 +114,11 @@ struct container {
 	uint64_t up_us;	  /* when it was started */
 	int image;
 	enum conduct conduct;
+	/* See deploy/upgrade.c. Until these times, it is not healthy, and does
+	 * not listen. */
+	uint64_t ready_us, listens_us;
+	int upgrade_role; /* 0: it has none */
+	uint64_t upgrade_version;
 	char content[32]; /* of its secret; "": none */
 	char address[24];
 	char overlay[24]; /* on its first overlay network; "": none */
@@ -329,6 +334,7 @@ struct world {
 	bool keeps_cuts;    /* the end of an earlier partition heals nothing */
 	int64_t skipped_ns; /* all wall clocks are ahead by this */
 	struct data *data;  /* NULL: the cluster has none */
+	struct upgrade *upgrade; /* deploy/upgrade.c; or NULL */
 	struct deploys *deploys; /* NULL: no user deploys versions */
 	uint64_t seen_entry; /* deploy_check_entry() has had the log up to here
 			      */

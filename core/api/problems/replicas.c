@@ -227,7 +227,13 @@ judge(const struct search *s, const struct service *service,
 		 !backups_stopped_slot(s->env->state, t,
 				       s->env->now.wall_ns - START_NS))
 		v.shortfall = SHORTFALL_WAITS;
-	if (v.shortfall == SHORTFALL_WAITS && !str_empty(t->status.err))
+	/* Its earlier exits may only have been for want of a database. */
+	if (v.shortfall == SHORTFALL_FAILS &&
+	    t->status.state == TASK_STARTING &&
+	    age_ns(s, reported_at(t)) >= START_NS)
+		v.shortfall = SHORTFALL_WAITS;
+	if (v.shortfall == SHORTFALL_WAITS &&
+	    (!str_empty(t->status.err) || t->status.state == TASK_STARTING))
 		v.task = t;
 	return v;
 }
@@ -343,6 +349,14 @@ cause_of(const struct search *s, const struct finding *v)
 			    reason_of(t));
 }
 
+/* A program may be migrating its data, and a pull would begin again. */
+static bool
+is_starting(const struct task *t)
+{
+	return task_is_wanted(t) &&
+	       (t->status.state == TASK_STARTING || task_is_pulling(t));
+}
+
 /* Logs exist only if the task's program ran. */
 static const char *
 remedy_of(const struct search *s, const struct service *service,
@@ -361,6 +375,13 @@ remedy_of(const struct search *s, const struct service *service,
 			"provide what the task is waiting for, or change the "
 			"service: swarm service update OPTIONS %s",
 			name);
+	if (is_starting(t))
+		return arena_printf(
+			s->a,
+			"follow its start with \"swarm service %s %s\", and do "
+			"not interrupt it while it makes progress; if it is "
+			"stuck, fix the cause and deploy again",
+			has_logs ? "logs -f" : "ps --no-trunc", name);
 	return arena_printf(s->a,
 			    "check \"swarm service %s %s\" and fix the cause; "
 			    "then run: swarm service update --force %s",

@@ -1,7 +1,8 @@
 /*
  * failure.c - failed updates. Counts tasks of the new spec that end on
  * their own within the monitoring period, one per slot, and then pauses the
- * update, rolls it back or continues.
+ * update, rolls it back or continues. In a stack that is rolled back
+ * automatically, policy.h decides which failures count.
  *
  * The tasks record that they were counted, so that a new leader knows it.
  */
@@ -11,7 +12,9 @@
 #include "core/manager/feature.h"
 #include "core/manager/spec_change.h"
 #include "core/manager/update/fallback.h"
+#include "core/manager/update/policy.h"
 #include "core/manager/update/revision.h"
+#include "core/manager/update/startup.h"
 #include "core/model/compose_names.h"
 #include "core/model/naming.h"
 
@@ -104,6 +107,39 @@ is_done(const struct work *k, const struct slot *slot, const struct task *t)
 	return true;
 }
 
+/* Returns whether the policy waits, although t has exited or has stalled. */
+static bool
+is_excused(struct work *k, const struct slot *slot, const struct task *t)
+{
+	struct startup u;
+	bool is_retried;
+
+	if (!startup_of(k->m->state, k->s, &k->p->arena, &u))
+		return false;
+	if (!restart_ended_on_its_own(t))
+		return policy_decide((struct policy_facts){
+			       SYMPTOM_NOT_READY, .is_overdue = true,
+			       .has_data = startup_has_data(
+				       u.state, service_stack(k->s), u.a) }) ==
+		       POLICY_WAIT;
+	is_retried = restart_is_wanted(slot, t) && startup_excuses_exit(&u, t);
+	k->is_retrying |= is_retried;
+	return is_retried;
+}
+
+/* Returns whether t is the next attempt after an excused exit, and has not
+ * lasted yet. */
+static bool
+is_retry(const struct work *k, const struct task *t)
+{
+	struct startup u;
+
+	return t->is_restart && !t->update_failed && task_is_wanted(t) &&
+	       t->spec_version == k->s->spec_version &&
+	       !task_state_ended(t->status.state) && !update_has_lasted(k, t) &&
+	       startup_of(k->m->state, k->s, &k->p->arena, &u);
+}
+
 /* A task that was ordered to stop or has to leave its node does not count as a
  * failure. */
 static bool
@@ -132,7 +168,11 @@ count_new(struct work *k)
 		for (size_t j = 0; j < slot->count; j++) {
 			struct draft *d = slot->v[j];
 
-			if (d->deleted || !is_failure(k, slot, draft_task(d)))
+			if (d->deleted)
+				continue;
+			k->is_retrying |= is_retry(k, draft_task(d));
+			if (!is_failure(k, slot, draft_task(d)) ||
+			    is_excused(k, slot, draft_task(d)))
 				continue;
 			plan_edit(k->p, d)->update_failed = true;
 			last = draft_task(d);
@@ -281,6 +321,10 @@ ask_features(struct work *k)
 		if (d.is_watched)
 			watched_wake_at(k->w, k->p->now.mono_ms + DOUBT_MS);
 		k->is_doubted |= d.is_pending;
+		if (d.waits != NULL)
+			k->doubt =
+				why_new(&k->p->arena, REASON_AWAITS_APPLICATION,
+					"%s", d.waits);
 		if (d.failure != NULL)
 			return blame(k, d.failure);
 	}

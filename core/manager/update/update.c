@@ -115,6 +115,7 @@ explain_wait(struct work *k)
 
 	if (!update_is_active(s) || s->moving.count > 0)
 		return;
+	k->held = k->held ?: k->doubt;
 	text = message_of(k, s);
 	if (str_eq(str_or(s->update_status->message, ""), text))
 		return;
@@ -448,7 +449,7 @@ has_room(const struct work *k)
 {
 	uint64_t max = update_config_of(k->s)->parallelism;
 
-	if (k->held != NULL || (max != 0 && k->busy >= max))
+	if (k->held != NULL || k->is_retrying || (max != 0 && k->busy >= max))
 		return false;
 	if (k->on_trial)
 		watched_wake_at(k->w, k->w->first_ran_ms + proof_ms(k->s));
@@ -639,7 +640,7 @@ update_slots(struct work *k)
 	explain_wait(k);
 	if (left || !active || paused || k->w->flight_count > 0)
 		k->w->watched_until_ms = 0;
-	else if (was_watched(k) && !k->is_doubted)
+	else if (was_watched(k) && !k->is_doubted && !k->is_retrying)
 		complete(k);
 	if (!left && !paused && !update_is_active(plan_service(k->p, k->s)))
 		fallback_settle(k);

@@ -77,6 +77,7 @@ LOCAL_TYPE(route_watch, "RouteWatch",
 	U64(quiet_ms, "QuietMs", 6, 0),
 	BOOL(root_fails, "RootFails", 8, 0),
 	BOOL(root_errs, "RootErrs", 9, 0),
+	BOOL(root_is_cut_off, "RootIsCutOff", 10, 0),
 	BOOL(root_works, "RootWorks", 7, 0));
 #undef THIS
 
@@ -103,7 +104,8 @@ TYPE(proxy_news, "ProxyNews",
 	STRINGS(reached, "Reached", 3, 0),
 	U64(answer_ms, "AnswerMs", 4, 0),
 	U64(connection_ms, "ConnectionMs", 5, 0),
-	LIST(traffic, "Traffic", 6, 0, route_traffic));
+	LIST(traffic, "Traffic", 6, 0, route_traffic),
+	STRINGS(unavailable, "Unavailable", 17, 0));
 #undef THIS
 
 #define THIS struct proxy_report

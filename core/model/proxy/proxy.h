@@ -120,8 +120,9 @@ struct route_watch {
 	uint64_t failing_ms; /* the age of the oldest error in the window */
 	uint64_t quiet_ms; /* that of the last answer, if requests wait; or 0 */
 	bool root_works;   /* the route's own path answers with 2xx */
-	bool root_errs;	   /* it answers with 500, not with 502 or 503 */
-	bool root_fails;   /* it answers with 5xx */
+	bool root_errs;	   /* it answers with 5xx, but not with 502 to 504 */
+	bool root_is_cut_off; /* it answers with 502 or 504, or not at all */
+	bool root_fails;      /* it answers with 5xx */
 };
 
 /* The requests of a route at one proxy. */
@@ -144,6 +145,7 @@ struct proxy_news {
 	 * instead. */
 	uint64_t answer_ms, connection_ms;
 	LIST_OF(struct route_traffic) traffic;
+	struct strings unavailable; /* routes whose new version answers 503 */
 };
 
 /* The orders of the feature. */

@@ -16,6 +16,7 @@ static const char *const names[REASON_COUNT] = {
 	[REASON_AWAITS_DATA] = "awaits-data",
 	[REASON_PULLING] = "pulling",
 	[REASON_AWAITS_PROXY] = "awaits-proxy",
+	[REASON_AWAITS_APPLICATION] = "awaits-application",
 	[REASON_UNREACHABLE] = "unreachable",
 	[REASON_CONSTRAINTS] = "constraints",
 	[REASON_MISSING_DATA] = "lacks-data",

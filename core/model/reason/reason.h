@@ -26,6 +26,7 @@ enum reason {
 	REASON_AWAITS_DATA, /* a move, a copy or a comparison with a backup */
 	REASON_PULLING,
 	REASON_AWAITS_PROXY,
+	REASON_AWAITS_APPLICATION, /* its route does not work yet */
 	/* A task has failed or ended. */
 	REASON_UNREACHABLE,
 	REASON_CONSTRAINTS,  /* its node no longer meets the constraints */

@@ -212,7 +212,7 @@ remove_stack(struct cli *cli, const char *name, struct removal how,
 	if (rc == 0 && answer.is_pending) {
 		fprintf(cli->out, "Stopping stack %s\n",
 			cli_clean(&cli->arena, name));
-		if (follow_pending(cli, name, &body) != CLI_OK)
+		if (follow_removal(cli, name, &body) != CLI_OK)
 			return CLI_FAILED;
 		rc = stack_read_answer(cli, &body, &answer, e);
 	}

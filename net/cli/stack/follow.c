@@ -1,6 +1,7 @@
 /* follow.c - see follow.h. */
 #include "net/cli/stack/follow.h"
 
+#include <signal.h>
 #include <string.h>
 
 #include "core/base/str.h"
@@ -18,13 +19,18 @@
 #define SAY_AGAIN_NS (10 * NS_PER_S)
 #define OBJECTION_NS (2 * NS_PER_S)
 #define REDRAW_MS 400
-#define FRAME_HEAD 8 /* bytes before each piece of a log */
+#define LOG_EVERY_MS 2000 /* for a container that is starting */
+#define LOG_LINES 20
+#define LOGS_MAX 4    /* containers at a time */
+#define SIGNAL_MS 500 /* how soon a queued change notices a signal */
+#define FRAME_HEAD 8  /* bytes before each piece of a log */
 
 /* The last output about a service, without a terminal. */
 struct line {
 	const char *id, *said;
 	const char *schedule;
 	int64_t said_at, trouble_since;
+	char logged_until[40]; /* the timestamp of its last log line */
 };
 
 struct follower {
@@ -40,6 +46,9 @@ struct follower {
 	int64_t waits_since;
 	/* After the deployment has failed, record is that of its rollback. */
 	struct entry_failure *failure;
+	const char *retreat; /* why that rollback was undone; or NULL */
+	int64_t logged_at;
+	bool is_withdrawable; /* a signal cancels the pending request */
 };
 
 /* ---- requests ------------------------------------------------------------ */
@@ -128,6 +137,8 @@ poll_pending(struct wait *w, struct err *e)
 
 	if (r < 0)
 		return r;
+	if (f->is_withdrawable)
+		f->wait_ms = SIGNAL_MS;
 	if (!str_empty(d.answer)) {
 		buf_clear(f->answer);
 		buf_puts(f->answer, d.answer);
@@ -141,25 +152,77 @@ poll_pending(struct wait *w, struct err *e)
 			cli_clean(&cli->arena, d.waits));
 		if (f->said_waits == NULL)
 			fprintf(cli->err,
-				"The change is queued, and starts even if you "
-				"stop this command. To cancel it: swarm stack "
-				"cancel %s\n",
+				"The change is queued, and starts even if the "
+				"connection is lost. To cancel it, press "
+				"Ctrl-C, or run: swarm stack cancel %s\n",
 				cli_clean(&cli->arena, f->stack));
 		f->said_waits = arena_strdup(&w->kept, d.waits);
 	}
 	return WAIT_RUNNING;
 }
 
+static void
+withdraw(struct follower *f)
+{
+	struct cli *cli = f->wait.cli;
+	owned(buf_fini) struct buf body = { 0 };
+	const char *path = arena_printf(&cli->arena, "/stacks/%s/queue",
+					cli_escape(cli, f->stack));
+	struct err e;
+
+	if (cli_ask(cli, "DELETE",
+		    cli_path(cli, path, "record", f->record, NULL), NULL, &body,
+		    &e) == 0)
+		fputs("The queued change was cancelled. Nothing was changed.\n",
+		      cli->err);
+	else
+		(void)cli_fail(cli,
+			       "The change could not be cancelled: %s; see: %s",
+			       e.msg, f->wait.see);
+	(void)fflush(cli->err);
+}
+
+/* A user or a pipeline that ends the command does not expect the change to
+ * start later. SIGTERM still ends the process, once it is unblocked. */
+static int
+await_or_withdraw(struct follower *f)
+{
+	struct cli *cli = f->wait.cli;
+	sigset_t both, interrupt, was;
+	struct err e;
+	int r;
+
+	sigemptyset(&interrupt);
+	sigaddset(&interrupt, SIGINT);
+	both = interrupt;
+	sigaddset(&both, SIGTERM);
+	(void)fflush(cli->out);
+	(void)sigprocmask(SIG_BLOCK, &both, &was);
+	r = wait_until(&f->wait, &e);
+	if (r == -EINTR) {
+		withdraw(f);
+		(void)sigtimedwait(&interrupt, NULL, &(struct timespec){ 0 });
+	}
+	(void)sigprocmask(SIG_SETMASK, &was, NULL);
+	if (r >= 0 || r == -EINTR)
+		return r >= 0 ? r : CLI_INTERRUPTED;
+	(void)cli_fail_err(cli, &e);
+	return cli_fail(cli, "The change may still start; see: %s",
+			f->wait.see);
+}
+
 /* The leader enforces the timeout of a queued request. */
-int
-follow_pending(struct cli *cli, const char *stack, struct buf *body)
+static int
+await_pending(struct cli *cli, const char *stack, struct buf *body,
+	      bool is_withdrawable)
 {
 	struct follower f = { { cli, poll_pending,
 				.see = arena_printf(&cli->arena,
 						    "swarm stack history %s",
 						    stack) },
 			      stack,
-			      .answer = body };
+			      .answer = body,
+			      .is_withdrawable = is_withdrawable };
 	struct stack_answer answer = { 0 };
 	struct err e;
 
@@ -171,7 +234,20 @@ follow_pending(struct cli *cli, const char *stack, struct buf *body)
 		fprintf(cli->err, "%s\n",
 			cli_clean(&cli->arena, answer.warnings.v[i]));
 	f.record = answer.record;
-	return wait_run(&f.wait, CLI_INTERRUPTED);
+	return is_withdrawable ? await_or_withdraw(&f)
+			       : wait_run(&f.wait, CLI_INTERRUPTED);
+}
+
+int
+follow_pending(struct cli *cli, const char *stack, struct buf *body)
+{
+	return await_pending(cli, stack, body, true);
+}
+
+int
+follow_removal(struct cli *cli, const char *stack, struct buf *body)
+{
+	return await_pending(cli, stack, body, false);
 }
 
 /* ---- one line for each service ------------------------------------------- */
@@ -371,33 +447,55 @@ lines_of_log(const struct buf *log, struct arena *a)
 	return ret;
 }
 
-/* The record contains the last log lines only for a task that has ended. The
- * user's role decides whether the user may read those of another task. */
+/* Returns no lines if the user's role may not read them. */
+static struct strings
+ask_log(struct cli *cli, const char *task_id, const char *query,
+	struct arena *a)
+{
+	owned(buf_fini) struct buf log = { 0 };
+	struct err ignored;
+
+	if (cli_ask(cli, "GET",
+		    arena_printf(&cli->arena,
+				 "/tasks/%s/logs?stdout=1&stderr=1&%s",
+				 cli_escape(cli, task_id), query),
+		    NULL, &log, &ignored) < 0)
+		return (struct strings){ 0 };
+	return lines_of_log(&log, a);
+}
+
+/* The record contains the last log lines only for a task that has ended. */
 static void
 keep_failure(struct follower *f, const struct deployment *d)
 {
 	const struct entry_failure plain = { .cause = d->why };
 	struct cli *cli = f->wait.cli;
-	owned(buf_fini) struct buf log = { 0 };
 	struct entry_failure *x = model_dup(
 		&entry_failure_type, d->failure ?: &plain, &f->wait.kept);
-	struct err ignored;
 
 	if (f->failure != NULL)
 		x->last_lines = f->failure->last_lines;
-	else if (x->last_lines.count == 0 && !str_empty(x->task_id) &&
-		 cli_ask(cli, "GET",
-			 arena_printf(
-				 &cli->arena,
-				 "/tasks/%s/logs?stdout=1&stderr=1&tail=%d",
-				 cli_escape(cli, x->task_id),
-				 DEPLOYMENT_LOG_LINES),
-			 NULL, &log, &ignored) == 0)
-		x->last_lines = lines_of_log(&log, &f->wait.kept);
+	else if (x->last_lines.count == 0 && !str_empty(x->task_id))
+		x->last_lines = ask_log(cli, x->task_id,
+					arena_printf(&cli->arena, "tail=%d",
+						     DEPLOYMENT_LOG_LINES),
+					&f->wait.kept);
 	f->failure = x;
 }
 
 /* Each log line stays one indented line of text, whatever it contains. */
+static void
+say_log_line(struct follower *f, const char *service, const char *text)
+{
+	struct arena *a = &f->wait.cli->arena;
+	char *line = arena_strdup(a, str_or(text, ""));
+
+	for (char *c = strpbrk(line, "\r\n"); c != NULL; c = strpbrk(c, "\r\n"))
+		*c = c[1] == '\0' ? '\0' : ' ';
+	say(f, arena_printf(a, "  %s%s| %s", service,
+			    *service != '\0' ? " " : "", line));
+}
+
 static void
 put_log(struct follower *f)
 {
@@ -406,13 +504,50 @@ put_log(struct follower *f)
 
 	if (x->last_lines.count > 0)
 		say(f, arena_printf(a, "Last log lines of %s:", x->service));
-	for (uint32_t i = 0; i < x->last_lines.count; i++) {
-		char *line = arena_strdup(a, str_or(x->last_lines.v[i], ""));
+	for (uint32_t i = 0; i < x->last_lines.count; i++)
+		say_log_line(f, "", x->last_lines.v[i]);
+}
 
-		for (char *c = strpbrk(line, "\r\n"); c != NULL;
-		     c = strpbrk(c, "\r\n"))
-			*c = c[1] == '\0' ? '\0' : ' ';
-		say(f, arena_printf(a, "  | %s", line));
+/* Timestamps have a fixed width, so they can be compared as text. */
+static void
+put_new_lines(struct follower *f, const struct deployment *d, uint32_t at)
+{
+	const struct service_progress *p = &d->services.v[at];
+	struct line *l = line_for(f, p, at);
+	struct arena *a = &f->wait.cli->arena;
+	const struct strings all =
+		ask_log(f->wait.cli, p->task_id,
+			arena_printf(a, "timestamps=1&tail=%d", LOG_LINES), a);
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const size_t len = strcspn(all.v[i], " ");
+		const char *time = arena_strndup(a, all.v[i], len);
+
+		if (all.v[i][len] == '\0' || len >= sizeof(l->logged_until) ||
+		    strcmp(time, l->logged_until) <= 0)
+			continue;
+		memcpy(l->logged_until, time, len + 1);
+		say_log_line(f, p->name, all.v[i] + len + 1);
+	}
+}
+
+/* Shows what the containers that hold the deployment up are doing. */
+static void
+put_starting_logs(struct follower *f, const struct deployment *d)
+{
+	const int64_t now = f->wait.cli->clock_ns(f->wait.cli);
+	const bool is_due = now - f->logged_at >= LOG_EVERY_MS * NS_PER_MS;
+	unsigned count = 0;
+
+	for (uint32_t i = 0; i < d->services.count && count < LOGS_MAX; i++) {
+		if (str_empty(d->services.v[i].task_id))
+			continue;
+		count++;
+		f->wait_ms = min_u64(f->wait_ms, LOG_EVERY_MS);
+		if (!is_due)
+			continue;
+		f->logged_at = now;
+		put_new_lines(f, d, i);
 	}
 }
 
@@ -440,6 +575,24 @@ blocker_of(struct follower *f, const struct deployment *d)
 	return str_or(d->waits, str_or(d->warning, "it is being verified"));
 }
 
+/* The rollback has failed, and the managers return to the new version. */
+static int
+follow_retreat(struct follower *f, const struct deployment *d)
+{
+	struct arena *a = &f->wait.kept;
+
+	f->retreat = arena_printf(a, "The rollback has not succeeded: %s\n%s",
+				  str_or(d->failure->cause, ""),
+				  str_or(d->failure->outcome, ""));
+	if (f->wait.is_late)
+		return put_failure(f, d, f->retreat);
+	f->record = f->failure->rollback_id =
+		arena_strdup(a, d->failure->rollback_id);
+	f->digest[0] = '\0';
+	f->lines.count = 0;
+	return WAIT_RUNNING;
+}
+
 /* d is the record of the automatic rollback. */
 static int
 poll_rollback(struct follower *f, const struct deployment *d)
@@ -448,15 +601,22 @@ poll_rollback(struct follower *f, const struct deployment *d)
 
 	if (d->result == ENTRY_RUNNING && !f->wait.is_late)
 		return WAIT_RUNNING;
-	if (d->result == ENTRY_RUNNING)
+	if (d->result == ENTRY_RUNNING && f->retreat == NULL)
 		return put_failure(
 			f, d,
 			arena_printf(a,
 				     "The automatic rollback is still running: "
 				     "%s",
 				     blocker_of(f, d)));
+	if (f->retreat != NULL)
+		return put_failure(f, d, f->retreat);
 	if (d->result == ENTRY_SUCCEEDED || d->result == ENTRY_UNTRIED)
 		return put_failure(f, d, f->failure->outcome);
+	if (d->failure != NULL && d->failure->is_rollback_due &&
+	    !f->wait.is_late)
+		return WAIT_RUNNING;
+	if (d->failure != NULL && !str_empty(d->failure->rollback_id))
+		return follow_retreat(f, d);
 	return put_failure(
 		f, d,
 		arena_printf(a, "%s\nThe rollback has not succeeded: %s",
@@ -495,6 +655,8 @@ poll_record(struct wait *w, struct err *e)
 	if (r < 0)
 		return r;
 	show(f, &d);
+	if (f->style.shows_progress && d.result == ENTRY_RUNNING)
+		put_starting_logs(f, &d);
 	if (f->failure != NULL && str_eq(f->record, f->failure->rollback_id))
 		return poll_rollback(f, &d);
 	if (d.result == ENTRY_FAILED)
@@ -509,9 +671,15 @@ poll_record(struct wait *w, struct err *e)
 				"a newer change superseded this one before it "
 				"completed: %s",
 				str_or(d.why, ""));
-	return cli_fail(w->cli, "the stack is not ready after %lld seconds: %s",
-			(long long)(w->timeout_ns / NS_PER_S),
-			blocker_of(f, &d));
+	(void)cli_fail(w->cli, "the stack is not ready after %lld seconds: %s",
+		       (long long)(w->timeout_ns / NS_PER_S),
+		       blocker_of(f, &d));
+	if (!str_empty(d.way_back))
+		say(f, arena_printf(&w->cli->arena,
+				    "The deployment continues. To give it up, "
+				    "and roll back: %s",
+				    d.way_back));
+	return CLI_FAILED;
 }
 
 int

@@ -17,6 +17,8 @@ const char *follow_allow_queue(struct cli *cli, int64_t timeout_ns,
 /* If body is the answer to a request that is pending, waits until the leader
  * has run it, and replaces body by the real answer. Returns enum cli_exit. */
 int follow_pending(struct cli *cli, const char *stack, struct buf *body);
+/* The same for a removal. It has begun, so no signal cancels it. */
+int follow_removal(struct cli *cli, const char *stack, struct buf *body);
 
 struct follow_style {
 	bool shows_progress, shows_routes;

@@ -4,6 +4,7 @@
  */
 #include "core/manager/spec_change.h"
 #include "core/manager/update/fallback.h"
+#include "core/manager/update/policy.h"
 #include "core/manager/update/revision.h"
 #include "core/manager/update/standby.h"
 #include "test/idle_features.h"
@@ -119,6 +120,18 @@ WRAP(struct service *, spec_change_next, const struct state *state,
 	if (planted_bug == BUG_OLD_PIN)
 		next.pin = from->pin;
 	return __real_spec_change_next(state, from, &next);
+}
+
+/* For upgrade.c. The return to the new version would hide both bugs. */
+WRAP(enum policy_action, policy_decide, struct policy_facts f)
+{
+	if (planted_bug == BUG_IMPATIENT || planted_bug == BUG_DOWNGRADES)
+		f.has_data &= !f.is_rollback;
+	if (planted_bug == BUG_IMPATIENT)
+		f.has_data = f.others_are_starting = false;
+	if (planted_bug == BUG_DOWNGRADES)
+		f.has_upgraded_data = false;
+	return __real_policy_decide(f);
 }
 
 /* For schedule.c. */

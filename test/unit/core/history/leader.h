@@ -1,7 +1,8 @@
 /*
  * leader.h - a leader with three nodes and the stack shop. A task follows its
  * variable DOES: "work", "exit" immediately with 1, "complete", or "hang"
- * before it is running.
+ * before it is running. Until the test sets has_migrated, "migrate" is not
+ * healthy, and "need" exits.
  */
 #ifndef TEST_UNIT_CORE_HISTORY_LEADER_H
 #define TEST_UNIT_CORE_HISTORY_LEADER_H
@@ -20,9 +21,10 @@
 	"{" flags "\"Spec\":{\"Name\":\"shop_" name "\"," more                 \
 	"\"Labels\":{" labels "\"" STACK_LABEL                                 \
 	"\":\"shop\"},\"TaskTemplate\":{" task "}}}"
-#define CONTAINER(version, does, more)                                         \
-	"\"ContainerSpec\":{" more "\"Image\":\"x\",\"Env\":[\"V=" version     \
-	"\",\"DOES=" does "\"]}"
+#define CONTAINER_OF(image, version, does, more)                               \
+	"\"ContainerSpec\":{" more "\"Image\":\"" image                        \
+	"\",\"Env\":[\"V=" version "\",\"DOES=" does "\"]}"
+#define CONTAINER(version, does, more) CONTAINER_OF("x", version, does, more)
 #define AUTOMATIC "\"RollsBack\":true,"
 #define COMPOSE "\"" STACK_MEANING_LABEL "\":\"compose\","
 #define AFTER(name, condition)                                                 \
@@ -44,6 +46,7 @@ struct leader {
 	const char *body;  /* of the last answer */
 	uint64_t again_ms; /* of that */
 	const char *user_id;
+	bool has_migrated;
 };
 
 static inline struct control_env
@@ -97,13 +100,38 @@ leader_crash(struct leader *l, const struct task *t)
 }
 
 static inline void
+leader_migrate(struct leader *l, const struct task *t)
+{
+	struct task_status s = { l->c.now.wall_ns, TASK_STARTING,
+				 .err = "not healthy yet",
+				 .health = "unhealthy" };
+	struct tx tx = { .wall_ns = l->c.now.wall_ns };
+
+	if (l->has_migrated)
+		s = (struct task_status){ s.timestamp, TASK_RUNNING,
+					  .health = "healthy" };
+	else if (t->status.state == TASK_STARTING)
+		return;
+	controllers_task_status(l->c.controllers, l->c.now, t->node_id,
+				t->head.id, &s, &tx);
+	ct_apply(&l->c, &tx);
+}
+
+static inline void
 leader_move_task(struct leader *l, const struct task *t)
 {
 	const bool runs = t->status.state == TASK_RUNNING &&
 			  t->desired_state < TASK_SHUTDOWN;
+	const bool starts = t->desired_state == TASK_RUNNING &&
+			    t->status.state >= TASK_ASSIGNED &&
+			    t->status.state < TASK_RUNNING;
 
-	if (runs && leader_has_variable(&t->spec, "DOES=exit"))
+	if (runs &&
+	    (leader_has_variable(&t->spec, "DOES=exit") ||
+	     (leader_has_variable(&t->spec, "DOES=need") && !l->has_migrated)))
 		leader_crash(l, t);
+	else if (starts && leader_has_variable(&t->spec, "DOES=migrate"))
+		leader_migrate(l, t);
 	else if (runs && leader_has_variable(&t->spec, "DOES=complete"))
 		ct_report(&l->c, t, TASK_COMPLETE);
 	else if (t->desired_state != TASK_RUNNING ||

@@ -107,12 +107,14 @@ T(a_version_that_was_overtaken_is_no_target)
 	leader_close(&l);
 }
 
-T(a_new_task_that_crashes_while_another_starts_fails_the_deployment)
+T(a_new_task_that_keeps_crashing_late_fails_the_deployment)
 {
 	struct leader l;
 
 	open_shop(&l, FIRST);
-	leader_deploy(&l, SHOP(API("2") "," WEB("2", "hang")), 12);
+	leader_deploy(&l, SHOP(API("2") "," WEB("2", "work")), 9);
+	leader_crash(&l, leader_task(&l, "shop_api"));
+	leader_run(&l, 9);
 	leader_crash(&l, leader_task(&l, "shop_api"));
 	leader_run(&l, 30);
 	EQ_STR(leader_history(&l), "1 succeeded, 2 failed, 3 succeeded");

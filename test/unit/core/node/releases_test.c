@@ -326,6 +326,12 @@ static const char *const of_0_7[] = {
 	/* An earlier leader takes all snapshots of a backup under its run. */
 	"BackupJob.Repeats", "BackupJob.AttemptID",
 	"",
+	/* Without them, a failed deployment is judged with fewer facts, and is
+	 * given ten minutes. */
+	"TaskStatus.ListenedAt", "RouteWatch.RootIsCutOff",
+	"ProxyNews.Unavailable", "StackEntry.Timeout",
+	/* It downgrades all services in any rollback. */
+	"StackEntry.Kept",
 };
 
 /* Earlier releases refuse an object or message with an unknown word. */

@@ -136,3 +136,30 @@ T(the_visitors_of_one_host_outweigh_a_client_of_another)
 	route_watch_add(&sum, &visited);
 	EQ(route_watch_judge(&sum, 12000, false), WATCH_FINE);
 }
+
+T(the_status_of_the_own_path_names_the_symptom)
+{
+	static const struct {
+		int status;
+		enum symptom symptom;
+	} rows[] = {
+		{ 500, SYMPTOM_ERRORS },      { 404, SYMPTOM_ERRORS },
+		{ 502, SYMPTOM_BAD_GATEWAY }, { 504, SYMPTOM_BAD_GATEWAY },
+		{ 0, SYMPTOM_BAD_GATEWAY },   { 503, SYMPTOM_UNAVAILABLE }
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		owned(arena_fini) struct arena a = { 0 };
+		struct route_counts w = { 0 };
+
+		route_watch_set(&w, true);
+		route_watch_note_root(&w, rows[i].status);
+		EQ(route_watch_symptom(route_watch_describe(&w, &a)),
+		   rows[i].symptom);
+		route_watch_set(&w, false);
+		EQ(route_watch_is_unavailable(&w), rows[i].status == 503);
+		route_watch_count(&w, (struct route_answers){ .good = 1 }, 0,
+				  1000);
+		OK(!route_watch_is_unavailable(&w));
+	}
+}
