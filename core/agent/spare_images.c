@@ -78,6 +78,59 @@ spare_images_choose(const struct spare_rule *rule, struct local_image *v,
 	return spare;
 }
 
+/* Returns the place of the image's newest revision, from 1. Returns 0 if no old
+ * revision needs the image, or if something else needs it too. */
+static size_t
+age_rank_of(const struct spare_rule *rule, const struct local_image *image)
+{
+	const size_t count = rule->expendable.len / sizeof(uint64_t);
+	size_t ret = 0;
+
+	for (size_t k = 0; k < image->key_count; k++) {
+		size_t at = 0;
+
+		if (!has_key(&rule->needed, image->keys[k]))
+			continue;
+		while (at < count &&
+		       key_at(&rule->expendable, at) != image->keys[k])
+			at++;
+		if (at == count)
+			return 0;
+		ret = max_u64(ret, at + 1);
+	}
+	return strings_has(&rule->in_use, image->id) ? 0 : ret;
+}
+
+static int
+by_age_rank(const void *x, const void *y)
+{
+	const struct local_image *a = x, *b = y;
+
+	if (a->age_rank != b->age_rank)
+		return a->age_rank < b->age_rank ? -1 : 1;
+	return strcmp(a->id, b->id);
+}
+
+size_t
+spare_images_choose_old(const struct spare_rule *rule, struct local_image *v,
+			size_t count)
+{
+	size_t old = 0;
+
+	for (size_t i = 0; i < count; i++) {
+		struct local_image image = v[i];
+
+		image.age_rank = age_rank_of(rule, &image);
+		if (image.age_rank == 0)
+			continue;
+		v[i] = v[old];
+		v[old++] = image;
+	}
+	if (old > 0)
+		qsort(v, old, sizeof(*v), by_age_rank);
+	return old;
+}
+
 uint64_t
 spare_images_excess(uint64_t used, uint64_t size, unsigned goal)
 {

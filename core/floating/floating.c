@@ -270,7 +270,7 @@ of_address(struct reference_list *l, const void *object)
 }
 
 static const struct reference_source references = { OBJECT_ADDRESS, of_address,
-						    NEED_FEATURE };
+						    .needs = NEED_FEATURE };
 
 const struct feature floating_feature = {
 	.name = "floating",

@@ -193,6 +193,32 @@ list_references(struct reference_list *l, const void *object)
 		references_add_stack(l, e->stack, e->state);
 }
 
+/* Keeps the current version, the one before it, and the target of a rollback.
+ */
+static struct object_span
+list_old_entries(const struct state *s, struct arena *a)
+{
+	owned(map_fini) struct map stacks = { 0 };
+	LIST_OF(const void *) ret = { 0 };
+
+	state_each (struct stack_entry, e, s, OBJECT_ENTRY) {
+		struct entries all = { 0 };
+		const struct stack_entry *target;
+		uint32_t current;
+
+		if (map_put(&stacks, e->stack, &stacks) == NULL)
+			all = history_entries(s, e->stack, a);
+		if (all.count == 0)
+			continue;
+		target = rollback_target(all);
+		current = rollback_last_change(all);
+		for (uint32_t i = 0; i + 1 < current; i++)
+			if (all.v[i] != target)
+				*array_push(&ret, a) = all.v[i];
+	}
+	return (struct object_span){ ret.v, ret.count };
+}
+
 static const struct control_handler handlers[] = {
 	{ OP_STACK_HISTORY, list_entries },
 	{ OP_STACK_PROGRESS, progress_request },
@@ -216,5 +242,6 @@ const struct feature history_feature = {
 	.amend = record_changes,
 	.references =
 		&(const struct reference_source){ OBJECT_ENTRY, list_references,
-						  NEED_ROLLBACK },
+						  NEED_ROLLBACK,
+						  list_old_entries },
 };

@@ -1,4 +1,4 @@
-/* copies.c - chooses a second host for each uploaded image that is needed, and
+/* copies.c - chooses a second host for each image that is needed, and
  * reports the images that have none. */
 #include <string.h>
 
@@ -8,12 +8,19 @@
 #include "core/base/str.h"
 #include "core/images/images_impl.h"
 #include "core/manager/references.h"
+#include "core/manager/scheduler/image_gc.h"
 #include "core/manager/upgrade.h"
+#include "core/model/disk_space.h"
 #include "core/model/naming.h"
 #include "core/model/host/witness.h"
 #include "core/codec/strings.h"
 
 #define TIMEOUT_MS 60000 /* with a copy, until it is a problem */
+/* The same for a pulled image, which its registry probably still provides. */
+#define PULLED_TIMEOUT_MS (15 * 60000)
+/* A fuller disk gets no image of an old revision, because it may have given
+ * that image up. */
+#define HISTORY_PERCENT_MAX 50
 
 /* An image that only one host has, although a second host could store it. */
 struct shortfall {
@@ -22,6 +29,7 @@ struct shortfall {
 	const struct sched_node *next;
 	const struct sched_node *failed;
 	const char *error;
+	bool is_upload;
 };
 
 static bool
@@ -30,27 +38,13 @@ is_up(const struct sched_node *n)
 	return n->object != NULL && n->object->status.state == NODE_READY;
 }
 
-static const struct sched_node *
-only_holder(const struct sched_nodes *nodes, uint64_t key)
-{
-	const struct sched_node *ret = NULL;
-
-	for (size_t i = 0; i < nodes->count; i++) {
-		if (!is_up(nodes->v[i]) ||
-		    !sched_node_has_image(nodes->v[i], key))
-			continue;
-		if (ret != NULL)
-			return NULL;
-		ret = nodes->v[i];
-	}
-	return ret != NULL && sched_node_gives(ret, image_key_loaded(key))
-		       ? ret
-		       : NULL;
-}
-
 static bool
-can_copy(const struct sched_node *n, const struct sched_node *holder)
+can_copy(const struct sched_node *n, const struct sched_node *holder,
+	 const struct image_need *x)
 {
+	if (x->count_history == x->count &&
+	    disk_percent_used(&n->usage.disk) > HISTORY_PERCENT_MAX)
+		return false;
 	return n != holder && is_up(n) && !witness_is(&n->object->spec) &&
 	       n->object->status.disk < DISK_NEARLY_FULL &&
 	       !upgrade_is_older(n->object, RELEASE_0_5) &&
@@ -86,13 +80,18 @@ static struct shortfall
 find_missing(const struct controllers *m, const struct image_need *x)
 {
 	const struct sched_node *holder =
-		x != NULL ? only_holder(&m->nodes, x->key) : NULL;
+		x != NULL ? image_gc_only_holder(m, x->key) : NULL;
 	struct shortfall l = { 0 };
 
-	for (size_t i = 0; holder != NULL && i < m->nodes.count; i++) {
+	if (holder == NULL)
+		return l;
+	l.is_upload = sched_node_gives(holder, image_key_loaded(x->key));
+	if (!l.is_upload && x->count_now == 0)
+		return l;
+	for (size_t i = 0; i < m->nodes.count; i++) {
 		const struct sched_node *n = m->nodes.v[i];
 
-		if (!can_copy(n, holder))
+		if (!can_copy(n, holder, x))
 			continue;
 		l.holder = holder;
 		if (error_on(m, n, x) != NULL) {
@@ -118,30 +117,39 @@ order_copy(struct controllers *m, struct image_need *x, uint64_t now_ms)
 	x->alone_ms = l.holder != NULL ? x->alone_ms ?: now_ms : 0;
 	for (size_t i = 0; l.holder != NULL && i < m->nodes.count; i++) {
 		const struct sched_node *n = m->nodes.v[i];
-		struct strings *all;
+		struct load_orders *o;
 
-		if (!can_copy(n, l.holder) ||
+		if (!can_copy(n, l.holder, x) ||
 		    (n != l.next && error_on(m, n, x) == NULL))
 			continue;
-		all = &images_orders(m, n->id)->copies;
-		if (all->count < IMAGE_ORDERS_MAX)
-			strings_add(all, &k->arena, x->name);
+		o = images_orders(m, n->id);
+		if (o->copies.count == IMAGE_ORDERS_MAX)
+			continue;
+		strings_add(&o->copies, &k->arena, x->name);
+		if (!l.is_upload || x->count_history == x->count)
+			strings_add(&o->optional, &k->arena, x->name);
 	}
 }
 
-/* Images that are in use are copied before those that are only needed for
- * rollbacks. */
+/* A deployment waits for the copies of its uploads, so they come first. Images
+ * that are only needed for rollbacks come last. */
+static int
+priority_of(const struct controllers *m, const struct image_need *x)
+{
+	if (x->count_now == 0)
+		return 2;
+	return image_gc_is_loaded(m, x->text) ? 0 : 1;
+}
+
 void
 image_copies_step(struct controllers *m, uint64_t now_ms)
 {
 	struct image_keeper *k = feature_state(m, &images_feature);
 
-	list_each_of (struct image_need, x, &k->needs)
-		if (x->count_now > 0)
-			order_copy(m, x, now_ms);
-	list_each_of (struct image_need, x, &k->needs)
-		if (x->count_now == 0)
-			order_copy(m, x, now_ms);
+	for (int priority = 0; priority <= 2; priority++)
+		list_each_of (struct image_need, x, &k->needs)
+			if (priority_of(m, x) == priority)
+				order_copy(m, x, now_ms);
 }
 
 /* ---- for users ----------------------------------------------------------- */
@@ -159,31 +167,36 @@ static const char *
 shortfall_text(const struct shortfall *l, const char *image, struct arena *a)
 {
 	return arena_printf(
-		a,
-		"the image %.*s is not in a registry and exists only on %s, "
-		"and %s %s%.300s",
-		(int)strcspn(image, "@"), image, node_name(l->holder->object),
+		a, "the image %.*s %sexists only on %s, %sand %s %s%.300s",
+		(int)strcspn(image, "@"), image,
+		l->is_upload ? "is not in a registry and " : "",
+		node_name(l->holder->object),
+		l->is_upload ? "" : "so a failover needs its registry, ",
 		node_name((l->next ?: l->failed)->object),
 		l->next != NULL ? "is copying it" : "cannot copy it: ",
 		l->next != NULL ? "" : l->error);
 }
 
+/* Commands wait only for uploads. With Docker, a pulled image has no second
+ * copy either, so its absence must neither delay nor fail a deployment. */
 static struct shortfall
 first_shortfall(const struct controllers *m, const struct service *s,
 		struct arena *a, const char **ret_image)
 {
 	const struct references all = references_of(&s->head, a);
-	struct shortfall l = { 0 };
 
-	for (uint32_t i = 0; i < all.count && l.holder == NULL; i++) {
+	for (uint32_t i = 0; i < all.count; i++) {
 		const struct reference *r = &all.v[i];
+		struct shortfall l;
 
 		if (r->kind != REF_IMAGE || r->need != NEED_SERVICE)
 			continue;
 		l = find_missing(m, need_of(m, r->name, r->pin, a));
 		*ret_image = r->name;
+		if (l.holder != NULL && l.is_upload)
+			return l;
 	}
-	return l;
+	return (struct shortfall){ 0 };
 }
 
 void
@@ -239,6 +252,15 @@ image_copies_check(const struct control_env *env, struct object_span services,
 	return (struct objection){ 0 };
 }
 
+/* Returns how long the copy may be missing before that is a problem. */
+static uint64_t
+grace_ms(const struct shortfall *l)
+{
+	if (l->next == NULL)
+		return l->is_upload ? 0 : TIMEOUT_MS;
+	return l->is_upload ? TIMEOUT_MS : PULLED_TIMEOUT_MS;
+}
+
 static bool
 find_at_risk(const struct search *s, const void *object, struct problem *ret)
 {
@@ -256,8 +278,7 @@ find_at_risk(const struct search *s, const void *object, struct problem *ret)
 			continue;
 		l = find_missing(m, x);
 		if (l.holder == NULL ||
-		    (l.next != NULL &&
-		     s->env->now.mono_ms < x->alone_ms + TIMEOUT_MS))
+		    s->env->now.mono_ms < x->alone_ms + grace_ms(&l))
 			continue;
 		ret->cause = shortfall_text(&l, r->name, s->a);
 		ret->remedy = "the hosts retry automatically; to find out why "

@@ -57,9 +57,11 @@ find_or_add(struct image_keeper *k, const char *name)
 	return x;
 }
 
-/* step is 1 or -1. Returns whether the image has become needed or needless. */
+/* step is 1 or -1. Returns whether the image has become needed or needless, or
+ * has come into or gone out of use. */
 static bool
-count(struct image_keeper *k, const struct reference *r, int step)
+count(struct image_keeper *k, const struct object *of,
+      const struct reference *r, int step)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	const char *name = r->kind == REF_IMAGE && (r->need & NEEDS) != 0
@@ -72,8 +74,10 @@ count(struct image_keeper *k, const struct reference *r, int step)
 	check(step > 0 || x->count > 0);
 	x->count += step;
 	x->count_now += r->need != NEED_ROLLBACK ? step : 0;
+	x->count_history += of->type == OBJECT_ENTRY ? step : 0;
 	if (x->count > 0)
-		return x->count == 1 && step > 0;
+		return (x->count == 1 && step > 0) ||
+		       (r->need != NEED_ROLLBACK && x->count_now == (step > 0));
 	(void)map_del(&k->by_text, x->text);
 	list_remove(&x->link);
 	mem_free(x);
@@ -90,7 +94,7 @@ count_object(struct image_keeper *k, const void *object, int step)
 	if (object != NULL)
 		all = references_of(object, &a);
 	for (uint32_t i = 0; i < all.count; i++)
-		matters |= count(k, &all.v[i], step);
+		matters |= count(k, object, &all.v[i], step);
 	return matters;
 }
 
@@ -164,7 +168,7 @@ keeper_step(struct controllers *m, struct plan *p)
 	const struct reference *r;
 
 	while (!k->has_needs && (r = references_next(&w)) != NULL)
-		(void)count(k, r, 1);
+		(void)count(k, w.object, r, 1);
 	k->has_needs = true;
 	arena_fini(&k->arena);
 	map_fini(&k->orders);
@@ -200,6 +204,15 @@ report_is_valid(const void *report)
 	       IMAGE_ORDERS_MAX;
 }
 
+static void
+amend(struct control *c, struct stack_answer *said)
+{
+	if (c->r->op == OP_STACK_ROLLBACK)
+		image_given_up_check(c);
+	if (c->ret->status < 400)
+		image_loads_amend(c, said);
+}
+
 static const struct control_handler handlers[] = {
 	{ OP_IMAGE_RECORD, image_loads_record },
 	{ OP_IMAGE_COPIES, image_copies_list },
@@ -221,6 +234,6 @@ const struct feature images_feature = {
 	.report_is_valid = report_is_valid,
 	.handlers = handlers,
 	.problems = image_problems,
-	.amend = image_loads_amend,
+	.amend = amend,
 	.check_deployed = image_copies_check,
 };

@@ -1,9 +1,10 @@
 /*
- * images.h - the cluster keeps the images that no registry has.
+ * images.h - the cluster keeps the images that it needs, so that a failover
+ * needs no registry.
  *
  * - A manager records each upload in the tables before it answers (requests.c).
- * - The leader orders a second host to copy each such image that a service, a
- *   feature or the history needs (copies.c, part.c).
+ * - The leader orders a second host to copy each image that a service or a
+ *   feature uses, and each upload that a rollback needs (copies.c, part.c).
  * - The leader orders the nodes to remove uploads that nothing needs (sweep.c).
  *
  * Image locations are not stored in the tables; the nodes report them.

@@ -16,6 +16,7 @@ struct image_need {
 	struct list link;
 	uint64_t key; /* image_key() of its digest, or else of its tag */
 	size_t count, count_now; /* of references; without those of rollbacks */
+	size_t count_history;	 /* those of a stack's revisions */
 	uint64_t alone_ms;	 /* since when it has had only one copy, or 0 */
 	const char *text;	 /* that digest or tag, as a part of name */
 	char name[];		 /* the name that a node pulls it by */
@@ -54,6 +55,10 @@ extern const struct finder image_problems[];
 
 /* ---- sweep.c ---- */
 void image_sweep_step(struct controllers *m, struct plan *p);
+
+/* ---- given_up.c ---- */
+/* Rejects a rollback to a revision whose uploaded image no host has. */
+void image_given_up_check(struct control *c);
 
 /* ---- requests.c ---- */
 void image_loads_record(struct control *c);

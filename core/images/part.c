@@ -7,6 +7,9 @@
 
 #define PAUSE_MIN_MS 3000 /* between two passes over the same orders */
 #define PAUSE_MAX_MS 30000
+/* An optional copy that fails late, as on a small disk, gets a tenth of the
+ * time. */
+#define REST_FACTOR 10
 
 struct image_copier {
 	struct arena arena;
@@ -15,6 +18,9 @@ struct image_copier {
 	uint32_t next; /* of the copies */
 	char *pulled;  /* the image that is on its way; or NULL */
 	uint64_t due_ms, pause_ms;
+	uint64_t began_ms; /* of the pull */
+	uint64_t
+		wasted_ms; /* by the optional copies that failed in this pass */
 };
 
 /* Keeps the failures that concern these orders. Both may be in the arena. */
@@ -46,7 +52,7 @@ take_orders(struct feature_node *n, const void *orders)
 	struct image_copier *f = n->self;
 
 	f->next = 0;
-	f->due_ms = 0;
+	f->due_ms = f->wasted_ms = 0;
 	f->pause_ms = PAUSE_MIN_MS;
 	keep(n, *(const struct load_orders *)(orders ?: &none),
 	     f->failures.all);
@@ -61,6 +67,9 @@ take_pull(struct feature_node *n, const void *event)
 
 	if (f->pulled == NULL || !str_eq(end->key, f->pulled))
 		return;
+	if (!str_empty(end->value) &&
+	    strings_has(&f->orders.optional, f->pulled))
+		f->wasted_ms += n->now.mono_ms - f->began_ms;
 	mem_free(f->pulled);
 	f->pulled = NULL;
 	keep(n, f->orders,
@@ -95,10 +104,14 @@ copier_step(struct feature_node *n)
 	if (f->next < f->orders.copies.count) {
 		now.copies =
 			(struct strings){ &f->orders.copies.v[f->next++], 1 };
+		now.optional = f->orders.optional;
 		f->pulled = mem_strdup(now.copies.v[0]);
+		f->began_ms = n->now.mono_ms;
 	} else {
 		f->next = 0;
-		f->due_ms = n->now.mono_ms + f->pause_ms;
+		f->due_ms = n->now.mono_ms +
+			    max_u64(f->pause_ms, REST_FACTOR * f->wasted_ms);
+		f->wasted_ms = 0;
 		f->pause_ms = min_u64(2 * f->pause_ms, PAUSE_MAX_MS);
 	}
 	n->order(n, &now);

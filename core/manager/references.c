@@ -1,6 +1,9 @@
 /* references.c - see references.h. */
 #include "core/manager/references.h"
 
+#include <stdlib.h>
+#include <string.h>
+
 #include "core/base/str.h"
 #include "core/manager/feature.h"
 #include "core/model/backup_job.h"
@@ -220,6 +223,36 @@ references_of(const struct object *o, struct arena *a)
 	return l.all;
 }
 
+static int
+oldest_first(const void *p, const void *q)
+{
+	const struct object *x = *(const struct object *const *)p;
+	const struct object *y = *(const struct object *const *)q;
+
+	if (x->made != y->made)
+		return x->made < y->made ? -1 : 1;
+	return strcmp(x->id, y->id);
+}
+
+struct object_span
+references_expendable(const struct state *s, struct arena *a)
+{
+	LIST_OF(const void *) all = { 0 };
+
+	feature_each (f, references) {
+		const struct reference_source *source = (*f)->references;
+		struct object_span some = { 0 };
+
+		if (source->expendable != NULL)
+			some = source->expendable(s, a);
+		for (size_t i = 0; i < some.count; i++)
+			*array_push(&all, a) = some.v[i];
+	}
+	if (all.count > 0)
+		qsort(all.v, all.count, sizeof(*all.v), oldest_first);
+	return (struct object_span){ all.v, all.count };
+}
+
 static bool
 next_object(struct reference_walk *w)
 {
@@ -228,9 +261,8 @@ next_object(struct reference_walk *w)
 	for (; w->type < OBJECT_TYPE_COUNT; w->type++, w->at = 0)
 		if ((source_of(w->type)->needs & w->needs) &&
 		    w->at < state_count(w->state, w->type)) {
-			w->left = references_of(
-				state_at(w->state, w->type, w->at++),
-				&w->arena);
+			w->object = state_at(w->state, w->type, w->at++);
+			w->left = references_of(w->object, &w->arena);
 			return true;
 		}
 	return false;

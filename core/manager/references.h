@@ -54,7 +54,15 @@ struct reference_source {
 	enum object_type type;
 	void (*list)(struct reference_list *l, const void *object);
 	unsigned needs; /* of several, the function sets one */
+	/* Returns the objects whose images a host may give up to make room, in
+	 * a. May be NULL. */
+	struct object_span (*expendable)(const struct state *s,
+					 struct arena *a);
 };
+
+/* Returns the expendable objects of all types, the oldest first, in a. */
+struct object_span references_expendable(const struct state *s,
+					 struct arena *a);
 
 /* The result is in a, and points into the object. */
 struct references references_of(const struct object *o, struct arena *a);
@@ -63,7 +71,8 @@ struct references references_of(const struct object *o, struct arena *a);
  * references_next() until it returns NULL. A result is valid until the next. */
 struct reference_walk {
 	const struct state *state;
-	unsigned needs; /* enum reference_need */
+	unsigned needs;		     /* enum reference_need */
+	const struct object *object; /* that has the latest result */
 	int type;
 	size_t at;
 	struct references left;

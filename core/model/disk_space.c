@@ -57,6 +57,15 @@ disk_inodes_to_free(const struct disk_space *d)
 	return want > d->free_inodes ? want - d->free_inodes : 0;
 }
 
+int64_t
+disk_headroom(const struct disk_space *d)
+{
+	const struct limit *l = &limits[DISK_NEARLY_FULL];
+	uint64_t want = limit_of(d->total_bytes, l->percent, l->bytes_max);
+
+	return (int64_t)d->free_bytes - (int64_t)(want + want / 4);
+}
+
 bool
 disk_is_short(const struct disk_space *d)
 {

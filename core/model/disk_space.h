@@ -14,6 +14,9 @@ enum disk_level disk_level_next(enum disk_level was,
 /* Returns how many bytes must be freed until the disk is not nearly full. */
 uint64_t disk_bytes_to_free(const struct disk_space *d);
 uint64_t disk_inodes_to_free(const struct disk_space *d); /* the same */
+/* Returns the bytes that may be written before the disk counts as nearly full,
+ * whatever its level was. The result is negative if they must be freed. */
+int64_t disk_headroom(const struct disk_space *d);
 bool disk_is_short(const struct disk_space *d); /* of bytes or of inodes */
 /* Returns the free bytes and inodes that one upload by a deployer may use: half
  * of the space above the "nearly full" threshold, minus the bytes that the user

@@ -183,7 +183,7 @@ const struct feature point_feature = {
 	.releases = ON(POINT) | ON(FILL),
 	.references =
 		&(const struct reference_source){ OBJECT_POINT, list_references,
-						  NEED_ROLLBACK },
+						  .needs = NEED_ROLLBACK },
 	.restore_drops = ON(FILL),
 	.rehearsal_drops = ON(POINT),
 };

@@ -7,6 +7,7 @@
 #include "core/manager/homes/gather.h"
 #include "core/manager/homes/standbys.h"
 #include "core/manager/homes/stay.h"
+#include "core/manager/scheduler/image_gc.h"
 #include "core/model/compose_names.h"
 #include "core/model/naming.h"
 #include "core/protect/protect.h"
@@ -331,6 +332,57 @@ add_stateless(struct homes_view *v, const struct service *s, struct summary *to)
 				     name, node_name(n), s->spec.name));
 }
 
+/* Returns NULL if the failover of s does not depend on a single copy of its
+ * image. */
+static const char *
+image_risk(struct homes_view *v, const struct service *s)
+{
+	bool is_upload = false;
+	const struct node_object *n =
+		v->m != NULL && has_other_host(v, s)
+			? image_gc_only_host(v->m, s, &is_upload)
+			: NULL;
+
+	if (n == NULL)
+		return NULL;
+	return arena_printf(
+		&v->arena, "cannot fail over %s, because only %s has the image",
+		is_upload ? "yet" : "without the registry", node_name(n));
+}
+
+/* Services with the same risk share a sentence. */
+static void
+add_images(struct homes_view *v, struct summary *to)
+{
+	LIST_OF(struct sentence {
+		const char *risk;
+		struct name_list names;
+	})
+	all = { 0 };
+	struct arena *a = &v->arena;
+
+	state_each (struct service, s, v->state, OBJECT_SERVICE) {
+		const char *risk = str_eq(service_stack(s), to->stack)
+					   ? image_risk(v, s)
+					   : NULL;
+		uint32_t i = 0;
+
+		if (risk == NULL)
+			continue;
+		while (i < all.count && !str_eq(all.v[i].risk, risk))
+			i++;
+		if (i == all.count)
+			*array_push(&all, a) =
+				(struct sentence){ .risk = risk };
+		name_list_add(&all.v[i].names, a, short_name(s, to->stack));
+	}
+	for (uint32_t i = 0; i < all.count; i++)
+		strings_add(&to->host, a,
+			    arena_printf(a, "%s: %s",
+					 name_list_text(&all.v[i].names, a),
+					 all.v[i].risk));
+}
+
 /* Returns NULL if the managers keep a majority without any one of them. */
 static const char *
 managers_text(const struct homes_view *v)
@@ -375,6 +427,7 @@ host_loss_describe(struct homes_view *v, struct volumes data,
 		else
 			add_stateless(v, s, to);
 	}
+	add_images(v, to);
 	if (to->host.count == 0)
 		strings_add(&to->host, a,
 			    "its tasks are rescheduled on the other hosts");

@@ -25,7 +25,9 @@ TYPE(share_answer, "sources of an image",
 	BOOL(loaded, "loaded", 3, OMIT),
 	BYTES(needed, "needed", 4, OMIT),
 	STRING(keeper, "keeper", 5, OMIT),
-	KVS(features, "features", 85, OMIT));
+	KVS(features, "features", 85, OMIT),
+	BYTES(expendable, "expendable", 86, OMIT),
+	BYTES(scarce, "scarce", 87, OMIT));
 #undef THIS
 
 #define THIS struct share_identity

@@ -40,7 +40,8 @@ struct share_answer {
 	/* For a single key: the name of a node that has the image but cannot
 	 * serve it, because 0.1.0 loaded it. Otherwise NULL. */
 	const char *keeper;
-	struct bytes needed; /* as in struct spare_rule */
+	struct bytes needed, expendable; /* as in struct spare_rule */
+	struct bytes scarce;		 /* as needed: see image_gc_scarce() */
 	struct kvs features; /* image -> the feature that needs it */
 };
 

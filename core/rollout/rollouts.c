@@ -216,7 +216,7 @@ of_rollout(struct reference_list *l, const void *object)
 }
 
 static const struct reference_source references = { OBJECT_ROLLOUT, of_rollout,
-						    NEED_UPGRADE };
+						    .needs = NEED_UPGRADE };
 
 static const struct feature_part part = {
 	.size = sizeof(struct node_upkeep),

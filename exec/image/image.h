@@ -121,6 +121,14 @@ enum image_origin images_origin(struct images *im, const char *ref);
 size_t images_add_loaded(struct images *im, const struct bytes *needed,
 			 struct arena *a, struct strings *ids);
 
+/* Adds the IDs of the images that a prune keeps: those with a key in scarce,
+ * and the loaded ones that are needed, except those of old revisions that the
+ * disk has no room for. */
+struct spare_rule;
+void images_add_kept(struct images *im, const struct spare_rule *rule,
+		     const struct bytes *scarce, struct arena *a,
+		     struct strings *ids);
+
 /* Fills what the store knows of a load. Returns false if the image is not here,
  * or ref is NULL. */
 bool images_describe(struct images *im, const char *ref, struct arena *a,
@@ -142,9 +150,9 @@ int images_drop(struct images *im, const struct load_orders *o,
 /* Remembers that a task was started from the image. */
 void images_touch(struct images *im, const char *id);
 
-/* Removes spare images until this many bytes are freed. Returns the number of
- * bytes freed, and of images removed. */
-struct spare_rule;
+/* Removes spare images until this many bytes are freed, and then those of old
+ * revisions that the disk has no room for. Returns the number of bytes freed,
+ * and of images removed. */
 int images_collect(struct images *im, const struct spare_rule *rule,
 		   int64_t bytes, int64_t *ret_bytes, size_t *ret_count,
 		   struct err *e);

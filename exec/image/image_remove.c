@@ -3,6 +3,7 @@
  * first. Layers that it no longer contains are moved to tmp/, where a thread
  * deletes them.
  */
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -15,6 +16,7 @@
 #include "core/model/naming.h"
 #include "core/protocol/request.h"
 #include "exec/archive/digest.h"
+#include "exec/archive/tree.h"
 #include "exec/image/image_reply.h"
 #include "exec/image/images.h"
 #include "exec/image/name.h"
@@ -22,6 +24,7 @@
 #include "exec/os/fs.h"
 #include "core/agent/spare_images.h"
 
+#define TRASH "trash-"
 #define TRASH_MAX 100
 
 /* A change of the index, in memory until commit(). */
@@ -75,7 +78,7 @@ trash_layer(int dir, const char *hex)
 	snprintf(from, sizeof(from), "layers/%s", hex);
 	/* An earlier copy of the layer may not be deleted yet. */
 	for (int n = 0; n < TRASH_MAX; n++) {
-		snprintf(to, sizeof(to), "tmp/trash-%.8s.%d", hex, n);
+		snprintf(to, sizeof(to), "tmp/" TRASH "%.8s.%d", hex, n);
 		if (renameat(dir, from, dir, to) == 0)
 			return;
 		if (fs_is_full(-errno))
@@ -431,6 +434,107 @@ images_add_loaded(struct images *im, const struct bytes *needed,
 	return count;
 }
 
+/* Returns the images that x has not dropped yet. */
+static struct local_image *
+list_local(struct removal *x, size_t *ret_count)
+{
+	struct local_image *v =
+		arena_array(&x->a, x->index.images.count, sizeof(*v));
+
+	for (size_t i = 0; i < x->index.images.count; i++) {
+		v[i] = local_image_of(&x->index.images.v[i], &x->a);
+		v[i].used_s = last_used_s(x->im, v[i].id);
+	}
+	*ret_count = x->index.images.count;
+	return v;
+}
+
+/* Returns the size of the layers that no other image has. */
+static int64_t
+own_bytes(const struct image_index *index, const char *id)
+{
+	const struct image_record *r = index_image(index, id);
+	int64_t sum = 0;
+
+	for (uint32_t i = 0; i < r->layers.count; i++) {
+		const struct layer_record *layer =
+			index_layer(index, r->layers.v[i]);
+		unsigned users = 0;
+
+		for (uint32_t k = 0; k < index->images.count; k++)
+			users += strings_has(&index->images.v[k].layers,
+					     r->layers.v[i]);
+		sum += layer != NULL && users == 1 ? layer->size : 0;
+	}
+	return sum;
+}
+
+/* Until the thread has deleted it, the disk looks fuller than it is. */
+static bool
+has_trash(int dir)
+{
+	DIR *d = fs_open_dir(dir, "tmp");
+	const struct dirent *it;
+	bool found = false;
+
+	while (d != NULL && !found && (it = readdir(d)) != NULL)
+		found = str_starts(it->d_name, TRASH);
+	if (d != NULL)
+		(void)closedir(d); /* opened for reading, so it cannot fail */
+	return found;
+}
+
+/* Returns the number of images; see spare_images.h. */
+static size_t
+drop_old(struct removal *x, const struct spare_rule *rule)
+{
+	size_t count, dropped = 0;
+	struct local_image *v;
+
+	if (rule->expendable.len == 0 || has_trash(x->im->dir))
+		return 0;
+	v = list_local(x, &count);
+	count = spare_images_choose_old(rule, v, count);
+	for (size_t i = 0; i < count; i++) {
+		if (rule->headroom_bytes + x->reclaimed >=
+		    own_bytes(&x->index, v[i].id))
+			continue;
+		drop_image(x, v[i].id);
+		dropped++;
+	}
+	return dropped;
+}
+
+/* Rehearses the prune, to learn whether that makes enough room. */
+void
+images_add_kept(struct images *im, const struct spare_rule *rule,
+		const struct bytes *scarce, struct arena *a,
+		struct strings *ids)
+{
+	owned(buf_fini) struct buf list = { 0 };
+	struct local_image *v;
+	struct err ignored;
+	struct removal x;
+	size_t count;
+
+	if (begin(&x, im, &list, &ignored) < 0) {
+		(void)images_add_loaded(im, &rule->needed, a, ids);
+		end(&x);
+		return;
+	}
+	json_open(&x.w, '[');
+	v = list_local(&x, &count);
+	for (size_t i = 0; i < count; i++)
+		if (!spare_images_is_among(&v[i], v[i].loaded ? &rule->needed
+							      : scarce) &&
+		    !strings_has(&rule->in_use, v[i].id))
+			drop_image(&x, v[i].id);
+	(void)drop_old(&x, rule);
+	for (uint32_t i = 0; i < x.index.images.count; i++)
+		strings_add(ids, a, arena_strdup(a, x.index.images.v[i].id));
+	end(&x);
+}
+
 int
 images_collect(struct images *im, const struct spare_rule *rule, int64_t bytes,
 	       int64_t *ret_bytes, size_t *ret_count, struct err *e)
@@ -438,18 +542,15 @@ images_collect(struct images *im, const struct spare_rule *rule, int64_t bytes,
 	owned(buf_fini) struct buf list = { 0 };
 	struct removal x;
 	int r = begin(&x, im, &list, e);
-	size_t count = r == 0 ? x.index.images.count : 0;
-	struct local_image *v = arena_array(&x.a, count, sizeof(*v));
+	size_t count;
+	struct local_image *v = list_local(&x, &count);
 
-	for (size_t i = 0; i < count; i++) {
-		v[i] = local_image_of(&x.index.images.v[i], &x.a);
-		v[i].used_s = last_used_s(im, v[i].id);
-	}
 	count = spare_images_choose(rule, v, count);
 	json_open(&x.w, '[');
 	for (*ret_count = 0; *ret_count < count && x.reclaimed < bytes;
 	     ++*ret_count)
 		drop_image(&x, v[*ret_count].id);
+	*ret_count += drop_old(&x, rule);
 	if (*ret_count > 0)
 		r = commit(&x, e);
 	*ret_bytes = x.reclaimed;

@@ -29,6 +29,7 @@ local_images_collect(struct daemon *d, const struct supply_order *o)
 {
 	struct spare_rule rule = { .needed = o->data,
 				   .elsewhere = o->elsewhere,
+				   .expendable = o->expendable,
 				   .now_s = clock_wall_ns() / NS_PER_S };
 	struct disk_space disk;
 	owned(arena_fini) struct arena a = { 0 };
@@ -38,6 +39,7 @@ local_images_collect(struct daemon *d, const struct supply_order *o)
 
 	if (!host_disk_space(d->options.root, &disk))
 		return;
+	rule.headroom_bytes = disk_headroom(&disk);
 	rule.in_use = images_ids(d->images, &o->used, &a);
 	bytes = (int64_t)spare_images_excess(disk.used_bytes,
 					     disk.used_bytes + disk.free_bytes,

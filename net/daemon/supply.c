@@ -52,13 +52,15 @@ on_ended(void *ctx, bool loaded)
 }
 
 static uint64_t
-room_for_pull(const struct daemon *d)
+room_for_pull(const struct daemon *d, const struct supply_order *o)
 {
 	struct disk_space disk;
 
-	return host_disk_space(images_path(d->images), &disk)
-		       ? max_u64(disk_room(&disk), 1)
-		       : 0;
+	if (!host_disk_space(images_path(d->images), &disk))
+		return 0;
+	return max_u64(o->is_optional ? disk_share(&disk, 0).free_bytes
+				      : disk_room(&disk),
+		       1);
 }
 
 static void
@@ -66,7 +68,7 @@ pull(struct daemon *d, const struct supply_order *o)
 {
 	struct task_pull *p = mem_new(sizeof(*p));
 	const struct image_load_config config = {
-		.order = { .pulls = true, .bytes_max = room_for_pull(d) },
+		.order = { .pulls = true, .bytes_max = room_for_pull(d, o) },
 		.pull = { .image = o->name, .auth = o->auth, .for_task = true },
 		.report = on_report,
 		.ended = on_ended,

@@ -50,9 +50,9 @@ def load(c, host, restic=None):
     host.swarm("image", "load", "-i", archive)
 
 
-def prepare(c, restic=None):
+def prepare(c, restic=None, host=None):
     """Leaves the recovery key in DIR/key."""
-    m = c.hosts[0]
+    m = host or c.hosts[0]
     load(c, m, restic)
     m.swarm("update", "--backup-image", IMAGE)
     with open(c.dir + "/key", "w") as f:

@@ -164,7 +164,7 @@ collect(struct host *h, const struct supply_order *o)
 							 : o->data.len };
 	const struct spare_rule rule = { needed, o->used,
 					 host_now(h).wall_ns / NS_PER_S,
-					 o->elsewhere };
+					 .elsewhere = o->elsewhere };
 	struct local_image v[IMAGES];
 	uint64_t keys[IMAGES];
 	size_t count = 0;

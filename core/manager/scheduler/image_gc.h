@@ -29,6 +29,27 @@ struct controllers;
 void image_gc_elsewhere(const struct controllers *m, const char *node_id,
 			struct buf *ret);
 
+/* Returns the only node that is up and has the image with this key, provided
+ * that it can serve the image. Returns NULL otherwise. */
+struct sched_node;
+const struct sched_node *image_gc_only_holder(const struct controllers *m,
+					      uint64_t key);
+/* Returns the only holder of the image of s, or NULL. *ret_is_upload says
+ * whether no registry is known to have that image. */
+const struct node_object *image_gc_only_host(const struct controllers *m,
+					     const struct service *s,
+					     bool *ret_is_upload);
+/* Appends, as image_gc_needed() does, the keys of the images in use that have
+ * no copy to spare. */
+void image_gc_scarce(const struct controllers *m, struct buf *ret);
+
+/*
+ * Appends the keys of the images that only old revisions need, the oldest
+ * first. A host without room gives them up (core/agent/spare_images.h). An
+ * upload is among them only after a later upload to its repository.
+ */
+void image_gc_expendable(const struct controllers *m, struct buf *ret);
+
 /* Returns whether s runs an uploaded image that only this node can serve. */
 bool image_gc_is_only_on(const struct controllers *m, const char *node_id,
 			 const struct service *s);

@@ -47,7 +47,8 @@ LOCAL_TYPE(load_drop, "LoadDrop",
 #define THIS struct load_orders
 TYPE(load_orders, "LoadOrders",
 	STRINGS(copies, "Copies", 1, 0),
-	LIST(drops, "Drops", 2, 0, load_drop));
+	LIST(drops, "Drops", 2, 0, load_drop),
+	STRINGS(optional, "Optional", 3, OMIT));
 #undef THIS
 /* clang-format on */
 

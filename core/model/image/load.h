@@ -49,6 +49,8 @@ struct load_drop {
 struct load_orders {
 	struct strings copies; /* images to get from other nodes */
 	LIST_OF(struct load_drop) drops;
+	/* The copies that may use only a share of the disk: disk_share(). */
+	struct strings optional;
 };
 
 extern const struct type load_record_type, load_change_type, load_orders_type;

@@ -193,7 +193,7 @@ struct image_list { /* as in node_config */
  * those in needed. */
 struct image_orders {
 	uint64_t disk_goal;
-	struct bytes needed, elsewhere; /* see image_gc.h */
+	struct bytes needed, elsewhere, expendable; /* see image_gc.h */
 };
 struct old_reports { /* only for topics_old.c */
 	struct image_list list;

@@ -19,7 +19,8 @@ LOCAL_TYPE(image_list, "ImageList",
 LOCAL_TYPE(image_orders, "ImageOrders",
 	U64(disk_goal, "DiskGoal", 1, 0),
 	BYTES(needed, "Needed", 2, 0),
-	BYTES(elsewhere, "Elsewhere", 3, 0));
+	BYTES(elsewhere, "Elsewhere", 3, 0),
+	BYTES(expendable, "Expendable", 4, OMIT));
 #undef THIS
 /* clang-format on */
 
@@ -53,7 +54,8 @@ void
 topics_order_images(struct node *n, const char *node_id, uint64_t session,
 		    uint64_t disk_used)
 {
-	owned(buf_fini) struct buf needed = { 0 }, elsewhere = { 0 };
+	owned(buf_fini) struct buf needed = { 0 }, elsewhere = { 0 },
+				   expendable = { 0 };
 	struct image_orders o = { 0 };
 
 	if (disk_used > 0 && n->controllers != NULL && !hold_is_on(n->state))
@@ -62,6 +64,8 @@ topics_order_images(struct node *n, const char *node_id, uint64_t session,
 		return;
 	image_gc_needed(n->state, &needed);
 	image_gc_elsewhere(n->controllers, node_id, &elsewhere);
+	image_gc_expendable(n->controllers, &expendable);
+	o.expendable = bytes_of(&expendable);
 	o.needed = bytes_of(&needed);
 	o.elsewhere = bytes_of(&elsewhere);
 	topics_order(n, &images_topic, node_id, session, &o);
@@ -73,8 +77,7 @@ collect_images(struct feature_node *v, const void *orders)
 	const struct image_orders *o = orders;
 
 	if (o != NULL && o->disk_goal > 0)
-		supply_collect(v->node, (unsigned)min_u64(o->disk_goal, 100),
-			       o->needed, o->elsewhere);
+		supply_collect(v->node, o);
 }
 
 const struct feature images_topic = {

@@ -47,6 +47,17 @@ share_take(struct node *n, const struct request *r)
 			       (void *)(uintptr_t)r->id);
 }
 
+/* Moves the keys to a. */
+static struct bytes
+take_keys(struct buf *keys, struct arena *a)
+{
+	const struct bytes ret = { arena_dup(a, buf_cstr(keys), keys->len),
+				   keys->len };
+
+	buf_clear(keys);
+	return ret;
+}
+
 static void
 report_needed(const struct node *n, struct arena *a, struct share_answer *ret)
 {
@@ -54,8 +65,11 @@ report_needed(const struct node *n, struct arena *a, struct share_answer *ret)
 
 	ret->features = references_feature_images(n->state, a);
 	image_gc_needed(n->state, &keys);
-	ret->needed = (struct bytes){ arena_dup(a, buf_cstr(&keys), keys.len),
-				      keys.len };
+	ret->needed = take_keys(&keys, a);
+	image_gc_expendable(n->controllers, &keys);
+	ret->expendable = take_keys(&keys, a);
+	image_gc_scarce(n->controllers, &keys);
+	ret->scarce = take_keys(&keys, a);
 }
 
 void

@@ -31,9 +31,10 @@ struct supply_order {
 	/* KEEP: a packed struct content. COLLECT: the image_key()s that the
 	 * cluster needs, as sorted uint64_t. */
 	struct bytes data;
-	struct bytes elsewhere; /* COLLECT: see struct spare_rule */
-	struct strings used;	/* TIDY: contents; else names of images */
+	struct bytes elsewhere, expendable; /* COLLECT: see struct spare_rule */
+	struct strings used; /* TIDY: contents; else names of images */
 	const struct load_orders *loads; /* DROP */
+	bool is_optional;		 /* PULL: see struct load_orders */
 	unsigned disk_goal;		 /* COLLECT: in per cent */
 };
 

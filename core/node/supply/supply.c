@@ -9,6 +9,7 @@
 
 #include "core/base/mem.h"
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "core/model/secret_data.h"
 #include "core/model/status.h"
 #include "core/node/node_impl.h"
@@ -74,6 +75,7 @@ supply_order(struct node *n, enum supply_verb verb, const struct supply_job *j)
 		return o;
 	n->step.secret = true;
 	o->id = j->id;
+	o->is_optional = j->is_optional && j->waiting == 1;
 	o->name = arena_strdup(a, j->name);
 	o->auth = arena_strdup(a, j->auth);
 	if (j->data.len > 0)
@@ -193,14 +195,21 @@ supply_end(struct node *n, struct supply_job *j, const char *pull_error)
 	job_free(n, j);
 }
 
-void
-supply_prefetch(struct node *n, const char *image, const char *auth)
+static void
+prefetch(struct node *n, const char *image, const char *auth, bool is_optional)
 {
 	struct supply_job *j =
 		find_or_add(n, &n->supply.pulls, image, str_or(auth, ""));
 
+	j->is_optional = is_optional && (j->is_optional || !j->is_ahead);
 	j->waiting += !j->is_ahead;
 	j->is_ahead = true;
+}
+
+void
+supply_prefetch(struct node *n, const char *image, const char *auth)
+{
+	prefetch(n, image, auth, false);
 }
 
 static void
@@ -276,19 +285,22 @@ supply_report(struct node *n, const struct supply_report *r)
 		supply_fetch_report(n, fetch, r);
 }
 
+static struct bytes
+copy_keys(struct node *n, struct bytes keys)
+{
+	return (struct bytes){ arena_dup(&n->step.arena, keys.p, keys.len),
+			       keys.len };
+}
+
 void
-supply_collect(struct node *n, unsigned disk_goal, struct bytes needed,
-	       struct bytes elsewhere)
+supply_collect(struct node *n, const struct image_orders *orders)
 {
 	struct supply_order *o = supply_order(n, SUPPLY_COLLECT, NULL);
 
-	o->disk_goal = disk_goal;
-	o->data =
-		(struct bytes){ arena_dup(&n->step.arena, needed.p, needed.len),
-				needed.len };
-	o->elsewhere = (struct bytes){ arena_dup(&n->step.arena, elsewhere.p,
-						 elsewhere.len),
-				       elsewhere.len };
+	o->disk_goal = (unsigned)min_u64(orders->disk_goal, 100);
+	o->data = copy_keys(n, orders->needed);
+	o->elsewhere = copy_keys(n, orders->elsewhere);
+	o->expendable = copy_keys(n, orders->expendable);
 	node_images_used(n, &n->step.arena, &o->used);
 }
 
@@ -298,7 +310,8 @@ supply_follow(struct node *n, const struct load_orders *orders)
 	struct supply_order *o;
 
 	for (uint32_t i = 0; i < orders->copies.count; i++)
-		supply_prefetch(n, orders->copies.v[i], NULL);
+		prefetch(n, orders->copies.v[i], NULL,
+			 strings_has(&orders->optional, orders->copies.v[i]));
 	if (orders->copies.count > 0)
 		supply_pull_step(n);
 	if (orders->drops.count == 0)

@@ -27,15 +27,16 @@ struct node_supply {
 struct supply_job {
 	struct list link;
 	uint64_t id;
-	char *name;	 /* of the image, or the content's ID */
-	char *auth;	 /* pull: X-Registry-Auth; wiped */
-	size_t waiting;	 /* tasks */
-	bool ordered;	 /* the driver is going to report its end */
-	bool is_ahead;	 /* pull: no task waits for it yet */
-	bool cancelled;	 /* pull: and no task may wait for it */
-	uint64_t due_ms; /* fetch: the next request; pull: the next status */
-	uint64_t call;	 /* fetch: the request to the leader; 0: none */
-	struct buf data; /* fetch: the pieces so far */
+	char *name;	  /* of the image, or the content's ID */
+	char *auth;	  /* pull: X-Registry-Auth; wiped */
+	size_t waiting;	  /* tasks */
+	bool ordered;	  /* the driver is going to report its end */
+	bool is_ahead;	  /* pull: no task waits for it yet */
+	bool is_optional; /* pull: see struct load_orders */
+	bool cancelled;	  /* pull: and no task may wait for it */
+	uint64_t due_ms;  /* fetch: the next request; pull: the next status */
+	uint64_t call;	  /* fetch: the request to the leader; 0: none */
+	struct buf data;  /* fetch: the pieces so far */
 	/* Pull: its progress. Fetch: why it failed last. NULL: unknown. */
 	char *text;
 };
@@ -51,11 +52,11 @@ void supply_tidy_soon(struct node *n);
 void supply_report(struct node *n, const struct supply_report *r);
 /* Pulls an image for upcoming tasks; see transfers_pulled(). */
 void supply_prefetch(struct node *n, const char *image, const char *auth);
-/* Fetches and removes uploaded images; see core/images. */
+/* Copies images and removes uploaded ones; see core/images. */
 void supply_follow(struct node *n, const struct load_orders *orders);
 /* The leader found this host's disk too full. */
-void supply_collect(struct node *n, unsigned disk_goal, struct bytes needed,
-		    struct bytes elsewhere);
+struct image_orders;
+void supply_collect(struct node *n, const struct image_orders *orders);
 
 /* For pull.c and fetch.c. */
 struct supply_order *supply_order(struct node *n, enum supply_verb verb,

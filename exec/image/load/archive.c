@@ -634,7 +634,7 @@ plan_docker(struct planner *p, const struct docker_manifest *d, struct err *e)
 				     &it->layers[i], e);
 	for (uint32_t i = 0; r == 0 && i < d->repo_tags.count; i++)
 		r = add_tag(p, it, d->repo_tags.v[i], e);
-	return r < 0 ? r : find_manifest(p, it, e);
+	return r == 0 ? find_manifest(p, it, e) : r;
 }
 
 static int

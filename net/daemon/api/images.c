@@ -2,12 +2,15 @@
  * prune first asks the leader which images the cluster needs. */
 #include <string.h>
 
+#include "core/agent/spare_images.h"
 #include "core/base/mem.h"
 #include "core/base/json.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/model/naming.h"
 #include "core/protocol/sharing.h"
+#include "core/model/disk_space.h"
+#include "exec/host/host.h"
 #include "exec/image/answer.h"
 #include "net/daemon/api/api.h"
 #include "net/daemon/api/event_emit.h"
@@ -83,7 +86,23 @@ prune_free(struct pending *p)
 	mem_free(x);
 }
 
-/* A pulled image may go in any case: it can be pulled again. */
+static void
+add_kept(struct daemon *d, const struct share_answer *leader, struct arena *a,
+	 struct strings *ids)
+{
+	struct spare_rule rule = { .needed = leader->needed };
+	struct strings used = { 0 };
+	struct disk_space disk;
+
+	if (host_disk_space(images_path(d->images), &disk)) {
+		rule.expendable = leader->expendable;
+		rule.headroom_bytes = disk_headroom(&disk);
+	}
+	node_images_used(d->node, a, &used);
+	rule.in_use = images_ids(d->images, &used, a);
+	images_add_kept(d->images, &rule, &leader->scarce, a, ids);
+}
+
 static void
 prune_now(struct pending *p, const struct effect *f)
 {
@@ -94,12 +113,14 @@ prune_now(struct pending *p, const struct effect *f)
 	bool known = f->status == 200 &&
 		     model_json_read(&share_answer_type, f->body, f->body_len,
 				     &x->arena, &leader, &ignored) == 0;
-	size_t kept =
-		images_add_loaded(p->d->images, known ? &leader.needed : NULL,
-				  &x->arena, &needed);
-	struct image_recording *done = answer(p->d, &x->request, &needed);
+	struct image_recording *done;
 
-	if (done->status == 200 && !known && kept > 0) {
+	if (known)
+		add_kept(p->d, &leader, &x->arena, &needed);
+	else
+		(void)images_add_loaded(p->d->images, NULL, &x->arena, &needed);
+	done = answer(p->d, &x->request, &needed);
+	if (done->status == 200 && !known && needed.count > 0) {
 		done->body.len -= strlen("}\n");
 		buf_puts(&done->body, UNASKED);
 	}

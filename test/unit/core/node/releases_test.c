@@ -318,6 +318,8 @@ static const char *const of_0_6[] = {
 
 /* Added by 0.7.0, each below its reason. */
 static const char *const of_0_7[] = {
+	/* An earlier node keeps old images, and gives a copy more room. */
+	"ImageOrders.Expendable", "Heartbeat.Expendable", "LoadOrders.Optional",
 	/* An earlier leader deletes copies without a comparison. */
 	"VolumeCopy.Comparison", "VolumeCopy.DamagedFile",
 	"VolumeFact.Comparison", "VolumeFact.DamagedFile",

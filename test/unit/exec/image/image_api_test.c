@@ -1,6 +1,7 @@
 /* image_api_test.c - answers of the images API, and removal of images. */
 #include <time.h>
 
+#include "core/base/sorted.h"
 #include "core/model/naming.h"
 #include "core/codec/type.h"
 #include "exec/image/answer.h"
@@ -552,6 +553,51 @@ T(a_saved_image_keeps_the_manifest_that_it_was_requested_by)
 	OK(memmem(saved.p, saved.len, strchr(pinned, '@'), 72) != NULL);
 	scratch_close(&from);
 	scratch_close(&to);
+}
+
+T(old_revisions_go_until_another_release_fits)
+{
+	static const char *const names[] = { "a:1", "a:2", "a:3", "a:4" };
+	owned(arena_fini) struct arena a = { 0 };
+	uint64_t keys[ARRAY_LEN(names)], sorted[ARRAY_LEN(names)];
+	struct spare_rule rule = {
+		.needed = { (uint8_t *)sorted, sizeof(sorted) },
+		.expendable = { (uint8_t *)keys, 3 * sizeof(*keys) },
+		.headroom_bytes = 5,
+	};
+	struct strings kept = { 0 };
+	struct scratch s;
+	int64_t bytes;
+	size_t count;
+	struct err e;
+
+	scratch_open(&s);
+	for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+		struct entry file[] = {
+			{ .name = names[i], .type = S_IFREG, .text = "12345" },
+			{ 0 },
+		};
+
+		load(&s, names[i], file);
+		keys[i] = sorted[i] = image_key(id_of(&s, names[i], &a));
+	}
+	qsort(sorted, ARRAY_LEN(sorted), sizeof(*sorted), sorted_cmp_u64);
+	EQ(images_collect(s.images, &rule, 100, &bytes, &count, &e), 0);
+	EQ(count, 0);
+
+	rule.headroom_bytes = -100;
+	rule.in_use =
+		(struct strings){ (const char *[]){ id_of(&s, "a:1", &a) }, 1 };
+	images_add_kept(s.images, &rule, &(struct bytes){ 0 }, &a, &kept);
+	EQ(kept.count, 2);
+	OK(strings_has(&kept, id_of(&s, "a:1", &a)));
+	OK(strings_has(&kept, id_of(&s, "a:4", &a)));
+
+	rule.headroom_bytes = 4;
+	EQ(images_collect(s.images, &rule, 100, &bytes, &count, &e), 0);
+	EQ(count, 1);
+	OK(!exists(&s, "a:2"));
+	scratch_close(&s);
 }
 
 T(room_is_made_by_the_oldest_use)

@@ -1,0 +1,157 @@
+"""An image survives the loss of one host and of all hosts, whatever its origin."""
+import os
+import shutil
+import subprocess
+
+import archives
+import backups
+import registry
+import releases
+import routes
+from cluster import Cluster
+from node import SWARM, check, check_exit, check_in, long, real_timeouts, wait_for
+from test_compose import storage_env, write
+from test_share import reachable
+
+ORIGINS = ("pulled", "loaded", "imported", "built")
+SERVICE = """  {name}:
+    {source}
+    entrypoint: [/bin/busybox, httpd, -f, -h, /www]
+    init: true
+    restart: always
+"""
+ROUTE = "    x-routes: [{{host: {name}.test, port: 80, tls: 'off'}}]\n"
+DOCKERFILE = "FROM scratch\nCOPY busybox /bin/busybox\nCOPY index.html /www/index.html\n"
+
+
+def compose(host, folder, *args, env=None, program=SWARM):
+    done = subprocess.run(
+        [program, "-H", host.host, "compose", *args], cwd=folder, env={**os.environ, **(env or {})},
+        stdout=subprocess.PIPE, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL, text=True,
+        timeout=300, check=False)
+    check_exit(f"swarm compose {args}", done.returncode, True, done.stdout)
+    return done.stdout
+
+
+def files_of(origin):
+    """Returns a root file system whose page names the origin."""
+    return registry.layer([("www/index.html", origin.encode())])
+
+
+def load(host):
+    """The archive has a manifest of its own, which differs from that of a backup."""
+    host.swarm("image", "load", stdin=archives.new_save(["localhost/loaded:1"], [files_of("loaded")]))
+
+
+def image_of(m, name):
+    return m.swarm("service", "inspect", "-f", "{{.Spec.TaskTemplate.ContainerSpec.Image}}",
+                   "shop_" + name).strip()
+
+
+def id_of(m, image):
+    return m.swarm("image", "inspect", "-f", "{{.Id}}", image).strip()
+
+
+def sites_answer(hosts):
+    for h in hosts:
+        for origin in ORIGINS:
+            routes.wait_status(h, f"http://{origin}.test/")
+            routes.equal(routes.get(h, f"http://{origin}.test/").body, origin.encode())
+
+
+def restore(c, target):
+    """Replaces all hosts with a new one."""
+    m = c.leader()
+    m.swarm("backup", "create")
+    backups.settle(m)
+    for h in c.hosts:
+        h.power_off()
+    new = c.host()
+    backups.load(c, new)
+    said = new.swarm("init", "--advertise-addr", "eth0", *backups.restore_flags(c, target), "--resume")
+    check("NOT restored" not in said, said)
+    return new.know()
+
+
+def wait_restored(m, names):
+    for name in names:
+        wait_for(f"{name} runs again", lambda name=name: m.live("shop_" + name), 120)
+
+
+def deploy_on(m, c, hub):
+    """Deploys a service for each origin, all on the host m."""
+    folder = c.dir + "/shop"
+    hub.add("1", registry.Image(files=[("www/index.html", b"pulled")]))
+    load(m)
+    m.swarm("image", "import", "-", "localhost/imported:1", stdin=files_of("imported"))
+    sources = (f"image: {hub.host}/box:1", "image: localhost/loaded:1",
+               "image: localhost/imported:1", "build: built")
+    write(folder, {
+        "compose.yaml": "services:\n" + "".join(
+            (SERVICE + ROUTE).format(name=name, source=source)
+            for name, source in zip(ORIGINS, sources)),
+        "built/Dockerfile": DOCKERFILE, "built/index.html": "built"})
+    shutil.copy(shutil.which("busybox"), folder + "/built")
+    others = [h.name for h in c.hosts if h is not m]
+    for name in others:
+        m.swarm("node", "pause", name)
+    no_docker = {"DOCKER_HOST": f"unix://{c.dir}/absent"}
+    compose(m, folder, "up", "-d", env={**storage_env(c.dir, "podman"), **no_docker})
+    for name in others:
+        m.swarm("node", "activate", name)
+
+
+@long
+@real_timeouts
+def test_each_origin_survives_a_power_cut_and_a_restore():
+    """Follows the README. Backups leave out the images that a registry has."""
+    with Cluster() as c:
+        hub = reachable(c.dir)
+        c.build(3, 0)
+        m, *others = c.hosts
+        routes.prepare(c)
+        with hub:
+            deploy_on(m, c, hub)
+            sites_answer(c.hosts)
+        for origin in ORIGINS[1:]:
+            image = image_of(m, origin)
+            routes.equal(image.partition("@")[2], id_of(m, image))
+        wait_for("the summary promises a failover", lambda: "its tasks are rescheduled" in m.swarm(
+            "status", "-p", "shop", ok=None), 60)
+
+        m.power_off()
+        sites_answer(others)
+
+        target = c.dir + "/target"
+        os.mkdir(target)
+        backups.prepare(c, host=others[0])
+        others[0].swarm("backup", "target", "set", target)
+        with hub:
+            new = restore(c, target)
+            more = [c.host(), c.host()]
+            for h in more:
+                h.join(new, "manager")
+            wait_restored(new, ORIGINS)
+            sites_answer([new, *more])
+
+
+@long
+def test_an_upload_that_0_6_0_deployed_is_backed_up_and_restored():
+    """That release names an upload by its manifest, not by its ID."""
+    with Cluster() as c:
+        m = releases.cluster(c, ["0.6.0"])
+        folder = c.dir + "/shop"
+        write(folder, {"compose.yaml": "services:\n" + SERVICE.format(
+            name="loaded", source="image: localhost/loaded:1")})
+        load(m)
+        compose(m, folder, "up", "-d", program=m.program)
+        image, containers = image_of(m, "loaded"), m.swarm("ps", "-q")
+        check(image.partition("@")[2] not in ("", id_of(m, "localhost/loaded:1")), image)
+
+        releases.change(c, m)
+        compose(m, folder, "up", "-d")
+        routes.equal((image_of(m, "loaded"), m.swarm("ps", "-q")), (image, containers))
+        new = restore(c, backups.to_directory(c))
+        wait_restored(new, ["loaded"])
+        check_in("loaded", compose(new, folder, "exec", "-T", "loaded", "cat", "/www/index.html"))
+        new.swarm("backup", "create")
