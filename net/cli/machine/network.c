@@ -126,6 +126,26 @@ choose(struct machine *m, struct network_plan *plan, const char *candidate)
 	return r;
 }
 
+/* The old nodes begin to encrypt as soon as a public host has joined. */
+static int
+test_encryption(struct machine *m, struct network_plan *plan)
+{
+	struct cli *cli = fleet_lock(m);
+	json_auto_t *faults = NULL;
+	int r = 0;
+
+	if (!plan->was_tested)
+		r = pairs_test(cli, PAIRS_COULD_ENCRYPT, &faults, &m->e);
+	if (r == 0 && json_array_size(faults) > 0)
+		r = err_set(&m->e, -ENOTSUP,
+			    "the host is not on the cluster's private network, "
+			    "and the other hosts cannot encrypt their traffic: "
+			    "see \"swarm doctor --encryption\"");
+	plan->was_tested = r == 0;
+	fleet_unlock(m);
+	return r;
+}
+
 static int
 find_private_addr(struct machine *m, struct network_plan *plan)
 {
@@ -142,6 +162,11 @@ find_private_addr(struct machine *m, struct network_plan *plan)
 	}
 	if (plan->is_new || plan->candidates.count == 0)
 		return 0;
+	if (ip_text_is_public(plan->manager_ip))
+		return str_eq(plan->encryption, "auto") &&
+				       !flag_bool(plan->p, "skip-checks")
+			       ? test_encryption(m, plan)
+			       : 0;
 	return err_set(&m->e, -ENETUNREACH,
 		       "the cluster's traffic uses a private network, and the "
 		       "host cannot reach the manager there, at %s:%s: attach "
@@ -195,10 +220,75 @@ fail_all(struct machine *all, size_t count, int code, const struct err *e)
 		}
 }
 
-/* A new cluster falls back to public addresses unless all share the network. */
+/* Returns whether a host of this command has a public data path. */
+static bool
+has_outsider(const json_t *nodes, const struct machine *all, size_t count)
+{
+	for (size_t i = 0; i < json_array_size(nodes); i++) {
+		const json_t *node = json_array_get(nodes, i);
+
+		for (size_t k = 0; k < count; k++)
+			if (all[k].result == 0 &&
+			    str_eq(all[k].node_id, tree_str(node, "ID")) &&
+			    ip_text_is_public(label_of(node)))
+				return true;
+	}
+	return false;
+}
+
+/* Returns the nodes of a private network to their public addresses, if a later
+ * host is outside of it. That host gets a label, so that a repeated command
+ * recognizes it. Adds the former addresses to moved, by the IDs of the nodes.
+ */
+static int
+admit_outsiders(struct cli *cli, struct machine *all, size_t count,
+		struct kvs *moved, struct err *e)
+{
+	struct arena *a = &cli->arena;
+	json_auto_t *nodes = NULL;
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < count; i++)
+		if (all[i].node_id != NULL && all[i].addr != NULL &&
+		    all[i].private_addr == NULL)
+			r = set_label(cli, all[i].node_id, NULL, e);
+	if (r == 0)
+		r = cli_get(cli, "/nodes", &nodes, e);
+	if (r < 0 || !has_outsider(nodes, all, count))
+		return r;
+	fputs("A new host is not on the private network, so traffic between "
+	      "all hosts moves to their public addresses.\n",
+	      cli->err);
+	for (size_t i = 0; r == 0 && i < json_array_size(nodes); i++) {
+		const json_t *node = json_array_get(nodes, i);
+		const char *id = cli_clean(a, tree_str(node, "ID"));
+
+		if (label_of(node) == NULL || ip_text_is_public(label_of(node)))
+			continue;
+		*moved = kvs_with(moved, a, id, cli_clean(a, label_of(node)));
+		r = set_label(cli, id, NULL, e);
+	}
+	return r;
+}
+
+/* A firewall may block the public addresses of hosts that worked so far. */
+static void
+move_back(struct cli *cli, const struct kvs *moved)
+{
+	struct err e;
+
+	fputs("Returning the other hosts to their private network.\n",
+	      cli->err);
+	for (uint32_t i = 0; i < moved->count; i++)
+		if (set_label(cli, moved->v[i].key, moved->v[i].value, &e) < 0)
+			(void)cli_fail_err(cli,
+					   &e); /* the command has failed */
+}
+
+/* The cluster falls back to public addresses unless all share the network. */
 static int
 settle(struct cli *cli, struct machine *all, size_t count,
-       const struct network_plan *plan, struct err *e)
+       const struct network_plan *plan, struct kvs *moved, struct err *e)
 {
 	const bool is_private =
 		plan->chosen != NULL ||
@@ -225,6 +315,9 @@ settle(struct cli *cli, struct machine *all, size_t count,
 						"uses the private address %s",
 						m->private_addr));
 	}
+	if (r == 0 && is_private && !plan->is_new &&
+	    !flag_bool(plan->p, "witness"))
+		r = admit_outsiders(cli, all, count, moved, e);
 	return r;
 }
 
@@ -291,14 +384,24 @@ test_pairs(struct cli *cli, struct machine *all, size_t count,
 	return is_blocked;
 }
 
+static bool
+has_failed_node(const struct machine *all, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		if (all[i].node_id != NULL && all[i].result != 0)
+			return true;
+	return false;
+}
+
 void
 network_finish(struct cli *cli, struct machine *all, size_t count,
 	       const struct network_plan *plan)
 {
 	struct strings outsiders = { 0 };
 	bool has_nodes = false, is_blocked = false;
+	struct kvs moved = { 0 };
 	struct err e;
-	const int r = settle(cli, all, count, plan, &e);
+	const int r = settle(cli, all, count, plan, &moved, &e);
 
 	if (r < 0)
 		fail_all(all, count,
@@ -311,6 +414,8 @@ network_finish(struct cli *cli, struct machine *all, size_t count,
 	}
 	if (has_nodes && !flag_bool(plan->p, "skip-checks"))
 		is_blocked |= test_pairs(cli, all, count, plan);
+	if (moved.count > 0 && has_failed_node(all, count))
+		move_back(cli, &moved);
 	if (is_blocked)
 		pairs_print_rules(cli, &outsiders);
 	if (has_nodes)

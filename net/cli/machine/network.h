@@ -3,8 +3,9 @@
  *
  * Overlay traffic takes a private network if the first node and all new hosts
  * share one, although their default routes are public. The choice is stored in
- * the nodes' label LABEL_DATA_PATH_ADDR, and later hosts must be on that
- * network. Otherwise the cluster's setting decides on encryption.
+ * the nodes' label LABEL_DATA_PATH_ADDR, and later hosts use it too. If one of
+ * them cannot, all nodes return to their public addresses. There, the cluster's
+ * setting decides on encryption.
  */
 #ifndef NET_CLI_MACHINE_NETWORK_H
 #define NET_CLI_MACHINE_NETWORK_H
@@ -22,6 +23,7 @@ struct network_plan {
 	/* The manager's addresses on networks that the new hosts may share. */
 	struct strings candidates;
 	const char *chosen; /* among them, under the fleet's lock; or NULL */
+	bool was_tested;    /* the old nodes can encrypt; also under the lock */
 };
 
 /* swarm and self are the cluster and the manager that answers. */

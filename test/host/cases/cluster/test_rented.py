@@ -105,8 +105,8 @@ def test_hosts_that_work_together_are_not_refused():
 
 @long
 @real_timeouts
-def test_a_shared_private_network_is_used():
-    with rented("abc", private="ab") as (laptop, a, _, _):
+def test_a_shared_private_network_is_used_until_a_host_is_outside():
+    with rented("abc", private="ab") as (laptop, a, b, c):
         laptop.type(INIT + "a")
         said = laptop.type("swarm node add b")
         check_in(f"uses the private address {NET}2", said)
@@ -114,8 +114,12 @@ def test_a_shared_private_network_is_used():
         a.stop()
         a.start()
         wait_for("the daemon is back", a.answers)
-        check_reason(laptop.type("swarm node add c", 1), "c", "private network")
-        check(data_path(laptop) == [NET + "1", NET + "2"], data_path(laptop))
+        block("ip daddr 203.0.113.0/24 udp dport { 4789, 4790 }")
+        check_in("to their private network", laptop.type("swarm node add c", 1))
+        check(data_path(laptop)[:2] == [NET + "1", NET + "2"], data_path(laptop))
+        block(None)
+        check_in("moves to their public addresses", laptop.type("swarm node add c"))
+        check(data_path(laptop) == [public(h) for h in (a, b, c)], data_path(laptop))
 
 
 @long
