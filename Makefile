@@ -74,6 +74,7 @@ $(call folder,core/proxy,core/checks)
 $(call folder,core/backup,core/api)
 $(call folder,core/cert,core/proxy)
 $(call folder,core/floating,core/proxy)
+$(call folder,core/public_dns,core/proxy)
 $(call folder,core/history,core/api core/progress)
 $(call folder,core/point,core/backup core/history)
 $(call folder,core/drill,core/point)
@@ -88,7 +89,7 @@ $(call folder,core/system_image,core/proxy)
 $(call folder,core/node,core/agent core/dispatcher core/gossip core/raft \
 	core/backup core/cert core/floating core/notify core/proxy core/rollout \
 	core/drill core/system_image core/user core/audit core/images \
-	core/evict core/protect)
+	core/evict core/protect core/public_dns)
 $(call folder,exec/os,core/codec)
 $(call folder,exec/archive,exec/os)
 $(call folder,exec/copier,core/protocol exec/os)

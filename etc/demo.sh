@@ -155,6 +155,8 @@ make_init() {
 		chmod 755 "$etc/upper"
 		mount -t overlay none "$etc/all" \
 			-o "lowerdir=/etc,upperdir=$etc/upper,workdir=$etc/work" || exit
+		[ -e "$etc/upper/resolv.conf" ] ||
+			echo "nameserver $3" >"$etc/all/resolv.conf"
 		for file in $(findmnt -rno TARGET | grep ^/etc/); do
 			mount --bind "$file" "$etc/all${file#/etc}"
 		done
@@ -177,7 +179,7 @@ boot() { # HOST
 	mkdir -p "$dir/$1/run" "$dir/$1/lib"
 	rm -f "$dir/$1/pid"
 	unshare --net --mount --uts --pid --fork --kill-child \
-		sh "$dir/init" "$1" "$dir/$1" </dev/null >>"$log" 2>&1 &
+		sh "$dir/init" "$1" "$dir/$1" "$net.254" </dev/null >>"$log" 2>&1 &
 	wait_for 5 "$1 boots" test -s "$dir/$1/pid"
 	pid=$(cat "$dir/$1/pid")
 	ip link del "$1" 2>/dev/null || true # of a former life

@@ -297,6 +297,7 @@ struct container_use {
 	int64_t pid;		       /* 0: it does not run */
 	int64_t created_at;	       /* wall clock, ns */
 	bool unknown;		       /* to the managers */
+	bool is_system;
 };
 struct container_uses {
 	struct container_use *v;

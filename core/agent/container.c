@@ -627,6 +627,7 @@ agent_container_uses(const struct agent *a, struct arena *arena,
 							: 0,
 			.created_at = container_created_at(lt),
 			.unknown = kept_is_unknown(a, lt),
+			.is_system = !str_empty(lt->task->system),
 		};
 	}
 }

@@ -61,6 +61,8 @@ struct feature_node {
 	void (*store)(struct feature_node *n, const struct buf *row);
 	void (*propose)(struct feature_node *n, const struct tx *tx);
 	void (*report_changed)(struct feature_node *n);
+	/* Returns the addresses of the host's devices, in the arena. */
+	struct strings (*addresses)(struct node *n);
 	/* Returns the input of problems_find(), on a manager. */
 	struct control_env (*env)(struct node *n);
 };

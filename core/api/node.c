@@ -8,9 +8,11 @@
 #include "core/manager/ca.h"
 #include "core/api/control_impl.h"
 #include "core/manager/controllers.h"
+#include "core/manager/system/system.h"
 #include "core/manager/upgrade.h"
 #include "core/api/volume/volume.h"
 #include "core/model/host/witness.h"
+#include "core/model/proxy/proxy.h"
 
 #define MANAGER_PORT 2377
 
@@ -243,6 +245,27 @@ control_node_update(struct control *c)
 	control_propose(c, 200, "");
 }
 
+/* Replaces an accepted removal by a request to the node's proxy to leave. The
+ * client repeats its request until the proxy has closed. If the client gives
+ * up, the proxy reopens. */
+static void
+postpone_removal(struct control *c, const struct node_object *n)
+{
+	const int64_t now_ns = c->env->now.wall_ns;
+	struct node_object *to;
+
+	control_reply_fini(c->ret);
+	c->ret->is_amended = true;
+	c->ret->status = 202;
+	buf_puts(&c->ret->body, PROXY_LEAVING_ANSWER);
+	if (n->leaves_until - now_ns > PROXY_LEAVE_LEASE_NS / 2)
+		return;
+	to = object_clone(n);
+	to->leaves_until = now_ns + PROXY_LEAVE_LEASE_NS;
+	tx_put(&c->ret->tx, to, n->head.version.index);
+	control_propose(c, 202, "");
+}
+
 #define DEMOTION_NS (5 * NS_PER_S)
 
 void
@@ -275,4 +298,7 @@ control_node_remove(struct control *c)
 		control_rpc_error(c->ret, RPC_FAILED_PRECONDITION,
 				  "node %s is not down and can't be removed",
 				  n->head.id);
+	else if (c->ret->propose && request_query_bool(c->r, "announce") &&
+		 proxy_must_leave(c->env->state, n))
+		postpone_removal(c, n);
 }

@@ -353,6 +353,7 @@ put_cluster(struct control *c, const struct init *i,
 	for (size_t k = 0; i->pools.count == 0 && k < ARRAY_LEN(default_pools);
 	     k++)
 		strings_add(&o->default_addr_pool, a, default_pools[k]);
+	o->prefers_ingress = true;
 	put_keys(o, i, start);
 	tx_put(&c->ret->tx, o, TX_ABSENT);
 }

@@ -10,6 +10,7 @@
 #include "core/manager/ca.h"
 #include "core/api/control_impl.h"
 #include "core/manager/traffic.h"
+#include "core/model/proxy/proxy.h"
 #include "core/model/naming.h"
 #include "core/protocol/registry.h"
 
@@ -204,6 +205,22 @@ put_traffic(const struct control_env *env, struct json *w)
 	strings_json(w, &env->private_addrs);
 }
 
+/* Docker does not have this field, so it is omitted while there are no routes.
+ */
+static void
+put_proxy_source(const struct state *s, struct json *w)
+{
+	const struct cluster *cluster = state_cluster(s);
+	const char *source = "host";
+
+	if (cluster == NULL || cluster->proxy == NULL)
+		return;
+	state_each (struct network, n, s, OBJECT_NETWORK)
+		if (n->ingress && proxy_uses_ingress(cluster))
+			source = str_or(n->subnet, "");
+	json_put_str(w, "ProxySource", source);
+}
+
 static void
 put_member(struct control *c, struct json *w)
 {
@@ -223,6 +240,7 @@ put_member(struct control *c, struct json *w)
 	json_put_u64(w, "Nodes", state_count(s, OBJECT_NODE));
 	json_put_u64(w, "Managers", count_managers(s));
 	put_traffic(c->env, w);
+	put_proxy_source(s, w);
 	if (cluster) {
 		write_cluster_info(cluster, c->a, &info);
 		json_key(w, "Cluster");

@@ -162,7 +162,7 @@ struct feature {
 	void (*rehearse)(const struct cluster *real, struct cluster *to);
 };
 
-#define FEATURES_MAX 19
+#define FEATURES_MAX 20
 extern const struct feature *const feature_rows[]; /* ends with NULL */
 extern const size_t feature_count;
 

@@ -778,6 +778,7 @@ TYPE(node, "Node",
 	LIST(left, "Left", 31, INTERNAL, left_slot),
 	BOOL(brings_back, "BringsBack", 32, OMIT),
 	ENUM(maintenance, "Maintenance", 86, OMIT, node_maintenance),
+	TIME(leaves_until, "LeavesUntil", 97, INTERNAL),
 	LIST(failed_checks, "FailedChecks", 33, INTERNAL, check_verdict),
 	STRING(upgraded_from, "UpgradedFrom", 34, OMIT));
 #undef THIS

@@ -539,6 +539,8 @@ struct node_object {
 	LIST_OF(struct left_slot) left;
 	bool brings_back; /* those slots return to it */
 	int maintenance;  /* enum node_maintenance, or 0 */
+	/* Its proxy closes for a removal, or reopens at this time; or 0. */
+	int64_t leaves_until;
 	LIST_OF(struct check_verdict) failed_checks; /* see evidence.h */
 	/* For a manager: its previous version, until the changes of the upgrade
 	 * are accepted. */
@@ -672,6 +674,9 @@ struct cluster {
 	struct backup_target *backup_target; /* backup_job.h; or NULL */
 	struct kvs system_pins;	    /* of system tasks, by image_pin_write() */
 	struct proxy_shared *proxy; /* proxy/proxy.h; or NULL */
+	/* It was created by 0.7.0 or later; see proxy_uses_ingress(). */
+	bool prefers_ingress;
+	struct public_dns *public_dns; /* proxy/public_dns.h; or NULL */
 	struct route_maintenances maintenances;
 	struct kvs acknowledged;      /* key of a problem -> its since */
 	LIST_OF(struct grant) grants; /* oldest first */

@@ -4,6 +4,7 @@
 #include "core/model/system_image.h"
 #include "core/model/objects.h"
 #include "core/model/proxy/proxy.h"
+#include "core/model/proxy/public_dns.h"
 
 /* clang-format off */
 #define THIS struct orchestration_config
@@ -151,6 +152,8 @@ TYPE(cluster, "Cluster",
 	PTR(backup_target, "BackupTarget", 40,
 	    INTERNAL | SINCE(RELEASE_0_3), backup_target),
 	PTR(proxy, "Proxy", 50, INTERNAL | SINCE(RELEASE_0_3), proxy_shared),
+	PTR(public_dns, "PublicDNS", 97, INTERNAL, public_dns),
+	BOOL(prefers_ingress, "PrefersIngress", 98, INTERNAL),
 	KVS(acknowledged, "Acknowledged", 52, INTERNAL),
 	LIST(maintenances, "Maintenances", 51,
 	    INTERNAL | SINCE(RELEASE_0_4), route_maintenance),

@@ -97,6 +97,11 @@
 	ROW(LABEL_PROXY_RAW_URLS, "proxy-raw-urls", WORD, "off", \
 	    "With \"on\", accept URLs that contain unescaped non-ASCII bytes", \
 	    .words = "on or off"), \
+	ROW(LABEL_PROXY_SOURCE, "proxy-source", WORD, NULL, \
+	    "Address from which the proxies call tasks: one in the " \
+	    "\"ingress\" network, or that of their \"host\" (default " \
+	    "ingress; host in a cluster created before 0.7.0)", \
+	    .words = "ingress or host"), \
 	ROW(LABEL_TRUSTED_PROXY, "trusted-proxy", LIST, NULL, \
 	    "Comma-separated subnets of load balancers that are trusted to " \
 	    "report the client's address", \

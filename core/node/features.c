@@ -17,6 +17,7 @@
 #include "core/notify/notify.h"
 #include "core/point/points.h"
 #include "core/proxy/proxy.h"
+#include "core/public_dns/public_dns.h"
 #include "core/rollout/rollouts.h"
 #include "core/system_image/system_images.h"
 #include "core/user/users.h"
@@ -25,16 +26,13 @@
 
 /* In the order of their steps. */
 const struct feature *const feature_rows[] = {
-	&checks_feature,   &proxy_feature,
-	&floating_feature, &cert_feature,
-	&backup_feature,   &notify_feature,
-	&rollout_feature,  &system_image_feature,
-	&history_feature,  &point_feature,
-	&drill_feature,	   &images_topic,
-	&volumes_topic,	   &registries_topic,
-	&images_feature,   &protect_feature,
-	&user_feature,	   &evict_feature,
-	&audit_feature,	   NULL,
+	&checks_feature,  &proxy_feature,	 &floating_feature,
+	&cert_feature,	  &backup_feature,	 &notify_feature,
+	&rollout_feature, &system_image_feature, &history_feature,
+	&point_feature,	  &drill_feature,	 &images_topic,
+	&volumes_topic,	  &registries_topic,	 &images_feature,
+	&protect_feature, &user_feature,	 &evict_feature,
+	&audit_feature,	  &public_dns_feature,	 NULL,
 };
 const size_t feature_count = ARRAY_LEN(feature_rows) - 1;
 _Static_assert(ARRAY_LEN(feature_rows) <= FEATURES_MAX + 1, "raise the limit");
@@ -93,6 +91,20 @@ features_pulled(struct node *n, const char *image, const char *error)
 		->take_event(&v, &(struct kv){ image, error });
 }
 
+void
+features_addresses_changed(struct node *n)
+{
+	topics_changed(n, &public_dns_feature);
+}
+
+bool
+features_prepare_leave(struct node *n)
+{
+	struct feature_node v = view_of(n);
+
+	return proxy_prepare_leave(&v);
+}
+
 uint64_t
 features_shutdown_ms(const struct node *n)
 {
@@ -143,6 +155,17 @@ report_changed(struct feature_node *v)
 	topics_changed(v->node, v->feature);
 }
 
+static struct strings
+addresses(struct node *n)
+{
+	struct strings ret = { 0 };
+
+	for (size_t i = 0; i < n->host.addrs.count; i++)
+		*array_push(&ret, &n->step.arena) =
+			arena_strdup(&n->step.arena, n->host.addrs.v[i].ip);
+	return ret;
+}
+
 static struct feature_node
 view_of(struct node *n)
 {
@@ -188,6 +211,7 @@ view_of(struct node *n)
 		.store = store,
 		.propose = propose,
 		.report_changed = report_changed,
+		.addresses = addresses,
 		.env = request_env_for_problems,
 	};
 }

@@ -12,6 +12,8 @@ struct node_features {
 
 void features_init(struct node *n);
 void features_leave_step(struct node *n);
+void features_addresses_changed(struct node *n);
+bool features_prepare_leave(struct node *n); /* see proxy_prepare_leave() */
 void features_step(struct node *n);
 uint64_t features_deadline(const struct node *n);
 void features_fini(struct node *n);

@@ -173,6 +173,7 @@ on_addresses(struct node *n, const struct event *ev)
 	if (n->identity != NULL)
 		identity_address(n);
 	describe_addresses(n);
+	features_addresses_changed(n);
 }
 
 static void

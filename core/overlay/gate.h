@@ -6,6 +6,9 @@
  * The address identifies the task's port, and the port identifies the task.
  * Nothing has to be allocated, and a gate never changes during its task's
  * lifetime.
+ *
+ * A gate's address may also have a FACT_SELF. Connections through it are then
+ * masqueraded, so tasks see the node's address on the ingress network.
  */
 #ifndef CORE_OVERLAY_GATE_H
 #define CORE_OVERLAY_GATE_H

@@ -11,15 +11,18 @@
 #define IP_TCP 6
 _Static_assert(ROUTE_PORTS_MAX == 1 << (32 - GATE_BITS), "an address a port");
 
-/* The settings are the first item of their network. v is swept. */
-static bool
-has_proxy(const struct view *v)
+/* Returns NULL if the node has no proxy. The settings are the first item of
+ * their network. v is swept. */
+static const struct proxy_settings *
+settings_of(const struct view *v)
 {
 	size_t at = sorted_place(
 		v->count, i,
 		strcmp(v->items[i]->i.network_id, PROXY_NETWORK) < 0);
 
-	return at < v->count && v->items[at]->i.type == OBJECT_CLUSTER;
+	return at < v->count && v->items[at]->i.type == OBJECT_CLUSTER
+		       ? v->items[at]->i.proxy
+		       : NULL;
 }
 
 uint32_t
@@ -49,12 +52,18 @@ gate_ip(const struct view *v, uint32_t nth)
 void
 view_gate_addresses(const struct view *v, uint32_t vni, struct facts *to)
 {
+	const struct proxy_settings *settings = settings_of(v);
 	struct fact f;
 
-	for (uint32_t i = 0; has_proxy(v) && i < ROUTE_PORTS_MAX; i++) {
+	for (uint32_t i = 0; settings != NULL && i < ROUTE_PORTS_MAX; i++) {
 		fact_init(&f, FACT_ADDRESS, vni);
 		f.key.ip = gate_ip(v, i);
 		f.value.bits = sizeof(struct ip) * 8;
+		facts_add(to, &f);
+		if (!settings->uses_ingress)
+			continue;
+		fact_init(&f, FACT_SELF, vni);
+		f.key.ip = gate_ip(v, i);
 		facts_add(to, &f);
 	}
 }
@@ -69,7 +78,7 @@ view_gates(const struct view *v, uint32_t vni, const struct view_item *task,
 	struct fact f;
 
 	if (t->routes.count == 0 || !task->has_addr ||
-	    gate_port(&task->addr.ip) == 0 || !has_proxy(v))
+	    gate_port(&task->addr.ip) == 0 || settings_of(v) == NULL)
 		return;
 	if (t->state != NET_TASK_UP &&
 	    view_doubts(v, str_or(t->node_id, "")) == DOUBT_DEAD)
@@ -106,7 +115,7 @@ view_proxy_items(struct view *v, struct arena *a)
 	struct view_proxy_items ret = { 0 };
 
 	view_sweep(v);
-	if (!has_proxy(v))
+	if (settings_of(v) == NULL)
 		return ret;
 	for (size_t i = 0; i < v->count; i++) {
 		const struct net_item *x = &v->items[i]->i;

@@ -70,6 +70,7 @@ proxy_needs_reload(const struct proxy_table *t, const struct proxy_table *from)
 	settings.ticket_keys = from->settings->ticket_keys;
 	return t->has_passthrough != from->has_passthrough ||
 	       t->order.dismissals != from->order.dismissals ||
+	       (t->order.leave_ms != 0) != (from->order.leave_ms != 0) ||
 	       !model_equal(&proxy_settings_type, &settings, from->settings);
 }
 

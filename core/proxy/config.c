@@ -220,12 +220,14 @@ put_config(const struct source *s, struct buf *out)
 		   "\tsetenv SWARM_TRUSTED %d\n"
 		   "\tsetenv SWARM_RAW_URLS %d\n"
 		   "\tsetenv SWARM_LOG_ALL %d\n"
+		   "\tsetenv SWARM_LEAVING %d\n"
 		   "\tsetenv SWARM_METRICS %d\n"
 		   "\tsetenv SWARM_TLS 'ssl %salpn h2,http/1.1 "
 		   "crt-list %s tls-ticket-keys %s'\n%s",
 		   s->h->mark, !s->h->is_former, s->h->has_ipv6,
 		   s->t->has_passthrough, set->expects_proxy_protocol,
 		   set->trusted.count > 0, set->takes_raw_urls, set->logs_all,
+		   s->t->order.leave_ms != 0,
 		   s->h->is_former ? 0 : (uint16_t)set->metrics_port,
 		   proxy_takes_nameless(s->t) ? "" : "strict-sni ",
 		   PROXY_DIR "/" PROXY_CERTS, PROXY_DIR "/" PROXY_TICKETS,

@@ -302,6 +302,21 @@ is_tunnel(const char *line)
 	return at != NULL && at[strspn(at, "0123456789")] == 'd';
 }
 
+/* A line has the age of its request: " age=1m2s ". */
+bool
+sessions_have_long_request(const char *sessions)
+{
+	for (const char *at = sessions; (at = strstr(at, " fe=web ")) != NULL;
+	     at++) {
+		const char *age = strstr(at, " age=");
+
+		if (age != NULL && !str_starts(age, " age=0s") &&
+		    !str_starts(age, " age=1s") && !is_tunnel(at))
+			return true;
+	}
+	return false;
+}
+
 /* A tunnel never finishes on its own, so the drain does not wait for one. */
 bool
 drain_is_over(struct proxy_drain *d, const char *sessions, uint64_t now_ms)

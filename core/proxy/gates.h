@@ -50,5 +50,7 @@ uint64_t gates_describe(const struct proxy_table *t, uint64_t now_ms,
 /* Returns whether the task may stop. sessions is HAProxy's list of them. */
 bool drain_is_over(struct proxy_drain *d, const char *sessions,
 		   uint64_t now_ms);
+/* Returns whether a request has run for two seconds, and is not a tunnel. */
+bool sessions_have_long_request(const char *sessions);
 
 #endif

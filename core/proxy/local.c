@@ -11,6 +11,7 @@
 #include "core/proxy/table.h"
 
 #define TRAFFIC_MS 9000 /* between reports that have counters */
+#define LEAVE_LEASE_MS 10000
 
 struct node_proxy {
 	bool is_wanted;
@@ -27,6 +28,7 @@ struct node_proxy {
 	uint64_t reported_ms;
 	struct arena watches_arena;
 	struct proxy_watches watches; /* the leader's orders */
+	uint64_t leaves_until_ms;     /* see proxy_prepare_leave(); or 0 */
 };
 
 static void
@@ -83,6 +85,8 @@ renew(struct feature_node *n)
 	o.items = all.tasks;
 	o.silent = all.silent;
 	o.watched = self->watches.stacks;
+	o.leave_ms = self->leaves_until_ms != 0 ? PROXY_LEAVE_MS
+						: self->watches.leave_ms;
 	if (all.hash != self->base_hash) {
 		proxy_base_unref(self->base);
 		self->base = proxy_base_new(all.others);
@@ -126,6 +130,11 @@ proxy_step(struct feature_node *n)
 		*self = (struct node_proxy){ 0 };
 		return;
 	}
+	if (self->leaves_until_ms != 0 &&
+	    self->leaves_until_ms <= n->now.mono_ms) {
+		self->leaves_until_ms = 0;
+		self->generation = UINT64_MAX;
+	}
 	if (checks_refuse_visitors(n) && !self->refuses_visitors)
 		proxy_dismiss_clients(n);
 	self->refuses_visitors = checks_refuse_visitors(n);
@@ -145,6 +154,8 @@ proxy_deadline(const struct feature_node *n)
 {
 	const struct node_proxy *self = n->self;
 
+	if (self->leaves_until_ms != 0)
+		return self->leaves_until_ms;
 	if (!self->is_wanted || self->period.until == INT64_MAX ||
 	    (n->view != NULL && view_changed(n->view)))
 		return UINT64_MAX;
@@ -167,8 +178,18 @@ proxy_take_orders(struct feature_node *n, const void *orders)
 static void *
 proxy_orders_for(struct feature_node *leader, const char *node_id)
 {
-	(void)node_id;
-	return verify_orders(leader->controllers, leader->arena);
+	const struct proxy_controller *c =
+		feature_state(leader->controllers, &proxy_feature);
+	const struct node_object *n =
+		state_get(leader->state, OBJECT_NODE, node_id);
+	const struct proxy_watches orders = {
+		c->watches.stacks,
+		n != NULL ? leaving_limit_ms(leader->state, n) : 0
+	};
+
+	return orders.stacks.count > 0 || orders.leave_ms != 0
+		       ? model_dup(&proxy_watches_type, &orders, leader->arena)
+		       : NULL;
 }
 
 static bool
@@ -267,6 +288,20 @@ proxy_dismiss_clients(struct feature_node *n)
 
 	p->dismissals++;
 	p->generation = UINT64_MAX; /* the next step renews the order */
+}
+
+bool
+proxy_prepare_leave(struct feature_node *n)
+{
+	struct node_proxy *p = n->parts[feature_index(&proxy_feature)];
+	const struct proxy_status *status = &p->last.status;
+
+	if (n->agent == NULL || !agent_proxy(n->agent).serves ||
+	    !status->has_balancer || status->has_left)
+		return false;
+	p->leaves_until_ms = n->now.mono_ms + LEAVE_LEASE_MS;
+	p->generation = UINT64_MAX; /* the next step renews the order */
+	return true;
 }
 
 bool

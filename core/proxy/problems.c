@@ -347,7 +347,7 @@ const struct promise proxy_promises[] = {
 	{ "routes", OBJECT_SERVICE, "its routes respond",
 	  "a connection from each proxy to each task", routes_proved,
 	  { "route-broken", "route-failing", "task-unreachable",
-	    "too-few-replicas" } },
+	    "too-few-replicas", PROBLEM_RECORD_DEAD } },
 	{ 0 },
 };
 /* clang-format on */

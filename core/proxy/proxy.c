@@ -49,7 +49,8 @@ proxy_is_closed(const struct state *s, const char *node_id)
 	for (size_t i = 0; i < state_count(s, OBJECT_ROLLOUT); i++)
 		if (rollout_closes(state_at(s, OBJECT_ROLLOUT, i), node_id))
 			return true;
-	return n != NULL && n->maintenance == NODE_SHUTS_DOWN;
+	return n != NULL &&
+	       (n->maintenance == NODE_SHUTS_DOWN || n->leaves_until != 0);
 }
 
 static bool
@@ -218,7 +219,7 @@ step_tasks(struct controllers *m, struct plan *p, bool wanted)
 		bool needs = wanted && suits(m->state, n);
 
 		any |= t != NULL;
-		if (plan_is_full(p))
+		if (plan_is_full(p) || leaving_is_awaited(m->state, n))
 			continue;
 		if (needs && proxy_is_closed(m->state, n->head.id))
 			keep_closed(p, t);
@@ -281,6 +282,7 @@ proxies_step(struct controllers *m, struct plan *p)
 
 	readiness_step(p);
 	verify_step(m);
+	leaving_step(m, p);
 	if (!wanted && c->proxy == NULL)
 		return;
 	if (!step_tasks(m, p, wanted) && !wanted) {

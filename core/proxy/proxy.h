@@ -22,8 +22,8 @@ struct objection proxy_check_deployed(const struct control_env *env,
 
 /* Returns false if there are proxies, and n should not have one. */
 bool proxy_runs_on(const struct state *s, const struct node_object *n);
-/* Returns whether the node's proxy should stop, or stay stopped, for a
- * reboot. */
+/* Returns whether the node's proxy should stop, or stay stopped, for a reboot,
+ * a shutdown or a removal. */
 bool proxy_is_closed(const struct state *s, const char *node_id);
 /* Returns whether a proxy serves, and those of all ready nodes have the
  * certificates up to this version. */
@@ -60,6 +60,14 @@ void proxy_successor_step(struct plan *p, const struct task *t,
 struct task *proxy_make_into(struct plan *p, const struct task *t,
 			     const char *feature);
 
+/* ---- leaving.c ----------------------------------------------------------- */
+
+/* Returns the node's proxy_watches.leave_ms. */
+uint64_t leaving_limit_ms(const struct state *s, const struct node_object *n);
+/* Returns whether the node's proxy is leaving, and must not stop yet. */
+bool leaving_is_awaited(const struct state *s, const struct node_object *n);
+void leaving_step(struct controllers *m, struct plan *p);
+
 /* ---- crash.c ------------------------------------------------------------- */
 
 /* Call when t has served and exited. Returns whether it crashed, and is
@@ -84,12 +92,10 @@ void readiness_step(struct plan *p);
 struct proxy_controller {
 	struct arena arena;
 	struct proxy_watches watches;
+	uint64_t leaving_hash; /* of all nodes' leave_ms */
 };
 void verify_fini(void *controller);
 void verify_step(struct controllers *m);
-/* Returns the orders for each node, or NULL. */
-struct proxy_watches *verify_orders(const struct controllers *m,
-				    struct arena *a);
 /* Warns if the route's new version answers 503. */
 struct survey;
 struct objection verify_available(const struct survey *v,
@@ -129,6 +135,9 @@ void proxy_dismiss_clients(struct feature_node *n);
 /* Returns whether this node should have a proxy, but has none that is
  * serving. */
 bool proxy_is_missing(const struct feature_node *n);
+/* For a node that is about to leave the cluster. Returns whether its proxy
+ * needs more time, and must then be called again within a few seconds. */
+bool proxy_prepare_leave(struct feature_node *n);
 bool proxy_is_wanted(const struct feature_node *n);
 /* As checks_why_unfit(), for a proxy that runs. */
 const char *proxy_why_unfit(const struct feature_node *n);

@@ -27,6 +27,7 @@ struct proxy_order {
 	struct strings silent;
 	uint64_t dismissals;	/* a change needs a reload: it ends kept
 				   connections */
+	uint64_t leave_ms;	/* see struct proxy_watches */
 	int64_t at_ns;		/* the time for which certificates are chosen */
 	bool is_urgent;		/* see checks_are_urgent() */
 	struct strings watched; /* stacks: see route_watch.h */

@@ -58,16 +58,6 @@ verify_step(struct controllers *m)
 	m->has_new_orders = true;
 }
 
-struct proxy_watches *
-verify_orders(const struct controllers *m, struct arena *a)
-{
-	const struct proxy_controller *c = feature_state(m, &proxy_feature);
-
-	return c->watches.stacks.count > 0
-		       ? model_dup(&proxy_watches_type, &c->watches, a)
-		       : NULL;
-}
-
 /* ---- the verdict --------------------------------------------------------- */
 
 struct settling {

@@ -227,10 +227,14 @@ stop_remaining(const struct turn *t)
 static void
 continue_closing(const struct turn *t)
 {
-	const char *why =
-		has_live_proxy(t)
-			? "its proxy has open connections or a floating address"
-			: reboot_obstacle(t);
+	const struct proxy_status *proxy =
+		proxy_status_of(proxy_task_on(t->x->state, t->h->node_id));
+	const char *why = reboot_obstacle(t);
+
+	if (proxy != NULL && proxy->has_balancer && !proxy->has_left)
+		why = "its load balancer may still be sending it requests";
+	else if (has_live_proxy(t))
+		why = "its proxy has open connections or a floating address";
 
 	if (why != NULL)
 		turn_wait(t, why);

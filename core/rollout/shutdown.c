@@ -4,7 +4,9 @@
 #include "core/api/volume/volume.h"
 #include "core/codec/strings.h"
 #include "core/manager/controllers_impl.h"
+#include "core/manager/system/system.h"
 #include "core/manager/upgrade.h"
+#include "core/model/proxy/proxy.h"
 
 #define POLL_MS 100
 
@@ -24,6 +26,18 @@ can_hand_over(const struct state *s, const struct node_object *n)
 	return false;
 }
 
+/* A drained node has nothing to hand over, but its proxy still serves. */
+static enum shutdown_answer
+close_proxy(struct plan *p, const struct node_object *n)
+{
+	if (!proxy_must_leave(p->m->state, n))
+		return SHUTDOWN_PROCEED;
+	if (n->leaves_until - p->now.wall_ns < PROXY_LEAVE_LEASE_NS / 2)
+		plan_node_edit(p, n)->leaves_until =
+			p->now.wall_ns + PROXY_LEAVE_LEASE_NS;
+	return SHUTDOWN_WAIT;
+}
+
 static enum shutdown_answer
 step_node(struct controllers *m, struct plan *p, const struct node_object *n)
 {
@@ -36,7 +50,7 @@ step_node(struct controllers *m, struct plan *p, const struct node_object *n)
 			       ? SHUTDOWN_WAIT
 			       : SHUTDOWN_PROCEED;
 	if (!can_hand_over(m->state, n))
-		return SHUTDOWN_PROCEED;
+		return close_proxy(p, n);
 	to = plan_node_edit(p, n);
 	to->maintenance = NODE_SHUTS_DOWN;
 	to->brings_back = false;

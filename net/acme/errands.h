@@ -3,6 +3,7 @@
 #ifndef NET_ACME_ERRANDS_H
 #define NET_ACME_ERRANDS_H
 
+#include "core/protocol/dns_lookup.h"
 #include "core/protocol/errand.h"
 #include "net/fetch/conn.h"
 
@@ -18,5 +19,9 @@ typedef int errand_fn(struct errand_run *x, struct err *e);
 errand_fn errand_key, errand_root, errand_issue;    /* keys.c */
 errand_fn errand_get, errand_post;		    /* request.c */
 errand_fn errand_look, errand_alias, errand_record; /* look.c */
+
+/* Carries out a dns_lookup_call. It uses only the dial and the arena of x. */
+int errand_lookup(struct errand_run *x, const struct dns_lookup *what,
+		  struct dns_lookup_result *ret, struct err *e);
 
 #endif

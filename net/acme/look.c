@@ -20,6 +20,7 @@
 #define ALIASES_MAX 8
 #define SERVERS_MAX 8
 #define TRIES_MAX 2 /* of those, to get one answer */
+#define SILENT_RESOLVER "the leader's DNS resolver is not responding"
 
 static const enum dns_type families[] = { DNS_TYPE_A, DNS_TYPE_AAAA };
 
@@ -116,18 +117,42 @@ by_address(const void *x, const void *y)
 	return memcmp(x, y, sizeof(struct ip));
 }
 
-static const char *
-text_of(struct addresses *all, struct arena *a)
+static struct strings
+sorted_texts(struct addresses *all, struct arena *a)
 {
-	const char *line = "";
+	struct strings ret = { 0 };
 	char text[IP_TEXT_MAX];
 
 	qsort(all->ips, all->count, sizeof(struct ip), by_address);
 	for (size_t i = 0; i < all->count; i++) {
 		ip_format(&all->ips[i], text);
-		line = arena_printf(a, "%s%s%s", line, i > 0 ? " " : "", text);
+		strings_add(&ret, a, text);
 	}
+	return ret;
+}
+
+static const char *
+text_of(struct addresses *all, struct arena *a)
+{
+	const struct strings texts = sorted_texts(all, a);
+	const char *line = "";
+
+	for (uint32_t i = 0; i < texts.count; i++)
+		line = arena_printf(a, "%s%s%s", line, i > 0 ? " " : "",
+				    texts.v[i]);
 	return line;
+}
+
+int
+errand_lookup(struct errand_run *x, const struct dns_lookup *what,
+	      struct dns_lookup_result *ret, struct err *e)
+{
+	struct addresses all;
+
+	if (!addresses_of(x, what->name, &all))
+		return err_set(e, -EAGAIN, SILENT_RESOLVER);
+	ret->addresses = sorted_texts(&all, x->a);
+	return 0;
 }
 
 /* ---- port 80 ------------------------------------------------------------- */
@@ -181,7 +206,7 @@ probe(struct errand_run *x, const struct ip *ip)
 {
 	struct url url = { .port = HTTP_PORT, .target = x->order->url };
 	char address[IP_TEXT_MAX];
-	const char *location, *where;
+	const char *location = NULL, *where;
 	struct err e;
 	int r, hops = 0;
 
@@ -217,8 +242,7 @@ errand_look(struct errand_run *x, struct err *e)
 	struct addresses all;
 
 	if (!addresses_of(x, x->order->name, &all))
-		return err_set(e, -EAGAIN,
-			       "the leader's DNS resolver is not responding");
+		return err_set(e, -EAGAIN, SILENT_RESOLVER);
 	to->text = text_of(&all, x->a);
 	if (all.count == 0)
 		to->finding = "the name has no address in DNS: add an A or "

@@ -74,6 +74,37 @@ rules_make(struct space *x, struct err *e)
 	return space_commit(x, n, e);
 }
 
+/* Returns the host's address on the link to the ingress network. */
+static uint32_t
+host_of(const struct space *x)
+{
+	return (x->leg & UINT32_MAX << (32 - x->leg_bits)) + 1;
+}
+
+static bool
+is_gate(const struct space *x, uint32_t ip)
+{
+	return x->leg_bits != 0 &&
+	       ip - (x->leg - GATE_BELOW_LEG) < 1U << (32 - GATE_BITS);
+}
+
+/* Masquerades the host's connections through the gates that are in the set. */
+static void
+put_gate_chain(const struct space *x, struct nft *n)
+{
+	nft_chain(n, "gates",
+		  &(struct nft_hook){ "nat", NF_INET_POST_ROUTING,
+				      NF_IP_PRI_NAT_SRC + 1 });
+	nft_chain_flush(n, "gates");
+	nft_rule(n, "gates");
+	nft_source(n, host_of(x), 32);
+	nft_load_original_destination(n, 0);
+	nft_load_original_destination(n, 1);
+	nft_in_set(n, SET);
+	nft_masquerade(n);
+	nft_rule_end(n);
+}
+
 int
 rules_guard_gates(struct space *x, struct err *e)
 {
@@ -87,7 +118,7 @@ rules_guard_gates(struct space *x, struct err *e)
 				      NF_IP_PRI_RAW });
 	nft_rule(n, "raw");
 	nft_in_link(n, SPACE_LEG);
-	nft_source(n, (x->leg & UINT32_MAX << (32 - x->leg_bits)) + 1, 32);
+	nft_source(n, host_of(x), 32);
 	nft_accept(n);
 	nft_rule_end(n);
 	nft_rule(n, "raw");
@@ -147,6 +178,8 @@ change(struct space *x, struct reconcile_op *op, struct err *e)
 
 	memcpy(key, &ip, sizeof(ip));
 	memcpy(key + sizeof(ip), &ip, sizeof(ip));
+	if (add && is_gate(x, ntohl(ip)))
+		put_gate_chain(x, n);
 	nft_elements(n, SET, add ? NFT_ADD : NFT_REMOVE);
 	nft_element(n, &(struct nft_element){ .key = key, .key_len = PAIR });
 	nft_elements_end(n);

@@ -14,6 +14,7 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/model/reason/old.h"
+#include "core/proxy/balancers.h"
 #include "core/proxy/config.h"
 #include "core/proxy/gates.h"
 #include "core/proxy/traffic.h"
@@ -32,6 +33,7 @@
 /* Up to this many are queried by name, which avoids listing all spares. */
 #define FEW_BACKENDS 8
 #define POLL_MS 25
+#define LEAVE_POLL_MS 500
 #define RETRY_MS 3000
 #define TIMEOUT_MS 2000	 /* before a closed port or socket is reported */
 #define RETIRED_MAX 4096 /* more stay until the next reload */
@@ -57,6 +59,9 @@ struct proxy_driver {
 	struct questions questions;
 	struct sample sample;
 	struct traffic traffic;
+	struct balancers balancers;
+	uint64_t leave_ms; /* when the order to leave came; 0: it stays */
+	bool has_left;
 	uint64_t count_ms; /* when to count the requests next */
 	uint64_t apply_ms; /* when to change the worker next */
 	uint64_t reported_ms, reported_hash; /* of the last report */
@@ -120,6 +125,12 @@ proxy_driver_order(struct proxy_driver *d, struct proxy_parcel order)
 		proxy_table_free(d->wanted);
 	d->wanted = t;
 	d->apply_ms = d->reported_ms = 0;
+	if (t == NULL || t->order.leave_ms == 0) {
+		d->leave_ms = 0;
+		d->has_left = false;
+	} else if (d->leave_ms == 0) {
+		d->leave_ms = clock_mono_ms();
+	}
 }
 
 static void
@@ -268,6 +279,42 @@ count_requests(struct proxy_driver *d)
 
 	if (d->running != NULL && read_counters(d, &a, &all))
 		traffic_count(&d->traffic, d->running, all, clock_mono_ms());
+	if (d->serves)
+		balancers_read(&d->balancers,
+			       master_ask(d->dir, &a, "@1 " BALANCERS_COMMAND),
+			       clock_mono_ms());
+}
+
+/* ---- leaving ------------------------------------------------------------- */
+
+static bool
+may_close(struct proxy_driver *d, struct arena *a)
+{
+	owned(buf_fini) struct buf requests = { 0 };
+
+	if (clock_mono_ms() >= d->leave_ms + d->wanted->order.leave_ms)
+		return true;
+	if (!d->is_met || pulse_is_doubtful(&d->pulse))
+		return false;
+	balancers_read(&d->balancers,
+		       master_ask(d->dir, a, "@1 " BALANCERS_COMMAND),
+		       clock_mono_ms());
+	return balancers_have_noticed(&d->balancers, clock_mono_ms()) &&
+	       master_requests(d->dir, &requests) &&
+	       !sessions_have_long_request(buf_cstr(&requests));
+}
+
+static void
+describe_leaving(struct proxy_driver *d, struct arena *a,
+		 struct proxy_status *ret)
+{
+	if (d->leave_ms != 0 && !d->has_left) {
+		d->has_left = may_close(d, a);
+		wake_at(d, clock_mono_ms() + LEAVE_POLL_MS);
+	}
+	ret->has_left = d->has_left;
+	ret->has_balancer = balancers_exist(&d->balancers) ||
+			    d->wanted->settings->trusted.count > 0;
 }
 
 /* ---- reloads ------------------------------------------------------------- */
@@ -327,6 +374,7 @@ reload(struct proxy_driver *d, struct arena *a)
 	set_running(d, d->wanted);
 	pulse_after_reload(&d->pulse);
 	traffic_reloaded(&d->traffic);
+	balancers_reloaded(&d->balancers, d->leave_ms != 0, clock_mono_ms());
 	d->serves = true;
 	d->owes_reload = false;
 	d->retired = (struct strings){ 0 };
@@ -553,6 +601,7 @@ proxy_driver_step(struct proxy_driver *d, struct arena *a,
 			reason_code((enum reason)d->failure.reason);
 	if (d->running != NULL)
 		describe(d, a, ret);
+	describe_leaving(d, a, &ret->status);
 	pulse_describe(&d->pulse, ret);
 	traffic_describe(&d->traffic, a, &ret->news);
 	if (!is_worth_reporting(d, *ret, a))

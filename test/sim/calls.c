@@ -5,9 +5,11 @@
  */
 #include <string.h>
 
+#include "core/codec/strings.h"
 #include "core/manager/runs/zones.h"
 #include "core/node/link/peers_message.h"
 #include "core/notify/delivery.h"
+#include "core/protocol/dns_lookup.h"
 #include "core/protocol/errand.h"
 #include "core/protocol/user_keys.h"
 #include "test/sim/models.h"
@@ -61,11 +63,22 @@ measure_layers(struct host *h, const void *request, void *result)
 	return NULL;
 }
 
+/* The sites are behind a CDN. */
+static const char *
+look_up(struct host *h, const void *request, void *result)
+{
+	(void)request;
+	strings_add(&((struct dns_lookup_result *)result)->addresses,
+		    &h->w->arena, "198.51.100.7");
+	return NULL;
+}
+
 static const struct {
 	const struct call_kind *kind;
 	call_fn *answer;
 } kinds[] = {
 	{ &errand_call, ca_answer },
+	{ &dns_lookup_call, look_up },
 	{ &delivery_call, receivers_answer },
 	{ &scratch_call, measure_scratches },
 	{ &layers_call, measure_layers },

@@ -53,6 +53,7 @@ static const struct {
 	{ IMPACT_VALUE, OBJECT_SERVICE, impact_on_unnamed, HINT, STOPS_SOME },
 	{ IMPACT_VALUE, OBJECT_CONTENT, impact_on_secret, FACT, STOPS_SOME },
 	{ IMPACT_VALUE, OBJECT_SERVICE, impact_on_replicas, FACT, STOPS_SOME },
+	{ IMPACT_DOWNTIME, OBJECT_NODE, impact_on_records, FACT, STOPS_SOME },
 	{ IMPACT_DOWNTIME, OBJECT_SERVICE, impact_on_uptime, FACT, STOPS_SOME },
 	{ IMPACT_DOWNTIME, OBJECT_SERVICE, impact_of_crowding, FACT,
 	  STOPS_SOME },

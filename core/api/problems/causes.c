@@ -198,6 +198,16 @@ has_failing_route(struct problems all, const struct service *s)
 	return false;
 }
 
+/* Returns the addresses in DNS at which visitors do not reach s, or NULL. */
+static const char *
+dead_records(struct problems all, const struct service *s)
+{
+	for (size_t i = 0; i < all.count; i++)
+		if (all.v[i].record != NULL && str_eq(all.v[i].id, s->head.id))
+			return all.v[i].record;
+	return NULL;
+}
+
 static bool
 is_missing_sibling(const struct search *s, const struct service *of)
 {
@@ -209,13 +219,16 @@ is_missing_sibling(const struct search *s, const struct service *of)
 	return false;
 }
 
-/* A site is up if all services of its stack run, and its routes do not fail. */
-static void
+/* A site is up if all services of its stack run, its routes do not fail, and
+ * all its DNS records lead to a proxy. Returns the address of a dead record if
+ * nothing else is wrong, or NULL. */
+static const char *
 describe_recovery(const struct search *s, struct problems all,
 		  struct problem *root)
 {
-	struct name_list up = { 0 }, failing = { 0 };
+	struct name_list up = { 0 }, failing = { 0 }, partial = { 0 };
 	size_t running = 0, down = 0;
+	const char *record = NULL;
 
 	state_each (struct service, x, s->env->state, OBJECT_SERVICE) {
 		const char *site;
@@ -228,16 +241,26 @@ describe_recovery(const struct search *s, struct problems all,
 			continue;
 		running++;
 		site = site_of(x, s->a);
-		if (site != NULL && !is_missing_sibling(s, x))
-			name_list_add(has_failing_route(all, x) ? &failing
-								: &up,
-				      s->a, site);
+		if (site == NULL || is_missing_sibling(s, x))
+			continue;
+		record = str_or(record, dead_records(all, x));
+		if (has_failing_route(all, x))
+			name_list_add(&failing, s->a, site);
+		else if (dead_records(all, x) == NULL)
+			name_list_add(&up, s->a, site);
+		else
+			name_list_add(&partial, s->a,
+				      arena_printf(s->a, "%s (DNS record %s)",
+						   site, dead_records(all, x)));
 	}
-	root->is_recovered = running > 0 && down + failing.count == 0;
+	root->is_recovered =
+		running > 0 && down + failing.count + partial.count == 0;
 	if (root->is_recovered && up.count == 0)
 		root->effect = "All services are running.";
 	add_effect(root, "Sites with errors", &failing, s->a);
+	add_effect(root, "Sites down for some visitors", &partial, s->a);
 	add_effect(root, "Sites up", &up, s->a);
+	return down + failing.count == 0 ? record : NULL;
 }
 
 /* Adds the losses that are root itself, or follow from it. */
@@ -279,7 +302,7 @@ trace_failover(const struct search *s, struct problems all,
 		if (str_eq(p->kind, root->kind) && !problem_follows(p) &&
 		    p->since == root->since)
 			p->cause_key = root->key;
-	describe_recovery(s, all, root);
+	(void)describe_recovery(s, all, root); /* it has another next step */
 	describe_losses(s, all, root);
 	root->next = arena_printf(s->a,
 				  "check your data, then run: swarm problems "
@@ -324,6 +347,7 @@ trace_outage(const struct search *s, struct problems all, struct problem *root)
 {
 	struct outage o = { s, .n = state_get(s->env->state, OBJECT_NODE,
 					      root->id) };
+	const char *record = NULL;
 
 	find_hit(&o);
 	describe(&o, root);
@@ -331,8 +355,12 @@ trace_outage(const struct search *s, struct problems all, struct problem *root)
 		if (p != root && !problem_follows(p) && follows(&o, p))
 			p->cause_key = root->key;
 	if (root->effect == NULL)
-		describe_recovery(s, all, root);
-	if (!root->is_recovered)
+		record = describe_recovery(s, all, root);
+	if (record != NULL && root->next != NULL)
+		root->next = arena_printf(
+			s->a, "delete the DNS records of %s; then %s", record,
+			root->next);
+	else if (!root->is_recovered)
 		root->next = NULL;
 	describe_losses(s, all, root);
 }
@@ -352,6 +380,16 @@ trace_service(const struct search *s, struct problems all, struct problem *root)
 			p->cause_key = root->key;
 }
 
+/* One dead address in the records of many sites is one entry. */
+static void
+trace_record(struct problems all, const struct problem *root)
+{
+	for (struct problem *p = all.v; p < all.v + all.count; p++)
+		if (p > root && !problem_follows(p) &&
+		    str_eq(p->record, root->record))
+			p->cause_key = root->key;
+}
+
 /* The problems of hosts rank before those of services. */
 void
 problems_trace(const struct search *s, struct problems all)
@@ -365,6 +403,8 @@ problems_trace(const struct search *s, struct problems all)
 		else if (str_eq(p->kind, "too-few-replicas") &&
 			 !problem_follows(p))
 			trace_service(s, all, p);
+		else if (p->record != NULL && !problem_follows(p))
+			trace_record(all, p);
 	}
 	for (struct problem *p = all.v; p < all.v + all.count; p++)
 		if (p->lost_ns != 0 && !problem_follows(p))

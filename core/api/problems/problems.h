@@ -13,6 +13,7 @@
 #include "core/api/control.h"
 
 #define PROBLEM_HOST_DOWN "host-down"
+#define PROBLEM_RECORD_DEAD "dns-record-dead"
 #define PROBLEM_DISK_FULL "disk-full"
 #define PROBLEM_DISK_NEARLY_FULL "disk-nearly-full"
 
@@ -30,6 +31,7 @@ struct problem {
 	const char *effect;  /* the sites and data that suffer; or NULL */
 	const char *node_id; /* it follows from the loss of this host, if that
 				is lost */
+	const char *record;  /* addresses in DNS that reach no proxy; or NULL */
 	bool is_event; /* a loss: a user can acknowledge it; a later since is a
 			  new one */
 	int64_t lost_ns; /* of an event: the span of the lost writes; or 0 */

@@ -155,3 +155,36 @@ system_exec(struct plan *p, const char *feature, const struct task *in,
 	system_mount_api(&s, 0, &p->arena);
 	return system_start(p, &s);
 }
+
+static const struct proxy_status *
+serving_on(const struct state *s, const struct node_object *n)
+{
+	const struct proxy_status *status =
+		proxy_status_of(proxy_task_on(s, n->head.id));
+
+	return n->status.state == NODE_READY && status != NULL && status->serves
+		       ? status
+		       : NULL;
+}
+
+bool
+proxy_has_relief(const struct state *s, const struct node_object *n)
+{
+	state_each (struct node_object, other, s, OBJECT_NODE)
+		if (other != n && serving_on(s, other) != NULL &&
+		    other->maintenance == 0 && other->leaves_until == 0)
+			return true;
+	return false;
+}
+
+bool
+proxy_must_leave(const struct state *s, const struct node_object *n)
+{
+	const struct task *t = proxy_task_on(s, n->head.id);
+	const struct proxy_status *status = serving_on(s, n);
+
+	if (n->leaves_until != 0)
+		return n->status.state == NODE_READY && t != NULL &&
+		       !task_state_ended(t->status.state);
+	return status != NULL && status->has_balancer && proxy_has_relief(s, n);
+}

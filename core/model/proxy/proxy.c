@@ -33,6 +33,7 @@ TYPE(proxy_settings, "ProxySettings",
 	BYTES(ticket_keys, "TicketKeys", 6, 0),
 	BYTES(cookie_key, "CookieKey", 7, 0),
 	BOOL(takes_raw_urls, "TakesRawURLs", 8, OMIT),
+	BOOL(uses_ingress, "UsesIngress", 10, OMIT),
 	LIST(maintenances, "Maintenances", 9,
 	    OMIT | SINCE(RELEASE_0_4), route_maintenance));
 #undef THIS
@@ -58,7 +59,9 @@ TYPE(proxy_status, "ProxyStatus",
 	STRINGS(closed, "Closed", 5, 0),
 	STRINGS(released, "Released", 6, 0),
 	KVS(contested, "Contested", 7, 0),
-	STRINGS(hung, "Hung", 8, 0));
+	STRINGS(hung, "Hung", 8, 0),
+	BOOL(has_balancer, "HasBalancer", 97, INTERNAL),
+	BOOL(has_left, "HasLeft", 98, INTERNAL));
 #undef THIS
 
 #define THIS struct route_answers
@@ -83,7 +86,8 @@ LOCAL_TYPE(route_watch, "RouteWatch",
 
 #define THIS struct proxy_watches
 TYPE(proxy_watches, "ProxyWatches",
-	STRINGS(stacks, "Stacks", 1, 0));
+	STRINGS(stacks, "Stacks", 1, 0),
+	U64(leave_ms, "LeaveMs", 2, 0));
 #undef THIS
 
 #define THIS struct route_traffic
@@ -148,6 +152,15 @@ proxy_image_of(const struct cluster *c)
 	return str_or(kvs_get(&c->spec.labels, LABEL_PROXY_IMAGE),
 		      has_former_default(c) ? PROXY_IMAGE_MUSL
 					    : PROXY_IMAGE_DEFAULT);
+}
+
+bool
+proxy_uses_ingress(const struct cluster *c)
+{
+	const char *source = kvs_get(&c->spec.labels, LABEL_PROXY_SOURCE);
+
+	return str_empty(source) ? c->prefers_ingress
+				 : str_eq(source, "ingress");
 }
 
 struct strings
@@ -282,6 +295,7 @@ make_settings(const void *object, const char *network_id, struct arena *a,
 		.logs_all = str_eq(kvs_get(labels, LABEL_PROXY_LOG), "all"),
 		.takes_raw_urls =
 			str_eq(kvs_get(labels, LABEL_PROXY_RAW_URLS), "on"),
+		.uses_ingress = proxy_uses_ingress(c),
 		.maintenances = c->maintenances,
 		.ticket_keys = ticket_keys(c, a),
 		.cookie_key = { cookie_key, PART_BYTES },

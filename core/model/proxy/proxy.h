@@ -30,6 +30,16 @@
 #define PROXY_IMAGE_DEFAULT "haproxy:3.0"
 #define PROXY_IMAGE_MUSL "haproxy:3.0-alpine"
 
+/* How long a leaving proxy waits for load balancers and long requests. The
+ * second limit is for a host that shuts down on its own. */
+#define PROXY_LEAVE_MS 90000
+#define PROXY_SHUTDOWN_LEAVE_MS 25000
+#define PROXY_LEAVE_LEASE_NS                                                   \
+	(30 * NS_PER_S) /* see node_object.leaves_until                        \
+			 */
+/* The body of status 202, for a removal or a leave with "announce=1". */
+#define PROXY_LEAVING_ANSWER "{\"ProxyIsLeaving\":true}"
+
 /* Cluster labels. Lists are comma-separated. */
 #define LABEL_PROXY_IMAGE "swarm.proxy-image"
 #define LABEL_PROXY_CONSTRAINT "swarm.proxy-constraint"
@@ -37,6 +47,7 @@
 #define LABEL_PROXY_METRICS "swarm.proxy-metrics"
 #define LABEL_PROXY_PROTOCOL "swarm.proxy-protocol"
 #define LABEL_PROXY_RAW_URLS "swarm.proxy-raw-urls"
+#define LABEL_PROXY_SOURCE "swarm.proxy-source"
 #define LABEL_TRUSTED_PROXY "swarm.trusted-proxy"
 
 /* The verdicts in GET /routes, for a command that has changed a route. */
@@ -59,6 +70,7 @@ struct proxy_settings {
 	struct strings trusted; /* subnets */
 	struct route_maintenances maintenances;
 	bool expects_proxy_protocol, logs_all, takes_raw_urls;
+	bool uses_ingress;     /* see proxy_uses_ingress() */
 	uint64_t metrics_port; /* 0: none */
 	struct bytes ticket_keys, cookie_key;
 };
@@ -83,6 +95,8 @@ struct proxy_status {
 	struct strings released; /* draining tasks without open requests */
 	struct kvs
 		contested; /* a route of several services -> the served one */
+	/* See core/proxy/balancers.h. A trusted proxy counts as a balancer. */
+	bool has_balancer, has_left;
 };
 
 extern const struct type proxy_shared_type, proxy_settings_type,
@@ -94,6 +108,11 @@ bool proxy_is_task(const struct task *t); /* t may be NULL */
  * else NULL. */
 const struct proxy_status *proxy_status_of(const struct task *t);
 const char *proxy_image_of(const struct cluster *c);
+/* Returns whether tasks see a proxy at its node's address on the ingress
+ * network. Otherwise they see the host's address on its bridge, as before
+ * 0.7.0, which applications in an upgraded cluster may be configured to trust.
+ */
+bool proxy_uses_ingress(const struct cluster *c);
 struct strings proxy_label_list(const struct kvs *labels, const char *key,
 				struct arena *a);
 /* These check the value of a setting, and fail with -EINVAL. */
@@ -151,6 +170,7 @@ struct proxy_news {
 /* The orders of the feature. */
 struct proxy_watches {
 	struct strings stacks; /* whose routes are watched */
+	uint64_t leave_ms;     /* not 0: leave, and wait at most this long */
 };
 extern const struct type proxy_watches_type;
 

@@ -8,6 +8,7 @@
 
 #include "core/base/name_list.h"
 #include "core/base/str.h"
+#include "core/model/proxy/proxy.h"
 #include "core/node/member/member.h"
 
 #define REMOVED_MS 5000 /* for the removal from the raft members */
@@ -59,7 +60,8 @@ containers_warning(struct node *n)
 
 	node_container_uses(n, a, &all);
 	for (uint32_t i = 0; i < all.count; i++)
-		if (str_empty(all.v[i].service) && !all.v[i].unknown)
+		if (str_empty(all.v[i].service) && !all.v[i].unknown &&
+		    !all.v[i].is_system)
 			name_list_add(&names, a, all.v[i].name);
 	if (names.count == 0)
 		return "";
@@ -213,9 +215,19 @@ leave_raft(struct node *n)
 		n->leave.call = call;
 }
 
+/* The last manager has no other proxy to send its visitors to. */
+static bool
+awaits_proxy(struct node *n)
+{
+	return (n->phase == NODE_WORKER ||
+		(n->phase == NODE_MANAGER && consensus_voters(n) > 1)) &&
+	       features_prepare_leave(n);
+}
+
 void
 member_leave(struct node *n, const struct request *r)
 {
+	owned(buf_fini) struct buf body = { 0 };
 	bool member = n->phase == NODE_MANAGER || n->phase == NODE_WORKER ||
 		      n->phase == NODE_LEAVING;
 
@@ -230,6 +242,11 @@ member_leave(struct node *n, const struct request *r)
 	}
 	if (is_refused(n, r))
 		return;
+	if (request_query_bool(r, "announce") && awaits_proxy(n)) {
+		buf_puts(&body, PROXY_LEAVING_ANSWER);
+		effect_reply(n, r->id, 202, &body);
+		return;
+	}
 	n->leave.request_id = r->id;
 	if (n->phase == NODE_LEAVING || n->leave.removing)
 		return;

@@ -8,6 +8,7 @@
 #include "core/model/log_limits.h"
 #include "core/model/reason/old.h"
 #include "core/model/settings_table.h"
+#include "net/cli/cluster/leaving.h"
 #include "net/cli/cluster/backup.h"
 #include "net/cli/cluster/cluster.h"
 #include "net/cli/cluster/encryption.h"
@@ -362,10 +363,11 @@ cmd_leave(struct cli *cli, const struct parsed *p)
 {
 	struct buf answer = { 0 };
 	struct err e = { 0 };
-	int rc = cli_ask(cli, "POST",
-			 cli_path(cli, "/swarm/leave", "force",
-				  flag_bool(p, "force") ? "true" : NULL, NULL),
-			 NULL, &answer, &e);
+	int rc = leaving_ask(cli, "POST",
+			     cli_path(cli, "/swarm/leave", "force",
+				      flag_bool(p, "force") ? "true" : NULL,
+				      "announce", "true", NULL),
+			     &answer, &e);
 
 	buf_fini(&answer);
 	if (rc != 0)
@@ -398,9 +400,10 @@ data_port(struct cli *cli, const struct parsed *p)
 static bool
 changes_rules(const struct parsed *p)
 {
-	static const char *const flags[] = { "proxy-log", "proxy-metrics",
-					     "proxy-protocol", "proxy-raw-urls",
-					     "trusted-proxy" };
+	static const char *const flags[] = {
+		"proxy-log",	  "proxy-metrics", "proxy-protocol",
+		"proxy-raw-urls", "proxy-source",  "trusted-proxy"
+	};
 
 	for (size_t i = 0; i < ARRAY_LEN(flags); i++)
 		if (flag_given(p, flags[i]))

@@ -368,6 +368,8 @@ put_swarm(FILE *out, const json_t *info)
 		put_lines(out, info, cluster_more_lines,
 			  ARRAY_LEN(cluster_more_lines));
 		put_settings(out, info);
+		put_field(out, "  Proxy Source: ",
+			  tree_str(info, "Swarm.ProxySource"));
 	}
 	put_field(out, "  Node Address: ", tree_str(info, "Swarm.NodeAddr"));
 	put_managers(out, info);

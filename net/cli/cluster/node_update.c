@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "net/cli/cluster/leaving.h"
 #include "net/cli/cluster/cluster.h"
 #include "net/cli/machine/contexts.h"
 #include "net/cli/rows.h"
@@ -333,9 +334,10 @@ cmd_node_rm(struct cli *cli, const struct parsed *p)
 		struct err e = { 0 };
 		json_t *answer;
 
-		if (cli_ask(cli, "DELETE",
-			    cli_path(cli, path, "force", force, NULL), NULL,
-			    &body, &e) == 0)
+		if (leaving_ask(cli, "DELETE",
+				cli_path(cli, path, "force", force, "announce",
+					 force, NULL),
+				&body, &e) == 0)
 			fprintf(cli->out, "%s\n", cli_clean(&cli->arena, ref));
 		else
 			buf_printf(&errors, "%s%s", errors.len ? "\n" : "",

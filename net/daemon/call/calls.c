@@ -9,6 +9,7 @@
 #include "core/base/str.h"
 #include "core/codec/fields.h"
 #include "core/manager/runs/zones.h"
+#include "core/protocol/dns_lookup.h"
 #include "core/protocol/errand.h"
 #include "core/protocol/user_keys.h"
 #include "exec/host/zone_files.h"
@@ -36,6 +37,7 @@ static const struct row {
 	call_fn *run;
 } rows[] = {
 	{ &delivery_call, deliver_run },
+	{ &dns_lookup_call, dns_lookup_run },
 	{ &errand_call, errand_run },
 	{ &external_ca_call, external_ca_run },
 	{ &scratch_call, scratch_run },

@@ -1,7 +1,10 @@
-/* errand.c - the call that does one errand for a certificate. */
+/* errand.c - the call that does one errand for a certificate, and the one that
+ * looks up a route's name. */
 #include <errno.h>
 
 #include "core/base/str.h"
+#include "exec/os/confine.h"
+#include "exec/os/message.h"
 #include "net/acme/errands.h"
 #include "net/daemon/call/calls.h"
 #include "net/daemon/call/web_client.h"
@@ -44,4 +47,18 @@ errand_run(const struct call_run *x, struct err *e)
 		r = verbs[o->verb](&run, e);
 	*(struct errand_result *)x->result = run.result;
 	return r;
+}
+
+int
+dns_lookup_run(const struct call_run *x, struct err *e)
+{
+	owned(web_client_close) struct dial_config dial = {
+		.stop_fd = MESSAGE_FD
+	};
+	struct errand_run run = { .dial = &dial, .a = x->a };
+	int r;
+
+	resolve_open(&dial.files);
+	r = confine_client(x->run, e);
+	return r < 0 ? r : errand_lookup(&run, x->request, x->result, e);
 }

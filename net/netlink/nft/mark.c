@@ -321,15 +321,27 @@ nft_load_source_port(struct nft *n, unsigned word)
 	     sizeof(uint16_t));
 }
 
-void
-nft_load_original_port(struct nft *n, unsigned word)
+static void
+load_original(struct nft *n, unsigned word, uint32_t key)
 {
 	struct nest x = begin(n, "ct");
 
-	nl_put_be32(&n->q, NFTA_CT_KEY, NFT_CT_PROTO_SRC);
+	nl_put_be32(&n->q, NFTA_CT_KEY, key);
 	nl_put_u8(&n->q, NFTA_CT_DIRECTION, IP_CT_DIR_ORIGINAL);
 	nl_put_be32(&n->q, NFTA_CT_DREG, word_register(word));
 	end(n, x);
+}
+
+void
+nft_load_original_destination(struct nft *n, unsigned word)
+{
+	load_original(n, word, NFT_CT_DST_IP);
+}
+
+void
+nft_load_original_port(struct nft *n, unsigned word)
+{
+	load_original(n, word, NFT_CT_PROTO_SRC);
 }
 
 /* Clears the register's bits outside the mask. */

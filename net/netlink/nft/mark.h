@@ -60,6 +60,7 @@ void nft_refuse_tcp(struct nft *n);
 /* Load a port into a word of the register: the packet's source port, or the
  * source port that the connection's first packet had before translation. */
 void nft_load_source_port(struct nft *n, unsigned word);
+void nft_load_original_destination(struct nft *n, unsigned word);
 void nft_load_original_port(struct nft *n, unsigned word);
 /* TCP with any of these TH_* flags */
 void nft_tcp_has(struct nft *n, uint8_t any_of);

@@ -80,6 +80,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             "name": os.environ["NAME"], "task": socket.gethostname(),
             "port": self.server.server_address[1], "size": got,
             "path": self.requestline.split()[1], "peer": self.client_address[1],
+            "source": self.client_address[0],
             **{k.lower(): ", ".join(self.headers.get_all(k))
                for k in self.headers}}).encode())
 

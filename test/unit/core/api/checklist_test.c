@@ -9,6 +9,7 @@
 #include "core/drill/drills.h"
 #include "core/model/compose_names.h"
 #include "core/model/floating.h"
+#include "core/model/proxy/public_dns.h"
 #include "core/model/receiver.h"
 #include "core/model/settings.h"
 #include "test/unit/core/manager/cluster.h"
@@ -165,6 +166,21 @@ T(traffic_from_a_public_address_must_be_encrypted)
 	end(&c);
 }
 
+static void
+add_record_of_host(struct cluster_test *c)
+{
+	struct cluster *to = object_clone(state_cluster(c->state));
+	struct arena *a = object_arena(to);
+	struct dns_target *t;
+
+	to->public_dns = arena_alloc(a, sizeof(*to->public_dns));
+	t = array_add(&to->public_dns->targets, a);
+	t->address = "10.0.0.1";
+	t->node_id = "node1";
+	strings_add(&t->names, a, "shop.example.com");
+	ct_put(c, to, TX_ANY);
+}
+
 T(the_guide_has_the_same_items_in_the_same_order)
 {
 	const struct strings names = checklist_names(&arena);
@@ -187,6 +203,7 @@ T(the_guide_has_the_same_items_in_the_same_order)
 	ct_service_put(&c, web_new("web", 1));
 	ct_work(&c);
 	add_public_node(&c);
+	add_record_of_host(&c);
 	EQ(unmet_items_of(&c).count, names.count);
 	for (uint32_t i = 0; i < names.count; i++)
 		SAYS(&c, names.v[i], "swarm ");

@@ -327,6 +327,13 @@ static const char *const of_0_7[] = {
 	"StandbyStatus.MissedLastSync",
 	/* An earlier leader takes all snapshots of a backup under its run. */
 	"BackupJob.Repeats", "BackupJob.AttemptID",
+	/* Such a leader does not compare DNS records with the hosts. */
+	"Cluster.PublicDNS", "HostAddresses.All",
+	/* Its proxy closes without first failing its health check. */
+	"Node.LeavesUntil", "ProxyStatus.HasBalancer", "ProxyStatus.HasLeft",
+	"ProxyWatches.LeaveMs",
+	/* Its proxy calls from the host's address. */
+	"Cluster.PrefersIngress", "ProxySettings.UsesIngress",
 	"",
 	/* Without them, a failed deployment is judged with fewer facts, and is
 	 * given ten minutes. */

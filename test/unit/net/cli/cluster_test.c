@@ -353,8 +353,8 @@ T(node_update_sends_the_whole_spec)
 						 "active") "GET /nodes/" ID
 							   " \n",
 		  "" },
-		{ "node rm --force one", 0, "DELETE /nodes/one?force=true \n",
-		  "" },
+		{ "node rm --force one", 0,
+		  "DELETE /nodes/one?force=true&announce=true \n", "" },
 	};
 
 	fake_sent(open_swarm, rows, ARRAY_LEN(rows));

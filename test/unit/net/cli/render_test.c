@@ -62,9 +62,9 @@ static const struct fake_answer answers[] = {
 	{ "GET /tasks?filters=%7B%22service%22%3A%7B%22" SERVICE_ID
 	  "%22%3Atrue%7D%7D",
 	  200, tasks, 0 },
-	{ "POST /swarm/leave", 503,
+	{ "POST /swarm/leave?announce=true", 503,
 	  "{\"message\":\"You are attempting to leave\"}", 0 },
-	{ "POST /swarm/leave?force=true", 200, "", 0 },
+	{ "POST /swarm/leave?force=true&announce=true", 200, "", 0 },
 	{ "GET /images/json", 200,
 	  "[{\"Id\":\"sha256:"
 	  "aaaaaaaaaaaabbbbbbbbbbbbccccccccccccddddddddddddeeeeeeeeeeeeffff\","

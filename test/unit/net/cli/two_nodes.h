@@ -70,7 +70,7 @@
 		{ "POST /nodes/" ID "/update?version=9", 200, "", 0 },         \
 		{ "POST /nodes/" ID2 "/update?version=9", 200, "", 0 },        \
 		{ "DELETE /nodes/one", 200, "", 0 },                           \
-		{ "DELETE /nodes/one?force=true", 200, "", 0 },                \
+		{ "DELETE /nodes/one?force=true&announce=true", 200, "", 0 },  \
 		{ "DELETE /nodes/gone", 404,                                   \
 		  "{\"message\":\"node gone not found\"}", 0 },                \
 		END

@@ -1,0 +1,40 @@
+/* lookups.h - the leader's latest answers for the routes' public names, and
+ * when it asks again. They exist only in its memory. */
+#ifndef CORE_PUBLIC_DNS_LOOKUPS_H
+#define CORE_PUBLIC_DNS_LOOKUPS_H
+
+#include "core/api/feature_node.h"
+#include "core/protocol/dns_lookup.h"
+
+#define LOOKUP_NAMES_MAX 1024 /* further names are not checked */
+#define LOOKUP_FAILURES_MAX 3 /* in a row; then the last answer is dropped */
+
+struct lookup {
+	struct dns_lookup request;
+	struct dns_lookup_result *answer; /* in arena; NULL: none */
+	struct arena arena;
+	unsigned failures;
+	bool is_urgent;	   /* a change of its records is expected */
+	uint64_t call_id;  /* 0: no call is running */
+	uint64_t ended_ms; /* of the last call; 0: none yet */
+};
+
+/* Zeroed before the first use. */
+struct lookups {
+	struct arena arena;
+	LIST_OF(struct lookup) all; /* sorted by name */
+	uint64_t next_ms;	    /* no call can start earlier */
+};
+
+void lookups_fini(struct lookups *l);
+/* Makes the list match the routes of all services. */
+void lookups_follow(struct lookups *l, const struct state *s);
+struct lookup *lookups_find(const struct lookups *l, const char *name);
+/* Starts the calls that are due. */
+void lookups_send(struct lookups *l, struct feature_node *n);
+uint64_t lookups_deadline(const struct lookups *l);
+/* Returns whether the result has changed what is known about its name. */
+bool lookups_take(struct lookups *l, const struct call_result *r,
+		  uint64_t now_ms);
+
+#endif

@@ -1,0 +1,143 @@
+/* problems.c - records that lead visitors to no proxy, and names that would do
+ * so after the failure of a host. */
+#include "core/base/str.h"
+#include "core/checks/checks.h"
+#include "core/codec/strings.h"
+#include "core/model/proxy/route.h"
+#include "core/public_dns/public_dns.h"
+
+static const struct node_object *
+node_of(const struct state *s, const struct dns_target *t)
+{
+	return state_get(s, OBJECT_NODE, str_or(t->node_id, ""));
+}
+
+/* A proxy keeps serving while only its daemon is down. */
+bool
+public_dns_is_dead(const struct state *s, const struct controllers *m,
+		   const struct dns_target *t)
+{
+	const struct node_object *n = node_of(s, t);
+
+	return n == NULL || (n->status.state == NODE_DOWN &&
+			     (m == NULL || checks_down_host(m, n->head.id) !=
+						   DOWN_HOST_OPEN));
+}
+
+/* Returns the names of the service's routes that have this record. */
+static struct name_list
+names_at(const struct dns_target *t, const struct service *s, struct arena *a)
+{
+	const struct route_specs all = routes_of(s->spec.endpoint);
+	struct name_list ret = { 0 };
+
+	for (uint32_t i = 0; all.count > 0 && i < t->names.count; i++) {
+		uint32_t k = 0;
+
+		while (k < all.count && !str_eq(all.v[k].host, t->names.v[i]))
+			k++;
+		if (k < all.count)
+			name_list_add(&ret, a, t->names.v[i]);
+	}
+	return ret;
+}
+
+static const char *
+fate_of(const struct search *s, const struct dns_target *t)
+{
+	if (str_empty(t->node_id))
+		return "does not point to a host of this cluster, although the "
+		       "other records do";
+	return arena_printf(s->a, "points to %s, which %s",
+			    str_or(t->hostname, t->node_id),
+			    node_of(s->env->state, t) != NULL
+				    ? "is down"
+				    : "was removed from the cluster");
+}
+
+static void
+describe(const struct search *s, const struct dns_target *t,
+	 const struct name_list *names, struct problem *p)
+{
+	const struct node_object *n = node_of(s->env->state, t);
+	const bool is_first = p->record == NULL;
+
+	p->cause = arena_printf(
+		s->a, "%s%s%s: the %s record %s %s", str_or(p->cause, ""),
+		is_first ? "" : "; ", name_list_text(names, s->a),
+		dns_record_type(t->address), t->address, fate_of(s, t));
+	p->record =
+		is_first ? t->address
+			 : arena_printf(s->a, "%s, %s", p->record, t->address);
+	if (n == NULL || (!is_first && !str_eq(p->node_id, n->head.id))) {
+		p->node_id = NULL;
+		p->since = 0;
+	} else {
+		p->node_id = n->head.id;
+		p->since = n->down_since;
+	}
+}
+
+static bool
+find_record_dead(const struct search *s, const void *object,
+		 struct problem *ret)
+{
+	const struct public_dns *d =
+		public_dns_of(state_cluster(s->env->state));
+	bool is_foreign = false;
+
+	for (uint32_t i = 0; i < d->targets.count; i++) {
+		const struct dns_target *t = &d->targets.v[i];
+		struct name_list names;
+
+		if (!public_dns_is_dead(s->env->state, s->env->controllers, t))
+			continue;
+		names = names_at(t, object, s->a);
+		if (names.count == 0)
+			continue;
+		describe(s, t, &names, ret);
+		is_foreign |= node_of(s->env->state, t) == NULL;
+	}
+	if (ret->record == NULL)
+		return false;
+	ret->remedy = arena_printf(
+		s->a,
+		"delete the records of %s at your DNS provider, because most "
+		"clients do not try the next address in time%s",
+		ret->record,
+		is_foreign ? "; if a load balancer has that address, add it to "
+			     "--trusted-proxy"
+			   : "");
+	return true;
+}
+
+const struct finder public_dns_problems[] = {
+	{ 248, PROBLEM_RECORD_DEAD, OBJECT_SERVICE, find_record_dead },
+	{ 0 },
+};
+
+/* With a single host, the item "managers" is unmet. */
+static bool
+is_missing_entry(const struct audit *au, struct unmet_item *ret)
+{
+	const struct public_dns *d =
+		public_dns_of(state_cluster(au->env->state));
+	struct strings names = { 0 };
+
+	for (uint32_t i = 0; i < d->targets.count; i++)
+		for (uint32_t k = 0; k < d->targets.v[i].names.count; k++)
+			checklist_add(au, &names, d->targets.v[i].names.v[k]);
+	ret->text = arena_printf(au->a,
+				 "%s DNS records that point directly to hosts: "
+				 "if a host fails, its share of the visitors "
+				 "fails until you delete its record",
+				 checklist_subject(au, "name", &names));
+	ret->remedy = "point the records to a load balancer, or to a floating "
+		      "address: swarm address create NAME IP";
+	return names.count > 0 && state_count(au->env->state, OBJECT_NODE) > 1;
+}
+
+const struct checklist_item public_dns_checklist[] = {
+	{ 17, "visitors", is_missing_entry },
+	{ 0 },
+};

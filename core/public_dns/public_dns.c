@@ -1,0 +1,215 @@
+/* public_dns.c - see public_dns.h. */
+#include "core/public_dns/public_dns.h"
+
+#include "core/base/ip.h"
+#include "core/base/str.h"
+#include "core/codec/fields.h"
+#include "core/manager/controllers_impl.h"
+#include "core/model/proxy/route.h"
+#include "core/public_dns/targets.h"
+
+#define WRITE_MS 2000 /* collects the answers for many names into one write */
+#define DEPARTED_MAX 1024
+
+struct controller {
+	struct lookups lookups;
+	/* A record may have been added since the last lookup. */
+	struct public_dns departed;
+	struct arena departed_arena;
+	uint64_t write_ms; /* of the next write, at the earliest */
+};
+
+/* clang-format off */
+#define THIS struct host_addresses
+LOCAL_TYPE(host_addresses, "HostAddresses",
+	STRINGS(all, "All", 1, 0));
+#undef THIS
+/* clang-format on */
+
+static struct controller *
+controller_of(const struct controllers *m)
+{
+	return feature_state(m, &public_dns_feature);
+}
+
+static void
+controller_fini(void *state)
+{
+	struct controller *self = state;
+
+	lookups_fini(&self->lookups);
+	arena_fini(&self->departed_arena);
+}
+
+/* ---- the controller ------------------------------------------------------ */
+
+static void
+note_departure(struct controllers *m, const struct node_object *n)
+{
+	struct controller *self = controller_of(m);
+	struct arena *a = &self->departed_arena;
+	struct strings all;
+
+	if (self->departed.targets.count >= DEPARTED_MAX) {
+		arena_fini(a);
+		self->departed = (struct public_dns){ 0 };
+	}
+	all = targets_addresses_of(m, n, a);
+	for (uint32_t i = 0; i < all.count; i++)
+		*array_push(&self->departed.targets, a) = (struct dns_target){
+			all.v[i], arena_strdup(a, n->head.id),
+			.hostname = arena_strdup(a, n->description.hostname)
+		};
+}
+
+static bool
+has_same_hosts(const struct service *x, const struct service *y)
+{
+	const struct route_specs a = routes_of(x ? x->spec.endpoint : NULL);
+	const struct route_specs b = routes_of(y ? y->spec.endpoint : NULL);
+
+	for (uint32_t i = 0; a.count == b.count && i < a.count; i++)
+		if (!str_eq(a.v[i].host, b.v[i].host))
+			return false;
+	return a.count == b.count;
+}
+
+static bool
+controller_changed(struct controllers *m, const struct change *c)
+{
+	if (c->type == OBJECT_SERVICE)
+		return !has_same_hosts(c->before, c->after);
+	if (controller_of(m)->lookups.all.count == 0)
+		return false;
+	if (c->type == OBJECT_NODE && c->after == NULL)
+		note_departure(m, c->before);
+	return TYPE_BIT(c->type) & (ON(NODE) | ON(CLUSTER) | ON(ADDRESS));
+}
+
+/* The user may delete a dead record at any moment, or may just have done so. */
+static void
+set_urgency(struct controllers *m, const struct public_dns *d)
+{
+	struct lookups *l = &controller_of(m)->lookups;
+
+	for (uint32_t i = 0; i < l->all.count; i++)
+		l->all.v[i].is_urgent = false;
+	for (uint32_t i = 0; i < d->targets.count; i++) {
+		const struct dns_target *t = &d->targets.v[i];
+
+		if (!public_dns_is_dead(m->state, NULL, t))
+			continue;
+		for (uint32_t k = 0; k < t->names.count; k++)
+			lookups_find(l, t->names.v[k])->is_urgent = true;
+	}
+}
+
+static void
+store(struct plan *p, const struct public_dns *d)
+{
+	struct controller *self = controller_of(p->m);
+	const struct cluster *c = state_cluster(p->m->state);
+	struct cluster *to;
+
+	if (model_equal(&public_dns_type, d, public_dns_of(c)))
+		return;
+	if (p->now.mono_ms < self->write_ms) {
+		plan_wake_in(p, self->write_ms - p->now.mono_ms);
+		return;
+	}
+	self->write_ms = p->now.mono_ms + WRITE_MS;
+	to = edits_change(&p->edits, c);
+	to->public_dns = d->targets.count > 0 ? model_dup(&public_dns_type, d,
+							  object_arena(to))
+					      : NULL;
+}
+
+static void
+controller_step(struct controllers *m, struct plan *p)
+{
+	struct controller *self = controller_of(m);
+	struct public_dns found = { 0 };
+
+	lookups_follow(&self->lookups, m->state);
+	if (self->lookups.all.count > 0)
+		found = targets_find(m, &self->lookups, &self->departed,
+				     &p->arena);
+	set_urgency(m, &found);
+	store(p, &found);
+}
+
+/* ---- on each node -------------------------------------------------------- */
+
+static void
+part_step(struct feature_node *n)
+{
+	if (n->controllers != NULL)
+		lookups_send(&controller_of(n->controllers)->lookups, n);
+}
+
+static uint64_t
+part_deadline(const struct feature_node *n)
+{
+	return n->controllers != NULL
+		       ? lookups_deadline(
+				 &controller_of(n->controllers)->lookups)
+		       : UINT64_MAX;
+}
+
+static void
+take_result(struct feature_node *n, const struct call_result *r)
+{
+	if (n->controllers != NULL &&
+	    lookups_take(&controller_of(n->controllers)->lookups, r,
+			 n->now.mono_ms))
+		feature_wake(n->controllers, &public_dns_feature);
+}
+
+static void *
+make_report(struct feature_node *n)
+{
+	struct host_addresses r = { n->addresses(n->node) };
+
+	r.all.count = (uint32_t)min_u64(r.all.count, HOST_ADDRESSES_MAX);
+	return r.all.count > 0 ? arena_dup(n->arena, &r, sizeof(r)) : NULL;
+}
+
+static bool
+report_is_valid(const void *report)
+{
+	const struct host_addresses *r = report;
+	struct ip ip;
+
+	for (uint32_t i = 0; i < r->all.count; i++)
+		if (!ip_parse(str_or(r->all.v[i], ""), &ip))
+			return false;
+	return r->all.count <= HOST_ADDRESSES_MAX;
+}
+
+/* The records point to the real cluster, whose hosts are not dead. */
+static void
+rehearse(const struct cluster *real, struct cluster *to)
+{
+	(void)real;
+	to->public_dns = NULL;
+}
+
+static const struct feature_part part = { .step = part_step,
+					  .deadline = part_deadline,
+					  .take_result = take_result,
+					  .report = make_report };
+
+const struct feature public_dns_feature = {
+	.name = "public-dns",
+	.size = sizeof(struct controller),
+	.fini = controller_fini,
+	.changed = controller_changed,
+	.step = controller_step,
+	.part = &part,
+	.report = &host_addresses_type,
+	.report_is_valid = report_is_valid,
+	.since = RELEASE_0_7,
+	.problems = public_dns_problems,
+	.checklist = public_dns_checklist,
+	.rehearse = rehearse,
+};

@@ -1,0 +1,34 @@
+/*
+ * public_dns.h - compares the DNS records of the routes' public names with the
+ * hosts. Most clients wait for a minute or more before they try a name's next
+ * address, so a record of a dead host is an outage for its share of visitors.
+ *
+ * The nodes report their addresses. The leader looks up each name regularly
+ * (lookups.h), finds the hosts that the records point to (targets.h), and
+ * stores that in the tables. So a new leader still knows whose address a record
+ * has after that host has died or was removed.
+ */
+#ifndef CORE_PUBLIC_DNS_PUBLIC_DNS_H
+#define CORE_PUBLIC_DNS_PUBLIC_DNS_H
+
+#include "core/api/feature_node.h"
+#include "core/api/problems/checklist.h"
+#include "core/model/proxy/public_dns.h"
+
+#define HOST_ADDRESSES_MAX 64
+
+/* The report of a node. */
+struct host_addresses {
+	struct strings all;
+};
+
+extern const struct feature public_dns_feature;
+extern const struct finder public_dns_problems[];
+extern const struct checklist_item public_dns_checklist[];
+
+/* Returns whether visitors who get this address reach no proxy. m may be NULL.
+ */
+bool public_dns_is_dead(const struct state *s, const struct controllers *m,
+			const struct dns_target *t);
+
+#endif
