@@ -17,7 +17,7 @@ import rollouts
 import routes
 from customers import TIMEOUT_S, Customers
 from machine import HOME, Machines, deb
-from node import REPO, check, check_in, long, real_timeouts, wait_for
+from node import REPO, check, check_in, real_timeouts, soak_only, wait_for
 
 PAGE = "man/guide/year.md"
 NAME = "shop.localhost"
@@ -264,7 +264,7 @@ def chapters():
                       lambda m: "\n" * m[0].count("\n"), page.read())
 
 
-@long
+@soak_only
 @real_timeouts
 def test_a_year():
     """Only a dead host and a fire lose confirmed orders, and no more than the page

@@ -9,7 +9,7 @@ import acme
 import data
 import silence
 from cluster import NET, run
-from node import check, long, real_timeouts, repetitions, soak, wait_for
+from node import check, real_timeouts, repetitions, soak_only, wait_for
 from remedies import follows
 from silence import NAME, fault
 
@@ -215,35 +215,34 @@ def the_name_points_elsewhere(s):
     s.swarm("cert", "renew", NAME)
 
 
-@long
+@soak_only
 @follows("port-blocked", "overlay-broken")
 @real_timeouts
 def test_faults_of_the_network():
     silence.try_faults(NETWORK)
 
 
-@long
+@soak_only
 @follows("proxy-failing", "task-stopped", "host-unfit")
 @real_timeouts
 def test_faults_of_processes():
     silence.try_faults(PROCESSES)
 
 
-@long
+@soak_only
 @follows("clock-wrong")
 @real_timeouts
 def test_faults_of_disks_and_clocks():
     silence.try_faults(HOSTS)
 
 
-@long
+@soak_only
 @real_timeouts
 def test_faults_of_the_bucket_and_the_ca():
     silence.try_faults(OUTSIDE)
 
 
-@long
-@soak
+@soak_only
 @real_timeouts
 def test_everyday_work_sends_no_notification():
     with silence.shop() as s:

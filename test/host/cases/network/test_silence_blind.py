@@ -10,7 +10,7 @@ import backups
 import data
 import silence
 from cluster import BRIDGE, NET, die_with_parent, port_open, run
-from node import check, check_in, long, real_timeouts, wait_for
+from node import check, check_in, real_timeouts, soak_only, wait_for
 from remedies import follows
 from silence import ADDRESS, NAME, VISITOR, fault
 from test_silence import COMMAND, send, sysctl, wall
@@ -314,32 +314,32 @@ def the_provider_closes_port_80(s):
     s.swarm("cert", "renew", NAME)
 
 
-@long
+@soak_only
 @real_timeouts
 def test_faults_of_firewalls_and_sysctls():
     silence.try_faults(SETTINGS)
 
 
-@long
+@soak_only
 @follows("visitors-lost")
 @real_timeouts
 def test_faults_of_routes_links_and_addresses():
     silence.try_faults(NETWORK)
 
 
-@long
+@soak_only
 @real_timeouts
 def test_faults_of_processes():
     silence.try_faults(PROCESSES)
 
 
-@long
+@soak_only
 @real_timeouts
 def test_faults_of_disks_and_clocks():
     silence.try_faults(HOSTS)
 
 
-@long
+@soak_only
 @real_timeouts
 def test_faults_of_the_bucket_and_the_ca():
     silence.try_faults(OUTSIDE)
