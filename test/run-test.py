@@ -189,6 +189,29 @@ def test_a_retry_erases_no_failure():
     sh("test/run --resume && test/run --report")
 
 
+def test_the_journal_of_a_release_outlasts_changes_and_machines():
+    write("net/daemon/daemon.h", '#define SWARM_VERSION "1.2.3"\n')
+    suites(long=logging(*"abc", body='[ "$FAIL" != $N ]'))
+    run, report = "test/run --long --release", "test/run --long --release --report"
+    has(sh(report, 1), "never run: 3")
+    sh(run + " a b", 1, FAIL="b")
+    sh(run + " --failed")
+    has(sh(report, 1), "flaky b", "never run: c")
+    write("core/a.c", "a fix")
+    ran()
+    sh(f"{run} b && {run} --resume")
+    assert ran() == ["b", "c"] and not os.path.exists(".test-journal")
+    has(sh(report), "passed: 3;")
+    for line, status in [("c\tskipped\t-\t1\t0\tipvs", 0), ("c\tskipped\t-\t2\t0\tqemu", 1),
+                         ("c\texcepted\t-\t-\t0\t", 1), ("c\texcepted\t-\t-\t0\tthe cause", 0)]:
+        with open("test/releases/1.2.3.tsv", "a") as f:
+            print(line, file=f)
+        said = sh(report, status)
+    has(said, "excepted c: the cause")
+    write("net/daemon/daemon.h", '#define SWARM_VERSION "1.3.0"\n')
+    has(sh(report, 1), "never run: 3")
+
+
 def test_an_edit_invalidates_only_the_tests_that_use_the_file():
     write("test/shared.h", "")
     units(a='#include "test/shared.h"', b="")

@@ -16,6 +16,9 @@ jobs:
           fetch-depth: 0 # the tests build earlier releases from the history
           persist-credentials: false
       - uses: ./.github/actions/caches
+      - run: sudo etc/deps.sh hosts # listing the host tests imports them
+      - name: The long suites have a complete report
+        run: test/run --long --release --report && test/run --platforms --release --report
       - run: sudo --preserve-env=CI,XDG_CACHE_HOME make test BUDGET=0
   package:
     needs: test

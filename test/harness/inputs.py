@@ -13,8 +13,9 @@ EVERYTHING = PRODUCT + ("README.md", "man", "test", ".ci", ".github",
                         ".clang-format", ".clang-tidy")
 # Only tests whose sources mention these depend on them.
 DATA = {"man": r"\bman\b", "README.md": "README", "test/stacks": r"\bstacks\b"}
-# It changes the order of tests, and no result.
-NO_INPUT = "test/times"
+RELEASES = "test/releases"  # see release.py
+# They change the order of tests, and no result.
+NO_INPUT = "test/times", RELEASES
 TOOLS = ("uname -mr", "gcc --version", "clang --version", "python3 --version",
          "runc --version", "docker --version")
 # These make a test do less than usual, or change the build.
@@ -24,8 +25,10 @@ VARIABLES = ("CFLAGS", "CUTS", "FAULTS", "MINUTES", "QUIET_S", "ROUNDS", "STORM"
 @functools.cache
 def files(path):
     """Returns the files below a folder, or the file itself."""
+    if path in NO_INPUT:
+        return ()
     if not os.path.isdir(path):
-        return (path,) if os.path.isfile(path) and path != NO_INPUT else ()
+        return (path,) if os.path.isfile(path) else ()
     return tuple(file for name in sorted(os.listdir(path))
                  if name != "__pycache__" for file in files(f"{path}/{name}"))
 

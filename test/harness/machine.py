@@ -32,10 +32,14 @@ def capabilities():
     return {name: (kind, what) for name, kind, what in rows}
 
 
+def is_optional(capability):
+    return capabilities().get(capability, ("required",))[0] == "optional"
+
+
 def may_lack(capability, is_gate):
     """Returns whether a skip for this capability lets the run pass."""
     if os.environ.get("CI", "") in ("", "false", "0"):
         return True
     kind = capabilities().get(capability, ("required",))[0]
-    return (kind == "optional" or kind == "long" and is_gate
+    return (is_optional(capability) or kind == "long" and is_gate
             or capability in os.environ.get("TEST_MAY_LACK", "").split())
