@@ -211,9 +211,9 @@ named() {
 	find swarm.c core exec man net store test -type f >"$tmp/files"
 	find core exec net store test -name '*.[ch]' -exec cat {} + |
 		tr -cs 'A-Za-z0-9_' '\n' | sort -u >"$tmp/words"
-	tr -cs 'a-z0-9-' '\n' <test/harness/suites.py >>"$tmp/words"
+	cat test/harness/suites.py test/bench/run | tr -cs 'a-z0-9-' '\n' >>"$tmp/words"
 	# The variables, functions and paths of the test runners.
-	cat test/run test/harness/*.py test/host/node.py |
+	cat test/run test/harness/*.py test/host/node.py test/bench/run |
 		grep -oE '[A-Za-z0-9_]+|build/[a-z-]+' >>"$tmp/words"
 	grep -hv '^```' "$man"/internals/*.md | grep -o '`[^`]*`' | tr -d '`' |
 		sed -E 's/^(struct|enum) //; s/\(\)$//; s,/$,,' |

@@ -69,8 +69,7 @@ def site(name, **keys):
 
 
 def deploy(m, name, file, *flags):
-    m.swarm("stack", "deploy", "-q", *flags, "-c", "-", name,
-            stdin=json.dumps({"x-swarm-meaning": "compose", **file}).encode())
+    m.deploy(name, *flags, stdin=json.dumps({"x-swarm-meaning": "compose", **file}).encode())
 
 
 def process_ms(pid):

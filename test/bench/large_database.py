@@ -56,8 +56,7 @@ def deploy(m, version=0, standbys=1, points=False):
     with open(m.dir + "/stack.json", "w") as f:
         json.dump({"version": "3.8", "x-protect": "failover", "services": {"db": db, "web": web},
                    "volumes": {"d": {"labels": {} if standbys else {"swarm.standby": "0"}}}}, f)
-    m.swarm("stack", "deploy", "--resolve-image", "never", "--detach=false", "-c", f.name, "s",
-            timeout=TIMEOUT_S)
+    m.deploy("s", file=f.name, timeout=TIMEOUT_S)
     wait_for("it answers", lambda: answers(m), TIMEOUT_S)
 
 

@@ -125,7 +125,7 @@ def deploy(c):
     os.mkdir(c.dir + "/shop")
     for name, text in FILES.items():
         data.put(f"{c.dir}/shop/{name}", text.encode())
-    m.swarm("up", "-d", "-f", c.dir + "/shop/compose.yaml")
+    m.deploy("shop", file=c.dir + "/shop/compose.yaml")
     wait_for("the shop answers", lambda: ask(c, "/inventory") is not None, ENOUGH_S)
 
 

@@ -45,7 +45,7 @@ def deploy(m, service, labels, *flags, name="s"):
     with open(m.dir + "/stack.json", "w") as f:
         json.dump({"version": "3.8", "services": {"db": service},
                    "volumes": {"d": {"labels": labels}}}, f)
-    m.swarm("stack", "deploy", "--resolve-image", "never", "-c", f.name, *flags, name)
+    m.deploy(name, *flags, file=f.name)
 
 
 def postgres(port=5432):

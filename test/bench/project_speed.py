@@ -14,7 +14,7 @@ import data
 import hosts
 from cluster import Cluster
 from hosts import say
-from node import HERE, SWARM
+from node import HERE, SWARM, deploy_words
 
 sys.path += glob.glob(HERE + "/cases/*")
 from test_remote_api import sshd  # noqa: E402
@@ -42,7 +42,7 @@ def files():
     with own_run(), Cluster(managers=1) as c, sshd(c.hosts[0]) as commands:
         os.symlink(SWARM, commands + "/swarm")
         data.load(c)
-        folder, up = c.dir + "/shop", (SWARM, "-H", "ssh://box", "up")
+        folder, up = c.dir + "/shop", (SWARM, "-H", "ssh://box", *deploy_words())
         os.makedirs(folder + "/site")
         put(folder + "/compose.yml", json.dumps({"services": {"web": web}}).encode())
         for page in b"one", b"two":
@@ -68,7 +68,7 @@ def many():
     with own_run(), Cluster(managers=1) as c, sshd(c.hosts[0]) as commands:
         os.symlink(SWARM, commands + "/swarm")
         data.load(c)
-        up = SWARM, "-H", "ssh://box", "up"
+        up = SWARM, "-H", "ssh://box", *deploy_words()
         without = min(timed(project(name), *up) for name in ("warm", "bare"))
         folder = project("shop")
         for i in range(SMALL_FILES):

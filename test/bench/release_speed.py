@@ -195,7 +195,7 @@ def sides(c):
         for name in names:
             beside.load_layout(host, layouts[name], f"localhost/{name}:1")
     # Like ours, Compose builds the image that three services share only once.
-    return (Side("ours", ours, "swarm up", "swarm up --build",
+    return (Side("ours", ours, "swarm compose up -d", "swarm compose up -d --build",
                  f'x-routes: [{{host: {HOST}, port: 80, tls: "off"}}]'),
             Side("Compose", theirs, "docker compose up -d",
                  "docker compose build web && docker compose up -d", 'ports: ["80:80"]'))

@@ -76,8 +76,8 @@ LONG_TESTS = [
 # Other builds, kernels and processors.
 PLATFORMS = [
     Stage("build-clang", f"{MAKE} CC=clang build/clang/swarm", counts="checks", reads=PRODUCT),
-    *(Stage(f"glibc-{age}", f"test/distributions {age}", f"{MAKE} all", needs=("root",))
-      for age in ("old", "new")),
+    Stage("glibc-old", "test/distributions old", f"{MAKE} all", needs=("root",)),
+    Stage("glibc-new", "test/distributions new", f"{MAKE} all", needs=("root",)),
     Stage("lint-all", f"{MAKE} lint && python3 -B -m doctest test/bench/results.py && "
           "test/man.sh && test/lint-test.sh", counts="checks", variables=LONG),
     Units("unit-san", f"{MAKE} SAN=1 unit", variables=LONG),

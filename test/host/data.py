@@ -7,7 +7,7 @@ from datetime import datetime
 
 import archives
 import registry
-from node import SWARM, check, wait_for
+from node import check, wait_for
 
 IMAGE = "localhost/box:1"
 
@@ -183,7 +183,6 @@ services:
 """
 
 
-def deploy(m, text, how="--detach=false"):
+def deploy(m, text, *flags):
     """Deploys the stack shop, and returns what the command said."""
-    return m.command(["sh", "-c", '"$@" 2>&1', "sh", SWARM, "-H", m.host, "stack",
-                      "deploy", how, "-c", "-", "shop"], stdin=text.encode())
+    return m.deploy("shop", *flags, stdin=text.encode())

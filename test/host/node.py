@@ -31,6 +31,11 @@ LONG = "TEST_LONG" in os.environ  # make test-long
 SOAK = "TEST_SOAK" in os.environ  # make soak
 PATIENCE = "15s"  # see real_timeouts()
 GATE_SLACK = 10  # make test runs many tests at once, so it multiplies time limits
+# A flag for deploy_words(), in tests of what stack deploy does differently.
+STACK_DEPLOY = "--resolve-image=never"
+# With -d, stack deploy does not wait. compose up always does.
+ONLY_STACK_DEPLOY = {"-d", "--detach", "--data-from", "--expires", "--only", "--prune",
+                     "--resolve-image", "--routes-from-labels", "--snapshot", "--timeout"}
 CRASH_SIGNALS = {signal.SIGABRT, signal.SIGBUS, signal.SIGFPE, signal.SIGILL,
                  signal.SIGSEGV, signal.SIGSYS, signal.SIGTRAP}
 SANITIZER_REPORT = re.compile(r"ERROR: \w+Sanitizer|WARNING: ThreadSanitizer|"
@@ -262,6 +267,18 @@ class Background:
         return self.text()
 
 
+def deploy_words(name=None, *flags, file=None, archive=None):
+    """Returns the arguments that deploy a project as the README does, with swarm compose.
+    Only a flag that this command lacks selects stack deploy."""
+    def option(flag, value):
+        return [flag, value] if value else []
+    if ONLY_STACK_DEPLOY.isdisjoint(flag.partition("=")[0] for flag in flags):
+        return ["compose", *option("-p", name), *option("-f", file),
+                *option("--project-archive", archive), "up", "-d", *flags]
+    return ["stack", "deploy", *option("-c", file), *option("--archive", archive),
+            STACK_DEPLOY, *flags, *filter(None, [name])]
+
+
 class Answer:
     def __init__(self, status, headers, body):
         self.status, self.headers, self.body = status, headers, body
@@ -450,6 +467,10 @@ class Node:
 
     def swarm(self, *args, **kw):
         return self.command([SWARM, "-H", self.host, *args], **kw)
+
+    def deploy(self, name, *flags, file="-", **kw):
+        """Returns all that the command says. See deploy_words()."""
+        return self.swarm(*deploy_words(name, *flags, file=file), stderr=True, **kw)
 
     def docker(self, *args, **kw):
         return self.command(["docker", "-H", self.host, *args],

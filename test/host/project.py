@@ -2,7 +2,7 @@
 import os
 import subprocess
 
-from node import SWARM, check_exit
+from node import SWARM, check_exit, deploy_words
 
 
 def own_disks(c):
@@ -58,5 +58,4 @@ class Project:
         return done.stdout
 
     def deploy(self, *args, **kw):
-        return self.stack("deploy", "-q", "--resolve-image", "never", *args,
-                          **kw)
+        return self.swarm(*deploy_words(None, *args), **kw)

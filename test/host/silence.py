@@ -34,7 +34,7 @@ import images
 import remedies
 import routes
 from cluster import BRIDGE, NET, DiskCluster, run
-from node import REPO, SWARM, Failed, Gone, Meanwhile, check, wait_for
+from node import REPO, SWARM, Failed, Gone, Meanwhile, check, deploy_words, wait_for
 from odd_registry import Odd
 
 NAME, ADDRESS, PORT = "shop.example.com", NET + "50", 8080
@@ -162,8 +162,7 @@ class Shop:
         self.wait_well()
 
     def deploy(self, release):
-        self.swarm("stack", "deploy", "-q", "--resolve-image", "never", "-c", "-",
-                   "shop", stdin=(STACK % release).encode())
+        self.swarm(*deploy_words("shop", file="-"), stdin=(STACK % release).encode())
 
     # ---- for the judge ----
 

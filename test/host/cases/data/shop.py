@@ -37,9 +37,7 @@ class Shop:
         return self.c.dir + "/stack.yml"
 
     def deploy(self, services, *flags, name="shop", key="old", volumes=None, **kw):
-        return self.m.swarm("stack", "deploy", "--resolve-image", "never", "-c",
-                            self.file(services, key, volumes), *flags, name,
-                            stderr=True, **kw)
+        return self.m.deploy(name, *flags, file=self.file(services, key, volumes), **kw)
 
     def version(self, number, *flags, start="", labels=None, **kw):
         """The service db has /d, and web has /d and the secret."""

@@ -18,7 +18,7 @@ import data
 import images
 import routes
 from cluster import NET, DiskCluster, DiskHost
-from node import SWARM, Meanwhile, check, check_no_crash, wait_for
+from node import SWARM, Meanwhile, check, check_no_crash, deploy_words, wait_for
 from team import Team, TeamHost, tar
 from test_databases import client
 
@@ -105,7 +105,7 @@ class Shop(Team, DiskCluster):
                 h.swarm("image", "load", "-i", layout)
                 h.swarm("image", "tag", name, f"localhost/{name}:1")
         m.swarm("address", "create", "web", ADDRESS)
-        m.swarm("stack", "deploy", "--archive", "-", "shop", stdin=project(self, 1, 1),
+        m.swarm(*deploy_words("shop", archive="-"), stdin=project(self, 1, 1),
                 timeout=COMMAND_S)
         self.admin, self.viewer = self.user("ann", "admin"), self.user("vic", "viewer")
         self.deployer = self.user("ci", "deployer", "--stack", "shop")
@@ -211,7 +211,7 @@ def deploy(s, dice, is_bad=False):
     version = next(s.versions)
     if not is_bad and dice.random() < 0.3:
         s.db_version = version
-    return s.type(s.deployer, "stack deploy -q --timeout 150s --archive - shop",
+    return s.type(s.deployer, "compose -p shop --project-archive - up -d --wait-timeout 150",
                   project(s, version, s.db_version, is_bad))
 
 

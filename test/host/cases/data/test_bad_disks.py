@@ -230,7 +230,7 @@ def test_files_of_a_project_do_not_keep_a_volume_from_its_standby():
             f"volumes: ['{n}:/d', './{n}:/init.sql:ro']}}\n" for n in ("small", "large"))
             + "volumes:\n  large: {labels: {swarm.standby: '1'}}\n"
             "  small: {labels: {swarm.standby: '1', swarm.on-loss: standby}}\n").encode())
-        m.swarm("stack", "deploy", "-c", c.dir + "/shop/compose.yml", "shop")
+        m.deploy("shop", file=c.dir + "/shop/compose.yml")
         standby(c, "shop_small", armed=True)
         standby(c, "shop_large")
 

@@ -223,7 +223,7 @@ def test_data_stays_up_while_a_web_server_starts_slowly():
                 "healthcheck": {"test": f"[ $$ON = {host.name} -o -e /ready ]",
                                 "interval": "1s", "retries": 1},
                 "deploy": {"update_config": {"order": "start-first", "monitor": "100ms"}}}}}, f)
-        only_on(c, host, lambda: m.swarm("stack", "deploy", "-c", f.name, "shop"))
+        only_on(c, host, lambda: m.deploy("shop", file=f.name))
         with Background(m, "node", "drain", "--keep-volumes", host.name) as drain:
             runs_on(host, drain, "not healthy yet")
             m.swarm("exec", m.swarm("ps", "-q", "-f", "health=unhealthy").strip(),

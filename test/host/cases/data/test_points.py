@@ -9,8 +9,8 @@ import time
 
 from cluster import Cluster, DiskCluster
 from data import IMAGE, copies, describe, load, path, put, says, standby
-from node import (Background, Meanwhile, Unix, check, check_in, long, real_timeouts, seed, soak,
-                  wait_for)
+from node import (STACK_DEPLOY, Background, Meanwhile, Unix, check, check_in, long, real_timeouts,
+                  seed, soak, wait_for)
 from remedies import follow, follows
 from shop import Shop, on, service
 
@@ -48,14 +48,15 @@ def test_a_stack_returns_to_a_point_and_that_can_be_undone():
 
 
 def test_repeating_a_bad_deployment_keeps_the_point_from_before_it():
+    """stack deploy leaves a failed deployment as it is."""
     with Cluster(1) as c:
         s = Shop(c)
-        s.version(1, labels=ON_DEPLOY)
+        s.version(1, STACK_DEPLOY, labels=ON_DEPLOY)
         s.write("good")
         for number in (2, 3, 4):
             s.deploy({"db": service(0, "rows:/d", labels=ON_DEPLOY),
                       "web": service(number, "files:/d", start=RUIN + "; exit 1", deploy={
-                          "update_config": {"monitor": "5s"}})}, ok=False)
+                          "update_config": {"monitor": "5s"}})}, STACK_DEPLOY, ok=False)
         check_in("after a failed deployment: --to 3.1", s.back())
         s.expect("good", 1)
 

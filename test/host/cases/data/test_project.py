@@ -54,7 +54,7 @@ def test_data_is_made_beside_the_file_and_other_files_travel():
         os.symlink("index.html", p.path("site/link"))
         said = p.deploy()
         check_in("./site is copied to the cluster", said)
-        check_in(f"shop_db is pinned to {m.name} by folder /mnt/shop/data", said)
+        check_in(f"db: unavailable until {m.name} returns; folder /mnt/shop/data", said)
         m.swarm("exec", "shop_db.1", "sh", "-c", ": >/data/rows")
         check(p.get("data/rows") == "", "the folder is beside the file")
         check(len({t["NodeID"] for t in m.live("shop_web")}) == 2, "spread")

@@ -88,7 +88,7 @@ def test_five_hosts_burn_and_one_command_brings_back_the_rows():
 services:
   db: {image: "localhost/postgres:1", ports: ["5432:5432"], volumes: ["data:/data"]}
 volumes: {data: {}}""")
-        m.swarm("stack", "deploy", "-c", c.dir + "/stack.yml", "shop")
+        m.deploy("shop", file=c.dir + "/stack.yml")
         Postgres(m.ip).insist("create table t (n int)")
         with Pgbench(m.ip), Postgres(m.ip) as db:
             m.swarm("volume", "backup", "shop_data")

@@ -228,7 +228,7 @@ services:
 volumes:
   data:
     labels: [swarm.backup=@yearly]""".encode())
-        m.swarm("stack", "deploy", "-c", c.dir + "/shop/compose.yml", "shop")
+        m.deploy("shop", file=c.dir + "/shop/compose.yml")
         check_in("shop/conf: saved backup", m.swarm("volume", "backup", "shop_data"))
         settle(m)
         m.power_off()

@@ -11,7 +11,7 @@ import tarfile
 
 import archives
 from cluster import Cluster, Host, run
-from node import DEADLINE, SWARM, Answer, check, check_no_crash, wait_for
+from node import DEADLINE, SWARM, Answer, check, check_no_crash, deploy_words, wait_for
 
 IMAGE = "localhost/app:1"
 PREPARE = """set -e
@@ -143,7 +143,8 @@ class User:
         return self.run(["docker", "-H", self.url, *words], **kw)
 
     def deploy(self, project, words="shop", status=0, **files):
-        return self.ssh("stack deploy --archive - " + words, status,
+        *flags, name = words.split()
+        return self.ssh(" ".join(deploy_words(name, *flags, archive="-")), status,
                         tar({"compose.yaml": json.dumps(project), **files}))
 
     def ask(self, method, path, body=None, reads=True):
@@ -204,7 +205,7 @@ class Team(Cluster):
 
     def deploy(self, project, name="shop", *flags, ok=True):
         """As an admin on the first host."""
-        return self.hosts[0].swarm("stack", "deploy", "--archive", "-", *flags, name, ok=ok,
+        return self.hosts[0].swarm(*deploy_words(name, *flags, archive="-"), ok=ok,
                                    stdin=tar({"compose.yaml": json.dumps(project)}))
 
     def audit(self, *flags, at=None):
