@@ -347,7 +347,7 @@ SIM_WRAP += writers_missing_lease agent_writers lease_take_packet standbys_look
 SIM_WRAP += homes_is_lost last_sync_begin features_shutdown_ms gather_place
 SIM_WRAP += tracking_standing tracking_may_sync lineages_fill_job \
 	find_standby_old
-SIM_WRAP += rivals_hold_session claim_lets_lead
+SIM_WRAP += rivals_hold_session claim_lets_lead tx_put
 SIM_WRAP += controllers_volume_orders focus_on_report focus_join
 SIM_WRAP += controllers_step standby_is_possible slot_newest_wanted \
 	fallback_is_due revision_earlier revision_needs_network \
@@ -374,6 +374,9 @@ sim-new: $(B)/test/sim/sim
 	test/sim/run $< --search $(SEARCH_SECONDS)
 sim-planted: $(B)/test/sim/sim
 	$< planted
+sim-transitions: SEEDS = 100
+sim-transitions: $(B)/test/sim/sim
+	$< transitions $(SEEDS)
 # -pthread would make each counter atomic.
 COVERAGE = -O0 --coverage -fprofile-update=single -Wno-format-truncation
 sim-coverage: SEEDS = 300
@@ -576,5 +579,5 @@ test-release:
 	all deps deps-test unit build-unit build-host lint lint-c print-uses \
 	clean sim sim-new soak times sim-planted guards fuzz build-fuzz build-vm check test \
 	test-long test-platforms deps-gate-size test-vm demo bench bench-docs bench-tools idle-code \
-	install package docs sim-coverage
+	install package docs sim-coverage sim-transitions
 -include $(shell find $(B) -name '*.d' 2>/dev/null)

@@ -128,8 +128,8 @@ struct upkeep_reports {
 	bool shuts_down; /* the host, on its own initiative */
 };
 
-extern const struct enum_names rollout_kind_names, host_step_names,
-	shutdown_answer_names;
+extern const struct enum_names rollout_kind_names, rollout_state_names,
+	host_step_names, shutdown_answer_names;
 extern const struct type rollout_type, rollout_spec_type, upkeep_order_type,
 	upkeep_orders_type, upkeep_report_type, upkeep_reports_type;
 

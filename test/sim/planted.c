@@ -71,6 +71,7 @@ static const char *const names[BUGS] = {
 	[BUG_PRUNE] = "rule 7: any volume without a container is pruned",
 	[BUG_TWO_WRITERS] = "one writer: a task does not wait for the old one",
 	[BUG_STOP_FIRST] = "drain: all tasks of the node are stopped at once",
+	[BUG_MOVE_PHASE] = "transition: a move commits while its tasks run",
 	[BUG_JOB_TWICE] = "job: a task of a silent node is replaced",
 	[BUG_NO_LEASE] = "two hosts: a task starts without a lease",
 	[BUG_NO_WAIT] = "two hosts: a takeover does not wait for the promise",
@@ -90,6 +91,7 @@ static const char *const names[BUGS] = {
 	[BUG_DUE_TWICE] = "schedule: a due time is not taken with its run",
 	[BUG_NO_STOP] = "good backup: restic reads before the tasks stop",
 	[BUG_HALF_RESTORED] = "good backup: a failed restore is put to use",
+	[BUG_BACKUP_PHASE] = "transition: a backup omits its snapshot",
 	[BUG_ANY_PLACE] = "good backup: any directory counts as the target",
 	[BUG_ANY_CLAIM] = "one cluster: another cluster's claim is ignored",
 	[BUG_NO_RECOVERY] = "recovery: no volume counts as lost",
@@ -113,13 +115,18 @@ static const char *const names[BUGS] = {
 	[BUG_LATE_ORDER] = "majority: it is checked only when a turn begins",
 	[BUG_NO_TRIAL] =
 		"installs: a program is installed as soon as it answers",
+	[BUG_HOST_STEP] = "transition: an upgrade omits its trial",
 	[BUG_BOOT_UNSEEN] =
 		"one boot: a host does not notice that it has booted",
 	[BUG_DATA_ALONE] = "specs: a return leaves them as they are",
 	[BUG_SPECS_ALONE] = "files: a return leaves them as they are",
+	[BUG_FILL_PHASE] = "transition: a fill omits its copy",
+	[BUG_POINT_PHASE] = "transition: a deleted point is taken again",
 	[BUG_EARLY_CARRY] = "rule 3: a folder is carried while tasks write",
 	[BUG_ANY_POINT_GOES] = "kept: retention deletes a user's point",
 	[BUG_UNDONE] = "undone: a restore forgets the rollback",
+	[BUG_DRILL_PHASE] =
+		"transition: a restore test checks before its start",
 	[BUG_HALF_DRILL] = "drill: a volume without a backup is left out",
 };
 

@@ -54,6 +54,7 @@ enum bug {
 	BUG_PRUNE,
 	BUG_TWO_WRITERS,
 	BUG_STOP_FIRST,
+	BUG_MOVE_PHASE,
 	BUG_JOB_TWICE,
 	/* in clusters with standbys */
 	BUG_NO_LEASE,
@@ -76,6 +77,7 @@ enum bug {
 	/* in clusters with backups */
 	BUG_NO_STOP,
 	BUG_HALF_RESTORED,
+	BUG_BACKUP_PHASE,
 	BUG_ANY_PLACE,
 	BUG_ANY_CLAIM,
 	BUG_NO_RECOVERY,
@@ -99,13 +101,17 @@ enum bug {
 	/* in clusters with rollouts */
 	BUG_LATE_ORDER,
 	BUG_NO_TRIAL,
+	BUG_HOST_STEP,
 	BUG_BOOT_UNSEEN,
 	/* in clusters with restore points */
 	BUG_DATA_ALONE,
 	BUG_SPECS_ALONE,
+	BUG_FILL_PHASE,
+	BUG_POINT_PHASE,
 	BUG_ANY_POINT_GOES,
 	/* in clusters with drills */
 	BUG_UNDONE,
+	BUG_DRILL_PHASE,
 	BUG_HALF_DRILL,
 	/* in clusters whose folder becomes a volume */
 	BUG_EARLY_CARRY,

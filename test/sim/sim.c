@@ -6,6 +6,9 @@
  *
  * sim planted [PREFIX]: simulates clusters with each of the bugs in planted.c
  * whose name begins so, until it is found.
+ *
+ * sim transitions COUNT: simulates COUNT clusters of each family with jobs on
+ * data or rollouts, and lists the declared transitions that none has reached.
  */
 #include <stdarg.h>
 #include <stdio.h>
@@ -420,6 +423,28 @@ run_seeds(uint64_t seed, uint64_t count, bool trace)
 	return sum.failed != 0;
 }
 
+static int
+run_transitions(uint64_t count)
+{
+	static const uint64_t families[] = { DATA_SEEDS,  STANDBY_SEEDS,
+					     MIXED_SEEDS, ROLLOUT_SEEDS,
+					     POINT_SEEDS, COPY_SEEDS,
+					     DRILL_SEEDS, LEVEL_SEEDS,
+					     CARRY_SEEDS };
+	struct sums sum = { 0 };
+
+	for (uint64_t i = 0; i < count * ARRAY_LEN(families); i++) {
+		const bool fine = run_seed(families[i / count] + 1 + i % count,
+					   false, &sum);
+
+		sum.passed += fine;
+		sum.failed += !fine;
+	}
+	transitions_report();
+	say_sums(&sum);
+	return sum.failed != 0;
+}
+
 /* ---- planted bugs ------------------------------------------------------- */
 
 /* Runs in a child process, since a failed check() in core/ counts as found,
@@ -486,10 +511,14 @@ main(int argc, char **argv)
 
 	if (argc >= 2 && argc <= 3 && strcmp(argv[1], "planted") == 0)
 		return run_planted(argc == 3 ? argv[2] : "");
+	if (argc == 3 && strcmp(argv[1], "transitions") == 0 &&
+	    str_to_u64(argv[2], &count))
+		return run_transitions(count);
 	if ((argc > 1 && !str_to_u64(argv[1], &seed)) ||
 	    (argc > 2 && !str_to_u64(argv[2], &count)) || argc > 4) {
 		fprintf(stderr, "usage: sim [SEED [COUNT [trace]]]\n"
-				"       sim planted [PREFIX]\n");
+				"       sim planted [PREFIX]\n"
+				"       sim transitions COUNT\n");
 		return 2;
 	}
 	return run_seeds(seed, count, argc == 4);

@@ -632,6 +632,10 @@ void admin_finish(struct world *w);
 
 /* ---- data/ -------------------------------------------------------------- */
 
+/* For all seeds. The report lists the transitions that none has reached. */
+void transitions_check(struct world *w, const struct changes *all);
+void transitions_report(void);
+
 void data_init(struct world *w);
 void data_fini(struct world *w);
 void data_command(struct world *w);

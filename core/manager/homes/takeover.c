@@ -9,9 +9,13 @@
 #include "core/model/naming.h"
 #include "core/model/reason/reason.h"
 
-#define LOOK_MS 5000		/* while no standby can be used */
-#define DOWN_NS (20 * NS_PER_S) /* longer than a lease */
+#define LOOK_MS 5000 /* while no standby can be used */
+#define DOWN_NS (20 * NS_PER_S)
 #define LOSS_MAX_MS (UINT64_C(1) << 41)
+
+_Static_assert(DOWN_NS > LEASE_PROMISE_MS * NS_PER_MS &&
+		       LEASE_PROMISE_MS > LEASE_MS,
+	       "a node that is down for this long must have lost its lease");
 
 bool
 takeover_is_due(const struct homes_view *v, const struct standby_group *g)

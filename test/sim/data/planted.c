@@ -25,6 +25,7 @@ WRAP(int, state_apply, struct state *s, struct tx *tx, uint64_t index,
 
 	if (r < 0 || h->node == NULL || s != node_state(h->node))
 		return r;
+	transitions_check(h->w, changes);
 	deploy_check_entry(h, index, changes);
 	if (h->w->data != NULL)
 		tables_check(h, index, changes);
