@@ -6,6 +6,7 @@
 #include "core/agent/agent_impl.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/model/stack/behavior.h"
 #include "core/model/text.h"
 #include "core/model/naming.h"
 
@@ -15,9 +16,11 @@
 bool
 unnamed_are_wanted(const struct agent *a, const struct local_task *lt)
 {
-	return lt->task->keeps_unnamed ||
+	return lt->task->keeps_unnamed || lt->task->rescued_at != 0 ||
 	       (a->gate != NULL && a->gate->orders.keeps_unnamed &&
-		unnamed_may_last(lt->task));
+		unnamed_may_last(lt->task) &&
+		behavior_has_by_mode(&lt->task->service_labels,
+				     BEHAVIOR_KEEPS_ANONYMOUS_VOLUMES));
 }
 
 static void

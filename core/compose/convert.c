@@ -190,6 +190,7 @@ compose_convert(const struct compose_input *in, const struct doc *d,
 	convert_one_host(&c);
 	if (convert_level(&c) < 0)
 		return -EINVAL;
+	convert_note_mode(&c);
 	convert_migrations(&c);
 	if (convert_binds(&c) < 0)
 		return -EINVAL;

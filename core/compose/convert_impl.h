@@ -116,6 +116,8 @@ void convert_one_host(const struct convert *c);
 int convert_binds(struct convert *c);
 /* Gives all services the level of the stack. Comes before convert_binds(). */
 int convert_level(struct convert *c);
+/* After that, records where else the mode matters. */
+void convert_note_mode(const struct convert *c);
 /* In a protected stack, a new service with the name of a migration becomes a
  * job, so that a deployment waits for its result. Otherwise it is marked as a
  * step (struct stack_service). */

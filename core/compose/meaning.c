@@ -7,6 +7,7 @@
 
 #include "core/base/check.h"
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "core/compose/value.h"
 #include "core/protocol/stack.h"
 
@@ -244,7 +245,7 @@ meaning_choose(const struct doc *files, uint32_t count, enum meaning deployed,
 			.needs_notice = true
 		};
 	if (chosen != 0)
-		*ret = (struct reading){ .meaning = chosen };
+		*ret = (struct reading){ .meaning = chosen, .is_chosen = true };
 	return 0;
 }
 
@@ -270,16 +271,35 @@ meaning_has_at(struct reading *r, const struct cursor *p, enum behavior b)
 	return meaning_has(r, b);
 }
 
-const char *
-meaning_notice(const struct reading *r, struct arena *a)
+/* Returns NULL if the mode has affected nothing. */
+static const char *
+topics_of(const struct reading *r, struct arena *a)
 {
-	const char *topics = NULL;
+	struct strings all = { 0 };
+	const char *ret = NULL;
 
 	for (enum behavior b = 0; b < BEHAVIOR_COUNT; b++)
 		if (r->matters[b])
-			topics = arena_printf(a, "%s%s%s", str_or(topics, ""),
-					      topics != NULL ? ", " : "",
-					      behavior_row(b)->topic);
+			strings_add(&all, a, behavior_row(b)->topic);
+	for (uint32_t i = 0; i < all.count; i++)
+		ret = i > 0 ? arena_printf(a, "%s, %s", ret, all.v[i])
+			    : all.v[i];
+	return ret;
+}
+
+const char *
+meaning_notice(const struct reading *r, struct arena *a)
+{
+	const char *topics = topics_of(r, a);
+
+	if (r->is_unexpected)
+		return arena_printf(a,
+				    "The stack was deployed in stack mode, so "
+				    "the file is interpreted as \"docker stack "
+				    "deploy\" would. This affects %s. To "
+				    "switch to Compose mode, add \"" MEANING_KEY
+				    ": compose\" to the file",
+				    str_or(topics, "restarts and updates"));
 	if (!r->needs_notice || topics == NULL)
 		return NULL;
 	if (r->was_stack_file)

@@ -20,6 +20,9 @@ struct reading {
 	const char *why; /* "because of the file's name" */
 	/* The user has not chosen, and the files may be meant for Compose. */
 	bool needs_notice;
+	bool is_chosen; /* by MEANING_KEY or its label */
+	/* The command uses Compose mode, but found a stack in stack mode. */
+	bool is_unexpected;
 	bool was_stack_file; /* for releases before 0.5.0 */
 	bool matters[BEHAVIOR_COUNT];
 	char first[160]; /* the first place: "a.yml:7: services.web" */

@@ -635,6 +635,7 @@ is_status_only(const struct task *before, const struct task *after)
 	       before->status.state >= TASK_ASSIGNED &&
 	       before->desired_state == after->desired_state &&
 	       before->spec_version == after->spec_version &&
+	       before->rescued_at == after->rescued_at &&
 	       str_eq(before->node_id, after->node_id);
 }
 

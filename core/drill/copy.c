@@ -280,6 +280,9 @@ add_service(struct maker *w, const struct service *real)
 	if (hostname_is_stable(spec))
 		to->hostnames = kvs_with(&to->hostnames, w->a, "1",
 					 hostname_of_slot(real, "1", w->a));
+	else if (hostname_is_stable(
+			 &real->spec)) /* the copy is not protected */
+		c->hostname = hostname_of_slot(real, "1", w->a);
 	if (spec->endpoint != NULL)
 		*spec->endpoint =
 			(struct endpoint_spec){ .mode = spec->endpoint->mode };

@@ -17,10 +17,12 @@
 #include "core/manager/depends.h"
 #include "core/manager/drain.h"
 #include "core/manager/feature.h"
+#include "core/manager/homes/rescue.h"
 #include "core/manager/hostnames.h"
 #include "core/manager/runs/runs.h"
 #include "core/manager/spread.h"
 #include "core/manager/update/standby.h"
+#include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 
 #define CLOCK_SLACK_MS 1000
@@ -306,9 +308,9 @@ one_changed(struct controllers *m, const struct change *c, struct now now)
 		m->services_may_go |= c->after == NULL;
 	} else if (c->type == OBJECT_NODE) {
 		node_changed(m, c->before, c->after, now);
-	} else if (c->type == OBJECT_CLUSTER) {
-		mark_all(m);
 	}
+	if (c->type == OBJECT_CLUSTER || upgrade_may_end(c))
+		mark_all(m);
 }
 
 void
@@ -383,11 +385,13 @@ controllers_free(struct controllers *m)
 /* ---- a step ----------------------------------------------------------- */
 
 static void
-slots_step(struct work *k)
+slots_step(struct work *k, bool awaits_rescue)
 {
 	if (k->s->job == NULL)
 		update_begin(k);
 	homes_slots(k);
+	if (awaits_rescue)
+		return;
 	restart_slots(k);
 	switch (mode_of(&k->s->spec)) {
 	case MODE_REPLICATED:
@@ -432,6 +436,7 @@ service_step(struct controllers *m, struct plan *p, struct watched *w)
 		.w = w,
 		.s = state_get(m->state, OBJECT_SERVICE, w->id),
 	};
+	bool awaits_rescue;
 
 	w->wake_ms = MONO_NEVER;
 	if (str_eq(w->id, ATTACHMENTS)) {
@@ -451,8 +456,9 @@ service_step(struct controllers *m, struct plan *p, struct watched *w)
 		tasks = job_skip_done(&k, tasks);
 	slots_build(&k.slots, p, tasks, k.s);
 	hostnames_store(&k);
+	awaits_rescue = rescue_slots(&k);
 	if (!stop_slots(&k) && !update_judge(&k))
-		slots_step(&k);
+		slots_step(&k, awaits_rescue);
 	slots_fini(&k.slots);
 }
 

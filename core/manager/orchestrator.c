@@ -14,6 +14,7 @@
 #include "core/manager/controllers_impl.h"
 #include "core/manager/former_images.h"
 #include "core/manager/homes/follow.h"
+#include "core/manager/homes/rescue.h"
 #include "core/manager/hostnames.h"
 #include "core/manager/node_grace.h"
 #include "core/manager/update/fallback.h"
@@ -113,8 +114,7 @@ make_task(struct work *k, struct slot *slot, const struct revision *of,
 	if (k->s->job != NULL)
 		t->job_iteration = arena_dup(a, &k->s->job->iteration,
 					     sizeof(*t->job_iteration));
-	t->keeps_unnamed =
-		unnamed_may_last(t) && upgrade_allows(k->m->state, RELEASE_0_4);
+	t->keeps_unnamed = rescue_is_kept_from_start(k->m->state, t);
 	homes_demand_unnamed(k, t);
 	d = plan_add(k->p, t);
 	plan_status(k->p, d, TASK_NEW, "created", "");

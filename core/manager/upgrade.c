@@ -354,6 +354,21 @@ upgrade_allows(const struct state *s, enum swarm_release r)
 	return upgrade_check_managers(s, r, &ignored) == 0;
 }
 
+bool
+upgrade_may_end(const struct change *c)
+{
+	const struct node_object *was = c->before, *is = c->after;
+
+	if (c->type == OBJECT_ROLLOUT)
+		return c->after != NULL &&
+		       ((const struct rollout *)c->after)->is_finished;
+	return c->type == OBJECT_NODE && was != NULL &&
+	       was->role == ROLE_MANAGER &&
+	       (is == NULL || is->role != ROLE_MANAGER ||
+		!str_eq(was->description.engine.version,
+			is->description.engine.version));
+}
+
 int
 upgrade_check_nodes(const struct state *s, enum swarm_release r, struct err *e)
 {

@@ -53,6 +53,8 @@ void upgrade_rewrite(const struct state *s, const char *self_id, struct tx *tx);
 /* Returns whether the tables may contain data that release r introduced: all
  * managers run r, and the upgrade can no longer be rolled back. */
 bool upgrade_allows(const struct state *s, enum swarm_release r);
+/* Returns whether the answer to that may be different after this change. */
+bool upgrade_may_end(const struct change *c);
 
 /* These return false for nodes that have not reported their version yet. */
 bool upgrade_is_older(const struct node_object *n, enum swarm_release r);

@@ -22,6 +22,8 @@ assignment_hash(const struct task *t)
 		h = mix(h, (uint8_t)*s);
 	h = mix(h, t->spec_version);
 	h = mix(h, (uint64_t)t->desired_state);
+	if (t->rescued_at != 0) /* never for a node before release 0.7.0 */
+		h = mix(h, (uint64_t)t->rescued_at);
 	return h != 0 ? h : 1;
 }
 

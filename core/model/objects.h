@@ -403,6 +403,9 @@ struct task {
 	 * core/manager/homes/follow.h. */
 	const char *owner_id;
 	bool keeps_unnamed; /* its node must keep its anonymous volumes */
+	/* The same from this time on, for a task that has started without: see
+	 * core/manager/homes/rescue.h. 0: never. */
+	int64_t rescued_at;
 	/* paths; the task fails if one is missing */
 	struct strings needs_unnamed;
 	/* The feature whose system task it is: core/manager/system. */

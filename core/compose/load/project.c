@@ -183,5 +183,8 @@ load_project(struct loader *l, struct vars *v)
 		return -EINVAL;
 	if (before != 0 && before == l->in->default_mode)
 		l->project->reading.needs_notice = false;
+	l->project->reading.is_unexpected =
+		l->in->default_mode == MEANING_COMPOSE &&
+		before == MEANING_STACK && !l->project->reading.is_chosen;
 	return 0;
 }

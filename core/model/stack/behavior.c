@@ -6,11 +6,13 @@
 #include "core/model/stack/protect.h"
 
 /* clang-format off */
-/*                                  stack mode        Compose mode
- *                                  plain  protected  plain  protected */
-#define IN_COMPOSE		{ { false, false }, { true,  true } }
-#define IF_PROTECTED		{ { false, true  }, { false, true } }
-#define IN_PROTECTED_COMPOSE	{ { false, false }, { false, true } }
+/*                               stack mode        Compose mode     previews of
+ *                               plain  protected  plain  protected protected */
+#define IN_COMPOSE	     { { false, false }, { true,  true } }, false
+#define IF_PROTECTED	     { { false, true  }, { false, true } }, false
+#define IN_PROTECTED_COMPOSE { { false, false }, { false, true } }, false
+/* For all that decides whether a service finds its data. */
+#define COMPOSE_OR_PROTECTED { { false, true  }, { true,  true } }, true
 
 /* Each row says who has the behavior, where the manual describes it, what
  * happens without it, and what happens with it. */
@@ -76,7 +78,8 @@ static const struct behavior_row rows[BEHAVIOR_COUNT] = {
 	[BEHAVIOR_SERVES_BEFORE_HEALTHY] = { IN_COMPOSE, "health checks",
 		"a task gets no connections until it is healthy",
 		"it gets them while its service has no healthy task" },
-	[BEHAVIOR_KEEPS_ANONYMOUS_VOLUMES] = { IN_COMPOSE, "anonymous volumes",
+	[BEHAVIOR_KEEPS_ANONYMOUS_VOLUMES] = { COMPOSE_OR_PROTECTED,
+		"anonymous volumes",
 		"they are deleted with their task",
 		"each replica keeps them" },
 	[BEHAVIOR_SHARES_NAMED_VOLUMES] = { IN_COMPOSE, "named volumes",
@@ -85,7 +88,7 @@ static const struct behavior_row rows[BEHAVIOR_COUNT] = {
 	[BEHAVIOR_REQUIRES_EXTERNAL_VOLUMES] = { IN_COMPOSE, "named volumes",
 		"a missing external volume is created, with a warning",
 		"the deployment is rejected" },
-	[BEHAVIOR_HAS_STABLE_HOSTNAME] = { IN_COMPOSE, "the host name",
+	[BEHAVIOR_HAS_STABLE_HOSTNAME] = { COMPOSE_OR_PROTECTED, "the host name",
 		"each task has a new host name",
 		"each replica keeps its host name" },
 	[BEHAVIOR_KEEPS_CONTAINER] = { IN_COMPOSE, "a container's own files",
@@ -196,8 +199,17 @@ behavior_mode(const struct kvs *labels)
 bool
 behavior_has(const struct kvs *labels, enum behavior b)
 {
-	const bool *has =
-		behavior_row(b)->has[behavior_mode(labels) == MEANING_COMPOSE];
+	const struct behavior_row *row = behavior_row(b);
+	const bool *has = row->has[behavior_mode(labels) == MEANING_COMPOSE];
 
-	return has[has[0] != has[1] && protect_is_on(labels)];
+	if (has[0] == has[1])
+		return has[0];
+	return has[row->covers_previews ? protect_level_of(labels) >= PROTECT_ON
+					: protect_is_on(labels)];
+}
+
+bool
+behavior_has_by_mode(const struct kvs *labels, enum behavior b)
+{
+	return behavior_in(behavior_mode(labels), false, b);
 }

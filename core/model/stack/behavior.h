@@ -74,6 +74,8 @@ enum behavior {
 struct behavior_row {
 	/* Stack mode, then Compose mode; each unprotected, then protected. */
 	bool has[2][2];
+	/* The preview of a protected stack counts as protected, too. */
+	bool covers_previews;
 	const char *topic; /* its heading in swarm-compose(7) */
 	const char *without, *with;
 };
@@ -81,6 +83,9 @@ struct behavior_row {
 /* Returns whether a service with these labels has the behavior. A task has them
  * in service_labels. */
 bool behavior_has(const struct kvs *labels, enum behavior b);
+/* The same without regard to protection. Releases before 0.7.0 keep anonymous
+ * volumes only by the mode. */
+bool behavior_has_by_mode(const struct kvs *labels, enum behavior b);
 /* The same for a service that has no labels yet. */
 bool behavior_in(enum meaning mode, bool is_protected, enum behavior b);
 const struct behavior_row *behavior_row(enum behavior b);

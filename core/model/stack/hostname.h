@@ -1,12 +1,12 @@
 /*
  * hostname.h - the host name of a replica that has none in its spec.
  *
- * With Compose's rules, the name belongs to the slot and not to the container,
- * because programs such as RabbitMQ store their data under it. It has the form
- * of a container's short ID, and is derived from the service's name and the
- * slot. A service stores the names that its data was created under elsewhere:
- * from containers of an earlier release or of Docker, or from the stack that it
- * is a copy of.
+ * In Compose mode and in a protected stack, the name belongs to the slot and
+ * not to the container, because programs such as RabbitMQ store their data
+ * under it. It has the form of a container's short ID, and is derived from the
+ * service's name and the slot. A service stores the names that its data was
+ * created under elsewhere: from containers of an earlier release or of Docker,
+ * or from the stack that it is a copy of.
  *
  * Like a short ID, the name resolves in DNS and finds the container in the API.
  */

@@ -19,8 +19,9 @@ bool
 unnamed_may_last(const struct task *t)
 {
 	return t->job_iteration == NULL &&
-	       behavior_has(&t->service_labels,
-			    BEHAVIOR_KEEPS_ANONYMOUS_VOLUMES);
+	       (t->rescued_at != 0 ||
+		behavior_has(&t->service_labels,
+			     BEHAVIOR_KEEPS_ANONYMOUS_VOLUMES));
 }
 
 bool

@@ -23,7 +23,7 @@
  * at 1, and those of its image at this number. */
 #define UNNAMED_IMAGE_FIRST 1000000
 
-/* Returns whether t is of a service with the meaning of Compose, and no job. */
+/* Returns whether t is of a service that keeps them, and no job. */
 bool unnamed_may_last(const struct task *t);
 /* Returns whether m is a writable directory without a name. */
 bool unnamed_is_data(const struct mount *m);

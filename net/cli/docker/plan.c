@@ -162,7 +162,7 @@ name_of(const struct planning *w, const struct mount *ours)
 	return expand_text(name, &names, a, &name, &ignored) == 0 ? name : NULL;
 }
 
-/* A stack file's service keeps no such volume: check_pairs() refuses this name
+/* If the service keeps no such volume, check_pairs() refuses this name
  * if Docker's has files. */
 static const char *
 unnamed_of(struct planning *w, const char *target)

@@ -185,6 +185,12 @@ T(one_rule_chooses_the_meaning)
 		    WEB "restart: \"no\"\n    deploy: {update_config: {delay: 1s}}", "!" IS_COMPOSE,
 		    "\"docker stack deploy\" would, because of "
 		    "\"update_config\" at compose.yml:5"),
+		ONE("the notice names what differs for running services", "compose.yml",
+		    WEB "restart: always\n    volumes: [/data]\n    deploy: {update_config: {delay: 1s}}",
+		    "This affects anonymous volumes:"),
+		ONE("but not what protection makes equal", "compose.yml",
+		    "x-protect: true\n" WEB "restart: always\n    volumes: [/data]\n"
+		    "    deploy: {update_config: {delay: 1s}}", "!This affects"),
 		ONE("so does an overlay", "compose.yml",
 		    WEB "\nnetworks: {default: {driver: overlay}}", "!" IS_COMPOSE),
 		ONE("the user chooses Compose", "a.yml", COMPOSE WEB "deploy: {mode: global}",

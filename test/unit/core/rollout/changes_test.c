@@ -111,6 +111,29 @@ T(each_change_names_its_objects)
 	}
 }
 
+#define PROTECTED "\"swarm.protect\":\"true\""
+
+T(since_0_6_a_protected_stack_in_stack_mode_has_changed)
+{
+	static const struct example all[] = {
+		{ NULL, "service web", SERVICE(PROTECTED, "", ""), NULL },
+		{ NULL, "", SERVICE(PROTECTED "," COMPOSE, "", ""), NULL },
+		{ NULL, "", SERVICE("", "", ""), NULL },
+	};
+	owned(arena_fini) struct arena a = { 0 };
+
+	for (size_t i = 0; i < ARRAY_LEN(all); i++) {
+		const struct changed_list found =
+			changes_for(&all[i], RELEASE_0_6, &a);
+		const char *object = "";
+
+		for (uint32_t k = 0; k < found.count; k++)
+			if (strstr(found.v[k].what, "in stack mode") != NULL)
+				object = found.v[k].objects.v[0];
+		EQ_STR(object, all[i].object);
+	}
+}
+
 #define FAILS_OVER(loss)                                                       \
 	"{\"Name\":\"db\",\"Labels\":{\"swarm.standby.every\":\"10s\","        \
 	"\"swarm.on-loss\":\"standby\",\"swarm.max-loss\":\"" loss "\"}}"
