@@ -322,6 +322,7 @@ runner_take(struct host *h, const struct runner_order *o)
 	check_remembered(h, o);
 	check_address(h, o);
 	check_namespace(h, o);
+	identity_check_order(h, o);
 	world_trace(h->w, "order %d for %.5s", o->verb, o->task_id);
 	if (c == NULL) {
 		h->containers =

@@ -251,6 +251,9 @@ live(struct world *w)
 		faults_stop(w);
 		wait_for_rest(w);
 	}
+	if (!w->failed && features_of(w->seed) == WITH_DATA &&
+	    data_try_identity(w))
+		wait_for_rest(w);
 	if (!w->failed && sim_has(w, WITH_INCIDENTS) && data_try_incident(w))
 		wait_for_rest(w);
 	if (!w->failed && sim_has(w, WITH_CLONE) && clones_try(w))

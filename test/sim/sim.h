@@ -354,6 +354,7 @@ struct world {
 	struct machine *machines; /* one for each host */
 	struct point_model *points;
 	struct team *team;
+	struct kvs identities; /* data/identity.c */
 
 	/* net.c, packets.c */
 	struct list wires, packets;
@@ -653,6 +654,8 @@ void data_write(struct host *h, const struct container *c);
  * whether the cluster has to come to rest again. */
 bool data_try_outage(struct world *w);
 bool data_try_shop(struct world *w);
+bool data_try_identity(struct world *w);
+void identity_check_order(struct host *h, const struct runner_order *o);
 /* The same for an incident that has to be listed as a problem. */
 bool data_try_incident(struct world *w);
 /* The user follows the remedy for a volume that no task's error may name: one

@@ -133,6 +133,10 @@ struct shop_row {
 };
 /* Returns NULL if it is none of the stack's services. */
 const struct data_service *shop_find(const char *name);
+const struct data_service *identity_find(const char *name); /* identity.c */
+/* Waits for the effect. Returns false if the run has failed. */
+bool shop_set_availability(struct world *w, const char *node_id,
+			   const char *to);
 void shop_note_write(struct world *w, const struct copy *c);
 
 /* ---- lineages.c, snapshots.c --------------------------------------------- */

@@ -49,7 +49,7 @@ services_find(const char *name)
 	for (size_t i = 0; i < data_service_count; i++)
 		if (str_eq(data_services[i].name, name))
 			return &data_services[i];
-	return shop_find(name);
+	return shop_find(name) ?: identity_find(name);
 }
 
 const struct data_service *

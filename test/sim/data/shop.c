@@ -101,8 +101,8 @@ deploy(struct world *w, const struct data_service *d)
 		       MAX_LOSS_S));
 }
 
-static bool
-set_availability(struct world *w, const char *node_id, const char *to)
+bool
+shop_set_availability(struct world *w, const char *node_id, const char *to)
 {
 	const struct node_object *n =
 		state_get(user_tables(w), OBJECT_NODE, node_id);
@@ -160,8 +160,8 @@ data_try_shop(struct world *w)
 		return !w->failed;
 	node_id = data_keep(w, volume_of(w, FILES)->node_id);
 	if (how == DRAIN &&
-	    !(set_availability(w, node_id, "drain") &&
-	      set_availability(w, node_id, "active") && is_armed(w)))
+	    !(shop_set_availability(w, node_id, "drain") &&
+	      shop_set_availability(w, node_id, "active") && is_armed(w)))
 		return !w->failed;
 	victim = home_of(w, FILES);
 	id = data_keep(w, volume_of(w, FILES)->head.id);
