@@ -54,20 +54,38 @@ find_all(const struct local_task *lt, struct arena *a)
 	return all;
 }
 
+static bool
+is_in_image(const struct local_task *lt, const char *path, struct arena *a)
+{
+	const struct runner_image *image = lt->r.image;
+
+	for (uint32_t i = 0; image != NULL && i < image->volumes.count; i++)
+		if (str_eq(path_clean(image->volumes.v[i], a), path))
+			return true;
+	return false;
+}
+
 void
 unnamed_report(struct local_task *lt)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	const struct kvs all = find_all(lt, &a);
+	struct task_status *s = &lt->r.status;
 	size_t bytes = 0;
 
 	if (str_empty(lt->task->service_id))
 		return;
 	for (uint32_t i = 0; i < all.count; i++) {
-		bytes += strlen(all.v[i].key);
-		if (bytes <= PATHS_BYTES_MAX)
-			strings_add(&lt->r.status.unnamed, &lt->arena,
-				    all.v[i].key);
+		const char *path = all.v[i].key;
+		const bool by_mount =
+			lt->r.image != NULL && !is_in_image(lt, path, &a);
+
+		bytes += strlen(path) * (by_mount ? 2 : 1);
+		if (bytes > PATHS_BYTES_MAX)
+			return;
+		strings_add(&s->unnamed, &lt->arena, path);
+		if (by_mount)
+			strings_add(&s->unnamed_by_mount, &lt->arena, path);
 	}
 }
 

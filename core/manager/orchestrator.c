@@ -115,6 +115,7 @@ make_task(struct work *k, struct slot *slot, const struct revision *of,
 		t->job_iteration = arena_dup(a, &k->s->job->iteration,
 					     sizeof(*t->job_iteration));
 	t->keeps_unnamed = rescue_is_kept_from_start(k->m->state, t);
+	t->unnamed_key = arena_strdup(a, k->s->unnamed_key);
 	homes_demand_unnamed(k, t);
 	d = plan_add(k->p, t);
 	plan_status(k->p, d, TASK_NEW, "created", "");

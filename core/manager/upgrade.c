@@ -130,6 +130,8 @@ service_needs(const struct service *s)
 			r = release_later(r, RELEASE_0_4);
 	if (s->unnamed.count > 0 || s->stopped_at != 0)
 		r = release_later(r, RELEASE_0_4);
+	if (!str_empty(s->unnamed_key))
+		r = release_later(r, RELEASE_0_7);
 	return str_empty(s->registry_auth) ? r : release_later(r, RELEASE_0_2);
 }
 
@@ -141,6 +143,8 @@ upgrade_task_needs(const struct task *t)
 
 	if (!str_empty(t->system))
 		return release_later(r, RELEASE_0_3);
+	if (!str_empty(t->unnamed_key))
+		r = release_later(r, RELEASE_0_7);
 	/* The node of such a container has read its ports itself. */
 	if (t->standalone == NULL || str_empty(t->node_id))
 		r = release_later(

@@ -22,7 +22,8 @@ TYPE(expand_names, "ExpandNames",
 	STRING(node_arch, "NodeArchitecture", 7, OMIT),
 	STRING(task_id, "TaskID", 8, OMIT),
 	STRING(task_name, "TaskName", 9, OMIT),
-	STRING(task_slot, "TaskSlot", 10, OMIT));
+	STRING(task_slot, "TaskSlot", 10, OMIT),
+	STRING(unnamed_key, "UnnamedKey", 11, OMIT));
 #undef THIS
 /* clang-format on */
 

@@ -17,7 +17,8 @@ struct expand_names {
 	struct kvs service_labels;
 	const char *node_id, *node_hostname, *node_os, *node_arch;
 	const char *task_id, *task_name;
-	const char *task_slot; /* the number; for slot 0 the node's ID */
+	const char *task_slot;	 /* the number; for slot 0 the node's ID */
+	const char *unnamed_key; /* as in struct service; not for templates */
 };
 extern const struct type expand_names_type;
 

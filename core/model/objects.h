@@ -169,6 +169,9 @@ struct service {
 	int64_t retry_at;
 	/* internal: the paths of its persistent anonymous volumes */
 	struct strings unnamed;
+	/* internal: what their names are derived from; empty: the service's ID.
+	 * It never changes. See core/manager/homes/heritage.h. */
+	const char *unnamed_key;
 	/* internal, only with such paths: whether the previous spec never ran;
 	 * and whether a rollback has returned to a spec that never ran */
 	bool previous_never_ran, never_ran;
@@ -254,6 +257,8 @@ struct task_status {
 	/* The paths of its unnamed volumes, and whether the node keeps them:
 	 * see core/protocol/volume/unnamed.h. */
 	struct strings unnamed;
+	struct strings
+		unnamed_by_mount; /* those that the image does not declare */
 	bool keeps_unnamed;
 	struct layer_dirs layer; /* of a protected task; largest first */
 	const char *outdated;	 /* a file that is older in a volume than in the
@@ -406,6 +411,7 @@ struct task {
 	/* The same from this time on, for a task that has started without: see
 	 * core/manager/homes/rescue.h. 0: never. */
 	int64_t rescued_at;
+	const char *unnamed_key; /* its service's */
 	/* paths; the task fails if one is missing */
 	struct strings needs_unnamed;
 	/* The feature whose system task it is: core/manager/system. */

@@ -27,8 +27,7 @@ struct snapshot_use {
 	uint64_t slot;
 	const char *target; /* the path in its container */
 	bool is_global;
-	const char
-		*unnamed_of; /* the service's ID, if the name depends on it */
+	const char *unnamed_of; /* the key of an anonymous volume's name */
 };
 
 struct snapshot {

@@ -90,6 +90,7 @@ TYPE(volume_object, "Volume",
 	U64(back_index, "BackIndex", 19, OMIT | INTERNAL),
 	STRING(unnamed_of, "UnnamedOf", 20, INTERNAL),
 	STRING(unnamed_at, "UnnamedAt", 21, INTERNAL),
+	BOOL(unnamed_by_mount, "UnnamedByMount", 22, INTERNAL),
 	U64(last_guard, "LastGuard", 17, INTERNAL));
 #undef THIS
 

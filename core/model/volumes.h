@@ -138,9 +138,10 @@ struct volume_object {
 	/* The newest known lineage of its data (lineage.h), or empty. */
 	const char *lineage;
 	const char *cloned_for; /* a preview, which may delete it; or empty */
-	/* For an anonymous volume in a protected stack: its service's ID, and
+	/* For an anonymous volume: the key that its name is derived from, and
 	 * its path in the container. Otherwise empty. */
 	const char *unnamed_of, *unnamed_at;
+	bool unnamed_by_mount; /* the image does not declare that path */
 	/* The epoch that the last rollback gave the volume, and the log index
 	 * whose data it restored. 0 if there was no rollback, or if other data
 	 * has since replaced the restored data. */

@@ -98,7 +98,7 @@ add_use(struct homes_view *v, struct snapshot *to, const struct service *s,
 	*array_push(&to->uses, &v->arena) = (struct snapshot_use){
 		s->spec.name, slot, target_of(s, src, &v->arena),
 		mode_is_per_node(mode_of(&s->spec)),
-		src->unnamed != NULL ? s->head.id : NULL
+		src->unnamed != NULL ? unnamed_key_of(s) : NULL
 	};
 }
 
@@ -293,18 +293,15 @@ data_name_at(struct homes_view *v, const struct service *s,
 {
 	const char *path = path_clean(str_or(use->target, "/"), &v->arena);
 	const struct mount *m = unnamed_mount_at(s->spec.task.container, path);
-	const struct expand_names names = {
-		s->head.id, s->spec.name,
-		.task_slot = arena_printf(&v->arena, "%llu",
-					  (unsigned long long)use->slot)
-	};
+	const char *slot =
+		arena_printf(&v->arena, "%llu", (unsigned long long)use->slot);
 
 	if (m != NULL && m->type == MOUNT_VOLUME && !str_empty(m->source))
 		return source_name(&(struct source){ .text = m->source }, s,
 				   use->slot, homes_node(v, node_id),
 				   &v->arena);
 	return !str_empty(use->unnamed_of) && (m == NULL || unnamed_is_data(m))
-		       ? unnamed_name(&names, path, &v->arena)
+		       ? unnamed_name_in(s, slot, path, &v->arena)
 		       : NULL;
 }
 

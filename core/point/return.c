@@ -12,10 +12,12 @@
 #include "core/base/time_text.h"
 #include "core/codec/strings.h"
 #include "core/manager/homes/dependents.h"
+#include "core/manager/homes/heritage.h"
 #include "core/manager/homes/stay.h"
 #include "core/manager/update/revision.h"
 #include "core/model/status.h"
 #include "core/point/points.h"
+#include "core/protocol/volume/unnamed.h"
 
 struct planning {
 	struct control *c;
@@ -154,6 +156,25 @@ replaced_by(struct planning *w, const struct snapshot *s)
 			     : homes_get(&w->v, OBJECT_VOLUME, s->volume_id);
 }
 
+/* Returns the key that the service's anonymous volumes will have, or NULL if it
+ * will be a new one. */
+static const char *
+key_after_return(struct planning *w, const char *service)
+{
+	const struct service *s =
+		state_named(w->v.state, OBJECT_SERVICE, service);
+	struct heritage h = { 0 };
+
+	if (s != NULL)
+		return unnamed_key_of(s);
+	for (uint32_t i = 0; i < w->p->state.services.count; i++)
+		if (str_eq(w->p->state.services.v[i].spec.name, service))
+			h = heritage_find(w->v.state,
+					  &w->p->state.services.v[i].spec,
+					  CREATED_BY_ROLLBACK, w->c->a);
+	return h.key ?: h.id;
+}
+
 static int
 check_snapshot(struct planning *w, const struct snapshot *s, struct err *e)
 {
@@ -161,8 +182,8 @@ check_snapshot(struct planning *w, const struct snapshot *s, struct err *e)
 
 	for (uint32_t i = 0; why == NULL && i < s->uses.count; i++)
 		if (!str_empty(s->uses.v[i].unnamed_of) &&
-		    state_get(w->v.state, OBJECT_SERVICE,
-			      s->uses.v[i].unnamed_of) == NULL)
+		    !str_eq(s->uses.v[i].unnamed_of,
+			    key_after_return(w, s->uses.v[i].service)))
 			why = "it is anonymous, and its service has since been "
 			      "removed: get its files with \"swarm volume "
 			      "clone --point\"";

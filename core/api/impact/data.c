@@ -3,10 +3,12 @@
 #include "core/api/impact/impact_impl.h"
 #include "core/base/str.h"
 #include "core/manager/homes/dependents.h"
+#include "core/manager/homes/homes.h"
 #include "core/manager/homes/stay.h"
 #include "core/model/naming.h"
 #include "core/model/stack/behavior.h"
 #include "core/model/status.h"
+#include "core/protocol/volume/unnamed.h"
 #include "core/protocol/volume/untie.h"
 #include "core/model/stack/protect.h"
 #include "core/manager/homes/replace.h"
@@ -331,6 +333,38 @@ impact_of_mounts(struct assessment *w, const void *before, const void *after)
 			u.slot = u.o->claims.v[k].slot;
 			judge_slot(w, u, &had);
 		}
+	}
+}
+
+/* The path stays a source for a while, so impact_of_mounts() sees no change.
+ * If the image has declared it, only the node can tell: see
+ * homes_demand_unnamed(). */
+void
+impact_of_anonymous_mounts(struct assessment *w, const void *before,
+			   const void *after)
+{
+	const struct service *from = before, *to = after;
+
+	if (from == NULL || to == NULL ||
+	    !behavior_has(&to->spec.labels,
+			  BEHAVIOR_REQUIRES_ANONYMOUS_VOLUMES) ||
+	    (to->update_status != NULL &&
+	     to->update_status->state >= UPDATE_ROLLBACK_STARTED))
+		return;
+	for (uint32_t i = 0; i < from->unnamed.count; i++) {
+		const char *path = from->unnamed.v[i];
+		const struct mount *was =
+			unnamed_mount_at(from->spec.task.container, path);
+
+		if (was != NULL && unnamed_is_data(was) &&
+		    unnamed_mount_at(to->spec.task.container, path) == NULL &&
+		    !unnamed_is_ephemeral(&to->spec.labels, path) &&
+		    homes_is_by_mount(w->v.state, from, path))
+			impact_add(w, IMPACT_REFUSED, to->spec.name,
+				   "%s would no longer mount its data at %s; "
+				   "the data stays in volume %s",
+				   to->spec.name, path,
+				   unnamed_name_in(from, "1", path, w->a));
 	}
 }
 

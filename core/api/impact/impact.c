@@ -22,6 +22,8 @@ static const struct {
 } finders[] = {
 	{ IMPACT_DATA, OBJECT_SERVICE, impact_on_protection, FACT, STOPS_ALL },
 	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_mounts, FACT, STOPS_SOME },
+	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_anonymous_mounts, FACT,
+	  STOPS_SOME },
 	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_return, FACT, STOPS_SOME },
 	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_seeds, FACT, STOPS_SOME },
 	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_originals, HINT, STOPS_SOME },

@@ -32,6 +32,7 @@ impact_fn impact_of_mounts, impact_of_return, impact_of_seeds,
 	impact_of_lost_writers, impact_of_node_removal, impact_on_protection;
 impact_fn impact_of_separation, impact_of_older_copy;
 impact_fn impact_on_records;
+impact_fn impact_of_anonymous_mounts;
 impact_fn impact_on_layers, impact_of_drain_on_layers;
 impact_fn impact_of_fill, impact_of_restore, impact_of_choice,
 	impact_of_namesake, impact_of_names, impact_of_addresses,

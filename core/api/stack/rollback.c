@@ -8,6 +8,7 @@
 #include "core/api/secret.h"
 #include "core/codec/strings.h"
 #include "core/manager/controllers.h"
+#include "core/manager/homes/heritage.h"
 #include "core/manager/job.h"
 #include "core/manager/scheduler/image_gc.h"
 #include "core/manager/spec_change.h"
@@ -171,6 +172,8 @@ has_image(struct stack_work *w, const struct revision *r)
 static void
 create_again(struct stack_work *w, struct revision *r)
 {
+	const struct heritage h = heritage_find(w->branch, &r->spec,
+						CREATED_BY_ROLLBACK, w->c->a);
 	struct service *made = NULL;
 	struct stack_part p;
 
@@ -178,12 +181,13 @@ create_again(struct stack_work *w, struct revision *r)
 		return;
 	stack_part_begin(w, &p);
 	p.r.registry_auth = r->registry_auth;
-	control_service_add(&p.c, &r->spec);
+	control_service_add_as(&p.c, &r->spec, h.id);
 	if (p.reply.propose)
 		made = p.reply.tx.ops[0].object;
 	if (!stack_part_end(w, &p, OBJECT_SERVICE, r->spec.name) ||
 	    made == NULL)
 		return;
+	heritage_apply(w->branch, &h, made);
 	made->pin = image_pin_copy(r->pin, object_arena(made));
 	stack_note(w, STACK_CREATE, &made->head, NULL)->runs =
 		made->job != NULL && !schedule_of(&made->spec, NULL);

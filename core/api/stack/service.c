@@ -14,15 +14,13 @@
 #include "core/codec/strings.h"
 #include "core/manager/job.h"
 #include "core/manager/spec_change.h"
-#include "core/model/stack/behavior.h"
 #include "core/model/stack/hostname.h"
 #include "core/model/naming.h"
 #include "core/model/schedule.h"
 #include "core/model/status.h"
 #include "core/protocol/volume/unnamed.h"
 #include "core/manager/depends.h"
-#include "core/manager/homes/view.h"
-#include "core/model/stack/protect.h"
+#include "core/manager/homes/heritage.h"
 
 /* ---- specs --------------------------------------------------------------- */
 
@@ -338,50 +336,6 @@ has_good_id(struct stack_work *w, const struct stack_service *x)
 	return is_good;
 }
 
-static bool
-was_left_by(const struct stack_work *w, const struct volume_object *o,
-	    const struct service_spec *spec)
-{
-	return !str_empty(o->unnamed_of) && !str_empty(o->node_id) &&
-	       claim_exists(o, spec->name, 1) &&
-	       str_eq(kvs_get(&o->labels, LABEL_PROTECT_STACK), w->name);
-}
-
-/* The tasks of a removed service stay for a while after their end. */
-static bool
-is_vacant(const struct stack_work *w, const char *id)
-{
-	const struct task_span all = state_tasks_of_service(w->branch, id);
-
-	for (size_t i = 0; i < all.count; i++)
-		if (all.v[i]->desired_state != TASK_REMOVE ||
-		    !task_state_ended(all.v[i]->status.state))
-			return false;
-	return state_get(w->branch, OBJECT_SERVICE, id) == NULL;
-}
-
-/* A new service takes the ID of a removed one with its name, and thereby
- * inherits its anonymous volumes. */
-static void
-inherit_unnamed(struct stack_work *w, struct stack_service *x)
-{
-	const struct volume_object *last = NULL;
-
-	if (!str_empty(x->id) || mode_of(&x->spec) != MODE_REPLICATED ||
-	    !behavior_has(&x->spec.labels, BEHAVIOR_KEEPS_ANONYMOUS_VOLUMES))
-		return;
-	state_each (struct volume_object, o, w->branch, OBJECT_VOLUME)
-		if (was_left_by(w, o, &x->spec) &&
-		    (last == NULL || o->head.made > last->head.made))
-			last = o;
-	if (last == NULL || !is_vacant(w, last->unnamed_of))
-		return;
-	x->id = last->unnamed_of;
-	state_each (struct volume_object, o, w->branch, OBJECT_VOLUME)
-		if (was_left_by(w, o, &x->spec) && str_eq(o->unnamed_of, x->id))
-			strings_add(&x->unnamed, w->c->a, o->unnamed_at);
-}
-
 /* A renamed service meets its own former ports and routes. */
 static void
 advise_pruning(struct stack_work *w, struct control_reply *r)
@@ -402,11 +356,10 @@ advise_pruning(struct stack_work *w, struct control_reply *r)
 
 /* Any other host name would bypass the checks of a spec's. */
 static void
-inherit_data(struct service *s, const struct stack_service *x)
+inherit_hostnames(struct service *s, const struct stack_service *x)
 {
 	struct arena *a = object_arena(s);
 
-	s->unnamed = strings_copy(&x->unnamed, a);
 	for (uint32_t i = 0; i < x->hostnames.count; i++) {
 		const struct kv *row = &x->hostnames.v[i];
 
@@ -432,24 +385,28 @@ static void
 decide(struct stack_work *w, struct stack_service *x,
        const struct service *from)
 {
+	struct heritage h = { .id = x->id, .paths = x->unnamed };
 	struct service *made = NULL;
 	struct stack_part p;
 
-	if (from == NULL)
-		inherit_unnamed(w, x);
+	if (from == NULL && str_empty(x->id))
+		h = heritage_find(w->branch, &x->spec, CREATED_BY_DEPLOYMENT,
+				  w->c->a);
 	stack_part_begin(w, &p);
 	p.r.registry_auth = x->registry_auth;
 	if (from != NULL)
 		change(w, &p, from, &x->spec);
 	else
-		control_service_add_as(&p.c, &x->spec, x->id);
+		control_service_add_as(&p.c, &x->spec, h.id);
 	advise_pruning(w, &p.reply);
 	if (p.reply.propose && w->c->r->op == OP_STACK_DEPLOY)
 		note_declarations(w, x, p.reply.tx.ops[0].object);
 	if (from == NULL && p.reply.propose)
 		made = object_ref(p.reply.tx.ops[0].object);
-	if (made != NULL)
-		inherit_data(made, x);
+	if (made != NULL) {
+		heritage_apply(w->branch, &h, made);
+		inherit_hostnames(made, x);
+	}
 	if (!stack_part_end(w, &p, OBJECT_SERVICE, x->spec.name))
 		return;
 	if (from != NULL) {

@@ -135,6 +135,8 @@ const struct verdict *homes_verdict_of(struct homes_view *v,
 
 /* ---- unnamed.c ----------------------------------------------------------- */
 
+/* Returns whether such a service's anonymous volumes survive their tasks. */
+bool homes_may_keep_unnamed(const struct service_spec *spec);
 /* Records in the service the paths of the anonymous volumes that nodes keep. */
 void homes_learn_unnamed(struct work *k);
 /* Call for a new spec. A mount that is added back must tie the service to its
@@ -143,6 +145,10 @@ void homes_recall_unnamed(const struct state *state, struct service *s);
 /* Returns whether s has anonymous volumes, and its present version is known not
  * to have run with them. */
 bool homes_never_ran(const struct state *state, const struct service *s);
+/* Returns whether s has an anonymous volume at this path only because of a
+ * mount, so that it loses the volume together with the mount. */
+bool homes_is_by_mount(const struct state *state, const struct service *s,
+		       const char *path);
 /* Sets needs_unnamed of a new task. */
 void homes_demand_unnamed(struct work *k, struct task *t);
 /* Returns t's anonymous volume at this path. Returns NULL if the files are

@@ -130,7 +130,8 @@ adopt_task(struct work *k, struct draft *d)
 		    !homes_is_local(v, name, n->head.id))
 			continue;
 		if (src->unnamed != NULL &&
-		    homes_unnamed_of(v, t, src->unnamed) == NULL)
+		    (draft_task(d)->follows_data ||
+		     homes_unnamed_of(v, t, src->unnamed) == NULL))
 			continue;
 		if (!is_global(k))
 			adopt_source(k, d, src, name);

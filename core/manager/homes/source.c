@@ -197,9 +197,8 @@ static void
 add_unnamed(struct sources *all, const struct service *s, const struct mount *m,
 	    const char *path, struct arena *a)
 {
-	const struct expand_names names = { s->head.id, s->spec.name,
-					    .task_slot = "{{.Task.Slot}}" };
-	struct source src = { .text = unnamed_name(&names, path, a),
+	struct source src = { .text = unnamed_name_in(s, "{{.Task.Slot}}", path,
+						      a),
 			      .writes = true,
 			      .may_tie = true,
 			      .per_slot = true,

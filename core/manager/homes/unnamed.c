@@ -10,11 +10,17 @@
 #include "core/protocol/stack.h"
 #include "core/model/text.h"
 
+bool
+homes_may_keep_unnamed(const struct service_spec *spec)
+{
+	return !mode_is_job(mode_of(spec)) &&
+	       behavior_has(&spec->labels, BEHAVIOR_KEEPS_ANONYMOUS_VOLUMES);
+}
+
 static bool
 may_keep(const struct service *s)
 {
-	return s->job == NULL &&
-	       behavior_has(&s->spec.labels, BEHAVIOR_KEEPS_ANONYMOUS_VOLUMES);
+	return homes_may_keep_unnamed(&s->spec);
 }
 
 static bool
@@ -26,33 +32,80 @@ keeps(const struct task *t, const char *path)
 	       !unnamed_is_ephemeral(&t->service_labels, path);
 }
 
-const struct volume_object *
-homes_unnamed_of(struct homes_view *v, const struct task *t, const char *path)
+static const char *
+name_for(struct homes_view *v, const struct task *t, const char *path)
 {
 	struct expand_names names = { t->service_id, t->service_name,
-				      .task_slot = t->node_id };
+				      .task_slot = t->node_id,
+				      .unnamed_key = t->unnamed_key };
 
-	if (!keeps(t, path))
-		return NULL;
 	if (t->slot != 0)
 		names.task_slot = arena_printf(&v->arena, "%llu",
 					       (unsigned long long)t->slot);
-	return homes_at(v, unnamed_name(&names, path, &v->arena), t->node_id);
+	return unnamed_name(&names, path, &v->arena);
 }
 
-/* Records the volume's origin, so that the service gets it back after "swarm
- * down". */
+const struct volume_object *
+homes_unnamed_of(struct homes_view *v, const struct task *t, const char *path)
+{
+	return keeps(t, path) ? homes_at(v, name_for(v, t, path), t->node_id)
+			      : NULL;
+}
+
+/* Records the volume's origin, so that a later service with this name finds
+ * it. */
 static void
 note_origin(struct work *k, const struct task *t, const char *path)
 {
 	const struct volume_object *o = homes_unnamed_of(&k->p->homes, t, path);
+	const bool by_mount = strings_has(&t->status.unnamed_by_mount, path);
 	struct volume_object *to;
 
-	if (o == NULL || !str_empty(o->unnamed_of) || plan_is_full(k->p))
+	if (o == NULL || plan_is_full(k->p))
+		return;
+	if (!str_empty(o->unnamed_of) &&
+	    (o->unnamed_by_mount == by_mount ||
+	     t != claim_task(k->m->state, k->s, t->slot)))
 		return;
 	to = homes_edit(&k->p->homes, o);
-	to->unnamed_of = arena_strdup(object_arena(to), t->service_id);
+	to->unnamed_of = arena_strdup(object_arena(to), unnamed_key_of(k->s));
 	to->unnamed_at = arena_strdup(object_arena(to), path);
+	to->unnamed_by_mount = by_mount;
+}
+
+/* The leader learns of an image's paths only after it has placed a task. If
+ * the volume already exists elsewhere, for example from a restore, the task is
+ * on the wrong node. Returns that volume, or NULL. */
+static const struct volume_object *
+missed_volume(struct homes_view *v, const struct task *t, const char *path)
+{
+	const char *name = name_for(v, t, path);
+	const struct volumes all = homes_named(v, name);
+	const struct volume_object *ret = NULL;
+
+	if (t->slot == 0 || t->status.state > TASK_READY || !task_is_wanted(t))
+		return NULL;
+	for (uint32_t i = 0; i < t->holds.count; i++)
+		if (str_eq(t->holds.v[i].name, name))
+			return NULL;
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct volume_object *o = all.v[i];
+
+		if (str_empty(o->node_id) || o->head.made == 0 ||
+		    o->head.made > t->head.made)
+			continue;
+		if (ret == NULL || o->claimed_at > ret->claimed_at)
+			ret = o;
+	}
+	return ret != NULL && !str_eq(ret->node_id, t->node_id) ? ret : NULL;
+}
+
+static void
+replace_unstarted(struct work *k, const struct task *t)
+{
+	if (t->status.state <= TASK_READY && !t->follows_data &&
+	    !plan_track(k->p, t)->deleted)
+		plan_edit(k->p, plan_track(k->p, t))->follows_data = true;
 }
 
 /* A task waits until its volumes are adopted. If the service's labels have
@@ -62,20 +115,23 @@ add_paths(struct work *k, const struct task *t, struct strings *to)
 {
 	for (uint32_t i = 0; i < t->status.unnamed.count; i++) {
 		const char *path = t->status.unnamed.v[i];
+		const struct volume_object *missed;
 
 		if (!keeps(t, path))
 			continue;
-		if (behavior_has(&k->s->spec.labels,
-				 BEHAVIOR_RECALLS_ANONYMOUS_VOLUMES))
-			note_origin(k, t, path);
-		if (may_keep(k->s) &&
-		    !unnamed_is_ephemeral(&k->s->spec.labels, path)) {
-			if (to->count < 2 * UNNAMED_MAX) /* of two versions */
-				strings_add(to, &k->p->arena, path);
-		} else if (t->status.state == TASK_READY && !t->follows_data &&
-			   !plan_track(k->p, t)->deleted) {
-			plan_edit(k->p, plan_track(k->p, t))->follows_data =
-				true;
+		note_origin(k, t, path);
+		if (!may_keep(k->s) ||
+		    unnamed_is_ephemeral(&k->s->spec.labels, path)) {
+			replace_unstarted(k, t);
+			continue;
+		}
+		if (to->count < 2 * UNNAMED_MAX) /* of two versions */
+			strings_add(to, &k->p->arena, path);
+		missed = missed_volume(&k->p->homes, t, path);
+		if (missed != NULL) {
+			claim_add(&k->p->homes, missed, k->s->spec.name,
+				  t->slot);
+			replace_unstarted(k, t);
 		}
 	}
 }
@@ -175,8 +231,23 @@ earlier_paths(const struct work *k)
 						     : &last->status.unnamed;
 }
 
+bool
+homes_is_by_mount(const struct state *state, const struct service *s,
+		  const char *path)
+{
+	const struct task_span all = state_tasks_of_service(state, s->head.id);
+	const struct task *last = NULL;
+
+	for (size_t i = 0; i < all.count; i++)
+		if (keeps(all.v[i], path) &&
+		    (last == NULL || all.v[i]->head.made > last->head.made))
+			last = all.v[i];
+	return last != NULL &&
+	       strings_has(&last->status.unnamed_by_mount, path);
+}
+
 /* The report that a volume is empty may be a minute old, so it does not count.
- */
+ * The user is asked in advance about a path that only a mount has declared. */
 void
 homes_demand_unnamed(struct work *k, struct task *t)
 {
@@ -192,7 +263,8 @@ homes_demand_unnamed(struct work *k, struct task *t)
 	for (uint32_t i = 0; had != NULL && i < had->count; i++)
 		if (strings_has(&s->unnamed, had->v[i]) &&
 		    !unnamed_is_ephemeral(&s->spec.labels, had->v[i]) &&
-		    unnamed_mount_at(t->spec.container, had->v[i]) == NULL)
+		    unnamed_mount_at(t->spec.container, had->v[i]) == NULL &&
+		    !homes_is_by_mount(k->m->state, s, had->v[i]))
 			strings_add(&t->needs_unnamed, object_arena(t),
 				    had->v[i]);
 }

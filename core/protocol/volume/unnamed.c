@@ -14,6 +14,7 @@
 
 #define WORD_CHARS "abcdefghijklmnopqrstuvwxyz0123456789_.-"
 #define WORD_MAX 24
+#define SERVICE_PART_MAX 150
 
 bool
 unnamed_may_last(const struct task *t)
@@ -85,15 +86,49 @@ unnamed_unsaved_files(const struct task *t, const struct kvs *labels,
 const char *
 unnamed_name(const struct expand_names *n, const char *path, struct arena *a)
 {
-	const char *key = arena_printf(a, "%s%s", n->service_id,
-				       str_or(path_clean(path, a), "/"));
+	const char *key =
+		arena_printf(a, "%s%s", str_or(n->unnamed_key, n->service_id),
+			     str_or(path_clean(path, a), "/"));
 	const char *word = strrchr(key, '/') + 1;
 	const uint64_t hash = hash_add(HASH_BEGIN, key, strlen(key));
 
-	return arena_printf(a, "%.150s.%s.%.*s-%08x", n->service_name,
-			    n->task_slot,
+	return arena_printf(a, "%.*s.%s.%.*s-%08x", SERVICE_PART_MAX,
+			    n->service_name, n->task_slot,
 			    (int)min_u64(strspn(word, WORD_CHARS), WORD_MAX),
 			    word, (unsigned)(hash ^ (hash >> 32)));
+}
+
+const char *
+unnamed_key_of(const struct service *s)
+{
+	return str_or(s->unnamed_key, s->head.id);
+}
+
+const char *
+unnamed_name_in(const struct service *s, const char *slot, const char *path,
+		struct arena *a)
+{
+	const struct expand_names names = { .service_name = s->spec.name,
+					    .task_slot = slot,
+					    .unnamed_key = unnamed_key_of(s) };
+
+	return unnamed_name(&names, path, a);
+}
+
+bool
+unnamed_is_name_of(const char *name, const char *service, const char *key,
+		   const char *path)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct expand_names names = { .service_name = service,
+				      .unnamed_key = key };
+	const size_t len = strnlen(service, SERVICE_PART_MAX);
+
+	if (strncmp(name, service, len) != 0 || name[len] != '.')
+		return false;
+	names.task_slot =
+		arena_strndup(&a, name + len + 1, strcspn(name + len + 1, "."));
+	return str_eq(name, unnamed_name(&names, str_or(path, "/"), &a));
 }
 
 void
@@ -109,12 +144,9 @@ const char *
 unnamed_first_name(const struct service *s, const struct mount *m,
 		   struct arena *a)
 {
-	const struct expand_names names = { s->head.id, s->spec.name,
-					    .task_slot = "1" };
-
 	return unnamed_is_data(m) &&
 			       !unnamed_is_ephemeral(&s->spec.labels, m->target)
-		       ? unnamed_name(&names, m->target, a)
+		       ? unnamed_name_in(s, "1", m->target, a)
 		       : NULL;
 }
 

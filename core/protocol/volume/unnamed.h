@@ -2,9 +2,10 @@
  * unnamed.h - a service's anonymous volumes: mounts without a source, and the
  * paths that its image declares by VOLUME.
  *
- * In a stack they are deleted with their task, as in Docker's Swarm mode. In
- * Compose mode they last as long as the service. Each slot then has an ordinary
- * volume, whose name both the node and the leader can derive:
+ * Unless the service keeps them, they are deleted with their task, as in
+ * Docker's Swarm mode. Otherwise each slot has an ordinary volume. Its name is
+ * derived from the service's name, the slot, the path, and a key that the
+ * leader has chosen (core/manager/homes/heritage.h).
  *
  *  1. Only the node knows the image. It creates the volumes when it prepares
  *     the first task, and reports their paths in the task's status.
@@ -36,9 +37,16 @@ struct layer_sum unnamed_unsaved_files(const struct task *t,
 				       struct arena *a);
 
 /* Returns a name such as "shop_db.1.data-3f2a91c0", in a. It needs the
- * service's name and ID, and the slot. */
+ * service's name, its key or ID, and the slot. */
 const char *unnamed_name(const struct expand_names *n, const char *path,
 			 struct arena *a);
+/* The same for a slot of s, which may be a template. */
+const char *unnamed_name_in(const struct service *s, const char *slot,
+			    const char *path, struct arena *a);
+const char *unnamed_key_of(const struct service *s);
+/* Returns whether some slot of the service gets that name with this key. */
+bool unnamed_is_name_of(const char *name, const char *service, const char *key,
+			const char *path);
 /* Gives m that name, unless it holds no data or is ephemeral. */
 void unnamed_name_mount(const struct expand_names *n, struct mount *m,
 			struct arena *a);

@@ -1,12 +1,15 @@
 """Volumes without a name, and the list of all data."""
 import json
+import re
 import time
 
 import backups
+import releases
 from cluster import Cluster
 from data import (compose_file, deploy, home, keeper, load, load_declaring,
                   says, standby)
 from node import check, check_in, long, real_timeouts, wait_for
+from project import Project
 from remedies import follow, follows
 
 
@@ -165,3 +168,117 @@ def test_a_mount_that_returns_is_not_called_unused():
         said = deploy(m, compose_file("volumes: [/d/data]"))
         check("no longer uses" not in said, said)
         has(m, "orders")
+
+
+def project(c, **services):
+    """Deploys the protected stack shop, whose db has its rows in a VOLUME."""
+    p = Project("shop", {}, c.hosts[0])
+    describe(p, **services)
+    p.swarm("compose", "up", "-d")
+    write(c.hosts[0], "orders")
+    return p
+
+
+def describe(p, **services):
+    base = {"image": "localhost/db:1", "command": "sleep 1000",
+            "stop_grace_period": "0s", "restart": "always"}
+    p.put("compose.yaml", json.dumps({"services": {
+        name: {**base, **keys} for name, keys in services.items()}}))
+
+
+def name_of(m):
+    (name,) = risks(m, "-f", "service=shop_db")
+    return name
+
+
+def undelete(p, m):
+    name = name_of(m)
+    p.swarm("compose", "down", "-v")
+    says(m, name, "volume", "ls", "--all")
+    m.swarm("volume", "undelete", name)
+    p.swarm("compose", "up", "-d")
+    has(m, "orders")
+
+
+@long
+def test_a_deleted_one_returns():
+    with Cluster(managers=1) as c:
+        load_declaring(c, "/d/data")
+        m = c.hosts[0]
+        p = project(c, db={})
+        undelete(p, m)
+        p.swarm("compose", "down", "-v")
+        p.swarm("compose", "up", "-d")
+        m.swarm("exec", "shop_db", "sh", "-c", "[ ! -e /d/data/rows ]")
+
+
+@long
+def test_a_rollback_brings_a_removed_service_back_to_its_data():
+    with Cluster(managers=1) as c:
+        load_declaring(c, "/d/data")
+        m = c.hosts[0]
+        p = project(c, db={}, web={})
+        point = re.search(r"\d+\.\d+", m.swarm("stack", "point", "create", "shop"))[0]
+        write(m, "later")
+        for flags, rows in (((), "later"), (("--with-data", "--to", point), "orders")):
+            describe(p, web={})
+            p.swarm("compose", "up", "-d", "--remove-orphans", "-y")
+            m.swarm("stack", "rollback", *flags, "shop")
+            has(m, rows)
+
+
+@long
+def test_a_new_service_finds_a_volume_that_was_restored_elsewhere():
+    with Cluster(managers=1, workers=1) as c:
+        load_declaring(c, "/d/data")
+        m = c.hosts[0]
+        backups.to_directory(c)
+        p = project(c, db={})
+        name = name_of(m)
+        m.swarm("volume", "backup", name)
+        p.swarm("compose", "down", "-v")
+        m.swarm("volume", "rm", "--deleted", name)
+        wait_for("the volume is forgotten", lambda: name not in m.swarm("volume", "ls", "--all"))
+        m.swarm("volume", "restore", "--to", m.name, name)
+        m.swarm("service", "create", "--replicas", "3", "--constraint", "node.id==" + m.id,
+                "--entrypoint", "sleep 1d", "localhost/db:1")
+        p.swarm("compose", "up", "-d")
+        has(m, "orders")
+
+
+@long
+def test_a_mount_is_removed_after_a_question():
+    with Cluster(managers=1) as c:
+        load_declaring(c, "/d/data")
+        m = c.hosts[0]
+        p = project(c, db={"volumes": ["/cache", "/d/data"]})
+        running = m.live("shop_db")[0]["ID"]
+        describe(p, db={})
+        said = p.swarm("compose", "up", "-d", ok=False)
+        check("its data at /cache" in said and "at /d/data" not in said, said)
+        check(m.live("shop_db")[0]["ID"] == running, "the task was replaced")
+        for _ in range(2):
+            p.swarm("compose", "up", "-d", "-y")
+            has(m, "orders")
+            check("/cache" not in m.swarm("exec", "shop_db", "cat", "/proc/mounts"))
+            p.swarm("compose", "down")
+
+
+@long
+def test_those_of_the_last_release_keep_their_names():
+    """That release derived the name from the service's ID."""
+    with Cluster() as c:
+        m = releases.cluster(c, [releases.LAST], [releases.LAST])
+        load_declaring(c, "/d/data")
+        p = project(c, db={})
+        name = name_of(m)
+        for host in c.hosts:
+            running = m.live("shop_db")[0]["ID"]
+            releases.change(c, host)
+            p.swarm("compose", "up", "-d")
+            check(m.live("shop_db")[0]["ID"] == running, "the task was replaced")
+            p.swarm("compose", "down")
+            p.swarm("compose", "up", "-d")
+            has(m, "orders")
+        undelete(p, m)
+        check(name_of(m) == name, risks(m))

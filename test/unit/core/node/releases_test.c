@@ -334,6 +334,8 @@ static const char *const of_0_7[] = {
 	"ProxyWatches.LeaveMs",
 	/* Its proxy calls from the host's address. */
 	"Cluster.PrefersIngress", "ProxySettings.UsesIngress",
+	/* A task fails if its anonymous mount was removed, as in 0.6.0. */
+	"TaskStatus.UnnamedByMount", "Volume.UnnamedByMount",
 	"",
 	/* Without them, a failed deployment is judged with fewer facts, and is
 	 * given ten minutes. */

@@ -54,3 +54,34 @@ T(only_a_part_of_writable_data_is_hidden)
 	for (size_t i = 0; i < ARRAY_LEN(harmless); i++)
 		OK(unnamed_hidden_mount(&s, harmless[i]) == NULL);
 }
+
+T(a_key_replaces_the_service_id)
+{
+	const struct service old = { .head.id = "id", .spec.name = "shop_db" };
+	const struct service heir = { .head.id = "new",
+				      .spec.name = "shop_db",
+				      .unnamed_key = "id" };
+	owned(arena_fini) struct arena a = { 0 };
+
+	EQ_STR(unnamed_name_in(&old, "1", "/var/lib/data", &a),
+	       "shop_db.1.data-b7bd7277");
+	EQ_STR(unnamed_name_in(&heir, "1", "/var/lib/data", &a),
+	       "shop_db.1.data-b7bd7277");
+}
+
+T(a_name_belongs_to_one_service_and_key)
+{
+	const char *path = "/var/lib/data";
+
+	OK(unnamed_is_name_of("shop_db.1.data-b7bd7277", "shop_db", "id",
+			      path));
+	OK(unnamed_is_name_of("shop_db.7.data-b7bd7277", "shop_db", "id",
+			      path));
+	OK(!unnamed_is_name_of("shop_db.1.data-b7bd7277", "shop_db", "x",
+			       path));
+	OK(!unnamed_is_name_of("shop_db.1.data-b7bd7277", "shop_d", "id",
+			       path));
+	OK(!unnamed_is_name_of("shop_db.x.1.data-b7bd7277", "shop_db", "id",
+			       path));
+	OK(!unnamed_is_name_of("shop", "shop_db", "id", path));
+}
