@@ -167,7 +167,8 @@ struct service_names {
 	const char **tasks;	   /* with the prefix "tasks." */
 	size_t count;
 	bool balanced; /* the names resolve to its VIP */
-	bool runs;     /* one of its tasks does */
+	struct target vip;
+	bool runs; /* one of its tasks does */
 };
 
 static void
@@ -183,7 +184,6 @@ static void
 put_service(struct names *n, struct service_names *c)
 {
 	const struct strings *aliases = &c->s->aliases;
-	struct target vip = { 0 };
 
 	c->stack = arena_strdup(&n->arena, c->s->stack);
 	c->peers = arena_alloc(&n->arena, sizeof(*c->peers));
@@ -194,14 +194,14 @@ put_service(struct names *n, struct service_names *c)
 	for (uint32_t i = 0; i < aliases->count; i++)
 		if (!str_empty(aliases->v[i]))
 			add_service_name(n, c, aliases->v[i]);
-	c->balanced = read_v4(c->s->vip, &vip.ip);
+	c->balanced = read_v4(c->s->vip, &c->vip.ip);
 	for (size_t i = 0; i < c->count; i++) {
 		put(n, c->zone, c->stack, c->names[i],
-		    c->balanced ? &vip : NULL);
+		    c->balanced ? &c->vip : NULL);
 		put(n, c->zone, c->stack, c->tasks[i], NULL);
 	}
 	if (c->balanced && c->count > 0)
-		put_reverse(n, c->zone, c->names[0], vip.ip);
+		put_reverse(n, c->zone, c->names[0], c->vip.ip);
 }
 
 static const char *
@@ -218,6 +218,20 @@ name_at(struct names *n, const struct names_zone *z, const struct net_task *t,
 			       NET_NODE_MARK),
 			mark + strlen(NET_NODE_MARK));
 	return small(&n->arena, name);
+}
+
+/* Programs such as nginx resolve a name only once, so the names of a single
+ * replica must survive its task. Neither may a host name add a task's address
+ * to a name of the service. */
+static bool
+leads_to_vip(const struct service_names *c, const char *name)
+{
+	if (c == NULL || !c->balanced)
+		return false;
+	for (size_t i = 0; i < c->count; i++)
+		if (str_eq(c->names[i], name))
+			return true;
+	return c->s->is_single;
 }
 
 /* c is the task's service, or NULL if that was removed. */
@@ -239,8 +253,11 @@ put_task(struct names *n, struct names_zone *z, struct service_names *c,
 		    arena_strndup(&n->arena, name,
 				  (size_t)(strrchr(name, '.') - name)),
 		    p);
-	for (uint32_t i = 0; i < t->names.count; i++)
-		put(n, z, stack, name_at(n, z, t, i), p);
+	for (uint32_t i = 0; i < t->names.count; i++) {
+		const char *own = name_at(n, z, t, i);
+
+		put(n, z, stack, own, leads_to_vip(c, own) ? &c->vip : p);
+	}
 	if (p == NULL)
 		return;
 	if (*name != '\0')

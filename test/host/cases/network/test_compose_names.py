@@ -49,12 +49,12 @@ def test_compose_names():
     with Cluster(1, 1) as c:
         m = c.hosts[0]
         deploy(c, COMPOSE, "--detach")
-        app, other, db = (net.tasks(c, "s_" + s, 1)[0]
-                          for s in ("app", "other", "db"))
+        app, other, _ = (net.tasks(c, "s_" + s, 1)[0]
+                         for s in ("app", "other", "db"))
         leads(app, "shop-database", "172.20.0.2")
         leads(app, "mysql", "172.20.0.2")
         leads(other, "mysql", net.vip(m, "s_app", "s_lan"))
-        leads(app, "s-db-1", db.ips["s_lan"])
+        leads(app, "s-db-1", "172.20.0.2")
         wait_for("the address answers",
                  lambda: net.reaches(app.ns, "172.20.0.2"))
         for name in ("shop-database", "s-db-1"):

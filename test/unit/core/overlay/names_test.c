@@ -323,6 +323,36 @@ T(a_task_resolves_the_names_of_its_networks)
 }
 
 static void
+world_with_host_names(void)
+{
+	network("n1", "front");
+	service("n1", "s1", "db", "10.1.0.2", "");
+	w.items[w.item_count - 1]->service->is_single = true;
+	task("n1", "s1", "t1", "10.1.0.11", "pg shop-db-1", NET_TASK_UP);
+	service("n1", "s2", "store", "10.1.0.3", "");
+	task("n1", "s2", "t2", "10.1.0.12", "store shop-store-1", NET_TASK_UP);
+	task("n1", "s2", "t3", "10.1.0.13", "store shop-store-2", NET_TASK_UP);
+	asker("t1", "n1");
+	asker("t2", "n1");
+}
+
+T(the_names_of_a_single_replica_survive_its_task)
+{
+	static const struct row rows[] = {
+		{ "t2", "pg", "10.1.0.2" },
+		{ "t2", "shop-db-1", "10.1.0.2" },
+		{ "t2", "tasks.db", "10.1.0.11" },
+		{ "t1", "pg", "10.1.0.11" },
+		{ "t1", "store", "10.1.0.3" },
+		{ "t1", "shop-store-2", "10.1.0.13" },
+	};
+
+	start(world_with_host_names);
+	ask_all(rows, ARRAY_LEN(rows));
+	end();
+}
+
+static void
 doubt(const char *task_id)
 {
 	for (size_t i = 0; i < w.item_count; i++)
