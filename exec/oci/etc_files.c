@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "core/base/hash.h"
 #include "core/base/str.h"
 #include "core/model/naming.h"
 #include "core/overlay/resolv_conf.h"
@@ -187,6 +188,21 @@ inner_resolv_conf(const struct etc_request *q, struct buf *out)
 	buf_fini(&options);
 }
 
+static bool
+has_settings(const struct dns_config *dns)
+{
+	return dns != NULL &&
+	       dns->nameservers.count + dns->search.count + dns->options.count >
+		       0;
+}
+
+bool
+etc_copies_resolver(const struct etc_request *q)
+{
+	return q->host_network && str_empty(q->nameserver) &&
+	       !has_settings(q->spec->dns);
+}
+
 void
 etc_resolv_conf(const struct etc_request *q, struct buf *out)
 {
@@ -198,9 +214,7 @@ etc_resolv_conf(const struct etc_request *q, struct buf *out)
 		return;
 	}
 
-	if (dns != NULL &&
-	    dns->nameservers.count + dns->search.count + dns->options.count >
-		    0) {
+	if (has_settings(dns)) {
 		put_line(q, "search", &dns->search, out);
 		put_line(q, "nameserver", &dns->nameservers, out);
 		put_line(q, "options", &dns->options, out);
@@ -214,4 +228,10 @@ etc_resolv_conf(const struct etc_request *q, struct buf *out)
 	}
 	if (r.servers == 0 && !q->host_network)
 		buf_puts(out, last_resort);
+}
+
+uint64_t
+etc_hash(const struct buf *text)
+{
+	return text->len > 0 ? hash_add(HASH_BEGIN, text->p, text->len) : 0;
 }

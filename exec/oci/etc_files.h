@@ -6,6 +6,8 @@
 #include "core/base/buf.h"
 #include "core/model/objects.h"
 
+#define ETC_BYTES_MAX (256U << 10)
+
 struct etc_request {
 	bool host_network; /* the container uses the host's files */
 	/* content of the host's file; "" if there is none */
@@ -20,5 +22,9 @@ struct etc_request {
 
 void etc_hosts(const struct etc_request *q, struct buf *out);
 void etc_resolv_conf(const struct etc_request *q, struct buf *out);
+/* Returns whether that is a copy of the host's file. */
+bool etc_copies_resolver(const struct etc_request *q);
+/* For recognizing a file that has changed. Returns 0 if text is empty. */
+uint64_t etc_hash(const struct buf *text);
 
 #endif

@@ -44,8 +44,6 @@
 #include "exec/mount/outdated.h"
 #include "core/model/stack/protect.h"
 
-#define ETC_BYTES_MAX (256U << 10)
-
 /* ---- directories, root file system, volumes ------------------------------ */
 
 static const struct hold *
@@ -537,6 +535,11 @@ write_etc_files(struct work *w, const char *hostname, struct err *e)
 	q.host = buf_cstr(&resolv);
 	if (r == 0) {
 		etc_resolv_conf(&q, &out);
+		w->out->resolver = (struct resolver_copy){
+			etc_copies_resolver(&q) &&
+				!shares_etc(w, "resolv.conf"),
+			etc_hash(&resolv), etc_hash(&out)
+		};
 		r = write_etc(w, "resolv.conf", &out, e);
 	}
 	if (r == 0) {

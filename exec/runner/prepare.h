@@ -12,6 +12,12 @@
 
 #define PREPARE_PATH_MAX 1024 /* for the paths of ROOT, RUN and the runtime */
 
+/* A container's resolv.conf, and the host's from which it was made. */
+struct resolver_copy {
+	bool is_followed; /* see shim_resolver.c */
+	uint64_t host_hash, own_hash;
+};
+
 /* The result that is sent to the shim. */
 struct prepared {
 	/* In case of a failure err has the reason. PREPARE_FAILED is reported
@@ -32,6 +38,7 @@ struct prepared {
 	bool has_api;
 	/* the one before it, or the last one, is for struct log_copy */
 	bool copies_logs;
+	struct resolver_copy resolver;
 	uint32_t fd_count;
 	char root[PREPARE_PATH_MAX];
 	char runtime[PREPARE_PATH_MAX];

@@ -140,6 +140,7 @@ static void
 take_container(struct shim *s, const struct prepared *p, int fds[3])
 {
 	s->state.phase = SHIM_CREATED;
+	s->resolver = p->resolver;
 	shim_output_open(s, p, fds);
 	shim_attach_created(s);
 	s->init_pidfd = spawn_pidfd(p->pid);
@@ -505,6 +506,7 @@ timeout_ms(const struct shim *s)
 	uint64_t now = clock_mono_ms();
 	uint64_t first = min_u64(shim_probe_deadline(s), shim_halt_deadline(s));
 
+	first = min_u64(first, shim_resolver_deadline(s));
 	if (s->kill_ms != 0)
 		first = min_u64(first, s->kill_ms);
 	if (s->kill_ms != 0 && s->dropped_signal != 0)
@@ -598,6 +600,7 @@ tick(struct shim *s)
 
 	shim_halt_tick(s);
 	shim_probe_tick(s, now);
+	shim_resolver_tick(s, now);
 	if (log_copy_is_late(&s->copy))
 		shim_output_retry(s);
 	shim_hooks_repeat_signal(s);

@@ -94,6 +94,8 @@ struct shim {
 	int dropped_signal; /* the stop signal, if it had no handler */
 	/* when to stop waiting for output after the end; 0: not ended */
 	uint64_t drain_ms;
+	struct resolver_copy resolver;
+	uint64_t resolver_ms; /* when to read the host's file again */
 	struct shim_halt halt;
 	struct shim_hooks hooks;
 	bool has_failed_hook; /* makes its exit a failure, even with code 0 */
@@ -145,6 +147,10 @@ int shim_start_begin(struct shim *s, struct err *e);
 /* Call when the FIFO is readable. Returns 0 if the container runs, or
  * -errno. */
 int shim_start_fifo(struct shim *s, struct err *e);
+
+/* shim_resolver.c. The deadline is UINT64_MAX if there is nothing to do. */
+void shim_resolver_tick(struct shim *s, uint64_t now_ms);
+uint64_t shim_resolver_deadline(const struct shim *s);
 
 /* shim_output.c: the container's output. */
 void shim_output_open(struct shim *s, const struct prepared *p, int fds[3]);

@@ -9,7 +9,7 @@ from cluster import Cluster
 from data import (compose_file, deploy, home, keeper, load, load_declaring,
                   says, standby)
 from node import check, check_in, long, real_timeouts, wait_for
-from project import Project
+from project import Project, own_disks
 from remedies import follow, follows
 
 
@@ -172,6 +172,7 @@ def test_a_mount_that_returns_is_not_called_unused():
 
 def project(c, **services):
     """Deploys the protected stack shop, whose db has its rows in a VOLUME."""
+    own_disks(c)
     p = Project("shop", {}, c.hosts[0])
     describe(p, **services)
     p.swarm("compose", "up", "-d")
@@ -260,7 +261,7 @@ def test_a_mount_is_removed_after_a_question():
         for _ in range(2):
             p.swarm("compose", "up", "-d", "-y")
             has(m, "orders")
-            check("/cache" not in m.swarm("exec", "shop_db", "cat", "/proc/mounts"))
+            check("/cache" not in m.swarm("exec", "shop_db", "cat", "/proc/mounts"), "it is mounted")
             p.swarm("compose", "down")
 
 
