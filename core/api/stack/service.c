@@ -283,6 +283,7 @@ prepare(struct stack_work *w, struct stack_service *x,
 	    !take_cronjob(w, found, &x->spec))
 		return false;
 	*from = found;
+	stack_tie_to_gateway(w, *from, &x->spec);
 	if (*from == NULL)
 		return stack_image(w, x, NULL);
 	control_keep_spelling(w->c, &(*from)->spec, &x->spec);

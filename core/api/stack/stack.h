@@ -136,6 +136,11 @@ void stack_keep_stopped(struct stack_work *w);
  * is unchanged. from has the current services, in the order of the request. */
 void stack_recreate(struct stack_work *w, const struct service *const *from);
 
+/* gateway.c: adds a constraint or a warning for a service that reaches its host
+ * by "host-gateway". from may be NULL. */
+void stack_tie_to_gateway(struct stack_work *w, const struct service *from,
+			  struct service_spec *spec);
+
 void stack_networks(struct stack_work *w);
 void stack_secrets(struct stack_work *w); /* and configs */
 /* Checks new data against its readers, also those outside of the stack. */
