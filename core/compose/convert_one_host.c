@@ -207,6 +207,14 @@ check_addresses(const struct convert *c, const struct cursor *p,
 				       "task, but the program cannot listen on "
 				       "it: make it listen on 0.0.0.0",
 				       address);
+		else if (!str_empty(address) && c->stack->services.count > 1)
+			convert_notice(
+				c, p,
+				"its ipv4_address %s accepts connections, "
+				"but its own come from another address: "
+				"if a service only admits this address, "
+				"admit the network's subnet instead",
+				address);
 	}
 }
 

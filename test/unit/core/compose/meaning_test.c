@@ -443,6 +443,9 @@ T(a_file_for_one_host_keeps_its_sense)
 		    "the gateway 10.3.0.1 is not the host"),
 		ONE("its own address", "compose.yml", WEB "command: listen 10.3.0.8\n    "
 		    "networks: {default: {ipv4_address: 10.3.0.8}}", "cannot listen on it"),
+		ONE("the source of its connections", "compose.yml",
+		    WEB "networks: {default: {ipv4_address: 10.3.0.8}}" SECOND,
+		    "its own come from another address"),
 		ONE("Docker's logs", "compose.yml", WEB "volumes: [/var/lib/docker/containers:/l]",
 		    "does not contain the logs of swarm's containers"),
 	};
