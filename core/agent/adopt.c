@@ -22,11 +22,13 @@ adopt_lost(struct agent *a, struct local_task *lt)
 	}
 	if (rests_when_lost(a, lt))
 		return;
-	if (life_is_unwanted(a, lt))
+	if (life_is_unwanted(a, lt)) {
 		status_set(a, lt, TASK_SHUTDOWN, "shutdown", "");
-	else if (!task_state_ended(lt->r.status.state))
+	} else if (!task_state_ended(lt->r.status.state)) {
 		status_set(a, lt, TASK_FAILED, NULL,
 			   "container lost: was the host restarted?");
+		lt->r.status.reason = reason_name(REASON_INTERRUPTED);
+	}
 	life_end(a, lt);
 }
 

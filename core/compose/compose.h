@@ -79,6 +79,9 @@ struct compose_input {
 	/* Applies unless the files or the deployed stack choose a mode. 0: the
 	 * files' keys decide. */
 	enum meaning default_mode;
+	/* If set, the caller deploys only these services, so the others may be
+	 * incomplete. */
+	struct strings selected;
 	bool declared_jobs_only; /* never infer a job from a service's name */
 	/* Returns whether volumes of a stack exist. May be NULL. */
 	bool (*has_volumes)(void *ctx, const char *stack);

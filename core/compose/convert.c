@@ -4,6 +4,7 @@
 
 #include "core/base/check.h"
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "core/compose/convert_impl.h"
 #include "core/compose/value.h"
 
@@ -165,10 +166,10 @@ convert_services(struct convert *c)
 	return r;
 }
 
-int
-compose_convert(const struct compose_input *in, const struct doc *d,
-		struct arena *a, struct stack *ret, struct strings *notices,
-		struct err *e)
+static int
+convert_all(const struct compose_input *in, const struct doc *d,
+	    struct arena *a, struct stack *ret, struct strings *notices,
+	    struct err *e)
 {
 	struct stack stack = { 0 };
 	struct reading own;
@@ -198,4 +199,68 @@ compose_convert(const struct compose_input *in, const struct doc *d,
 		stack.variables = &in->project->variables;
 	*ret = stack;
 	return 0;
+}
+
+/* Keeps only the keys that affect other services. */
+static void
+reduce_service(struct doc *service, struct arena *a)
+{
+	static const char *const kept[] = {
+		"image",    "build",	    "depends_on",  "container_name",
+		"networks", "network_mode", "extra_hosts", "restart",
+	};
+	const struct doc whole = *service;
+
+	service->v = arena_array(a, ARRAY_LEN(kept), sizeof(*service->v));
+	service->count = 0;
+	for (size_t i = 0; i < ARRAY_LEN(kept); i++)
+		if (doc_get(&whole, kept[i]) != NULL)
+			service->v[service->count++] =
+				*doc_get(&whole, kept[i]);
+}
+
+/* Returns a copy of d whose other services are reduced, or NULL if there are no
+ * others. */
+static const struct doc *
+reduce_unselected(const struct doc *d, const struct strings *selected,
+		  struct arena *a)
+{
+	struct doc *top = arena_dup(a, d, sizeof(*d)), *all;
+	bool is_reduced = false;
+
+	if (selected->count == 0 || doc_get(d, "services") == NULL)
+		return NULL;
+	top->v = arena_dup(a, d->v, d->count * sizeof(*d->v));
+	all = &top->v[doc_get(d, "services") - d->v];
+	all->v = arena_dup(a, all->v, all->count * sizeof(*all->v));
+	for (uint32_t i = 0; i < all->count; i++) {
+		if (strings_has(selected, all->v[i].key))
+			continue;
+		reduce_service(&all->v[i], a);
+		is_reduced = true;
+	}
+	return is_reduced ? top : NULL;
+}
+
+/* Services affect each other, for example by a shared folder. So the others are
+ * only reduced if they are in the way. */
+int
+compose_convert(const struct compose_input *in, const struct doc *d,
+		struct arena *a, struct stack *ret, struct strings *notices,
+		struct err *e)
+{
+	const struct strings earlier = *notices;
+	const int r = convert_all(in, d, a, ret, notices, e);
+	const struct doc *reduced =
+		r < 0 ? reduce_unselected(d, &in->selected, a) : NULL;
+
+	if (reduced == NULL)
+		return r;
+	*notices = earlier;
+	strings_add(
+		notices, a,
+		arena_printf(
+			a, "%s (ignored, because that service is not selected)",
+			e->msg));
+	return convert_all(in, reduced, a, ret, notices, e);
 }

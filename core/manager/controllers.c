@@ -159,6 +159,21 @@ controllers_hold(struct controllers *m, const char *service_id, struct arena *a)
 	return note_held(m, service_id, why);
 }
 
+const struct why *
+controllers_hold_task(struct controllers *m, struct plan *p,
+		      const struct task *t)
+{
+	int64_t left_ns = 0;
+	const struct why *why = depends_wait_after_outage(
+		m->state, t, p->now.wall_ns, &p->arena, &left_ns);
+
+	if (why != NULL)
+		m->schedule_ms = min_u64(
+			m->schedule_ms,
+			p->now.mono_ms + 1 + (uint64_t)(left_ns / NS_PER_MS));
+	return note_held(m, str_or(t->service_id, ""), why);
+}
+
 /* Tries the services again that wait for others. */
 static void
 release_held(struct controllers *m)

@@ -219,6 +219,10 @@ const struct why *controllers_hold(struct controllers *m,
 const struct why *controllers_stop(struct controllers *m,
 				   const struct service *s, struct arena *a);
 
+/* The same for a task that waits for a while after an outage. */
+const struct why *controllers_hold_task(struct controllers *m, struct plan *p,
+					const struct task *t);
+
 /* Call this after setting a flag of w: the next step handles it. */
 static inline void
 watched_queue(struct controllers *m, struct watched *w)

@@ -2,17 +2,24 @@
 #include "core/manager/depends.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "core/base/buf.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/job.h"
 #include "core/manager/update/revision.h"
 #include "core/manager/validate/validate.h"
 #include "core/model/naming.h"
 #include "core/model/schedule.h"
+
+/* How long a task waits after an outage: for a dependency that is starting, and
+ * for one that has no node yet. */
+#define STARTING_WAIT_NS (300 * NS_PER_S)
+#define UNPLACED_WAIT_NS (60 * NS_PER_S)
 
 enum condition { STARTED = 1, HEALTHY, COMPLETED };
 
@@ -329,7 +336,9 @@ wait_for_all(const struct state *state, const struct service *s,
 	(void)read_all(&s->spec, d); /* invalid parts have no effect */
 	for (size_t i = 0; i < d->count && why == NULL; i++) {
 		d->v[i].optional |= are_optional;
-		why = wait_for(state, s, &d->v[i], a);
+		if (are_optional || !strings_has(&s->ignored_depends,
+						 whole_name(s, &d->v[i], a)))
+			why = wait_for(state, s, &d->v[i], a);
 	}
 	mem_free(d);
 	return why;
@@ -403,6 +412,84 @@ depends_wait_after_stop(const struct state *state, const struct service *s,
 		    all.v[i]->status.state >= TASK_STARTING)
 			return NULL;
 	return wait_for_all(state, s, true, a);
+}
+
+/* ---- after an outage -------------------------------------------------- */
+
+/* After a power cut, a task still counts as running until its node reports. */
+static bool
+is_on_ready_node(const struct state *state, const struct task *t)
+{
+	const struct node_object *n =
+		state_get(state, OBJECT_NODE, str_or(t->node_id, ""));
+
+	return n != NULL && n->status.state == NODE_READY;
+}
+
+/* Returns how long after its creation the waiter waits for this service. That
+ * is 0 if the service is up, is not coming, or has failed since. */
+static int64_t
+patience_ns(const struct state *state, const struct service *to,
+	    enum condition c, const struct task *waiter)
+{
+	const struct task_span all = state_tasks_of_service(state, to->head.id);
+	int64_t ns = 0;
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct task *t = all.v[i];
+		const bool is_here = is_on_ready_node(state, t);
+
+		if (restart_ended_on_its_own(t) && waiter->head.made != 0 &&
+		    t->head.made >= waiter->head.made)
+			return 0;
+		if (!task_is_wanted(t))
+			continue;
+		if (is_here &&
+		    (holds_for(t, c) ||
+		     (t->status.state == TASK_STARTING && has_trouble(t, c))))
+			return 0;
+		if (is_here || task_waits_for_service(t) ||
+		    task_waits_for_data(t))
+			ns = STARTING_WAIT_NS;
+		else if (ns == 0)
+			ns = UNPLACED_WAIT_NS;
+	}
+	return ns;
+}
+
+const struct why *
+depends_wait_after_outage(const struct state *state, const struct task *t,
+			  int64_t now_ns, struct arena *a, int64_t *ret_left_ns)
+{
+	const struct service *s =
+		state_get(state, OBJECT_SERVICE, str_or(t->service_id, ""));
+	/* The clock may have been turned back. */
+	const int64_t passed_ns =
+		t->head.made != 0 ? llabs(now_ns - t->head.created_at) : 0;
+	const struct why *why = NULL;
+	struct dependencies *d;
+
+	if (!t->follows_outage || s == NULL)
+		return NULL;
+	d = mem_new(sizeof(*d));
+	(void)read_all(&s->spec, d); /* invalid parts have no effect */
+	for (size_t i = 0; i < d->count && why == NULL; i++) {
+		const enum condition c = d->v[i].condition;
+		const struct service *to = state_named(
+			state, OBJECT_SERVICE, whole_name(s, &d->v[i], a));
+		int64_t limit_ns;
+
+		if (c == COMPLETED || to == NULL || to->job != NULL)
+			continue;
+		limit_ns = patience_ns(state, to, c, t);
+		if (passed_ns >= limit_ns)
+			continue;
+		*ret_left_ns = limit_ns - passed_ns;
+		why = awaits(a, REASON_AWAITS_SERVICE, to->spec.name,
+			     conditions[c].waits_for);
+	}
+	mem_free(d);
+	return why;
 }
 
 /* ---- circles ---------------------------------------------------------- */

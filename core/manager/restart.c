@@ -449,6 +449,9 @@ replace(struct work *k, struct slot *slot, const struct task *t)
 	next->stands_by = t->stands_by && next->spec_version >= t->spec_version;
 	next->stands_by = standby_waits(slot, next);
 	next->is_restart = costs_attempt(k, t, next);
+	next->follows_outage = state_task_is_lost(k->m->state, t) ||
+			       task_reason_code(t) == REASON_INTERRUPTED ||
+			       (t->follows_data && t->running_at != 0);
 	next->relieves |= t->follows_data && t->running_at != 0;
 	if (next->is_restart)
 		next->restart_delay_ns = grown_delay_ns(k, t);

@@ -84,6 +84,7 @@ next_of(const struct state *state, const struct service *from,
 	s->previous_never_ran = homes_never_ran(state, from);
 	put_revision(s, to);
 	homes_recall_unnamed(state, s);
+	s->ignored_depends = (struct strings){ 0 };
 	s->update_status = NULL;
 	s->moving = (struct strings){ 0 }; /* the update replaces a rebalance */
 	fallback_choose(state, from, s);

@@ -181,6 +181,8 @@ struct service {
 	/* internal: a plain service whose tasks end like those of a job; see
 	 * struct stack_service */
 	bool is_step;
+	/* internal: as in struct stack_service, until the spec changes */
+	struct strings ignored_depends;
 	const char *origin; /* as in struct stack, at its last change */
 	/* internal: the grace period that a user gave the tasks which existed
 	 * at that time */
@@ -412,6 +414,9 @@ struct task {
 	 * core/manager/homes/rescue.h. 0: never. */
 	int64_t rescued_at;
 	const char *unnamed_key; /* its service's */
+	/* The task that it replaces ended with its host, or left with its data:
+	 * see depends_wait_after_outage(). */
+	bool follows_outage;
 	/* paths; the task fails if one is missing */
 	struct strings needs_unnamed;
 	/* The feature whose system task it is: core/manager/system. */

@@ -21,6 +21,7 @@ LOCAL_TYPE(stack_service, "StackService",
 	KVS(hostnames, "Hostnames", 100, OMIT),
 	BOOL(recreates, "Recreate", 140, OMIT | SINCE(RELEASE_0_6)),
 	STRINGS(restarts_with, "RestartsWith", 141, OMIT | SINCE(RELEASE_0_6)),
+	STRINGS(ignored_depends, "IgnoredDepends", 96, OMIT),
 	BOOL(rolls_back, "RollsBack", 110, OMIT),
 	BOOL(local_image, "LocalImage", 3, OMIT));
 #undef THIS

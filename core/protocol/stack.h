@@ -75,6 +75,7 @@ struct stack_service {
 	bool recreates; /* replace its tasks, even if nothing has changed */
 	/* The same if the deployment replaces the tasks of these services. */
 	struct strings restarts_with;
+	struct strings ignored_depends; /* services that it need not wait for */
 	bool rolls_back; /* if it fails, the whole stack is rolled back */
 };
 struct stack {

@@ -377,6 +377,8 @@ note_declarations(const struct stack_work *w, const struct stack_service *x,
 		  struct service *to)
 {
 	to->is_step = x->is_step;
+	to->ignored_depends =
+		strings_copy(&x->ignored_depends, object_arena(to));
 	if (!str_empty(w->want->origin))
 		to->origin = arena_printf(object_arena(to), "%.64s",
 					  w->want->origin);

@@ -360,6 +360,8 @@ hold_back(struct controllers *m, struct plan *p, struct draft **v, size_t count)
 		why = fallback_has(s, t)
 			      ? controllers_stop(m, s, &p->arena)
 			      : controllers_hold(m, s->head.id, &p->arena);
+	for (size_t i = 0; i < count && why == NULL; i++)
+		why = controllers_hold_task(m, p, draft_task(v[i]));
 	for (size_t i = 0; i < count && why != NULL; i++)
 		scheduler_wait_for(p, v[i], why);
 	return why != NULL;

@@ -28,6 +28,7 @@ edit_files(const struct stack_options *o, struct stack_files *f,
 				   : "policy";
 	int r = 0;
 
+	f->in.selected = u->chosen;
 	for (uint32_t i = 0; all != NULL && i < all->count; i++) {
 		struct doc *d = &all->v[i];
 
@@ -105,6 +106,18 @@ spared_services(const struct up *u)
 	return whole_names(v, ret);
 }
 
+/* Only --no-deps leaves a dependency out. */
+static struct strings
+unchosen_needs(const struct up *u, const char *name)
+{
+	const struct verb *v = &u->v;
+	const struct strings needs = verb_needs(v, name, EDGE_ANY);
+
+	return is_set(u, "no-deps")
+		       ? whole_names(v, verb_without(v, &needs, &u->chosen))
+		       : (struct strings){ 0 };
+}
+
 static int
 edit_stack(const struct stack_options *o, struct stack_files *f,
 	   struct arena *a, struct err *e)
@@ -122,6 +135,7 @@ edit_stack(const struct stack_options *o, struct stack_files *f,
 		s->recreates = strings_has(&u->recreated, name);
 		s->restarts_with = whole_names(
 			&u->v, verb_needs(&u->v, name, EDGE_RESTART));
+		s->ignored_depends = unchosen_needs(u, name);
 		r = set_scale(u, name, &s->spec, e);
 	}
 	return r;

@@ -4,9 +4,10 @@ import json
 import os
 import subprocess
 
+import images
 from cluster import Cluster
-from data import IMAGE, load
-from node import Node, check, check_in, long, wait_for
+from data import IMAGE, home, load, put, says, standby
+from node import Node, check, check_in, long, real_timeouts, wait_for
 from project import Project, own_disks
 
 BOX = f"""
@@ -132,3 +133,128 @@ def test_labels_pass_through_the_client_of_docker():
         check(endpoint() == (None, [("new.example.test", None)]), endpoint())
         deploy("")
         check(endpoint() == (None, []), "the routes go with their label")
+
+
+def compose(c, **services):
+    """Returns the project shop on the first host, with these services."""
+    box = {"image": IMAGE, "entrypoint": ["sh", "-c"], "command": ["sleep 1000"],
+           "stop_grace_period": "0s", "restart": "always"}
+    return Project("shop", {"compose.yaml": json.dumps({"services": {
+        name: {**box, **keys} for name, keys in services.items()}})}, c.hosts[0])
+
+
+@long
+def test_host_gateway_ties_a_new_service_to_its_host():
+    caller = {"extra_hosts": ["host.docker.internal:host-gateway"]}
+    with Cluster(managers=1, workers=2) as c:
+        m = c.hosts[0]
+        own_disks(c)
+        load(c)
+        compose(c, old={}).swarm("compose", "up", "-d")
+        p = compose(c, web=caller, worker=caller, old=caller)
+        said = p.swarm("compose", "up", "-d")
+        check_in(f"shop_web runs only on {m.name}", said)
+        check_in("shop_old may run on any host", said)
+        check(nodes(m, "web", "worker") == {m.id}, said)
+        running = m.live("shop_web")[0]["ID"]
+        p.swarm("compose", "up", "-d")
+        check(m.live("shop_web")[0]["ID"] == running, "the task was replaced")
+        p.swarm("compose", "up", "-d", "--force-recreate")
+        check(nodes(m, "web", "worker") == {m.id}, "the tie is gone")
+        elsewhere = {"deploy": {"placement": {"constraints": ["node.role==worker"]}}}
+        compose(c, web={**caller, **elsewhere}).swarm("compose", "up", "-d")
+        check(m.id not in nodes(m, "web"), "the file's constraint is ignored")
+
+
+@long
+def test_a_service_that_is_not_named_may_have_a_mistake():
+    with Cluster(managers=1) as c:
+        own_disks(c)
+        load(c)
+        p = compose(c, web={}, optional={"volumes": ["scratch"]})
+        p.swarm("compose", "up", "-d", ok=False)
+        p.swarm("compose", "up", "-d", "optional", ok=False)
+        check_in("optional", p.swarm("compose", "up", "-d", "web"))
+        check(p.swarm("compose", "ps", "--services").split() == ["web"], "only web runs")
+
+
+@long
+def test_the_host_network_follows_the_hosts_name_server():
+    with Cluster(managers=1) as c:
+        m, conf = c.hosts[0], c.dir + "/resolv.conf"
+        own_disks(c)
+        load(c)
+        put(conf, b"nameserver 127.0.0.101\nsearch first.test\n")
+        m.inside("mount", "--bind", conf, "/etc/resolv.conf")
+        host = {"network_mode": "host"}
+        compose(c, agent=host, vpn=host).swarm("compose", "up", "-d")
+        m.swarm("exec", "shop_vpn", "sh", "-c", "echo nameserver 127.0.0.7 >/etc/resolv.conf")
+        for last in b"2", b"3":
+            text = b"nameserver 127.0.0.%s\n" % last
+            put(conf, text)
+            wait_for("the container follows", lambda text=text: m.swarm(
+                "exec", "shop_agent", "cat", "/etc/resolv.conf").strip() == text.decode().strip())
+        check_in("127.0.0.7", m.swarm("exec", "shop_vpn", "cat", "/etc/resolv.conf"))
+
+
+NAMES = "store", "alias", "named", "host", "shop-store-1"
+SITE = "server {\n listen 80;\n%s}\n" % "".join(
+    f" location /{name} {{ proxy_pass http://{name}/version; }}\n" for name in NAMES)
+
+
+@long
+@real_timeouts
+def test_names_and_order_survive_an_update_a_move_and_a_failover():
+    """nginx resolves its upstreams only at its start, and app calls the store only once."""
+    def describe(version):
+        p = compose(c, store={
+            "command": [f"echo {version} >/d/version; sleep 3; exec busybox httpd -f -h /d"],
+            "healthcheck": {"test": "busybox wget -qO- http://127.0.0.1/version"},
+            "volumes": ["/d"], "hostname": "host", "container_name": "named",
+            "networks": {"default": {"aliases": ["alias"]}},
+        }, app={
+            "command": ["busybox wget -qO- http://tasks.store/version; echo $$? >/d/first; sleep 1000"],
+            "volumes": ["/d"], "depends_on": {"store": {"condition": "service_healthy"}},
+        }, nginx={
+            "image": "localhost/nginx", "entrypoint": ["nginx"], "command": ["-g", "daemon off;"],
+            "depends_on": ["store"], "configs": [
+                {"source": "site", "target": "/etc/nginx/sites-enabled/default"}],
+            "deploy": {"placement": {"constraints": ["node.role==manager"]}}})
+        p.put("compose.override.yaml", json.dumps({
+            "x-protect": "failover", "configs": {"site": {"content": SITE}}}))
+        return p
+
+    def answers(version):
+        def get(name):
+            return m.swarm("exec", "shop_nginx", "timeout", "3", "wget", "-qO-",
+                           "http://127.0.0.1/" + name, ok=None).strip()
+        wait_for("nginx reaches the store", lambda: get("store") == version, 60)
+        check([get(name) for name in NAMES * 2] == [version] * 2 * len(NAMES), "a name is dead")
+        check(m.live("shop_nginx")[0]["ID"] == nginx, "nginx was restarted")
+
+    with Cluster(managers=1, workers=2) as c:
+        m = c.hosts[0]
+        own_disks(c)
+        load(c)
+        m.swarm("image", "load", "-i", images.nginx(c.dir))
+        m.swarm("image", "tag", "nginx", "localhost/nginx")
+        m.swarm("node", "pause", m.name)
+        describe("v1").swarm("compose", "up", "-d", "app")
+        m.swarm("node", "activate", m.name)
+        describe("v1").swarm("compose", "up", "-d")
+        m.swarm("node", "pause", m.name)
+        nginx = m.live("shop_nginx")[0]["ID"]
+        describe("v2").swarm("compose", "up", "-d")
+        answers("v2")
+        was = home(c, "shop_store")
+        m.swarm("node", "drain", was.name)
+        answers("v2")
+        m.swarm("node", "activate", was.name)
+        for name in m.swarm("volume", "ls", "-q").split():
+            standby(c, name, armed=True)
+        was = home(c, "shop_store")
+        check(home(c, "shop_app") is was, "both are on one host")
+        was.power_off()
+        wait_for("app fails over", lambda: nodes(m, "app") - {was.id}, 120)
+        answers("v2")
+        says(m, "0", "exec", "shop_app", "cat", "/d/first")

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "test/unit/core/manager/cluster.h"
 
 struct label {
@@ -226,5 +227,89 @@ T(a_rollback_that_is_paused_is_still_a_failed_update)
 	ct_service_put(&c, member("shop_web", "db:service_started"));
 	EQ_STR(reason(&c, "shop_web"),
 	       "waiting for service shop_db, whose update has failed");
+	ct_fini(&c);
+}
+
+/* ---- after an outage -------------------------------------------------- */
+
+#define AWAITS_DB "waiting for service shop_db to be healthy"
+
+static void
+report_lost(struct cluster_test *c, const char *id, struct tx *tx)
+{
+	const struct task *t = ct_task(c, id, 1);
+	struct task_status lost = { .state = TASK_FAILED,
+				    .err = "container lost",
+				    .reason = reason_name(REASON_INTERRUPTED) };
+
+	controllers_task_status(c->controllers, c->now, t->node_id, t->head.id,
+				&lost, tx);
+}
+
+static void
+reboot_shop(struct cluster_test *c)
+{
+	struct tx tx = { 0 };
+
+	ct_init(c, 1);
+	ct_service_put(c, member("shop_db", NULL));
+	ct_service_put(c, member("shop_web", "db:service_healthy"));
+	ct_work(c);
+	report_lost(c, "shop_web", &tx);
+	report_lost(c, "shop_db", &tx);
+	ct_apply(c, &tx);
+	ct_settle(c);
+	ct_wait_ms(c, 5000);
+	EQ_STR(reason(c, "shop_web"), AWAITS_DB);
+}
+
+T(the_order_holds_after_a_reboot)
+{
+	struct cluster_test c;
+
+	reboot_shop(&c);
+	ct_new_leader(&c);
+	EQ_STR(reason(&c, "shop_web"), AWAITS_DB);
+	ct_reports(&c, ct_task(&c, "shop_db", 1), TASK_RUNNING);
+	EQ_STR(reason(&c, "shop_web"), "");
+	ct_fini(&c);
+}
+
+T(a_dependency_that_fails_after_a_reboot_is_not_awaited)
+{
+	struct cluster_test c;
+
+	reboot_shop(&c);
+	ct_reports(&c, ct_task(&c, "shop_db", 1), TASK_FAILED);
+	EQ_STR(reason(&c, "shop_web"), "");
+	ct_fini(&c);
+}
+
+T(the_wait_after_a_reboot_ends)
+{
+	struct cluster_test c;
+
+	reboot_shop(&c);
+	ct_wait_ms(&c, 290000);
+	EQ_STR(reason(&c, "shop_web"), AWAITS_DB);
+	ct_wait_ms(&c, 6000);
+	EQ_STR(reason(&c, "shop_web"), "");
+	ct_fini(&c);
+}
+
+T(an_ignored_dependency_is_not_awaited)
+{
+	struct service *web =
+		member("shop_web", "db:service_started,cache:service_started");
+	struct cluster_test c;
+
+	strings_add(&web->ignored_depends, object_arena(web), "shop_db");
+	ct_init(&c, 1);
+	ct_service_put(&c, web);
+	EQ_STR(reason(&c, "shop_web"),
+	       "waiting for service shop_cache, which does not exist");
+	ct_service_put(&c, member("shop_cache", NULL));
+	ct_reports(&c, ct_task(&c, "shop_cache", 1), TASK_RUNNING);
+	EQ_STR(reason(&c, "shop_web"), "");
 	ct_fini(&c);
 }

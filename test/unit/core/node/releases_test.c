@@ -336,6 +336,9 @@ static const char *const of_0_7[] = {
 	"Cluster.PrefersIngress", "ProxySettings.UsesIngress",
 	/* A task fails if its anonymous mount was removed, as in 0.6.0. */
 	"TaskStatus.UnnamedByMount", "Volume.UnnamedByMount",
+	/* depends_on applies as in 0.6.0. */
+	"Task.FollowsOutage", "Service.IgnoredDepends",
+	"StackService.IgnoredDepends",
 	"",
 	/* Without them, a failed deployment is judged with fewer facts, and is
 	 * given ten minutes. */
