@@ -34,6 +34,7 @@
 #include "exec/os/clock.h"
 #include "exec/os/spawn.h"
 
+#define WAIT_FOR_PIDFD ((idtype_t)3) /* P_PIDFD, since glibc 2.36 */
 #define DRAIN_MS 1000
 #define CLIENT_MS 10000 /* after the end, for a client that does not read */
 /* poll() reports room in a socket only when most of it is free. */
@@ -132,7 +133,7 @@ is_our_child(int pidfd)
 {
 	siginfo_t info;
 
-	return waitid(P_PIDFD, (id_t)pidfd, &info,
+	return waitid(WAIT_FOR_PIDFD, (id_t)pidfd, &info,
 		      WEXITED | WNOHANG | WNOWAIT) == 0;
 }
 
