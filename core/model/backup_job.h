@@ -51,7 +51,9 @@ struct backup_evidence {
 struct backup_series {
 	struct object head;
 	struct backup_subject of;
-	struct kvs labels;		/* the own_labels of its volume */
+	struct kvs labels;		     /* the own_labels of its volume */
+	const char *unnamed_of, *unnamed_at; /* likewise */
+	bool unnamed_by_mount;
 	const char *node_id, *hostname; /* of the last good backup */
 	/* When the volume last started empty. Retention ignores earlier
 	 * backups, so that backups of the empty volume never displace them. */

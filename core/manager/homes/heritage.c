@@ -18,7 +18,7 @@ is_recalled(const struct service_spec *spec)
 	return behavior_has(&spec->labels, BEHAVIOR_RECALLS_ANONYMOUS_VOLUMES);
 }
 
-/* A deleted volume has no claims, so they cannot tell. */
+/* A deleted volume has no claims, and a restored one has no labels. */
 static bool
 belongs_to(const struct volume_object *o, const struct service_spec *spec,
 	   enum creation how)
@@ -31,7 +31,7 @@ belongs_to(const struct volume_object *o, const struct service_spec *spec,
 		return false;
 	return stack != NULL
 		       ? str_eq(stack, kvs_get(&spec->labels, STACK_LABEL))
-		       : how == CREATED_BY_ROLLBACK;
+		       : how == CREATED_BY_ROLLBACK || is_recalled(spec);
 }
 
 static bool

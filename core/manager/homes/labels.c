@@ -8,6 +8,7 @@
 #include "core/base/str.h"
 #include "core/manager/homes/backed_up.h"
 #include "core/manager/homes/homes.h"
+#include "core/manager/upgrade.h"
 #include "core/model/point.h"
 #include "core/protocol/stack.h"
 #include "core/protocol/volume.h"
@@ -75,11 +76,22 @@ update_series(struct homes_view *v, const struct volume_object *o,
 	const struct backup_series *s = series_of_volume(v->state, o);
 	struct backup_series *to;
 
-	if (s == NULL || homes_fact(v, o) == NULL ||
-	    volume_options_equal(own, &s->labels))
+	if (s == NULL || homes_fact(v, o) == NULL)
+		return;
+	if (!volume_options_equal(own, &s->labels)) {
+		to = homes_edit(v, s);
+		to->labels = copy_for(to, own);
+	}
+	/* An earlier manager would lose these. */
+	if (str_empty(o->unnamed_of) ||
+	    !upgrade_allows(v->state, RELEASE_0_7) ||
+	    (str_eq(s->unnamed_of, o->unnamed_of) &&
+	     s->unnamed_by_mount == o->unnamed_by_mount))
 		return;
 	to = homes_edit(v, s);
-	to->labels = copy_for(to, own);
+	to->unnamed_of = arena_strdup(object_arena(to), o->unnamed_of);
+	to->unnamed_at = arena_strdup(object_arena(to), o->unnamed_at);
+	to->unnamed_by_mount = o->unnamed_by_mount;
 }
 
 /* The labels of the mounts go before those of "volume create". A volume keeps
@@ -112,6 +124,12 @@ homes_restore_labels(struct homes_view *v, struct volume_object *o,
 	const struct kvs mounted = with_mounts(v, o, (struct kvs){ 0 });
 	struct kvs own = { 0 };
 
+	if (s != NULL && str_eq(s->of.name, o->name) &&
+	    str_empty(o->unnamed_of)) {
+		o->unnamed_of = arena_strdup(object_arena(o), s->unnamed_of);
+		o->unnamed_at = arena_strdup(object_arena(o), s->unnamed_at);
+		o->unnamed_by_mount = s->unnamed_by_mount;
+	}
 	if (o->own_labels.count > 0 || o->kind != VOLUME_PLAIN)
 		return;
 	for (uint32_t i = 0; i < o->labels.count && claims_name(v, o); i++)

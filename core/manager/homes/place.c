@@ -751,15 +751,24 @@ find_owner(struct placing *w)
 	return w->owner != NULL;
 }
 
+/* The anonymous volumes that this plan has found are no sources yet. */
+static bool
+gains_sources(struct plan *p, const struct service *s)
+{
+	return s != NULL &&
+	       plan_service(p, s)->unnamed.count > s->unnamed.count;
+}
+
 bool
 homes_may_hold(struct controllers *m, struct plan *p, const struct task *t)
 {
 	const struct service *s =
 		state_get(m->state, OBJECT_SERVICE, str_or(t->service_id, ""));
 
-	return sources_any(s, &t->spec) || follower_owner(&t->spec) != NULL ||
-	       is_on_host_network(t) || together_name(s) != NULL ||
-	       !str_empty(t->origin) || gather_may_get_volume(m->state, s, t) ||
+	return sources_any(s, &t->spec) || gains_sources(p, s) ||
+	       follower_owner(&t->spec) != NULL || is_on_host_network(t) ||
+	       together_name(s) != NULL || !str_empty(t->origin) ||
+	       gather_may_get_volume(m->state, s, t) ||
 	       (t->relieves && m->homes.returning.count > 0) ||
 	       follow_is_tied(&p->homes, t->service_name);
 }
@@ -770,13 +779,13 @@ homes_place(struct controllers *m, struct plan *p, struct draft *d)
 	const struct task *t = draft_task(d);
 	struct placing w = { m, p, &p->homes, .d = d };
 
-	if (m->homes.due) {
-		m->homes.put_off = true;
-		return;
-	}
 	w.stay = (struct stay){ state_get(m->state, OBJECT_SERVICE,
 					  str_or(t->service_id, "")),
 				&t->spec, .slot = t->slot };
+	if (m->homes.due || gains_sources(p, w.stay.s)) {
+		m->homes.put_off = true;
+		return;
+	}
 	if (w.stay.s == NULL && !str_empty(t->service_id))
 		return; /* it is about to be removed */
 	if (!find_owner(&w))

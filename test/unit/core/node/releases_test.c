@@ -336,6 +336,9 @@ static const char *const of_0_7[] = {
 	"Cluster.PrefersIngress", "ProxySettings.UsesIngress",
 	/* A task fails if its anonymous mount was removed, as in 0.6.0. */
 	"TaskStatus.UnnamedByMount", "Volume.UnnamedByMount",
+	/* A restored anonymous volume does not return to its service. */
+	"BackupSeries.UnnamedOf", "BackupSeries.UnnamedAt",
+	"BackupSeries.UnnamedByMount",
 	/* depends_on applies as in 0.6.0. */
 	"Task.FollowsOutage", "Service.IgnoredDepends",
 	"StackService.IgnoredDepends",
