@@ -230,6 +230,9 @@ reduce_unselected(const struct doc *d, const struct strings *selected,
 
 	if (selected->count == 0 || doc_get(d, "services") == NULL)
 		return NULL;
+	for (uint32_t i = 0; i < selected->count; i++)
+		if (doc_get(doc_get(d, "services"), selected->v[i]) == NULL)
+			return NULL; /* it may be another name of a service */
 	top->v = arena_dup(a, d->v, d->count * sizeof(*d->v));
 	all = &top->v[doc_get(d, "services") - d->v];
 	all->v = arena_dup(a, all->v, all->count * sizeof(*all->v));

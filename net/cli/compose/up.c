@@ -28,7 +28,6 @@ edit_files(const struct stack_options *o, struct stack_files *f,
 				   : "policy";
 	int r = 0;
 
-	f->in.selected = u->chosen;
 	for (uint32_t i = 0; all != NULL && i < all->count; i++) {
 		struct doc *d = &all->v[i];
 

@@ -474,6 +474,7 @@ convert(struct stack_files *f, struct arena *a, struct strings *notices,
 
 	if (r < 0 || f->in.keep_variables || o->only_loads)
 		return r;
+	f->in.selected = o->only;
 	r = compose_convert(&f->in, f->doc, a, &f->stack, notices, e);
 	if (r == 0)
 		contents_keep_owners(f, a);

@@ -198,7 +198,7 @@ def test_the_host_network_follows_the_hosts_name_server():
 
 
 NAMES = "store", "alias", "named", "host", "shop-store-1"
-SITE = "server {\n listen 80;\n%s}\n" % "".join(
+SITE = "server {\n listen 80;\n proxy_connect_timeout 2s;\n%s}\n" % "".join(
     f" location /{name} {{ proxy_pass http://{name}/version; }}\n" for name in NAMES)
 
 
@@ -213,7 +213,7 @@ def test_names_and_order_survive_an_update_a_move_and_a_failover():
             "volumes": ["/d"], "hostname": "host", "container_name": "named",
             "networks": {"default": {"aliases": ["alias"]}},
         }, app={
-            "command": ["busybox wget -qO- http://tasks.store/version; echo $$? >/d/first; sleep 1000"],
+            "command": ["busybox wget -qO- http://tasks.store/version; echo $$? >/first; sleep 1000"],
             "volumes": ["/d"], "depends_on": {"store": {"condition": "service_healthy"}},
         }, nginx={
             "image": "localhost/nginx", "entrypoint": ["nginx"], "command": ["-g", "daemon off;"],
@@ -226,7 +226,7 @@ def test_names_and_order_survive_an_update_a_move_and_a_failover():
 
     def answers(version):
         def get(name):
-            return m.swarm("exec", "shop_nginx", "timeout", "3", "wget", "-qO-",
+            return m.swarm("exec", "shop_nginx", "wget", "-qO-",
                            "http://127.0.0.1/" + name, ok=None).strip()
         wait_for("nginx reaches the store", lambda: get("store") == version, 60)
         check([get(name) for name in NAMES * 2] == [version] * 2 * len(NAMES), "a name is dead")
@@ -257,4 +257,4 @@ def test_names_and_order_survive_an_update_a_move_and_a_failover():
         was.power_off()
         wait_for("app fails over", lambda: nodes(m, "app") - {was.id}, 120)
         answers("v2")
-        says(m, "0", "exec", "shop_app", "cat", "/d/first")
+        says(m, "0", "exec", "shop_app", "cat", "/first")
