@@ -251,7 +251,8 @@ def test_names_and_order_survive_an_update_a_move_and_a_failover():
         answers("v2")
         m.swarm("node", "activate", was.name)
         for name in m.swarm("volume", "ls", "-q").split():
-            standby(c, name, armed=True)
+            wait_for("the worker can take over",
+                     lambda name=name: standby(c, name, armed=True) is was, 90)
         was = home(c, "shop_store")
         check(home(c, "shop_app") is was, "both are on one host")
         was.power_off()
