@@ -121,16 +121,6 @@ controllers_restarts(const struct controllers *m, const char *service_id)
 
 /* ---- changes ---------------------------------------------------------- */
 
-static const struct why *
-note_held(struct controllers *m, const char *service_id, const struct why *why)
-{
-	struct watched *w = map_get(&m->index, service_id);
-
-	if (why != NULL && w != NULL)
-		m->held = w->held = true;
-	return why;
-}
-
 const struct why *
 controllers_stop(struct controllers *m, const struct service *s,
 		 struct arena *a)
@@ -139,8 +129,8 @@ controllers_stop(struct controllers *m, const struct service *s,
 
 	feature_each (f, stops_service)
 		why = why ?: (*f)->stops_service(m->state, s, a);
-	return note_held(m, s->head.id,
-			 why ?: depends_wait_after_stop(m->state, s, a));
+	return controllers_note_held(
+		m, s->head.id, why ?: depends_wait_after_stop(m->state, s, a));
 }
 
 const struct why *
@@ -156,22 +146,7 @@ controllers_hold(struct controllers *m, const char *service_id, struct arena *a)
 	feature_each (f, holds_service)
 		if (why == NULL && s != NULL)
 			why = (*f)->holds_service(m->state, s, a);
-	return note_held(m, service_id, why);
-}
-
-const struct why *
-controllers_hold_task(struct controllers *m, struct plan *p,
-		      const struct task *t)
-{
-	int64_t left_ns = 0;
-	const struct why *why = depends_wait_after_outage(
-		m->state, t, p->now.wall_ns, &p->arena, &left_ns);
-
-	if (why != NULL)
-		m->schedule_ms = min_u64(
-			m->schedule_ms,
-			p->now.mono_ms + 1 + (uint64_t)(left_ns / NS_PER_MS));
-	return note_held(m, str_or(t->service_id, ""), why);
+	return controllers_note_held(m, service_id, why);
 }
 
 /* Tries the services again that wait for others. */

@@ -219,9 +219,18 @@ const struct why *controllers_hold(struct controllers *m,
 const struct why *controllers_stop(struct controllers *m,
 				   const struct service *s, struct arena *a);
 
-/* The same for a task that waits for a while after an outage. */
-const struct why *controllers_hold_task(struct controllers *m, struct plan *p,
-					const struct task *t);
+/* Unless why is NULL, tries the service again when others make progress.
+ * Returns why. */
+static inline const struct why *
+controllers_note_held(struct controllers *m, const char *service_id,
+		      const struct why *why)
+{
+	struct watched *w = map_get(&m->index, service_id);
+
+	if (why != NULL && w != NULL)
+		m->held = w->held = true;
+	return why;
+}
 
 /* Call this after setting a flag of w: the next step handles it. */
 static inline void

@@ -139,6 +139,9 @@ const struct verdict *homes_verdict_of(struct homes_view *v,
 bool homes_may_keep_unnamed(const struct service_spec *spec);
 /* Records in the service the paths of the anonymous volumes that nodes keep. */
 void homes_learn_unnamed(struct work *k);
+/* Returns whether this plan adds such a path, so that the tasks of s cannot be
+ * placed yet. s may be NULL. */
+bool homes_gains_unnamed(struct plan *p, const struct service *s);
 /* Call for a new spec. A mount that is added back must tie the service to its
  * earlier volume before a task is placed. */
 void homes_recall_unnamed(const struct state *state, struct service *s);

@@ -751,21 +751,13 @@ find_owner(struct placing *w)
 	return w->owner != NULL;
 }
 
-/* The anonymous volumes that this plan has found are no sources yet. */
-static bool
-gains_sources(struct plan *p, const struct service *s)
-{
-	return s != NULL &&
-	       plan_service(p, s)->unnamed.count > s->unnamed.count;
-}
-
 bool
 homes_may_hold(struct controllers *m, struct plan *p, const struct task *t)
 {
 	const struct service *s =
 		state_get(m->state, OBJECT_SERVICE, str_or(t->service_id, ""));
 
-	return sources_any(s, &t->spec) || gains_sources(p, s) ||
+	return sources_any(s, &t->spec) || homes_gains_unnamed(p, s) ||
 	       follower_owner(&t->spec) != NULL || is_on_host_network(t) ||
 	       together_name(s) != NULL || !str_empty(t->origin) ||
 	       gather_may_get_volume(m->state, s, t) ||
@@ -782,7 +774,7 @@ homes_place(struct controllers *m, struct plan *p, struct draft *d)
 	w.stay = (struct stay){ state_get(m->state, OBJECT_SERVICE,
 					  str_or(t->service_id, "")),
 				&t->spec, .slot = t->slot };
-	if (m->homes.due || gains_sources(p, w.stay.s)) {
+	if (m->homes.due || homes_gains_unnamed(p, w.stay.s)) {
 		m->homes.put_off = true;
 		return;
 	}

@@ -186,6 +186,13 @@ homes_learn_unnamed(struct work *k)
 }
 
 bool
+homes_gains_unnamed(struct plan *p, const struct service *s)
+{
+	return s != NULL &&
+	       plan_service(p, s)->unnamed.count > s->unnamed.count;
+}
+
+bool
 homes_never_ran(const struct state *state, const struct service *s)
 {
 	const struct task_span all = state_tasks_of_service(state, s->head.id);

@@ -12,6 +12,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
+#include "core/manager/depends.h"
 #include "core/manager/scheduler/group.h"
 #include "core/model/naming.h"
 #include "core/manager/update/standby.h"
@@ -347,6 +348,20 @@ put_off(struct controllers *m, const struct task *t)
 	watched_queue(m, w);
 }
 
+static const struct why *
+hold_after_outage(struct controllers *m, struct plan *p, const struct task *t)
+{
+	int64_t left_ns = 0;
+	const struct why *why = depends_wait_after_outage(
+		m->state, t, p->now.wall_ns, &p->arena, &left_ns);
+	const uint64_t end_ms =
+		p->now.mono_ms + (uint64_t)(left_ns / NS_PER_MS) + 1;
+
+	if (why != NULL)
+		m->schedule_ms = min_u64(m->schedule_ms, end_ms);
+	return controllers_note_held(m, str_or(t->service_id, ""), why);
+}
+
 /* Returns true if the tasks wait for another service. */
 static bool
 hold_back(struct controllers *m, struct plan *p, struct draft **v, size_t count)
@@ -361,7 +376,7 @@ hold_back(struct controllers *m, struct plan *p, struct draft **v, size_t count)
 			      ? controllers_stop(m, s, &p->arena)
 			      : controllers_hold(m, s->head.id, &p->arena);
 	for (size_t i = 0; i < count && why == NULL; i++)
-		why = controllers_hold_task(m, p, draft_task(v[i]));
+		why = hold_after_outage(m, p, draft_task(v[i]));
 	for (size_t i = 0; i < count && why != NULL; i++)
 		scheduler_wait_for(p, v[i], why);
 	return why != NULL;
