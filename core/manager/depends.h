@@ -44,10 +44,10 @@ const struct why *depends_wait_if_coming(const struct state *state,
 					 const struct service *s,
 					 struct arena *a);
 
-/* Returns why t, which replaces a task after a reboot or a failover, should not
- * be placed yet, and sets how much longer that may last. Otherwise returns
- * NULL. It only waits for a dependency that is on its way, and only for some
- * minutes.
+/* Returns why t, which replaces a task after a reboot, a failover or a move of
+ * its data (task.follows_outage), should not be placed yet, and sets how much
+ * longer that may last. Otherwise returns NULL. It only waits for a dependency
+ * that is on its way, and only for some minutes.
  */
 const struct why *depends_wait_after_outage(const struct state *state,
 					    const struct task *t,

@@ -169,9 +169,7 @@ struct service {
 	int64_t retry_at;
 	/* internal: the paths of its persistent anonymous volumes */
 	struct strings unnamed;
-	/* internal: what their names are derived from; empty: the service's ID.
-	 * It never changes. See core/manager/homes/heritage.h. */
-	const char *unnamed_key;
+	const char *unnamed_key; /* internal: core/manager/homes/heritage.h */
 	/* internal, only with such paths: whether the previous spec never ran;
 	 * and whether a rollback has returned to a spec that never ran */
 	bool previous_never_ran, never_ran;
@@ -181,8 +179,7 @@ struct service {
 	/* internal: a plain service whose tasks end like those of a job; see
 	 * struct stack_service */
 	bool is_step;
-	/* internal: as in struct stack_service, until the spec changes */
-	struct strings ignored_depends;
+	struct strings ignored_depends; /* internal: until the spec changes */
 	const char *origin; /* as in struct stack, at its last change */
 	/* internal: the grace period that a user gave the tasks which existed
 	 * at that time */
@@ -259,8 +256,7 @@ struct task_status {
 	/* The paths of its unnamed volumes, and whether the node keeps them:
 	 * see core/protocol/volume/unnamed.h. */
 	struct strings unnamed;
-	struct strings
-		unnamed_by_mount; /* those that the image does not declare */
+	struct strings unnamed_by_mount; /* those that are not in the image */
 	bool keeps_unnamed;
 	struct layer_dirs layer; /* of a protected task; largest first */
 	const char *outdated;	 /* a file that is older in a volume than in the
@@ -414,9 +410,7 @@ struct task {
 	 * core/manager/homes/rescue.h. 0: never. */
 	int64_t rescued_at;
 	const char *unnamed_key; /* its service's */
-	/* The task that it replaces ended with its host, or left with its data:
-	 * see depends_wait_after_outage(). */
-	bool follows_outage;
+	bool follows_outage;	 /* see depends_wait_after_outage() */
 	/* paths; the task fails if one is missing */
 	struct strings needs_unnamed;
 	/* The feature whose system task it is: core/manager/system. */
