@@ -31,8 +31,6 @@ LONG = "TEST_LONG" in os.environ  # make test-long
 SOAK = "TEST_SOAK" in os.environ  # make soak
 PATIENCE = "15s"  # see real_timeouts()
 GATE_SLACK = 10  # make test runs many tests at once, so it multiplies time limits
-# A flag for deploy_words(), in tests of what stack deploy does differently.
-STACK_DEPLOY = "--resolve-image=never"
 # With -d, stack deploy does not wait. compose up always does.
 ONLY_STACK_DEPLOY = {"-d", "--detach", "--data-from", "--expires", "--only", "--prune",
                      "--resolve-image", "--routes-from-labels", "--snapshot", "--timeout"}
@@ -72,6 +70,12 @@ def real_timeouts(test):
     of the manual. Its nodes are declared down as quickly as a user's, so it runs on a
     quiet machine. The clusters of other tests wait PATIENCE for a slow node."""
     test.real_timeouts = True
+    return test
+
+
+def of_stack_deploy(test):
+    """Marks a test of what stack deploy does differently. See deploy_words()."""
+    test.of_stack_deploy = True
     return test
 
 
@@ -269,14 +273,15 @@ class Background:
 
 def deploy_words(name=None, *flags, file=None, archive=None):
     """Returns the arguments that deploy a project as the README does, with swarm compose.
-    Only a flag that this command lacks selects stack deploy."""
+    Only a flag that this command lacks, or @of_stack_deploy, selects stack deploy."""
     def option(flag, value):
         return [flag, value] if value else []
-    if ONLY_STACK_DEPLOY.isdisjoint(flag.partition("=")[0] for flag in flags):
+    if "TEST_STACK_DEPLOY" not in os.environ and \
+            ONLY_STACK_DEPLOY.isdisjoint(flag.partition("=")[0] for flag in flags):
         return ["compose", *option("-p", name), *option("-f", file),
                 *option("--project-archive", archive), "up", "-d", *flags]
     return ["stack", "deploy", *option("-c", file), *option("--archive", archive),
-            STACK_DEPLOY, *flags, *filter(None, [name])]
+            "--resolve-image=never", *flags, *filter(None, [name])]
 
 
 class Answer:

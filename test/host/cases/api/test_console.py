@@ -192,7 +192,7 @@ def test_a_view_outlasts_a_flood_a_restart_and_its_service():
 @long
 def test_a_stack_goes_back_as_it_was_shown():
     with Cluster(1) as c, Ui(c.hosts[0].host, "--no-open") as ui, Browser() as b:
-        s = Shop(c)
+        s = Shop(c, is_protected=False)
         s.version(1, "-m", EVIL)
         s.write("first")
         b.open(ui.address + "#/stacks/shop")

@@ -32,7 +32,7 @@ def follow(m, remedy, **words):
 def test_the_commands_of_the_doctor_mend_each_item():
     with Cluster(managers=2, workers=1) as c, backups.S3(c) as s3, \
             receiver(address=NET + "254") as monitor:
-        s, m, worker = Shop(c), c.hosts[0], c.hosts[2]
+        s, m, worker = Shop(c, is_protected=False), c.hosts[0], c.hosts[2]
         s.deploy({"db": service(0, "rows:/d"),
                   "web": service(1, ports=["8080:80"])}, volumes={"rows": {}})
         s.sh("shop_db", "echo row >/d/f")

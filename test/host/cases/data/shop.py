@@ -23,15 +23,18 @@ def on(host):
 
 
 class Shop:
-    def __init__(self, c):
+    """Without protection, restore points, standbys and restore tests only exist on request."""
+
+    def __init__(self, c, is_protected=True):
         self.c, self.m = c, c.hosts[0]
+        self.protection = {} if is_protected else {"x-protect": False}
         load(c)
 
     def file(self, services, key="old", volumes=None):
         with open(self.c.dir + "/key.txt", "w") as f:
             f.write(key)
         with open(self.c.dir + "/stack.yml", "w") as f:
-            json.dump({"version": "3.8", "services": services,
+            json.dump({"version": "3.8", "services": services, **self.protection,
                        "volumes": volumes or {"rows": {}, "files": {}},
                        "secrets": {"key": {"file": "key.txt"}}}, f)
         return self.c.dir + "/stack.yml"

@@ -9,7 +9,7 @@ NEEDS_ROWS = "test -s /d/f -o ! -e /d/f || exit 3"
 
 
 def backed_up(c, labels=None):
-    s = Shop(c)
+    s = Shop(c, is_protected=False)
     backups.to_directory(c)
     s.deploy({"db": service(0, "rows:/d", start=NEEDS_ROWS, deploy={
         "update_config": {"monitor": "1s"}}),
@@ -134,7 +134,7 @@ def test_a_drill_leaves_production_its_memory():
 @long
 def test_one_command_saves_all_and_one_list_shows_it():
     with Cluster(1) as c:
-        s = Shop(c)
+        s = Shop(c, is_protected=False)
         backups.to_directory(c)
         s.version(1)
         s.write("saved")

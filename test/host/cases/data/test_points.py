@@ -9,8 +9,8 @@ import time
 
 from cluster import Cluster, DiskCluster
 from data import IMAGE, copies, describe, load, path, put, says, standby
-from node import (STACK_DEPLOY, Background, Meanwhile, Unix, check, check_in, long, real_timeouts,
-                  seed, soak, wait_for)
+from node import (Background, Meanwhile, Unix, check, check_in, long, of_stack_deploy,
+                  real_timeouts, seed, soak, wait_for)
 from remedies import follow, follows
 from shop import Shop, on, service
 
@@ -47,16 +47,17 @@ def test_a_stack_returns_to_a_point_and_that_can_be_undone():
         s.has_only("shop_files", "shop_rows")
 
 
+@of_stack_deploy
 def test_repeating_a_bad_deployment_keeps_the_point_from_before_it():
     """stack deploy leaves a failed deployment as it is."""
     with Cluster(1) as c:
         s = Shop(c)
-        s.version(1, STACK_DEPLOY, labels=ON_DEPLOY)
+        s.version(1, labels=ON_DEPLOY)
         s.write("good")
         for number in (2, 3, 4):
             s.deploy({"db": service(0, "rows:/d", labels=ON_DEPLOY),
                       "web": service(number, "files:/d", start=RUIN + "; exit 1", deploy={
-                          "update_config": {"monitor": "5s"}})}, STACK_DEPLOY, ok=False)
+                          "update_config": {"monitor": "5s"}})}, ok=False)
         check_in("after a failed deployment: --to 3.1", s.back())
         s.expect("good", 1)
 
@@ -349,6 +350,7 @@ def test_a_preview_takes_and_deletes_no_data_of_others():
 
 
 @long
+@of_stack_deploy
 def test_a_rollback_says_what_else_it_touches_and_what_it_lacks():
     with Cluster(1, 1) as c:
         s, folder, (m, w) = Shop(c), c.dir + "/uploads", c.hosts

@@ -5,7 +5,7 @@ import subprocess
 
 from cluster import Cluster
 from data import IMAGE, home, load, says
-from node import SWARM, check, check_in, long, wait_for
+from node import SWARM, check, check_in, long, of_stack_deploy, wait_for
 from project import Project, on, own_disks
 from test_remote_api import sshd
 from test_volumes import own_run
@@ -99,6 +99,7 @@ def test_a_folder_is_not_made_where_another_host_has_it_or_had_it():
 
 
 @long
+@of_stack_deploy
 def test_two_laptops_deploy_one_project():
     with own_run(), Cluster(managers=1, workers=1) as c, \
             sshd(c.hosts[0]) as commands:
@@ -143,6 +144,7 @@ def in_db(m, line):
 
 
 @long
+@of_stack_deploy
 def test_a_project_is_the_same_from_any_computer():
     with own_run(), Cluster(managers=1, workers=1) as c, \
             sshd(c.hosts[0]) as commands:
@@ -189,6 +191,7 @@ def test_a_project_is_the_same_from_any_computer():
 
 
 @long
+@of_stack_deploy
 def test_data_in_a_folder_of_the_manager_outlasts_the_stack():
     files = {"compose.yml": f"services:\n  db:{SERVICE}\n"
                             "    volumes: [./data:/data]"}

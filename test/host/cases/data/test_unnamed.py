@@ -8,7 +8,7 @@ import releases
 from cluster import Cluster
 from data import (compose_file, deploy, home, keeper, load, load_declaring,
                   says, standby)
-from node import check, check_in, long, real_timeouts, wait_for
+from node import check, check_in, long, of_stack_deploy, real_timeouts, wait_for
 from project import Project, own_disks
 from remedies import follow, follows
 
@@ -156,6 +156,7 @@ def test_replicas_share_a_named_volume_or_are_told():
 
 
 @long
+@of_stack_deploy
 def test_a_mount_that_returns_is_not_called_unused():
     with Cluster(managers=1) as c:
         m = c.hosts[0]

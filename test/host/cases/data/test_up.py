@@ -7,7 +7,7 @@ import time
 import backups
 from cluster import Cluster
 from data import IMAGE, home, load, says
-from node import check, check_in, long, real_timeouts, wait_for
+from node import check, check_in, long, of_stack_deploy, real_timeouts, wait_for
 from project import Project, own_disks
 from team import Team, tar
 from team import service as team_service
@@ -39,6 +39,7 @@ def mount_types(m, name):
     return {x["Type"] for x in spec["TaskTemplate"]["ContainerSpec"]["Mounts"]}
 
 
+@of_stack_deploy
 def test_a_project_on_one_host():
     with Cluster(managers=1) as c:
         p = shop(c)
@@ -103,6 +104,7 @@ def test_a_project_from_another_directory_does_not_take_over_a_database():
 
 
 @long
+@of_stack_deploy
 def test_a_folder_becomes_a_volume_with_each_row_and_goes_back():
     counts = ["sh", "-c", "trap exit TERM; while :; do echo x >>/d/log; usleep 20000; done"]
     services = {"db": service("./data:/d", entrypoint=counts, stop_grace_period="5s"),
@@ -139,6 +141,7 @@ def test_a_folder_becomes_a_volume_with_each_row_and_goes_back():
 
 
 @long
+@of_stack_deploy
 def test_a_carry_that_fails_takes_the_change_back():
     db = service("./data:/d", stop_grace_period="10s",
                  entrypoint=["sh", "-c", "trap '' TERM; while :; do sleep 1; done"])
@@ -259,6 +262,7 @@ def test_a_preview_says_that_it_gets_the_variables_of_production():
 
 
 @long
+@of_stack_deploy
 def test_no_other_checkout_or_command_takes_data_away():
     db = service("./data/db:/d")
     with Cluster(managers=1) as c:

@@ -18,7 +18,7 @@ VIEWS = (("stacks", "db, job, web"), ("services", "https://shop.localhost"),
 
 
 def project(version):
-    return {"volumes": {"data": {}}, "services": {
+    return {"x-protect": False, "volumes": {"data": {}}, "services": {
         "web": {"image": "swarm/whoami", "x-routes": ["shop.localhost:80"]},
         "db": service("echo started; sleep 1000", volumes=["data:/data"],
                       environment={"KEY": f"{MARKER}-{version}"}),

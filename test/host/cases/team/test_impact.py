@@ -4,7 +4,7 @@ import json
 import re
 import shlex
 
-from node import SWARM, Background, check, check_in, long, wait_for
+from node import SWARM, Background, check, check_in, long, of_stack_deploy, wait_for
 from remedies import by_hand, follows
 from team import Team, service, tar
 
@@ -176,6 +176,7 @@ def test_no_client_ends_a_migration():
 
 
 @long
+@of_stack_deploy
 def test_a_migration_is_known_by_its_name_but_not_by_an_earlier_end():
     def steps(command, first):
         return {"x-swarm-meaning": "compose", "services": {
@@ -282,6 +283,7 @@ def test_each_client_keeps_replicas_and_hears_of_downtime():
 
 
 @long
+@of_stack_deploy
 def test_a_failed_deployment_names_what_it_has_not_rolled_back():
     back = {"update_config": {"failure_action": "rollback", "monitor": "3s"}}
     with Team() as c:
