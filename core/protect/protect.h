@@ -30,7 +30,8 @@ struct summary {
 	const char *stack, *level;
 	struct strings sites;
 	struct strings host, version, all_hosts; /* a sentence each */
-	bool is_pending; /* a standby is about to be ready */
+	bool passes_compose_mode; /* of the source of a preview */
+	bool is_pending;	  /* a standby is about to be ready */
 	struct former_images former_images;
 	struct gather_shown *gather;
 };

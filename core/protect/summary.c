@@ -12,6 +12,7 @@
 #include "core/manager/former_images.h"
 #include "core/model/compose_names.h"
 #include "core/model/naming.h"
+#include "core/model/stack/behavior.h"
 #include "core/model/status.h"
 #include "core/protect/protect.h"
 #include "core/protocol/volume/unnamed.h"
@@ -43,6 +44,7 @@ LOCAL_TYPE(summary, "StackRisks",
 	STRINGS(all_hosts, "IfAllHostsAreLost", 6, OMIT),
 	LIST(former_images, "FormerImages", 140, OMIT, former_image),
 	PTR(gather, "Gather", 141, OMIT, gather_shown),
+	BOOL(passes_compose_mode, "ComposeMode", 142, OMIT),
 	BOOL(is_pending, "Pending", 7, 0));
 #undef THIS
 /* clang-format on */
@@ -309,9 +311,9 @@ describe(struct homes_view *v, struct summary *to)
 				a, "%s may be lost: see \"swarm volume risks\"",
 				data.uncovered.v[i]));
 	if (to->all_hosts.count == 0)
-		strings_add(
-			&to->all_hosts, a,
-			"no volumes are mounted; to deploy it again: swarm up");
+		strings_add(&to->all_hosts, a,
+			    "no volumes are mounted; to deploy it again: "
+			    "swarm compose up -d");
 }
 
 static void
@@ -332,27 +334,42 @@ plan_gathering(struct control *c, struct homes_view *v, struct summary *to)
 						g.parts.v[i]->node_id };
 }
 
-/* A preview has the level of its source, of which its deployer may know no
- * more. */
+/* A preview has the level and the mode of its source, of which its deployer may
+ * know no more. */
 static const char *
-level_asked(const struct control *c)
+stack_asked(const struct control *c)
 {
 	const char *source = request_query(c->r, "data-from");
 
 	if (*source == '\0' ||
 	    (rights_are_limited(c->r) &&
 	     !str_starts(c->r->target, arena_printf(c->a, "%s-", source))))
-		source = c->r->target;
-	return protect_remembered(c->env->state, source);
+		return c->r->target;
+	return source;
+}
+
+static bool
+passes_compose_mode(const struct state *state, const char *source)
+{
+	const struct object_span all =
+		tags_find(state, SERVICES_OF_STACK, source);
+	const struct service *first = all.count > 0 ? all.v[0] : NULL;
+
+	return first != NULL && behavior_has(&first->spec.labels,
+					     BEHAVIOR_PASSES_MODE_TO_PREVIEWS);
 }
 
 /* A stack without services has only its level. */
 void
 summary_request(struct control *c)
 {
-	struct summary s = { c->r->target, .level = level_asked(c) };
+	const char *asked = stack_asked(c);
+	struct summary s = { c->r->target, .level = protect_remembered(
+						   c->env->state, asked) };
 	struct homes_view v;
 
+	s.passes_compose_mode = !str_eq(asked, s.stack) &&
+				passes_compose_mode(c->env->state, asked);
 	control_view(c->env, &v);
 	if (request_query_bool(c->r, "images"))
 		s.former_images =

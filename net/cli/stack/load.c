@@ -232,6 +232,17 @@ ask_variables(void *ctx, const char *stack, struct arena *a)
 		       : NULL;
 }
 
+static int
+ask_risks(struct loading *l, const char *stack, json_t **ret, struct err *e)
+{
+	const char *path = arena_printf(l->input_arena, "/stacks/%s/risks",
+					cli_escape(l->cli, stack));
+
+	return cli_get(l->cli,
+		       cli_path(l->cli, path, "data-from", l->source, NULL),
+		       ret, e);
+}
+
 /* For compose_input. A preview has the level of its source. */
 static const char *
 ask_level(void *ctx, const char *stack, struct arena *a)
@@ -239,12 +250,7 @@ ask_level(void *ctx, const char *stack, struct arena *a)
 	struct loading *l = ctx;
 	json_auto_t *risks = NULL;
 	struct err e;
-	const int r = cli_get(l->cli,
-			      cli_path(l->cli,
-				       arena_printf(a, "/stacks/%s/risks",
-						    cli_escape(l->cli, stack)),
-				       "data-from", l->source, NULL),
-			      &risks, &e);
+	const int r = ask_risks(l, stack, &risks, &e);
 
 	if (r < 0 && r != -ENOENT && l->source == NULL) {
 		l->asked_rc = r;
@@ -352,13 +358,20 @@ put_notices(struct cli *cli, const struct strings *notices, struct arena *a)
 		fprintf(cli->err, "%s\n", cli_clean(a, notices->v[i]));
 }
 
+/* A user who may only deploy previews does not see the source's services, and
+ * gets the answer from a leader with 0.7.0 or later. */
 static bool
-passes_its_mode(struct loading *l, const char *stack, struct arena *a)
+inherits_compose_mode(struct loading *l, const char *preview, struct arena *a)
 {
-	const struct service_list all = ask_services(l, stack, a);
+	const struct service_list all = ask_services(l, l->source, a);
+	json_auto_t *risks = NULL;
+	struct err e;
 
-	return all.count > 0 && behavior_has(&all.v[0].spec.labels,
-					     BEHAVIOR_PASSES_MODE_TO_PREVIEWS);
+	if (all.count > 0)
+		return behavior_has(&all.v[0].spec.labels,
+				    BEHAVIOR_PASSES_MODE_TO_PREVIEWS);
+	return !str_empty(preview) && ask_risks(l, preview, &risks, &e) == 0 &&
+	       json_is_true(tree_get(risks, "ComposeMode"));
 }
 
 static void
@@ -372,7 +385,7 @@ choose_level(const struct stack_options *o, struct arena *a,
 		str_or(arena_strndup(a, source, strcspn(source, "@")), NULL);
 	in->default_mode = o->default_mode;
 	if (in->default_mode == 0 && l->source != NULL &&
-	    passes_its_mode(l, l->source, a))
+	    inherits_compose_mode(l, o->name, a))
 		in->default_mode = MEANING_COMPOSE;
 	in->level =
 		o->protects_new_stack || l->source != NULL ? ask_level : NULL;

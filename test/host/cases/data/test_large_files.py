@@ -82,7 +82,7 @@ def test_many_files_come_from_a_laptop():
         p = Project("shop", files, door="ssh://box")
         write(p, web=service("./src:/src"))
         p.deploy()
-        check(sh(p, "web", "busybox find /src -type f | wc -l") == "3000", "all files")
+        check(sh(p, "web", "busybox find /src -type f ! -name '.swarm-*' | wc -l") == "3000", "all files")
         p.put("src/7/7", "new")
         os.remove(p.path("src/8/8"))
         p.deploy()
