@@ -6,7 +6,7 @@ import archives
 import registry
 import releases
 from cluster import Cluster
-from node import check, check_in, long, real_timeouts, wait_for
+from node import check, check_in, long, of_stack_deploy, real_timeouts, wait_for
 from team import IMAGE, Team, image, service, tar
 from test_share import reachable
 
@@ -146,6 +146,7 @@ def test_no_digest_or_layer_of_another_team_can_be_named():
 
 @long
 @real_timeouts
+@of_stack_deploy
 def test_a_deployment_fails_if_its_registry_does_not_answer():
     with Team(managers=0) as c, reachable(c.dir) as r:
         c.build(1, 0)
