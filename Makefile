@@ -242,6 +242,7 @@ $(PAGE): $(B)/%.gz: %
 		-e 's,/\*\* [^*]*\*/ ?,,g' $< | gzip -9n >$@
 $(B)/net/ui/files.o: CPPFLAGS += -Wa,-I$(B)/net/ui/page
 $(B)/net/ui/files.o: $(PAGE)
+$(B)/core/manager/system/lexicon.o: core/manager/system/lexicon.sh
 $(B)/core/proxy/config.o: core/proxy/haproxy.cfg core/proxy/haproxy.lua
 $(B)/net/cli/complete.o: $(addprefix net/cli/complete.,bash fish zsh)
 $(B)/net/cli/machine/root_shell.o: net/cli/machine/install.sh \

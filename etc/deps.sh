@@ -69,7 +69,8 @@ long='lld:ld.lld libclang-rt-dev|libclang-rt-14-dev? ansible:ansible-playbook
 	buildah:buildah podman:podman catatonit:catatonit skopeo:skopeo php-fpm
 	php-pgsql php-redis python3-rq openvpn:openvpn nghttp2-client:h2load
 	testssl.sh:testssl etcd-server:etcd etcd-client:etcdctl rpm:rpmbuild
-	socat:socat'
+	socat:socat bind9:named pdns-server:pdns_server pdns-backend-sqlite3 lexicon?
+	publicsuffix python3-boto3 python3-dnspython'
 demo='haproxy:haproxy busybox-static:busybox'
 apps='php-cli:php php-mysql python3-django python3-celery gunicorn:gunicorn
 	rabbitmq-server:rabbitmq-server amqp-tools:amqp-publish'
@@ -433,6 +434,7 @@ hosts 150 conda conda
 apps 80 - wordpress
 apps 120 conda gitea
 apps 180 conda traefik
+apps 480 conda moto
 guests 2000 - guest-arm64/ready
 guests 130 - vm13/kernel
 distributions 280 conda sysroot-old
@@ -542,6 +544,7 @@ case " $* " in
 	[ -d $deps/wordpress ] || unpack_wordpress
 	[ -x $deps/gitea/bin/gitea ] || conda_packages gitea --no-deps gitea=1.25.5
 	[ -x $deps/traefik/bin/traefik ] || conda_packages traefik traefik
+	[ -x $deps/moto/bin/moto_server ] || conda_packages moto moto=5.1.22
 	;;
 esac
 case " $* " in

@@ -78,7 +78,7 @@ place() { # PATH -> PAGE SECTION
 	task_* | cluster_*) echo "swarm-swarmkit $1" ;;
 	config_*) echo "swarm-secret ${1#*_}" ;;
 	service_* | node_* | image_* | network_* | registry_* | secret_* | stack_* | \
-		volume_* | notify_* | cert_* | system-image_* | route_* | address_* | upgrade_* | context_* | \
+		volume_* | notify_* | cert_* | dns_* | system-image_* | route_* | address_* | upgrade_* | context_* | \
 		backup_* | pool_* | user_*)
 		echo "swarm-${1%%_*} ${1#*_}"
 		;;
@@ -121,7 +121,7 @@ told() { # PATH KIND
 	*-hidden) return ;;
 	service_* | node_* | image_* | network_* | registry_* | secret_* | config_* | \
 		task_* | cluster_* | pool_* | user_* | compose_* | \
-		stack_* | volume_* | notify_* | cert_* | system-image_* | route_* | address_* | upgrade_* | context_* | backup_* | login-* | logout-*)
+		stack_* | volume_* | notify_* | cert_* | dns_* | system-image_* | route_* | address_* | upgrade_* | context_* | backup_* | login-* | logout-*)
 		pattern="^\\.Ss .*\\<$(echo "$4" | tr _ ' ')\\>"
 		;;
 	*)
@@ -252,7 +252,7 @@ all() {
 	compare compose
 	strays swarm '' >"$tmp/strays"
 	strays swarm-container '' >>"$tmp/strays"
-	for group in address backup cert compose context route notify service node image network registry secret stack system-image upgrade user volume; do
+	for group in address backup cert compose context dns route notify service node image network registry secret stack system-image upgrade user volume; do
 		strays swarm-$group ${group}_ >>"$tmp/strays"
 		refused swarm-$group ${group}_
 		synopsis $group

@@ -299,6 +299,6 @@ control_node_remove(struct control *c)
 				  "node %s is not down and can't be removed",
 				  n->head.id);
 	else if (c->ret->propose && request_query_bool(c->r, "announce") &&
-		 proxy_must_leave(c->env->state, n))
+		 proxy_must_leave(c->env->state, n, c->env->now.wall_ns))
 		postpone_removal(c, n);
 }

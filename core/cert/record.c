@@ -1,15 +1,15 @@
-/* record.c - DNS-01 (RFC 8555, 8.4): the user's hook adds a TXT record, and
- * later removes it. */
+/* record.c - DNS-01 (RFC 8555, 8.4): the user's hook or the cluster's DNS
+ * provider adds a TXT record, and later removes it. */
+#include <errno.h>
 #include <string.h>
 
 #include "core/base/base64.h"
 #include "core/base/sha256.h"
 #include "core/base/str.h"
 #include "core/cert/attempt.h"
-#include "core/manager/system/hook.h"
+#include "core/manager/system/lexicon.h"
 #include "core/manager/system/system.h"
 
-#define FEATURE "dns"
 #define PROPAGATION_WAIT_MS 600000
 #define SPREAD_MS 60000
 #define PROPAGATION_PAUSE_MS 2000
@@ -65,18 +65,49 @@ is_busy(const struct turn *t, const char *name)
 		    (d->state != 0 && str_eq(d->name, name)))
 			return true;
 	}
-	return false;
+	return lexicon_is_busy(t->m->state);
+}
+
+static int
+start_own_hook(struct turn *t, struct dns_challenge *d, struct err *e)
+{
+	const char *args[] = { d->state == RECORD_ADDING ? "present"
+							 : "cleanup",
+			       d->name, d->value };
+	const struct hook_call call = { LEXICON_FOR_ACME, &t->settings.hook,
+					.args = { args, ARRAY_LEN(args) } };
+
+	return hook_start(t->p, &call, &d->task_id, e);
+}
+
+static int
+start_lexicon(struct turn *t, struct dns_challenge *d, struct err *e)
+{
+	const struct dns_provider *provider = t->settings.provider;
+	struct lexicon_change c = { "TXT", .name = d->name };
+	const struct lexicon_call call = { LEXICON_FOR_ACME,
+					   provider,
+					   dns_provider_zone(provider, d->name),
+					   { &c, 1 } };
+
+	if (call.zone == NULL)
+		return err_set(
+			e, -ENOENT,
+			"%s is in none of the zones of \"swarm dns set\"",
+			d->name);
+	*array_push(d->state == RECORD_ADDING ? &c.add : &c.remove, t->a) =
+		d->value;
+	return lexicon_start(t->p, &call, &d->task_id, e);
 }
 
 static int
 run_hook(struct turn *t, const struct site_cert *of, struct dns_challenge d,
 	 struct err *e)
 {
-	const char *args[] = { d.state == RECORD_ADDING ? "present" : "cleanup",
-			       d.name, d.value };
-	const struct hook_call call = { FEATURE, &t->settings.hook,
-					.args = { args, ARRAY_LEN(args) } };
-	int r = hook_start(t->p, &call, &d.task_id, e);
+	const int r = t->settings.provider == NULL ||
+				      acme_uses_own_hook(&t->settings, of->name)
+			      ? start_own_hook(t, &d, e)
+			      : start_lexicon(t, &d, e);
 	struct site_cert *c;
 	struct arena *a;
 
@@ -177,5 +208,5 @@ record_sweep(struct turn *t)
 				take_outcome(t, c, e.msg);
 		}
 	}
-	system_sweep(t->p, FEATURE, &running);
+	system_sweep(t->p, LEXICON_FOR_ACME, &running);
 }

@@ -87,6 +87,9 @@ acme_settings(const struct state *s, const struct kvs *labels, struct arena *a)
 	for (uint32_t i = 0; i < labels->count; i++)
 		if (str_starts(labels->v[i].key, LABEL_ACME))
 			note(&to, labels->v[i].value);
+	to.provider = dns_keeper_of(public_dns_of(state_cluster(s)))->provider;
+	if (to.provider != NULL)
+		note(&to, to.provider->hook.secret);
 	to.ca = content_of(s, labels, CA, a, &to);
 	if (to.ca != NULL && strstr(to.ca, "-----BEGIN CERTIFICATE") == NULL)
 		to.trouble =
@@ -111,11 +114,18 @@ is_within(const char *name, const char *const *zones, size_t count)
 }
 
 bool
-acme_uses_hook(const struct acme_settings *s, const char *name)
+acme_uses_own_hook(const struct acme_settings *s, const char *name)
 {
 	return !str_empty(s->hook.image) &&
 	       (s->hook_zones.count == 0 ||
 		is_within(name, s->hook_zones.v, s->hook_zones.count));
+}
+
+bool
+acme_uses_hook(const struct acme_settings *s, const char *name)
+{
+	return acme_uses_own_hook(s, name) ||
+	       (name[0] == '*' && dns_provider_zone(s->provider, name) != NULL);
 }
 
 const char *
@@ -139,6 +149,8 @@ acme_obstacle(const struct acme_settings *s, const char *name)
 		       "names: set --acme-url to a server of your own";
 	if (name[0] == '*' && !acme_uses_hook(s, name))
 		return "a wildcard needs a hook that changes its DNS zone: "
-		       "swarm update --acme-hook-image IMAGE";
+		       "swarm update --acme-hook-image IMAGE; or a DNS "
+		       "provider: "
+		       "swarm dns set";
 	return s->trouble;
 }

@@ -4,7 +4,7 @@
 #define CORE_CERT_SETTINGS_H
 
 #include "core/model/cert_labels.h"
-#include "core/model/hook.h"
+#include "core/model/proxy/public_dns.h"
 #include "core/state/state.h"
 
 struct acme_settings {
@@ -13,6 +13,7 @@ struct acme_settings {
 	const char *eab_id, *eab_key;
 	struct hook hook;
 	struct strings hook_zones;
+	const struct dns_provider *provider; /* or NULL */
 	uint64_t fingerprint; /* changes whenever a setting changes */
 	const char *trouble;  /* why they cannot be used; or NULL */
 };
@@ -23,6 +24,9 @@ struct acme_settings acme_settings(const struct state *s,
 
 /* Returns whether the name is proved by DNS-01, and not by HTTP-01. */
 bool acme_uses_hook(const struct acme_settings *s, const char *name);
+/* Returns whether the user's own hook does that. Otherwise the cluster's DNS
+ * provider does, but only for wildcards. */
+bool acme_uses_own_hook(const struct acme_settings *s, const char *name);
 /* Returns why an order for the name cannot succeed, or NULL. */
 const char *acme_obstacle(const struct acme_settings *s, const char *name);
 

@@ -10,6 +10,7 @@
 #include "core/model/image/pin.h"
 #include "core/model/naming.h"
 #include "core/model/proxy/proxy.h"
+#include "core/model/proxy/public_dns.h"
 #include "core/model/settings.h"
 #include "core/model/stack/stack_undo.h"
 #include "core/model/secret_data.h"
@@ -165,6 +166,19 @@ add_setting(struct reference_list *l, const struct cluster *c,
 }
 
 static void
+add_dns_provider(struct reference_list *l, const struct dns_provider *p)
+{
+	if (p == NULL)
+		return;
+	l->user = "the DNS provider";
+	l->remedy = "swarm dns off";
+	references_add(l,
+		       (struct reference){ REF_IMAGE, .name = p->hook.image });
+	references_add(
+		l, (struct reference){ REF_SECRET, .name = p->hook.secret });
+}
+
+static void
 of_cluster(struct reference_list *l, const void *object)
 {
 	const struct cluster *c = object;
@@ -183,6 +197,8 @@ of_cluster(struct reference_list *l, const void *object)
 		references_add(
 			l, (struct reference){ REF_CONFIG, .name = m->page });
 	}
+	add_dns_provider(l, dns_keeper_of(public_dns_of(c))->provider);
+	add_dns_provider(l, dns_keeper_of(public_dns_of(c))->candidate);
 	l->user = "the backup target";
 	l->remedy = "swarm backup target set --secret NAME REPOSITORY";
 	if (c->backup_target != NULL)

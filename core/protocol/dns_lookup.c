@@ -11,7 +11,9 @@ LOCAL_TYPE(dns_lookup, "DNSLookup",
 
 #define THIS struct dns_lookup_result
 TYPE(dns_lookup_result, "DNSLookupResult",
-	STRINGS(addresses, "Addresses", 1, 0));
+	STRINGS(addresses, "Addresses", 1, 0),
+	STRING(zone, "Zone", 2, 0),
+	BOOL(is_alias, "IsAlias", 3, 0));
 #undef THIS
 /* clang-format on */
 

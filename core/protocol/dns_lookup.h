@@ -14,6 +14,8 @@ struct dns_lookup {
 
 struct dns_lookup_result {
 	struct strings addresses; /* sorted; at most 8 of each family */
+	const char *zone;	  /* empty: its servers have not answered */
+	bool is_alias;
 };
 extern const struct type dns_lookup_result_type;
 

@@ -246,6 +246,11 @@ enum op {
 	OP_STACK_CANCEL = 196,
 	/* net/daemon/api/files.c */
 	OP_SERVICE_LAYERS = 197,
+	/* core/public_dns */
+	OP_DNS_INSPECT = 198,
+	OP_DNS_NAMES = 199,
+	OP_DNS_SET = 200,
+	OP_DNS_REMOVE = 201,
 	OP_END /* one more than the last operation */
 };
 

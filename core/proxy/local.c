@@ -184,10 +184,13 @@ proxy_orders_for(struct feature_node *leader, const char *node_id)
 		state_get(leader->state, OBJECT_NODE, node_id);
 	const struct proxy_watches orders = {
 		c->watches.stacks,
-		n != NULL ? leaving_limit_ms(leader->state, n) : 0
+		n != NULL ? leaving_limit_ms(leader->state, n) : 0,
+		n != NULL &&
+			leaving_is_in_dns(leader->state, n, leader->now.wall_ns)
 	};
 
-	return orders.stacks.count > 0 || orders.leave_ms != 0
+	return orders.stacks.count > 0 || orders.leave_ms != 0 ||
+			       orders.is_in_dns
 		       ? model_dup(&proxy_watches_type, &orders, leader->arena)
 		       : NULL;
 }
@@ -297,7 +300,8 @@ proxy_prepare_leave(struct feature_node *n)
 	const struct proxy_status *status = &p->last.status;
 
 	if (n->agent == NULL || !agent_proxy(n->agent).serves ||
-	    !status->has_balancer || status->has_left)
+	    ((!status->has_balancer || status->has_left) &&
+	     (!p->watches.is_in_dns || !n->has_session)))
 		return false;
 	p->leaves_until_ms = n->now.mono_ms + LEAVE_LEASE_MS;
 	p->generation = UINT64_MAX; /* the next step renews the order */

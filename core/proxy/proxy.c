@@ -219,7 +219,7 @@ step_tasks(struct controllers *m, struct plan *p, bool wanted)
 		bool needs = wanted && suits(m->state, n);
 
 		any |= t != NULL;
-		if (plan_is_full(p) || leaving_is_awaited(m->state, n))
+		if (plan_is_full(p) || leaving_is_awaited(p, n))
 			continue;
 		if (needs && proxy_is_closed(m->state, n->head.id))
 			keep_closed(p, t);

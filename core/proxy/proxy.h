@@ -65,7 +65,10 @@ struct task *proxy_make_into(struct plan *p, const struct task *t,
 /* Returns the node's proxy_watches.leave_ms. */
 uint64_t leaving_limit_ms(const struct state *s, const struct node_object *n);
 /* Returns whether the node's proxy is leaving, and must not stop yet. */
-bool leaving_is_awaited(const struct state *s, const struct node_object *n);
+bool leaving_is_awaited(const struct plan *p, const struct node_object *n);
+/* Returns the node's proxy_watches.is_in_dns. */
+bool leaving_is_in_dns(const struct state *s, const struct node_object *n,
+		       int64_t now_ns);
 void leaving_step(struct controllers *m, struct plan *p);
 
 /* ---- crash.c ------------------------------------------------------------- */
@@ -92,7 +95,7 @@ void readiness_step(struct plan *p);
 struct proxy_controller {
 	struct arena arena;
 	struct proxy_watches watches;
-	uint64_t leaving_hash; /* of all nodes' leave_ms */
+	uint64_t leaving_hash; /* of all nodes' orders from leaving.c */
 };
 void verify_fini(void *controller);
 void verify_step(struct controllers *m);

@@ -14,6 +14,7 @@
  * with the number of names. */
 #define CALM_MS 60000
 #define CALM_PER_NAME_MS 5000
+#define AWAITED_MS 1000
 #define URGENT_MS 10000
 #define URGENT_PER_NAME_MS 500
 
@@ -63,7 +64,7 @@ lookups_follow(struct lookups *l, const struct state *s)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	const struct strings names = public_names(s, &a);
-	struct lookups next = { 0 };
+	struct lookups next = { .changed_ms = l->changed_ms };
 
 	for (uint32_t i = 0;
 	     i < names.count && next.all.count < LOOKUP_NAMES_MAX; i++) {
@@ -89,6 +90,8 @@ due_ms(const struct lookups *l, const struct lookup *x)
 
 	if (x->ended_ms == 0)
 		return 0;
+	if (x->is_awaited)
+		return x->ended_ms + AWAITED_MS;
 	return x->ended_ms +
 	       (x->is_urgent ? max_u64(URGENT_MS, count * URGENT_PER_NAME_MS)
 			     : max_u64(CALM_MS, count * CALM_PER_NAME_MS));
@@ -124,6 +127,7 @@ lookups_send(struct lookups *l, struct feature_node *n)
 		if (x == NULL || l->next_ms > n->now.mono_ms)
 			return;
 		x->call_id = rand_next(n->rand_state) | 1;
+		x->asked_ms = n->now.mono_ms;
 		request.name = arena_strdup(n->arena, x->request.name);
 		n->call(n->node,
 			&(struct call_order){
@@ -166,7 +170,9 @@ lookups_take(struct lookups *l, const struct call_result *r, uint64_t now_ms)
 		x->call_id = 0;
 		x->ended_ms = max_u64(now_ms, 1);
 		l->next_ms = 0;
-		return take_answer(x, r->record);
+		if (r->record != NULL)
+			x->answer_ms = x->asked_ms;
+		return take_answer(x, r->record) || x->is_awaited;
 	}
 	return false;
 }

@@ -17,6 +17,15 @@ struct lookup {
 	bool is_urgent;	   /* a change of its records is expected */
 	uint64_t call_id;  /* 0: no call is running */
 	uint64_t ended_ms; /* of the last call; 0: none yet */
+	/* When the last call began, and the last one that was answered. */
+	uint64_t asked_ms, answer_ms;
+
+	/* Set by keeper.c: */
+	bool is_kept;
+	bool is_awaited;      /* the next answer is needed now, even if equal */
+	uint64_t change_hash; /* of the change that is needed */
+	unsigned tries;	      /* of that change */
+	uint64_t retry_ms;
 };
 
 /* Zeroed before the first use. */
@@ -24,6 +33,7 @@ struct lookups {
 	struct arena arena;
 	LIST_OF(struct lookup) all; /* sorted by name */
 	uint64_t next_ms;	    /* no call can start earlier */
+	uint64_t changed_ms; /* answers up to this time may be outdated */
 };
 
 void lookups_fini(struct lookups *l);
@@ -33,7 +43,8 @@ struct lookup *lookups_find(const struct lookups *l, const char *name);
 /* Starts the calls that are due. */
 void lookups_send(struct lookups *l, struct feature_node *n);
 uint64_t lookups_deadline(const struct lookups *l);
-/* Returns whether the result has changed what is known about its name. */
+/* Returns whether the result was awaited, or has changed what is known about
+ * its name. */
 bool lookups_take(struct lookups *l, const struct call_result *r,
 		  uint64_t now_ms);
 

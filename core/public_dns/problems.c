@@ -4,6 +4,7 @@
 #include "core/checks/checks.h"
 #include "core/codec/strings.h"
 #include "core/model/proxy/route.h"
+#include "core/public_dns/keeper.h"
 #include "core/public_dns/public_dns.h"
 
 static const struct node_object *
@@ -22,6 +23,21 @@ public_dns_is_dead(const struct state *s, const struct controllers *m,
 	return n == NULL || (n->status.state == NODE_DOWN &&
 			     (m == NULL || checks_down_host(m, n->head.id) !=
 						   DOWN_HOST_OPEN));
+}
+
+/* Returns whether the cluster would delete the name's record t. */
+static bool
+is_kept(const struct control_env *env, const struct dns_target *t,
+	const char *name)
+{
+	const struct lookup *x =
+		env->controllers != NULL
+			? lookups_find(public_dns_lookups(env->controllers),
+				       name)
+			: NULL;
+
+	return x != NULL && x->is_kept &&
+	       str_eq(dns_record_type(t->address), "A");
 }
 
 /* Returns the names of the service's routes that have this record. */
@@ -84,7 +100,7 @@ find_record_dead(const struct search *s, const void *object,
 {
 	const struct public_dns *d =
 		public_dns_of(state_cluster(s->env->state));
-	bool is_foreign = false;
+	bool is_foreign = false, is_automatic = true;
 
 	for (uint32_t i = 0; i < d->targets.count; i++) {
 		const struct dns_target *t = &d->targets.v[i];
@@ -97,6 +113,8 @@ find_record_dead(const struct search *s, const void *object,
 			continue;
 		describe(s, t, &names, ret);
 		is_foreign |= node_of(s->env->state, t) == NULL;
+		for (uint32_t k = 0; k < t->names.count; k++)
+			is_automatic &= is_kept(s->env, t, t->names.v[k]);
 	}
 	if (ret->record == NULL)
 		return false;
@@ -108,11 +126,60 @@ find_record_dead(const struct search *s, const void *object,
 		is_foreign ? "; if a load balancer has that address, add it to "
 			     "--trusted-proxy"
 			   : "");
+	if (is_automatic)
+		ret->remedy =
+			"none: the cluster deletes the records of a host "
+			"that stays down for 30 seconds; see: swarm dns ls";
+	ret->is_routine = is_automatic;
 	return true;
+}
+
+/* Returns why the cluster cannot keep the name's records, or NULL. */
+static const char *
+trouble_of(const struct dns_keeper *k, const struct lookup *x)
+{
+	if (dns_provider_zone(k->provider, x->request.name) == NULL)
+		return NULL;
+	if (x->answer != NULL ? str_empty(x->answer->zone)
+			      : x->failures >= LOOKUP_FAILURES_MAX)
+		return "the leader gets no answer from the name servers of its "
+		       "zone";
+	if (x->is_kept && k->hosts.count == 0)
+		return "no host has a public IPv4 address: set the node "
+		       "label " LABEL_PUBLIC_ADDRESS;
+	return x->tries >= KEEPER_TRIES_MAX ? "the name servers of its zone do "
+					      "not show the cluster's changes"
+					    : NULL;
+}
+
+static bool
+find_update_failing(const struct search *s, const void *object,
+		    struct problem *ret)
+{
+	const struct dns_keeper *k = dns_keeper_of(public_dns_of(object));
+	const struct lookups *l;
+
+	if (k->provider == NULL || s->env->controllers == NULL)
+		return false;
+	l = public_dns_lookups(s->env->controllers);
+	ret->cause = k->failure;
+	for (uint32_t i = 0; str_empty(ret->cause) && i < l->all.count; i++)
+		if (trouble_of(k, &l->all.v[i]) != NULL)
+			ret->cause = arena_printf(s->a, "%s: %s",
+						  l->all.v[i].request.name,
+						  trouble_of(k, &l->all.v[i]));
+	ret->remedy = arena_printf(
+		s->a,
+		"fix the cause; the cluster retries automatically, and "
+		"existing records stay; to change the credentials: swarm dns "
+		"set --credentials FILE %s",
+		k->provider->name);
+	return !str_empty(ret->cause);
 }
 
 const struct finder public_dns_problems[] = {
 	{ 248, PROBLEM_RECORD_DEAD, OBJECT_SERVICE, find_record_dead },
+	{ 249, "dns-update-failing", OBJECT_CLUSTER, find_update_failing },
 	{ 0 },
 };
 
@@ -126,14 +193,22 @@ is_missing_entry(const struct audit *au, struct unmet_item *ret)
 
 	for (uint32_t i = 0; i < d->targets.count; i++)
 		for (uint32_t k = 0; k < d->targets.v[i].names.count; k++)
-			checklist_add(au, &names, d->targets.v[i].names.v[k]);
+			if (!is_kept(au->env, &d->targets.v[i],
+				     d->targets.v[i].names.v[k]))
+				checklist_add(au, &names,
+					      d->targets.v[i].names.v[k]);
 	ret->text = arena_printf(au->a,
 				 "%s DNS records that point directly to hosts: "
 				 "if a host fails, its share of the visitors "
 				 "fails until you delete its record",
 				 checklist_subject(au, "name", &names));
-	ret->remedy = "point the records to a load balancer, or to a floating "
-		      "address: swarm address create NAME IP";
+	ret->remedy =
+		dns_keeper_of(d)->provider != NULL
+			? "delete any AAAA records, and see why the cluster "
+			  "does not keep the others: swarm dns ls"
+			: "swarm dns set --credentials FILE PROVIDER; or "
+			  "point the records to a load balancer or a "
+			  "floating address";
 	return names.count > 0 && state_count(au->env->state, OBJECT_NODE) > 1;
 }
 

@@ -5,7 +5,10 @@
 #include "core/base/str.h"
 #include "core/codec/fields.h"
 #include "core/manager/controllers_impl.h"
+#include "core/manager/system/lexicon.h"
+#include "core/manager/system/system.h"
 #include "core/model/proxy/route.h"
+#include "core/public_dns/keeper.h"
 #include "core/public_dns/targets.h"
 
 #define WRITE_MS 2000 /* collects the answers for many names into one write */
@@ -30,6 +33,12 @@ static struct controller *
 controller_of(const struct controllers *m)
 {
 	return feature_state(m, &public_dns_feature);
+}
+
+const struct lookups *
+public_dns_lookups(const struct controllers *m)
+{
+	return &controller_of(m)->lookups;
 }
 
 static void
@@ -77,10 +86,21 @@ has_same_hosts(const struct service *x, const struct service *y)
 static bool
 controller_changed(struct controllers *m, const struct change *c)
 {
+	const bool keeps =
+		public_dns_of(state_cluster(m->state))->keeper != NULL;
+	const struct task *t = c->after ?: c->before; /* if it is one */
+
 	if (c->type == OBJECT_SERVICE)
 		return !has_same_hosts(c->before, c->after);
-	if (controller_of(m)->lookups.all.count == 0)
+	if (c->type == OBJECT_TASK)
+		return keeps && !str_empty(t->system);
+	if (c->type == OBJECT_CLUSTER &&
+	    public_dns_of(c->before)->keeper != NULL)
+		return true;
+	if (!keeps && controller_of(m)->lookups.all.count == 0)
 		return false;
+	if (c->type == OBJECT_ROLLOUT)
+		return keeps;
 	if (c->type == OBJECT_NODE && c->after == NULL)
 		note_departure(m, c->before);
 	return TYPE_BIT(c->type) & (ON(NODE) | ON(CLUSTER) | ON(ADDRESS));
@@ -93,7 +113,8 @@ set_urgency(struct controllers *m, const struct public_dns *d)
 	struct lookups *l = &controller_of(m)->lookups;
 
 	for (uint32_t i = 0; i < l->all.count; i++)
-		l->all.v[i].is_urgent = false;
+		l->all.v[i].is_urgent = l->all.v[i].is_awaited =
+			l->all.v[i].is_kept = false;
 	for (uint32_t i = 0; i < d->targets.count; i++) {
 		const struct dns_target *t = &d->targets.v[i];
 
@@ -113,21 +134,26 @@ store(struct plan *p, const struct public_dns *d)
 
 	if (model_equal(&public_dns_type, d, public_dns_of(c)))
 		return;
-	if (p->now.mono_ms < self->write_ms) {
+	if (p->now.mono_ms < self->write_ms &&
+	    model_equal(&dns_keeper_type, dns_keeper_of(d),
+			dns_keeper_of(public_dns_of(c)))) {
 		plan_wake_in(p, self->write_ms - p->now.mono_ms);
 		return;
 	}
 	self->write_ms = p->now.mono_ms + WRITE_MS;
 	to = edits_change(&p->edits, c);
-	to->public_dns = d->targets.count > 0 ? model_dup(&public_dns_type, d,
-							  object_arena(to))
-					      : NULL;
+	to->public_dns =
+		d->targets.count > 0 || d->keeper != NULL
+			? model_dup(&public_dns_type, d, object_arena(to))
+			: NULL;
 }
 
 static void
 controller_step(struct controllers *m, struct plan *p)
 {
 	struct controller *self = controller_of(m);
+	const struct dns_keeper *keeper =
+		public_dns_of(state_cluster(m->state))->keeper;
 	struct public_dns found = { 0 };
 
 	lookups_follow(&self->lookups, m->state);
@@ -135,6 +161,12 @@ controller_step(struct controllers *m, struct plan *p)
 		found = targets_find(m, &self->lookups, &self->departed,
 				     &p->arena);
 	set_urgency(m, &found);
+	if (keeper != NULL) {
+		found.keeper = model_dup(&dns_keeper_type, keeper, &p->arena);
+		keeper_step(m, p, &self->lookups, found.keeper);
+	} else {
+		system_sweep(p, LEXICON_FOR_RECORDS, &(struct strings){ 0 });
+	}
 	store(p, &found);
 }
 
@@ -186,7 +218,8 @@ report_is_valid(const void *report)
 	return r->all.count <= HOST_ADDRESSES_MAX;
 }
 
-/* The records point to the real cluster, whose hosts are not dead. */
+/* The records point to the real cluster, whose hosts are not dead, and must not
+ * be changed. */
 static void
 rehearse(const struct cluster *real, struct cluster *to)
 {
@@ -209,6 +242,7 @@ const struct feature public_dns_feature = {
 	.report = &host_addresses_type,
 	.report_is_valid = report_is_valid,
 	.since = RELEASE_0_7,
+	.handlers = public_dns_handlers,
 	.problems = public_dns_problems,
 	.checklist = public_dns_checklist,
 	.rehearse = rehearse,

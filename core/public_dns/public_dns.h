@@ -6,7 +6,8 @@
  * The nodes report their addresses. The leader looks up each name regularly
  * (lookups.h), finds the hosts that the records point to (targets.h), and
  * stores that in the tables. So a new leader still knows whose address a record
- * has after that host has died or was removed.
+ * has after that host has died or was removed. With a DNS provider's
+ * credentials, the leader also corrects the records (keeper.h).
  */
 #ifndef CORE_PUBLIC_DNS_PUBLIC_DNS_H
 #define CORE_PUBLIC_DNS_PUBLIC_DNS_H
@@ -14,6 +15,7 @@
 #include "core/api/feature_node.h"
 #include "core/api/problems/checklist.h"
 #include "core/model/proxy/public_dns.h"
+#include "core/public_dns/lookups.h"
 
 #define HOST_ADDRESSES_MAX 64
 
@@ -23,8 +25,11 @@ struct host_addresses {
 };
 
 extern const struct feature public_dns_feature;
+extern const struct control_handler public_dns_handlers[];
 extern const struct finder public_dns_problems[];
 extern const struct checklist_item public_dns_checklist[];
+
+const struct lookups *public_dns_lookups(const struct controllers *m);
 
 /* Returns whether visitors who get this address reach no proxy. m may be NULL.
  */

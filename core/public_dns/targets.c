@@ -33,6 +33,12 @@ report_of(const struct controllers *m, const struct node_object *n)
 	return map_get(feature_reports(m, &public_dns_feature), n->head.id);
 }
 
+bool
+targets_are_reported(const struct controllers *m, const struct node_object *n)
+{
+	return n->status.state == NODE_READY && report_of(m, n) != NULL;
+}
+
 struct strings
 targets_addresses_of(const struct controllers *m, const struct node_object *n,
 		     struct arena *a)
@@ -65,8 +71,8 @@ has_address(const struct strings *all, const char *address)
 	return false;
 }
 
-static bool
-is_floating(const struct state *s, const char *address)
+bool
+targets_is_floating(const struct state *s, const char *address)
 {
 	state_each (struct floating, f, s, OBJECT_ADDRESS)
 		if (has_address(&f->spec.ips, address))
@@ -178,7 +184,7 @@ add_name(struct finding *f, const char *name, const struct strings *addresses)
 	struct public_dns records = { 0 };
 
 	for (uint32_t i = 0; i < addresses->count; i++)
-		if (!is_floating(f->state, addresses->v[i]))
+		if (!targets_is_floating(f->state, addresses->v[i]))
 			*array_push(&records.targets, f->a) =
 				identify(f, addresses->v[i]);
 	for (uint32_t i = 0; i < records.targets.count; i++) {
@@ -239,8 +245,7 @@ targets_find(const struct controllers *m, const struct lookups *l,
 	state_each (struct node_object, n, m->state, OBJECT_NODE)
 		*array_push(&f.hosts, a) =
 			(struct host){ n, targets_addresses_of(m, n, a),
-				       n->status.state == NODE_READY &&
-					       report_of(m, n) != NULL };
+				       targets_are_reported(m, n) };
 	for (uint32_t i = 0; i < l->all.count; i++) {
 		const struct lookup *x = &l->all.v[i];
 		struct strings addresses = { 0 };

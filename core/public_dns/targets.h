@@ -16,6 +16,11 @@ struct strings targets_addresses_of(const struct controllers *m,
 				    const struct node_object *n,
 				    struct arena *a);
 
+/* Returns whether the node is up, and has reported them to this leader. */
+bool targets_are_reported(const struct controllers *m,
+			  const struct node_object *n);
+bool targets_is_floating(const struct state *s, const char *address);
+
 /* Returns what the tables should have, in a; the texts are borrowed. A name
  * that this leader has not looked up yet keeps its targets. departed has the
  * addresses of nodes that were removed during this leader's term. */

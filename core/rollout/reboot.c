@@ -6,6 +6,7 @@
 #include "core/manager/system/system.h"
 #include "core/model/naming.h"
 #include "core/model/proxy/proxy.h"
+#include "core/model/proxy/public_dns.h"
 #include "core/rollout/advance_impl.h"
 
 #define REPORT_MS 20000 /* a path may be on a file server that hangs */
@@ -233,6 +234,11 @@ continue_closing(const struct turn *t)
 
 	if (proxy != NULL && proxy->has_balancer && !proxy->has_left)
 		why = "its load balancer may still be sending it requests";
+	else if (proxy != NULL &&
+		 dns_node_needed_until(state_cluster(t->x->state),
+				       t->h->node_id) >
+			 t->x->f->env->now.wall_ns)
+		why = "its DNS records have not expired yet";
 	else if (has_live_proxy(t))
 		why = "its proxy has open connections or a floating address";
 

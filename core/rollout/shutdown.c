@@ -30,7 +30,7 @@ can_hand_over(const struct state *s, const struct node_object *n)
 static enum shutdown_answer
 close_proxy(struct plan *p, const struct node_object *n)
 {
-	if (!proxy_must_leave(p->m->state, n))
+	if (!proxy_must_leave(p->m->state, n, p->now.wall_ns))
 		return SHUTDOWN_PROCEED;
 	if (n->leaves_until - p->now.wall_ns < PROXY_LEAVE_LEASE_NS / 2)
 		plan_node_edit(p, n)->leaves_until =

@@ -34,8 +34,13 @@ look_up(struct errand_run *x, const char *name, enum dns_type type,
 	return resolve_records(&x->dial->files, &ask, x->a, ret);
 }
 
-static struct strings
-servers_of(struct errand_run *x, const char *name)
+struct zone {
+	const char *name;
+	struct strings servers; /* empty: the zone is unknown */
+};
+
+static struct zone
+zone_of(struct errand_run *x, const char *name)
 {
 	struct resolve_answer got = { 0 };
 
@@ -43,7 +48,7 @@ servers_of(struct errand_run *x, const char *name)
 	       look_up(x, name, DNS_TYPE_NS, NULL, &got) &&
 	       got.texts.count == 0)
 		name = strchr(name, '.') + 1;
-	return got.texts;
+	return (struct zone){ name, got.texts };
 }
 
 /* ---- addresses ----------------------------------------------------------- */
@@ -72,10 +77,9 @@ addresses_at(struct errand_run *x, const char *name, const struct ip *server,
 
 /* Returns false if none of the zone's first servers answers. */
 static bool
-ask_zone(struct errand_run *x, const char *name, struct ip *ret_server,
-	 struct resolve_answer *ret_alias)
+ask_zone(struct errand_run *x, const char *name, struct strings servers,
+	 struct ip *ret_server, struct resolve_answer *ret_alias)
 {
-	struct strings servers = servers_of(x, name);
 	struct resolved at;
 	struct err ignored;
 
@@ -98,7 +102,9 @@ addresses_of(struct errand_run *x, const char *name, struct addresses *ret)
 	struct resolve_answer alias;
 	struct ip server;
 
-	for (int i = 0; i < ALIASES_MAX && ask_zone(x, name, &server, &alias);
+	for (int i = 0;
+	     i < ALIASES_MAX &&
+	     ask_zone(x, name, zone_of(x, name).servers, &server, &alias);
 	     i++) {
 		if (alias.texts.count > 0 &&
 		    cert_name_is_valid(alias.texts.v[0]))
@@ -147,9 +153,18 @@ int
 errand_lookup(struct errand_run *x, const struct dns_lookup *what,
 	      struct dns_lookup_result *ret, struct err *e)
 {
+	const struct zone zone = zone_of(x, what->name);
+	struct resolve_answer alias;
 	struct addresses all;
+	struct ip server;
+	const bool has_zone =
+		ask_zone(x, what->name, zone.servers, &server, &alias);
 
-	if (!addresses_of(x, what->name, &all))
+	ret->zone = has_zone ? zone.name : NULL;
+	ret->is_alias = has_zone && alias.texts.count > 0;
+	if (ret->is_alias ? !addresses_of(x, what->name, &all)
+			  : !addresses_at(x, what->name,
+					  has_zone ? &server : NULL, &all))
 		return err_set(e, -EAGAIN, SILENT_RESOLVER);
 	ret->addresses = sorted_texts(&all, x->a);
 	return 0;
@@ -294,7 +309,7 @@ int
 errand_record(struct errand_run *x, struct err *e)
 {
 	const struct errand *o = x->order;
-	struct strings servers = servers_of(x, o->name);
+	struct strings servers = zone_of(x, o->name).servers;
 	struct resolve_answer got;
 	struct resolved at;
 

@@ -67,7 +67,7 @@ const struct command unlisted_commands[] = {
 	X(stack_logs) X(stack_history) X(point) X(rollback) X(gather) \
 	X(service) X(service_create) X(rebalance) X(recover) \
 	X(runs) X(service_update) X(usage) X(task) X(secret) X(network) \
-	X(network_create) X(routes) X(volume) X(volume_change) \
+	X(network_create) X(routes) X(dns) X(volume) X(volume_change) \
 	X(volume_backup) X(volume_clone) X(volume_list) X(risks) X(pool) \
 	TOPIC("Monitor the cluster") \
 	X(ui) X(top) X(ps) X(logs) X(events) X(problems) X(notify) \

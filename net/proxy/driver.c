@@ -312,6 +312,7 @@ describe_leaving(struct proxy_driver *d, struct arena *a,
 		d->has_left = may_close(d, a);
 		wake_at(d, clock_mono_ms() + LEAVE_POLL_MS);
 	}
+	ret->is_leaving = d->leave_ms != 0;
 	ret->has_left = d->has_left;
 	ret->has_balancer = balancers_exist(&d->balancers) ||
 			    d->wanted->settings->trusted.count > 0;

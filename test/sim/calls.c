@@ -5,7 +5,6 @@
  */
 #include <string.h>
 
-#include "core/codec/strings.h"
 #include "core/manager/runs/zones.h"
 #include "core/node/link/peers_message.h"
 #include "core/notify/delivery.h"
@@ -63,22 +62,12 @@ measure_layers(struct host *h, const void *request, void *result)
 	return NULL;
 }
 
-/* The sites are behind a CDN. */
-static const char *
-look_up(struct host *h, const void *request, void *result)
-{
-	(void)request;
-	strings_add(&((struct dns_lookup_result *)result)->addresses,
-		    &h->w->arena, "198.51.100.7");
-	return NULL;
-}
-
 static const struct {
 	const struct call_kind *kind;
 	call_fn *answer;
 } kinds[] = {
 	{ &errand_call, ca_answer },
-	{ &dns_lookup_call, look_up },
+	{ &dns_lookup_call, public_dns_answer },
 	{ &delivery_call, receivers_answer },
 	{ &scratch_call, measure_scratches },
 	{ &layers_call, measure_layers },

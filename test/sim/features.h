@@ -9,6 +9,7 @@
 /* Each family reaches up to the next. Lower seeds have none of the features. */
 #define CLONE_SEEDS UINT64_C(2500000000)
 #define ROUTE_SEEDS UINT64_C(3000000000)
+#define DNS_SEEDS UINT64_C(3700000000)
 #define USER_SEEDS UINT64_C(3800000000)
 #define STOP_SEEDS UINT64_C(3900000000)
 #define RECORD_SEEDS UINT64_C(3990000000)
@@ -63,6 +64,7 @@ enum seed_feature {
 	WITH_LEVELS = 1 << 30,
 	WITH_CARRY = 1 << 18,
 	WITH_RECORDS = 1 << 19, /* record.c */
+	WITH_DNS = 1 << 23,	/* address/public_dns.c */
 };
 
 unsigned features_of(uint64_t seed);

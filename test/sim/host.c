@@ -388,7 +388,7 @@ version_of(const struct host *h)
 
 static void
 describe(struct host *h, struct node_description *d, struct host_addrs *addrs,
-	 struct host_addr v[2])
+	 struct host_addr v[3])
 {
 	*d = (struct node_description){
 		.hostname = h->name,
@@ -399,6 +399,10 @@ describe(struct host *h, struct node_description *d, struct host_addrs *addrs,
 	v[0] = (struct host_addr){ .name = "lo", .ip = "127.0.0.1" };
 	v[1] = (struct host_addr){ .name = "eth0", .ip = h->ip };
 	*addrs = (struct host_addrs){ .v = v, .count = 2 };
+	if (sim_has(h->w, WITH_DNS))
+		v[addrs->count++] =
+			(struct host_addr){ .name = "eth1",
+					    .ip = public_dns_address(h) };
 }
 
 static struct node *
@@ -407,7 +411,7 @@ make_node(struct host *h, const struct stored *stored)
 	const struct scenario *p = &h->w->plan;
 	struct node_description description;
 	struct host_addrs addrs;
-	struct host_addr v[2];
+	struct host_addr v[3];
 	uint64_t keys[IMAGES], given_keys[GIVEN_MAX];
 	struct bytes images, given;
 	struct node_config c = { .seed = rand_next(&h->w->rnd),
@@ -593,7 +597,7 @@ on_moved(struct world *w, void *ctx, uint64_t daemon)
 	struct host *h = ctx;
 	struct node_description description;
 	struct host_addrs addrs;
-	struct host_addr v[2];
+	struct host_addr v[3];
 	struct event ev = { .type = EVENT_ADDRESSES,
 			    .addrs = &addrs,
 			    .default_addr = h->ip };

@@ -4,7 +4,7 @@
 static const struct model *const models[] = {
 	&cert_model,	&address_model, &problem_model, &notify_model,
 	&rollout_model, &point_model,	&stop_model,	&team_model,
-	&copy_model,	&drill_model,	&record_model,
+	&copy_model,	&drill_model,	&record_model,	&public_dns_model,
 };
 
 const struct model *

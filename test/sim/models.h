@@ -42,7 +42,7 @@ struct model {
 };
 extern const struct model cert_model, address_model, problem_model,
 	notify_model, rollout_model, point_model, stop_model, team_model,
-	copy_model, drill_model, record_model;
+	copy_model, drill_model, record_model, public_dns_model;
 
 /* Returns the seed's i-th model, or NULL. */
 const struct model *models_at(const struct world *w, size_t i);
@@ -74,12 +74,13 @@ bool user_wait(struct world *w, uint64_t seconds);
 /* Fills in the zeroed result, if its kind has one. Returns NULL, or why the
  * call fails. The daemon may have died since it made the call. */
 typedef const char *call_fn(struct host *h, const void *request, void *result);
-call_fn ca_answer, receivers_answer, team_write_keys;
+call_fn ca_answer, receivers_answer, team_write_keys, public_dns_answer;
 void calls_take(struct host *h, const struct call_order *o);
 void calls_take_check(struct host *h, const struct doctor_check_body *b);
 
 /* ---- other effects ------------------------------------------------------- */
 
+const char *public_dns_address(const struct host *h);
 void segment_take_order(struct host *h, const struct floating_order *o);
 /* Returns the packed pair of a user's own certificate. */
 struct bytes ca_read_pair(struct world *w, const char *chain);

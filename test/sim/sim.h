@@ -348,6 +348,7 @@ struct world {
 	/* models.h; NULL: the seed omits the feature */
 	struct arena arena;
 	struct authority *authority;
+	struct dns_zone *dns_zone;
 	struct segment *segment;
 	struct monitor *monitor;
 	struct receivers *receivers;

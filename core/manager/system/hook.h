@@ -20,8 +20,9 @@ struct plan;
 struct hook_call {
 	const char *feature; /* as in struct system_task */
 	const struct hook *hook;
-	struct strings args; /* follow the image's entry point */
-	struct strings env;  /* KEY=VALUE */
+	struct strings args;	/* follow the image's entry point */
+	struct strings env;	/* KEY=VALUE */
+	struct strings command; /* replaces the entry point, unless empty */
 };
 
 /* Fails with -EINVAL for an invalid image, and -ENOENT for a missing secret. */

@@ -11,6 +11,7 @@
 #include "core/model/image/pin.h"
 #include "core/model/log_limits.h"
 #include "core/model/proxy/proxy.h"
+#include "core/model/proxy/public_dns.h"
 #include "core/state/tags.h"
 
 #define LOG_SIZE_MAX "256m" /* holds the largest state, in base64 */
@@ -178,7 +179,8 @@ proxy_has_relief(const struct state *s, const struct node_object *n)
 }
 
 bool
-proxy_must_leave(const struct state *s, const struct node_object *n)
+proxy_must_leave(const struct state *s, const struct node_object *n,
+		 int64_t now_ns)
 {
 	const struct task *t = proxy_task_on(s, n->head.id);
 	const struct proxy_status *status = serving_on(s, n);
@@ -186,5 +188,7 @@ proxy_must_leave(const struct state *s, const struct node_object *n)
 	if (n->leaves_until != 0)
 		return n->status.state == NODE_READY && t != NULL &&
 		       !task_state_ended(t->status.state);
-	return status != NULL && status->has_balancer && proxy_has_relief(s, n);
+	return status != NULL && proxy_has_relief(s, n) &&
+	       (status->has_balancer ||
+		dns_node_needed_until(state_cluster(s), n->head.id) > now_ns);
 }

@@ -56,6 +56,7 @@ const struct task *proxy_task_on(const struct state *s, const char *node_id);
 /* Returns whether the proxy of another node than n serves, and is staying. */
 bool proxy_has_relief(const struct state *s, const struct node_object *n);
 /* Returns whether n's proxy should leave before the node is removed. */
-bool proxy_must_leave(const struct state *s, const struct node_object *n);
+bool proxy_must_leave(const struct state *s, const struct node_object *n,
+		      int64_t now_ns);
 
 #endif

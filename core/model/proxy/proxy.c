@@ -61,7 +61,8 @@ TYPE(proxy_status, "ProxyStatus",
 	KVS(contested, "Contested", 7, 0),
 	STRINGS(hung, "Hung", 8, 0),
 	BOOL(has_balancer, "HasBalancer", 97, INTERNAL),
-	BOOL(has_left, "HasLeft", 98, INTERNAL));
+	BOOL(has_left, "HasLeft", 98, INTERNAL),
+	BOOL(is_leaving, "IsLeaving", 99, INTERNAL));
 #undef THIS
 
 #define THIS struct route_answers
@@ -87,7 +88,8 @@ LOCAL_TYPE(route_watch, "RouteWatch",
 #define THIS struct proxy_watches
 TYPE(proxy_watches, "ProxyWatches",
 	STRINGS(stacks, "Stacks", 1, 0),
-	U64(leave_ms, "LeaveMs", 2, 0));
+	U64(leave_ms, "LeaveMs", 2, 0),
+	BOOL(is_in_dns, "IsInDNS", 3, 0));
 #undef THIS
 
 #define THIS struct route_traffic

@@ -96,7 +96,7 @@ struct proxy_status {
 	struct kvs
 		contested; /* a route of several services -> the served one */
 	/* See core/proxy/balancers.h. A trusted proxy counts as a balancer. */
-	bool has_balancer, has_left;
+	bool has_balancer, is_leaving, has_left;
 };
 
 extern const struct type proxy_shared_type, proxy_settings_type,
@@ -171,6 +171,7 @@ struct proxy_news {
 struct proxy_watches {
 	struct strings stacks; /* whose routes are watched */
 	uint64_t leave_ms;     /* not 0: leave, and wait at most this long */
+	bool is_in_dns;	       /* see dns_node_needed_until() */
 };
 extern const struct type proxy_watches_type;
 

@@ -5,6 +5,12 @@
 
 #include "core/base/str.h"
 #include "core/codec/fields.h"
+#include "core/codec/strings.h"
+
+#define CACHE_NS ((DNS_TTL_S + 5) * NS_PER_S)
+#define WITHDRAWAL_NS (300 * NS_PER_S)
+
+NAMES(dns_host_state, "serving", "failing", "leaving", "gone");
 
 /* clang-format off */
 #define THIS struct dns_target
@@ -15,9 +21,43 @@ LOCAL_TYPE(dns_target, "DNSTarget",
 	STRINGS(names, "Names", 4, 0));
 #undef THIS
 
+#define THIS struct dns_provider
+LOCAL_TYPE(dns_provider, "DNSProvider",
+	STRING(name, "Name", 1, 0),
+	STRUCT(hook, "Hook", 2, 0, hook),
+	STRINGS(zones, "Zones", 3, 0),
+	STRINGS(replaced, "Replace", 4, 0),
+	U64(checked_zones, "CheckedZones", 5, 0),
+	TIME(checked_at, "CheckedAt", 6, 0));
+#undef THIS
+
+#define THIS struct dns_host
+LOCAL_TYPE(dns_host, "DNSHost",
+	STRING(address, "Address", 1, 0),
+	STRING(node_id, "NodeID", 2, 0),
+	ENUM(state, "State", 3, 0, dns_host_state),
+	TIME(since, "Since", 4, 0),
+	BOOL(has_records, "HasRecords", 5, 0),
+	TIME(withdrawn_at, "WithdrawnAt", 6, 0));
+#undef THIS
+
+#define THIS struct dns_keeper
+TYPE(dns_keeper, "DNSKeeper",
+	PTR(provider, "Provider", 1, 0, dns_provider),
+	PTR(candidate, "Candidate", 2, 0, dns_provider),
+	STRING(rejection, "Rejection", 3, 0),
+	LIST(hosts, "Hosts", 4, 0, dns_host),
+	STRING(task_id, "TaskID", 5, 0),
+	BOOL(is_checking, "IsChecking", 6, 0),
+	STRING(failure, "Failure", 7, 0),
+	U64(failures, "Failures", 8, 0),
+	TIME(failed_at, "FailedAt", 9, 0));
+#undef THIS
+
 #define THIS struct public_dns
 TYPE(public_dns, "PublicDNS",
-	LIST(targets, "Targets", 1, 0, dns_target));
+	LIST(targets, "Targets", 1, 0, dns_target),
+	PTR(keeper, "Keeper", 2, SINCE(RELEASE_0_7), dns_keeper));
 #undef THIS
 /* clang-format on */
 
@@ -42,4 +82,53 @@ const char *
 dns_record_type(const char *address)
 {
 	return strchr(address, ':') != NULL ? "AAAA" : "A";
+}
+
+const struct dns_keeper *
+dns_keeper_of(const struct public_dns *d)
+{
+	static const struct dns_keeper none;
+
+	return d->keeper ?: &none;
+}
+
+const struct dns_host *
+dns_host_at(const struct dns_hosts *all, const char *address)
+{
+	for (uint32_t i = 0; i < all->count; i++)
+		if (str_eq(all->v[i].address, address))
+			return &all->v[i];
+	return NULL;
+}
+
+int64_t
+dns_node_needed_until(const struct cluster *c, const char *node_id)
+{
+	const struct dns_hosts *all = &dns_keeper_of(public_dns_of(c))->hosts;
+
+	for (uint32_t i = 0; i < all->count; i++) {
+		const struct dns_host *h = &all->v[i];
+
+		if (!str_eq(h->node_id, node_id))
+			continue;
+		if (!h->has_records)
+			return h->withdrawn_at != 0 ? h->withdrawn_at + CACHE_NS
+						    : 0;
+		return h->state == DNS_HOST_LEAVING ? h->since + WITHDRAWAL_NS
+						    : INT64_MAX;
+	}
+	return 0;
+}
+
+const char *
+dns_provider_zone(const struct dns_provider *provider, const char *name)
+{
+	for (const char *dot; provider != NULL; name = dot + 1) {
+		if (strings_has(&provider->zones, name))
+			return name;
+		dot = strchr(name, '.');
+		if (dot == NULL)
+			break;
+	}
+	return NULL;
 }

@@ -331,7 +331,7 @@ static const char *const of_0_7[] = {
 	"Cluster.PublicDNS", "HostAddresses.All",
 	/* Its proxy closes without first failing its health check. */
 	"Node.LeavesUntil", "ProxyStatus.HasBalancer", "ProxyStatus.HasLeft",
-	"ProxyWatches.LeaveMs",
+	"ProxyStatus.IsLeaving", "ProxyWatches.LeaveMs", "ProxyWatches.IsInDNS",
 	/* Its proxy calls from the host's address. */
 	"Cluster.PrefersIngress", "ProxySettings.UsesIngress",
 	/* A task fails if its anonymous mount was removed, as in 0.6.0. */

@@ -212,6 +212,10 @@ T(numbers_never_change)
 		"GET /stacks/{id}/progress",
 		"DELETE /stacks/{id}/queue",
 		"GET /services/{id}/layers",
+		"GET /swarm/dns",
+		"GET /swarm/dns/names",
+		"POST /swarm/dns",
+		"DELETE /swarm/dns",
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(routes); i++)

@@ -16,6 +16,8 @@
 static struct cluster_test cluster;
 static struct arena arena;
 static const char *records; /* with commas; NULL: DNS does not answer */
+static const char *zone;
+static bool is_alias;
 static LIST_OF(struct call_order) calls;
 static unsigned lookup_count;
 
@@ -44,7 +46,8 @@ answer_lookups(void)
 				  .rand_state = &cluster.rand,
 				  .controllers = cluster.controllers,
 				  .call = take_call };
-	const struct dns_lookup_result found = { words(str_or(records, "")) };
+	const struct dns_lookup_result found = { words(str_or(records, "")),
+						 zone, is_alias };
 
 	public_dns_feature.part->step(&n);
 	for (uint32_t i = 0; i < calls.count; i++)
@@ -114,6 +117,8 @@ begin(const char *first_records)
 	ct_init(&cluster, 3);
 	lookup_count = 0;
 	records = first_records;
+	zone = "example.com";
+	is_alias = false;
 	for (int i = 1; i <= 3; i++) {
 		const char *id = arena_printf(&arena, "node%d", i);
 		struct node_object *n = ct_node(&cluster, id);
