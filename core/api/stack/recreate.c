@@ -36,6 +36,15 @@ is_replaced(const struct stack_service *x, const struct service *from)
 	       !model_equal(&task_spec_type, &from->spec.task, &x->spec.task);
 }
 
+/* Compose also recreates a container whose ports have changed. */
+static bool
+is_recreated(const struct stack_service *x, const struct service *from)
+{
+	return is_replaced(x, from) ||
+	       (from != NULL &&
+		!endpoint_spec_same(from->spec.endpoint, x->spec.endpoint));
+}
+
 static bool
 is_due(const struct stack_work *w, const struct service *const *from,
        uint32_t at)
@@ -44,18 +53,37 @@ is_due(const struct stack_work *w, const struct service *const *from,
 
 	for (uint32_t i = 0; i < w->want->services.count; i++)
 		if (strings_has(&all[at].restarts_with, all[i].spec.name) &&
-		    is_replaced(&all[i], from[i]))
+		    is_recreated(&all[i], from[i]))
 			return true;
-	return all[at].recreates ||
-	       (str_eq(request_query(w->c->r, "start"), "true") &&
-		has_completed(w->c->env->state, from[at]));
+	return all[at].recreates;
+}
+
+static void
+force(struct stack_work *w, struct stack_service *x, const struct service *from)
+{
+	x->spec.task.force_update++;
+	stack_service_foresee(w, from, &x->spec);
+}
+
+/* Compose only starts such a container again, which restarts no dependent. */
+static void
+start_completed(struct stack_work *w, const struct service *const *from)
+{
+	for (uint32_t i = 0; i < w->want->services.count; i++) {
+		struct stack_service *x = &w->want->services.v[i];
+
+		if (from[i] != NULL && !is_replaced(x, from[i]) &&
+		    has_completed(w->c->env->state, from[i]))
+			force(w, x, from[i]);
+	}
 }
 
 /* Each round but the last recreates another service. */
 void
 stack_recreate(struct stack_work *w, const struct service *const *from)
 {
-	bool continues = w->refusal.problems.count == 0;
+	const bool is_valid = w->refusal.problems.count == 0;
+	bool continues = is_valid;
 
 	while (continues) {
 		continues = false;
@@ -65,9 +93,10 @@ stack_recreate(struct stack_work *w, const struct service *const *from)
 			if (from[i] == NULL || is_replaced(x, from[i]) ||
 			    !is_due(w, from, i))
 				continue;
-			x->spec.task.force_update++;
-			stack_service_foresee(w, from[i], &x->spec);
+			force(w, x, from[i]);
 			continues = true;
 		}
 	}
+	if (is_valid && str_eq(request_query(w->c->r, "start"), "true"))
+		start_completed(w, from);
 }
