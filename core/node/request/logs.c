@@ -248,7 +248,10 @@ miss(struct node *n, struct log_read *r, struct log_part *p,
 	if (r->task_id != NULL && down)
 		r->options.follow = false;
 	p->finished = !r->options.follow || p->only_past;
-	if (p->finished && (p->was_lost || !p->only_past))
+	/* The logs of a removed node are gone for good, not missing. */
+	if (p->finished &&
+	    (p->was_lost || (!p->only_past && state_get(n->state, OBJECT_NODE,
+							p->node_id) != NULL)))
 		note_why(n, r, p->node_id,
 			 p->was_lost ? "disconnected unexpectedly"
 				     : "is not available");

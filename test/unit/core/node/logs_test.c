@@ -193,6 +193,26 @@ T(an_unavailable_node_is_named_at_the_end)
 	hosts_end();
 }
 
+T(a_removed_node_is_no_error)
+{
+	struct answer *a;
+	char id[ID_LEN + 1];
+
+	cluster(3);
+	snprintf(id, sizeof(id), "%s", hosts[2].node->node_id);
+	down(2);
+	pass(1000);
+	EQ(ask(0, OP_NODE_REMOVE, id, NULL, "force=true")->status, 200);
+	pass(20000);
+	EQ(state_tasks_of_node(node_state(hosts[0].node), id).count, 1);
+	a = logs(0, false);
+	driver_says(0, "text", true);
+	driver_says(1, "", true);
+	OK(a->ended);
+	EQ_STR(text_of(a), "text");
+	hosts_end();
+}
+
 T(a_followed_task_on_a_lost_host_ends_with_the_reason)
 {
 	const struct task *t = NULL;
