@@ -30,6 +30,7 @@ struct line {
 	const char *id, *said;
 	const char *schedule;
 	int64_t said_at, trouble_since;
+	bool said_trouble;
 	char logged_until[40]; /* the timestamp of its last log line */
 };
 
@@ -302,7 +303,8 @@ text_of(struct follower *f, const struct deployment *d, uint32_t at)
 }
 
 /* Prints a service when it has settled, or when its tasks have a persistent
- * error. */
+ * error. It also prints the end of that error, so that a slow start is not
+ * mistaken for a slow pull. */
 static void
 write_plain(struct follower *f, const struct deployment *d, uint32_t at)
 {
@@ -315,7 +317,8 @@ write_plain(struct follower *f, const struct deployment *d, uint32_t at)
 	if (str_eq(text, l->said) || p->condition == CONDITION_FAILED)
 		return;
 	if (!condition_is_settled(p->condition)) {
-		if (l->trouble_since == 0 || now - l->said_at < SAY_AGAIN_NS)
+		if ((l->trouble_since == 0 && !l->said_trouble) ||
+		    now - l->said_at < SAY_AGAIN_NS)
 			return;
 		if (now - l->trouble_since < PASSING_NS) {
 			f->wait_ms = PASSING_NS / NS_PER_MS;
@@ -324,6 +327,7 @@ write_plain(struct follower *f, const struct deployment *d, uint32_t at)
 	}
 	l->said = arena_strdup(&f->wait.kept, text);
 	l->said_at = now;
+	l->said_trouble = l->trouble_since != 0;
 	fprintf(f->wait.cli->out, "%s\n", text);
 }
 

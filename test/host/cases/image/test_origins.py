@@ -2,6 +2,7 @@
 import os
 import shutil
 import subprocess
+import time
 
 import archives
 import backups
@@ -9,7 +10,7 @@ import registry
 import releases
 import routes
 from cluster import Cluster
-from node import SWARM, check, check_exit, check_in, long, real_timeouts, wait_for
+from node import SWARM, Node, check, check_exit, check_in, long, real_timeouts, wait_for
 from test_compose import storage_env, write
 from test_share import reachable
 
@@ -155,3 +156,27 @@ def test_an_upload_that_0_6_0_deployed_is_backed_up_and_restored():
         wait_restored(new, ["loaded"])
         check_in("loaded", compose(new, folder, "exec", "-T", "loaded", "cat", "/www/index.html"))
         new.swarm("backup", "create")
+
+
+@long
+def test_a_slow_start_is_not_shown_as_a_pull():
+    image = registry.Image(files=[("www/index.html", b"pulled")])
+
+    class SlowLayer(dict):
+        def get(self, path, default=None):
+            if path.endswith(registry.digest(image.blob)):
+                time.sleep(5)
+            return super().get(path, default)
+
+    hub = registry.Registry([image])
+    hub.answers = SlowLayer(hub.answers)
+    with hub, Node() as n:
+        n.init()
+        write(n.dir + "/shop", {"compose.yaml": "services:\n" + SERVICE.format(
+            name="db", source=f"image: {image.ref}") + """    healthcheck:
+      test: "[ -e /tmp/ready ] || { sleep 20; echo >/tmp/ready; }"
+      interval: 1s
+      timeout: 1m
+"""})
+        lines = [l for l in compose(n, n.dir + "/shop", "up", "-d").splitlines() if "shop_db: 0/1" in l]
+        check("pulling" in lines[0] and "pulling" not in lines[-1], lines)
