@@ -36,22 +36,26 @@
 
 /* ---- text ------------------------------------------------------------ */
 
-/* Returns whether the byte at s may be printed on a terminal. May look at the
- * next byte, too. */
-static bool
-may_show(const char *s)
+/* Returns the length of the character at s if it must not reach a terminal, or
+ * else 0. s is not at the end of its string. */
+static size_t
+hidden_len(const char *s)
 {
-	unsigned char c = (unsigned char)s[0];
+	const unsigned char *c = (const unsigned char *)s;
 
-	if (c == '\t' || c == '\n')
-		return true;
-	if (c < 0x20 || c == 0x7f)
-		return false;
+	if (c[0] == '\t' || c[0] == '\n')
+		return 0;
+	if (c[0] < 0x20 || c[0] == 0x7f)
+		return 1;
 	/* U+0080 to U+009F are C1 control characters, which some terminals
 	 * interpret. */
-	if (c == 0xc2 && (unsigned char)s[1] < 0xa0)
-		return false;
-	return true;
+	if (c[0] == 0xc2 && c[1] < 0xa0)
+		return strnlen(s, 2);
+	/* U+202A to U+202E and U+2066 to U+2069 reorder the rest of a line. */
+	if (c[0] == 0xe2 && ((c[1] == 0x80 && c[2] >= 0xaa && c[2] <= 0xae) ||
+			     (c[1] == 0x81 && c[2] >= 0xa6 && c[2] <= 0xa9)))
+		return 3;
+	return 0;
 }
 
 const char *
@@ -59,11 +63,11 @@ cli_clean(struct arena *a, const char *s)
 {
 	char *out = arena_alloc(a, strlen(s) + 1), *to = out;
 
-	for (; *s != '\0'; s++) {
-		if (may_show(s))
-			*to++ = *s;
-		else if ((unsigned char)*s == 0xc2 && s[1] != '\0')
-			s++;
+	while (*s != '\0') {
+		if (hidden_len(s) == 0)
+			*to++ = *s++;
+		else
+			s += hidden_len(s);
 	}
 	*to = '\0';
 	return out;
@@ -75,11 +79,11 @@ cli_put(FILE *to, const char *s)
 	while (*s != '\0') {
 		size_t len = 0;
 
-		while (may_show(s + len))
+		while (s[len] != '\0' && hidden_len(s + len) == 0)
 			len++;
 		fwrite(s, 1, len, to);
 		s += len;
-		s += strnlen(s, (unsigned char)*s == 0xc2 ? 2 : 1);
+		s += *s != '\0' ? hidden_len(s) : 0;
 	}
 }
 

@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "core/base/name_list.h"
 #include "core/base/str.h"
 #include "core/model/reason/old.h"
 #include "core/model/settings.h"
@@ -310,6 +311,37 @@ remove_at(struct cli *cli, const struct parsed *p, const struct volume_place *v,
 	return r;
 }
 
+/* Each node's volume of that name is a volume of its own, with its own data. */
+static void
+put_namesakes(struct cli *cli, const char *name)
+{
+	json_auto_t *answer = NULL, *info = NULL;
+	struct name_list hosts = { 0 };
+	struct arena *a = &cli->arena;
+	struct err ignored;
+	const json_t *rows;
+
+	if (cli_get(cli, cli_path(cli, "/swarm/volumes", "name", name, NULL),
+		    &answer, &ignored) < 0 ||
+	    cli_get(cli, "/info", &info, &ignored) < 0)
+		return;
+	rows = tree_get(answer, "Volumes");
+	for (size_t i = 0; i < json_array_size(rows); i++) {
+		const json_t *row = json_array_get(rows, i);
+
+		if (str_eq(tree_str(row, "Name"), name) &&
+		    !str_eq(tree_str(row, "NodeID"),
+			    tree_str(info, "Swarm.NodeID")))
+			name_list_add(&hosts, a, tree_str(row, "Node"));
+	}
+	if (hosts.count > 0)
+		cli_put(cli->err,
+			arena_printf(a,
+				     "The volume %s still exists on %s: to "
+				     "remove it there, pass --on NODE.\n",
+				     name, name_list_text(&hosts, a)));
+}
+
 /* This node's volume can be removed without the managers. Scripts use --force
  * to clean up whatever this node may have, so it reaches others only by --on.
  */
@@ -321,6 +353,8 @@ remove_live(struct cli *cli, const struct parsed *p, const char *name,
 	int r = flag_given(p, "on") ? -ENOENT : remove_at(cli, p, &v, e);
 	struct err first = *e;
 
+	if (r == 0 && !flag_bool(p, "force"))
+		put_namesakes(cli, name);
 	if (r != -ENOENT)
 		return r;
 	r = volume_find(cli, name, flag_str(p, "on"), CHOOSE_LOCAL, &v, e);

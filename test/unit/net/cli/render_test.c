@@ -343,7 +343,9 @@ T(messages_match_docker)
 		  "volume data9 exists on vm3, vm1: choose one with --on\n" },
 		{ "volume rm none", 1, "",
 		  "Error response from daemon: get none: no such volume\n" },
-		{ "volume rm data9", 0, "data9\n", "" },
+		{ "volume rm data9", 0, "data9\n",
+		  "The volume data9 still exists on vm3, vm1: to remove it "
+		  "there, pass --on NODE.\n" },
 		{ "volume rm -f data10", 1, "",
 		  "Error response from daemon: remove data10: volume is in use "
 		  "- [web.1.x]\nIf no service needs that container any more: "

@@ -95,6 +95,26 @@ T(a_name_that_several_nodes_have_is_not_guessed)
 	fake_rows(answers, rows, ARRAY_LEN(rows));
 }
 
+T(a_removal_names_the_nodes_that_still_have_the_name)
+{
+	static const struct fake_answer everywhere[] = {
+		{ "GET /info", 200, "{\"Swarm\":{\"NodeID\":\"id-a\"}}", 0 },
+		{ "DELETE /volumes/db?report=1", 204, "", 0 },
+		{ "GET /swarm/volumes?name=db", 200,
+		  "{\"Volumes\":[" ROW("a", "") "," ROW("b\\u202e\\u2067",
+							"") "]}",
+		  0 },
+		{ 0 },
+	};
+	static const struct fake_row rows[] = {
+		{ "volume rm db", 0, "db\n",
+		  "The volume db still exists on b: to remove it there, pass "
+		  "--on NODE.\n" },
+	};
+
+	fake_rows(everywhere, rows, ARRAY_LEN(rows));
+}
+
 T(the_list_has_the_copies_that_wait_for_a_decision)
 {
 	static const struct fake_row rows[] = {
