@@ -328,13 +328,19 @@ verb_check_project(struct verb *v)
 }
 
 bool
-verb_is_deployer(struct verb *v)
+verb_has_role(struct verb *v, const char *role)
 {
 	json_auto_t *self = NULL;
 	struct err ignored;
 
 	return cli_get(v->cli, "/swarm/user", &self, &ignored) == 0 &&
-	       str_eq(tree_str(self, "Role"), "deployer");
+	       str_eq(tree_str(self, "Role"), role);
+}
+
+bool
+verb_is_deployer(struct verb *v)
+{
+	return verb_has_role(v, "deployer");
 }
 
 bool

@@ -40,7 +40,8 @@ int verb_open(struct verb *v, struct cli *cli, const struct parsed *p,
 int verb_connect(struct verb *v);
 /* Fails if a stack of this name seems to belong to another project. */
 int verb_check_project(struct verb *v);
-bool verb_is_deployer(struct verb *v); /* the user has that role */
+bool verb_has_role(struct verb *v, const char *role); /* of the user */
+bool verb_is_deployer(struct verb *v);
 /* Returns whether the project's files are on a host of the cluster. */
 bool verb_is_on_node(const struct verb *v);
 void verb_fini(struct verb *v);

@@ -90,7 +90,8 @@ add_row(struct verb *v, const struct doc *model, const json_t *row,
 	x.is_declared = d != NULL || v->files.doc == NULL;
 	add_users(v, row, &x);
 	r = cli_get(v->cli, x.path, &volume, &v->e);
-	if (r < 0 && verb_is_deployer(v)) { /* it sees only its own volumes */
+	/* These roles may list their volumes, but not inspect them. */
+	if (r < 0 && (verb_is_deployer(v) || verb_has_role(v, "viewer"))) {
 		x.labels = x.mountpoint = "";
 		if (verb_among(v, &x.users, &v->present).count > 0)
 			*array_push(to, a) = x;

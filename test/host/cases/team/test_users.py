@@ -169,3 +169,11 @@ def test_user_add_fails_unless_its_key_gets_in():
             m.sh(f"(cat /etc/ssh/good; echo '{line.format(key=u.key)}') >/etc/ssh/sshd_config" + reload)
             m.sh(script)
             check_in(why or u.name, m.swarm("user", "add", u.name, "--role=viewer", "--key", u.key, ok=not why))
+
+
+@long
+def test_a_viewer_lists_the_volumes_of_a_project():
+    with Team() as c:
+        c.deploy({"services": {"web": service(volumes=["data:/d"])}, "volumes": {"data": {}}})
+        ann = c.user("ann", "viewer")
+        check(ann.ssh("compose -p shop volumes -q") == "shop_data\n", "the volumes")
