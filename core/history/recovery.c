@@ -11,6 +11,7 @@
 #include "core/codec/strings.h"
 #include "core/history/history.h"
 #include "core/manager/controllers.h"
+#include "core/manager/homes/renewal.h"
 #include "core/manager/homes/source.h"
 #include "core/manager/update/startup.h"
 #include "core/model/image/load.h"
@@ -61,9 +62,10 @@ has_used_data(const struct state *state, const struct service *s, int64_t since,
  * restore point could have; or NULL. */
 static const char *
 exposed_source(const struct state *state, const struct service *s,
-	       int64_t since, struct arena *a)
+	       const struct revision *was, int64_t since, struct arena *a)
 {
 	const struct task_span all = state_tasks_of_service(state, s->head.id);
+	const bool is_renewed = renewal_is_undone_by(s, &was->spec);
 
 	for (size_t i = 0; i < all.count; i++) {
 		struct sources sources;
@@ -72,7 +74,8 @@ exposed_source(const struct state *state, const struct service *s,
 			continue;
 		sources = sources_of(s, &all.v[i]->spec, a);
 		for (uint32_t k = 0; k < sources.count; k++)
-			if (sources.v[k].writes && sources.v[k].may_tie)
+			if (sources.v[k].writes && sources.v[k].may_tie &&
+			    (sources.v[k].unnamed == NULL || !is_renewed))
 				return sources.v[k].text;
 	}
 	return NULL;
@@ -123,9 +126,9 @@ weigh_data(const struct state *state, const struct stack_entry *e,
 		if (s == NULL || !e->members.v[i].is_new)
 			continue;
 		was = revision_in(w->to, s);
-		source = was != NULL
-				 ? exposed_source(state, s, e->changed_at, a)
-				 : NULL;
+		source = was != NULL ? exposed_source(state, s, was,
+						      e->changed_at, a)
+				     : NULL;
 		if (was != NULL &&
 		    stays(s, was, has_used_data(state, s, e->changed_at, a),
 			  culprit)) {

@@ -456,6 +456,21 @@ TYPE(revision, "Revision",
 	BOOL(never_ran, "NeverRan", 5, INTERNAL));
 #undef THIS
 
+#define THIS struct renewed_volume
+LOCAL_TYPE(renewed_volume, "RenewedVolume",
+	STRING(id, "ID", 1, 0),
+	U64(slot, "Slot", 2, 0),
+	STRING(node_id, "NodeID", 3, 0),
+	U64(epoch, "Epoch", 4, 0),
+	BOOL(is_done, "IsDone", 5, 0));
+#undef THIS
+
+#define THIS struct volume_renewal
+LOCAL_TYPE(volume_renewal, "VolumeRenewal",
+	U64(force_update, "ForceUpdate", 1, 0),
+	LIST(volumes, "Volumes", 2, 0, renewed_volume));
+#undef THIS
+
 #define THIS struct service
 TYPE(service, "Service",
 	EMBED(head, "head", 1, object, object_head_type),
@@ -472,6 +487,7 @@ TYPE(service, "Service",
 	PTR(pin, "Pin", 21, INTERNAL, image_pin),
 	PTR(previous_pin, "PreviousPin", 22, INTERNAL, image_pin),
 	I64(retry_at, "RetryAt", 23, INTERNAL),
+	PTR(renewal, "Renewal", 173, INTERNAL, volume_renewal),
 	STRINGS(unnamed, "Unnamed", 90, INTERNAL | SINCE(RELEASE_0_4)),
 	STRING(unnamed_key, "UnnamedKey", 95, INTERNAL | SINCE(RELEASE_0_7)),
 	STRINGS(ignored_depends, "IgnoredDepends", 96, INTERNAL),

@@ -142,6 +142,22 @@ struct revision {
 	bool never_ran;	       /* for rollbacks: see homes_never_ran() */
 };
 
+/* See core/manager/homes/renewal.h. */
+struct renewed_volume {
+	const char *id;
+	uint64_t slot;
+	/* If is_done, these name the old copy. */
+	const char *node_id;
+	uint64_t epoch;
+	bool is_done;
+};
+struct volume_renewal {
+	/* Of the first version with the new volumes. A lower value in the spec
+	 * means a rollback. */
+	uint64_t force_update;
+	LIST_OF(struct renewed_volume) volumes;
+};
+
 struct service {
 	struct object head;
 	struct service_spec spec;
@@ -167,6 +183,7 @@ struct service {
 	/* internal: tasks that failed before this time are replaced
 	 * immediately */
 	int64_t retry_at;
+	struct volume_renewal *renewal; /* internal: the last one; or NULL */
 	/* internal: the paths of its persistent anonymous volumes */
 	struct strings unnamed;
 	const char *unnamed_key; /* internal: core/manager/homes/heritage.h */

@@ -72,6 +72,7 @@ struct stack_service {
 	bool is_step;
 	/* For a new service whose data exists already: as in struct service. */
 	struct kvs hostnames;
+	bool renews_volumes; /* see core/manager/homes/renewal.h */
 	bool recreates; /* replace its tasks, even if nothing has changed */
 	/* The same if the deployment replaces the tasks of these services. */
 	struct strings restarts_with;

@@ -12,6 +12,7 @@
 #include "core/base/id.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/manager/homes/renewal.h"
 #include "core/manager/job.h"
 #include "core/manager/spec_change.h"
 #include "core/model/stack/hostname.h"
@@ -291,7 +292,13 @@ prepare(struct stack_work *w, struct stack_service *x,
 	if (!stack_image(w, x, *from))
 		return false;
 	keep_order((*from)->spec.endpoint, x->spec.endpoint);
-	x->spec.task.force_update = (*from)->spec.task.force_update;
+	if (x->renews_volumes && rights_are_limited(w->c->r)) {
+		stack_problem(w, OBJECT_SERVICE, name, 403,
+			      "only an admin may replace its volumes");
+		return false;
+	}
+	x->spec.task.force_update =
+		(*from)->spec.task.force_update + x->renews_volumes;
 	stack_service_foresee(w, *from, &x->spec);
 	return true;
 }
@@ -401,6 +408,8 @@ decide(struct stack_work *w, struct stack_service *x,
 		change(w, &p, from, &x->spec);
 	else
 		control_service_add_as(&p.c, &x->spec, h.id);
+	if (from != NULL && x->renews_volumes && p.reply.propose)
+		renewal_begin(w->branch, from, p.reply.tx.ops[0].object);
 	advise_pruning(w, &p.reply);
 	if (p.reply.propose && w->c->r->op == OP_STACK_DEPLOY)
 		note_declarations(w, x, p.reply.tx.ops[0].object);

@@ -22,15 +22,21 @@ homes_is_protected(const struct homes_view *v, const struct volume_object *o)
 }
 
 void
+homes_mark_deleted(const struct homes_view *v, struct volume_copy *c)
+{
+	c->is_deleted = c->superseded = true;
+	c->left_at = v->now.wall_ns;
+	c->until = c->left_at + DELETED_KEPT_NS;
+}
+
+void
 homes_keep_deleted(const struct homes_view *v, struct volume_object *o)
 {
 	struct volume_copy *c = volume_copy_on(o, o->node_id, o->epoch);
 
 	if (c == NULL)
 		return;
-	c->is_deleted = c->superseded = true;
-	c->left_at = v->now.wall_ns;
-	c->until = c->left_at + DELETED_KEPT_NS;
+	homes_mark_deleted(v, c);
 	c->expired = !homes_is_protected(v, o);
 }
 

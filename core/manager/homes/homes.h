@@ -164,6 +164,8 @@ homes_unnamed_of(struct homes_view *v, const struct task *t, const char *path);
 /* Returns whether o has a standby or backups, or is configured to have them. */
 bool homes_is_protected(const struct homes_view *v,
 			const struct volume_object *o);
+/* Keeps the former copy for a day. */
+void homes_mark_deleted(const struct homes_view *v, struct volume_copy *c);
 /* Call when a user has deleted o. Sets how long the copy that its home has set
  * aside is kept. */
 void homes_keep_deleted(const struct homes_view *v, struct volume_object *o);

@@ -8,6 +8,7 @@
 #include "core/manager/homes/follow.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/identity.h"
+#include "core/manager/homes/renewal.h"
 #include "core/manager/homes/stay.h"
 #include "core/manager/homes/switchover.h"
 #include "core/manager/update/standby.h"
@@ -306,6 +307,7 @@ homes_slots(struct work *k)
 {
 	bool has_sources = sources_any(k->s, &k->s->spec.task);
 
+	renewal_step(k);
 	follow_slots(k);
 	homes_learn_unnamed(k);
 	for (size_t i = 0; i < k->slots.count && !plan_is_full(k->p); i++) {

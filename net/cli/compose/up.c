@@ -132,6 +132,7 @@ edit_stack(const struct stack_options *o, struct stack_files *f,
 		const char *name = all->v[i].key;
 
 		s->recreates = strings_has(&u->recreated, name);
+		s->renews_volumes = s->recreates && u->renews_volumes;
 		s->restarts_with = whole_names(
 			&u->v, verb_needs(&u->v, name, EDGE_RESTART));
 		s->ignored_depends = unchosen_needs(u, name);
@@ -289,18 +290,16 @@ choose_recreated(struct up *u)
 				    u->chosen.v[i]);
 }
 
-/* A service keeps its anonymous volumes for as long as it exists, so it is
- * removed first. A dry run finds the mistakes of the files before that. */
+/* Managers before 0.7.0 cannot renew volumes in a deployment, so the services
+ * are removed first. A dry run finds the mistakes of the files before that. */
 static int
-renew_volumes(struct up *u)
+remove_with_volumes(struct up *u)
 {
 	struct verb *v = &u->v;
 	const struct strings owners = down_volume_owners(v, &u->recreated);
 	FILE *out = v->cli->out;
 	int rc = CLI_OK;
 
-	if (down_check_role(v, "renew-anon-volumes") < 0)
-		return verb_fail(v);
 	if (owners.count == 0)
 		return CLI_OK;
 	if (!v->is_dry) {
@@ -315,6 +314,19 @@ renew_volumes(struct up *u)
 	if (rc != CLI_OK)
 		return rc;
 	return down_services(v, &owners) ?: down_anonymous_volumes(v, &owners);
+}
+
+static int
+renew_volumes(struct up *u)
+{
+	struct verb *v = &u->v;
+	bool is_older = false;
+
+	if (down_check_role(v, "renew-anon-volumes") < 0 ||
+	    release_is_older(v->cli, RELEASE_0_7, &is_older, &v->e) < 0)
+		return verb_fail(v);
+	u->renews_volumes = !is_older;
+	return is_older ? remove_with_volumes(u) : CLI_OK;
 }
 
 /* Only starts the services that exist, and deploys the others. */

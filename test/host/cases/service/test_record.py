@@ -3,6 +3,7 @@ import json
 import os
 import pty
 import re
+import signal
 import socket
 import subprocess
 import threading
@@ -256,3 +257,62 @@ def test_a_slow_client_keeps_the_changes_of_another():
         check(s.m.swarm("exec", "shop_web", "sh", "-c", "echo $PASSWORD") == "new\n", said)
         check(s.m.swarm("status", "-p", "shop", "--format", "{{.Protect}}") == "true\n", said)
         s.m.swarm("exec", "shop_more", "true")
+
+
+def renew_and_roll_back(**top):
+    def up(script, *flags, ok=True):
+        words = s.words({"web": service(script, volumes=["/d"])}, "-d", *flags, **top)
+        return s.m.swarm("compose", *words[1:5], "up", *words[5:], ok=ok, stderr=True)
+
+    def files():
+        return s.m.swarm("exec", "shop_web", "sh", "-c", "echo /d/*").strip()
+    with Cluster(1) as c:
+        s = Shop(c)
+        up(": >/d/first; sleep 1000")
+        check_in("Rolled back to revision 1", up(": >/d/bad; exit 1", "-V", ok=False))
+        check(files() == "/d/first", files())
+        up(": >/d/second; sleep 1000", "-V")
+        check(files() == "/d/second", files())
+        s.m.swarm("rollback", "shop")
+        check(files() == "/d/first", files())
+
+
+@long
+def test_renewed_volumes_return_with_a_rollback():
+    renew_and_roll_back(**{"x-protect": False})
+
+
+@long
+def test_renewed_volumes_return_in_a_protected_stack():
+    renew_and_roll_back(**{"x-protect": True})
+
+
+@long
+def test_a_signal_cancels_a_queued_deployment():
+    job = service("echo begun; sleep 1000", restart="no", deploy={"mode": "replicated-job"})
+    with Cluster(1) as c:
+        s = Shop(c)
+        s.up({"job": job}, "-d")
+        wait_for("it runs", lambda: "begun" in s.m.logs("shop_job"))
+        for number in signal.SIGINT, signal.SIGTERM:
+            with Background(s.m, *s.words({"job": {**job, "environment": ["V=2"]}})) as up:
+                up.says("Waiting: ")
+                up.process.send_signal(number)
+                up.says("The queued change was cancelled")
+                check(up.process.wait() in (130, -signal.SIGTERM), up.text())
+            check("deploy queued" not in s.history(), s.history())
+
+
+@long
+def test_a_slow_migration_shows_its_log_and_outlasts_the_timeout():
+    check_up = {"test": "test -e /d/done", "interval": "200ms", "retries": 2}
+    top = {"volumes": {"rows": {}}}
+    with Cluster(1) as c:
+        s = Shop(c)
+        s.up({"db": service(volumes=["rows:/d"])}, **top)
+        slow = service("echo migrating; sleep 1000", volumes=["rows:/d"], healthcheck=check_up)
+        said = s.up({"db": slow}, "--timeout", "25s", ok=False, **top)
+        check(said.count("  shop_db | migrating\n") == 1, said)
+        check_in("roll back: swarm stack rollback shop", said)
+        s.m.swarm("exec", "shop_db", "sh", "-c", ": >/d/done")
+        wait_for("it has succeeded", lambda: s.history()[-1] == "deploy succeeded")

@@ -349,6 +349,8 @@ static const char *const of_0_7[] = {
 	"ProxyNews.Unavailable", "StackEntry.Timeout",
 	/* It downgrades all services in any rollback. */
 	"StackEntry.Kept",
+	/* It keeps the volumes as they are, also in a rollback. */
+	"Service.Renewal",
 };
 
 /* Earlier releases refuse an object or message with an unknown word. */
