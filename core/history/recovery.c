@@ -76,7 +76,8 @@ exposed_source(const struct state *state, const struct service *s,
 		for (uint32_t k = 0; k < sources.count; k++)
 			if (sources.v[k].writes && sources.v[k].may_tie &&
 			    (sources.v[k].unnamed == NULL || !is_renewed))
-				return sources.v[k].text;
+				return sources.v[k].unnamed
+					       ?: sources.v[k].text;
 	}
 	return NULL;
 }
