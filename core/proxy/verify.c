@@ -125,14 +125,23 @@ add_signs(const struct state *state, const struct service *s, struct signs *to)
 
 	for (size_t i = 0; i < all.count; i++) {
 		const struct task *t = all.v[i];
-		const bool is_healthy = str_eq(t->status.health, "healthy");
+		const bool has_passed = str_eq(t->status.health, "healthy");
 
 		if (!task_is_wanted(t))
 			continue;
 		to->is_silent |= startup_is_silent(state, t);
-		to->is_checked |= is_healthy;
-		to->is_unchecked |= !is_healthy && t->status.listened_at != 0;
+		to->is_checked |= has_passed;
+		to->is_unchecked |= !has_passed && t->status.listened_at != 0;
 	}
+}
+
+/* own are the signs of the routed service, and all those of the updated ones.
+ */
+static bool
+is_healthy(struct signs own, struct signs all)
+{
+	return own.is_checked ||
+	       (all.is_checked && !all.is_unchecked && !all.is_silent);
 }
 
 /* The answers may come from any new container that listens. Only a service that
@@ -153,9 +162,7 @@ facts_of(const struct inquiry *q, const struct route_watch *w)
 	return (struct policy_facts){
 		route_watch_symptom(w),
 		.has_listened = !all.is_silent,
-		.is_healthy =
-			own.is_checked ||
-			(all.is_checked && !all.is_unchecked && !all.is_silent),
+		.is_healthy = is_healthy(own, all),
 		.is_overdue = q->since.ms >=
 			      max_u64(ALLOWANCE_NS,
 				      (uint64_t)update_monitor_ns(q->s)) /
@@ -290,7 +297,7 @@ verify_available(const struct survey *v, const struct service *s,
 		 const struct route_spec *r)
 {
 	const char *name = route_name(r, v->a);
-	struct signs own = { 0 };
+	struct signs all = { 0 }, own = { 0 };
 	bool is_unavailable = false;
 
 	for (uint32_t i = 0; i < v->serving.count; i++)
@@ -300,12 +307,18 @@ verify_available(const struct survey *v, const struct service *s,
 	if (!is_unavailable)
 		return (struct objection){ 0 };
 	add_signs(v->state, s, &own);
+	tags_each (struct service, x, v->state, SERVICES_OF_STACK,
+		   service_stack(s))
+		if (x->update_status != NULL &&
+		    v->env->now.wall_ns - x->update_status->completed_at <
+			    ALLOWANCE_NS)
+			add_signs(v->state, x, &all);
 	return (struct objection){
 		OBJECTION_WARNS,
 		arena_printf(v->a,
 			     "%s answers 503: its application has not finished "
 			     "starting, or is closed for maintenance",
 			     route_url(r, v->a)),
-		.max_wait_ns = own.is_checked ? NS_PER_S : ALLOWANCE_NS
+		.max_wait_ns = is_healthy(own, all) ? NS_PER_S : ALLOWANCE_NS
 	};
 }

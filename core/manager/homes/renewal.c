@@ -167,6 +167,7 @@ renewal_step(struct work *k)
 	const struct volume_renewal *r = k->s->renewal;
 	const struct update_status *u = k->s->update_status;
 	const bool is_over = renewal_is_undone_by(k->s, &k->s->spec);
+	struct service *s;
 
 	for (uint32_t i = 0; r != NULL && i < r->volumes.count; i++)
 		if (!is_over && !r->volumes.v[i].is_done)
@@ -174,6 +175,13 @@ renewal_step(struct work *k)
 		else if (is_over && u != NULL &&
 			 u->state >= UPDATE_ROLLBACK_STARTED)
 			bring_back(&k->p->homes, &r->volumes.v[i]);
-	if (is_over)
-		plan_service_edit(k->p, k->s)->renewal = NULL;
+	if (!is_over)
+		return;
+	s = plan_service_edit(k->p, k->s);
+	s->renewal = NULL;
+	/* The version that is being left must not restart on the old volumes.
+	 */
+	if (s->fallback != NULL &&
+	    !renewal_is_undone_by(k->s, &s->fallback->spec))
+		s->fallback = NULL;
 }

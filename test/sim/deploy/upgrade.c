@@ -138,7 +138,7 @@ choose(struct world *w, struct upgrade *u)
 		u->of[role].listens_early = dice(w, 2) == 0;
 	}
 	u->declares_dependency = dice(w, 2) == 0;
-	u->is_broken = dice(w, 5) == 0;
+	u->is_broken = dice(w, 3) == 0;
 }
 
 /* A service without a health check may still be starting after the verdict. */
