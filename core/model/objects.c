@@ -8,6 +8,7 @@
 #include "core/model/objects.h"
 
 #include "core/codec/fields.h"
+#include "core/model/stack/renewal.h"
 #include "core/model/evidence.h"
 #include "core/model/proxy/proxy.h"
 #include "core/model/run.h"
@@ -454,21 +455,6 @@ TYPE(revision, "Revision",
 	STRING(registry_auth, "RegistryAuth", 3, INTERNAL),
 	PTR(pin, "Pin", 4, INTERNAL, image_pin),
 	BOOL(never_ran, "NeverRan", 5, INTERNAL));
-#undef THIS
-
-#define THIS struct renewed_volume
-LOCAL_TYPE(renewed_volume, "RenewedVolume",
-	STRING(id, "ID", 1, 0),
-	U64(slot, "Slot", 2, 0),
-	STRING(node_id, "NodeID", 3, 0),
-	U64(epoch, "Epoch", 4, 0),
-	BOOL(is_done, "IsDone", 5, 0));
-#undef THIS
-
-#define THIS struct volume_renewal
-LOCAL_TYPE(volume_renewal, "VolumeRenewal",
-	U64(force_update, "ForceUpdate", 1, 0),
-	LIST(volumes, "Volumes", 2, 0, renewed_volume));
 #undef THIS
 
 #define THIS struct service

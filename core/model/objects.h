@@ -142,22 +142,6 @@ struct revision {
 	bool never_ran;	       /* for rollbacks: see homes_never_ran() */
 };
 
-/* See core/manager/homes/renewal.h. */
-struct renewed_volume {
-	const char *id;
-	uint64_t slot;
-	/* If is_done, these name the old copy. */
-	const char *node_id;
-	uint64_t epoch;
-	bool is_done;
-};
-struct volume_renewal {
-	/* Of the first version with the new volumes. A lower value in the spec
-	 * means a rollback. */
-	uint64_t force_update;
-	LIST_OF(struct renewed_volume) volumes;
-};
-
 struct service {
 	struct object head;
 	struct service_spec spec;
@@ -285,9 +269,7 @@ struct task_status {
 	 * STARTING until a feature has confirmed that it works. */
 	bool is_unproved;
 	const char *hostname; /* the task's, if its node has applied it */
-	/* When its node first saw it listen on a TCP port; 0: not yet, or the
-	 * node does not look. See core/agent/listen.c. */
-	int64_t listened_at;
+	int64_t listened_at;  /* 0: not seen yet; see core/agent/listen.c */
 };
 
 /* A task's attachment to a network. They have the order of the spec, with the

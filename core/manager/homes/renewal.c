@@ -7,6 +7,7 @@
 #include "core/manager/homes/source.h"
 #include "core/manager/update/standby.h"
 #include "core/model/naming.h"
+#include "core/model/stack/renewal.h"
 #include "core/model/status.h"
 
 /* ---- the request --------------------------------------------------------- */
