@@ -4,6 +4,7 @@ import itertools
 import json
 import os
 
+import backups
 import releases
 from cluster import Cluster
 from data import load_declaring
@@ -14,6 +15,7 @@ DEPLOYING = ("stack", "deploy"), ("up",), ("compose", "up", "-d")
 REMOVING = ("stack", "rm", "--detach=false"), ("down",), ("compose", "down")
 # The image's VOLUME, an anonymous volume, a named one, and a path of the project.
 FILES = "/image/rows", "/anonymous/rows", "/named/$(hostname)", "/path/rows"
+CHECK = "cat " + " ".join(FILES[:3])
 
 
 class Shop(Project):
@@ -29,7 +31,8 @@ class Shop(Project):
         db = {"image": "localhost/db:1", "command": "sleep 1d", "stop_grace_period": "0s",
               "restart": "always", "environment": {"VERSION": self.version},
               "volumes": self.volumes,
-              "deploy": {"update_config": {"monitor": "100ms"}}}
+              "deploy": {"update_config": {"monitor": "100ms"},
+                         "labels": {"swarm.drill.check": CHECK.replace("$", "$$")}}}
         self.put("compose.yaml", json.dumps({**top, "services": {"db": db}, "volumes": {"named": {}}}))
         return self.swarm(*command, *[self.name] * (command[:2] == ("stack", "rm")))
 
@@ -104,7 +107,8 @@ def test_running_replicas_keep_their_data_when_the_stack_begins_to_keep_it():
 
 
 @long
-def test_a_preview_of_a_protected_stack_in_stack_mode_finds_its_data():
+def test_copies_of_a_protected_stack_in_stack_mode_find_their_data():
+    """A preview, and a restore test"""
     with Cluster(managers=1) as c:
         prepare(c)
         shop = Shop(c, "shop")
@@ -112,8 +116,13 @@ def test_a_preview_of_a_protected_stack_in_stack_mode_finds_its_data():
         shop.change(DEPLOYING[0], PROTECTED)
         shop.write()
         shop.swarm("stack", "deploy", "--data-from", "shop", "copy")
-        found = shop.swarm("exec", "copy_db", "sh", "-c", "cat " + " ".join(FILES[:3]), ok=None)
+        found = shop.swarm("exec", "copy_db", "sh", "-c", CHECK, ok=None)
         check(found == 3 * "orders\n", found)
+        backups.to_directory(c)
+        for name in shop.swarm("volume", "ls", "-q").split():
+            if name.startswith("shop_"):
+                shop.swarm("volume", "backup", name)
+        shop.swarm("backup", "drill", "shop")
 
 
 @long
