@@ -66,7 +66,7 @@ void repeat_queue(struct job_turn *t);
 bool repeat_is_queued(const struct backup_job *j);
 /* Returns true if the queued job is a repetition that cannot begin yet. */
 bool repeat_waits(struct job_turn *t);
-/* Returns the ID under which the run's snapshots are taken. It changes with
+/* Returns the ID under which the group's snapshots are taken. It changes with
  * each repetition, because a node may report an earlier snapshot at any time.
  */
 const char *repeat_attempt_id(struct homes_view *v, const struct backup_job *j);

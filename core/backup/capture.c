@@ -1,11 +1,9 @@
 /* capture.c - prepares a volume for a backup: runs its hooks, and copies it
  * during a pause, or waits until its tasks have stopped. */
 #include <stdlib.h>
-#include <string.h>
 
 #include "core/backup/backups_impl.h"
 #include "core/base/str.h"
-#include "core/manager/homes/cargo.h"
 #include "core/manager/homes/snapshot.h"
 #include "core/manager/system/system.h"
 #include "core/model/naming.h"
@@ -237,24 +235,6 @@ await_stop(struct job_turn *t)
 	jobs_advance(t);
 }
 
-/* Each stack of a run has its own pause, so that one cannot fail another. The
- * volumes of one task always share theirs. */
-static const char *
-pause_group(struct homes_view *v, const struct backup_job *j)
-{
-	const struct volume_object *o =
-		homes_get(v, OBJECT_VOLUME, j->of.volume_id);
-	struct cargo c;
-
-	if (o == NULL || homes_node(v, o->node_id) == NULL)
-		return j->of.volume_id;
-	cargo_find(v, o, &c);
-	for (uint32_t i = 0; i < c.volumes.count; i++)
-		if (strcmp(c.volumes.v[i]->head.id, o->head.id) < 0)
-			o = c.volumes.v[i];
-	return claims_stack(v, o) ?: o->head.id;
-}
-
 static struct snapshot_request
 request_of(struct homes_view *v, const struct backup_job *j)
 {
@@ -263,7 +243,7 @@ request_of(struct homes_view *v, const struct backup_job *j)
 					  j->of.volume_id,
 					  j->of.name,
 					  j->epoch,
-					  .group = pause_group(v, j) };
+					  .group = j->group };
 }
 
 static bool
@@ -276,18 +256,11 @@ needs_snapshot(const struct backup_job *j)
 static bool
 has_all_copies(const struct job_turn *t)
 {
-	const char *group = pause_group(t->v, t->j);
-
-	state_each (struct backup_job, j, t->v->state, OBJECT_BACKUP_JOB) {
-		struct snapshot_request w;
-
-		if (!needs_snapshot(j) || !str_eq(j->run, t->j->run) ||
-		    !str_eq(j->node_id, t->j->node_id))
-			continue;
-		w = request_of(t->v, j);
-		if (str_eq(w.group, group) && !snapshot_is_taken(t->v, w))
+	state_each (struct backup_job, j, t->v->state, OBJECT_BACKUP_JOB)
+		if (needs_snapshot(j) && backup_jobs_share_group(j, t->j) &&
+		    str_eq(j->node_id, t->j->node_id) &&
+		    !snapshot_is_taken(t->v, request_of(t->v, j)))
 			return false;
-	}
 	return true;
 }
 

@@ -3,10 +3,14 @@
  * for, however late. A failure is tried again after a minute, then ever more
  * rarely, down to once an hour.
  */
+#include <string.h>
+
 #include "core/backup/backups_impl.h"
 #include "core/base/str.h"
 #include "core/calendar/cron.h"
+#include "core/codec/strings.h"
 #include "core/manager/homes/cargo.h"
+#include "core/model/compose_names.h"
 #include "core/model/reason/reason.h"
 #include "core/model/stack/protect.h"
 #include "core/model/stack_entry.h"
@@ -199,6 +203,55 @@ is_queued(const struct backup_job *j, const struct backup_subject *of,
 	       series_is_same(&j->of, of);
 }
 
+static void
+add_stack(struct homes_view *v, const char *stack, struct strings *ids)
+{
+	const struct volumes all = homes_of_stack(v, stack);
+
+	for (uint32_t i = 0; i < all.count; i++)
+		for (uint32_t k = 0; k < all.v[i]->claims.count; k++) {
+			const struct service *s = claim_current(
+				v, all.v[i], &all.v[i]->claims.v[k]);
+
+			if (s != NULL && str_eq(service_stack(s), stack))
+				strings_add(ids, &v->arena, all.v[i]->head.id);
+		}
+}
+
+/* Each stack of a run is a group, so that its trouble does not fail or delay
+ * another stack. Stacks that share a volume are one group. Returns the lowest
+ * ID of the group's volumes. */
+static const char *
+group_of(struct homes_view *v, const char *volume_id)
+{
+	struct strings ids = { 0 }, stacks = { 0 };
+	const char *lowest = volume_id;
+
+	strings_add(&ids, &v->arena, volume_id);
+	for (uint32_t i = 0; i < ids.count; i++) {
+		const struct volume_object *o =
+			homes_get(v, OBJECT_VOLUME, ids.v[i]);
+		struct cargo c;
+
+		if (o == NULL || homes_node(v, o->node_id) == NULL)
+			continue;
+		if (strcmp(o->head.id, lowest) < 0)
+			lowest = o->head.id;
+		cargo_find(v, o, &c);
+		for (uint32_t k = 0; k < c.volumes.count; k++)
+			strings_add(&ids, &v->arena, c.volumes.v[k]->head.id);
+		for (uint32_t k = 0; k < c.passengers.count; k++) {
+			const char *stack = service_stack(c.passengers.v[k].s);
+
+			if (str_empty(stack) || strings_has(&stacks, stack))
+				continue;
+			strings_add(&stacks, &v->arena, stack);
+			add_stack(v, stack, &ids);
+		}
+	}
+	return lowest;
+}
+
 static struct backup_job *
 add_save(struct homes_view *v, uint64_t *rand_state,
 	 const struct backup_subject *of, const char *run)
@@ -211,12 +264,15 @@ add_save(struct homes_view *v, uint64_t *rand_state,
 			      run))
 			return NULL;
 	inquiry_begin(v, rand_state, series_get(v, of));
-	return due_add_job(
-		v, rand_state,
-		&(struct backup_job){ .verb = BACKUP_SAVE,
-				      .of = *of,
-				      .run = run,
-				      .policy = series_policy(v, of) });
+	return due_add_job(v, rand_state,
+			   &(struct backup_job){
+				   .verb = BACKUP_SAVE,
+				   .of = *of,
+				   .run = run,
+				   .group = of->kind == BACKUP_OF_VOLUME
+						    ? group_of(v, of->volume_id)
+						    : NULL,
+				   .policy = series_policy(v, of) });
 }
 
 static bool

@@ -110,7 +110,7 @@ repeat_attempt_id(struct homes_view *v, const struct backup_job *j)
 	char *id;
 
 	state_each (struct backup_job, x, v->state, OBJECT_BACKUP_JOB)
-		repeats += str_eq(x->run, j->run) ? x->repeats : 0;
+		repeats += backup_jobs_share_group(x, j) ? x->repeats : 0;
 	if (repeats == 0)
 		return j->run;
 	seed = hash_add(hash_mix(repeats), j->run, strlen(j->run));

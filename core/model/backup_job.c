@@ -127,6 +127,7 @@ TYPE(backup_job, "BackupJob",
 	STRUCT(options, "Options", 75, INTERNAL, backup_options),
 	STRING(lineage, "Lineage", 76, LATE | INTERNAL),
 	U64(repeats, "Repeats", 170, OMIT | INTERNAL),
+	STRING(group, "Group", 172, OMIT | INTERNAL),
 	STRING(attempt_id, "AttemptID", 171, OMIT | INTERNAL),
 	BOOL(probes, "Probes", 77, LATE | INTERNAL),
 	BOOL(marks_copy, "MarksCopy", 79, LATE | INTERNAL),
@@ -144,4 +145,11 @@ backup_has_options(const struct backup_options *o)
 {
 	return o->takes_over || o->accepts || o->repairs || o->salvages ||
 	       !str_empty(o->path);
+}
+
+bool
+backup_jobs_share_group(const struct backup_job *x, const struct backup_job *y)
+{
+	return str_eq(x->run, y->run) &&
+	       str_eq(str_or(x->group, ""), str_or(y->group, ""));
 }

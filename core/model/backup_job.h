@@ -140,6 +140,9 @@ struct backup_job {
 
 	int phase; /* enum backup_phase */
 	int64_t started_at;
+	/* The jobs of one run and group are captured at one instant. Those of
+	 * different groups do not wait for each other. */
+	const char *group;
 	uint64_t repeats;	/* how often it has returned to the queue */
 	const char *attempt_id; /* that has sealed its snapshot; empty: run */
 	int64_t phase_at;	/* when the phase, or the wait in it, began */
@@ -168,5 +171,9 @@ extern const struct type backup_target_type, backup_series_type,
 	backup_job_type, backup_options_type;
 extern const struct enum_names backup_kind_names, backup_verb_names,
 	backup_phase_names;
+
+/* Returns whether two jobs have the same run and group. */
+bool backup_jobs_share_group(const struct backup_job *x,
+			     const struct backup_job *y);
 
 #endif

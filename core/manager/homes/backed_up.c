@@ -219,7 +219,7 @@ capture_is_due(const struct state *s, const struct backup_job *j)
 {
 	state_each (struct backup_job, x, s, OBJECT_BACKUP_JOB)
 		if (x->of.kind == BACKUP_OF_VOLUME &&
-		    x->phase < BACKUP_CAPTURE && str_eq(x->run, j->run))
+		    x->phase < BACKUP_CAPTURE && backup_jobs_share_group(x, j))
 			return false;
 	return true;
 }

@@ -61,7 +61,7 @@ const char *series_newer_text(const struct homes_view *v,
 			      const struct volume_object *o, int64_t as_of,
 			      uint64_t epoch, struct arena *a);
 
-/* Returns whether all volumes of the run have had their first hook. */
+/* Returns whether all volumes of j's group have had their first hook. */
 bool capture_is_due(const struct state *s, const struct backup_job *j);
 bool backups_stop_users(const struct state *s, const char *volume_id);
 /* Returns whether a backup keeps t's slot stopped, or kept it stopped after

@@ -56,8 +56,7 @@ why_only_by_user(struct homes_view *v, const struct standby_group *g,
 	if (!l->is_armed)
 		return "there is no guarantee that the tasks have stopped";
 	if (l->status.missed_last_sync)
-		return "it did not get the last writes before a clean "
-		       "shutdown, so the service waits for its host";
+		return "it missed the last sync before a clean shutdown";
 	if (!l->is_one_state)
 		return "its volumes were not synced at the same point in time";
 	for (uint32_t i = 0; i < g->volumes.count && !l->status.is_final; i++) {

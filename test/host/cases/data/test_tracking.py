@@ -40,12 +40,12 @@ def instance(host):
                      host.inside("ls", "-l", f"/proc/{tracker(host)}/fd/"))[0]
 
 
-def start(c):
+def start(c, *options):
     """The manager gets the volume db, and the worker its standby."""
     m = c.hosts[0]
     load(c)
     only_on(c, m, lambda: m.create(
-        "--name", "db", "--no-resolve-image", "--stop-grace-period", "0s", "--mount",
+        "--name", "db", *options, "--no-resolve-image", "--stop-grace-period", "0s", "--mount",
         "target=/d,source=" + with_standby("db", EACH_SECOND), "--entrypoint", "sleep", IMAGE, "1d"))
     standby(c, "db")
     return path(m, "db", "big")
@@ -184,6 +184,27 @@ def test_a_backup_finds_a_missed_write_and_the_standby_is_repaired():
         wait_for("the standby is repaired", lambda: is_copied(c, big))
         check(method(m, "db") == "reread", standbys(m, "db"))
         backups.settle(m)
+
+
+@long
+def test_a_refreshed_restore_point_finds_a_missed_write():
+    with DiskCluster(managers=1, workers=1) as c:
+        m = c.hosts[0]
+        big = start(c, "--label", "com.docker.stack.namespace=shop",
+                    "--label", "swarm.point=@every 4s", "--label", "swarm.point.keep=2")
+
+        def wait_for_points(count):
+            seen, before = set(), set(copies(m, "point"))
+            wait_for("new restore points", lambda: seen.update(copies(m, "point")) or
+                     len(seen - before) >= count, TIMEOUT_S)
+        with Writer(m):
+            wait_tracked(c, "db")
+            wait_for_points(5)
+        in_trace_instances(f"echo 'len == 0' >{instance(m)}/events/ext4/ext4_da_write_end/filter")
+        write_block(m, 77)
+        says(m, "write-missed", "problems")
+        wait_for("the points have the write", lambda: all(
+            is_same(big, point + "/big") for point in copies(m, "point")), TIMEOUT_S)
 
 
 START_POSTGRES = """cd /data; PATH=$PATH:$(echo /usr/lib/postgresql/*/bin)

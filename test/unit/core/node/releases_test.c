@@ -326,7 +326,7 @@ static const char *const of_0_7[] = {
 	/* An earlier leader fails over, and reports the loss. */
 	"StandbyStatus.MissedLastSync",
 	/* An earlier leader takes all snapshots of a backup under its run. */
-	"BackupJob.Repeats", "BackupJob.AttemptID",
+	"BackupJob.Repeats", "BackupJob.AttemptID", "BackupJob.Group",
 	/* Such a leader does not compare DNS records with the hosts. */
 	"Cluster.PublicDNS", "HostAddresses.All",
 	/* Its proxy closes without first failing its health check. */

@@ -9,6 +9,7 @@
 #define SITE(db, web)                                                          \
 	STACK("site", SERVICE("site", "db", "rows", db, "1") "," SERVICE(      \
 			      "site", "web", "files", web, "1"))
+#define SAVE_ALL "{\"Verb\":\"backup\",\"All\":true}"
 #define DAY_NS (24 * 3600 * NS_PER_S)
 
 static void
@@ -47,6 +48,16 @@ order_of(struct shop *s, const struct shop_host *h, int verb, const char *name)
 		    str_eq(h->orders.all.v[i].id, id_of(s, name)))
 			return &h->orders.all.v[i];
 	return NULL;
+}
+
+static void
+announce_shutdown(struct shop *s, const char *node_id, bool shuts_down)
+{
+	feature_take_report(
+		s->c.controllers, &rollout_feature, node_id,
+		&(struct upkeep_reports){ .shuts_down = shuts_down },
+		s->c.now.mono_ms);
+	ct_settle(&s->c);
 }
 
 /* ---- groups -------------------------------------------------------------- */
@@ -107,24 +118,32 @@ T(each_stack_of_a_backup_has_its_own_pause)
 {
 	owned(shop_close) struct shop s;
 	const struct shop_host *h, *other;
+	const char *group;
 
 	open_site(&s, SITE(PROTECTED, PROTECTED));
-	begin_backup(&s, "{\"Verb\":\"backup\",\"All\":true}");
+	begin_backup(&s, SAVE_ALL);
 	h = shop_host(&s, shop_volume(&s, "rows")->node_id);
 	other = shop_host(&s, shop_volume(&s, "shop_data")->node_id);
-	EQ_STR(order_of(&s, h, VOLUME_STILL, "rows")->group, "site");
-	EQ_STR(order_of(&s, h, VOLUME_STILL, "files")->group, "site");
-	EQ_STR(order_of(&s, other, VOLUME_STILL, "shop_data")->group, "shop");
+	group = order_of(&s, h, VOLUME_STILL, "rows")->group;
+	EQ_STR(order_of(&s, h, VOLUME_STILL, "files")->group, group);
+	OK(!str_eq(order_of(&s, other, VOLUME_STILL, "shop_data")->group,
+		   group));
 }
 
-static void
-announce_shutdown(struct shop *s, const char *node_id, bool shuts_down)
+T(a_stack_whose_host_shuts_down_does_not_delay_the_backup_of_another)
 {
-	feature_take_report(
-		s->c.controllers, &rollout_feature, node_id,
-		&(struct upkeep_reports){ .shuts_down = shuts_down },
-		s->c.now.mono_ms);
-	ct_settle(&s->c);
+	owned(shop_close) struct shop s;
+	const char *host;
+
+	open_site(&s, SITE(PROTECTED, PROTECTED));
+	host = shop_host(&s, shop_volume(&s, "rows")->node_id)->id;
+	OK(!str_eq(shop_volume(&s, "shop_data")->node_id, host));
+	announce_shutdown(&s, host, true);
+	shop_do(&s, "POST /backups/jobs", SAVE_ALL);
+	EQ(last_job(&s, "rows")->phase, BACKUP_QUEUED);
+	EQ_STR(last_job(&s, "shop_data")->run, last_job(&s, "rows")->run);
+	EQ(last_job(&s, "shop_data")->phase, BACKUP_ENDED);
+	EQ_STR(str_or(last_job(&s, "shop_data")->err, ""), "");
 }
 
 T(a_repeated_backup_does_not_use_a_late_snapshot_of_its_first_attempt)
