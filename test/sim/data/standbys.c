@@ -235,6 +235,119 @@ standbys_shut_down(struct host *h, const char *id)
 	}
 }
 
+/* ---- a clean shutdown of all hosts --------------------------------------- */
+
+struct blackout {
+	const char *id;
+	struct files written; /* the most that a live copy had at its end */
+	bool has_files;
+};
+
+/* Returns how many hosts still have power. */
+static int
+power_off_stopped(struct world *w, struct blackout *b)
+{
+	int left = 0;
+
+	for (int i = 0; i < w->host_count; i++) {
+		struct host *h = &w->hosts[i];
+		const struct copy *c;
+
+		if (h->off || (h->node != NULL && !h->node->stop.done)) {
+			left += !h->off;
+			continue;
+		}
+		mounts_write(h);
+		c = copies_find(h, COPY_LIVE, b->id, 0);
+		if (c != NULL &&
+		    (!b->has_files || copies_contain(w, c->files, b->written)))
+			*b = (struct blackout){ b->id, c->files, true };
+		h->gone = true;
+		host_die(h);
+	}
+	return left;
+}
+
+/* Returns a random host of those whose bits are not set yet, and sets its bit.
+ */
+static struct host *
+draw_host(struct world *w, uint64_t *drawn)
+{
+	uint64_t i = dice(w, (uint64_t)w->host_count);
+
+	while ((*drawn >> i & 1) != 0)
+		i = (i + 1) % (uint64_t)w->host_count;
+	*drawn |= UINT64_C(1) << i;
+	return &w->hosts[i];
+}
+
+static void
+shut_down_all(struct world *w, struct blackout *b)
+{
+	const uint64_t gap_us = dice(w, 2) == 0 ? US_PER_S / 4 : 8 * US_PER_S;
+	uint64_t drawn = 0;
+
+	for (int i = 1; i <= w->host_count && !w->failed; i++) {
+		struct host *h = draw_host(w, &drawn);
+		const uint64_t until_us =
+			w->us + (i < w->host_count ? dice(w, gap_us)
+						   : SHUTDOWN_S * US_PER_S);
+
+		world_trace(w, "%s shuts down, like all hosts", h->name);
+		if (h->node != NULL)
+			host_poke(h, EVENT_HOST_DOWN);
+		while (power_off_stopped(w, b) > 0 && w->us < until_us &&
+		       !w->failed)
+			world_run(w, w->us + US_PER_MS / 2);
+	}
+	if (power_off_stopped(w, b) > 0)
+		world_fail(w, "shutdown: a host takes more than a minute");
+}
+
+static void
+boot_after(struct host *h, uint64_t us)
+{
+	world_run(h->w, h->w->us + us);
+	h->gone = false;
+	host_power_on(h);
+}
+
+/* The hosts shut down and return in any order. One is late, mostly the home. */
+static void
+try_blackout(struct host *home, const char *id)
+{
+	struct world *w = home->w;
+	struct host *late =
+		dice(w, 4) != 0 ? home : draw_host(w, &(uint64_t){ 0 });
+	struct blackout b = { .id = id };
+	const struct copy *live = NULL;
+	uint64_t drawn = 0;
+
+	shut_down_all(w, &b);
+	for (int i = 0; i < w->host_count && !w->failed; i++) {
+		struct host *h = draw_host(w, &drawn);
+
+		if (h != late)
+			boot_after(h, dice(w, US_PER_S));
+	}
+	boot_after(late, dice(w, 2 * OUTAGE_S * US_PER_S));
+	world_run(w, w->us + OUTAGE_S * US_PER_S);
+	for (int i = 0; i < w->host_count; i++) {
+		const struct copy *c =
+			copies_find(&w->hosts[i], COPY_LIVE, id, 0);
+
+		if (c != NULL &&
+		    (live == NULL || c->fact.epoch > live->fact.epoch))
+			live = c;
+	}
+	if (!w->failed && b.has_files &&
+	    (live == NULL || !copies_contain(w, live->files, b.written)))
+		world_fail(w,
+			   "last sync: a shutdown of all hosts loses writes");
+}
+
+/* ---- an outage of each kind ---------------------------------------------- */
+
 /* It hears nothing of the takeover, so only the lease keeps its tasks still. */
 static void
 boot_cut_off(struct host *h)
@@ -258,7 +371,7 @@ boot_cut_off(struct host *h)
 bool
 data_try_outage(struct world *w)
 {
-	const uint64_t kind = dice(w, 3);
+	const uint64_t kind = dice(w, 4);
 	const struct volume_object *o = NULL;
 	const struct host *leader;
 	struct host *victim;
@@ -273,6 +386,11 @@ data_try_outage(struct world *w)
 		return !w->failed;
 	id = data_keep(w, o->head.id);
 	epoch = o->epoch;
+	if (kind == 3) {
+		try_blackout(tables_host(w, leader->node->state, o->node_id),
+			     id);
+		return !w->failed;
+	}
 	victim = tables_host(w, leader->node->state,
 			     kind == 0 ? o->node_id : o->standbys.v[0].node_id);
 	if (kind == 0 && dice(w, 3) == 0) {
