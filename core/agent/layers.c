@@ -3,6 +3,7 @@
 #include "core/base/str.h"
 #include "core/model/stack/behavior.h"
 #include "core/model/stack/layer.h"
+#include "core/model/stack/origin.h"
 
 #define LAYER_CHANGES_MAX 32
 
@@ -57,10 +58,24 @@ agent_layer(struct agent *a, const char *task_id, const struct layer_dirs *dirs,
 	out_flush(a, lt);
 }
 
+/* A restart replaces a container that keeps crashing, at any point of its loop.
+ */
+static bool
+may_have_crashed(const struct local_task *lt)
+{
+	const int state = lt->r.status.state;
+
+	return origin_applies(lt->task) && !str_empty(lt->task->origin) &&
+	       (state == TASK_FAILED || state == TASK_COMPLETE ||
+		lt->r.started_at == 0 ||
+		lt->r.finished_at - lt->r.started_at < 2 * ORIGIN_RAN_LONG_NS);
+}
+
 /* An evicted task has to free the disk. */
 bool
 layer_is_worth_keeping(const struct local_task *lt)
 {
-	return !lt->is_evicted && behavior_has(&lt->task->service_labels,
-					       BEHAVIOR_KEEPS_REMOVED_LAYERS);
+	return !lt->is_evicted && (may_have_crashed(lt) ||
+				   behavior_has(&lt->task->service_labels,
+						BEHAVIOR_KEEPS_REMOVED_LAYERS));
 }

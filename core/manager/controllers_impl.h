@@ -389,6 +389,10 @@ void succession_link(const struct work *k, const struct slot *slot,
 /* Returns whether a user restarts old, which must then stop before the next
  * task is prepared. old may be NULL. */
 bool succession_restarts(const struct work *k, const struct task *old);
+/* Returns whether the last two runs of t's container have exited, and t has not
+ * been running for long. */
+bool succession_keeps_crashing(const struct state *s, const struct task *t,
+			       int64_t now_ns);
 /* Returns the last task of the container that t continues, or NULL. */
 const struct task *succession_previous(const struct state *s,
 				       const struct task *t);

@@ -36,6 +36,52 @@ last_before(const struct slot *slot, const struct task *t)
 	return NULL;
 }
 
+static bool
+has_exited(const struct task *t)
+{
+	return t->status.state == TASK_FAILED ||
+	       t->status.state == TASK_COMPLETE;
+}
+
+/* Some programs exit with 0 if they find a stale PID file. */
+bool
+succession_keeps_crashing(const struct state *s, const struct task *t,
+			  int64_t now_ns)
+{
+	const struct task_span all = slot_tasks_with(s, t);
+	const struct task *last[2] = { NULL, NULL };
+
+	if (!origin_applies(t) ||
+	    (t->status.state == TASK_RUNNING &&
+	     now_ns - t->status.applied_at >= ORIGIN_RAN_LONG_NS))
+		return false;
+	for (size_t i = 0; i < all.count; i++) {
+		const struct task *o = all.v[i];
+
+		if (!has_started(o) || !task_state_ended(o->status.state) ||
+		    !str_eq(origin_of(o), origin_of(t)))
+			continue;
+		if (last[0] == NULL || o->head.made > last[0]->head.made) {
+			last[1] = last[0];
+			last[0] = o;
+		} else if (last[1] == NULL ||
+			   o->head.made > last[1]->head.made) {
+			last[1] = o;
+		}
+	}
+	return last[1] != NULL && has_exited(last[0]) && has_exited(last[1]);
+}
+
+/* A rebalance moves the task. A restart keeps its container, unless that keeps
+ * crashing: its files may be the cause. */
+static bool
+is_renewed(const struct work *k, const struct task *old)
+{
+	return strings_has(&k->s->moving, old->head.id) &&
+	       (!k->s->moving_restarts ||
+		succession_keeps_crashing(k->m->state, old, k->s->retry_at));
+}
+
 void
 succession_link(const struct work *k, const struct slot *slot,
 		const struct task *old, struct task *t)
@@ -45,8 +91,7 @@ succession_link(const struct work *k, const struct slot *slot,
 	if (old == NULL || !is_unchanged(old, t))
 		old = last_before(slot, t);
 	if (old == NULL || task_is_wanted(old) || !is_unchanged(old, t) ||
-	    (strings_has(&k->s->moving, old->head.id) &&
-	     !k->s->moving_restarts))
+	    is_renewed(k, old))
 		return;
 	if (has_started(old) || !str_empty(old->origin))
 		t->origin = arena_strdup(object_arena(t), origin_of(old));

@@ -296,6 +296,36 @@ may_restart(struct control *c, const struct service *s)
 	return why == NULL;
 }
 
+static bool
+keeps_crashing(const struct control *c, const struct service *s)
+{
+	const struct task_span tasks =
+		state_tasks_of_service(c->env->state, s->head.id);
+
+	for (size_t i = 0; i < tasks.count; i++)
+		if (task_is_wanted(tasks.v[i]) &&
+		    succession_keeps_crashing(c->env->state, tasks.v[i],
+					      c->env->now.wall_ns))
+			return true;
+	return false;
+}
+
+static struct strings
+new_containers(const struct control *c, const struct members *all)
+{
+	struct strings ret = { 0 };
+
+	for (uint32_t i = 0; i < all->count; i++)
+		if (keeps_crashing(c, all->v[i]))
+			*array_push(&ret, c->a) = arena_printf(
+				c->a,
+				"%s keeps crashing, so it gets a new "
+				"container; to get the old one's files: swarm "
+				"service recover %s",
+				all->v[i]->spec.name, all->v[i]->spec.name);
+	return ret;
+}
+
 void
 control_stack_restart(struct control *c)
 {
@@ -307,7 +337,8 @@ control_stack_restart(struct control *c)
 		if (!may_restart(c, all.v[i]))
 			return;
 	add_stopped_needs(c, &all);
-	decide(c, &all, restart, (struct stack_answer){ 0 });
+	decide(c, &all, restart,
+	       (struct stack_answer){ .warnings = new_containers(c, &all) });
 }
 
 /* ---- deployments and rollbacks ------------------------------------------- */

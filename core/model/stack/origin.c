@@ -6,7 +6,6 @@
 
 #define DELAY_MIN_NS (100 * NS_PER_MS)
 #define DELAY_MAX_NS (60 * NS_PER_S)
-#define RAN_LONG_NS (10 * NS_PER_S)
 
 bool
 origin_applies(const struct task *t)
@@ -40,7 +39,7 @@ origin_restarts_quickly(const struct task *t)
 int64_t
 origin_restart_delay_ns(int64_t last_ns, int64_t ran_ns)
 {
-	if (last_ns <= 0 || ran_ns >= RAN_LONG_NS)
+	if (last_ns <= 0 || ran_ns >= ORIGIN_RAN_LONG_NS)
 		return DELAY_MIN_NS;
 	return last_ns < DELAY_MAX_NS / 2 ? 2 * last_ns : DELAY_MAX_NS;
 }

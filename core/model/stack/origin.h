@@ -7,11 +7,16 @@
  * its origin (core/manager/succession.c), and the scheduler prefers that node.
  * The node moves the writable layer from the earlier task to the new one
  * (core/agent/layer.c). On another node, the task loses its origin.
+ *
+ * A user's restart of a container that keeps crashing creates a new container.
  */
 #ifndef CORE_MODEL_STACK_ORIGIN_H
 #define CORE_MODEL_STACK_ORIGIN_H
 
 #include "core/model/objects.h"
+
+/* A container that has run for this long is not in a crash loop. */
+#define ORIGIN_RAN_LONG_NS (10 * NS_PER_S)
 
 /* Returns whether a later task may continue the container of t. */
 bool origin_applies(const struct task *t);

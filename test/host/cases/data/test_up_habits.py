@@ -212,6 +212,23 @@ def test_files_outside_of_volumes_stop_nothing_and_can_be_recovered():
 
 
 @long
+def test_a_restart_replaces_a_container_that_keeps_crashing_and_keeps_its_files():
+    start = "test ! -e /pid || exit 0; echo -n notes >/pid; until test -e /crash; do sleep 0.1; done; exit 1"
+    with Cluster(managers=1) as c:
+        m, p = c.hosts[0], shop(c)
+        write(p, False, web=service(entrypoint=["sh", "-c", start]))
+        p.swarm("compose", "up", "-d")
+        sh(p, "web", "(sleep 0.3; : >/crash) >/dev/null 2>&1 &")
+        wait_for("it keeps crashing", lambda: m.swarm("service", "ps", "shop_web").count("Complete") >= 2)
+        check_in("swarm service recover shop_web", p.swarm("compose", "restart"))
+        sh(p, "web", "test ! -e /crash")
+        p.swarm("compose", "down")
+        wait_for("the layer is kept", lambda: glob.glob(m.root + "/layers/*"))
+        p.swarm("service", "recover", "shop_web", "old")
+        check(p.get("old/pid") == "notes" and p.get("old/crash") == "", "the old container's files")
+
+
+@long
 def test_a_run_waits_for_a_dependency_that_starts():
     with Cluster(managers=1) as c:
         p = shop(c)

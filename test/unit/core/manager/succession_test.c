@@ -114,6 +114,35 @@ T(a_restart_keeps_the_container_and_a_rebalance_does_not)
 	}
 }
 
+T(a_restart_replaces_only_a_container_that_keeps_crashing)
+{
+	static const struct {
+		unsigned crashes;
+		uint64_t runs_ms; /* since the last one */
+		bool is_replaced;
+	} rows[] = { { 1, 0, false }, { 2, 0, true }, { 2, 10000, false } };
+
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		char id[64];
+		struct service *s;
+
+		begin(true);
+		for (unsigned k = 0; k < rows[i].crashes; k++)
+			expect_restart_after(100U << k);
+		ct_wait_ms(&c, rows[i].runs_ms);
+		snprintf(id, sizeof(id), "%s", web()->head.id);
+		s = ct_service_edit(&c, "web");
+		s->moving = (struct strings){ (const char *[]){ id }, 1 };
+		s->moving_restarts = true;
+		s->retry_at = c.now.wall_ns;
+		ct_service_put(&c, s);
+		ct_work(&c);
+		OK(!str_eq(web()->head.id, id));
+		EQ(str_empty(web()->origin), rows[i].is_replaced);
+		ct_fini(&c);
+	}
+}
+
 T(a_changed_service_or_another_node_means_a_new_container)
 {
 	struct node_object *n;
