@@ -122,6 +122,7 @@ struct local_task {
 	/* See writers.c: the last lease that was ordered, and confirmed; or 0.
 	 */
 	uint64_t lease_ms, leased_ms;
+	bool runs_hooks;	  /* see struct runner_report */
 	bool has_lease;		  /* also true if it may have a lease */
 	bool is_missing_contents; /* PREPARING: see agent_awaiting_contents() */
 	/* See agent_supplied(); until the runner has answered again. */

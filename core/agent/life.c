@@ -412,6 +412,12 @@ life_runs(struct agent *a, struct local_task *lt, int64_t pid,
 	status_health(a, lt);
 	if (lt->health.state != HEALTH_NONE)
 		return;
+	if (lt->runs_hooks && !standalone_is(lt) &&
+	    lt->r.status.state < TASK_RUNNING) {
+		status_set(a, lt, TASK_STARTING, "starting",
+			   "waiting for its post_start hooks");
+		return;
+	}
 	status_set(a, lt, TASK_RUNNING, lt->r.frozen ? "paused" : "started",
 		   "");
 	/* The container may be older than this daemon. */
@@ -564,6 +570,16 @@ agent_supplied(struct agent *a, const char *task_id, const char *pull_error,
 	life_step(a, lt);
 }
 
+/* A health check waits for the hooks, and then decides. */
+static void
+hooks_ended(struct agent *a, struct local_task *lt)
+{
+	lt->runs_hooks = false;
+	if (lt->r.phase == PHASE_RUNNING && lt->health.state == HEALTH_NONE &&
+	    lt->r.status.state < TASK_RUNNING)
+		status_set(a, lt, TASK_RUNNING, "started", "");
+}
+
 /* Returns true if lt was freed. */
 static bool
 removed(struct agent *a, struct local_task *lt)
@@ -604,6 +620,7 @@ found(struct local_task *lt, const struct runner_report *r)
 	keep_image(lt, r);
 	lt->found = r->phase;
 	lt->has_lease |= r->has_lease;
+	lt->runs_hooks = r->runs_hooks;
 	lt->found_pid = r->pid;
 	lt->found_born = r->pid_born;
 	lt->found_started_at = r->started_at;
@@ -626,7 +643,11 @@ life_report(struct agent *a, struct local_task *lt,
 			break;
 		event_emit(a, lt, "start");
 		lt->oom_reported = lt->is_evicted = false;
+		lt->runs_hooks = r->runs_hooks;
 		life_runs(a, lt, r->pid, r->started_at);
+		break;
+	case RUNNER_HOOKS_ENDED:
+		hooks_ended(a, lt);
 		break;
 	case RUNNER_EXITED:
 		life_exited(a, lt, r);

@@ -159,6 +159,7 @@ enum runner_event {
 	RUNNER_LEASED,
 	RUNNER_UNUSED,
 	RUNNER_LISTENS,
+	RUNNER_HOOKS_ENDED, /* those of post_start, successfully */
 };
 
 enum runner_phase {
@@ -185,6 +186,7 @@ struct runner_report {
 	int64_t pid;
 	uint64_t pid_born;  /* start time in /proc/PID/stat, in ticks */
 	int64_t started_at; /* wall clock, ns */
+	bool runs_hooks;    /* STARTED, FOUND: HOOKS_ENDED or EXITED follows */
 	/* EXITED, and FOUND with RUNNER_PHASE_EXITED */
 	int64_t exit_code; /* 128 + n after signal n */
 	int64_t finished_at;

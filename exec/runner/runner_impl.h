@@ -60,6 +60,7 @@ struct runner_task {
 	struct api_socket api; /* while connected to its shim */
 	uint32_t reported;     /* enum shim_phase */
 	bool can_halt;	       /* see SHIM_CAN_HALT */
+	bool runs_hooks;       /* see SHIM_RUNS_HOOKS */
 	uint64_t lease_ms;     /* of the last order; 0: there was none */
 	uint16_t routed[ROUTE_PORTS_MAX]; /* ports of the host; 0: none */
 	bool finding;

@@ -104,6 +104,7 @@ report_state(struct runner_task *t, enum runner_event event,
 		.exit_code = s->exit_code,
 		.finished_at = s->finished_at,
 		.oom_killed = s->oom_killed != 0,
+		.runs_hooks = (s->flags & SHIM_RUNS_HOOKS) != 0,
 		.err = s->err[0] != '\0' ? s->err : NULL,
 	};
 	struct arena a;
@@ -135,6 +136,7 @@ runner_found(struct runner_task *t, const struct shim_state *s,
 		.exit_code = s->exit_code,
 		.finished_at = s->finished_at,
 		.oom_killed = s->oom_killed != 0,
+		.runs_hooks = (s->flags & SHIM_RUNS_HOOKS) != 0,
 		.err = s->err[0] != '\0' ? s->err : NULL,
 	};
 	struct arena a;

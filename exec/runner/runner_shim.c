@@ -81,7 +81,10 @@ found(struct runner_task *t)
 static void
 on_state(struct runner_task *t, const struct shim_state *s)
 {
+	const bool ran_hooks = t->runs_hooks;
+
 	t->can_halt = (s->flags & SHIM_CAN_HALT) != 0;
+	t->runs_hooks = (s->flags & SHIM_RUNS_HOOKS) != 0;
 	if (s->phase == SHIM_PREPARING)
 		return;
 	runner_turn_done(t);
@@ -92,6 +95,8 @@ on_state(struct runner_task *t, const struct shim_state *s)
 		return;
 	}
 	report_phase(t, s);
+	if (ran_hooks && !t->runs_hooks && s->phase == SHIM_RUNNING)
+		report_state(t, RUNNER_HOOKS_ENDED, s);
 }
 
 static void

@@ -64,7 +64,8 @@ void
 shim_halt_lease(struct shim *s, int64_t until_ns)
 {
 	s->halt.lease_ms = (uint64_t)(until_ns / NS_PER_MS);
-	s->state.flags = SHIM_CAN_HALT | (until_ns != 0 ? SHIM_HAS_LEASE : 0);
+	s->state.flags = (s->state.flags & SHIM_RUNS_HOOKS) | SHIM_CAN_HALT |
+			 (until_ns != 0 ? SHIM_HAS_LEASE : 0);
 	shim_halt_tick(s);
 	shim_report_event(s, SHIM_LEASED, 0, until_ns);
 }

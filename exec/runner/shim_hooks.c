@@ -71,6 +71,9 @@ end_hooks(struct shim *s, const char *failure)
 	} else if (failure != NULL) {
 		s->has_failed_hook = true;
 		shim_stop(s, 0, FAILED_GRACE_NS);
+	} else if ((s->state.flags & SHIM_RUNS_HOOKS) != 0) {
+		s->state.flags &= ~SHIM_RUNS_HOOKS;
+		shim_report_state(s);
 	}
 }
 
@@ -92,6 +95,17 @@ run_next(struct shim *s)
 		end_hooks(s, "no time was left");
 	else if (shim_probe_hook(s, path, h->until_ms, &h->pid, &e) < 0)
 		end_hooks(s, e.msg);
+}
+
+bool
+shim_hooks_has_post_start(const struct shim *s)
+{
+	char path[PATH_MAX];
+	struct err ignored;
+
+	return fs_path(path, sizeof(path), &ignored,
+		       "%s/" HOOKS_POST_START "-1", s->dir) == 0 &&
+	       fs_exists(path);
 }
 
 void

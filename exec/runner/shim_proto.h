@@ -29,6 +29,9 @@ enum shim_phase {
 
 #define SHIM_CAN_HALT 1U /* it knows SHIM_HOLD and SHIM_LEASE */
 #define SHIM_HAS_LEASE 2U
+/* Its post_start hooks have not succeeded yet. When they have, the state is
+ * reported again. */
+#define SHIM_RUNS_HOOKS 4U
 
 struct shim_state {
 	uint32_t magic;
@@ -40,7 +43,7 @@ struct shim_state {
 	int64_t finished_at;
 	int64_t exit_code;
 	uint32_t oom_killed;
-	uint32_t flags; /* SHIM_CAN_HALT, SHIM_HAS_LEASE */
+	uint32_t flags; /* SHIM_CAN_HALT and the following */
 	char err[ERR_MSG_MAX];
 };
 

@@ -117,6 +117,31 @@ def test_hooks_run_in_the_container_and_their_failure_fails_the_deployment():
         check_in("post_start command 1 failed: exit status 1", compose(p, "logs"))
 
 
+@long
+def test_a_deployment_waits_for_hooks_without_a_health_check():
+    def hook(end):
+        write(p, web=service(post_start=[{"command": ["sh", "-c", "sleep 7; " + end]}]))
+
+    with Cluster(managers=1) as c:
+        own_disks(c)
+        load(c)
+        m, p = c.hosts[0], Project("shop", {}, c.hosts[0])
+        hook(": >/done")
+        compose(p, "up", "-d")
+        compose(p, "exec", "web", "cat", "/done")
+        hook("exit 3")
+        compose(p, "up", "-d", ok=False)
+        compose(p, "exec", "web", "cat", "/done")
+        compose(p, "down")
+        hook(": >/done")
+        p.swarm("up", "--detach")
+        wait_for("it waits", lambda: "post_start" in m.swarm("service", "ps", "--no-trunc", "shop_web"))
+        m.stop()
+        m.start()
+        wait_for("a new daemon sees their end", lambda: "1/1" in m.swarm("service", "ls"))
+        compose(p, "exec", "web", "cat", "/done")
+
+
 def test_a_moved_tag_is_deployed_only_on_request():
     """Neither an edit nor "down" upgrades. An unchanged tag costs no GET of its manifest."""
     def publish(r, version):
