@@ -123,12 +123,19 @@ assign_new(struct agent *a, const struct task *t)
 	life_step(a, lt);
 }
 
+static bool
+has_new_routes(const struct local_task *lt, const struct task *t)
+{
+	return lt->task != NULL &&
+	       !routes_same_ports(lt->task->endpoint, t->endpoint);
+}
+
 /* Without a service, the name and the networks of a task can change, and the
  * role of a system task. */
 static bool
 was_changed(const struct local_task *lt, const struct task *t)
 {
-	return (standalone_is(lt) ||
+	return (standalone_is(lt) || has_new_routes(lt, t) ||
 		(lt->task != NULL && !str_empty(t->system))) &&
 	       t->spec_version > lt->task->spec_version;
 }
@@ -156,7 +163,7 @@ assign(struct agent *a, const struct task *t)
 	lt->assigned = true;
 	kept_reclaim(a, lt, t);
 	if (was_changed(lt, t)) {
-		if (standalone_is(lt))
+		if (standalone_is(lt) || has_new_routes(lt, t))
 			view_task_change(a->view, t);
 		rename_to(a, lt, t->name);
 	}

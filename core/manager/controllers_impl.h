@@ -443,6 +443,12 @@ void allocator_connect(struct controllers *m,
 /* allocator/standalone.c: connects containers without a service to the networks
  * that were added to their spec, and disconnects them from others. */
 void allocator_standalones(struct work *k, struct task_span tasks);
+/* update/dirty.c: returns whether the service differs from t only in new ports
+ * of routes, which t can get while it runs. */
+bool controllers_adds_routes(const struct state *state, const struct service *s,
+			     const struct task *t);
+/* allocator/routes.c: gives those ports to such tasks. */
+void allocator_add_routes(struct work *k, struct task_span tasks);
 /* Attaches the node to the networks of t. There must be a free
  * address. */
 void allocator_attach(struct controllers *m, struct plan *p,

@@ -4,6 +4,7 @@
 #include "core/manager/controllers_impl.h"
 #include "core/manager/scheduler/constraint.h"
 #include "core/manager/scheduler/rebalance.h"
+#include "core/manager/upgrade.h"
 #include "core/model/image/pin.h"
 #include "core/model/naming.h"
 
@@ -24,11 +25,47 @@ still_suits(const struct state *state, const struct service *s,
 		constraints_match(&want->placement->constraints, n));
 }
 
+static bool
+has_only_more_routes(const struct endpoint_spec *want,
+		     const struct endpoint_spec *have)
+{
+	const struct route_specs had = routes_of(have);
+	struct endpoint_spec before;
+
+	if (want == NULL || routes_same_ports(want, have))
+		return false;
+	for (uint32_t i = 0; i < had.count; i++)
+		if (routes_find_port(want->routes, had.v[i].port) < 0)
+			return false;
+	before = *want;
+	before.routes = had;
+	return endpoint_spec_same(&before, have);
+}
+
+/* Without an overlay network, a container's eth0 leads out of the cluster. */
+bool
+controllers_adds_routes(const struct state *state, const struct service *s,
+			const struct task *t)
+{
+	const struct node_object *n =
+		state_get(state, OBJECT_NODE, str_or(t->node_id, ""));
+
+	return t->spec_version < s->spec_version && s->job == NULL &&
+	       has_only_more_routes(s->spec.endpoint, t->endpoint) &&
+	       t->desired_state == TASK_RUNNING && t->networks.count > 0 &&
+	       t->status.state >= TASK_ASSIGNED &&
+	       t->status.state <= TASK_RUNNING && n != NULL &&
+	       !upgrade_is_older(n, RELEASE_0_7) && !rebalance_moves(s, t) &&
+	       image_pin_agrees(s->pin, image_pin_of(t)) &&
+	       model_equal(&task_spec_type, &s->spec.task, &t->spec);
+}
+
 bool
 controllers_replaces(const struct state *state, const struct service *s,
 		     const struct task *t)
 {
-	if (t->spec_version == s->spec_version)
+	if (t->spec_version == s->spec_version ||
+	    controllers_adds_routes(state, s, t))
 		return false;
 	if (rebalance_moves(s, t) ||
 	    !endpoint_spec_same(s->spec.endpoint, t->endpoint) ||

@@ -77,7 +77,7 @@ bool route_has_name_of(const struct route_spec *x, const struct route_spec *y);
 
 /* Returns the distinct ports of e's routes in order, as routes with no other
  * fields set. A task stores only these, so other changes to a route do not
- * replace it. */
+ * concern it. */
 struct route_specs routes_ports(const struct endpoint_spec *e, struct arena *a);
 bool routes_same_ports(const struct endpoint_spec *x,
 		       const struct endpoint_spec *y);

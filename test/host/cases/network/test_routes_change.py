@@ -27,6 +27,28 @@ def wait_everywhere(c, url, status=200):
         wait_status(h, url, status)
 
 
+@long
+def test_a_new_port_of_a_route_replaces_no_container():
+    def tasks():
+        return m.swarm("service", "ps", "-q", "web").split()
+
+    with Cluster(1, 1) as c:
+        m, w = prepare(c), c.hosts[1]
+        m.swarm("network", "create", "inner")
+        app(m, "web", flags=(*QUICK, "--network", "inner", "--constraint", "node.role==worker"))
+        before = tasks()
+        update(m, "--route-add", "a.test:8000", "web")
+        wait_everywhere(c, URL)
+        with Load(c.hosts, URL) as visitors:
+            check_in("a route does not work", m.swarm(
+                "service", "update", "-q", "--route-add", "closed.test:80", "web", ok=False))
+            visitors.check("a second port")
+        w.stop()
+        w.start()
+        wait_everywhere(c, URL)
+        check(tasks() == before, "the task was replaced")
+
+
 @real_timeouts
 def test_no_request_is_lost():
     with Cluster(1, 1) as c:

@@ -165,6 +165,52 @@ T(the_ingress_network_takes_its_share_of_the_pool)
 	}
 }
 
+static void
+set_routes(struct cluster_test *c, const uint64_t *ports, uint32_t count)
+{
+	struct service *s = ct_service_edit(c, "web");
+	struct arena *a = object_arena(s);
+
+	s->spec.endpoint = arena_alloc(a, sizeof(*s->spec.endpoint));
+	s->spec.endpoint->mode = ENDPOINT_VIP;
+	for (uint32_t i = 0; i < count; i++)
+		*array_push(&s->spec.endpoint->routes, a) =
+			(struct route_spec){ .host = "a.test",
+					     .port = ports[i] };
+	ct_service_put(c, s);
+	ct_work(c);
+}
+
+T(a_running_task_gets_new_ports_of_routes_behind_its_earlier_ones)
+{
+	static const uint64_t ports[] = { 8000, 80 };
+	struct service *s = ct_service_new("web", 1);
+	struct cluster_test c;
+	const struct task *t;
+	char first[64];
+
+	nt_init(&c, 1);
+	nt_ingress(&c);
+	nt_network_put(&c, nt_network_new("a", NULL));
+	nt_join(s, "a");
+	ct_service_put(&c, s);
+	ct_work(&c);
+	snprintf(first, sizeof(first), "%s", ct_task(&c, "web", 1)->head.id);
+	set_routes(&c, ports, 1);
+	set_routes(&c, ports, 2);
+	t = ct_task(&c, "web", 1);
+	EQ_STR(t->head.id, first);
+	EQ(t->networks.count, 2);
+	EQ_STR(t->networks.v[1].network_id, "ingress");
+	EQ(routes_find_port(t->endpoint->routes, 8000), 0);
+	EQ(routes_find_port(t->endpoint->routes, 80), 1);
+	nt_check(c.state);
+	nt_check_ledger(&c);
+	set_routes(&c, ports + 1, 1);
+	OK(!str_eq(ct_task(&c, "web", 1)->head.id, first));
+	ct_fini(&c);
+}
+
 /* An earlier release gave it a /24, next to another network's subnet. */
 T(a_full_ingress_network_grows)
 {
