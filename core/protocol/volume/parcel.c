@@ -227,10 +227,10 @@ parcel_keep_owner(struct bytes old, struct bytes now, struct arena *a)
 }
 
 static bool
-lacks_only_owner(const struct parcel *was, struct parcel is)
+differs_only_in_owner(const struct parcel *was, struct parcel is)
 {
-	is.notes.uid = (struct opt_u64){ 0 };
-	is.notes.gid = 0;
+	is.notes.uid = was->notes.uid;
+	is.notes.gid = was->notes.gid;
 	return model_equal(&parcel_type, was, &is);
 }
 
@@ -245,7 +245,7 @@ parcel_is_earlier_form(struct bytes old, struct bytes now)
 		       parcel_unpack(now, &a, &is, &ignored) == 0 &&
 		       was.is_seed == is.is_seed;
 
-	if (is_same && lacks_only_owner(&was, is))
+	if (is_same && differs_only_in_owner(&was, is))
 		return true;
 	is_same = is_same && str_empty(was.image) && str_empty(is.image) &&
 		  is.notes.serial == 0 && was.files.count == is.files.count;

@@ -102,14 +102,14 @@ int parcel_unpack_list(struct bytes data, struct arena *a, struct parcel *ret,
 		       struct err *e);
 /* Returns the name of a file's content in its layer. */
 const char *parcel_member(const struct parcel_file *f, struct arena *a);
-/* Returns now with the owner of old, in a, so that all checkouts deploy the
- * same bytes. Returns now itself if old is root's, or if either is no read-only
- * parcel with an owner. */
+/* Returns now with the owner of old, in a, so that it does not depend on who
+ * deploys a change. Returns now itself if old is root's, or if either is no
+ * read-only parcel with an owner. */
 struct bytes parcel_keep_owner(struct bytes old, struct bytes now,
 			       struct arena *a);
-/* Returns whether old has the same files as now, in the form of an earlier
- * release. Before 0.4.0, they had the client's owners and modes. Before 0.7.0,
- * the project's owner was missing. */
+/* Returns whether old has the same files as now: with another or no owner of
+ * the project, or with the client's owners and modes, as before release 0.4.0.
+ */
 bool parcel_is_earlier_form(struct bytes old, struct bytes now);
 
 #endif
