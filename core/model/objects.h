@@ -370,6 +370,7 @@ struct task {
 	struct driver *log_driver; /* the service's, or else the cluster's */
 	bool is_restart;	   /* the task that it replaced had exited */
 	int64_t running_at;	   /* by the worker's clock; 0: it never ran */
+	int64_t routed_at; /* when it last got new routes while it ran; or 0 */
 	/* delay before it runs; 0: use the policy's */
 	int64_t restart_delay_ns;
 	/* An update stopped a running task for this one, which therefore counts

@@ -1,5 +1,6 @@
 /* problems.c - whether each route works, and why not: GET /routes, and the
  * problems of routes and proxies. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "core/api/control_impl.h"
@@ -8,6 +9,7 @@
 #include "core/codec/fields.h"
 #include "core/codec/strings.h"
 #include "core/manager/cert_find.h"
+#include "core/manager/controllers_impl.h"
 #include "core/model/compose_names.h"
 #include "core/model/naming.h"
 #include "core/model/reason/reason.h"
@@ -16,6 +18,7 @@
 #include "core/proxy/survey.h"
 
 #define NEW_VERSION_NS (60 * NS_PER_S)
+#define FIRST_CHECK_NS (5 * NS_PER_S) /* see TIMEOUT_MS in gates.c */
 
 struct route_row {
 	const char *url, *service;
@@ -414,6 +417,23 @@ may_still_listen(const struct survey *v, const struct service *s,
 	       readiness_is_open(v->state, s, v->env->now.wall_ns);
 }
 
+/* A new task has to prove its ports. One that has got a route while it ran is
+ * trusted until a proxy reports that the port is closed. */
+static bool
+is_unchecked(const struct survey *v, const struct service *s)
+{
+	const struct task_span all =
+		state_tasks_of_service(v->state, s->head.id);
+
+	for (size_t i = 0; i < all.count; i++)
+		if (task_is_wanted(all.v[i]) &&
+		    (llabs(v->env->now.wall_ns - all.v[i]->routed_at) <
+			     FIRST_CHECK_NS ||
+		     controllers_adds_routes(v->state, s, all.v[i])))
+			return true;
+	return false;
+}
+
 /* Returns why no visitor is served. */
 static struct fault
 outage_of(const struct survey *v, const struct service *s,
@@ -488,6 +508,10 @@ judge(const struct survey *v, const struct service *s, struct fault rules,
 				      : str_or(rules.verdict, ROUTE_WORKS);
 	row->reason = outage.why;
 	row->verdict = outage.why != NULL ? outage.verdict : ROUTE_WORKS;
+	if (outage.why == NULL && is_unchecked(v, s)) {
+		row->reason = "the proxies are checking a new port";
+		row->verdict = ROUTE_WAITS;
+	}
 	if (s->stopped_at == 0 || row->proxies == 0 || row->spec.port == 0)
 		return;
 	row->state = "maintenance";

@@ -47,6 +47,7 @@ add_routes(struct work *k, const struct task *t)
 	/* This also resends it to its node. The update has not started it, and
 	 * must not monitor it. */
 	to->spec_version = k->s->spec_version;
+	to->routed_at = k->p->now.wall_ns;
 	to->took_turn = to->update_failed = false;
 	return true;
 }

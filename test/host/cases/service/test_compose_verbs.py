@@ -10,7 +10,7 @@ import registry
 from cluster import Cluster
 from data import IMAGE, load
 from dockerd import CURRENT
-from node import SWARM, Node, Skipped, check, check_in, long, real_timeouts
+from node import SWARM, Node, Skipped, check, check_in, long, real_timeouts, wait_for
 from project import Project, on, own_disks
 from team import Team, image, tar
 from team import service as team_service

@@ -318,6 +318,8 @@ static const char *const of_0_6[] = {
 
 /* Added by 0.7.0, each below its reason. */
 static const char *const of_0_7[] = {
+	/* A command then does not wait for the first check of a new route. */
+	"Task.RoutedAt",
 	/* An earlier node keeps old images, and gives a copy more room. */
 	"ImageOrders.Expendable", "Heartbeat.Expendable", "LoadOrders.Optional",
 	/* An earlier leader deletes copies without a comparison. */
