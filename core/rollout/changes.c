@@ -521,6 +521,7 @@ changes_since(enum swarm_release from, const struct holdings *h,
 		if (c.objects.count > 0)
 			*array_push(&ret, a) = c;
 	}
+	changes_add_stacks(from, h, a, &ret);
 	return ret;
 }
 
@@ -530,7 +531,7 @@ changes_exist(enum swarm_release from)
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
 		if (rows[i].since > from)
 			return true;
-	return false;
+	return changes_exist_for_stacks(from);
 }
 
 static enum swarm_release

@@ -1,7 +1,7 @@
 /*
  * changes.h - changes in how a release treats objects that an earlier release
- * stored, where they could break a running site or remove a protection. One
- * table lists these changes; man/guide/releases.md describes them.
+ * stored, where they could break a running site or remove a protection. Two
+ * tables list these changes; man/guide/releases.md describes them.
  *
  * Only the newer binary knows these changes. As a client, it reads the objects
  * from the older daemon, and asks for confirmation before the upgrade. As the
@@ -47,5 +47,11 @@ struct changed_list changes_since(enum swarm_release from,
 enum swarm_release changes_running(struct object_span nodes);
 /* Returns the release since which no user has accepted the changes. */
 enum swarm_release changes_unaccepted(struct object_span nodes);
+
+/* changes_stacks.c: the parts of the first two functions for its table, which
+ * is sorted by release. */
+bool changes_exist_for_stacks(enum swarm_release from);
+void changes_add_stacks(enum swarm_release from, const struct holdings *h,
+			struct arena *a, struct changed_list *to);
 
 #endif

@@ -1,5 +1,7 @@
 """An upgrade changes nothing unasked."""
+import json
 import os
+import re
 
 import data
 import releases
@@ -8,6 +10,7 @@ from node import SWARM, check, check_in, long, real_timeouts, wait_for
 from remedies import follow, follows
 from rollouts import OwnCluster, wait_end
 from test_identity import snapshot, start_again
+from test_up import service, shop
 
 VERSION = "0.3.0"
 USERS = b"ann:$6$salt$" + b"x" * 86 + b"\n"
@@ -168,3 +171,17 @@ def test_the_upgrade_from_0_4_names_empty_drills_and_old_copies():
         m.swarm("service", "update", "--force", "db")
         go_back()
         data.says(m, "used to have\n  Concerns: volume db\n", "upgrade", "--dry-run", SWARM)
+
+
+@long
+def test_the_upgrade_names_the_stacks_that_later_releases_change():
+    files = {"compose.yml": json.dumps({"x-swarm-meaning": "compose", "x-protect": True, "services": {
+        "web": service("./www:/www")}}), "www/page": "1"}
+    for version, change, other in (("0.5.0", "stale PID file", "git tracked"), ("0.6.0", "git tracked", "stale PID")):
+        with OwnCluster() as c:
+            m = releases.installed(c, version, workers=0)
+            p = shop(c, files)
+            p.program = m.program
+            p.swarm("up")
+            said = m.swarm("upgrade", "--dry-run", SWARM)
+            check(re.search(change + ".*\n  Concerns: stack shop\n", said) and other not in said, said)

@@ -30,13 +30,15 @@ def upgrade_under_load(kind):
         m, writer, visitor = s.hosts[0], storm.Writer(s), storm.Visitor(s)
         storm.sql("insert into t values (-1)")
         m.swarm("stack", "point", "create", "shop")
-        check("Concerns" not in m.swarm("upgrade", "--dry-run", SWARM), "a needless question")
+        said = m.swarm("upgrade", "--dry-run", SWARM)
+        check(said.count("Concerns") == said.count("Concerns: stack shop") == s.is_protected, said)
+        accept = ["--accept-changes"] * s.is_protected
         wait_for("the site answers", visitor.look)
         tasks = [t["ID"] for name in ("shop_db", "shop_web") for t in m.live(name)]
         writer.pause_s = visitor.pause_s = 0.02
         with writer, visitor:
-            m.swarm("upgrade", SWARM, timeout=600)
-            m.swarm("upgrade", "finish")
+            m.swarm("upgrade", *accept, SWARM, timeout=600)
+            m.swarm("upgrade", "finish", *accept)
             count = len(writer.seen)
             wait_for("more rows", lambda: len(writer.seen) > count + 20)
         print(f"# {len(visitor.seen)} requests and {len(writer.seen)} rows")

@@ -47,8 +47,8 @@ static const struct example {
 	{ "CF-", "route a.test", ROUTE("\"Port\":80"), NULL },
 	{ "not respond", "route a.test", ROUTE("\"Port\":80"), NULL },
 	{ "not respond", NULL, ROUTE("\"Redirect\":\"b.test\""), NULL },
-	{ "anonymous", "service web", SERVICE(COMPOSE, "", TWO), NULL },
-	{ "anonymous", NULL, SERVICE("", "", TWO), NULL },
+	{ "anonymous volumes, incl", "service web", SERVICE(COMPOSE, "", TWO), NULL },
+	{ "anonymous volumes, incl", NULL, SERVICE("", "", TWO), NULL },
 	{ "replicas share", "service web", SERVICE(COMPOSE, MOUNT("volume", "v"), TWO), NULL },
 	{ "replicas share", NULL, SERVICE(COMPOSE, MOUNT("volume", "v{{.Task.Slot}}"), TWO), NULL },
 	{ "Docker", "service web", SERVICE("", MOUNT("bind", "/srv"), ""), NULL },
@@ -94,20 +94,88 @@ changes_for(const struct example *x, enum swarm_release from, struct arena *a)
 	return changes_since(from, &h, a);
 }
 
+/* Returns the first object that the example's change names, or "". */
+static const char *
+object_of(const struct example *x, enum swarm_release from, struct arena *a)
+{
+	const struct changed_list all = changes_for(x, from, a);
+	const char *object = "";
+
+	for (uint32_t k = 0; k < all.count; k++)
+		if (strstr(all.v[k].what, x->change) != NULL)
+			object = all.v[k].objects.v[0];
+	return object;
+}
+
 T(each_change_names_its_objects)
 {
 	for (size_t i = 0; i < ARRAY_LEN(examples); i++) {
 		owned(arena_fini) struct arena a = { 0 };
 		const struct example *x = &examples[i];
-		const struct changed_list all = changes_for(x, RELEASE_0_3, &a);
-		const char *object = "";
+		const char *object = object_of(x, RELEASE_0_3, &a);
 
-		for (uint32_t k = 0; k < all.count; k++)
-			if (strstr(all.v[k].what, x->change) != NULL)
-				object = all.v[k].objects.v[0];
 		EQ_STR(arena_printf(&a, "%zu %s", i, object),
 		       arena_printf(&a, "%zu %s", i, str_or(x->object, "")));
-		EQ(changes_for(x, RELEASE_0_4, &a).count, 0);
+		EQ_STR(object_of(x, RELEASE_0_4, &a), "");
+	}
+}
+
+#define SHOP "\"com.docker.stack.namespace\":\"shop\""
+#define IN_SHOP(container, more) SERVICE(SHOP "," COMPOSE, container, more)
+#define A_ROUTE ",\"EndpointSpec\":{\"Routes\":[{\"Host\":\"a\",\"Port\":80}]}"
+#define STANDBY(labels)                                                        \
+	"{\"Type\":\"volume\",\"VolumeOptions\":{\"Labels\":{\"swarm."         \
+	"standby\":\"1\"" labels "}}}"
+#define SEED(target)                                                           \
+	"\"Mounts\":[{\"Target\":\"/"                                          \
+	"d\"}],\"Secrets\":[{\"File\":{\"Name\":\"" target "\"}}]"
+#define HOOK "\"PostStart\":[{\"Command\":[\"a\"]}]"
+
+/* clang-format off */
+static const struct {
+	enum swarm_release from;
+	struct example x;
+} stack_examples[] = {
+	{ RELEASE_0_5, { "whole stack", "stack shop", IN_SHOP("", ""), NULL } },
+	{ RELEASE_0_6, { "whole stack", NULL, IN_SHOP("", ""), NULL } },
+	{ RELEASE_0_5, { "whole stack", NULL, SERVICE(SHOP, "", ""), NULL } },
+	{ RELEASE_0_5, { "stale PID", "stack shop", IN_SHOP("", ""), NULL } },
+	{ RELEASE_0_5, { "server errors", "stack shop", IN_SHOP("", A_ROUTE), NULL } },
+	{ RELEASE_0_5, { "server errors", NULL, IN_SHOP("", ""), NULL } },
+	{ RELEASE_0_5, { "no longer waits", "stack shop", IN_SHOP("},\"RestartPolicy\":{\"Condition\":\"none\"", ""), NULL } },
+	{ RELEASE_0_5, { "no longer waits", NULL, IN_SHOP("", ""), NULL } },
+	{ RELEASE_0_5, { "only print", "stack shop", SERVICE(SHOP, MOUNT("volume", "v"), ""), NULL } },
+	{ RELEASE_0_4, { "only print", NULL, SERVICE(SHOP, MOUNT("volume", "v"), ""), NULL } },
+	{ RELEASE_0_5, { "only print", NULL, SERVICE(SHOP ",\"swarm.protect\":\"true\"", MOUNT("volume", "v"), ""), NULL } },
+	{ RELEASE_0_5, { "also deleted", "stack shop", IN_SHOP(SEED("/d"), ""), NULL } },
+	{ RELEASE_0_5, { "also deleted", NULL, IN_SHOP(SEED("key"), ""), NULL } },
+	{ RELEASE_0_5, { "a reboot", "service web", SERVICE("", "\"Mounts\":[" STANDBY("") "]", ""), NULL } },
+	{ RELEASE_0_5, { "a reboot", NULL, SERVICE("", MOUNT("volume", "v"), ""), NULL } },
+	{ RELEASE_0_5, { "a drain", "stack shop", IN_SHOP("", A_ROUTE), NULL } },
+	{ RELEASE_0_5, { "a drain", NULL, IN_SHOP(MOUNT("volume", "v"), A_ROUTE), NULL } },
+	{ RELEASE_0_5, { "are spread", "stack shop", IN_SHOP("", TWO), NULL } },
+	{ RELEASE_0_6, { "slow start", "stack shop", IN_SHOP(MOUNT("volume", "v"), ""), NULL } },
+	{ RELEASE_0_5, { "slow start", NULL, IN_SHOP(MOUNT("volume", "v"), ""), NULL } },
+	{ RELEASE_0_6, { "git tracked", "stack shop", IN_SHOP(SEED("/d"), ""), NULL } },
+	{ RELEASE_0_6, { "host names", "stack shop", SERVICE(SHOP ",\"swarm.protect\":\"true\"", "", ""), NULL } },
+	{ RELEASE_0_6, { "host names", NULL, SERVICE(SHOP "," COMPOSE ",\"swarm.protect\":\"true\"", "", ""), NULL } },
+	{ RELEASE_0_6, { "post_start", "stack shop", IN_SHOP(HOOK, ""), NULL } },
+	{ RELEASE_0_6, { "post_start", NULL, IN_SHOP(HOOK ",\"Healthcheck\":{\"Test\":[\"CMD\",\"a\"]}", ""), NULL } },
+	{ RELEASE_0_6, { "together", "stack shop", IN_SHOP("\"Mounts\":[" STANDBY("") "," STANDBY(",\"swarm.on-loss\":\"standby\"") "]", ""), NULL } },
+	{ RELEASE_0_6, { "together", NULL, IN_SHOP("\"Mounts\":[" STANDBY("") "," STANDBY("") "]", ""), NULL } },
+};
+/* clang-format on */
+
+T(later_changes_name_their_stacks)
+{
+	for (size_t i = 0; i < ARRAY_LEN(stack_examples); i++) {
+		owned(arena_fini) struct arena a = { 0 };
+		const struct example *x = &stack_examples[i].x;
+
+		T_ROW(x->json);
+		EQ_STR(object_of(x, stack_examples[i].from, &a),
+		       str_or(x->object, ""));
+		EQ(changes_for(x, RELEASE_THIS, &a).count, 0);
 	}
 }
 
