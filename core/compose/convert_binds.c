@@ -149,7 +149,7 @@ seeding_of(const struct project *p, const struct bind *b)
 				 f != NULL || (p->site.projects != NULL &&
 					       path_is_within(
 						       path, p->site.projects)),
-				 false };
+				 NULL };
 }
 
 /* Fails like seeds_deliver(). */

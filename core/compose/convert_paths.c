@@ -22,6 +22,8 @@ struct tree {
 	const struct bind *inner;	  /* has a volume of its own; or NULL */
 	bool is_written, is_global;
 	bool runs_as_folder, runs_as_volume;
+	const char
+		*folder; /* with runs_as_folder: the top's path on its node */
 };
 
 static bool
@@ -92,8 +94,16 @@ outermost(const struct project *p, const struct bind *b)
 	return b->tail;
 }
 
+static const char *
+without_end(const char *path, const char *end, struct arena *a)
+{
+	return str_ends(path, end)
+		       ? arena_strndup(a, path, strlen(path) - strlen(end))
+		       : path;
+}
+
 static void
-add_mount(const struct bind *b, struct tree *to)
+add_mount(const struct bind *b, struct tree *to, struct arena *a)
 {
 	const struct container_spec *c = b->old ? b->old->task.container : NULL;
 
@@ -106,6 +116,10 @@ add_mount(const struct bind *b, struct tree *to)
 			continue;
 		to->runs_as_folder |= had->type == MOUNT_BIND;
 		to->runs_as_volume |= path_volume_mounted(had) != 0;
+		if (had->type == MOUNT_BIND)
+			to->folder =
+				without_end(str_or(had->source, ""),
+					    b->tail + strlen(to->top.tail), a);
 	}
 }
 
@@ -127,7 +141,7 @@ tree_of(const struct project *p, const struct bind *b)
 
 		if (!is_within(x, tail))
 			continue;
-		add_mount(x, &t);
+		add_mount(x, &t, p->c->a);
 		if (!str_eq(x->tail, tail) && volume_for(p, x->tail) != NULL)
 			t.inner = x;
 	}
@@ -212,7 +226,7 @@ use_volume(struct project *p, const struct tree *t, const struct bind *b)
 	const struct site_folder *f = t->volume ?: volume_named(p, name);
 	const struct seeding seeding = { &whole, name, f,
 					 f != NULL && !t->runs_as_folder,
-					 t->runs_as_folder };
+					 t->folder };
 	struct err why;
 	int r;
 

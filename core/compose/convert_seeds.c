@@ -665,6 +665,41 @@ check_not_original(struct seed_work *w, struct err *why)
 				 "files");
 }
 
+/* A volume that gets a folder's data takes its first seed for deployed, because
+ * it has no record. So that seed must not have edits that the folder lacks. */
+static int
+check_carried(const struct seed_work *w)
+{
+	const char *path = w->s->carried_from;
+	const struct seeding from = { w->s->b, path, home_folder_at(w->p, path),
+				      .may_exist = true };
+	struct seed_work folder = { w->p, &from, .a = w->a };
+	struct strings edited = { 0 };
+
+	if (from.f == NULL || w->p->site.may_skip_files ||
+	    !binds_have_seed(w->p, w->s->b))
+		return 0;
+	ask_record(&folder);
+	for (uint32_t i = 0;
+	     folder.record.files.count > 0 && i < w->files.files.count; i++) {
+		const struct parcel_file f =
+			seed_digest(&w->files.files.v[i], w->a);
+
+		if (f.kind != PARCEL_FOLDER &&
+		    !seed_same(&f, seed_find(&folder.record, f.path)))
+			*array_push(&edited, w->a) = f.path;
+	}
+	if (edited.count == 0)
+		return 0;
+	(void)cursor_fail(
+		&w->s->b->place, w->p->c->e,
+		"nothing was deployed, because %s cannot be updated while %s "
+		"becomes a volume: "
+		"deploy your changes first, with the earlier " PROTECT_KEY,
+		named(w, &edited), w->s->b->shown);
+	return -EPERM;
+}
+
 static bool
 is_first_copy(const struct seed_work *w)
 {
@@ -702,7 +737,7 @@ gather(struct seed_work *w, struct err *why)
 	if (filter.wants_origins)
 		seed_inherit_origins(&w->files, &w->record, w->a);
 	if (filter.wants_origins && !has_record) {
-		w->notes.must_arrive = !w->s->is_carried;
+		w->notes.must_arrive = w->s->carried_from == NULL;
 		w->notes.uid = w->files.notes.uid;
 		w->notes.gid = w->files.notes.gid;
 	}
@@ -747,7 +782,7 @@ seeds_deliver(struct project *p, const struct seeding *s, struct err *why)
 		return r;
 	if (prepare(&w, why) < 0)
 		return -EINVAL;
-	r = check_arrival(&w);
+	r = check_carried(&w) ?: check_arrival(&w);
 	w.files.notes = w.notes;
 	return r ?: binds_add(p, s->b, AS_SEED, &w.files, why);
 }

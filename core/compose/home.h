@@ -121,7 +121,8 @@ struct seeding {
 	const char *source; /* a path on the node, or a volume's name */
 	const struct site_folder *f; /* NULL: the cluster does not list it */
 	bool may_exist;		     /* otherwise no node is asked */
-	bool is_carried; /* the volume is about to get a folder's data */
+	/* The folder whose data the volume is about to get, or NULL. */
+	const char *carried_from;
 };
 
 /* Attaches the client's files to the service of s->b as a seed. Fails with

@@ -152,6 +152,27 @@ def test_run_and_one_service_get_new_files_and_leave_the_others_alone():
 
 
 @long
+def test_no_edit_is_dropped_while_a_folder_becomes_a_volume():
+    def deploy(level, **how):
+        write(p, level, web=service("./app:/app"))
+        return p.swarm("up", "--archive", archive(), "-p", "shop", **how)
+
+    def archive():
+        m.inside("tar", "-C", p.folder, "-cf", "/mnt/shop.tar", ".")
+        return "/mnt/shop.tar"
+
+    with Cluster(managers=1) as c:
+        m, p = c.hosts[0], shop(c, {"app/conf": "1", "app/rows": "1"})
+        deploy(False)
+        sh(p, "web", "echo -n own >/app/rows")
+        p.put("app/conf", "2")
+        check_in("./app/conf cannot be updated while", deploy(True, ok=False))
+        deploy(False)
+        deploy(True)
+        check(mount_types(m, "shop_web") == {"volume"} and sh(p, "web", "cat /app/conf /app/rows") == "2own", "carried")
+
+
+@long
 def test_a_root_container_gets_the_files_of_the_projects_owner():
     with Cluster(managers=1) as c:
         p = shop(c, {"books/a": "1", "keys/key": "1", "keys/public": "1"})
