@@ -539,6 +539,21 @@ has_real_paths(const struct project *p)
 	       !paths_have_volume(p);
 }
 
+/* See convert_generated(): the writer may be absent from this deployment. */
+static bool
+may_mount_content(const struct convert *c, const struct service_spec *s)
+{
+	const struct container_spec *now = s->task.container;
+	const struct service_spec *old =
+		c->in->project != NULL
+			? deployed_service(&c->in->project->deployed, s->name)
+			: NULL;
+
+	return now->secrets.count + now->configs.count > 0 && old != NULL &&
+	       old->task.container != NULL &&
+	       old->task.container->mounts.count > now->mounts.count;
+}
+
 int
 convert_binds(struct convert *c)
 {
@@ -550,7 +565,9 @@ convert_binds(struct convert *c)
 	struct cursor all;
 
 	for (uint32_t i = 0; i < s->services.count; i++)
-		any |= has_mount(&s->services.v[i].spec, MOUNT_BIND);
+		any |= has_mount(&s->services.v[i].spec, MOUNT_BIND) ||
+		       (p.as_compose &&
+			may_mount_content(c, &s->services.v[i].spec));
 	if (c->in->site == NULL || !any || !fill_get(&c->top, "services", &all))
 		return 0;
 	if (c->in->site(c->in->ctx, s->name, c->a, &p.site, c->e) < 0)

@@ -91,6 +91,16 @@ find_ref(const struct service_spec *s, const struct source *x)
 	return NULL;
 }
 
+static const char *
+target_of(const struct source *x, const struct content_ref *r, struct arena *a)
+{
+	return *r->file->name == '/'
+		       ? r->file->name
+		       : arena_printf(a, "%s/%s",
+				      x->is_secret ? "/run/secrets" : "",
+				      r->file->name);
+}
+
 static void
 mount_instead(struct project *p, uint32_t service, const struct source *x,
 	      struct content_ref *r)
@@ -101,11 +111,8 @@ mount_instead(struct project *p, uint32_t service, const struct source *x,
 	uint32_t *count = x->is_secret ? &c->secrets.count : &c->configs.count;
 	const struct content_ref *end =
 		(x->is_secret ? c->secrets.v : c->configs.v) + *count;
-	const char *target = r->file->name;
+	const char *target = target_of(x, r, a);
 
-	if (*target != '/')
-		target = arena_printf(
-			a, "%s/%s", x->is_secret ? "/run/secrets" : "", target);
 	*array_push(&p->generated, a) =
 		(struct generated){ service, c->mounts.count, x->file };
 	*array_add(&c->mounts, a) = (struct mount){ MOUNT_BIND, x->path, target,
@@ -114,14 +121,32 @@ mount_instead(struct project *p, uint32_t service, const struct source *x,
 	--*count;
 }
 
-/* A service that runs with the copy keeps it: its data may depend on that
- * password. Returns whether the stack still needs the secret or config. */
+/* A deployed service keeps the copy or the mount that it has: its data may
+ * depend on that password, and the writer may be behind a profile. */
 static bool
-convert_readers(struct project *p, const struct source *x)
+is_to_mount(const struct project *p, uint32_t service, const struct source *x)
 {
 	const struct service_list deployed = { p->site.deployed.v,
 					       p->site.deployed.count };
-	const struct doc *all = doc_get(p->c->top.d, "services");
+	const struct service_spec *s = &p->c->stack->services.v[service].spec;
+	const struct service_spec *old = deployed_service(&deployed, s->name);
+	const struct container_spec *c =
+		old != NULL ? old->task.container : NULL;
+	const char *target = target_of(x, find_ref(s, x), p->c->a);
+
+	if (find_ref(old, x) != NULL)
+		return false;
+	for (uint32_t i = 0; c != NULL && i < c->mounts.count; i++)
+		if (str_eq(c->mounts.v[i].target, target))
+			return true;
+	return is_generated(p->c, x,
+			    doc_get(p->c->top.d, "services")->v[service].key);
+}
+
+/* Returns whether the stack still needs the secret or config. */
+static bool
+convert_readers(struct project *p, const struct source *x)
+{
 	const uint32_t before = p->generated.count;
 	bool is_used = false;
 
@@ -129,9 +154,7 @@ convert_readers(struct project *p, const struct source *x)
 		const struct service_spec *s = &p->c->stack->services.v[i].spec;
 		struct content_ref *r = find_ref(s, x);
 
-		if (r != NULL && (find_ref(deployed_service(&deployed, s->name),
-					   x) != NULL ||
-				  !is_generated(p->c, x, all->v[i].key))) {
+		if (r != NULL && !is_to_mount(p, i, x)) {
 			is_used = true;
 			continue;
 		}

@@ -451,6 +451,23 @@ T(a_secret_that_a_service_writes_is_mounted)
 	}
 }
 
+T(a_deployed_service_keeps_its_form_of_a_secret)
+{
+	static const char written[] =
+		GENERATES("placeholder", COMPLETED, "./keys:/k");
+	static const char unwritten[] =
+		GENERATES("placeholder", COMPLETED, "./other:/k");
+	struct client mounts = { 0 }, copies = { 0 };
+
+	(void)deploy(&mounts, "n1", "/p", written);
+	OK(str_starts(deploy(&mounts, "n1", "/p", unwritten),
+		      "n1:/p /p/keys/"));
+	(void)deploy(&copies, "n1", "/p", unwritten);
+	OK(str_starts(deploy(&copies, "n1", "/p", written), ": @key"));
+	arena_fini(&mounts.arena);
+	arena_fini(&copies.arena);
+}
+
 T(a_directory_that_every_service_hides_is_not_sent)
 {
 	static const struct {
