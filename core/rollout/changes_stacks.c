@@ -120,6 +120,14 @@ begins_to_keep_volumes(const struct subject *x)
 	       kvs_get(&x->s->labels, LABEL_EPHEMERAL) == NULL;
 }
 
+static bool
+has_one_named_replica(const struct subject *x)
+{
+	return has(x, BEHAVIOR_RESOLVES_OWN_ADDRESS) &&
+	       !str_empty(x->c->hostname) && mode_of(x->s) == MODE_REPLICATED &&
+	       service_replicas(x->s) == 1;
+}
+
 /* ---- data ---------------------------------------------------------------- */
 
 /* The API does not say which secrets are seeds. A seed has its mount's target.
@@ -264,6 +272,10 @@ static const struct row {
 		  "hosts",
 	  "if the volumes contain caches or code, add the "
 	  "label " LABEL_EPHEMERAL },
+	{ RELEASE_0_7, has_one_named_replica,
+	  .what = "for other services, the hostname of a single replica "
+		  "resolves to its service's virtual IP",
+	  "if a program needs the container's own address, use tasks.SERVICE" },
 	{ RELEASE_0_7, has_unchecked_hooks,
 	  .what = "a task counts as starting until its post_start hooks have "
 		  "ended",

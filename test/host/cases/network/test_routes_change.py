@@ -35,7 +35,8 @@ def test_a_new_port_of_a_route_replaces_no_container():
     with Cluster(1, 1) as c:
         m, w = prepare(c), c.hosts[1]
         m.swarm("network", "create", "inner")
-        app(m, "web", flags=(*QUICK, "--network", "inner", "--constraint", "node.role==worker"))
+        app(m, "web", flags=(*QUICK, "--network", "inner", "--constraint", "node.role==worker",
+                             "--health-cmd", "true", "--health-interval", "1s"))
         before = tasks()
         update(m, "--route-add", "a.test:8000", "web")
         wait_everywhere(c, URL)

@@ -159,6 +159,8 @@ static const struct {
 	{ RELEASE_0_6, { "git tracked", "stack shop", IN_SHOP(SEED("/d"), ""), NULL } },
 	{ RELEASE_0_6, { "host names", "stack shop", SERVICE(SHOP ",\"swarm.protect\":\"true\"", "", ""), NULL } },
 	{ RELEASE_0_6, { "host names", NULL, SERVICE(SHOP "," COMPOSE ",\"swarm.protect\":\"true\"", "", ""), NULL } },
+	{ RELEASE_0_6, { "virtual IP", "stack shop", IN_SHOP("\"Hostname\":\"a\"", ",\"Mode\":{\"Replicated\":{\"Replicas\":1}}"), NULL } },
+	{ RELEASE_0_6, { "virtual IP", NULL, IN_SHOP("\"Hostname\":\"a\"", TWO), NULL } },
 	{ RELEASE_0_6, { "post_start", "stack shop", IN_SHOP(HOOK, ""), NULL } },
 	{ RELEASE_0_6, { "post_start", NULL, IN_SHOP(HOOK ",\"Healthcheck\":{\"Test\":[\"CMD\",\"a\"]}", ""), NULL } },
 	{ RELEASE_0_6, { "together", "stack shop", IN_SHOP("\"Mounts\":[" STANDBY("") "," STANDBY(",\"swarm.on-loss\":\"standby\"") "]", ""), NULL } },
