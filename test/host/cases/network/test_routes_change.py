@@ -35,8 +35,9 @@ def test_a_new_port_of_a_route_replaces_no_container():
     with Cluster(1, 1) as c:
         m, w = prepare(c), c.hosts[1]
         m.swarm("network", "create", "inner")
-        app(m, "web", flags=(*QUICK, "--network", "inner", "--constraint", "node.role==worker",
-                             "--health-cmd", "true", "--health-interval", "1s"))
+        app(m, "first", "b.test:8000", flags=QUICK)
+        time.sleep(16)  # A task that is as old as the proxies gets minutes to open its ports.
+        app(m, "web", flags=(*QUICK, "--network", "inner", "--constraint", "node.role==worker"))
         before = tasks()
         update(m, "--route-add", "a.test:8000", "web")
         wait_everywhere(c, URL)
