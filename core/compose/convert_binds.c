@@ -539,6 +539,31 @@ has_real_paths(const struct project *p)
 	       !paths_have_volume(p);
 }
 
+/* Fails if a choice names no path of a seed. */
+static int
+check_choices(const struct project *p)
+{
+	if (strings_has(&p->site.choices, SITE_KEEP_CONFLICTS) &&
+	    strings_has(&p->site.choices, SITE_REPLACE_CONFLICTS))
+		return err_set(p->c->e, -EINVAL,
+			       "--accept " SITE_KEEP_CONFLICTS
+			       " and " SITE_REPLACE_CONFLICTS
+			       " contradict each other");
+	for (uint32_t i = 0; i < p->site.choices.count; i++) {
+		const char *choice = p->site.choices.v[i];
+
+		if (!str_eq(choice, SITE_KEEP_CONFLICTS) &&
+		    !str_eq(choice, SITE_REPLACE_CONFLICTS) &&
+		    !strings_has(&p->used_choices, choice))
+			return err_set(p->c->e, -EINVAL,
+				       "--accept %s: this path is not in a "
+				       "writable mount whose files are copied "
+				       "to the cluster",
+				       choice);
+	}
+	return 0;
+}
+
 /* See convert_generated(): the writer may be absent from this deployment. */
 static bool
 may_mount_content(const struct convert *c, const struct service_spec *s)
@@ -587,5 +612,5 @@ convert_binds(struct convert *c)
 		drop_parcels(s->services.v[i].spec.task.container);
 		label(&p, &s->services.v[i].spec);
 	}
-	return seeds_check_choices(&p);
+	return check_choices(&p);
 }

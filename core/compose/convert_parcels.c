@@ -412,3 +412,23 @@ binds_refuse(const struct project *p, const struct bind *b, const char *why)
 		"its files with --accept " SITE_SKIP_FILES,
 		b->shown, why);
 }
+
+bool
+seeds_carry_mode(const struct project *p, const struct seeding *s)
+{
+	const struct site_filter filter = {
+		.is_exact = true, .emptied = { (const char *[]){ "" }, 1 }
+	};
+	struct parcel top;
+	struct err ignored;
+
+	return p->site.merges && (s->f == NULL || binds_have_seed(p, s->b)) &&
+	       (s->b->old == NULL || binds_have_seed(p, s->b) ||
+		(s->source[0] != '/' && !binds_runs_with_folder(s->b))) &&
+	       p->site.look(p->site.ctx, s->b->path) == SIGHT_EMPTY &&
+	       p->site.gather(p->site.ctx, s->b->path, &filter, &top,
+			      &ignored) == 0 &&
+	       (top.files.v[0].uid != 0 || (top.files.v[0].mode & 02) != 0 ||
+		(p->site.knows_origins && top.notes.uid.v != 0 &&
+		 (s->b->old == NULL || binds_have_seed(p, s->b))));
+}

@@ -204,30 +204,6 @@ read_choices(struct seed_work *w)
 	}
 }
 
-int
-seeds_check_choices(const struct project *p)
-{
-	if (strings_has(&p->site.choices, SITE_KEEP_CONFLICTS) &&
-	    strings_has(&p->site.choices, SITE_REPLACE_CONFLICTS))
-		return err_set(p->c->e, -EINVAL,
-			       "--accept " SITE_KEEP_CONFLICTS
-			       " and " SITE_REPLACE_CONFLICTS
-			       " contradict each other");
-	for (uint32_t i = 0; i < p->site.choices.count; i++) {
-		const char *choice = p->site.choices.v[i];
-
-		if (!str_eq(choice, SITE_KEEP_CONFLICTS) &&
-		    !str_eq(choice, SITE_REPLACE_CONFLICTS) &&
-		    !strings_has(&p->used_choices, choice))
-			return err_set(p->c->e, -EINVAL,
-				       "--accept %s: this path is not in a "
-				       "writable mount whose files are copied "
-				       "to the cluster",
-				       choice);
-	}
-	return 0;
-}
-
 /* ---- messages ------------------------------------------------------------ */
 
 /* Returns for example "./conf/a, ./conf/b, ./conf/c and 4 more". */
@@ -785,24 +761,4 @@ seeds_deliver(struct project *p, const struct seeding *s, struct err *why)
 	r = check_carried(&w) ?: check_arrival(&w);
 	w.files.notes = w.notes;
 	return r ?: binds_add(p, s->b, AS_SEED, &w.files, why);
-}
-
-bool
-seeds_carry_mode(const struct project *p, const struct seeding *s)
-{
-	const struct site_filter filter = {
-		.is_exact = true, .emptied = { (const char *[]){ "" }, 1 }
-	};
-	struct parcel top;
-	struct err ignored;
-
-	return p->site.merges && (s->f == NULL || binds_have_seed(p, s->b)) &&
-	       (s->b->old == NULL || binds_have_seed(p, s->b) ||
-		(is_volume(s) && !binds_runs_with_folder(s->b))) &&
-	       p->site.look(p->site.ctx, s->b->path) == SIGHT_EMPTY &&
-	       p->site.gather(p->site.ctx, s->b->path, &filter, &top,
-			      &ignored) == 0 &&
-	       (top.files.v[0].uid != 0 || (top.files.v[0].mode & 02) != 0 ||
-		(p->site.knows_origins && top.notes.uid.v != 0 &&
-		 (s->b->old == NULL || binds_have_seed(p, s->b))));
 }

@@ -130,15 +130,13 @@ struct seeding {
  * cluster has them from another source. -EPERM means that the deployment must
  * stop; the message is then in the conversion's error. */
 int seeds_deliver(struct project *p, const struct seeding *s, struct err *why);
-/* Returns whether the client's empty directory needs a seed to preserve its
- * permissions. */
+/* convert_parcels.c: returns whether the client's empty directory needs a seed
+ * to preserve its owner and permissions. */
 bool seeds_carry_mode(const struct project *p, const struct seeding *s);
 /* Asks with the question of releases before 0.6.0. */
 int seeds_compare(const struct project *p, const struct seeding *s,
 		  const struct parcel *files, struct seed_answer *ret,
 		  struct err *e);
-/* Fails if a choice names no such path. */
-int seeds_check_choices(const struct project *p);
 
 /* ---- convert_generated.c ---- */
 

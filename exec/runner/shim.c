@@ -239,11 +239,7 @@ now_it_runs(struct shim *s)
 {
 	s->state.phase = SHIM_RUNNING;
 	s->state.started_at = clock_wall_ns();
-	if (shim_hooks_has_post_start(s))
-		s->state.flags |= SHIM_RUNS_HOOKS;
-	shim_report_state(s);
-	if (!s->stopping)
-		shim_hooks_post_start(s);
+	shim_hooks_post_start(s);
 }
 
 /* Called when the runtime's start command has ended. */

@@ -97,8 +97,8 @@ run_next(struct shim *s)
 		end_hooks(s, e.msg);
 }
 
-bool
-shim_hooks_has_post_start(const struct shim *s)
+static bool
+has_post_start(const struct shim *s)
 {
 	char path[PATH_MAX];
 	struct err ignored;
@@ -111,6 +111,11 @@ shim_hooks_has_post_start(const struct shim *s)
 void
 shim_hooks_post_start(struct shim *s)
 {
+	if (has_post_start(s))
+		s->state.flags |= SHIM_RUNS_HOOKS;
+	shim_report_state(s);
+	if (s->stopping)
+		return;
 	s->hooks =
 		(struct shim_hooks){ HOOKS_POST_START, .until_ms = UINT64_MAX };
 	run_next(s);

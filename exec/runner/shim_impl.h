@@ -120,8 +120,7 @@ void shim_stop(struct shim *s, int number, int64_t grace_ns);
 
 /* shim_hooks.c: a failure of the first ones stops the container. The signal
  * follows the others. */
-void shim_hooks_post_start(struct shim *s);
-bool shim_hooks_has_post_start(const struct shim *s);
+void shim_hooks_post_start(struct shim *s); /* first reports the state */
 void shim_hooks_pre_stop(struct shim *s, int number, int64_t grace_ns);
 /* Sends a dropped stop signal again, once, if it now has a handler. */
 void shim_hooks_repeat_signal(struct shim *s);
