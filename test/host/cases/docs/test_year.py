@@ -1,4 +1,4 @@
-"""A shop lives through the guide year.md, while customers order.
+"""A shop lives through the story in year.md, while customers order.
 
 WITHOUT='upgrade|reboot' leaves out the chapters whose headings match. The fire
 needs the pipeline and the dead host, and the migration needs the pipeline."""
@@ -19,7 +19,7 @@ from customers import TIMEOUT_S, Customers
 from machine import HOME, Machines, deb
 from node import REPO, check, check_in, real_timeouts, soak_only, wait_for
 
-PAGE = "man/guide/year.md"
+PAGE = "test/host/cases/docs/year.md"
 NAME = "shop.localhost"
 NIGHT_S = 120  # the page replaces its schedule of backups
 DOCKERFILE = """FROM localhost/python:1
