@@ -76,7 +76,8 @@ static const struct {
 				    DELETED } },
 
 	/* ---- backup jobs: once the first hook has begun, a failure leads to
-	 * the second one. A backup that is repeated is queued again. ---- */
+	 * the second one. A backup that is repeated is queued again, and so
+	 * are its partners that have ended. ---- */
 	[WORKFLOW_PAUSED_BACKUP] = { "backup with a pause",
 				     &backup_phase_names, {
 		[NEW]		 = TO(BACKUP_QUEUED),
@@ -86,7 +87,7 @@ static const struct {
 		[BACKUP_AFTER]	 = TO(BACKUP_RESTIC) | TO(BACKUP_ENDED) |
 				   TO(BACKUP_QUEUED),
 		[BACKUP_RESTIC]	 = TO(BACKUP_ENDED) | TO(BACKUP_QUEUED),
-		[BACKUP_ENDED]	 = DELETED } },
+		[BACKUP_ENDED]	 = DELETED | TO(BACKUP_QUEUED) } },
 	/* BEFORE may begin with a probe of the target, which needs no hook. */
 	[WORKFLOW_BACKUP] = { "backup", &backup_phase_names, {
 		[NEW]		 = TO(BACKUP_QUEUED),
@@ -96,7 +97,7 @@ static const struct {
 		[BACKUP_CAPTURE] = TO(BACKUP_RESTIC) | TO(BACKUP_AFTER),
 		[BACKUP_RESTIC]	 = TO(BACKUP_AFTER),
 		[BACKUP_AFTER]	 = TO(BACKUP_ENDED) | TO(BACKUP_QUEUED),
-		[BACKUP_ENDED]	 = DELETED } },
+		[BACKUP_ENDED]	 = DELETED | TO(BACKUP_QUEUED) } },
 	[WORKFLOW_RESTORE] = { "restore", &backup_phase_names, {
 		[NEW]		 = TO(BACKUP_QUEUED),
 		[BACKUP_QUEUED]	 = TO(BACKUP_RESTIC) | TO(BACKUP_ENDED),
