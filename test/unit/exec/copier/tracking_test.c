@@ -262,6 +262,7 @@ T(each_round_of_a_random_history_is_exact)
 		(void)(pick(5) == 0 ? try_mirror(r) : exact_mirror());
 		seed += pick(1000); /* the sender has used the next numbers */
 	}
+	EQ_STR(refusal("a"), "");
 	OK(verdict().is_trusted);
 }
 
