@@ -289,7 +289,7 @@ def test_an_image_that_drops_its_volume_does_not_start_empty():
         check_in("without its data at /old", p.swarm("up", ok=False))
         check(sh(p, "db", "cat /old/rows") == "row", "the old version is gone")
         p.swarm("stack", "rollback", "shop")
-        p.swarm("service", "rollback", "shop_db", ok=False)
+        p.swarm("service", "rollback", "shop_db")  # the refused version is not the previous one
         p.swarm("down")
         check_in("without its data at /old", p.swarm("up", ok=False))
         p.swarm("service", "update", "--force", "shop_db", ok=False)
