@@ -254,11 +254,15 @@ homes_is_by_mount(const struct state *state, const struct service *s,
 }
 
 /* The report that a volume is empty may be a minute old, so it does not count.
- * The user is asked in advance about a path that only a mount has declared. */
+ * The user is asked in advance about a path that only a mount has declared,
+ * except in a rollback. */
 void
 homes_demand_unnamed(struct work *k, struct task *t)
 {
 	const struct service *s = k->s;
+	const bool is_rollback =
+		s->update_status != NULL &&
+		s->update_status->state >= UPDATE_ROLLBACK_STARTED;
 	const struct strings *had;
 
 	if (s->unnamed.count == 0 ||
@@ -271,7 +275,8 @@ homes_demand_unnamed(struct work *k, struct task *t)
 		if (strings_has(&s->unnamed, had->v[i]) &&
 		    !unnamed_is_ephemeral(&s->spec.labels, had->v[i]) &&
 		    unnamed_mount_at(t->spec.container, had->v[i]) == NULL &&
-		    !homes_is_by_mount(k->m->state, s, had->v[i]))
+		    (is_rollback ||
+		     !homes_is_by_mount(k->m->state, s, had->v[i])))
 			strings_add(&t->needs_unnamed, object_arena(t),
 				    had->v[i]);
 }
