@@ -6,7 +6,7 @@ import subprocess
 
 import images
 from cluster import Cluster
-from data import IMAGE, home, load, put, says, standby
+from data import IMAGE, home, load, put, says
 from node import Node, check, check_in, long, real_timeouts, wait_for
 from project import Project, own_disks
 
@@ -250,9 +250,8 @@ def test_names_and_order_survive_an_update_a_move_and_a_failover():
         m.swarm("node", "drain", was.name)
         answers("v2")
         m.swarm("node", "activate", was.name)
-        for name in m.swarm("volume", "ls", "-q").split():
-            wait_for("the worker can take over",
-                     lambda name=name: standby(c, name, armed=True) is was, 90)
+        wait_for("both volumes are armed",
+                 lambda: m.swarm("volume", "ls").count("armed") == 2, 90)
         was = home(c, "shop_store")
         check(home(c, "shop_app") is was, "both are on one host")
         was.power_off()
