@@ -239,6 +239,8 @@ void status_hurry_health(struct agent *a, struct local_task *lt);
 void status_pin(struct agent *a, struct local_task *lt);
 /* A failure before STARTING counts as a rejection. */
 void status_fail(struct agent *a, struct local_task *lt, const char *why);
+/* Fails lt with the error and the reason that it has already. */
+void status_fail_again(struct agent *a, struct local_task *lt);
 void status_end(struct agent *a, struct local_task *lt); /* by its exit code */
 /* Saves the last log lines if the task has failed. */
 void status_last_lines(struct local_task *lt, const struct strings *lines);

@@ -247,7 +247,7 @@ step_waiting(struct agent *a, struct local_task *lt)
 	if (life_is_unwanted(a, lt))
 		status_set(a, lt, TASK_SHUTDOWN, "shutdown", "");
 	else if (!str_empty(lt->r.status.err))
-		status_fail(a, lt, lt->r.status.err);
+		status_fail_again(a, lt);
 	else
 		status_end(a, lt);
 	life_end(a, lt);

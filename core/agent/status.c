@@ -132,6 +132,15 @@ status_fail(struct agent *a, struct local_task *lt, const char *why)
 		   NULL, str_or(why, "the container runner gave no reason"));
 }
 
+void
+status_fail_again(struct agent *a, struct local_task *lt)
+{
+	const char *reason = lt->r.status.reason;
+
+	status_fail(a, lt, lt->r.status.err);
+	lt->r.status.reason = str_or(reason, lt->r.status.reason);
+}
+
 /* Many programs exit with 0 when they are stopped for being unhealthy. */
 static void
 describe_exit(const struct local_task *lt, bool oom, char *out, size_t len)

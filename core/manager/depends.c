@@ -20,6 +20,7 @@
  * for one that has no node yet. */
 #define STARTING_WAIT_NS (300 * NS_PER_S)
 #define UNPLACED_WAIT_NS (60 * NS_PER_S)
+#define REPORT_WAIT_NS (10 * NS_PER_S) /* for a node that has rebooted */
 
 enum condition { STARTED = 1, HEALTHY, COMPLETED };
 
@@ -426,6 +427,23 @@ is_on_ready_node(const struct state *state, const struct task *t)
 	return n != NULL && n->status.state == NODE_READY;
 }
 
+/* A node that has rebooted reports its lost tasks one by one. */
+static bool
+is_report_due(const struct state *state, const struct task *t,
+	      const struct task *waiter)
+{
+	const struct task_span all =
+		state_tasks_of_slot(state, waiter->service_id, waiter->slot);
+
+	for (size_t i = 0; i < all.count; i++)
+		if (task_reason_code(all.v[i]) == REASON_INTERRUPTED &&
+		    str_eq(all.v[i]->node_id, t->node_id) &&
+		    t->status.timestamp < all.v[i]->status.timestamp &&
+		    t->head.created_at < all.v[i]->status.applied_at)
+			return true;
+	return false;
+}
+
 /* Returns how long after its creation the waiter waits for this service. That
  * is 0 if the service is up, is not coming, or has failed since. */
 static int64_t
@@ -447,7 +465,8 @@ patience_ns(const struct state *state, const struct service *to,
 		if (is_here &&
 		    (holds_for(t, c) ||
 		     (t->status.state == TASK_STARTING && has_trouble(t, c))))
-			return 0;
+			return is_report_due(state, t, waiter) ? REPORT_WAIT_NS
+							       : 0;
 		if (is_here || task_waits_for_service(t) ||
 		    task_waits_for_data(t))
 			ns = STARTING_WAIT_NS;

@@ -239,6 +239,7 @@ report_lost(struct cluster_test *c, const char *id, struct tx *tx)
 {
 	const struct task *t = ct_task(c, id, 1);
 	struct task_status lost = { .state = TASK_FAILED,
+				    .timestamp = c->now.wall_ns,
 				    .err = "container lost",
 				    .reason = reason_name(REASON_INTERRUPTED) };
 
@@ -255,7 +256,12 @@ reboot_shop(struct cluster_test *c)
 	ct_service_put(c, member("shop_db", NULL));
 	ct_service_put(c, member("shop_web", "db:service_healthy"));
 	ct_work(c);
+	ct_wait_ms(c, 1000);
 	report_lost(c, "shop_web", &tx);
+	ct_apply(c, &tx);
+	ct_settle(c);
+	tx = (struct tx){ 0 };
+	ct_wait_ms(c, 100);
 	report_lost(c, "shop_db", &tx);
 	ct_apply(c, &tx);
 	ct_settle(c);
