@@ -7,7 +7,8 @@ import subprocess
 import images
 from cluster import Cluster
 from data import IMAGE, home, load, put, says
-from node import Node, check, check_in, long, real_timeouts, wait_for
+from node import (Node, check, check_in, long, of_stack_deploy, real_timeouts,
+                  wait_for)
 from project import Project, own_disks
 
 BOX = f"""
@@ -22,6 +23,7 @@ def nodes(m, *services):
 
 
 @long
+@of_stack_deploy
 def test_services_that_meet_on_their_host_stay_together():
     text = f"""services:
   exporter:{IDLE}
