@@ -245,10 +245,11 @@ change_some(void)
 		(void)change();
 }
 
+/* The history may have no file for a first audit, so the table provides one. */
 T(each_round_of_a_random_history_is_exact)
 {
-	two_hosts();
-	start_tracker((struct tracker_config){ 0 });
+	begin((struct tracker_config){ 0 });
+	sh("rm " TABLE);
 	for (int i = 0; i < (t_is_thorough() ? 500 : 50); i++) {
 		struct round r = { 0 };
 
