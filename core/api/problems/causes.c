@@ -200,18 +200,19 @@ has_failing_route(struct problems all, const struct service *s)
 
 /* Returns the problem of DNS records by which visitors miss s, or NULL. */
 static const struct problem *
-dead_records(struct problems all, const struct service *s)
+dead_records(const struct problems *all, const struct service *s)
 {
-	for (size_t i = 0; i < all.count; i++)
-		if (all.v[i].record != NULL && str_eq(all.v[i].id, s->head.id))
-			return &all.v[i];
+	for (size_t i = 0; i < all->count; i++)
+		if (all->v[i].record != NULL &&
+		    str_eq(all->v[i].id, s->head.id))
+			return &all->v[i];
 	return NULL;
 }
 
 static const char *
 record_to_delete(struct problems all, const struct service *s)
 {
-	const struct problem *p = dead_records(all, s);
+	const struct problem *p = dead_records(&all, s);
 
 	return p != NULL && !p->is_routine ? p->record : NULL;
 }
@@ -254,13 +255,13 @@ describe_recovery(const struct search *s, struct problems all,
 		record = str_or(record, record_to_delete(all, x));
 		if (has_failing_route(all, x))
 			name_list_add(&failing, s->a, site);
-		else if (dead_records(all, x) == NULL)
+		else if (dead_records(&all, x) == NULL)
 			name_list_add(&up, s->a, site);
 		else
 			name_list_add(
 				&partial, s->a,
 				arena_printf(s->a, "%s (DNS record %s)", site,
-					     dead_records(all, x)->record));
+					     dead_records(&all, x)->record));
 	}
 	root->is_recovered =
 		running > 0 && down + failing.count + partial.count == 0;

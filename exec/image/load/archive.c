@@ -521,7 +521,7 @@ find_pinned(struct planner *p, const struct candidate *c, struct image_plan *it,
 			      "manifest", &m, e);
 	if (r == 0)
 		r = read_json(p, m, &oci_manifest_type, &original, e);
-	if (r < 0)
+	if (r != 0)
 		return r;
 	if (!str_eq(original.config.digest, it->id))
 		return err_set(
