@@ -55,10 +55,6 @@ ends() { # PID RUN... - the first process of a namespace ends after all others
 	! kill -0 "$first" 2>/dev/null
 }
 
-parent_cgroups() {
-	find /sys/fs/cgroup -mindepth 1 -maxdepth 2 -type d -name swarm 2>/dev/null || true
-}
-
 clean_up() {
 	for h in $hosts; do
 		rm_cgroups "$dir/$h/run"
@@ -67,8 +63,9 @@ clean_up() {
 	# What killed write trackers have left. Instances in use cannot be removed.
 	unshare --mount sh -c 'mount -t tracefs none /sys/kernel/tracing &&
 		rmdir /sys/kernel/tracing/instances/swarm-tracker-*' 2>/dev/null || true
-	# Another daemon may be about to start a task in one that was there before.
-	parent_cgroups | grep -vxF "$cgroups_before" | xargs -r rmdir 2>/dev/null || true
+	# Ours if no other swarm has a task: it is empty then.
+	find /sys/fs/cgroup -mindepth 1 -maxdepth 2 -type d -name swarm \
+		-exec rmdir {} + 2>/dev/null || true
 }
 
 # The first process inside ends all others with it, and only then itself.
@@ -111,7 +108,6 @@ enter() {
 	done
 	dir=$(mktemp -d "${TMPDIR:-/tmp}/swarm-demo.XXXXXX")
 	inside=
-	cgroups_before=$(parent_cgroups)
 	trap end_all EXIT
 	trap 'exit 129' HUP
 	trap 'exit 143' TERM

@@ -444,6 +444,16 @@ def test_few_tests_run_at_once_and_real_timeouts_get_a_quiet_machine():
         assert len(set(kinds)) == 1 and len(kinds) <= {"patient": 4, "quiet": 2}[kinds[0]], line
 
 
+def test_no_test_can_remove_the_cgroup_that_all_daemons_share():
+    needs("root")
+    host_tests("import glob\n"
+               "def test_a():\n"
+               "    shared = glob.glob('/sys/fs/cgroup/swarm') + glob.glob('/sys/fs/cgroup/*/swarm')\n"
+               "    assert shared and all(os.system(f'rmdir {path}') for path in shared)\n")
+    has(sh("test/host/run"), "1 passed")
+    assert sh("find /sys/fs/cgroup -maxdepth 3 -name kept-for-tests") == ""
+
+
 def test_a_failed_check_shows_what_it_expected_and_what_it_got():
     needs("root")
     host_tests("from node import check\n"

@@ -7,8 +7,8 @@ import signal
 import subprocess
 import tempfile
 
-from node import (CGROUP, REPO, SANITIZED, SWARM, Failed, Node, alone, check, check_in, long,
-                  real_timeouts, wait_for)
+from node import (CGROUP, REPO, SANITIZED, SWARM, Failed, check, check_in, long, real_timeouts,
+                  wait_for)
 
 DEMO = os.path.join(REPO, "etc", "demo.sh")
 SECONDS = 400 if SANITIZED else 200
@@ -172,16 +172,6 @@ def test_hosts_to_play_with():
     check_in("it gives 1\n/usr/share\n", done.stdout)
     check_in("Ready", done.stdout)
     check(not os.path.exists("/etc/of-worker1"), "the play changed /etc")
-
-
-@alone
-def test_a_play_leaves_the_cgroups_of_other_daemons():
-    """A runtime fails if the parent of its cgroup is removed while it starts a task."""
-    with Node() as n:
-        n.init().swarm("run", "--rm", "--entrypoint", "/absent", "swarm/whoami", ok=False)
-    parents = glob.glob(CGROUP + "/swarm") + glob.glob(CGROUP + "/*/swarm")
-    play("true\n")
-    check(parents and all(map(os.path.isdir, parents)), parents)
 
 
 def test_a_play_ends_with_frozen_tasks():
