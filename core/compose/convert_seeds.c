@@ -414,8 +414,27 @@ foresee(struct seed_work *w, struct merge *ret)
 	return 0;
 }
 
-/* Releases before 0.7.0 did not record the origins, so git's history decides.
- * Returns whether it has. */
+/* Returns whether a directory outside of git lacks only files that releases
+ * before 0.7.0 added after the first copy. It then has all files of that copy,
+ * which a fresh checkout would not. */
+static bool
+lacks_only_old_additions(const struct seed_work *w, const struct merge *m)
+{
+	if (w->files.has_git || w->p->site.is_archive ||
+	    m->absent.count > MERGE_RESOLVED_MAX || m->spared.count > 0)
+		return false;
+	for (uint32_t i = 0; i < m->absent.count; i++) {
+		const struct parcel_file *f =
+			seed_find(&w->record, m->absent.v[i]);
+
+		if (f->origin != 0 || f->added_in != 0 || !f->is_later)
+			return false;
+	}
+	return true;
+}
+
+/* Releases before 0.7.0 did not record the origins, so other evidence decides.
+ * Returns whether there is any. */
 static bool
 add_deletions(struct seed_work *w, const struct merge *m)
 {
@@ -424,7 +443,9 @@ add_deletions(struct seed_work *w, const struct merge *m)
 	for (uint32_t i = 0; i < m->absent.count; i++)
 		if (seed_find(&w->record, m->absent.v[i])->origin == 0)
 			*array_push(&unknown, w->a) = m->absent.v[i];
-	if (unknown.count > 0)
+	if (lacks_only_old_additions(w, m))
+		found = unknown;
+	else if (unknown.count > 0)
 		found = w->p->site.find_deleted(w->p->site.ctx, w->s->b->path,
 						&unknown, MERGE_RESOLVED_MAX);
 	w->notes.deleted = found;

@@ -286,3 +286,25 @@ def test_the_first_deployment_after_an_upgrade_replaces_nothing():
         before = live(m)
         p.swarm("up")
         check(live(m) == before, "an unchanged project has replaced the task")
+
+
+@long
+@real_timeouts
+def test_a_directory_outside_of_git_deletes_what_it_added_under_0_6():
+    with Cluster() as c:
+        m = releases.cluster(c, ["0.6.0"])
+        p = shop(c, {"conf/main": "1", "conf/upload": "1"})
+        p.program = releases.program("0.6.0")
+        write(p, True, web=service("./conf:/conf"))
+        p.deploy()
+        p.put("conf/later", "2")
+        p.deploy()
+        p.program = SWARM
+        releases.change(c, m)
+        m.swarm("upgrade", "finish", ok=None)
+        os.remove(p.path("conf/later"))
+        p.deploy()
+        check(sh(p, "web", "ls /conf").split() == ["main", "upload"], "the addition is deleted")
+        os.remove(p.path("conf/upload"))
+        p.deploy()
+        check(sh(p, "web", "ls /conf").split() == ["main", "upload"], "the first copy stays")
