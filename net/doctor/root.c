@@ -32,6 +32,10 @@ try_layers(void)
 			return "make a directory";
 	if (mount("overlay", "m", "overlay", 0, LAYERS) < 0)
 		return "mount";
+	/* If overlayfs cannot create this directory, it mounts read-only, and
+	 * hides the cause. */
+	if (mkdir("w/work", 0700) < 0 && errno != EEXIST)
+		return "make a directory";
 	if (rmdir("m/d") < 0)
 		return "hide a directory of the layer below";
 	if (mkdir("m/d", 0700) < 0)
