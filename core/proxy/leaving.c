@@ -1,5 +1,5 @@
 /*
- * leaving.c - the leader's part when a proxy has to close while others go on
+ * leaving.c - the leader's part when a proxy has to close while others keep
  * serving. The node first fails its health check (balancers.h), and the proxy
  * is stopped only once it reports that it has left. DNS records that the
  * cluster keeps are withdrawn in the meantime, and must have expired from
