@@ -15,7 +15,11 @@ run() { # ACTION [FLAG...]
 	shift
 	said=$(timeout 60 lexicon --delegated "$zone" "$provider" "$action" "$zone" \
 		"$type" --name "$name" --output JSON "$@" 2>&1) && return
-	echo "${said:-Lexicon did not finish within a minute}"
+	# An error may quote a URL, and some providers take the token in its query.
+	printf '%s\n' "${said:-Lexicon did not finish within a minute}" |
+		while IFS= read -r line; do
+			printf '%s\n' "${line%%\?*}"
+		done
 	exit 1
 }
 
