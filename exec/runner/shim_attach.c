@@ -99,6 +99,14 @@ pass_on(struct shim_client *c, int stream, const char *p, size_t len)
 	return true;
 }
 
+void
+shim_attach_note(struct shim *s, const char *p, size_t len)
+{
+	for (int i = 0; i < SHIM_CLIENTS_MAX && len > 0; i++)
+		if (s->clients[i].out[0] >= 0)
+			(void)pass_on(&s->clients[i], 1, p, len);
+}
+
 bool
 shim_attach_put(struct shim *s, int stream, const char *p, size_t len)
 {

@@ -50,6 +50,7 @@ put_log(struct shim *s, const char *text, size_t len)
 	if (s->log != NULL && len > 0)
 		(void)log_writer_put(s->log, "stderr", text, len,
 				     clock_wall_ns());
+	shim_attach_note(s, text, len);
 }
 
 /* A container without its setup must not be considered ready. But a failed
@@ -58,10 +59,13 @@ static void
 end_hooks(struct shim *s, const char *failure)
 {
 	const struct shim_hooks was = s->hooks;
+	/* When the main process exits, the kernel kills a running hook. */
+	const bool is_to_blame =
+		failure != NULL && !process_is_exiting(s->state.pid);
 	char line[ERR_MSG_MAX + 64];
 
 	s->hooks = (struct shim_hooks){ 0 };
-	if (failure != NULL) {
+	if (is_to_blame) {
 		(void)snprintf(line, sizeof(line), "%s command %u failed: %s\n",
 			       was.kind, was.number, failure);
 		put_log(s, line, strlen(line));
@@ -69,7 +73,7 @@ end_hooks(struct shim *s, const char *failure)
 	if (was.signal != 0) {
 		signal_stop(s, was.signal);
 	} else if (failure != NULL) {
-		s->has_failed_hook = true;
+		s->has_failed_hook = is_to_blame;
 		shim_stop(s, 0, FAILED_GRACE_NS);
 	} else if ((s->state.flags & SHIM_RUNS_HOOKS) != 0) {
 		s->state.flags &= ~SHIM_RUNS_HOOKS;
@@ -131,8 +135,7 @@ shim_hooks_pre_stop(struct shim *s, int number, int64_t grace_ns)
 		shim_signal(s, number);
 		return;
 	}
-	if (number == SIGKILL || limit_ms == 0 ||
-	    s->state.phase != SHIM_RUNNING) {
+	if (limit_ms == 0 || s->state.phase != SHIM_RUNNING) {
 		signal_stop(s, number);
 		return;
 	}

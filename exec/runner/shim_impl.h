@@ -170,6 +170,8 @@ void shim_attach(struct shim *s, int conn, int *fds);
 /* why is the reason for a refusal, or "". */
 void shim_attach_answer(struct shim *s, int conn, const char *why);
 void shim_attach_created(struct shim *s); /* answers those that wait */
+/* Passes text on as error output, but never waits for a client. */
+void shim_attach_note(struct shim *s, const char *p, size_t len);
 /* Pass on a piece of output. Return false if a client has to read first: then
  * call shim_attach_again() with the same piece later. */
 bool shim_attach_put(struct shim *s, int stream, const char *p, size_t len);

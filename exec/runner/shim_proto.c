@@ -110,3 +110,11 @@ process_catches(int64_t pid, int number)
 	return number >= 1 && number <= 31 &&
 	       (stat_field(pid, 34) >> (number - 1) & 1) != 0;
 }
+
+bool
+process_is_exiting(int64_t pid)
+{
+	const uint64_t pf_exiting = 0x4; /* in the kernel's linux/sched.h */
+
+	return (stat_field(pid, 9) & pf_exiting) != 0;
+}

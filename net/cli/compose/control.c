@@ -25,9 +25,16 @@ cmd_start(struct cli *cli, const struct parsed *p)
 	if (open_for_change(&v, cli, p) < 0)
 		return verb_fail(&v);
 	names = verb_targets(&v);
-	if (names.count == 0 || names.count < v.named.count)
+	if (v.present.count == 0)
 		return cli_fail(cli, "there is no container to start: run "
 				     "\"swarm compose up -d\"");
+	/* As in Compose, this is an error only for a whole project. */
+	for (uint32_t i = 0; i < v.named.count; i++)
+		if (!strings_has(&names, v.named.v[i]))
+			fprintf(cli->err,
+				"%s has no container to start; to create it: "
+				"swarm compose up -d %s\n",
+				v.named.v[i], v.named.v[i]);
 	for (uint32_t i = 0; i < v.present.count; i++)
 		if (v.files.in.project->deployed.v[i].stopped_at != 0 &&
 		    strings_has(&names, v.present.v[i]))

@@ -118,6 +118,26 @@ def test_hooks_run_in_the_container_and_their_failure_fails_the_deployment():
 
 
 @long
+def test_hooks_of_a_short_command_and_of_a_killed_container():
+    with Cluster(managers=1) as c:
+        own_disks(c)
+        load(c)
+        p = Project("shop", {}, c.hosts[0])
+        write(p, db=service(stop_signal="SIGKILL", pre_stop=[{"command": "echo farewell"}]),
+              tool=service(post_start=[{"command": "sleep 1000"}]),
+              broken=service(post_start=[{"command": "sh -c 'echo no such user; exit 3'"}]))
+        compose(p, "up", "-d", "db")
+        check_in("tool has no container", compose(p, "start", "tool"))
+        for command in ["true"] * 5 + ["sleep 0.5"] * 5:
+            compose(p, "run", "--rm", "--entrypoint", command, "tool")
+        said = compose(p, "run", "--rm", "broken", ok=False)
+        check_in("no such user\npost_start command 1 failed: exit status 3", said)
+        compose(p, "stop", "db")
+        check_in("farewell", compose(p, "logs", "db"))
+        check_in("Exited (137)", compose(p, "ps", "-a"))
+
+
+@long
 def test_a_deployment_waits_for_hooks_without_a_health_check():
     def hook(end):
         write(p, web=service(post_start=[{"command": ["sh", "-c", "sleep 7; " + end]}]))
