@@ -13,9 +13,8 @@
 
 #include "core/model/stack_entry.h"
 
-#define DEPLOYMENT_WAIT_MS_MAX                                                 \
-	8000			/* less than a manager waits for an answer */
-#define DEPLOYMENT_LOG_LINES 10 /* shown of a failed task */
+/* Less than a manager waits for an answer. */
+#define DEPLOYMENT_WAIT_MS_MAX 8000
 
 enum condition {
 	CONDITION_STARTING = 1,

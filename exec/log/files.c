@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "core/model/log_excerpt.h"
 #include "core/model/log_limits.h"
 #include "exec/log/reader.h"
 
@@ -85,11 +86,11 @@ log_files_last_lines(const char *root, const char *task_id, struct arena *a)
 	struct err e;
 
 	log_files_path(root, task_id, path);
-	if (log_reader_open(path, LOG_LAST_LINES, &r, &e) < 0)
+	if (log_reader_open(path, LOG_EXCERPT_LINES_MAX, &r, &e) < 0)
 		return lines; /* its driver keeps no log here */
-	lines.v = arena_array(a, LOG_LAST_LINES, sizeof(*lines.v));
-	while (lines.count < LOG_LAST_LINES && log_reader_next(r, &line))
+	lines.v = arena_array(a, LOG_EXCERPT_LINES_MAX, sizeof(*lines.v));
+	while (lines.count < LOG_EXCERPT_LINES_MAX && log_reader_next(r, &line))
 		lines.v[lines.count++] = as_text(&line, a);
 	log_reader_close(r);
-	return lines;
+	return log_excerpt(&lines);
 }

@@ -13,9 +13,8 @@ uint64_t log_files_size(const char *root, const char *task_id); /* of all */
 /* Deletes the rotated files of a task that has ended. Returns their bytes. */
 uint64_t log_files_drop_rotated(const char *root, const char *task_id);
 
-#define LOG_LAST_LINES 10
 #define LOG_LAST_LINE_MAX 200 /* bytes */
-/* Returns the last lines as text, without their newlines; in a. */
+/* Returns the log_excerpt() as text, without newlines; in a. */
 struct strings log_files_last_lines(const char *root, const char *task_id,
 				    struct arena *a);
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/model/log_excerpt.h"
 #include "core/protocol/deployment.h"
 #include "net/cli/service/routes.h"
 #include "net/cli/service/runs.h"
@@ -482,8 +483,9 @@ keep_failure(struct follower *f, const struct deployment *d)
 	else if (x->last_lines.count == 0 && !str_empty(x->task_id))
 		x->last_lines = ask_log(cli, x->task_id,
 					arena_printf(&cli->arena, "tail=%d",
-						     DEPLOYMENT_LOG_LINES),
+						     LOG_EXCERPT_LINES_MAX),
 					&f->wait.kept);
+	x->last_lines = log_excerpt(&x->last_lines);
 	f->failure = x;
 }
 

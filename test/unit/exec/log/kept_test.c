@@ -1,4 +1,5 @@
 /* kept_test.c - the files of logs whose tasks have ended. */
+#include "core/model/log_excerpt.h"
 #include "exec/log/kept.h"
 
 #include <ev.h>
@@ -213,7 +214,7 @@ T(last_lines_are_few_short_and_text)
 	EQ(log_writer_put(w, "stderr", text.p, text.len, 21), 0);
 	log_writer_close(w);
 	lines = log_files_last_lines(root, k.task_id, &a);
-	EQ(lines.count, LOG_LAST_LINES);
+	EQ(lines.count, LOG_EXCERPT_ENTRIES);
 	EQ_STR(lines.v[0], "13");
 	EQ_STR(lines.v[8], "a b");
 	EQ(strlen(lines.v[9]), LOG_LAST_LINE_MAX - 1);
