@@ -7,12 +7,41 @@
 #include "core/model/stack/protect.h"
 #include "core/protocol/volume/unnamed.h"
 
+/* Returns whether an earlier container of the replica had about the same files
+ * there. The program then creates them at each start, as with a cache. */
+static bool
+is_recreated(const struct assessment *w, const struct task *t,
+	     const struct layer_dir *dir)
+{
+	const struct task_span all =
+		state_tasks_of_slot(w->v.state, t->service_id, t->slot);
+
+	for (size_t i = 0; i < all.count; i++)
+		if (all.v[i]->status.state > TASK_RUNNING &&
+		    layer_has_similar(&all.v[i]->status.layer, dir))
+			return true;
+	return false;
+}
+
+static struct layer_sum
+files_at_risk(const struct assessment *w, const struct service *s,
+	      const struct task *t)
+{
+	struct task copy = *t;
+
+	copy.status.layer = (struct layer_dirs){ 0 };
+	for (uint32_t i = 0; i < t->status.layer.count; i++)
+		if (!is_recreated(w, t, &t->status.layer.v[i]))
+			*array_push(&copy.status.layer, w->a) =
+				t->status.layer.v[i];
+	return unnamed_unsaved_files(&copy, &s->spec.labels, w->a);
+}
+
 static void
 add_task(struct assessment *w, const struct service *s, const struct task *t,
 	 const char *when)
 {
-	const struct layer_sum sum =
-		unnamed_unsaved_files(t, &s->spec.labels, w->a);
+	const struct layer_sum sum = files_at_risk(w, s, t);
 
 	if (s->job != NULL || !impact_is_at_work(w, t) || !layer_is_large(&sum))
 		return;

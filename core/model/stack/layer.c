@@ -64,6 +64,17 @@ layer_differs(const struct layer_dirs *was, const struct layer_dirs *is)
 }
 
 bool
+layer_has_similar(const struct layer_dirs *all, const struct layer_dir *dir)
+{
+	for (uint32_t i = 0; i < all->count; i++)
+		if (str_eq(all->v[i].path, dir->path) &&
+		    !is_far(all->v[i].bytes, dir->bytes) &&
+		    !is_far(all->v[i].files, dir->files))
+			return true;
+	return false;
+}
+
+bool
 layer_is_large(const struct layer_sum *sum)
 {
 	return sum->bytes >= MANY_BYTES || sum->files >= MANY_FILES;

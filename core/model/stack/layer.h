@@ -25,5 +25,9 @@ bool layer_is_large(const struct layer_sum *sum);
 const char *layer_text(const struct layer_sum *sum, struct arena *a);
 /* Returns whether a new measurement is worth a write to the cluster state. */
 bool layer_differs(const struct layer_dirs *was, const struct layer_dirs *is);
+/* Returns whether all has that directory, with about as many files and bytes.
+ */
+bool layer_has_similar(const struct layer_dirs *all,
+		       const struct layer_dir *dir);
 
 #endif

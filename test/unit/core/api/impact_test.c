@@ -326,6 +326,26 @@ T(files_outside_of_volumes_stop_nothing_and_can_be_recovered)
 	HAS(s.answer, "shop_web would lose 20MB in 3 files (/app/uploads)");
 }
 
+T(files_that_each_container_recreates_are_not_reported_again)
+{
+	const char *next = SPEC("shop", "web", SAFE, V("2"), "");
+	struct task *earlier;
+
+	OPEN(s);
+	put(&s, with(&s, SPEC("shop", "web", SAFE, V("1"), "")));
+	write_layer(&s, "shop_web", 20000000);
+	earlier = object_clone(task_of(&s, "shop_web"));
+	earlier->head.id = "earlier";
+	earlier->head.created_at--;
+	earlier->desired_state = earlier->status.state = TASK_SHUTDOWN;
+	earlier->status.layer.v[0].bytes = 19000000;
+	ct_put(&s.c, object_clone(earlier), TX_ANY);
+	MISSING(of_spec(&s, next), "data:");
+	earlier->status.layer.v[0].bytes = 5000000;
+	ct_put(&s.c, earlier, TX_ANY);
+	HAS(of_spec(&s, next), "shop_web has 20MB in 3 files");
+}
+
 T(a_drain_names_such_files_too)
 {
 	const char *node;
