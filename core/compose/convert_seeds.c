@@ -9,6 +9,7 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/compose/home.h"
+#include "core/base/shell_word.h"
 #include "core/protocol/volume/merge.h"
 
 #define QUESTION_BYTES (2U << 20) /* a request has at most 4 MB, as base64 */
@@ -206,6 +207,17 @@ read_choices(struct seed_work *w)
 
 /* ---- messages ------------------------------------------------------------ */
 
+/* A service may have chosen the name. Shows at most max bytes of path. */
+static const char *
+shown_in(const struct seed_work *w, const char *directory, const char *path,
+	 size_t max)
+{
+	const int len = (int)str_utf8_whole(path, strnlen(path, max));
+
+	return shell_word_show(
+		w->a, arena_printf(w->a, "%s%.*s", directory, len, path));
+}
+
 /* Returns for example "./conf/a, ./conf/b, ./conf/c and 4 more". */
 static const char *
 named(const struct seed_work *w, const struct strings *paths)
@@ -214,9 +226,9 @@ named(const struct seed_work *w, const struct strings *paths)
 	uint32_t i = 0;
 
 	for (; i < paths->count && i < NAMED_MAX && strlen(text) < 60; i++)
-		text = arena_printf(w->a, "%s%s%s%.100s", text,
-				    i > 0 ? ", " : "", w->s->b->shown,
-				    paths->v[i]);
+		text = arena_printf(
+			w->a, "%s%s%s", text, i > 0 ? ", " : "",
+			shown_in(w, w->s->b->shown, paths->v[i], 100));
 	return i < paths->count ? arena_printf(w->a, "%s and %u more", text,
 					       paths->count - i)
 				: text;
@@ -230,9 +242,8 @@ directory_of(const struct seed_work *w, const char *conflict)
 	const struct bind *b = w->s->b;
 
 	if (*b->tail != '\0' || *conflict == '\0')
-		return b->shown;
-	return arena_printf(w->a, "%s/%.*s", b->shown,
-			    (int)strcspn(conflict + 1, "/"), conflict + 1);
+		return shell_word_show(w->a, b->shown);
+	return shown_in(w, b->shown, conflict, 1 + strcspn(conflict + 1, "/"));
 }
 
 /* "swarm cp" cannot replace a file that is a mount point. */
@@ -260,7 +271,7 @@ refuse(const struct seed_work *w, const struct strings *conflicts,
 {
 	const char *directory = directory_of(w, conflicts->v[0]);
 	const char *first =
-		arena_printf(w->a, "%s%s", w->s->b->shown, conflicts->v[0]);
+		shown_in(w, w->s->b->shown, conflicts->v[0], SIZE_MAX);
 	const char *choices = arena_printf(
 		w->a,
 		"To never update %s again, for example if it is a database: "
@@ -312,14 +323,15 @@ report_conflicts(const struct seed_work *w, const struct strings *conflicts,
 			       "changed %s",
 			       b->shown, named(w, conflicts));
 	else
-		convert_notice(w->p->c, &b->place,
-			       "%s%s differs from %s%s, which was changed on "
-			       "%s, so %s is not copied; to replace the files "
-			       "there: %s",
-			       b->shown, conflicts->v[0], w->s->source,
-			       conflicts->v[0],
-			       w->s->f != NULL ? w->s->f->node : "the node",
-			       b->shown, copy_command(w));
+		convert_notice(
+			w->p->c, &b->place,
+			"%s differs from %s, which was changed on "
+			"%s, so %s is not copied; to replace the files "
+			"there: %s",
+			shown_in(w, b->shown, conflicts->v[0], SIZE_MAX),
+			shown_in(w, w->s->source, conflicts->v[0], SIZE_MAX),
+			w->s->f != NULL ? w->s->f->node : "the node", b->shown,
+			copy_command(w));
 	return 0;
 }
 

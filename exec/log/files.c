@@ -5,7 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "core/model/log_excerpt.h"
+#include "core/model/stack/log_excerpt.h"
 #include "core/model/log_limits.h"
 #include "exec/log/reader.h"
 

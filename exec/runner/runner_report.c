@@ -67,7 +67,8 @@ read_path(const struct runner_task *t, const char *file, struct arena *a)
 		return NULL;
 	for (size_t i = 0; i < path.len;
 	     i += str_utf8_len(path.p + i, path.len - i))
-		if (str_utf8_len(path.p + i, path.len - i) == 0)
+		if (str_utf8_len(path.p + i, path.len - i) == 0 ||
+		    path.p[i] == '\n')
 			path.p[i] = '?';
 	return arena_strdup(a, buf_cstr(&path));
 }

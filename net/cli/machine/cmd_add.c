@@ -6,6 +6,7 @@
 #include "core/base/str.h"
 #include "core/model/host/witness.h"
 #include "core/model/reason/old.h"
+#include "core/base/shell_word.h"
 #include "net/cli/cluster/cluster.h"
 #include "net/cli/machine/contexts.h"
 #include "net/cli/machine/firewall.h"
@@ -96,11 +97,11 @@ join(struct machine *m, struct plan *plan, json_t **info)
 	if (m->private_addr != NULL)
 		flags = arena_printf(
 			&m->arena, "%s --data-path-addr=%s", flags,
-			root_shell_quote(&m->arena, m->private_addr));
+			shell_word_quote(&m->arena, m->private_addr));
 	fleet_show(m, "joining");
 	r = root_shell_run(m, "join %s%s %s",
-			   root_shell_quote(&m->arena, plan->token), flags,
-			   root_shell_quote(&m->arena, plan->manager_addr));
+			   shell_word_quote(&m->arena, plan->token), flags,
+			   shell_word_quote(&m->arena, plan->manager_addr));
 	if (r < 0)
 		return err_wrap(&m->e, r, "cannot join");
 	pass_warning_on(m);
@@ -274,7 +275,7 @@ join_flags(const struct parsed *p, struct arena *a)
 		if (flag_given(p, names[i]))
 			words = arena_printf(
 				a, "%s --%s=%s", words, names[i],
-				root_shell_quote(a, flag_str(p, names[i])));
+				shell_word_quote(a, flag_str(p, names[i])));
 	return words;
 }
 

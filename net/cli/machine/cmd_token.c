@@ -2,6 +2,7 @@
 #include <errno.h>
 
 #include "core/base/str.h"
+#include "core/base/shell_word.h"
 #include "core/model/token.h"
 #include "exec/os/random.h"
 #include "net/cli/cluster/cluster.h"
@@ -83,7 +84,7 @@ put_download(struct cli *cli, const char *folder, const struct payload *p)
 		"has swarm || [ \"$(uname -m)\" != %s ] ||%s\n\tdownload %s %s "
 		"%s\n",
 		p->arch, p->needs_apt ? " ! has apt-get ||" : "", p->suffix,
-		root_shell_quote(&cli->arena, url), p->digest);
+		shell_word_quote(&cli->arena, url), p->digest);
 }
 
 /* cloud-init runs user data that begins with #! once, as root. */
@@ -109,7 +110,7 @@ put_script(struct cli *cli, const struct parsed *p, const struct payloads *all,
 	json_array_foreach(tree_get(info, "Swarm.RemoteManagers"), i, manager)
 	{
 		fprintf(cli->out, " %s",
-			root_shell_quote(
+			shell_word_quote(
 				a, cli_clean(a, tree_str(manager, "Addr"))));
 	}
 	fputc('\n', cli->out);

@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "core/base/str.h"
+#include "core/base/shell_word.h"
 #include "core/protocol/finding.h"
 #include "net/cli/lines.h"
 #include "net/cli/machine/firewall.h"
@@ -208,7 +209,7 @@ install_examine(struct machine *m, const char *manager_addr, uint64_t data_port)
 	fleet_show(m, "checking the host");
 	r = root_shell_run(m, "swarm doctor --format json %s",
 			   manager_addr != NULL
-				   ? root_shell_quote(&m->arena, manager_addr)
+				   ? shell_word_quote(&m->arena, manager_addr)
 				   : "");
 	if (r == -ECHILD && lines_add(&findings, m->output.p, m->output.len,
 				      &problem) == -ECANCELED)
@@ -257,7 +258,7 @@ install_try_encryption(struct machine *m, const char *advertised,
 		t.why = "it runs a version of swarm older than 0.6.0";
 	r = root_shell_test(
 		m, arena_printf(&m->arena, "is_foreign_address %s",
-				root_shell_quote(&m->arena, advertised)));
+				shell_word_quote(&m->arena, advertised)));
 	*ret_why = r > 0 ? "it is behind NAT" : t.why;
 	return r < 0 ? r : 0;
 }
@@ -266,7 +267,7 @@ int
 install_route_source(struct machine *m, const char *ip, const char **ret)
 {
 	const int r = root_shell_run(m, "route_source %s",
-				     root_shell_quote(&m->arena, ip));
+				     shell_word_quote(&m->arena, ip));
 
 	*ret = cli_clean(&m->arena,
 			 r == 0 ? transcript_last_line(&m->output) : "");

@@ -7,6 +7,7 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/model/host/encryption.h"
+#include "core/base/shell_word.h"
 #include "net/cli/cluster/cluster.h"
 #include "net/cli/cluster/encryption.h"
 #include "net/cli/cluster/pairs.h"
@@ -106,7 +107,7 @@ shares_network(struct machine *m, const struct network_plan *plan,
 	fleet_show(m, "testing the private network");
 	return root_shell_test(m,
 			       arena_printf(&m->arena, "reaches_manager %s",
-					    root_shell_quote(&m->arena, to)));
+					    shell_word_quote(&m->arena, to)));
 }
 
 /* The first host to find a network moves the manager's data path there. Returns

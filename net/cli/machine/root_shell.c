@@ -8,6 +8,7 @@
 
 #include "core/base/embed.h"
 #include "core/base/str.h"
+#include "core/base/shell_word.h"
 #include "exec/os/fs.h"
 #include "net/cli/machine/transcript.h"
 
@@ -36,25 +37,12 @@ EMBED_TEXT(systemd_unit_text, "etc/swarm.service")
 EMBED_TEXT(openrc_script_text, "etc/swarm.openrc")
 
 const char *
-root_shell_quote(struct arena *a, const char *text)
-{
-	owned(buf_fini) struct buf b = { .secret = true };
-
-	for (; *text != '\0'; text++)
-		if (*text == '\'')
-			buf_puts(&b, "'\\''");
-		else
-			buf_putc(&b, *text);
-	return arena_printf(a, "'%s'", buf_cstr(&b));
-}
-
-const char *
 root_shell_script(struct arena *a)
 {
 	return arena_printf(a, "%s\nsystemd_unit=%s\nopenrc_script=%s\n",
 			    install_script_text,
-			    root_shell_quote(a, systemd_unit_text),
-			    root_shell_quote(a, openrc_script_text));
+			    shell_word_quote(a, systemd_unit_text),
+			    shell_word_quote(a, openrc_script_text));
 }
 
 static int

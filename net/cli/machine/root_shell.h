@@ -23,7 +23,5 @@ int root_shell_upload(struct machine *m, const char *suffix,
 
 /* Returns install.sh with the variables that it needs. */
 const char *root_shell_script(struct arena *a);
-/* Returns text as one word of the shell. */
-const char *root_shell_quote(struct arena *a, const char *text);
 
 #endif

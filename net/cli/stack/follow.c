@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
-#include "core/model/log_excerpt.h"
+#include "core/model/stack/log_excerpt.h"
 #include "core/protocol/deployment.h"
 #include "net/cli/service/routes.h"
 #include "net/cli/service/runs.h"

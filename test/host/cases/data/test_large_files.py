@@ -70,6 +70,9 @@ def test_large_files_arrive_and_then_only_their_changes():
         os.mkfifo(p.path("data/pipe"))
         check_in("not copied, such as ./data/pipe", p.swarm("up", "--accept", "keep:conflicts"))
         check(sh(p, "web", "busybox tail -c 4 /d/dump") == "own", "the service's dump")
+        p.put("data/a\nb", "mine")
+        sh(p, "web", "echo theirs >'/d/a\nb'")
+        check_in("a service have changed './data/a'$'\\012''b'", p.swarm("up", ok=False))
 
 
 @long

@@ -1,5 +1,5 @@
 /* log_excerpt_test.c - the lines that are shown with a task's failure. */
-#include "core/model/log_excerpt.h"
+#include "core/model/stack/log_excerpt.h"
 
 #include "core/base/arena.h"
 #include "test/t.h"

@@ -1,5 +1,5 @@
 /* kept_test.c - the files of logs whose tasks have ended. */
-#include "core/model/log_excerpt.h"
+#include "core/model/stack/log_excerpt.h"
 #include "exec/log/kept.h"
 
 #include <ev.h>

@@ -2,8 +2,8 @@
  * log_excerpt.h - selects the end of a failed task's log that is stored and
  * shown with the failure.
  */
-#ifndef CORE_MODEL_LOG_EXCERPT_H
-#define CORE_MODEL_LOG_EXCERPT_H
+#ifndef CORE_MODEL_STACK_LOG_EXCERPT_H
+#define CORE_MODEL_STACK_LOG_EXCERPT_H
 
 #include "core/model/objects.h"
 

@@ -1,5 +1,5 @@
 /* log_excerpt.c - see log_excerpt.h. */
-#include "core/model/log_excerpt.h"
+#include "core/model/stack/log_excerpt.h"
 
 #include <string.h>
 
