@@ -110,7 +110,7 @@ static const struct {
 					&backup_phase_names, {
 		[NEW]		 = TO(BACKUP_QUEUED),
 		[BACKUP_QUEUED]	 = TO(BACKUP_RESTIC) | TO(BACKUP_ENDED),
-		[BACKUP_RESTIC]	 = TO(BACKUP_ENDED),
+		[BACKUP_RESTIC]	 = TO(BACKUP_ENDED) | TO(BACKUP_QUEUED),
 		[BACKUP_ENDED]	 = DELETED } },
 
 	/* ---- moves: one that only a node remembers begins as FAILED ---- */
