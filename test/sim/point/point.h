@@ -16,7 +16,11 @@
 struct point_record {
 	const char *id;
 	const char *specs; /* as text */
-	bool is_removed;   /* a user has asked for that */
+	/* If an updater's rollback was committed just before the point, both
+	 * were proposed concurrently. These are the specs before it, or NULL.
+	 */
+	const char *racing_specs;
+	bool is_removed; /* a user has asked for that */
 };
 /* The files that a task has to find in a volume after a return. */
 struct promised_files {
@@ -29,7 +33,10 @@ struct snapshot_record {
 	struct files files;
 };
 struct point_model {
-	const char *specs;	/* as of the last transaction */
+	const char *specs; /* as of the last transaction */
+	/* Before the latest change, if an updater made it, and its time. */
+	const char *earlier_specs;
+	uint64_t changed_us;
 	struct strings entries; /* the specs after each, by its number */
 	LIST_OF(struct point_record) points;
 	LIST_OF(struct snapshot_record) snapshots;

@@ -88,9 +88,10 @@ fill_committed(struct world *w, const struct fill *f, uint64_t index,
 	       const char *specs)
 {
 	struct point_model *m = w->points;
+	const struct point_record *r = point_record_of(w, f->point_id);
 
-	check_specs(w, "a point", point_record_of(w, f->point_id)->specs,
-		    specs);
+	if (r->racing_specs == NULL || !str_eq(r->racing_specs, specs))
+		check_specs(w, "a point", r->specs, specs);
 	m->returned_index = index;
 	m->returns++;
 	m->promised.count = 0;
@@ -198,9 +199,13 @@ point_changed(struct world *w, const struct point *x, const struct point *y)
 		world_fail(w, "kept: point %d.%d has the ID of an earlier one",
 			   (int)y->entry, (int)y->number);
 	if (x == NULL && y != NULL)
-		*array_push(&w->points->points, &w->arena) =
-			(struct point_record){ data_keep(w, y->head.id),
-					       .specs = w->points->specs };
+		*array_push(&w->points->points,
+			    &w->arena) = (struct point_record){
+			data_keep(w, y->head.id), .specs = w->points->specs,
+			.racing_specs = w->us - w->points->changed_us < US_PER_S
+						? w->points->earlier_specs
+						: NULL
+		};
 	if (x == NULL || x->phase != POINT_READY ||
 	    (y != NULL && y->phase == POINT_READY))
 		return;
@@ -217,11 +222,13 @@ point_check_changes(struct host *h, uint64_t index, const struct changes *all)
 	struct world *w = h->w;
 	const char *specs =
 		w->points != NULL ? specs_of(w, node_state(h->node)) : NULL;
+	bool has_entry = false;
 
 	for (size_t i = 0; specs != NULL && i < all->count; i++) {
 		const struct change *c = &all->v[i];
 		const struct fill *x = c->before, *y = c->after;
 
+		has_entry |= c->type == OBJECT_ENTRY && c->before == NULL;
 		if (c->type == OBJECT_POINT)
 			point_changed(w, c->before, c->after);
 		if (c->type == OBJECT_DRILL)
@@ -242,6 +249,9 @@ point_check_changes(struct host *h, uint64_t index, const struct changes *all)
 		    str_empty(y->err))
 			point_check_copy(w, y);
 	}
-	if (specs != NULL)
-		w->points->specs = specs;
+	if (specs == NULL || specs == w->points->specs)
+		return;
+	w->points->earlier_specs = has_entry ? NULL : w->points->specs;
+	w->points->changed_us = w->us;
+	w->points->specs = specs;
 }
