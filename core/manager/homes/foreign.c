@@ -50,8 +50,8 @@ foreign_volume_text(struct homes_view *v, const struct kvs *labels,
 	return arena_printf(
 		&v->arena,
 		"volume %s would start empty, but Docker on %s has a volume of "
-		"that name that contains files: import them with \"swarm stack "
-		"deploy --from-docker\" or \"swarm volume import\", or start "
+		"that name that contains files: import them with --from-docker "
+		"or \"swarm volume import\", or start "
 		"empty with --ignore-docker or the label %s=%s",
 		name, node_name(n), LABEL_IGNORE_DOCKER, name);
 }

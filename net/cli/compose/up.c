@@ -172,6 +172,8 @@ up_begin(struct up *u, struct cli *cli, const struct parsed *p,
 	v->options.builds = is_set(u, "build");
 	if (flag_exists(p, "message", FLAG_STRING))
 		v->options.message = flag_text(p, "message");
+	if (flag_exists(p, "ignore-docker", FLAG_BOOL))
+		stack_options_read_docker(&v->options, p);
 	v->options.never_builds = is_set(u, "no-build");
 	v->options.builds_quietly =
 		is_set(u, "quiet-build") || is_set(u, "quiet");
@@ -219,6 +221,9 @@ check_conflicts(struct cli *cli, const struct parsed *p)
 		{ "always-recreate-deps", "no-recreate" },
 		{ "renew-anon-volumes", "no-recreate" },
 		{ "scale", "no-recreate" },
+		{ "from-docker", "no-recreate" },
+		{ "from-docker", "no-start" },
+		{ "from-docker", "renew-anon-volumes" },
 		{ "attach", "attach-dependencies" },
 		{ "abort-on-container-exit", "abort-on-container-failure" },
 	};
@@ -443,6 +448,7 @@ static const struct flag up_flags[] = {
 	      "Show the output of only this service", NULL),
 	FLAG("attach-dependencies", 0, FLAG_BOOL,
 	     "Also show the output of the named services' dependencies"),
+	DOCKER_FLAGS,
 	FLAG("detach", 'd', FLAG_BOOL,
 	     "Return when the services are ready, and show no output"),
 	TYPED("exit-code-from", 0, FLAG_STRING, "service",

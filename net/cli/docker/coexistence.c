@@ -155,8 +155,8 @@ check_project(const struct migration *m, struct err *e)
 		return err_set(
 			e, -EBUSY,
 			"Docker runs the project %s on this host: migrate it "
-			"with \"swarm stack deploy --from-docker %s\", or "
-			"deploy alongside it with --ignore-docker",
+			"with \"swarm compose -p %s up -d --from-docker\", "
+			"or deploy alongside it with --ignore-docker",
 			found.v[0], found.v[0]);
 	doubt = doubt_stopped(m);
 	return doubt == NULL

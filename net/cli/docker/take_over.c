@@ -1,4 +1,4 @@
-/* take_over.c - swarm stack deploy --from-docker; see docker.h. */
+/* take_over.c - a deployment with --from-docker; see docker.h. */
 #include <errno.h>
 #include <poll.h>
 #include <string.h>

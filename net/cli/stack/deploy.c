@@ -461,11 +461,10 @@ read_change_flags(struct cli *cli, const struct parsed *p)
 	struct stack_options o = read_file_flags(cli, p);
 
 	stack_options_read_images(&o, p);
+	stack_options_read_docker(&o, p);
 	o.format = flag_text(p, "format");
 	o.data_from = flag_text(p, "data-from");
 	o.expires = flag_text(p, "expires");
-	o.from_docker = flag_text(p, "from-docker");
-	o.ignores_docker = flag_bool(p, "ignore-docker");
 	o.on = flag_text(p, "on");
 	o.only = flag_fields(p, "only", &cli->arena);
 	o.prunes = flag_bool(p, "prune");
@@ -518,11 +517,7 @@ cmd_stack_diff(struct cli *cli, const struct parsed *p)
 	TYPED("expires", 0, FLAG_STRING, "time", \
 	      "Remove a preview with its volumes this long after its last " \
 	      "change, such as 7d (default never)", expiry_check), \
-	ALONE("from-docker", "[=hosts]", \
-	      "Migrate the Docker project with this name, including its " \
-	      "images and data: from this host, or from ssh://HOST,..."), \
-	FLAG("ignore-docker", 0, FLAG_BOOL, \
-	     "Start with empty volumes, even if Docker has this project"), \
+	DOCKER_FLAGS, \
 	ON("Node that receives the data of --from-docker (default the node " \
 	   "with the same name as Docker's host, or the leader)"), \
 	TYPED("only", 0, FLAG_LIST, "services", \

@@ -70,6 +70,13 @@ stack_options_read_files(struct stack_options *o, const struct parsed *p,
 }
 
 void
+stack_options_read_docker(struct stack_options *o, const struct parsed *p)
+{
+	o->from_docker = flag_text(p, "from-docker");
+	o->ignores_docker = flag_bool(p, "ignore-docker");
+}
+
+void
 stack_options_read_build(struct stack_options *o, const struct parsed *p)
 {
 	o->builds = flag_bool(p, "build");

@@ -34,6 +34,12 @@ int stack_take_down(struct cli *cli, const char *name);
 	      "an earlier one (default compose.yaml, " \
 	      "docker-compose.yml or stack.yml, with its override file)", \
 	      fields_check)
+#define DOCKER_FLAGS \
+	ALONE("from-docker", "[=hosts]", \
+	      "Migrate the Docker project with this name, including its " \
+	      "images and data: from this host, or from ssh://HOST,..."), \
+	FLAG("ignore-docker", 0, FLAG_BOOL, \
+	     "Start with empty volumes, even if Docker has this project")
 #define KEEP_VARIABLE \
 	FLAG("keep-variable", 0, FLAG_LIST, \
 	     "Keep the deployed value of this variable if it is not set")

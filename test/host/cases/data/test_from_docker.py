@@ -14,6 +14,7 @@ from remedies import follow, follows
 IN_DOCKER = "docker exec $(docker ps -qf name=shop.db)"
 IN_SWARM = "swarm exec shop_db"
 TAKE = "swarm stack deploy --from-docker"
+UP = "swarm compose up -d"
 SWARM_STACK = """version: "3.8"
 services:
   db:
@@ -112,7 +113,8 @@ def test_no_second_writer_and_no_empty_twin():
         check_in("would start empty",
                  m.swarm("run", "--rm", "-v", "shop_data:/d", IMAGE, "true", ok=False))
         check("shop_data" not in m.swarm("volume", "ls"), "a volume was made")
-        sh(m, "swarm stack deploy --ignore-docker && swarm stack diff")
+        check_in("--ignore-docker", sh(m, UP, 1))
+        sh(m, UP + " --ignore-docker && swarm stack diff")
 
 
 @long
@@ -160,10 +162,16 @@ def test_a_project_moves_in_and_out():
             for line in ("volume shop_data on h1 gets Docker's volume shop_data",
                          "/srv/shop/folder on h1 is used as it is", "shop-db-1 on h1"):
                 check_in(line, plan)
+            check_in("shop-db-1 on h1", sh(m, "swarm compose up --dry-run --from-docker"))
+            check_in("swarm compose -p shop up -d --from-docker", sh(m, UP, 1))
             customer.check(m, IN_DOCKER)
-            sh(m, TAKE)
+            sh(m, UP + " --from-docker")
             customer.check(m, IN_SWARM)
-            check_in("already been migrated", sh(m, TAKE))
+            check_in("already been migrated", sh(m, UP + " --from-docker"))
+            first = m.live("shop_db")[0]["ID"]
+            sh(m, UP)
+            check(m.live("shop_db")[0]["ID"] == first, "the next deployment replaced the task")
+            wait_for("its volume has a standby", lambda: "h2" in sh(m, "swarm volume ls"))
             check("replaced" not in sh(m, "swarm stack deploy --dry-run --resolve-image "
                                        "changed"), "a plain deployment differs")
             check(leftovers(m) == "", "the helper stays")
@@ -309,7 +317,7 @@ def test_a_project_moves_by_ssh():
                               "[node.role == worker]}}\n    restart:") +
               "x-swarm-meaning: compose\n")
         with Customer(old, w) as customer:
-            sh(m, f"{TAKE}=ssh://{old.ip}")
+            sh(m, f"{UP} --from-docker=ssh://{old.ip}")
             customer.check(m, IN_SWARM, dirs)
             check(data.home(c, "shop_db") is w, "it is not on the worker")
             sh(m, f"swarm stack rm --to-docker=ssh://{old.ip} shop")
