@@ -61,8 +61,9 @@ static const struct {
 	  "Run \"swarm compose up -d --build\" after a change." },
 	{ ",compose commit,compose export,",
 	  "Use \"swarm export\" for a container's files." },
-	{ ",deploy,apply,watch,", "Use \"swarm up\", or \"swarm stack deploy\" "
-				  "for Docker Swarm's behavior." },
+	{ ",deploy,apply,watch,",
+	  "Use \"swarm compose up -d\", or \"swarm stack deploy\" "
+	  "for Docker Swarm's behavior." },
 	{ ",restore,backup restore,stack restore,", RESTORES },
 	{ ",stack backup,", "Use \"swarm volume backup VOLUME\", or \"swarm "
 			    "backup create --all\"." },
@@ -76,7 +77,7 @@ static const struct {
 	  "Use \"swarm export\" for a container's files." },
 	{ ",container update,", "Use \"swarm service update\"." },
 	{ ",volume update,",
-	  "Set its labels in the compose file, then: swarm up" },
+	  "Set its labels in the compose file, then: swarm compose up -d" },
 	{ ",checkpoint,",
 	  "Use \"swarm stack point create\" for a copy of the data." },
 	{ ",context inspect,context export,", "Use \"swarm context ls\"." },

@@ -245,7 +245,8 @@ is_missing_standbys(const struct audit *au, struct unmet_item *ret)
 				 checklist_subject(au, "volume", &names));
 	ret->remedy =
 		in_stack ? "add \"" PROTECT_KEY
-			   ": true\" to the compose file and run: swarm up; it "
+			   ": true\" to the compose file and run: swarm "
+			   "compose up -d; it "
 			   "reports anything that prevents a standby"
 			 : arena_printf(
 				   au->a,

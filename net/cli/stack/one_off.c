@@ -288,7 +288,7 @@ ask_for_profile(struct asking *q, struct err *e)
 	if (profiles == NULL)
 		return err_set(e, -ENOENT,
 			       "stack %s has no service \"%s\" yet: deploy it "
-			       "first with \"swarm up\"",
+			       "first with \"swarm compose up -d\"",
 			       q->stack, q->service);
 	r = release_check_flag(q->cli, "stack run", RELEASE_0_4, e)
 		    ?: send_files(
