@@ -313,8 +313,7 @@ container_root_open(const struct files_order *order, enum container_view view,
 
 	if (r < 0)
 		return r;
-	/* One that was only created has its files, too, in its first process.
-	 */
+	/* A container that was only created already has a first process. */
 	lives = f.state.phase == SHIM_RUNNING ||
 		(f.state.phase == SHIM_CREATED && f.state.pid > 0);
 	if (f.state.phase < SHIM_RUNNING && !lives)

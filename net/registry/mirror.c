@@ -78,7 +78,7 @@ mirrors_open(struct registry *r, const struct registry_hosts *hosts,
 	return code;
 }
 
-/* Those that failed stay open: the process exits soon. */
+/* Failed sessions stay open: the process exits soon. */
 void
 mirrors_close(struct registry *r)
 {

@@ -338,7 +338,7 @@ find_or_add(struct survey *s, const struct volume_fact *f)
 					   VOLUME_PLAIN, f->epoch + 1);
 }
 
-/* One of another epoch than the volume's is kept as a former copy. */
+/* A copy from another epoch is kept as a previous primary copy. */
 static void
 adopt_standby(struct survey *s, const struct volume_fact *f)
 {

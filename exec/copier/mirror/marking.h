@@ -13,7 +13,7 @@
 #include "exec/copier/mirror/mirror.h"
 #include "exec/copier/tracker/tracker.h"
 
-/* What the volumes of a round share. */
+/* State that the volumes of a sync share. */
 struct marking_round {
 	const struct mirror_sender *config;
 	struct tracker_client client;

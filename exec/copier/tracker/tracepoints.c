@@ -25,7 +25,7 @@
 #define MINOR_BITS 20 /* in the kernel's own dev_t */
 #define MKDIR_TRIES 5
 
-/* What the second field of a range is. */
+/* The meaning of a range's second field. */
 enum range_end { END_LENGTH, END_OF_FILE, END_BLOCK };
 
 /* Each event comes before its operation returns. */

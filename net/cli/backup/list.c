@@ -186,7 +186,8 @@ by_stack(const void *x, const void *y)
 		       ?: str_cmp_natural(a->word, b->word);
 }
 
-/* Those of the state, and of each volume and folder, also if it was removed. */
+/* Lists the backups of the state, and of all volumes and bind mounts, even
+ * removed ones. */
 static int
 find_subjects(struct cli *cli, const struct parsed *p, struct subjects *ret,
 	      struct err *e)
