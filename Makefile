@@ -4,6 +4,7 @@
 # make test       the tests that each change must pass (all of them as root)
 # make test-long  the long regression tests, with fixed seeds
 # make test-platforms  sanitizers, virtual machines, arm64, other C libraries
+# make test-apps  real applications, each through its whole life on three hosts
 # make soak       an hour of searches: new seeds, fuzzers and storms
 # make lint       the rules that a machine can hold
 # make docs       man/md/: the manual as Markdown
@@ -13,7 +14,7 @@
 #
 # They install what they need and this host lacks, as etc/deps.sh says, which
 # only root can. make deps does no more than that, for make and make demo.
-# The four suites of tests pass ARGS to test/run: ARGS='--resume --shard 3'.
+# The five suites of tests pass ARGS to test/run: ARGS='--resume --shard 3'.
 #
 # Variants, each with a build directory of its own: SAN=1 under ASan and
 # UBSan; SAN=thread under ThreadSanitizer; CC=clang; FUZZ=1 for the fuzz targets
@@ -219,7 +220,7 @@ shim-tables: $(call libs,$(FOLDERS))
 build-host: $(if $(LAYOUT),shim-tables)
 
 # These recipes run scripts, which call a make of their own.
-test test-long test-platforms soak check guards test-release bench: MAKEFLAGS =
+test test-long test-platforms test-apps soak check guards test-release bench: MAKEFLAGS =
 
 # Short lines; V=1 shows whole commands.
 Q = $(if $(V),,@)
@@ -434,8 +435,8 @@ $(B)/%.checked: %.c | $(DEPS)/ready
 # What deps installs is looked for by a make of its own.
 # The program is compiled meanwhile; the stage "build" shows its errors.
 # Debug information beyond that for backtraces would cost a minute.
-test test-long test-platforms soak: export DEBUG_INFO = -g1
-test test-long test-platforms soak check: export WERROR = 1
+test test-long test-platforms test-apps soak: export DEBUG_INFO = -g1
+test test-long test-platforms test-apps soak check: export WERROR = 1
 test: | deps-gate-size $(DEPS)/ready
 	@make -j$$(nproc) swarm >/dev/null 2>&1 & \
 		etc/deps.sh gate; rc=$$?; wait; exit $$rc
@@ -452,6 +453,9 @@ test-long:
 test-platforms:
 	@etc/deps.sh build run test guests arm64 distributions
 	@test/run --platforms $(ARGS)
+test-apps:
+	@etc/deps.sh build run checks hosts
+	@test/run --apps $(ARGS)
 soak:
 	@etc/deps.sh build run test apps
 	@test/run --soak $(ARGS)
@@ -580,6 +584,6 @@ test-release:
 .PHONY: always build-tools programs release test-release shim-tables \
 	all deps deps-test unit build-unit build-host lint lint-c print-uses \
 	clean sim sim-new soak times sim-planted guards fuzz build-fuzz build-vm check test \
-	test-long test-platforms deps-gate-size test-vm demo bench bench-docs bench-tools idle-code \
+	test-long test-platforms test-apps deps-gate-size test-vm demo bench bench-docs bench-tools idle-code \
 	install package docs sim-coverage sim-transitions
 -include $(shell find $(B) -name '*.d' 2>/dev/null)

@@ -264,7 +264,8 @@ def test_no_shard_of_the_long_tests_takes_over_ten_minutes():
           "assert sorted(t.id for s in shards for t in s.tests) == sorted(t.id for t in tests)\n"
           "assert max(s.seconds for s in shards) <= 600, max(tests, key=lambda t: t.seconds).id\n"
           "every = {t.name for s in suites.SUITES.values() for stage in s\n"
-          "         if stage.name in ('host', 'host-long', 'host-soak') for t in stage.tests()}\n"
+          "         if stage.name in ('host', 'host-long', 'host-soak', 'apps')\n"
+          "         for t in stage.tests()}\n"
           "import stage; assert every == {row['name'] for row in stage.host_tests('')}\n")
     sh(f"cd {REPO} && python3 -B {os.getcwd()}/shards.py")
 

@@ -11,6 +11,7 @@ jobs:
     timeout-minutes: 30
     outputs:
       numbers: ${{ steps.plan.outputs.numbers }}
+      apps: ${{ steps.plan.outputs.apps }}
     steps:
       - uses: actions/checkout@v5
         with:
@@ -22,6 +23,8 @@ jobs:
         run: |
           test/run --long --shards | tee "$RUNNER_TEMP/shards"
           echo "numbers=[$(cut -d / -f 1 "$RUNNER_TEMP/shards" | paste -sd ,)]" >>"$GITHUB_OUTPUT"
+          test/run --apps --shards | tee "$RUNNER_TEMP/shards"
+          echo "apps=[$(cut -d / -f 1 "$RUNNER_TEMP/shards" | paste -sd ,)]" >>"$GITHUB_OUTPUT"
   test-long:
     needs: shards
     strategy:
@@ -41,6 +44,28 @@ jobs:
         uses: actions/upload-artifact@v6
         with:
           name: test-long-${{ matrix.shard }}
+          include-hidden-files: true
+          path: |
+            .test-journal
+            build/test-logs
+  test-apps:
+    needs: shards
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: ${{ fromJSON(needs.shards.outputs.apps) }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/caches
+      - run: sudo --preserve-env=CI,XDG_CACHE_HOME make test-apps ARGS='--shard ${{ matrix.shard }}'
+      - if: always()
+        uses: actions/upload-artifact@v6
+        with:
+          name: test-apps-${{ matrix.shard }}
           include-hidden-files: true
           path: |
             .test-journal

@@ -18,7 +18,7 @@ jobs:
       - uses: ./.github/actions/caches
       - run: sudo etc/deps.sh hosts # listing the host tests imports them
       - name: The long suites have a complete report
-        run: test/run --long --release --report && test/run --platforms --release --report
+        run: for suite in long platforms apps; do test/run "--$suite" --release --report || exit; done
       - run: sudo --preserve-env=CI,XDG_CACHE_HOME make test BUDGET=0
   package:
     needs: test

@@ -19,7 +19,8 @@ NO_INPUT = "test/times", RELEASES
 TOOLS = ("uname -mr", "gcc --version", "clang --version", "python3 --version",
          "runc --version", "docker --version")
 # These make a test do less than usual, or change the build.
-VARIABLES = ("CFLAGS", "CUTS", "FAULTS", "MINUTES", "QUIET_S", "ROUNDS", "STORM", "WITHOUT")
+VARIABLES = ("CFLAGS", "CUTS", "FAULTS", "MINUTES", "QUIET_S", "ROUNDS", "STEPS", "STORM",
+             "WITHOUT")
 
 
 @functools.cache
@@ -111,3 +112,7 @@ def of_host_test(path):
         file for file in files("test/host") if file not in modules().values()
         and not re.fullmatch(r"test/host/(cases/\w+|[^/]*\.sh)", file)]
     return digest([*PRODUCT, *shared, *with_all_it_uses(path, imported)])
+
+
+def of_application(name: str, of_test: str) -> str:
+    return digest([f"test/apps/{part}" for part in (name, "shared", "build", "recipe.sh")], of_test)

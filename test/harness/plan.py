@@ -51,9 +51,9 @@ def divide(tests, count):
 
 def shards(tests, count=None):
     """Without a count, returns the fewest shards that each fit in SHARD_MAX_S, or in
-    the time of the longest test if that is more."""
-    if count:
-        return divide(tests, count)
+    the time of the longest test if that is more. Some stages ask for a shard for each test."""
+    if count or tests and all(test.stage.has_shard_per_test for test in tests):
+        return divide(tests, count or len(tests))
     limit_s = max([SHARD_MAX_S, *(test.seconds for test in tests)])
     fewest = int(sum(test.seconds for test in tests) / LANES / limit_s) + 1
     return next(found for found in (divide(tests, n) for n in itertools.count(fewest))

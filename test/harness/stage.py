@@ -64,6 +64,7 @@ class Stage:
     for_change: str = ""  # a pattern: it runs if a changed file matches, and reads their names
     has_budget: bool = False
     variables: dict = dataclasses.field(default_factory=dict)
+    has_shard_per_test = False
 
     def missing_capability(self):
         """Returns the capability that is missing here and a reason, or None."""
@@ -181,6 +182,22 @@ class Hosts(Stage):
             return None
         skips.clear()
         return result
+
+
+class Applications(Hosts):
+    """The test life.NAME has its data in test/apps/NAME. Only the images of the selected
+    tests are built."""
+    has_shard_per_test = True
+
+    def tests(self) -> list[Test]:
+        tests = super().tests()
+        for test in tests:
+            test.digest = inputs.of_application(test.name.partition(".")[2], test.digest)
+        return tests
+
+    def command_for(self, tests: list[Test]) -> str:
+        names = " ".join(test.name.partition(".")[2] for test in tests)
+        return f"test/apps/build {names} </dev/null && {super().command_for(tests)}"
 
 
 class PreviousHosts(Hosts):

@@ -1,9 +1,9 @@
-"""suites.py - the stages of make test, test-long, test-platforms and soak, in the order
-in which they run."""
+"""suites.py - the stages of make test, test-long, test-platforms, test-apps and soak, in
+the order in which they run."""
 import os
 
 from inputs import PRODUCT
-from stage import Hosts, PreviousHosts, Stage, Units, change
+from stage import Applications, Hosts, PreviousHosts, Stage, Units, change
 
 MAKE = f"make -s -j{len(os.sched_getaffinity(0))}"
 SEALED = "etc/sealed.sh --if-possible"
@@ -40,7 +40,7 @@ def is_in_gate(row):
 
 def is_in_long(row):
     """A timed test of the gate runs again, alone and with its exact limits."""
-    return {"long", "timed"} & set(row["marks"]) and "soak_only" not in row["marks"]
+    return {"long", "timed"} & set(row["marks"]) and {"soak_only", "application"}.isdisjoint(row["marks"])
 
 
 # The same result in each run. The last four stages grow with the change: see test/changed.
@@ -108,4 +108,10 @@ SEARCHES = [
     Hosts("host-soak", "./swarm", HOST, variables=SOAK, select=lambda row: "soak" in row["marks"]),
 ]
 
-SUITES = {"gate": GATE, "long": LONG_TESTS, "platforms": PLATFORMS, "soak": SEARCHES}
+# Other people's programs, from their installation to a restore on new hosts.
+APPS = [
+    Applications("apps", "./swarm", f"{MAKE} all", needs=("root", "conda"), variables=LONG,
+                 select=lambda row: "application" in row["marks"]),
+]
+
+SUITES = {"gate": GATE, "long": LONG_TESTS, "platforms": PLATFORMS, "apps": APPS, "soak": SEARCHES}
