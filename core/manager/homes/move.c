@@ -639,7 +639,7 @@ bring_back(struct mover *w, const struct cargo *part,
 {
 	const struct cargo whole = with_other_returns(w, part, to), *c = &whole;
 
-	if (switchover_is_final(w->v, c)) {
+	if (switchover_is_final(w->v, c, to)) {
 		end_return(w, c, to);
 		return;
 	}

@@ -145,22 +145,50 @@ is_in(const struct cargo *c, const struct volume_object *o)
 	return false;
 }
 
-/* The way back costs a second interruption. That is only worth it if the new
- * node has other data to serve as well. */
+/* Returns the stack that uses o, or else the service. */
+static const char *
+owner_of(struct homes_view *v, const struct volume_object *o)
+{
+	return str_or(claims_stack(v, o), o->claims.v[0].service);
+}
+
+/* Returns the owners of the data that is on the node or moving to it, apart
+ * from the volumes of c. */
+static struct strings
+owners_on(struct homes_view *v, const struct node_object *n,
+	  const struct cargo *c)
+{
+	struct strings ret = { 0 };
+
+	state_each (struct volume_object, o, v->volumes, OBJECT_VOLUME) {
+		const struct volume_move *m = homes_move_of(v, o->head.id);
+
+		if (o->kind == VOLUME_PLAIN && o->claims.count > 0 &&
+		    str_eq(m != NULL ? m->to : o->node_id, n->head.id) &&
+		    !is_in(c, o))
+			strings_add(&ret, &v->arena, owner_of(v, o));
+	}
+	return ret;
+}
+
+/* The way back costs a second interruption. That is only worth it if it evens
+ * the number of stacks on the two nodes, or rejoins the data of one stack. */
 bool
-switchover_is_final(struct homes_view *v, const struct cargo *c)
+switchover_is_final(struct homes_view *v, const struct cargo *c,
+		    const struct node_object *former)
 {
 	struct standby_group g;
+	struct strings here, there;
 
 	if (!standbys_group_of_cargo(v, c, &g) || g.volumes.count == 0 ||
 	    g.volumes.v[0]->news.cause != MOVE_FOR_REBOOT)
 		return false;
-	state_each (struct volume_object, o, v->volumes, OBJECT_VOLUME)
-		if (o->kind == VOLUME_PLAIN && o->claims.count > 0 &&
-		    str_eq(str_or(o->node_id, ""), c->from->head.id) &&
-		    !is_in(&g.cargo, o))
-			return false;
-	return true;
+	here = owners_on(v, c->from, &g.cargo);
+	there = owners_on(v, former, &g.cargo);
+	return here.count == 0 ||
+	       (here.count <= there.count &&
+		!strings_has(&there,
+			     str_or(claims_stack(v, g.volumes.v[0]), "")));
 }
 
 /* ---- the order in which tasks stop --------------------------------------- */

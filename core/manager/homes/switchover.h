@@ -30,7 +30,8 @@ const struct node_object *switchover_source(const struct homes_view *v,
 					    const struct standby_group *g);
 /* Returns whether volumes that have switched for a reboot stay on their new
  * node, although the former one takes its tasks back. */
-bool switchover_is_final(struct homes_view *v, const struct cargo *c);
+bool switchover_is_final(struct homes_view *v, const struct cargo *c,
+			 const struct node_object *former);
 
 /* For any move. Returns whether t keeps running until other tasks of the move
  * have stopped, because their last requests may need it. */

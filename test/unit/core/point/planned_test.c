@@ -190,6 +190,38 @@ T(after_a_reboot_volumes_return_only_from_a_node_with_other_data)
 	EQ_STR(home(&s, "files"), second);
 }
 
+T(a_reboot_spreads_stacks_that_were_on_one_node)
+{
+	owned(shop_close) struct shop s;
+	const char *first = open_site(&s, SITE(PROTECTED));
+	const char *names[] = { "shop_data", "blog_data", "wiki_data" };
+	size_t back;
+
+	shop_do(&s, "POST /stacks/blog/deploy",
+		STACK("blog",
+		      SERVICE("blog", "db", "blog_data", PROTECTED, "1")));
+	shop_do(&s, "POST /stacks/wiki/deploy",
+		STACK("wiki",
+		      SERVICE("wiki", "db", "wiki_data", PROTECTED, "1")));
+	for (size_t i = 0; i < ARRAY_LEN(names); i++)
+		if (!str_eq(home(&s, names[i]), first))
+			shop_do(&s,
+				arena_printf(
+					&s.arena,
+					"POST "
+					"/swarm/volumes/move?name=%s&to=%s",
+					names[i], first),
+				NULL);
+	reboot_and_return(&s, first);
+	shop_run(&s);
+	EQ_STR(home(&s, "rows"), home(&s, "files"));
+	back = str_eq(home(&s, "rows"), first);
+	for (size_t i = 0; i < ARRAY_LEN(names); i++)
+		back += str_eq(home(&s, names[i]), first);
+	OK(back >= 1);
+	OK(back <= 2);
+}
+
 T(a_node_reboots_after_its_standby)
 {
 	owned(shop_close) struct shop s;
