@@ -31,7 +31,9 @@ TYPE(notice, "Notice",
 	TIME(until, "Until", 10, OMIT),
 	TIME(notified_at, "ToldAt", 11, INTERNAL),
 	STRING(cause_key, "CauseKey", 12, 0),
-	STRING(effect, "Effect", 13, OMIT));
+	STRING(effect, "Effect", 13, OMIT),
+	STRING(next, "NextStep", 14, OMIT),
+	STRING(incident, "Incident", 15, OMIT));
 #undef THIS
 
 #define THIS struct receiver
@@ -57,4 +59,12 @@ bool
 notice_follows(const struct notice *n)
 {
 	return !str_empty(n->cause_key) && !str_eq(n->cause_key, n->key);
+}
+
+bool
+notice_shares_incident(const struct notice *loss, const struct notice *other)
+{
+	return !str_empty(loss->incident) &&
+	       (str_eq(loss->incident, other->key) ||
+		str_eq(loss->incident, other->incident));
 }

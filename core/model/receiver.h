@@ -44,10 +44,16 @@ struct notice {
 	int64_t notified_at;  /* of the last message about it; 0: none */
 	/* As in struct problem. A notice that is caused by another one shares
 	 * that notice's state. */
-	const char *cause_key, *effect;
+	const char *cause_key, *effect, *next;
+	/* Of a loss: the key of its cause, or its own. The notices of one
+	 * incident are sent together, as one paragraph. */
+	const char *incident;
 };
 extern const struct type notice_type;
 bool notice_follows(const struct notice *n);
+/* Returns whether other is the cause of the loss, or a loss of that cause. */
+bool notice_shares_incident(const struct notice *loss,
+			    const struct notice *other);
 
 struct notices {
 	struct notice *v;

@@ -83,7 +83,8 @@ put_line(struct writer *w, const char *line)
 }
 
 static const char *
-headline(const struct notice *n, int64_t now_ns, struct arena *a)
+headline(const struct notice *n, const char *names, int64_t now_ns,
+	 struct arena *a)
 {
 	static const char *const words[] = { [NOTICE_NEW] = "PROBLEM",
 					     [NOTICE_OPEN] = "ONGOING",
@@ -98,8 +99,90 @@ headline(const struct notice *n, int64_t now_ns, struct arena *a)
 			    n->state == NOTICE_OVER || str_empty(n->effect)
 				    ? ""
 				    : arena_printf(a, "%s ", n->effect),
-			    n->name, n->kind,
+			    names, n->kind,
 			    n->state == NOTICE_OVER ? "after" : "for", age);
+}
+
+static bool
+is_same_for_other_volume(const struct notice *x, const struct notice *y)
+{
+	return str_eq(x->type, "volume") && str_empty(x->incident) &&
+	       str_eq(x->kind, y->kind) && str_eq(x->cause, y->cause) &&
+	       str_eq(x->remedy, y->remedy);
+}
+
+/* Returns the notice whose paragraph covers n. For a loss, that is its cause if
+ * the message has it, or else the first loss of that cause. Volumes with the
+ * same text share a paragraph, too. */
+static const struct notice *
+paragraph_of(const struct notices *all, const struct notice *n)
+{
+	const struct notice *first = NULL;
+
+	for (const struct notice *x = all->v; x < all->v + all->count; x++) {
+		if (x->state != n->state || notice_follows(x) ||
+		    !(notice_shares_incident(n, x) ||
+		      is_same_for_other_volume(n, x)))
+			continue;
+		if (str_eq(x->key, n->incident))
+			return x;
+		first = first ?: x;
+	}
+	return first ?: n;
+}
+
+/* Returns the objects of n's kind that its paragraph covers. */
+static const char *
+names_of(const struct notices *all, const struct notice *n, struct arena *a)
+{
+	struct name_list names = { 0 };
+
+	for (const struct notice *x = all->v; x < all->v + all->count; x++)
+		if (!notice_follows(x) && str_eq(x->kind, n->kind) &&
+		    paragraph_of(all, x) == n)
+			name_list_add(&names, a, x->name);
+	return name_list_text(&names, a);
+}
+
+/* Names each kind once, with its object or the number of its objects. */
+static struct name_list
+consequences_of(const struct notices *all, const struct notice *n,
+		struct arena *a)
+{
+	LIST_OF(struct kind {
+		const struct notice *first;
+		size_t count;
+	})
+	kinds = { 0 };
+	struct name_list ret = { 0 };
+
+	for (const struct notice *x = all->v; x < all->v + all->count; x++) {
+		uint32_t i = 0;
+
+		if (notice_follows(x) ? !str_eq(x->cause_key, n->key)
+				      : str_eq(x->kind, n->kind) ||
+						paragraph_of(all, x) != n)
+			continue;
+		while (i < kinds.count &&
+		       !str_eq(kinds.v[i].first->kind, x->kind))
+			i++;
+		if (i == kinds.count)
+			*array_push(&kinds, a) = (struct kind){ x, 0 };
+		kinds.v[i].count++;
+	}
+	for (uint32_t i = 0; i < kinds.count; i++) {
+		const struct kind *k = &kinds.v[i];
+
+		name_list_add(
+			&ret, a,
+			k->count > 1
+				? arena_printf(a, "%s (%s and %zu more)",
+					       k->first->kind, k->first->name,
+					       k->count - 1)
+				: arena_printf(a, "%s (%s)", k->first->kind,
+					       k->first->name));
+	}
+	return ret;
 }
 
 /* Leaves out the details, or all of it, if the text would get too long. Returns
@@ -108,24 +191,20 @@ static bool
 put_notice(struct writer *w, const struct notice *n,
 	   const struct delivery_news *news)
 {
-	struct name_list more = { 0 };
 	owned(arena_fini) struct arena a = { 0 };
+	const struct name_list more = consequences_of(&news->notices, n, &a);
 	size_t begin = w->text.len, details;
 
-	put_line(w, headline(n, news->now_ns, &a));
+	put_line(w, headline(n, names_of(&news->notices, n, &a), news->now_ns,
+			     &a));
 	details = w->text.len;
 	if (n->state != NOTICE_OVER || n->notified_at == 0)
 		put_line(w, arena_printf(&a, "Cause: %s", n->cause));
 	if (n->state != NOTICE_OVER)
-		put_line(w, arena_printf(&a, "Remedy: %s", n->remedy));
-	for (uint32_t i = 0; i < news->notices.count; i++) {
-		const struct notice *x = &news->notices.v[i];
-
-		if (notice_follows(x) && str_eq(x->cause_key, n->key))
-			name_list_add(
-				&more, &a,
-				arena_printf(&a, "%s (%s)", x->kind, x->name));
-	}
+		put_line(w,
+			 str_empty(n->next)
+				 ? arena_printf(&a, "Remedy: %s", n->remedy)
+				 : arena_printf(&a, "Next step: %s", n->next));
 	if (more.count > 0 && n->state != NOTICE_OVER)
 		put_line(w, arena_printf(&a, "Caused by this: %s",
 					 name_list_text(&more, &a)));
@@ -150,7 +229,9 @@ put_text(struct writer *w, const struct delivery_news *news, struct arena *a)
 	for (int state = NOTICE_NEW; state <= NOTICE_OVER; state++)
 		for (uint32_t i = 0; i < news->notices.count; i++)
 			if (news->notices.v[i].state == state &&
-			    !notice_follows(&news->notices.v[i]))
+			    !notice_follows(&news->notices.v[i]) &&
+			    paragraph_of(&news->notices, &news->notices.v[i]) ==
+				    &news->notices.v[i])
 				left_out += !put_notice(w, &news->notices.v[i],
 							news);
 	if (left_out > 0)

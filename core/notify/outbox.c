@@ -130,6 +130,19 @@ clipped(const char *text, struct arena *a)
 			    text);
 }
 
+/* A loss may be sent after its cause, so it carries the summary of the whole
+ * incident. */
+static struct problem
+with_summary(struct problems all, struct problem p)
+{
+	for (size_t i = 0; p.is_event && i < all.count; i++)
+		if (str_eq(all.v[i].key, p.cause_key)) {
+			p.effect = all.v[i].effect;
+			p.next = all.v[i].next;
+		}
+	return p;
+}
+
 /* The start of a problem stays the first one that was known. */
 static void
 describe(struct entry *x, const struct problem *p, struct now now)
@@ -145,6 +158,8 @@ describe(struct entry *x, const struct problem *p, struct now now)
 	n.cause = clipped(p->cause, &a);
 	n.effect = clipped(str_or(p->effect, ""), &a);
 	n.remedy = clipped(p->remedy, &a);
+	n.next = clipped(str_or(p->next, ""), &a);
+	n.incident = p->is_event ? str_or(p->cause_key, p->key) : NULL;
 	if (n.since == 0)
 		n.since = p->since != 0 && p->since < now.wall_ns ? p->since
 								  : now.wall_ns;
@@ -249,15 +264,32 @@ follow_cause(struct outbox *d, struct entry *x)
 	}
 }
 
+/* A loss does not wait for its own "after" period if a message about its
+ * incident is due. */
+static void
+join_incident(struct outbox *d, struct entry *x)
+{
+	list_each_of (const struct entry, y, &d->entries)
+		if (x->notice.state == 0 && y->notice.state == NOTICE_NEW &&
+		    notice_shares_incident(&x->notice, &y->notice))
+			move(d, x, NOTICE_NEW);
+}
+
 /* The entry of a cause comes before those that follow from it. */
 void
 outbox_look(struct outbox *d, const struct receiver *r, struct problems all,
 	    struct now now)
 {
-	for (size_t i = 0; i < all.count; i++)
-		if (!str_eq(all.v[i].id, r->head.id) && !all.v[i].is_routine &&
-		    is_sent_separately(d, &all.v[i]))
-			is_there(d, &all.v[i], r->spec.after_ns.v, now);
+	for (size_t i = 0; i < all.count; i++) {
+		const struct problem p = with_summary(all, all.v[i]);
+
+		if (!str_eq(p.id, r->head.id) && !p.is_routine &&
+		    is_sent_separately(d, &p))
+			is_there(d, &p, r->spec.after_ns.v, now);
+	}
+	list_each_of (struct entry, x, &d->entries)
+		if (x->seen_ms == now.mono_ms && !str_empty(x->notice.incident))
+			join_incident(d, x);
 	for (size_t i = 0; i < all.count; i++)
 		if (!is_sent_separately(d, &all.v[i]))
 			add_consequence(d, &all.v[i], now);

@@ -3,7 +3,8 @@
  * receiver gets one message when a problem has lasted for its "after" period, a
  * daily reminder, and one message when the problem has been gone for the same
  * period. A flapping problem is therefore reported once. The consequences of a
- * problem are only reported together with it, except for data loss.
+ * problem are only reported together with it. A data loss joins that message
+ * too, but is sent later if it has missed it.
  *
  * The outbox is kept in memory, so it also works on a full disk. Its notices
  * are copied to the tables, from which the next leader continues. A message may

@@ -320,6 +320,8 @@ static const char *const of_0_6[] = {
 static const char *const of_0_7[] = {
 	/* A command then does not wait for the first check of a new route. */
 	"Task.RoutedAt",
+	/* An earlier leader sends a paragraph for each loss. */
+	"Notice.NextStep", "Notice.Incident",
 	/* An earlier node keeps old images, and gives a copy more room. */
 	"ImageOrders.Expendable", "Heartbeat.Expendable", "LoadOrders.Optional",
 	/* An earlier leader deletes copies without a comparison. */

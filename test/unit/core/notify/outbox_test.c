@@ -271,9 +271,58 @@ T(what_follows_from_a_problem_is_reported_with_it_unless_it_is_a_loss)
 	       "(from swarm on m1)");
 	OK(sent(&d, (struct problems){ v + 1, 2 }, 1000, &a) == NULL);
 	OK(str_starts(sent(&d, (struct problems){ v, 4 }, 2000, &a),
-		      "PROBLEM: web4"));
+		      "PROBLEM: Sites down: shop. web4"));
 	EQ_STR(sent(&d, (struct problems){ v + 3, 1 }, 3000, &a),
 	       "RESOLVED: web2: cause, after 2 seconds\n\n(from swarm on m1)");
 	EQ(outbox_stored(&d, &a).count, 1);
+	outbox_fini(&d);
+}
+
+T(an_outage_and_its_later_losses_are_one_paragraph_of_one_message)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct problem v[] = { problem("loss", 1, "c", &a),
+			       problem("loss", 2, "c", &a),
+			       problem("cause", 3, "c", &a) };
+	const struct problems all = { v, 3 }, cause = { v + 2, 1 };
+	struct outbox d;
+
+	ops.spec.format = RECEIVER_NTFY;
+	ops.spec.after_ns.v = 60 * NS_PER_S;
+	v[0].cause_key = v[1].cause_key = v[2].key;
+	v[0].is_event = v[1].is_event = true;
+	v[2].effect = "Writes lost: shop.";
+	v[2].next = "start it";
+	outbox_init(&d);
+	OK(sent(&d, cause, 0, &a) == NULL);
+	OK(sent(&d, all, 25000, &a) == NULL);
+	EQ_STR(sent(&d, all, 60000, &a),
+	       "PROBLEM: Writes lost: shop. web3: cause, for about a minute\n"
+	       "Cause: c\nNext step: start it\n"
+	       "Caused by this: loss (web1 and 1 more)\n\n(from swarm on m1)");
+	OK(sent(&d, all, 90000, &a) == NULL);
+	EQ_STR(sent(&d, cause, 200000, &a),
+	       "RESOLVED: web1, web2: loss, after about a minute\n\n"
+	       "(from swarm on m1)");
+	outbox_fini(&d);
+	ops.spec.after_ns.v = 0;
+}
+
+T(volumes_with_the_same_text_share_a_paragraph)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct problem v[] = { problem("k", 1, "c", &a),
+			       problem("k", 2, "other", &a),
+			       problem("k", 3, "c", &a) };
+	const char *text;
+	struct outbox d;
+
+	ops.spec.format = RECEIVER_NTFY;
+	v[0].type = v[1].type = v[2].type = "volume";
+	outbox_init(&d);
+	text = sent(&d, (struct problems){ v, 3 }, 0, &a);
+	OK(str_starts(text, "PROBLEM: web1, web3: k,"));
+	OK(strstr(text, "PROBLEM: web2: k,") != NULL);
+	OK(strstr(text, "PROBLEM: web3") == NULL);
 	outbox_fini(&d);
 }
