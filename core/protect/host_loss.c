@@ -15,9 +15,10 @@
 
 #define SYNC_NS (2 * NS_PER_S) /* for which the state before still counts */
 
-static const char *
-short_name(const struct service *s, const char *stack)
+const char *
+summary_short_name(const struct service *s)
 {
+	const char *stack = service_stack(s);
 	const size_t len = strlen(stack);
 
 	return s->spec.name +
@@ -36,7 +37,7 @@ users_of(struct homes_view *v, const struct cargo *c, const char *stack)
 	for (uint32_t i = 0; i < c->passengers.count; i++)
 		if (str_eq(service_stack(c->passengers.v[i].s), stack))
 			strings_add(&seen, &v->arena,
-				    short_name(c->passengers.v[i].s, stack));
+				    summary_short_name(c->passengers.v[i].s));
 	for (uint32_t i = 0; i < seen.count; i++)
 		name_list_add(&names, &v->arena, seen.v[i]);
 	return str_or(name_list_text(&names, &v->arena), stack);
@@ -125,9 +126,8 @@ fate_of(struct homes_view *v, const struct volume_object *o,
 			    why ?: "replication is disabled by its labels");
 }
 
-/* A volume without a standby of its own may be in the group of another. */
-static struct standby_group
-group_with(struct homes_view *v, const struct volume_object *o)
+struct standby_group
+summary_group(struct homes_view *v, const struct volume_object *o)
 {
 	struct standby_group g = { 0 };
 	struct cargo c;
@@ -159,7 +159,7 @@ add_data(struct homes_view *v, struct volumes data, struct summary *to,
 						 stay_word(o->name, a)));
 			continue;
 		}
-		g = group_with(v, o);
+		g = summary_group(v, o);
 		for (uint32_t k = 0; k < g.cargo.volumes.count; k++)
 			strings_add(&seen, a, g.cargo.volumes.v[k]->head.id);
 		for (uint32_t k = 0; k < g.cargo.passengers.count; k++)
@@ -231,7 +231,7 @@ add_spread(struct homes_view *v, struct summary *to)
 			    arena_printf(a,
 					 "%s: each replica has its own volume, "
 					 "which fails over separately",
-					 short_name(g.sharded, to->stack)));
+					 summary_short_name(g.sharded)));
 }
 
 /* Only a hint, because it rests on the image's name. No node can measure what a
@@ -272,7 +272,7 @@ add_memory_hint(struct homes_view *v, const struct service *s,
 				"unless it is only a cache, run CONFIG SET "
 				"appendonly yes in it, "
 				"and then add --appendonly yes to its command",
-				short_name(s, to->stack)));
+				summary_short_name(s)));
 }
 
 /* ---- the others, and the managers ---------------------------------------- */
@@ -312,7 +312,7 @@ only_host(const struct homes_view *v, const struct service *s)
 static void
 add_stateless(struct homes_view *v, const struct service *s, struct summary *to)
 {
-	const char *name = short_name(s, to->stack);
+	const char *name = summary_short_name(s);
 	const struct node_object *n = only_host(v, s);
 	struct arena *a = &v->arena;
 
@@ -374,7 +374,7 @@ add_images(struct homes_view *v, struct summary *to)
 		if (i == all.count)
 			*array_push(&all, a) =
 				(struct sentence){ .risk = risk };
-		name_list_add(&all.v[i].names, a, short_name(s, to->stack));
+		name_list_add(&all.v[i].names, a, summary_short_name(s));
 	}
 	for (uint32_t i = 0; i < all.count; i++)
 		strings_add(&to->host, a,

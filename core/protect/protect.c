@@ -39,6 +39,7 @@ keep_level(struct control *c, struct service_spec *spec, struct err *e)
 
 static const struct control_handler handlers[] = {
 	{ OP_STACK_RISKS, summary_request },
+	{ OP_APPLICATION_LIST, applications_request },
 	{ 0 },
 };
 

@@ -6,6 +6,7 @@
 #ifndef CORE_PROTECT_PROTECT_H
 #define CORE_PROTECT_PROTECT_H
 
+#include "core/manager/homes/standbys.h"
 #include "core/model/stack/protect.h"
 #include "core/point/points.h"
 
@@ -42,5 +43,20 @@ void host_loss_describe(struct homes_view *v, struct volumes data,
 			struct summary *to);
 /* Returns a span that is rounded up: "32s", "5m", "24h". */
 const char *summary_span(int64_t ns, struct arena *a);
+/* Returns the name of s without the prefix of its stack. */
+const char *summary_short_name(const struct service *s);
+/* Returns the volumes and bind mounts that the stack's tasks write to. */
+struct volumes summary_data(struct homes_view *v, const char *stack);
+/* Returns the standby group of o, which must have a primary node. A volume
+ * without a standby of its own may be in the group of another. */
+struct standby_group summary_group(struct homes_view *v,
+				   const struct volume_object *o);
+
+/* ---- applications.c, spread.c ---- */
+
+void applications_request(struct control *c);
+/* Returns commands that spread these stacks over the hosts, if most of their
+ * data is on one host; otherwise NULL. */
+const char *spread_advice(struct homes_view *v, const struct strings *stacks);
 
 #endif

@@ -63,7 +63,7 @@ summary_span(int64_t ns, struct arena *a)
 static struct volumes
 held_by(struct homes_view *v, const char *stack)
 {
-	const struct volumes all = homes_all(v);
+	const struct volumes all = homes_of_stack(v, stack);
 	struct volumes ret = { 0 };
 
 	for (uint32_t i = 0; i < all.count; i++) {
@@ -279,6 +279,14 @@ data_among(struct homes_view *v, struct volumes held,
 		*array_push(&ret, &v->arena) =
 			homes_get(v, OBJECT_VOLUME, ids.v[i]);
 	return ret;
+}
+
+struct volumes
+summary_data(struct homes_view *v, const char *stack)
+{
+	const struct stack_data data = data_of_stack(v, stack);
+
+	return data_among(v, held_by(v, stack), &data);
 }
 
 static void

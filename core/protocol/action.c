@@ -136,6 +136,7 @@ static const char *const readings[OP_END] = {
 	[OP_SERVICE_LOGS] = "service logs",
 	[OP_STACK_LOGS] = "stack logs",
 	[OP_STACK_RISKS] = "status",
+	[OP_APPLICATION_LIST] = "status",
 	[OP_STACK_PROGRESS] = "stack deploy",
 	[OP_STACK_HISTORY] = "stack history",
 	[OP_CONTAINER_INSPECT] = "inspect",

@@ -251,6 +251,8 @@ enum op {
 	OP_DNS_NAMES = 199,
 	OP_DNS_SET = 200,
 	OP_DNS_REMOVE = 201,
+	/* core/protect */
+	OP_APPLICATION_LIST = 202,
 	OP_END /* one more than the last operation */
 };
 

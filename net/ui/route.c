@@ -23,6 +23,7 @@ static const struct {
 } requests[] = {
 	{ "overview", OP_SWARM_OVERVIEW, true },
 	{ "doctor", OP_SWARM_DOCTOR, false },
+	{ "applications", OP_APPLICATION_LIST, false },
 	{ "problems", OP_SWARM_PROBLEMS, false },
 	{ "task-logs", OP_TASK_LOGS, false },
 	{ "service-logs", OP_SERVICE_LOGS, false },

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""screenshot.py - retakes man/guide/ui.png, the README's picture of swarm ui: a
-shop on three simulated hosts. As root, after make; it needs pngquant."""
+"""screenshot.py - retakes man/guide/ui.png, the README's picture of swarm ui: three
+applications on three simulated hosts. As root, after make; it needs pngquant."""
 import json
 import os
 import subprocess
@@ -17,18 +17,25 @@ from node import REPO, SWARM, check  # noqa: E402
 
 PICTURE = os.path.join(REPO, "man/guide/ui.png")
 PICTURE_MAX = 45000  # bytes
-STACK = b"""
+# Name, the image of its web service, and the number of replicas.
+STACKS = ("blog", "blog:6.1", 1), ("shop", "shop:2.4", 3), ("wiki", "wiki:1.43", 1)
+STACK = """
+x-protect: failover
 services:
-  web: {image: swarm/whoami, x-routes: ["shop.localhost:80"], deploy: {replicas: 4}}
-  api: {image: swarm/whoami, x-routes: ["shop.localhost/api:80"], deploy: {replicas: 3}}
-  mail: {image: localhost/mail:2.4, command: sleep 1000, init: true}
+  web:
+    image: localhost/%s
+    command: busybox httpd -f
+    init: true
+    restart: always
+    x-routes: ["%s.localhost:80"]
+    deploy: {replicas: %d}
   db:
     image: localhost/db:17
-    command: [sh, -c, "busybox seq 3000000 >/data/rows; exec sleep 1000"]
+    command: [sh, -c, "busybox seq 300000 >/data/rows; exec sleep 1000"]
     init: true
+    restart: always
     volumes: ["data:/data"]
-volumes:
-  data: {labels: {swarm.standby: "1", swarm.standby.every: 10s}}
+volumes: {data: {}}
 """
 
 
@@ -37,15 +44,13 @@ def open_shop(c):
     r.cluster("manager1 manager2 manager3")
     m = routes.prepare(c)
     backups.to_directory(c)
-    r.write("shop.yml", STACK)
-    r.do("swarm image load -i app.tar; for name in mail:2.4 db:17; do "
-         "swarm image tag localhost/app:1 localhost/$name; done")
-    r.do("swarm stack deploy -c shop.yml shop")
+    r.do("swarm image load -i app.tar; swarm image tag localhost/app:1 localhost/db:17")
+    for name, image, replicas in STACKS:
+        m.swarm("image", "tag", "localhost/app:1", "localhost/" + image)
+        r.write("compose.yml", (STACK % (image, name, replicas)).encode())
+        r.do(f"swarm compose -p {name} up -d")
     routes.wait_ready(m)
-    for path in [""] * 90 + ["/api"] * 40:
-        routes.get(m, "https://shop.localhost" + path)
-    m.swarm("volume", "backup", "shop_data")
-    m.swarm("backup", "create")
+    m.swarm("backup", "create", "--all")
     os.mkdir(c.dir + "/swarm")
     with open(c.dir + "/swarm/contexts.json", "w") as f:
         json.dump({"Contexts": {"berlin": {
@@ -61,10 +66,10 @@ def take(c):
             with Browser(1240, 554) as b:
                 b.send("Emulation.setScrollbarsHidden", hidden=True)
                 b.open(ui.stdout.readline().strip())
-                b.see("all tasks", "document.querySelectorAll('.task.runs').length == 9")
-                for word in "berlin", "MB", "checked", "No problems", "s old", "ago":
+                b.see("all tasks", "document.querySelectorAll('.task.runs').length == 8")
+                for word in "berlin", "checked", "No problems", "s old", "wiki.localhost":
                     b.see(word, f"document.body.innerText.includes('{word}')", 180)
-                b.see("the requests", "rowsOf(ROUTES).every((r) => r.Requests > 0)", 90)
+                b.see("the backups", "applications.Applications.every((x) => x.Backup.Volumes)", 90)
                 b.see("a calm machine",
                       "dataOf(nodes).every((d) => d.Usage.CPUPermille < 600)", 900)
                 b.shot(PICTURE)

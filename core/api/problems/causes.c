@@ -5,6 +5,7 @@
 #include "core/api/problems/finders.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
+#include "core/codec/strings.h"
 #include "core/manager/homes/stay.h"
 #include "core/manager/name_clash.h"
 #include "core/model/backup_job.h"
@@ -15,6 +16,7 @@
 
 /* A host is silent for a while before it counts as down. */
 #define NOTICE_NS (60 * NS_PER_S)
+#define APPLICATIONS_NAMED 12
 
 /* The loss of a host, or of the disk of its volumes. */
 struct outage {
@@ -22,8 +24,39 @@ struct outage {
 	const struct node_object *n;
 	/* services that are missing a task because of it */
 	struct service_span hit;
-	struct name_list volumes; /* that they wait for */
+	struct strings waiting; /* applications whose data is unavailable */
 };
+
+/* ---- applications -------------------------------------------------------- */
+
+/* Adds the stack that uses o, or else o itself. */
+static void
+add_application(const struct search *s, struct strings *names,
+		const struct volume_object *o)
+{
+	if (problem_may_name(s, o))
+		strings_add(names, s->a,
+			    str_or(claims_stack(s->homes, o), o->name));
+}
+
+/* These names are short, and a reader looks for one of them, so the list is
+ * longer than others. */
+static struct name_list
+list_of(const struct strings *names, struct arena *a)
+{
+	struct name_list ret = { 0 };
+
+	for (uint32_t i = 0; i < names->count && i < APPLICATIONS_NAMED; i++)
+		ret = (struct name_list){
+			i > 0 ? arena_printf(a, "%s, %s", ret.text, names->v[i])
+			      : names->v[i],
+			1
+		};
+	if (names->count > APPLICATIONS_NAMED)
+		ret.text = arena_printf(a, "%s and %u more", ret.text,
+					names->count - APPLICATIONS_NAMED);
+	return ret;
+}
 
 /* ---- services ------------------------------------------------------------ */
 
@@ -75,8 +108,7 @@ find_hit(struct outage *o)
 		    claims_waiting(o->s->homes, x) == NULL ||
 		    (!is_down && !homes_is_on_failed_disk(o->s->homes, x)))
 			continue;
-		if (problem_may_name(o->s, x))
-			name_list_add(&o->volumes, o->s->a, x->name);
+		add_application(o->s, &o->waiting, x);
 		for (uint32_t k = 0; k < x->claims.count; k++)
 			add_hit(o,
 				claim_current(o->s->homes, x, &x->claims.v[k]));
@@ -95,7 +127,8 @@ is_down(const struct search *s, const struct service *service)
 
 	control_count_tasks(s->env->state, service, &status);
 	return service->job == NULL && status.running_tasks == 0 &&
-	       status.desired_tasks > 0;
+	       status.desired_tasks > 0 &&
+	       !service_has_finished(s->env->state, service);
 }
 
 static bool
@@ -162,6 +195,7 @@ describe(const struct outage *o, struct problem *p)
 {
 	struct name_list sites = { 0 }, degraded = { 0 }, others = { 0 };
 	struct arena *a = o->s->a;
+	const struct name_list waiting = list_of(&o->waiting, a);
 
 	state_each (struct service, s, o->s->env->state, OBJECT_SERVICE) {
 		const char *site = s->stopped_at == 0 ? site_of(s, a) : NULL;
@@ -181,19 +215,25 @@ describe(const struct outage *o, struct problem *p)
 	}
 	add_effect(p, "Sites down", &sites, a);
 	add_effect(p, "Sites affected", &degraded, a);
-	add_effect(p, "Data unavailable", &o->volumes, a);
+	add_effect(p, "Data unavailable", &waiting, a);
 	add_effect(p, "Services down", &others, a);
 }
 
 /* ---- after a failover ---------------------------------------------------- */
+
+bool
+problem_fails_requests(const struct problem *p)
+{
+	return str_starts(p->kind, "route-") ||
+	       str_eq(p->kind, "task-unreachable");
+}
 
 static bool
 has_failing_route(struct problems all, const struct service *s)
 {
 	for (size_t i = 0; i < all.count; i++)
 		if (str_eq(all.v[i].id, s->head.id) &&
-		    (str_starts(all.v[i].kind, "route-") ||
-		     str_eq(all.v[i].kind, "task-unreachable")))
+		    problem_fails_requests(&all.v[i]))
 			return true;
 	return false;
 }
@@ -228,57 +268,93 @@ is_missing_sibling(const struct search *s, const struct service *of)
 	return false;
 }
 
+/* The sites that have a running task, and the services of the cluster. */
+struct recovery {
+	struct name_list up, failing, partial;
+	struct strings records; /* that keep visitors from the partial ones */
+	const char *to_delete;	/* the first of these that needs a user */
+	size_t running, down;
+};
+
 /* A site is up if all services of its stack run, its routes do not fail, and
- * all its DNS records lead to a proxy. Returns the address of a dead record if
- * nothing else is wrong, or NULL. */
-static const char *
-describe_recovery(const struct search *s, struct problems all,
-		  struct problem *root)
+ * all its DNS records lead to a proxy. The outage may be empty. */
+static struct recovery
+find_recovery(const struct outage *o, struct problems all)
 {
-	struct name_list up = { 0 }, failing = { 0 }, partial = { 0 };
-	size_t running = 0, down = 0;
-	const char *record = NULL;
+	const struct search *s = o->s;
+	struct recovery r = { 0 };
 
 	state_each (struct service, x, s->env->state, OBJECT_SERVICE) {
+		const struct problem *dead = dead_records(&all, x);
 		const char *site;
 
 		if (x->stopped_at != 0 || service_is_of_drill(x) ||
 		    x->job != NULL)
 			continue;
-		down += is_down(s, x);
+		r.down += is_down(s, x);
 		if (!runs(s, x) || !problem_may_name(s, x))
 			continue;
-		running++;
+		r.running++;
 		site = site_of(x, s->a);
-		if (site == NULL || is_missing_sibling(s, x))
+		if (site == NULL || is_missing_sibling(s, x) ||
+		    find_missing(o, x, true) != NULL)
 			continue;
-		record = str_or(record, record_to_delete(all, x));
-		if (has_failing_route(all, x))
-			name_list_add(&failing, s->a, site);
-		else if (dead_records(&all, x) == NULL)
-			name_list_add(&up, s->a, site);
-		else
-			name_list_add(
-				&partial, s->a,
-				arena_printf(s->a, "%s (DNS record %s)", site,
-					     dead_records(&all, x)->record));
+		r.to_delete = str_or(r.to_delete, record_to_delete(all, x));
+		if (has_failing_route(all, x)) {
+			name_list_add(&r.failing, s->a, site);
+			continue;
+		}
+		name_list_add(dead != NULL ? &r.partial : &r.up, s->a, site);
+		if (dead != NULL)
+			strings_add(&r.records, s->a, dead->record);
 	}
-	root->is_recovered =
-		running > 0 && down + failing.count + partial.count == 0;
-	if (root->is_recovered && up.count == 0)
-		root->effect = "All services are running.";
-	add_effect(root, "Sites with errors", &failing, s->a);
-	add_effect(root, "Sites down for some visitors", &partial, s->a);
-	add_effect(root, "Sites up", &up, s->a);
-	return down + failing.count == 0 ? record : NULL;
+	return r;
 }
 
-/* Adds the losses that are root itself, or follow from it. */
+static bool
+is_complete(const struct recovery *r)
+{
+	return r->running > 0 &&
+	       r->down + r->failing.count + r->partial.count == 0;
+}
+
+/* The state of the sites is the same for all incidents, so only the first
+ * incident states it. */
 static void
+describe_recovery(const struct search *s, const struct recovery *r,
+		  struct problem *root, bool *is_stated)
+{
+	struct name_list partial = r->partial;
+
+	if (*is_stated)
+		return;
+	*is_stated = true;
+	if (partial.count > 0)
+		partial = (struct name_list){
+			arena_printf(s->a, "%s (DNS record %s)",
+				     name_list_text(&partial, s->a),
+				     list_of(&r->records, s->a).text),
+			1
+		};
+	if (root->is_recovered && r->up.count == 0)
+		root->effect = "All services are running.";
+	add_effect(root, "Sites with errors", &r->failing, s->a);
+	add_effect(root, "Sites down for some visitors", &partial, s->a);
+	if (root->is_recovered && r->up.count > NAME_LIST_MAX)
+		root->effect = arena_printf(s->a, "All %zu sites are up.",
+					    r->up.count);
+	else
+		add_effect(root, "Sites up", &r->up, s->a);
+}
+
+/* Adds the losses that are root itself, or follow from it. Returns whether
+ * there are any. */
+static bool
 describe_losses(const struct search *s, struct problems all,
 		struct problem *root)
 {
-	struct name_list lost = { 0 };
+	struct strings names = { 0 };
+	struct name_list lost;
 	char span[TIME_TEXT_MAX];
 	int64_t most_ns = 0;
 
@@ -289,35 +365,41 @@ describe_losses(const struct search *s, struct problems all,
 		if (!p->is_event || o == NULL || !problem_may_name(s, o) ||
 		    !str_eq(p->cause_key, root->key))
 			continue;
-		name_list_add(&lost, s->a, p->name);
+		add_application(s, &names, o);
 		most_ns = p->lost_ns == 0 || most_ns < 0 ? -1
 			  : p->lost_ns > most_ns	 ? p->lost_ns
 							 : most_ns;
 	}
+	lost = list_of(&names, s->a);
 	duration_format(most_ns / NS_PER_S * NS_PER_S, span);
 	add_effect(root,
 		   most_ns > 0
 			   ? arena_printf(s->a, "Writes lost (up to %s)", span)
 			   : "Writes lost",
 		   &lost, s->a);
+	return lost.count > 0;
 }
 
-/* The failed host has returned, or was removed. The losses of one failover are
- * one entry. */
+/* The failed host has returned, or was removed. Its losses are one entry,
+ * although each stack has failed over at its own instant. */
 static void
 trace_failover(const struct search *s, struct problems all,
-	       struct problem *root)
+	       struct problem *root, bool *is_stated)
 {
+	const struct recovery r =
+		find_recovery(&(struct outage){ .s = s }, all);
+
 	for (struct problem *p = root + 1; p < all.v + all.count; p++)
 		if (str_eq(p->kind, root->kind) && !problem_follows(p) &&
-		    p->since == root->since)
+		    str_eq(p->lost_on, root->lost_on))
 			p->cause_key = root->key;
-	(void)describe_recovery(s, all, root); /* it has another next step */
-	describe_losses(s, all, root);
+	root->is_recovered = is_complete(&r);
+	describe_recovery(s, &r, root, is_stated);
+	(void)describe_losses(s, all, root); /* root is one */
 	root->next = arena_printf(s->a,
 				  "check your data, then run: swarm problems "
 				  "--acknowledge %s",
-				  root->name);
+				  str_or(root->lost_on, root->name));
 }
 
 /* ---- causes -------------------------------------------------------------- */
@@ -343,7 +425,7 @@ follows(const struct outage *o, const struct problem *p)
 	if (s != NULL && str_starts(p->kind, "route-"))
 		return (is_hit(o, s) && is_down(o->s, s)) ||
 		       find_missing(o, s, true) != NULL;
-	if (str_eq(p->kind, "too-few-replicas") ||
+	if (str_eq(p->kind, PROBLEM_TOO_FEW_REPLICAS) ||
 	    str_eq(p->kind, "update-stuck") || str_starts(p->kind, "job-"))
 		return (is_hit(o, s) && !mode_is_per_node(mode_of(&s->spec))) ||
 		       find_missing(o, s,
@@ -353,26 +435,35 @@ follows(const struct outage *o, const struct problem *p)
 }
 
 static void
-trace_outage(const struct search *s, struct problems all, struct problem *root)
+trace_outage(const struct search *s, struct problems all, struct problem *root,
+	     bool *is_stated)
 {
 	struct outage o = { s, .n = state_get(s->env->state, OBJECT_NODE,
 					      root->id) };
-	const char *record = NULL;
+	struct recovery r;
+	bool needs_only_dns;
 
 	find_hit(&o);
 	describe(&o, root);
 	for (struct problem *p = all.v; p < all.v + all.count; p++)
 		if (p != root && !problem_follows(p) && follows(&o, p))
 			p->cause_key = root->key;
-	if (root->effect == NULL)
-		record = describe_recovery(s, all, root);
-	if (record != NULL && root->next != NULL)
+	r = find_recovery(&o, all);
+	root->is_recovered = root->effect == NULL && is_complete(&r);
+	needs_only_dns = root->effect == NULL && r.to_delete != NULL &&
+			 r.down + r.failing.count == 0;
+	describe_recovery(s, &r, root, is_stated);
+	if (needs_only_dns && root->next != NULL)
 		root->next = arena_printf(
-			s->a, "delete the DNS records of %s; then %s", record,
-			root->next);
+			s->a, "delete the DNS records of %s; then %s",
+			r.to_delete, root->next);
 	else if (!root->is_recovered)
 		root->next = NULL;
-	describe_losses(s, all, root);
+	if (describe_losses(s, all, root) && root->next != NULL)
+		root->next = arena_printf(s->a,
+					  "%s. To acknowledge the loss: swarm "
+					  "problems --acknowledge %s",
+					  root->next, root->name);
 }
 
 static void
@@ -404,19 +495,23 @@ trace_record(struct problems all, const struct problem *root)
 void
 problems_trace(const struct search *s, struct problems all)
 {
+	bool is_stated = false;
+
 	for (size_t i = 0; i < all.count; i++) {
 		struct problem *p = &all.v[i];
 
 		if (str_eq(p->kind, PROBLEM_HOST_DOWN) ||
 		    str_eq(p->kind, "disk-failed"))
-			trace_outage(s, all, p);
-		else if (str_eq(p->kind, "too-few-replicas") &&
+			trace_outage(s, all, p, &is_stated);
+		else if (str_eq(p->kind, PROBLEM_TOO_FEW_REPLICAS) &&
 			 !problem_follows(p))
 			trace_service(s, all, p);
 		else if (p->record != NULL && !problem_follows(p))
 			trace_record(all, p);
 	}
 	for (struct problem *p = all.v; p < all.v + all.count; p++)
-		if (p->lost_ns != 0 && !problem_follows(p))
-			trace_failover(s, all, p);
+		if (p->lost_ns != 0 && !problem_follows(p) &&
+		    problem_may_name(
+			    s, state_get(s->env->state, OBJECT_VOLUME, p->id)))
+			trace_failover(s, all, p, &is_stated);
 }

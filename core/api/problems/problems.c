@@ -58,7 +58,8 @@ static const struct finder finders[] = {
 	{ 180, PROBLEM_HOST_DOWN, OBJECT_NODE, find_host_down },
 	{ 190, "disk-failed", OBJECT_NODE, find_disk_failed },
 	{ 200, PROBLEM_DISK_FULL, OBJECT_NODE, find_disk_full },
-	{ 210, "too-few-replicas", OBJECT_SERVICE, find_too_few_replicas },
+	{ 210, PROBLEM_TOO_FEW_REPLICAS, OBJECT_SERVICE,
+	  find_too_few_replicas },
 	{ 216, "guard-ignored", OBJECT_SERVICE, find_guard_ignored },
 	{ 215, "name-ambiguous", OBJECT_SERVICE, find_name_ambiguous },
 	{ 340, "node-not-renewed", OBJECT_NODE, find_node_not_renewed },
@@ -366,15 +367,20 @@ still_needed(const struct state *state, struct arena *a)
 	return ret;
 }
 
-/* A loss is also named by its cause, such as the host that has failed. */
+/* A loss is also named by its cause, by the host that has failed, and by its
+ * stack. */
 static bool
-is_named(struct problems all, const struct problem *p, const char *name)
+is_named(const struct state *state, struct problems all,
+	 const struct problem *p, const char *name)
 {
 	for (const struct problem *x = all.v; x < all.v + all.count; x++)
 		if ((x == p || str_eq(x->key, p->cause_key)) &&
 		    (str_eq(x->name, name) || str_eq(x->key, name)))
 			return true;
-	return false;
+	return !str_empty(name) &&
+	       (str_eq(p->lost_on, name) ||
+		rights_is_of_stack(state, name,
+				   state_get(state, OBJECT_VOLUME, p->id)));
 }
 
 void
@@ -390,7 +396,7 @@ control_problem_acknowledge(struct control *c)
 	for (size_t i = 0; i < all.count; i++) {
 		const struct problem *p = &all.v[i];
 
-		if (!p->is_event || !is_named(all, p, name))
+		if (!p->is_event || !is_named(c->env->state, all, p, name))
 			continue;
 		to->acknowledged =
 			kvs_with(&to->acknowledged, a, arena_strdup(a, p->key),

@@ -13,6 +13,7 @@
 #include "core/api/control.h"
 
 #define PROBLEM_HOST_DOWN "host-down"
+#define PROBLEM_TOO_FEW_REPLICAS "too-few-replicas"
 #define PROBLEM_RECORD_DEAD "dns-record-dead"
 #define PROBLEM_DISK_FULL "disk-full"
 #define PROBLEM_DISK_NEARLY_FULL "disk-nearly-full"
@@ -35,6 +36,7 @@ struct problem {
 	bool is_event; /* a loss: a user can acknowledge it; a later since is a
 			  new one */
 	int64_t lost_ns; /* of an event: the span of the lost writes; or 0 */
+	const char *lost_on; /* of a failover: the hostname that it has left */
 	/* After a failure: all services run and all sites work again. */
 	bool is_recovered;
 	const char *next; /* the one step to take now; NULL: see remedy */
@@ -46,6 +48,11 @@ struct problem {
 extern const struct type problem_type;
 
 bool problem_follows(const struct problem *p);
+/* Returns whether p means that requests to its service's routes fail. */
+bool problem_fails_requests(const struct problem *p);
+/* Returns whether s has no running task because its command has succeeded, as
+ * with a job or an init container. That is not a failure. */
+bool service_has_finished(const struct state *state, const struct service *s);
 /* Returns the name of the problem kind at this index, most severe first, or
  * NULL after the last. */
 const char *problem_kind(size_t index);

@@ -12,6 +12,7 @@
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/homes/backed_up.h"
+#include "core/manager/job.h"
 #include "core/model/naming.h"
 #include "core/model/run.h"
 #include "core/model/status.h"
@@ -304,6 +305,24 @@ count_shortfalls(const struct search *s, const struct service *service,
 	}
 	mem_free(v);
 	return ret;
+}
+
+bool
+service_has_finished(const struct state *state, const struct service *s)
+{
+	const struct task_span all = state_tasks_of_service(state, s->head.id);
+	bool has_succeeded = false;
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct task *t = all.v[i];
+
+		if (t->desired_state == TASK_RUNNING &&
+		    !task_state_ended(t->status.state))
+			return false;
+		has_succeeded |= t->status.state == TASK_COMPLETE &&
+				 task_is_current(s, t) && !has_failed(t);
+	}
+	return has_succeeded && job_is_complete(state, s);
 }
 
 /* ---- words -------------------------------------------------------------- */

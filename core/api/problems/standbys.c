@@ -18,6 +18,7 @@
 #define UNCHECKED_NS (2 * STANDBY_CHECK_NS)
 static const char no_state[] = "has not completed its first sync";
 #define MOVES_NAMED 3
+#define RECOVERY_NS (600 * NS_PER_S)
 #define FAILED_OVER_NS (24 * 3600 * NS_PER_S)
 
 static const char *
@@ -184,6 +185,18 @@ missed_node(const struct search *s, const struct standby_group *g)
 	return NULL;
 }
 
+/* After the loss of a host, new standbys need a while to become ready. Returns
+ * that host for so long; otherwise NULL. */
+static const char *
+recently_missed_node(const struct search *s, const struct standby_group *g)
+{
+	const struct node_object *n = homes_node(s->homes, missed_node(s, g));
+
+	return n != NULL && s->env->now.wall_ns - n->down_since < RECOVERY_NS
+		       ? n->head.id
+		       : NULL;
+}
+
 /* A stack with the level "failover" has max-loss to become ready for that,
  * from the creation or the last move of its volume. */
 static bool
@@ -269,7 +282,9 @@ find_standby_old(const struct search *s, const void *object,
 	c = count_standbys(s, &g);
 	if (c.recent >= g.wants.standbys || c.faulty == NULL)
 		return false;
-	ret->node_id = c.faulty->head.id;
+	ret->node_id =
+		str_or(c.fault == no_state ? recently_missed_node(s, &g) : NULL,
+		       c.faulty->head.id);
 	ret->is_routine = c.fault == no_state && has_just_moved(s, object);
 	ret->cause = arena_printf(s->a, "its standby on %s %s",
 				  node_name(c.faulty), c.fault);
@@ -556,6 +571,8 @@ find_no_failover(const struct search *s, const void *object,
 				"port between the two hosts, and replace tasks "
 				"that an older version of swarm started"
 			      : "fix the cause, or remove the label";
+	if (why == not_armed)
+		ret->node_id = recently_missed_node(s, &g);
 	if (why == few_managers)
 		ret->remedy = "failover requires three managers: swarm node "
 			      "promote NODE";
@@ -609,6 +626,7 @@ find_failed_over(const struct search *s, const void *object,
 	}
 	ret->since = loss.at;
 	ret->lost_ns = loss.lost_ns;
+	ret->lost_on = loss.from;
 	ret->is_event = true;
 	ret->cause = arena_printf(
 		s->a,

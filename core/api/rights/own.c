@@ -221,3 +221,16 @@ rights_see(const struct state *state, const struct request *r,
 
 	return holder_has(&h, object);
 }
+
+bool
+rights_is_of_stack(const struct state *state, const char *stack,
+		   const void *object)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const struct user_spec viewer = { .stacks = { &stack, 1 } };
+	const struct holder h = { state, USER_VIEWER, &viewer, &a };
+	const struct object *o = object;
+
+	return o != NULL && (1U << o->type & OF_THE_CLUSTER) == 0 &&
+	       holder_has(&h, o);
+}

@@ -62,5 +62,9 @@ bool rights_need_filter(const struct request *r);
 /* Returns whether the user of r may know of an object, which may be NULL. */
 bool rights_see(const struct state *state, const struct request *r,
 		const void *object);
+/* Returns whether the stack owns or uses the object, which may be NULL. Nodes
+ * and other objects of the whole cluster belong to no stack. */
+bool rights_is_of_stack(const struct state *state, const char *stack,
+			const void *object);
 
 #endif

@@ -37,6 +37,7 @@ static const struct right rights[OP_END] = {
 	[OP_POINT_LIST] = VIEWER(ANY, SHOWS(points)),
 	[OP_DRILL_LIST] = VIEWER(ANY, SHOWS(drills)),
 	[OP_SWARM_VOLUMES] = VIEWER(ANY, SHOWS(volumes)),
+	[OP_APPLICATION_LIST] = VIEWER(ANY, WHOLE), /* it omits other stacks */
 	[OP_STACK_RISKS] = VIEWER(STACK, WHOLE),
 	[OP_STACK_HISTORY] = VIEWER(STACK, SHOWS(history)),
 	[OP_SERVICE_RUNS] = VIEWER(OBJECT, A(SERVICE), SHOWS(runs)),

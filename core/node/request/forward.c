@@ -259,7 +259,8 @@ refuse_if_too_new(struct node *n, struct waiter *w, const struct peer_link *l)
 	 * copies to wait for. */
 	effect_error(n, w->request.id,
 		     w->request.op == OP_IMAGE_COPIES ||
-				     w->request.op == OP_STACK_RISKS
+				     w->request.op == OP_STACK_RISKS ||
+				     w->request.op == OP_APPLICATION_LIST
 			     ? 404
 			     : 503,
 		     "%s", e.msg);

@@ -2,7 +2,9 @@
  * no such command. */
 #include <string.h>
 
+#include "core/base/name_list.h"
 #include "core/base/str.h"
+#include "net/cli/cluster/problems.h"
 #include "net/cli/format.h"
 #include "net/cli/rows.h"
 #include "net/cli/tree.h"
@@ -65,64 +67,194 @@ has_cause(const struct table *t, const char *const *row)
 	return false;
 }
 
+/* An incident affects applications, or has a next step. problem may be NULL. */
+static bool
+is_incident(const json_t *problem)
+{
+	return problem != NULL && (*tree_str(problem, "Effect") != '\0' ||
+				   *tree_str(problem, "NextStep") != '\0');
+}
+
+/* Consequences of one kind share a line. Other problems share an entry only if
+ * they are volumes with the same text. */
+static bool
+is_alike(const struct table *t, const char *const *x, const char *const *y)
+{
+	if (!str_eq(x[KIND], y[KIND]) || has_cause(t, x) != has_cause(t, y))
+		return false;
+	if (has_cause(t, x))
+		return str_eq(x[CAUSE_KEY], y[CAUSE_KEY]);
+	return x == y || (str_eq(x[TYPE], "volume") && *x[EFFECT] == '\0' &&
+			  *y[EFFECT] == '\0' && str_eq(x[CAUSE], y[CAUSE]) &&
+			  str_eq(x[REMEDY], y[REMEDY]));
+}
+
+/* Returns the names of the rows that are like this one, or no name if an
+ * earlier row stands for it. */
+static struct name_list
+names_like(const struct table *t, size_t at)
+{
+	struct name_list ret = { 0 };
+
+	for (size_t i = 0; i < t->count; i++) {
+		if (!is_alike(t, t->rows[i], t->rows[at]))
+			continue;
+		if (i < at)
+			break;
+		name_list_add(&ret, &t->cli->arena, t->rows[i][NAME]);
+	}
+	return ret;
+}
+
 /* Only data needs a decision of its own. */
+static const char *
+consequence_text(const char *const *row, const char *const *cause,
+		 struct arena *a)
+{
+	const char *command = strstr(row[REMEDY], "swarm ");
+	const bool has_remedy = str_starts(row[KIND], "data-") &&
+				command != NULL &&
+				strstr(cause[REMEDY], command) == NULL;
+
+	return arena_printf(a, "%s: %s: %s%s%s", row[NAME], row[KIND],
+			    row[CAUSE], has_remedy ? "; " : "",
+			    has_remedy ? row[REMEDY] : "");
+}
+
 static void
 print_consequences(const struct table *t, const char *const *cause)
 {
-	size_t count = 0;
+	struct arena *a = &t->cli->arena;
+	bool is_abridged = false;
+	size_t lines = 0;
 
 	for (size_t i = 0; i < t->count; i++) {
 		const char *const *row = t->rows[i];
-		const char *command = strstr(row[REMEDY], "swarm ");
-		const bool has_remedy = str_starts(row[KIND], "data-") &&
-					command != NULL &&
-					strstr(cause[REMEDY], command) == NULL;
+		struct name_list names;
 
-		if (follows(row, cause) && ++count <= CONSEQUENCES_MAX)
+		if (!follows(row, cause))
+			continue;
+		names = names_like(t, i);
+		if (names.count == 0 || ++lines > CONSEQUENCES_MAX) {
+			is_abridged = true;
+			continue;
+		}
+		cli_put(t->cli->out,
+			arena_printf(
+				a, "  - %s\n",
+				str_eq(row[KIND], cause[KIND])
+					? arena_printf(
+						  a, "likewise: %s",
+						  name_list_text(&names, a))
+					: consequence_text(row, cause, a)));
+		if (names.count > 1 && !str_eq(row[KIND], cause[KIND]))
 			cli_put(t->cli->out,
-				arena_printf(&t->cli->arena,
-					     "  - %s: %s: %s%s%s\n", row[NAME],
-					     row[KIND], row[CAUSE],
-					     has_remedy ? "; " : "",
-					     has_remedy ? row[REMEDY] : ""));
+				arena_printf(a, "    This applies to %s.\n",
+					     name_list_text(&names, a)));
 	}
-	if (count > CONSEQUENCES_MAX)
-		fprintf(t->cli->out,
-			"  - and %zu more: swarm problems --format table\n",
-			count - CONSEQUENCES_MAX);
+	if (is_abridged)
+		fputs("  - to list each one: swarm problems --format table\n",
+		      t->cli->out);
 }
 
-static void
-print_entry(const struct table *t, const char *const *cell)
+/* Returns "h1: host-down, began 2 minutes ago". */
+static const char *
+headline(const char *const *cell, const char *names, struct arena *a)
 {
-	cli_put(t->cli->out,
-		arena_printf(&t->cli->arena,
-			     "%s%s%s: %s%s%s\n"
-			     "  Cause:  %s\n"
-			     "  Remedy: %s\n",
-			     cell[EFFECT], *cell[EFFECT] != '\0' ? "\n" : "",
-			     cell[NAME], cell[KIND],
-			     *cell[AGO] != '\0' ? ", began " : "",
-			     text_lower(cell[AGO], &t->cli->arena), cell[CAUSE],
-			     cell[REMEDY]));
-	print_consequences(t, cell);
+	return arena_printf(a, "%s: %s%s%s", names, cell[KIND],
+			    *cell[AGO] != '\0' ? ", began " : "",
+			    text_lower(cell[AGO], a));
 }
 
-/* Causes and remedies are too long for the columns of a terminal. */
-static void
-print_text(const struct table *t)
+/* Causes and remedies are too long for the columns of a terminal. Returns the
+ * number of entries. */
+static size_t
+print_entries(const struct table *t, const json_t *skipped)
 {
+	struct arena *a = &t->cli->arena;
 	size_t count = 0;
 
 	if (t->count == 0)
 		fputs("No problems.\n", t->cli->out);
 	for (size_t i = 0; i < t->count; i++) {
-		if (has_cause(t, t->rows[i]))
+		const char *const *cell = t->rows[i];
+		struct name_list names;
+
+		if (has_cause(t, cell) ||
+		    is_incident(json_array_get(skipped, i)))
 			continue;
-		if (count++ > 0)
-			fputc('\n', t->cli->out);
-		print_entry(t, t->rows[i]);
+		names = names_like(t, i);
+		if (names.count == 0)
+			continue;
+		cli_put(t->cli->out,
+			arena_printf(
+				a, "%s%s%s%s\n  Cause:  %s\n  Remedy: %s\n",
+				count++ > 0 ? "\n" : "", cell[EFFECT],
+				*cell[EFFECT] != '\0' ? "\n" : "",
+				headline(cell, name_list_text(&names, a), a),
+				cell[CAUSE], cell[REMEDY]));
+		print_consequences(t, cell);
 	}
+	return count;
+}
+
+static void
+table_of(struct table *t, struct cli *cli, const json_t *list)
+{
+	table_init(t, cli, columns, ARRAY_LEN(columns));
+	for (size_t i = 0; i < json_array_size(list); i++)
+		add_problem(t, json_array_get(list, i));
+}
+
+/* ---- for swarm status ---------------------------------------------------- */
+
+static void
+print_incident(const struct table *t, const char *const *cell, const char *next)
+{
+	struct arena *a = &t->cli->arena;
+
+	cli_put(t->cli->out,
+		arena_printf(a, "%s%s%s: %s\nNext step: %s\n\n", cell[EFFECT],
+			     *cell[EFFECT] != '\0' ? "\n" : "",
+			     headline(cell, cell[NAME], a), cell[CAUSE],
+			     str_or(next, cell[REMEDY])));
+}
+
+void
+problems_print_incidents(struct cli *cli, const json_t *list)
+{
+	struct table t;
+
+	table_of(&t, cli, list);
+	/* Present failures come before past losses. */
+	for (int is_past = 0; is_past < 2; is_past++)
+		for (size_t i = 0; i < t.count; i++) {
+			const json_t *p = json_array_get(list, i);
+
+			if (is_incident(p) && !has_cause(&t, t.rows[i]) &&
+			    tree_bool(p, "Acknowledgeable") == is_past)
+				print_incident(&t, t.rows[i],
+					       tree_str(p, "NextStep"));
+		}
+	table_fini(&t);
+}
+
+int
+problems_print_others(struct cli *cli, const json_t *list)
+{
+	bool has_incident = false;
+	struct table t;
+	size_t count;
+
+	table_of(&t, cli, list);
+	count = print_entries(&t, list);
+	for (size_t i = 0; i < t.count; i++)
+		has_incident |= is_incident(json_array_get(list, i));
+	if (has_incident)
+		fprintf(cli->out, "%sFor details: swarm problems\n",
+			count > 0 ? "\n" : "");
+	table_fini(&t);
+	return json_array_size(list) > 0 ? CLI_FAILED : CLI_OK;
 }
 
 /* ---- promises ------------------------------------------------------------ */
@@ -213,27 +345,21 @@ list_problems(struct cli *cli, const struct parsed *p)
 	const char *format = flag_str(p, "format");
 	bool quiet = flag_bool(p, "quiet");
 	json_auto_t *list = NULL;
-	json_t *problem;
 	struct err e = { 0 };
 	struct table t;
-	size_t i;
 	const bool all = flag_bool(p, "all");
 	int rc = all ? fetch_for_promises(cli, p, &list, &e)
 		     : table_fetch(cli, p, "/swarm/problems", &list, &e);
 
 	if (rc != 0)
 		return cli_fail_err(cli, &e);
-	table_init(&t, cli, columns, ARRAY_LEN(columns));
-	json_array_foreach(list, i, problem)
-	{
-		add_problem(&t, problem);
-	}
+	table_of(&t, cli, list);
 	if (all && !is_leaderless(list))
 		rc = table_list(cli, p, &promises);
 	if (all && *format == '\0' && !quiet)
 		fputc('\n', cli->out);
 	if (*format == '\0' && !quiet)
-		print_text(&t);
+		(void)print_entries(&t, NULL); /* their number */
 	else if (!all)
 		rc = table_print(&t, format, quiet);
 	if (t.count > 0)
@@ -263,8 +389,8 @@ const struct command problems_commands[] = {
 	  "List current problems, with their causes and fixes",
 	  "swarm problems --filter type=node",
 	  FLAGS(TYPED("acknowledge", 0, FLAG_STRING, "name",
-		      "Acknowledge the data loss of this volume or host, so "
-		      "that it is no longer listed",
+		      "Acknowledge the data loss of this host, stack or "
+		      "volume, so that it is no longer listed",
 		      NULL),
 		FLAG("all", 'a', FLAG_BOOL,
 		     "List each check, and when it last passed"),

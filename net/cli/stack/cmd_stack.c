@@ -52,6 +52,16 @@ stack_filters(struct cli *cli, const struct strings *rows, const char *name)
 
 /* ---- ls -------------------------------------------------------------- */
 
+const char *
+stack_services_text(unsigned all, unsigned stopped, struct arena *a)
+{
+	if (stopped == 0)
+		return arena_printf(a, "%u", all);
+	return stopped == all
+		       ? arena_printf(a, "%u (stopped)", all)
+		       : arena_printf(a, "%u (%u stopped)", all, stopped);
+}
+
 /* Counts the service in its stack's row. */
 static void
 add_service(void *ctx, const json_t *service)
@@ -73,11 +83,7 @@ add_service(void *ctx, const json_t *service)
 	n = &l->rows.v[i];
 	n->all++;
 	n->stopped += tree_get(service, "StoppedAt") != NULL;
-	t->rows[i][1] = n->stopped == 0 ? arena_printf(a, "%u", n->all)
-			: n->stopped == n->all
-				? arena_printf(a, "%u (stopped)", n->all)
-				: arena_printf(a, "%u (%u stopped)", n->all,
-					       n->stopped);
+	t->rows[i][1] = stack_services_text(n->all, n->stopped, a);
 }
 
 static int

@@ -7,7 +7,6 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "net/cli/cluster/pairs.h"
-#include "net/cli/format.h"
 #include "net/cli/rows.h"
 #include "net/cli/stack/exposure.h"
 #include "net/cli/stack/stack.h"
@@ -18,7 +17,6 @@
 /* A standby that takes longer is mentioned in the summary. */
 #define STANDBY_WAIT_NS (20 * NS_PER_S)
 #define STANDBY_PAUSE_MS 2000
-#define TITLE_WIDTH 24
 
 /* ---- the summary --------------------------------------------------------- */
 
@@ -38,8 +36,8 @@ text_at(const json_t *list, size_t at)
 	return str_or(json_string_value(json_array_get(list, at)), "");
 }
 
-static void
-put_risks(struct cli *cli, const json_t *risks)
+void
+project_put_risks(struct cli *cli, const json_t *risks)
 {
 	static const struct {
 		const char *field, *title;
@@ -87,7 +85,7 @@ poll_risks(struct wait *w, struct err *e)
 			arena_printf(&cli->arena, "%s %s", i == 0 ? ":" : ",",
 				     text_at(sites, i)));
 	fputs("\n\n", cli->out);
-	put_risks(cli, risks);
+	project_put_risks(cli, risks);
 	exposure_print(cli, stack, TITLE_WIDTH);
 	pairs_warn_if_exposed(cli);
 	return CLI_OK;
@@ -216,23 +214,8 @@ cmd_up(struct cli *cli, const struct parsed *p)
 	return stack_deploy(cli, &o);
 }
 
-/* Runs another command with its defaults, for a stack or for NULL. */
-static int
-run_plain(struct cli *cli, const struct parsed *p, const char *path,
-	  const char *stack)
-{
-	const struct command *c = command_find(path);
-
-	return c->run(cli,
-		      &(struct parsed){ c, p->global,
-					arena_array(&cli->arena, c->flag_count,
-						    sizeof(*p->flags)),
-					.args = { &stack, stack != NULL } });
-}
-
-/* Fails with -ENOENT outside of a project. */
-static int
-find_project(struct cli *cli, const struct parsed *p, const char **ret,
+int
+project_find(struct cli *cli, const struct parsed *p, const char **ret,
 	     struct err *e)
 {
 	const char *name = flag_text(p, "project-name");
@@ -246,72 +229,13 @@ find_project(struct cli *cli, const struct parsed *p, const char **ret,
 			    : r;
 }
 
-/* After a failure, the first lines say whether the sites work, what was lost,
- * and what to do next. The list of problems reports errors. */
-static void
-put_outcome(struct cli *cli)
-{
-	json_auto_t *all = NULL;
-	const char *next = NULL;
-	struct err ignored;
-	struct strings said = { 0 };
-
-	(void)cli_get(cli, "/swarm/problems", &all, &ignored);
-	for (size_t i = 0; i < json_array_size(all); i++) {
-		const json_t *p = json_array_get(all, i);
-		const char *effect = tree_str(p, "Effect");
-
-		if (*effect == '\0' || strings_has(&said, effect))
-			continue;
-		strings_add(&said, &cli->arena, effect);
-		cli_put(cli->out, arena_printf(&cli->arena, "%s\n", effect));
-		next = next
-			       ?: str_or(tree_str(p, "NextStep"),
-					 tree_str(p, "Remedy"));
-	}
-	if (next != NULL)
-		cli_put(cli->out,
-			arena_printf(&cli->arena, "Next step: %s\n\n", next));
-}
-
-static int
-cmd_status(struct cli *cli, const struct parsed *p)
-{
-	json_auto_t *risks = NULL;
-	const char *stack = NULL;
-	struct err e;
-	int rc = find_project(cli, p, &stack, &e);
-
-	if (rc == 0)
-		rc = project_ask_risks(cli, stack, &risks, &e);
-	if (rc < 0 && (rc != -ENOENT || flag_given(p, "format")))
-		return cli_fail_err(cli, &e);
-	if (risks != NULL && tree_get(risks, "IfHostDies") == NULL)
-		return cli_fail(cli, "%s is not deployed: run \"swarm up\"",
-				stack);
-	if (flag_given(p, "format"))
-		return format_value(cli, flag_str(p, "format"), risks);
-	put_outcome(cli);
-	rc = run_plain(cli, p, stack != NULL ? "stack services" : "stack ls",
-		       stack);
-	if (rc != CLI_OK)
-		return rc;
-	fputc('\n', cli->out);
-	put_risks(cli, risks);
-	if (stack != NULL)
-		exposure_print(cli, stack, TITLE_WIDTH);
-	pairs_warn_if_exposed(cli);
-	fputs(risks != NULL ? "\n" : "", cli->out);
-	return run_plain(cli, p, "problems", NULL);
-}
-
 static int
 cmd_down(struct cli *cli, const struct parsed *p)
 {
 	const char *stack;
 	struct err e;
 
-	if (find_project(cli, p, &stack, &e) < 0 ||
+	if (project_find(cli, p, &stack, &e) < 0 ||
 	    (!flag_given(p, "project-name") &&
 	     stack_check_folder(cli, p, &e) < 0))
 		return cli_fail_err(cli, &e);
@@ -344,13 +268,14 @@ const struct command project_commands[] = {
 	{ "up", NULL, "[OPTIONS] [SERVICE...]",
 	  "Deploy the project, and show what a failure would lose",
 	  "swarm up --build", FLAG_ARRAY(up_flags), 0, ARGS_MANY, 0, cmd_up },
-	{ "status", NULL, "[OPTIONS]",
-	  "Show the project's services and risks, and all problems",
-	  "swarm status -p shop",
+	{ "status", NULL, "[OPTIONS] [STACK]",
+	  "Show whether applications work, their risks, and all problems",
+	  "swarm status shop",
 	  FLAGS(FLAG("format", 0, FLAG_STRING,
-		     "Print only the risks, as json or with a Go template"),
+		     "Print only a stack's risks or, outside of a project, the "
+		     "list, as json or with a Go template"),
 		PROJECT_NAME),
-	  0, 0, 0, cmd_status },
+	  0, 1, 0, cmd_status },
 	{ "down", NULL, "[OPTIONS]",
 	  "Remove the project's services, and keep its data", "swarm down",
 	  FLAGS(ACCEPT, PROJECT_NAME), 0, 0, 0, cmd_down },

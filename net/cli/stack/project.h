@@ -6,9 +6,19 @@
 #include "net/cli/command.h"
 #include "net/cli/stack/options.h"
 
+#define TITLE_WIDTH 24 /* of the first column of the summary */
+
+/* Finds the stack that -p or this directory names. Fails with -ENOENT outside
+ * of a project. */
+int project_find(struct cli *cli, const struct parsed *p, const char **ret,
+		 struct err *e);
 /* Fails with -ENOENT if the leader has an earlier release. */
 int project_ask_risks(struct cli *cli, const char *stack, struct json_t **ret,
 		      struct err *e);
+/* risks may be NULL. */
+void project_put_risks(struct cli *cli, const struct json_t *risks);
+/* status.c */
+int cmd_status(struct cli *cli, const struct parsed *p);
 /* These two return enum cli_exit. The first ends "swarm up". */
 int project_conclude(struct cli *cli, const struct stack_options *o,
 		     const char *stack);

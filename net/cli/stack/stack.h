@@ -10,6 +10,9 @@
 /* Checks a stack's name: it is not empty, and has no quotes or blanks around
  * it. */
 int stack_check_name(const char *name, struct err *e);
+/* Returns "3", "3 (1 stopped)" or "3 (stopped)". */
+const char *stack_services_text(unsigned all, unsigned stopped,
+				struct arena *a);
 /* Returns the --filter rows with one for the objects of the stack. */
 const struct strings *stack_filters(struct cli *cli, const struct strings *rows,
 				    const char *name);

@@ -285,7 +285,7 @@ const cardOf = (t) => nodes.get(t.Node) || waiting;
 /** @param {Service} d @returns {ServiceRow} */
 function makeRow(d) {
 	const s = {
-		data: d, hue: hueOf(d.Name), running: 0, wanted: 0, current: 0, done: 0, starting: 0, failed: 0,
+		data: d, hue: hueOf(d.Name), running: 0, wanted: 0, current: 0, done: 0, exited: 0, starting: 0, failed: 0,
 		mark: make('span', { className: 'mark' }),
 		name: make('span', { className: 'name' }),
 		count: make('span', { className: 'count' }),
@@ -322,13 +322,15 @@ const portText = (p) => `${p.HostIP ? p.HostIP + ':' : ''}${p.Published || '?'}â
 function drawService(s) {
 	const d = s.data;
 	const all = d.Mode.startsWith('replicated') ? Math.max(d.Replicas, isJob(d) ? 0 : s.wanted) : s.wanted;
-	const serves = !isJob(d) && !d.Stopped;
+	// An init container is an ordinary service that is not restarted after its success.
+	s.hasFinished = !isJob(d) && !d.Stopped && s.running + s.starting === 0 && s.exited > 0 && s.exited >= all;
+	const serves = !isJob(d) && !d.Stopped && !s.hasFinished;
 	// That state lasts until the service itself is updated again.
 	const isPast = d.Update?.State === 'rollback_completed' && !problemOf('service', d.Name);
 	const update = !d.Stopped && !isPast && d.Update && UPDATES[d.Update.State];
 	const moves = !d.Stopped && d.Update && ['updating', 'rollback_started'].includes(d.Update.State);
-	say(s.count, d.Stopped ? 'stopped' : `${isJob(d) ? s.done : s.running}/${isJob(d) ? all : d.Mode === 'replicated' ? d.Replicas : all}`);
-	flag(s.count, 'quiet', d.Stopped);
+	say(s.count, d.Stopped ? 'stopped' : s.hasFinished ? 'finished' : `${isJob(d) ? s.done : s.running}/${isJob(d) ? all : d.Mode === 'replicated' ? d.Replicas : all}`);
+	flag(s.count, 'quiet', d.Stopped || s.hasFinished);
 	flag(s.count, 'bad', serves && s.running === 0 && all > 0);
 	flag(s.count, 'warn', serves && s.running > 0 && s.running < all && !moves);
 	flag(s.mark, 'idle', s.running === 0);
@@ -348,7 +350,7 @@ function drawService(s) {
 
 function drawServices() {
 	for (const s of services.values())
-		s.running = s.wanted = s.current = s.done = s.starting = s.failed = 0;
+		s.running = s.wanted = s.current = s.done = s.exited = s.starting = s.failed = 0;
 	let running = 0, bad = 0;
 	for (const { data: t } of tasks.values()) {
 		const s = services.get(t.Service);
@@ -358,6 +360,8 @@ function drawServices() {
 		bad += Number(fails);
 		if (s && fails && t.Current)
 			s.failed++;
+		if (s && t.State === 'complete' && t.Current && isNewest(t))
+			s.exited++;
 		if (!s || !t.Wanted)
 			continue;
 		s.wanted++;
@@ -671,7 +675,7 @@ async function poll() {
 	flag(document.body, 'stale', trouble);
 	if (!session)
 		await asking;
-	await takeProblems(found).catch(() => {}); // the next round asks again
+	await Promise.all([takeProblems(found).catch(() => {}), found && readApplications()]); // the next round asks again
 	const pause = document.hidden ? HIDDEN_MS : trouble || index === before ? POLL_MS : 0;
 	setTimeout(poll, Math.max(PAUSE_MS, pause - (Date.now() - began)));
 	drawView();

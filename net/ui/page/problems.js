@@ -34,7 +34,16 @@ const kindText = (p) => p.Kind.replaceAll('-', ' ');
 const problemOf = (type, name) => problems.find((p) => p.Type === type && p.Name === name);
 /** @param {Problem} p */
 const consequences = (p) => problems.filter((x) => x !== p && x.CauseKey && x.CauseKey === p.Key);
-const causes = () => problems.filter((x) => !x.Follows && !problems.some((p) => p !== x && p.Key && p.Key === x.CauseKey));
+/** @param {Problem} x */
+const isCause = (x) => !x.Follows && !problems.some((p) => p !== x && p.Key && p.Key === x.CauseKey);
+// Volumes with the same text share an entry.
+/** @param {Problem} p */
+const twinsOf = (p) => p.Type !== 'volume' || !p.Cause || p.Effect ? [p] :
+	problems.filter((x) => x.Kind === p.Kind && x.Cause === p.Cause && x.Remedy === p.Remedy && !x.Effect && isCause(x));
+const causes = () => problems.filter((x) => isCause(x) && twinsOf(x)[0] === x);
+/** @param {Problem[]} list */
+const alsoText = (list) => list.length > 0 &&
+	`also ${list.slice(0, FOLDED).map((o) => o.Name).join(', ')}${list.length > FOLDED ? ` and ${list.length - FOLDED} more` : ''}`;
 
 // The managers wait for a second failure before they report a problem. A person
 // who watches a deploy should see the first.
@@ -69,13 +78,18 @@ async function takeProblems(list) {
 /** @param {string} text */
 const withCommands = (text) => text.split(/(?:"|(?<=: |^))(swarm [^";,]+)"?/).map((part, i) => i % 2 ? make('code', {}, part) : part);
 
+// The first problem stands for the others of its kind.
+/** @param {Problem[]} list */
+const consequenceLine = ([x, ...rest]) => make('p', { className: 'quiet' }, `${x.Name}: ${kindText(x)}: ${x.Cause}`,
+	...x.Remedy && x.Kind.startsWith('data-') ? ['; ', ...withCommands(x.Remedy)] : [],
+	rest.length > 0 && ` (${alsoText(rest)})`);
+
 /** @param {Problem} p */
 const problemDetails = (p) => [p.Cause && make('p', {}, p.Cause),
 	p.Remedy && make('p', { className: 'quiet' }, 'Fix: ', ...withCommands(p.Remedy)),
-	...consequences(p).map((x) => make('p', { className: 'quiet' }, `${x.Name}: ${kindText(x)}: ${x.Cause}`,
-		...x.Remedy && x.Kind.startsWith('data-') ? ['; ', ...withCommands(x.Remedy)] : []))];
+	...[...new Set(consequences(p).map((x) => x.Kind))].map((kind) => consequenceLine(consequences(p).filter((x) => x.Kind === kind)))];
 
-// If there is a single next step, the rest is shown on request.
+// An incident shows its next step or its fix, and the rest on request.
 /** @param {Problem} p @param {string} step */
 function nextStep(p, step) {
 	const isOpened = opened.has(p.Key);
@@ -91,14 +105,14 @@ function problemItem(p) {
 	const since = p.SinceMs || Date.parse(p.Since ?? ''), type = p.Type ?? '', view = VIEW_OF[type];
 	const name = view ? link(view, ['backup', 'certificate', 'point'].includes(type) ? '' : p.Name, p.Name) : p.Name;
 	const s = p.CanRollBack && serviceNamed(p.Name);
-	const volume = p.PromotableVolume;
+	const volume = p.PromotableVolume, also = alsoText(twinsOf(p).slice(1));
 	const hasLoss = [p, ...consequences(p)].some((x) => x.Acknowledgeable);
 	return make('li', {},
-		p.Effect ? make('b', { className: p.Recovered ? 'effect' : 'effect bad' }, p.Effect) : null,
+		p.Effect ? make('b', { className: 'effect' }, p.Effect) : null,
 		make('div', {}, make('b', { className: p.Recovered ? 'warn' : 'bad' }, NOUNS[type], name,
 			!name ? kindText(p) : HEADLINES[p.Kind] ? ` ${HEADLINES[p.Kind]}` : `: ${kindText(p)}`),
-		since > 0 && remark(`began ${ago(since)}`)),
-		make('div', {}, ...p.NextStep ? nextStep(p, p.NextStep) : problemDetails(p)),
+		also && remark(also), since > 0 && remark(`began ${ago(since)}`)),
+		make('div', {}, ...p.NextStep || p.Remedy && p.Effect && consequences(p).length > 1 ? nextStep(p, p.NextStep || p.Remedy || '') : problemDetails(p)),
 		buttons(s && actionButton(ACTIONS.rollBack, s.data), volume && actionButton(ACTIONS.promote, { Name: volume }),
 			hasLoss && actionButton(ACTIONS.acknowledge, { Name: p.Name ?? '', Key: p.Key })));
 }
@@ -124,7 +138,7 @@ function drawProblems(here) {
 		here.view === 'stacks' && here.name && (VIEW_OF[p.Type ?? ''] === 'volumes' ?
 			rowsOf(VOLUMES).some((v) => v.Name === p.Name && isOfStack(v, here.name)) : serviceNamed(p.Name)?.data.Stack === here.name);
 	const all = causes();
-	const first = all.filter((p) => isOwn(p) || consequences(p).some(isOwn)).slice(0, FOLDED);
+	const first = all.filter((p) => [...twinsOf(p), ...consequences(p)].some(isOwn)).slice(0, FOLDED);
 	const names = [...new Set(all.map((p) => p.Name || kindText(p)))];
 	$('wrong').hidden = problems.length === 0;
 	flag($('wrong'), 'recovered', all.every((p) => p.Recovered));

@@ -65,6 +65,14 @@ interface Problem {
 	PromotableVolume?: string; CanRollBack?: boolean;
 }
 
+// From core/protect/applications.c.
+interface Copies { Volumes: number; Age: string }
+interface Application extends Named {
+	State: string; Health: string; Version: string; Problem: string; ProblemKey: string;
+	URLs?: string[]; Hosts?: string[]; Standby: Copies; Backup: Copies;
+}
+interface Applications { Applications?: Application[]; Advice?: string }
+
 interface Overview {
 	Index: number; Nodes: Host[]; Services: Service[]; Tasks: Task[];
 	All?: string[]; Problems?: Problem[];
@@ -90,7 +98,7 @@ interface Card<Data = Named> {
 
 interface ServiceRow {
 	data: Service; hue: number; running: number; wanted: number; current: number; done: number;
-	starting: number; failed: number; moves?: boolean; isShort?: boolean;
+	exited: number; starting: number; failed: number; hasFinished?: boolean; moves?: boolean; isShort?: boolean;
 	row: HTMLElement; mark: HTMLElement; name: HTMLElement; count: HTMLElement; more: HTMLElement; bar: HTMLProgressElement;
 }
 

@@ -40,6 +40,8 @@ function serviceState(d) {
 		return toned('bad', HEADLINES[p.Kind] || kindText(p));
 	if (d.Stopped)
 		return toned('quiet', 'stopped');
+	if (s.hasFinished)
+		return toned('quiet', 'finished');
 	if (s.moves || s.isShort)
 		return toned('warn', s.moves ? UPDATES[must(d.Update).State][0].toLowerCase() : 'incomplete');
 	if (s.starting > 0 || s.failed > 0 && (isJob(d) || s.running === 0))
@@ -53,7 +55,7 @@ function serviceState(d) {
 const serviceTable = (list) => table(list.sort(byName), {
 	Service: (d) => link('services', d.Name),
 	State: serviceState,
-	Tasks: (d) => !d.Stopped && must(services.get(d.ID)).count.textContent,
+	Tasks: (d) => !d.Stopped && !must(services.get(d.ID)).hasFinished && must(services.get(d.ID)).count.textContent,
 	Mode: (d) => d.Mode,
 	Image: image,
 	Ports: (d) => d.Ports.map(portText).join(', '),
@@ -134,7 +136,7 @@ function serviceView(name) {
 		make('div', { className: 'summary' }, rows([
 			['State', serviceState(d)],
 			['Tasks', d.Stopped ? d.Mode : `${s.count.textContent}, ${d.Mode}`],
-			['Health', !isJob(d) && healthOf(d)],
+			['Health', !isJob(d) && !s.hasFinished && healthOf(d)],
 			['Image', image(d)],
 			['Stack', d.Stack && link('stacks', d.Stack)],
 			['URLs', urlsOf(d)],
@@ -368,7 +370,8 @@ function drawView() {
 	[...VIEWS.values()].forEach((v, i) => flag($('menu').children[i], 'closed', session && !isOpen(v)));
 	drawProblems(here);
 	patch($('page'), draw && nodes.size > 0 ? draw(here.name).filter(Boolean) : []);
-	patch($('summaries'), !here.view && nodes.size > 0 ? [routeSummary(() => true), volumeSummary(() => true)] : []);
+	if (!here.view && nodes.size > 0)
+		drawOverview();
 	follow(view);
 }
 

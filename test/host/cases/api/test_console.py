@@ -410,9 +410,9 @@ def look(b, name):
     """No word is broken at 1440 pixels, and nothing is too wide at 390."""
     for width in 390, 1440:
         b.resize(width, 1100)
-        for address, word in ("stacks/shop", "succeeded"), ("", ""):
+        for address, word, more in ("stacks/shop", "succeeded", "used by shop_db"), ("", "", "(rev 1)"):
             visit(b, address, word)
-            shows(b, "main", "used by shop_db", "https://shop.localhost")
+            shows(b, "main", more, "https://shop.localhost")
             check(b.run("document.documentElement.scrollWidth") <= width, (width, address))
             check(b.run("""[...document.querySelectorAll('[data-title=Result] span')]
                 .every((e) => e.getClientRects().length == 1)"""), "a word is broken")
@@ -440,21 +440,23 @@ def test_a_failover_says_first_that_the_site_works():
             b.open(ui.address)
             shows(b, "#verdict", "No problems")
             look(b, "healthy")
-            check(re.search(r"app:1 \(\w{7}\)", text(b, "#services")), "the image has no version")
+            visit(b, "services", "shop_db")
+            check(re.search(r"app:1 \(\w{7}\)", text(b, "#page")), "the image has no version")
             lost = data.home(c, "shop_db")
             lost.power_off()
             wait_for("the banner", lambda: "Writes lost" in text(b, "#wrong"), 120)
             shows(b, "#wrong", "Sites up", "Acknowledge")
-            outcome = (r"Sites up: shop.localhost. Writes lost \(up to \w+\): shop_data, shop_media.\n"
+            outcome = (r"Sites up: shop.localhost. Writes lost \(up to \w+\): shop.\n"
                        rf"(?s:.*)Next step: start {lost} again, or replace it")
             status = m.swarm("status", "-p", "shop", ok=False)
             print(status)
             check(re.match(outcome, status) and re.match(outcome, text(b, "#problems")), text(b, "#wrong"))
-            check(not b.run("document.querySelectorAll('#problems code').length"), "it shows commands")
+            check(text(b, "#problems code") == f"swarm problems --acknowledge {lost}" and
+                  b.run("document.querySelectorAll('#problems code').length") == 1, text(b, "#wrong"))
             look(b, "dead-host")
             check(not b.run("document.querySelectorAll('[data-title=Status] .bad').length"), "it is red")
             lost.boot()
-            shows(b, "#wrong", "Sites up", "shop_data, shop_media", "Next step: check your data")
+            shows(b, "#wrong", "Sites up", "): shop.", "Next step: check your data")
             click(b, "the button", "#wrong .act", "Acknowledge…")
             confirm(b)
             shows(b, "#verdict", "No problems")

@@ -127,6 +127,8 @@ def test_only_what_runs_looks_green():
                     ("hosts/down", "unreachable", []), ("hosts/unknown", "unsure.1", [])):
                 visit(b, view, word)
                 check(green(b, "#page tbody tr") == wanted, (view, green(b, "#page tbody tr")))
+        visit(b, "services/complete", "finished")
+        check(not b.run("serviceNamed('complete').isShort"), "an init container counts as missing")
         for name in TASKS:
             b.run(f"show('t-{name}')")
             check(bool(green(b, "#panel")) == (name == "good"), name)

@@ -38,6 +38,8 @@ def open_shop(c):
 def tour(b):
     """Returns the buttons of all views. None has an error, or a foreign stack."""
     found = set()
+    shows(b, "#applications", "shop", "https://shop.localhost")
+    check("bank" not in text(b, "body"), text(b, "body"))
     for view, *words in VIEWS:
         visit(b, view, *words)
         b.see("all lists", "[...lists].every(([line, l]) => !may(line) || l.rows || l.error)")

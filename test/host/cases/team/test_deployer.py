@@ -180,7 +180,12 @@ def test_a_dead_host_tells_a_team_only_of_its_own_stacks():
         c.deploy(project, "bank")
         c.deploy(project)
         c.hosts[1].power_off()
-        wait_for("the outage", lambda: "Data unavailable: shop_data" in ann.ssh("problems", None))
+        wait_for("the outage", lambda: "Data unavailable: shop." in ann.ssh("problems", None))
         check_in("bank_data", c.hosts[0].swarm("problems", ok=None))
-        for flags in "", "--all --format json":
-            check("bank" not in ann.ssh("problems " + flags, None), "another stack is named")
+        ci = c.user("ci", "deployer", "--stack", "shop")
+        for user in ann, ci:
+            check(user.ssh("status --format {{.Name}}:{{.State}}") == "shop:down\n", "its row")
+            for command in "problems", "problems --all --format json", "status", "status shop":
+                said = user.ssh(command, None)
+                check("h2" in said and "bank" not in said, said)
+            check("bank_" not in user.ssh("status bank", False), "another stack is shown")

@@ -19,7 +19,7 @@ LEAST = {
         GET /containers/{id}/json, GET /containers/{id}/stats""",
     "viewer": """GET /swarm/problems, GET /swarm/promises, GET /routes, GET /points,
         GET /drills, GET /swarm/volumes, GET /stacks/{id}/history, GET /stacks/{id}/logs,
-        GET /stacks/{id}/risks,
+        GET /stacks/{id}/risks, GET /swarm/applications,
         GET /services/{id}/runs, GET /services/{id}/usage, GET /services/{id}/logs,
         GET /tasks/{id}/logs, GET /containers/{id}/logs""",
     "deployer": """GET /services/{id}/ties, GET /services/{id}/warnings, GET /secrets,

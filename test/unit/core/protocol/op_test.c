@@ -216,6 +216,7 @@ T(numbers_never_change)
 		"GET /swarm/dns/names",
 		"POST /swarm/dns",
 		"DELETE /swarm/dns",
+		"GET /swarm/applications",
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(routes); i++)
