@@ -271,6 +271,21 @@ volume_rest(const struct rest *r, const struct volume_object *o)
 	return NULL;
 }
 
+/* A replaced standby is deleted only after a comparison with the live copy. It
+ * therefore stays while a reverted disk has lost that copy or its writes. */
+static bool
+awaits_successor(const struct rest *r, const struct volume_object *o,
+		 const struct volume_fact *f, const char *node)
+{
+	const struct volume_standby *s = volume_standby_on(o, node);
+	struct host *home = tables_host(r->w, r->st, str_or(o->node_id, ""));
+
+	return s != NULL && s->expired && f->complete && home != NULL &&
+	       home->node != NULL &&
+	       (copies_find(home, COPY_LIVE, o->head.id, o->epoch) == NULL ||
+		!volumes_is_good(home->node, o->name));
+}
+
 static const char *
 copy_rest(const struct rest *r, const struct host *h,
 	  const struct volume_fact *f)
@@ -292,7 +307,8 @@ copy_rest(const struct rest *r, const struct host *h,
 	if (o == NULL || !str_empty(f->move) || f->role == COPY_DELETED)
 		return r->why;
 	if (f->role == COPY_STANDBY)
-		return volume_standby_follows(o, volume_standby_on(o, node))
+		return volume_standby_follows(o, volume_standby_on(o, node)) ||
+				       awaits_successor(r, o, f, node)
 			       ? NULL
 			       : r->why;
 	if (f->role == COPY_LIVE)

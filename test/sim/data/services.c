@@ -80,7 +80,7 @@ services_some(struct world *w)
 static const char *
 name_in_slot(const char *source, uint64_t slot, struct arena *a)
 {
-	if (!str_ends(source, SLOT_TEMPLATE))
+	if (source == NULL || !str_ends(source, SLOT_TEMPLATE))
 		return source;
 	return arena_printf(a, "%.*s%d", (int)strcspn(source, "{"), source,
 			    (int)slot);

@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/homes/stay.h"
 #include "core/manager/upgrade.h"
@@ -186,6 +187,15 @@ is_given_up(const struct decision *d)
 	       !upgrade_has_old_manager(d->st);
 }
 
+/* The new container takes over the files of the old one, so it cannot be
+ * prepared while that runs. Its image is on the node already. */
+static bool
+is_restarted(const struct decision *d)
+{
+	return d->s->moving_restarts &&
+	       strings_has(&d->s->moving, d->was->head.id);
+}
+
 /* A task that has no address in a full network cannot be prepared first. */
 static void
 check_image_first(const struct decision *d)
@@ -326,7 +336,7 @@ check_decision(const struct decision *d)
 {
 	const struct record *r = record_of(d->w, d->s->spec.name);
 
-	if (is_given_up(d))
+	if (is_given_up(d) && !is_restarted(d))
 		check_image_first(d);
 	if (r == NULL || r->spec_version != d->s->spec_version)
 		return;
