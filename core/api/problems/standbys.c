@@ -166,7 +166,7 @@ count_standbys(const struct search *s, const struct standby_group *g)
 
 		c.count += l.follows;
 		c.recent += l.follows && fault == NULL;
-		c.early += l.follows && is_exempt(g, &l);
+		c.early += l.follows && fault == NULL && is_exempt(g, &l);
 		if (fault != NULL) {
 			c.faulty = l.n;
 			c.fault = fault;
@@ -280,7 +280,8 @@ find_standby_old(const struct search *s, const void *object,
 	if (!is_protected(s, object, &g))
 		return false;
 	c = count_standbys(s, &g);
-	if (c.recent >= g.wants.standbys || c.faulty == NULL)
+	/* A replacement protects nothing before its first sync has ended. */
+	if (c.recent >= g.wants.standbys + c.early || c.faulty == NULL)
 		return false;
 	ret->node_id =
 		str_or(c.fault == no_state ? recently_missed_node(s, &g) : NULL,

@@ -2,6 +2,7 @@
  * replaced, and when an old copy is deleted. */
 #include "core/model/reason/reason.h"
 #include "core/model/rollout.h"
+#include "core/protocol/volume/protection.h"
 #include "core/rollout/rollouts.h"
 #include "test/unit/core/point/shop.h"
 
@@ -9,6 +10,11 @@
 #define SITE(db, web)                                                          \
 	STACK("site", SERVICE("site", "db", "rows", db, "1") "," SERVICE(      \
 			      "site", "web", "files", web, "1"))
+#define IMPLIED_DB                                                             \
+	"{\"Spec\":{\"Name\":\"shop_db\",\"Labels\":{\"" STACK_LABEL           \
+	"\":\"shop\",\"" LABEL_PROTECT "\":\"true\"},\"TaskTemplate\":{"       \
+	"\"ContainerSpec\":{\"Image\":\"x\",\"Mounts\":[{\"Type\":\"volume\"," \
+	"\"Source\":\"shop_data\",\"Target\":\"/data\"}]}}}}"
 #define SAVE_ALL "{\"Verb\":\"backup\",\"All\":true}"
 #define DAY_NS (24 * 3600 * NS_PER_S)
 
@@ -208,6 +214,22 @@ T(a_standby_is_replaced_if_its_syncs_keep_failing_for_its_own_reasons)
 	s.holds_comparisons = false;
 	shop_run(&s);
 	OK(shop_copy(h, COPY_STANDBY, id_of(&s, "shop_data"), 0) == NULL);
+}
+
+T(an_old_standby_is_a_problem_until_its_replacement_has_the_data)
+{
+	owned(shop_close) struct shop s;
+
+	shop_open(&s);
+	shop_do(&s, "POST /stacks/shop/deploy", STACK("shop", IMPLIED_DB));
+	OK(protection_of(&shop_volume(&s, "shop_data")->labels).is_implied);
+	s.holds_syncs = true;
+	fail_syncs(&s, standby_host(&s, "shop_data"), REASON_OTHER, true);
+	EQ(shop_volume(&s, "shop_data")->standbys.count, 2);
+	OK(shop_problem(&s, "standby-too-old") != NULL);
+	s.holds_syncs = false;
+	shop_run(&s);
+	OK(shop_problem(&s, "standby-too-old") == NULL);
 }
 
 T(a_replaced_standby_that_differs_from_the_live_copy_is_kept)

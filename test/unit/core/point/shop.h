@@ -50,7 +50,7 @@ struct shop {
 	const char *answer; /* of the last request */
 	/* Work that the nodes hold back for now: */
 	const char *held_job;
-	bool holds_starts, holds_stops, holds_comparisons;
+	bool holds_starts, holds_stops, holds_comparisons, holds_syncs;
 	uint64_t comparison; /* the result of each; 0: COMPARISON_SAME */
 };
 
@@ -166,7 +166,7 @@ shop_carry_out(struct shop *s, struct shop_host *h,
 		(void)shop_write(s, h, volume_order_mirror(o), o);
 	else if (o->verb == VOLUME_STANDBY && o->last)
 		shop_write(s, h, COPY_STANDBY, o)->move = o->move;
-	else if (o->verb == VOLUME_STANDBY)
+	else if (o->verb == VOLUME_STANDBY && !s->holds_syncs)
 		(void)shop_write(s, h, COPY_STANDBY, o);
 	if (verb_of(o)->class > VERB_CHANGES_DISK && o->verb != VOLUME_STILL &&
 	    !str_empty(o->move))
