@@ -473,6 +473,7 @@ order_rounds(struct writer *w, const struct volume_object *o,
 	offer = order_offer(live, node_id,
 			    (uint64_t)(g.wants.max_pause_ns / NS_PER_MS));
 	offer.every_ms = pace_of(&g).every_ms;
+	offer.max_loss_ms = g.wants.is_implied ? pace_of(&g).max_loss_ms : 0;
 	offer.may_track =
 		write_tracking_is_allowed(state_cluster(w->view.state));
 	order(w, o->node_id, offer);

@@ -560,7 +560,7 @@ alive_packet(struct node *n, const struct gossip_packet *p)
 
 	if (g == NULL || lease_take_packet(n, p) ||
 	    last_sync_take_packet(n, p) || clocks_take_packet(n, p) ||
-	    features_take_packet(n, p))
+	    features_take_packet(n, p) || write_hints_take_packet(n, p))
 		return;
 	if (p->p == NULL)
 		gossip_refused(g, p->addr, n->now.mono_ms);

@@ -10,7 +10,7 @@
 #include "core/model/reason/reason.h"
 #include "core/node/node_impl.h"
 #include "core/protocol/volume/protection.h"
-#include "core/protocol/volume/write_tracking.h"
+#include "core/protocol/volume/sync_pace.h"
 #include "core/model/settings.h"
 
 #define RUNNING_MAX 8 /* concurrent syncs; half may be initial ones */
@@ -51,6 +51,8 @@ struct mirror {
 	uint64_t done_bytes, pause_ms;
 	unsigned long_pauses; /* in a row */
 	uint64_t paid_ms;     /* see ration() */
+	struct sync_pace pace;
+	bool is_written; /* probably, since its last sync began */
 	struct arena found_arena;
 	struct volume_report found; /* by the last round: see volume_result */
 	/* For the move of its orders: */
@@ -258,7 +260,7 @@ take_part(struct node *n, struct mirror *m, struct volume_job *j)
 	m->only_looks = j->only_looks;
 	m->began_ms = m->shown_ms = n->now.mono_ms;
 	m->due_ms = 0;
-	m->is_stale = false;
+	m->is_stale = m->is_written = false;
 }
 
 static bool
@@ -316,21 +318,37 @@ longest_interval_ms(const struct volume_order *o)
 
 /* Delays the next round if the tasks were frozen too much. paid_ms is when
  * they will have run long enough for all pauses so far. Automatic failover
- * outranks that share. */
+ * outranks that share. Early syncs have their own share, so their pauses count
+ * only if they would be too long for the regular interval. */
 static void
 ration(const struct node *n, struct mirror *m, const struct volume_result *r)
 {
 	const struct volume_order *o = m->orders.all.v;
 	const bool was_cut = r->reason == REASON_PAUSE_TOO_SHORT;
+	uint64_t cost_ms =
+		IMPLIED_PAUSE_PART * (was_cut ? o->pause_ms : r->pause_ms);
 
 	if (o->verb != VOLUME_STANDBY || o->pause_ms == 0 ||
 	    !str_empty(o->move))
 		return;
-	m->paid_ms = max_u64(m->paid_ms, n->now.mono_ms) +
-		     IMPLIED_PAUSE_PART * (was_cut ? o->pause_ms : r->pause_ms);
+	if (sync_pace_follows_writes(o) && cost_ms <= o->every_ms)
+		cost_ms = 0;
+	m->paid_ms = max_u64(m->paid_ms, n->now.mono_ms) + cost_ms;
 	m->paid_ms = min_u64(m->paid_ms,
 			     m->began_ms + longest_interval_ms(o) + AVERAGE_MS);
 	m->due_ms = max_u64(m->due_ms, rested_ms(m));
+}
+
+/* Brings the next sync forward if the data has changed. A sync that has failed
+ * keeps its delay. */
+static void
+follow_writes(struct mirror *m)
+{
+	if (!m->is_written || m->job != 0 || m->failures > 0 ||
+	    !sync_pace_follows_writes(m->orders.all.v))
+		return;
+	m->rests = 0;
+	m->due_ms = min_u64(m->due_ms, max_u64(m->pace.next_ms, rested_ms(m)));
 }
 
 static uint64_t
@@ -390,6 +408,17 @@ standby_of(const struct node *n, const char *id, uint64_t epoch)
 	return NULL;
 }
 
+void
+mirrors_take_hint(struct node *n, const char *id)
+{
+	list_each_of (struct mirror, m, &n->volumes.mirrors)
+		for (uint32_t i = 0; i < m->orders.all.count; i++)
+			if (str_eq(m->orders.all.v[i].id, id)) {
+				m->is_written = true;
+				follow_writes(m);
+			}
+}
+
 /* A shutdown does not wait for a first copy. */
 enum last_sync_word
 mirrors_hurry(struct node *n, const char *id, uint64_t epoch, uint64_t nonce)
@@ -445,21 +474,11 @@ failed(struct node *n, struct mirror *m, const struct volume_result *r)
 		m->due_ms = UINT64_MAX;
 }
 
-static uint64_t
-interval_ms(const struct volume_order *o, const struct volume_result *r)
-{
-	for (uint32_t i = 0; i < r->report.standbys.count; i++)
-		if (r->report.standbys.v[i].method == SYNC_TRACKED &&
-		    r->differed_bytes > 0)
-			return write_tracking_interval_ms(o);
-	return o->every_ms;
-}
-
 static void
 succeeded(struct node *n, struct mirror *m, const struct volume_result *r)
 {
 	const struct volume_order *o = m->orders.all.v;
-	const uint64_t every_ms = interval_ms(o, r);
+	const uint64_t every_ms = o->every_ms;
 
 	mem_free(m->err);
 	m->err = NULL;
@@ -474,6 +493,9 @@ succeeded(struct node *n, struct mirror *m, const struct volume_result *r)
 	m->is_overdue = m->is_late = false;
 	m->pause_ms = r->pause_ms;
 	m->is_ready = true;
+	sync_pace_count(&m->pace,
+			(struct sync_times){ m->began_ms, n->now.mono_ms,
+					     r->pause_ms, every_ms });
 	m->due_ms = o->last ? UINT64_MAX
 			    : max_u64(m->began_ms + every_ms,
 				      n->now.mono_ms +
@@ -576,6 +598,8 @@ ended(struct node *n, struct mirror *m, const struct volume_result *r,
 	if (is_idle)
 		join_the_idle(n, m);
 	ration(n, m, r);
+	m->is_written |= r->has_changed;
+	follow_writes(m);
 }
 
 static bool

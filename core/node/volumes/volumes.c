@@ -399,7 +399,7 @@ volumes_take_result(struct node *n, const struct volume_result *r)
 		v->gate.awaits_orders = !v->gate.has_orders;
 	}
 	v->started = true;
-	if (disk_probe_take_result(n, r))
+	if (disk_probe_take_result(n, r) || write_hints_take_result(n, r))
 		return;
 	if (r->kind == RESULT_STALE) {
 		due_in(n, &v->change, v->gate.known ? SETTLE_MS : 0);
@@ -585,6 +585,7 @@ volumes_step(struct node *n)
 		v->gate.has_orders = false;
 	}
 	transfers_step(n);
+	write_hints_step(n);
 	if (!is_member(n))
 		return;
 	if (v->gate.awaits_orders)
@@ -622,6 +623,7 @@ volumes_deadline(const struct node *n)
 	at = min_u64(at, min_u64(due_of(&v->change), due_of(&v->paths)));
 	at = min_u64(at, min_u64(mirrors_deadline(n), lease_deadline(n)));
 	at = min_u64(at, disk_probe_deadline(n));
+	at = min_u64(at, write_hints_deadline(n));
 	at = min_u64(at, comparisons_deadline(n));
 	return min_u64(at, min_u64(due_of(&v->measure), transfers_deadline(n)));
 }

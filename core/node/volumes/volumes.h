@@ -12,6 +12,7 @@
 #include "core/node/volumes/last_sync.h"
 #include "core/node/volumes/lease.h"
 #include "core/node/volumes/disk_probe.h"
+#include "core/node/volumes/write_hints.h"
 #include "core/protocol/volume/volume_job.h"
 
 struct node;
@@ -39,6 +40,7 @@ struct node_volumes {
 	struct shutdown_record shutdown;
 	struct disk_probe probe;
 	struct last_sync last_sync;
+	struct write_hints hints;
 	/* lineages.c: */
 	uint64_t writer;	/* as in struct volume_orders */
 	struct strings written; /* volumes that count as being written */
@@ -110,6 +112,8 @@ void mirrors_report(struct node *n, struct volume_report *to);
  * this nonce. Returns the progress of that sync. */
 enum last_sync_word mirrors_hurry(struct node *n, const char *id,
 				  uint64_t epoch, uint64_t nonce);
+/* The primary node has seen a write to the volume. */
+void mirrors_take_hint(struct node *n, const char *id);
 void mirrors_fini(struct node *n);
 
 /* ---- comparisons.c: old copies and their successors ---------------------- */

@@ -30,6 +30,7 @@ TYPE(volume_result, "VolumeResult",
 	BOOL(is_checked, "IsChecked", 101, 0),
 	BOOL(was_repaired, "WasRepaired", 102, 0),
 	BOOL(is_at_rest, "IsAtRest", 103, 0),
+	BOOL(has_changed, "HasChanged", 104, 0),
 	U64(reason, "Reason", 120, 0),
 	BOOL(again, "Again", 8, 0));
 #undef THIS

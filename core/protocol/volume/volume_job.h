@@ -10,6 +10,8 @@
  *    STANDBY, STILL         the same, for the orders of one group
  *    FILL                   the same, for a VOLUME_FILL, SWAP or UNFILL
  *    COMPARE  -> DONE       its one fact has the result of the order
+ *    WATCH    -> PROGRESS with the IDs of the orders' volumes that were
+ *                written, as facts; DONE only after a failure
  *    CANCEL                 the job reports nothing more
  */
 #ifndef CORE_PROTOCOL_VOLUME_VOLUME_JOB_H
@@ -29,6 +31,7 @@ enum volume_job_kind {
 	JOB_CANCEL,
 	JOB_FILL,
 	JOB_COMPARE,
+	JOB_WATCH,
 };
 /* Which blocks of its copy a sync reads from the disk and verifies. */
 enum volume_check {
@@ -76,6 +79,7 @@ struct volume_result {
 	/* STANDBY: all blocks were compared and right; some were wrong. */
 	bool is_checked, was_repaired;
 	bool is_at_rest;  /* STANDBY: a look would have been enough */
+	bool has_changed; /* STANDBY: contents or names have differed */
 	const char *err;  /* the whole job failed; or empty */
 	uint64_t reason;  /* enum reason, of err */
 	bool again;	  /* it was the connection that failed */

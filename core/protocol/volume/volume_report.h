@@ -213,8 +213,10 @@ struct volume_order {
 	/* OFFER, STILL: the longest pause of the tasks. Also set for a STANDBY
 	 * that must stay within IMPLIED_PAUSE_PART. */
 	uint64_t pause_ms;
-	uint64_t guard;	      /* GUARD, UNGUARD: its number */
-	uint64_t max_loss_ms; /* STANDBY: 0 without automatic failover */
+	uint64_t guard; /* GUARD, UNGUARD: its number */
+	/* STANDBY: 0 without automatic failover. An OFFER has it only if its
+	 * standby follows the writes; see sync_pace.h. */
+	uint64_t max_loss_ms;
 	/* OFFER, STILL: the cluster allows write tracking. An OFFER for a
 	 * standby then has every_ms, too. */
 	bool may_track;

@@ -9,7 +9,6 @@
 #define REREAD_BYTES_PER_MS UINT64_C(2500000)
 /* A database that is quiet at night stays tracked. */
 #define KEPT_MS (UINT64_C(24) * 3600 * 1000)
-#define BUSY_INTERVAL_MS 1000
 #define SLICE_MS (WRITE_AUDIT_CYCLE_MS / WRITE_AUDIT_SLICES)
 #define NAMES_PER_SLICE 20000 /* each audit has to look at all names */
 
@@ -60,17 +59,6 @@ write_tracking_needed_ms(uint64_t needed_ms, uint64_t budget_ms,
 			       write_tracking_is_needed(needed_ms, now_ms)
 		       ? now_ms
 		       : needed_ms;
-}
-
-/* An interval that the user has set stays as it is. */
-uint64_t
-write_tracking_interval_ms(const struct volume_order *o)
-{
-	const bool is_default = o->pause_ms > 0,
-		   fails_over = o->max_loss_ms > 0;
-
-	return is_default && fails_over ? min_u64(o->every_ms, BUSY_INTERVAL_MS)
-					: o->every_ms;
 }
 
 const char *

@@ -42,9 +42,6 @@ uint64_t write_tracking_needed_ms(uint64_t needed_ms, uint64_t budget_ms,
 				  struct write_load load, uint64_t now_ms);
 bool write_tracking_is_needed(uint64_t needed_ms, uint64_t now_ms);
 
-/* Returns the time between two syncs of a VOLUME_STANDBY whose last sync was
- * tracked and found changes. */
-uint64_t write_tracking_interval_ms(const struct volume_order *o);
 /* Returns the name of an enum sync_method for users, or NULL. */
 const char *sync_method_name(uint64_t method);
 

@@ -107,7 +107,7 @@ struct mirror_result {
 	uint64_t bytes_differed, bytes_on_wire;
 	uint64_t pause_ms;
 	/* As in struct volume_result: */
-	bool is_checked, was_repaired, is_at_rest;
+	bool is_checked, was_repaired, is_at_rest, has_changed;
 };
 /* Returns whether an earlier round has had to look at many names. */
 bool mirror_copy_wants_watcher(int dir);

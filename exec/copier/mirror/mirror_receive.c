@@ -1,6 +1,7 @@
 /* mirror_receive.c - the receiver's side of a round; see mirror_impl.h. */
 #include <errno.h>
 #include <stdio.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "exec/copier/mirror/mirror_impl.h"
@@ -170,6 +171,17 @@ agree_on_state(struct receiver *r, size_t i)
 
 /* ---- passes -------------------------------------------------------------- */
 
+/* Where timestamps cannot be trusted, each patch has all files and links, even
+ * if nothing has changed. */
+static bool
+is_change(const struct copier_record *record)
+{
+	if (record->kind == COPIER_FILE)
+		return record->fresh && S_ISREG(record->inode->mode);
+	return record->kind == COPIER_DATA || record->kind == COPIER_MKDIR ||
+	       record->kind == COPIER_MOVE || record->kind == COPIER_REMOVE;
+}
+
 static int
 next_record(void *ctx, struct copier_record *ret, struct err *e)
 {
@@ -190,6 +202,7 @@ next_record(void *ctx, struct copier_record *ret, struct err *e)
 		return wire_is_drained(r->wire) ? 0
 						: wire_unexpected(r->wire, e);
 	}
+	r->result->has_changed |= is_change(ret);
 	bytes = ret->kind == COPIER_DATA ? ret->payload.len : 0;
 	r->bytes_differed += bytes;
 	bytes += ret->fresh || ret->kind == COPIER_MKDIR ? BLOCK_BYTES : 0;

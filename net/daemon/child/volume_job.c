@@ -8,12 +8,14 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "core/protocol/volume/verbs.h"
 #include "exec/copier/tracker/verdict.h"
 #include "exec/mount/folders.h"
 #include "exec/mount/foreign.h"
 #include "exec/mount/paths.h"
 #include "exec/mount/volumes_copies.h"
 #include "exec/mount/volumes_probe.h"
+#include "exec/mount/volumes_writes.h"
 #include "exec/os/fs.h"
 #include "exec/os/message.h"
 #include "net/daemon/child/child.h"
@@ -38,6 +40,41 @@ change(const char *dir, const struct volume_job *job, struct arena *a,
 	ret->report.missed_write = missed_write(dir, a);
 	ret->disk_failed = volumes_probe_read(dir, &ret->report, e) < 0;
 	return ret->disk_failed ? -EIO : r;
+}
+
+static void
+on_writes(void *ctx, const bool *is_written)
+{
+	const struct volume_job *job = ctx;
+	struct volume_result r = { RESULT_PROGRESS, .job = job->id };
+	owned(arena_fini) struct arena a = { 0 };
+
+	for (uint32_t i = 0; i < job->orders.all.count; i++)
+		if (is_written[i])
+			*array_push(&r.report.facts, &a) = (struct volume_fact){
+				.id = job->orders.all.v[i].was_id
+			};
+	/* The watch ends when it finds the socket closed. */
+	(void)message_send(MESSAGE_FD, &volume_result_type, &r);
+}
+
+static int
+watch(const char *dir, struct volume_job job, struct arena *a, struct err *e)
+{
+	const uint32_t count = job.orders.all.count;
+	const char **paths = arena_array(a, count, sizeof(*paths));
+
+	for (uint32_t i = 0; i < count; i++) {
+		if (!order_is_valid(&job.orders.all.v[i]))
+			return err_set(e, -EINVAL,
+				       "the leader's order is invalid");
+		paths[i] = arena_printf(a, "%s/%s/_data", dir,
+					job.orders.all.v[i].name);
+	}
+	return volumes_writes_watch(&(struct volumes_writes){ count, paths,
+							      MESSAGE_FD,
+							      on_writes, &job },
+				    e);
 }
 
 static int
@@ -67,6 +104,8 @@ work(char **argv, const struct volume_job *job, struct arena *a,
 		return volume_receive(dir, run, job, ret, e);
 	case JOB_FILL:
 		return volume_fill(dir, job, a, e);
+	case JOB_WATCH:
+		return watch(dir, *job, a, e);
 	default:
 		return err_set(e, -EINVAL, "unknown job");
 	}

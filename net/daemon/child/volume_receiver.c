@@ -371,6 +371,7 @@ run_mirror(struct round *w, const char *dir, struct volume_result *ret,
 	ret->pause_ms = result.pause_ms;
 	ret->is_checked = result.is_checked;
 	ret->is_at_rest = result.is_at_rest;
+	ret->has_changed = result.has_changed;
 	ret->was_repaired = result.was_repaired;
 	for (size_t i = 0; is_open && i < c.count; i++)
 		report_copy(w, i, c.dirs[i], &result.methods[i], &ret->report);

@@ -13,6 +13,7 @@
 #include "test/sim/point/point.h"
 
 #define NO_ROUNDS_S 100
+#define HINTS_S 30    /* at most, between two */
 #define ROUND_STEPS 3 /* on average, each with a report */
 
 struct job {
@@ -350,6 +351,7 @@ commit_standbys(struct job *j)
 		return;
 	}
 	j->result.is_at_rest = !differs;
+	j->result.has_changed = differs;
 	for (uint32_t i = 0; i < j->job.orders.all.count; i++) {
 		struct copy *to = copies_get(j->h, j->next[i].inode);
 
@@ -533,6 +535,27 @@ begin_fill(struct job *j)
 	then(j, to->fact.complete ? report : fill);
 }
 
+/* ---- hints of writes ----------------------------------------------------- */
+
+/* A hint is only a guess, so nothing may depend on its truth. */
+static void
+hint(struct job *j)
+{
+	struct host *h = j->h;
+	const struct volume_order *o =
+		&j->job.orders.all.v[dice(h->w, j->job.orders.all.count)];
+	struct volume_fact f = { .id = data_keep(h->w, o->was_id) };
+
+	if (chance(h->w, 60)) {
+		fail(j, "its process was killed", false);
+		return;
+	}
+	world_at(h->w, h, h->w->us + dice(h->w, HINTS_S * US_PER_S), on_step, h,
+		 j->serial);
+	give(h, &(struct volume_result){ RESULT_PROGRESS, j->job.id,
+					 .report.facts = { &f, 1 } });
+}
+
 /* ---- the daemon's side --------------------------------------------------- */
 
 static void
@@ -590,6 +613,8 @@ data_take_job(struct host *h, const struct volume_job *job)
 		then(j, look);
 	else if (job->kind == JOB_PROBE)
 		then(j, probe);
+	else if (job->kind == JOB_WATCH)
+		then(j, hint);
 	else if (job->kind == JOB_STILL)
 		then(j, copy_stills);
 	else if (job->kind == JOB_FILL)

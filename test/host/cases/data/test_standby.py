@@ -1,9 +1,11 @@
 """Standbys, "volume promote", and swarm.on-loss."""
 import glob
+import json
 import os
 import shutil
 import signal
 import time
+from datetime import datetime
 
 import archives
 import registry
@@ -467,6 +469,40 @@ def test_standbys_at_rest_share_a_look_until_one_changes():
         check(any(describe(x) == describe(path(m, "two")) for x in copies(other, "standby")),
               "the change has not arrived")
         m.swarm("problems")
+
+
+@long
+def test_a_failover_standby_follows_the_writes_unless_an_interval_is_set():
+    def deploy_with(labels):
+        m.deploy("s", stdin=json.dumps({
+            "x-protect": "failover", "volumes": {"d": {"labels": labels}},
+            "services": {"db": {"image": IMAGE, "entrypoint": ["sleep", "1d"], "volumes": ["d:/d"],
+                                "stop_grace_period": "0s"}}}).encode())
+
+    def next_sync(since):
+        standby(c, "s_d", since)
+        return datetime.fromisoformat(standbys(m, "s_d")[0]["AsOf"]).timestamp()
+
+    def rests():
+        first = next_sync(time.time())
+        return (second := next_sync(first)) - first > 5 and second
+
+    def interval_after_write():
+        last = wait_for("the standby is at rest", rests, 120)
+        put(path(m, "s_d", "sub", "rows"), os.urandom(8))
+        return next_sync(last) - last
+    with Cluster(managers=1, workers=1) as c:
+        m, other = c.hosts
+        load(c)
+        only_on(c, m, lambda: deploy_with({}))
+        standby(c, "s_d")
+        os.mkdir(path(m, "s_d", "sub"))
+        check(interval_after_write() < 8)
+        wait_for("the standby has the write", lambda: describe(
+            copies(other, "standby")[0]) == describe(path(m, "s_d")))
+        deploy_with({"swarm.standby.every": "10s"})
+        wait_for("the watch ends", lambda: not processes("volume-job\0" + m.root))
+        check(interval_after_write() > 5)
 
 
 @long

@@ -37,18 +37,6 @@ T(a_volume_stays_tracked_until_it_has_been_quiet_for_a_day)
 	OK(!write_tracking_is_needed(7, 25 * HOUR_MS));
 }
 
-T(only_the_default_interval_of_a_failover_is_shortened)
-{
-	struct volume_order o = { VOLUME_STANDBY, .every_ms = 10000 };
-
-	o.max_loss_ms = 300000;
-	EQ(write_tracking_interval_ms(&o), 10000);
-	o.pause_ms = 10000;
-	EQ(write_tracking_interval_ms(&o), 1000);
-	o.max_loss_ms = 0;
-	EQ(write_tracking_interval_ms(&o), 10000);
-}
-
 /* Returns when a file that was relied on at the start counts as covered. */
 static uint64_t
 covered_after(uint64_t every_ms, uint64_t names)
