@@ -3,7 +3,8 @@
 stacks  20 stacks and 50 volumes, then 200 and 500. All have backups, drills and
         restore points; each twentieth stack has a task and a standby.
 year    3,000 deployments, each with a new image, secret and config
-rest    ten stacks with x-protect on three hosts, whose data nobody writes to
+rest    ten stacks with x-protect on three hosts, whose data nobody writes to;
+        the argument is another level than true
 
 Times are processor times. A receiver has the leader look for problems."""
 import collections
@@ -211,14 +212,14 @@ def watch(paths, mask):
     return count
 
 
-def rest():
+def rest(level=True):
     names = [f"s{i}" for i in range(hosts.size(10, 1))]
     db = service("[ -e /data/rows ] || busybox seq 1000000 >/data/rows; "
                  "exec sleep 1d 3<>/data/rows", volumes=["data:/data"])
     with Cluster(managers=3) as c:
         m = prepare(c)
         for name in names:
-            deploy(m, name, {"x-protect": True, "volumes": {"data": {}},
+            deploy(m, name, {"x-protect": level, "volumes": {"data": {}},
                              "services": {"db": db, "web": site(name)}})
         for name in names:
             data.standby(c, name + "_data")
