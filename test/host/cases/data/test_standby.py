@@ -497,12 +497,12 @@ def test_a_failover_standby_follows_the_writes_unless_an_interval_is_set():
         only_on(c, m, lambda: deploy_with({}))
         standby(c, "s_d")
         os.mkdir(path(m, "s_d", "sub"))
-        check(interval_after_write() < 8)
+        check(interval_after_write() < 8, "the write has waited for the regular sync")
         wait_for("the standby has the write", lambda: describe(
             copies(other, "standby")[0]) == describe(path(m, "s_d")))
         deploy_with({"swarm.standby.every": "10s"})
         wait_for("the watch ends", lambda: not processes("volume-job\0" + m.root))
-        check(interval_after_write() > 5)
+        check(interval_after_write() > 5, "the interval is ignored")
 
 
 @long
