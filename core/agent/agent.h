@@ -11,6 +11,7 @@
 #define CORE_AGENT_AGENT_H
 
 #include "core/agent/runner.h"
+#include "core/model/naming.h"
 #include "core/base/base.h"
 #include "core/protocol/api_event.h"
 #include "core/protocol/request.h"
@@ -27,6 +28,10 @@ struct agent;
 struct volume_lease {
 	const char *name;
 	uint64_t until_ms; /* 0: no lease since the daemon started */
+	/* The standby can extend a short lease until then; otherwise 0. */
+	uint64_t extension_ms;
+	char standby_addr[NODE_ADDR_MAX];
+	uint8_t ref[LEASE_REF_BYTES];
 };
 
 /* The copies and orders against which gate.c checks the volumes of a task. */
@@ -280,6 +285,8 @@ uint64_t agent_stop_writers(struct agent *a, const struct strings *tasks,
 /* Returns whether the supervisors of all the volume's writers have confirmed a
  * lease. */
 bool agent_enforces_lease(const struct agent *a, const char *name);
+/* Returns whether all of these supervisors can extend a short lease. */
+bool agent_extends_lease(const struct agent *a, const char *name);
 /* Retries the tasks that are waiting for their volumes, and forwards the leases
  * to the supervisors. */
 void agent_gate_changed(struct agent *a, struct now now);

@@ -122,6 +122,8 @@ struct local_task {
 	/* See writers.c: the last lease that was ordered, and confirmed; or 0.
 	 */
 	uint64_t lease_ms, leased_ms;
+	uint64_t extension_ms;	  /* of the last order */
+	bool cannot_extend;	  /* see struct runner_report */
 	bool runs_hooks;	  /* see struct runner_report */
 	bool has_lease;		  /* also true if it may have a lease */
 	bool is_missing_contents; /* PREPARING: see agent_awaiting_contents() */

@@ -116,6 +116,7 @@ order_start(struct agent *a, struct local_task *lt)
 	if (lt->task->stands_by && lt->r.ports.count > 0)
 		out_ports(a);
 	lt->lease_ms = lt->leased_ms = LEASE_ENDLESS;
+	lt->extension_ms = 0;
 	writers_pass_lease(a, lt);
 	out_order(a, lt, RUNNER_START, NULL);
 }
@@ -620,6 +621,7 @@ found(struct local_task *lt, const struct runner_report *r)
 	keep_image(lt, r);
 	lt->found = r->phase;
 	lt->has_lease |= r->has_lease;
+	lt->cannot_extend = r->cannot_extend;
 	lt->runs_hooks = r->runs_hooks;
 	lt->found_pid = r->pid;
 	lt->found_born = r->pid_born;

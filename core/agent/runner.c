@@ -42,7 +42,10 @@ TYPE(runner_order, "RunnerOrder",
 	STRINGS(volumes, "Volumes", 25, 0),
 	KVS(kept, "Kept", 90, 0),
 	BYTES(record, "Record", 26, 0),
-	U64(lease_ms, "Lease", 50, 0));
+	U64(lease_ms, "Lease", 50, 0),
+	U64(extension_ms, "ExtensionMs", 171, 0),
+	STRING(extension_addr, "ExtensionAddr", 172, 0),
+	BYTES(extension, "Extension", 173, 0));
 #undef THIS
 
 #define THIS struct runner_image

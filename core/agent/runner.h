@@ -63,6 +63,18 @@ enum runner_verb {
 };
 
 #define LEASE_ENDLESS UINT64_MAX
+/*
+ * The request for an extension is LEASE_EXTEND_BYTE and one reference for each
+ * lease. The driver appends a random receipt, and encrypts all of it. The
+ * supervisor sends that LEASE_EXTEND_AHEAD_MS before the lease expires, until
+ * the receipt comes back.
+ */
+#define LEASE_EXTEND_BYTE 'X'
+#define LEASE_REF_BYTES 8
+#define LEASE_REFS_MAX 64
+#define LEASE_RECEIPT_BYTES 16
+#define LEASE_EXTEND_AHEAD_MS 3000
+#define LEASE_EXTEND_AGAIN_MS 250
 
 struct runner_order {
 	/* PREPARE: the task with its templates expanded. Not in the field
@@ -124,6 +136,10 @@ struct runner_order {
 	struct bytes record;
 	/* LEASE: mono_ms, or LEASE_ENDLESS */
 	uint64_t lease_ms;
+	/* LEASE: until when the standby at that address can extend it, or 0 */
+	uint64_t extension_ms;
+	const char *extension_addr;
+	struct bytes extension;
 };
 extern const struct type runner_order_type;
 extern const struct enum_names runner_verb_names;
@@ -213,6 +229,7 @@ struct runner_report {
 	/* FOUND */
 	enum runner_phase phase;
 	bool has_lease, has_record;
+	bool cannot_extend;  /* its supervisor is of an earlier release */
 	struct bytes record; /* may be empty or damaged after a power failure */
 };
 void runner_report_copy(const struct runner_report *r, struct arena *a,

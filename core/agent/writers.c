@@ -1,5 +1,7 @@
 /* writers.c - the containers that write to a volume: they are paused while the
  * volume is copied, and may run only while it has a lease. */
+#include <string.h>
+
 #include "core/agent/agent_impl.h"
 #include "core/base/hash.h"
 #include "core/base/str.h"
@@ -126,20 +128,103 @@ knows_guards(const struct agent *a, const struct local_task *lt)
 	return true;
 }
 
+/* The leases of one task, of which one standby can extend some. */
+struct task_leases {
+	uint64_t until_ms, extension_ms; /* without and with that extension */
+	const char *addr;
+	uint8_t request[1 + LEASE_REFS_MAX * LEASE_REF_BYTES];
+	size_t len;
+};
+
+static void
+add_lease(struct task_leases *to, const struct volume_lease *l)
+{
+	const bool extends =
+		l->extension_ms > l->until_ms &&
+		to->len < sizeof(to->request) &&
+		(to->addr == NULL || str_eq(to->addr, l->standby_addr));
+
+	to->until_ms = min_u64(to->until_ms, l->until_ms);
+	to->extension_ms = min_u64(to->extension_ms,
+				   extends ? l->extension_ms : l->until_ms);
+	if (!extends)
+		return;
+	to->addr = l->standby_addr;
+	memcpy(to->request + to->len, l->ref, LEASE_REF_BYTES);
+	to->len += LEASE_REF_BYTES;
+}
+
+static void
+order_lease(struct agent *a, struct local_task *lt, const struct task_leases *l)
+{
+	struct runner_order *o = out_order(a, lt, RUNNER_LEASE, NULL);
+
+	lt->leased_ms = 0;
+	o->lease_ms = lt->lease_ms = l->until_ms;
+	o->extension_ms = lt->extension_ms = l->extension_ms;
+	if (l->extension_ms == 0)
+		return;
+	o->extension_addr = arena_strdup(&a->out_arena, l->addr);
+	o->extension =
+		(struct bytes){ arena_dup(&a->out_arena, l->request, l->len),
+				l->len };
+}
+
+static void
+collect_leases(const struct agent *a, const struct local_task *lt,
+	       struct task_leases *ret)
+{
+	*ret = (struct task_leases){ LEASE_ENDLESS, LEASE_ENDLESS,
+				     .request = { LEASE_EXTEND_BYTE },
+				     .len = 1 };
+	for (uint32_t i = 0; a->gate != NULL && i < a->gate->leases.count; i++)
+		if (writes_to(a, lt, a->gate->leases.v[i].name))
+			add_lease(ret, &a->gate->leases.v[i]);
+	if (ret->extension_ms == ret->until_ms)
+		ret->extension_ms = 0;
+}
+
+static bool
+is_ordered(const struct local_task *lt, const struct task_leases *l)
+{
+	return l->until_ms == lt->lease_ms &&
+	       l->extension_ms == lt->extension_ms;
+}
+
+/* A renewal that was delayed by a stall would replace the supervisor's
+ * extension, and freeze the task until the next one. */
+static bool
+comes_late(const struct agent *a, const struct local_task *lt,
+	   const struct task_leases *l)
+{
+	return lt->extension_ms != 0 && l->extension_ms != 0 &&
+	       l->until_ms < a->now.mono_ms + LEASE_EXTEND_AHEAD_MS;
+}
+
 void
 writers_pass_lease(struct agent *a, struct local_task *lt)
 {
-	const uint64_t until_ms =
-		has_started(lt) ? lease_of(a, lt).until_ms : LEASE_ENDLESS;
+	struct task_leases l;
 
-	lt->has_lease |= until_ms != LEASE_ENDLESS;
-	if (!a->scanned || !has_started(lt) || !lt->has_lease ||
-	    until_ms == 0 || until_ms == lt->lease_ms)
+	if (!has_started(lt))
 		return;
-	if (lt->lease_ms != LEASE_ENDLESS && !knows_guards(a, lt))
+	collect_leases(a, lt, &l);
+	lt->has_lease |= l.until_ms != LEASE_ENDLESS;
+	if (!a->scanned || !lt->has_lease || l.until_ms == 0 ||
+	    is_ordered(lt, &l) || comes_late(a, lt, &l))
 		return;
-	lt->lease_ms = until_ms;
-	out_order(a, lt, RUNNER_LEASE, NULL)->lease_ms = until_ms;
+	if (lt->lease_ms == LEASE_ENDLESS || knows_guards(a, lt))
+		order_lease(a, lt, &l);
+}
+
+bool
+agent_extends_lease(const struct agent *a, const char *name)
+{
+	for (size_t i = 0; i < a->count; i++)
+		if (a->tasks[i]->cannot_extend && has_started(a->tasks[i]) &&
+		    writes_to(a, a->tasks[i], name))
+			return false;
+	return a->scanned;
 }
 
 bool
@@ -147,10 +232,13 @@ agent_enforces_lease(const struct agent *a, const char *name)
 {
 	for (size_t i = 0; i < a->count; i++) {
 		const struct local_task *lt = a->tasks[i];
+		struct task_leases l;
 
-		if (has_started(lt) && writes_to(a, lt, name) &&
-		    (lt->lease_ms == 0 || lt->lease_ms == LEASE_ENDLESS ||
-		     lt->leased_ms != lt->lease_ms))
+		if (!has_started(lt) || !writes_to(a, lt, name))
+			continue;
+		collect_leases(a, lt, &l);
+		if (lt->lease_ms == 0 || !is_ordered(lt, &l) ||
+		    lt->leased_ms != lt->lease_ms)
 			return false;
 	}
 	return a->scanned;

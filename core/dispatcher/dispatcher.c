@@ -116,6 +116,7 @@ worker_free(struct worker *w)
 {
 	dispatcher_out_forget(w);
 	dispatcher_edit_drop(w);
+	dispatcher_doubt_end(w);
 	mem_free(w->touched);
 	mem_free(w->nets);
 	mem_free(w);
@@ -196,6 +197,7 @@ dispatcher_new(const struct state *state, uint64_t *rand_state,
 	d->period_ms = period_of(state);
 	d->extra_ms = node_grace_extra_ms(state);
 	d->began_ms = now.mono_ms;
+	d->knock_ms = NEVER;
 	map_init(&d->index, rand_next(rand_state));
 	list_init(&d->busy);
 	list_init(&d->edited);
@@ -225,12 +227,6 @@ dispatcher_free(struct dispatcher *d)
 	dispatcher_out_fini(d);
 	mem_free(d->node_id);
 	mem_free(d);
-}
-
-size_t
-dispatcher_sessions(const struct dispatcher *d)
-{
-	return d->session_count;
 }
 
 /* ---- sessions ----------------------------------------------------------- */
@@ -317,6 +313,7 @@ session_begin(struct dispatcher *d, struct worker *w,
 	w->call = f->call;
 	w->heard_ms = now.mono_ms;
 	w->asked_ms = 0;
+	dispatcher_doubt_end(w);
 	w->down = w->dead = false;
 	w->has_tables = h->has_tables;
 	w->peers_sent_seq = 0;
@@ -414,6 +411,7 @@ dispatcher_heartbeat(struct dispatcher *d, const struct dispatcher_from *f,
 		return;
 	w->heard_ms = now.mono_ms;
 	w->asked_ms = 0;
+	dispatcher_doubt_end(w);
 	if (!is_local(w))
 		set_due(d, w, now.mono_ms + grace_ms(d));
 	dispatcher_out_reply(
@@ -491,6 +489,10 @@ go_down(struct dispatcher *d, struct worker *w, const char *message,
 	w->down = true;
 	edit->state = NODE_DOWN;
 	edit->message = message;
+	edit->excused_ms = w->doubt != NULL && w->doubt->overdue_ms != 0
+				   ? now.mono_ms - w->doubt->overdue_ms
+				   : 0;
+	dispatcher_doubt_end(w);
 	set_due(d, w, now.mono_ms + DISPATCHER_ORPHAN_MS);
 }
 
@@ -516,9 +518,10 @@ dispatcher_route_down(struct dispatcher *d, const struct route *r,
 			continue;
 		session_end(d, w);
 		/* If the node is dead, gossip has reported it or soon will. */
-		if (w->dead)
-			set_due(d, w,
-				min_u64(w->due_ms, now.mono_ms + d->extra_ms));
+		if (!w->dead)
+			continue;
+		dispatcher_doubt(d, w, now);
+		set_due(d, w, min_u64(w->due_ms, now.mono_ms + d->extra_ms));
 	}
 }
 
@@ -561,6 +564,7 @@ dispatcher_liveness(struct dispatcher *d, const char *node_id, enum liveness l,
 		dispatcher_drain_forget(d, w);
 	if (w->down || l == LIVENESS_ALIVE)
 		return;
+	dispatcher_doubt(d, w, now);
 	ask(d, w, now);
 	if (l == LIVENESS_SUSPECT)
 		return;
@@ -575,6 +579,17 @@ dispatcher_liveness(struct dispatcher *d, const char *node_id, enum liveness l,
 	set_due(d, w, min_u64(w->due_ms, until + d->extra_ms));
 }
 
+static void
+judge_silence(struct dispatcher *d, struct worker *w, struct now now)
+{
+	const uint64_t until_ms = dispatcher_excused_until(d, w, now);
+
+	if (until_ms > now.mono_ms)
+		set_due(d, w, until_ms);
+	else
+		go_down(d, w, NODE_GRACE_SILENT, now);
+}
+
 void
 dispatcher_tick(struct dispatcher *d, struct now now)
 {
@@ -582,7 +597,7 @@ dispatcher_tick(struct dispatcher *d, struct now now)
 		struct worker *w = d->heap[0];
 
 		if (!w->down) {
-			go_down(d, w, NODE_GRACE_SILENT, now);
+			judge_silence(d, w, now);
 			continue;
 		}
 		dispatcher_edit_of(d, w)->orphan = true;
@@ -597,6 +612,7 @@ dispatcher_deadline(const struct dispatcher *d)
 {
 	uint64_t at = min_u64(d->peers_due_ms, dispatcher_drain_deadline(d));
 
+	at = min_u64(at, d->knock_ms);
 	return d->count > 0 ? min_u64(at, d->heap[0]->due_ms) : at;
 }
 

@@ -32,6 +32,9 @@
 #define DISPATCHER_ANSWER_MS 1000 /* after gossip reported a node dead */
 #define DISPATCHER_COME_MS 3000	  /* for all nodes to find a new leader */
 #define DISPATCHER_AWAIT_MS 10000 /* for the slowest of them */
+/* A doubted node is down only if its kernel is silent for longer than this, or
+ * after DISPATCHER_GRACE periods of doubt. */
+#define DISPATCHER_SILENT_MS 3200
 /* A node's tasks are orphaned after it has been down for this long. */
 #define DISPATCHER_ORPHAN_MS UINT64_C(86400000)
 #define DISPATCHER_REPORTS_MAX 8192 /* status messages that may be queued */
@@ -141,6 +144,13 @@ void dispatcher_led(struct dispatcher *d, const char *node_id,
 enum liveness { LIVENESS_ALIVE = 1, LIVENESS_SUSPECT, LIVENESS_DEAD };
 void dispatcher_liveness(struct dispatcher *d, const char *node_id,
 			 enum liveness l, struct now now);
+
+/* Returns the addresses to knock at now, in a; see busy.c. Call it before
+ * dispatcher_tick(). */
+struct strings dispatcher_knocks(struct dispatcher *d, struct now now,
+				 struct arena *a);
+/* The kernel at addr has answered a knock. */
+void dispatcher_knocked(struct dispatcher *d, const char *addr);
 
 void dispatcher_changed(struct dispatcher *d, const struct changes *changes,
 			struct now now);

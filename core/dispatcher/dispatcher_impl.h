@@ -17,6 +17,7 @@ struct node_edit {
 	struct arena arena; /* owns what description points to */
 	int state;	    /* enum node_state; 0: unchanged */
 	const char *message;
+	uint64_t excused_ms;	/* NODE_DOWN: by how long that was postponed */
 	char addr[IP_TEXT_MAX]; /* "": unchanged */
 	bool described; /* the fields below are set; they are in arena */
 	uint64_t gossip_port;
@@ -86,6 +87,13 @@ struct drain {
 };
 _Static_assert(DISPATCHER_DRAINS_MAX == 64, "a bit each, in one word");
 
+/* See busy.c. It ends with a heartbeat, a new session, or the state down. */
+struct doubt_record {
+	uint64_t since_ms;
+	uint64_t overdue_ms; /* since when it is excused, or 0 */
+	uint64_t knocks_left;
+};
+
 /* A node. Most have a session and nothing else, so keep it small. */
 struct worker {
 	char id[ID_LEN + 1];
@@ -102,6 +110,7 @@ struct worker {
 	uint64_t heard_ms; /* last heartbeat, or the session's start */
 	uint64_t led_ms; /* as heard_ms, for the previous leader; otherwise 0 */
 	uint64_t asked_ms; /* time of an unanswered heartbeat request, or 0 */
+	struct doubt_record *doubt; /* or NULL */
 	uint64_t begun_ms[DISPATCHER_RATE_MAX];
 	struct topic_peer topics;
 	uint64_t peers_sent_seq;
@@ -148,6 +157,7 @@ struct dispatcher {
 	char *node_id;
 	uint64_t period_ms, began_ms;
 	uint64_t extra_ms; /* node_grace_extra_ms() */
+	uint64_t knock_ms; /* of the next knocks, or NEVER */
 	struct map index;  /* node id -> worker */
 	struct worker **heap;
 	size_t count, cap, session_count;
@@ -175,6 +185,14 @@ struct dispatcher {
 
 /* dispatcher.c */
 struct worker *dispatcher_worker(const struct dispatcher *d, const char *id);
+
+/* busy.c */
+void dispatcher_doubt(struct dispatcher *d, struct worker *w, struct now now);
+void dispatcher_doubt_end(struct worker *w);
+/* For a node that is due to be marked down: returns when to decide again. A
+ * time that is not in the future means that the node has no excuse. */
+uint64_t dispatcher_excused_until(struct dispatcher *d, struct worker *w,
+				  struct now now);
 
 /* out.c */
 void dispatcher_out_init(struct dispatcher *d);

@@ -2,6 +2,12 @@
  */
 #include "core/dispatcher/dispatcher_impl.h"
 
+size_t
+dispatcher_sessions(const struct dispatcher *d)
+{
+	return d->session_count;
+}
+
 bool
 dispatcher_route(struct dispatcher *d, const char *node_id, struct route *ret)
 {

@@ -150,6 +150,7 @@ dispatcher_disk(struct dispatcher *d, const char *node_id,
 	w->edit->volumes_disk = volumes;
 }
 
+/* Grace periods count from down_since, so an excuse does not lengthen them. */
 static void
 apply_state(const struct node_edit *edit, struct node_object *o, struct now now)
 {
@@ -160,7 +161,8 @@ apply_state(const struct node_edit *edit, struct node_object *o, struct now now)
 	if (edit->state == NODE_READY)
 		o->down_since = 0;
 	else if (o->status.state != edit->state)
-		o->down_since = now.wall_ns;
+		o->down_since =
+			now.wall_ns - (int64_t)edit->excused_ms * NS_PER_MS;
 	o->status.state = edit->state;
 	o->status.message = arena_strdup(a, edit->message);
 	o->status.reason = edit->state == NODE_DOWN

@@ -7,6 +7,7 @@
 #include "core/model/naming.h"
 #include "core/model/reason/reason.h"
 #include "core/model/settings.h"
+#include "core/protocol/volume/protection.h"
 
 uint64_t
 node_grace_extra_ms(const struct state *state)
@@ -96,6 +97,49 @@ node_grace_ns(const struct state *state, const struct service *s)
 	if (s != NULL)
 		(void)read_label(&s->spec.labels, LABEL_RESCHEDULE_AFTER, &ns);
 	return ns > NODE_GRACE_NOTICED_NS ? ns - NODE_GRACE_NOTICED_NS : 0;
+}
+
+static void
+limit_patience(int64_t *ns, int64_t limit_ns)
+{
+	if (limit_ns < *ns)
+		*ns = limit_ns;
+}
+
+static void
+limit_by_task(const struct state *state, const struct task *t, int64_t *ns)
+{
+	const struct service *s =
+		state_get(state, OBJECT_SERVICE, str_or(t->service_id, ""));
+	int64_t set_ns;
+
+	if (s != NULL &&
+	    read_label(&s->spec.labels, LABEL_RESCHEDULE_AFTER, &set_ns))
+		limit_patience(ns, set_ns);
+	for (uint32_t i = 0; i < t->holds.count; i++) {
+		const struct volume_object *o = state_get(
+			state, OBJECT_VOLUME, str_or(t->holds.v[i].id, ""));
+
+		if (o != NULL && protection_of(&o->labels).fails_over)
+			limit_patience(ns, protection_of(&o->labels).lease_ns);
+	}
+}
+
+uint64_t
+node_grace_patience_ms(const struct state *state, const char *node_id)
+{
+	const struct cluster *c = state_cluster(state);
+	const struct task_span tasks = state_tasks_of_node(state, node_id);
+	int64_t ns = INT64_MAX, set_ns;
+
+	if (c != NULL && read_label(&c->spec.labels, LABEL_NODE_GRACE, &set_ns))
+		limit_patience(&ns, set_ns);
+	for (size_t i = 0; i < tasks.count; i++)
+		if (task_is_wanted(tasks.v[i]))
+			limit_by_task(state, tasks.v[i], &ns);
+	return ns > NODE_GRACE_NOTICED_NS
+		       ? (uint64_t)((ns - NODE_GRACE_NOTICED_NS) / NS_PER_MS)
+		       : 0;
 }
 
 uint64_t

@@ -19,7 +19,7 @@
  * left the cluster has another message, and its tasks are replaced immediately.
  */
 #define NODE_GRACE_SILENT "heartbeat failure"
-/* Time from a node's last packet until it is marked down. The periods in the
+/* Time from a node's last packet until its down_since. The periods in the
  * labels include it. */
 #define NODE_GRACE_NOTICED_NS (2 * NS_PER_S)
 /* The default for replicas with volumes; see node_grace_is_endless(). */
@@ -40,6 +40,10 @@ bool node_grace_is_endless(const struct state *state, const struct task *t);
 /* Returns how long after its node was marked down a task of s is replaced. s is
  * NULL for a task without a service. */
 int64_t node_grace_ns(const struct state *state, const struct service *s);
+
+/* Returns how long after its down_since a node may be marked down, so that the
+ * grace periods and leases that users have set for its tasks still hold. */
+uint64_t node_grace_patience_ms(const struct state *state, const char *node_id);
 
 /* Returns the wall time, in ns, at which t is replaced because its node is
  * silent, or 0 if t does not wait for its node. */

@@ -77,9 +77,10 @@
 	    "Disk usage at which a node starts and stops removing unused " \
 	    "images, or off", \
 	    .accept = image_limits_check), \
-	ROW(LABEL_NODE_GRACE, "node-grace", DELAY, "2s", \
+	ROW(LABEL_NODE_GRACE, "node-grace", DELAY, NULL, \
 	    "How long a node may be unresponsive before its tasks are " \
-	    "rescheduled; at least 2s"), \
+	    "rescheduled; at least 2s (default 4s, or 15s while its kernel " \
+	    "responds)"), \
 	ROW(LABEL_PROXY_CONSTRAINT, "proxy-constraint", LIST, NULL, \
 	    "Serve routes only on nodes that match these constraints, " \
 	    "separated by commas (default all nodes)"), \
@@ -229,7 +230,8 @@
 	    .least = "10s", .most = "8760h", .needs = LABEL_ON_LOSS), \
 	ROW(LABEL_LEASE, NULL, DURATION, "15s", \
 	    "How long the volume's tasks keep running without contact with " \
-	    "the node that has the standby copy", \
+	    "the node that has the standby copy; without this label, 5s if " \
+	    "their host is cut off", \
 	    .least = "5s", .most = "15s", .needs = LABEL_ON_LOSS), \
 	ROW(LABEL_MAX_PAUSE, NULL, DURATION, "5s", \
 	    "Maximum time for which tasks are paused while a consistent " \

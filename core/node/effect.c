@@ -177,6 +177,15 @@ free_orders(struct list *orders)
 	}
 }
 
+static void
+release(struct node *n, struct held_order *h)
+{
+	list_remove(&h->link);
+	list_append(&n->step.spent_orders, &h->link);
+	effect_add(n, EFFECT_RUNNER)->order = &h->order;
+}
+
+/* A lease depends on no row, and must not wait for a slow disk. */
 void
 effect_order(struct node *n, const struct runner_order *o)
 {
@@ -187,14 +196,8 @@ effect_order(struct node *n, const struct runner_order *o)
 	h->order.task = o->task != NULL ? object_ref(o->task) : NULL;
 	h->need_seq = n->work.row_seq;
 	list_append(&n->work.held_orders, &h->link);
-}
-
-static void
-release(struct node *n, struct held_order *h)
-{
-	list_remove(&h->link);
-	list_append(&n->step.spent_orders, &h->link);
-	effect_add(n, EFFECT_RUNNER)->order = &h->order;
+	if (o->verb == RUNNER_LEASE)
+		release(n, h);
 }
 
 /*

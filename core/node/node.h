@@ -93,11 +93,13 @@ enum event_type {
 	EVENT_HOST_DOWN, /* as EVENT_STOP, but the host shuts down, too */
 };
 
-/* A decrypted gossip packet. If p is NULL, addr refused a packet (ICMP). */
+/* A decrypted gossip packet. If p is NULL, addr refused a packet (ICMP), or its
+ * kernel has answered a GOSSIP_KNOCK. */
 struct gossip_packet {
 	const char *addr;
 	const void *p;
 	size_t len;
+	bool is_knock;
 };
 
 /* Whole frames of a log, multiplexed as in the Docker API. */
@@ -206,7 +208,9 @@ enum stream_kind { STREAM_JSON = 1, STREAM_FRAMES, STREAM_RAW };
 enum gossip_verb {
 	GOSSIP_OPEN = 1, /* listen at addr with keys; repeated to change keys */
 	GOSSIP_CLOSE,
-	GOSSIP_PACKET, /* send p to addr */
+	GOSSIP_PACKET,	/* send p to addr */
+	GOSSIP_RECEIPT, /* the same, unencrypted; see volumes/lease.h */
+	GOSSIP_KNOCK,	/* probe the TCP port at addr */
 };
 struct gossip_order {
 	enum gossip_verb verb;

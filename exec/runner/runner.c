@@ -311,10 +311,16 @@ runner_hold(struct runner *r, const char *task_id, int fd, uint64_t limit_ms)
 }
 
 void
-runner_send_lease(struct runner_task *t)
+runner_send_lease(struct runner_task *t, const struct runner_order *o)
 {
 	struct shim_request q = request(SHIM_LEASE);
+	struct shim_extension x = { 0 };
 
+	if (o != NULL && o->extension_ms != 0 && t->r->c.seal != NULL &&
+	    t->r->c.seal(t->r->c.ctx, o, &x)) {
+		memcpy(q.text, &x, sizeof(x));
+		q.text_len = sizeof(x) + 1;
+	}
 	if (t->lease_ms != LEASE_ENDLESS)
 		q.time_ns = (int64_t)t->lease_ms * NS_PER_MS;
 	if (t->fd >= 0 && t->can_halt && t->lease_ms != 0)
@@ -477,7 +483,7 @@ runner_order(struct runner *r, const struct runner_order *o)
 		return;
 	case RUNNER_LEASE:
 		t->lease_ms = o->lease_ms;
-		runner_send_lease(t);
+		runner_send_lease(t, o);
 		return;
 	case RUNNER_LOOK:
 		report_if_unused(t);

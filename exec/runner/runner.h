@@ -20,6 +20,8 @@ struct ev_loop;
 struct images;
 struct runner;
 
+struct shim_extension;
+
 struct runner_config {
 	const char *root;    /* directory ROOT */
 	const char *run;     /* directory RUN */
@@ -35,6 +37,9 @@ struct runner_config {
 	void (*report)(void *ctx, const struct runner_report *r);
 	/* Gets a container's connection to the API, and owns it. */
 	void (*client)(void *ctx, int fd);
+	/* Encrypts the extension of a lease, or returns false. May be NULL. */
+	bool (*seal)(void *ctx, const struct runner_order *o,
+		     struct shim_extension *ret);
 	void *ctx;
 };
 

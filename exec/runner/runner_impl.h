@@ -121,7 +121,8 @@ void record_read(const struct runner *r, struct arena *a,
 int runner_connect(struct runner_task *t, struct err *e);
 void runner_disconnect(struct runner_task *t);
 void runner_send(struct runner_task *t, const struct shim_request *q);
-void runner_send_lease(struct runner_task *t);
+/* o has the lease's extension, or is NULL. */
+void runner_send_lease(struct runner_task *t, const struct runner_order *o);
 /* the shim has ended or does not exist */
 void runner_settle(struct runner_task *t);
 void runner_find_silent(struct runner_task *t); /* it did not send its state */

@@ -131,6 +131,8 @@ runner_found(struct runner_task *t, const struct shim_state *s,
 		.task_id = t->id,
 		.phase = phase,
 		.has_lease = (s->flags & SHIM_HAS_LEASE) != 0,
+		.cannot_extend = phase <= RUNNER_PHASE_RUNNING &&
+				 (s->flags & SHIM_CAN_EXTEND) == 0,
 		.pid = s->pid,
 		.pid_born = s->pid_born,
 		.started_at = s->started_at,

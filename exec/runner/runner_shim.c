@@ -155,7 +155,7 @@ on_end(struct runner_task *t)
 	if (runner_connect(t, &e) < 0)
 		runner_settle(t);
 	else
-		runner_send_lease(t); /* the last one may be lost */
+		runner_send_lease(t, NULL); /* the last one may be lost */
 }
 
 static void

@@ -36,7 +36,6 @@
 
 #define WAIT_FOR_PIDFD ((idtype_t)3) /* P_PIDFD, since glibc 2.36 */
 #define DRAIN_MS 1000
-#define CLIENT_MS 10000 /* after the end, for a client that does not read */
 /* poll() reports room in a socket only when most of it is free. */
 #define HANDLER_LOOK_MS 200
 #define COPY_AGAIN_MS 100
@@ -421,7 +420,7 @@ serve(struct shim *s, int conn, const struct shim_request *q, int *fds)
 		shim_halt_hold(s, &fds[0], q->time_ns);
 		return;
 	case SHIM_LEASE:
-		shim_halt_lease(s, q->time_ns);
+		shim_halt_lease(s, q);
 		return;
 	case SHIM_START:
 		shim_halt_tick(s); /* the lease may have run out */
@@ -484,6 +483,7 @@ enum {
 	AT_FIFO,
 	AT_COPY,
 	AT_OOM,
+	AT_EXTENSION,
 	AT_CONN,
 	AT_STREAM = AT_CONN + SHIM_CONNS_MAX,
 	AT_PROBE = AT_STREAM + 2,
@@ -491,13 +491,6 @@ enum {
 	AT_CLIENT = AT_HOLD + SHIM_HOLDS_MAX,
 	AT_COUNT = AT_CLIENT + 2 * SHIM_CLIENTS_MAX,
 };
-
-/* When to stop waiting for the container's output. */
-static uint64_t
-drained_at(const struct shim *s)
-{
-	return s->drain_ms + (shim_output_is_late(s) ? CLIENT_MS : 0);
-}
 
 static int
 timeout_ms(const struct shim *s)
@@ -511,7 +504,7 @@ timeout_ms(const struct shim *s)
 	if (s->kill_ms != 0 && s->dropped_signal != 0)
 		first = min_u64(first, now + HANDLER_LOOK_MS);
 	if (s->drain_ms != 0)
-		first = min_u64(first, drained_at(s));
+		first = min_u64(first, shim_output_drained_at(s));
 	if (log_copy_is_late(&s->copy))
 		first = min_u64(first, now + COPY_AGAIN_MS);
 	if (first == UINT64_MAX)
@@ -527,6 +520,7 @@ fill(const struct shim *s, struct pollfd *p)
 	p[AT_PREPARE].fd = s->prepare_fd;
 	p[AT_FIFO].fd = s->fifo;
 	p[AT_COPY].fd = s->copy.fd;
+	p[AT_EXTENSION].fd = s->halt.extension_fd;
 	for (int i = 0; i < SHIM_CONNS_MAX; i++)
 		p[AT_CONN + i].fd = s->conns[i];
 	for (int i = 0; i < 2; i++)
@@ -569,6 +563,8 @@ dispatch(struct shim *s, const struct pollfd *p)
 		if (p[AT_STREAM + i].revents)
 			shim_output_read(s, i);
 	retry_clients(s, p);
+	if (p[AT_EXTENSION].revents)
+		shim_extend_read(s);
 	for (int i = 0; i < SHIM_HOLDS_MAX; i++)
 		if (p[AT_HOLD + i].revents)
 			shim_halt_release(&s->halt.holds[i], HOLD_KEPT);
@@ -608,7 +604,7 @@ tick(struct shim *s)
 		s->kill_ms = 0;
 	}
 	if (s->drain_ms == 0 ||
-	    (now < drained_at(s) &&
+	    (now < shim_output_drained_at(s) &&
 	     (shim_output_is_late(s) || !shim_output_ended(s))))
 		return;
 	shim_attach_drop(s, true);
@@ -626,6 +622,7 @@ loop(struct shim *s)
 			dispatch(s, p);
 		tick(s);
 	}
+	shim_extend_drop(s);
 }
 
 /* ---- startup and cleanup ------------------------------------------------- */

@@ -21,10 +21,10 @@
 void
 shim_halt_init(struct shim *s)
 {
-	s->halt.turn = -1;
+	s->halt.turn = s->halt.extension_fd = -1;
 	for (int i = 0; i < SHIM_HOLDS_MAX; i++)
 		s->halt.holds[i].fd = -1;
-	s->state.flags = SHIM_CAN_HALT;
+	s->state.flags = SHIM_CAN_HALT | SHIM_CAN_EXTEND;
 }
 
 /* If the other end is gone, poll() tells. */
@@ -61,13 +61,14 @@ shim_halt_hold(struct shim *s, int *fd, int64_t limit_ns)
 }
 
 void
-shim_halt_lease(struct shim *s, int64_t until_ns)
+shim_halt_lease(struct shim *s, const struct shim_request *q)
 {
-	s->halt.lease_ms = (uint64_t)(until_ns / NS_PER_MS);
-	s->state.flags = (s->state.flags & SHIM_RUNS_HOOKS) | SHIM_CAN_HALT |
-			 (until_ns != 0 ? SHIM_HAS_LEASE : 0);
+	s->halt.lease_ms = (uint64_t)(q->time_ns / NS_PER_MS);
+	s->state.flags = (s->state.flags & ~SHIM_HAS_LEASE) |
+			 (q->time_ns != 0 ? SHIM_HAS_LEASE : 0);
+	shim_extend_take(s, q);
 	shim_halt_tick(s);
-	shim_report_event(s, SHIM_LEASED, 0, until_ns);
+	shim_report_event(s, SHIM_LEASED, 0, q->time_ns);
 }
 
 /* cgroup v1 needs a thaw even for SIGKILL. Without a lease, no process may
@@ -174,6 +175,7 @@ shim_halt_tick(struct shim *s)
 		s->probes[i].halted_ms += now - s->halt.tick_ms;
 	s->halt.tick_ms = now;
 	tick_lease(s, now);
+	shim_extend_tick(s, now);
 	tick_holds(s, now);
 	for (int i = 0; i < SHIM_PROBES_MAX; i++)
 		s->probes[i].met_halt |= shim_is_halted(s);
@@ -187,6 +189,8 @@ shim_halt_deadline(const struct shim *s)
 
 	if (s->halt.lease_ms > now)
 		at = min_u64(s->halt.lease_ms, now + LEASE_LOOK_MS);
+	if (s->halt.extension != NULL)
+		at = min_u64(at, s->halt.extend_ms);
 	for (int i = 0; i < SHIM_HOLDS_MAX; i++) {
 		const struct shim_hold *h = &s->halt.holds[i];
 

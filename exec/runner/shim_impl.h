@@ -53,8 +53,11 @@ struct shim_halt {
 	struct shim_hold holds[SHIM_HOLDS_MAX];
 	int turn; /* see exec/host/halt.h; -1: none */
 	bool for_copy, for_lease;
-	uint64_t lease_ms; /* 0: it needs none */
-	uint64_t tick_ms;  /* of the last shim_halt_tick() */
+	uint64_t lease_ms;		  /* 0: it needs none */
+	struct shim_extension *extension; /* of that lease, or NULL */
+	uint64_t extend_ms;		  /* when to request it */
+	int extension_fd;		  /* -1: it is not requested yet */
+	uint64_t tick_ms;		  /* of the last shim_halt_tick() */
 	bool was_killed;
 };
 
@@ -148,6 +151,12 @@ int shim_start_begin(struct shim *s, struct err *e);
  * -errno. */
 int shim_start_fifo(struct shim *s, struct err *e);
 
+/* shim_extend.c. A SHIM_LEASE replaces the extension. */
+void shim_extend_take(struct shim *s, const struct shim_request *q);
+void shim_extend_drop(struct shim *s);
+void shim_extend_read(struct shim *s); /* its socket is readable */
+void shim_extend_tick(struct shim *s, uint64_t now_ms);
+
 /* shim_resolver.c. The deadline is UINT64_MAX if there is nothing to do. */
 void shim_resolver_tick(struct shim *s, uint64_t now_ms);
 uint64_t shim_resolver_deadline(const struct shim *s);
@@ -158,6 +167,8 @@ void shim_output_read(struct shim *s, int stream);
 /* Call when a client or the log driver may have read. */
 void shim_output_retry(struct shim *s);
 bool shim_output_is_late(const struct shim *s);
+/* Returns when to stop waiting for the output of a container that has ended. */
+uint64_t shim_output_drained_at(const struct shim *s);
 /* The container has ended: lets the rest of its output wait in sockets. */
 void shim_output_make_room(struct shim *s);
 /* Passes on the remaining output without waiting, and closes. */
@@ -187,7 +198,7 @@ void shim_attach_size(struct shim *s, const char *size);
 void shim_halt_init(struct shim *s);
 void shim_halt_hold(struct shim *s, int *fd, int64_t limit_ns); /* takes fd */
 void shim_halt_release(struct shim_hold *h, enum shim_hold_word word);
-void shim_halt_lease(struct shim *s, int64_t until_ns);
+void shim_halt_lease(struct shim *s, const struct shim_request *q);
 /* Lets the container handle a signal that was just sent, if it may run. */
 void shim_halt_signalled(struct shim *s, int number);
 void shim_halt_tick(struct shim *s);

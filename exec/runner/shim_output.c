@@ -9,6 +9,7 @@
 #include "exec/runner/shim_impl.h"
 #include "exec/os/clock.h"
 
+#define CLIENT_MS 10000 /* after the end, for a client that does not read */
 #define READ_BYTES LOG_PART_MAX
 #define READS_PER_TURN 8 /* so that constant output does not block the loop */
 
@@ -134,4 +135,10 @@ shim_output_close(struct shim *s)
 	log_writer_close(s->log);
 	s->log = NULL;
 	log_copy_close(&s->copy);
+}
+
+uint64_t
+shim_output_drained_at(const struct shim *s)
+{
+	return s->drain_ms + (shim_output_is_late(s) ? CLIENT_MS : 0);
 }

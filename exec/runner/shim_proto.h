@@ -13,6 +13,9 @@
 #ifndef EXEC_RUNNER_SHIM_PROTO_H
 #define EXEC_RUNNER_SHIM_PROTO_H
 
+#include <netinet/in.h>
+
+#include "core/agent/runner.h"
 #include "core/base/err.h"
 
 #define SHIM_MAGIC 0x73773031U /* "sw01" */
@@ -32,6 +35,7 @@ enum shim_phase {
 /* Its post_start hooks have not succeeded yet. When they have, the state is
  * reported again. */
 #define SHIM_RUNS_HOOKS 4U
+#define SHIM_CAN_EXTEND 8U /* it knows struct shim_extension */
 
 struct shim_state {
 	uint32_t magic;
@@ -67,8 +71,18 @@ enum shim_verb {
 	 * it down, for time_ns at most. */
 	SHIM_HOLD,
 	/* The container is halted from time_ns of CLOCK_BOOTTIME on; 0: never.
-	 * The answer is SHIM_LEASED, with that time in probe_code. */
+	 * The answer is SHIM_LEASED, with that time in probe_code. text:
+	 * nothing, or a struct shim_extension and a NUL. */
 	SHIM_LEASE,
+};
+
+/* A request that extends the lease if its receipt comes back. */
+struct shim_extension {
+	uint64_t until_ms;
+	struct sockaddr_in6 to; /* or a struct sockaddr_in */
+	uint16_t to_len, len;
+	uint8_t receipt[LEASE_RECEIPT_BYTES];
+	uint8_t request[576];
 };
 
 /* The bytes that a shim writes to the socket of SHIM_HOLD. */

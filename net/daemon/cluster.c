@@ -8,6 +8,7 @@
 #include <sys/un.h>
 
 #include "core/base/check.h"
+#include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "exec/host/host.h"
@@ -15,11 +16,13 @@
 #include "net/daemon/call/calls.h"
 #include "net/socket/port_owner.h"
 #include "exec/os/random.h"
+#include "exec/runner/shim_proto.h"
 #include "net/daemon/daemon.h"
 #include "net/peers/gossip.h"
 #include "net/peers/peers.h"
 #include "net/peers/trust.h"
 #include "net/socket/addrs.h"
+#include "net/tls/seal.h"
 #include "store/store.h"
 #include "net/daemon/image_share.h"
 
@@ -168,7 +171,16 @@ on_packet(void *ctx, const char *addr, const void *p, size_t len)
 	struct daemon *d = ctx;
 
 	inbox_add(&d->inbox, EVENT_GOSSIP,
-		  .gossip = &(struct gossip_packet){ addr, p, len });
+		  .gossip = &(struct gossip_packet){ addr, p, .len = len });
+}
+
+static void
+on_knocked(void *ctx, const char *addr)
+{
+	struct daemon *d = ctx;
+
+	inbox_add(&d->inbox, EVENT_GOSSIP,
+		  .gossip = &(struct gossip_packet){ addr, .is_knock = true });
 }
 
 /* Falls back to IPv4, since a host may have no IPv6 at all. */
@@ -214,9 +226,11 @@ static void
 try_gossip(struct daemon *d)
 {
 	struct cluster_io *c = d->cluster;
-	struct gossip_socket_config config = {
-		.loop = d->loop, .addr = c->addr, .packet = on_packet, .ctx = d
-	};
+	struct gossip_socket_config config = { .loop = d->loop,
+					       .addr = c->addr,
+					       .packet = on_packet,
+					       .knocked = on_knocked,
+					       .ctx = d };
 	struct err e;
 	int r = open_gossip_at(&config, &d->cluster->gossip, &e);
 
@@ -362,7 +376,37 @@ cluster_gossip(struct daemon *d, const struct gossip_order *o)
 			gossip_socket_send(d->cluster->gossip, o->addr, o->p,
 					   o->len);
 		return;
+	case GOSSIP_RECEIPT:
+		if (d->cluster->gossip != NULL)
+			gossip_socket_send_plain(d->cluster->gossip, o->addr,
+						 o->p, o->len);
+		return;
+	case GOSSIP_KNOCK:
+		if (d->cluster->gossip != NULL)
+			gossip_socket_knock(d->cluster->gossip, o->addr);
+		return;
 	}
+}
+
+bool
+cluster_seal_extension(void *ctx, const struct runner_order *o,
+		       struct shim_extension *ret)
+{
+	const struct gossip_socket *s = ((struct daemon *)ctx)->cluster->gossip;
+	const size_t len = o->extension.len + sizeof(ret->receipt);
+	uint8_t plain[sizeof(ret->request) - SEAL_OVERHEAD];
+
+	check(len <= sizeof(plain));
+	if (s == NULL)
+		return false;
+	random_fill(ret->receipt, sizeof(ret->receipt));
+	memcpy(plain, o->extension.p, o->extension.len);
+	memcpy(plain + o->extension.len, ret->receipt, sizeof(ret->receipt));
+	ret->until_ms = o->extension_ms;
+	ret->len = (uint16_t)gossip_socket_seal(s, plain, len, ret->request);
+	ret->to_len =
+		(uint16_t)gossip_socket_address(s, o->extension_addr, &ret->to);
+	return ret->len > 0 && ret->to_len > 0;
 }
 
 void

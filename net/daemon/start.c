@@ -356,6 +356,7 @@ open_parts(struct daemon *d, struct err *e)
 		.loop = d->loop,
 		.report = on_report,
 		.client = on_client,
+		.seal = cluster_seal_extension,
 		.ctx = d,
 	};
 	int r = network_open_bridge(d, &d->start->subnet, e);

@@ -19,6 +19,7 @@
 #include "core/base/ip.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
+#include "net/peers/knock.h"
 #include "net/tls/cert.h"
 #include "net/tls/seal.h"
 #include "exec/os/random.h"
@@ -40,6 +41,7 @@ struct gossip_socket {
 	int fd;
 	int family;
 	ev_io readable;
+	struct knocks *knocks; /* NULL until the first one */
 	struct seal_key keys[GOSSIP_KEYS_MAX];
 	size_t key_count;
 	/* One byte more, to detect packets that are too long. */
@@ -247,25 +249,68 @@ on_readable(struct ev_loop *loop, ev_io *w, int revents)
 }
 
 void
+gossip_socket_send_plain(struct gossip_socket *s, const char *addr,
+			 const void *p, size_t len)
+{
+	union address to;
+	const socklen_t to_len = address_make(addr, s->family, &to);
+
+	/* sendto() may fail with the error of an earlier packet. That clears
+	 * the error, and the error queue still has it. */
+	for (int i = 0; i < SEND_TRIES && to_len > 0; i++)
+		if (sendto(s->fd, p, len, MSG_DONTWAIT | MSG_NOSIGNAL, &to.any,
+			   to_len) >= 0 ||
+		    errno == EAGAIN)
+			return;
+}
+
+size_t
+gossip_socket_seal(const struct gossip_socket *s, const void *p, size_t len,
+		   uint8_t *ret)
+{
+	uint8_t nonce[SEAL_NONCE_LEN];
+
+	if (s->key_count == 0)
+		return 0;
+	random_fill(nonce, sizeof(nonce));
+	return seal_close(&s->keys[0], nonce, p, len, ret);
+}
+
+void
 gossip_socket_send(struct gossip_socket *s, const char *addr, const void *p,
 		   size_t len)
 {
-	uint8_t sealed[SEALED_MAX], nonce[SEAL_NONCE_LEN];
-	union address to;
-	socklen_t to_len = address_make(addr, s->family, &to);
+	uint8_t sealed[SEALED_MAX];
 
 	check(len <= GOSSIP_PACKET_MAX);
-	if (s->key_count == 0 || to_len == 0 || len == 0)
-		return;
-	random_fill(nonce, sizeof(nonce));
-	len = seal_close(&s->keys[0], nonce, p, len, sealed);
-	/* sendto() may fail with the error of an earlier packet. That clears
-	 * the error, and the error queue still has it. */
-	for (int i = 0; i < SEND_TRIES; i++)
-		if (sendto(s->fd, sealed, len, MSG_DONTWAIT | MSG_NOSIGNAL,
-			   &to.any, to_len) >= 0 ||
-		    errno == EAGAIN)
-			return;
+	if (s->key_count > 0 && len > 0)
+		gossip_socket_send_plain(s, addr, sealed,
+					 gossip_socket_seal(s, p, len, sealed));
+}
+
+socklen_t
+gossip_socket_address(const struct gossip_socket *s, const char *addr,
+		      struct sockaddr_in6 *ret)
+{
+	union address to;
+	const socklen_t len = address_make(addr, s->family, &to);
+
+	*ret = to.v6;
+	return len;
+}
+
+void
+gossip_socket_knock(struct gossip_socket *s, const char *addr)
+{
+	union address to;
+	const socklen_t to_len =
+		address_make(addr, addr[0] == '[' ? AF_INET6 : AF_INET, &to);
+
+	if (s->knocks == NULL)
+		s->knocks = knocks_new(s->config.loop, s->config.knocked,
+				       s->config.ctx);
+	if (to_len > 0)
+		knock(s->knocks, addr, &to.any, to_len);
 }
 
 void
@@ -353,6 +398,7 @@ gossip_socket_close(struct gossip_socket *s)
 		return;
 	ev_io_stop(s->config.loop, &s->readable);
 	close(s->fd);
+	knocks_free(s->knocks);
 	gossip_socket_keys(s, NULL, 0);
 	mem_free(s);
 }

@@ -12,6 +12,7 @@
 #define NET_PEERS_GOSSIP_H
 
 #include <ev.h>
+#include <netinet/in.h>
 
 #include "core/base/err.h"
 #include "core/gossip/gossip.h"
@@ -30,6 +31,8 @@ struct gossip_socket_config {
 	/* Called with a decrypted packet, or with p NULL if the host at addr
 	 * reported that nothing listens there. */
 	void (*packet)(void *ctx, const char *addr, const void *p, size_t len);
+	/* Called if the kernel at addr has answered gossip_socket_knock(). */
+	void (*knocked)(void *ctx, const char *addr);
 	void *ctx;
 };
 
@@ -44,6 +47,18 @@ void gossip_socket_keys(struct gossip_socket *s, const uint8_t *keys,
  * packets may get lost. */
 void gossip_socket_send(struct gossip_socket *s, const char *addr,
 			const void *p, size_t len);
+/* The same without encryption. */
+void gossip_socket_send_plain(struct gossip_socket *s, const char *addr,
+			      const void *p, size_t len);
+/* These prepare a packet that another process sends, and return a length, or 0
+ * on failure. The sealed packet needs room for SEAL_OVERHEAD more bytes. The
+ * address may be a struct sockaddr_in. */
+size_t gossip_socket_seal(const struct gossip_socket *s, const void *p,
+			  size_t len, uint8_t *ret);
+socklen_t gossip_socket_address(const struct gossip_socket *s, const char *addr,
+				struct sockaddr_in6 *ret);
+/* Probes the TCP port at addr; see knock.h. */
+void gossip_socket_knock(struct gossip_socket *s, const char *addr);
 /* Returns the port that the kernel chose for port 0, for tests. */
 uint16_t gossip_socket_port(const struct gossip_socket *s);
 /*

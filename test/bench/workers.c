@@ -133,7 +133,7 @@ on_packet(void *ctx, const char *addr, const void *p, size_t len)
 	struct worker *w = ctx;
 
 	inbox_add(&w->inbox, EVENT_GOSSIP,
-		  .gossip = &(struct gossip_packet){ addr, p, len });
+		  .gossip = &(struct gossip_packet){ addr, p, .len = len });
 	wake(w);
 }
 
@@ -182,6 +182,9 @@ gossip(struct worker *w, const struct gossip_order *o)
 	case GOSSIP_PACKET:
 		if (w->gossip != NULL)
 			gossip_socket_send(w->gossip, o->addr, o->p, o->len);
+		return;
+	case GOSSIP_RECEIPT: /* these workers have no volumes, and never lead */
+	case GOSSIP_KNOCK:
 		return;
 	}
 }

@@ -68,6 +68,9 @@ enum bug {
 	BUG_NO_LAST_SYNC,
 	BUG_NO_PAUSE,
 	BUG_LEADER_ONLY,
+	BUG_NO_EXTENSION,
+	BUG_ANY_RECEIPT,
+	BUG_NO_EXCUSE,
 	BUG_SPREAD,
 	/* in clusters with snapshots */
 	BUG_REVERTED,

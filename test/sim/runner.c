@@ -305,6 +305,7 @@ take_at_once(struct host *h, struct container *c, const struct runner_order *o)
 		return;
 	}
 	c->lease_ms = o->lease_ms == LEASE_ENDLESS ? 0 : o->lease_ms;
+	packets_plan_extension(h, c, o);
 	world_at(h->w, h, h->w->us + 1000, on_leased, h, (uint64_t)c->pid);
 }
 
@@ -385,7 +386,7 @@ static void
 create(struct host *h, struct container *c)
 {
 	c->phase = RUNNER_PHASE_CREATED;
-	c->lease_ms = 0;
+	c->lease_ms = c->receipt = 0;
 	c->pid = c->guest != 0 ? c->guest : (int64_t)++h->next_pid;
 }
 

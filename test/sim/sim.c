@@ -242,6 +242,11 @@ live(struct world *w)
 		force(w);
 	faults_stop(w);
 	wait_for_rest(w);
+	if (!w->failed && features_of(w->seed) == (WITH_DATA | WITH_STANDBYS) &&
+	    data_try_calm(w)) {
+		faults_stop(w);
+		wait_for_rest(w);
+	}
 	if (!w->failed && sim_has(w, WITH_STANDBYS) && data_try_outage(w)) {
 		faults_stop(w);
 		wait_for_rest(w);

@@ -145,6 +145,8 @@ struct container {
 	size_t mount_count;
 	uint64_t
 		lease_ms; /* it writes nothing from then on; 0: it needs none */
+	uint64_t receipt; /* that extends the lease; 0: none does */
+	uint64_t extension_ms;
 };
 
 /* A pull, or a content on its way to the host's memory. */
@@ -505,6 +507,9 @@ uint64_t net_latency_us(struct world *w);
 struct host *net_host_at(struct world *w, const char *addr, unsigned *ret_port);
 
 void packets_order(struct host *h, const struct gossip_order *o);
+/* Lets the container's shim request the extension of its lease. */
+void packets_plan_extension(struct host *h, struct container *c,
+			    const struct runner_order *o);
 void packets_fini(struct world *w);
 
 /* ---- trust.c ------------------------------------------------------------ */
@@ -654,6 +659,7 @@ void data_write(struct host *h, const struct container *c);
 /* After the faults: switches off all managers, a standby, or a home. Returns
  * whether the cluster has to come to rest again. */
 bool data_try_outage(struct world *w);
+bool data_try_calm(struct world *w);
 bool data_try_shop(struct world *w);
 bool data_try_identity(struct world *w);
 void identity_check_order(struct host *h, const struct runner_order *o);

@@ -244,11 +244,27 @@ comes_or_goes(const struct node_object *x, const struct node_object *y)
 			     x->maintenance != y->maintenance);
 }
 
+static bool
+has_long_leases(const struct node_object *n)
+{
+	return n != NULL && upgrade_is_older(n, RELEASE_0_7);
+}
+
+static bool
+changes_leases(const struct change *c)
+{
+	return upgrade_may_end(c) ||
+	       (c->type == OBJECT_NODE &&
+		has_long_leases(c->before) != has_long_leases(c->after));
+}
+
 void
 homes_changed(struct controllers *m, const struct change *c)
 {
 	focus_on_change(&m->homes.focus, c);
 	focus_on_change(&m->homes.orders_focus, c);
+	if (changes_leases(c))
+		m->homes.orders_due = m->homes.orders_focus.is_wide = true;
 	if (c->type == OBJECT_TASK) {
 		if (seeks_devices(c->before) != seeks_devices(c->after))
 			widen(&m->homes);

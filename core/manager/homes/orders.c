@@ -32,6 +32,7 @@ struct writer {
 	struct map named;	       /* a volume's name -> a service */
 	uint32_t incarnation;	       /* as in struct volume_orders */
 	bool awaits_nodes;
+	bool has_older_node; /* than the release that brought short leases */
 };
 
 /* Skips a node that takes no orders. */
@@ -463,7 +464,7 @@ order_rounds(struct writer *w, const struct volume_object *o,
 	struct copy_source from = { o->node_id, addr,
 				    .is_sealed = is_all_sealed(w, m) };
 	struct copy_name live = copy_name_live(o);
-	struct volume_order offer;
+	struct volume_order offer, standby;
 	struct standby_group g;
 
 	if (!standbys_group(&w->view, o, &g))
@@ -482,7 +483,11 @@ order_rounds(struct writer *w, const struct volume_object *o,
 		from.base_epoch = base->epoch;
 		from.base_as_of = base->left_at;
 	}
-	order(w, node_id, order_standby(live, from, pace_of(&g)));
+	standby = order_standby(live, from, pace_of(&g));
+	standby.allows_short_lease = g.wants.fails_over &&
+				     g.wants.has_default_lease &&
+				     !w->has_older_node;
+	order(w, node_id, standby);
 	if (str_eq(g.id, o->head.id))
 		order_images(w, &g.cargo, node_id, NULL);
 }
@@ -755,6 +760,7 @@ controllers_volume_orders(struct controllers *m, struct now now,
 	    upgrade_allows(m->state, RELEASE_0_4))
 		w.incarnation = cluster_incarnation(state_cluster(m->state));
 	w.awaits_nodes = identity_awaits_nodes(&w.view);
+	w.has_older_node = upgrade_has_older_node(m->state, RELEASE_0_7);
 	if (h->orders_focus.is_wide || focus_has_news(h, &w))
 		write_standing(h, &w);
 	ret = new_orders(m, &w);

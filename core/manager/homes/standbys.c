@@ -37,6 +37,7 @@ take_strictest(struct protection *to, struct protection p)
 	to->fails_over &= p.fails_over;
 	to->max_loss_ns = shorter(to->max_loss_ns, p.max_loss_ns);
 	to->lease_ns = shorter(to->lease_ns, p.lease_ns);
+	to->has_default_lease &= p.has_default_lease;
 	if (p.max_pause_ns > to->max_pause_ns)
 		to->max_pause_ns = p.max_pause_ns;
 }

@@ -14,6 +14,7 @@
 #include "core/node/link/peers_rpc.h"
 #include "core/node/link/topics.h"
 
+struct gossip_order;
 struct gossip_packet;
 struct session;
 struct alive;
@@ -117,6 +118,8 @@ void alive_report(struct node *n);
  * node; in that case, nothing is sent. */
 const char *alive_addr(const struct node *n, const char *node_id);
 void alive_send(struct node *n, const char *addr, const void *p, size_t len);
+/* Emits an order for the gossip socket, with copies of its data. */
+void alive_order(struct node *n, const struct gossip_order *o);
 /* Pings the node directly. alive_ping_unanswered() returns whether the answer
  * is still missing. It returns false if gossip is off or does not know the
  * node. */

@@ -74,8 +74,8 @@ alive_fini(struct node *n)
 
 /* ---- orders ------------------------------------------------------------- */
 
-static void
-order(struct node *n, const struct gossip_order *o)
+void
+alive_order(struct node *n, const struct gossip_order *o)
 {
 	struct gossip_order *copy = arena_dup(&n->step.arena, o, sizeof(*o));
 
@@ -205,10 +205,10 @@ void
 alive_send(struct node *n, const char *addr, const void *p, size_t len)
 {
 	if (addr != NULL)
-		order(n, &(struct gossip_order){ .verb = GOSSIP_PACKET,
-						 .addr = addr,
-						 .p = p,
-						 .len = len });
+		alive_order(n, &(struct gossip_order){ .verb = GOSSIP_PACKET,
+						       .addr = addr,
+						       .p = p,
+						       .len = len });
 }
 
 bool
@@ -316,7 +316,7 @@ close_gossip(struct node *n)
 		return;
 	gossip_free(a->gossip);
 	a->gossip = NULL;
-	order(n, &(struct gossip_order){ .verb = GOSSIP_CLOSE });
+	alive_order(n, &(struct gossip_order){ .verb = GOSSIP_CLOSE });
 }
 
 static void
@@ -338,10 +338,10 @@ open_gossip(struct node *n, const uint8_t *keys, size_t key_count)
 	memcpy(a->keys, keys, key_count * KEY_LEN);
 	/* IPv6 and IPv4. Without IPv6 the driver uses IPv4 only. */
 	snprintf(addr, sizeof(addr), "[::]:%u", (unsigned)a->port);
-	order(n, &(struct gossip_order){ .verb = GOSSIP_OPEN,
-					 .addr = addr,
-					 .keys = a->keys,
-					 .key_count = key_count });
+	alive_order(n, &(struct gossip_order){ .verb = GOSSIP_OPEN,
+					       .addr = addr,
+					       .keys = a->keys,
+					       .key_count = key_count });
 }
 
 static void
@@ -558,7 +558,9 @@ alive_packet(struct node *n, const struct gossip_packet *p)
 {
 	struct gossip *g = n->alive != NULL ? n->alive->gossip : NULL;
 
-	if (g == NULL || lease_take_packet(n, p) ||
+	if (p->is_knock && n->dispatcher != NULL)
+		dispatcher_knocked(n->dispatcher, p->addr);
+	if (g == NULL || p->is_knock || lease_take_packet(n, p) ||
 	    last_sync_take_packet(n, p) || clocks_take_packet(n, p) ||
 	    features_take_packet(n, p) || write_hints_take_packet(n, p))
 		return;

@@ -406,6 +406,17 @@ end_held_sessions(struct node *n)
 	n->has_held_sessions = false;
 }
 
+static void
+knock(struct node *n)
+{
+	const struct strings all =
+		dispatcher_knocks(n->dispatcher, n->now, &n->step.arena);
+
+	for (uint32_t i = 0; i < all.count; i++)
+		alive_order(n, &(struct gossip_order){ .verb = GOSSIP_KNOCK,
+						       .addr = all.v[i] });
+}
+
 void
 dispatch_step(struct node *n)
 {
@@ -414,6 +425,7 @@ dispatch_step(struct node *n)
 	notify_workers(n);
 	if (n->dispatcher == NULL)
 		return;
+	knock(n);
 	dispatcher_tick(n->dispatcher, n->now);
 	if (!hold_is_on(n->state)) {
 		end_held_sessions(n);

@@ -1,6 +1,10 @@
 /* lease.c - see lease.h. */
 #include "core/node/volumes/lease.h"
 
+#include <stdio.h>
+#include <string.h>
+
+#include "core/base/hash.h"
 #include "core/base/rand.h"
 #include "core/base/str.h"
 #include "core/codec/fields.h"
@@ -8,6 +12,13 @@
 
 #define ASKS_PER_LEASE 15
 #define LEASE_MIN_MS 1000
+/* A short lease is requested as rarely as a long one, but repeated sooner. */
+#define SHORT_AGAIN_MS 375
+#define DOUBTED 3 /* requests, after which the standby may be dead */
+/* After such a gap between two answers, long leases are requested for a while.
+ */
+#define HICCUP_MS 2500
+#define WARY_MS 60000
 #define AGE_UNKNOWN_MS (INT64_C(1) << 40)
 #define UNANSWERED 5   /* requests, the last of which may be on its way */
 #define FIRST_BYTE 'L' /* of our packets; gossip's is its version */
@@ -17,13 +28,15 @@ struct lease {
 	const char *name, *id, *peer;
 	uint64_t epoch, number;
 	uint64_t since_ms, until_ms;
-	uint64_t span_ms; /* of the last answer */
-	uint64_t ask_ms;
+	uint64_t span_ms;      /* of the last answer */
+	uint64_t extension_ms; /* 0: the last answer gave no short lease */
+	uint64_t ask_ms, wary_ms;
 	unsigned asks; /* since the last answer */
 	bool enforced, lapsed;
+	bool is_only; /* the copy has no other guard */
 };
 
-/* For one standby. An earlier daemon may have promised until just now. */
+/* For one standby. */
 struct promise {
 	const char *id;
 	uint64_t asked_ms, until_ms;
@@ -45,6 +58,8 @@ struct packet {
 	uint64_t epoch, nonce, asked_ms;
 	/* The answer may shorten it. 0, from an earlier release: LEASE_MS. */
 	uint64_t lease_ms;
+	/* The supervisors can extend it; in the answer: they may have to. */
+	bool is_short;
 };
 
 /* clang-format off */
@@ -56,7 +71,8 @@ LOCAL_TYPE(packet, "LeasePacket",
 	U64(epoch, "Epoch", 4, 0),
 	U64(nonce, "Nonce", 5, 0),
 	U64(asked_ms, "AskedMs", 6, 0),
-	U64(lease_ms, "LeaseMs", 7, 0));
+	U64(lease_ms, "LeaseMs", 7, 0),
+	BOOL(is_short, "IsShort", 8, 0));
 #undef THIS
 /* clang-format on */
 
@@ -68,6 +84,12 @@ send_to(struct node *n, const char *addr, const struct packet *p)
 	buf_putc(&out, FIRST_BYTE);
 	model_pack(&packet_type, p, &out);
 	alive_send(n, addr, out.p, out.len);
+}
+
+static uint64_t
+promise_ms(uint64_t lease_ms)
+{
+	return lease_ms * LEASE_PROMISE_MS / LEASE_MS;
 }
 
 static struct lease *
@@ -94,6 +116,30 @@ promise_of(const struct node_leases *all, const char *id)
 	return NULL;
 }
 
+static void
+ref_of(const char *id, uint64_t epoch, const char *standby,
+       uint8_t ret[LEASE_REF_BYTES])
+{
+	uint64_t h = hash_add(HASH_BEGIN, id, strlen(id) + 1);
+
+	h = hash_mix(hash_add(h, standby, strlen(standby))) + epoch;
+	for (unsigned i = 0; i < LEASE_REF_BYTES; i++)
+		ret[i] = (uint8_t)(h >> 8 * i);
+}
+
+/* Copies the lease with this index to the gate. */
+static void
+publish(struct node *n, uint32_t i)
+{
+	const struct lease *l = &n->volumes.leases.leases.v[i];
+	struct volume_lease *to = &n->volumes.gate.leases.v[i];
+	const char *addr = str_or(alive_addr(n, l->peer), "");
+
+	to->until_ms = l->until_ms;
+	to->extension_ms = addr[0] != '\0' ? l->extension_ms : 0;
+	snprintf(to->standby_addr, sizeof(to->standby_addr), "%s", addr);
+}
+
 /* ---- the disk ------------------------------------------------------------ */
 
 static void
@@ -103,6 +149,7 @@ add_lease(struct node *n, const struct node_leases *old,
 	struct node_leases *all = &n->volumes.leases;
 	const struct lease *had = lease_of(old, f, g);
 	struct lease *l = array_push(&all->leases, &all->arena);
+	struct volume_lease *to;
 
 	*l = had != NULL ? *had
 			 : (struct lease){ .epoch = f->epoch,
@@ -112,8 +159,11 @@ add_lease(struct node *n, const struct node_leases *old,
 	l->name = arena_strdup(&all->arena, f->name);
 	l->id = arena_strdup(&all->arena, f->id);
 	l->peer = arena_strdup(&all->arena, g->peer);
-	*array_push(&n->volumes.gate.leases, &all->arena) =
-		(struct volume_lease){ l->name, l->until_ms };
+	l->is_only = f->guards.count == 1;
+	to = array_push(&n->volumes.gate.leases, &all->arena);
+	*to = (struct volume_lease){ .name = l->name };
+	ref_of(str_or(f->id, ""), f->epoch, g->peer, to->ref);
+	publish(n, all->leases.count - 1);
 	if (all->nonce == 0)
 		all->nonce = rand_next(&n->rand_state);
 }
@@ -128,9 +178,10 @@ add_promise(struct node *n, const struct node_leases *old,
 	const int64_t age_ms = (n->now.wall_ns - f->as_of) / NS_PER_MS;
 
 	*p = had != NULL ? *had
-			 : (struct promise){ .asked_ms = n->now.mono_ms,
-					     .until_ms = n->now.mono_ms +
-							 LEASE_PROMISE_MS };
+			 : (struct promise){ .asked_ms = n->now.mono_ms };
+	if (had == NULL)
+		p->until_ms = max_u64(all->unknown_until_ms,
+				      p->asked_ms + promise_ms(LEASE_SHORT_MS));
 	p->id = arena_strdup(&all->arena, f->id);
 	p->predates_boot =
 		had != NULL ? had->predates_boot && had->as_of == f->as_of
@@ -142,6 +193,23 @@ add_promise(struct node *n, const struct node_leases *old,
 	p->as_of = f->as_of;
 }
 
+/* An earlier daemon may have promised until just now. A standby may also vanish
+ * from the facts, and return. */
+static void
+remember_promises(struct node *n, const struct node_leases *old)
+{
+	struct node_leases *all = &n->volumes.leases;
+
+	all->unknown_until_ms =
+		old->unknown_until_ms ?: n->now.mono_ms + LEASE_PROMISE_MS;
+	for (uint32_t i = 0; i < old->promises.count; i++)
+		if (volume_report_copy(&n->volumes.gate.report, COPY_STANDBY,
+				       old->promises.v[i].id, 0) == NULL)
+			all->unknown_until_ms =
+				max_u64(all->unknown_until_ms,
+					old->promises.v[i].until_ms);
+}
+
 void
 lease_take_facts(struct node *n)
 {
@@ -149,6 +217,7 @@ lease_take_facts(struct node *n)
 	struct node_leases old = n->volumes.leases;
 
 	n->volumes.leases = (struct node_leases){ .nonce = old.nonce };
+	remember_promises(n, &old);
 	n->volumes.gate.leases.v = NULL;
 	n->volumes.gate.leases.count = 0;
 	for (uint32_t i = 0; i < r->facts.count; i++) {
@@ -205,49 +274,175 @@ span_of(uint64_t lease_ms)
 					: LEASE_MS;
 }
 
-static uint64_t
-ordered_span(const struct node *n, const char *id)
+static const struct volume_order *
+order_of(const struct node *n, const char *id)
 {
 	const struct volume_orders *all = &n->volumes.gate.orders;
 
 	for (uint32_t i = 0; i < all->all.count; i++)
 		if (all->all.v[i].verb == VOLUME_STANDBY &&
 		    str_eq(all->all.v[i].id, id))
-			return span_of(all->all.v[i].lease_ms);
-	return LEASE_MS;
+			return &all->all.v[i];
+	return NULL;
+}
+
+static bool
+is_needed_for_quorum(const struct node *n)
+{
+	uint64_t voters = 0, others = 0;
+
+	if (n->phase != NODE_MANAGER)
+		return false;
+	state_each (struct node_object, o, n->state, OBJECT_NODE) {
+		voters += o->raft_id != 0;
+		others += o->raft_id != 0 && o->status.state == NODE_READY &&
+			  !str_eq(o->head.id, n->node_id);
+	}
+	return 2 * others <= voters;
+}
+
+/* If the standby dies, a leader has to release the home before its lease
+ * expires. A short lease needs a cluster that can do so quickly. */
+static bool
+has_quick_leader(const struct node *n)
+{
+	return session_is_open(n) && alive_extra_ms(n) == 0;
+}
+
+static bool
+may_promise(const struct volume_fact *f)
+{
+	return f != NULL && f->complete && str_empty(f->move);
 }
 
 /* A shorter lease does not revoke a longer one. */
+static void
+promise(struct node *n, struct promise *p, uint64_t lease_ms)
+{
+	p->until_ms = max_u64(p->until_ms, p->asked_ms + promise_ms(lease_ms));
+	if (!p->lapsed || p->until_ms <= n->now.mono_ms)
+		return;
+	p->lapsed = false;
+	n->volumes.dirty = true;
+}
+
 static void
 take_request(struct node *n, const char *addr, struct packet q)
 {
 	const struct volume_fact *f = volume_report_copy(
 		&n->volumes.gate.report, COPY_STANDBY, q.id, 0);
 	struct promise *p = promise_of(&n->volumes.leases, q.id);
+	const struct volume_order *o = order_of(n, q.id);
 
-	if (p == NULL || !volume_fact_is(f, q.id, q.epoch) || !f->complete ||
-	    !str_empty(f->move) || !str_eq(q.standby, n->node_id))
+	if (p == NULL || !volume_fact_is(f, q.id, q.epoch) || !may_promise(f) ||
+	    !str_eq(q.standby, n->node_id))
 		return;
-	n->volumes.dirty |= p->lapsed;
-	p->lapsed = false;
 	if (q.nonce != p->final_nonce)
 		p->final_nonce = 0;
 	p->home_shuts_down &= q.nonce == p->nonce;
 	p->nonce = q.nonce;
 	p->asked_ms = n->now.mono_ms;
-	q.lease_ms = q.lease_ms != 0 ? ordered_span(n, q.id) : LEASE_MS;
-	p->until_ms =
-		max_u64(p->until_ms,
-			p->asked_ms + q.lease_ms * LEASE_PROMISE_MS / LEASE_MS);
+	q.is_short = q.is_short && o != NULL && o->allows_short_lease &&
+		     has_quick_leader(n) && !is_needed_for_quorum(n);
+	q.lease_ms = q.is_short			    ? LEASE_SHORT_MS
+		     : q.lease_ms != 0 && o != NULL ? span_of(o->lease_ms)
+						    : LEASE_MS;
+	promise(n, p, q.lease_ms);
 	q.is_answer = true;
 	send_to(n, addr, &q);
+}
+
+/* Returns the promise that ref names, unless its standby is sealed. */
+static struct promise *
+promise_at(const struct node *n, const uint8_t *ref)
+{
+	const struct volume_report *r = &n->volumes.gate.report;
+	uint8_t own[LEASE_REF_BYTES];
+
+	for (uint32_t i = 0; i < r->facts.count; i++) {
+		const struct volume_fact *f = &r->facts.v[i];
+
+		if (f->role != COPY_STANDBY || !may_promise(f))
+			continue;
+		ref_of(str_or(f->id, ""), f->epoch, n->node_id, own);
+		if (memcmp(own, ref, sizeof(own)) == 0)
+			return promise_of(&n->volumes.leases, f->id);
+	}
+	return NULL;
+}
+
+/* The supervisor counts from a request that was answered, and asked_ms is no
+ * earlier than its arrival. Repeating an extension therefore gains no time. */
+static void
+take_extension(struct node *n, const char *addr, const uint8_t *p, size_t len)
+{
+	const size_t refs_len = len - min_u64(len, LEASE_RECEIPT_BYTES);
+	const size_t count = refs_len / LEASE_REF_BYTES;
+	struct promise *all[LEASE_REFS_MAX];
+
+	if (count == 0 || count > LEASE_REFS_MAX ||
+	    refs_len % LEASE_REF_BYTES != 0)
+		return;
+	for (size_t i = 0; i < count; i++) {
+		all[i] = promise_at(n, p + i * LEASE_REF_BYTES);
+		if (all[i] == NULL)
+			return;
+	}
+	for (size_t i = 0; i < count; i++)
+		promise(n, all[i], LEASE_MS);
+	alive_order(n, &(struct gossip_order){ .verb = GOSSIP_RECEIPT,
+					       .addr = addr,
+					       .p = p + refs_len,
+					       .len = LEASE_RECEIPT_BYTES });
+}
+
+/* Returns whether the lease ends soon after its last request. */
+static bool
+is_short(const struct lease *l)
+{
+	return l->extension_ms != 0 &&
+	       l->until_ms < l->since_ms + LEASE_SHORT_MS + HICCUP_MS;
+}
+
+static uint64_t
+ask_again_ms(const struct lease *l)
+{
+	return is_short(l) ? SHORT_AGAIN_MS : l->span_ms / ASKS_PER_LEASE;
+}
+
+static void
+be_wary(struct node *n, struct lease *l)
+{
+	if (l->extension_ms != 0)
+		journal_say(n, false,
+			    "the lease of volume %s was renewed late; it is "
+			    "long for the next minute, so a failover takes "
+			    "longer",
+			    l->name);
+	l->wary_ms = n->now.mono_ms + WARY_MS;
+}
+
+static void
+renew(struct node *n, struct lease *l, const struct packet *q)
+{
+	const uint64_t now_ms = n->now.mono_ms;
+
+	if (l->until_ms != 0 && now_ms >= l->since_ms + HICCUP_MS)
+		be_wary(n, l);
+	n->volumes.dirty |= l->asks >= UNANSWERED;
+	l->since_ms = q->asked_ms + 1; /* earlier answers are of no use now */
+	l->until_ms = max_u64(l->until_ms, q->asked_ms + span_of(q->lease_ms));
+	l->extension_ms = q->is_short ? q->asked_ms + LEASE_MS : 0;
+	l->span_ms = q->is_short ? LEASE_MS : span_of(q->lease_ms);
+	l->asks = (unsigned)((now_ms - q->asked_ms) / ask_again_ms(l));
+	l->ask_ms =
+		max_u64(l->ask_ms, q->asked_ms + l->span_ms / ASKS_PER_LEASE);
 }
 
 static void
 take_answer(struct node *n, const struct packet *q)
 {
 	struct node_leases *all = &n->volumes.leases;
-	const uint64_t span_ms = span_of(q->lease_ms);
 
 	if (q->nonce != all->nonce || q->asked_ms > n->now.mono_ms)
 		return;
@@ -257,14 +452,8 @@ take_answer(struct node *n, const struct packet *q)
 		if (l->epoch != q->epoch || !str_eq(l->id, q->id) ||
 		    !str_eq(l->peer, q->standby) || q->asked_ms < l->since_ms)
 			continue;
-		n->volumes.dirty |= l->asks >= UNANSWERED;
-		l->since_ms =
-			q->asked_ms + 1; /* earlier answers are of no use now */
-		l->span_ms = span_ms;
-		l->asks = (unsigned)((n->now.mono_ms - q->asked_ms) *
-				     ASKS_PER_LEASE / span_ms);
-		l->until_ms = max_u64(l->until_ms, q->asked_ms + span_ms);
-		n->volumes.gate.leases.v[i].until_ms = l->until_ms;
+		renew(n, l, q);
+		publish(n, i);
 		all->is_renewed = true;
 	}
 }
@@ -277,7 +466,13 @@ lease_take_packet(struct node *n, const struct gossip_packet *p)
 	struct packet q;
 	struct err e;
 
-	if (bytes == NULL || p->len == 0 || bytes[0] != FIRST_BYTE)
+	if (bytes == NULL || p->len == 0)
+		return false;
+	if (bytes[0] == LEASE_EXTEND_BYTE) {
+		take_extension(n, p->addr, bytes + 1, p->len - 1);
+		return true;
+	}
+	if (bytes[0] != FIRST_BYTE)
 		return false;
 	if (model_unpack(&packet_type, bytes + 1, p->len - 1, &a, &q, &e) < 0)
 		return true;
@@ -303,10 +498,23 @@ lease_take_last_sync(struct node *n, const char *id, uint64_t nonce,
 
 /* ---- time ---------------------------------------------------------------- */
 
+static bool
+may_be_short(const struct node *n, const struct lease *l)
+{
+	return l->is_only && l->wary_ms <= n->now.mono_ms &&
+	       has_quick_leader(n) && agent_extends_lease(n->agent, l->name);
+}
+
+/* After a stall of this daemon, the supervisors have probably extended the
+ * lease. The standby may be the manager that a worker needs to be released. */
 static void
 ask(struct node *n, struct lease *l)
 {
-	const bool lapsed = l->until_ms != 0 && l->until_ms <= n->now.mono_ms;
+	const bool lapsed = l->until_ms != 0 &&
+			    (l->asks >= UNANSWERED
+				     ? l->until_ms
+				     : max_u64(l->until_ms, l->extension_ms)) <=
+				    n->now.mono_ms;
 
 	if (disk_probe_fault(n) != NULL)
 		return;
@@ -317,13 +525,14 @@ ask(struct node *n, struct lease *l)
 			    l->name);
 	l->lapsed = lapsed;
 	n->volumes.dirty |= ++l->asks >= UNANSWERED;
+	if (l->asks == DOUBTED && is_short(l))
+		session_manager_dead(n, l->peer);
 	send_to(n, alive_addr(n, l->peer),
 		&(struct packet){ false, l->id, l->peer, l->epoch,
 				  n->volumes.leases.nonce, n->now.mono_ms,
-				  LEASE_MS });
+				  LEASE_MS, may_be_short(n, l) });
 }
 
-/* One promise covers all leases that were given before the guard came. */
 static void
 step_leases(struct node *n)
 {
@@ -341,8 +550,7 @@ step_leases(struct node *n)
 		    agent_enforces_lease(n->agent, l->name))
 			n->volumes.dirty = l->enforced = true;
 		if (l->ask_ms <= n->now.mono_ms) {
-			l->ask_ms =
-				n->now.mono_ms + l->span_ms / ASKS_PER_LEASE;
+			l->ask_ms = n->now.mono_ms + ask_again_ms(l);
 			ask(n, l);
 		}
 	}

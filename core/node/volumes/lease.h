@@ -8,6 +8,13 @@
  * supervisors freeze them. A standby counts the lease from the arrival of the
  * request, and adds a margin, so the two clocks need not agree.
  *
+ * While all is well, the default lease is short: LEASE_SHORT_MS, so that a dead
+ * host is replaced soon. With each short lease, the supervisors get a request
+ * that they send to the standby if the daemon fails to renew it. The standby
+ * then extends its last promise to the full length, and returns the request's
+ * receipt (core/agent/runner.h). A daemon that is stalled or restarts therefore
+ * has LEASE_MS, and only a host that is dead or cut off loses the lease sooner.
+ *
  * Both sides decide from their disks alone, so this works without managers. The
  * leader removes the guard of a standby that does not answer, and seals a
  * standby before it takes over: core/manager/homes/standbys.h.
@@ -33,6 +40,8 @@ struct node_leases {
 	LIST_OF(struct promise) promises;
 	/* distinguishes this daemon's requests from earlier ones */
 	uint64_t nonce;
+	/* Promises that this daemon does not know may last until then. */
+	uint64_t unknown_until_ms;
 	bool is_renewed; /* renewed, but the agent does not know yet */
 };
 

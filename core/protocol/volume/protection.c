@@ -52,6 +52,8 @@ protection_of(const struct kvs *labels)
 	if (p.fails_over && fits_ns < p.lease_ns)
 		p.lease_ns =
 			fits_ns > LEASE_LEAST_NS ? fits_ns : LEASE_LEAST_NS;
+	p.has_default_lease = kvs_get(labels, LABEL_LEASE) == NULL &&
+			      p.lease_ns == LEASE_MS * NS_PER_MS;
 	return p;
 }
 

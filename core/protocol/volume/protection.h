@@ -21,6 +21,8 @@
 #define LEASE_MS 15000
 /* Each clock may run fast or slow by a tenth: chrony slews by a twelfth. */
 #define LEASE_PROMISE_MS 18500
+/* Replaces LEASE_MS while all is well; see core/node/volumes/lease.h. */
+#define LEASE_SHORT_MS 5000
 
 struct protection {
 	uint64_t standbys;
@@ -28,8 +30,9 @@ struct protection {
 	bool fails_over; /* to a standby that has lost at most max_loss_ns */
 	int64_t max_loss_ns;
 	int64_t lease_ns; /* shorter than its label if max_loss_ns needs that */
-	int64_t max_pause_ns; /* of the tasks, for one consistent copy */
-	bool is_implied;      /* only by the level of its stack */
+	int64_t max_pause_ns;	/* of the tasks, for one consistent copy */
+	bool is_implied;	/* only by the level of its stack */
+	bool has_default_lease; /* which no label sets or caps */
 };
 
 /* Fills in the defaults, also for labels that are invalid. */

@@ -138,6 +138,7 @@ TYPE(volume_order, "VolumeOrder",
 	U64(lease_ms, "LeaseMs", 130, 0),
 	U64(max_loss_ms, "MaxLossMs", 140, OMIT),
 	BOOL(may_track, "MayTrack", 141, OMIT),
+	BOOL(allows_short_lease, "AllowsShortLease", 171, OMIT),
 	TIME(as_of, "AsOf", 15, 0),
 	U64(pause_ms, "PauseMs", 16, 0),
 	U64(guard, "Guard", 17, 0));

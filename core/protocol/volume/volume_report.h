@@ -209,6 +209,7 @@ struct volume_order {
 	const char *group; /* STANDBY, STILL */
 	/* STANDBY: */
 	uint64_t every_ms, lease_ms;
+	bool allows_short_lease;
 	int64_t as_of; /* of the former copy to begin with */
 	/* OFFER, STILL: the longest pause of the tasks. Also set for a STANDBY
 	 * that must stay within IMPLIED_PAUSE_PART. */

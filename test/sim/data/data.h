@@ -115,6 +115,12 @@ void user_follow_advice(struct world *w, const struct service *s,
 /* ---- standbys.c: the rules of core/manager/homes/standbys.h -------------- */
 
 bool standbys_is_halted(const struct host *h, const struct container *c);
+/* Returns a volume whose standby could take over, or NULL. */
+const struct volume_object *standbys_find_protected(struct world *w,
+						    const struct host *leader);
+void standbys_check_none_halted(struct world *w, bool has_leader);
+/* calm.c: returns whether the volumes of this seed have no label for it. */
+bool calm_has_default_lease(const struct world *w);
 void standbys_check_takeover(struct world *w, const struct state *st,
 			     const struct volume_move *m);
 /* Returns whether the managers keep their quorum without h. */

@@ -114,6 +114,7 @@ static const char *
 labels_text(struct world *w, struct arena *a)
 {
 	const int count = dice(w, 4) == 0 ? 2 : 1;
+	const char *lease = "";
 
 	if (sim_has(w, WITH_LEVELS) && dice(w, 4) != 0)
 		return arena_printf(
@@ -123,14 +124,16 @@ labels_text(struct world *w, struct arena *a)
 			MAX_LOSS_S);
 	if (!sim_has(w, WITH_LEVELS) && dice(w, 10) == 0)
 		return "";
+	if (!calm_has_default_lease(w))
+		lease = arena_printf(a, ",\"" LABEL_LEASE "\":\"%ds\"",
+				     w->seed % 3 == 0 && w->us % 4 != 0 ? 5
+									: 15);
 	return arena_printf(
 		a,
 		",\"VolumeOptions\":{\"Labels\":{\"" LABEL_STANDBY
 		"\":\"%d\",\"" LABEL_STANDBY_EVERY "\":\"10s\",\"" LABEL_ON_LOSS
-		"\":\"%s\",\"" LABEL_MAX_LOSS "\":\"%ds\",\"" LABEL_LEASE
-		"\":\"%ds\"}}",
-		count, dice(w, 8) == 0 ? "wait" : "standby", MAX_LOSS_S,
-		w->seed % 3 == 0 && w->us % 4 != 0 ? 5 : 15);
+		"\":\"%s\",\"" LABEL_MAX_LOSS "\":\"%ds\"%s}}",
+		count, dice(w, 8) == 0 ? "wait" : "standby", MAX_LOSS_S, lease);
 }
 
 /* As core/compose/convert_paths.c: the form changes only while it is deployed.

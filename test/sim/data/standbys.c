@@ -71,9 +71,8 @@ standbys_check_takeover(struct world *w, const struct state *st,
 
 /* ---- outages ------------------------------------------------------------- */
 
-/* Returns a volume whose standby could take over, or NULL. */
-static const struct volume_object *
-find_protected(struct world *w, const struct host *leader)
+const struct volume_object *
+standbys_find_protected(struct world *w, const struct host *leader)
 {
 	const struct volume_object *found = NULL;
 	struct standby_group g;
@@ -122,8 +121,8 @@ reaches_guards(const struct host *h)
 	return true;
 }
 
-static void
-check_none_halted(struct world *w, bool has_leader)
+void
+standbys_check_none_halted(struct world *w, bool has_leader)
 {
 	for (int i = 0; i < w->host_count; i++) {
 		const struct host *h = &w->hosts[i];
@@ -194,7 +193,7 @@ standbys_run_without(struct world *w, const struct host *victim)
 	}
 	for (int i = 0; i < OUTAGE_S && !w->failed; i++) {
 		world_run(w, w->us + US_PER_S);
-		check_none_halted(w, victim != NULL);
+		standbys_check_none_halted(w, victim != NULL);
 	}
 	for (int i = 0; i < w->host_count; i++)
 		w->hosts[i].gone = false;
@@ -381,7 +380,7 @@ data_try_outage(struct world *w)
 	world_run(w, w->us + SETTLE_S * US_PER_S);
 	leader = admin_leader(w);
 	if (leader != NULL)
-		o = find_protected(w, leader);
+		o = standbys_find_protected(w, leader);
 	if (o == NULL || w->failed)
 		return !w->failed;
 	id = data_keep(w, o->head.id);

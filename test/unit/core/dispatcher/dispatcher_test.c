@@ -301,9 +301,24 @@ T(a_node_set_to_down_elsewhere_stays_down_with_its_message)
 
 /* ---- gossip -------------------------------------------------------------- */
 
+/* With "2s", no node is excused. */
+static void
+start_with_grace(const char *grace)
+{
+	static struct kv label = { .key = LABEL_NODE_GRACE };
+	struct cluster *c;
+
+	start();
+	label.value = grace;
+	c = object_clone(state_cluster(w.state));
+	c->spec.labels = (struct kvs){ &label, 1 };
+	put_object(c);
+	drain();
+}
+
 T(a_node_that_gossip_reports_dead_has_a_second_to_answer)
 {
-	start();
+	start_with_grace("2s");
 	ask("w1", 3);
 	pass(1000);
 	dispatcher_liveness(w.d, "w1", LIVENESS_DEAD, w.now);
@@ -318,7 +333,7 @@ T(a_node_that_gossip_reports_dead_has_a_second_to_answer)
 
 T(a_suspected_node_that_did_not_answer_is_down_when_reported_dead)
 {
-	start();
+	start_with_grace("2s");
 	ask("w1", 3);
 	dispatcher_liveness(w.d, "w1", LIVENESS_SUSPECT, w.now);
 	drain();
@@ -333,7 +348,7 @@ T(a_suspected_node_that_did_not_answer_is_down_when_reported_dead)
 
 T(a_node_without_gossip_stays_up_while_it_sends_heartbeats)
 {
-	start();
+	start_with_grace("2s");
 	ask("w1", 3);
 	dispatcher_liveness(w.d, "w1", LIVENESS_SUSPECT, w.now);
 	pass(100);
@@ -352,7 +367,7 @@ T(a_node_reported_dead_without_a_link_is_down_immediately)
 {
 	struct route r = { .link = 3 };
 
-	start();
+	start_with_grace("2s");
 	ask("w1", 3);
 	ask("w2", 4);
 	dispatcher_route_down(w.d, &r, w.now);
@@ -369,14 +384,15 @@ T(a_node_reported_dead_without_a_link_is_down_immediately)
 
 T(a_slow_node_has_the_answer_timeout_of_the_cluster)
 {
-	static struct kv label = { LABEL_ANSWER_TIMEOUT, "10s" };
+	static struct kv labels[] = { { LABEL_ANSWER_TIMEOUT, "10s" },
+				      { LABEL_NODE_GRACE, "2s" } };
 	struct cluster *c;
 
-	start();
+	start_with_grace("2s");
 	ask("w1", 3);
 	ask("w2", 4);
 	c = object_clone(state_cluster(w.state));
-	c->spec.labels = (struct kvs){ &label, 1 };
+	c->spec.labels = (struct kvs){ labels, 2 };
 	put_object(c);
 	drain();
 	dispatcher_liveness(w.d, "w1", LIVENESS_DEAD, w.now);
@@ -394,7 +410,7 @@ T(a_slow_node_has_the_answer_timeout_of_the_cluster)
  * the leader. */
 T(a_dead_node_without_a_session_has_three_seconds_under_a_new_leader)
 {
-	start();
+	start_with_grace("2s");
 	pass(500);
 	dispatcher_liveness(w.d, "w1", LIVENESS_DEAD, w.now);
 	dispatcher_liveness(w.d, "w2", LIVENESS_DEAD, w.now);
@@ -409,7 +425,7 @@ T(a_dead_node_without_a_session_has_three_seconds_under_a_new_leader)
 
 T(the_previous_leader_has_a_second_from_its_last_message)
 {
-	start();
+	start_with_grace("2s");
 	dispatcher_led(w.d, "w1", w.now.mono_ms - 400);
 	dispatcher_liveness(w.d, "w1", LIVENESS_DEAD, w.now);
 	pass(599);
@@ -422,5 +438,72 @@ T(the_previous_leader_has_a_second_from_its_last_message)
 	dispatcher_liveness(w.d, "w2", LIVENESS_DEAD, w.now);
 	pass(0);
 	EQ(state_of("w2"), NODE_DOWN);
+	end();
+}
+
+/* Returns after how many ms the suspected node w1 is down. Its kernel answers
+ * between the two times. */
+static uint64_t
+time_until_down(uint64_t from_ms, uint64_t to_ms)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	uint64_t ms = 0;
+
+	dispatcher_liveness(w.d, "w1", LIVENESS_SUSPECT, w.now);
+	for (; ms < 60000 && state_of("w1") == NODE_READY; ms += 100) {
+		const struct strings all = dispatcher_knocks(w.d, w.now, &a);
+
+		if (all.count > 0 && ms >= from_ms && ms < to_ms)
+			dispatcher_knocked(w.d, all.v[0]);
+		if (ms == 1200)
+			dispatcher_liveness(w.d, "w1", LIVENESS_DEAD, w.now);
+		pass(100);
+	}
+	return ms;
+}
+
+T(a_silent_host_is_down_only_after_a_short_partition_would_have_ended)
+{
+	start();
+	ask("w1", 3);
+	OK(state_of("w1") == NODE_READY);
+	EQ(time_until_down(0, 0) / 500, 6);
+	/* Grace periods count from gossip's verdict. */
+	OK(w.now.wall_ns - node_now("w1")->down_since > 1500 * NS_PER_MS);
+	end();
+}
+
+T(a_host_whose_kernel_answers_is_down_after_three_periods)
+{
+	start();
+	ask("w1", 3);
+	EQ(time_until_down(2600, 60000), 15000);
+	end();
+}
+
+T(a_busy_host_that_dies_is_down_soon)
+{
+	start();
+	ask("w1", 3);
+	EQ(time_until_down(0, 5000) / 1000, 8);
+	end();
+}
+
+T(an_explicit_grace_period_holds_for_a_busy_host)
+{
+	start_with_grace("6s");
+	ask("w1", 3);
+	EQ(time_until_down(0, 60000), 5300);
+	end();
+}
+
+T(a_new_leader_counts_the_silence_of_the_previous_one)
+{
+	start();
+	ask("w1", 3);
+	OK(state_of("w1") == NODE_READY);
+	take_office();
+	dispatcher_led(w.d, "w1", w.now.mono_ms - 2000);
+	OK(time_until_down(0, 0) <= 2000);
 	end();
 }

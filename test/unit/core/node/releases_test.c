@@ -329,6 +329,8 @@ static const char *const of_0_7[] = {
 	"VolumeFact.Comparison", "VolumeFact.DamagedFile",
 	/* An earlier leader fails over, and reports the loss. */
 	"StandbyStatus.MissedLastSync",
+	/* An earlier standby gives the long lease. */
+	"VolumeOrder.AllowsShortLease",
 	/* An earlier leader takes all snapshots of a backup under its run. */
 	"BackupJob.Repeats", "BackupJob.AttemptID", "BackupJob.Group",
 	/* Such a leader does not compare DNS records with the hosts. */

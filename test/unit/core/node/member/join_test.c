@@ -431,7 +431,7 @@ T(a_lost_leader_gets_no_grace_period_from_the_next_one)
 	OK(node_is_leader(next));
 	/* Simulates gossip's verdict, since this test has no gossip. */
 	dispatcher_liveness(next->dispatcher, id, LIVENESS_DEAD, hosts_now);
-	pass(100);
+	pass(DISPATCHER_SILENT_MS / 2);
 	EQ(((const struct node_object *)state_get(next->state, OBJECT_NODE, id))
 		   ->status.state,
 	   NODE_DOWN);
