@@ -16,7 +16,6 @@ import urllib.parse
 from node import REPO, Answer, Gone, Meanwhile, check
 
 FOLDERS = REPO + "/test/apps"
-HOST = "app.test"
 PASSWORD = "a-l0ng-s3cret-of-ann"
 Write = collections.namedtuple("Write", "number sent_at confirmed_at")
 
@@ -50,7 +49,7 @@ class Application:
     versions = None  # two images; the project has the first
 
     def __init__(self, name):
-        self.name, self.host, self.headers = name, HOST, {}
+        self.name, self.host, self.headers = name, "app.test", {}
         self.ips, self.tls = [], None
 
     def first_steps(self, user):
@@ -117,6 +116,7 @@ class Application:
 
 class Visitor(Meanwhile):
     """Writes a number each second, and never repeats a write."""
+    pause_s = 1
 
     def __init__(self, app):
         super().__init__()
@@ -130,7 +130,7 @@ class Visitor(Meanwhile):
         return True
 
     def run(self):
-        while not self.done.wait(1):
+        while not self.done.wait(self.pause_s):
             try:
                 self.write()
             except Gone as e:

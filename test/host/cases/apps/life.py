@@ -6,7 +6,6 @@ a loss that the cluster has announced. Then status and problems must report that
 
 The commands and their output are in build/test-logs/life-NAME.log. STEPS='route upgrade'
 leaves out the other steps after the first."""
-import json
 import os
 import re
 import shutil
@@ -15,7 +14,7 @@ import time
 
 import backups
 from app_hosts import BROKEN, STORE, AppHosts
-from application import FOLDERS, HOST, Visitor
+from application import FOLDERS, Visitor
 from machine import PASSWORD as SUDO
 from node import REPO, Gone, Skipped, check, check_exit, wait_for
 
@@ -68,12 +67,11 @@ class User:
 
 
 class Life:
-    def __init__(self, c, app, log):
-        self.c, self.app, self.visitor = c, app, Visitor(app)
-        self.members = [c.named(name) for name in OLD]
-        self.user = User(c.laptop(*NEW), app.name, log)
+    def __init__(self, laptop, app, log):
+        self.c, self.app, self.visitor = laptop.cluster, app, Visitor(app)
+        self.user = User(laptop, app.name, log)
         self.image, self.is_changed = app.versions[0], False
-        self.use(self.members)
+        self.use(self.c.hosts[:len(OLD)])
 
     def use(self, hosts):
         """Visitors only get the addresses of these hosts, as from a load balancer."""
@@ -147,17 +145,19 @@ class Life:
 
     # ---- the steps; each may return a remark for the report ----
 
-    def install(self):
+    def create_cluster(self):
         self.user.type("swarm init --install me@host1")
         self.user.type("swarm node add --manager me@host2 me@host3")
         self.user.type(f"swarm update --proxy-image {PROXY} --backup-image {RESTIC}")
+
+    def install(self):
         self.app.first_steps(self.user)
         self.app.set_up(self.user)
         self.visitor.start()
 
     def route(self):
         key = f"\n  {self.app.service}:\n"
-        self.user.edit("compose.yaml", key, f'{key}    x-routes: ["{HOST}:{self.app.port}"]\n')
+        self.user.edit("compose.yaml", key, f'{key}    x-routes: ["{self.app.host}:{self.app.port}"]\n')
         self.app.before_route(self.user)
         self.user.up()
         self.app.use_route(self.user.type("swarm cert root"))
@@ -166,6 +166,7 @@ class Life:
         self.user.save("compose.yaml", "x-protect: failover\n" + self.user.read("compose.yaml"))
         self.user.up()
         self.wait_for_standbys()
+        check(len({v["Node"] for v in self.volumes()}) == 1, "its volumes would fail over separately")
 
     def setting(self):
         self.app.change_setting(self.user)
@@ -204,10 +205,8 @@ class Life:
         self.user.type("swarm status", ok=False)
         kinds = {p["Kind"] for p in self.ask("/swarm/problems")}
         check("host-down" in kinds and ("data-failed-over" in kinds or not lost), kinds)
+        self.user.type(f"swarm problems --acknowledge {dead.name}", ok=None)
         dead.boot()
-        for problem in self.ask("/swarm/problems"):
-            if problem.get("Acknowledgeable") and problem in self.ask("/swarm/problems"):
-                self.user.type(f"swarm problems --acknowledge {problem['Name']}", ok=None)
         self.wait_until_well()
         self.use(everyone)
         self.wait_until_open()
@@ -257,18 +256,30 @@ class Life:
             self.user.type(f"timeout 30 swarm {command} | cut -c -300", ok=None)
 
 
+def require(app):
+    if not os.path.exists(f"{STORE}/tags/{app.versions[0].rpartition('/')[2]}"):
+        raise Skipped("apps", f'it needs the images that "test/apps/build {app.name}" makes')
+
+
+def boot(c):
+    """Boots three hosts and a laptop, which it returns."""
+    for name in OLD:
+        c.named(name)
+    return c.laptop(*NEW)
+
+
 def open_log(name):
-    if not os.path.isdir(STORE):
-        raise Skipped("apps", "it needs the images that test/apps/build makes")
     os.makedirs(REPO + "/build/test-logs", exist_ok=True)
     return open(f"{REPO}/build/test-logs/life-{name}.log", "w+", errors="replace")
 
 
 def live(app):
+    require(app)
     chosen = os.environ.get("STEPS", " ".join(STEPS)).split()
     with open_log(app.name) as log, AppHosts() as c, backups.S3(c):
-        life = Life(c, app, log)
+        life = Life(boot(c), app, log)
         try:
+            life.create_cluster()
             for step in "install", *(step for step in STEPS if step in chosen):
                 life.take(step)
         except Exception:
