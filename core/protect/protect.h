@@ -34,6 +34,7 @@ struct summary {
 	bool passes_compose_mode; /* of the source of a preview */
 	bool is_pending;	  /* a standby is about to be ready */
 	struct former_images former_images;
+	struct strings withdrawn_images;
 	struct gather_shown *gather;
 };
 

@@ -1,6 +1,7 @@
 /* summary.c - GET /stacks/NAME/risks: what a failure would lose, in sentences.
  */
 #include "core/api/rights/rights.h"
+#include "core/api/rights/tags.h"
 #include "core/api/volume/volume.h"
 #include "core/backup/backups.h"
 #include "core/base/name_list.h"
@@ -45,6 +46,7 @@ LOCAL_TYPE(summary, "StackRisks",
 	LIST(former_images, "FormerImages", 140, OMIT, former_image),
 	PTR(gather, "Gather", 141, OMIT, gather_shown),
 	BOOL(passes_compose_mode, "ComposeMode", 142, OMIT),
+	STRINGS(withdrawn_images, "WithdrawnImages", 143, OMIT),
 	BOOL(is_pending, "Pending", 7, 0));
 #undef THIS
 /* clang-format on */
@@ -367,6 +369,27 @@ passes_compose_mode(const struct state *state, const char *source)
 					     BEHAVIOR_PASSES_MODE_TO_PREVIEWS);
 }
 
+static void
+list_images(struct control *c, struct summary *to)
+{
+	const struct state *state = c->env->state;
+	const struct former_images former =
+		former_images_of(c->env->controllers, to->stack, c->a);
+	const struct object_span all =
+		tags_find(state, SERVICES_OF_STACK, to->stack);
+
+	for (uint32_t i = 0; i < former.count; i++)
+		if (!tags_is_withdrawn(state, former.v[i].image))
+			*array_push(&to->former_images, c->a) = former.v[i];
+	for (size_t i = 0; i < all.count; i++) {
+		const struct service *s = all.v[i];
+
+		if (tags_is_withdrawn(state, spec_image(&s->spec)))
+			strings_add(&to->withdrawn_images, c->a,
+				    spec_image(&s->spec));
+	}
+}
+
 /* A stack without services has only its level. */
 void
 summary_request(struct control *c)
@@ -380,8 +403,7 @@ summary_request(struct control *c)
 				passes_compose_mode(c->env->state, asked);
 	control_view(c->env, &v);
 	if (request_query_bool(c->r, "images"))
-		s.former_images =
-			former_images_of(c->env->controllers, s.stack, c->a);
+		list_images(c, &s);
 	else if (request_query_bool(c->r, "gather"))
 		plan_gathering(c, &v, &s);
 	else if (controllers_has_stack(v.state, s.stack))

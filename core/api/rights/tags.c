@@ -196,6 +196,20 @@ tags_meant(const struct control_env *env, const char *image,
 	return unless_rolled_back(env->state, all, ret, spec);
 }
 
+/* Only the ID counts: a registry may have the same manifest. */
+bool
+tags_is_withdrawn(const struct state *state, const char *image)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const struct loads all = loads_of(state, image, &a);
+	const struct load_record *last = NULL;
+
+	for (uint32_t i = 0; i < all.count; i++)
+		if (str_eq(all.v[i]->digest, image_digest(image, NULL)))
+			last = later_of(last, all.v[i]);
+	return last != NULL && last->state == LOAD_REMOVED;
+}
+
 const struct service *
 tags_asked_service(const struct state *state, const struct request *r)
 {

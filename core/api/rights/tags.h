@@ -37,6 +37,10 @@ int tags_check_digest(const struct control_env *env,
 		      const struct service_spec *spec, const char *digest,
 		      struct err *e);
 
+/* Returns whether a pinned image is an upload that "image rm" or "image pull"
+ * has detached from its tag. */
+bool tags_is_withdrawn(const struct state *state, const char *image);
+
 /* Returns whether this service may run an image that a deployer uploaded. */
 bool tags_allow(const struct control_env *env, const struct load_record *l,
 		const struct service_spec *spec);

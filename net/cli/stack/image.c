@@ -294,20 +294,13 @@ in_use_since(struct cli *cli, const struct service *s)
 /* Returns the version that a removed service of the stack had of the image, if
  * a node still has it. image is NULL if there is none. */
 static struct former_image
-former_version(struct cli *cli, const struct stack_files *f,
-	       const struct service_spec *s, struct arena *a)
+former_version(const struct stack_files *f, const struct service_spec *s,
+	       struct arena *a)
 {
+	const json_t *all = tree_get(f->image_notes, "FormerImages");
 	const char *tag = image_full_tag(written(s), a);
 	struct former_image ret = { 0 };
-	json_auto_t *answer = NULL;
-	struct err ignored;
-	const json_t *all;
 
-	(void)cli_get(cli,
-		      arena_printf(a, "/stacks/%s/risks?images=true",
-				   cli_escape(cli, f->stack.name)),
-		      &answer, &ignored);
-	all = tree_get(answer, "FormerImages");
 	for (size_t i = 0; tag != NULL && i < json_array_size(all); i++) {
 		const json_t *it = json_array_get(all, i);
 
@@ -369,7 +362,7 @@ present_digest(struct cli *cli, const struct stack_files *f,
 	if (strchr(written(s), '@') != NULL)
 		return NULL;
 	if (old == NULL)
-		had = former_version(cli, f, s, a);
+		had = former_version(f, s, a);
 	pulled = pulled_digest(cli, s, str_or(had.image, ""), &pulled_at, a);
 	if (pulled != NULL && old != NULL)
 		had.since = in_use_since(
@@ -393,6 +386,19 @@ other_user(struct cli *cli, const struct stack_files *f,
 	return NULL;
 }
 
+/* Returns whether s runs an upload that its tag no longer means. */
+static bool
+is_withdrawn(const struct stack_files *f, const struct service_spec *s)
+{
+	const json_t *all = tree_get(f->image_notes, "WithdrawnImages");
+
+	for (size_t i = 0; i < json_array_size(all); i++)
+		if (str_eq(json_string_value(json_array_get(all, i)),
+			   spec_image(s)))
+			return strchr(written(s), '@') == NULL;
+	return false;
+}
+
 /* Uses the version of the tag that the cluster has, as Compose uses the version
  * on its host. Only a missing image is looked up. The leader knows of later
  * uploads. */
@@ -413,6 +419,8 @@ pin_present(struct cli *cli, const struct stack_files *f,
 		s->spec.task.container->image =
 			image_ref_familiar(&ref, a, true);
 		pin(cli, s, NULL, a); /* for its platforms */
+	} else if (source == SOURCE_ONCE && is_withdrawn(f, old)) {
+		pin(cli, s, old, a);
 	} else if (old != NULL) {
 		copy_image(&old->task, &s->spec.task, a);
 	} else if (may_pin(cli, source, s)) {
@@ -460,6 +468,15 @@ void
 stack_pin_images(struct cli *cli, const char *when, struct stack_files *f,
 		 struct arena *a)
 {
+	json_auto_t *notes = NULL;
+	struct err ignored;
+
+	if (f->options->pull_policy != NULL)
+		(void)cli_get(cli,
+			      arena_printf(a, "/stacks/%s/risks?images=true",
+					   cli_escape(cli, f->stack.name)),
+			      &notes, &ignored);
+	f->image_notes = notes;
 	for (uint32_t i = 0; i < f->stack.services.count; i++) {
 		const struct service_spec *s = &f->stack.services.v[i].spec;
 
@@ -467,6 +484,7 @@ stack_pin_images(struct cli *cli, const char *when, struct stack_files *f,
 		if (!is_pinned(s) || strchr(written(s), '@') != NULL)
 			pin_service(cli, when, f, i, a);
 	}
+	f->image_notes = NULL;
 	for (uint32_t i = 0; i < f->stack.services.count; i++) {
 		struct service_spec *s = &f->stack.services.v[i].spec;
 

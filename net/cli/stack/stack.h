@@ -146,6 +146,9 @@ struct stack_files {
 	 * cluster. Not set if this is not a deployment, or the managers are
 	 * old. */
 	struct opt_u64 base;
+	/* The cluster's notes on the stack's images, during stack_pin_images().
+	 */
+	const struct json_t *image_notes;
 };
 
 /* Reads the compose files that the options name, or else those of the project

@@ -145,6 +145,35 @@ def test_no_digest_or_layer_of_another_team_can_be_named():
 
 
 @long
+def test_compose_up_drops_a_hotfix_whose_tag_was_removed_or_pulled():
+    with Team(managers=0) as c, reachable(c.dir) as r:
+        c.build(1, 0)
+        m, name = c.hosts[0], r.host + "/box:1"
+        shop = {"services": {"web": service(image=name)}}
+
+        def runs():
+            return m.swarm("service", "inspect", "-f", IMAGE_OF, "shop_web")
+        r.add("1", registry.Image("1"))
+        m.swarm("registry", "add", "--ca", f"/etc/docker/certs.d/{r.host}/ca.crt", r.host)
+        c.deploy(shop)
+        pulled, ci = runs(), c.user("ci", "deployer", "--stack", "shop")
+        for withdraw in lambda: ci.ssh("image rm " + name), lambda: m.swarm("image", "pull", name):
+            ci.ssh("image load", stdin=image(name, "hotfix"))
+            ci.deploy(shop)
+            check(runs() != pulled, "the hotfix is not deployed")
+            withdraw()
+            ci.deploy(shop)
+            check(runs() == pulled, "the hotfix stays")
+        ci.ssh("image load", stdin=image(name, "hotfix"))
+        ci.deploy(shop)
+        hotfix = runs()
+        ci.ssh("image rm " + name)
+        r.answers["/v2/box/manifests/1"] = (403, {}, b"")
+        check_in("keeps its current one", ci.deploy(shop))
+        check(runs() == hotfix, "the service has lost its only image")
+
+
+@long
 @real_timeouts
 @of_stack_deploy
 def test_a_deployment_fails_if_its_registry_does_not_answer():
