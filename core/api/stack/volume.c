@@ -69,6 +69,15 @@ check_docker(struct stack_work *w, struct homes_view *v,
 		stack_problem(w, OBJECT_SERVICE, s->spec.name, 409, "%s", why);
 }
 
+static void
+add_ties(struct stack_work *w, struct homes_view *v, const struct service *s)
+{
+	if (request_query_bool(w->c->r, "shared-ties"))
+		control_shared_ties(v, s, w->c->a, &w->ties);
+	else
+		control_ties(v, s, w->c->a, &w->ties);
+}
+
 void
 stack_volumes(struct stack_work *w)
 {
@@ -94,10 +103,9 @@ stack_volumes(struct stack_work *w)
 			control_warn_of_data(&v, it, w->c->a, &w->warnings);
 		}
 		if (homes_user(&v, name) != NULL)
-			control_ties(&v, homes_user(&v, name)->s, w->c->a,
-				     &w->ties);
+			add_ties(w, &v, homes_user(&v, name)->s);
 		else if (together_name(it) != NULL)
-			control_ties(&v, it, w->c->a, &w->ties);
+			add_ties(w, &v, it);
 	}
 	homes_view_end(&v, NULL);
 }

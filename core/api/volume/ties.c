@@ -126,12 +126,49 @@ add_held(struct homes_view *v, const struct stay *st, struct arena *a,
 			arena_strdup(a, tie_text(v, st, folder, more));
 }
 
+static void
+add_neighbours(struct homes_view *v, const struct service *s, struct arena *a,
+	       struct strings *to)
+{
+	const char *owner = follower_owner(&s->spec.task);
+	const char *together = together_text(v, s, a);
+
+	if (owner != NULL)
+		*array_push(to, a) =
+			arena_printf(a,
+				     "%s runs on the same node as %s, whose "
+				     "network it shares",
+				     s->spec.name, owner);
+	if (together != NULL)
+		*array_push(to, a) = together;
+}
+
+void
+control_shared_ties(struct homes_view *v, const struct service *s,
+		    struct arena *a, struct strings *to)
+{
+	struct stay st = { s, &s->spec.task, .slot = 1 };
+
+	if (state_count(v->state, OBJECT_NODE) < 2)
+		return;
+	stay_find(v, &st);
+	for (uint32_t i = 0; i < st.ties.count; i++) {
+		const struct tie *t = &st.ties.v[i];
+
+		if (stay_sharer(v, s, t->src) != NULL) {
+			*array_push(to, a) =
+				arena_strdup(a, tie_text(v, &st, t, 0));
+			break;
+		}
+	}
+	add_neighbours(v, s, a, to);
+}
+
 void
 control_ties(struct homes_view *v, const struct service *s, struct arena *a,
 	     struct strings *to)
 {
 	struct stay st = { s, &s->spec.task, .slot = 1 };
-	const char *neighbours = together_text(v, s, a);
 
 	stay_find(v, &st);
 	add_held(v, &st, a, to);
@@ -144,14 +181,7 @@ control_ties(struct homes_view *v, const struct service *s, struct arena *a,
 				a, "%s can only run on nodes that have %s",
 				s->spec.name, src->text);
 	}
-	if (follower_owner(st.spec) != NULL)
-		*array_push(to, a) =
-			arena_printf(a,
-				     "%s runs on the same node as %s, whose "
-				     "network it shares",
-				     s->spec.name, follower_owner(st.spec));
-	if (neighbours != NULL)
-		*array_push(to, a) = neighbours;
+	add_neighbours(v, s, a, to);
 	if (st.why != NULL)
 		*array_push(to, a) =
 			arena_printf(a, "%s waits: %s", s->spec.name, st.why);

@@ -41,6 +41,10 @@ struct move_shown *control_move_shown(struct homes_view *v,
  * node. */
 void control_ties(struct homes_view *v, const struct service *s,
 		  struct arena *a, struct strings *to);
+/* The same, but only for ties to other services, and only if the cluster has
+ * several nodes. */
+void control_shared_ties(struct homes_view *v, const struct service *s,
+			 struct arena *a, struct strings *to);
 
 /* ---- warnings.c ---------------------------------------------------------- */
 

@@ -221,8 +221,7 @@ stack_put_answer(struct cli *cli, const struct stack_options *o,
 	for (uint32_t i = 0; i < answer->changes.count; i++)
 		put(cli, &answer->changes.v[i]);
 	impacts_print(cli, cli->err, &answer->impacts);
-	for (uint32_t i = 0; i < answer->ties.count && o->lists_details &&
-			     stack_is_changed(answer);
+	for (uint32_t i = 0; i < answer->ties.count && stack_is_changed(answer);
 	     i++)
 		fprintf(cli->err, "%s\n",
 			cli_clean(&cli->arena, answer->ties.v[i]));

@@ -140,6 +140,8 @@ send_stack(struct cli *cli, const struct stack_files *f, bool dry_run,
 			"from-docker", o->from_docker != NULL ? "true" : NULL,
 			"only", stack_join(&o->only, &cli->arena), "expires",
 			expiry_asked(o->expires, &cli->arena), NULL);
+	if (!o->lists_details && str_empty(o->format))
+		path = cli_path(cli, path, "shared-ties", "true", NULL);
 	if (f->base.set && !dry_run)
 		path = follow_allow_queue(
 			cli, o->timeout_ns,

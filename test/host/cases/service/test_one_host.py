@@ -7,8 +7,7 @@ import subprocess
 import images
 from cluster import Cluster
 from data import IMAGE, home, load, put, says
-from node import (Node, check, check_in, long, of_stack_deploy, real_timeouts,
-                  wait_for)
+from node import Node, check, check_in, long, real_timeouts, wait_for
 from project import Project, own_disks
 
 BOX = f"""
@@ -23,7 +22,6 @@ def nodes(m, *services):
 
 
 @long
-@of_stack_deploy
 def test_services_that_meet_on_their_host_stay_together():
     text = f"""services:
   exporter:{IDLE}
@@ -51,6 +49,25 @@ x-swarm-meaning: compose
         wait_for("all have moved to one node", lambda: all(
             nodes(m, s) and nodes(m, s) != first for s in names) and
             len(nodes(m, *names)) == 1, 60)
+
+
+@long
+def test_a_deployment_names_the_services_that_share_a_volume():
+    text = f"""services:
+  app:{IDLE}
+    volumes: ["files:/d"]
+  cron:{IDLE}
+    volumes: ["files:/d"]
+  db:{IDLE}
+    volumes: ["rows:/d"]
+volumes: {{files: , rows: }}
+"""
+    with Cluster(managers=1, workers=1) as c:
+        own_disks(c)
+        load(c)
+        said = Project("shop", {"compose.yml": text}, c.hosts[0]).deploy()
+        check_in("by volume shop_files, which it shares with shop_cron", said)
+        check("shop_db is pinned" not in said, said)
 
 
 @long
