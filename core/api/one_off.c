@@ -16,6 +16,7 @@
 #include "core/model/compose_names.h"
 #include "core/model/naming.h"
 #include "core/model/status.h"
+#include "core/model/text.h"
 
 /* The task's client may still ask for its exit status. */
 #define ASKED_NS (10 * NS_PER_S)
@@ -211,11 +212,26 @@ may_add(struct control *c, const struct service_spec *spec)
 	return true;
 }
 
+/* Returns the project's home if the task mounts a path there; or NULL. */
+static const char *
+home_of_paths(const struct service_spec *spec)
+{
+	const char *folder = kvs_get(&spec->labels, LABEL_PROJECT_FOLDER);
+	const struct container_spec *c = spec->task.container;
+
+	for (uint32_t i = 0; i < c->mounts.count && !str_empty(folder); i++)
+		if (c->mounts.v[i].type == MOUNT_BIND &&
+		    path_is_within(str_or(c->mounts.v[i].source, ""), folder))
+			return kvs_get(&spec->labels, LABEL_PROJECT_NODE);
+	return NULL;
+}
+
 void
 control_one_off_add(struct control *c, struct service_spec *spec,
 		    struct image_pin *pin, const struct strings *warnings)
 {
 	const char *stack = kvs_get(&spec->labels, STACK_LABEL);
+	const char *home = home_of_paths(spec);
 	struct standalone standalone = { .auto_remove = true,
 					 .stdin_once = true,
 					 .lingers_if_rejected = true,
@@ -238,7 +254,8 @@ control_one_off_add(struct control *c, struct service_spec *spec,
 	from = standalone_draft(c, spec, &standalone);
 	from.name = answer.name;
 	from.service_name = spec->name;
-	from.service_labels = spec->labels;
+	from.service_labels =
+		kvs_with(&spec->labels, c->a, LABEL_PROJECT_NODE, home);
 	from.pin = pin;
 	answer.id = standalone_add(c, spec, &from);
 	if (answer.id == NULL)

@@ -7,6 +7,7 @@
 
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/model/naming.h"
 #include "core/protocol/exec.h"
 #include "net/cli/container/container.h"
 #include "net/cli/rows.h"
@@ -209,8 +210,13 @@ static int
 ask_for_undeployed(struct asking *q, const struct stack_service *s,
 		   struct arena *a, struct err *e)
 {
+	static const char *const kept[] = { LABEL_PROJECT_FOLDER,
+					    LABEL_PROJECT_NODE };
 	struct service_spec spec = { s->spec.name, .task = s->spec.task };
 
+	for (size_t i = 0; i < ARRAY_LEN(kept); i++)
+		spec.labels = kvs_with(&spec.labels, a, kept[i],
+				       kvs_get(&s->spec.labels, kept[i]));
 	spec.labels = kvs_with(&spec.labels, a, STACK_LABEL, q->stack);
 	one_off_apply(&q->changes, spec.task.container, a);
 	return send_record(q, with_options(q, "/tasks/create?one-off=true"),

@@ -97,6 +97,20 @@ def test_a_project_from_another_computer():
         check(not compose(p, "volumes", "-q"), "the volume stays")
 
 
+@long
+def test_a_run_of_a_service_that_is_not_deployed_finds_the_files_of_its_project():
+    with Cluster(managers=1, workers=1) as c:
+        own_disks(c)
+        load(c)
+        m = c.hosts[0]
+        p = Project("shop", {"conf/f": "here"}, m)
+        write(p, db=service(deploy={"placement": {"constraints": ["node.role == manager"]}}),
+              tool=service(volumes=["./conf:/conf:ro", "./out:/out"], profiles=["tools"]))
+        compose(p, "up", "-d")
+        compose(p, "run", "--rm", "--entrypoint", "sh", "tool", "-c", "cat /conf/f >/out/f")
+        check(p.get("out/f") == "here", "the output is not in the project")
+
+
 def test_hooks_run_in_the_container_and_their_failure_fails_the_deployment():
     with Cluster(managers=1) as c:
         own_disks(c)
