@@ -203,8 +203,11 @@ remove_stack(struct cli *cli, const char *name, struct removal how,
 		arena_printf(&cli->arena, "/stacks/%s", cli_escape(cli, name));
 	struct stack_answer answer = { 0 };
 	owned(buf_fini) struct buf body = { 0 };
+	struct strings replaced = { 0 };
 	int rc = stack_check_name(name, e);
 
+	if (rc == 0 && !how.is_detached)
+		replaced = stack_replaced_tasks(cli, name);
 	if (how.is_ordered)
 		path = cli_path(cli, path, "ordered", "true", NULL);
 	if (rc == 0 && how.with_volumes) {
@@ -237,7 +240,7 @@ remove_stack(struct cli *cli, const char *name, struct removal how,
 	if (rc != 0)
 		return cli_fail_err(cli, e);
 	return how.is_detached ? CLI_OK
-			       : stack_await_end(cli, name, NULL, "removed");
+			       : stack_await_removal(cli, name, replaced);
 }
 
 /* For managers before 0.6.0, the client stops the services itself. */

@@ -112,7 +112,8 @@ stack_is_chosen(const struct stack_options *o, const struct stack *s,
 struct ending {
 	struct wait wait;
 	const char *stack, *done;
-	const struct strings *service_ids;
+	const struct strings *service_ids; /* NULL: the stack is removed */
+	struct strings replaced;	   /* see stack_replaced_tasks() */
 };
 
 /* A task without a node never reaches a final state. A task that ended earlier
@@ -179,6 +180,38 @@ was_replaced(const json_t *tasks, const json_t *t)
 	return false;
 }
 
+struct strings
+stack_replaced_tasks(struct cli *cli, const char *stack)
+{
+	json_auto_t *tasks = NULL;
+	struct strings ret = { 0 };
+	struct err ignored;
+
+	(void)cli_get(cli, stack_list_path(cli, "/tasks", stack, NULL), &tasks,
+		      &ignored);
+	for (size_t i = 0; i < json_array_size(tasks); i++) {
+		const json_t *t = json_array_get(tasks, i);
+
+		if (was_replaced(tasks, t))
+			*array_push(&ret, &cli->arena) =
+				arena_strdup(&cli->arena, tree_str(t, "ID"));
+	}
+	return ret;
+}
+
+static const char *
+hostname_of(struct cli *cli, const char *node_id)
+{
+	json_auto_t *node = NULL;
+	struct err ignored;
+
+	(void)cli_get(cli, arena_printf(&cli->arena, "/nodes/%s", node_id),
+		      &node, &ignored);
+	return cli_clean(
+		&cli->arena,
+		str_or(tree_str(node, "Description.Hostname"), node_id));
+}
+
 static int
 poll_end(struct wait *wait, struct err *e)
 {
@@ -197,7 +230,11 @@ poll_end(struct wait *wait, struct err *e)
 		const json_t *t = json_array_get(tasks, i);
 
 		if (!is_awaited(w, t) ||
-		    (w->service_ids != NULL && was_replaced(tasks, t)))
+		    (w->service_ids != NULL
+			     ? was_replaced(tasks, t)
+			     : tree_bool(t, "Status.Lost") &&
+				       strings_has(&w->replaced,
+						   tree_str(t, "ID"))))
 			continue;
 		if (!tree_bool(t, "Status.Lost") ||
 		    wait->now_ns - wait->began_ns < LOST_NS)
@@ -206,25 +243,40 @@ poll_end(struct wait *wait, struct err *e)
 			     "stack %s is %s, but its tasks may still be "
 			     "running on node %s, which is down; they will "
 			     "stop when it comes back",
-			     w->stack, w->done, tree_str(t, "NodeID"));
+			     w->stack, w->done,
+			     hostname_of(cli, tree_str(t, "NodeID")));
 	}
 	return rc;
 }
 
-int
-stack_await_end(struct cli *cli, const char *stack,
-		const struct strings *service_ids, const char *done)
+static int
+await_end(struct cli *cli, const char *stack, const struct strings *service_ids,
+	  struct strings replaced)
 {
 	struct ending w = {
 		{ cli, poll_end,
 		  arena_printf(&cli->arena, "swarm stack ps %s", stack),
 		  .pause_ms = 200 },
 		stack,
-		done,
+		service_ids != NULL ? "stopped" : "removed",
 		service_ids,
+		replaced,
 	};
 
 	return wait_run(&w.wait, WAIT_BY_SIGNAL);
+}
+
+static int
+await_stop(struct cli *cli, const char *stack,
+	   const struct strings *service_ids)
+{
+	return await_end(cli, stack, service_ids, (struct strings){ 0 });
+}
+
+int
+stack_await_removal(struct cli *cli, const char *stack, struct strings replaced)
+{
+	return await_end(cli, stack, NULL, replaced);
 }
 
 /* ---- stop, start, restart -------------------------------------------- */
@@ -282,7 +334,7 @@ stack_control(struct cli *cli, const struct stack_options *o,
 		return stack_wait(cli, o, o->name, &answer, AFTER_START);
 	for (uint32_t i = 0; i < answer.changes.count; i++)
 		*array_push(&ids, a) = answer.changes.v[i].id;
-	return stack_await_end(cli, o->name, &ids, "stopped");
+	return await_stop(cli, o->name, &ids);
 }
 
 static bool
@@ -328,8 +380,7 @@ stack_stop_first(struct cli *cli, const char *stack)
 	(void)fflush(cli->out);
 	for (uint32_t i = 0; i < answer.changes.count; i++)
 		*array_push(&ids, &cli->arena) = answer.changes.v[i].id;
-	(void)stack_await_end(cli, stack, &ids,
-			      "stopped"); /* it prints a failure */
+	(void)await_stop(cli, stack, &ids); /* it prints a failure */
 }
 
 static int

@@ -220,11 +220,13 @@ const struct json_t *stack_member(const struct json_t *services,
 				  const char *stack, const char *name);
 /* Returns "web,db", or NULL if there are no names. */
 const char *stack_join(const struct strings *names, struct arena *a);
-/* Waits until the tasks of the stack's services with these IDs have ended. NULL
- * means all services. done is a word for the message, such as "removed".
- * Returns enum cli_exit. */
-int stack_await_end(struct cli *cli, const char *stack,
-		    const struct strings *service_ids, const char *done);
+/* Returns the IDs of the stack's tasks on nodes that are down, if other nodes
+ * have replaced them. A removal deletes the evidence, so call this first. */
+struct strings stack_replaced_tasks(struct cli *cli, const char *stack);
+/* Waits until the other tasks of a removed stack have ended. Returns enum
+ * cli_exit. */
+int stack_await_removal(struct cli *cli, const char *stack,
+			struct strings replaced);
 /* Before its removal, stops a stack in the order of its dependencies, as far as
  * that is allowed. */
 void stack_stop_first(struct cli *cli, const char *stack);

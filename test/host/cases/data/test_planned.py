@@ -84,6 +84,7 @@ def test_a_stack_that_has_failed_over_stops_while_its_old_host_is_down():
         wait_for("the failover", lambda: "shop_web" in second.swarm("ps"), 90)
         log(second, "shop_files", "start start")
         m.swarm("stack", "stop", "--stack", "shop")
+        m.swarm("compose", "-p", "shop", "down")
 
 
 @long
