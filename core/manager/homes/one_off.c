@@ -2,6 +2,7 @@
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/homes/stay.h"
+#include "core/model/naming.h"
 #include "core/model/status.h"
 
 bool
@@ -19,6 +20,14 @@ stay_of_one_off(struct homes_view *v, const struct task *t, struct stay *ret)
 	st.s = NULL;
 	*ret = st;
 	return true;
+}
+
+const char *
+one_off_home(const struct task *t)
+{
+	return task_is_one_off(t)
+		       ? kvs_get(&t->service_labels, LABEL_PROJECT_NODE)
+		       : NULL;
 }
 
 void

@@ -596,17 +596,6 @@ as_before(struct placing *w)
 	return if_it_fits(w, found->node_id);
 }
 
-/* A one-off task claims no folders, so only its label leads to the project. */
-static struct sched_node *
-with_project(struct placing *w)
-{
-	const struct task *t = draft_task(w->d);
-
-	return task_is_one_off(t) ? if_it_fits(w, kvs_get(&t->service_labels,
-							  LABEL_PROJECT_NODE))
-				  : NULL;
-}
-
 static void
 bar_nodes(struct placing *w)
 {
@@ -640,7 +629,8 @@ place_anywhere(struct placing *w)
 	if (n == NULL)
 		n = as_before(w);
 	if (n == NULL)
-		n = with_volume(w) ?: with_project(w);
+		n = with_volume(w)
+			    ?: if_it_fits(w, one_off_home(draft_task(w->d)));
 	if (n == NULL)
 		n = gather_place(w->p, &w->g, draft_task(w->d));
 	if (n == NULL) {

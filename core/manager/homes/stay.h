@@ -45,6 +45,9 @@ void stay_find(struct homes_view *v, struct stay *st);
  * node. */
 bool stay_of_one_off(struct homes_view *v, const struct task *t,
 		     struct stay *ret);
+/* Returns the ID of the node whose project files a one-off task mounts, or
+ * NULL. Such a task claims no folders, so only its label leads there. */
+const char *one_off_home(const struct task *t);
 /* Records those volumes in t once it has a node, so that the node never gives
  * it an outdated copy or a new, empty one. */
 void one_off_hold(struct homes_view *v, struct task *t, const struct stay *st);
