@@ -15,6 +15,7 @@
 #include "core/manager/validate/validate.h"
 #include "core/model/naming.h"
 #include "core/model/schedule.h"
+#include "core/model/stack/behavior.h"
 
 /* How long a task waits after an outage: for a dependency that is starting, and
  * for one that has no node yet. */
@@ -244,6 +245,13 @@ has_trouble(const struct task *t, enum condition c)
 	return restart_ended_on_its_own(t);
 }
 
+static bool
+has_no_replicas(const struct service *s)
+{
+	return mode_of(&s->spec) == MODE_REPLICATED &&
+	       service_replicas(&s->spec) == 0;
+}
+
 /* Returns whether a task has failed or finds no node, or none is wanted. */
 static bool
 is_hopeless(const struct state *state, const struct service *s,
@@ -255,8 +263,7 @@ is_hopeless(const struct state *state, const struct service *s,
 		if (!tasks.v[i]->was_stopped && has_trouble(tasks.v[i], c) &&
 		    is_deployed(state, s, tasks.v[i]))
 			return true;
-	return mode_of(&s->spec) == MODE_REPLICATED &&
-	       service_replicas(&s->spec) == 0;
+	return has_no_replicas(s);
 }
 
 /* Returns when the last task before the last stop was made, or 0. */
@@ -313,6 +320,9 @@ wait_for(const struct state *state, const struct service *s,
 	if (to == NULL)
 		return awaits(a, REASON_SERVICE_MISSING, name,
 			      ", which does not exist");
+	if (has_no_replicas(to) &&
+	    behavior_has(&s->spec.labels, BEHAVIOR_SKIPS_EMPTY_DEPENDENCIES))
+		return NULL;
 	if (update_has_failed(to))
 		return awaits(a, REASON_SERVICE_FAILED, name,
 			      ", whose update has failed");

@@ -122,6 +122,10 @@ static const struct behavior_row rows[BEHAVIOR_COUNT] = {
 	[BEHAVIOR_REMEMBERS_IMAGES] = { IN_COMPOSE, "images of removed services",
 		"a service that is created again gets the tag's current image",
 		"it gets the image that it last ran" },
+	[BEHAVIOR_SKIPS_EMPTY_DEPENDENCIES] = { IN_COMPOSE,
+		"dependencies without replicas",
+		"a task waits for a required dependency without replicas",
+		"it starts without that dependency" },
 
 	/* ---- protection ---- */
 	[BEHAVIOR_CREATES_RESTORE_POINTS] = { IF_PROTECTED, "restore points",
