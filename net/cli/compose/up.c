@@ -6,6 +6,7 @@
 
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/compose/value.h"
 #include "net/cli/compose/replica.h"
 #include "net/cli/service/release.h"
 
@@ -334,17 +335,53 @@ renew_volumes(struct up *u)
 	return is_older ? remove_with_volumes(u) : CLI_OK;
 }
 
-/* Only starts the services that exist, and deploys the others. */
+static const char *
+replicas_in_file(const struct verb *v, const char *name)
+{
+	const struct doc *d = verb_service(v, name);
+
+	return str_or(scalar_text(doc_get(doc_get(d, "deploy"), "replicas")),
+		      str_or(scalar_text(doc_get(d, "scale")), "1"));
+}
+
+/* Gives the services their number of replicas from the files, and changes
+ * nothing else. */
+static int
+rescale(struct verb *v, const struct strings *all)
+{
+	struct arena *a = &v->cli->arena;
+	struct parsed *q = verb_forward(v, "service scale", "accept");
+	struct strings changed = { 0 };
+
+	for (uint32_t i = 0; i < all->count; i++) {
+		const struct service_spec *s = verb_spec(v, all->v[i]);
+		const char *text = replicas_in_file(v, all->v[i]);
+		uint64_t count;
+
+		if (s->mode.replicated == NULL || !str_to_u64(text, &count) ||
+		    count == s->mode.replicated->replicas.v)
+			continue;
+		strings_add(&changed, a, all->v[i]);
+		strings_add(&q->args, a,
+			    arena_printf(a, "%s=%s", s->name, text));
+	}
+	if (changed.count == 0 || verb_pretends(v, "scale", &changed))
+		return CLI_OK;
+	verb_set(v, q, "detach", "true"); /* the start that follows waits */
+	return q->command->run(v->cli, q);
+}
+
+/* Only scales and starts the services that exist, and deploys the others. */
 static int
 deploy_missing(struct up *u)
 {
 	struct verb *v = &u->v;
 	const struct strings all = u->chosen;
 	const struct strings old = verb_among(v, &all, &v->present);
-	int rc = str_eq(v->options.start, "true")
-			 ? verb_control(v, VERB_START, &old)
-			 : CLI_OK;
+	int rc = rescale(v, &old);
 
+	if (rc == CLI_OK && str_eq(v->options.start, "true"))
+		rc = verb_control(v, VERB_START, &old);
 	u->chosen = verb_without(v, &all, &old);
 	if (rc == CLI_OK && u->chosen.count > 0)
 		rc = up_deploy(u);
@@ -424,7 +461,8 @@ cmd_scale(struct cli *cli, const struct parsed *p)
 	KEEP_VARIABLE, \
 	FLAG("no-build", 0, FLAG_BOOL, "Do not build missing images"), \
 	FLAG("no-recreate", 0, FLAG_BOOL, \
-	     "Leave the services that exist unchanged"), \
+	     "Leave the services that exist unchanged, except for their number " \
+	     "of replicas"), \
 	PULL_POLICY, \
 	QUIET_PULL, \
 	REMOVE_ORPHANS, \
