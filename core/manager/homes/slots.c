@@ -6,6 +6,7 @@
 #include "core/manager/controllers_impl.h"
 #include "core/manager/homes/backed_up.h"
 #include "core/manager/homes/follow.h"
+#include "core/manager/homes/folder.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/identity.h"
 #include "core/manager/homes/renewal.h"
@@ -327,6 +328,27 @@ homes_waits_for_host(const struct service *s, const struct task *t)
 
 /* ---- updates ------------------------------------------------------------- */
 
+/* Returns the remedy for a volume that is apart from the project's files, or
+ * "".
+ */
+static const char *
+move_to_project(struct homes_view *v, const struct stay *st)
+{
+	const struct node_object *n = folder_project_node(v, st->s);
+	const struct volume_object *o = st->anchor;
+	bool needs_project = false;
+
+	for (uint32_t i = 0; i < st->sources.count; i++)
+		needs_project |= st->sources.v[i].in_project;
+	if (!needs_project || n == NULL || o->kind != VOLUME_PLAIN ||
+	    str_eq(o->node_id, n->head.id))
+		return "";
+	return arena_printf(&v->arena,
+			    ": move the volume there with \"swarm volume move "
+			    "%s %s\"",
+			    o->name, node_name(n));
+}
+
 static const struct why *
 why_not_at_home(struct homes_view *v, const struct stay *st)
 {
@@ -352,10 +374,11 @@ why_not_at_home(struct homes_view *v, const struct stay *st)
 			       "its data: \"swarm volume abandon %s --on %s\"",
 			       o->hostname, it, x->why, o->name, o->hostname);
 	bar = stay_bar(v, st, n);
-	return bar == NULL ? NULL
-			   : why_new(&v->arena, REASON_OTHER,
-				     "waiting for node %s, which has %s: %s",
-				     o->hostname, it, bar);
+	return bar == NULL
+		       ? NULL
+		       : why_new(&v->arena, REASON_OTHER,
+				 "waiting for node %s, which has %s: %s%s",
+				 o->hostname, it, bar, move_to_project(v, st));
 }
 
 static bool

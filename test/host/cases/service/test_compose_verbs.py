@@ -8,7 +8,7 @@ from unittest import mock
 
 import registry
 from cluster import Cluster
-from data import IMAGE, load
+from data import IMAGE, load, only_on
 from dockerd import CURRENT
 from node import SWARM, Node, Skipped, check, check_in, long, real_timeouts, wait_for
 from project import Project, on, own_disks
@@ -109,6 +109,21 @@ def test_a_run_of_a_service_that_is_not_deployed_finds_the_files_of_its_project(
         compose(p, "up", "-d")
         compose(p, "run", "--rm", "--entrypoint", "sh", "tool", "-c", "cat /conf/f >/out/f")
         check(p.get("out/f") == "here", "the output is not in the project")
+
+
+@long
+def test_a_new_folder_beside_a_volume_on_another_host_names_the_move():
+    with Cluster(managers=1, workers=1) as c:
+        own_disks(c)
+        load(c)
+        m, worker = c.hosts
+        p = Project("shop", {}, m)
+        write(p, db=service(volumes=["data:/d"]))
+        only_on(c, worker, lambda: compose(p, "up", "-d"))
+        write(p, db=service(volumes=["data:/d", "./folder:/f"]))
+        check_in(f'"swarm volume move shop_data {m.name}"', compose(p, "up", "-d", ok=False))
+        p.swarm("volume", "move", "shop_data", m.name)
+        compose(p, "up", "-d")
 
 
 def test_hooks_run_in_the_container_and_their_failure_fails_the_deployment():
