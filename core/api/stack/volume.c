@@ -69,13 +69,17 @@ check_docker(struct stack_work *w, struct homes_view *v,
 		stack_problem(w, OBJECT_SERVICE, s->spec.name, 409, "%s", why);
 }
 
+/* The short form names a shared volume only once. A group by label is repeated,
+ * because a later change may keep its members apart. */
 static void
 add_ties(struct stack_work *w, struct homes_view *v, const struct service *s)
 {
-	if (request_query_bool(w->c->r, "shared-ties"))
-		control_shared_ties(v, s, w->c->a, &w->ties);
-	else
+	if (!request_query_bool(w->c->r, "shared-ties"))
 		control_ties(v, s, w->c->a, &w->ties);
+	else if (together_name(s) != NULL ||
+		 state_named(w->c->env->state, OBJECT_SERVICE, s->spec.name) ==
+			 NULL)
+		control_shared_ties(v, s, w->c->a, &w->ties);
 }
 
 void
