@@ -103,10 +103,10 @@ def log(host):
 class Client(http.client.HTTPConnection):
     """Connects to a host or an address, and asks for the host of the URL."""
 
-    def __init__(self, ip, url, root=None):
+    def __init__(self, ip, url, root=None, seconds=90):
         self.scheme, _, rest = url.partition("://")
         name, _, path = rest.partition("/")
-        super().__init__(name)
+        super().__init__(name, timeout=seconds)
         self.ip, self.path = getattr(ip, "ip", ip), "/" + path
         self.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         if root:
@@ -116,7 +116,7 @@ class Client(http.client.HTTPConnection):
 
     def connect(self):
         secure = self.scheme == "https"
-        sock = socket.create_connection((self.ip, 443 if secure else 80), 90)
+        sock = socket.create_connection((self.ip, 443 if secure else 80), self.timeout)
         sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.sock = self.tls.wrap_socket(
             sock, server_hostname=self.host) if secure else sock
