@@ -212,7 +212,7 @@ static const char *
 shown_in(const struct seed_work *w, const char *directory, const char *path,
 	 size_t max)
 {
-	const int len = (int)str_utf8_whole(path, strnlen(path, max));
+	const int len = (int)str_utf8_whole(path, min_u64(strlen(path), max));
 
 	return shell_word_show(
 		w->a, arena_printf(w->a, "%s%.*s", directory, len, path));

@@ -8,7 +8,6 @@
 #include <sys/un.h>
 
 #include "core/base/check.h"
-#include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "exec/host/host.h"
