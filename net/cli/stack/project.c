@@ -207,6 +207,7 @@ cmd_up(struct cli *cli, const struct parsed *p)
 	stack_options_read_files(&o, p, "file", &cli->arena);
 	stack_options_read_images(&o, p);
 	stack_options_read_build(&o, p);
+	stack_options_read_docker(&o, p);
 	stack_options_read_wait(&o, p);
 	o.detaches &= !flag_bool(p, "wait");
 	o.dry_run = flag_bool(p, "dry-run");
@@ -251,6 +252,7 @@ static const struct flag up_flags[] = {
 	PROJECT_FLAGS,
 	BUILD_FLAGS,
 	COMPOSE_FILES("file", 'f'),
+	DOCKER_FLAGS,
 	PROJECT_NAME,
 	PRUNE_FLAG("remove-orphans"),
 	REGISTRY_AUTH_FLAG,
