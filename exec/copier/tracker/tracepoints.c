@@ -6,6 +6,7 @@
 #include <linux/mount.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/sysmacros.h>
@@ -95,6 +96,17 @@ mount_tracefs(void)
 	return (int)syscall(SYS_fsmount, fs, FSMOUNT_CLOEXEC, 0);
 }
 
+/* Returns a descriptor that keeps other processes from sweeping, or -1. All
+ * mounts of tracefs have the same inodes. */
+static int
+lock_instances(int root)
+{
+	own_fd int fd =
+		openat(root, "instances", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	return fd >= 0 && flock(fd, LOCK_EX) == 0 ? fs_take(&fd) : -1;
+}
+
 /* The kernel refuses to remove an instance that has open files. */
 static void
 sweep(int root)
@@ -113,6 +125,7 @@ void
 tracepoints_sweep(void)
 {
 	own_fd int root = mount_tracefs();
+	own_fd int lock = lock_instances(root);
 
 	sweep(root);
 }
@@ -124,15 +137,18 @@ cannot(const char *what, const char *name, struct err *e)
 		       strerror(errno));
 }
 
-/* Another tracker's sweep may remove it before a file is open. */
+/* Until a file is open, only the lock protects it from a sweep. Release 0.6.0
+ * does not take the lock, so this tries again. */
 static int
 make_instance(struct tracepoints *t, struct err *e)
 {
+	own_fd int lock = -1;
 	uint64_t number;
 
 	t->root = mount_tracefs();
 	if (t->root < 0)
 		return cannot("mount", "tracefs", e);
+	lock = lock_instances(t->root);
 	sweep(t->root);
 	random_fill(&number, sizeof(number));
 	snprintf(t->name, sizeof(t->name), "instances/" PREFIX "%016llx",
