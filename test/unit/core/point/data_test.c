@@ -371,6 +371,18 @@ burn_and_hold(struct shop *s)
 	shop_lose(s, shop_volume(s, "shop_data")->node_id);
 }
 
+T(the_plan_of_a_restore_has_the_age_of_each_backup)
+{
+	owned(shop_close) struct shop s;
+
+	shop_open(&s);
+	s.c.now.wall_ns += 3 * 3600 * NS_PER_S;
+	burn_and_hold(&s);
+	EQ(shop_ask(&s, "GET /swarm/hold", NULL), 200);
+	SAYS(&s, "is restored from its latest backup, taken at ");
+	SAYS(&s, " (3h");
+}
+
 T(a_restored_cluster_does_not_bring_back_what_a_rollback_undid)
 {
 	owned(shop_close) struct shop s;
