@@ -132,10 +132,16 @@ failure_of(const struct task *t, struct arena *a)
 }
 
 /* A trial that exits after it has served may drop requests, so the pause before
- * the next trial grows. */
+ * the next trial grows. It at most doubles, because the time since the first
+ * failure may include an outage of the cluster. */
 static int64_t
-pause_after(const struct task *t, int64_t failing_ns)
+pause_after(const struct task *t, const struct system_image *x, int64_t now_ns)
 {
+	const int64_t last_ns = x->retry_at - x->paused_at;
+	int64_t failing_ns = now_ns - x->failed_at;
+
+	if (failing_ns / 2 > last_ns)
+		failing_ns = 2 * (last_ns > 0 ? last_ns : 0);
 	if (t->status.proxy == NULL || !t->status.proxy->serves ||
 	    failing_ns < RETRY_NS)
 		return RETRY_NS;
@@ -156,11 +162,10 @@ system_fail(struct plan *p, const char *feature, const struct task *t)
 				  failure_of(t, &p->arena));
 	if (x->failed_at == 0)
 		x->failed_at = p->now.wall_ns;
-	x->paused_at = p->now.wall_ns;
 	x->retry_at =
 		x->next != NULL
 			? 0
-			: p->now.wall_ns +
-				  pause_after(t, p->now.wall_ns - x->failed_at);
+			: p->now.wall_ns + pause_after(t, x, p->now.wall_ns);
+	x->paused_at = p->now.wall_ns;
 	x->next = NULL;
 }
