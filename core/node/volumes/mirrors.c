@@ -503,6 +503,10 @@ succeeded(struct node *n, struct mirror *m, const struct volume_result *r)
 	/* An earlier order to drop the copy may still hit the new one. */
 	if (o->verb == VOLUME_STILL)
 		m->due_ms = n->now.mono_ms + RETRY_MS;
+	/* A standby that is older than a backup does not fail over. */
+	for (uint32_t i = 0; i < m->orders.all.count; i++)
+		if (volume_order_mirror(&o[i]) == COPY_STILL)
+			write_hints_send(n, str_or(o[i].id, ""));
 }
 
 static void

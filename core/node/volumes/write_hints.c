@@ -73,8 +73,8 @@ write_hints_deadline(const struct node *n)
 	return n->volumes.hints.retry_ms ?: UINT64_MAX;
 }
 
-static void
-send_hints(struct node *n, const char *id)
+void
+write_hints_send(struct node *n, const char *id)
 {
 	const struct volume_orders *all = &n->volumes.gate.orders;
 	const char *packet =
@@ -97,7 +97,7 @@ write_hints_take_result(struct node *n, const struct volume_result *r)
 	if (h->job == 0 || r->job != h->job)
 		return false;
 	for (uint32_t i = 0; i < r->report.facts.count; i++)
-		send_hints(n, str_or(r->report.facts.v[i].id, ""));
+		write_hints_send(n, str_or(r->report.facts.v[i].id, ""));
 	if (r->kind == RESULT_DONE) {
 		journal_say(n, true,
 			    "cannot watch the volumes for writes, so the first "

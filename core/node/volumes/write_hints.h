@@ -23,6 +23,8 @@ struct write_hints {
 
 void write_hints_step(struct node *n);
 uint64_t write_hints_deadline(const struct node *n);
+/* Sends a hint to each standby of this volume that follows the writes. */
+void write_hints_send(struct node *n, const char *id);
 /* These return false if the result or the packet is meant for another part. */
 bool write_hints_take_result(struct node *n, const struct volume_result *r);
 bool write_hints_take_packet(struct node *n, const struct gossip_packet *p);

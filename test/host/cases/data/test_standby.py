@@ -8,6 +8,7 @@ import time
 from datetime import datetime
 
 import archives
+import backups
 import registry
 from cluster import Cluster, DiskCluster
 from data import (IMAGE, copies, describe, home, keeper, load, log, only_on,
@@ -487,9 +488,12 @@ def test_a_failover_standby_follows_the_writes_unless_an_interval_is_set():
         first = next_sync(time.time())
         return (second := next_sync(first)) - first > 5 and second
 
-    def interval_after_write():
-        last = wait_for("the standby is at rest", rests, 120)
+    def write():
         put(path(m, "s_d", "sub", "rows"), os.urandom(8))
+
+    def interval_after(action):
+        last = wait_for("the standby is at rest", rests, 120)
+        action()
         return next_sync(last) - last
     with Cluster(managers=1, workers=1) as c:
         m, other = c.hosts
@@ -497,12 +501,15 @@ def test_a_failover_standby_follows_the_writes_unless_an_interval_is_set():
         only_on(c, m, lambda: deploy_with({}))
         standby(c, "s_d")
         os.mkdir(path(m, "s_d", "sub"))
-        check(interval_after_write() < 8, "the write has waited for the regular sync")
+        check(interval_after(write) < 8, "the write has waited for the regular sync")
         wait_for("the standby has the write", lambda: describe(
             copies(other, "standby")[0]) == describe(path(m, "s_d")))
+        backups.to_directory(c)
+        wait_for("a sync follows a backup's snapshot", lambda: interval_after(
+            lambda: m.swarm("volume", "backup", "-d", "s_d")) < 8, 120)
         deploy_with({"swarm.standby.every": "10s"})
         wait_for("the watch ends", lambda: not processes("volume-job\0" + m.root))
-        check(interval_after_write() > 5, "the interval is ignored")
+        check(interval_after(write) > 5, "the interval is ignored")
 
 
 @long
