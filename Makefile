@@ -467,6 +467,7 @@ times:
 # What needs a kernel of its own, in QEMU: IPVS, ESP, clocks that jump.
 test-vm: deps-test
 	@$(MAKE) --no-print-directory build-vm
+	@test/host/released/build 0.6.0
 	@test/vm/run ./swarm
 build-vm: swarm $(B)/unit-net $(B)/unit-exec
 

@@ -1,8 +1,12 @@
-/* network_esp.c - the leader creates the IPsec keys of encrypted networks: all
- * three with the first such network, then a new one every 12 hours. */
+/*
+ * network_esp.c - the leader creates the IPsec keys of encrypted networks: all
+ * three with the first such network, then a new one every 12 hours. All nodes
+ * exchange their epochs.
+ */
 #include "core/manager/esp_keys.h"
 #include "core/model/host/encryption.h"
 #include "core/node/member/member.h"
+#include "core/overlay/epochs.h"
 #include "core/overlay/fact.h"
 
 #define ESP_AGAIN_MS 60000 /* while another change is in progress */
@@ -46,9 +50,36 @@ due_ns(const struct node *n)
 	return c != NULL ? esp_keys_due_ns(c) : INT64_MAX;
 }
 
+static void
+send_epochs(struct node *n)
+{
+	struct epoch_round r = { n->node_id, n->now.mono_ms, &n->rand_state,
+				 .a = &n->step.arena };
+
+	view_own_epoch(n->network.view, n->host.esp_epoch);
+	view_epochs_send(n->network.view, &r);
+	for (uint32_t i = 0; i < r.packets.count; i++)
+		alive_send(n, alive_addr(n, r.packets.v[i].to),
+			   r.packets.v[i].bytes.p, r.packets.v[i].bytes.len);
+}
+
+bool
+esp_take_packet(struct node *n, const struct gossip_packet *p)
+{
+	const struct bytes packet = { p->p, p->len };
+
+	if (!epochs_is_packet(packet))
+		return false;
+	if (n->network.view != NULL)
+		view_epochs_take(n->network.view, packet);
+	return true;
+}
+
 void
 esp_step(struct node *n)
 {
+	if (n->network.view != NULL)
+		send_epochs(n);
 	if (due_ns(n) > n->now.wall_ns || n->changes.open > 0)
 		return;
 	/* Every trust report has fresh random bytes; the key that it generates
@@ -58,8 +89,8 @@ esp_step(struct node *n)
 			  on_random, NULL);
 }
 
-uint64_t
-esp_deadline(const struct node *n)
+static uint64_t
+keys_deadline(const struct node *n)
 {
 	int64_t at = due_ns(n), now = n->now.wall_ns;
 
@@ -68,6 +99,14 @@ esp_deadline(const struct node *n)
 	if (at <= now)
 		return n->now.mono_ms + ESP_AGAIN_MS;
 	return n->now.mono_ms + (uint64_t)((at - now) / NS_PER_MS) + 1;
+}
+
+uint64_t
+esp_deadline(const struct node *n)
+{
+	if (n->network.view == NULL)
+		return keys_deadline(n);
+	return min_u64(keys_deadline(n), view_epochs_deadline(n->network.view));
 }
 
 void

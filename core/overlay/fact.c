@@ -11,12 +11,12 @@
 #include "core/base/rand.h"
 
 #define VALUE_LEN                                                              \
-	(offsetof(struct fact_value, leg_bits) +                               \
-	 sizeof(((struct fact_value *)0)->leg_bits))
+	(offsetof(struct fact_value, epoch) +                                  \
+	 sizeof(((struct fact_value *)0)->epoch))
 
 /* Facts are compared as bytes, so there must be no padding between fields. */
 _Static_assert(sizeof(struct fact_key) == 76, "a key has no padding");
-_Static_assert(VALUE_LEN == 76, "a value has padding at its end only");
+_Static_assert(VALUE_LEN == 80, "a value has padding at its end only");
 
 struct ip
 fact_ipv6(const struct ip *v4)
@@ -53,7 +53,7 @@ fact_compare_keys(const struct fact_key *a, const struct fact_key *b)
 }
 
 /* The kernel does not show the key of a STATE. The SPI identifies the cluster's
- * key, so it is enough to compare that; a STATE has no values after the key. */
+ * key, so it is enough to compare that. It depends on the epoch, too. */
 bool
 fact_same_value(const struct fact *a, const struct fact *b)
 {

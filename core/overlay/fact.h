@@ -71,8 +71,8 @@ enum fact_flag {
  * The kernel counts the packets of a STATE, and the peer rejects numbers that
  * it has seen. So a STATE that was lost, by a reboot or a manual change, cannot
  * be created again with the same SPI. Therefore each node has an epoch, a
- * random number that changes after such a loss. All nodes know all epochs, and
- * the SPI depends on those of both ends.
+ * random number that changes after such a loss. The SPI depends on the epochs
+ * of both ends, which the nodes exchange (epochs.h).
  */
 
 /*
@@ -137,6 +137,9 @@ struct fact {
 		 * network. The gateway is the first address of that subnet. */
 		uint32_t leg;
 		uint32_t leg_bits;
+		/* STATE, only as wanted: it must not be created once the host's
+		 * epoch differs from this one. 0: no such condition. */
+		uint32_t epoch;
 	} value;
 };
 

@@ -87,6 +87,7 @@ view_free(struct view *v)
 	if (v->facts.count > 0) /* they hold ESP keys */
 		mem_wipe(v->facts.v, v->facts.count * sizeof(*v->facts.v));
 	view_swaps_fini(v);
+	epochs_fini(&v->epochs);
 	view_leaving_clear(v);
 	mem_free(v->leaving);
 	map_fini(&v->by_key);
@@ -162,6 +163,8 @@ put(struct view *v, const struct net_item *i)
 	model_copy(&net_item_type, i, &x->arena, &x->i);
 	net_item_key(&x->i, x->key);
 	read_addresses(x);
+	if (i->node != NULL)
+		epochs_listed(&v->epochs, i->id, (uint32_t)i->node->esp_epoch);
 	x->is_for_proxy = str_eq(i->network_id, PROXY_NETWORK);
 	old = map_put(&v->by_key, x->key, x);
 	v->changed = v->renamed = true;
@@ -279,6 +282,9 @@ same_settings(const struct view *v, const struct view_settings *s)
 void
 view_set(struct view *v, const struct view_settings *s)
 {
+	if (v->is_recalled && v->epochs.count > 0)
+		view_change_all(v);
+	v->is_recalled = false;
 	if (same_settings(v, s))
 		return;
 	drop_keys(v);

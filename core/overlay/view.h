@@ -11,6 +11,7 @@
 #include "core/overlay/fact.h"
 #include "core/overlay/path.h"
 
+struct epoch_round;
 struct names;
 struct view;
 
@@ -74,13 +75,20 @@ void view_tick(struct view *v, uint64_t now_ms);
 uint64_t view_deadline(const struct view *v);
 
 /*
- * Encodes everything above except doubts and holds; contains keys. An empty
- * view has no encoding. view_unpack() replaces the contents; for invalid data
- * it returns -EINVAL and changes nothing.
+ * Encodes the peers' epochs, and everything above except doubts and holds;
+ * contains keys. An empty view has no encoding. view_unpack() replaces the
+ * contents; for invalid data it returns -EINVAL and changes nothing.
  */
 bool view_is_empty(const struct view *v);
 void view_pack(struct view *v, struct buf *out);
 int view_unpack(struct view *v, const void *p, size_t len, struct err *e);
+
+/* ---- the epochs of encrypted networks: see epochs.h ---------------------- */
+
+void view_own_epoch(struct view *v, uint32_t epoch);
+void view_epochs_take(struct view *v, struct bytes packet);
+void view_epochs_send(struct view *v, struct epoch_round *r);
+uint64_t view_epochs_deadline(const struct view *v);
 
 /* ---- the tasks of this node --------------------------------------------- */
 

@@ -719,6 +719,7 @@ build(struct view *v)
 	for (size_t i = 0; i < v->local_count; i++)
 		add_task(&w, v->locals[i]);
 	arena_fini(&w.arena);
+	epochs_sweep(&v->epochs);
 	contents = count_contents(&v->facts);
 	v->facts.count = facts_sort(v->facts.v, v->facts.count);
 	if (v->port_count > 0)

@@ -5,6 +5,7 @@
 #include "core/base/arena.h"
 #include "core/base/ip.h"
 #include "core/base/map.h"
+#include "core/overlay/epochs.h"
 #include "core/overlay/view.h"
 
 struct view_item {
@@ -83,6 +84,8 @@ struct view {
 				*/
 	struct view_key *keys;
 	size_t key_count;
+	struct epochs epochs;
+	bool is_recalled; /* from the disk; no manager has answered since */
 	struct view_doubted *doubted; /* sorted by ID */
 	size_t doubted_count, doubted_cap;
 	struct path_flaw *flaws;
@@ -147,7 +150,7 @@ void view_hold_notice(struct view *v, const struct view_item *was,
 /* view_esp.c: the UDP port that carries ESP; 0: ESP is sent as it is. */
 uint16_t view_esp_port(const struct view *v);
 /* own and peer are nodes. v must have a key. */
-void view_esp_pair(const struct view *v, const struct view_item *own,
+void view_esp_pair(struct view *v, const struct view_item *own,
 		   const struct view_item *peer, struct facts *to);
 
 /* view_proxy.c: facts of the ingress network; none without a proxy. */

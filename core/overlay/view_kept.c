@@ -3,23 +3,37 @@
  * that starts while no manager is reachable can keep using the networks.
  */
 
+#include <string.h>
+
+#include "core/base/str.h"
 #include "core/codec/fields.h"
 #include "core/overlay/view_impl.h"
+
+struct kept_epoch { /* see struct epoch_peer */
+	const char *node_id;
+	uint64_t listed, heard;
+};
 
 struct kept_view {
 	uint64_t data_path_port, encryption;
 	LIST_OF(struct esp_key) keys;
 	LIST_OF(struct net_item) items;
 	LIST_OF(struct net_item) left; /* removed services, see view_impl.h */
+	LIST_OF(struct kept_epoch) epochs;
 };
 
 /* clang-format off: a row a line */
+#define THIS struct kept_epoch
+LOCAL_TYPE(kept_epoch, "KeptEpoch", STRING(node_id, "NodeID", 1, 0),
+	   U64(listed, "Listed", 2, 0), U64(heard, "Heard", 3, 0));
+#undef THIS
 #define THIS struct kept_view
 LOCAL_TYPE(kept_view, "KeptView", U64(data_path_port, "DataPathPort", 1, 0),
 	   U64(encryption, "Encryption", 160, OMIT),
 	   LIST(keys, "Keys", 2, 0, esp_key),
 	   LIST(items, "Items", 3, 0, net_item),
-	   LIST(left, "Left", 4, 0, net_item));
+	   LIST(left, "Left", 4, 0, net_item),
+	   LIST(epochs, "Epochs", 170, OMIT, kept_epoch));
 #undef THIS
 /* clang-format on */
 
@@ -53,6 +67,14 @@ view_pack(struct view *v, struct buf *out)
 			k.left.v[k.left.count++] = v->items[i]->i;
 		else
 			k.items.v[k.items.count++] = v->items[i]->i;
+	for (size_t i = 0; i < v->epochs.count; i++) {
+		const struct epoch_peer *p = &v->epochs.peers[i];
+
+		if (p->heard != 0)
+			*array_push(&k.epochs, &a) =
+				(struct kept_epoch){ p->id, p->listed,
+						     p->heard };
+	}
 	model_pack(&kept_view_type, &k, out);
 	arena_fini(&a);
 }
@@ -67,6 +89,14 @@ put_left(struct view *v, const struct net_item *i)
 		return; /* it was added again */
 	view_put(v, i);
 	view_remove(v, key);
+}
+
+static void
+put_epoch(struct view *v, const struct kept_epoch *k)
+{
+	if (!str_empty(k->node_id) && strlen(k->node_id) <= ID_LEN)
+		epochs_pair(&v->epochs, k->node_id, (uint32_t)k->listed)
+			->heard = (uint32_t)k->heard;
 }
 
 int
@@ -96,6 +126,9 @@ view_unpack(struct view *v, const void *p, size_t len, struct err *e)
 			view_put(v, &k.items.v[i]);
 		for (uint32_t i = 0; i < k.left.count; i++)
 			put_left(v, &k.left.v[i]);
+		for (uint32_t i = 0; i < k.epochs.count; i++)
+			put_epoch(v, &k.epochs.v[i]);
+		v->is_recalled = true;
 	}
 	arena_fini(&a);
 	return r;

@@ -220,10 +220,14 @@ policy_of(const struct fact *f)
  * An association that is not wanted any more is left to expire: the two nodes
  * may need it again, and its sequence numbers must then continue. Its key is no
  * longer in use by the time it expires.
+ *
+ * After a loss, the old associations stay wanted until the node has learnt the
+ * new epoch. Creating them again would repeat their sequence numbers.
  */
 static int
 change_state(struct esp *p, const struct reconcile_op *op, struct err *e)
 {
+	const uint32_t epoch = op->fact.value.epoch;
 	struct xfrm_sa sa = sa_of(&op->fact);
 	int r;
 
@@ -232,6 +236,8 @@ change_state(struct esp *p, const struct reconcile_op *op, struct err *e)
 		r = xfrm_sa_update(p->xfrm, &sa, e);
 		return r == -ESRCH ? 0 : r;
 	}
+	if (epoch != 0 && epoch != p->epoch)
+		return -EAGAIN;
 	r = xfrm_sa_add(p->xfrm, &sa, e);
 	if (r == -EEXIST)
 		r = xfrm_sa_update(p->xfrm, &sa, e);

@@ -130,8 +130,10 @@ uint64_t alive_extra_ms(const struct node *n);
 uint64_t alive_deadline(const struct node *n);
 void alive_fini(struct node *n);
 
-/* ---- network_esp.c: the leader's IPsec keys for encrypted networks ------ */
+/* ---- network_esp.c: the IPsec keys and epochs of encrypted networks ----- */
 
+/* Returns false if the packet is of another kind. */
+bool esp_take_packet(struct node *n, const struct gossip_packet *p);
 void esp_step(struct node *n);
 uint64_t esp_deadline(const struct node *n);
 void esp_fini(struct node *n);

@@ -562,7 +562,8 @@ alive_packet(struct node *n, const struct gossip_packet *p)
 		dispatcher_knocked(n->dispatcher, p->addr);
 	if (g == NULL || p->is_knock || lease_take_packet(n, p) ||
 	    last_sync_take_packet(n, p) || clocks_take_packet(n, p) ||
-	    features_take_packet(n, p) || write_hints_take_packet(n, p))
+	    esp_take_packet(n, p) || features_take_packet(n, p) ||
+	    write_hints_take_packet(n, p))
 		return;
 	if (p->p == NULL)
 		gossip_refused(g, p->addr, n->now.mono_ms);

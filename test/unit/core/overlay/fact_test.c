@@ -91,7 +91,7 @@ T(of_duplicates_the_last_one_stays)
 	EQ(facts_sort(v, 0), 0);
 }
 
-T(values_are_compared_without_padding)
+T(values_are_compared_to_their_last_field)
 {
 	struct fact a = make(FACT_TASK, 1, NULL), b = a;
 
@@ -101,8 +101,8 @@ T(values_are_compared_without_padding)
 	b.value.born = 1;
 	OK(!fact_same_value(&a, &b));
 	b = a;
-	memset((char *)&b + sizeof(b) - 4, 0xff, 4);
-	OK(fact_same_value(&a, &b));
+	b.value.epoch = 1;
+	OK(!fact_same_value(&a, &b));
 }
 
 T(the_key_of_an_association_is_not_compared)

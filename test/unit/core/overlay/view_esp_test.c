@@ -142,6 +142,7 @@ T(a_new_epoch_makes_new_associations)
 		(struct net_network){ .vni = 4097, .encrypted = true });
 	keys(v, 3);
 	epoch(v, "node1", "10.0.1.2/24", "192.168.50.1", 7);
+	view_own_epoch(v, 7);
 	epoch(v, "node2", "10.0.1.3/24", "192.168.50.2", 0);
 	EQ(count_of(v, FACT_STATE), 0); /* it is not ready */
 	EQ(count_of(v, FACT_POLICY), 0);
@@ -154,9 +155,10 @@ T(a_new_epoch_makes_new_associations)
 	OK(find(v, FACT_STATE, "192.168.50.2")->key.spi != back);
 	epoch(v, "node2", "10.0.1.3/24", "192.168.50.2", 8);
 	EQ(find(v, FACT_STATE, "192.168.50.1")->key.spi, out);
-	epoch(v, "node1", "10.0.1.2/24", "192.168.50.1", 8);
+	view_own_epoch(v, 8); /* the managers still list 7 */
 	OK(find(v, FACT_STATE, "192.168.50.1")->key.spi != out);
-	epoch(v, "node1", "10.0.1.2/24", "192.168.50.1", 0);
+	EQ(find(v, FACT_STATE, "192.168.50.1")->value.epoch, 8);
+	view_own_epoch(v, 0);
 	EQ(count_of(v, FACT_STATE), 0);
 	view_free(v);
 }

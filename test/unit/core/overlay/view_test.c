@@ -190,6 +190,7 @@ T(the_clusters_setting_encrypts_every_network_in_udp)
 		/* A node that restarts without a manager must decide alike. */
 		view_pack(first, &kept);
 		EQ(view_unpack(v, kept.p, kept.len, &e), 0);
+		view_own_epoch(v, 1);
 		for (uint32_t vni = 4096; vni <= 4097; vni++) {
 			const struct fact *guard =
 				first_fact(v, FACT_GUARD, vni);

@@ -39,6 +39,8 @@ node_mtu(struct view *v, const char *net, const char *id, const char *addr,
 	};
 
 	view_put(v, &i);
+	if (strcmp(id, "node1") == 0)
+		view_own_epoch(v, (uint32_t)n.esp_epoch);
 }
 
 static inline void

@@ -9,6 +9,24 @@
 #include "net/overlay/overlay_impl.h"
 #include "test/t.h"
 
+/* As after "ip xfrm state flush", until the node has learnt the new epoch. */
+T(an_association_of_an_earlier_epoch_is_not_created)
+{
+	struct reconcile_op op = { .verb = RECONCILE_ADD };
+	struct reconcile_op *ops[] = { &op };
+	struct esp p = { .epoch = 8 };
+	struct err e;
+
+	t_unshare(CLONE_NEWNET);
+	if (esp_xfrm(&p, &e) < 0)
+		T_SKIP("esp", "the kernel has no IPsec");
+	fact_init(&op.fact, FACT_STATE, 0);
+	op.fact.value.epoch = 7;
+	esp_apply(&p, ops, 1);
+	EQ(op.code, -EAGAIN);
+	esp_close(&p);
+}
+
 T(another_swarms_rules_are_left_alone)
 {
 	struct reconcile_op op = { .verb = RECONCILE_ADD };
