@@ -163,6 +163,11 @@ static const struct sentence sentences[FINDING_KIND_COUNT] = {
 		"{1} on {0} was mounted or unmounted after the daemon started",
 		"Mount the right disk and restart the daemon; add that disk to "
 		"/etc/fstab, so that the daemon waits for it" },
+	[FINDING_ESP_BLOCKED] = { DOCTOR_PROBLEM, "kernel",
+		"{1} on {0} blocks the kernel module {2}: encrypted networks "
+		"will not start there after the next reboot",
+		"Remove the line for {2} from that file. If it is there to "
+		"mitigate a vulnerability, update the kernel first" },
 };
 /* clang-format on */
 

@@ -13,7 +13,7 @@
 enum finding_kind {
 	FINDING_NO_FEATURE = 1, /* what: the kernel feature; why: its module */
 	FINDING_NO_IPVS,
-	FINDING_NO_ESP,		/* why */
+	FINDING_NO_ESP,		/* what: a file of modprobe.d, if any; why */
 	FINDING_NO_CHECK,	/* what could not be checked, and why */
 	FINDING_NO_CGROUP,	/* what: the controller */
 	FINDING_NO_FORWARDING,	/* net.ipv4.ip_forward is 0 */
@@ -47,6 +47,7 @@ enum finding_kind {
 	FINDING_RUNTIME_FAILS,	       /* what: its path; why */
 	FINDING_NO_SESSION,	       /* why */
 	FINDING_ROOT_REPLACED,	       /* what: the directory */
+	FINDING_ESP_BLOCKED, /* what: a file of modprobe.d; why: the module */
 	FINDING_KIND_COUNT,
 };
 

@@ -50,6 +50,10 @@ void doctor_check_networks(struct doctor_run *run);
  * namespace. */
 void doctor_check_kernel(struct doctor_run *run);
 void doctor_check_cgroups_writable(struct doctor_run *run);
+/* modprobe.c: returns the file that keeps the module from being loaded, or
+ * NULL. root is "" for this host. */
+const char *doctor_module_blocker(const char *root, const char *module,
+				  struct arena *a);
 
 /* ---- programs.c ---------------------------------------------------------- */
 

@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "exec/host/cgroups.h"
+#include "exec/os/fs.h"
 #include "net/doctor/doctor_impl.h"
 #include "net/netlink/genl.h"
 #include "net/netlink/link.h"
@@ -110,6 +111,37 @@ check_ipvs(struct doctor_run *run)
 		doctor_found(run, FINDING_NO_IPVS, NULL, NULL);
 }
 
+/* A module that is built into the kernel has no such file, and cannot be
+ * blocked. */
+static bool
+is_loaded(const char *module, struct arena *a)
+{
+	return fs_exists(arena_printf(a, "/sys/module/%s/initstate", module));
+}
+
+/* why is NULL if ESP works. A module that was blocked after it had been loaded
+ * works until the next boot. */
+static void
+report_esp(struct doctor_run *run, const char *why)
+{
+	static const char *const modules[] = { "xfrm_user", "esp4" };
+
+	for (size_t i = 0; i < ARRAY_LEN(modules); i++) {
+		const char *file =
+			doctor_module_blocker("", modules[i], &run->arena);
+
+		if (file != NULL && why != NULL) {
+			doctor_found(run, FINDING_NO_ESP, file, why);
+			return;
+		}
+		if (file != NULL && is_loaded(modules[i], &run->arena))
+			doctor_found(run, FINDING_ESP_BLOCKED, file,
+				     modules[i]);
+	}
+	if (why != NULL)
+		doctor_found(run, FINDING_NO_ESP, NULL, why);
+}
+
 static void
 check_esp(struct doctor_run *run)
 {
@@ -121,9 +153,9 @@ check_esp(struct doctor_run *run)
 	    !ip_parse("192.0.2.2", &sa.target))
 		return;
 	if (nl_open(NETLINK_XFRM, &nl, &e) < 0)
-		doctor_found(run, FINDING_NO_ESP, NULL, "no xfrm");
-	else if (xfrm_sa_add(nl, &sa, &e) < 0)
-		doctor_found(run, FINDING_NO_ESP, NULL, e.msg);
+		report_esp(run, "no xfrm");
+	else
+		report_esp(run, xfrm_sa_add(nl, &sa, &e) < 0 ? e.msg : NULL);
 }
 
 /* ---- file systems, cgroups ------------------------------------------- */

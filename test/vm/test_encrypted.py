@@ -11,7 +11,7 @@ import test_network_refused
 import wire
 from cluster import SLOW, Cluster
 from net import Server, Stream, overlay
-from node import Failed, Meanwhile, check, wait_for
+from node import Failed, Meanwhile, Node, check, check_in, wait_for
 
 WORD = b"not-for-the-wire"
 HOUR = 3600
@@ -336,9 +336,19 @@ def nothing_is_left(w):
                  and not h.inside("ip", "xfrm", "policy").strip())
 
 
+def check_doctor(*texts):
+    with Node() as n:
+        n.init()
+        overlay(n, "sec", flags=["--opt", "encrypted"])
+        said = " ".join(n.swarm("doctor", ok=False).split())
+        for text in texts:
+            check_in(text, said)
+
+
 def test_a_kernel_without_esp_refuses():
     """If the kernel lacks IPsec or ESP, the network is not created, and the
-    task reports the reason."""
+    task reports the reason. The doctor names the file that blocks the module,
+    also while the module is still loaded."""
     never = "/etc/modprobe.d/never.conf"
     for modules in (["esp4", "xfrm_user"], ["esp4"]):
         with open(never, "w") as f:
@@ -346,8 +356,12 @@ def test_a_kernel_without_esp_refuses():
                 f.write(f"install {m} /bin/false\n")
         check(not test_network_refused.has_esp(), "ESP is there already")
         test_network_refused.refused()
-    os.unlink(never)
+    check_doctor(f"The file {never} blocks")
+    os.rename(never, never + ".off")
     check(test_network_refused.has_esp(), "there is no ESP")
+    os.rename(never + ".off", never)
+    check_doctor(f"{never} on", "blocks the kernel module esp4", "after the next reboot")
+    os.unlink(never)
 
 
 SCENARIOS = [starts_closed, clear_is_seen, forged_are_dropped,

@@ -164,29 +164,40 @@ repeats_a_problem(const struct doctor_view *v, const struct doctor_node *node,
 	       is_listed(v, node, PROBLEM_DISK_NEARLY_FULL);
 }
 
+static const char *
+advice_for(const struct finding *f, enum doctor_level level)
+{
+	if (f->kind == FINDING_NO_ESP && !str_empty(f->what))
+		return "The file {1} blocks the module xfrm_user or esp4. To "
+		       "use "
+		       "encryption, remove that line. If it is there to "
+		       "mitigate a vulnerability, update the kernel first";
+	if (f->kind == FINDING_NO_ESP && level == DOCTOR_PROBLEM)
+		return "On that host, load the modules xfrm_user and esp4 "
+		       "(modprobe -a xfrm_user esp4), or install a kernel that "
+		       "has them";
+	return finding_sentence(f)->advice;
+}
+
 static void
 report_finding(struct tell *t, const struct doctor_node *node,
 	       const struct finding *f)
 {
 	const struct sentence *s = finding_sentence(f);
+	const bool encrypts = t->v->needs_encryption || any_encrypted(t->v);
 	enum doctor_level level = s->level;
 
-	if (repeats_a_problem(t->v, node, f))
+	if (repeats_a_problem(t->v, node, f) ||
+	    (f->kind == FINDING_ESP_BLOCKED && !encrypts))
 		return;
 	t->prevents_encryption =
 		f->kind == FINDING_NO_ESP || f->kind == FINDING_BEHIND_NAT;
-	if (t->prevents_encryption &&
-	    (t->v->needs_encryption || any_encrypted(t->v)))
+	if (t->prevents_encryption && encrypts)
 		level = DOCTOR_PROBLEM;
 	t->finding = f->kind;
 	t->is_tolerable = t->prevents_encryption && !t->v->needs_encryption;
-	say(t, level, s->check, node, s->text,
-	    level == DOCTOR_PROBLEM && f->kind == FINDING_NO_ESP
-		    ? "On that host, load the modules xfrm_user and esp4 "
-		      "(modprobe -a xfrm_user esp4), or install a kernel that "
-		      "has them"
-		    : s->advice,
-	    f->what, f->why);
+	say(t, level, s->check, node, s->text, advice_for(f, level), f->what,
+	    f->why);
 	t->finding = 0;
 	t->prevents_encryption = t->is_tolerable = false;
 }

@@ -123,6 +123,7 @@ T(each_kind_of_finding_has_a_sentence_with_its_node)
 		snprintf(name, sizeof(name), "kind %d", (int)kind);
 		T_ROW(name);
 		all_well();
+		network.encrypted = kind == FINDING_ESP_BLOCKED;
 		finding = (struct finding){ kind, "WHAT", "WHY" };
 		found[1].findings.v = &finding;
 		found[1].findings.count = 1;
@@ -162,6 +163,24 @@ T(no_esp_is_a_problem_only_with_an_encrypted_network)
 	view.needs_encryption = true;
 	EQ(problems(), 1);
 	SAYS_NOT("Tolerable");
+}
+
+T(the_file_that_blocks_esp_is_named)
+{
+	all_well();
+	finding = (struct finding){ FINDING_ESP_BLOCKED, "/x.conf", "esp4" };
+	found[1].findings.v = &finding;
+	found[1].findings.count = 1;
+	EQ(problems(), 0);
+	SAYS_NOT("/x.conf");
+	network.encrypted = true;
+	EQ(problems(), 1);
+	SAYS("/x.conf on h2 blocks the kernel module esp4");
+	SAYS_NOT("PreventsEncryption");
+	finding.kind = FINDING_NO_ESP;
+	EQ(problems(), 1);
+	SAYS("The file /x.conf blocks");
+	SAYS_NOT("modprobe -a");
 }
 
 T(a_clock_is_wrong_if_the_round_trip_cannot_explain_it)
