@@ -93,20 +93,27 @@ note_stored(struct restic *r)
 		    r->said.snapshot_id, total, added);
 }
 
-/* The backup may have taken hours, so the claims are read again. */
+/*
+ * The backup may have taken hours, so the claims are read again. Before restic
+ * 0.19, "forget --prune" also deletes the data of a snapshot that it has failed
+ * to delete, so these are two runs.
+ */
 static int
 delete_old(struct restic *r, struct err *e)
 {
 	const struct restic_call c = {
 		"deleting old backups",
-		{ "forget", "--quiet", "--prune" },
+		{ "forget", "--quiet" },
 		.more = catalog_expired(&r->catalog, r->data_at,
 					r->facts.size_bytes, &r->arena)
 	};
+	const struct restic_call prune = { c.doing,
+					   .args = { "prune", "--quiet" } };
 
 	if (c.more.count == 0)
 		return 0;
-	if (restic_confirm(r, e) < 0 || restic_run(r, &c, e) < 0)
+	if (restic_confirm(r, e) < 0 || restic_run(r, &c, e) < 0 ||
+	    restic_run(r, &prune, e) < 0)
 		return err_wrap(e, -EIO,
 				"it is stored, but older ones cannot be "
 				"deleted (see --no-prune)");

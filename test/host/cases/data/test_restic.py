@@ -10,7 +10,7 @@ from backups import S3, newer, plain, settle, to_directory
 from cluster import NET, Cluster, DiskCluster, run
 from data import (IMAGE, describe, home, keeper, load, log, own_folder, path,
                   put, says, slow)
-from node import Background, Failed, check, check_in, long, real_timeouts, wait_for
+from node import Background, Failed, Skipped, check, check_in, long, real_timeouts, wait_for
 from remedies import by_hand, follows
 from test_databases import BALANCED, Pgbench, Postgres
 
@@ -180,6 +180,30 @@ def test_a_target_that_lets_nothing_be_deleted():
         fails_and_then_works(m, "--no-prune", lambda: m.swarm(
             "backup", "target", "set", "--no-prune", url))
         check(len(ids(m, "db")) >= 3, "all are stored")
+
+
+@long
+def test_a_backup_that_cannot_be_deleted_keeps_its_data():
+    """restic#5233: the target refuses to delete a snapshot, but not its data."""
+    with Cluster() as c:
+        target = c.dir + "/target"
+        os.mkdir(target)
+        run("mount", "-t", "tmpfs", "none", target)  # an immutable file ends with it
+        c.mounts.append(target)
+        c.build(1, 0)
+        m = c.hosts[0]
+        backups.prepare(c, backups.recent())
+        m.swarm("backup", "target", "set", target)
+        one_volume(c, keep="last=1")
+        put(path(m, "db", "big"), os.urandom(1 << 20))
+        m.swarm("volume", "backup", "db")
+        for snapshot in glob.glob(target + "/*/snapshots/*"):
+            if "Operation not supported" in run("chattr", "+i", snapshot, ok=False):
+                raise Skipped("kernel", "tmpfs has no immutable files")
+        put(path(m, "db", "big"), os.urandom(1 << 20))
+        check_in("older ones cannot be deleted", m.swarm("volume", "backup", "db", ok=False))
+        for config in glob.glob(target + "/*/config"):
+            run(*backups.plain(c, target, config.split("/")[-2]), "check", "--no-lock")
 
 
 @long
