@@ -20,7 +20,8 @@
 LOCAL_TYPE(delivery, "Delivery",
 	STRING(url, "URL", 2, 0),
 	STRING(type, "Type", 3, 0),
-	STRING(body, "Body", 4, 0));
+	STRING(body, "Body", 4, 0),
+	BOOL(only_connects, "OnlyConnects", 5, OMIT));
 #undef THIS
 
 #define THIS struct delivery_answer

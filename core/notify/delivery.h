@@ -9,6 +9,7 @@ struct delivery {
 	const char *url;  /* a secret */
 	const char *type; /* of the body; empty: a GET without one */
 	const char *body;
+	bool only_connects; /* with the TLS handshake, but without a request */
 };
 /* The call succeeds if the receiver answers at all. */
 struct delivery_answer {

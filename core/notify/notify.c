@@ -40,6 +40,7 @@ struct test {
 	struct list link;
 	uint64_t delivery, request_id;
 	const struct receiver *to; /* a reference */
+	bool only_connects;
 };
 
 struct node_notify {
@@ -191,17 +192,23 @@ write_down(struct feature_node *n, struct channel *s)
 
 /* Returns the ID. It is random, since results may outlive the node. */
 static uint64_t
+call(struct feature_node *n, struct delivery d)
+{
+	const uint64_t id = rand_next(n->rand_state) | 1;
+
+	n->call(n->node, &(struct call_order){ &delivery_call, id, &d, "it" });
+	return id;
+}
+
+static uint64_t
 deliver(struct feature_node *n, const struct receiver *r,
 	struct notices notices)
 {
 	const struct delivery_news news = { n->cluster_id,
 					    str_or(n->hostname, n->node_id),
 					    n->now.wall_ns, notices };
-	struct delivery d = delivery_write(r, &news, n->arena);
-	const uint64_t id = rand_next(n->rand_state) | 1;
 
-	n->call(n->node, &(struct call_order){ &delivery_call, id, &d, "it" });
-	return id;
+	return call(n, delivery_write(r, &news, n->arena));
 }
 
 static bool
@@ -312,7 +319,12 @@ notify_test(struct feature_node *n, const struct request *r)
 	t = mem_new(sizeof(*t));
 	t->request_id = r->id;
 	t->to = object_ref(to);
-	t->delivery = deliver(n, to, (struct notices){ 0 });
+	t->only_connects = request_query_bool(r, "connect");
+	t->delivery =
+		t->only_connects
+			? call(n, (struct delivery){ to->url,
+						     .only_connects = true })
+			: deliver(n, to, (struct notices){ 0 });
 	list_append(&self->tests, &t->link);
 	self->test_count++;
 }
@@ -331,7 +343,8 @@ static void
 end_test(struct feature_node *n, struct test *t,
 	 const struct delivery_answer *a)
 {
-	struct channel *s = channel_of(n, t->to, true);
+	struct channel *s =
+		t->only_connects ? NULL : channel_of(n, t->to, true);
 	owned(buf_fini) struct buf body = { 0 };
 
 	if (!str_empty(a->refusal)) {

@@ -146,7 +146,11 @@ put(struct control *c, const struct receiver_create *want, const char *host)
 	r->url = arena_strdup(a, want->url);
 	r->host = arena_strdup(a, host);
 	tx_put(&c->ret->tx, r, TX_ABSENT);
-	control_propose(c, 201, arena_printf(c->a, "{\"ID\":\"%s\"}\n", id));
+	/* An earlier leader would answer "test?connect=1" with a message. */
+	control_propose(c, 201,
+			arena_printf(c->a,
+				     "{\"ID\":\"%s\",\"CanConnect\":true}\n",
+				     id));
 }
 
 static void

@@ -127,6 +127,31 @@ read_refusal(struct fetch *f, const char *url, const char *host,
 		      reason != NULL ? ": " : "", str_or(reason, ""));
 }
 
+static int
+read_url(const char *url, struct arena *a, struct url *ret,
+	 const char **ret_authorization, struct err *e)
+{
+	if (url_parse(url_without_login(url, a, ret_authorization), NULL, a,
+		      ret, e) < 0)
+		return err_set(e, -EINVAL, "the host in its URL is invalid");
+	return 0;
+}
+
+int
+webhook_connect(const struct dial_config *dial, const char *url, struct err *e)
+{
+	owned(arena_wipe) struct arena a = { 0 };
+	struct fetch_conn *conn = NULL;
+	const char *authorization;
+	struct url to;
+	int r = read_url(url, &a, &to, &authorization, e);
+
+	if (r == 0)
+		r = fetch_conn_open(dial, &to, &conn, e);
+	fetch_conn_close(conn);
+	return r;
+}
+
 int
 webhook_send(const struct dial_config *dial, const char *url,
 	     const struct http_body *body, struct webhook_answer *ret,
@@ -137,12 +162,10 @@ webhook_send(const struct dial_config *dial, const char *url,
 	struct fetch_ask ask = { &to, body != NULL ? "POST" : NULL,
 				 .body = body };
 	struct fetch *f;
-	int r;
+	int r = read_url(url, &a, &to, &ask.authorization, e);
 
-	if (url_parse(url_without_login(url, &a, &ask.authorization), NULL, &a,
-		      &to, e) < 0)
-		return err_set(e, -EINVAL, "the host in its URL is invalid");
-	r = fetch_open(dial, &ask, &f, e);
+	if (r == 0)
+		r = fetch_open(dial, &ask, &f, e);
 	if (r < 0)
 		return r;
 	*ret = (struct webhook_answer){ .status = fetch_head(f)->status };

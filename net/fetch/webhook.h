@@ -19,6 +19,11 @@ int webhook_send(const struct dial_config *dial, const char *url,
 		 const struct http_body *body, struct webhook_answer *ret,
 		 struct err *e);
 
+/* Opens a connection as webhook_send() does, and closes it without a request.
+ */
+int webhook_connect(const struct dial_config *dial, const char *url,
+		    struct err *e);
+
 /* Returns the reason in the body of a refusal, as one short line of ASCII in a.
  * Returns NULL for HTML, and for a reason that may quote the URL. */
 const char *webhook_reason(struct bytes body, const char *url, const char *host,

@@ -61,6 +61,24 @@ read_spec(const struct parsed *p, struct receiver_spec *ret, struct err *e)
 	return 0;
 }
 
+/* The receiver may only be down for the moment, so a failure is a warning. */
+static void
+try_handshake(struct cli *cli, const char *name, const struct buf *created)
+{
+	json_t *answer = json_loadb(created->p, created->len, 0, NULL);
+	const bool can_connect = tree_bool(answer, "CanConnect");
+	const char *path =
+		arena_printf(&cli->arena, "/receivers/%s/test?connect=1",
+			     cli_escape(cli, name));
+	owned(buf_fini) struct buf ignored = { 0 };
+	struct err e = { 0 };
+
+	json_decref(answer);
+	if (can_connect && cli_ask(cli, "POST", path, NULL, &ignored, &e) != 0)
+		fprintf(cli->err, "Warning: %s\n",
+			cli_clean(&cli->arena, e.msg));
+}
+
 static int
 cmd_notify_add(struct cli *cli, const struct parsed *p)
 {
@@ -80,6 +98,8 @@ cmd_notify_add(struct cli *cli, const struct parsed *p)
 	if (r != 0)
 		return cli_fail_err(cli, &e);
 	fprintf(cli->out, "%s\n", want.spec.name);
+	if (str_starts(want.url, "https://"))
+		try_handshake(cli, want.spec.name, &answer);
 	if (want.spec.heartbeat_ns == 0 && !want.spec.after_ns.set)
 		fprintf(cli->err,
 			"Alerts are sent for each problem that lasts two "

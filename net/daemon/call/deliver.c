@@ -10,6 +10,8 @@
 #include "net/fetch/webhook.h"
 #include "net/registry/answers.h"
 
+#define HANDSHAKE_MS 3000 /* "swarm notify add" waits for it */
+
 int
 deliver_run(const struct call_run *x, struct err *e)
 {
@@ -23,6 +25,10 @@ deliver_run(const struct call_run *x, struct err *e)
 	struct webhook_answer got;
 	int r = web_client_open(&dial, x->run, x->a, e);
 
+	if (r == 0 && o->only_connects) {
+		dial.connect_ms = dial.silence_ms = HANDSHAKE_MS;
+		return webhook_connect(&dial, str_or(o->url, ""), e);
+	}
 	if (r == 0)
 		r = webhook_send(&dial, str_or(o->url, ""),
 				 str_empty(o->type) ? NULL : &body, &got, e);

@@ -1,7 +1,10 @@
 """swarm notify, with receivers of the test's own."""
 import base64
+import concurrent.futures
 import json
 import re
+import socket
+import ssl
 import time
 
 import mock_registry
@@ -20,8 +23,8 @@ def receiver(*args, **kw):
 
 
 def add(n, name, url, *flags):
-    n.swarm("notify", "add", *flags, "--url-file", "-", name,
-            stdin=url.encode() + b"\r\n")
+    return n.swarm("notify", "add", *flags, "--url-file", "-", name,
+                   stdin=url.encode() + b"\r\n", stderr=True)
 
 
 def reported(r):
@@ -37,7 +40,8 @@ def test_a_problem_and_its_end_arrive_by_https():
         n.start()
         n.init()
         with receiver(tls=pair) as r:
-            add(n, "ops", f"https://ann:p%40ss@{r.host}{PATH}", "--after", "0s")
+            said = add(n, "ops", f"https://ann:p%40ss@{r.host}{PATH}", "--after", "0s")
+            check("Warning" not in said and not r.asked, said)
             n.swarm("notify", "test", "ops")
             q = r.asked[0]
             check((q.path, q.auth, json.loads(q.body)["Test"]) ==
@@ -51,6 +55,20 @@ def test_a_problem_and_its_end_arrive_by_https():
             wait_for("its end", lambda: len(reported(r)) > 1)
             check(reported(r) == [("too-few-replicas", "new"),
                               ("too-few-replicas", "over")], reported(r))
+
+
+def test_a_failed_handshake_is_a_warning():
+    with Node() as n, socket.create_server(("127.0.0.1", 0)) as server:
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.minimum_version = ssl.TLSVersion.TLSv1_3
+        tls.load_cert_chain(*mock_registry.certificates(n.dir, "127.0.0.1")[1])
+        server.settimeout(30)
+        n.init()
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            pool.submit(lambda: tls.wrap_socket(server.accept()[0], server_side=True))
+            said = add(n, "ops", f"https://127.0.0.1:{server.getsockname()[1]}{PATH}")
+        check("Warning" in said and "only TLS 1.3" in said and "s3cr3t" not in said, said)
+        check_in("ops", n.swarm("notify", "ls", "-q"))
 
 
 def test_a_refusal_is_shown_without_the_url():
