@@ -8,6 +8,7 @@
  *                 `> WINDOW
  *   POLL > AUTHORIZATION > PUBLISH > PROBE ------------> RESPOND > POLL
  *                        `> ALIAS > RECORD > PROPAGATION -^
+ *   With a DNS provider: PUBLISH or PROBE > ALIAS.
  *   POLL > FINALIZE > POLL > DOWNLOAD
  *
  *   With the own CA: ROOT > ISSUE.  Any stage: > FAILED.
@@ -82,6 +83,8 @@ struct attempt {
 	const char *nonce;
 	const char *url;		     /* of the next request */
 	const char *token, *answer, *record; /* of the challenge */
+	/* Of a DNS-01 challenge that may replace HTTP-01; or NULL. */
+	const char *dns_url, *dns_token;
 	const char *finding;	 /* the fault that the leader found; or NULL */
 	struct name_sight sight; /* of the last look */
 	unsigned polls, repeats;

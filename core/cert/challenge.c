@@ -63,7 +63,8 @@ ask_resolve(struct turn *t)
 		attempt_fail(t, FAILURE_OBSTACLE,
 			     "a staging CA cannot replace a valid certificate: "
 			     "set --acme-url back to the production CA");
-	else if (acme_uses_hook(&t->settings, c->name) || c->forced ||
+	else if (acme_uses_hook(&t->settings, c->name) ||
+		 acme_may_use_provider(&t->settings, c->name) || c->forced ||
 		 !str_empty(c->order.url) ||
 		 c->failed_with == t->settings.fingerprint)
 		attempt_move(t, STAGE_DIRECTORY);
@@ -116,30 +117,73 @@ give_up(struct turn *t)
 					   "the authorization has expired")));
 }
 
+/* Returns NULL if the CA offers no usable challenge of this type. */
+static const struct acme_challenge *
+offered(const struct turn *t, const char *type)
+{
+	const struct acme_challenge *c = NULL;
+
+	for (uint32_t i = 0; i < t->answer.challenges.count; i++)
+		if (str_eq(t->answer.challenges.v[i].type, type))
+			c = &t->answer.challenges.v[i];
+	return c != NULL && acme_token_is_valid(c->token) ? c : NULL;
+}
+
+static void
+begin_challenge(struct turn *t, const char *url, const char *token,
+		enum stage stage)
+{
+	struct attempt *at = t->at;
+
+	at->url = attempt_keep(t, url);
+	at->token = attempt_keep(t, token);
+	at->answer = arena_printf(&at->arena, "%s.%s", token,
+				  t->account->thumbprint);
+	attempt_move(t, stage);
+}
+
+/*
+ * HTTP-01 is quicker and needs no provider, so DNS-01 replaces it only if the
+ * leader has found a fault, such as the record of a dead host. The leader may
+ * be wrong either way, so each failure reverses that choice.
+ */
+static bool
+switch_to_dns(struct turn *t, bool has_fault)
+{
+	if (t->at->dns_url == NULL || has_fault == (t->cert->failures % 2 == 1))
+		return false;
+	t->at->finding = NULL;
+	begin_challenge(t, t->at->dns_url, t->at->dns_token, STAGE_ALIAS);
+	return true;
+}
+
 static void
 choose(struct turn *t)
 {
 	bool by_dns = acme_uses_hook(&t->settings, t->cert->name);
 	const char *type = by_dns ? "dns-01" : "http-01";
-	const struct acme_challenge *c = NULL;
+	const struct acme_challenge *c = offered(t, type);
+	const struct acme_challenge *spare =
+		!by_dns && acme_may_use_provider(&t->settings, t->cert->name)
+			? offered(t, "dns-01")
+			: NULL;
 	struct attempt *at = t->at;
 
-	for (uint32_t i = 0; i < t->answer.challenges.count; i++)
-		if (str_eq(t->answer.challenges.v[i].type, type))
-			c = &t->answer.challenges.v[i];
-	if (c == NULL || !acme_token_is_valid(c->token)) {
+	if (c == NULL) {
 		attempt_fail(t, FAILURE_REFUSAL,
 			     "the CA offers no usable %s challenge", type);
-	} else if (at->has_responded || !str_eq(c->status, "pending")) {
+	} else if (at->has_responded || !str_eq(c->status, "pending") ||
+		   (spare != NULL && !str_eq(spare->status, "pending"))) {
 		if (at->finding == NULL)
 			at->finding = attempt_keep(t, error_of(t));
 		order_poll_later(t);
 	} else {
-		at->url = attempt_keep(t, c->url);
-		at->token = attempt_keep(t, c->token);
-		at->answer = arena_printf(&at->arena, "%s.%s", c->token,
-					  t->account->thumbprint);
-		attempt_move(t, by_dns ? STAGE_ALIAS : STAGE_PUBLISH);
+		if (spare != NULL) {
+			at->dns_url = attempt_keep(t, spare->url);
+			at->dns_token = attempt_keep(t, spare->token);
+		}
+		begin_challenge(t, c->url, c->token,
+				by_dns ? STAGE_ALIAS : STAGE_PUBLISH);
 	}
 }
 
@@ -162,6 +206,8 @@ ask_publish(struct turn *t)
 	const struct service *rival = rival_of_proxies(t->m->state);
 	struct site_cert *c;
 
+	if (rival != NULL && switch_to_dns(t, true))
+		return;
 	if (rival != NULL) {
 		attempt_fail(t, FAILURE_OUTAGE,
 			     "service %s publishes port %d, so no proxy can "
@@ -199,6 +245,8 @@ take_probe(struct turn *t)
 		attempt_pause(t, PROBE_PAUSE_MS);
 		return;
 	}
+	if (switch_to_dns(t, !str_empty(failure)))
+		return;
 	if (!str_empty(failure) && t->at->finding != NULL)
 		failure = arena_printf(t->a, "%s; %s", t->at->finding, failure);
 	if (!str_empty(failure))

@@ -132,7 +132,10 @@ ask_record(struct turn *t)
 
 	if (d->state == 0 && !is_busy(t, want.name) &&
 	    run_hook(t, t->cert, want, &e) < 0)
-		attempt_fail(t, FAILURE_OBSTACLE, "%s", e.msg);
+		attempt_fail(t,
+			     t->at->dns_url != NULL ? FAILURE_OUTAGE
+						    : FAILURE_OBSTACLE,
+			     "%s", e.msg);
 	if (d->state != RECORD_ADDED || d->is_spent)
 		return;
 	if (!str_empty(d->failure))

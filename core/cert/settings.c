@@ -122,10 +122,16 @@ acme_uses_own_hook(const struct acme_settings *s, const char *name)
 }
 
 bool
+acme_may_use_provider(const struct acme_settings *s, const char *name)
+{
+	return dns_provider_zone(s->provider, name) != NULL;
+}
+
+bool
 acme_uses_hook(const struct acme_settings *s, const char *name)
 {
 	return acme_uses_own_hook(s, name) ||
-	       (name[0] == '*' && dns_provider_zone(s->provider, name) != NULL);
+	       (name[0] == '*' && acme_may_use_provider(s, name));
 }
 
 const char *

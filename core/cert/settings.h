@@ -22,10 +22,11 @@ struct acme_settings {
 struct acme_settings acme_settings(const struct state *s,
 				   const struct kvs *labels, struct arena *a);
 
-/* Returns whether the name is proved by DNS-01, and not by HTTP-01. */
+/* Returns whether the name is always proved by DNS-01. */
 bool acme_uses_hook(const struct acme_settings *s, const char *name);
-/* Returns whether the user's own hook does that. Otherwise the cluster's DNS
- * provider does, but only for wildcards. */
+/* Returns whether the cluster's DNS provider can do that instead of HTTP-01. */
+bool acme_may_use_provider(const struct acme_settings *s, const char *name);
+/* Returns whether DNS-01 uses the user's own hook, and not that provider. */
 bool acme_uses_own_hook(const struct acme_settings *s, const char *name);
 /* Returns why an order for the name cannot succeed, or NULL. */
 const char *acme_obstacle(const struct acme_settings *s, const char *name);

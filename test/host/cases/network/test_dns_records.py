@@ -8,7 +8,7 @@ import time
 import acme
 import dns_providers
 import routes
-from cluster import Cluster
+from cluster import BRIDGE, Cluster, run
 from dns_providers import IMAGE, SECRET, lookup
 from node import check, check_in, long, real_timeouts, wait_for
 from provider import go_public
@@ -136,6 +136,26 @@ def test_a_wildcard_gets_its_records_and_its_certificate():
             "cert", "ls", "-q", "-f", "state=valid").split(), 120)
         wait_for("its TXT record is deleted", lambda: not lookup(
             "_acme-challenge.preview.example.com", acme.TXT), 60)
+
+
+@long
+def test_a_name_with_a_dead_record_gets_its_certificate_by_dns():
+    """The blog's record leads to a closed port, so HTTP-01 would fail. The shop's
+    records are fine, so it needs no provider."""
+    name = "blog.example.com"
+    with shop_at(dns_providers.bind) as (c, dns_set), acme.Pebble(c.dir) as ca:
+        m = c.hosts[0]
+        m.swarm("config", "create", "ca", ca.ca)
+        m.swarm("update", "--acme-url", acme.URL, "--acme-ca", "ca")
+        run("ip", "addr", "add", FOREIGN + "/32", "dev", BRIDGE)
+        dns_set("--force")
+        for host in name, SHOP:
+            m.ask("POST", "/certs/create", {"Name": host})
+        wait_for("two certificates", lambda: {name, SHOP} <= set(m.swarm(
+            "cert", "ls", "-q", "-f", "state=valid").split()), 100)
+        with open(c.dir + "/pebble.log") as f:
+            log = f.read()
+        check("INVALID" not in log and f"{SHOP}:80/.well-known" in log, log)
 
 
 @long
