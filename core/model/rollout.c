@@ -69,7 +69,8 @@ TYPE(upkeep_order, "UpkeepOrder",
 	U64(attempt, "Attempt", 4, 0),
 	BOOL(goes_back, "Rollback", 5, 0),
 	STRUCT(spec, "Spec", 6, 0, rollout_spec),
-	BOOL(is_finished, "Finished", 7, 0));
+	BOOL(is_finished, "Finished", 7, 0),
+	BOOL(awaits_turn, "AwaitsTurn", 170, OMIT));
 #undef THIS
 
 #define THIS struct upkeep_report
@@ -79,7 +80,8 @@ TYPE(upkeep_report, "UpkeepReport",
 	STRING(id, "ID", 3, 0),
 	U64(attempt, "Attempt", 4, 0),
 	STRING(note, "Note", 5, 0),
-	BOOL(is_guarded, "Guarded", 6, 0));
+	BOOL(is_guarded, "Guarded", 6, 0),
+	U64(inhibition, "Inhibition", 170, OMIT));
 #undef THIS
 
 #define THIS struct upkeep_orders
@@ -162,10 +164,16 @@ rollout_order_for(const struct rollout *r, const char *node_id,
 		if (!str_eq(r->hosts.v[i].node_id, node_id))
 			continue;
 		*ret = (struct upkeep_order){
-			r->kind,       verb_of(r, r->hosts.v[i].step),
-			r->head.id,    r->attempt,
-			r->goes_back,  r->spec,
-			r->is_finished
+			r->kind,
+			verb_of(r, r->hosts.v[i].step),
+			r->head.id,
+			r->attempt,
+			r->goes_back,
+			r->spec,
+			r->is_finished,
+			.awaits_turn = r->kind == ROLLOUT_REBOOT &&
+				       r->state == ROLLOUT_RUNNING &&
+				       r->hosts.v[i].step == HOST_READY
 		};
 		ret->spec.nodes = (struct strings){ 0 };
 		return true;

@@ -101,7 +101,10 @@ struct upkeep_order {
 	bool goes_back;
 	struct rollout_spec spec;
 	bool is_finished;
+	bool awaits_turn; /* keep the report's inhibition up to date */
 };
+/* Whether a program blocks the host's shutdown. 0: no program can. */
+enum inhibition { INHIBITION_NONE = 1, INHIBITION_HELD };
 enum upkeep_state {
 	UPKEEP_READY = 1,
 	/* the other binary is running, or the host is shutting down */
@@ -115,7 +118,8 @@ struct upkeep_report {
 	const char *id;
 	uint64_t attempt;
 	const char *note;
-	bool is_guarded; /* done, but may still roll back automatically */
+	bool is_guarded;     /* done, but may still roll back automatically */
+	uint64_t inhibition; /* enum inhibition, or 0 */
 };
 /* The leader's answer to a host that shuts down. */
 enum shutdown_answer { SHUTDOWN_WAIT = 1, SHUTDOWN_PROCEED };

@@ -117,9 +117,13 @@ turn_of(struct advance *x, uint32_t i)
 	struct rollout_host *h = &x->r->hosts.v[i];
 	const struct upkeep_report said = report_of(x->r, x->f->reports, h);
 
-	return (struct turn){ x, h,
+	return (struct turn){ x,
+			      h,
 			      .n = state_get(x->state, OBJECT_NODE, h->node_id),
-			      .said = said.state, .note = said.note };
+			      .said = said.state,
+			      .note = said.note,
+			      .is_inhibited =
+				      said.inhibition == INHIBITION_HELD };
 }
 
 bool
@@ -300,7 +304,7 @@ give_turn(const struct turn *t)
 	const char *why = turn_majority_needs(t);
 
 	if (why == NULL && r->kind == ROLLOUT_REBOOT)
-		why = reboot_obstacle(t);
+		why = str_or(reboot_inhibitor(t), reboot_obstacle(t));
 	if (why != NULL || t->said == 0 || !turn_is_back(t)) {
 		t->h->note = why;
 		if (r->state == ROLLOUT_RUNNING)

@@ -19,6 +19,7 @@ struct turn {
 	const struct node_object *n;
 	enum upkeep_state said; /* about this attempt; 0: nothing */
 	const char *note;	/* of that report */
+	bool is_inhibited;	/* likewise */
 };
 
 void turn_move(const struct turn *t, enum host_step step, const char *note);
@@ -36,6 +37,8 @@ const char *rollout_majority_needs(const struct control_env *env,
 
 /* reboot.c. Returns why the drain cannot begin, or NULL. */
 const char *reboot_obstacle(const struct turn *t);
+/* Returns why the host would refuse to shut down, or NULL. */
+const char *reboot_inhibitor(const struct turn *t);
 /* Returns whether a standby of the node's volumes has yet to reboot. */
 bool reboot_awaits_standby(const struct state *state, const struct rollout *r,
 			   const char *node_id);

@@ -17,7 +17,8 @@ prepare(struct upkeep_record *r, const struct upkeep_order *o,
 	const struct host_facts *f, struct arena *a)
 {
 	r->report = (struct upkeep_report){ o->kind, UPKEEP_READY, o->id,
-					    .attempt = o->attempt };
+					    .attempt = o->attempt,
+					    .inhibition = f->inhibition };
 	r->trial = r->trial_count = 0;
 	for (uint32_t i = 0; i < o->spec.files.count; i++)
 		strings_add(&r->images, a,
@@ -46,6 +47,9 @@ prepare(struct upkeep_record *r, const struct upkeep_order *o,
 static enum maintenance
 restart(struct upkeep_record *r, const struct host_facts *f, struct arena *a)
 {
+	r->report.inhibition = f->inhibition;
+	if (f->inhibition == INHIBITION_HELD)
+		return conclude(r, UPKEEP_READY, NULL);
 	r->report.state = UPKEEP_UNDER_WAY;
 	if (r->report.kind == ROLLOUT_REBOOT)
 		return MAINTAIN_REBOOT;

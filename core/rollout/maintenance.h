@@ -37,8 +37,9 @@ struct upkeep_record {
 struct host_facts {
 	bool is_allowed;   /* by the daemon's flags */
 	bool has_daemon;   /* the one that gave the order still runs */
-	bool needs_reboot; /* as reported by the distribution */
+	bool needs_reboot; /* after an update of its packages */
 	bool owns_machine; /* a reboot hits no other node */
+	enum inhibition inhibition;
 };
 
 enum maintenance {

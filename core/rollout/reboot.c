@@ -55,6 +55,14 @@ reboot_obstacle(const struct turn *t)
 	return NULL;
 }
 
+const char *
+reboot_inhibitor(const struct turn *t)
+{
+	return t->is_inhibited ? "a program blocks its shutdown: run "
+				 "\"systemd-inhibit --list\" there"
+			       : NULL;
+}
+
 static void
 note_services(const struct turn *t)
 {
@@ -305,6 +313,8 @@ continue_restarting(const struct turn *t)
 		turn_move(t, HOST_RETURNING, NULL);
 	else if (t->said == UPKEEP_READY && turn_majority_needs(t) != NULL)
 		turn_move(t, HOST_DRAINING, NULL);
+	else if (t->said == UPKEEP_READY && t->is_inhibited)
+		turn_wait(t, reboot_inhibitor(t));
 	else
 		turn_wait(t, is_locked ? "run \"swarm unlock\" there when it "
 					 "has booted"

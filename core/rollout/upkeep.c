@@ -4,6 +4,8 @@
 #include "core/base/str.h"
 #include "core/rollout/advance.h"
 
+#define INHIBITION_POLL_MS 5000
+
 void
 upkeep_take_orders(struct feature_node *n, const void *orders)
 {
@@ -60,6 +62,8 @@ next_job(const struct upkeep_order *o, const struct upkeep_report *r)
 		return UPKEEP_DISMISS;
 	if (!is_current)
 		return o->verb != UPKEEP_WAIT ? UPKEEP_PREPARE : UPKEEP_WAIT;
+	if (o->awaits_turn && r->state == UPKEEP_READY && r->inhibition != 0)
+		return UPKEEP_PREPARE;
 	return o->verb == UPKEEP_RESTART && r->state == UPKEEP_READY
 		       ? UPKEEP_RESTART
 		       : UPKEEP_WAIT;
@@ -73,6 +77,26 @@ must_settle(enum upkeep_verb verb, const struct upkeep_order *o,
 {
 	return (verb == UPKEEP_INSTALL && o->verb != UPKEEP_INSTALL) ||
 	       (r->kind == ROLLOUT_UPGRADE && r->state == UPKEEP_FAILED);
+}
+
+/* Returns whether the job checks the host's inhibitor locks again. */
+static bool
+is_poll(enum upkeep_verb verb, const struct upkeep_order *o,
+	const struct upkeep_report *r)
+{
+	return (verb == UPKEEP_PREPARE && o->awaits_turn &&
+		r->inhibition != 0) ||
+	       (verb == UPKEEP_RESTART && r->inhibition == INHIBITION_HELD);
+}
+
+static uint64_t
+pause_ms(const struct upkeep_reports *reports)
+{
+	for (uint32_t i = 0; i < reports->all.count; i++)
+		if (reports->all.v[i].state == UPKEEP_READY &&
+		    reports->all.v[i].inhibition != 0)
+			return INHIBITION_POLL_MS;
+	return ROLLOUT_SETTLE_MS;
 }
 
 static void
@@ -91,7 +115,8 @@ step_kind(struct feature_node *n, int kind)
 		if (u->reports.all.v[i].kind == kind)
 			report = u->reports.all.v[i];
 	verb = next_job(&job, &report);
-	u->is_settling |= must_settle(verb, &job, &report) &&
+	u->is_settling |= (must_settle(verb, &job, &report) ||
+			   is_poll(verb, &job, &report)) &&
 			  n->now.mono_ms < u->settled_ms;
 	if (verb == UPKEEP_WAIT || u->is_settling)
 		return;
@@ -113,7 +138,7 @@ upkeep_step(struct feature_node *n)
 	    !n->has_session || n->stops || n->host_stops)
 		return;
 	if (u->settled_ms == 0)
-		u->settled_ms = n->now.mono_ms + ROLLOUT_SETTLE_MS;
+		u->settled_ms = n->now.mono_ms + pause_ms(&u->reports);
 	for (int kind = 1; kind < ROLLOUT_KIND_END && !u->is_working; kind++)
 		step_kind(n, kind);
 }

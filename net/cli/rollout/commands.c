@@ -132,7 +132,8 @@ static const struct flag reboot_flags[] = {
 	     "Reboot a node even if the cluster would lose quorum, or a "
 	     "service would lose its last working task"),
 	FLAG("if-required", 0, FLAG_BOOL,
-	     "Reboot only nodes that have the file /run/reboot-required"),
+	     "Reboot only nodes that have a new kernel or the file "
+	     "/run/reboot-required"),
 	NO_PROGRESS,
 	FLAG("status", 0, FLAG_BOOL, "Show the progress of the last reboot"),
 	FLAG("timeout", 0, FLAG_DURATION,

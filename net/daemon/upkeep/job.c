@@ -117,8 +117,9 @@ carry_out(struct upkeep_work *w, struct err *e)
 	const struct host_facts facts = {
 		.is_allowed = w->job.is_allowed,
 		.has_daemon = upkeep_has_daemon(),
-		.needs_reboot = fs_exists("/run/reboot-required"),
+		.needs_reboot = boot_is_required(),
 		.owns_machine = boot_owns_machine(&w->job),
+		.inhibition = boot_inhibition(&w->job),
 	};
 
 	switch (maintenance_begin(&w->record, &w->job.order, &facts, w->a)) {

@@ -42,6 +42,13 @@ upkeep_fn program_prepare, program_install; /* program.c */
 upkeep_fn guard_start;			    /* guard.c */
 upkeep_fn boot_restart;			    /* boot.c */
 bool boot_owns_machine(const struct upkeep_job *job);
+enum inhibition boot_inhibition(const struct upkeep_job *job);
+/* Returns whether an update needs a reboot to take effect. */
+bool boot_is_required(void);
+/* Returns whether dir has a kernel that was installed after booted_ns (wall
+ * time), and is not older than the running release. */
+bool boot_has_new_kernel(const char *dir, const char *release,
+			 int64_t booted_ns);
 
 /* These two undo an installation. The first is quick, so that a supervisor does
  * not start the new program again. */

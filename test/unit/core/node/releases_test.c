@@ -318,6 +318,10 @@ static const char *const of_0_6[] = {
 
 /* Added by 0.7.0, each below its reason. */
 static const char *const of_0_7[] = {
+	/* A deployment does not report the requests that it has cut off. */
+	"ProxyNews.Cuts", "CutRequests.TaskID", "CutRequests.Count",
+	/* A host is drained although a program blocks its shutdown. */
+	"UpkeepOrder.AwaitsTurn", "UpkeepReport.Inhibition",
 	/* A command then does not wait for the first check of a new route. */
 	"Task.RoutedAt",
 	/* An earlier leader sends a paragraph for each loss. */

@@ -9,6 +9,7 @@ enum oddity {
 	NO_DAEMON,
 	SHARED,
 	NOT_REQUIRED,
+	INHIBITED,
 	GOES_BACK,
 	NEVER_CHANGED,
 	FINISHED,
@@ -51,6 +52,8 @@ static const struct job {
 	JOB(REBOOT, PREPARE, NONE, NOT_REQUIRED, NOTHING, DONE),
 	JOB(REBOOT, PREPARE, NONE, SHARED, NOTHING, SKIPPED),
 	JOB(REBOOT, RESTART, READY, USUAL, REBOOT, UNDER_WAY),
+	JOB(REBOOT, PREPARE, NONE, INHIBITED, NOTHING, READY),
+	JOB(REBOOT, RESTART, READY, INHIBITED, NOTHING, READY),
 	JOB(REBOOT, RESTART, READY, FORBIDDEN, NOTHING, SKIPPED),
 };
 
@@ -59,7 +62,9 @@ check_job(const struct job *j)
 {
 	const enum oddity odd = j->oddity;
 	const struct host_facts facts = { odd != FORBIDDEN, odd != NO_DAEMON,
-					  odd != NOT_REQUIRED, odd != SHARED };
+					  odd != NOT_REQUIRED, odd != SHARED,
+					  odd == INHIBITED ? INHIBITION_HELD
+							   : 0 };
 	const struct upkeep_order o = { j->kind,
 					j->verb,
 					"id",
@@ -67,7 +72,7 @@ check_job(const struct job *j)
 					odd == GOES_BACK ||
 						odd == NEVER_CHANGED,
 					{ .if_required = true },
-					odd == FINISHED };
+					.is_finished = odd == FINISHED };
 	struct upkeep_record r = {
 		{ j->kind, .state = j->before },
 		.old_of = odd == NEVER_CHANGED ? "earlier" : "id",
@@ -79,6 +84,7 @@ check_job(const struct job *j)
 	T_ROW(j->name);
 	EQ(maintenance_begin(&r, &o, &facts, &a), j->work);
 	EQ(r.report.state, j->after);
+	EQ(r.report.inhibition, facts.inhibition);
 	EQ(r.report.is_guarded, j->work == MAINTAIN_INSTALL && odd == USUAL);
 	EQ(maintenance_starts_trial(&o, &r.report), j->work == MAINTAIN_GUARD);
 	if (j->verb == UPKEEP_PREPARE)

@@ -21,7 +21,8 @@ static struct machine {
 	bool is_new, wants_new, rejects_new;
 	bool has_turn;
 	uint64_t up_ms; /* 0: it stays as it is */
-	unsigned boots;
+	unsigned boots, jobs;
+	enum inhibition inhibition;
 } machines[COUNT];
 static char turns[256]; /* the hosts, as digits */
 
@@ -107,7 +108,9 @@ do_job(size_t i)
 	const int job = m->job;
 
 	m->job = 0;
-	if (job == UPKEEP_RESTART) {
+	m->jobs++;
+	r->inhibition = m->inhibition;
+	if (job == UPKEEP_RESTART && m->inhibition != INHIBITION_HELD) {
 		restart(i, r);
 		return;
 	}
@@ -378,6 +381,35 @@ T_LONG(each_host_reboots_once_whoever_leads)
 		}
 		hosts_end();
 	}
+}
+
+T(an_inhibitor_lock_delays_the_drain_and_the_reboot)
+{
+	struct machine *m = &machines[COUNT - 1];
+	const struct rollout_host *h;
+	char body[64];
+
+	begin();
+	m->inhibition = INHIBITION_HELD;
+	snprintf(body, sizeof(body), "{\"Nodes\":[\"%s\"]}",
+		 node_at(0, COUNT - 1)->head.id);
+	EQ(post(OP_ROLLOUT_REBOOT, NULL, body), 200);
+	live(60000);
+	h = &current(ROLLOUT_REBOOT)->hosts.v[0];
+	OK(h->step == HOST_READY && strstr(h->note, "systemd-inhibit"));
+	EQ(node_at(0, COUNT - 1)->spec.availability, NODE_ACTIVE);
+	m->inhibition = INHIBITION_NONE;
+	while (m->reports[1].inhibition != INHIBITION_NONE && m->jobs < 100)
+		live(TICK_MS);
+	m->inhibition = INHIBITION_HELD; /* again, during the drain */
+	live(60000);
+	h = &current(ROLLOUT_REBOOT)->hosts.v[0];
+	OK(h->step == HOST_RESTARTING && strstr(h->note, "systemd-inhibit"));
+	OK(m->boots == 0 && m->jobs < 30);
+	m->inhibition = INHIBITION_NONE;
+	EQ(await_end(ROLLOUT_REBOOT)->state, ROLLOUT_DONE);
+	EQ(m->boots, 1);
+	hosts_end();
 }
 
 T(a_cancelled_reboot_ends_its_drain)
