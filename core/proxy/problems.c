@@ -717,6 +717,8 @@ proxy_check_deployed(const struct control_env *env, struct object_span services,
 			o = objection_of(&row, a);
 			if (o.weight == 0)
 				o = verify_available(&v, s, &all.v[k]);
+			if (o.weight == 0)
+				o = verify_cuts(&v, s);
 			if (o.weight > ret.weight)
 				ret = o;
 		}

@@ -104,6 +104,8 @@ struct survey;
 struct objection verify_available(const struct survey *v,
 				  const struct service *s,
 				  const struct route_spec *r);
+/* Warns if the latest update of s has cut off requests: see cuts.h. */
+struct objection verify_cuts(const struct survey *v, const struct service *s);
 struct update_doubt verify_update(const struct plan *p, const struct service *s,
 				  struct arena *a);
 

@@ -24,6 +24,9 @@ static const struct column {
 	{ "hrsp_5xx", { AT(answered), AT(errors) } },
 	{ "hrsp_other", { AT(answered) } },
 	{ "cli_abrt", { AT(aborts) } },
+	{ "scur", { AT(open) } },
+	{ "eresp", { AT(failures) } },
+	{ "srv_abrt", { AT(server_aborts) } },
 	{ "rtime", { AT(latency_ms) } },
 };
 

@@ -16,6 +16,10 @@ struct stats_line {
 	/* A server counts a request when it sends it, and an answer when it has
 	 * its head. A backend counts when a request ends. */
 	uint64_t begun, answered, errors, aborts, latency_ms;
+	uint64_t open; /* requests right now */
+	/* Responses that the server has not finished, of which HAProxy counts
+	 * some twice; and those that the server has aborted midway. */
+	uint64_t failures, server_aborts;
 };
 struct stats {
 	struct stats_line *v;

@@ -322,3 +322,48 @@ verify_available(const struct survey *v, const struct service *s,
 		.max_wait_ns = is_healthy(own, all) ? NS_PER_S : ALLOWANCE_NS
 	};
 }
+
+/* Counts the requests that were cut off by the latest update of s. */
+static uint64_t
+count_cuts(const struct survey *v, const struct proxy_news *news,
+	   const struct service *s)
+{
+	uint64_t sum = 0;
+
+	for (uint32_t i = 0; news != NULL && i < news->cuts.count; i++) {
+		const struct task *t =
+			state_get(v->state, OBJECT_TASK,
+				  str_or(news->cuts.v[i].task_id, ""));
+
+		if (t != NULL && str_eq(t->service_id, s->head.id) &&
+		    t->status.applied_at >= s->update_status->started_at)
+			sum += min_u64(news->cuts.v[i].count, UINT32_MAX);
+	}
+	return sum;
+}
+
+struct objection
+verify_cuts(const struct survey *v, const struct service *s)
+{
+	const struct update_status *u = s->update_status;
+	uint64_t sum = 0;
+
+	if (u == NULL || (u->completed_at != 0 &&
+			  v->env->now.wall_ns - u->completed_at > ALLOWANCE_NS))
+		return (struct objection){ 0 };
+	for (uint32_t i = 0; i < v->serving.count; i++)
+		sum += count_cuts(v, v->serving.v[i].news, s);
+	if (sum == 0)
+		return (struct objection){ 0 };
+	return (struct objection){
+		OBJECTION_WARNS,
+		arena_printf(
+			v->a,
+			"%llu %s to %s failed when its old container "
+			"stopped: let the application finish open requests "
+			"on SIGTERM, and raise stop_grace_period",
+			(unsigned long long)sum,
+			sum == 1 ? "request" : "requests", s->spec.name),
+		.max_wait_ns = 1
+	};
+}

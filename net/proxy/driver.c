@@ -16,6 +16,7 @@
 #include "core/model/reason/old.h"
 #include "core/proxy/balancers.h"
 #include "core/proxy/config.h"
+#include "core/proxy/cuts.h"
 #include "core/proxy/gates.h"
 #include "core/proxy/traffic.h"
 #include "exec/os/clock.h"
@@ -59,6 +60,7 @@ struct proxy_driver {
 	struct questions questions;
 	struct sample sample;
 	struct traffic traffic;
+	struct cuts cuts;
 	struct balancers balancers;
 	uint64_t leave_ms; /* when the order to leave came; 0: it stays */
 	bool has_left;
@@ -93,6 +95,7 @@ forget(struct proxy_driver *d)
 	probes_fini(&d->probes);
 	questions_fini(&d->questions);
 	sample_fini(&d->sample);
+	cuts_fini(&d->cuts);
 	arena_fini(&d->retired_arena);
 	*d = (struct proxy_driver){ .dir = -1,
 				    .began_ms = clock_mono_ms(),
@@ -285,6 +288,18 @@ count_requests(struct proxy_driver *d)
 			       clock_mono_ms());
 }
 
+static void
+count_cuts(struct proxy_driver *d, struct arena *a)
+{
+	const struct strings sections = cuts_sections(&d->cuts, a);
+	struct stats all = { 0 };
+
+	/* A section is missing after a reload, and so are its servers. */
+	for (uint32_t i = 0; i < sections.count; i++)
+		(void)add_counters(d, sections.v[i], a, &all);
+	cuts_count(&d->cuts, all);
+}
+
 /* ---- leaving ------------------------------------------------------------- */
 
 static bool
@@ -397,6 +412,10 @@ change(struct proxy_driver *d, struct arena *a)
 	     i < c.retired.count && d->retired.count < RETIRED_MAX; i++)
 		*array_push(&d->retired, &d->retired_arena) =
 			arena_strdup(&d->retired_arena, c.retired.v[i]);
+	for (uint32_t i = 0; i < c.retired.count; i++)
+		cuts_watch(&d->cuts, d->wanted, c.retired.v[i]);
+	if (c.retired.count > 0)
+		count_cuts(d, a);
 	fine = fine && add_certs(d, a) && remove_certs(d, a);
 	set_running(d, fine ? d->wanted : NULL);
 	if (fine)
@@ -428,6 +447,7 @@ apply(struct proxy_driver *d, struct arena *a)
 {
 	bool reloads;
 
+	count_cuts(d, a);
 	d->owes_reload |=
 		d->running != NULL && proxy_needs_reload(d->wanted, d->running);
 	reloads = d->owes_reload && d->reload_ms <= clock_mono_ms();
@@ -605,6 +625,7 @@ proxy_driver_step(struct proxy_driver *d, struct arena *a,
 	describe_leaving(d, a, &ret->status);
 	pulse_describe(&d->pulse, ret);
 	traffic_describe(&d->traffic, a, &ret->news);
+	cuts_describe(&d->cuts, a, &ret->news);
 	if (!is_worth_reporting(d, *ret, a))
 		ret->task_id = NULL;
 	return d->next_ms;

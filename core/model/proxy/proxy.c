@@ -103,6 +103,12 @@ LOCAL_TYPE(route_traffic, "RouteTraffic",
 	PTR(watch, "Watch", 7, OMIT, route_watch));
 #undef THIS
 
+#define THIS struct cut_requests
+LOCAL_TYPE(cut_requests, "CutRequests",
+	STRING(task_id, "TaskID", 1, 0),
+	U64(count, "Count", 2, 0));
+#undef THIS
+
 #define THIS struct proxy_news
 TYPE(proxy_news, "ProxyNews",
 	STRING(task_id, "TaskID", 1, 0),
@@ -111,7 +117,8 @@ TYPE(proxy_news, "ProxyNews",
 	U64(answer_ms, "AnswerMs", 4, 0),
 	U64(connection_ms, "ConnectionMs", 5, 0),
 	LIST(traffic, "Traffic", 6, 0, route_traffic),
-	STRINGS(unavailable, "Unavailable", 17, 0));
+	STRINGS(unavailable, "Unavailable", 17, 0),
+	LIST(cuts, "Cuts", 170, OMIT, cut_requests));
 #undef THIS
 
 #define THIS struct proxy_report

@@ -154,6 +154,12 @@ struct route_traffic {
 	struct route_watch *watch; /* or NULL */
 };
 
+/* The requests that failed when a task was stopped: see core/proxy/cuts.h. */
+struct cut_requests {
+	const char *task_id;
+	uint64_t count;
+};
+
 /* The report of the feature: what the leader keeps only in memory. */
 struct proxy_news {
 	const char *task_id;
@@ -165,6 +171,7 @@ struct proxy_news {
 	uint64_t answer_ms, connection_ms;
 	LIST_OF(struct route_traffic) traffic;
 	struct strings unavailable; /* routes whose new version answers 503 */
+	LIST_OF(struct cut_requests) cuts;
 };
 
 /* The orders of the feature. */

@@ -1,5 +1,7 @@
 """What visitors see while a service with Compose's rules is deployed."""
+import concurrent.futures
 import contextlib
+import json
 import select
 import socket
 import time
@@ -251,3 +253,30 @@ def test_a_new_version_is_not_blamed_for_earlier_errors():
                      lambda: "route-failing" in m.swarm("problems", "-q", ok=None), 90)
         said = release(c, "V=2")
         check("5xx" not in said, said)
+
+
+@long
+def test_requests_that_are_cut_off_are_counted():
+    """The deployment succeeds with a warning, which the next one does not repeat."""
+    url = "https://web.localhost"
+    own_route = 'x-routes: ["web.localhost:8000"]\n    stop_grace_period: 1s\n    '
+    with Cluster(1, 0) as c, concurrent.futures.ThreadPoolExecutor() as pool:
+        m = routes.prepare(c)
+        data.load(c)
+
+        def update(version, order):
+            return deploy(c, ROUTED.format(
+                box=data.IMAGE, image=routes.HOST_IMAGE, variable=f"V={version}",
+                more=own_route + f"deploy: {{update_config: {{order: {order}}}}}"), stderr=True)
+        update(0, "stop-first")
+        for count, order in (2, "stop-first"), (3, "start-first"):
+            routes.wait_status(m, url)
+            uploads = [pool.submit(routes.get, m, url + "/sleep/99", body=b"x")
+                       for _ in range(count)]
+            wait_for("they have arrived", lambda count=count: json.loads(
+                routes.get(m, url + "/counts").body).get("/sleep/99") == count)
+            said = update(count, order)
+            check(all(u.exception() or u.result().status == 502 for u in uploads), uploads)
+            check_in(f"{count} requests to s_web failed", " ".join(said.split()))
+            check_in("stop_grace_period", said)
+        check("stop_grace_period" not in update(9, "stop-first"), "no request was open")
