@@ -11,6 +11,7 @@
 #include "core/model/naming.h"
 #include "core/model/stack/behavior.h"
 #include "core/model/stack/protect.h"
+#include "core/model/status.h"
 #include "core/protocol/volume/protection.h"
 #include "core/protocol/volume/unnamed.h"
 #include "core/state/tags.h"
@@ -134,6 +135,42 @@ struct services {
 	LIST_OF(const struct service *) all;
 };
 
+/* A one-off task may have created a volume before its service was deployed. */
+static const struct node_object *
+node_of_unclaimed(struct homes_view *v, const struct service *s)
+{
+	const struct sources all = sources_of(s, &s->spec.task, &v->arena);
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct volumes found =
+			homes_named(v, str_or(all.v[i].text, ""));
+
+		if (is_replicated(v, s, &all.v[i]) && found.count == 1 &&
+		    found.v[0]->kind == VOLUME_PLAIN)
+			return homes_node(v, found.v[0]->node_id);
+	}
+	return NULL;
+}
+
+/* Returns the stack of a task that may create one of its volumes, or NULL. */
+static const char *
+stack_to_join(struct homes_view *v, const struct task *t)
+{
+	const struct service *s =
+		state_get(v->state, OBJECT_SERVICE, str_or(t->service_id, ""));
+	struct sources all;
+
+	if (s != NULL)
+		return has_volume(v, s) || gather_may_get_volume(v->state, s, t)
+			       ? service_stack(s)
+			       : NULL;
+	all = sources_of(NULL, &t->spec, &v->arena);
+	for (uint32_t i = 0; i < all.count && task_is_one_off(t); i++)
+		if (!all.v[i].folder && all.v[i].may_tie)
+			return kvs_get(&t->service_labels, STACK_LABEL);
+	return NULL;
+}
+
 static bool
 suits_all(const struct services *users, const struct node_object *n)
 {
@@ -167,15 +204,12 @@ struct sched_node *
 gather_place(struct plan *p, const struct group *g, const struct task *t)
 {
 	struct homes_view *v = &p->homes;
-	const struct service *s =
-		state_get(v->state, OBJECT_SERVICE, str_or(t->service_id, ""));
-	const char *stack = s != NULL ? service_stack(s) : NULL;
+	const char *stack = stack_to_join(v, t);
 	struct services users = { 0 };
 	const struct node_object *n;
 	struct sched_node *sn;
 
-	if (str_empty(stack) ||
-	    !(has_volume(v, s) || gather_may_get_volume(v->state, s, t)))
+	if (str_empty(stack))
 		return NULL;
 	tags_each (struct service, other, v->state, SERVICES_OF_STACK, stack)
 		if (has_volume(v, other))
@@ -183,6 +217,8 @@ gather_place(struct plan *p, const struct group *g, const struct task *t)
 	if (users.all.count == 0)
 		return NULL;
 	n = node_of_volumes(v, stack);
+	for (uint32_t i = 0; i < users.all.count && n == NULL; i++)
+		n = node_of_unclaimed(v, users.all.v[i]);
 	if (n == NULL && (n = node_of_tasks(p, stack)) != NULL &&
 	    !suits_all(&users, n))
 		n = NULL;

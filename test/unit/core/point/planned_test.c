@@ -2,6 +2,7 @@
  * a drain, a reboot, a shutdown or a full disk. */
 #include "core/api/volume/volume.h"
 #include "core/model/rollout.h"
+#include "core/model/status.h"
 #include "core/rollout/advance_impl.h"
 #include "core/rollout/rollouts.h"
 #include "test/unit/core/point/shop.h"
@@ -96,6 +97,56 @@ T(only_replicated_volumes_start_on_one_node)
 	shop_open(&s);
 	shop_do(&s, "POST /stacks/site/deploy", SITE(""));
 	OK(!str_eq(home(&s, "rows"), home(&s, "files")));
+}
+
+/* Many programs generate their configuration with "compose run". */
+T(a_one_off_task_creates_its_volume_beside_those_of_its_stack)
+{
+	owned(shop_close) struct shop s;
+	uint32_t count = 0;
+
+	shop_open(&s);
+	shop_do(&s, "POST /tasks/create?one-off=true",
+		"{\"Name\":\"shop_web\",\"Labels\":{\"" STACK_LABEL
+		"\":\"shop\"},\"TaskTemplate\":{\"ContainerSpec\":{"
+		"\"Image\":\"x\",\"Mounts\":[{\"Type\":\"volume\","
+		"\"Source\":\"files\",\"Target\":\"/data\"}]}}}");
+	state_each (struct task, t, s.c.state, OBJECT_TASK) {
+		if (!task_is_one_off(t))
+			continue;
+		EQ_STR(t->node_id, home(&s, "shop_data"));
+		count++;
+	}
+	EQ(count, 1);
+}
+
+static void
+deploy_beside(const char *unused)
+{
+	owned(shop_close) struct shop s;
+	const char *busiest;
+
+	shop_open(&s);
+	busiest = home(&s, "shop_data");
+	shop_do(&s, "POST /stacks/old/deploy",
+		arena_printf(&s.arena,
+			     STACK("old", SERVICE("old", "web", "%s", "", "1")),
+			     unused));
+	shop_do(&s,
+		arena_printf(&s.arena, "POST /swarm/volumes/move?name=%s&to=%s",
+			     unused, busiest),
+		NULL);
+	shop_do(&s, "DELETE /services/old_web", NULL);
+	shop_do(&s, "POST /stacks/site/deploy", SITE(PROTECTED));
+	EQ_STR(home(&s, "files"), busiest);
+	EQ_STR(home(&s, "rows"), busiest);
+}
+
+/* The order in which the services are placed must not matter. */
+T(new_volumes_join_one_that_no_service_has_used_yet)
+{
+	deploy_beside("files");
+	deploy_beside("rows");
 }
 
 T(the_summary_suggests_to_gather_a_stack_that_was_parted)
