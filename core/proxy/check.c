@@ -237,7 +237,8 @@ check_ports(const struct service_spec *routed, const struct service_spec *other,
 	return err_set(
 		e, -EINVAL,
 		"the routes of service %s need port %d, which service %s "
-		"publishes: give that service a route or another port instead",
+		"publishes: replace that port with a route (x-routes, or "
+		"--route), or publish another port",
 		routed->name, (int)port, other->name);
 }
 

@@ -173,7 +173,7 @@ def test_a_route_says_why_it_does_not_work():
         wait_status(m, "http://a.test/x", 503, {"Cookie": "good"})
         says("no task is ready")
         for flag, why in (("--route=A.test/:1", "service web already has this route"),
-                          ("--publish=443:80", "routes of service"),
+                          ("--publish=443:80", "replace that port with a route (x-routes"),
                           ("--route=c.test:1,users=none", "none not found"),
                           ("--route=c.test/a b:1", "invalid path")):
             check_in(why, m.swarm("service", "create", "-d", flag,
