@@ -125,9 +125,10 @@ class Life:
         wait_for("the restore test passes", has_passed, RECOVERY_S)
 
     def volumes(self):
-        """Leaves out the copies that a restore test runs on."""
+        """Leaves out unused volumes, and the copies that a restore test runs on."""
         return [row for row in self.ask("/swarm/data")
-                if row["Kind"] == "volume" and row["Name"].startswith(self.app.name + "_")]
+                if any(s.startswith(self.app.name + "_") for s in row.get("Services", ()))
+                and row["Kind"] == "volume"]
 
     def safe_until(self, failure):
         """Returns the time up to which swarm volume risks promises to keep all writes."""
