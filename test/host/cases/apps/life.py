@@ -21,7 +21,7 @@ from node import REPO, Gone, Skipped, check, check_exit, wait_for
 STEPS = "route", "protect", "setting", "upgrade", "broken", "reboot", "power_cut", "restore"
 OLD, NEW = ("host1", "host2", "host3"), ("new1", "new2", "new3")
 PROXY, RESTIC = "localhost:5000/haproxy:3.0", "localhost:5000/restic:0.18.1"
-COMMAND_S, RECOVERY_S = 900, 300
+COMMAND_S, RECOVERY_S, STARTS_S = 900, 300, 60
 
 
 class User:
@@ -95,8 +95,8 @@ class Life:
         check(self.image.rpartition(":")[2] in version, f"{version} runs instead of {self.image}")
         check(self.app.has_setting() == self.is_changed, "it runs with the wrong setting")
 
-    def wait_until_open(self):
-        wait_for("the application works", lambda: time.sleep(1) or self.visitor.write(), RECOVERY_S)
+    def wait_until_open(self, seconds=RECOVERY_S):
+        wait_for("the application works", lambda: time.sleep(1) or self.visitor.write(), seconds)
 
     def wait_until_well(self):
         def is_well():
@@ -188,9 +188,12 @@ class Life:
         self.user.up()
 
     def reboot(self):
+        """The command waits until a moved container listens. Without a health check, it does
+        not know that Ghost answers 503 for some more seconds."""
         self.wait_for_standbys()
         self.user.type("swarm node reboot --all")
         check(all(h.boots == 2 for h in self.members), "not each host has rebooted once")
+        self.wait_until_open(STARTS_S)
 
     def power_cut(self):
         """The host with the data loses its power, and returns after the failover."""
