@@ -493,8 +493,9 @@ is_displaced(const struct homes_view *v, const struct volume_object *o)
 	       homes_is_neighbour(v, o, f);
 }
 
-/* The task of a removed service may have made the folder since its node's last
- * report. */
+/* The task of a removed service may have made the volume or folder since its
+ * node's last report. The next task must not start on an empty one elsewhere.
+ */
 static bool
 may_get_files(struct homes_view *v, const struct volume_object *o)
 {
@@ -505,7 +506,8 @@ may_get_files(struct homes_view *v, const struct volume_object *o)
 			if (str_eq(all.v[i]->holds.v[k].id, o->head.id) &&
 			    !task_state_ended(all.v[i]->status.state))
 				return true;
-	return jobs_on_volume(v, o->head.id).count > 0;
+	return o->kind == VOLUME_FOLDER &&
+	       jobs_on_volume(v, o->head.id).count > 0;
 }
 
 static void
@@ -536,8 +538,7 @@ check_home(struct homes_view *v, const struct volume_object *o)
 	else if (is_displaced(v, o))
 		(void)volume_leave_home(homes_edit(v, o), 0, v->now.wall_ns);
 	else if (o->state == VOLUME_NEW && !claims_name(v, o) &&
-		 homes_report(v, o->node_id) != NULL &&
-		 (o->kind != VOLUME_FOLDER || !may_get_files(v, o)))
+		 homes_report(v, o->node_id) != NULL && !may_get_files(v, o))
 		forget_home(v, o);
 }
 
