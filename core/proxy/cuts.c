@@ -66,12 +66,12 @@ cuts_sections(const struct cuts *c, struct arena *a)
 }
 
 static const struct stats_line *
-line_of(const struct cut *x, struct stats all)
+line_of(const struct cut *x, const struct stats *all)
 {
-	for (uint32_t i = 0; i < all.count; i++)
-		if (str_eq(all.v[i].server, x->server) &&
-		    str_eq(all.v[i].section, x->section))
-			return &all.v[i];
+	for (uint32_t i = 0; i < all->count; i++)
+		if (str_eq(all->v[i].server, x->server) &&
+		    str_eq(all->v[i].section, x->section))
+			return &all->v[i];
 	return NULL;
 }
 
@@ -100,7 +100,7 @@ cuts_count(struct cuts *c, struct stats all)
 	for (size_t i = 0; i < CUTS_MAX; i++) {
 		struct cut *x = &c->v[i];
 		const struct stats_line *l =
-			x->is_open ? line_of(x, all) : NULL;
+			x->is_open ? line_of(x, &all) : NULL;
 
 		x->is_open = l != NULL;
 		if (l == NULL)

@@ -26,7 +26,7 @@ After=network-online.target
 Type=oneshot
 RemainAfterExit=yes
 ExecStart=/bin/true
-ExecStop=/bin/sh -c 'echo %n $$(systemctl show -P MainPID swarm) >>/var/lib/swarm/stopped'
+ExecStop=/bin/sh -c 'echo %n $$(systemctl show -P MainPID swarm) >>/usr/local/stopped'
 """
 # This systemd is older than 257, and runs without logind.
 BUSCTL = b"""#!/bin/sh
@@ -104,7 +104,7 @@ def test_an_upgrade_and_a_reboot():
     check(s.sh("swarm ps -q") == before, "the host was drained")
     write("/var/lib/swarm/locks", b"sleep")
     s.process.wait(300)
-    with open("/var/lib/swarm/stopped") as f:
+    with open("/usr/local/stopped") as f:
         check(sorted(f) == sorted(f"{name} 0\n" for name in TUNNELS), "a tunnel stopped first")
     s = System(c.dir)
     check_in("1 of 1", s.outcome("swarm node reboot --status"))
