@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/check.h"
 #include "core/base/str.h"
 #include "core/manager/node_grace.h"
 #include "core/manager/ca.h"
@@ -13,6 +14,7 @@
 #include "core/api/volume/volume.h"
 #include "core/model/host/witness.h"
 #include "core/model/proxy/proxy.h"
+#include "core/model/proxy/public_dns.h"
 
 #define MANAGER_PORT 2377
 
@@ -266,6 +268,29 @@ postpone_removal(struct control *c, const struct node_object *n)
 	control_propose(c, 202, "");
 }
 
+/* Replaces an accepted removal by its warnings, if it has any. The client shows
+ * them, and repeats its request without "warn". Records that the cluster keeps
+ * are withdrawn first, so they need no warning yet. */
+static bool
+warn_first(struct control *c, const struct node_object *n)
+{
+	const char *body;
+
+	if (!request_query_bool(c->r, "warn") || c->ret->body.len == 0 ||
+	    (n->status.state == NODE_READY &&
+	     proxy_has_relief(c->env->state, n) &&
+	     dns_node_needed_until(state_cluster(c->env->state), n->head.id) >
+		     c->env->now.wall_ns))
+		return false;
+	body = arena_strdup(c->a, buf_cstr(&c->ret->body));
+	check(*body == '{');
+	control_reply_fini(c->ret);
+	c->ret->is_amended = true;
+	c->ret->status = 202;
+	buf_printf(&c->ret->body, "{\"OnlyWarned\":true,%s", body + 1);
+	return true;
+}
+
 #define DEMOTION_NS (5 * NS_PER_S)
 
 void
@@ -293,12 +318,13 @@ control_node_remove(struct control *c)
 	control_propose(c, 200, "");
 	/* Show what --force would lose before suggesting it to the user. */
 	control_amend(c, NULL);
-	if (c->ret->propose && n->status.state == NODE_READY &&
-	    !request_query_bool(c->r, "force"))
+	if (!c->ret->propose || warn_first(c, n))
+		return;
+	if (n->status.state == NODE_READY && !request_query_bool(c->r, "force"))
 		control_rpc_error(c->ret, RPC_FAILED_PRECONDITION,
 				  "node %s is not down and can't be removed",
 				  n->head.id);
-	else if (c->ret->propose && request_query_bool(c->r, "announce") &&
+	else if (request_query_bool(c->r, "announce") &&
 		 proxy_must_leave(c->env->state, n, c->env->now.wall_ns))
 		postpone_removal(c, n);
 }

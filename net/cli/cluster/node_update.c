@@ -320,6 +320,40 @@ cmd_node_demote(struct cli *cli, const struct parsed *p)
 /* ---- rm -------------------------------------------------------------- */
 
 static int
+ask_removal(struct cli *cli, const char *path, json_t **ret, struct err *e)
+{
+	owned(buf_fini) struct buf body = { 0 };
+	const int rc = leaving_ask(cli, "DELETE", path, &body, e);
+
+	*ret = json_loads(buf_cstr(&body), 0, NULL);
+	return rc;
+}
+
+/* A leader before 0.7.0 ignores "warn", and removes the node immediately. */
+static int
+remove_node(struct cli *cli, const char *ref, const char *force, struct err *e)
+{
+	const char *path =
+		arena_printf(&cli->arena, "/nodes/%s", cli_escape(cli, ref));
+	json_auto_t *first = NULL, *second = NULL;
+	int rc = ask_removal(cli,
+			     cli_path(cli, path, "force", force, "announce",
+				      force, "warn", "true", NULL),
+			     &first, e);
+
+	cli_put_warnings(cli, first);
+	if (rc == 0 && json_is_true(tree_get(first, "OnlyWarned")))
+		rc = ask_removal(cli,
+				 cli_path(cli, path, "force", force, "announce",
+					  force, NULL),
+				 &second, e);
+	if (!json_equal(tree_get(first, "Warnings"),
+			tree_get(second, "Warnings")))
+		cli_put_warnings(cli, second);
+	return rc;
+}
+
+static int
 cmd_node_rm(struct cli *cli, const struct parsed *p)
 {
 	const char *force = flag_bool(p, "force") ? "true" : NULL;
@@ -328,24 +362,13 @@ cmd_node_rm(struct cli *cli, const struct parsed *p)
 
 	for (uint32_t i = 0; i < p->args.count; i++) {
 		const char *ref = p->args.v[i];
-		const char *path = arena_printf(&cli->arena, "/nodes/%s",
-						cli_escape(cli, ref));
-		struct buf body = { 0 };
 		struct err e = { 0 };
-		json_t *answer;
 
-		if (leaving_ask(cli, "DELETE",
-				cli_path(cli, path, "force", force, "announce",
-					 force, NULL),
-				&body, &e) == 0)
+		if (remove_node(cli, ref, force, &e) == 0)
 			fprintf(cli->out, "%s\n", cli_clean(&cli->arena, ref));
 		else
 			buf_printf(&errors, "%s%s", errors.len ? "\n" : "",
 				   e.msg);
-		answer = json_loads(buf_cstr(&body), 0, NULL);
-		cli_put_warnings(cli, answer);
-		json_decref(answer);
-		buf_fini(&body);
 	}
 	if (errors.len > 0)
 		rc = cli_fail(cli, "%s", buf_cstr(&errors));

@@ -354,7 +354,8 @@ T(node_update_sends_the_whole_spec)
 							   " \n",
 		  "" },
 		{ "node rm --force one", 0,
-		  "DELETE /nodes/one?force=true&announce=true \n", "" },
+		  "DELETE /nodes/one?force=true&announce=true&warn=true \n",
+		  "" },
 	};
 
 	fake_sent(open_swarm, rows, ARRAY_LEN(rows));
