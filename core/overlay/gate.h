@@ -19,6 +19,17 @@
 #define GATE_BITS 29
 #define GATE_BELOW_LEG 14
 
+#define GATE_EGRESS_BITS 20 /* of each egress network that swarm has chosen */
+
+/* Takes an address of the egress network. Returns the address between its gates
+ * and its leg from which the relay calls for outside clients. Applications may
+ * trust the host's own address there as their proxy's. */
+static inline uint32_t
+gate_relay_source(uint32_t address)
+{
+	return (address | UINT32_MAX >> GATE_EGRESS_BITS) - 2;
+}
+
 /* Takes the task's address on the ingress network. Returns 0 for no gate. */
 static inline uint16_t
 gate_port(const struct ip *task)

@@ -6,6 +6,7 @@
 
 #include <errno.h>
 #include <linux/netlink.h>
+#include <linux/rtnetlink.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -13,6 +14,7 @@
 #include "core/base/check.h"
 #include "core/base/hash.h"
 #include "core/base/mem.h"
+#include "core/overlay/gate.h"
 #include "net/egress/egress_impl.h"
 #include "net/netlink/nft/nft.h"
 #include "net/netlink/nl.h"
@@ -25,7 +27,7 @@
 #define BASE36 36
 #define SYSCTLS 3 /* see sysctl_path() */
 
-#define CANDIDATE_BITS 20
+#define CANDIDATE_BITS GATE_EGRESS_BITS
 #define CANDIDATE_SIZE (UINT32_C(1) << (32 - CANDIDATE_BITS))
 #define POOL_A UINT32_C(0xac140000) /* 172.20.0.0 */
 #define POOL_A_COUNT 64		    /* /14 in /20s */
@@ -227,6 +229,34 @@ egress_repair_sysctls(const struct egress *g, struct err *e)
 	return 0;
 }
 
+static bool
+answers_arp_for_routes(const char *bridge)
+{
+	char path[NL_PATH_MAX];
+
+	snprintf(path, sizeof(path), "net/ipv4/conf/%s/arp_ignore", bridge);
+	return sysctl_is(path, "0") &&
+	       sysctl_is("net/ipv4/conf/all/arp_ignore", "0");
+}
+
+/* A second address would show in scripts that read the bridge's address, and
+ * could be promoted in its place. So this is only a route. */
+void
+egress_keep_relay_source(struct nl *nl, const struct egress *g, int link)
+{
+	const struct subnet source = { gate_relay_source(g->subnet.address),
+				       32 };
+	const struct route r = { subnet_net(&source), .link = link,
+				 .table = RT_TABLE_LOCAL, .type = RTN_LOCAL };
+	struct err ignored; /* mostly, nothing has to change */
+
+	if (g->subnet.bits == GATE_EGRESS_BITS &&
+	    answers_arp_for_routes(g->name))
+		(void)route_add(nl, &r, &ignored);
+	else
+		(void)route_delete(nl, &r, &ignored);
+}
+
 /* Another process may do the same concurrently, so existing objects are
  * fine. */
 static int
@@ -260,7 +290,11 @@ make_rest(struct nl *nl, const struct egress *g, int link, struct err *e)
 		code = set_sysctls(g->name, e);
 	if (code == 0) /* or the repair reports it */
 		(void)egress_repair_docker(g, e);
-	return code < 0 ? code : link_up(nl, link, e);
+	if (code == 0)
+		code = link_up(nl, link, e);
+	if (code == 0)
+		egress_keep_relay_source(nl, g, link);
+	return code;
 }
 
 /* Returns the bridge's index and sets g->subnet. */

@@ -26,7 +26,7 @@ void egress_name(const char *run, char ret[EGRESS_NAME_MAX]);
  *   from the first /20 of 172.20.0.0/14 and 10.200.0.0/13 that overlaps no
  *   address or route of this host. The search begins at the subnet "first" (may
  *   be NULL), and wraps around;
- * - ip_forward;
+ * - a local route for gate_relay_source(), and ip_forward;
  * - the table "swarm_NAME": masquerading, forwarding, port maps;
  * - two rules in the chain DOCKER-USER, if Docker has created that chain.
  *

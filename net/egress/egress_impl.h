@@ -93,6 +93,10 @@ int egress_write_table(const struct egress *g, const struct held_port *ports,
  * them. */
 int egress_repair_docker(const struct egress *g, struct err *e);
 
+/* Makes gate_relay_source() local on the bridge link, if tasks can reach it
+ * there. Otherwise removes it. */
+void egress_keep_relay_source(struct nl *nl, const struct egress *g, int link);
+
 /* Returns EGRESS_SET_SYSCTLS if a kernel setting had been turned off. */
 int egress_repair_sysctls(const struct egress *g, struct err *e);
 

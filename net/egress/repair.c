@@ -115,8 +115,10 @@ repair_bridge(struct egress *g, struct ports *p, struct err *e)
 		code = addr_each(p->nl, see_addr, &gateway, e);
 	if (code < 0)
 		return code;
-	if (p->index != 0 && p->up && gateway.there && p->count == 0)
+	if (p->index != 0 && p->up && gateway.there && p->count == 0) {
+		egress_keep_relay_source(p->nl, g, p->index);
 		return 0;
+	}
 	code = egress_restore(g, e);
 	if (code < 0)
 		return code;

@@ -125,7 +125,9 @@ int relay_serve(const char *dir); /* returns when nothing is left to do */
 /* Stops accepting for a moment, because file descriptors ran out. */
 void relay_pause(struct relay_port *p);
 bool relay_allows(const struct relay_port *p, const struct in6_addr *caller);
-int relay_dial(const struct relay_goal *g, int type);
+/* Returns whether a client that has called the address at is another host. */
+bool relay_is_outside(const struct in6_addr *client, const struct in6_addr *at);
+int relay_dial(const struct relay_goal *g, int type, bool is_outside);
 /* Connects with the client's own address as source and returns the chosen task,
  * or -1 if that is impossible. The task may still refuse the connection or not
  * answer. */

@@ -13,6 +13,7 @@
 
 #include "core/base/mem.h"
 #include "core/base/str.h"
+#include "core/overlay/gate.h"
 #include "net/relay/relay_impl.h"
 
 #define BACKLOG 512
@@ -21,8 +22,30 @@
 #define RETRY_MIN_S .02
 #define RETRY_MAX_S 5.
 
-int
-relay_dial(const struct relay_goal *g, int type)
+bool
+relay_is_outside(const struct in6_addr *client, const struct in6_addr *at)
+{
+	return !IN6_IS_ADDR_LOOPBACK(client) && !IN6_ARE_ADDR_EQUAL(client, at);
+}
+
+/* If this fails, the source is the bridge's address. The port is left to
+ * connect(), which can use it again for each destination. */
+static void
+use_own_source(int fd, const struct relay_goal *g)
+{
+	const struct sockaddr_in from = {
+		.sin_family = AF_INET,
+		.sin_addr = { htonl(gate_relay_source(g->address)) }
+	};
+	const int on = 1;
+
+	(void)setsockopt(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &on,
+			 sizeof(on));
+	(void)bind(fd, (const struct sockaddr *)&from, sizeof(from));
+}
+
+static int
+dial(const struct relay_goal *g, int type, bool is_outside)
 {
 	const struct sockaddr_in to = { .sin_family = AF_INET,
 					.sin_port = htons(g->target),
@@ -31,11 +54,24 @@ relay_dial(const struct relay_goal *g, int type)
 
 	if (fd < 0)
 		return -1;
+	if (is_outside)
+		use_own_source(fd, g);
 	if (connect(fd, (const struct sockaddr *)&to, sizeof(to)) == 0 ||
 	    errno == EINPROGRESS)
 		return fd;
 	close(fd);
 	return -1;
+}
+
+int
+relay_dial(const struct relay_goal *g, int type, bool is_outside)
+{
+	const int fd = dial(g, type, is_outside);
+
+	/* With ip_nonlocal_bind, only connect() refuses a missing source. */
+	return fd < 0 && is_outside && errno == ENETUNREACH
+		       ? dial(g, type, false)
+		       : fd;
 }
 
 bool

@@ -1,13 +1,15 @@
 """Visitors reach a host that is alive: DNS records, and load balancers."""
 import contextlib
+import json
 import os
 import subprocess
 import time
 from ipaddress import ip_address, ip_network
 
+import releases
 import routes
 from acme import HERE, A, Zone
-from cluster import Cluster
+from cluster import BRIDGE, NET, Cluster, run
 from node import SWARM, Meanwhile, check, check_in, long, real_timeouts, wait_for
 from remedies import by_hand, follows, listed
 from rollouts import OwnCluster, wait_end
@@ -30,14 +32,46 @@ def test_a_record_of_a_dead_or_removed_host_is_a_problem():
         wait_for("the checklist knows the record", lambda: "point directly to hosts"
                  in m.swarm("doctor", ok=None), 60)
         check(listed(m, "dns-record-dead") == [], "a false alarm")
+        said = m.swarm("node", "rm", w.name, ok=False)
+        check(0 <= said.find(f"record {w.ip} of {HOST}") < said.find("is not down"), said)
         w.power_off()
         wait_for("the problem", lambda: listed(m, "dns-record-dead"), 60)
         status = m.swarm("status", ok=None)
         check(w.ip in status and "Sites up" not in status, status)
-        check_in(f"record {w.ip} of {HOST}", m.swarm("node", "rm", w.name, stderr=True))
+        first = m.ask("DELETE", f"/nodes/{w.id}?warn=true")
+        check(first.status == 202 and w.ip in first.json()["Warnings"][0] and m.node(w), first.body)
+        said = m.swarm("node", "rm", w.name, stderr=True)
+        check(said.count(f"record {w.ip} of {HOST}") == 1 and not m.node(w), said)
         with by_hand(m, "dns-record-dead", f"delete the records of {w.ip}") as problem:
             check_in("was removed", problem["Cause"])
             zone.records[HOST, A] = m.ip
+
+
+@long
+@real_timeouts
+def test_split_dns_raises_no_false_alarm():
+    """The hosts' resolver has other records than the zone's server. One name is public,
+    and its internal record is outdated. The other has an internal gateway."""
+    public, inner = NET + "253", "wiki.example.com"
+    with Cluster() as c, Zone() as resolver:
+        run("ip", "addr", "add", public + "/24", "dev", BRIDGE)
+        c.build(1, 1)
+        m, w = routes.prepare(c), c.hosts[1]
+        resolver.records.update({("ns.example.com", A): public, (HOST, A): w.ip, (inner, A): HERE})
+        with Zone(public) as zone:
+            zone.records[HOST, A] = m.ip
+            routes.app(m, "web", ROUTE, f"{inner}:8000,tls=off",
+                       flags=("--constraint", "node.role==manager"))
+            wait_for("the checklist knows the public record", lambda: f"name {HOST} has"
+                     in m.swarm("doctor", ok=None), 60)
+            w.power_off()
+            wait_for("the host is down", lambda: m.node(w)["Status"]["State"] == "down", 60)
+            for step in "down", "removed":
+                time.sleep(12)  # a dead record is looked up every 10 s
+                check(listed(m, "dns-record-dead") == [], f"a false alarm when the host is {step}")
+                if step == "down":
+                    check("record" not in m.swarm("node", "rm", w.name, stderr=True), "a warning")
+            check_in("Sites up", m.swarm("status", ok=None))
 
 
 @contextlib.contextmanager
@@ -138,3 +172,44 @@ def test_the_proxies_call_from_the_range_that_info_prints():
         m.swarm("update", "--proxy-source", "host")
         wait_for("the hosts' addresses", lambda: all(
             p.endswith(".1") and ip_address(p) not in ip_network(subnet) for p in peers()))
+
+
+@long
+def test_an_upgrade_keeps_the_proxies_address_and_takes_it_from_visitors():
+    def proxies():
+        return [routes.seen(h, URL)["source"] for h in c.hosts]
+
+    def source_at(address, port, call=run):
+        return json.loads(call("curl", "-gsS", "--noproxy", "*", "--retry", "5", "--retry-all-errors",
+                               f"http://{address}:{port}/"))["source"]
+
+    with OwnCluster() as c:
+        m, w = releases.installed(c, "0.6.0"), c.hosts[1]
+        run("ip", "addr", "add", "2001:db8::fe/64", "dev", BRIDGE, "nodad")
+        m.inside("ip", "addr", "add", "2001:db8::1/64", "dev", "eth0", "nodad")
+        routes.app(routes.prepare(c), "web", ROUTE, flags=(
+            "--constraint", "node.role==manager", "-p", "8080:8000",
+            "-p", "mode=host,published=9090,target=9000"))
+        routes.wait_ready(m)
+        trusted, tasks = proxies(), m.supervisors()
+        check(source_at("[2001:db8::1]", 8080) == trusted[0], "0.6.0 had no such fault")
+
+        m.swarm("upgrade", "-d", "--accept-changes", SWARM)
+        c.wait_running(SWARM)
+        wait_end(m)
+        check(m.live("web")[0]["ID"] in tasks, "the application was restarted")
+        check_in("Proxy Source: host", m.swarm("info"))
+        check(proxies() == trusted, (proxies(), trusted))
+        for port in 8080, 9090:
+            check(source_at("[2001:db8::1]", port) not in trusted, f"a visitor of port {port}")
+            for own in "[::1]", "[2001:db8::1]":  # a web server on the host itself
+                check(source_at(own, port, m.inside) == trusted[0], (own, port))
+
+        w.stop()
+        w.power_off()
+        w.boot()
+        routes.wait_status(w, URL)
+        check(proxies() == trusted, (proxies(), trusted))
+        m.inside("sysctl", "-w", "net.ipv4.conf.all.arp_ignore=1")
+        wait_for("the relay avoids an address without ARP",
+                 lambda: source_at("[2001:db8::1]", 8080) == trusted[0])
