@@ -20,7 +20,8 @@ struct lexicon_change {
 	const char *type, *name;
 	struct strings add, remove;
 	/* Unless this is empty, nothing is removed until the provider lists one
-	 * of these values. */
+	 * of these values. They include add, and are all created if the name
+	 * has no records. */
 	struct strings keep;
 };
 
