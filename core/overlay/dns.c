@@ -490,6 +490,25 @@ dns_texts_read(const void *packet, size_t len, const struct dns_question *q,
 	return texts;
 }
 
+uint32_t
+dns_ttl_read(const void *packet, size_t len, const struct dns_question *q)
+{
+	const uint8_t *p = packet;
+	size_t at = q->end, left = min_u64(get16(p + 6), ANSWERS_MAX);
+	uint32_t ret = 0;
+	struct record r;
+
+	while (left-- > 0 && next_record(p, len, &at, &r)) {
+		const uint32_t ttl =
+			(uint32_t)get16(r.head + 4) << 16 | get16(r.head + 6);
+
+		/* A larger value means 0 (RFC 2181, section 8). */
+		if (r.type == q->type && ttl > ret && ttl <= INT32_MAX)
+			ret = ttl;
+	}
+	return ret;
+}
+
 size_t
 dns_reply_fit(void *packet, size_t len, const void *query,
 	      const struct dns_question *q, size_t most)

@@ -108,6 +108,9 @@ bool dns_addresses_read(const void *p, size_t len, const struct dns_question *q,
  * first string is read. */
 struct strings dns_texts_read(const void *p, size_t len,
 			      const struct dns_question *q, struct arena *a);
+/* Returns the longest TTL among the records of a DNS_REPLY_ANSWER that have the
+ * type of q, in seconds; or 0. */
+uint32_t dns_ttl_read(const void *p, size_t len, const struct dns_question *q);
 /*
  * Turns another server's answer into the answer to query: restores its ID and
  * the case of its name. If it is longer than most (at least DNS_UDP_MIN), it is

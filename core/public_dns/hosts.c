@@ -118,6 +118,7 @@ inherit(struct dns_host *h, const struct dns_host *was, int64_t now_ns)
 		h->since = now_ns;
 	h->has_records = was->has_records;
 	h->withdrawn_at = was->withdrawn_at;
+	h->ttl_s = was->ttl_s;
 }
 
 static bool

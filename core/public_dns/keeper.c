@@ -266,6 +266,25 @@ has_records(const struct turn *t, const struct dns_host *h)
 	return ret;
 }
 
+/* While a host's records are being deleted, the longest TTL must not be lost.
+ */
+static void
+follow_ttl(const struct turn *t, struct dns_host *h)
+{
+	uint64_t longest_s = 0;
+
+	for (uint32_t i = 0; i < t->l->all.count; i++) {
+		const struct lookup *x = &t->l->all.v[i];
+
+		if (x->is_kept &&
+		    strings_has(&x->answer->addresses, h->address))
+			longest_s = max_u64(longest_s, x->answer->ttl_s);
+	}
+	if (longest_s > h->ttl_s ||
+	    (longest_s > 0 && h->state == DNS_HOST_SERVING))
+		h->ttl_s = longest_s;
+}
+
 static void
 follow_host(struct turn *t, struct dns_host *h)
 {
@@ -274,6 +293,7 @@ follow_host(struct turn *t, struct dns_host *h)
 	if (h->has_records && !has)
 		h->withdrawn_at = t->p->now.wall_ns;
 	h->has_records = has;
+	follow_ttl(t, h);
 	if (h->state == DNS_HOST_SERVING)
 		(void)plan_has_lasted(t->p, h->since, HOST_ADD_NS);
 	else if (h->state == DNS_HOST_FAILING &&

@@ -183,6 +183,26 @@ const struct finder public_dns_problems[] = {
 	{ 0 },
 };
 
+static bool
+has_long_ttls(const struct audit *au, struct unmet_item *ret)
+{
+	const struct lookups *l = public_dns_lookups(au->env->controllers);
+	struct strings names = { 0 };
+
+	for (uint32_t i = 0; i < l->all.count; i++)
+		if (l->all.v[i].is_kept && l->all.v[i].answer != NULL &&
+		    l->all.v[i].answer->ttl_s > DNS_TTL_S)
+			checklist_add(au, &names, l->all.v[i].request.name);
+	ret->text = arena_printf(au->a,
+				 "%s DNS records with a long TTL: if a host "
+				 "fails, its share of the visitors fails until "
+				 "that has passed",
+				 checklist_subject(au, "name", &names));
+	ret->remedy = "lower the TTL to " TEXT_OF(
+		DNS_TTL_S) " seconds at your DNS provider";
+	return names.count > 0;
+}
+
 /* With a single host, the item "managers" is unmet. */
 static bool
 is_missing_entry(const struct audit *au, struct unmet_item *ret)
@@ -209,7 +229,9 @@ is_missing_entry(const struct audit *au, struct unmet_item *ret)
 			: "swarm dns set --credentials FILE PROVIDER; or "
 			  "point the records to a load balancer or a "
 			  "floating address";
-	return names.count > 0 && state_count(au->env->state, OBJECT_NODE) > 1;
+	return state_count(au->env->state, OBJECT_NODE) > 1 &&
+	       (names.count > 0 ||
+		(au->env->controllers != NULL && has_long_ttls(au, ret)));
 }
 
 const struct checklist_item public_dns_checklist[] = {

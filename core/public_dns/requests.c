@@ -25,6 +25,7 @@ struct name_row {
 	const char *name, *zone;
 	struct strings addresses, add, remove;
 	const char *state, *reason;
+	uint64_t ttl_s;
 };
 
 struct dns_answer {
@@ -48,7 +49,8 @@ LOCAL_TYPE(name_row, "DNSName",
 	STRINGS(add, "Add", 4, 0),
 	STRINGS(remove, "Remove", 5, 0),
 	STRING(state, "State", 6, 0),
-	STRING(reason, "Reason", 7, 0));
+	STRING(reason, "Reason", 7, 0),
+	U64(ttl_s, "TTL", 8, 0));
 #undef THIS
 
 #define THIS struct dns_answer
@@ -91,6 +93,7 @@ row_of(const struct update_basis *b, const struct lookup *x)
 	if (x->answer != NULL) {
 		ret.zone = x->answer->zone;
 		ret.addresses = x->answer->addresses;
+		ret.ttl_s = x->answer->ttl_s;
 	}
 	ret.state = x->ended_ms == 0	   ? "pending"
 		    : c.is_unknown	   ? "unknown"

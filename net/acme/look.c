@@ -56,6 +56,7 @@ zone_of(struct errand_run *x, const char *name)
 struct addresses {
 	struct ip ips[ARRAY_LEN(families) * DNS_ADDRESSES_MAX];
 	size_t count;
+	uint32_t ttl_s; /* of the A records */
 };
 
 /* Returns false if the server, which may be NULL, does not answer. */
@@ -65,10 +66,12 @@ addresses_at(struct errand_run *x, const char *name, const struct ip *server,
 {
 	struct resolve_answer got;
 
-	ret->count = 0;
+	ret->count = ret->ttl_s = 0;
 	for (size_t i = 0; i < ARRAY_LEN(families); i++) {
 		if (!look_up(x, name, families[i], server, &got))
 			return ret->count > 0;
+		if (families[i] == DNS_TYPE_A)
+			ret->ttl_s = got.ttl_s;
 		for (size_t k = 0; k < got.addresses.count; k++)
 			ret->ips[ret->count++] = got.addresses.ips[k];
 	}
@@ -167,6 +170,7 @@ errand_lookup(struct errand_run *x, const struct dns_lookup *what,
 					  has_zone ? &server : NULL, &all))
 		return err_set(e, -EAGAIN, SILENT_RESOLVER);
 	ret->addresses = sorted_texts(&all, x->a);
+	ret->ttl_s = has_zone && !ret->is_alias ? all.ttl_s : 0;
 	return 0;
 }
 

@@ -188,6 +188,7 @@ struct question {
 	struct resolved found;
 	struct arena *a; /* for texts; NULL: they are not wanted */
 	struct strings texts;
+	uint32_t ttl_s;
 };
 
 static int
@@ -198,8 +199,10 @@ take_answer(struct question *q, const uint8_t *p, size_t len)
 	struct dns_question asked;
 
 	if (code == 0 && q->a != NULL &&
-	    dns_question_read(q->query, q->len, &asked))
+	    dns_question_read(q->query, q->len, &asked)) {
 		q->texts = dns_texts_read(p, len, &asked, q->a);
+		q->ttl_s = dns_ttl_read(p, len, &asked);
+	}
 	return code;
 }
 
@@ -465,6 +468,6 @@ resolve_records(const struct resolve_files *f, const struct resolve_ask *what,
 	code = ask(&q, what->name, what->type, TIMEOUT_MS);
 	if (code < 0 && code != -ENOENT)
 		return false;
-	*ret = (struct resolve_answer){ q.found, q.texts };
+	*ret = (struct resolve_answer){ q.found, q.texts, q.ttl_s };
 	return true;
 }

@@ -41,6 +41,7 @@ struct resolve_ask {
 struct resolve_answer {
 	struct resolved addresses;
 	struct strings texts; /* see dns_texts_read() */
+	uint32_t ttl_s;
 };
 /* Returns false if no server answers. An unknown name has no records. */
 bool resolve_records(const struct resolve_files *f,

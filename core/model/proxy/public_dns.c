@@ -7,7 +7,8 @@
 #include "core/codec/fields.h"
 #include "core/codec/strings.h"
 
-#define CACHE_NS ((DNS_TTL_S + 5) * NS_PER_S)
+#define CACHE_MARGIN_S 5
+#define TTL_AWAITED_MAX_S 300 /* the default of many providers */
 #define WITHDRAWAL_NS (300 * NS_PER_S)
 
 NAMES(dns_host_state, "serving", "failing", "leaving", "gone");
@@ -38,7 +39,8 @@ LOCAL_TYPE(dns_host, "DNSHost",
 	ENUM(state, "State", 3, 0, dns_host_state),
 	TIME(since, "Since", 4, 0),
 	BOOL(has_records, "HasRecords", 5, 0),
-	TIME(withdrawn_at, "WithdrawnAt", 6, 0));
+	TIME(withdrawn_at, "WithdrawnAt", 6, 0),
+	U64(ttl_s, "TTL", 7, 0));
 #undef THIS
 
 #define THIS struct dns_keeper
@@ -101,6 +103,15 @@ dns_host_at(const struct dns_hosts *all, const char *address)
 	return NULL;
 }
 
+static int64_t
+cached_ns(const struct dns_host *h)
+{
+	const uint64_t ttl_s =
+		min_u64(max_u64(h->ttl_s, DNS_TTL_S), TTL_AWAITED_MAX_S);
+
+	return (int64_t)(ttl_s + CACHE_MARGIN_S) * NS_PER_S;
+}
+
 int64_t
 dns_node_needed_until(const struct cluster *c, const char *node_id)
 {
@@ -112,8 +123,9 @@ dns_node_needed_until(const struct cluster *c, const char *node_id)
 		if (!str_eq(h->node_id, node_id))
 			continue;
 		if (!h->has_records)
-			return h->withdrawn_at != 0 ? h->withdrawn_at + CACHE_NS
-						    : 0;
+			return h->withdrawn_at != 0
+				       ? h->withdrawn_at + cached_ns(h)
+				       : 0;
 		return h->state == DNS_HOST_LEAVING ? h->since + WITHDRAWAL_NS
 						    : INT64_MAX;
 	}

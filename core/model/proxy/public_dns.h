@@ -49,6 +49,7 @@ struct dns_host {
 	int64_t since;
 	bool has_records;     /* among those that the cluster keeps */
 	int64_t withdrawn_at; /* when it last lost them all; or 0 */
+	uint64_t ttl_s;	      /* the longest of those records */
 };
 struct dns_hosts { /* sorted by address */
 	struct dns_host *v;
@@ -85,8 +86,8 @@ const struct dns_keeper *dns_keeper_of(const struct public_dns *d);
 const struct dns_host *dns_host_at(const struct dns_hosts *all,
 				   const char *address);
 /* Returns until when visitors may be sent to the node by records that the
- * cluster keeps, or by cached copies; or 0. The wait for a provider that does
- * not delete them is limited. */
+ * cluster keeps, or by cached copies; or 0. The waits for a long TTL, and for a
+ * provider that does not delete them, are limited. */
 int64_t dns_node_needed_until(const struct cluster *c, const char *node_id);
 /* Returns the provider's longest zone that contains the name, or NULL. provider
  * may be NULL. */

@@ -61,6 +61,22 @@ change_text(const json_t *row, struct arena *a)
 			    *remove != '\0' ? "delete " : "", remove);
 }
 
+/* Providers differ too much in how they change the TTL of several records. */
+static const char *
+details_text(const json_t *row, const char *unchanged, struct arena *a)
+{
+	const char *change = str_or(change_text(row, a), unchanged);
+	const long long ttl_s = json_integer_value(tree_get(row, "TTL"));
+
+	if (ttl_s <= DNS_TTL_S || *tree_str(row, "Reason") != '\0')
+		return change;
+	return arena_printf(a,
+			    "%s%sthe TTL of %lld s delays a failover: lower it "
+			    "to %d s at your provider",
+			    change, *change != '\0' ? "; " : "", ttl_s,
+			    DNS_TTL_S);
+}
+
 /* ---- ls ------------------------------------------------------------------ */
 
 enum { QUIET, NAME, ZONE, ADDRESSES, STATE, DETAILS };
@@ -83,7 +99,7 @@ add_name(struct table *t, const json_t *row)
 	cell[ZONE] = tree_str(row, "Zone");
 	cell[ADDRESSES] = list_text(row, "Addresses", &t->cli->arena);
 	cell[STATE] = tree_str(row, "State");
-	cell[DETAILS] = change_text(row, &t->cli->arena);
+	cell[DETAILS] = details_text(row, "", &t->cli->arena);
 }
 
 static int
@@ -189,7 +205,7 @@ preview(struct cli *cli, const struct setup *s, struct err *e)
 		fprintf(cli->out, "%s: %s%s\n",
 			cli_clean(a, tree_str(row, "Name")),
 			is_left ? "left alone, because " : "",
-			cli_clean(a, str_or(change_text(row, a), "no change")));
+			cli_clean(a, details_text(row, "no change", a)));
 	}
 	return count;
 }

@@ -23,6 +23,7 @@ read_dns(const uint8_t *p, size_t len, enum dns_type type, struct arena *a)
 
 	for (uint32_t i = 0; i < texts.count; i++)
 		check(strlen(texts.v[i]) < DNS_TEXT_MAX);
+	check(dns_ttl_read(p, len, &q) <= INT32_MAX);
 }
 
 /* Accepted input is accepted again, and stays the same. */

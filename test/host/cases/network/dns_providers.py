@@ -28,6 +28,7 @@ PACKAGES = """lexicon publicsuffix python3-lexicon python3-bs4 python3-soupsieve
     python3-yaml python3-dnspython python3-pkg-resources python3-boto3 python3-jmespath
     python3-dateutil python3-s3transfer""".split()
 PYTHON = "/usr/lib/python3/dist-packages"
+RECURSION_DESIRED = 0x100
 
 
 def need(*paths):
@@ -36,8 +37,7 @@ def need(*paths):
             raise Skipped("programs", f"it needs {path}")
 
 
-def load_lexicon(c, *files):
-    """Uploads the image to the first host."""
+def lexicon_layout(c, *files):
     def fill(rootfs):
         images.fill_package(PACKAGES, ["/usr/bin/python3"])(rootfs)
         skipped = shutil.ignore_patterns("test", "config-*", "data")
@@ -57,16 +57,26 @@ def load_lexicon(c, *files):
                 shutil.copytree(cache, rootfs + cache, dirs_exist_ok=True)
 
     need("/usr/bin/lexicon", "/usr/share/publicsuffix", PYTHON + "/boto3", PYTHON + "/dns")
-    c.hosts[0].swarm("image", "load", "-i", images.layout(c.dir, "lexicon", fill, []))
+    return images.layout(c.dir, "lexicon", fill, [])
+
+
+def load_lexicon(c, *files):
+    """Uploads the image to the first host."""
+    c.hosts[0].swarm("image", "load", "-i", lexicon_layout(c, *files))
     c.hosts[0].swarm("image", "tag", "lexicon", IMAGE)
 
 
 def lookup(name, kind=A):
-    """Returns the addresses or texts of a name, sorted."""
-    query = struct.pack("!6H", 1, 0, 1, 0, 0, 0) + encoded(name) + struct.pack("!2H", kind, 1)
+    return sorted(answers_of(HERE, name, kind))
+
+
+def answers_of(server, name, kind=A):
+    """Returns the addresses or texts of a name, in the server's order."""
+    query = os.urandom(2) + struct.pack("!5H", RECURSION_DESIRED, 1, 0, 0, 0) + \
+        encoded(name) + struct.pack("!2H", kind, 1)
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as s:
         s.settimeout(30)
-        s.connect((HERE, 53))
+        s.connect((server, 53))
         s.send(query)
         said, at, found = s.recv(4096), len(query), []
     for _ in range(said[7]):
@@ -74,7 +84,7 @@ def lookup(name, kind=A):
         data = said[at + 10:at + 10 + said[at + 9]]
         at += 10 + len(data)
         found.append(socket.inet_ntoa(data) if kind == A else data[1:].decode())
-    return sorted(found)
+    return found
 
 
 def write(path, text):

@@ -2,7 +2,10 @@
 import base64
 import concurrent.futures
 import contextlib
+import glob
+import json
 import os
+import pathlib
 import time
 
 import acme
@@ -14,6 +17,7 @@ from node import check, check_in, long, real_timeouts, wait_for
 from provider import go_public
 from remedies import by_hand, follows
 from rollouts import OwnCluster
+from test_share import reachable
 
 SHOP = "shop.example.com"
 FOREIGN = "198.51.100.7"
@@ -22,14 +26,16 @@ FOREIGN = "198.51.100.7"
 @contextlib.contextmanager
 def shop_at(provider, kind=Cluster):
     """Yields a cluster of two hosts, and a function that runs "swarm dns set". The
-    shop has a record for the first host, and the blog a foreign one."""
+    shop has a record for the first host, and the blog a foreign one. The user's own
+    wildcard points to both hosts."""
     with kind() as c:
         m, w = c.host(), c.host()
         go_public(c.hosts)
         m.init()
         w.join(m)
         c.wait_ready()
-        with provider(c.dir, [("shop", m.ip), ("blog", FOREIGN)]) as (name, variables, files):
+        with provider(c.dir, [("shop", m.ip), ("blog", FOREIGN),
+                              ("*.old", m.ip), ("*.old", w.ip)]) as (name, variables, files):
             dns_providers.load_lexicon(c, *files)
             routes.app(routes.prepare(c), "web", f"{SHOP}:8000,tls=off",
                        "blog.example.com:8000,tls=off",
@@ -55,8 +61,10 @@ def wait_records(name, *hosts):
 def follow_hosts(c, dns_set):
     m, w = c.hosts
     check_in("blog.example.com: left alone", dns_set("--force"))
-    m.swarm("service", "update", "-d", "--route-add", "new.example.com:8000,tls=off", "web")
+    m.swarm("service", "update", "-d", "--route-add", "new.example.com:8000,tls=off",
+            "--route-add", "a.old.example.com:8000,tls=off", "web")
     wait_records("new.example.com", m, w)
+    wait_records("a.old.example.com", m, w)
     wait_records(SHOP, m, w)
     check(lookup("blog.example.com") == [FOREIGN], "a foreign record was changed")
     check(not lookup("_swarm-check.example.com", acme.TXT), "the check has left its record")
@@ -65,6 +73,7 @@ def follow_hosts(c, dns_set):
     wait_records(SHOP, m)
     check(time.monotonic() - began > 25, "a short failure would change the records")
     wait_records("new.example.com", m)
+    wait_records("a.old.example.com", m)
     wait_for("no problem of DNS", lambda: "dns-" not in m.swarm("problems", ok=None), 30)
 
 
@@ -173,3 +182,54 @@ def test_a_host_leaves_only_after_its_records_have_expired():
                 time.sleep(58)
                 load.check("within the TTL")
             check_in("Node left", leave.result())
+
+
+@long
+def test_a_long_ttl_is_reported():
+    def hourly(where, records):
+        return dns_providers.bind(where, [(name + " 3600", ip) for name, ip in records])
+
+    with shop_at(hourly) as (c, dns_set):
+        m = c.hosts[0]
+        check_in("the TTL of 3600 s", dns_set("--force"))
+        check_in("the TTL of 3600 s", m.swarm("dns", "ls"))
+        check_in("lower the TTL to 60 seconds", m.swarm("doctor", "--production", ok=False))
+
+
+def publish(hub, layout):
+    """Returns the image's name in the registry."""
+    hub.blobs.update({"sha256:" + os.path.basename(path): pathlib.Path(path).read_bytes()
+                      for path in glob.glob(layout + "/blobs/sha256/*")})
+    index = json.loads(pathlib.Path(layout, "index.json").read_text())
+    manifest = json.loads(hub.blobs[index["manifests"][0]["digest"]])
+    hub.add_manifest("1", json.dumps({"mediaType": index["manifests"][0]["mediaType"],
+                                      **manifest}).encode())
+    return f"{hub.host}/{hub.name}:1"
+
+
+@long
+@real_timeouts
+def test_a_new_leader_needs_no_registry():
+    """The second copy of Lexicon's image is on a worker, so the new leader has none."""
+    def holders():
+        return [h for h in c.hosts if image in h.swarm(
+            "image", "ls", "--format", "{{.Repository}}:{{.Tag}}").split()]
+
+    with Cluster() as c:
+        hub = reachable(c.dir)
+        c.build(3, 1)
+        m, *followers, _ = c.hosts
+        for h in c.hosts:
+            m.swarm("node", "update", "--label-add", f"swarm.public-address={h.ip}",
+                    "--availability", "pause" if h in followers else "active", h.name)
+        with dns_providers.bind(c.dir, [("shop", h.ip) for h in c.hosts]) as (name, variables, _):
+            image = publish(hub, dns_providers.lexicon_layout(c))
+            routes.app(routes.prepare(c), "web", f"{SHOP}:8000,tls=off")
+            routes.wait_ready(m)
+            with hub:
+                m.swarm("dns", "set", "--image", image, "--credentials", "-", "--force", name,
+                        stdin=variables.encode(), timeout=200)
+            wait_for("two hosts have the image", lambda: len(holders()) >= 2, 120)
+            gone = c.leader()
+            gone.power_off()
+            wait_records(SHOP, *(h for h in c.hosts if h is not gone))

@@ -270,6 +270,27 @@ T(a_leaving_proxy_outlasts_its_records_by_their_ttl)
 	end();
 }
 
+T(a_leaving_proxy_waits_for_a_longer_ttl_up_to_five_minutes)
+{
+	static const unsigned rows[][2] = { { 120, 120 }, { 86400, 300 } };
+
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		begin_keeping(ALL, SETTINGS(""));
+		ttl_s = rows[i][0];
+		live_s(61);
+		set_setting(LABEL_PROXY_CONSTRAINT, "node.hostname!=node3");
+		live_s(5);
+		elect();
+		live_s(rows[i][1] - 2);
+		OK(proxy_status_of(proxy_task_on(cluster.state, "node3")) !=
+		   NULL);
+		live_s(10);
+		OK(proxy_status_of(proxy_task_on(cluster.state, "node3")) ==
+		   NULL);
+		end();
+	}
+}
+
 /* change_zone() checks that no name becomes empty. */
 T(the_records_converge_after_random_faults)
 {

@@ -18,6 +18,7 @@ static struct arena arena;
 static const char *records; /* with commas; NULL: DNS does not answer */
 static const char *zone;
 static bool is_alias;
+static uint64_t ttl_s;
 static LIST_OF(struct call_order) calls;
 static unsigned lookup_count;
 
@@ -47,7 +48,7 @@ answer_lookups(void)
 				  .controllers = cluster.controllers,
 				  .call = take_call };
 	const struct dns_lookup_result found = { words(str_or(records, "")),
-						 zone, is_alias };
+						 zone, is_alias, ttl_s };
 
 	public_dns_feature.part->step(&n);
 	for (uint32_t i = 0; i < calls.count; i++)
@@ -119,6 +120,7 @@ begin(const char *first_records)
 	records = first_records;
 	zone = "example.com";
 	is_alias = false;
+	ttl_s = DNS_TTL_S;
 	for (int i = 1; i <= 3; i++) {
 		const char *id = arena_printf(&arena, "node%d", i);
 		struct node_object *n = ct_node(&cluster, id);
