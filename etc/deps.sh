@@ -77,7 +77,8 @@ apps='php-cli:php php-mysql python3-django python3-celery gunicorn:gunicorn
 bench='etcd-server:etcd etcd-client:etcdctl libnghttp2-dev libssl-dev
 	openssl:openssl qemu-system-x86:qemu-system-x86_64
 	busybox-static:busybox kmod:modprobe cpio:cpio rsync:rsync
-	gunicorn:gunicorn python3-django keepalived:keepalived'
+	gunicorn:gunicorn python3-django keepalived:keepalived unbound:unbound
+	bind9:named lexicon? publicsuffix python3-boto3 python3-dnspython'
 vm='qemu-system-x86:qemu-system-x86_64 busybox-static:busybox kmod:modprobe
 	cpio:cpio ipvsadm:ipvsadm'
 guests='qemu-system-arm:qemu-system-aarch64 qemu-utils:qemu-img
