@@ -71,7 +71,7 @@ def test_split_dns_raises_no_false_alarm():
                 check(listed(m, "dns-record-dead") == [], f"a false alarm when the host is {step}")
                 if step == "down":
                     check("record" not in m.swarm("node", "rm", w.name, stderr=True), "a warning")
-            check_in("Sites up", m.swarm("status", ok=None))
+            check_in("No problems", m.swarm("status"))
 
 
 @contextlib.contextmanager
