@@ -15,6 +15,10 @@
 #define HOST_ADD_NS (60 * NS_PER_S)    /* of serving, before it gets records */
 #define HOST_REMOVE_NS (30 * NS_PER_S) /* of failing, before it loses them */
 
+#define NO_PUBLIC_HOST                                                         \
+	"no host has a public IPv4 address: set the node "                     \
+	"label " LABEL_PUBLIC_ADDRESS
+
 /* Returns what the tables should have, in a; the texts are borrowed. An address
  * that no node has any more stays while a record may have it. */
 struct dns_hosts hosts_find(const struct controllers *m,

@@ -4,6 +4,7 @@
 #include "core/checks/checks.h"
 #include "core/codec/strings.h"
 #include "core/model/proxy/route.h"
+#include "core/public_dns/hosts.h"
 #include "core/public_dns/keeper.h"
 #include "core/public_dns/public_dns.h"
 
@@ -145,8 +146,7 @@ trouble_of(const struct dns_keeper *k, const struct lookup *x)
 		return "the leader gets no answer from the name servers of its "
 		       "zone";
 	if (x->is_kept && k->hosts.count == 0)
-		return "no host has a public IPv4 address: set the node "
-		       "label " LABEL_PUBLIC_ADDRESS;
+		return NO_PUBLIC_HOST;
 	return x->tries >= KEEPER_TRIES_MAX ? "the name servers of its zone do "
 					      "not show the cluster's changes"
 					    : NULL;

@@ -95,9 +95,11 @@ row_of(const struct update_basis *b, const struct lookup *x)
 		ret.addresses = x->answer->addresses;
 		ret.ttl_s = x->answer->ttl_s;
 	}
+	if (ret.reason == NULL && b->hosts->count == 0)
+		ret.reason = NO_PUBLIC_HOST;
 	ret.state = x->ended_ms == 0	   ? "pending"
 		    : c.is_unknown	   ? "unknown"
-		    : c.obstacle != NULL   ? "unmanaged"
+		    : ret.reason != NULL   ? "unmanaged"
 		    : update_is_needed(&c) ? "changing"
 					   : "managed";
 	return ret;
@@ -183,8 +185,8 @@ join_credentials(const struct strings *rows, struct buf *ret, struct err *e)
 	}
 	if (ret->len == 0 || ret->len > CREDENTIALS_MAX)
 		return err_set(e, -EINVAL,
-			       "the credentials are empty, or larger than %d "
-			       "bytes",
+			       "the credentials must have lines of the form "
+			       "NAME=VALUE, and at most %d bytes",
 			       CREDENTIALS_MAX);
 	return 0;
 }

@@ -291,6 +291,24 @@ T(a_leaving_proxy_waits_for_a_longer_ttl_up_to_five_minutes)
 	}
 }
 
+T(a_preview_says_that_no_host_has_a_public_address)
+{
+	const struct request r = { 1, OP_DNS_NAMES, .api_minor = 50,
+				   .query = kvs_with(&(struct kvs){ 0 }, &arena,
+						     "zones", "example.com") };
+	owned(control_reply_fini) struct control_reply reply = { 0 };
+	struct control_env env;
+
+	begin("");
+	for (int i = 1; i <= 3; i++)
+		report(arena_printf(&arena, "node%d", i),
+		       arena_printf(&arena, "10.0.0.%d", i));
+	env = env_now();
+	control_request(&env, &r, &reply);
+	OK(strstr(buf_cstr(&reply.body), LABEL_PUBLIC_ADDRESS) != NULL);
+	end();
+}
+
 /* change_zone() checks that no name becomes empty. */
 T(the_records_converge_after_random_faults)
 {
