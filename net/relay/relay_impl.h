@@ -79,6 +79,7 @@ struct relay_settings {
 	size_t local_count;
 	struct relay_caller *callers;
 	size_t caller_count;
+	bool has_host_proxy; /* the proxy calls tasks from the host's address */
 };
 
 struct relay_server {
@@ -125,9 +126,11 @@ int relay_serve(const char *dir); /* returns when nothing is left to do */
 /* Stops accepting for a moment, because file descriptors ran out. */
 void relay_pause(struct relay_port *p);
 bool relay_allows(const struct relay_port *p, const struct in6_addr *caller);
-/* Returns whether a client that has called the address at is another host. */
-bool relay_is_outside(const struct in6_addr *client, const struct in6_addr *at);
-int relay_dial(const struct relay_goal *g, int type, bool is_outside);
+/* Returns whether a client that has called the address at must not get the
+ * host's address, because it is another host and the proxy has that address. */
+bool relay_sets_apart(const struct relay_server *r,
+		      const struct in6_addr *client, const struct in6_addr *at);
+int relay_dial(const struct relay_goal *g, int type, bool is_apart);
 /* Connects with the client's own address as source and returns the chosen task,
  * or -1 if that is impossible. The task may still refuse the connection or not
  * answer. */

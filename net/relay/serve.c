@@ -23,9 +23,11 @@
 #define RETRY_MAX_S 5.
 
 bool
-relay_is_outside(const struct in6_addr *client, const struct in6_addr *at)
+relay_sets_apart(const struct relay_server *r, const struct in6_addr *client,
+		 const struct in6_addr *at)
 {
-	return !IN6_IS_ADDR_LOOPBACK(client) && !IN6_ARE_ADDR_EQUAL(client, at);
+	return r->settings.has_host_proxy && !IN6_IS_ADDR_LOOPBACK(client) &&
+	       !IN6_ARE_ADDR_EQUAL(client, at);
 }
 
 /* If this fails, the source is the bridge's address. The port is left to
@@ -45,7 +47,7 @@ use_own_source(int fd, const struct relay_goal *g)
 }
 
 static int
-dial(const struct relay_goal *g, int type, bool is_outside)
+dial(const struct relay_goal *g, int type, bool is_apart)
 {
 	const struct sockaddr_in to = { .sin_family = AF_INET,
 					.sin_port = htons(g->target),
@@ -54,7 +56,7 @@ dial(const struct relay_goal *g, int type, bool is_outside)
 
 	if (fd < 0)
 		return -1;
-	if (is_outside)
+	if (is_apart)
 		use_own_source(fd, g);
 	if (connect(fd, (const struct sockaddr *)&to, sizeof(to)) == 0 ||
 	    errno == EINPROGRESS)
@@ -64,14 +66,13 @@ dial(const struct relay_goal *g, int type, bool is_outside)
 }
 
 int
-relay_dial(const struct relay_goal *g, int type, bool is_outside)
+relay_dial(const struct relay_goal *g, int type, bool is_apart)
 {
-	const int fd = dial(g, type, is_outside);
+	const int fd = dial(g, type, is_apart);
 
 	/* With ip_nonlocal_bind, only connect() refuses a missing source. */
-	return fd < 0 && is_outside && errno == ENETUNREACH
-		       ? dial(g, type, false)
-		       : fd;
+	return fd < 0 && is_apart && errno == ENETUNREACH ? dial(g, type, false)
+							  : fd;
 }
 
 bool

@@ -12,7 +12,7 @@
 #include "core/base/mem.h"
 #include "net/relay/relay_impl.h"
 
-#define MAGIC "swarm-relay 3"
+#define MAGIC "swarm-relay 4"
 #define COUNT_MAX (1 << 20) /* entries per array */
 
 struct head {
@@ -20,6 +20,7 @@ struct head {
 	char spaces[RELAY_PATH_MAX];
 	uint32_t goals, tasks, locals, callers;
 	uint32_t sizes[4];
+	uint32_t has_host_proxy;
 };
 
 void
@@ -46,6 +47,7 @@ head_of(const struct relay_settings *w)
 	h.tasks = (uint32_t)w->task_count;
 	h.locals = (uint32_t)w->local_count;
 	h.callers = (uint32_t)w->caller_count;
+	h.has_host_proxy = w->has_host_proxy;
 	h.sizes[0] = sizeof(*w->goals);
 	h.sizes[1] = sizeof(*w->tasks);
 	h.sizes[2] = sizeof(*w->locals);
@@ -97,6 +99,7 @@ relay_settings_unpack(const void *p, size_t len, struct relay_settings *ret)
 		return -EPROTO;
 	at += sizeof(h);
 	memcpy(w.spaces, h.spaces, sizeof(w.spaces));
+	w.has_host_proxy = h.has_host_proxy != 0;
 	w.goal_count = h.goals;
 	w.task_count = h.tasks;
 	w.local_count = h.locals;

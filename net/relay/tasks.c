@@ -8,6 +8,7 @@
 #include "core/base/mem.h"
 #include "core/base/sorted.h"
 #include "core/model/net_item.h"
+#include "core/overlay/gate.h"
 #include "net/relay/relay_impl.h"
 
 #define IPV4_MIN_S 1.
@@ -138,6 +139,21 @@ keep_interfaces(struct relay_settings *w, const struct fact *facts,
 	}
 }
 
+static size_t
+count_gates(const struct fact *facts, size_t count, uint8_t kind)
+{
+	const uint32_t first = leg_of(facts, count) - GATE_BELOW_LEG;
+	const uint32_t vni = ingress_of(facts, count);
+	size_t at = first_of(facts, count, kind, 0), ret = 0;
+
+	for (; at < count && facts[at].key.kind == kind; at++)
+		ret += facts[at].key.vni == vni &&
+		       ip_is_v4(&facts[at].key.ip) &&
+		       ip_v4(&facts[at].key.ip) - first <
+			       1U << (32 - GATE_BITS);
+	return ret;
+}
+
 void
 relay_settings_tasks(struct relay_settings *w, const struct fact *facts,
 		     size_t count)
@@ -145,6 +161,8 @@ relay_settings_tasks(struct relay_settings *w, const struct fact *facts,
 	keep_tasks(w, facts, count);
 	keep_locals(w, facts, count);
 	keep_interfaces(w, facts, count);
+	w->has_host_proxy = count_gates(facts, count, FACT_ADDRESS) > 0 &&
+			    count_gates(facts, count, FACT_SELF) == 0;
 }
 
 static bool

@@ -201,7 +201,8 @@ def test_an_upgrade_keeps_the_proxies_address_and_takes_it_from_visitors():
         check_in("Proxy Source: host", m.swarm("info"))
         check(proxies() == trusted, (proxies(), trusted))
         for port in 8080, 9090:
-            check(source_at("[2001:db8::1]", port) not in trusted, f"a visitor of port {port}")
+            wait_for(f"a visitor of port {port} has another address",
+                     lambda port=port: source_at("[2001:db8::1]", port) not in trusted)
             for own in "[::1]", "[2001:db8::1]":  # a web server on the host itself
                 check(source_at(own, port, m.inside) == trusted[0], (own, port))
 
