@@ -192,7 +192,9 @@ stack_replaced_tasks(struct cli *cli, const char *stack)
 	for (size_t i = 0; i < json_array_size(tasks); i++) {
 		const json_t *t = json_array_get(tasks, i);
 
-		if (was_replaced(tasks, t))
+		if (was_replaced(tasks, t) ||
+		    (tree_bool(t, "Status.Lost") &&
+		     str_eq(tree_str(t, "DesiredState"), "remove")))
 			*array_push(&ret, &cli->arena) =
 				arena_strdup(&cli->arena, tree_str(t, "ID"));
 	}

@@ -221,7 +221,8 @@ const struct json_t *stack_member(const struct json_t *services,
 /* Returns "web,db", or NULL if there are no names. */
 const char *stack_join(const struct strings *names, struct arena *a);
 /* Returns the IDs of the stack's tasks on nodes that are down, if other nodes
- * have replaced them. A removal deletes the evidence, so call this first. */
+ * have replaced them or an earlier command has removed them. A removal deletes
+ * the evidence, so call this first. */
 struct strings stack_replaced_tasks(struct cli *cli, const char *stack);
 /* Waits until the other tasks of a removed stack have ended. Returns enum
  * cli_exit. */

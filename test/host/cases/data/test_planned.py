@@ -85,6 +85,8 @@ def test_a_stack_that_has_failed_over_stops_while_its_old_host_is_down():
         log(second, "shop_files", "start start")
         m.swarm("stack", "stop", "--stack", "shop")
         m.swarm("compose", "-p", "shop", "down")
+        deploy(c)
+        m.swarm("compose", "-p", "shop", "down")
 
 
 @long
