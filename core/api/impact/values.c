@@ -210,9 +210,9 @@ sets_replicas(const struct stack_entry *e, const struct service *s)
 	return false;
 }
 
-/* Returns NULL if the history does not say where the number comes from. */
 static const struct stack_entry *
-origin_of_replicas(const struct state *state, const struct service *s)
+last_to_set_replicas(const struct state *state, const struct service *s,
+		     uint64_t number_max)
 {
 	const struct object_span all =
 		state_all_named(state, OBJECT_ENTRY, service_stack(s));
@@ -222,10 +222,23 @@ origin_of_replicas(const struct state *state, const struct service *s)
 		const struct stack_entry *e = all.v[i];
 
 		if ((last == NULL || e->number > last->number) &&
-		    sets_replicas(e, s))
+		    e->number <= number_max && sets_replicas(e, s))
 			last = e;
 	}
 	return last;
+}
+
+/* Returns NULL if the history does not say where the number comes from. An
+ * automatic rollback only restores the choice of an earlier entry. */
+static const struct stack_entry *
+origin_of_replicas(const struct state *state, const struct service *s)
+{
+	const struct stack_entry *e =
+		last_to_set_replicas(state, s, UINT64_MAX);
+
+	while (e != NULL && e->returns_to.set && e->returns_to.v < e->number)
+		e = last_to_set_replicas(state, s, e->returns_to.v);
+	return e;
 }
 
 /* A deployment is the usual way to start a service that was scaled to 0. */

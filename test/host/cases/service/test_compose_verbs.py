@@ -126,6 +126,21 @@ def test_a_new_folder_beside_a_volume_on_another_host_names_the_move():
         compose(p, "up", "-d")
 
 
+@long
+def test_a_failed_deployment_does_not_make_a_scale_flag_permanent():
+    with Cluster(managers=1) as c:
+        own_disks(c)
+        load(c)
+        p = Project("shop", {}, c.hosts[0])
+        write(p, web=service())
+        compose(p, "up", "-d", "--scale", "web=2")
+        write(p, web=service("exit 1"))
+        compose(p, "up", "-d", ok=False)
+        c.hosts[0].wait_running("shop_web", 2)
+        write(p, web=service())
+        check_in("shop_web: 1/1", compose(p, "up", "-d"))
+
+
 def test_hooks_run_in_the_container_and_their_failure_fails_the_deployment():
     with Cluster(managers=1) as c:
         own_disks(c)
