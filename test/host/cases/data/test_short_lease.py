@@ -2,18 +2,19 @@
 import os
 import time
 
+import releases
 from cluster import Cluster
 from data import home, load, path, standby
-from node import check, in_time, long, timed, wait_for
+from node import check, in_time, long, real_timeouts, timed, wait_for
 from test_standby import keeps_writing, ticker, ticks, writes
 
 PROMISE_S = 19  # the longest, which a daemon gives when it starts
 
 
-def protect(c, on):
+def protect(c, on, *labels):
     """Returns the standby's host, once the lease is short."""
     load(c)
-    ticker(c, on, "on-loss=standby", flags=[])
+    ticker(c, on, "on-loss=standby", *labels, flags=[])
     c.hosts[0].create("--name", "web", "--replicas", "3", "swarm/whoami")
     standby(c, "db", armed=True)
     time.sleep(PROMISE_S)
@@ -96,3 +97,34 @@ def test_the_death_of_a_standby_that_leads_freezes_nothing():
         leader.power_off()
         never_frozen(worker, PROMISE_S)
         check(writes(worker), "the task continues")
+
+
+def check_lease_is_long(c, on, *labels):
+    protect(c, on, *labels)
+    on.unplug()
+    never_frozen(on, 10)
+    wait_for("it is frozen in the end", lambda: not writes(on))
+
+
+@long
+@real_timeouts
+def test_an_explicit_lease_is_not_shortened():
+    with Cluster(managers=1, workers=2) as c:
+        check_lease_is_long(c, c.hosts[1], "lease=15s")
+
+
+@long
+@real_timeouts
+def test_a_node_of_0_6_keeps_all_leases_long():
+    """It has neither the live copy nor the standby."""
+    with Cluster() as c:
+        m = releases.cluster(c, [None], [None, None])
+        old = releases.boot(c, "0.6.0")
+        old.join(m)
+        c.wait_ready()
+        m.swarm("node", "drain", old.name)
+        c.hosts.remove(old)  # only_on() would activate it
+        try:
+            check_lease_is_long(c, c.hosts[1])
+        finally:
+            c.hosts.append(old)
