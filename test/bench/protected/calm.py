@@ -132,11 +132,12 @@ def repeat(c, victims, action):
     return count
 
 
-def disk_stall_s():
-    """Returns for how long any process has waited for a disk since the boot."""
-    with contextlib.suppress(OSError), open("/proc/pressure/io") as f:
-        return int(f.readline().split("=")[-1]) / 1e6
-    return 0
+def disk_use(c):
+    """Returns the megabytes that the hosts' disk has written, and its busy seconds."""
+    device = os.stat(c.dir).st_dev
+    with open(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat") as f:
+        fields = f.read().split()
+    return int(fields[6]) * 512 / 1e6, int(fields[9]) / 1e3
 
 
 def disturb(c, kinds):
@@ -144,12 +145,14 @@ def disturb(c, kinds):
     actions = {"restarts": restart, "partitions": partition}
     if kinds[0] in actions:
         return f"{repeat(c, list(roles(c).values()), actions[kinds[0]])} {kinds[0]}"
-    writers = [f"dd if=/dev/zero of={c.dir}/fill{i} bs=1M count=512 conv=fsync status=none" for i in range(4)]
-    before = disk_stall_s()
+    # With a normal priority, the load would keep the writers from saturating the disk.
+    writers = [f"nice -n -15 dd if=/dev/zero of={c.dir}/fill{i} bs=16M count=32 conv=fsync status=none {how}"
+               for i, how in enumerate(["", "oflag=direct"] * 2)]
+    before = disk_use(c)
     with loops([":"] * 40 * ("load" in kinds) + writers * ("disk" in kinds)):
         time.sleep(DURATION_S)
-        return (f"load {os.getloadavg()[0]:.0f}, "
-                f"{(disk_stall_s() - before) / DURATION_S:.0%} of the time with a wait for the disk")
+        rate, busy = ((x - y) / DURATION_S for x, y in zip(disk_use(c), before))
+        return f"load {os.getloadavg()[0]:.0f}, disk {busy:.0%} busy at {rate:.0f} MB/s"
 
 
 def running(c):
