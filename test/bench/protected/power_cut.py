@@ -4,9 +4,11 @@ which has "x-protect: failover" and default settings.
 primary  the shop's host loses its power: the time until an order is confirmed again,
          and the time span of the confirmed orders that are lost
 standby  the standby's host loses its power: the longest freeze of the shop"""
+import os
 import statistics
 import time
 
+import data
 import hosts
 from hosts import say
 from maintenance import ENOUGH_S, Visitor, ask, deploy
@@ -46,30 +48,35 @@ def each_case(role, rounds, cut):
         while wanted := [leads for leads in CASES if len(runs[leads]) < rounds]:
             victim, leads = prepare(c, role, wanted)
             runs[leads].append(cut(c, victim))
-            print(f"# {CASES[leads]}: {runs[leads][-1]}; late renewals on that host so far: "
-                  f"{victim.log().count('renewed late')}", flush=True)
+            print(f"# {CASES[leads]}: {runs[leads][-1]}", flush=True)
             victim.boot()
     return runs
 
 
 def cut_primary(c, victim):
+    """Returns the seconds until the site answers, of lost writes, the lost orders, and the
+    seconds until the standby is live."""
+    live = data.path(roles(c)["standby"], "shop_data")
     with Visitor(c) as v:
         v.await_steady()
         began = time.monotonic()
         victim.unplug()
         last = next(v.numbers)  # the old host may have confirmed the orders before it
         victim.power_off()
+        wait_for("the standby is live", lambda: os.path.exists(live), ENOUGH_S)
+        takeover_s = round(time.monotonic() - began, 2)
         v.await_steady()
     kept = set(wait_for("the inventory", lambda: ask(c, "/inventory")).split())
     good = [(at, number) for at, number, is_good in v.answers if is_good]
     lost = [at for at, number in good if str(number) not in kept]
     return (round(min(at for at, number in good if number > last) - began, 2),
-            round(began - min(lost, default=began), 2), len(lost))
+            round(began - min(lost, default=began), 2), len(lost), takeover_s)
 
 
 def primary():
     for leads, runs in each_case("primary", hosts.rounds(5), cut_primary).items():
-        outages, losses, orders = zip(*runs)
+        outages, losses, orders, takeovers = zip(*runs)
+        say(f"{CASES[leads]}: until the standby is live", f"{statistics.median(takeovers):.1f} s")
         say(f"{CASES[leads]}: until the site answers", f"{statistics.median(outages):.1f} s", "at most 8")
         say(f"{CASES[leads]}: until the site answers, longest", f"{max(outages):.1f} s")
         say(f"{CASES[leads]}: lost writes", f"{statistics.median(losses):.1f} s", "at most 2")
