@@ -5,11 +5,12 @@ import re
 import time
 
 import data
+import releases
 import routes
 from acme import HERE
 from browser import Browser
 from cluster import Cluster
-from node import Node, check, check_in, deploy_words, long, real_timeouts, wait_for
+from node import Node, check, check_in, long, real_timeouts, wait_for
 from test_console import IMAGE, load, shot, shows
 from test_notify import add, receiver
 from test_ui import Ui, text
@@ -27,7 +28,7 @@ def project(name):
 
 
 def deploy(m, name, spec):
-    m.swarm(*deploy_words(name, file="-"), stdin=json.dumps(spec).encode())
+    m.deploy(name, stdin=json.dumps(spec).encode())
 
 
 def rows(m):
@@ -50,6 +51,19 @@ def test_a_row_follows_its_application():
         check(n.swarm("status", "shop", "--format", "{{.Application.State}}") == "stopped\n", rows(n))
         check_in("is not deployed", n.swarm("status", "blog", ok=False))
         check_in("not both", n.swarm("status", "shop", "-p", "blog", ok=False))
+
+
+@long
+def test_a_leader_of_an_earlier_release_gets_the_list_of_stacks():
+    with Cluster() as c:
+        old = releases.boot(c, "0.6.0")
+        old.init()
+        new = releases.boot(c, None)
+        new.join(old, "manager")
+        deploy(old, "shop", {"services": {"web": {"image": "swarm/whoami"}}})
+        for m in old, new:
+            check(m.swarm("status").split()[:4] == "NAME SERVICES shop 1".split(), m.name)
+            check_in("If a host dies", m.swarm("status", "shop"))
 
 
 def look(b, name):
