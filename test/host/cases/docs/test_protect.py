@@ -19,7 +19,7 @@ from odd_registry import Odd
 
 PAGE = "man/guide/protect.md"
 NAME = "blog.example.com"
-NEED_THE_USER = {"health-checks", "memory-limits", "replicas", "heartbeat"}
+NEED_THE_USER = {"health-checks", "memory-limits", "replicas", "heartbeat", "visitors"}
 
 
 def seconds(span):
