@@ -389,7 +389,8 @@ function openView() {
 	$('find').value = '';
 	$('overview').hidden = Boolean(here.view);
 	$('page').hidden = !here.view;
-	$('page').replaceChildren();
+	for (const id of ['page', 'applications', 'summaries'])
+		$(id).replaceChildren();
 	for (const a of $('menu').querySelectorAll('a'))
 		a.ariaCurrent = a.hash === addressOf(here.view) ? 'page' : null;
 	choose('');

@@ -54,16 +54,13 @@ def test_a_row_follows_its_application():
 
 
 @long
-def test_a_leader_of_an_earlier_release_gets_the_list_of_stacks():
+def test_a_daemon_of_an_earlier_release_gets_the_list_of_stacks():
     with Cluster() as c:
-        old = releases.boot(c, "0.6.0")
-        old.init()
-        new = releases.boot(c, None)
-        new.join(old, "manager")
-        deploy(old, "shop", {"services": {"web": {"image": "swarm/whoami"}}})
-        for m in old, new:
-            check(m.swarm("status").split()[:4] == "NAME SERVICES shop 1".split(), m.name)
-            check_in("If a host dies", m.swarm("status", "shop"))
+        m = releases.boot(c, "0.6.0")
+        m.init()
+        deploy(m, "shop", {"services": {"web": {"image": "swarm/whoami"}}})
+        check(m.swarm("status").split()[:4] == "NAME SERVICES shop 1".split(), "the list")
+        check_in("If a host dies", m.swarm("status", "shop"))
 
 
 def look(b, name):

@@ -188,4 +188,4 @@ def test_a_dead_host_tells_a_team_only_of_its_own_stacks():
             for command in "problems", "problems --all --format json", "status", "status shop":
                 said = user.ssh(command, None)
                 check("h2" in said and "bank" not in said, said)
-            check("bank_" not in user.ssh("status bank", False), "another stack is shown")
+            check("bank_" not in user.ssh("status bank", 1), "another stack is shown")
