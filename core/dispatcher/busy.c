@@ -100,15 +100,33 @@ dispatcher_knocks(struct dispatcher *d, struct now now, struct arena *a)
 	return ret;
 }
 
-void
-dispatcher_knocked(struct dispatcher *d, const char *addr)
+static bool
+is_at(const struct dispatcher *d, const struct worker *w, const char *addr)
 {
 	char own[NODE_ADDR_MAX];
 
+	return addr_of(d, w, own) && str_eq(own, addr);
+}
+
+/* A host that was wiped may have joined again, as another node. */
+static bool
+has_new_owner(const struct dispatcher *d, const char *addr)
+{
+	for (size_t i = 0; i < d->count; i++)
+		if (d->heap[i]->session != 0 && d->heap[i]->doubt == NULL &&
+		    is_at(d, d->heap[i], addr))
+			return true;
+	return false;
+}
+
+void
+dispatcher_knocked(struct dispatcher *d, const char *addr)
+{
 	for (size_t i = 0; i < d->count; i++) {
 		struct worker *w = d->heap[i];
 
-		if (w->doubt != NULL && addr_of(d, w, own) && str_eq(own, addr))
+		if (w->doubt != NULL && is_at(d, w, addr) &&
+		    !has_new_owner(d, addr))
 			w->doubt->knocks_left = KNOCKS;
 	}
 }

@@ -481,6 +481,15 @@ T(a_host_whose_kernel_answers_is_down_after_three_periods)
 	end();
 }
 
+T(another_node_at_its_address_does_not_excuse_a_node)
+{
+	start();
+	ask_at("w1", 3, "10.0.0.2");
+	ask_at("w2", 4, "10.0.0.2");
+	OK(time_until_down(0, 60000) < 4000);
+	end();
+}
+
 T(a_busy_host_that_dies_is_down_soon)
 {
 	start();
