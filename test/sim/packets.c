@@ -13,7 +13,7 @@
 #include "test/sim/sim.h"
 
 #define WAITING_MAX 400 /* for a host that is suspended */
-#define SHIM_PORT 1
+#define SHIM_PORT 1U
 
 struct packet {
 	struct list link;
