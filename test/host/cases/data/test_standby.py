@@ -10,6 +10,7 @@ from datetime import datetime
 import archives
 import backups
 import registry
+import releases
 from cluster import Cluster, DiskCluster
 from data import (IMAGE, copies, describe, home, keeper, load, log, only_on,
                   path, put, says, standby, standbys, with_standby)
@@ -510,6 +511,33 @@ def test_a_failover_standby_follows_the_writes_unless_an_interval_is_set():
         deploy_with({"swarm.standby.every": "10s"})
         wait_for("the watch ends", lambda: not processes("volume-job\0" + m.root))
         check(interval_after(write) > 5, "the interval is ignored")
+
+
+@long
+def test_a_failover_standby_is_synced_between_two_releases():
+    """The older host ignores hints, and sends none."""
+    def deploy_on(host):
+        only_on(c, host, lambda: m.deploy(host.name, stdin=json.dumps({
+            "x-protect": "failover", "volumes": {"d": {}},
+            "services": {"db": {"image": IMAGE, "volumes": ["d:/a"], "stop_grace_period": "0s",
+                                "entrypoint": ["sh", "-c", "while echo >>/a/n; do sleep 0.2; done"]
+                                }}}).encode()))
+
+    def interval(host):
+        times = [time.time()]
+        for _ in range(2):
+            standby(c, host.name + "_d", times[-1], armed=True)
+            times.append(datetime.fromisoformat(
+                standbys(m, host.name + "_d")[0]["AsOf"]).timestamp())
+        return times[2] - times[1]
+    with Cluster(managers=0) as c:
+        m = releases.cluster(c, [releases.NOW], [releases.LAST])
+        old = c.hosts[1]
+        load(c)
+        deploy_on(m)
+        deploy_on(old)
+        wait_for("the newer host's standby gets early syncs", lambda: interval(old) < 5, 90)
+        check(interval(m) > 5, "the older host has left its regular interval")
 
 
 @long
