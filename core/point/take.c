@@ -71,12 +71,13 @@ anchor_of(struct homes_view *v, const char *stack)
 }
 
 /* The number of a deleted point is used again. Its ID is not, or a late request
- * would delete the new point. */
+ * would delete the new point. The anchor alone is not unique: once a stack's
+ * history is gone, it is the cluster, which may have an old entry's index. */
 static void
 choose_id(struct homes_view *v, const struct point *p, char ret[ID_LEN + 1])
 {
-	history_id(p->stack, anchor_of(v, p->stack)->version.index, p->number,
-		   ret);
+	history_id(p->stack, anchor_of(v, p->stack)->version.index,
+		   p->entry << 32 | p->number, ret);
 }
 
 struct point *
