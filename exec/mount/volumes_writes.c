@@ -157,11 +157,14 @@ static void
 report(struct watches *w)
 {
 	const struct volumes_writes *c = w->config;
+	bool any = false;
 
-	if (memchr(w->is_written, true, c->count) == NULL)
+	for (size_t i = 0; i < c->count; i++)
+		any |= w->is_written[i];
+	if (!any)
 		return;
 	c->report(c->ctx, w->is_written);
-	memset(w->is_written, false, c->count);
+	memset(w->is_written, 0, c->count * sizeof(*w->is_written));
 	(void)poll(&(struct pollfd){ c->owner, POLLIN, 0 }, 1, REST_MS);
 }
 

@@ -142,13 +142,12 @@ cannot(const char *what, const char *name, struct err *e)
 static int
 make_instance(struct tracepoints *t, struct err *e)
 {
-	own_fd int lock = -1;
+	const int root = t->root = mount_tracefs();
+	own_fd int lock = root >= 0 ? lock_instances(root) : -1;
 	uint64_t number;
 
-	t->root = mount_tracefs();
 	if (t->root < 0)
 		return cannot("mount", "tracefs", e);
-	lock = lock_instances(t->root);
 	sweep(t->root);
 	random_fill(&number, sizeof(number));
 	snprintf(t->name, sizeof(t->name), "instances/" PREFIX "%016llx",
