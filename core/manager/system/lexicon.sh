@@ -18,7 +18,7 @@ print_pattern() { # VALUE MINIMAL-LENGTH
 	while [ -n "$rest" ]; do
 		word=${rest%%[!a-zA-Z0-9]*}
 		if [ -z "$word" ]; then
-			pattern=$pattern? rest=${rest#?}
+			pattern="$pattern?" rest=${rest#?}
 		else
 			pattern=$pattern$gap$word rest=${rest#"$word"}
 			[ ${#1} -lt 8 ] || gap='*'
