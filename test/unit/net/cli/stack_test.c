@@ -107,6 +107,8 @@ T(rm_waits_for_the_tasks_if_wanted)
 {
 	static const struct fake_row rows[] = {
 		{ "stack rm --detach=false shop", 0,
+		  "GET /tasks?filters=%7B%22label%22%3A%7B%22com.docker.stack."
+		  "namespace%3Dshop%22%3Atrue%7D%7D \n"
 		  "DELETE /stacks/shop \n" ALL_TASKS_OF(
 			  "shop") " \n" ALL_TASKS_OF("shop") " \n",
 		  "" },
