@@ -89,9 +89,9 @@ class Runs:
     def __init__(self, m):
         self.m, self.rates, self.pauses, self.ages = m, [], [], []
 
-    def add(self):
+    def add(self, seconds=WINDOW_S):
         drop_from_cache(glob.glob(data.path(self.m, "s_d", "base/*/*")))
-        with pgbench(self.m, WINDOW_S) as load:
+        with pgbench(self.m, seconds) as load:
             last = as_of(state(self.m))
             while load.poll() is None:
                 time.sleep(0.2)

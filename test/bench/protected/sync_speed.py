@@ -2,8 +2,8 @@
 
 files     2,000 files of 6 KB in 12 volumes, of which 50 are rewritten each second; then single
           writes after a rest
-database  pgbench with 4 clients on tables of scale 1 (15 MB). Runs with and without a standby
-          alternate on the same database.
+database  pgbench with 4 clients on tables of scale 1 (15 MB). Runs of 10 s with and without a
+          standby alternate on the same database.
 
 A standby's age is the time since the instant that it has, as the leader reports it. A power cut
 loses no more than that. The ages are taken after half a minute of load, so that an allowance for the
@@ -26,7 +26,7 @@ from pool_speed import as_of, catch_up, fill_tables, postgres, state
 
 VOLUMES = ["d", *(f"d{i}" for i in range(1, 12))]
 FILES, FILE_BYTES = 2000, 6000
-WARM_S, WINDOW_S, REST_S = hosts.size((30, 30, 14), (2, 10, 1))
+WARM_S, WINDOW_S, REST_S, RUN_S = hosts.size((30, 30, 14, 10), (2, 10, 1, 4))
 LOAD = f"""while [ ! -e /d/0/stop ]; do n=$((RANDOM % {FILES}))
     echo $RANDOM 1<>/d/$((n % {len(VOLUMES)}))/$n; usleep 20000; done; exec sleep 1d"""
 
@@ -99,17 +99,17 @@ def database():
         fill_tables(m, 1)
         plain, synced = Runs(m), Runs(m)
         for _ in range(hosts.rounds(3)):
-            plain.add()
+            plain.add(RUN_S)
             protect({})
             with pgbench(m, 3600) as load:
                 try:
                     catch_up(m)
                 finally:
                     load.kill()
-            synced.add()
+            synced.add(RUN_S)
             protect({"swarm.standby": "0"})
             wait_for("the standby is gone", lambda: not state(m), 120)
-        plain.add()
+        plain.add(RUN_S)
         print("# pauses in ms:", *(f"{x:.0f}" for x in synced.pauses))
         say("small database: the pause", f"{statistics.median(synced.pauses):.0f} ms")
         say("small database: the median age", f"{statistics.median(synced.ages):.1f} s")
