@@ -611,10 +611,26 @@ is_paused(struct work *k)
 	return stuck != NULL;
 }
 
+/* A restart may bring the new version to a slot before the update does. A
+ * paused update never gets there, and the waiting old task would keep the slot
+ * from being filled again. */
+static void
+retire_bypassed(struct work *k)
+{
+	for (size_t i = 0; i < k->slots.count; i++) {
+		const struct draft *newest = slot_newest(k->slots.v[i]);
+
+		if (newest != NULL && !update_is_dirty(k, draft_task(newest)))
+			retire_unplaced(k, k->slots.v[i]);
+	}
+}
+
 void
 update_begin(struct work *k)
 {
 	standby_sweep(k);
+	if (update_is_paused(k->s))
+		retire_bypassed(k);
 	if (k->w->flights_of == k->s->spec_version)
 		return;
 	update_forget(k->w);
