@@ -546,6 +546,7 @@ case " $* " in
 	[ -x $deps/gitea/bin/gitea ] || conda_packages gitea --no-deps gitea=1.25.5
 	[ -x $deps/traefik/bin/traefik ] || conda_packages traefik traefik
 	[ -x $deps/moto/bin/moto_server ] || conda_packages moto moto=5.1.22
+	! test/has conda || test/apps/build miniflux prometheus radicale
 	;;
 esac
 case " $* " in

@@ -12,7 +12,8 @@ PRODUCT = ("Makefile", "swarm.c", "core", "exec", "net", "store", "etc")
 EVERYTHING = PRODUCT + ("README.md", "man", "test", ".ci", ".github",
                         ".clang-format", ".clang-tidy")
 # Only tests whose sources mention these depend on them.
-DATA = {"man": r"\bman\b", "README.md": "README", "test/stacks": r"\bstacks\b"}
+DATA = {"man": r"\bman\b", "README.md": "README", "test/stacks": r"\bstacks\b",
+        "test/apps": r"\bAPPLICATIONS\b"}
 RELEASES = "test/releases"  # see release.py
 # They change the order of tests, and no result.
 NO_INPUT = "test/times", RELEASES
