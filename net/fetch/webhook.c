@@ -164,8 +164,9 @@ webhook_send(const struct dial_config *dial, const char *url,
 	struct fetch *f;
 	int r = read_url(url, &a, &to, &ask.authorization, e);
 
-	if (r == 0)
-		r = fetch_open(dial, &ask, &f, e);
+	if (r < 0)
+		return r;
+	r = fetch_open(dial, &ask, &f, e);
 	if (r < 0)
 		return r;
 	*ret = (struct webhook_answer){ .status = fetch_head(f)->status };
