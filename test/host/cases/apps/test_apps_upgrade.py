@@ -57,7 +57,7 @@ def test_no_request_fails_no_write_is_lost_and_no_task_is_replaced():
         user.type("sudo -S install ../swarm /usr/local/bin/swarm")
         user.type("swarm upgrade --accept-changes ../swarm")
         write_more(lives)
-        user.type("swarm upgrade finish")
+        user.type("swarm upgrade finish --accept-changes")
         write_more(lives)
 
         check(len(versions()) == 1 and releases.LAST not in versions(), "a host is not upgraded")
