@@ -426,12 +426,13 @@ def by_id(asked):
     """Adapts requests of our client: it leaves looking up a service's networks,
     secrets and configs to the daemon, and sends the name of a new cluster that
     the daemon would choose. It also says whether a tag must be looked up, and
-    that it can wait for a leaving proxy."""
+    that it can wait for a leaving proxy and show warnings before a removal."""
     ids = {s["Spec"]["Name"]: s["ID"] for s in SECRETS}
     for request in asked.values():
         body = request.get("body") if isinstance(request, dict) else None
         if isinstance(request, dict) and request["query"]:
             request["query"].pop("announce", None)
+            request["query"].pop("warn", None)
         if not isinstance(body, dict):
             continue
         (request["query"] or {}).pop("current", None)
