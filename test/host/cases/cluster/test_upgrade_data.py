@@ -1,5 +1,6 @@
 """Data, its standbys and its backups across an upgrade from a release."""
 import subprocess
+import os
 import time
 
 import backups
@@ -32,7 +33,9 @@ def is_protected(c, word):
     """Checks that a new file reaches the standby and a backup."""
     m = c.hosts[0]
     put(path(home(c, "db"), "db", "word"), word.encode())
-    with open(copies(standby(c, "db", time.time()), "standby")[0] + "/word") as f:
+    # The host may also have the standby of the stack's anonymous volume.
+    found = [d + "/word" for d in copies(standby(c, "db", time.time()), "standby")]
+    with open(max(found, key=os.path.exists)) as f:
         check(f.read() == word, "the standby follows")
     m.swarm("volume", "backup", "db")
     backups.settle(m)
