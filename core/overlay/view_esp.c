@@ -117,7 +117,7 @@ add_pair(const struct view *v, struct facts *out, const struct end *own,
 /*
  * A peer that has never answered presumably runs a release before 0.7.0, and
  * cannot learn a new epoch without a leader. After a boot, the listed epoch is
- * then the only one that can work, although the associations were used before.
+ * then the only usable epoch, although its associations were used before.
  */
 static bool
 needs_listed_epoch(const struct view *v, const struct epoch_peer *p)

@@ -10,7 +10,7 @@
 #include <ev.h>
 #include <sys/socket.h>
 
-#define KNOCKS_MAX 64 /* open at once; a further one replaces the oldest */
+#define KNOCKS_MAX 64 /* concurrent; a further one replaces the oldest */
 
 struct knocks;
 
