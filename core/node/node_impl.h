@@ -107,6 +107,7 @@ struct watcher {
 	/* for the logs of one service or one task */
 	char *service_id, *task_id;
 	struct log_options options;
+	bool with_slots; /* lines have LOG_DETAIL_SLOT */
 	/* The driver sends the log, and ends the request. */
 	bool begun;
 };

@@ -14,7 +14,8 @@
 #define LOG_PART_MAX 16384
 #define LOG_PART_MIN (LOG_PART_MAX - 3)
 
-/* "web.1"; among the details if the tables may no longer have the task. */
+/* "web.1"; among the details if the client asks for removed tasks, too. It then
+ * need not know the task, which may be gone, or newer than its own tables. */
 #define LOG_DETAIL_SLOT "swarm.slot"
 
 struct log_origin {

@@ -314,7 +314,8 @@ container_of_task(const struct task *t)
 
 /* Returns false if this node has no container of the task. */
 static bool
-log_source(struct node *n, const struct task *t, struct log_source *ret)
+log_source(struct node *n, const struct task *t, bool with_slot,
+	   struct log_source *ret)
 {
 	const char *container_id = NULL;
 	struct arena *a = &n->step.arena;
@@ -327,7 +328,7 @@ log_source(struct node *n, const struct task *t, struct log_source *ret)
 		return false;
 	ret->task_id = arena_strdup(a, t->head.id);
 	ret->container_id = arena_strdup(a, container_id);
-	ret->details = logs_details(n, t, NULL);
+	ret->details = logs_details(n, t, with_slot ? t->service_name : NULL);
 	ret->ended = agent_has_ended(n->agent, t->head.id);
 	return true;
 }
@@ -354,6 +355,7 @@ follow(struct node *n, const struct request *r, const struct log_selection *sel,
 	if (w == NULL)
 		return NULL;
 	w->options = *options;
+	w->with_slots = sel->past.count > 0;
 	w->service_id = mem_strdup(sel->service_id);
 	if (sel->service_id == NULL && sel->count > 0)
 		w->task_id = mem_strdup(sel->tasks[0]->head.id);
@@ -405,7 +407,8 @@ send_if_over(struct node *n, const struct request *r,
 			return; /* refused and answered */
 	}
 	for (size_t i = 0; i < sel->count; i++)
-		if (log_source(n, sel->tasks[i], &v[count]))
+		if (log_source(n, sel->tasks[i], sel->past.count > 0,
+			       &v[count]))
 			count++;
 	if (count > 0 || sel->past.count > 0) {
 		struct effect *e = effect_logs(n, r->id, v, count, options);
@@ -526,7 +529,7 @@ join_logs(struct node *n, struct watcher *w, const struct change *c)
 				  : !str_eq(w->task_id, after->head.id))
 		return;
 	v = arena_alloc(&n->step.arena, sizeof(*v));
-	if (!log_source(n, after, v))
+	if (!log_source(n, after, w->with_slots, v))
 		return;
 	effect_logs(n, w->request_id, v, 1, &w->options)->log_endless =
 		w->service_id != NULL;

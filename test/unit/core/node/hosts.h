@@ -7,6 +7,7 @@
 #define TEST_UNIT_CORE_NODE_HOSTS_H
 
 #include "test/unit/core/node/wires.h"
+#include "core/protocol/log_frame.h"
 #include "core/proxy/base.h"
 
 /* ---- effects ------------------------------------------------------------ */
@@ -129,6 +130,9 @@ take_logs(struct host *h, const struct effect *e)
 		h->log_options = e->log_options;
 	h->log_credit += (int64_t)e->log_credit;
 	h->log_sources += e->type == EFFECT_LOGS ? e->log_count : 0;
+	for (size_t i = 0; e->type == EFFECT_LOGS && i < e->log_count; i++)
+		h->log_slots +=
+			kvs_get(&e->logs[i].details, LOG_DETAIL_SLOT) != NULL;
 	h->log_stops += e->type == EFFECT_LOGS_STOP;
 	h->log_last =
 		e->type == EFFECT_LOGS && e->log_count == 0 && !e->log_endless;

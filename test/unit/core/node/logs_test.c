@@ -601,6 +601,27 @@ T(each_node_is_asked_for_the_logs_of_a_removed_service)
 	hosts_end();
 }
 
+T(present_and_new_tasks_name_their_slot_on_one_node_as_on_several)
+{
+	for (size_t count = 1; count <= 2; count++) {
+		char body[256], query[64];
+		const struct service *s;
+
+		cluster(count);
+		(void)ask(0, OP_SERVICE_LOGS, "web", NULL,
+			  "stdout=1&follow=1&removed=1");
+		EQ(hosts[0].log_slots, 1);
+		s = state_all(node_state(hosts[0].node), OBJECT_SERVICE).v[0];
+		snprintf(query, sizeof(query), "version=%llu",
+			 (unsigned long long)s->head.version.index);
+		snprintf(body, sizeof(body), SERVICE, 2 * (int)count);
+		EQ(ask(0, OP_SERVICE_UPDATE, "web", body, query)->status, 200);
+		pass(3000);
+		EQ(hosts[0].log_slots, 2);
+		hosts_end();
+	}
+}
+
 T(the_last_lines_of_a_failed_task_survive_its_host)
 {
 	const char *lines[] = { "no such table", "giving up" };

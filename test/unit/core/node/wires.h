@@ -50,7 +50,7 @@ struct host {
 	struct fact *facts;
 	size_t fact_count;
 	int orders[RUNNER_RECORD + 1]; /* total by verb */
-	size_t log_sources, log_pasts, log_stops;
+	size_t log_sources, log_slots, log_pasts, log_stops;
 	bool log_last;
 	/* the last doctor check that its driver received; 0: none */
 	uint64_t doctor_number, doctor_index;
