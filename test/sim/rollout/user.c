@@ -122,6 +122,8 @@ rest(struct world *w)
 	for (int i = 0; i < w->host_count; i++) {
 		const struct machine *m = &w->machines[i];
 
+		if (w->hosts[i].old)
+			return FORMAT(w, "at rest: h%d still has 0.2.0", i);
 		if (m->running != m->installed || m->is_taken)
 			return FORMAT(w,
 				      "at rest: h%d runs build %d, and has %d",
