@@ -47,6 +47,7 @@ class Application:
     published = None  # the port at which the maker's project answers
     setting = None  # an edit of the project: (file, old text, new text)
     versions = None  # two images; the project has the first
+    listens_early_s = 0  # without a health check: how long it may listen before it works
 
     def __init__(self, name):
         self.name, self.host, self.headers = name, "app.test", {}

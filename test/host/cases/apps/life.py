@@ -21,7 +21,7 @@ from node import REPO, Gone, Skipped, check, check_exit, wait_for
 STEPS = "route", "protect", "setting", "upgrade", "broken", "reboot", "power_cut", "restore"
 OLD, NEW = ("host1", "host2", "host3"), ("new1", "new2", "new3")
 PROXY, RESTIC = "localhost:5000/haproxy:3.0", "localhost:5000/restic:0.18.1"
-COMMAND_S, RECOVERY_S, STARTS_S = 900, 300, 60
+COMMAND_S, RECOVERY_S = 900, 300
 
 
 class User:
@@ -188,12 +188,12 @@ class Life:
         self.user.up()
 
     def reboot(self):
-        """The command waits until a moved container listens. Without a health check, it does
-        not know that Ghost answers 503 for some more seconds."""
+        """The command waits until a moved container is healthy, or else until it listens."""
         self.wait_for_standbys()
         self.user.type("swarm node reboot --all")
         check(all(h.boots == 2 for h in self.members), "not each host has rebooted once")
-        self.wait_until_open(STARTS_S)
+        if self.app.listens_early_s:
+            self.wait_until_open(self.app.listens_early_s)
 
     def power_cut(self):
         """The host with the data loses its power, and returns after the failover."""
