@@ -232,6 +232,7 @@ carry_out(struct host *h, const struct effect *e)
 	case EFFECT_WIPE:
 		world_trace(h->w, "%s has left", h->name);
 		writer_wipe(h);
+		machine_left_cluster(h);
 		if (h->scan_us == UINT64_MAX)
 			runner_started(h);
 		return;

@@ -87,6 +87,7 @@ struct bytes ca_read_pair(struct world *w, const char *chain);
 void machine_take_order(struct host *h, const struct upkeep_order *o);
 /* Returns the reports for a daemon that starts, or NULL. */
 const struct upkeep_reports *machine_start_daemon(struct host *h);
+void machine_left_cluster(struct host *h);
 void machine_stop_daemon(struct host *h); /* it exits in good order */
 
 #endif

@@ -389,6 +389,15 @@ machine_start_daemon(struct host *h)
 	return reports_of(h);
 }
 
+/* The host joins again as a new node, for which its shutdown is like any crash.
+ */
+void
+machine_left_cluster(struct host *h)
+{
+	if (h->w->machines != NULL)
+		machine_of(h)->is_taken = false;
+}
+
 void
 machine_stop_daemon(struct host *h)
 {
