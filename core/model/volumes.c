@@ -254,6 +254,13 @@ volume_begin(struct volume_object *v, const char *name, enum volume_kind kind,
 	raise_epoch(v, epoch);
 }
 
+bool
+volume_epoch_is_taken(const struct volume_object *v)
+{
+	return v->state == VOLUME_NEW &&
+	       volume_copy_on(v, v->node_id, v->epoch) != NULL;
+}
+
 void
 volume_set_home(struct volume_object *v, const struct node_object *n,
 		enum volume_state state)
@@ -262,10 +269,7 @@ volume_set_home(struct volume_object *v, const struct node_object *n,
 	v->node_id = arena_strdup(object_arena(v), n->head.id);
 	v->hostname = arena_strdup(object_arena(v), node_name(n));
 	v->state = state;
-	/* Restored tables may meet a copy that was made after their backup. The
-	 * node would set each new copy with that mark aside, too. */
-	if (state == VOLUME_NEW &&
-	    volume_copy_on(v, n->head.id, v->epoch) != NULL)
+	if (volume_epoch_is_taken(v))
 		raise_epoch(v, volume_next_epoch(v));
 }
 

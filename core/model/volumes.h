@@ -231,6 +231,11 @@ void volume_keep_copies(struct volume_object *v);
 /* Initializes a volume without a home, whose copies on disk have this epoch. */
 void volume_begin(struct volume_object *v, const char *name,
 		  enum volume_kind kind, uint64_t epoch);
+/* Returns whether the home of a new volume has a former copy with its epoch.
+ * Restored tables may meet a copy that was made after their backup. The node
+ * would set each new copy with that mark aside, too, until volume_set_home()
+ * has raised the epoch. */
+bool volume_epoch_is_taken(const struct volume_object *v);
 /* Makes n the home. Either n must create the volume, or it already has it,
  * perhaps as the same host under a new name or ID. */
 void volume_set_home(struct volume_object *v, const struct node_object *n,

@@ -524,7 +524,7 @@ check_home(struct homes_view *v, const struct volume_object *o)
 			forget_home(v, o);
 		return;
 	}
-	if (!str_eq(o->hostname, node_name(n)))
+	if (!str_eq(o->hostname, node_name(n)) || volume_epoch_is_taken(o))
 		volume_set_home(homes_edit(v, o), n, o->state);
 	if (n->status.state != NODE_READY)
 		return;
