@@ -250,7 +250,7 @@ class Host(Node):
     # ---- the cluster as this host reports it ----
 
     def init(self, *flags):
-        if "TEST_PATIENT" in os.environ and "--answer-timeout" not in flags and \
+        if "TEST_PATIENT" in os.environ and {"--answer-timeout", "--restore"}.isdisjoint(flags) and \
                 self.ask("GET", "/version").json()["Version"] not in WITHOUT_ANSWER_TIMEOUT:
             flags = "--answer-timeout", PATIENCE, *flags
         self.swarm("init", "--advertise-addr", "eth0", *flags)

@@ -247,6 +247,7 @@ ROWS = [
         (r".*\.ContainerConfig(: missing|\.).*",
          "gone since API 1.45; before, only the volumes"),
         (r".*\.Descriptor: not in the real one.*", "there since API 1.48"),
+        (r".*\.Metadata\.Uploaded: not in the real one.*", "a deployment prefers a loaded image"),
         (r".*\.GraphDriver\.Data: .*",
          "overlayfs is used directly, without a storage driver"),
         (r".*\.RepoDigests: real \[\].*", DIGEST)),

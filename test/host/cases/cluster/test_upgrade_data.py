@@ -8,7 +8,7 @@ import releases
 from cluster import Cluster
 from data import (compose_file, copies, deploy, home, keeper, load,
                   load_declaring, log, path, put, says, standby, with_standby)
-from node import REPO, SWARM, check, check_in, long, real_timeouts
+from node import REPO, SWARM, check, check_in, long, of_stack_deploy, real_timeouts
 from releases import LAST
 from rollouts import OwnCluster, wait_end
 from test_downgrade import refuses
@@ -51,6 +51,8 @@ def keeps_the_unnamed_volume(c):
 
 
 def by_hand(version, order):
+    """The stack is unprotected: 0.6.0 fails to back up its image, and earlier releases lack
+    swarm compose. test_origins.py upgrades a protected stack with an uploaded image."""
     with Cluster() as c:
         m = releases.cluster(c, [version], [version])
         fill(c)
@@ -73,24 +75,28 @@ def by_hand(version, order):
 
 @long
 @real_timeouts
+@of_stack_deploy
 def test_the_manager_first():
     by_hand("0.3.0", [0, 1])
 
 
 @long
 @real_timeouts
+@of_stack_deploy
 def test_the_worker_first():
     by_hand("0.3.0", [1, 0])
 
 
 @long
 @real_timeouts
+@of_stack_deploy
 def test_the_manager_of_the_last_release_first():
     by_hand(LAST, [0, 1])
 
 
 @long
 @real_timeouts
+@of_stack_deploy
 def test_the_worker_of_the_last_release_first():
     by_hand(LAST, [1, 0])
 
@@ -126,6 +132,7 @@ def test_from_the_last_release():
 
 
 @long
+@of_stack_deploy
 def test_a_rollback_works_until_the_upgrade_is_finished():
     last = releases.program("0.3.0")
     with OwnCluster() as c:

@@ -31,14 +31,13 @@ def upgrade_under_load(kind):
         storm.sql("insert into t values (-1)")
         m.swarm("stack", "point", "create", "shop")
         said = m.swarm("upgrade", "--dry-run", SWARM)
-        check(said.count("Concerns") == said.count("Concerns: stack shop") == s.is_protected, said)
-        accept = ["--accept-changes"] * s.is_protected
+        check(said.count("Concerns") == said.count("Concerns: stack shop") == 1, said)
         wait_for("the site answers", visitor.look)
         tasks = [t["ID"] for name in ("shop_db", "shop_web") for t in m.live(name)]
         writer.pause_s = visitor.pause_s = 0.02
         with writer, visitor:
-            m.swarm("upgrade", *accept, SWARM, timeout=600)
-            m.swarm("upgrade", "finish", *accept)
+            m.swarm("upgrade", "--accept-changes", SWARM, timeout=600)
+            m.swarm("upgrade", "finish", "--accept-changes")
             count = len(writer.seen)
             wait_for("more rows", lambda: len(writer.seen) > count + 20)
         print(f"# {len(visitor.seen)} requests and {len(writer.seen)} rows")

@@ -152,7 +152,7 @@ def queue(hosts):
         p.deploy()
         works(1)
         p.deploy()
-        check(count("migrations") == "1", "the same files run no migration")
+        check(count("migrations") == "2", "as with Docker Compose, each up runs the migration")
         p.put("app/tasks.py", p.get("app/tasks.py").replace("N = 1", "N = 2"))
         p.deploy()
         works(2)
