@@ -179,6 +179,7 @@ def test_what_does_not_work_as_in_compose_says_what_does():
 
 def recover(p, said, folder):
     """Types the command that a change has printed."""
+    check_in("swarm service recover", said)
     words = re.search(r"swarm (service recover .*) DIRECTORY", said)[1].split()
     p.swarm(*words, folder)
     return p.get(folder + "/app/uploads/a").strip()
@@ -186,21 +187,22 @@ def recover(p, said, folder):
 
 @long
 def test_files_outside_of_volumes_stop_nothing_and_can_be_recovered():
-    def upload(text):
+    """The uploads differ in size. Otherwise the second would look like a recreated cache."""
+    def upload(text, size):
         sh(p, "web", f"mkdir -p /app/uploads; echo {text} >/app/uploads/a; rm /bin/ls; "
-           "head -c 200000 /dev/urandom >/app/uploads/b")
+           f"head -c {size} /dev/urandom >/app/uploads/b")
         wait_for("it is measured", lambda: "in 2 files (/app/uploads)" in p.swarm("status"), 120)
     with Cluster(managers=1, workers=1) as c:
         p, (manager, worker) = shop(c), c.hosts
         manager.swarm("node", "pause", manager.name)
         write(p, web=service())
         p.swarm("up")
-        upload("first")
+        upload("first", 200000)
         p.swarm("problems")
         write(p, web=service(environment=["A=1"]))
         first = p.swarm("up")
         check(recover(p, first, "from-history") == "first", "an ended task")
-        upload("second")
+        upload("second", 900000)
         second = p.swarm("down")
         wait_for("both are kept", lambda: len(glob.glob(worker.root + "/layers/*")) == 2)
         check((recover(p, first, "1"), recover(p, second, "2")) == ("first", "second"), "removed tasks")
