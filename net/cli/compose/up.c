@@ -296,13 +296,13 @@ choose_recreated(struct up *u)
 				    u->chosen.v[i]);
 }
 
-/* Managers before 0.7.0 cannot renew volumes in a deployment, so the services
- * are removed first. A dry run finds the mistakes of the files before that. */
+/* A dry run finds the mistakes of the files before anything is removed. */
 static int
-remove_with_volumes(struct up *u)
+remove_with_volumes(struct up *u, const struct strings *services)
 {
 	struct verb *v = &u->v;
-	const struct strings owners = down_volume_owners(v, &u->recreated);
+	const struct strings owners = down_volume_owners(v, services);
+	const struct strings present = verb_among(v, &owners, &v->present);
 	FILE *out = v->cli->out;
 	int rc = CLI_OK;
 
@@ -319,20 +319,24 @@ remove_with_volumes(struct up *u)
 	}
 	if (rc != CLI_OK)
 		return rc;
-	return down_services(v, &owners) ?: down_anonymous_volumes(v, &owners);
+	return down_services(v, &present) ?: down_anonymous_volumes(v, &owners);
 }
 
+/* A deployment only renews the volumes of services that exist, and none if the
+ * managers are older than 0.7.0. The other volumes are deleted first. */
 static int
 renew_volumes(struct up *u)
 {
 	struct verb *v = &u->v;
+	const struct strings absent =
+		verb_without(v, &u->recreated, &v->present);
 	bool is_older = false;
 
 	if (down_check_role(v, "renew-anon-volumes") < 0 ||
 	    release_is_older(v->cli, RELEASE_0_7, &is_older, &v->e) < 0)
 		return verb_fail(v);
 	u->renews_volumes = !is_older;
-	return is_older ? remove_with_volumes(u) : CLI_OK;
+	return remove_with_volumes(u, is_older ? &u->recreated : &absent);
 }
 
 static const char *

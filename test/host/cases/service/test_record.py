@@ -275,6 +275,9 @@ def renew_and_roll_back(**top):
         check(files() == "/d/second", files())
         s.m.swarm("rollback", "shop")
         check(files() == "/d/first", files())
+        s.m.swarm("compose", "-p", "shop", "down")
+        up(": >/d/third; sleep 1000", "-V")
+        check(files() == "/d/third", files())
 
 
 @long
