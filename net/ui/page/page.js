@@ -268,7 +268,9 @@ function takeNodes(list) {
 			nodes.delete(id);
 			changed = true;
 		}
-	if (changed && checked && !first)
+	if (changed && checked && !first && failedChecks() > 0)
+		examine(); // the change may have caused or solved them
+	else if (changed && checked && !first)
 		say($('progress'), 'Hosts have changed since the last check.');
 }
 
@@ -549,13 +551,14 @@ function verdictOf(summary) {
 	return summary.Problems ? `no further problem${unmet}` : unmet ? `no problem${unmet}` : 'all is well';
 }
 
+const failedChecks = () => $('findings').querySelectorAll('.bad').length;
+
 /** @param {Finding} line */
 function takeFinding(line) {
-	const found = () => $('findings').querySelectorAll('.bad').length;
 	if (line.Progress)
 		say($('progress'), `Checking: ${line.Progress.Done} of ${count(line.Progress.Of, 'host')}`);
 	else if (line.Summary)
-		say($('progress'), found() ? count(found(), 'problem') :
+		say($('progress'), failedChecks() ? count(failedChecks(), 'problem') :
 			`${count(line.Summary.Examined, 'host')} checked, ${verdictOf(line.Summary)}`);
 	else if (line.Level !== 'ok' && !line.Key) // with a key, it is among the problems
 		addFinding(line);

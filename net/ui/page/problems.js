@@ -121,7 +121,7 @@ function drawVerdict() {
 	const busy = [...services.values()].filter((s) => s.moves || s.isShort);
 	const said = busy.slice(0, FOLDED).map((s) => s.moves ?
 		`${s.data.Name}: ${s.more.textContent.split(' · ')[0].toLowerCase()}` : `${s.data.Name}: ${s.count.textContent} running`);
-	const found = $('findings').querySelectorAll('.bad').length;
+	const found = failedChecks();
 	if (found > 0)
 		said.unshift(`The checks found ${count(found, 'problem')}; see the overview`);
 	$('verdict').hidden = problems.length > 0 || trouble || nodes.size === 0;

@@ -214,6 +214,11 @@ def test_tasks_leave_a_lost_host():
                 !$('findings').innerText.includes('problem')""")
             if "SHOTS" in os.environ:
                 b.shot(os.path.join(os.environ["SHOTS"], "lost.png"))
+            b.see("the check has ended", "!$('again').disabled")
+            b.run("addFinding({Level: 'problem', Check: 'nodes', Text: 'outdated'})")
+            lost.boot()
+            b.see("a change of hosts repeats a check that has failed",
+                  "!$('findings').innerText.includes('outdated')")
             check(b.complaints() == [], b.complaints())
 
 
