@@ -281,7 +281,7 @@ def deploy_words(name=None, *flags, file=None, archive=None):
         return ["compose", *option("-p", name), *option("-f", file),
                 *option("--project-archive", archive), "up", "-d", *flags]
     return ["stack", "deploy", *option("-c", file), *option("--archive", archive),
-            "--resolve-image=never", *flags, *filter(None, [name])]
+            *["--resolve-image=never"] * (not archive), *flags, *filter(None, [name])]
 
 
 class Answer:

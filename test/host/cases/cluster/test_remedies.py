@@ -264,10 +264,12 @@ def test_of_a_standby_that_costs_much_or_is_not_compared():
         services = {"db": service(0, "rows:/d", start=busy)}
         labels = {"swarm.standby": "1", "swarm.standby.every": "10s", "swarm.max-pause": "1m"}
         s.deploy(services, volumes={"rows": {"labels": labels}})
-        for _ in range(8):
-            if any(x.get("Pause", 0) > 350e6 for x in standbys(m, "shop_rows")):
+        sizes_mb = iter([500] * 8)
+        for _ in range(30):  # one long pause may be chance, so the file grows after each short one
+            if listed(m, "often-frozen"):
                 break
-            s.sh("shop_db", "dd if=/dev/urandom bs=1M count=500 >>/d/big")
+            if all(x.get("Pause", 0) < 300e6 for x in standbys(m, "shop_rows")):
+                s.sh("shop_db", f"dd if=/dev/urandom bs=1M count={next(sizes_mb, 0)} >>/d/big")
             standby(c, "shop_rows", time.time())
         with by_hand(m, "often-frozen", "raise the label swarm.standby.every"):
             s.deploy(services, volumes={"rows": {"labels": labels | {"swarm.standby.every": "1h"}}})
