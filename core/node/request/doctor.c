@@ -44,7 +44,7 @@ struct doctor {
 	struct list link;
 	uint64_t request_id;
 	uint64_t number;
-	uint64_t until_ms;
+	uint64_t until_ms; /* 0: it waits for its turn */
 	bool alone;
 	bool one_node; /* the user named it */
 	bool has_checklist;
@@ -74,7 +74,6 @@ doctor_new(struct node *n, uint64_t request_id, size_t count)
 
 	d->request_id = request_id;
 	d->number = rand_next(&n->rand_state) | 1;
-	d->until_ms = n->now.mono_ms + DOCTOR_WAIT_MS;
 	d->parts = mem_new_array(count + 1, sizeof(*d->parts));
 	list_append(&n->doctor.runs, &d->link);
 	return d;
@@ -323,6 +322,7 @@ ask_alone(struct node *n, const struct request *r)
 	p->hostname = arena_strdup(&p->arena, n->host.description.hostname);
 	p->shown = true;
 	d->alone = true;
+	d->until_ms = n->now.mono_ms + DOCTOR_WAIT_MS;
 	d->needs_encryption = request_query_bool(r, "encryption");
 	d->of = 1;
 	if (*to != '\0') {
@@ -455,6 +455,30 @@ ask_parts(struct node *n, uint64_t number)
 	}
 }
 
+/* A node runs one check at a time, and its peers must run theirs at the same
+ * time. So examinations take turns. Returns the one that can start, or NULL. */
+static struct doctor *
+next_in_turn(const struct node *n)
+{
+	struct doctor *first;
+
+	if (list_empty(&n->doctor.runs))
+		return NULL;
+	first = container_of(n->doctor.runs.next, struct doctor, link);
+	return first->until_ms == 0 ? first : NULL;
+}
+
+static void
+start_next(struct node *n)
+{
+	struct doctor *d = next_in_turn(n);
+
+	if (d == NULL)
+		return;
+	d->until_ms = n->now.mono_ms + DOCTOR_WAIT_MS;
+	ask_parts(n, d->number);
+}
+
 static void
 ask_all(struct node *n, const struct request *r)
 {
@@ -483,7 +507,7 @@ ask_all(struct node *n, const struct request *r)
 	if (d->of == 0)
 		finish(n, d);
 	else
-		ask_parts(n, d->number);
+		start_next(n);
 }
 
 void
@@ -567,9 +591,10 @@ doctor_tick(struct node *n)
 	list_each_safe (it, tmp, &n->doctor.runs) {
 		struct doctor *d = container_of(it, struct doctor, link);
 
-		if (n->now.mono_ms >= d->until_ms)
+		if (d->until_ms != 0 && n->now.mono_ms >= d->until_ms)
 			finish(n, d);
 	}
+	start_next(n);
 	doctor_check_tick(n);
 }
 
@@ -578,10 +603,10 @@ doctor_deadline(const struct node *n)
 {
 	uint64_t at = doctor_check_deadline(n);
 
-	list_each (it, &n->doctor.runs)
-		at = min_u64(at,
-			     container_of(it, struct doctor, link)->until_ms);
-	return at;
+	list_each_of (struct doctor, d, &n->doctor.runs)
+		if (d->until_ms != 0)
+			at = min_u64(at, d->until_ms);
+	return next_in_turn(n) != NULL ? n->now.mono_ms : at;
 }
 
 void

@@ -38,7 +38,7 @@
 struct unmet_items;
 struct request;
 
-#define DOCTORS_MAX 4	      /* concurrent examinations */
+#define DOCTORS_MAX 4	      /* examinations that run or wait for their turn */
 #define DOCTOR_PEERS_MAX 1024 /* nodes examined; the others are skipped */
 #define DOCTOR_WAIT_MS 25000  /* for a node's findings */
 #define DOCTOR_PING_MS 4000   /* for a peer's answer by gossip */

@@ -16,7 +16,7 @@
 #include "net/cli/tree.h"
 
 #define TRIES 2
-/* A node runs one test at a time, so concurrent commands take turns. */
+/* How long to retry while the leader's queue is full or a node is busy. */
 #define TURN_MS 60000
 #define TURN_PAUSE_MS 3000
 

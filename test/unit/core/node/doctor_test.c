@@ -499,18 +499,37 @@ T(for_one_node_the_others_check_only_their_path_to_it)
 	hosts_end();
 }
 
-T(a_node_does_one_examination_at_a_time)
+T(concurrent_examinations_take_turns)
+{
+	struct answer *reports[2];
+
+	cluster(2);
+	for (size_t i = 0; i < ARRAY_LEN(reports); i++)
+		reports[i] = ask(0, OP_SWARM_DOCTOR, NULL, NULL, NULL);
+	for (size_t i = 0; i < ARRAY_LEN(reports); i++) {
+		driver_found(0, 0, NULL);
+		pass(DOCTOR_WAIT_MS * 2 / 3);
+		OK(!reports[i]->ended);
+		driver_found(1, 0, NULL);
+		pass(1);
+		OK(reports[i]->ended && says(reports[i], "\"Examined\":2"));
+		OK(!says(reports[i], "another client"));
+	}
+	hosts_end();
+}
+
+T(a_node_that_checks_itself_is_reported_as_busy)
 {
 	struct answer *a, *b;
 
 	cluster(2);
-	a = ask(0, OP_SWARM_DOCTOR, NULL, NULL, NULL);
+	a = ask(1, OP_SWARM_DOCTOR, NULL, NULL, NULL);
 	b = ask(0, OP_SWARM_DOCTOR, NULL, NULL, NULL);
+	driver_found(0, 0, NULL);
+	await_pings();
 	OK(b->ended && says(b, "is already being checked for another client"));
 	OK(!a->ended);
-	driver_found(0, 0, NULL);
 	driver_found(1, 0, NULL);
-	await_pings();
 	OK(a->ended);
 	hosts_end();
 }
