@@ -46,6 +46,9 @@ def test_tasks_have_a_profile():
         is_free(logs_of(n, "without"))
         check("AppArmor" not in n.log(), n.log())
 
+        # The guest's root is a copy of a machine that may have the package.
+        subprocess.run(["rm", "-f", "/usr/sbin/apparmor_parser", "/sbin/apparmor_parser"],
+                       check=True)
         subprocess.run(["mount", "-t", "securityfs", "none",
                         "/sys/kernel/security"], check=True)
         restart(n)
