@@ -131,15 +131,6 @@ may_keep_unnamed(const struct service_spec *s)
 }
 
 static bool
-gains_identity(const struct service_spec *s)
-{
-	return !mode_is_job(mode_of(s)) &&
-	       behavior_has(&s->labels, BEHAVIOR_KEEPS_ANONYMOUS_VOLUMES) &&
-	       !behavior_has_by_mode(&s->labels,
-				     BEHAVIOR_KEEPS_ANONYMOUS_VOLUMES);
-}
-
-static bool
 writes_to(const struct service_spec *s, enum mount_type type)
 {
 	const struct container_spec *c = s->task.container;
@@ -472,11 +463,6 @@ static const struct row {
 	  "its files outside of volumes",
 	  "if it writes large files that you need, give them a volume",
 	  .find = find_evictable },
-	{ RELEASE_0_7,
-	  "in a protected stack in stack mode, a replica keeps its host name, "
-	  "and its anonymous volumes survive updates and pin it to its host",
-	  "if they contain caches or code, add the label " LABEL_EPHEMERAL,
-	  .service = gains_identity },
 };
 
 static void

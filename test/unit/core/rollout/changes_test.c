@@ -158,6 +158,7 @@ static const struct {
 	{ RELEASE_0_5, { "slow start", NULL, IN_SHOP(MOUNT("volume", "v"), ""), NULL } },
 	{ RELEASE_0_6, { "git tracked", "stack shop", IN_SHOP(SEED("/d"), ""), NULL } },
 	{ RELEASE_0_6, { "host names", "stack shop", SERVICE(SHOP ",\"swarm.protect\":\"true\"", "", ""), NULL } },
+	{ RELEASE_0_6, { "host name", NULL, SERVICE(SHOP ",\"swarm.protect\":\"true\",\"swarm.ephemeral\":\"true\"", "", ""), NULL } },
 	{ RELEASE_0_6, { "host names", NULL, SERVICE(SHOP "," COMPOSE ",\"swarm.protect\":\"true\"", "", ""), NULL } },
 	{ RELEASE_0_6, { "virtual IP", "stack shop", IN_SHOP("\"Hostname\":\"a\"", ",\"Mode\":{\"Replicated\":{\"Replicas\":1}}"), NULL } },
 	{ RELEASE_0_6, { "virtual IP", NULL, IN_SHOP("\"Hostname\":\"a\"", TWO), NULL } },
