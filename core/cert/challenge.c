@@ -211,7 +211,8 @@ ask_publish(struct turn *t)
 	if (rival != NULL) {
 		attempt_fail(t, FAILURE_OUTAGE,
 			     "service %s publishes port %d, so no proxy can "
-			     "answer the CA: use --acme-hook-image",
+			     "answer the CA: run \"swarm dns set\", or use "
+			     "--acme-hook-image",
 			     rival->spec.name,
 			     (int)proxy_port_taken(rival->spec.endpoint));
 	} else if (!str_eq(t->cert->http.answer, t->at->answer)) {

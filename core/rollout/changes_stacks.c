@@ -256,8 +256,9 @@ static const struct row {
 	{ RELEASE_0_7, is_rolled_back_with_data,
 	  .what = "a slow start is no longer rolled back, and an automatic "
 		  "rollback does not downgrade a database that has started",
-	  "to limit the wait, pass --timeout; to restore everything, run "
-	  "\"swarm rollback --with-data\"",
+	  "to limit the wait, pass --wait-timeout to \"compose up\", or "
+	  "--timeout to other commands; to restore everything, run \"swarm "
+	  "rollback --with-data\"",
 	  true },
 	{ RELEASE_0_7, has_seed,
 	  .what = "a file that is missing from the project is deleted in the "

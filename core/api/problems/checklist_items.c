@@ -162,7 +162,8 @@ is_missing_replicas(const struct audit *au, struct unmet_item *ret)
 {
 	static const struct service_item item = {
 		is_single,
-		"only one replica: requests fail while it is being replaced",
+		"only one replica: requests wait or fail while it is being "
+		"replaced",
 		"--replicas 2", "deploy.replicas"
 	};
 

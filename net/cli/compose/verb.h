@@ -127,7 +127,7 @@ int verb_control(struct verb *v, enum stack_verb verb,
 #define WAIT_SECONDS \
 	TYPED("wait-timeout", 0, FLAG_U64, "seconds", \
 	      "Fail if the services are not ready after this time (default no " \
-	      "limit)", NULL)
+	      "limit, but a deployment gives a slow start ten minutes)", NULL)
 /* clang-format on */
 
 #endif

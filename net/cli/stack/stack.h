@@ -99,7 +99,7 @@ int stack_take_down(struct cli *cli, const char *name);
 #define WAIT_TIMEOUT \
 	FLAG("timeout", 0, FLAG_DURATION, \
 	     "Fail if the services are not running after this time (default " \
-	     "no limit)")
+	     "no limit, but a deployment gives a slow start ten minutes)")
 
 #define STACK_FLAG \
 	FLAG("stack", 0, FLAG_STRING, \
