@@ -1,6 +1,7 @@
 """The commands that look at all containers of a stack or a service."""
 import json
 import os
+import pathlib
 
 from cluster import Cluster
 from data import IMAGE, load, says
@@ -53,6 +54,7 @@ def test_a_stacks_lines_come_in_the_order_of_time():
             follower.says("line 7")
         m.swarm("stack", "rm", "--detach=false", "s")
         wait_for("the ended tasks are deleted", lambda: not m.tasks())
+        pathlib.Path(c.dir, "turns/8").unlink(missing_ok=True)  # from the service "late"
         deploy(c, {"a": "7", "b": "8"})
         says(m, "line 7", "stack", "logs", "s")
         out = says(m, "line 8", "stack", "logs", "s")
