@@ -11,6 +11,7 @@
  * data or rollouts, and lists the declared transitions that none has reached.
  */
 #include <stdarg.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -492,9 +493,11 @@ find_bug(enum bug b)
 		_exit(fine ? 0 : 1);
 	}
 	check(child > 0 && waitpid(child, &status, 0) == child);
-	if (WIFEXITED(status) && WEXITSTATUS(status) == 0)
-		printf("not found\n");
-	return !WIFEXITED(status) || WEXITSTATUS(status) != 0;
+	if (WIFEXITED(status) ? WEXITSTATUS(status) != 0
+			      : WTERMSIG(status) == SIGABRT)
+		return true;
+	puts(WIFEXITED(status) ? "not found" : "the simulator crashed");
+	return false;
 }
 
 static int

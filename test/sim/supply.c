@@ -102,8 +102,14 @@ supply_given(const struct host *h, uint64_t keys[GIVEN_MAX], struct bytes *ret)
 static void
 pull(struct host *h, const struct supply_order *o)
 {
-	int image = strstr(o->name, "img:")[strlen("img:")] - '0', running = 0;
+	const char *known = strstr(o->name, "img:");
+	int running = 0;
 
+	if (known == NULL) {
+		world_fail(h->w, "%s pulls %s, which no setting names", h->name,
+			   o->name);
+		return;
+	}
 	for (size_t i = 0; i < ARRAY_LEN(h->supply); i++) {
 		const struct supply_work *x = &h->supply[i];
 
@@ -114,7 +120,7 @@ pull(struct host *h, const struct supply_order *o)
 		if (x->key == image_key(o->name) && !x->cancelled)
 			world_fail(h->w, "%s pulls %s twice", h->name, o->name);
 	}
-	(void)begin_work(h, o, image);
+	(void)begin_work(h, o, known[strlen("img:")] - '0');
 }
 
 static void

@@ -10,6 +10,10 @@
 #include "test/sim/data/data.h"
 
 #define JOB_MS 8000 /* a job's task runs for at most so long */
+/* The same without volumes. The task must outlast the time until its host
+ * counts as silent, because only the rule for jobs keeps it from a replacement.
+ */
+#define JOB_WITHOUT_DATA_MS 24000
 
 static const struct hold *
 hold_of(const struct task *t, const char *name)
@@ -104,7 +108,10 @@ data_begin_run(struct host *h, struct container *c)
 	if (!data_is_job(c))
 		return;
 	rules_run(h, c);
-	c->exit_us = h->w->us + dice(h->w, JOB_MS * US_PER_MS);
+	c->exit_us =
+		h->w->us +
+		dice(h->w, (c->mount_count > 0 ? JOB_MS : JOB_WITHOUT_DATA_MS) *
+				   US_PER_MS);
 }
 
 void
