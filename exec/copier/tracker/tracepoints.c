@@ -127,6 +127,7 @@ tracepoints_sweep(void)
 	own_fd int root = mount_tracefs();
 	own_fd int lock = lock_instances(root);
 
+	(void)lock; /* held until the return */
 	sweep(root);
 }
 
@@ -146,6 +147,7 @@ make_instance(struct tracepoints *t, struct err *e)
 	own_fd int lock = root >= 0 ? lock_instances(root) : -1;
 	uint64_t number;
 
+	(void)lock; /* held until the return */
 	if (t->root < 0)
 		return cannot("mount", "tracefs", e);
 	sweep(t->root);

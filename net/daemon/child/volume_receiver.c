@@ -118,7 +118,7 @@ ask(struct round *w, struct err *e)
 	for (uint32_t i = 0; r == 0 && i < count; i++) {
 		const struct volume_order *o = &w->o[i];
 		struct volume_ask q = { .is_last = o->last,
-					.purpose = purpose_of(o),
+					.purpose = (uint8_t)purpose_of(o),
 					.has_next = i + 1 < count };
 
 		if (!str_empty(o->move))
