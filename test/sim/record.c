@@ -5,7 +5,8 @@
  *  verdict  At rest, no entry is pending, running or waiting for its rollback.
  *  outcome  At rest, the user deploys good and bad versions. In each phase, its
  *           client hangs up and the leader is killed. The result and the
- *           version that runs afterwards depend on neither.
+ *           version that runs afterwards depend on neither. A request that
+ * times out in the queue fails, and changes nothing.
  */
 #include <limits.h>
 
@@ -21,6 +22,7 @@
 struct release_pair {
 	uint64_t job, web; /* the numbers in their variables */
 	enum conduct job_does, web_does;
+	bool is_impatient; /* it times out as soon as it is queued */
 };
 
 /* ---- requests ------------------------------------------------------------ */
@@ -80,14 +82,15 @@ deploy(struct world *w, struct release_pair v)
 
 	record_send(
 		w,
-		(struct question){
-			OP_STACK_DEPLOY,
-			.query = { { "queue", "true" }, { "strict", "true" } },
-			.query_count = 2,
-			.body = FORMAT(w,
-				       "{\"Name\":\"" RECORD_STACK
-				       "\",\"Services\":[%s,%s]}",
-				       job, web) },
+		(struct question){ OP_STACK_DEPLOY,
+				   .query = { { "queue", "true" },
+					      { "strict", "true" },
+					      { "queue-timeout", "1" } },
+				   .query_count = v.is_impatient ? 3 : 2,
+				   .body = FORMAT(w,
+						  "{\"Name\":\"" RECORD_STACK
+						  "\",\"Services\":[%s,%s]}",
+						  job, web) },
 		w->calm);
 }
 
@@ -96,7 +99,8 @@ good_version(struct world *w)
 {
 	const uint64_t n = ++w->next_rev;
 
-	return (struct release_pair){ n, n, CONDUCT_COMPLETES, CONDUCT_WORKS };
+	return (struct release_pair){ n, n, CONDUCT_COMPLETES, CONDUCT_WORKS,
+				      false };
 }
 
 static void
@@ -258,11 +262,12 @@ expect(struct world *w, enum entry_result result, uint64_t web)
 
 /* The second request arrives while the migration of the first one runs. */
 static void
-deploy_twice(struct world *w, struct release_pair second)
+deploy_twice(struct world *w, struct release_pair first,
+	     struct release_pair second)
 {
 	const uint64_t until = w->us + 10 * US_PER_S;
 
-	deploy_good(w);
+	deploy(w, first);
 	while (!w->failed && admin_leader(w) != NULL && w->us < until &&
 	       record_running_task(w, RECORD_STACK "_job") == NULL)
 		world_run(w, w->us + STEP_MS * US_PER_MS);
@@ -286,6 +291,31 @@ some_phases(struct world *w)
 			       : (unsigned)dice(w, 1U << (ENTRY_ENDED + 1));
 }
 
+/* The migration may end before the second request is queued, which then runs.
+ */
+static bool
+time_out_in_queue(struct world *w)
+{
+	const uint64_t before = history_newest(user_tables(w), RECORD_STACK);
+	struct release_pair first = good_version(w), second = good_version(w);
+	struct entries unnumbered;
+
+	second.is_impatient = true;
+	deploy_twice(w, first, second);
+	if (!record_see_through(w, some_phases(w)))
+		return false;
+	if (history_newest(user_tables(w), RECORD_STACK) == before + 2)
+		return expect(w, ENTRY_SUCCEEDED, second.web);
+	unnumbered =
+		history_unnumbered(user_tables(w), RECORD_STACK, &w->arena);
+	if (unnumbered.count == 0 ||
+	    unnumbered.v[unnumbered.count - 1]->result != ENTRY_FAILED)
+		world_fail(
+			w,
+			"outcome: a request has timed out, but has not failed");
+	return expect(w, ENTRY_SUCCEEDED, first.web);
+}
+
 static void
 trial(struct world *w)
 {
@@ -303,9 +333,9 @@ trial(struct world *w)
 	    !expect(w, ENTRY_FAILED, good.web))
 		return;
 	good = good_version(w);
-	deploy_twice(w, good);
+	deploy_twice(w, good_version(w), good);
 	if (!record_see_through(w, some_phases(w)) ||
-	    !expect(w, ENTRY_SUCCEEDED, good.web))
+	    !expect(w, ENTRY_SUCCEEDED, good.web) || !time_out_in_queue(w))
 		return;
 	record_take_down(w, true);
 	if (record_see_through(w, some_phases(w)) &&
