@@ -1,6 +1,7 @@
 """guest.py - hosts with their own kernel, disks and systemd: guests of QEMU with
 the disk that the script "image" makes. They and the laptop of machine.py are on
 the bridge of cluster.py, from which no route leads out."""
+import contextlib
 import os
 import shlex
 import shutil
@@ -141,9 +142,10 @@ class Guests(Machines):
     def report(self):
         for g in self.guests:
             with open(g.path + ".log", errors="replace") as console:
-                print(f"---- {g}\n{console.read()[-1000:]}")
+                print(f"---- {g}\n{console.read()[-5000:]}")
             if g.process is not None:
-                print(g.log()[-2500:])
+                with contextlib.suppress(Gone):  # the console shows why
+                    print(g.log()[-2500:])
 
     def end(self):
         for g in self.guests:
