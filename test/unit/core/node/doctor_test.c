@@ -518,6 +518,22 @@ T(concurrent_examinations_take_turns)
 	hosts_end();
 }
 
+T(a_waiting_examination_wakes_the_leader_when_its_turn_comes)
+{
+	struct node *leader;
+	uint64_t first;
+
+	cluster(2);
+	leader = hosts[0].node;
+	(void)ask(0, OP_SWARM_DOCTOR, NULL, NULL, NULL);
+	first = asked;
+	(void)ask(0, OP_SWARM_DOCTOR, NULL, NULL, NULL);
+	OK(doctor_deadline(leader) > leader->now.mono_ms);
+	doctor_gone(leader, first);
+	OK(doctor_deadline(leader) <= leader->now.mono_ms);
+	hosts_end();
+}
+
 T(a_node_that_checks_itself_is_reported_as_busy)
 {
 	struct answer *a, *b;
