@@ -6,7 +6,7 @@
  *  outcome  At rest, the user deploys good and bad versions. In each phase, its
  *           client hangs up and the leader is killed. The result and the
  *           version that runs afterwards depend on neither. A request that
- * times out in the queue fails, and changes nothing.
+ *           times out in the queue fails, and changes nothing.
  */
 #include <limits.h>
 
@@ -291,8 +291,8 @@ some_phases(struct world *w)
 			       : (unsigned)dice(w, 1U << (ENTRY_ENDED + 1));
 }
 
-/* The migration may end before the second request is queued, which then runs.
- */
+/* If the migration ends before the second request arrives, that request is not
+ * queued, and succeeds. */
 static bool
 time_out_in_queue(struct world *w)
 {

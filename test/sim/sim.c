@@ -10,8 +10,8 @@
  * sim transitions COUNT: simulates COUNT clusters of each family with jobs on
  * data or rollouts, and lists the declared transitions that none has reached.
  */
-#include <stdarg.h>
 #include <signal.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

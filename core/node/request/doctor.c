@@ -456,7 +456,8 @@ ask_parts(struct node *n, uint64_t number)
 }
 
 /* A node runs one check at a time, and its peers must run theirs at the same
- * time. So examinations take turns. Returns the one that can start, or NULL. */
+ * time, so examinations take turns. Returns the first examination if it has not
+ * started yet, or NULL. */
 static struct doctor *
 next_in_turn(const struct node *n)
 {

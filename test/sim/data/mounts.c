@@ -10,9 +10,8 @@
 #include "test/sim/data/data.h"
 
 #define JOB_MS 8000 /* a job's task runs for at most so long */
-/* The same without volumes. The task must outlast the time until its host
- * counts as silent, because only the rule for jobs keeps it from a replacement.
- */
+/* A job without volumes runs longer, so that it can still be running when its
+ * host is declared down. Seeds then test that it is not started again. */
 #define JOB_WITHOUT_DATA_MS 24000
 
 static const struct hold *

@@ -257,8 +257,8 @@ T(a_second_replica_is_only_for_servers_without_data)
 	ct_service_put(&c, web_new("web", 1));
 	EQ_STR(said(&c, "replicas"),
 	       "the service web has only one replica: requests wait or fail "
-	       "while it "
-	       "is being replaced -> swarm service update --replicas 2 web");
+	       "while it is being replaced -> swarm service update --replicas "
+	       "2 web");
 	ct_service_put(&c, web_new("api", 1));
 	SAYS(&c, "replicas", "the services api, web have");
 	SAYS(&c, "replicas", "--replicas 2 SERVICE");
