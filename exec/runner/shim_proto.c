@@ -116,5 +116,5 @@ process_is_exiting(int64_t pid)
 {
 	const uint64_t pf_exiting = 0x4; /* in the kernel's linux/sched.h */
 
-	return (stat_field(pid, 9) & pf_exiting) != 0;
+	return (stat_field(pid, 9) & pf_exiting) != 0 || process_born(pid) == 0;
 }

@@ -140,7 +140,7 @@ int shim_state_write(const char *dir, const struct shim_state *s,
 uint64_t process_born(int64_t pid);
 /* Returns whether it has a handler for the signal. */
 bool process_catches(int64_t pid, int number);
-/* Returns whether it has begun to exit, or is a zombie. */
+/* Returns whether it has begun to exit, is a zombie, or has been reaped. */
 bool process_is_exiting(int64_t pid);
 
 #endif

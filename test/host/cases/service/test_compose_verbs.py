@@ -3,7 +3,9 @@ import json
 import os
 import re
 import shutil
+import signal
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
 import registry
@@ -179,6 +181,28 @@ def test_hooks_of_a_short_command_and_of_a_killed_container():
         compose(p, "stop", "db")
         check_in("farewell", compose(p, "logs", "db"))
         check_in("Exited (137)", compose(p, "ps", "-a"))
+
+
+def test_a_hook_that_ends_together_with_its_container_has_not_failed():
+    """The supervisor is stopped meanwhile, so that it learns of both exits at once."""
+    with Cluster(managers=1) as c, ThreadPoolExecutor() as pool:
+        own_disks(c)
+        load(c)
+        m, p = c.hosts[0], Project("shop", {}, c.hosts[0])
+        write(p, tool=service(post_start=[{"command": "sleep 1000"}]))
+        command = pool.submit(compose, p, "run", "--rm", "--entrypoint",
+                              "sh -c 'sleep 999; true'", "tool")
+        for name in "sleep 999", "sleep 1000":
+            wait_for(f"{name} runs", lambda name=name: m.inside("pgrep", "-fx", name, ok=False))
+        supervisor = m.outer_pid(int(m.inside("pgrep", "-of", "swarm shim ")))
+        os.kill(supervisor, signal.SIGSTOP)
+        try:
+            m.inside("kill", m.inside("pgrep", "-fx", "sleep 999").strip())
+            wait_for("both have exited", lambda: said_by(
+                "ps", "-o", "state=", "--ppid", str(supervisor)).split() == ["Z", "Z"])
+        finally:
+            os.kill(supervisor, signal.SIGCONT)
+        check("failed" not in command.result(), command.result())
 
 
 @long
