@@ -202,6 +202,8 @@ def test_mtu_and_subnet_problems():
         run("ip", "link", "set", "sw-h3", "mtu", "1500")
         h1.inside("ip", "route", "del", f"{h2.ip}/32")
         run("ip", "route", "del", f"{h2.ip}/32", "dev", BRIDGE)
+        # The lost packets may have stalled the session of h3.
+        wait_for("the cluster has recovered", lambda: not problems(doctor(h1, ok=None)[0]))
 
         h1.swarm("network", "create", "--driver", "overlay", "--subnet",
                  "10.77.1.0/24", "clash")
