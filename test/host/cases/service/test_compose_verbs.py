@@ -185,7 +185,7 @@ def test_hooks_of_a_short_command_and_of_a_killed_container():
 
 def test_a_hook_that_ends_together_with_its_container_has_not_failed():
     """The supervisor is stopped meanwhile, so that it learns of both exits at once."""
-    with Cluster(managers=1) as c, ThreadPoolExecutor() as pool:
+    with ThreadPoolExecutor() as pool, Cluster(managers=1) as c:
         own_disks(c)
         load(c)
         m, p = c.hosts[0], Project("shop", {}, c.hosts[0])
