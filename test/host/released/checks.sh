@@ -20,10 +20,10 @@ finish() {
 	exit
 }
 
-# eventually COMMAND... - repeats the command until it succeeds. After two failed
-# checks it gives up sooner, so that the test still reaches its end.
+# eventually COMMAND... - repeats the command until it succeeds, for $patience
+# seconds. After two failed checks it gives up sooner, so that the test reaches its end.
 eventually() {
-	local end=$((SECONDS + (bad < 2 ? 90 : 3)))
+	local end=$((SECONDS + (bad < 2 ? ${patience:-90} : 3)))
 	until "$@" >/dev/null 2>&1 </dev/null; do
 		[ $SECONDS -lt $end ] || return 1
 		sleep 0.1

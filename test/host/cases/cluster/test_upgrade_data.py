@@ -1,5 +1,4 @@
 """Data, its standbys and its backups across an upgrade from a release."""
-import subprocess
 import os
 import time
 
@@ -8,7 +7,7 @@ import releases
 from cluster import Cluster
 from data import (compose_file, copies, deploy, home, keeper, load,
                   load_declaring, log, path, put, says, standby, with_standby)
-from node import REPO, SWARM, check, check_in, long, of_stack_deploy, real_timeouts
+from node import SWARM, check, check_in, long, of_stack_deploy, real_timeouts
 from releases import LAST
 from rollouts import OwnCluster, wait_end
 from test_downgrade import refuses
@@ -99,12 +98,6 @@ def test_the_manager_of_the_last_release_first():
 @of_stack_deploy
 def test_the_worker_of_the_last_release_first():
     by_hand(LAST, [1, 0])
-
-
-def test_the_store_of_0_4():
-    done = subprocess.run([REPO + "/test/host/released/0.4.0_store.sh", SWARM],
-                          capture_output=True, text=True, check=False)
-    check(done.returncode == 0, done.stdout + done.stderr)
 
 
 def test_from_the_last_release():

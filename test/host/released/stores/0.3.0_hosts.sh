@@ -2,8 +2,8 @@
 # one is empty, for a restore. Sourced after host.sh.
 #
 # shellcheck shell=bash disable=SC2034,SC2154 # variables of other files
-# shellcheck source=test/host/released/0.2.0_hosts.sh
-. "$released/0.2.0_hosts.sh"
+# shellcheck source=test/host/released/stores/0.2.0_hosts.sh
+. "$released/stores/0.2.0_hosts.sh"
 
 # The archive has no image of restic, which is large.
 load_restic() { # TAG
@@ -45,7 +45,7 @@ pack() { # ARCHIVE
 
 unpack() { # VERSION
 	cd $root && tar --xattrs --xattrs-include='*' --numeric-owner --warning=no-timestamp \
-		-xJf "$released/$1.tar.xz" || exit 2
+		-xJf "$released/stores/$1.tar.xz" || exit 2
 }
 
 compare() { # PATH LINE

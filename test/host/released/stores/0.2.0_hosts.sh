@@ -1,4 +1,4 @@
-# 0.2.0_hosts.sh - the three hosts of released/0.2.0.tar.xz, for the script that
+# 0.2.0_hosts.sh - the three hosts of 0.2.0.tar.xz, for the script that
 # makes the archive and the test that opens it. Sourced after host.sh.
 #
 # shellcheck shell=bash disable=SC2034,SC2154 # variables of other files

@@ -13,9 +13,9 @@
 # rotated logs, volumes on file servers, --docker-socket, unpacked built-in images.
 set -euo pipefail
 # shellcheck source=test/host/released/host.sh
-. "$(dirname "$(readlink -f "$0")")/host.sh"
-# shellcheck source=test/host/released/0.2.0_hosts.sh
-. "$released/0.2.0_hosts.sh"
+. "$(dirname "$(readlink -f "$0")")/../host.sh"
+# shellcheck source=test/host/released/stores/0.2.0_hosts.sh
+. "$released/stores/0.2.0_hosts.sh"
 trap 'echo "line $LINENO failed"; swarm service ls; tail -n 5 /run/[mwl]/log' ERR
 mkdir $root/expected $root/files $root/bound
 
@@ -25,7 +25,7 @@ tools=(--mount "type=bind,source=${busybox/:/,target=}")
 create() { swarm service create -d "${tools[@]}" --stop-grace-period 1s --restart-delay 1s --update-monitor 1s --rollback-monitor 1s "$@"; }
 here_only=(--constraint node.role==manager)
 
-python3 "$released/0.2.0_images.py" .
+python3 "$released/stores/0.2.0_images.py" .
 cp -r private $root/files/registry
 python3 "$released/registry.py" public 5000 2>/dev/null &
 eventually curl -s http://127.0.0.1:5000/v2/

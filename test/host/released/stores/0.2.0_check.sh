@@ -1,17 +1,17 @@
 #!/bin/bash
-# released_0.2_store.sh [SWARM] - opens the directories of three hosts that ran
+# 0.2.0_check.sh [SWARM] - opens the directories of three hosts that ran
 # release 0.2.0, and checks that all they held is there and works.
-# released/0.2.0_make.sh says what that is. Fields, columns and images that a
+# 0.2.0_make.sh says what that is. Fields, columns and images that a
 # later release adds are ignored.
 set -u
 # shellcheck source=test/host/released/host.sh
-. "$(dirname "$(readlink -f "$0")")/released/host.sh"
-# shellcheck source=test/host/released/0.2.0_hosts.sh
-. "$released/0.2.0_hosts.sh"
+. "$(dirname "$(readlink -f "$0")")/../host.sh"
+# shellcheck source=test/host/released/stores/0.2.0_hosts.sh
+. "$released/stores/0.2.0_hosts.sh"
 
 cd $root || exit 2
 tar --xattrs --xattrs-include='*' --numeric-owner --warning=no-timestamp \
-	-xJf "$released/0.2.0.tar.xz" || exit 2
+	-xJf "$released/stores/0.2.0.tar.xz" || exit 2
 
 quiet() { "$@" >/run/out 2>&1 || { echo "exit status $?"; tail -n 3 /run/out; }; }
 page() { curl -sS -m 3 "http://10.99.0.1:$1/${2:-}"; }

@@ -11,12 +11,12 @@
 # Not in it: a pool, logins by ssh, and folders, whose inodes no archive keeps.
 set -euo pipefail
 # shellcheck source=test/host/released/host.sh
-. "$(dirname "$(readlink -f "$0")")/host.sh"
-# shellcheck source=test/host/released/0.3.0_hosts.sh
-. "$released/0.3.0_hosts.sh"
+. "$(dirname "$(readlink -f "$0")")/../host.sh"
+# shellcheck source=test/host/released/stores/0.3.0_hosts.sh
+. "$released/stores/0.3.0_hosts.sh"
 trap 'echo "line $LINENO failed"; swarm problems; tail -n 5 /run/[mw]/log' ERR
 mkdir -p $root/{expected,files/registry,target,shop}
-python3 "$released/0.2.0_images.py" .
+python3 "$released/stores/0.2.0_images.py" .
 
 start_hosts
 eventually swarm info

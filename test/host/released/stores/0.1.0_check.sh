@@ -1,17 +1,17 @@
 #!/bin/bash
-# released_0.1_store.sh [SWARM] - opens state directories that release 0.1.0
+# 0.1.0_check.sh [SWARM] - opens state directories that release 0.1.0
 # wrote (store format 2) and compares them with what that release reported.
 #
-# released/0.1.0.tar.xz was created with that release. manager/ is the state
+# 0.1.0.tar.xz was created with that release. manager/ is the state
 # directory of a manager in a cluster that used nearly every flag. locked/
 # belongs to a manager with autolock. expected/ has that release's output. The
 # keys in it belong to clusters created only for this test. The images' layers
 # contain no binaries: busybox is copied from this machine.
 set -u
 # shellcheck source=test/host/released/host.sh
-. "$(dirname "$(readlink -f "$0")")/released/host.sh"
+. "$(dirname "$(readlink -f "$0")")/../host.sh"
 
-tar -xJf "$released/0.1.0.tar.xz"
+tar -xJf "$released/stores/0.1.0.tar.xz"
 cp /run/busybox manager/images/layers/*/bin/
 hostname store-today
 

@@ -1,12 +1,12 @@
 #!/bin/bash
-# 0.4.0_store.sh [SWARM] - opens the directories of two hosts that ran
+# 0.4.0_check.sh [SWARM] - opens the directories of two hosts that ran
 # release 0.4.0, checks that the API answers as it did, and returns to that
 # release's restore points and backups. 0.4.0_make.sh says what they hold.
 set -u
 # shellcheck source=test/host/released/host.sh
-. "$(dirname "$(readlink -f "$0")")/host.sh"
-# shellcheck source=test/host/released/0.3.0_hosts.sh
-. "$released/0.3.0_hosts.sh"
+. "$(dirname "$(readlink -f "$0")")/../host.sh"
+# shellcheck source=test/host/released/stores/0.3.0_hosts.sh
+. "$released/stores/0.3.0_hosts.sh"
 
 unpack 0.4.0
 start_hosts
