@@ -168,7 +168,6 @@ checks_step(struct controllers *m, struct plan *p)
 
 const struct feature checks_feature = {
 	.name = "checks",
-	.since = RELEASE_0_4,
 	.size = sizeof(struct checker),
 	.fini = checker_fini,
 	.step = checks_step,

@@ -9,7 +9,7 @@ static const char *const names[] = {
 	[RELEASE_0_1] = "0.1.0", [RELEASE_0_2] = "0.2.0",
 	[RELEASE_0_3] = "0.3.0", [RELEASE_0_4] = "0.4.0",
 	[RELEASE_0_5] = "0.5.0", [RELEASE_0_6] = "0.6.0",
-	[RELEASE_0_7] = "0.7.0",
+	[RELEASE_0_7] = "0.7.0", [RELEASE_0_8] = "0.8.0",
 };
 _Static_assert(ARRAY_LEN(names) == RELEASE_THIS + 1, "a release has no name");
 

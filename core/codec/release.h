@@ -14,8 +14,11 @@ enum swarm_release {
 	RELEASE_0_5,
 	RELEASE_0_6,
 	RELEASE_0_7,
+	RELEASE_0_8,
 };
-#define RELEASE_THIS RELEASE_0_7
+#define RELEASE_THIS RELEASE_0_8
+/* The oldest release that nodes and clients of this release work with. */
+#define RELEASE_PREVIOUS RELEASE_0_7
 
 /* An empty version counts as the first release, and a future version as the
  * current one. */

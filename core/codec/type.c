@@ -370,7 +370,7 @@ raise_need(const struct type *t, const void *obj, struct model_need *need)
 struct model_need
 model_needs(const struct type *t, const void *obj)
 {
-	struct model_need need = { .release = RELEASE_0_1 };
+	struct model_need need = { 0 };
 
 	if (obj != NULL)
 		raise_need(t, obj, &need);

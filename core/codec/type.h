@@ -103,8 +103,8 @@ enum field_flag {
 	 * of the elements, an internal string, is the name of their array. */
 	FIELD_KEYED = 16,
 };
-/* One more flag: earlier releases ignore the field and would lose it. It must
- * not be set until all nodes are upgraded: core/manager/upgrade.h. */
+/* One more flag: the previous release ignores the field and would lose it. It
+ * must not be set until all nodes are upgraded: core/manager/upgrade.h. */
 #define FIELD_SINCE(release) ((release) << 8)
 
 struct enum_names {
@@ -128,10 +128,11 @@ struct field {
 	};
 };
 
+/* Returns 0 for a field that all supported releases know. */
 static inline enum swarm_release
 field_since(const struct field *f)
 {
-	return release_later(f->flags / FIELD_SINCE(1), RELEASE_0_1);
+	return f->flags / FIELD_SINCE(1);
 }
 
 struct type {
@@ -192,8 +193,9 @@ void *model_dup(const struct type *t, const void *obj, struct arena *a);
 /* Returns the first release that knows all fields that are set, and the name of
  * a field that needs it. obj may be NULL. */
 struct model_need {
-	enum swarm_release release;
-	const char *field; /* NULL for the first release */
+	enum swarm_release
+		release; /* 0 if no field with FIELD_SINCE() is set */
+	const char *field;
 };
 struct model_need model_needs(const struct type *t, const void *obj);
 

@@ -311,7 +311,6 @@ static const struct feature_part evictor_part = {
 
 const struct feature evict_feature = {
 	.name = "evict",
-	.since = RELEASE_0_5,
 	.part = &evictor_part,
 	.orders = &limited_type,
 	.orders_follow = ON(USER),

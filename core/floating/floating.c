@@ -281,7 +281,6 @@ const struct feature floating_feature = {
 		 ON_SYSTEM_TASKS,
 	.step = floating_control,
 	.part = &candidate_part,
-	.since = RELEASE_0_3,
 	.orders = &floating_list_type,
 	.orders_follow = ON(ADDRESS),
 	.orders_rest = true,

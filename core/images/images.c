@@ -221,7 +221,6 @@ static const struct control_handler handlers[] = {
 
 const struct feature images_feature = {
 	.name = "loads",
-	.since = RELEASE_0_5,
 	.size = sizeof(struct image_keeper),
 	.init = keeper_init,
 	.fini = keeper_fini,

@@ -26,6 +26,7 @@ static const enum op last_ops[] = {
 	[RELEASE_0_5] = OP_STACK_RISKS,
 	[RELEASE_0_6] = OP_SERVICE_LAYERS,
 	[RELEASE_0_7] = OP_END - 1,
+	[RELEASE_0_8] = OP_END - 1,
 };
 _Static_assert(ARRAY_LEN(last_ops) == RELEASE_THIS + 1, "a release has no row");
 

@@ -29,31 +29,30 @@ LOCAL_TYPE(backup_subject, "BackupSubject",
 	STRING(volume_id, "VolumeID", 4, OMIT));
 #undef THIS
 
-#define LATE (OMIT | SINCE(RELEASE_0_4))
 
 #define THIS struct backup_evidence
 LOCAL_TYPE(backup_evidence, "BackupEvidence",
-	U64(number, "Number", 1, LATE),
-	U64(size_bytes, "Size", 2, LATE),
-	TIME(set_at, "SetAt", 3, LATE | INTERNAL),
-	U64(usual_bytes, "UsualSize", 4, LATE),
-	BOOL(has_shrunk, "Shrunk", 5, LATE),
-	BOOL(may_be_empty, "MayBeEmpty", 6, LATE | INTERNAL),
-	U64(part, "Part", 7, LATE),
-	U64(parts, "Parts", 8, LATE),
-	TIME(read_at, "ReadAt", 9, LATE),
-	BOOL(is_damaged, "Damaged", 10, LATE),
-	U64(claim, "Claim", 11, LATE | INTERNAL),
-	BOOL(is_taken, "Taken", 12, LATE));
+	U64(number, "Number", 1, OMIT),
+	U64(size_bytes, "Size", 2, OMIT),
+	TIME(set_at, "SetAt", 3, OMIT | INTERNAL),
+	U64(usual_bytes, "UsualSize", 4, OMIT),
+	BOOL(has_shrunk, "Shrunk", 5, OMIT),
+	BOOL(may_be_empty, "MayBeEmpty", 6, OMIT | INTERNAL),
+	U64(part, "Part", 7, OMIT),
+	U64(parts, "Parts", 8, OMIT),
+	TIME(read_at, "ReadAt", 9, OMIT),
+	BOOL(is_damaged, "Damaged", 10, OMIT),
+	U64(claim, "Claim", 11, OMIT | INTERNAL),
+	BOOL(is_taken, "Taken", 12, OMIT));
 #undef THIS
 
 #define THIS struct backup_options
 TYPE(backup_options, "BackupOptions",
-	BOOL(takes_over, "TakeOver", 1, LATE),
-	BOOL(accepts, "Accept", 2, LATE),
-	BOOL(repairs, "Repair", 3, LATE),
-	BOOL(salvages, "Salvage", 4, LATE),
-	STRING(path, "Path", 5, LATE));
+	BOOL(takes_over, "TakeOver", 1, OMIT),
+	BOOL(accepts, "Accept", 2, OMIT),
+	BOOL(repairs, "Repair", 3, OMIT),
+	BOOL(salvages, "Salvage", 4, OMIT),
+	STRING(path, "Path", 5, OMIT));
 #undef THIS
 
 #define THIS struct backup_series
@@ -85,7 +84,7 @@ TYPE(backup_series, "BackupSeries",
 	BOOL(is_missing, "Missing", 19, OMIT),
 	I64(seen_news_at, "SeenNewsAt", 21, OMIT | INTERNAL),
 	U64(doubted_epoch, "DoubtedEpoch", 18, OMIT | INTERNAL),
-	STRING(restored_run, "RestoredRun", 150, LATE | INTERNAL),
+	STRING(restored_run, "RestoredRun", 150, OMIT | INTERNAL),
 	STRUCT(known, "Known", 75, 0, backup_evidence));
 #undef THIS
 
@@ -125,18 +124,18 @@ TYPE(backup_job, "BackupJob",
 	STRING(reason, "Reason", 120, INTERNAL),
 	BOOL(inquires, "Inquires", 22, OMIT | INTERNAL),
 	STRUCT(options, "Options", 75, INTERNAL, backup_options),
-	STRING(lineage, "Lineage", 76, LATE | INTERNAL),
+	STRING(lineage, "Lineage", 76, OMIT | INTERNAL),
 	U64(repeats, "Repeats", 170, OMIT | INTERNAL),
 	STRING(group, "Group", 172, OMIT | INTERNAL),
 	STRING(attempt_id, "AttemptID", 171, OMIT | INTERNAL),
-	BOOL(probes, "Probes", 77, LATE | INTERNAL),
-	BOOL(marks_copy, "MarksCopy", 79, LATE | INTERNAL),
+	BOOL(probes, "Probes", 77, OMIT | INTERNAL),
+	BOOL(marks_copy, "MarksCopy", 79, OMIT | INTERNAL),
 	BOOL(is_detached, "Detached", 121, OMIT | INTERNAL),
-	BOOL(is_by_hand, "ByHand", 150, LATE | INTERNAL),
-	BOOL(is_joint, "Joint", 151, LATE | INTERNAL),
-	BOOL(follows, "Follows", 152, LATE | INTERNAL),
-	STRING(made_by, "MadeBy", 153, LATE | INTERNAL),
-	BOOL(is_partial, "Partial", 78, LATE));
+	BOOL(is_by_hand, "ByHand", 150, OMIT | INTERNAL),
+	BOOL(is_joint, "Joint", 151, OMIT | INTERNAL),
+	BOOL(follows, "Follows", 152, OMIT | INTERNAL),
+	STRING(made_by, "MadeBy", 153, OMIT | INTERNAL),
+	BOOL(is_partial, "Partial", 78, OMIT));
 #undef THIS
 /* clang-format on */
 

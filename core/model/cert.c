@@ -105,7 +105,7 @@ TYPE(cert_create, "CertCreate",
 	STRING(chain, "Chain", 2, OMIT),
 	STRING(key, "Key", 3, OMIT),
 	BOOL(internal, "Internal", 4, OMIT),
-	BOOL(acme, "ACME", 5, OMIT | SINCE(RELEASE_0_4)));
+	BOOL(acme, "ACME", 5, OMIT));
 #undef THIS
 
 #define THIS struct issuer

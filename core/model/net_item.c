@@ -57,7 +57,7 @@ LOCAL_TYPE(net_service, "Service",
 	STRING(name, "Name", 1, 0),
 	STRING(vip, "VIP", 2, 0),
 	STRINGS(aliases, "Aliases", 3, 0),
-	PTR(routed, "Routed", 10, OMIT | SINCE(RELEASE_0_3), proxy_service),
+	PTR(routed, "Routed", 10, OMIT, proxy_service),
 	LIST(ports, "Ports", 4, 0, port_config),
 	ENUM(balance, "Balance", 20, OMIT, balance),
 	BOOL(is_compose, "IsCompose", 21, OMIT),
@@ -77,7 +77,7 @@ LOCAL_TYPE(net_task, "Task",
 	STRING(name, "Name", 5, 0),
 	STRINGS(names, "Names", 6, 0),
 	LIST(ports, "Ports", 7, 0, port_config),
-	LIST(routes, "Routes", 10, OMIT | SINCE(RELEASE_0_3), route_spec),
+	LIST(routes, "Routes", 10, OMIT, route_spec),
 	BOOL(is_starting, "IsStarting", 13, OMIT),
 	BOOL(is_awaited, "IsAwaited", 14, OMIT),
 	BOOL(is_early, "IsEarly", 12, OMIT),
@@ -93,8 +93,8 @@ TYPE(net_item, "NetItem",
 	PTR(node, "Node", 5, 0, net_node),
 	PTR(service, "Service", 6, 0, net_service),
 	PTR(task, "Task", 7, 0, net_task),
-	PTR(proxy, "Proxy", 10, OMIT | SINCE(RELEASE_0_3), proxy_settings),
-	PTR(cert, "Cert", 11, OMIT | SINCE(RELEASE_0_3), site_cert));
+	PTR(proxy, "Proxy", 10, OMIT, proxy_settings),
+	PTR(cert, "Cert", 11, OMIT, site_cert));
 #undef THIS
 
 /* clang-format on */

@@ -112,51 +112,45 @@ NAME_OF(load, load_record, name)
 	    .unique = true, .events = true, .items = &network_items)	\
 	ROW(RECEIPT, "receipt", &receipt_type, .by_age = true)		\
 	ROW(REGISTRY, "registry", &registry_login_type,			\
-	    .name = name_of_registry, .unique = true,			\
-	    .since = RELEASE_0_2)					\
+	    .name = name_of_registry, .unique = true)			\
 	ROW(SECRET, "secret", &secret_type, .unique = true,		\
-	    .name = name_of_content_owner, .events = true,		\
-	    .since = RELEASE_0_2)					\
+	    .name = name_of_content_owner, .events = true)		\
 	ROW(CONFIG, "config", &config_type, .unique = true,		\
-	    .name = name_of_content_owner, .events = true,		\
-	    .since = RELEASE_0_2)					\
-	ROW(CONTENT, "content", &content_type, .since = RELEASE_0_2)	\
+	    .name = name_of_content_owner, .events = true)		\
+	ROW(CONTENT, "content", &content_type)				\
 	ROW(VOLUME, "volume", &volume_object_type, .indexed = true,	\
-	    .name = name_of_volume, .events = true,			\
-	    .since = RELEASE_0_3)					\
+	    .name = name_of_volume, .events = true)			\
 	ROW(MOVE, "move", &volume_move_type, .events = true,		\
-	    .name = name_of_move, .since = RELEASE_0_3)			\
+	    .name = name_of_move)					\
 	ROW(STACK, "stack", &stack_undo_type, .unique = true,		\
-	    .name = name_of_stack, .since = RELEASE_0_3)		\
+	    .name = name_of_stack)					\
 	ROW(ADDRESS, "address", &floating_type, .unique = true,		\
-	    .name = name_of_address, .since = RELEASE_0_3)		\
+	    .name = name_of_address)					\
 	ROW(RECEIVER, "receiver", &receiver_type, .unique = true,	\
-	    .name = name_of_receiver, .since = RELEASE_0_3)		\
+	    .name = name_of_receiver)					\
 	ROW(SERIES, "backup", &backup_series_type, .indexed = true,	\
-	    .name = name_of_series, .since = RELEASE_0_3)		\
+	    .name = name_of_series)					\
 	ROW(BACKUP_JOB, "job", &backup_job_type,			\
-	    .name = name_of_backup_job, .since = RELEASE_0_3)		\
+	    .name = name_of_backup_job)					\
 	ROW(CERT, "certificate", &site_cert_type, .unique = true,	\
-	    .name = name_of_cert, .items = &cert_items,			\
-	    .since = RELEASE_0_3)					\
+	    .name = name_of_cert, .items = &cert_items)			\
 	ROW(ROLLOUT, "rollout", &rollout_type, .unique = true,		\
-	    .name = name_of_rollout, .since = RELEASE_0_3)		\
+	    .name = name_of_rollout)					\
 	ROW(ISSUER, "issuer", &issuer_type, .unique = true,		\
-	    .name = name_of_issuer, .since = RELEASE_0_3)		\
+	    .name = name_of_issuer)					\
 	ROW(ENTRY, "entry", &stack_entry_type, .indexed = true,		\
-	    .name = name_of_entry, .is_incidental = true,		\
-	    .since = RELEASE_0_4)					\
+	    .name = name_of_entry, .is_incidental = true)		\
 	ROW(POINT, "point", &point_type, .name = name_of_point,		\
-	    .is_incidental = true, .since = RELEASE_0_4)		\
+	    .is_incidental = true)					\
 	ROW(FILL, "fill", &fill_type, .name = name_of_fill,		\
-	    .is_incidental = true, .since = RELEASE_0_4)		\
+	    .is_incidental = true)					\
 	ROW(DRILL, "drill", &drill_type, .name = name_of_drill,		\
-	    .is_incidental = true, .since = RELEASE_0_4)		\
+	    .is_incidental = true)					\
 	ROW(USER, "user", &team_user_type, .name = name_of_user,	\
-	    .unique = true, .since = RELEASE_0_4)			\
-	ROW(AUDIT, "audit", &audit_page_type, .since = RELEASE_0_4)	\
+	    .unique = true)						\
+	ROW(AUDIT, "audit", &audit_page_type)				\
 	ROW(LOAD, "load", &load_record_type, .name = name_of_load,	\
-	    .indexed = true, .is_incidental = true, .since = RELEASE_0_5)
+	    .indexed = true, .is_incidental = true)
 
 #define TRAITS(type, ...) [OBJECT_##type] = { __VA_ARGS__ },
 #define WORD(type, word, ...) [OBJECT_##type] = word,

@@ -83,7 +83,7 @@ LOCAL_TYPE(volume_options, "VolumeOptions",
 LOCAL_TYPE(tmpfs_options, "TmpfsOptions",
 	I64(size_bytes, "SizeBytes", 1, OMIT),
 	U64(mode, "Mode", 2, OMIT),
-	STRINGS(flags, "Flags", 3, OMIT | SINCE(RELEASE_0_3)),
+	STRINGS(flags, "Flags", 3, OMIT),
 	LATER("Options"));
 #undef THIS
 
@@ -144,16 +144,16 @@ LOCAL_TYPE(secret_ref, "SecretReference",
 	STRING(id, "SecretID", 2, 0),
 	STRING(name, "SecretName", 3, 0),
 	STRING(content, "Content", 4, INTERNAL),
-	BOOL(is_parcel, "Parcel", 6, INTERNAL | SINCE(RELEASE_0_3)),
-	BOOL(is_seed, "Seed", 7, INTERNAL | SINCE(RELEASE_0_4)));
+	BOOL(is_parcel, "Parcel", 6, INTERNAL),
+	BOOL(is_seed, "Seed", 7, INTERNAL));
 LOCAL_TYPE(config_ref, "ConfigReference",
 	PTR(file, "File", 1, OMIT, content_file),
 	PTR(runtime, "Runtime", 5, OMIT, empty),
 	STRING(id, "ConfigID", 2, 0),
 	STRING(name, "ConfigName", 3, 0),
 	STRING(content, "Content", 4, INTERNAL),
-	BOOL(is_parcel, "Parcel", 6, INTERNAL | SINCE(RELEASE_0_3)),
-	BOOL(is_seed, "Seed", 7, INTERNAL | SINCE(RELEASE_0_4)));
+	BOOL(is_parcel, "Parcel", 6, INTERNAL),
+	BOOL(is_seed, "Seed", 7, INTERNAL));
 #undef THIS
 
 #define THIS struct credential_spec
@@ -227,19 +227,13 @@ TYPE(container_spec, "ContainerSpec",
 	STRINGS(capability_drop, "CapabilityDrop", 23, OMIT),
 	LIST(ulimits, "Ulimits", 24, OMIT, ulimit),
 	I64(oom_score_adj, "OomScoreAdj", 25, OMIT),
-	PTR(privileges, "Privileges", 26,
-	    OMIT | SINCE(RELEASE_0_2), privileges),
-	LIST_AS(certs, "Certs", 60, INTERNAL | SINCE(RELEASE_0_3), content_ref,
-		secret_ref_type),
-	LIST_AS(secrets, "Secrets", 27, OMIT | SINCE(RELEASE_0_2), content_ref,
-		secret_ref_type),
-	LIST_AS(configs, "Configs", 28, OMIT | SINCE(RELEASE_0_2), content_ref,
-		config_ref_type),
-	LIST(post_start, "PostStart", 140, OMIT | SINCE(RELEASE_0_6),
-	     container_hook),
-	LIST(pre_stop, "PreStop", 141, OMIT | SINCE(RELEASE_0_6),
-	     container_hook),
-	PTR(host, "HostConfig", 40, OMIT | SINCE(RELEASE_0_3), host_config));
+	PTR(privileges, "Privileges", 26, OMIT, privileges),
+	LIST_AS(certs, "Certs", 60, INTERNAL, content_ref, secret_ref_type),
+	LIST_AS(secrets, "Secrets", 27, OMIT, content_ref, secret_ref_type),
+	LIST_AS(configs, "Configs", 28, OMIT, content_ref, config_ref_type),
+	LIST(post_start, "PostStart", 140, OMIT, container_hook),
+	LIST(pre_stop, "PreStop", 141, OMIT, container_hook),
+	PTR(host, "HostConfig", 40, OMIT, host_config));
 #undef THIS
 
 #define THIS struct named_resource
@@ -271,17 +265,15 @@ LOCAL_TYPE(resource_limits, "Limits",
 LOCAL_TYPE(resource_reservations, "Reservations",
 	I64(nano_cpus, "NanoCPUs", 1, OMIT),
 	I64(memory_bytes, "MemoryBytes", 2, OMIT),
-	LIST(generic, "GenericResources", 3,
-	    OMIT | SINCE(RELEASE_0_2), generic_resource));
+	LIST(generic, "GenericResources", 3, OMIT, generic_resource));
 #undef THIS
 
 #define THIS struct resource_requirements
 LOCAL_TYPE(resource_requirements, "Resources",
 	PTR(limits, "Limits", 1, OMIT, resource_limits),
 	PTR(reservations, "Reservations", 2, OMIT, resource_reservations),
-	OPT_I64(swap_bytes, "SwapBytes", 3, OMIT | SINCE(RELEASE_0_2)),
-	OPT_I64(memory_swappiness, "MemorySwappiness", 4,
-	    OMIT | SINCE(RELEASE_0_2)));
+	OPT_I64(swap_bytes, "SwapBytes", 3, OMIT),
+	OPT_I64(memory_swappiness, "MemorySwappiness", 4, OMIT));
 #undef THIS
 
 #define THIS struct restart_policy
@@ -322,9 +314,9 @@ LOCAL_TYPE(network_attachment_config, "NetworkAttachmentConfig",
 	STRINGS(aliases, "Aliases", 2, OMIT),
 	KVS(driver_opts, "DriverOpts", 3, OMIT),
 	STRING(address, "Address", 4, INTERNAL),
-	STRING(virtual_ip, "VirtualIP", 5, OMIT | SINCE(RELEASE_0_3)),
-	KVS(links, "Links", 6, OMIT | SINCE(RELEASE_0_3)),
-	STRING(service, "Service", 7, OMIT | SINCE(RELEASE_0_3)));
+	STRING(virtual_ip, "VirtualIP", 5, OMIT),
+	KVS(links, "Links", 6, OMIT),
+	STRING(service, "Service", 7, OMIT));
 #undef THIS
 
 #define THIS struct attachment_spec
@@ -365,16 +357,16 @@ TYPE(port_config, "PortConfig",
 	U64(target_port, "TargetPort", 3, OMIT),
 	U64(published_port, "PublishedPort", 4, OMIT),
 	ENUM(publish_mode, "PublishMode", 5, OMIT | FILL, publish_mode),
-	STRING(host_ip, "HostIP", 6, OMIT | SINCE(RELEASE_0_3)),
-	STRINGS(allow, "Allow", 7, OMIT | SINCE(RELEASE_0_3)),
-	U64(mesh_port, "MeshPort", 8, INTERNAL | SINCE(RELEASE_0_4)));
+	STRING(host_ip, "HostIP", 6, OMIT),
+	STRINGS(allow, "Allow", 7, OMIT),
+	U64(mesh_port, "MeshPort", 8, INTERNAL));
 #undef THIS
 
 #define THIS struct endpoint_spec
 TYPE(endpoint_spec, "EndpointSpec",
 	ENUM(mode, "Mode", 1, OMIT | FILL, endpoint_mode),
 	LIST(ports, "Ports", 2, OMIT, port_config),
-	LIST(routes, "Routes", 10, OMIT | SINCE(RELEASE_0_3), route_spec));
+	LIST(routes, "Routes", 10, OMIT, route_spec));
 #undef THIS
 
 #define THIS struct replicated_mode
@@ -392,9 +384,8 @@ LOCAL_TYPE(replicated_job_mode, "ReplicatedJob",
 LOCAL_TYPE(service_mode, "Mode",
 	PTR(replicated, "Replicated", 1, OMIT, replicated_mode),
 	PTR(global, "Global", 2, OMIT, empty),
-	PTR(replicated_job, "ReplicatedJob", 3, OMIT | SINCE(RELEASE_0_2),
-		replicated_job_mode),
-	PTR(global_job, "GlobalJob", 4, OMIT | SINCE(RELEASE_0_2), empty));
+	PTR(replicated_job, "ReplicatedJob", 3, OMIT, replicated_job_mode),
+	PTR(global_job, "GlobalJob", 4, OMIT, empty));
 #undef THIS
 
 #define THIS struct service_spec
@@ -474,16 +465,14 @@ TYPE(service, "Service",
 	PTR(previous_pin, "PreviousPin", 22, INTERNAL, image_pin),
 	I64(retry_at, "RetryAt", 23, INTERNAL),
 	PTR(renewal, "Renewal", 173, INTERNAL, volume_renewal),
-	STRINGS(unnamed, "Unnamed", 90, INTERNAL | SINCE(RELEASE_0_4)),
-	STRING(unnamed_key, "UnnamedKey", 95, INTERNAL | SINCE(RELEASE_0_7)),
+	STRINGS(unnamed, "Unnamed", 90, INTERNAL),
+	STRING(unnamed_key, "UnnamedKey", 95, INTERNAL),
 	STRINGS(ignored_depends, "IgnoredDepends", 96, INTERNAL),
 	BOOL(is_step, "IsStep", 120, INTERNAL),
 	STRING(origin, "Origin", 121, OMIT),
-	OPT_I64(stop_timeout_ns, "StopTimeout", 140,
-		INTERNAL | SINCE(RELEASE_0_6)),
-	TIME(stop_timeout_at, "StopTimeoutAt", 141,
-	     INTERNAL | SINCE(RELEASE_0_6)),
-	TIME(stopped_at, "StoppedAt", 91, OMIT | SINCE(RELEASE_0_4)),
+	OPT_I64(stop_timeout_ns, "StopTimeout", 140, INTERNAL),
+	TIME(stop_timeout_at, "StopTimeoutAt", 141, INTERNAL),
+	TIME(stopped_at, "StoppedAt", 91, OMIT),
 	BOOL(moving_restarts, "MovingRestarts", 150, INTERNAL),
 	BOOL(previous_never_ran, "PreviousNeverRan", 92, INTERNAL),
 	BOOL(never_ran, "NeverRan", 93, INTERNAL),
@@ -529,7 +518,7 @@ TYPE(task_status, "TaskStatus",
 	PTR(pin, "Pin", 20, INTERNAL, image_pin),
 	TIME(image_built_at, "ImageBuiltAt", 40, INTERNAL),
 	STRING(image_id, "ImageID", 41, INTERNAL),
-	PTR(proxy, "Proxy", 30, INTERNAL | SINCE(RELEASE_0_3), proxy_status),
+	PTR(proxy, "Proxy", 30, INTERNAL, proxy_status),
 	STRINGS(unnamed, "Unnamed", 90, INTERNAL),
 	STRINGS(unnamed_by_mount, "UnnamedByMount", 96, INTERNAL),
 	BOOL(keeps_unnamed, "KeepsUnnamed", 91, INTERNAL),
@@ -644,11 +633,10 @@ TYPE(task, "Task",
 	BOOL(is_ahead, "IsAhead", 51, INTERNAL),
 	PTR(pin, "Pin", 52, INTERNAL, image_pin),
 	BOOL(keeps_unnamed, "KeepsUnnamed", 90, INTERNAL),
-	STRING(unnamed_key, "UnnamedKey", 95, INTERNAL | SINCE(RELEASE_0_7)),
+	STRING(unnamed_key, "UnnamedKey", 95, INTERNAL),
 	BOOL(follows_outage, "FollowsOutage", 96, INTERNAL),
-	STRINGS(needs_unnamed, "NeedsUnnamed", 92,
-		INTERNAL | SINCE(RELEASE_0_5)),
-	I64(rescued_at, "RescuedAt", 160, INTERNAL | SINCE(RELEASE_0_7)),
+	STRINGS(needs_unnamed, "NeedsUnnamed", 92, INTERNAL),
+	I64(rescued_at, "RescuedAt", 160, INTERNAL),
 	BOOL(follows_data, "FollowsData", 31, INTERNAL),
 	STRING(origin, "Origin", 150, INTERNAL),
 	U64(relieved, "Relieved", 32, INTERNAL),
@@ -657,8 +645,7 @@ TYPE(task, "Task",
 	STRING(hostname, "Hostname", 93, INTERNAL),
 	STRING(system, "System", 60, OMIT),
 	STRING(owner_id, "OwnerID", 40, INTERNAL),
-	OPT_I64(stop_timeout_ns, "StopTimeout", 140,
-		INTERNAL | SINCE(RELEASE_0_6)));
+	OPT_I64(stop_timeout_ns, "StopTimeout", 140, INTERNAL));
 #undef THIS
 
 /* ---- node -------------------------------------------------------------- */
@@ -717,8 +704,7 @@ LOCAL_TYPE(node_status, "NodeStatus",
 	STRING(addr, "Addr", 3, OMIT),
 	TIME(replaced_at, "ReplacedAt", 4, OMIT),
 	ENUM(disk, "Disk", 5, OMIT, disk_level),
-	ENUM(volumes_disk, "VolumesDisk", 6, OMIT | SINCE(RELEASE_0_4),
-	     volumes_level));
+	ENUM(volumes_disk, "VolumesDisk", 6, OMIT, volumes_level));
 #undef THIS
 
 #define THIS struct manager_status
@@ -750,9 +736,8 @@ TYPE(node_usage, "NodeUsage",
 	U64(tasks, "Tasks", 3, 0),
 	STRUCT(disk, "Disk", 4, 0, disk_space),
 	BOOL(has_pool, "HasPool", 7, INTERNAL),
-	STRUCT(volumes, "Volumes", 5, OMIT | SINCE(RELEASE_0_4), disk_space),
-	ENUM(volumes_level, "VolumesLevel", 6, OMIT | SINCE(RELEASE_0_4),
-	     volumes_level));
+	STRUCT(volumes, "Volumes", 5, OMIT, disk_space),
+	ENUM(volumes_level, "VolumesLevel", 6, OMIT, volumes_level));
 #undef THIS
 
 #define THIS struct left_slot

@@ -41,8 +41,7 @@ TYPE(ca_config, "CAConfig",
 	U64(force_rotate, "ForceRotate", 2, OMIT),
 	STRING(signing_ca_cert, "SigningCACert", 3, OMIT),
 	STRING(signing_ca_key, "SigningCAKey", 4, OMIT),
-	LIST(external, "ExternalCAs", 5,
-	    OMIT | SINCE(RELEASE_0_3), external_ca));
+	LIST(external, "ExternalCAs", 5, OMIT, external_ca));
 #undef THIS
 
 #define THIS struct task_defaults
@@ -141,25 +140,22 @@ TYPE(cluster, "Cluster",
 	LIST(gossip_keys, "GossipKeys", 13, INTERNAL, gossip_key),
 	LIST(esp_keys, "EspKeys", 14, INTERNAL, esp_key),
 	U64(forces, "Forces", 15, INTERNAL),
-	BYTES(recovery_key, "RecoveryKey", 16, INTERNAL | SINCE(RELEASE_0_3)),
-	TIME(held_since, "HeldSince", 17, INTERNAL | SINCE(RELEASE_0_3)),
-	TIME(backup_at, "BackupAt", 18, INTERNAL | SINCE(RELEASE_0_3)),
-	U64(incarnation, "Incarnation", 70, INTERNAL | SINCE(RELEASE_0_4)),
-	U64(former_incarnation, "FormerIncarnation", 71,
-	    INTERNAL | SINCE(RELEASE_0_4)),
-	TIME(restored_to, "RestoredTo", 150, INTERNAL | SINCE(RELEASE_0_4)),
-	LIST(grants, "Grants", 60, INTERNAL | SINCE(RELEASE_0_3), grant),
-	PTR(backup_target, "BackupTarget", 40,
-	    INTERNAL | SINCE(RELEASE_0_3), backup_target),
-	PTR(proxy, "Proxy", 50, INTERNAL | SINCE(RELEASE_0_3), proxy_shared),
+	BYTES(recovery_key, "RecoveryKey", 16, INTERNAL),
+	TIME(held_since, "HeldSince", 17, INTERNAL),
+	TIME(backup_at, "BackupAt", 18, INTERNAL),
+	U64(incarnation, "Incarnation", 70, INTERNAL),
+	U64(former_incarnation, "FormerIncarnation", 71, INTERNAL),
+	TIME(restored_to, "RestoredTo", 150, INTERNAL),
+	LIST(grants, "Grants", 60, INTERNAL, grant),
+	PTR(backup_target, "BackupTarget", 40, INTERNAL, backup_target),
+	PTR(proxy, "Proxy", 50, INTERNAL, proxy_shared),
 	PTR(public_dns, "PublicDNS", 97, INTERNAL, public_dns),
 	BOOL(prefers_ingress, "PrefersIngress", 98, INTERNAL),
 	KVS(acknowledged, "Acknowledged", 52, INTERNAL),
-	LIST(maintenances, "Maintenances", 51,
-	    INTERNAL | SINCE(RELEASE_0_4), route_maintenance),
+	LIST(maintenances, "Maintenances", 51, INTERNAL, route_maintenance),
 	LIST(system_images, "SystemImages", 100, INTERNAL, system_image),
 	LIST(former_images, "FormerImages", 140, INTERNAL, former_image),
-	KVS(system_pins, "SystemPins", 41, INTERNAL | SINCE(RELEASE_0_3)));
+	KVS(system_pins, "SystemPins", 41, INTERNAL));
 #undef THIS
 
 /* ---- receipt ----------------------------------------------------------- */
@@ -180,9 +176,9 @@ TYPE(registry_login, "Registry",
 	STRING(host, "Host", 2, 0),
 	STRING(username, "Username", 3, 0),
 	STRING(registry_auth, "RegistryAuth", 4, INTERNAL),
-	BOOL(insecure, "Insecure", 5, OMIT | SINCE(RELEASE_0_3)),
-	BOOL(mirror, "Mirror", 6, OMIT | SINCE(RELEASE_0_3)),
-	STRING(ca, "CA", 7, OMIT | SINCE(RELEASE_0_3)));
+	BOOL(insecure, "Insecure", 5, OMIT),
+	BOOL(mirror, "Mirror", 6, OMIT),
+	STRING(ca, "CA", 7, OMIT));
 #undef THIS
 
 /* ---- network ----------------------------------------------------------- */

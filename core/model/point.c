@@ -56,7 +56,7 @@ TYPE(point, "Point",
 	STRING(err, "Err", 9, OMIT),
 	LIST(snapshots, "Snapshots", 10, 0, snapshot),
 	STRINGS(uncovered, "Uncovered", 11, OMIT),
-	BOOL(is_optional, "Optional", 15, OMIT | SINCE(RELEASE_0_5)),
+	BOOL(is_optional, "Optional", 15, OMIT),
 	STRUCT(state, "State", 12, INTERNAL, stack_state),
 	BOOL(has_worked, "HasWorked", 13, INTERNAL),
 	BOOL(stops_deploy, "StopsDeploy", 14, INTERNAL));

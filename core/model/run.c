@@ -39,7 +39,7 @@ LOCAL_TYPE(runs, "Runs",
 TYPE(job_status, "JobStatus",
 	STRUCT(iteration, "JobIteration", 1, 0, version),
 	TIME(last_execution, "LastExecution", 2, OMIT),
-	PTR(runs, "Runs", 3, INTERNAL | SINCE(RELEASE_0_3), runs));
+	PTR(runs, "Runs", 3, INTERNAL, runs));
 #undef THIS
 /* clang-format on */
 

@@ -9,8 +9,6 @@ NAMES(entry_result, "running", "succeeded", "failed", "overtaken", "untried");
 NAMES(entry_phase, "queued", "snapshot", "rollout", "verify", "removing",
       "ended");
 
-#define NEW SINCE(RELEASE_0_6)
-
 /* clang-format off */
 #define THIS struct stack_field
 LOCAL_TYPE(stack_field, "Field",
@@ -79,12 +77,12 @@ TYPE(stack_entry, "StackEntry",
 	LIST(changes, "Changes", 10, 0, stack_change),
 	U64(more, "More", 11, OMIT),
 	LIST(impacts, "Impacts", 17, OMIT, impact),
-	ENUM(phase, "Phase", 20, OMIT | NEW, entry_phase),
-	OPT_U64(returns_to, "ReturnsTo", 21, OMIT | NEW),
-	LIST(members, "Members", 22, INTERNAL | NEW, entry_member),
-	PTR(request, "Request", 23, INTERNAL | NEW, entry_request),
-	STRING(answer, "Answer", 24, INTERNAL | NEW),
-	PTR(failure, "Failure", 25, INTERNAL | NEW, entry_failure),
+	ENUM(phase, "Phase", 20, OMIT, entry_phase),
+	OPT_U64(returns_to, "ReturnsTo", 21, OMIT),
+	LIST(members, "Members", 22, INTERNAL, entry_member),
+	PTR(request, "Request", 23, INTERNAL, entry_request),
+	STRING(answer, "Answer", 24, INTERNAL),
+	PTR(failure, "Failure", 25, INTERNAL, entry_failure),
 	I64(timeout_ns, "Timeout", 31, INTERNAL),
 	STRINGS(kept, "Kept", 32, INTERNAL),
 	TIME(asked_at, "AskedAt", 18, INTERNAL),

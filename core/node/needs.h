@@ -6,6 +6,11 @@
  * therefore used to mark the store, and an unknown operation to mark a log
  * entry.
  *
+ * The mark is at least RELEASE_PREVIOUS, and RELEASE_THIS only for data that
+ * the previous release does not know. A node marks its store when it first gets
+ * cluster state, tasks or volume orders, and not at start: a host that is
+ * refused by an older cluster must be able to return to that cluster's release.
+ *
  * The mark of a store stays until the node leaves its cluster, because the log
  * and the volumes keep traces of objects that are gone.
  */
@@ -29,7 +34,7 @@ void needs_load(struct node *n, const struct stored *stored);
 /* Returns false for the mark of a later release, which is refused in turn. */
 bool needs_is_mark(const struct batch_row *row);
 
-/* Packs tx like tx_pack(), with a mark if it needs one. That stops a manager
+/* Packs tx like tx_pack(), with a mark. That stops a manager
  * that was downgraded while it was away. */
 void needs_pack(const struct node *n, const struct tx *tx, struct buf *out);
 

@@ -14,7 +14,7 @@ TYPE(one_off, "OneOff",
 	STRING(user, "User", 4, OMIT),
 	STRING(dir, "Dir", 5, OMIT),
 	BOOL(tty, "TTY", 6, OMIT),
-	PTR(task, "TaskTemplate", 140, OMIT | SINCE(RELEASE_0_6), task_spec),
+	PTR(task, "TaskTemplate", 140, OMIT, task_spec),
 	BOOL(open_stdin, "OpenStdin", 7, OMIT));
 #undef THIS
 

@@ -334,7 +334,6 @@ const struct feature proxy_feature = {
 	.promises = proxy_promises,
 	.report = &proxy_news_type,
 	.orders = &proxy_watches_type,
-	.since = RELEASE_0_4,
 	.doubts_update = verify_update,
 	.wants_proof = readiness_wants_proof,
 	.wakes = ON(CLUSTER) | ON(CERT) | ON_SYSTEM_TASKS,

@@ -241,7 +241,6 @@ const struct feature public_dns_feature = {
 	.part = &part,
 	.report = &host_addresses_type,
 	.report_is_valid = report_is_valid,
-	.since = RELEASE_0_7,
 	.handlers = public_dns_handlers,
 	.problems = public_dns_problems,
 	.checklist = public_dns_checklist,

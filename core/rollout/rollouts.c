@@ -239,7 +239,6 @@ const struct feature rollout_feature = {
 	.fini = end_controller,
 	.step = step_controller,
 	.part = &part,
-	.since = RELEASE_0_3,
 	.orders = &upkeep_orders_type,
 	.orders_follow = ON(ROLLOUT),
 	.report = &upkeep_reports_type,

@@ -12,6 +12,8 @@
 
 /* Bytes of an object's ID. Receipts have a key as their ID. */
 #define TX_ID_MAX 128
+/* The marks of earlier logs are ordinary operations without an effect. */
+#define TX_MARK_FIRST TX_MARK(4)
 
 /* The encoding of an operation. */
 struct op_record {
@@ -166,8 +168,7 @@ take_put(struct tx *tx, const struct op_record *rec, struct err *e)
 static int
 take_op(struct tx *tx, const struct op_record *rec, struct err *e)
 {
-	if (rec->type >= TX_MARK(RELEASE_0_4) &&
-	    rec->type <= TX_MARK(RELEASE_THIS))
+	if (rec->type >= TX_MARK_FIRST && rec->type <= TX_MARK(RELEASE_THIS))
 		return 0;
 	if (!object_type_exists(rec->type))
 		return err_set(e, -EINVAL, "no object type has number %llu",

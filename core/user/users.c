@@ -249,7 +249,6 @@ static const struct finder problems[] = {
 
 const struct feature user_feature = {
 	.name = "user",
-	.since = RELEASE_0_4,
 	.part = &keeper_part,
 	.report = &logins_report_type,
 	.report_is_valid = report_is_valid,

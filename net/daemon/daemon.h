@@ -14,7 +14,7 @@
 #include "net/daemon/mailbox.h"
 #include "net/egress/egress.h"
 
-#define SWARM_VERSION "0.7.0"
+#define SWARM_VERSION "0.8.0"
 
 struct daemon {
 	struct daemon_options options;

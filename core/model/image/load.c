@@ -24,7 +24,7 @@ TYPE(load_record, "Load",
 	U64(added_bytes, "AddedBytes", 8, OMIT),
 	TIME(tagged_at, "TaggedAt", 9, OMIT),
 	ENUM(state, "State", 10, 0, load_state),
-	STRINGS(rolled_back_in, "RolledBackIn", 110, OMIT | SINCE(RELEASE_0_6)),
+	STRINGS(rolled_back_in, "RolledBackIn", 110, OMIT),
 	BOOL(was_used, "WasUsed", 11, OMIT),
 	TIME(dropped_at, "DroppedAt", 12, OMIT));
 #undef THIS

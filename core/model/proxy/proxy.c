@@ -20,7 +20,7 @@
 #define THIS struct proxy_shared
 TYPE(proxy_shared, "ProxyShared",
 	KVS(users, "Users", 1, 0),
-	KVS(pages, "Pages", 2, OMIT | SINCE(RELEASE_0_4)));
+	KVS(pages, "Pages", 2, OMIT));
 #undef THIS
 
 #define THIS struct proxy_settings
@@ -34,8 +34,7 @@ TYPE(proxy_settings, "ProxySettings",
 	BYTES(cookie_key, "CookieKey", 7, 0),
 	BOOL(takes_raw_urls, "TakesRawURLs", 8, OMIT),
 	BOOL(uses_ingress, "UsesIngress", 10, OMIT),
-	LIST(maintenances, "Maintenances", 9,
-	    OMIT | SINCE(RELEASE_0_4), route_maintenance));
+	LIST(maintenances, "Maintenances", 9, OMIT, route_maintenance));
 #undef THIS
 
 #define THIS struct proxy_service

@@ -59,7 +59,7 @@ TYPE(dns_keeper, "DNSKeeper",
 #define THIS struct public_dns
 TYPE(public_dns, "PublicDNS",
 	LIST(targets, "Targets", 1, 0, dns_target),
-	PTR(keeper, "Keeper", 2, SINCE(RELEASE_0_7), dns_keeper));
+	PTR(keeper, "Keeper", 2, 0, dns_keeper));
 #undef THIS
 /* clang-format on */
 

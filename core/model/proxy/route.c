@@ -10,8 +10,6 @@
 NAMES(route_tls, "auto", "internal", "off", "passthrough");
 NAMES(route_protocol, "http", "h2c", "https");
 
-#define LATE (OMIT | SINCE(RELEASE_0_4))
-
 /* clang-format off */
 #define THIS struct route_spec
 TYPE(route_spec, "Route",
@@ -32,14 +30,14 @@ TYPE(route_spec, "Route",
 	BOOL(sticky, "Sticky", 15, OMIT),
 	I64(max_body_bytes, "MaxBody", 16, OMIT),
 	I64(timeout_ns, "Timeout", 17, OMIT),
-	BOOL(allows_cluster, "AllowCluster", 18, LATE),
-	BOOL(keeps_password, "KeepPassword", 19, LATE),
-	STRINGS(deny, "Deny", 20, LATE),
-	STRING(rate_limit, "RateLimit", 21, LATE),
-	BOOL(compress, "Compress", 22, LATE),
-	KVS(error_pages, "ErrorPages", 23, LATE),
-	STRING(redirect_path, "RedirectPath", 24, LATE),
-	U64(redirect_status, "RedirectStatus", 25, LATE));
+	BOOL(allows_cluster, "AllowCluster", 18, OMIT),
+	BOOL(keeps_password, "KeepPassword", 19, OMIT),
+	STRINGS(deny, "Deny", 20, OMIT),
+	STRING(rate_limit, "RateLimit", 21, OMIT),
+	BOOL(compress, "Compress", 22, OMIT),
+	KVS(error_pages, "ErrorPages", 23, OMIT),
+	STRING(redirect_path, "RedirectPath", 24, OMIT),
+	U64(redirect_status, "RedirectStatus", 25, OMIT));
 #undef THIS
 /* clang-format on */
 

@@ -421,8 +421,8 @@ TYPE(message, "Message",
 	PTR(findings, "Findings", 20, 0, findings_body),
 	PTR(gone, "Gone", 21, 0, gone_body),
 	PTR(claim, "Claim", 110, 0, claim_body),
-	U64(release, "Release", 111, SINCE(RELEASE_0_4)),
-	LIST(topics, "Topics", 112, SINCE(RELEASE_0_4), topic_body));
+	U64(release, "Release", 111, 0),
+	LIST(topics, "Topics", 112, 0, topic_body));
 #undef THIS
 
 /* clang-format on */

@@ -82,7 +82,6 @@ collect_images(struct feature_node *v, const void *orders)
 
 const struct feature images_topic = {
 	.name = "images",
-	.since = RELEASE_0_2,
 	.report = &image_list_type,
 	.orders = &image_orders_type,
 	.part = &(const struct feature_part){ .report = list_images,
@@ -125,7 +124,6 @@ take_volumes(struct feature_node *v, const void *orders)
 
 const struct feature volumes_topic = {
 	.name = "volumes",
-	.since = RELEASE_0_2,
 	.report = &volume_report_type,
 	.orders = &volume_orders_type,
 	.part = &(const struct feature_part){ .report = list_volumes,
@@ -154,7 +152,6 @@ take_registries(struct feature_node *v, const void *orders)
 
 const struct feature registries_topic = {
 	.name = "registries",
-	.since = RELEASE_0_3,
 	.orders = &registry_hosts_type,
 	.orders_follow = ON(REGISTRY),
 	.part = &(const struct feature_part){ .orders_for = list_registries,

@@ -78,7 +78,6 @@ load_object(struct node *n, const struct batch_row *row)
 			      object_type_name(type), head->id, row->key);
 		store_is_bad(n, e.msg);
 	}
-	needs_note(n, object); /* 0.2.0 wrote no mark */
 	state_load(n->state, object);
 }
 

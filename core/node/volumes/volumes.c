@@ -447,25 +447,13 @@ same_paths(const struct volume_orders *x, const struct volume_orders *y)
 	return model_equal(&volume_orders_type, &a, &b);
 }
 
-/* Earlier releases would start a task on a copy that is sealed or outdated. */
-static void
-mark_store(struct node *n, const struct volume_orders *orders)
-{
-	for (uint32_t i = 0; i < orders->all.count; i++)
-		if (orders->all.v[i].verb != VOLUME_KEEP &&
-		    orders->all.v[i].verb != VOLUME_PULL)
-			needs_raise(n, RELEASE_0_3);
-	if (orders->incarnation != 0)
-		needs_raise(n, RELEASE_0_4);
-}
-
 void
 volumes_take_orders(struct node *n, const struct volume_orders *orders)
 {
 	struct node_volumes *v = &n->volumes;
 	struct arena old = v->orders_arena;
 
-	mark_store(n, orders);
+	needs_raise(n, RELEASE_PREVIOUS);
 	if (!same_paths(&v->gate.orders, orders))
 		due_in(n, &v->paths, 0);
 	arena_init(&v->orders_arena);
@@ -764,9 +752,9 @@ node_volume_is_needed(const struct node *n, const char *name)
 bool
 node_volume_is_protected(const struct node *n, const char *name)
 {
-	/* Standbys and backups mark the store: see mark_store(). */
+	/* Any volume of a member may have standbys or backups. */
 	if (!n->volumes.gate.has_orders)
-		return n->disk.needs >= RELEASE_0_3;
+		return n->phase != NODE_OUTSIDE;
 	return strings_has(&n->volumes.gate.orders.protected, name);
 }
 

@@ -25,9 +25,9 @@ TYPE(backup_request, "BackupRequest",
 	STRING(as, "As", 5, OMIT),
 	STRING(snapshot, "Snapshot", 6, OMIT),
 	TIME(at, "At", 7, OMIT),
-	BOOL(together, "Together", 76, OMIT | SINCE(RELEASE_0_4)),
+	BOOL(together, "Together", 76, OMIT),
 	BOOL(alone, "Alone", 77, OMIT),
-	BOOL(all, "All", 78, OMIT | SINCE(RELEASE_0_5)),
+	BOOL(all, "All", 78, OMIT),
 	STRUCT(options, "Options", 75, OMIT, backup_options));
 #undef THIS
 

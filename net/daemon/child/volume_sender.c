@@ -42,7 +42,7 @@
 #define THIS struct volume_preface
 TYPE(volume_preface, "VolumePreface",
 	EMBED(description, "description", 1, volume, volume_type),
-	STRING(lineage, "Lineage", 2, OMIT | SINCE(RELEASE_0_4)));
+	STRING(lineage, "Lineage", 2, OMIT));
 #undef THIS
 /* clang-format on */
 
