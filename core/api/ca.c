@@ -13,7 +13,6 @@
 #include "core/api/control_impl.h"
 #include "core/codec/fields.h"
 #include "core/manager/grants.h"
-#include "core/manager/upgrade.h"
 #include "core/manager/validate/external_ca.h"
 
 #define REMOTES_MAX 16
@@ -119,7 +118,7 @@ check_token(const struct state *s, const struct token_params *w, struct err *e)
 			e, -EINVAL,
 			"invalid join token limits: the token must expire "
 			"within ten years, or be limited to a number of uses");
-	return upgrade_check_managers(s, RELEASE_0_3, e);
+	return 0;
 }
 
 /* The client generates the token, so that no answer and no receipt contains
@@ -255,10 +254,8 @@ control_update_read(const struct control_env *env, const struct request *r,
 				       .cert = spec.ca.signing_ca_cert,
 				       .key = spec.ca.signing_ca_key };
 	code = external_ca_check_use(&spec.ca, will_have_key(from, ret), &e);
-	if (code == 0 && has_new_external(from, &spec.ca, ret->root)) {
+	if (code == 0 && has_new_external(from, &spec.ca, ret->root))
 		ret->untried = arena_dup(a, &spec.ca, sizeof(spec.ca));
-		code = upgrade_check_nodes(env->state, RELEASE_0_3, &e);
-	}
 	if (code < 0)
 		control_spec_error(reply, code, e.msg);
 	return code == 0;

@@ -11,7 +11,6 @@
 #include "core/base/id.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
-#include "core/manager/upgrade.h"
 #include "core/manager/validate/validate.h"
 #include "core/model/compose_names.h"
 #include "core/model/naming.h"
@@ -197,13 +196,6 @@ remove_oldest(struct control *c, const char *stack)
 static bool
 may_add(struct control *c, const struct service_spec *spec)
 {
-	struct err e;
-	const int r = upgrade_check_nodes(c->env->state, RELEASE_0_4, &e);
-
-	if (r < 0) {
-		control_spec_error(c->ret, r, e.msg);
-		return false;
-	}
 	if (str_empty(spec->name) ||
 	    str_empty(kvs_get(&spec->labels, STACK_LABEL)))
 		return control_refuse(c, 400,

@@ -8,7 +8,6 @@
 #include "core/base/id.h"
 #include "core/base/str.h"
 #include "core/api/control_impl.h"
-#include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 #include "core/protocol/registry.h"
 
@@ -112,10 +111,7 @@ may_put(struct control *c, const struct registry_login *r)
 
 	if (check_values(r, &e) < 0)
 		return control_refuse(c, 400, e.msg);
-	if (check_room(s, r, &e) == 0 &&
-	    upgrade_check(s, OBJECT_REGISTRY, &e) == 0 &&
-	    (c->r->op != OP_REGISTRY_TRUST ||
-	     upgrade_check_nodes(s, RELEASE_0_3, &e) == 0))
+	if (check_room(s, r, &e) == 0)
 		return true;
 	control_error(c->ret, 409, "%s", e.msg);
 	return false;

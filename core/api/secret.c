@@ -100,7 +100,7 @@ static bool
 is_fine(struct control *c, const struct content_spec *spec)
 {
 	struct err e;
-	int r = control_secret_check(c->env->state, type_of(c), spec, &e);
+	int r = control_secret_check(type_of(c), spec, &e);
 
 	if (r == 0)
 		r = control_secret_suits(c->env->state, type_of(c), spec, &e);

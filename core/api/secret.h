@@ -15,11 +15,10 @@
 #define SECRET_NAME_MAX 64
 #define SERVICE_SECRETS_MAX 1000 /* and as many configs */
 
-/* Checks a complete spec, with the data. Fails with -EINVAL, with -EOPNOTSUPP
- * for the driver of an external store, or with -EAGAIN if a manager has to be
- * upgraded first. */
-int control_secret_check(const struct state *s, enum object_type type,
-			 const struct content_spec *spec, struct err *e);
+/* Checks a complete spec, with the data. Fails with -EINVAL, or with
+ * -EOPNOTSUPP for the driver of an external store. */
+int control_secret_check(enum object_type type, const struct content_spec *spec,
+			 struct err *e);
 
 /* Checks that the features in s that read this secret or config accept the new
  * data. Fails with -EINVAL. */

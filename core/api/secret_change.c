@@ -13,7 +13,6 @@
 #include "core/manager/feature.h"
 #include "core/manager/spec_change.h"
 #include "core/manager/update/revision.h"
-#include "core/manager/upgrade.h"
 #include "core/model/expand.h"
 #include "core/model/drill.h"
 
@@ -79,8 +78,8 @@ check_template(enum object_type type, const struct content_spec *spec,
 }
 
 int
-control_secret_check(const struct state *s, enum object_type type,
-		     const struct content_spec *spec, struct err *e)
+control_secret_check(enum object_type type, const struct content_spec *spec,
+		     struct err *e)
 {
 	const char *word = object_type_name(type);
 	int r = check_name(spec->name, e);
@@ -94,7 +93,7 @@ control_secret_check(const struct state *s, enum object_type type,
 	if (r == 0 && spec->labels.count > LABELS_MAX)
 		r = err_set(e, -EINVAL, "a %s can have at most %d labels", word,
 			    LABELS_MAX);
-	return r == 0 ? upgrade_check(s, type, e) : r;
+	return r;
 }
 
 int

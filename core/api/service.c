@@ -286,8 +286,6 @@ read_auth(struct control *c, const char **ret)
 {
 	const char *header = c->r->registry_auth;
 	struct registry_auth auth;
-	struct err e;
-	int r;
 
 	*ret = NULL;
 	if (str_empty(header))
@@ -299,12 +297,7 @@ read_auth(struct control *c, const char **ret)
 		return false;
 	}
 	*ret = registry_auth_read(header, c->a, &auth) ? header : "";
-	/* A manager whose release does not support logins would lose them. */
-	r = **ret ? upgrade_check(c->env->state, OBJECT_REGISTRY, &e) : 0;
-	if (r < 0)
-		control_spec_error(
-			c->ret, err_wrap(&e, r, "--with-registry-auth"), e.msg);
-	return r == 0;
+	return true;
 }
 
 static struct image_pin *
@@ -577,8 +570,6 @@ control_service_update(struct control *c)
 
 	if (!s || !control_knows_spec(c, &s->head, s->spec_version))
 		return;
-	/* An older leader refuses "preview", but would ignore a dry-run=true.
-	 */
 	if (!strcmp(rollback, "previous") || !strcmp(rollback, "preview")) {
 		control_service_roll_back(c, s);
 		return;

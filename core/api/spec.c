@@ -9,7 +9,6 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/manager/feature.h"
-#include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 #include "core/protocol/overview.h"
 
@@ -35,14 +34,14 @@ complete_host(const struct service_spec *current, struct container_spec *c)
 		c->host = current->task.container->host;
 }
 
-/* A manager of 0.1.0 would keep an empty block in some objects and lose it in
- * others. After its upgrade, it would take that for a change. */
-static void
-complete_privileges(const struct state *s, struct container_spec *c)
+/* Returns whether p, which may be NULL, sets nothing. Docker's client sends
+ * such a block with each service of a stack. */
+static bool
+is_unprivileged(const struct privileges *p)
 {
-	if (c->privileges != NULL && upgrade_is_unprivileged(c->privileges) &&
-	    upgrade_has_older_node(s, RELEASE_0_2))
-		c->privileges = NULL;
+	return p == NULL || (p->credential_spec == NULL && p->selinux == NULL &&
+			     p->seccomp == NULL && p->apparmor == NULL &&
+			     !p->no_new_privileges);
 }
 
 static bool
@@ -223,7 +222,6 @@ control_service_complete(struct control *c, const struct service_spec *current,
 	drop_newer(ret, c->r->api_minor);
 	complete(ret, c->a);
 	complete_host(current, ret->task.container);
-	complete_privileges(c->env->state, ret->task.container);
 	complete_ui(ret, c->a);
 	take_old_networks(ret);
 	return resolve_networks(c, ret) && complete_secrets(c, current, ret);
@@ -257,7 +255,6 @@ control_keep_spelling(struct control *c, const struct service_spec *from,
 		return;
 	if (same_image(was->image, is->image, c->a))
 		is->image = was->image;
-	if (upgrade_is_unprivileged(was->privileges) &&
-	    upgrade_is_unprivileged(is->privileges))
+	if (is_unprivileged(was->privileges) && is_unprivileged(is->privileges))
 		is->privileges = was->privileges;
 }

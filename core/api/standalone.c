@@ -282,8 +282,6 @@ is_fine(struct control *c, const struct service_spec *spec, bool is_one_off)
 	     i++)
 		r = port_check_limits(&spec->endpoint->ports.v[i], &e);
 	if (r == 0)
-		r = upgrade_check_nodes(c->env->state, RELEASE_0_2, &e);
-	if (r == 0)
 		r = upgrade_check_spec(c->env->state, NULL, &checked, &e);
 	if (r < 0)
 		control_spec_error(c->ret, r, e.msg);

@@ -10,7 +10,6 @@
 #include "core/codec/strings.h"
 #include "core/manager/ca.h"
 #include "core/manager/feature.h"
-#include "core/manager/upgrade.h"
 #include "core/manager/validate/external_ca.h"
 #include "core/model/host/encryption.h"
 #include "core/model/log_limits.h"
@@ -146,9 +145,6 @@ control_read_update(struct control *c, struct cluster_spec *ret)
 		&from->spec, c->a, ret);
 	ret->labels = settings_update(&from->spec.labels, &ret->labels, c->a);
 	r = control_cluster_check(c->env->state, ret, &e);
-	if (r == 0 && encryption_of(from) == ENCRYPTION_OFF &&
-	    encryption_of(&(struct cluster){ .spec = *ret }) != ENCRYPTION_OFF)
-		r = upgrade_check_nodes(c->env->state, RELEASE_0_6, &e);
 	if (r == 0)
 		r = check_new_logs(from->spec.task_defaults.log_driver,
 				   ret->task_defaults.log_driver, &e);
@@ -461,21 +457,6 @@ control_init_read(const struct control_env *env, const struct request *r,
 	return true;
 }
 
-/* A new cluster has no earlier release to go back to, so its audit begins
- * immediately (core/audit/audit.h). */
-static void
-put_audit(struct control *c)
-{
-	struct audit_page *p;
-
-	if (release_of_version(c->env->description->engine.version) <
-	    RELEASE_0_4)
-		return;
-	p = object_new(OBJECT_AUDIT);
-	p->head.id = "0000000000000000000000000";
-	tx_put(&c->ret->tx, p, TX_ABSENT);
-}
-
 void
 control_init(const struct control_env *env, const struct request *r,
 	     const struct cluster_start *start, struct control_reply *ret)
@@ -493,7 +474,6 @@ control_init(const struct control_env *env, const struct request *r,
 		put_network(&c, "none", "null");
 		put_network(&c, "bridge", "bridge");
 		put_ingress(&c);
-		put_audit(&c);
 		control_propose(&c, 200,
 				arena_printf(&a, "\"%s\"\n", start->node_id));
 	}

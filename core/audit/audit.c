@@ -7,7 +7,6 @@
 #include "core/base/name_list.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
-#include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 #include "core/model/stack_entry.h"
 #include "core/protocol/action.h"
@@ -32,18 +31,6 @@ add_page(struct control *c, struct audit_records all)
 	audit_pack(p, all);
 	tx_put(&c->ret->tx, p, TX_ABSENT);
 	return p;
-}
-
-static bool
-has_begun(const struct control *c)
-{
-	const struct tx *tx = &c->ret->tx;
-	bool begins = state_count(c->env->state, OBJECT_AUDIT) > 0 ||
-		      c->r->op == OP_ROLLOUT_FINISH;
-
-	for (size_t i = 0; i < tx->count; i++)
-		begins |= object_traits(tx->ops[i].type)->since >= RELEASE_0_4;
-	return begins && upgrade_allows(c->env->state, RELEASE_0_4);
 }
 
 static const char *
@@ -193,7 +180,7 @@ record_change(struct control *c, struct stack_answer *said)
 	struct audit_page *p;
 
 	if (str_empty(r->source) || !op_is_audited(r->op) ||
-	    c->ret->tx.count == 0 || !has_begun(c) || is_end_of_run(c))
+	    c->ret->tx.count == 0 || is_end_of_run(c))
 		return;
 	x.node = asker_name(c);
 	describe(c, said, &x);
@@ -228,7 +215,7 @@ add_records(struct control *c)
 	}
 	if (state_count(c->env->state, OBJECT_AUDIT) >= PAGES_MAX) {
 		control_error(c->ret, 503, "the audit log is currently full");
-	} else if (all.count == 0 || !has_begun(c)) {
+	} else if (all.count == 0) {
 		control_reply_text(c, "");
 	} else {
 		(void)add_page(c, all);
@@ -332,21 +319,7 @@ list_records(struct control *c)
 	struct listing l = { c, .since = INT64_MIN, .until = INT64_MAX };
 	struct audit_records all = { 0 }; /* with the repeats of loose pages */
 	struct control_list out;
-	struct err e;
 
-	if (upgrade_check(c->env->state, OBJECT_AUDIT, &e) < 0) {
-		control_error(c->ret, 409, "nothing is recorded yet: %s",
-			      e.msg);
-		return;
-	}
-	if (!has_begun(c)) {
-		control_error(c->ret, 409,
-			      "nothing is recorded yet, so that this cluster "
-			      "can still be rolled back to its earlier "
-			      "version: the audit log starts when you add a "
-			      "user or change a stack");
-		return;
-	}
 	if (!control_filters(c, allowed, &l.filters) ||
 	    !control_filter_words(c, &l.filters, "result", results) ||
 	    !read_time(c, "since", &l.since) ||

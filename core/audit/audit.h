@@ -4,10 +4,7 @@
  * 1. A change to the tables and its audit record are in the same transaction.
  * 2. The node that answers any other audited request, or refuses one, sends the
  *    record to the leader by OP_AUDIT_ADD (net/daemon/api/audit.c).
- * 3. Storing an audit page prevents a downgrade to 0.3.0. In an upgraded
- *    cluster, the first page is therefore written only with another change that
- *    also prevents it.
- * 4. All pages together stay within AUDIT_BYTES_MAX. The owner with the most
+ * 3. All pages together stay within AUDIT_BYTES_MAX. The owner with the most
  *    bytes loses its oldest page, so no user can push out another's records.
  */
 #ifndef CORE_AUDIT_AUDIT_H

@@ -79,9 +79,6 @@ const char *together_obstacle(struct job_turn *t, bool *ret_waits);
 bool together_follow(struct job_turn *t);
 
 /* evidence.c */
-/* Returns whether the job's node reports backup facts, and the tables may store
- * them. */
-bool evidence_is_given(const struct job_turn *t);
 /* Returns the lineage of the data that the job saves. */
 const char *evidence_lineage(const struct job_turn *t);
 void evidence_describe(struct job_turn *t, struct backup_order *o);

@@ -4,21 +4,11 @@
 
 #include "core/backup/backups_impl.h"
 #include "core/base/str.h"
-#include "core/manager/upgrade.h"
 #include "core/model/lineage.h"
 #include "core/model/reason/reason.h"
 #include "core/protocol/backup/catalog.h"
 
 #define WEEKS_IN_TURN 4
-
-bool
-evidence_is_given(const struct job_turn *t)
-{
-	const struct node_object *n = homes_node(t->v, t->j->node_id);
-
-	return n != NULL && !upgrade_is_older(n, RELEASE_0_4) &&
-	       upgrade_allows(t->v->state, RELEASE_0_4);
-}
 
 /* ---- the order ----------------------------------------------------------- */
 
@@ -70,16 +60,6 @@ describe_series(struct job_turn *t, const struct backup_series *s,
 			known->set_at != backups_target(t->v->state)->set_at;
 }
 
-/* A node of 0.3.0 passes the tags on, but cannot tell whose backups it deletes.
- */
-static void
-adapt_to_old_node(struct job_turn *t, struct backup_order *o)
-{
-	o->tag = catalog_backup_tags(&(struct catalog){ .order = o }, t->a);
-	if (o->former != 0)
-		o->forget.count = 0;
-}
-
 /* The tables learn of writes late, but a snapshot has its exact lineage. */
 const char *
 evidence_lineage(const struct job_turn *t)
@@ -102,8 +82,7 @@ evidence_describe(struct job_turn *t, struct backup_order *o)
 	const struct backup_series *state = series_get(t->v, &series_state);
 	const struct backup_series *s = series_get(t->v, &t->j->of);
 
-	if (!upgrade_allows(t->v->state, RELEASE_0_4) ||
-	    backups_only_fetch(t->v->state))
+	if (backups_only_fetch(t->v->state))
 		return;
 	o->cluster = cluster_incarnation(c);
 	o->former = c->former_incarnation;
@@ -125,8 +104,6 @@ evidence_describe(struct job_turn *t, struct backup_order *o)
 	if (t->j->policy.mode == BACKUP_STOP && !o->probes &&
 	    !o->options.repairs)
 		o->part = o->parts = 0;
-	if (o->verb == BACKUP_SAVE && !evidence_is_given(t))
-		adapt_to_old_node(t, o);
 }
 
 /* ---- the facts ----------------------------------------------------------- */
@@ -229,8 +206,6 @@ evidence_note(struct job_turn *t, const struct backup_facts *f)
 	const struct backup_series *s;
 	struct backup_evidence *known;
 
-	if (!upgrade_allows(t->v->state, RELEASE_0_4))
-		return;
 	note_claim(t, f);
 	jobs_edit(t)->is_partial = f->is_partial;
 	s = series_get(t->v, &t->j->of);
@@ -241,14 +216,10 @@ evidence_note(struct job_turn *t, const struct backup_facts *f)
 		return;
 	known = edit(t, s);
 	note_reading(t, f, known);
-	if (f->number != 0) {
-		known->number = f->number;
-		note_size(t, f->size_bytes, known);
-	} else if (!evidence_is_given(t) && t->j->data_at != 0) {
-		known->number++;
-	} else {
+	if (f->number == 0)
 		return;
-	}
+	known->number = f->number;
+	note_size(t, f->size_bytes, known);
 	known->set_at = backups_target(t->v->state)->set_at;
 	if (known->is_damaged) {
 		jobs_fail(t,

@@ -7,7 +7,6 @@
  */
 #include "core/backup/backups_impl.h"
 #include "core/base/str.h"
-#include "core/manager/upgrade.h"
 #include "core/model/lineage.h"
 
 /* For so long, a target that does not answer holds up new tasks. */
@@ -48,8 +47,7 @@ inquiry_doubt(struct homes_view *v, uint64_t *rand_state,
 	if (o == NULL || str_empty(o->node_id) || s->good_at == 0 ||
 	    backups_target(v->state) == NULL ||
 	    backups_target(v->state)->read_only ||
-	    state_cluster(v->state)->restored_to != 0 ||
-	    !upgrade_allows(v->state, RELEASE_0_4))
+	    state_cluster(v->state)->restored_to != 0)
 		return;
 	to = homes_edit(v, s);
 	to->doubted_epoch = o->epoch;

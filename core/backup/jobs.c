@@ -11,7 +11,6 @@
 #include "core/manager/homes/jobs.h"
 #include "core/manager/homes/replace.h"
 #include "core/manager/system/system.h"
-#include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 #include "core/model/reason/reason.h"
 
@@ -275,13 +274,12 @@ begin_on(struct job_turn *t, const struct node_object *n)
 	j->started_at = t->v->now.wall_ns;
 	j->epoch = t->o != NULL ? t->o->epoch : 0;
 	j->next_epoch = replace_reserve(t->o);
-	if (t->o != NULL && j->verb == BACKUP_SAVE && evidence_is_given(t))
+	if (t->o != NULL && j->verb == BACKUP_SAVE)
 		j->lineage = jobs_copy(t, t->o->lineage);
 	jobs_advance(t);
-	j->probes = j->policy.mode == BACKUP_STOP && evidence_is_given(t);
+	j->probes = j->policy.mode == BACKUP_STOP;
 	j->marks_copy = j->verb == BACKUP_RESTORE &&
-			j->of.kind == BACKUP_OF_VOLUME && j->as[0] != '/' &&
-			evidence_is_given(t);
+			j->of.kind == BACKUP_OF_VOLUME && j->as[0] != '/';
 }
 
 /* The job keeps waiting, but its series says that a user has to act. */
@@ -330,11 +328,6 @@ begin(struct job_turn *t)
 		await_node(t);
 	else if (n == NULL || n->status.state == NODE_DOWN)
 		jobs_fail(t, "its node is down or gone: see \"swarm node ls\"");
-	else if (upgrade_is_due(n) || (backup_has_options(&t->j->options) &&
-				       upgrade_is_older(n, RELEASE_0_4)))
-		jobs_fail(t,
-			  "node %s runs an older version of swarm: upgrade it",
-			  node_name(n));
 	else
 		begin_on(t, n);
 }

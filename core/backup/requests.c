@@ -9,7 +9,6 @@
 #include "core/manager/homes/dependents.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/stay.h"
-#include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 #include "core/model/reason/reason.h"
 #include "core/model/text.h"
@@ -174,7 +173,7 @@ mark_by_hand(struct job_request *w)
 		if (j == NULL || j->of.kind == BACKUP_OF_IMAGE)
 			continue;
 		to = edits_change(all, j);
-		to->is_by_hand = upgrade_allows(w->v.state, RELEASE_0_4);
+		to->is_by_hand = true;
 		to->is_detached = request_query_bool(w->c->r, "detached");
 	}
 }
@@ -408,7 +407,6 @@ plan_partners(struct job_request *w, struct backup_job *j, struct err *e)
 			"them with --together, or only this one with --alone",
 			w->word, name_list_text(&names, w->c->a));
 	j->is_joint = true;
-	r = upgrade_check_managers(w->v.state, RELEASE_0_4, e);
 	for (uint32_t i = 0; r == 0 && i < all.count; i++)
 		r = add_follower(w, all.v[i], e);
 	return r;
@@ -464,9 +462,7 @@ check_options(struct job_request *w, struct err *e)
 				e, -EINVAL,
 				"invalid --path: it must be inside the volume");
 	}
-	return backup_has_options(o)
-		       ? upgrade_check_managers(w->v.state, RELEASE_0_4, e)
-		       : 0;
+	return 0;
 }
 
 static int

@@ -327,7 +327,7 @@ facts_of(struct job_turn *t)
 	struct backup_facts f = { 0 };
 	struct err ignored;
 
-	/* A node of 0.3.0 has none. */
+	/* A job that failed early has reported none. */
 	(void)model_json_read(&backup_facts_type, text, strlen(text), t->a, &f,
 			      &ignored);
 	return f;

@@ -22,7 +22,7 @@ is_candidate(struct homes_view *v, const struct cargo *c,
 	       n->spec.availability <= NODE_ACTIVE && !homes_is_lost(v, n) &&
 	       n->status.disk != DISK_FULL &&
 	       disk_level_of_volumes(&n->status) != DISK_FULL &&
-	       homes_marks(v, n->head.id) && cargo_suits(c, n) &&
+	       homes_report(v, n->head.id) != NULL && cargo_suits(c, n) &&
 	       cargo_namesake(v, c, n->head.id) == NULL;
 }
 

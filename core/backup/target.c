@@ -7,7 +7,6 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/manager/homes/homes.h"
-#include "core/manager/upgrade.h"
 #include "core/model/reason/reason.h"
 #include "core/model/token.h"
 #include "core/protocol/backup/order.h"
@@ -120,11 +119,9 @@ check_target(struct control *c, const struct backup_target *t, struct err *e)
 {
 	owned(arena_wipe) struct arena a = { 0 };
 	const char *text = restic_credentials(c->env->state, t, &a);
-	int r = upgrade_check(c->env->state, OBJECT_SERIES, e);
 	struct backup_credentials ignored;
+	int r;
 
-	if (r < 0)
-		return r;
 	if (str_empty(t->key))
 		return err_set(e, -EINVAL,
 			       "backups need a recovery key: run \"swarm "
@@ -256,9 +253,7 @@ control_backup_key_set(struct control *c)
 			"\"swarm backup target rm\", then set an empty target");
 		return;
 	}
-	r = upgrade_check_managers(c->env->state, RELEASE_0_3, &e);
-	if (r == 0)
-		r = recovery_key_read(want.key, key, &e);
+	r = recovery_key_read(want.key, key, &e);
 	if (r < 0) {
 		control_spec_error(c->ret, r, e.msg);
 		return;

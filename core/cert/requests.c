@@ -11,7 +11,6 @@
 #include "core/cert/certs.h"
 #include "core/cert/settings.h"
 #include "core/cert/uses.h"
-#include "core/manager/upgrade.h"
 
 #define CERTS_MAX 10000
 #define SKEW_NS (300 * NS_PER_S)
@@ -230,7 +229,7 @@ check_room(const struct state *s, struct err *e)
 			e, -EINVAL,
 			"the cluster already has %d certificates: remove some",
 			CERTS_MAX);
-	return upgrade_check(s, OBJECT_CERT, e);
+	return 0;
 }
 
 static void

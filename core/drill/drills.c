@@ -9,7 +9,6 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/manager/system/system.h"
-#include "core/manager/upgrade.h"
 #include "core/model/reason/reason.h"
 #include "core/model/settings.h"
 #include "core/model/stack/protect.h"
@@ -202,8 +201,7 @@ step(struct controllers *m, struct plan *p)
 	}
 	if (may_begin && tasks.count > 0)
 		steps_remove_returned(&p->homes);
-	for (uint32_t i = 0;
-	     i < stacks.count && upgrade_allows(m->state, RELEASE_0_4); i++)
+	for (uint32_t i = 0; i < stacks.count; i++)
 		may_begin &= !follow_schedule(p, stacks.v[i], may_begin);
 	if (tasks.count > 0)
 		system_sweep(p, drill_feature.name, &tasks);

@@ -10,7 +10,6 @@
 #include "core/drill/drills.h"
 #include "core/manager/homes/stay.h"
 #include "core/manager/system/system.h"
-#include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 #include "core/manager/homes/dependents.h"
 #include "core/model/reason/old.h"
@@ -151,8 +150,7 @@ check_preconditions(struct homes_view *v, const struct drill *d,
 			"a restore test needs the name %s, which is taken by a "
 			"stack: deploy that stack under another name",
 			name);
-	return upgrade_check(v->state, OBJECT_DRILL, e)
-		       ?: check_room(v, &data->snapshots, e);
+	return check_room(v, &data->snapshots, e);
 }
 
 int

@@ -11,7 +11,7 @@
 
 #define BEAT_MS 125 /* of the holder */
 #define IDLE_BEAT_MS 1000
-/* One beat may be lost, also of a holder of 0.4.0, which sends every 140 ms. */
+/* One beat may be lost. */
 #define SILENCE_MS UINT64_C(300)
 #define LIVE_MS 2500
 #define LINGER_MS 10000 /* a stalled daemon's kernel keeps its connections */

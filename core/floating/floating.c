@@ -10,7 +10,6 @@
 #include "core/manager/controllers_impl.h"
 #include "core/manager/references.h"
 #include "core/manager/scheduler/constraint.h"
-#include "core/manager/upgrade.h"
 #include "core/model/host/witness.h"
 #include "core/model/naming.h"
 #include "core/model/port.h"
@@ -31,8 +30,7 @@ tier_of(const struct state *s, const struct floating *f,
 		return TIER_NONE;
 	if (str_eq(n->head.id, f->holder))
 		return TIER_HOLDER;
-	return n->status.state == NODE_READY && !upgrade_is_due(n) &&
-			       proxy_runs_on(s, n) &&
+	return n->status.state == NODE_READY && proxy_runs_on(s, n) &&
 			       n->spec.availability != NODE_DRAIN
 		       ? TIER_ACTIVE
 		       : TIER_REST;
@@ -63,15 +61,11 @@ candidate_of(const struct controllers *m, const struct floating *f,
 {
 	struct floating_status s = last_status(m, f, n->head.id);
 
-	if (n->status.state == NODE_DOWN || upgrade_is_due(n))
+	if (n->status.state == NODE_DOWN)
 		s = (struct floating_status){
 			.fitness = FITNESS_UNABLE,
-			.reason = upgrade_is_due(n)
-					  ? "runs an older version of swarm"
-					  : "is down",
-			.code = reason_name(upgrade_is_due(n)
-						    ? REASON_OTHER
-						    : REASON_NODE_DOWN),
+			.reason = "is down",
+			.code = reason_name(REASON_NODE_DOWN),
 			.mac = s.mac,
 		};
 	s.address_id = NULL;

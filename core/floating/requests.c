@@ -10,7 +10,6 @@
 #include "core/floating/trouble.h"
 #include "core/manager/scheduler/constraint.h"
 #include "core/manager/system/hook.h"
-#include "core/manager/upgrade.h"
 #include "core/manager/validate/validate.h"
 #include "core/model/naming.h"
 
@@ -158,7 +157,7 @@ check_room(const struct state *s, const char *name, struct err *e)
 			       "a cluster can have at most %d floating "
 			       "addresses: remove one first",
 			       FLOATING_MAX);
-	return upgrade_check(s, OBJECT_ADDRESS, e);
+	return 0;
 }
 
 static void

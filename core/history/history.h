@@ -14,9 +14,6 @@
  *
  * So no outcome depends on a client or on one leader. A client only follows the
  * entry (progress.c).
- *
- * While a manager may have release 0.3.0, core/api/stack/undo.c records one
- * undo step instead. That step becomes entry 0 when the history begins.
  */
 #ifndef CORE_HISTORY_HISTORY_H
 #define CORE_HISTORY_HISTORY_H

@@ -7,7 +7,6 @@
 #include "core/base/name_list.h"
 #include "core/base/str.h"
 #include "core/history/history.h"
-#include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 #include "core/model/point.h"
 #include "core/model/proxy/route.h"
@@ -243,12 +242,7 @@ progress_request(struct control *c)
 		state_get(c->env->state, OBJECT_ENTRY, id);
 	struct deployment d = { 0 };
 	uint64_t wait_ms = 0;
-	struct err why;
 
-	if (upgrade_check_managers(c->env->state, RELEASE_0_6, &why) < 0) {
-		control_error(c->ret, 409, "%s", why.msg);
-		return;
-	}
 	if (*id != '\0' && (e == NULL || !str_eq(e->stack, c->r->target))) {
 		control_error(c->ret, 404,
 			      "stack %s no longer has a record of this change: "

@@ -13,7 +13,6 @@
 #include "core/codec/strings.h"
 #include "core/history/history.h"
 #include "core/manager/controllers_impl.h"
-#include "core/manager/upgrade.h"
 #include "core/state/tags.h"
 
 #define ENDED_MAX 3 /* kept of the entries that never got a number */
@@ -137,7 +136,6 @@ may_store(const struct control *c, const char *parameter)
 {
 	return request_query_bool(c->r, parameter) &&
 	       c->r->body_len <= BODY_MAX &&
-	       upgrade_allows(c->env->state, RELEASE_0_6) &&
 	       history_newest(c->env->state, c->r->target) > 0;
 }
 

@@ -11,7 +11,6 @@
 #include "core/manager/controllers.h"
 #include "core/manager/job.h"
 #include "core/manager/update/revision.h"
-#include "core/manager/upgrade.h"
 #include "core/model/image/pin.h"
 #include "core/model/naming.h"
 
@@ -283,7 +282,7 @@ add_changes(const struct recording *r, struct stack_entry *e)
 		add_change(r, e,
 			   change_of(r->c->env->state, r->steps.v[i], r->c->a));
 	add_impacts(r, e);
-	if (r->said != NULL && upgrade_allows(r->c->env->state, RELEASE_0_6)) {
+	if (r->said != NULL) {
 		members_record(r->c, r->said, e);
 		r->said->record = arena_strdup(r->c->a, e->head.id);
 	}
@@ -681,8 +680,7 @@ record_changes(struct control *c, struct stack_answer *said)
 	const struct recordings all =
 		find_stacks((struct recording){ c, &edits, .said = said });
 
-	if ((all.count == 0 && leaked == NULL && said == NULL) ||
-	    !upgrade_allows(c->env->state, RELEASE_0_4))
+	if (all.count == 0 && leaked == NULL && said == NULL)
 		return;
 	edits_init(&edits, c->env->state, 0);
 	for (uint32_t i = 0; i < all.count; i++) {

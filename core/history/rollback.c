@@ -341,8 +341,8 @@ last_deployment(struct entries all)
 	return all.count;
 }
 
-/* A user may mean the last deployment, which release 0.3.0 rolled back. Returns
- * NULL unless a rollback to this entry leaves that in effect. */
+/* A user may mean to undo the last deployment. Returns NULL unless a rollback
+ * to this entry leaves that in effect. */
 static const char *
 what_stays(struct entries all, const struct stack_entry *to, struct arena *a)
 {

@@ -9,7 +9,6 @@
 #include "core/images/images_impl.h"
 #include "core/manager/references.h"
 #include "core/manager/scheduler/image_gc.h"
-#include "core/manager/upgrade.h"
 #include "core/model/disk_space.h"
 #include "core/model/naming.h"
 #include "core/model/host/witness.h"
@@ -47,7 +46,6 @@ can_copy(const struct sched_node *n, const struct sched_node *holder,
 		return false;
 	return n != holder && is_up(n) && !witness_is(&n->object->spec) &&
 	       n->object->status.disk < DISK_NEARLY_FULL &&
-	       !upgrade_is_older(n->object, RELEASE_0_5) &&
 	       str_eq(n->object->description.platform.architecture,
 		      holder->object->description.platform.architecture);
 }

@@ -7,7 +7,6 @@
 #include "core/base/id.h"
 #include "core/base/str.h"
 #include "core/images/images_impl.h"
-#include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 #include "core/model/team/user.h"
 #include "core/codec/strings.h"
@@ -93,8 +92,7 @@ image_loads_record(struct control *c)
 
 	if (!control_body(c, &load_change_type, &x))
 		return;
-	if (upgrade_check(state, OBJECT_LOAD, &e) < 0 ||
-	    (!str_empty(x.user_id) && check_deployer(c, &x, &e) < 0)) {
+	if (!str_empty(x.user_id) && check_deployer(c, &x, &e) < 0) {
 		control_error(c->ret, 409, "%s", e.msg);
 		return;
 	}
@@ -205,7 +203,6 @@ image_loads_amend(struct control *c, struct stack_answer *said)
 
 	if (op != OP_STACK_ROLLBACK && op != OP_STACK_RESTORE)
 		guard_digests(c);
-	else if (said != NULL && !is_automatic(c) &&
-		 upgrade_allows(c->env->state, RELEASE_0_6))
+	else if (said != NULL && !is_automatic(c))
 		roll_tags_back(c);
 }

@@ -6,7 +6,6 @@
 #include "core/api/control_impl.h"
 #include "core/base/id.h"
 #include "core/base/str.h"
-#include "core/manager/upgrade.h"
 #include "core/manager/validate/validate.h"
 #include "core/model/receiver.h"
 #include "core/notify/notify.h"
@@ -112,11 +111,8 @@ check_spec(struct receiver_spec *s, struct err *e)
 }
 
 static int
-check_room(const struct state *s, const struct receiver_spec *spec,
-	   struct err *e)
+check_room(const struct state *s, const char *name, struct err *e)
 {
-	const char *name = spec->name;
-
 	if (state_named(s, OBJECT_RECEIVER, name) != NULL)
 		return err_set(e, -EEXIST,
 			       "receiver %s already exists: to replace it, "
@@ -127,9 +123,7 @@ check_room(const struct state *s, const struct receiver_spec *spec,
 			       "a cluster can have at most %d receivers: "
 			       "remove one first",
 			       RECEIVERS_MAX);
-	if (spec->format > RECEIVER_NTFY)
-		return upgrade_check_managers(s, RELEASE_0_4, e);
-	return upgrade_check(s, OBJECT_RECEIVER, e);
+	return 0;
 }
 
 static void
@@ -146,7 +140,7 @@ put(struct control *c, const struct receiver_create *want, const char *host)
 	r->url = arena_strdup(a, want->url);
 	r->host = arena_strdup(a, host);
 	tx_put(&c->ret->tx, r, TX_ABSENT);
-	/* An earlier leader would answer "test?connect=1" with a message. */
+	/* The client of 0.7.0 reads CanConnect. */
 	control_propose(c, 201,
 			arena_printf(c->a,
 				     "{\"ID\":\"%s\",\"CanConnect\":true}\n",
@@ -166,7 +160,7 @@ control_receiver_add(struct control *c)
 	host = host_of(want.url, c->a);
 	if (check_spec(&want.spec, &e) < 0 || check_url(want.url, host, &e) < 0)
 		control_error(c->ret, 400, "%s", e.msg);
-	else if (check_room(c->env->state, &want.spec, &e) < 0)
+	else if (check_room(c->env->state, want.spec.name, &e) < 0)
 		control_error(c->ret, 409, "%s", e.msg);
 	else
 		put(c, &want, host);

@@ -8,7 +8,6 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/manager/update/revision.h"
-#include "core/manager/upgrade.h"
 #include "core/model/disk_space.h"
 #include "core/model/naming.h"
 #include "core/model/settings.h"
@@ -259,8 +258,7 @@ due_points_step(struct controllers *m, struct plan *p)
 		    n->status.state != NODE_DOWN)
 			make_room(v, n);
 	for (uint32_t i = 0; i < scheduled.count; i++)
-		if (upgrade_allows(m->state, RELEASE_0_4))
-			follow_schedule(m, p, scheduled.v[i]);
+		follow_schedule(m, p, scheduled.v[i]);
 }
 
 bool

@@ -13,7 +13,6 @@
 #include "core/codec/strings.h"
 #include "core/manager/homes/dependents.h"
 #include "core/manager/homes/stay.h"
-#include "core/manager/upgrade.h"
 #include "core/model/backup_policy.h"
 #include "core/model/drill.h"
 #include "core/model/stack/hostname.h"
@@ -614,9 +613,7 @@ check_stacks(struct copying *w, struct err *e)
 			       "stack %s already exists, and is not a preview "
 			       "of %s: give the preview a new name",
 			       w->stack, w->source);
-	return upgrade_check(s, OBJECT_FILL, e)
-		       ?: had == NULL ? check_leftovers(w, e)
-				      : 0;
+	return had == NULL ? check_leftovers(w, e) : 0;
 }
 
 /* ---- its end ------------------------------------------------------------- */

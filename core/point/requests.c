@@ -8,7 +8,6 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/manager/homes/stay.h"
-#include "core/manager/upgrade.h"
 #include "core/model/text.h"
 #include "core/point/points.h"
 #include "core/protocol/volume.h"
@@ -295,8 +294,7 @@ plan_clone(struct control *c, struct homes_view *v, const char **ret_id,
 	const struct point *p = NULL;
 	struct snapshot s = { 0 };
 	struct fill *f;
-	int r = upgrade_check(v->state, OBJECT_FILL, e)
-			?: check_new_name(v, to, e);
+	int r = check_new_name(v, to, e);
 
 	if (r == 0)
 		r = (is_old ? snapshot_then : snapshot_now)(c, v, name, &p, e);

@@ -10,7 +10,6 @@
 #include "core/manager/homes/snapshot.h"
 #include "core/manager/homes/stay.h"
 #include "core/manager/update/revision.h"
-#include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 #include "core/point/points.h"
 #include "core/state/tags.h"
@@ -125,8 +124,6 @@ check_source(struct homes_view *v, const struct snapshot *s, struct err *e)
 
 	if (why == NULL && n->status.state == NODE_DOWN)
 		why = "is on a node that is down: see \"swarm problems\"";
-	if (why == NULL && upgrade_is_older(n, RELEASE_0_4))
-		why = "is on a node with an older version of swarm: upgrade it";
 	return why == NULL ? 0
 			   : err_set(e, -EBUSY, "%s %s",
 				     stay_word(s->name, &v->arena), why);
@@ -141,8 +138,7 @@ base_in(struct homes_view *v, const struct point *old, const struct snapshot *s)
 
 	(void)controllers_usage_of(v->m, s->node_id,
 				   &u); /* or it has no pool */
-	if (old == NULL || (u.has_pool && !source_is_path(s->name)) ||
-	    !upgrade_allows(v->state, RELEASE_0_6))
+	if (old == NULL || (u.has_pool && !source_is_path(s->name)))
 		return NULL;
 	for (uint32_t i = 0; i < old->snapshots.count; i++) {
 		const struct snapshot *had = &old->snapshots.v[i];
@@ -231,9 +227,9 @@ take_stack(struct homes_view *v, uint64_t *rand_state, const struct point *like,
 	   struct point **ret, struct err *e)
 {
 	const struct stack_data data = data_of_stack(v, like->stack);
-	int r = upgrade_check(v->state, OBJECT_POINT, e);
+	int r = 0;
 
-	if (r == 0 && like->origin != POINT_FOR_COPY)
+	if (like->origin != POINT_FOR_COPY)
 		r = jobs_check(v, jobs_on_stack(v, like->stack), JOB_POINT, e);
 	if (r == 0 &&
 	    take_list(v->state, like->stack, &v->arena).count >= POINTS_MAX)
@@ -446,8 +442,7 @@ take_step(struct controllers *m, struct plan *p)
 		for (uint32_t i = 0; r != NULL && i < r->facts.count; i++)
 			if (r->facts.v[i].role == COPY_POINT &&
 			    r->facts.v[i].complete &&
-			    n->status.state != NODE_DOWN && !plan_is_full(p) &&
-			    upgrade_allows(m->state, RELEASE_0_4))
+			    n->status.state != NODE_DOWN && !plan_is_full(p))
 				adopt(&p->homes, n, &r->facts.v[i]);
 	}
 }

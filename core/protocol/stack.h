@@ -114,8 +114,7 @@ struct stack_answer {
 	LIST_OF(struct stack_place) places;
 	const char *plan; /* of a rollback's dry run; else empty */
 	struct impacts impacts;
-	/* The ID of the entry, for OP_STACK_PROGRESS. Empty: there is none, or
-	 * a manager is older than 0.6.0. */
+	/* The ID of the entry, for OP_STACK_PROGRESS. Empty: there is none. */
 	const char *record;
 	bool is_pending; /* the entry will have the real answer */
 	/* Internal: the names of the services with rolls_back. */

@@ -127,24 +127,20 @@ proxy_check_content(const struct state *s, enum object_type type,
 
 /* ---- routes -------------------------------------------------------------- */
 
-enum swarm_release
-proxy_needs(const struct state *s)
+bool
+proxy_obeys_routes(const struct state *s, enum swarm_release release)
 {
-	enum swarm_release r = state_cluster(s)->maintenances.count > 0
-				       ? RELEASE_0_4
-				       : RELEASE_0_3;
-
+	if (release >= RELEASE_THIS)
+		return true;
 	state_each (struct service, v, s, OBJECT_SERVICE) {
 		struct route_specs all = routes_of(v->spec.endpoint);
 
-		if (endpoint_routes_to_host(v->spec.endpoint, &v->spec.task))
-			r = release_later(r, RELEASE_0_4);
 		for (uint32_t i = 0; i < all.count; i++)
-			r = release_later(
-				r, model_needs(&route_spec_type, &all.v[i])
-					   .release);
+			if (model_needs(&route_spec_type, &all.v[i]).release >
+			    release)
+				return false;
 	}
-	return r;
+	return true;
 }
 
 uint64_t

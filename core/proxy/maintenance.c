@@ -3,7 +3,6 @@
 
 #include "core/api/control_impl.h"
 #include "core/base/str.h"
-#include "core/manager/upgrade.h"
 #include "core/proxy/proxy.h"
 
 /* Returns the name as routes have it, or NULL after a reply. */
@@ -102,9 +101,7 @@ proxy_maintenance_on(struct control *c)
 	    (m.name = name_of(c, m.name)) == NULL)
 		return;
 	all = others(c, m.name);
-	r = upgrade_check_nodes(c->env->state, RELEASE_0_4, &e);
-	if (r == 0)
-		r = complete(c, &m, &e);
+	r = complete(c, &m, &e);
 	if (r == 0 && all.count == ROUTE_MAINTENANCES_MAX)
 		r = err_set(&e, -EINVAL,
 			    "%d host names are already in maintenance mode: "

@@ -28,10 +28,11 @@ suits(const struct state *s, const struct node_object *n)
 	owned(arena_fini) struct arena a = { 0 };
 	struct strings all = proxy_label_list(&state_cluster(s)->spec.labels,
 					      LABEL_PROXY_CONSTRAINT, &a);
-	enum swarm_release has =
-		release_of_version(n->description.engine.version);
+	const char *version = n->description.engine.version;
 
-	return (has >= RELEASE_THIS || has >= proxy_needs(s)) &&
+	/* A node without a version has not described itself yet. */
+	return !str_empty(version) &&
+	       proxy_obeys_routes(s, release_of_version(version)) &&
 	       !witness_is(&n->spec) && constraints_match(&all, n);
 }
 
@@ -101,11 +102,8 @@ is_replacing(const struct state *s)
 	state_each (struct node_object, n, s, OBJECT_NODE) {
 		const struct task *t = proxy_task_on(s, n->head.id);
 
-		if (t == NULL || n->status.state != NODE_READY)
-			continue;
-		if (proxy_hands_over(s, n)
-			    ? proxy_trial_on(s, n->head.id, PROXY_NEXT) != NULL
-			    : !serves(t))
+		if (t != NULL && n->status.state == NODE_READY &&
+		    proxy_trial_on(s, n->head.id, PROXY_NEXT) != NULL)
 			return true;
 	}
 	return false;
@@ -123,10 +121,9 @@ replace_ended(struct plan *p, const struct node_object *n, const struct task *t)
 				  ? t->status.proxy->serves
 				  : restart_ran_ns(t) >= RETRY_NS;
 	bool is_outdated = proxy_is_outdated(s, t);
-	bool changes =
-		is_outdated && (t->running_at == 0 ||
-				((!has_served || !proxy_hands_over(s, n)) &&
-				 proxy_trial_step(p, n->head.id)));
+	bool changes = is_outdated &&
+		       (t->running_at == 0 ||
+			(!has_served && proxy_trial_step(p, n->head.id)));
 
 	if (!has_served && restart_ran_ns(t) < RETRY_NS && !changes &&
 	    at > p->now.wall_ns && at <= p->now.wall_ns + RETRY_NS) {
@@ -148,13 +145,9 @@ static void
 bring_up_to_date(struct plan *p, const struct node_object *n,
 		 const struct task *t, bool *replacing)
 {
-	bool hands_over = proxy_hands_over(p->m->state, n);
-
-	if (hands_over && serves(t)) {
+	if (serves(t)) {
 		proxy_successor_step(p, t, replacing);
-	} else if ((!hands_over || t->status.proxy != NULL) &&
-		   proxy_trial_step(p, n->head.id) &&
-		   (!*replacing || !serves(t))) {
+	} else if (t->status.proxy != NULL && proxy_trial_step(p, n->head.id)) {
 		plan_desire(p, plan_track(p, t), TASK_SHUTDOWN);
 		*replacing = true;
 	}

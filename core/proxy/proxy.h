@@ -46,8 +46,6 @@ const struct task *proxy_trial_on(const struct state *s, const char *node_id,
 				  const char *feature);
 void proxy_trials_sweep(struct plan *p); /* and all other side tasks */
 
-/* Returns whether n's release lets a successor take the proxy's sockets. */
-bool proxy_hands_over(const struct state *s, const struct node_object *n);
 /* Returns whether the previous proxy t is still needed, and schedules a step
  * for when it no longer is. */
 bool proxy_former_stays(struct plan *p, const struct task *t);
@@ -122,8 +120,8 @@ int proxy_page(const struct state *s, const char *config, struct arena *a,
 	       const char **ret, struct err *e);
 int proxy_check_content(const struct state *s, enum object_type type,
 			const struct content_spec *spec, struct err *e);
-/* Returns the first release whose proxy obeys all routes. */
-enum swarm_release proxy_needs(const struct state *s);
+/* Returns whether a proxy of this release knows all fields that routes use. */
+bool proxy_obeys_routes(const struct state *s, enum swarm_release release);
 /* Returns a port of the proxies that e, which may be NULL, publishes; or 0. */
 uint64_t proxy_port_taken(const struct endpoint_spec *e);
 

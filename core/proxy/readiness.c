@@ -11,7 +11,6 @@
 #include "core/base/time_text.h"
 #include "core/codec/strings.h"
 #include "core/manager/controllers_impl.h"
-#include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 #include "core/proxy/proxy.h"
 #include "core/proxy/rules.h"
@@ -24,7 +23,6 @@
 #define HEALTHY_NS (30 * NS_PER_S)
 #define UNCHECKED_NS (180 * NS_PER_S)
 
-/* Proxies of earlier releases report no connections. */
 static bool
 is_witness(const struct state *s, const struct node_object *n)
 {
@@ -32,8 +30,7 @@ is_witness(const struct state *s, const struct node_object *n)
 		proxy_status_of(proxy_task_on(s, n->head.id));
 
 	return status != NULL && status->serves &&
-	       n->status.state == NODE_READY &&
-	       !upgrade_is_older(n, RELEASE_0_4);
+	       n->status.state == NODE_READY;
 }
 
 bool

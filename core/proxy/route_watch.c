@@ -224,7 +224,6 @@ route_watch_judge(const struct route_watch *sum, uint64_t settled_ms,
 		       : verdict;
 }
 
-/* A proxy of release 0.6.0 does not tell 502 from 503. */
 enum symptom
 route_watch_symptom(const struct route_watch *sum)
 {

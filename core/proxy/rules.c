@@ -9,7 +9,6 @@
 #include "core/checks/checks.h"
 #include "core/codec/strings.h"
 #include "core/manager/controllers_impl.h"
-#include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 #include "core/proxy/proxy.h"
 
@@ -166,7 +165,6 @@ has_digest(const struct proxy_news *news, uint64_t digest)
 			DIGEST_BYTES, by_bytes) != NULL);
 }
 
-/* Proxies of earlier releases confirm nothing. */
 enum rules_state
 rules_on(const struct control_env *env, const struct node_object *n,
 	 struct rules_digests want)
@@ -177,7 +175,6 @@ rules_on(const struct control_env *env, const struct node_object *n,
 
 	if (t == NULL || t->status.proxy == NULL || !t->status.proxy->serves ||
 	    t->status.state != TASK_RUNNING || env->controllers == NULL ||
-	    upgrade_is_older(n, RELEASE_0_4) ||
 	    (news != NULL && has_digest(news, want.settings) &&
 	     has_digest(news, want.service)))
 		return RULES_IN_FORCE;

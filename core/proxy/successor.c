@@ -19,20 +19,11 @@
 #include "core/codec/strings.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/system/images.h"
-#include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 #include "core/proxy/proxy.h"
 
 #define PROBATION_NS (3 * NS_PER_S)
 #define LINGER_NS (300 * NS_PER_S) /* a task may be silent as long */
-
-bool
-proxy_hands_over(const struct state *s, const struct node_object *n)
-{
-	return release_of_version(n->description.engine.version) >=
-		       RELEASE_0_4 &&
-	       upgrade_allows(s, RELEASE_0_4);
-}
 
 /* HAProxy takes sockets only at its start, and only for its configuration. */
 static void

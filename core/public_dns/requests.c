@@ -8,7 +8,6 @@
 #include "core/base/str.h"
 #include "core/codec/fields.h"
 #include "core/codec/strings.h"
-#include "core/manager/upgrade.h"
 #include "core/model/cert.h"
 #include "core/model/proxy/proxy.h"
 #include "core/public_dns/updates.h"
@@ -221,8 +220,8 @@ check_request(const struct control *c, const struct dns_request *r,
 			return err_set(e, -EINVAL,
 				       "%.100s is not an IPv4 address",
 				       str_or(r->replaced.v[i], ""));
-	return hook_check(c->env->state, &(struct hook){ .image = r->image }, e)
-		       ?: upgrade_check_managers(c->env->state, RELEASE_0_7, e);
+	return hook_check(c->env->state, &(struct hook){ .image = r->image },
+			  e);
 }
 
 static void

@@ -6,7 +6,6 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/manager/controllers.h"
-#include "core/manager/upgrade.h"
 #include "core/manager/validate/validate.h"
 #include "core/model/team/ssh_key.h"
 #include "core/user/users.h"
@@ -222,7 +221,7 @@ check_place(const struct state *s, const struct team_user *next, struct err *e)
 			e, -ENOSPC,
 			"a cluster can have at most %d users: remove one first",
 			USERS_MAX);
-	return upgrade_check(s, OBJECT_USER, e);
+	return 0;
 }
 
 /* A misspelt name would go unnoticed until the user is refused. */

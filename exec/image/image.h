@@ -79,20 +79,13 @@ int images_find(struct images *im, const char *ref, struct arena *a,
 struct strings images_ids(struct images *im, const struct strings *refs,
 			  struct arena *a);
 
-/* Release 0.1.0 pins a loaded image by its manifest, and finds it by no other
- * digest. Another pin for the same image would replace a service's tasks. */
-struct former_pins {
-	bool always;	       /* a node has that release */
-	struct strings in_use; /* the digests that services have */
-};
-
 /*
  * Answer API requests: return the HTTP status and fill in body.
  * - list: GET /images/json, with filters;
  * - remove: in_use has the config IDs of images that tasks run from, which
  *   cause a 409 without force;
  * - distribution: returns the digest with which clients pin a service's image.
- *   former may be NULL.
+ *   in_use has the digests that services have, and may be NULL.
  */
 int images_api_list(struct images *im, const char *filters_json, bool all,
 		    struct buf *body);
@@ -107,7 +100,7 @@ int images_api_history(struct images *im, const char *ref, struct buf *body);
 int images_api_tag(struct images *im, const char *ref, const char *repo,
 		   const char *tag, struct buf *body);
 int images_api_distribution(struct images *im, const char *ref,
-			    const struct former_pins *former, struct buf *body);
+			    const struct strings *in_use, struct buf *body);
 /* Whether an image is here, and whether its registry may know a newer one. */
 enum image_origin {
 	IMAGE_ABSENT = 1,

@@ -347,23 +347,22 @@ images_api_inspect(struct images *im, const char *ref, unsigned api_minor,
 
 /* ---- distribution ---------------------------------------------------- */
 
-/* Returns the digest of a manifest that is to pin the image, or NULL. An image
- * that was loaded again may have had another manifest before. */
+/* Returns the digest of a manifest by which a service pins the image, or NULL.
+ * Services created by 0.1.0 do, and another pin would replace their tasks. An
+ * image that was loaded again may have had another manifest before. */
 static const char *
-former_pin(const struct image_record *r, const struct former_pins *former)
+former_pin(const struct image_record *r, const struct strings *in_use)
 {
-	if (former == NULL)
+	if (in_use == NULL)
 		return NULL;
-	if (strings_has(&former->in_use, r->manifest_digest))
+	if (strings_has(in_use, r->manifest_digest))
 		return r->manifest_digest;
 	for (uint32_t i = 0; !r->pulled && i < r->digests.count; i++) {
 		const char *at = strchr(r->digests.v[i], '@');
 
-		if (at != NULL && strings_has(&former->in_use, at + 1))
+		if (at != NULL && strings_has(in_use, at + 1))
 			return at + 1;
 	}
-	if (former->always && !strings_has(&former->in_use, r->id))
-		return r->manifest_digest;
 	return NULL;
 }
 
@@ -375,14 +374,14 @@ former_pin(const struct image_record *r, const struct former_pins *former)
  */
 static void
 put_pin(struct images *im, struct json *w, const struct image_record *r,
-	const struct former_pins *former)
+	const struct strings *in_use)
 {
 	char path[sizeof("blobs/sha256/") + DIGEST_HEX_LEN];
 	struct image_record by_manifest = *r;
 	struct stat st = { 0 };
 
 	if (!builtin_is(im, r))
-		by_manifest.manifest_digest = former_pin(r, former);
+		by_manifest.manifest_digest = former_pin(r, in_use);
 	if (by_manifest.manifest_digest != NULL) {
 		put_descriptor(w, &by_manifest);
 		return;
@@ -412,7 +411,7 @@ images_origin(struct images *im, const char *ref)
  * for. */
 int
 images_api_distribution(struct images *im, const char *ref,
-			const struct former_pins *former, struct buf *body)
+			const struct strings *in_use, struct buf *body)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	const struct image_record *r;
@@ -423,7 +422,7 @@ images_api_distribution(struct images *im, const char *ref,
 	if (code < 0)
 		return image_reply_error(body, code, e.msg);
 	json_open(&w, '{');
-	put_pin(im, &w, r, former);
+	put_pin(im, &w, r, in_use);
 	json_put_open(&w, "Platforms", '[');
 	json_open(&w, '{');
 	json_put_str(&w, "architecture", r->architecture);

@@ -44,8 +44,8 @@ impact_fn impact_on_values, impact_on_unnamed, impact_on_secret,
 	impact_of_checks, impact_of_modes;
 
 /*
- * Release 0.4.0 neither refused nor waited, and Docker's client cannot accept
- * an impact. An impact is therefore only a warning, unless data would be
+ * Docker neither refuses nor waits, and its client cannot accept an impact.
+ * An impact is therefore only a warning, unless data would be
  * destroyed or get two writers, a protected service is affected, or the client
  * asks for stricter checks (impact.h).
  */

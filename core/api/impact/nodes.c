@@ -11,15 +11,7 @@
 #include "core/manager/homes/stay.h"
 #include "core/manager/node_grace.h"
 #include "core/manager/scheduler/image_gc.h"
-#include "core/manager/upgrade.h"
 #include "core/model/naming.h"
-
-#define FILES_STAY                                                             \
-	"their files stay on that host, where you can get them with \"swarm "  \
-	"cp\" or \"swarm export\""
-#define FILES_GO                                                               \
-	"the version of swarm on that host deletes their files, so upgrade "   \
-	"it first"
 
 /* A node that has left has already warned its user about these containers. */
 static const char *
@@ -42,10 +34,10 @@ containers_lost(const struct control *c, const struct node_object *n)
 		return NULL;
 	return arena_printf(c->a,
 			    "%s has standalone containers, which cannot run "
-			    "again once the node is removed: %s; %s",
-			    object_name(n, c->a), name_list_text(&names, c->a),
-			    upgrade_keeps_containers(n) ? FILES_STAY
-							: FILES_GO);
+			    "again once the node is removed: %s; "
+			    "their files stay on that host, where you can get "
+			    "them with \"swarm cp\" or \"swarm export\"",
+			    object_name(n, c->a), name_list_text(&names, c->a));
 }
 
 static const char *

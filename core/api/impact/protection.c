@@ -21,8 +21,8 @@ leaves_path_volume(const struct container_spec *from,
 	return false;
 }
 
-/* The level itself is inherited (core/protect/protect.c). Since release 0.5.0,
- * a client sends its variables, and knows which folders are volumes. */
+/* The level itself is inherited (core/protect/protect.c). Unlike Docker's
+ * client, ours sends its variables, and knows which bind mounts are volumes. */
 void
 impact_on_protection(struct assessment *w, const void *before,
 		     const void *after)
@@ -38,6 +38,6 @@ impact_on_protection(struct assessment *w, const void *before,
 			   "stack %s is protected, but this client does not "
 			   "support " PROTECT_KEY
 			   ", and would move the stack's bind mounts out of "
-			   "their volumes: deploy with swarm 0.5.0 or later",
+			   "their volumes: use \"swarm stack deploy\"",
 			   service_stack(from));
 }

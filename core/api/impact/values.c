@@ -95,8 +95,8 @@ has_unset(const struct variables *v)
 	return false;
 }
 
-/* Docker's client and release 0.4.0 do not send their variables. Without them,
- * an empty value may as well be literal. */
+/* Docker's client does not send its variables. Without them, an empty value may
+ * as well be literal. */
 void
 impact_on_values(struct assessment *w, const void *before, const void *after)
 {

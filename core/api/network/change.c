@@ -10,7 +10,6 @@
 #include "core/base/id.h"
 #include "core/base/str.h"
 #include "core/manager/allocator/allocator.h"
-#include "core/manager/upgrade.h"
 #include "core/manager/validate/validate.h"
 #include "core/model/naming.h"
 #include "core/protocol/network_body.h"
@@ -79,7 +78,6 @@ keep_on_host(struct control *c, struct network *ret)
 {
 	const struct state *s = c->env->state;
 	size_t count = 0;
-	struct err e;
 
 	ret->node_id = control_asker(c);
 	ret->driver = "bridge";
@@ -94,10 +92,7 @@ keep_on_host(struct control *c, struct network *ret)
 			      HOST_NETWORKS_MAX);
 		return false;
 	}
-	if (upgrade_check_nodes(s, RELEASE_0_2, &e) == 0)
-		return true;
-	control_spec_error(c->ret, -EAGAIN, e.msg);
-	return false;
+	return true;
 }
 
 void
@@ -177,7 +172,7 @@ control_network_drop(struct control *c, const struct network *n)
 
 	/* The request names no version, so a network that got its subnet a
 	 * moment ago is removed, too. */
-	if (n->ingress || !upgrade_knows_leaving(c->env->state)) {
+	if (n->ingress) {
 		tx_delete(&c->ret->tx, OBJECT_NETWORK, n->head.id, TX_PRESENT);
 		return;
 	}

@@ -221,7 +221,7 @@ rival_of(struct homes_view *v, const struct volume_object *o,
 	return NULL;
 }
 
-/* Releases before 0.3.0 placed such services apart. */
+/* A store from before 0.3.0 may have such services on different nodes. */
 bool
 find_data_split(const struct search *s, const void *object, struct problem *ret)
 {

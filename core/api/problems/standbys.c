@@ -580,7 +580,7 @@ find_no_failover(const struct search *s, const void *object,
 	return why != NULL;
 }
 
-/* Release 0.3.0 has noted the span only in the news. */
+/* A volume that failed over under 0.3.0 stores the span only in its news. */
 static int64_t
 lost_in(const struct search *s, const struct volume_object *o,
 	const struct volume_copy *c)

@@ -4,7 +4,6 @@
 #include "core/api/rights/rights_impl.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
-#include "core/manager/upgrade.h"
 #include "core/model/compose_names.h"
 #include "core/model/naming.h"
 #include "core/model/status.h"
@@ -329,23 +328,6 @@ admit_one_off_container(const struct admission *w, struct err *e)
 		       ?: admit_if_one_off(w, w->target->container, e);
 }
 
-/* An older node would give its whole answer. */
-static int
-admit_far_node(const struct control_env *env, const struct task *t,
-	       struct err *e)
-{
-	const struct node_object *n =
-		t != NULL && env->state != NULL
-			? state_get(env->state, OBJECT_NODE,
-				    str_or(t->node_id, ""))
-			: NULL;
-
-	if (n == NULL || !upgrade_is_older(n, RELEASE_0_4))
-		return 0;
-	return DENY(e, 409, "the container is on %s: first upgrade that node",
-		    node_name(n));
-}
-
 /* ---- the request --------------------------------------------------------- */
 
 static int (*const subjects[])(const struct admission *w, struct err *e) = {
@@ -397,13 +379,7 @@ rights_admit(const struct control_env *env, const struct request *r,
 		return 0;
 	if (r->role < (int)right->least)
 		return refuse_role(r, e);
-	if (target == NULL)
+	if (target == NULL || w.h.user == NULL || right->subject == OF_ANY)
 		return 0;
-	if (w.h.user != NULL && right->subject != OF_ANY) {
-		const int status = subjects[right->subject](&w, e);
-
-		if (status != 0)
-			return status;
-	}
-	return admit_far_node(env, target->container, e);
+	return subjects[right->subject](&w, e);
 }

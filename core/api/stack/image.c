@@ -8,7 +8,6 @@
 #include "core/api/stack/stack.h"
 #include "core/base/str.h"
 #include "core/manager/scheduler/image_gc.h"
-#include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 #include "core/codec/strings.h"
 
@@ -16,28 +15,19 @@
 #define REPORT_NS (10 * NS_PER_S)
 
 /*
+ * Writes the fields that a client derives from the response to GET
+ * /distribution. had is the digest of the deployed service, or NULL.
+ *
  * An upload is identified by its ID, whichever digest the client has sent. But
  * a service keeps the digest that it has for the same image, because another
- * one would replace its tasks. Release 0.1.0 needs the client's digest.
+ * one would replace its tasks.
  */
-static const char *
-digest_for(const struct state *state, const struct load_record *l,
-	   const char *sent, const char *had)
-{
-	if (load_has_digest(l, sent) &&
-	    upgrade_has_older_node(state, RELEASE_0_2))
-		return sent;
-	return load_has_digest(l, had) ? had : l->digest;
-}
-
-/* Writes the fields that a client derives from the response to GET
- * /distribution. had is the digest of the deployed service, or NULL. */
 static void
 take_load(struct control *c, const struct load_record *l, const char *had,
 	  struct task_spec *t)
 {
 	const char *sent = image_digest(t->container->image, NULL);
-	const char *digest = digest_for(c->env->state, l, sent, had);
+	const char *digest = load_has_digest(l, had) ? had : l->digest;
 	struct arena *a = c->a;
 	const struct platform only = {
 		str_eq(l->architecture, "arm") ? "" : l->architecture, "linux"

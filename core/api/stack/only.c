@@ -7,7 +7,6 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/manager/references.h"
-#include "core/manager/upgrade.h"
 
 /* Leaves the elements x of a list for which keep holds. */
 #define KEEP_IF(list, x, keep)                                                 \
@@ -122,17 +121,12 @@ stack_select(struct control *c, struct stack *s)
 	return true;
 }
 
-/* An older node would restore a service's earlier seed when it restarts. */
 bool
 stack_leaves_alone(const struct stack_work *w, const struct object *service)
 {
-	struct err ignored;
-
 	return (*request_query(w->c->r, "only") != '\0' ||
 		request_query_bool(w->c->r, "keep-services")) &&
-	       !stack_wants(w, service) && str_eq(stack_of(service), w->name) &&
-	       upgrade_check_nodes(w->c->env->state, RELEASE_0_7, &ignored) ==
-		       0;
+	       !stack_wants(w, service) && str_eq(stack_of(service), w->name);
 }
 
 void

@@ -91,7 +91,7 @@ deploy(struct stack_work *w, enum object_type type,
 		return;
 	stack_part_begin(w, &p);
 	if (from == NULL || spec->data.len > 0)
-		r = control_secret_check(w->branch, type, spec, &e);
+		r = control_secret_check(type, spec, &e);
 	if (r < 0)
 		control_spec_error(&p.reply, r, e.msg);
 	if (!stack_part_end(w, &p, type, spec->name))

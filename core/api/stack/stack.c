@@ -191,16 +191,6 @@ fits(struct stack_work *w, size_t answer_len)
 	return false;
 }
 
-/* A client before release 0.5.0 prints the warnings, but not the impacts. */
-static void
-warn_old_client(struct stack_work *w, struct stack_answer *answer)
-{
-	for (uint32_t i = 0; i < answer->impacts.count; i++)
-		if (answer->impacts.v[i].kind != IMPACT_DOWNTIME)
-			strings_add(&answer->warnings, w->c->a,
-				    answer->impacts.v[i].text);
-}
-
 static void
 reply(struct stack_work *w, bool dry_run)
 {
@@ -226,8 +216,6 @@ reply(struct stack_work *w, bool dry_run)
 		answer.plan = w->plan;
 	if (ret->status >= 400)
 		return;
-	if (w->c->r->op == OP_STACK_DEPLOY && ret->variables == NULL)
-		warn_old_client(w, &answer);
 	model_json_write(&stack_answer_type, &answer, &text);
 	buf_putc(&text, '\n');
 	if (!fits(w, text.len))
@@ -551,7 +539,6 @@ control_stack_deploy(struct control *c)
 		stack_services(&w);
 		stack_volumes(&w);
 		stack_check_removed(&w);
-		stack_undo_note(&w);
 	}
 	for (uint32_t i = 0;
 	     w.refusal.problems.count == 0 && i < want.services.count; i++)

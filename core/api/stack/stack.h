@@ -106,8 +106,7 @@ struct stack_undo;
 const char *stack_plan(struct control *c, const struct stack_undo *u);
 #define STACK_PLAN_DATA "point" /* a parameter that names the data, if any */
 
-/* undo.c: notes how to undo the changes so far, or forgets the notes. */
-void stack_undo_note(struct stack_work *w);
+/* undo.c: deletes the undo notes of the stack, if it has any. */
 void stack_undo_drop(struct stack_work *w);
 
 /* only.c: restricts the stack to the services in the "only" parameter, if it is

@@ -9,7 +9,6 @@
 #include "core/codec/strings.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/depends.h"
-#include "core/manager/upgrade.h"
 
 #define TIMEOUT_MAX_S (30 * 86400)
 
@@ -204,12 +203,8 @@ void
 control_stack_stop(struct control *c)
 {
 	struct members all = { 0 };
-	struct err e;
-	const int r = upgrade_check_managers(c->env->state, RELEASE_0_4, &e);
 
-	if (r < 0)
-		control_spec_error(c->ret, r, e.msg);
-	else if (read_members(c, &all))
+	if (read_members(c, &all))
 		decide(c, &all, stop,
 		       (struct stack_answer){
 			       .warnings = running_one_offs(c, &all) });

@@ -10,7 +10,6 @@
 #include "core/manager/homes/cargo.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/stay.h"
-#include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 #include "core/model/text.h"
 
@@ -49,7 +48,6 @@ asked_decide(struct control *c, void (*change)(struct asked *q))
 	const char *name = request_query(c->r, "name");
 	struct asked q = { c, .name = str_or(path_clean(name, c->a), name),
 			   .on = request_query(c->r, "on") };
-	struct err e;
 
 	control_view(c->env, &q.v);
 	if (!str_empty(request_query(c->r, "epoch")))
@@ -57,10 +55,7 @@ asked_decide(struct control *c, void (*change)(struct asked *q))
 	if (q.meant != NULL)
 		q.name = q.meant->name;
 	q.all = homes_named(&q.v, q.name);
-	if (q.v.volumes != q.v.state &&
-	    upgrade_check(q.v.state, OBJECT_VOLUME, &e) < 0)
-		asked_refuse(&q, 409, "%s", e.msg);
-	else if (q.all.count == 0 || q.v.volumes != q.v.state)
+	if (q.all.count == 0)
 		asked_refuse(&q, 404, "no node has a volume %.255s", q.name);
 	else
 		change(&q);

@@ -43,8 +43,7 @@ with_other_options(struct homes_view *v, const struct service_spec *spec,
 		const struct volume_object *o = all.v[i];
 		const struct volume_fact *f = homes_fact(v, o);
 
-		if (f != NULL && homes_marks(v, o->node_id) &&
-		    f->options != options_of(m) &&
+		if (f != NULL && f->options != options_of(m) &&
 		    stay_suits(&spec->task, homes_node(v, o->node_id)))
 			return o;
 	}

@@ -117,7 +117,7 @@ why_not_revived(struct asked *q, struct former_copy f,
 
 	if (n->status.state != NODE_READY)
 		return "the node is down";
-	if (!homes_marks(&q->v, n->head.id))
+	if (homes_report(&q->v, n->head.id) == NULL)
 		return "the node has not reported its volumes yet";
 	if (there != NULL && there != f.o && there->claims.count == 0)
 		return "the node has another volume with that name: remove it "

@@ -12,7 +12,6 @@
 #include "core/codec/strings.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/traffic.h"
-#include "core/manager/upgrade.h"
 #include "core/model/host/encryption.h"
 #include "core/node/request/request.h"
 #include "core/protocol/volume/write_tracking.h"
@@ -32,7 +31,6 @@ struct part {
 	const char *hostname, *data_addr, *manager_addr, *image_addr, *down;
 	uint64_t data_mtu;
 	struct strings used;
-	enum message_kind asks; /* the name that its release knows */
 	bool shown, done;
 	uint64_t asked_ms;
 	bool has_clock;
@@ -392,8 +390,6 @@ add_part(struct node *n, struct doctor *d, const struct node_object *o)
 	p->data_mtu = o->data_mtu;
 	for (uint32_t i = 0; i < o->used_subnets.count; i++)
 		strings_add(&p->used, &p->arena, o->used_subnets.v[i]);
-	p->asks = upgrade_is_older(o, RELEASE_0_2) ? MESSAGE_EXAMINE
-						   : MESSAGE_DOCTOR_CHECK;
 	p->down = why_not(n, o);
 	p->done = p->down != NULL;
 }
@@ -436,7 +432,8 @@ ask(struct node *n, struct doctor *d, struct part *p)
 		return; /* reported as a node that does not answer */
 	p->asked_ms = n->now.mono_ms;
 	rpc_send(n, &route,
-		 &(struct message){ .kind = (int)p->asks, .doctor_check = &b });
+		 &(struct message){ .kind = MESSAGE_DOCTOR_CHECK,
+				    .doctor_check = &b });
 }
 
 /* This node may answer synchronously and so end the examination, which frees

@@ -255,15 +255,7 @@ refuse_if_too_new(struct node *n, struct waiter *w, const struct peer_link *l)
 	    upgrade_check_leader(&w->request, l->release,
 				 str_or(name, "the leader"), &e) == 0)
 		return false;
-	/* A leader of such an old release copies no images, so a command has no
-	 * copies to wait for. */
-	effect_error(n, w->request.id,
-		     w->request.op == OP_IMAGE_COPIES ||
-				     w->request.op == OP_STACK_RISKS ||
-				     w->request.op == OP_APPLICATION_LIST
-			     ? 404
-			     : 503,
-		     "%s", e.msg);
+	effect_error(n, w->request.id, 503, "%s", e.msg);
 	waiter_free(n, w);
 	return true;
 }

@@ -18,8 +18,7 @@
 #define REASONS_MAX 4096 /* bytes */
 /* A node may send a piece that it has begun, even without credit. */
 #define ROOM_SLACK 1048576
-/* A followed log waits this long for the old lines of a silent node. Nodes of
- * release 0.2.0 never report that they have caught up. */
+/* A followed log waits this long for the old lines of a silent node. */
 #define BEHIND_MS 2000
 /* For the session of a node that is not down, as after a change of leader. */
 #define SESSION_MS 10000

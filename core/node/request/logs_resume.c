@@ -24,7 +24,6 @@ enum resume_state {
 	RESUME_READING,	   /* frames are coming */
 	RESUME_CUT_OFF,	   /* the leader has sent RESUME_CUT */
 	RESUME_UNREADABLE, /* it has sent something other than frames */
-	RESUME_PLAIN,	   /* the client's own request is being answered */
 };
 
 struct resume {
@@ -35,7 +34,6 @@ struct resume {
 	bool timestamps, details;
 	bool begun; /* the client has the headers, which say kind */
 	enum stream_kind kind;
-	bool tty;
 	int64_t since_ns; /* the client wants no older line */
 	unsigned tries;
 	struct buf in; /* an incomplete frame */
@@ -145,8 +143,7 @@ ask_again(struct node *n, struct resume *r)
 	const int64_t since_ns = rewind_marks(r);
 	char since[TIME_TEXT_MAX];
 
-	if (r->state == RESUME_PLAIN || r->marks.count == MARKS_MAX ||
-	    r->tries++ == TRIES_MAX) {
+	if (r->marks.count == MARKS_MAX || r->tries++ == TRIES_MAX) {
 		finish(n, r, RESUME_CUT);
 		return;
 	}
@@ -161,18 +158,6 @@ ask_again(struct node *n, struct resume *r)
 	r->state = RESUME_ASKED;
 	buf_clear(&r->in);
 	request_again(n, q->id, waiter_new(n, q), false);
-}
-
-/* Release 0.2.0 has no frames for the output of a terminal. */
-static void
-ask_plainly(struct node *n, struct resume *r)
-{
-	if (!r->tty || r->marks.count > 0) {
-		finish(n, r, r->tty ? RESUME_CUT : GARBLED);
-		return;
-	}
-	r->state = RESUME_PLAIN;
-	request_again(n, r->request.id, waiter_new(n, &r->request), false);
 }
 
 /* ---- lines -------------------------------------------------------------- */
@@ -263,14 +248,12 @@ resume_on_piece(struct node *n, uint64_t request_id, enum stream_kind kind,
 	struct resume *r = find(n, request_id);
 	owned(buf_fini) struct buf out = { 0 };
 
-	if (r == NULL || r->state == RESUME_PLAIN)
+	if (r == NULL)
 		return false;
-	if (!r->begun) {
-		r->tty = kind == STREAM_RAW;
+	if (!r->begun)
 		r->kind = request_query_bool(&r->request, "frames")
 				  ? STREAM_FRAMES
 				  : kind;
-	}
 	if (r->state == RESUME_ASKED)
 		r->state = RESUME_READING;
 	if (r->state == RESUME_READING)
@@ -292,7 +275,7 @@ resume_on_end(struct node *n, uint64_t request_id)
 	if (r->state == RESUME_CUT_OFF)
 		ask_again(n, r);
 	else if (r->state == RESUME_UNREADABLE)
-		ask_plainly(n, r);
+		finish(n, r, GARBLED);
 	else
 		finish(n, r, NULL);
 	return true;
@@ -350,7 +333,7 @@ resume_step(struct node *n)
 			continue;
 		forward_gone(n, r->request.id);
 		logs_gone(n, r->request.id);
-		ask_plainly(n, r);
+		finish(n, r, GARBLED);
 	}
 }
 

@@ -1,9 +1,7 @@
 /*
  * share.c - asks the leader where a process that pulls an image gets it from,
  * and answers such questions as the leader (core/manager/scheduler/sharing.h).
- * The requests are sent as MESSAGE_ATTACH, which managers of earlier releases
- * relay. A leader of an earlier release refuses them, and then the registry is
- * asked.
+ * The requests are sent as MESSAGE_ATTACH. If one fails, the registry is asked.
  */
 #include <errno.h>
 

@@ -61,11 +61,11 @@ struct backup_order {
 	bool may_replace;
 	bool is_live; /* tasks may delete files while restic reads */
 
-	/* Since 0.4.0; see catalog.h. */
+	/* See catalog.h. */
 	struct backup_options options;
 	const char *owner, *owner_password; /* of BACKUP_OWNER */
-	/* Incarnations. 0: the cluster only fetches a state, or may still
-	 * return to 0.3.0; it was never restored. */
+	/* Incarnations. 0: the cluster only fetches a state; it
+	 * was never restored. */
 	uint64_t cluster, former;
 	uint64_t claim, number; /* the last that the cluster knows */
 	const char *copy,

@@ -43,8 +43,7 @@ rest(struct audit_outbox *o, double seconds)
 	ev_timer_start(o->d->loop, &o->timer);
 }
 
-/* A leader of an earlier release never takes the batch. It is tried until the
- * upgrade. */
+/* The batch is sent again while the leader is unavailable. */
 static void
 on_answer(struct pending *p, const struct effect *f)
 {

@@ -5,10 +5,10 @@
 
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "core/manager/upgrade.h"
 #include "core/model/team/audit.h"
 #include "core/model/team/user.h"
 #include "core/protocol/image_report.h"
+#include "core/state/state.h"
 #include "net/daemon/api/api.h"
 #include "net/daemon/image_load.h"
 #include "exec/image/image.h"
@@ -155,36 +155,18 @@ on_gone(struct pending *p)
 	image_record_free(x);
 }
 
-/* A record closes the way back to earlier releases. An upgraded cluster without
- * an audit has no user, so with one manager its tags have one meaning anyway.
- */
-static bool
-takes_records(const struct state *state)
-{
-	size_t managers = 0;
-
-	state_each (struct node_object, n, state, OBJECT_NODE)
-		managers += n->raft_id != 0;
-	return upgrade_allows(state, RELEASE_0_5) &&
-	       (managers > 1 ||
-		state_count(state, OBJECT_AUDIT) +
-				state_count(state, OBJECT_LOAD) >
-			0);
-}
-
 void
 image_record_end(struct image_recording *x)
 {
 	static const struct pending_ops ops = { .answer = on_answer,
 						.gone = on_gone };
 	struct daemon *d = x->question.d;
-	const struct state *state = node_state(d->node);
 	const struct load_change *c = &x->change;
 	char key[REQUEST_BRIEF_KEY_SIZE];
 	owned(buf_fini) struct buf body = { 0 };
 
 	if (c->loaded.count + c->removed.count + c->pulled.count == 0 ||
-	    state == NULL || !takes_records(state)) {
+	    node_state(d->node) == NULL) {
 		answer(x, 200, NULL);
 		return;
 	}

@@ -18,7 +18,6 @@
 #include "core/api/pins.h"
 #include "core/model/image/pin.h"
 #include "core/protocol/oci.h"
-#include "core/manager/upgrade.h"
 #include "core/api/rights/tags.h"
 #include "core/manager/pull_auth.h"
 #include "exec/os/clock.h"
@@ -72,13 +71,11 @@ describe(struct daemon *d, const char *image, struct buf *body)
 {
 	const struct state *state = node_state(d->node);
 	owned(arena_fini) struct arena a = { 0 };
-	struct former_pins former = { 0 };
+	struct strings in_use = { 0 };
 
-	if (state != NULL) {
-		former.always = upgrade_has_older_node(state, RELEASE_0_2);
-		former.in_use = pins_in_use(state, &a);
-	}
-	return images_api_distribution(d->images, image, &former, body);
+	if (state != NULL)
+		in_use = pins_in_use(state, &a);
+	return images_api_distribution(d->images, image, &in_use, body);
 }
 
 static void

@@ -87,30 +87,12 @@ grant(struct world *w, uint8_t number, const char *limits)
 				token_number(w, number), limits));
 }
 
-static void
-init_upgraded(struct world *w)
-{
-	world_open(w);
-	w->description.engine.version = "0.3.0";
-	(void)ask(w, "POST", "/swarm/init", "{\"AdvertiseAddr\":\"10.0.0.1\"}");
-}
-
-T(an_older_manager_prevents_limited_tokens)
-{
-	struct world w;
-
-	world_init(&w);
-	EQ(grant(&w, 1, "\"Uses\":1"), 409);
-	OK(strstr(answer(&w), "first upgrade host-a") != NULL);
-	world_close(&w);
-}
-
 T(a_limited_token_ends_with_its_time_or_the_rotation_of_its_role)
 {
 	const struct grant *g;
 	struct world w;
 
-	init_upgraded(&w);
+	world_init(&w);
 	EQ(grant(&w, 1, "\"Uses\":0"), 400);
 	EQ(grant(&w, 1, "\"Lifetime\":-1"), 400);
 	EQ(grant(&w, 1, "\"Lifetime\":9223372036854775807"), 400);
@@ -132,7 +114,7 @@ T(only_a_limited_token_that_has_ended_makes_room_for_another)
 	struct cluster *c;
 	struct world w;
 
-	init_upgraded(&w);
+	world_init(&w);
 	for (uint8_t i = 0; i < GRANTS_MAX; i++)
 		EQ(grant(&w, i, "\"Uses\":1"), 200);
 	EQ(grant(&w, GRANTS_MAX, "\"Uses\":1"), 409);

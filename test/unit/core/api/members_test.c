@@ -185,14 +185,13 @@ T(a_raft_member_cannot_be_removed)
 }
 
 static void
-add_container(struct world *w, const char *version)
+add_container(struct world *w)
 {
 	struct node_object *n =
 		object_clone(state_get(w->state, OBJECT_NODE, OTHER));
 	struct task *t = object_new(OBJECT_TASK);
 	struct tx tx = { .wall_ns = WORLD_TIME };
 
-	n->description.engine.version = version;
 	n->status.state = NODE_READY;
 	t->head.id = "task00000000000000000000a";
 	t->name = "notes";
@@ -207,21 +206,14 @@ add_container(struct world *w, const char *version)
 
 T(a_removal_says_what_becomes_of_containers_without_a_service)
 {
-	static const char *const rows[][2] = {
-		{ "0.3.0", "notes; their files stay" },
-		{ "0.2.0", "notes; the version of swarm on that host deletes "
-			   "their files" },
-	};
 	struct world w;
 
-	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
-		world_init(&w);
-		add_node(&w, OTHER, ROLE_WORKER, 0);
-		add_container(&w, rows[i][0]);
-		EQ(ask(&w, "DELETE", "/nodes/" OTHER, NULL), 400);
-		OK(strstr(answer(&w), rows[i][1]) != NULL);
-		EQ(ask(&w, "DELETE", "/nodes/" OTHER "?force=1", NULL), 200);
-		OK(strstr(answer(&w), rows[i][1]) != NULL);
-		world_close(&w);
-	}
+	world_init(&w);
+	add_node(&w, OTHER, ROLE_WORKER, 0);
+	add_container(&w);
+	EQ(ask(&w, "DELETE", "/nodes/" OTHER, NULL), 400);
+	OK(strstr(answer(&w), "notes; their files stay") != NULL);
+	EQ(ask(&w, "DELETE", "/nodes/" OTHER "?force=1", NULL), 200);
+	OK(strstr(answer(&w), "notes; their files stay") != NULL);
+	world_close(&w);
 }

@@ -95,10 +95,7 @@ by_address(struct world *w, const struct use *u)
 static void
 begin(struct world *w, const struct use *u)
 {
-	world_open(w);
-	w->description.engine.version = "0.4.0";
-	EQ(ask(w, "POST", "/swarm/init", "{\"AdvertiseAddr\":\"10.0.0.1\"}"),
-	   200);
+	world_init(w);
 	EQ(ask(w, "POST", "/stacks/s/deploy", APP("first") "}"), 200);
 	EQ(ask(w, "POST", "/stacks/s/deploy",
 	       arena_printf(&w->arena,

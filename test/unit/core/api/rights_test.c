@@ -51,7 +51,7 @@ spec_of(struct world *w, const char *stack, const char *more)
 static void
 open_with_user(struct world *w, const char *more)
 {
-	world_init_upgraded(w);
+	world_init(w);
 	EQ(ask(w, "POST", "/services/create", spec_of(w, "shop", more)), 201);
 	EQ(ask(w, "POST", "/services/create", spec_of(w, "bank", "")), 201);
 	EQ(ask(w, "POST", "/users/create", USER), 201);

@@ -304,16 +304,9 @@ count_flags(struct world *w)
 
 T(an_update_by_dockers_client_keeps_the_flags_of_a_tmpfs)
 {
-	struct node_object *n;
-	struct tx tx = { 0 };
 	struct world w;
 
 	world_init(&w);
-	n = object_clone(state_get(w.state, OBJECT_NODE, WORLD_NODE));
-	n->description.engine.version = "0.3.0";
-	tx_put(&tx, n, n->head.version.index);
-	world_apply(&w, &tx);
-	tx_fini(&tx);
 	EQ(ask(&w, "POST", "/services/create",
 	       WITH_TMPFS("\"Flags\":[\"exec\"]")),
 	   201);

@@ -99,6 +99,18 @@ run_task(struct world *w, const char *service, const char *id)
 	tx_fini(&tx);
 }
 
+/* Returns the number of objects that the last request changed, apart from the
+ * stack's history. */
+static size_t
+count_changed(const struct world *w)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < w->changes.count; i++)
+		count += w->changes.v[i].type != OBJECT_ENTRY;
+	return count;
+}
+
 T(a_stack_is_made_at_once_and_the_same_again_changes_nothing)
 {
 	struct world w;
@@ -108,7 +120,7 @@ T(a_stack_is_made_at_once_and_the_same_again_changes_nothing)
 	EQ(deploy(&w, "", SHOP), 200);
 	EQ_STR(changes(&w), "create shop_net 0\ncreate shop_web 0\n"
 			    "create shop_db 0");
-	EQ(w.changes.count, 3);
+	EQ(count_changed(&w), 3);
 	EQ_STR(world_service(&w, "shop_web")->spec.task.networks.v[0].target,
 	       network(&w, "shop_net")->head.id);
 	index = w.index;
@@ -200,7 +212,7 @@ T(only_what_differs_is_changed_and_its_tasks_are_counted)
 			    "(TaskTemplate.ContainerSpec.Image: web:1 -> "
 			    "web:2)\nunchanged shop_db 0");
 	EQ(deploy(&w, "", next), 200);
-	EQ(w.changes.count, 1);
+	EQ(count_changed(&w), 1);
 	EQ_STR(world_service(&w, "shop_web")->spec.task.container->image,
 	       "web:2");
 	EQ_STR(world_service(&w, "shop_web")
@@ -372,6 +384,9 @@ is_hidden(struct world *w, const char *id)
 {
 	const struct change *c = &w->changes.v[w->changes.count - 1];
 	struct api_event n;
+
+	while (c->type != OBJECT_NETWORK)
+		c--;
 
 	OK(state_get(w->state, OBJECT_NETWORK, id) != NULL);
 	OK(control_event(w->state, c, w->env.now, &w->arena, &n));
@@ -545,24 +560,13 @@ T(a_secret_changes_for_other_services_too_and_stays_while_they_use_it)
 #define WEB_2 SERVICE("web", CONTAINER("web:2", "") ON("net"), "")
 #define DB_2 SERVICE("db", CONTAINER("db:2", "") ON("net"), "")
 
-T(nothing_is_stopped_or_run_while_a_manager_is_older)
-{
-	struct world w;
-
-	world_init(&w);
-	EQ(deploy(&w, "", SHOP), 200);
-	EQ(ask(&w, "POST", "/stacks/shop/stop", NULL), 409);
-	EQ(ask(&w, "POST", "/stacks/shop/run?service=web", "{}"), 409);
-	world_close(&w);
-}
-
 T(only_the_named_services_are_deployed)
 {
 	const char *next =
 		STACK(NETWORK("net", ",\"Internal\":true"), WEB_2 "," DB_2);
 	struct world w;
 
-	world_init_upgraded(&w);
+	world_init(&w);
 	EQ(deploy(&w, "", SHOP), 200);
 	EQ(deploy(&w, "only=web,cache", next), 404);
 	EQ(deploy(&w, "only=web&prune=true", next), 400);
@@ -597,7 +601,7 @@ T(a_stopped_service_stays_so_and_each_change_says_it)
 	};
 	struct world w;
 
-	world_init_upgraded(&w);
+	world_init(&w);
 	ask_rows(&w, rows, ARRAY_LEN(rows));
 	EQ(world_service(&w, "shop_web")->stopped_at, 0);
 	OK(world_service(&w, "shop_db")->stopped_at != 0);
@@ -622,7 +626,7 @@ T(a_one_off_task_has_the_settings_but_nothing_that_brings_requests)
 	const struct task *t;
 	struct world w;
 
-	world_init_upgraded(&w);
+	world_init(&w);
 	EQ(deploy(&w, "", STACK(NETWORK("net", ""), SERVER)), 200);
 	run_task(&w, "shop_web", "t1");
 	EQ(ask(&w, "POST", path, "{}"), 409);

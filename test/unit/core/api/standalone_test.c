@@ -307,10 +307,7 @@ T(a_client_that_does_not_know_the_hosts_config_keeps_it)
 	"\"box\"" more "}}}"
 	struct world w;
 
-	world_open(&w);
-	w.description.engine.version = "0.3.0";
-	EQ(ask(&w, "POST", "/swarm/init", "{\"AdvertiseAddr\":\"10.0.0.1\"}"),
-	   200);
+	world_init(&w);
 	EQ(ask(&w, "POST", "/services/create",
 	       SPEC(",\"HostConfig\":{\"Privileged\":true}")),
 	   201);

@@ -77,7 +77,7 @@ world_open(struct world *w)
 	w->description.platform.os = "linux";
 	w->description.resources.nano_cpus = 4 * NS_PER_S;
 	w->description.resources.memory_bytes = INT64_C(8) << 30;
-	w->description.engine.version = "0.2.0";
+	w->description.engine.version = release_name(RELEASE_THIS);
 	w->env.rand_state = &w->rand;
 	w->env.version = "0.1";
 	w->env.egress_subnet = "172.30.0.0/16";
@@ -162,15 +162,6 @@ static inline void
 world_init(struct world *w)
 {
 	world_open(w);
-	EQ(ask(w, "POST", "/swarm/init", "{\"AdvertiseAddr\":\"10.0.0.1\"}"),
-	   200);
-}
-
-static inline void
-world_init_upgraded(struct world *w)
-{
-	world_open(w);
-	w->description.engine.version = "0.4.0";
 	EQ(ask(w, "POST", "/swarm/init", "{\"AdvertiseAddr\":\"10.0.0.1\"}"),
 	   200);
 }

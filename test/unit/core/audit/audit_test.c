@@ -9,7 +9,7 @@
 static void
 begin(void)
 {
-	description.engine.version = "0.4.0";
+	description.engine.version = release_name(RELEASE_THIS);
 	start();
 	EQ(init()->status, 200);
 }

@@ -191,7 +191,7 @@ begin(struct cluster_test *c, const char *mode, const char *hook)
 
 	ct_init(c, 0);
 	n = ct_node_new("node1");
-	n->description.engine.version = "0.4.0";
+	n->description.engine.version = release_name(RELEASE_THIS);
 	ct_put(c, n, TX_ABSENT);
 	cluster = object_clone(state_cluster(c->state));
 	cluster->recovery_key = (struct bytes){ key, sizeof(key) };

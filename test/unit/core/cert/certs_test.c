@@ -32,7 +32,7 @@ use_ca(const char *url)
 static void
 begin(size_t managers)
 {
-	hosts_description.engine.version = "0.3.0";
+	hosts_description.engine.version = release_name(RELEASE_THIS);
 	hosts_errand = mock_errand;
 	hosts_begin(managers);
 	init(0);
@@ -467,19 +467,6 @@ T(a_new_ca_replaces_only_the_certificates_of_a_staging_server)
 	skip_days(6);
 	EQ_STR(cert(HOST)->directory, "https://ca.test");
 	OK(ca.issued == 2 && has_problem("set --acme-url back"));
-	end();
-}
-
-T(an_older_manager_keeps_certificates_out)
-{
-	begin(1);
-	hosts_description.engine.version = "0.2.0";
-	snprintf(hosts[1].ip, sizeof(hosts[1].ip), "10.0.0.2");
-	up(1);
-	join(1, 0, true);
-	pass(3000);
-	EQ(ask(0, OP_CERT_ADD, NULL, "{\"Name\":\"a\"}", NULL)->status, 409);
-	EQ(try_mount("mail", "a"), 409);
 	end();
 }
 

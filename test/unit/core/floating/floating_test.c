@@ -55,7 +55,7 @@ begin(struct cluster_test *c, int nodes, const char *spec)
 		struct node_object *n =
 			object_clone(state_at(c->state, OBJECT_NODE, i));
 
-		n->description.engine.version = "0.3.0";
+		n->description.engine.version = release_name(RELEASE_THIS);
 		ct_put(c, n, TX_ANY);
 	}
 	/* KEY=abcdefgh */

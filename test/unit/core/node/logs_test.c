@@ -456,8 +456,7 @@ T(each_line_is_sent_once_if_the_leader_changes)
 	}
 }
 
-/* Release 0.2.0 sends times and details, but no frames. */
-T(a_leader_without_frames_for_terminals_gets_the_clients_request)
+T(a_stream_without_frames_from_the_leader_is_ended)
 {
 	static const uint8_t text[] = "1970-01-01T00:00:01Z t=2 hello\r\n";
 	struct answer *a;
@@ -473,10 +472,9 @@ T(a_leader_without_frames_for_terminals_gets_the_clients_request)
 	OK(resume_on_piece(hosts[1].node, asked, STREAM_RAW,
 			   (struct bytes){ text, sizeof(text) - 1 }));
 	pass(6000);
-	OK(!hosts[2].log_options.details);
-	EQ(hosts[0].node->logs.read_count, 1);
-	driver_says(2, "hello", false);
-	EQ_STR(buf_cstr(&a->body), "t=2 hello");
+	EQ(hosts[0].node->logs.read_count, 0);
+	OK(list_empty(&hosts[1].node->logs.resumes));
+	EQ_STR(buf_cstr(&a->body), "");
 	hosts_end();
 }
 

@@ -11,7 +11,7 @@
 static void
 begin_with(const char *receiver)
 {
-	hosts_description.engine.version = "0.3.0";
+	hosts_description.engine.version = release_name(RELEASE_THIS);
 	hosts_begin(4);
 	init(0);
 	for (size_t i = 1; i < 4; i++) {

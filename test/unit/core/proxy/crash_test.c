@@ -11,7 +11,7 @@ begin(struct cluster_test *c)
 
 	ct_init(c, 1);
 	n = ct_node(c, "node1");
-	n->description.engine.version = "0.4.0";
+	n->description.engine.version = release_name(RELEASE_THIS);
 	ct_node_put(c, n);
 	s->spec.endpoint =
 		arena_alloc(object_arena(s), sizeof(*s->spec.endpoint));
