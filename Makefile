@@ -151,7 +151,7 @@ override CFLAGS += -std=gnu17 $(WARN) -fno-common -fno-strict-aliasing \
 override CFLAGS += $(if $(CROSS),-DSWARM_EMULATED)
 LDLIBS = -L$(DEPS)/lib $(DEPS_LIBS) -pthread -lm
 DEPS_LIBS = -lev -llmdb -lbearssl $(MSGPACK) -ljansson -larchive -lz -lbz2 \
-	-llzma -lzstd -lllhttp -lmnl -lyaml -lxxhash
+	-llzma -lzstd -lllhttp -lmnl -lyaml -lxxhash -lnettle
 MSGPACK = $(if $(wildcard $(if $(wildcard $(DEPS)/lib/libmsgpack*),$(DEPS)/lib, \
 	/usr/lib/*)/libmsgpack-c.a),-lmsgpack-c,-lmsgpackc)
 

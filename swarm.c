@@ -15,7 +15,6 @@
 
 #include "core/api/control.h"
 #include "core/base/check.h"
-#include "core/base/sha256.h"
 #include "core/base/str.h"
 #include "exec/archive/digest.h"
 #include "exec/migration/end.h"
@@ -358,8 +357,6 @@ main(int argc, char **argv)
 			NULL);
 	fill_standard_fds();
 	spawn_name_self();
-	if (!str_empty(getenv("SWARM_NO_SHA")))
-		(void)sha256_choose(SHA256_AVX512);
 	for (size_t i = 0; argc > 1 && i < ARRAY_LEN(commands); i++)
 		if (str_eq(argv[1], commands[i].name))
 			return commands[i].main(argc - 1, argv + 1);

@@ -45,7 +45,7 @@ digests='
 c018069b22f5d53ac630bdc360d6c8bc7df78626cfb22276cbfb280aa64ac4b6  libllhttp-dev_9.2.1~7.3.0+dfsg1+~cs24.12.11-1_amd64.deb'
 
 libraries='libev-dev libyaml-dev libbearssl-dev liblmdb-dev libjansson-dev libarchive-dev
-	zlib1g-dev libbz2-dev liblzma-dev libzstd-dev libxxhash-dev
+	zlib1g-dev libbz2-dev liblzma-dev libzstd-dev libxxhash-dev nettle-dev
 	libmsgpack-c-dev|libmsgpack-dev'
 build="gcc:gcc make:make libc6-dev $libraries libmnl-dev libllhttp-dev?
 	debian-archive-keyring"
@@ -204,6 +204,9 @@ conda_packages() { # FOLDER PACKAGE...: below $deps
 	done
 	echo "deps: left out, for lack of micromamba, mamba or conda: $*" >&2
 }
+
+# is_current FOLDER: was it filled after the lists of this script last changed?
+is_current() { [ -n "$(find "$1/ready" -newer etc/deps.sh 2>/dev/null)" ]; }
 
 # found NAME: is there a static library of that name where ld looks?
 found() {
@@ -560,8 +563,8 @@ esac
 case " $* " in
 *' distributions '*)
 	[ -d $deps/sysroot-old ] || conda_packages sysroot-old sysroot_linux-64=2.34
-	[ -e $deps/old/ready ] || old_libraries
-	[ -e $deps/unstable/ready ] || again debian_unstable $deps/unstable
+	is_current $deps/old || old_libraries
+	is_current $deps/unstable || again debian_unstable $deps/unstable
 	;;
 esac
 case " $* " in
@@ -574,7 +577,7 @@ esac
 for other in amd64 arm64; do
 	deps=build/deps-$other
 	case " $* " in *" $other "*) ;; *) continue ;; esac
-	[ -z "$(find $deps/ready -newer etc/deps.sh 2>/dev/null)" ] || continue
+	! is_current $deps || continue
 	[ "$(dpkg --print-architecture)" != $other ] ||
 		fail "this machine is $other itself: use the part build"
 	rm -rf $deps

@@ -131,6 +131,7 @@ only() { # REGEX FOLDER...
 	only '(bzlib|lzma)' exec/archive
 	only 'zstd' exec/archive exec/copier
 	only 'xxhash' exec/copier
+	only 'nettle' core/base
 	only 'ev\.h' . exec/image exec/log exec/os exec/runner net/daemon net/dns \
 		net/doctor net/egress net/http net/overlay net/peers net/relay \
 		net/floating net/remote net/socket
@@ -149,7 +150,8 @@ allow=' abort calloc free malloc realloc memchr memcmp memcpy memmove memset
  __snprintf_chk __vsnprintf_chk __memcpy_chk __memmove_chk __memset_chk
  __strncat_chk __strcat_chk __strcpy_chk __popcountdi2 ceil floor fabs fmod
  _GLOBAL_OFFSET_TABLE_ check_failed fatal
- regcomp regexec regfree htonl htons ntohl ntohs '
+ regcomp regexec regfree htonl htons ntohl ntohs
+ nettle_sha256_init nettle_sha256_update nettle_sha256_digest '
 core_objects=$(find "$B/core" -name '*.o' 2>/dev/null | while read -r o; do
 	c=${o#"$B/"}
 	[ ! -e "${c%.o}.c" ] || echo "$o" # else a file that was removed

@@ -39,6 +39,8 @@ contents "$tmp/local" /usr/local
 has_licences /usr . "$tmp/deb/usr/share/doc/swarm/copyright"
 ok 'licences that others refer to' \
 	[ -s "$tmp/local/share/doc/swarm/common-licenses/LGPL-2.1" ]
+ok "those of Nettle" has 'Version 3, 29 June 2007' \
+	"$tmp/local/share/doc/swarm/common-licenses/LGPL"
 
 sum=$(sha256sum "$deb" "$archive")
 make -s package >"$tmp/made"

@@ -1,39 +1,26 @@
 /*
- * sha256.h - SHA-256 (FIPS 180-4) for large data: uses the processor's SHA
- * instructions where it has them, and otherwise vector instructions. Not
- * written for secrets.
+ * sha256.h - SHA-256 (FIPS 180-4) by Nettle, which uses the processor's SHA
+ * instructions where it has them.
  */
 #ifndef CORE_SHA256_H
 #define CORE_SHA256_H
 
+#include <nettle/sha2.h>
 #include <stddef.h>
 #include <stdint.h>
 
+#undef sha256_init /* Nettle's alias of nettle_sha256_init() */
+
 #define SHA256_LEN 32
-#define SHA256_BLOCK 64
 
 struct sha256 {
-	uint32_t state[8];
-	uint64_t len;
-	uint8_t block[SHA256_BLOCK]; /* an incomplete block */
+	struct sha256_ctx nettle;
 };
 
 void sha256_init(struct sha256 *s);
+/* p may be NULL if len is 0. */
 void sha256_put(struct sha256 *s, const void *p, size_t len);
 /* Returns the digest of the data so far. More data may be added afterwards. */
 void sha256_get(const struct sha256 *s, uint8_t ret[SHA256_LEN]);
-
-/* From the slowest to the fastest. */
-enum sha256_way {
-	SHA256_VECTORS, /* those that all processors have: SSE2, NEON */
-	SHA256_AVX2,
-	SHA256_AVX512,
-	SHA256_INSTRUCTIONS,
-	SHA256_WAYS,
-};
-
-/* For tests and benchmarks: selects the fastest implementation that the
- * processor supports, up to most. Returns the selected one. */
-enum sha256_way sha256_choose(enum sha256_way most);
 
 #endif

@@ -41,7 +41,7 @@ AUTH = base64.urlsafe_b64encode(json.dumps({
 def uses_sha_instructions():
     with open("/proc/cpuinfo") as f:
         has = {"sha_ni", "sha2"} & set(f.read().split())
-    return has and not os.environ.get("SWARM_NO_SHA")
+    return has and not os.environ.get("NETTLE_FAT_OVERRIDE")
 
 
 def files():
@@ -256,6 +256,6 @@ def without_sha():
     on arm64, and since its release 1.21 on amd64. An earlier one warns of the
     unknown name."""
     name = "sha2" if os.uname().machine == "aarch64" else "sha"
-    os.environ.update(SWARM_NO_SHA="1", GODEBUG=f"cpu.{name}=off")
+    os.environ.update(NETTLE_FAT_OVERRIDE="none", GODEBUG=f"cpu.{name}=off")
     pull(3)
     load(3)

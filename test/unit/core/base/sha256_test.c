@@ -1,5 +1,4 @@
-/* sha256_test.c - the examples of FIPS 180-4, and each way that this processor
- * has against BearSSL. */
+/* sha256_test.c - the examples of FIPS 180-4, and a comparison with BearSSL. */
 #include "core/base/sha256.h"
 
 #include <bearssl.h>
@@ -68,8 +67,7 @@ T(a_million_letters_in_pieces_of_any_length)
 	}
 }
 
-/* More than twice the blocks that the vectors take at once. */
-#define LEN_MAX (18 * SHA256_BLOCK)
+#define LEN_MAX (18 * SHA256_BLOCK_SIZE)
 
 /* The data ends with its allocation, and has every alignment in turn. */
 static bool
@@ -95,26 +93,31 @@ agrees_with_bearssl(size_t len, size_t split)
 	return memcmp(ours, theirs, SHA256_LEN) == 0;
 }
 
-T(each_way_agrees_with_bearssl_at_all_lengths_and_splits)
+T(it_agrees_with_bearssl_at_all_lengths_and_splits)
 {
-	for (enum sha256_way way = 0; way < SHA256_WAYS; way++) {
-		size_t wrong = 0;
+	size_t wrong = 0;
 
-		if (sha256_choose(way) != way)
-			continue;
-		for (size_t n = 0; n <= LEN_MAX; n++) {
-			wrong += !agrees_with_bearssl(n, 0);
-			wrong += !agrees_with_bearssl(LEN_MAX, n);
-		}
-		for (size_t len = 0; len <= 2 * SHA256_BLOCK + 1; len++)
-			for (size_t split = 1; split <= len; split++)
-				wrong += !agrees_with_bearssl(len, split);
-		EQ(wrong, 0);
+	for (size_t n = 0; n <= LEN_MAX; n++) {
+		wrong += !agrees_with_bearssl(n, 0);
+		wrong += !agrees_with_bearssl(LEN_MAX, n);
 	}
+	for (size_t len = 0; len <= 2 * SHA256_BLOCK_SIZE + 1; len++)
+		for (size_t split = 1; split <= len; split++)
+			wrong += !agrees_with_bearssl(len, split);
+	EQ(wrong, 0);
 }
 
-T(the_instructions_can_be_switched_off)
+T(data_may_be_added_after_a_digest)
 {
-	EQ(sha256_choose(SHA256_VECTORS), SHA256_VECTORS);
-	EQ(sha256_choose(SHA256_AVX512) == SHA256_INSTRUCTIONS, false);
+	char hex[2 * SHA256_LEN + 1];
+	struct sha256 s;
+
+	sha256_init(&s);
+	sha256_put(&s, "a", 1);
+	sha256_put(&s, NULL, 0);
+	hex_of(&s, hex);
+	sha256_put(&s, "bc", 2);
+	hex_of(&s, hex);
+	EQ_STR(hex, "ba7816bf8f01cfea414140de5dae2223"
+		    "b00361a396177a9cb410ff61f20015ad");
 }
