@@ -11,7 +11,6 @@
 #include "core/base/check.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
-#include "core/codec/json_plain.h"
 #include "core/codec/type_impl.h"
 
 /* values per text; each takes about 130 bytes */
@@ -569,7 +568,7 @@ parse(const char *text, size_t len, struct err *e)
 
 	if (check_limits(text, len, e) < 0)
 		return NULL;
-	v = json_plain_load(text, len) ?: json_loadb(text, len, 0, &why);
+	v = json_loadb(text, len, 0, &why);
 	if (v == NULL)
 		err_set(e, -EINVAL, "not JSON: %s, line %d column %d", why.text,
 			why.line, why.column);

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "core/base/check.h"
-#include "core/codec/json_plain.h"
 #include "core/protocol/oci.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
@@ -36,17 +35,6 @@ round_trip(const struct type *t, const char *text, size_t len)
 	arena_fini(&a);
 }
 
-static void
-compare_parsers(const char *text, size_t len)
-{
-	json_t *got = json_plain_load(text, len);
-	json_t *want = json_loadb(text, len, 0, NULL);
-
-	check(got == NULL || json_equal(got, want));
-	json_decref(got);
-	json_decref(want);
-}
-
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
@@ -57,8 +45,6 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 
 	if (len == 0)
 		return 0;
-	if (len < JSON_PARSER_MAX_DEPTH)
-		compare_parsers((const char *)data + 1, len - 1);
 	round_trip(types[data[0] % ARRAY_LEN(types)], (const char *)data + 1,
 		   len - 1);
 	return 0;
