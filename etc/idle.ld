@@ -161,7 +161,7 @@
 .text.transfers_report .text.transfers_step .text.underlay_measure
 .text.unnamed_rescue .text.update_at_ms .text.upkeep_step
 .text.usage_history_add .text.usage_history_is_due .text.usage_read
-.text.v4_parse .text.view_changed .text.view_drop_left .text.view_generation
+.text.view_changed .text.view_drop_left .text.view_generation
 .text.view_mesh .text.view_names .text.view_of .text.view_peers .text.view_sweep
 .text.view_vxlan_port .text.visits_check .text.volume_jobs_start
 .text.volume_report_tidy .text.volumes_deadline .text.volumes_level_next

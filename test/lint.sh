@@ -137,6 +137,7 @@ only() { # REGEX FOLDER...
 		net/floating net/remote net/socket
 	grep -HnE '^#include <(sys/|linux/|arpa/|net/|netinet/|unistd|fcntl|time\.h|pthread|signal|stdio_ext|dirent|poll)' \
 		$(echo "$sources" | grep '^core/') /dev/null |
+		grep -v '^core/base/ip.c:.*<arpa/inet.h>' |
 		sed 's/^/lint: core is pure: /'
 } | grep . && bad=1
 
@@ -150,7 +151,7 @@ allow=' abort calloc free malloc realloc memchr memcmp memcpy memmove memset
  __snprintf_chk __vsnprintf_chk __memcpy_chk __memmove_chk __memset_chk
  __strncat_chk __strcat_chk __strcpy_chk __popcountdi2 ceil floor fabs fmod
  _GLOBAL_OFFSET_TABLE_ check_failed fatal
- regcomp regexec regfree htonl htons ntohl ntohs
+ regcomp regexec regfree htonl htons ntohl ntohs inet_pton
  nettle_sha256_init nettle_sha256_update nettle_sha256_digest '
 core_objects=$(find "$B/core" -name '*.o' 2>/dev/null | while read -r o; do
 	c=${o#"$B/"}

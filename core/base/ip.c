@@ -1,6 +1,7 @@
-/* ip.c - see ip.h. IPv6 notation: RFC 4291, section 2.2. */
+/* ip.c - see ip.h. */
 #include "core/base/ip.h"
 
+#include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -9,93 +10,8 @@
 
 static const uint8_t mapped[12] = { 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff };
 
-/* Rejects leading zeros, as Go does: some programs read them as octal. */
-static bool
-v4_parse(const char *s, uint8_t ret[4])
-{
-	for (int i = 0; i < 4; i++) {
-		unsigned v = 0, digits = 0;
-
-		while (*s >= '0' && *s <= '9' && digits < 4) {
-			if (digits == 1 && v == 0)
-				return false;
-			v = v * 10 + (unsigned)(*s++ - '0');
-			digits++;
-		}
-		if (digits == 0 || v > 255)
-			return false;
-		ret[i] = (uint8_t)v;
-		if (*s++ != (i < 3 ? '.' : '\0'))
-			return false;
-	}
-	return true;
-}
-
-/* Reads a group of up to four hex digits. Returns the rest, or NULL if there
- * are no digits. */
-static const char *
-group_parse(const char *s, uint8_t ret[2])
-{
-	unsigned v = 0;
-	int digits = 0;
-
-	while (str_hex_digit(*s) >= 0) {
-		if (++digits > 4)
-			return NULL;
-		v = v * 16 + (unsigned)str_hex_digit(*s++);
-	}
-	if (digits == 0)
-		return NULL;
-	ret[0] = (uint8_t)(v >> 8);
-	ret[1] = (uint8_t)v;
-	return s;
-}
-
-/* Inserts the zeros that "::" stands for. */
-static bool
-v6_expand(uint8_t b[16], int len, int gap)
-{
-	if (gap < 0)
-		return len == 16;
-	if (len > 14)
-		return false;
-	memmove(b + 16 - (len - gap), b + gap, (size_t)(len - gap));
-	memset(b + gap, 0, (size_t)(16 - len));
-	return true;
-}
-
-static bool
-v6_parse(const char *s, uint8_t b[16])
-{
-	int len = 0, gap = -1;
-
-	if (s[0] == ':' && s[1] != ':')
-		return false;
-	while (*s != '\0') {
-		if (s[0] == ':' && s[1] == ':') {
-			if (gap >= 0)
-				return false;
-			gap = len;
-			s += 2;
-			continue;
-		}
-		if (len == 16)
-			return false;
-		if (len <= 12 && strchr(s, ':') == NULL && v4_parse(s, b + len))
-			return v6_expand(b, len + 4, gap);
-		s = group_parse(s, b + len);
-		if (s == NULL)
-			return false;
-		len += 2;
-		if (*s == '\0')
-			break;
-		if (*s != ':' || s[1] == '\0')
-			return false;
-		s += s[1] != ':';
-	}
-	return v6_expand(b, len, gap);
-}
-
+/* inet_pton() rejects leading zeros in IPv4 addresses, as Go does: some
+ * programs read them as octal. */
 bool
 ip_parse(const char *s, struct ip *ret)
 {
@@ -103,13 +19,10 @@ ip_parse(const char *s, struct ip *ret)
 
 	if (s == NULL)
 		return false;
-	if (strchr(s, ':') == NULL) {
-		memcpy(ip.b, mapped, sizeof(mapped));
-		if (!v4_parse(s, ip.b + 12))
-			return false;
-	} else if (!v6_parse(s, ip.b)) {
+	memcpy(ip.b, mapped, sizeof(mapped));
+	if (inet_pton(AF_INET, s, ip.b + sizeof(mapped)) != 1 &&
+	    inet_pton(AF_INET6, s, ip.b) != 1)
 		return false;
-	}
 	*ret = ip;
 	return true;
 }

@@ -1,4 +1,4 @@
-/* ip.h - parses and prints IP addresses and prefixes, without the C library. */
+/* ip.h - parses and prints IP addresses and prefixes. */
 #ifndef CORE_BASE_IP_H
 #define CORE_BASE_IP_H
 
