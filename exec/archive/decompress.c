@@ -7,7 +7,6 @@
 #include "exec/archive/decompress.h"
 
 #include <bzlib.h>
-#include <endian.h>
 #include <errno.h>
 #include <lzma.h>
 #include <string.h>
@@ -17,9 +16,7 @@
 
 #include "core/base/check.h"
 #include "core/base/mem.h"
-#include "exec/archive/crc.h"
 #include "exec/archive/hasher.h"
-#include "exec/archive/inflate.h"
 
 #define UNZIP_IN_SIZE 65536
 /* 2^27 bytes is zstd's own default limit; image tools use 2^23. */
@@ -28,6 +25,7 @@
 #define UNZIP_XZ_MEMORY_MAX (UINT64_C(128) << 20)
 #define UNZIP_MAGIC_MAX 6
 #define UNZIP_PADDING_MAX (1U << 20)
+#define TRAILING_DATA "unexpected data follows the end of the compressed stream"
 
 /* A compression format. read() decodes at most cap bytes to p. */
 struct codec {
@@ -48,10 +46,7 @@ struct decompress {
 	struct hasher *hash;	   /* may be NULL */
 	const struct codec *codec; /* NULL before the first read */
 	union {
-		struct {
-			struct inflate *inflate;
-			uint32_t crc, size; /* of the output */
-		} gzip;
+		z_stream gzip;
 		bz_stream bzip2;
 		lzma_stream xz;
 		ZSTD_DStream *zstd;
@@ -60,7 +55,7 @@ struct decompress {
 	bool in_eof;
 	size_t in_pos, in_len;
 	uint64_t in_bytes, out_bytes; /* read; returned to the caller */
-	unsigned char in[UNZIP_IN_SIZE + INFLATE_SLACK];
+	unsigned char in[UNZIP_IN_SIZE];
 };
 
 struct decompress *
@@ -186,116 +181,25 @@ may_read_directly(const struct decompress *u)
 
 /* ---- gzip (RFC 1952) ------------------------------------------------- */
 
-#define GZIP_HEAD 10
-#define GZIP_TAIL 8
-#define GZIP_DEFLATE 8
-#define GZIP_HEAD_CRC 2 /* flags */
-#define GZIP_EXTRA 4
-#define GZIP_NAME 8
-#define GZIP_COMMENT 16
-#define GZIP_RESERVED 0xe0
+#define GZIP_WINDOW_BITS (16 + MAX_WBITS) /* 16 selects the gzip format */
 
 static int
 gzip_start(struct decompress *u, struct err *e)
 {
-	(void)e; /* cannot fail */
-	u->state.gzip.inflate = inflate_new();
+	if (inflateInit2(&u->state.gzip, GZIP_WINDOW_BITS) != Z_OK)
+		return no_memory(u, e);
 	return 0;
-}
-
-/* Returns the length of the header at p, or 0 if it is not complete. */
-static size_t
-gzip_head_len(const unsigned char *p, size_t len)
-{
-	size_t n = GZIP_HEAD;
-
-	if (len < n)
-		return 0;
-	if (p[3] & GZIP_EXTRA) {
-		if (len < n + 2)
-			return 0;
-		n += 2 + p[n] + 256U * p[n + 1];
-	}
-	for (int flag = GZIP_NAME; flag <= GZIP_COMMENT; flag *= 2) {
-		const unsigned char *end;
-
-		if ((p[3] & flag) == 0)
-			continue;
-		end = n < len ? memchr(p + n, '\0', len - n) : NULL;
-		if (end == NULL)
-			return 0;
-		n = (size_t)(end + 1 - p);
-	}
-	if (p[3] & GZIP_HEAD_CRC)
-		n += 2;
-	return n <= len ? n : 0;
 }
 
 /* A gzip file may have several members. */
 static int
 gzip_next(struct decompress *u, struct err *e)
 {
-	const unsigned char *p;
-	size_t len;
-
 	if (u->in[u->in_pos] != 0x1f)
-		return damaged(u,
-			       "unexpected data follows the end of the "
-			       "compressed stream",
-			       e);
-	while ((len = gzip_head_len(u->in + u->in_pos,
-				    u->in_len - u->in_pos)) == 0) {
-		int r;
-
-		if (u->in_eof)
-			return damaged(u, "it is truncated", e);
-		if (u->in_len - u->in_pos == UNZIP_IN_SIZE)
-			return damaged(u, "its header is too long", e);
-		r = fill_more(u, e);
-		if (r < 0)
-			return r;
-	}
-	p = u->in + u->in_pos;
-	if (p[1] != 0x8b || p[2] != GZIP_DEFLATE || (p[3] & GZIP_RESERVED))
-		return damaged(u, "not gzip", e);
-	if ((p[3] & GZIP_HEAD_CRC) && (crc32(0, p, (uInt)len - 2) & 0xffff) !=
-					      p[len - 2] + 256U * p[len - 1])
-		return damaged(u, "its header has a wrong checksum", e);
-	u->in_pos += len;
+		return damaged(u, TRAILING_DATA, e);
+	/* Cannot fail on an initialised stream. */
+	(void)inflateReset(&u->state.gzip);
 	u->in_frame = true;
-	u->state.gzip.crc = u->state.gzip.size = 0;
-	inflate_reset(u->state.gzip.inflate);
-	return 0;
-}
-
-/* Makes sure that len bytes are buffered, unless the input has ended. */
-static int
-want(struct decompress *u, size_t len, struct err *e)
-{
-	int r = 0;
-
-	while (r == 0 && u->in_len - u->in_pos < len && !u->in_eof)
-		r = fill_more(u, e);
-	return r;
-}
-
-static int
-gzip_finish(struct decompress *u, struct err *e)
-{
-	uint32_t tail[2];
-	int r = want(u, GZIP_TAIL, e);
-
-	if (r < 0)
-		return r;
-	if (u->in_len - u->in_pos < GZIP_TAIL)
-		return damaged(u, "it is truncated", e);
-	memcpy(tail, u->in + u->in_pos, GZIP_TAIL);
-	u->in_pos += GZIP_TAIL;
-	u->in_frame = false;
-	if (le32toh(tail[0]) != u->state.gzip.crc)
-		return damaged(u, "its checksum is wrong", e);
-	if (le32toh(tail[1]) != u->state.gzip.size)
-		return damaged(u, "its length is wrong", e);
 	return 0;
 }
 
@@ -303,31 +207,31 @@ static int
 gzip_read(struct decompress *u, void *p, size_t cap, size_t *ret_len,
 	  struct err *e)
 {
-	struct inflate_input in;
-	const char *why;
-	bool ended;
+	z_stream *z = &u->state.gzip;
 	int r = u->in_frame ? 0 : gzip_next(u, e);
 
-	if (r == 0)
-		r = want(u, INFLATE_NEEDS, e);
 	if (r < 0)
 		return r;
-	in = (struct inflate_input){ .p = u->in + u->in_pos,
-				     .end = u->in + u->in_len,
-				     .last = u->in_eof };
-	why = inflate_read(u->state.gzip.inflate, &in, p, cap, ret_len, &ended);
-	if (why != NULL)
-		return damaged(u, why, e);
-	u->in_pos = (size_t)(in.p - u->in);
-	u->state.gzip.crc = crc_add(u->state.gzip.crc, p, *ret_len);
-	u->state.gzip.size += (uint32_t)*ret_len;
-	return ended ? gzip_finish(u, e) : 0;
+	z->next_in = u->in + u->in_pos;
+	z->avail_in = (uInt)(u->in_len - u->in_pos);
+	z->next_out = p;
+	z->avail_out = (uInt)min_u64(cap, 1 << 30);
+	r = inflate(z, Z_NO_FLUSH);
+	if (r == Z_MEM_ERROR)
+		return no_memory(u, e);
+	if (r != Z_OK && r != Z_STREAM_END && r != Z_BUF_ERROR)
+		return damaged(u, z->msg ?: "not gzip", e);
+	if (r == Z_STREAM_END)
+		u->in_frame = false;
+	u->in_pos = u->in_len - z->avail_in;
+	*ret_len = (size_t)(z->next_out - (Bytef *)p);
+	return 0;
 }
 
 static void
 gzip_end(struct decompress *u)
 {
-	inflate_free(u->state.gzip.inflate);
+	(void)inflateEnd(&u->state.gzip); /* fails only if the start did */
 }
 
 /* ---- bzip2 ----------------------------------------------------------- */
@@ -345,10 +249,7 @@ static int
 bzip2_next(struct decompress *u, struct err *e)
 {
 	if (u->in[u->in_pos] != 'B')
-		return damaged(u,
-			       "unexpected data follows the end of the "
-			       "compressed stream",
-			       e);
+		return damaged(u, TRAILING_DATA, e);
 	/* Cannot fail on an initialised stream. */
 	(void)BZ2_bzDecompressEnd(&u->state.bzip2);
 	memset(&u->state.bzip2, 0, sizeof(u->state.bzip2));
@@ -403,9 +304,7 @@ xz_error(lzma_ret r)
 {
 	if (r == LZMA_MEMLIMIT_ERROR)
 		return "more than 128 MiB are needed to decompress it";
-	return r == LZMA_FORMAT_ERROR ? "unexpected data follows the end of "
-					"the compressed stream"
-				      : "not xz";
+	return r == LZMA_FORMAT_ERROR ? TRAILING_DATA : "not xz";
 }
 
 /* liblzma finds further streams itself. LZMA_FINISH tells it that the input has
@@ -505,7 +404,6 @@ decompress_is_packed(const void *p, size_t len)
 static int
 start(struct decompress *u, struct err *e)
 {
-
 	while (u->in_len < UNZIP_MAGIC_MAX && !u->in_eof) {
 		int r = fill_more(u, e);
 
@@ -544,10 +442,7 @@ skip_padding(struct decompress *u, struct err *e)
 
 	for (size_t n = 0; r == 0 && u->in_pos < u->in_len; n++) {
 		if (u->in[u->in_pos++] != 0 || n == UNZIP_PADDING_MAX)
-			return damaged(u,
-				       "unexpected data follows the end of the "
-				       "compressed stream",
-				       e);
+			return damaged(u, TRAILING_DATA, e);
 		r = fill(u, e);
 	}
 	return r;

@@ -1,12 +1,8 @@
-/* hasher_test.c - the thread computes what digest_of() computes, and crc_add()
- * what zlib does. */
+/* hasher_test.c - the thread computes what digest_of() computes. */
 #include "exec/archive/hasher.h"
-
-#include <zlib.h>
 
 #include "core/base/mem.h"
 #include "core/base/rand.h"
-#include "exec/archive/crc.h"
 #include "test/t.h"
 
 #define SLOT 131072 /* as in hasher.c, which has 8 of them */
@@ -40,19 +36,4 @@ T(a_stream_may_end_anywhere_in_the_ring)
 		compare(data, lens[i], DATA_LEN);
 	}
 	mem_free(data);
-}
-
-T(the_crc_is_that_of_zlib_at_all_lengths_and_alignments)
-{
-	uint8_t data[1000];
-	uint64_t seed = 1;
-
-	for (size_t i = 0; i < sizeof(data); i++)
-		data[i] = (uint8_t)rand_next(&seed);
-	for (size_t len = 0; len <= sizeof(data); len++) {
-		const uint8_t *p = data + sizeof(data) - len;
-		uint32_t before = (uint32_t)rand_next(&seed);
-
-		EQ(crc_add(before, p, len), crc32_z(before, p, len));
-	}
 }
