@@ -99,8 +99,8 @@ plain_len(const char *p, size_t len)
 
 /*
  * Removes byte-order marks and converts line ends. Concatenated files may have
- * a mark at the start of any line. A CR within a line is kept, unless all lines
- * end with CR alone.
+ * a mark at the start of any line. A CR within a line is kept, but a file with
+ * CRs and no LF is rejected, because it would be read as one line.
  */
 static int
 clean_lines(const char *path, const struct buf *text, struct buf *ret,
@@ -127,12 +127,14 @@ clean_lines(const char *path, const struct buf *text, struct buf *ret,
 		if (n == 3 && memcmp(p, UTF8_MARK, 3) == 0 &&
 		    (ret->len == 0 || ret->p[ret->len - 1] == '\n'))
 			continue;
-		if (*p == '\r' && has_lf && (left == 1 || p[1] == '\n'))
+		if (*p == '\r' && (left == 1 || p[1] == '\n'))
 			continue;
 		if (*p == '\r' && !has_lf)
-			buf_putc(ret, '\n');
-		else
-			buf_put(ret, p, n);
+			return no_text(path, ret,
+				       "lines end with CR alone: save the file "
+				       "with LF or CR LF line endings",
+				       e);
+		buf_put(ret, p, n);
 	}
 	return 0;
 }

@@ -7,6 +7,8 @@
 #include <termios.h>
 #include <unistd.h>
 
+#include "core/base/text.h"
+
 static void
 on_interrupt(int signo)
 {
@@ -14,8 +16,8 @@ on_interrupt(int signo)
 	(void)signo;
 }
 
-/* Reads single bytes, because anything after the line may be for another
- * reader. */
+/* Returns the line's length. Reads single bytes, because anything after the
+ * line may be for another reader. */
 static int
 read_line(int fd, const char *what, char *ret, size_t cap, struct err *e)
 {
@@ -31,7 +33,7 @@ read_line(int fd, const char *what, char *ret, size_t cap, struct err *e)
 		return err_set(e, -errno, "read the %s: %s", what,
 			       strerror(errno));
 	ret[len] = '\0';
-	return 0;
+	return (int)len;
 }
 
 static int
@@ -59,9 +61,9 @@ read_silently(struct cli *cli, const char *what, char *ret, size_t cap,
 	return rc;
 }
 
-int
-prompt(struct cli *cli, const struct prompt *l, char *ret, size_t cap,
-       struct err *e)
+static int
+ask(struct cli *cli, const struct prompt *l, char *ret, size_t cap,
+    struct err *e)
 {
 	if (cli->in_tty) {
 		fputs(l->prompt, cli->out);
@@ -70,4 +72,25 @@ prompt(struct cli *cli, const struct prompt *l, char *ret, size_t cap,
 	return cli->in_tty && l->echo == PROMPT_HIDDEN
 		       ? read_silently(cli, l->what, ret, cap, e)
 		       : read_line(cli->in_fd, l->what, ret, cap, e);
+}
+
+int
+prompt(struct cli *cli, const struct prompt *l, char *ret, size_t cap,
+       struct err *e)
+{
+	int len = ask(cli, l, ret, cap, e);
+
+	return len < 0 ? len : 0;
+}
+
+int
+prompt_text(struct cli *cli, const struct prompt *l, size_t cap, char **ret,
+	    struct err *e)
+{
+	char *bytes = arena_alloc(&cli->arena, cap);
+	int len = ask(cli, l, bytes, cap, e);
+
+	if (len < 0)
+		return len;
+	return text_decode(l->what, bytes, (size_t)len, &cli->arena, ret, e);
 }

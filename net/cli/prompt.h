@@ -16,5 +16,9 @@ struct prompt {
 /* Reads a line of up to cap - 1 bytes, without its end. */
 int prompt(struct cli *cli, const struct prompt *l, char *ret, size_t cap,
 	   struct err *e);
+/* The same for a line that may come from a saved file: it is decoded by
+ * text_decode(), into the arena of cli. */
+int prompt_text(struct cli *cli, const struct prompt *l, size_t cap, char **ret,
+		struct err *e);
 
 #endif

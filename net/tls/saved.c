@@ -81,17 +81,6 @@ read_der(const char *path, struct bytes file, struct arena *a, const char **ret,
 	return 0;
 }
 
-/* The text around the blocks may have any encoding of 8 bits. */
-static const char *
-as_ascii(struct bytes file, struct arena *a)
-{
-	char *ret = arena_alloc(a, file.len + 1);
-
-	for (size_t i = 0; i < file.len; i++)
-		ret[i] = (char)(file.p[i] < 0x80 ? file.p[i] : ' ');
-	return ret;
-}
-
 int
 saved_as_pem(const char *path, struct bytes file, struct arena *a,
 	     const char **ret, struct err *e)
@@ -100,10 +89,9 @@ saved_as_pem(const char *path, struct bytes file, struct arena *a,
 
 	if (format_of(file) != NULL)
 		return read_der(path, file, a, ret, e);
-	if ((text_decode(path, (const char *)file.p, file.len, a, &text, e) <
-		     0 &&
-	     text_decode(path, as_ascii(file, a), file.len, a, &text, e) < 0) ||
-	    strstr(text, "-----BEGIN") == NULL)
+	if (text_decode(path, (const char *)file.p, file.len, a, &text, e) < 0)
+		return err_wrap(e, -EINVAL, "the file is not PEM or DER");
+	if (strstr(text, "-----BEGIN") == NULL)
 		return err_set(e, -EINVAL,
 			       "%.150s is not PEM or DER: name the file of a "
 			       "certificate or a key",

@@ -4,7 +4,7 @@
 
 #include "core/codec/type.h"
 
-/* Returns the file as PEM, in a. It is PEM in any encoding of text, or DER.
+/* Returns the file as PEM, in a. It is DER, or PEM that text_decode() reads.
  * Fails with -EINVAL; for a format that needs converting, e has the command. */
 int saved_as_pem(const char *path, struct bytes file, struct arena *a,
 		 const char **ret, struct err *e);

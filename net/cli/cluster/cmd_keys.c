@@ -124,19 +124,6 @@ cmd_unlock_key(struct cli *cli, const struct parsed *p)
 
 /* ---- unlock ---------------------------------------------------------- */
 
-/* Keeps only ASCII characters, which a key consists of. Anything else comes
- * from the file's encoding: a byte-order mark or the zero bytes of UTF-16. */
-static void
-clean_key(char *text, size_t len)
-{
-	size_t kept = 0;
-
-	for (size_t i = 0; i < len; i++)
-		if (text[i] > 0 && text[i] < 0x7f)
-			text[kept++] = text[i];
-	text[kept] = '\0';
-}
-
 static int
 check_locked(struct cli *cli, struct err *e)
 {
@@ -159,15 +146,14 @@ cmd_unlock(struct cli *cli, const struct parsed *p)
 	static const struct prompt line = { .what = "unlock key",
 					    .prompt = "Enter unlock key: ",
 					    .echo = PROMPT_HIDDEN };
-	char key[TOKEN_TEXT_MAX] = "";
+	char *key = NULL;
 	struct buf answer = { 0 };
 	struct err e = { 0 };
 	int rc = check_locked(cli, &e);
 
 	(void)p;
 	if (rc == 0)
-		rc = prompt(cli, &line, key, sizeof(key), &e);
-	clean_key(key, sizeof(key));
+		rc = prompt_text(cli, &line, TOKEN_TEXT_MAX, &key, &e);
 	if (rc == 0) {
 		json_t *t = json_object();
 

@@ -48,9 +48,13 @@ def test_a_users_certificate_is_checked_and_its_key_stays_secret():
         with open(f"{n.dir}/all.pem", "w", newline="\r\n") as f:
             f.write("\ufeffBag Attributes\n" +
                     "\n".join(open(p).read() for p in (key, crt, ca)))
-        with open(f"{n.dir}/pasted.pem", "w", encoding="cp1252") as pasted:
-            pasted.write("friendlyName: B\xfcro\n" + "".join(
-                "  " + line for p in (key, crt, ca) for line in open(p)))
+        for encoding in "cp1252", "utf-16":
+            with open(f"{n.dir}/{encoding}.pem", "w", encoding=encoding) as pasted:
+                pasted.write("friendlyName: B\xfcro\n" + "".join(
+                    "  " + line for p in (key, crt, ca) for line in open(p)))
+        check_in("cp1252.pem:1: not UTF-8: save the file as UTF-8",
+                 n.swarm("cert", "add", "--cert", f"{n.dir}/cp1252.pem",
+                         "--key", key, HOST, ok=False))
         for name in f.name, pasted.name:
             n.swarm("cert", "add", "--cert", name, "--key", name, HOST)
         check(cert(n, HOST)["Chain"] == open(crt).read() + open(ca).read(),

@@ -42,7 +42,7 @@ T(all_encodings_give_the_same_text)
 		ROW("no last newline", "A=1\nB=2", "A=1\nB=2"),
 		ROW("CRLF", "A=1\r\nB=2\r\n", "A=1\nB=2\n"),
 		ROW("CRLF, cut", "A=1\r\nB=2\r", "A=1\nB=2"),
-		ROW("CR", "A=1\rB=2\r", "A=1\nB=2\n"),
+		ROW("one line of CRLF, cut", "A=1\r", "A=1"),
 		ROW("CR in a line", "A=1\r2\n", "A=1\r2\n"),
 		ROW("a mark",
 		    "\xef\xbb\xbf"
@@ -75,6 +75,9 @@ T(invalid_text_is_refused_with_its_line)
 		    "f:2: not UTF-8: save the file as UTF-8"),
 		ROW("a NUL", "A=1\r\n\r\nB\0\n",
 		    "f:3: a NUL byte: save the file as UTF-8"),
+		ROW("CR", "A=1\rB=2\r",
+		    "f:1: lines end with CR alone: save the file with LF or "
+		    "CR LF line endings"),
 		ROW("UTF-16 that is cut",
 		    "\xff\xfe"
 		    "A\0\n\0B",

@@ -153,6 +153,41 @@ T(unlock_sends_the_first_line_of_stdin)
 	close(pipes[0]);
 }
 
+T(unlock_decodes_a_saved_key)
+{
+	static const struct fake_answer locked[] = {
+		{ "GET /info", 200,
+		  "{\"Swarm\":{\"LocalNodeState\":\"locked\"}}", 0 },
+		{ "POST /swarm/unlock", 200, "", 0 },
+		END
+	};
+	static const struct {
+		const char *bytes;
+		size_t len;
+		const char *err;
+	} rows[] = {
+		{ "\xef\xbb\xbfK-1\r\n", 8, "" },
+		{ "\xff\xfeK\0-\0001\0\r\0\n\0", 12, "" },
+		{ "K-1\xa0\n", 5,
+		  "unlock key:1: not UTF-8: save the file as UTF-8\n" },
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		const bool is_valid = rows[i].err[0] == '\0';
+		struct fake f;
+		int pipes[2];
+
+		OK(pipe(pipes) == 0);
+		EQ(write(pipes[1], rows[i].bytes, rows[i].len), rows[i].len);
+		close(pipes[1]);
+		EQ(fake_run_in(&f, locked, "unlock", pipes[0]), !is_valid);
+		EQ(strstr(buf_cstr(&f.sent), ":\"K-1\"}") != NULL, is_valid);
+		EQ_STR(f.err, rows[i].err);
+		fake_fini(&f);
+		close(pipes[0]);
+	}
+}
+
 /* ---- update ---------------------------------------------------------- */
 
 T(update_changes_only_the_given_settings)
