@@ -5,6 +5,7 @@
 # make test-long  the long regression tests, with fixed seeds
 # make test-platforms  sanitizers, virtual machines, arm64, other C libraries
 # make test-apps  real applications, each through its whole life on three hosts
+# make test-all   these four suites for a release; it continues where it stopped
 # make soak       an hour of searches: new seeds, fuzzers and storms
 # make lint       the rules that a machine can hold
 # make docs       man/md/: the manual as Markdown
@@ -14,7 +15,7 @@
 #
 # They install what they need and this host lacks, as etc/deps.sh says, which
 # only root can. make deps does no more than that, for make and make demo.
-# The five suites of tests pass ARGS to test/run: ARGS='--resume --shard 3'.
+# The suites of tests pass ARGS to test/run: ARGS='--resume --shard 3'.
 #
 # Variants, each with a build directory of its own: SAN=1 under ASan and
 # UBSan; SAN=thread under ThreadSanitizer; CC=clang; FUZZ=1 for the fuzz targets
@@ -220,7 +221,8 @@ shim-tables: $(call libs,$(FOLDERS))
 build-host: $(if $(LAYOUT),shim-tables)
 
 # These recipes run scripts, which call a make of their own.
-test test-long test-platforms test-apps soak check guards test-release bench: MAKEFLAGS =
+SUITES = test test-long test-platforms test-apps test-all soak
+$(SUITES) check guards test-reproducible bench: MAKEFLAGS =
 
 # Short lines; V=1 shows whole commands.
 Q = $(if $(V),,@)
@@ -328,6 +330,7 @@ build-host: $(PROGRAM) $(HOST:%=$(B)/test/%) $(SKEWED) \
 	$(B)/test/problem_kinds
 
 build-unit: $(UNIT)
+	@echo $(UNIT) >$(U)/units
 unit: $(UNIT)
 	@test/$(if $(CROSS),emulated,run-unit) $(UNIT)
 
@@ -435,8 +438,8 @@ $(B)/%.checked: %.c | $(DEPS)/ready
 # What deps installs is looked for by a make of its own.
 # The program is compiled meanwhile; the stage "build" shows its errors.
 # Debug information beyond that for backtraces would cost a minute.
-test test-long test-platforms test-apps soak: export DEBUG_INFO = -g1
-test test-long test-platforms test-apps soak check: export WERROR = 1
+$(SUITES): export DEBUG_INFO = -g1
+$(SUITES) check: export WERROR = 1
 test: | deps-gate-size $(DEPS)/ready
 	@make -j$$(nproc) swarm >/dev/null 2>&1 & \
 		etc/deps.sh gate; rc=$$?; wait; exit $$rc
@@ -456,6 +459,9 @@ test-platforms:
 test-apps:
 	@etc/deps.sh build run checks hosts
 	@test/run --apps $(ARGS)
+test-all:
+	@etc/deps.sh build run test apps guests arm64 distributions
+	@test/run --all --release --resume $(ARGS)
 soak:
 	@etc/deps.sh build run test apps
 	@test/run --soak $(ARGS)
@@ -467,7 +473,7 @@ times:
 # What needs a kernel of its own, in QEMU: IPVS, ESP, clocks that jump.
 test-vm: deps-test
 	@$(MAKE) --no-print-directory build-vm
-	@test/host/released/build 0.6.0
+	@test/host/released/build
 	@test/vm/run ./swarm
 build-vm: swarm $(B)/unit-net $(B)/unit-exec
 
@@ -579,12 +585,12 @@ release:
 	mv build/release-files build/release
 	@[ -e .git ] && [ -z "$$(git status --porcelain 2>&1)" ] || echo "release:" \
 		"this is no clean clone, so others cannot build the same bytes"
-test-release:
+test-reproducible:
 	@test/release.sh
 
-.PHONY: always build-tools programs release test-release shim-tables \
+.PHONY: always build-tools programs release test-reproducible shim-tables \
 	all deps deps-test unit build-unit build-host lint lint-c print-uses \
 	clean sim sim-new soak times sim-planted guards fuzz build-fuzz build-vm check test \
-	test-long test-platforms test-apps deps-gate-size test-vm demo bench bench-docs bench-tools idle-code \
+	test-long test-platforms test-apps test-all deps-gate-size test-vm demo bench bench-docs bench-tools idle-code \
 	install package docs sim-coverage sim-transitions
 -include $(shell find $(B) -name '*.d' 2>/dev/null)

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """run-test.py [WORD...] - tests the gate's own programs, on copies in a scratch tree."""
+import json
 import os
 import pathlib
 import shutil
@@ -13,7 +14,9 @@ REPO = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 COPIED = ("test/run", "test/changed", "test/tidy", "test/run-unit",
           "test/passwd", "test/times", "test/has", "test/capabilities", "etc/sealed.sh",
           "test/host/run", "test/host/disk.py")
-GATE = "import os\nfrom stage import *\nSUITES = {'gate': [%s], 'long': [%s], 'soak': [%s]}\n"
+GATE = ("from scheduler import *\nfrom stage import *\n"
+        "SUITES = {'gate': [%s], 'long': [%s], 'soak': [%s]}\n"
+        "SUITES['all'] = SUITES['gate'] + SUITES['long']\n")
 
 
 class Skipped(Exception):
@@ -96,8 +99,7 @@ def units(**files):
         write(f"test/unit/{name}_test.c", '#include <unistd.h>\n#include "test/t.h"\n' + text +
               f'\nT(logs) {{ EQ(system("echo {name} >>ran"), 0); }}\n')
     link(" ".join(f"test/unit/{name}_test.c" for name in files))
-    write("Makefile", "unit:\n\t@TESTS='$(UNIT_SRC:test/unit/%.c=%.)' test/run-unit ./x\n")
-    suites("Units('unit', 'make unit')")
+    suites("Units('unit', 'test/run-unit ./x')")
 
 
 def ran():
@@ -106,9 +108,9 @@ def ran():
 
 
 def logging(*names, body="true"):
-    """Returns stages that log their start in the file ran."""
+    """Returns stages that log their start in the file ran, and never overlap."""
     return ", ".join(f"Stage('{name}', 'echo {name} >>ran; N={name}; {body} && "
-                     "echo 1 passed, 0 failed', reads=('core',))" for name in names)
+                     "echo 1 passed, 0 failed', reads=('core',), lock='ran')" for name in names)
 
 
 def test_the_summary_says_what_was_not_tested():
@@ -131,7 +133,8 @@ def test_checks_and_seeds_are_not_counted_as_tests():
 def test_a_stage_without_a_sum_or_with_a_bad_status_fails():
     for stage in ("Stage('a', 'true')", "Stage('a', 'echo 1 passed, 0 failed; false')",
                   "Stage('a', 'false', counts='checks')", "Units('a', 'true')",
-                  "Stage('a', 'echo 1 passed, 0 failed', 'false')", "Hosts('a', needs=())"):
+                  "Stage('a', 'echo 1 passed, 0 failed', (Build('b', 'false'),))",
+                  "Hosts('a', needs=())"):
         write("test/unit/a_test.c", "")
         suites(stage)
         has(sh("test/run", 1), " passed, 1 failed, 0 skipped\n")
@@ -219,7 +222,7 @@ def test_an_edit_invalidates_only_the_tests_that_use_the_file():
     write("test/host/cases/c/test_y.py", "import test_x\ndef test_a(): pass\n")
     write("test/host/cases/c/test_z.py", "def test_a(): open('man/page')\n")
     write("man/page", "")
-    suites("Units('unit', 'make unit'), Hosts('host', needs=())")
+    suites("Units('unit'), Hosts('host', needs=())")
     digests = "import sys; sys.path[:0] = ['test/harness']; import suites\n" \
         "for s in suites.SUITES['gate']: print(*(f'{t.name}={t.digest}' for t in s.tests()))"
     write("digests.py", digests)
@@ -390,6 +393,8 @@ def test_only_listed_tests_are_tried_again():
     has(sh("test/host/run", 1), "0 passed, 1 failed")
     host_tests(once, "x.a: the reason\n")
     has(sh("rmdir ran && test/host/run"), "flaky x.a", "the reason", "1 passed")
+    suites("Hosts('host')")
+    has(sh("rmdir ran && test/run"), "flaky host:x.a", "\n1 passed, 0 failed")
     for wrong in "x.a:\n", "x.gone: the reason\n":
         host_tests(once, wrong)
         has(sh("test/host/run 2>&1", 1), "cases/retried")
@@ -410,39 +415,178 @@ def test_a_changed_feature_adds_its_long_tests_while_there_is_time():
         "not run x.b", "0 passed, 0 failed")
 
 
-def test_a_third_slow_test_does_not_start_in_a_lull():
-    needs("root")
-    host_tests("import time\n"
-               "os.getloadavg = lambda: [int(os.environ['LOAD'])]\n"
-               "def test_a():\n"
-               "    end = time.time() + int(os.environ['WAIT'])\n"
-               "    while not os.path.exists('c') and time.time() < end: time.sleep(0.1)\n"
-               "    assert os.path.exists('c')\n"
-               "def test_b(): test_a()\n"
-               "def test_c(): os.mkdir('c')\n")
-    write("test/times", "62 x.a\n61 x.b\n60 x.c\n")
-    sh(r"sed -i 's/^\(IDLE_MIN =\) [0-9.]*/\1 0/' test/host/run")
-    has(sh("test/host/run", LOAD="1", WAIT="60"), "3 passed")
-    has(sh("rmdir c && test/host/run", 1, LOAD="100000", WAIT="2"), "not ok x.")
+def fake_machine():
+    """It has two processors, which are as idle as $IDLE says. "./visit NAME OTHER..." waits
+    until the others have started, and logs who has run concurrently with it."""
+    write("visit", "#!/bin/sh\nme=$1; shift; mkdir -p running/$me started/$me; ls running >seen.$me\n"
+          "for other; do timeout 60 sh -c \"until [ -e started/$other ]; do sleep .05; done\" || exit; done\n"
+          "sleep .5; ls running >>seen.$me; rmdir running/$me; echo $me >>ran; echo 1 passed, 0 failed\n")
+    sh("chmod +x visit && sed -i -e 's/^PROCESSORS = .*/PROCESSORS = 2/' "
+       """-e 's|return idle / max.*|return float(os.environ.get("IDLE", 1))|' test/harness/scheduler.py""")
 
 
-def test_few_tests_run_at_once_and_real_timeouts_get_a_quiet_machine():
+def seen(name):
+    """Returns the others that ran concurrently with a visit."""
+    return set(pathlib.Path("seen." + name).read_text().split()) - {name}
+
+
+def visitors(**tests):
+    """Makes host tests from NAME=(marks, others)."""
+    host_tests("import node\n" + "".join(
+        "".join(f"@node.{mark}\n" for mark in marks.split()) +
+        f"def test_{name}():\n"
+        f"    assert ('TEST_PATIENT' in os.environ) == {marks in ('', 'alone')}\n"
+        f"    assert os.system('./visit {name} {others}') == 0\n"
+        for name, (marks, others) in tests.items()))
+
+
+def test_stages_overlap_unless_they_write_the_same_directory():
+    fake_machine()
+    suites("Stage('a', './visit a c', (B := Build('make', './visit make', 'gcc'),), lock='gcc'), "
+           "Stage('b', './visit b', (B,), lock='gcc'), Stage('c', './visit c a', (B,))")
+    has(sh("test/run"), "3 passed")
+    assert sorted(ran()) == ["a", "b", "c", "make"]
+    assert not seen("make") and "b" not in seen("a") and "a" not in seen("b")
+
+
+def test_computing_has_idle_priority_and_needs_no_room():
+    fake_machine()
+    suites("Stage('a', 'chrt -p $$ >a; nice >>a; ./visit a b c', kind=IDLE), "
+           "Stage('b', 'chrt -p $$ >b; ./visit b a c'), Stage('c', './visit c a b')")
+    sh("test/run")
+    has(sh("cat a"), "SCHED_IDLE", "\n19\n")
+    assert "SCHED_IDLE" not in sh("cat b")
+
+
+def test_host_tests_are_admitted_by_their_share_of_a_processor():
     needs("root")
-    host_tests("import node, time\n"
-               "def visit(kind):\n"
-               "    assert ('TEST_PATIENT' in os.environ) == (kind == 'patient')\n"
-               "    os.mkdir(mine := f'running/{kind}.{os.getpid()}')\n"
-               "    time.sleep(1.5)\n"
-               "    print(*os.listdir('running'), file=open('ran', 'a'), flush=True)\n"
-               "    os.rmdir(mine)\n"
-               "for i in range(6): globals()[f'test_p{i}'] = lambda: visit('patient')\n"
-               "for i in range(3):\n"
-               "    globals()[f'test_q{i}'] = node.real_timeouts(lambda: visit('quiet'))\n")
-    sh(r"mkdir running && sed -i 's/^\(IDLE_MIN =\) [0-9.]*/\1 0/' test/host/run")
-    has(sh(f"taskset -c {min(os.sched_getaffinity(0))} test/host/run"), "9 passed")
-    for line in pathlib.Path("ran").read_text().splitlines():
-        kinds = [name.split(".")[0] for name in line.split()]
-        assert len(set(kinds)) == 1 and len(kinds) <= {"patient": 4, "quiet": 2}[kinds[0]], line
+    fake_machine()
+    light = {f"l{i}": ("", " ".join(f"l{j}" for j in range(10))) for i in range(10)}
+    visitors(**light, **{f"h{i}": ("", "") for i in range(4)},
+             **{f"q{i}": ("real_timeouts", "") for i in range(4)})
+    write("test/times", "".join(f"10 x.{name} 1\n" for name in light) +
+          "".join(f"{5 - i} x.h{i} 5\n2 x.q{i} 1\n" for i in range(4)))
+    suites("Hosts('host')")
+    for runner in "test/run", "test/host/run":
+        has(sh("rm -rf started; " + runner), "18 passed")
+        assert [name for name in ran() if name[0] == "h"][-1] in ("h2", "h3")
+        sizes = {kind: [len([other for other in seen(f"{kind}{i}") if other[0] == kind])
+                        for i in range(4)] for kind in "hq"}
+        assert sizes["h"][0] <= 2 and sizes["q"][0] <= 2, sizes
+        assert not any(name[0] == "h" for i in range(4) for name in seen(f"q{i}"))
+
+
+def test_the_limits_of_each_kind_of_job():
+    fake_machine()
+    write("room.py", "import sys; sys.path[:0] = ['test/harness']; from scheduler import *\n"
+          "def most(kind, share, idle=1, beside=()):\n"
+          "    running = list(beside)\n"
+          "    while has_room(job := Job('', kind, share), running, idle): running.append(job)\n"
+          "    return len(running) - len(beside)\n"
+          "print(most(PATIENT, UNKNOWN_SHARE), most(QUIET, UNKNOWN_SHARE), most(PATIENT, 0),\n"
+          "      most(PATIENT, 9), most(PATIENT, 0, idle=0), most(IDLE, 9, idle=0),\n"
+          "      most(GUEST, 0.7), most(GUEST, 1), most(ALONE, 0),\n"
+          "      most(PATIENT, 0.25, beside=[Job('', QUIET, 0.25)]),\n"
+          "      most(ALONE, 0, beside=[Job('', IDLE, 0)]), most(IDLE, 0, beside=[Job('', ALONE, 0)]))\n")
+    assert sh("python3 -B room.py") == "8 4 16 2 2 2 2 1 1 3 0 0\n"
+
+
+def test_nothing_runs_beside_a_test_that_is_alone_or_has_exact_limits():
+    needs("root")
+    fake_machine()
+    visitors(a=("alone", ""), t=("timed", "$BESIDE"), q=("real_timeouts", ""))
+    suites("Hosts('host'), Stage('i', './visit i', kind=IDLE)",
+           "Hosts('host-long', variables={'TEST_LONG': '1'}), Stage('j', './visit j', kind=IDLE)")
+    sh("test/run", BESIDE="q")
+    assert not seen("a") and ran()[-1] == "a"
+    sh("test/run --long")
+    assert not seen("a") and not seen("t") and sorted(ran()[-2:]) == ["a", "t"]
+
+
+def test_the_journal_and_the_times_have_processor_seconds():
+    needs("root")
+    burn = "import time\nwhile time.process_time() < 0.5: pass\nopen('ran', 'w')\n"
+    write("burn.py", burn)
+    write("test/times", "# comment\n7 gone\n")
+    host_tests("def test_a(): os.system('python3 burn.py')\n"
+               "def test_orphan():\n"
+               "    os.system('(python3 burn.py && touch burnt &); until [ -e burnt ]; do sleep .2; done')\n")
+    units(u="#include <time.h>\nT(a) { while (clock() < CLOCKS_PER_SEC) {} }")
+    suites("Hosts('host'), Units('unit', 'test/run-unit ./x'), "
+           "Stage('a', 'python3 burn.py', counts='checks')")
+    sh("test/run && test/run --times")
+    cpu = {row["test"]: row["cpu"] for row in map(json.loads, sh("cat .test-journal").splitlines())}
+    has_perf = sh("cd test/harness; python3 -Bc 'import usage; print(usage.ProcessorClock(0).fd)'") != "-1\n"
+    assert all(0.5 <= cpu[name] < 5 for name in ("a", "unit:u_test", "host:x.a",
+                                                 *["host:x.orphan"] * has_perf)), cpu
+    has(sh("cat test/times"), "# comment\n", "7 gone\n", f" x.a {cpu['host:x.a']}\n", f" a {cpu['a']}\n",
+        f" u_test {cpu['unit:u_test']}\n")
+
+
+def test_progress_is_shown_without_a_terminal():
+    sh("sed -i 's/^PROGRESS_S = .*/PROGRESS_S = 0/' test/harness/runner.py")
+    suites(logging("a", "b", body="sleep .5"))
+    has(sh("test/run"), "0 of 2 done, 0 failed; running: a\n", "1 of 2 done, 0 failed; running: b\n")
+
+
+def test_an_interruption_stops_the_jobs():
+    suites("Stage('a', 'flock held sh -c \"touch ran; sleep 600\"; true', kind=IDLE)")
+    with subprocess.Popen(["test/run"], stdout=subprocess.DEVNULL, env=environment()) as run:
+        sh("timeout 120 sh -c 'until [ -e ran ]; do sleep .1; done'")
+        run.terminate()
+    assert run.returncode == 130
+    sh("flock -w 60 held true")
+
+
+def test_the_log_of_each_failure_is_kept():
+    suites(logging("a", body='echo "$WHY"; [ -z "$WHY" ]'))
+    has(sh("test/run", 1, WHY="first"), "not ok a, see build/test-logs/failures/")
+    sh("test/run", 1, WHY="second")
+    sh("test/run")
+    assert sh("cat build/test-logs/failures/* | sort") == "first\nsecond\n"
+
+
+def test_a_stage_with_unchanged_inputs_runs_in_a_release():
+    if not shutil.which("git"):
+        raise Skipped("[programs] git is not installed")
+    write(".gitignore", "/build\n/ran\n/.test-journal\n")
+    write("net/daemon/daemon.h", '#define SWARM_VERSION "1.2.3"\n')
+    write("test/vm/test_g.py", "")
+    suites(logging("a").replace("lock=", "only_after='^etc/', lock=") + ", " + logging("b"),
+           "Guests('vm', 'echo 1 passed, 0 failed; echo >>ran', needs=())")
+    sh("git init -q")
+    commit("first")
+    has(sh("test/run"), "inputs are unchanged: a\n")
+    sh("test/run a && touch etc/new && test/run && rm etc/new")
+    assert ran() == ["b", "a", "a", "b"]
+    release = "test/run --all --release --resume "
+    sh(release + "--guests no")
+    assert ran() == ["a", "b"]
+    sh("git add . && git -c user.name=t -c user.email=t@localhost commit -qm journal")
+    assert sh("test/run --all --list --guests only") == sh(release + "--list") == "vm:g.py\n"
+    has(sh(f"{release} && {release} --report"), "All results are from one commit")
+    assert ran() == ["test_g.py"]
+    commit("fix")
+    has(sh(f"test/run --all --release b && {release} --report"), "not from one commit: 2 from")
+
+
+def test_the_long_unit_tests_are_those_that_can_differ():
+    write("test/t.h", "#define T_LONG(name)\n")
+    write("test/shared.h", "T_LONG(a)\n")
+    for name, header in ("a", "t"), ("b", "shared"):
+        write(f"test/unit/{name}_test.c", f'#include "test/{header}.h"\n')
+    write("test/unit/c_test.c", "T_LONG(a)\n")
+    suites("Units('unit', mentions='T_LONG')")
+    assert sh("test/run --list") == "unit:b_test\nunit:c_test\n"
+
+
+def test_a_server_that_ends_early_fails_its_stage():
+    needs("root")
+    host_tests("def test_a(): os.kill(os.getppid(), signal.SIGTERM); signal.pause()\n"
+               "def test_b(): signal.pause()\n")
+    suites("Hosts('host')")
+    has(sh("test/run", 1), "0 passed, 1 failed")
+    assert sh("test/run --resume --list") == "host:x.a\nhost:x.b\n"
 
 
 def test_no_test_can_remove_the_cgroup_that_all_daemons_share():
@@ -451,8 +595,9 @@ def test_no_test_can_remove_the_cgroup_that_all_daemons_share():
                "def test_a():\n"
                "    shared = glob.glob('/sys/fs/cgroup/swarm') + glob.glob('/sys/fs/cgroup/*/swarm')\n"
                "    assert shared and all(os.system(f'rmdir {path}') for path in shared)\n")
-    has(sh("test/host/run"), "1 passed")
-    assert sh("find /sys/fs/cgroup -maxdepth 3 -name kept-for-tests") == ""
+    said = sh("echo $$; exec test/host/run")
+    has(said, "1 passed")
+    assert sh(f"ls -d /sys/fs/cgroup/swarm/* /sys/fs/cgroup/*/swarm/* | grep -e -{said.split()[0]}$", 1) == ""
 
 
 def test_a_failed_check_shows_what_it_expected_and_what_it_got():

@@ -9,9 +9,12 @@
  * process, for a debugger. The last line is "N passed, N failed, N skipped".
  */
 #include <errno.h>
+#include <sched.h>
 #include <signal.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <sys/syscall.h>
+#include <sys/time.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -107,6 +110,17 @@ is_debugged(void)
 	return forks != NULL && *forks == '0';
 }
 
+/* At idle priority, a test may wait for a processor for any length of time. */
+static void
+limit_time(void)
+{
+	const struct itimerval limit = { .it_value.tv_sec = TEST_MAX_S };
+
+	setitimer(sched_getscheduler(0) == SCHED_IDLE ? ITIMER_VIRTUAL
+						      : ITIMER_REAL,
+		  &limit, NULL);
+}
+
 static enum outcome
 run_test(const struct t *t)
 {
@@ -123,7 +137,7 @@ run_test(const struct t *t)
 	fflush(NULL);
 	pid = fork();
 	if (pid == 0) {
-		alarm(TEST_MAX_S);
+		limit_time();
 		t->run();
 		exit(0);
 	}
@@ -131,7 +145,8 @@ run_test(const struct t *t)
 		return FAILED;
 	if (WIFEXITED(status) && WEXITSTATUS(status) == EXIT_SKIPPED)
 		return SKIPPED;
-	if (WIFSIGNALED(status) && WTERMSIG(status) == SIGALRM)
+	if (WIFSIGNALED(status) &&
+	    (WTERMSIG(status) == SIGALRM || WTERMSIG(status) == SIGVTALRM))
 		fprintf(stderr, "%s took more than %d s\n", t->name,
 			TEST_MAX_S);
 	return status == 0 ? PASSED : FAILED;
@@ -192,11 +207,18 @@ show(int fd)
 		fwrite(piece, 1, (size_t)n, stderr);
 }
 
+static double
+seconds_of(struct timeval time)
+{
+	return (double)time.tv_sec + (double)time.tv_usec / 1e6;
+}
+
 static void
 await_a_file(void)
 {
 	int status = 0;
-	const pid_t pid = wait(&status);
+	struct rusage used;
+	const pid_t pid = wait4(-1, &status, 0, &used);
 	struct file *f = files;
 
 	check(pid > 0);
@@ -208,8 +230,10 @@ await_a_file(void)
 		fprintf(stderr, "not ok %s: its process crashed\n", f->name);
 		f->count[FAILED]++;
 	}
-	printf("ran %s (%.1f s, %d passed, %d failed)\n", f->name,
-	       now_s() - f->began_s, f->count[PASSED], f->count[FAILED]);
+	printf("ran %s (%.1f s, %.1f s busy, %d passed, %d failed)\n", f->name,
+	       now_s() - f->began_s,
+	       seconds_of(used.ru_utime) + seconds_of(used.ru_stime),
+	       f->count[PASSED], f->count[FAILED]);
 	fflush(stdout);
 	close(f->said);
 	f->pid = 0;
@@ -258,7 +282,7 @@ sort_files(void)
 		const double seconds = strtod(line, &name);
 
 		name += strspn(name, " ");
-		name[strcspn(name, "\n")] = '\0';
+		name[strcspn(name, " \n")] = '\0';
 		for (size_t i = 0; i < file_count; i++)
 			if (strcmp(files[i].name, name) == 0)
 				files[i].expected_s = seconds;

@@ -120,4 +120,4 @@ jobs:
         with:
           persist-credentials: false
       - run: git config --global --add safe.directory '*'
-      - run: make test-release
+      - run: make test-reproducible

@@ -17,8 +17,8 @@ jobs:
           persist-credentials: false
       - uses: ./.github/actions/caches
       - run: sudo etc/deps.sh hosts # listing the host tests imports them
-      - name: The long suites have a complete report
-        run: for suite in long platforms apps; do test/run "--$suite" --release --report || exit; done
+      - name: All suites have a complete report
+        run: test/run --all --release --report
       - run: sudo --preserve-env=CI,XDG_CACHE_HOME make test BUDGET=0
   package:
     needs: test
@@ -33,7 +33,7 @@ jobs:
         with:
           persist-credentials: false
       - run: git config --global --add safe.directory "$PWD"
-      - run: make test-release
+      - run: make test-reproducible
       - run: make release VERSION="${GITHUB_REF_NAME#v}"
       - run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --generate-notes build/release/*
         env:

@@ -99,6 +99,12 @@ def imported(path):
     return [modules()[name] for name in dict.fromkeys(names) if name in modules()]
 
 
+def unit_test_mentions(path: str, pattern: str) -> bool:
+    """test/t.h does not count, because it defines the macros that the pattern names."""
+    return any(re.search(pattern, text(file)) for file in with_all_it_uses(path, included)
+               if file.endswith((".c", ".h")) and file != "test/t.h")
+
+
 @functools.cache
 def of_unit_test(path):
     shared = ["test/t.c", "test/t_run.c",

@@ -27,6 +27,7 @@ class Result:
     failed: int = 0
     seeds: int = 0
     skips: list = dataclasses.field(default_factory=list)  # [name, capability, why]
+    cpu: float = 0  # processor seconds, with those of daemons and containers
     seed: int = 0
     digest: str = ""  # see inputs.py
     commit: str = ""

@@ -2,10 +2,9 @@
 
 The shards depend only on the tree, so separate machines agree about them."""
 import collections
-import functools
 import itertools
 
-import inputs
+from scheduler import ALONE, GUEST, IDLE
 
 SHARD_MAX_S = 600
 # The runners start at least this many tests at once. With idle processors they
@@ -13,23 +12,19 @@ SHARD_MAX_S = 600
 LANES = 2
 
 
-@functools.cache
-def times():
-    """Returns {name: seconds} of test/times."""
-    return {name: int(seconds) for seconds, name in
-            (line.split() for line in inputs.text("test/times").splitlines()
-             if line and line[0] != "#")}
+def takes_all_lanes(test) -> bool:
+    return not test.name or test.kind in (ALONE, GUEST)
 
 
 class Shard:
-    """Its stages run one after the other. Add the slowest tests first."""
+    """The estimate ignores that its stages overlap. Add the slowest tests first."""
 
     def __init__(self):
         self.tests, self.seconds = [], 0
         self.lanes = collections.defaultdict(lambda: [0] * LANES)
 
     def seconds_with(self, test):
-        if test.is_alone:
+        if takes_all_lanes(test):
             return self.seconds + test.seconds
         lanes = self.lanes[test.stage.name]
         return self.seconds + max(0, min(lanes) + test.seconds - max(lanes))
@@ -37,7 +32,7 @@ class Shard:
     def add(self, test):
         self.seconds = self.seconds_with(test)
         self.tests.append(test)
-        if not test.is_alone:
+        if not takes_all_lanes(test):
             lanes = self.lanes[test.stage.name]
             lanes[lanes.index(min(lanes))] += test.seconds
 
@@ -66,12 +61,19 @@ def urgency(journal, test):
     return -1 if last and last.is_failure() else last.run if last else 0
 
 
-def batches(journal, tests, by_urgency):
-    """Returns lists of tests that one command runs. Each is in the order of urgency.
-    With by_urgency so are the lists, and a stage may have several."""
+def queue(journal, tests, by_urgency):
+    """Returns the lists of tests that one job runs, in the order in which they start: kind by
+    kind, and the longest first. Stages with a budget follow in their own order, and the tests
+    that run alone come last. With by_urgency, the urgency takes precedence."""
+    def urgency_of(test):
+        return urgency(journal, test) if by_urgency else 0
+
+    def place(batch):
+        test = batch[0]
+        order = () if test.stage.has_budget else (test.kind, -sum(t.seconds for t in batch))
+        return urgency_of(test), test.kind is not IDLE, test.kind is ALONE, test.stage.has_budget, order
+
     found = collections.defaultdict(list)
     for test in tests:
-        found[urgency(journal, test) if by_urgency else 0,
-              test.stage.name, test.seed].append(test)
-    return [sorted(found[key], key=lambda test: urgency(journal, test))
-            for key in sorted(found, key=lambda key: key[0])]
+        found[urgency_of(test), test.stage, test.seed, test.stage.batch_of(test)].append(test)
+    return sorted(found.values(), key=place)

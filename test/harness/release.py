@@ -5,8 +5,9 @@ Here a result stays until its test runs again, so the long suites can be continu
 machine, and a fix needs only the tests that it affects.
 
 Each line has these fields, separated by tabs: the test, its result, the commit, the digest of
-its inputs, the seconds, and a note. The note of a skipped test has the missing capabilities. A
-person may add a line with the result "excepted" and the cause as its note."""
+its inputs, the seconds, a note, and optionally the processor seconds. The note of a skipped test
+has the missing capabilities. A person may add a line with the result "excepted" and the cause
+as its note."""
 import collections
 import contextlib
 import os
@@ -32,18 +33,18 @@ class ReleaseJournal(Journal):
                 try:
                     self.read(*line.rstrip("\n").split("\t"))
                 except (TypeError, ValueError):
-                    raise SystemExit(f"{path}:{number}: expected six fields, as "
+                    raise SystemExit(f"{path}:{number}: expected six or seven fields, as "
                                      "test/harness/release.py describes them") from None
 
     def read(self, test: str, result: str, commit: str, digest: str, seconds: str,
-             note: str) -> None:
+             note: str, cpu: str = "0") -> None:
         if result == EXCEPTED:
             self.causes[test] = note
             return
         self.results[test].append(Result(
             test, result, float(seconds), int(result == PASSED), int(result == FAILED),
             skips=[[test, capability, ""] for capability in note.split()],
-            digest=digest, commit=commit))
+            cpu=float(cpu), digest=digest, commit=commit))
 
     def add(self, result: Result) -> None:
         self.results[result.test].append(result)
@@ -51,7 +52,7 @@ class ReleaseJournal(Journal):
         os.makedirs(os.path.dirname(self.path), exist_ok=True)
         with open(self.path, "a") as f:
             print(result.test, result.result, result.commit, result.digest,
-                  round(result.seconds), missing, sep="\t", file=f)
+                  round(result.seconds), missing, result.cpu, sep="\t", file=f)
 
     def current(self, test) -> list[Result]:
         """Returns the results on the sources of the newest one."""

@@ -3,6 +3,7 @@ import collections
 import itertools
 import re
 import textwrap
+import time
 
 import machine
 from journal import FAILED, FLAKY, NEVER, OLDER, PASSED, SKIPPED, STATES
@@ -87,11 +88,14 @@ def print_run(runner, results, not_run, is_gate):
     print("== slowest")
     for test, r in sorted((p for p in runner.results if p[0].name),
                           key=lambda pair: -pair[1].seconds)[:10]:
-        print(f"{r.seconds:20.0f} s  {test.id}")
-    print("== summary")
-    for stage, own in by_stage.items():
-        print(f"{stage.name:14} {runner.seconds[stage]:5.0f} s  {Summary(own, is_gate).in_words()}")
-    print(f"{'all':14} {sum(runner.seconds.values()):5.0f} s")
+        print(f"{r.seconds:22.0f} s {r.cpu:5.0f} s  {test.id}")
+    print(f"{'== summary':16} {'elapsed':>7} {'busy':>7}")
+    words = {job.name: "" for job in runner.builds.values()} | {
+        stage.name: Summary(own, is_gate).in_words() for stage, own in by_stage.items()}
+    for name, text in words.items():
+        began, ended = runner.spans.get(name, (0, 0))
+        print(f"{name:16} {ended - began:5.0f} s {runner.cpu[name]:5.0f} s  {text}".rstrip())
+    print(f"{'all':16} {time.time() - runner.began:5.0f} s {sum(runner.cpu.values()):5.0f} s")
     summary = Summary(results, is_gate)
     if summary.skips or not_run:
         print("== not tested", *skip_lines(summary.skips, is_gate), sep="\n")
@@ -108,6 +112,18 @@ def print_run(runner, results, not_run, is_gate):
         print(*lines, *(f"with SEED={seed}" for seed in seeds), sep="\n")
     print(summary.last_line())
     return summary.failed + summary.unexpected > 0
+
+
+def commits_line(journal, tests) -> str:
+    """A commit with "+" had uncommitted changes."""
+    counts = collections.Counter(last.commit or "no commit"
+                                 for last in filter(None, map(journal.last, tests)))
+    if not counts:
+        return "There are no results."
+    if len(counts) == 1 and re.fullmatch("[0-9a-f]+", commit := next(iter(counts))):
+        return f"All results are from one commit, {commit}."
+    return "The results are not from one commit: " + \
+        ", ".join(f"{count} from {commit}" for commit, count in counts.most_common()) + "."
 
 
 def print_journal(journal, tests):
@@ -127,6 +143,7 @@ def print_journal(journal, tests):
     never = [test.id for test in tests if states[test] == NEVER]
     if never:
         print(textwrap.shorten("never run: " + " ".join(never), 200))
+    print(commits_line(journal, tests))
     counts = collections.Counter(states.values())
     print("; ".join(f"{state}: {counts[state]}" for state in STATES))
     return set(counts) <= {PASSED, SKIPPED}

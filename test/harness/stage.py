@@ -11,28 +11,41 @@ import subprocess
 
 import inputs
 import machine
-import plan
+import scheduler
+import usage
 from journal import FAILED, PASSED, SKIPPED, Result
+from scheduler import GUEST, IDLE, PATIENT, SHARE_MAX, UNKNOWN_SHARE, Kind
 
 SUM = re.compile(r"(?:[a-z-]+: )?(\d+) passed, (\d+) failed(?:, (\d+) skipped)?")
 SKIP = re.compile(r"skipped (\S+): (?:\[([\w-]+)\] )?(.*)")
 # For tests that are not in test/times. It omits unit tests that take less than a second.
-UNKNOWN_S, UNKNOWN_UNIT_S = 30, 0.5
+UNKNOWN_S, UNKNOWN_UNIT_S, UNKNOWN_GUEST_S = 30, 0.5, 300
 
 
 class Broken(Exception):
     """The tests of a stage cannot be listed."""
 
 
+@dataclasses.dataclass(frozen=True)
+class Build:
+    """A command that runs once, before all tests that name it."""
+    name: str
+    command: str
+    lock: str = ""  # the directory that it writes
+    kind: Kind = IDLE
+
+
 @dataclasses.dataclass(eq=False)
 class Test:
-    """What the journal has results of: a host test, a file of unit tests, or a whole
-    stage, whose name is empty."""
+    """What the journal has results of: a host test, a file of unit tests or of tests in a
+    guest, or a whole stage, whose name is empty."""
     stage: object
     name: str
     digest: str
     seconds: float
-    is_alone: bool = True
+    kind: Kind
+    share: float = SHARE_MAX  # see scheduler.py
+    is_retried: bool = False
     seed: int = 0
 
     @property
@@ -56,13 +69,17 @@ class Stage:
     """A command with a single result."""
     name: str
     command: str = ""
-    prepare: str = ""  # builds what the command needs
+    builds: tuple = ()
+    kind: Kind = PATIENT
+    lock: str = ""  # the directory that the command writes, if it calls make
     counts: str = "tests"  # or "seeds"; or "checks", which need not print a sum
     needs: tuple = ()  # capabilities of test/has
     programs: tuple = ()
     reads: tuple = inputs.EVERYTHING
     for_change: str = ""  # a pattern: it runs if a changed file matches, and reads their names
+    only_after: str = ""  # a pattern: the gate leaves it out unless a changed file matches
     has_budget: bool = False
+    variant: str = ""  # the prefix of its tests in test/times
     variables: dict = dataclasses.field(default_factory=dict)
     has_shard_per_test = False
 
@@ -74,30 +91,34 @@ class Stage:
         missing = [p for p in self.programs if not machine.is_installed(p)]
         return ("programs", "missing: " + " ".join(missing)) if missing else None
 
-    def is_needed(self):
-        return not self.for_change or re.search(self.for_change, change()[0], re.M)
+    def is_needed(self, is_forced: bool) -> bool:
+        pattern = self.for_change or ("" if is_forced else self.only_after)
+        return not pattern or bool(re.search(pattern, change()[0], re.M))
 
     def time_name(self, name):
         """Returns the name of a test in test/times."""
-        return name or self.name
+        return self.variant + name if name else self.name
 
     def whole(self):
-        return Test(self, "", inputs.digest(self.reads, self.stdin([])),
-                    plan.times().get(self.name, UNKNOWN_S))
+        time = usage.expected(self.name, "", UNKNOWN_S)
+        return Test(self, "", inputs.digest(self.reads, self.stdin(), *self.variables.values()),
+                    time.seconds, self.kind, time.share(SHARE_MAX))
 
     def tests(self):
         return [self.whole()]
 
+    def builds_for(self, _test: Test) -> tuple[Build, ...]:
+        return self.builds
+
+    def batch_of(self, test: Test) -> object:
+        """Tests with the same value are run by one command."""
+        return test.name
+
     def command_for(self, _tests):
         return self.command
 
-    def stdin(self, _tests):
+    def stdin(self):
         return change()[0] if self.for_change else ""
-
-    def read(self, _line, _names, _skips):
-        """Returns the result that a line of output gives for one of these names, or None.
-        Takes the test's skips out of those that were printed so far."""
-        return None
 
     def result(self, status, total, skips):
         """Returns the result of the whole command. total is its last SUM, or None."""
@@ -109,29 +130,54 @@ class Stage:
                       seeds=passed * (self.counts == "seeds"), skips=skips)
 
 
+@dataclasses.dataclass(eq=False)
 class Units(Stage):
-    """Each file of unit tests has its own result. The command is make."""
-    RAN = re.compile(r"ran (\S+) \(([\d.]+) s, (\d+) passed, (\d+) failed")
+    """Each file of unit tests has its own result. The command is test/run-unit. The tests of
+    core/ have no timeouts, so they run at idle priority."""
+    mentions: str = ""  # a pattern: only files in which, or in whose own headers, it matches
+    RAN = re.compile(r"ran (\S+) \(([\d.]+) s, ([\d.]+) s busy, (\d+) passed, (\d+) failed")
 
     def tests(self):
-        known = plan.times()
         names = {path: path[len("test/unit/"):-len(".c")]
-                 for path in inputs.files("test/unit") if path.endswith("_test.c")}
-        return [Test(self, name, inputs.of_unit_test(path), known.get(name, UNKNOWN_UNIT_S), False)
+                 for path in inputs.files("test/unit")
+                 if path.endswith("_test.c") and inputs.unit_test_mentions(path, self.mentions)}
+        return [Test(self, name, inputs.of_unit_test(path),
+                     usage.expected(name, self.variant, UNKNOWN_UNIT_S).seconds,
+                     IDLE if name.startswith("core/") else self.kind)
                 for path, name in names.items()]
 
-    def command_for(self, tests):
-        files = " ".join(sorted(f"test/unit/{test.name}.c" for test in tests))
-        return f"{self.command} UNIT_SRC='{files}'"
+    def batch_of(self, test: Test) -> object:
+        return test.kind
 
-    def read(self, line, names, skips):
-        ran = self.RAN.match(line)
-        if not ran or ran[1] not in names:
-            return None
+    def command_for(self, tests):
+        return f"TESTS='{' '.join(test.name + '.' for test in tests)}' {self.command}"
+
+    @staticmethod
+    def file_result(ran: re.Match, skips: list) -> Result:
         own = [skip for skip in skips if skip[0].startswith(ran[1] + ".")]
-        skips[:] = [skip for skip in skips if skip not in own]
-        passed, failed = int(ran[3]), int(ran[4])
-        return Result(ran[1], outcome(passed, failed, own), float(ran[2]), passed, failed, skips=own)
+        passed, failed = int(ran[4]), int(ran[5])
+        return Result(ran[1], outcome(passed, failed, own), float(ran[2]), passed, failed,
+                      skips=own, cpu=float(ran[3]))
+
+
+@dataclasses.dataclass(eq=False)
+class Guests(Stage):
+    """Each file of tests in a folder of test/vm has its own guest and its own result."""
+    needs: tuple = ("root",)
+    folder: str = "test/vm"
+
+    def time_name(self, name):
+        return f"{self.name}:{name}"
+
+    def tests(self):
+        files = (re.fullmatch(self.folder + r"/test_([\w.]+)", path) for path in inputs.files(self.folder))
+        times = {file[1]: usage.expected(self.time_name(file[1]), "", UNKNOWN_GUEST_S)
+                 for file in files if file}
+        return [Test(self, name, inputs.digest(self.reads), time.seconds, GUEST, time.share(SHARE_MAX))
+                for name, time in times.items()]
+
+    def command_for(self, tests):
+        return f"{self.command} test_{tests[0].name}"
 
 
 @functools.cache
@@ -150,38 +196,20 @@ class Hosts(Stage):
     """Each test of test/host/run has its own result."""
     needs: tuple = ("root",)
     select: object = None  # takes a row of host_tests()
-    ENDED = re.compile(r"(ok|not ok) (\S+) \(([\d.]+) s")
+    unknown_share: float = UNKNOWN_SHARE
 
-    def time_name(self, name):
-        return "soak:" + name if "TEST_SOAK" in self.variables else name
+    def test(self, row: dict, digest: str) -> Test:
+        time = usage.expected(row["name"], self.variant, UNKNOWN_S)
+        return Test(self, row["name"], digest, time.seconds,
+                    scheduler.host_kind(row["marks"], "TEST_LONG" in self.variables),
+                    time.share(self.unknown_share), row["is_retried"])
 
     def tests(self):
-        known = plan.times()
-        alone = {"alone", "timed"} if "TEST_LONG" in self.variables else {"alone"}
-        return [Test(self, row["name"], inputs.of_host_test(row["file"]),
-                     known.get(self.time_name(row["name"]), known.get(row["name"], UNKNOWN_S)),
-                     bool(alone & set(row["marks"])))
-                for row in host_tests(change()[0] if self.for_change else "")
-                if self.select is None or self.select(row)]
+        return [self.test(row, inputs.of_host_test(row["file"]))
+                for row in host_tests(self.stdin()) if self.select is None or self.select(row)]
 
     def command_for(self, _tests):
-        return f"exec test/host/run --exactly {self.command}"
-
-    def stdin(self, tests):
-        return "".join(test.name + "\n" for test in tests)
-
-    def read(self, line, names, skips):
-        ended = self.ENDED.match(line)
-        if ended and ended[2] in names:
-            is_ok, own = ended[1] == "ok", skips[:]
-            result = Result(ended[2], PASSED if is_ok else FAILED, float(ended[3]),
-                            int(is_ok), int(not is_ok), skips=own if is_ok else [])
-        elif skips and skips[-1][0] in names:
-            result = Result(skips[-1][0], SKIPPED, skips=skips[-1:])
-        else:
-            return None
-        skips.clear()
-        return result
+        return f"exec test/host/run --serve {self.command}"
 
 
 class Applications(Hosts):
@@ -195,9 +223,9 @@ class Applications(Hosts):
             test.digest = inputs.of_application(test.name.partition(".")[2], test.digest)
         return tests
 
-    def command_for(self, tests: list[Test]) -> str:
-        names = " ".join(test.name.partition(".")[2] for test in tests)
-        return f"test/apps/build {names} </dev/null && {super().command_for(tests)}"
+    def builds_for(self, test: Test) -> tuple[Build, ...]:
+        return *self.builds, Build("images", "test/apps/build " + test.name.partition(".")[2],
+                                   "build/deps/apps")
 
 
 class PreviousHosts(Hosts):
@@ -205,9 +233,7 @@ class PreviousHosts(Hosts):
 
     def tests(self):
         digest = inputs.digest((*inputs.PRODUCT, "test/host/run", "test/host/released"))
-        return [Test(self, row["name"], digest, plan.times().get(row["name"], UNKNOWN_S),
-                     "alone" in row["marks"])
-                for row in host_tests("", "--previous") if self.select(row)]
+        return [self.test(row, digest) for row in host_tests("", "--previous") if self.select(row)]
 
     def command_for(self, _tests):
-        return f"exec test/host/run --previous --exactly {self.command}"
+        return f"exec test/host/run --previous --serve {self.command}"

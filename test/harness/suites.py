@@ -1,20 +1,24 @@
-"""suites.py - the stages of make test, test-long, test-platforms, test-apps and soak, in
-the order in which they run."""
+"""suites.py - the stages of make test, test-long, test-platforms, test-apps, test-all and
+soak, and the builds that they need."""
 import os
+import re
 
 from inputs import PRODUCT
-from stage import Applications, Hosts, PreviousHosts, Stage, Units, change
+from scheduler import GUEST, IDLE, PATIENT, PROCESSORS, QUIET
+from stage import Applications, Build, Guests, Hosts, PreviousHosts, Stage, Units, change
 
-MAKE = f"make -s -j{len(os.sched_getaffinity(0))}"
+MAKE = f"make -s -j{PROCESSORS}"
 SEALED = "etc/sealed.sh --if-possible"
 LONG = {"TEST_LONG": "1"}
 SOAK = {**LONG, "TEST_SOAK": "1"}
 SIM = PRODUCT + ("test/sim",)
 VM = PRODUCT + ("test/host", "test/vm", "test/unit/net", "test/unit/exec/copier", "README.md")
-HOST = f"{MAKE} build-host && test/host/released/build"
-# The long tests of a change need all releases. The others need the last two.
-RELEASES = "" if change()[0] else "0.4.0 0.5.0 0.6.0"
 NETWORKS = r"^(core/overlay|net/(egress|netlink|overlay)|test/vm)/"
+# The files of unit tests that do more, or check more, with TEST_LONG.
+SCALED = r"\b(T_LONG|T_TRIES|IN_TIME|t_is_thorough|TEST_LONG)\b"
+# After a change of the tools or of their settings, lint reads all files.
+LINTERS = r"^(\.clang-format|etc/deps\.sh|test/(lint\.sh|ok\.sh|js/))"
+CHANGED_FILES = "" if re.search(LINTERS, change()[0], re.M) else change()[0].strip() or "none"
 
 # The other tests are about time, or about other programs.
 SANITIZED = """archives. cluster. crash. disk. images. lifecycle. logs. network.networks
@@ -33,6 +37,26 @@ THREADED_UNITS = r"""$(grep -rl -E '(pthread_create|start_thread)\([^)]' exec ne
     sed -E 's,^(test/unit/)?(store|[a-z]+/[a-z]+)/.*,test/unit/\2,' |
     sort -u | xargs -I{} find {} -name '*_test.c' 2>/dev/null | xargs)"""
 
+GCC, SAN, TSAN = "build/gcc", "build/gcc-san", "build/gcc-tsan"
+# Only this build writes ./swarm. All host tests wait for these two, so they have the normal priority.
+PROGRAM = Build("make", f"{MAKE} build-host", GCC, PATIENT)
+HOST = PROGRAM, Build("make-released", "test/host/released/build", kind=PATIENT)
+UNITS = Build("make-unit", f"{MAKE} build-unit", GCC)
+SAN_PROGRAM = Build("make-san", f"{MAKE} SAN=1 {SAN}/swarm", SAN)
+SAN_UNITS = Build("make-unit-san", f"{MAKE} SAN=1 build-unit", SAN)
+TSAN_PROGRAM = Build("make-tsan", f"{MAKE} SAN=thread {TSAN}/swarm", TSAN)
+TSAN_UNITS = Build("make-unit-tsan", f'{MAKE} SAN=thread build-unit UNIT_SRC="{THREADED_UNITS}"', TSAN)
+ARM_PROGRAM = Build("make-arm64", f"{MAKE} ARCH=arm64", "build/gcc-arm64")
+
+
+def run_units(directory: str) -> str:
+    return f"test/run-unit $(cat {directory}/units)"
+
+
+def distribution(age: str) -> Stage:
+    build = Build("make-" + age, f"test/distributions {age} --build-only")
+    return Stage("glibc-" + age, "test/distributions " + age, (PROGRAM, build), QUIET, needs=("root",))
+
 
 def is_in_gate(row):
     return "long" not in row["marks"]
@@ -45,73 +69,83 @@ def is_in_long(row):
 
 # The same result in each run. The last four stages grow with the change: see test/changed.
 GATE = [
-    Stage("build", f"{MAKE} build-host && test/binary.sh && {SEALED} test/completion.sh",
-          counts="checks"),
-    Stage("tools", f"{MAKE} build-tools", counts="checks",
+    Stage("build", f"test/binary.sh && {SEALED} test/completion.sh", (PROGRAM,), counts="checks"),
+    Stage("tools", f"{MAKE} build-tools", (), IDLE, GCC, counts="checks",
           programs=("clang", "/usr/include/nghttp2", "/usr/include/openssl")),
-    Stage("lint", f"{MAKE} lint LINT= && test/man.sh", counts="checks"),
-    Stage("package", "etc/sealed.sh test/package.sh", f"{MAKE} all", needs=("root",)),
-    Stage("deps", f"{SEALED} test/deps-test.sh", reads=("etc", "test/deps-test.sh")),
-    Stage("runners", f"{SEALED} test/run-test.py"),
-    Units("unit", f"{MAKE} unit"),
-    Stage("sim", f"{MAKE} sim SEEDS=400", counts="seeds", reads=SIM),
-    Hosts("host", "./swarm", f"{HOST} {RELEASES}", select=is_in_gate),
-    Stage("tidy", "test/tidy", counts="checks", programs=("clang-tidy", "cppcheck"),
+    Stage("lint", f"{MAKE} lint LINT= && test/man.sh", (PROGRAM,), IDLE, GCC, counts="checks",
+          variables={"ONLY": CHANGED_FILES}),
+    Stage("package", f"MAKEFLAGS=PROGRAM={GCC}/packaged etc/sealed.sh test/package.sh", (PROGRAM,),
+          lock=GCC, needs=("root",),
+          only_after=r"^(Makefile|LICENSE|etc/|man/|net/cli/complete|test/(package|ok)\.sh)"),
+    Stage("deps", f"{SEALED} test/deps-test.sh", reads=("etc", "test/deps-test.sh"),
+          only_after=r"^(etc/|test/deps-test\.sh)"),
+    Stage("runners", f"{SEALED} test/run-test.py",
+          only_after=r"^(etc/(sealed|demo)\.sh|test/([^/]*$|harness/|bench/run|host/(run|node\.py|disk\.py)$))"),
+    Units("unit", run_units(GCC), (UNITS,)),
+    Stage("sim", f"{MAKE} sim SEEDS=400", (), IDLE, GCC, counts="seeds", reads=SIM),
+    Hosts("host", "./swarm", HOST, select=is_in_gate),
+    Stage("tidy", "test/tidy", (), IDLE, GCC, counts="checks", programs=("clang-tidy", "cppcheck"),
           for_change="."),
-    Stage("unit-changed", "test/unit-changed", for_change="."),
+    Stage("unit-changed", "test/unit-changed", (UNITS,), lock=GCC, for_change="."),
     # It boots a kernel with IPVS, which takes up to two minutes.
-    Stage("mesh", "test/vm/run ./swarm mesh", f"{MAKE} all", needs=("root",), reads=VM,
+    Stage("mesh", "test/vm/run ./swarm mesh", (PROGRAM,), GUEST, needs=("root",), reads=VM,
           for_change="" if os.environ.get("BUDGET") == "0" else NETWORKS, has_budget=True),
     Hosts("host-changed", "./swarm", HOST, for_change=".", has_budget=True),
 ]
 
-# Regression tests with fixed seeds.
+# Regression tests with fixed seeds. With TEST_LONG, unit tests check their time limits.
 LONG_TESTS = [
-    Units("unit-long", f"{MAKE} unit", variables=LONG),
-    Stage("sim-planted", f"{MAKE} sim-planted", reads=SIM),
-    Hosts("host-long", "./swarm", HOST, variables=LONG, select=is_in_long),
+    Units("unit-long", run_units(GCC), (UNITS,), QUIET, variables=LONG, variant="long:",
+          mentions=SCALED),
+    Stage("sim-planted", f"{MAKE} sim-planted", (), IDLE, GCC, reads=SIM),
+    Hosts("host-long", "./swarm", HOST, variables=LONG, unknown_share=0.2, select=is_in_long),
     PreviousHosts("previous", "./swarm", HOST, needs=("root", "history"), select=is_in_gate),
 ]
 
 # Other builds, kernels and processors.
 PLATFORMS = [
-    Stage("build-clang", f"{MAKE} CC=clang build/clang/swarm", counts="checks", reads=PRODUCT),
-    Stage("glibc-old", "test/distributions old", f"{MAKE} all", needs=("root",)),
-    Stage("glibc-new", "test/distributions new", f"{MAKE} all", needs=("root",)),
+    Stage("build-clang", f"{MAKE} CC=clang build/clang/swarm", (), IDLE, counts="checks", reads=PRODUCT),
+    distribution("old"),
+    distribution("new"),
     Stage("lint-all", f"{MAKE} lint && python3 -B -m doctest test/bench/results.py && "
-          "test/man.sh && test/lint-test.sh", counts="checks", variables=LONG),
-    Units("unit-san", f"{MAKE} SAN=1 unit", variables=LONG),
-    Stage("sim-san", f"{MAKE} SAN=1 sim SEEDS=200", counts="seeds", reads=SIM),
-    Hosts("host-san", "build/gcc-san/swarm",
-          f"{HOST} && {MAKE} SAN=1 build/gcc-san/swarm",
+          "test/man.sh && test/lint-test.sh", (PROGRAM,), IDLE, GCC, counts="checks", variables=LONG),
+    Units("unit-san", run_units(SAN), (SAN_UNITS,), QUIET, variables=LONG, variant="san:"),
+    Stage("sim-san", f"{MAKE} SAN=1 sim SEEDS=200", (), IDLE, SAN, counts="seeds", reads=SIM),
+    Hosts("host-san", SAN + "/swarm", (*HOST, SAN_PROGRAM), variant="san:", unknown_share=0.4,
           select=lambda row: any(word in row["name"] for word in SANITIZED)),
-    Stage("unit-tsan", f'test/races {MAKE} SAN=thread unit UNIT_SRC="{THREADED_UNITS}"'),
-    Stage("host-tsan", "test/races test/host/run build/gcc-tsan/swarm " + " ".join(THREADED),
-          f"{MAKE} all && {MAKE} SAN=thread build/gcc-tsan/swarm", needs=("root",)),
-    Stage("sim-coverage", f"{MAKE} sim-coverage", counts="checks", reads=SIM),
-    Stage("guards", "test/guards", needs=("history",)),
-    Stage("vm", "test/vm/run ./swarm", f"{MAKE} build-vm && test/host/released/build 0.6.0",
-          needs=("root",), reads=VM, variables=LONG),
-    Stage("debian13", "test/vm/run --debian13 ./swarm", f"{MAKE} build-vm", needs=("root",),
-          reads=VM, variables=LONG),
-    Stage("guests", "test/vm/run --guests ./swarm", f"{MAKE} all", needs=("root",), reads=VM,
-          variables=LONG),
-    Stage("arm64", "test/vm/run --arm64 ./swarm-arm64", f"{MAKE} ARCH=arm64", needs=("root",),
-          reads=VM, variables=LONG),
+    Stage("unit-tsan", "test/races " + run_units(TSAN), (TSAN_UNITS,)),
+    Stage("host-tsan", f"test/races test/host/run {TSAN}/swarm " + " ".join(THREADED),
+          (PROGRAM, TSAN_PROGRAM), QUIET, needs=("root",)),
+    Stage("sim-coverage", f"{MAKE} sim-coverage", (), IDLE, counts="checks", reads=SIM),
+    Stage("guards", "test/guards", (), IDLE, needs=("history",)),
+    Guests("vm", "test/vm/run ./swarm", (*HOST, UNITS), reads=VM, variables=LONG),
+    Guests("debian13", "test/vm/run --debian13 ./swarm", (PROGRAM, UNITS), reads=VM, variables=LONG,
+           folder="test/vm/debian13"),
+    Guests("guests", "test/vm/run --guests ./swarm", (PROGRAM,), reads=VM, variables=LONG,
+           folder="test/vm/guests"),
+    Guests("arm64", "test/vm/run --arm64 ./swarm-arm64", (ARM_PROGRAM,), reads=VM, variables=LONG,
+           folder="test/vm/arm64"),
 ]
 
 # Searches: another round may find another fault.
 SEARCHES = [
-    Stage("sim-new", f"{MAKE} sim-new", counts="seeds", reads=SIM),
-    Stage("fuzz", f"{SEALED} make -s FUZZ=1 fuzz SECONDS=5", f"{MAKE} FUZZ=1 build-fuzz",
-          programs=("clang",), reads=PRODUCT + ("test/fuzz",)),
-    Hosts("host-soak", "./swarm", HOST, variables=SOAK, select=lambda row: "soak" in row["marks"]),
+    Stage("sim-new", f"{MAKE} sim-new", (), IDLE, GCC, counts="seeds", reads=SIM),
+    Stage("fuzz", f"{SEALED} make -s FUZZ=1 fuzz SECONDS=5",
+          (Build("make-fuzz", f"{MAKE} FUZZ=1 build-fuzz"),), programs=("clang",),
+          reads=PRODUCT + ("test/fuzz",)),
+    Hosts("host-soak", "./swarm", HOST, variables=SOAK, variant="soak:",
+          select=lambda row: "soak" in row["marks"]),
 ]
 
 # Other people's programs, from their installation to a restore on new hosts.
 APPS = [
-    Applications("apps", "./swarm", f"{MAKE} all", needs=("root", "conda"), variables=LONG,
-                 select=lambda row: "application" in row["marks"]),
+    Applications("apps", "./swarm", (PROGRAM,), needs=("root", "conda"), variables=LONG,
+                 unknown_share=0.4, select=lambda row: "application" in row["marks"]),
 ]
 
-SUITES = {"gate": GATE, "long": LONG_TESTS, "platforms": PLATFORMS, "apps": APPS, "soak": SEARCHES}
+# lint-all, unit-san, vm and host-long include what the gate runs for a change.
+ALL = [stage for stage in GATE if not stage.for_change and not stage.has_budget] + \
+    LONG_TESTS + PLATFORMS + APPS
+
+SUITES = {"gate": GATE, "long": LONG_TESTS, "platforms": PLATFORMS, "apps": APPS, "all": ALL,
+          "soak": SEARCHES}
