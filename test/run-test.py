@@ -386,6 +386,28 @@ def test_a_crash_is_never_an_expected_failure():
         sh("ulimit -c 0; test/host/run", status, LINE=line, OK=str(ok))
 
 
+def test_an_exception_in_another_thread_fails_the_test():
+    needs("root")
+    host_tests("import node, socket, socketserver, threading\n"
+               "def work(*_): raise eval(os.environ['ERROR'])\n"
+               "class Visitor(node.Meanwhile): run = work\n"
+               "def test_meanwhile():\n"
+               "    with Visitor(): pass\n"
+               "    print('the test continues')\n"
+               "def test_thread():\n"
+               "    (thread := threading.Thread(target=work)).start()\n"
+               "    thread.join()\n"
+               "def test_handler():\n"
+               "    with socketserver.TCPServer(('127.0.0.1', 0), work) as server:\n"
+               "        with socket.create_connection(server.server_address):\n"
+               "            server.handle_request()\n")
+    said = sh("test/host/run", 1, ERROR="KeyError")
+    has(said, "0 passed, 3 failed", "KeyError")
+    assert "the test continues" not in said
+    has(sh("test/host/run", 1, ERROR="ConnectionResetError"), "1 passed, 2 failed",
+        "not ok x.meanwhile", "not ok x.thread")
+
+
 def test_only_listed_tests_are_tried_again():
     needs("root")
     once = "def test_a(): assert os.path.exists('ran') or os.mkdir('ran')\n"

@@ -126,8 +126,6 @@ class Mock:
                 socket.AF_INET
 
         self.server = Server((self.address, self.port), Handler)
-        # A client that hangs up is part of some tests.
-        self.server.handle_error = lambda *unused: None
         if self.tls:
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
             context.load_cert_chain(*self.tls)
@@ -262,7 +260,6 @@ class Proxy:
 
         self.server = http.server.ThreadingHTTPServer(
             (self.address, self.port), Handler)
-        self.server.handle_error = lambda *unused: None
         threading.Thread(target=self.server.serve_forever,
                          daemon=True).start()
         return self

@@ -10,10 +10,14 @@ import re
 import shutil
 import signal
 import socket
+import socketserver
+import ssl
 import subprocess
+import sys
 import tempfile
 import threading
 import time
+import traceback
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 REPO = os.path.dirname(os.path.dirname(HERE))
@@ -125,7 +129,7 @@ class Skipped(Exception):
 
 class Crashed(Exception):
     """A command has crashed. The test fails even if it catches this, or if
-    another thread has raised it."""
+    another thread has raised it. seen also lists the threads that have crashed."""
     seen = []
 
 
@@ -159,11 +163,11 @@ def check_in(part, whole):
 
 class Meanwhile(threading.Thread):
     """A thread that runs within a with statement. Its run() must end when done
-    is set."""
+    is set. If run() raises an exception, the with statement raises it at its end."""
 
     def __init__(self):
         super().__init__(daemon=True)
-        self.done = threading.Event()
+        self.done, self.exception = threading.Event(), None
 
     def __enter__(self):
         self.start()
@@ -172,6 +176,33 @@ class Meanwhile(threading.Thread):
     def __exit__(self, *why):
         self.done.set()
         self.join()
+        if self.exception is not None:
+            raise self.exception
+
+
+def record_crash(what, exception):
+    """Makes the test fail at its end. The exception is printed immediately, because
+    it may be the cause of another failure."""
+    Crashed.seen.append(f"{what} has crashed\n" + "".join(traceback.format_exception(exception)))
+    print(Crashed.seen[-1], file=sys.stderr, flush=True)
+
+
+def on_thread_exception(args):
+    if isinstance(args.thread, Meanwhile):
+        args.thread.exception = args.exc_value
+    record_crash(f"the thread {args.thread.name}", args.exc_value)
+
+
+def on_handler_exception(server, *_):
+    """A client may close its connection at any time, or reject a certificate."""
+    exception = sys.exc_info()[1]
+    if not isinstance(exception, (ConnectionError, TimeoutError, ssl.SSLError)):
+        record_crash(f"a handler of {type(server).__name__}", exception)
+
+
+# By default, Python only prints these exceptions, and the test would pass.
+threading.excepthook = on_thread_exception
+socketserver.BaseServer.handle_error = on_handler_exception
 
 
 class Stalls(Meanwhile):

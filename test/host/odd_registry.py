@@ -90,7 +90,7 @@ class Odd:
         self.first = lambda request: False
         self.location = "/v2/box/blobs/uploads/1"
         self.server = http.server.ThreadingHTTPServer((address, port), Request)
-        self.server.odd, self.server.handle_error = self, lambda *unused: None
+        self.server.odd = self
         if tls:
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
             context.load_cert_chain(*tls)

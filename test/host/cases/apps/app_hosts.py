@@ -74,7 +74,6 @@ class AppHost(Machine):
         if self.holder and not self.registry:
             with concurrent.futures.ThreadPoolExecutor(1) as thread:
                 self.registry = thread.submit(self.listen).result()
-            self.registry.handle_error = lambda *unused: None
             threading.Thread(target=self.registry.serve_forever, daemon=True).start()
         return super().start(wait)
 

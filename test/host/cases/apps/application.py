@@ -122,7 +122,7 @@ class Visitor(Meanwhile):
     def __init__(self, app):
         super().__init__()
         self.app, self.numbers = app, itertools.count(1)
-        self.confirmed, self.failures, self.written_off, self.crash = [], [], set(), None
+        self.confirmed, self.failures, self.written_off = [], [], set()
 
     def write(self):
         number, sent_at = next(self.numbers), time.time()
@@ -136,13 +136,10 @@ class Visitor(Meanwhile):
                 self.write()
             except Gone as e:
                 self.failures.append(f"{time.strftime('%T')} {e}")
-            except Exception as e:  # pylint: disable=broad-except
-                self.crash = e
-                raise
 
     def lost(self):
         """Returns the confirmed writes that the application does not have."""
-        check(not self.crash, f"the client has crashed: {self.crash!r}")
+        check(not self.exception, f"the client has crashed: {self.exception!r}")
         confirmed, stored = list(self.confirmed), set(self.app.read())
         check(not stored & self.written_off, "writes that were lost are back")
         return [w for w in confirmed if w.number not in stored | self.written_off]

@@ -65,8 +65,9 @@ def test_a_failed_handshake_is_a_warning():
         server.settimeout(30)
         n.init()
         with concurrent.futures.ThreadPoolExecutor() as pool:
-            pool.submit(lambda: tls.wrap_socket(server.accept()[0], server_side=True))
+            shake = pool.submit(lambda: tls.wrap_socket(server.accept()[0], server_side=True))
             said = add(n, "ops", f"https://127.0.0.1:{server.getsockname()[1]}{PATH}")
+        check(isinstance(shake.exception(), ssl.SSLError), shake.exception())
         check("Warning" in said and "only TLS 1.3" in said and "s3cr3t" not in said, said)
         check_in("ops", n.swarm("notify", "ls", "-q"))
 
