@@ -1,4 +1,5 @@
 """Write tracking: syncs of large volumes on ext4 read only what was written."""
+import contextlib
 import glob
 import os
 import random
@@ -261,13 +262,23 @@ def check_databases(pg, maria):
     check(said is not None and said.split()[-3:] == ["status", "OK", str(MARIA_ROWS)], said)
 
 
+@contextlib.contextmanager
+def state_printed_on_failure(m):
+    try:
+        yield
+    except BaseException:
+        for command in "volume ls", "problems":
+            print(f"---- swarm {command}\n{m.swarm(*command.split(), ok=None)}", flush=True)
+        raise
+
+
 @long
 @soak
 @real_timeouts
 def test_databases_are_sound_after_each_power_cut():
     """Each cut makes both databases start on a standby that tracked syncs have written."""
     dice = random.Random(seed())
-    with DiskCluster(managers=1, workers=2) as c:
+    with DiskCluster(managers=1, workers=2) as c, state_printed_on_failure(c.hosts[0]):
         m = c.hosts[0]
         pg, maria = Postgres(m.ip), Maria(m.ip)
 
