@@ -6,6 +6,7 @@
 #include <netinet/in.h>
 #include <sched.h>
 #include <sys/syscall.h>
+#include <time.h>
 #include <unistd.h>
 
 static const char *row = "";
@@ -83,6 +84,20 @@ bool
 t_is_thorough(void)
 {
 	return getenv("TEST_LONG") != NULL && !t_is_sanitized();
+}
+
+uint64_t
+t_seed(void)
+{
+	const char *given = getenv("SEED");
+	uint64_t seed = 1;
+
+	if (given != NULL)
+		seed = strtoull(given, NULL, 10);
+	else if (getenv("TEST_SOAK") != NULL)
+		seed = (uint64_t)time(NULL);
+	fprintf(stderr, "SEED=%llu\n", (unsigned long long)seed);
+	return seed;
 }
 
 bool

@@ -3,6 +3,7 @@
 #define TEST_T_H
 
 #include <stdbool.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -62,6 +63,9 @@ bool t_is_sanitized(void);
 /* Whether there is time for large sizes: in make test-long, and not under a
  * sanitizer. */
 bool t_is_thorough(void);
+/* Returns and prints $SEED, or else a new seed in make soak and a fixed one in
+ * the other suites. make soak runs each file that calls it. */
+uint64_t t_seed(void);
 
 /* How often to try what chance picks. Most faults are seen soon. */
 #ifdef SWARM_EMULATED

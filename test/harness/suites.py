@@ -130,6 +130,7 @@ PLATFORMS = [
 # Searches: another round may find another fault.
 SEARCHES = [
     Stage("sim-new", f"{MAKE} sim-new", (), IDLE, GCC, counts="seeds", reads=SIM),
+    Units("unit-soak", run_units(GCC), (UNITS,), variables=SOAK, variant="soak:", mentions=r"\bt_seed\b"),
     Stage("fuzz", f"{SEALED} make -s FUZZ=1 fuzz SECONDS=5",
           (Build("make-fuzz", f"{MAKE} FUZZ=1 build-fuzz"),), programs=("clang",),
           reads=PRODUCT + ("test/fuzz",)),

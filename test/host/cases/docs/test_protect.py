@@ -14,7 +14,7 @@ import routes
 import sites
 from customers import TIMEOUT_S
 from machine import Machines
-from node import REPO, SOAK, Gone, check, long, real_timeouts, soak, wait_for
+from node import REPO, SOAK, Gone, check, long, real_timeouts, soak, soak_only, wait_for
 from odd_registry import Odd
 
 PAGE = "man/guide/protect.md"
@@ -219,8 +219,7 @@ def test_wordpress():
     follow(sites.WordPress)
 
 
-@long
-@soak
+@soak_only
 @real_timeouts
 def test_gitea():
     """The same with PostgreSQL, and with all data in folders of the project."""

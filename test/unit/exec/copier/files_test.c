@@ -355,7 +355,7 @@ T(many_files_take_several_turns)
 	char path[64];
 
 	two_hosts();
-	for (int i = 0; i < (getenv("TEST_LONG") ? 20000 : 2500); i++) {
+	for (int i = 0; i < (t_is_thorough() ? 20000 : 2500); i++) {
 		snprintf(path, sizeof(path), SOURCE "/%d", i);
 		write_at(path, 0, i % 7, i);
 	}

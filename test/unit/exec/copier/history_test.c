@@ -59,11 +59,8 @@ step(void)
 static void
 history(void)
 {
-	const bool is_long = getenv("TEST_LONG") != NULL;
-
-	seed = is_long ? (uint64_t)time(NULL) : 1;
-	fprintf(stderr, "seed %llu\n", (unsigned long long)seed);
-	for (int i = 0; i < (is_long ? 400 : 80); i++)
+	seed = t_seed();
+	for (int i = 0; i < (t_is_thorough() ? 400 : 80); i++)
 		step();
 	final_round();
 }

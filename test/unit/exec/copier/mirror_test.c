@@ -54,7 +54,7 @@ mirror_while_it_changes(void)
 }
 
 static void
-step(bool is_long)
+step(void)
 {
 	struct round r = { 0 };
 
@@ -69,7 +69,7 @@ step(bool is_long)
 		(pick(2) ? &r.sender : &r.receiver)->after_bytes =
 			1 + pick(1U << (8 + pick(6)));
 		try_mirror(r);
-	} else if (is_long && pick(4) == 0) {
+	} else if (getenv("TEST_LONG") != NULL && pick(4) == 0) {
 		mirror_while_it_changes();
 	} else {
 		exact_mirror();
@@ -80,12 +80,9 @@ step(bool is_long)
 static void
 history(void)
 {
-	const bool is_long = getenv("TEST_LONG") != NULL;
-
-	seed = is_long ? (uint64_t)time(NULL) : 1;
-	fprintf(stderr, "seed %llu\n", (unsigned long long)seed);
-	for (int i = 0; i < (is_long ? 500 : 80); i++)
-		step(is_long);
+	seed = t_seed();
+	for (int i = 0; i < (t_is_thorough() ? 500 : 80); i++)
+		step();
 }
 
 T(each_round_of_a_random_history_is_exact)
@@ -526,7 +523,7 @@ cut_power_soon(void)
 /* The time of the cut wanders about the commit. */
 T(after_a_power_cut_all_copies_have_the_old_state_or_the_new)
 {
-	const unsigned cuts = getenv("TEST_LONG") != NULL ? 300 : 20;
+	const unsigned cuts = t_is_thorough() ? 300 : 20;
 	unsigned has = 1;
 
 	begin_with_version(has);
