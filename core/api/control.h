@@ -72,6 +72,7 @@ struct control_env {
 	struct strings heard; /* nodes that are down, but answer gossip */
 	LIST_OF(struct control_clone) clones; /* known to the leader */
 	LIST_OF(struct control_clock) clocks; /* wrong, of nodes that are out */
+	LIST_OF(struct control_refused) refused; /* recently, by this node */
 	/* on this host; running: without the frozen ones */
 	size_t containers, containers_running, containers_frozen;
 	size_t images; /* 0: unknown */
@@ -98,7 +99,10 @@ struct control_manager {
 	const char *node_id, *addr;
 };
 
-/* A clone: a host that has a node's identity and is denied access. */
+/* A node whose release does not work with this one. */
+struct control_refused {
+	const char *node_id, *why;
+};
 /* Two clocks that differ by more than this are a problem. */
 #define CLOCK_SKEW_MAX_MS 60000
 #define CLOCK_REMEDY "run a time service on each host: timedatectl set-ntp true"
@@ -106,6 +110,7 @@ struct control_clock {
 	const char *node_id;
 	int64_t lead_ms; /* how far it is ahead of this node's */
 };
+/* A clone: a host that has a node's identity and is denied access. */
 struct control_clone {
 	const char *node_id;
 	const char *place; /* "HOSTNAME at ADDRESS" */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/model/rollout.h"
 #include "core/node/node_impl.h"
 
 /* Earlier releases print "the stored task KEY cannot be read". */
@@ -69,6 +70,26 @@ needs_load(struct node *n, const struct stored *stored)
 	for (size_t i = 0; i < stored->row_count; i++)
 		n->disk.needs = release_later(n->disk.needs,
 					      release_of(&stored->rows[i]));
+}
+
+/* node_new() reports a row that cannot be read. */
+int
+node_check_stored(const struct stored *stored, const char *hostname,
+		  struct err *e)
+{
+	owned(arena_fini) struct arena a = { 0 };
+
+	for (size_t i = 0; i < stored->row_count; i++) {
+		const struct batch_row *row = &stored->rows[i];
+		struct rollout r;
+
+		if (row->table == OBJECT_ROLLOUT &&
+		    model_unpack(&rollout_type, row->value, row->len, &a, &r,
+				 e) == 0 &&
+		    r.kind == ROLLOUT_UPGRADE && !r.is_finished)
+			return release_require_finished(hostname, r.from, e);
+	}
+	return 0;
 }
 
 /* ---- the log ------------------------------------------------------------ */

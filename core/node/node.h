@@ -331,6 +331,11 @@ struct node_config {
 	bool can_check; /* the driver carries out EFFECT_HOST_CHECK */
 };
 
+/* Fails if the stored cluster has an unfinished upgrade from a release that
+ * does not work with this one. Call it before anything is written, so that the
+ * host can return to that release. */
+int node_check_stored(const struct stored *stored, const char *hostname,
+		      struct err *e);
 /* Copies what it needs: config is borrowed for the call. */
 struct node *node_new(const struct node_config *config, struct now now);
 void node_free(struct node *n); /* n may be NULL */

@@ -279,6 +279,8 @@ struct node_peers {
 	struct strings dialable;
 	struct arena dialable_arena;
 	bool listed;
+	struct refused_peer *refused; /* see refused.h */
+	size_t refused_count, refused_cap;
 };
 
 /* Calls that wait for an answer: peers_rpc.c. */

@@ -7,7 +7,6 @@
 #include "core/base/id.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
-#include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 #include "core/rollout/advance_impl.h"
 #include "core/rollout/rollouts.h"
@@ -64,14 +63,6 @@ may_begin(struct control *c)
 		return control_refuse(c, 409,
 				      "a reboot is in progress: see \"swarm "
 				      "node reboot --status\"");
-	state_each (struct node_object, n, s, OBJECT_NODE)
-		if (upgrade_is_older(n, RELEASE_0_3))
-			return control_refuse(
-				c, 409,
-				arena_printf(c->a,
-					     "this needs swarm 0.3.0 on all "
-					     "nodes: first upgrade %s manually",
-					     node_name(n)));
 	return true;
 }
 
@@ -214,13 +205,28 @@ may_follow(struct control *c, const struct rollout_spec *spec)
 	return true;
 }
 
+/* A node that has been down since releases were skipped still has an old
+ * version. The upgrade would count as beginning at that version. */
+static bool
+nodes_are_adjacent(struct control *c)
+{
+	struct err e;
+
+	state_each (struct node_object, n, c->env->state, OBJECT_NODE)
+		if (release_require_adjacent(node_name(n),
+					     n->description.engine.version,
+					     &e) < 0)
+			return control_refuse(c, 409, e.msg);
+	return true;
+}
+
 /* A client tries with "dry-run" before it sends the files. */
 static void
 control_rollout_upgrade(struct control *c)
 {
 	struct rollout_spec spec;
 
-	if (!read_spec(c, ROLLOUT_TRIAL_NS, &spec) ||
+	if (!read_spec(c, ROLLOUT_TRIAL_NS, &spec) || !nodes_are_adjacent(c) ||
 	    !files_are_fine(c, &spec) || !may_follow(c, &spec))
 		return;
 	if (request_query_bool(c->r, "dry-run"))

@@ -494,6 +494,9 @@ real_exchange(struct cli *cli, const struct http_exchange *x,
 	int rc = 0;
 
 	keyed.silence_ms = is_write(x) ? 0 : cli->silence_ms;
+	keyed.version = cli->hooks != NULL ? cli->hooks->version : NULL;
+	/* "swarm version" shows any daemon's version. */
+	keyed.checks_release = !str_eq(x->path, API_PREFIX "/version");
 	if (cli->busy)
 		return nested_exchange(cli, &keyed, ret_body, e);
 	if (cli->http == NULL)

@@ -245,6 +245,8 @@ start_unlock(struct daemon *d, const struct effect *f)
 			   e.msg);
 		return;
 	}
+	if (node_check_stored(&stored, d->start->description.hostname, &e) < 0)
+		fatal(e.msg);
 	d->start->unlocked = make_node(d, &stored);
 	stored_fini(&stored);
 	http_reply(d->http, f->request_id, 200, HTTP_JSON, "", 0);
@@ -384,6 +386,9 @@ open_all(struct daemon *d, struct err *e)
 	if (r == 0)
 		r = open_store(d, &stored, e);
 	d->start->locked = r == 1;
+	if (r == 0)
+		r = node_check_stored(&stored, d->start->description.hostname,
+				      e);
 	if (r >= 0)
 		r = open_parts(d, e);
 	if (r == 0)

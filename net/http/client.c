@@ -13,10 +13,12 @@
 
 #include "core/base/mem.h"
 #include "core/base/str.h"
+#include "core/codec/release.h"
 #include "net/http/blocking.h"
 
 #define SCHEME "unix://"
 #define DENIED "Permission denied while connecting to the swarm daemon at %s: "
+#define SERVER_PREFIX "Swarm/"
 #define GROUP_NAME_MAX 64
 #define GROUP_LINE_MAX 4096
 #define UPLOAD_MAX 65536	       /* bytes per chunk */
@@ -26,6 +28,7 @@ struct http_client {
 	char *host; /* as given, for error messages */
 	struct http_dial dial;
 	struct http_io io; /* its fd is -1 while it is not connected */
+	bool is_checked;   /* the daemon's release works with this one */
 };
 
 /* A request and its response in progress. */
@@ -230,7 +233,8 @@ put_request(struct talk *t)
 	struct http_body body = { str_or(x->content_type, HTTP_JSON), x->body,
 				  x->len, NULL, t };
 
-	buf_puts(&head, "Host: swarm\r\nUser-Agent: Swarm-Client\r\n");
+	buf_printf(&head, "Host: swarm\r\nUser-Agent: Swarm-Client%s%s\r\n",
+		   x->version != NULL ? "/" : "", str_or(x->version, ""));
 	if (x->key)
 		buf_printf(&head, "Idempotency-Key: %s\r\n", x->key);
 	if (x->registry_auth)
@@ -299,6 +303,22 @@ explain(const struct talk *t, int code, struct err *e)
 		host, x->method, x->path);
 }
 
+/* Other servers, such as Docker's daemon, pass. */
+static int
+check_release(struct http_client *c, struct err *e)
+{
+	const char *server = http_parser_head(c->io.parser)->server;
+	owned(buf_fini) struct buf name = { 0 };
+	int r = 0;
+
+	buf_printf(&name, "the daemon at %s", c->host);
+	if (str_starts(server, SERVER_PREFIX))
+		r = release_require_adjacent(buf_cstr(&name),
+					     server + strlen(SERVER_PREFIX), e);
+	c->is_checked = r == 0;
+	return r;
+}
+
 /* A final status ends the exchange. Other 1xx responses are ignored. */
 static int
 take_event(struct talk *t, struct err *e)
@@ -316,16 +336,16 @@ take_event(struct talk *t, struct err *e)
 		buf_puts(t->x->path_stat,
 			 http_parser_head(io->parser)->path_stat);
 	if (got.event == HTTP_GOT_HEAD)
-		return 0;
+		return t->x->checks_release ? check_release(t->client, e) : 0;
 	t->done = t->status >= 200 || is_upgraded(t);
 	if (!t->done && str_eq(t->x->method, "HEAD"))
 		http_parser_no_body(io->parser);
 	return 0;
 }
 
-int
-http_exchange(struct http_client *c, const struct http_exchange *x,
-	      struct buf *ret_body, struct err *e)
+static int
+exchange(struct http_client *c, const struct http_exchange *x,
+	 struct buf *ret_body, struct err *e)
 {
 	struct talk t = { .client = c, .x = x, .body = ret_body };
 	struct http_io *io = &c->io;
@@ -353,6 +373,24 @@ http_exchange(struct http_client *c, const struct http_exchange *x,
 		hang_up(c);
 	buf_fini(&t.piece);
 	return code < 0 ? code : t.status;
+}
+
+/* Only a response reveals the daemon's release, so a ping precedes the first
+ * change. */
+int
+http_exchange(struct http_client *c, const struct http_exchange *x,
+	      struct buf *ret_body, struct err *e)
+{
+	const struct http_exchange ping = { "GET", "/_ping",
+					    .version = x->version,
+					    .checks_release = true };
+	owned(buf_fini) struct buf pong = { 0 };
+	int r = 0;
+
+	if (x->checks_release && !c->is_checked && !str_eq(x->method, "GET") &&
+	    !str_eq(x->method, "HEAD"))
+		r = exchange(c, &ping, &pong, e);
+	return r < 0 ? r : exchange(c, x, ret_body, e);
 }
 
 int

@@ -59,7 +59,11 @@ struct http_exchange {
 	/* The descriptor to which piece() writes. If its reader has closed it,
 	 * the exchange ends with -EPIPE. 0: none. */
 	int reader;
-	int silence_ms; /* then fail with -ETIMEDOUT; 0: no limit */
+	int silence_ms;	     /* then fail with -ETIMEDOUT; 0: no limit */
+	const char *version; /* of this client, for User-Agent; or NULL */
+	/* Fails with -EPROTONOSUPPORT if the daemon's release does not work
+	 * with this one. A request that changes something is not sent then. */
+	bool checks_release;
 };
 int http_exchange(struct http_client *c, const struct http_exchange *x,
 		  struct buf *ret_body, struct err *e);

@@ -18,6 +18,7 @@ static const struct kept {
 	size_t at; /* of the member of struct http_head */
 } kept[] = {
 	{ "x-registry-auth", offsetof(struct http_head, registry_auth) },
+	{ "server", offsetof(struct http_head, server) },
 	{ "location", offsetof(struct http_head, location) },
 	{ "www-authenticate", offsetof(struct http_head, challenge) },
 	{ "replay-nonce", offsetof(struct http_head, nonce) },
@@ -198,6 +199,7 @@ begin_message(struct http_parser *ps)
 		.content_type = "",
 		.key = "",
 		.registry_auth = "",
+		.server = "",
 		.location = "",
 		.challenge = "",
 		.retry_after = "",

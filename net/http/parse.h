@@ -58,6 +58,7 @@ struct http_head {
 	const char *encodings;	   /* requests: Accept-Encoding */
 	const char *websocket_key; /* requests: Sec-WebSocket-Key */
 	/* Responses. Repeated challenges are joined by commas. */
+	const char *server;
 	const char *location;
 	const char *challenge; /* WWW-Authenticate */
 	const char *retry_after;

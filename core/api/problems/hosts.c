@@ -24,6 +24,16 @@ argument_for(const struct search *s, const struct node_object *n)
 	return problem_host_name(s, n->head.id);
 }
 
+/* Returns why the node is refused because of its release, or NULL. */
+static const char *
+refusal_of(const struct search *s, const char *node_id)
+{
+	for (uint32_t i = 0; i < s->env->refused.count; i++)
+		if (str_eq(s->env->refused.v[i].node_id, node_id))
+			return s->env->refused.v[i].why;
+	return NULL;
+}
+
 /* ---- managers ----------------------------------------------------------- */
 
 struct majority {
@@ -31,6 +41,7 @@ struct majority {
 	struct name_list silent;
 	int64_t since; /* when the last of the silent ones went down */
 	const struct node_object *last; /* that one; or NULL */
+	const char *refusal;		/* of one of the silent ones; or NULL */
 };
 
 static struct majority
@@ -49,6 +60,7 @@ count_managers(const struct search *s)
 			continue;
 		name_list_add(&ret.silent, s->a,
 			      problem_host_name(s, m->node_id));
+		ret.refusal = ret.refusal ?: refusal_of(s, m->node_id);
 		if (n != NULL && n->down_since >= ret.since) {
 			ret.since = n->down_since;
 			ret.last = n;
@@ -75,7 +87,9 @@ find_no_leader(const struct search *s, const void *object, struct problem *ret)
 		"nothing can be changed or rescheduled",
 		problem_host_name(s, s->env->node_id), m.answer, m.voters,
 		m.needed);
-	if (s->env->rejoin_advice != NULL && m.answer < m.needed)
+	if (m.refusal != NULL)
+		ret->remedy = m.refusal;
+	else if (s->env->rejoin_advice != NULL && m.answer < m.needed)
 		ret->remedy = s->env->rejoin_advice;
 	else if (m.answer >= m.needed || m.silent.count == 0)
 		ret->remedy = "read the managers' logs (journalctl -u swarm), "
@@ -185,6 +199,17 @@ blames_clock(const struct search *s, const struct node_object *n,
 	return false;
 }
 
+static bool
+blames_release(const struct search *s, const struct node_object *n,
+	       struct problem *ret)
+{
+	ret->cause = refusal_of(s, n->head.id);
+	ret->remedy = arena_printf(
+		s->a, "install swarm %s on %s, and restart its daemon",
+		s->env->version, node_name(n));
+	return ret->cause != NULL;
+}
+
 /* Data comes first: a node is not removed while a service is waiting for it. */
 static const char *
 failover_remedies(const struct search *s, const struct node_object *n,
@@ -259,7 +284,8 @@ find_host_down(const struct search *s, const void *object, struct problem *ret)
 	if (n->status.state != NODE_DOWN)
 		return false;
 	ret->since = n->down_since;
-	if (blames_clock(s, n, ret) || blames_joining(s, n, ret))
+	if (blames_release(s, n, ret) || blames_clock(s, n, ret) ||
+	    blames_joining(s, n, ret))
 		return true;
 	tasks = tasks_left_on(s, n);
 	ret->cause = arena_printf(

@@ -7,6 +7,7 @@
 #include "core/base/mem.h"
 #include "core/base/sorted.h"
 #include "core/base/str.h"
+#include "core/node/link/refused.h"
 #include "core/node/member/member.h"
 
 #define INBOUND_EACH_MAX 8 /* inbound links from one node */
@@ -36,6 +37,7 @@ peers_fini(struct node *n)
 	mem_free(n->peers.links);
 	n->peers.links = NULL;
 	n->peers.count = n->peers.cap = 0;
+	refused_fini(n);
 }
 
 /* Returns the index of the link with that ID, or where to insert it. */

@@ -12,6 +12,7 @@
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
+#include "core/node/link/refused.h"
 #include "core/node/member/member.h"
 
 /* A relayed message also carries its sender, so it must be smaller. */
@@ -383,7 +384,8 @@ on_hello(struct node *n, const struct sender *from, const struct message *m)
 	if (l == NULL || l->helloed)
 		return;
 	l->helloed = true;
-	if (h->wire_version > WIRE_VERSION) {
+	if (h->wire_version > WIRE_VERSION ||
+	    refused_on_hello(n, l, h->version)) {
 		peers_hang_up(n, l);
 		return;
 	}

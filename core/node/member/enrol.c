@@ -381,6 +381,12 @@ enrol_on_enroll(struct node *n, const struct sender *from,
 		rpc_done(n, from, m->call, -EPERM, BAD_TOKEN);
 		return;
 	}
+	/* Only the first release sends no version. */
+	if (release_require_adjacent("this node", str_or(b->version, "0.1.0"),
+				     &e) < 0) {
+		rpc_done(n, from, m->call, -EPERM, e.msg);
+		return;
+	}
 	if (!is_acceptable(n, from, m))
 		return;
 	before = receipt_find(n->state, &asked);

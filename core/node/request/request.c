@@ -7,6 +7,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/model/host/encryption.h"
+#include "core/node/link/refused.h"
 #include "core/node/link/session.h"
 #include "core/model/naming.h"
 #include "core/node/member/identity_addr.h"
@@ -115,6 +116,9 @@ request_env(struct node *n)
 	env.path_untested = data_path_is_untested(n);
 	rivals_fill_env(n, &env);
 	clocks_fill_env(n, &env);
+	refused_fill_env(n, &env);
+	if (env.trouble == NULL && env.refused.count > 0 && !session_is_open(n))
+		env.trouble = env.refused.v[0].why;
 	if (n->phase == NODE_WORKER)
 		known_managers(n, &env);
 	if (n->phase == NODE_MANAGER && !n->member.joining &&

@@ -1,9 +1,12 @@
 /* commands.c - swarm upgrade and swarm node reboot. The cluster does the work;
  * the commands only begin it and watch. */
+#include <errno.h>
+
 #include "exec/archive/digest.h"
 #include "exec/archive/package.h"
 #include "net/cli/rollout/rollout.h"
 #include "net/cli/rows.h"
+#include "net/cli/tree.h"
 
 static int
 add_file(struct cli *cli, const char *path, struct package *p,
@@ -25,6 +28,28 @@ add_file(struct cli *cli, const char *path, struct package *p,
 	return CLI_OK;
 }
 
+/* A leader of the previous release does not check this. */
+static int
+check_releases(struct cli *cli, struct err *e)
+{
+	json_auto_t *nodes = NULL, *last = NULL;
+	int r = cli_get(cli, "/nodes", &nodes, e);
+
+	for (size_t i = 0; r == 0 && i < json_array_size(nodes); i++) {
+		const json_t *n = json_array_get(nodes, i);
+
+		r = release_require_adjacent(
+			tree_str(n, "Description.Hostname"),
+			tree_str(n, "Description.Engine.EngineVersion"), e);
+	}
+	if (r == 0)
+		r = cli_get(cli, "/rollouts/upgrade", &last, e);
+	if (r == 0 && !tree_bool(last, "Finished"))
+		r = release_require_finished("the cluster",
+					     tree_str(last, "From"), e);
+	return r == -ENOENT ? 0 : r;
+}
+
 static int
 start(struct cli *cli, const struct parsed *p, struct package *all)
 {
@@ -35,6 +60,8 @@ start(struct cli *cli, const struct parsed *p, struct package *all)
 	for (uint32_t i = 0; i < p->args.count; i++)
 		if (add_file(cli, p->args.v[i], &all[i], &spec) != CLI_OK)
 			return CLI_FAILED;
+	if (check_releases(cli, &e) < 0)
+		return cli_fail_err(cli, &e);
 	if (rollout_post(cli, "/rollouts/upgrade?dry-run=1", &spec) != CLI_OK ||
 	    rollout_show_changes(cli, true, &changes) != CLI_OK)
 		return CLI_FAILED;

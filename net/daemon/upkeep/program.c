@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "core/base/str.h"
-#include "core/manager/upgrade.h"
+#include "core/codec/release.h"
 #include "exec/archive/digest.h"
 #include "exec/archive/package.h"
 #include "exec/os/fs.h"
@@ -93,13 +93,13 @@ check_candidate(const struct upkeep_work *w, struct err *e)
 
 	if (r < 0)
 		return err_wrap(e, r, "the new binary does not run");
-	if (!str_starts(buf_cstr(&says), VERSION_PREFIX) ||
-	    release_of_version(says.p + strlen(VERSION_PREFIX)) < RELEASE_0_3)
-		return err_set(e, -EINVAL,
-			       "the new binary is not swarm 0.3.0 or later: it "
-			       "reports \"%.60s\"",
-			       says.p);
-	return 0;
+	if (!str_starts(buf_cstr(&says), VERSION_PREFIX))
+		return err_set(
+			e, -EINVAL,
+			"the new binary is not swarm: it reports \"%.60s\"",
+			buf_cstr(&says));
+	return release_require_adjacent("the new binary",
+					says.p + strlen(VERSION_PREFIX), e);
 }
 
 static int

@@ -113,7 +113,7 @@ static struct node_description hosts_description = {
 	.hostname = "host",
 	.platform = { "x86_64", "linux" },
 	.resources = { INT64_C(8000000000), INT64_C(8) << 30 },
-	.engine.version = "0.2.0",
+	.engine.version = "0.7.0",
 };
 
 static struct thing *

@@ -193,7 +193,7 @@ begin(void)
 {
 	memset(machines, 0, sizeof(machines));
 	memset(turns, 0, sizeof(turns));
-	hosts_description.engine.version = "0.3.0";
+	hosts_description.engine.version = "0.7.0";
 	hosts_upkeep = on_job;
 	hosts_begin(COUNT);
 	init(0);
@@ -424,21 +424,34 @@ T(a_cancelled_reboot_ends_its_drain)
 	hosts_end();
 }
 
+T(no_upgrade_begins_while_a_node_has_an_older_release)
+{
+	struct answer *a;
+
+	begin();
+	hosts_description.engine.version = "0.6.0";
+	down(COUNT - 1);
+	up(COUNT - 1);
+	pass(3000);
+	a = ask(leader(), OP_ROLLOUT_UPGRADE, NULL, FILES("x86_64"), NULL);
+	EQ(a->status, 409);
+	OK(says(a, "has swarm 0.6.0") && says(a, "first upgrade to 0.7.0"));
+	OK(current(ROLLOUT_UPGRADE) == NULL);
+	hosts_end();
+}
+
 T(new_features_wait_for_the_finish)
 {
 	struct state *s = state_new(0);
 	struct rollout *r = object_new(OBJECT_ROLLOUT);
-	struct err e;
-
+	
 	r->head.id = "u";
 	r->head.made = r->head.version.index = 1;
 	r->kind = ROLLOUT_UPGRADE;
-	r->from = "0.2.0";
+	r->from = "0.7.0";
 	state_load(s, r);
-	EQ(upgrade_check(s, OBJECT_SECRET, &e), 0);
-	OK(upgrade_check(s, OBJECT_VOLUME, &e) < 0);
-	OK(upgrade_has_old_manager(s));
+	OK(!upgrade_allows(s, RELEASE_THIS));
 	r->is_finished = true;
-	EQ(upgrade_check(s, OBJECT_VOLUME, &e), 0);
+	OK(upgrade_allows(s, RELEASE_THIS));
 	state_free(s);
 }

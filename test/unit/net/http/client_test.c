@@ -97,6 +97,49 @@ T(requests_uploads_and_streams_work)
 	end();
 }
 
+static int
+client_creates(void)
+{
+	const struct http_exchange x = {
+		"POST",	  "/services/create", .body = "{}",
+		.len = 2, .version = "0.8.0", .checks_release = true
+	};
+	owned(buf_fini) struct buf host = { 0 }, body = { 0 };
+	struct http_client *c = NULL;
+	struct err e;
+	int r;
+
+	buf_printf(&host, "unix://%s", w.path);
+	EQ(http_client_new(buf_cstr(&host), NULL, &c, &e), 0);
+	r = http_exchange(c, &x, &body, &e);
+	http_client_free(c);
+	return r == 200 ? 0 : r == -EPROTONOSUPPORT ? 2 : 3;
+}
+
+T(no_change_is_sent_to_a_daemon_of_a_distant_release)
+{
+	static const char *const versions[] = { "0.6.0", "0.7.0", "0.9.0",
+						"0.10.0" };
+
+	for (size_t i = 0; i < ARRAY_LEN(versions); i++) {
+		const bool works = i == 1 || i == 2;
+		int status = -1;
+		pid_t pid;
+
+		server_version = versions[i];
+		begin();
+		pid = fork();
+		if (pid == 0)
+			_exit(client_creates());
+		while (waitpid(pid, &status, WNOHANG) == 0)
+			ev_run(w.loop, EVRUN_NOWAIT);
+		OK(WIFEXITED(status));
+		EQ(WEXITSTATUS(status), works ? 0 : 2);
+		EQ(w.log.len > 0, works);
+		end();
+	}
+}
+
 T(connection_errors_name_the_socket)
 {
 	struct http_client *c = NULL;

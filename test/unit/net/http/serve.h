@@ -84,13 +84,15 @@ swarm_state(void *ctx)
 	return "active/manager";
 }
 
+static const char *server_version = "1.2";
+
 static inline int
 open_server(struct http_server **ret, struct err *e)
 {
 	struct http_server_config config = {
 		.loop = w.loop,
 		.socket_path = w.path,
-		.version = "1.2",
+		.version = server_version,
 		.request = on_request,
 		.body = on_body,
 		.gone = on_gone,
