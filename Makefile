@@ -353,9 +353,9 @@ SIM_WRAP += homes_is_lost last_sync_begin features_shutdown_ms gather_place
 SIM_WRAP += tracking_standing tracking_may_sync lineages_fill_job \
 	find_standby_old
 SIM_WRAP += rivals_hold_session claim_lets_lead tx_put
-SIM_WRAP += hostnames_for_task rescue_is_kept_from_start
+SIM_WRAP += hostnames_for_task unnamed_may_last
 SIM_WRAP += controllers_volume_orders focus_on_report focus_join
-SIM_WRAP += controllers_step standby_is_possible slot_newest_wanted \
+SIM_WRAP += controllers_step standby_is_ready slot_newest_wanted \
 	fallback_is_due revision_earlier revision_needs_network \
 	controllers_is_current spec_change_next history_take feature_changed
 SIM_WRAP += capture_step restic_step series_is_gone settings_update \

@@ -55,8 +55,7 @@ idle_volumes_step(struct controllers *m, struct plan *p)
 static const char *
 idle_feature_with_work(struct controllers *m, struct now now)
 {
-	if (m->homes.scratch != NULL || m->homes.due ||
-	    state_cluster(m->state) == NULL ||
+	if (m->homes.due || state_cluster(m->state) == NULL ||
 	    feature_deadline(m) <= now.mono_ms + IDLE_MARGIN_MS)
 		return NULL;
 	if (m->homes.has_stepped && !m->homes.watches_tasks &&

@@ -128,7 +128,7 @@ adopt_task(struct agent *a, struct local_task *lt)
 	}
 	/* The managers may not have received the last status. */
 	lt->status_dirty = lt->assigned;
-	/* Release 0.2.0 wrote no records. */
+	/* A container that release 0.2.0 started has no record. */
 	lt->row_dirty |= kept_is_due(lt) && !lt->has_record;
 	if (what != 0)
 		lt->r.ordered = true;

@@ -316,7 +316,7 @@ void volumes_forget(struct agent *a, struct local_task *lt);
 /* ---- unnamed.c ----------------------------------------------------------- */
 
 /* Returns whether the leader wants the task's anonymous volumes to persist. */
-bool unnamed_are_wanted(const struct agent *a, const struct local_task *lt);
+bool unnamed_are_wanted(const struct local_task *lt);
 /* Adds the anonymous volumes' paths to the status. The image must be known. */
 void unnamed_report(struct local_task *lt);
 /* Call after unnamed_report(). Returns why the task must not start, or NULL. */

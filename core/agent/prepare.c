@@ -140,7 +140,7 @@ prepare_furnish(struct agent *a, struct local_task *lt, struct task *expanded,
 	if (r == 0)
 		expand_hosts(a, arena, &expanded->spec.container->hosts);
 	if (r == 0) {
-		lt->r.status.keeps_unnamed |= unnamed_are_wanted(a, lt);
+		lt->r.status.keeps_unnamed |= unnamed_are_wanted(lt);
 		expanded->keeps_unnamed = lt->r.status.keeps_unnamed;
 		volumes_name(a, lt, expanded->spec.container, arena);
 		volumes_keep_folders(lt, expanded->spec.container, arena);

@@ -6,7 +6,6 @@
 #include "core/agent/agent_impl.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
-#include "core/model/stack/behavior.h"
 #include "core/model/text.h"
 #include "core/model/naming.h"
 
@@ -14,13 +13,9 @@
 #define PATHS_BYTES_MAX 32768
 
 bool
-unnamed_are_wanted(const struct agent *a, const struct local_task *lt)
+unnamed_are_wanted(const struct local_task *lt)
 {
-	return lt->task->keeps_unnamed || lt->task->rescued_at != 0 ||
-	       (a->gate != NULL && a->gate->orders.keeps_unnamed &&
-		unnamed_may_last(lt->task) &&
-		behavior_has_by_mode(&lt->task->service_labels,
-				     BEHAVIOR_KEEPS_ANONYMOUS_VOLUMES));
+	return lt->task->keeps_unnamed || lt->task->rescued_at != 0;
 }
 
 static void
@@ -131,7 +126,7 @@ unnamed_rescue(struct agent *a, struct local_task *lt)
 
 	if (!a->scanned || lt->task == NULL || lt->task->keeps_unnamed ||
 	    lt->moved_unnamed || lt->r.phase != PHASE_RUNNING ||
-	    lt->r.status.unnamed.count == 0 || !unnamed_are_wanted(a, lt))
+	    lt->r.status.unnamed.count == 0 || !unnamed_are_wanted(lt))
 		return;
 	all = find_all(lt, arena);
 	for (uint32_t i = 0; i < all.count; i++) {

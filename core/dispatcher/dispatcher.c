@@ -321,7 +321,7 @@ session_begin(struct dispatcher *d, struct worker *w,
 	dispatcher_net_begin(d, w);
 	w->sum = sum_of(d, w);
 	w->want_settings = true;
-	w->topics = (struct topic_peer){ .release = h->release };
+	w->topics = (struct topic_peer){ 0 };
 	w->want_begin = assignment_same(&w->sum, &h->has);
 	w->want_full = !w->want_begin;
 	dispatcher_out_busy(d, w);

@@ -73,7 +73,6 @@ struct route {
 
 /* One end's record of a session, for core/node/link/topics.h. */
 struct topic_peer {
-	uint64_t release; /* of the other end; 0: not known yet */
 	/* Versions of reports, or hashes of orders, by feature_index(). */
 	uint64_t sent[FEATURES_MAX];
 };
@@ -94,8 +93,7 @@ struct dispatcher_from {
 };
 
 struct dispatcher_hello {
-	uint64_t token;	  /* of the node's daemon; 0: unknown */
-	uint64_t release; /* as in struct topic_peer */
+	uint64_t token; /* of the node's daemon; 0: unknown */
 	const struct node_description *description;
 	const char *addr; /* advertised or observed; "" or NULL: unknown */
 	uint64_t gossip_port;

@@ -447,7 +447,7 @@ steps_remove_returned(struct homes_view *v)
 {
 	const char *prefix = drill_stack_name("", &v->arena);
 
-	state_each (struct volume_object, o, v->volumes, OBJECT_VOLUME)
+	state_each (struct volume_object, o, v->state, OBJECT_VOLUME)
 		if (str_starts(o->name, prefix) && !is_given_up(o) &&
 		    str_eq(str_or(strrchr(o->name, '_'), ""),
 			   name_suffix(o->head.id, &v->arena)) &&

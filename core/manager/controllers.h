@@ -41,23 +41,15 @@ void controllers_images(struct controllers *m, const char *node_id,
 			const struct bytes *keys);
 
 /* Stores which images and layers a node can give to others, in the same form.
- * Nodes of earlier releases report none. */
+ */
 void controllers_given(struct controllers *m, const char *node_id,
 		       const struct bytes *keys);
-/* Stores what a node reports about its volumes and paths. A node of an earlier
- * release reports only NUL-terminated names, or NULL if it does not know those
- * either. */
+/* Stores what a node reports about its volumes and paths. */
 struct volume_report;
 void controllers_volumes(struct controllers *m, const char *node_id,
 			 const struct volume_report *report);
-void controllers_volume_names(struct controllers *m, const char *node_id,
-			      const struct bytes *names);
 /* The node has a new session, and needs its orders again. */
 void controllers_volume_session(struct controllers *m, const char *node_id);
-/* Returns true between the upgrade of the last manager that had no volume
- * objects and the next step, which drops their scratch tables (homes.h). A
- * request must not edit those tables. */
-bool controllers_have_stale_volumes(const struct controllers *m);
 /* Returns the orders of the nodes for which they have changed since the last
  * call. They are valid until a is freed, the next step, or the next call. */
 struct node_orders {

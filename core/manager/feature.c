@@ -160,11 +160,10 @@ feature_changed(struct controllers *m, const struct change *c)
 	return (releases & causes) != 0;
 }
 
-/* A manager that does not know volumes knows no feature's objects either. */
 static uint64_t
 due_ms(const struct controllers *m, size_t i)
 {
-	if (feature_rows[i]->step == NULL || m->homes.scratch != NULL)
+	if (feature_rows[i]->step == NULL)
 		return MONO_NEVER;
 	return m->features[i].is_due ? 0 : m->features[i].wake_ms;
 }

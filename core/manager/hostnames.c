@@ -8,8 +8,8 @@
 /* Each change copies the list. The changed service gets another step. */
 #define STORED_PER_STEP_MAX 32
 
-/* Returns the name under which the slot's program ran last, or NULL. A node of
- * an earlier release takes the container's ID, whatever the task says. */
+/* Returns the name under which the slot's program ran last, or NULL. A
+ * container that an earlier release started may have its ID as its name. */
 static const char *
 last_used(const struct slot *slot, struct arena *a)
 {

@@ -14,17 +14,16 @@
 #include "core/manager/controllers_impl.h"
 #include "core/manager/former_images.h"
 #include "core/manager/homes/follow.h"
-#include "core/manager/homes/rescue.h"
 #include "core/manager/hostnames.h"
 #include "core/manager/node_grace.h"
 #include "core/manager/update/fallback.h"
 #include "core/manager/update/revision.h"
-#include "core/manager/upgrade.h"
 #include "core/model/stack/hostname.h"
 #include "core/model/image/pin.h"
 #include "core/model/log_limits.h"
 #include "core/model/naming.h"
 #include "core/model/schedule.h"
+#include "core/protocol/volume/unnamed.h"
 #include "core/protocol/volume/unnamed.h"
 
 /* The stopped tasks of a deleted service can be seen for so long. "docker stack
@@ -114,7 +113,7 @@ make_task(struct work *k, struct slot *slot, const struct revision *of,
 	if (k->s->job != NULL)
 		t->job_iteration = arena_dup(a, &k->s->job->iteration,
 					     sizeof(*t->job_iteration));
-	t->keeps_unnamed = rescue_is_kept_from_start(k->m->state, t);
+	t->keeps_unnamed = unnamed_may_last(t);
 	t->unnamed_key = arena_strdup(a, k->s->unnamed_key);
 	homes_demand_unnamed(k, t);
 	d = plan_add(k->p, t);

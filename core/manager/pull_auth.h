@@ -13,8 +13,7 @@
  * Returns one X-Registry-Auth with the logins to try for an image, or NULL:
  * own, unless it is NULL or for another registry; the cluster's for the image's
  * registry; and those of its mirrors. All but the first are in its "others"
- * field, which earlier releases skip. The result is in a, which the caller must
- * wipe.
+ * field. The result is in a, which the caller must wipe.
  */
 const char *pull_auth_for(const struct state *s, const char *image,
 			  const char *own, struct arena *a);

@@ -2,7 +2,6 @@
 #include "core/manager/traffic.h"
 
 #include "core/base/str.h"
-#include "core/manager/upgrade.h"
 #include "core/model/host/encryption.h"
 #include "core/model/net_item.h"
 
@@ -78,21 +77,16 @@ has_ingress(const struct state *s)
 static void
 add_nodes(const struct state *s, struct arena *a, struct traffic_gaps *to)
 {
-	const bool needs_epoch = has_ingress(s);
-
-	state_each (struct node_object, n, s, OBJECT_NODE) {
-		const bool is_older = upgrade_is_older(n, RELEASE_0_6);
-
-		if (n->status.state == NODE_READY &&
-		    (is_older || (needs_epoch && n->esp_epoch == 0)))
+	if (!has_ingress(s))
+		return;
+	state_each (struct node_object, n, s, OBJECT_NODE)
+		if (n->status.state == NODE_READY && n->esp_epoch == 0)
 			*array_push(to, a) = (struct traffic_gap){
 				arena_printf(a, NODE_TEXT,
 					     str_or(n->description.hostname,
 						    n->head.id)),
-				is_older ? "Upgrade it to swarm 0.6.0"
-					 : "Run \"swarm doctor\" for the cause"
+				"Run \"swarm doctor\" for the cause"
 			};
-	}
 }
 
 struct traffic_gaps

@@ -612,7 +612,7 @@ net_item_hash(const void *packed, size_t len)
 	return h != 0 ? h : 1;
 }
 
-/* Earlier releases use 1 for networks in keys. */
+/* Keys are sent between nodes, and have the number 1 for a network. */
 static int
 key_number(int type)
 {

@@ -31,9 +31,7 @@ struct net_service {
 	const char *vip;	/* address; empty in mode dnsrr */
 	struct strings aliases; /* on this network */
 	/* The published ports; only on the ingress network. Ports with access
-	 * limits (port.h) are in a separate list, because releases before 0.3.0
-	 * would open them to everyone. So are ports with a mesh_port, because
-	 * releases before 0.4.0 would confuse the services. */
+	 * limits (port.h) and ports with a mesh_port have separate lists. */
 	LIST_OF(struct port_config) ports, limited_ports, shared_ports;
 	struct proxy_service *routed; /* only on PROXY_NETWORK */
 	int balance;	   /* of these: enum balance; 0: round robin */

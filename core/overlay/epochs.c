@@ -141,7 +141,6 @@ take_answer(struct epochs *x, struct epoch_peer *p, const struct packet *q)
 
 	p->heard = (uint32_t)q->epoch;
 	p->question = 0;
-	p->is_silent = false;
 	p->is_settled = q->heard == x->own;
 	return is_new;
 }
@@ -190,29 +189,20 @@ add_packet(const struct epochs *x, struct epoch_peer *p, struct epoch_round *r)
 				       { arena_dup(r->a, b.p, b.len), b.len } };
 }
 
-/* Plans the next question. Returns true if the peer has just become silent. */
-static bool
-count_try(struct epoch_peer *p, uint64_t now_ms)
+static void
+plan_question(struct epoch_peer *p, uint64_t now_ms)
 {
 	p->ask_ms = now_ms + min_u64((uint64_t)EPOCHS_RETRY_MIN_MS << p->tries,
 				     EPOCHS_RETRY_MAX_MS);
-	if (p->tries < EPOCHS_TRIES) {
+	if (p->tries < EPOCHS_TRIES)
 		p->tries++;
-		return false;
-	}
-	if (p->is_silent)
-		return false;
-	p->is_silent = true;
-	return true;
 }
 
-bool
+void
 epochs_send(struct epochs *x, struct epoch_round *r)
 {
-	bool changed = false;
-
 	if (epochs_deadline(x) > r->now_ms)
-		return false;
+		return;
 	x->due_ms = UINT64_MAX;
 	for (size_t i = 0; i < x->count; i++) {
 		struct epoch_peer *p = &x->peers[i];
@@ -222,14 +212,13 @@ epochs_send(struct epochs *x, struct epoch_round *r)
 			x->due_ms = r->now_ms + BATCH_GAP_MS;
 			break;
 		}
-		if (asks && count_try(p, r->now_ms))
-			changed = true;
+		if (asks)
+			plan_question(p, r->now_ms);
 		if (asks || p->answer != 0)
 			add_packet(x, p, r);
 		if (!p->is_settled)
 			x->due_ms = min_u64(x->due_ms, p->ask_ms);
 	}
-	return changed;
 }
 
 uint64_t

@@ -9,8 +9,6 @@
  * A recorded packet must not bring back an old epoch. So an epoch is accepted
  * only together with the answer to a random question, which is used once. A
  * node repeats its question until the peer confirms that node's epoch.
- *
- * Releases before 0.7.0 never answer: they only know the listed epochs.
  */
 #ifndef CORE_OVERLAY_EPOCHS_H
 #define CORE_OVERLAY_EPOCHS_H
@@ -21,14 +19,13 @@
 
 #define EPOCHS_RETRY_MIN_MS 250 /* doubles with each question, up to */
 #define EPOCHS_RETRY_MAX_MS 4000
-#define EPOCHS_TRIES 4	    /* unanswered questions until a peer is silent */
+#define EPOCHS_TRIES 4	    /* questions until the maximum is reached */
 #define EPOCHS_BATCH_MAX 64 /* packets per call of epochs_send() */
 
 struct epoch_peer {
 	char id[ID_LEN + 1];
 	bool is_paired;	 /* see epochs_sweep() */
 	bool is_settled; /* both nodes have confirmed both epochs */
-	bool is_silent;	 /* it has not answered EPOCHS_TRIES questions */
 	uint8_t tries;
 	uint32_t listed;   /* its epoch according to the managers */
 	uint32_t heard;	   /* its epoch according to itself; 0: unknown */
@@ -73,7 +70,7 @@ struct epoch_round {
 	LIST_OF(struct epoch_packet) packets; /* the result */
 };
 /* Adds the packets that are due to r. */
-bool epochs_send(struct epochs *x, struct epoch_round *r);
+void epochs_send(struct epochs *x, struct epoch_round *r);
 uint64_t epochs_deadline(const struct epochs *x); /* UINT64_MAX: none */
 
 #endif

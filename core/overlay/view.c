@@ -282,9 +282,6 @@ same_settings(const struct view *v, const struct view_settings *s)
 void
 view_set(struct view *v, const struct view_settings *s)
 {
-	if (v->is_recalled && v->epochs.count > 0)
-		view_change_all(v);
-	v->is_recalled = false;
 	if (same_settings(v, s))
 		return;
 	drop_keys(v);

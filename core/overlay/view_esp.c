@@ -114,17 +114,6 @@ add_pair(const struct view *v, struct facts *out, const struct end *own,
 	f->value.spi = spi;
 }
 
-/*
- * A peer that has never answered presumably runs a release before 0.7.0, and
- * cannot learn a new epoch without a leader. After a boot, the listed epoch is
- * then the only usable epoch, although its associations were used before.
- */
-static bool
-needs_listed_epoch(const struct view *v, const struct epoch_peer *p)
-{
-	return v->is_recalled && p->heard == 0 && p->is_silent;
-}
-
 /* A node without an epoch is not ready: nothing is sent to it, because nothing
  * may be sent unencrypted. */
 void
@@ -138,15 +127,14 @@ view_esp_pair(struct view *v, const struct view_item *own,
 	if (memcmp(a.ip, b.ip, sizeof(*a.ip)) == 0)
 		return;
 	p = epochs_pair(&v->epochs, peer->i.id, b.epoch);
-	if (!needs_listed_epoch(v, p))
-		a.epoch = v->epochs.own;
+	a.epoch = v->epochs.own;
 	if (p->heard != 0)
 		b.epoch = p->heard;
 	if (a.epoch == 0 || b.epoch == 0)
 		return;
 	add_pair(v, to, &a, &b);
 	for (size_t i = first; i < to->count; i++)
-		if (to->v[i].key.kind == FACT_STATE && a.epoch == v->epochs.own)
+		if (to->v[i].key.kind == FACT_STATE)
 			to->v[i].value.epoch = a.epoch;
 }
 
@@ -169,8 +157,7 @@ view_epochs_take(struct view *v, struct bytes packet)
 void
 view_epochs_send(struct view *v, struct epoch_round *r)
 {
-	if (epochs_send(&v->epochs, r) && v->is_recalled)
-		view_change_all(v);
+	epochs_send(&v->epochs, r);
 }
 
 uint64_t

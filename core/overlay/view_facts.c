@@ -494,7 +494,7 @@ target_of(const struct net_task *t, const struct port_config *p)
 			    : own->target_port == p->target_port))
 			return (uint16_t)own->target_port;
 	}
-	/* managers of an earlier version do not send the ports */
+	/* A view that an earlier release stored may list no ports. */
 	return t->ports.count == 0 ? (uint16_t)p->target_port : 0;
 }
 

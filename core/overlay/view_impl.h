@@ -85,7 +85,6 @@ struct view {
 	struct view_key *keys;
 	size_t key_count;
 	struct epochs epochs;
-	bool is_recalled; /* from the disk; no manager has answered since */
 	struct view_doubted *doubted; /* sorted by ID */
 	size_t doubted_count, doubted_cap;
 	struct path_flaw *flaws;

@@ -128,7 +128,6 @@ view_unpack(struct view *v, const void *p, size_t len, struct err *e)
 			put_left(v, &k.left.v[i]);
 		for (uint32_t i = 0; i < k.epochs.count; i++)
 			put_epoch(v, &k.epochs.v[i]);
-		v->is_recalled = true;
 	}
 	arena_fini(&a);
 	return r;

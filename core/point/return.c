@@ -172,7 +172,7 @@ key_after_return(struct planning *w, const char *service)
 			h = heritage_find(w->v.state,
 					  &w->p->state.services.v[i].spec,
 					  CREATED_BY_ROLLBACK, w->c->a);
-	return h.key ?: h.id;
+	return h.key;
 }
 
 static int

@@ -384,7 +384,7 @@ host_give(struct host *h, const struct event *ev)
 static const char *
 version_of(const struct host *h)
 {
-	return h->old ? "0.2.0" : "1";
+	return h->old ? release_name(RELEASE_PREVIOUS) : "1";
 }
 
 static void

@@ -186,9 +186,9 @@ struct host {
 	bool is_manager; /* joins as a manager */
 	/* joins the cluster; otherwise it stays outside */
 	bool wanted;
-	bool off;  /* without power */
-	bool gone; /* off forever */
-	bool old;  /* it says that its release does not know volumes */
+	bool off;		   /* without power */
+	bool gone;		   /* off forever */
+	bool old;		   /* it reports the previous release */
 	uint64_t stopped_until_us; /* suspended by SIGSTOP; 0: running */
 	struct dues deferred;	   /* timers that came due meanwhile */
 

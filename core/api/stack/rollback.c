@@ -181,7 +181,7 @@ create_again(struct stack_work *w, struct revision *r)
 		return;
 	stack_part_begin(w, &p);
 	p.r.registry_auth = r->registry_auth;
-	control_service_add_as(&p.c, &r->spec, h.id);
+	control_service_add(&p.c, &r->spec);
 	if (p.reply.propose)
 		made = p.reply.tx.ops[0].object;
 	if (!stack_part_end(w, &p, OBJECT_SERVICE, r->spec.name) ||

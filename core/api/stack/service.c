@@ -395,7 +395,7 @@ static void
 decide(struct stack_work *w, struct stack_service *x,
        const struct service *from)
 {
-	struct heritage h = { .id = x->id, .paths = x->unnamed };
+	struct heritage h = { .paths = x->unnamed };
 	struct service *made = NULL;
 	struct stack_part p;
 
@@ -407,7 +407,7 @@ decide(struct stack_work *w, struct stack_service *x,
 	if (from != NULL)
 		change(w, &p, from, &x->spec);
 	else
-		control_service_add_as(&p.c, &x->spec, h.id);
+		control_service_add_as(&p.c, &x->spec, x->id);
 	if (from != NULL && x->renews_volumes && p.reply.propose)
 		renewal_begin(w->branch, from, p.reply.tx.ops[0].object);
 	advise_pruning(w, &p.reply);

@@ -446,7 +446,7 @@ watch_return(struct watch *w, const struct node_object *n)
 		add(w, node_name(n), STEP_STUCK, "is down");
 		return;
 	}
-	state_each (struct volume_move, m, w->v.volumes, OBJECT_MOVE) {
+	state_each (struct volume_move, m, w->v.state, OBJECT_MOVE) {
 		if (str_eq(m->to, n->head.id) && move_is_active(m))
 			add_move(w, m);
 		else if (str_eq(m->to, n->head.id) && m->phase == MOVE_FAILED &&

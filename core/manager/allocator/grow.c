@@ -10,7 +10,6 @@
  */
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
-#include "core/manager/upgrade.h"
 
 #define FREE_SHARE 8 /* grow if less than 1/8 of the addresses is free */
 
@@ -95,8 +94,6 @@ allocator_grow(struct controllers *m, struct plan *p)
 	m->ingress_is_stuck = true; /* until networks or nodes change */
 	if (n == NULL || !str_empty(n->ipam.subnet))
 		return; /* an administrator chose it */
-	if (upgrade_has_older_manager(m->state, RELEASE_0_2))
-		return; /* it would lose the excluded range */
 	for (unsigned bits = INGRESS_BITS; bits < has->bits; bits++) {
 		uint32_t base = has->base & (UINT32_MAX << (32 - bits));
 		struct network *to;

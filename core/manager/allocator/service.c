@@ -12,7 +12,6 @@
 #include "core/base/str.h"
 #include "core/manager/allocator/allocator.h"
 #include "core/manager/controllers_impl.h"
-#include "core/manager/upgrade.h"
 #include "core/model/net_item.h"
 #include "core/base/hash.h"
 #include "core/model/stack/behavior.h"
@@ -137,8 +136,7 @@ give_number(struct fit *f, struct port_config *port)
 	if (ledger_give_port(l, port_protocol(port),
 			     (uint32_t)port->published_port, &got))
 		return true;
-	if (!upgrade_allows(f->m->state, RELEASE_0_4) ||
-	    !ledger_give_mesh_port(l, port_protocol(port), &got))
+	if (!ledger_give_mesh_port(l, port_protocol(port), &got))
 		return false;
 	port->mesh_port = got;
 	return true;

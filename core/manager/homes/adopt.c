@@ -12,7 +12,6 @@
 #include "core/manager/homes/standbys.h"
 #include "core/manager/homes/stay.h"
 #include "core/manager/homes/successor.h"
-#include "core/manager/upgrade.h"
 #include "core/model/disk_space.h"
 #include "core/model/naming.h"
 #include "core/protocol/volume.h"
@@ -177,7 +176,8 @@ adopt_unmarked(struct survey *s, const struct volume_fact *f)
 			 VOLUME_FOUND, 1);
 	else if (o->state == VOLUME_NEW)
 		volume_take_found(homes_edit(s->v, o));
-	else if (o->state == VOLUME_THERE && homes_marks(s->v, o->node_id) &&
+	else if (o->state == VOLUME_THERE &&
+		 homes_has_reported(s->v, o->node_id) &&
 		 homes_move_of(s->v, o->head.id) == NULL &&
 		 !identity_is_wrong(s->v, o))
 		volume_accept(homes_edit(s->v, o), 0);
@@ -427,7 +427,8 @@ was_made_again(const struct homes_view *v, const struct volume_object *o)
 static void
 check_missing(struct homes_view *v, const struct volume_object *o)
 {
-	bool sure = o->kind != VOLUME_FOLDER && homes_marks(v, o->node_id);
+	bool sure =
+		o->kind != VOLUME_FOLDER && homes_has_reported(v, o->node_id);
 
 	if (sure && ((identity_is_wrong(v, o) && !was_made_again(v, o)) ||
 		     (!str_empty(o->lineage) && !was_deleted(v, o) &&
@@ -665,8 +666,7 @@ needs_new_epoch(const struct homes_view *v, const struct volume_object *o,
 		return false;
 	former = volume_report_copy(homes_report(v, s->node_id), COPY_FORMER,
 				    o->head.id, f->epoch);
-	return former != NULL && !tracking_may_replace(f, former) &&
-	       upgrade_allows(v->state, RELEASE_0_4);
+	return former != NULL && !tracking_may_replace(f, former);
 }
 
 /* A standby stops following if no home is left, or if it is ahead of tables

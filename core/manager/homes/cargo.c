@@ -8,7 +8,6 @@
 #include "core/manager/homes/stay.h"
 #include "core/manager/scheduler/group.h"
 #include "core/model/naming.h"
-#include "core/manager/upgrade.h"
 #include "core/model/disk_space.h"
 #include "core/model/status.h"
 #include "core/model/image/pin.h"
@@ -225,10 +224,9 @@ unable(struct homes_view *v, const struct node_object *n)
 		return "is down";
 	if (homes_disk_fault(v, n->head.id) != NULL)
 		return "has a failed disk";
-	if (homes_report(v, n->head.id) == NULL && !upgrade_is_due(n))
-		return "has not reported its volumes yet";
-	return homes_marks(v, n->head.id) ? NULL
-					  : "needs a newer version of swarm";
+	return homes_has_reported(v, n->head.id)
+		       ? NULL
+		       : "has not reported its volumes yet";
 }
 
 const char *
@@ -236,8 +234,6 @@ cargo_obstacle(struct homes_view *v, const struct cargo *c)
 {
 	const char *why = unable(v, c->from);
 
-	if (v->volumes != v->state)
-		return "volumes can only move once all managers are upgraded";
 	if (why != NULL)
 		return arena_printf(&v->arena, "node %s %s", node_name(c->from),
 				    why);
@@ -325,7 +321,7 @@ book_other_moves(struct trial *t, const struct cargo *c)
 	const struct volume_move *own =
 		homes_move_of(t->v, c->volumes.v[0]->head.id);
 
-	state_each (struct volume_move, m, t->v->volumes, OBJECT_MOVE) {
+	state_each (struct volume_move, m, t->v->state, OBJECT_MOVE) {
 		struct cargo other;
 
 		if (m->phase >= MOVE_COMMITTED || !str_eq(m->to, t->to->id) ||

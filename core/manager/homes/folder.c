@@ -93,8 +93,9 @@ static bool
 is_missing(struct homes_view *v, const struct source *src, const char *path,
 	   const struct node_object *n)
 {
-	return homes_marks(v, n->head.id) && homes_asks_for(v->m, path) &&
-	       !has_path(v, n, path) && (src->must_exist || src->is_made);
+	return homes_has_reported(v, n->head.id) &&
+	       homes_asks_for(v->m, path) && !has_path(v, n, path) &&
+	       (src->must_exist || src->is_made);
 }
 
 bool

@@ -20,7 +20,7 @@ former_newest(const struct homes_view *v, const struct volume_object *o)
 		const struct node_object *n = homes_node(v, c->node_id);
 
 		if (is_kept(c) && n != NULL && !homes_is_lost(v, n) &&
-		    homes_marks(v, c->node_id) &&
+		    homes_has_reported(v, c->node_id) &&
 		    homes_has_copy(homes_report(v, c->node_id), o, c->epoch) &&
 		    (newest == NULL || c->left_at > newest->left_at))
 			newest = c;

@@ -1,11 +1,9 @@
 /* heritage.c - see heritage.h. */
 #include "core/manager/homes/heritage.h"
 
-#include "core/base/id.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/manager/homes/homes.h"
-#include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 #include "core/model/stack/behavior.h"
 #include "core/model/stack/protect.h"
@@ -58,25 +56,10 @@ last_volume(const struct state *state, const struct service_spec *spec,
 	return last;
 }
 
-/* The tasks of a removed service stay for a while after their end. */
-static bool
-is_vacant(const struct state *state, const char *id)
-{
-	const struct task_span all = state_tasks_of_service(state, id);
-
-	for (size_t i = 0; i < all.count; i++)
-		if (all.v[i]->desired_state != TASK_REMOVE ||
-		    !task_state_ended(all.v[i]->status.state))
-			return false;
-	return state_get(state, OBJECT_SERVICE, id) == NULL;
-}
-
 struct heritage
 heritage_find(const struct state *state, const struct service_spec *spec,
 	      enum creation how, struct arena *a)
 {
-	const bool is_mixed = !upgrade_allows(state, RELEASE_0_7) ||
-			      upgrade_has_older_node(state, RELEASE_0_7);
 	const struct volume_object *last;
 	struct heritage h = { 0 };
 
@@ -84,20 +67,14 @@ heritage_find(const struct state *state, const struct service_spec *spec,
 		return h;
 	last = last_volume(state, spec, how);
 	if (last == NULL) {
-		if (!is_mixed && is_recalled(spec))
+		if (is_recalled(spec))
 			h.key = arena_printf(
 				a, "%s/%s",
 				str_or(kvs_get(&spec->labels, STACK_LABEL), ""),
 				spec->name);
 		return h;
 	}
-	if (is_mixed && id_valid(last->unnamed_of) &&
-	    is_vacant(state, last->unnamed_of))
-		h.id = last->unnamed_of;
-	else if (upgrade_allows(state, RELEASE_0_7))
-		h.key = last->unnamed_of;
-	else
-		return h; /* impact_of_return() reports the volume */
+	h.key = last->unnamed_of;
 	state_each (struct volume_object, o, state, OBJECT_VOLUME)
 		if (belongs_to(o, spec, how) && is_live(o) &&
 		    !o->unnamed_by_mount &&

@@ -21,9 +21,6 @@
 enum creation { CREATED_BY_DEPLOYMENT = 1, CREATED_BY_ROLLBACK };
 
 struct heritage {
-	/* The ID that the service must get, or NULL. Nodes before 0.7.0 use the
-	 * ID as the key. */
-	const char *id;
 	const char *key;      /* NULL: the service's ID is the key */
 	struct strings paths; /* of existing volumes that an image declared */
 };

@@ -14,7 +14,6 @@
 #include "core/manager/feature.h"
 #include "core/manager/homes/standbys.h"
 #include "core/manager/homes/stay.h"
-#include "core/manager/upgrade.h"
 #include "core/model/follower.h"
 
 #define SLOT_PATHS_MAX 256 /* of one path with a template */
@@ -59,7 +58,6 @@ homes_fini(struct controllers *m)
 	map_fini(&m->homes.hashes);
 	arena_fini(&m->homes.hashes_arena);
 	arena_wipe(&m->homes.standing_arena);
-	state_free(m->homes.scratch);
 }
 
 const struct verdict *
@@ -244,27 +242,11 @@ comes_or_goes(const struct node_object *x, const struct node_object *y)
 			     x->maintenance != y->maintenance);
 }
 
-static bool
-has_long_leases(const struct node_object *n)
-{
-	return n != NULL && upgrade_is_older(n, RELEASE_0_7);
-}
-
-static bool
-changes_leases(const struct change *c)
-{
-	return upgrade_may_end(c) ||
-	       (c->type == OBJECT_NODE &&
-		has_long_leases(c->before) != has_long_leases(c->after));
-}
-
 void
 homes_changed(struct controllers *m, const struct change *c)
 {
 	focus_on_change(&m->homes.focus, c);
 	focus_on_change(&m->homes.orders_focus, c);
-	if (changes_leases(c))
-		m->homes.orders_due = m->homes.orders_focus.is_wide = true;
 	if (c->type == OBJECT_TASK) {
 		if (seeks_devices(c->before) != seeks_devices(c->after))
 			widen(&m->homes);
@@ -275,8 +257,8 @@ homes_changed(struct controllers *m, const struct change *c)
 		mark_claimers(m, c->before);
 		mark_claimers(m, c->after);
 		m->homes.due = m->homes.orders_due = true;
-	} else if (c->type == OBJECT_CLUSTER || c->type == OBJECT_ROLLOUT) {
-		m->homes.due = true; /* for upgrade_allows(), too */
+	} else if (c->type == OBJECT_CLUSTER) {
+		m->homes.due = true;
 	} else if (c->type == OBJECT_MOVE) {
 		m->homes.due = m->homes.orders_due = true;
 		m->homes.users_changed = true;
@@ -304,9 +286,9 @@ same_paths(const struct volume_report *x, const struct volume_report *y)
 	return model_equal(&volume_report_type, &a, &b);
 }
 
-static void
-take_report(struct controllers *m, const char *node_id,
-	    const struct volume_report *report, bool marks)
+void
+controllers_volumes(struct controllers *m, const char *node_id,
+		    const struct volume_report *report)
 {
 	struct sched_node *n = sched_nodes_get(&m->nodes, node_id);
 	struct host_volumes *h, *old;
@@ -317,45 +299,19 @@ take_report(struct controllers *m, const char *node_id,
 	n->volumes = h = mem_new(sizeof(*h));
 	model_copy(&volume_report_type, report, &h->arena, &h->report);
 	volume_report_tidy(&h->report);
-	h->marks = marks;
 	if (old != NULL)
 		h->orders = old->orders;
 	m->homes.users_changed |=
 		old == NULL || !same_paths(&old->report, &h->report) ||
 		!str_eq(old->report.disk_fault, h->report.disk_fault);
 	m->homes.due = m->schedule = true;
-	if (old == NULL || old->marks != marks) {
+	if (old == NULL) {
 		widen(&m->homes);
 	} else {
 		focus_on_report(&m->homes.focus, &old->report, &h->report);
 		focus_join(&m->homes.orders_focus, &m->homes.focus);
 	}
 	homes_host_free(old);
-}
-
-void
-controllers_volumes(struct controllers *m, const char *node_id,
-		    const struct volume_report *report)
-{
-	take_report(m, node_id, report, true);
-}
-
-void
-controllers_volume_names(struct controllers *m, const char *node_id,
-			 const struct bytes *names)
-{
-	owned(arena_fini) struct arena a = { 0 };
-	struct volume_report r = { .cut = names == NULL };
-	const char *all = names != NULL ? (const char *)names->p : NULL;
-	size_t len = names != NULL ? names->len : 0;
-
-	if (len > 0 && all[len - 1] != '\0')
-		len = 0;
-	for (size_t at = 0; at < len; at += strlen(all + at) + 1)
-		*array_push(&r.facts, &a) =
-			(struct volume_fact){ COPY_LIVE, all + at,
-					      .kind = VOLUME_PLAIN };
-	take_report(m, node_id, &r, false);
 }
 
 void
@@ -465,35 +421,6 @@ mark_relatives(struct controllers *m, struct homes_view *v)
 	m->schedule |= h->has_followers;
 }
 
-static bool
-log_accepts_volumes(const struct state *s)
-{
-	struct err e;
-
-	return state_count(s, OBJECT_VOLUME) > 0 ||
-	       upgrade_check(s, OBJECT_VOLUME, &e) == 0;
-}
-
-bool
-controllers_have_stale_volumes(const struct controllers *m)
-{
-	return m->homes.scratch != NULL && log_accepts_volumes(m->state);
-}
-
-static void
-choose_tables(struct controllers *m)
-{
-	struct homes *h = &m->homes;
-	const bool known = log_accepts_volumes(m->state);
-
-	if (known == (h->scratch == NULL))
-		return;
-	state_free(h->scratch);
-	h->scratch = known ? NULL : state_new(m->index.seed);
-	h->users_changed = true;
-	widen(h);
-}
-
 static void
 begin_wide(struct controllers *m, struct homes_view *v)
 {
@@ -529,18 +456,14 @@ homes_step(struct controllers *m, struct plan *p)
 	struct homes *h = &m->homes;
 
 	h->due |= h->in_flight || h->at_ms <= m->now_ms;
-	if (h->due)
-		choose_tables(m);
 	homes_view_init(&p->homes, m->state, m, p->now);
-	if (h->scratch == NULL)
-		p->homes.edits = &p->edits;
+	p->homes.edits = &p->edits;
 	p->homes.focus = &h->focus;
 	h->has_stepped = h->due;
 	if (!h->due)
 		return;
 	/* Volumes that leave a node take turns, so each concerns the others. */
-	if (h->focus.is_wide || h->at_ms <= m->now_ms || h->watches_tasks ||
-	    h->scratch != NULL)
+	if (h->focus.is_wide || h->at_ms <= m->now_ms || h->watches_tasks)
 		begin_wide(m, &p->homes);
 	else
 		begin_narrow(m, &p->homes);
@@ -558,25 +481,9 @@ homes_step(struct controllers *m, struct plan *p)
 	h->users_changed = h->specs_changed = h->put_off = false;
 }
 
-static void
-apply_to_scratch(struct controllers *m, struct tx *tx)
-{
-	struct changes changes = { 0 };
-	struct err e;
-	int r = state_apply(m->homes.scratch, tx, ++m->homes.scratch_index,
-			    &changes, &e);
-
-	check(r == 0);
-	for (size_t i = 0; i < changes.count; i++)
-		homes_changed(m, &changes.v[i]);
-	changes_fini(&changes);
-	tx_fini(tx);
-}
-
 void
 homes_finish(struct controllers *m, struct plan *p)
 {
-	struct tx own = { .wall_ns = p->now.wall_ns };
 
 	/* The transaction may be refused. */
 	m->homes.in_flight = p->homes.has_edits ||
@@ -584,7 +491,5 @@ homes_finish(struct controllers *m, struct plan *p)
 	if (m->homes.has_stepped && !m->homes.due && !m->homes.in_flight &&
 	    !plan_is_full(p))
 		focus_clear(&m->homes.focus);
-	homes_view_end(&p->homes, &own);
-	if (own.count > 0)
-		apply_to_scratch(m, &own);
+	homes_view_end(&p->homes, NULL);
 }

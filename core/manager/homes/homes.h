@@ -34,7 +34,6 @@ struct work;
 struct host_volumes {
 	struct arena arena;
 	struct volume_report report;
-	bool marks; /* see homes_marks() */
 	struct host_orders {
 		uint64_t sent_hash; /* 0: none were sent */
 		struct volume_orders
@@ -56,12 +55,6 @@ struct verdict {
 };
 
 struct homes {
-	/* While any manager's release does not support volume objects, they
-	 * must not be in the log. They are kept in these scratch tables
-	 * instead, which are lost with the leadership and are not sent to the
-	 * nodes. */
-	struct state *scratch;
-	uint64_t scratch_index;
 	bool due, in_flight, orders_due;
 	bool users_changed; /* the services with sources need a step */
 	bool put_off;	    /* a task was not placed because of due */

@@ -7,7 +7,6 @@
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/standbys.h"
 #include "core/manager/homes/successor.h"
-#include "core/manager/upgrade.h"
 #include "core/manager/homes/backed_up.h"
 #include "core/model/reason/reason.h"
 
@@ -32,7 +31,7 @@ identity_standing(const struct homes_view *v, const struct volume_object *o)
 			     .lineage = o->lineage };
 	const struct volume_fact *f;
 
-	if (o->state != VOLUME_THERE || !homes_marks(v, o->node_id))
+	if (o->state != VOLUME_THERE || !homes_has_reported(v, o->node_id))
 		return STANDING_OPEN;
 	f = volume_report_live(r, o->name);
 	t.needs_mark =
@@ -87,19 +86,12 @@ live_lineage(const struct homes_view *v, const struct volume_object *o)
 }
 
 static void
-record(struct homes_view *v, const struct volume_object *o, const char *lineage)
-{
-	if (upgrade_allows(v->state, RELEASE_0_4))
-		volume_set_lineage(homes_edit(v, o), lineage);
-}
-
-static void
 follow_home(struct homes_view *v, const struct volume_object *o)
 {
 	const char *live = live_lineage(v, o);
 
 	if (lineage_is_news(live, o->lineage))
-		record(v, o, live);
+		volume_set_lineage(homes_edit(v, o), live);
 	else if (!str_empty(o->lineage) && o->state <= VOLUME_FOUND &&
 		 (o->kind != VOLUME_FOLDER || str_empty(o->node_id)))
 		volume_set_lineage(homes_edit(v, o), NULL);
@@ -211,7 +203,7 @@ compare_standby(struct homes_view *v, const struct volume_object *o,
 	if (!is_witness(v, o, f))
 		to->standbys.v[at].epoch = 0;
 	else if (live_lineage(v, o) != NULL)
-		record(v, to, f->lineage);
+		volume_set_lineage(homes_edit(v, to), f->lineage);
 }
 
 /* ---- former copies ------------------------------------------------------- */
@@ -219,7 +211,7 @@ compare_standby(struct homes_view *v, const struct volume_object *o,
 static bool
 is_ready(const struct homes_view *v, const char *node_id)
 {
-	return homes_marks(v, node_id) &&
+	return homes_has_reported(v, node_id) &&
 	       homes_node(v, node_id)->status.state == NODE_READY;
 }
 

@@ -8,7 +8,6 @@
 #include "core/base/str.h"
 #include "core/manager/homes/backed_up.h"
 #include "core/manager/homes/homes.h"
-#include "core/manager/upgrade.h"
 #include "core/model/point.h"
 #include "core/protocol/stack.h"
 #include "core/protocol/volume.h"
@@ -82,9 +81,7 @@ update_series(struct homes_view *v, const struct volume_object *o,
 		to = homes_edit(v, s);
 		to->labels = copy_for(to, own);
 	}
-	/* An earlier manager would lose these. */
 	if (str_empty(o->unnamed_of) ||
-	    !upgrade_allows(v->state, RELEASE_0_7) ||
 	    (str_eq(s->unnamed_of, o->unnamed_of) &&
 	     s->unnamed_by_mount == o->unnamed_by_mount))
 		return;

@@ -368,7 +368,7 @@ move_last_of(const struct homes_view *v, const char *volume_id)
 {
 	const struct volume_move *last = NULL;
 
-	state_each (struct volume_move, move, v->volumes, OBJECT_MOVE) {
+	state_each (struct volume_move, move, v->state, OBJECT_MOVE) {
 		const struct volume_move *m =
 			homes_get(v, OBJECT_MOVE, move->head.id);
 
@@ -473,7 +473,7 @@ is_settling(const struct homes_view *v, const struct cargo *c)
 	for (uint32_t i = 0; i < c->volumes.count; i++)
 		if (c->volumes.v[i]->state != VOLUME_THERE &&
 		    c->volumes.v[i]->kind == VOLUME_PLAIN &&
-		    homes_marks(v, c->from->head.id) &&
+		    homes_has_reported(v, c->from->head.id) &&
 		    !homes_is_missing(v, c->volumes.v[i]))
 			return true;
 	return false;
@@ -546,8 +546,6 @@ leave(struct mover *w, const struct cargo *c)
 	else if (drained && c->from->keeps_volumes)
 		judge(w, c, VERDICT_STOPS,
 		      "the node was drained with --keep-volumes");
-	else if (drained && w->m->homes.scratch != NULL)
-		judge(w, c, VERDICT_STOPS, cargo_obstacle(w->v, c));
 	else if (!has_elsewhere(w->v, c))
 		judge(w, c, drained ? VERDICT_STOPS : VERDICT_STAYS,
 		      "no other node that is not drained satisfies the "
@@ -713,7 +711,7 @@ homes_move(struct controllers *m, struct plan *p)
 	struct mover w = { m, p, .v = &p->homes };
 	struct volumes all;
 
-	state_each (struct volume_move, move, p->homes.volumes, OBJECT_MOVE) {
+	state_each (struct volume_move, move, p->homes.state, OBJECT_MOVE) {
 		step_move(m, w.v, move);
 		note_moving(&w, homes_get(w.v, OBJECT_MOVE, move->head.id));
 	}

@@ -31,12 +31,11 @@ one_off_home(const struct task *t)
 }
 
 void
-one_off_hold(struct homes_view *v, struct task *t, const struct stay *st)
+one_off_hold(struct task *t, const struct stay *st)
 {
 	struct arena *a = object_arena(t);
 
-	for (uint32_t i = 0; i < st->ties.count && v->volumes == v->state;
-	     i++) {
+	for (uint32_t i = 0; i < st->ties.count; i++) {
 		const struct volume_object *o = st->ties.v[i].volume;
 
 		if (o != NULL && o->kind == VOLUME_PLAIN &&

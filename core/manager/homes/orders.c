@@ -16,7 +16,6 @@
 #include "core/manager/homes/stay.h"
 #include "core/manager/homes/successor.h"
 #include "core/manager/pull_auth.h"
-#include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 #include "core/protocol/volume/protection.h"
 #include "core/protocol/volume/verbs.h"
@@ -32,16 +31,15 @@ struct writer {
 	struct map named;	       /* a volume's name -> a service */
 	uint32_t incarnation;	       /* as in struct volume_orders */
 	bool awaits_nodes;
-	bool has_older_node; /* than the release that brought short leases */
 };
 
-/* Skips a node that takes no orders. */
+/* Skips a node that has not reported yet. */
 static void
 order(struct writer *w, const char *node_id, struct volume_order o)
 {
 	struct volume_orders *to;
 
-	if (!homes_marks(&w->view, node_id))
+	if (!homes_has_reported(&w->view, node_id))
 		return;
 	to = &w->by_slot[sched_nodes_get(&w->view.m->nodes, node_id)->slot];
 	model_copy(&volume_order_type, &o, w->a, array_push(&to->all, w->a));
@@ -109,7 +107,7 @@ order_protection(struct writer *w, const struct volume_object *o)
 {
 	struct volume_orders *to;
 
-	if (!homes_marks(&w->view, o->node_id) ||
+	if (!homes_has_reported(&w->view, o->node_id) ||
 	    !homes_is_protected(&w->view, o))
 		return;
 	to = &w->by_slot[sched_nodes_get(&w->view.m->nodes, o->node_id)->slot];
@@ -185,7 +183,7 @@ order_tracking(struct writer *w, const struct volume_object *o,
 	};
 	struct volume_orders *to;
 
-	if (!homes_marks(&w->view, node_id) || !is_tracked(w, o))
+	if (!homes_has_reported(&w->view, node_id) || !is_tracked(w, o))
 		return;
 	to = &w->by_slot[sched_nodes_get(&w->view.m->nodes, node_id)->slot];
 	to->incarnation = w->incarnation;
@@ -216,7 +214,7 @@ order_volume(struct writer *w, const struct volume_object *o)
 {
 	keep_for_users(w, o, o->node_id);
 	order_protection(w, o);
-	if (o->kind == VOLUME_FOLDER || w->view.volumes != w->view.state)
+	if (o->kind == VOLUME_FOLDER)
 		return;
 	for (uint32_t i = 0; i < o->copies.count; i++) {
 		const struct volume_copy *c = &o->copies.v[i];
@@ -484,9 +482,8 @@ order_rounds(struct writer *w, const struct volume_object *o,
 		from.base_as_of = base->left_at;
 	}
 	standby = order_standby(live, from, pace_of(&g));
-	standby.allows_short_lease = g.wants.fails_over &&
-				     g.wants.has_default_lease &&
-				     !w->has_older_node;
+	standby.allows_short_lease =
+		g.wants.fails_over && g.wants.has_default_lease;
 	order(w, node_id, standby);
 	if (str_eq(g.id, o->head.id))
 		order_images(w, &g.cargo, node_id, NULL);
@@ -560,8 +557,6 @@ order_volumes(struct writer *w, struct volumes all)
 {
 	for (uint32_t i = 0; i < all.count; i++) {
 		order_volume(w, all.v[i]);
-		if (w->view.volumes != w->view.state)
-			continue;
 		order_tracking(w, all.v[i], all.v[i]->node_id);
 		order_namesakes(w, all.v[i]);
 		order_standbys(w, all.v[i]);
@@ -571,7 +566,7 @@ order_volumes(struct writer *w, struct volumes all)
 static void
 order_moves(struct writer *w)
 {
-	state_each (struct volume_move, m, w->view.volumes, OBJECT_MOVE)
+	state_each (struct volume_move, m, w->view.state, OBJECT_MOVE)
 		order_move(w, m);
 }
 
@@ -716,7 +711,6 @@ insert_standing(struct volume_orders *o, uint32_t at,
 static struct node_orders_list
 new_orders(struct controllers *m, struct writer *w)
 {
-	const bool keeps_unnamed = upgrade_allows(m->state, RELEASE_0_4);
 	uint32_t *firsts = arena_array(w->a, m->nodes.count, sizeof(*firsts));
 	struct node_orders_list ret = { 0 };
 
@@ -731,8 +725,7 @@ new_orders(struct controllers *m, struct writer *w)
 		struct volume_orders *o = &w->by_slot[n->slot];
 
 		o->paths = m->homes.paths;
-		o->keeps_unnamed = keeps_unnamed;
-		if (!homes_marks(&w->view, n->id) ||
+		if (!homes_has_reported(&w->view, n->id) ||
 		    !is_news(&n->volumes->orders, o))
 			continue;
 		insert_standing(o, firsts[i], &n->volumes->orders.standing,
@@ -756,11 +749,9 @@ controllers_volume_orders(struct controllers *m, struct now now,
 	homes_view_init(&w.view, m->state, m, now);
 	map_init(&w.named, m->index.seed);
 	w.by_slot = arena_array(a, m->nodes.slot_cap, sizeof(*w.by_slot));
-	if (state_cluster(m->state) != NULL &&
-	    upgrade_allows(m->state, RELEASE_0_4))
+	if (state_cluster(m->state) != NULL)
 		w.incarnation = cluster_incarnation(state_cluster(m->state));
 	w.awaits_nodes = identity_awaits_nodes(&w.view);
-	w.has_older_node = upgrade_has_older_node(m->state, RELEASE_0_7);
 	if (h->orders_focus.is_wide || focus_has_news(h, &w))
 		write_standing(h, &w);
 	ret = new_orders(m, &w);

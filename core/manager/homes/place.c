@@ -80,7 +80,7 @@ homes_hold(struct homes_view *v, struct task *t, const struct source *src,
 		h = array_add(&t->holds, a);
 	*h = (struct hold){ .name = arena_strdup(a, name) };
 	h->sole = src->writes && homes_is_sole(v, s, t->slot, o);
-	if (o == NULL || v->volumes != v->state)
+	if (o == NULL)
 		return;
 	h->id = arena_strdup(a, o->head.id);
 	h->epoch = o->epoch;
@@ -214,7 +214,7 @@ assign(struct placing *w, struct sched_node *n, const char *message)
 		t->owner_id = arena_strdup(object_arena(t), w->owner->head.id);
 	}
 	if (task_is_one_off(draft_task(w->d)))
-		one_off_hold(w->v, plan_edit(w->p, w->d), &w->stay);
+		one_off_hold(plan_edit(w->p, w->d), &w->stay);
 	if (s == NULL)
 		return;
 	if (mode_is_per_node(mode_of(&s->spec)))
@@ -661,8 +661,7 @@ owes_path(struct placing *w, const struct node_object *n)
 
 		if (src->folder && (w->stay.s != NULL || src->device) &&
 		    homes_asks_for(w->m, path) &&
-		    (r == NULL || (homes_marks(w->v, n->head.id) &&
-				   volume_report_path(r, path) == NULL)))
+		    (r == NULL || volume_report_path(r, path) == NULL))
 			return true;
 	}
 	return false;

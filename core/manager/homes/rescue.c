@@ -7,23 +7,10 @@
 #include "core/codec/strings.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/homes/homes.h"
-#include "core/manager/upgrade.h"
 #include "core/model/stack/behavior.h"
 #include "core/protocol/volume/unnamed.h"
 
 #define POLL_MS 500
-
-/* The task would wait for ever under a leader that does not adopt its volumes.
- */
-bool
-rescue_is_kept_from_start(const struct state *state, const struct task *t)
-{
-	const bool is_by_mode = behavior_has_by_mode(
-		&t->service_labels, BEHAVIOR_KEEPS_ANONYMOUS_VOLUMES);
-
-	return unnamed_may_last(t) &&
-	       upgrade_allows(state, is_by_mode ? RELEASE_0_4 : RELEASE_0_7);
-}
 
 static bool
 is_wanted(const struct service *s, const struct task *t, const char *path)
@@ -36,16 +23,14 @@ is_wanted(const struct service *s, const struct task *t, const char *path)
 static bool
 needs_mark(const struct work *k, const struct task *t)
 {
-	const struct node_object *n;
 	bool has_data = false;
 
 	if (t->keeps_unnamed || t->status.keeps_unnamed || t->rescued_at != 0)
 		return false;
 	for (uint32_t i = 0; i < t->status.unnamed.count; i++)
 		has_data |= is_wanted(k->s, t, t->status.unnamed.v[i]);
-	n = state_get(k->m->state, OBJECT_NODE, str_or(t->node_id, ""));
-	return has_data && n != NULL && !upgrade_is_older(n, RELEASE_0_7) &&
-	       upgrade_allows(k->m->state, RELEASE_0_7);
+	return has_data && state_get(k->m->state, OBJECT_NODE,
+				     str_or(t->node_id, "")) != NULL;
 }
 
 /* The successor of a global task runs on the same node in any case. */

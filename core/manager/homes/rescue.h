@@ -17,8 +17,6 @@
 
 struct work;
 
-/* Returns whether a new task keeps its anonymous volumes. */
-bool rescue_is_kept_from_start(const struct state *state, const struct task *t);
 /* Marks the service's tasks. Returns true while no task may be replaced,
  * because its successor would not find the volumes yet: for at most
  * RESCUE_WAIT_NS. */

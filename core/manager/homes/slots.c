@@ -13,7 +13,6 @@
 #include "core/manager/homes/stay.h"
 #include "core/manager/homes/switchover.h"
 #include "core/manager/update/standby.h"
-#include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 
 static const struct hold *
@@ -97,21 +96,13 @@ adopt_source(struct work *k, struct draft *d, const struct source *src,
 		   homes_get(v, OBJECT_VOLUME, o->head.id));
 }
 
-/* A hold without an ID is from a leader that could not store volumes. */
+/* Releases before 0.3.0 stored holds without an ID. */
 static bool
-is_missing_claim(struct work *k, const struct task *t, const struct source *src,
-		 const char *name)
+is_missing_claim(struct work *k, const struct task *t, const char *name)
 {
-	struct homes_view *v = &k->p->homes;
 	const struct hold *h = hold_of(t, name);
-	const struct volume_object *o;
 
-	if (h == NULL || is_global(k) || !str_empty(h->id))
-		return h == NULL;
-	o = homes_at(v, name, t->node_id);
-	return v->volumes == v->state || o == NULL ||
-	       !claim_exists(o, k->s->spec.name,
-			     claim_slot(k->s, src, t->slot));
+	return h == NULL || (!is_global(k) && str_empty(h->id));
 }
 
 static void
@@ -127,7 +118,7 @@ adopt_task(struct work *k, struct draft *d)
 		const char *name =
 			source_name(src, k->s, t->slot, n, &v->arena);
 
-		if (!is_missing_claim(k, draft_task(d), src, name) ||
+		if (!is_missing_claim(k, draft_task(d), name) ||
 		    !stay_may_tie(v, k->s, src, name) ||
 		    !homes_is_local(v, name, n->head.id))
 			continue;
@@ -265,7 +256,7 @@ is_active(const struct draft *d)
 	       task_occupies_node(draft_task(d));
 }
 
-/* A running task continues until its successor is prepared, if their node
+/* A running task continues until its successor is prepared, because their node
  * prevents the two from writing concurrently. */
 static bool
 is_its_turn(struct work *k, const struct task *next, const struct task *old)
@@ -273,8 +264,7 @@ is_its_turn(struct work *k, const struct task *next, const struct task *old)
 	const struct node_object *n = homes_node(&k->p->homes, old->node_id);
 
 	return next->status.state >= TASK_READY ||
-	       old->status.state != TASK_RUNNING || n == NULL ||
-	       upgrade_is_due(n);
+	       old->status.state != TASK_RUNNING || n == NULL;
 }
 
 static void

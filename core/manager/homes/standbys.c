@@ -548,7 +548,7 @@ step_group(struct controllers *m, struct homes_view *v,
 			takeover_consider(m, v, g);
 		return;
 	}
-	if (!homes_marks(v, g->cargo.from->head.id))
+	if (!homes_has_reported(v, g->cargo.from->head.id))
 		return;
 	if (is_settled && !moves)
 		place(m, v, g);
@@ -566,8 +566,7 @@ standbys_step(struct controllers *m, struct plan *p)
 	struct map seen;
 
 	map_init(&seen, m->index.seed);
-	for (uint32_t i = 0;
-	     i < all.count && v->volumes == v->state && !plan_is_full(p); i++) {
+	for (uint32_t i = 0; i < all.count && !plan_is_full(p); i++) {
 		if (map_get(&seen, all.v[i]->head.id) != NULL ||
 		    !standbys_group(v, all.v[i], &g))
 			continue;

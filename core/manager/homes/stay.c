@@ -6,7 +6,6 @@
 #include "core/manager/homes/follow.h"
 #include "core/manager/homes/identity.h"
 #include "core/manager/scheduler/constraint.h"
-#include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/folder.h"
@@ -615,32 +614,6 @@ stay_of_relatives(struct homes_view *v, const struct service *s, uint64_t slot)
 	return o;
 }
 
-/* A node of an earlier release that has been down since the upgrade may have
- * any volume. */
-static void
-doubt_unknown(struct homes_view *v, struct stay *st, const struct tie *t)
-{
-	struct object_span all = state_all(v->state, OBJECT_NODE);
-	const char *name = common_name(v, st->s, t->src);
-
-	if (t->src->folder || t->volume != NULL ||
-	    homes_named(v, name).count > 0 || stay_is_spread(v, st->s, t->src))
-		return;
-	for (size_t i = 0; i < all.count && st->why == NULL; i++) {
-		const struct node_object *n = all.v[i];
-
-		if (n->status.state == NODE_DOWN && upgrade_is_due(n) &&
-		    homes_report(v, n->head.id) == NULL &&
-		    stay_suits(st->spec, n))
-			st->why = arena_printf(
-				&v->arena,
-				"node %s is down, and may have volume %s from "
-				"an older version of swarm: start it, or "
-				"remove it with \"swarm node rm %s\"",
-				node_name(n), name, node_name(n));
-	}
-}
-
 static void
 anchor_at_others(struct homes_view *v, struct stay *st)
 {
@@ -674,8 +647,6 @@ stay_find(struct homes_view *v, struct stay *st)
 		return;
 	if (follower_owner(st->spec) == NULL) /* otherwise its owner decides */
 		anchor_at_others(v, st);
-	for (uint32_t i = 0; i < st->ties.count; i++)
-		doubt_unknown(v, st, &st->ties.v[i]);
 }
 
 /* ---- nodes that cannot take the task ------------------------------------- */
@@ -693,8 +664,6 @@ bar_source(struct homes_view *v, const struct stay *st,
 			       : NULL;
 	if (src->writes && homes_disk_fault(v, n->head.id) != NULL)
 		return "the disk for volumes has failed";
-	if (src->unnamed != NULL && upgrade_is_older(n, RELEASE_0_4))
-		return "swarm must be upgraded to keep anonymous volumes";
 	if (src->options == NULL && src->may_tie && is_shared_volume(v, name) &&
 	    homes_at(v, name, n->head.id) == NULL)
 		return arena_printf(&v->arena,
@@ -736,11 +705,8 @@ bar_tie(struct homes_view *v, const struct stay *st, const struct tie *t,
 		return arena_printf(&v->arena, "folder %s is gone", o->name);
 	if (o->kind == VOLUME_FOLDER || !str_empty(o->node_id))
 		return NULL;
-	/* The volume must start empty. A node of an earlier release would use
-	 * whatever it has. */
-	if (homes_at(v, o->name, n->head.id) != NULL ||
-	    (!homes_marks(v, n->head.id) &&
-	     volume_report_live(homes_report(v, n->head.id), o->name) != NULL))
+	/* The volume must start empty. */
+	if (homes_at(v, o->name, n->head.id) != NULL)
 		return arena_printf(&v->arena,
 				    "a different volume %s (to use it: \"swarm "
 				    "volume promote %s --on %s\") exists",

@@ -50,7 +50,7 @@ bool stay_of_one_off(struct homes_view *v, const struct task *t,
 const char *one_off_home(const struct task *t);
 /* Records those volumes in t once it has a node, so that the node never gives
  * it an outdated copy or a new, empty one. */
-void one_off_hold(struct homes_view *v, struct task *t, const struct stay *st);
+void one_off_hold(struct task *t, const struct stay *st);
 /* Ends the one-off tasks whose volume was replaced before their start. */
 struct plan;
 void one_off_step(struct plan *p);

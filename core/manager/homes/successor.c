@@ -3,7 +3,6 @@
 
 #include "core/base/str.h"
 #include "core/manager/homes/identity.h"
-#include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 
 static struct successor
@@ -33,14 +32,6 @@ successor_of_former(const struct homes_view *v, const struct volume_object *o,
 	return (struct successor){ 0 };
 }
 
-static bool
-can_compare(const struct homes_view *v, const char *node_id)
-{
-	const struct node_object *n = homes_node(v, node_id);
-
-	return n != NULL && !upgrade_is_older(n, RELEASE_0_7);
-}
-
 static void
 add_order(struct homes_view *v, struct addressed_orders *to,
 	  const char *node_id, struct volume_order o)
@@ -49,7 +40,7 @@ add_order(struct homes_view *v, struct addressed_orders *to,
 		(struct addressed_order){ node_id, o };
 }
 
-/* Returns no orders without a successor, or if a node's release is too old. */
+/* Returns no orders without a successor, or if a node was removed. */
 static struct addressed_orders
 order_comparison(struct homes_view *v, const char *node_id,
 		 struct copy_name copy, struct successor s)
@@ -57,8 +48,8 @@ order_comparison(struct homes_view *v, const char *node_id,
 	struct addressed_orders ret = { 0 };
 	char *addr;
 
-	if (s.node_id == NULL || !can_compare(v, s.node_id) ||
-	    !can_compare(v, node_id))
+	if (s.node_id == NULL || homes_node(v, s.node_id) == NULL ||
+	    homes_node(v, node_id) == NULL)
 		return ret;
 	addr = arena_alloc(&v->arena, NODE_ADDR_MAX);
 	(void)node_gossip_addr(homes_node(v, s.node_id), addr);

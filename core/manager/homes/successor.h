@@ -26,8 +26,7 @@ struct successor successor_of_former(const struct homes_view *v,
 				     const struct volume_object *o,
 				     const struct volume_copy *c);
 
-/* Returns the orders that compare a former copy. There are none while one of
- * the two nodes has a release before 0.7.0. */
+/* Returns the orders that compare a former copy. */
 struct addressed_orders successor_order_former(struct homes_view *v,
 					       const struct volume_object *o,
 					       const struct volume_copy *c);

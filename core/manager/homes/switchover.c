@@ -160,7 +160,7 @@ owners_on(struct homes_view *v, const struct node_object *n,
 {
 	struct strings ret = { 0 };
 
-	state_each (struct volume_object, o, v->volumes, OBJECT_VOLUME) {
+	state_each (struct volume_object, o, v->state, OBJECT_VOLUME) {
 		const struct volume_move *m = homes_move_of(v, o->head.id);
 
 		if (o->kind == VOLUME_PLAIN && o->claims.count > 0 &&

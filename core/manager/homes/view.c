@@ -18,10 +18,8 @@ homes_view_init(struct homes_view *v, const struct state *state,
 {
 	uint64_t seed = m != NULL ? m->index.seed : 0;
 
-	*v = (struct homes_view){ state, state, m, .now = now };
-	if (m != NULL && m->homes.scratch != NULL)
-		v->volumes = m->homes.scratch;
-	edits_init(&v->own, v->volumes, seed);
+	*v = (struct homes_view){ state, m, .now = now };
+	edits_init(&v->own, v->state, seed);
 	v->edits = &v->own;
 	map_init(&v->created, seed);
 	map_init(&v->user_index, seed);
@@ -114,7 +112,7 @@ homes_all(struct homes_view *v)
 {
 	struct volumes ret = { 0 };
 
-	state_each (struct volume_object, o, v->volumes, OBJECT_VOLUME)
+	state_each (struct volume_object, o, v->state, OBJECT_VOLUME)
 		if (v->edits->all.count > 0)
 			add_current(v, o, &ret);
 		else
@@ -175,7 +173,7 @@ homes_in_focus(struct homes_view *v)
 		return homes_all(v);
 	for (uint32_t i = 0; i < v->focus->names[FOCUS_VOLUME].count; i++) {
 		const struct object_span all =
-			state_all_named(v->volumes, OBJECT_VOLUME,
+			state_all_named(v->state, OBJECT_VOLUME,
 					v->focus->names[FOCUS_VOLUME].v[i]);
 
 		for (size_t k = 0; k < all.count; k++)
@@ -190,7 +188,7 @@ homes_of_stack(struct homes_view *v, const char *stack)
 	struct volumes some = { 0 };
 
 	tags_each (struct service, s, v->state, SERVICES_OF_STACK, stack)
-		tags_each (struct volume_object, o, v->volumes,
+		tags_each (struct volume_object, o, v->state,
 			   VOLUMES_CLAIMED_BY, s->spec.name)
 			*array_push(&some, &v->arena) = o;
 	return with_edited(v, some, stack);
@@ -199,8 +197,7 @@ homes_of_stack(struct homes_view *v, const char *stack)
 struct volumes
 homes_named(struct homes_view *v, const char *name)
 {
-	struct object_span all =
-		state_all_named(v->volumes, OBJECT_VOLUME, name);
+	struct object_span all = state_all_named(v->state, OBJECT_VOLUME, name);
 	const struct volumes *created = map_get(&v->created, name);
 	struct volumes ret = { 0 };
 
@@ -238,7 +235,7 @@ moves(const struct volume_move *m, const char *volume_id)
 const struct volume_move *
 homes_move_of(const struct homes_view *v, const char *volume_id)
 {
-	state_each (struct volume_move, m, v->volumes, OBJECT_MOVE) {
+	state_each (struct volume_move, m, v->state, OBJECT_MOVE) {
 		if (!moves(m, volume_id))
 			continue;
 		m = homes_get(v, OBJECT_MOVE, m->head.id);
@@ -282,11 +279,9 @@ homes_report(const struct homes_view *v, const char *node_id)
 }
 
 bool
-homes_marks(const struct homes_view *v, const char *node_id)
+homes_has_reported(const struct homes_view *v, const char *node_id)
 {
-	const struct host_volumes *h = host_of(v, node_id);
-
-	return h != NULL && h->marks;
+	return host_of(v, node_id) != NULL;
 }
 
 const char *

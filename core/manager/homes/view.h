@@ -30,8 +30,6 @@ struct user {
 
 struct homes_view {
 	const struct state *state;
-	/* Has the volumes: see struct homes. */
-	const struct state *volumes;
 	const struct controllers *m; /* NULL: no node has reported */
 	struct now now;
 	struct arena arena;	   /* results are allocated here */
@@ -84,9 +82,8 @@ const struct node_object *homes_node(const struct homes_view *v,
 				     const char *node_id);
 const struct volume_report *homes_report(const struct homes_view *v,
 					 const char *node_id);
-/* Returns whether the node has reported and accepts orders. Nodes of earlier
- * releases do not accept orders. */
-bool homes_marks(const struct homes_view *v, const char *node_id);
+/* Returns whether the node has reported its volumes to this leader. */
+bool homes_has_reported(const struct homes_view *v, const char *node_id);
 /* Returns why the disk of the node's volumes is of no use, or NULL. */
 const char *homes_disk_fault(const struct homes_view *v, const char *node_id);
 /* Returns whether the node is down, or its disk for volumes has failed. */

@@ -144,7 +144,7 @@ needs_release(struct group *g)
 	enum swarm_release r = upgrade_task_needs(g->like);
 	const char *why;
 
-	if (r == RELEASE_0_1)
+	if (r <= RELEASE_PREVIOUS)
 		return;
 	why = arena_printf(&g->arena, "swarm is older than %s",
 			   release_name(r));

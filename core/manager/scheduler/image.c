@@ -1,6 +1,7 @@
 /*
  * image.c - which images each node has and can serve to others, as it reported
- * them (controllers.h). Nodes of earlier releases may have any, and serve none.
+ * them (controllers.h). A node that has not reported may have any, and serves
+ * none.
  */
 #include <stdlib.h>
 #include <string.h>

@@ -203,8 +203,7 @@ bool sched_node_has_image(const struct sched_node *n, uint64_t key);
 /* Store the image keys that a node reported; ignores an unknown node. */
 void sched_nodes_images(struct sched_nodes *nodes, const char *node_id,
 			const struct bytes *keys);
-/* Store the keys of images and layers that a node can serve to others. Nodes of
- * earlier releases do not report them. */
+/* Store the keys of images and layers that a node can serve to others. */
 void sched_nodes_given(struct sched_nodes *nodes, const char *node_id,
 		       const struct bytes *keys);
 bool sched_node_gives(const struct sched_node *n, uint64_t key);

@@ -7,7 +7,6 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/manager/controllers_impl.h"
-#include "core/manager/upgrade.h"
 #include "core/model/image/pin.h"
 #include "core/model/log_limits.h"
 #include "core/model/proxy/proxy.h"
@@ -134,12 +133,9 @@ const char *
 system_exec(struct plan *p, const char *feature, const struct task *in,
 	    const char *command)
 {
-	const struct node_object *n =
-		state_get(p->m->state, OBJECT_NODE, in->node_id);
-	const bool hangs_up = n != NULL && !upgrade_is_older(n, RELEASE_0_4);
 	const char *argv[] = { SYSTEM_PROGRAM,
 			       "exec",
-			       hangs_up ? "--hang-up" : "--",
+			       "--hang-up",
 			       in->status.container->container_id,
 			       "sh",
 			       "-c",

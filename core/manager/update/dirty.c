@@ -4,7 +4,6 @@
 #include "core/manager/controllers_impl.h"
 #include "core/manager/scheduler/constraint.h"
 #include "core/manager/scheduler/rebalance.h"
-#include "core/manager/upgrade.h"
 #include "core/model/image/pin.h"
 #include "core/model/naming.h"
 
@@ -55,7 +54,7 @@ controllers_adds_routes(const struct state *state, const struct service *s,
 	       t->desired_state == TASK_RUNNING && t->networks.count > 0 &&
 	       t->status.state >= TASK_ASSIGNED &&
 	       t->status.state <= TASK_RUNNING && n != NULL &&
-	       !upgrade_is_older(n, RELEASE_0_7) && !rebalance_moves(s, t) &&
+	       !rebalance_moves(s, t) &&
 	       image_pin_agrees(s->pin, image_pin_of(t)) &&
 	       model_equal(&task_spec_type, &s->spec.task, &t->spec);
 }

@@ -2,7 +2,6 @@
 #include "core/manager/update/standby.h"
 
 #include "core/base/str.h"
-#include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 
 bool
@@ -53,18 +52,6 @@ has_port(const struct task *t, uint32_t key)
 			return true;
 	}
 	return false;
-}
-
-/* An earlier release would, as the leader, start the new task concurrently with
- * the old one; and as their node, it would open the ports of both. */
-bool
-standby_is_possible(const struct work *k, const struct task *old)
-{
-	const struct node_object *n =
-		state_get(k->m->state, OBJECT_NODE, str_or(old->node_id, ""));
-
-	return !upgrade_has_old_manager(k->m->state) &&
-	       !(n != NULL && upgrade_is_due(n) && has_port(old, 0));
 }
 
 static bool

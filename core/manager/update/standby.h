@@ -20,8 +20,6 @@ bool standby_replaces(const struct task *t, const struct task *other);
 /* Returns whether t stands by, and the slot has a task that it replaces. */
 bool standby_waits(const struct slot *slot, const struct task *t);
 
-/* Returns whether the releases of the cluster let a task stand by for old. */
-bool standby_is_possible(const struct work *k, const struct task *old);
 /* Returns whether the tasks that t waits for may be stopped now. */
 bool standby_is_ready(const struct work *k, const struct slot *slot,
 		      const struct task *t);

@@ -335,10 +335,10 @@ slot_start(struct work *k, struct slot *slot, const struct task *old,
 		return;
 	}
 	stops_first |= update_config_of(k->s)->order != ORDER_START_FIRST;
-	stops_first |= succession_restarts(k, old);
-	if (stops_first && old != NULL &&
-	    (!standby_is_possible(k, old) || succession_restarts(k, old)))
+	if (succession_restarts(k, old)) {
+		stops_first = true;
 		old = NULL;
+	}
 	if (stops_first && old == NULL)
 		retire_dirty(k, slot);
 	retire_unplaced(k, slot);

@@ -6,7 +6,6 @@
 
 #include "core/base/str.h"
 #include "core/manager/feature.h"
-#include "core/manager/upgrade.h"
 #include "core/manager/validate/validate.h"
 #include "core/model/net_item.h"
 #include "core/model/port.h"
@@ -92,14 +91,12 @@ check_ports(const struct endpoint_spec *s, struct err *e)
 
 /* Two services may publish the same host port, on different nodes. */
 static int
-check_pair(const struct state *state, const struct port_config *want,
-	   const struct service *s, const struct port_config *taken,
-	   struct err *e)
+check_pair(const struct port_config *want, const struct service *s,
+	   const struct port_config *taken, struct err *e)
 {
-	if (!same_number(want, taken) || (!is_mesh(want) && !is_mesh(taken)))
+	if (!same_number(want, taken) || (!is_mesh(want) && !is_mesh(taken)) ||
+	    !port_clashes(want, taken))
 		return 0;
-	if (!port_clashes(want, taken))
-		return upgrade_check_managers(state, RELEASE_0_4, e);
 	return err_set(e, -EINVAL,
 		       "port '%llu' is already in use by service '%s' (%s) as "
 		       "%s port",
@@ -111,17 +108,17 @@ check_pair(const struct state *state, const struct port_config *want,
 /* Compares with the ports in the other service's spec and those it was
  * allocated. */
 static int
-check_service(const struct state *state, const struct port_config *want,
-	      const struct service *s, struct err *e)
+check_service(const struct port_config *want, const struct service *s,
+	      struct err *e)
 {
 	const struct endpoint_spec *spec = s->spec.endpoint;
 	int r = 0;
 
 	for (uint32_t i = 0; r == 0 && spec != NULL && i < spec->ports.count;
 	     i++)
-		r = check_pair(state, want, s, &spec->ports.v[i], e);
+		r = check_pair(want, s, &spec->ports.v[i], e);
 	for (uint32_t i = 0; r == 0 && i < s->endpoint.ports.count; i++)
-		r = check_pair(state, want, s, &s->endpoint.ports.v[i], e);
+		r = check_pair(want, s, &s->endpoint.ports.v[i], e);
 	return r;
 }
 
@@ -138,7 +135,7 @@ check_others(const struct state *state, const char *name,
 		if (str_eq(s->spec.name, name))
 			continue;
 		for (uint32_t k = 0; r == 0 && k < want->ports.count; k++)
-			r = check_service(state, &want->ports.v[k], s, e);
+			r = check_service(&want->ports.v[k], s, e);
 	}
 	return r;
 }

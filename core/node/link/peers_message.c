@@ -8,13 +8,12 @@
 #include "core/codec/fields.h"
 #include "core/model/floating.h"
 #include "core/model/rollout.h"
-#include "core/protocol/registry.h"
 
 /* clang-format off */
 
 /* One row per kind: the suffix of its enum message_kind; its name, which is
  * sent to other nodes and so never changes; and the field that it needs (kind:
- * none). */
+ * none). The name "examine" is retired. */
 #define KINDS(ROW)							\
 	ROW(HELLO, "hello", hello)					\
 	ROW(DONE, "done", done)						\
@@ -42,7 +41,6 @@
 	ROW(MORE, "more", logs)						\
 	ROW(APPLIED, "applied", applied)				\
 	ROW(DOCTOR_CHECK, "doctor-check", doctor_check)			\
-	ROW(EXAMINE, "examine", doctor_check)				\
 	ROW(FINDINGS, "findings", findings)				\
 	ROW(ATTACH, "attach", request)					\
 	ROW(CHALLENGE, "challenge", claim)				\
@@ -194,6 +192,7 @@ LOCAL_TYPE(topic_body, "Topic",
 	BYTES(record, "Record", 3, 0));
 #undef THIS
 
+/* Retired tag: 15. */
 #define THIS struct session_body
 LOCAL_TYPE(session_body, "Session",
 	STRUCT(description, "Description", 1, 0, node_description),
@@ -206,41 +205,26 @@ LOCAL_TYPE(session_body, "Session",
 	STRINGS(used_subnets, "UsedSubnets", 8, 0),
 	STRING(load_balancer, "LoadBalancer", 9, 0),
 	U64(esp_epoch, "ESPEpoch", 10, 0),
-	BOOL(old.has_images, "HasImages", 11, 0),
-	BYTES(old.list.images, "Images", 12, 0),
-	BOOL(old.list.shares, "Shares", 13, 0),
-	BYTES(old.list.given, "Given", 14, 0),
-	BYTES(old.volumes, "Volumes", 15, 0),
+	BOOL(reports.has_images, "HasImages", 11, 0),
+	BYTES(reports.images.images, "Images", 12, 0),
+	BOOL(reports.images.shares, "Shares", 13, 0),
+	BYTES(reports.images.given, "Given", 14, 0),
 	PTR(usage, "Usage", 16, 0, node_usage),
 	ENUM(disk, "Disk", 17, 0, disk_level),
-	PTR(old.floating, "Floating", 40, 0, floating_report),
-	PTR(old.upkeep, "Upkeep", 50, 0, upkeep_reports),
-	BOOL(old.marks, "Marks", 30, 0),
-	PTR(old.volume_report, "VolumeReport", 31, 0, volume_report));
+	PTR(reports.floating, "Floating", 40, 0, floating_report),
+	PTR(reports.upkeep, "Upkeep", 50, 0, upkeep_reports),
+	BOOL(reports.takes_orders, "Marks", 30, 0),
+	PTR(reports.volumes, "VolumeReport", 31, 0, volume_report));
 #undef THIS
 
+/* Retired tags: 3, 4, 6 to 10, 20, 21, 30 to 33, 40 and 50. */
 #define THIS struct heartbeat_body
 LOCAL_TYPE(heartbeat_body, "Heartbeat",
 	U64(session, "Session", 1, 0),
 	I64(period_ns, "Period", 2, 0),
-	BOOL(old.has_images, "HasImages", 3, 0),
-	BYTES(old.list.images, "Images", 4, 0),
 	U64(disk_used, "DiskUsed", 5, 0),
-	U64(image_orders.disk_goal, "DiskGoal", 6, 0),
-	BYTES(image_orders.needed, "Needed", 7, 0),
-	BYTES(image_orders.elsewhere, "Elsewhere", 20, 0),
-	BYTES(image_orders.expendable, "Expendable", 21, OMIT),
-	BOOL(old.list.shares, "Shares", 8, 0),
-	BYTES(old.list.given, "Given", 9, 0),
-	BYTES(old.volumes, "Volumes", 10, 0),
 	PTR(usage, "Usage", 11, 0, node_usage),
-	ENUM(disk, "Disk", 12, 0, disk_level),
-	PTR(old.floating, "Floating", 40, 0, floating_report),
-	PTR(old.upkeep, "Upkeep", 50, 0, upkeep_reports),
-	BOOL(old.marks, "Marks", 30, 0),
-	PTR(old.volume_report, "VolumeReport", 31, 0, volume_report),
-	PTR(volume_orders, "VolumeOrders", 32, 0, volume_orders),
-	U64(term, "Term", 33, 0));
+	ENUM(disk, "Disk", 12, 0, disk_level));
 #undef THIS
 
 #define THIS struct status_item
@@ -255,6 +239,7 @@ LOCAL_TYPE(statuses_body, "Statuses",
 	LIST(items, "Items", 2, 0, status_item));
 #undef THIS
 
+/* Retired tags: 14, 40 and 50. */
 #define THIS struct settings_body
 LOCAL_TYPE(settings_body, "Settings",
 	U64(session, "Session", 1, 0),
@@ -271,9 +256,6 @@ LOCAL_TYPE(settings_body, "Settings",
 	LIST(esp_keys, "ESPKeys", 12, 0, esp_key),
 	U64(encryption, "Encryption", 160, OMIT),
 	U64(forces, "Forces", 13, 0),
-	PTR(registries, "Registries", 14, 0, registry_hosts),
-	PTR(floating, "Floating", 40, 0, floating_list),
-	PTR(upkeep, "Upkeep", 50, 0, upkeep_orders),
 	BOOL(on_hold, "OnHold", 15, 0),
 	U64(extra_ms, "ExtraMs", 16, 0));
 #undef THIS

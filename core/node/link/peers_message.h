@@ -70,7 +70,6 @@ enum message_kind {
 	/* swarm doctor: see core/node/request/doctor.h */
 	/* manager: check the host and the paths to these peers */
 	MESSAGE_DOCTOR_CHECK,
-	MESSAGE_EXAMINE,  /* the same, as release 0.1.0 calls it */
 	MESSAGE_FINDINGS, /* node: first its clock, then its findings */
 
 	/* Any node, for a process on it: a REQUEST to connect it to a network
@@ -155,7 +154,7 @@ struct gone_body { /* the count known to the sender: see force_new_cluster.c */
 struct raft_join_body {
 	uint64_t raft_id;
 	const char *manager_addr;
-	const char *version; /* of the program; release 0.1.0 sends none */
+	const char *version; /* of the program */
 };
 
 struct request_body {
@@ -195,14 +194,14 @@ struct image_orders {
 	uint64_t disk_goal;
 	struct bytes needed, elsewhere, expendable; /* see image_gc.h */
 };
-struct old_reports { /* only for topics_old.c */
-	struct image_list list;
-	struct bytes volumes; /* for 0.2.0: their names, each ends with NUL */
-	bool has_images;      /* in a heartbeat: it has all of these fields */
-	bool marks; /* the node accepts volume orders and reports volumes: */
-	struct volume_report *volume_report;
+/* These topics have their own fields in a SESSION; see topics.h. */
+struct session_reports {
+	struct image_list images;
+	struct volume_report *volumes;
 	struct floating_report *floating;
 	struct upkeep_reports *upkeep;
+	bool has_images;
+	bool takes_orders; /* always set; 0.7.0 ignores volumes without it */
 };
 
 struct session_body {
@@ -222,7 +221,7 @@ struct session_body {
 	uint64_t esp_epoch;
 	struct node_usage *usage; /* as in a heartbeat */
 	int disk;		  /* the same */
-	struct old_reports old;
+	struct session_reports reports;
 };
 struct heartbeat_body {
 	uint64_t session; /* from SETTINGS */
@@ -234,11 +233,6 @@ struct heartbeat_body {
 	/* HEARTBEAT: the host's resource usage; NULL: not measured yet */
 	struct node_usage *usage;
 	int disk; /* HEARTBEAT: enum disk_level */
-	struct old_reports old;
-	/* HEARD: only for topics_old.c */
-	struct volume_orders *volume_orders;
-	uint64_t term;
-	struct image_orders image_orders;
 };
 struct statuses_body {
 	uint64_t session;
@@ -264,10 +258,6 @@ struct settings_body {
 	uint64_t forces;     /* see force_new_cluster.c */
 	bool on_hold;	   /* no assignments follow: the node runs on its own */
 	uint64_t extra_ms; /* node_grace_extra_ms() */
-	/* Only for topics_old.c. */
-	struct registry_hosts *registries; /* NULL: as before */
-	struct floating_list *floating;
-	struct upkeep_orders *upkeep;
 };
 struct packed_task {
 	struct bytes object;	   /* object_pack() */
@@ -388,10 +378,10 @@ struct message {
 	struct doctor_check_body *doctor_check;
 	struct findings_body *findings;
 	struct gone_body *gone; /* or NULL */
-	/* Also in HELLO, SESSION and LEAVE, from release 0.4.0 on. */
+	/* Also in HELLO, SESSION and LEAVE. */
 	struct claim_body *claim;
-	/* SESSION, SETTINGS: the sender's enum swarm_release; 0: before 0.4.0.
-	 */
+	/* SESSION, SETTINGS: the sender's enum swarm_release. Without it, 0.7.0
+	 * exchanges no topics. */
 	uint64_t release;
 	LIST_OF(struct topic_body) topics;
 };

@@ -54,7 +54,6 @@ static const struct rpc_rule rules[MESSAGE_KIND_COUNT] = {
 	[MESSAGE_STATUSES] = { FROM_NODE, AT_LEADER, dispatch_on_statuses },
 	[MESSAGE_APPLIED] = { FROM_NODE, AT_LEADER, dispatch_on_applied },
 	[MESSAGE_DOCTOR_CHECK] = { FROM_MANAGER, AT_ANY, doctor_on_check },
-	[MESSAGE_EXAMINE] = { FROM_MANAGER, AT_ANY, doctor_on_check },
 	[MESSAGE_FINDINGS] = { FROM_NODE, AT_LEADER, doctor_on_findings },
 	[MESSAGE_SETTINGS] = { FROM_MANAGER, AT_ANY, session_on_settings },
 	[MESSAGE_ASSIGN] = { FROM_MANAGER, AT_ANY, session_on_assign },

@@ -236,7 +236,6 @@ open_session(struct node *n, struct session *s, const struct message *m)
 {
 	const struct settings_body *b = m->settings;
 
-	s->topics.release = max_u64(m->release, RELEASE_0_3);
 	s->phase = SESSION_OPEN;
 	s->id = b->session;
 	s->number = 0;
@@ -304,7 +303,6 @@ ask(struct node *n, struct session *s, const struct session_path *path)
 	describe_fill(n, &b);
 	s->described = describe_hash(n);
 	memset(s->taken, 0, sizeof(s->taken));
-	s->topics.release = 0;
 	topics_forget_sent(&s->topics);
 	topics_put_reports(n, &s->topics, &m);
 	b.usage = usage_of(n);

@@ -79,7 +79,6 @@ dispatch_on_session(struct node *n, const struct sender *from,
 	struct dispatcher_from f = from_of(from, m);
 	struct dispatcher_hello h = {
 		.token = m->claim != NULL ? m->claim->token : 0,
-		.release = max_u64(m->release, RELEASE_0_3),
 		.description = &b->description,
 		.addr = str_or(b->addr, seen_at(n, from)),
 		.gossip_port = b->gossip_port,
@@ -99,7 +98,7 @@ dispatch_on_session(struct node *n, const struct sender *from,
 	/* A refused request may be late, and its reports old. */
 	if (!dispatcher_session(n->dispatcher, &f, &h, n->now))
 		return;
-	topics_take_reports(n, from->node_id, m, &reports);
+	topics_take_reports(n, from->node_id, &reports);
 	controllers_volume_session(n->controllers, from->node_id);
 	take_measured(n, from->node_id, b->usage, b->disk);
 	own_address(n, from, h.addr);
@@ -121,7 +120,7 @@ dispatch_on_heartbeat(struct node *n, const struct sender *from,
 	 */
 	if (!dispatcher_has_session(n->dispatcher, from->node_id, b->session))
 		return;
-	topics_take_reports(n, from->node_id, m, &reports);
+	topics_take_reports(n, from->node_id, &reports);
 	topics_order_images(n, from->node_id, b->session, b->disk_used);
 }
 

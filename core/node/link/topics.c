@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "core/api/feature_node.h"
+#include "core/base/check.h"
 #include "core/base/str.h"
 #include "core/model/net_item.h"
 #include "core/node/node_impl.h"
@@ -17,20 +18,6 @@ type_in(const struct message *m, size_t i)
 		       : feature_rows[i]->orders;
 }
 
-static bool
-knows(const struct topic_peer *p, const struct feature *f)
-{
-	return p->release == 0 || p->release >= f->since;
-}
-
-/* Such a peer gets all topics together. A node that asks for a session does not
- * know the leader's release yet. */
-static bool
-may_be_old(const struct topic_peer *p)
-{
-	return p->release < RELEASE_0_4;
-}
-
 static struct bytes
 pack(struct node *n, const struct type *t, const void *record)
 {
@@ -41,13 +28,10 @@ pack(struct node *n, const struct type *t, const void *record)
 }
 
 static void
-put(struct node *n, const struct topic_peer *p, struct topic_set *set,
-    struct message *m)
+put(struct node *n, const struct topic_set *set, struct message *m)
 {
-	if (may_be_old(p))
-		topics_old_put(n, set, m);
 	for (size_t i = 0; i < feature_count; i++)
-		if (set->v[i].is_set && knows(p, feature_rows[i]))
+		if (set->v[i].is_set)
 			*array_push(&m->topics, &n->step.arena) =
 				(struct topic_body){ feature_rows[i]->name,
 						     set->v[i].version,
@@ -85,6 +69,48 @@ unpack(struct node *n, const struct message *m, struct topic_set *set,
 
 /* ---- reports ------------------------------------------------------------- */
 
+static struct topic_record *
+record_of(struct topic_set *set, const char *name)
+{
+	for (size_t i = 0; i < feature_count; i++)
+		if (str_eq(feature_rows[i]->name, name))
+			return &set->v[i];
+	unreachable();
+}
+
+static void *
+take_record(struct topic_set *set, const char *name)
+{
+	struct topic_record *r = record_of(set, name);
+
+	r->is_set = false;
+	return r->record;
+}
+
+/* Moves the reports that have their own fields in a SESSION out of set. */
+static void
+put_session_reports(struct topic_set *set, struct session_reports *r)
+{
+	const struct image_list *images = take_record(set, "images");
+
+	r->has_images = images != NULL;
+	if (images != NULL)
+		r->images = *images;
+	r->takes_orders = true;
+	r->volumes = take_record(set, "volumes");
+	r->floating = take_record(set, "floating");
+	r->upkeep = take_record(set, "rollout");
+}
+
+static void
+get_session_reports(struct session_reports *r, struct topic_set *set)
+{
+	record_of(set, "images")->record = r->has_images ? &r->images : NULL;
+	record_of(set, "volumes")->record = r->volumes;
+	record_of(set, "floating")->record = r->floating;
+	record_of(set, "rollout")->record = r->upkeep;
+}
+
 void
 topics_changed(struct node *n, const struct feature *f)
 {
@@ -103,7 +129,6 @@ topics_have_reports(const struct node *n, const struct topic_peer *p)
 {
 	for (size_t i = 0; i < feature_count; i++)
 		if (feature_rows[i]->report != NULL &&
-		    knows(p, feature_rows[i]) &&
 		    p->sent[i] != n->features.versions[i])
 			return true;
 	return false;
@@ -119,8 +144,7 @@ topics_put_reports(struct node *n, struct topic_peer *p, struct message *m)
 	for (size_t i = 0; i < feature_count; i++) {
 		const struct feature *f = feature_rows[i];
 
-		if (f->report == NULL ||
-		    (p->sent[i] == n->features.versions[i] && !may_be_old(p)))
+		if (f->report == NULL || p->sent[i] == n->features.versions[i])
 			continue;
 		p->sent[i] = n->features.versions[i];
 		set.v[i] = (struct topic_record){ true, p->sent[i],
@@ -128,8 +152,11 @@ topics_put_reports(struct node *n, struct topic_peer *p, struct message *m)
 		if (m == NULL)
 			features_take_report(n, f, n->node_id, set.v[i].record);
 	}
-	if (m != NULL)
-		put(n, p, &set, m);
+	if (m == NULL)
+		return;
+	if (m->kind == MESSAGE_SESSION)
+		put_session_reports(&set, &m->session->reports);
+	put(n, &set, m);
 }
 
 bool
@@ -143,17 +170,19 @@ topics_read_reports(struct node *n, const struct sender *from,
 		rpc_done(n, from, m->call, -EINVAL, e.msg);
 		return false;
 	}
+	if (m->kind != MESSAGE_SESSION)
+		return true;
+	get_session_reports(&m->session->reports, ret);
 	/* A new session also voids the reports that it does not mention. */
 	feature_each (f, report)
-		ret->v[f - feature_rows].is_set |= m->kind == MESSAGE_SESSION;
+		ret->v[f - feature_rows].is_set = true;
 	return true;
 }
 
 void
 topics_take_reports(struct node *n, const char *node_id,
-		    const struct message *m, struct topic_set *set)
+		    const struct topic_set *set)
 {
-	topics_old_get_reports(n, node_id, m, set);
 	for (size_t i = 0; i < feature_count; i++)
 		if (set->v[i].is_set)
 			features_take_report(n, feature_rows[i], node_id,
@@ -183,7 +212,7 @@ topics_put_orders(struct node *n, const char *node_id, struct message *m)
 		p->sent[i] = net_item_hash(packed.p, packed.len) | 1;
 		r->is_set = p->sent[i] != was;
 	}
-	put(n, p, &set, m);
+	put(n, &set, m);
 }
 
 void
@@ -203,7 +232,7 @@ topics_order(struct node *n, const struct feature *f, const char *node_id,
 	}
 	set.v[feature_index(f)] =
 		(struct topic_record){ true, raft_term(n->raft), orders };
-	put(n, dispatcher_topics(n->dispatcher, node_id), &set, &m);
+	put(n, &set, &m);
 	rpc_send(n, &to, &m);
 }
 
@@ -220,7 +249,6 @@ topics_take_orders(struct node *n, uint64_t taken[FEATURES_MAX],
 			    e.msg);
 		return -EINVAL;
 	}
-	topics_old_get_orders(m, &set);
 	for (size_t i = 0; i < feature_count; i++) {
 		count += set.v[i].is_set;
 		if (!set.v[i].is_set || set.v[i].version < taken[i])

@@ -42,7 +42,7 @@ int topics_take_orders(struct node *n, uint64_t taken[FEATURES_MAX],
 bool topics_read_reports(struct node *n, const struct sender *from,
 			 const struct message *m, struct topic_set *ret);
 void topics_take_reports(struct node *n, const char *node_id,
-			 const struct message *m, struct topic_set *set);
+			 const struct topic_set *set);
 /* Adds the changed results of orders_for() to a SETTINGS. */
 void topics_put_orders(struct node *n, const char *node_id, struct message *m);
 /* Sends different orders immediately to that session of the node. Session 0
@@ -56,12 +56,5 @@ void topics_order_volumes(struct node *n);
 /* Orders a node to remove images if disk_used, in percent, is too high. */
 void topics_order_images(struct node *n, const char *node_id, uint64_t session,
 			 uint64_t disk_used);
-
-/* topics_old.c: these move records between a set and the fields that releases
- * before 0.4.0 have for them. */
-void topics_old_put(struct node *n, struct topic_set *set, struct message *m);
-void topics_old_get_orders(const struct message *m, struct topic_set *set);
-void topics_old_get_reports(struct node *n, const char *node_id,
-			    const struct message *m, struct topic_set *set);
 
 #endif

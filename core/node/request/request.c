@@ -403,9 +403,7 @@ request_decide(struct node *n, const struct request *r,
 
 	if (was_done(n, r) || overview_waits(n, r))
 		return;
-	if (crosses_another(n, r->op) ||
-	    (op_has_receipt(r->op) && n->controllers != NULL &&
-	     controllers_have_stale_volumes(n->controllers))) {
+	if (crosses_another(n, r->op)) {
 		decide_later(n, r);
 		return;
 	}

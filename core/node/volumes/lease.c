@@ -56,8 +56,7 @@ struct packet {
 	bool is_answer;
 	const char *id, *standby;
 	uint64_t epoch, nonce, asked_ms;
-	/* The answer may shorten it. 0, from an earlier release: LEASE_MS. */
-	uint64_t lease_ms;
+	uint64_t lease_ms; /* the answer may shorten it */
 	/* The supervisors can extend it; in the answer: they may have to. */
 	bool is_short;
 };

@@ -146,21 +146,6 @@ volumes_report(struct node *n)
 	return r;
 }
 
-struct bytes
-volumes_as_names(struct node *n)
-{
-	const struct volume_report *r = &n->volumes.gate.report;
-	owned(buf_fini) struct buf all = { 0 };
-
-	for (uint32_t i = 0; i < r->facts.count; i++)
-		if (r->facts.v[i].role == COPY_LIVE)
-			buf_put(&all, r->facts.v[i].name,
-				strlen(r->facts.v[i].name) + 1);
-	return (struct bytes){
-		arena_dup(&n->step.arena, buf_cstr(&all), all.len), all.len
-	};
-}
-
 static void
 tell(struct node *n)
 {
@@ -453,7 +438,9 @@ volumes_take_orders(struct node *n, const struct volume_orders *orders)
 	struct node_volumes *v = &n->volumes;
 	struct arena old = v->orders_arena;
 
-	needs_raise(n, RELEASE_PREVIOUS);
+	/* An older release could start a task on a sealed or outdated copy. */
+	if (orders->all.count > 0 || orders->tracked.count > 0)
+		needs_raise(n, RELEASE_PREVIOUS);
 	if (!same_paths(&v->gate.orders, orders))
 		due_in(n, &v->paths, 0);
 	arena_init(&v->orders_arena);

@@ -66,10 +66,8 @@ void volumes_doubt(struct node *n);
 void volumes_seek_folders(struct node *n);
 /* Returns whether a live copy or a folder may be copied. */
 bool volumes_is_good(const struct node *n, const char *name);
-/* Both are valid for this step. The report is NULL until the disk was read. The
- * names are for leaders of release 0.2.0. */
+/* The report is valid for this step. It is NULL until the disk was read. */
 struct volume_report *volumes_report(struct node *n);
-struct bytes volumes_as_names(struct node *n);
 
 /* Returns a job with a new ID, for the caller to fill in from the step's
  * arena. */

@@ -175,7 +175,7 @@ tracking_follow(const struct volume_orders *job, const struct tracked *t,
 	return advance(job, f, step, a);
 }
 
-/* A volume loses its lineage in a move to a node of an earlier release. */
+/* A volume that an earlier release has moved may have lost its lineage. */
 bool
 tracking_may_sync(const struct volume_order *o, const char *source,
 		  const struct volume_fact *standby)

@@ -38,7 +38,7 @@ enum volume_check {
 	CHECK_NONE,
 	CHECK_DUE, /* those that are due */
 	CHECK_ALL,
-	CHECK_ANEW, /* all, in the way that senders of release 0.3.0 know */
+	CHECK_ANEW, /* all, by comparing the whole copy with the source */
 };
 struct volume_job {
 	uint64_t kind; /* enum volume_job_kind */

@@ -157,13 +157,13 @@ TYPE(tracked, "Tracked",
 	U64(activity, "Activity", 7, 0));
 #undef THIS
 
+/* Retired tag: 90. */
 #define THIS struct volume_orders
 TYPE(volume_orders, "VolumeOrders",
 	LIST(all, "Orders", 1, 0, volume_order),
 	LIST(tracked, "Tracked", 70, 0, tracked),
 	U64(incarnation, "Incarnation", 71, 0),
 	U64(writer, "Writer", 72, 0),
-	BOOL(keeps_unnamed, "KeepsUnnamed", 90, OMIT),
 	STRINGS(protected, "Protected", 91, OMIT),
 	STRINGS(paths, "Paths", 2, 0));
 #undef THIS

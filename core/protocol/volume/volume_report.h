@@ -101,7 +101,7 @@ struct volume_work {
 
 /* How a sync finds the changed blocks of a volume. */
 enum sync_method {
-	SYNC_UNKNOWN, /* the home has an earlier release */
+	SYNC_UNKNOWN, /* no sync has reported it yet */
 	SYNC_REREAD,
 	SYNC_CLONES,
 	SYNC_SNAPSHOTS,
@@ -239,8 +239,7 @@ struct tracked {
 
 struct volume_orders {
 	LIST_OF(struct volume_order) all;
-	struct strings paths; /* to report on */
-	bool keeps_unnamed; /* also of tasks that run already: see unnamed.h */
+	struct strings paths;	  /* to report on */
 	struct strings protected; /* volumes that a deletion only sets aside */
 	LIST_OF(struct tracked) tracked;
 	uint64_t incarnation; /* of the cluster; 0: begin no lineage yet */

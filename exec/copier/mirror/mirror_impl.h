@@ -48,9 +48,7 @@ enum mirror_pass {
 	PASS_QUICK = 1, /* leaves out files that are being changed */
 	PASS_THOROUGH,
 	PASS_PAUSED,
-	/* Fails at the first changed file. Releases before 0.5.0 treat it as a
-	 * thorough pass. */
-	PASS_LOOK,
+	PASS_LOOK, /* fails at the first changed file */
 };
 
 /* ---- capture.c: one pass over one volume --------------------------------- */

@@ -24,7 +24,6 @@
 #define RINGS_KIB 4096 /* for all processors */
 #define RING_KIB_MIN 512
 #define MINOR_BITS 20 /* in the kernel's own dev_t */
-#define MKDIR_TRIES 5
 
 /* The meaning of a range's second field. */
 enum range_end { END_LENGTH, END_OF_FILE, END_BLOCK };
@@ -138,8 +137,7 @@ cannot(const char *what, const char *name, struct err *e)
 		       strerror(errno));
 }
 
-/* Until a file is open, only the lock protects it from a sweep. Release 0.6.0
- * does not take the lock, so this tries again. */
+/* Until a file is open, only the lock protects it from a sweep. */
 static int
 make_instance(struct tracepoints *t, struct err *e)
 {
@@ -154,10 +152,7 @@ make_instance(struct tracepoints *t, struct err *e)
 	random_fill(&number, sizeof(number));
 	snprintf(t->name, sizeof(t->name), "instances/" PREFIX "%016llx",
 		 (unsigned long long)number);
-	for (int i = 0; i < MKDIR_TRIES && t->owner < 0; i++) {
-		fs_closep(&t->dir);
-		if (mkdirat(t->root, t->name, 0700) < 0)
-			break;
+	if (mkdirat(t->root, t->name, 0700) == 0) {
 		t->dir = openat(t->root, t->name,
 				O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 		t->owner = openat(t->dir, "free_buffer", O_WRONLY | O_CLOEXEC);

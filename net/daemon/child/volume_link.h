@@ -30,7 +30,6 @@ struct volume_ask {
 	uint8_t has_next; /* another one follows */
 };
 
-/* Releases before 0.4.0 have only the description. */
 struct volume_preface {
 	struct volume description;
 	const char *lineage;

@@ -42,7 +42,7 @@ put_old_volume(struct world *w, const struct data_service *d)
 	if (c == NULL || dice(w, 4) == 0)
 		return;
 	copies_write(w, c);
-	l->known = l->lineage == 0 && !w->hosts[0].old;
+	l->known = l->lineage == 0;
 	l->lineage = c->files.lineage;
 }
 
@@ -73,8 +73,7 @@ on_upgrade(struct world *w, void *ctx, uint64_t arg)
 	host_start_later(h, dice(w, 1000));
 }
 
-/* Until the last manager is upgraded, volumes are not in the log. Then the
- * leader adopts those that tasks use. */
+/* The managers start with the previous release, and are upgraded one by one. */
 static void
 begin_old(struct world *w)
 {

@@ -5,10 +5,10 @@
  * at rest, so that the rules for data apply to that volume, too.
  */
 #include "core/base/str.h"
-#include "core/manager/homes/rescue.h"
 #include "core/manager/hostnames.h"
 #include "core/model/compose_names.h"
 #include "core/model/stack/protect.h"
+#include "core/protocol/volume/unnamed.h"
 #include "test/sim/data/data.h"
 #include "test/sim/models.h"
 
@@ -132,9 +132,7 @@ WRAP(const char *, hostnames_for_task, struct work *k, const struct slot *slot)
 		       : __real_hostnames_for_task(k, slot);
 }
 
-WRAP(bool, rescue_is_kept_from_start, const struct state *state,
-     const struct task *t)
+WRAP(bool, unnamed_may_last, const struct task *t)
 {
-	return planted_bug != BUG_NEW_VOLUME &&
-	       __real_rescue_is_kept_from_start(state, t);
+	return planted_bug != BUG_NEW_VOLUME && __real_unnamed_may_last(t);
 }

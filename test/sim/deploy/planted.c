@@ -69,10 +69,12 @@ WRAP(bool, feature_changed, struct controllers *m, const struct change *c)
 	       __real_feature_changed(m, c);
 }
 
-WRAP(bool, standby_is_possible, const struct work *k, const struct task *old)
+WRAP(bool, standby_is_ready, const struct work *k, const struct slot *slot,
+     const struct task *t)
 {
-	return planted_bug != BUG_NO_STANDBY &&
-	       __real_standby_is_possible(k, old);
+	return planted_bug == BUG_NO_STANDBY
+		       ? standby_waits(slot, t)
+		       : __real_standby_is_ready(k, slot, t);
 }
 
 /* The updater then sees no turn that a task has taken earlier. */

@@ -5,7 +5,6 @@
 #include "core/codec/strings.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/homes/stay.h"
-#include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 #include "core/node/node_impl.h"
 #include "test/sim/deploy/deploy.h"
@@ -183,8 +182,7 @@ is_given_up(const struct decision *d)
 	       n->spec.availability != NODE_DRAIN && !d->t->follows_data &&
 	       d->t->relieved == 0 && !enforcer_refuses(d->t) &&
 	       (t->slot != 0 || stay_suits(&d->s->spec.task, n)) &&
-	       d->s->job == NULL && d->s->stopped_at == 0 &&
-	       !upgrade_has_old_manager(d->st);
+	       d->s->job == NULL && d->s->stopped_at == 0;
 }
 
 /* The new container takes over the files of the old one, so it cannot be

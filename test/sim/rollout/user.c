@@ -123,7 +123,7 @@ rest(struct world *w)
 		const struct machine *m = &w->machines[i];
 
 		if (w->hosts[i].old)
-			return FORMAT(w, "at rest: h%d still has 0.2.0", i);
+			return FORMAT(w, "at rest: h%d is not upgraded", i);
 		if (m->running != m->installed || m->is_taken)
 			return FORMAT(w,
 				      "at rest: h%d runs build %d, and has %d",

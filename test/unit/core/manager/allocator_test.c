@@ -481,19 +481,11 @@ in_mesh(struct cluster_test *c, const char *name)
 T(services_with_one_port_at_different_addresses_are_apart_in_the_mesh)
 {
 	struct cluster_test c;
-	struct node_object *n;
 	struct service *s;
 
 	nt_init(&c, 1);
 	nt_ingress(&c);
 	put_at(&c, "a", 80, "10.0.0.1");
-	put_at(&c, "b", 80, "10.0.0.2");
-	EQ(in_mesh(&c, "b"), 0); /* the manager would lose the number */
-	ct_delete(&c, OBJECT_SERVICE, "b");
-	n = ct_node(&c, "node1");
-	n->description.engine.version = "0.4.0";
-	ct_put(&c, n, TX_ANY);
-	ct_settle(&c);
 	put_at(&c, "b", 80, "10.0.0.2");
 	put_at(&c, "c", 80, "10.0.0.0/24");
 	put_at(&c, "d", PORT_IN_MESH_FIRST, NULL);

@@ -87,7 +87,7 @@ ct_wait_ms(struct cluster_test *c, uint64_t ms)
 	ct_settle(c);
 }
 
-/* Each node reports as one of release 0.1.0, which knows nothing of volumes. */
+/* Each node sends an incomplete report, so that no volume counts as missing. */
 static void
 ct_lead(struct cluster_test *c)
 {
@@ -95,9 +95,9 @@ ct_lead(struct cluster_test *c)
 
 	c->controllers = controllers_new(c->state, &c->rand, "node1", c->now);
 	for (size_t i = 0; i < all.count; i++)
-		controllers_volume_names(c->controllers,
-					 ((const struct object *)all.v[i])->id,
-					 NULL);
+		controllers_volumes(c->controllers,
+				    ((const struct object *)all.v[i])->id,
+				    &(struct volume_report){ .cut = true });
 	ct_settle(c);
 }
 

@@ -19,7 +19,6 @@ create_and_delete(struct cluster_test *c, const char *standbys)
 	struct node_object *n = ct_node_new("node1");
 
 	ct_init(c, 0);
-	n->description.engine.version = "0.4.0";
 	ct_put(c, n, TX_ABSENT);
 	controllers_volumes(c->controllers, "node1",
 			    &(struct volume_report){ .facts = { facts, 1 } });

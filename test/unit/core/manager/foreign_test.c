@@ -20,7 +20,6 @@ begin(struct cluster_test *c)
 	for (int i = 0; i < 2; i++) {
 		struct node_object *n = ct_node_new(i == 0 ? "node1" : "node2");
 
-		n->description.engine.version = "0.4.0";
 		ct_put(c, n, TX_ABSENT);
 		report(c, i == 0 ? "node1" : "node2",
 		       (struct volume_report){ 0 });

@@ -60,7 +60,6 @@ begin(struct cluster_test *c)
 	for (size_t i = 0; i < ARRAY_LEN(names); i++) {
 		struct node_object *n = ct_node_new(names[i]);
 
-		n->description.engine.version = "0.4.0";
 		ct_put(c, n, TX_ABSENT);
 	}
 	report(c, "node1", COPY_LIVE, 5, KNOWN);

@@ -339,26 +339,27 @@ T(a_silent_node_and_its_tasks_show_when_they_are_replaced)
 }
 
 static void
-report_volumes(struct cluster_test *c, const char *id, const char *names,
-	       size_t size)
+report_volume(struct cluster_test *c, const char *id, const char *name)
 {
-	controllers_volume_names(
-		c->controllers, id,
-		&(struct bytes){ (const uint8_t *)names, size });
+	struct volume_fact facts[] = {
+		{ COPY_LIVE, "cache", .kind = VOLUME_PLAIN },
+		{ COPY_LIVE, name, .kind = VOLUME_PLAIN },
+	};
+
+	controllers_volumes(c->controllers, id,
+			    &(struct volume_report){ .facts = { facts, 2 } });
 }
 
 /* A removed service leaves its volumes, and the next one of that name finds
  * them: each replica one of its own. */
 T(a_new_service_runs_where_volumes_are_reported)
 {
-	static const char names[] = "cache\0data";
 	struct cluster_test c;
 
 	ct_init(&c, 5);
-	report_volumes(&c, "node2", names, sizeof(names));
-	report_volumes(&c, "node4", names, sizeof(names));
-	report_volumes(&c, "node1", "database", sizeof("database"));
-	report_volumes(&c, "node3", "data", 4); /* malformed */
+	report_volume(&c, "node2", "data");
+	report_volume(&c, "node4", "data");
+	report_volume(&c, "node1", "database");
 	ct_service_put(&c, database(3));
 	ct_work(&c);
 	for (uint64_t slot = 1; slot <= 3; slot++) {

@@ -412,9 +412,6 @@ T(tasks_share_gpus_evenly_and_leave_a_node_that_forbids_them)
 	h->privileged = true;
 	array_add(&h->requests, a)->count = 1;
 	ct_init(&c, 2);
-	n = ct_node(&c, "node1");
-	n->description.engine.version = "0.3.0";
-	ct_node_put(&c, n);
 	has_gpus(&c, "node1", named, 2);
 	ct_service_put(&c, s);
 	EQ(on_node(&c, "web", "node1"), 4);

@@ -80,9 +80,6 @@ T(a_full_disk_loses_images)
 	pass(3000);
 	join(2, 0, false);
 	pass(3000);
-	/* This one gets its orders in the fields of released nodes. */
-	dispatcher_topics(hosts[0].node->dispatcher, hosts[1].node->node_id)
-		->release = RELEASE_0_3;
 	for (size_t i = 0; i < 3; i++) {
 		measure(i, 84);
 		EQ(hosts[i].disk_goal, 0);
@@ -95,13 +92,13 @@ T(a_full_disk_loses_images)
 	hosts_end();
 }
 
-T(settings_have_only_unsent_orders_in_the_form_of_the_nodes_release)
+T(settings_have_only_unsent_orders)
 {
 	hosts_begin(2);
 	init(0);
 	join(1, 0, false);
 	pass(3000);
-	for (int i = 0; i < 3; i++) { /* as it is; a new session; an old node */
+	for (int i = 0; i < 2; i++) { /* as it is; a new session */
 		struct settings_body b = { 0 };
 		struct message m = { .kind = MESSAGE_SETTINGS, .settings = &b };
 		const char *id = hosts[1].node->node_id;
@@ -110,11 +107,8 @@ T(settings_have_only_unsent_orders_in_the_form_of_the_nodes_release)
 
 		if (i > 0)
 			topics_forget_sent(p);
-		if (i == 2)
-			p->release = RELEASE_0_3;
 		topics_put_orders(hosts[0].node, id, &m);
 		EQ(m.topics.count > 0, i == 1);
-		EQ(b.registries != NULL, i == 2);
 	}
 	hosts_end();
 }

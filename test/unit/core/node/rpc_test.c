@@ -90,8 +90,6 @@ static const struct {
 	  "-hh-------" },
 	{ MESSAGE_DOCTOR_CHECK, "--h---h-h-", "--h-------", "--h-------",
 	  "--h-------" },
-	{ MESSAGE_EXAMINE, "--h---h-h-", "--h-------", "--h-------",
-	  "--h-------" },
 	{ MESSAGE_CHALLENGE, "--h---h-h-", "--h-------", "--h-------",
 	  "--h-------" },
 	{ MESSAGE_CLAIM, "----------", "----------", "-rr-------",

@@ -177,37 +177,7 @@ T(a_heartbeat_requested_by_the_leader_is_sent_immediately)
 	end();
 }
 
-static void
-order_volumes(uint64_t term, uint32_t count)
-{
-	struct volume_order keep = { .verb = VOLUME_KEEP, .name = "v" };
-	struct volume_orders all = { .all = { &keep, count } };
-	struct heartbeat_body b = { .volume_orders = &all, .term = term };
-
-	say(last_link(),
-	    &(struct message){ .kind = MESSAGE_HEARD, .heartbeat = &b });
-}
-
-T(a_former_leaders_late_orders_for_volumes_are_ignored)
-{
-	begin();
-	order_volumes(7, 1);
-	order_volumes(6, 0);
-	EQ(node->volumes.gate.orders.all.count, 1);
-	order_volumes(7, 0);
-	EQ(node->volumes.gate.orders.all.count, 0);
-	end();
-}
-
 /* ---- topics -------------------------------------------------------------- */
-
-static void
-begin_with_topics(void)
-{
-	leader_release = RELEASE_THIS;
-	begin();
-	leader_release = 0;
-}
 
 static void
 have_image(uint64_t key)
@@ -219,10 +189,9 @@ have_image(uint64_t key)
 
 T(only_a_changed_report_is_sent_and_all_after_a_refusal)
 {
-	begin_with_topics();
+	begin();
 	have_image(1);
 	EQ(last(MESSAGE_HEARTBEAT)->topics, 1);
-	OK(!last(MESSAGE_HEARTBEAT)->has_old_reports);
 	have_image(2); /* while the heartbeat is under way */
 	heard();
 	EQ(count(MESSAGE_HEARTBEAT), 2);
@@ -238,27 +207,25 @@ T(only_a_changed_report_is_sent_and_all_after_a_refusal)
 	end();
 }
 
-T(a_released_leader_gets_reports_in_its_own_fields)
+/* A leader of 0.7.0 reads four reports only from these fields. */
+T(a_session_has_its_own_fields_for_reports)
 {
+	struct session_body b = { 0 };
+	struct message m = { .kind = MESSAGE_SESSION, .session = &b };
+	struct topic_peer leader;
+	struct topic_set got;
+
 	begin();
 	have_image(1);
-	EQ(last(MESSAGE_HEARTBEAT)->topics, 0);
-	OK(last(MESSAGE_HEARTBEAT)->has_old_reports);
-	heard();
-	pass(5000);
-	OK(!last(MESSAGE_HEARTBEAT)->has_old_reports);
-	end();
-}
-
-T(no_report_is_due_for_a_release_before_its_topic)
-{
-	struct topic_peer leader = { .release = RELEASE_0_1 };
-
-	begin();
 	topics_forget_sent(&leader);
-	OK(!topics_have_reports(node, &leader));
-	leader.release = images_topic.since;
-	OK(topics_have_reports(node, &leader));
+	topics_put_reports(node, &leader, &m);
+	OK(b.reports.has_images);
+	OK(b.reports.takes_orders);
+	EQ(b.reports.images.images.len, sizeof(uint64_t));
+	for (uint32_t i = 0; i < m.topics.count; i++)
+		OK(!str_eq(m.topics.v[i].name, images_topic.name));
+	OK(topics_read_reports(node, NULL, &m, &got));
+	OK(got.v[feature_index(&images_topic)].record == &b.reports.images);
 	end();
 }
 
@@ -281,7 +248,7 @@ T(late_and_unknown_orders_are_ignored_and_malformed_ones_end_the_session)
 	const struct bytes none = { (const uint8_t *)"\x80", 1 };
 	const struct bytes cut = { one.p, one.len - 1 };
 
-	begin_with_topics();
+	begin();
 	order_topic(0, (struct topic_body){ "volumes", 7, one });
 	order_topic(0, (struct topic_body){ "volumes", 6, none });
 	order_topic(2, (struct topic_body){ "volumes", 7, none });

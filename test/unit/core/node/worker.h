@@ -18,7 +18,6 @@ struct said { /* a message sent by the worker */
 	uint64_t link, call, session;
 	uint64_t assigned, checksum;
 	size_t items, topics;
-	bool has_old_reports;
 	int state;
 	char task[ID_LEN + 1];
 };
@@ -39,7 +38,6 @@ static size_t keys_asked, closed_count;
 static uint64_t key_order;
 static uint64_t unsynced; /* the latest batch, or 0 */
 static bool disk_stalls;
-static uint64_t leader_release; /* as in struct message */
 
 static const struct node_description description = {
 	.hostname = "host", .platform = { "x86_64", "linux" }
@@ -70,10 +68,8 @@ take_message(const struct link_order *o)
 		s->assigned = m.session->assigned;
 		s->checksum = m.session->checksum;
 	}
-	if (m.kind == MESSAGE_HEARTBEAT) {
+	if (m.kind == MESSAGE_HEARTBEAT)
 		s->session = m.heartbeat->session;
-		s->has_old_reports = m.heartbeat->old.has_images;
-	}
 	if (m.kind == MESSAGE_STATUSES) {
 		s->session = m.statuses->session;
 		s->items = m.statuses->items.count;
@@ -264,7 +260,7 @@ settings(uint64_t session, uint64_t call)
 	say(last_link(), &(struct message){ .kind = MESSAGE_SETTINGS,
 					    .call = call,
 					    .settings = &b,
-					    .release = leader_release });
+					    .release = RELEASE_THIS });
 }
 
 static inline void

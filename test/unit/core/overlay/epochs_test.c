@@ -11,7 +11,6 @@ static const char *const addrs[] = { "192.168.50.1", "192.168.50.2" };
 
 static struct pair {
 	struct view *views[2];
-	bool is_older[2]; /* it neither sends nor reads epochs */
 	uint64_t now_ms, rand_state;
 	unsigned loss_percent, copy_percent;
 	struct arena a;
@@ -50,8 +49,7 @@ deliver(uint32_t packet)
 {
 	const size_t to = strcmp(w.sent.v[packet].to, ids[0]) != 0;
 
-	if (!w.is_older[to])
-		view_epochs_take(w.views[to], w.sent.v[packet].bytes);
+	view_epochs_take(w.views[to], w.sent.v[packet].bytes);
 }
 
 /* A packet takes 10 ms. */
@@ -73,7 +71,7 @@ pass(uint64_t ms)
 
 			(void)view_facts(w.views[i], &count);
 			view_epochs_send(w.views[i], &r);
-			if (r.packets.count > 0 && !w.is_older[i])
+			if (r.packets.count > 0)
 				*array_push(&w.sent, &w.a) = r.packets.v[0];
 		}
 	}
@@ -104,9 +102,9 @@ agree(void)
 
 /* The epochs are 10 and 20. Returns the SPI that the first node sends with. */
 static uint32_t
-begin(uint64_t seed, bool is_mixed)
+begin(uint64_t seed)
 {
-	w = (struct pair){ .rand_state = seed, .is_older[1] = is_mixed };
+	w = (struct pair){ .rand_state = seed };
 	for (size_t i = 0; i < 2; i++) {
 		w.views[i] = view_new(ids[i], "172.30.0.0/24");
 		network(w.views[i], "net",
@@ -153,7 +151,7 @@ is_quiet(void)
 
 T(a_host_that_boots_without_a_leader_gets_new_associations)
 {
-	const uint32_t before = begin(1, false);
+	const uint32_t before = begin(1);
 
 	OK(is_quiet());
 	restart(0, 11);
@@ -165,7 +163,7 @@ T(a_host_that_boots_without_a_leader_gets_new_associations)
 
 T(a_peer_that_boots_much_later_brings_back_no_association)
 {
-	const uint32_t before = begin(1, false);
+	const uint32_t before = begin(1);
 
 	w.loss_percent = 100;
 	restart(0, 11);
@@ -182,7 +180,7 @@ T(an_announced_epoch_survives_a_restart_and_an_outdated_list)
 {
 	uint32_t after;
 
-	begin(1, false);
+	begin(1);
 	restart(1, 21);
 	pass(100);
 	after = spi(0, 0);
@@ -200,7 +198,7 @@ T(an_announced_epoch_survives_a_restart_and_an_outdated_list)
 
 T(the_managers_list_is_enough_if_gossip_is_blocked)
 {
-	begin(1, false);
+	begin(1);
 	w.loss_percent = 100;
 	view_own_epoch(w.views[1], 21);
 	pass(10000);
@@ -214,7 +212,7 @@ T(recorded_packets_bring_back_no_epoch)
 {
 	uint32_t recorded, after;
 
-	begin(1, false);
+	begin(1);
 	recorded = w.sent.count;
 	restart(1, 21);
 	pass(100);
@@ -232,7 +230,7 @@ T(recorded_packets_bring_back_no_epoch)
 T(malformed_packets_are_ignored)
 {
 	struct bytes whole;
-	uint32_t before = begin(1, false);
+	uint32_t before = begin(1);
 
 	whole = w.sent.v[0].bytes;
 	for (size_t len = 1; len < whole.len; len++)
@@ -242,29 +240,12 @@ T(malformed_packets_are_ignored)
 	end();
 }
 
-/* The older node keeps using the listed epochs. */
-T(a_peer_of_an_older_release_is_reached_as_before)
-{
-	const uint32_t before = begin(1, true);
-
-	restart(0, 11);
-	pass(3000);
-	OK(spi(0, 0) != before);
-	pass(1000);
-	OK(agree());
-	send_keys(w.views[0]); /* a leader is back */
-	OK(spi(0, 0) != before);
-	list_epoch(0, 11);
-	OK(agree());
-	end();
-}
-
 T(nodes_agree_despite_lost_and_repeated_packets)
 {
 	for (uint64_t seed = 1; seed <= 100; seed++) {
 		uint32_t epochs[] = { 10, 20 };
 
-		begin(seed, false);
+		begin(seed);
 		w.loss_percent = 40;
 		w.copy_percent = 20;
 		for (uint32_t n = 0; n < 10; n++) {
@@ -297,7 +278,7 @@ T(a_large_cluster_is_asked_in_batches)
 		struct epoch_round r = { "self", epochs_deadline(&x),
 					 &rand_state, .a = &a };
 
-		(void)epochs_send(&x, &r);
+		epochs_send(&x, &r);
 		OK(r.packets.count <= EPOCHS_BATCH_MAX);
 		total += r.packets.count;
 	}
