@@ -221,7 +221,6 @@ check_conflicts(struct cli *cli, const struct parsed *p)
 		{ "force-recreate", "no-recreate" },
 		{ "always-recreate-deps", "no-recreate" },
 		{ "renew-anon-volumes", "no-recreate" },
-		{ "scale", "no-recreate" },
 		{ "from-docker", "no-recreate" },
 		{ "from-docker", "no-start" },
 		{ "from-docker", "renew-anon-volumes" },
@@ -348,20 +347,29 @@ replicas_in_file(const struct verb *v, const char *name)
 		      str_or(scalar_text(doc_get(d, "scale")), "1"));
 }
 
-/* Gives the services their number of replicas from the files, and changes
- * nothing else. */
+/* Gives the services their number of replicas from --scale or else from the
+ * files, and changes nothing else. */
 static int
-rescale(struct verb *v, const struct strings *all)
+rescale(struct up *u, const struct strings *all)
 {
+	struct verb *v = &u->v;
 	struct arena *a = &v->cli->arena;
 	struct parsed *q = verb_forward(v, "service scale", "accept");
 	struct strings changed = { 0 };
 
 	for (uint32_t i = 0; i < all->count; i++) {
 		const struct service_spec *s = verb_spec(v, all->v[i]);
-		const char *text = replicas_in_file(v, all->v[i]);
+		const char *given = kvs_get(&u->scale, all->v[i]);
+		const char *text = given ?: replicas_in_file(v, all->v[i]);
 		uint64_t count;
 
+		if (given != NULL && s->mode.replicated == NULL)
+			return cli_fail(
+				v->cli,
+				"service %s is a job or runs on every node, so "
+				"it cannot be scaled with --no-recreate: omit "
+				"that flag or its --scale",
+				all->v[i]);
 		if (s->mode.replicated == NULL || !str_to_u64(text, &count) ||
 		    count == s->mode.replicated->replicas.v)
 			continue;
@@ -382,7 +390,7 @@ deploy_missing(struct up *u)
 	struct verb *v = &u->v;
 	const struct strings all = u->chosen;
 	const struct strings old = verb_among(v, &all, &v->present);
-	int rc = rescale(v, &old);
+	int rc = rescale(u, &old);
 
 	if (rc == CLI_OK && str_eq(v->options.start, "true"))
 		rc = verb_control(v, VERB_START, &old);

@@ -143,6 +143,24 @@ def test_a_failed_deployment_does_not_make_a_scale_flag_permanent():
         check_in("shop_web: 1/1", compose(p, "up", "-d"))
 
 
+def test_scale_with_no_recreate_adds_a_replica_and_ignores_edits():
+    with Cluster(managers=1) as c:
+        own_disks(c)
+        load(c)
+        p = Project("shop", {}, c.hosts[0])
+        agent = service(deploy={"mode": "global"})
+        write(p, web=service(), agent=agent)
+        compose(p, "up", "-d")
+        first = compose(p, "ps", "-q", "web").split()
+        write(p, web=service(environment=["EDITED=1"]), agent=agent, new=service())
+        compose(p, "up", "-d", "--scale", "web=2", "--scale", "new=2", "--no-recreate")
+        now = compose(p, "ps", "-q", "web").split()
+        check(len(now) == 2 and first[0] in now, (first, now))
+        check("EDITED" not in p.swarm("service", "inspect", "shop_web"), "the edit was deployed")
+        c.hosts[0].wait_running("shop_new", 2)
+        check_in("cannot be scaled", compose(p, "up", "-d", "--scale", "agent=2", "--no-recreate", ok=False))
+
+
 def test_hooks_run_in_the_container_and_their_failure_fails_the_deployment():
     with Cluster(managers=1) as c:
         own_disks(c)
