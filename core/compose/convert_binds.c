@@ -146,9 +146,8 @@ seeding_of(const struct project *p, const struct bind *b)
 	const struct site_folder *f = home_folder_at(p, path);
 
 	return (struct seeding){ b, path, f,
-				 f != NULL || (p->site.projects != NULL &&
-					       path_is_within(
-						       path, p->site.projects)),
+				 f != NULL ||
+					 path_is_within(path, p->site.projects),
 				 NULL };
 }
 
@@ -162,10 +161,6 @@ add_seed(struct project *p, const struct bind *b, struct err *e)
 	if (b->is_personal)
 		return err_set(e, -EINVAL,
 			       "it is outside of the project directory");
-	if (p->site.projects == NULL)
-		return err_set(e, -EINVAL,
-			       "a service may write to it, and the cluster "
-			       "must be upgraded to accept such files");
 	r = seeds_deliver(p, &seeding, e);
 	if (r < 0)
 		return r;
@@ -323,8 +318,7 @@ travels_empty(const struct project *p, const struct bind *b)
 		return false;
 	return binds_has_travelled(p, b, AS_EMPTY) ||
 	       (sight == SIGHT_EMPTY && p->level >= PROTECT_ON &&
-		p->site.projects != NULL && !p->site.copies_folders &&
-		!binds_runs_with_folder(b));
+		!p->site.copies_folders && !binds_runs_with_folder(b));
 }
 
 /* A mount that has become a parcel loses its type. */

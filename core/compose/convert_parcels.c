@@ -107,7 +107,7 @@ binds_runs_with_folder(const struct bind *b)
 static bool
 may_be_large(const struct project *p, const struct bind *b, enum delivery how)
 {
-	if (p->site.make_image == NULL || p->site.copies_folders)
+	if (p->site.copies_folders)
 		return false;
 	if (binds_has_travelled(p, b, how) ||
 	    (p->site.is_archive && !p->as_compose))
@@ -351,7 +351,7 @@ deliver_copy(struct project *p, const struct bind *b,
 		return 0;
 	if (p->site.gather(p->site.ctx, b->path, filter, &files, e) < 0)
 		return -EINVAL;
-	if (p->site.knows_origins && p->as_compose && has_private_files(&files))
+	if (p->as_compose && has_private_files(&files))
 		notes = files.notes;
 	files.notes = (struct parcel_notes){ 0 }; /* not in an image's index */
 	if (binds_prepare(p, b, how, &files, e) < 0)
@@ -422,13 +422,13 @@ seeds_carry_mode(const struct project *p, const struct seeding *s)
 	struct parcel top;
 	struct err ignored;
 
-	return p->site.merges && (s->f == NULL || binds_have_seed(p, s->b)) &&
+	return (s->f == NULL || binds_have_seed(p, s->b)) &&
 	       (s->b->old == NULL || binds_have_seed(p, s->b) ||
 		(s->source[0] != '/' && !binds_runs_with_folder(s->b))) &&
 	       p->site.look(p->site.ctx, s->b->path) == SIGHT_EMPTY &&
 	       p->site.gather(p->site.ctx, s->b->path, &filter, &top,
 			      &ignored) == 0 &&
 	       (top.files.v[0].uid != 0 || (top.files.v[0].mode & 02) != 0 ||
-		(p->site.knows_origins && top.notes.uid.v != 0 &&
+		(top.notes.uid.v != 0 &&
 		 (s->b->old == NULL || binds_have_seed(p, s->b))));
 }

@@ -20,11 +20,10 @@ struct seed_work {
 	struct project *p;
 	const struct seeding *s;
 	struct arena *a;
-	enum { ASKS_NOBODY, ASKS_OLD_NODE, ASKS_FAILED, ASKS } asks;
+	enum { ASKS_NOBODY, ASKS_FAILED, ASKS } asks;
 	struct err failure; /* with ASKS_FAILED */
 	struct parcel record;
 	bool has_files;	       /* the node's path has some */
-	bool knows_origins;    /* the node does */
 	struct parcel fetched; /* see struct site */
 	struct parcel files;
 	struct parcel_notes notes;
@@ -34,16 +33,6 @@ static bool
 is_volume(const struct seeding *s)
 {
 	return s->source[0] != '/';
-}
-
-/* An older node drops the origins from its record, so the next seed would have
- * other bytes. */
-static bool
-knows_origins(const struct seed_work *w)
-{
-	return w->p->site.knows_origins &&
-	       (w->knows_origins || w->asks == ASKS_NOBODY ||
-		w->asks == ASKS_FAILED);
 }
 
 /* ---- questions to the node ----------------------------------------------- */
@@ -71,7 +60,7 @@ seeds_compare(const struct project *p, const struct seeding *s,
 		ret, e);
 }
 
-/* An older node fails without digests, and ignores the rest. */
+/* The node requires digests even if it is only asked for its record. */
 static void
 ask_record(struct seed_work *w)
 {
@@ -93,9 +82,8 @@ ask_record(struct seed_work *w)
 				  ? ASKS_FAILED
 				  : ASKS_NOBODY;
 	else
-		w->asks = got.merges ? ASKS : ASKS_OLD_NODE;
+		w->asks = ASKS;
 	w->has_files = got.has_files;
-	w->knows_origins = got.knows_origins;
 	w->notes = w->record.notes;
 	w->notes.caught_up = (struct strings){ 0 };
 	seed_sort(&w->record, w->a);
@@ -259,12 +247,6 @@ copy_command(const struct seed_work *w)
 			    b->s->name, b->m->target, b->shown);
 }
 
-static bool
-may_replace(const struct seed_work *w, const struct strings *conflicts)
-{
-	return w->knows_origins && conflicts->count <= MERGE_RESOLVED_MAX;
-}
-
 static int
 refuse(const struct seed_work *w, const struct strings *conflicts,
        bool offers_files)
@@ -290,7 +272,7 @@ refuse(const struct seed_work *w, const struct strings *conflicts,
 			"%s. If no database is involved, you can keep single "
 			"files: --accept " SITE_KEEP "%s%s",
 			choices, first, conflicts->count > 1 ? " ..." : "");
-	if (may_replace(w, conflicts))
+	if (conflicts->count <= MERGE_RESOLVED_MAX)
 		choices =
 			arena_printf(w->a,
 				     "To overwrite the cluster's version: "
@@ -299,14 +281,11 @@ refuse(const struct seed_work *w, const struct strings *conflicts,
 	(void)cursor_fail(&w->s->b->place, w->p->c->e,
 			  "both you and a service have changed %s; nothing was "
 			  "deployed. %s",
-			  named(w, conflicts),
-			  w->asks == ASKS ? choices
-					  : "To deploy without your changes: "
-					    "--accept " SITE_SKIP_FILES);
+			  named(w, conflicts), choices);
 	return -EPERM;
 }
 
-/* The commands of 0.5.0 do not refuse for a folder of a host. */
+/* Only "swarm compose" stops at a conflict in a host's directory. */
 static int
 report_conflicts(const struct seed_work *w, const struct strings *conflicts,
 		 bool offers_files)
@@ -386,26 +365,6 @@ report_steps(const struct seed_work *w, const struct merge *m)
 }
 
 /* ---- the check ----------------------------------------------------------- */
-
-static int
-check_on_old_node(struct seed_work *w)
-{
-	struct seed_answer got = { 0 };
-
-	if (seeds_compare(w->p, w->s, &w->files, &got, &w->failure) < 0) {
-		w->asks = ASKS_FAILED;
-		return 0;
-	}
-	if (got.conflict != NULL)
-		return report_conflicts(
-			w, &(struct strings){ &got.conflict, 1 }, false);
-	if (got.kept != NULL)
-		convert_notice(w->p->c, &w->s->b->place,
-			       "%s%s is not deleted, because its node runs an "
-			       "older version of swarm",
-			       w->s->b->shown, got.kept);
-	return 0;
-}
 
 /* Runs the merge with the present notes. */
 static int
@@ -499,7 +458,8 @@ replace_conflicts(struct seed_work *w, struct merge *m)
 	const struct parcel_notes before = w->notes;
 	struct merge with;
 
-	if (m->conflicts.count == 0 || !may_replace(w, &m->conflicts) ||
+	if (m->conflicts.count == 0 ||
+	    m->conflicts.count > MERGE_RESOLVED_MAX ||
 	    strings_has(choices, SITE_KEEP_CONFLICTS) ||
 	    (!is_chosen &&
 	     (w->fetched.files.count == 0 || w->p->site.may_skip_files)))
@@ -543,34 +503,17 @@ note_merge(struct seed_work *w, const struct merge *m)
 	n->resolved = m->notes.resolved;
 	n->is_partial = m->withheld.count > 0;
 	if (w->record.files.count > 0 &&
-	    (m->step_count > 0 ||
-	     (w->knows_origins && m->items.v[0].has_edits))) {
+	    (m->step_count > 0 || m->items.v[0].has_edits)) {
 		n->serial++;
-		n->bystanders = w->p->site.is_selective && knows_origins(w)
+		n->bystanders = w->p->site.is_selective
 					? seed_bystanders(&w->record.notes,
 							  &users, w->a)
 					: (struct strings){ 0 };
 	} else {
 		n->deleted = w->record.notes.deleted;
 	}
-	if (!w->knows_origins)
-		n->deleted = (struct strings){ 0 };
 	/* An unchanged seed of an earlier release must keep its bytes. */
 	n->is_project |= m->notes.is_project && n->serial > 0;
-}
-
-/* Release 0.6.0 deletes every file that the seed lacks. */
-static int
-refuse_absent(const struct seed_work *w, const struct merge *m)
-{
-	(void)cursor_fail(
-		&w->s->b->place, w->p->c->e,
-		"nothing was deployed, because the node's older version "
-		"of swarm would delete files that are missing here: %s. "
-		"Run \"swarm upgrade\", delete them with \"swarm exec\", "
-		"or keep them with --accept " SITE_KEEP "%s",
-		named(w, &m->absent), directory_of(w, m->absent.v[0]));
-	return -EPERM;
 }
 
 /* If the node stops answering, w->asks says so. */
@@ -585,8 +528,6 @@ check_merge(struct seed_work *w)
 	    replace_conflicts(w, &m) < 0)
 		return 0;
 	w->notes.checkout = checkout_for(w, &m);
-	if (m.absent.count > 0 && !w->knows_origins)
-		return refuse_absent(w, &m);
 	if (m.conflicts.count > 0) {
 		const struct strings conflicts = m.conflicts;
 		const bool is_resolved = merge_resolve(&m, w->a);
@@ -606,9 +547,7 @@ static int
 check_arrival(struct seed_work *w)
 {
 	const struct bind *b = w->s->b;
-	const int r = w->asks == ASKS		 ? check_merge(w)
-		      : w->asks == ASKS_OLD_NODE ? check_on_old_node(w)
-						 : 0;
+	const int r = w->asks == ASKS ? check_merge(w) : 0;
 
 	if (w->notes.choice == w->record.notes.choice &&
 	    (!strings_equal(&w->notes.kept, &w->record.notes.kept) ||
@@ -712,7 +651,7 @@ check_carried(const struct seed_work *w)
 static bool
 is_first_copy(const struct seed_work *w)
 {
-	if (!w->p->site.merges || w->record.files.count > 0)
+	if (w->record.files.count > 0)
 		return false;
 	if (w->s->f == NULL && !is_volume(w->s) &&
 	    binds_have_seed(w->p, w->s->b))
@@ -729,9 +668,9 @@ gather(struct seed_work *w, struct err *why)
 	struct site_filter filter =
 		binds_filter(w->p, b, has_record ? &w->record : NULL);
 
-	filter.is_exact = w->p->site.merges && w->asks != ASKS_OLD_NODE;
-	filter.wants_origins = knows_origins(w);
-	if (w->has_files && filter.wants_origins) {
+	filter.is_exact = true;
+	filter.wants_origins = true;
+	if (w->has_files) {
 		w->fetched = w->p->site.read_fetched(w->p->site.ctx, b->path);
 		filter.fetched = &w->fetched;
 	}
@@ -741,11 +680,10 @@ gather(struct seed_work *w, struct err *why)
 			      why) < 0)
 		return -EINVAL;
 	w->files.is_seed = true;
-	if (filter.is_exact && !is_first_copy(w))
+	if (!is_first_copy(w))
 		seed_inherit(&w->files, &w->record);
-	if (filter.wants_origins)
-		seed_inherit_origins(&w->files, &w->record, w->a);
-	if (filter.wants_origins && !has_record) {
+	seed_inherit_origins(&w->files, &w->record, w->a);
+	if (!has_record) {
 		w->notes.must_arrive = w->s->carried_from == NULL;
 		w->notes.uid = w->files.notes.uid;
 		w->notes.gid = w->files.notes.gid;
@@ -784,8 +722,7 @@ seeds_deliver(struct project *p, const struct seeding *s, struct err *why)
 	if (binds_attach(p, s->b, AS_SEED))
 		return 0;
 	ask_record(&w);
-	if (p->site.merges && w.asks != ASKS_OLD_NODE)
-		read_choices(&w);
+	read_choices(&w);
 	r = gather(&w, why) ?: check_not_original(&w, why);
 	if (r < 0)
 		return r;

@@ -57,14 +57,11 @@ home_folder_at(const struct project *p, const char *path)
 	return found;
 }
 
-/* Returns NULL if the cluster's release has no such place. */
 static const char *
 lasting_folder(const struct project *p)
 {
-	return p->site.projects == NULL
-		       ? NULL
-		       : arena_printf(p->c->a, "%s/%s", p->site.projects,
-				      p->c->stack->name);
+	return arena_printf(p->c->a, "%s/%s", p->site.projects,
+			    p->c->stack->name);
 }
 
 /* Each stack has its own "..": two of them must not write to one "../data". */
@@ -431,7 +428,7 @@ home_find(struct project *p)
 		p->home_node = p->site.node_id;
 		if (str_empty(p->home_node) &&
 		    p->site.look(p->site.ctx, p->folder) != SIGHT_SHARED)
-			p->home_folder = str_or(lasting_folder(p), p->folder);
+			p->home_folder = lasting_folder(p);
 	}
 	if (str_empty(p->home_node) && is_used_here(p))
 		p->home_node = p->site.node_id;

@@ -133,7 +133,7 @@ int seeds_deliver(struct project *p, const struct seeding *s, struct err *why);
 /* convert_parcels.c: returns whether the client's empty directory needs a seed
  * to preserve its owner and permissions. */
 bool seeds_carry_mode(const struct project *p, const struct seeding *s);
-/* Asks with the question of releases before 0.6.0. */
+/* Asks the node for the first of the files that conflicts with its own. */
 int seeds_compare(const struct project *p, const struct seeding *s,
 		  const struct parcel *files, struct seed_answer *ret,
 		  struct err *e);

@@ -52,16 +52,13 @@ struct site {
 	LIST_OF(struct service) deployed;    /* the services of the stack */
 	LIST_OF(struct site_folder) folders; /* of the cluster */
 	LIST_OF(struct site_folder) volumes; /* their names are the paths */
-	/* The nodes' folder for projects from other computers. NULL: the
-	 * managers' release supports neither that folder nor seeds. */
+	/* The nodes' folder for projects from other computers. */
 	const char *projects;
 	uint64_t room;		/* for a copy of a mount on the client's node */
 	bool copies_folders;	/* from Docker, whatever their size */
 	bool may_skip_files;	/* which a volume cannot take */
 	bool mounts_real_paths; /* where possible, even if it is protected */
 	bool stops_at_conflicts; /* even if the stack is unprotected */
-	bool merges;		 /* the cluster's release supports merge.h */
-	bool knows_origins;	 /* and the fields of release 0.7.0 */
 	bool is_selective;	 /* some deployed services keep their tasks */
 	/* Identifies this copy of the project; 0 if nothing does. */
 	uint64_t checkout;
@@ -74,8 +71,7 @@ struct site {
 	int (*gather)(void *ctx, const char *path, const struct site_filter *f,
 		      struct parcel *ret, struct err *e);
 	/* Builds a large parcel from the files that were collected at path, for
-	 * the secret with this name. NULL if the cluster's release does not
-	 * support large parcels. */
+	 * the secret with this name. */
 	int (*make_image)(void *ctx, const char *path, const char *name,
 			  struct parcel *files, struct err *e);
 	/* Returns those of the files below path whose deletion git has

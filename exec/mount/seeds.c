@@ -198,7 +198,7 @@ report_record(const struct plot *p, struct seed_answer *ret)
 		ret->record = pack(&p->last, p->a);
 }
 
-/* For clients before 0.6.0, and to detect a replaced folder. */
+/* Detects a replaced folder, and files that came from another source. */
 static void
 report_conflict(const char *root, const char *source, const struct plot *p,
 		struct parcel *digests, struct seed_answer *ret)
@@ -213,7 +213,6 @@ report_conflict(const char *root, const char *source, const struct plot *p,
 	}
 	m = compare(p, digests);
 	ret->conflict = m.conflicts.count > 0 ? m.conflicts.v[0] : NULL;
-	ret->kept = m.spared.count > 0 ? m.spared.v[0] : NULL;
 }
 
 int

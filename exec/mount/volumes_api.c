@@ -479,8 +479,6 @@ compare_folder(const struct volumes_host *h, const struct request *r,
 	json_open(&w, '{');
 	if (found.conflict != NULL)
 		json_put_str(&w, "Conflict", found.conflict);
-	if (found.kept != NULL)
-		json_put_str(&w, "Kept", found.kept);
 	json_close(&w, '}');
 	buf_putc(body, '\n');
 	return 200;

@@ -63,8 +63,9 @@ add_accepted(struct attempt *t, const char *name)
 							 t->accepted, name);
 }
 
-/* Scripts for release 0.4.0 expect the commands of these groups to continue. */
-static const char *const released_groups[] = {
+/* Docker has these groups of commands, and does not refuse a risky change. So
+ * in a script, they only print a warning. */
+static const char *const docker_groups[] = {
 	"config ", "node ", "secret ", "service ", "stack ", "volume ",
 };
 
@@ -73,9 +74,8 @@ static const char *const released_groups[] = {
 static const char *
 caution_of(const struct cli *cli)
 {
-	for (size_t i = 0; i < ARRAY_LEN(released_groups); i++)
-		if (str_starts(cli->accepting->command->path,
-			       released_groups[i]))
+	for (size_t i = 0; i < ARRAY_LEN(docker_groups); i++)
+		if (str_starts(cli->accepting->command->path, docker_groups[i]))
 			return cli->in_tty && cli->out_tty ? "ask" : NULL;
 	return "careful";
 }

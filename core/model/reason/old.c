@@ -142,8 +142,6 @@ static const struct {
 	enum phrase phrase;
 	const char *text;
 } phrases[] = {
-	{ PHRASE_NEEDS_NOTHING, FINDING_NEEDS_NOTHING },
-	{ PHRASE_NO_ROLLBACK_OPTION, "unrecognized rollback option" },
 	{ PHRASE_HEALTH_SILENT, HEALTH_SILENT },
 	{ PHRASE_JOIN_WARNING, JOIN_WARNING },
 	{ PHRASE_SEE_SERVICE, "; see: swarm service " },

@@ -45,8 +45,6 @@ enum reason old_failure_reason(const char *text);
 
 enum phrase {
 	/* In the answers of older managers. */
-	PHRASE_NEEDS_NOTHING,
-	PHRASE_NO_ROLLBACK_OPTION,
 	/* For display. */
 	PHRASE_HEALTH_SILENT,
 	PHRASE_JOIN_WARNING,

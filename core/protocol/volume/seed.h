@@ -37,8 +37,7 @@
 /* The top name in an export of a part of a volume. */
 #define SEED_EXPORTED "files"
 
-/* The body of OP_FOLDER_COMPARE. Releases before 0.6.0 know only the first two
- * fields, which is also true of the answer. */
+/* The body of OP_FOLDER_COMPARE. */
 struct seed_question {
 	const char *path;
 	struct bytes digests; /* a packed parcel; used without the next two */
@@ -47,13 +46,12 @@ struct seed_question {
 };
 struct seed_answer {
 	const char *conflict; /* a path in it; see also seeds_answer() */
-	const char
-		*kept; /* a directory that stays although the seed lacks it */
-	bool merges;   /* the node has understood the later fields */
-	struct bytes record; /* packed; empty if there is none */
-	bool has_files;	     /* with wants_record: the path is not empty */
-	struct bytes seen;   /* enum merge_seen, a byte for each of the files */
-	bool knows_origins;  /* the node runs release 0.7.0 or later */
+	struct bytes record;  /* packed; empty if there is none */
+	bool has_files;	      /* with wants_record: the path is not empty */
+	struct bytes seen; /* enum merge_seen, a byte for each of the files */
+	/* The 0.7.0 client requires these. The first means that the question
+	 * had wants_record or files; the second is always true. */
+	bool merges, knows_origins;
 };
 extern const struct type seed_question_type, seed_answer_type;
 

@@ -61,8 +61,6 @@ cmd_volume_restore(struct cli *cli, const struct parsed *p)
 
 	if (str_empty(r.volume) || (flag_given(p, "as") && str_empty(r.as)))
 		return cli_fail(cli, BACKUP_NO_NAME);
-	/* A leader of 0.3.0 would ignore these, and replace the whole volume.
-	 */
 	if ((r.options.salvages || flag_given(p, "path")) && str_empty(r.as))
 		return cli_fail(cli, BACKUP_PART_NEEDS_NAME);
 	if (r.together && (r.alone || !str_empty(r.as)))

@@ -158,8 +158,7 @@ print_sums(struct cli *cli, const json_t *df, const char *format)
 	table_init(&t, cli, columns, ARRAY_LEN(columns));
 	for (size_t i = 0; i < ARRAY_LEN(u); i++)
 		add_usage(&t, &u[i]);
-	if (tree_get(df, "Logs") != NULL) /* older daemons do not tell */
-		add_usage(&t, &logs);
+	add_usage(&t, &logs);
 	rc = table_print(&t, format, false);
 	table_fini(&t);
 	return rc;

@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "core/base/str.h"
-#include "core/model/reason/old.h"
 #include "net/cli/lines.h"
 #include "net/cli/rows.h"
 #include "net/cli/tree.h"
@@ -55,16 +54,6 @@ put_progress(struct doctor *d, const json_t *p)
 	d->progress = true;
 }
 
-static bool
-needs_action(const json_t *note)
-{
-	const json_t *needs = json_object_get(note, "NeedsAction");
-
-	return needs != NULL ? json_is_true(needs)
-			     : !old_says(tree_str(note, "Advice"),
-					 PHRASE_NEEDS_NOTHING);
-}
-
 /*
  * Prints for example:
  *
@@ -78,8 +67,9 @@ put_line(struct doctor *d, const json_t *line)
 	const char *advice = tree_str(line, "Advice");
 	FILE *out = d->cli->out;
 
-	if (!d->all && (str_eq(level, "ok") ||
-			(str_eq(level, "note") && !needs_action(line))))
+	if (!d->all &&
+	    (str_eq(level, "ok") ||
+	     (str_eq(level, "note") && !tree_bool(line, "NeedsAction"))))
 		return;
 	if (d->quiet && strcmp(level, "problem") != 0 &&
 	    !(d->strict && str_starts(tree_str(line, "Check"), "production/")))
@@ -213,8 +203,7 @@ cmd_doctor(struct cli *cli, const struct parsed *p)
 	if (d.strict && !d.has_checklist)
 		return cli_fail(cli,
 				"the production checklist was not checked: run "
-				"this on a manager, without --node; the leader "
-				"needs version 0.4.0 or later");
+				"this on a manager, without --node");
 	return d.problems > 0 || (d.strict && d.unmet > 0) ? CLI_FAILED
 							   : CLI_OK;
 }

@@ -412,7 +412,7 @@ changes_rules(const struct parsed *p)
 }
 
 /* The setting is stored in any case. A new name may refer to an image that only
- * other hosts have, and earlier releases do not support the request. */
+ * other hosts have. */
 static void
 follow_tags(struct cli *cli, const struct parsed *p)
 {

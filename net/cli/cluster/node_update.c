@@ -329,7 +329,8 @@ ask_removal(struct cli *cli, const char *path, json_t **ret, struct err *e)
 	return rc;
 }
 
-/* A leader before 0.7.0 ignores "warn", and removes the node immediately. */
+/* With "warn", the leader removes the node only if it has nothing to warn of.
+ */
 static int
 remove_node(struct cli *cli, const char *ref, const char *force, struct err *e)
 {

@@ -119,8 +119,7 @@ read_list(struct cli *cli, const char *path, json_t **list, struct err *e)
 	return rc;
 }
 
-/* A leader of release 0.2.0 has no such list. Any other failure shows with the
- * next request. */
+/* A lost connection is reported by the next request. */
 static void
 read_problems(struct source *s, struct cli *cli)
 {

@@ -222,9 +222,9 @@ place_all(struct arrival *w)
 	int r;
 
 	if (!fs_exists(w->from))
-		return err_set(w->e, -EPROTO,
-			       "its node runs an older version of swarm: run "
-			       "\"swarm upgrade\"");
+		return err_set(
+			w->e, -EPROTO,
+			"the archive from its node is incomplete: try again");
 	r = make_parent(w, arena_printf(w->a, "%s%s", w->project, w->tail))
 		    ?: place_file(w, "");
 	for (uint32_t i = 0; r == 0 && i < w->files.files.count; i++) {

@@ -256,15 +256,6 @@ show_wait(struct run *r, const json_t *task, int64_t waited_ms)
 	fprintf(r->cli->err, "%s\n", cli_clean(&r->cli->arena, why));
 }
 
-/* A leader of release 0.2.0 ignores the parameter "restart". */
-static bool
-is_missing_policy(const struct run *r, const json_t *task)
-{
-	return r->restart.policy != NULL &&
-	       !str_eq(tree_str(task, "Single.RestartPolicy"),
-		       r->restart.policy);
-}
-
 static void
 show_node_of_ports(const struct run *r, const json_t *task)
 {
@@ -301,10 +292,6 @@ judge_task(struct run *r, const json_t *task, struct err *e)
 		return err_set(e, WAIT_FAILED,
 			       "the daemon's response does not include the "
 			       "state of the new container");
-	if (is_missing_policy(r, task))
-		return err_set(e, WAIT_FAILED,
-			       "the leader does not support --restart: upgrade "
-			       "the managers");
 	if (state > TASK_RUNNING)
 		return err_set(e, WAIT_FAILED, "%s",
 			       str_or(why, "the container was removed"));

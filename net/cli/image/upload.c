@@ -254,7 +254,7 @@ upload_image(struct cli *cli, struct upload *u, struct err *e)
 	map_init(&s.known, 0);
 	find_known(&s);
 	r = send_archive(&s, e);
-	/* The daemon has just removed a layer, or is of an older release. */
+	/* The daemon may just have removed a layer. */
 	if (r < 0 && u->sent_count < u->layers.count) {
 		map_fini(&s.known);
 		map_init(&s.known, 0);

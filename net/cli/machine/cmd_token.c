@@ -64,13 +64,8 @@ create_token(struct cli *cli, const struct parsed *p, char ret[TOKEN_LEN + 1],
 	tree_set(body, "Role", json_string(p->args.v[0]));
 	tree_set(body, "Lifetime", json_integer(lifetime_ns));
 	tree_set(body, "Uses", json_integer((json_int_t)flag_u64(p, "uses")));
-	r = cli_ask(cli, "POST", "/swarm/tokens",
-		    cluster_dump(body, &cli->arena), &answer, e);
-	if (r == -ENOENT)
-		return err_set(e, r,
-			       "this manager's version does not support "
-			       "temporary tokens: upgrade the managers");
-	return r;
+	return cli_ask(cli, "POST", "/swarm/tokens",
+		       cluster_dump(body, &cli->arena), &answer, e);
 }
 
 static void

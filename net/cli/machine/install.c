@@ -255,7 +255,7 @@ install_try_encryption(struct machine *m, const char *advertised,
 	/* After a failure, the output has lost its last newline. */
 	(void)lines_end(&lines, &ignored);
 	if (!t.is_complete)
-		t.why = "it runs a version of swarm older than 0.6.0";
+		t.why = "its test of encryption did not finish";
 	r = root_shell_test(
 		m, arena_printf(&m->arena, "is_foreign_address %s",
 				shell_word_quote(&m->arena, advertised)));

@@ -37,8 +37,7 @@ path_of(struct cli *cli, const char *service, const char *node_id,
 			"node", node_id, "task", task_id, NULL);
 }
 
-/* A node of an earlier release keeps none. Returns false, after a warning, if
- * the node cannot be asked. */
+/* Returns false, after a warning, if the node cannot be asked. */
 static bool
 add_node(struct table *t, const char *service, const json_t *node)
 {

@@ -7,7 +7,6 @@
 #include "core/base/str.h"
 #include "core/model/objects.h"
 #include "core/model/port.h"
-#include "core/model/reason/old.h"
 #include "net/cli/format.h"
 #include "net/cli/pretty.h"
 #include "net/cli/rows.h"
@@ -218,7 +217,7 @@ put_ties(struct cli *cli, const char *id)
 	struct err e;
 
 	(void)fflush(cli->out);
-	/* Fails with managers of earlier releases. */
+	/* The table is complete without these notes. */
 	(void)cli_get(cli, arena_printf(&cli->arena, "/services/%s/ties", id),
 		      &all, &e);
 	for (size_t i = 0; i < json_array_size(all); i++)
@@ -485,10 +484,6 @@ preview_rollback(struct cli *cli, const struct parsed *p, const json_t *service,
 	const int r = post_service(cli, service,
 				   rollback_query(cli, p, "preview"), &body, e);
 
-	if (r < 0 && old_says(e->msg, PHRASE_NO_ROLLBACK_OPTION))
-		return err_set(e, r,
-			       "the leader is too old for --dry-run and "
-			       "--expect: upgrade it, or omit them");
 	if (r < 0)
 		return r;
 	return stack_read_answer(cli, &body, ret, e)

@@ -41,7 +41,7 @@ image_wait_poll(struct image_wait *x, struct wait *w,
 		x->is_done ? 0
 			   : cli_get(w->cli, "/swarm/image-copies", &list, e);
 
-	if (r < 0 && r != -ENOENT) /* the daemon has an earlier release */
+	if (r < 0)
 		return r;
 	for (size_t i = 0; i < json_array_size(list); i++)
 		if (strings_has(service_ids,

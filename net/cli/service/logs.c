@@ -323,12 +323,6 @@ on_piece(void *ctx, const void *p, size_t len)
 {
 	struct logs *l = ctx;
 
-	/* Release 0.2.0 ignores "frames", so this is text. */
-	if (l->tty && l->by_task && !l->got && len > 0 &&
-	    *(const uint8_t *)p > OUTPUT_ERROR) {
-		l->unframed = true;
-		return false;
-	}
 	l->got |= len > 0;
 	if (l->unframed) {
 		fwrite(p, 1, len, l->cli->out);
@@ -437,7 +431,7 @@ stream_tail(struct logs *l, const char *path)
 		else if (!follows)
 			print_line(l, &t.lines.v[i].text,
 				   t.lines.v[i].is_error);
-	if (!follows || l->unframed)
+	if (!follows)
 		return rc;
 	l->rc = 0;
 	buf_clear(&l->in);
@@ -457,11 +451,7 @@ logs_stream_on(struct logs *l, const struct parsed *p, const char *path)
 		return rc;
 	l->tail = l->site != NULL ? "all" : flag_str(p, "tail");
 	l->follows = flag_bool(p, "follow");
-	rc = stream_tail(l, path);
-	if (!l->unframed || !l->by_task)
-		return rc;
-	l->by_task = false;
-	return logs_stream(l, path);
+	return stream_tail(l, path);
 }
 
 /* No service has this name now, but the nodes may have kept logs of one. If

@@ -123,14 +123,11 @@ struct rules_wait {
 	struct route_wait routes;
 };
 
-/* A leader of release 0.2.0 has no routes. */
 static int
 poll_rules(struct wait *w, struct err *e)
 {
-	const int rc = route_wait_poll(
+	return route_wait_poll(
 		&container_of(w, struct rules_wait, wait)->routes, w, NULL, e);
-
-	return rc == -ENOENT ? CLI_OK : rc;
 }
 
 int

@@ -124,9 +124,7 @@ print_sum(struct cli *cli, const json_t *sum, const char *format)
 	for (size_t i = 0; i < ARRAY_LEN(measures); i++)
 		print_graph(cli, &measures[i], tree_get(sum, measures[i].key));
 	for (size_t i = 0; i < json_array_size(missing); i++)
-		fprintf(cli->err,
-			"%s is not included: it is not responding, or runs an "
-			"older version of swarm.\n",
+		fprintf(cli->err, "%s is not included: it is not responding.\n",
 			cli_clean(&cli->arena, json_string_value(json_array_get(
 						       missing, i))));
 }

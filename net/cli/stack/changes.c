@@ -147,13 +147,9 @@ int
 stack_check_plan(const struct parsed *p, const struct stack_answer *answer,
 		 struct err *e)
 {
-	if (!flag_given(p, "expect"))
-		return 0;
-	if (str_empty(answer->plan))
-		return err_set(e, -ENOTSUP,
-			       "the leader is too old for --expect: upgrade "
-			       "it, or omit the flag");
-	if (!str_eq(answer->plan, flag_str(p, "expect")))
+	if (flag_given(p, "expect") &&
+	    (str_empty(answer->plan) ||
+	     !str_eq(answer->plan, flag_str(p, "expect"))))
 		return err_set(e, -EINVAL,
 			       "--expect needs the plan that --dry-run prints");
 	return 0;

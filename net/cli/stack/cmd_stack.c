@@ -243,20 +243,13 @@ remove_stack(struct cli *cli, const char *name, struct removal how,
 			       : stack_await_removal(cli, name, replaced);
 }
 
-/* For managers before 0.6.0, the client stops the services itself. */
 int
 stack_take_down(struct cli *cli, const char *name)
 {
-	const struct removal how = { .is_ordered =
-					     follow_ask_newest(cli, name).set };
-	const struct parsed *accepting = cli->accepting;
 	struct err e = { 0 };
 
-	cli->accepting = NULL; /* only the removal asks the user */
-	if (!how.is_ordered)
-		stack_stop_first(cli, name);
-	cli->accepting = accepting;
-	return remove_stack(cli, name, how, &e);
+	return remove_stack(cli, name, (struct removal){ .is_ordered = true },
+			    &e);
 }
 
 static int

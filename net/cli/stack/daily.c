@@ -339,52 +339,6 @@ stack_control(struct cli *cli, const struct stack_options *o,
 	return await_stop(cli, o->name, &ids);
 }
 
-static bool
-has_dependencies(struct cli *cli, const char *stack)
-{
-	const char *row = "label=" STACK_DEPENDS_LABEL;
-	json_auto_t *found = NULL;
-	struct err ignored;
-
-	return cli_get(cli,
-		       stack_list_path(cli, "/services", stack,
-				       &(struct strings){ &row, 1 }),
-		       &found, &ignored) == 0 &&
-	       json_array_size(found) > 0;
-}
-
-/* A deployer may stop a stack that it may not remove. */
-static bool
-is_deployer(struct cli *cli)
-{
-	json_auto_t *self = NULL;
-	struct err ignored;
-
-	return cli_get(cli, "/swarm/user", &self, &ignored) == 0 &&
-	       str_eq(tree_str(self, "Role"), "deployer");
-}
-
-void
-stack_stop_first(struct cli *cli, const char *stack)
-{
-	const char *path = arena_printf(&cli->arena, "/stacks/%s/stop",
-					cli_escape(cli, stack));
-	owned(buf_fini) struct buf body = { 0 };
-	struct stack_answer answer = { 0 };
-	struct strings ids = { 0 };
-	struct err ignored;
-
-	if (!has_dependencies(cli, stack) || is_deployer(cli) ||
-	    cli_ask(cli, "POST", path, NULL, &body, &ignored) < 0 ||
-	    stack_read_answer(cli, &body, &answer, &ignored) < 0)
-		return;
-	fprintf(cli->out, "Stopping stack %s\n", cli_clean(&cli->arena, stack));
-	(void)fflush(cli->out);
-	for (uint32_t i = 0; i < answer.changes.count; i++)
-		*array_push(&ids, &cli->arena) = answer.changes.v[i].id;
-	(void)await_stop(cli, stack, &ids); /* it prints a failure */
-}
-
 static int
 control(struct cli *cli, const struct parsed *p, enum stack_verb verb)
 {

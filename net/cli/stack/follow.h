@@ -6,9 +6,8 @@
 #include "core/protocol/stack.h"
 #include "net/cli/command.h"
 
-/* Asks for the number of the stack's newest entry. It is not set if the
- * managers have no such records, in which case they do not queue requests
- * either. */
+/* Asks for the number of the stack's newest entry. It is not set if the request
+ * fails. */
 struct opt_u64 follow_ask_newest(struct cli *cli, const char *stack);
 /* Returns path with the parameters that let the leader queue the request. */
 const char *follow_allow_queue(struct cli *cli, int64_t timeout_ns,

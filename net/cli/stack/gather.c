@@ -51,9 +51,6 @@ cmd_stack_gather(struct cli *cli, const struct parsed *p)
 		    &risks, &e) < 0)
 		return cli_fail_err(cli, &e);
 	plan = tree_get(risks, "Gather");
-	if (plan == NULL)
-		return cli_fail(cli, "this command needs swarm 0.6.0 on the "
-				     "managers: run \"swarm upgrade\"");
 	to = str_or(flag_str(p, "on"), tree_str(plan, "NodeID"));
 	if (*to == '\0' && *tree_str(plan, "Err") != '\0')
 		return cli_fail(cli, "no node can take all volumes of %s: %s",

@@ -141,8 +141,9 @@ stack_recorded_image(struct cli *cli, const struct service_spec *s)
 		       : NULL;
 }
 
-/* Release 0.4.0 has recorded no loads. So their tag may mean an earlier version
- * for one client than another has deployed. The last load counts. */
+/* The cluster has no record of images that 0.4.0 or earlier loaded. Their tag
+ * may mean an earlier version for one client than another client has deployed.
+ * The last load counts. */
 static void
 keep_later_load(struct cli *cli, struct service_spec *s,
 		const struct service_spec *old, struct arena *a)

@@ -207,8 +207,7 @@ has_volumes(void *ctx, const char *stack)
 	return json_array_size(json_object_get(all, "Volumes")) > 0;
 }
 
-/* For compose_input. An earlier release stores no variables: it responds with
- * the history, or does not support that either. */
+/* For compose_input. Returns NULL if the stack has no stored variables. */
 static const struct variables *
 ask_variables(void *ctx, const char *stack, struct arena *a)
 {
@@ -359,7 +358,7 @@ put_notices(struct cli *cli, const struct strings *notices, struct arena *a)
 }
 
 /* A user who may only deploy previews does not see the source's services, and
- * gets the answer from a leader with 0.7.0 or later. */
+ * gets the answer from the leader. */
 static bool
 inherits_compose_mode(struct loading *l, const char *preview, struct arena *a)
 {

@@ -170,7 +170,7 @@ files_of(const struct stack *all, const struct container_spec *c,
 }
 
 /* Deploys the secrets, configs and files that the run needs. The deployed
- * services keep their versions, which a leader before 0.7.0 cannot arrange. */
+ * services keep their versions. */
 static int
 send_files(struct asking *q, struct stack files, struct err *e)
 {
@@ -190,13 +190,6 @@ send_files(struct asking *q, struct stack files, struct err *e)
 		    ?: stack_read_answer(cli, &q->answer, &answer, e);
 	if (r < 0 || !stack_is_changed(&answer))
 		return r;
-	for (uint32_t i = 0; i < answer.changes.count; i++)
-		if (str_eq(answer.changes.v[i].type, "service"))
-			return err_set(e, -EBUSY,
-				       "%s shares a file with %s, which has a "
-				       "different version of it: deploy the "
-				       "stack first",
-				       q->service, answer.changes.v[i].name);
 	return send_record(q,
 			   cli_path(cli, path, "keep-services", "true",
 				    "message",

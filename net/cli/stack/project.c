@@ -74,7 +74,7 @@ poll_risks(struct wait *w, struct err *e)
 	const json_t *sites = tree_get(risks, "Sites");
 
 	if (r < 0)
-		return r == -ENOENT ? CLI_OK : r;
+		return r;
 	w->pause_ms = (unsigned)min_u64(2 * w->pause_ms, STANDBY_PAUSE_MS);
 	if (tree_bool(risks, "Pending") &&
 	    w->now_ns - w->began_ns < STANDBY_WAIT_NS)

@@ -12,7 +12,7 @@
  * of a project. */
 int project_find(struct cli *cli, const struct parsed *p, const char **ret,
 		 struct err *e);
-/* Fails with -ENOENT if the leader has an earlier release. */
+/* Asks the leader how well the stack is protected. */
 int project_ask_risks(struct cli *cli, const char *stack, struct json_t **ret,
 		      struct err *e);
 /* risks may be NULL. */

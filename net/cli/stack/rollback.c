@@ -9,7 +9,6 @@
 #include "net/cli/stack/stack.h"
 #include "net/cli/tree.h"
 
-/* A leader of release 0.3.0 would ignore --to, and go one step back. */
 static int
 check_entry(struct cli *cli, const char *name, const char *to, struct err *e)
 {
@@ -36,17 +35,13 @@ chosen_volumes(struct cli *cli, const struct parsed *p)
 	return text;
 }
 
-/* An earlier leader would ignore the choice, and restore all volumes. */
 static int
-check_volumes(struct cli *cli, const struct parsed *p, const char *name)
+check_volumes(struct cli *cli, const struct parsed *p)
 {
 	if (!flag_given(p, "volume"))
 		return CLI_OK;
 	if (!flag_bool(p, "with-data") || str_empty(chosen_volumes(cli, p)))
 		return cli_fail(cli, "--volume needs a name, and --with-data");
-	if (!follow_ask_newest(cli, name).set)
-		return cli_fail(cli,
-				"--volume needs a leader with swarm 0.6.0");
 	return CLI_OK;
 }
 
@@ -65,8 +60,7 @@ ask(struct cli *cli, const struct parsed *p, const char *name, const char *to,
 			str_or(flag_str(p, "message"), NULL), "expect",
 			str_or(flag_str(p, "expect"), NULL), "data-of",
 			chosen_volumes(cli, p), NULL);
-	if (!dry_run && !flag_bool(p, "with-data") &&
-	    follow_ask_newest(cli, name).set)
+	if (!dry_run && !flag_bool(p, "with-data"))
 		path = follow_allow_queue(cli, flag_ns(p, "timeout"), path);
 	buf_clear(ret_body);
 	if (cli_ask(cli, "POST", path, NULL, ret_body, &e) < 0)
@@ -184,8 +178,7 @@ await_return(struct cli *cli, const struct parsed *p, const char *name,
 			cli_clean(&cli->arena, done.undo),
 			cli_clean(&cli->arena, name));
 	then.entry = done.entry;
-	if (follow_ask_newest(cli, name).set &&
-	    stack_ask_entry(cli, name, done.entry, &made, &e) == 0)
+	if (stack_ask_entry(cli, name, done.entry, &made, &e) == 0)
 		then.record = made.head.id;
 	if (list_services(cli, name, &then, &e) < 0)
 		return cli_fail_err(cli, &e);
@@ -254,7 +247,7 @@ cmd_stack_rollback(struct cli *cli, const struct parsed *p)
 		return cli_fail_err(cli, &e);
 	if (flag_bool(p, "cancel"))
 		return cancel(cli, name);
-	return check_volumes(cli, p, name) ?: check_expected(cli, p, name)
+	return check_volumes(cli, p) ?: check_expected(cli, p, name)
 		       ?: (flag_bool(p, "with-data") ? roll_back_data
 						     : roll_back)(cli, p, name);
 }

@@ -13,7 +13,6 @@
 #include "core/model/text.h"
 #include "core/protocol/volume/seed.h"
 #include "exec/os/mounts.h"
-#include "net/cli/service/release.h"
 #include "net/cli/stack/checkout.h"
 #include "net/cli/stack/stack.h"
 #include "net/cli/tree.h"
@@ -488,10 +487,9 @@ ask(void *ctx, const struct site_folder *f, const struct seed_question *q,
 		    buf_cstr(&body), &answer, e)
 		    ?: model_json_read(&seed_answer_type, buf_cstr(&answer),
 				       answer.len, c->a, ret, e);
-	if (r < 0 || ret->merges)
+	if (r < 0 || q->wants_record || q->files.len > 0)
 		return r;
 	tree = json_loads(buf_cstr(&answer), 0, NULL);
-	ret->kept = str_or(arena_strdup(c->a, tree_str(tree, "Kept")), NULL);
 	ret->conflict = tree_get(tree, "Conflict") != NULL
 				? arena_strdup(c->a, tree_str(tree, "Conflict"))
 				: NULL;
@@ -534,43 +532,30 @@ stack_site(struct cli *cli, struct stack_files *f, struct arena *a,
 	const struct service_list *before = &f->in.project->deployed;
 	const struct client c = { cli, f->archive.tree,
 				  compose_folder(&f->in, a), f, a };
-	bool is_older = false, is_missing_large = false,
-	     is_missing_merge = false, is_missing_origins = false;
-	json_t *info = NULL;
-	int r = cli_get(cli, "/info", &info, e)
-			?: release_is_older(cli, RELEASE_0_4, &is_older, e);
+	json_auto_t *info = NULL;
+	const int r = cli_get(cli, "/info", &info, e);
 
-	r = r ?: release_is_older(cli, RELEASE_0_5, &is_missing_large, e);
-	r = r ?: release_is_older(cli, RELEASE_0_6, &is_missing_merge, e);
-	r = r ?: release_is_older(cli, RELEASE_0_7, &is_missing_origins, e);
 	*ret = (struct site){ .deployed = { before->v, before->count },
 			      .is_archive = c.archive != NULL,
 			      .look = look,
 			      .is_folder = is_folder,
 			      .gather = gather,
-			      .make_image =
-				      is_missing_large ? NULL : make_image,
+			      .make_image = make_image,
 			      .find_deleted = find_deleted,
 			      .read_fetched = read_fetched,
 			      .ask = ask,
-			      .knows_origins = !is_missing_origins,
 			      .is_selective = f->options->only.count > 0,
-			      .merges = !is_missing_merge,
 			      .ctx = arena_dup(a, &c, sizeof(c)) };
-	if (ret->knows_origins && c.archive == NULL)
+	if (c.archive == NULL)
 		ret->checkout = checkout_identify(c.project);
 	if (r == 0 && str_starts(cli->host, "unix://") && c.archive == NULL)
 		ret->node_id = arena_strdup(a, tree_str(info, "Swarm.NodeID"));
 	ret->room = ret->node_id != NULL
 			    ? room_at(tree_str(info, "DockerRootDir"))
 			    : UINT64_MAX;
-	if (r == 0 && !is_older) {
-		ret->projects = path_clean(
-			arena_printf(a, "/%s/projects",
-				     tree_str(info, "DockerRootDir")),
-			a);
-		r = ask_folders(cli, a, ret, e);
-	}
-	json_decref(info);
-	return r;
+	ret->projects =
+		path_clean(arena_printf(a, "/%s/projects",
+					tree_str(info, "DockerRootDir")),
+			   a);
+	return r ?: ask_folders(cli, a, ret, e);
 }

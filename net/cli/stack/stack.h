@@ -119,7 +119,7 @@ int stack_put_answer(struct cli *cli, const struct stack_options *o,
 				 const struct stack_change *c));
 
 /* Fails if the flag expect is given, and the answer to a dry run has another
- * plan. An older leader has none, and would ignore the flag. */
+ * plan. */
 int stack_check_plan(const struct parsed *p, const struct stack_answer *answer,
 		     struct err *e);
 /* Ends the dry run of a rollback that changes something. Returns CLI_DIFFERS.
@@ -228,9 +228,6 @@ struct strings stack_replaced_tasks(struct cli *cli, const char *stack);
  * cli_exit. */
 int stack_await_removal(struct cli *cli, const char *stack,
 			struct strings replaced);
-/* Before its removal, stops a stack in the order of its dependencies, as far as
- * that is allowed. */
-void stack_stop_first(struct cli *cli, const char *stack);
 int stack_only_check(const char *value, struct err *e); /* of --only */
 /* Returns whether o->only is empty, or names service i. */
 bool stack_is_chosen(const struct stack_options *o, const struct stack *s,

@@ -88,7 +88,7 @@ put_line(struct cli *cli, const char *title, const char *text)
 					       TITLE_WIDTH, title, text));
 }
 
-/* x is NULL if the leader has an earlier release. */
+/* x is NULL if the stack has no services. */
 static void
 put_details(struct cli *cli, const json_t *x)
 {
@@ -123,7 +123,7 @@ run_plain(struct cli *cli, const struct parsed *p, const char *path,
 					.args = { &stack, stack != NULL } });
 }
 
-/* Each response is NULL if it does not apply, or if the leader is too old. */
+/* Each response is NULL if it does not apply. */
 struct status {
 	const char *stack; /* NULL: all */
 	json_t *applications, *risks, *problems;
@@ -153,7 +153,7 @@ fetch(struct cli *cli, const struct parsed *p, struct status *s, struct err *e)
 	if (r < 0 && r != -ENOENT)
 		return r;
 	r = r == 0 ? project_ask_risks(cli, s->stack, &s->risks, e) : 0;
-	if (r < 0 && (r != -ENOENT || has_format))
+	if (r < 0)
 		return r;
 	if (s->risks != NULL && tree_get(s->risks, "IfHostDies") == NULL)
 		return err_set(e, -ENOENT,
@@ -163,7 +163,7 @@ fetch(struct cli *cli, const struct parsed *p, struct status *s, struct err *e)
 		cli,
 		cli_path(cli, "/swarm/applications", "name", s->stack, NULL),
 		&s->applications, e);
-	if (r < 0 && (r != -ENOENT || (has_format && s->stack == NULL)))
+	if (r < 0)
 		return r;
 	return has_format ? 0
 			  : cli_get(cli, "/swarm/problems", &s->problems, e);
@@ -187,12 +187,8 @@ put_text(struct cli *cli, const struct parsed *p, const struct status *s)
 	int rc;
 
 	problems_print_incidents(cli, s->problems);
-	if (s->stack != NULL)
-		rc = run_plain(cli, p, "stack services", s->stack);
-	else if (s->applications != NULL)
-		rc = put_applications(cli, s->applications, "");
-	else
-		rc = run_plain(cli, p, "stack ls", NULL);
+	rc = s->stack != NULL ? run_plain(cli, p, "stack services", s->stack)
+			      : put_applications(cli, s->applications, "");
 	if (rc != CLI_OK)
 		return rc;
 	fputc('\n', cli->out);

@@ -1,8 +1,8 @@
 /*
  * wait.c - waits until all services of a stack have converged; see stack.h. It
- * evaluates them itself only if the leader has no record to follow: the
- * managers are older than 0.6.0, or no specification was changed. All services
- * are watched concurrently, so the first failure ends the wait.
+ * evaluates them itself only if the leader has no record to follow: after a
+ * start or restart, or if no specification was changed. All services are
+ * watched concurrently, so the first failure ends the wait.
  */
 #include <stdlib.h>
 #include <string.h>

@@ -84,11 +84,6 @@ volume_find(struct cli *cli, const char *name, const char *on,
 	*ret = (struct volume_place){ .name = name };
 	if (r < 0)
 		return *on == '\0' ? 0 : r;
-	/* Earlier releases list all. */
-	for (size_t i = json_array_size(rows); i > 0; i--)
-		if (!str_eq(tree_str(json_array_get(rows, i - 1), "Name"),
-			    name))
-			(void)json_array_remove(rows, i - 1);
 	r = get_text(cli, "/info", "Swarm.NodeID", &self, e);
 	if (r == 0 && *on != '\0')
 		r = get_text(cli,

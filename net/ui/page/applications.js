@@ -5,7 +5,7 @@
 /** @type {Words} */
 const STATE_TONES = { running: 'good', down: 'bad', stopped: 'quiet', idle: 'quiet' };
 
-// Missing on the public page, and if the leader has an earlier release.
+// Missing on the public page.
 /** @type {Applications | undefined} */
 let applications;
 let applicationsDue = 0, applicationsIndex = 0;

@@ -264,10 +264,9 @@ const tell = (tone, text) => $('action-result').replaceChildren(toned(tone, text
 function confirmedLine(line, code, plan) {
 	if (code === 0)
 		return line.includes(' rollback ') ? { why: 'Nothing would change.' } : { line: line.replace(DRY_RUN, ' ') };
-	if (code !== 2)
+	if (code !== 2 || !plan)
 		return { why: 'This is not possible now.' };
-	return plan ? { line: line.replace(DRY_RUN, ` --expect ${plan} `) } :
-		{ why: 'The leader is too old to guarantee exactly these changes. Use a terminal.' };
+	return { line: line.replace(DRY_RUN, ` --expect ${plan} `) };
 }
 
 // Returns whether the managers would refuse the changes of this dry run.

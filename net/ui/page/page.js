@@ -667,7 +667,7 @@ async function poll() {
 		/** @type {Overview} */
 		const answer = await (await ask(`swarm/overview?usage=1${query}`, AbortSignal.timeout(ASK_MS))).json();
 		take(answer, whole);
-		found = answer.Problems || []; // an older leader has none
+		found = answer.Problems || [];
 		trouble = false;
 	} catch (e) {
 		trouble = true;

@@ -69,7 +69,7 @@ ask(void *ctx, const struct site_folder *f, const struct seed_question *q,
 
 	(void)f;
 	(void)e;
-	ret->merges = q->wants_record || q->files.len > 0;
+	(void)q;
 	ret->seen = (struct bytes){ c->has_conflict ? &other : &missing, 1 };
 	return 0;
 }
@@ -89,7 +89,6 @@ site(void *ctx, const char *stack, struct arena *a, struct site *ret,
 			      .is_folder = is_folder,
 			      .gather = gather,
 			      .ask = ask,
-			      .merges = true,
 			      .mounts_real_paths = c->is_compose,
 			      .stops_at_conflicts = c->is_compose,
 			      .choices = c->choices,

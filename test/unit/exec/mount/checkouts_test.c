@@ -389,8 +389,6 @@ begin(struct world *w)
 		arena_printf(&w->h.a, "%s/volumes/" VOLUME "/_data", w->h.root);
 	w->volume.path = VOLUME;
 	w->site = (struct site){ .projects = "/P",
-				 .merges = true,
-				 .knows_origins = true,
 				 .look = look,
 				 .is_folder = is_folder,
 				 .gather = gather,

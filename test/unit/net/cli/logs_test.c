@@ -169,22 +169,3 @@ T(invalid_log_streams_are_refused)
 	fake_fini(&f);
 	buf_fini(&stream);
 }
-
-T(a_leader_without_frames_for_terminals_is_asked_the_old_way)
-{
-	const struct fake_answer few[] = {
-		{ "GET /services/web", 200,
-		  "{\"Spec\":{\"TaskTemplate\":{\"ContainerSpec\":{\"TTY\":"
-		  "true}}}}",
-		  0 },
-		{ LOG_PATH "&frames=1", 200, DETAILS " hello\r\n", 0 },
-		{ "GET /services/web/logs?stdout=1&stderr=1&tail=all&removed=1",
-		  200, "hello\r\n", 0 },
-		{ NULL, 0, NULL, 0 },
-	};
-	struct fake f;
-
-	EQ(fake_run(&f, few, "service logs --raw web"), 0);
-	EQ_STR(f.out, "hello\r\n");
-	fake_fini(&f);
-}

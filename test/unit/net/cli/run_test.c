@@ -103,15 +103,3 @@ T(restart_takes_dockers_values)
 
 	fake_rows(daemon, rows, ARRAY_LEN(rows));
 }
-
-T(a_policy_that_the_leader_ignored_is_an_error)
-{
-	struct fake f;
-
-	EQ(fake_run(&f, daemon, "run -d --restart always box"), 125);
-	EQ_STR(f.err,
-	       "the leader does not support --restart: upgrade the managers\n");
-	EQ(fake_count(&f, "POST /containers/c/start"), 0);
-	EQ(fake_count(&f, "DELETE /tasks/t"), 1);
-	fake_fini(&f);
-}
