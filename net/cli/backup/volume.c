@@ -2,7 +2,6 @@
 #include "core/base/str.h"
 #include "net/cli/backup/jobs.h"
 #include "net/cli/rows.h"
-#include "net/cli/service/release.h"
 #include "net/cli/tree.h"
 
 static int
@@ -66,8 +65,7 @@ cmd_volume_restore(struct cli *cli, const struct parsed *p)
 	if (r.together && (r.alone || !str_empty(r.as)))
 		return cli_fail(
 			cli, "--together cannot be used with --alone or --as");
-	if (backup_read_at(cli, p, &r, &e) < 0 ||
-	    release_check(cli, &backup_request_type, &r, &e) < 0)
+	if (backup_read_at(cli, p, &r, &e) < 0)
 		return cli_fail_err(cli, &e);
 	if (str_empty(r.as) && cli->in_tty && !flag_bool(p, "force") &&
 	    !cli_confirm(

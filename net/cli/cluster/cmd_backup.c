@@ -17,7 +17,6 @@
 #include "net/cli/format.h"
 #include "net/cli/output.h"
 #include "net/cli/rows.h"
-#include "net/cli/service/release.h"
 #include "net/cli/text_file.h"
 #include "net/cli/tree.h"
 #include "net/tls/backup_file.h"
@@ -210,7 +209,6 @@ cmd_backup_create(struct cli *cli, const struct parsed *p)
 					  .options.repairs =
 						  flag_bool(p, "repair"),
 					  .all = flag_bool(p, "all") };
-	struct err e;
 	int rc;
 
 	if (flag_given(p, "output") && (r.options.repairs || r.all))
@@ -220,8 +218,6 @@ cmd_backup_create(struct cli *cli, const struct parsed *p)
 			r.all ? "all" : "repair");
 	if (flag_given(p, "output"))
 		return write_file(cli, p, flag_str(p, "output"));
-	if (r.all && release_check(cli, &backup_request_type, &r, &e) < 0)
-		return cli_fail_err(cli, &e);
 	rc = backup_do(cli, p, &r);
 	if (rc == CLI_OK && !r.all && !flag_bool(p, "quiet") &&
 	    !flag_bool(p, "detach"))

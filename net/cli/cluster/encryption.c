@@ -5,7 +5,6 @@
 #include "core/model/host/encryption.h"
 #include "net/cli/cluster/cluster.h"
 #include "net/cli/cluster/pairs.h"
-#include "net/cli/service/release.h"
 #include "net/cli/tree.h"
 
 const char *
@@ -53,12 +52,8 @@ pairs_pass(struct cli *cli, enum pairs_goal goal)
 int
 encryption_check_hosts(struct cli *cli, const struct parsed *p)
 {
-	struct err e;
-
 	if (!turns_on(p))
 		return CLI_OK;
-	if (release_check_flag(cli, "--encryption", RELEASE_0_6, &e) < 0)
-		return cli_fail_err(cli, &e);
 	fputs("Testing whether all hosts can encrypt their traffic...\n",
 	      cli->out);
 	return pairs_pass(cli, PAIRS_COULD_ENCRYPT)

@@ -22,7 +22,6 @@
 #include "net/cli/compose/verb.h"
 #include "net/cli/container/copy.h"
 #include "net/cli/image/upload.h"
-#include "net/cli/service/release.h"
 #include "net/cli/stack/checkout.h"
 
 /* ---- where the files are ------------------------------------------------- */
@@ -307,7 +306,6 @@ cmd_fetch(struct cli *cli, const struct parsed *p)
 				"fetch writes to the project directory: run it "
 				"there, or name the compose file with --file");
 	if (verb_check_project(&v) < 0 ||
-	    release_check_flag(cli, "compose fetch", RELEASE_0_7, &v.e) < 0 ||
 	    stack_site(cli, &v.files, &cli->arena, &site, &v.e) < 0)
 		return verb_fail(&v);
 	for (uint32_t i = 0; i < p->args.count; i++)

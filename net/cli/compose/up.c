@@ -8,7 +8,6 @@
 #include "core/codec/strings.h"
 #include "core/compose/value.h"
 #include "net/cli/compose/replica.h"
-#include "net/cli/service/release.h"
 
 static bool
 is_set(const struct up *u, const char *flag)
@@ -133,7 +132,8 @@ edit_stack(const struct stack_options *o, struct stack_files *f,
 		const char *name = all->v[i].key;
 
 		s->recreates = strings_has(&u->recreated, name);
-		s->renews_volumes = s->recreates && u->renews_volumes;
+		s->renews_volumes =
+			s->recreates && is_set(u, "renew-anon-volumes");
 		s->restarts_with = whole_names(
 			&u->v, verb_needs(&u->v, name, EDGE_RESTART));
 		s->ignored_depends = unchosen_needs(u, name);
@@ -180,7 +180,7 @@ up_begin(struct up *u, struct cli *cli, const struct parsed *p,
 		is_set(u, "quiet-build") || is_set(u, "quiet");
 	v->options.edit_files = edit_files;
 	v->options.edit_stack = edit_stack;
-	return release_check_flag(cli, "swarm compose", RELEASE_0_6, &v->e);
+	return 0;
 }
 
 void
@@ -321,21 +321,18 @@ remove_with_volumes(struct up *u, const struct strings *services)
 	return down_services(v, &present) ?: down_anonymous_volumes(v, &owners);
 }
 
-/* A deployment only renews the volumes of services that exist, and none if the
- * managers are older than 0.7.0. The other volumes are deleted first. */
+/* A deployment only renews the volumes of services that exist. The other
+ * volumes are deleted first. */
 static int
 renew_volumes(struct up *u)
 {
 	struct verb *v = &u->v;
 	const struct strings absent =
 		verb_without(v, &u->recreated, &v->present);
-	bool is_older = false;
 
-	if (down_check_role(v, "renew-anon-volumes") < 0 ||
-	    release_is_older(v->cli, RELEASE_0_7, &is_older, &v->e) < 0)
+	if (down_check_role(v, "renew-anon-volumes") < 0)
 		return verb_fail(v);
-	u->renews_volumes = !is_older;
-	return remove_with_volumes(u, is_older ? &u->recreated : &absent);
+	return remove_with_volumes(u, &absent);
 }
 
 static const char *

@@ -7,7 +7,6 @@
 struct up {
 	struct verb v;
 	struct strings chosen; /* the services to deploy */
-	bool renews_volumes;   /* of the recreated services */
 	struct strings recreated;
 	struct kvs scale; /* service -> its number of replicas */
 	/* Changes the service of "run" before the conversion; or NULL. */

@@ -9,7 +9,6 @@
 #include "core/codec/strings.h"
 #include "core/compose/build.h"
 #include "core/compose/value.h"
-#include "net/cli/service/release.h"
 
 #define NO_FILE "/dev/null"
 
@@ -46,9 +45,6 @@ verb_control(struct verb *v, enum stack_verb verb, const struct strings *all)
 
 	if (all->count == 0 || verb_pretends(v, stack_verb_name(verb), all))
 		return CLI_OK;
-	if (o.stop_timeout != NULL &&
-	    release_check_flag(v->cli, "--timeout", RELEASE_0_6, &v->e) < 0)
-		return verb_fail(v);
 	o.name = v->name;
 	return stack_control(v->cli, &o, verb, all);
 }

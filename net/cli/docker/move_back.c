@@ -5,7 +5,6 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "net/cli/docker/docker_impl.h"
-#include "net/cli/service/release.h"
 #include "net/cli/tree.h"
 #include "core/model/stack/protect.h"
 
@@ -240,7 +239,6 @@ give(struct migration *m, const char *hosts, struct err *e)
 		m->cli, stack_filters(m->cli, &(struct strings){ 0 }, m->stack),
 		&filters, e);
 
-	r = r ?: release_check_flag(m->cli, "--to-docker", RELEASE_0_4, e);
 	r = r ?: survey_begin(m, hosts, e);
 	r = r ?: rescue_start(m, e);
 	r = r

@@ -9,7 +9,6 @@
 #include "core/protocol/socket_scope.h"
 #include "net/cli/docker/docker_impl.h"
 #include "net/cli/format.h"
-#include "net/cli/service/release.h"
 #include "net/cli/tree.h"
 
 #define POLL_MS 50
@@ -398,7 +397,6 @@ take(struct taking *t, struct err *e)
 	m->folder = survey_folder(&t->f, m->a);
 	r = r ?: stack_check_name(m->stack, e);
 	r = r ?: stack_check_deployed(&t->f, e);
-	r = r ?: release_check_flag(m->cli, "--from-docker", RELEASE_0_4, e);
 	if (r == 0 && *on != '\0')
 		r = cli_get(
 			m->cli,

@@ -25,41 +25,20 @@ note_if_old(void *ctx, const json_t *node)
 }
 
 int
-release_is_older(struct cli *cli, enum swarm_release release, bool *ret,
-		 struct err *e)
-{
-	owned(buf_fini) struct buf old = { 0 };
-	const int r = cli_get_each(cli, "/nodes", note_if_old,
-				   &(struct search){ release, &old }, e);
-
-	if (r == 0)
-		*ret = old.len > 0;
-	return r;
-}
-
-int
-release_check_flag(struct cli *cli, const char *flag, enum swarm_release needed,
-		   struct err *e)
-{
-	owned(buf_fini) struct buf old = { 0 };
-	const int r = cli_get_each(cli, "/nodes", note_if_old,
-				   &(struct search){ needed, &old }, e);
-
-	if (r < 0 || old.len == 0)
-		return r;
-	return err_set(e, -EAGAIN,
-		       "%s needs swarm %s on all nodes: first upgrade %s", flag,
-		       release_name(needed), buf_cstr(&old));
-}
-
-int
 release_check(struct cli *cli, const struct type *t, const void *body,
 	      struct err *e)
 {
 	const struct model_need need = model_needs(t, body);
+	owned(buf_fini) struct buf old = { 0 };
+	int r;
 
-	/* Release 0.1.0 itself refuses the fields of 0.2.0. */
-	return need.release <= RELEASE_0_2
-		       ? 0
-		       : release_check_flag(cli, need.field, need.release, e);
+	if (need.release <= RELEASE_PREVIOUS)
+		return 0;
+	r = cli_get_each(cli, "/nodes", note_if_old,
+			 &(struct search){ need.release, &old }, e);
+	if (r < 0 || old.len == 0)
+		return r;
+	return err_set(e, -EAGAIN,
+		       "%s needs swarm %s on all nodes: first upgrade %s",
+		       need.field, release_name(need.release), buf_cstr(&old));
 }

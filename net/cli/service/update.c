@@ -548,7 +548,8 @@ static int
 update_once(struct cli *cli, const struct parsed *p, struct service *s,
 	    struct err *e)
 {
-	const char *query = "", *doubt = NULL;
+	/* Otherwise the managers keep the fields that Docker's client omits. */
+	const char *query = "&complete=1", *doubt = NULL;
 	struct service_spec was;
 	int r;
 
@@ -558,9 +559,6 @@ update_once(struct cli *cli, const struct parsed *p, struct service *s,
 		return edit_rollback_error(
 			cli, p->args.v[0],
 			post_update(cli, p, s, "&rollback=previous", e), e);
-	/* The managers keep such fields for clients that do not know them. */
-	if (model_needs(&service_spec_type, &s->spec).release >= RELEASE_0_3)
-		query = "&complete=1";
 	model_copy(&service_spec_type, &s->spec, &cli->arena, &was);
 	if (r == 0)
 		r = edit_update(p, &s->spec, &cli->arena, e);

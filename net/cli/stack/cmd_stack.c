@@ -10,7 +10,6 @@
 #include "net/cli/format.h"
 #include "net/cli/impacts.h"
 #include "net/cli/rows.h"
-#include "net/cli/service/release.h"
 #include "net/cli/stack/follow.h"
 #include "net/cli/stack/stack.h"
 #include "net/cli/service/task.h"
@@ -210,10 +209,8 @@ remove_stack(struct cli *cli, const char *name, struct removal how,
 		replaced = stack_replaced_tasks(cli, name);
 	if (how.is_ordered)
 		path = cli_path(cli, path, "ordered", "true", NULL);
-	if (rc == 0 && how.with_volumes) {
+	if (how.with_volumes)
 		path = cli_path(cli, path, "volumes", "true", NULL);
-		rc = release_check_flag(cli, "--volumes", RELEASE_0_4, e);
-	}
 	if (rc == 0)
 		rc = cli_ask(cli, "DELETE", path, NULL, &body, e);
 	if (rc == 0)

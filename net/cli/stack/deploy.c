@@ -97,24 +97,6 @@ expiry_asked(const char *text, struct arena *a)
 }
 
 static int
-check_data_flags(struct cli *cli, const struct stack_options *o, struct err *e)
-{
-	if (o->data_from != NULL && str_empty(o->data_from))
-		return err_set(e, -EINVAL,
-			       "--data-from needs the name of a stack");
-	if (o->only.count > 0 &&
-	    release_check_flag(cli, "--only", RELEASE_0_4, e) < 0)
-		return -EINVAL;
-	if (o->expires != NULL)
-		return release_check_flag(cli, "--expires", RELEASE_0_5, e);
-	if (o->data_from != NULL)
-		return release_check_flag(cli, "--data-from", RELEASE_0_4, e);
-	return str_eq(o->snapshot, "true")
-		       ? release_check_flag(cli, "--snapshot", RELEASE_0_4, e)
-		       : 0;
-}
-
-static int
 send_stack(struct cli *cli, const struct stack_files *f, bool dry_run,
 	   struct buf *ret_body, struct err *e)
 {
@@ -123,14 +105,13 @@ send_stack(struct cli *cli, const struct stack_files *f, bool dry_run,
 					cli_escape(cli, s->name));
 	const struct stack_options *o = f->options;
 	struct buf body = { 0 };
-	int r = release_check(cli, &stack_type, s, e)
-			?: check_data_flags(cli, o, e);
+	int r = release_check(cli, &stack_type, s, e);
 
-	if (r == 0 &&
-	    protect_level_of(&s->services.v[0].spec.labels) >= PROTECT_ON)
-		r = release_check_flag(cli, PROTECT_KEY, RELEASE_0_5, e);
 	if (r < 0)
 		return r;
+	if (o->data_from != NULL && str_empty(o->data_from))
+		return err_set(e, -EINVAL,
+			       "--data-from needs the name of a stack");
 	path = cli_path(cli, path, "strict", o->is_strict ? "true" : NULL,
 			"start", o->start, "t", o->stop_timeout, "dry-run",
 			dry_run ? "true" : NULL, "prune",

@@ -289,11 +289,7 @@ ask_for_profile(struct asking *q, struct err *e)
 			       "stack %s has no service \"%s\" yet: deploy it "
 			       "first with \"swarm compose up -d\"",
 			       q->stack, q->service);
-	r = release_check_flag(q->cli, "stack run", RELEASE_0_4, e)
-		    ?: send_files(
-			       q,
-			       files_of(&f.stack, s->spec.task.container, &a),
-			       e);
+	r = send_files(q, files_of(&f.stack, s->spec.task.container, &a), e);
 	if (r == 0)
 		r = ask_for_undeployed(q, s, &a, e);
 	if (r == -ENOENT)

@@ -56,6 +56,8 @@ static const struct fake_answer answers[] = {
 	{ "GET /tasks/nope", 404, "{\"message\":\"no\"}", 0 },
 	{ "POST /services/" SERVICE_ID "/update?version=12", 200,
 	  "{\"Warnings\":[\"careful\"]}", 0 },
+	{ "POST /services/" SERVICE_ID "/update?version=12&complete=1", 200,
+	  "{\"Warnings\":[\"careful\"]}", 0 },
 	{ "DELETE /services/web", 200, "", 0 },
 	{ "DELETE /services/nope", 404,
 	  "{\"message\":\"service nope not found\"}", 0 },
