@@ -68,7 +68,6 @@ struct compose_input {
 					struct arena *a);
 	/* Variables that keep their deployed values if they are not set. */
 	struct strings kept_names;
-	bool may_reuse_shell; /* see load/kept.h */
 	/* Returns the variables that a stack keeps, in a, or NULL. May be NULL.
 	 */
 	const struct variables *(*variables)(void *ctx, const char *stack,

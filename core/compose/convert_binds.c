@@ -80,16 +80,6 @@ writes_to_home(const struct project *p, const struct service_spec *s)
 	return false;
 }
 
-/* Release 0.3.0 left such a bind mount. It stays until a new image replaces the
- * task anyway. */
-static bool
-waits_for_image(const struct bind *b)
-{
-	return old_mount(b) != NULL && has_standby(b->old) &&
-	       str_eq(kvs_get(&b->old->labels, STACK_IMAGE_LABEL),
-		      kvs_get(&b->s->labels, STACK_IMAGE_LABEL));
-}
-
 /* Returns whether a task may run where the client's files are not. A deployed
  * service may have its volumes there. */
 static bool
@@ -97,8 +87,7 @@ may_run_elsewhere(const struct project *p, const struct bind *b)
 {
 	const struct placement *where = b->s->task.placement;
 	bool several = mode_is_per_node(mode_of(b->s)) ||
-		       service_replicas(b->s) > 1 ||
-		       (has_standby(b->s) && !waits_for_image(b));
+		       service_replicas(b->s) > 1 || has_standby(b->s);
 
 	if (!home_is_here(p) || p->level >= PROTECT_ON)
 		return true;

@@ -299,36 +299,6 @@ binds_add(struct project *p, const struct bind *b, enum delivery how,
 	return 0;
 }
 
-static bool
-is_inside(const char *path, const char *folder, struct arena *a)
-{
-	path = path_clean(str_or(path, ""), a);
-	folder = path_clean(folder, a);
-	return path != NULL && folder != NULL && !str_eq(path, folder) &&
-	       path_is_within(path, folder);
-}
-
-/* Releases before 0.6.0 also sent hidden directories. Such a copy stays
- * complete, because leaving them out would replace its tasks. */
-static bool
-runs_with_hidden_files(const struct project *p, const struct bind *b)
-{
-	const struct container_spec *c;
-	bool hides = false;
-
-	if (!has_parcel(p, b, AS_COPY))
-		return false;
-	c = b->old->task.container;
-	for (uint32_t i = 0; i < c->mounts.count; i++)
-		hides |=
-			is_inside(c->mounts.v[i].target, b->m->target, p->c->a);
-	for (uint32_t i = 0; i < c->secrets.count; i++)
-		hides |= c->secrets.v[i].file != NULL &&
-			 is_inside(c->secrets.v[i].file->name, b->m->target,
-				   p->c->a);
-	return hides;
-}
-
 /* The owner differs between checkouts, and matters only for such files. */
 static bool
 has_private_files(const struct parcel *p)
@@ -365,8 +335,6 @@ binds_deliver(struct project *p, const struct bind *b, enum delivery how,
 	      struct err *e)
 {
 	const struct site_filter filter = binds_filter(p, b, NULL);
-	const struct site_filter all = { .skips_special =
-						 filter.skips_special };
 	struct parcel_file top = { "", PARCEL_FOLDER, 0755, .is_users = true };
 
 	if (how == AS_EMPTY)
@@ -376,9 +344,6 @@ binds_deliver(struct project *p, const struct bind *b, enum delivery how,
 					   &(struct parcel){
 						   .files = { &top, 1 } },
 					   e);
-	if (filter.emptied.count > 0 && runs_with_hidden_files(p, b) &&
-	    deliver_copy(p, b, &all, e) == 0)
-		return 0;
 	return deliver_copy(p, b, &filter, e);
 }
 

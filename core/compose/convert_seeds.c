@@ -693,26 +693,6 @@ gather(struct seed_work *w, struct err *why)
 	return 0;
 }
 
-/* An upgrade must not replace a task only because this release copies more
- * permissions. They arrive with the next change of a file. */
-static int
-prepare(struct seed_work *w, struct err *why)
-{
-	const struct bind *b = w->s->b;
-	struct parcel earlier;
-
-	if (!seed_earlier_form(&w->files, &w->record, w->a, &earlier) ||
-	    binds_prepare(w->p, b, AS_SEED, &earlier, why) < 0 ||
-	    !seed_matches(&earlier, &w->record, w->a))
-		return binds_prepare(w->p, b, AS_SEED, &w->files, why);
-	w->files = earlier;
-	convert_notice(w->p->c, &b->place,
-		       "%s has permissions that earlier releases did not copy; "
-		       "they are applied when one of its files next changes",
-		       b->shown);
-	return 0;
-}
-
 int
 seeds_deliver(struct project *p, const struct seeding *s, struct err *why)
 {
@@ -726,7 +706,7 @@ seeds_deliver(struct project *p, const struct seeding *s, struct err *why)
 	r = gather(&w, why) ?: check_not_original(&w, why);
 	if (r < 0)
 		return r;
-	if (prepare(&w, why) < 0)
+	if (binds_prepare(p, s->b, AS_SEED, &w.files, why) < 0)
 		return -EINVAL;
 	r = check_carried(&w) ?: check_arrival(&w);
 	w.files.notes = w.notes;

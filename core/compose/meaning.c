@@ -154,22 +154,6 @@ compose_reason(const struct doc *files, uint32_t count, struct arena *a)
 	return key_reason(files, count, MEANING_COMPOSE, PLAIN, a);
 }
 
-/* Before release 0.5.0, any label below "deploy" made a stack file. */
-static bool
-has_labels(const struct doc *files, uint32_t count)
-{
-	static const struct sign labels = { MEANING_STACK,
-					    { "services", "*", "deploy",
-					      "labels" },
-					    NULL,
-					    WEAK };
-
-	for (uint32_t i = 0; i < count; i++)
-		if (find_sign(&files[i], &labels, 0) != NULL)
-			return true;
-	return false;
-}
-
 /* Returns the value of the label that stands for MEANING_KEY, or NULL. */
 static const char *
 labelled_choice(const struct doc *file, struct arena *a)
@@ -233,7 +217,6 @@ meaning_choose(const struct doc *files, uint32_t count, enum meaning deployed,
 	if (stack == NULL && compose != NULL) {
 		ret->meaning = MEANING_COMPOSE;
 		ret->why = compose;
-		ret->was_stack_file = deployed == 0 && has_labels(files, count);
 	}
 	if (deployed == MEANING_COMPOSE)
 		ret->needs_notice =
@@ -302,15 +285,6 @@ meaning_notice(const struct reading *r, struct arena *a)
 				    str_or(topics, "restarts and updates"));
 	if (!r->needs_notice || topics == NULL)
 		return NULL;
-	if (r->was_stack_file)
-		return arena_printf(
-			a,
-			"Warning: %sthe file is interpreted as \"docker "
-			"compose\" would, %s, although versions before 0.5.0 "
-			"treated it as a stack file. This affects %s. To keep "
-			"the earlier behavior, add \"" MEANING_KEY
-			": stack\" to the file",
-			r->first, r->why, topics);
 	return arena_printf(
 		a,
 		"%sthe file is interpreted as \"docker %s\" would, %s. This "

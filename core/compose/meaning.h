@@ -23,7 +23,6 @@ struct reading {
 	bool is_chosen; /* by MEANING_KEY or its label */
 	/* The command uses Compose mode, but found a stack in stack mode. */
 	bool is_unexpected;
-	bool was_stack_file; /* for releases before 0.5.0 */
 	bool matters[BEHAVIOR_COUNT];
 	char first[160]; /* the first place: "a.yml:7: services.web" */
 };

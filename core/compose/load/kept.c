@@ -6,7 +6,6 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/compose/path.h"
-#include "core/model/stack/behavior.h"
 
 static const struct variable *
 find(struct kept *k, const char *file, const char *name)
@@ -38,25 +37,6 @@ note(struct kept *k, const char *key, struct variable x)
 	return at == NULL;
 }
 
-static bool
-reuses_shell(const struct kept *k)
-{
-	const struct service_list *all = &k->project->deployed;
-
-	return k->in->may_reuse_shell &&
-	       (k->in->default_mode == MEANING_COMPOSE ||
-		(all->count > 0 &&
-		 behavior_has(&all->v[0].spec.labels,
-			      BEHAVIOR_REUSES_SHELL_VARIABLES)));
-}
-
-static bool
-stands_in(const struct kept *k, const struct variable *had, enum kept_use use)
-{
-	return !k->has_dotenv &&
-	       (!had->is_from_shell || (use == KEPT_PLAIN && reuses_shell(k)));
-}
-
 const char *
 kept_value(struct kept *k, const char *asked, const char *value,
 	   enum kept_use use)
@@ -71,8 +51,8 @@ kept_value(struct kept *k, const char *asked, const char *value,
 		.is_unset = value == NULL && use == KEPT_PLAIN
 	};
 
-	if (had_value &&
-	    (stands_in(k, had, use) || strings_has(&k->in->kept_names, name))) {
+	if (had_value && ((!k->has_dotenv && !had->is_from_shell) ||
+			  strings_has(&k->in->kept_names, name))) {
 		if (note(k, name, *had))
 			name_list_add(&k->taken, k->a, name);
 		return had->value;

@@ -6,10 +6,6 @@
  * A stored value is only a substitute for a missing env file: if the file
  * exists or the value came from the shell, an unset variable is gone, unless
  * the user asks to keep it.
- *
- * Release 0.5.0 also reused values from the shell. Without an env file, the
- * commands of that release still do so: "swarm up", and "stack deploy" of a
- * protected stack.
  */
 #ifndef CORE_COMPOSE_LOAD_KEPT_H
 #define CORE_COMPOSE_LOAD_KEPT_H

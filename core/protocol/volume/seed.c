@@ -225,62 +225,7 @@ seed_catch_up(struct parcel_notes *record, const char *service, struct arena *a)
 		strings_add(&record->caught_up, a, service);
 }
 
-/* ---- earlier releases ---------------------------------------------------- */
-
-static bool
-is_of_earlier_release(const struct parcel *record)
-{
-	for (uint32_t i = 0; i < record->files.count; i++)
-		if (record->files.v[i].mtime_ns != 0)
-			return false;
-	return record->notes.serial == 0 && record->notes.choice == 0;
-}
-
-bool
-seed_earlier_form(const struct parcel *p, const struct parcel *record,
-		  struct arena *a, struct parcel *ret)
-{
-	struct parcel copy = *p;
-	bool differs = false;
-
-	if (p->files.count != record->files.count ||
-	    !is_of_earlier_release(record))
-		return false;
-	copy.files.v =
-		arena_dup(a, p->files.v, p->files.count * sizeof(*p->files.v));
-	for (uint32_t i = 0; i < copy.files.count; i++) {
-		struct parcel_file *f = &copy.files.v[i];
-		const struct parcel_file *was = seed_find(record, f->path);
-
-		if (was == NULL)
-			return false;
-		differs |= f->mode != was->mode;
-		if (was->is_users && (f->mode & 04000) != 0) {
-			f->is_users = true;
-			f->uid = f->gid = 0;
-		}
-		f->mode &= f->is_users ? 0775 : 0777;
-		f->mode = seed_plain_mode(f);
-		if (f->mode != was->mode)
-			return false;
-	}
-	if (differs)
-		*ret = copy;
-	return differs;
-}
-
-bool
-seed_matches(const struct parcel *p, const struct parcel *record,
-	     struct arena *a)
-{
-	for (uint32_t i = 0; i < p->files.count; i++) {
-		const struct parcel_file f = seed_digest(&p->files.v[i], a);
-
-		if (!seed_same(&f, seed_find(record, f.path)))
-			return false;
-	}
-	return p->files.count == record->files.count;
-}
+/* ---- names --------------------------------------------------------------- */
 
 bool
 seed_is_placeholder(const char *name)

@@ -89,14 +89,6 @@ bool seed_is_superseded(const struct parcel *seed, const struct parcel *record,
 void seed_catch_up(struct parcel_notes *record, const char *service,
 		   struct arena *a);
 
-/* Releases before 0.6.0 did not copy all permissions. If such a release has
- * made the record, and p differs from it in those, this returns true, and sets
- * *ret to a copy of p in a that has the record's. */
-bool seed_earlier_form(const struct parcel *p, const struct parcel *record,
-		       struct arena *a, struct parcel *ret);
-/* Returns whether p has exactly the paths and contents of the record. */
-bool seed_matches(const struct parcel *p, const struct parcel *record,
-		  struct arena *a);
 /* Returns whether a file with this name only keeps its directory in git. */
 bool seed_is_placeholder(const char *name);
 bool seed_is_own_name(const char *name);

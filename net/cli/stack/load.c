@@ -412,7 +412,6 @@ fill_input(const struct stack_options *o, struct arena *a,
 			o->from_docker != NULL;
 	}
 	in->declared_jobs_only = o->declared_jobs_only;
-	in->may_reuse_shell = o->may_reuse_shell;
 	choose_level(o, a, in);
 	if (in->stack != NULL && stack_check_name(in->stack, e) < 0)
 		return -EINVAL;

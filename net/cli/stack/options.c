@@ -6,7 +6,6 @@
 
 static const struct stack_options of_stack = {
 	.lists_details = true,
-	.may_reuse_shell = true,
 };
 
 static const struct stack_options of_up = {
@@ -17,7 +16,6 @@ static const struct stack_options of_up = {
 	.is_strict = true,
 	.has_name_flag = true,
 	.has_summary = true,
-	.may_reuse_shell = true,
 	.login = LOGIN_IF_NEEDED,
 	.start = START_IF_ALL_STOPPED,
 };

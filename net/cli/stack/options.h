@@ -29,7 +29,7 @@ struct stack_options {
 	bool allows_orphans;	/* of a stack from the same directory */
 	bool keeps_file_owners; /* of secrets and configs; see contents.h */
 	/* These have the same names in core/compose/compose.h and site.h. */
-	bool knows_profiles, declared_jobs_only, may_reuse_shell;
+	bool knows_profiles, declared_jobs_only;
 	bool mounts_real_paths, stops_at_conflicts;
 	/* When it stores a registry login. */
 	enum { LOGIN_NEVER, LOGIN_IF_NEEDED, LOGIN_ALWAYS } login;

@@ -161,6 +161,6 @@ def test_a_stored_variable_only_stands_in_for_a_missing_file():
 
         os.remove(a.dir + "/.env")
         a.run("up -q", ONCE=2)
-        check_in("keep their deployed values", a.run("up -q"))
-        check_in("ONCE=2", a.env())
+        check_in("--keep-variable ONCE", a.run("up -q", 1))
+        check_in("--keep-variable ONCE", a.run("stack deploy -q", 1))
         check_in("--keep-variable ONCE", a.run("compose up -d", 1))

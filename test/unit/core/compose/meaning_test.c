@@ -167,13 +167,10 @@ T(one_rule_chooses_the_meaning)
 		    "docker-compose.yml:2: services.web: the file is "
 		    "interpreted as \"docker compose\" would, because of its "
 		    "name. This affects restarts"),
-		ONE("with a warning if 0.4.0 took it for a stack file", "compose.yml",
+		ONE("despite labels below deploy", "compose.yml",
 		    WEB "restart: always\n    command: \"a #b\"\n    deploy: {labels: [swarm.backup=off]}",
-		    IS_COMPOSE, "Warning: compose.yml:",
+		    IS_COMPOSE, "!Warning",
 			    "This affects \"#\" in a command"),
-		ONE("but not if that changes nothing", "compose.yml",
-		    WEB "restart: always\n    deploy: {labels: [swarm.backup=off]}",
-		    IS_COMPOSE, "!Warning"),
 		ONE("not by its folder", "compose/a.yml", WEB, "!" IS_COMPOSE, "!is read as"),
 		ONE("by a key", "a.yml", WEB "restart: always", IS_COMPOSE, "!is read as"),
 		ONE("not with version 3", "a.yml", "version: \"3.8\"\n" WEB "restart: no",
