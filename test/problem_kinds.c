@@ -5,6 +5,8 @@
 
 #include "core/api/problems/problems.h"
 #include "core/base/check.h"
+#include "core/base/str.h"
+#include "core/rollout/changes.h"
 
 _Noreturn void
 fatal(const char *why)
@@ -20,10 +22,21 @@ check_failed(const char *file, int line, const char *what)
 	fatal(what);
 }
 
+/* Only a silent row of the release's table can cause this problem. */
+static bool
+can_report(const char *kind)
+{
+	for (size_t i = 0; release_changes[i].what != NULL; i++)
+		if (release_changes[i].is_silent)
+			return true;
+	return !str_eq(kind, "changed-by-upgrade");
+}
+
 int
 main(void)
 {
 	for (size_t i = 0; problem_kind(i) != NULL; i++)
-		puts(problem_kind(i));
+		if (can_report(problem_kind(i)))
+			puts(problem_kind(i));
 	return 0;
 }

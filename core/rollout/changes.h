@@ -1,7 +1,7 @@
 /*
- * changes.h - changes in how a release treats objects that an earlier release
- * stored, where they could break a running site or remove a protection. Two
- * tables list these changes; man/guide/releases.md describes them.
+ * changes.h - changes in how this release treats objects that the previous
+ * release stored, where they could break a running site or remove a protection.
+ * The table in changes.c lists them; man/guide/releases.md describes them.
  *
  * Only the newer binary knows these changes. As a client, it reads the objects
  * from the older daemon, and asks for confirmation before the upgrade. As the
@@ -16,42 +16,39 @@
 
 /* The objects of a cluster. Only the fields of the API are read. */
 struct holdings {
-	const struct kvs *settings;
-	const char *target; /* of backups; or empty */
-	struct object_span nodes, services, volumes, certs, receivers,
-		registries;
-	/* Only the client gives these: */
-	struct object_span users;
-	struct strings wrong_copies; /* volumes in that state */
-	struct strings
-		unsaved_users; /* services with a volume without backup */
-	struct strings drilled_stacks; /* on a schedule */
+	struct object_span nodes, services;
 };
 
-struct changed {
+struct release_change {
 	const char *what, *remedy;
-	bool is_silent;
-	struct strings objects; /* "route shop.example.com"; at least one */
+	bool (*affects)(const struct service_spec *s, const struct holdings *h);
+	bool is_silent; /* acts immediately, and no other problem shows it */
+};
+/* The table of this release. Like each table below, it ends with { 0 }. */
+extern const struct release_change release_changes[];
+
+struct changed {
+	const struct release_change *change;
+	struct strings objects; /* "stack shop", "service web"; at least one */
 };
 struct changed_list {
 	struct changed *v;
 	uint32_t count;
 };
 
-/* Returns whether a later release than from has any row in the table. */
-bool changes_exist(enum swarm_release from);
+/* Returns whether the table has a row for an upgrade from this release. */
+bool changes_exist(const struct release_change *table, enum swarm_release from);
 /* Returns the changes that affect the cluster, in a. */
-struct changed_list changes_since(enum swarm_release from,
+struct changed_list changes_since(const struct release_change *table,
+				  enum swarm_release from,
 				  const struct holdings *h, struct arena *a);
+/* Describes the silent changes that no user has accepted, in a. Returns NULL if
+ * there are none. */
+const char *changes_describe_silent(const struct release_change *table,
+				    const struct holdings *h, struct arena *a);
 /* Returns the oldest release that these nodes run. */
 enum swarm_release changes_running(struct object_span nodes);
 /* Returns the release since which no user has accepted the changes. */
 enum swarm_release changes_unaccepted(struct object_span nodes);
-
-/* changes_stacks.c: the parts of the first two functions for its table, which
- * is sorted by release. */
-bool changes_exist_for_stacks(enum swarm_release from);
-void changes_add_stacks(enum swarm_release from, const struct holdings *h,
-			struct arena *a, struct changed_list *to);
 
 #endif

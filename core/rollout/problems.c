@@ -3,7 +3,6 @@
 #include "core/api/problems/finders.h"
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
-#include "core/model/backup_job.h"
 #include "core/rollout/advance.h"
 #include "core/rollout/changes.h"
 #include "core/rollout/rollouts.h"
@@ -33,34 +32,10 @@ find_rollout_stopped(const struct search *s, const void *object,
 static const char *
 silent_changes(const struct state *s, struct arena *a)
 {
-	const struct cluster *c = state_cluster(s);
-	const struct holdings h = {
-		&c->spec.labels,
-		c->backup_target != NULL ? c->backup_target->repository : NULL,
-		state_all(s, OBJECT_NODE),
-		state_all(s, OBJECT_SERVICE),
-		state_all(s, OBJECT_VOLUME),
-		state_all(s, OBJECT_CERT),
-		state_all(s, OBJECT_RECEIVER),
-		.registries = state_all(s, OBJECT_REGISTRY),
-	};
-	const struct changed_list all =
-		changes_since(changes_unaccepted(h.nodes), &h, a);
-	const char *text = NULL;
+	const struct holdings h = { state_all(s, OBJECT_NODE),
+				    state_all(s, OBJECT_SERVICE) };
 
-	for (uint32_t i = 0; i < all.count; i++) {
-		struct name_list names = { 0 };
-
-		if (!all.v[i].is_silent)
-			continue;
-		for (uint32_t k = 0; k < all.v[i].objects.count; k++)
-			name_list_add(&names, a, all.v[i].objects.v[k]);
-		text = arena_printf(a, "%s%s %s (%s)",
-				    str_or(text, "since the upgrade,"),
-				    text != NULL ? ";" : "", all.v[i].what,
-				    name_list_text(&names, a));
-	}
-	return text;
+	return changes_describe_silent(release_changes, &h, a);
 }
 
 static bool
@@ -74,7 +49,7 @@ find_changed(const struct search *s, const void *object, struct problem *ret)
 	return ret->cause != NULL;
 }
 
-/* Otherwise a route that is added much later would count as changed. An open
+/* Otherwise a service that is added much later would count as changed. An open
  * upgrade keeps the notes, so that its finish asks. */
 bool
 rollout_drop_notes(struct plan *p, const struct state *s)
@@ -83,8 +58,9 @@ rollout_drop_notes(struct plan *p, const struct state *s)
 	const enum swarm_release from =
 		changes_unaccepted(state_all(s, OBJECT_NODE));
 
-	if (changes_exist(from) && ((r != NULL && !r->is_finished) ||
-				    silent_changes(s, &p->arena) != NULL))
+	if (changes_exist(release_changes, from) &&
+	    ((r != NULL && !r->is_finished) ||
+	     silent_changes(s, &p->arena) != NULL))
 		return false;
 	state_each (struct node_object, n, s, OBJECT_NODE)
 		if (!str_empty(n->upgraded_from))

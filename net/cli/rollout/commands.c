@@ -63,7 +63,8 @@ start(struct cli *cli, const struct parsed *p, struct package *all)
 	if (check_releases(cli, &e) < 0)
 		return cli_fail_err(cli, &e);
 	if (rollout_post(cli, "/rollouts/upgrade?dry-run=1", &spec) != CLI_OK ||
-	    rollout_show_changes(cli, true, &changes) != CLI_OK)
+	    rollout_show_changes(cli, release_changes, true, &changes) !=
+		    CLI_OK)
 		return CLI_FAILED;
 	if (flag_bool(p, "dry-run")) {
 		fputs("Dry run: the given packages cover every node, so the "
@@ -113,7 +114,8 @@ cmd_upgrade_finish(struct cli *cli, const struct parsed *p)
 {
 	bool changes = false;
 
-	if (rollout_show_changes(cli, false, &changes) != CLI_OK ||
+	if (rollout_show_changes(cli, release_changes, false, &changes) !=
+		    CLI_OK ||
 	    (changes && rollout_ask(cli, p) != CLI_OK))
 		return CLI_FAILED;
 	return rollout_post(cli,

@@ -4,6 +4,7 @@
 #define NET_CLI_ROLLOUT_ROLLOUT_H
 
 #include "core/model/rollout.h"
+#include "core/rollout/changes.h"
 #include "net/cli/command.h"
 
 /* watch.c. These return enum cli_exit. spec may be NULL. */
@@ -14,9 +15,10 @@ int rollout_watch(struct cli *cli, const struct parsed *p, const char *kind);
 /* p has the flags of a list, or is NULL. */
 int rollout_print(struct cli *cli, const struct parsed *p, const char *kind);
 
-/* changes.c. These return enum cli_exit. The first prints what this release
+/* changes.c. These return enum cli_exit. The first prints what the table
  * changes: for the nodes as they are, or else since their upgrade. */
-int rollout_show_changes(struct cli *cli, bool is_ahead, bool *ret_any);
+int rollout_show_changes(struct cli *cli, const struct release_change *table,
+			 bool is_ahead, bool *ret_any);
 int rollout_ask(struct cli *cli, const struct parsed *p);
 
 /* send.c: gives the daemon a file as an image, which other nodes can get. */

@@ -27,7 +27,12 @@ struct client {
 static enum sight
 look(void *ctx, const char *path)
 {
-	(void)ctx;
+	const struct client *c = ctx;
+
+	/* Earlier releases used the client's path, as this one does for a
+	 * share. */
+	if (c->is_old && str_eq(path, "/ann/s"))
+		return SIGHT_SHARED;
 	if (str_starts(path, "/moved"))
 		return SIGHT_FILLED;
 	if (str_starts(path, "/old") || str_ends(path, "/data") ||
@@ -84,7 +89,7 @@ site(void *ctx, const char *stack, struct arena *a, struct site *ret,
 	(void)e;
 	*ret = (struct site){ c->node_id,
 			      .folders = { c->folders.v, c->folders.count },
-			      .projects = c->is_old ? NULL : "/P",
+			      .projects = "/P",
 			      .look = look,
 			      .is_folder = is_folder,
 			      .gather = gather,
