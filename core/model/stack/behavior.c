@@ -211,9 +211,3 @@ behavior_has(const struct kvs *labels, enum behavior b)
 	return has[row->covers_previews ? protect_level_of(labels) >= PROTECT_ON
 					: protect_is_on(labels)];
 }
-
-bool
-behavior_has_by_mode(const struct kvs *labels, enum behavior b)
-{
-	return behavior_in(behavior_mode(labels), false, b);
-}

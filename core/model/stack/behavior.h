@@ -84,9 +84,6 @@ struct behavior_row {
 /* Returns whether a service with these labels has the behavior. A task has them
  * in service_labels. */
 bool behavior_has(const struct kvs *labels, enum behavior b);
-/* The same without regard to protection. Releases before 0.7.0 keep anonymous
- * volumes only by the mode. */
-bool behavior_has_by_mode(const struct kvs *labels, enum behavior b);
 /* The same for a service that has no labels yet. */
 bool behavior_in(enum meaning mode, bool is_protected, enum behavior b);
 const struct behavior_row *behavior_row(enum behavior b);
