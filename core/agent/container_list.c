@@ -357,12 +357,12 @@ agent_containers_with(const struct agent *a, const struct request *r,
 	int code, status = 200;
 
 	arena_init(&arena);
-	(void)str_to_u64(request_query(r, "limit"), &q.limit);
-	code = read_filters(&q, request_query(r, "filters"), &arena, &e);
+	q.limit = r->params.limit.v > 0 ? (uint64_t)r->params.limit.v : 0;
+	code = read_filters(&q, r->params.filters, &arena, &e);
 	if (code == 0) {
-		q.stopped = request_query_bool(r, "all") || q.limit > 0 ||
+		q.stopped = r->params.all || q.limit > 0 ||
 			    filters_get(&q.f, "status") != NULL;
-		q.system = request_query_bool(r, "system");
+		q.system = r->params.system;
 		q.names = patterns_new(filters_get(&q.f, "name"));
 		q.ids = patterns_new(filters_get(&q.f, "id"));
 		put_list(&q, r, now, body);

@@ -277,7 +277,7 @@ update_lock(const struct control *c, const struct cluster_spec *spec,
 	    struct cluster *to, const uint8_t key[UNLOCK_KEY_BYTES])
 {
 	bool lock = spec->encryption.auto_lock_managers;
-	bool rotate = request_query_bool(c->r, "rotateManagerUnlockKey");
+	bool rotate = c->r->params.rotate_unlock_key;
 
 	if (!lock) {
 		to->unlock_key = (struct bytes){ 0 };
@@ -303,9 +303,9 @@ control_ca_update(struct control *c, const struct cluster *from,
 		ca_begin_rotation(to, s->root, s->cross_signed);
 	else if (!str_empty(spec->ca.signing_ca_cert) && from->rotation)
 		stop_rotation(to);
-	if (request_query_bool(c->r, "rotateWorkerToken"))
+	if (c->r->params.rotate_worker_token)
 		ca_make_worker_token(to, s->random);
-	if (request_query_bool(c->r, "rotateManagerToken"))
+	if (c->r->params.rotate_manager_token)
 		ca_make_manager_token(to, s->random + TOKEN_SECRET_BYTES);
 	update_lock(c, spec, to, s->random + CA_SECRETS_BYTES);
 }

@@ -297,16 +297,15 @@ control_body(struct control *c, const struct type *t, void *ret)
 bool
 control_version(struct control *c, const struct object *object)
 {
-	const char *text = request_query(c->r, "version");
-	uint64_t version;
+	const struct opt_u64 version = c->r->params.version;
 
-	if (!str_to_u64(text, &version)) {
+	if (!version.set) {
 		control_error(c->ret, 400,
-			      "invalid %s version '%s': want a number",
-			      object_type_name(object->type), text);
+			      "invalid %s version '': want a number",
+			      object_type_name(object->type));
 		return false;
 	}
-	if (version == object->version.index)
+	if (version.v == object->version.index)
 		return true;
 	control_refused(-ESTALE, "", c->ret);
 	return false;
@@ -316,10 +315,9 @@ bool
 control_knows_spec(struct control *c, const struct object *object,
 		   uint64_t spec_version)
 {
-	uint64_t version;
+	const uint64_t version = c->r->params.version.v;
 
-	if (str_to_u64(request_query(c->r, "version"), &version) &&
-	    version > spec_version && version >= object->made &&
+	if (version > spec_version && version >= object->made &&
 	    version < object->version.index)
 		return true;
 	return control_version(c, object);
@@ -333,8 +331,7 @@ control_filters(struct control *c, const char *const *allowed,
 {
 	struct err e;
 
-	if (filters_read(request_query(c->r, "filters"), allowed, c->a, ret,
-			 &e) == 0)
+	if (filters_read(c->r->params.filters, allowed, c->a, ret, &e) == 0)
 		return true;
 	control_error(c->ret, 400, "%s", e.msg);
 	return false;
@@ -630,6 +627,7 @@ control_request(const struct control_env *env, const struct request *r,
 	check(ret->status != 0);
 	if (ret->propose) {
 		check(op_has_receipt(r->op));
+		check(!r->params.dry_run);
 		control_amend(&c, NULL);
 	}
 	arena_fini(&a);

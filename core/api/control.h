@@ -247,9 +247,6 @@ bool control_update_read(const struct control_env *env, const struct request *r,
  * After CONTROL_ATTACH_LATER it has to retry: the process is still being
  * disconnected from this network. */
 #define CONTROL_ATTACH_LATER 409
-/* Query parameter that the node adds if its client names a container: the
- * container's task. */
-#define ATTACH_TASK "task"
 struct attach_params {
 	const char *container; /* for the managers: a process ID */
 	struct strings aliases;

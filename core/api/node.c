@@ -59,7 +59,7 @@ control_node_shown(struct control *c, const struct node_object *n,
 	*ret = *n;
 	node_grace_show_node(c->env->state, c->env->now, c->a, ret);
 	ret->manager = NULL;
-	if (request_query_bool(c->r, "usage"))
+	if (c->r->params.usage)
 		add_usage(c, ret);
 	if (m == NULL)
 		return;
@@ -276,7 +276,7 @@ warn_first(struct control *c, const struct node_object *n)
 {
 	const char *body;
 
-	if (!request_query_bool(c->r, "warn") || c->ret->body.len == 0 ||
+	if (!c->r->params.warn || c->ret->body.len == 0 ||
 	    (n->status.state == NODE_READY &&
 	     proxy_has_relief(c->env->state, n) &&
 	     dns_node_needed_until(state_cluster(c->env->state), n->head.id) >
@@ -320,11 +320,11 @@ control_node_remove(struct control *c)
 	control_amend(c, NULL);
 	if (!c->ret->propose || warn_first(c, n))
 		return;
-	if (n->status.state == NODE_READY && !request_query_bool(c->r, "force"))
+	if (n->status.state == NODE_READY && !c->r->params.force)
 		control_rpc_error(c->ret, RPC_FAILED_PRECONDITION,
 				  "node %s is not down and can't be removed",
 				  n->head.id);
-	else if (request_query_bool(c->r, "announce") &&
+	else if (c->r->params.announce &&
 		 proxy_must_leave(c->env->state, n, c->env->now.wall_ns))
 		postpone_removal(c, n);
 }

@@ -73,7 +73,7 @@ static bool
 read_options(struct control *c, const struct service_spec *spec,
 	     struct one_off_options *ret)
 {
-	const char *text = str_or(request_query(c->r, "options"), "{}");
+	const char *text = str_or(c->r->params.options, "{}");
 	struct err e;
 
 	if (model_json_read(&one_off_options_type, text, strlen(text), c->a,
@@ -124,7 +124,7 @@ choose_name(struct control *c, const char *service, const char **ret)
 {
 	char random[ID_LEN + 1];
 
-	if (!str_empty(request_query(c->r, "name")))
+	if (c->r->params.name != NULL)
 		return standalone_choose_name(c, NULL, ret);
 	id_make(c->env->rand_state, random);
 	*ret = arena_printf(c->a, "%.48s-run-%.8s", service, random);

@@ -393,32 +393,19 @@ put_ids(struct overview *o, enum object_type type)
 			json_str(&o->w, it->id);
 }
 
-static bool
-read_number(struct control *c, const char *key, uint64_t *ret)
-{
-	const char *text = request_query(c->r, key);
-
-	if (str_empty(text) || str_to_u64(text, ret))
-		return true;
-	control_error(c->ret, 400, "invalid value for %s: want a number", key);
-	return false;
-}
-
 void
 control_overview(struct control *c)
 {
-	struct overview o = { .c = c, .w = { .out = &c->ret->body } };
-	uint64_t known = 0;
+	struct overview o = { .c = c,
+			      .w = { .out = &c->ret->body },
+			      .since = c->r->params.since_index.v };
 
-	if (!read_number(c, "since", &o.since) ||
-	    !read_number(c, "known", &known))
-		return;
 	json_open(&o.w, '{');
 	put_nodes(&o);
 	put_problems(&o);
 	put_changed(&o, "Services", OBJECT_SERVICE, put_service);
 	put_changed(&o, "Tasks", OBJECT_TASK, put_task);
-	if (known + o.fresh != o.count) {
+	if (c->r->params.known.v + o.fresh != o.count) {
 		json_key(&o.w, "All");
 		json_open(&o.w, '[');
 		put_ids(&o, OBJECT_SERVICE);

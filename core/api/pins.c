@@ -29,8 +29,8 @@ add(const struct control_env *env, const struct service_spec *spec,
 		return;
 	l = tags_meant(env, image, spec);
 	if (l != NULL)
-		ret->query = image_pin_write(
-			&ret->query, image,
+		ret->pins = image_pin_write(
+			&ret->pins, image,
 			&(struct image_pin){ l->digest, l->architecture }, a);
 	else
 		strings_add(&ret->images, a, image);
@@ -75,7 +75,7 @@ find_in_service(const struct control_env *env, const struct request *r,
 	struct err ignored;
 	const char *own;
 
-	if (str_eq(request_query(r, "rollback"), "previous") ||
+	if (str_eq(r->params.rollback, "previous") ||
 	    model_json_read(&service_spec_type, str_or(r->body, ""),
 			    r->body_len, a, &spec, &ignored) < 0)
 		return;
@@ -90,10 +90,10 @@ find_in_service(const struct control_env *env, const struct request *r,
 	/* Docker's client sends the bare tag if the registry has not answered.
 	 */
 	if (s != NULL && strchr(spec_image(&s->spec), '@') != NULL &&
-	    kvs_get(&r->query, IMAGE_PIN_NEEDED) == NULL &&
+
 	    str_eq(image_full_tag(spec_image(&s->spec), a),
 		   image_full_tag(spec_image(&spec), a)))
-		ret->query = kvs_with(&ret->query, a, IMAGE_PIN_NEEDED, "1");
+		ret->needs_current = true;
 	ret->asks_registry = true;
 	own = r->registry_auth;
 	if (own == NULL && s != NULL && s->spec.task.container != NULL)
@@ -139,7 +139,7 @@ void
 pins_find(const struct control_env *env, const struct request *r,
 	  struct arena *a, struct pins_wanted *ret)
 {
-	*ret = (struct pins_wanted){ .query = r->query };
+	*ret = (struct pins_wanted){ .pins = r->params.pins };
 	if (r->op == OP_STACK_DEPLOY)
 		find_in_stack(env, r, a, ret);
 	else if (r->op == OP_SERVICE_CREATE || r->op == OP_SERVICE_UPDATE)

@@ -13,7 +13,9 @@ struct control;
 
 struct pins_wanted {
 	struct strings images;
-	struct kvs query; /* of the request, with the pins of recorded loads */
+	struct kvs pins; /* of the request, and those of recorded loads */
+	/* The version that a host has will not do if the registry fails. */
+	bool needs_current;
 	/* True for a single service, whose client may not have queried the
 	 * registry. A stack's client has done so, unless the user disabled
 	 * it. */

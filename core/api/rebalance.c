@@ -114,9 +114,8 @@ control_service_rebalance(struct control *c)
 	};
 	count = rebalance_find(&q, c->a, &moves);
 	write_moves(moves, count, &body);
-	/* Stacks spell it in the second way. */
-	if (count == 0 || request_query_bool(c->r, "dryRun") ||
-	    request_query_bool(c->r, "dry-run")) {
+
+	if (count == 0 || c->r->params.dry_run) {
 		c->ret->status = 200;
 		buf_puts(&c->ret->body, buf_cstr(&body));
 	} else {

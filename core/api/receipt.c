@@ -37,7 +37,9 @@ hash_query(const struct kvs *query)
 static uint64_t
 hash_request(const struct request *r)
 {
-	uint64_t parts[] = { (uint64_t)r->op, hash_query(&r->query) };
+	owned(arena_fini) struct arena a = { 0 };
+	const struct kvs query = request_wire_query(r, &a);
+	uint64_t parts[] = { (uint64_t)r->op, hash_query(&query) };
 	uint64_t h = hash_add(HASH_BEGIN, parts, sizeof(parts));
 
 	h = hash_text(h, r->target);

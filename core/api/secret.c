@@ -187,7 +187,7 @@ control_secret_update(struct control *c)
 	(void)control_secret_change(c->env->state, o, &spec, c->env->rand_state,
 				    &c->ret->tx);
 	answer = followers(c);
-	if (request_query_bool(c->r, "forget"))
+	if (c->r->params.forget)
 		forget(c, o);
 	if (c->ret->tx.count > 0)
 		control_propose(c, 200, answer);

@@ -106,8 +106,8 @@ control_service_list(struct control *c)
 {
 	static const char *const allowed[] = { "id",   "label",	  "mode",
 					       "name", "runtime", NULL };
-	bool with_status = request_query_bool(c->r, "status");
-	bool summary = request_query_bool(c->r, "summary");
+	bool with_status = c->r->params.status;
+	bool summary = c->r->params.summary;
 	const struct service *s;
 	struct control_list l;
 	struct filters f;
@@ -168,7 +168,7 @@ control_service_inspect(struct control *c)
 	if (!s)
 		return;
 	shown = *s;
-	if (request_query_bool(c->r, "insertDefaults"))
+	if (c->r->params.insert_defaults)
 		service_spec_with_defaults(&s->spec, c->a, &shown.spec);
 	else if (s->job != NULL && s->job->runs == NULL && s->stopped_at == 0 &&
 		 s->update_status == NULL)
@@ -224,7 +224,7 @@ check_tag(const struct control *c, const struct service *from,
 	  const struct service_spec *spec, struct err *e)
 {
 	return pins_check_unknown(c->env, from, spec_image(spec),
-				  request_query(c->r, IMAGE_PIN_FAILURE), e);
+				  str_or(c->r->params.pin_failure, ""), e);
 }
 
 /* id is NULL for an update. */
@@ -303,7 +303,8 @@ read_auth(struct control *c, const char **ret)
 static struct image_pin *
 pin_for(struct control *c, const struct service_spec *spec)
 {
-	return image_pin_read(&c->r->query, spec->task.container->image, c->a);
+	return image_pin_read(&c->r->params.pins, spec->task.container->image,
+			      c->a);
 }
 
 void
@@ -475,11 +476,11 @@ may_become(struct control *c, const struct service_spec *from,
 static bool
 choose_auth(struct control *c, const struct service *s, const char **ret)
 {
-	const char *from = request_query(c->r, "registryAuthFrom");
+	const char *from = c->r->params.registry_auth_from;
 
 	if (!read_auth(c, ret))
 		return false;
-	if (*from != '\0' && !str_eq(from, "spec") &&
+	if (from != NULL && !str_eq(from, "spec") &&
 	    !str_eq(from, "previous-spec")) {
 		control_error(c->ret, 400,
 			      "unsupported registryAuthFrom value: %s", from);
@@ -563,18 +564,18 @@ keep_tmpfs_flags(const struct container_spec *from, struct container_spec *to,
 void
 control_service_update(struct control *c)
 {
-	const char *rollback = request_query(c->r, "rollback");
+	const char *rollback = c->r->params.rollback;
 	const struct service *s = control_find(c, OBJECT_SERVICE, c->r->target);
 	struct impacts kept = { 0 };
 	struct service_spec spec;
 
 	if (!s || !control_knows_spec(c, &s->head, s->spec_version))
 		return;
-	if (!strcmp(rollback, "previous") || !strcmp(rollback, "preview")) {
+	if (params_roll_back(&c->r->params)) {
 		control_service_roll_back(c, s);
 		return;
 	}
-	if (*rollback && strcmp(rollback, "none") != 0) {
+	if (rollback != NULL && !str_eq(rollback, "none")) {
 		control_error(c->ret, 400, "unrecognized rollback option %s",
 			      rollback);
 		return;
@@ -585,7 +586,7 @@ control_service_update(struct control *c)
 	if (!control_service_complete(c, &s->spec, &spec) ||
 	    !control_take_cronjob(c, s, &spec))
 		return;
-	if (!request_query_bool(c->r, "complete")) {
+	if (!c->r->params.complete) {
 		keep_network_fields(&s->spec, &spec, c->a);
 		keep_tmpfs_flags(s->spec.task.container, spec.task.container,
 				 c->a);

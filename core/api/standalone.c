@@ -88,7 +88,7 @@ is_name_of_task(const struct state *s, const char *name)
 bool
 standalone_choose_name(struct control *c, const char *node_id, const char **ret)
 {
-	const char *name = request_query(c->r, "name");
+	const char *name = str_or(c->r->params.name, "");
 	const struct task *t;
 
 	name += name[0] == '/';
@@ -202,7 +202,7 @@ addresses_are_fine(struct control *c, const struct task_spec *spec)
 static bool
 platform_is_fine(struct control *c, const char *node_id)
 {
-	const char *want = request_query(c->r, "platform");
+	const char *want = str_or(c->r->params.platform, "");
 	const struct node_object *n =
 		state_get(c->env->state, OBJECT_NODE, node_id);
 	const char *have =
@@ -325,7 +325,7 @@ standalone_add(struct control *c, const struct service_spec *spec,
 	    !is_fine(c, spec, task_is_one_off(from)))
 		return NULL;
 	if (from->pin == NULL && spec->task.container != NULL)
-		from->pin = image_pin_read(&c->r->query,
+		from->pin = image_pin_read(&c->r->params.pins,
 					   spec->task.container->image, c->a);
 	id_make(c->env->rand_state, id);
 	t = object_new(OBJECT_TASK);
@@ -392,28 +392,27 @@ void
 control_task_create(struct control *c)
 {
 	struct standalone standalone = {
-		.auto_remove = request_query_bool(c->r, "rm"),
+		.auto_remove = c->r->params.auto_remove,
 		.stdin_once = true,
 		/* The client wants the exit code. Only a detached task with
 		 * "rm" must be removed when it exits. */
-		.lingers = !request_query_bool(c->r, "detach") ||
-			   !request_query_bool(c->r, "rm"),
+		.lingers = !c->r->params.detach || !c->r->params.auto_remove,
 		.lingers_if_rejected = true,
-		.for_run = request_query_bool(c->r, "run"),
+		.for_run = c->r->params.for_run,
 	};
 	struct service_spec spec;
 	const char *id;
 	struct err e;
 
-	if (standalone_read_policy(request_query(c->r, "restart"),
-				   request_query(c->r, "retries"), &standalone,
-				   &e) < 0) {
+	if (standalone_read_policy(str_or(c->r->params.restart, ""),
+				   str_or(c->r->params.retries, ""),
+				   &standalone, &e) < 0) {
 		control_error(c->ret, 400, "%s", e.msg);
 		return;
 	}
 	if (!control_service_spec(c, NULL, &spec))
 		return;
-	if (request_query_bool(c->r, "one-off")) {
+	if (c->r->params.one_off) {
 		control_one_off_add(c, &spec, NULL, &(struct strings){ 0 });
 		return;
 	}
@@ -501,12 +500,12 @@ control_container_rename(struct control *c)
 
 	if (t == NULL)
 		return;
-	if (str_empty(request_query(c->r, "name"))) {
+	if (c->r->params.name == NULL) {
 		control_error(c->ret, 400,
 			      "Neither old nor new names may be empty");
 		return;
 	}
-	name = request_query(c->r, "name");
+	name = c->r->params.name;
 	if (str_eq(name + (name[0] == '/'), t->name)) {
 		control_error(c->ret, 400,
 			      "Renaming a container with the same name as its "

@@ -171,26 +171,26 @@ static bool
 read_data_port(struct control *c, uint64_t *ret)
 {
 	const struct state *s = c->env->state;
-	const char *text = request_query(c->r, "dataPathPort");
-	uint64_t port = 0;
+	const uint64_t port = c->r->params.data_path_port.v;
 	struct err e;
 
-	if (*text == '\0')
+	if (!c->r->params.data_path_port.set)
 		return true;
-	if (!str_to_u64(text, &port) || check_data_port(port, &e) < 0) {
+	if (check_data_port(port, &e) < 0) {
 		control_error(c->ret, 400,
-			      "Invalid data path port number: %.60s, must be "
+			      "Invalid data path port number: %llu, must be "
 			      "between %d and %d",
-			      text, DATA_PATH_PORT_MIN, DATA_PATH_PORT_MAX);
+			      (unsigned long long)port, DATA_PATH_PORT_MIN,
+			      DATA_PATH_PORT_MAX);
 		return false;
 	}
 	state_each (struct node_object, n, s, OBJECT_NODE) {
 		if (n->gossip_port != port)
 			continue;
 		control_error(c->ret, 400,
-			      "Invalid data path port number: %s, the node %s "
-			      "uses that UDP port for gossip",
-			      text,
+			      "Invalid data path port number: %llu, the node "
+			      "%s uses that UDP port for gossip",
+			      (unsigned long long)port,
 			      str_or(n->description.hostname, n->head.id));
 		return false;
 	}

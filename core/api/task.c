@@ -201,14 +201,6 @@ select_service(const struct control *c, const struct service *s, bool follow,
 	qsort(ret->tasks, ret->count, sizeof(*ret->tasks), by_slot);
 }
 
-/* Only on request: Docker's client gives up at the first line of a task that it
- * cannot inspect. */
-static bool
-wants_removed(const struct control *c)
-{
-	return request_query_bool(c->r, "removed");
-}
-
 static int
 select_named(struct control *c, struct arena *a, struct log_selection *ret)
 {
@@ -216,15 +208,14 @@ select_named(struct control *c, struct arena *a, struct log_selection *ret)
 	struct err e;
 
 	if (s) {
-		select_service(c, s, request_query_bool(c->r, "follow"), a,
-			       ret);
-		if (wants_removed(c))
+		select_service(c, s, c->r->params.follow, a, ret);
+		if (c->r->params.removed)
 			strings_add(&ret->past, a, s->spec.name);
-		if (!request_query_bool(c->r, "earlier"))
+		if (!c->r->params.earlier)
 			ret->past_id = s->head.id;
 		return 0;
 	}
-	if (c->ret->status != 404 || !wants_removed(c) ||
+	if (c->ret->status != 404 || !c->r->params.removed ||
 	    validate_name_in_stack(c->r->target, &e) < 0)
 		return -1;
 	c->ret->status = 0;
@@ -267,12 +258,11 @@ select_tasks(struct control *c, struct arena *a, struct log_selection *ret)
 static int
 read_services(struct control *c, struct arena *a, struct strings *ret)
 {
-	const char *list = request_query(c->r, "services");
+	const struct strings *names = &c->r->params.services;
 	struct err e;
 
-	while (*list != '\0') {
-		size_t len = strcspn(list, ",");
-		const char *name = arena_strndup(a, list, len);
+	for (uint32_t i = 0; i < names->count; i++) {
+		const char *name = arena_strdup(a, names->v[i]);
 
 		if (validate_name_in_stack(name, &e) < 0) {
 			control_error(c->ret, 400, "service \"%.80s\": %s",
@@ -280,7 +270,6 @@ read_services(struct control *c, struct arena *a, struct strings *ret)
 			return -1;
 		}
 		*array_push(ret, a) = name;
-		list += len + (list[len] == ',');
 	}
 	return 0;
 }
@@ -304,7 +293,7 @@ select_stack(struct control *c, struct arena *a, struct log_selection *ret)
 			      c->r->target);
 		return -1;
 	}
-	if (wants_removed(c))
+	if (c->r->params.removed)
 		ret->past = names;
 	return select_tasks(c, a, ret);
 }
@@ -322,8 +311,7 @@ select_logs(struct control *c, struct arena *a, struct log_selection *ret)
 	const struct request *r = c->r;
 	const struct task *t;
 
-	if (!request_query_bool(r, "stdout") &&
-	    !request_query_bool(r, "stderr")) {
+	if (!r->params.out && !r->params.err) {
 		control_error(c->ret, 400,
 			      "Bad parameters: you must choose at least one "
 			      "stream");

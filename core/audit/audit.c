@@ -297,11 +297,9 @@ add_rows(struct listing *l, const struct audit_page *p)
 }
 
 static bool
-read_time(struct control *c, const char *key, int64_t *ret)
+read_time(struct control *c, const char *key, const char *text, int64_t *ret)
 {
-	const char *text = request_query(c->r, key);
-
-	if (*text == '\0' || time_parse_moment(text, c->env->now.wall_ns, ret))
+	if (text == NULL || time_parse_moment(text, c->env->now.wall_ns, ret))
 		return true;
 	control_error(c->ret, 400, "invalid value for %s: want a time", key);
 	return false;
@@ -322,8 +320,8 @@ list_records(struct control *c)
 
 	if (!control_filters(c, allowed, &l.filters) ||
 	    !control_filter_words(c, &l.filters, "result", results) ||
-	    !read_time(c, "since", &l.since) ||
-	    !read_time(c, "until", &l.until))
+	    !read_time(c, "since", c->r->params.since, &l.since) ||
+	    !read_time(c, "until", c->r->params.until, &l.until))
 		return;
 	state_each (struct audit_page, p, c->env->state, OBJECT_AUDIT)
 		add_rows(&l, p);

@@ -174,7 +174,7 @@ mark_by_hand(struct job_request *w)
 			continue;
 		to = edits_change(all, j);
 		to->is_by_hand = true;
-		to->is_detached = request_query_bool(w->c->r, "detached");
+		to->is_detached = w->c->r->params.detached;
 	}
 }
 
@@ -530,7 +530,7 @@ control_backup_job_new(struct control *c)
 static void
 control_backup_job_list(struct control *c)
 {
-	const char *run = request_query(c->r, "run");
+	const char *run = c->r->params.backup_run;
 	const struct backup_job *j;
 	struct control_list l;
 

@@ -322,7 +322,7 @@ control_cert_remove(struct control *c)
 
 	if (o == NULL)
 		return;
-	if (use != NULL && !request_query_bool(c->r, "force")) {
+	if (use != NULL && !c->r->params.force) {
 		control_error(c->ret, 409,
 			      "certificate %s is in use by service %s: with "
 			      "--force, its host names have no certificate "

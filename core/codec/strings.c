@@ -29,6 +29,17 @@ strings_add(struct strings *list, struct arena *a, const char *s)
 	list->count++;
 }
 
+struct kvs
+kvs_copy(const struct kvs *m, struct arena *a)
+{
+	struct kvs ret = { arena_array(a, m->count, sizeof(*m->v)), m->count };
+
+	for (uint32_t i = 0; i < m->count; i++)
+		ret.v[i] = (struct kv){ arena_strdup(a, m->v[i].key),
+					arena_strdup(a, m->v[i].value) };
+	return ret;
+}
+
 bool
 strings_remove(struct strings *list, const char *s)
 {

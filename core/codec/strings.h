@@ -13,6 +13,8 @@ bool strings_equal(const struct strings *x, const struct strings *y);
 void strings_add(struct strings *list, struct arena *a, const char *s);
 /* Returns a copy in a. It may hold a string several times. */
 struct strings strings_copy(const struct strings *list, struct arena *a);
+/* Returns a copy of all keys and values in a. */
+struct kvs kvs_copy(const struct kvs *m, struct arena *a);
 /* Removes s in place, so the list must own its array. Returns false if s was
  * not there. */
 bool strings_remove(struct strings *list, const char *s);

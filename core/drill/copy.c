@@ -426,7 +426,7 @@ deploy(struct feature_node *n, const struct drill *d)
 	to->phase = DRILL_STARTING;
 	if (asker_trouble(n) != NULL) {
 		steps_fail(to, asker_trouble(n));
-	} else if (copy_make(&v, d, &copy, &r.query, &e) < 0) {
+	} else if (copy_make(&v, d, &copy, &r.params.pins, &e) < 0) {
 		steps_fail(to, e.msg);
 	} else {
 		model_json_write(&stack_type, &copy, &body);

@@ -224,7 +224,7 @@ control_floating_move(struct control *c)
 {
 	const struct floating *f =
 		control_find(c, OBJECT_ADDRESS, c->r->target);
-	const char *node = request_query(c->r, "node");
+	const char *node = c->r->params.node;
 	const struct node_object *n;
 
 	if (f == NULL)

@@ -170,7 +170,7 @@ capture_forgotten(const struct control *c)
 	const struct tx *tx = &c->ret->tx;
 
 	if ((c->r->op != OP_SECRET_UPDATE && c->r->op != OP_CONFIG_UPDATE) ||
-	    !request_query_bool(c->r, "forget"))
+	    !c->r->params.forget)
 		return NULL;
 	for (size_t i = 0; i < tx->count; i++)
 		if (tx->ops[i].type == OBJECT_SECRET ||

@@ -161,7 +161,7 @@ list_entries(struct control *c)
 	struct control_list l;
 	struct filters f;
 
-	if (request_query_bool(c->r, "variables")) {
+	if (c->r->params.variables) {
 		list_variables(c);
 		return;
 	}

@@ -176,7 +176,7 @@ describe(const struct control *c, const struct stack_entry *e)
 	d.result = e->result;
 	d.why = e->why;
 	d.failure = e->failure;
-	if (request_query_bool(c->r, "answer"))
+	if (c->r->params.answer)
 		d.answer = e->answer;
 	if (e->result == ENTRY_RUNNING && e->request == NULL &&
 	    e->kind == ENTRY_DEPLOY &&
@@ -237,13 +237,12 @@ pause_for(const struct deployment *d)
 void
 progress_request(struct control *c)
 {
-	const char *id = request_query(c->r, "record");
+	const char *id = c->r->params.record;
 	const struct stack_entry *e =
 		state_get(c->env->state, OBJECT_ENTRY, id);
 	struct deployment d = { 0 };
-	uint64_t wait_ms = 0;
 
-	if (*id != '\0' && (e == NULL || !str_eq(e->stack, c->r->target))) {
+	if (id != NULL && (e == NULL || !str_eq(e->stack, c->r->target))) {
 		control_error(c->ret, 404,
 			      "stack %s no longer has a record of this change: "
 			      "it was removed, or has changed many times since",
@@ -252,12 +251,11 @@ progress_request(struct control *c)
 	}
 	if (e != NULL) {
 		d = describe(c, e);
-		d.digest =
-			digest_of(&d, request_query_bool(c->r, "brief"), c->a);
+		d.digest = digest_of(&d, c->r->params.brief, c->a);
 	}
 	d.newest = history_newest(c->env->state, c->r->target);
-	if (e != NULL && str_eq(d.digest, request_query(c->r, "since")) &&
-	    str_to_u64(request_query(c->r, "wait"), &wait_ms))
-		c->ret->again_ms = min_u64(wait_ms, pause_for(&d));
+	if (e != NULL && str_eq(d.digest, c->r->params.since))
+		c->ret->again_ms =
+			min_u64(c->r->params.wait_ms.v, pause_for(&d));
 	control_reply_object(c, &deployment_type, &d);
 }

@@ -75,11 +75,14 @@ request_of(const struct control *c, struct arena *a)
 	struct request r;
 
 	request_copy(c->r, a, &r);
-	return (struct entry_request){
-		r.op,	   kvs_with(&r.query, a, "asked", NULL),
-		r.body,	   r.login,
-		r.user_id, .node_id = arena_strdup(a, control_asker(c))
-	};
+	r.params.asked_ns.set = false;
+	return (struct entry_request){ .op = r.op,
+				       .query = request_wire_query(&r, a),
+				       .body = r.body,
+				       .login = r.login,
+				       .user_id = r.user_id,
+				       .node_id = arena_strdup(
+					       a, control_asker(c)) };
 }
 
 /* It also writes the stack's newest entry, so that two concurrent requests
@@ -107,7 +110,7 @@ add_entry(struct control *c, struct edits *edits, struct stack_answer *said)
 		  : c->r->op == OP_STACK_ROLLBACK ? ENTRY_ROLLBACK
 						  : ENTRY_CHANGE;
 	e->author = arena_strdup(a, history_author(c));
-	e->message = arena_strdup(a, request_query(c->r, "message"));
+	e->message = arena_strdup(a, c->r->params.message);
 	e->result = ENTRY_RUNNING;
 	e->asked_at = impact_asked_at(c);
 	e->request = arena_alloc(a, sizeof(*e->request));
@@ -132,10 +135,9 @@ accept_request(struct control *c, struct edits *edits,
 }
 
 static bool
-may_store(const struct control *c, const char *parameter)
+may_store(const struct control *c)
 {
-	return request_query_bool(c->r, parameter) &&
-	       c->r->body_len <= BODY_MAX &&
+	return !c->r->params.dry_run && c->r->body_len <= BODY_MAX &&
 	       history_newest(c->env->state, c->r->target) > 0;
 }
 
@@ -164,16 +166,15 @@ store_if_it_waits(struct control *c)
 	struct stack_answer said = { 0 };
 	struct stack_entry *e;
 	struct edits edits;
-	uint64_t ns;
+	const struct opt_u64 ns = c->r->params.queue_timeout_ns;
 
-	if (waits == NULL || !may_store(c, "queue"))
+	if (waits == NULL || !c->r->params.queue || !may_store(c))
 		return;
 	edits_init(&edits, c->env->state, 0);
 	e = add_entry(c, &edits, &said);
 	e->request->waits = arena_strdup(object_arena(e), waits);
-	if (str_to_u64(request_query(c->r, "queue-timeout"), &ns) &&
-	    ns < (uint64_t)(INT64_MAX - c->env->now.wall_ns))
-		e->request->withdraw_at = c->env->now.wall_ns + (int64_t)ns;
+	if (ns.set && ns.v < (uint64_t)(INT64_MAX - c->env->now.wall_ns))
+		e->request->withdraw_at = c->env->now.wall_ns + (int64_t)ns.v;
 	accept_request(c, &edits, &said);
 }
 
@@ -183,13 +184,10 @@ is_base_current(struct control *c)
 {
 	const struct entries all =
 		history_entries(c->env->state, c->r->target, c->a);
-	const char *text = request_query(c->r, "base");
-	uint64_t base;
+	const uint64_t base = c->r->params.base.v;
 
-	if (*text == '\0')
+	if (!c->r->params.base.set)
 		return true;
-	if (!str_to_u64(text, &base))
-		return control_refuse(c, 400, "base must be a revision number");
 	if (all.count == 0 ? base == 0
 			   : base >= all.v[rollback_last_change(all)]->number &&
 				     base <= all.v[all.count - 1]->number)
@@ -221,11 +219,11 @@ void
 queue_cancel(struct control *c)
 {
 	const struct stack_entry *e = find_pending(c, c->r->target);
-	const char *meant = request_query(c->r, "record");
+	const char *meant = c->r->params.record;
 	struct stack_entry *to;
 
 	if (e == NULL || e->request->op == OP_STACK_REMOVE ||
-	    (*meant != '\0' && !str_eq(meant, e->head.id))) {
+	    (meant != NULL && !str_eq(meant, e->head.id))) {
 		control_error(c->ret, 409,
 			      "stack %s has no queued deployment; to undo one "
 			      "that has started: swarm stack rollback %s",
@@ -262,7 +260,7 @@ queue_remove(struct control *c)
 	struct edits edits;
 
 	control_stack_remove(c);
-	if (!c->ret->propose || !may_store(c, "ordered") ||
+	if (!c->ret->propose || !c->r->params.ordered || !may_store(c) ||
 	    !needs_order(state, c->r->target))
 		return;
 	edits_init(&edits, state, 0);
@@ -369,7 +367,7 @@ decide(struct control c)
 	const struct entry_request *q = c.env->record->request;
 	struct request r = { .op = (enum op)q->op,
 			     .target = c.env->record->stack,
-			     .query = q->query,
+
 			     .body = q->body,
 			     .body_len = strlen(str_or(q->body, "")),
 			     .api_minor = API_MINOR_MAX,
@@ -377,14 +375,13 @@ decide(struct control c)
 			     .user_id = str_or(q->user_id, NULL),
 			     .node_id = q->node_id };
 	struct err e;
-	const int refusal =
-		r.user_id == NULL
-			? 0
-			: rights_identify(c.env, &r, &e)
+	int refusal = request_set_query(&r, q->query, c.a, &e) < 0 ? 400 : 0;
+
+	if (refusal == 0 && r.user_id != NULL)
+		refusal = rights_identify(c.env, &r, &e)
 				  ?: rights_admit(c.env, &r,
 						  &(struct rights_target){ 0 },
 						  &e);
-
 	c.r = &r;
 	if (refusal != 0)
 		control_error(c.ret, refusal, "%s", e.msg);

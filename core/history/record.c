@@ -262,11 +262,7 @@ add_impacts(const struct recording *r, struct stack_entry *e)
 static int64_t
 timeout_of(const struct request *q)
 {
-	uint64_t ns = 0;
-
-	return str_to_u64(request_query(q, "queue-timeout"), &ns)
-		       ? (int64_t)min_u64(ns, INT64_MAX)
-		       : 0;
+	return (int64_t)min_u64(q->params.queue_timeout_ns.v, INT64_MAX);
 }
 
 static void
@@ -450,7 +446,7 @@ variables_after(const struct recording *r)
 
 	if (r->said == NULL || c->ret->variables == NULL)
 		return kept;
-	if (c->r->op != OP_STACK_DEPLOY || request_query_bool(c->r, "prune"))
+	if (c->r->op != OP_STACK_DEPLOY || c->r->params.prune)
 		kept = NULL;
 	return variables_merge(kept, c->ret->variables, c->a);
 }
@@ -534,8 +530,7 @@ begin_entry(struct recording *r)
 	e = next_entry(r, last != NULL ? last->number + 1 : first_number(r));
 	put_variables(e, variables_after(r));
 	if (r->said != NULL)
-		e->message = arena_strdup(object_arena(e),
-					  request_query(q, "message"));
+		e->message = arena_strdup(object_arena(e), q->params.message);
 	retention_apply(r->edits, r->all, r->c->a);
 	return e;
 }

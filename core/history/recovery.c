@@ -493,12 +493,11 @@ recovery_run(struct control *c)
 	}
 	if (w.awaits_point)
 		return;
-	r.query = kvs_with(&r.query, c->a, "accept", "value");
-	r.query =
-		kvs_with(&r.query, c->a, "message",
-			 arena_printf(c->a, "back to %llu, because %llu failed",
-				      (unsigned long long)w.to->number,
-				      (unsigned long long)e->number));
+	strings_add(&r.params.accept, c->a, "value");
+	r.params.message =
+		arena_printf(c->a, "back to %llu, because %llu failed",
+			     (unsigned long long)w.to->number,
+			     (unsigned long long)e->number);
 	asked.r = &r;
 	rollback_to_state(&asked, rollback_except(c->env->state, w.to->state,
 						  &w.kept, c->a));

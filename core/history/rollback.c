@@ -219,10 +219,9 @@ return_to_entry(struct control *c, const struct stack_entry *e,
 	}
 	if (is_newest)
 		now = capture_stack(c->env->state, e->stack, c->a);
-	if (str_empty(request_query(&r, "message")))
-		r.query = kvs_with(&r.query, c->a, "message",
-				   arena_printf(c->a, "back to %llu",
-						(unsigned long long)e->number));
+	if (r.params.message == NULL)
+		r.params.message = arena_printf(c->a, "back to %llu",
+						(unsigned long long)e->number);
 	named.r = &r;
 	go_back(&named, is_newest ? &now : e->state, only, warning);
 }
@@ -407,7 +406,7 @@ rollback_request(struct control *c)
 {
 	const struct entries all =
 		history_entries(c->env->state, c->r->target, c->a);
-	const char *to = request_query(c->r, "to");
+	const char *to = c->r->params.to;
 
 	if (!stack_check_message(c))
 		return;

@@ -125,7 +125,7 @@ guard_digests(struct control *c)
 
 	if ((op != OP_STACK_DEPLOY && op != OP_SERVICE_CREATE &&
 	     op != OP_SERVICE_UPDATE) ||
-	    !str_empty(request_query(c->r, "rollback")))
+	    params_roll_back(&c->r->params))
 		return;
 	for (size_t i = 0; i < tx->count; i++) {
 		const struct service *s = tx->ops[i].object;

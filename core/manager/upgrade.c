@@ -427,16 +427,14 @@ request_needs(const struct request *r)
 		release = body_needs(r, &stack_type, &a);
 	if (r->op == OP_CERT_ADD)
 		release = body_needs(r, &cert_create_type, &a);
-	if (request_query_bool(r, "keepVolumes") ||
-	    request_query_bool(r, "bringBack"))
+	if (r->params.keep_volumes == YES || r->params.bring_back)
 		release = release_later(release, RELEASE_0_3);
-	if (*request_query(r, "only") != '\0' ||
-	    request_query_bool(r, "one-off"))
+	if (r->params.only.count > 0 || r->params.one_off)
 		release = release_later(release, RELEASE_0_4);
-	if (*request_query(r, "data-of") != '\0')
+	if (r->params.data_of.count > 0)
 		release = release_later(release, RELEASE_0_6);
 	if ((has_spec && registry_auth_read(r->registry_auth, &a, &auth)) ||
-	    request_query_bool(r, "dry-run"))
+	    r->params.dry_run)
 		release = release_later(release, RELEASE_0_2);
 	while (r->op > last_ops[release])
 		release++;

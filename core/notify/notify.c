@@ -319,7 +319,7 @@ notify_test(struct feature_node *n, const struct request *r)
 	t = mem_new(sizeof(*t));
 	t->request_id = r->id;
 	t->to = object_ref(to);
-	t->only_connects = request_query_bool(r, "connect");
+	t->only_connects = r->params.connect;
 	t->delivery =
 		t->only_connects
 			? call(n, (struct delivery){ to->url,

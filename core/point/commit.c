@@ -15,15 +15,9 @@ roll_back_to(struct feature_node *n, const struct point *p, struct request r,
 	struct control c = { &env, &r, ret, n->arena };
 
 	r.target = p->stack;
-	r.query = kvs_with(&r.query, n->arena, "accept", IMPACT_ACCEPT_ALL);
+	r.params.accept = impact_accept_all(n->arena);
 	r.api_minor = API_MINOR_MAX;
 	rollback_to_state(&c, &p->state);
-}
-
-static struct kvs
-with_message(const char *text, struct arena *a)
-{
-	return kvs_with(&(struct kvs){ 0 }, a, "message", text);
 }
 
 /* ---- a return ------------------------------------------------------------ */
@@ -116,7 +110,7 @@ static void
 commit(struct feature_node *n, const struct fill *f, const struct point *p)
 {
 	const struct request r = { .op = OP_STACK_RESTORE,
-				   .query = with_message(f->message, n->arena),
+				   .params.message = f->message,
 				   .login = f->author,
 				   .node_id = "-" };
 	struct control_reply reply = { 0 };
@@ -153,11 +147,9 @@ undo_switch(struct feature_node *n, const struct point *p)
 		n->arena,
 		"nothing was deployed, because restore point %s failed: %s",
 		point_name(p, n->arena), p->err);
-	const struct request r = {
-		.op = OP_STACK_ROLLBACK,
-		.query = with_message("its restore point failed", n->arena),
-		.login = "swarm"
-	};
+	const struct request r = { .op = OP_STACK_ROLLBACK,
+				   .params.message = "its restore point failed",
+				   .login = "swarm" };
 	struct control_reply reply = { 0 };
 	struct point *to = object_clone(p);
 

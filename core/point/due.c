@@ -350,9 +350,9 @@ point_setting(const struct control *c, const char *stack)
 		setting = (enum point_setting)max_u64(setting,
 						      setting_of(s, stack));
 	}
-	if (!str_empty(request_query(c->r, "snapshot")))
-		return request_query_bool(c->r, "snapshot") ? SETTING_STATED
-							    : SETTING_DECLINED;
+	if (c->r->params.snapshot != UNSET)
+		return c->r->params.snapshot == YES ? SETTING_STATED
+						    : SETTING_DECLINED;
 	tags_each (struct service, s, c->env->state, SERVICES_OF_STACK, stack)
 		if (setting_of(s, stack) > setting &&
 		    !strings_has(&changed, s->head.id))
@@ -448,13 +448,13 @@ due_points_before(struct control *c, struct stack_answer *said)
 {
 	const enum op op = c->r->op;
 	const char *stack =
-		op == OP_STACK_DEPLOY && request_query_bool(c->r, "snapshot")
+		op == OP_STACK_DEPLOY && c->r->params.snapshot == YES
 			? c->r->target
 			: NULL;
 
 	if ((op != OP_STACK_DEPLOY && op != OP_SERVICE_CREATE &&
 	     op != OP_SERVICE_UPDATE) ||
-	    str_eq(request_query(c->r, "rollback"), "previous"))
+	    str_eq(c->r->params.rollback, "previous"))
 		return;
 	for (size_t i = 0; i < c->ret->tx.count && stack == NULL; i++) {
 		const struct service *s = put_by(&c->ret->tx, i);

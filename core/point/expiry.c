@@ -73,9 +73,7 @@ try_removal(struct feature_node *n, const char *stack)
 	const struct control_env env = n->env(n->node);
 	const struct request r = { .op = OP_STACK_REMOVE,
 				   .target = stack,
-				   .query = kvs_with(&(struct kvs){ 0 },
-						     n->arena, "volumes",
-						     "true"),
+				   .params.volumes = true,
 				   .api_minor = API_MINOR_MAX,
 				   .login = "swarm",
 				   .source = "expiry" };

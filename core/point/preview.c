@@ -23,12 +23,10 @@
 #include "core/protocol/volume/protection.h"
 #include "core/api/rights/rights.h"
 
-#define PARAMETER "data-from" /* STACK, or STACK@POINT */
-
 static const char *
 source_asked(const struct control *c)
 {
-	const char *text = request_query(c->r, PARAMETER);
+	const char *text = c->r->params.data_from; /* STACK, or STACK@POINT */
 
 	return str_empty(text) ? NULL
 			       : arena_strndup(c->a, text, strcspn(text, "@"));
@@ -224,7 +222,7 @@ note_expiry(const struct control *c, struct service_spec *spec,
 	    const char *stack)
 {
 	const char *span =
-		str_or(request_query(c->r, "expires"),
+		str_or(c->r->params.expires,
 		       kvs_get(&spec->labels, LABEL_PREVIEW_EXPIRES));
 
 	span = span ?: data_settings(c->env->state, stack).preview_expires;
@@ -261,13 +259,13 @@ preview_complete(struct control *c, struct service_spec *spec, struct err *e)
 	if (str_empty(stack) || spec->task.container == NULL)
 		return 0;
 	/* The points of a removed stack stay. */
-	if (source != NULL && str_eq(source, request_query(c->r, PARAMETER)) &&
+	if (source != NULL && str_eq(source, c->r->params.data_from) &&
 	    !controllers_has_stack(c->env->state, source))
 		return err_set(e, -EINVAL, "there is no stack %.80s to copy",
 			       source);
 	if (source == NULL)
 		source = data_settings(c->env->state, stack).preview_of;
-	if (source == NULL && !str_empty(request_query(c->r, "expires")))
+	if (source == NULL && c->r->params.expires != NULL)
 		return err_set(e, -EINVAL,
 			       "only a preview can expire: omit --expires, or "
 			       "add --data-from");
@@ -426,7 +424,7 @@ static int
 find_point(struct copying *w, const struct point **ret,
 	   struct snapshots *ret_needed, struct err *e)
 {
-	const char *at = strchr(request_query(w->c->r, PARAMETER), '@');
+	const char *at = strchr(w->c->r->params.data_from, '@');
 	struct stack_data data = { 0 };
 	struct point *p;
 
@@ -673,8 +671,7 @@ preview_amend(struct control *c, struct stack_answer *said)
 {
 	struct copying w = { c, said, .source = source_asked(c),
 			     .stack = c->r->target };
-	const bool ends = c->r->op == OP_STACK_REMOVE &&
-			  request_query_bool(c->r, "volumes");
+	const bool ends = c->r->op == OP_STACK_REMOVE && c->r->params.volumes;
 	const struct fill *running = fill_of(c->env->state, w.stack);
 	struct err e;
 	int r;

@@ -131,7 +131,7 @@ create_point(struct control *c)
 	const struct point like = { .stack = c->r->target,
 				    .origin = POINT_BY_HAND,
 				    .author = history_author(c),
-				    .message = request_query(c->r, "message") };
+				    .message = c->r->params.message };
 	struct point *made = NULL;
 	struct homes_view v;
 	struct err e;
@@ -184,7 +184,7 @@ remove_point(struct control *c)
 static bool
 is_meant(const struct control *c, const struct snapshot *s, const char *name)
 {
-	const char *on = request_query(c->r, "on");
+	const char *on = c->r->params.on;
 
 	return str_eq(s->name, name) &&
 	       (str_empty(on) || str_eq(on, s->hostname) ||
@@ -209,7 +209,7 @@ choose_one(const struct control *c, const struct snapshots *all,
 			  : err_set(e, -ENOENT,
 				    "there is no %s to copy: see \"%s\"",
 				    stay_word(name, c->a),
-				    str_empty(request_query(c->r, "point"))
+				    c->r->params.point == NULL
 					    ? "swarm volume ls --all"
 					    : "swarm stack point ls");
 }
@@ -246,7 +246,7 @@ static int
 snapshot_then(struct control *c, struct homes_view *v, const char *name,
 	      const struct point **ret, struct err *e)
 {
-	const char *point = request_query(c->r, "point");
+	const char *point = c->r->params.point;
 
 	state_each (struct point, p, v->state, OBJECT_POINT)
 		for (uint32_t i = 0; i < p->snapshots.count; i++)
@@ -287,10 +287,10 @@ static int
 plan_clone(struct control *c, struct homes_view *v, const char **ret_id,
 	   struct err *e)
 {
-	const char *given = request_query(c->r, "name"),
-		   *to = request_query(c->r, "to");
+	const char *given = str_or(c->r->params.name, ""),
+		   *to = str_or(c->r->params.to, "");
 	const char *name = str_or(path_clean(given, c->a), given), *why;
-	const bool is_old = !str_empty(request_query(c->r, "point"));
+	const bool is_old = c->r->params.point != NULL;
 	const struct point *p = NULL;
 	struct snapshot s = { 0 };
 	struct fill *f;

@@ -76,7 +76,7 @@ point_between(struct planning *w, const struct stack_entry *first,
 static int
 choose_point(struct planning *w, struct err *e)
 {
-	const char *stack = w->c->r->target, *to = request_query(w->c->r, "to");
+	const char *stack = w->c->r->target, *to = w->c->r->params.to;
 	const struct entries all = history_entries(w->v.state, stack, w->c->a);
 	const struct stack_entry *good = rollback_target(all), *last;
 	const struct point *later;
@@ -112,8 +112,8 @@ try_specs(struct planning *w, struct err *e)
 	struct control c = { w->c->env, &r, &reply, w->c->a };
 	int code;
 
-	r.query = kvs_with(&r.query, c.a, "dry-run", "true");
-	r.query = kvs_with(&r.query, c.a, STACK_PLAN_DATA, w->p->head.id);
+	r.params.dry_run = true;
+	r.params.point = w->p->head.id; /* the plan depends on it */
 	rollback_to_state(&c, &w->p->state);
 	code = reply.status >= 400
 		       ? err_set(e, reply.status == 403 ? -EACCES : -EEXIST,
@@ -270,17 +270,15 @@ warn_of_protection(struct planning *w, const struct volume_object *o)
 static bool
 is_chosen(const struct planning *w, const char *name)
 {
-	const char *all = request_query(w->c->r, "data-of");
+	const struct strings *chosen = &w->c->r->params.data_of;
 
-	return *all == '\0' ||
-	       strstr(arena_printf(w->c->a, ",%s,", all),
-		      arena_printf(w->c->a, ",%s,", name)) != NULL;
+	return chosen->count == 0 || strings_has(chosen, name);
 }
 
 static int
 check_choice(const struct planning *w, struct err *e)
 {
-	const char *at = request_query(w->c->r, "data-of");
+	const struct strings *chosen = &w->c->r->params.data_of;
 	struct name_list names = { 0 };
 	struct strings all = { 0 };
 
@@ -288,9 +286,8 @@ check_choice(const struct planning *w, struct err *e)
 		strings_add(&all, w->c->a, w->p->snapshots.v[i].name);
 	for (uint32_t i = 0; i < all.count; i++)
 		name_list_add(&names, w->c->a, all.v[i]);
-	while (*at != '\0') {
-		const size_t len = strcspn(at, ",");
-		const char *name = arena_strndup(w->c->a, at, len);
+	for (uint32_t i = 0; i < chosen->count; i++) {
+		const char *name = chosen->v[i];
 
 		if (!strings_has(&all, name))
 			return err_set(e, -ENOENT,
@@ -299,7 +296,6 @@ check_choice(const struct planning *w, struct err *e)
 				       point_name(w->p, w->c->a), name,
 				       str_or(name_list_text(&names, w->c->a),
 					      "none"));
-		at += len + (at[len] == ',');
 	}
 	return 0;
 }
@@ -432,7 +428,7 @@ plan_return(struct planning *w, struct err *e)
 			.point_id = w->p->head.id,
 			.author = history_author(c),
 			.message = str_or(
-				request_query(c->r, "message"),
+				c->r->params.message,
 				arena_printf(c->a, "back to %s, with data",
 					     point_name(w->p, c->a))) });
 	for (uint32_t i = 0; r == 0 && i < w->p->snapshots.count; i++)
@@ -447,7 +443,7 @@ plan_return(struct planning *w, struct err *e)
 void
 return_request(struct control *c)
 {
-	const bool dry_run = request_query_bool(c->r, "dry-run");
+	const bool dry_run = c->r->params.dry_run;
 	owned(buf_fini) struct buf text = { 0 };
 	struct planning w = { .c = c };
 	struct err e;

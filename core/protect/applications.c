@@ -431,7 +431,7 @@ describe(struct homes_view *v, struct problems problems, const char *stack)
 void
 applications_request(struct control *c)
 {
-	const char *name = request_query(c->r, "name");
+	const char *name = c->r->params.name;
 	const struct problems problems = problems_for(c);
 	struct applications ret = { 0 };
 	struct strings stacks = { 0 };

@@ -349,9 +349,9 @@ plan_gathering(struct control *c, struct homes_view *v, struct summary *to)
 static const char *
 stack_asked(const struct control *c)
 {
-	const char *source = request_query(c->r, "data-from");
+	const char *source = c->r->params.data_from;
 
-	if (*source == '\0' ||
+	if (source == NULL ||
 	    (rights_are_limited(c->r) &&
 	     !str_starts(c->r->target, arena_printf(c->a, "%s-", source))))
 		return c->r->target;
@@ -402,9 +402,9 @@ summary_request(struct control *c)
 	s.passes_compose_mode = !str_eq(asked, s.stack) &&
 				passes_compose_mode(c->env->state, asked);
 	control_view(c->env, &v);
-	if (request_query_bool(c->r, "images"))
+	if (c->r->params.images)
 		list_images(c, &s);
-	else if (request_query_bool(c->r, "gather"))
+	else if (c->r->params.gather)
 		plan_gathering(c, &v, &s);
 	else if (controllers_has_stack(v.state, s.stack))
 		describe(&v, &s);

@@ -188,8 +188,8 @@ action_object(const struct request *r)
 {
 	if (r->op == OP_IMAGE_LOAD) /* its name is that of a file */
 		return "";
-	return str_or(r->target, str_or(request_query(r, "name"),
-					request_query(r, "fromImage")));
+	return str_or(r->target,
+		      str_or(r->params.name, str_or(r->params.from_image, "")));
 }
 
 struct said {
@@ -254,13 +254,12 @@ action_record(const struct request *r, int status, struct bytes answer,
 	struct said said = { 0 };
 	struct err ignored;
 
-	if (str_empty(r->source) || (!has_reason && !has_tokens &&
-				     (!op_is_audited(r->op) || r->head ||
-				      request_query_bool(r, "dry-run"))))
+	if (str_empty(r->source) ||
+	    (!has_reason && !has_tokens &&
+	     (!op_is_audited(r->op) || r->head || r->params.dry_run)))
 		return false;
 	/* A command that waits for a job repeats its request twice a second. */
-	if (status == 409 && !str_empty(request_query(r, "asked")) &&
-	    asks_to_wait(answer, a))
+	if (status == 409 && r->params.asked_ns.set && asks_to_wait(answer, a))
 		return false;
 	/* The client then looks for the service behind a profile. */
 	if (status == 404 && r->op == OP_STACK_RUN)
@@ -280,6 +279,6 @@ action_record(const struct request *r, int status, struct bytes answer,
 	else if (status >= 400)
 		ret->detail = arena_printf(a, "HTTP status %d", status);
 	else if (r->op == OP_ARCHIVE_READ || r->op == OP_ARCHIVE_WRITE)
-		ret->detail = request_query(r, "path");
+		ret->detail = r->params.path;
 	return true;
 }

@@ -91,8 +91,7 @@ api_event_filter_new(const struct request *r, struct api_event_filter **ret,
 
 	arena_init(&f->arena);
 	/* Like Docker, ignore filters with unknown names. */
-	rc = filters_read(request_query(r, "filters"), NULL, &f->arena,
-			  &f->filters, e);
+	rc = filters_read(r->params.filters, NULL, &f->arena, &f->filters, e);
 	if (rc < 0) {
 		api_event_filter_free(f);
 		return rc;

@@ -11,6 +11,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 /*
  * Managers of different versions send these numbers to each other, and stored
@@ -316,7 +317,6 @@ enum op_about {
 };
 
 #define OP_ROUTES_MAX 3
-#define OP_STRICT_MAX 3
 
 struct op_row {
 	/* "GET /nodes/{id}": {id} is one segment of the path, {name} is one or
@@ -338,15 +338,19 @@ struct op_row {
 	bool streams;  /* the answer may last until the client disconnects */
 	bool sees_managers; /* the handler needs control_env's members */
 	bool leaderless;    /* a manager without a leader answers itself */
-	bool sized; /* with ?size=1, the request gets the containers' sizes */
 	enum op_parts parts;
 	enum op_about about;
-	/* Boolean parameters that must be true or false, see request.c. */
-	const char *strict[OP_STRICT_MAX];
+	/* The members of struct params that it takes, ending with 0; or NULL.
+	 * params_is_declared() adds those of whole classes of operations. */
+	const uint16_t *params;
 };
 
 /* Never NULL: the row of an unknown number has nothing set. */
 const struct op_row *op_row(enum op op);
+
+/* Returns whether the operation has no effect at all, unlike sending a test
+ * alert, for example. */
+bool op_only_reads(enum op op);
 
 static inline bool
 op_is_for_leader(enum op op)

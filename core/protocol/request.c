@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 
 /* ---- escapes ------------------------------------------------------------ */
 
@@ -89,21 +90,6 @@ take_version(const char **path, unsigned *ret_minor, struct err *e)
 
 /* ---- query -------------------------------------------------------------- */
 
-/* Returns the separator for the values of a parameter that may be given several
- * times, or NULL. */
-static const char *
-separator_of(const char *key)
-{
-	static const struct kv joined[] = { { "type", "," },
-					    { "names", "," },
-					    { "changes", "\n" } };
-
-	for (size_t i = 0; i < ARRAY_LEN(joined); i++)
-		if (!strcmp(key, joined[i].key))
-			return joined[i].value;
-	return NULL;
-}
-
 /* Adds a parameter unless it exists: as in Docker, the first value counts, or
  * all are joined. */
 static void
@@ -114,10 +100,10 @@ query_add(struct kvs *q, const char *key, const char *value, struct arena *a)
 	while (at < q->count && strcmp(q->v[at].key, key) < 0)
 		at++;
 	if (at < q->count && !strcmp(q->v[at].key, key)) {
-		if (separator_of(key) != NULL)
+		if (params_separator(key) != NULL)
 			q->v[at].value =
 				arena_printf(a, "%s%s%s", q->v[at].value,
-					     separator_of(key), value);
+					     params_separator(key), value);
 		return;
 	}
 	memmove(&q->v[at + 1], &q->v[at], (q->count - at) * sizeof(*q->v));
@@ -154,63 +140,6 @@ query_read(const char *s, struct arena *a, struct kvs *ret, struct err *e)
 	return 0;
 }
 
-/* Most boolean parameters are true unless they say no. Strict ones are read
- * like Go's strconv.ParseBool() and refuse any other value, so that a typing
- * error never decides whether a token is rotated. */
-static bool
-is_strict(const struct request *r, const char *key)
-{
-	const struct op_row *row = op_row(r->op);
-
-	for (size_t i = 0; i < OP_STRICT_MAX && row->strict[i] != NULL; i++)
-		if (!strcmp(row->strict[i], key))
-			return true;
-	return false;
-}
-
-static bool
-is_among(const char *s, const char *const *words)
-{
-	while (*words != NULL && strcmp(*words, s) != 0)
-		words++;
-	return *words != NULL;
-}
-
-static bool
-is_true(const char *s)
-{
-	static const char *const words[] = { "1",    "t",    "T", "true",
-					     "True", "TRUE", NULL };
-
-	return is_among(s, words);
-}
-
-static bool
-is_false(const char *s)
-{
-	static const char *const words[] = { "",      "0",     "f",	"F",
-					     "false", "False", "FALSE", NULL };
-
-	return is_among(s, words);
-}
-
-static int
-check_booleans(const struct request *r, struct err *e)
-{
-	const struct op_row *row = op_row(r->op);
-
-	for (size_t i = 0; i < OP_STRICT_MAX && row->strict[i] != NULL; i++) {
-		const char *s = request_query(r, row->strict[i]);
-
-		if (!is_true(s) && !is_false(s))
-			return err_set(e, -EINVAL,
-				       "invalid value for %s: %.60s: want true "
-				       "or false",
-				       row->strict[i], s);
-	}
-	return 0;
-}
-
 int
 request_route(const char *method, const char *path_and_query, struct arena *a,
 	      struct request *ret, struct err *e)
@@ -218,6 +147,7 @@ request_route(const char *method, const char *path_and_query, struct arena *a,
 	const char *path = path_and_query;
 	struct request r = { 0 };
 	struct op_match match;
+	struct kvs query;
 	size_t len;
 	int rc;
 
@@ -239,12 +169,13 @@ request_route(const char *method, const char *path_and_query, struct arena *a,
 		return err_set(e, -EINVAL, "invalid URL escape in the path");
 	if (match.refused)
 		r.target = match.refused;
-	rc = query_read(path[len] == '?' ? path + len + 1 : "", a, &r.query, e);
+	rc = query_read(path[len] == '?' ? path + len + 1 : "", a, &query, e)
+		     ?: request_set_query(&r, query, a, e);
 	/* Docker has one path for both. */
-	if (r.op == OP_IMAGE_PULL && *request_query(&r, "fromSrc") != '\0')
+	if (rc == 0 && r.op == OP_IMAGE_PULL && r.params.from_src != NULL) {
 		r.op = OP_IMAGE_IMPORT;
-	if (rc == 0)
-		rc = check_booleans(&r, e);
+		rc = request_set_query(&r, query, a, e);
+	}
 	if (rc < 0)
 		return rc;
 	*ret = r;
@@ -255,7 +186,7 @@ int
 request_add_form(struct request *r, const char *form, struct arena *a,
 		 struct err *e)
 {
-	struct kvs query = r->query, all;
+	struct kvs query = r->raw_query, all;
 	int rc = query_read(form, a, &all, e);
 
 	if (rc < 0)
@@ -265,15 +196,34 @@ request_add_form(struct request *r, const char *form, struct arena *a,
 			       REQUEST_QUERY_MAX);
 	for (uint32_t i = 0; i < query.count; i++)
 		query_add(&all, query.v[i].key, query.v[i].value, a);
-	r->query = all;
-	return check_booleans(r, e);
+	return request_set_query(r, all, a, e);
+}
+
+int
+request_set_query(struct request *r, struct kvs query, struct arena *a,
+		  struct err *e)
+{
+	const int rc = params_decode(r->op, &query, a, &r->params, e);
+
+	if (rc == 0)
+		r->raw_query = query;
+	return rc;
+}
+
+struct kvs
+request_wire_query(const struct request *r, struct arena *a)
+{
+	struct params arrived = { 0 };
+	struct err ignored;
+
+	/* It has been decoded before. */
+	(void)params_decode(r->op, &r->raw_query, a, &arrived, &ignored);
+	return params_encode(&r->raw_query, &arrived, &r->params, a);
 }
 
 void
 request_copy(const struct request *r, struct arena *a, struct request *ret)
 {
-	struct kv *query = arena_array(a, r->query.count, sizeof(*query));
-
 	*ret = *r;
 	ret->target = arena_strdup(a, r->target);
 	ret->key = arena_strdup(a, r->key);
@@ -284,11 +234,8 @@ request_copy(const struct request *r, struct arena *a, struct request *ret)
 	ret->node_id = arena_strdup(a, r->node_id);
 	ret->body =
 		r->body != NULL ? arena_strndup(a, r->body, r->body_len) : NULL;
-	for (uint32_t i = 0; i < r->query.count; i++) {
-		query[i].key = arena_strdup(a, r->query.v[i].key);
-		query[i].value = arena_strdup(a, r->query.v[i].value);
-	}
-	ret->query.v = query;
+	ret->raw_query = kvs_copy(&r->raw_query, a);
+	params_copy(&r->params, a, &ret->params);
 	ret->sizes.v =
 		arena_dup(a, r->sizes.v, r->sizes.count * sizeof(*r->sizes.v));
 	for (uint32_t i = 0; i < r->sizes.count; i++)
@@ -312,24 +259,4 @@ request_key_valid(const char *key)
 		if (!is_key_char(key[len++]))
 			return false;
 	return len > 0 && len <= REQUEST_KEY_MAX;
-}
-
-const char *
-request_query(const struct request *r, const char *key)
-{
-	return str_or(kvs_get(&r->query, key), "");
-}
-
-bool
-request_query_bool(const struct request *r, const char *key)
-{
-	static const char *const no[] = { "", "0", "no", "false", "none" };
-	const char *s = request_query(r, key);
-
-	if (is_strict(r, key))
-		return is_true(s);
-	for (size_t i = 0; i < ARRAY_LEN(no); i++)
-		if (!str_cmp_nocase(s, no[i]))
-			return false;
-	return true;
 }

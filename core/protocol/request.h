@@ -7,6 +7,7 @@
 
 #include "core/base/arena.h"
 #include "core/protocol/op.h"
+#include "core/protocol/params.h"
 #include "core/codec/type.h"
 
 #define REQUEST_QUERY_MAX 32   /* parameters */
@@ -39,7 +40,9 @@ struct request {
 	uint64_t id; /* unique until the daemon restarts; set by the server */
 	enum op op;
 	const char *target; /* the path's {id} or {name}, decoded */
-	struct kvs query;
+	struct params params;
+	/* The query as it arrived. Only request_wire_query() reads it. */
+	struct kvs raw_query;
 	const char *body; /* NUL-terminated, or NULL */
 	size_t body_len;
 	unsigned api_minor; /* 50 for /v1.50; the maximum if not versioned */
@@ -63,7 +66,7 @@ struct request {
 	uint64_t came_ms; /* for the node: when it came, in mono ms; 0: now */
 	const char *node_id; /* the node that got the request and forwarded it;
 				or NULL */
-	struct container_sizes sizes; /* if asked for: op_row.sized */
+	struct container_sizes sizes; /* if params.size is set */
 };
 
 #define API_MINOR_MAX 50 /* the API version of docker 28.2 */
@@ -74,7 +77,7 @@ struct request {
 /* Finds the operation for a method and a path as on the wire, with the query.
  * Everything that ret points to is allocated in a. Fails with -ENOENT (404
  * "page not found") if there is none, or with -EINVAL (400) for an unsupported
- * version, invalid escapes or too many parameters. */
+ * version, invalid escapes, or invalid or too many parameters. */
 int request_route(const char *method, const char *path_and_query,
 		  struct arena *a, struct request *ret, struct err *e);
 
@@ -83,18 +86,21 @@ int request_route(const char *method, const char *path_and_query,
 int request_add_form(struct request *r, const char *form, struct arena *a,
 		     struct err *e);
 
+/* Sets the parameters of r from a query that has arrived from another node, or
+ * was stored. Fails like params_decode(). */
+int request_set_query(struct request *r, struct kvs query, struct arena *a,
+		      struct err *e);
+/* Returns the query for sending or storing r. Parameters that have not changed
+ * keep the client's spelling, and unknown ones stay, so a repeated request has
+ * the same receipt on managers of adjacent releases. */
+struct kvs request_wire_query(const struct request *r, struct arena *a);
+
 /* Copies r and everything that it points to into a. */
 void request_copy(const struct request *r, struct arena *a,
 		  struct request *ret);
 
 /* Accepts 1 to REQUEST_KEY_MAX characters of A-Z a-z 0-9 _ and -. */
 bool request_key_valid(const char *key);
-
-/* Return query parameters as Docker reads them. A boolean is true unless it is
- * empty, 0, no, false or none; strict ones (op.h) must be true or false. */
-const char *request_query(const struct request *r,
-			  const char *key); /* "" if absent */
-bool request_query_bool(const struct request *r, const char *key);
 
 /* Reads the filters parameter, {"key":{"value":true}} or {"key":["value"]}.
  * allowed lists the accepted names and ends with NULL; another name fails with

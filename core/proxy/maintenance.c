@@ -119,7 +119,7 @@ proxy_maintenance_on(struct control *c)
 void
 proxy_maintenance_off(struct control *c)
 {
-	const char *name = name_of(c, request_query(c->r, "name"));
+	const char *name = name_of(c, str_or(c->r->params.name, ""));
 	const struct route_maintenances all =
 		state_cluster(c->env->state)->maintenances;
 	const struct route_maintenance *above;

@@ -131,8 +131,8 @@ control_dns_names(struct control *c)
 	static const char *const allowed[] = { "name", "state", NULL };
 	const struct dns_provider *provider = stored_keeper(c)->provider;
 	const struct dns_provider preview = {
-		.zones = proxy_label_list(&c->r->query, "zones", c->a),
-		.replaced = proxy_label_list(&c->r->query, "replace", c->a),
+		.zones = c->r->params.zones,
+		.replaced = c->r->params.replace,
 	};
 	struct control_list l;
 	struct filters f;

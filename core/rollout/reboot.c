@@ -147,9 +147,8 @@ static void
 set_availability(const struct turn *t, enum node_availability to)
 {
 	const struct request r = {
-		.query = kvs_with(
-			&(struct kvs){ 0 }, t->x->a,
-			to == NODE_DRAIN ? "keepVolumes" : "bringBack", "1")
+		.params = { .keep_volumes = to == NODE_DRAIN ? YES : UNSET,
+			    .bring_back = to != NODE_DRAIN }
 	};
 	struct control_reply reply = { .tx = *t->x->tx };
 	struct control c = { t->x->f->env, &r, &reply, t->x->a };

@@ -229,7 +229,7 @@ control_rollout_upgrade(struct control *c)
 	if (!read_spec(c, ROLLOUT_TRIAL_NS, &spec) || !nodes_are_adjacent(c) ||
 	    !files_are_fine(c, &spec) || !may_follow(c, &spec))
 		return;
-	if (request_query_bool(c->r, "dry-run"))
+	if (c->r->params.dry_run)
 		control_reply_text(c, "");
 	else
 		(void)begin(c, ROLLOUT_UPGRADE, &spec);
@@ -257,8 +257,7 @@ accept_changes(struct control *c)
 {
 	const size_t before = c->ret->tx.count;
 
-	if (!str_eq(c->r->target, "upgrade") ||
-	    !request_query_bool(c->r, "accept-changes"))
+	if (!str_eq(c->r->target, "upgrade") || !c->r->params.accept_changes)
 		return false;
 	state_each (struct node_object, n, c->env->state, OBJECT_NODE) {
 		struct node_object *to;
@@ -287,8 +286,7 @@ control_rollout_finish(struct control *c)
 	old = find(c, c->r->target);
 	if (old == NULL)
 		return;
-	if (old->state == ROLLOUT_RUNNING &&
-	    !request_query_bool(c->r, "force")) {
+	if (old->state == ROLLOUT_RUNNING && !c->r->params.force) {
 		control_error(c->ret, 409,
 			      "the %s is in progress: wait for it, or stop it "
 			      "with --force",

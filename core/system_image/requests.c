@@ -159,7 +159,7 @@ control_image_update(struct control *c)
 	const char *feature = c->r->target;
 	const char *image = system_image_name(cluster, feature);
 	const struct image_pin *pin =
-		image != NULL ? image_pin_read(&c->r->query, image, c->a)
+		image != NULL ? image_pin_read(&c->r->params.pins, image, c->a)
 			      : NULL;
 
 	if (image == NULL)
@@ -173,7 +173,7 @@ control_image_update(struct control *c)
 			      "cannot resolve the current version of %s: %s; "
 			      "try again, or load the image on this manager",
 			      image,
-			      str_or(request_query(c->r, IMAGE_PIN_FAILURE),
+			      str_or(c->r->params.pin_failure,
 				     "its registry was not contacted"));
 	else
 		store(c, feature, pin);

@@ -3,6 +3,7 @@
 #include "exec/image/answer.h"
 
 #include "core/base/check.h"
+#include "core/base/str.h"
 
 struct strings
 images_ids(struct images *im, const struct strings *refs, struct arena *a)
@@ -22,8 +23,7 @@ list(struct images *im, const struct request *r, const struct strings *used,
      struct buf *body)
 {
 	(void)used;
-	return images_api_list(im, request_query(r, "filters"),
-			       request_query_bool(r, "all"), body);
+	return images_api_list(im, r->params.filters, r->params.all, body);
 }
 
 static int
@@ -47,8 +47,8 @@ tag(struct images *im, const struct request *r, const struct strings *used,
     struct buf *body)
 {
 	(void)used;
-	return images_api_tag(im, r->target, request_query(r, "repo"),
-			      request_query(r, "tag"), body);
+	return images_api_tag(im, r->target, str_or(r->params.repo, ""),
+			      str_or(r->params.tag, ""), body);
 }
 
 static int
@@ -61,8 +61,7 @@ remove_image(struct images *im, const struct request *r,
 
 	arena_init(&a);
 	ids = images_ids(im, used, &a);
-	status = images_api_remove(im, r->target,
-				   request_query_bool(r, "force"), &ids, body);
+	status = images_api_remove(im, r->target, r->params.force, &ids, body);
 	arena_fini(&a);
 	return status;
 }
@@ -77,7 +76,7 @@ prune(struct images *im, const struct request *r, const struct strings *used,
 
 	arena_init(&a);
 	ids = images_ids(im, used, &a);
-	status = images_api_prune(im, request_query(r, "filters"), &ids, body);
+	status = images_api_prune(im, r->params.filters, &ids, body);
 	arena_fini(&a);
 	return status;
 }

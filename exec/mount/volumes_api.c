@@ -119,13 +119,13 @@ list(const struct volumes_host *h, const struct request *r, struct arena *a,
 {
 	static const char *const allowed[] = { "dangling", "driver", "label",
 					       "name", NULL };
-	const char *text = request_query(r, "filters");
+
 	struct json w = { .out = body };
 	struct filters f = { 0 };
 	struct strings names;
 	struct err e;
 
-	if (!str_empty(text) && filters_read(text, allowed, a, &f, &e) < 0)
+	if (filters_read(r->params.filters, allowed, a, &f, &e) < 0)
 		return image_reply_error(body, -EINVAL, e.msg);
 	names = volumes_names(h->root, a);
 	json_open(&w, '{');
@@ -205,7 +205,7 @@ static int
 remove_volume(const struct volumes_host *h, const struct request *r,
 	      struct arena *a, struct buf *body)
 {
-	struct removal w = { .purges = request_query_bool(r, "purge") };
+	struct removal w = { .purges = r->params.purge };
 	struct volume v = read_volume(h->root, r->target, a);
 	const char *users = kvs_get(&h->used, v.name);
 	struct err e;
@@ -224,7 +224,7 @@ remove_volume(const struct volumes_host *h, const struct request *r,
 	volumes_sweep(h->root);
 	if (code < 0)
 		return image_reply_error(body, code, e.msg);
-	if (w.copy.role != COPY_FORMER || !request_query_bool(r, "report"))
+	if (w.copy.role != COPY_FORMER || !r->params.report)
 		return 204;
 	buf_puts(body, "{\"Kept\":true}\n");
 	return 200;
@@ -267,13 +267,13 @@ volumes_prune(const struct volumes_host *h, const struct request *r,
 	struct volumes_pruned p = { 0 };
 	struct filters f;
 	bool all = false;
-	int code = filters_read(request_query(r, "filters"), allowed, a, &f, e);
+	int code = filters_read(r->params.filters, allowed, a, &f, e);
 
 	if (code == 0)
 		code = wants_all(r, &f, &all, e);
 	for (uint32_t i = 0; code == 0 && i < names.count; i++) {
 		struct volume v = read_volume(h->root, names.v[i], a);
-		struct removal w = { .purges = request_query_bool(r, "purge") };
+		struct removal w = { .purges = r->params.purge };
 
 		if (kvs_get(&h->used, v.name) == NULL && v.options.count == 0 &&
 		    (is_anonymous(&v) ||
@@ -401,7 +401,7 @@ remove_named(const struct volumes_host *h, const struct request *r,
 {
 	if (is_there(h->root, r->target, a))
 		return remove_volume(h, r, a, body);
-	if (request_query_bool(r, "force"))
+	if (r->params.force)
 		return 204;
 	return not_there(r->target, a, body);
 }
@@ -436,7 +436,7 @@ volumes_for_archive(const struct volumes_host *h, const struct request *r,
 		return 0;
 	}
 	if (r->op == OP_VOLUME_EXPORT ||
-	    (r->op == OP_MIGRATION && !request_query_bool(r, "fill")))
+	    (r->op == OP_MIGRATION && !r->params.fill))
 		return find_plain(h, name, a, &ret->dir, e);
 	if (h->is_mounted(h->ctx, name))
 		return err_set(e, -EBUSY,

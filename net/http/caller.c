@@ -94,12 +94,9 @@ identify_local(const struct caller *c, struct arena *a, struct request *r)
 static void
 identify_passed_on(struct request *r)
 {
-	uint64_t role = 0;
-
-	(void)str_to_u64(request_query(r, CALLER_PARAMETER "role"), &role);
-	r->role = (int)min_u64(role, INT_MAX);
-	r->login = str_or(request_query(r, CALLER_PARAMETER "login"), "remote");
-	r->source = request_query(r, CALLER_PARAMETER "source");
+	r->role = (int)min_u64(r->params.caller_role.v, INT_MAX);
+	r->login = str_or(r->params.caller_login, "remote");
+	r->source = str_or(r->params.caller_source, "");
 }
 
 /* Docker's client has several connections, so a user is one caller. */
@@ -132,19 +129,11 @@ caller_identify(const struct caller *c, struct arena *a, struct request *r)
 struct kvs
 caller_pass_on(const struct request *r, struct arena *a)
 {
-	const struct kv own[] = {
-		{ CALLER_PARAMETER "login", r->login },
-		{ CALLER_PARAMETER "source", r->source },
-		{ CALLER_PARAMETER "role",
-		  r->role != 0 ? arena_printf(a, "%d", r->role) : NULL },
-	};
-	struct kvs ret = { 0 };
+	struct request passed = *r;
 
-	for (size_t i = 0; i < ARRAY_LEN(own); i++)
-		if (own[i].value != NULL)
-			*array_push(&ret, a) = own[i];
-	for (uint32_t i = 0; i < r->query.count; i++)
-		if (!str_starts(r->query.v[i].key, CALLER_PARAMETER))
-			*array_push(&ret, a) = r->query.v[i];
-	return ret;
+	passed.params.caller_login = r->login;
+	passed.params.caller_source = r->source;
+	passed.params.caller_role =
+		(struct opt_u64){ r->role != 0, (uint64_t)r->role };
+	return request_wire_query(&passed, a);
 }

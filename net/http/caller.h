@@ -6,9 +6,6 @@
 #include "core/base/ip.h"
 #include "net/http/server.h"
 
-/* A manager that forwards a request adds parameters with this prefix. They are
- * honoured only on a manager's connections. */
-#define CALLER_PARAMETER "caller-"
 #define CALLER_LOGIN_MAX 64
 
 /* The first line on a user's connection. */

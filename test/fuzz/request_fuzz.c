@@ -11,6 +11,19 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
+/* The leader must accept what a follower has, and never omit a dry run. */
+static void
+check_wire(const struct request *r, struct arena *a)
+{
+	struct request copy, arrived = { .op = r->op };
+	struct err e;
+
+	request_copy(r, a, &copy);
+	check(request_set_query(&arrived, request_wire_query(&copy, a), a,
+				&e) == 0);
+	check(arrived.params.dry_run == r->params.dry_run);
+}
+
 static void
 use(struct request *r, struct arena *a)
 {
@@ -20,21 +33,23 @@ use(struct request *r, struct arena *a)
 	struct err e = { 0 };
 
 	check(r->target && op_row(r->op)->at);
-	check(r->query.count <= REQUEST_QUERY_MAX);
+	check(r->raw_query.count <= REQUEST_QUERY_MAX);
 	check(r->api_minor >= API_MINOR_MIN && r->api_minor <= API_MINOR_MAX);
-	for (uint32_t i = 1; i < r->query.count; i++)
-		check(strcmp(r->query.v[i - 1].key, r->query.v[i].key) < 0);
-	(void)request_query_bool(r, "a");
-	if (filters_read(request_query(r, "filters"), allowed, a, &f, &e) < 0)
+	for (uint32_t i = 1; i < r->raw_query.count; i++)
+		check(strcmp(r->raw_query.v[i - 1].key, r->raw_query.v[i].key) <
+		      0);
+	check_wire(r, a);
+	if (filters_read(r->params.filters, allowed, a, &f, &e) < 0)
 		check(e.msg[0]);
 	(void)filters_match(&f, "id", "x");
 	names = patterns_new(filters_get(&f, "name"));
 	(void)patterns_match(names, "/web.1.k2jh3gk4jhg5k34jh5gk3j4h5");
 	patterns_free(names);
-	(void)filters_match_labels(&f, "label", &r->query);
-	if (request_add_form(r, request_query(r, "form"), a, &e) < 0)
+	(void)filters_match_labels(&f, "label", &r->raw_query);
+	if (request_add_form(r, kvs_get(&r->raw_query, "form") ?: "", a, &e) <
+	    0)
 		check(e.msg[0]);
-	check(r->query.count <= REQUEST_QUERY_MAX);
+	check(r->raw_query.count <= REQUEST_QUERY_MAX);
 }
 
 int

@@ -52,7 +52,7 @@ ask(struct host *h, const struct question *q)
 	struct request r = { .id = ++w->next_request,
 			     .op = q->op,
 			     .target = q->target,
-			     .query = { (struct kv *)q->query, q->query_count },
+
 			     .body = q->body,
 			     .body_len = q->body ? strlen(q->body) : 0,
 			     .api_minor = API_MINOR_MAX,
@@ -60,9 +60,13 @@ ask(struct host *h, const struct question *q)
 			     .source = q->source,
 			     .user_id = q->user_id };
 	struct event ev = { .type = EVENT_REQUEST, .request = &r };
+	owned(arena_fini) struct arena arena = { 0 };
+	const struct kvs query = { (struct kv *)q->query, q->query_count };
 	uint64_t id = r.id;
+	struct err e;
 
 	check(h->node != NULL && h->stopped_until_us == 0);
+	check(request_set_query(&r, query, &arena, &e) == 0);
 	*a = (struct asked){ .id = id,
 			     .host = h,
 			     .daemon = h->daemon,

@@ -140,8 +140,7 @@ static bool
 is_dropped_on_purpose(const struct assessment *w, const struct use *u)
 {
 	return u->to == NULL || u->src->unnamed != NULL ||
-	       *service_stack(u->from) == '\0' ||
-	       request_query_bool(w->c->r, "complete");
+	       *service_stack(u->from) == '\0' || w->c->r->params.complete;
 }
 
 /* A copy is out of date as long as the service keeps writing. */

@@ -40,8 +40,8 @@ why_stops_first(struct assessment *w, const struct service *s)
 static bool
 is_announced(const struct request *r)
 {
-	return r->op == OP_STACK_DEPLOY || request_query_bool(r, "dry-run") ||
-	       str_eq(request_query(r, "rollback"), "preview");
+	return r->op == OP_STACK_DEPLOY || r->params.dry_run ||
+	       str_eq(r->params.rollback, "preview");
 }
 
 /* Returns whether data is carried between a folder and its volume. */

@@ -71,10 +71,10 @@ impact_of_older_copy(struct assessment *w, const void *before,
 	char span[TIME_TEXT_MAX];
 	const struct service *s;
 
-	if (w->c->r->op != OP_VOLUME_PROMOTE ||
-	    !request_query_bool(w->c->r, "ask") || from == NULL || to == NULL ||
-	    to->state != VOLUME_ARRIVING || to->epoch == from->epoch ||
-	    str_empty(from->node_id) || homes_is_missing(&w->v, from))
+	if (w->c->r->op != OP_VOLUME_PROMOTE || !w->c->r->params.ask ||
+	    from == NULL || to == NULL || to->state != VOLUME_ARRIVING ||
+	    to->epoch == from->epoch || str_empty(from->node_id) ||
+	    homes_is_missing(&w->v, from))
 		return;
 	s = claims_current(&w->v, from);
 	duration_format((w->v.now.wall_ns - to->news.as_of) / NS_PER_S *

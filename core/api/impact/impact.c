@@ -5,6 +5,7 @@
 #include "core/api/impact/impact_impl.h"
 #include "core/api/volume/volume.h"
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "core/codec/json_pick.h"
 #include "core/api/rights/rights.h"
 #include "core/model/stack/behavior.h"
@@ -68,9 +69,17 @@ static const struct {
 static bool
 is_accepted(const struct assessment *w, const char *name)
 {
-	return strstr(arena_printf(w->a, ",%s,",
-				   request_query(w->c->r, "accept")),
-		      arena_printf(w->a, ",%s,", name)) != NULL;
+	return strings_has(&w->c->r->params.accept, name);
+}
+
+struct strings
+impact_accept_all(struct arena *a)
+{
+	static const char *const kinds[] = { "data", "others", "work",
+					     "value" };
+
+	return (struct strings){ arena_dup(a, kinds, sizeof(kinds)),
+				 ARRAY_LEN(kinds) };
 }
 
 /* A deployer cannot speak for another team. */
@@ -95,14 +104,14 @@ refuses_risks(const void *object)
 			    BEHAVIOR_REFUSES_RISKS);
 }
 
-enum caution
+static enum caution
 impact_caution(const struct request *r)
 {
-	if (request_query_bool(r, "strict"))
+	if (r->params.strict)
 		return CAUTION_STRICT;
-	if (request_query_bool(r, "careful"))
+	if (r->params.careful)
 		return CAUTION_CAREFUL;
-	return request_query_bool(r, "ask") ? CAUTION_ASK : CAUTION_NONE;
+	return r->params.ask ? CAUTION_ASK : CAUTION_NONE;
 }
 
 static enum impact_verdict
@@ -200,8 +209,7 @@ impact_is_from_file(const struct assessment *w, const struct service *s)
 
 	return r->op == OP_STACK_DEPLOY ||
 	       (r->op == OP_SERVICE_UPDATE && *service_stack(s) != '\0' &&
-		!request_query_bool(r, "complete") &&
-		!request_query_bool(r, "rollback"));
+		!r->params.complete && !params_roll_back(&r->params));
 }
 
 const struct stack_entry *
@@ -225,11 +233,10 @@ impact_last_entry(const struct state *s, const char *stack)
 int64_t
 impact_asked_at(const struct control *c)
 {
-	uint64_t ns;
+	const struct opt_u64 ns = c->r->params.asked_ns;
 
-	return str_to_u64(request_query(c->r, "asked"), &ns) &&
-			       ns < (uint64_t)c->env->now.wall_ns
-		       ? (int64_t)ns
+	return ns.set && ns.v < (uint64_t)c->env->now.wall_ns
+		       ? (int64_t)ns.v
 		       : c->env->now.wall_ns;
 }
 
@@ -240,7 +247,7 @@ check_turn(struct assessment *w)
 {
 	const struct request *r = w->c->r;
 
-	if (str_empty(request_query(r, "asked")) ||
+	if (!r->params.asked_ns.set ||
 	    (r->op != OP_STACK_DEPLOY && r->op != OP_STACK_ROLLBACK &&
 	     r->op != OP_STACK_RESTORE))
 		return;

@@ -16,7 +16,7 @@
 #include "core/model/stack_entry.h"
 
 /* For the leader's own requests, which finish what a user has asked for. */
-#define IMPACT_ACCEPT_ALL "data,others,work,value"
+struct strings impact_accept_all(struct arena *a);
 
 /* What the client wants done about the risks of a change to an unprotected
  * stack. Each level includes the ones before it. */
@@ -24,11 +24,8 @@ enum caution {
 	CAUTION_NONE,	 /* report them */
 	CAUTION_ASK,	 /* refuse them, so that it can ask its user */
 	CAUTION_CAREFUL, /* also wait for those that pass */
-	/* Also refuse doubtful ones, and deploy as "docker compose up" does. */
-	CAUTION_STRICT,
+	CAUTION_STRICT,	 /* also refuse doubtful ones */
 };
-/* Reads the parameters "ask", "careful" and "strict". */
-enum caution impact_caution(const struct request *r);
 
 /* Adds the impact of c->ret->tx to the list, in c->a. */
 void impact_of(const struct control *c, struct impacts *to);

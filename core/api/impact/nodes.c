@@ -126,7 +126,7 @@ static void
 add_unless_forced(struct assessment *w, const struct node_object *n,
 		  const char *loss)
 {
-	if (loss != NULL && request_query_bool(w->c->r, "force"))
+	if (loss != NULL && w->c->r->params.force)
 		impact_add(w, IMPACT_REPORTED, node_name(n), "%s", loss);
 	else if (loss != NULL)
 		impact_add(w, IMPACT_FORBIDDEN, node_name(n),

@@ -422,7 +422,7 @@ static void
 change_container(struct control *c, const char *node_id,
 		 const struct network *n, const struct attach_params *w)
 {
-	const char *id = request_query(c->r, ATTACH_TASK);
+	const char *id = c->r->params.task;
 	const struct task *t = state_get(c->env->state, OBJECT_TASK, id);
 
 	if (!t || !t->standalone || !str_eq(t->node_id, node_id))
@@ -448,7 +448,7 @@ control_attach(struct control *c)
 	const char *id = control_asker(c);
 	const struct node_object *node =
 		state_get(c->env->state, OBJECT_NODE, id);
-	bool container = !str_empty(request_query(c->r, ATTACH_TASK));
+	bool container = c->r->params.task != NULL;
 	struct attach_params w;
 	const struct network *n;
 	uint64_t pid;

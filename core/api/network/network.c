@@ -87,8 +87,7 @@ scope_of(const struct control *c, const struct network *n)
 {
 	if (n->node_id != NULL)
 		return "local";
-	if (network_is_overlay(n) ||
-	    !strcmp(request_query(c->r, "scope"), "swarm"))
+	if (network_is_overlay(n) || str_eq(c->r->params.scope, "swarm"))
 		return "swarm";
 	return "local";
 }

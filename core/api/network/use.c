@@ -425,6 +425,6 @@ control_network_put_members(struct control *c, const struct network *n,
 	put_containers(c, n, w);
 	put_peers(c, n, w);
 	put_status(c, n, w);
-	if (request_query_bool(c->r, "verbose"))
+	if (c->r->params.verbose)
 		put_services(c, n, w);
 }

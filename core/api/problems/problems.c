@@ -387,7 +387,7 @@ void
 control_problem_acknowledge(struct control *c)
 {
 	const struct problems all = problems_find(c->env, c->a);
-	const char *name = request_query(c->r, "name");
+	const char *name = str_or(c->r->params.name, "");
 	struct cluster *to = object_clone(state_cluster(c->env->state));
 	struct arena *a = object_arena(to);
 	size_t count = 0;

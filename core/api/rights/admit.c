@@ -90,16 +90,15 @@ is_service_of_stack(const struct admission *w, const char *name)
 static int
 admit_stack_logs(const struct admission *w, struct err *e)
 {
-	for (const char *s = request_query(w->r, "services"); *s != '\0';) {
-		const size_t len = strcspn(s, ",");
+	const struct strings *names = &w->r->params.services;
 
-		if (!is_service_of_stack(w, arena_strndup(w->h.a, s, len)))
-			return DENY(e, 403,
-				    "the service %.*s is outside of the stacks "
-				    "of %s",
-				    (int)min_u64(len, 100), s, w->r->login);
-		s += len + (s[len] == ',');
-	}
+	for (uint32_t i = 0; i < names->count; i++)
+		if (!is_service_of_stack(w, names->v[i]))
+			return DENY(
+				e, 403,
+				"the service %.100s is outside of the stacks "
+				"of %s",
+				names->v[i], w->r->login);
 	return admit_stack(w, e);
 }
 
@@ -107,9 +106,9 @@ static int
 admit_deployment(const struct admission *w, struct err *e)
 {
 	const struct user_preview *p = holder_preview(&w->h, w->r->target);
-	const char *source = request_query(w->r, "data-from");
+	const char *source = w->r->params.data_from;
 
-	if (*source != '\0' &&
+	if (source != NULL &&
 	    (p == NULL ||
 	     !str_eq(arena_strndup(w->h.a, source, strcspn(source, "@")),
 		     p->stack)))
@@ -119,7 +118,7 @@ admit_deployment(const struct admission *w, struct err *e)
 			"has allowed with \"swarm user add --preview STACK\", "
 			"and must name them STACK" USER_PREVIEW_INFIX "NAME",
 			w->r->login);
-	if (request_query_bool(w->r, "from-docker"))
+	if (w->r->params.from_docker)
 		return DENY(e, 403, "--from-docker requires the admin role");
 	return admit_stack(w, e);
 }
@@ -200,7 +199,7 @@ admit_one_off(const struct admission *w, struct err *e)
 static int
 admit_new_one_off(const struct admission *w, struct err *e)
 {
-	return request_query_bool(w->r, "one-off")
+	return w->r->params.one_off
 		       ? 0
 		       : DENY(e, 403,
 			      "%s is a deployer, and \"run\" requires the "

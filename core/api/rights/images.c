@@ -158,10 +158,10 @@ image_runs_for_holder(const struct holder *h, const char *id)
 const char *
 rights_pulled_image(const struct request *r, struct arena *a)
 {
-	const char *image = request_query(r, "fromImage");
-	const char *tag = request_query(r, "tag");
+	const char *image = str_or(r->params.from_image, "");
+	const char *tag = r->params.tag;
 
-	return *tag == '\0'
+	return tag == NULL
 		       ? image
 		       : arena_printf(a, "%s%c%s", image,
 				      str_starts(tag, "sha256:") ? '@' : ':',

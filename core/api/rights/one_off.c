@@ -136,14 +136,14 @@ bool
 rights_allow_one_off(struct control *c, const char *stack,
 		     const struct one_off_options *o)
 {
-	const char *name = request_query(c->r, "name");
+	const char *name = c->r->params.name;
 	const char *prefix = arena_printf(c->a, "%s-", stack);
 	const char *what = NULL;
 
 	if (!rights_are_limited(c->r))
 		return true;
-	if (*name != '\0' && (!str_starts(name, prefix) ||
-			      strchr(name + strlen(prefix), '.') != NULL))
+	if (name != NULL && (!str_starts(name, prefix) ||
+			     strchr(name + strlen(prefix), '.') != NULL))
 		what = arena_printf(c->a,
 				    "choose a name that has a dot or does not "
 				    "begin with \"%s\"",

@@ -42,8 +42,7 @@ void
 site_log_filter(const struct holder *h, const struct request *r,
 		struct bytes frames, struct buf *out)
 {
-	const int prefixes = request_query_bool(r, "timestamps") +
-			     request_query_bool(r, "details");
+	const int prefixes = r->params.timestamps + r->params.details;
 
 	while (h->state != NULL && frames.len >= OUTPUT_HEAD &&
 	       frames.len - OUTPUT_HEAD >= output_head_len(frames.p)) {

@@ -214,9 +214,9 @@ const struct service *
 tags_asked_service(const struct state *state, const struct request *r)
 {
 	const struct service *s =
-		state != NULL ? state_named(state, OBJECT_SERVICE,
-					    request_query(r, "service"))
-			      : NULL;
+		state != NULL && r->params.service != NULL
+			? state_named(state, OBJECT_SERVICE, r->params.service)
+			: NULL;
 
 	return s != NULL && rights_see(state, r, s) ? s : NULL;
 }
@@ -248,7 +248,7 @@ static const struct load_record *
 for_new_service(const struct control_env *env, const struct holder *h,
 		const struct request *r)
 {
-	const char *stack = request_query(r, "stack");
+	const char *stack = str_or(r->params.stack, "");
 	struct container_spec c = { 0 };
 	struct service_spec spec = { .task.container = &c };
 
@@ -270,7 +270,7 @@ tags_asked(const struct control_env *env, const struct request *r)
 		return NULL;
 	if (s != NULL)
 		return tags_meant(env, r->target, &s->spec);
-	if (!str_empty(request_query(r, "service")))
+	if (r->params.service != NULL)
 		return for_new_service(env, &h, r);
 	ret = common_meaning(env, &h, all.v[0]->name);
 	for (uint32_t i = 0; i < all.count; i++)

@@ -116,6 +116,7 @@ control_stack_check(const struct stack *stack, const char *version,
 	struct state *state = new_cluster(&env);
 	struct request r = { .op = OP_STACK_DEPLOY,
 			     .target = stack->name,
+			     .params.dry_run = true,
 			     .api_minor = API_MINOR_MAX };
 	struct stack own;
 	struct err e;
@@ -123,7 +124,7 @@ control_stack_check(const struct stack *stack, const char *version,
 	model_copy(&stack_type, stack, &a, &own);
 	drop_external(&own);
 	model_json_write(&stack_type, &own, &body);
-	r.query = kvs_with(&r.query, &a, "dry-run", "true");
+
 	r.body = buf_cstr(&body);
 	r.body_len = body.len;
 	env.state = state;

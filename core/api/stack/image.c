@@ -139,7 +139,7 @@ check_workers(struct stack_work *w, const struct stack_service *x,
 
 	if (doubt == NULL)
 		return 0;
-	if (x->follows_tag && w->is_strict &&
+	if (x->follows_tag && w->habits->needs_current_tags &&
 	    str_eq(image_digest(image, pin), service_digest(from)))
 		return err_set(e, -EEXIST, "%s", doubt);
 	strings_add(&w->warnings, w->c->a, doubt);

@@ -70,11 +70,10 @@ is_shared(const struct state *state, const struct strings *chosen,
 static bool
 read_chosen(struct control *c, const struct stack *want, struct strings *ret)
 {
-	const struct strings names = stack_query_names(c, "only");
+	const struct strings names = c->r->params.only;
 
-	if ((request_query_bool(c->r, "prune") && want->spared.count == 0) ||
-	    request_query_bool(c->r, "from-docker") ||
-	    *request_query(c->r, "data-from") != '\0')
+	if ((c->r->params.prune && want->spared.count == 0) ||
+	    c->r->params.from_docker || c->r->params.data_from != NULL)
 		return control_refuse(c, 400,
 				      "--prune, --from-docker and --data-from "
 				      "apply to the whole stack: omit --only");
@@ -101,7 +100,7 @@ stack_select(struct control *c, struct stack *s)
 	struct strings chosen = { 0 };
 	struct uses u = { 0 };
 
-	if (*request_query(c->r, "only") == '\0')
+	if (c->r->params.only.count == 0)
 		return true;
 	if (!read_chosen(c, s, &chosen))
 		return false;
@@ -124,8 +123,8 @@ stack_select(struct control *c, struct stack *s)
 bool
 stack_leaves_alone(const struct stack_work *w, const struct object *service)
 {
-	return (*request_query(w->c->r, "only") != '\0' ||
-		request_query_bool(w->c->r, "keep-services")) &&
+	return (w->c->r->params.only.count > 0 ||
+		w->c->r->params.keep_services) &&
 	       !stack_wants(w, service) && str_eq(stack_of(service), w->name);
 }
 
@@ -135,7 +134,7 @@ stack_check_others(struct stack_work *w, const struct tx *tx,
 {
 	owned(buf_fini) struct buf names = { 0 };
 
-	if (*request_query(w->c->r, "only") == '\0')
+	if (w->c->r->params.only.count == 0)
 		return;
 	for (size_t i = 0; i < tx->count; i++) {
 		const struct service *s = tx->ops[i].object;

@@ -41,7 +41,7 @@ add_owners(uint64_t h, const struct control *c, enum object_type type)
 static const char *
 agreed(struct control *c, const char *noun, const char *name, uint64_t h)
 {
-	const char *expected = request_query(c->r, "expect");
+	const char *expected = c->r->params.expect;
 	const char *plan = arena_printf(c->a, "%012llx",
 					(unsigned long long)hash_mix(h) >> 16);
 
@@ -62,7 +62,7 @@ stack_plan(struct control *c, const struct stack_undo *u)
 	state_each (struct service, s, c->env->state, OBJECT_SERVICE)
 		if (str_eq(stack_of(&s->head), c->r->target))
 			h = add_record(h, &service_spec_type, &s->spec);
-	h = add_text(h, request_query(c->r, STACK_PLAN_DATA));
+	h = add_text(h, str_or(c->r->params.point, ""));
 	h = add_owners(add_owners(h, c, OBJECT_SECRET), c, OBJECT_CONFIG);
 	return agreed(c, "stack", c->r->target, h);
 }
@@ -91,7 +91,7 @@ control_plan_holds(struct control *c, const struct service *s,
 	const char *plan = agreed(c, "service", s->spec.name,
 				  add_record(h, &service_spec_type, &to->spec));
 
-	if (plan == NULL || !str_eq(request_query(c->r, "rollback"), "preview"))
+	if (plan == NULL || !str_eq(c->r->params.rollback, "preview"))
 		return plan != NULL;
 	preview(c, s, to, plan);
 	return false;

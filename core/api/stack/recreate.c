@@ -97,6 +97,6 @@ stack_recreate(struct stack_work *w, const struct service *const *from)
 			continues = true;
 		}
 	}
-	if (is_valid && str_eq(request_query(w->c->r, "start"), "true"))
+	if (is_valid && str_eq(w->c->r->params.start, "true"))
 		start_completed(w, from);
 }

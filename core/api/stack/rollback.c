@@ -314,7 +314,7 @@ stack_return(struct control *c, const struct stack_undo *u, const char *warning)
 	restore_services(&w, u);
 	stack_check_removed(&w);
 	stack_undo_drop(&w);
-	stack_end(&w, request_query_bool(c->r, "dry-run"));
+	stack_end(&w, c->r->params.dry_run);
 }
 
 void

@@ -128,7 +128,7 @@ static bool
 take_template(struct control *c, const struct service *s,
 	      const struct task_spec *task, struct service_spec *spec)
 {
-	const bool follows_tag = request_query_bool(c->r, "follow-tag");
+	const bool follows_tag = c->r->params.follow_tag;
 	struct service *to;
 	bool is_allowed;
 
@@ -151,7 +151,7 @@ void
 control_stack_run(struct control *c)
 {
 	const struct service *s =
-		stack_service_named(c, request_query(c->r, "service"));
+		stack_service_named(c, str_or(c->r->params.service, ""));
 	struct service_spec spec;
 	struct strings warnings;
 	struct one_off o;

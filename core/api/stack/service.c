@@ -113,7 +113,7 @@ is_due_by_up(const struct stack_work *w, const struct service *job)
 {
 	struct strings needs = { 0 };
 
-	if (!w->is_strict)
+	if (!w->habits->reruns_named_jobs)
 		return false;
 	needs = depends_names(job, w->c->a);
 	for (uint32_t i = 0; i < needs.count; i++) {
@@ -126,7 +126,7 @@ is_due_by_up(const struct stack_work *w, const struct service *job)
 		    !has_same_mounts(&was->spec, &is->spec))
 			return true;
 	}
-	return !str_empty(request_query(w->c->r, "only"));
+	return w->c->r->params.only.count > 0;
 }
 
 /* A job runs again if its work changes, or if its last run has failed. */
@@ -348,7 +348,7 @@ has_good_id(struct stack_work *w, const struct stack_service *x)
 static void
 advise_pruning(struct stack_work *w, struct control_reply *r)
 {
-	if (r->status < 400 || !str_empty(request_query(w->c->r, "only")))
+	if (r->status < 400 || w->c->r->params.only.count > 0)
 		return;
 	state_each (struct service, s, w->branch, OBJECT_SERVICE)
 		if (str_eq(service_stack(s), w->name) &&
@@ -358,8 +358,7 @@ advise_pruning(struct stack_work *w, struct control_reply *r)
 				      "%s; the compose files no longer define "
 				      "%s, and %s removes it",
 				      r->why, s->spec.name,
-				      w->is_strict ? "--remove-orphans"
-						   : "--prune");
+				      w->habits->prune_flag);
 }
 
 /* Any other host name would bypass the checks of a spec's. */

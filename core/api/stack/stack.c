@@ -75,7 +75,7 @@ void
 stack_part_begin(struct stack_work *w, struct stack_part *p)
 {
 	*p = (struct stack_part){ .r.api_minor = w->c->r->api_minor,
-				  .r.query = w->c->r->query };
+				  .r.params = w->c->r->params };
 	p->c = (struct control){ &w->env, &p->r, &p->reply, w->c->a };
 }
 
@@ -467,8 +467,18 @@ stack_check_removed(struct stack_work *w)
 void
 stack_begin(struct stack_work *w, struct control *c, struct stack *want)
 {
+	static const struct stack_habits of_stack_deploy = {
+		.prune_flag = "--prune"
+	};
+	static const struct stack_habits of_compose_up = {
+		.reruns_named_jobs = true,
+		.warns_of_orphans = true,
+		.needs_current_tags = true,
+		.prune_flag = "--remove-orphans",
+	};
+
 	*w = (struct stack_work){ .c = c, .name = c->r->target, .want = want };
-	w->is_strict = impact_caution(c->r) == CAUTION_STRICT;
+	w->habits = c->r->params.strict ? &of_compose_up : &of_stack_deploy;
 	w->branch = state_branch(c->env->state);
 	w->env = *c->env;
 	w->env.state = w->branch;
@@ -509,7 +519,7 @@ is_valid(struct control *c, const struct stack *s)
 bool
 stack_check_message(struct control *c)
 {
-	if (strlen(request_query(c->r, "message")) <= ENTRY_MESSAGE_MAX)
+	if (strlen(str_or(c->r->params.message, "")) <= ENTRY_MESSAGE_MAX)
 		return true;
 	control_error(c->ret, 400,
 		      "the message is longer than %d bytes: shorten it",
@@ -530,9 +540,10 @@ control_stack_deploy(struct control *c)
 	stack_begin(&w, c, &want);
 	expect_all(&w);
 	if (w.refusal.problems.count == 0) {
-		if (request_query_bool(c->r, "prune"))
+		if (c->r->params.prune)
 			prune_all(&w);
-		else if (w.is_strict && str_empty(request_query(c->r, "only")))
+		else if (w.habits->warns_of_orphans &&
+			 c->r->params.only.count == 0)
 			warn_of_orphans(&w);
 		stack_networks(&w);
 		stack_secrets(&w);
@@ -544,7 +555,7 @@ control_stack_deploy(struct control *c)
 	     w.refusal.problems.count == 0 && i < want.services.count; i++)
 		settings_warn_service(&want.services.v[i].spec, c->a,
 				      &w.warnings);
-	stack_end(&w, request_query_bool(c->r, "dry-run"));
+	stack_end(&w, c->r->params.dry_run);
 }
 
 void

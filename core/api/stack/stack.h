@@ -20,13 +20,26 @@ bool stack_service_is_unsettled(const struct state *state, const char *service);
 void stack_return(struct control *c, const struct stack_undo *u,
 		  const char *warning);
 
+/* How "compose up", which sends the parameter "strict", differs from "stack
+ * deploy". */
+struct stack_habits {
+	/* A job runs again if the command names it, or if a service that it
+	 * depends on gets other mounts. */
+	bool reruns_named_jobs;
+	bool warns_of_orphans;
+	/* Fail if a service follows a tag that the workers may have in another
+	 * version. */
+	bool needs_current_tags;
+	const char *prune_flag; /* for advice */
+};
+
 /* A stack that is being deployed or removed. Its objects are processed one by
  * one, like separate requests, against a branch of the tables that includes the
  * earlier objects. */
 struct stack_work {
 	struct control *c;
 	const char *name;
-	bool is_strict;	    /* see CAUTION_STRICT */
+	const struct stack_habits *habits;
 	struct stack *want; /* empty if the stack is removed */
 	/* the objects in want, keyed like "service shop_web" */
 	struct map wanted;
@@ -104,7 +117,6 @@ struct stack_change *stack_note_service(struct stack_work *w,
  * it refuses the request and returns NULL. */
 struct stack_undo;
 const char *stack_plan(struct control *c, const struct stack_undo *u);
-#define STACK_PLAN_DATA "point" /* a parameter that names the data, if any */
 
 /* undo.c: deletes the undo notes of the stack, if it has any. */
 void stack_undo_drop(struct stack_work *w);
@@ -125,8 +137,6 @@ void stack_check_others(struct stack_work *w, const struct tx *tx,
 /* stop.c: finds a service of the request's stack by its name in the file, or by
  * its whole name. Returns NULL after a reply. */
 const struct service *stack_service_named(struct control *c, const char *name);
-/* Returns the parts of a parameter such as "web,db". */
-struct strings stack_query_names(struct control *c, const char *key);
 /* Marks the new services of a stopped stack as stopped, and warns about all
  * stopped services. The "start" parameter starts them instead. */
 void stack_keep_stopped(struct stack_work *w);

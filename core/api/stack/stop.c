@@ -40,21 +40,6 @@ stack_service_named(struct control *c, const char *name)
 	return NULL;
 }
 
-struct strings
-stack_query_names(struct control *c, const char *key)
-{
-	const char *at = request_query(c->r, key);
-	struct strings ret = { 0 };
-
-	while (*at != '\0') {
-		const size_t len = strcspn(at, ",");
-
-		*array_push(&ret, c->a) = arena_strndup(c->a, at, len);
-		at += len + (at[len] == ',');
-	}
-	return ret;
-}
-
 static void
 add_member(struct control *c, struct members *all, const struct service *s)
 {
@@ -68,7 +53,7 @@ add_member(struct control *c, struct members *all, const struct service *s)
 static bool
 read_members(struct control *c, struct members *ret)
 {
-	const struct strings names = stack_query_names(c, "services");
+	const struct strings names = c->r->params.services;
 
 	for (uint32_t i = 0; i < names.count; i++) {
 		const struct service *s = stack_service_named(c, names.v[i]);
@@ -111,9 +96,9 @@ static void
 note_timeout(struct control *c)
 {
 	const struct tx *tx = &c->ret->tx;
-	uint64_t seconds;
+	const struct opt_i64 seconds = c->r->params.timeout_s;
 
-	if (!str_to_u64(request_query(c->r, "t"), &seconds))
+	if (!seconds.set || seconds.v < 0)
 		return;
 	for (size_t i = 0; i < tx->count; i++) {
 		struct service *s = tx->ops[i].object;
@@ -129,7 +114,7 @@ note_timeout(struct control *c)
 				 &s->spec.task)))
 			continue;
 		s->stop_timeout_ns =
-			(struct opt_i64){ .v = (int64_t)min_u64(seconds,
+			(struct opt_i64){ .v = (int64_t)min_u64(seconds.v,
 								TIMEOUT_MAX_S) *
 					       NS_PER_S,
 					  .set = true };
@@ -278,7 +263,7 @@ may_restart(struct control *c, const struct service *s)
 
 	if (s->stopped_at != 0)
 		return true;
-	if (s->job != NULL && *request_query(c->r, "services") != '\0')
+	if (s->job != NULL && c->r->params.services.count > 0)
 		why = "it is a job: \"swarm service run\" runs it again";
 	else if (s->moving.count == 0 && update_is_active(s))
 		why = "an update is in progress: wait for it to finish";
@@ -393,14 +378,14 @@ stack_keep_stopped(struct stack_work *w)
 {
 	const struct state *state = w->c->env->state;
 	const struct tx *tx = &w->c->ret->tx;
-	const char *start = request_query(w->c->r, "start");
+	const char *start = w->c->r->params.start;
 	const bool is_asked = str_eq(start, "false");
 	const bool is_stopped = is_asked || is_all_stopped(w);
 
 	note_timeout(w->c);
 	if (str_eq(start, START_IF_ALL_STOPPED)
-		    ? is_stopped && str_empty(request_query(w->c->r, "only"))
-		    : *start != '\0' && !is_asked) {
+		    ? is_stopped && w->c->r->params.only.count == 0
+		    : start != NULL && !is_asked) {
 		start_deployed(w);
 		return;
 	}

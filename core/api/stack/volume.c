@@ -63,7 +63,7 @@ check_docker(struct stack_work *w, struct homes_view *v,
 						       &v->arena) };
 	const char *why = foreign_volumes_text(v, &st);
 
-	if (request_query_bool(w->c->r, "from-docker"))
+	if (w->c->r->params.from_docker)
 		add_place(w, &st);
 	else if (why != NULL)
 		stack_problem(w, OBJECT_SERVICE, s->spec.name, 409, "%s", why);
@@ -74,7 +74,7 @@ check_docker(struct stack_work *w, struct homes_view *v,
 static void
 add_ties(struct stack_work *w, struct homes_view *v, const struct service *s)
 {
-	if (!request_query_bool(w->c->r, "shared-ties"))
+	if (!w->c->r->params.shared_ties)
 		control_ties(v, s, w->c->a, &w->ties);
 	else if (together_name(s) != NULL ||
 		 state_named(w->c->env->state, OBJECT_SERVICE, s->spec.name) ==
@@ -92,7 +92,7 @@ stack_volumes(struct stack_work *w)
 		const char *name = str_or(s->external_volumes.v[i], "");
 
 		if (strstr(name, "{{") == NULL &&
-		    !request_query_bool(w->c->r, "from-docker") &&
+		    !w->c->r->params.from_docker &&
 		    !control_volume_may_exist(w->c->env, name))
 			note_missing(w, name);
 	}

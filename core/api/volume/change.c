@@ -45,12 +45,12 @@ answer(struct asked *q)
 void
 asked_decide(struct control *c, void (*change)(struct asked *q))
 {
-	const char *name = request_query(c->r, "name");
+	const char *name = str_or(c->r->params.name, "");
 	struct asked q = { c, .name = str_or(path_clean(name, c->a), name),
-			   .on = request_query(c->r, "on") };
+			   .on = str_or(c->r->params.on, "") };
 
 	control_view(c->env, &q.v);
-	if (!str_empty(request_query(c->r, "epoch")))
+	if (c->r->params.epoch.set)
 		q.meant = homes_get(&q.v, OBJECT_VOLUME, q.name);
 	if (q.meant != NULL)
 		q.name = q.meant->name;
@@ -231,11 +231,11 @@ move(struct asked *q)
 
 	if (o == NULL)
 		return;
-	if (request_query_bool(q->c->r, "cancel")) {
+	if (q->c->r->params.cancel) {
 		cancel(q, o);
 		return;
 	}
-	to = find_target(q, request_query(q->c->r, "to"));
+	to = find_target(q, str_or(q->c->r->params.to, ""));
 	m = homes_move_of(&q->v, o->head.id);
 	if (to == NULL)
 		return;
@@ -340,12 +340,10 @@ struct former
 asked_find_former(struct asked *q)
 {
 	struct former ret = { 0 };
-	const bool deleted = q->c->r->op == OP_VOLUME_UNDELETE ||
-			     request_query_bool(q->c->r, "deleted");
-	uint64_t epoch = 0;
+	const bool deleted =
+		q->c->r->op == OP_VOLUME_UNDELETE || q->c->r->params.deleted;
+	const uint64_t epoch = q->c->r->params.epoch.v;
 
-	if (!str_to_u64(str_or(request_query(q->c->r, "epoch"), "0"), &epoch))
-		return ret;
 	for (uint32_t i = 0; i < q->all.count; i++) {
 		const struct volume_object *o = q->all.v[i];
 
@@ -394,8 +392,7 @@ asked_is_one(struct asked *q, struct former f)
 			     "there is no such previous primary copy of volume "
 			     "%s: see \"swarm volume ls --all\"",
 			     q->name);
-	else if (f.count > 1 && !str_empty(q->on) &&
-		 !str_empty(request_query(q->c->r, "epoch")))
+	else if (f.count > 1 && !str_empty(q->on) && q->c->r->params.epoch.set)
 		asked_refuse(q, 409,
 			     "several volumes named %s have such a copy: "
 			     "instead of the name, specify one of these IDs:%s",

@@ -190,21 +190,21 @@ void
 control_node_availability(struct control *c, const struct node_object *from,
 			  struct node_object *to)
 {
-	const char *keep = request_query(c->r, "keepVolumes");
+	const int keep = c->r->params.keep_volumes;
 	bool changes = from->spec.availability != to->spec.availability;
 
-	if (to->maintenance == NODE_REBOOTS && (changes || !str_empty(keep)))
+	if (to->maintenance == NODE_REBOOTS && (changes || keep != UNSET))
 		to->maintenance = 0;
 	if (to->spec.availability != NODE_DRAIN) {
 		to->keeps_volumes = false;
 		to->brings_back = (to->brings_back && !changes) ||
-				  request_query_bool(c->r, "bringBack");
+				  c->r->params.bring_back;
 		return;
 	}
 	if (changes)
 		control_note_slots(c->env->state, to);
-	if (changes || !str_empty(keep)) {
-		to->keeps_volumes = request_query_bool(c->r, "keepVolumes");
+	if (changes || keep != UNSET) {
+		to->keeps_volumes = keep == YES;
 		retry_moves(c, to);
 	}
 	to->brings_back = false;

@@ -293,7 +293,7 @@ put_rows(struct buf *out, const char *before, const struct rows *all)
 void
 control_volume_list(struct control *c)
 {
-	const char *name = request_query(c->r, "name");
+	const char *name = c->r->params.name;
 	struct answer answer = { 0 };
 	struct homes_view v;
 	struct volumes all;

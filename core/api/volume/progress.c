@@ -553,7 +553,7 @@ control_node_drain(struct control *c)
 {
 	const struct node_object *n =
 		control_find(c, OBJECT_NODE, c->r->target);
-	bool returns = request_query_bool(c->r, "back");
+	bool returns = c->r->params.back;
 	struct watch w;
 
 	if (n == NULL)

@@ -18,8 +18,7 @@
 bool
 asked_is_dry(const struct asked *q)
 {
-	return q->c->r->op == OP_VOLUME_PROMOTE &&
-	       request_query_bool(q->c->r, "dry");
+	return q->c->r->params.dry_run;
 }
 
 /* Chooses between the words for a change and those for its dry run. */
@@ -361,10 +360,8 @@ is_awaited(struct asked *q)
 static bool
 is_promoted(struct asked *q)
 {
-	uint64_t epoch;
+	const uint64_t epoch = q->c->r->params.epoch.v;
 
-	if (!str_to_u64(request_query(q->c->r, "epoch"), &epoch))
-		return false;
 	for (uint32_t i = 0; i < q->all.count; i++) {
 		const struct volume_object *o = q->all.v[i];
 
@@ -427,7 +424,7 @@ confirm_repetition(struct asked *q, struct former f)
 static void
 promote(struct asked *q)
 {
-	bool names_epoch = !str_empty(request_query(q->c->r, "epoch"));
+	bool names_epoch = q->c->r->params.epoch.set;
 	const struct volume_object *live = NULL;
 	struct former f = asked_find_former(q);
 

@@ -99,7 +99,7 @@ is_refused(struct node *n, const struct request *r)
 		arena_printf(&n->step.arena, "%s%s", volumes_warning(n),
 			     containers_warning(n));
 
-	if (request_query_bool(r, "force") || claim_is_clone(n) ||
+	if (r->params.force || claim_is_clone(n) ||
 	    (n->phase != NODE_MANAGER && *stays == '\0'))
 		return false;
 	effect_error(n, r->id, 503, "%s%s", stays,
@@ -242,7 +242,7 @@ member_leave(struct node *n, const struct request *r)
 	}
 	if (is_refused(n, r))
 		return;
-	if (request_query_bool(r, "announce") && awaits_proxy(n)) {
+	if (r->params.announce && awaits_proxy(n)) {
 		buf_puts(&body, PROXY_LEAVING_ANSWER);
 		effect_reply(n, r->id, 202, &body);
 		return;

@@ -34,7 +34,7 @@ unlock(struct node *n, const struct request *r)
 static void
 leave(struct node *n, const struct request *r)
 {
-	if (!request_query_bool(r, "force")) {
+	if (!r->params.force) {
 		effect_error(n, r->id, 503, LOCKED);
 		return;
 	}

@@ -73,7 +73,7 @@ wait_ms(enum op op)
 static bool
 has_container(const struct attach *x)
 {
-	return !str_empty(request_query(&x->request, ATTACH_TASK));
+	return x->request.params.task != NULL;
 }
 
 static struct attach *
@@ -185,7 +185,7 @@ ask(struct node *n, struct attach *x)
 		.key = r->key,
 		.op = (uint64_t)r->op,
 		.target = r->target,
-		.query = r->query,
+		.query = request_wire_query(r, &n->step.arena),
 		.body = { (const uint8_t *)r->body, r->body_len },
 		.api_minor = r->api_minor,
 	};
@@ -299,7 +299,7 @@ step_remove(struct node *n, struct attach *x)
 static void
 step_rename(struct node *n, struct attach *x)
 {
-	const char *name = request_query(&x->request, "name"), *id;
+	const char *name = str_or(x->request.params.name, ""), *id;
 	const struct task *t =
 		agent_container(n->agent, name + (name[0] == '/'), &id);
 
@@ -471,8 +471,7 @@ take_connection(struct node *n, const struct request *r, const char *ref)
 	const struct task *t = find_container(n, r->id, ref, &answered);
 
 	if (t != NULL) {
-		ask.query = kvs_with(&r->query, &n->step.arena, ATTACH_TASK,
-				     t->head.id);
+		ask.params.task = t->head.id;
 		ref = t->head.id;
 	}
 	if (answered)

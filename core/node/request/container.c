@@ -229,7 +229,7 @@ static bool
 wait_for(struct node *n, const struct request *r, const struct task *t,
 	 const struct container_look *first)
 {
-	const char *condition = request_query(r, "condition");
+	const char *condition = r->params.condition;
 	struct container_wait *w = wait_new(n, r);
 
 	if (w == NULL)
@@ -257,7 +257,7 @@ is_same_time(int64_t t, const char *text)
 void
 container_wait(struct node *n, const struct request *r)
 {
-	const char *condition = request_query(r, "condition");
+	const char *condition = r->params.condition;
 	struct container_look l;
 	const struct task *t = find(n, r, &l);
 
@@ -271,7 +271,7 @@ container_wait(struct node *n, const struct request *r)
 			     r->target);
 		return;
 	}
-	if (!is_same_time(l.finished_at, request_query(r, "finished")))
+	if (!is_same_time(l.finished_at, r->params.finished))
 		l.finished_at = -1; /* it has ended since then */
 	if (str_empty(condition) || str_eq(condition, "not-running") ||
 	    str_eq(condition, "next-exit") || str_eq(condition, "removed"))
@@ -287,20 +287,13 @@ static bool
 read_how(struct node *n, const struct request *r, const char **ret_signal,
 	 int64_t *ret_grace_ns)
 {
-	const char *signal = request_query(r, "signal");
-	const char *t = request_query(r, "t");
-	int64_t seconds = -1;
+	const char *signal = r->params.signal;
+	const struct opt_i64 seconds = r->params.timeout_s;
 
-	*ret_signal = str_empty(signal) ? NULL : signal;
+	*ret_signal = signal;
 	*ret_grace_ns = -1;
-	if (!str_empty(t) && !str_to_i64(t, &seconds)) {
-		effect_error(n, r->id, 400,
-			     "invalid stop timeout: \"%.40s\": want seconds",
-			     t);
-		return false;
-	}
-	if (seconds >= 0 && seconds < GRACE_MAX_S)
-		*ret_grace_ns = seconds * NS_PER_S;
+	if (seconds.set && seconds.v >= 0 && seconds.v < GRACE_MAX_S)
+		*ret_grace_ns = seconds.v * NS_PER_S;
 	if (*ret_signal == NULL || signal_number(signal) > 0)
 		return true;
 	effect_error(n, r->id, 400, "invalid signal: %.40s", signal);
@@ -472,7 +465,7 @@ remove_of_service(struct node *n, const struct request *r, const struct task *t,
 	const struct task_status *s = agent_status(n->agent, t->head.id);
 	bool ended = s != NULL && task_state_ended(s->state);
 
-	if (!ended && (!l->runs || !request_query_bool(r, "force"))) {
+	if (!ended && (!l->runs || !r->params.force)) {
 		effect_error(n, r->id, 409,
 			     "cannot remove container \"%s\": service %s %s: "
 			     "scale or remove the service",
@@ -502,7 +495,7 @@ container_remove(struct node *n, const struct request *r)
 		remove_of_service(n, r, t, &l);
 		return;
 	}
-	if (l.runs && !request_query_bool(r, "force")) {
+	if (l.runs && !r->params.force) {
 		effect_error(n, r->id, 409,
 			     "cannot remove container \"%s\": container is "
 			     "running: stop the container before removing or "
@@ -513,7 +506,7 @@ container_remove(struct node *n, const struct request *r)
 	if (l.runs)
 		agent_command(n->agent, t->head.id, AGENT_STOP, SIGKILL_NAME, 0,
 			      n->now);
-	agent_drop_volumes(n->agent, t->head.id, request_query_bool(r, "v"));
+	agent_drop_volumes(n->agent, t->head.id, r->params.drop_volumes);
 	ask.target = t->head.id;
 	if (!l.unknown)
 		(void)attach_ask(n, &ask, t->head.id);

@@ -37,8 +37,8 @@ container_prune_new(struct node *n, const struct request *r)
 	int64_t until_ns;
 	struct err e;
 
-	if (filters_read(request_query(r, "filters"), allowed, &n->step.arena,
-			 &f, &e) < 0 ||
+	if (filters_read(r->params.filters, allowed, &n->step.arena, &f, &e) <
+		    0 ||
 	    filters_until(&f, n->now.wall_ns, &until_ns, &e) < 0) {
 		effect_error(n, r->id, 400, "%s", e.msg);
 		return NULL;

@@ -310,7 +310,7 @@ ask_alone(struct node *n, const struct request *r)
 {
 	struct doctor *d = doctor_new(n, r->id, 1);
 	struct part *p = &d->parts[d->count++];
-	const char *to = request_query(r, "addr");
+	const char *to = r->params.addr;
 	struct doctor_check_peer manager = { .manager_addr = to };
 	struct doctor_check_body b = { .number = d->number,
 				       .data_path_port = DATA_PATH_PORT };
@@ -321,9 +321,9 @@ ask_alone(struct node *n, const struct request *r)
 	p->shown = true;
 	d->alone = true;
 	d->until_ms = n->now.mono_ms + DOCTOR_WAIT_MS;
-	d->needs_encryption = request_query_bool(r, "encryption");
+	d->needs_encryption = r->params.encryption;
 	d->of = 1;
-	if (*to != '\0') {
+	if (to != NULL) {
 		b.peers.v = &manager;
 		b.peers.count = 1;
 	}
@@ -480,14 +480,14 @@ start_next(struct node *n)
 static void
 ask_all(struct node *n, const struct request *r)
 {
-	const char *name = request_query(r, "node");
+	const char *name = str_or(r->params.node, "");
 	size_t count = state_count(n->state, OBJECT_NODE);
 	struct doctor *d = doctor_new(n, r->id, count);
 	size_t shown = 0;
 
 	d->one_node = *name != '\0';
-	d->has_checklist = !d->one_node && request_query_bool(r, "production");
-	d->needs_encryption = request_query_bool(r, "encryption");
+	d->has_checklist = !d->one_node && r->params.production;
+	d->needs_encryption = r->params.encryption;
 	choose_probes(n, d);
 	for (size_t i = 0; i < count; i++)
 		add_part(n, d, state_at(n->state, OBJECT_NODE, i));
@@ -515,11 +515,11 @@ doctor_ask(struct node *n, const struct request *r)
 
 	if (too_many(n, r))
 		return;
-	if (!alone && *request_query(r, "addr") != '\0')
+	if (!alone && r->params.addr != NULL)
 		effect_error(n, r->id, 400,
 			     "this node is part of a swarm: omit the address "
 			     "to check the connections to its managers");
-	else if (alone && *request_query(r, "node") != '\0')
+	else if (alone && r->params.node != NULL)
 		effect_error(n, r->id, 400,
 			     "only a manager can check another node");
 	else if (alone)

@@ -97,15 +97,18 @@ foreign_new(struct node *n, const struct sender *from, uint64_t call)
 	return f;
 }
 
-static void
+/* Returns false after a response. */
+static bool
 read_request(struct node *n, const struct sender *from,
 	     const struct request_body *b, uint64_t id, struct request *ret)
 {
+	struct err e;
+
 	*ret = (struct request){
 		.id = id,
 		.op = (enum op)b->op,
 		.target = str_or(b->target, ""),
-		.query = b->query,
+
 		.api_minor = (unsigned)b->api_minor,
 		.head = b->head,
 		.key = str_empty(b->key) ? NULL : b->key,
@@ -118,11 +121,14 @@ read_request(struct node *n, const struct sender *from,
 		.role = (int)min_u64(b->role, INT32_MAX),
 		.node_id = from->node_id,
 	};
-	if (b->body.len == 0)
-		return;
-	ret->body = arena_strndup(&n->step.arena, (const char *)b->body.p,
-				  b->body.len);
+	if (b->body.len > 0)
+		ret->body = arena_strndup(&n->step.arena,
+					  (const char *)b->body.p, b->body.len);
 	ret->body_len = b->body.len;
+	if (request_set_query(ret, b->query, &n->step.arena, &e) == 0)
+		return true;
+	effect_error(n, id, 400, "%s", e.msg);
+	return false;
 }
 
 /* A manager that does not lead refuses a forwarded request and does not pass it
@@ -154,9 +160,9 @@ forward_on_request(struct node *n, const struct sender *from,
 	 * first one. */
 	if (m->request->resent)
 		peers_close_others(n, from->route.link);
-	read_request(n, from, m->request, foreign_new(n, from, m->call)->id,
-		     &r);
-	request_answer(n, &r);
+	if (read_request(n, from, m->request, foreign_new(n, from, m->call)->id,
+			 &r))
+		request_answer(n, &r);
 }
 
 void
@@ -181,8 +187,8 @@ forward_on_attach(struct node *n, const struct sender *from,
 	}
 	f = foreign_new(n, from, m->call);
 	f->parallel = true;
-	read_request(n, from, m->request, f->id, &r);
-	request_decide(n, &r, NULL);
+	if (read_request(n, from, m->request, f->id, &r))
+		request_decide(n, &r, NULL);
 }
 
 void

@@ -270,7 +270,7 @@ send_request(struct node *n, struct waiter *w)
 		.key = r->key,
 		.op = (uint64_t)r->op,
 		.target = r->target,
-		.query = r->query,
+
 		.body = { (const uint8_t *)r->body, r->body_len },
 		.api_minor = r->api_minor,
 		.head = r->head,
@@ -288,6 +288,7 @@ send_request(struct node *n, struct waiter *w)
 	    (n->now.mono_ms < w->retry_ms && strcmp(leader, w->leader) == 0) ||
 	    refuse_if_too_new(n, w, l))
 		return;
+	body.query = request_wire_query(r, &n->step.arena);
 	w->asked = true;
 	w->link_id = l->id;
 	snprintf(w->leader, sizeof(w->leader), "%s", leader);

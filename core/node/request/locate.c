@@ -144,7 +144,7 @@ node_place_of(const struct node *n, const struct request *r,
 	if (about == 0 || node_state(n) == NULL)
 		return false;
 	if (about == OP_ABOUT_NODE)
-		id = request_query(r, "node");
+		id = r->params.node;
 	else
 		id = about == OP_ABOUT_EXEC ? node_of_exec(n, r->target)
 					    : node_of_container(n, r->target);

@@ -473,7 +473,7 @@ read_new(struct node *n, const struct request *q,
 
 	r->request_id = q->id;
 	r->options = *options;
-	r->resumed = request_query_bool(q, "resumed");
+	r->resumed = q->params.resumed;
 	r->began_ns = options->since_ns > n->now.wall_ns ? options->since_ns
 							 : n->now.wall_ns;
 	for (size_t i = 0; !options->follow && i < sel->count; i++)

@@ -77,20 +77,12 @@ finish(struct node *n, struct resume *r, const char *why)
 
 /* ---- requests ----------------------------------------------------------- */
 
-static void
-set(struct node *n, struct request *q, const char *key, const char *value)
-{
-	q->query = kvs_with(&q->query, &n->step.arena, key, value);
-}
-
 static struct request *
 request_for_frames(struct node *n, const struct request *given)
 {
 	struct request *q = arena_dup(&n->step.arena, given, sizeof(*q));
 
-	set(n, q, "timestamps", "1");
-	set(n, q, "details", "1");
-	set(n, q, "frames", "1");
+	q->params.timestamps = q->params.details = q->params.frames = true;
 	return q;
 }
 
@@ -106,13 +98,12 @@ resume_begin(struct node *n, const struct request *q)
 	r = mem_new(sizeof(*r));
 	request_copy(q, &r->arena, &r->request);
 	r->request.came_ms = 0;
-	r->timestamps = request_query_bool(q, "timestamps");
-	r->details = request_query_bool(q, "details");
+	r->timestamps = q->params.timestamps;
+	r->details = q->params.details;
 	/* The leader refuses an invalid time. */
-	(void)time_parse_moment(request_query(q, "since"), n->now.wall_ns,
+	(void)time_parse_moment(str_or(q->params.since, ""), n->now.wall_ns,
 				&r->since_ns);
-	if (str_eq(request_query(q, "tail"), "0") &&
-	    r->since_ns < n->now.wall_ns)
+	if (str_eq(q->params.tail, "0") && r->since_ns < n->now.wall_ns)
 		r->since_ns = n->now.wall_ns;
 	map_init(&r->by_details, rand_next(&n->rand_state));
 	list_append(&n->logs.resumes, &r->link);
@@ -149,12 +140,12 @@ ask_again(struct node *n, struct resume *r)
 	}
 	time_format_fixed(since_ns, since);
 	if (since_ns > 0)
-		set(n, q, "since", since);
+		q->params.since = arena_strdup(&n->step.arena, since);
 	/* More lines than the tail may have been written meanwhile. */
-	if (r->marks.count > 0 || request_query_bool(q, "follow"))
-		set(n, q, "tail", "all");
+	if (r->marks.count > 0 || q->params.follow)
+		q->params.tail = "all";
 	if (r->marks.count > 0)
-		set(n, q, "resumed", "1");
+		q->params.resumed = true;
 	r->state = RESUME_ASKED;
 	buf_clear(&r->in);
 	request_again(n, q->id, waiter_new(n, q), false);
@@ -251,9 +242,7 @@ resume_on_piece(struct node *n, uint64_t request_id, enum stream_kind kind,
 	if (r == NULL)
 		return false;
 	if (!r->begun)
-		r->kind = request_query_bool(&r->request, "frames")
-				  ? STREAM_FRAMES
-				  : kind;
+		r->kind = r->request.params.frames ? STREAM_FRAMES : kind;
 	if (r->state == RESUME_ASKED)
 		r->state = RESUME_READING;
 	if (r->state == RESUME_READING)

@@ -12,7 +12,6 @@
 
 #define WAITS_MAX 1000
 #define WAIT_MS 2000
-#define WAIT "wait"
 
 struct overview_wait {
 	struct list link;
@@ -59,12 +58,12 @@ wait_new(struct node *n, const struct request *r, uint64_t since, uint64_t ms)
 bool
 overview_postpone(struct node *n, const struct request *r, uint64_t ms)
 {
-	uint64_t wait_ms;
+	const uint64_t wait_ms =
+		min_u64(r->params.wait_ms.v, DEPLOYMENT_WAIT_MS_MAX);
 
-	if (ms == 0 || !str_to_u64(request_query(r, WAIT), &wait_ms) ||
+	if (ms == 0 || !r->params.wait_ms.set ||
 	    n->overviews.count >= WAITS_MAX)
 		return false;
-	wait_ms = min_u64(wait_ms, DEPLOYMENT_WAIT_MS_MAX);
 	wait_new(n, r, UINT64_MAX, ms)->left_ms =
 		wait_ms - min_u64(wait_ms, ms);
 	return true;
@@ -73,13 +72,12 @@ overview_postpone(struct node *n, const struct request *r, uint64_t ms)
 bool
 overview_waits(struct node *n, const struct request *r)
 {
-	uint64_t since;
+	const struct opt_u64 since = r->params.since_index;
 
-	if (r->op != OP_SWARM_OVERVIEW || !request_query_bool(r, WAIT) ||
-	    !str_to_u64(request_query(r, "since"), &since) ||
-	    since < n->overviews.changed || n->overviews.count >= WAITS_MAX)
+	if (!r->params.waits || !since.set || since.v < n->overviews.changed ||
+	    n->overviews.count >= WAITS_MAX)
 		return false;
-	(void)wait_new(n, r, since, WAIT_MS);
+	(void)wait_new(n, r, since.v, WAIT_MS);
 	return true;
 }
 
@@ -87,14 +85,11 @@ static void
 answer(struct node *n, struct overview_wait *w)
 {
 	struct request *r = &w->asked->request;
-	struct arena *a = &w->asked->arena;
 
-	r->query =
-		kvs_with(&r->query, a, WAIT,
-			 w->left_ms > 0 && n->controllers != NULL
-				 ? arena_printf(a, "%llu",
-						(unsigned long long)w->left_ms)
-				 : NULL);
+	r->params.waits = false;
+	r->params.wait_ms = w->left_ms > 0 && n->controllers != NULL
+				    ? (struct opt_u64){ true, w->left_ms }
+				    : (struct opt_u64){ 0 };
 	if (n->controllers != NULL)
 		request_decide(n, r, NULL);
 	else /* this manager is not the leader any more */

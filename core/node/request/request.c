@@ -464,9 +464,7 @@ containers(struct node *n, const struct request *r)
 	int status;
 
 	if (n->agent != NULL) {
-		status = r->op == OP_CONTAINER_LIST && n->state != NULL &&
-					 request_query_bool(
-						 r, SOCKET_SCOPE_CLUSTER)
+		status = n->state != NULL && r->params.cluster
 				 ? agent_containers_with(n->agent, r,
 							 reachable_tasks(n),
 							 n->now, &body)

@@ -18,10 +18,10 @@
 /* An empty string gives 0. Seconds before 1970 give the earliest time, but Go's
  * clients mean no end by their zero time. */
 static int
-read_time(const struct node *n, const struct request *r, const char *key,
-	  int64_t *ret, struct err *e)
+read_time(const struct node *n, const char *key, const char *text, int64_t *ret,
+	  struct err *e)
 {
-	const char *s = request_query(r, key);
+	const char *s = str_or(text, "");
 
 	*ret = 0;
 	if (s[0] == '-' && s[1] != '\0' &&
@@ -104,15 +104,14 @@ static int
 read_span(const struct node *n, const struct request *r, int64_t *ret_since,
 	  int64_t *ret_until, struct err *e)
 {
-	if (read_time(n, r, "since", ret_since, e) < 0 ||
-	    read_time(n, r, "until", ret_until, e) < 0)
+	if (read_time(n, "since", r->params.since, ret_since, e) < 0 ||
+	    read_time(n, "until", r->params.until, ret_until, e) < 0)
 		return -EINVAL;
 	if (*ret_until != 0 && *ret_since > *ret_until)
 		return err_set(e, -EINVAL,
 			       "`since` time (%s) cannot be after `until` time "
 			       "(%s)",
-			       request_query(r, "since"),
-			       request_query(r, "until"));
+			       r->params.since, r->params.until);
 	return 0;
 }
 
@@ -137,7 +136,7 @@ begin_events(struct node *n, const struct request *r)
 	}
 	w->filter = filter;
 	w->has_objects = r->op == OP_WATCH;
-	w->of_cluster = request_query_bool(r, SOCKET_SCOPE_CLUSTER);
+	w->of_cluster = r->params.cluster;
 	/* Send the headers first: the client shows nothing before them. */
 	effect_stream(n, r->id, STREAM_JSON, NULL, 0);
 	if (since != 0)
@@ -158,19 +157,13 @@ watch_events(struct node *n, const struct request *r)
 void
 watch_objects(struct node *n, const struct request *r)
 {
-	const char *text = request_query(r, "sinceVersion");
+	const struct opt_u64 since = r->params.since_version;
 	owned(buf_fini) struct buf lines = { 0 };
 	const struct watcher *w = NULL;
-	uint64_t since = UINT64_MAX;
 
 	if (n->state == NULL || state_cluster(n->state) == NULL)
 		request_refuse(n, r->id);
-	else if (*text != '\0' && !str_to_u64(text, &since))
-		effect_error(n, r->id, 400,
-			     "invalid value for sinceVersion: '%.40s' is not a "
-			     "number",
-			     text);
-	else if (*text != '\0' && since > n->disk.applied)
+	else if (since.v > n->disk.applied)
 		effect_error(n, r->id, 503,
 			     "this manager is only at version %llu: try again, "
 			     "or start from version 0",
@@ -182,7 +175,7 @@ watch_objects(struct node *n, const struct request *r)
 	object_events_catch_up(
 		&(struct object_events){ w->filter, n->disk.applied,
 					 n->now.wall_ns, &lines },
-		n->state, since);
+		n->state, since.set ? since.v : UINT64_MAX);
 	effect_stream(n, r->id, STREAM_JSON, lines.p, lines.len);
 }
 
@@ -281,14 +274,14 @@ static int
 read_log_options(const struct node *n, const struct request *r,
 		 struct log_options *ret, struct err *e)
 {
-	const char *tail = request_query(r, "tail");
+	const char *tail = r->params.tail;
 	struct log_options o = { .tail = -1 };
 
-	o.out = request_query_bool(r, "stdout");
-	o.err = request_query_bool(r, "stderr");
-	o.follow = request_query_bool(r, "follow");
-	o.timestamps = request_query_bool(r, "timestamps");
-	o.details = request_query_bool(r, "details");
+	o.out = r->params.out;
+	o.err = r->params.err;
+	o.follow = r->params.follow;
+	o.timestamps = r->params.timestamps;
+	o.details = r->params.details;
 	if (!o.out && !o.err)
 		return err_set(e, -EINVAL,
 			       "Bad parameters: you must choose at least one "
@@ -296,8 +289,8 @@ read_log_options(const struct node *n, const struct request *r,
 	/* Like Docker, take anything that is not a number as "all". */
 	if (!str_to_i64(tail, &o.tail) || o.tail < 0)
 		o.tail = -1;
-	if (read_time(n, r, "since", &o.since_ns, e) < 0 ||
-	    read_time(n, r, "until", &o.until_ns, e) < 0)
+	if (read_time(n, "since", r->params.since, &o.since_ns, e) < 0 ||
+	    read_time(n, "until", r->params.until, &o.until_ns, e) < 0)
 		return -EINVAL;
 	*ret = o;
 	return 0;
@@ -441,7 +434,7 @@ begin_logs(struct node *n, const struct request *r,
 	   const struct log_selection *sel, struct log_options *options)
 {
 	/* Without frames, a stream cannot say why it ends. */
-	options->raw = sel->tty && !request_query_bool(r, "frames");
+	options->raw = sel->tty && !r->params.frames;
 	if (sel->service_id == NULL && sel->stack.name == NULL &&
 	    sel->count == 0)
 		options->follow = false; /* the service is gone */

@@ -698,8 +698,8 @@ node_volume_pause(const struct node *n, const struct volume_report *names,
 bool
 node_volume_ignores_history(const struct node *n, const struct request *r)
 {
-	return r->op == OP_VOLUME_REMOVE && request_query_bool(r, "report") &&
-	       !request_query_bool(r, "purge") && n->agent != NULL &&
+	return r->op == OP_VOLUME_REMOVE && r->params.report &&
+	       !r->params.purge && n->agent != NULL &&
 	       node_volume_is_protected(n, r->target) &&
 	       !node_volume_is_needed(n, r->target) &&
 	       agent_volume_is_history(n->agent, r->target);

@@ -181,8 +181,7 @@ on_request(void *ctx, const struct request *r)
 
 	if (api_proxy_request(d, r))
 		return;
-	if (row->enters_swarm && request_query_bool(r, "dockerSocket") &&
-	    str_eq(swarm_state(d), "inactive") &&
+	if (r->params.docker_socket && str_eq(swarm_state(d), "inactive") &&
 	    docker_socket_keep(d, &e) < 0) {
 		api_refuse(d, r->id, 409, "%s", e.msg);
 		return;
@@ -191,7 +190,7 @@ on_request(void *ctx, const struct request *r)
 		cluster_check_ports(d);
 	if (row->enters_swarm && egress_restore(d->egress, &e) < 0)
 		api_refuse(d, r->id, 500, "%s", e.msg);
-	else if (row->sized && request_query_bool(r, "size"))
+	else if (r->params.size)
 		dir_size_first(d, r);
 	else
 		parts[row->at](d, r);

@@ -23,23 +23,23 @@ api_attach(struct daemon *d, const struct request *r, const struct task *t)
 		.root = d->options.root,
 		.attach = true,
 		.awaits_start = t->standalone != NULL &&
-				!request_query_bool(r, "thisRun"),
+				!r->params.this_run,
 		.stdin_once = t->standalone && t->standalone->stdin_once,
 		.config = {
 			.tty = c->tty,
 			.hang_up = c->tty && task_is_one_off(t),
-			.attach_stdin = request_query_bool(r, "stdin"),
-			.attach_stdout = request_query_bool(r, "stdout"),
-			.attach_stderr = request_query_bool(r, "stderr"),
-			.marks_end = request_query_bool(r, "marksEnd"),
-			.detach_keys = request_query(r, "detachKeys"),
+			.attach_stdin = r->params.in,
+			.attach_stdout = r->params.out,
+			.attach_stderr = r->params.err,
+			.marks_end = r->params.marks_end,
+			.detach_keys = r->params.detach_keys,
 		},
 	};
 	owned(buf_fini) struct buf typed = { 0 };
 	owned(buf_fini) struct buf head = { 0 };
 	int client;
 
-	if (!request_query_bool(r, "stream")) {
+	if (r->params.stream != YES) {
 		api_refuse(d, r->id, 400,
 			   "attaching without stream=1 is not supported: "
 			   "read the logs instead");
@@ -62,19 +62,19 @@ api_attach(struct daemon *d, const struct request *r, const struct task *t)
 void
 api_resize(struct daemon *d, const struct request *r, const struct task *t)
 {
-	uint64_t lines, columns;
+	const struct opt_u64 lines = r->params.lines,
+			     columns = r->params.columns;
 	char size[40];
 
-	if (!str_to_u64(request_query(r, "h"), &lines) || lines > UINT16_MAX ||
-	    !str_to_u64(request_query(r, "w"), &columns) ||
-	    columns > UINT16_MAX) {
+	if (!lines.set || lines.v > UINT16_MAX || !columns.set ||
+	    columns.v > UINT16_MAX) {
 		api_refuse(d, r->id, 400,
 			   "invalid size of a terminal: want ?h=LINES&"
 			   "w=COLUMNS");
 		return;
 	}
-	(void)snprintf(size, sizeof(size), "%u %u", (unsigned)lines,
-		       (unsigned)columns);
+	(void)snprintf(size, sizeof(size), "%u %u", (unsigned)lines.v,
+		       (unsigned)columns.v);
 	runner_resize(d->runner, t->head.id, size);
 	http_reply(d->http, r->id, 200, NULL, "", 0);
 }

@@ -188,8 +188,7 @@ api_audit(struct daemon *d, const struct request *r, int status,
 	owned(arena_fini) struct arena a = { 0 };
 	struct audit_record x = { .at = clock_wall_ns() };
 
-	if (status == 202 && (request_query_bool(r, "announce") ||
-			      request_query_bool(r, "warn")))
+	if (status == 202 && (r->params.announce || r->params.warn))
 		return; /* the client will repeat it */
 	if ((status < 400 &&
 	     (is_recorded_later(r->op) || node_is_step_of_run(d->node, r))) ||

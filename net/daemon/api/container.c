@@ -121,9 +121,8 @@ watch_new(struct daemon *d, const struct request *r, struct target *t)
 	ev_init(&s->timer, on_timer);
 	ev_io_init(&s->ended, on_end, fs_take(&t->pid_fd), EV_READ);
 	ev_io_start(d->loop, &s->ended);
-	s->once = kvs_get(&r->query, "stream") != NULL &&
-		  !request_query_bool(r, "stream");
-	s->sampled = request_query_bool(r, "one-shot");
+	s->once = r->params.stream == NO;
+	s->sampled = r->params.one_shot;
 	s->timer.repeat = SAMPLE_S;
 	ev_timer_again(d->loop, &s->timer);
 	sample(s);
@@ -133,7 +132,7 @@ static void
 top(struct daemon *d, const struct request *r, const struct target *t)
 {
 	owned(buf_fini) struct buf body = { 0 };
-	const char *args = request_query(r, "ps_args");
+	const char *args = r->params.ps_args;
 	struct json w = { .out = &body };
 
 	if (!str_empty(args) && !str_eq(args, "-ef")) {

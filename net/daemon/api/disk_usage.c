@@ -8,6 +8,7 @@
 #include "core/agent/agent.h"
 #include "core/base/json.h"
 #include "core/base/mem.h"
+#include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "exec/mount/volumes_api.h"
 #include "exec/mount/volumes_remove.h"
@@ -47,22 +48,18 @@ struct usage {
 /* Reads a comma-separated list of types; an empty one means all. Returns false
  * if a type is unknown. */
 static bool
-read_kinds(const char *words, bool wants[ARRAY_LEN(kinds)])
+read_kinds(struct strings words, bool wants[ARRAY_LEN(kinds)])
 {
 	for (size_t k = 0; k < ARRAY_LEN(kinds); k++)
-		wants[k] = *words == '\0';
-	while (*words != '\0') {
-		size_t len = strcspn(words, ","), k = 0;
+		wants[k] = words.count == 0;
+	for (uint32_t i = 0; i < words.count; i++) {
+		size_t k = 0;
 
-		while (k < ARRAY_LEN(kinds) &&
-		       (strlen(kinds[k]) != len ||
-			memcmp(kinds[k], words, len) != 0))
+		while (k < ARRAY_LEN(kinds) && !str_eq(kinds[k], words.v[i]))
 			k++;
 		if (k == ARRAY_LEN(kinds))
 			return false;
 		wants[k] = true;
-		words += len;
-		words += *words == ',';
 	}
 	return true;
 }
@@ -80,10 +77,10 @@ wants(const struct usage *u, enum kind kind, const char *key, struct json *w)
 static void
 put_containers(struct usage *u, struct json *w)
 {
-	struct kv all = { "all", "1" };
+
 	struct request r = {
 		.op = OP_CONTAINER_LIST,
-		.query = { &all, 1 },
+		.params.all = true,
 		.sizes = dir_size_result(u->d, &u->containers, u->sizes,
 					 &u->arena),
 	};
@@ -310,7 +307,8 @@ images_of(const struct container_uses *c, struct arena *a)
 void
 api_disk_usage(struct daemon *d, const struct request *r)
 {
-	const char *words = r->api_minor < 42 ? "" : request_query(r, "type");
+	const struct strings words =
+		r->api_minor < 42 ? (struct strings){ 0 } : r->params.types;
 	struct usage *u = mem_new(sizeof(*u));
 	struct strings images;
 

@@ -67,9 +67,10 @@ void
 event_emit_tag(struct daemon *d, const struct request *r)
 {
 	owned(arena_fini) struct arena a = { 0 };
-	const char *tag = request_query(r, "tag");
-	const char *name = arena_printf(&a, "%s%s%s", request_query(r, "repo"),
-					*tag == '\0' ? "" : ":", tag);
+	const char *tag = str_or(r->params.tag, "");
+	const char *name =
+		arena_printf(&a, "%s%s%s", str_or(r->params.repo, ""),
+			     *tag == '\0' ? "" : ":", tag);
 
 	event_emit_image(d, "tag", NULL, name_familiar(name, &a), name);
 }

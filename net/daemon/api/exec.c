@@ -286,15 +286,16 @@ start(struct exec *x, const struct request *r)
 static void
 resize(struct exec *x, const struct request *r)
 {
-	struct exec_message m = { .resizes = true };
+	struct exec_message m = { .resizes = true,
+				  .lines = r->params.lines.v,
+				  .columns = r->params.columns.v };
 
 	if (x->child == NULL) {
 		api_refuse(x->d, r->id, 409, "exec command %s is not running",
 			   x->id);
 		return;
 	}
-	if (str_to_u64(request_query(r, "h"), &m.lines) &&
-	    str_to_u64(request_query(r, "w"), &m.columns))
+	if (r->params.lines.set && r->params.columns.set)
 		child_send(x->child, &exec_message_type, &m);
 	http_reply(x->d->http, r->id, 200, NULL, "", 0);
 }

@@ -59,7 +59,7 @@ find_layers(struct daemon *d, const struct request *r, struct arena *a,
 	if (!api_is_for_here(d, r))
 		return false;
 	o->root = d->options.root;
-	o->task_id = arena_strdup(a, request_query(r, "task"));
+	o->task_id = arena_strdup(a, str_or(r->params.task, ""));
 	node_container_uses(d->node, a, &all);
 	for (uint32_t i = 0; i < all.count; i++) {
 		struct strings *to =
@@ -76,15 +76,15 @@ api_files(struct daemon *d, const struct request *r)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	owned(buf_fini) struct buf typed = { 0 };
-	const char *path = arena_strdup(&a, request_query(r, "path"));
+	const char *path = arena_strdup(&a, str_or(r->params.path, ""));
 	struct files_order o = {
 		.run = d->options.run,
 		.op = r->op,
 		.container = arena_strdup(&a, r->target),
 		.path = { (const uint8_t *)path, strlen(path) },
 		.head = r->head,
-		.sets_owner = request_query_bool(r, "copyUIDGID"),
-		.keeps_types = request_query_bool(r, "noOverwriteDirNonDir"),
+		.sets_owner = r->params.copy_owner,
+		.keeps_types = r->params.keep_types,
 		.body_len = r->raw_len,
 	};
 	struct volume_import volume = { .lock = -1 };

@@ -150,19 +150,19 @@ static int
 names_to_save(struct daemon *d, const struct request *r, struct arena *a,
 	      struct send_order *order, struct err *e)
 {
-	char *names =
-		arena_strdup(a, str_or(r->target, request_query(r, "names")));
+	const char *target = r->target;
+	const struct strings names = str_empty(target)
+					     ? r->params.names
+					     : (struct strings){ &target, 1 };
 	int code = 0;
 
-	if (*names == '\0')
+	if (names.count == 0)
 		return err_set(e, -EINVAL, "no image is named");
-	for (char *next; code == 0 && names != NULL; names = next) {
-		next = strchr(names, ',');
-		if (next != NULL)
-			*next++ = '\0';
-		code = api_check_tag(d, r, names, e)
-			       ?: images_to_send(d->images, names, a, order, e);
-	}
+	for (uint32_t i = 0; code == 0 && i < names.count; i++)
+		code = api_check_tag(d, r, names.v[i], e)
+			       ?: images_to_send(d->images,
+						 arena_strdup(a, names.v[i]), a,
+						 order, e);
 	return code;
 }
 
@@ -171,8 +171,8 @@ static void
 start_push(struct daemon *d, const struct request *r)
 {
 	owned(arena_fini) struct arena a = { 0 };
-	const char *tag = request_query(r, "tag");
-	const char *name = *tag == '\0'
+	const char *tag = r->params.tag;
+	const char *name = tag == NULL
 				   ? r->target
 				   : arena_printf(&a, "%s:%s", r->target, tag);
 	struct pull_order to = { .image = name,

@@ -145,8 +145,7 @@ start(struct daemon *d, const struct request *r,
 		u->bytes_before = images_bytes(d->images);
 		u->bytes_max = config->order.bytes_max;
 		u->is_pull = config->order.pulls;
-		u->is_restored =
-			r->user_id == NULL && request_query_bool(r, "restored");
+		u->is_restored = r->user_id == NULL && r->params.restored;
 		if (!str_empty(name) && strchr(name, '@') == NULL)
 			strings_add(&u->names, &u->record->arena, name);
 		pending_add(d, &u->request, r->id, &ops);
@@ -162,33 +161,28 @@ start(struct daemon *d, const struct request *r,
 static bool
 platform_is_here(const char *platform)
 {
-	const char *slash = strrchr(platform, '/');
+	const char *slash = platform != NULL ? strrchr(platform, '/') : NULL;
 
-	return *platform == '\0' || str_eq(platform, "linux") ||
+	return platform == NULL || str_eq(platform, "linux") ||
 	       str_eq(slash != NULL ? slash + 1 : platform, oci_architecture());
 }
 
 static int
-apply_changes(const char *lines, struct arena *a, struct oci_config *c,
-	      struct err *e)
+apply_changes(const struct strings *lines, struct arena *a,
+	      struct oci_config *c, struct err *e)
 {
 	int r = 0;
 
-	while (r == 0 && *lines != '\0') {
-		size_t len = strcspn(lines, "\n");
-
-		if (len > 0)
-			r = image_change(arena_strndup(a, lines, len), a, c, e);
-		lines += len + (lines[len] == '\n');
-	}
+	for (uint32_t i = 0; r == 0 && i < lines->count; i++)
+		r = image_change(lines->v[i], a, c, e);
 	return r;
 }
 
 static int
 check_source(const struct request *r, struct err *e)
 {
-	const char *from = request_query(r, "fromSrc");
-	const char *platform = request_query(r, "platform");
+	const char *from = r->params.from_src;
+	const char *platform = r->params.platform;
 
 	if (!str_eq(from, "-"))
 		return err_set(e, -EINVAL,
@@ -207,24 +201,22 @@ static int
 import_order(const struct request *r, struct arena *a, struct load_order *ret,
 	     struct err *e)
 {
-	const char *repo = request_query(r, "repo");
-	const char *tag = request_query(r, "tag");
-	struct oci_image image = {
-		.architecture = oci_architecture(),
-		.os = "linux",
-		.comment = str_or(request_query(r, "message"), IMPORTED),
-		.created = clock_wall_ns()
-	};
+	const char *repo = str_or(r->params.repo, "");
+	const char *tag = r->params.tag;
+	struct oci_image image = { .architecture = oci_architecture(),
+				   .os = "linux",
+				   .comment =
+					   str_or(r->params.message, IMPORTED),
+				   .created = clock_wall_ns() };
 	owned(buf_fini) struct buf text = { 0 };
 	struct image_ref ref;
 	int code = check_source(r, e);
 
-	ret->name = *tag == '\0' ? repo : arena_printf(a, "%s:%s", repo, tag);
+	ret->name = tag == NULL ? repo : arena_printf(a, "%s:%s", repo, tag);
 	if (code == 0 && *repo != '\0')
 		code = image_ref_parse(ret->name, a, &ref, e);
 	if (code == 0)
-		code = apply_changes(request_query(r, "changes"), a,
-				     &image.config, e);
+		code = apply_changes(&r->params.changes, a, &image.config, e);
 	if (code < 0)
 		return code;
 	model_json_write(&oci_image_type, &image, &text);
@@ -263,8 +255,8 @@ void
 api_image_upload(struct daemon *d, const struct request *r)
 {
 	struct image_load_config c = {
-		.order = { .name = request_query(r, "name"),
-			   .quiet = request_query_bool(r, "quiet"),
+		.order = { .name = str_or(r->params.name, ""),
+			   .quiet = r->params.quiet,
 			   .user = r->role == USER_DEPLOYER ? r->login : NULL },
 	};
 	owned(arena_fini) struct arena a = { 0 };
@@ -310,7 +302,7 @@ void
 api_image_pull(struct daemon *d, const struct request *r)
 {
 	owned(arena_wipe) struct arena a = { 0 };
-	const char *platform = request_query(r, "platform");
+	const char *platform = r->params.platform;
 	struct image_load_config c = {
 		.order = { .pulls = true },
 		.pull = { .image = rights_pulled_image(r, &a) },
@@ -321,7 +313,7 @@ api_image_pull(struct daemon *d, const struct request *r)
 	c.pull.auth = login_for(d, r, c.pull.image, &a);
 	if (r->role == USER_DEPLOYER)
 		limit_load(d, r->user_id, &c.order);
-	if (*request_query(r, "fromImage") == '\0')
+	if (r->params.from_image == NULL)
 		api_refuse(d, r->id, 400,
 			   "no image was given: want fromImage, or fromSrc");
 	else if (!platform_is_here(platform))

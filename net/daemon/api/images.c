@@ -40,12 +40,12 @@ note_tags(struct image_recording *x, const struct request *r,
 	  const struct strings *held)
 {
 	const struct strings left = image_record_held(x);
-	const char *tag = request_query(r, "tag");
+	const char *tag = str_or(r->params.tag, "");
 
 	if (r->op == OP_IMAGE_TAG)
 		image_record_name(x,
 				  arena_printf(&x->arena, "%s%s%s",
-					       request_query(r, "repo"),
+					       str_or(r->params.repo, ""),
 					       *tag != '\0' ? ":" : "", tag));
 	for (uint32_t i = 0; r->op != OP_IMAGE_TAG && i < held->count; i++)
 		if (!strings_has(&left, held->v[i]))
@@ -256,8 +256,8 @@ api_images(struct daemon *d, const struct request *r)
 		 api_check_tag(d, r, r->target, &e) < 0)
 		api_refuse(d, r->id, 409, "%s", e.msg);
 	else if (node_id(d->node) != NULL &&
-		 (r->op == OP_IMAGE_PRUNE || (r->op == OP_IMAGE_REMOVE &&
-					      !request_query_bool(r, "force"))))
+		 (r->op == OP_IMAGE_PRUNE ||
+		  (r->op == OP_IMAGE_REMOVE && !r->params.force)))
 		ask_leader(d, r);
 	else
 		image_record_end(answer(d, r, &(struct strings){ 0 }));

@@ -17,13 +17,12 @@ api_port_forward(struct daemon *d, const struct request *r, int64_t pid)
 	owned(buf_fini) struct buf typed = { 0 };
 	own_fd int network = -1;
 	int client;
-	struct forward_order o = { 0 };
+	struct forward_order o = { .port = r->params.port.v };
 	char path[64];
 
 	(void)snprintf(path, sizeof(path), "/proc/%lld/ns/net", (long long)pid);
 	network = open(path, O_RDONLY | O_CLOEXEC);
-	if (!str_to_u64(request_query(r, "port"), &o.port) || o.port == 0 ||
-	    o.port > UINT16_MAX || !r->upgrade || network < 0) {
+	if (o.port == 0 || o.port > UINT16_MAX || !r->upgrade || network < 0) {
 		api_refuse(d, r->id, 400,
 			   "want ?port=NUMBER, and a connection to upgrade");
 		return;

@@ -62,7 +62,7 @@ add_pin(struct request *r, const char *image, const char *answer,
 	if (str_eq(is.descriptor.media_type, OCI_MEDIA_CONFIG) &&
 	    is.platforms.count > 0)
 		pin.architecture = is.platforms.v[0].architecture;
-	r->query = image_pin_write(&r->query, image, &pin, a);
+	r->params.pins = image_pin_write(&r->params.pins, image, &pin, a);
 }
 
 /* Answers GET /distribution from this host's images. */
@@ -104,7 +104,7 @@ answer_load(struct daemon *d, const struct request *r,
 		model_json_write(&oci_distribution_type, &elsewhere, &body);
 	else
 		(void)describe(d, l->digest, &body); /* it is here */
-	if (!str_empty(request_query(r, "service"))) {
+	if (r->params.service != NULL) {
 		body.len = (size_t)(strrchr(buf_cstr(&body), '}') - body.p);
 		buf_puts(&body, ",\"Recorded\":true}\n");
 	}
@@ -171,8 +171,7 @@ fail(struct query *q, uint64_t status, const char *why)
 	else if (q->tag_key != 0)
 		remember_failure(p->d, q->tag_key);
 	if (q->next != NULL && q->is_needed)
-		q->next->query = kvs_with(&q->next->query, &q->arena,
-					  IMAGE_PIN_FAILURE, why);
+		q->next->params.pin_failure = arena_strdup(&q->arena, why);
 	if (q->next != NULL)
 		inbox_add(&p->d->inbox, EVENT_REQUEST, .request = q->next);
 	else if (q->image != NULL && !q->is_needed)
@@ -239,15 +238,14 @@ is_busy(const struct daemon *d)
 static bool
 is_from_docker(const struct request *r)
 {
-	return r->op == OP_DISTRIBUTION &&
-	       str_empty(request_query(r, "service"));
+	return r->op == OP_DISTRIBUTION && r->params.service == NULL;
 }
 
 static bool
 is_needed(struct daemon *d, const struct request *r, const char *image)
 {
 	return r->op == OP_SYSTEM_IMAGE_UPDATE ||
-	       request_query_bool(r, IMAGE_PIN_NEEDED) ||
+	       r->params.needs_current == YES ||
 	       (is_from_docker(r) &&
 		pins_follow_tag(node_state(d->node), image));
 }
@@ -263,8 +261,7 @@ prepare_failure(struct daemon *d, const struct request *r, const char *image,
 	if (q->source == TAG_GIVEN)
 		return;
 	q->is_needed = is_needed(d, r, image);
-	if (r->op == OP_DISTRIBUTION &&
-	    !request_query_bool(r, IMAGE_PIN_NEEDED) &&
+	if (r->op == OP_DISTRIBUTION && r->params.needs_current != YES &&
 	    image_pin_is_wanted(image))
 		q->tag_key = key_of_tag(image);
 }
@@ -348,7 +345,7 @@ find_digest(struct daemon *d, const struct request *r)
 	struct pull_order order = {
 		.image = r->target,
 		.auth = login_for(d, r, &a),
-		.expected = request_query(r, "expected"),
+		.expected = r->params.expected,
 	};
 	enum image_origin origin = images_origin(d->images, r->target);
 	struct err e;
@@ -415,16 +412,17 @@ api_pin_first(struct daemon *d, const struct request *r)
 {
 	const struct state *state = node_state(d->node);
 	owned(arena_wipe) struct arena a = { 0 };
-	struct pins_wanted want = { .query = r->query };
+	struct pins_wanted want = { .pins = r->params.pins };
 	struct request next = *r;
 
 	if (state != NULL)
 		pins_find(&(struct control_env){ state, .now = clock_now() }, r,
 			  &a, &want);
-	next.query = want.query;
+	next.params.pins = want.pins;
+	if (want.needs_current && next.params.needs_current == UNSET)
+		next.params.needs_current = YES;
 	if (take_failure(d, key_of_tag(want.new_image)))
-		next.query = kvs_with(&next.query, &a, IMAGE_PIN_FAILURE,
-				      "its registry has not responded");
+		next.params.pin_failure = "its registry has not responded";
 	for (uint32_t i = 0; i < want.images.count; i++) {
 		struct pull_order order = { .image = want.images.v[i],
 					    .auth = want.registry_auth };

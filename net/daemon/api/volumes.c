@@ -64,7 +64,7 @@ api_volumes_host(struct daemon *d, struct arena *a)
 bool
 api_is_for_here(struct daemon *d, const struct request *r)
 {
-	const char *node = request_query(r, "node");
+	const char *node = r->params.node;
 
 	if (str_empty(node) || str_eq(node, node_id(d->node)))
 		return true;

@@ -5,10 +5,10 @@ static int
 ask(struct host *h, enum op op, const char *target, const char *filters,
     char *body, size_t len)
 {
-	struct kv q[] = { { "all", "1" }, { "filters", filters } };
+
 	struct request r = { .op = op,
 			     .target = target,
-			     .query = { q, filters == NULL ? 1 : 2 } };
+			     .params = { .all = true, .filters = filters } };
 	struct buf b = { 0 };
 	int code = agent_containers(h->a, &r, h->now, &b);
 

@@ -105,10 +105,10 @@ T(a_task_waits_for_its_networks)
 static bool
 docker_reads(struct host *h, enum op op, const char *filters, const char *part)
 {
-	struct kv kv = { "filters", filters };
+
 	struct request r = { .op = op,
 			     .target = "web.1.t1",
-			     .query = { &kv, 1 } };
+			     .params.filters = filters };
 	struct buf body = { 0 };
 	bool has;
 

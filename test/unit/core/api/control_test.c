@@ -182,7 +182,9 @@ T(nodes_are_shown_and_changed)
 		{ "POST", "/nodes/host-a/update?version=1",
 		  "{\"Role\":\"manager\"}", 400, "invalid Availability" },
 		{ "POST", "/nodes/host-a/update?version=x", "{}", 400,
-		  "invalid node version 'x'" },
+		  "invalid value for version: x" },
+		{ "POST", "/nodes/host-a/update", "{}", 400,
+		  "invalid node version ''" },
 		{ "POST", "/nodes/host-a/update?version=1",
 		  "{\"Role\":\"manager\",\"Availability\":\"drain\","
 		  "\"Labels\":{\"disk\":\"ssd\"}}",

@@ -93,8 +93,8 @@ T(the_leaders_notes_in_a_service_are_no_events)
 static struct api_event_filter *
 event_filter(const char *text)
 {
-	struct kv kv = { "filters", text };
-	struct request r = { .query = { &kv, 1 } };
+
+	struct request r = { .params.filters = text };
 	struct api_event_filter *f = NULL;
 	struct err e;
 

@@ -93,8 +93,6 @@ T(of_two_demotions_at_once_one_is_refused)
 		int one = i / 2, two = (one + 1 + i % 2) % 3;
 		const struct node_object *o;
 		struct request r = { .op = OP_NODE_UPDATE };
-		char version[24];
-		struct kv query = { "version", version };
 		struct world w;
 
 		world_init(&w);
@@ -103,10 +101,9 @@ T(of_two_demotions_at_once_one_is_refused)
 		w.env.members = NULL;
 		w.env.member_count = 0;
 		o = state_get(w.state, OBJECT_NODE, ids[one]);
-		snprintf(version, sizeof(version), "%llu",
-			 (unsigned long long)o->head.version.index);
 		r.target = ids[one];
-		r.query = (struct kvs){ &query, 1 };
+		r.params.version =
+			(struct opt_u64){ true, o->head.version.index };
 		r.body = body;
 		r.body_len = strlen(body);
 		decided = (struct control_reply){ 0 };

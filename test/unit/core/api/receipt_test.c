@@ -148,14 +148,17 @@ T(the_order_of_the_query_does_not_matter)
 	struct kv sorted[] = { { "rollback", "previous" }, { "version", "1" } };
 	struct request r = { .op = OP_SERVICE_UPDATE,
 			     .target = "web",
-			     .query = { v, 2 },
+
 			     .key = "k-1" };
+	owned(arena_fini) struct arena a = { 0 };
+	struct err e;
 
 	state = state_new(1);
+	EQ(request_set_query(&r, (struct kvs){ v, 2 }, &a, &e), 0);
 	EQ(put(&r, 200, "", 1), 0);
-	r.query.v = sorted;
+	EQ(request_set_query(&r, (struct kvs){ sorted, 2 }, &a, &e), 0);
 	OK(receipt_is_of(receipt_find(state, &r), &r));
-	sorted[1].value = "2";
+	r.params.version.v = 2;
 	OK(!receipt_is_of(receipt_find(state, &r), &r));
 	state_free(state);
 }

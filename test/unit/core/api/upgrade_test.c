@@ -119,8 +119,7 @@ T(a_service_needs_the_release_that_obeys_its_settings)
 
 T(an_old_leader_gets_no_request_that_it_would_carry_out_in_part)
 {
-	static struct kv dry = { "dry-run", "1" },
-			 keep = { "keepVolumes", "1" };
+
 	static const struct {
 		struct request r;
 		enum swarm_release needs;
@@ -132,12 +131,12 @@ T(an_old_leader_gets_no_request_that_it_would_carry_out_in_part)
 		{ { .op = OP_SERVICE_UPDATE,
 		    .registry_auth = "eyJ1c2VybmFtZSI6ImEifQ==" },
 		  RELEASE_0_2 },
-		{ { .op = OP_SERVICE_REBALANCE, .query = { &dry, 1 } },
+		{ { .op = OP_SERVICE_REBALANCE, .params.dry_run = true },
 		  RELEASE_0_2 },
-		{ { .op = OP_NODE_UPDATE, .query = { &keep, 1 } },
+		{ { .op = OP_NODE_UPDATE, .params.keep_volumes = YES },
 		  RELEASE_0_3 },
 		{ { .op = OP_STACK_DEPLOY }, RELEASE_0_2 },
-		{ { .op = OP_STACK_ROLLBACK, .query = { &dry, 1 } },
+		{ { .op = OP_STACK_ROLLBACK, .params.dry_run = true },
 		  RELEASE_0_3 },
 	};
 

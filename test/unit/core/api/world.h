@@ -5,6 +5,8 @@
 #ifndef TEST_UNIT_CORE_API_WORLD_H
 #define TEST_UNIT_CORE_API_WORLD_H
 
+#include <errno.h>
+
 #include "core/base/id.h"
 #include "core/base/str.h"
 #include "core/api/control.h"
@@ -122,11 +124,13 @@ ask(struct world *w, const char *method, const char *path, const char *body)
 	int refusal = 0;
 
 	control_reply_fini(&w->reply);
-	OK(request_route(method, path, &w->arena, &r, &e) == 0);
+	refusal = request_route(method, path, &w->arena, &r, &e);
+	OK(refusal == 0 || refusal == -EINVAL);
+	refusal = refusal < 0 ? 400 : 0;
 	r.body = body;
 	r.body_len = body ? strlen(body) : 0;
 	r.user_id = w->user_id;
-	if (r.user_id != NULL)
+	if (refusal == 0 && r.user_id != NULL)
 		refusal = rights_identify(&w->env, &r, &e)
 				  ?: rights_admit(&w->env, &r,
 						  &(struct rights_target){ 0 },

@@ -23,12 +23,12 @@ env_of(struct cluster_test *c)
 
 static int
 ask_with(struct cluster_test *c, enum op op, const char *target,
-	 struct kvs query, const char *body)
+	 struct params params, const char *body)
 {
 	const struct request r = { 1,
 				   op,
 				   target,
-				   .query = query,
+				   .params = params,
 				   .body = body,
 				   .body_len = strlen(body),
 				   .api_minor = 50 };
@@ -45,7 +45,7 @@ ask_with(struct cluster_test *c, enum op op, const char *target,
 static int
 ask(struct cluster_test *c, enum op op, const char *target, const char *body)
 {
-	return ask_with(c, op, target, (struct kvs){ 0 }, body);
+	return ask_with(c, op, target, (struct params){ 0 }, body);
 }
 
 static bool
@@ -312,12 +312,10 @@ T(a_backup_that_a_move_has_ended_is_a_problem_only_after_a_while)
 }
 
 static void
-save_by_hand(struct cluster_test *c, const char *detached, int end)
+save_by_hand(struct cluster_test *c, bool is_detached, int end)
 {
-	struct kv query = { "detached", detached };
-
-	EQ(ask_with(c, OP_BACKUP_JOB_NEW, "", (struct kvs){ &query, 1 },
-		    SAVE_A),
+	EQ(ask_with(c, OP_BACKUP_JOB_NEW, "",
+		    (struct params){ .detached = is_detached }, SAVE_A),
 	   201);
 	OK(finish_all(c, end, "backup-job") > 0);
 }
@@ -333,11 +331,11 @@ T(without_a_schedule_only_a_failure_that_nobody_saw_is_a_problem)
 		kvs_with(&s->spec.labels, object_arena(s), LABEL_BACKUP, NULL);
 	ct_put(&c, s, TX_ANY);
 	ct_settle(&c);
-	save_by_hand(&c, "false", TASK_FAILED);
+	save_by_hand(&c, false, TASK_FAILED);
 	OK(!has_problem(&c, "backup-failed"));
-	save_by_hand(&c, "true", TASK_FAILED);
+	save_by_hand(&c, true, TASK_FAILED);
 	OK(has_problem(&c, "backup-failed"));
-	save_by_hand(&c, "true", TASK_COMPLETE);
+	save_by_hand(&c, true, TASK_COMPLETE);
 	OK(!has_problem(&c, "backup-failed"));
 }
 

@@ -171,7 +171,8 @@ leader_ask(struct leader *l, const char *method, const char *path,
 	struct request r = { 0 };
 	struct err e;
 
-	EQ(request_route(method, path, &l->arena, &r, &e), 0);
+	if (request_route(method, path, &l->arena, &r, &e) < 0)
+		return 400;
 	r.body = body;
 	r.body_len = body != NULL ? strlen(body) : 0;
 	r.login = "ann";

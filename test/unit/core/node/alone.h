@@ -316,20 +316,22 @@ static inline struct answer *
 ask(enum op op, const char *target, const char *body, const char *key,
     const char *value)
 {
-	struct kv q[3] = { { key, value } };
+	struct kv given = { key, value };
 	struct request r = { .id = ++asked,
 			     .op = op,
 			     .target = target,
 			     .body = body,
 			     .body_len = body ? strlen(body) : 0,
-			     .query = { q, key != NULL },
+
 			     .api_minor = API_MINOR_MAX };
 	struct event ev = { .type = EVENT_REQUEST, .request = &r };
 
-	if (op == OP_SERVICE_LOGS || op == OP_CONTAINER_LOGS ||
-	    op == OP_TASK_LOGS) {
-		q[r.query.count++] = (struct kv){ "stdout", "1" };
-	}
+	owned(arena_fini) struct arena a = { 0 };
+	struct err e;
+
+	EQ(request_set_query(&r, (struct kvs){ &given, key != NULL }, &a, &e),
+	   0);
+	r.params.out = params_is_declared(op, PARAM(out));
 	give(&ev);
 	settle();
 	return &answers[asked];

@@ -18,18 +18,22 @@ begin_ask(size_t i, enum op op, const char *target, const char *body,
 			     .body = body,
 			     .body_len = body ? strlen(body) : 0,
 			     .api_minor = API_MINOR_MAX };
+	owned(arena_fini) struct arena a = { 0 };
+	struct kvs pairs = { q, 0 };
 	char text[128] = "";
+	struct err e;
 
 	OK(asked < ANSWERS_MAX);
 	if (query != NULL) {
 		snprintf(text, sizeof(text), "%s", query);
-		r.query.v = q;
-		for (char *rest = text; rest != NULL; r.query.count++) {
-			OK(r.query.count < ARRAY_LEN(q));
-			q[r.query.count].key = strsep(&rest, "=");
-			q[r.query.count].value = strsep(&rest, "&");
+
+		for (char *rest = text; rest != NULL; pairs.count++) {
+			OK(pairs.count < ARRAY_LEN(q));
+			q[pairs.count].key = strsep(&rest, "=");
+			q[pairs.count].value = strsep(&rest, "&");
 		}
 	}
+	EQ(request_set_query(&r, pairs, &a, &e), 0);
 	give(&hosts[i],
 	     &(struct event){ .type = EVENT_REQUEST, .request = &r });
 	return &answers[asked];

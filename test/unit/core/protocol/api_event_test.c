@@ -62,8 +62,8 @@ T(filters_select_by_type_action_and_what_it_is_about)
 	struct api_event n = started(&a);
 
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
-		struct kv kv = { "filters", rows[i].filters };
-		struct request r = { .query = { &kv, 1 } };
+
+		struct request r = { .params.filters = rows[i].filters };
 		struct api_event_filter *f = NULL;
 		struct err e;
 

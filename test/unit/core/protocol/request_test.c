@@ -141,74 +141,14 @@ T(the_query_is_decoded_and_its_first_value_counts)
 	struct err e;
 
 	arena_init(&a);
-	EQ(route("GET", "/v1.41/tasks?b=x+y%26&a=1&b=2&&c&d=&e=False", &a, &r,
-		 &e),
+	EQ(route("GET", "/v1.41/events?until=x+y%26&a=1&until=2&&since&d=", &a,
+		 &r, &e),
 	   0);
 	EQ(r.api_minor, 41);
-	EQ(r.query.count, 5);
-	EQ_STR(r.query.v[0].key, "a");
-	EQ_STR(request_query(&r, "b"), "x y&");
-	EQ_STR(request_query(&r, "c"), "");
-	EQ_STR(request_query(&r, "zz"), "");
-	OK(request_query_bool(&r, "a"));
-	OK(request_query_bool(&r, "b"));
-	OK(!request_query_bool(&r, "c"));
-	OK(!request_query_bool(&r, "e"));
-	OK(!request_query_bool(&r, "zz"));
-	arena_fini(&a);
-}
-
-/* A typing error must not rotate a token. */
-T(some_boolean_parameters_are_strict)
-{
-	static const struct {
-		const char *method, *path, *key;
-		int code;
-		bool on;
-	} rows[] = {
-		{ "POST", "/swarm/update?rotateWorkerToken=F",
-		  "rotateWorkerToken", 0, false },
-		{ "POST", "/swarm/update?rotateWorkerToken=T",
-		  "rotateWorkerToken", 0, true },
-		{ "POST", "/swarm/update?rotateWorkerToken=",
-		  "rotateWorkerToken", 0, false },
-		{ "POST", "/swarm/update?rotateManagerToken=none", "", -EINVAL,
-		  false },
-		{ "POST", "/swarm/update?rotateManagerUnlockKey=yes", "",
-		  -EINVAL, false },
-		{ "GET", "/services?status=x", "", -EINVAL, false },
-		{ "GET", "/services/a?insertDefaults=x", "", -EINVAL, false },
-		{ "GET", "/networks/a?verbose=x", "", -EINVAL, false },
-		{ "GET", "/networks?verbose=x", "verbose", 0, true },
-	};
-
-	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
-		struct arena a;
-		struct request r;
-		struct err e;
-
-		T_ROW(rows[i].path);
-		arena_init(&a);
-		EQ(request_route(rows[i].method, rows[i].path, &a, &r, &e),
-		   rows[i].code);
-		if (rows[i].code == 0)
-			EQ(request_query_bool(&r, rows[i].key), rows[i].on);
-		arena_fini(&a);
-	}
-}
-
-T(only_the_parameter_type_may_be_repeated)
-{
-	struct arena a;
-	struct request r;
-	struct err e;
-
-	arena_init(&a);
-	EQ(route("GET", "/system/df?type=image&x=1&type=volume&x=2", &a, &r,
-		 &e),
-	   0);
-	EQ_STR(request_query(&r, "type"), "image,volume");
-	EQ_STR(request_query(&r, "x"), "1");
+	EQ(r.raw_query.count, 4);
+	EQ_STR(r.raw_query.v[0].key, "a");
+	EQ_STR(r.params.until, "x y&");
+	OK(r.params.since == NULL);
 	arena_fini(&a);
 }
 
@@ -220,11 +160,10 @@ T(a_form_adds_and_overrides_parameters)
 	struct err e;
 
 	arena_init(&a);
-	EQ(route("POST", "/swarm/leave?force=0&x=1", &a, &r, &e), 0);
+	EQ(route("POST", "/swarm/leave?force=0&announce=1", &a, &r, &e), 0);
 	EQ(request_add_form(&r, "force=1&y=a+b", &a, &e), 0);
-	OK(request_query_bool(&r, "force"));
-	EQ_STR(request_query(&r, "x"), "1");
-	EQ_STR(request_query(&r, "y"), "a b");
+	OK(r.params.force && r.params.announce);
+	EQ_STR(kvs_get(&r.raw_query, "y"), "a b");
 	EQ(request_add_form(&r, "x=%zz", &a, &e), -EINVAL);
 	arena_fini(&a);
 }
@@ -240,7 +179,7 @@ T(too_many_query_parameters_are_refused)
 	for (int i = 0; i < REQUEST_QUERY_MAX; i++)
 		snprintf(path + strlen(path), 8, "k%d&", i);
 	EQ(route("GET", path, &a, &r, &e), 0);
-	EQ(r.query.count, REQUEST_QUERY_MAX);
+	EQ(r.raw_query.count, REQUEST_QUERY_MAX);
 	snprintf(path + strlen(path), 8, "more");
 	EQ(route("GET", path, &a, &r, &e), -EINVAL);
 	EQ_STR(e.msg, "too many query parameters: at most 32");

@@ -293,9 +293,9 @@ T(a_leaving_proxy_waits_for_a_longer_ttl_up_to_five_minutes)
 
 T(a_preview_says_that_no_host_has_a_public_address)
 {
+	const char *name = "example.com";
 	const struct request r = { 1, OP_DNS_NAMES, .api_minor = 50,
-				   .query = kvs_with(&(struct kvs){ 0 }, &arena,
-						     "zones", "example.com") };
+				   .params.zones = { &name, 1 } };
 	owned(control_reply_fini) struct control_reply reply = { 0 };
 	struct control_env env;
 

@@ -249,8 +249,8 @@ T(prune_takes_unused_volumes)
 	make(root, "other", NULL);
 	make(root, "needed", NULL);
 	for (size_t i = 0; i < ARRAY_LEN(pruned); i++) {
-		struct kv filters = { "filters", pruned[i].filters };
-		struct request r = { .query = { &filters, 1 },
+
+		struct request r = { .params.filters = pruned[i].filters,
 				     .api_minor = 50 };
 		struct volumes_pruned p = { 0 };
 		struct arena a;
